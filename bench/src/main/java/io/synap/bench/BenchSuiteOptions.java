@@ -105,17 +105,17 @@ final class BenchSuiteOptions {
     /** Measures the suites and writes the results; returns the exit code. */
     int measure(List<BenchSuiteRegistry.Entry> suites, BenchmarkOptions common)
             throws IOException, InterruptedException {
-        BenchRunSettings request = request(common);
+        BenchRunSettings runSettings = request(common);
         CompetitorSelection chosen = baseline == null
-                ? peers()
-                : peers().withBaseline(common.launcherFolder("--against-home", baseline), common.settings());
+                ? competitorSelection()
+                : competitorSelection().withBaseline(common.launcherFolder("--against-home", baseline), common.settings());
         if (port != null && suites.stream().anyMatch(suite -> suite.suite() != BenchmarkSuite.KV)) {
             throw refusal("--port works only with the suite kv");
         }
         boolean failed = false;
         try (ChildProcessRegistry children = common.children()) {
             SuitePlan.Ours ours = members -> members > 1 ? common.cluster(children, members) : ours(common, children);
-            BenchSuiteRunner runner = new BenchSuiteRunner(children, ours, request, common.progress());
+            BenchSuiteRunner runner = new BenchSuiteRunner(children, ours, runSettings, common.progress());
             for (var suite : rows(suites, children, ours).entrySet()) {
                 BenchSuiteRunner.Outcome outcome = runner.run(suite.getKey(), suite.getValue(), chosen);
                 failed |= common.publish(suite.getKey().suite(), outcome.rows(), outcome.versions()) != 0;
@@ -139,7 +139,7 @@ final class BenchSuiteOptions {
         }
     }
 
-    private CompetitorSelection peers() {
+    private CompetitorSelection competitorSelection() {
         try {
             return alone ? CompetitorSelection.NONE : CompetitorSelection.parse(peers);
         } catch (IllegalArgumentException e) {

@@ -134,8 +134,8 @@ final class SoakCommand implements Callable<Integer> {
         CLIENT_LOG.setLevel(Level.SEVERE);
         say("soak: " + plan.describe());
         try (ChildProcessRegistry children = common.children()) {
-            SynapLauncher source = (SynapLauncher) common.ours(children);
-            return common.publish(BenchmarkSuite.SOAK, SoakRunner.run(plan, source, children, this::say), "no peers");
+            SynapLauncher synapLauncher = (SynapLauncher) common.ours(children);
+            return common.publish(BenchmarkSuite.SOAK, SoakRunner.run(plan, synapLauncher, children, this::say), "no peers");
         }
     }
 

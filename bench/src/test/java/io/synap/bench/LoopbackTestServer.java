@@ -36,7 +36,7 @@ public final class LoopbackTestServer implements AutoCloseable {
                 Socket socket = listener.accept();
                 socket.setTcpNoDelay(true);
                 Thread.ofPlatform().daemon().start(() -> serve.accept(socket));
-            } catch (IOException closed) {
+            } catch (IOException e) {
                 return;
             }
         }

@@ -57,7 +57,7 @@ import picocli.CommandLine.TypeConversionException;
 /** The commands to a server, which a program adds to its command line. Stateless. */
 public final class CliCommandRegistry {
     /** Commands that need all others. */
-    private static final Set<String> NEED_ALL = Set.of("completion", "help", "shell");
+    private static final Set<String> NEED_FULL_TREE = Set.of("completion", "help", "shell");
 
     private CliCommandRegistry() {}
 
@@ -67,37 +67,37 @@ public final class CliCommandRegistry {
      *
      * @param arguments if there are any, commands that they do not name may be left out
      */
-    public static void addTo(CommandLine line, CliContext context, String... arguments) {
-        CommandLine.IExecutionExceptionHandler previous = line.getExecutionExceptionHandler();
+    public static void addTo(CommandLine commandLine, CliContext context, String... arguments) {
+        CommandLine.IExecutionExceptionHandler previous = commandLine.getExecutionExceptionHandler();
         List<String> words = List.of(arguments);
         Map<String, Supplier<CliCommandNode>> commands = commands();
         String first = words.isEmpty() ? "" : words.getFirst();
-        boolean isNamed = !NEED_ALL.contains(first)
-                && (commands.containsKey(first) || line.getSubcommands().containsKey(first));
+        boolean buildsOneCommand = !NEED_FULL_TREE.contains(first)
+                && (commands.containsKey(first) || commandLine.getSubcommands().containsKey(first));
         commands.forEach((name, command) -> {
-            if (!isNamed || name.equals(first)) {
-                List<String> rest = isNamed ? words.subList(1, words.size()) : List.of();
-                CommandLine own = line.getSubcommands().get(name);
-                if (own == null) {
-                    line.addSubcommand(name, command.get().toSpec(context, rest));
-                } else if (rest.isEmpty() || !own.getSubcommands().containsKey(rest.getFirst())) {
+            if (!buildsOneCommand || name.equals(first)) {
+                List<String> rest = buildsOneCommand ? words.subList(1, words.size()) : List.of();
+                CommandLine existing = commandLine.getSubcommands().get(name);
+                if (existing == null) {
+                    commandLine.addSubcommand(name, command.get().toSpec(context, rest));
+                } else if (rest.isEmpty() || !existing.getSubcommands().containsKey(rest.getFirst())) {
                     // The program has commands of its own in this group.
-                    command.get().toSpec(context, rest).subcommands().forEach(own::addSubcommand);
+                    command.get().toSpec(context, rest).subcommands().forEach(existing::addSubcommand);
                 }
             }
         });
-        if (line.getCommandSpec().versionProvider() != null) {
-            Runnable print = () -> line.printVersionHelp(line.getOut());
+        if (commandLine.getCommandSpec().versionProvider() != null) {
+            Runnable print = () -> commandLine.printVersionHelp(commandLine.getOut());
             CommandSpec version = CommandSpec.wrapWithoutInspection(print);
             version.usageMessage().description("Print the version of this program.");
-            line.addSubcommand("version", version);
+            commandLine.addSubcommand("version", version);
         }
-        CliErrorReporter failures = new CliErrorReporter(context);
-        IParameterExceptionHandler usage = (wrong, _) -> failures.report(wrong, wrong.getCommandLine());
-        line.setParameterExceptionHandler(usage)
+        CliErrorReporter errorReporter = new CliErrorReporter(context);
+        IParameterExceptionHandler usage = (e, _) -> errorReporter.report(e, e.getCommandLine());
+        commandLine.setParameterExceptionHandler(usage)
                 .setExecutionExceptionHandler(
                         (failure, command, parsed) -> command.getCommand() instanceof CliInvocation
-                                ? failures.report(failure, command)
+                                ? errorReporter.report(failure, command)
                                 : previous.handleExecutionException(failure, command, parsed))
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -105,12 +105,12 @@ public final class CliCommandRegistry {
                 .registerConverter(Path.class, FilePaths::of)
                 .setOut(writer(context.out()))
                 .setErr(writer(context.err()))
-                .setColorScheme(CommandLine.Help.defaultColorScheme(failures.isColored() ? Ansi.ON : Ansi.OFF));
+                .setColorScheme(CommandLine.Help.defaultColorScheme(errorReporter.isColored() ? Ansi.ON : Ansi.OFF));
     }
 
     /** Adds a picocli command of the program to a group, unless {@link #addTo} has left that group out. */
-    public static void addToGroup(CommandLine line, String group, Supplier<Object> command) {
-        CommandLine parent = line.getSubcommands().get(group);
+    public static void addToGroup(CommandLine commandLine, String group, Supplier<Object> command) {
+        CommandLine parent = commandLine.getSubcommands().get(group);
         if (parent != null) {
             parent.addSubcommand(command.get())
                     .registerConverter(Duration.class, CliCommandRegistry::duration)
@@ -120,60 +120,60 @@ public final class CliCommandRegistry {
 
     /** By name, so that only those are built that are needed: building all takes most of the start. */
     private static Map<String, Supplier<CliCommandNode>> commands() {
-        Map<String, Supplier<CliCommandNode>> all = new LinkedHashMap<>();
-        all.put("kv", KvCliCommands::group);
-        CollectionCliCommands.addTo(all);
-        all.put("pubsub", PubSubCliCommands::group);
-        all.put("queue", QueueCliCommands::group);
-        all.put("stream", RoomCliCommands::group);
-        all.put("topic", TopicCliCommands::group);
-        all.put("group", ConsumerGroupCliCommands::group);
-        all.put("presence", PresenceCliCommands::group);
-        all.put("limit", RateLimitCliCommands::group);
-        all.put("watch", KvCliCommands::watch);
-        all.put("changes", ChangeFeedCliCommands::group);
-        all.put("logs", LogProjectCliCommands::group);
-        all.put("requests", RequestLogCliCommands::group);
-        all.put("traffic", ApiTrafficCliCommands::group);
-        all.put("jobs", JobCliCommands::group);
-        all.put("trace", CorrelationTraceCliCommand::command);
-        all.put("replay", RequestReplayCliCommands::group);
-        all.put("user", AccountCliCommands::users);
-        all.put("key", AccountCliCommands::keys);
-        all.put("role", AccountCliCommands::roles);
-        all.put("info", ServerCliCommands::info);
-        all.put("health", ServerCliCommands::health);
-        all.put("metrics", ServerCliCommands::metrics);
-        all.put("performance", PerformanceCliCommands::group);
-        all.put("clients", ServerCliCommands::clients);
-        all.put("snapshot", ServerCliCommands::snapshot);
-        all.put("profile", ProfilerCliCommand::command);
-        all.put("benchmark", BenchmarkCliCommands::group);
-        all.put("replica", ReplicaCliCommands::group);
-        all.put("cluster", ClusterCliCommands::group);
-        all.put("slowlog", ConfigAndSlowlogCliCommands::slowLog);
-        all.put("config", ConfigAndSlowlogCliCommands::config);
-        all.put("import", RedisImportCommand::group);
-        all.put("export", RdbExportCommand::command);
-        all.put("command", GenericCliCommand::command);
-        all.put("completion", ShellCompletionCommand::command);
-        all.put("exit-codes", ExitCodesCommand::command);
-        all.put("shell", () -> ShellCommand.command(CliCommandRegistry::commandsOfShell));
-        return all;
+        Map<String, Supplier<CliCommandNode>> factories = new LinkedHashMap<>();
+        factories.put("kv", KvCliCommands::group);
+        CollectionCliCommands.addTo(factories);
+        factories.put("pubsub", PubSubCliCommands::group);
+        factories.put("queue", QueueCliCommands::group);
+        factories.put("stream", RoomCliCommands::group);
+        factories.put("topic", TopicCliCommands::group);
+        factories.put("group", ConsumerGroupCliCommands::group);
+        factories.put("presence", PresenceCliCommands::group);
+        factories.put("limit", RateLimitCliCommands::group);
+        factories.put("watch", KvCliCommands::watch);
+        factories.put("changes", ChangeFeedCliCommands::group);
+        factories.put("logs", LogProjectCliCommands::group);
+        factories.put("requests", RequestLogCliCommands::group);
+        factories.put("traffic", ApiTrafficCliCommands::group);
+        factories.put("jobs", JobCliCommands::group);
+        factories.put("trace", CorrelationTraceCliCommand::command);
+        factories.put("replay", RequestReplayCliCommands::group);
+        factories.put("user", AccountCliCommands::users);
+        factories.put("key", AccountCliCommands::keys);
+        factories.put("role", AccountCliCommands::roles);
+        factories.put("info", ServerCliCommands::info);
+        factories.put("health", ServerCliCommands::health);
+        factories.put("metrics", ServerCliCommands::metrics);
+        factories.put("performance", PerformanceCliCommands::group);
+        factories.put("clients", ServerCliCommands::clients);
+        factories.put("snapshot", ServerCliCommands::snapshot);
+        factories.put("profile", ProfilerCliCommand::command);
+        factories.put("benchmark", BenchmarkCliCommands::group);
+        factories.put("replica", ReplicaCliCommands::group);
+        factories.put("cluster", ClusterCliCommands::group);
+        factories.put("slowlog", ConfigAndSlowlogCliCommands::slowLog);
+        factories.put("config", ConfigAndSlowlogCliCommands::config);
+        factories.put("import", RedisImportCommand::group);
+        factories.put("export", RdbExportCommand::command);
+        factories.put("command", GenericCliCommand::command);
+        factories.put("completion", ShellCompletionCommand::command);
+        factories.put("exit-codes", ExitCodesCommand::command);
+        factories.put("shell", () -> ShellCommand.command(CliCommandRegistry::shellCommands));
+        return factories;
     }
 
-    private static CommandLine commandsOfShell(CliContext context) {
-        CommandLine line = new CommandLine(new ShellRootCommand());
-        addTo(line, context);
-        line.getCommandSpec().removeSubcommand("shell");
-        return line;
+    private static CommandLine shellCommands(CliContext context) {
+        CommandLine commandLine = new CommandLine(new ShellRootCommand());
+        addTo(commandLine, context);
+        commandLine.getCommandSpec().removeSubcommand("shell");
+        return commandLine;
     }
 
     private static Duration duration(String text) {
         try {
             return Durations.parse(text);
-        } catch (IllegalArgumentException wrong) {
-            throw new TypeConversionException(wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(e.getMessage());
         }
     }
 

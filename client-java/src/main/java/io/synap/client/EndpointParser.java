@@ -20,7 +20,7 @@ final class EndpointParser {
             }
             int port = given.getPort() < 0 ? PORT : given.getPort();
             return new URI(scheme(given.getScheme(), address), null, host, port, PATH, null, null);
-        } catch (URISyntaxException malformed) {
+        } catch (URISyntaxException e) {
             throw wrong(address);
         }
     }

@@ -51,9 +51,9 @@ record DocCodeExample(String place, List<String> imports, String statements) {
         List<DocCodeExample> examples = new ArrayList<>();
         for (Path file : files(folder, ".md")) {
             String text = Files.readString(file);
-            Matcher found = FENCED.matcher(text);
-            while (file.getFileName().toString().startsWith(beginning) && found.find()) {
-                examples.add(of(place(file, text, found.start()), found.group(1)));
+            Matcher matcher = FENCED.matcher(text);
+            while (file.getFileName().toString().startsWith(beginning) && matcher.find()) {
+                examples.add(of(place(file, text, matcher.start()), matcher.group(1)));
             }
         }
         return examples;

@@ -76,8 +76,8 @@ public final class ConformanceAdapter {
         ObjectNode reply = JSON.createObjectNode().put("id", request.path("id").asInt());
         try {
             reply.putPOJO("value", execute(request));
-        } catch (RuntimeException failure) {
-            reply.put("error", code(failure));
+        } catch (RuntimeException e) {
+            reply.put("error", code(e));
         }
         var _ = Thread.interrupted();
         write(reply);
@@ -95,8 +95,8 @@ public final class ConformanceAdapter {
     private static synchronized void write(ObjectNode message) {
         try {
             IO.println(JSON.writeValueAsString(message));
-        } catch (IOException unwritable) {
-            throw new IllegalStateException(unwritable);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 

@@ -151,10 +151,10 @@ record EchoValue<T>(T value, Codec<T> codec) {
     private String compare(Supplier<CompletionStage<?>> write, Supplier<T> read) {
         try {
             var _ = Caller.await(write.get());
-        } catch (IllegalArgumentException | InvalidRequestException refused) {
+        } catch (IllegalArgumentException | InvalidRequestException e) {
             return "refused";
-        } catch (NullPointerException refused) {
-            return value == null ? "refused" : refused.toString();
+        } catch (NullPointerException e) {
+            return value == null ? "refused" : e.toString();
         }
         T back = read.get();
         boolean isEqual = (value instanceof List<?> list && back instanceof List<?> other)

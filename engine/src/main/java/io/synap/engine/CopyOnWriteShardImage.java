@@ -17,7 +17,7 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardImageOverrunException;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,33 +27,35 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a shard at one sequence, read while the shard continues to change. {@link #next} and {@link #close}
- * are confined to one thread and take the shard's lock; everything else is confined to that lock.
+ * A point-in-time image of a shard at one sequence, read in slices while the shard continues to change. {@link #next}
+ * and {@link #close} are confined to one thread and take the shard's lock; everything else is confined to that lock.
  *
- * <p>The reader visits the segments in the order of hashes. An entry that it has not read yet is saved before it
- * changes; the entry that replaces it has a later version than the image, so the reader skips it. In a segment that is
- * partly read, entries may change places, so the first change saves the rest of the segment and marks it as read. A
- * split copies the mark to both halves, and segments are not merged meanwhile. If the reader is so slow that the saved
- * items reach their limit, the image fails, never the writer. If everything is removed at once, it is not saved but set
- * aside, and the image reads it there; it counts as saved.
+ * <p>The reader scans the hash table's segments in hash order. An unread entry is saved (copied) before it changes; its
+ * replacement has a later version than the image, so the reader skips it. Entries can move within a partly read
+ * segment, so the first change saves the rest of that segment and marks it as read. A split copies the mark to both
+ * halves, and segments are not merged meanwhile.
  *
- * <p>Of a large collection only the roots are taken, read or saved. It is written in parts, without the lock.
+ * <p>If the reader is so slow that the saved items reach their limit, the image fails, never the writer. When a
+ * database is flushed, its table is detached instead of copied, and the image reads it there; it counts as saved.
  *
- * <p>After the keys, the units of the other families are read in the same way.
+ * <p>For a large collection, only the B-tree roots are captured under the lock. Its content is written in chunks
+ * without the lock.
+ *
+ * <p>After the keys, the {@link CopyOnWriteUnit}s of queues, rooms and other data types are read in the same way.
  */
 final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry.Reader {
-    /** The limit of saved, unread bytes; or half of the shard's size if that is more. */
+    /** The default limit of saved, unread bytes. A shard may save half of its size if that is more. */
     static final long SAVED_BYTES_MAX = 64L << 20;
 
-    /** The limit for large shards, because the memory budget does not count saved items. */
-    private static final long HALF_BYTES_MAX = 1L << 30;
+    /** The cap on that limit for large shards, because the memory budget does not count saved items. */
+    private static final long SAVED_BYTES_CAP = 1L << 30;
 
     /**
-     * An image that has saved large values fails when readers hold deleted data of this many times its lowest limit.
+     * An image that has saved large values fails when readers retain deleted data of this many times the base limit.
      * Half of the shard's size is not used as the limit here, because most of the data saved with a page of messages
      * still exists.
      */
-    private static final int LEFT_LIMITS = 16;
+    private static final int RETAINED_BYTES_FACTOR = 16;
 
     private static final int SLICE_BYTES = 192 << 10;
     private static final int SLICE_ENTRIES_MAX = 512;
@@ -66,27 +68,27 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
 
     private final Shard shard;
     private final ShardDatabases databases;
-    private final List<Part> parts = new ArrayList<>();
+    private final List<DatabaseCursor> cursors = new ArrayList<>();
     private final CopyOnWriteUnitRegistry units;
-    private final int unitPlace;
+    private final int unitReaderSlot;
     private final long savedBytesMax;
-    private final long leftBytesMax;
+    private final long retainedBytesMax;
     private final long sequence;
     private final long time;
-    private final Map<RunId, Integer> runs;
+    private final Map<HistoryFileId, Integer> historyFiles;
     private final long replacements;
     private final ShardImageBuffer slice;
     private final BTreeImageWriter trees = new BTreeImageWriter();
 
-    /** The last one is being filled. */
+    /** The buffers of saved items. The last buffer is being filled. */
     private final Deque<ShardImageBuffer> saved = new ArrayDeque<>();
 
     private long savedBytes;
     private boolean overrun;
-    /** The next part to read. */
-    private int partAt;
+    /** The index of the next cursor to read. */
+    private int cursorIndex;
     /** The next unit to read; -1 after the last one. */
-    private int unitAt;
+    private int nextUnit;
 
     private boolean closed;
 
@@ -95,25 +97,25 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         this.shard = shard;
         this.databases = databases;
         this.savedBytesMax = savedBytesMax(savedBytesMax, shard.usedBytes());
-        this.leftBytesMax = LEFT_LIMITS * savedBytesMax;
+        this.retainedBytesMax = RETAINED_BYTES_FACTOR * savedBytesMax;
         this.sequence = shard.sequence();
         this.time = shard.time();
-        this.runs = shard.streams().history().runs();
-        this.replacements = shard.replacements;
+        this.historyFiles = shard.streams().history().files();
+        this.replacements = shard.imageInvalidations;
         for (int number = 0; number < EncodedOperation.DATABASES; number++) {
-            // Database 0 is always a part, so that it limits the number of images.
+            // Database 0 always gets a cursor, so that its listener slots limit the number of open images.
             if (number == 0 || databases.keyCount(number) > 0) {
-                parts.add(new Part(databases.get(number).keys, number));
+                cursors.add(new DatabaseCursor(databases.get(number).keys, number));
             }
         }
         this.slice = new ShardImageBuffer(SLICE_BYTES);
         this.units = units;
-        parts.forEach(part -> part.keys.images.add(part, part.place));
-        this.unitPlace = units.open(this);
+        cursors.forEach(cursor -> cursor.keys.images.add(cursor, cursor.listenerSlot));
+        this.unitReaderSlot = units.open(this);
     }
 
-    static long savedBytesMax(long least, long usedBytes) {
-        return Math.max(least, Math.min(usedBytes / 2, HALF_BYTES_MAX));
+    static long savedBytesMax(long bytesMin, long usedBytes) {
+        return Math.max(bytesMin, Math.min(usedBytes / 2, SAVED_BYTES_CAP));
     }
 
     @Override
@@ -127,47 +129,47 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     @Override
-    public Map<RunId, Integer> runs() {
-        return runs;
+    public Map<HistoryFileId, Integer> historyFiles() {
+        return historyFiles;
     }
 
     @Override
     public boolean next(Sink sink) throws IOException {
-        @Nullable ShardImageBuffer earlier;
-        boolean ofTree;
+        @Nullable ShardImageBuffer savedBuffer;
+        boolean writesTree;
         shard.lock();
         try {
-            if (!overrun && (holdsTooMuch() || shard.replacements != replacements)) {
-                overrun();
+            if (!overrun && (retainsTooMuch() || shard.imageInvalidations != replacements)) {
+                cancelAsOverrun();
             }
             if (overrun) {
                 throw new ShardImageOverrunException("the image of shard " + shard.index() + " at sequence " + sequence
                         + " was cancelled: too much changed before it was read");
             }
             ShardImageBuffer first = saved.peek();
-            boolean isAhead = first == null || (saved.size() == 1 && !isFull(first));
-            ofTree = isAhead && trees.hasMore();
-            boolean read = ofTree || (isAhead && readSlice());
-            earlier = read ? null : saved.poll();
-            if (!read && earlier == null) {
+            boolean hasNoBacklog = first == null || (saved.size() == 1 && !isFull(first));
+            writesTree = hasNoBacklog && trees.hasMore();
+            boolean hasSlice = writesTree || (hasNoBacklog && readSlice());
+            savedBuffer = hasSlice ? null : saved.poll();
+            if (!hasSlice && savedBuffer == null) {
                 return trees.hasMore();
             }
         } finally {
             shard.unlock();
         }
-        if (ofTree) {
+        if (writesTree) {
             trees.write(slice);
         }
-        if (earlier == null) {
+        if (savedBuffer == null) {
             slice.drain(sink);
             return true;
         }
-        long earlierBytes = earlier.bytes();
-        try (earlier) {
-            earlier.drain(sink);
+        long savedBufferBytes = savedBuffer.bytes();
+        try (savedBuffer) {
+            savedBuffer.drain(sink);
         }
         shard.lock();
-        savedBytes -= earlierBytes;
+        savedBytes -= savedBufferBytes;
         shard.unlock();
         return true;
     }
@@ -180,8 +182,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         closed = true;
         shard.lock();
         try {
-            parts.forEach(Part::close);
-            units.close(unitPlace);
+            cursors.forEach(DatabaseCursor::close);
+            units.close(unitReaderSlot);
             trees.close();
             saved.forEach(ShardImageBuffer::close);
             saved.clear();
@@ -191,23 +193,23 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         slice.close();
     }
 
-    private void overrun() {
+    private void cancelAsOverrun() {
         overrun = true;
-        trees.dropWaiting();
+        trees.releaseQueued();
         saved.forEach(ShardImageBuffer::close);
         saved.clear();
     }
 
     /** Reads the next slice; false at the end. */
     private boolean readSlice() {
-        while (partAt < parts.size() && parts.get(partAt).read()) {
-            partAt++;
+        while (cursorIndex < cursors.size() && cursors.get(cursorIndex).read()) {
+            cursorIndex++;
         }
-        boolean walked = partAt == parts.size();
-        if (walked && unitAt >= 0) {
-            unitAt = units.read(unitPlace, unitAt, slice, SLICE_BYTES);
+        boolean scanFinished = cursorIndex == cursors.size();
+        if (scanFinished && nextUnit >= 0) {
+            nextUnit = units.read(unitReaderSlot, nextUnit, slice, SLICE_BYTES);
         }
-        return !walked || unitAt >= 0 || !slice.isEmpty();
+        return !scanFinished || nextUnit >= 0 || !slice.isEmpty();
     }
 
     @Override
@@ -219,8 +221,8 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     /**
-     * Items with capacity for this many bytes; null if the limit is reached or there is no memory, and then the image
-     * is cancelled.
+     * Returns a buffer with capacity for this many bytes. If the limit is reached or memory is exhausted, it cancels
+     * the image and returns null.
      */
     private @Nullable ShardImageBuffer bufferFor(long bytes) {
         ShardImageBuffer last = saved.peekLast();
@@ -228,9 +230,9 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             return last;
         }
         ShardImageBuffer items =
-                savedBytes + bytes > savedBytesMax || holdsTooMuch() ? null : itemsFor(Math.max(bytes, SLICE_BYTES));
+                savedBytes + bytes > savedBytesMax || retainsTooMuch() ? null : tryAllocateBuffer(Math.max(bytes, SLICE_BYTES));
         if (items == null) {
-            overrun();
+            cancelAsOverrun();
             return null;
         }
         saved.add(items);
@@ -238,17 +240,20 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         return items;
     }
 
-    /** Large values take little space among the items, but stay in memory until they are read. */
+    /**
+     * Whether a buffer retains a slice's worth of large values. They take little space in the buffer, but stay in
+     * memory until they are read.
+     */
     private static boolean isFull(ShardImageBuffer items) {
         return items.heldBytes() >= SLICE_BYTES;
     }
 
-    private boolean holdsTooMuch() {
-        return databases.sum(keys -> keys.largeValues.leftBytes()) > leftBytesMax
-                && saved.stream().mapToLong(ShardImageBuffer::heldBytes).sum() > leftBytesMax;
+    private boolean retainsTooMuch() {
+        return databases.sum(keys -> keys.largeValues.retainedBytes()) > retainedBytesMax
+                && saved.stream().mapToLong(ShardImageBuffer::heldBytes).sum() > retainedBytesMax;
     }
 
-    private static @Nullable ShardImageBuffer itemsFor(long bytes) {
+    private static @Nullable ShardImageBuffer tryAllocateBuffer(long bytes) {
         try {
             return new ShardImageBuffer(bytes);
         } catch (OutOfOffHeapMemoryError e) {
@@ -257,7 +262,7 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
     }
 
     /** Whether an entry is unchanged since the image's sequence. */
-    private boolean isPart(long entry) {
+    private boolean isInImage(long entry) {
         return KeyValueEntry.version(entry) <= sequence;
     }
 
@@ -278,31 +283,31 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
         return KeyValueEntry.hasDeadline(entry) ? OperationFlags.HAS_DEADLINE : 0;
     }
 
-    /** The keys of one database, with the number that it had when the image was opened. */
-    private final class Part implements KeyCopyOnWriteListener {
+    /** Reads the keys of one database, under the number that the database had when the image was opened. */
+    private final class DatabaseCursor implements KeyCopyOnWriteListener {
         private final KeySpace keys;
         private final int database;
         private final long mark;
-        private final int place;
+        private final int listenerSlot;
 
-        /** The start of the next segment, and its first slot that is not read yet. */
+        /** The first hash of the next segment to read. */
         private long position;
 
-        private int slotAt;
-        private boolean walked;
+        private int nextSlot;
+        private boolean scanFinished;
         /** The database's table, or a table that was detached. */
         private KeyHashTable table;
 
-        private @Nullable LazyFreedKeySpace retired;
-        /** Whether it is registered, so that it is notified of changes. */
-        private boolean placed = true;
+        private @Nullable LazyFreedKeySpace detached;
+        /** Whether this cursor is registered as a listener for changes. */
+        private boolean isRegistered = true;
 
-        Part(KeySpace keys, int database) {
+        DatabaseCursor(KeySpace keys, int database) {
             this.keys = keys;
             this.database = database;
             this.table = keys.table;
             this.mark = keys.images.newMark();
-            this.place = keys.images.freePlace();
+            this.listenerSlot = keys.images.findFreeSlot();
         }
 
         /**
@@ -311,79 +316,79 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
          */
         @Override
         public void beforeChange(long segment, long entry) {
-            if (walked || overrun || isRead(segment)) {
+            if (scanFinished || overrun || isRead(segment)) {
                 return;
             }
-            if (slotAt > 0 && HashTableSegment.start(segment) == position) {
-                for (int at = slotAt; at < HashTableSegment.SLOTS && !overrun; at++) {
-                    long slot = HashTableSegment.slot(segment, at);
+            if (nextSlot > 0 && HashTableSegment.start(segment) == position) {
+                for (int slotIndex = nextSlot; slotIndex < HashTableSegment.SLOTS && !overrun; slotIndex++) {
+                    long slot = HashTableSegment.slot(segment, slotIndex);
                     if (slot != 0) {
                         save(HashTableSegment.entry(slot));
                     }
                 }
-                HashTableSegment.setMark(segment, place, mark);
+                HashTableSegment.setMark(segment, listenerSlot, mark);
             } else if (entry != 0) {
                 save(entry);
             }
         }
 
         /**
-         * The shard's whole content, of this size in bytes, was detached. Changes of the shard no longer affect this
-         * image. If the size is within the limit, the old content is kept until the image has read it.
+         * Called when the database's whole content, of this size in bytes, was detached. Later changes no longer affect
+         * this cursor. If the size is within the limit, the old content is kept until the image has read it.
          */
         @Override
-        public void retire(LazyFreedKeySpace old, long bytes) {
-            placed = false;
-            if (walked || overrun) {
+        public void onDetached(LazyFreedKeySpace old, long bytes) {
+            isRegistered = false;
+            if (scanFinished || overrun) {
                 return;
             }
             if (savedBytes + bytes > savedBytesMax) {
-                overrun();
+                cancelAsOverrun();
                 return;
             }
             old.retain();
-            retired = old;
+            detached = old;
             table = old.table;
         }
 
         private boolean isRead(long segment) {
             return Long.compareUnsigned(HashTableSegment.start(segment), position) < 0
-                    || HashTableSegment.mark(segment, place) == mark;
+                    || HashTableSegment.mark(segment, listenerSlot) == mark;
         }
 
-        /** Adds to the slice; returns whether all keys are read. */
+        /** Adds the next keys to the slice. Returns whether all keys are read. */
         boolean read() {
             int entries = 0;
             int segments = 0;
-            while (!walked && entries < SLICE_ENTRIES_MAX && segments < 4 && hasCapacity()) {
+            while (!scanFinished && entries < SLICE_ENTRIES_MAX && segments < 4 && hasCapacity()) {
                 long segment = table.segment(position);
-                if (HashTableSegment.mark(segment, place) == mark) {
-                    slotAt = HashTableSegment.SLOTS;
+                if (HashTableSegment.mark(segment, listenerSlot) == mark) {
+                    nextSlot = HashTableSegment.SLOTS;
                 }
-                while (slotAt < HashTableSegment.SLOTS && entries < SLICE_ENTRIES_MAX && hasCapacity()) {
-                    long slot = HashTableSegment.slot(segment, slotAt++);
-                    if (slot != 0 && isPart(HashTableSegment.entry(slot))) {
+                while (nextSlot < HashTableSegment.SLOTS && entries < SLICE_ENTRIES_MAX && hasCapacity()) {
+                    long slot = HashTableSegment.slot(segment, nextSlot++);
+                    if (slot != 0 && isInImage(HashTableSegment.entry(slot))) {
                         add(slice, HashTableSegment.entry(slot));
                         entries++;
                     }
                 }
-                if (slotAt == HashTableSegment.SLOTS) {
-                    slotAt = 0;
+                if (nextSlot == HashTableSegment.SLOTS) {
+                    nextSlot = 0;
                     segments++;
                     position = HashTableSegment.end(segment);
-                    walked = position == 0;
+                    scanFinished = position == 0;
                 }
             }
-            return walked;
+            return scanFinished;
         }
 
         private void save(long entry) {
-            if (isPart(entry) && KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
+            if (isInImage(entry) && KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
                 trees.add(keys.pages, entry, database);
                 if (savedBytes + trees.bytes() > savedBytesMax) {
-                    overrun();
+                    cancelAsOverrun();
                 }
-            } else if (isPart(entry)) {
+            } else if (isInImage(entry)) {
                 ShardImageBuffer items = bufferFor(itemBytes(entry));
                 if (items != null) {
                     add(items, entry);
@@ -400,26 +405,26 @@ final class CopyOnWriteShardImage implements ShardImage, CopyOnWriteUnitRegistry
             int keyLength = KeyValueEntry.keyLength(entry);
             boolean large = KeyValueEntry.isLarge(entry);
             int bytes = keyLength + (large ? 0 : KeyValueEntry.valueLength(entry));
-            long at = items.begin(
+            long address = items.begin(
                     KeyValueEntry.version(entry), type, flags(entry), keyLength, 0, KeyValueEntry.deadline(entry), 0);
             items.database(database);
-            RawMemory.copy(KeyValueEntry.key(entry), at, bytes);
+            RawMemory.copy(KeyValueEntry.key(entry), address, bytes);
             if (large) {
-                items.endWithLarge(at + bytes, keys.largeValues, KeyValueEntry.pieces(entry));
+                items.endWithLarge(address + bytes, keys.largeValues, KeyValueEntry.pieces(entry));
             } else if (type == OperationType.PACKED_ITEM) {
-                RawMemory.putByte(at + bytes, (byte) KeyValueEntry.form(entry));
-                items.end(at + bytes + 1);
+                RawMemory.putByte(address + bytes, (byte) KeyValueEntry.encodingFlags(entry));
+                items.end(address + bytes + 1);
             } else {
-                items.end(at + bytes);
+                items.end(address + bytes);
             }
         }
 
         void close() {
-            if (placed) {
-                keys.images.remove(place);
+            if (isRegistered) {
+                keys.images.remove(listenerSlot);
             }
-            if (retired != null) {
-                retired.release();
+            if (detached != null) {
+                detached.release();
             }
         }
     }

@@ -12,16 +12,17 @@ import io.synap.protocol.HashSlots;
 /**
  * Prefetches the memory that the next operations will read into the CPU caches. Confined to one thread.
  *
- * <p>A lookup waits for memory two or three times: for the slot, for the entry, for the end of the value. This takes
- * most of an operation's time. The reads of different keys do not depend on each other, so several keys are loaded at
- * the same time. It changes nothing and guarantees nothing.
+ * <p>A lookup has two or three cache misses: the slot, the entry and the end of the value. They take most of an
+ * operation's time. The reads of different keys are independent, so several keys are loaded in parallel. Prefetching is
+ * best effort, and changes no data.
  *
- * <p>Keys are loaded without locks, because a pipeline would hold up to half of the shards at once. So what is read can be outdated, or
- * freed and reused. An address is followed only if {@link MappedChunkSet} contains it, and only within its page. The trees of large
- * collections are searched under their shards' locks; a shard whose lock is taken is skipped.
+ * <p>Keys are loaded without locks, because a pipeline would otherwise lock up to half of the shards at once. The
+ * memory that is read can therefore be stale, or freed and reused. An address is followed only if
+ * {@link MappedChunkSet} contains it, and only within its page. The trees of large collections are searched under their
+ * shards' locks; a shard whose lock is taken is skipped.
  *
- * <p>Source of the idea: Chen, Ailamaki, Gibbons, Mowry, "Improving hash join performance through
- * prefetching", 2004 (group prefetching).
+ * <p>The technique is group prefetching: Chen, Ailamaki, Gibbons, Mowry, "Improving hash join performance through
+ * prefetching", 2004.
  */
 public final class CpuCachePrefetcher {
     /** The maximum number of keys loaded together: more than the reads that a core can have in progress. */
@@ -47,7 +48,7 @@ public final class CpuCachePrefetcher {
 
     private int count;
 
-    // The members, each with the index of its key.
+    // The collection members to prefetch, each with the index of its key.
     private final long[] members = new long[KEYS_MAX];
     private final int[] memberLengths = new int[KEYS_MAX];
     private final int[] memberKeys = new int[KEYS_MAX];
@@ -68,7 +69,10 @@ public final class CpuCachePrefetcher {
         }
     }
 
-    /** Adds a field or member of the last key; at most one for each {@link #add}. Its memory must stay until {@link #load}. */
+    /**
+     * Adds a field or member of the last key; at most one for each {@link #add}. Its memory must stay valid until
+     * {@link #load}.
+     */
     public void addMember(long member, int length) {
         members[memberCount] = member;
         memberLengths[memberCount] = length;
@@ -80,11 +84,11 @@ public final class CpuCachePrefetcher {
         if (count != 1 || memberCount < 2) {
             return count > 1;
         }
-        long locked = tryLock(1L << shards[0]);
+        long lockedShards = tryLock(1L << shards[0]);
         try {
-            return BTreePrefetcher.accepts(lockedEntry(0, locked, database));
+            return BTreePrefetcher.accepts(lockedEntry(0, lockedShards, database));
         } finally {
-            unlock(locked);
+            unlock(lockedShards);
         }
     }
 
@@ -96,60 +100,63 @@ public final class CpuCachePrefetcher {
 
     /** Loads the memory of the added keys and members, and removes them. */
     public void load(int database) {
-        long locked = tryLock(loadKeys(database));
+        long lockedShards = tryLock(loadKeys(database));
         try {
-            for (int i = 0; locked != 0 && i < memberCount; i++) {
-                trees.add(lockedEntry(memberKeys[i], locked, database), members[i], memberLengths[i]);
+            for (int i = 0; lockedShards != 0 && i < memberCount; i++) {
+                trees.add(lockedEntry(memberKeys[i], lockedShards, database), members[i], memberLengths[i]);
             }
             trees.load();
         } finally {
-            unlock(locked);
+            unlock(lockedShards);
             clear();
         }
     }
 
-    /** Returns the shards in which a member probably belongs to a tree; bit i is shard i. */
+    /** Prefetches the keys. Returns a bit mask of the shards in which a member probably belongs to a B-tree. */
     private long loadKeys(int database) {
         mapped.enter(stripe);
         try {
             loadSlots(database);
             loadEntries();
             loadValues();
-            long withTrees = 0;
+            long shardsWithTrees = 0;
             for (int i = 0; i < memberCount; i++) {
                 long entry = entries[memberKeys[i]];
                 if (BTreePrefetcher.hasTrees(entry)) {
-                    withTrees |= 1L << shards[memberKeys[i]];
+                    shardsWithTrees |= 1L << shards[memberKeys[i]];
                 }
             }
-            return withTrees;
+            return shardsWithTrees;
         } finally {
             mapped.exit(stripe);
         }
     }
 
-    private long tryLock(long wanted) {
-        long locked = 0;
-        for (long rest = wanted; rest != 0; rest &= rest - 1) {
-            if (engine.shard(Long.numberOfTrailingZeros(rest)).locking().tryLock()) {
-                locked |= Long.lowestOneBit(rest);
+    private long tryLock(long shardMask) {
+        long lockedShards = 0;
+        for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
+            if (engine.shard(Long.numberOfTrailingZeros(remaining)).locking().tryLock()) {
+                lockedShards |= Long.lowestOneBit(remaining);
             }
         }
-        return locked;
+        return lockedShards;
     }
 
-    private void unlock(long locked) {
-        for (long rest = locked; rest != 0; rest &= rest - 1) {
-            engine.shard(Long.numberOfTrailingZeros(rest)).unlock();
+    private void unlock(long lockedShards) {
+        for (long remaining = lockedShards; remaining != 0; remaining &= remaining - 1) {
+            engine.shard(Long.numberOfTrailingZeros(remaining)).unlock();
         }
     }
 
-    /** Probably the entry of a key, else another one of its shard; 0 if there is none or the shard is not locked. */
-    private long lockedEntry(int key, long locked, int database) {
-        ShardDatabase present = (locked & (1L << shards[key])) == 0
+    /**
+     * Returns the entry that matches a key's hash tag, which may belong to another key; 0 if there is none or the shard
+     * is not locked.
+     */
+    private long lockedEntry(int key, long lockedShards, int database) {
+        ShardDatabase shardDatabase = (lockedShards & (1L << shards[key])) == 0
                 ? null
                 : engine.shard(shards[key]).databases().find(database);
-        return present == null ? 0 : HashTableSegment.findTag(present.keys.table.segment(hashes[key]), hashes[key]);
+        return shardDatabase == null ? 0 : HashTableSegment.findTag(shardDatabase.keys.table.segment(hashes[key]), hashes[key]);
     }
 
     private long ifMapped(long address) {
@@ -159,8 +166,8 @@ public final class CpuCachePrefetcher {
     /** Loads the slots where the searches start. */
     private void loadSlots(int database) {
         for (int i = 0; i < count; i++) {
-            ShardDatabase present = engine.shard(shards[i]).databases().find(database);
-            segments[i] = present == null ? 0 : ifMapped(present.keys.table.segmentRacy(hashes[i]));
+            ShardDatabase shardDatabase = engine.shard(shards[i]).databases().find(database);
+            segments[i] = shardDatabase == null ? 0 : ifMapped(shardDatabase.keys.table.segmentRacy(hashes[i]));
             if (segments[i] != 0) {
                 lines.add(HashTableSegment.homeAddress(segments[i], hashes[i]));
             }
@@ -168,7 +175,7 @@ public final class CpuCachePrefetcher {
         lines.load();
     }
 
-    /** Loads the first two lines of each entry, which are all of a small one. */
+    /** Loads the first two cache lines of each entry, which cover a small entry completely. */
     private void loadEntries() {
         for (int i = 0; i < count; i++) {
             long entry = segments[i] == 0 ? 0 : ifMapped(HashTableSegment.findTag(segments[i], hashes[i]));
@@ -193,8 +200,8 @@ public final class CpuCachePrefetcher {
             long end = Math.min(
                     KeyValueEntry.value(entry) + KeyValueEntry.valueLength(entry),
                     Math.min(first + ENTRY_LINES_MAX * LINE_BYTES, entry | (PagePool.PAGE_BYTES - 1)));
-            for (long at = first + 2 * LINE_BYTES; at < end; at += LINE_BYTES) {
-                lines.add(at);
+            for (long lineAddress = first + 2 * LINE_BYTES; lineAddress < end; lineAddress += LINE_BYTES) {
+                lines.add(lineAddress);
             }
         }
         lines.load();

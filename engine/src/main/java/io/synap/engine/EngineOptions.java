@@ -5,13 +5,13 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
 
 /**
- * The options of an {@link StorageEngine}.
+ * The options of a {@link StorageEngine}.
  *
  * @param hashSeed a number that attackers cannot guess; the state does not depend on it
  * @param valueBytesMax the longest value that an operation may create; replay accepts longer values that were accepted
- * before
+ *     before
  */
-public record EngineOptions(long hashSeed, LruLfuMode accessTracking, int valueBytesMax) {
+public record EngineOptions(long hashSeed, LruLfuMode lfuMode, int valueBytesMax) {
     /** No overshoot creates a value or message that is larger than the settings of a server can allow. */
     private static final int OVERSHOOT_BYTES_LIMIT = 64 << 20;
 

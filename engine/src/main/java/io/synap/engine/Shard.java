@@ -32,18 +32,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of 64 parts of the state, with a separate order of changes. Confined to its lock, except for the lock's methods,
- * {@link #index} and the counts.
+ * One of the 64 partitions of the data: the unit of ordering, locking and snapshots. It holds 16 databases of keys, and
+ * a {@link DataTypeStore} each for queues, rooms, topics, idempotency sessions and system records.
  *
- * <p>Threads hold the lock for about a microsecond per request, and nothing may block meanwhile. Only the server's units hold the
- * locks of several shards, or hold them for longer.
+ * <p>A shard is a deterministic state machine. The caller takes the lock, and passes an encoded operation and a time to
+ * {@link #apply}. An operation that changes the state gets the next sequence, and the caller logs it; any other
+ * operation leaves the state unchanged. The shard's time does not move backwards while it holds data, and expiry is an
+ * operation too, so {@link #replay} of the same log gives the same state on every replica. A logged operation that does
+ * not apply means that the data is corrupt.
  *
- * <p>The methods for keys and rooms use the database that it has {@linkplain #selectDatabase selected}; an operation has its own.
- * An entry is identified by its address; {@link KeyValueEntry} says how long that is valid.
+ * <p>No thread owns a shard. It is confined to its lock, except for the locking methods, {@link #index} and the
+ * counters. Threads hold the lock for about a microsecond per request, and must not block meanwhile. Only the server's
+ * shard transactions hold the locks of several shards, or hold them for longer.
+ *
+ * <p>The methods for keys and rooms use the {@linkplain #selectDatabase selected} database; an operation selects its
+ * own. An entry is identified by its native address; {@link KeyValueEntry} says how long that is valid.
  */
 public final class Shard implements CollectionCursor.Owner {
-    /** Is notified, under the shard's lock, when something can be read or received that could not be before. */
-    public interface Readiness {
+    /** A listener that is called, under the shard's lock, when new data can be read or received. */
+    public interface ReadinessListener {
         void ready(int shard, DataTypeStore.Kind kind, byte[] name);
     }
 
@@ -56,48 +63,51 @@ public final class Shard implements CollectionCursor.Owner {
     private final ShardTopicStore topics;
     private final IdempotencySessionStore sessions;
     private final ShardSystemRecordStore records;
-    private final List<DataTypeStore> families;
-    final OperationOutcome replayed = new OperationOutcome();
-    private final ShardImageLoader restore;
-    final ShardMigrationState moves;
-    /** Counts the changes that open images cannot follow. */
-    long replacements;
+    private final List<DataTypeStore> stores;
+    final OperationOutcome replayOutcome = new OperationOutcome();
+    private final ShardImageLoader imageLoader;
+    final ShardMigrationState migration;
+    /** Counts the changes that copy-on-write cannot track. An open image fails when the count changes. */
+    long imageInvalidations;
 
-    /** Follows from the placement and the fence. Every command asks for it. */
+    /**
+     * Whether clients may use the shard. It caches the effect of the placement and the fence, because every command
+     * reads it.
+     */
     volatile boolean served = true;
 
-    private @Nullable Readiness readiness;
+    private @Nullable ReadinessListener readiness;
     private long sequence;
     final ShardDatabases databases;
     long time;
 
-    // The database that is shown.
-    int shown;
+    // The selected database.
+    int selectedDatabase;
     KeySpace keys;
-    KeyOperationExecutor writer;
+    KeyOperationExecutor keyExecutor;
 
     private boolean tracksAccess;
 
     Shard(int index, EngineOptions options, PagePool pool) {
-        this.tracksAccess = options.accessTracking() != LruLfuMode.NONE;
-        LruLfuClock accessClock = new LruLfuClock(options.accessTracking(), index * 2L + 1);
+        this.tracksAccess = options.lfuMode() != LruLfuMode.NONE;
+        LruLfuClock accessClock = new LruLfuClock(options.lfuMode(), index * 2L + 1);
         this.databases = new ShardDatabases(pool, options.hashSeed(), accessClock, this::ready);
         this.keys = databases.get(0).keys;
-        this.writer = databases.get(0).writer;
+        this.keyExecutor = databases.get(0).keyExecutor;
         this.index = index;
         this.valueBytesMax = options.valueBytesMax();
-        DataTypeStore.Parts parts = new DataTypeStore.Parts(pool, options.hashSeed(), units, this::ready);
+        DataTypeStore.ShardResources parts = new DataTypeStore.ShardResources(pool, options.hashSeed(), units, this::ready);
         this.queues = new ShardQueueStore(parts);
         this.streams = new ShardStreamStore(parts, this::time);
         this.topics = new ShardTopicStore(parts);
         this.sessions = new IdempotencySessionStore(parts);
         this.records = new ShardSystemRecordStore(parts);
-        this.families = List.of(queues, streams, topics, sessions, records);
-        this.moves = new ShardMigrationState(this, pool, units);
-        this.restore = new ShardImageLoader(index, databases, this::family, moves);
+        this.stores = List.of(queues, streams, topics, sessions, records);
+        this.migration = new ShardMigrationState(this, pool, units);
+        this.imageLoader = new ShardImageLoader(index, databases, this::storeFor, migration);
     }
 
-    /** From 0 to 63. */
+    /** The shard's number, from 0 to 63. */
     public int index() {
         return index;
     }
@@ -117,35 +127,35 @@ public final class Shard implements CollectionCursor.Owner {
         return sessions;
     }
 
-    /** The data of the server itself. Confined to the lock, except its size. */
+    /** The system records, such as users. Confined to the lock, except its size. */
     public ShardSystemRecordStore records() {
         return records;
     }
 
-    /** Where the shard is served. From any thread. */
+    /** The placement, which says which shard group serves this shard. Thread-safe. */
     public ShardPlacement placement() {
-        return moves.placement();
+        return migration.placement();
     }
 
-    /** Whether clients use the shard on this node. From any thread. */
+    /** Whether clients may use the shard on this node. Thread-safe. */
     public boolean isServed() {
         return served;
     }
 
-    /** The sequence of the last operation of a move; 0 if there was none. */
-    public long moveStep() {
-        return moves.step();
+    /** The sequence of the last migration operation; 0 if there was none. */
+    public long lastMigrationSequence() {
+        return migration.lastMigrationSequence();
     }
 
-    /** Takes the lock, see {@link ShardLock}, and shows database 0. */
+    /** Takes the {@link ShardLock}, and selects database 0. */
     public void lock() {
         lock.lock();
         selectDatabase(0);
     }
 
-    /** As {@link #lock}, see {@link ShardLock#visit}. */
-    public void visit() {
-        lock.visit();
+    /** Like {@link #lock}, but only for reading; see {@link ShardLock#lockForInspection}. */
+    public void lockForInspection() {
+        lock.lockForInspection();
         selectDatabase(0);
     }
 
@@ -159,29 +169,29 @@ public final class Shard implements CollectionCursor.Owner {
 
     /** Selects the database for the holder of the lock. */
     public void selectDatabase(int database) {
-        if (database != shown) {
-            use(database);
+        if (database != selectedDatabase) {
+            switchDatabase(database);
         }
     }
 
-    private void use(int database) {
-        shown = database;
+    private void switchDatabase(int database) {
+        selectedDatabase = database;
         keys = databases.get(database).keys;
-        writer = databases.get(database).writer;
+        keyExecutor = databases.get(database).keyExecutor;
         streams.selectDatabase(database);
     }
 
     public int selectedDatabase() {
-        return shown;
+        return selectedDatabase;
     }
 
     public ShardDatabases databases() {
         return databases;
     }
 
-    void trackAccess(LruLfuMode tracking) {
-        tracksAccess = tracking != LruLfuMode.NONE;
-        keys.accessClock.track(tracking);
+    void trackAccess(LruLfuMode mode) {
+        tracksAccess = mode != LruLfuMode.NONE;
+        keys.accessClock.setMode(mode);
     }
 
     /** The time of the last applied operation, milliseconds since 1970. */
@@ -192,7 +202,7 @@ public final class Shard implements CollectionCursor.Owner {
 
     /** The number of keys in all databases, including expired ones that are not removed yet. From any thread. */
     public long keyCount() {
-        return databases.sum(each -> each.keyCount.get());
+        return databases.sum(keySpace -> keySpace.keyCount.get());
     }
 
     /** The entry of a key, or 0 if it is absent or expired. Counts as an access. */
@@ -210,19 +220,20 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     /** Whether the key exists but is expired and not removed yet. */
-    public boolean isDue(long key, int keyLength, long atTime) {
-        return keys.isDue(key, keyLength, Math.max(atTime, time));
+    public boolean isExpired(long key, int keyLength, long atTime) {
+        return keys.isExpired(key, keyLength, Math.max(atTime, time));
     }
 
     /**
-     * The entry that the policy would evict: the best of about eight random ones; 0 if there is none. For VOLATILE_TTL
-     * it is exactly the one with the earliest deadline, which may be expired. Afterwards the shard shows its database.
+     * Returns the entry that the policy would evict: the best of about eight random entries; 0 if there is none. For
+     * VOLATILE_TTL it is exactly the entry with the earliest deadline, which may be expired. The entry's database is
+     * selected afterwards.
      *
-     * @param spared an entry that must not be evicted; 0 for none
+     * @param excludedEntry an entry that must not be evicted; 0 for none
      */
-    public long evictionCandidate(EvictionPolicy policy, long random, long spared, long atTime) {
-        selectDatabase(databases.toEvictFrom(policy, random, spared, atTime));
-        return scanner().evictionCandidate(policy, random, spared, atTime);
+    public long evictionCandidate(EvictionPolicy policy, long random, long excludedEntry, long atTime) {
+        selectDatabase(databases.databaseToEvictFrom(policy, random, excludedEntry, atTime));
+        return scanner().evictionCandidate(policy, random, excludedEntry, atTime);
     }
 
     /** The memory of the large collections. */
@@ -238,10 +249,10 @@ public final class Shard implements CollectionCursor.Owner {
 
     /** Scans and samples the keys. */
     public ShardKeyScanner scanner() {
-        return databases.get(shown).walk;
+        return databases.get(selectedDatabase).scanner;
     }
 
-    void onReady(Readiness listener) {
+    void onReady(ReadinessListener listener) {
         readiness = listener;
     }
 
@@ -252,11 +263,11 @@ public final class Shard implements CollectionCursor.Owner {
 
     /** The logical bytes of all data. From any thread. */
     public long usedBytes() {
-        return databases.sum(each -> each.usedBytes.get()) + familyBytes() + moves.usedBytes();
+        return databases.sum(keySpace -> keySpace.usedBytes.get()) + nonKeyBytes() + migration.usedBytes();
     }
 
     /** The logical bytes of everything except keys. From any thread. */
-    public long familyBytes() {
+    public long nonKeyBytes() {
         return queues.usedBytes()
                 + streams.usedBytes()
                 + topics.usedBytes()
@@ -264,43 +275,47 @@ public final class Shard implements CollectionCursor.Owner {
                 + records.usedBytes();
     }
 
-    /** The most logical bytes that an operation would add; 0 if it would be refused or changes nothing, negative if it frees more. */
+    /**
+     * An upper bound of the logical bytes that an operation would add; 0 if it would be refused or changes nothing,
+     * negative if it frees more than it adds.
+     */
     public long growth(long operation, long operationTime) {
         long now = Math.max(operationTime, time);
         byte type = EncodedOperation.type(operation);
         selectDatabase(EncodedOperation.database(operation));
-        return OperationType.isOfKeys(type)
-                ? writer.growth(operation, now, EngineOptions.valueLimit(operation, valueBytesMax))
-                : family(type).growth(operation, now);
+        return OperationType.isKeyOperation(type)
+                ? keyExecutor.growth(operation, now, EngineOptions.valueLimit(operation, valueBytesMax))
+                : storeFor(type).growth(operation, now);
     }
 
     /**
      * Executes an operation at a time, or at the shard's time if that is later. If the operation changes the state, it
-     * gets the next sequence. Otherwise the state stays exactly the same. Afterwards the shard shows the database of the operation.
+     * gets the next sequence. Otherwise the state stays exactly the same. The operation's database is selected
+     * afterwards.
      *
      * @param sink receives the old entry of an operation with RETURN_OLD, before it is removed and even if a condition
-     * then fails; the new entry of INCREMENT_FLOAT; and each key that ADVANCE removes, before it is removed. If the
-     * sink is full, ADVANCE stops. The sink has then received every key that was removed, so an ADVANCE with this count
-     * has the same effect on every copy
+     *     then fails; the new entry of INCREMENT_FLOAT; and each key that ADVANCE removes, before it is removed. If the
+     *     sink is full, ADVANCE stops. The sink has then received every key that was removed, so an ADVANCE with this
+     *     count has the same effect on every replica
      * @throws io.synap.engine.memory.OutOfOffHeapMemoryError if the operating system provides no memory; the state is
-     * undefined then, and the node must stop
+     *     undefined then, and the node must stop
      */
     public void apply(long operation, long operationTime, OperationOutcome outcome, OperationResultSink sink) {
         apply(operation, operationTime, EngineOptions.valueLimit(operation, valueBytesMax), outcome, sink);
     }
 
     private void apply(
-            long operation, long operationTime, int limit, OperationOutcome outcome, OperationResultSink sink) {
+            long operation, long operationTime, int valueLimit, OperationOutcome outcome, OperationResultSink sink) {
         selectDatabase(EncodedOperation.database(operation));
-        if (OperationType.isOfMoves(EncodedOperation.type(operation))) {
-            moves.execute(operation, operationTime, outcome);
+        if (OperationType.isMigrationType(EncodedOperation.type(operation))) {
+            migration.execute(operation, operationTime, outcome);
             return;
         }
         long now = Math.max(operationTime, time);
         if (EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
-            executeOnce(operation, now, limit, outcome, sink);
+            executeIdempotently(operation, now, valueLimit, outcome, sink);
         } else {
-            execute(operation, now, limit, outcome, sink);
+            execute(operation, now, valueLimit, outcome, sink);
         }
         if (outcome.applied()) {
             sequence++;
@@ -308,22 +323,25 @@ public final class Shard implements CollectionCursor.Owner {
         }
     }
 
-    /** The check for repeats is done here, in the order of the log, whichever thread appends to the log. */
-    private void executeOnce(long operation, long now, int limit, OperationOutcome outcome, OperationResultSink sink) {
+    /**
+     * Executes an operation unless its session has a cached result. Retries are deduplicated here, so that the check
+     * follows the order of the log, whichever thread appends.
+     */
+    private void executeIdempotently(long operation, long now, int valueLimit, OperationOutcome outcome, OperationResultSink sink) {
         outcome.clear();
-        if (sessions.answers(operation, outcome, sink)) {
+        if (sessions.replayOrReject(operation, outcome, sink)) {
             return;
         }
-        execute(operation, now, limit, outcome, sessions.recording(operation, sink));
+        execute(operation, now, valueLimit, outcome, sessions.recording(operation, sink));
         if (outcome.applied()) {
-            sessions.remember(operation, sequence + 1, now, outcome);
+            sessions.cacheResult(operation, sequence + 1, now, outcome);
         }
     }
 
-    private void execute(long operation, long now, int limit, OperationOutcome outcome, OperationResultSink sink) {
+    private void execute(long operation, long now, int valueLimit, OperationOutcome outcome, OperationResultSink sink) {
         byte type = EncodedOperation.type(operation);
-        if (OperationType.isOfKeys(type)) {
-            writer.execute(operation, sequence + 1, now, limit, outcome, sink);
+        if (OperationType.isKeyOperation(type)) {
+            keyExecutor.execute(operation, sequence + 1, now, valueLimit, outcome, sink);
         } else {
             outcome.clear();
             if (type == OperationType.ADVANCE) {
@@ -331,53 +349,57 @@ public final class Shard implements CollectionCursor.Owner {
             } else if (type == OperationType.SKIP) {
                 skip(outcome);
             } else if (type == OperationType.SWAP_DATABASES) {
-                databases.swap(shown, (int) EncodedOperation.argument(operation));
+                databases.swap(selectedDatabase, (int) EncodedOperation.argument(operation));
                 streams.swap(operation);
-                use(shown);
+                switchDatabase(selectedDatabase);
                 ready(DataTypeStore.Kind.DATABASES, new byte[0]);
-                outcome.applied(0);
+                outcome.markApplied(0);
             } else {
-                family(type).execute(operation, sequence + 1, now, outcome, sink);
+                storeFor(type).execute(operation, sequence + 1, now, outcome, sink);
             }
         }
     }
 
-    private void advance(long most, long now, OperationOutcome outcome, OperationResultSink sink) {
-        long done = writer.advance(most, sequence + 1, now, sink);
-        // If the sink is full, keys may be left that are due. Nothing else may be removed before them.
-        boolean complete = !sink.isFull();
-        for (DataTypeStore family : families) {
-            if (complete && done < most && family.nextDeadline() <= now) {
-                done += family.advance(most - done, sequence + 1, now);
+    /** Expires the keys and fires the timers that are due, up to a maximum count. */
+    private void advance(long countMax, long now, OperationOutcome outcome, OperationResultSink sink) {
+        long processed = keyExecutor.advance(countMax, sequence + 1, now, sink);
+        // If the sink is full, expired keys may remain. No other timer may be processed before them.
+        boolean keysDrained = !sink.isFull();
+        for (DataTypeStore store : stores) {
+            if (keysDrained && processed < countMax && store.nextDeadline() <= now) {
+                processed += store.advance(countMax - processed, sequence + 1, now);
             }
         }
-        if (done > 0) {
-            outcome.applied(0);
-            outcome.number(done);
+        if (processed > 0) {
+            outcome.markApplied(0);
+            outcome.setNumber(processed);
         }
     }
 
-    /** Versions of keys, epochs of rooms and other numbers taken from the sequence skip together with it. */
+    /**
+     * Advances the sequence to a new epoch. Key versions, room epochs and other numbers derived from the sequence jump
+     * with it.
+     */
     private void skip(OperationOutcome outcome) {
-        families.forEach(DataTypeStore::skip);
+        stores.forEach(DataTypeStore::skip);
         sequence += EpochSequenceNumbers.SKIPPED - 1;
-        outcome.applied(0);
+        outcome.markApplied(0);
     }
 
-    private DataTypeStore family(byte type) {
-        if (OperationType.isOfQueues(type)) {
+    private DataTypeStore storeFor(byte type) {
+        if (OperationType.isQueueType(type)) {
             return queues;
         }
-        if (OperationType.isOfStreams(type)) {
+        if (OperationType.isStreamType(type)) {
             return streams;
         }
-        if (OperationType.isOfTopics(type)) {
+        if (OperationType.isTopicType(type)) {
             return topics;
         }
         if (type == OperationType.SESSION_ITEM || type == OperationType.REMEMBER) {
             return sessions;
         }
-        if (OperationType.isOfRecords(type)) {
+        if (OperationType.isSystemRecordType(type)) {
             return records;
         }
         throw new IllegalArgumentException("unknown operation type " + type);
@@ -389,40 +411,41 @@ public final class Shard implements CollectionCursor.Owner {
     }
 
     void ready(DataTypeStore.Kind kind, byte[] name) {
-        Readiness listener = readiness;
+        ReadinessListener listener = readiness;
         if (listener != null) {
             listener.ready(index, kind, name);
         }
     }
 
-    /** When something is due next; Long.MAX_VALUE if nothing is. */
+    /** The earliest deadline of any key or timer; Long.MAX_VALUE if there is none. */
     public long nextDeadline() {
-        long next = databases.nextDeadline(databases.dueFirst());
-        for (DataTypeStore family : families) {
-            next = Math.min(next, family.nextDeadline());
+        long next = databases.nextDeadline(databases.earliestDueDatabase());
+        for (DataTypeStore store : stores) {
+            next = Math.min(next, store.nextDeadline());
         }
         return next;
     }
 
     /**
-     * A 64-bit digest of the whole state: entries with key, value, deadline and version, and the other families. Two
-     * shards with the same state have the same digest, even with different hash seeds. For tests and checks.
+     * A 64-bit digest of the whole state: entries with key, value, deadline and version, and all other data types. Two
+     * shards with the same state have the same digest, even with different hash seeds. Used by tests and consistency
+     * checks.
      */
     public long digest() {
         return digest(ShardDigestRange.ALL);
     }
 
-    /** As {@link #digest()}, for a part of the state. */
-    public long digest(ShardDigestRange sample) {
-        long digest = databases.digest(sample);
-        for (DataTypeStore family : families) {
-            digest = KeyHash.mix(digest, family.digest(sample));
+    /** Like {@link #digest()}, but covers only a range of the state. */
+    public long digest(ShardDigestRange range) {
+        long digest = databases.digest(range);
+        for (DataTypeStore store : stores) {
+            digest = KeyHash.mix(digest, store.digest(range));
         }
-        return moves.digest(digest, sample);
+        return migration.digest(digest, range);
     }
 
-    /** A part that is so small that nobody notices how long its digest takes. */
-    public ShardDigestRange sample(long round) {
+    /** Chooses a range that is small enough to digest without a noticeable pause. */
+    public ShardDigestRange sampleRange(long round) {
         return ShardDigestRange.of(keys.table.seed(), keyCount(), usedBytes(), round);
     }
 
@@ -432,26 +455,26 @@ public final class Shard implements CollectionCursor.Owner {
      */
     public boolean reclaimMemory() {
         boolean more = databases.reclaimMemory();
-        more |= moves.reclaimMemory();
-        for (DataTypeStore family : families) {
-            more |= family.reclaimMemory();
+        more |= migration.reclaimMemory();
+        for (DataTypeStore store : stores) {
+            more |= store.reclaimMemory();
         }
         return more;
     }
 
     /** Removes everything, including sequence and time, so that another state can be restored. */
     public void reset() {
-        moves.forget();
+        migration.resetToInitial();
         records.reset();
         clear();
         continueAt(0, 0);
     }
 
-    /** Removes the data of clients. Open images fail. */
+    /** Removes all data except the system records. Open images fail. */
     void clear() {
-        replacements++;
+        imageInvalidations++;
         databases.clear();
-        families.stream().filter(each -> each != records).forEach(DataTypeStore::reset);
+        stores.stream().filter(store -> store != records).forEach(DataTypeStore::reset);
         units.clear();
         records.registerUnits();
     }
@@ -461,7 +484,10 @@ public final class Shard implements CollectionCursor.Owner {
         time = nextTime;
     }
 
-    /** As {@link #apply}, for an operation that was applied by another copy of this shard. */
+    /**
+     * Like {@link #apply}, for a logged operation. Throws an IllegalStateException if it is out of sequence or changes
+     * nothing.
+     */
     public void replay(
             long expectedSequence,
             long operationTime,
@@ -485,13 +511,18 @@ public final class Shard implements CollectionCursor.Owner {
         return new CopyOnWriteShardImage(this, databases, units, savedBytesMax);
     }
 
-    /** @param moved whether the image is from another group, whose own data is left out */
-    void restoreItems(long address, long length, boolean moved) {
-        restore.items(address, length, time, moved);
+    /**
+     * Restores items of an image.
+     *
+     * @param isMigration whether the image comes from another shard group, whose system records and placement are
+     *     skipped
+     */
+    void restoreItems(long address, long length, boolean isMigration) {
+        imageLoader.loadItems(address, length, time, isMigration);
     }
 
     void restoreEnd(long restoredSequence, long restoredTime) {
-        families.forEach(DataTypeStore::restoreEnd);
+        stores.forEach(DataTypeStore::restoreEnd);
         continueAt(restoredSequence, restoredTime);
     }
 }

@@ -8,12 +8,12 @@ import io.synap.engine.kv.ShardKeyScanner;
 /** The keys of one database in a shard. Confined to the shard's lock, except the counters of the keys. */
 final class ShardDatabase {
     final KeySpace keys;
-    final KeyOperationExecutor writer;
-    final ShardKeyScanner walk;
+    final KeyOperationExecutor keyExecutor;
+    final ShardKeyScanner scanner;
 
-    ShardDatabase(KeySpace keys, DataTypeStore.Readiness readiness) {
+    ShardDatabase(KeySpace keys, DataTypeStore.ReadinessListener readiness) {
         this.keys = keys;
-        this.writer = new KeyOperationExecutor(keys, readiness);
-        this.walk = new ShardKeyScanner(keys);
+        this.keyExecutor = new KeyOperationExecutor(keys, readiness);
+        this.scanner = new ShardKeyScanner(keys);
     }
 }

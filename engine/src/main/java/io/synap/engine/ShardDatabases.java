@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys of a shard, by database. Confined to the shard's lock, except the counts.
  *
- * <p>A database is made at its first use. That is no change of the state: an empty database equals one that does not exist.
+ * <p>A database is created lazily. That does not change the state: an empty database equals one that does not exist.
  */
 public final class ShardDatabases {
     final LruLfuClock accessClock;
     private final PagePool pool;
     private final long hashSeed;
-    private final DataTypeStore.Readiness readiness;
-    /** By number, up to the highest one that is made. It is replaced as a whole. */
-    private volatile @Nullable ShardDatabase[] made = new ShardDatabase[0];
+    private final DataTypeStore.ReadinessListener readiness;
+    /** The databases by number, up to the highest that was created. The array is copied on write. */
+    private volatile @Nullable ShardDatabase[] databases = new ShardDatabase[0];
 
-    ShardDatabases(PagePool pool, long hashSeed, LruLfuClock accessClock, DataTypeStore.Readiness readiness) {
+    ShardDatabases(PagePool pool, long hashSeed, LruLfuClock accessClock, DataTypeStore.ReadinessListener readiness) {
         this.readiness = readiness;
         this.pool = pool;
         this.hashSeed = hashSeed;
@@ -35,14 +35,14 @@ public final class ShardDatabases {
     }
 
     ShardDatabase get(int number) {
-        ShardDatabase present = find(number);
-        if (present == null) {
-            present = new ShardDatabase(new KeySpace(pool, hashSeed, accessClock), readiness);
-            @Nullable ShardDatabase[] next = Arrays.copyOf(made, Math.max(made.length, number + 1));
-            next[number] = present;
-            made = next;
+        ShardDatabase database = find(number);
+        if (database == null) {
+            database = new ShardDatabase(new KeySpace(pool, hashSeed, accessClock), readiness);
+            @Nullable ShardDatabase[] next = Arrays.copyOf(databases, Math.max(databases.length, number + 1));
+            next[number] = database;
+            databases = next;
         }
-        return present;
+        return database;
     }
 
     /** Starts a collection for a key of a database. */
@@ -51,17 +51,17 @@ public final class ShardDatabases {
     }
 
     void swap(int one, int other) {
-        @Nullable ShardDatabase[] next = Arrays.copyOf(made, Math.max(made.length, Math.max(one, other) + 1));
+        @Nullable ShardDatabase[] next = Arrays.copyOf(databases, Math.max(databases.length, Math.max(one, other) + 1));
         next[one] = find(other);
         next[other] = find(one);
-        made = next;
+        databases = next;
     }
 
-    /** Null if it was never used. */
+    /** Returns a database; null if it was never used. */
     @Nullable
     ShardDatabase find(int number) {
-        @Nullable ShardDatabase[] all = made;
-        return number < all.length ? all[number] : null;
+        @Nullable ShardDatabase[] snapshot = databases;
+        return number < snapshot.length ? snapshot[number] : null;
     }
 
     /** The number of keys in a database, including expired ones that are not removed yet. */
@@ -76,7 +76,7 @@ public final class ShardDatabases {
         return database == null ? 0 : database.keys.deadlines.countBelow(now + 1);
     }
 
-    /** As {@link #keyCount}, without those of {@link #expiredKeyCount}. Needs the shard's lock. */
+    /** The number of unexpired keys in a database. Needs the shard's lock. */
     public long liveKeyCount(int number, long now) {
         return keyCount(number) - expiredKeyCount(number, now);
     }
@@ -89,7 +89,7 @@ public final class ShardDatabases {
 
     /** The number of keys with a deadline. From any thread. */
     public long expiringKeyCount() {
-        return sum(each -> each.expiringKeyCount.get());
+        return sum(keySpace -> keySpace.expiringKeyCount.get());
     }
 
     /** The logical bytes of the keys that the policy may evict. From any thread. */
@@ -97,21 +97,21 @@ public final class ShardDatabases {
         if (policy == EvictionPolicy.NOEVICTION) {
             return 0;
         }
-        return policy.isVolatile() ? sum(each -> each.expiringBytes.get()) : sum(each -> each.usedBytes.get());
+        return policy.isVolatile() ? sum(keySpace -> keySpace.expiringBytes.get()) : sum(keySpace -> keySpace.usedBytes.get());
     }
 
     long sum(ToLongFunction<KeySpace> count) {
         long sum = 0;
-        for (ShardDatabase database : made) {
+        for (ShardDatabase database : databases) {
             sum += database == null ? 0 : count.applyAsLong(database.keys);
         }
         return sum;
     }
 
-    /** The database in which something expires first; the lowest one if several do. */
-    public int dueFirst() {
+    /** The number of the database with the earliest deadline; the lowest number wins a tie. */
+    public int earliestDueDatabase() {
         int first = 0;
-        for (int number = 1; number < made.length; number++) {
+        for (int number = 1; number < databases.length; number++) {
             first = nextDeadline(number) < nextDeadline(first) ? number : first;
         }
         return first;
@@ -123,31 +123,31 @@ public final class ShardDatabases {
     }
 
     /** The database with the best candidate for eviction, see {@link Shard#evictionCandidate}. */
-    int toEvictFrom(EvictionPolicy policy, long random, long spared, long time) {
+    int databaseToEvictFrom(EvictionPolicy policy, long random, long excludedEntry, long time) {
         int best = 0;
-        long highest = Long.MIN_VALUE;
-        for (int number = 0; made.length > 1 && number < made.length; number++) {
-            long entry = keyCount(number) == 0 ? 0 : get(number).walk.evictionCandidate(policy, random, spared, time);
+        long highestRank = Long.MIN_VALUE;
+        for (int number = 0; databases.length > 1 && number < databases.length; number++) {
+            long entry = keyCount(number) == 0 ? 0 : get(number).scanner.evictionCandidate(policy, random, excludedEntry, time);
             if (entry != 0) {
                 long rank = policy == EvictionPolicy.VOLATILE_TTL
                         ? -KeyValueEntry.deadline(entry)
                         : accessClock.coldness(entry, time);
-                // Databases take turns among equally good candidates.
-                if (rank > highest || (rank == highest && (random >>> number & 1) != 0)) {
+                // Break ties between databases randomly.
+                if (rank > highestRank || (rank == highestRank && (random >>> number & 1) != 0)) {
                     best = number;
-                    highest = rank;
+                    highestRank = rank;
                 }
             }
         }
         return best;
     }
 
-    long digest(ShardDigestRange sample) {
-        long digest = get(0).keys.digest(sample);
-        for (int number = 1; number < made.length; number++) {
+    long digest(ShardDigestRange range) {
+        long digest = get(0).keys.digest(range);
+        for (int number = 1; number < databases.length; number++) {
             if (keyCount(number) > 0) {
                 digest = KeyHash.mix(
-                        KeyHash.mix(digest, number), get(number).keys.digest(sample));
+                        KeyHash.mix(digest, number), get(number).keys.digest(range));
             }
         }
         return digest;
@@ -158,7 +158,7 @@ public final class ShardDatabases {
     }
 
     void clear() {
-        for (ShardDatabase database : made) {
+        for (ShardDatabase database : databases) {
             if (database != null) {
                 database.keys.clear();
             }

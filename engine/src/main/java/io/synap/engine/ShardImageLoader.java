@@ -13,9 +13,9 @@ import io.synap.protocol.operation.OperationType;
 
 /** Puts the items of an image into an empty shard. Confined to the shard's lock. */
 final class ShardImageLoader {
-    /** The family that restores items of a type. */
+    /** Finds the store that restores the items of a type. */
     @FunctionalInterface
-    interface Families {
+    interface StoreLookup {
         DataTypeStore apply(byte type);
     }
 
@@ -23,27 +23,29 @@ final class ShardImageLoader {
 
     private final int index;
     private final ShardDatabases databases;
-    private final Families families;
-    private final ShardMigrationState moves;
-    private final ValuePatch restored = new ValuePatch();
+    private final StoreLookup stores;
+    private final ShardMigrationState migration;
+    private final ValuePatch valuePatch = new ValuePatch();
 
-    ShardImageLoader(int index, ShardDatabases databases, Families families, ShardMigrationState moves) {
-        this.moves = moves;
+    ShardImageLoader(int index, ShardDatabases databases, StoreLookup stores, ShardMigrationState migration) {
+        this.migration = migration;
         this.index = index;
         this.databases = databases;
-        this.families = families;
+        this.stores = stores;
     }
 
     /**
-     * Adds complete items; the time is that of the shard.
+     * Loads complete items.
      *
-     * @param moved whether they are from another group, whose records and placement stay there
+     * @param time the shard's time
+     * @param isMigration whether the items come from another shard group, whose system records and placement are
+     *     skipped
      */
-    void items(long address, long length, long time, boolean moved) {
-        long at = address;
+    void loadItems(long address, long length, long time, boolean isMigration) {
+        long cursor = address;
         long end = address + length;
-        while (at < end) {
-            long operation = at + VERSION_BYTES;
+        while (cursor < end) {
+            long operation = cursor + VERSION_BYTES;
             check(end - operation >= EncodedOperation.HEADER_BYTES, "an item is truncated");
             int flags = EncodedOperation.flags(operation);
             int valueLength = EncodedOperation.valueLength(operation);
@@ -54,20 +56,20 @@ final class ShardImageLoader {
             byte type = EncodedOperation.type(operation);
             if (type == OperationType.SET || type == OperationType.PACKED_ITEM || type == OperationType.TREE_ITEM) {
                 check((flags & ~OperationFlags.HAS_DEADLINE) == 0, "an item is not a plain SET");
-                key(RawMemory.getLong(at), operation, time);
-            } else if (OperationType.isOfMoves(type)) {
+                loadKey(RawMemory.getLong(cursor), operation, time);
+            } else if (OperationType.isMigrationType(type)) {
                 check(OperationType.isImageItem(type), "an item has the unknown type " + type);
-                if (!moved) {
-                    moves.restore(operation);
+                if (!isMigration) {
+                    migration.restore(operation);
                 }
-            } else if (!moved || !OperationType.isOfRecords(type)) {
-                other(operation, (int) bytes);
+            } else if (!isMigration || !OperationType.isSystemRecordType(type)) {
+                loadNonKeyItem(operation, (int) bytes);
             }
-            at = operation + bytes;
+            cursor = operation + bytes;
         }
     }
 
-    private void key(long version, long operation, long time) {
+    private void loadKey(long version, long operation, long time) {
         long key = EncodedOperation.key(operation);
         int keyLength = EncodedOperation.keyLength(operation);
         long deadline = EncodedOperation.deadline(operation);
@@ -80,9 +82,9 @@ final class ShardImageLoader {
         long slot = keys.table.slotOf(hash, key, keyLength);
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.TREE_ITEM) {
-            boolean first = (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
+            boolean isFirstPart = (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) != 0;
             check(
-                    first ? slot == 0 : slot != 0 && KeyValueEntry.version(KeySpace.entryAt(slot)) == version,
+                    isFirstPart ? slot == 0 : slot != 0 && KeyValueEntry.version(KeySpace.entryAt(slot)) == version,
                     "the parts of a collection are not in order");
             keys.collections().restorePart(operation, hash, slot, version, time);
             return;
@@ -91,12 +93,12 @@ final class ShardImageLoader {
         long value = EncodedOperation.value(operation);
         int length = EncodedOperation.valueLength(operation);
         ValuePatch content = type == OperationType.SET
-                ? restored.replacing(value, length)
-                : restored.collection(RawMemory.getUnsignedByte(value + length - 1), value, length - 1, false);
+                ? valuePatch.replacing(value, length)
+                : valuePatch.collection(RawMemory.getUnsignedByte(value + length - 1), value, length - 1, false);
         var _ = keys.store(hash, 0, key, keyLength, version, deadline, content, time);
     }
 
-    private void other(long item, int length) {
+    private void loadNonKeyItem(long item, int length) {
         byte type = EncodedOperation.type(item);
         check(OperationType.isImageItem(type), "an item has the unknown type " + type);
         // A session is stored in every shard where it executed something.
@@ -104,12 +106,12 @@ final class ShardImageLoader {
                 type == OperationType.SESSION_ITEM
                         || HashSlots.shardOf(EncodedOperation.key(item), EncodedOperation.keyLength(item)) == index,
                 "a name belongs to another shard");
-        families.apply(type).restore(item, length);
+        stores.apply(type).restore(item, length);
     }
 
-    private void check(boolean holds, String complaint) {
-        if (!holds) {
-            throw new IllegalStateException("image of shard " + index + ": " + complaint);
+    private void check(boolean condition, String problem) {
+        if (!condition) {
+            throw new IllegalStateException("image of shard " + index + ": " + problem);
         }
     }
 }

@@ -5,16 +5,16 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A lock for sections that take about a microsecond and neither block nor do I/O. Thread-safe.
+ * A spin lock for critical sections that take about a microsecond and neither block nor do I/O. Thread-safe.
  *
- * <p>A thread that finds the lock taken spins for a few microseconds. If this takes longer, the owner has probably lost
- * its core, so the waiting thread parks for a while instead of wasting CPU time.
+ * <p>A thread that finds the lock taken spins for a few microseconds. If it has to wait longer, the owner was probably
+ * descheduled, so the thread parks for a while instead of wasting CPU time.
  *
- * <p>The lock is only reentrant between {@link #hold} and {@link #release}. A holder says what others have to expect, so that they can
- * give up instead of waiting.
+ * <p>The lock is reentrant only between {@link #hold} and {@link #release}. The holder declares the kind of its hold,
+ * such as {@link #LONG}, so that other threads can give up instead of waiting.
  */
 public final class ShardLock {
-    /** The owner waits for no other lock, or only in the order of the shards. */
+    /** The holder waits for no other lock, or acquires locks only in shard order. */
     public static final int BRIEF = 1;
 
     /** The holder may wait for any other lock. */
@@ -23,11 +23,11 @@ public final class ShardLock {
     /** The holder can keep the lock for seconds. */
     public static final int LONG = 3;
 
-    /** As {@link #LONG}, while no thread uses the shard. */
+    /** Like {@link #LONG}, but the holder is not using the shard at present. */
     private static final int PAUSED = 4;
 
     private static final int FREE = 0;
-    private static final int VISITED = -1;
+    private static final int INSPECTING = -1;
     private static final int SPINS = 128;
     private static final long PARK_NANOS_MIN = 10_000;
     private static final int PARK_DOUBLINGS_MAX = 6;
@@ -55,14 +55,14 @@ public final class ShardLock {
     /** The id of the thread that holds the lock, or 0. Only that thread can read its own id here. */
     private long holder;
 
-    /** The holder's reentry count, or {@link #VISITED}. */
+    /** The holder's reentry count, or {@link #INSPECTING}. */
     private int depth;
 
     public void lock() {
         var _ = lockUnless(Integer.MAX_VALUE);
     }
 
-    /** Takes the lock; returns false instead of waiting for a holder of this kind or a later one. */
+    /** Takes the lock. Returns false instead of waiting if the holder's kind is {@code kind} or higher. */
     public boolean lockUnless(int kind) {
         return tryLock() || lockContended(kind, false);
     }
@@ -72,17 +72,17 @@ public final class ShardLock {
     }
 
     /**
-     * Takes the lock, or uses a pause of a long holder. The caller may only read, and may see changes that are not logged yet.
-     * {@link #unlock} must follow.
+     * Takes the lock, or borrows it while a long holder is paused. The caller may only read, and may see changes that
+     * are not logged yet. It must call {@link #unlock} afterwards.
      */
-    public void visit() {
+    public void lockForInspection() {
         var _ = tryLock() || lockContended(Integer.MAX_VALUE, true);
     }
 
     public void unlock() {
         if (depth == 0) {
             STATE.setRelease(this, FREE);
-        } else if (depth == VISITED) {
+        } else if (depth == INSPECTING) {
             depth = 0;
             STATE.setRelease(this, PAUSED);
         } else {
@@ -102,16 +102,19 @@ public final class ShardLock {
         STATE.setRelease(this, FREE);
     }
 
-    /** The holder keeps the lock, but does not use the shard until {@link #resume}. */
+    /**
+     * Keeps the lock, but lets other threads inspect the shard. The holder must not use the shard until
+     * {@link #resume}.
+     */
     public void pause() {
         holder = 0;
         STATE.setRelease(this, PAUSED);
     }
 
-    /** The calling thread continues as the holder. */
+    /** Ends a pause, and makes the calling thread the holder. */
     public void resume() {
-        for (long round = 0; !STATE.compareAndSet(this, PAUSED, LONG); round++) {
-            backOff(round);
+        for (long attempt = 0; !STATE.compareAndSet(this, PAUSED, LONG); attempt++) {
+            backOff(attempt);
         }
         holder = Thread.currentThread().threadId();
     }
@@ -120,31 +123,31 @@ public final class ShardLock {
         return (int) STATE.getAcquire(this) >= LONG;
     }
 
-    private boolean lockContended(int kind, boolean visits) {
+    private boolean lockContended(int kind, boolean isInspection) {
         if (holder == Thread.currentThread().threadId()) {
             depth++;
             return true;
         }
-        long round = 0;
+        long attempt = 0;
         try {
-            for (; ; backOff(round++)) {
-                int seen = (int) STATE.getAcquire(this);
-                if (seen == FREE && tryLock()) {
+            for (; ; backOff(attempt++)) {
+                int currentState = (int) STATE.getAcquire(this);
+                if (currentState == FREE && tryLock()) {
                     return true;
                 }
-                if (seen >= kind) {
+                if (currentState >= kind) {
                     return false;
                 }
-                if (visits && seen == PAUSED && STATE.compareAndSet(this, PAUSED, LONG)) {
-                    depth = VISITED;
+                if (isInspection && currentState == PAUSED && STATE.compareAndSet(this, PAUSED, LONG)) {
+                    depth = INSPECTING;
                     return true;
                 }
-                if (round == SPINS - 1) {
+                if (attempt == SPINS - 1) {
                     var _ = (int) PARKED.getAndAdd(this, 1);
                 }
             }
         } finally {
-            if (round >= SPINS) {
+            if (attempt >= SPINS) {
                 var _ = (int) PARKED.getAndAdd(this, -1);
             }
         }
@@ -160,9 +163,9 @@ public final class ShardLock {
         }
     }
 
-    private static void backOff(long round) {
-        if (round % SPINS == SPINS - 1) {
-            LockSupport.parkNanos(PARK_NANOS_MIN << Math.min(round / SPINS, PARK_DOUBLINGS_MAX));
+    private static void backOff(long attempt) {
+        if (attempt % SPINS == SPINS - 1) {
+            LockSupport.parkNanos(PARK_NANOS_MIN << Math.min(attempt / SPINS, PARK_DOUBLINGS_MAX));
         } else {
             Thread.onSpinWait();
         }

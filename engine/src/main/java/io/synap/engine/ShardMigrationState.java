@@ -23,48 +23,50 @@ import io.synap.protocol.state.ShardPlacement.State;
 import java.util.TreeMap;
 
 /**
- * The placement of a shard, and its incoming copy during a migration. Confined to the shard's lock, except {@link
- * #placement} and {@link #usedBytes}.
+ * The placement of a shard, and its incoming copy during a migration. Confined to the shard's lock, except
+ * {@link #placement} and {@link #usedBytes}.
  *
- * <p>The copy is kept in pieces until it is loaded, because no image could be taken of a shard that is partly restored.
+ * <p>The copy is buffered as raw chunks until it is loaded, because no image could be taken of a partly restored shard.
  */
 final class ShardMigrationState {
 
     private static final byte[] NO_NAME = {};
     private static final int PLACEMENT_BYTES = 1 + 4 + 8 + 8;
-    private static final int PIECES_PER_TIDY = 32;
+    private static final int PIECES_PER_RECLAIM = 32;
     private static final int FRAME_BYTES = 512 << 10;
 
     private final Shard shard;
     private final CopyOnWriteUnitRegistry units;
     private final LargeValueAllocator memory;
-    private final ArrivingRunHolds holds;
+    private final MigrationHistoryFileHolds holds;
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
-    private final Description description = new Description();
+    private final PlacementUnit placementUnit = new PlacementUnit();
     private final OperationBodyReader body = new OperationBodyReader();
 
-    /** By the sequence that has added them. */
-    private final TreeMap<Long, Piece> pieces = new TreeMap<>();
+    /** The buffered chunks, by the sequence of the operation that added them. */
+    private final TreeMap<Long, Chunk> chunks = new TreeMap<>();
 
-    /** The loaded bytes of the first piece; 0 between operations. */
-    private int taken;
+    /** The number of bytes consumed from the first chunk; 0 between operations. */
+    private int consumedBytes;
 
-    private volatile ShardPlacement placement = ShardPlacement.FIRST;
+    private volatile ShardPlacement placement = ShardPlacement.INITIAL;
 
-    /** The sequence of the last operation of a move; 0 if there was none, and then images have no item of this. */
-    private long step;
+    /**
+     * The sequence of the last migration operation. It is 0 if there was none, and images then have no placement item.
+     */
+    private long lastMigrationSequence;
 
-    /** Of this node only, so it is in no image. */
+    /** Whether the shard is fenced. The flag is local to this node, so images do not contain it. */
     volatile boolean isFenced;
 
     ShardMigrationState(Shard shard, PagePool pool, CopyOnWriteUnitRegistry units) {
         this.shard = shard;
         this.units = units;
         this.memory = new LargeValueAllocator(pool);
-        this.holds = new ArrivingRunHolds(() -> shard.streams().history().store(), units);
+        this.holds = new MigrationHistoryFileHolds(() -> shard.streams().history().store(), units);
     }
 
-    private final class Description extends CopyOnWriteUnit {
+    private final class PlacementUnit extends CopyOnWriteUnit {
         @Override
         protected long imageBytes() {
             return ShardImageBuffer.itemBytes(0, 0, PLACEMENT_BYTES);
@@ -75,15 +77,15 @@ final class ShardMigrationState {
             target.end(target.begin(0, OperationType.PLACEMENT_ITEM, NO_NAME)
                     .putByte(placement.state().code())
                     .putInt(placement.group())
-                    .putLongs(placement.moves(), step));
+                    .putLongs(placement.moves(), lastMigrationSequence));
         }
     }
 
-    private final class Piece extends CopyOnWriteUnit {
+    private final class Chunk extends CopyOnWriteUnit {
         private final long sequence;
         private final long value;
 
-        Piece(long sequence, long value) {
+        Chunk(long sequence, long value) {
             this.sequence = sequence;
             this.value = value;
         }
@@ -96,13 +98,14 @@ final class ShardMigrationState {
         @Override
         protected void writeTo(ShardImageBuffer target) {
             ShardImageItemWriter head =
-                    target.begin(0, OperationType.PIECE_ITEM, NO_NAME).putLong(sequence);
+                    target.begin(0, OperationType.MIGRATION_CHUNK_ITEM, NO_NAME).putLong(sequence);
             target.endWithLarge(head.position(), memory, value);
         }
     }
 
-    private void place(ShardPlacement next) {
-        // Whoever finds that the shard is not served asks the placement why.
+    private void setPlacement(ShardPlacement next) {
+        // Publish the placement first: a thread that sees that the shard is not served reads the placement for the
+        // reason.
         placement = next;
         shard.served = next.state() == ShardPlacement.State.SERVED && !isFenced && !next.isSuperseded();
     }
@@ -111,7 +114,7 @@ final class ShardMigrationState {
         shard.lock();
         try {
             isFenced = fenced;
-            place(placement);
+            setPlacement(placement);
             shard.ready(DataTypeStore.Kind.SHARD, NO_NAME);
         } finally {
             shard.unlock();
@@ -122,44 +125,45 @@ final class ShardMigrationState {
         return placement;
     }
 
-    long step() {
-        return step;
+    long lastMigrationSequence() {
+        return lastMigrationSequence;
     }
 
     long usedBytes() {
         return usedBytes.get();
     }
 
-    /** Executes an operation of a move. Each of them changes the state. */
+    /** Executes a migration operation, which always changes the state. */
     void execute(long operation, long operationTime, OperationOutcome outcome) {
         long sequence = EncodedOperation.sequenceAfter(shard.sequence(), operation);
         long now = Math.max(operationTime, shard.time());
-        if (step == 0) {
-            units.add(description);
+        if (lastMigrationSequence == 0) {
+            units.add(placementUnit);
         }
-        units.beforeChange(description);
-        step = sequence;
+        units.beforeChange(placementUnit);
+        lastMigrationSequence = sequence;
         switch (EncodedOperation.type(operation)) {
             case OperationType.MOVE_PLACE -> {
                 ShardPlacement next = OperationCodec.placement(body.of(operation));
-                // Another attempt resumes with the files of the last one.
+                // Keep the holds if the migration is retried, so that it can reuse the history files of the last
+                // attempt.
                 if (next.state() != State.ARRIVING) {
                     holds.clear();
                 }
                 if (next.state() == State.AWAY || next.state() == State.ARRIVING) {
-                    reset();
+                    discardChunks();
                     shard.clear();
                     holds.registerUnits();
-                    units.add(description);
-                    // Nothing is left that has a time, and the group may have taken over an earlier one.
+                    units.add(placementUnit);
+                    // The shard is empty, so its time can be reset. The group may have adopted an earlier time.
                     now = operationTime;
                 }
-                place(next);
+                setPlacement(next);
                 shard.ready(DataTypeStore.Kind.SHARD, NO_NAME);
             }
             case OperationType.MOVE_PIECE ->
-                add(sequence, EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
-            case OperationType.MOVE_HOLD -> holds.add(OperationCodec.heldRuns(operation));
+                addChunk(sequence, EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
+            case OperationType.MOVE_HOLD -> holds.add(OperationCodec.heldFiles(operation));
             default -> {
                 load();
                 now = Math.max(now, shard.time());
@@ -167,64 +171,67 @@ final class ShardMigrationState {
         }
         shard.continueAt(sequence, now);
         outcome.clear();
-        outcome.applied(0);
+        outcome.markApplied(0);
     }
 
-    private void add(long sequence, long address, int length) {
+    private void addChunk(long sequence, long address, int length) {
         long value = memory.create(length);
         LargeValueAllocator.write(value, 0, length, address);
-        Piece piece = new Piece(sequence, value);
-        pieces.put(sequence, piece);
-        units.add(piece);
+        Chunk chunk = new Chunk(sequence, value);
+        chunks.put(sequence, chunk);
+        units.add(chunk);
         usedBytes.add(length);
     }
 
-    /** Restores and executes the frames in the pieces. They end with a complete frame, and not within the image. */
+    /**
+     * Restores and replays the frames in the chunks. The chunks must end at a frame boundary, and not in the middle of
+     * the image.
+     */
     private void load() {
-        shard.replacements++;
+        shard.imageInvalidations++;
         try (ScratchMemoryRegion buffer = ScratchMemoryRegion.map(FRAME_BYTES)) {
-            while (!pieces.isEmpty()) {
-                long header = take(buffer, ShardMigrationFrames.HEADER_BYTES);
+            while (!chunks.isEmpty()) {
+                long header = consume(buffer, ShardMigrationFrames.HEADER_BYTES);
                 int length = ShardMigrationFrames.length(header);
                 long sequence = ShardMigrationFrames.sequence(header);
                 long time = ShardMigrationFrames.time(header);
                 if (length <= FRAME_BYTES) {
-                    load(take(buffer, length), length, sequence, time);
+                    loadFrame(consume(buffer, length), length, sequence, time);
                 } else {
                     try (ScratchMemoryRegion large = ScratchMemoryRegion.map(length)) {
-                        load(take(large, length), length, sequence, time);
+                        loadFrame(consume(large, length), length, sequence, time);
                     }
                 }
             }
         }
     }
 
-    private void load(long content, int length, long sequence, long time) {
+    private void loadFrame(long content, int length, long sequence, long time) {
         if (sequence == ShardMigrationFrames.ITEMS) {
             shard.restoreItems(content, length, true);
         } else if (length == 0) {
             shard.restoreEnd(sequence, time);
         } else {
             shard.continueAt(sequence - 1, time);
-            shard.replay(sequence, time, content, shard.replayed, OperationResultSink.NONE);
+            shard.replay(sequence, time, content, shard.replayOutcome, OperationResultSink.NONE);
         }
     }
 
-    /** Moves the next bytes of the pieces to the buffer, and returns their address. */
-    private long take(ScratchMemoryRegion buffer, int length) {
+    /** Moves the next bytes of the chunks to the buffer, and returns their address. */
+    private long consume(ScratchMemoryRegion buffer, int length) {
         long target = buffer.address();
-        for (int done = 0; done < length; ) {
-            if (pieces.isEmpty()) {
+        for (int copiedBytes = 0; copiedBytes < length; ) {
+            if (chunks.isEmpty()) {
                 throw new IllegalStateException("the copy of shard " + shard.index() + " ends within a frame");
             }
-            Piece first = pieces.firstEntry().getValue();
-            int part = Math.min(length - done, LargeValueAllocator.length(first.value) - taken);
-            LargeValueAllocator.copy(first.value, taken, part, target + done);
-            done += part;
-            taken += part;
-            if (taken == LargeValueAllocator.length(first.value)) {
-                taken = 0;
-                pieces.remove(first.sequence);
+            Chunk first = chunks.firstEntry().getValue();
+            int copyBytes = Math.min(length - copiedBytes, LargeValueAllocator.length(first.value) - consumedBytes);
+            LargeValueAllocator.copy(first.value, consumedBytes, copyBytes, target + copiedBytes);
+            copiedBytes += copyBytes;
+            consumedBytes += copyBytes;
+            if (consumedBytes == LargeValueAllocator.length(first.value)) {
+                consumedBytes = 0;
+                chunks.remove(first.sequence);
                 units.remove(first);
                 free(first);
             }
@@ -232,52 +239,55 @@ final class ShardMigrationState {
         return target;
     }
 
-    private void free(Piece piece) {
-        usedBytes.add(-LargeValueAllocator.length(piece.value));
-        memory.disown(piece.value);
+    private void free(Chunk chunk) {
+        usedBytes.add(-LargeValueAllocator.length(chunk.value));
+        memory.disown(chunk.value);
     }
 
     void restore(long item) {
         body.of(item);
         if (EncodedOperation.type(item) == OperationType.PLACEMENT_ITEM) {
-            place(OperationCodec.placement(body));
-            step = body.getLong();
-            units.add(description);
+            setPlacement(OperationCodec.placement(body));
+            lastMigrationSequence = body.getLong();
+            units.add(placementUnit);
         } else if (EncodedOperation.type(item) == OperationType.HOLD_ITEM) {
-            holds.add(OperationCodec.heldRuns(item));
+            holds.add(OperationCodec.heldFiles(item));
         } else {
-            add(body.getLong(), body.position(), EncodedOperation.valueLength(item) - Long.BYTES);
+            addChunk(body.getLong(), body.position(), EncodedOperation.valueLength(item) - Long.BYTES);
         }
     }
 
-    /** Adds to the digest of the shard. That of a shard that has never moved stays as it is. */
-    long digest(long from, ShardDigestRange sample) {
-        if (step == 0) {
-            return from;
+    /** Mixes this state into the shard's digest. The digest of a shard that has never migrated is unchanged. */
+    long digest(long seed, ShardDigestRange range) {
+        if (lastMigrationSequence == 0) {
+            return seed;
         }
-        long digest = KeyHash.mix(KeyHash.mix(from, step), placement.state().code());
+        long digest = KeyHash.mix(KeyHash.mix(seed, lastMigrationSequence), placement.state().code());
         digest = KeyHash.mix(KeyHash.mix(digest, placement.group()), placement.moves());
-        for (Piece each : pieces.values()) {
-            digest = sample.has(each.sequence) ? LargeValueAllocator.digest(each.value, digest, sample) : digest;
+        for (Chunk chunk : chunks.values()) {
+            digest = range.contains(chunk.sequence) ? LargeValueAllocator.digest(chunk.value, digest, range) : digest;
         }
         return holds.digest(digest);
     }
 
     boolean reclaimMemory() {
-        return memory.freeUnused(PIECES_PER_TIDY);
+        return memory.freeUnused(PIECES_PER_RECLAIM);
     }
 
-    /** Removes the pieces, before the units of the shard are cleared. */
-    private void reset() {
-        pieces.values().forEach(this::free);
-        pieces.clear();
+    /** Frees the chunks. Must be called before the shard's copy-on-write units are cleared. */
+    private void discardChunks() {
+        chunks.values().forEach(this::free);
+        chunks.clear();
     }
 
-    /** As if the shard had never moved, before the units of the shard are cleared. */
-    void forget() {
+    /**
+     * Resets the state as if the shard had never migrated. Must be called before the shard's copy-on-write units are
+     * cleared.
+     */
+    void resetToInitial() {
         holds.clear();
-        reset();
-        place(ShardPlacement.FIRST);
-        step = 0;
+        discardChunks();
+        setPlacement(ShardPlacement.INITIAL);
+        lastMigrationSequence = 0;
     }
 }

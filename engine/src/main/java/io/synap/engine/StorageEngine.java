@@ -9,24 +9,41 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.StateMachine;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The state of a node: 64 shards and their shared memory. Thread-safe: its methods take the shard's lock. Code that
- * uses a {@link Shard} directly must take the lock itself.
+ * The in-memory state of a node: 64 {@link Shard}s, and the pool of native memory that they share.
+ *
+ * <p>The engine is a deterministic state machine. It has no thread, clock or source of randomness; callers pass times
+ * and random numbers. It has two kinds of users:
+ *
+ * <ul>
+ *   <li>The server hashes a request's key to a {@link #shard}, locks it, applies an operation, and logs the operation
+ *       before it unlocks.
+ *   <li>Persistence and replication use the {@link StateMachine} interface to replay logged operations, to read a
+ *       shard's image for a snapshot, and to restore it.
+ * </ul>
+ *
+ * <p>Thread-safe: the methods of this class take the shard's lock where they need it. Code that uses a shard directly
+ * must take the lock itself. Totals such as {@link #usedBytes} are summed without locks, so they are not an atomic
+ * snapshot.
+ *
+ * <p>Logical bytes are the same on every replica; physical bytes depend on fragmentation. The owner must call
+ * {@link #reclaimMemory} regularly. If a native allocation fails during an operation, the state is undefined and the
+ * node must stop.
  */
 public final class StorageEngine implements StateMachine, AutoCloseable {
     final PagePool pool = new PagePool();
     private final Shard[] shards = new Shard[HashSlots.SHARDS];
     private final long imageSavedBytesMax;
-    private final Shard absent;
+    private final Shard placeholderShard;
     private final int valueBytesMax;
 
-    /** All shards and databases have this seed. */
+    /** The hash seed of all shards and databases. */
     final long hashSeed;
 
     public StorageEngine(EngineOptions options) {
@@ -40,12 +57,15 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         for (int i = 0; i < shards.length; i++) {
             shards[i] = new Shard(i, options, pool);
         }
-        absent = new Shard(0, options, pool);
+        placeholderShard = new Shard(0, options, pool);
     }
 
-    /** Stands for a shard that is not served, whose lock can be held for long. It is only read, and always empty. */
-    public Shard absent() {
-        return absent;
+    /**
+     * Returns an empty, read-only stand-in for a shard that is not served here, because the real shard's lock may be
+     * held for a long time.
+     */
+    public Shard placeholderShard() {
+        return placeholderShard;
     }
 
     /** A shard by its index, 0 to 63. */
@@ -59,7 +79,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
             return false;
         }
         int index = HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        return shards[index].writer.exceeds(operation, EngineOptions.valueLimit(operation, valueBytesMax));
+        return shards[index].keyExecutor.exceedsValueLimit(operation, EngineOptions.valueLimit(operation, valueBytesMax));
     }
 
     /** The maximum size of a value that a client can write. */
@@ -67,21 +87,24 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         return valueBytesMax;
     }
 
-    /** While a shard is fenced, it is not served on this node, whatever its placement is. Takes its lock. */
+    /**
+     * Fences or unfences a shard, under its lock. A fenced shard is not served on this node, regardless of its
+     * placement.
+     */
     public void fence(int index, boolean isFenced) {
-        shard(index).moves.fence(isFenced);
+        shard(index).migration.fence(isFenced);
     }
 
-    /** A superseded shard is fenced on all members. */
+    /** Whether a shard is fenced locally, or is superseded and therefore fenced on all members. */
     public boolean isFenced(int index) {
-        return shard(index).moves.isFenced || shard(index).placement().isSuperseded();
+        return shard(index).migration.isFenced || shard(index).placement().isSuperseded();
     }
 
     /**
      * Sets the listener that is notified when something becomes ready. It is called under the shard's lock, so it must
      * be fast.
      */
-    public void onReady(Shard.Readiness listener) {
+    public void onReady(Shard.ReadinessListener listener) {
         for (Shard shard : shards) {
             shard.lock();
             try {
@@ -92,7 +115,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** The logical bytes of all shards. The memory budget counts them; they are the same on every copy. */
+    /** The logical bytes of all shards. The memory budget counts them; they are the same on every replica. */
     public long usedBytes() {
         long sum = 0;
         for (Shard shard : shards) {
@@ -102,10 +125,10 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     }
 
     /** The part of {@link #usedBytes} used by everything except keys. */
-    public long familyBytes() {
+    public long nonKeyBytes() {
         long sum = 0;
         for (Shard shard : shards) {
-            sum += shard.familyBytes();
+            sum += shard.nonKeyBytes();
         }
         return sum;
     }
@@ -120,11 +143,11 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     }
 
     /** Changes which access statistics are kept. */
-    public void trackAccess(LruLfuMode tracking) {
+    public void trackAccess(LruLfuMode mode) {
         for (Shard shard : shards) {
-            shard.visit();
+            shard.lockForInspection();
             try {
-                shard.trackAccess(tracking);
+                shard.trackAccess(mode);
             } finally {
                 shard.unlock();
             }
@@ -153,14 +176,14 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     /** The number of keys in one database. */
     public long keyCount(int database) {
         return Arrays.stream(shards)
-                .mapToLong(each -> each.databases().keyCount(database))
+                .mapToLong(shard -> shard.databases().keyCount(database))
                 .sum();
     }
 
     /** The number of rooms with a deadline in one database. */
     public long expiringRoomCount(int database) {
         return Arrays.stream(shards)
-                .mapToLong(each -> each.streams().tables().of(database).expiringCount())
+                .mapToLong(shard -> shard.streams().roomIndex().of(database).expiringCount())
                 .sum();
     }
 
@@ -173,7 +196,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         return sum;
     }
 
-    /** The number of shared groups in all shards. */
+    /** The number of shared consumer groups in all shards. */
     public int sharedGroupCount() {
         int sum = 0;
         for (Shard shard : shards) {
@@ -225,7 +248,7 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
     @Override
     public long appliedSequence(int shard) {
         Shard target = shards[shard];
-        target.visit();
+        target.lockForInspection();
         try {
             return target.sequence();
         } finally {
@@ -244,11 +267,11 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** The time of the last operation, in milliseconds since 1970; shards that are away do not count. */
+    /** The time of the last operation, in epoch milliseconds. Shards that are placed in another group are ignored. */
     public long time() {
         return Arrays.stream(shards)
-                .filter(each -> each.placement().state() != ShardPlacement.State.AWAY)
-                .mapToLong(each -> time(each.index()))
+                .filter(shard -> shard.placement().state() != ShardPlacement.State.AWAY)
+                .mapToLong(shard -> time(shard.index()))
                 .max()
                 .orElse(0);
     }
@@ -258,14 +281,14 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         Shard target = shards[shard];
         target.lock();
         try {
-            target.replay(sequence, time, operation, target.replayed, OperationResultSink.NONE);
+            target.replay(sequence, time, operation, target.replayOutcome, OperationResultSink.NONE);
         } finally {
             target.unlock();
         }
     }
 
     @Override
-    public void useRunStore(RunStore store) {
+    public void useHistoryFileStore(HistoryFileStore store) {
         for (Shard shard : shards) {
             shard.lock();
             try {
@@ -276,18 +299,21 @@ public final class StorageEngine implements StateMachine, AutoCloseable {
         }
     }
 
-    /** The runs that the state refers to, with the lengths of their content. Each shard is visited at another time. */
-    public Map<RunId, Integer> runs() {
-        Map<RunId, Integer> runs = new HashMap<>();
+    /**
+     * The history files that the state refers to, with their content sizes. The shards are read one by one, not
+     * atomically.
+     */
+    public Map<HistoryFileId, Integer> historyFiles() {
+        Map<HistoryFileId, Integer> historyFiles = new HashMap<>();
         for (Shard shard : shards) {
-            shard.visit();
+            shard.lockForInspection();
             try {
-                runs.putAll(shard.streams().history().runs());
+                historyFiles.putAll(shard.streams().history().files());
             } finally {
                 shard.unlock();
             }
         }
-        return runs;
+        return historyFiles;
     }
 
     @Override

@@ -118,8 +118,8 @@ final class AccountedMemoryTest {
     void sessionsWithSomeResultsThatAreNotAnswered() {
         for (int i = 1; i <= 9_000; i++) {
             for (int number = 1; number <= 60; number++) {
-                IdempotentRequestId stamp = new IdempotentRequestId(new IdempotencySessionId(i, 0), number, 1, 0);
-                apply(new IdempotentOperation(new KvOperation.Increment(QUEUE, 1), stamp));
+                IdempotentRequestId requestId = new IdempotentRequestId(new IdempotencySessionId(i, 0), number, 1, 0);
+                apply(new IdempotentOperation(new KvOperation.Increment(QUEUE, 1), requestId));
             }
         }
         assertAccounted();

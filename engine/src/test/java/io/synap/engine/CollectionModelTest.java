@@ -80,8 +80,8 @@ class CollectionModelTest {
     private void run(int steps) throws IOException {
         try {
             play(steps);
-        } catch (AssertionError | RuntimeException failure) {
-            throw new AssertionError("with -Dsynap.seed=" + seed, failure);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError("with -Dsynap.seed=" + seed, e);
         }
     }
 

@@ -259,7 +259,7 @@ class CollectionTest {
 
             assertThat(LongStream.range(0, 8).mapToObj(round -> new ShardDigestRange(1, 1, round)))
                     .filteredOn(
-                            sample -> shard.digest(sample) != other.shardOf(KEY).digest(sample))
+                            range -> shard.digest(range) != other.shardOf(KEY).digest(range))
                     .hasSize(1);
         }
     }

@@ -43,7 +43,7 @@ final class DigestSampleTest {
             }
             return LongStream.range(0, TURNS << BITS)
                     .mapToObj(round -> new ShardDigestRange(1, BITS, round))
-                    .filter(sample -> one.digest(sample) != other.digest(sample))
+                    .filter(range -> one.digest(range) != other.digest(range))
                     .count();
         }
     }

@@ -100,14 +100,14 @@ final class ExclusiveGroupReferenceModel {
         if (wrong != null) {
             return wrong;
         }
-        for (PartitionOffset each : commit.offsets()) {
+        for (PartitionOffset offset : commit.offsets()) {
             if (byMember
-                    && !owns(owners, commit.member(), each.partition())
-                    && !owns(held, commit.member(), each.partition())) {
+                    && !owns(owners, commit.member(), offset.partition())
+                    && !owns(held, commit.member(), offset.partition())) {
                 return ErrorCode.PARTITION_NOT_ASSIGNED;
             }
         }
-        commit.offsets().forEach(each -> committed.put(each.partition(), each.offset()));
+        commit.offsets().forEach(offset -> committed.put(offset.partition(), offset.offset()));
         if (byMember) {
             renew(commit.member(), now);
         }
@@ -118,7 +118,7 @@ final class ExclusiveGroupReferenceModel {
     ErrorCode reset(List<PartitionOffset> offsets) {
         ErrorCode wrong = whyWrong(offsets);
         if (wrong == null) {
-            offsets.forEach(each -> committed.put(each.partition(), each.offset()));
+            offsets.forEach(offset -> committed.put(offset.partition(), offset.offset()));
             if (!members.isEmpty()) {
                 nextGeneration();
             }
@@ -252,11 +252,11 @@ final class ExclusiveGroupReferenceModel {
     }
 
     private @Nullable ErrorCode whyWrong(List<PartitionOffset> offsets) {
-        for (PartitionOffset each : offsets) {
-            if (each.partition() < 0 || each.partition() >= settings.partitions()) {
+        for (PartitionOffset offset : offsets) {
+            if (offset.partition() < 0 || offset.partition() >= settings.partitions()) {
                 return ErrorCode.PARTITION_NOT_FOUND;
             }
-            if (each.offset() < 0) {
+            if (offset.offset() < 0) {
                 return ErrorCode.OFFSET_OUT_OF_RANGE;
             }
         }

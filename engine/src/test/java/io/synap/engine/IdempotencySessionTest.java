@@ -94,7 +94,7 @@ final class IdempotencySessionTest {
         isRepeated(apply(BOB, 3, increment(5)), 20, 4);
         assertThat(shard.sequence()).isEqualTo(5);
         assertThat(shard.sessions().count()).isEqualTo(2);
-        assertThat(shard.sessions().repeats()).isEqualTo(3);
+        assertThat(shard.sessions().retries()).isEqualTo(3);
     }
 
     @Test

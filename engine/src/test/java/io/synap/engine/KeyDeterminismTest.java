@@ -162,8 +162,8 @@ final class KeyDeterminismTest {
         assertThat(right.digest()).isEqualTo(left.digest());
         for (long round = 0; round < 8; round++) {
             // The seed of one of them.
-            ShardDigestRange sample = new ShardDigestRange(1, 3, round);
-            assertThat(right.digest(sample)).isEqualTo(left.digest(sample));
+            ShardDigestRange range = new ShardDigestRange(1, 3, round);
+            assertThat(right.digest(range)).isEqualTo(left.digest(range));
         }
         assertThat(right.usedBytes()).isEqualTo(left.usedBytes());
         assertThat(right.keyCount()).isEqualTo(left.keyCount());

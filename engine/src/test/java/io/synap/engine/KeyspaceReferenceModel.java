@@ -66,14 +66,14 @@ final class KeyspaceReferenceModel {
             case QueueOperation queue -> throw new IllegalArgumentException("no operation on keys: " + queue);
             case SharedGroupOperation group -> throw new IllegalArgumentException("keys only: " + group);
             case StreamOperation stream -> throw new IllegalArgumentException("keys only: " + stream);
-            case IdempotentOperation within ->
-                throw new IllegalArgumentException("the model knows no sessions: " + within);
+            case IdempotentOperation idempotent ->
+                throw new IllegalArgumentException("the model knows no sessions: " + idempotent);
             case TopicOperation topic -> throw new IllegalArgumentException("keys only: " + topic);
             case CollectionOperation change -> throw new IllegalArgumentException("strings only: " + change);
             case SystemRecordOperation change -> throw new IllegalArgumentException("keys only: " + change);
             case ShardControlOperation.Remember _,
-                    ShardControlOperation.Place _,
-                    ShardControlOperation.Piece _,
+                    ShardControlOperation.SetPlacement _,
+                    ShardControlOperation.MigrationChunk _,
                     ShardControlOperation.Hold _,
                     ShardControlOperation.Load _ -> throw new IllegalArgumentException("no moves");
             case ShardControlOperation.Skip ignored -> {

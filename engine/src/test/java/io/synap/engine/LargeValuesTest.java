@@ -82,12 +82,12 @@ final class LargeValuesTest {
             long read = values.create(100_000);
             long unread = values.create(200_000);
             values.retain(read);
-            assertThat(values.leftBytes()).isZero();
+            assertThat(values.retainedBytes()).isZero();
             values.disown(read);
             values.disown(unread);
-            assertThat(values.leftBytes()).isEqualTo(100_000);
+            assertThat(values.retainedBytes()).isEqualTo(100_000);
             values.release(read);
-            assertThat(values.leftBytes()).isZero();
+            assertThat(values.retainedBytes()).isZero();
         }
     }
 

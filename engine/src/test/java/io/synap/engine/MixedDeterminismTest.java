@@ -153,8 +153,8 @@ final class MixedDeterminismTest {
             assertThat(shard.sequence()).isEqualTo(live.sequence());
             assertThat(shard.digest()).isEqualTo(live.digest());
             for (long part = 0; part < 1 << PART_BITS; part++) {
-                ShardDigestRange sample = new ShardDigestRange(random.nextLong(), PART_BITS, part);
-                assertThat(shard.digest(sample)).isEqualTo(live.digest(sample));
+                ShardDigestRange range = new ShardDigestRange(random.nextLong(), PART_BITS, part);
+                assertThat(shard.digest(range)).isEqualTo(live.digest(range));
             }
             assertThat(shard.usedBytes()).isEqualTo(live.usedBytes());
             assertThat(shard.nextDeadline()).isEqualTo(live.nextDeadline());

@@ -70,7 +70,7 @@ final class RandomTopicOperations {
         return switch (random.nextInt(5)) {
             case 0 -> 0;
             case 1, 2 -> Math.max(generation, 0);
-            case 3 -> TopicOperation.Join.UNSAID;
+            case 3 -> TopicOperation.Join.UNSPECIFIED;
             default -> TopicOperation.Join.NO_RELEASE;
         };
     }

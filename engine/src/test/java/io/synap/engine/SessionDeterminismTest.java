@@ -51,7 +51,7 @@ final class SessionDeterminismTest {
                 int step = i;
                 Supplier<String> context = () -> step + ": " + operation;
                 switch (operation) {
-                    case IdempotentOperation within -> check(context, within, store, outcome);
+                    case IdempotentOperation idempotent -> check(context, idempotent, store, outcome);
                     case ShardControlOperation.Advance advance -> check(context, advance, store, outcome);
                     default -> {
                         keys.apply(operation, store.now);
@@ -69,13 +69,13 @@ final class SessionDeterminismTest {
     }
 
     private void check(
-            Supplier<String> context, IdempotentOperation within, EngineFixture store, OperationOutcome outcome) {
-        SessionReferenceModel.@Nullable Result known = sessions.result(within.stamp());
+            Supplier<String> context, IdempotentOperation idempotent, EngineFixture store, OperationOutcome outcome) {
+        SessionReferenceModel.@Nullable Result known = sessions.result(idempotent.stamp());
         assertThat(outcome.deduplicated())
                 .as(context)
-                .isEqualTo(known != null && sessions.refusal(within.stamp()) == null);
-        if (sessions.refusal(within.stamp()) != null) {
-            assertThat(outcome.rejection()).as(context).isEqualTo(sessions.refusal(within.stamp()));
+                .isEqualTo(known != null && sessions.refusal(idempotent.stamp()) == null);
+        if (sessions.refusal(idempotent.stamp()) != null) {
+            assertThat(outcome.rejection()).as(context).isEqualTo(sessions.refusal(idempotent.stamp()));
             assertThat(outcome.done()).as(context).isFalse();
             met.merge(Kind.REFUSED, 1, Integer::sum);
         } else if (known != null) {
@@ -84,14 +84,14 @@ final class SessionDeterminismTest {
                     .isEqualTo(known);
             met.merge(Kind.REPEATED, 1, Integer::sum);
         } else {
-            keys.apply(within.operation(), store.now);
+            keys.apply(idempotent.operation(), store.now);
             assertThat(outcome.applied()).as(context).isEqualTo(keys.applied);
             assertThat(outcome.rejection()).as(context).isEqualTo(keys.rejection);
             assertThat(outcome.number()).as(context).isEqualTo(keys.number);
             if (outcome.applied()) {
                 SessionReferenceModel.Result result =
                         new SessionReferenceModel.Result(outcome.number(), outcome.version(), store.reported);
-                sessions.executed(within.stamp(), result, keys.sequence, keys.time);
+                sessions.executed(idempotent.stamp(), result, keys.sequence, keys.time);
             }
             met.merge(outcome.applied() ? Kind.EXECUTED : Kind.NOTHING, 1, Integer::sum);
         }

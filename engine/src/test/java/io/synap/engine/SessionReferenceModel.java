@@ -37,30 +37,30 @@ final class SessionReferenceModel {
 
     /** Why the operation is refused; null if it is accepted. */
     @Nullable
-    ErrorCode refusal(IdempotentRequestId stamp) {
-        Session session = sessions.get(stamp.session());
-        if (session != null && stamp.number() <= session.floor) {
+    ErrorCode refusal(IdempotentRequestId requestId) {
+        Session session = sessions.get(requestId.session());
+        if (session != null && requestId.number() <= session.floor) {
             return ErrorCode.SESSION_NUMBER_PASSED;
         }
-        Result result = result(stamp);
+        Result result = result(requestId);
         return result != null && result.isForgotten() ? ErrorCode.RESULT_FORGOTTEN : null;
     }
 
     /** The cached result; null for a new operation. */
     @Nullable
-    Result result(IdempotentRequestId stamp) {
-        Session session = sessions.get(stamp.session());
-        return session == null ? null : session.results.get(new Place(stamp.number(), stamp.part()));
+    Result result(IdempotentRequestId requestId) {
+        Session session = sessions.get(requestId.session());
+        return session == null ? null : session.results.get(new Place(requestId.number(), requestId.part()));
     }
 
-    void executed(IdempotentRequestId stamp, Result result, long sequence, long now) {
-        Session session = sessions.computeIfAbsent(stamp.session(), absent -> new Session());
+    void executed(IdempotentRequestId requestId, Result result, long sequence, long now) {
+        Session session = sessions.computeIfAbsent(requestId.session(), absent -> new Session());
         session.lastMillis = now;
         session.lastSequence = sequence;
-        session.highest = Math.max(session.highest, stamp.number());
+        session.highest = Math.max(session.highest, requestId.number());
         session.floor = Math.max(
-                session.floor, Math.max(stamp.answeredBelow() - 1, session.highest - IdempotencyLimits.WINDOW));
-        session.results.put(new Place(stamp.number(), stamp.part()), result);
+                session.floor, Math.max(requestId.answeredBelow() - 1, session.highest - IdempotencyLimits.WINDOW));
+        session.results.put(new Place(requestId.number(), requestId.part()), result);
     }
 
     /** Ends at most this many expired sessions; returns how many. */

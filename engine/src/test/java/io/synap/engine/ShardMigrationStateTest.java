@@ -68,7 +68,7 @@ final class ShardMigrationStateTest {
         }
 
         void place(State state, int group, long moves) throws IOException {
-            step(new ShardControlOperation.Place(new ShardPlacement(state, group, moves)));
+            step(new ShardControlOperation.SetPlacement(new ShardPlacement(state, group, moves)));
         }
 
         void step(ShardControlOperation operation) throws IOException {
@@ -115,7 +115,7 @@ final class ShardMigrationStateTest {
         long records = to.shard.records().digest(ShardDigestRange.ALL);
         to.place(State.ARRIVING, 1, moves);
         // An attempt that is given up.
-        to.step(new ShardControlOperation.Piece(Bytes.utf8("incomplete")));
+        to.step(new ShardControlOperation.MigrationChunk(Bytes.utf8("incomplete")));
         to.place(State.ARRIVING, 1, moves);
         ByteArrayOutputStream items = new ByteArrayOutputStream();
         try (ShardImage image = from.leader.engine.openImage(from.shard.index())) {
@@ -151,10 +151,10 @@ final class ShardMigrationStateTest {
             Operation operation = history.next();
             // Members of a cluster skip no numbers, and write no records in sessions.
             boolean never = operation instanceof ShardControlOperation.Skip
-                    || (operation instanceof IdempotentOperation within
-                            && within.operation() instanceof SystemRecordOperation);
+                    || (operation instanceof IdempotentOperation idempotent
+                            && idempotent.operation() instanceof SystemRecordOperation);
             byte[] encoded = never ? new byte[0] : group.execute(operation);
-            if (encoded.length > 0 && !OperationType.isOfRecords(encoded[0])) {
+            if (encoded.length > 0 && !OperationType.isSystemRecordType(encoded[0])) {
                 frame(group.shard.sequence(), group.shard.time(), encoded);
             }
         }
@@ -173,7 +173,7 @@ final class ShardMigrationStateTest {
         frames.reset();
         for (int at = 0; at < all.length; ) {
             int end = Math.min(all.length, at + 1 + random.nextInt(all.length / 2 + 1));
-            to.step(new ShardControlOperation.Piece(Bytes.of(Arrays.copyOfRange(all, at, end))));
+            to.step(new ShardControlOperation.MigrationChunk(Bytes.of(Arrays.copyOfRange(all, at, end))));
             at = end;
         }
         to.step(new ShardControlOperation.Load(from.shard.sequence()));

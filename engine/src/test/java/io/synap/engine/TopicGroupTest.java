@@ -103,7 +103,7 @@ final class TopicGroupTest {
     void aMemberThatStopsReleasingHoldsNoPartition() {
         group.join("a", 0);
         assertThat(group.join("b", 0)).isEqualTo(2);
-        assertThat(group.join("a", Join.UNSAID))
+        assertThat(group.join("a", Join.UNSPECIFIED))
                 .as("as logs of earlier versions have it")
                 .isEqualTo(2);
         assertThat(group.owned("b")).isEmpty();

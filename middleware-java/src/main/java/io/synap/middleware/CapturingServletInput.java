@@ -34,9 +34,9 @@ final class CapturingServletInput extends ServletInputStream {
             body.add(bytes, offset, Math.max(0, count));
             ended = count < 0 || real.isFinished();
             return count;
-        } catch (IOException broken) {
+        } catch (IOException e) {
             clientLeft.run();
-            throw broken;
+            throw e;
         }
     }
 

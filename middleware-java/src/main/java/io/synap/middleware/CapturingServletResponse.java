@@ -64,9 +64,9 @@ final class CapturingServletResponse extends HttpServletResponseWrapper {
         try {
             step.run();
             sentStatus = isCommitted() ? getStatus() : 0;
-        } catch (IOException broken) {
+        } catch (IOException e) {
             clientLeft();
-            throw broken;
+            throw e;
         }
     }
 

@@ -42,7 +42,7 @@ public final class MonitoredRequest {
     final HttpBodyCapture responseBody;
 
     private final RequestMonitor.Content content;
-    private final RequestRecordSender batches;
+    private final RequestRecordSender recordSender;
     private final String id;
     private final boolean sampled;
     private final String method;
@@ -61,14 +61,14 @@ public final class MonitoredRequest {
 
     MonitoredRequest(
             RequestMonitor.Content content,
-            RequestRecordSender batches,
+            RequestRecordSender recordSender,
             String id,
             boolean sampled,
             String method,
             String path,
             Head head) {
         this.content = content;
-        this.batches = batches;
+        this.recordSender = recordSender;
         this.id = id;
         this.sampled = sampled;
         this.method = method;
@@ -118,7 +118,7 @@ public final class MonitoredRequest {
     long announcedBytes() {
         try {
             return Math.max(-1, Long.parseLong(headers.getOrDefault("content-length", "-1")));
-        } catch (NumberFormatException wrong) {
+        } catch (NumberFormatException e) {
             return -1;
         }
     }
@@ -128,10 +128,10 @@ public final class MonitoredRequest {
         Duration duration = Duration.ofNanos(System.nanoTime() - startNanos);
         try {
             if (!ended.getAndSet(true)) {
-                batches.add(line(outcome.get(), duration));
+                recordSender.add(line(outcome.get(), duration));
             }
-        } catch (RuntimeException failure) {
-            batches.failed(failure);
+        } catch (RuntimeException e) {
+            recordSender.failed(e);
         }
     }
 
@@ -174,8 +174,8 @@ public final class MonitoredRequest {
         Predicate<RequestMonitor.Ended> when = content.when();
         try {
             return when != null && when.test(request);
-        } catch (RuntimeException failure) {
-            batches.failed(failure);
+        } catch (RuntimeException e) {
+            recordSender.failed(e);
             return false;
         }
     }

@@ -44,7 +44,7 @@ public final class RequestMonitor implements AutoCloseable {
     private final Content content;
     private final double sampleRate;
     private final Predicate<String> skip;
-    private final RequestRecordSender batches;
+    private final RequestRecordSender recordSender;
     // SecureRandom can wait, so it only gives the start values.
     private final Random random;
     private final String idPrefix;
@@ -55,7 +55,7 @@ public final class RequestMonitor implements AutoCloseable {
                 Map.copyOf(options.labels), options.headers, options.secretHeaders, options.when, options.bodyBytesMax);
         sampleRate = options.sampleRate;
         skip = options.skip;
-        batches = new RequestRecordSender(
+        recordSender = new RequestRecordSender(
                 options.route, options.token, options.flush, options.timeout, options.bufferBytesMax, options.onError);
         SecureRandom seeds = new SecureRandom();
         random = new Random(seeds.nextLong());
@@ -78,18 +78,18 @@ public final class RequestMonitor implements AutoCloseable {
     }
 
     public Stats stats() {
-        return batches.stats();
+        return recordSender.stats();
     }
 
     /** Sends the records that wait, and stops at the first failure. It blocks, so it is not for event loops. */
     public void flush() {
-        batches.flush();
+        recordSender.flush();
     }
 
     /** Flushes. What is not sent by then, and every later record, is dropped. */
     @Override
     public void close() {
-        batches.close();
+        recordSender.close();
     }
 
     /** Null if the request is not recorded. */
@@ -101,9 +101,9 @@ public final class RequestMonitor implements AutoCloseable {
             }
             String id = idPrefix + HexFormat.of().toHexDigits(ids.incrementAndGet());
             boolean sampled = sampleRate > 0 && random.nextDouble() < sampleRate;
-            return new MonitoredRequest(content, batches, id, sampled, method, path, head.get());
-        } catch (RuntimeException failure) {
-            batches.failed(failure);
+            return new MonitoredRequest(content, recordSender, id, sampled, method, path, head.get());
+        } catch (RuntimeException e) {
+            recordSender.failed(e);
             return null;
         }
     }
@@ -225,7 +225,7 @@ public final class RequestMonitor implements AutoCloseable {
 
         public RequestMonitor build() {
             RequestMonitor monitor = new RequestMonitor(this);
-            monitor.batches.start();
+            monitor.recordSender.start();
             return monitor;
         }
 

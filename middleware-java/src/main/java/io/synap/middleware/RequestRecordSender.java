@@ -113,8 +113,8 @@ final class RequestRecordSender {
             if (!reported.getAndSet(true)) {
                 onError.accept(failure);
             }
-        } catch (RuntimeException second) {
-            log(second);
+        } catch (RuntimeException e) {
+            log(e);
         }
     }
 
@@ -162,8 +162,8 @@ final class RequestRecordSender {
         if ((Object) http instanceof AutoCloseable client) {
             try {
                 client.close();
-            } catch (Exception failure) {
-                failed(failure);
+            } catch (Exception e) {
+                failed(e);
             }
         }
     }
@@ -185,22 +185,22 @@ final class RequestRecordSender {
         CompletableFuture<HttpResponse<String>> answer;
         try {
             answer = http.sendAsync(request(body.toByteArray()), HttpResponse.BodyHandlers.ofString());
-        } catch (RuntimeException noToken) {
-            return fail(Failure.RETRY, count, noToken);
+        } catch (RuntimeException e) {
+            return fail(Failure.RETRY, count, e);
         }
         try {
             return answered(answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS), count);
-        } catch (ExecutionException failure) {
-            Throwable cause = failure.getCause();
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause();
             boolean isUnsent = cause instanceof ConnectException
                     || cause instanceof HttpConnectTimeoutException
                     || cause instanceof SSLHandshakeException;
-            return fail(isUnsent ? Failure.RETRY : Failure.UNKNOWN, count, failure);
-        } catch (TimeoutException late) {
+            return fail(isUnsent ? Failure.RETRY : Failure.UNKNOWN, count, e);
+        } catch (TimeoutException e) {
             return fail(Failure.UNKNOWN, count, new IOException("no answer within " + timeout.toMillis() + " ms"));
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return fail(Failure.UNKNOWN, count, interrupted);
+            return fail(Failure.UNKNOWN, count, e);
         } finally {
             answer.cancel(true);
         }

@@ -122,8 +122,8 @@ public final class VertxMonitor implements Handler<HttpServerRequest> {
             try {
                 Object result = method.invoke(real, arguments);
                 return real.equals(result) ? self : result;
-            } catch (InvocationTargetException thrown) {
-                throw thrown.getTargetException();
+            } catch (InvocationTargetException e) {
+                throw e.getTargetException();
             }
         }
 

@@ -86,7 +86,7 @@ final class VertxRouteTemplateResolver {
     private static Optional<Shape> expression(String name) {
         try {
             return Optional.of(new Shape(name, Pattern.compile(name)));
-        } catch (PatternSyntaxException ownName) {
+        } catch (PatternSyntaxException e) {
             return Optional.empty();
         }
     }

@@ -44,9 +44,9 @@ final class FakeIngestServer implements AutoCloseable {
         for (int port = PORT_MIN; ; port++) {
             try {
                 return new FakeIngestServer(port);
-            } catch (BindException inUse) {
+            } catch (BindException e) {
                 if (port == PORT_MAX) {
-                    throw inUse;
+                    throw e;
                 }
             }
         }

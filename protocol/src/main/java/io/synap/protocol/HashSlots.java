@@ -4,9 +4,17 @@ import io.synap.protocol.memory.RawMemory;
 import java.lang.foreign.Arena;
 
 /**
- * Maps a name to one of 16,384 slots, by CRC16 (XMODEM) of the name, or of the part between the first <code>{</code>
- * and the next <code>}</code> if that part is not empty; and a slot to one of 64 shards, 256 slots each. Thread-safe,
- * no state.
+ * Maps names to hash slots, and slots to shards. Thread-safe, no state.
+ *
+ * <p>The slot of a name is its CRC16 (XMODEM) modulo 16,384, as in Redis Cluster. If the name has a hash tag, which is
+ * a non-empty part between the first <code>{</code> and the next <code>}</code>, only the tag is hashed. Names with the
+ * same tag are therefore always in the same shard.
+ *
+ * <p>Each of the 64 shards owns 256 consecutive slots. The shard is the unit of ordering, locking, memory and
+ * snapshots. Stored data depends on this mapping, so it must never change.
+ *
+ * <p>The overloads that take an address read native memory and do not allocate. They process eight bytes per step, and
+ * detect an opening brace in the same pass.
  *
  * <p>Source: the Redis Cluster specification, "Key distribution model" and "Hash tags".
  */
@@ -15,7 +23,7 @@ public final class HashSlots {
     public static final int SHARDS = 64;
     private static final int SLOTS_PER_SHARD_BITS = 8;
     private static final long ONES = 0x0101_0101_0101_0101L;
-    private static final long TOPS = 0x8080_8080_8080_8080L;
+    private static final long HIGH_BITS = 0x8080_8080_8080_8080L;
     private static final char[] CRC16 = tables();
 
     private HashSlots() {}
@@ -49,38 +57,41 @@ public final class HashSlots {
         return (crc < 0 ? crc16OfTag(name, length, crc) : crc) & (SLOTS - 1);
     }
 
-    /** Returns {@code untagged} if the name has no hash tag. */
+    /** Returns the CRC of the name's hash tag, or {@code untagged} if it has none. */
     private static int crc16OfTag(long name, int length, int untagged) {
         int open = indexOf(name, 0, length, '{');
         int close = indexOf(name, open + 1, length, '}');
         return close > open + 1 ? crc16(name + open + 1, close - open - 1) : untagged;
     }
 
-    private static int indexOf(long name, int from, int length, char wanted) {
+    private static int indexOf(long name, int from, int length, char character) {
         int i = from;
         for (; i + 8 <= length; i += 8) {
-            long found = matches(RawMemory.getLong(name + i), wanted);
+            long found = matches(RawMemory.getLong(name + i), character);
             if (found != 0) {
                 return i + (Long.numberOfTrailingZeros(found) >>> 3);
             }
         }
         for (; i < length; i++) {
-            if (RawMemory.getByte(name + i) == wanted) {
+            if (RawMemory.getByte(name + i) == character) {
                 return i;
             }
         }
         return -1;
     }
 
-    /** 0 if none of eight bytes is this character; otherwise the lowest bit that is set is in the first such byte. */
-    private static long matches(long bytes, char wanted) {
-        long differing = bytes ^ (wanted * ONES);
-        return (differing - ONES) & ~differing & TOPS;
+    /**
+     * Searches eight bytes for a character. Returns 0 if it is absent; otherwise the lowest set bit lies in the first
+     * matching byte.
+     */
+    private static long matches(long bytes, char character) {
+        long differing = bytes ^ (character * ONES);
+        return (differing - ONES) & ~differing & HIGH_BITS;
     }
 
     /**
-     * The CRC in the lower 16 bits; negative if the text has an opening brace. Leading zero bytes do not change this CRC,
-     * so the first word is padded with them, and all others are whole.
+     * Returns the CRC in the lower 16 bits, with the sign bit set if the text has an opening brace. Leading zero bytes
+     * do not change this CRC, so the first word is padded with them, and all other words are complete.
      */
     private static int crc16(long address, int length) {
         int head = ((length - 1) & 7) + 1;
@@ -96,7 +107,9 @@ public final class HashSlots {
         return braces == 0 ? crc : crc | Integer.MIN_VALUE;
     }
 
-    /** Eight bytes in one step: each has its own table, so no lookup waits for another. */
+    /**
+     * Processes eight bytes in one step (slicing-by-8). Each byte has its own table, so the lookups are independent.
+     */
     private static int crc16OfEight(int crc, long bytes) {
         return CRC16[(7 << 8) + (int) ((bytes ^ (crc >>> 8)) & 0xff)]
                 ^ CRC16[(6 << 8) + (int) (((bytes >>> 8) ^ crc) & 0xff)]
@@ -119,8 +132,8 @@ public final class HashSlots {
             tables[i] = (char) crc;
         }
         for (int i = 256; i < tables.length; i++) {
-            int before = tables[i - 256];
-            tables[i] = (char) ((before << 8) ^ tables[before >>> 8]);
+            int previous = tables[i - 256];
+            tables[i] = (char) ((previous << 8) ^ tables[previous >>> 8]);
         }
         return tables;
     }

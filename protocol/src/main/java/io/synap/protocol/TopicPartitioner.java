@@ -37,13 +37,13 @@ public final class TopicPartitioner {
     public static int partitionOfRoom(byte[] room) {
         int number = 0;
         int from = room.length;
-        for (int place = 1;
-                from > 0 && room[from - 1] >= '0' && room[from - 1] <= '9' && place < COUNT_MAX;
-                place *= 10) {
-            number += (room[--from] - '0') * place;
+        for (int placeValue = 1;
+                from > 0 && room[from - 1] >= '0' && room[from - 1] <= '9' && placeValue < COUNT_MAX;
+                placeValue *= 10) {
+            number += (room[--from] - '0') * placeValue;
         }
-        boolean named = from > 1 && from < room.length && room[from - 1] == SEPARATOR;
-        return named && (room[from] != '0' || from == room.length - 1) ? number : -1;
+        boolean hasSuffix = from > 1 && from < room.length && room[from - 1] == SEPARATOR;
+        return hasSuffix && (room[from] != '0' || from == room.length - 1) ? number : -1;
     }
 
     /** The topic in the name of a partition's room, see {@link #partitionOfRoom}. */
@@ -62,15 +62,15 @@ public final class TopicPartitioner {
 
     static int murmur2(long address, int length) {
         int hash = SEED ^ length;
-        int whole = length & ~3;
-        for (int i = 0; i < whole; i += 4) {
+        int alignedLength = length & ~3;
+        for (int i = 0; i < alignedLength; i += 4) {
             int word = RawMemory.getInt(address + i) * MULTIPLIER;
             word ^= word >>> 24;
             hash = (hash * MULTIPLIER) ^ (word * MULTIPLIER);
         }
-        if (length > whole) {
+        if (length > alignedLength) {
             int rest = 0;
-            for (int i = length - 1; i >= whole; i--) {
+            for (int i = length - 1; i >= alignedLength; i--) {
                 rest = (rest << 8) | RawMemory.getUnsignedByte(address + i);
             }
             hash = (hash ^ rest) * MULTIPLIER;

@@ -24,7 +24,7 @@ public final class DataDirectory {
     public static final String UNFINISHED = "UNFINISHED";
 
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
-    private static final String OTHERWISE = "or choose another folder with --data.";
+    private static final String OTHER_FOLDER_HINT = "or choose another folder with --data.";
 
     private DataDirectory() {}
 
@@ -37,7 +37,7 @@ public final class DataDirectory {
                 syncParent(parent, files);
             }
         } catch (IOException e) {
-            throw explained(directory, files, e);
+            throw explainFailure(directory, files, e);
         }
     }
 
@@ -62,7 +62,7 @@ public final class DataDirectory {
         try {
             return files.lock(directory.resolve(NodePersistence.LOCK));
         } catch (IOException e) {
-            throw explained(directory, files, e);
+            throw explainFailure(directory, files, e);
         }
     }
 
@@ -77,15 +77,15 @@ public final class DataDirectory {
                     """
                     %s contains an incomplete copy: the backup or restore was interrupted.
                     Repeat it with the same folder, %s\
-                    """.formatted(directory.toAbsolutePath().normalize(), OTHERWISE));
+                    """.formatted(directory.toAbsolutePath().normalize(), OTHER_FOLDER_HINT));
         }
     }
 
     /** Explains a failure if the user can fix its cause; other failures are returned unchanged. */
-    static IOException explained(Path directory, FileStore files, IOException failure) {
+    static IOException explainFailure(Path directory, FileStore files, IOException failure) {
         Path folder = directory.toAbsolutePath().normalize();
-        Path file = failure instanceof FileSystemException named && named.getFile() != null
-                ? Path.of(named.getFile()).toAbsolutePath().normalize()
+        Path file = failure instanceof FileSystemException fileFailure && fileFailure.getFile() != null
+                ? Path.of(fileFailure.getFile()).toAbsolutePath().normalize()
                 : folder;
         String text = null;
         if (failure instanceof FileLockedException) {
@@ -93,41 +93,41 @@ public final class DataDirectory {
                 %s is in use by another server, or by doctor, backup or restore.
                 Stop that process, whose id is in %s, %s
                 Deleting files there does not free the folder.\
-                """.formatted(folder, folder.resolve(NodePersistence.LOCK), OTHERWISE);
+                """.formatted(folder, folder.resolve(NodePersistence.LOCK), OTHER_FOLDER_HINT);
         } else if (failure instanceof AccessDeniedException) {
             text = "the user %s may not read or write %s.\nChange its owner or its permissions, %s"
-                    .formatted(System.getProperty("user.name"), existing(file, files), OTHERWISE);
+                    .formatted(System.getProperty("user.name"), nearestExisting(file, files), OTHER_FOLDER_HINT);
         } else if (failure instanceof FileAlreadyExistsException) {
-            text = "%s is not a folder.\nMove it away, %s".formatted(file, OTHERWISE);
+            text = "%s is not a folder.\nMove it away, %s".formatted(file, OTHER_FOLDER_HINT);
         } else if (failure instanceof NoSuchFileException) {
-            Path missing = existing(file, files).startsWith(folder) ? file : folder;
-            text = "there is no %s.\nCheck the name, %s".formatted(missing, OTHERWISE);
+            Path missing = nearestExisting(file, files).startsWith(folder) ? file : folder;
+            text = "there is no %s.\nCheck the name, %s".formatted(missing, OTHER_FOLDER_HINT);
         } else if (failure instanceof NewerFormatException) {
-            text = "%s.\nStart that version, %s Nothing was changed.".formatted(failure.getMessage(), OTHERWISE);
+            text = "%s.\nStart that version, %s Nothing was changed.".formatted(failure.getMessage(), OTHER_FOLDER_HINT);
         } else if (FileErrors.isReadOnly(failure)) {
             text = "%s is on a file system that is mounted read-only.\nMount it writable, %s"
-                    .formatted(existing(file, files), OTHERWISE);
+                    .formatted(nearestExisting(file, files), OTHER_FOLDER_HINT);
         } else if (FileErrors.isFull(failure)) {
             text = "no space is left for %s: %s.\nFree some space, %s"
-                    .formatted(folder, free(directory, files), OTHERWISE);
+                    .formatted(folder, describeFreeSpace(directory, files), OTHER_FOLDER_HINT);
         }
         return text == null ? failure : UnusableDataDirectoryException.unusable(text, failure);
     }
 
     /** The file, or the nearest existing folder above it, whose permissions are relevant. */
-    private static Path existing(Path file, FileStore files) {
+    private static Path nearestExisting(Path file, FileStore files) {
         try {
             Path parent = file.getParent();
-            return parent == null || files.exists(file) ? file : existing(parent, files);
-        } catch (IOException unknown) {
+            return parent == null || files.exists(file) ? file : nearestExisting(parent, files);
+        } catch (IOException e) {
             return file;
         }
     }
 
-    private static String free(Path directory, FileStore files) {
+    private static String describeFreeSpace(Path directory, FileStore files) {
         try {
             return "%d KiB are free on its file system".formatted(files.freeBytes(directory) >> 10);
-        } catch (IOException unknown) {
+        } catch (IOException e) {
             return "its file system or the user's quota is full";
         }
     }

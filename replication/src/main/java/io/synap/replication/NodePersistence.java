@@ -13,7 +13,7 @@ import io.synap.replication.log.WalFiles;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.Snapshotter;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores one node's data: its data directory with the operation log, the snapshots and the history files. Thread-safe. Only one instance
- * can use a directory at a time.
+ * Stores one node's data: its data directory with the operation log, the snapshots and the history files. {@link #open}
+ * locks the directory and runs {@link StartupRecovery}; {@link #close} syncs everything for a clean restart.
+ * Thread-safe. Only one instance can use a directory at a time.
  */
 public final class NodePersistence implements AutoCloseable {
     /** The file whose lock shows that a directory is in use. */
@@ -38,11 +39,11 @@ public final class NodePersistence implements AutoCloseable {
     private final Clock clock;
     private final RandomGenerator random;
     private final Closeable lock;
-    private final Closeable watch;
+    private final Closeable directoryWatch;
     private final RecoveryReport recovery;
     private final ManifestStore manifest;
     private final OperationLog log;
-    private final FileRunStore runs;
+    private final DiskHistoryFileStore historyFiles;
     private final FullSyncHold fullSyncHold;
     private final Snapshotter snapshots;
 
@@ -56,7 +57,7 @@ public final class NodePersistence implements AutoCloseable {
             Closeable lock,
             StartupRecovery.Outcome outcome,
             OperationLog log,
-            FileRunStore runs)
+            DiskHistoryFileStore historyFiles)
             throws IOException {
         this.directory = directory;
         this.files = files;
@@ -65,25 +66,25 @@ public final class NodePersistence implements AutoCloseable {
         this.random = random;
         this.lock = lock;
         this.log = log;
-        this.runs = runs;
-        this.fullSyncHold = new FullSyncHold(runs);
-        if (options.follows() && ReplicaOfState.hasFollowed(files, directory)) {
+        this.historyFiles = historyFiles;
+        this.fullSyncHold = new FullSyncHold(historyFiles);
+        if (options.isReplica() && ReplicaOfState.wasReplica(files, directory)) {
             fullSyncHold.acquire();
         }
         this.recovery = outcome.report();
         this.manifest = new ManifestStore(files, directory, outcome.manifest());
         // The start of the log is durable now, so from here on a missing log is an error.
-        manifest.change(m -> m.withSegmentAtLeast(outcome.next()));
+        manifest.change(m -> m.withSegmentAtLeast(outcome.nextSegment()));
 
-        if (!options.follows() && recovery.history().beginsAfterLossAt(recovery.sequences())) {
+        if (!options.isReplica() && recovery.history().beginsAfterLossAt(recovery.sequences())) {
             ReplicationHistoryFork.skipSequences(machine, log);
         }
         // A segment without operations after the snapshot is no reason for another snapshot.
         long logBytes = recovery.replayed() == 0 ? 0 : recovery.replayedBytes();
         this.snapshots = new Snapshotter(
-                files, directory, options.snapshots(), machine, log, runs, manifest, clock, random, logBytes);
-        this.watch = files.watch(directory, log::checkDirectory);
-        runs.recovered();
+                files, directory, options.snapshots(), machine, log, historyFiles, manifest, clock, random, logBytes);
+        this.directoryWatch = files.watch(directory, log::checkDirectory);
+        historyFiles.onRecovered();
         snapshots.start();
         LOG.info("{}: {}", directory, recovery.describe());
     }
@@ -107,17 +108,17 @@ public final class NodePersistence implements AutoCloseable {
         Closeable lock = DataDirectory.lock(directory, files);
         try {
             FullSyncReceiver.install(files, directory);
-            FileRunStore runs = FileRunStore.open(
-                    files, directory, options.runs(), options.log().stepped(), clock);
+            DiskHistoryFileStore historyFiles = DiskHistoryFileStore.open(
+                    files, directory, options.historyFiles(), options.log().stepped(), clock);
             try {
-                return recover(directory, options, files, machine, clock, random, lock, runs);
+                return recover(directory, options, files, machine, clock, random, lock, historyFiles);
             } catch (IOException | RuntimeException e) {
-                runs.close();
+                historyFiles.close();
                 throw e;
             }
         } catch (IOException e) {
             lock.close();
-            throw DataDirectory.explained(directory, files, e);
+            throw DataDirectory.explainFailure(directory, files, e);
         } catch (RuntimeException e) {
             lock.close();
             throw e;
@@ -132,23 +133,23 @@ public final class NodePersistence implements AutoCloseable {
             Clock clock,
             RandomGenerator random,
             Closeable lock,
-            FileRunStore runs)
+            DiskHistoryFileStore historyFiles)
             throws IOException {
-        machine.useRunStore(runs);
+        machine.useHistoryFileStore(historyFiles);
         StartupRecovery.Outcome outcome =
-                new StartupRecovery(directory, files, machine, runs, options, clock, random).run();
+                new StartupRecovery(directory, files, machine, historyFiles, options, clock, random).run();
         OperationLog log = WalFiles.open(
                 files,
                 directory,
                 options.log(),
                 outcome.manifest().history().id(),
-                outcome.next(),
+                outcome.nextSegment(),
                 outcome.segments(),
                 outcome.report().sequences(),
                 clock,
                 random);
         try {
-            return new NodePersistence(directory, options, files, machine, clock, random, lock, outcome, log, runs);
+            return new NodePersistence(directory, options, files, machine, clock, random, lock, outcome, log, historyFiles);
         } catch (IOException | RuntimeException e) {
             log.close();
             throw e;
@@ -159,8 +160,8 @@ public final class NodePersistence implements AutoCloseable {
         return log;
     }
 
-    public FileRunStore runs() {
-        return runs;
+    public DiskHistoryFileStore historyFiles() {
+        return historyFiles;
     }
 
     public Snapshotter snapshots() {
@@ -184,10 +185,10 @@ public final class NodePersistence implements AutoCloseable {
         return directory;
     }
 
-    /** The data as replication uses it. */
-    public ReplicationStorage source(long hashSeed) {
+    /** Returns the view of this storage that replication uses. */
+    public ReplicationStorage replicationStorage(long hashSeed) {
         return new ReplicationStorage(
-                directory, files, machine, log, snapshots, runs, fullSyncHold, manifest, hashSeed);
+                directory, files, machine, log, snapshots, historyFiles, fullSyncHold, manifest, hashSeed);
     }
 
     /**
@@ -197,9 +198,9 @@ public final class NodePersistence implements AutoCloseable {
      */
     public ReplicationHistory promote() throws IOException {
         ShardSequenceVector sequences = ShardSequenceVector.of(machine::sequence);
-        // The log first: a start must never find a branch after the end of the log.
+        // Sync the log first, because recovery must never find a history branch point beyond the end of the log.
         log.awaitSynced(log.appended());
-        ReplicationHistory started = manifest.change(present -> present.branched(
+        ReplicationHistory newHistory = manifest.change(current -> current.branched(
                         ReplicationHistoryId.random(random),
                         sequences,
                         ReplicationHistory.Cause.PROMOTION,
@@ -207,7 +208,7 @@ public final class NodePersistence implements AutoCloseable {
                 .history();
         ReplicationHistoryFork.skipSequences(machine, log);
         fullSyncHold.release();
-        return started;
+        return newHistory;
     }
 
     /**
@@ -219,13 +220,13 @@ public final class NodePersistence implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (lock;
-                watch;
-                runs) {
+                directoryWatch;
+                historyFiles) {
             snapshots.close();
             log.close();
             long last = log.storedEnd().segment();
             manifest.change(m -> m.withSegmentAtLeast(last));
-            runs.storeRequired();
+            historyFiles.writeRequiredList();
         }
     }
 }

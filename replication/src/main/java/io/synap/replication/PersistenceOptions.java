@@ -2,33 +2,33 @@ package io.synap.replication;
 
 import io.synap.replication.log.WalOptions;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 
 /**
  * Options for storing a node's data.
  *
- * @param loadThreads the number of threads that read a snapshot at the start
- * @param follows whether the directory is a copy that continues with what another server sends. Such a copy never starts a
- *     history of its own: what a crash took from it, it receives again
+ * @param loadThreads the number of threads that read a snapshot at startup
+ * @param isReplica whether the directory belongs to a replica. A replica never starts a replication history of its own,
+ *     because it receives again what a crash has lost
  */
 public record PersistenceOptions(
-        WalOptions log, SnapshotOptions snapshots, int loadThreads, boolean follows, RunStoreOptions runs) {
+        WalOptions log, SnapshotOptions snapshots, int loadThreads, boolean isReplica, HistoryFileStoreOptions historyFiles) {
     public PersistenceOptions {
         if (loadThreads < 1) {
             throw new IllegalArgumentException("loadThreads must be positive");
         }
     }
 
-    public PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads, boolean follows) {
-        this(log, snapshots, loadThreads, follows, RunStoreOptions.defaults());
+    public PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads, boolean isReplica) {
+        this(log, snapshots, loadThreads, isReplica, HistoryFileStoreOptions.defaults());
     }
 
     public PersistenceOptions(WalOptions log, SnapshotOptions snapshots, int loadThreads) {
         this(log, snapshots, loadThreads, false);
     }
 
-    public PersistenceOptions withRuns(RunStoreOptions changed) {
-        return new PersistenceOptions(log, snapshots, loadThreads, follows, changed);
+    public PersistenceOptions withHistoryFiles(HistoryFileStoreOptions changed) {
+        return new PersistenceOptions(log, snapshots, loadThreads, isReplica, changed);
     }
 
     public static PersistenceOptions defaults() {

@@ -19,13 +19,13 @@ public record RecoveryReport(
         Optional<SnapshotInfo> snapshot,
         long replayed,
         long replayedBytes,
-        WalEndState ending,
+        WalEndState endState,
         ShardSequenceVector sequences,
         ReplicationHistory history,
         long durationMillis) {
     /** A description in one line. */
     public String describe() {
-        if (ending instanceof WalEndState.Empty) {
+        if (endState instanceof WalEndState.Empty) {
             return "nothing to recover, the log is empty (%d ms)".formatted(durationMillis);
         }
         String base = snapshot.map(info -> "snapshot %d and ".formatted(info.number()))
@@ -35,7 +35,7 @@ public record RecoveryReport(
     }
 
     private String describeEnding() {
-        return switch (ending) {
+        return switch (endState) {
             case WalEndState.Empty ignored -> "the log is empty";
             case WalEndState.Closed ignored -> "the log had been closed";
             case WalEndState.Unclosed ignored -> "the log had not been closed, no record is torn";
@@ -45,7 +45,7 @@ public record RecoveryReport(
                                 torn.damage().bytesBehind(),
                                 torn.damage().describe(),
                                 torn.damage().readable() ? ", including valid records after that position" : "");
-            case WalEndState.Broken broken -> broken.damage().describe();
+            case WalEndState.Broken broken -> broken.corruption().describe();
         };
     }
 }

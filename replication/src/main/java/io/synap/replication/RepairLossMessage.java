@@ -8,15 +8,15 @@ import java.time.Instant;
 final class RepairLossMessage {
     private RepairLossMessage() {}
 
-    static String loss(ShardSequenceVector kept, WalCorruption damage) {
-        long lost = kept.countUntil(damage.farthest());
-        String bytes = "%d bytes of log follow this position".formatted(damage.bytesBehind());
-        return damage.readable()
+    static String describe(ShardSequenceVector kept, WalCorruption corruption) {
+        long lost = kept.countUntil(corruption.farthest());
+        String bytes = "%d bytes of log follow this position".formatted(corruption.bytesBehind());
+        return corruption.readable()
                 ? "A repair would lose %d operations or more, of %s to %s; %s."
                         .formatted(
                                 lost,
-                                Instant.ofEpochMilli(damage.timeFrom()),
-                                Instant.ofEpochMilli(damage.timeTo()),
+                                Instant.ofEpochMilli(corruption.timeFrom()),
+                                Instant.ofEpochMilli(corruption.timeTo()),
                                 bytes)
                 : "A repair would lose the data written there; " + bytes + ".";
     }

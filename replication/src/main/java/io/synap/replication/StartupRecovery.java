@@ -20,7 +20,7 @@ import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.SnapshotLoader;
 import io.synap.replication.snapshot.SnapshotReader;
 import io.synap.replication.snapshot.StorageManifest;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,22 +30,37 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Loads the data of a directory: the newest snapshot, then the log after it. Confined to one thread; used once. It
- * changes nothing until everything was read and verified, except that replay writes the history files that are missing.
+ * Recovers the state machine from a data directory at startup. Confined to one thread; used once.
+ *
+ * <ol>
+ *   <li>Read the manifest, or create one if the directory has no data.
+ *   <li>Load the newest snapshot.
+ *   <li>Replay the log. Operations that the snapshot already contains are skipped by their shard sequence.
+ *   <li>Verify that the log covers the snapshot and matches the manifest.
+ *   <li>Branch a new replication history if the log was not closed cleanly, or if the directory is a backup. A replica
+ *       keeps its history, because it receives missing operations again.
+ *   <li>Truncate a torn tail, sync the log, write the manifest, and delete leftover files.
+ * </ol>
+ *
+ * <p>Existing data is not changed before the last step, except that replay rewrites missing history files. After a
+ * crash at any point, the next start has the same result.
+ *
+ * <p>A torn tail was never durable, so it is dropped. Corruption of durable data is never repaired here: recovery
+ * throws {@link UnusableDataDirectoryException}, whose message refers to the {@code doctor} command.
  */
 final class StartupRecovery {
     /** The result of the recovery, with which the server continues. */
-    record Outcome(RecoveryReport report, StorageManifest manifest, List<LiveWalSegment> segments, long next) {}
+    record Outcome(RecoveryReport report, StorageManifest manifest, List<LiveWalSegment> segments, long nextSegment) {}
 
     private final Path directory;
     private final FileStore files;
     private final StateMachine machine;
-    private final FileRunStore runs;
+    private final DiskHistoryFileStore historyFiles;
     private final int loadThreads;
-    /** Whether clients see only synced data. It is assumed that this was also true for the last run. */
-    private final boolean gated;
+    /** Whether clients see only synced data. The previous run is assumed to have had the same fsync policy. */
+    private final boolean syncsBeforeReply;
 
-    private final boolean follows;
+    private final boolean isReplica;
 
     private final Clock clock;
     private final RandomGenerator random;
@@ -56,51 +71,51 @@ final class StartupRecovery {
             Path directory,
             FileStore files,
             StateMachine machine,
-            FileRunStore runs,
+            DiskHistoryFileStore historyFiles,
             PersistenceOptions options,
             Clock clock,
             RandomGenerator random) {
         this.directory = directory;
         this.files = files;
         this.machine = machine;
-        this.runs = runs;
+        this.historyFiles = historyFiles;
         this.loadThreads = options.loadThreads();
-        this.gated = options.log().fsync() == FsyncPolicy.ALWAYS;
-        this.follows = options.follows();
+        this.syncsBeforeReply = options.log().fsync() == FsyncPolicy.ALWAYS;
+        this.isReplica = options.isReplica();
         this.clock = clock;
         this.random = random;
     }
 
     Outcome run() throws IOException {
-        long began = clock.millis();
+        long startMillis = clock.millis();
         DataDirectory.refuseUnfinished(directory, files);
-        StorageManifest manifest = readOrCreate();
+        StorageManifest manifest = readOrCreateManifest();
         Optional<SnapshotInfo> snapshot = manifest.snapshots().stream().findFirst();
         ShardSequenceVector base = snapshot.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
         if (snapshot.isPresent()) {
-            load(snapshot.get());
+            loadSnapshot(snapshot.get());
         }
         WalScanResult scan = replay(manifest, base);
-        refuseIfWrong(scan, base, manifest);
+        verifyLog(scan, base, manifest);
 
         StorageManifest continued = continueHistory(manifest, scan);
-        settle(scan, continued);
+        persistResult(scan, continued);
         RecoveryReport report = new RecoveryReport(
                 snapshot,
                 replayed,
                 bytesOf(scan),
-                scan.ending(),
+                scan.endState(),
                 scan.sequences(),
                 continued.history(),
-                clock.millis() - began);
-        List<LiveWalSegment> kept = WalFiles.starts(files, directory).stream()
+                clock.millis() - startMillis);
+        List<LiveWalSegment> keptSegments = WalFiles.readSegmentStarts(files, directory).stream()
                 .filter(segment -> segment.number() <= scan.end().segment())
                 .toList();
-        return new Outcome(report, continued, kept, scan.end().segment() + 1);
+        return new Outcome(report, continued, keptSegments, scan.end().segment() + 1);
     }
 
     /** The manifest, or a new one if the directory is empty. */
-    private StorageManifest readOrCreate() throws IOException {
+    private StorageManifest readOrCreateManifest() throws IOException {
         try {
             if (ManifestFile.exists(files, directory)) {
                 return ManifestFile.read(files, directory);
@@ -115,14 +130,14 @@ final class StartupRecovery {
                         "The effect of a repair is not known yet.");
             }
         }
-        ReplicationHistory founded = new ReplicationHistory(
+        ReplicationHistory initialHistory = new ReplicationHistory(
                 ReplicationHistoryId.random(random), new ReplicationHistory.Origin.Initial(), clock.millis());
-        StorageManifest manifest = new StorageManifest(List.of(founded), List.of(), 0);
+        StorageManifest manifest = new StorageManifest(List.of(initialHistory), List.of(), 0);
         ManifestFile.write(files, directory, manifest);
         return manifest;
     }
 
-    private void load(SnapshotInfo info) throws IOException {
+    private void loadSnapshot(SnapshotInfo info) throws IOException {
         Path path = info.path(directory);
         try {
             if (!files.exists(path)) {
@@ -132,7 +147,7 @@ final class StartupRecovery {
                 if (!reader.info().equals(info)) {
                     throw new CorruptDataException(path, 0, "this is not the snapshot listed in the manifest");
                 }
-                reader.readRuns(runs);
+                reader.readHistoryFiles(historyFiles);
                 SnapshotLoader.load(reader, machine, loadThreads);
             }
         } catch (CorruptDataException e) {
@@ -141,55 +156,56 @@ final class StartupRecovery {
     }
 
     private WalScanResult replay(StorageManifest manifest, ShardSequenceVector base) throws IOException {
-        List<Long> numbers = WalSegmentNames.list(files, directory);
-        if (manifest.segmentAtLeast() > 0 && (numbers.isEmpty() || numbers.getLast() < manifest.segmentAtLeast())) {
+        List<Long> segmentNumbers = WalSegmentNames.list(files, directory);
+        if (manifest.segmentAtLeast() > 0 && (segmentNumbers.isEmpty() || segmentNumbers.getLast() < manifest.segmentAtLeast())) {
             Path missing = WalSegmentNames.path(directory, manifest.segmentAtLeast());
             throw damaged(
                     missing + " is missing, the log's last segment or one before it",
                     "The operations in it would be lost.");
         }
-        long first = WalFiles.firstNeeded(WalFiles.starts(files, directory), base);
+        long first = WalFiles.firstNeeded(WalFiles.readSegmentStarts(files, directory), base);
         if (first < 0 && manifest.segmentAtLeast() > 0) {
             throw damaged(
                     "the log in " + directory + " starts after the end of the snapshots",
                     "The operations in between would be lost.");
         }
-        // The manifest's segment can end with a torn mark, even if the snapshot contains all its operations.
-        WalScanResult scan = scan(numbers, Math.clamp(first, 0, manifest.segmentAtLeast()));
-        boolean isDamaged = scan.ending() instanceof WalEndState.Broken || !base.isWithin(scan.sequences());
+        // Scan from the manifest's segment at the latest. It can end with a torn marker even if the snapshot contains
+        // all its operations.
+        WalScanResult scan = scan(segmentNumbers, Math.clamp(first, 0, manifest.segmentAtLeast()));
+        boolean isDamaged = scan.endState() instanceof WalEndState.Broken || !base.isWithin(scan.sequences());
         // Damage before the first needed segment loses nothing.
         boolean isHarmless = manifest.segmentAtLeast() < first && scan.end().segment() < first;
-        return isDamaged && isHarmless ? scan(numbers, first) : scan;
+        return isDamaged && isHarmless ? scan(segmentNumbers, first) : scan;
     }
 
-    private WalScanResult scan(List<Long> numbers, long from) throws IOException {
+    private WalScanResult scan(List<Long> segmentNumbers, long from) throws IOException {
         return new WalScanner(files, directory, this::replayOne)
-                .scan(numbers.stream().filter(number -> number >= from).toList());
+                .scan(segmentNumbers.stream().filter(number -> number >= from).toList());
     }
 
     private void replayOne(int shard, long sequence, long time, long operation) {
-        long present = machine.sequence(shard);
-        if (sequence <= present) {
+        long current = machine.sequence(shard);
+        if (sequence <= current) {
             return;
         }
-        if (sequence != EncodedOperation.sequenceAfter(present, operation)) {
-            throw new IllegalStateException("the state is at sequence " + present);
+        if (sequence != EncodedOperation.sequenceAfter(current, operation)) {
+            throw new IllegalStateException("the state is at sequence " + current);
         }
         try {
-            runs.awaitRecoveryCapacity();
-        } catch (IOException stopping) {
-            throw new UncheckedIOException(stopping);
+            historyFiles.awaitRecoveryCapacity();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         machine.replay(shard, sequence, time, operation);
         replayed++;
     }
 
-    private void refuseIfWrong(WalScanResult scan, ShardSequenceVector base, StorageManifest manifest)
+    private void verifyLog(WalScanResult scan, ShardSequenceVector base, StorageManifest manifest)
             throws IOException {
-        if (scan.ending() instanceof WalEndState.Broken broken) {
+        if (scan.endState() instanceof WalEndState.Broken broken) {
             throw damaged(
-                    broken.damage().describe() + ", in a part that was already durable",
-                    RepairLossMessage.loss(scan.sequences().max(base), broken.damage()));
+                    broken.corruption().describe() + ", in a part that was already durable",
+                    RepairLossMessage.describe(scan.sequences().max(base), broken.corruption()));
         }
         if (!base.isWithin(scan.sequences())) {
             throw damaged(
@@ -203,7 +219,7 @@ final class StartupRecovery {
                     WalSegmentNames.path(directory, manifest.segmentAtLeast()) + " was in use, but no longer exists",
                     "The operations in it would be lost.");
         }
-        Optional<ReplicationHistoryId> unknownHistory = manifest.unknownHistory(scan.histories());
+        Optional<ReplicationHistoryId> unknownHistory = manifest.findUnknownHistory(scan.histories());
         if (unknownHistory.isPresent()) {
             throw damaged(
                     "the log contains history " + unknownHistory.get() + ", which the manifest does not list",
@@ -211,8 +227,8 @@ final class StartupRecovery {
         }
     }
 
-    private static boolean mayHaveLost(WalEndState ending) {
-        return switch (ending) {
+    private static boolean mayHaveLostOperations(WalEndState endState) {
+        return switch (endState) {
             case WalEndState.Empty ignored -> false;
             case WalEndState.Closed ignored -> false;
             case WalEndState.Unclosed ignored -> true;
@@ -222,33 +238,36 @@ final class StartupRecovery {
     }
 
     /**
-     * Continues in a new history if operations may be missing or if this is a copy, unless the last start already
-     * created one and did nothing else.
+     * Branches a new replication history if operations may be missing or the directory is a backup. If the previous
+     * start has branched one and logged nothing in it, that history is reused.
      */
     private StorageManifest continueHistory(StorageManifest manifest, WalScanResult scan) {
-        if (follows) {
+        if (isReplica) {
             return manifest.original();
         }
         ShardSequenceVector sequences = scan.sequences();
         ReplicationHistory.Cause cause = ReplicationHistory.Cause.RESTORE;
         if (!manifest.isCopy()) {
-            ReplicationHistory present = manifest.history();
-            boolean unused = !scan.histories().contains(present.id()) && present.branchesAt(sequences);
-            if (unused || !mayHaveLost(scan.ending())) {
+            ReplicationHistory current = manifest.history();
+            boolean unused = !scan.histories().contains(current.id()) && current.branchesAt(sequences);
+            if (unused || !mayHaveLostOperations(scan.endState())) {
                 return manifest;
             }
-            boolean nothingSeen = gated && !present.beginsAfterLossAt(sequences);
-            cause = nothingSeen ? ReplicationHistory.Cause.HARD_STOP : ReplicationHistory.Cause.UNCLEAN_START;
+            boolean lostWritesWereInvisible = syncsBeforeReply && !current.beginsAfterLossAt(sequences);
+            cause = lostWritesWereInvisible ? ReplicationHistory.Cause.HARD_STOP : ReplicationHistory.Cause.UNCLEAN_START;
         }
         return manifest.branched(ReplicationHistoryId.random(random), sequences, cause, clock.millis());
     }
 
-    /** From here on the directory is changed. After a crash at any point the next start has the same result. */
-    private void settle(WalScanResult scan, StorageManifest manifest) throws IOException {
-        WalFiles.cut(files, directory, scan.end());
+    /**
+     * Makes the result of the recovery durable. This is the step that changes the directory; after a crash at any
+     * point, the next start has the same result.
+     */
+    private void persistResult(WalScanResult scan, StorageManifest manifest) throws IOException {
+        WalFiles.truncateLog(files, directory, scan.end());
         WalFiles.makeDurable(files, directory, scan);
         ManifestFile.write(files, directory, manifest);
-        WalFiles.sweep(files, directory);
+        WalFiles.deleteTempFiles(files, directory);
         SnapshotFiles.sweep(files, directory, manifest);
     }
 
@@ -256,7 +275,7 @@ final class StartupRecovery {
         return WalFiles.bytes(files, directory, scan.segments());
     }
 
-    private UnusableDataDirectoryException damaged(String what, String loss) {
-        return UnusableDataDirectoryException.damaged(directory, what, loss);
+    private UnusableDataDirectoryException damaged(String problem, String loss) {
+        return UnusableDataDirectoryException.damaged(directory, problem, loss);
     }
 }

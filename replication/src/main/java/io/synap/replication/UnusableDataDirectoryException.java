@@ -20,27 +20,27 @@ public final class UnusableDataDirectoryException extends IOException {
         return damage;
     }
 
-    /** The user can fix the cause outside the directory. */
+    /** Creates the exception for a cause outside the stored data, which the user can fix. */
     static UnusableDataDirectoryException unusable(String message, Throwable cause) {
-        UnusableDataDirectoryException refused = unusable(message);
-        refused.initCause(cause);
-        return refused;
+        UnusableDataDirectoryException exception = unusable(message);
+        exception.initCause(cause);
+        return exception;
     }
 
     static UnusableDataDirectoryException unusable(String message) {
         return new UnusableDataDirectoryException(message, false);
     }
 
-    /** Stored data is damaged; a repair is possible. */
-    static UnusableDataDirectoryException damaged(Path directory, String what, String loss) {
-        // The commands are copied into a shell.
+    /** Creates the exception for corrupt data, with the commands that repair it. */
+    static UnusableDataDirectoryException damaged(Path directory, String problem, String loss) {
+        // The path is quoted, because users copy the commands into a shell.
         String path = directory.toString();
-        String word = path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
+        String quotedPath = path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
         return new UnusableDataDirectoryException("""
             %s
             Nothing was changed. %s
             To see what a repair would do:  ./synap doctor --data %s
             To repair and lose that data:  ./synap doctor --data %s --repair\
-            """.formatted(what, loss, word, word), true);
+            """.formatted(problem, loss, quotedPath, quotedPath), true);
     }
 }

@@ -99,7 +99,7 @@ final class BackupTest {
     void aBackupWithATruncatedLogIsRefused() throws IOException {
         storeAndBackUp(TARGET);
         DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
-        while (doctor.examine(TARGET).plan().kept().total() == 3) {
+        while (doctor.examine(TARGET).plan().keptSequences().total() == 3) {
             truncateLog(16);
         }
         for (int cut = 0; cut < 300; cut++) {
@@ -126,7 +126,7 @@ final class BackupTest {
         assertThat(BackupCreator.create(TestNode.DIRECTORY, files, TARGET).describe())
                 .endsWith("INCOMPLETE");
 
-        assertThat(ReplicaOfState.hasFollowed(files, TARGET)).isFalse();
+        assertThat(ReplicaOfState.wasReplica(files, TARGET)).isFalse();
         assertThatThrownBy(this::restore).hasMessageContaining("had not completed its full sync");
     }
 

@@ -100,7 +100,7 @@ final class DataCorruptionTest {
         String where = file + " bit " + bit;
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, bit)) {
             if (!content(node).equals(expected)) {
-                assertThat(node.persistence().recovery().ending()).as(where).isInstanceOf(WalEndState.Torn.class);
+                assertThat(node.persistence().recovery().endState()).as(where).isInstanceOf(WalEndState.Torn.class);
             }
         } catch (UnusableDataDirectoryException e) {
             assertThat(e).as(where).hasMessageContaining("./synap doctor --data /data --repair");
@@ -110,8 +110,8 @@ final class DataCorruptionTest {
     }
 
     private static String repairAndStart(SimulatedFileStore files, String where) throws IOException {
-        IntegrityReport examination = doctor(files).repair(DIRECTORY);
-        long kept = examination.plan().kept().total();
+        IntegrityReport report = doctor(files).repair(DIRECTORY);
+        long kept = report.plan().keptSequences().total();
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 3)) {
             assertThat(node.persistence().recovery().sequences().total())
                     .as(where)
@@ -169,8 +169,8 @@ final class DataCorruptionTest {
         assertThatThrownBy(() -> new TestNode(files, FsyncPolicy.OS, 2))
                 .isInstanceOf(UnusableDataDirectoryException.class)
                 .hasMessageContaining(newest);
-        IntegrityReport examination = doctor(files).repair(DIRECTORY);
-        assertThat(examination.plan().lost()).isZero();
+        IntegrityReport report = doctor(files).repair(DIRECTORY);
+        assertThat(report.plan().lost()).isZero();
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 3)) {
             assertThat(content(node)).isEqualTo(expected);
         }
@@ -292,9 +292,9 @@ final class DataCorruptionTest {
         for (boolean snapshots : new boolean[] {false, true}) {
             try {
                 SimulatedFileStore files = directory(snapshots, true);
-                IntegrityReport examination = doctor(files).examine(DIRECTORY);
-                assertThat(examination.isDamaged()).as(examination.describe()).isFalse();
-                assertThat(examination.describe()).contains("Nothing to repair");
+                IntegrityReport report = doctor(files).examine(DIRECTORY);
+                assertThat(report.isDamaged()).as(report.describe()).isFalse();
+                assertThat(report.describe()).contains("Nothing to repair");
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -305,8 +305,8 @@ final class DataCorruptionTest {
     void theDoctorReportsWhatARepairWouldLose() throws IOException {
         SimulatedFileStore files = directory(false, true);
         files.flip(DIRECTORY.resolve(usedSegments(files).getFirst()), 3000 * 8);
-        IntegrityReport examination = doctor(files).examine(DIRECTORY);
-        assertThat(examination.describe())
+        IntegrityReport report = doctor(files).examine(DIRECTORY);
+        assertThat(report.describe())
                 .contains("checksum of the record does not match")
                 .contains("already durable")
                 .containsPattern("would lose [1-9]\\d* known operations \\( shard 0: ");

@@ -94,9 +94,9 @@ final class DataDirectoryTest {
         Files.move(data, folder.resolve("elsewhere"));
         try {
             assertThat(node.awaitSynced(node.set(0, "b", new byte[5]))).isFalse();
-        } catch (IllegalStateException noticed) {
+        } catch (IllegalStateException e) {
             // The watch of the folder was faster than the write.
-            assertThat(noticed).hasMessage("the log failed");
+            assertThat(e).hasMessage("the log failed");
         }
         assertThat(node.log().failure()).hasMessageContaining(data + " was deleted, moved or replaced");
         node.abandon();

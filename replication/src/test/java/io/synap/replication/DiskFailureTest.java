@@ -84,8 +84,8 @@ final class DiskFailureTest {
                 new PersistenceOptions(usual.log().withSegmentBytes(64 << 10), usual.snapshots(), usual.loadThreads());
         try (TestNode node = new TestNode(TestNode.DIRECTORY, files, options, 1)) {
             files.fillUpAfter(0);
-            for (LogCapacity room : new LogCapacity[] {LogCapacity.REMOVALS_ONLY, LogCapacity.NONE}) {
-                while (node.log().capacity().compareTo(room) < 0) {
+            for (LogCapacity capacity : new LogCapacity[] {LogCapacity.REMOVALS_ONLY, LogCapacity.NONE}) {
+                while (node.log().capacity().compareTo(capacity) < 0) {
                     long position = node.set(0, "a" + written++, new byte[400]);
                     node.log().requestSync();
                     // Data that was accepted just before the disk was known to be full waits for space.
@@ -165,7 +165,7 @@ final class DiskFailureTest {
                 new PersistenceOptions(usual.log().withSegmentBytes(64 << 10), usual.snapshots(), usual.loadThreads());
         files.fillUpFor(path -> path.toString().contains("log-0000000000000002"));
         try (TestNode node = new TestNode(TestNode.DIRECTORY, files, options, 1)) {
-            node.log().requestSegment();
+            node.log().requestSegmentRoll();
             long position = node.set(0, "a", new byte[5]);
             AwaitConditions.awaitTrue(
                     () -> node.log().synced() >= position || node.log().capacity() == LogCapacity.NONE);
@@ -218,7 +218,7 @@ final class DiskFailureTest {
             assertThat(node.log().failed()).isFalse();
             assertThat(node.awaitSynced(node.set(0, "b", new byte[5]))).isTrue();
             node.persistence().snapshots().snapshotNow().join();
-            assertThat(node.persistence().snapshots().taken()).isEqualTo(1);
+            assertThat(node.persistence().snapshots().completedCount()).isEqualTo(1);
         }
     }
 

@@ -22,8 +22,8 @@ final class IncomingCopyTest {
         }
 
         // It stays open, as that of a process that was killed.
-        try (FullSyncReceiver copy = new FullSyncReceiver(files, TestNode.DIRECTORY, announced)) {
-            copy.write(new byte[10], 0, 10);
+        try (FullSyncReceiver fullSync = new FullSyncReceiver(files, TestNode.DIRECTORY, announced)) {
+            fullSync.write(new byte[10], 0, 10);
 
             try (TestNode node = new TestNode(files, FsyncPolicy.OS, 2)) {
                 assertThat(node.state().sequence(1)).isEqualTo(1);

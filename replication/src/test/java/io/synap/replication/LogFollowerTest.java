@@ -53,7 +53,7 @@ final class LogFollowerTest {
         List<Seen> appended = new ArrayList<>();
         List<Seen> read = new ArrayList<>();
         try (TestNode node = new TestNode(folder, new DiskFileStore(), TestNode.options(policy), 1)) {
-            WalTailer follower = node.log().follow(ShardSequenceVector.ZERO);
+            WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO);
             for (int i = 0; i < 3_000; i++) {
                 long position = append(node, random, i, appended);
                 if (random.nextInt(800) == 0) {
@@ -63,25 +63,25 @@ final class LogFollowerTest {
                     assertThat(node.awaitSynced(position)).isTrue();
                 }
                 if (random.nextInt(60) == 0) {
-                    follower = drain(node, follower, random.nextInt(200), appended, read);
+                    tailer = drain(node, tailer, random.nextInt(200), appended, read);
                 }
                 if (random.nextInt(200) == 0) {
-                    ShardSequenceVector place = follower.position();
-                    follower.close();
-                    follower = reopen(node, place);
-                    if (!follower.position().equals(place)) {
-                        forget(appended, follower.position(), read);
+                    ShardSequenceVector place = tailer.position();
+                    tailer.close();
+                    tailer = reopen(node, place);
+                    if (!tailer.position().equals(place)) {
+                        forget(appended, tailer.position(), read);
                     }
                 }
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
             // Segments are deleted after a snapshot has ended, so that can still overtake the follower.
-            for (WalTailer before = null; !follower.equals(before); ) {
-                before = follower;
-                follower = drain(node, follower, Integer.MAX_VALUE, appended, read);
+            for (WalTailer before = null; !tailer.equals(before); ) {
+                before = tailer;
+                tailer = drain(node, tailer, Integer.MAX_VALUE, appended, read);
             }
             assertThat(inOrderOf(read)).isEqualTo(inOrderOf(appended));
-            follower.close();
+            tailer.close();
         }
     }
 
@@ -100,40 +100,40 @@ final class LogFollowerTest {
         return node.set(shard, key, value);
     }
 
-    private static WalTailer drain(TestNode node, WalTailer follower, int most, List<Seen> appended, List<Seen> read)
+    private static WalTailer drain(TestNode node, WalTailer tailer, int most, List<Seen> appended, List<Seen> read)
             throws IOException {
         try {
-            for (int i = 0; i < most && follower.next(node.log().readableEnd()); i++) {
-                read.add(seen(follower));
+            for (int i = 0; i < most && tailer.next(node.log().readableEnd()); i++) {
+                read.add(seen(tailer));
             }
-            return follower;
-        } catch (WalTrimmedException overtaken) {
-            ShardSequenceVector place = overtaken.oldest().max(follower.position());
-            follower.close();
-            forget(appended, place, read);
-            return node.log().follow(place);
+            return tailer;
+        } catch (WalTrimmedException e) {
+            ShardSequenceVector position = e.oldest().max(tailer.position());
+            tailer.close();
+            forget(appended, position, read);
+            return node.log().follow(position);
         }
     }
 
-    private static Seen seen(WalTailer follower) {
-        KvOperation.Set set = (KvOperation.Set) OperationCodec.decode(follower.operation());
-        return new Seen(follower.shard(), follower.sequence(), set.key().toString());
+    private static Seen seen(WalTailer tailer) {
+        KvOperation.Set set = (KvOperation.Set) OperationCodec.decode(tailer.operation());
+        return new Seen(tailer.shard(), tailer.sequence(), set.key().toString());
     }
 
-    private static WalTailer reopen(TestNode node, ShardSequenceVector place) throws IOException {
+    private static WalTailer reopen(TestNode node, ShardSequenceVector position) throws IOException {
         try {
-            return node.log().follow(place);
-        } catch (WalTrimmedException gone) {
-            assertThat(gone.oldest().isWithin(place)).isFalse();
-            return node.log().follow(gone.oldest().max(place));
+            return node.log().follow(position);
+        } catch (WalTrimmedException e) {
+            assertThat(e.oldest().isWithin(position)).isFalse();
+            return node.log().follow(e.oldest().max(position));
         }
     }
 
     /** Operations that were trimmed before they were read count as read. */
-    private static void forget(List<Seen> appended, ShardSequenceVector place, List<Seen> read) {
+    private static void forget(List<Seen> appended, ShardSequenceVector position, List<Seen> read) {
         read.clear();
         appended.stream()
-                .filter(each -> each.sequence() <= place.get(each.shard()))
+                .filter(bucket -> bucket.sequence() <= position.get(bucket.shard()))
                 .forEach(read::add);
     }
 
@@ -141,7 +141,7 @@ final class LogFollowerTest {
         List<List<Seen>> shards = new ArrayList<>();
         for (int shard = 0; shard < SHARDS; shard++) {
             int own = shard;
-            shards.add(all.stream().filter(each -> each.shard() == own).toList());
+            shards.add(all.stream().filter(bucket -> bucket.shard() == own).toList());
         }
         return shards;
     }
@@ -162,12 +162,12 @@ final class LogFollowerTest {
             }
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
             for (int i = 0; i < places.size(); i++) {
-                try (WalTailer follower = node.log().follow(places.get(i))) {
+                try (WalTailer tailer = node.log().follow(places.get(i))) {
                     List<Seen> read = new ArrayList<>();
-                    drain(node, follower, Integer.MAX_VALUE, appended, read);
+                    drain(node, tailer, Integer.MAX_VALUE, appended, read);
                     assertThat(inOrderOf(read)).isEqualTo(inOrderOf(appended.subList(counts.get(i), appended.size())));
-                    assertThat(follower.isPastStart()).isTrue();
-                    assertThat(follower.position()).isEqualTo(applied(node));
+                    assertThat(tailer.isPastStart()).isTrue();
+                    assertThat(tailer.position()).isEqualTo(applied(node));
                 }
             }
         }
@@ -207,8 +207,8 @@ final class LogFollowerTest {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.OS), 1)) {
             node.set(1, "first", new byte[200]);
             assertThat(node.awaitSynced(node.log().appended())).isTrue();
-            try (WalTailer follower = node.log().follow(ShardSequenceVector.ZERO)) {
-                assertThat(follower.next(node.log().readableEnd())).isTrue();
+            try (WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO)) {
+                assertThat(tailer.next(node.log().readableEnd())).isTrue();
                 for (int i = 0; i < 300; i++) {
                     node.set(1, "key" + i, new byte[200]);
                 }
@@ -216,13 +216,13 @@ final class LogFollowerTest {
                 node.persistence().snapshots().snapshotNow().join();
                 List<Seen> read = new ArrayList<>();
                 assertThatThrownBy(() -> {
-                            while (follower.next(node.log().readableEnd())) {
-                                read.add(seen(follower));
+                            while (tailer.next(node.log().readableEnd())) {
+                                read.add(seen(tailer));
                             }
                         })
                         .isInstanceOf(WalTrimmedException.class);
                 assertThat(read).hasSizeGreaterThan(5).startsWith(new Seen(1, 2, "key0"));
-                assertThat(follower.position().get(1)).isEqualTo(read.size() + 1L);
+                assertThat(tailer.position().get(1)).isEqualTo(read.size() + 1L);
             }
         }
     }
@@ -230,17 +230,17 @@ final class LogFollowerTest {
     @Test
     void followersAreNotifiedOfNewOperations() throws Exception {
         try (TestNode node = new TestNode(directory, new DiskFileStore(), TestNode.options(FsyncPolicy.EVERYSEC), 1);
-                WalTailer follower = node.log().follow(ShardSequenceVector.ZERO)) {
+                WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO)) {
             Semaphore told = new Semaphore(0);
             Runnable action = told::release;
             node.log().onReadable(action);
             node.set(3, "key", new byte[10]);
             // The follower may also be notified of earlier operations.
-            while (!follower.next(node.log().readableEnd())) {
+            while (!tailer.next(node.log().readableEnd())) {
                 assertThat(told.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
             }
             node.log().removeOnReadable(action);
-            assertThat(seen(follower)).isEqualTo(new Seen(3, 1, "key"));
+            assertThat(seen(tailer)).isEqualTo(new Seen(3, 1, "key"));
         }
     }
 
@@ -255,10 +255,10 @@ final class LogFollowerTest {
             byte[] content = Files.readAllBytes(first);
             content[content.length / 2] ^= 1;
             Files.write(first, content);
-            try (WalTailer follower = node.log().follow(ShardSequenceVector.ZERO)) {
+            try (WalTailer tailer = node.log().follow(ShardSequenceVector.ZERO)) {
                 assertThatThrownBy(() -> {
-                            while (follower.next(node.log().readableEnd())) {
-                                assertThat(follower.shard()).isEqualTo(1);
+                            while (tailer.next(node.log().readableEnd())) {
+                                assertThat(tailer.shard()).isEqualTo(1);
                             }
                         })
                         .isInstanceOf(CorruptDataException.class);

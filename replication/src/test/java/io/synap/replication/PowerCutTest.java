@@ -119,10 +119,10 @@ final class PowerCutTest {
             switch (random.nextInt(6)) {
                 case 0 ->
                     untilDone(() -> {
-                        IntegrityReport examination =
+                        IntegrityReport report =
                                 new DataDirectoryDoctor(files, Clock.systemUTC(), random).repair(directory);
-                        assertThat(examination.isDamaged())
-                                .as(examination.describe())
+                        assertThat(report.isDamaged())
+                                .as(report.describe())
                                 .isFalse();
                     });
                 case 1 -> copy(target, () -> BackupCreator.create(directory, files, target));

@@ -45,7 +45,7 @@ final class UnsyncedSegmentTest {
             TestNode node = stepped(files);
             node.set(3, "a", new byte[1]);
             snapshot(node);
-            node.log().requestSegment();
+            node.log().requestSegmentRoll();
             node.log().step();
             snapshot(node);
 
@@ -60,7 +60,7 @@ final class UnsyncedSegmentTest {
         node.set(3, "a", new byte[1_000]);
         snapshot(node);
         long withinTheValue = node.log().storedSynced().offset() - 500;
-        node.log().requestSegment();
+        node.log().requestSegmentRoll();
         node.log().step();
         snapshot(node);
         files.killProcess();
@@ -78,7 +78,7 @@ final class UnsyncedSegmentTest {
         Path backup = Path.of("/backup");
         try (TestNode node = new TestNode(files, FsyncPolicy.OS, 1)) {
             node.awaitSynced(node.set(3, "a", new byte[1]));
-            node.log().requestSegment();
+            node.log().requestSegmentRoll();
             awaitTrue(() -> node.log().storedEnd().segment() == 2);
             BackupCreator.create(node.persistence(), files, backup);
         }
@@ -106,7 +106,7 @@ final class UnsyncedSegmentTest {
         try (TestNode after = stepped(files)) {
             assertThat(after.state().operations(3)).isOne();
         }
-        IntegrityReport examination = new DataDirectoryDoctor(files, Clock.systemUTC(), random).examine(DIRECTORY);
-        assertThat(examination.isDamaged()).as(examination.describe()).isFalse();
+        IntegrityReport report = new DataDirectoryDoctor(files, Clock.systemUTC(), random).examine(DIRECTORY);
+        assertThat(report.isDamaged()).as(report.describe()).isFalse();
     }
 }

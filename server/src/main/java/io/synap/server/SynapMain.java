@@ -3,7 +3,7 @@ package io.synap.server;
 import io.synap.server.cli.FastServerLauncher;
 import io.synap.server.cli.RootCliCommand;
 
-/** The entry of the server program. */
+/** The entry point of the server program. */
 public final class SynapMain {
     private SynapMain() {}
 

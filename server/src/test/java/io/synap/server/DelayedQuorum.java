@@ -104,11 +104,11 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
             pause(LONG_DELAY_MICROS_MAX);
             LOG.info("the majority refuses an entry");
             log.stepDown(new IOException("the majority refuses an entry"));
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (!closed) {
-                throw new UncheckedIOException(failed);
+                throw new UncheckedIOException(e);
             }
         }
     }
@@ -124,7 +124,7 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
         thread.interrupt();
         try {
             thread.join();
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         log.close();
@@ -147,8 +147,8 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
                         engine,
                         Clock.systemUTC(),
                         new SecureRandom());
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
             log = new ReplicatedLog(
                     persistence.log(), LOG_OPTIONS, ShardSequenceVector.ZERO, ReplicatedLog.LEASE_NANOS_MAX);
@@ -191,8 +191,8 @@ public final class DelayedQuorum implements ReplicatedLog.Proposer, AutoCloseabl
             majority.close();
             try {
                 persistence.close();
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
     }

@@ -24,8 +24,8 @@ public final class Eventually {
         until(() -> {
             try {
                 return condition.call();
-            } catch (Exception failed) {
-                throw new AssertionError(failed);
+            } catch (Exception e) {
+                throw new AssertionError(e);
             }
         });
     }

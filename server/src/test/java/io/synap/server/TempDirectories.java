@@ -17,8 +17,8 @@ public final class TempDirectories {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             try {
                 delete(created);
-            } catch (IOException kept) {
-                throw new UncheckedIOException(kept);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }));
         return created;

@@ -36,10 +36,10 @@ public final class TestPorts {
                     return port;
                 }
                 LOCKS.add(socket);
-            } catch (BindException inUse) {
+            } catch (BindException e) {
                 next = isLock ? port + BLOCK : next;
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
         throw new IllegalStateException("no free port from " + FIRST + " to " + END);

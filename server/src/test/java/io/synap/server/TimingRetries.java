@@ -14,9 +14,9 @@ public final class TimingRetries {
             try {
                 check.accept(attempt);
                 return;
-            } catch (AssertionError | RuntimeException failed) {
+            } catch (AssertionError | RuntimeException e) {
                 if (attempt == MAX) {
-                    throw failed;
+                    throw e;
                 }
             }
         }

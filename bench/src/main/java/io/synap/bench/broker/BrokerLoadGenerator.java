@@ -128,9 +128,9 @@ public final class BrokerLoadGenerator {
         return confirms;
     }
 
-    private void take(BenchConsumer taker) throws IOException, InterruptedException {
+    private void take(BenchConsumer benchConsumer) throws IOException, InterruptedException {
         while (mayTake) {
-            taken.addAndGet(taker.take());
+            taken.addAndGet(benchConsumer.take());
         }
     }
 

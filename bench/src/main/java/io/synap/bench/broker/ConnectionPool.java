@@ -73,17 +73,17 @@ public final class ConnectionPool implements AutoCloseable {
         }
         List<Callable<Long>> shares = new ArrayList<>();
         for (int i = 0; i < takers.size(); i++) {
-            BenchConsumer taker = takers.get(i);
+            BenchConsumer benchConsumer = takers.get(i);
             long share = share(count, i, takers.size());
-            shares.add(() -> takeShare(taker, share));
+            shares.add(() -> takeShare(benchConsumer, share));
         }
         return timed(shares);
     }
 
-    private long takeShare(BenchConsumer taker, long share) throws IOException, InterruptedException {
+    private long takeShare(BenchConsumer benchConsumer, long share) throws IOException, InterruptedException {
         long lastSeen = System.nanoTime();
         for (long left = share; left > 0; ) {
-            int taken = taker.take();
+            int taken = benchConsumer.take();
             left -= taken;
             if (taken > 0) {
                 lastSeen = System.nanoTime();
@@ -109,8 +109,8 @@ public final class ConnectionPool implements AutoCloseable {
         for (BenchPublisher publisher : publishers) {
             publisher.close();
         }
-        for (BenchConsumer taker : takers) {
-            taker.close();
+        for (BenchConsumer benchConsumer : takers) {
+            benchConsumer.close();
         }
         threads.close();
     }

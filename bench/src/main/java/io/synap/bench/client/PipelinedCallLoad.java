@@ -75,8 +75,8 @@ public final class PipelinedCallLoad {
             driver.flush();
             try {
                 var _ = env.toCompletableFuture().get(ANSWER_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            } catch (ExecutionException | TimeoutException failed) {
-                throw new MeasurementException("a call failed: " + failed);
+            } catch (ExecutionException | TimeoutException e) {
+                throw new MeasurementException("a call failed: " + e);
             }
             nanos[i] = System.nanoTime() - began;
         }

@@ -87,12 +87,12 @@ final class LoadGeneratorFactory {
             throws IOException, InterruptedException {
         client.create(port, name);
         BenchPublisher publisher = client.publisher(port, name);
-        BenchConsumer taker = client.taker(port, name, BATCH);
+        BenchConsumer benchConsumer = client.taker(port, name, BATCH);
         FixedWorkLoadGenerator.Slice slice = () -> {
             long deadline = System.nanoTime() + TAKE_TIMEOUT.toNanos();
             for (int i = 0; i < MESSAGE_BATCHES; i++) {
                 publisher.publish(BATCH);
-                for (int taken = taker.take(); taken < BATCH; taken += taker.take()) {
+                for (int taken = benchConsumer.take(); taken < BATCH; taken += benchConsumer.take()) {
                     if (System.nanoTime() - deadline > 0) {
                         throw new MeasurementException("published messages did not arrive");
                     }
@@ -100,13 +100,13 @@ final class LoadGeneratorFactory {
             }
             return MESSAGE_BATCHES * BATCH;
         };
-        return FixedWorkLoadGenerator.of(slice, publisher, taker);
+        return FixedWorkLoadGenerator.of(slice, publisher, benchConsumer);
     }
 
     /** An operation is a delivery. */
-    static FixedWorkLoadGenerator.Opener fanout(PubSubBenchProtocol dialect) {
+    static FixedWorkLoadGenerator.Opener fanout(PubSubBenchProtocol benchProtocol) {
         return server -> {
-            LockstepPubSubLoad fanout = new LockstepPubSubLoad(dialect, server.port(), SUBSCRIBERS, BATCH);
+            LockstepPubSubLoad fanout = new LockstepPubSubLoad(benchProtocol, server.port(), SUBSCRIBERS, BATCH);
             return FixedWorkLoadGenerator.of(() -> fanout.publish(MESSAGE_BATCHES), fanout::close);
         };
     }

@@ -57,11 +57,11 @@ final class PairedRun {
      * Warms up and measures. A window that does not rule out a slowdown counts as warm-up, except for the last one,
      * because the compiler of one server may be behind.
      */
-    Result compare(MeasurementDurations pace) throws IOException, InterruptedException {
-        warmUp(pace.warmUpMax());
-        Result result = window(pace);
+    Result compare(MeasurementDurations measurementDurations) throws IOException, InterruptedException {
+        warmUp(measurementDurations.warmUpMax());
+        Result result = window(measurementDurations);
         for (int i = 1; i < WINDOWS && (result.cpu().isOpen() || result.time().isSuspect()); i++) {
-            result = window(pace);
+            result = window(measurementDurations);
         }
         return result;
     }
@@ -88,8 +88,8 @@ final class PairedRun {
                 < COMPILING_MAX * costs.stream().mapToDouble(Cost::cpu).sum();
     }
 
-    Result window(MeasurementDurations pace) throws IOException, InterruptedException {
-        List<Block> blocks = blocks(pace.window(), pace.blocksMin());
+    Result window(MeasurementDurations measurementDurations) throws IOException, InterruptedException {
+        List<Block> blocks = blocks(measurementDurations.window(), measurementDurations.blocksMin());
         return new Result(
                 estimate(blocks, block -> block.second().cpu() / block.first().cpu()),
                 estimate(blocks, block -> block.second().time() / block.first().time()),

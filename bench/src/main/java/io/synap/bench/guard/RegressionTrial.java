@@ -34,7 +34,7 @@ final class RegressionTrial {
      * @param settings for both builds, as {@code path=value}
      * @param rivals the names of the other servers that are measured
      */
-    record Plan(Path before, Path now, List<String> settings, MeasurementDurations pace, Set<String> rivals) {}
+    record Plan(Path before, Path now, List<String> settings, MeasurementDurations measurementDurations, Set<String> rivals) {}
 
     /** A failure of the other build, which says nothing about this one. */
     private static final class OtherBuildException extends IOException {
@@ -101,10 +101,10 @@ final class RegressionTrial {
     }
 
     private static Running launch(
-            ChildProcessRegistry children, BenchServerProvider source, RegressionServerSetup setup)
+            ChildProcessRegistry children, BenchServerProvider serverProvider, RegressionServerSetup setup)
             throws IOException, InterruptedException {
         Set<ProcessHandle> earlier = ProcessHandle.current().children().collect(Collectors.toSet());
-        BenchServer server = source.launch(setup.options(children.temporaryFolder("synap-guard-")));
+        BenchServer server = serverProvider.launch(setup.options(children.temporaryFolder("synap-guard-")));
         List<Path> processes = ProcessHandle.current()
                 .children()
                 .filter(process -> !earlier.contains(process))
@@ -137,14 +137,14 @@ final class RegressionTrial {
     private RegressionTrialResult measure(
             ChildProcessRegistry children, RegressionWorkload family, Running before, Running now)
             throws IOException, InterruptedException {
-        MeasurementDurations pace = plan.pace().times(family.timeFactor());
+        MeasurementDurations measurementDurations = plan.measurementDurations().times(family.timeFactor());
         try (FixedWorkLoadGenerator ours = family.load().open(now.server());
                 FixedWorkLoadGenerator theirs = ofOther(() -> family.load().open(before.server()))) {
             PairedRun.Side side = new PairedRun.Side(ours.slice(), now.cpu()::read);
             // It is read first, so a kernel without CPU times is no failure of this build either.
             PairedRun.Side other =
                     new PairedRun.Side(() -> ofOther(theirs.slice()::run), () -> ofOther(before.cpu()::read));
-            PairedRun.Result builds = new PairedRun(other, side, System::nanoTime).compare(pace);
+            PairedRun.Result builds = new PairedRun(other, side, System::nanoTime).compare(measurementDurations);
             Map<String, CostRatioEstimate> rivals = new TreeMap<>();
             for (RegressionWorkload.BaselinePeer rival : family.rivals()) {
                 if (plan.rivals().contains(rival.name())) {
@@ -172,7 +172,7 @@ final class RegressionTrial {
                     FixedWorkLoadGenerator load = rival.load().open(server)) {
                 PairedRun pairedRun =
                         new PairedRun(new PairedRun.Side(load.slice(), running.cpu()::read), ours, System::nanoTime);
-                return Optional.of(pairedRun.window(plan.pace().forPeers()).cpu());
+                return Optional.of(pairedRun.window(plan.measurementDurations().forPeers()).cpu());
             }
         } catch (IOException | RuntimeException e) {
             progress.println("  " + family.name() + " was not measured beside " + rival.name() + ": " + e.getMessage());

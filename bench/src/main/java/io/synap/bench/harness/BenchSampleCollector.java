@@ -29,7 +29,7 @@ public final class BenchSampleCollector {
     private final String unit;
     private final Comparison comparison;
     private final Map<String, List<Double>> byServer = new LinkedHashMap<>();
-    private MetricDirection better;
+    private MetricDirection metricDirection;
     private boolean guarded = true;
 
     /** By default more is better for a unit that ends in {@code /s}, and less for any other. */
@@ -38,11 +38,11 @@ public final class BenchSampleCollector {
         this.title = title;
         this.unit = unit;
         this.comparison = comparison;
-        better = unit.endsWith("/s") ? MetricDirection.HIGHER : MetricDirection.LOWER;
+        metricDirection = unit.endsWith("/s") ? MetricDirection.HIGHER : MetricDirection.LOWER;
     }
 
     public BenchSampleCollector higherIsBetter() {
-        better = MetricDirection.HIGHER;
+        metricDirection = MetricDirection.HIGHER;
         return this;
     }
     /** Marks a metric that varies too much for the regression guard. */
@@ -93,7 +93,7 @@ public final class BenchSampleCollector {
     private BenchmarkMetric metric(String fullId, String targetId, String peer, BenchSamples theirs) {
         PerformanceTarget target = PerformanceTargets.of(targetId);
         BenchSamples ours = series(SynapLauncher.NAME);
-        return new BenchmarkMetric(fullId, title, unit, better, target, guarded, ours, peer, theirs);
+        return new BenchmarkMetric(fullId, title, unit, metricDirection, target, guarded, ours, peer, theirs);
     }
 
     private BenchSamples series(String server) {

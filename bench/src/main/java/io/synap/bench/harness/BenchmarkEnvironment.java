@@ -38,7 +38,7 @@ public final class BenchmarkEnvironment {
 
     private static final Duration QUICK_WARM_UP = Duration.ofSeconds(4);
 
-    private record Started(BenchServerProvider source, BenchServer server, Path folder) {}
+    private record Started(BenchServerProvider serverProvider, BenchServer server, Path folder) {}
 
     private static final class RowSkippedException extends RuntimeException {
         RowSkippedException(String reason) {
@@ -74,11 +74,11 @@ public final class BenchmarkEnvironment {
     }
 
     /** Measures the row, and adds the footprints of its servers. */
-    public BenchScenarioResult measure(String name, BenchmarkScenario row) throws IOException, InterruptedException {
+    public BenchScenarioResult measure(String name, BenchmarkScenario benchmarkScenario) throws IOException, InterruptedException {
         try {
-            row.measure(this);
-        } catch (RowSkippedException skipped) {
-            return new BenchScenarioResult.Skipped(name, String.valueOf(skipped.getMessage()));
+            benchmarkScenario.measure(this);
+        } catch (RowSkippedException e) {
+            return new BenchScenarioResult.Skipped(name, String.valueOf(e.getMessage()));
         } finally {
             stopAll();
             folders.forEach(children::delete);
@@ -122,8 +122,8 @@ public final class BenchmarkEnvironment {
     }
 
     /** The duration of a server's unmeasured warm-up load. */
-    public Duration warmUp(BenchServerProvider source) {
-        return settings.quick() ? Collections.min(List.of(QUICK_WARM_UP, source.warmUp())) : source.warmUp();
+    public Duration warmUp(BenchServerProvider serverProvider) {
+        return settings.quick() ? Collections.min(List.of(QUICK_WARM_UP, serverProvider.warmUp())) : serverProvider.warmUp();
     }
 
     /** The source of Synap first, then those of the peers. */
@@ -180,10 +180,10 @@ public final class BenchmarkEnvironment {
     }
 
     /** Starts a server and returns at once. Rows start all servers through their stage, which measures their footprints. */
-    public BenchServer launch(BenchServerProvider source, ServerLaunchOptions options)
+    public BenchServer launch(BenchServerProvider serverProvider, ServerLaunchOptions options)
             throws IOException, InterruptedException {
-        boolean single = theirs.contains(source) && source.name().equals(ours.name());
-        return footprints.launch(single ? "single server" : source.name(), source, options);
+        boolean single = theirs.contains(serverProvider) && serverProvider.name().equals(ours.name());
+        return footprints.launch(single ? "single server" : serverProvider.name(), serverProvider, options);
     }
 
     /** Starts all servers with the same persistence, each in an empty folder, and waits for them. */
@@ -202,10 +202,10 @@ public final class BenchmarkEnvironment {
             UnaryOperator<ServerLaunchOptions> adjust)
             throws IOException, InterruptedException {
         List<BenchServer> servers = new ArrayList<>();
-        for (BenchServerProvider source : turns(0, sources, BenchServerProvider::name)) {
-            Path folder = newFolder(source);
-            servers.add(launch(source, adjust.apply(ServerLaunchOptions.of(persistence, folder))));
-            started.add(new Started(source, servers.getLast(), folder));
+        for (BenchServerProvider serverProvider : turns(0, sources, BenchServerProvider::name)) {
+            Path folder = newFolder(serverProvider);
+            servers.add(launch(serverProvider, adjust.apply(ServerLaunchOptions.of(persistence, folder))));
+            started.add(new Started(serverProvider, servers.getLast(), folder));
         }
         for (BenchServer server : turns(0, servers)) {
             server.awaitReady(READY_TIMEOUT);
@@ -241,14 +241,14 @@ public final class BenchmarkEnvironment {
                 targets.stream()
                         .map(BenchmarkTarget::source)
                         .distinct()
-                        .filter(source ->
-                                started.stream().noneMatch(each -> each.source().equals(source)))
+                        .filter(serverProvider ->
+                                started.stream().noneMatch(each -> each.serverProvider().equals(serverProvider)))
                         .toList(),
                 persistence);
     }
 
     public BenchServer server(BenchmarkTarget<?> target) {
-        return find(each -> each.source().equals(target.source())).server();
+        return find(each -> each.serverProvider().equals(target.source())).server();
     }
 
     public Path dataFolder(BenchServer server) {
@@ -271,8 +271,8 @@ public final class BenchmarkEnvironment {
     }
 
     /** A folder that is deleted when the row ends. */
-    public Path newFolder(BenchServerProvider source) throws IOException {
-        folders.add(children.temporaryFolder("synap-bench-" + source.name() + "-"));
+    public Path newFolder(BenchServerProvider serverProvider) throws IOException {
+        folders.add(children.temporaryFolder("synap-bench-" + serverProvider.name() + "-"));
         return folders.getLast();
     }
 
@@ -300,8 +300,8 @@ public final class BenchmarkEnvironment {
         return metrics.computeIfAbsent(id, _ -> new BenchSampleCollector(id, title, unit, comparison));
     }
 
-    public void curve(LineChartData curve) {
-        curves.add(curve);
+    public void curve(LineChartData chartData) {
+        curves.add(chartData);
     }
 
     /** Adds a note for the reader of the results, unless it is there already. */

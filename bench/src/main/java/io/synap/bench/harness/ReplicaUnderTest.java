@@ -16,14 +16,14 @@ import java.util.function.Predicate;
 public final class ReplicaUnderTest implements AutoCloseable {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final BenchmarkEnvironment stage;
+    private final BenchmarkEnvironment benchmarkEnvironment;
     private final BenchServer server;
 
     /** Starts an empty server, which follows nobody yet. */
-    public ReplicaUnderTest(BenchmarkEnvironment env, BenchServerProvider source)
+    public ReplicaUnderTest(BenchmarkEnvironment env, BenchServerProvider serverProvider)
             throws IOException, InterruptedException {
-        this.stage = env;
-        server = start(env, List.of(source)).getFirst();
+        this.benchmarkEnvironment = env;
+        server = start(env, List.of(serverProvider)).getFirst();
     }
 
     /** Starts servers that can have replicas. */
@@ -83,7 +83,7 @@ public final class ReplicaUnderTest implements AutoCloseable {
     private Map<String, String> lines() {
         try {
             return server.info("replication");
-        } catch (IOException loading) {
+        } catch (IOException e) {
             return Map.of();
         }
     }
@@ -91,13 +91,13 @@ public final class ReplicaUnderTest implements AutoCloseable {
     private boolean answersReads() {
         try (BenchRespClient client = server().connect()) {
             return !client.call("GET", "any").isError();
-        } catch (IOException loading) {
+        } catch (IOException e) {
             return false;
         }
     }
 
     @Override
     public void close() {
-        stage.stop(server);
+        benchmarkEnvironment.stop(server);
     }
 }

@@ -36,14 +36,14 @@ final class ResourceFootprintRecorder {
     }
 
     /** Starts the server, and measures it under this name when it is closed. */
-    BenchServer launch(String name, BenchServerProvider source, ServerLaunchOptions options)
+    BenchServer launch(String name, BenchServerProvider serverProvider, ServerLaunchOptions options)
             throws IOException, InterruptedException {
-        if (!source.startable()) {
-            return source.launch(options);
+        if (!serverProvider.startable()) {
+            return serverProvider.launch(options);
         }
         Path logs = children.temporaryFolder("synap-bench-gc-");
         // The JVM replaces %p with its process id. The pauses of ZGC are among its phases.
-        BenchServer server = source.launch(
+        BenchServer server = serverProvider.launch(
                 options.withJavaOption("-Xlog:gc,gc+phases:file=" + logs.resolve("%p.log") + ":uptime:filecount=0"));
         server.onClose(() -> measure(name, server, options.dataFolder(), logs));
         return server;

@@ -193,11 +193,11 @@ public final class HistoryIsolationBenchmark implements BenchmarkScenario {
     private static void requireTimeout(BenchRespClient reader) throws IOException {
         try {
             reader.skip();
-        } catch (MeasurementException refused) {
-            if (String.valueOf(refused.getMessage()).contains("HISTORYUNAVAILABLE")) {
+        } catch (MeasurementException e) {
+            if (String.valueOf(e.getMessage()).contains("HISTORYUNAVAILABLE")) {
                 return;
             }
-            throw refused;
+            throw e;
         }
         throw new MeasurementException("a read of history did not hang");
     }

@@ -26,8 +26,8 @@ public final class BackgroundTaskTimer<T> implements MeasurementWindow {
         Thread.ofPlatform().daemon().name(doing).start(() -> {
             try {
                 result.complete(task.call());
-            } catch (Exception failed) { // Callable allows any
-                result.completeExceptionally(failed);
+            } catch (Exception e) { // Callable allows any
+                result.completeExceptionally(e);
             }
         });
     }

@@ -65,7 +65,7 @@ public final class LoadThreads implements AutoCloseable {
     public void pass(Duration time) throws IOException, InterruptedException {
         try {
             failure.get(time.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException nothingFailed) {
+        } catch (TimeoutException e) {
             return;
         } catch (ExecutionException e) {
             throw unwrap(e);

@@ -41,7 +41,7 @@ public final class OpenLoopGenerator {
             int connections,
             long keys,
             int setPercent,
-            LoadProtocol traffic,
+            LoadProtocol loadProtocol,
             Duration warmUp) {
         /** SET and GET, after a warm-up of a second. */
         public Plan(int port, double requestsPerSecond, int connections, long keys, int setPercent) {
@@ -77,7 +77,7 @@ public final class OpenLoopGenerator {
     public Outcome run(MeasurementWindow window) throws IOException {
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < plan.connections(); i++) {
-                connections.add(new PipelinedLoadConnection(plan.port(), plan.traffic(), this::answered));
+                connections.add(new PipelinedLoadConnection(plan.port(), plan.loadProtocol(), this::answered));
                 connections.getLast().register(selector);
             }
             return measure(window, selector);

@@ -29,7 +29,7 @@ public final class PipelinedLoadConnection implements Closeable {
     }
 
     private final SocketChannel channel;
-    private final LoadProtocol traffic;
+    private final LoadProtocol loadProtocol;
     private final LoadRequestEncoder requests = new LoadRequestEncoder();
     private final Consumer<ByteBuffer> reader;
     private final LongQueue intended = new LongQueue();
@@ -37,13 +37,13 @@ public final class PipelinedLoadConnection implements Closeable {
     private ByteBuffer out = ByteBuffer.allocateDirect(SEND_BUFFER_BYTES);
     private long receivedAt;
 
-    public PipelinedLoadConnection(int port, LoadProtocol traffic) throws IOException {
-        this(port, traffic, (_, _) -> {});
+    public PipelinedLoadConnection(int port, LoadProtocol loadProtocol) throws IOException {
+        this(port, loadProtocol, (_, _) -> {});
     }
 
-    PipelinedLoadConnection(int port, LoadProtocol traffic, Answers answers) throws IOException {
-        this.traffic = traffic;
-        reader = traffic.reader(() -> answers.answered(intended.remove(), receivedAt));
+    PipelinedLoadConnection(int port, LoadProtocol loadProtocol, Answers answers) throws IOException {
+        this.loadProtocol = loadProtocol;
+        reader = loadProtocol.reader(() -> answers.answered(intended.remove(), receivedAt));
         channel = LoopbackSockets.channel(port);
     }
 
@@ -58,7 +58,7 @@ public final class PipelinedLoadConnection implements Closeable {
 
     void request(long key, boolean write, long intendedNanos) {
         reserve(LoadRequestEncoder.REQUEST_BYTES_MAX);
-        traffic.request(requests, out, key, write);
+        loadProtocol.request(requests, out, key, write);
         intended.add(intendedNanos);
     }
 

@@ -41,7 +41,7 @@ public final class ThrottlingProxy implements AutoCloseable {
                 Thread.startVirtualThread(() -> pass(client, server, false));
                 Thread.startVirtualThread(() -> pass(server, client, true));
             }
-        } catch (IOException closed) {
+        } catch (IOException e) {
             // The measurement is over, or it fails because nothing is received.
         }
     }
@@ -59,7 +59,7 @@ public final class ThrottlingProxy implements AutoCloseable {
                     LockSupport.parkNanos(read * 1_000_000_000L / bytesPerSecond);
                 }
             }
-        } catch (IOException ended) {
+        } catch (IOException e) {
             // Both sides are closed, as after the end of the input.
         }
     }

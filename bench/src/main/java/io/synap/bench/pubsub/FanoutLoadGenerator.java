@@ -33,7 +33,7 @@ public final class FanoutLoadGenerator {
      * too far behind
      */
     public record Plan(
-            PubSubBenchTopology subject,
+            PubSubBenchTopology benchTopology,
             int subscribers,
             int pipeline,
             long aheadBytesMax,
@@ -49,7 +49,7 @@ public final class FanoutLoadGenerator {
     public record Outcome(OperationCost cost, long deliveries) {}
 
     private final Plan plan;
-    private final PubSubBenchProtocol dialect;
+    private final PubSubBenchProtocol benchProtocol;
     private final int port;
     private final ServerCpuClock cpu;
 
@@ -57,64 +57,64 @@ public final class FanoutLoadGenerator {
     private final AtomicLong sent = new AtomicLong();
     private volatile boolean stopped;
 
-    public FanoutLoadGenerator(Plan plan, PubSubBenchProtocol dialect, int port, ServerCpuClock cpu) {
+    public FanoutLoadGenerator(Plan plan, PubSubBenchProtocol benchProtocol, int port, ServerCpuClock cpu) {
         this.plan = plan;
-        this.dialect = dialect;
+        this.benchProtocol = benchProtocol;
         this.port = port;
         this.cpu = cpu;
     }
 
     /** Runs the load; may be called once. */
     public Outcome run() throws IOException, InterruptedException {
-        PubSubBenchTraffic wire = new PubSubBenchTraffic(dialect, plan.subject(), plan.pipeline(), plan.subscribers());
+        PubSubBenchTraffic benchTraffic = new PubSubBenchTraffic(benchProtocol, plan.benchTopology(), plan.pipeline(), plan.subscribers());
         try (LoadThreads threads = new LoadThreads(2);
-                FanoutLoadSubscribers receivers = new FanoutLoadSubscribers(wire)) {
+                FanoutLoadSubscribers loadSubscribers = new FanoutLoadSubscribers(benchTraffic)) {
             for (int i = 0; i < plan.subscribers(); i++) {
-                receivers.add(port);
+                loadSubscribers.add(port);
             }
-            try (PubSubConnection publisher = PubSubConnection.publisher(port, wire)) {
-                return measured(threads, () -> publish(publisher, wire, receivers), receivers);
+            try (PubSubConnection publisher = PubSubConnection.publisher(port, benchTraffic)) {
+                return measured(threads, () -> publish(publisher, benchTraffic, loadSubscribers), loadSubscribers);
             } finally {
                 stopped = true;
             }
         }
     }
 
-    private Outcome measured(LoadThreads threads, LoadThreads.Task publisher, FanoutLoadSubscribers receivers)
+    private Outcome measured(LoadThreads threads, LoadThreads.Task publisher, FanoutLoadSubscribers loadSubscribers)
             throws IOException, InterruptedException {
-        Future<?> receiving = threads.start(receivers::run);
+        Future<?> receiving = threads.start(loadSubscribers::run);
         Future<?> sending = threads.start(publisher);
         threads.pass(plan.warmUp());
-        long receivedBefore = receivers.received();
+        long receivedBefore = loadSubscribers.received();
         CpuStopwatch watch = new CpuStopwatch(cpu);
         threads.pass(plan.measured());
-        long received = receivers.received() - receivedBefore;
+        long received = loadSubscribers.received() - receivedBefore;
         OperationCost cost = watch.per(received);
 
         stopped = true;
         threads.join(List.of(sending), DRAIN_TIMEOUT);
-        var _ = threads.await(() -> receivers.slowest() >= sent.get(), DRAIN_TIMEOUT);
-        requireExact(receivers);
-        receivers.end();
+        var _ = threads.await(() -> loadSubscribers.slowest() >= sent.get(), DRAIN_TIMEOUT);
+        requireExact(loadSubscribers);
+        loadSubscribers.end();
         threads.join(List.of(receiving), DRAIN_TIMEOUT);
-        requireExact(receivers);
+        requireExact(loadSubscribers);
         if (received == 0) {
             throw new MeasurementException("no message was delivered during the measurement");
         }
-        return new Outcome(cost, receivers.received());
+        return new Outcome(cost, loadSubscribers.received());
     }
 
     /** Sends a batch, reads its answers, and sends the next one. It waits while the slowest subscriber is too far behind. */
-    private void publish(PubSubConnection publisher, PubSubBenchTraffic wire, FanoutLoadSubscribers receivers)
+    private void publish(PubSubConnection publisher, PubSubBenchTraffic benchTraffic, FanoutLoadSubscribers loadSubscribers)
             throws IOException {
-        byte[] all = wire.requests();
+        byte[] all = benchTraffic.requests();
         ByteBuffer requests = ByteBuffer.allocateDirect(all.length).put(all);
         ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
-        int batchBytes = all.length / wire.batches();
-        long aheadMax = plan.aheadBytesMax() / wire.pushBytes();
+        int batchBytes = all.length / benchTraffic.batches();
+        long aheadMax = plan.aheadBytesMax() / benchTraffic.pushBytes();
         long batches = 0;
         while (!stopped) {
-            if (sent.getPlain() + plan.pipeline() - receivers.slowest() > aheadMax) {
+            if (sent.getPlain() + plan.pipeline() - loadSubscribers.slowest() > aheadMax) {
                 LockSupport.parkNanos(BEHIND_PAUSE_NANOS);
                 continue;
             }
@@ -126,11 +126,11 @@ public final class FanoutLoadGenerator {
         }
     }
 
-    private void requireExact(FanoutLoadSubscribers receivers) {
+    private void requireExact(FanoutLoadSubscribers loadSubscribers) {
         long expected = sent.get() * plan.subscribers();
-        if (receivers.received() != expected) {
+        if (loadSubscribers.received() != expected) {
             throw new MeasurementException(
-                    "%d deliveries were expected, but %d arrived".formatted(expected, receivers.received()));
+                    "%d deliveries were expected, but %d arrived".formatted(expected, loadSubscribers.received()));
         }
     }
 }

@@ -22,7 +22,7 @@ final class FanoutLoadSubscribers implements AutoCloseable {
      */
     private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
-    private final PubSubBenchTraffic wire;
+    private final PubSubBenchTraffic benchTraffic;
     private final Selector selector = Selector.open();
     private final List<Receiver> all = new ArrayList<>();
     private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
@@ -34,13 +34,13 @@ final class FanoutLoadSubscribers implements AutoCloseable {
     /** @param received written only by the thread, read by others */
     private record Receiver(PubSubConnection link, AtomicLong received) {}
 
-    FanoutLoadSubscribers(PubSubBenchTraffic wire) throws IOException {
-        this.wire = wire;
+    FanoutLoadSubscribers(PubSubBenchTraffic benchTraffic) throws IOException {
+        this.benchTraffic = benchTraffic;
     }
 
     /** Connects one more subscriber; must be called before {@link #run}. */
     void add(int port) throws IOException {
-        Receiver receiver = new Receiver(PubSubConnection.subscriber(port, wire), new AtomicLong());
+        Receiver receiver = new Receiver(PubSubConnection.subscriber(port, benchTraffic), new AtomicLong());
         all.add(receiver);
         receiver.link.register(selector, receiver);
     }
@@ -84,8 +84,8 @@ final class FanoutLoadSubscribers implements AutoCloseable {
 
     private void askLast() throws IOException {
         for (Receiver receiver : all) {
-            receiver.link.expect(wire.last());
-            receiver.link.send(ByteBuffer.wrap(wire.dialect().lastRequest()));
+            receiver.link.expect(benchTraffic.last());
+            receiver.link.send(ByteBuffer.wrap(benchTraffic.benchProtocol().lastRequest()));
         }
     }
 

@@ -12,20 +12,20 @@ import java.util.List;
 public final class LockstepPubSubLoad implements AutoCloseable {
     private static final int READ_BYTES = 1 << 16;
 
-    private final PubSubBenchTraffic wire;
+    private final PubSubBenchTraffic benchTraffic;
     private final byte[] requests;
     private final ByteBuffer in = ByteBuffer.allocateDirect(READ_BYTES);
     private final PubSubConnection publisher;
     private long batches;
     private final List<PubSubConnection> subscribers = new ArrayList<>();
 
-    public LockstepPubSubLoad(PubSubBenchProtocol dialect, int port, int fanout, int pipeline) throws IOException {
-        wire = new PubSubBenchTraffic(dialect, PubSubBenchTopology.oneChannel(), pipeline, fanout);
-        requests = wire.requests();
+    public LockstepPubSubLoad(PubSubBenchProtocol benchProtocol, int port, int fanout, int pipeline) throws IOException {
+        benchTraffic = new PubSubBenchTraffic(benchProtocol, PubSubBenchTopology.oneChannel(), pipeline, fanout);
+        requests = benchTraffic.requests();
         for (int i = 0; i < fanout; i++) {
-            subscribers.add(PubSubConnection.subscriber(port, wire));
+            subscribers.add(PubSubConnection.subscriber(port, benchTraffic));
         }
-        publisher = PubSubConnection.publisher(port, wire);
+        publisher = PubSubConnection.publisher(port, benchTraffic);
     }
 
     /** Publishes these batches, and compares every delivery; returns the number of deliveries. */
@@ -35,10 +35,10 @@ public final class LockstepPubSubLoad implements AutoCloseable {
             batches++;
             publisher.awaitItems(batches, in);
             for (PubSubConnection subscriber : subscribers) {
-                subscriber.awaitItems(batches * wire.pipeline(), in);
+                subscriber.awaitItems(batches * benchTraffic.pipeline(), in);
             }
         }
-        return (long) count * wire.pipeline() * subscribers.size();
+        return (long) count * benchTraffic.pipeline() * subscribers.size();
     }
 
     @Override

@@ -26,8 +26,8 @@ public final class NatsPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public void subscribe(BufferedConnection link, PubSubBenchTopology subject) throws IOException {
-        List<String> names = subject.subscriptions();
+    public void subscribe(BufferedConnection link, PubSubBenchTopology benchTopology) throws IOException {
+        List<String> names = benchTopology.subscriptions();
         StringBuilder commands = new StringBuilder();
         for (int i = 0; i < names.size(); i++) {
             commands.append("SUB ")
@@ -68,9 +68,9 @@ public final class NatsPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public byte[] push(PubSubBenchTopology subject, int channel, String payload) {
-        int sid = FIRST_SID + subject.subscriptionOf(channel);
-        return message("MSG " + subject.channels().get(channel) + " " + sid, payload);
+    public byte[] push(PubSubBenchTopology benchTopology, int channel, String payload) {
+        int sid = FIRST_SID + benchTopology.subscriptionOf(channel);
+        return message("MSG " + benchTopology.channels().get(channel) + " " + sid, payload);
     }
 
     @Override

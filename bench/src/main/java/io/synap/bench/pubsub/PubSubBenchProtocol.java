@@ -12,7 +12,7 @@ public interface PubSubBenchProtocol {
     void open(BufferedConnection link) throws IOException;
 
     /** Creates all subscriptions; returns when the server has confirmed them. */
-    void subscribe(BufferedConnection link, PubSubBenchTopology subject) throws IOException;
+    void subscribe(BufferedConnection link, PubSubBenchTopology benchTopology) throws IOException;
 
     /** The request that publishes to a channel. */
     byte[] publish(String channel, String payload);
@@ -24,7 +24,7 @@ public interface PubSubBenchProtocol {
     byte[] batchAnswer(int requests, int receivers);
 
     /** A subscriber's push frame. */
-    byte[] push(PubSubBenchTopology subject, int channel, String payload);
+    byte[] push(PubSubBenchTopology benchTopology, int channel, String payload);
 
     /** The last request of a subscriber, which shows that no more messages follow. */
     byte[] lastRequest();

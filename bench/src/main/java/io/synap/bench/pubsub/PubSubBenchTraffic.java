@@ -9,24 +9,24 @@ import java.nio.charset.StandardCharsets;
  * The encoded data between a server and the clients of one measurement: batches of requests until every channel was
  * used, and the expected answers. Immutable.
  */
-record PubSubBenchTraffic(PubSubBenchProtocol dialect, PubSubBenchTopology subject, int pipeline, int receivers) {
+record PubSubBenchTraffic(PubSubBenchProtocol benchProtocol, PubSubBenchTopology benchTopology, int pipeline, int receivers) {
     private static final String PAYLOAD = new String(BenchmarkPayload.copy(), StandardCharsets.US_ASCII);
 
     /** For batches of {@code pipeline} messages, each of which reaches this many receivers. */
     PubSubBenchTraffic {
-        int channels = subject.channels().size();
+        int channels = benchTopology.channels().size();
         if (channels > 1 && channels % pipeline != 0) {
             throw new IllegalArgumentException(channels + " channels are not a multiple of " + pipeline);
         }
     }
 
     int pushBytes() {
-        return dialect.push(subject, 0, PAYLOAD).length;
+        return benchProtocol.push(benchTopology, 0, PAYLOAD).length;
     }
 
     /** The number of batches until every channel was used. */
     int batches() {
-        return Math.max(1, subject.channels().size() / pipeline);
+        return Math.max(1, benchTopology.channels().size() / pipeline);
     }
 
     /** All these batches; they have the same length. */
@@ -34,37 +34,37 @@ record PubSubBenchTraffic(PubSubBenchProtocol dialect, PubSubBenchTopology subje
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (int batch = 0; batch < batches(); batch++) {
             for (int i = 0; i < pipeline; i++) {
-                int channel = (batch * pipeline + i) % subject.channels().size();
-                all.writeBytes(dialect.publish(subject.channels().get(channel), PAYLOAD));
+                int channel = (batch * pipeline + i) % benchTopology.channels().size();
+                all.writeBytes(benchProtocol.publish(benchTopology.channels().get(channel), PAYLOAD));
             }
-            all.writeBytes(dialect.batchEnd());
+            all.writeBytes(benchProtocol.batchEnd());
         }
         return all.toByteArray();
     }
 
     /** The expected answers for the publisher: one item per batch. */
     ByteStreamVerifier answers() {
-        byte[] answer = dialect.batchAnswer(pipeline, receivers);
-        return new ByteStreamVerifier(answer, answer.length, dialect.serverPing());
+        byte[] answer = benchProtocol.batchAnswer(pipeline, receivers);
+        return new ByteStreamVerifier(answer, answer.length, benchProtocol.serverPing());
     }
 
     /** The expected data for each subscriber: one item per message. */
     ByteStreamVerifier pushes() {
         int pushBytes = pushBytes();
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        for (int channel = 0; channel < subject.channels().size(); channel++) {
-            byte[] push = dialect.push(subject, channel, PAYLOAD);
+        for (int channel = 0; channel < benchTopology.channels().size(); channel++) {
+            byte[] push = benchProtocol.push(benchTopology, channel, PAYLOAD);
             if (push.length != pushBytes) {
                 throw new MeasurementException("the messages of two channels have different lengths");
             }
             all.writeBytes(push);
         }
-        return new ByteStreamVerifier(all.toByteArray(), pushBytes, dialect.serverPing());
+        return new ByteStreamVerifier(all.toByteArray(), pushBytes, benchProtocol.serverPing());
     }
 
     /** The last expected answer for each subscriber. */
     ByteStreamVerifier last() {
-        byte[] answer = dialect.lastAnswer();
-        return new ByteStreamVerifier(answer, answer.length, dialect.serverPing());
+        byte[] answer = benchProtocol.lastAnswer();
+        return new ByteStreamVerifier(answer, answer.length, benchProtocol.serverPing());
     }
 }

@@ -14,19 +14,19 @@ import java.nio.channels.SocketChannel;
 /** The connection of a publisher or a subscriber. It verifies all that it receives. Confined to one thread, except {@link #close}. */
 final class PubSubConnection implements Closeable {
     private final SocketChannel channel;
-    private final PubSubBenchProtocol dialect;
+    private final PubSubBenchProtocol benchProtocol;
     private ByteStreamVerifier expected;
     private long answeredInterjections;
 
-    private PubSubConnection(int port, PubSubBenchTraffic wire, boolean subscribes) throws IOException {
-        dialect = wire.dialect();
-        expected = subscribes ? wire.pushes() : wire.answers();
+    private PubSubConnection(int port, PubSubBenchTraffic benchTraffic, boolean subscribes) throws IOException {
+        benchProtocol = benchTraffic.benchProtocol();
+        expected = subscribes ? benchTraffic.pushes() : benchTraffic.answers();
         channel = LoopbackSockets.channel(port);
         try {
             BufferedConnection setup = new BufferedConnection(channel.socket(), ByteOrder.BIG_ENDIAN);
-            dialect.open(setup);
+            benchProtocol.open(setup);
             if (subscribes) {
-                dialect.subscribe(setup, wire.subject());
+                benchProtocol.subscribe(setup, benchTraffic.benchTopology());
             }
             expected.receive(setup.need(0));
         } catch (IOException | RuntimeException e) {
@@ -35,12 +35,12 @@ final class PubSubConnection implements Closeable {
         }
     }
     /** Its items are the answers to batches. */
-    static PubSubConnection publisher(int port, PubSubBenchTraffic wire) throws IOException {
-        return new PubSubConnection(port, wire, false);
+    static PubSubConnection publisher(int port, PubSubBenchTraffic benchTraffic) throws IOException {
+        return new PubSubConnection(port, benchTraffic, false);
     }
     /** Its items are messages. */
-    static PubSubConnection subscriber(int port, PubSubBenchTraffic wire) throws IOException {
-        return new PubSubConnection(port, wire, true);
+    static PubSubConnection subscriber(int port, PubSubBenchTraffic benchTraffic) throws IOException {
+        return new PubSubConnection(port, benchTraffic, true);
     }
 
     void register(Selector selector, Object attachment) throws IOException {
@@ -64,7 +64,7 @@ final class PubSubConnection implements Closeable {
         }
         expected.receive(in.flip());
         for (; answeredInterjections < expected.pingCount(); answeredInterjections++) {
-            send(ByteBuffer.wrap(dialect.pingReply()));
+            send(ByteBuffer.wrap(benchProtocol.pingReply()));
         }
         return expected.items();
     }

@@ -19,12 +19,12 @@ public final class RespPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public void subscribe(BufferedConnection link, PubSubBenchTopology subject) throws IOException {
-        List<String> names = subject.subscriptions();
+    public void subscribe(BufferedConnection link, PubSubBenchTopology benchTopology) throws IOException {
+        List<String> names = benchTopology.subscriptions();
         for (int from = 0; from < names.size(); from += NAMES_AT_ONCE) {
             List<String> some = names.subList(from, Math.min(from + NAMES_AT_ONCE, names.size()));
             BenchRespRequest command =
-                    new BenchRespRequest().begin(some.size() + 1).word(subject.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
+                    new BenchRespRequest().begin(some.size() + 1).word(benchTopology.patterns() ? "PSUBSCRIBE" : "SUBSCRIBE");
             some.forEach(command::word);
             link.send(command.toArray());
             for (int line = 0; line < some.size() * CONFIRMATION_LINES; line++) {
@@ -52,10 +52,10 @@ public final class RespPubSubProtocol implements PubSubBenchProtocol {
     }
 
     @Override
-    public byte[] push(PubSubBenchTopology subject, int channel, String payload) {
-        String name = subject.channels().get(channel);
-        if (subject.patterns()) {
-            String pattern = subject.subscriptions().get(subject.subscriptionOf(channel));
+    public byte[] push(PubSubBenchTopology benchTopology, int channel, String payload) {
+        String name = benchTopology.channels().get(channel);
+        if (benchTopology.patterns()) {
+            String pattern = benchTopology.subscriptions().get(benchTopology.subscriptionOf(channel));
             return array("pmessage", pattern, name, payload);
         }
         return array("message", name, payload);

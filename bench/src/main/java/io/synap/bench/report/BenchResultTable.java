@@ -19,15 +19,15 @@ record BenchResultTable(int textColumns, List<String> header, List<List<String>>
                 footprints.stream().map(BenchResultTable::cells).toList());
     }
 
-    static BenchResultTable of(LineChartData curve) {
+    static BenchResultTable of(LineChartData chartData) {
         List<List<String>> lines = new ArrayList<>();
-        for (LineChartData.Line line : curve.lines()) {
+        for (LineChartData.Line line : chartData.lines()) {
             line.points()
                     .forEach(point -> lines.add(
                             List.of(line.server(), NumberFormatter.show(point.x()), NumberFormatter.show(point.y()))));
         }
         return new BenchResultTable(
-                1, List.of("server", curve.x().label(), curve.y().label()), lines);
+                1, List.of("server", chartData.x().label(), chartData.y().label()), lines);
     }
 
     private static List<String> cells(ResourceFootprint footprint) {

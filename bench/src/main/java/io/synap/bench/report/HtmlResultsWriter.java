@@ -82,10 +82,10 @@ final class HtmlResultsWriter {
         row.notes()
                 .forEach(note ->
                         html.append("<p class=\"note\">").append(escape(note)).append("</p>\n"));
-        for (LineChartData curve : row.curves()) {
+        for (LineChartData chartData : row.curves()) {
             table(
-                    html.append(SvgLineChart.render(curve)).append("<details><summary>Points</summary>"),
-                    BenchResultTable.of(curve));
+                    html.append(SvgLineChart.render(chartData)).append("<details><summary>Points</summary>"),
+                    BenchResultTable.of(chartData));
             html.append("</details>\n");
         }
         table(html, BenchResultTable.of(row.footprints()));

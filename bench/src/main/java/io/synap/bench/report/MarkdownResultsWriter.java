@@ -57,9 +57,9 @@ public final class MarkdownResultsWriter {
                 measured.notes()
                         .forEach(note -> text.append("- ").append(escape(note)).append('\n'));
                 text.append(measured.notes().isEmpty() ? "" : "\n");
-                for (LineChartData curve : measured.curves()) {
-                    text.append("![%s](%s)\n\n".formatted(escape(curve.title()), file(chartFile, curve.id())));
-                    table(text, BenchResultTable.of(curve));
+                for (LineChartData chartData : measured.curves()) {
+                    text.append("![%s](%s)\n\n".formatted(escape(chartData.title()), file(chartFile, chartData.id())));
+                    table(text, BenchResultTable.of(chartData));
                 }
                 table(text, BenchResultTable.of(measured.footprints()));
             }
@@ -83,7 +83,7 @@ public final class MarkdownResultsWriter {
                 charts.put(file(chartFile, row.row()), SvgBarChart.render(results.only(row)));
             }
         }
-        results.curves().forEach(curve -> charts.put(file(chartFile, curve.id()), SvgLineChart.render(curve)));
+        results.curves().forEach(chartData -> charts.put(file(chartFile, chartData.id()), SvgLineChart.render(chartData)));
         return charts;
     }
 

@@ -17,8 +17,8 @@ public sealed interface PerformanceTarget {
         return new None();
     }
 
-    default String show(MetricDirection better) {
-        String sign = better == MetricDirection.HIGHER ? "≥" : "≤";
+    default String show(MetricDirection metricDirection) {
+        String sign = metricDirection == MetricDirection.HIGHER ? "≥" : "≤";
         return switch (this) {
             case None() -> "";
             case Ratio(double bound) -> String.format(Locale.ROOT, "%s %.2f ×", sign, bound);

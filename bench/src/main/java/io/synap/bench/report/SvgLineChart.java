@@ -44,35 +44,35 @@ final class SvgLineChart {
           </style>
         """;
 
-    private final LineChartData curve;
+    private final LineChartData chartData;
     private final ChartAxisScale across;
     private final ChartAxisScale up;
     private final StringBuilder svg = new StringBuilder(HEAD);
 
-    private SvgLineChart(LineChartData curve) {
-        this.curve = curve;
+    private SvgLineChart(LineChartData chartData) {
+        this.chartData = chartData;
         List<LineChartData.Point> points =
-                curve.lines().stream().flatMap(line -> shown(line).stream()).toList();
+                chartData.lines().stream().flatMap(line -> shown(line).stream()).toList();
         across = ChartAxisScale.of(
                 points.stream().mapToDouble(LineChartData.Point::x).summaryStatistics(),
-                curve.x().logarithmic());
+                chartData.x().logarithmic());
         up = ChartAxisScale.of(
                 points.stream().mapToDouble(LineChartData.Point::y).summaryStatistics(),
-                curve.y().logarithmic());
+                chartData.y().logarithmic());
     }
 
-    static String render(LineChartData curve) {
-        SvgLineChart chart = new SvgLineChart(curve);
+    static String render(LineChartData chartData) {
+        SvgLineChart chart = new SvgLineChart(chartData);
         chart.frame();
-        for (int i = 0; i < curve.lines().size(); i++) {
-            chart.line(i, curve.lines().get(i));
+        for (int i = 0; i < chartData.lines().size(); i++) {
+            chart.line(i, chartData.lines().get(i));
         }
         return chart.svg.append("</svg>\n").toString();
     }
 
     private List<LineChartData.Point> shown(LineChartData.Line line) {
         return line.points().stream()
-                .filter(point -> fits(point.x(), curve.x()) && fits(point.y(), curve.y()))
+                .filter(point -> fits(point.x(), chartData.x()) && fits(point.y(), chartData.y()))
                 .toList();
     }
 
@@ -81,8 +81,8 @@ final class SvgLineChart {
     }
 
     private void frame() {
-        append(svg, "  <title>%s</title>\n", escape(curve.title()));
-        append(svg, "  <text class='title' x='16' y='28'>%s</text>\n", escape(curve.title()));
+        append(svg, "  <title>%s</title>\n", escape(chartData.title()));
+        append(svg, "  <text class='title' x='16' y='28'>%s</text>\n", escape(chartData.title()));
         for (double mark : across.marks()) {
             append(svg, "  <path class='grid' d='M%.1f %dV%d'/>\n", x(mark), TOP, BOTTOM);
             text(x(mark), BOTTOM + 18, "middle", NumberFormatter.showShort(mark));
@@ -91,12 +91,12 @@ final class SvgLineChart {
             append(svg, "  <path class='grid' d='M%d %.1fh%d'/>\n", LEFT, y(mark), PLOT_WIDTH);
             text(LEFT - 8, y(mark) + 4, "end", NumberFormatter.showShort(mark));
         }
-        text(LEFT + PLOT_WIDTH / 2.0, BOTTOM + 42, "middle", label(curve.x()));
+        text(LEFT + PLOT_WIDTH / 2.0, BOTTOM + 42, "middle", label(chartData.x()));
         append(
                 svg,
                 "  <text transform='translate(18 %d) rotate(-90)' text-anchor='middle'>%s</text>\n",
                 TOP + PLOT_HEIGHT / 2,
-                escape(label(curve.y())));
+                escape(label(chartData.y())));
     }
 
     private static String label(LineChartData.Axis axis) {
@@ -112,9 +112,9 @@ final class SvgLineChart {
                     .formatted(
                             line.server(),
                             NumberFormatter.show(point.y()),
-                            curve.y().unit(),
+                            chartData.y().unit(),
                             NumberFormatter.show(point.x()),
-                            curve.x().unit());
+                            chartData.x().unit());
             append(
                     svg,
                     "  <circle class='dot' cx='%.1f' cy='%.1f' r='3.5'><title>%s</title></circle>\n",

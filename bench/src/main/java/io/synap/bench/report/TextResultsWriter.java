@@ -23,9 +23,9 @@ public final class TextResultsWriter {
                     measured.figures().forEach(metric -> line(text, GAP, all, columns.cells(metric), widths));
                     measured.notes()
                             .forEach(note -> text.append(GAP + GAP).append(note).append('\n'));
-                    for (LineChartData curve : measured.curves()) {
-                        if (!curve.x().equals(LineChartData.TIME)) {
-                            table(text.append(GAP).append(curve.title()).append('\n'), BenchResultTable.of(curve));
+                    for (LineChartData chartData : measured.curves()) {
+                        if (!chartData.x().equals(LineChartData.TIME)) {
+                            table(text.append(GAP).append(chartData.title()).append('\n'), BenchResultTable.of(chartData));
                         }
                     }
                     table(text, BenchResultTable.of(measured.footprints()));

@@ -129,8 +129,8 @@ final class CheckedGrowthLoad implements AutoCloseable {
         try {
             request.run();
             acknowledged.set(number);
-        } catch (SynapClientException failed) {
-            failures.add(failed.toString());
+        } catch (SynapClientException e) {
+            failures.add(e.toString());
         }
         slowestNanos = Math.max(slowestNanos, System.nanoTime() - beginNanos);
     }

@@ -59,16 +59,16 @@ public final class ClusterKvBenchmark implements BenchmarkScenario {
             throws IOException {
         long count = env.settings().count(work.count());
         RedisBenchmarkRunner driver = env.redisBenchmark();
-        BackgroundTaskTimer<OperationCost> window = new BackgroundTaskTimer<>(
+        BackgroundTaskTimer<OperationCost> taskTimer = new BackgroundTaskTimer<>(
                 "measuring " + work.title(),
                 () -> driver.cost(server.port(), work.operation(), PIPELINE, count, server::cpuMicros));
         double writesP99 = 0;
         if (work.besideWrites()) {
-            writesP99 = writes(server).run(window).latencyNanos().getValueAtPercentile(99) / NANOS_PER_MILLI;
+            writesP99 = writes(server).run(taskTimer).latencyNanos().getValueAtPercentile(99) / NANOS_PER_MILLI;
         } else {
-            window.begin(System.nanoTime());
+            taskTimer.begin(System.nanoTime());
         }
-        OperationCost cost = window.result();
+        OperationCost cost = taskTimer.result();
         if (kept) {
             env.versusPeers(work.id() + ".throughput", work.title(), "op/s").add(name, cost.perSecond());
             env.versusPeers(work.id() + ".cpu", work.title(), "µs CPU/op").add(name, cost.serverMicros());

@@ -113,8 +113,8 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
             for (Future<Boolean> each : senders) {
                 var _ = each.get();
             }
-        } catch (ExecutionException failed) {
-            throw new MeasurementException("a read has failed: " + failed.getCause(), failed);
+        } catch (ExecutionException e) {
+            throw new MeasurementException("a read has failed: " + e.getCause(), e);
         }
     }
 
@@ -148,8 +148,8 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
                     }
                 }
             }
-        } catch (IOException | InterruptedException failed) {
-            throw new MeasurementException(member.name() + " has not answered", failed);
+        } catch (IOException | InterruptedException e) {
+            throw new MeasurementException(member.name() + " has not answered", e);
         }
     }
 
@@ -178,11 +178,11 @@ public final class ClusterQuotaBenchmark implements BenchmarkScenario {
         try {
             var _ = client.kv().get("k").toCompletableFuture().get();
             return true;
-        } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof SynapClientException refusal && refusal.is(ErrorCode.TOO_MANY_REQUESTS)) {
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof SynapClientException refusal && refusal.is(ErrorCode.TOO_MANY_REQUESTS)) {
                 return false;
             }
-            throw new IOException(failed);
+            throw new IOException(e);
         }
     }
 

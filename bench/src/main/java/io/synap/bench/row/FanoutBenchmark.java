@@ -17,7 +17,7 @@ import java.util.List;
 public record FanoutBenchmark(
         String id,
         String title,
-        PubSubBenchTopology subject,
+        PubSubBenchTopology benchTopology,
         int subscribers,
         List<BenchmarkTarget<PubSubBenchProtocol>> targets)
         implements BenchmarkScenario {
@@ -59,7 +59,7 @@ public record FanoutBenchmark(
             throws IOException, InterruptedException {
         BenchServer server = env.server(target);
         FanoutLoadGenerator.Plan plan =
-                new FanoutLoadGenerator.Plan(subject, subscribers, PIPELINE, AHEAD_BYTES_MAX, LEAD, measured);
+                new FanoutLoadGenerator.Plan(benchTopology, subscribers, PIPELINE, AHEAD_BYTES_MAX, LEAD, measured);
         return new FanoutLoadGenerator(plan, target.client(), server.port(), server::cpuMicros).run();
     }
 }

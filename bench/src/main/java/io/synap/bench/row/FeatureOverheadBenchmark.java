@@ -119,9 +119,9 @@ public record FeatureOverheadBenchmark(String name, String title, List<String> p
         String load = programs.contains(WRK) ? "HTTP GET, with " : "GET, pipeline 16, with ";
         BenchSampleCollector metric = env.versusPeers("features." + name + ".cpu", load + title, "µs CPU/op");
         feature.with(env, (settings, environment, clientOptions) -> {
-            CustomSynapLauncher variant =
+            CustomSynapLauncher synapLauncher =
                     new CustomSynapLauncher(env.children(), (SynapLauncher) env.ours(), settings, environment);
-            List<BenchServer> both = env.start(List.of(variant, env.ours()), BenchPersistenceMode.NONE);
+            List<BenchServer> both = env.start(List.of(synapLauncher, env.ours()), BenchPersistenceMode.NONE);
             int first = env.settings().quick() ? -1 : -WARM_ROUNDS;
             for (int round = first; round < env.rounds(); round++) {
                 for (BenchServer server : env.turns(round, both)) {

@@ -34,20 +34,20 @@ public final class FullSyncBenchmark implements BenchmarkScenario {
         BenchSampleCollector snapshot = metric(env, "snapshot", "snapshot duration", "s");
         BenchSampleCollector transfer =
                 env.own("replica.sync.transfer", "transfer", "MB/s").unguarded();
-        for (BenchServerProvider source : env.sourceTurns(0)) {
-            BenchServer primary = ReplicaUnderTest.start(env, List.of(source)).getFirst();
+        for (BenchServerProvider serverProvider : env.sourceTurns(0)) {
+            BenchServer primary = ReplicaUnderTest.start(env, List.of(serverProvider)).getFirst();
             ClosedLoopGenerator.load(primary.port(), 0, settings.keys(), LOAD_CONNECTIONS);
             OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
                     primary.port(), settings.requestsPerSecond(), CONNECTIONS, settings.keys());
             // This warms up the server, and lets the disk finish writing the loaded data.
             var _ = new OpenLoopGenerator(plan).run(MeasurementWindow.of(settings.steady()));
-            snapshot.add(source.name(), BenchmarkSnapshotTrigger.take(primary));
+            snapshot.add(serverProvider.name(), BenchmarkSnapshotTrigger.take(primary));
             for (int round = 0; round < env.rounds(); round++) {
-                try (ReplicaUnderTest replica = new ReplicaUnderTest(env, source)) {
+                try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                     Copy copy = round(env, primary, replica, plan);
                     if (copy.megabytes() > 0) {
-                        size.add(source.name(), copy.megabytes());
-                        transfer.add(source.name(), copy.megabytes() / copy.transferSeconds());
+                        size.add(serverProvider.name(), copy.megabytes());
+                        transfer.add(serverProvider.name(), copy.megabytes() / copy.transferSeconds());
                     }
                 }
             }
@@ -63,9 +63,9 @@ public final class FullSyncBenchmark implements BenchmarkScenario {
             BenchmarkEnvironment env, BenchServer primary, ReplicaUnderTest replica, OpenLoopGenerator.Plan plan)
             throws IOException {
         double steady = p99(plan, MeasurementWindow.of(env.settings().steady()));
-        BackgroundTaskTimer<Copy> window = new BackgroundTaskTimer<>("copying", () -> copy(primary, replica));
-        double during = p99(plan, window);
-        Copy copy = window.result();
+        BackgroundTaskTimer<Copy> taskTimer = new BackgroundTaskTimer<>("copying", () -> copy(primary, replica));
+        double during = p99(plan, taskTimer);
+        Copy copy = taskTimer.result();
         replica.awaitSameAs(primary);
         BenchmarkSanityChecks.requireLoaded(replica.server(), env.settings().keys());
         metric(env, "seconds", "time to first read on the replica", "s").add(primary.name(), copy.seconds());

@@ -133,8 +133,8 @@ public final class IdleClusterBenchmark implements BenchmarkScenario {
                             Arguments.none().integer("shard", group).integer("group", group)))
                     .toCompletableFuture()
                     .join();
-        } catch (CompletionException failed) {
-            throw new MeasurementException("group " + group + " was not added: " + failed.getCause(), failed);
+        } catch (CompletionException e) {
+            throw new MeasurementException("group " + group + " was not added: " + e.getCause(), e);
         }
     }
 

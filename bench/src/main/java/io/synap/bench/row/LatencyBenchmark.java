@@ -26,7 +26,7 @@ import org.HdrHistogram.Histogram;
  * Latency against throughput: an open loop at rising rates, up to saturation. The servers take turns at each rate.
  * Confined to the measuring thread.
  */
-public record LatencyBenchmark(String id, String title, LoadProtocol traffic, double firstRate)
+public record LatencyBenchmark(String id, String title, LoadProtocol loadProtocol, double firstRate)
         implements BenchmarkScenario {
     private static final int CONNECTIONS = 16;
     private static final int KEY_COUNT = 100_000;
@@ -62,14 +62,14 @@ public record LatencyBenchmark(String id, String title, LoadProtocol traffic, do
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        List<BenchServerProvider> sources = traffic == LoadProtocol.HTTP ? List.of(env.ours()) : env.sources();
+        List<BenchServerProvider> sources = loadProtocol == LoadProtocol.HTTP ? List.of(env.ours()) : env.sources();
         BenchPersistenceMode persistence =
-                traffic == LoadProtocol.STREAMS ? BenchPersistenceMode.EVERYSEC : BenchPersistenceMode.NONE;
+                loadProtocol == LoadProtocol.STREAMS ? BenchPersistenceMode.EVERYSEC : BenchPersistenceMode.NONE;
         List<Side> sides = env.start(sources, persistence).stream()
                 .map(server -> new Side(server, new TreeMap<>(), new ArrayList<>()))
                 .toList();
         for (Side side : env.turns(0, sides, Side::name)) {
-            if (traffic != LoadProtocol.STREAMS) {
+            if (loadProtocol != LoadProtocol.STREAMS) {
                 ClosedLoopGenerator.load(side.server().port(), 0, KEY_COUNT, 1);
             }
             Duration warmUp = env.warmUp(sources.get(sides.indexOf(side)));
@@ -132,15 +132,15 @@ public record LatencyBenchmark(String id, String title, LoadProtocol traffic, do
 
     private OpenLoopGenerator.Outcome run(BenchServer server, double rate, Duration duration) throws IOException {
         OpenLoopGenerator.Plan plan = new OpenLoopGenerator.Plan(
-                traffic == LoadProtocol.HTTP ? server.httpPort() : server.port(),
+                loadProtocol == LoadProtocol.HTTP ? server.httpPort() : server.port(),
                 rate,
                 CONNECTIONS,
-                traffic == LoadProtocol.STREAMS ? STREAM_COUNT : KEY_COUNT,
+                loadProtocol == LoadProtocol.STREAMS ? STREAM_COUNT : KEY_COUNT,
                 WRITE_PERCENT,
-                traffic,
+                loadProtocol,
                 slice(rate).dividedBy(4));
         OpenLoopGenerator.Outcome outcome = new OpenLoopGenerator(plan).run(MeasurementWindow.of(duration));
-        if (traffic == LoadProtocol.STREAMS) {
+        if (loadProtocol == LoadProtocol.STREAMS) {
             // Otherwise a faster server would hold more events.
             try (BenchRespClient client = server.connect()) {
                 for (int stream = 0; stream < STREAM_COUNT; stream++) {

@@ -27,54 +27,54 @@ public final class QueueDrainBenchmarks {
 
     private QueueDrainBenchmarks() {}
     /** A worker of the Java client processes and acknowledges the messages. */
-    public static void worker(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        int messages = Math.toIntExact(stage.settings().count(MESSAGES));
+    public static void worker(BenchmarkEnvironment benchmarkEnvironment) throws IOException, InterruptedException {
+        int messages = Math.toIntExact(benchmarkEnvironment.settings().count(MESSAGES));
         Drain drain = server -> {
             QueueDrainLoad.Plan plan =
                     new QueueDrainLoad.Plan(server.httpPort(), QUEUE, WORKER_CONCURRENCY, WORKER_PREFETCH, BATCH);
             return new QueueDrainLoad(plan, messages).run(server::cpuMicros);
         };
-        measure(stage, messages, drain, cost -> {
-            stage.own("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
+        measure(benchmarkEnvironment, messages, drain, cost -> {
+            benchmarkEnvironment.own("client.worker.throughput", "worker: receive, handle, ack", "msg/s")
                     .add(cost.perSecond());
-            stage.own("client.worker.client", "worker", "µs client CPU/msg").add(cost.generatorMicros());
-            stage.own("client.worker.server", "worker", "µs server CPU/msg").add(cost.serverMicros());
-            stage.say(
+            benchmarkEnvironment.own("client.worker.client", "worker", "µs client CPU/msg").add(cost.generatorMicros());
+            benchmarkEnvironment.own("client.worker.server", "worker", "µs server CPU/msg").add(cost.serverMicros());
+            benchmarkEnvironment.say(
                     "%,.0f msg/s, CPU of the client %.2f µs, of the server %.2f µs",
                     cost.perSecond(), cost.generatorMicros(), cost.serverMicros());
         });
-        stage.note(
+        benchmarkEnvironment.note(
                 "%,d messages per round; %d handlers with up to %d messages each; prefetch %,d",
                 messages, WORKER_CONCURRENCY, BATCH, WORKER_PREFETCH);
     }
     /** One WebSocket receives the messages in batches, and acknowledges them. */
-    public static void webSocket(BenchmarkEnvironment stage) throws IOException, InterruptedException {
-        long messages = stage.settings().count(MESSAGES);
+    public static void webSocket(BenchmarkEnvironment benchmarkEnvironment) throws IOException, InterruptedException {
+        long messages = benchmarkEnvironment.settings().count(MESSAGES);
         DoubleSummaryStatistics generatorMicros = new DoubleSummaryStatistics();
         Drain drain = server -> {
             WebSocketQueueLoad.Plan plan =
                     new WebSocketQueueLoad.Plan(server.httpPort(), "/ws", QUEUE, BATCH, SOCKET_PREFETCH);
             return new WebSocketQueueLoad(plan).take(messages, server::cpuMicros);
         };
-        measure(stage, messages, drain, cost -> {
-            stage.own("ws.queue.throughput", "receive, ack", "msg/s").add(cost.perSecond());
-            stage.own("ws.queue.cpu", "receive, ack", "µs CPU/msg").add(cost.serverMicros());
+        measure(benchmarkEnvironment, messages, drain, cost -> {
+            benchmarkEnvironment.own("ws.queue.throughput", "receive, ack", "msg/s").add(cost.perSecond());
+            benchmarkEnvironment.own("ws.queue.cpu", "receive, ack", "µs CPU/msg").add(cost.serverMicros());
             generatorMicros.accept(cost.generatorMicros());
-            stage.say(
+            benchmarkEnvironment.say(
                     "%,.0f msg/s, %.2f µs CPU; generator %.2f µs CPU",
                     cost.perSecond(), cost.serverMicros(), cost.generatorMicros());
         });
-        stage.note(
+        benchmarkEnvironment.note(
                 "%,d messages per round, %d per frame, at most %,d unacknowledged; the generator's CPU: %.2f µs/msg",
                 messages, BATCH, SOCKET_PREFETCH, generatorMicros.getMin());
     }
 
-    private static void measure(BenchmarkEnvironment stage, long messages, Drain drain, Consumer<OperationCost> keep)
+    private static void measure(BenchmarkEnvironment benchmarkEnvironment, long messages, Drain drain, Consumer<OperationCost> keep)
             throws IOException, InterruptedException {
-        BenchServer server = stage.startOurs(BenchPersistenceMode.EVERYSEC);
+        BenchServer server = benchmarkEnvironment.startOurs(BenchPersistenceMode.EVERYSEC);
         BrokerDestination queue = new BrokerDestination(new SynapQueueBenchClient(), server.port(), QUEUE).create();
-        stage.say("warming");
-        for (int round = -1; round < stage.rounds(); round++) {
+        benchmarkEnvironment.say("warming");
+        for (int round = -1; round < benchmarkEnvironment.rounds(); round++) {
             queue.fill(messages, BrokerDestination.FILL_BATCH);
             OperationCost cost = drain.run(server);
             queue.requireHeld(0);

@@ -27,9 +27,9 @@ public final class ReplicationLagBenchmark implements BenchmarkScenario {
 
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
-        for (BenchServerProvider source : env.sourceTurns(0)) {
-            BenchServer primary = ReplicaUnderTest.start(env, List.of(source)).getFirst();
-            try (ReplicaUnderTest replica = new ReplicaUnderTest(env, source)) {
+        for (BenchServerProvider serverProvider : env.sourceTurns(0)) {
+            BenchServer primary = ReplicaUnderTest.start(env, List.of(serverProvider)).getFirst();
+            try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                 replica.follow(primary.port());
                 replica.awaitCopy();
                 // This warms up both servers.
@@ -39,7 +39,7 @@ public final class ReplicationLagBenchmark implements BenchmarkScenario {
                     for (int percentile : List.of(50, 99)) {
                         env.versusRedis("replica.lag.p" + percentile, "lag at 50,000 writes/s, p" + percentile, "ms")
                                 .unguarded()
-                                .add(source.name(), lag.getValueAtPercentile(percentile) / 1e6);
+                                .add(serverProvider.name(), lag.getValueAtPercentile(percentile) / 1e6);
                     }
                 }
                 replica.awaitSameAs(primary);
@@ -50,13 +50,13 @@ public final class ReplicationLagBenchmark implements BenchmarkScenario {
 
     private static Histogram round(BenchmarkEnvironment env, BenchServer primary, BenchServer replica)
             throws IOException {
-        BackgroundTaskTimer<Histogram> window = new BackgroundTaskTimer<>(
+        BackgroundTaskTimer<Histogram> taskTimer = new BackgroundTaskTimer<>(
                 "reading from the replica",
                 () -> probe(primary, replica, env.settings().steady()));
         var _ = new OpenLoopGenerator(new OpenLoopGenerator.Plan(
                         primary.port(), WRITES_PER_SECOND, CONNECTIONS, RedisBenchmarkRunner.KEY_SPACE, 100))
-                .run(window);
-        return window.result();
+                .run(taskTimer);
+        return taskTimer.result();
     }
 
     private static Histogram probe(BenchServer primary, BenchServer replica, Duration duration) throws IOException {

@@ -20,19 +20,19 @@ public final class ReplicationOverheadBenchmark implements BenchmarkScenario {
     @Override
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeInstalled(RedisBenchmarkRunner.PROGRAM);
-        for (BenchServerProvider source : env.sourceTurns(0)) {
-            List<BenchServer> both = ReplicaUnderTest.start(env, List.of(source, source));
+        for (BenchServerProvider serverProvider : env.sourceTurns(0)) {
+            List<BenchServer> both = ReplicaUnderTest.start(env, List.of(serverProvider, serverProvider));
             BenchServer primary = both.getLast();
-            try (ReplicaUnderTest replica = new ReplicaUnderTest(env, source)) {
+            try (ReplicaUnderTest replica = new ReplicaUnderTest(env, serverProvider)) {
                 replica.follow(primary.port());
                 replica.awaitCopy();
-                for (int round = source.equals(env.ours()) ? -WARM_ROUNDS : -1; round < env.rounds(); round++) {
+                for (int round = serverProvider.equals(env.ours()) ? -WARM_ROUNDS : -1; round < env.rounds(); round++) {
                     for (Work work : WORKS) {
                         OperationCost without = run(env, both.getFirst(), work);
                         OperationCost with = run(env, primary, work);
                         replica.awaitSameAs(primary);
                         if (round >= 0) {
-                            keep(env, source.name(), work, without, with);
+                            keep(env, serverProvider.name(), work, without, with);
                         }
                     }
                 }

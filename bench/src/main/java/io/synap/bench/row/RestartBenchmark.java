@@ -31,35 +31,35 @@ public final class RestartBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         env.assumeStartable();
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchServerProvider source : env.sourceTurns(round)) {
-                startEmpty(env, source);
+            for (BenchServerProvider serverProvider : env.sourceTurns(round)) {
+                startEmpty(env, serverProvider);
             }
         }
         List<Path> folders = new ArrayList<>();
-        for (BenchServerProvider source : env.sourceTurns(0)) {
-            folders.add(env.newFolder(source));
-            fill(env, env.launch(source, options(source, folders.getLast())));
+        for (BenchServerProvider serverProvider : env.sourceTurns(0)) {
+            folders.add(env.newFolder(serverProvider));
+            fill(env, env.launch(serverProvider, options(serverProvider, folders.getLast())));
         }
         for (int round = 0; round < env.rounds(); round++) {
-            for (BenchServerProvider source : env.sourceTurns(round)) {
-                restart(env, source, folders.get(env.sources().indexOf(source)));
+            for (BenchServerProvider serverProvider : env.sourceTurns(round)) {
+                restart(env, serverProvider, folders.get(env.sources().indexOf(serverProvider)));
             }
         }
     }
 
-    private static ServerLaunchOptions options(BenchServerProvider source, Path folder) {
+    private static ServerLaunchOptions options(BenchServerProvider serverProvider, Path folder) {
         return ServerLaunchOptions.of(
-                isPeer(source.name()) ? BenchPersistenceMode.NONE : BenchPersistenceMode.EVERYSEC, folder);
+                isPeer(serverProvider.name()) ? BenchPersistenceMode.NONE : BenchPersistenceMode.EVERYSEC, folder);
     }
 
     private static boolean isPeer(String name) {
         return !name.equals(SynapLauncher.NAME);
     }
 
-    private static void startEmpty(BenchmarkEnvironment env, BenchServerProvider source)
+    private static void startEmpty(BenchmarkEnvironment env, BenchServerProvider serverProvider)
             throws IOException, InterruptedException {
-        Path folder = env.newFolder(source);
-        try (BenchServer server = env.launch(source, options(source, folder))) {
+        Path folder = env.newFolder(serverProvider);
+        try (BenchServer server = env.launch(serverProvider, options(serverProvider, folder))) {
             long answered = StartupTimeProbe.await(server, StartupTimeProbe.PING, BenchmarkEnvironment.READY_TIMEOUT);
             env.versusRedis("restart.empty", "cold start to first reply", "ms")
                     .add(server.name(), (answered - server.startedNanos()) / MILLI);
@@ -85,12 +85,12 @@ public final class RestartBenchmark implements BenchmarkScenario {
         env.say("%s filled", server.name());
     }
 
-    private static void restart(BenchmarkEnvironment env, BenchServerProvider source, Path folder)
+    private static void restart(BenchmarkEnvironment env, BenchServerProvider serverProvider, Path folder)
             throws IOException, InterruptedException {
         long last = env.settings().keys() - 1;
         StartupTimeProbe.Probe question =
                 StartupTimeProbe.Probe.get(LoadRequestEncoder.keyName(last), new LoadRequestEncoder().valueOf(last));
-        try (BenchServer server = env.launch(source, options(source, folder))) {
+        try (BenchServer server = env.launch(serverProvider, options(serverProvider, folder))) {
             long answered = StartupTimeProbe.await(server, question, BenchmarkEnvironment.READY_TIMEOUT);
             double millis = (answered - server.startedNanos()) / MILLI;
             BenchmarkSanityChecks.requireLoaded(server, env.settings().keys());

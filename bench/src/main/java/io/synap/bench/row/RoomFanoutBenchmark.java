@@ -26,15 +26,15 @@ public final class RoomFanoutBenchmark implements BenchmarkScenario {
     public void measure(BenchmarkEnvironment env) throws IOException, InterruptedException {
         BenchServer server = env.startOurs(BenchPersistenceMode.EVERYSEC);
         try (BenchRespClient client = server.connect();
-                RoomFanoutLoad audience = new RoomFanoutLoad(server.httpPort())) {
+                RoomFanoutLoad fanoutLoad = new RoomFanoutLoad(server.httpPort())) {
             // A room must exist before it can be followed.
             RoomFanoutLoad.Appender appender = data -> client.text("XADD", ROOM, "*", "data", data);
             appender.append("the first");
-            audience.connect(SUBSCRIBERS, "/ws/streams/" + ROOM + "?from=next");
+            fanoutLoad.connect(SUBSCRIBERS, "/ws/streams/" + ROOM + "?from=next");
             env.say("warming");
-            var _ = audience.measure(EVENTS_PER_SECOND, WARM_UP, appender, server::cpuMicros);
+            var _ = fanoutLoad.measure(EVENTS_PER_SECOND, WARM_UP, appender, server::cpuMicros);
             for (int round = 0; round < env.rounds(); round++) {
-                keep(env, audience.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, server::cpuMicros));
+                keep(env, fanoutLoad.measure(EVENTS_PER_SECOND, env.settings().steady(), appender, server::cpuMicros));
             }
         }
         env.note(

@@ -45,16 +45,16 @@ public final class SlowReplicaBenchmark implements BenchmarkScenario {
             replica.follow(link.port());
             replica.awaitCopy();
             long receivedBefore = link.received();
-            BackgroundTaskTimer<Long> window =
+            BackgroundTaskTimer<Long> taskTimer =
                     new BackgroundTaskTimer<>("watching the memory", () -> greatestKib(primary, slow));
-            var _ = new OpenLoopGenerator(plan).run(window);
+            var _ = new OpenLoopGenerator(plan).run(taskTimer);
             double rate = (double) (link.received() - receivedBefore) / slow.toSeconds();
             if (rate < BYTES_PER_SECOND / 2.0) {
                 throw new MeasurementException("the replica has read only %.0f bytes a second".formatted(rate));
             }
             env.own("replica.slow.growth", "RSS growth of the primary", "MiB")
                     .unguarded()
-                    .add((window.result() - beforeKib) / 1024.0);
+                    .add((taskTimer.result() - beforeKib) / 1024.0);
             env.note(
                     "the replica read %.2f MB/s for %d s; then the primary had %s",
                     rate / 1e6, slow.toSeconds(), behind(client, replica));

@@ -77,10 +77,10 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         OpenLoopGenerator.Plan plan = plan(env, server);
         OpenLoopGenerator.Outcome steady = new OpenLoopGenerator(plan)
                 .run(MeasurementWindow.of(env.settings().steady()));
-        BackgroundTaskTimer<Double> window =
+        BackgroundTaskTimer<Double> taskTimer =
                 new BackgroundTaskTimer<>("taking a snapshot", () -> BenchmarkSnapshotTrigger.take(server));
         BenchmarkSnapshotTrigger.awaitNextSecond(server);
-        OpenLoopGenerator.Outcome during = new OpenLoopGenerator(plan).run(window);
+        OpenLoopGenerator.Outcome during = new OpenLoopGenerator(plan).run(taskTimer);
         String rate = String.format(Locale.ROOT, "%,.0f/s", plan.requestsPerSecond());
         for (String percentile : SHOWN) {
             double without = millis(steady.latencyNanos(), percentile);
@@ -91,7 +91,7 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
         }
         env.versusRedis("snapshot.seconds", "snapshot duration", "s")
                 .unguarded()
-                .add(server.name(), window.result());
+                .add(server.name(), taskTimer.result());
         judgeGenerator(env, server, steady);
         judgeGenerator(env, server, during);
         env.say(
@@ -99,7 +99,7 @@ public final class SnapshotLatencyBenchmark implements BenchmarkScenario {
                 server.name(),
                 millis(steady.latencyNanos(), "p999"),
                 millis(during.latencyNanos(), "p999"),
-                window.result(),
+                taskTimer.result(),
                 during.generatorCores());
     }
 

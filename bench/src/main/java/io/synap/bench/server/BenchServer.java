@@ -54,8 +54,8 @@ public final class BenchServer implements AutoCloseable {
     }
 
     /** A server that does not support RESP. The child process must be the server itself, not a launcher. */
-    static BenchServer greeting(String name, int port, ChildProcess child, ReadinessHandshake greeting) {
-        return new BenchServer(name, port, 0, Optional.of(child), Optional.of(greeting), OptionalLong.of(child.pid()));
+    static BenchServer greeting(String name, int port, ChildProcess child, ReadinessHandshake readinessHandshake) {
+        return new BenchServer(name, port, 0, Optional.of(child), Optional.of(readinessHandshake), OptionalLong.of(child.pid()));
     }
 
     /** A server that supports only HTTP. */
@@ -189,7 +189,7 @@ public final class BenchServer implements AutoCloseable {
         if (process.isAlive()) {
             try {
                 residentKibMax = ProcFsReader.residentKibMax(pid.orElse(process.pid()));
-            } catch (IOException | MeasurementException endedMeanwhile) {
+            } catch (IOException | MeasurementException e) {
                 residentKibMax = 0;
             }
         }

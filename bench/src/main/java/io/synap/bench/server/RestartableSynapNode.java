@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class RestartableSynapNode implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
-    private final SynapLauncher source;
+    private final SynapLauncher synapLauncher;
     private final ServerLaunchOptions options;
     private final String member;
     private final int port;
@@ -26,8 +26,8 @@ public final class RestartableSynapNode implements AutoCloseable {
     private @Nullable ChildProcess process;
     private @Nullable BenchServer server;
 
-    RestartableSynapNode(SynapLauncher source, ServerLaunchOptions options, String member, int port, int httpPort) {
-        this.source = source;
+    RestartableSynapNode(SynapLauncher synapLauncher, ServerLaunchOptions options, String member, int port, int httpPort) {
+        this.synapLauncher = synapLauncher;
         this.options = options;
         this.member = member;
         this.port = port;
@@ -49,7 +49,7 @@ public final class RestartableSynapNode implements AutoCloseable {
         return BenchLeaderFinder.await(nodes, node -> {
             try {
                 return node.leads();
-            } catch (IOException closed) {
+            } catch (IOException e) {
                 // A leader that was replaced closes its ports while it loads its data again.
                 node.requireAlive();
                 return false;
@@ -58,7 +58,7 @@ public final class RestartableSynapNode implements AutoCloseable {
     }
 
     private void launch() throws IOException {
-        process = source.start(options, port, httpPort);
+        process = synapLauncher.start(options, port, httpPort);
         server = BenchServer.ofLauncher(SynapLauncher.NAME, port, httpPort, process);
     }
 

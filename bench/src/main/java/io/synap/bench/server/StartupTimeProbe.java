@@ -36,9 +36,9 @@ public final class StartupTimeProbe {
         return await(server, what, timeout, deadline -> asked(server, question, deadline));
     }
 
-    static void awaitGreeting(BenchServer server, ReadinessHandshake greeting, Duration timeout)
+    static void awaitGreeting(BenchServer server, ReadinessHandshake readinessHandshake, Duration timeout)
             throws InterruptedException {
-        var _ = await(server, "a new connection", timeout, deadline -> greeted(server, greeting, deadline));
+        var _ = await(server, "a new connection", timeout, deadline -> greeted(server, readinessHandshake, deadline));
     }
 
     /** Waits until the server has printed a text. */
@@ -66,10 +66,10 @@ public final class StartupTimeProbe {
         }
     }
 
-    private static boolean greeted(BenchServer server, ReadinessHandshake greeting, long deadline)
+    private static boolean greeted(BenchServer server, ReadinessHandshake readinessHandshake, long deadline)
             throws IOException, InterruptedException {
         while (System.nanoTime() < deadline) {
-            if (greeting.heard(server.port())) {
+            if (readinessHandshake.heard(server.port())) {
                 return true;
             }
             pause();
@@ -85,10 +85,10 @@ public final class StartupTimeProbe {
                 if (attempt.succeeds(deadline)) {
                     return System.nanoTime();
                 }
-            } catch (IOException notListeningYet) {
+            } catch (IOException e) {
                 if (server.ended()) {
                     throw new MeasurementException(
-                            server.name() + " ended before it answered:\n" + server.lastOutput(), notListeningYet);
+                            server.name() + " ended before it answered:\n" + server.lastOutput(), e);
                 }
                 pause();
             }

@@ -75,9 +75,9 @@ final class ApiMonitoringLoad implements SoakLoad {
         try {
             push.send(records.toString());
             sent = new Sent(count, 0);
-        } catch (ConnectException refused) {
+        } catch (ConnectException e) {
             sent = Sent.NONE;
-            throw refused;
+            throw e;
         } finally {
             minutes.merge(now - now % MINUTE_MILLIS, sent, Sent::plus);
         }

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /** A load whose writes a consumer must receive and pass to the verifier. Confined to its runner's thread. */
-record DeliveryCheckedLoad(AckedWriteVerifier ledger, AckedWriteVerifier.Write write) implements SoakLoad {
+record DeliveryCheckedLoad(AckedWriteVerifier writeVerifier, AckedWriteVerifier.Write write) implements SoakLoad {
     /** Longer than a restart, and than all leases and retries of a message. */
     static final Duration PATIENCE = Duration.ofSeconds(90);
 
@@ -16,8 +16,8 @@ record DeliveryCheckedLoad(AckedWriteVerifier ledger, AckedWriteVerifier.Write w
 
     @Override
     public void step() throws IOException, InterruptedException {
-        ledger.missingBefore(System.nanoTime() - PATIENCE.toNanos(), LATER_WRITES);
-        ledger.write(write);
+        writeVerifier.missingBefore(System.nanoTime() - PATIENCE.toNanos(), LATER_WRITES);
+        writeVerifier.write(write);
     }
 
     @Override
@@ -27,12 +27,12 @@ record DeliveryCheckedLoad(AckedWriteVerifier ledger, AckedWriteVerifier.Write w
 
     /** Waits for the last writes. One more shows that the consumer has passed them. */
     void finish(Runnable meanwhile) throws IOException, InterruptedException {
-        ledger.write(write);
+        writeVerifier.write(write);
         await(() -> {
             meanwhile.run();
-            return ledger.open().stream().noneMatch(ledger::expects);
+            return writeVerifier.open().stream().noneMatch(writeVerifier::expects);
         });
-        ledger.end();
+        writeVerifier.end();
     }
 
     /** Returns when the condition holds, or the timeout expires. */

@@ -41,10 +41,10 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
                 run.findings().fault(Kind.ERROR, family + ": " + failures + " steps failed without a kill");
             }
             load.finish();
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException failed) {
-            run.findings().fault(Kind.ERROR, family + ": the last check failed: " + failed);
+        } catch (IOException | RuntimeException e) {
+            run.findings().fault(Kind.ERROR, family + ": the last check failed: " + e);
         }
     }
 
@@ -53,14 +53,14 @@ record FixedRateLoadRunner(String family, double stepsPerSecond, boolean timed, 
             load.step();
             run.findings().add(Kind.STEP);
             return Kind.STEP;
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             } else if (run.outages().disturbed(dueNanos, System.nanoTime())) {
                 run.findings().add(Kind.INTERRUPTED);
                 return Kind.INTERRUPTED;
             }
-            String text = family + ": a step failed without a kill: " + failed;
+            String text = family + ": a step failed without a kill: " + e;
             if (run.plan().busyMachine()) {
                 run.findings().note(Kind.FAILED, text);
                 return Kind.FAILED;

@@ -134,8 +134,8 @@ final class HistoryLoad {
                 })) {
             CompletableFuture.anyOf(done, listening.ended().toCompletableFuture())
                     .get(SoakContext.DEADLINE.toSeconds(), TimeUnit.SECONDS);
-        } catch (ExecutionException | TimeoutException failed) {
-            throw new IOException(name + ": " + failed, failed);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException(name + ": " + e, e);
         }
         replayed.open().forEach(replayed::missing);
     }

@@ -72,9 +72,9 @@ final class JobsAndAlertsLoad implements AutoCloseable {
     }
 
     /** Creates the types of jobs, the schedule and the rules. */
-    List<FixedRateLoadRunner> lanes(MessagingSoakLoads consumers, HttpClient http) throws IOException {
-        SoakLoad jobs = jobs(consumers);
-        SoakLoad ticks = ticks(consumers);
+    List<FixedRateLoadRunner> lanes(MessagingSoakLoads soakLoads, HttpClient http) throws IOException {
+        SoakLoad jobs = jobs(soakLoads);
+        SoakLoad ticks = ticks(soakLoads);
         for (Map.Entry<String, String> chore : CHORES.entrySet()) {
             var _ = call(
                     "jobs.update_schedule",
@@ -90,17 +90,17 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                     "{'id':'%s',%s,'interval_ms':2000,'cooldown_ms':0,'channels':['ops']}"
                             .formatted(rule.getKey(), rule.getValue()));
         }
-        ApiMonitoringLoad requests = requests(http);
+        ApiMonitoringLoad monitoringLoad = requests(http);
         return List.of(
                 new FixedRateLoadRunner("jobs", JOBS_PER_SECOND, true, jobs),
                 new FixedRateLoadRunner("schedule", 1, false, ticks),
                 lane("errors", () -> log(LINES, 1), () -> log(BURST_LINES, BURST_LINES)),
-                lane("failing", requests, () -> requests.send(BURST_REQUESTS, BURST_REQUESTS)));
+                lane("failing", monitoringLoad, () -> monitoringLoad.send(BURST_REQUESTS, BURST_REQUESTS)));
     }
 
-    private SoakLoad jobs(MessagingSoakLoads consumers) throws IOException {
+    private SoakLoad jobs(MessagingSoakLoads soakLoads) throws IOException {
         AckedWriteVerifier verifier = run.verifier("jobs");
-        consumers.work(
+        soakLoads.work(
                 type("work"),
                 delivery -> MessagingSoakLoads.handle(
                         verifier,
@@ -111,7 +111,7 @@ final class JobsAndAlertsLoad implements AutoCloseable {
         });
     }
 
-    private SoakLoad ticks(MessagingSoakLoads consumers) throws IOException {
+    private SoakLoad ticks(MessagingSoakLoads soakLoads) throws IOException {
         String queue = type("tick");
         JsonNode schedule = post(
                 "/jobs/schedules",
@@ -119,7 +119,7 @@ final class JobsAndAlertsLoad implements AutoCloseable {
                         + "','type':'tick','cron':'* * * * * *','missed':'all','missed_max':1000}");
         ScheduleTickVerifier ticks = new ScheduleTickVerifier(
                 Instant.ofEpochMilli(schedule.path("next_ms").asLong()), CLOCK, run.findings());
-        consumers.work(
+        soakLoads.work(
                 queue,
                 delivery -> ticks.received(
                         JSON.readTree(delivery.payload()).path("id").asText(), delivery.messageId()));

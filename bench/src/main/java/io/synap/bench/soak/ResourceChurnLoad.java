@@ -61,10 +61,10 @@ final class ResourceChurnLoad implements SoakLoad {
     private static void remove(Runnable deletion) {
         try {
             deletion.run();
-        } catch (RejectedException refused) {
+        } catch (RejectedException e) {
             // A kill can interrupt the creation, or the answer to an earlier removal.
-            if (!refused.code().endsWith("_NOT_FOUND")) {
-                throw refused;
+            if (!e.code().endsWith("_NOT_FOUND")) {
+                throw e;
             }
         }
     }

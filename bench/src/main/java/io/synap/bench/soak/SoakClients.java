@@ -42,7 +42,7 @@ final class SoakClients implements AutoCloseable {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final SlowSubscriberLoad slow;
-    private @Nullable JobsAndAlertsLoad night;
+    private @Nullable JobsAndAlertsLoad alertsLoad;
 
     SoakClients(SoakContext run) {
         this.run = run;
@@ -67,8 +67,8 @@ final class SoakClients implements AutoCloseable {
         }
         if (run.plan().night()) {
             SynapClient writer = connect(2);
-            night = new JobsAndAlertsLoad(run, writer);
-            lanes.addAll(night.lanes(new MessagingSoakLoads(run, writer, connect(0)), http));
+            alertsLoad = new JobsAndAlertsLoad(run, writer);
+            lanes.addAll(alertsLoad.lanes(new MessagingSoakLoads(run, writer, connect(0)), http));
         }
         double share = run.plan().share();
         lanes.add(
@@ -83,22 +83,22 @@ final class SoakClients implements AutoCloseable {
     /** @param percent one percent of the steps that this set takes in a second */
     private void addSet(int set, double percent) {
         SynapClient writer = connect(set);
-        MessagingSoakLoads consumers = new MessagingSoakLoads(run, writer, connect(set + 1));
+        MessagingSoakLoads soakLoads = new MessagingSoakLoads(run, writer, connect(set + 1));
         int parts = run.nodes().size() > 1 && run.plan().share() == 1 ? CLUSTER_STORE_LANES : 1;
         for (int part = 0; part < parts; part++) {
             addStores(set * parts + part, percent / parts, writer);
         }
-        lanes.add(new FixedRateLoadRunner("queue", 12 * percent, true, consumers.queue("queue-" + set)));
-        lanes.add(new FixedRateLoadRunner("group", 8 * percent, true, consumers.group("group-" + set)));
-        lanes.add(new FixedRateLoadRunner("follow", 8 * percent, true, consumers.follow("follow-" + set)));
-        lanes.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, consumers)));
+        lanes.add(new FixedRateLoadRunner("queue", 12 * percent, true, soakLoads.queue("queue-" + set)));
+        lanes.add(new FixedRateLoadRunner("group", 8 * percent, true, soakLoads.group("group-" + set)));
+        lanes.add(new FixedRateLoadRunner("follow", 8 * percent, true, soakLoads.follow("follow-" + set)));
+        lanes.add(new FixedRateLoadRunner("pubsub", 10 * percent, true, channel("channel-" + set, writer, soakLoads)));
         lanes.add(new FixedRateLoadRunner("logs", percent, false, StorageSoakLoads.logs(run, "logs-" + set, writer)));
         lanes.add(new FixedRateLoadRunner("churn", percent, false, new ResourceChurnLoad(run, "churn-" + set)));
     }
 
     /** One subscriber fails over to another node, and each node has one that stays. */
-    private SoakLoad channel(String name, SynapClient writer, MessagingSoakLoads consumers) {
-        List<AckedWriteVerifier> subscribers = new ArrayList<>(List.of(consumers.subscribe(name, name)));
+    private SoakLoad channel(String name, SynapClient writer, MessagingSoakLoads soakLoads) {
+        List<AckedWriteVerifier> subscribers = new ArrayList<>(List.of(soakLoads.subscribe(name, name)));
         pinned.forEach((node, loads) -> subscribers.add(loads.subscribe(name, name + " on " + node)));
         return new FanOutVerifier(subscribers)
                 .load((_, value) -> writer.pubsub().blocking().publish(name, value));
@@ -156,12 +156,12 @@ final class SoakClients implements AutoCloseable {
             for (Thread thread : threads) {
                 var _ = thread.join(STOP_TIMEOUT);
             }
-        } catch (InterruptedException again) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         connections.forEach(SynapClient::close);
-        if (night != null) {
-            night.close();
+        if (alertsLoad != null) {
+            alertsLoad.close();
         }
         http.shutdownNow();
         slow.close();

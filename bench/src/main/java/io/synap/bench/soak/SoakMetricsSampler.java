@@ -32,14 +32,14 @@ final class SoakMetricsSampler {
     private final Map<String, CpuReading> lastCpu = new HashMap<>();
     private final SoakContext run;
     private final ChildProcessRegistry children;
-    private final GaugeDriftTracker watch;
+    private final GaugeDriftTracker driftTracker;
     private final Map<String, LiveHeapHistogram> firstHeaps = new HashMap<>();
     private final Map<String, LiveHeapHistogram> lastHeaps = new HashMap<>();
 
-    SoakMetricsSampler(SoakContext run, ChildProcessRegistry children, GaugeDriftTracker watch) {
+    SoakMetricsSampler(SoakContext run, ChildProcessRegistry children, GaugeDriftTracker driftTracker) {
         this.run = run;
         this.children = children;
-        this.watch = watch;
+        this.driftTracker = driftTracker;
     }
 
     /** Returns the highest value of some gauges, for the line of progress. */
@@ -52,16 +52,16 @@ final class SoakMetricsSampler {
         for (RestartableSynapNode node : run.nodes()) {
             // A data folder outlasts its processes, so it also shows what each kill leaves behind.
             Map<LeakGauge, Double> disk = DataFolderUsage.of(node.folder());
-            watch.add(new GaugeDriftTracker.Sample(
+            driftTracker.add(new GaugeDriftTracker.Sample(
                     minutes, node.name(), Optional.of(node.name()).filter(_ -> warm), disk));
             disk.forEach((gauge, value) -> highest.merge(gauge, value, Math::max));
             try {
                 GaugeDriftTracker.Sample sample = sample(node, minutes);
-                watch.add(sample);
+                driftTracker.add(sample);
                 sample.values().forEach((gauge, value) -> highest.merge(gauge, value, Math::max));
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 node.requireAlive();
-                String text = node.name() + " has not answered a sample: " + failed;
+                String text = node.name() + " has not answered a sample: " + e;
                 if (run.plan().busyMachine()) {
                     run.findings().note(SoakFindings.Kind.FAILED, text);
                 } else if (!run.outages().disturbed(System.nanoTime(), System.nanoTime())) {
@@ -77,7 +77,7 @@ final class SoakMetricsSampler {
             // A server that starts is slow. That is no drift if it happens all the time.
             boolean steady =
                     run.plan().killEvery().isPresent() || run.findings().count(SoakFindings.Kind.SERVER_KILL) == 0;
-            watch.add(new GaugeDriftTracker.Sample(
+            driftTracker.add(new GaugeDriftTracker.Sample(
                     minutes, "clients", Optional.of("the clients").filter(_ -> warm && steady), values));
             highest.putAll(values);
         }

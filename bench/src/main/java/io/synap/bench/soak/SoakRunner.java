@@ -49,7 +49,7 @@ public final class SoakRunner {
     private final ChildProcessRegistry children;
     private final Consumer<String> progress;
     private final SplittableRandom random;
-    private final GaugeDriftTracker watch = new GaugeDriftTracker();
+    private final GaugeDriftTracker driftTracker = new GaugeDriftTracker();
     private final SoakMetricsSampler sampler;
     private final Set<String> reportedErrors = new HashSet<>();
 
@@ -58,12 +58,12 @@ public final class SoakRunner {
         this.children = children;
         this.progress = progress;
         random = new SplittableRandom(run.plan().seed());
-        sampler = new SoakMetricsSampler(run, children, watch);
+        sampler = new SoakMetricsSampler(run, children, driftTracker);
     }
 
     /** The last row has failed if the run has found a fault. */
     public static List<BenchScenarioResult> run(
-            SoakPlan plan, SynapLauncher source, ChildProcessRegistry children, Consumer<String> progress)
+            SoakPlan plan, SynapLauncher synapLauncher, ChildProcessRegistry children, Consumer<String> progress)
             throws IOException, InterruptedException {
         ServerLaunchOptions options = ServerLaunchOptions.of(
                         plan.nodes() == 1 ? BenchPersistenceMode.ALWAYS : BenchPersistenceMode.EVERYSEC,
@@ -72,7 +72,7 @@ public final class SoakRunner {
                                 Stream.of(SETTINGS),
                                 plan.night() ? JobsAndAlertsLoad.SETTINGS.stream() : Stream.empty())
                         .toArray(String[]::new));
-        List<RestartableSynapNode> nodes = source.nodes(options, "n", plan.nodes());
+        List<RestartableSynapNode> nodes = synapLauncher.nodes(options, "n", plan.nodes());
         SoakContext run = new SoakContext(
                 plan,
                 nodes,
@@ -83,15 +83,15 @@ public final class SoakRunner {
         try {
             RestartableSynapNode.start(nodes);
             soak.load();
-        } catch (MeasurementException | SynapClientException | CompletionException | IOException failed) {
-            run.findings().fault(Kind.END, "the run has ended early: " + failed);
+        } catch (MeasurementException | SynapClientException | CompletionException | IOException e) {
+            run.findings().fault(Kind.END, "the run has ended early: " + e);
         } finally {
             nodes.forEach(RestartableSynapNode::close);
         }
         if (!run.findings().faults().isEmpty()) {
             nodes.forEach(soak::showWarnings);
         }
-        return new SoakVerdict(run, soak.watch, soak.sampler::grownClasses).rows();
+        return new SoakVerdict(run, soak.driftTracker, soak.sampler::grownClasses).rows();
     }
 
     private void load() throws IOException, InterruptedException {
@@ -189,10 +189,10 @@ public final class SoakRunner {
             client.command("cluster.drain", Arguments.none().text("node", leader.name()))
                     .toCompletableFuture()
                     .join();
-        } catch (CompletionException failed) {
+        } catch (CompletionException e) {
             // The handover can end this connection before the answer.
-            if (!(failed.getCause() instanceof IndeterminateException)) {
-                throw failed;
+            if (!(e.getCause() instanceof IndeterminateException)) {
+                throw e;
             }
         }
     }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * @param grownClasses names the classes that have grown on the heap in a stretch
  */
-record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, List<String>> grownClasses) {
+record SoakVerdict(SoakContext run, GaugeDriftTracker driftTracker, Function<String, List<String>> grownClasses) {
     /** A client skips steps at twice this delay. So its latency stops growing, and would pass as flat. */
     private static final double P99_MILLIS_MAX = 1_000;
 
@@ -91,7 +91,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
             if (run.plan().nodes() == 1 && (gauge == LeakGauge.RAFT || gauge == LeakGauge.RAFT_FILES)) {
                 continue;
             }
-            List<GaugeDriftTracker.PeriodDrift> judged = watch.judge(gauge);
+            List<GaugeDriftTracker.PeriodDrift> judged = driftTracker.judge(gauge);
             judged.forEach(each -> stretches.add(each.stretch()));
             judged.stream()
                     .filter(each -> each.drift().grows(run.plan().nodes() > 1))
@@ -126,8 +126,8 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                 metrics,
                 notes,
                 Stream.of(LeakGauge.values())
-                        .map(watch::curve)
-                        .filter(curve -> !curve.lines().isEmpty())
+                        .map(driftTracker::curve)
+                        .filter(chartData -> !chartData.lines().isEmpty())
                         .toList());
     }
 
@@ -152,7 +152,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
         run.findings().fault(Kind.DRIFT, text + classes);
     }
 
-    private BenchmarkMetric count(Kind kind, String title, String unit, MetricDirection better) {
+    private BenchmarkMetric count(Kind kind, String title, String unit, MetricDirection metricDirection) {
         PerformanceTarget target =
                 kind == Kind.LOST || kind == Kind.ERROR ? new PerformanceTarget.Own(0) : PerformanceTarget.none();
         String id = "soak." + kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -160,7 +160,7 @@ record SoakVerdict(SoakContext run, GaugeDriftTracker watch, Function<String, Li
                 id,
                 title,
                 unit,
-                better,
+                metricDirection,
                 target,
                 false,
                 BenchSamples.of((double) run.findings().count(kind)),

@@ -131,11 +131,11 @@ final class StorageSoakLoads {
     static boolean hasEvent(BlockingRooms<String> rooms, String room, long offset, String value) {
         try {
             return value.equals(rooms.get(room, offset).value());
-        } catch (RejectedException refused) {
-            if (refused.code().endsWith("_NOT_FOUND") || refused.code().equals("OFFSET_OUT_OF_RANGE")) {
+        } catch (RejectedException e) {
+            if (e.code().endsWith("_NOT_FOUND") || e.code().equals("OFFSET_OUT_OF_RANGE")) {
                 return false;
             }
-            throw refused;
+            throw e;
         }
     }
 
@@ -200,9 +200,9 @@ final class StorageSoakLoads {
                     throw new IOException(words[0] + " returned: " + reply.text());
                 }
                 return reply;
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 close();
-                throw failed;
+                throw e;
             }
         }
 

@@ -6,7 +6,7 @@ import java.io.IOException;
  * A load on stored data with a bounded size: each step checks the oldest write and then replaces it. So each write is
  * read some seconds later, and across a kill if one comes between. Confined to its runner's thread.
  */
-record WriteReadBackLoad(AckedWriteVerifier ledger, int size, Lookup lookup, AckedWriteVerifier.Write write)
+record WriteReadBackLoad(AckedWriteVerifier writeVerifier, int size, Lookup lookup, AckedWriteVerifier.Write write)
         implements SoakLoad {
     /** Asks the server whether it has a write. */
     @FunctionalInterface
@@ -16,24 +16,24 @@ record WriteReadBackLoad(AckedWriteVerifier ledger, int size, Lookup lookup, Ack
 
     @Override
     public void step() throws IOException, InterruptedException {
-        if (ledger.written() >= size) {
-            check(ledger.written() - size);
+        if (writeVerifier.written() >= size) {
+            check(writeVerifier.written() - size);
         }
-        ledger.write(write);
+        writeVerifier.write(write);
     }
 
     @Override
     public void finish() throws IOException, InterruptedException {
-        for (long number : ledger.open()) {
+        for (long number : writeVerifier.open()) {
             check(number);
         }
     }
 
     private void check(long number) throws IOException, InterruptedException {
-        if (lookup.has(number, ledger.value(number))) {
-            ledger.found(number);
+        if (lookup.has(number, writeVerifier.value(number))) {
+            writeVerifier.found(number);
         } else {
-            ledger.missing(number);
+            writeVerifier.missing(number);
         }
     }
 }

@@ -111,8 +111,8 @@ public final class StallBenchmark implements BenchmarkScenario {
                 longest = Math.max(longest, System.nanoTime() - start);
                 LockSupport.parkNanos(PROBE_PAUSE.toNanos());
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return longest;
     }

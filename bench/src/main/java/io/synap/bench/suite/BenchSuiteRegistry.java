@@ -109,23 +109,23 @@ public final class BenchSuiteRegistry {
             return suite.id();
         }
 
-        SuitePlan plan(ChildProcessRegistry children, SuitePlan.Ours ours, CompetitorSelection peers) {
-            SuitePlan plan = new SuitePlan(children, ours, peers);
+        SuitePlan plan(ChildProcessRegistry children, SuitePlan.Ours ours, CompetitorSelection competitorSelection) {
+            SuitePlan plan = new SuitePlan(children, ours, competitorSelection);
             planner.accept(plan);
             return plan;
         }
 
-        BenchWorkloadSettings settings(BenchRunSettings request) {
-            Sizes sizes = request.quick() ? quick : usual;
-            Duration steady = Duration.ofSeconds(Objects.requireNonNullElse(request.seconds(), sizes.seconds()));
+        BenchWorkloadSettings settings(BenchRunSettings runSettings) {
+            Sizes sizes = runSettings.quick() ? quick : usual;
+            Duration steady = Duration.ofSeconds(Objects.requireNonNullElse(runSettings.seconds(), sizes.seconds()));
             return new BenchWorkloadSettings(
-                    request.rounds(),
-                    request.quick(),
-                    Objects.requireNonNullElse(request.keys(), sizes.keys()),
-                    request.requestsPerSecond(),
+                    runSettings.rounds(),
+                    runSettings.quick(),
+                    Objects.requireNonNullElse(runSettings.keys(), sizes.keys()),
+                    runSettings.requestsPerSecond(),
                     steady,
                     steady.multipliedBy(2),
-                    request.clients());
+                    runSettings.clients());
         }
     }
 
@@ -391,10 +391,10 @@ public final class BenchSuiteRegistry {
     }
 
     private static void fanout(
-            SuitePlan plan, String name, String title, PubSubBenchTopology subject, int subscribers) {
+            SuitePlan plan, String name, String title, PubSubBenchTopology benchTopology, int subscribers) {
         List<BenchmarkTarget<PubSubBenchProtocol>> targets = withRedis(plan, new RespPubSubProtocol());
         plan.peer("nats").ifPresent(addTo(targets, "NATS", new NatsPubSubProtocol()));
-        plan.add(name, new FanoutBenchmark("pubsub." + name, title, subject, subscribers, targets));
+        plan.add(name, new FanoutBenchmark("pubsub." + name, title, benchTopology, subscribers, targets));
     }
 
     private static void http(SuitePlan plan) {

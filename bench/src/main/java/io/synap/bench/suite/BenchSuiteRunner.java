@@ -18,14 +18,14 @@ import java.util.Optional;
  * row is measured again without it. Confined to the measuring thread.
  */
 public record BenchSuiteRunner(
-        ChildProcessRegistry children, SuitePlan.Ours ours, BenchRunSettings request, PrintWriter progress) {
+        ChildProcessRegistry children, SuitePlan.Ours ours, BenchRunSettings runSettings, PrintWriter progress) {
     /** @param versions of the peers, for the description of the machine */
     public record Outcome(List<BenchScenarioResult> rows, String versions) {}
 
     /** @param rows names from {@link SuitePlan#rows} */
-    public Outcome run(BenchSuiteRegistry.Entry suite, List<String> rows, CompetitorSelection peers)
+    public Outcome run(BenchSuiteRegistry.Entry suite, List<String> rows, CompetitorSelection competitorSelection)
             throws InterruptedException {
-        SuitePlan plan = suite.plan(children, ours, peers);
+        SuitePlan plan = suite.plan(children, ours, competitorSelection);
         plan.notes().forEach(this::say);
         List<String> versions = new ArrayList<>();
         for (BenchServerProvider peer : plan.used().values()) {
@@ -34,7 +34,7 @@ public record BenchSuiteRunner(
         List<BenchScenarioResult> results = new ArrayList<>();
         for (String row : rows) {
             say(suite.name() + ": " + row);
-            measure(suite, row, peers, results);
+            measure(suite, row, competitorSelection, results);
         }
         return new Outcome(results, versions.isEmpty() ? "no peers" : String.join(", ", versions));
     }
@@ -50,27 +50,27 @@ public record BenchSuiteRunner(
 
     /** Adds the result of the row, and one failure for each peer that has failed in it. */
     private void measure(
-            BenchSuiteRegistry.Entry suite, String name, CompetitorSelection peers, List<BenchScenarioResult> results)
+            BenchSuiteRegistry.Entry suite, String name, CompetitorSelection competitorSelection, List<BenchScenarioResult> results)
             throws InterruptedException {
-        SuitePlan plan = suite.plan(children, ours, peers);
-        BenchmarkEnvironment env = plan.environment(suite.settings(request), progress);
-        BenchmarkScenario row = plan.rows().get(name);
+        SuitePlan plan = suite.plan(children, ours, competitorSelection);
+        BenchmarkEnvironment env = plan.environment(suite.settings(runSettings), progress);
+        BenchmarkScenario benchmarkScenario = plan.rows().get(name);
         BenchScenarioResult result =
-                row == null ? new BenchScenarioResult.Skipped(name, "it needs a peer") : measure(name, row, env);
+                benchmarkScenario == null ? new BenchScenarioResult.Skipped(name, "it needs a peer") : measure(name, benchmarkScenario, env);
         Optional<String> peer = env.turn().filter(plan.used()::containsKey);
         if (result instanceof BenchScenarioResult.Failed failed && peer.isPresent()) {
             say("  " + peer.get() + " has failed, so the row is measured without it: " + failed.reason());
-            measure(suite, name, peers.without(peer.get()), results);
+            measure(suite, name, competitorSelection.without(peer.get()), results);
             results.add(new BenchScenarioResult.Failed(name + " with " + peer.get(), failed.reason()));
         } else {
             results.add(result);
         }
     }
 
-    private static BenchScenarioResult measure(String name, BenchmarkScenario row, BenchmarkEnvironment env)
+    private static BenchScenarioResult measure(String name, BenchmarkScenario benchmarkScenario, BenchmarkEnvironment env)
             throws InterruptedException {
         try {
-            return env.measure(name, row);
+            return env.measure(name, benchmarkScenario);
         } catch (MeasurementException e) {
             return new BenchScenarioResult.Failed(name, String.valueOf(e.getMessage()));
         } catch (IOException | RuntimeException e) {

@@ -28,7 +28,7 @@ public final class SuitePlan {
 
     private final ChildProcessRegistry children;
     private final Ours ours;
-    private final CompetitorSelection peers;
+    private final CompetitorSelection competitorSelection;
     private final Map<String, BenchServerProvider> used = new LinkedHashMap<>();
     private final Set<String> notes = new LinkedHashSet<>();
     private final Map<String, BenchmarkScenario> rows = new LinkedHashMap<>();
@@ -36,10 +36,10 @@ public final class SuitePlan {
     private BenchServerProvider measured;
     private List<BenchServerProvider> theirs = List.of();
 
-    SuitePlan(ChildProcessRegistry children, Ours ours, CompetitorSelection peers) {
+    SuitePlan(ChildProcessRegistry children, Ours ours, CompetitorSelection competitorSelection) {
         this.children = children;
         this.ours = ours;
-        this.peers = peers;
+        this.competitorSelection = competitorSelection;
         measured = ours.source(1);
     }
 
@@ -49,15 +49,15 @@ public final class SuitePlan {
     }
 
     Optional<BenchServerProvider> peer(String name, int members) {
-        peers.missing(name).ifPresent(notes::add);
-        Optional<BenchServerProvider> source = peers.source(name, children, members);
+        competitorSelection.missing(name).ifPresent(notes::add);
+        Optional<BenchServerProvider> source = competitorSelection.source(name, children, members);
         source.ifPresent(found -> used.put(name, found));
         return source;
     }
 
     /** The peers that can stand in for Redis. */
     List<BenchServerProvider> likeRedis() {
-        return peers.resp().stream().flatMap(name -> peer(name).stream()).toList();
+        return competitorSelection.resp().stream().flatMap(name -> peer(name).stream()).toList();
     }
 
     Map<String, BenchServerProvider> used() {
@@ -86,8 +86,8 @@ public final class SuitePlan {
     }
 
     /** Adds a row, unless its name is taken. */
-    SuitePlan add(String name, BenchmarkScenario row) {
-        rows.putIfAbsent(name, row);
+    SuitePlan add(String name, BenchmarkScenario benchmarkScenario) {
+        rows.putIfAbsent(name, benchmarkScenario);
         return this;
     }
 

@@ -35,9 +35,9 @@ public final class ExecutableFinder {
             ChildProcess child = children.start(program.redirectOutput(file.toFile()));
             try {
                 child.awaitSuccess(program.command().getFirst(), timeout);
-            } catch (MeasurementException failed) {
+            } catch (MeasurementException e) {
                 throw new MeasurementException(
-                        failed.getMessage() + Files.readString(file, StandardCharsets.ISO_8859_1), failed);
+                        e.getMessage() + Files.readString(file, StandardCharsets.ISO_8859_1), e);
             }
             return Files.readAllLines(file, StandardCharsets.ISO_8859_1);
         } finally {

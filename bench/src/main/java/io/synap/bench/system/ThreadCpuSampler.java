@@ -70,7 +70,7 @@ public final class ThreadCpuSampler {
                 }
             }
             seen.put(thread, nanos);
-        } catch (IOException ended) {
+        } catch (IOException e) {
             seen.remove(thread);
         }
     }

@@ -38,7 +38,7 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
 
     private final SocketChannel channel;
     private final Listener listener;
-    private final WebSocketFrameDecoder reader = new WebSocketFrameDecoder(this);
+    private final WebSocketFrameDecoder frameDecoder = new WebSocketFrameDecoder(this);
     /** RFC 6455 requires unpredictable masks for security, which is not needed here. */
     private final SplittableRandom masks;
 
@@ -87,7 +87,7 @@ public final class BenchWebSocket implements WebSocketFrameDecoder.Frames {
     }
 
     void receive(byte[] bytes, int length) {
-        reader.receive(bytes, 0, length);
+        frameDecoder.receive(bytes, 0, length);
     }
 
     @Override

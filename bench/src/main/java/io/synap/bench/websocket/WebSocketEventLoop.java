@@ -66,11 +66,11 @@ public final class WebSocketEventLoop implements AutoCloseable {
     BenchWebSocket open(int memberPort, String path, String first, BenchWebSocket.Listener listener)
             throws IOException {
         byte[] source = {127, 0, 0, (byte) (2 + links.size() % SOURCES)};
-        WebSocketUpgradeResult handshake =
+        WebSocketUpgradeResult upgradeResult =
                 WebSocketUpgradeResult.open(memberPort, InetAddress.getByAddress(source), path);
-        BenchWebSocket link = new BenchWebSocket(handshake.channel(), listener, links.size(), pings);
+        BenchWebSocket link = new BenchWebSocket(upgradeResult.channel(), listener, links.size(), pings);
         links.add(link);
-        pendingRegistrations.add(new PendingRegistration(link, handshake.rest(), first));
+        pendingRegistrations.add(new PendingRegistration(link, upgradeResult.rest(), first));
         selector.wakeup();
         return link;
     }
@@ -106,7 +106,7 @@ public final class WebSocketEventLoop implements AutoCloseable {
                 greet();
                 LockSupport.parkNanos(pauseNanos);
             }
-        } catch (ClosedSelectorException ended) {
+        } catch (ClosedSelectorException e) {
             return;
         }
     }

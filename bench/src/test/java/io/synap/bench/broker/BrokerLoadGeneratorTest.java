@@ -46,7 +46,7 @@ class BrokerLoadGeneratorTest {
             };
         }
 
-        BenchConsumer taker() {
+        BenchConsumer benchConsumer() {
             open.incrementAndGet();
             return new BenchConsumer() {
                 @Override
@@ -72,7 +72,7 @@ class BrokerLoadGeneratorTest {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, WINDOW);
         BrokerLoadGenerator.Outcome outcome =
-                new BrokerLoadGenerator(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
+                new BrokerLoadGenerator(plan, queue::publisher, queue::benchConsumer, queue::cpuAfterProgress).run();
 
         assertThat(outcome.published()).isPositive().isEqualTo(outcome.taken());
         assertThat(outcome.cost().perSecond()).isPositive();
@@ -89,7 +89,7 @@ class BrokerLoadGeneratorTest {
         Counter queue = new Counter();
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(2, 0, BATCH, 1, Duration.ZERO, WINDOW);
         BrokerLoadGenerator.Outcome outcome =
-                new BrokerLoadGenerator(plan, queue::publisher, queue::taker, queue::cpuAfterProgress).run();
+                new BrokerLoadGenerator(plan, queue::publisher, queue::benchConsumer, queue::cpuAfterProgress).run();
 
         assertThat(outcome.taken()).isZero();
         assertThat(outcome.published()).isEqualTo(queue.held.get());
@@ -102,7 +102,7 @@ class BrokerLoadGeneratorTest {
         BrokerLoadGenerator.Plan plan =
                 new BrokerLoadGenerator.Plan(2, 1, BATCH, 64, Duration.ZERO, Duration.ofMinutes(5));
         BenchConnectionFactory<BenchConsumer> failing = () -> {
-            BenchConsumer taker = queue.taker();
+            BenchConsumer benchConsumer = queue.benchConsumer();
             return new BenchConsumer() {
                 @Override
                 public int take() throws IOException {
@@ -111,7 +111,7 @@ class BrokerLoadGeneratorTest {
 
                 @Override
                 public void close() throws IOException {
-                    taker.close();
+                    benchConsumer.close();
                 }
             };
         };
@@ -127,7 +127,7 @@ class BrokerLoadGeneratorTest {
         BrokerLoadGenerator.Plan plan = new BrokerLoadGenerator.Plan(0, 1, BATCH, 64, Duration.ZERO, WINDOW);
         Counter queue = new Counter();
 
-        assertThatThrownBy(() -> new BrokerLoadGenerator(plan, queue::publisher, queue::taker, () -> 0).run())
+        assertThatThrownBy(() -> new BrokerLoadGenerator(plan, queue::publisher, queue::benchConsumer, () -> 0).run())
                 .isInstanceOf(MeasurementException.class);
     }
 }

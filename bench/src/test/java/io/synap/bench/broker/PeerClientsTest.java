@@ -71,13 +71,13 @@ class PeerClientsTest {
             BrokerBenchClient client = new KafkaBenchClient();
             client.create(port, "room");
             try (BenchPublisher publisher = client.publisher(port, "room");
-                    BenchConsumer taker = client.taker(port, "room", 100)) {
-                assertThat(taker.take()).isZero();
+                    BenchConsumer benchConsumer = client.taker(port, "room", 100)) {
+                assertThat(benchConsumer.take()).isZero();
                 for (int count : List.of(100, 100, 512, 16, 16)) {
                     publisher.publish(count);
                 }
                 assertThat(client.held(port, "room")).isEqualTo(744);
-                assertThat(List.of(taker.take(), taker.take(), taker.take(), taker.take(), taker.take()))
+                assertThat(List.of(benchConsumer.take(), benchConsumer.take(), benchConsumer.take(), benchConsumer.take(), benchConsumer.take()))
                         .containsExactly(100, 100, 512, 32, 100);
             }
             assertThatThrownBy(() -> client.create(port, "room")).hasMessageContaining("error code 36");
@@ -88,13 +88,13 @@ class PeerClientsTest {
     void aFolderWithoutTheJarsIsRefused(@TempDir Path folder) throws Exception {
         Files.createFile(folder.resolve("hazelcast-sql-5.7.0.jar"));
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            BenchServerProvider source = CompetitorSelection.parse(List.of("hazelcast=" + folder))
+            BenchServerProvider serverProvider = CompetitorSelection.parse(List.of("hazelcast=" + folder))
                     .source("hazelcast", children, 1)
                     .orElseThrow();
-            assertThatThrownBy(source::version).hasMessageEndingWith("has no hazelcast-VERSION.jar");
+            assertThatThrownBy(serverProvider::version).hasMessageEndingWith("has no hazelcast-VERSION.jar");
 
             Files.createFile(folder.resolve("hazelcast-5.6.0.jar"));
-            assertThat(source.version()).isEqualTo("Hazelcast 5.6.0");
+            assertThat(serverProvider.version()).isEqualTo("Hazelcast 5.6.0");
         }
     }
 

@@ -33,8 +33,8 @@ class RespClientsTest {
                         new ScriptedServer(words -> words.getFirst().equals("QRECEIVE")
                                 ? "*2\r\n" + message("7-1", 1) + message("8-1", 1)
                                 : "*2\r\n:1\r\n:1\r\n");
-                BenchConsumer taker = new SynapQueueBenchClient().taker(server.port(), "jobs", 32)) {
-            assertThat(taker.take()).isEqualTo(2);
+                BenchConsumer benchConsumer = new SynapQueueBenchClient().taker(server.port(), "jobs", 32)) {
+            assertThat(benchConsumer.take()).isEqualTo(2);
 
             assertThat(server.commands())
                     .containsExactly(
@@ -46,12 +46,12 @@ class RespClientsTest {
     @Test
     void anEmptyQueueGivesNothingAndARedeliveryFails() throws IOException, InterruptedException {
         try (ScriptedServer empty = new ScriptedServer(_ -> "*-1\r\n");
-                BenchConsumer taker = new SynapQueueBenchClient().taker(empty.port(), "jobs", 32)) {
-            assertThat(taker.take()).isZero();
+                BenchConsumer benchConsumer = new SynapQueueBenchClient().taker(empty.port(), "jobs", 32)) {
+            assertThat(benchConsumer.take()).isZero();
         }
         try (ScriptedServer again = new ScriptedServer(_ -> "*1\r\n" + message("7-2", 2));
-                BenchConsumer taker = new SynapQueueBenchClient().taker(again.port(), "jobs", 32)) {
-            assertThatThrownBy(() -> taker.take())
+                BenchConsumer benchConsumer = new SynapQueueBenchClient().taker(again.port(), "jobs", 32)) {
+            assertThatThrownBy(() -> benchConsumer.take())
                     .isInstanceOf(MeasurementException.class)
                     .hasMessageContaining("delivered 2 times");
         }
@@ -74,8 +74,8 @@ class RespClientsTest {
                     case "LMOVE" -> left.isEmpty() ? "$-1\r\n" : left.removeFirst();
                     default -> "+OK\r\n";
                 });
-                BenchConsumer taker = new RedisListBenchClient().taker(server.port(), "jobs", 3)) {
-            assertThat(taker.take()).isEqualTo(2);
+                BenchConsumer benchConsumer = new RedisListBenchClient().taker(server.port(), "jobs", 3)) {
+            assertThat(benchConsumer.take()).isEqualTo(2);
 
             List<String> move = List.of("LMOVE", "jobs", "jobs:taken:1", "LEFT", "RIGHT");
             assertThat(server.commands())
@@ -110,8 +110,8 @@ class RespClientsTest {
     @Test
     void aMessageThatWasNeverSentFails() throws IOException {
         try (ScriptedServer server = new ScriptedServer(_ -> bulk("x".repeat(100)));
-                BenchConsumer taker = new RedisListBenchClient().taker(server.port(), "jobs", 1)) {
-            assertThatThrownBy(() -> taker.take()).isInstanceOf(MeasurementException.class);
+                BenchConsumer benchConsumer = new RedisListBenchClient().taker(server.port(), "jobs", 1)) {
+            assertThatThrownBy(() -> benchConsumer.take()).isInstanceOf(MeasurementException.class);
         }
     }
 

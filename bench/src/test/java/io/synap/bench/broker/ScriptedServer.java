@@ -43,7 +43,7 @@ final class ScriptedServer implements AutoCloseable {
                 }
                 socket.getOutputStream().write(script.apply(words).getBytes(StandardCharsets.ISO_8859_1));
             }
-        } catch (IOException clientHasGone) {
+        } catch (IOException e) {
             return;
         }
     }

@@ -20,16 +20,16 @@ class BenchmarkEnvironmentTest {
     void everySecondRoundIsReversed(@TempDir Path folder) {
         BenchWorkloadSettings settings = new BenchWorkloadSettings(2, true, 0, 0, Duration.ZERO, Duration.ZERO, 0);
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            BenchmarkEnvironment stage = new BenchmarkEnvironment(
+            BenchmarkEnvironment benchmarkEnvironment = new BenchmarkEnvironment(
                     children, new RedisLauncher(children), List.of(), settings, new PrintWriter(new StringWriter()));
             List<String> turns = new ArrayList<>();
             for (int round = 0; round < 2; round++) {
-                stage.turns(round, List.of("a", "b", "c"), name -> name)
-                        .forEach(_ -> turns.add(stage.turn().orElseThrow()));
+                benchmarkEnvironment.turns(round, List.of("a", "b", "c"), name -> name)
+                        .forEach(_ -> turns.add(benchmarkEnvironment.turn().orElseThrow()));
             }
 
             assertThat(turns).containsExactly("a", "b", "c", "c", "b", "a");
-            assertThat(stage.turn()).isEmpty();
+            assertThat(benchmarkEnvironment.turn()).isEmpty();
         }
     }
 

@@ -60,8 +60,8 @@ public final class FakeRespServer implements AutoCloseable {
                 stall();
                 out.write(reply);
             }
-        } catch (IOException clientHasGone) {
-            throw new UncheckedIOException(clientHasGone);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

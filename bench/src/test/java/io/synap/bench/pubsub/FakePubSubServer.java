@@ -46,7 +46,7 @@ final class FakePubSubServer implements AutoCloseable {
                     words = LoopbackTestServer.command(in)) {
                 send(socket, answer(socket, words));
             }
-        } catch (IOException clientHasGone) {
+        } catch (IOException e) {
             return;
         }
     }

@@ -73,43 +73,43 @@ class FanoutLoadGeneratorTest {
         }
     }
 
-    private void everySubject(BenchServerProvider source, PubSubBenchProtocol dialect)
+    private void everySubject(BenchServerProvider serverProvider, PubSubBenchProtocol benchProtocol)
             throws IOException, InterruptedException {
-        try (BenchServer server = source.launch(ServerLaunchOptions.of(BenchPersistenceMode.NONE, folder))) {
+        try (BenchServer server = serverProvider.launch(ServerLaunchOptions.of(BenchPersistenceMode.NONE, folder))) {
             server.awaitReady(Duration.ofSeconds(30));
-            for (PubSubBenchTopology subject : List.of(
+            for (PubSubBenchTopology benchTopology : List.of(
                     PubSubBenchTopology.oneChannel(),
                     PubSubBenchTopology.patterns(200),
                     PubSubBenchTopology.channels(320))) {
-                assertThat(run(subject, 4, dialect, server.port()).deliveries()).isPositive();
+                assertThat(run(benchTopology, 4, benchProtocol, server.port()).deliveries()).isPositive();
             }
         }
     }
 
-    private static void runUntilFailure(PubSubBenchTopology subject, int subscribers, FakePubSubServer server)
+    private static void runUntilFailure(PubSubBenchTopology benchTopology, int subscribers, FakePubSubServer server)
             throws IOException, InterruptedException {
         FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(
-                subject, subscribers, PIPELINE, AHEAD_BYTES, Duration.ZERO, Duration.ofMinutes(1));
+                benchTopology, subscribers, PIPELINE, AHEAD_BYTES, Duration.ZERO, Duration.ofMinutes(1));
         var _ = new FanoutLoadGenerator(plan, new RespPubSubProtocol(), server.port(), () -> 0).run();
     }
 
     private static FanoutLoadGenerator.Outcome run(
-            PubSubBenchTopology subject, int subscribers, PubSubBenchProtocol dialect, int port)
+            PubSubBenchTopology benchTopology, int subscribers, PubSubBenchProtocol benchProtocol, int port)
             throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
             FanoutLoadGenerator.Plan plan = new FanoutLoadGenerator.Plan(
-                    subject,
+                    benchTopology,
                     subscribers,
                     PIPELINE,
                     AHEAD_BYTES,
                     Duration.ofMillis(50),
                     Duration.ofMillis(100L << attempt));
             try {
-                return new FanoutLoadGenerator(plan, dialect, port, () -> 0).run();
-            } catch (MeasurementException failed) {
+                return new FanoutLoadGenerator(plan, benchProtocol, port, () -> 0).run();
+            } catch (MeasurementException e) {
                 // A stall can outlast a short measurement.
-                if (attempt == 8 || !String.valueOf(failed.getMessage()).startsWith("no message was delivered")) {
-                    throw failed;
+                if (attempt == 8 || !String.valueOf(e.getMessage()).startsWith("no message was delivered")) {
+                    throw e;
                 }
             }
         }

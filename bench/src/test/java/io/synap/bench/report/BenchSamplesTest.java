@@ -14,10 +14,10 @@ class BenchSamplesTest {
 
     @Test
     void quantilesAreNearestRanks() {
-        BenchSamples series = BenchSamples.of(4, 3, 2, 1);
-        assertThat(series.quantile(0.5)).hasValue(2);
-        assertThat(series.quantile(0.51)).hasValue(3);
-        assertThat(series.quantile(1)).hasValue(4);
+        BenchSamples benchSamples = BenchSamples.of(4, 3, 2, 1);
+        assertThat(benchSamples.quantile(0.5)).hasValue(2);
+        assertThat(benchSamples.quantile(0.51)).hasValue(3);
+        assertThat(benchSamples.quantile(1)).hasValue(4);
         assertThat(BenchSamples.NONE.quantile(0.99)).isEmpty();
     }
 

@@ -11,8 +11,8 @@ final class ExampleResults {
     private ExampleResults() {}
 
     static BenchmarkMetric figure(
-            String id, MetricDirection better, PerformanceTarget target, BenchSamples ours, BenchSamples theirs) {
-        return new BenchmarkMetric(id, id, "unit", better, target, true, ours, "Redis", theirs);
+            String id, MetricDirection metricDirection, PerformanceTarget target, BenchSamples ours, BenchSamples theirs) {
+        return new BenchmarkMetric(id, id, "unit", metricDirection, target, true, ours, "Redis", theirs);
     }
 
     /** One measurement compared with two other servers, and one of Synap only. */

@@ -12,13 +12,13 @@ import org.junit.jupiter.api.io.TempDir;
 class CompetitorSelectionTest {
     @Test
     void anyProgramCanBeAPeerBesideThoseOfTheCatalogue(@TempDir Path folder) {
-        CompetitorSelection peers = CompetitorSelection.parse(List.of("keydb=/bin/sh", "auto"));
+        CompetitorSelection competitorSelection = CompetitorSelection.parse(List.of("keydb=/bin/sh", "auto"));
 
-        assertThat(peers.resp()).startsWith("valkey", "redis").endsWith("keydb");
+        assertThat(competitorSelection.resp()).startsWith("valkey", "redis").endsWith("keydb");
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            assertThat(peers.source("keydb", children, 1).map(BenchServerProvider::name))
+            assertThat(competitorSelection.source("keydb", children, 1).map(BenchServerProvider::name))
                     .hasValue("keydb");
-            assertThat(peers.without("keydb").source("keydb", children, 1)).isEmpty();
+            assertThat(competitorSelection.without("keydb").source("keydb", children, 1)).isEmpty();
         }
     }
 

@@ -26,9 +26,9 @@ class ServerLaunchersTest {
     @Test
     void oursIsStartedThroughTheLauncherWithTheRowsSettings() {
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            SynapLauncher source = new SynapLauncher(children, Path.of("/opt/synap"), List.of("memory.max=2g"));
+            SynapLauncher synapLauncher = new SynapLauncher(children, Path.of("/opt/synap"), List.of("memory.max=2g"));
 
-            assertThat(source.command(
+            assertThat(synapLauncher.command(
                             ServerLaunchOptions.of(BenchPersistenceMode.ALWAYS, Path.of("/data")), 7001, 7002))
                     .containsExactly(
                             "/opt/synap/synap",

@@ -15,14 +15,14 @@ class AckedWriteVerifierTest {
     private static final long SECOND = 1_000_000_000L;
 
     private final SoakFindings findings = new SoakFindings(_ -> {});
-    private final AckedWriteVerifier ledger =
+    private final AckedWriteVerifier writeVerifier =
             new AckedWriteVerifier("keys", 7, AckedWriteVerifier.LossExemption.NONE, findings);
 
     @Test
     void ringFindsWritesThatTheStoreHasForgotten() throws Exception {
         Set<String> store = new HashSet<>();
         WriteReadBackLoad ring =
-                new WriteReadBackLoad(ledger, 5, (_, value) -> store.remove(value), (number, value) -> {
+                new WriteReadBackLoad(writeVerifier, 5, (_, value) -> store.remove(value), (number, value) -> {
                     if (number != 3 && number != 18) {
                         store.add(value);
                     }
@@ -41,13 +41,13 @@ class AckedWriteVerifierTest {
     @Test
     void onlyAReportedGapIsExcused() throws Exception {
         for (int i = 0; i < 6; i++) {
-            ledger.write((_, _) -> {});
+            writeVerifier.write((_, _) -> {});
         }
-        ledger.found(1);
-        ledger.reportedMissing(1, 4);
-        ledger.found(4);
-        ledger.found(5);
-        ledger.end();
+        writeVerifier.found(1);
+        writeVerifier.reportedMissing(1, 4);
+        writeVerifier.found(4);
+        writeVerifier.found(5);
+        writeVerifier.end();
 
         assertThat(findings.faults()).containsExactly("keys: write 0 was acknowledged and is lost");
         assertThat(findings.count(Kind.EXCUSED)).isEqualTo(2);
@@ -56,21 +56,21 @@ class AckedWriteVerifierTest {
     @Test
     void writeWithoutAnswerMayBeMissing() {
         assertThatIOException()
-                .isThrownBy(() -> ledger.write((_, _) -> {
+                .isThrownBy(() -> writeVerifier.write((_, _) -> {
                     throw new IOException("connection lost");
                 }));
-        ledger.end();
+        writeVerifier.end();
 
         assertThat(findings.faults()).isEmpty();
     }
 
     @Test
     void messageMayArriveBeforeItsAnswerAndAgain() throws Exception {
-        ledger.write((_, value) -> ledger.received(value));
-        ledger.received(ledger.value(0));
-        ledger.write((_, _) -> {});
-        ledger.write((_, value) -> ledger.received(value));
-        ledger.end();
+        writeVerifier.write((_, value) -> writeVerifier.received(value));
+        writeVerifier.received(writeVerifier.value(0));
+        writeVerifier.write((_, _) -> {});
+        writeVerifier.write((_, value) -> writeVerifier.received(value));
+        writeVerifier.end();
 
         assertThat(findings.count(Kind.VERIFIED)).isEqualTo(2);
         assertThat(findings.faults()).containsExactly("keys: write 1 was acknowledged and is lost");
@@ -79,20 +79,20 @@ class AckedWriteVerifierTest {
     @Test
     void messageIsNotGivenUpBeforeTheConsumerHasPassedIt() throws Exception {
         for (int i = 0; i < 3; i++) {
-            ledger.write((_, _) -> {});
+            writeVerifier.write((_, _) -> {});
         }
-        ledger.missingBefore(System.nanoTime(), 2);
-        assertThat(ledger.open()).containsExactly(0L, 1L, 2L);
+        writeVerifier.missingBefore(System.nanoTime(), 2);
+        assertThat(writeVerifier.open()).containsExactly(0L, 1L, 2L);
 
-        ledger.found(2);
-        ledger.missingBefore(System.nanoTime(), 2);
-        assertThat(ledger.open()).containsExactly(1L);
+        writeVerifier.found(2);
+        writeVerifier.missingBefore(System.nanoTime(), 2);
+        assertThat(writeVerifier.open()).containsExactly(1L);
     }
 
     @Test
     void consumerThatIsBehindIsAnErrorAndNoLoss() throws Exception {
-        ledger.write((_, _) -> {});
-        ledger.end();
+        writeVerifier.write((_, _) -> {});
+        writeVerifier.end();
 
         assertThat(findings.count(Kind.LOST)).isZero();
         assertThat(findings.faults()).containsExactly("keys: the consumer has not received the last writes: 1");
@@ -100,7 +100,7 @@ class AckedWriteVerifierTest {
 
     @Test
     void changedValueIsAnError() {
-        ledger.received(ledger.value(0) + "x");
+        writeVerifier.received(writeVerifier.value(0) + "x");
 
         assertThat(findings.count(Kind.ERROR)).isEqualTo(1);
     }

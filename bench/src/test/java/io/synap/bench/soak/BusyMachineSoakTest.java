@@ -97,15 +97,15 @@ class BusyMachineSoakTest {
     }
 
     private static List<String> faultsWithGrowing(LeakGauge growing, boolean busy) {
-        GaugeDriftTracker watch = new GaugeDriftTracker();
+        GaugeDriftTracker driftTracker = new GaugeDriftTracker();
         for (int minute = 10; minute < 60; minute++) {
             Map<LeakGauge, Double> values = new EnumMap<>(LeakGauge.class);
             for (LeakGauge gauge : LeakGauge.values()) {
                 values.put(gauge, gauge == growing ? 10.0 * (minute - 9) : 100);
             }
-            watch.add(new GaugeDriftTracker.Sample(minute, "n0", Optional.of("n0"), values));
+            driftTracker.add(new GaugeDriftTracker.Sample(minute, "n0", Optional.of("n0"), values));
         }
-        return faults(hour(busy), watch);
+        return faults(hour(busy), driftTracker);
     }
 
     /** The failures are followed by a hundred steps that succeed. */
@@ -123,8 +123,8 @@ class BusyMachineSoakTest {
         return run.findings().faults();
     }
 
-    private static List<String> faults(SoakContext run, GaugeDriftTracker watch) {
-        var _ = new SoakVerdict(run, watch, _ -> List.of()).rows();
+    private static List<String> faults(SoakContext run, GaugeDriftTracker driftTracker) {
+        var _ = new SoakVerdict(run, driftTracker, _ -> List.of()).rows();
         return run.findings().faults();
     }
 

@@ -79,10 +79,10 @@ class GaugeDriftTest {
 
     @Test
     void leakOfOneProcessFailsTheRunAlthoughItsRestartFreesTheMemory() {
-        GaugeDriftTracker watch = new GaugeDriftTracker();
+        GaugeDriftTracker driftTracker = new GaugeDriftTracker();
         for (int i = 0; i < 2 * SAMPLES; i++) {
             Optional<String> process = Optional.of(i < SAMPLES ? "first" : "second");
-            watch.add(new GaugeDriftTracker.Sample(
+            driftTracker.add(new GaugeDriftTracker.Sample(
                     i, "n0", process, Map.of(LeakGauge.HEAP, i < SAMPLES ? 30.0 + i : 30)));
         }
         SoakPlan plan =
@@ -90,7 +90,7 @@ class GaugeDriftTest {
         SoakContext run = new SoakContext(
                 plan, List.of(), new SoakOutageWindows(), new SoakFindings(_ -> {}), new SoakLatencyRecorder());
 
-        List<BenchScenarioResult> rows = new SoakVerdict(run, watch, stretch -> List.of("Leaked in " + stretch)).rows();
+        List<BenchScenarioResult> rows = new SoakVerdict(run, driftTracker, stretch -> List.of("Leaked in " + stretch)).rows();
 
         assertThat(rows.getLast())
                 .isEqualTo(new BenchScenarioResult.Failed(

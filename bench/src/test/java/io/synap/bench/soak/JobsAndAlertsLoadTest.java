@@ -41,13 +41,13 @@ class JobsAndAlertsLoadTest {
     @CsvSource({"39, 1, 0", "40, 0, 0", "80, 0, 0", "81, 0, 1"})
     void minuteCountsAcknowledgedRequestsAndPerhapsUnansweredOnes(long counted, long lost, long errors)
             throws Exception {
-        ApiMonitoringLoad requests = new ApiMonitoringLoad(_ -> answer(), (_, _) -> counted, () -> now, findings);
-        requests.step();
+        ApiMonitoringLoad monitoringLoad = new ApiMonitoringLoad(_ -> answer(), (_, _) -> counted, () -> now, findings);
+        monitoringLoad.step();
         failures.addAll(List.of(new IOException("no answer"), new ConnectException()));
-        assertThatIOException().isThrownBy(requests::step);
-        assertThatIOException().isThrownBy(requests::step);
+        assertThatIOException().isThrownBy(monitoringLoad::step);
+        assertThatIOException().isThrownBy(monitoringLoad::step);
         now = now.plusSeconds(180);
-        requests.step();
+        monitoringLoad.step();
 
         assertThat(findings.count(Kind.LOST)).isEqualTo(lost);
         assertThat(findings.count(Kind.ERROR)).isEqualTo(errors);

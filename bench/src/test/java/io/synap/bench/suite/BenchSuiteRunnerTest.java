@@ -24,15 +24,15 @@ class BenchSuiteRunnerTest {
     @Test
     void aPeerThatFailsDoesNotCostTheOtherFigures(@TempDir Path folder) throws InterruptedException {
         assumeTrue(ExecutableFinder.installed(RedisLauncher.PROGRAM));
-        CompetitorSelection peers = CompetitorSelection.parse(List.of(
+        CompetitorSelection competitorSelection = CompetitorSelection.parse(List.of(
                 "broken=/bin/false",
                 "valkey=" + ExecutableFinder.find(RedisLauncher.PROGRAM).orElseThrow()));
         List<BenchScenarioResult> rows;
         try (ChildProcessRegistry children = new ChildProcessRegistry(folder)) {
-            BenchRunSettings request = new BenchRunSettings(1, true, 1_000L, 1, 1_000, 1);
+            BenchRunSettings runSettings = new BenchRunSettings(1, true, 1_000L, 1, 1_000, 1);
             BenchSuiteRunner runner = new BenchSuiteRunner(
-                    children, _ -> new RedisLauncher(children), request, new PrintWriter(new StringWriter()));
-            rows = runner.run(BenchSuiteRegistry.named("kv").orElseThrow(), List.of("restart"), peers)
+                    children, _ -> new RedisLauncher(children), runSettings, new PrintWriter(new StringWriter()));
+            rows = runner.run(BenchSuiteRegistry.named("kv").orElseThrow(), List.of("restart"), competitorSelection)
                     .rows();
         }
 

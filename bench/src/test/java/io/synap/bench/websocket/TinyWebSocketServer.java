@@ -116,7 +116,7 @@ final class TinyWebSocketServer implements AutoCloseable {
             clients.add(client);
             onOpen.accept(client, path);
             read(client, in);
-        } catch (IOException | UncheckedIOException clientHasGone) {
+        } catch (IOException | UncheckedIOException e) {
             return;
         }
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class WebSocketFrameDecoderTest {
     private final List<String> told = new ArrayList<>();
-    private final WebSocketFrameDecoder reader = new WebSocketFrameDecoder(new WebSocketFrameDecoder.Frames() {
+    private final WebSocketFrameDecoder frameDecoder = new WebSocketFrameDecoder(new WebSocketFrameDecoder.Frames() {
         @Override
         public void message(byte[] bytes, int from, int length) {
             told.add(new String(bytes, from, length, StandardCharsets.US_ASCII));
@@ -43,7 +43,7 @@ class WebSocketFrameDecoderTest {
         SplittableRandom pieces = new SplittableRandom(3);
         for (int at = 0; at < bytes.length; ) {
             int end = Math.min(bytes.length, at + pieces.nextInt(1, 5_000));
-            reader.receive(bytes, at, end);
+            frameDecoder.receive(bytes, at, end);
             at = end;
         }
         assertThat(told).isEqualTo(sent);
@@ -57,7 +57,7 @@ class WebSocketFrameDecoderTest {
         frame(stream, 0x00, "two, ");
         frame(stream, 0x80, "three");
         frame(stream, 0x81, "four");
-        reader.receive(stream.toByteArray(), 0, stream.size());
+        frameDecoder.receive(stream.toByteArray(), 0, stream.size());
 
         assertThat(told).containsExactly("ping there?", "one, two, three", "four");
     }
@@ -67,7 +67,7 @@ class WebSocketFrameDecoderTest {
         ByteArrayOutputStream stream = new ByteArrayOutputStream();
         frame(stream, 0x88, "\u0011Mslow consumer");
 
-        assertThatThrownBy(() -> reader.receive(stream.toByteArray(), 0, stream.size()))
+        assertThatThrownBy(() -> frameDecoder.receive(stream.toByteArray(), 0, stream.size()))
                 .isInstanceOf(MeasurementException.class)
                 .hasMessage("the server closed a WebSocket: 4429 slow consumer");
     }

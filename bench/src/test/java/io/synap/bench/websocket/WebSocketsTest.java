@@ -33,10 +33,10 @@ class WebSocketsTest {
     @Test
     void everyDeliveryOfARoomIsTimed() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::connected, WebSocketsTest::nothing);
-                RoomFanoutLoad audience = new RoomFanoutLoad(server.port())) {
-            audience.connect(20, "/ws/streams/r");
+                RoomFanoutLoad fanoutLoad = new RoomFanoutLoad(server.port())) {
+            fanoutLoad.connect(20, "/ws/streams/r");
             for (int round = 0; round < 2; round++) {
-                RoomFanoutLoad.Outcome outcome = audience.measure(
+                RoomFanoutLoad.Outcome outcome = fanoutLoad.measure(
                         100,
                         MEASURED,
                         data -> server.clients().forEach(client -> client.sendInPieces(event(data))),
@@ -54,13 +54,13 @@ class WebSocketsTest {
     @Test
     void anEventThatComesTwiceFails() throws IOException, InterruptedException {
         try (TinyWebSocketServer server = new TinyWebSocketServer(WebSocketsTest::connected, WebSocketsTest::nothing);
-                RoomFanoutLoad audience = new RoomFanoutLoad(server.port())) {
-            audience.connect(1, "/ws/streams/r");
+                RoomFanoutLoad fanoutLoad = new RoomFanoutLoad(server.port())) {
+            fanoutLoad.connect(1, "/ws/streams/r");
             RoomFanoutLoad.Appender twice = data -> {
                 server.clients().getFirst().send(event(data));
                 server.clients().getFirst().send(event(data));
             };
-            assertThatThrownBy(() -> audience.measure(100, MEASURED, twice, () -> 0))
+            assertThatThrownBy(() -> fanoutLoad.measure(100, MEASURED, twice, () -> 0))
                     .isInstanceOf(MeasurementException.class)
                     .hasMessage("event 0 was received twice or out of order");
         }

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /** The commands on users, API keys and roles. Stateless. */
 public final class AccountCliCommands {
     private static final CliResultPrinter MESSAGE =
-            done(answer -> answer.get("message").text());
+            done(response -> response.get("message").text());
 
     private static final CliParameter<String> NAME = CliParameter.text("NAME", "username", "");
     private static final CliParameter<List<String>> ROLES = CliParameter.texts(
@@ -54,7 +54,7 @@ public final class AccountCliCommands {
                         run,
                         run.call(
                                 "user.create",
-                                granting(run)
+                                requestWithGrants(run)
                                         .text(
                                                 "password",
                                                 PasswordPrompt.readNew(run.context(), "Password of the user")))));
@@ -75,7 +75,7 @@ public final class AccountCliCommands {
                         CliParameter.text("[NAME]", "username", "Default: your own."))
                 .runs(AccountCliCommands::changePassword);
         users.command("grant", "Replace the roles, the permissions or both of a user.", NAME, ROLES, GRANTS)
-                .runs(run -> MESSAGE.print(run, run.call("user.change", granting(run))));
+                .runs(run -> MESSAGE.print(run, run.call("user.change", requestWithGrants(run))));
         users.command("enable", "Enable a user.", NAME)
                 .runs(run ->
                         MESSAGE.print(run, run.call("user.change", run.request().flag("enabled", true))));
@@ -97,7 +97,7 @@ public final class AccountCliCommands {
                         NETWORKS,
                         EXPIRES)
                 .runs(run -> {
-                    CliRequestBuilder request = granting(run);
+                    CliRequestBuilder request = requestWithGrants(run);
                     run.find(EXPIRES).ifPresent(time -> request.number("expires_in_seconds", time.toSeconds()));
                     Value created = run.call("apikey.create", request);
                     run.output().value(created, created.get("key").get("key").text());
@@ -128,7 +128,7 @@ public final class AccountCliCommands {
                                         .column("built in", "built_in")
                                         .column("permissions", "permissions", AccountCliCommands::permissions)));
         roles.command("set", "Create or replace a role.", ROLE, GRANTS)
-                .runs(run -> MESSAGE.print(run, run.call("role.set", granting(run))));
+                .runs(run -> MESSAGE.print(run, run.call("role.set", requestWithGrants(run))));
         roles.command("remove", "Remove a role that no user has.", ROLE).calls("role.remove", MESSAGE);
         return roles;
     }
@@ -146,7 +146,7 @@ public final class AccountCliCommands {
     }
 
     /** The request with the permissions of {@code --grant}. */
-    private static CliRequestBuilder granting(CliInvocation run) {
+    private static CliRequestBuilder requestWithGrants(CliInvocation run) {
         CliRequestBuilder request = run.request();
         run.find(GRANTS)
                 .ifPresent(grants -> request.objects(
@@ -168,8 +168,8 @@ public final class AccountCliCommands {
 
     private static int changePassword(CliInvocation run) {
         CliRequestBuilder request = run.request();
-        Value own = run.call("auth.me", new CliRequestBuilder()).get("username");
-        if (!request.has("username") || run.firstArgument().equals(own.text())) {
+        Value currentUser = run.call("auth.me", new CliRequestBuilder()).get("username");
+        if (!request.has("username") || run.firstArgument().equals(currentUser.text())) {
             request.text("old_password", PasswordPrompt.read(run.context(), "Present password"));
         }
         request.text("new_password", PasswordPrompt.readNew(run.context(), "New password"));

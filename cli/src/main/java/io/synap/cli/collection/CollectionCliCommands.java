@@ -72,23 +72,23 @@ public final class CollectionCliCommands {
         CliCommandGroup group = new CliCommandGroup(family, description);
         RespCommandMapping previous = null;
         CliCommand command = null;
-        for (RespCommandMapping row : RespCommandMappings.ALL) {
-            if (row.name().startsWith(family + ".")) {
-                String verb = row.name().substring(family.length() + 1).replace('_', '-');
-                if (command != null && previous != null && previous.steps().equals(row.steps())) {
+        for (RespCommandMapping mapping : RespCommandMappings.ALL) {
+            if (mapping.name().startsWith(family + ".")) {
+                String verb = mapping.name().substring(family.length() + 1).replace('_', '-');
+                if (command != null && previous != null && previous.steps().equals(mapping.steps())) {
                     command.alias(verb);
                 } else {
-                    command = group.command(verb, "As " + row.redisName() + " of Redis.");
-                    complete(command, row);
+                    command = group.command(verb, "As " + mapping.redisName() + " of Redis.");
+                    complete(command, mapping);
                 }
-                previous = row;
+                previous = mapping;
             }
         }
         return group;
     }
 
-    private static void complete(CliCommand command, RespCommandMapping row) {
-        List<Argument> fields = row.fields();
+    private static void complete(CliCommand command, RespCommandMapping mapping) {
+        List<Argument> fields = mapping.fields();
         boolean restTaken = false;
         for (int i = 0; i < fields.size(); i++) {
             Argument field = fields.get(i);
@@ -100,7 +100,7 @@ public final class CollectionCliCommands {
                 restTaken = true;
             } else if (field.required() && !REPEATED.contains(field.type())) {
                 command.with(parameter(label, field));
-            } else if (row.name().startsWith("bitmap.") && field.name().equals("unit")) {
+            } else if (mapping.name().startsWith("bitmap.") && field.name().equals("unit")) {
                 command.with(BITMAP_UNIT);
             } else {
                 String option = "--" + field.name().replace('_', '-')
@@ -108,20 +108,20 @@ public final class CollectionCliCommands {
                 command.with(field.required() ? parameter(option, field).required() : parameter(option, field));
             }
         }
-        if (row.redisName().matches("B[LRZ](POP.*|MOVE)")) {
+        if (mapping.redisName().matches("B[LRZ](POP.*|MOVE)")) {
             command.with(CliInvocation.WAIT);
         }
-        RespCommandMapping.Result first = row.results().getFirst();
+        RespCommandMapping.Result first = mapping.results().getFirst();
         command.calls(
-                row.name(),
-                first.form() == RespReplyConversion.INTEGER
+                mapping.name(),
+                first.conversion() == RespReplyConversion.INTEGER
                         ? CliResultPrinter.number(first.name())
                         : CliResultPrinter.result());
     }
 
     private static CliParameter<?> parameter(String synopsis, Argument field) {
         String name = field.name();
-        String usual = field.otherwise().isEmpty() ? "" : "Default: " + field.otherwise() + ".";
+        String usual = field.defaultValue().isEmpty() ? "" : "Default: " + field.defaultValue() + ".";
         return switch (field.type()) {
             case KEY, VALUE -> CliParameter.text(synopsis, name, usual);
             case TEXT ->

@@ -64,8 +64,8 @@ public final class CliClientCache implements AutoCloseable {
             if (!files.equals(TlsFiles.NONE)) {
                 var _ = files.context();
             }
-        } catch (IOException wrong) {
-            throw new IllegalArgumentException(FilePaths.explain(wrong), wrong);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(FilePaths.explain(e), e);
         }
     }
 

@@ -20,7 +20,7 @@ public record CliContext(
         OutputStream err,
         TerminalInfo terminal,
         Map<String, String> environment,
-        CliClientCache connections)
+        CliClientCache clientCache)
         implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 16 * 1024;
@@ -39,6 +39,6 @@ public record CliContext(
 
     @Override
     public void close() {
-        connections.close();
+        clientCache.close();
     }
 }

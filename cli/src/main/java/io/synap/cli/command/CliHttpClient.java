@@ -128,11 +128,11 @@ public final class CliHttpClient {
                 for (int count; (count = body.read(buffer)) >= 0; size += count) {
                     write(target, buffer, count);
                 }
-            } catch (IOException broken) {
+            } catch (IOException e) {
                 throw SynapClientException.of(
                         ClientFault.CONNECTION_LOST,
                         "the response broke after " + size + " bytes, so it is incomplete",
-                        broken);
+                        e);
             }
             return size;
         });
@@ -182,8 +182,8 @@ public final class CliHttpClient {
         try {
             target.write(bytes, 0, count);
             target.flush();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -220,11 +220,11 @@ public final class CliHttpClient {
     private static Value document(String body) {
         try {
             return JsonValueParser.parse(body);
-        } catch (IllegalArgumentException other) {
+        } catch (IllegalArgumentException e) {
             throw SynapClientException.of(
                     ClientFault.PROTOCOL_BROKEN,
                     "the answer is not JSON; a proxy or another program has sent it",
-                    other);
+                    e);
         }
     }
 
@@ -237,20 +237,20 @@ public final class CliHttpClient {
                     run.login().addTo(request.uri(address.http(path)).timeout(timeout)),
                     run.tls().context(),
                     reader);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw SynapClientException.of(ClientFault.INTERRUPTED);
-        } catch (HttpTimeoutException late) {
+        } catch (HttpTimeoutException e) {
             throw SynapClientException.of(ClientFault.DEADLINE_PASSED);
-        } catch (ProtocolException other) {
-            throw SynapClientException.of(ClientFault.NOT_CONNECTED, address + " does not speak HTTP", other);
-        } catch (IOException failed) {
-            boolean isUnsent = failed instanceof SSLHandshakeException
-                    || String.valueOf(failed.getMessage()).contains("SSL message");
+        } catch (ProtocolException e) {
+            throw SynapClientException.of(ClientFault.NOT_CONNECTED, address + " does not speak HTTP", e);
+        } catch (IOException e) {
+            boolean isUnsent = e instanceof SSLHandshakeException
+                    || String.valueOf(e.getMessage()).contains("SSL message");
             throw SynapClientException.of(
                     isUnsent ? ClientFault.NOT_CONNECTED : ClientFault.CONNECTION_LOST,
-                    address + ": " + failed.getMessage(),
-                    failed);
+                    address + ": " + e.getMessage(),
+                    e);
         }
     }
 

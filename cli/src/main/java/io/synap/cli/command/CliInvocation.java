@@ -53,8 +53,8 @@ public final class CliInvocation implements Callable<Integer> {
     public Integer call() throws Exception {
         try {
             return command.run(this);
-        } catch (SynapClientException failure) {
-            throw ConnectionErrorHints.added(failure);
+        } catch (SynapClientException e) {
+            throw ConnectionErrorHints.added(e);
         }
     }
 
@@ -175,7 +175,7 @@ public final class CliInvocation implements Callable<Integer> {
     /** A client whose calls have the time limit of {@code --deadline}. */
     public SynapClient client() {
         Duration waiting = find(WAIT).orElse(Duration.ZERO);
-        return context.connections().to(servers(), tls(), login(), deadline().plus(waiting));
+        return context.clientCache().to(servers(), tls(), login(), deadline().plus(waiting));
     }
 
     /** Sends a command with the fields of the parameters, and returns the result. */

@@ -38,9 +38,9 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
      * @param time the time limit, if there is one
      */
     public static <T> int run(Flow.Publisher<T> source, long count, Optional<Duration> time, ItemHandler<T> taker) {
-        CliSubscriptionReader<T> follower = new CliSubscriptionReader<>(taker, count);
-        source.subscribe(follower);
-        return follower.await(time);
+        CliSubscriptionReader<T> subscriptionReader = new CliSubscriptionReader<>(taker, count);
+        source.subscribe(subscriptionReader);
+        return subscriptionReader.await(time);
     }
 
     private int await(Optional<Duration> time) {
@@ -50,7 +50,7 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
             } else {
                 over.await();
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ExitCodes.INTERRUPTED;
         } finally {
@@ -91,8 +91,8 @@ public final class CliSubscriptionReader<T> implements Flow.Subscriber<T> {
             if (taker.take(item)) {
                 taken++;
             }
-        } catch (RuntimeException failed) {
-            failure = failed;
+        } catch (RuntimeException e) {
+            failure = e;
             end();
             return;
         }

@@ -38,8 +38,8 @@ public final class CliValueReader {
                 return file(argument.substring(1), in);
             }
             return argument.getBytes(StandardCharsets.UTF_8);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -48,7 +48,7 @@ public final class CliValueReader {
         String text = new String(read(argument, in), StandardCharsets.US_ASCII).replaceAll("\\s", "");
         try {
             return Base64.getDecoder().decode(text);
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("the value is not valid base64");
         }
     }
@@ -64,9 +64,9 @@ public final class CliValueReader {
     private static byte[] file(String name, InputStream in) throws IOException {
         try (InputStream content = open(FilePaths.of(name), in)) {
             return bounded(content, "'" + name + "'");
-        } catch (NoSuchFileException absent) {
+        } catch (NoSuchFileException e) {
             throw new IllegalArgumentException(
-                    "no such file: '" + name + "'; use @@ for a value that starts with @", absent);
+                    "no such file: '" + name + "'; use @@ for a value that starts with @", e);
         }
     }
 

@@ -30,8 +30,8 @@ public final class ConfirmationPrompt {
             context.err().flush();
             String answer = line(context.in()).strip();
             return answer.equalsIgnoreCase("y") || answer.equalsIgnoreCase("yes");
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -84,17 +84,17 @@ final class GlobalCliOptions {
         }
         String password = environment.getOrDefault(CliCredentials.PASSWORD, "");
         return new CliCredentials(
-                user, password.isEmpty() ? run.context().connections().password(user, run.context()) : password);
+                user, password.isEmpty() ? run.context().clientCache().password(user, run.context()) : password);
     }
 
     private static String key(Path file) {
         try {
             return TextEncoding.readSecret(file).strip();
-        } catch (CharConversionException binary) {
-            throw new IllegalArgumentException("the key in " + file + " is not text", binary);
-        } catch (IOException failed) {
+        } catch (CharConversionException e) {
+            throw new IllegalArgumentException("the key in " + file + " is not text", e);
+        } catch (IOException e) {
             throw new IllegalArgumentException(
-                    "the key in " + file + " cannot be read: " + FilePaths.reason(failed), failed);
+                    "the key in " + file + " cannot be read: " + FilePaths.reason(e), e);
         }
     }
 

@@ -35,10 +35,10 @@ public record InputEncoding(Optional<String> name) {
             return isBinary()
                     ? Optional.empty()
                     : name.map(Charset::forName).filter(each -> !DETECTED.contains(each.name()));
-        } catch (IllegalCharsetNameException | UnsupportedCharsetException unknown) {
+        } catch (IllegalCharsetNameException | UnsupportedCharsetException e) {
             throw new IllegalArgumentException(
                     "'" + name.orElse("") + "' is not an encoding; use for example windows-1252, UTF-8 or binary",
-                    unknown);
+                    e);
         }
     }
 }

@@ -47,8 +47,8 @@ public final class InputLineReader {
         try {
             byte[] line = read();
             return line.length == 0 ? Optional.empty() : Optional.of(strip(isText ? text(line) : line));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -100,11 +100,11 @@ public final class InputLineReader {
         try {
             String text = encoding.decode(line);
             return text.getBytes(StandardCharsets.UTF_8);
-        } catch (NotTextException wrong) {
+        } catch (NotTextException e) {
             throw new IllegalArgumentException(
-                    "line " + number + ": " + wrong.getMessage()
+                    "line " + number + ": " + e.getMessage()
                             + "; set the encoding of the input, such as --encoding windows-1252",
-                    wrong);
+                    e);
         }
     }
 
@@ -134,8 +134,8 @@ public final class InputLineReader {
     public boolean isReady() {
         try {
             return in.available() > 0;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -33,12 +33,12 @@ public final class JsonToRequestConverter {
         JsonNode node;
         try {
             node = MAPPER.readTree(TextEncoding.read(document));
-        } catch (NotTextException wrong) {
+        } catch (NotTextException e) {
             throw new IllegalArgumentException(
-                    source + ", line " + wrong.line() + ": " + wrong.getMessage() + "; save it as UTF-8", wrong);
-        } catch (JsonProcessingException wrong) {
+                    source + ", line " + e.line() + ": " + e.getMessage() + "; save it as UTF-8", e);
+        } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(
-                    source + " is not valid JSON: " + JsonErrorMessages.plain(wrong.getOriginalMessage()), wrong);
+                    source + " is not valid JSON: " + JsonErrorMessages.simplify(e.getOriginalMessage()), e);
         }
         if (!node.isObject()) {
             throw new IllegalArgumentException(source + " is not a JSON object");
@@ -58,7 +58,7 @@ public final class JsonToRequestConverter {
     public static boolean isDocument(String text) {
         try {
             return !MAPPER.readTree(text).isMissingNode();
-        } catch (IOException none) {
+        } catch (IOException e) {
             return false;
         }
     }

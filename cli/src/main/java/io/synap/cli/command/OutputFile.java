@@ -185,9 +185,9 @@ public final class OutputFile {
                 copyAttributes(file, part);
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-        } catch (FileSystemException refused) {
+        } catch (FileSystemException e) {
             if (!Files.isRegularFile(file)) {
-                throw refused;
+                throw e;
             }
             // A bind mount, or another user's file, can be written but not replaced.
             var _ = writeInPlace(file, access, out -> Files.copy(part, out));

@@ -35,8 +35,8 @@ public final class PasswordPrompt {
             }
             // Nobody could type the byte-order mark of a file at the next login.
             return line.replaceFirst("^\\x{feff}", "").stripTrailing();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

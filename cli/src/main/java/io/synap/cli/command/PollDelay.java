@@ -14,7 +14,7 @@ public final class PollDelay {
     public static void of(Duration time) {
         try {
             var _ = new CountDownLatch(1).await(time.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw SynapClientException.of(ClientFault.INTERRUPTED);
         }

@@ -29,8 +29,8 @@ public record ServerAddress(boolean secure, String host, int port) {
         URI uri;
         try {
             uri = new URI(text.contains("://") ? text : "http://" + text);
-        } catch (URISyntaxException malformed) {
-            throw new IllegalArgumentException(wrong, malformed);
+        } catch (URISyntaxException e) {
+            throw new IllegalArgumentException(wrong, e);
         }
         String host = uri.getHost();
         // Java would take a port without a host, such as 15500, for an IP address.
@@ -52,12 +52,12 @@ public record ServerAddress(boolean secure, String host, int port) {
             try (Socket socket = new Socket()) {
                 socket.connect(new InetSocketAddress(address.bareHost(), address.port), PROBE_MILLIS);
                 return address;
-            } catch (IOException unreachable) {
+            } catch (IOException e) {
                 reasons.append(reasons.isEmpty() ? "" : "; ")
                         .append("no server at ")
                         .append(address)
                         .append(" (")
-                        .append(unreachable instanceof UnknownHostException ? "no such host" : unreachable.getMessage())
+                        .append(e instanceof UnknownHostException ? "no such host" : e.getMessage())
                         .append(')');
             }
         }

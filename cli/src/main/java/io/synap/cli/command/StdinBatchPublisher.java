@@ -75,7 +75,7 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
         }
         InputLineReader input = new InputLineReader(in, encoding);
         try (ProgressBar progress = output.progress("publish", 0)) {
-            CliInFlightLimiter pipeline = new CliInFlightLimiter(progress);
+            CliInFlightLimiter flightLimiter = new CliInFlightLimiter(progress);
             List<CliRequestBuilder> lines = new ArrayList<>();
             Optional<byte[]> line = input.next();
             while (line.isPresent()) {
@@ -83,18 +83,18 @@ public record StdinBatchPublisher(boolean isJson, long size, InputEncoding encod
                 defaults.accept(lines.getLast());
                 boolean isPausing = !input.isReady();
                 if (lines.size() == size || isPausing) {
-                    pipeline.add(sender.apply(lines), lines.size());
+                    flightLimiter.add(sender.apply(lines), lines.size());
                     lines = new ArrayList<>();
                 }
                 if (isPausing) {
-                    pipeline.finish();
+                    flightLimiter.finish();
                 }
                 line = input.next();
             }
             if (!lines.isEmpty()) {
-                pipeline.add(sender.apply(lines), lines.size());
+                flightLimiter.add(sender.apply(lines), lines.size());
             }
-            pipeline.finish();
+            flightLimiter.finish();
             return progress.done();
         }
     }

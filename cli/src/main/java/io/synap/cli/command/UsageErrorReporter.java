@@ -20,14 +20,14 @@ final class UsageErrorReporter {
 
     private UsageErrorReporter() {}
 
-    static int report(ParameterException wrong, CliErrorReporter failures) {
+    static int report(ParameterException wrong, CliErrorReporter errorReporter) {
         CommandLine line = wrong.getCommandLine();
         String message = message(wrong);
         List<String> suggestions = suggestions(wrong);
         String hint = suggestions.isEmpty()
                 ? CliErrorReporter.helpOf(line)
                 : "did you mean " + String.join(" or ", suggestions) + "? " + CliErrorReporter.helpOf(line);
-        return failures.print(line.getErr(), "USAGE " + message, hint, ExitCodes.USAGE);
+        return errorReporter.print(line.getErr(), "USAGE " + message, hint, ExitCodes.USAGE);
     }
 
     private static String message(ParameterException wrong) {
@@ -66,7 +66,7 @@ final class UsageErrorReporter {
         if (wrong instanceof UnmatchedArgumentException unmatched) {
             String first = unmatched.getUnmatched().getFirst();
             if (first.startsWith("-")) {
-                return SpellingSuggester.to(
+                return SpellingSuggester.suggest(
                         first.replaceFirst("=.*", ""),
                         line.getCommandSpec().optionsMap().keySet());
             }
@@ -75,14 +75,14 @@ final class UsageErrorReporter {
                             inGroups(line, first).stream())
                     .toList();
             return elsewhere.isEmpty()
-                    ? SpellingSuggester.to(first, line.getSubcommands().keySet())
+                    ? SpellingSuggester.suggest(first, line.getSubcommands().keySet())
                     : elsewhere;
         }
         ArgSpec argument = wrong.getArgSpec();
         return argument != null
                         && wrong.getValue() != null
                         && !allowed(argument).isEmpty()
-                ? SpellingSuggester.to(wrong.getValue(), allowed(argument))
+                ? SpellingSuggester.suggest(wrong.getValue(), allowed(argument))
                 : List.of();
     }
 

@@ -47,7 +47,7 @@ public final class CliEventFormatter {
     private static Value unquoted(String text) {
         try {
             return text.startsWith("\"") ? JsonValueParser.parse(text) : new Value.Text(text);
-        } catch (IllegalArgumentException other) {
+        } catch (IllegalArgumentException e) {
             return new Value.Text(text);
         }
     }

@@ -16,14 +16,14 @@ final class BatchKeyWriter {
 
     private final SynapClient client;
     private final boolean onlyIfAbsent;
-    private final CliInFlightLimiter pipeline;
+    private final CliInFlightLimiter flightLimiter;
     private final List<Arguments> batch = new ArrayList<>();
     private int batchBytes;
 
     BatchKeyWriter(SynapClient client, boolean onlyIfAbsent, ProgressBar progress) {
         this.client = client;
         this.onlyIfAbsent = onlyIfAbsent;
-        this.pipeline = new CliInFlightLimiter(progress);
+        this.flightLimiter = new CliInFlightLimiter(progress);
     }
 
     void add(ExportedKey key) {
@@ -37,12 +37,12 @@ final class BatchKeyWriter {
     /** Sends the last batch, and waits for all requests. */
     void finish() {
         send();
-        pipeline.finish();
+        flightLimiter.finish();
     }
 
     private void send() {
         if (!batch.isEmpty()) {
-            pipeline.add(onlyIfAbsent ? setAbsent() : setAll(), batch.size());
+            flightLimiter.add(onlyIfAbsent ? setAbsent() : setAll(), batch.size());
             batch.clear();
             batchBytes = 0;
         }

@@ -75,11 +75,11 @@ final class ExportedKey {
             if (in.nextToken() != null) {
                 throw new IllegalArgumentException("unexpected text after the JSON object");
             }
-        } catch (JsonProcessingException malformed) {
+        } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(
-                    "not a JSON object: " + JsonErrorMessages.plain(malformed.getOriginalMessage()), malformed);
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+                    "not a JSON object: " + JsonErrorMessages.simplify(e.getOriginalMessage()), e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         if (key == null || value == null) {
             throw new IllegalArgumentException(key == null ? "'key' is missing" : "'value' is missing");

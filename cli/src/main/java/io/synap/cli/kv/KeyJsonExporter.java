@@ -95,9 +95,9 @@ final class KeyJsonExporter {
                     target.write((JsonValueFormatter.of(line.get()) + '\n').getBytes(StandardCharsets.UTF_8));
                     progress.advance(1);
                 }
-            } catch (SynapClientException refused) {
-                if (!refused.is(ErrorCode.WRONG_TYPE)) {
-                    throw refused;
+            } catch (SynapClientException e) {
+                if (!e.is(ErrorCode.WRONG_TYPE)) {
+                    throw e;
                 }
                 skipped++;
             }

@@ -44,9 +44,9 @@ final class KeyJsonImporter {
                 for (Optional<byte[]> line = lines.next(); line.isPresent(); line = lines.next()) {
                     writer.add(record(line.get(), lines.number()));
                 }
-            } catch (IllegalArgumentException wrong) {
+            } catch (IllegalArgumentException e) {
                 writer.finish();
-                throw new IllegalArgumentException(wrong.getMessage() + "; the lines before it were imported", wrong);
+                throw new IllegalArgumentException(e.getMessage() + "; the lines before it were imported", e);
             }
             writer.finish();
         }
@@ -56,8 +56,8 @@ final class KeyJsonImporter {
     private static ExportedKey record(byte[] line, long number) {
         try {
             return ExportedKey.parse(new String(line, StandardCharsets.UTF_8));
-        } catch (IllegalArgumentException wrong) {
-            throw new IllegalArgumentException("line " + number + ": " + wrong.getMessage(), wrong);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("line " + number + ": " + e.getMessage(), e);
         }
     }
 

@@ -246,7 +246,7 @@ public final class KvCliCommands {
     private static int printLifetime(CliInvocation run, Value result) {
         boolean exists = result.get("exists").flag();
         Value millis = result.get("ttl_ms");
-        String text = millis.isNull() ? "never expires" : Durations.text(rounded(millis.integer()));
+        String text = millis.isNull() ? "never expires" : Durations.format(rounded(millis.integer()));
         run.output().value(result, exists ? text : "no such key");
         return exists ? ExitCodes.OK : ExitCodes.NEGATIVE;
     }

@@ -183,11 +183,11 @@ final class KnowledgeBaseCliCommands {
                     .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
                     .readTree(run.content(run.get(ENTRIES)))
                     .path("entries");
-        } catch (JsonProcessingException malformed) {
+        } catch (JsonProcessingException e) {
             throw run.misused("ENTRIES must be one JSON document in UTF-8, without repeated names"
-                    + (malformed.getLocation() == null
+                    + (e.getLocation() == null
                             ? ""
-                            : "; see line " + malformed.getLocation().getLineNr()));
+                            : "; see line " + e.getLocation().getLineNr()));
         }
         if (!entries.isArray()) {
             throw run.misused("ENTRIES must be an object with the array \"entries\"");

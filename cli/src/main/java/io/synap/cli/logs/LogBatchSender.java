@@ -54,23 +54,23 @@ final class LogBatchSender {
             try {
                 sendWithBackpressure(lines);
                 return;
-            } catch (UnavailableException | IndeterminateException failed) {
+            } catch (UnavailableException | IndeterminateException e) {
                 long now = System.nanoTime();
                 firstFailureNanos = isFirst ? now : firstFailureNanos;
-                boolean isInDoubt = failed instanceof IndeterminateException;
-                if (failed.is(ClientFault.INTERRUPTED)
-                        || failed.is(ClientFault.CLIENT_CLOSED)
+                boolean isInDoubt = e instanceof IndeterminateException;
+                if (e.is(ClientFault.INTERRUPTED)
+                        || e.is(ClientFault.CLIENT_CLOSED)
                         || now - firstFailureNanos >= retryNanos
                         || (isInDoubt && resends == RESENDS_MAX)) {
-                    throw failed;
+                    throw e;
                 }
                 if (isInDoubt) {
                     resends++;
                     totals.merge("resent", (long) lines.size(), Long::sum);
                     run.output()
-                            .note(failed.code() + "; lines that are resent and can be stored twice: " + lines.size());
+                            .note(e.code() + "; lines that are resent and can be stored twice: " + lines.size());
                 } else if (isFirst) {
-                    run.output().note("waiting: " + failed.detail());
+                    run.output().note("waiting: " + e.detail());
                 }
                 PollDelay.of(RETRY_PAUSE);
             }
@@ -85,12 +85,12 @@ final class LogBatchSender {
                 Stream.of("accepted", "rejected", "cut")
                         .forEach(name -> totals.merge(name, receipt.get(name).integer(), Long::sum));
                 return;
-            } catch (SynapClientException refused) {
-                if (!refused.is(ErrorCode.TOO_MANY_REQUESTS)) {
-                    throw refused;
+            } catch (SynapClientException e) {
+                if (!e.is(ErrorCode.TOO_MANY_REQUESTS)) {
+                    throw e;
                 }
                 if (isFirst) {
-                    run.output().note("waiting: " + refused.detail());
+                    run.output().note("waiting: " + e.detail());
                 }
                 PollDelay.of(RETRY_PAUSE);
             }

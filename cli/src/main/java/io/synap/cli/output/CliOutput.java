@@ -191,16 +191,16 @@ public final class CliOutput {
     private static void write(OutputStream target, byte[] bytes) {
         try {
             target.write(bytes);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private static void flush(OutputStream target) {
         try {
             target.flush();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -26,8 +26,8 @@ public final class JsonValueFormatter {
         StringWriter text = new StringWriter();
         try (JsonGenerator out = FACTORY.createGenerator(text)) {
             write(out, value);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         // JSON allows these in a string, but a terminal could interpret them.
         return HIGH_CONTROLS

@@ -25,8 +25,8 @@ public final class JsonValueParser {
                 throw new IllegalArgumentException("unexpected text after the JSON document");
             }
             return value;
-        } catch (IOException malformed) {
-            throw new IllegalArgumentException("not a JSON document", malformed);
+        } catch (IOException e) {
+            throw new IllegalArgumentException("not a JSON document", e);
         }
     }
 

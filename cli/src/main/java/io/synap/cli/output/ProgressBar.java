@@ -85,8 +85,8 @@ public final class ProgressBar implements AutoCloseable {
         try {
             err.write(text.getBytes(StandardCharsets.UTF_8));
             err.flush();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

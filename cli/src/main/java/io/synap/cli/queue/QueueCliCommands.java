@@ -288,9 +288,9 @@ public final class QueueCliCommands {
                     .value("queue", call.name())
                     .all(stats)
                     .make());
-        } catch (SynapClientException failed) {
-            if (!failed.is(ErrorCode.QUEUE_NOT_FOUND)) {
-                throw failed;
+        } catch (SynapClientException e) {
+            if (!e.is(ErrorCode.QUEUE_NOT_FOUND)) {
+                throw e;
             }
             // The queue was deleted after it was listed.
         }

@@ -130,8 +130,8 @@ final class QueueReceiveCliCommands {
                             client.within(run.deadline().plus(wait)).command("queue.receive", request.make()))
                     .get("messages")
                     .elements();
-        } catch (SynapClientException lost) {
-            retryOrThrow(lost);
+        } catch (SynapClientException e) {
+            retryOrThrow(e);
             return List.of();
         }
     }
@@ -158,8 +158,8 @@ final class QueueReceiveCliCommands {
             if (refused > 0) {
                 output.note(refused + " could not be acknowledged and will come again; is the lease too short?");
             }
-        } catch (SynapClientException lost) {
-            retryOrThrow(lost);
+        } catch (SynapClientException e) {
+            retryOrThrow(e);
         }
     }
 

@@ -67,7 +67,7 @@ final class FollowedPrimary implements AutoCloseable {
                 offset = Long.parseLong(info.getOrDefault("master_repl_offset", ""));
                 isCurrent = true;
             }
-        } catch (SynapClientException unavailable) {
+        } catch (SynapClientException e) {
             // The status shows it. The link stops the import if it cannot reconnect either.
             closeControl();
         }

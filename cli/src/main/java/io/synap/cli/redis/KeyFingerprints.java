@@ -35,8 +35,8 @@ final class KeyFingerprints implements AutoCloseable {
                 file.write(zeros.clear());
             }
             return file.map(FileChannel.MapMode.READ_WRITE, 0, bytes, arena);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

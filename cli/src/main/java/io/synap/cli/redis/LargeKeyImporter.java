@@ -67,8 +67,8 @@ final class LargeKeyImporter {
                 var _ = target.select(key).connection.call("UNLINK", temporary);
                 hasStarted = true;
             }
-        } catch (SynapClientException failure) {
-            return RedisImportTarget.refusal(failure);
+        } catch (SynapClientException e) {
+            return RedisImportTarget.refusal(e);
         }
         commands.clear();
         // Deadlines last, so that they do not split the command that sets the fields.
@@ -93,8 +93,8 @@ final class LargeKeyImporter {
                 Value reply = node.connection.receive();
                 hasLostPending |=
                         command.getFirst().equals("XCLAIM") && reply.elements().isEmpty();
-            } catch (SynapClientException failure) {
-                String refusal = RedisImportTarget.refusal(failure);
+            } catch (SynapClientException e) {
+                String refusal = RedisImportTarget.refusal(e);
                 obstacle = obstacle.isEmpty() ? refusal : obstacle;
             }
         }
@@ -157,9 +157,9 @@ final class LargeKeyImporter {
             }
             Value renamed = node.connection.call(target.replaces() ? "RENAME" : "RENAMENX", temporary, key.name());
             return renamed.equals(new Value.Whole(0)) ? RedisImportTarget.EXISTS : "";
-        } catch (SynapClientException failure) {
-            boolean hasExpired = key.deadline() != 0 && failure.detail().equals("no such key");
-            return hasExpired ? "" : RedisImportTarget.refusal(failure);
+        } catch (SynapClientException e) {
+            boolean hasExpired = key.deadline() != 0 && e.detail().equals("no such key");
+            return hasExpired ? "" : RedisImportTarget.refusal(e);
         }
     }
 

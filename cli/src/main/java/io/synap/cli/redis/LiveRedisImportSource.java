@@ -81,14 +81,14 @@ final class LiveRedisImportSource implements RedisImportSource {
         try {
             node.select(number);
             return true;
-        } catch (SynapClientException failure) {
-            if (failure.code().equals("NOPERM")) {
+        } catch (SynapClientException e) {
+            if (e.code().equals("NOPERM")) {
                 throw new IllegalArgumentException(
                         "the user of Redis may use neither INFO nor SELECT; end the URL with /0 to import database 0",
-                        failure);
+                        e);
             }
-            if (!RedisNodeConnections.isRefusal(failure)) {
-                throw failure;
+            if (!RedisNodeConnections.isRefusal(e)) {
+                throw e;
             }
             return false;
         }
@@ -127,16 +127,16 @@ final class LiveRedisImportSource implements RedisImportSource {
     private void readLibraries(RedisImporter into) {
         try {
             byte[] payload = bytes(nodes.first().connection.call("FUNCTION", "DUMP"));
-            RdbDumpPayload.libraries(payload, STRING_BYTES_MAX).forEach(into::library);
-        } catch (RdbException unreadable) {
-            into.note("functions are not imported: " + unreadable.getMessage());
-        } catch (SynapClientException failure) {
-            if (!RedisNodeConnections.isRefusal(failure)) {
-                throw failure;
+            RdbDumpPayload.readLibraries(payload, STRING_BYTES_MAX).forEach(into::library);
+        } catch (RdbException e) {
+            into.note("functions are not imported: " + e.getMessage());
+        } catch (SynapClientException e) {
+            if (!RedisNodeConnections.isRefusal(e)) {
+                throw e;
             }
             // Redis before 7.0 has no functions.
-            if (!failure.detail().startsWith("unknown command")) {
-                into.note("functions, if there are any, are not imported: " + failure.detail());
+            if (!e.detail().startsWith("unknown command")) {
+                into.note("functions, if there are any, are not imported: " + e.detail());
             }
         }
     }
@@ -200,8 +200,8 @@ final class LiveRedisImportSource implements RedisImportSource {
             long deadline = tellsDeadlines || time < 0 ? time : System.currentTimeMillis() + time;
             // -1 stands for no deadline, and -2 for a key that is gone.
             return new ImportedKey(database.number, name, deadline == -1 ? 0 : Math.max(1, deadline));
-        } catch (SynapClientException failure) {
-            RdbValueElement refusal = refusal(failure);
+        } catch (SynapClientException e) {
+            RdbValueElement refusal = refusal(e);
             into.key(new ImportedKey(database.number, name, 0), items -> items.accept(refusal));
             return null;
         }
@@ -211,10 +211,10 @@ final class LiveRedisImportSource implements RedisImportSource {
     static void receiveValue(CliRespConnection server, Consumer<RdbValueElement> items) {
         try {
             var _ = server.receive((in, length) -> RdbDumpPayload.readValue(in, length, STRING_BYTES_MAX, items));
-        } catch (RdbException unreadable) {
-            items.accept(new RdbValueElement.Unsupported(String.valueOf(unreadable.getMessage())));
-        } catch (SynapClientException failure) {
-            items.accept(refusal(failure));
+        } catch (RdbException e) {
+            items.accept(new RdbValueElement.Unsupported(String.valueOf(e.getMessage())));
+        } catch (SynapClientException e) {
+            items.accept(refusal(e));
         }
     }
 

@@ -79,17 +79,17 @@ final class PrimaryLink implements AutoCloseable {
             received = Long.parseLong(reply[2]);
             snapshotOffset = received;
             receiveSnapshot(primary);
-        } catch (SynapClientException failure) {
+        } catch (SynapClientException e) {
             throw new FollowException(
-                    "Redis at " + address + " did not send its snapshot: " + failure.code() + " " + failure.detail(),
-                    failure);
+                    "Redis at " + address + " did not send its snapshot: " + e.code() + " " + e.detail(),
+                    e);
         }
         while (!isClosed) {
             try {
                 receiveCommands(primary);
-            } catch (SynapClientException lost) {
+            } catch (SynapClientException e) {
                 primary.close();
-                primary = reconnect(lost);
+                primary = reconnect(e);
             }
         }
     }
@@ -176,8 +176,8 @@ final class PrimaryLink implements AutoCloseable {
                 replicationId = reply.length > 1 ? reply[1] : replicationId;
                 output.note("reconnected to " + address + " with a partial resync at offset " + received);
                 return primary;
-            } catch (SynapClientException failure) {
-                last = failure;
+            } catch (SynapClientException e) {
+                last = e;
                 Objects.requireNonNull(open).close();
             }
         }

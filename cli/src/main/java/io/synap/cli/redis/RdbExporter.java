@@ -72,8 +72,8 @@ final class RdbExporter {
     void export(RedisNodeConnections nodes) {
         nodes.missingSlots().ifPresent(results::skipSlots);
         byte[] payload = LiveRedisImportSource.bytes(nodes.first().connection.call("FUNCTION", "DUMP"));
-        for (byte[] code : RdbDumpPayload.libraries(payload, RedisImportSource.STRING_BYTES_MAX)) {
-            file.library(code);
+        for (byte[] code : RdbDumpPayload.readLibraries(payload, RedisImportSource.STRING_BYTES_MAX)) {
+            file.writeLibrary(code);
             results.libraries++;
         }
         for (Node node : nodes.all()) {
@@ -170,9 +170,9 @@ final class RdbExporter {
         try {
             var _ = synap.receiveLine();
             return true;
-        } catch (SynapClientException failure) {
-            if (!failure.code().equals("EXECABORT")) {
-                throw failure;
+        } catch (SynapClientException e) {
+            if (!e.code().equals("EXECABORT")) {
+                throw e;
             }
             return false;
         }
@@ -204,14 +204,14 @@ final class RdbExporter {
         try {
             var _ = synap.receive((payload, length) -> {
                 if (deadline != ABSENT) {
-                    file.key(key.database(), key.name(), original(deadline), payload, length, this::original);
+                    file.writeKey(key.database(), key.name(), original(deadline), payload, length, this::original);
                     results.imported++;
                 }
             });
             return true;
-        } catch (SynapClientException failure) {
-            if (!RedisNodeConnections.isRefusal(failure) && !failure.code().equals("BUSY")) {
-                throw failure;
+        } catch (SynapClientException e) {
+            if (!RedisNodeConnections.isRefusal(e) && !e.code().equals("BUSY")) {
+                throw e;
             }
             return false;
         }
@@ -247,10 +247,10 @@ final class RdbExporter {
                 }
                 file.rollBack(start);
             }
-        } catch (Abandoned unsupported) {
-            obstacle = String.valueOf(unsupported.getMessage());
-        } catch (SynapClientException failure) {
-            obstacle = RedisImportTarget.refusal(failure);
+        } catch (Abandoned e) {
+            obstacle = String.valueOf(e.getMessage());
+        } catch (SynapClientException e) {
+            obstacle = RedisImportTarget.refusal(e);
         }
         var _ = synap.call("UNWATCH");
         file.rollBack(start);
@@ -266,9 +266,9 @@ final class RdbExporter {
                 var _ = write(synap, key, type, true);
             }
             return true;
-        } catch (SynapClientException failure) {
-            if (!failure.code().equals("WRONGTYPE")) {
-                throw failure;
+        } catch (SynapClientException e) {
+            if (!e.code().equals("WRONGTYPE")) {
+                throw e;
             }
             return false;
         }
@@ -282,7 +282,7 @@ final class RdbExporter {
     /** Returns false if the key needs the format with deadlines of fields. */
     private boolean write(CliRespConnection synap, ImportedKey key, String type, boolean withDeadlines) {
         boolean[] fits = {true};
-        file.key(
+        file.writeKey(
                 key.database(),
                 key.name(),
                 key.deadline(),

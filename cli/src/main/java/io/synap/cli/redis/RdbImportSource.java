@@ -57,22 +57,22 @@ final class RdbImportSource implements RedisImportSource {
             byte[] start = in.readNBytes(GZIP.length);
             in.unread(start);
             return Arrays.equals(start, GZIP) ? new GZIPInputStream(in, BUFFER_BYTES) : in;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private <T> T explained(Supplier<T> reading) {
         try {
             return reading.get();
-        } catch (RdbException wrong) {
-            throw new IllegalArgumentException(name + " cannot be imported: " + wrong.getMessage(), wrong);
-        } catch (UncheckedIOException failed) {
-            if (failed.getCause() instanceof ZipException || failed.getCause() instanceof EOFException) {
+        } catch (RdbException e) {
+            throw new IllegalArgumentException(name + " cannot be imported: " + e.getMessage(), e);
+        } catch (UncheckedIOException e) {
+            if (e.getCause() instanceof ZipException || e.getCause() instanceof EOFException) {
                 throw new IllegalArgumentException(
-                        name + " cannot be imported: its gzip data is incomplete or damaged", failed);
+                        name + " cannot be imported: its gzip data is incomplete or damaged", e);
             }
-            throw failed;
+            throw e;
         }
     }
 
@@ -127,8 +127,8 @@ final class RdbImportSource implements RedisImportSource {
     public void close() {
         try {
             in.close();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -86,8 +86,8 @@ final class RedisFollower {
                 follow(synap, stops, evicted);
                 var _ = RedisImportTarget.of(synap, true).sync();
                 problem = "";
-            } catch (FollowException | SynapClientException | UncheckedIOException stopped) {
-                problem = explain(stopped);
+            } catch (FollowException | SynapClientException | UncheckedIOException e) {
+                problem = explain(e);
             } finally {
                 stop();
             }
@@ -108,8 +108,8 @@ final class RedisFollower {
             if (!"master".equals(node.info("replication").get("role"))) {
                 throw new IllegalArgumentException(node.address + " is not a primary; --follow needs the primary");
             }
-        } catch (SynapClientException failure) {
-            throw RedisImportCommand.explained(failure, node.address);
+        } catch (SynapClientException e) {
+            throw RedisImportCommand.explained(e, node.address);
         }
     }
 
@@ -143,8 +143,8 @@ final class RedisFollower {
         threads.add(Thread.ofPlatform().name(name).daemon().start(() -> {
             try {
                 work.run();
-            } catch (IOException | InterruptedException | RuntimeException | Error failed) {
-                failure.compareAndSet(null, failed);
+            } catch (IOException | InterruptedException | RuntimeException | Error e) {
+                failure.compareAndSet(null, e);
             }
         }));
     }
@@ -311,8 +311,8 @@ final class RedisFollower {
             var _ = SuspendedExpiry.restore(synap, expiry.hasFields());
             var _ = RedisImportTarget.of(synap, true).sync();
             return "";
-        } catch (SynapClientException failure) {
-            return "keys do not expire until you run 'synap import restore-ttls': " + failure.detail();
+        } catch (SynapClientException e) {
+            return "keys do not expire until you run 'synap import restore-ttls': " + e.detail();
         }
     }
 

@@ -100,8 +100,8 @@ final class RedisImportCheckpoint {
                 throw new IllegalArgumentException(wrong);
             }
             return Optional.of(state);
-        } catch (JacksonException other) {
-            throw new IllegalArgumentException(wrong, other);
+        } catch (JacksonException e) {
+            throw new IllegalArgumentException(wrong, e);
         }
     }
 
@@ -115,8 +115,8 @@ final class RedisImportCheckpoint {
                     StandardOpenOption.TRUNCATE_EXISTING,
                     StandardOpenOption.SYNC);
             DurableRename.replace(next, file);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -113,9 +113,9 @@ public final class RedisImportCommand {
                 RedisImporter importer = new RedisImporter(target, state, file, output, () -> progress.advance(1));
                 source.read(state.position, importer);
                 var _ = importer.finish();
-            } catch (RuntimeException failure) {
+            } catch (RuntimeException e) {
                 output.note("the import is incomplete; the same command continues it");
-                throw failure;
+                throw e;
             }
             source.missingSlots().ifPresent(state::skipSlots);
             Files.deleteIfExists(file);
@@ -158,12 +158,12 @@ public final class RedisImportCommand {
             RedisNodeConnections nodes = new RedisNodeConnections(url.address(), sourceConnector(run, url));
             try {
                 return new LiveRedisImportSource(nodes, url.database());
-            } catch (RuntimeException failed) {
+            } catch (RuntimeException e) {
                 nodes.close();
-                throw failed;
+                throw e;
             }
-        } catch (SynapClientException failure) {
-            throw explained(failure, url.address());
+        } catch (SynapClientException e) {
+            throw explained(e, url.address());
         }
     }
 
@@ -196,8 +196,8 @@ public final class RedisImportCommand {
         RedisNodeConnections source;
         try {
             source = new RedisNodeConnections(url.address(), connector);
-        } catch (SynapClientException failure) {
-            throw explained(failure, url.address());
+        } catch (SynapClientException e) {
+            throw explained(e, url.address());
         }
         try (source) {
             var settings = new RedisFollower.Settings(
@@ -244,9 +244,9 @@ public final class RedisImportCommand {
             try {
                 connection.logIn(login);
                 return connection;
-            } catch (SynapClientException refused) {
+            } catch (SynapClientException e) {
                 connection.close();
-                throw refused;
+                throw e;
             }
         };
     }

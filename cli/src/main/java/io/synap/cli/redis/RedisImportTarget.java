@@ -72,7 +72,7 @@ record RedisImportTarget(RedisNodeConnections nodes, boolean replaces, long valu
     void load(byte[] code) {
         for (Node node : nodes.all()) {
             byte[] present = LiveRedisImportSource.bytes(node.connection.call("FUNCTION", "DUMP"));
-            if (RdbDumpPayload.libraries(present, RedisImportSource.STRING_BYTES_MAX).stream()
+            if (RdbDumpPayload.readLibraries(present, RedisImportSource.STRING_BYTES_MAX).stream()
                     .noneMatch(each -> Arrays.equals(each, code))) {
                 var _ = replaces
                         ? node.connection.call("FUNCTION", "LOAD", "REPLACE", code)
@@ -91,9 +91,9 @@ record RedisImportTarget(RedisNodeConnections nodes, boolean replaces, long valu
                 }
             }
             return true;
-        } catch (SynapClientException failure) {
-            if (!failure.detail().contains("appendonly is disabled")) {
-                throw failure;
+        } catch (SynapClientException e) {
+            if (!e.detail().contains("appendonly is disabled")) {
+                throw e;
             }
             return false;
         }

@@ -82,8 +82,8 @@ final class RedisImporter {
                 state.libraries++;
                 return;
             }
-        } catch (SynapClientException failure) {
-            obstacle = RedisImportTarget.refusal(failure);
+        } catch (SynapClientException e) {
+            obstacle = RedisImportTarget.refusal(e);
         }
         state.skip(
                 obstacle,
@@ -177,8 +177,8 @@ final class RedisImporter {
             node.connection.send(command);
             batch.add(new Sent(key, node, items));
             batchBytes += bytes + key.name().length;
-        } catch (SynapClientException failure) {
-            state.skip(RedisImportTarget.refusal(failure), key);
+        } catch (SynapClientException e) {
+            state.skip(RedisImportTarget.refusal(e), key);
         }
         if (batch.size() == BATCH_KEYS_MAX || batchBytes > BATCH_BYTES) {
             flush();
@@ -208,11 +208,11 @@ final class RedisImporter {
                 } else {
                     count(sent.key, "");
                 }
-            } catch (SynapClientException failure) {
-                if (failure.code().equals("BUSYKEY")) {
+            } catch (SynapClientException e) {
+                if (e.code().equals("BUSYKEY")) {
                     existing.add(sent);
                 } else {
-                    count(sent.key, RedisImportTarget.refusal(failure));
+                    count(sent.key, RedisImportTarget.refusal(e));
                 }
             }
         }

@@ -156,9 +156,9 @@ final class RedisNodeConnections implements AutoCloseable {
             if (isSingle) {
                 nodes.put(first, new Node(first, connect.apply(first)));
             }
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -191,15 +191,15 @@ final class RedisNodeConnections implements AutoCloseable {
             unasked &= ~shard;
             try {
                 var _ = of(key).connection.call("TYPE", key);
-            } catch (SynapClientException failure) {
-                if (failure.code().equals("NOPERM") || failure.detail().contains("unknown command")) {
+            } catch (SynapClientException e) {
+                if (e.code().equals("NOPERM") || e.detail().contains("unknown command")) {
                     break;
                 }
-                if (!NOT_SERVED.contains(failure.code())) {
-                    throw failure;
+                if (!NOT_SERVED.contains(e.code())) {
+                    throw e;
                 }
                 return Optional.of(
-                        of(key).address + " does not serve all hash slots: " + failure.code() + " " + failure.detail());
+                        of(key).address + " does not serve all hash slots: " + e.code() + " " + e.detail());
             }
         }
         return Optional.empty();
@@ -218,9 +218,9 @@ final class RedisNodeConnections implements AutoCloseable {
     static Optional<Value> unlessRefused(Supplier<Value> reply) {
         try {
             return Optional.of(reply.get());
-        } catch (SynapClientException failure) {
-            if (!isRefusal(failure)) {
-                throw failure;
+        } catch (SynapClientException e) {
+            if (!isRefusal(e)) {
+                throw e;
             }
             return Optional.empty();
         }

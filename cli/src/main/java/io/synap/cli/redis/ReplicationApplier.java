@@ -117,8 +117,8 @@ final class ReplicationApplier {
                             items -> file.readValue(item -> items.accept(expiry.of(item))));
                 }
             }
-        } catch (RdbException unreadable) {
-            throw new FollowException("the snapshot cannot be read: " + unreadable.getMessage(), unreadable);
+        } catch (RdbException e) {
+            throw new FollowException("the snapshot cannot be read: " + e.getMessage(), e);
         }
         var _ = importer.finish();
         applied = link.snapshotOffset();
@@ -228,9 +228,9 @@ final class ReplicationApplier {
         }
         try {
             var _ = target.nodes().first().connection.call(command.words().toArray());
-        } catch (SynapClientException failure) {
-            if (!failure.detail().equals("Library not found")) {
-                throw stopped(command, failure);
+        } catch (SynapClientException e) {
+            if (!e.detail().equals("Library not found")) {
+                throw stopped(command, e);
             }
         }
         count();
@@ -293,8 +293,8 @@ final class ReplicationApplier {
         for (Sent sent : pipeline) {
             try {
                 sent.reply.accept(sent.node.connection.receive());
-            } catch (SynapClientException failure) {
-                throw stopped(sent.command, failure);
+            } catch (SynapClientException e) {
+                throw stopped(sent.command, e);
             }
         }
         pipeline.clear();

@@ -33,8 +33,8 @@ final class ReplicationSpool extends InputStream {
                     StandardOpenOption.READ,
                     StandardOpenOption.WRITE,
                     StandardOpenOption.DELETE_ON_CLOSE);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -89,7 +89,7 @@ final class ReplicationSpool extends InputStream {
     private void await(long millis) throws InterruptedIOException {
         try {
             wait(millis);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
@@ -100,8 +100,8 @@ final class ReplicationSpool extends InputStream {
         finish();
         try {
             file.close();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -25,7 +25,7 @@ final class StopRequests implements AutoCloseable {
     void await(Duration time) {
         try {
             count += signals.tryAcquire(time.toMillis(), TimeUnit.MILLISECONDS) ? 1 : 0;
-        } catch (InterruptedException request) {
+        } catch (InterruptedException e) {
             count++;
         }
     }

@@ -25,9 +25,9 @@ final class WriteCounter {
                     .map(info -> info.get("rdb_changes_since_last_save") + "/" + info.get("rdb_last_save_time") + "-"
                             + info.get("rdb_saves"))
                     .collect(Collectors.joining(" "));
-        } catch (SynapClientException failure) {
-            if (!RedisNodeConnections.isRefusal(failure)) {
-                throw failure;
+        } catch (SynapClientException e) {
+            if (!RedisNodeConnections.isRefusal(e)) {
+                throw e;
             }
             return UNREADABLE;
         }

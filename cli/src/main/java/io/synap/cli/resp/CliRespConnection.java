@@ -59,12 +59,12 @@ public final class CliRespConnection implements AutoCloseable {
             socket = server.secure() ? tls.connect(plain, host, server.port()) : plain;
             in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
             out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
-        } catch (IOException unreachable) {
-            String reason = unreachable instanceof UnknownHostException ? "no such host" : unreachable.getMessage();
+        } catch (IOException e) {
+            String reason = e instanceof UnknownHostException ? "no such host" : e.getMessage();
             throw SynapClientException.of(
                     ClientFault.NOT_CONNECTED,
                     "no Redis protocol at " + server + " (" + reason + "); " + advice,
-                    unreachable);
+                    e);
         }
     }
 
@@ -92,8 +92,8 @@ public final class CliRespConnection implements AutoCloseable {
                 out.write(bytes);
                 out.write(LINE_END);
             }
-        } catch (IOException failed) {
-            throw lost(failed);
+        } catch (IOException e) {
+            throw lost(e);
         }
     }
 
@@ -101,8 +101,8 @@ public final class CliRespConnection implements AutoCloseable {
         try {
             out.flush();
             return reply(line(), 0);
-        } catch (IOException failed) {
-            throw lost(failed);
+        } catch (IOException e) {
+            throw lost(e);
         }
     }
 
@@ -122,14 +122,14 @@ public final class CliRespConnection implements AutoCloseable {
             Bulk bulk = new Bulk(number(line.substring(1)));
             try {
                 reader.accept(bulk, bulk.left);
-            } catch (IllegalArgumentException unreadable) {
+            } catch (IllegalArgumentException e) {
                 in.skipNBytes(bulk.left + LINE_END.length);
-                throw unreadable;
+                throw e;
             }
             in.skipNBytes(bulk.left + LINE_END.length);
             return true;
-        } catch (IOException failed) {
-            throw lost(failed);
+        } catch (IOException e) {
+            throw lost(e);
         }
     }
 
@@ -145,8 +145,8 @@ public final class CliRespConnection implements AutoCloseable {
                 throw errorOf(line.substring(1));
             }
             return line;
-        } catch (IOException failed) {
-            throw lost(failed);
+        } catch (IOException e) {
+            throw lost(e);
         }
     }
 
@@ -158,7 +158,7 @@ public final class CliRespConnection implements AutoCloseable {
             int read;
             try {
                 read = in.read(target, 0, length);
-            } catch (SocketTimeoutException none) {
+            } catch (SocketTimeoutException e) {
                 read = 0;
             }
             if (read < 0) {
@@ -166,8 +166,8 @@ public final class CliRespConnection implements AutoCloseable {
             }
             socket.setSoTimeout(usual);
             return read;
-        } catch (IOException failed) {
-            throw lost(failed);
+        } catch (IOException e) {
+            throw lost(e);
         }
     }
 
@@ -175,8 +175,8 @@ public final class CliRespConnection implements AutoCloseable {
     public void flush() {
         try {
             out.flush();
-        } catch (IOException failed) {
-            throw lost(failed);
+        } catch (IOException e) {
+            throw lost(e);
         }
     }
 
@@ -205,8 +205,8 @@ public final class CliRespConnection implements AutoCloseable {
                 }
                 left -= read;
                 return read;
-            } catch (IOException failed) {
-                throw lost(failed);
+            } catch (IOException e) {
+                throw lost(e);
             }
         }
     }
@@ -239,7 +239,7 @@ public final class CliRespConnection implements AutoCloseable {
     private static long number(String text) {
         try {
             return Long.parseLong(text);
-        } catch (NumberFormatException other) {
+        } catch (NumberFormatException e) {
             throw protocolError();
         }
     }

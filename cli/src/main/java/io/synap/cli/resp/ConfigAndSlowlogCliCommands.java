@@ -148,10 +148,10 @@ public final class ConfigAndSlowlogCliCommands {
                     .elements()
                     .forEach(each -> settings.put(
                             each.get("name").text(), each.get("value").text()));
-        } catch (SynapClientException refused) {
+        } catch (SynapClientException e) {
             // A user who may only read can still use the default port.
-            if (!refused.is(ErrorCode.NO_PERMISSION)) {
-                throw refused;
+            if (!e.is(ErrorCode.NO_PERMISSION)) {
+                throw e;
             }
         }
         return derive(server, settings, run.login().isPresent());
@@ -179,7 +179,7 @@ public final class ConfigAndSlowlogCliCommands {
     private static boolean isLoopback(ServerAddress address) {
         try {
             return InetAddress.getByName(address.bareHost()).isLoopbackAddress();
-        } catch (UnknownHostException unknown) {
+        } catch (UnknownHostException e) {
             return false;
         }
     }

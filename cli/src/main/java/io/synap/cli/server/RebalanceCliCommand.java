@@ -197,9 +197,9 @@ final class RebalanceCliCommand {
             LockSupport.parkNanos(POLL_NANOS);
             try {
                 return request(run, "GET", PATH, "");
-            } catch (UnavailableException | IndeterminateException failed) {
-                if (failed.is(ClientFault.INTERRUPTED) || System.nanoTime() - deadline > 0) {
-                    throw failed;
+            } catch (UnavailableException | IndeterminateException e) {
+                if (e.is(ClientFault.INTERRUPTED) || System.nanoTime() - deadline > 0) {
+                    throw e;
                 }
             }
         }

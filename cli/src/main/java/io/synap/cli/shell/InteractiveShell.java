@@ -19,7 +19,7 @@ import org.jline.utils.AttributedStyle;
 import picocli.CommandLine;
 
 /** A shell on a terminal. Confined to the thread that runs it; Ctrl-C interrupts the command that this thread runs. */
-record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache connections, Path historyFile) {
+record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache clientCache, Path historyFile) {
     /** The maximum number of lines in the history. */
     private static final int HISTORY_LINES = 2000;
 
@@ -65,12 +65,12 @@ record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache 
 
     /** Green with a connection, red if it is lost, plain before the first command. */
     private String prompt(String server) {
-        AttributedStyle style = switch (connections.state()) {
+        AttributedStyle style = switch (clientCache.state()) {
             case NONE -> AttributedStyle.DEFAULT;
             case OPEN -> AttributedStyle.DEFAULT.foreground(AttributedStyle.GREEN);
             case LOST -> AttributedStyle.DEFAULT.foreground(AttributedStyle.RED);
         };
-        String mark = connections.state() == CliClientCache.State.LOST ? " (not connected)" : "";
+        String mark = clientCache.state() == CliClientCache.State.LOST ? " (not connected)" : "";
         return new AttributedStringBuilder()
                 .style(style)
                 .append("synap ")
@@ -101,8 +101,8 @@ record InteractiveShell(Terminal terminal, CommandLine commands, CliClientCache 
                 Files.createFile(file, PosixFilePermissions.asFileAttribute(owner));
             }
             Files.setPosixFilePermissions(file, owner);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         } catch (UnsupportedOperationException _) {
             // This file system has no POSIX permissions.
         }

@@ -53,7 +53,7 @@ public final class ShellCommand {
             try {
                 words = parser.parse(pending.toString(), 0, ParseContext.ACCEPT_LINE)
                         .words();
-            } catch (EOFError unfinished) {
+            } catch (EOFError e) {
                 continue;
             }
             pending.setLength(0);
@@ -75,7 +75,7 @@ public final class ShellCommand {
             CliContext context = contextWithin(run, new TerminalInfo(false, true, true, terminal::getWidth));
             String home = context.environment().getOrDefault("HOME", System.getProperty("user.home", "."));
             return new InteractiveShell(
-                            terminal, commands.apply(context), context.connections(), Path.of(home, ".synap_history"))
+                            terminal, commands.apply(context), context.clientCache(), Path.of(home, ".synap_history"))
                     .run(run.output(), String.join(",", run.servers()));
         }
     }
@@ -97,7 +97,7 @@ public final class ShellCommand {
                 context.err(),
                 new TerminalInfo(false, terminal.out(), terminal.err(), terminal.columns()),
                 environment,
-                context.connections());
+                context.clientCache());
     }
 
     /** An input whose error says how to pass a value. */

@@ -24,8 +24,8 @@ public final class Guard {
         try {
             action.run();
             return true;
-        } catch (Throwable thrown) {
-            log(who + " threw an exception", thrown);
+        } catch (Throwable e) {
+            log(who + " threw an exception", e);
             return false;
         }
     }

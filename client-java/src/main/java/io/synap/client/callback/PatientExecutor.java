@@ -46,10 +46,10 @@ public final class PatientExecutor {
         try {
             executor.execute(task);
             return null;
-        } catch (RejectedExecutionException refused) {
-            return refused;
-        } catch (Throwable other) {
-            return new RejectedExecutionException("the executor threw " + other, other);
+        } catch (RejectedExecutionException e) {
+            return e;
+        } catch (Throwable e) {
+            return new RejectedExecutionException("the executor threw " + e, e);
         }
     }
 

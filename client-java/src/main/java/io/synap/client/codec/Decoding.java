@@ -19,12 +19,12 @@ public final class Decoding {
         @Nullable T value;
         try {
             value = codec.decode(bytes);
-        } catch (Throwable failed) {
-            if (failed instanceof SynapClientException known && known.is(ClientFault.CODEC_FAILED)) {
+        } catch (Throwable e) {
+            if (e instanceof SynapClientException known && known.is(ClientFault.CODEC_FAILED)) {
                 throw known;
             }
-            String message = failed.getMessage();
-            throw unreadable(what, message == null ? failed.toString() : message, failed);
+            String message = e.getMessage();
+            throw unreadable(what, message == null ? e.toString() : message, e);
         }
         if (value == null) {
             throw unreadable(what, "the codec returned null", null);

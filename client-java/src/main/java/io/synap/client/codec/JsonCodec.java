@@ -78,11 +78,11 @@ public final class JsonCodec<T> implements Codec<T> {
                 }
             }
             return json;
-        } catch (JsonProcessingException wrong) {
+        } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(
-                    "a " + type.toCanonical() + " cannot be written as JSON: " + wrong.getOriginalMessage(), wrong);
-        } catch (IOException impossible) {
-            throw new IllegalStateException(impossible);
+                    "a " + type.toCanonical() + " cannot be written as JSON: " + e.getOriginalMessage(), e);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -103,11 +103,11 @@ public final class JsonCodec<T> implements Codec<T> {
                 throw new IllegalArgumentException("JSON null cannot be read as " + type.toCanonical());
             }
             return value;
-        } catch (JsonProcessingException wrong) {
+        } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(
-                    "the JSON cannot be read as " + type.toCanonical() + ": " + wrong.getOriginalMessage(), wrong);
-        } catch (IOException impossible) {
-            throw new IllegalStateException(impossible);
+                    "the JSON cannot be read as " + type.toCanonical() + ": " + e.getOriginalMessage(), e);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 

@@ -17,22 +17,22 @@ public final class Bitmaps {
     private static final Command BITPOS = Command.repeatable("bitmap.bitpos");
     private static final Command BITOP = Command.inSession("bitmap.bitop");
 
-    private final CollectionCommandSender<byte[]> calls;
+    private final CollectionCommandSender<byte[]> commandSender;
 
     public Bitmaps(Caller caller) {
-        calls = new CollectionCommandSender<>(caller, Codec.bytes());
+        commandSender = new CollectionCommandSender<>(caller, Codec.bytes());
     }
 
     /** Returns the earlier value. */
     public CompletionStage<Boolean> set(String key, long offset, boolean value) {
-        return calls.call(
+        return commandSender.call(
                 SETBIT,
                 CollectionCommandSender.key(key).integer("offset", offset).integer("value", value ? 1 : 0),
                 result -> result.get("old_value").integer() == 1);
     }
 
     public CompletionStage<Boolean> get(String key, long offset) {
-        return calls.call(
+        return commandSender.call(
                 GETBIT,
                 CollectionCommandSender.key(key).integer("offset", offset),
                 result -> result.get("value").integer() == 1);
@@ -40,7 +40,7 @@ public final class Bitmaps {
 
     /** The number of bits that are set. */
     public CompletionStage<Long> count(String key) {
-        return calls.call(
+        return commandSender.call(
                 BITCOUNT,
                 CollectionCommandSender.key(key),
                 result -> result.get("count").integer());
@@ -48,7 +48,7 @@ public final class Bitmaps {
 
     /** The offset of the first bit with this value. */
     public CompletionStage<OptionalLong> first(String key, boolean value) {
-        return calls.call(BITPOS, CollectionCommandSender.key(key).integer("value", value ? 1 : 0), result -> {
+        return commandSender.call(BITPOS, CollectionCommandSender.key(key).integer("value", value ? 1 : 0), result -> {
             Value position = result.get("position");
             return position.isNull() ? OptionalLong.empty() : OptionalLong.of(position.integer());
         });
@@ -65,7 +65,7 @@ public final class Bitmaps {
     }
 
     private CompletionStage<Long> combine(String operation, String destination, Collection<String> sources) {
-        return calls.call(
+        return commandSender.call(
                 BITOP,
                 Arguments.none()
                         .text("operation", operation)

@@ -50,8 +50,8 @@ record CollectionCommandSender<V>(Caller caller, Codec<V> codec) {
     private static <T> T readTaken(Value result, Function<Value, T> reader) {
         try {
             return reader.apply(result);
-        } catch (SynapClientException undecodable) {
-            throw undecodable.withTaken(taken(result));
+        } catch (SynapClientException e) {
+            throw e.withTaken(taken(result));
         }
     }
 

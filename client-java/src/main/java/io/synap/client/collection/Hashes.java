@@ -23,59 +23,59 @@ public final class Hashes<V> {
     private static final Command PEXPIRE = Command.inSession("hash.pexpire");
     private static final Command LEN = Command.repeatable("hash.len");
 
-    private final CollectionCommandSender<V> calls;
+    private final CollectionCommandSender<V> commandSender;
 
     public Hashes(Caller caller, Codec<V> codec) {
-        calls = new CollectionCommandSender<>(caller, codec);
+        commandSender = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Returns whether the field was created. */
     public CompletionStage<Boolean> put(String key, String field, V value) {
-        return calls.call(
+        return commandSender.call(
                 SET,
-                CollectionCommandSender.key(key).text("field", field).bytes("value", calls.encode(value)),
+                CollectionCommandSender.key(key).text("field", field).bytes("value", commandSender.encode(value)),
                 result -> result.get("created").flag());
     }
 
     /** Returns whether the field was created. */
     public CompletionStage<Boolean> putIfAbsent(String key, String field, V value) {
-        return calls.call(
+        return commandSender.call(
                 SETNX,
-                CollectionCommandSender.key(key).text("field", field).bytes("value", calls.encode(value)),
+                CollectionCommandSender.key(key).text("field", field).bytes("value", commandSender.encode(value)),
                 result -> result.get("created").flag());
     }
 
     /** Sets all fields in one step, and returns how many were created. */
     public CompletionStage<Long> putAll(String key, Map<String, ? extends V> fields) {
-        return calls.call(
+        return commandSender.call(
                 MSET,
-                CollectionCommandSender.key(key).objects("fields", calls.pairs(fields)),
+                CollectionCommandSender.key(key).objects("fields", commandSender.pairs(fields)),
                 result -> result.get("added").integer());
     }
 
     public CompletionStage<Optional<V>> get(String key, String field) {
-        return calls.call(
+        return commandSender.call(
                 GET,
                 CollectionCommandSender.key(key).text("field", field),
-                result -> calls.decodeIfAny(result.get("value")));
+                result -> commandSender.decodeIfAny(result.get("value")));
     }
 
     /** Those of the fields that exist. */
     public CompletionStage<Map<String, V>> get(String key, Collection<String> fields) {
-        return calls.call(
+        return commandSender.call(
                 MGET,
                 CollectionCommandSender.key(key).texts("fields", fields),
-                result -> calls.fields(result.get("values")));
+                result -> commandSender.fields(result.get("values")));
     }
 
     /** All fields whose names are text; empty if the key does not exist. */
     public CompletionStage<Map<String, V>> getAll(String key) {
-        return calls.call(GETALL, CollectionCommandSender.key(key), result -> calls.fields(result.get("fields")));
+        return commandSender.call(GETALL, CollectionCommandSender.key(key), result -> commandSender.fields(result.get("fields")));
     }
 
     /** Returns how many of the fields existed. */
     public CompletionStage<Long> remove(String key, Collection<String> fields) {
-        return calls.call(
+        return commandSender.call(
                 DEL,
                 CollectionCommandSender.key(key).texts("fields", fields),
                 result -> result.get("deleted").integer());
@@ -83,7 +83,7 @@ public final class Hashes<V> {
 
     /** Adds to a field that holds an integer, and returns the sum. */
     public CompletionStage<Long> increment(String key, String field, long amount) {
-        return calls.call(
+        return commandSender.call(
                 INCRBY,
                 CollectionCommandSender.key(key).text("field", field).integer("increment", amount),
                 result -> result.get("value").integer());
@@ -91,14 +91,14 @@ public final class Hashes<V> {
 
     /** Removes the field after this time. Returns whether it exists. */
     public CompletionStage<Boolean> expire(String key, String field, Duration ttl) {
-        return calls.call(
+        return commandSender.call(
                 PEXPIRE,
                 CollectionCommandSender.key(key).texts("fields", List.of(field)).integer("ttl_ms", ttl.toMillis()),
                 result -> result.get("results").elements().getFirst().integer() > 0);
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(
+        return commandSender.call(
                 LEN,
                 CollectionCommandSender.key(key),
                 result -> result.get("length").integer());

@@ -13,22 +13,22 @@ public final class HyperLogLogs<V> {
     private static final Command PFCOUNT = Command.repeatable("hyperloglog.pfcount");
     private static final Command PFMERGE = Command.inSession("hyperloglog.pfmerge");
 
-    private final CollectionCommandSender<V> calls;
+    private final CollectionCommandSender<V> commandSender;
 
     public HyperLogLogs(Caller caller, Codec<V> codec) {
-        calls = new CollectionCommandSender<>(caller, codec);
+        commandSender = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Returns whether the estimate may have changed. */
     public CompletionStage<Boolean> add(String key, Collection<? extends V> elements) {
-        return calls.call(
+        return commandSender.call(
                 PFADD,
-                CollectionCommandSender.key(key).bytesList("elements", calls.encodeAll(elements)),
+                CollectionCommandSender.key(key).bytesList("elements", commandSender.encodeAll(elements)),
                 result -> result.get("added").integer() > 0);
     }
 
     public CompletionStage<Long> count(String key) {
-        return calls.call(
+        return commandSender.call(
                 PFCOUNT,
                 CollectionCommandSender.key(key),
                 result -> result.get("count").integer());
@@ -36,7 +36,7 @@ public final class HyperLogLogs<V> {
 
     /** Adds the elements of the sources to the destination, and returns its estimate. */
     public CompletionStage<Long> merge(String destination, Collection<String> sources) {
-        return calls.call(
+        return commandSender.call(
                 PFMERGE,
                 Arguments.none().text("destination", destination).texts("sources", sources),
                 result -> result.get("count").integer());

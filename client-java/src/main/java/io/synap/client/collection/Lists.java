@@ -25,25 +25,25 @@ public final class Lists<V> {
     private static final Command REM = Command.inSession("list.rem");
     private static final Command LEN = Command.repeatable("list.len");
 
-    private final CollectionCommandSender<V> calls;
+    private final CollectionCommandSender<V> commandSender;
 
     public Lists(Caller caller, Codec<V> codec) {
-        calls = new CollectionCommandSender<>(caller, codec);
+        commandSender = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Adds each item at the start, and returns the length. */
     public CompletionStage<Long> addFirst(String key, Collection<? extends V> items) {
-        return calls.call(
+        return commandSender.call(
                 LPUSH,
-                CollectionCommandSender.key(key).bytesList("values", calls.encodeAll(items)),
+                CollectionCommandSender.key(key).bytesList("values", commandSender.encodeAll(items)),
                 result -> result.get("length").integer());
     }
 
     /** Adds each item at the end, and returns the length. */
     public CompletionStage<Long> addLast(String key, Collection<? extends V> items) {
-        return calls.call(
+        return commandSender.call(
                 RPUSH,
-                CollectionCommandSender.key(key).bytesList("values", calls.encodeAll(items)),
+                CollectionCommandSender.key(key).bytesList("values", commandSender.encodeAll(items)),
                 result -> result.get("length").integer());
     }
 
@@ -58,16 +58,16 @@ public final class Lists<V> {
     }
 
     private CompletionStage<List<V>> remove(Command pop, String key, int count, Command push) {
-        return calls.take(
+        return commandSender.take(
                 pop,
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
-                result -> calls.decodeAll(result.get("values")),
+                result -> commandSender.decodeAll(result.get("values")),
                 giveBackWith(push, key));
     }
 
     private Call.Undo<Value> giveBackWith(Command push, String key) {
-        return late -> calls.giveBack(
+        return late -> commandSender.giveBack(
                 push, key, "values", CollectionCommandSender.taken(late).reversed());
     }
 
@@ -76,34 +76,34 @@ public final class Lists<V> {
      * that arrives nevertheless is added at the start again.
      */
     public CompletionStage<Optional<V>> takeFirst(String key, Duration wait) {
-        return calls.take(
+        return commandSender.take(
                 BLPOP,
                 Arguments.none().texts("keys", List.of(key)).integer("wait_ms", wait.toMillis()),
                 wait,
-                result -> calls.decodeIfAny(result.get("value")),
+                result -> commandSender.decodeIfAny(result.get("value")),
                 giveBackWith(LPUSH, key));
     }
 
     /** Moves the first item to the end of another list in one step, and returns it. Waits for one if the source is empty. */
     public CompletionStage<Optional<V>> move(String source, String destination, Duration wait) {
-        return calls.call(
+        return commandSender.call(
                 BMOVE,
                 Arguments.none().text("source", source).text("destination", destination),
                 wait,
-                result -> calls.decodeIfAny(result.get("value")));
+                result -> commandSender.decodeIfAny(result.get("value")));
     }
 
     /** The items from one index to another, inclusive. */
     public CompletionStage<List<V>> range(String key, long start, long stop) {
-        return calls.call(
+        return commandSender.call(
                 RANGE,
                 CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
-                result -> calls.decodeAll(result.get("values")));
+                result -> commandSender.decodeAll(result.get("values")));
     }
 
     /** Keeps only the items from one index to another, inclusive. */
     public CompletionStage<Boolean> trim(String key, long start, long stop) {
-        return calls.call(
+        return commandSender.call(
                 TRIM,
                 CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
                 result -> result.get("success").flag());
@@ -111,14 +111,14 @@ public final class Lists<V> {
 
     /** Removes each item that is equal to this one, and returns how many. */
     public CompletionStage<Long> remove(String key, V item) {
-        return calls.call(
+        return commandSender.call(
                 REM,
-                CollectionCommandSender.key(key).bytes("value", calls.encode(item)),
+                CollectionCommandSender.key(key).bytes("value", commandSender.encode(item)),
                 result -> result.get("removed").integer());
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(
+        return commandSender.call(
                 LEN,
                 CollectionCommandSender.key(key),
                 result -> result.get("length").integer());

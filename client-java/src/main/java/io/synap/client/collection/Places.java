@@ -23,28 +23,28 @@ public final class Places<V> {
     /** A member that a search has found, with its distance from the center. */
     public record Found<V>(V member, Position position, double meters) {}
 
-    private final CollectionCommandSender<V> calls;
+    private final CollectionCommandSender<V> commandSender;
 
     public Places(Caller caller, Codec<V> codec) {
-        calls = new CollectionCommandSender<>(caller, codec);
+        commandSender = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Adds or moves a member. Returns whether it was added. */
     public CompletionStage<Boolean> put(String key, V member, Position position) {
         Arguments location = Arguments.none()
-                .bytes("member", calls.encode(member))
+                .bytes("member", commandSender.encode(member))
                 .fraction("lon", position.longitude())
                 .fraction("lat", position.latitude());
-        return calls.call(
+        return commandSender.call(
                 GEOADD,
                 CollectionCommandSender.key(key).objects("locations", List.of(location)),
                 result -> result.get("added").integer() > 0);
     }
 
     public CompletionStage<Optional<Position>> position(String key, V member) {
-        return calls.call(
+        return commandSender.call(
                 GEOPOS,
-                CollectionCommandSender.key(key).bytesList("members", List.of(calls.encode(member))),
+                CollectionCommandSender.key(key).bytesList("members", List.of(commandSender.encode(member))),
                 result -> {
                     Value point = result.get("coordinates").elements().getFirst();
                     return point.isNull() ? Optional.empty() : Optional.of(positionOf(point));
@@ -53,11 +53,11 @@ public final class Places<V> {
 
     /** In meters; empty if one of the members is absent. */
     public CompletionStage<OptionalDouble> distance(String key, V one, V other) {
-        return calls.call(
+        return commandSender.call(
                 GEODIST,
                 CollectionCommandSender.key(key)
-                        .bytes("member1", calls.encode(one))
-                        .bytes("member2", calls.encode(other)),
+                        .bytes("member1", commandSender.encode(one))
+                        .bytes("member2", commandSender.encode(other)),
                 result -> CollectionCommandSender.scoreIfAny(result.get("distance")));
     }
 
@@ -69,7 +69,7 @@ public final class Places<V> {
                 .fraction("radius", meters)
                 .text("sort", "asc")
                 .integer("count", count);
-        return calls.call(
+        return commandSender.call(
                 GEORADIUS,
                 search,
                 result -> result.get("results").elements().stream()
@@ -79,7 +79,7 @@ public final class Places<V> {
 
     private Found<V> found(Value place) {
         return new Found<>(
-                calls.decode(place.get("member")),
+                commandSender.decode(place.get("member")),
                 positionOf(place.get("coord")),
                 place.get("distance").fraction());
     }

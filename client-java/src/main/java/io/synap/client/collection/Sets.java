@@ -21,67 +21,67 @@ public final class Sets<V> {
     private static final Command DIFF = Command.repeatable("set.diff");
     private static final Command CARD = Command.repeatable("set.card");
 
-    private final CollectionCommandSender<V> calls;
+    private final CollectionCommandSender<V> commandSender;
 
     public Sets(Caller caller, Codec<V> codec) {
-        calls = new CollectionCommandSender<>(caller, codec);
+        commandSender = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Returns how many were added. */
     public CompletionStage<Long> add(String key, Collection<? extends V> members) {
-        return calls.call(
+        return commandSender.call(
                 ADD,
-                CollectionCommandSender.key(key).bytesList("members", calls.encodeAll(members)),
+                CollectionCommandSender.key(key).bytesList("members", commandSender.encodeAll(members)),
                 result -> result.get("added").integer());
     }
 
     /** Returns how many were removed. */
     public CompletionStage<Long> remove(String key, Collection<? extends V> members) {
-        return calls.call(
+        return commandSender.call(
                 REM,
-                CollectionCommandSender.key(key).bytesList("members", calls.encodeAll(members)),
+                CollectionCommandSender.key(key).bytesList("members", commandSender.encodeAll(members)),
                 result -> result.get("removed").integer());
     }
 
     public CompletionStage<Boolean> contains(String key, V member) {
-        return calls.call(
+        return commandSender.call(
                 ISMEMBER,
-                CollectionCommandSender.key(key).bytes("member", calls.encode(member)),
+                CollectionCommandSender.key(key).bytes("member", commandSender.encode(member)),
                 result -> result.get("is_member").flag());
     }
 
     /** In no particular order. */
     public CompletionStage<List<V>> members(String key) {
-        return calls.call(MEMBERS, CollectionCommandSender.key(key), result -> calls.decodeAll(result.get("members")));
+        return commandSender.call(MEMBERS, CollectionCommandSender.key(key), result -> commandSender.decodeAll(result.get("members")));
     }
 
     /** Removes and returns at most this many random members. */
     public CompletionStage<List<V>> pop(String key, int count) {
-        return calls.take(
+        return commandSender.take(
                 POP,
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
-                result -> calls.decodeAll(result.get("members")),
-                late -> calls.giveBack(ADD, key, "members", CollectionCommandSender.taken(late)));
+                result -> commandSender.decodeAll(result.get("members")),
+                late -> commandSender.giveBack(ADD, key, "members", CollectionCommandSender.taken(late)));
     }
 
     public CompletionStage<List<V>> intersection(Collection<String> keys) {
-        return calls.call(
-                INTER, Arguments.none().texts("keys", keys), result -> calls.decodeAll(result.get("members")));
+        return commandSender.call(
+                INTER, Arguments.none().texts("keys", keys), result -> commandSender.decodeAll(result.get("members")));
     }
 
     public CompletionStage<List<V>> union(Collection<String> keys) {
-        return calls.call(
-                UNION, Arguments.none().texts("keys", keys), result -> calls.decodeAll(result.get("members")));
+        return commandSender.call(
+                UNION, Arguments.none().texts("keys", keys), result -> commandSender.decodeAll(result.get("members")));
     }
 
     /** The members of the first set that are in none of the others. */
     public CompletionStage<List<V>> difference(List<String> keys) {
-        return calls.call(DIFF, Arguments.none().texts("keys", keys), result -> calls.decodeAll(result.get("members")));
+        return commandSender.call(DIFF, Arguments.none().texts("keys", keys), result -> commandSender.decodeAll(result.get("members")));
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(
+        return commandSender.call(
                 CARD,
                 CollectionCommandSender.key(key),
                 result -> result.get("size").integer());

@@ -26,19 +26,19 @@ public final class SortedSets<V> {
     private static final Command ZPOPMAX = Command.inSession("sortedset.zpopmax");
     private static final Command ZCARD = Command.repeatable("sortedset.zcard");
 
-    private final CollectionCommandSender<V> calls;
+    private final CollectionCommandSender<V> commandSender;
 
     public SortedSets(Caller caller, Codec<V> codec) {
-        calls = new CollectionCommandSender<>(caller, codec);
+        commandSender = new CollectionCommandSender<>(caller, codec);
     }
 
     /** Adds a member or changes its score. Returns whether it was added. */
     public CompletionStage<Boolean> put(String key, V member, double score) {
-        return add(key, calls.encode(member), score, false);
+        return add(key, commandSender.encode(member), score, false);
     }
 
     private CompletionStage<Boolean> add(String key, byte[] member, double score, boolean ifAbsent) {
-        return calls.call(
+        return commandSender.call(
                 ZADD,
                 CollectionCommandSender.key(key)
                         .flag("nx", ifAbsent)
@@ -49,25 +49,25 @@ public final class SortedSets<V> {
 
     /** Returns the score afterwards. */
     public CompletionStage<Double> increment(String key, V member, double amount) {
-        return calls.call(
+        return commandSender.call(
                 ZINCRBY,
                 CollectionCommandSender.key(key)
-                        .bytes("member", calls.encode(member))
+                        .bytes("member", commandSender.encode(member))
                         .text("increment", CollectionCommandSender.text(amount)),
                 result -> CollectionCommandSender.score(result.get("score")));
     }
 
     /** Returns how many were removed. */
     public CompletionStage<Long> remove(String key, Collection<? extends V> members) {
-        return calls.call(
+        return commandSender.call(
                 ZREM,
-                CollectionCommandSender.key(key).bytesList("members", calls.encodeAll(members)),
+                CollectionCommandSender.key(key).bytesList("members", commandSender.encodeAll(members)),
                 result -> result.get("removed").integer());
     }
 
     /** Returns how many were removed. */
     public CompletionStage<Long> removeByScore(String key, double min, double max) {
-        return calls.call(
+        return commandSender.call(
                 ZREMRANGEBYSCORE,
                 CollectionCommandSender.key(key)
                         .text("min", CollectionCommandSender.text(min))
@@ -76,43 +76,43 @@ public final class SortedSets<V> {
     }
 
     public CompletionStage<OptionalDouble> score(String key, V member) {
-        return calls.call(
+        return commandSender.call(
                 ZSCORE,
-                CollectionCommandSender.key(key).bytes("member", calls.encode(member)),
+                CollectionCommandSender.key(key).bytes("member", commandSender.encode(member)),
                 result -> CollectionCommandSender.scoreIfAny(result.get("score")));
     }
 
     public CompletionStage<OptionalLong> rank(String key, V member) {
-        return calls.call(
+        return commandSender.call(
                 ZRANK,
-                CollectionCommandSender.key(key).bytes("member", calls.encode(member)),
+                CollectionCommandSender.key(key).bytes("member", commandSender.encode(member)),
                 result -> result.get("rank").integerIfAny());
     }
 
     public CompletionStage<List<Scored<V>>> range(String key, long start, long stop) {
-        return calls.call(
+        return commandSender.call(
                 ZRANGE,
                 CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
-                result -> calls.scored(result.get("members")));
+                result -> commandSender.scored(result.get("members")));
     }
 
     /** As {@link #range}, with ranks that count from the highest score. */
     public CompletionStage<List<Scored<V>>> descendingRange(String key, long start, long stop) {
-        return calls.call(
+        return commandSender.call(
                 ZREVRANGE,
                 CollectionCommandSender.key(key).integer("start", start).integer("stop", stop),
-                result -> calls.scored(result.get("members")));
+                result -> commandSender.scored(result.get("members")));
     }
 
     /** At most this many members, lowest score first. */
     public CompletionStage<List<Scored<V>>> rangeByScore(String key, double min, double max, int count) {
-        return calls.call(
+        return commandSender.call(
                 ZRANGEBYSCORE,
                 CollectionCommandSender.key(key)
                         .text("min", CollectionCommandSender.text(min))
                         .text("max", CollectionCommandSender.text(max))
                         .integer("count", count),
-                result -> calls.scored(result.get("members")));
+                result -> commandSender.scored(result.get("members")));
     }
 
     /** Removes and returns at most this many members with the lowest scores. */
@@ -126,11 +126,11 @@ public final class SortedSets<V> {
     }
 
     private CompletionStage<List<Scored<V>>> pop(Command pop, String key, int count) {
-        return calls.take(
+        return commandSender.take(
                 pop,
                 CollectionCommandSender.key(key).integer("count", count),
                 Duration.ZERO,
-                result -> calls.scored(result.get("members")),
+                result -> commandSender.scored(result.get("members")),
                 late -> CompletableFuture.allOf(late.get("members").elements().stream()
                         .map(each -> add(
                                         key,
@@ -142,7 +142,7 @@ public final class SortedSets<V> {
     }
 
     public CompletionStage<Long> size(String key) {
-        return calls.call(
+        return commandSender.call(
                 ZCARD,
                 CollectionCommandSender.key(key),
                 result -> result.get("count").integer());

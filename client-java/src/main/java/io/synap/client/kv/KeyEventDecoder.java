@@ -67,9 +67,9 @@ final class KeyEventDecoder<V> implements ItemReader<KeyEvent<V>> {
                     deadline.isPresent() ? Optional.of(Instant.ofEpochMilli(deadline.getAsLong())) : Optional.empty();
             return new KeyEvent.Written<>(
                     key, Decoding.decode(codec, value, () -> "the value of " + key), expiresAt, about);
-        } catch (RuntimeException unreadable) {
+        } catch (RuntimeException e) {
             // One value that cannot be decoded must not end the watch on all other keys.
-            LOG.log(System.Logger.Level.DEBUG, "the value of " + key + " cannot be decoded", unreadable);
+            LOG.log(System.Logger.Level.DEBUG, "the value of " + key + " cannot be decoded", e);
             return new KeyEvent.Unseen<>(key, KeyEvent.Unseen.Why.UNREADABLE, about);
         }
     }

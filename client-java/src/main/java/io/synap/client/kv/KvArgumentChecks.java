@@ -39,8 +39,8 @@ final class KvArgumentChecks {
     private static long millis(String name, Duration duration) {
         try {
             return duration.toMillis();
-        } catch (ArithmeticException tooLong) {
-            throw new IllegalArgumentException(name + " is too long: " + duration, tooLong);
+        } catch (ArithmeticException e) {
+            throw new IllegalArgumentException(name + " is too long: " + duration, e);
         }
     }
 
@@ -50,8 +50,8 @@ final class KvArgumentChecks {
         long millis;
         try {
             millis = deadline.toEpochMilli();
-        } catch (ArithmeticException tooFar) {
-            throw new IllegalArgumentException("deadline is too far in the future: " + deadline, tooFar);
+        } catch (ArithmeticException e) {
+            throw new IllegalArgumentException("deadline is too far in the future: " + deadline, e);
         }
         if (millis <= 0) {
             throw new IllegalArgumentException("deadline must be after 1970, but is " + deadline);

@@ -25,8 +25,8 @@ final class KvValueDecoder<V> {
     Optional<V> takenIfAny(String key, WireValue payload) {
         try {
             return valueIfAny(key, payload);
-        } catch (SynapClientException undecodable) {
-            throw undecodable.withTaken(List.of(payload.tree().bytes()));
+        } catch (SynapClientException e) {
+            throw e.withTaken(List.of(payload.tree().bytes()));
         }
     }
 

@@ -103,9 +103,9 @@ public final class Live {
             }
             try {
                 consumer.accept(item);
-            } catch (Throwable thrown) {
-                Guard.log("a subscription ends because its consumer threw an exception", thrown);
-                ended.completeExceptionally(thrown);
+            } catch (Throwable e) {
+                Guard.log("a subscription ends because its consumer threw an exception", e);
+                ended.completeExceptionally(e);
                 close();
                 return;
             }

@@ -90,9 +90,9 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 feed = opened;
                 running = true;
             }
-        } catch (RuntimeException refused) {
+        } catch (RuntimeException e) {
             synchronized (this) {
-                end(refused);
+                end(e);
                 running = true;
             }
         }
@@ -171,8 +171,8 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
         try {
             reader.items(event, items::add);
             credit = reader.credit(event);
-        } catch (Throwable unreadable) {
-            fail(unreadable);
+        } catch (Throwable e) {
+            fail(e);
             return;
         }
         if (items.isEmpty()) {
@@ -292,8 +292,8 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
             if (told != null) {
                 told.onSubscribe(this);
             }
-        } catch (Throwable thrown) {
-            onSubscriberFailure("onSubscribe", thrown);
+        } catch (Throwable e) {
+            onSubscriberFailure("onSubscribe", e);
             return false;
         }
         synchronized (this) {
@@ -341,8 +341,8 @@ final class LiveFlow<T> implements Flow.Subscription, Feed.Listener {
                 case Step.Complete<T>(var to) -> to.onComplete();
                 case Step.Fail<T>(var to, var failure) -> to.onError(failure);
             }
-        } catch (Throwable thrown) {
-            onSubscriberFailure("its subscriber", thrown);
+        } catch (Throwable e) {
+            onSubscriberFailure("its subscriber", e);
         }
         return false;
     }

@@ -81,7 +81,7 @@ public final class LiveItems<T> implements Iterator<T>, AutoCloseable {
                 TimeUnit.NANOSECONDS.timedWait(this, left);
                 left = nanos == Long.MAX_VALUE ? nanos : end - System.nanoTime();
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw SynapClientException.of(ClientFault.INTERRUPTED);
         }

@@ -146,8 +146,8 @@ final class PagedListSubscription<T> implements Flow.Subscription {
         CompletionStage<PageReader.Page<T>> coming;
         try {
             coming = reader.page(from);
-        } catch (RuntimeException refused) {
-            coming = CompletableFuture.failedStage(refused);
+        } catch (RuntimeException e) {
+            coming = CompletableFuture.failedStage(e);
         }
         var _ = coming.whenComplete(this::arrived);
     }

@@ -157,8 +157,8 @@ final class PullSubscription<T> implements RevocableSubscription {
                 told.onError(why);
                 return;
             }
-        } catch (Throwable thrown) {
-            Guard.log("a subscription ends because its subscriber threw an exception", thrown);
+        } catch (Throwable e) {
+            Guard.log("a subscription ends because its subscriber threw an exception", e);
             cancel();
             finishTask();
             return;
@@ -235,8 +235,8 @@ final class PullSubscription<T> implements RevocableSubscription {
         CompletionStage<List<T>> coming;
         try {
             coming = source.pull(most);
-        } catch (RuntimeException refused) {
-            coming = CompletableFuture.failedStage(refused);
+        } catch (RuntimeException e) {
+            coming = CompletableFuture.failedStage(e);
         }
         synchronized (this) {
             pull = coming;

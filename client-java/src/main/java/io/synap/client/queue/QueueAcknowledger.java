@@ -51,15 +51,15 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     /** The command that settles failed messages. */
     private record Failure<T>(List<Held<T>> items, Command command, Arguments more) {}
 
-    private final QueueWorkerDependencies ports;
+    private final QueueWorkerDependencies workerDependencies;
     private final String queue;
     private final InHand<T> heldMessages;
     private final Policy policy;
     private final Batches<Ack<T>> acks;
     private final Batches<Failure<T>> failures;
 
-    QueueAcknowledger(QueueWorkerDependencies ports, String queue, InHand<T> heldMessages, Policy policy) {
-        this.ports = ports;
+    QueueAcknowledger(QueueWorkerDependencies workerDependencies, String queue, InHand<T> heldMessages, Policy policy) {
+        this.workerDependencies = workerDependencies;
         this.queue = queue;
         this.heldMessages = heldMessages;
         this.policy = policy;
@@ -190,8 +190,8 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
     private boolean isPermanentFailure(Throwable reason) {
         try {
             return policy.permanentFailure.test(reason);
-        } catch (Throwable broken) {
-            Guard.log("a worker's rejectIf threw an exception", broken);
+        } catch (Throwable e) {
+            Guard.log("a worker's rejectIf threw an exception", e);
             return false;
         }
     }
@@ -281,7 +281,7 @@ final class QueueAcknowledger<T> implements Settling<Held<T>> {
 
     private CompletionStage<Settlement> call(Command command, Arguments more, List<String> receipts) {
         Arguments arguments = Arguments.none().text("queue", queue).and(more).texts("receipts", receipts);
-        return ports.caller().call(command, arguments, QueueResponseDecoder.SETTLEMENT);
+        return workerDependencies.caller().call(command, arguments, QueueResponseDecoder.SETTLEMENT);
     }
 
     private List<List<Held<T>>> parts(List<Held<T>> items) {

@@ -51,8 +51,8 @@ final class QueueHandlerAdapter<T> implements Handler<Held<T>> {
         try {
             var _ = item.delivery.payload();
             return true;
-        } catch (SynapClientException unreadable) {
-            leases.unreadable(item, unreadable);
+        } catch (SynapClientException e) {
+            leases.unreadable(item, e);
             return false;
         }
     }

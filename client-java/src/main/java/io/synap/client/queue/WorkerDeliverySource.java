@@ -27,7 +27,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     /** The maximum number of messages in one event. */
     private static final int BATCH_MAX = 512;
 
-    private final QueueWorkerDependencies ports;
+    private final QueueWorkerDependencies workerDependencies;
     private final String queue;
     private final Codec<T> codec;
     private final ConsumeOptions options;
@@ -35,13 +35,13 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
     private final QueueAcknowledger<T> leases;
 
     WorkerDeliverySource(
-            QueueWorkerDependencies ports,
+            QueueWorkerDependencies workerDependencies,
             String queue,
             Codec<T> codec,
             ConsumeOptions options,
             InHand<T> heldMessages,
             QueueAcknowledger<T> leases) {
-        this.ports = ports;
+        this.workerDependencies = workerDependencies;
         this.queue = queue;
         this.codec = codec;
         this.options = options;
@@ -82,7 +82,7 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
 
         void open() {
             Feed opened =
-                    ports.caller().transport().open(new Feed.Request(SUBSCRIBE, arguments(), options.prefetch()), this);
+                    workerDependencies.caller().transport().open(new Feed.Request(SUBSCRIBE, arguments(), options.prefetch()), this);
             boolean unwanted;
             synchronized (this) {
                 feed = opened;
@@ -196,9 +196,9 @@ final class WorkerDeliverySource<T> implements Flow.Publisher<Held<T>> {
                     case "message" -> arrived(List.of(ReceivedMessage.of(event.members())));
                     default -> arrived(List.of());
                 }
-            } catch (BadFrameException | NumberFormatException wrong) {
+            } catch (BadFrameException | NumberFormatException e) {
                 SynapClientException broken = SynapClientException.of(
-                        ClientFault.PROTOCOL_BROKEN, "invalid message of a queue: " + wrong.getMessage(), wrong);
+                        ClientFault.PROTOCOL_BROKEN, "invalid message of a queue: " + e.getMessage(), e);
                 if (end()) {
                     subscriber.onError(broken);
                 }

@@ -41,7 +41,7 @@ public final class WorkerSetup<T> {
     private static final int BEATS_PER_LEASE = 4;
     private static final int BATCHES_AHEAD = 2;
 
-    private final QueueWorkerDependencies ports;
+    private final QueueWorkerDependencies workerDependencies;
     private final String queue;
     private final Codec<T> codec;
     private int concurrency = 1;
@@ -56,14 +56,14 @@ public final class WorkerSetup<T> {
     private Predicate<Throwable> hopeless = reason -> false;
     private WorkerListener listener = WorkerListener.logging();
 
-    private WorkerSetup(QueueWorkerDependencies ports, String queue, Codec<T> codec) {
-        this.ports = ports;
+    private WorkerSetup(QueueWorkerDependencies workerDependencies, String queue, Codec<T> codec) {
+        this.workerDependencies = workerDependencies;
         this.queue = queue;
         this.codec = codec;
     }
 
-    static <T> WorkerSetup<T> of(QueueWorkerDependencies ports, String queue, Codec<T> codec) {
-        return new WorkerSetup<>(ports, queue, codec);
+    static <T> WorkerSetup<T> of(QueueWorkerDependencies workerDependencies, String queue, Codec<T> codec) {
+        return new WorkerSetup<>(workerDependencies, queue, codec);
     }
 
     /** The number of concurrent handlers, each on a thread of the client's executor. Default: 1. */
@@ -164,16 +164,16 @@ public final class WorkerSetup<T> {
         ConsumeOptions wanted = ConsumeOptions.none().prefetch(ahead).lease(lease);
         InHand<T> heldMessages = new InHand<>(leaseMax);
         QueueAcknowledger<T> leases = new QueueAcknowledger<>(
-                ports, queue, heldMessages, new QueueAcknowledger.Policy(lease.toMillis(), retry, hopeless, listener));
+                workerDependencies, queue, heldMessages, new QueueAcknowledger.Policy(lease.toMillis(), retry, hopeless, listener));
         WorkOptions options = WorkOptions.of(concurrency)
                 .withBatches(batchMax, batchWait)
                 .withAhead(ahead)
                 .withGrace(grace)
                 .withBeat(lease.dividedBy(BEATS_PER_LEASE), leaseMax);
-        Handler<Delivery<T>> observed = ObservedHandler.of(ports.caller(), queue, Delivery::headers, handler);
+        Handler<Delivery<T>> observed = ObservedHandler.of(workerDependencies.caller(), queue, Delivery::headers, handler);
         Worker work = Work.start(
                 new WorkerDeliverySource<>(
-                        ports,
+                        workerDependencies,
                         queue,
                         codec,
                         consumer.isEmpty() ? wanted : wanted.consumer(consumer),
@@ -182,7 +182,7 @@ public final class WorkerSetup<T> {
                 new QueueHandlerAdapter<>(observed, heldMessages, leases),
                 leases,
                 options,
-                ports.executor(),
+                workerDependencies.executor(),
                 listener);
         return new QueueWorker(work, heldMessages);
     }

@@ -114,8 +114,8 @@ final class ConsumerGroupMembership {
                     if (System.nanoTime() - answeredNanos > FRESH_NANOS) {
                         ask();
                     }
-                } catch (SynapClientException unknown) {
-                    if (isOver(unknown)) {
+                } catch (SynapClientException e) {
+                    if (isOver(e)) {
                         return false;
                     }
                 }

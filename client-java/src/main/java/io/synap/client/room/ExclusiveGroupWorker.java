@@ -93,17 +93,17 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         while (refusal == null && isRunning()) {
             try {
                 stayMember();
-            } catch (SynapClientException lost) {
-                listener.sourceLost(lost);
-                if (lost.is(ClientFault.CLIENT_CLOSED)
-                        || lost.is(ClientFault.MEMBER_REPLACED)
-                        || lost instanceof InvalidRequestException) {
-                    refusal = lost;
-                } else if (!lost.is(ErrorCode.MEMBER_NOT_FOUND)) {
+            } catch (SynapClientException e) {
+                listener.sourceLost(e);
+                if (e.is(ClientFault.CLIENT_CLOSED)
+                        || e.is(ClientFault.MEMBER_REPLACED)
+                        || e instanceof InvalidRequestException) {
+                    refusal = e;
+                } else if (!e.is(ErrorCode.MEMBER_NOT_FOUND)) {
                     await(pauses.next());
                 }
-            } catch (RuntimeException | Error unexpected) {
-                Guard.log("an ordered worker restarts after an error", unexpected);
+            } catch (RuntimeException | Error e) {
+                Guard.log("an ordered worker restarts after an error", e);
                 await(pauses.next());
             }
         }
@@ -128,9 +128,9 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                     joined.keep();
                     commits.send();
                     follow(joined);
-                } catch (SynapClientException lost) {
-                    if (ConsumerGroupMembership.isOver(lost) || joined.isOverdue() || !isRunning()) {
-                        throw lost;
+                } catch (SynapClientException e) {
+                    if (ConsumerGroupMembership.isOver(e) || joined.isOverdue() || !isRunning()) {
+                        throw e;
                     }
                     await(pauses.next());
                 }
@@ -341,9 +341,9 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                 awaitCommits(joined);
                 joined.leave();
             }
-        } catch (SynapClientException late) {
+        } catch (SynapClientException e) {
             // The session expires, and other members continue from the committed offset.
-            listener.sourceLost(late);
+            listener.sourceLost(e);
         }
         ended.complete(null);
     }
@@ -356,7 +356,7 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
                 TimeUnit.NANOSECONDS.timedWait(this, left);
                 left = end - System.nanoTime();
             }
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             // An interruption is a request to close.
             closing = true;
         }
@@ -439,12 +439,12 @@ final class ExclusiveGroupWorker<T> implements Worker, OffsetCommitter.Owner {
         }
         try {
             ended.get(2 * options.grace.toNanos() + 1, TimeUnit.NANOSECONDS);
-        } catch (TimeoutException late) {
+        } catch (TimeoutException e) {
             stop();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             stop();
             Thread.currentThread().interrupt();
-        } catch (ExecutionException refused) {
+        } catch (ExecutionException e) {
             // The worker had failed before, which the listener already knows. It is closed now.
         }
     }

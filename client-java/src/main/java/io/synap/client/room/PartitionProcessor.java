@@ -118,9 +118,9 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
         RoomEvent<T> event;
         try {
             event = events.read(raw);
-        } catch (SynapClientException unreadable) {
+        } catch (SynapClientException e) {
             // It will never be readable, and later events wait for it.
-            worker.failed(raw, unreadable);
+            worker.failed(raw, e);
             return true;
         }
         for (int attempt = 1; ; attempt++) {
@@ -159,9 +159,9 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                 worker.leave();
             }
             return null;
-        } catch (Throwable thrown) {
+        } catch (Throwable e) {
             // The event is tried again after any exception, even an interruption, unless the run is stopped.
-            return thrown;
+            return e;
         }
     }
 
@@ -173,7 +173,7 @@ final class PartitionProcessor<T> implements Flow.Subscriber<RoomItem<byte[]>> {
                 TimeUnit.NANOSECONDS.timedWait(this, left);
                 left = end - System.nanoTime();
             }
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             // The pause ends early if the run stops.
             return !stopped;
         }

@@ -37,8 +37,8 @@ final class RoomArgumentChecks {
         }
         try {
             return duration.toMillis();
-        } catch (ArithmeticException tooLong) {
-            throw new IllegalArgumentException(name + " is too long: " + duration, tooLong);
+        } catch (ArithmeticException e) {
+            throw new IllegalArgumentException(name + " is too long: " + duration, e);
         }
     }
 

@@ -152,10 +152,10 @@ public final class SharedGroup<T> {
             try {
                 readable.add(new GroupDelivery<>(
                         events.read(raw.event()), raw.receipt(), raw.deliveryCount(), raw.leaseDeadline()));
-            } catch (SynapClientException reason) {
+            } catch (SynapClientException e) {
                 // If this fails, the event is delivered again and is rejected then.
-                var _ = rejectAll(List.of(raw.receipt()), EventNack.shortened(reason.toString()));
-                unreadable.rejected(raw, reason);
+                var _ = rejectAll(List.of(raw.receipt()), EventNack.shortened(e.toString()));
+                unreadable.rejected(raw, e);
             }
         }
         return List.copyOf(readable);

@@ -64,8 +64,8 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
                     authorities.isPresent() ? trusted(authorities.get()) : null,
                     null);
             return context;
-        } catch (GeneralSecurityException unusable) {
-            throw new IOException("TLS is not available: " + unusable.getMessage(), unusable);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("TLS is not available: " + e.getMessage(), e);
         }
     }
 
@@ -114,8 +114,8 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
         Collection<? extends Certificate> all;
         try {
             all = CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(read(file)));
-        } catch (GeneralSecurityException malformed) {
-            throw new IOException(file + ": a certificate is damaged: " + malformed.getMessage(), malformed);
+        } catch (GeneralSecurityException e) {
+            throw new IOException(file + ": a certificate is damaged: " + e.getMessage(), e);
         }
         if (all.isEmpty()) {
             throw new IOException(file + ": the file contains no certificate in PEM format");
@@ -132,17 +132,17 @@ public record TlsFiles(Optional<Path> authorities, Optional<Identity> identity) 
         try {
             byte[] encoded = Base64.getMimeDecoder().decode(found.group(1));
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-        } catch (GeneralSecurityException | IllegalArgumentException malformed) {
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(
-                    file + ": the key does not fit the certificate: " + malformed.getMessage(), malformed);
+                    file + ": the key does not fit the certificate: " + e.getMessage(), e);
         }
     }
 
     private static byte[] read(Path file) throws IOException {
         try {
             return Files.readAllBytes(file);
-        } catch (NoSuchFileException missing) {
-            throw new IOException(file + ": no such file", missing);
+        } catch (NoSuchFileException e) {
+            throw new IOException(file + ": no such file", e);
         }
     }
 }

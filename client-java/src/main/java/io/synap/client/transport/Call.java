@@ -188,20 +188,20 @@ public final class Call<T> extends ResponseFuture<T> {
         T result;
         try {
             result = decoder.decode(payload);
-        } catch (SynapClientException known) {
-            undecodable(payload, known);
+        } catch (SynapClientException e) {
+            undecodable(payload, e);
             return;
-        } catch (BadFrameException unexpected) {
+        } catch (BadFrameException e) {
             undecodable(
                     payload,
                     SynapClientException.of(
                             ClientFault.PROTOCOL_BROKEN,
-                            command + " received the invalid answer: " + unexpected.getMessage(),
-                            unexpected));
+                            command + " received the invalid answer: " + e.getMessage(),
+                            e));
             return;
-        } catch (Throwable failed) {
+        } catch (Throwable e) {
             // Every exception must complete the call, and the thread must continue.
-            undecodable(payload, SynapClientException.of(ClientFault.CODEC_FAILED, failed.toString(), failed));
+            undecodable(payload, SynapClientException.of(ClientFault.CODEC_FAILED, e.toString(), e));
             return;
         }
         if (settle()) {
@@ -224,8 +224,8 @@ public final class Call<T> extends ResponseFuture<T> {
                     logLoss(failure);
                 }
             });
-        } catch (RuntimeException refused) {
-            logLoss(refused);
+        } catch (RuntimeException e) {
+            logLoss(e);
         }
     }
 

@@ -133,11 +133,11 @@ public final class Caller {
     public static <T> T await(CompletionStage<T> stage, Consumer<? super T> unwanted) {
         try {
             return await(stage.thenApply(Function.identity()));
-        } catch (SynapClientException failed) {
-            if (failed.is(ClientFault.INTERRUPTED)) {
+        } catch (SynapClientException e) {
+            if (e.is(ClientFault.INTERRUPTED)) {
                 var _ = stage.thenAccept(unwanted);
             }
-            throw failed;
+            throw e;
         }
     }
 
@@ -153,12 +153,12 @@ public final class Caller {
         ResponseFuture.ensureMayWait(future);
         try {
             return future.get();
-        } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof SynapClientException known) {
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof SynapClientException known) {
                 throw known.again();
             }
-            throw new IllegalStateException(failed.getCause());
-        } catch (InterruptedException interrupted) {
+            throw new IllegalStateException(e.getCause());
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             if (future instanceof Call<T> call && call.needsAnswer() && !call.cancel(false)) {
                 return answerOf(call);
@@ -171,8 +171,8 @@ public final class Caller {
     private static <T> T answerOf(Call<T> call) {
         try {
             return call.join();
-        } catch (CompletionException failed) {
-            throw failed.getCause() instanceof SynapClientException known ? known.again() : failed;
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof SynapClientException known ? known.again() : e;
         }
     }
 }

@@ -58,7 +58,7 @@ public interface Feed {
      * Allows the server to send this many more events. It has no effect while the subscription is not open, because the
      * listener is asked for the credit before it is opened again.
      */
-    void credit(long more);
+    void credit(long amount);
 
     /** Sets the server's remaining credit to zero, and keeps the leases. Events that are in flight still arrive. */
     default void revokeCredit() {}

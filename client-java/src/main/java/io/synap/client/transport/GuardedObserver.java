@@ -31,8 +31,8 @@ public final class GuardedObserver implements CallObserver {
         Ending ending;
         try {
             ending = observer.began(command);
-        } catch (Throwable thrown) {
-            Guard.log(WHO + " threw an exception", thrown);
+        } catch (Throwable e) {
+            Guard.log(WHO + " threw an exception", e);
             return NOTHING;
         }
         return new GuardedEnding(ending);
@@ -43,8 +43,8 @@ public final class GuardedObserver implements CallObserver {
         Handling handling;
         try {
             handling = observer.handling(source, headers);
-        } catch (Throwable thrown) {
-            Guard.log(WHO + " threw an exception", thrown);
+        } catch (Throwable e) {
+            Guard.log(WHO + " threw an exception", e);
             return failure -> {};
         }
         return new GuardedHandling(handling);
@@ -85,8 +85,8 @@ public final class GuardedObserver implements CallObserver {
         public Optional<String> traceparent() {
             try {
                 return Objects.requireNonNull(ending.traceparent(), "traceparent");
-            } catch (Throwable thrown) {
-                Guard.log(WHO + " threw an exception", thrown);
+            } catch (Throwable e) {
+                Guard.log(WHO + " threw an exception", e);
                 return Optional.empty();
             }
         }

@@ -42,7 +42,7 @@ final class ClientCallSender implements Runnable {
     private static final long FINISH_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final ClientSessions sessions = new ClientSessions();
-    private final ClientSendQueue backlog;
+    private final ClientSendQueue sendQueue;
     private final int messageBytesMax;
     private final Optional<Duration> blockMax;
 
@@ -60,85 +60,85 @@ final class ClientCallSender implements Runnable {
     private volatile boolean finishing;
 
     ClientCallSender(int callsMax, int messageBytesMax, Optional<Duration> blockMax) {
-        this.backlog = new ClientSendQueue(sessions, callsMax, BACKLOG_BYTES_MAX);
+        this.sendQueue = new ClientSendQueue(sessions, callsMax, BACKLOG_BYTES_MAX);
         this.messageBytesMax = messageBytesMax;
         this.blockMax = blockMax;
     }
 
     /** Sends a call, directly or through the backlog. */
-    void send(OutboundClientCall flight) {
+    void send(OutboundClientCall clientCall) {
         if (Call.isGivingBack()) {
-            sendOwn(flight);
+            sendOwn(clientCall);
             return;
         }
         if (finishing) {
-            fail(flight, SynapClientException.of(ClientFault.CLIENT_CLOSED));
+            fail(clientCall, SynapClientException.of(ClientFault.CLIENT_CLOSED));
             return;
         }
-        if (refused(flight) || direct(flight)) {
+        if (refused(clientCall) || direct(clientCall)) {
             return;
         }
         SynapClientException refusal =
-                ClientTransportThread.isCurrent() ? backlog.offer(flight) : backlog.put(flight, blockMax);
+                ClientTransportThread.isCurrent() ? sendQueue.offer(clientCall) : sendQueue.put(clientCall, blockMax);
         if (refusal != null) {
-            fail(flight, refusal);
+            fail(clientCall, refusal);
         }
     }
 
     /**
      * Like {@link #sendOwn}, but before all other calls, so that a subscription does not miss events that these cause.
      */
-    void sendFirst(OutboundClientCall flight) {
-        sendOwn(flight, true);
+    void sendFirst(OutboundClientCall clientCall) {
+        sendOwn(clientCall, true);
     }
 
     /** Sends one of the transport's own calls. It ignores the limits and does not block. */
-    void sendOwn(OutboundClientCall flight) {
-        sendOwn(flight, false);
+    void sendOwn(OutboundClientCall clientCall) {
+        sendOwn(clientCall, false);
     }
 
-    private void sendOwn(OutboundClientCall flight, boolean before) {
-        if (refused(flight)) {
+    private void sendOwn(OutboundClientCall clientCall, boolean before) {
+        if (refused(clientCall)) {
             return;
         }
-        SynapClientException refusal = backlog.add(flight, before);
+        SynapClientException refusal = sendQueue.add(clientCall, before);
         if (refusal != null) {
-            fail(flight, refusal);
+            fail(clientCall, refusal);
         }
     }
 
-    private boolean refused(OutboundClientCall flight) {
-        if ((long) flight.bytes + FRAME_HEAD_BYTES_MAX <= messageBytesMax) {
+    private boolean refused(OutboundClientCall clientCall) {
+        if ((long) clientCall.bytes + FRAME_HEAD_BYTES_MAX <= messageBytesMax) {
             return false;
         }
         fail(
-                flight,
+                clientCall,
                 SynapClientException.ofServer(
                         ErrorCode.BODY_TOO_LARGE.name(),
-                        flight.call.command() + " has " + flight.bytes + " bytes, but the client sends at most "
+                        clientCall.call.command() + " has " + clientCall.bytes + " bytes, but the client sends at most "
                                 + messageBytesMax + " (ClientOptions.messageBytesMax)"));
         return true;
     }
 
     /** Writes the call on the calling thread if no other call waits and writing does not block. */
-    private boolean direct(OutboundClientCall flight) {
+    private boolean direct(OutboundClientCall clientCall) {
         WebSocketClientConnection open = connection;
         if (open == null
-                || flight.bytes > DIRECT_BYTES_MAX
-                || !open.isQuiet(DIRECT_CALLS_MAX, flight.bytes)
+                || clientCall.bytes > DIRECT_BYTES_MAX
+                || !open.isQuiet(DIRECT_CALLS_MAX, clientCall.bytes)
                 || ClientTransportThread.isCurrent()
                 || !wire.tryLock()) {
             return false;
         }
         try {
-            if (connection != open || open.inFlight.freeWaits() <= 0 || !backlog.pass(flight)) {
+            if (connection != open || open.inFlight.freeWaits() <= 0 || !sendQueue.pass(clientCall)) {
                 return false;
             }
-            if (flight.isNumbered() && flight.number == 0 && !sessions.assign(flight)) {
+            if (clientCall.isNumbered() && clientCall.number == 0 && !sessions.assign(clientCall)) {
                 return false;
             }
-            begin(flight.session);
-            if (!append(open, flight)) {
+            begin(clientCall.session);
+            if (!append(open, clientCall)) {
                 return false;
             }
             transmit(open);
@@ -157,21 +157,21 @@ final class ClientCallSender implements Runnable {
     }
 
     /** Adds the call to the calls in flight and to the frame; false if the connection is closed. */
-    private boolean append(WebSocketClientConnection open, OutboundClientCall flight) {
-        if (!open.inFlight.add(flight)) {
+    private boolean append(WebSocketClientConnection open, OutboundClientCall clientCall) {
+        if (!open.inFlight.add(clientCall)) {
             return false;
         }
-        Call<?> call = flight.call;
+        Call<?> call = clientCall.call;
         Frames.request(
                 frame,
-                flight.id,
+                clientCall.id,
                 call.command().encoded(),
-                flight.nextArguments(),
-                flight.number,
+                clientCall.nextArguments(),
+                clientCall.number,
                 call.traceparent(),
                 call.durability().encoded(),
-                flight.nextAttempt(),
-                flight.retryId);
+                clientCall.nextAttempt(),
+                clientCall.retryId);
         if (call.mayWait() && call.isAbandoned()) {
             // It was abandoned on its way from the backlog into this frame.
             cancel(call);
@@ -183,14 +183,14 @@ final class ClientCallSender implements Runnable {
     void cancel(Call<?> call) {
         WebSocketClientConnection open = connection;
         if (open != null && open.inFlight.cancel(call)) {
-            backlog.requestControl();
+            sendQueue.requestControl();
         }
     }
 
     private void transmit(WebSocketClientConnection open) {
         try {
             open.send(frame);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             // The reading thread notices the error too, and decides what happens to the calls in flight.
             drop(open);
         }
@@ -199,7 +199,7 @@ final class ClientCallSender implements Runnable {
     private synchronized void drop(WebSocketClientConnection gone) {
         if (connection == gone) {
             connection = null;
-            backlog.connected(false);
+            sendQueue.connected(false);
         }
         gone.abort();
     }
@@ -208,10 +208,10 @@ final class ClientCallSender implements Runnable {
     @Override
     public void run() {
         try {
-            while (backlog.awaitWork()) {
+            while (sendQueue.awaitWork()) {
                 sendFrame();
             }
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -221,11 +221,11 @@ final class ClientCallSender implements Runnable {
         try {
             WebSocketClientConnection open = connection;
             if (open == null) {
-                backlog.clearControl();
+                sendQueue.clearControl();
                 return;
             }
             try {
-                backlog.take(open, taken, dropped);
+                sendQueue.take(open, taken, dropped);
                 open.sendControls();
                 begin(null);
                 if (open.inFlight.writeCancels(frame)) {
@@ -235,13 +235,13 @@ final class ClientCallSender implements Runnable {
                 while (isOpen && !taken.isEmpty()) {
                     isOpen = sendTaken(open);
                 }
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 drop(open);
-            } catch (RuntimeException | Error unexpected) {
-                LOG.log(System.Logger.Level.ERROR, "sending a frame failed", unexpected);
+            } catch (RuntimeException | Error e) {
+                LOG.log(System.Logger.Level.ERROR, "sending a frame failed", e);
                 drop(open);
             } finally {
-                backlog.requeue(taken).forEach(this::failClosed);
+                sendQueue.requeue(taken).forEach(this::failClosed);
                 taken.clear();
             }
         } finally {
@@ -278,7 +278,7 @@ final class ClientCallSender implements Runnable {
     /** Starts to use a new connection. Calls that have to be repeated are already in the backlog. */
     synchronized void use(WebSocketClientConnection next) {
         connection = next;
-        backlog.connected(true);
+        sendQueue.connected(true);
     }
 
     @Nullable
@@ -289,83 +289,83 @@ final class ClientCallSender implements Runnable {
     /** Sets the reason why there is no connection, for the errors of calls that time out. */
     void setDisconnectReason(String why) {
         disconnectReason = why;
-        backlog.failedToConnect();
+        sendQueue.failedToConnect();
     }
 
     /** The connection is lost: calls in flight are sent again if that is safe. */
     void lost(WebSocketClientConnection gone, int code, String reason) {
         drop(gone);
         setDisconnectReason(reason);
-        backlog.bound(gone).forEach(each -> fail(each, lostBefore(reason)));
+        sendQueue.bound(gone).forEach(each -> fail(each, lostBefore(reason)));
         List<OutboundClientCall> repeated = new ArrayList<>();
         List<OutboundClientCall> all = gone.inFlight.close();
         int largest = all.stream().mapToInt(each -> each.bytes).max().orElse(0);
         long now = System.nanoTime();
-        for (OutboundClientCall flight : all) {
-            if (flight.call.isDone()) {
-                fail(flight, SynapClientException.of(ClientFault.CONNECTION_LOST));
-            } else if (flight.refused && !flight.repeated) {
+        for (OutboundClientCall clientCall : all) {
+            if (clientCall.call.isDone()) {
+                fail(clientCall, SynapClientException.of(ClientFault.CONNECTION_LOST));
+            } else if (clientCall.refused && !clientCall.repeated) {
                 // It counts as unsent, so it fails at once if the next login is refused.
-                flight.refused = false;
-                flight.id = 0;
-                repeated.add(flight);
-            } else if (code == CLOSED_BY_HOOK && !flight.repeated) {
+                clientCall.refused = false;
+                clientCall.id = 0;
+                repeated.add(clientCall);
+            } else if (code == CLOSED_BY_HOOK && !clientCall.repeated) {
                 // The server has executed nothing on this connection.
-                fail(flight, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
-            } else if (flight.call.command().retry() == Command.Retry.NEVER) {
-                fail(flight, SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
-            } else if (code == CLOSED_TOO_LARGE && flight.bytes > FRAME_BYTES && flight.bytes == largest) {
+                fail(clientCall, SynapClientException.ofServer(ErrorCode.HOOK_REFUSED.name(), reason));
+            } else if (clientCall.call.command().retry() == Command.Retry.NEVER) {
+                fail(clientCall, SynapClientException.of(ClientFault.CONNECTION_LOST, "connection lost: " + reason, null));
+            } else if (code == CLOSED_TOO_LARGE && clientCall.bytes > FRAME_BYTES && clientCall.bytes == largest) {
                 // Sending this call again would close the next connection too.
-                fail(flight, SynapClientException.ofServer(ErrorCode.BODY_TOO_LARGE.name(), reason));
+                fail(clientCall, SynapClientException.ofServer(ErrorCode.BODY_TOO_LARGE.name(), reason));
             } else {
-                flight.repeated = true;
-                if (flight.isOver(now)) {
-                    overdue(flight);
+                clientCall.repeated = true;
+                if (clientCall.isOver(now)) {
+                    overdue(clientCall);
                 } else {
-                    repeated.add(flight);
+                    repeated.add(clientCall);
                 }
             }
         }
-        backlog.requeue(repeated).forEach(this::failClosed);
+        sendQueue.requeue(repeated).forEach(this::failClosed);
     }
 
     private static SynapClientException lostBefore(String reason) {
         return SynapClientException.unsent(ClientFault.CONNECTION_LOST, "connection lost: " + reason);
     }
 
-    private void dropped(OutboundClientCall flight) {
+    private void dropped(OutboundClientCall clientCall) {
         fail(
-                flight,
-                flight.wasSent()
+                clientCall,
+                clientCall.wasSent()
                         ? SynapClientException.of(ClientFault.CONNECTION_LOST)
                         : lostBefore("the call belongs to an earlier connection"));
     }
 
-    void repeat(OutboundClientCall flight) {
-        flight.repeated = true;
-        backlog.requeue(List.of(flight)).forEach(this::failClosed);
+    void repeat(OutboundClientCall clientCall) {
+        clientCall.repeated = true;
+        sendQueue.requeue(List.of(clientCall)).forEach(this::failClosed);
     }
 
-    void answered(OutboundClientCall flight) {
-        flight.releaseNumber();
-        backlog.moved();
+    void answered(OutboundClientCall clientCall) {
+        clientCall.releaseNumber();
+        sendQueue.moved();
     }
 
     /** A control frame must be sent. */
     void requestControl() {
-        backlog.requestControl();
+        sendQueue.requestControl();
     }
 
     /** Fails the calls that were never sent. */
     void failUnsent(SynapClientException reason) {
-        List<OutboundClientCall> unsent = backlog.unsent();
+        List<OutboundClientCall> unsent = sendQueue.unsent();
         // As in failOverdue, the application's code must not block this thread.
         var _ = Thread.ofVirtual().name("synap-client-refused").start(() -> unsent.forEach(each -> fail(each, reason)));
     }
 
     /** Fails calls whose deadline has passed. */
     void failOverdue(long now) {
-        List<OutboundClientCall> late = new ArrayList<>(backlog.overdue(now));
+        List<OutboundClientCall> late = new ArrayList<>(sendQueue.overdue(now));
         List<OutboundClientCall> expired = new ArrayList<>();
         WebSocketClientConnection open = connection;
         if (open != null) {
@@ -378,21 +378,21 @@ final class ClientCallSender implements Runnable {
                 expired.forEach(each -> each.call.completeExceptionally(tooLate(each)));
             });
         }
-        backlog.moved();
+        sendQueue.moved();
     }
 
-    private void overdue(OutboundClientCall flight) {
-        fail(flight, tooLate(flight));
+    private void overdue(OutboundClientCall clientCall) {
+        fail(clientCall, tooLate(clientCall));
     }
 
-    private SynapClientException tooLate(OutboundClientCall flight) {
-        if (!flight.wasSent()) {
+    private SynapClientException tooLate(OutboundClientCall clientCall) {
+        if (!clientCall.wasSent()) {
             return connection == null
                     ? notConnected()
                     : SynapClientException.unsent(
                             ClientFault.DEADLINE_PASSED, "the deadline passed while the call waited to be sent");
         }
-        return !flight.call.command().isOrdered()
+        return !clientCall.call.command().isOrdered()
                 ? SynapClientException.repeatable(ClientFault.DEADLINE_PASSED, ClientFault.DEADLINE_PASSED.message())
                 : SynapClientException.of(ClientFault.DEADLINE_PASSED);
     }
@@ -404,15 +404,15 @@ final class ClientCallSender implements Runnable {
         return SynapClientException.of(ClientFault.NOT_CONNECTED, message, null);
     }
 
-    private void fail(OutboundClientCall flight, SynapClientException reason) {
-        flight.releaseNumber();
-        flight.call.failed(reason);
+    private void fail(OutboundClientCall clientCall, SynapClientException reason) {
+        clientCall.releaseNumber();
+        clientCall.call.failed(reason);
     }
 
-    private void failClosed(OutboundClientCall flight) {
-        boolean undecided = flight.wasSent() && flight.call.command().isOrdered();
+    private void failClosed(OutboundClientCall clientCall) {
+        boolean undecided = clientCall.wasSent() && clientCall.call.command().isOrdered();
         fail(
-                flight,
+                clientCall,
                 undecided
                         ? SynapClientException.undecided(
                                 ClientFault.CLIENT_CLOSED, "the client was closed before the answer came")
@@ -445,7 +445,7 @@ final class ClientCallSender implements Runnable {
         try {
             WebSocketClientConnection open = connection;
             // In this order, because an answer in flight can add a call that gives its result back.
-            return (open != null && (open.inFlight.isBusy() || open.isDispatching())) || backlog.isBusy();
+            return (open != null && (open.inFlight.isBusy() || open.isDispatching())) || sendQueue.isBusy();
         } finally {
             wire.unlock();
         }
@@ -453,7 +453,7 @@ final class ClientCallSender implements Runnable {
 
     /** Fails all calls, and sends a close frame if possible. */
     void close() {
-        backlog.close().forEach(this::failClosed);
+        sendQueue.close().forEach(this::failClosed);
         WebSocketClientConnection open = connection;
         if (open != null) {
             open.inFlight.close().forEach(this::failClosed);
@@ -471,9 +471,9 @@ final class ClientCallSender implements Runnable {
                     wire.unlock();
                 }
             }
-        } catch (IOException gone) {
-            LOG.log(System.Logger.Level.DEBUG, "the close frame could not be sent", gone);
-        } catch (InterruptedException interrupted) {
+        } catch (IOException e) {
+            LOG.log(System.Logger.Level.DEBUG, "the close frame could not be sent", e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

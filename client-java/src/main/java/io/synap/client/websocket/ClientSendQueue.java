@@ -69,23 +69,23 @@ final class ClientSendQueue {
      * reached
      */
     @Nullable
-    SynapClientException put(OutboundClientCall flight, Optional<Duration> waitMax) {
+    SynapClientException put(OutboundClientCall clientCall, Optional<Duration> waitMax) {
         lock.lock();
         try {
-            long end = flight.call.deadlineNanos();
+            long end = clientCall.call.deadlineNanos();
             if (waitMax.isPresent()) {
                 long most = System.nanoTime() + waitMax.get().toNanos();
                 end = most - end < 0 ? most : end;
             }
-            while (!closed && !hasCapacity(flight)) {
+            while (!closed && !hasCapacity(clientCall)) {
                 long left = end - System.nanoTime();
                 boolean mayWait = left > 0 && (waitMax.isPresent() || !unreachable);
                 if (!mayWait || room.awaitNanos(left) <= 0) {
                     return SynapClientException.of(ClientFault.TOO_MANY_IN_FLIGHT);
                 }
             }
-            return accept(flight, waiting);
-        } catch (InterruptedException interrupted) {
+            return accept(clientCall, waiting);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return SynapClientException.unsent(
                     ClientFault.INTERRUPTED, "the thread was interrupted while the call waited to be sent");
@@ -96,11 +96,11 @@ final class ClientSendQueue {
 
     /** Like {@link #put}, for threads that must not block. */
     @Nullable
-    SynapClientException offer(OutboundClientCall flight) {
+    SynapClientException offer(OutboundClientCall clientCall) {
         lock.lock();
         try {
-            return closed || hasCapacity(flight)
-                    ? accept(flight, waiting)
+            return closed || hasCapacity(clientCall)
+                    ? accept(clientCall, waiting)
                     : SynapClientException.of(ClientFault.TOO_MANY_IN_FLIGHT);
         } finally {
             lock.unlock();
@@ -113,26 +113,26 @@ final class ClientSendQueue {
      * @param before whether it is sent before all other calls
      */
     @Nullable
-    SynapClientException add(OutboundClientCall flight, boolean before) {
+    SynapClientException add(OutboundClientCall clientCall, boolean before) {
         lock.lock();
         try {
-            return accept(flight, before ? first : waiting);
+            return accept(clientCall, before ? first : waiting);
         } finally {
             lock.unlock();
         }
     }
 
-    private boolean hasCapacity(OutboundClientCall flight) {
-        return calls < callsMax && (bytes + flight.bytes <= bytesMax || calls == 0);
+    private boolean hasCapacity(OutboundClientCall clientCall) {
+        return calls < callsMax && (bytes + clientCall.bytes <= bytesMax || calls == 0);
     }
 
-    private @Nullable SynapClientException accept(OutboundClientCall flight, ArrayDeque<OutboundClientCall> place) {
+    private @Nullable SynapClientException accept(OutboundClientCall clientCall, ArrayDeque<OutboundClientCall> place) {
         if (closed) {
             return SynapClientException.of(ClientFault.CLIENT_CLOSED);
         }
-        flight.order = orders++;
-        place.add(flight);
-        count(flight);
+        clientCall.order = orders++;
+        place.add(clientCall);
+        count(clientCall);
         if (!full) {
             stalled = false;
         }
@@ -143,13 +143,13 @@ final class ClientSendQueue {
     }
 
     /** Whether the call can be sent directly, because no other call waits. Then it gets its place in the order. */
-    boolean pass(OutboundClientCall flight) {
+    boolean pass(OutboundClientCall clientCall) {
         lock.lock();
         try {
             if (closed || urgent || calls > 0) {
                 return false;
             }
-            flight.order = orders++;
+            clientCall.order = orders++;
             return true;
         } finally {
             lock.unlock();
@@ -295,11 +295,11 @@ final class ClientSendQueue {
     }
 
     /** Calls that stepped aside get their numbers first. */
-    private boolean numbered(OutboundClientCall flight) {
-        if (!flight.stoodAside && !numberless.isEmpty()) {
+    private boolean numbered(OutboundClientCall clientCall) {
+        if (!clientCall.stoodAside && !numberless.isEmpty()) {
             return false;
         }
-        return sessions.assign(flight);
+        return sessions.assign(clientCall);
     }
 
     /** Puts calls back that could not be sent or have to be repeated. Returns those that can no longer be sent. */
@@ -331,17 +331,17 @@ final class ClientSendQueue {
 
     /** Removes calls whose deadline has passed or that were cancelled. */
     List<OutboundClientCall> overdue(long now) {
-        return removeIf(flight -> flight.isOver(now));
+        return removeIf(clientCall -> clientCall.isOver(now));
     }
 
     /** Removes the calls that were never sent. */
     List<OutboundClientCall> unsent() {
-        return removeIf(flight -> !flight.wasSent());
+        return removeIf(clientCall -> !clientCall.wasSent());
     }
 
     /** Removes the calls that could only be sent on this connection. */
     List<OutboundClientCall> bound(WebSocketClientConnection gone) {
-        return removeIf(flight -> flight.only == gone);
+        return removeIf(clientCall -> clientCall.only == gone);
     }
 
     private List<OutboundClientCall> removeIf(Predicate<OutboundClientCall> leaves) {
@@ -352,7 +352,7 @@ final class ClientSendQueue {
             }
             List<OutboundClientCall> out = new ArrayList<>();
             for (ArrayDeque<OutboundClientCall> each : List.of(first, again, numberless, patient, waiting)) {
-                var _ = each.removeIf(flight -> leaves.test(flight) && out.add(flight));
+                var _ = each.removeIf(clientCall -> leaves.test(clientCall) && out.add(clientCall));
             }
             out.forEach(this::uncount);
             if (!out.isEmpty()) {
@@ -394,13 +394,13 @@ final class ClientSendQueue {
         }
     }
 
-    private void count(OutboundClientCall flight) {
+    private void count(OutboundClientCall clientCall) {
         calls++;
-        bytes += flight.bytes;
+        bytes += clientCall.bytes;
     }
 
-    private void uncount(OutboundClientCall flight) {
+    private void uncount(OutboundClientCall clientCall) {
         calls--;
-        bytes -= flight.bytes;
+        bytes -= clientCall.bytes;
     }
 }

@@ -11,14 +11,14 @@ final class ClientSessions {
     private ClientIdempotencySession waits = new ClientIdempotencySession();
 
     /** Gives the call its session and its number; false if it must wait for earlier answers. */
-    boolean assign(OutboundClientCall flight) {
-        if (flight.call.mayWait() && waits.isFull()) {
+    boolean assign(OutboundClientCall clientCall) {
+        if (clientCall.call.mayWait() && waits.isFull()) {
             waits = new ClientIdempotencySession();
         }
-        ClientIdempotencySession session = flight.call.mayWait() ? waits : writes;
-        flight.number = session.take();
-        flight.session = flight.number == 0 ? null : session;
-        return flight.number != 0;
+        ClientIdempotencySession session = clientCall.call.mayWait() ? waits : writes;
+        clientCall.number = session.take();
+        clientCall.session = clientCall.number == 0 ? null : session;
+        return clientCall.number != 0;
     }
 
     /** Whether writes must wait for earlier answers. */

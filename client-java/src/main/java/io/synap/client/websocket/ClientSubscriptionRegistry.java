@@ -30,7 +30,7 @@ final class ClientSubscriptionRegistry {
     /** A command about a subscription that the server has refused for the moment. */
     private record Repeat(long dueNanos, Runnable send) {}
 
-    private final ClientCallSender outbound;
+    private final ClientCallSender callSender;
     private final long deadlineNanos;
     private final Set<ResumableSubscription> all = ConcurrentHashMap.newKeySet();
     private final Map<String, ResumableSubscription> named = new ConcurrentHashMap<>();
@@ -47,27 +47,27 @@ final class ClientSubscriptionRegistry {
     private boolean pumping;
     private boolean closed;
 
-    ClientSubscriptionRegistry(ClientCallSender outbound, long deadlineNanos) {
-        this.outbound = outbound;
+    ClientSubscriptionRegistry(ClientCallSender callSender, long deadlineNanos) {
+        this.callSender = callSender;
         this.deadlineNanos = deadlineNanos;
     }
 
     Feed open(Feed.Request request, Feed.Listener listener) {
-        ResumableSubscription feed = new ResumableSubscription(this, outbound, request, listener, deadlineNanos);
+        ResumableSubscription resumableSubscription = new ResumableSubscription(this, callSender, request, listener, deadlineNanos);
         Optional<SynapClientException> refused;
         WebSocketClientConnection on = null;
         synchronized (this) {
             refused = refusal();
             if (refused.isEmpty()) {
-                on = admit(feed);
+                on = admit(resumableSubscription);
             }
         }
         if (on != null) {
-            feed.subscribe(on);
+            resumableSubscription.subscribe(on);
         } else if (refused.isPresent()) {
-            feed.end(refused);
+            resumableSubscription.end(refused);
         }
-        return feed;
+        return resumableSubscription;
     }
 
     private synchronized Optional<SynapClientException> refusal() {
@@ -85,10 +85,10 @@ final class ClientSubscriptionRegistry {
      * The connection, if the subscription can be opened at once on the calling thread. Then commands that this thread
      * sends later are executed after it.
      */
-    private synchronized @Nullable WebSocketClientConnection admit(ResumableSubscription feed) {
-        all.add(feed);
+    private synchronized @Nullable WebSocketClientConnection admit(ResumableSubscription resumableSubscription) {
+        all.add(resumableSubscription);
         if (connection == null || opening >= OPENING_MAX || !pending.isEmpty()) {
-            pending.add(feed);
+            pending.add(resumableSubscription);
             return null;
         }
         opening++;
@@ -134,9 +134,9 @@ final class ClientSubscriptionRegistry {
     }
 
     /** Opens the subscription again on this connection after a pause. */
-    synchronized void later(ResumableSubscription feed) {
+    synchronized void later(ResumableSubscription resumableSubscription) {
         if (connection != null) {
-            later.add(feed);
+            later.add(resumableSubscription);
         }
     }
 
@@ -154,18 +154,18 @@ final class ClientSubscriptionRegistry {
     }
 
     /** The subscription missed its connection: opens it on the current or the next one. */
-    void reopen(ResumableSubscription feed) {
+    void reopen(ResumableSubscription resumableSubscription) {
         synchronized (this) {
-            if (all.contains(feed)) {
-                pending.add(feed);
+            if (all.contains(resumableSubscription)) {
+                pending.add(resumableSubscription);
             }
         }
         openPending();
     }
 
-    String name(ResumableSubscription feed) {
+    String name(ResumableSubscription resumableSubscription) {
         String name = "c" + names.incrementAndGet();
-        named.put(name, feed);
+        named.put(name, resumableSubscription);
         return name;
     }
 
@@ -174,16 +174,16 @@ final class ClientSubscriptionRegistry {
     }
 
     /** Removes the subscription; events that still arrive for it are ignored. */
-    synchronized void remove(ResumableSubscription feed) {
-        all.remove(feed);
-        var _ = pending.remove(feed);
-        var _ = later.remove(feed);
+    synchronized void remove(ResumableSubscription resumableSubscription) {
+        all.remove(resumableSubscription);
+        var _ = pending.remove(resumableSubscription);
+        var _ = later.remove(resumableSubscription);
     }
 
     void event(WireEvent event) {
-        ResumableSubscription feed = named.get(event.subscription());
-        if (feed != null) {
-            feed.event(event);
+        ResumableSubscription resumableSubscription = named.get(event.subscription());
+        if (resumableSubscription != null) {
+            resumableSubscription.event(event);
         }
     }
 
@@ -216,14 +216,14 @@ final class ClientSubscriptionRegistry {
     void failOverdue(long now) {
         List<ResumableSubscription> tooLate = new ArrayList<>();
         synchronized (this) {
-            var _ = later.removeIf(feed -> feed.isDue(now) && pending.add(feed));
+            var _ = later.removeIf(resumableSubscription -> resumableSubscription.isDue(now) && pending.add(resumableSubscription));
             for (ResumableSubscription each : pending) {
                 if (each.hasWaitedTooLong(now)) {
                     tooLate.add(each);
                 }
             }
         }
-        tooLate.forEach(each -> each.end(Optional.of(outbound.notConnected())));
+        tooLate.forEach(each -> each.end(Optional.of(callSender.notConnected())));
         sendRepeats(each -> each.dueNanos() - now <= 0);
         openPending();
     }

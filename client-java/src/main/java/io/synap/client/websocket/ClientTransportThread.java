@@ -24,7 +24,7 @@ final class ClientTransportThread extends Thread implements AnswerThread {
         }
         try {
             join(millisMax);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

@@ -35,7 +35,7 @@ final class InFlightClientCalls {
     }
 
     /** Assigns an id to the call and adds it; false if the limit is reached or the connection is closed. */
-    synchronized boolean add(OutboundClientCall flight) {
+    synchronized boolean add(OutboundClientCall clientCall) {
         int now = count;
         if (closed || now == ring.length) {
             return false;
@@ -43,13 +43,13 @@ final class InFlightClientCalls {
         while (ring[place(nextId)] != null) {
             nextId++;
         }
-        if (!flight.wasSent()) {
-            flight.firstSentNanos = System.nanoTime();
+        if (!clientCall.wasSent()) {
+            clientCall.firstSentNanos = System.nanoTime();
         }
-        flight.id = nextId++;
-        ring[place(flight.id)] = flight;
+        clientCall.id = nextId++;
+        ring[place(clientCall.id)] = clientCall;
         count = now + 1;
-        if (flight.call.mayWait()) {
+        if (clientCall.call.mayWait()) {
             waits = waits + 1;
         }
         return true;
@@ -57,24 +57,24 @@ final class InFlightClientCalls {
 
     /** Removes the call with this id; null if there is none, for example because it timed out. */
     synchronized @Nullable OutboundClientCall remove(long id) {
-        OutboundClientCall flight = ring[place(id)];
-        if (flight == null || flight.id != id) {
+        OutboundClientCall clientCall = ring[place(id)];
+        if (clientCall == null || clientCall.id != id) {
             return null;
         }
         ring[place(id)] = null;
         count = count - 1;
-        if (flight.call.mayWait()) {
+        if (clientCall.call.mayWait()) {
             waits = waits - 1;
         }
-        return flight;
+        return clientCall;
     }
 
     /** Queues the cancel of a call, once; false if the call is not in flight. It stays in flight until its answer. */
     synchronized boolean cancel(Call<?> call) {
-        for (OutboundClientCall flight : ring) {
-            if (flight != null && flight.call.equals(call) && !flight.cancelled) {
-                flight.cancelled = true;
-                return cancels.add(flight);
+        for (OutboundClientCall clientCall : ring) {
+            if (clientCall != null && clientCall.call.equals(call) && !clientCall.cancelled) {
+                clientCall.cancelled = true;
+                return cancels.add(clientCall);
             }
         }
         return false;
@@ -92,15 +92,15 @@ final class InFlightClientCalls {
 
     /** Whether the call with this id can be sent again on another connection. */
     synchronized boolean isRepeatable(long id) {
-        OutboundClientCall flight = ring[place(id)];
-        return flight != null && flight.id == id && flight.call.command().retry() != Command.Retry.NEVER;
+        OutboundClientCall clientCall = ring[place(id)];
+        return clientCall != null && clientCall.id == id && clientCall.call.command().retry() != Command.Retry.NEVER;
     }
 
     /** The server has not executed the call. It stays here until the connection ends, so that it keeps its order. */
     synchronized void markRefused(long id) {
-        OutboundClientCall flight = ring[place(id)];
-        if (flight != null && flight.id == id) {
-            flight.refused = true;
+        OutboundClientCall clientCall = ring[place(id)];
+        if (clientCall != null && clientCall.id == id) {
+            clientCall.refused = true;
         }
     }
 
@@ -110,7 +110,7 @@ final class InFlightClientCalls {
 
     /** Whether a call is in flight that the server answers without delay. */
     synchronized boolean isBusy() {
-        return count > waits || Arrays.stream(ring).anyMatch(flight -> flight != null && flight.cancelled);
+        return count > waits || Arrays.stream(ring).anyMatch(clientCall -> clientCall != null && clientCall.cancelled);
     }
 
     int free() {
@@ -132,14 +132,14 @@ final class InFlightClientCalls {
         }
         List<OutboundClientCall> overdue = new ArrayList<>();
         synchronized (this) {
-            for (OutboundClientCall flight : ring) {
-                if (flight == null || !flight.isOver(now)) {
+            for (OutboundClientCall clientCall : ring) {
+                if (clientCall == null || !clientCall.isOver(now)) {
                     continue;
                 }
-                if (!flight.call.needsAnswer()) {
-                    overdue.add(flight);
-                } else if (!flight.call.isDone()) {
-                    expired.add(flight);
+                if (!clientCall.call.needsAnswer()) {
+                    overdue.add(clientCall);
+                } else if (!clientCall.call.isDone()) {
+                    expired.add(clientCall);
                 }
             }
             overdue.forEach(each -> remove(each.id));
@@ -151,9 +151,9 @@ final class InFlightClientCalls {
     synchronized List<OutboundClientCall> close() {
         closed = true;
         List<OutboundClientCall> all = new ArrayList<>(count);
-        for (OutboundClientCall flight : ring) {
-            if (flight != null) {
-                all.add(flight);
+        for (OutboundClientCall clientCall : ring) {
+            if (clientCall != null) {
+                all.add(clientCall);
             }
         }
         all.sort(Comparator.comparingLong(each -> each.order));

@@ -38,8 +38,8 @@ final class ResumableSubscription implements Feed {
         OVER
     }
 
-    private final ClientSubscriptionRegistry feeds;
-    private final ClientCallSender outbound;
+    private final ClientSubscriptionRegistry subscriptionRegistry;
+    private final ClientCallSender callSender;
     private final Request request;
     private final Command command;
     private final SerialSubscriptionListener told;
@@ -66,13 +66,13 @@ final class ResumableSubscription implements Feed {
     private boolean revoking;
 
     ResumableSubscription(
-            ClientSubscriptionRegistry feeds,
-            ClientCallSender outbound,
+            ClientSubscriptionRegistry subscriptionRegistry,
+            ClientCallSender callSender,
             Request request,
             Listener listener,
             long deadlineNanos) {
-        this.feeds = feeds;
-        this.outbound = outbound;
+        this.subscriptionRegistry = subscriptionRegistry;
+        this.callSender = callSender;
         this.request = request;
         this.command = Command.once(request.command().name());
         this.told = new SerialSubscriptionListener(listener);
@@ -93,7 +93,7 @@ final class ResumableSubscription implements Feed {
             } else {
                 state = State.OPENING;
                 on = next;
-                name = feeds.name(this);
+                name = subscriptionRegistry.name(this);
                 unsentCredit = 0;
                 sendingCredit = false;
                 revoking = false;
@@ -102,7 +102,7 @@ final class ResumableSubscription implements Feed {
             }
         }
         if (now.isEmpty()) {
-            feeds.opened(next);
+            subscriptionRegistry.opened(next);
             return;
         }
         Call<Value> call = call(command, arguments);
@@ -114,9 +114,9 @@ final class ResumableSubscription implements Feed {
             } else {
                 refused(next, now, new BadFrameException(command + " received the invalid answer " + description));
             }
-            feeds.opened(next);
+            subscriptionRegistry.opened(next);
         });
-        outbound.sendFirst(new OutboundClientCall(call, next));
+        callSender.sendFirst(new OutboundClientCall(call, next));
     }
 
     private Call<Value> call(Command asked, Arguments arguments) {
@@ -169,8 +169,8 @@ final class ResumableSubscription implements Feed {
             }
         }
         if (missed) {
-            feeds.forget(as);
-            feeds.reopen(this);
+            subscriptionRegistry.forget(as);
+            subscriptionRegistry.reopen(this);
         } else if (again) {
             warnOfLimit(reason);
             reopen(where, as);
@@ -214,12 +214,12 @@ final class ResumableSubscription implements Feed {
             dueNanos = System.nanoTime() + retryNanos;
             retryNanos = Math.min(RETRY_NANOS_MAX, 2 * retryNanos);
         }
-        feeds.forget(as);
+        subscriptionRegistry.forget(as);
         sendClose(where, as);
         if (wasOpen) {
             told.interrupted();
         }
-        feeds.later(this);
+        subscriptionRegistry.later(this);
     }
 
     synchronized boolean isDue(long now) {
@@ -278,12 +278,12 @@ final class ResumableSubscription implements Feed {
     }
 
     @Override
-    public void credit(long more) {
+    public void credit(long amount) {
         synchronized (this) {
             if (state != State.OPEN && state != State.OPENING) {
                 return;
             }
-            unsentCredit += more;
+            unsentCredit += amount;
         }
         sendCredit();
     }
@@ -331,14 +331,14 @@ final class ResumableSubscription implements Feed {
             if (failure instanceof SynapClientException known
                     && known.kind() == ErrorCode.Kind.UNAVAILABLE
                     && !known.is(ClientFault.CLIENT_CLOSED)
-                    && outbound.connection() == where) {
+                    && callSender.connection() == where) {
                 long longer = Math.min(RETRY_NANOS_MAX, 2 * pauseNanos);
-                feeds.repeat(pauseNanos, () -> tell(where, asked, arguments, longer, done));
+                subscriptionRegistry.repeat(pauseNanos, () -> tell(where, asked, arguments, longer, done));
             } else {
                 done.accept(failure);
             }
         });
-        outbound.sendOwn(new OutboundClientCall(call, where));
+        callSender.sendOwn(new OutboundClientCall(call, where));
     }
 
     private void credited(WebSocketClientConnection where, String as, @Nullable Throwable failure) {
@@ -395,8 +395,8 @@ final class ResumableSubscription implements Feed {
             state = State.OVER;
             as = name;
         }
-        feeds.remove(this);
-        feeds.forget(as);
+        subscriptionRegistry.remove(this);
+        subscriptionRegistry.forget(as);
         return was;
     }
 

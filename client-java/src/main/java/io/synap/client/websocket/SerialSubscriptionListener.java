@@ -95,10 +95,10 @@ final class SerialSubscriptionListener {
                     listener.ended(reason);
                 }
             }
-        } catch (Throwable thrown) {
+        } catch (Throwable e) {
             // The listener belongs to the client, which already guards against exceptions of the application's
             // subscriber.
-            LOG.log(System.Logger.Level.ERROR, "a subscription's listener threw", thrown);
+            LOG.log(System.Logger.Level.ERROR, "a subscription's listener threw", e);
         }
     }
 }

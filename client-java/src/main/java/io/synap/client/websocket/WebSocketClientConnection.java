@@ -23,10 +23,10 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
     /** Is notified by the connection, on the thread that reads. */
     interface Owner {
         /** The call was answered and is no longer in flight; it is completed next. */
-        void answered(OutboundClientCall flight);
+        void answered(OutboundClientCall clientCall);
 
         /** The call is no longer in flight, and has to be sent again. */
-        void repeat(OutboundClientCall flight);
+        void repeat(OutboundClientCall clientCall);
 
         void event(WireEvent event);
 
@@ -108,9 +108,9 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
         dispatching = true;
         try {
             Frames.read(bytes, from, to, this);
-        } catch (BadFrameException wrong) {
-            ProtocolException broken = new ProtocolException(String.valueOf(wrong.getMessage()));
-            broken.initCause(wrong);
+        } catch (BadFrameException e) {
+            ProtocolException broken = new ProtocolException(String.valueOf(e.getMessage()));
+            broken.initCause(e);
             throw broken;
         } finally {
             dispatching = false;
@@ -131,20 +131,20 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
 
     @Override
     public void answer(long id, WireValue payload) {
-        OutboundClientCall flight = inFlight.remove(id);
-        if (flight == null) {
+        OutboundClientCall clientCall = inFlight.remove(id);
+        if (clientCall == null) {
             return; // It arrived after the deadline.
         }
-        owner.answered(flight);
+        owner.answered(clientCall);
         try {
-            flight.call.answered(payload);
-        } catch (Throwable escaped) {
+            clientCall.call.answered(payload);
+        } catch (Throwable e) {
             LOG.log(
                     System.Logger.Level.ERROR,
-                    "the answer to " + flight.call.command() + " could not be processed",
-                    escaped);
-            flight.call.failed(
-                    SynapClientException.of(ClientFault.CODEC_FAILED, String.valueOf(escaped.getMessage()), escaped));
+                    "the answer to " + clientCall.call.command() + " could not be processed",
+                    e);
+            clientCall.call.failed(
+                    SynapClientException.of(ClientFault.CODEC_FAILED, String.valueOf(e.getMessage()), e));
         }
     }
 
@@ -173,23 +173,23 @@ final class WebSocketClientConnection implements WebSocketFrameInput.Sink, Frame
                 return;
             }
         }
-        OutboundClientCall flight = inFlight.remove(id);
-        if (flight != null
+        OutboundClientCall clientCall = inFlight.remove(id);
+        if (clientCall != null
                 && reason.is(ErrorCode.LEADER_LOST)
-                && !flight.call.command().isOrdered()) {
-            owner.repeat(flight);
-        } else if (flight != null) {
-            owner.answered(flight);
-            flight.call.failed(isOpen(flight, reason) ? undecided(reason) : reason);
+                && !clientCall.call.command().isOrdered()) {
+            owner.repeat(clientCall);
+        } else if (clientCall != null) {
+            owner.answered(clientCall);
+            clientCall.call.failed(isOpen(clientCall, reason) ? undecided(reason) : reason);
         } else if (id == 0) {
             throw new BadFrameException("the server refused a frame: " + reason.getMessage());
         }
     }
 
     /** Whether only the repeated call was refused, so the first attempt may have been executed. */
-    private static boolean isOpen(OutboundClientCall flight, SynapClientException reason) {
-        return flight.repeated
-                && flight.call.command().isOrdered()
+    private static boolean isOpen(OutboundClientCall clientCall, SynapClientException reason) {
+        return clientCall.repeated
+                && clientCall.call.command().isOrdered()
                 && (reason.kind() == ErrorCode.Kind.UNAVAILABLE
                         || reason.is(ErrorCode.NO_PERMISSION)
                         || reason.is(ErrorCode.HOOK_REFUSED)

@@ -54,11 +54,11 @@ final class WebSocketDialer {
         for (InetAddress address : addresses) {
             try {
                 return connect(endpoint, address);
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 if (addresses.length == 1) {
-                    throw failed;
+                    throw e;
                 }
-                reasons.add(address.getHostAddress() + ": " + failed.getMessage());
+                reasons.add(address.getHostAddress() + ": " + e.getMessage());
             }
         }
         throw new IOException(reasons.toString());
@@ -83,8 +83,8 @@ final class WebSocketDialer {
                 return connection;
             }
             throw new IOException("the socket was closed before the connection was ready");
-        } catch (IOException failed) {
-            throw end() ? failed : new IOException("the handshake timed out", failed);
+        } catch (IOException e) {
+            throw end() ? e : new IOException("the handshake timed out", e);
         } finally {
             var _ = end();
             if (!done) {

@@ -35,8 +35,8 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private final List<CallObserver> observers;
     private final WebSocketDialer dialer;
     private final LongSupplier timerNanos;
-    final ClientCallSender outbound;
-    private final ClientSubscriptionRegistry feeds;
+    final ClientCallSender callSender;
+    private final ClientSubscriptionRegistry subscriptionRegistry;
     private final ClientTransportThread link = new ClientTransportThread(this::keepConnected, "synap-client-link");
     private final ClientTransportThread sender;
     private final ClientTransportThread timer = new ClientTransportThread(this::watch, "synap-client-timer");
@@ -77,9 +77,9 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
                 options.connectTimeout().toNanos(),
                 options.tls(),
                 options.authorization());
-        this.outbound = new ClientCallSender(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
-        this.feeds = new ClientSubscriptionRegistry(outbound, feedDeadline.toNanos());
-        this.sender = new ClientTransportThread(outbound, "synap-client-sender");
+        this.callSender = new ClientCallSender(options.inFlightMax(), options.messageBytesMax(), options.blockMax());
+        this.subscriptionRegistry = new ClientSubscriptionRegistry(callSender, feedDeadline.toNanos());
+        this.sender = new ClientTransportThread(callSender, "synap-client-sender");
         link.start();
         sender.start();
         timer.start();
@@ -87,22 +87,22 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
 
     @Override
     public void send(Call<?> call) {
-        outbound.send(new OutboundClientCall(call, null));
+        callSender.send(new OutboundClientCall(call, null));
     }
 
     @Override
     public void cancel(Call<?> call) {
-        outbound.cancel(call);
+        callSender.cancel(call);
     }
 
     @Override
     public Feed open(Feed.Request request, Feed.Listener listener) {
-        return feeds.open(request, listener);
+        return subscriptionRegistry.open(request, listener);
     }
 
     @Override
     public boolean isConnected() {
-        return outbound.connection() != null;
+        return callSender.connection() != null;
     }
 
     private synchronized boolean isClosed() {
@@ -135,8 +135,8 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     private boolean servedAt(URI endpoint) {
         try {
             return serve(endpoint);
-        } catch (RuntimeException | Error unexpected) {
-            LOG.log(System.Logger.Level.ERROR, "the link continues after an error", unexpected);
+        } catch (RuntimeException | Error e) {
+            LOG.log(System.Logger.Level.ERROR, "the link continues after an error", e);
             return false;
         }
     }
@@ -146,13 +146,13 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         WebSocketClientConnection connection;
         try {
             connection = dialer.dial(endpoint);
-        } catch (IOException | RuntimeException failed) {
-            String what = "cannot connect to " + endpoint + ": " + sentence(failed);
+        } catch (IOException | RuntimeException e) {
+            String what = "cannot connect to " + endpoint + ": " + sentence(e);
             logLost(what);
-            outbound.setDisconnectReason(what);
-            if (failed instanceof LoginRefusedException) {
-                outbound.failUnsent(
-                        SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), sentence(failed)));
+            callSender.setDisconnectReason(what);
+            if (e instanceof LoginRefusedException) {
+                callSender.failUnsent(
+                        SynapClientException.ofServer(ErrorCode.WRONG_CREDENTIALS.name(), sentence(e)));
             }
             return false;
         }
@@ -162,29 +162,29 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         String reason = "";
         try {
             observers.forEach(each -> each.connected(endpoint));
-            feeds.connected(connection);
+            subscriptionRegistry.connected(connection);
             if (begin(connection)) {
                 WebSocketFrameInput.Closing closing = connection.readAll();
                 code = closing.code();
                 reason = ("closed by the server: " + code + " " + closing.reason()).strip();
-                outbound.sendCloseFrame(connection, NORMAL_CLOSURE);
+                callSender.sendCloseFrame(connection, NORMAL_CLOSURE);
             }
-        } catch (IOException lost) {
-            reason = sentence(lost);
-        } catch (RuntimeException | Error unexpected) {
+        } catch (IOException e) {
+            reason = sentence(e);
+        } catch (RuntimeException | Error e) {
             LOG.log(
                     System.Logger.Level.ERROR,
                     "the connection to " + endpoint + " is closed after an error",
-                    unexpected);
-            reason = sentence(unexpected);
+                    e);
+            reason = sentence(e);
         } finally {
             if (connection.refusesWrites()) {
                 LOG.log(System.Logger.Level.DEBUG, "{0} takes no writes, so the next endpoint is tried", endpoint);
             } else {
                 logLost("connection to " + endpoint + " lost: " + reason);
             }
-            feeds.interrupted();
-            outbound.lost(connection, code, endpoint + ": " + reason);
+            subscriptionRegistry.interrupted();
+            callSender.lost(connection, code, endpoint + ": " + reason);
             observers.forEach(each -> each.disconnected(endpoint));
         }
         return !connection.refusesWrites() && code != NO_LEADER;
@@ -202,7 +202,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         if (closed) {
             return false;
         }
-        outbound.use(connection);
+        callSender.use(connection);
         return true;
     }
 
@@ -217,29 +217,29 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             for (long left = millis; left > 0 && !closed; left = (until - System.nanoTime()) / 1_000_000) {
                 wait(left);
             }
-        } catch (InterruptedException nobodyDoes) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     @Override
-    public void repeat(OutboundClientCall flight) {
-        outbound.repeat(flight);
+    public void repeat(OutboundClientCall clientCall) {
+        callSender.repeat(clientCall);
     }
 
     @Override
-    public void answered(OutboundClientCall flight) {
-        outbound.answered(flight);
+    public void answered(OutboundClientCall clientCall) {
+        callSender.answered(clientCall);
     }
 
     @Override
     public void event(WireEvent event) {
-        feeds.event(event);
+        subscriptionRegistry.event(event);
     }
 
     @Override
     public void pinged() {
-        outbound.requestControl();
+        callSender.requestControl();
     }
 
     @Override
@@ -257,8 +257,8 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         while (!isClosed()) {
             try {
                 failOverdue(timerNanos.getAsLong());
-            } catch (RuntimeException | Error unexpected) {
-                LOG.log(System.Logger.Level.ERROR, "the timer continues after an error", unexpected);
+            } catch (RuntimeException | Error e) {
+                LOG.log(System.Logger.Level.ERROR, "the timer continues after an error", e);
             }
             pause(SWEEP_MILLIS);
         }
@@ -266,9 +266,9 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
 
     private void failOverdue(long now) {
         dialer.failOverdue(now);
-        outbound.failOverdue(now);
-        feeds.failOverdue(now);
-        WebSocketClientConnection open = outbound.connection();
+        callSender.failOverdue(now);
+        subscriptionRegistry.failOverdue(now);
+        WebSocketClientConnection open = callSender.connection();
         if (open == null) {
             return;
         }
@@ -279,7 +279,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
         } else if (now - Math.max(alive, pingedNanos) > options.pingEvery().toNanos()) {
             pingedNanos = now;
             open.requestPing();
-            outbound.requestControl();
+            callSender.requestControl();
         }
     }
 
@@ -291,7 +291,7 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
             }
             closing = true;
         }
-        outbound.refuseCalls();
+        callSender.refuseCalls();
         if (ClientTransportThread.isCurrent()) {
             // The answers arrive on this thread, so another one must wait for them.
             OwnThreads.BACKGROUND.execute(this::finish);
@@ -301,15 +301,15 @@ public final class WebSocketTransport implements Transport, WebSocketClientConne
     }
 
     private void finish() {
-        outbound.awaitCalls(options.closeMax());
+        callSender.awaitCalls(options.closeMax());
         synchronized (this) {
             closed = true;
             notifyAll();
         }
-        feeds.close();
+        subscriptionRegistry.close();
         dialer.close();
-        WebSocketClientConnection open = outbound.connection();
-        outbound.close();
+        WebSocketClientConnection open = callSender.connection();
+        callSender.close();
         if (open != null) {
             // The server closes the connection now, which ends the link.
             link.awaitEnd(LEAVE_MILLIS_MAX);

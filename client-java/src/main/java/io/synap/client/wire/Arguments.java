@@ -120,12 +120,12 @@ public final class Arguments {
         ProtobufReader in = new ProtobufReader(out.array(), 0, out.size(), Frames.POLICY);
         while (in.hasMore()) {
             int start = in.position();
-            var _ = in.tag();
-            int length = in.length();
+            var _ = in.readTag();
+            int length = in.readLength();
             int end = in.position() + length;
             // An entry starts with its name.
-            var _ = in.tag();
-            if (!in.text().equals(name)) {
+            var _ = in.readTag();
+            if (!in.readString().equals(name)) {
                 rest.out.raw(out.array(), start, end - start);
             }
             in.advance(end - in.position());
@@ -161,9 +161,9 @@ public final class Arguments {
         WireWriter target = new WireWriter(out.size() + 16);
         ProtobufReader in = new ProtobufReader(out.array(), 0, out.size(), Frames.POLICY);
         while (in.hasMore()) {
-            int unused = in.tag();
+            int unused = in.readTag();
             assert unused == ProtobufTags.REQUEST_PAYLOAD;
-            int length = in.length();
+            int length = in.readLength();
             target.head(ProtobufTags.ELEMENT, length);
             target.raw(out.array(), in.position(), length);
             in.advance(length);

@@ -134,7 +134,7 @@ public final class Frames {
     public static void read(byte[] bytes, int from, int to, Receiver receiver) {
         ProtobufReader in = new ProtobufReader(bytes, from, to, POLICY);
         while (in.find(ProtobufTags.FRAME_MESSAGE)) {
-            message(in.message(), receiver);
+            message(in.readMessage(), receiver);
         }
     }
 
@@ -154,10 +154,10 @@ public final class Frames {
 
     private static void message(ProtobufReader in, Receiver receiver) {
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.MESSAGE_ANSWER -> answer(in.message(), receiver);
-                case ProtobufTags.MESSAGE_EVENT -> receiver.event(WireEvent.read(in.message()));
+                case ProtobufTags.MESSAGE_ANSWER -> answer(in.readMessage(), receiver);
+                case ProtobufTags.MESSAGE_EVENT -> receiver.event(WireEvent.read(in.readMessage()));
                 default -> in.skip(tag);
             }
         }
@@ -170,13 +170,13 @@ public final class Frames {
         String code = "";
         String error = "";
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.ANSWER_ID -> id = in.varint();
-                case ProtobufTags.ANSWER_SUCCESS -> success = in.varint() != 0;
+                case ProtobufTags.ANSWER_ID -> id = in.readVarint();
+                case ProtobufTags.ANSWER_SUCCESS -> success = in.readVarint() != 0;
                 case ProtobufTags.ANSWER_PAYLOAD -> payload = WireValue.read(in);
-                case ProtobufTags.ANSWER_CODE -> code = in.text();
-                case ProtobufTags.ANSWER_ERROR -> error = in.text();
+                case ProtobufTags.ANSWER_CODE -> code = in.readString();
+                case ProtobufTags.ANSWER_ERROR -> error = in.readString();
                 default -> in.skip(tag);
             }
         }

@@ -43,7 +43,7 @@ final class ShallowJsonParser {
     static long integer(String document) {
         try {
             return Long.parseLong(document);
-        } catch (NumberFormatException none) {
+        } catch (NumberFormatException e) {
             throw new BadFrameException("not an integer: " + document);
         }
     }
@@ -110,7 +110,7 @@ final class ShallowJsonParser {
             int code = Integer.parseInt(document, at, at + 4, 16);
             at += 4;
             return (char) code;
-        } catch (NumberFormatException none) {
+        } catch (NumberFormatException e) {
             throw malformed();
         }
     }

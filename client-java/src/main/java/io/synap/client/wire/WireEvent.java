@@ -38,11 +38,11 @@ public record WireEvent(String subscription, String type, Optional<String> curso
         Optional<String> cursor = Optional.empty();
         ProtobufReader all = in.copy();
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.EVENT_SUBSCRIPTION -> subscription = in.text();
-                case ProtobufTags.EVENT_TYPE -> type = in.text();
-                case ProtobufTags.EVENT_CURSOR -> cursor = Optional.of(in.text());
+                case ProtobufTags.EVENT_SUBSCRIPTION -> subscription = in.readString();
+                case ProtobufTags.EVENT_TYPE -> type = in.readString();
+                case ProtobufTags.EVENT_CURSOR -> cursor = Optional.of(in.readString());
                 default -> in.skip(tag);
             }
         }

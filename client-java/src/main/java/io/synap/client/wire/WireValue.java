@@ -29,7 +29,7 @@ public final class WireValue {
 
     /** Takes the next field of a reader, without decoding it. */
     static WireValue read(ProtobufReader in) {
-        int length = in.length();
+        int length = in.readLength();
         in.advance(length);
         return new WireValue(in.array(), in.position() - length, in.position());
     }
@@ -44,9 +44,9 @@ public final class WireValue {
             return null;
         }
         ProtobufReader in = new ProtobufReader(frame, from, to, Frames.POLICY);
-        int tag = in.tag();
+        int tag = in.readTag();
         if (tag == ProtobufTags.TEXT || tag == ProtobufTags.OCTETS || tag == ProtobufTags.JSON) {
-            return in.octets();
+            return in.readBytes();
         }
         throw new BadFrameException("a value is not text");
     }
@@ -55,13 +55,13 @@ public final class WireValue {
     public WireValue get(String name) {
         ProtobufReader in = inside(ProtobufTags.OBJECT, "object");
         while (in.find(ProtobufTags.ELEMENT)) {
-            ProtobufReader member = in.message();
+            ProtobufReader member = in.readMessage();
             boolean sought = name.isEmpty();
             WireValue value = NULL;
             while (member.hasMore()) {
-                int part = member.tag();
+                int part = member.readTag();
                 if (part == ProtobufTags.NAME) {
-                    sought = member.text().equals(name);
+                    sought = member.readString().equals(name);
                 } else if (part == ProtobufTags.VALUE) {
                     value = read(member);
                 } else {
@@ -87,8 +87,8 @@ public final class WireValue {
 
     private ProtobufReader inside(int kind, String name) {
         ProtobufReader in = new ProtobufReader(frame, from, to, Frames.POLICY);
-        if (in.hasMore() && in.tag() == kind) {
-            return in.message();
+        if (in.hasMore() && in.readTag() == kind) {
+            return in.readMessage();
         }
         throw new BadFrameException("a value is not of type " + name);
     }
@@ -101,16 +101,16 @@ public final class WireValue {
     private static Value tree(ProtobufReader in) {
         Value value = Value.nothing();
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.FLAG -> value = new Value.Flag(in.varint() != 0);
-                case ProtobufTags.INTEGER -> value = new Value.Whole(in.signed());
-                case ProtobufTags.FRACTION -> value = new Value.Fraction(in.fraction());
-                case ProtobufTags.TEXT -> value = new Value.Text(in.text());
-                case ProtobufTags.OCTETS -> value = new Value.Octets(in.octets());
-                case ProtobufTags.OBJECT -> value = new Value.Structure(members(in.message(), ProtobufTags.ELEMENT));
-                case ProtobufTags.LIST -> value = list(in.message());
-                case ProtobufTags.JSON -> value = new Value.Json(new String(in.octets(), StandardCharsets.UTF_8));
+                case ProtobufTags.FLAG -> value = new Value.Flag(in.readVarint() != 0);
+                case ProtobufTags.INTEGER -> value = new Value.Whole(in.readZigZag());
+                case ProtobufTags.FRACTION -> value = new Value.Fraction(in.readDouble());
+                case ProtobufTags.TEXT -> value = new Value.Text(in.readString());
+                case ProtobufTags.OCTETS -> value = new Value.Octets(in.readBytes());
+                case ProtobufTags.OBJECT -> value = new Value.Structure(members(in.readMessage(), ProtobufTags.ELEMENT));
+                case ProtobufTags.LIST -> value = list(in.readMessage());
+                case ProtobufTags.JSON -> value = new Value.Json(new String(in.readBytes(), StandardCharsets.UTF_8));
                 default -> in.skip(tag);
             }
         }
@@ -120,7 +120,7 @@ public final class WireValue {
     private static Value list(ProtobufReader in) {
         List<Value> elements = new ArrayList<>();
         while (in.find(ProtobufTags.ELEMENT)) {
-            elements.add(tree(in.message()));
+            elements.add(tree(in.readMessage()));
         }
         return new Value.Sequence(List.copyOf(elements));
     }
@@ -129,14 +129,14 @@ public final class WireValue {
         SmallArrayMap few = new SmallArrayMap();
         Map<String, Value> many = Map.of();
         while (in.find(elementTag)) {
-            ProtobufReader member = in.message();
+            ProtobufReader member = in.readMessage();
             String name = "";
             Value value = Value.nothing();
             while (member.hasMore()) {
-                int part = member.tag();
+                int part = member.readTag();
                 switch (part) {
-                    case ProtobufTags.NAME -> name = member.name();
-                    case ProtobufTags.VALUE -> value = tree(member.message());
+                    case ProtobufTags.NAME -> name = member.readName();
+                    case ProtobufTags.VALUE -> value = tree(member.readMessage());
                     default -> member.skip(part);
                 }
             }

@@ -94,14 +94,14 @@ public final class Batches<T> {
         CompletionStage<?> answer;
         try {
             answer = send.apply(batch);
-        } catch (RuntimeException refused) {
-            answer = CompletableFuture.failedStage(refused);
+        } catch (RuntimeException e) {
+            answer = CompletableFuture.failedStage(e);
         }
         var _ = answer.whenComplete((result, failure) -> {
             try {
                 // Not on the transport's thread, which must not block while sending.
                 executor.execute(this::answered);
-            } catch (RejectedExecutionException ended) {
+            } catch (RejectedExecutionException e) {
                 answered();
             }
         });

@@ -49,10 +49,10 @@ public final class ObservedHandler<T> implements Handler<T> {
         CompletionStage<?> result;
         try {
             result = Objects.requireNonNull(handler.handle(items), "the handler's stage");
-        } catch (Throwable failure) {
+        } catch (Throwable e) {
             handling.returned();
-            handling.ended(Optional.of(failure));
-            throw failure;
+            handling.ended(Optional.of(e));
+            throw e;
         }
         handling.returned();
         if (Done.is(result)) {

@@ -30,7 +30,7 @@ public final class Rhythm implements AutoCloseable {
             while (awaitBeat()) {
                 var _ = Guard.run("a regular task", task::run);
             }
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

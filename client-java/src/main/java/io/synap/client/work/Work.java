@@ -140,8 +140,8 @@ public final class Work<T> implements Worker {
         }
         try {
             source.subscribe(next);
-        } catch (RuntimeException refused) {
-            next.over(refused);
+        } catch (RuntimeException e) {
+            next.over(e);
         }
     }
 
@@ -243,7 +243,7 @@ public final class Work<T> implements Worker {
                 TimeUnit.NANOSECONDS.timedWait(this, left);
                 left = end - System.nanoTime();
             }
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             gathering = false;
@@ -253,9 +253,9 @@ public final class Work<T> implements Worker {
     private CompletionStage<?> handle(WorkerConcurrencySlot<T> slot) {
         try {
             return Objects.requireNonNull(handler.handle(slot.items), "the handler's stage");
-        } catch (Throwable thrown) {
+        } catch (Throwable e) {
             // After any exception the items are nacked, the listener is notified, and the slot continues.
-            return CompletableFuture.failedStage(thrown);
+            return CompletableFuture.failedStage(e);
         } finally {
             left(slot);
         }
@@ -367,12 +367,12 @@ public final class Work<T> implements Worker {
         }
         try {
             ended.get(options.grace().toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException late) {
+        } catch (TimeoutException e) {
             stop();
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             stop();
             Thread.currentThread().interrupt();
-        } catch (ExecutionException refused) {
+        } catch (ExecutionException e) {
             // The worker had failed before, which the listener already knows. It is closed now.
         }
     }

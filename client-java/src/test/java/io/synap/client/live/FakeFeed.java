@@ -33,8 +33,8 @@ final class FakeFeed implements Transport {
         credit = told.credit(asked.credit());
         return new Feed() {
             @Override
-            public void credit(long more) {
-                add(more);
+            public void credit(long amount) {
+                add(amount);
             }
 
             @Override

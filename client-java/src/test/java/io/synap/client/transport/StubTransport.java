@@ -44,8 +44,8 @@ public final class StubTransport implements Transport {
         feeds.add(listener);
         return new Feed() {
             @Override
-            public void credit(long more) {
-                sent.add("credit " + more);
+            public void credit(long amount) {
+                sent.add("credit " + amount);
             }
 
             @Override
@@ -63,6 +63,6 @@ public final class StubTransport implements Transport {
 
     @Override
     public void close() {
-        feeds.forEach(each -> each.ended(Optional.empty()));
+        feeds.forEach(listener -> listener.ended(Optional.empty()));
     }
 }

@@ -110,12 +110,12 @@ record CapturedRequest(
 
     private static ByteBuffer part(ByteBuffer in) {
         int length = (int) varint(in);
-        ByteBuffer part = in.slice(in.position(), length);
+        ByteBuffer chunk = in.slice(in.position(), length);
         in.position(in.position() + length);
-        return part;
+        return chunk;
     }
 
-    private static String text(ByteBuffer part) {
-        return StandardCharsets.UTF_8.decode(part).toString();
+    private static String text(ByteBuffer chunk) {
+        return StandardCharsets.UTF_8.decode(chunk).toString();
     }
 }

@@ -220,7 +220,7 @@ final class CloseTest {
             wire.performHandshake();
             try {
                 end.await();
-            } catch (InterruptedException interrupted) {
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         };

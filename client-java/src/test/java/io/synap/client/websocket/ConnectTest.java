@@ -75,7 +75,7 @@ final class ConnectTest {
                 Socket held = new Socket(loopback, peer.getLocalPort(), loopback, 0);
                 WebSocketTransport client = timer.client(URI.create("ws://127.0.0.1:" + held.getLocalPort() + "/ws"))) {
             AwaitilityDefaults.await()
-                    .until(() -> client.outbound.notConnected().detail().contains("cannot connect"));
+                    .until(() -> client.callSender.notConnected().detail().contains("cannot connect"));
             for (Command each : List.of(TransportFixtures.READ, TransportFixtures.WRITE, TransportFixtures.ONCE)) {
                 assertThat(notConnected(client, each, TransportFixtures.DEADLINE))
                         .contains("127.0.0.1:" + held.getLocalPort(), "refused");
@@ -87,10 +87,10 @@ final class ConnectTest {
     void aNameMayHaveAddressesWhereNobodyListens() throws Exception {
         WebSocketClientConnection.Owner nobody = new WebSocketClientConnection.Owner() {
             @Override
-            public void repeat(OutboundClientCall flight) {}
+            public void repeat(OutboundClientCall clientCall) {}
 
             @Override
-            public void answered(OutboundClientCall flight) {}
+            public void answered(OutboundClientCall clientCall) {}
 
             @Override
             public void event(WireEvent event) {}

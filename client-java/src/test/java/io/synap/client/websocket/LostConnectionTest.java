@@ -65,8 +65,8 @@ final class LostConnectionTest {
     private static void await(CountDownLatch latch) {
         try {
             assertThat(latch.await(30, TimeUnit.SECONDS)).isTrue();
-        } catch (InterruptedException interrupted) {
-            throw new AssertionError(interrupted);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
         }
     }
 
@@ -299,7 +299,7 @@ final class LostConnectionTest {
         try (ScriptedServer server = new ScriptedServer(patient);
                 WebSocketTransport client = timer.client(TransportFixtures.DEADLINE, server.uri())) {
             assertThat(wires.take().pongs().take()).isEqualTo("ab");
-            WebSocketClientConnection connection = Objects.requireNonNull(client.outbound.connection());
+            WebSocketClientConnection connection = Objects.requireNonNull(client.callSender.connection());
             long alive = connection.aliveNanos();
             long silenceEnd = alive + TransportFixtures.DEADLINE.toNanos();
             timer.set(silenceEnd);
@@ -309,7 +309,7 @@ final class LostConnectionTest {
             timer.set(silenceEnd + 1);
             client.send(read);
             assertThat(failure(read).code()).isEqualTo("DEADLINE_PASSED");
-            assertThat(client.outbound.connection()).isSameAs(connection);
+            assertThat(client.callSender.connection()).isSameAs(connection);
             assertThat(server.accepted()).isEqualTo(1);
         }
     }

@@ -60,7 +60,7 @@ final class ScriptedServer implements AutoCloseable {
                 }
                 start(() -> serve(socket, scripts.get(turn)));
             }
-        } catch (IOException closed) {
+        } catch (IOException e) {
             // That is its end.
         }
     }
@@ -69,7 +69,7 @@ final class ScriptedServer implements AutoCloseable {
         try (socket) {
             socket.setTcpNoDelay(true);
             script.serve(new ScriptedServerConnection(socket));
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The client has left, which scripts wait for.
         }
     }
@@ -101,7 +101,7 @@ final class ScriptedServer implements AutoCloseable {
             for (Thread each : all) {
                 each.join();
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

@@ -205,8 +205,8 @@ final class TransportBackpressureTest {
                     payload -> {
                         try {
                             return slow.thenApply(value -> value).join();
-                        } catch (SynapClientException refused) {
-                            waits.complete(refused.code());
+                        } catch (SynapClientException e) {
+                            waits.complete(e.code());
                             return payload.tree();
                         }
                     },
@@ -241,11 +241,11 @@ final class TransportBackpressureTest {
 
     @Test
     void theSizeOfWaitingCallsIsLimited() throws Exception {
-        ClientSendQueue backlog = new ClientSendQueue(new ClientSessions(), 1000, 10_000);
-        backlog.put(flight(4_000), Optional.empty());
-        backlog.put(flight(4_000), Optional.empty());
-        assertThat(backlog.offer(flight(4_000))).isInstanceOf(UnavailableException.class);
-        assertThat(backlog.close()).hasSize(2);
+        ClientSendQueue sendQueue = new ClientSendQueue(new ClientSessions(), 1000, 10_000);
+        sendQueue.put(flight(4_000), Optional.empty());
+        sendQueue.put(flight(4_000), Optional.empty());
+        assertThat(sendQueue.offer(flight(4_000))).isInstanceOf(UnavailableException.class);
+        assertThat(sendQueue.close()).hasSize(2);
         ClientSendQueue empty = new ClientSendQueue(new ClientSessions(), 1000, 10_000);
         assertThat(empty.offer(flight(100_000)))
                 .as("one that is larger goes alone")

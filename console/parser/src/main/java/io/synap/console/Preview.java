@@ -48,7 +48,7 @@ public final class Preview {
 
     private final LogFormats formats = LogFormats.of(OWN_FORMATS);
     private final LogStreamParser parser = new LogStreamParser("", formats);
-    private final MultilineDetector entries = new MultilineDetector();
+    private final MultilineDetector multilineDetector = new MultilineDetector();
     private final EntryTimeInheritance times = new EntryTimeInheritance(0);
     private final List<RawLogLine> batch = new ArrayList<>();
     private final long nowMillis;
@@ -90,14 +90,14 @@ public final class Preview {
             boolean isWhole = read(text.lines(), linesMax);
             flush();
             receiver.end(isWhole, cutLines, untimedEntries);
-        } catch (SynapException refusal) {
+        } catch (SynapException e) {
             flush();
-            if (refusal.code() == ErrorCode.BODY_TOO_LARGE) {
+            if (e.code() == ErrorCode.BODY_TOO_LARGE) {
                 receiver.end(false, cutLines, untimedEntries);
             } else {
-                receiver.fail(String.valueOf(refusal.getMessage()));
+                receiver.fail(String.valueOf(e.getMessage()));
             }
-        } catch (IOException broken) {
+        } catch (IOException e) {
             flush();
             receiver.fail("the compressed file is damaged or incomplete");
         }
@@ -110,7 +110,7 @@ public final class Preview {
             if (count++ == linesMax) {
                 return false;
             }
-            if (RawLineBatch.isFull(batch.size(), chars, entries.continues(line) || formats.mayContinue(line))) {
+            if (RawLineBatch.isFull(batch.size(), chars, multilineDetector.continues(line) || formats.mayContinue(line))) {
                 flush();
             }
             batch.add(RawLogLine.of(line));

@@ -62,8 +62,8 @@ public final class Substitution implements ClassHolderTransformer {
                     new String(in.readAllBytes(), UTF_8).replace("\r", "").replaceAll("(?m)^[#>=].*\n", ""));
             table.setReceiver(call.getReceiver());
             call.replace(table);
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

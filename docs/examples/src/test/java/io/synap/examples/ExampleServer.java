@@ -53,8 +53,8 @@ public final class ExampleServer implements AutoCloseable {
                     .redirectError(folder.resolve("server.log").toFile())
                     .start();
             return new ExampleServer(process, endpoint(process.inputReader()));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -83,7 +83,7 @@ public final class ExampleServer implements AutoCloseable {
                 process.destroyForcibly();
                 throw new IllegalStateException("the server did not stop");
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
         }

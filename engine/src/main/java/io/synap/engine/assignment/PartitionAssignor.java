@@ -13,26 +13,26 @@ import java.util.stream.IntStream;
  * most one.
  */
 public final class PartitionAssignor {
-    /** The owner of a partition without an owner. */
+    /** Marks an unassigned partition. */
     public static final int NO_OWNER = -1;
 
     private PartitionAssignor() {}
 
     /**
-     * The owner of each partition.
+     * Returns the owner of each partition.
      *
      * @param members the number of members; if it is 0, no partition has an owner
-     * @param before the previous owner of each partition, in the current numbering; {@link #NO_OWNER} if it had none or
-     * the owner has left
+     * @param previousOwners the previous owner of each partition, in the current numbering; {@link #NO_OWNER} if it had
+     *     none or the owner has left
      */
-    public static int[] assign(Strategy strategy, int members, int[] before) {
+    public static int[] assign(Strategy strategy, int members, int[] previousOwners) {
         if (members == 0) {
-            return unassigned(before.length);
+            return unassigned(previousOwners.length);
         }
         return switch (strategy) {
-            case ROUND_ROBIN -> roundRobin(before.length, members);
-            case RANGE -> range(before.length, members);
-            case STICKY -> sticky(members, before);
+            case ROUND_ROBIN -> roundRobin(previousOwners.length, members);
+            case RANGE -> range(previousOwners.length, members);
+            case STICKY -> sticky(members, previousOwners);
         };
     }
 
@@ -48,7 +48,7 @@ public final class PartitionAssignor {
         int[] owners = new int[partitions];
         int partition = 0;
         for (int member = 0; member < members; member++) {
-            int end = partition + share(partitions, members, member);
+            int end = partition + quota(partitions, members, member);
             Arrays.fill(owners, partition, end, member);
             partition = end;
         }
@@ -59,45 +59,45 @@ public final class PartitionAssignor {
      * Each member keeps its partitions up to its quota; the remaining ones fill up the other members. Members with more
      * partitions get the larger quotas, so that no other balanced assignment would move fewer partitions.
      */
-    private static int[] sticky(int members, int[] before) {
-        int[] had = new int[members];
-        for (int owner : before) {
+    private static int[] sticky(int members, int[] previousOwners) {
+        int[] previousCounts = new int[members];
+        for (int owner : previousOwners) {
             if (owner != NO_OWNER) {
-                had[owner]++;
+                previousCounts[owner]++;
             }
         }
-        int[] free = new int[members];
-        int[] byHad = IntStream.range(0, members)
+        int[] remainingQuota = new int[members];
+        int[] membersByCount = IntStream.range(0, members)
                 .boxed()
-                .sorted(Comparator.comparingInt(member -> -had[member]))
+                .sorted(Comparator.comparingInt(member -> -previousCounts[member]))
                 .mapToInt(Integer::intValue)
                 .toArray();
         for (int rank = 0; rank < members; rank++) {
-            free[byHad[rank]] = share(before.length, members, rank);
+            remainingQuota[membersByCount[rank]] = quota(previousOwners.length, members, rank);
         }
-        int[] owners = unassigned(before.length);
-        for (int partition = 0; partition < before.length; partition++) {
-            int owner = before[partition];
-            if (owner != NO_OWNER && free[owner] > 0) {
-                free[owner]--;
+        int[] owners = unassigned(previousOwners.length);
+        for (int partition = 0; partition < previousOwners.length; partition++) {
+            int owner = previousOwners[partition];
+            if (owner != NO_OWNER && remainingQuota[owner] > 0) {
+                remainingQuota[owner]--;
                 owners[partition] = owner;
             }
         }
-        int next = 0;
-        for (int partition = 0; partition < before.length; partition++) {
+        int nextMember = 0;
+        for (int partition = 0; partition < previousOwners.length; partition++) {
             if (owners[partition] == NO_OWNER) {
-                while (free[next] == 0) {
-                    next++;
+                while (remainingQuota[nextMember] == 0) {
+                    nextMember++;
                 }
-                free[next]--;
-                owners[partition] = next;
+                remainingQuota[nextMember]--;
+                owners[partition] = nextMember;
             }
         }
         return owners;
     }
 
     /** The number of partitions of the member with this rank; the first members get the remainder of the division. */
-    private static int share(int partitions, int members, int rank) {
+    private static int quota(int partitions, int members, int rank) {
         return partitions / members + (rank < partitions % members ? 1 : 0);
     }
 

@@ -6,48 +6,51 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.ShardDigestRange;
 
 /**
- * One kind of data that a shard stores in addition to keys: queues, rooms, topics, sessions, records. Confined to its shard's lock, except
- * {@link #usedBytes}.
+ * The store for one data type that a shard holds in addition to keys: queues, rooms, topics, sessions or system
+ * records. Confined to its shard's lock, except {@link #usedBytes}.
  *
- * <p>All decisions of a family depend only on its state, the operation and the operation's time. Its state consists of
- * units that images save, see {@link CopyOnWriteUnitRegistry}.
+ * <p>A store is deterministic: its decisions depend only on its state, the operation and the operation's time. Its
+ * state consists of copy-on-write units, which shard images save; see {@link CopyOnWriteUnitRegistry}.
  */
 public interface DataTypeStore {
     /**
-     * A family's shard resources.
+     * The resources that a shard provides to its stores.
      *
-     * @param hashSeed only for hash tables; the state does not depend on it
+     * @param hashSeed the seed for hash tables; the state does not depend on it
      */
-    record Parts(PagePool pool, long hashSeed, CopyOnWriteUnitRegistry units, Readiness readiness) {}
+    record ShardResources(PagePool pool, long hashSeed, CopyOnWriteUnitRegistry units, ReadinessListener readiness) {}
 
-    /** Is notified when something can be read or received that could not be before. */
-    interface Readiness {
+    /** A listener that is called when new data can be read or received. */
+    interface ReadinessListener {
         void ready(Kind kind, byte[] name);
     }
 
     /** The approximate size of a named object in addition to the data in its operation. */
     int OVERHEAD_BYTES = 512;
 
-    /** The readiness source. */
+    /** The kind of object that a readiness notification is about. */
     enum Kind {
         QUEUE,
         ROOM,
-        /** A key has become a list or a sorted set. Further items are not reported while it exists. The name is reused after the call. */
+        /**
+         * A key has become a list or a sorted set. Later additions to it are not reported. The name array is reused
+         * after the call.
+         */
         KEY,
-        /** A record was changed or removed. */
+        /** A system record was changed or removed. */
         RECORD,
-        /** Two databases were exchanged; there is no name. */
+        /** Two databases were swapped. The name is empty. */
         DATABASES,
-        /** The shard has another placement; there is no name. */
+        /** The shard's placement or fence has changed. The name is empty. */
         SHARD
     }
 
     /**
-     * Executes an operation of this family. If it changes the state, it reports that to the outcome and uses the
-     * sequence. Otherwise the state must stay exactly the same.
+     * Executes an operation of this data type. If it changes the state, it marks the outcome as applied and consumes
+     * the sequence. Otherwise the state must stay exactly the same.
      *
-     * @param now never earlier than the shard's time
-     * @param sink receives the results, see each operation
+     * @param now the operation's time, which is never earlier than the shard's time
+     * @param sink receives the results, as documented for each operation
      */
     void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink);
 
@@ -59,14 +62,16 @@ public interface DataTypeStore {
         return EncodedOperation.length(operation) + (long) OVERHEAD_BYTES;
     }
 
-    /** Skips numbers in all counters that users see, see {@link io.synap.protocol.operation.EpochSequenceNumbers}. */
+    /**
+     * Advances all user-visible counters to a new epoch; see {@link io.synap.protocol.operation.EpochSequenceNumbers}.
+     */
     default void skip() {}
 
-    /** When something is due next, in milliseconds since 1970; Long.MAX_VALUE if nothing is. */
+    /** The earliest timer deadline, in epoch milliseconds; Long.MAX_VALUE if there is none. */
     long nextDeadline();
 
     /** Processes at most this many due timers, earliest first; returns how many. */
-    long advance(long most, long sequence, long now);
+    long advance(long countMax, long sequence, long now);
 
     /**
      * Adds an item of an image to an empty state. Items may arrive in any order.
@@ -78,17 +83,17 @@ public interface DataTypeStore {
     /** Called after the last item of an image. */
     void restoreEnd();
 
-    /** The logical bytes, which are the same on every copy. From any thread. */
+    /** The logical bytes, which are the same on every replica. Thread-safe. */
     long usedBytes();
 
     /** Does a small part of the housekeeping, which does not change the state; returns true if there is more to do. */
     boolean reclaimMemory();
 
     /**
-     * A 64-bit digest of the state, which is the same on every copy. Of messages, events and other data without limit, it visits only
-     * the sample.
+     * A 64-bit digest of the state, which is the same on every replica. For unbounded data, such as messages and
+     * events, it covers only the given range.
      */
-    long digest(ShardDigestRange sample);
+    long digest(ShardDigestRange range);
 
     /** Removes everything. */
     void reset();

@@ -22,12 +22,12 @@ public final class OperationOutcome {
         return applied;
     }
 
-    /** Whether the operation was executed, either now or before if it is a repeat within a session. */
+    /** Whether the operation was applied, by this call or, for a deduplicated retry, by an earlier call. */
     public boolean done() {
         return applied || appliedBefore;
     }
 
-    /** Whether this is the cached result of an earlier execution; then nothing changed now. */
+    /** Whether this is the cached result of an earlier execution, in which case this call changed nothing. */
     public boolean deduplicated() {
         return deduplicated;
     }
@@ -38,8 +38,8 @@ public final class OperationOutcome {
     }
 
     /**
-     * INCREMENT: the sum. APPEND and SET_RANGE: the length. DELETE and EXPIRE: 1 if done, else 0. FLUSH: the number of
-     * removed keys. ADVANCE: the number of due timers processed.
+     * The numeric result. INCREMENT: the sum. APPEND and SET_RANGE: the length. DELETE and EXPIRE: 1 on success,
+     * otherwise 0. FLUSH: the number of removed keys. ADVANCE: the number of due timers processed.
      */
     public long number() {
         return number;
@@ -75,47 +75,47 @@ public final class OperationOutcome {
         count = 0;
     }
 
-    /**
-     * Marks the state as changed. The operation counts as accepted, although a part of it may not be done. For
-     * families.
-     */
-    public void applied(long newVersion) {
+    /** Marks the state as changed. The operation counts as accepted, even if some of its items were refused. */
+    public void markApplied(long newVersion) {
         applied = true;
         rejection = null;
         version = newVersion;
     }
 
-    /** Sets the result of an earlier execution. For sessions. */
-    public void deduplicated(long result, long versionThen) {
+    /** Sets the cached result of an earlier execution. Called by the idempotency session store. */
+    public void markDeduplicated(long result, long cachedVersion) {
         deduplicated = true;
         appliedBefore = true;
         number = result;
-        version = versionThen;
+        version = cachedVersion;
     }
 
-    /** Marks the earlier execution as one that changed nothing, and sets its error if it had one. For sessions. */
-    public void wasNoOp(@Nullable ErrorCode error) {
+    /**
+     * Records that the earlier execution changed nothing, with its error, if any. Called by the idempotency session
+     * store.
+     */
+    public void markEarlierNoOp(@Nullable ErrorCode error) {
         appliedBefore = false;
         rejection = error;
     }
 
-    public void unchanged(long presentVersion) {
-        version = presentVersion;
+    public void markUnchanged(long currentVersion) {
+        version = currentVersion;
     }
 
-    /** Marks the operation as refused. For families. */
-    public void rejected(ErrorCode error, long presentVersion) {
+    /** Marks the operation as refused. */
+    public void markRejected(ErrorCode error, long currentVersion) {
         rejection = error;
-        version = presentVersion;
+        version = currentVersion;
     }
 
-    /** Sets the result number. For families. */
-    public void number(long result) {
+    /** Sets the numeric result. */
+    public void setNumber(long result) {
         number = result;
     }
 
-    /** Adds the result of the next item. For families. */
-    public void item(@Nullable ErrorCode error, long result) {
+    /** Adds the result of the next item. */
+    public void addItem(@Nullable ErrorCode error, long result) {
         if (count == numbers.length) {
             errors = Arrays.copyOf(errors, 2 * count);
             numbers = Arrays.copyOf(numbers, 2 * count);

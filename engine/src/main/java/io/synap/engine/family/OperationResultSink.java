@@ -14,20 +14,20 @@ public interface OperationResultSink {
     void value(long entry);
 
     /**
-     * ADVANCE is about to remove expired fields of this hash.
+     * Called before ADVANCE removes expired fields of this hash.
      *
-     * @param all whether the key goes with them
+     * @param removesKey whether all fields have expired, so that the key is removed too
      */
-    default void fieldsExpired(long entry, boolean all) {
-        if (all) {
+    default void fieldsExpired(long entry, boolean removesKey) {
+        if (removesKey) {
             value(entry);
         }
     }
 
-    /** An event was acknowledged this many milliseconds after its last delivery. */
+    /** Reports that an event was acknowledged this many milliseconds after its last delivery. */
     default void processed(long millis) {}
 
-    /** Whether it accepts no more values; then ADVANCE stops. */
+    /** Whether the sink accepts no more values, which stops an ADVANCE. */
     default boolean isFull() {
         return false;
     }

@@ -1,4 +1,4 @@
-/** The interface between a shard and its families, and the results of operations. */
+/** The interface between a shard and its data type stores, and the results of operations. */
 @NullMarked
 package io.synap.engine.family;
 

@@ -3,22 +3,26 @@ package io.synap.engine.image;
 import java.util.Arrays;
 
 /**
- * A part of a shard's state that an image saves as a whole: a page of messages, a chunk of a room, a description.
- * Confined to its shard's lock.
+ * A part of a shard's state that an image (a point-in-time copy) saves as a whole: a page of messages, a chunk of a
+ * room, or an object's metadata. Confined to its shard's lock.
  *
- * <p>Its owner registers it with {@link CopyOnWriteUnitRegistry#add}, calls {@link CopyOnWriteUnitRegistry#beforeChange} before each change, and
- * {@link CopyOnWriteUnitRegistry#remove} when it is removed; or {@link CopyOnWriteUnitRegistry#setAside} to free it later in small steps.
+ * <p>Its owner registers it with {@link CopyOnWriteUnitRegistry#add}, calls
+ * {@link CopyOnWriteUnitRegistry#beforeChange} before each change, and {@link CopyOnWriteUnitRegistry#remove} when it
+ * is removed. Alternatively, {@link CopyOnWriteUnitRegistry#detach} lets the owner free it later, incrementally.
  */
 public abstract class CopyOnWriteUnit {
-    private static final long[] NONE = {};
+    private static final long[] NO_MARKS = {};
 
     /** The index in the registry; -1 if it is not registered. */
-    int at = -1;
+    int registryIndex = -1;
 
-    /** The unit is not a part of images with a greater mark than this. */
-    long gone = Long.MAX_VALUE;
+    /**
+     * The mark (serial number) of the newest image when the unit was detached. Later images do not contain the unit.
+     */
+    long detachedAtMark = Long.MAX_VALUE;
 
-    private long[] marks = NONE;
+    /** For each image slot, the mark of the last image that no longer needs this unit. */
+    private long[] marks = NO_MARKS;
 
     /** The maximum number of bytes that {@link #writeTo} adds. */
     protected abstract long imageBytes();
@@ -27,22 +31,22 @@ public abstract class CopyOnWriteUnit {
     protected abstract void writeTo(ShardImageBuffer target);
 
     /**
-     * The last image with the unit, see {@link CopyOnWriteUnitRegistry#lastImage}; all images until it is detached. A
-     * unit that was detached stays unchanged for the images that were open then. An owner that detaches many units
-     * at once returns it here.
+     * Returns the mark of the last image that contains this unit (see {@link CopyOnWriteUnitRegistry#lastImage});
+     * Long.MAX_VALUE until it is detached. A detached unit stays unchanged for the images that were open then. An owner
+     * that detaches many units at once overrides this method.
      */
     protected long lastImage() {
-        return gone;
+        return detachedAtMark;
     }
 
-    boolean isMarked(int place, long mark) {
-        return place < marks.length && marks[place] == mark;
+    boolean isMarked(int slot, long mark) {
+        return slot < marks.length && marks[slot] == mark;
     }
 
-    void mark(int place, long mark) {
-        if (place >= marks.length) {
-            marks = Arrays.copyOf(marks, place + 1);
+    void mark(int slot, long mark) {
+        if (slot >= marks.length) {
+            marks = Arrays.copyOf(marks, slot + 1);
         }
-        marks[place] = mark;
+        marks[slot] = mark;
     }
 }

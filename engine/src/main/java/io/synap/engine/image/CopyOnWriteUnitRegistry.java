@@ -4,11 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All units of a shard, and the images that read them. Confined to the shard's lock.
+ * All copy-on-write units of a shard, and the open images that read them. Confined to the shard's lock.
  *
- * <p>A unit stores for each image slot the mark of the last image that has read it, so the unit alone shows whether it
- * must be saved before a change. A new unit gets the marks of all open images, because it is not a part of them. Units
- * keep their index until they are removed, so an image can visit them in slices without missing any.
+ * <p>Each open image has a reusable slot and a unique, increasing mark. For each slot, a unit stores the mark of the
+ * last image that has read it, so the unit alone shows whether it must be saved before a change. A new unit gets the
+ * marks of all open images, because they do not contain it. Units keep their index until they are removed, so an image
+ * can read them in slices without missing any.
  */
 public final class CopyOnWriteUnitRegistry {
     /** Receives a unit that is about to change and that this image has not read yet. */
@@ -18,34 +19,34 @@ public final class CopyOnWriteUnitRegistry {
 
     private @Nullable CopyOnWriteUnit[] units = new CopyOnWriteUnit[16];
     private int end;
-    private int[] free = new int[16];
+    private int[] freeIndexes = new int[16];
     private int freeCount;
 
     private @Nullable Reader[] readers = new Reader[4];
     private long[] marks = new long[4];
-    private int open;
+    private int openCount;
     private long lastMark;
-    private long writing = Long.MAX_VALUE;
+    private long writingMark = Long.MAX_VALUE;
 
-    /** The latest image. What is detached from now on is not a part of later images. */
+    /** The mark of the newest image. Data that is detached at this point is not part of any later image. */
     public long lastImage() {
         return lastMark;
     }
 
-    /** Whether an image is still open that was opened no later than this one. */
-    public boolean isRead(long image) {
-        return isRead(0, image);
+    /** Whether an image with this mark or a lower mark is still open. */
+    public boolean hasOpenImage(long upToMark) {
+        return hasOpenImage(0, upToMark);
     }
 
-    /** The image to which a unit is being written; otherwise the maximum. */
-    long writing() {
-        return writing;
+    /** The mark of the image to which a unit is being written; otherwise Long.MAX_VALUE. */
+    long writingMark() {
+        return writingMark;
     }
 
-    /** Whether an image is still open that was opened after the one and no later than the other. */
-    boolean isRead(long after, long image) {
-        for (int place = 0; open > 0 && place < readers.length; place++) {
-            if (readers[place] != null && marks[place] > after && marks[place] <= image) {
+    /** Whether an image is open whose mark is above {@code afterMark} and at most {@code upToMark}. */
+    boolean hasOpenImage(long afterMark, long upToMark) {
+        for (int slot = 0; openCount > 0 && slot < readers.length; slot++) {
+            if (readers[slot] != null && marks[slot] > afterMark && marks[slot] <= upToMark) {
                 return true;
             }
         }
@@ -54,43 +55,43 @@ public final class CopyOnWriteUnitRegistry {
 
     public void add(CopyOnWriteUnit unit) {
         if (freeCount > 0) {
-            unit.at = free[--freeCount];
+            unit.registryIndex = freeIndexes[--freeCount];
         } else {
             if (end == units.length) {
                 units = Arrays.copyOf(units, 2 * end);
             }
-            unit.at = end++;
+            unit.registryIndex = end++;
         }
-        units[unit.at] = unit;
-        for (int place = 0; open > 0 && place < readers.length; place++) {
-            if (readers[place] != null) {
-                unit.mark(place, marks[place]);
+        units[unit.registryIndex] = unit;
+        for (int slot = 0; openCount > 0 && slot < readers.length; slot++) {
+            if (readers[slot] != null) {
+                unit.mark(slot, marks[slot]);
             }
         }
     }
 
     /** Removes a unit. Call {@link #beforeChange} first. */
     public void remove(CopyOnWriteUnit unit) {
-        units[unit.at] = null;
-        if (freeCount == free.length) {
-            free = Arrays.copyOf(free, 2 * freeCount);
+        units[unit.registryIndex] = null;
+        if (freeCount == freeIndexes.length) {
+            freeIndexes = Arrays.copyOf(freeIndexes, 2 * freeCount);
         }
-        free[freeCount++] = unit.at;
-        unit.at = -1;
+        freeIndexes[freeCount++] = unit.registryIndex;
+        unit.registryIndex = -1;
     }
 
     /**
-     * Marks a unit as removed from the state. It must stay unchanged until it is removed here, so no image has to save
-     * it. Remove it as soon as {@link #isNeeded} returns false.
+     * Detaches a unit from the live state. It must stay unchanged from then on, so no image has to copy it. Call
+     * {@link #remove} as soon as {@link #isNeeded} returns false.
      */
-    public void setAside(CopyOnWriteUnit unit) {
-        unit.gone = lastMark;
+    public void detach(CopyOnWriteUnit unit) {
+        unit.detachedAtMark = lastMark;
     }
 
     /** Whether an image still has to read a unit that was detached. */
     public boolean isNeeded(CopyOnWriteUnit unit) {
-        for (int place = 0; open > 0 && place < readers.length; place++) {
-            if (readers[place] != null && isUnsaved(unit, place)) {
+        for (int slot = 0; openCount > 0 && slot < readers.length; slot++) {
+            if (readers[slot] != null && isUnsaved(unit, slot)) {
                 return true;
             }
         }
@@ -99,46 +100,46 @@ public final class CopyOnWriteUnitRegistry {
 
     /** Must be called before each change of the unit. */
     public void beforeChange(CopyOnWriteUnit unit) {
-        if (open > 0) {
+        if (openCount > 0) {
             save(unit);
         }
     }
 
     private void save(CopyOnWriteUnit unit) {
-        for (int place = 0; place < readers.length; place++) {
-            Reader reader = readers[place];
-            if (reader != null && isUnsaved(unit, place)) {
-                writing = marks[place];
+        for (int slot = 0; slot < readers.length; slot++) {
+            Reader reader = readers[slot];
+            if (reader != null && isUnsaved(unit, slot)) {
+                writingMark = marks[slot];
                 reader.save(unit);
-                writing = Long.MAX_VALUE;
-                unit.mark(place, marks[place]);
+                writingMark = Long.MAX_VALUE;
+                unit.mark(slot, marks[slot]);
             }
         }
     }
 
-    private boolean isUnsaved(CopyOnWriteUnit unit, int place) {
-        return !unit.isMarked(place, marks[place]) && marks[place] <= unit.lastImage();
+    private boolean isUnsaved(CopyOnWriteUnit unit, int slot) {
+        return !unit.isMarked(slot, marks[slot]) && marks[slot] <= unit.lastImage();
     }
 
     /** Opens an image; returns its slot. */
     public int open(Reader reader) {
-        int place = 0;
-        while (place < readers.length && readers[place] != null) {
-            place++;
+        int slot = 0;
+        while (slot < readers.length && readers[slot] != null) {
+            slot++;
         }
-        if (place == readers.length) {
-            readers = Arrays.copyOf(readers, 2 * place);
-            marks = Arrays.copyOf(marks, 2 * place);
+        if (slot == readers.length) {
+            readers = Arrays.copyOf(readers, 2 * slot);
+            marks = Arrays.copyOf(marks, 2 * slot);
         }
-        readers[place] = reader;
-        marks[place] = ++lastMark;
-        open++;
-        return place;
+        readers[slot] = reader;
+        marks[slot] = ++lastMark;
+        openCount++;
+        return slot;
     }
 
-    public void close(int place) {
-        readers[place] = null;
-        open--;
+    public void close(int slot) {
+        readers[slot] = null;
+        openCount--;
     }
 
     /**
@@ -147,21 +148,21 @@ public final class CopyOnWriteUnitRegistry {
      * @param from the position to continue from: 0, or the result of the last call
      * @return the position for the next call, or -1 at the end
      */
-    public int read(int place, int from, ShardImageBuffer slice, long bytesMax) {
-        int at = from;
-        while (at < end) {
-            CopyOnWriteUnit unit = units[at];
-            if (unit != null && isUnsaved(unit, place)) {
+    public int read(int slot, int from, ShardImageBuffer slice, long bytesMax) {
+        int index = from;
+        while (index < end) {
+            CopyOnWriteUnit unit = units[index];
+            if (unit != null && isUnsaved(unit, slot)) {
                 if (slice.heldBytes() >= bytesMax) {
-                    return at;
+                    return index;
                 }
-                writing = marks[place];
+                writingMark = marks[slot];
                 slice.ensure(unit.imageBytes());
                 unit.writeTo(slice);
-                writing = Long.MAX_VALUE;
-                unit.mark(place, marks[place]);
+                writingMark = Long.MAX_VALUE;
+                unit.mark(slot, marks[slot]);
             }
-            at++;
+            index++;
         }
         return -1;
     }

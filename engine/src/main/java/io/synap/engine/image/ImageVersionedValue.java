@@ -8,11 +8,11 @@ import java.util.List;
  * each open image sees the value that it had when the image was opened. Confined to its shard's lock.
  */
 public final class ImageVersionedValue<T> {
-    private record Former<T>(T value, long lastImage) {}
+    private record OldVersion<T>(T value, long lastImage) {}
 
     private T value;
-    /** Oldest first. */
-    private List<Former<T>> formers = List.of();
+    /** The earlier values that open images may still need, oldest first. */
+    private List<OldVersion<T>> oldVersions = List.of();
 
     public ImageVersionedValue(T value) {
         this.value = value;
@@ -22,26 +22,26 @@ public final class ImageVersionedValue<T> {
         return value;
     }
 
-    public void set(T next, CopyOnWriteUnitRegistry units) {
-        List<Former<T>> needed = new ArrayList<>(formers);
-        needed.add(new Former<>(value, units.lastImage()));
-        List<Former<T>> kept = new ArrayList<>();
-        long before = 0;
-        for (Former<T> former : needed) {
-            if (units.isRead(before, former.lastImage())) {
-                kept.add(former);
+    public void set(T newValue, CopyOnWriteUnitRegistry units) {
+        List<OldVersion<T>> candidates = new ArrayList<>(oldVersions);
+        candidates.add(new OldVersion<>(value, units.lastImage()));
+        List<OldVersion<T>> kept = new ArrayList<>();
+        long previousMark = 0;
+        for (OldVersion<T> version : candidates) {
+            if (units.hasOpenImage(previousMark, version.lastImage())) {
+                kept.add(version);
             }
-            before = former.lastImage();
+            previousMark = version.lastImage();
         }
-        formers = List.copyOf(kept);
-        value = next;
+        oldVersions = List.copyOf(kept);
+        value = newValue;
     }
 
     /** The value for the image to which a unit is being written. */
     public T inImage(CopyOnWriteUnitRegistry units) {
-        for (Former<T> former : formers) {
-            if (units.writing() <= former.lastImage()) {
-                return former.value();
+        for (OldVersion<T> version : oldVersions) {
+            if (units.writingMark() <= version.lastImage()) {
+                return version.value();
             }
         }
         return value;

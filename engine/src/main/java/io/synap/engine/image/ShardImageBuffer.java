@@ -9,38 +9,41 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Items of an image. They are filled under the shard's lock and passed to the sink without it. Confined to the current
- * owner.
+ * A buffer for the items of a shard image. It is filled under the shard's lock, and drained to the sink without the
+ * lock. Confined to its current owner.
  *
- * <p>An item is an i64 version followed by an operation in its encoded form. A large value is only retained at first;
- * the complete item is assembled when it is passed to the sink.
+ * <p>An item is an i64 version followed by an encoded operation. A large value is not copied, only retained; its
+ * complete item is assembled when it is passed to the sink.
  */
 public final class ShardImageBuffer implements AutoCloseable {
     public static final int VERSION_BYTES = 8;
 
     private ScratchMemoryRegion region;
     private long length;
-    /** For each item with a large value: its start and end here, the value, and the value's owner. */
-    private long[] large = new long[0];
+    /**
+     * Parallel arrays for the items with a large value: the item's start and end offsets in this buffer, the value, and
+     * its allocator.
+     */
+    private long[] largeStarts = new long[0];
 
-    private long[] tails = new long[0];
-    private long[] values = new long[0];
-    private LargeValueAllocator[] owners = new LargeValueAllocator[0];
+    private long[] largeEnds = new long[0];
+    private long[] largeValues = new long[0];
+    private LargeValueAllocator[] largeAllocators = new LargeValueAllocator[0];
     private int largeCount;
     private long largeBytes;
-    /** The number of them passed to the sink and released. */
+    /** The number of large values that were passed to the sink and released. */
     private int largeReleased;
 
     public ShardImageBuffer(long bytes) {
         this.region = ScratchMemoryRegion.map(Math.max(1, bytes));
     }
 
-    /** The allocated bytes. */
+    /** The capacity of the buffer, in bytes. */
     public long bytes() {
         return region.bytes();
     }
 
-    /** The filled part of them. */
+    /** The number of filled bytes. */
     public long used() {
         return length;
     }
@@ -55,11 +58,11 @@ public final class ShardImageBuffer implements AutoCloseable {
     }
 
     /** Reserves space for this many more bytes. */
-    public void ensure(long more) {
-        if (region.bytes() - length >= more) {
+    public void ensure(long extraBytes) {
+        if (region.bytes() - length >= extraBytes) {
             return;
         }
-        ScratchMemoryRegion larger = ScratchMemoryRegion.map(length + more);
+        ScratchMemoryRegion larger = ScratchMemoryRegion.map(length + extraBytes);
         RawMemory.copy(region.address(), larger.address(), length);
         region.close();
         region = larger;
@@ -81,9 +84,9 @@ public final class ShardImageBuffer implements AutoCloseable {
 
     /** Starts an item with a name and without flags; the caller writes its body. */
     public ShardImageItemWriter begin(long version, byte type, byte[] name) {
-        long at = begin(version, type, 0, name.length, 0, 0, 0);
-        RawMemory.copy(name, 0, at, name.length);
-        return new ShardImageItemWriter(at + name.length);
+        long nameAddress = begin(version, type, 0, name.length, 0, 0, 0);
+        RawMemory.copy(name, 0, nameAddress, name.length);
+        return new ShardImageItemWriter(nameAddress + name.length);
     }
 
     /** Sets the database of the item that was started. */
@@ -99,9 +102,9 @@ public final class ShardImageBuffer implements AutoCloseable {
     /** Completes the item, which ends at this address. */
     public void end(long end) {
         long operation = region.address() + length + VERSION_BYTES;
-        int head = EncodedOperation.prefixLength(EncodedOperation.flags(operation))
+        int headBytes = EncodedOperation.prefixLength(EncodedOperation.flags(operation))
                 + EncodedOperation.keyLength(operation);
-        RawMemory.putInt(operation + 8, (int) (end - operation - head));
+        RawMemory.putInt(operation + 8, (int) (end - operation - headBytes));
         length = end - region.address();
     }
 
@@ -112,17 +115,17 @@ public final class ShardImageBuffer implements AutoCloseable {
         long operation = region.address() + item + VERSION_BYTES;
         RawMemory.putInt(operation + 8, EncodedOperation.valueLength(operation) + LargeValueAllocator.length(pieces));
         owner.retain(pieces);
-        if (largeCount == large.length) {
+        if (largeCount == largeStarts.length) {
             int capacity = Math.max(16, 2 * largeCount);
-            large = Arrays.copyOf(large, capacity);
-            tails = Arrays.copyOf(tails, capacity);
-            values = Arrays.copyOf(values, capacity);
-            owners = Arrays.copyOf(owners, capacity);
+            largeStarts = Arrays.copyOf(largeStarts, capacity);
+            largeEnds = Arrays.copyOf(largeEnds, capacity);
+            largeValues = Arrays.copyOf(largeValues, capacity);
+            largeAllocators = Arrays.copyOf(largeAllocators, capacity);
         }
-        large[largeCount] = item;
-        tails[largeCount] = length;
-        values[largeCount] = pieces;
-        owners[largeCount] = owner;
+        largeStarts[largeCount] = item;
+        largeEnds[largeCount] = length;
+        largeValues[largeCount] = pieces;
+        largeAllocators[largeCount] = owner;
         largeCount++;
         largeBytes += LargeValueAllocator.length(pieces);
     }
@@ -131,11 +134,11 @@ public final class ShardImageBuffer implements AutoCloseable {
     public void drain(ShardImage.Sink sink) throws IOException {
         long from = 0;
         while (largeReleased < largeCount) {
-            long at = large[largeReleased];
-            if (at > from) {
-                sink.items(region.address() + from, at - from);
+            long offset = largeStarts[largeReleased];
+            if (offset > from) {
+                sink.items(region.address() + from, offset - from);
             }
-            from = drainLarge(at, sink);
+            from = drainLarge(offset, sink);
         }
         if (length > from) {
             sink.items(region.address() + from, length - from);
@@ -160,21 +163,21 @@ public final class ShardImageBuffer implements AutoCloseable {
     }
 
     /** Passes the item at this offset to the sink; returns the offset after it. */
-    private long drainLarge(long at, ShardImage.Sink sink) throws IOException {
-        long pieces = values[largeReleased];
-        int tail = LargeValueAllocator.length(pieces);
-        int head = (int) (tails[largeReleased] - at);
-        try (ScratchMemoryRegion whole = ScratchMemoryRegion.map((long) head + tail)) {
-            RawMemory.copy(region.address() + at, whole.address(), head);
-            LargeValueAllocator.copy(pieces, 0, tail, whole.address() + head);
-            sink.items(whole.address(), (long) head + tail);
+    private long drainLarge(long offset, ShardImage.Sink sink) throws IOException {
+        long pieces = largeValues[largeReleased];
+        int valueBytes = LargeValueAllocator.length(pieces);
+        int headBytes = (int) (largeEnds[largeReleased] - offset);
+        try (ScratchMemoryRegion assembled = ScratchMemoryRegion.map((long) headBytes + valueBytes)) {
+            RawMemory.copy(region.address() + offset, assembled.address(), headBytes);
+            LargeValueAllocator.copy(pieces, 0, valueBytes, assembled.address() + headBytes);
+            sink.items(assembled.address(), (long) headBytes + valueBytes);
         }
         release();
-        return at + head;
+        return offset + headBytes;
     }
 
     private void release() {
-        owners[largeReleased].release(values[largeReleased]);
+        largeAllocators[largeReleased].release(largeValues[largeReleased]);
         largeReleased++;
     }
 }

@@ -7,32 +7,32 @@ import io.synap.protocol.memory.RawMemory;
  * {@link CopyOnWriteUnit#imageBytes} has reserved space for it. Confined to its owner.
  */
 public final class ShardImageItemWriter {
-    private long at;
+    private long position;
 
     ShardImageItemWriter(long target) {
-        at = target;
+        position = target;
     }
 
     /** The address for the next field. */
     public long position() {
-        return at;
+        return position;
     }
 
     public ShardImageItemWriter putByte(int value) {
-        RawMemory.putByte(at, (byte) value);
-        at++;
+        RawMemory.putByte(position, (byte) value);
+        position++;
         return this;
     }
 
     public ShardImageItemWriter putInt(int value) {
-        RawMemory.putInt(at, value);
-        at += 4;
+        RawMemory.putInt(position, value);
+        position += 4;
         return this;
     }
 
     public ShardImageItemWriter putLong(long value) {
-        RawMemory.putLong(at, value);
-        at += 8;
+        RawMemory.putLong(position, value);
+        position += 8;
         return this;
     }
 
@@ -46,16 +46,16 @@ public final class ShardImageItemWriter {
     /** Writes the length as an i32, then the bytes. */
     public ShardImageItemWriter putBytes(byte[] bytes) {
         putInt(bytes.length);
-        RawMemory.copy(bytes, 0, at, bytes.length);
-        at += bytes.length;
+        RawMemory.copy(bytes, 0, position, bytes.length);
+        position += bytes.length;
         return this;
     }
 
     /** Like {@link #putBytes(byte[])}, from native memory. */
     public ShardImageItemWriter putBytes(long address, int length) {
         putInt(length);
-        RawMemory.copy(address, at, length);
-        at += length;
+        RawMemory.copy(address, position, length);
+        position += length;
         return this;
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the state as of one moment while it continues to change: data is saved before it changes. An image consists of
- * items; a unit is a part of the state that is saved as a whole.
+ * Copy-on-write images, which read a point-in-time state of a shard while it continues to change. An image consists of
+ * items; a unit is a part of the state that is saved as a whole before it changes.
  */
 @NullMarked
 package io.synap.engine.image;

@@ -3,50 +3,50 @@ package io.synap.engine.index;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Finds objects by small numbers, which it assigns and reuses. Confined to its shard's lock. */
+/** Maps small integer handles to objects, and reuses freed handles. Confined to its shard's lock. */
 public final class HandleTable<T> {
-    private @Nullable Object[] things = new Object[16];
+    private @Nullable Object[] objects = new Object[16];
     private int end;
-    private int[] free = new int[16];
+    private int[] freeHandles = new int[16];
     private int freeCount;
 
-    /** The number for the next object. */
-    public int next() {
+    /** Allocates a handle for the next object. */
+    public int allocate() {
         if (freeCount > 0) {
-            return free[--freeCount];
+            return freeHandles[--freeCount];
         }
-        if (end == things.length) {
-            things = Arrays.copyOf(things, 2 * end);
+        if (end == objects.length) {
+            objects = Arrays.copyOf(objects, 2 * end);
         }
         return end++;
     }
 
-    /** All numbers are below this one. */
+    /** The exclusive upper bound of all handles. */
     public int end() {
         return end;
     }
 
-    public void put(int number, T thing) {
-        things[number] = thing;
+    public void put(int handle, T object) {
+        objects[handle] = object;
     }
 
-    /** Null when there is none. */
+    /** Returns the object with this handle; null if there is none. */
     @SuppressWarnings("unchecked") // Only put fills it.
     @Nullable
-    public T get(long number) {
-        return number < 0 || number >= end ? null : (T) things[(int) number];
+    public T get(long handle) {
+        return handle < 0 || handle >= end ? null : (T) objects[(int) handle];
     }
 
-    public void remove(int number) {
-        things[number] = null;
-        if (freeCount == free.length) {
-            free = Arrays.copyOf(free, 2 * freeCount);
+    public void remove(int handle) {
+        objects[handle] = null;
+        if (freeCount == freeHandles.length) {
+            freeHandles = Arrays.copyOf(freeHandles, 2 * freeCount);
         }
-        free[freeCount++] = number;
+        freeHandles[freeCount++] = handle;
     }
 
     public void clear() {
-        things = new Object[16];
+        objects = new Object[16];
         end = 0;
         freeCount = 0;
     }

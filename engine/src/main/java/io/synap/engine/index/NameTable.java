@@ -21,7 +21,7 @@ public final class NameTable<T extends NameTableEntry> {
 
     private long[] hashes = new long[SLOTS_MIN];
 
-    /** Clients that choose names must not know the seed. */
+    /** Creates a table. The hash seed must be secret from clients, which choose the names. */
     public NameTable(long seed) {
         this.seed = seed;
     }
@@ -35,13 +35,13 @@ public final class NameTable<T extends NameTableEntry> {
     public @Nullable T find(long name, int length) {
         long hash = KeyHash.hash(name, length, seed);
         int mask = slots.length - 1;
-        for (int at = (int) hash & mask; ; at = (at + 1) & mask) {
-            NameTableEntry there = slots[at];
-            if (there == null) {
+        for (int slot = (int) hash & mask; ; slot = (slot + 1) & mask) {
+            NameTableEntry candidate = slots[slot];
+            if (candidate == null) {
                 return null;
             }
-            if (hashes[at] == hash && RawMemory.same(name, length, there.name())) {
-                return (T) there;
+            if (hashes[slot] == hash && RawMemory.same(name, length, candidate.name())) {
+                return (T) candidate;
             }
         }
     }
@@ -52,34 +52,34 @@ public final class NameTable<T extends NameTableEntry> {
     }
 
     /** Adds an object whose name is not in the table. */
-    public void add(T named) {
-        sorted.put(named.name(), named);
+    public void add(T entry) {
+        sorted.put(entry.name(), entry);
         if (2 * sorted.size() > slots.length) {
             grow();
         }
-        place(hashOf(named), named);
+        insert(hashOf(entry), entry);
     }
 
     /** Removes the object with the same name. */
-    public void remove(T named) {
-        sorted.remove(named.name());
+    public void remove(T entry) {
+        sorted.remove(entry.name());
         int mask = slots.length - 1;
-        int hole = (int) hashOf(named) & mask;
-        while (!named.equals(slots[hole])) {
+        int hole = (int) hashOf(entry) & mask;
+        while (!entry.equals(slots[hole])) {
             hole = (hole + 1) & mask;
         }
-        int at = hole;
+        int slot = hole;
         while (true) {
-            at = (at + 1) & mask;
-            NameTableEntry next = slots[at];
+            slot = (slot + 1) & mask;
+            NameTableEntry next = slots[slot];
             if (next == null) {
                 break;
             }
-            // An entry that would no longer be found behind the hole moves into it.
-            if (((at - (int) hashes[at]) & mask) >= ((at - hole) & mask)) {
+            // Backward-shift deletion: move an entry into the hole if probing would no longer reach it.
+            if (((slot - (int) hashes[slot]) & mask) >= ((slot - hole) & mask)) {
                 slots[hole] = next;
-                hashes[hole] = hashes[at];
-                hole = at;
+                hashes[hole] = hashes[slot];
+                hole = slot;
             }
         }
         slots[hole] = null;
@@ -91,8 +91,8 @@ public final class NameTable<T extends NameTableEntry> {
         hashes = new long[SLOTS_MIN];
     }
 
-    private long hashOf(NameTableEntry named) {
-        byte[] name = named.name();
+    private long hashOf(NameTableEntry entry) {
+        byte[] name = entry.name();
         try (Arena arena = Arena.ofConfined()) {
             long address = arena.allocate(Math.max(1, name.length)).address();
             RawMemory.copy(name, 0, address, name.length);
@@ -101,26 +101,26 @@ public final class NameTable<T extends NameTableEntry> {
     }
 
     private void grow() {
-        @Nullable NameTableEntry[] before = slots;
-        long[] beforeHashes = hashes;
-        slots = new NameTableEntry[2 * before.length];
-        hashes = new long[2 * before.length];
-        for (int i = 0; i < before.length; i++) {
-            NameTableEntry named = before[i];
-            if (named != null) {
-                place(beforeHashes[i], named);
+        @Nullable NameTableEntry[] oldSlots = slots;
+        long[] oldHashes = hashes;
+        slots = new NameTableEntry[2 * oldSlots.length];
+        hashes = new long[2 * oldSlots.length];
+        for (int i = 0; i < oldSlots.length; i++) {
+            NameTableEntry entry = oldSlots[i];
+            if (entry != null) {
+                insert(oldHashes[i], entry);
             }
         }
     }
 
-    private void place(long hash, NameTableEntry named) {
+    private void insert(long hash, NameTableEntry entry) {
         int mask = slots.length - 1;
-        int at = (int) hash & mask;
-        while (slots[at] != null) {
-            at = (at + 1) & mask;
+        int slot = (int) hash & mask;
+        while (slots[slot] != null) {
+            slot = (slot + 1) & mask;
         }
-        slots[at] = named;
-        hashes[at] = hash;
+        slots[slot] = entry;
+        hashes[slot] = hash;
     }
 
     /** All objects, in the unsigned order of their names. */

@@ -2,6 +2,6 @@ package io.synap.engine.index;
 
 /** An object whose name never changes. */
 public interface NameTableEntry {
-    /** The array must not be modified. */
+    /** Returns the name. The array must not be modified. */
     byte[] name();
 }

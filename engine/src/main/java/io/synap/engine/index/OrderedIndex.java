@@ -4,20 +4,20 @@ import io.synap.engine.memory.SlabAllocator;
 import java.util.function.LongConsumer;
 
 /**
- * Items in the order of (major, minor), two signed numbers, each with a payload: a B+ tree of 4 KiB nodes outside the
- * heap. Confined to its shard's lock.
+ * An off-heap B+ tree with 4 KiB nodes. It maps a key of two signed longs, (major, minor), to a long payload. Confined
+ * to its shard's lock.
  *
- * <p>For timers, major is the deadline, and minor distinguishes items with the same deadline. A pair occurs at most
- * once. An item is removed as soon as the object it refers to changes, so the tree contains no outdated items.
+ * <p>For timers, major is the deadline, and minor distinguishes items with the same deadline. Keys are unique. An item
+ * is removed as soon as the object it refers to changes, so the tree contains no stale items.
  *
- * <p>In an inner node, (major, minor) is a lower bound of the child, except for the node's first child, which covers
- * everything before the second. A node that is less than a third full is merged with a neighbour if both fit well into
- * one; an empty node is freed. A tree of one node uses a block of about its size, so small trees cost little memory.
+ * <p>In an inner node, a key is a lower bound of its child, except for the first child, which covers everything before
+ * the second. A node that is less than a third full is merged with a neighbour if the result is at most three quarters
+ * full; an empty node is freed. A single-node tree uses a block of about its size, so small trees cost little memory.
  */
 public final class OrderedIndex {
     private static final int MERGE_BELOW = OrderedIndexNode.ITEMS_MAX / 3;
     private static final int MERGED_MAX = OrderedIndexNode.ITEMS_MAX * 3 / 4;
-    private static final int ROOM_MIN = 4;
+    private static final int ROOT_CAPACITY_MIN = 4;
 
     /** The result of {@link #seek}. Confined to its owner; reused. */
     public static final class Item {
@@ -63,11 +63,11 @@ public final class OrderedIndex {
      */
     public void insert(long major, long minor, long payload) {
         if (root == 0) {
-            resize(ROOM_MIN);
+            resizeRoot(ROOT_CAPACITY_MIN);
         } else if (height == 0
                 && OrderedIndexNode.count(root) == rootCapacity
                 && rootCapacity < OrderedIndexNode.ITEMS_MAX) {
-            resize(2 * rootCapacity);
+            resizeRoot(2 * rootCapacity);
         }
         long right = insert(root, height, major, minor, payload);
         if (right != 0) {
@@ -85,52 +85,52 @@ public final class OrderedIndex {
             return false;
         }
         while (height > 0 && OrderedIndexNode.count(root) == 1) {
-            long only = OrderedIndexNode.payload(root, 0);
+            long onlyChild = OrderedIndexNode.payload(root, 0);
             slab.free(root);
-            root = only;
+            root = onlyChild;
             height--;
         }
         int count = OrderedIndexNode.count(root);
         if (count == 0) {
             slab.free(root);
             root = 0;
-        } else if (height == 0 && rootCapacity > ROOM_MIN && count <= rootCapacity / 4) {
-            resize(rootCapacity / 2);
+        } else if (height == 0 && rootCapacity > ROOT_CAPACITY_MIN && count <= rootCapacity / 4) {
+            resizeRoot(rootCapacity / 2);
         }
         return true;
     }
 
-    /** Changes the size of the only node, if there is one. */
-    private void resize(int wanted) {
-        rootCapacity = Math.min(wanted, OrderedIndexNode.ITEMS_MAX);
-        long before = root;
+    /** Creates or reallocates the root of a single-node tree with this capacity. */
+    private void resizeRoot(int capacity) {
+        rootCapacity = Math.min(capacity, OrderedIndexNode.ITEMS_MAX);
+        long oldRoot = root;
         root = newNode(rootCapacity);
-        if (before != 0) {
-            OrderedIndexNode.move(before, 0, root);
-            slab.free(before);
+        if (oldRoot != 0) {
+            OrderedIndexNode.move(oldRoot, 0, root);
+            slab.free(oldRoot);
         }
     }
 
     /** Finds the first item that is not before (major, minor); false if there is none. */
-    public boolean seek(long major, long minor, Item found) {
-        return root != 0 && seek(root, height, major, minor, found);
+    public boolean seek(long major, long minor, Item result) {
+        return root != 0 && seek(root, height, major, minor, result);
     }
 
-    private static boolean seek(long node, int level, long major, long minor, Item found) {
+    private static boolean seek(long node, int level, long major, long minor, Item result) {
         int count = OrderedIndexNode.count(node);
         if (level == 0) {
-            int at = OrderedIndexNode.lowerBound(node, major, minor);
-            if (at == count) {
+            int index = OrderedIndexNode.lowerBound(node, major, minor);
+            if (index == count) {
                 return false;
             }
-            found.major = OrderedIndexNode.major(node, at);
-            found.minor = OrderedIndexNode.minor(node, at);
-            found.payload = OrderedIndexNode.payload(node, at);
+            result.major = OrderedIndexNode.major(node, index);
+            result.minor = OrderedIndexNode.minor(node, index);
+            result.payload = OrderedIndexNode.payload(node, index);
             return true;
         }
-        // Possibly all items of the child are before the pair; then the next child starts with the result.
-        for (int at = OrderedIndexNode.childFor(node, major, minor); at < count; at++) {
-            if (seek(OrderedIndexNode.payload(node, at), level - 1, major, minor, found)) {
+        // If all items of the child are before the key, the result is the first item of the next child.
+        for (int index = OrderedIndexNode.childFor(node, major, minor); index < count; index++) {
+            if (seek(OrderedIndexNode.payload(node, index), level - 1, major, minor, result)) {
                 return true;
             }
         }
@@ -138,20 +138,20 @@ public final class OrderedIndex {
     }
 
     /** Finds an item by random bits; false if there is none. Items in nodes with fewer siblings are somewhat more likely. */
-    public boolean sample(long random, Item found) {
+    public boolean sample(long random, Item result) {
         long node = root;
         long bits = random;
         for (int level = height; node != 0; level--) {
             int count = OrderedIndexNode.count(node);
-            int at = (int) Long.remainderUnsigned(bits, count);
+            int index = (int) Long.remainderUnsigned(bits, count);
             bits = Long.divideUnsigned(bits, count);
             if (level == 0) {
-                found.major = OrderedIndexNode.major(node, at);
-                found.minor = OrderedIndexNode.minor(node, at);
-                found.payload = OrderedIndexNode.payload(node, at);
+                result.major = OrderedIndexNode.major(node, index);
+                result.minor = OrderedIndexNode.minor(node, index);
+                result.payload = OrderedIndexNode.payload(node, index);
                 return true;
             }
-            node = OrderedIndexNode.payload(node, at);
+            node = OrderedIndexNode.payload(node, index);
         }
         return false;
     }
@@ -167,9 +167,9 @@ public final class OrderedIndex {
         }
         int last = OrderedIndexNode.childFor(node, major, Long.MIN_VALUE);
         long count = 0;
-        for (int at = 0; at <= last; at++) {
-            long child = OrderedIndexNode.payload(node, at);
-            count += level == 1 && at < last ? OrderedIndexNode.count(child) : countBelow(child, level - 1, major);
+        for (int index = 0; index <= last; index++) {
+            long child = OrderedIndexNode.payload(node, index);
+            count += level == 1 && index < last ? OrderedIndexNode.count(child) : countBelow(child, level - 1, major);
         }
         return count;
     }
@@ -182,25 +182,25 @@ public final class OrderedIndex {
     }
 
     private static void forEachMinor(long node, int level, LongConsumer visitor) {
-        for (int at = 0; at < OrderedIndexNode.count(node); at++) {
+        for (int index = 0; index < OrderedIndexNode.count(node); index++) {
             if (level == 0) {
-                visitor.accept(OrderedIndexNode.minor(node, at));
+                visitor.accept(OrderedIndexNode.minor(node, index));
             } else {
-                forEachMinor(OrderedIndexNode.payload(node, at), level - 1, visitor);
+                forEachMinor(OrderedIndexNode.payload(node, index), level - 1, visitor);
             }
         }
     }
 
-    /** Removes at most this many of the first items; false if none is left. */
-    public boolean drop(int most) {
-        for (int i = 0; i < most && root != 0; i++) {
+    /** Removes up to this many items from the start. Returns whether any items remain. */
+    public boolean removeFirst(int countMax) {
+        for (int i = 0; i < countMax && root != 0; i++) {
             var _ = remove(firstMajor(), firstMinor());
         }
         return root != 0;
     }
 
-    /** Removes all items, after the slab was emptied as a whole. */
-    public void forget() {
+    /** Resets the index without freeing its nodes. Called after the whole slab was cleared. */
+    public void clearWithoutFreeing() {
         root = 0;
         height = 0;
     }
@@ -216,91 +216,91 @@ public final class OrderedIndex {
     /** Returns the new right half if the node was split, else 0. */
     private long insert(long node, int level, long major, long minor, long payload) {
         if (level == 0) {
-            int at = OrderedIndexNode.lowerBound(node, major, minor);
-            if (OrderedIndexNode.isAt(node, at, major, minor)) {
+            int index = OrderedIndexNode.lowerBound(node, major, minor);
+            if (OrderedIndexNode.hasKeyAt(node, index, major, minor)) {
                 throw new IllegalStateException("two items with major " + major + " and minor " + minor);
             }
-            return insertItem(node, at, major, minor, payload);
+            return insertItem(node, index, major, minor, payload);
         }
-        int at = OrderedIndexNode.childFor(node, major, minor);
-        long child = OrderedIndexNode.payload(node, at);
+        int index = OrderedIndexNode.childFor(node, major, minor);
+        long child = OrderedIndexNode.payload(node, index);
         long right = insert(child, level - 1, major, minor, payload);
-        return right == 0 ? 0 : insertChild(node, at + 1, right);
+        return right == 0 ? 0 : insertChild(node, index + 1, right);
     }
 
-    private long insertChild(long node, int at, long child) {
-        return insertItem(node, at, OrderedIndexNode.major(child, 0), OrderedIndexNode.minor(child, 0), child);
+    private long insertChild(long node, int index, long child) {
+        return insertItem(node, index, OrderedIndexNode.major(child, 0), OrderedIndexNode.minor(child, 0), child);
     }
 
-    private long insertItem(long node, int at, long major, long minor, long payload) {
+    private long insertItem(long node, int index, long major, long minor, long payload) {
         int count = OrderedIndexNode.count(node);
         if (count < OrderedIndexNode.ITEMS_MAX) {
-            OrderedIndexNode.insert(node, at, major, minor, payload);
+            OrderedIndexNode.insert(node, index, major, minor, payload);
             return 0;
         }
         // Items usually arrive in rising order, so the left node stays nearly full.
-        int kept = at == count ? count - count / 10 : count / 2;
+        int splitIndex = index == count ? count - count / 10 : count / 2;
         long right = newNode(OrderedIndexNode.ITEMS_MAX);
-        OrderedIndexNode.move(node, kept, right);
-        if (at < kept) {
-            OrderedIndexNode.insert(node, at, major, minor, payload);
+        OrderedIndexNode.move(node, splitIndex, right);
+        if (index < splitIndex) {
+            OrderedIndexNode.insert(node, index, major, minor, payload);
         } else {
-            OrderedIndexNode.insert(right, at - kept, major, minor, payload);
+            OrderedIndexNode.insert(right, index - splitIndex, major, minor, payload);
         }
         return right;
     }
 
     private boolean remove(long node, int level, long major, long minor) {
         if (level == 0) {
-            int at = OrderedIndexNode.lowerBound(node, major, minor);
-            if (!OrderedIndexNode.isAt(node, at, major, minor)) {
+            int index = OrderedIndexNode.lowerBound(node, major, minor);
+            if (!OrderedIndexNode.hasKeyAt(node, index, major, minor)) {
                 return false;
             }
-            OrderedIndexNode.delete(node, at);
+            OrderedIndexNode.delete(node, index);
             return true;
         }
-        int at = OrderedIndexNode.childFor(node, major, minor);
-        long child = OrderedIndexNode.payload(node, at);
+        int index = OrderedIndexNode.childFor(node, major, minor);
+        long child = OrderedIndexNode.payload(node, index);
         if (!remove(child, level - 1, major, minor)) {
             return false;
         }
         if (OrderedIndexNode.count(child) < MERGE_BELOW) {
-            shrink(node, at, level - 1);
+            shrink(node, index, level - 1);
         }
         return true;
     }
 
-    private void shrink(long parent, int at, int childLevel) {
-        long child = OrderedIndexNode.payload(parent, at);
+    private void shrink(long parent, int index, int childLevel) {
+        long child = OrderedIndexNode.payload(parent, index);
         if (OrderedIndexNode.count(child) == 0) {
             slab.free(child);
-            OrderedIndexNode.delete(parent, at);
-        } else if (!mergeWithNext(parent, at, childLevel) && at > 0) {
-            var _ = mergeWithNext(parent, at - 1, childLevel);
+            OrderedIndexNode.delete(parent, index);
+        } else if (!mergeWithNext(parent, index, childLevel) && index > 0) {
+            var _ = mergeWithNext(parent, index - 1, childLevel);
         }
     }
 
-    private boolean mergeWithNext(long parent, int at, int childLevel) {
-        if (at + 1 >= OrderedIndexNode.count(parent)) {
+    private boolean mergeWithNext(long parent, int index, int childLevel) {
+        if (index + 1 >= OrderedIndexNode.count(parent)) {
             return false;
         }
-        long left = OrderedIndexNode.payload(parent, at);
-        long right = OrderedIndexNode.payload(parent, at + 1);
+        long left = OrderedIndexNode.payload(parent, index);
+        long right = OrderedIndexNode.payload(parent, index + 1);
         if (OrderedIndexNode.count(left) + OrderedIndexNode.count(right) > MERGED_MAX) {
             return false;
         }
         if (childLevel > 0) {
-            // The right node's first child was not the first before, so it needs its exact bound.
+            // The right node's first child will no longer be a first child, so it needs a valid lower bound.
             OrderedIndexNode.put(
                     right,
                     0,
-                    OrderedIndexNode.major(parent, at + 1),
-                    OrderedIndexNode.minor(parent, at + 1),
+                    OrderedIndexNode.major(parent, index + 1),
+                    OrderedIndexNode.minor(parent, index + 1),
                     OrderedIndexNode.payload(right, 0));
         }
         OrderedIndexNode.move(right, 0, left);
         slab.free(right);
-        OrderedIndexNode.delete(parent, at + 1);
+        OrderedIndexNode.delete(parent, index + 1);
         return true;
     }
 

@@ -3,7 +3,7 @@ package io.synap.engine.index;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * A node of the tree: up to 169 items in order. Stateless flyweight over the node's address.
+ * A node of an {@link OrderedIndex}: up to 169 sorted items. Stateless flyweight over the node's address.
  *
  * <pre>
  *  0  i32  item count
@@ -32,20 +32,20 @@ final class OrderedIndexNode {
         RawMemory.putInt(node, 0);
     }
 
-    static long major(long node, int at) {
-        return RawMemory.getLong(item(node, at));
+    static long major(long node, int index) {
+        return RawMemory.getLong(item(node, index));
     }
 
-    static long minor(long node, int at) {
-        return RawMemory.getLong(item(node, at) + 8);
+    static long minor(long node, int index) {
+        return RawMemory.getLong(item(node, index) + 8);
     }
 
-    static long payload(long node, int at) {
-        return RawMemory.getLong(item(node, at) + 16);
+    static long payload(long node, int index) {
+        return RawMemory.getLong(item(node, index) + 16);
     }
 
-    static boolean isAt(long node, int at, long major, long minor) {
-        return at < count(node) && major(node, at) == major && minor(node, at) == minor;
+    static boolean hasKeyAt(long node, int index, long major, long minor) {
+        return index < count(node) && major(node, index) == major && minor(node, index) == minor;
     }
 
     /** The first position whose item is not before this pair. */
@@ -65,47 +65,47 @@ final class OrderedIndexNode {
 
     /** The position of the child that covers this pair; the first child has no lower bound. */
     static int childFor(long node, long major, long minor) {
-        int at = lowerBound(node, major, minor);
-        return isAt(node, at, major, minor) || at == 0 ? at : at - 1;
+        int index = lowerBound(node, major, minor);
+        return hasKeyAt(node, index, major, minor) || index == 0 ? index : index - 1;
     }
 
-    static void insert(long node, int at, long major, long minor, long payload) {
+    static void insert(long node, int index, long major, long minor, long payload) {
         int count = count(node);
-        long item = item(node, at);
-        RawMemory.copy(item, item + ITEM_BYTES, (long) (count - at) * ITEM_BYTES);
-        put(node, at, major, minor, payload);
+        long item = item(node, index);
+        RawMemory.copy(item, item + ITEM_BYTES, (long) (count - index) * ITEM_BYTES);
+        put(node, index, major, minor, payload);
         RawMemory.putInt(node, count + 1);
     }
 
-    static void put(long node, int at, long major, long minor, long payload) {
-        long item = item(node, at);
+    static void put(long node, int index, long major, long minor, long payload) {
+        long item = item(node, index);
         RawMemory.putLong(item, major);
         RawMemory.putLong(item + 8, minor);
         RawMemory.putLong(item + 16, payload);
     }
 
-    static void delete(long node, int at) {
+    static void delete(long node, int index) {
         int count = count(node) - 1;
-        long item = item(node, at);
-        RawMemory.copy(item + ITEM_BYTES, item, (long) (count - at) * ITEM_BYTES);
+        long item = item(node, index);
+        RawMemory.copy(item + ITEM_BYTES, item, (long) (count - index) * ITEM_BYTES);
         RawMemory.putInt(node, count);
     }
 
-    /** Moves all items from a position on to the end of another node. */
+    /** Moves the items at and after an index to the end of another node. */
     static void move(long node, int from, long target) {
         int moved = count(node) - from;
-        int there = count(target);
-        RawMemory.copy(item(node, from), item(target, there), (long) moved * ITEM_BYTES);
-        RawMemory.putInt(target, there + moved);
+        int targetCount = count(target);
+        RawMemory.copy(item(node, from), item(target, targetCount), (long) moved * ITEM_BYTES);
+        RawMemory.putInt(target, targetCount + moved);
         RawMemory.putInt(node, from);
     }
 
-    private static boolean isBefore(long node, int at, long major, long minor) {
-        long that = major(node, at);
-        return that < major || (that == major && minor(node, at) < minor);
+    private static boolean isBefore(long node, int index, long major, long minor) {
+        long itemMajor = major(node, index);
+        return itemMajor < major || (itemMajor == major && minor(node, index) < minor);
     }
 
-    private static long item(long node, int at) {
-        return node + HEADER_BYTES + (long) at * ITEM_BYTES;
+    private static long item(long node, int index) {
+        return node + HEADER_BYTES + (long) index * ITEM_BYTES;
     }
 }

@@ -10,10 +10,11 @@ import java.util.Arrays;
 import java.util.function.LongPredicate;
 
 /**
- * Finds blocks by rising numbers, in pages of addresses outside the heap. Confined to its shard's lock.
+ * Maps increasing, non-negative numbers, such as message ids, to off-heap blocks. The blocks' addresses are stored in
+ * off-heap pages. Confined to its shard's lock.
  *
- * <p>A page is a unit of images. A lookup takes two steps, whatever the size. An empty page is freed, so old numbers
- * use no memory. Numbers are 0 or more.
+ * <p>Each page is a copy-on-write unit of shard images. A lookup finds the page and then the slot. An empty page is
+ * freed, so old numbers use no memory.
  */
 public final class PagedIndex {
     /** The owner, which knows the content of the blocks. */
@@ -39,11 +40,11 @@ public final class PagedIndex {
     private final SlabAllocator slab;
     private final CopyOnWriteUnitRegistry units;
     private final BlockOwner blockOwner;
-    /** The last image that contains its pages. */
+    /** The mark of the last image that contains this index's pages. */
     private long lastImage = Long.MAX_VALUE;
     /**
-     * In the order of numbers, from {@code first} to before {@code last}. A ring buffer would save little memory and be
-     * harder to read.
+     * The pages, sorted by number, from {@code first} (inclusive) to {@code last} (exclusive). A ring buffer would save
+     * little memory and be harder to read.
      */
     private Page[] pages = new Page[4];
 
@@ -56,8 +57,10 @@ public final class PagedIndex {
     }
 
     /**
-     * @param pageSlots the number of slots per page, a power of two: a small number if only a few blocks of a page stay
-     * for long
+     * Creates an index with a custom page size.
+     *
+     * @param pageSlots the number of slots per page, a power of two; choose a small number if only a few blocks of a
+     *     page are long-lived
      */
     public PagedIndex(SlabAllocator slab, CopyOnWriteUnitRegistry units, BlockOwner blockOwner, int pageSlots) {
         this.mask = pageSlots - 1;
@@ -83,10 +86,10 @@ public final class PagedIndex {
     }
 
     /**
-     * Sets the index aside: images opened from now on do not contain it, images that are open do. It may be emptied
-     * once {@link CopyOnWriteUnitRegistry#isRead} returns false.
+     * Detaches the index: open images still contain it, but later images do not. It may be emptied once
+     * {@link CopyOnWriteUnitRegistry#hasOpenImage} returns false.
      *
-     * @return the last image that contains it
+     * @return the mark of the last image that contains it
      */
     public long retire() {
         lastImage = units.lastImage();
@@ -95,13 +98,13 @@ public final class PagedIndex {
 
     /** The block with this number; 0 if there is none. */
     public long get(long number) {
-        int at = find(number >>> shift);
-        return at < 0 ? 0 : RawMemory.getLong(pages[at].slots + slotOffset(number));
+        int pageIndex = findPage(number >>> shift);
+        return pageIndex < 0 ? 0 : RawMemory.getLong(pages[pageIndex].slots + slotOffset(number));
     }
 
     /** Must be called before each change of the block with this number, which must exist. */
     public void beforeChange(long number) {
-        units.beforeChange(pages[find(number >>> shift)]);
+        units.beforeChange(pages[findPage(number >>> shift)]);
     }
 
     /** Adds a block; the number must not be used yet. */
@@ -113,45 +116,45 @@ public final class PagedIndex {
         size++;
     }
 
-    /** The block with this number has moved to another address, unchanged. */
-    public void moved(long number, long block) {
-        RawMemory.putLong(pages[find(number >>> shift)].slots + slotOffset(number), block);
+    /** Updates the address of a block that was relocated without changing its content. */
+    public void updateAddress(long number, long block) {
+        RawMemory.putLong(pages[findPage(number >>> shift)].slots + slotOffset(number), block);
     }
 
     /** Removes the block with this number, which must exist. */
     public void remove(long number) {
-        int at = find(number >>> shift);
-        Page page = pages[at];
+        int pageIndex = findPage(number >>> shift);
+        Page page = pages[pageIndex];
         units.beforeChange(page);
         RawMemory.putLong(page.slots + slotOffset(number), 0);
         size--;
         if (--page.count == 0) {
             slab.free(page.slots);
             units.remove(page);
-            close(at);
+            removePage(pageIndex);
         }
     }
 
     /**
-     * Moves the page of an existing block to an index of the same kind, if all of its blocks pass a test and the target has none of its
-     * numbers. Open images keep the page. Returns whether it has moved.
+     * Moves the page of an existing block to an index of the same kind, if all of its blocks match the predicate and
+     * the target has no page for these numbers. Open images keep the page. Returns whether it was moved.
      */
-    public boolean movePageIfAll(long number, LongPredicate test, PagedIndex target) {
-        int place = target.find(number >>> shift);
-        if (place >= 0) {
+    public boolean movePageIfAll(long number, LongPredicate predicate, PagedIndex target) {
+        int insertIndex = target.findPage(number >>> shift);
+        if (insertIndex >= 0) {
             return false;
         }
-        int at = find(number >>> shift);
-        Page page = pages[at];
+        int pageIndex = findPage(number >>> shift);
+        Page page = pages[pageIndex];
         for (int slot = 0; slot <= mask; slot++) {
-            if (page.block(slot) != 0 && !test.test(page.block(slot))) {
+            if (page.block(slot) != 0 && !predicate.test(page.block(slot))) {
                 return false;
             }
         }
-        close(at);
+        removePage(pageIndex);
         size -= page.count;
         page.owner = target;
-        target.open(~place, page);
+        target.insertPage(~insertIndex, page);
         target.size += page.count;
         return true;
     }
@@ -159,42 +162,42 @@ public final class PagedIndex {
     /** The lowest used number that is not below this one; -1 if there is none. */
     public long ceiling(long number) {
         long from = Math.max(0, number);
-        int at = find(from >>> shift);
+        int pageIndex = findPage(from >>> shift);
         int slot = (int) from & mask;
-        if (at < 0) {
-            at = ~at;
+        if (pageIndex < 0) {
+            pageIndex = ~pageIndex;
             slot = 0;
         }
-        while (at < last) {
-            Page page = pages[at];
+        while (pageIndex < last) {
+            Page page = pages[pageIndex];
             for (; slot <= mask; slot++) {
                 if (RawMemory.getLong(page.slots + 8L * slot) != 0) {
                     return (page.number << shift) + slot;
                 }
             }
             slot = 0;
-            at++;
+            pageIndex++;
         }
         return -1;
     }
 
     /** The highest used number that is not above this one; -1 if there is none. */
     public long floor(long number) {
-        int at = find(number >>> shift);
+        int pageIndex = findPage(number >>> shift);
         int slot = (int) number & mask;
-        if (at < 0) {
-            at = ~at - 1;
+        if (pageIndex < 0) {
+            pageIndex = ~pageIndex - 1;
             slot = mask;
         }
-        while (at >= first) {
-            Page page = pages[at];
+        while (pageIndex >= first) {
+            Page page = pages[pageIndex];
             for (; slot >= 0; slot--) {
                 if (RawMemory.getLong(page.slots + 8L * slot) != 0) {
                     return (page.number << shift) + slot;
                 }
             }
             slot = mask;
-            at--;
+            pageIndex--;
         }
         return -1;
     }
@@ -204,7 +207,7 @@ public final class PagedIndex {
     }
 
     /** The position of a page, or the complement of where it would be inserted. */
-    private int find(long number) {
+    private int findPage(long number) {
         if (first == last) {
             return ~first;
         }
@@ -220,11 +223,11 @@ public final class PagedIndex {
         }
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            long there = pages[middle].number;
-            if (there == number) {
+            long middleNumber = pages[middle].number;
+            if (middleNumber == number) {
                 return middle;
             }
-            if (there < number) {
+            if (middleNumber < number) {
                 low = middle + 1;
             } else {
                 high = middle - 1;
@@ -234,44 +237,44 @@ public final class PagedIndex {
     }
 
     private Page pageFor(long number) {
-        int at = find(number);
-        if (at >= 0) {
-            return pages[at];
+        int pageIndex = findPage(number);
+        if (pageIndex >= 0) {
+            return pages[pageIndex];
         }
         int bytes = 8 * (mask + 1);
         long slots = slab.allocate(bytes);
         RawMemory.fill(slots, bytes, (byte) 0);
         Page page = new Page(this, number, slots);
-        open(~at, page);
+        insertPage(~pageIndex, page);
         units.add(page);
         return page;
     }
 
-    private void open(int at, Page page) {
-        int place = at;
+    private void insertPage(int pageIndex, Page page) {
+        int insertIndex = pageIndex;
         if (last == pages.length) {
             if (first > pages.length / 2) {
                 System.arraycopy(pages, first, pages, 0, last - first);
                 Arrays.fill(pages, last - first, last, null);
-                place -= first;
+                insertIndex -= first;
                 last -= first;
                 first = 0;
             } else {
                 pages = Arrays.copyOf(pages, 2 * pages.length);
             }
         }
-        System.arraycopy(pages, place, pages, place + 1, last - place);
-        pages[place] = page;
+        System.arraycopy(pages, insertIndex, pages, insertIndex + 1, last - insertIndex);
+        pages[insertIndex] = page;
         last++;
     }
 
     @SuppressWarnings("NullAway") // Elements outside first and last are never read.
-    private void close(int at) {
-        if (at - first < last - at) {
-            System.arraycopy(pages, first, pages, first + 1, at - first);
+    private void removePage(int pageIndex) {
+        if (pageIndex - first < last - pageIndex) {
+            System.arraycopy(pages, first, pages, first + 1, pageIndex - first);
             pages[first++] = null;
         } else {
-            System.arraycopy(pages, at + 1, pages, at, last - at - 1);
+            System.arraycopy(pages, pageIndex + 1, pages, pageIndex, last - pageIndex - 1);
             pages[--last] = null;
         }
         if (first == last) {

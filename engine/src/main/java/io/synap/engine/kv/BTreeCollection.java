@@ -8,31 +8,38 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A large collection. The value of its entry is the logical bytes of its trees and two roots, each an i64; a hash with deadlines ends as
- * {@link KeyValueEntry#TIMED} describes.
+ * A large collection, stored in up to two B-trees. Its entry's value has three i64s: the logical bytes of the trees,
+ * and the two roots. For a hash with field deadlines, the trailer that {@link KeyValueEntry#TIMED} describes follows.
  *
- * <p>The first tree has the items by the hash of their member, or those of a list by rank. The second has members by a score: all of a
- * sorted set, and the fields of a hash that have a deadline, which is their score. When a long range is removed from a sorted set, its
- * members stay in the first tree for a while, see {@link SortedSetLazyDeleter}; the second tree alone decides what the set has.
+ * <p>The member tree orders items by the hash of their member or, for a list, by rank. The order tree orders by score.
+ * It has all members of a sorted set, or the fields of a hash that have a deadline, with the deadline as their score.
+ *
+ * <p>When a long range is removed from a sorted set, its members stay in the member tree for a while as
+ * <em>leftovers</em>; see {@link SortedSetLazyDeleter}. The order tree alone decides what the set contains.
  */
 final class BTreeCollection extends EncodedCollection {
     static final int VALUE_BYTES_MAX = 3 * Long.BYTES + KeyValueEntry.TIMED_BYTES;
 
-    /** About this much of a collection is in a sample. */
+    /** The approximate number of a collection's bytes that a sampled digest covers. */
     private static final int SAMPLE_BYTES = 256 << 10;
 
     final BTreeCursor members = new BTreeCursor(false);
     final BTreeCursor order = new BTreeCursor(true);
 
     private final @Nullable BTreeEditor editor;
-    /** The member at the cursor, with a score or deadline. */
-    private final CollectionElement ordered = new CollectionElement(item);
-    /** The key of the member that was searched last, and whether the first tree has it, possibly as a leftover. */
-    private long key;
+    /** The current member with its score or deadline, as an element of the order tree. */
+    private final CollectionElement orderElement = new CollectionElement(item);
+    /** The tree key of the member that was searched last. */
+    private long searchedKey;
 
-    private boolean stored;
+    /** Whether the member tree has the member that was searched last, possibly as a leftover. */
+    private boolean isInMemberTree;
 
-    /** @param editor null if the collection is only read */
+    /**
+     * Creates a reusable view of a collection.
+     *
+     * @param editor null for read-only use
+     */
     BTreeCollection(@Nullable BTreeEditor editor) {
         this.editor = editor;
     }
@@ -66,16 +73,16 @@ final class BTreeCollection extends EncodedCollection {
         return this;
     }
 
-    /** Describes it as the content of its entry, which is written at an address. */
-    ValuePatch into(ValuePatch content, long target, boolean changedInPlace) {
+    /** Writes the entry's value at the target address, and returns the patch that stores it. */
+    ValuePatch toValuePatch(ValuePatch content, long target, boolean changedInPlace) {
         int length = putRoots(target);
         boolean timed = type == ValueType.HASH && order.root != 0;
         if (timed) {
             long last = order.count() == count() ? deadlineAt(count() - 1) : Long.MAX_VALUE;
-            length += KeyValueEntry.putTimed(target + length, deadlineAt(0), last);
+            length += KeyValueEntry.putDeadlineTrailer(target + length, deadlineAt(0), last);
         }
         return content.collection(
-                KeyValueEntry.form(type) | KeyValueEntry.TREES | (timed ? KeyValueEntry.TIMED : 0),
+                KeyValueEntry.encodingFlags(type) | KeyValueEntry.TREES | (timed ? KeyValueEntry.TIMED : 0),
                 target,
                 length,
                 changedInPlace);
@@ -83,7 +90,7 @@ final class BTreeCollection extends EncodedCollection {
 
     /** Writes the start of the entry's value, and returns its length. */
     int putRoots(long target) {
-        RawMemory.putLong(target, bytes(ranked().root) + bytes(order.root));
+        RawMemory.putLong(target, bytes(rankedTree().root) + bytes(order.root));
         RawMemory.putLong(target + Long.BYTES, members.root);
         RawMemory.putLong(target + 2 * Long.BYTES, order.root);
         return 3 * Long.BYTES;
@@ -99,70 +106,70 @@ final class BTreeCollection extends EncodedCollection {
         return (long) item.value.score();
     }
 
-    /** A digest of the items; for a sample, of some of them. */
-    long digest(long state, ShardDigestRange sample) {
+    /** Returns a digest of the items. A sampled range covers only one slice of them. */
+    long digest(long state, ShardDigestRange range) {
         long count = count();
-        int turns = sample.bits() == 0
+        int sliceCount = range.bits() == 0
                 ? 1
-                : (int) Math.min(count, Math.ceilDiv(BTreePage.weight(ranked().root), SAMPLE_BYTES));
-        long each = Math.ceilDiv(count, turns);
-        long from = each * sample.turn(turns);
-        long digest = KeyHash.mix(KeyHash.mix(state, count), bytes(ranked().root) + bytes(order.root));
-        for (long rank = from; rank < Math.min(count, from + each); rank++) {
+                : (int) Math.min(count, Math.ceilDiv(BTreePage.weight(rankedTree().root), SAMPLE_BYTES));
+        long sliceSize = Math.ceilDiv(count, sliceCount);
+        long from = sliceSize * range.sliceIndex(sliceCount);
+        long digest = KeyHash.mix(KeyHash.mix(state, count), bytes(rankedTree().root) + bytes(order.root));
+        for (long rank = from; rank < Math.min(count, from + sliceSize); rank++) {
             if (rank == from) {
                 seek(rank);
             } else {
                 step(1);
             }
-            digest = item.member.digest(KeyHash.mix(digest, item.deadline), sample);
-            digest = hasPairs() ? item.value.digest(digest, sample) : digest;
+            digest = item.member.digest(KeyHash.mix(digest, item.deadline), range);
+            digest = hasPairs() ? item.value.digest(digest, range) : digest;
         }
         return digest;
     }
 
-    private BTreeCursor ranked() {
+    private BTreeCursor rankedTree() {
         return type == ValueType.SORTED_SET ? order : members;
     }
 
     @Override
     long count() {
-        return ranked().count();
+        return rankedTree().count();
     }
 
     @Override
     void seek(long rank) {
-        ranked().seek(rank);
-        ranked().read(item);
+        rankedTree().seek(rank);
+        rankedTree().read(item);
     }
 
     @Override
     void step(int direction) {
-        BTreeCursor path = ranked();
-        path.step(direction);
-        path.read(item);
+        BTreeCursor cursor = rankedTree();
+        cursor.step(direction);
+        cursor.read(item);
     }
 
     @Override
-    boolean find(CollectionElement wanted) {
-        key = BTreeCursor.keyOf(wanted.member);
-        stored = members.search(key, wanted, 0);
-        if (stored) {
+    boolean find(CollectionElement probe) {
+        searchedKey = BTreeCursor.keyOf(probe.member);
+        isInMemberTree = members.search(searchedKey, probe, 0);
+        if (isInMemberTree) {
             members.read(item);
         }
-        return stored && !isLeftover();
+        return isInMemberTree && !isLeftover();
     }
 
     boolean hasLeftovers() {
         return type == ValueType.SORTED_SET && members.count() > order.count();
     }
 
-    /** Whether the item that was read from the first tree is no member any more. */
+    /** Whether the item that was read from the member tree has already been removed from the sorted set. */
     boolean isLeftover() {
         return hasLeftovers() && !searchOrder(item);
     }
 
-    private boolean searchOrder(CollectionElement wanted) {
-        return order.search(BTreeCursor.keyOf(wanted.value.score()), wanted, 0);
+    private boolean searchOrder(CollectionElement probe) {
+        return order.search(BTreeCursor.keyOf(probe.value.score()), probe, 0);
     }
 
     @Override
@@ -172,8 +179,8 @@ final class BTreeCollection extends EncodedCollection {
     }
 
     @Override
-    long countBefore(CollectionElement wanted, int tie) {
-        var _ = order.search(BTreeCursor.keyOf(wanted.value.score()), wanted, tie);
+    long countBefore(CollectionElement probe, int tie) {
+        var _ = order.search(BTreeCursor.keyOf(probe.value.score()), probe, tie);
         return order.rank();
     }
 
@@ -182,34 +189,34 @@ final class BTreeCollection extends EncodedCollection {
         if (type != ValueType.HASH || order.root == 0) {
             return 0;
         }
-        ordered.value.ofScore((double) now);
-        return countBefore(ordered, 1);
+        orderElement.value.setScore((double) now);
+        return countBefore(orderElement, 1);
     }
 
     @Override
-    void put(CollectionElement given, boolean found) {
+    void put(CollectionElement element, boolean found) {
         if (found) {
             removeFromOrder();
         }
-        editor().put(members, hasPairs() ? BTreePage.PAIRS : BTreePage.SINGLES, key, given, stored);
+        editor().put(members, hasPairs() ? BTreePage.PAIRS : BTreePage.SINGLES, searchedKey, element, isInMemberTree);
         if (type == ValueType.SORTED_SET) {
-            addToOrder(given);
-        } else if (given.deadline != 0) {
-            ordered.member.ofStored(given.member);
-            ordered.value.ofScore((double) given.deadline);
-            addToOrder(ordered);
+            addToOrder(element);
+        } else if (element.deadline != 0) {
+            orderElement.member.setFrom(element.member);
+            orderElement.value.setScore((double) element.deadline);
+            addToOrder(orderElement);
         }
     }
 
-    private void addToOrder(CollectionElement given) {
-        var _ = searchOrder(given);
-        editor().put(order, BTreePage.PAIRS, BTreeCursor.keyOf(given.value.score()), given, false);
+    private void addToOrder(CollectionElement element) {
+        var _ = searchOrder(element);
+        editor().put(order, BTreePage.PAIRS, BTreeCursor.keyOf(element.value.score()), element, false);
     }
 
     private void removeFromOrder() {
         if (type == ValueType.SORTED_SET || item.deadline != 0) {
-            ordered.value.ofScore(type == ValueType.SORTED_SET ? item.value.score() : (double) item.deadline);
-            if (!searchOrder(ordered)) {
+            orderElement.value.setScore(type == ValueType.SORTED_SET ? item.value.score() : (double) item.deadline);
+            if (!searchOrder(orderElement)) {
                 throw new IllegalStateException("the two trees of a collection differ");
             }
             editor().remove(order);
@@ -222,31 +229,34 @@ final class BTreeCollection extends EncodedCollection {
         editor().remove(members);
     }
 
-    /** Removes the member of an item from the first tree, if it is left over there. */
-    void removeLeftover(CollectionElement wanted) {
-        if (!find(wanted) && stored) {
+    /** Removes a member from the member tree, if it is a leftover. */
+    void removeLeftover(CollectionElement probe) {
+        if (!find(probe) && isInMemberTree) {
             editor().remove(members);
         }
     }
 
     @Override
-    long removeExpired(long now, long most) {
-        long count = Math.min(most, countExpired(now));
+    long removeExpired(long now, long countMax) {
+        long count = Math.min(countMax, countExpired(now));
         removeRange(0, count);
         return count;
     }
 
     @Override
-    void putAt(long rank, CollectionElement given, boolean replaces) {
+    void putAt(long rank, CollectionElement element, boolean replaces) {
         members.seek(rank);
-        editor().put(members, BTreePage.LIST, 0, given, replaces);
+        editor().put(members, BTreePage.LIST, 0, element, replaces);
     }
 
-    /** For a hash, the ranks are those of its deadlines. The time for a hash or sorted set grows with the count. */
+    /**
+     * Removes a range of ranks; for a hash, the ranks are in deadline order. For a hash or sorted set, the time is
+     * proportional to the count.
+     */
     @Override
     void removeRange(long from, long count) {
-        for (long done = 0; type != ValueType.LIST && done < count; done++) {
-            if (done == 0) {
+        for (long removed = 0; type != ValueType.LIST && removed < count; removed++) {
+            if (removed == 0) {
                 order.seek(from);
             } else {
                 order.step(1);
@@ -260,21 +270,21 @@ final class BTreeCollection extends EncodedCollection {
         editor().removeRange(type == ValueType.LIST ? members : order, from, count);
     }
 
-    /** Removes a range from a sorted set, and leaves its members in the first tree. */
+    /** Removes a range from a sorted set's order tree only. Its members become leftovers in the member tree. */
     void cutRange(long from, long count) {
         editor().removeRange(order, from, count);
     }
 
-    /** Makes the first tree of a sorted set from the second; returns its old root, to be released. */
+    /** Rebuilds a sorted set's member tree from the order tree. Returns the old root, which the caller must release. */
     long rebuildMembers() {
-        long old = members.root;
+        long oldRoot = members.root;
         members.root = 0;
         for (long rank = 0; rank < count(); rank++) {
             seek(rank);
             long hash = BTreeCursor.keyOf(item.member);
             editor().put(members, BTreePage.PAIRS, hash, item, members.search(hash, item, 0));
         }
-        return old;
+        return oldRoot;
     }
 
     private BTreeEditor editor() {

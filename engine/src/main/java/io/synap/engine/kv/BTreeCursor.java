@@ -3,36 +3,41 @@ package io.synap.engine.kv;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * A tree and a position in it: a page and a slot on each level. Confined to its owner, which reuses it. After a change of the tree only
- * the root is valid.
+ * A B-tree and a position in it: a page and a slot on each level. Confined to its owner, which reuses it. After the
+ * tree has changed, only the root is valid.
  *
- * <p>Pages have keys of a fixed width, and no members above the leaves. Where keys are equal, a search compares with the first item of
- * the child, so it takes logarithmic time even if all are.
+ * <p>Pages have fixed-width keys, and only leaves store members. If keys are equal, a search compares with the first
+ * item of the child, so it takes logarithmic time even if all keys are equal.
  */
 final class BTreeCursor {
-    /** Two neighbours that are nearly empty are merged, so no memory is large enough for a tree of this height. */
+    /** An unreachable height: sparse neighbours are merged, so a tree of this height would not fit in any memory. */
     private static final int LEVELS_MAX = 24;
 
     final long[] pages = new long[LEVELS_MAX];
     final int[] slots = new int[LEVELS_MAX];
-    /** 0 for the empty tree. */
+    /** The address of the root page; 0 for an empty tree. */
     long root;
 
     private final boolean byScore;
     private final BTreeDescent descent = new BTreeDescent();
     private final CollectionElement compared = new CollectionElement();
 
-    /** @param byScore whether the items are ordered by score and member; otherwise by hash and member, or not at all */
+    /**
+     * Creates a cursor.
+     *
+     * @param byScore whether the items are ordered by score and member; otherwise by hash and member or, in a list, by
+     *     rank
+     */
     BTreeCursor(boolean byScore) {
         this.byScore = byScore;
     }
 
-    /** The key of a member in a tree by hash; never negative. */
+    /** The key of a member in a hash-ordered tree; never negative. */
     static long keyOf(CollectionScalar member) {
         return member.hash() >>> (BTreePage.OFFSET_BITS + 1) << BTreePage.OFFSET_BITS;
     }
 
-    /** The key in a tree by score. Both zeros have the same. */
+    /** The key of a score in a score-ordered tree. 0.0 and -0.0 have the same key. */
     static long keyOf(double score) {
         long bits = Double.doubleToRawLongBits(score + 0.0);
         return (bits ^ (bits >> 63 >>> 1)) & BTreePage.KEY_MASK;
@@ -46,52 +51,54 @@ final class BTreeCursor {
         return BTreePage.level(root);
     }
 
-    /** Moves to a rank from 0 to the count, which is the place after the last item. */
+    /** Moves to a rank from 0 to the count. The count is the position after the last item. */
     void seek(long rank) {
         if (root == 0) {
             return;
         }
         long page = root;
-        long rest = rank;
+        long remaining = rank;
         for (int level = height(); level > 0; level--) {
-            int at = 0;
+            int index = 0;
             long total = BTreePage.count(page);
-            if (rest <= total / 2) {
-                for (long count; rest >= (count = BTreePage.childCount(page, at)); at++) {
-                    rest -= count;
+            if (remaining <= total / 2) {
+                for (long count; remaining >= (count = BTreePage.childCount(page, index)); index++) {
+                    remaining -= count;
                 }
             } else {
-                at = BTreePage.slots(page);
-                for (rest -= total; rest < 0 || at == BTreePage.slots(page); ) {
-                    rest += BTreePage.childCount(page, --at);
+                index = BTreePage.slots(page);
+                for (remaining -= total; remaining < 0 || index == BTreePage.slots(page); ) {
+                    remaining += BTreePage.childCount(page, --index);
                 }
             }
-            page = descend(level, page, at);
+            page = descend(level, page, index);
         }
         pages[0] = page;
-        slots[0] = (int) rest;
+        slots[0] = (int) remaining;
     }
 
-    private long descend(int level, long page, int at) {
+    private long descend(int level, long page, int index) {
         pages[level] = page;
-        slots[level] = at;
-        return BTreePage.child(page, at);
+        slots[level] = index;
+        return BTreePage.child(page, index);
     }
 
     /**
-     * Moves to an item and returns true, or else to the place where it belongs, which may be after the last item of a leaf.
+     * Moves to an item and returns true. If the item is absent, moves to its insertion point, which may be after the
+     * last item of a leaf.
      *
-     * @param tie if it is not 0, members are not compared: the wanted item is before (-1) or after (1) all with its hash or score
+     * @param tie if it is not 0, members are not compared: the probe sorts before (-1) or after (1) all items with its
+     *     hash or score
      */
-    boolean search(long key, CollectionElement wanted, int tie) {
+    boolean search(long key, CollectionElement probe, int tie) {
         if (root == 0) {
             return false;
         }
         for (descent.begin(root, key); ; ) {
             long page = descent.page;
             int level = descent.level;
-            int at = byScore ? BTreePage.lowerBound(page, descent.first(), key) : descent.lowerBoundByHash();
-            int found = descent.hasKeyAt(at) ? searchTies(page, at, key, wanted, tie) : ~at;
+            int index = byScore ? BTreePage.lowerBound(page, descent.firstKeyedSlot(), key) : descent.lowerBoundByHash();
+            int found = descent.hasKeyAt(index) ? searchTies(page, index, key, probe, tie) : ~index;
             pages[level] = page;
             if (level == 0) {
                 slots[0] = found >= 0 ? found : ~found;
@@ -102,36 +109,39 @@ final class BTreeCursor {
         }
     }
 
-    /** The slot that starts with the wanted item, or the complement of the first one after it. */
-    private int searchTies(long page, int from, long key, CollectionElement wanted, int tie) {
+    /**
+     * Searches among slots with equal keys. Returns the slot that starts with the probe, or the complement of the first
+     * slot after it.
+     */
+    private int searchTies(long page, int from, long key, CollectionElement probe, int tie) {
         int low = from;
         int high = BTreePage.slots(page);
         // Usually only the first slot has the key.
         for (int middle = low; low < high; middle = (low + high) >>> 1) {
-            int order = BTreePage.key(page, middle) != key ? -1 : compare(key, wanted, tie, page, middle);
-            if (order == 0) {
+            int comparison = BTreePage.key(page, middle) != key ? -1 : compare(key, probe, tie, page, middle);
+            if (comparison == 0) {
                 return middle;
             }
-            low = order > 0 ? middle + 1 : low;
-            high = order > 0 ? high : middle;
+            low = comparison > 0 ? middle + 1 : low;
+            high = comparison > 0 ? high : middle;
         }
         return ~low;
     }
 
-    private int compare(long key, CollectionElement wanted, int tie, long page, int slot) {
+    private int compare(long key, CollectionElement probe, int tie, long page, int slot) {
         long leaf = page;
-        int at = slot;
-        for (; BTreePage.level(leaf) > 0; at = 0) {
-            leaf = BTreePage.child(leaf, at);
+        int index = slot;
+        for (; BTreePage.level(leaf) > 0; index = 0) {
+            leaf = BTreePage.child(leaf, index);
         }
-        if (BTreePage.key(leaf, at) != key) {
+        if (BTreePage.key(leaf, index) != key) {
             return -1;
         }
-        var _ = compared.read(BTreePage.record(leaf, at), BTreePage.hasPairs(leaf));
+        var _ = compared.read(BTreePage.record(leaf, index), BTreePage.hasPairs(leaf));
         if (byScore) {
-            return wanted.compareByScore(compared, tie);
+            return probe.compareByScore(compared, tie);
         }
-        return tie != 0 ? tie : wanted.member.compareText(compared.member);
+        return tie != 0 ? tie : probe.member.compareText(compared.member);
     }
 
     /** The number of items before the position. */
@@ -141,8 +151,8 @@ final class BTreeCursor {
         }
         long rank = slots[0];
         for (int level = height(); level > 0; level--) {
-            for (int at = slots[level] - 1; at >= 0; at--) {
-                rank += BTreePage.childCount(pages[level], at);
+            for (int index = slots[level] - 1; index >= 0; index--) {
+                rank += BTreePage.childCount(pages[level], index);
             }
         }
         return rank;
@@ -163,7 +173,7 @@ final class BTreeCursor {
     }
 
     /** Whether the position is before all items of the tree, or after all. */
-    boolean isAtEnd() {
+    boolean isAtEitherEnd() {
         boolean first = slots[0] == 0;
         boolean last = slots[0] == BTreePage.slots(pages[0]);
         for (int level = height(); level > 0; level--) {

@@ -4,8 +4,9 @@ import io.synap.engine.memory.SlabAllocator;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Moves the pages of trees closer together after many were freed, so that memory returns to the pool. Confined to its shard's lock. Only
- * its parent knows where a page is, so this visits all keys and their trees, in small steps. Shared pages stay where they are.
+ * Moves B-tree pages out of sparse slab pages after many were freed, so that memory returns to the pool. Confined to
+ * its shard's lock. A page's address is stored only in its parent, so this class walks all keys and their trees
+ * incrementally. Shared pages are not moved.
  */
 final class BTreeDefragmenter {
     private static final int LEAVES_PER_STEP = 32;
@@ -14,64 +15,65 @@ final class BTreeDefragmenter {
     private final BTreeCollection trees = new BTreeCollection(null);
 
     private boolean running;
-    // The next place: a segment, a slot in it, and a rank that counts through both trees of its entry.
+    // The resume position: a hash table segment, a slot in it, and a rank that runs through both trees of that slot's
+    // entry.
     private long position;
-    private int slotAt;
+    private int nextSlot;
     private long rank;
 
     BTreeDefragmenter(KeySpace keys) {
         this.keys = keys;
     }
 
-    /** Returns true if there is more to do. */
+    /** Does a bounded amount of work. Returns true if there is more to do. */
     boolean step() {
         running = running || keys.pages.beginCompaction();
         if (!running) {
             return false;
         }
         long segment = keys.table.segment(position);
-        for (; slotAt < HashTableSegment.SLOTS; slotAt++) {
-            long slot = HashTableSegment.slot(segment, slotAt);
+        for (; nextSlot < HashTableSegment.SLOTS; nextSlot++) {
+            long slot = HashTableSegment.slot(segment, nextSlot);
             if (slot != 0 && KeyValueEntry.has(HashTableSegment.entry(slot), KeyValueEntry.TREES)) {
                 if (!compact(HashTableSegment.entry(slot))) {
                     rank = 0;
-                    slotAt++;
+                    nextSlot++;
                 }
                 return true;
             }
         }
-        slotAt = 0;
+        nextSlot = 0;
         position = HashTableSegment.end(segment);
         running = position != 0;
         return running;
     }
 
-    /** Returns true if the entry has more leaves. */
+    /** Relocates the next leaves of an entry. Returns true if the entry has more leaves. */
     private boolean compact(long entry) {
         trees.open(entry);
-        long first = trees.members.count();
-        long end = first + trees.order.count();
+        long memberCount = trees.members.count();
+        long end = memberCount + trees.order.count();
         for (int i = 0; i < LEAVES_PER_STEP && rank < end; i++) {
-            BTreeCursor path = rank < first ? trees.members : trees.order;
-            path.seek(rank < first ? rank : rank - first);
-            rank += BTreePage.slots(path.pages[0]) - path.slots[0];
-            move(path);
+            BTreeCursor cursor = rank < memberCount ? trees.members : trees.order;
+            cursor.seek(rank < memberCount ? rank : rank - memberCount);
+            rank += BTreePage.slots(cursor.pages[0]) - cursor.slots[0];
+            relocatePages(cursor);
         }
         var _ = trees.putRoots(KeyValueEntry.value(entry));
         return rank < end;
     }
 
-    private void move(BTreeCursor path) {
-        for (int level = path.height(); level >= 0 && BTreePage.references(path.pages[level]) == 1; level--) {
-            long page = path.pages[level];
+    private void relocatePages(BTreeCursor cursor) {
+        for (int level = cursor.height(); level >= 0 && BTreePage.references(cursor.pages[level]) == 1; level--) {
+            long page = cursor.pages[level];
             if (SlabAllocator.isInSparsePage(page)) {
-                path.pages[level] = keys.pages.plainCopy(page);
+                cursor.pages[level] = keys.pages.plainCopy(page);
                 keys.pages.free(page);
-                if (page == path.root) {
-                    path.root = path.pages[level];
+                if (page == cursor.root) {
+                    cursor.root = cursor.pages[level];
                 } else {
                     RawMemory.putLong(
-                            BTreePage.record(path.pages[level + 1], path.slots[level + 1]), path.pages[level]);
+                            BTreePage.record(cursor.pages[level + 1], cursor.slots[level + 1]), cursor.pages[level]);
                 }
             }
         }

@@ -1,10 +1,10 @@
 package io.synap.engine.kv;
 
 /**
- * A search on its way from the root of a tree to a leaf. Confined to its owner, which reuses it.
+ * The state of a search that descends from the root of a B-tree to a leaf. Confined to its owner, which reuses it.
  *
- * <p>Hashes are uniformly distributed. So in a tree by hash, the bounds of a page's keys give an estimate of the slot, and a search reads
- * two or three cache lines of the page.
+ * <p>Hashes are uniformly distributed, so a hash-ordered tree uses interpolation search: the bounds of a page's keys
+ * give an estimate of the slot, and a search reads only two or three cache lines of the page.
  */
 final class BTreeDescent {
     long key;
@@ -13,57 +13,57 @@ final class BTreeDescent {
     /** The number of slots of the page. */
     int slots;
 
-    private long low;
-    private long high;
-    /** The slots for each value of a key. */
+    private long lowKey;
+    private long highKey;
+    /** The number of slots per unit of the page's key range. */
     private float density;
 
     /** Starts at the root of a tree that is not empty. */
-    void begin(long root, long wanted) {
-        key = wanted;
+    void begin(long root, long searchKey) {
+        key = searchKey;
         page = root;
         level = BTreePage.level(root);
         slots = BTreePage.slots(root);
-        low = 0;
-        high = Long.MAX_VALUE;
+        lowKey = 0;
+        highKey = Long.MAX_VALUE;
         density = slots / (float) Long.MAX_VALUE;
     }
 
-    /** The first slot whose key has a meaning. */
-    int first() {
+    /** The first slot with a valid key. The key of an inner page's slot 0 is unused. */
+    int firstKeyedSlot() {
         return level == 0 ? 0 : 1;
     }
 
-    /** About the result of {@link #lowerBoundByHash}. It does not read the page. */
+    /** Estimates the result of {@link #lowerBoundByHash} without reading the page. */
     int estimate() {
-        return interpolate(0, low);
+        return interpolate(0, lowKey);
     }
 
-    /** The slot of the key if the keys were evenly spaced, from a slot that has this key. */
+    /** Estimates the slot of the search key from a known slot and its key, assuming evenly spaced keys. */
     private int interpolate(int slot, long keyOfSlot) {
-        return Math.max(first(), Math.min((int) (slot + (key - keyOfSlot) * density), slots - 1));
+        return Math.max(firstKeyedSlot(), Math.min((int) (slot + (key - keyOfSlot) * density), slots - 1));
     }
 
     /** See {@link BTreePage#lowerBound}. */
     int lowerBoundByHash() {
         int estimate = estimate();
         int corrected = estimate < slots ? interpolate(estimate, BTreePage.key(page, estimate)) : estimate;
-        return BTreePage.lowerBoundNear(page, first(), key, corrected);
+        return BTreePage.lowerBoundNear(page, firstKeyedSlot(), key, corrected);
     }
 
-    /** Whether a result of a search for the lower bound has the key. */
+    /** Whether the slot exists and has the search key. */
     boolean hasKeyAt(int slot) {
         return slot < slots && BTreePage.key(page, slot) == key;
     }
 
     /** Moves to a child. */
     void descend(int slot) {
-        low = slot > 0 ? BTreePage.key(page, slot) : low;
-        high = slot + 1 < slots ? BTreePage.key(page, slot + 1) : high;
+        lowKey = slot > 0 ? BTreePage.key(page, slot) : lowKey;
+        highKey = slot + 1 < slots ? BTreePage.key(page, slot + 1) : highKey;
         long child = BTreePage.child(page, slot);
         // The parent has the count of a leaf, so the estimate does not wait for the leaf's header.
         slots = --level == 0 ? (int) BTreePage.childCount(page, slot) : BTreePage.slots(child);
-        density = slots / ((float) (high - low) + 1);
+        density = slots / ((float) (highKey - lowKey) + 1);
         page = child;
     }
 }

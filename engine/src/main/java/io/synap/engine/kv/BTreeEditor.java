@@ -5,16 +5,18 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Changes trees at the position of a {@link BTreeCursor}. Confined to its shard's lock. Pages on the path that are shared are copied first.
+ * Modifies B-trees at the position of a {@link BTreeCursor}. Confined to its shard's lock. Shared pages on the path are
+ * copied first (copy-on-write).
  *
- * <p>A full page is split in the middle, but at an end of the tree right there, so that lists and rising scores fill their pages. A page
- * that is less than a quarter full is merged with a neighbour if both fit well into one.
+ * <p>A full page is split in the middle. At either end of the tree it is split at the insertion point instead, so that
+ * lists and increasing scores fill their pages. A page that is less than a quarter full is merged with a neighbour if
+ * the result is at most three quarters full.
  */
 final class BTreeEditor {
-    private static final int SPARSE_BELOW = BTreePage.ROOM / 4;
-    private static final int MERGED_MAX = BTreePage.ROOM * 3 / 4;
-    /** A fuller page is split, because it would have to be compacted again soon. */
-    private static final int COMPACTED_MAX = BTreePage.ROOM * 15 / 16;
+    private static final int SPARSE_BELOW = BTreePage.CAPACITY_BYTES / 4;
+    private static final int MERGED_MAX = BTreePage.CAPACITY_BYTES * 3 / 4;
+    /** A page that is fuller than this is split instead of compacted, because it would soon need another compaction. */
+    private static final int COMPACTED_MAX = BTreePage.CAPACITY_BYTES * 15 / 16;
 
     private final BTreePageAllocator pages;
     private final NativeBuffer record = new NativeBuffer(CollectionElement.TREE_BYTES_MAX);
@@ -25,46 +27,46 @@ final class BTreeEditor {
     }
 
     /** Inserts an item at the position, or replaces the item there. */
-    void put(BTreeCursor path, int shape, long key, CollectionElement item, boolean replaces) {
-        long stored = record.address();
-        int length = (int) (item.put(stored, shape == BTreePage.PAIRS, pages.larges) - stored);
+    void put(BTreeCursor cursor, int shape, long key, CollectionElement item, boolean replaces) {
+        long recordAddress = record.address();
+        int length = (int) (item.put(recordAddress, shape == BTreePage.PAIRS, pages.largeValues) - recordAddress);
         long largeBytes = largeBytes(item, shape);
-        if (path.root == 0) {
-            path.root = pages.create(0, shape);
-            path.seek(0);
+        if (cursor.root == 0) {
+            cursor.root = pages.create(0, shape);
+            cursor.seek(0);
         }
-        own(path, 0);
-        long leaf = path.pages[0];
-        int at = path.slots[0];
+        unsharePath(cursor, 0);
+        long leaf = cursor.pages[0];
+        int index = cursor.slots[0];
         if (largeBytes > 0) {
             BTreePage.markLarge(leaf);
         }
         long weight = weight(length, shape) + largeBytes;
         if (!replaces) {
-            path.addTotals(0, 1, weight);
+            cursor.addTotals(0, 1, weight);
         } else {
-            int before = length(leaf, at);
-            if (before == length && !BTreePage.hasLarge(leaf)) {
-                RawMemory.copy(stored, BTreePage.record(leaf, at), length);
+            int oldLength = length(leaf, index);
+            if (oldLength == length && !BTreePage.hasLarge(leaf)) {
+                RawMemory.copy(recordAddress, BTreePage.record(leaf, index), length);
                 return;
             }
-            path.addTotals(0, 0, weight - weight(leaf, at));
-            pages.releaseRecord(leaf, at);
-            BTreePage.cut(leaf, at, 1, before);
+            cursor.addTotals(0, 0, weight - weight(leaf, index));
+            pages.releaseRecord(leaf, index);
+            BTreePage.removeSlots(leaf, index, 1, oldLength);
         }
         if (hasCapacity(leaf, length)) {
-            BTreePage.insert(leaf, at, key, stored, length);
+            BTreePage.insert(leaf, index, key, recordAddress, length);
         } else {
-            split(path, 0, at, key, length, path.isAtEnd());
+            split(cursor, 0, index, key, length, cursor.isAtEitherEnd());
         }
     }
 
-    /** Whether a page has a gap for a record, if necessary after it was compacted. */
+    /** Whether a page has free space for a record. It compacts the page if that frees enough space. */
     private boolean hasCapacity(long page, int length) {
         if (BTreePage.gap(page) >= length + BTreePage.SLOT_BYTES) {
             return true;
         }
-        if (BTreePage.filled(page) + length + BTreePage.SLOT_BYTES > COMPACTED_MAX) {
+        if (BTreePage.usedBytes(page) + length + BTreePage.SLOT_BYTES > COMPACTED_MAX) {
             return false;
         }
         compact(page);
@@ -72,59 +74,59 @@ final class BTreeEditor {
     }
 
     /** Inserts the record into a full page, whose totals already include it. */
-    private void split(BTreeCursor path, int level, int at, long key, int length, boolean atEnd) {
-        long full = path.pages[level];
-        long fresh = pages.create(level, BTreePage.shape(full));
-        int slots = BTreePage.slots(full);
-        int kept = atEnd ? at : middle(full);
-        // Before the first item, the new page comes first and nothing has to move.
-        long left = kept == 0 ? fresh : full;
-        long right = kept == 0 ? full : fresh;
-        int moved = kept == 0 ? 0 : slots - kept;
-        append(full, slots - moved, slots, fresh);
-        BTreePage.cut(full, slots - moved, moved, BTreePage.filled(fresh) - moved * BTreePage.SLOT_BYTES);
-        if (at <= kept && at < slots) {
+    private void split(BTreeCursor cursor, int level, int index, long key, int length, boolean atEnd) {
+        long fullPage = cursor.pages[level];
+        long newPage = pages.create(level, BTreePage.shape(fullPage));
+        int slots = BTreePage.slots(fullPage);
+        int splitIndex = atEnd ? index : middle(fullPage);
+        // For an insertion before the first item, the new page becomes the left page, and nothing has to move.
+        long left = splitIndex == 0 ? newPage : fullPage;
+        long right = splitIndex == 0 ? fullPage : newPage;
+        int moved = splitIndex == 0 ? 0 : slots - splitIndex;
+        append(fullPage, slots - moved, slots, newPage);
+        BTreePage.removeSlots(fullPage, slots - moved, moved, BTreePage.usedBytes(newPage) - moved * BTreePage.SLOT_BYTES);
+        if (index <= splitIndex && index < slots) {
             compact(left);
-            BTreePage.insert(left, at, key, record.address(), length);
+            BTreePage.insert(left, index, key, record.address(), length);
         } else {
-            BTreePage.insert(right, at - kept, key, record.address(), length);
+            BTreePage.insert(right, index - splitIndex, key, record.address(), length);
         }
-        for (int i = BTreePage.slots(fresh) - 1; i >= 0; i--) {
-            BTreePage.addTotals(fresh, count(fresh, i), weight(fresh, i));
+        for (int i = BTreePage.slots(newPage) - 1; i >= 0; i--) {
+            BTreePage.addTotals(newPage, count(newPage, i), weight(newPage, i));
         }
-        BTreePage.addTotals(full, -BTreePage.count(fresh), -BTreePage.weight(fresh));
-        if (full == path.root) {
-            path.root = pages.create(level + 1, BTreePage.shape(left));
+        BTreePage.addTotals(fullPage, -BTreePage.count(newPage), -BTreePage.weight(newPage));
+        if (fullPage == cursor.root) {
+            cursor.root = pages.create(level + 1, BTreePage.shape(left));
             BTreePage.addTotals(
-                    path.root,
+                    cursor.root,
                     BTreePage.count(left) + BTreePage.count(right),
                     BTreePage.weight(left) + BTreePage.weight(right));
-            BTreePage.insert(path.root, 0, 0, record.address(), BTreePage.CHILD_BYTES);
-            path.pages[level + 1] = path.root;
-            path.slots[level + 1] = 0;
+            BTreePage.insert(cursor.root, 0, 0, record.address(), BTreePage.CHILD_BYTES);
+            cursor.pages[level + 1] = cursor.root;
+            cursor.slots[level + 1] = 0;
         }
-        long parent = path.pages[level + 1];
-        int slot = path.slots[level + 1];
+        long parent = cursor.pages[level + 1];
+        int slot = cursor.slots[level + 1];
         BTreePage.putChild(BTreePage.record(parent, slot), left);
         BTreePage.putChild(record.address(), right);
         if (hasCapacity(parent, BTreePage.CHILD_BYTES)) {
             BTreePage.insert(parent, slot + 1, BTreePage.key(right, 0), record.address(), BTreePage.CHILD_BYTES);
         } else {
-            split(path, level + 1, slot + 1, BTreePage.key(right, 0), BTreePage.CHILD_BYTES, atEnd);
+            split(cursor, level + 1, slot + 1, BTreePage.key(right, 0), BTreePage.CHILD_BYTES, atEnd);
         }
     }
 
     /** The first slot after half of a page's content. */
     private static int middle(long page) {
-        int at = 0;
-        for (int rest = BTreePage.filled(page) / 2; rest > 0; at++) {
-            rest -= length(page, at) + BTreePage.SLOT_BYTES;
+        int index = 0;
+        for (int remaining = BTreePage.usedBytes(page) / 2; remaining > 0; index++) {
+            remaining -= length(page, index) + BTreePage.SLOT_BYTES;
         }
-        return at;
+        return index;
     }
 
     private void compact(long page) {
-        if (BTreePage.gap(page) + BTreePage.filled(page) < BTreePage.ROOM) {
+        if (BTreePage.gap(page) + BTreePage.usedBytes(page) < BTreePage.CAPACITY_BYTES) {
             long copy = pages.plainCopy(page);
             BTreePage.clear(page);
             append(copy, 0, BTreePage.slots(copy), page);
@@ -137,147 +139,151 @@ final class BTreeEditor {
         if (BTreePage.hasLarge(source)) {
             BTreePage.markLarge(target);
         }
-        for (int at = from; at < to; at++) {
+        for (int index = from; index < to; index++) {
             BTreePage.insert(
                     target,
                     BTreePage.slots(target),
-                    BTreePage.key(source, at),
-                    BTreePage.record(source, at),
-                    length(source, at));
+                    BTreePage.key(source, index),
+                    BTreePage.record(source, index),
+                    length(source, index));
         }
     }
 
     /** Removes the item at the position. */
-    void remove(BTreeCursor path) {
-        balance(path, cut(path, 0, 1));
+    void remove(BTreeCursor cursor) {
+        balance(cursor, removeSlots(cursor, 0, 1));
     }
 
-    /** Removes items that exist. Subtrees within the range are dropped as a whole. */
-    void removeRange(BTreeCursor path, long from, long count) {
-        for (long rest = count; rest > 0; ) {
-            path.seek(from);
+    /** Removes a range of ranks, which must exist. Subtrees within the range are dropped as a whole. */
+    void removeRange(BTreeCursor cursor, long from, long count) {
+        for (long remaining = count; remaining > 0; ) {
+            cursor.seek(from);
             int level = 0;
-            while (level < path.height() && path.slots[level] == 0 && BTreePage.count(path.pages[level]) <= rest) {
+            while (level < cursor.height() && cursor.slots[level] == 0 && BTreePage.count(cursor.pages[level]) <= remaining) {
                 level++;
             }
-            long page = path.pages[level];
-            int end = path.slots[level];
-            for (; end < BTreePage.slots(page) && count(page, end) <= rest; end++) {
-                rest -= count(page, end);
+            long page = cursor.pages[level];
+            int end = cursor.slots[level];
+            for (; end < BTreePage.slots(page) && count(page, end) <= remaining; end++) {
+                remaining -= count(page, end);
             }
-            int lowest = cut(path, level, end - path.slots[level]);
-            // An earlier merge would pull the range into the page before it, leaf after leaf.
-            if (rest == 0) {
-                balance(path, lowest);
+            int lowestLevel = removeSlots(cursor, level, end - cursor.slots[level]);
+            // Rebalance only at the end. An earlier merge would pull the range into the preceding page, leaf after
+            // leaf.
+            if (remaining == 0) {
+                balance(cursor, lowestLevel);
             }
         }
     }
 
     /** Removes slots from the position on a level, and the pages that become empty; returns the lowest level that the path still has. */
-    private int cut(BTreeCursor path, int level, int slots) {
-        own(path, level);
-        long page = path.pages[level];
-        int from = path.slots[level];
+    private int removeSlots(BTreeCursor cursor, int level, int slots) {
+        unsharePath(cursor, level);
+        long page = cursor.pages[level];
+        int from = cursor.slots[level];
         long count = 0;
         long weight = 0;
         int bytes = 0;
-        for (int at = from; at < from + slots; at++) {
-            count += count(page, at);
-            weight += weight(page, at);
-            bytes += length(page, at);
-            pages.releaseRecord(page, at);
+        for (int index = from; index < from + slots; index++) {
+            count += count(page, index);
+            weight += weight(page, index);
+            bytes += length(page, index);
+            pages.releaseRecord(page, index);
         }
-        path.addTotals(level, -count, -weight);
-        BTreePage.cut(page, from, slots, bytes);
-        int lowest = level;
-        while (path.root != 0 && BTreePage.slots(path.pages[lowest]) == 0) {
-            long empty = path.pages[lowest++];
-            if (empty == path.root) {
-                path.root = 0;
+        cursor.addTotals(level, -count, -weight);
+        BTreePage.removeSlots(page, from, slots, bytes);
+        int lowestLevel = level;
+        while (cursor.root != 0 && BTreePage.slots(cursor.pages[lowestLevel]) == 0) {
+            long empty = cursor.pages[lowestLevel++];
+            if (empty == cursor.root) {
+                cursor.root = 0;
             } else {
-                BTreePage.cut(path.pages[lowest], path.slots[lowest], 1, BTreePage.CHILD_BYTES);
+                BTreePage.removeSlots(cursor.pages[lowestLevel], cursor.slots[lowestLevel], 1, BTreePage.CHILD_BYTES);
             }
             pages.free(empty);
         }
-        return lowest;
+        return lowestLevel;
     }
 
-    private void balance(BTreeCursor path, int lowest) {
-        if (path.root == 0) {
+    private void balance(BTreeCursor cursor, int lowestLevel) {
+        if (cursor.root == 0) {
             return;
         }
-        for (int level = lowest; level < path.height(); level++) {
-            long parent = path.pages[level + 1];
-            int at = path.slots[level + 1];
-            if (BTreePage.filled(path.pages[level]) < SPARSE_BELOW && !merge(parent, at)) {
-                var _ = merge(parent, at - 1);
+        for (int level = lowestLevel; level < cursor.height(); level++) {
+            long parent = cursor.pages[level + 1];
+            int index = cursor.slots[level + 1];
+            if (BTreePage.usedBytes(cursor.pages[level]) < SPARSE_BELOW && !merge(parent, index)) {
+                var _ = merge(parent, index - 1);
             }
         }
-        while (path.height() > 0 && BTreePage.slots(path.root) == 1) {
-            long only = BTreePage.child(path.root, 0);
-            BTreePageAllocator.retain(only);
-            pages.release(path.root);
-            path.root = only;
+        while (cursor.height() > 0 && BTreePage.slots(cursor.root) == 1) {
+            long onlyChild = BTreePage.child(cursor.root, 0);
+            BTreePageAllocator.retain(onlyChild);
+            pages.release(cursor.root);
+            cursor.root = onlyChild;
         }
     }
 
     /** Merges a child with the next one, if both exist and fit. */
-    private boolean merge(long parent, int at) {
-        if (at < 0
-                || at + 1 >= BTreePage.slots(parent)
-                || BTreePage.filled(BTreePage.child(parent, at)) + BTreePage.filled(BTreePage.child(parent, at + 1))
+    private boolean merge(long parent, int index) {
+        if (index < 0
+                || index + 1 >= BTreePage.slots(parent)
+                || BTreePage.usedBytes(BTreePage.child(parent, index)) + BTreePage.usedBytes(BTreePage.child(parent, index + 1))
                         > MERGED_MAX) {
             return false;
         }
-        long left = pages.own(BTreePage.child(parent, at));
-        long right = pages.own(BTreePage.child(parent, at + 1));
+        long left = pages.unshare(BTreePage.child(parent, index));
+        long right = pages.unshare(BTreePage.child(parent, index + 1));
         if (BTreePage.level(right) > 0) {
-            BTreePage.setKey(right, 0, BTreePage.key(parent, at + 1));
+            BTreePage.setKey(right, 0, BTreePage.key(parent, index + 1));
         }
         compact(left);
         append(right, 0, BTreePage.slots(right), left);
         BTreePage.addTotals(left, BTreePage.count(right), BTreePage.weight(right));
         pages.free(right);
-        BTreePage.putChild(BTreePage.record(parent, at), left);
-        BTreePage.cut(parent, at + 1, 1, BTreePage.CHILD_BYTES);
+        BTreePage.putChild(BTreePage.record(parent, index), left);
+        BTreePage.removeSlots(parent, index + 1, 1, BTreePage.CHILD_BYTES);
         return true;
     }
 
-    /** Makes the pages of the path changeable, from the root down to a level. */
-    private void own(BTreeCursor path, int lowest) {
-        path.root = pages.own(path.root);
-        int height = path.height();
-        path.pages[height] = path.root;
-        for (int level = height - 1; level >= lowest; level--) {
-            long page = pages.own(path.pages[level]);
-            if (page != path.pages[level]) {
-                path.pages[level] = page;
-                BTreePage.putChild(BTreePage.record(path.pages[level + 1], path.slots[level + 1]), page);
+    /** Copies the shared pages of the path, from the root down to a level, so that they can be modified. */
+    private void unsharePath(BTreeCursor cursor, int lowestLevel) {
+        cursor.root = pages.unshare(cursor.root);
+        int height = cursor.height();
+        cursor.pages[height] = cursor.root;
+        for (int level = height - 1; level >= lowestLevel; level--) {
+            long page = pages.unshare(cursor.pages[level]);
+            if (page != cursor.pages[level]) {
+                cursor.pages[level] = page;
+                BTreePage.putChild(BTreePage.record(cursor.pages[level + 1], cursor.slots[level + 1]), page);
             }
         }
     }
 
-    private static int length(long page, int at) {
-        long stored = BTreePage.record(page, at);
+    private static int length(long page, int index) {
+        long recordAddress = BTreePage.record(page, index);
         return BTreePage.level(page) > 0
                 ? BTreePage.CHILD_BYTES
-                : (int) (CollectionElement.skip(stored, BTreePage.hasPairs(page)) - stored);
+                : (int) (CollectionElement.skip(recordAddress, BTreePage.hasPairs(page)) - recordAddress);
     }
 
-    private static long count(long page, int at) {
-        return BTreePage.level(page) > 0 ? BTreePage.childCount(page, at) : 1;
+    private static long count(long page, int index) {
+        return BTreePage.level(page) > 0 ? BTreePage.childCount(page, index) : 1;
     }
 
-    private long weight(long page, int at) {
+    private long weight(long page, int index) {
         if (BTreePage.level(page) > 0) {
-            return BTreePage.weight(BTreePage.child(page, at));
+            return BTreePage.weight(BTreePage.child(page, index));
         }
-        long stored = BTreePage.record(page, at);
-        int length = (int) (measured.read(stored, BTreePage.hasPairs(page)) - stored);
+        long recordAddress = BTreePage.record(page, index);
+        int length = (int) (measured.read(recordAddress, BTreePage.hasPairs(page)) - recordAddress);
         return weight(length, BTreePage.shape(page)) + largeBytes(measured, BTreePage.shape(page));
     }
 
-    /** The logical bytes of a record. They do not depend on how full its page is: that of a list usually is, others to two thirds. */
+    /**
+     * The logical bytes of a record. They assume a fixed fill factor: full pages for lists, and two thirds for other
+     * trees.
+     */
     private static long weight(int length, int shape) {
         return (length + BTreePage.SLOT_BYTES) * (shape == BTreePage.LIST ? 2L : 3L) / 2;
     }
@@ -286,7 +292,7 @@ final class BTreeEditor {
         return largeBytes(item.member) + (shape == BTreePage.PAIRS ? largeBytes(item.value) : 0);
     }
 
-    private static long largeBytes(CollectionScalar cell) {
-        return cell.large() == 0 ? 0 : LargeValueAllocator.bytes(cell.length());
+    private static long largeBytes(CollectionScalar scalar) {
+        return scalar.large() == 0 ? 0 : LargeValueAllocator.bytes(scalar.length());
     }
 }

@@ -11,19 +11,22 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * The large collections that an image has met and not written yet. Confined to the shard's lock, except {@link #write}, which needs no
- * lock and is confined to the image's thread.
+ * Queues the large collections that a shard image has reached, and writes them in chunks. Confined to the shard's lock,
+ * except {@link #write}, which needs no lock and is confined to the image's thread.
  */
 public final class BTreeImageWriter {
-    /** A collection's charge against its image's limit: a change copies at least a page. */
+    /**
+     * The bytes that a queued collection counts against the image's limit, because any change to it copies at least one
+     * page.
+     */
     private static final int HELD_BYTES = BTreePage.BYTES;
 
     /** A copy of an entry, which holds references to its trees. */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
-    private record Held(BTreePageAllocator pages, byte[] entry, int database, long membersRoot, long orderRoot) {}
+    private record QueuedCollection(BTreePageAllocator pages, byte[] entry, int database, long membersRoot, long orderRoot) {}
 
-    private final Queue<Held> waiting = new ArrayDeque<>();
-    private final CollectionCursor items = new CollectionCursor();
+    private final Queue<QueuedCollection> queue = new ArrayDeque<>();
+    private final CollectionCursor cursor = new CollectionCursor();
     private final CollectionOperationWriter out = new CollectionOperationWriter();
     private final NativeBuffer entry = new NativeBuffer(0);
     private final BTreeCollection roots = new BTreeCollection(null);
@@ -31,73 +34,74 @@ public final class BTreeImageWriter {
     private boolean writing;
     private int database;
 
-    public void add(BTreePageAllocator pages, long tree, int itsDatabase) {
-        roots.open(tree).retain();
+    /** Queues the collection of an entry, and retains its trees. */
+    public void add(BTreePageAllocator pages, long treeEntry, int entryDatabase) {
+        roots.open(treeEntry).retain();
         byte[] copy =
-                RawMemory.toArray(tree, (int) (KeyValueEntry.value(tree) - tree) + KeyValueEntry.valueLength(tree));
-        waiting.add(new Held(pages, copy, itsDatabase, roots.members.root, roots.order.root));
+                RawMemory.toArray(treeEntry, (int) (KeyValueEntry.value(treeEntry) - treeEntry) + KeyValueEntry.valueLength(treeEntry));
+        queue.add(new QueuedCollection(pages, copy, entryDatabase, roots.members.root, roots.order.root));
         bytes += HELD_BYTES + copy.length;
     }
 
-    /** The bytes that the waiting ones count. */
+    /** The bytes that the queued collections count against the image's limit. */
     public long bytes() {
         return bytes;
     }
 
     /** Whether there is something to {@link #write}. */
     public boolean hasMore() {
-        if (!writing && !waiting.isEmpty()) {
-            open(waiting.remove());
+        if (!writing && !queue.isEmpty()) {
+            open(queue.remove());
         }
         return writing;
     }
 
-    private void open(Held held) {
-        bytes -= HELD_BYTES + held.entry.length;
-        RawMemory.copy(held.entry, 0, entry.ensure(held.entry.length, 0), held.entry.length);
+    private void open(QueuedCollection queued) {
+        bytes -= HELD_BYTES + queued.entry.length;
+        RawMemory.copy(queued.entry, 0, entry.ensure(queued.entry.length, 0), queued.entry.length);
         // Expired fields are a part of the state until they are removed.
-        items.open(held.pages, entry.address(), Long.MIN_VALUE).adopt();
+        cursor.open(queued.pages, entry.address(), Long.MIN_VALUE).adopt();
         writing = true;
-        database = held.database;
+        database = queued.database;
     }
 
-    /** Adds the next part of a collection to the items, or ends the collection. */
+    /** Writes the next chunk of the current collection, or finishes that collection. */
     public void write(ShardImageBuffer target) {
-        long of = entry.address();
-        long piece = items.nextPiece(out, KeyValueEntry.key(of), KeyValueEntry.keyLength(of), 0);
-        if (piece == 0) {
-            items.close();
+        long entryAddress = entry.address();
+        long chunk = cursor.nextChunk(out, KeyValueEntry.key(entryAddress), KeyValueEntry.keyLength(entryAddress), 0);
+        if (chunk == 0) {
+            cursor.close();
             writing = false;
             return;
         }
-        int flags = KeyValueEntry.hasDeadline(of) ? OperationFlags.HAS_DEADLINE : 0;
-        int length = KeyValueEntry.keyLength(of) + EncodedOperation.valueLength(piece);
+        int flags = KeyValueEntry.hasDeadline(entryAddress) ? OperationFlags.HAS_DEADLINE : 0;
+        int length = KeyValueEntry.keyLength(entryAddress) + EncodedOperation.valueLength(chunk);
         target.ensure(ShardImageBuffer.itemBytes(flags, 0, length));
-        long at = target.begin(
-                KeyValueEntry.version(of),
+        long address = target.begin(
+                KeyValueEntry.version(entryAddress),
                 OperationType.TREE_ITEM,
                 flags,
-                KeyValueEntry.keyLength(of),
+                KeyValueEntry.keyLength(entryAddress),
                 0,
-                KeyValueEntry.deadline(of),
+                KeyValueEntry.deadline(entryAddress),
                 0);
         target.database(database);
-        RawMemory.copy(EncodedOperation.key(piece), at, length);
-        target.end(at + length);
+        RawMemory.copy(EncodedOperation.key(chunk), address, length);
+        target.end(address + length);
     }
 
-    /** Releases the waiting ones; from any thread that has the lock. */
-    public void dropWaiting() {
-        for (Held held = waiting.poll(); held != null; held = waiting.poll()) {
-            held.pages.release(held.membersRoot);
-            held.pages.release(held.orderRoot);
+    /** Releases the queued collections. Any thread that holds the lock may call it. */
+    public void releaseQueued() {
+        for (QueuedCollection queued = queue.poll(); queued != null; queued = queue.poll()) {
+            queued.pages.release(queued.membersRoot);
+            queued.pages.release(queued.orderRoot);
         }
         bytes = 0;
     }
 
-    /** Releases all, on the image's thread. */
+    /** Releases the current and the queued collections. Must be called on the image's thread. */
     public void close() {
-        dropWaiting();
-        items.close();
+        releaseQueued();
+        cursor.close();
     }
 }

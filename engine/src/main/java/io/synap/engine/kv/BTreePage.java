@@ -3,8 +3,8 @@ package io.synap.engine.kv;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * A node of a counted B+ tree. Stateless flyweight over the page's address. A page may be changed only while it and all pages above it
- * have one reference; so a reader that holds a reference to a root needs no lock.
+ * A slotted page of a counted B+ tree. Stateless flyweight over the page's address. A page may be changed only while it
+ * and all its ancestors have one reference, so a reader that holds a reference to a root needs no lock.
  *
  * <pre>
  *  0  i32  references
@@ -12,16 +12,16 @@ import io.synap.protocol.memory.RawMemory;
  *  5  u8   shape of the tree: LIST, SINGLES or PAIRS
  *  6  u8   1 if an item may refer to a large value
  *  8  u16  number of slots
- * 10  u16  offset of the lowest record; they fill the page from its end, and removed ones leave gaps
+ * 10  u16  offset of the lowest record; records fill the page from its end, and removed records leave gaps
  * 12  u16  bytes of the records
- * 16  i64  number of items in the subtree; in an unused page, the next one
+ * 16  i64  number of items in the subtree; in an unused page, the next unused page
  * 24  i64  logical bytes of the items in the subtree
  * 32  slots of 8 bytes, in order: the key in the upper 52 bits, the offset of the record in the lower 12
  * </pre>
  *
- * <p>A record of a leaf is an {@link CollectionElement}. Its key is the start of its hash or score, or 0 in a list. A record of another page is the
- * address of a child and its number of items. No key in the child is lower than that of its slot, and none in the child before it is
- * higher; the key of the first slot has no meaning. No page is empty.
+ * <p>A leaf's record is a {@link CollectionElement}. Its key is the high bits of its hash or score, or 0 in a list. An
+ * inner page's record is a child's address and item count. The slot's key is an inclusive lower bound for that child,
+ * and an inclusive upper bound for the previous child; the key of the first slot is unused. No page is empty.
  */
 final class BTreePage {
     static final int BYTES = 4080;
@@ -35,13 +35,13 @@ final class BTreePage {
     static final int PAIRS = 2;
 
     private static final int HEADER_BYTES = 32;
-    static final int ROOM = BYTES - HEADER_BYTES;
+    static final int CAPACITY_BYTES = BYTES - HEADER_BYTES;
 
-    private static final int SLOTS = 8;
-    private static final int HEAP = 10;
-    private static final int USED = 12;
-    private static final int COUNT = 16;
-    private static final int WEIGHT = 24;
+    private static final int SLOT_COUNT_OFFSET = 8;
+    private static final int HEAP_START_OFFSET = 10;
+    private static final int RECORD_BYTES_OFFSET = 12;
+    private static final int COUNT_OFFSET = 16;
+    private static final int WEIGHT_OFFSET = 24;
     private static final int SLOTS_PER_CACHE_LINE = 8;
 
     private BTreePage() {}
@@ -49,14 +49,14 @@ final class BTreePage {
     static long format(long page, int level, int shape) {
         RawMemory.putLong(page, 1 | (long) level << 32 | (long) shape << 40);
         clear(page);
-        RawMemory.putLong(page + COUNT, 0);
-        RawMemory.putLong(page + WEIGHT, 0);
+        RawMemory.putLong(page + COUNT_OFFSET, 0);
+        RawMemory.putLong(page + WEIGHT_OFFSET, 0);
         return page;
     }
 
     /** Removes the slots and records. */
     static void clear(long page) {
-        RawMemory.putLong(page + SLOTS, (long) BYTES << 16);
+        RawMemory.putLong(page + SLOT_COUNT_OFFSET, (long) BYTES << 16);
     }
 
     static int references(long page) {
@@ -88,60 +88,60 @@ final class BTreePage {
     }
 
     static int slots(long page) {
-        return RawMemory.getUnsignedShort(page + SLOTS);
+        return RawMemory.getUnsignedShort(page + SLOT_COUNT_OFFSET);
     }
 
     /** The bytes of slots and records. */
-    static int filled(long page) {
-        return slots(page) * SLOT_BYTES + RawMemory.getUnsignedShort(page + USED);
+    static int usedBytes(long page) {
+        return slots(page) * SLOT_BYTES + RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET);
     }
 
     /** The bytes between the slots and the records. */
     static int gap(long page) {
-        return RawMemory.getUnsignedShort(page + HEAP) - HEADER_BYTES - slots(page) * SLOT_BYTES;
+        return RawMemory.getUnsignedShort(page + HEAP_START_OFFSET) - HEADER_BYTES - slots(page) * SLOT_BYTES;
     }
 
-    /** The number of items; the page 0 is the empty tree. */
+    /** The number of items in the subtree. Address 0 stands for an empty tree. */
     static long count(long page) {
-        return page == 0 ? 0 : RawMemory.getLong(page + COUNT);
+        return page == 0 ? 0 : RawMemory.getLong(page + COUNT_OFFSET);
     }
 
-    /** The logical bytes of the items; the page 0 is the empty tree. */
+    /** The logical bytes of the items in the subtree. Address 0 stands for an empty tree. */
     static long weight(long page) {
-        return page == 0 ? 0 : RawMemory.getLong(page + WEIGHT);
+        return page == 0 ? 0 : RawMemory.getLong(page + WEIGHT_OFFSET);
     }
 
     static void addTotals(long page, long count, long weight) {
-        RawMemory.putLong(page + COUNT, RawMemory.getLong(page + COUNT) + count);
-        RawMemory.putLong(page + WEIGHT, RawMemory.getLong(page + WEIGHT) + weight);
+        RawMemory.putLong(page + COUNT_OFFSET, RawMemory.getLong(page + COUNT_OFFSET) + count);
+        RawMemory.putLong(page + WEIGHT_OFFSET, RawMemory.getLong(page + WEIGHT_OFFSET) + weight);
     }
 
     static long nextUnused(long page) {
-        return RawMemory.getLong(page + COUNT);
+        return RawMemory.getLong(page + COUNT_OFFSET);
     }
 
     static void setNextUnused(long page, long next) {
-        RawMemory.putLong(page + COUNT, next);
+        RawMemory.putLong(page + COUNT_OFFSET, next);
     }
 
-    static long key(long page, int at) {
-        return RawMemory.getLong(slot(page, at)) & KEY_MASK;
+    static long key(long page, int index) {
+        return RawMemory.getLong(slot(page, index)) & KEY_MASK;
     }
 
-    static void setKey(long page, int at, long key) {
-        RawMemory.putLong(slot(page, at), key | (record(page, at) - page));
+    static void setKey(long page, int index, long key) {
+        RawMemory.putLong(slot(page, index), key | (record(page, index) - page));
     }
 
-    static long record(long page, int at) {
-        return page + (RawMemory.getLong(slot(page, at)) & ~KEY_MASK);
+    static long record(long page, int index) {
+        return page + (RawMemory.getLong(slot(page, index)) & ~KEY_MASK);
     }
 
-    static long child(long page, int at) {
-        return RawMemory.getLong(record(page, at));
+    static long child(long page, int index) {
+        return RawMemory.getLong(record(page, index));
     }
 
-    static long childCount(long page, int at) {
-        return RawMemory.getLong(record(page, at) + 8);
+    static long childCount(long page, int index) {
+        return RawMemory.getLong(record(page, index) + 8);
     }
 
     /** Writes the record for a child, with its present number of items. */
@@ -150,70 +150,72 @@ final class BTreePage {
         RawMemory.putLong(record + 8, count(child));
     }
 
-    /** The first slot from one on whose key is not lower than this one. */
+    /** Returns the first slot at or after {@code from} whose key is at least {@code key}. */
     static int lowerBound(long page, int from, long key) {
         int slots = slots(page);
-        int at = from;
-        // Unlike those of a binary search, these reads do not wait for each other when the page is not in the cache.
+        int index = from;
+        // Unlike the reads of a binary search, these reads are independent, so their cache misses overlap.
         for (int probe = from + SLOTS_PER_CACHE_LINE - 1; probe < slots; probe += SLOTS_PER_CACHE_LINE) {
-            at += isBelow(page, probe, key) * SLOTS_PER_CACHE_LINE;
+            index += isBelow(page, probe, key) * SLOTS_PER_CACHE_LINE;
         }
-        int end = Math.min(slots, at + SLOTS_PER_CACHE_LINE - 1);
-        for (int probe = at; probe < end; probe++) {
-            at += isBelow(page, probe, key);
+        int end = Math.min(slots, index + SLOTS_PER_CACHE_LINE - 1);
+        for (int probe = index; probe < end; probe++) {
+            index += isBelow(page, probe, key);
         }
-        return at;
+        return index;
     }
 
-    /** As {@link #lowerBound}, by a linear search from an estimate between {@code from} and the number of slots. */
+    /**
+     * Like {@link #lowerBound}, but searches linearly from an estimate between {@code from} and the number of slots.
+     */
     static int lowerBoundNear(long page, int from, long key, int estimate) {
         long first = slot(page, from);
         long end = slot(page, slots(page));
-        long at = slot(page, estimate);
+        long slotAddress = slot(page, estimate);
         // The offset in a slot is below the lowest bit of a key, so it does not change these comparisons.
-        while (at < end && RawMemory.getLong(at) < key) {
-            at += SLOT_BYTES;
+        while (slotAddress < end && RawMemory.getLong(slotAddress) < key) {
+            slotAddress += SLOT_BYTES;
         }
-        while (at > first && RawMemory.getLong(at - SLOT_BYTES) >= key) {
-            at -= SLOT_BYTES;
+        while (slotAddress > first && RawMemory.getLong(slotAddress - SLOT_BYTES) >= key) {
+            slotAddress -= SLOT_BYTES;
         }
-        return from + (int) ((at - first) >>> 3);
+        return from + (int) ((slotAddress - first) >>> 3);
     }
 
-    /** 1 or 0, without a branch. */
-    private static int isBelow(long page, int at, long key) {
-        return (int) (((RawMemory.getLong(slot(page, at)) >> 1) - (key >> 1)) >>> 63);
+    /** Returns 1 if the slot's key is below the given key, otherwise 0. Branch-free. */
+    private static int isBelow(long page, int index, long key) {
+        return (int) (((RawMemory.getLong(slot(page, index)) >> 1) - (key >> 1)) >>> 63);
     }
 
     /** Copies a record into the gap, which must have capacity for it and its slot. */
-    static void insert(long page, int at, long key, long record, int length) {
+    static void insert(long page, int index, long key, long record, int length) {
         int slots = slots(page);
-        int offset = RawMemory.getUnsignedShort(page + HEAP) - length;
+        int offset = RawMemory.getUnsignedShort(page + HEAP_START_OFFSET) - length;
         RawMemory.copy(record, page + offset, length);
-        if (at < slots) {
-            RawMemory.copy(slot(page, at), slot(page, at + 1), (long) (slots - at) * SLOT_BYTES);
+        if (index < slots) {
+            RawMemory.copy(slot(page, index), slot(page, index + 1), (long) (slots - index) * SLOT_BYTES);
         }
-        RawMemory.putLong(slot(page, at), key | offset);
-        RawMemory.putShort(page + HEAP, (short) offset);
+        RawMemory.putLong(slot(page, index), key | offset);
+        RawMemory.putShort(page + HEAP_START_OFFSET, (short) offset);
         resize(page, 1, length);
     }
 
     /** Removes slots whose records have this many bytes in all. */
-    static void cut(long page, int at, int slots, int recordBytes) {
-        int heap = RawMemory.getUnsignedShort(page + HEAP);
-        if (slots == 1 && record(page, at) == page + heap) {
-            RawMemory.putShort(page + HEAP, (short) (heap + recordBytes));
+    static void removeSlots(long page, int index, int slots, int recordBytes) {
+        int heap = RawMemory.getUnsignedShort(page + HEAP_START_OFFSET);
+        if (slots == 1 && record(page, index) == page + heap) {
+            RawMemory.putShort(page + HEAP_START_OFFSET, (short) (heap + recordBytes));
         }
-        RawMemory.copy(slot(page, at + slots), slot(page, at), (long) (slots(page) - at - slots) * SLOT_BYTES);
+        RawMemory.copy(slot(page, index + slots), slot(page, index), (long) (slots(page) - index - slots) * SLOT_BYTES);
         resize(page, -slots, -recordBytes);
     }
 
     private static void resize(long page, int slots, int recordBytes) {
-        RawMemory.putShort(page + SLOTS, (short) (slots(page) + slots));
-        RawMemory.putShort(page + USED, (short) (RawMemory.getUnsignedShort(page + USED) + recordBytes));
+        RawMemory.putShort(page + SLOT_COUNT_OFFSET, (short) (slots(page) + slots));
+        RawMemory.putShort(page + RECORD_BYTES_OFFSET, (short) (RawMemory.getUnsignedShort(page + RECORD_BYTES_OFFSET) + recordBytes));
     }
 
-    static long slot(long page, int at) {
-        return page + HEADER_BYTES + (long) at * SLOT_BYTES;
+    static long slot(long page, int index) {
+        return page + HEADER_BYTES + (long) index * SLOT_BYTES;
     }
 }

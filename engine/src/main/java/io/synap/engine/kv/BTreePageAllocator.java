@@ -8,41 +8,44 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * The memory of the trees of a key space. Confined to its shard's lock, except {@link #releaseLater}.
+ * Allocates the B-tree pages of a key space. Confined to its shard's lock, except {@link #releaseLater}.
  *
- * <p>Pages are shared by entries, readers and images, and count their references. A page without references goes to a list of unused
- * pages. It keeps its children until it is freed, so removing a tree of any size takes constant time. Each new page and each
- * {@link #reclaimMemory} free some.
+ * <p>Pages are reference-counted, and shared by entries, readers and images. A page without references goes to a list
+ * of unused pages. It keeps its children until it is freed, so removing a tree of any size takes constant time. Each
+ * allocation and each {@link #reclaimMemory} frees a few unused pages.
  */
 public final class BTreePageAllocator {
     private static final int FREED_PER_NEW_PAGE = 2;
-    private static final int FREED_PER_TIDY = 32;
-    /** A compaction needs this many pages less than at the peak, and a quarter less. */
+    private static final int FREED_PER_RECLAIM = 32;
+    /**
+     * Defragmentation starts only if the page count has dropped from its peak by at least this many pages, and by a
+     * quarter.
+     */
     private static final int COMPACTED_PAGES_MIN = 128;
 
-    final LargeValueAllocator larges;
+    final LargeValueAllocator largeValues;
 
     private final SlabAllocator slab;
     private final CollectionElement item = new CollectionElement();
-    /** Roots that readers have closed. */
-    private final Queue<Long> closed = new ConcurrentLinkedQueue<>();
+    /** The roots that readers have released without the lock. */
+    private final Queue<Long> pendingReleases = new ConcurrentLinkedQueue<>();
 
-    /** Set after a root is added to {@link #closed}, and cleared before that is drained. */
-    private volatile boolean hasClosed;
+    /** Set after a root is added to {@link #pendingReleases}, and cleared before that queue is drained. */
+    private volatile boolean hasPendingReleases;
 
-    private long unused;
-    private long allocated;
+    private long unusedHead;
+    private long allocatedPages;
     /** The most pages that were allocated at once since the last compaction. */
-    private long peak;
+    private long peakPages;
 
     public BTreePageAllocator(PagePool pool) {
         this.slab = new SlabAllocator(pool);
-        this.larges = new LargeValueAllocator(pool);
+        this.largeValues = new LargeValueAllocator(pool);
     }
 
     /** The physical bytes of blocks. */
     public long slabBytes() {
-        return slab.pageBytes() + larges.slabBytes();
+        return slab.pageBytes() + largeValues.slabBytes();
     }
 
     /** Drops the references of an entry with trees. */
@@ -53,8 +56,8 @@ public final class BTreePageAllocator {
 
     /** Frees some unused pages; returns true if there are more. */
     public boolean reclaimMemory() {
-        boolean more = freeUnused(FREED_PER_TIDY);
-        return larges.freeUnused(FREED_PER_TIDY) || more;
+        boolean more = freeUnused(FREED_PER_RECLAIM);
+        return largeValues.freeUnused(FREED_PER_RECLAIM) || more;
     }
 
     long create(int level, int shape) {
@@ -63,39 +66,41 @@ public final class BTreePageAllocator {
 
     private long allocate() {
         var _ = freeUnused(FREED_PER_NEW_PAGE);
-        return take();
+        return allocateFromSlab();
     }
 
-    private long take() {
-        allocated++;
-        peak = Math.max(peak, allocated);
+    private long allocateFromSlab() {
+        allocatedPages++;
+        peakPages = Math.max(peakPages, allocatedPages);
         return slab.allocate(BTreePage.BYTES);
     }
 
-    /** Whether a {@link BTreeDefragmenter} pays; then it must follow. */
+    /** Returns whether defragmentation is worthwhile. If so, the caller must run the {@link BTreeDefragmenter}. */
     boolean beginCompaction() {
-        if (unused != 0 || peak - allocated < Math.max(COMPACTED_PAGES_MIN, peak / 4)) {
+        if (unusedHead != 0 || peakPages - allocatedPages < Math.max(COMPACTED_PAGES_MIN, peakPages / 4)) {
             return false;
         }
-        peak = allocated;
-        return slab.pageBytes() > allocated * BTreePage.BYTES * 5 / 4;
+        peakPages = allocatedPages;
+        return slab.pageBytes() > allocatedPages * BTreePage.BYTES * 5 / 4;
     }
 
-    /** A copy that holds no references; {@link #free} must follow. */
+    /**
+     * Copies a page without adjusting reference counts. The caller must {@link #free} either the copy or the original.
+     */
     long plainCopy(long page) {
-        long copy = take();
+        long copy = allocateFromSlab();
         RawMemory.copy(page, copy, BTreePage.BYTES);
         return copy;
     }
 
     /** Frees a page whose records have moved or are removed. */
     void free(long page) {
-        allocated--;
+        allocatedPages--;
         slab.free(page);
     }
 
-    /** Exchanges a reference to a page for the only one to a page with the same content. */
-    long own(long page) {
+    /** Returns the page if it is not shared. Otherwise returns a private copy, and releases the original. */
+    long unshare(long page) {
         return BTreePage.references(page) == 1 ? page : copy(page);
     }
 
@@ -103,11 +108,11 @@ public final class BTreePageAllocator {
         long copy = allocate();
         RawMemory.copy(page, copy, BTreePage.BYTES);
         BTreePage.setReferences(copy, 1);
-        for (int at = referringSlots(copy) - 1; at >= 0; at--) {
+        for (int slot = referringSlots(copy) - 1; slot >= 0; slot--) {
             if (BTreePage.level(copy) > 0) {
-                retain(BTreePage.child(copy, at));
+                retain(BTreePage.child(copy, slot));
             } else {
-                var _ = item.read(BTreePage.record(copy, at), BTreePage.hasPairs(copy));
+                var _ = item.read(BTreePage.record(copy, slot), BTreePage.hasPairs(copy));
                 retainLarge(item.member.large());
                 retainLarge(BTreePage.hasPairs(copy) ? item.value.large() : 0);
             }
@@ -118,7 +123,7 @@ public final class BTreePageAllocator {
 
     private void retainLarge(long value) {
         if (value != 0) {
-            larges.retain(value);
+            largeValues.retain(value);
         }
     }
 
@@ -136,60 +141,60 @@ public final class BTreePageAllocator {
         }
         BTreePage.setReferences(page, BTreePage.references(page) - 1);
         if (BTreePage.references(page) == 0) {
-            BTreePage.setNextUnused(page, unused);
-            unused = page;
+            BTreePage.setNextUnused(page, unusedHead);
+            unusedHead = page;
         }
     }
 
-    /** As {@link #release}, from any thread. */
+    /** Schedules a {@link #release}. Thread-safe. */
     void releaseLater(long page) {
         if (page != 0) {
-            closed.add(page);
-            hasClosed = true;
+            pendingReleases.add(page);
+            hasPendingReleases = true;
         }
     }
 
-    /** Drops the references that readers have released; so a tree that was read is changed in place again. */
-    void releaseClosed() {
-        if (!hasClosed) {
+    /** Drops the references that readers have released, so that their trees can be modified in place again. */
+    void drainPendingReleases() {
+        if (!hasPendingReleases) {
             return;
         }
-        hasClosed = false;
-        for (Long root = closed.poll(); root != null; root = closed.poll()) {
+        hasPendingReleases = false;
+        for (Long root = pendingReleases.poll(); root != null; root = pendingReleases.poll()) {
             release(root);
         }
     }
 
-    /** Drops what the record in a slot refers to. */
-    void releaseRecord(long page, int at) {
+    /** Releases the child page or the large values that a slot's record refers to. */
+    void releaseRecord(long page, int slot) {
         if (BTreePage.level(page) > 0) {
-            release(BTreePage.child(page, at));
+            release(BTreePage.child(page, slot));
         } else if (BTreePage.hasLarge(page)) {
-            var _ = item.read(BTreePage.record(page, at), BTreePage.hasPairs(page));
+            var _ = item.read(BTreePage.record(page, slot), BTreePage.hasPairs(page));
             releaseLarge(item.member.large());
             releaseLarge(BTreePage.hasPairs(page) ? item.value.large() : 0);
         }
     }
 
     private void releaseLarge(long value) {
-        if (value != 0 && larges.isUnshared(value)) {
-            larges.disown(value);
+        if (value != 0 && largeValues.isUnshared(value)) {
+            largeValues.disown(value);
         } else if (value != 0) {
-            larges.release(value);
+            largeValues.release(value);
         }
     }
 
-    private boolean freeUnused(int most) {
-        releaseClosed();
-        for (int i = 0; i < most && unused != 0; i++) {
-            long page = unused;
-            unused = BTreePage.nextUnused(page);
-            for (int at = referringSlots(page) - 1; at >= 0; at--) {
-                releaseRecord(page, at);
+    private boolean freeUnused(int pagesMax) {
+        drainPendingReleases();
+        for (int i = 0; i < pagesMax && unusedHead != 0; i++) {
+            long page = unusedHead;
+            unusedHead = BTreePage.nextUnused(page);
+            for (int slot = referringSlots(page) - 1; slot >= 0; slot--) {
+                releaseRecord(page, slot);
             }
             free(page);
         }
-        return unused != 0;
+        return unusedHead != 0;
     }
 
     private static int referringSlots(long page) {

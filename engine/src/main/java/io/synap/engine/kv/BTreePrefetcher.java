@@ -4,43 +4,47 @@ import io.synap.engine.memory.CacheLineLoader;
 import java.util.Arrays;
 
 /**
- * Prefetches the cache lines that the searches for several members of large collections will read. The searches descend together, so
- * they wait for memory once on each level and not once each. Confined to one thread, which holds the locks of the collections' shards
- * from {@link #add} to {@link #load}. It changes no collection.
+ * Prefetches the cache lines that the searches for several members of large collections will read. The searches descend
+ * in lockstep, so their cache misses overlap on each level. Confined to one thread, which holds the locks of the
+ * collections' shards from {@link #add} to {@link #load}. It changes no collection.
  */
 public final class BTreePrefetcher {
-    /** A smaller tree probably is in the cache if it is used often. */
+    /** The minimum item count for prefetching. A smaller tree is probably in the CPU cache if it is used often. */
     private static final long COUNT_MIN = 32 * 1024;
 
-    /** For a longer member the second calculation of its hash costs more than the prefetch saves. */
+    /** Longer members are skipped, because hashing them twice costs more than the prefetch saves. */
     private static final int MEMBER_BYTES_MAX = 128;
 
     private static final int SLOTS_AROUND = 8;
 
-    /** So much of an item is loaded. */
+    /** The number of bytes of an item that are prefetched. */
     private static final int ITEM_BYTES = 24;
 
-    private final CollectionScalar wanted = new CollectionScalar();
+    private final CollectionScalar probe = new CollectionScalar();
     private final CacheLineLoader lines;
     private final BTreeDescent[] searches;
-    private final int[] found;
+    private final int[] childSlots;
     private int count;
     private int height;
 
-    /** @param lines has capacity for four lines for each member */
+    /**
+     * Creates a prefetcher.
+     *
+     * @param lines a loader with capacity for four cache lines per member
+     */
     public BTreePrefetcher(int membersMax, CacheLineLoader lines) {
         this.lines = lines;
         searches = new BTreeDescent[membersMax];
-        found = new int[membersMax];
+        childSlots = new int[membersMax];
         Arrays.setAll(searches, _ -> new BTreeDescent());
     }
 
-    /** Whether an entry is a collection in trees. The entry 0 is not. It reads only the entry's header. */
+    /** Whether an entry is a collection stored in B-trees; false for address 0. It reads only the entry's header. */
     public static boolean hasTrees(long entry) {
         return entry != 0 && KeyValueEntry.has(entry, KeyValueEntry.TREES);
     }
 
-    /** Whether an entry is a hash, set or sorted set that is large enough. The entry 0 is not. */
+    /** Whether an entry is a hash, set or sorted set that is large enough to prefetch; false for address 0. */
     public static boolean accepts(long entry) {
         if (!hasTrees(entry)) {
             return false;
@@ -55,7 +59,7 @@ public final class BTreePrefetcher {
             BTreeDescent search = searches[count++];
             search.begin(
                     BTreeCollection.membersRoot(KeyValueEntry.value(entry)),
-                    BTreeCursor.keyOf(wanted.ofText(member, length)));
+                    BTreeCursor.keyOf(probe.setText(member, length)));
             height = Math.max(height, search.level);
         }
     }
@@ -67,7 +71,7 @@ public final class BTreePrefetcher {
             loadRecords(level);
             for (int i = 0; level > 0 && i < count; i++) {
                 if (searches[i].level == level) {
-                    searches[i].descend(found[i]);
+                    searches[i].descend(childSlots[i]);
                 }
             }
         }
@@ -89,21 +93,24 @@ public final class BTreePrefetcher {
         lines.load();
     }
 
-    /** In a leaf it loads the item, or the place where an absent one would be inserted. */
+    /**
+     * Prefetches each search's record on this level: the child pointer, the item, or the space where an absent item
+     * would be inserted.
+     */
     private void loadRecords(int level) {
         for (int i = 0; i < count; i++) {
             BTreeDescent search = searches[i];
             if (search.level != level) {
                 continue;
             }
-            int at = search.lowerBoundByHash();
+            int slot = search.lowerBoundByHash();
             long page = search.page;
             if (level > 0) {
-                found[i] = search.hasKeyAt(at) ? at : at - 1;
-                lines.add(BTreePage.record(page, found[i]));
-            } else if (search.hasKeyAt(at)) {
-                lines.add(BTreePage.record(page, at));
-                lines.add(Math.min(BTreePage.record(page, at) + ITEM_BYTES, page + BTreePage.BYTES - 1));
+                childSlots[i] = search.hasKeyAt(slot) ? slot : slot - 1;
+                lines.add(BTreePage.record(page, childSlots[i]));
+            } else if (search.hasKeyAt(slot)) {
+                lines.add(BTreePage.record(page, slot));
+                lines.add(Math.min(BTreePage.record(page, slot) + ITEM_BYTES, page + BTreePage.BYTES - 1));
             } else {
                 lines.add(BTreePage.slot(page, search.slots) - 1);
                 lines.add(BTreePage.slot(page, search.slots) + BTreePage.gap(page) - 1);

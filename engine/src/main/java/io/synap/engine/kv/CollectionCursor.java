@@ -7,11 +7,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a hash, list, set or sorted set, with a cursor. Confined to its owner, which reuses it; reading allocates nothing. It is valid
- * under the shard's lock until the shard's next change, unless it is {@linkplain #retain retained}.
+ * A cursor that reads a hash, list, set or sorted set. Confined to its owner, which reuses it; reading allocates
+ * nothing. It is valid under the shard's lock until the shard's next change, unless it is
+ * {@linkplain #retain retained}.
  *
- * <p>Ranks count from 0. A sorted set is ordered by score, then by member. A small hash or set has the order of insertion, a small set
- * of integers ascends, and a large one has the order of a hash function. Expired fields are absent.
+ * <p>Ranks count from 0. A sorted set is ordered by score, then by member. A small hash or set is in insertion order,
+ * except that a small set of integers is sorted. A large hash or set is in hash order. Expired fields are skipped.
  *
  * <pre>
  * for (boolean more = items.seek(0); more; more = items.next()) { … items.member(), items.memberLength() … }
@@ -25,31 +26,31 @@ public final class CollectionCursor implements AutoCloseable {
         long time();
     }
 
-    private static final int PIECE_BYTES = 64 << 10;
-    // What Redis keeps in a listpack.
+    private static final int CHUNK_BYTES = 64 << 10;
+    // Redis's size limits for the listpack encoding.
     private static final int LISTPACK_TEXT_BYTES_MAX = 64;
     private static final int LISTPACK_LIST_BYTES_MAX = 8 << 10;
 
     private final BTreeCollection trees = new BTreeCollection(null);
-    private final CollectionElement wanted = new CollectionElement();
-    /** Where the references of a retained reader are released. */
-    private final AtomicReference<@Nullable BTreePageAllocator> holder = new AtomicReference<>();
+    private final CollectionElement probe = new CollectionElement();
+    /** The allocator to which a retained cursor returns its references; null if it holds none. */
+    private final AtomicReference<@Nullable BTreePageAllocator> retainedFrom = new AtomicReference<>();
 
     private @Nullable PackedCollection packed;
     private @Nullable BTreePageAllocator pages;
-    private EncodedCollection form = trees;
+    private EncodedCollection collection = trees;
     private long time;
-    private long ranks;
+    private long rankCount;
     private long size;
-    private long at;
-    private long pieces;
+    private long currentRank;
+    private long chunksWritten;
 
     /** Adds the items of an entry with trees to a digest. */
-    public static long digest(long entry, long state, ShardDigestRange sample) {
-        return new BTreeCollection(null).open(entry).digest(state, sample);
+    public static long digest(long entry, long state, ShardDigestRange range) {
+        return new BTreeCollection(null).open(entry).digest(state, range);
     }
 
-    /** The name of a collection's form that OBJECT ENCODING answers. */
+    /** The encoding name that OBJECT ENCODING returns for a collection. */
     public static String encoding(long entry) {
         ValueType type = KeyValueEntry.type(entry);
         boolean compact = !KeyValueEntry.has(entry, KeyValueEntry.TREES);
@@ -70,33 +71,33 @@ public final class CollectionCursor implements AutoCloseable {
 
     /** The number of items in the entry of a collection. */
     public static long size(long entry, long now) {
-        EncodedCollection form = KeyValueEntry.has(entry, KeyValueEntry.TREES)
+        EncodedCollection collection = KeyValueEntry.has(entry, KeyValueEntry.TREES)
                 ? new BTreeCollection(null).open(entry)
                 : new PackedCollection().open(entry);
-        return form.count() - form.countExpired(now);
+        return collection.count() - collection.countExpired(now);
     }
 
-    /** Starts to read the entry of a collection in a locked shard. The entry 0 is an empty collection. */
+    /** Opens the collection of an entry in a locked shard. Address 0 stands for an empty collection. */
     public CollectionCursor open(Owner shard, long entry, long now) {
         return open(shard.pages(), entry, Math.max(now, shard.time()));
     }
 
     CollectionCursor open(BTreePageAllocator owner, long entry, long now) {
-        form.item.member.shrink();
-        form.item.value.shrink();
+        collection.item.member.shrink();
+        collection.item.value.shrink();
         if (entry == 0) {
-            form = packed().create(ValueType.SET);
+            collection = packed().create(ValueType.SET);
         } else {
-            form = KeyValueEntry.has(entry, KeyValueEntry.TREES) ? trees.open(entry) : packed().open(entry);
+            collection = KeyValueEntry.has(entry, KeyValueEntry.TREES) ? trees.open(entry) : packed().open(entry);
         }
         pages = owner;
         time = now;
-        ranks = form.count();
-        boolean due = entry != 0
+        rankCount = collection.count();
+        boolean hasExpiredFields = entry != 0
                 && KeyValueEntry.has(entry, KeyValueEntry.TIMED)
                 && KeyValueEntry.firstFieldDeadline(entry) <= now;
-        size = due ? ranks - form.countExpired(now) : ranks;
-        pieces = 0;
+        size = hasExpiredFields ? rankCount - collection.countExpired(now) : rankCount;
+        chunksWritten = 0;
         return this;
     }
 
@@ -108,12 +109,12 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     public ValueType type() {
-        return form.type;
+        return collection.type;
     }
 
-    /** Whether it is packed: then it has at most 512 items and 16 KiB. */
+    /** Whether the collection uses the packed encoding, which has at most 512 items and 16 KiB. */
     public boolean isSmall() {
-        return form != trees;
+        return collection != trees;
     }
 
     /** The number of items. */
@@ -122,18 +123,18 @@ public final class CollectionCursor implements AutoCloseable {
     }
 
     /** The number of ranks. It is the size, plus the fields of a hash that are expired but not removed yet. */
-    public long ranks() {
-        return ranks;
+    public long rankCount() {
+        return rankCount;
     }
 
     /** Moves to the item at a rank; if that is an expired field, to the next item. False if there is none. */
     public boolean seek(long rank) {
-        if (rank < 0 || rank >= ranks) {
+        if (rank < 0 || rank >= rankCount) {
             return false;
         }
-        form.seek(rank);
-        at = rank;
-        return !form.item.isExpired(time) || next();
+        collection.seek(rank);
+        currentRank = rank;
+        return !collection.item.isExpired(time) || next();
     }
 
     /** Moves to the next item, after {@link #seek} or {@link #rankOf}; false at the end. */
@@ -141,16 +142,16 @@ public final class CollectionCursor implements AutoCloseable {
         return step(1);
     }
 
-    /** As {@link #next}, backwards. */
+    /** Like {@link #next}, but moves backwards. */
     public boolean previous() {
         return step(-1);
     }
 
     private boolean step(int direction) {
-        while (at + direction >= 0 && at + direction < ranks) {
-            form.step(direction);
-            at += direction;
-            if (!form.item.isExpired(time)) {
+        while (currentRank + direction >= 0 && currentRank + direction < rankCount) {
+            collection.step(direction);
+            currentRank += direction;
+            if (!collection.item.isExpired(time)) {
                 return true;
             }
         }
@@ -159,13 +160,15 @@ public final class CollectionCursor implements AutoCloseable {
 
     /** The rank of the item, after {@link #seek} or {@link #rankOf}. */
     public long rank() {
-        return at;
+        return currentRank;
     }
 
-    /** Moves to a field or member, only to read it; false if it is absent. Not for lists. */
+    /**
+     * Looks up a field or member for reading, without setting the rank. Returns false if it is absent. Not for lists.
+     */
     public boolean find(long member, int length) {
-        wanted.member.ofText(member, length);
-        return form.find(wanted) && !form.item.isExpired(time);
+        probe.member.setText(member, length);
+        return collection.find(probe) && !collection.item.isExpired(time);
     }
 
     /** Moves to a member of a sorted set and returns its rank; -1 if it is absent. */
@@ -173,24 +176,30 @@ public final class CollectionCursor implements AutoCloseable {
         if (!find(member, length)) {
             return -1;
         }
-        at = form.rankOfFound();
-        return at;
+        currentRank = collection.rankOfFound();
+        return currentRank;
     }
 
-    /** Counts the sorted set's members with a lower score, or also an equal one. The cursor is lost. */
+    /**
+     * Counts the sorted set's members with a lower score or, with {@code orEqual}, an equal score too. It invalidates
+     * the position.
+     */
     public long countBelow(double score, boolean orEqual) {
-        wanted.value.ofScore(score);
-        return form.countBefore(wanted, orEqual ? 1 : -1);
+        probe.value.setScore(score);
+        return collection.countBefore(probe, orEqual ? 1 : -1);
     }
 
-    /** Counts the members of an equal-score sorted set before these bytes, or also equal. The cursor is lost. */
+    /**
+     * Counts the members that sort lexicographically before these bytes or, with {@code orEqual}, equal them. All
+     * scores must be equal. It invalidates the position.
+     */
     public long countBefore(long member, int length, boolean orEqual) {
-        wanted.member.ofText(member, length);
+        probe.member.setText(member, length);
         long low = 0;
-        for (long high = ranks; low < high; ) {
+        for (long high = rankCount; low < high; ) {
             long middle = (low + high) >>> 1;
-            form.seek(middle);
-            if (form.item.member.compareText(wanted.member) < (orEqual ? 1 : 0)) {
+            collection.seek(middle);
+            if (collection.item.member.compareText(probe.member) < (orEqual ? 1 : 0)) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -213,7 +222,7 @@ public final class CollectionCursor implements AutoCloseable {
         }
         BTreeCursor members = trees.members;
         long key = (cursor << (BTreePage.OFFSET_BITS + 1)) >>> 1;
-        var _ = members.search(key, wanted, -1);
+        var _ = members.search(key, probe, -1);
         long first = members.rank();
         members.seek(first);
         for (long rank = first; rank < members.count(); rank++) {
@@ -234,90 +243,92 @@ public final class CollectionCursor implements AutoCloseable {
 
     /** The address of the field, member or item of a list; valid until the cursor moves. */
     public long member() {
-        return form.item.member.address();
+        return collection.item.member.address();
     }
 
     public int memberLength() {
-        return form.item.member.length();
+        return collection.item.member.length();
     }
 
     /** Whether {@link #member} has these bytes. */
     public boolean isMember(long address, int length) {
-        return form.item.member.hasSameText(wanted.member.ofText(address, length));
+        return collection.item.member.hasSameText(probe.member.setText(address, length));
     }
 
     /** The address of the field's value; valid until the cursor moves. */
     public long value() {
-        return form.item.value.address();
+        return collection.item.value.address();
     }
 
     public int valueLength() {
-        return form.item.value.length();
+        return collection.item.value.length();
     }
 
     /** The score of a member of a sorted set. */
     public double score() {
-        return form.item.value.score();
+        return collection.item.value.score();
     }
 
     /** The deadline of the field; 0 if it has none. */
     public long deadline() {
-        return form.item.deadline;
+        return collection.item.deadline;
     }
 
     /**
-     * A reader of the collection as it is now, in constant time; must be called under the shard's lock. It needs no lock afterwards,
-     * whatever happens to the key, and one thread at a time may use it. It must be closed, before the engine.
+     * Returns a cursor over a point-in-time snapshot of the collection, in constant time. Must be called under the
+     * shard's lock. The result needs no lock, whatever happens to the key, and one thread at a time may use it. It must
+     * be closed before the engine is.
      */
     public CollectionCursor retain() {
-        CollectionCursor kept = new CollectionCursor();
+        CollectionCursor retained = new CollectionCursor();
         if (isSmall()) {
-            kept.form = kept.packed().copyOf(packed());
+            retained.collection = retained.packed().copyOf(packed());
         } else {
-            kept.trees.open(trees.type, trees.members.root, trees.order.root).retain();
-            kept.holder.set(pages);
+            retained.trees.open(trees.type, trees.members.root, trees.order.root).retain();
+            retained.retainedFrom.set(pages);
         }
-        kept.pages = pages;
-        kept.time = time;
-        kept.ranks = ranks;
-        kept.size = size;
-        return kept;
+        retained.pages = pages;
+        retained.time = time;
+        retained.rankCount = rankCount;
+        retained.size = size;
+        return retained;
     }
 
-    /** Takes over references to the roots that it reads, until {@link #close}. */
+    /** Takes ownership of the caller's references to the roots, so that {@link #close} releases them. */
     void adopt() {
-        holder.set(pages);
+        retainedFrom.set(pages);
     }
 
     /**
-     * The next of the operations that replace a key with this collection, with the deadlines of its fields; 0 after the last one. Each
-     * has about 64 KiB, or one item. The cursor must not be moved between the calls.
+     * Encodes the next of a series of operations that replace a key with this collection, including its field
+     * deadlines. Each operation has about 64 KiB, or one item. The cursor must not be moved between the calls.
      *
-     * @param deadline of the key; 0 for none
+     * @param deadline the key's deadline; 0 for none
+     * @return the operation's address; 0 after the last operation
      */
-    public long nextPiece(CollectionOperationWriter out, long key, int keyLength, long deadline) {
-        boolean first = pieces++ == 0;
+    public long nextChunk(CollectionOperationWriter out, long key, int keyLength, long deadline) {
+        boolean first = chunksWritten++ == 0;
         boolean more = first ? seek(0) : next();
         if (!more && !first) {
             return 0;
         }
         ValueType type = type();
-        int options = pieceOptions();
+        int options = chunkOptions();
         var _ = first ? out.replace(type, key, keyLength, options, deadline) : out.put(type, key, keyLength, options);
-        for (; more; more = out.itemBytes() < PIECE_BYTES && next()) {
+        for (; more; more = out.itemBytes() < CHUNK_BYTES && next()) {
             addItem(out, options);
         }
         return out.end();
     }
 
     /** The options of an operation that stores these items. */
-    public int pieceOptions() {
+    public int chunkOptions() {
         return type() == ValueType.HASH && (isSmall() || trees.order.root != 0)
                 ? CollectionOperationWriter.WITH_DEADLINES
                 : 0;
     }
 
-    /** Adds the item at the cursor to a PUT with the {@link #pieceOptions}. */
+    /** Adds the item at the cursor to a PUT with the {@link #chunkOptions}. */
     public void addItem(CollectionOperationWriter out, int options) {
         out.member(member(), memberLength());
         if (type() == ValueType.HASH) {
@@ -330,10 +341,13 @@ public final class CollectionCursor implements AutoCloseable {
         }
     }
 
-    /** Releases a retained collection; from any thread. Otherwise, and the second time, it has no effect. */
+    /**
+     * Releases a retained collection, from any thread. It is idempotent, and has no effect on a cursor that is not
+     * retained.
+     */
     @Override
     public void close() {
-        BTreePageAllocator owner = holder.getAndSet(null);
+        BTreePageAllocator owner = retainedFrom.getAndSet(null);
         if (owner != null) {
             owner.releaseLater(trees.members.root);
             owner.releaseLater(trees.order.root);

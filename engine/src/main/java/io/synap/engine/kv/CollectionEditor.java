@@ -4,14 +4,18 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.operation.ValueType;
 
 /**
- * A collection while an operation changes it, until it is stored in its entry again. Confined to its shard's lock. The changes are those
- * of {@link EncodedCollection}. A small collection that outgrows its limits becomes a large one, and stays so.
+ * Holds a collection while an operation changes it, and then stores it in its entry. It offers the mutations of
+ * {@link EncodedCollection}. A packed collection that outgrows its limits is converted to B-trees, and is never
+ * converted back. Confined to its shard's lock.
  */
 final class CollectionEditor {
-    /** A sorted set that keeps no more than this after a long range is removed gets a new first tree. */
-    private static final int REBUILT_MAX = 2048;
+    /**
+     * If a sorted set has at most this many members after a long range is removed, its member tree is rebuilt instead
+     * of cleaned up lazily.
+     */
+    private static final int REBUILD_MEMBERS_MAX = 2048;
 
-    final SortedSetLazyDeleter leftovers;
+    final SortedSetLazyDeleter lazyDeleter;
 
     private final KeySpace keys;
     private final PackedCollection packed = new PackedCollection();
@@ -19,12 +23,12 @@ final class CollectionEditor {
     private final ValuePatch content = new ValuePatch();
     private final NativeBuffer roots = new NativeBuffer(BTreeCollection.VALUE_BYTES_MAX);
 
-    private EncodedCollection form = packed;
+    private EncodedCollection collection = packed;
     private long key;
     private int keyLength;
     private long hash;
     private long slot;
-    /** Whether the trees are those of the entry. */
+    /** Whether the entry's own trees are modified in place. */
     private boolean inPlace;
 
     private boolean changed;
@@ -33,10 +37,14 @@ final class CollectionEditor {
         BTreeEditor editor = new BTreeEditor(keys.pages);
         this.keys = keys;
         this.trees = new BTreeCollection(editor);
-        this.leftovers = new SortedSetLazyDeleter(keys, editor);
+        this.lazyDeleter = new SortedSetLazyDeleter(keys, editor);
     }
 
-    /** @param entry what it starts with: the entry in the slot, or 0 for nothing */
+    /**
+     * Starts editing the collection of a key.
+     *
+     * @param entry the entry in the slot, or 0 to start with an empty collection
+     */
     void open(long name, int nameLength, long nameHash, long nameSlot, long entry, ValueType type) {
         key = name;
         keyLength = nameLength;
@@ -44,12 +52,12 @@ final class CollectionEditor {
         slot = nameSlot;
         changed = false;
         inPlace = entry != 0 && KeyValueEntry.has(entry, KeyValueEntry.TREES);
-        form = entry == 0 ? packed.create(type) : inPlace ? trees.open(entry) : packed.open(entry);
+        collection = entry == 0 ? packed.create(type) : inPlace ? trees.open(entry) : packed.open(entry);
     }
 
-    /** To read it. */
-    EncodedCollection form() {
-        return form;
+    /** Returns the collection, for reading only. */
+    EncodedCollection collection() {
+        return collection;
     }
 
     boolean isChanged() {
@@ -57,77 +65,77 @@ final class CollectionEditor {
     }
 
     long size(long now) {
-        return form.count() - form.countExpired(now);
+        return collection.count() - collection.countExpired(now);
     }
 
-    private EncodedCollection changing() {
+    private EncodedCollection prepareChange() {
         if (!changed && inPlace) {
-            keys.pages.releaseClosed();
+            keys.pages.drainPendingReleases();
             keys.beforeTreesChange(hash, slot);
         }
         changed = true;
-        return form;
+        return collection;
     }
 
-    /** Takes the content of another entry, while it is empty. */
+    /** Copies the content of another entry. The edited collection must be empty. */
     void copy(long source) {
         changed = true;
-        form = KeyValueEntry.has(source, KeyValueEntry.TREES)
+        collection = KeyValueEntry.has(source, KeyValueEntry.TREES)
                 ? trees.open(source).retain()
-                : packed.open(source).changeable();
-        if (form == trees && trees.hasLeftovers()) {
-            leftovers.add(key, keyLength, trees.members.root, 0, trees.members.count());
+                : packed.open(source).makeWritable();
+        if (collection == trees && trees.hasLeftovers()) {
+            lazyDeleter.add(key, keyLength, trees.members.root, 0, trees.members.count());
         }
     }
 
-    /** Shares the trees of a {@link StagedCollection}, while it is empty. */
+    /** Shares the trees of a {@link StagedCollection}. The edited collection must be empty. */
     void adopt(BTreeCollection staged) {
         changed = true;
-        form = trees.open(staged.type, staged.members.root, staged.order.root).retain();
+        collection = trees.open(staged.type, staged.members.root, staged.order.root).retain();
     }
 
-    void put(CollectionElement given, boolean found) {
-        if (form == packed && !packed.canHold(given, found)) {
-            enlarge();
-            var _ = trees.find(given);
+    void put(CollectionElement element, boolean found) {
+        if (collection == packed && !packed.canHold(element, found)) {
+            convertToTrees();
+            var _ = trees.find(element);
         }
-        changing().put(given, found);
+        prepareChange().put(element, found);
     }
 
-    void putAt(long rank, CollectionElement given, boolean replaces) {
-        if (form == packed && !packed.canHold(given, replaces)) {
-            enlarge();
+    void putAt(long rank, CollectionElement element, boolean replaces) {
+        if (collection == packed && !packed.canHold(element, replaces)) {
+            convertToTrees();
         }
-        changing().putAt(rank, given, replaces);
+        prepareChange().putAt(rank, element, replaces);
     }
 
     void removeFound() {
-        changing().removeFound();
+        prepareChange().removeFound();
     }
 
-    long removeExpired(long now, long most) {
-        return changing().removeExpired(now, most);
+    long removeExpired(long now, long countMax) {
+        return prepareChange().removeExpired(now, countMax);
     }
 
     void removeRange(long from, long count) {
-        long kept = changing().count() - count;
-        if (form != trees || trees.type != ValueType.SORTED_SET || count < SortedSetLazyDeleter.RANGE_MIN) {
-            form.removeRange(from, count);
-        } else if (kept <= Math.min(count, REBUILT_MAX)) {
+        long remaining = prepareChange().count() - count;
+        if (collection != trees || trees.type != ValueType.SORTED_SET || count < SortedSetLazyDeleter.RANGE_MIN) {
+            collection.removeRange(from, count);
+        } else if (remaining <= Math.min(count, REBUILD_MEMBERS_MAX)) {
             trees.cutRange(from, count);
             keys.pages.release(trees.rebuildMembers());
         } else {
-            leftovers.add(key, keyLength, trees.order.root, from, count);
+            lazyDeleter.add(key, keyLength, trees.order.root, from, count);
             trees.cutRange(from, count);
         }
     }
 
-    /** Makes it a large one. */
-    void enlarge() {
-        if (form == trees) {
+    /** Converts a packed collection to B-trees. */
+    void convertToTrees() {
+        if (collection == trees) {
             return;
         }
-        form = trees.open(packed.type, 0, 0);
+        collection = trees.open(packed.type, 0, 0);
         for (int rank = 0; rank < packed.count(); rank++) {
             packed.seek(rank);
             if (packed.type == ValueType.LIST) {
@@ -138,16 +146,16 @@ final class CollectionEditor {
         }
     }
 
-    /** Ends the change. With the size 0, the key is removed. */
+    /** Stores the collection in its entry. If the size is 0, the key is removed. */
     void store(long size, long version, long deadline, long now) {
-        if (size > 0 || form == trees) {
-            // Also before a removal, so that the entry has the roots to release.
-            ValuePatch value = form == trees ? trees.into(content, roots.address(), inPlace) : packed.into(content);
+        if (size > 0 || collection == trees) {
+            // Trees are stored even before a removal, so that the entry has the current roots to release.
+            ValuePatch value = collection == trees ? trees.toValuePatch(content, roots.address(), inPlace) : packed.toValuePatch(content);
             var _ = keys.store(hash, slot, key, keyLength, version, deadline, value, now);
         }
-        long left = size > 0 ? 0 : keys.table.slotOf(hash, key, keyLength);
-        if (left != 0) {
-            keys.remove(hash, left);
+        long emptiedSlot = size > 0 ? 0 : keys.table.slotOf(hash, key, keyLength);
+        if (emptiedSlot != 0) {
+            keys.remove(hash, emptiedSlot);
         }
     }
 }

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Executes the operations that {@link CollectionOperationWriter} describes, and the expiry of fields. Confined to its shard's lock. */
 public final class CollectionOperationExecutor {
-    private static final int LEFTOVERS_PER_TIDY = 128;
+    private static final int LEFTOVERS_PER_RECLAIM = 128;
     private static final int LEFTOVERS_PER_NEW_MEMBER = 2;
 
     private final KeySpace keys;
-    private final CollectionEditor draft;
-    private final BTreeDefragmenter compaction;
+    private final CollectionEditor editor;
+    private final BTreeDefragmenter defragmenter;
     private final OperationBodyReader body = new OperationBodyReader();
-    private final CollectionElement given = new CollectionElement();
+    private final CollectionElement element = new CollectionElement();
 
     /** The trees that the next operation may adopt, see {@link StagedCollection#offerTo}. */
     @Nullable
@@ -37,39 +37,42 @@ public final class CollectionOperationExecutor {
     private ValueType type = ValueType.SET;
     private int options;
     private long now;
-    private long number;
-    private long changed;
+    private long resultCount;
+    private long updatedCount;
 
     public CollectionOperationExecutor(KeySpace keys) {
         this.keys = keys;
-        this.draft = new CollectionEditor(keys);
-        this.compaction = new BTreeDefragmenter(keys);
+        this.editor = new CollectionEditor(keys);
+        this.defragmenter = new BTreeDefragmenter(keys);
     }
 
-    /** About the most logical bytes that an operation adds to a key whose entry is {@code present}, or 0. */
-    public long growth(long operation, long present, long time) {
+    /**
+     * An approximate upper bound of the logical bytes that an operation adds. {@code currentEntry} is the key's entry,
+     * or 0 if the key is absent.
+     */
+    public long growth(long operation, long currentEntry, long time) {
         CollectionVerb verb = CollectionVerb.of(operation);
         begin(operation, time);
-        if (verb.removes() || isWrongType(present)) {
+        if (verb.removes() || isWrongType(currentEntry)) {
             return 0;
         }
-        long replaced = present != 0 && has(REPLACE) ? KeyValueEntry.bytes(present) : 0;
+        long replacedBytes = currentEntry != 0 && hasOption(REPLACE) ? KeyValueEntry.bytes(currentEntry) : 0;
         if (verb == CollectionVerb.COPY) {
             long source = source();
-            return source == 0 ? 0 : KeyValueEntry.bytes(source) + EncodedOperation.keyLength(operation) - replaced;
+            return source == 0 ? 0 : KeyValueEntry.bytes(source) + EncodedOperation.keyLength(operation) - replacedBytes;
         }
         long bytes = 0;
         while (body.hasMore()) {
             readItem(verb);
-            int trees = type == ValueType.SORTED_SET || given.deadline != 0 ? 2 : 1;
-            bytes += given.bytesMax(type == ValueType.HASH) * trees * 3 / 2;
+            int trees = type == ValueType.SORTED_SET || element.deadline != 0 ? 2 : 1;
+            bytes += element.bytesMax(type == ValueType.HASH) * trees * 3 / 2;
         }
-        boolean isNew = bytes > 0 && (present == 0 || has(REPLACE));
-        return bytes + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), true, 0) : 0) - replaced;
+        boolean isNew = bytes > 0 && (currentEntry == 0 || hasOption(REPLACE));
+        return bytes + (isNew ? KeyValueEntry.bytes(EncodedOperation.keyLength(operation), true, 0) : 0) - replacedBytes;
     }
 
-    /** Whether an item of the operation is longer than this. */
-    public boolean exceeds(long operation, int valueBytesMax) {
+    /** Whether an item of the operation is longer than the limit. */
+    public boolean exceedsValueLimit(long operation, int valueBytesMax) {
         CollectionVerb verb = CollectionVerb.of(operation);
         if (EncodedOperation.valueLength(operation) <= valueBytesMax || verb.removes() || verb == CollectionVerb.COPY) {
             return false;
@@ -77,23 +80,23 @@ public final class CollectionOperationExecutor {
         for (begin(operation, 0); body.hasMore(); ) {
             readItem(verb);
             boolean hasValue = type == ValueType.HASH && verb == CollectionVerb.PUT;
-            if (given.member.length() > valueBytesMax || (hasValue && given.value.length() > valueBytesMax)) {
+            if (element.member.length() > valueBytesMax || (hasValue && element.value.length() > valueBytesMax)) {
                 return true;
             }
         }
         return false;
     }
 
-    /** Starts a collection outside the state. */
-    public StagedCollection stage(ValueType itsType) {
-        return new StagedCollection(this, keys.pages, itsType);
+    /** Starts building a collection that is not yet part of the shard's state. */
+    public StagedCollection stage(ValueType valueType) {
+        return new StagedCollection(this, keys.pages, valueType);
     }
 
     /** Reads the items of a PUT. */
     void forEachItem(long operation, Consumer<CollectionElement> visitor) {
         for (begin(operation, 0); body.hasMore(); ) {
             readItem(CollectionVerb.PUT);
-            visitor.accept(given);
+            visitor.accept(element);
         }
     }
 
@@ -101,63 +104,64 @@ public final class CollectionOperationExecutor {
         type = CollectionOperationWriter.type(operation);
         options = CollectionOperationWriter.options(operation);
         now = time;
-        number = 0;
-        changed = 0;
+        resultCount = 0;
+        updatedCount = 0;
         body.of(operation).skip(CollectionOperationWriter.HEAD_BYTES);
     }
 
-    private boolean has(int option) {
+    private boolean hasOption(int option) {
         return (options & option) != 0;
     }
 
-    private boolean isWrongType(long present) {
-        return present != 0 && !has(REPLACE) && KeyValueEntry.type(present) != type;
+    private boolean isWrongType(long currentEntry) {
+        return currentEntry != 0 && !hasOption(REPLACE) && KeyValueEntry.type(currentEntry) != type;
     }
 
     /**
-     * Executes an operation on the key with this hash and slot; returns true if the key has become a list or sorted set.
+     * Executes an operation on the key with this hash and slot. Returns true if the key has become a list or sorted
+     * set.
      *
-     * @param present its entry; 0 if it is absent or expired
+     * @param currentEntry the key's entry; 0 if it is absent or expired
      */
     public boolean execute(
-            long operation, long hash, long slot, long present, long version, long time, OperationOutcome outcome) {
+            long operation, long hash, long slot, long currentEntry, long version, long time, OperationOutcome outcome) {
         CollectionVerb verb = CollectionVerb.of(operation);
         begin(operation, time);
-        if (isWrongType(present)) {
-            outcome.rejected(ErrorCode.WRONG_TYPE, KeyValueEntry.version(present));
+        if (isWrongType(currentEntry)) {
+            outcome.markRejected(ErrorCode.WRONG_TYPE, KeyValueEntry.version(currentEntry));
             return false;
         }
-        long kept = has(REPLACE) ? 0 : present;
-        draft.open(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), hash, slot, kept, type);
-        long deadline = kept == 0 ? EncodedOperation.deadline(operation) : KeyValueEntry.deadline(kept);
+        long baseEntry = hasOption(REPLACE) ? 0 : currentEntry;
+        editor.open(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), hash, slot, baseEntry, type);
+        long deadline = baseEntry == 0 ? EncodedOperation.deadline(operation) : KeyValueEntry.deadline(baseEntry);
         if (verb == CollectionVerb.COPY) {
             long source = source();
-            if (source != 0 && source != present) {
-                draft.copy(source);
+            if (source != 0 && source != currentEntry) {
+                editor.copy(source);
                 deadline = KeyValueEntry.deadline(source);
-                number = draft.size(now);
+                resultCount = editor.size(now);
             }
-        } else if (offered != null && has(REPLACE) && offered.isResultOf(operation, now)) {
-            draft.adopt(offered.trees);
-            number = draft.size(now);
-        } else if (type != ValueType.LIST || present != 0 || !has(IF_PRESENT)) {
-            change(verb, EncodedOperation.argument(operation));
+        } else if (offered != null && hasOption(REPLACE) && offered.isResultOf(operation, now)) {
+            editor.adopt(offered.trees);
+            resultCount = editor.size(now);
+        } else if (type != ValueType.LIST || currentEntry != 0 || !hasOption(IF_PRESENT)) {
+            applyItems(verb, EncodedOperation.argument(operation));
         }
-        long size = draft.size(now);
-        if (draft.isChanged() || (present != kept && verb == CollectionVerb.PUT)) {
-            draft.store(size, version, deadline, now);
-            outcome.applied(size == 0 ? 0 : version);
+        long size = editor.size(now);
+        if (editor.isChanged() || (currentEntry != baseEntry && verb == CollectionVerb.PUT)) {
+            editor.store(size, version, deadline, now);
+            outcome.markApplied(size == 0 ? 0 : version);
             if (type == ValueType.SORTED_SET) {
-                var _ = draft.leftovers.remove(verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * number : 0);
+                var _ = editor.lazyDeleter.remove(verb == CollectionVerb.PUT ? LEFTOVERS_PER_NEW_MEMBER * resultCount : 0);
             }
         }
-        outcome.number(number);
-        outcome.item(null, changed);
-        outcome.item(null, size);
-        return kept == 0 && size > 0 && (type == ValueType.LIST || type == ValueType.SORTED_SET);
+        outcome.setNumber(resultCount);
+        outcome.addItem(null, updatedCount);
+        outcome.addItem(null, size);
+        return baseEntry == 0 && size > 0 && (type == ValueType.LIST || type == ValueType.SORTED_SET);
     }
 
-    /** The entry that COPY names; 0 if it is absent or has another type. */
+    /** Returns the source entry of a COPY; 0 if it is absent or has another type. */
     private long source() {
         long name = body.bytes();
         long slot = keys.table.slotOf(keys.table.hashOf(name, body.bytesLength()), name, body.bytesLength());
@@ -165,9 +169,9 @@ public final class CollectionOperationExecutor {
         return entry == 0 || KeyValueEntry.isExpired(entry, now) || KeyValueEntry.type(entry) != type ? 0 : entry;
     }
 
-    private void change(CollectionVerb verb, long rank) {
+    private void applyItems(CollectionVerb verb, long rank) {
         while (body.hasMore()) {
-            long count = draft.form().count();
+            long count = editor.collection().count();
             if (verb == CollectionVerb.REMOVE_RANGES) {
                 removeRange(body.getLong(), body.getLong(), count);
                 continue;
@@ -176,28 +180,28 @@ public final class CollectionOperationExecutor {
             if (type != ValueType.LIST) {
                 changeMember(verb);
             } else if (verb == CollectionVerb.SET) {
-                changed += putAt(rank, count - 1, true);
+                updatedCount += putAt(rank, count - 1, true);
             } else {
-                long at = verb == CollectionVerb.PUT ? count : verb == CollectionVerb.INSERT ? rank + number : 0;
-                number += putAt(at, count, false);
+                long targetRank = verb == CollectionVerb.PUT ? count : verb == CollectionVerb.INSERT ? rank + resultCount : 0;
+                resultCount += putAt(targetRank, count, false);
             }
         }
     }
 
     private void readItem(CollectionVerb verb) {
-        given.member.ofText(body.bytes(), body.bytesLength());
+        element.member.setText(body.bytes(), body.bytesLength());
         if (verb == CollectionVerb.PUT && type == ValueType.HASH) {
-            given.value.ofText(body.bytes(), body.bytesLength());
+            element.value.setText(body.bytes(), body.bytesLength());
         } else if (verb == CollectionVerb.PUT && type == ValueType.SORTED_SET) {
-            given.value.ofScore(Double.longBitsToDouble(body.getLong()));
+            element.value.setScore(Double.longBitsToDouble(body.getLong()));
         }
-        given.deadline = verb == CollectionVerb.EXPIRE || has(WITH_DEADLINES) ? body.getLong() : 0;
+        element.deadline = verb == CollectionVerb.EXPIRE || hasOption(WITH_DEADLINES) ? body.getLong() : 0;
     }
 
-    private void removeRange(long from, long most, long count) {
-        if (from >= 0 && from < count && most > 0) {
-            draft.removeRange(from, Math.min(most, count - from));
-            number += Math.min(most, count - from);
+    private void removeRange(long from, long countMax, long count) {
+        if (from >= 0 && from < count && countMax > 0) {
+            editor.removeRange(from, Math.min(countMax, count - from));
+            resultCount += Math.min(countMax, count - from);
         }
     }
 
@@ -205,74 +209,80 @@ public final class CollectionOperationExecutor {
         if (rank < 0 || rank > rankMax) {
             return 0;
         }
-        draft.putAt(rank, given, replaces);
+        editor.putAt(rank, element, replaces);
         return 1;
     }
 
     private void changeMember(CollectionVerb verb) {
-        boolean found = draft.form().find(given);
-        CollectionElement old = draft.form().item;
+        boolean found = editor.collection().find(element);
+        CollectionElement old = editor.collection().item;
         if (!found || old.isExpired(now)) {
-            if (verb == CollectionVerb.PUT && !has(IF_PRESENT) && !given.isExpired(now)) {
+            if (verb == CollectionVerb.PUT && !hasOption(IF_PRESENT) && !element.isExpired(now)) {
                 add(found);
             }
         } else if (verb == CollectionVerb.REMOVE) {
-            draft.removeFound();
-            number++;
-        } else if (verb == CollectionVerb.EXPIRE || replaces(old)) {
+            editor.removeFound();
+            resultCount++;
+        } else if (verb == CollectionVerb.EXPIRE || shouldReplace(old)) {
             if (verb == CollectionVerb.EXPIRE) {
-                given.value.ofStored(old.value);
-            } else if (has(KEEP_DEADLINES)) {
-                given.deadline = old.deadline;
+                element.value.setFrom(old.value);
+            } else if (hasOption(KEEP_DEADLINES)) {
+                element.deadline = old.deadline;
             }
-            if (given.isExpired(now)) {
-                draft.removeFound();
+            if (element.isExpired(now)) {
+                editor.removeFound();
             } else {
-                draft.put(given, true);
+                editor.put(element, true);
             }
-            changed++;
+            updatedCount++;
         }
     }
 
-    /** An expired field is removed first, so that the new one comes last in a small hash. */
+    /**
+     * Adds the current element. An expired field of that name is removed first, so that the new field comes last in a
+     * small hash.
+     */
     private void add(boolean expired) {
         if (expired) {
-            draft.removeFound();
-            var _ = draft.form().find(given);
+            editor.removeFound();
+            var _ = editor.collection().find(element);
         }
-        draft.put(given, false);
-        number++;
+        editor.put(element, false);
+        resultCount++;
     }
 
-    private boolean replaces(CollectionElement old) {
-        if (has(IF_ABSENT) || type != ValueType.SORTED_SET) {
-            return !has(IF_ABSENT) && type == ValueType.HASH;
+    private boolean shouldReplace(CollectionElement old) {
+        if (hasOption(IF_ABSENT) || type != ValueType.SORTED_SET) {
+            return !hasOption(IF_ABSENT) && type == ValueType.HASH;
         }
-        double score = given.value.score();
-        return score > old.value.score() ? !has(IF_LESS) : score < old.value.score() && !has(IF_GREATER);
+        double score = element.value.score();
+        return score > old.value.score() ? !hasOption(IF_LESS) : score < old.value.score() && !hasOption(IF_GREATER);
     }
 
-    /** Removes at most this many expired fields of the hash in a slot, which has others too; returns how many. */
-    public long expireFields(long hash, long slot, long most, long version, long time) {
+    /**
+     * Removes at most this many expired fields of the hash in a slot, and returns how many. The hash must also have
+     * unexpired fields.
+     */
+    public long expireFields(long hash, long slot, long countMax, long version, long time) {
         long entry = KeySpace.entryAt(slot);
-        draft.open(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), hash, slot, entry, ValueType.HASH);
-        long removed = draft.removeExpired(time, most);
-        draft.store(draft.form().count(), version, KeyValueEntry.deadline(entry), time);
+        editor.open(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), hash, slot, entry, ValueType.HASH);
+        long removed = editor.removeExpired(time, countMax);
+        editor.store(editor.collection().count(), version, KeyValueEntry.deadline(entry), time);
         return removed;
     }
 
-    /** Adds an item of an image that has a part of a large collection. The slot is 0 for the first part. */
+    /** Restores one chunk of a large collection from an image item. The slot is 0 for the first chunk. */
     public void restorePart(long item, long hash, long slot, long version, long time) {
         begin(item, Long.MIN_VALUE);
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
-        draft.open(EncodedOperation.key(item), EncodedOperation.keyLength(item), hash, slot, entry, type);
-        draft.enlarge();
-        change(CollectionVerb.PUT, 0);
-        draft.store(draft.form().count(), version, EncodedOperation.deadline(item), time);
+        editor.open(EncodedOperation.key(item), EncodedOperation.keyLength(item), hash, slot, entry, type);
+        editor.convertToTrees();
+        applyItems(CollectionVerb.PUT, 0);
+        editor.store(editor.collection().count(), version, EncodedOperation.deadline(item), time);
     }
 
     /** Does a small part of the housekeeping; returns true if there is more to do. */
     public boolean reclaimMemory() {
-        return draft.leftovers.remove(LEFTOVERS_PER_TIDY) || compaction.step();
+        return editor.lazyDeleter.remove(LEFTOVERS_PER_RECLAIM) || defragmenter.step();
     }
 }

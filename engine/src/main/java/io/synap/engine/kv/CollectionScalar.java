@@ -10,25 +10,26 @@ import io.synap.protocol.state.ShardDigestRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A text or a score of an item: what an operation gives, or what was read from its stored form. Confined to its owner, which reuses it.
+ * A member, value or score of a collection item, taken from an operation or decoded from storage. Confined to its
+ * owner, which reuses it.
  *
- * <p>The stored form starts with a varint, and is the same for the same content:
+ * <p>The encoding starts with a varint, and equal content has an equal encoding:
  *
  * <pre>
- * 2n + 1  the integer n, from 0 on: a text in the canonical form, or a score
+ * 2n + 1  the non-negative integer n: a text in canonical form, or a score
  * 4n      n bytes follow
  * 2       a negative integer: its complement follows as a varint
  * 6       a long text, only in trees: its address follows, see {@link LargeValueAllocator}
  * 10      a score: its 8 bytes follow
- * 14      a score: its hundredfold follows as a varint
- * 18      no cell, see {@link CollectionElement}
+ * 14      a score: the score times 100 follows as a varint
+ * 18      not a scalar: the deadline tag of a {@link CollectionElement}
  * </pre>
  */
 final class CollectionScalar {
     /** Longer texts are not stored within the pages of trees. */
     static final int INLINE_BYTES_MAX = 448;
 
-    /** The most that the stored form needs in addition to the bytes of a text. */
+    /** The maximum overhead of the encoding, in addition to the bytes of a text. */
     static final int HEAD_BYTES_MAX = 1 + Varint.BYTES_MAX;
 
     private static final int BYTES = 0;
@@ -38,20 +39,20 @@ final class CollectionScalar {
     private static final int DOUBLE = 10;
     private static final int HUNDREDTHS = 14;
 
-    private static final int PIECE_BYTES = LargeValueAllocator.PIECE_BYTES;
+    private static final int PIECE_BYTES = LargeValueAllocator.CHUNK_BYTES;
     private static final long EXACT_MAX = 1L << 53;
 
     /** BYTES, INTEGER, LARGE, DOUBLE or HUNDREDTHS. */
     private int kind;
     /** The integer, the address of the large value, the bits of the double, or the hundredths. */
     private long number;
-    /** The bytes of the text in one place; 0 until they are needed. */
+    /** The address of the text as contiguous bytes; 0 until they are needed. */
     private long address;
 
     private int length;
-    private @Nullable NativeBuffer copy;
+    private @Nullable NativeBuffer textBuffer;
 
-    CollectionScalar ofText(long text, int textLength) {
+    CollectionScalar setText(long text, int textLength) {
         boolean integer = RespText.isLong(text, textLength);
         kind = integer ? INTEGER : BYTES;
         number = integer ? RespText.toLong(text, textLength) : 0;
@@ -60,133 +61,136 @@ final class CollectionScalar {
         return this;
     }
 
-    CollectionScalar ofScore(double score) {
+    CollectionScalar setScore(double score) {
         long bits = Double.doubleToRawLongBits(score);
-        long whole = (long) score;
+        long truncated = (long) score;
         long hundredths = Math.round(score * 100);
-        if (Double.doubleToRawLongBits((double) whole) == bits && whole > -EXACT_MAX && whole < EXACT_MAX) {
-            return of(INTEGER, whole);
+        if (Double.doubleToRawLongBits((double) truncated) == bits && truncated > -EXACT_MAX && truncated < EXACT_MAX) {
+            return set(INTEGER, truncated);
         }
         return hundredths > 0 && hundredths < Integer.MAX_VALUE && hundredths / 100.0 == score
-                ? of(HUNDREDTHS, hundredths)
-                : of(DOUBLE, bits);
+                ? set(HUNDREDTHS, hundredths)
+                : set(DOUBLE, bits);
     }
 
-    /** Takes the content of a cell that was read; it stays valid as long as that stored form. */
-    void ofStored(CollectionScalar other) {
-        of(other.kind, other.number);
+    /** Takes the content of a decoded scalar. It stays valid as long as that scalar's encoded bytes do. */
+    void setFrom(CollectionScalar other) {
+        set(other.kind, other.number);
         address = kind == BYTES ? other.address : 0;
         length = other.length;
     }
 
-    private CollectionScalar of(int newKind, long newNumber) {
+    private CollectionScalar set(int newKind, long newNumber) {
         kind = newKind;
         number = newNumber;
         address = 0;
         return this;
     }
 
-    /** Reads a stored form; returns the address after it. */
-    long read(long stored) {
-        long at = readVarint(stored);
+    /** Decodes the scalar at an address, and returns the address after it. */
+    long read(long encoded) {
+        long cursor = readVarint(encoded);
         long head = number;
         if ((head & 3) == 0) {
             kind = BYTES;
-            address = at;
+            address = cursor;
             length = (int) (head >>> 2);
-            return at + length;
+            return cursor + length;
         }
         if ((head & 1) != 0) {
-            of(INTEGER, head >>> 1);
-            return at;
+            set(INTEGER, head >>> 1);
+            return cursor;
         }
-        return readRare((int) head, at);
+        return readTagged((int) head, cursor);
     }
 
-    /** The address after a stored form. */
-    static long skip(long stored) {
-        long at = stored;
-        int last = RawMemory.getByte(at++);
-        if ((last & 3) == 2) {
-            if (last != NEGATIVE && last != HUNDREDTHS) {
-                return at + Long.BYTES;
+    /** Returns the address after an encoded scalar. */
+    static long skip(long encoded) {
+        long cursor = encoded;
+        int lastByte = RawMemory.getByte(cursor++);
+        if ((lastByte & 3) == 2) {
+            if (lastByte != NEGATIVE && lastByte != HUNDREDTHS) {
+                return cursor + Long.BYTES;
             }
             // A varint follows, as if it were the rest of an integer.
-            last = -1;
+            lastByte = -1;
         }
-        boolean hasBytes = (last & 1) == 0;
-        long head = last & 0x7f;
-        for (int shift = 7; last < 0; shift += 7) {
-            last = RawMemory.getByte(at++);
-            head |= (long) (last & 0x7f) << shift;
+        boolean hasBytes = (lastByte & 1) == 0;
+        long head = lastByte & 0x7f;
+        for (int shift = 7; lastByte < 0; shift += 7) {
+            lastByte = RawMemory.getByte(cursor++);
+            head |= (long) (lastByte & 0x7f) << shift;
         }
-        return hasBytes ? at + (head >>> 2) : at;
-    }
-
-    /** False if the stored text between two addresses is certainly another one. Only for packed collections. */
-    boolean mayBeAt(long stored, long end) {
-        if (kind == BYTES) {
-            return length == 0 || RawMemory.getByte(end - 1) == RawMemory.getByte(address + length - 1);
-        }
-        return (RawMemory.getByte(stored) & 0x7f) == (number < 0 ? NEGATIVE : (number << 1 | 1) & 0x7f);
-    }
-
-    private long readRare(int head, long at) {
-        if (head == NEGATIVE || head == HUNDREDTHS) {
-            long end = readVarint(at);
-            of(head == NEGATIVE ? INTEGER : HUNDREDTHS, head == NEGATIVE ? ~number : number);
-            return end;
-        }
-        of(head, RawMemory.getLong(at));
-        length = head == LARGE ? LargeValueAllocator.length(number) : 0;
-        return at + Long.BYTES;
-    }
-
-    private long readVarint(long stored) {
-        long at = stored;
-        int last = RawMemory.getByte(at++);
-        long sum = last & 0x7f;
-        for (int shift = 7; last < 0; shift += 7) {
-            last = RawMemory.getByte(at++);
-            sum |= (long) (last & 0x7f) << shift;
-        }
-        number = sum;
-        return at;
+        return hasBytes ? cursor + (head >>> 2) : cursor;
     }
 
     /**
-     * Writes the stored form; returns the address after it.
-     *
-     * @param larges for a tree: where a long text gets a reference
+     * A quick pre-check for equality: false if the text encoded between the two addresses certainly differs. Only for
+     * packed collections.
      */
-    long put(long target, @Nullable LargeValueAllocator larges) {
-        if (larges != null && kind == LARGE) {
-            larges.retain(number);
-        } else if (larges != null && kind == BYTES && length > INLINE_BYTES_MAX) {
-            // A second tree shares it.
+    boolean mayEqualEncoded(long encoded, long end) {
+        if (kind == BYTES) {
+            return length == 0 || RawMemory.getByte(end - 1) == RawMemory.getByte(address + length - 1);
+        }
+        return (RawMemory.getByte(encoded) & 0x7f) == (number < 0 ? NEGATIVE : (number << 1 | 1) & 0x7f);
+    }
+
+    private long readTagged(int head, long cursor) {
+        if (head == NEGATIVE || head == HUNDREDTHS) {
+            long end = readVarint(cursor);
+            set(head == NEGATIVE ? INTEGER : HUNDREDTHS, head == NEGATIVE ? ~number : number);
+            return end;
+        }
+        set(head, RawMemory.getLong(cursor));
+        length = head == LARGE ? LargeValueAllocator.length(number) : 0;
+        return cursor + Long.BYTES;
+    }
+
+    private long readVarint(long encoded) {
+        long cursor = encoded;
+        int lastByte = RawMemory.getByte(cursor++);
+        long sum = lastByte & 0x7f;
+        for (int shift = 7; lastByte < 0; shift += 7) {
+            lastByte = RawMemory.getByte(cursor++);
+            sum |= (long) (lastByte & 0x7f) << shift;
+        }
+        number = sum;
+        return cursor;
+    }
+
+    /**
+     * Encodes this scalar at the target, and returns the address after it.
+     *
+     * @param largeValues the allocator for long texts in a tree; null for a packed collection
+     */
+    long put(long target, @Nullable LargeValueAllocator largeValues) {
+        if (largeValues != null && kind == LARGE) {
+            largeValues.retain(number);
+        } else if (largeValues != null && kind == BYTES && length > INLINE_BYTES_MAX) {
+            // Remember the large value, so that the collection's second tree shares it.
             kind = LARGE;
-            number = larges.create(length);
+            number = largeValues.create(length);
             LargeValueAllocator.write(number, 0, length, address);
         }
         if (kind == BYTES) {
-            long at = Varint.put(target, (long) length << 2);
-            RawMemory.copy(address, at, length);
-            return at + length;
+            long cursor = Varint.put(target, (long) length << 2);
+            RawMemory.copy(address, cursor, length);
+            return cursor + length;
         }
         if (kind == INTEGER) {
             return number >= 0
                     ? Varint.put(target, number << 1 | 1)
                     : Varint.put(Varint.put(target, NEGATIVE), ~number);
         }
-        long at = Varint.put(target, kind);
+        long cursor = Varint.put(target, kind);
         if (kind == HUNDREDTHS) {
-            return Varint.put(at, number);
+            return Varint.put(cursor, number);
         }
-        RawMemory.putLong(at, number);
-        return at + Long.BYTES;
+        RawMemory.putLong(cursor, number);
+        return cursor + Long.BYTES;
     }
 
-    /** The most bytes that {@link #put} writes for a packed collection. */
+    /** The maximum number of bytes that {@link #put} writes for a packed collection. */
     int bytesMax() {
         return HEAD_BYTES_MAX + (kind == BYTES ? length : 0);
     }
@@ -203,7 +207,7 @@ final class CollectionScalar {
         return kind == INTEGER ? (double) number : kind == DOUBLE ? Double.longBitsToDouble(number) : number / 100.0;
     }
 
-    /** The large value that has the text; 0 if there is none. */
+    /** The address of the large value that holds the text; 0 if the text is inline. */
     long large() {
         return kind == LARGE ? number : 0;
     }
@@ -213,23 +217,23 @@ final class CollectionScalar {
         return kind == INTEGER ? RespText.length(number) : length;
     }
 
-    /** The address of the text, until the cell gets another content. */
+    /** The address of the text. It is valid until this scalar is set or decoded again. */
     long address() {
-        return address != 0 || kind == BYTES ? address : assemble();
+        return address != 0 || kind == BYTES ? address : materializeText();
     }
 
-    private long assemble() {
+    private long materializeText() {
         if (kind == LARGE && length <= PIECE_BYTES) {
             return LargeValueAllocator.address(number, 0);
         }
-        if (copy == null) {
-            copy = new NativeBuffer(RespText.LONG_DIGITS_MAX);
+        if (textBuffer == null) {
+            textBuffer = new NativeBuffer(RespText.LONG_DIGITS_MAX);
         }
         if (kind == INTEGER) {
-            address = copy.address();
+            address = textBuffer.address();
             var _ = RespText.putLong(address, number);
         } else {
-            address = copy.ensure(length, 0);
+            address = textBuffer.ensure(length, 0);
             LargeValueAllocator.copy(number, 0, length, address);
         }
         return address;
@@ -237,13 +241,13 @@ final class CollectionScalar {
 
     /** Frees the copy of a long text. */
     void shrink() {
-        if (copy != null && copy.capacity() > 4 * PIECE_BYTES) {
-            copy = null;
+        if (textBuffer != null && textBuffer.capacity() > 4 * PIECE_BYTES) {
+            textBuffer = null;
         }
     }
 
-    /** The text from a multiple of the size of pieces on, to the next one. */
-    private long piece(int from) {
+    /** The address of the piece of the text that starts at this offset, which must be a multiple of the piece size. */
+    private long pieceAddress(int from) {
         return kind == LARGE ? LargeValueAllocator.address(number, from) : address() + from;
     }
 
@@ -259,14 +263,14 @@ final class CollectionScalar {
                 : compareText(other) == 0;
     }
 
-    /** Compares unsigned bytes. */
+    /** Compares two texts lexicographically, as unsigned bytes. */
     int compareText(CollectionScalar other) {
         if (kind == INTEGER && other.kind == INTEGER && number == other.number) {
             return 0;
         }
         int common = Math.min(length(), other.length());
         for (int from = 0; from < common; from += PIECE_BYTES) {
-            int order = RawMemory.compare(piece(from), other.piece(from), Math.min(PIECE_BYTES, common - from));
+            int order = RawMemory.compare(pieceAddress(from), other.pieceAddress(from), Math.min(PIECE_BYTES, common - from));
             if (order != 0) {
                 return order;
             }
@@ -274,20 +278,20 @@ final class CollectionScalar {
         return Integer.compare(length(), other.length());
     }
 
-    /** A hash of the text that is the same on every copy. */
+    /** A hash of the text that is the same on every replica. */
     long hash() {
         int total = length();
         long hash = 0;
         for (int from = 0; from < total; from += PIECE_BYTES) {
-            hash = SipHash.hash(piece(from), Math.min(PIECE_BYTES, total - from), hash);
+            hash = SipHash.hash(pieceAddress(from), Math.min(PIECE_BYTES, total - from), hash);
         }
         return hash;
     }
 
-    /** Adds a cell that was read to a digest. */
-    long digest(long state, ShardDigestRange sample) {
+    /** Mixes a decoded scalar into a digest. */
+    long digest(long state, ShardDigestRange range) {
         return kind == LARGE
-                ? LargeValueAllocator.digest(number, state, sample)
+                ? LargeValueAllocator.digest(number, state, range)
                 : KeyHash.mix(state + kind, kind == BYTES ? KeyHash.hash(address, length, 0) : number);
     }
 }

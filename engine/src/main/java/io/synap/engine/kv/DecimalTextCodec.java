@@ -27,7 +27,7 @@ public final class DecimalTextCodec {
 
     private DecimalTextCodec() {}
 
-    /** The text for {@link #decimal}; empty if it is too long for a number. */
+    /** Reads the text to pass to {@link #decimal}; empty if it is too long for a number. */
     public static String text(long address, int length) {
         if (length > DECIMAL_BYTES_MAX) {
             return "";

@@ -3,8 +3,8 @@ package io.synap.engine.kv;
 import io.synap.protocol.operation.ValueType;
 
 /**
- * A collection in one of its two encodings, and a cursor in it. Confined to its owner, which reuses it. It knows no
- * time: expired fields are items like others. A change ends the cursor.
+ * A collection in one of its two encodings, with a cursor. Confined to its owner, which reuses it. It does not hide
+ * expired fields, which count as normal items. Any change invalidates the cursor.
  */
 abstract sealed class EncodedCollection permits PackedCollection, BTreeCollection {
     /** The item at the cursor. */
@@ -24,30 +24,36 @@ abstract sealed class EncodedCollection permits PackedCollection, BTreeCollectio
     /** Moves to the next item (1) or the previous one (-1), which must exist. */
     abstract void step(int direction);
 
-    /** Moves to the item with the member of another one; false if there is none. */
-    abstract boolean find(CollectionElement wanted);
+    /** Moves to the item with the probe's member. Returns false if there is none. */
+    abstract boolean find(CollectionElement probe);
 
-    /** The rank of the member of a sorted set that was found; the cursor can step from there. */
+    /** Returns the rank of the sorted set member that {@link #find} has found. The cursor can step from there. */
     abstract long rankOfFound();
 
-    /** The number of members of a sorted set before an item, see {@link CollectionElement#compareByScore}. The cursor is lost. */
-    abstract long countBefore(CollectionElement wanted, int tie);
+    /**
+     * Counts the sorted set's members before the probe; see {@link CollectionElement#compareByScore}. It invalidates
+     * the cursor.
+     */
+    abstract long countBefore(CollectionElement probe, int tie);
 
-    /** The number of fields whose deadline has come. The cursor is lost. */
+    /** Counts the expired fields. It invalidates the cursor. */
     abstract long countExpired(long now);
 
-    /** Adds the item, or replaces the one with its member; directly after {@link #find} for it. */
-    abstract void put(CollectionElement given, boolean found);
+    /**
+     * Adds the element, or replaces the item with the same member. Must directly follow a {@link #find} for that
+     * element.
+     */
+    abstract void put(CollectionElement element, boolean found);
 
     /** Removes the item that was found. */
     abstract void removeFound();
 
-    /** Removes the first of the fields whose deadline has come; returns how many. */
-    abstract long removeExpired(long now, long most);
+    /** Removes up to {@code countMax} expired fields, and returns how many. */
+    abstract long removeExpired(long now, long countMax);
 
     /** Inserts an item into a list, or replaces the one at the rank. */
-    abstract void putAt(long rank, CollectionElement given, boolean replaces);
+    abstract void putAt(long rank, CollectionElement element, boolean replaces);
 
-    /** Removes items that exist from a list or sorted set. */
+    /** Removes a range of ranks, which must exist, from a list or sorted set. */
     abstract void removeRange(long from, long count);
 }

@@ -27,7 +27,7 @@ public final class HashTableSegment {
 
     private static final int BYTES = 8176;
     private static final int HEADER_BYTES = 64;
-    private static final int MARKS_AT = 16;
+    private static final int MARKS_OFFSET = 16;
     private static final int ENTRIES_MAX = 882;
     private static final int SPARSE_BELOW = 160;
 
@@ -74,20 +74,20 @@ public final class HashTableSegment {
         return count(segment) < SPARSE_BELOW;
     }
 
-    public static long mark(long segment, int which) {
-        return RawMemory.getLong(segment + MARKS_AT + 8L * which);
+    public static long mark(long segment, int imageSlot) {
+        return RawMemory.getLong(segment + MARKS_OFFSET + 8L * imageSlot);
     }
 
-    public static void setMark(long segment, int which, long mark) {
-        RawMemory.putLong(segment + MARKS_AT + 8L * which, mark);
+    public static void setMark(long segment, int imageSlot, long mark) {
+        RawMemory.putLong(segment + MARKS_OFFSET + 8L * imageSlot, mark);
     }
 
     static void copyMarks(long source, long target) {
-        RawMemory.copy(source + MARKS_AT, target + MARKS_AT, 8L * MARKS);
+        RawMemory.copy(source + MARKS_OFFSET, target + MARKS_OFFSET, 8L * MARKS);
     }
 
-    public static long slot(long segment, int at) {
-        return RawMemory.getLong(address(segment, at));
+    public static long slot(long segment, int index) {
+        return RawMemory.getLong(address(segment, index));
     }
 
     static long slotValue(long hash, long entry) {
@@ -104,7 +104,7 @@ public final class HashTableSegment {
         return ((int) ((slot >>> ADDRESS_BITS) & HOME_MASK) * SLOTS) >>> HOME_BITS;
     }
 
-    static boolean knowsPrefixBit(int bit) {
+    static boolean storesPrefixBit(int bit) {
         return bit >= PREFIX_FIRST && bit < PREFIX_FIRST + PREFIX_BITS;
     }
 
@@ -114,16 +114,16 @@ public final class HashTableSegment {
 
     static long find(long segment, long hash, long key, int keyLength) {
         long tag = tag(hash);
-        int at = home(tag);
+        int index = home(tag);
         while (true) {
-            long slot = slot(segment, at);
+            long slot = slot(segment, index);
             if (slot == 0) {
                 return 0;
             }
             if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.hasKey(entry(slot), key, keyLength)) {
-                return address(segment, at);
+                return address(segment, index);
             }
-            at = next(at);
+            index = next(index);
         }
     }
 
@@ -132,72 +132,75 @@ public final class HashTableSegment {
         return address(segment, home(tag(hash)));
     }
 
-    /** The first entry whose slot matches the bits of a hash, or 0; it is usually the right one. It ends whatever the memory contains. */
+    /**
+     * Returns the first entry whose slot matches the tag bits of a hash, or 0. It is usually the key's entry. The probe
+     * count is bounded, so it terminates even on freed memory.
+     */
     public static long findTag(long segment, long hash) {
         long tag = tag(hash);
-        int at = home(tag);
+        int index = home(tag);
         for (int probes = 0; probes < SLOTS; probes++) {
-            long slot = slot(segment, at);
+            long slot = slot(segment, index);
             if (slot == 0) {
                 return 0;
             }
             if ((slot & ~ADDRESS_MASK) == tag) {
                 return entry(slot);
             }
-            at = next(at);
+            index = next(index);
         }
         return 0;
     }
 
     static long findVersion(long segment, long hash, long version) {
         long tag = tag(hash);
-        int at = home(tag);
+        int index = home(tag);
         while (true) {
-            long slot = slot(segment, at);
+            long slot = slot(segment, index);
             if (slot == 0) {
                 return 0;
             }
             if ((slot & ~ADDRESS_MASK) == tag && KeyValueEntry.version(entry(slot)) == version) {
-                return address(segment, at);
+                return address(segment, index);
             }
-            at = next(at);
+            index = next(index);
         }
     }
 
     /** The address of the slot with exactly this content, or 0. */
-    static long findSlot(long segment, long wanted) {
-        int at = home(wanted);
+    static long findSlot(long segment, long slotValue) {
+        int index = home(slotValue);
         while (true) {
-            long slot = slot(segment, at);
-            if (slot == wanted) {
-                return address(segment, at);
+            long slot = slot(segment, index);
+            if (slot == slotValue) {
+                return address(segment, index);
             }
             if (slot == 0) {
                 return 0;
             }
-            at = next(at);
+            index = next(index);
         }
     }
 
-    /** Moves a segment unchanged. */
-    static long moved(SlabAllocator slab, long segment) {
+    /** Copies a segment to a new block, and returns its address. */
+    static long copy(SlabAllocator slab, long segment) {
         long copy = slab.allocate(BYTES);
         RawMemory.copy(segment, copy, BYTES);
         return copy;
     }
 
     static void insert(long segment, long slot) {
-        int at = home(slot);
-        while (slot(segment, at) != 0) {
-            at = next(at);
+        int index = home(slot);
+        while (slot(segment, index) != 0) {
+            index = next(index);
         }
-        RawMemory.putLong(address(segment, at), slot);
+        RawMemory.putLong(address(segment, index), slot);
         RawMemory.putInt(segment + 4, count(segment) + 1);
     }
 
     static void insertAll(long source, long target) {
-        for (int at = 0; at < SLOTS; at++) {
-            long slot = slot(source, at);
+        for (int index = 0; index < SLOTS; index++) {
+            long slot = slot(source, index);
             if (slot != 0) {
                 insert(target, slot);
             }
@@ -207,20 +210,20 @@ public final class HashTableSegment {
     /** Empties a slot, and moves later entries towards their home slots where possible. */
     static void remove(long segment, long slotAddress) {
         int hole = (int) ((slotAddress - segment - HEADER_BYTES) >>> 3);
-        int at = next(hole);
-        for (long slot = slot(segment, at); slot != 0; slot = slot(segment, at)) {
-            if (distance(home(slot), at) >= distance(hole, at)) {
+        int index = next(hole);
+        for (long slot = slot(segment, index); slot != 0; slot = slot(segment, index)) {
+            if (distance(home(slot), index) >= distance(hole, index)) {
                 RawMemory.putLong(address(segment, hole), slot);
-                hole = at;
+                hole = index;
             }
-            at = next(at);
+            index = next(index);
         }
         RawMemory.putLong(address(segment, hole), 0);
         RawMemory.putInt(segment + 4, count(segment) - 1);
     }
 
-    static int next(int at) {
-        return at + 1 == SLOTS ? 0 : at + 1;
+    static int next(int index) {
+        return index + 1 == SLOTS ? 0 : index + 1;
     }
 
     private static int distance(int from, int to) {
@@ -232,7 +235,7 @@ public final class HashTableSegment {
         return (prefix << HOME_BITS | (hash & HOME_MASK)) << ADDRESS_BITS;
     }
 
-    private static long address(long segment, int at) {
-        return segment + HEADER_BYTES + ((long) at << 3);
+    private static long address(long segment, int index) {
+        return segment + HEADER_BYTES + ((long) index << 3);
     }
 }

@@ -1,10 +1,18 @@
 package io.synap.engine.kv;
 
-/** An image that reads keys while they change. It is called before each change, to save what it has not read yet. */
+/**
+ * A listener for a shard image that reads keys while they change. It is called before each change, so that it can save
+ * entries that it has not read yet.
+ */
 public interface KeyCopyOnWriteListener {
-    /** An entry of the segment is about to be replaced or removed, or one is added if {@code entry} is 0. */
+    /**
+     * Called before an entry of the segment is replaced or removed or, if {@code entry} is 0, before an entry is added.
+     */
     void beforeChange(long segment, long entry);
 
-    /** All keys, of this size in bytes, were detached: the reader continues there. */
-    void retire(LazyFreedKeySpace old, long bytes);
+    /**
+     * Called when a flush has detached all keys, of this size in bytes. The image continues to read from the detached
+     * key space.
+     */
+    void onDetached(LazyFreedKeySpace old, long bytes);
 }

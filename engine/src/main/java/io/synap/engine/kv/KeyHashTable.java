@@ -14,7 +14,7 @@ import java.util.Arrays;
  * <p>Source: Fagin et al., "Extendible hashing", 1979.
  */
 public final class KeyHashTable {
-    /** The maximum depth of the directory; cursors have capacity for as many bits. */
+    /** The maximum depth of the directory, which is the number of hash bits that fit into a scan cursor. */
     static final int DEPTH_MAX = 28;
 
     private static final int MERGED_PER_SLICE = 4;
@@ -23,10 +23,10 @@ public final class KeyHashTable {
     private final long seed;
     private long[] directory = new long[1];
     private int depth;
-    /** Whether sparse segments may remain that could not be merged, and how far the search for them has come. */
-    private boolean mergesLeft;
+    /** Whether sparse segments may remain whose merge was postponed. */
+    private boolean hasPendingMerges;
 
-    private long mergeAt;
+    private long nextMergeHash;
 
     KeyHashTable(SlabAllocator slab, long seed) {
         this.slab = slab;
@@ -54,10 +54,10 @@ public final class KeyHashTable {
         return directory[(int) (hash >>> 1 >>> (63 - depth))];
     }
 
-    /** As {@link #segment}, without the shard's lock: the result can be 0 or a freed segment. */
+    /** Like {@link #segment}, but without the shard's lock, so the result can be 0 or a freed segment. */
     public long segmentRacy(long hash) {
-        long[] seen = directory;
-        return seen[(int) (hash >>> 1 >>> (63 - Integer.numberOfTrailingZeros(seen.length)))];
+        long[] currentDirectory = directory;
+        return currentDirectory[(int) (hash >>> 1 >>> (63 - Integer.numberOfTrailingZeros(currentDirectory.length)))];
     }
 
     /** The address of the slot for a key, or 0. It is valid until the next change. */
@@ -93,8 +93,8 @@ public final class KeyHashTable {
             if (mayMerge) {
                 var _ = merge(segment);
             } else {
-                mergesLeft = true;
-                mergeAt = 0;
+                hasPendingMerges = true;
+                nextMergeHash = 0;
             }
         }
     }
@@ -104,79 +104,79 @@ public final class KeyHashTable {
      * was nothing to do.
      */
     boolean mergeSparse() {
-        if (!mergesLeft) {
+        if (!hasPendingMerges) {
             return false;
         }
-        for (int i = 0; i < MERGED_PER_SLICE && mergesLeft; i++) {
-            long segment = segment(mergeAt);
+        for (int i = 0; i < MERGED_PER_SLICE && hasPendingMerges; i++) {
+            long segment = segment(nextMergeHash);
             if (!HashTableSegment.isSparse(segment) || !merge(segment)) {
-                mergeAt = HashTableSegment.end(segment);
-                mergesLeft = mergeAt != 0;
+                nextMergeHash = HashTableSegment.end(segment);
+                hasPendingMerges = nextMergeHash != 0;
             }
         }
         return true;
     }
 
     /** A read-only view of the current table, which stays valid when this one is {@linkplain #reset reset}. */
-    KeyHashTable asItIs() {
+    KeyHashTable frozenView() {
         return new KeyHashTable(this);
     }
 
-    /** Starts with an empty table, after the slab's blocks were taken away as a whole. */
+    /** Starts with an empty table. Called after all blocks of the slab were detached. */
     void reset() {
         depth = 0;
-        mergesLeft = false;
-        mergeAt = 0;
+        hasPendingMerges = false;
+        nextMergeHash = 0;
         directory = new long[] {HashTableSegment.create(slab, 0, 0)};
     }
 
     private void split(long segment) {
-        int local = HashTableSegment.depth(segment);
-        if (local == DEPTH_MAX) {
+        int localDepth = HashTableSegment.depth(segment);
+        if (localDepth == DEPTH_MAX) {
             throw new IllegalStateException("the index has reached its maximum size");
         }
-        if (local == depth) {
+        if (localDepth == depth) {
             growDirectory();
         }
         long start = HashTableSegment.start(segment);
-        long middle = start | (1L << (63 - local));
-        long left = HashTableSegment.create(slab, local + 1, start);
-        long right = HashTableSegment.create(slab, local + 1, middle);
+        long middle = start | (1L << (63 - localDepth));
+        long left = HashTableSegment.create(slab, localDepth + 1, start);
+        long right = HashTableSegment.create(slab, localDepth + 1, middle);
         HashTableSegment.copyMarks(segment, left);
         HashTableSegment.copyMarks(segment, right);
-        for (int at = 0; at < HashTableSegment.SLOTS; at++) {
-            long slot = HashTableSegment.slot(segment, at);
+        for (int index = 0; index < HashTableSegment.SLOTS; index++) {
+            long slot = HashTableSegment.slot(segment, index);
             if (slot != 0) {
-                HashTableSegment.insert(prefixBit(slot, local) ? right : left, slot);
+                HashTableSegment.insert(prefixBit(slot, localDepth) ? right : left, slot);
             }
         }
-        point(left);
-        point(right);
+        updateDirectory(left);
+        updateDirectory(right);
         slab.free(segment);
     }
 
-    /** Empties pages that contain few segments; false if there was nothing to do. */
-    boolean emptyPages() {
-        return slab.empty(this::move);
+    /** Moves segments out of sparse slab pages. Returns false if there was nothing to do. */
+    boolean defragment() {
+        return slab.defragment(this::relocate);
     }
 
-    private void move(long block) {
-        // In a free block only the beginning was overwritten, so its start is still a hash.
+    private void relocate(long block) {
+        // The block may be free. Freeing overwrites only its first bytes, so its start field is still a valid hash.
         if (segment(HashTableSegment.start(block)) == block) {
-            point(HashTableSegment.moved(slab, block));
+            updateDirectory(HashTableSegment.copy(slab, block));
             slab.free(block);
         }
     }
 
     /** Sets the segment in the directory for all its hashes. */
-    private void point(long segment) {
+    private void updateDirectory(long segment) {
         int first = (int) (HashTableSegment.start(segment) >>> 1 >>> (63 - depth));
         Arrays.fill(directory, first, first + (1 << (depth - HashTableSegment.depth(segment))), segment);
     }
 
     /** A bit of an entry's hash, counted from the highest; read from the slot itself if it contains this bit. */
     private boolean prefixBit(long slot, int bit) {
-        if (HashTableSegment.knowsPrefixBit(bit)) {
+        if (HashTableSegment.storesPrefixBit(bit)) {
             return HashTableSegment.prefixBit(slot, bit);
         }
         long entry = HashTableSegment.entry(slot);
@@ -193,20 +193,20 @@ public final class KeyHashTable {
     }
 
     private boolean merge(long segment) {
-        int local = HashTableSegment.depth(segment);
-        if (local == 0) {
+        int localDepth = HashTableSegment.depth(segment);
+        if (localDepth == 0) {
             return false;
         }
-        long buddyStart = HashTableSegment.start(segment) ^ (1L << (64 - local));
+        long buddyStart = HashTableSegment.start(segment) ^ (1L << (64 - localDepth));
         long buddy = segment(buddyStart);
-        if (HashTableSegment.depth(buddy) != local || !HashTableSegment.isSparse(buddy)) {
+        if (HashTableSegment.depth(buddy) != localDepth || !HashTableSegment.isSparse(buddy)) {
             return false;
         }
         long start = HashTableSegment.start(segment) & buddyStart;
-        long merged = HashTableSegment.create(slab, local - 1, start);
+        long merged = HashTableSegment.create(slab, localDepth - 1, start);
         HashTableSegment.insertAll(segment, merged);
         HashTableSegment.insertAll(buddy, merged);
-        point(merged);
+        updateDirectory(merged);
         slab.free(segment);
         slab.free(buddy);
         shrinkDirectory();

@@ -32,13 +32,13 @@ public final class KeyOperationExecutor {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final KeySpace keys;
-    private final DataTypeStore.Readiness readiness;
-    /** By length. */
+    private final DataTypeStore.ReadinessListener readiness;
+    /** Reusable arrays for {@link #keyBytes}, indexed by key length. */
     private final byte[][] keyCopies = new byte[128][];
 
     private final ValuePatch content = new ValuePatch();
     /** The result of an operation whose growth is calculated without executing it. */
-    private final OperationOutcome planned = new OperationOutcome();
+    private final OperationOutcome dryRunOutcome = new OperationOutcome();
 
     private final long scratch =
             Arena.global().allocate(RateLimiterValueCodec.BYTES_MAX).address();
@@ -51,13 +51,13 @@ public final class KeyOperationExecutor {
     private long hash;
     private long slot;
     /** The entry of the key, or 0 if the key is absent. */
-    private long present;
+    private long currentEntry;
 
     private long now;
     private long version;
     private int valueBytesMax;
 
-    public KeyOperationExecutor(KeySpace keys, DataTypeStore.Readiness readiness) {
+    public KeyOperationExecutor(KeySpace keys, DataTypeStore.ReadinessListener readiness) {
         this.readiness = readiness;
         this.keys = keys;
     }
@@ -68,47 +68,47 @@ public final class KeyOperationExecutor {
      */
     public long growth(long op, long time, int limit) {
         begin(op, 0, time, limit);
-        var _ = located(planned);
+        var _ = lookUpKey(dryRunOutcome);
         if (EncodedOperation.type(op) == OperationType.COLLECTION) {
-            return keys.collections().growth(op, present, now);
+            return keys.collections().growth(op, currentEntry, now);
         }
-        int before = present == 0 ? 0 : KeyValueEntry.valueLength(present);
+        int oldLength = currentEntry == 0 ? 0 : KeyValueEntry.valueLength(currentEntry);
         long length = EncodedOperation.valueLength(op);
-        boolean deadline = presentDeadline() != 0;
+        boolean hasDeadline = currentDeadline() != 0;
         switch (EncodedOperation.type(op)) {
             case OperationType.SET -> {
-                if (!conditionHolds(planned)) {
+                if (!conditionHolds(dryRunOutcome)) {
                     return 0;
                 }
-                deadline = (flags & HAS_DEADLINE) != 0 || ((flags & KEEP_DEADLINE) != 0 && deadline);
+                hasDeadline = (flags & HAS_DEADLINE) != 0 || ((flags & KEEP_DEADLINE) != 0 && hasDeadline);
             }
-            case OperationType.APPEND -> length += before;
+            case OperationType.APPEND -> length += oldLength;
             case OperationType.SET_RANGE -> {
                 long offset = EncodedOperation.argument(op);
-                if (length == 0 || offset < 0 || offset > Math.max(limit, before)) {
+                if (length == 0 || offset < 0 || offset > Math.max(limit, oldLength)) {
                     return 0;
                 }
-                length = Math.max(before, offset + length);
+                length = Math.max(oldLength, offset + length);
             }
-            case OperationType.INCREMENT -> length = Math.max(before, RespText.LONG_DIGITS_MAX);
-            case OperationType.INCREMENT_FLOAT -> length += before;
+            case OperationType.INCREMENT -> length = Math.max(oldLength, RespText.LONG_DIGITS_MAX);
+            case OperationType.INCREMENT_FLOAT -> length += oldLength;
             case OperationType.TAKE -> {
-                length = Math.max(before, RateLimiterValueCodec.BYTES_MAX);
-                deadline = true;
+                length = Math.max(oldLength, RateLimiterValueCodec.BYTES_MAX);
+                hasDeadline = true;
             }
             default -> {
                 return 0;
             }
         }
-        long replaced = slot == 0 ? 0 : KeyValueEntry.bytes(KeySpace.entryAt(slot));
-        return length > limit ? 0 : KeyValueEntry.bytes(keyLength, deadline, (int) length) - replaced;
+        long replacedBytes = slot == 0 ? 0 : KeyValueEntry.bytes(KeySpace.entryAt(slot));
+        return length > limit ? 0 : KeyValueEntry.bytes(keyLength, hasDeadline, (int) length) - replacedBytes;
     }
 
     /** Whether a SET, or an item for a collection, is longer than the limit. */
-    public boolean exceeds(long op, int limit) {
+    public boolean exceedsValueLimit(long op, int limit) {
         return switch (EncodedOperation.type(op)) {
             case OperationType.SET -> EncodedOperation.valueLength(op) > limit;
-            case OperationType.COLLECTION -> keys.collections().exceeds(op, limit);
+            case OperationType.COLLECTION -> keys.collections().exceedsValueLimit(op, limit);
             default -> false;
         };
     }
@@ -127,17 +127,17 @@ public final class KeyOperationExecutor {
         begin(op, sequence, time, limit);
         outcome.clear();
         switch (EncodedOperation.type(op)) {
-            case OperationType.COLLECTION -> collection(located(outcome));
-            case OperationType.SET -> set(located(outcome), sink);
-            case OperationType.DELETE -> delete(located(outcome), sink);
-            case OperationType.EXPIRE -> expire(located(outcome));
+            case OperationType.COLLECTION -> executeCollection(lookUpKey(outcome));
+            case OperationType.SET -> set(lookUpKey(outcome), sink);
+            case OperationType.DELETE -> delete(lookUpKey(outcome), sink);
+            case OperationType.EXPIRE -> expire(lookUpKey(outcome));
             case OperationType.FLUSH -> flush(outcome);
-            default -> changeString(located(outcome), sink);
+            default -> changeString(lookUpKey(outcome), sink);
         }
     }
 
     private void changeString(OperationOutcome outcome, OperationResultSink sink) {
-        if (!isString(outcome)) {
+        if (!checkIsString(outcome)) {
             return;
         }
         switch (EncodedOperation.type(operation)) {
@@ -145,31 +145,34 @@ public final class KeyOperationExecutor {
             case OperationType.INCREMENT_FLOAT -> incrementFloat(outcome, sink);
             case OperationType.APPEND -> append(outcome);
             case OperationType.SET_RANGE -> setRange(outcome);
-            case OperationType.TAKE -> take(outcome);
+            case OperationType.TAKE -> takeTokens(outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         }
     }
 
-    private OperationOutcome located(OperationOutcome outcome) {
+    /** Finds the operation's key, and sets its current version in the outcome, which it returns. */
+    private OperationOutcome lookUpKey(OperationOutcome outcome) {
         key = EncodedOperation.key(operation);
         keyLength = EncodedOperation.keyLength(operation);
         hash = keys.table.hashOf(key, keyLength);
         slot = keys.table.slotOf(hash, key, keyLength);
         long entry = slot == 0 ? 0 : KeySpace.entryAt(slot);
-        present = entry == 0 || KeyValueEntry.isExpired(entry, now) ? 0 : entry;
-        outcome.unchanged(presentVersion());
+        currentEntry = entry == 0 || KeyValueEntry.isExpired(entry, now) ? 0 : entry;
+        outcome.markUnchanged(currentVersion());
         return outcome;
     }
 
-    private void collection(OperationOutcome outcome) {
-        if (keys.collections().exceeds(operation, valueBytesMax)) {
-            outcome.rejected(ErrorCode.VALUE_TOO_LARGE, presentVersion());
-        } else if (keys.collections().execute(operation, hash, slot, present, version, now, outcome)) {
+    private void executeCollection(OperationOutcome outcome) {
+        if (keys.collections().exceedsValueLimit(operation, valueBytesMax)) {
+            outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
+        } else if (keys.collections().execute(operation, hash, slot, currentEntry, version, now, outcome)) {
             readiness.ready(DataTypeStore.Kind.KEY, keyBytes());
         }
     }
 
-    /** A copy of the key in a reused array: a list that serves as a queue is created repeatedly. */
+    /**
+     * Copies the key into a reused array. That avoids garbage when a list that serves as a queue is created repeatedly.
+     */
     private byte[] keyBytes() {
         if (keyLength >= keyCopies.length) {
             return RawMemory.toArray(key, keyLength);
@@ -182,11 +185,11 @@ public final class KeyOperationExecutor {
     }
 
     /** Whether the key is absent or a string; otherwise the operation is rejected. */
-    private boolean isString(OperationOutcome outcome) {
-        if (present == 0 || KeyValueEntry.isString(present)) {
+    private boolean checkIsString(OperationOutcome outcome) {
+        if (currentEntry == 0 || KeyValueEntry.isString(currentEntry)) {
             return true;
         }
-        outcome.rejected(ErrorCode.WRONG_TYPE, presentVersion());
+        outcome.markRejected(ErrorCode.WRONG_TYPE, currentVersion());
         return false;
     }
 
@@ -196,243 +199,249 @@ public final class KeyOperationExecutor {
         }
         int length = EncodedOperation.valueLength(operation);
         if (length > valueBytesMax) {
-            outcome.rejected(ErrorCode.VALUE_TOO_LARGE, presentVersion());
+            outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
             return;
         }
         long deadline = 0;
         if ((flags & HAS_DEADLINE) != 0) {
             deadline = deadline();
         } else if ((flags & KEEP_DEADLINE) != 0) {
-            deadline = presentDeadline();
+            deadline = currentDeadline();
         }
         store(deadline, content.replacing(EncodedOperation.value(operation), length));
-        outcome.applied(version);
+        outcome.markApplied(version);
     }
 
     private void delete(OperationOutcome outcome, OperationResultSink sink) {
-        if (reportOld(outcome, sink) && conditionHolds(outcome) && present != 0) {
+        if (reportOld(outcome, sink) && conditionHolds(outcome) && currentEntry != 0) {
             remove(outcome);
         }
     }
 
     private void expire(OperationOutcome outcome) {
-        if (present == 0) {
+        if (currentEntry == 0) {
             return;
         }
-        long before = presentDeadline();
+        long oldDeadline = currentDeadline();
         if ((flags & HAS_DEADLINE) == 0) {
-            if (before != 0) {
-                change(outcome, 0, content.keeping(present));
-                outcome.number(1);
+            if (oldDeadline != 0) {
+                change(outcome, 0, content.keeping(currentEntry));
+                outcome.setNumber(1);
             }
             return;
         }
         long deadline = deadline();
-        if (!ruleAllows(flags, before, deadline)) {
+        if (!expireConditionHolds(flags, oldDeadline, deadline)) {
             return;
         }
         if (deadline <= now) {
             remove(outcome);
         } else {
-            change(outcome, deadline, content.keeping(present));
-            outcome.number(1);
+            change(outcome, deadline, content.keeping(currentEntry));
+            outcome.setNumber(1);
         }
     }
 
-    /** Whether the conditions among the flags of EXPIRE let a deadline replace the one before, which is 0 for none. */
-    public static boolean ruleAllows(int flags, long before, long deadline) {
-        boolean none = before == 0;
-        return ((flags & IF_ABSENT) == 0 || none)
-                && ((flags & IF_PRESENT) == 0 || !none)
-                && ((flags & IF_LATER) == 0 || (!none && deadline > before))
-                && ((flags & IF_EARLIER) == 0 || none || deadline < before);
+    /**
+     * Whether the conditions in the flags of EXPIRE allow a deadline to replace the old deadline, which is 0 for none.
+     */
+    public static boolean expireConditionHolds(int flags, long oldDeadline, long deadline) {
+        boolean hadNoDeadline = oldDeadline == 0;
+        return ((flags & IF_ABSENT) == 0 || hadNoDeadline)
+                && ((flags & IF_PRESENT) == 0 || !hadNoDeadline)
+                && ((flags & IF_LATER) == 0 || (!hadNoDeadline && deadline > oldDeadline))
+                && ((flags & IF_EARLIER) == 0 || hadNoDeadline || deadline < oldDeadline);
     }
 
     private void increment(OperationOutcome outcome) {
         long base = 0;
-        if (present != 0) {
-            int length = KeyValueEntry.valueLength(present);
-            if (KeyValueEntry.isLarge(present) || !RespText.isLong(KeyValueEntry.value(present), length)) {
-                outcome.rejected(ErrorCode.NOT_INTEGER, presentVersion());
+        if (currentEntry != 0) {
+            int length = KeyValueEntry.valueLength(currentEntry);
+            if (KeyValueEntry.isLarge(currentEntry) || !RespText.isLong(KeyValueEntry.value(currentEntry), length)) {
+                outcome.markRejected(ErrorCode.NOT_INTEGER, currentVersion());
                 return;
             }
-            base = RespText.toLong(KeyValueEntry.value(present), length);
+            base = RespText.toLong(KeyValueEntry.value(currentEntry), length);
         }
         long delta = EncodedOperation.argument(operation);
         long sum = base + delta;
         if (((base ^ sum) & (delta ^ sum)) < 0) {
-            outcome.rejected(ErrorCode.OVERFLOW, presentVersion());
+            outcome.markRejected(ErrorCode.OVERFLOW, currentVersion());
             return;
         }
         int length = (int) (RespText.putLong(scratch, sum) - scratch);
-        change(outcome, presentDeadline(), content.replacing(scratch, length));
-        outcome.number(sum);
+        change(outcome, currentDeadline(), content.replacing(scratch, length));
+        outcome.setNumber(sum);
     }
 
     private void incrementFloat(OperationOutcome outcome, OperationResultSink sink) {
-        String base = present == 0
+        String base = currentEntry == 0
                 ? "0"
-                : DecimalTextCodec.text(KeyValueEntry.value(present), KeyValueEntry.valueLength(present));
+                : DecimalTextCodec.text(KeyValueEntry.value(currentEntry), KeyValueEntry.valueLength(currentEntry));
         String delta =
                 DecimalTextCodec.text(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
         BigDecimal left = DecimalTextCodec.decimal(base);
         BigDecimal right = DecimalTextCodec.decimal(delta);
         if (left == null || right == null) {
-            boolean numbers = (left != null || DecimalTextCodec.isInfinity(base))
+            boolean bothNumeric = (left != null || DecimalTextCodec.isInfinity(base))
                     && (right != null || DecimalTextCodec.isInfinity(delta));
-            ErrorCode error = numbers ? ErrorCode.NAN_OR_INFINITY : ErrorCode.NOT_FLOAT;
-            outcome.rejected(error, presentVersion());
+            ErrorCode error = bothNumeric ? ErrorCode.NAN_OR_INFINITY : ErrorCode.NOT_FLOAT;
+            outcome.markRejected(error, currentVersion());
             return;
         }
         byte @Nullable [] sum = DecimalTextCodec.sum(left, right);
         if (sum == null) {
-            outcome.rejected(ErrorCode.NAN_OR_INFINITY, presentVersion());
+            outcome.markRejected(ErrorCode.NAN_OR_INFINITY, currentVersion());
             return;
         }
         try (Arena arena = Arena.ofConfined()) {
             long source = arena.allocate(sum.length).address();
             RawMemory.copy(sum, 0, source, sum.length);
-            change(outcome, presentDeadline(), content.replacing(source, sum.length));
+            change(outcome, currentDeadline(), content.replacing(source, sum.length));
         }
-        sink.value(present);
+        sink.value(currentEntry);
     }
 
     private void append(OperationOutcome outcome) {
-        int before = present == 0 ? 0 : KeyValueEntry.valueLength(present);
+        int oldLength = currentEntry == 0 ? 0 : KeyValueEntry.valueLength(currentEntry);
         int length = EncodedOperation.valueLength(operation);
         long source = EncodedOperation.value(operation);
-        if ((long) before + length > valueBytesMax) {
-            outcome.rejected(ErrorCode.VALUE_TOO_LARGE, presentVersion());
+        if ((long) oldLength + length > valueBytesMax) {
+            outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
             return;
         }
-        change(outcome, presentDeadline(), content.patching(present, before, source, length));
-        outcome.number(before + length);
+        change(outcome, currentDeadline(), content.patching(currentEntry, oldLength, source, length));
+        outcome.setNumber(oldLength + length);
     }
 
     private void setRange(OperationOutcome outcome) {
         long offset = EncodedOperation.argument(operation);
         int length = EncodedOperation.valueLength(operation);
-        int before = present == 0 ? 0 : KeyValueEntry.valueLength(present);
+        int oldLength = currentEntry == 0 ? 0 : KeyValueEntry.valueLength(currentEntry);
         if (offset < 0) {
-            outcome.rejected(ErrorCode.OFFSET_OUT_OF_RANGE, presentVersion());
+            outcome.markRejected(ErrorCode.OFFSET_OUT_OF_RANGE, currentVersion());
             return;
         }
         if (length == 0) {
-            outcome.number(before);
+            outcome.setNumber(oldLength);
             return;
         }
         // A string above a lowered limit can be changed in place, so BITFIELD and PFADD are refused only before their
         // first write.
-        if (offset > Math.max(valueBytesMax, before) - (long) length) {
-            outcome.rejected(ErrorCode.VALUE_TOO_LARGE, presentVersion());
+        if (offset > Math.max(valueBytesMax, oldLength) - (long) length) {
+            outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, currentVersion());
             return;
         }
         long source = EncodedOperation.value(operation);
-        ValuePatch patched = content.patching(present, (int) offset, source, length);
-        int total = patched.total();
-        change(outcome, presentDeadline(), patched);
-        outcome.number(total);
+        ValuePatch patched = content.patching(currentEntry, (int) offset, source, length);
+        int total = patched.totalLength();
+        change(outcome, currentDeadline(), patched);
+        outcome.setNumber(total);
     }
 
     /**
-     * The generic cell rate algorithm. The outcome's number is how long it takes until the limiter is full, in nanoseconds.
+     * Takes tokens from a rate limiter, using the generic cell rate algorithm (GCRA). The outcome's number is the time
+     * until the bucket is full again, in nanoseconds.
      */
-    private void take(OperationOutcome outcome) {
-        long fullAt = present == 0 ? 0 : RateLimiterValueCodec.fullAt(present);
-        if (fullAt < 0) {
-            outcome.rejected(ErrorCode.WRONG_TYPE, presentVersion());
+    private void takeTokens(OperationOutcome outcome) {
+        long fullAtNanos = currentEntry == 0 ? 0 : RateLimiterValueCodec.fullAt(currentEntry);
+        if (fullAtNanos < 0) {
+            outcome.markRejected(ErrorCode.WRONG_TYPE, currentVersion());
             return;
         }
         long cost = EncodedOperation.argument(operation);
         long capacity = RawMemory.getLong(EncodedOperation.value(operation));
         long nowNanos = now * NANOS_PER_MILLI;
-        // With another limit, or after a step of the clock, it may seem to be more than empty.
-        long missing = Math.clamp(fullAt - nowNanos, 0, capacity);
-        if (cost > 0 && cost <= capacity - missing) {
-            missing += cost;
-            int length = RateLimiterValueCodec.put(scratch, nowNanos + missing);
-            long deadline = now + (missing + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI;
+        // Clamp, because after a change of the limit or a clock jump the deficit can exceed the capacity.
+        long refillNanos = Math.clamp(fullAtNanos - nowNanos, 0, capacity);
+        if (cost > 0 && cost <= capacity - refillNanos) {
+            refillNanos += cost;
+            int length = RateLimiterValueCodec.put(scratch, nowNanos + refillNanos);
+            long deadline = now + (refillNanos + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI;
             change(outcome, deadline, content.replacing(scratch, length));
         }
-        outcome.number(missing);
+        outcome.setNumber(refillNanos);
     }
 
     private void flush(OperationOutcome outcome) {
         long removed = keys.keyCount.get();
         if (removed > 0) {
             keys.clear();
-            outcome.applied(0);
-            outcome.number(removed);
+            outcome.markApplied(0);
+            outcome.setNumber(removed);
         }
     }
 
     /** Removes at most this many expired keys and fields, each after the sink has received it; returns how many. */
-    public long advance(long most, long sequence, long time, OperationResultSink sink) {
+    public long advance(long countMax, long sequence, long time, OperationResultSink sink) {
         long removed = 0;
-        while (removed < most && !sink.isFull() && keys.deadlines.firstMajor() <= time) {
-            long due = keys.deadlines.firstPayload();
-            long dueSlot = keys.table.slotOfVersion(due, keys.deadlines.firstMinor());
+        while (removed < countMax && !sink.isFull() && keys.deadlines.firstMajor() <= time) {
+            long dueHash = keys.deadlines.firstPayload();
+            long dueSlot = keys.table.slotOfVersion(dueHash, keys.deadlines.firstMinor());
             sink.value(KeySpace.entryAt(dueSlot));
-            keys.remove(due, dueSlot);
+            keys.remove(dueHash, dueSlot);
             removed++;
         }
-        while (removed < most && !sink.isFull() && keys.fieldDeadlines.firstMajor() <= time) {
-            long due = keys.fieldDeadlines.firstPayload();
-            long dueSlot = keys.table.slotOfVersion(due, keys.fieldDeadlines.firstMinor());
-            boolean all = KeyValueEntry.isExpired(KeySpace.entryAt(dueSlot), time);
-            sink.fieldsExpired(KeySpace.entryAt(dueSlot), all);
-            if (!all) {
+        while (removed < countMax && !sink.isFull() && keys.fieldDeadlines.firstMajor() <= time) {
+            long dueHash = keys.fieldDeadlines.firstPayload();
+            long dueSlot = keys.table.slotOfVersion(dueHash, keys.fieldDeadlines.firstMinor());
+            boolean allExpired = KeyValueEntry.isExpired(KeySpace.entryAt(dueSlot), time);
+            sink.fieldsExpired(KeySpace.entryAt(dueSlot), allExpired);
+            if (!allExpired) {
                 // Only one key may get the sequence as its version.
-                return removed + keys.collections().expireFields(due, dueSlot, most - removed, sequence, time);
+                return removed + keys.collections().expireFields(dueHash, dueSlot, countMax - removed, sequence, time);
             }
-            keys.remove(due, dueSlot);
+            keys.remove(dueHash, dueSlot);
             removed++;
         }
         return removed;
     }
 
-    /** False if the operation is rejected. */
+    /**
+     * Passes the old value to the sink if RETURN_OLD is set. Returns false if the operation is rejected for the key's
+     * type.
+     */
     private boolean reportOld(OperationOutcome outcome, OperationResultSink sink) {
-        if ((flags & RETURN_OLD) == 0 || present == 0) {
+        if ((flags & RETURN_OLD) == 0 || currentEntry == 0) {
             return true;
         }
-        if (!isString(outcome)) {
+        if (!checkIsString(outcome)) {
             return false;
         }
-        sink.value(present);
+        sink.value(currentEntry);
         return true;
     }
 
     private boolean conditionHolds(OperationOutcome outcome) {
-        if ((flags & IF_VERSION) != 0 && EncodedOperation.argument(operation) != presentVersion()) {
-            outcome.rejected(ErrorCode.VERSION_MISMATCH, presentVersion());
+        if ((flags & IF_VERSION) != 0 && EncodedOperation.argument(operation) != currentVersion()) {
+            outcome.markRejected(ErrorCode.VERSION_MISMATCH, currentVersion());
             return false;
         }
-        return ((flags & IF_ABSENT) == 0 || present == 0) && ((flags & IF_PRESENT) == 0 || present != 0);
+        return ((flags & IF_ABSENT) == 0 || currentEntry == 0) && ((flags & IF_PRESENT) == 0 || currentEntry != 0);
     }
 
     private void change(OperationOutcome outcome, long deadline, ValuePatch changed) {
         store(deadline, changed);
-        outcome.applied(version);
+        outcome.markApplied(version);
     }
 
     private void store(long deadline, ValuePatch stored) {
-        present = keys.store(hash, slot, key, keyLength, version, deadline, stored, now);
+        currentEntry = keys.store(hash, slot, key, keyLength, version, deadline, stored, now);
     }
 
     private void remove(OperationOutcome outcome) {
         keys.remove(hash, slot);
-        present = 0;
-        outcome.applied(0);
-        outcome.number(1);
+        currentEntry = 0;
+        outcome.markApplied(0);
+        outcome.setNumber(1);
     }
 
-    private long presentVersion() {
-        return present == 0 ? 0 : KeyValueEntry.version(present);
+    private long currentVersion() {
+        return currentEntry == 0 ? 0 : KeyValueEntry.version(currentEntry);
     }
 
-    private long presentDeadline() {
-        return present == 0 ? 0 : KeyValueEntry.deadline(present);
+    private long currentDeadline() {
+        return currentEntry == 0 ? 0 : KeyValueEntry.deadline(currentEntry);
     }
 
     /**

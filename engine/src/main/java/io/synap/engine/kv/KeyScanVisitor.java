@@ -3,6 +3,6 @@ package io.synap.engine.kv;
 /** Receives the entries of a scan. It runs under the shard's lock. */
 @FunctionalInterface
 public interface KeyScanVisitor {
-    /** The entry, see {@link KeyValueEntry}; valid during the call. */
+    /** Visits a {@link KeyValueEntry}, whose address is valid only during the call. */
     void entry(long entry);
 }

@@ -15,14 +15,23 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a shard: entries, index, deadlines and counts, which are always consistent. Confined to its shard's lock,
- * except the counters.
+ * The keys of one database in a shard. Confined to the shard's lock, except the counters.
  *
- * <p>Every change uses {@link #store}, {@link #remove} or {@link #clear}. Each of them first lets the open images save
- * what they have not read yet.
+ * <p>It keeps these structures consistent with each other:
+ *
+ * <ul>
+ *   <li>The {@link KeyValueEntry} blocks, off the heap. Large strings and B-tree pages have their own allocators.
+ *   <li>The {@link KeyHashTable}, which finds an entry by its key.
+ *   <li>Two {@link OrderedIndex}es, which order the deadlines of keys and of hash fields.
+ *   <li>The counters of keys and logical bytes.
+ * </ul>
+ *
+ * <p>Every change goes through {@link #store}, {@link #remove} or {@link #clear}. Each first lets the open images save
+ * what they have not read yet. Reads hide an expired entry, but only an operation removes it. {@link #reclaimMemory}
+ * moves entries, so an entry's address must not be kept after the lock is released.
  */
 public final class KeySpace {
-    private static final int BURIALS_PER_TIDY = 16;
+    private static final int LARGE_VALUES_PER_RECLAIM = 16;
     private static final int PIECES_ADDRESS_BYTES = 8;
 
     public final SingleWriterCounter keyCount = new SingleWriterCounter();
@@ -33,7 +42,7 @@ public final class KeySpace {
 
     public final KeyHashTable table;
     public final OrderedIndex deadlines;
-    /** The hashes whose fields have deadlines, by the earliest one. */
+    /** The hashes that have field deadlines, ordered by their earliest deadline. */
     public final OrderedIndex fieldDeadlines;
 
     public final BTreePageAllocator pages;
@@ -44,8 +53,8 @@ public final class KeySpace {
     private final SlabAllocator entries;
     private final SlabAllocator segments;
     private final SlabAllocator timers;
-    /** Content that was removed as a whole and is not freed yet. */
-    private final Queue<LazyFreedKeySpace> retired = new ArrayDeque<>();
+    /** Flushed content that is not freed yet. */
+    private final Queue<LazyFreedKeySpace> detached = new ArrayDeque<>();
 
     private @Nullable CollectionOperationExecutor collections;
     /** The number of entries with trees. */
@@ -90,16 +99,16 @@ public final class KeySpace {
         return KeyValueEntry.isExpired(entry, now) ? 0 : entry;
     }
 
-    public boolean isDue(long key, int keyLength, long now) {
+    public boolean isExpired(long key, int keyLength, long now) {
         long slot = table.slotOf(table.hashOf(key, keyLength), key, keyLength);
         return slot != 0 && KeyValueEntry.isExpired(entryAt(slot), now);
     }
 
     /** Counts an access for the eviction policy. */
     public void touch(long entry, long now) {
-        int before = KeyValueEntry.access(entry);
-        int access = accessClock.used(before, now);
-        if (access != before) {
+        int oldAccess = KeyValueEntry.access(entry);
+        int access = accessClock.afterAccess(oldAccess, now);
+        if (access != oldAccess) {
             KeyValueEntry.setAccess(entry, access);
         }
     }
@@ -122,7 +131,7 @@ public final class KeySpace {
                 + timers.pageBytes()
                 + largeValues.slabBytes()
                 + pages.slabBytes();
-        for (LazyFreedKeySpace old : retired) {
+        for (LazyFreedKeySpace old : detached) {
             bytes += old.slabBytes();
         }
         return bytes;
@@ -137,22 +146,22 @@ public final class KeySpace {
         if (!content.changedInPlace) {
             images.beforeChange(table, hash, slot == 0 ? 0 : entryAt(slot));
         }
-        if (!retired.isEmpty()) {
-            // So that repeated filling and flushing does not use more and more memory.
-            var _ = freeRetired();
+        if (!detached.isEmpty()) {
+            // Free flushed content as new keys are stored, so that repeated filling and flushing uses bounded memory.
+            var _ = freeDetached();
         }
         int access;
         if (slot == 0) {
-            access = accessClock.created(now);
+            access = accessClock.initialAccess(now);
         } else {
             long old = entryAt(slot);
-            access = accessClock.used(KeyValueEntry.access(old), now);
-            forget(old, content.base != 0 || content.changedInPlace);
+            access = accessClock.afterAccess(KeyValueEntry.access(old), now);
+            untrack(old, content.base != 0 || content.changedInPlace);
             if (storeInPlace(old, keyLength, version, deadline, content, access)) {
-                return remember(hash, old);
+                return track(hash, old);
             }
         }
-        long entry = build(key, keyLength, version, deadline, content, access);
+        long entry = buildEntry(key, keyLength, version, deadline, content, access);
         if (slot == 0) {
             table.insert(hash, entry);
         } else {
@@ -164,26 +173,28 @@ public final class KeySpace {
                 free(old);
             }
         }
-        return remember(hash, entry);
+        return track(hash, entry);
     }
 
     /** Removes the entry in a slot. */
     public void remove(long hash, long slot) {
         long entry = entryAt(slot);
         images.beforeChange(table, hash, entry);
-        forget(entry, false);
+        untrack(entry, false);
         table.remove(hash, slot, images.isEmpty());
         free(entry);
     }
 
-    /** Removes everything by setting it aside: open images continue to read it, then it is freed in small steps. */
+    /**
+     * Removes all keys by detaching them. Open images continue to read them; afterwards they are freed incrementally.
+     */
     public void clear() {
         List<SlabAllocator> slabs = List.of(entries.takeAll(), segments.takeAll(), timers.takeAll());
-        LazyFreedKeySpace old = new LazyFreedKeySpace(table.asItIs(), largeValues, slabs, pages, treeCount);
-        images.retire(old, usedBytes.get());
-        retired.add(old);
-        deadlines.forget();
-        fieldDeadlines.forget();
+        LazyFreedKeySpace old = new LazyFreedKeySpace(table.frozenView(), largeValues, slabs, pages, treeCount);
+        images.detachAll(old, usedBytes.get());
+        detached.add(old);
+        deadlines.clearWithoutFreeing();
+        fieldDeadlines.clearWithoutFreeing();
         treeCount = 0;
         table.reset();
         keyCount.reset();
@@ -197,32 +208,32 @@ public final class KeySpace {
      * location of entries changes, not the state. Returns true if there is more to do.
      */
     public boolean reclaimMemory() {
-        boolean more = freeRetired();
-        more |= largeValues.freeUnused(BURIALS_PER_TIDY);
+        boolean more = freeDetached();
+        more |= largeValues.freeUnused(LARGE_VALUES_PER_RECLAIM);
         more |= pages.reclaimMemory();
         more |= collections != null && collections.reclaimMemory();
-        more |= entries.empty(this::move);
+        more |= entries.defragment(this::relocate);
         more |= images.isEmpty() && table.mergeSparse();
-        more |= table.emptyPages();
+        more |= table.defragment();
         return more;
     }
 
-    /** Frees a part; returns true if more can be freed now. */
-    private boolean freeRetired() {
-        for (int i = retired.size(); i > 0; i--) {
-            LazyFreedKeySpace oldest = retired.remove();
-            if (oldest.isRead()) {
-                retired.add(oldest);
+    /** Frees a slice of the flushed content. Returns true if more can be freed at once. */
+    private boolean freeDetached() {
+        for (int i = detached.size(); i > 0; i--) {
+            LazyFreedKeySpace oldest = detached.remove();
+            if (oldest.hasReaders()) {
+                detached.add(oldest);
             } else if (oldest.freeSlice()) {
-                retired.add(oldest);
+                detached.add(oldest);
                 return true;
             }
         }
         return false;
     }
 
-    /** Moves a block. Only the index knows where entries are, and whether a block contains one. */
-    private void move(long block) {
+    /** Moves an entry to a new block. The block may be free, which only a lookup in the hash table reveals. */
+    private void relocate(long block) {
         // A free block starts with an address, whose upper 16 bits are 0, so it looks like an entry with an empty
         // key.
         int keyLength = KeyValueEntry.keyLength(block);
@@ -239,38 +250,38 @@ public final class KeySpace {
         entries.free(block);
     }
 
-    /** A 64-bit sum over the entries of the sample, independent of their order. */
-    public long digest(ShardDigestRange sample) {
-        // In a table with another seed they can be anywhere.
-        boolean together = sample.seed() == table.seed();
+    /** A 64-bit sum over the entries in the range, independent of their order. */
+    public long digest(ShardDigestRange range) {
+        // The range's entries are contiguous only if the table has the same hash seed.
+        boolean isContiguous = range.seed() == table.seed();
         long sum = 0;
-        long position = together ? sample.firstHash() : 0;
+        long position = isContiguous ? range.firstHash() : 0;
         do {
             long segment = table.segment(position);
-            for (int at = 0; at < HashTableSegment.SLOTS; at++) {
-                long slot = HashTableSegment.slot(segment, at);
-                sum += slot == 0 ? 0 : digest(HashTableSegment.entry(slot), sample);
+            for (int index = 0; index < HashTableSegment.SLOTS; index++) {
+                long slot = HashTableSegment.slot(segment, index);
+                sum += slot == 0 ? 0 : digest(HashTableSegment.entry(slot), range);
             }
             position = HashTableSegment.end(segment);
-        } while (position != 0 && (!together || sample.hasHash(position)));
+        } while (position != 0 && (!isContiguous || range.containsHash(position)));
         return sum;
     }
 
-    private static long digest(long entry, ShardDigestRange sample) {
-        long hash = KeyHash.hash(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), sample.seed());
-        return sample.hasHash(hash) ? KeyValueEntry.digest(entry, sample) : 0;
+    private static long digest(long entry, ShardDigestRange range) {
+        long hash = KeyHash.hash(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry), range.seed());
+        return range.containsHash(hash) ? KeyValueEntry.digest(entry, range) : 0;
     }
 
     private boolean storeInPlace(
             long entry, int keyLength, long version, long deadline, ValuePatch content, int access) {
-        int total = content.total();
+        int valueLength = content.totalLength();
         boolean large = KeyValueEntry.isLarge(entry);
         boolean expires = deadline != 0;
-        if (expires != KeyValueEntry.hasDeadline(entry) || large != isLarge(total)) {
+        if (expires != KeyValueEntry.hasDeadline(entry) || large != isLarge(valueLength)) {
             return false;
         }
         if (content.keepsLarge()) {
-            KeyValueEntry.putHeader(entry, version, keyLength, deadline, KeyValueEntry.LARGE, total, access);
+            KeyValueEntry.putHeader(entry, version, keyLength, deadline, KeyValueEntry.LARGE, valueLength, access);
             return true;
         }
         if (large) {
@@ -278,73 +289,74 @@ public final class KeySpace {
             if (content.base == 0 || !largeValues.isUnshared(value)) {
                 return false;
             }
-            if (total > content.baseLength()) {
-                value = largeValues.lengthen(value, total);
+            if (valueLength > content.baseLength()) {
+                value = largeValues.extend(value, valueLength);
                 KeyValueEntry.setPieces(entry, value);
             }
             fillGap(value, content);
-            LargeValueAllocator.write(value, content.at, content.length, content.source);
+            LargeValueAllocator.write(value, content.offset, content.length, content.source);
         } else {
-            // The size of the block is at the start of its page, which is seldom in the processor's cache.
-            if (total != KeyValueEntry.valueLength(entry)
-                    && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, expires, total))) {
+            // Compare the lengths first, because the block size is in the page header, which is seldom in the CPU
+            // cache.
+            if (valueLength != KeyValueEntry.valueLength(entry)
+                    && !SlabAllocator.fits(entry, KeyValueEntry.blockBytes(keyLength, expires, valueLength))) {
                 return false;
             }
             long value = KeyValueEntry.value(entry);
-            int gap = content.at - content.baseLength();
+            int gap = content.offset - content.baseLength();
             if (gap > 0) {
                 RawMemory.fill(value + content.baseLength(), gap, (byte) 0);
             }
-            RawMemory.copy(content.source, value + content.at, content.length);
+            RawMemory.copy(content.source, value + content.offset, content.length);
         }
         KeyValueEntry.putHeader(
-                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
+                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, valueLength, access);
         return true;
     }
 
-    private long build(long key, int keyLength, long version, long deadline, ValuePatch content, int access) {
-        int total = content.total();
-        boolean large = isLarge(total);
-        long entry = entries.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : total));
+    private long buildEntry(long key, int keyLength, long version, long deadline, ValuePatch content, int access) {
+        int valueLength = content.totalLength();
+        boolean large = isLarge(valueLength);
+        long entry = entries.allocate(KeyValueEntry.blockBytes(keyLength, deadline != 0, large ? 8 : valueLength));
         KeyValueEntry.putHeader(
-                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, total, access);
+                entry, version, keyLength, deadline, large ? KeyValueEntry.LARGE : content.form, valueLength, access);
         RawMemory.copy(key, KeyValueEntry.key(entry), keyLength);
         if (large) {
             boolean moved = content.keepsLarge();
-            KeyValueEntry.setPieces(entry, moved ? KeyValueEntry.pieces(content.base) : buildPieces(total, content));
+            KeyValueEntry.setPieces(entry, moved ? KeyValueEntry.pieces(content.base) : buildPieces(valueLength, content));
             return entry;
         }
         long value = KeyValueEntry.value(entry);
-        int kept = content.baseLength();
-        if (kept > 0) {
-            KeyValueEntry.copyValue(content.base, 0, kept, value);
+        int baseLength = content.baseLength();
+        if (baseLength > 0) {
+            KeyValueEntry.copyValue(content.base, 0, baseLength, value);
         }
-        if (content.at > kept) {
-            RawMemory.fill(value + kept, content.at - kept, (byte) 0);
+        if (content.offset > baseLength) {
+            RawMemory.fill(value + baseLength, content.offset - baseLength, (byte) 0);
         }
-        RawMemory.copy(content.source, value + content.at, content.length);
+        RawMemory.copy(content.source, value + content.offset, content.length);
         return entry;
     }
 
-    private long buildPieces(int total, ValuePatch content) {
-        long value = largeValues.create(total);
-        int kept = content.baseLength();
-        if (kept > 0) {
+    private long buildPieces(int valueLength, ValuePatch content) {
+        long value = largeValues.create(valueLength);
+        int baseLength = content.baseLength();
+        if (baseLength > 0) {
             if (KeyValueEntry.isLarge(content.base)) {
-                LargeValueAllocator.copyBetween(KeyValueEntry.pieces(content.base), value, kept);
+                LargeValueAllocator.copyBetween(KeyValueEntry.pieces(content.base), value, baseLength);
             } else {
-                LargeValueAllocator.write(value, 0, kept, KeyValueEntry.value(content.base));
+                LargeValueAllocator.write(value, 0, baseLength, KeyValueEntry.value(content.base));
             }
         }
         fillGap(value, content);
-        LargeValueAllocator.write(value, content.at, content.length, content.source);
+        LargeValueAllocator.write(value, content.offset, content.length, content.source);
         return value;
     }
 
     private static void fillGap(long value, ValuePatch content) {
-        int kept = content.baseLength();
-        if (content.at > kept) {
-            LargeValueAllocator.zero(value, kept, content.at - kept);
+        int baseLength = content.baseLength();
+        if (content.offset > baseLength) {
+            LargeValueAllocator.zero(value, baseLength, content.offset - baseLength);
         }
     }
 
@@ -352,7 +364,8 @@ public final class KeySpace {
         return valueLength > KeyValueEntry.INLINE_VALUE_BYTES_MAX;
     }
 
-    private long remember(long hash, long entry) {
+    /** Adds an entry to the counters and the deadline indexes, and returns it. */
+    private long track(long hash, long entry) {
         keyCount.add(1);
         usedBytes.add(KeyValueEntry.bytes(entry));
         if (KeyValueEntry.hasDeadline(entry)) {
@@ -361,19 +374,19 @@ public final class KeySpace {
             deadlines.insert(KeyValueEntry.deadline(entry), KeyValueEntry.version(entry), hash);
         }
         if (KeyValueEntry.has(entry, KeyValueEntry.TREES | KeyValueEntry.TIMED)) {
-            rememberCollection(hash, entry);
+            trackCollection(hash, entry);
         }
         return entry;
     }
 
-    private void rememberCollection(long hash, long entry) {
+    private void trackCollection(long hash, long entry) {
         treeCount += KeyValueEntry.has(entry, KeyValueEntry.TREES) ? 1 : 0;
         if (KeyValueEntry.has(entry, KeyValueEntry.TIMED)) {
             fieldDeadlines.insert(KeyValueEntry.firstFieldDeadline(entry), KeyValueEntry.version(entry), hash);
         }
     }
 
-    private void forgetCollection(long entry, boolean keepsTrees) {
+    private void untrackCollection(long entry, boolean keepsTrees) {
         if (KeyValueEntry.has(entry, KeyValueEntry.TREES)) {
             treeCount--;
             if (!keepsTrees) {
@@ -386,9 +399,10 @@ public final class KeySpace {
         }
     }
 
-    private void forget(long entry, boolean keepsTrees) {
+    /** Removes an entry from the counters and the deadline indexes. Releases its trees unless they are kept. */
+    private void untrack(long entry, boolean keepsTrees) {
         if (KeyValueEntry.has(entry, KeyValueEntry.TREES | KeyValueEntry.TIMED)) {
-            forgetCollection(entry, keepsTrees);
+            untrackCollection(entry, keepsTrees);
         }
         keyCount.add(-1);
         usedBytes.add(-KeyValueEntry.bytes(entry));

@@ -14,16 +14,17 @@ import io.synap.protocol.state.ShardDigestRange;
  * <pre>
  *  0  u48  version: the shard's sequence when the key was last changed
  *  6  u16  key length
- *  8  u8   flags: 1 deadline, 2 large, bits 2-4 the type, and those of the form of a collection
+ *  8  u8   flags: 1 deadline, 2 large, bits 2-4 the type, bits 5-7 the encoding of a collection
  *  9  u24  access statistics, see {@link LruLfuClock}
  * 12  u32  value length
  * 16  i64  deadline, only with the flag
  *     key
- *     value, or the address of a large value's pieces (i64), see {@link LargeValueAllocator}; or a collection, see {@link CollectionCursor}
+ *     value, or the address of a large value's pieces (i64), see {@link LargeValueAllocator};
+ *     or a collection, see {@link CollectionCursor}
  * </pre>
  */
 public final class KeyValueEntry {
-    /** Longer values are stored in pieces. */
+    /** The maximum size of an inline value. Longer values are "large", and are stored outside the entry, in pieces. */
     public static final int INLINE_VALUE_BYTES_MAX = 16 << 10;
 
     /** The approximate size of an entry's slot in the index. */
@@ -36,14 +37,17 @@ public final class KeyValueEntry {
     /** The size of the header before the value, for an entry without key and deadline. */
     public static final int BARE_HEAD_BYTES = HEADER_BYTES;
 
-    /** The form of a collection: its value has the roots of trees, after the i64 of their logical bytes. */
+    /**
+     * Encoding flag of a collection stored in B-trees. Its value is the trees' logical bytes (i64), followed by their
+     * roots.
+     */
     public static final int TREES = 1 << 5;
     /**
-     * The form of a hash in which fields have deadlines. Its value ends with two i64: the earliest deadline, and when no field is left,
-     * which may be Long.MAX_VALUE.
+     * Encoding flag of a hash with field deadlines. Its value ends with a trailer of two i64s: the earliest deadline,
+     * and the time at which all fields have expired, which may be Long.MAX_VALUE.
      */
     public static final int TIMED = 1 << 6;
-    /** The form of a small set that has only had integers. */
+    /** Encoding flag of a small set that has only ever contained integers. */
     public static final int INTEGERS = 1 << 7;
 
     public static final int TIMED_BYTES = 2 * Long.BYTES;
@@ -70,36 +74,36 @@ public final class KeyValueEntry {
     }
 
     /**
-     * Whether it is no collection. The methods for values are for strings; {@code CollectionCursor} reads a collection.
+     * Whether the entry is a string. The value methods are for strings; {@code CollectionCursor} reads a collection.
      */
     public static boolean isString(long entry) {
         return (flags(entry) & TYPE_MASK) == 0;
     }
 
-    /** The bits of the type and of the form of a collection; 0 for a string. */
-    public static int form(long entry) {
+    /** The type and encoding flags of a collection; 0 for a string. */
+    public static int encodingFlags(long entry) {
         return flags(entry) & ~(HAS_DEADLINE | LARGE);
     }
 
-    /** The bits of a type. */
-    public static int form(ValueType type) {
+    /** The flag bits of a type. */
+    public static int encodingFlags(ValueType type) {
         return type.code() << TYPE_SHIFT;
     }
 
-    /** Whether it has {@link #TREES}, {@link #TIMED} or {@link #INTEGERS}. */
-    public static boolean has(long entry, int form) {
-        return (flags(entry) & form) != 0;
+    /** Whether the entry has any of these flags, such as {@link #TREES}, {@link #TIMED} or {@link #INTEGERS}. */
+    public static boolean has(long entry, int encodingFlags) {
+        return (flags(entry) & encodingFlags) != 0;
     }
 
-    /** Only with {@link #TIMED}. */
+    /** The earliest field deadline. The entry must have the {@link #TIMED} flag. */
     public static long firstFieldDeadline(long entry) {
         return RawMemory.getLong(value(entry) + valueLength(entry) - TIMED_BYTES);
     }
 
-    /** Writes the end of a value with {@link #TIMED}, and returns its length. */
-    public static int putTimed(long target, long first, long last) {
-        RawMemory.putLong(target, first);
-        RawMemory.putLong(target + Long.BYTES, last);
+    /** Writes the trailer of a {@link #TIMED} value, and returns its length. */
+    public static int putDeadlineTrailer(long target, long firstDeadline, long lastDeadline) {
+        RawMemory.putLong(target, firstDeadline);
+        RawMemory.putLong(target + Long.BYTES, lastDeadline);
         return TIMED_BYTES;
     }
 
@@ -112,7 +116,7 @@ public final class KeyValueEntry {
         return RawMemory.getLong(entry) & VERSION_MASK;
     }
 
-    /** Milliseconds since 1970; 0 if there is none. */
+    /** The key's deadline, in epoch milliseconds; 0 if it has none. */
     public static long deadline(long entry) {
         return hasDeadline(entry) ? RawMemory.getLong(entry + HEADER_BYTES) : 0;
     }
@@ -149,16 +153,16 @@ public final class KeyValueEntry {
         if (!isLarge(entry)) {
             return RawMemory.same(value(entry), bytes, length);
         }
-        for (int at = 0; at < length; at += LargeValueAllocator.PIECE_BYTES) {
-            int part = Math.min(length - at, LargeValueAllocator.PIECE_BYTES);
-            if (!RawMemory.same(LargeValueAllocator.address(pieces(entry), at), bytes + at, part)) {
+        for (int offset = 0; offset < length; offset += LargeValueAllocator.CHUNK_BYTES) {
+            int chunkBytes = Math.min(length - offset, LargeValueAllocator.CHUNK_BYTES);
+            if (!RawMemory.same(LargeValueAllocator.address(pieces(entry), offset), bytes + offset, chunkBytes)) {
                 return false;
             }
         }
         return true;
     }
 
-    /** The logical size: its blocks and a part of the indexes. */
+    /** The entry's logical size: its blocks, plus its share of the indexes. */
     public static long bytes(long entry) {
         long bytes = bytes(keyLength(entry), hasDeadline(entry), valueLength(entry));
         return has(entry, TREES | TIMED) ? bytes + collectionBytes(entry) : bytes;
@@ -182,7 +186,9 @@ public final class KeyValueEntry {
         return LruLfuClock.counter(access(entry));
     }
 
-    /** The time since the last access; without {@link LruLfuMode#LRU}, since the last write. Not with LFU. */
+    /**
+     * The time since the last access or, with {@link LruLfuMode#NONE}, since the last write. Meaningless in LFU mode.
+     */
     public static long idleMillis(long entry, long now) {
         return LruLfuClock.idleMillis(access(entry), now);
     }
@@ -191,7 +197,7 @@ public final class KeyValueEntry {
         return (flags(entry) & HAS_DEADLINE) != 0;
     }
 
-    /** Whether its deadline has come, or that of all its fields. */
+    /** Whether the key has expired, or all fields of its hash have. */
     public static boolean isExpired(long entry, long now) {
         return has(entry, HAS_DEADLINE | TIMED)
                 && ((hasDeadline(entry) && RawMemory.getLong(entry + HEADER_BYTES) <= now)
@@ -224,8 +230,8 @@ public final class KeyValueEntry {
     }
 
     /** The size of a block with this content; a large value counts as the 8 bytes of its address. */
-    static int blockBytes(int keyLength, boolean deadline, int content) {
-        return HEADER_BYTES + (deadline ? 8 : 0) + keyLength + content;
+    static int blockBytes(int keyLength, boolean deadline, int contentBytes) {
+        return HEADER_BYTES + (deadline ? 8 : 0) + keyLength + contentBytes;
     }
 
     /**
@@ -239,8 +245,8 @@ public final class KeyValueEntry {
 
     /** Writes everything except key and value. */
     static void putHeader(
-            long entry, long version, int keyLength, long deadline, int form, int valueLength, int access) {
-        int flags = (deadline != 0 ? HAS_DEADLINE : 0) | form;
+            long entry, long version, int keyLength, long deadline, int encodingFlags, int valueLength, int access) {
+        int flags = (deadline != 0 ? HAS_DEADLINE : 0) | encodingFlags;
         RawMemory.putLong(entry, (version & VERSION_MASK) | (long) keyLength << 48);
         RawMemory.putInt(entry + 8, flags | access << 8);
         RawMemory.putInt(entry + 12, valueLength);
@@ -250,16 +256,16 @@ public final class KeyValueEntry {
     }
 
     /** A hash of key, value, deadline and version that does not depend on a seed. */
-    static long digest(long entry, ShardDigestRange sample) {
+    static long digest(long entry, ShardDigestRange range) {
         long digest = KeyHash.hash(key(entry), keyLength(entry), 0);
         digest = KeyHash.mix(digest, version(entry));
         digest = KeyHash.mix(digest, deadline(entry));
-        digest = isString(entry) ? digest : KeyHash.mix(digest, form(entry));
+        digest = isString(entry) ? digest : KeyHash.mix(digest, encodingFlags(entry));
         if (has(entry, TREES)) {
-            return CollectionCursor.digest(entry, digest, sample);
+            return CollectionCursor.digest(entry, digest, range);
         }
         return isLarge(entry)
-                ? LargeValueAllocator.digest(pieces(entry), digest, sample)
+                ? LargeValueAllocator.digest(pieces(entry), digest, range)
                 : KeyHash.mix(digest, KeyHash.hash(value(entry), valueLength(entry), 0));
     }
 

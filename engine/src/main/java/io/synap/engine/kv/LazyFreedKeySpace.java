@@ -5,10 +5,10 @@ import io.synap.engine.memory.SlabAllocator;
 import java.util.List;
 
 /**
- * The flushed content of a shard, until its memory is freed. Confined to its shard's lock.
+ * The flushed keys of a database, until their memory is freed, like Redis's lazy free. Confined to its shard's lock.
  *
- * <p>Removing everything only detaches it, whatever its size; it is freed in small steps. While images read it, it
- * stays unchanged.
+ * <p>A flush only detaches the keys, in constant time; they are freed incrementally. They stay unchanged while images
+ * read them.
  */
 public final class LazyFreedKeySpace {
     private static final int VALUES_PER_SLICE = 16;
@@ -17,32 +17,32 @@ public final class LazyFreedKeySpace {
     public final KeyHashTable table;
     private final LargeValueAllocator largeValues;
     private final List<SlabAllocator> slabs;
-    /** The chain of large values that belong to its entries. */
-    private long values;
+    /** The head of the linked list of the entries' large values. */
+    private long largeValueHead;
 
     private int readers;
 
-    private final BTreePageAllocator trees;
-    /** The number of entries whose trees are not released yet, and the start of the segment where the search for them continues. */
+    private final BTreePageAllocator treePages;
+    /** The number of entries whose trees are not released yet. */
     private long treeCount;
 
-    private long position;
+    private long nextSegmentHash;
 
     LazyFreedKeySpace(
             KeyHashTable table,
             LargeValueAllocator largeValues,
             List<SlabAllocator> slabs,
-            BTreePageAllocator trees,
+            BTreePageAllocator treePages,
             long treeCount) {
-        this.trees = trees;
+        this.treePages = treePages;
         this.treeCount = treeCount;
         this.table = table;
         this.largeValues = largeValues;
         this.slabs = slabs;
-        this.values = largeValues.takeOwned();
+        this.largeValueHead = largeValues.takeOwned();
     }
 
-    /** Keeps it unchanged until {@link #release}. */
+    /** Keeps the content unchanged until {@link #release}. */
     public void retain() {
         readers++;
     }
@@ -51,35 +51,35 @@ public final class LazyFreedKeySpace {
         readers--;
     }
 
-    boolean isRead() {
+    boolean hasReaders() {
         return readers > 0;
     }
 
-    /** Frees a part unless an image reads it; false if nothing is left. */
+    /** Frees a bounded amount of memory. No image may be reading. Returns false if nothing is left. */
     boolean freeSlice() {
         if (treeCount > 0) {
-            releaseTrees(table.segment(position));
+            releaseTrees(table.segment(nextSegmentHash));
             return true;
         }
-        for (int i = 0; i < VALUES_PER_SLICE && values != 0; i++) {
-            values = largeValues.releaseFirst(values);
+        for (int i = 0; i < VALUES_PER_SLICE && largeValueHead != 0; i++) {
+            largeValueHead = largeValues.releaseFirst(largeValueHead);
         }
         int pages = PAGES_PER_SLICE;
         for (SlabAllocator slab : slabs) {
             pages -= slab.freePages(pages);
         }
-        return values != 0 || slabBytes() > 0;
+        return largeValueHead != 0 || slabBytes() > 0;
     }
 
     private void releaseTrees(long segment) {
-        for (int at = 0; at < HashTableSegment.SLOTS; at++) {
-            long slot = HashTableSegment.slot(segment, at);
+        for (int index = 0; index < HashTableSegment.SLOTS; index++) {
+            long slot = HashTableSegment.slot(segment, index);
             if (slot != 0 && KeyValueEntry.has(HashTableSegment.entry(slot), KeyValueEntry.TREES)) {
-                trees.releaseTrees(HashTableSegment.entry(slot));
+                treePages.releaseTrees(HashTableSegment.entry(slot));
                 treeCount--;
             }
         }
-        position = HashTableSegment.end(segment);
+        nextSegmentHash = HashTableSegment.end(segment);
     }
 
     /** The physical bytes of blocks that are not freed yet. */

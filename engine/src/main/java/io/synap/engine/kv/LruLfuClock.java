@@ -11,22 +11,22 @@ public final class LruLfuClock {
     private static final int STAMP_MASK = 0xff_ffff;
     private static final int MINUTE_MASK = 0xffff;
     private static final int COUNTER_MAX = 255;
-    private static final int COUNTER_OF_NEW = 5;
+    private static final int INITIAL_COUNTER = 5;
     private static final int LOG_FACTOR = 10;
     private static final long MILLIS_PER_MINUTE = 60_000;
 
-    private LruLfuMode tracking;
+    private LruLfuMode mode;
     private long random;
 
-    /** The seed affects only statistics, not the state. */
-    public LruLfuClock(LruLfuMode tracking, long seed) {
-        this.tracking = tracking;
+    /** Creates a clock. The random seed affects only the statistics, not the replicated state. */
+    public LruLfuClock(LruLfuMode mode, long seed) {
+        this.mode = mode;
         this.random = seed | 1;
     }
 
-    /** Existing statistics are misinterpreted at first; eviction soon corrects that. */
-    public void track(LruLfuMode wanted) {
-        tracking = wanted;
+    /** Switches the mode. Existing statistics are misinterpreted at first; eviction soon corrects that. */
+    public void setMode(LruLfuMode newMode) {
+        mode = newMode;
     }
 
     static int counter(int access) {
@@ -48,25 +48,25 @@ public final class LruLfuClock {
     }
 
     /** The statistics of a new entry. */
-    int created(long now) {
-        return tracking == LruLfuMode.LFU ? lfu(minute(now), COUNTER_OF_NEW) : second(now);
+    int initialAccess(long now) {
+        return mode == LruLfuMode.LFU ? lfu(minute(now), INITIAL_COUNTER) : second(now);
     }
 
     /** The statistics of an entry after an access. */
-    public int used(int access, long now) {
-        return tracking == LruLfuMode.LFU ? counted(access, now) : second(now);
+    public int afterAccess(int access, long now) {
+        return mode == LruLfuMode.LFU ? incrementLfu(access, now) : second(now);
     }
 
     /** An entry's eviction score: the higher, the sooner it is evicted. */
     public long coldness(long entry, long now) {
         int access = KeyValueEntry.access(entry);
-        return tracking == LruLfuMode.LFU ? COUNTER_MAX - decayed(access, now) : idleMillis(access, now);
+        return mode == LruLfuMode.LFU ? COUNTER_MAX - decayedCounter(access, now) : idleMillis(access, now);
     }
 
-    private int counted(int access, long now) {
-        int counter = decayed(access, now);
+    private int incrementLfu(int access, long now) {
+        int counter = decayedCounter(access, now);
         if (counter < COUNTER_MAX) {
-            long odds = (long) Math.max(0, counter - COUNTER_OF_NEW) * LOG_FACTOR + 1;
+            long odds = (long) Math.max(0, counter - INITIAL_COUNTER) * LOG_FACTOR + 1;
             if (Long.remainderUnsigned(nextRandom(), odds) == 0) {
                 counter++;
             }
@@ -74,7 +74,7 @@ public final class LruLfuClock {
         return lfu(minute(now), counter);
     }
 
-    private static int decayed(int access, long now) {
+    private static int decayedCounter(int access, long now) {
         int idleMinutes = minute(now) - (access >>> 8) & MINUTE_MASK;
         return Math.max(0, counter(access) - idleMinutes);
     }

@@ -3,15 +3,15 @@ package io.synap.engine.kv;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open images of a shard. Confined to its shard's lock.
+ * The open images (point-in-time readers) of a key space. Confined to its shard's lock.
  *
- * <p>Each image has a slot among the marks that a segment stores, so the segment alone shows which images have saved
- * its remaining entries.
+ * <p>Each image has a slot in the marks that every hash table segment stores, so the segment alone shows which images
+ * have saved its remaining entries.
  */
 public final class OpenShardImages {
-    private final @Nullable KeyCopyOnWriteListener[] open = new KeyCopyOnWriteListener[HashTableSegment.MARKS];
+    private final @Nullable KeyCopyOnWriteListener[] listeners = new KeyCopyOnWriteListener[HashTableSegment.MARKS];
     private int count;
-    private long marks;
+    private long lastMark;
 
     boolean isEmpty() {
         return count == 0;
@@ -19,7 +19,7 @@ public final class OpenShardImages {
 
     /** A mark that no segment has yet. */
     public long newMark() {
-        return ++marks;
+        return ++lastMark;
     }
 
     /**
@@ -27,22 +27,22 @@ public final class OpenShardImages {
      *
      * @throws IllegalStateException if there are too many images
      */
-    public int freePlace() {
-        for (int place = 0; place < open.length; place++) {
-            if (open[place] == null) {
-                return place;
+    public int findFreeSlot() {
+        for (int slot = 0; slot < listeners.length; slot++) {
+            if (listeners[slot] == null) {
+                return slot;
             }
         }
-        throw new IllegalStateException("the shard already has " + open.length + " images in progress");
+        throw new IllegalStateException("the shard already has " + listeners.length + " images in progress");
     }
 
-    public void add(KeyCopyOnWriteListener image, int place) {
-        open[place] = image;
+    public void add(KeyCopyOnWriteListener image, int slot) {
+        listeners[slot] = image;
         count++;
     }
 
-    public void remove(int place) {
-        open[place] = null;
+    public void remove(int slot) {
+        listeners[slot] = null;
         count--;
     }
 
@@ -56,19 +56,22 @@ public final class OpenShardImages {
         }
     }
 
-    /** Everything, of this size in bytes, was detached: open images continue to read there. */
-    void retire(LazyFreedKeySpace old, long bytes) {
-        for (int place = 0; place < open.length; place++) {
-            KeyCopyOnWriteListener image = open[place];
+    /**
+     * Unregisters all images after a flush has detached the keys, of this size in bytes. The images continue to read
+     * from the detached key space.
+     */
+    void detachAll(LazyFreedKeySpace detached, long bytes) {
+        for (int slot = 0; slot < listeners.length; slot++) {
+            KeyCopyOnWriteListener image = listeners[slot];
             if (image != null) {
-                remove(place);
-                image.retire(old, bytes);
+                remove(slot);
+                image.onDetached(detached, bytes);
             }
         }
     }
 
     private void save(long segment, long entry) {
-        for (KeyCopyOnWriteListener image : open) {
+        for (KeyCopyOnWriteListener image : listeners) {
             if (image != null) {
                 image.beforeChange(segment, entry);
             }

@@ -6,59 +6,61 @@ import io.synap.protocol.operation.ValueType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small collection: the value of its entry is a u16 count and the {@link CollectionElement}s in their order. A hash with deadlines ends as {@link
- * KeyValueEntry#TIMED} describes. Changes are made in a copy.
+ * A small collection, stored contiguously like a Redis listpack. Its entry's value is a u16 count, followed by the
+ * {@link CollectionElement}s in order. For a hash with field deadlines, the trailer that {@link KeyValueEntry#TIMED}
+ * describes follows. Changes are made in a scratch copy.
  */
 final class PackedCollection extends EncodedCollection {
-    /** As in Redis: for hashes, lists and sets of integers, and for other sets and sorted sets. */
+    /** The maximum item count of a hash, a list or a set of integers. */
     static final int ITEMS_MAX = 512;
 
+    /** The maximum item count of any other set or a sorted set, as in Redis. */
     private static final int MEMBERS_MAX = 128;
     private static final int COUNT_BYTES = 2;
     private static final int BYTES_MAX = KeyValueEntry.INLINE_VALUE_BYTES_MAX - KeyValueEntry.TIMED_BYTES;
 
     private long address;
-    /** With the count, and without the end of a hash with deadlines. */
+    /** The encoded length, including the count but not the deadline trailer. */
     private int length;
 
     private int count;
-    /** Whether it is a set that has only had integers. */
-    private boolean integers;
+    /** Whether this is a set that has only ever contained integers. */
+    private boolean isIntegerSet;
     /** Whether a field may have a deadline. */
-    private boolean timed;
+    private boolean mayHaveDeadlines;
 
     private int rank;
-    /** Where the items start, up to the rank {@link #known}. */
+    /** The cached start offsets of the items, valid up to {@link #lastIndexedRank}. */
     private final char[] offsets = new char[ITEMS_MAX + 1];
 
-    private int known;
+    private int lastIndexedRank;
     private @Nullable NativeBuffer copy;
 
     PackedCollection open(long entry) {
         create(KeyValueEntry.type(entry));
-        integers = KeyValueEntry.has(entry, KeyValueEntry.INTEGERS);
-        timed = KeyValueEntry.has(entry, KeyValueEntry.TIMED);
+        isIntegerSet = KeyValueEntry.has(entry, KeyValueEntry.INTEGERS);
+        mayHaveDeadlines = KeyValueEntry.has(entry, KeyValueEntry.TIMED);
         address = KeyValueEntry.value(entry);
-        length = KeyValueEntry.valueLength(entry) - (timed ? KeyValueEntry.TIMED_BYTES : 0);
+        length = KeyValueEntry.valueLength(entry) - (mayHaveDeadlines ? KeyValueEntry.TIMED_BYTES : 0);
         count = RawMemory.getUnsignedShort(address);
         return this;
     }
 
     PackedCollection create(ValueType newType) {
         type = newType;
-        integers = newType == ValueType.SET;
-        timed = false;
+        isIntegerSet = newType == ValueType.SET;
+        mayHaveDeadlines = false;
         length = COUNT_BYTES;
         count = 0;
         offsets[0] = COUNT_BYTES;
-        known = 0;
+        lastIndexedRank = 0;
         return this;
     }
 
-    /** Reads a copy of another one. */
+    /** Opens a private copy of another collection. */
     PackedCollection copyOf(PackedCollection other) {
         create(other.type);
-        timed = other.timed;
+        mayHaveDeadlines = other.mayHaveDeadlines;
         address = other.address;
         length = other.length;
         count = other.count;
@@ -66,8 +68,8 @@ final class PackedCollection extends EncodedCollection {
         return this;
     }
 
-    /** Continues in a copy with capacity for any change. */
-    PackedCollection changeable() {
+    /** Moves the content to a scratch copy that has capacity for any change. */
+    PackedCollection makeWritable() {
         makeCopy(2 * KeyValueEntry.INLINE_VALUE_BYTES_MAX);
         return this;
     }
@@ -82,30 +84,30 @@ final class PackedCollection extends EncodedCollection {
         address = copy.address();
     }
 
-    /** Describes it as the content of its entry, after a change. */
-    ValuePatch into(ValuePatch content) {
+    /** Finishes the encoding after a change, and returns the patch that stores it in the entry. */
+    ValuePatch toValuePatch(ValuePatch content) {
         RawMemory.putShort(address, (short) count);
-        long first = Long.MAX_VALUE;
-        long last = 0;
-        boolean any = false;
-        for (int at = 0; timed && at < count; at++) {
-            seek(at);
+        long firstDeadline = Long.MAX_VALUE;
+        long lastDeadline = 0;
+        boolean hasDeadlines = false;
+        for (int index = 0; mayHaveDeadlines && index < count; index++) {
+            seek(index);
             long deadline = item.deadline == 0 ? Long.MAX_VALUE : item.deadline;
-            any |= item.deadline != 0;
-            first = Math.min(first, deadline);
-            last = Math.max(last, deadline);
+            hasDeadlines |= item.deadline != 0;
+            firstDeadline = Math.min(firstDeadline, deadline);
+            lastDeadline = Math.max(lastDeadline, deadline);
         }
-        int form = KeyValueEntry.form(type) | (integers ? KeyValueEntry.INTEGERS : 0) | (any ? KeyValueEntry.TIMED : 0);
+        int encodingFlags = KeyValueEntry.encodingFlags(type) | (isIntegerSet ? KeyValueEntry.INTEGERS : 0) | (hasDeadlines ? KeyValueEntry.TIMED : 0);
         return content.collection(
-                form, address, length + (any ? KeyValueEntry.putTimed(address + length, first, last) : 0), false);
+                encodingFlags, address, length + (hasDeadlines ? KeyValueEntry.putDeadlineTrailer(address + length, firstDeadline, lastDeadline) : 0), false);
     }
 
-    /** Whether it stays small with this item. */
-    boolean canHold(CollectionElement given, boolean replaces) {
-        boolean few =
-                type == ValueType.SORTED_SET || (type == ValueType.SET && !(integers && given.member.isInteger()));
-        return (replaces || count < (few ? MEMBERS_MAX : ITEMS_MAX))
-                && length + given.bytesMax(hasPairs()) <= BYTES_MAX;
+    /** Whether the collection stays within the packed limits with this element. */
+    boolean canHold(CollectionElement element, boolean replaces) {
+        boolean hasLowerLimit =
+                type == ValueType.SORTED_SET || (type == ValueType.SET && !(isIntegerSet && element.member.isInteger()));
+        return (replaces || count < (hasLowerLimit ? MEMBERS_MAX : ITEMS_MAX))
+                && length + element.bytesMax(hasPairs()) <= BYTES_MAX;
     }
 
     @Override
@@ -114,21 +116,21 @@ final class PackedCollection extends EncodedCollection {
     }
 
     @Override
-    void seek(long wanted) {
-        rank = (int) wanted;
+    void seek(long targetRank) {
+        rank = (int) targetRank;
         int offset = offset(rank);
         offsets[rank + 1] = (char) (item.read(address + offset, hasPairs()) - address);
-        known = Math.max(known, rank + 1);
+        lastIndexedRank = Math.max(lastIndexedRank, rank + 1);
     }
 
-    private int offset(int wanted) {
-        if (wanted == count) {
+    private int offset(int targetRank) {
+        if (targetRank == count) {
             return length;
         }
-        for (boolean pairs = hasPairs(); known < wanted; known++) {
-            offsets[known + 1] = (char) (CollectionElement.skip(address + offsets[known], pairs) - address);
+        for (boolean pairs = hasPairs(); lastIndexedRank < targetRank; lastIndexedRank++) {
+            offsets[lastIndexedRank + 1] = (char) (CollectionElement.skip(address + offsets[lastIndexedRank], pairs) - address);
         }
-        return offsets[wanted];
+        return offsets[targetRank];
     }
 
     @Override
@@ -137,23 +139,23 @@ final class PackedCollection extends EncodedCollection {
     }
 
     @Override
-    boolean find(CollectionElement wanted) {
+    boolean find(CollectionElement probe) {
         boolean pairs = hasPairs();
-        long at = address + COUNT_BYTES;
+        long cursor = address + COUNT_BYTES;
         for (int i = 0; i < count; i++) {
-            long member = timed ? CollectionElement.member(at) : at;
-            at = CollectionScalar.skip(member);
-            if (wanted.member.mayBeAt(member, at)) {
-                known = Math.max(known, i);
+            long member = mayHaveDeadlines ? CollectionElement.member(cursor) : cursor;
+            cursor = CollectionScalar.skip(member);
+            if (probe.member.mayEqualEncoded(member, cursor)) {
+                lastIndexedRank = Math.max(lastIndexedRank, i);
                 seek(i);
-                if (item.member.hasSameText(wanted.member)) {
+                if (item.member.hasSameText(probe.member)) {
                     return true;
                 }
             }
-            at = pairs ? CollectionScalar.skip(at) : at;
-            offsets[i + 1] = (char) (at - address);
+            cursor = pairs ? CollectionScalar.skip(cursor) : cursor;
+            offsets[i + 1] = (char) (cursor - address);
         }
-        known = count;
+        lastIndexedRank = count;
         return false;
     }
 
@@ -163,11 +165,11 @@ final class PackedCollection extends EncodedCollection {
     }
 
     @Override
-    long countBefore(CollectionElement wanted, int tie) {
+    long countBefore(CollectionElement probe, int tie) {
         int low = 0;
         for (int high = count; low < high; ) {
             seek((low + high) >>> 1);
-            if (integers ? wanted.member.integer() > item.member.integer() : wanted.compareByScore(item, tie) > 0) {
+            if (isIntegerSet ? probe.member.integer() > item.member.integer() : probe.compareByScore(item, tie) > 0) {
                 low = rank + 1;
             } else {
                 high = rank;
@@ -179,25 +181,25 @@ final class PackedCollection extends EncodedCollection {
     @Override
     long countExpired(long now) {
         int expired = 0;
-        for (int at = 0; timed && at < count; at++) {
-            seek(at);
+        for (int index = 0; mayHaveDeadlines && index < count; index++) {
+            seek(index);
             expired += item.isExpired(now) ? 1 : 0;
         }
         return expired;
     }
 
     @Override
-    void put(CollectionElement given, boolean found) {
-        integers &= given.member.isInteger();
-        timed |= given.deadline != 0;
-        if (type != ValueType.SORTED_SET && !integers) {
-            putAt(found ? rank : count, given, found);
+    void put(CollectionElement element, boolean found) {
+        isIntegerSet &= element.member.isInteger();
+        mayHaveDeadlines |= element.deadline != 0;
+        if (type != ValueType.SORTED_SET && !isIntegerSet) {
+            putAt(found ? rank : count, element, found);
             return;
         }
         if (found) {
             removeFound();
         }
-        putAt(countBefore(given, 0), given, false);
+        putAt(countBefore(element, 0), element, false);
     }
 
     @Override
@@ -206,33 +208,34 @@ final class PackedCollection extends EncodedCollection {
     }
 
     @Override
-    long removeExpired(long now, long most) {
+    long removeExpired(long now, long countMax) {
         int removed = 0;
-        for (int at = 0; at < count && removed < most; ) {
-            seek(at);
+        for (int index = 0; index < count && removed < countMax; ) {
+            seek(index);
             if (item.isExpired(now)) {
                 removeFound();
                 removed++;
             } else {
-                at++;
+                index++;
             }
         }
         return removed;
     }
 
     @Override
-    void putAt(long at, CollectionElement given, boolean replaces) {
-        changeable();
-        // The item may refer to the present bytes, so it is written behind the longest result first.
-        long stored = address + KeyValueEntry.INLINE_VALUE_BYTES_MAX;
-        int bytes = (int) (given.put(stored, hasPairs(), null) - stored);
-        RawMemory.copy(stored, splice((int) at, replaces ? 1 : 0, bytes), bytes);
+    void putAt(long index, CollectionElement element, boolean replaces) {
+        makeWritable();
+        // The element may point into the current bytes, so encode it first in the scratch space after the largest
+        // possible result.
+        long scratch = address + KeyValueEntry.INLINE_VALUE_BYTES_MAX;
+        int bytes = (int) (element.put(scratch, hasPairs(), null) - scratch);
+        RawMemory.copy(scratch, splice((int) index, replaces ? 1 : 0, bytes), bytes);
         count++;
     }
 
     @Override
     void removeRange(long from, long items) {
-        changeable();
+        makeWritable();
         var _ = splice((int) from, (int) items, 0);
     }
 
@@ -243,7 +246,7 @@ final class PackedCollection extends EncodedCollection {
         RawMemory.copy(address + end, address + start + bytes, (long) length - end);
         length += bytes - (end - start);
         count -= items;
-        known = Math.min(known, from);
+        lastIndexedRank = Math.min(lastIndexedRank, from);
         return address + start;
     }
 }

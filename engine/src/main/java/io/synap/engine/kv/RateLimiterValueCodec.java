@@ -14,7 +14,9 @@ final class RateLimiterValueCodec {
 
     private RateLimiterValueCodec() {}
 
-    /** When the limiter in an entry is full again; -1 if the entry has another value. */
+    /**
+     * Returns the time at which the rate limiter in this entry is full again, or -1 if the entry is not a rate limiter.
+     */
     static long fullAt(long entry) {
         int length = KeyValueEntry.valueLength(entry) - PREFIX.length;
         if (length <= 0 || KeyValueEntry.isLarge(entry)) {
@@ -22,8 +24,8 @@ final class RateLimiterValueCodec {
         }
         long value = KeyValueEntry.value(entry);
         long digits = value + PREFIX.length;
-        boolean is = RawMemory.same(value, PREFIX.length, PREFIX) && RespText.isLong(digits, length);
-        return is ? Math.max(-1, RespText.toLong(digits, length)) : -1;
+        boolean isLimiter = RawMemory.same(value, PREFIX.length, PREFIX) && RespText.isLong(digits, length);
+        return isLimiter ? Math.max(-1, RespText.toLong(digits, length)) : -1;
     }
 
     /** Writes the value and returns its length. */

@@ -23,10 +23,10 @@ public final class ShardKeyScanner {
     private static final int SLOTS_PER_ITEM = 8;
     private static final int RANDOM_SLOTS_MAX = 1 << 16;
     private static final int SAMPLES = 8;
-    private static final int SAMPLES_IN_A_ROW = 4;
+    private static final int CONSECUTIVE_SAMPLES = 4;
 
     private final KeySpace keys;
-    private final OrderedIndex.Item next = new OrderedIndex.Item();
+    private final OrderedIndex.Item deadlineItem = new OrderedIndex.Item();
 
     public ShardKeyScanner(KeySpace keys) {
         this.keys = keys;
@@ -104,7 +104,7 @@ public final class ShardKeyScanner {
         return random(random, 0, time);
     }
 
-    private long random(long random, long spared, long time) {
+    private long random(long random, long excludedEntry, long time) {
         if (keys.keyCount.get() == 0) {
             return 0;
         }
@@ -114,7 +114,7 @@ public final class ShardKeyScanner {
         for (int i = 0; i < RANDOM_SLOTS_MAX; i++) {
             long slot = HashTableSegment.slot(segment, at);
             if (slot != 0
-                    && HashTableSegment.entry(slot) != spared
+                    && HashTableSegment.entry(slot) != excludedEntry
                     && !KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
                 return HashTableSegment.entry(slot);
             }
@@ -126,67 +126,71 @@ public final class ShardKeyScanner {
         return 0;
     }
 
-    public long evictionCandidate(EvictionPolicy policy, long random, long spared, long time) {
+    /** Returns the entry to evict under this policy, or 0 if there is none. Never returns {@code excludedEntry}. */
+    public long evictionCandidate(EvictionPolicy policy, long random, long excludedEntry, long time) {
         return switch (policy) {
             case NOEVICTION -> 0;
-            case ALLKEYS_LRU, ALLKEYS_LFU -> coldest(random, spared, time);
-            case ALLKEYS_RANDOM -> random(random, spared, time);
-            case VOLATILE_TTL -> soonest(spared);
-            case VOLATILE_LRU, VOLATILE_LFU -> coldestExpiring(SAMPLES, random, spared, time);
-            case VOLATILE_RANDOM -> coldestExpiring(1, random, spared, time);
+            case ALLKEYS_LRU, ALLKEYS_LFU -> sampleColdest(random, excludedEntry, time);
+            case ALLKEYS_RANDOM -> random(random, excludedEntry, time);
+            case VOLATILE_TTL -> firstToExpire(excludedEntry);
+            case VOLATILE_LRU, VOLATILE_LFU -> sampleColdestExpiring(SAMPLES, random, excludedEntry, time);
+            case VOLATILE_RANDOM -> sampleColdestExpiring(1, random, excludedEntry, time);
         };
     }
 
-    /** Samples the index of deadlines, because the table may have very few keys with one. */
-    private long coldestExpiring(int samples, long random, long spared, long time) {
+    /**
+     * Returns the coldest of the sampled keys with a TTL. Samples the deadline index, because few keys in the hash
+     * table may have a TTL.
+     */
+    private long sampleColdestExpiring(int samples, long random, long excludedEntry, long time) {
         long coldest = 0;
-        long coldness = -1;
-        for (int i = 0; i < samples && keys.deadlines.sample(KeyHash.mix(random, i), next); i++) {
-            long entry = entryOf(next);
-            long that = keys.accessClock.coldness(entry, time);
-            if (entry != spared && that > coldness) {
-                coldness = that;
+        long maxColdness = -1;
+        for (int i = 0; i < samples && keys.deadlines.sample(KeyHash.mix(random, i), deadlineItem); i++) {
+            long entry = entryOf(deadlineItem);
+            long entryColdness = keys.accessClock.coldness(entry, time);
+            if (entry != excludedEntry && entryColdness > maxColdness) {
+                maxColdness = entryColdness;
                 coldest = entry;
             }
         }
-        return coldest != 0 ? coldest : soonest(spared);
+        return coldest != 0 ? coldest : firstToExpire(excludedEntry);
     }
 
-    private long coldest(long random, long spared, long time) {
+    private long sampleColdest(long random, long excludedEntry, long time) {
         long coldest = 0;
-        long coldness = -1;
+        long maxColdness = -1;
         long seed = random;
-        for (int i = 0; i < SAMPLES; i += SAMPLES_IN_A_ROW) {
+        for (int i = 0; i < SAMPLES; i += CONSECUTIVE_SAMPLES) {
             seed = KeyHash.mix(seed, i);
             long segment = keys.table.segment(seed);
             int at = firstSlot(seed);
             int found = 0;
-            for (int n = 0; n < HashTableSegment.SLOTS && found < SAMPLES_IN_A_ROW; n++) {
+            for (int n = 0; n < HashTableSegment.SLOTS && found < CONSECUTIVE_SAMPLES; n++) {
                 long slot = HashTableSegment.slot(segment, at);
                 at = HashTableSegment.next(at);
                 if (slot == 0
-                        || HashTableSegment.entry(slot) == spared
+                        || HashTableSegment.entry(slot) == excludedEntry
                         || KeyValueEntry.isExpired(HashTableSegment.entry(slot), time)) {
                     continue;
                 }
                 found++;
                 long entry = HashTableSegment.entry(slot);
-                long that = keys.accessClock.coldness(entry, time);
-                if (that > coldness) {
-                    coldness = that;
+                long entryColdness = keys.accessClock.coldness(entry, time);
+                if (entryColdness > maxColdness) {
+                    maxColdness = entryColdness;
                     coldest = entry;
                 }
             }
         }
-        return coldest != 0 ? coldest : random(random, spared, time);
+        return coldest != 0 ? coldest : random(random, excludedEntry, time);
     }
 
-    private long soonest(long spared) {
-        boolean found = keys.deadlines.seek(0, 0, next);
-        if (found && spared != 0 && next.minor == KeyValueEntry.version(spared)) {
-            found = keys.deadlines.seek(next.major, next.minor + 1, next);
+    private long firstToExpire(long excludedEntry) {
+        boolean found = keys.deadlines.seek(0, 0, deadlineItem);
+        if (found && excludedEntry != 0 && deadlineItem.minor == KeyValueEntry.version(excludedEntry)) {
+            found = keys.deadlines.seek(deadlineItem.major, deadlineItem.minor + 1, deadlineItem);
         }
-        return found ? entryOf(next) : 0;
+        return found ? entryOf(deadlineItem) : 0;
     }
 
     private long entryOf(OrderedIndex.Item deadline) {

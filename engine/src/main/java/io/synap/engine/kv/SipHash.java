@@ -5,12 +5,14 @@ import io.synap.protocol.memory.RawMemory;
 /**
  * The hash that orders the members of large collections. Thread-safe, no state.
  *
- * <p>It has no secret, so that the order and the cursors of scans are the same on every copy. Equal hashes cost a tree little, but a
- * scan returns them together; unlike with a multiplicative hash, many of them cannot be constructed. Source: Aumasson and Bernstein,
- * "SipHash: a fast short-input PRF", 2012, with one round for each word and three at the end.
+ * <p>The key is not secret, so that scan order and cursors are the same on every replica. Collisions cost a tree
+ * little, but a scan must return colliding members in one reply. Unlike with a multiplicative hash, a client cannot
+ * construct many collisions.
+ *
+ * <p>This is SipHash-1-3. Source: Aumasson and Bernstein, "SipHash: a fast short-input PRF", 2012.
  */
 final class SipHash {
-    private static final int LAST_ROUNDS = 3;
+    private static final int FINALIZATION_ROUNDS = 3;
 
     private SipHash() {}
 
@@ -21,7 +23,7 @@ final class SipHash {
         long d = 0x7465646279746573L;
         int words = length >>> 3;
         long last = lastWord(address, length);
-        for (int i = 0; i <= words + LAST_ROUNDS; i++) {
+        for (int i = 0; i <= words + FINALIZATION_ROUNDS; i++) {
             long word = i < words ? RawMemory.getLong(address + 8L * i) : i == words ? last : 0;
             c ^= i == words + 1 ? 0xff : 0;
             d ^= word;

@@ -7,17 +7,21 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Removes the members of long ranges from the first tree of their sorted set, in small steps after the range was cut out of the second.
- * Confined to its shard's lock. That is no change of the state: see {@link BTreeCollection}.
+ * Completes the removal of long ranges from sorted sets. A range is cut out of the score tree at once; this class then
+ * deletes its members from the member tree in small steps. The steps do not change the logical state: see
+ * {@link BTreeCollection}. Confined to its shard's lock.
  */
 final class SortedSetLazyDeleter {
     /** A shorter range is removed from both trees at once. */
     static final int RANGE_MIN = 256;
 
-    /** Further ranges are removed at once. */
+    /** The maximum number of pending ranges. Ranges beyond this limit are deleted in one step. */
     private static final int RANGES_MAX = 1024;
 
-    /** The members of an earlier version of a tree, to which it holds a reference. Those that are done are cut out, which frees their pages. */
+    /**
+     * A pending range in a retained earlier version of the score tree. Processed members are cut out of that version,
+     * which frees their pages.
+     */
     private static final class Range {
         private final byte[] key;
         private final long from;
@@ -36,7 +40,7 @@ final class SortedSetLazyDeleter {
     private final Deque<Range> ranges = new ArrayDeque<>();
     private final BTreeEditor editor;
     private final BTreeCollection set;
-    private final BTreeCursor removed = new BTreeCursor(true);
+    private final BTreeCursor rangeCursor = new BTreeCursor(true);
     private final CollectionElement item = new CollectionElement();
     private final NativeBuffer key = new NativeBuffer(0);
 
@@ -46,26 +50,29 @@ final class SortedSetLazyDeleter {
         this.set = new BTreeCollection(editor);
     }
 
-    /** Remembers items of a tree whose members may be left over in the sorted set of a key. */
+    /** Schedules a range of a tree for deletion from the member tree of the named sorted set. Retains the root. */
     void add(long name, int nameLength, long root, long from, long count) {
         BTreePageAllocator.retain(root);
         ranges.add(new Range(RawMemory.toArray(name, nameLength), root, from, count));
     }
 
-    /** Handles about this many members; returns false if there were none. No collection may be in the middle of a change. */
-    boolean remove(long most) {
+    /**
+     * Processes about {@code limit} members, and returns false if none was pending. Must not be called while a
+     * collection is being modified.
+     */
+    boolean remove(long limit) {
         while (ranges.size() > RANGES_MAX) {
             var _ = remove(ranges.removeLast(), Long.MAX_VALUE);
         }
-        boolean any = !ranges.isEmpty();
-        if (any && remove(ranges.getFirst(), most)) {
+        boolean hadPending = !ranges.isEmpty();
+        if (hadPending && remove(ranges.getFirst(), limit)) {
             ranges.removeFirst();
         }
-        return any;
+        return hadPending;
     }
 
     /** Returns true if the range is done. */
-    private boolean remove(Range range, long most) {
+    private boolean remove(Range range, long limit) {
         long name = key.ensure(range.key.length, 0);
         RawMemory.copy(range.key, 0, name, range.key.length);
         long slot = keys.table.slotOf(keys.table.hashOf(name, range.key.length), name, range.key.length);
@@ -74,17 +81,17 @@ final class SortedSetLazyDeleter {
                 && KeyValueEntry.has(entry, KeyValueEntry.TREES)
                 && KeyValueEntry.type(entry) == ValueType.SORTED_SET) {
             set.open(entry);
-            removed.root = range.root;
-            long done = 0;
-            while (done < Math.min(most, range.count) && set.hasLeftovers()) {
-                removed.seek(range.from + done++);
-                removed.read(item);
+            rangeCursor.root = range.root;
+            long processed = 0;
+            while (processed < Math.min(limit, range.count) && set.hasLeftovers()) {
+                rangeCursor.seek(range.from + processed++);
+                rangeCursor.read(item);
                 set.removeLeftover(item);
             }
             var _ = set.putRoots(KeyValueEntry.value(entry));
-            editor.removeRange(removed, range.from, done);
-            range.root = removed.root;
-            range.count -= done;
+            editor.removeRange(rangeCursor, range.from, processed);
+            range.root = rangeCursor.root;
+            range.count -= processed;
             if (range.count > 0 && set.hasLeftovers()) {
                 return false;
             }

@@ -5,10 +5,11 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.ValueType;
 
 /**
- * The trees of a large collection, built in steps before the operation that stores it. Confined to its shard's lock, except {@link #close}.
+ * The trees of a large collection, built in steps before the operation that stores it. Confined to its shard's lock,
+ * except {@link #close}.
  *
- * <p>They are no part of the state. An operation that adopts them has the same result as one that inserts its items, as it does on replay
- * and on replicas, but takes constant time.
+ * <p>Staged trees are not part of the shard's state. An operation adopts them in constant time. The result is the same
+ * as inserting the items one by one, which the operation does on replay and on replicas.
  */
 public final class StagedCollection implements AutoCloseable {
     final BTreeCollection trees;
@@ -25,10 +26,10 @@ public final class StagedCollection implements AutoCloseable {
         this.trees = new BTreeCollection(new BTreeEditor(pages)).open(type, 0, 0);
     }
 
-    /** Adds the items of a PUT without conditions. */
-    public void add(long piece) {
-        executor.forEachItem(piece, this::put);
-        itemBytes += itemBytes(piece);
+    /** Adds the items of an encoded, unconditional PUT operation. */
+    public void add(long operation) {
+        executor.forEachItem(operation, this::put);
+        itemBytes += itemBytes(operation);
     }
 
     private static long itemBytes(long operation) {
@@ -50,7 +51,10 @@ public final class StagedCollection implements AutoCloseable {
         return BTreePage.weight(trees.members.root) + BTreePage.weight(trees.order.root);
     }
 
-    /** Runs a write under the shard's lock. Its only operation that replaces a key must have the items that were added, in their order. */
+    /**
+     * Runs a write that may adopt these trees; requires the shard's lock. Only one operation of the write may replace a
+     * key, and it must contain the staged items in the same order.
+     */
     public void offerTo(Runnable write) {
         executor.offered = this;
         try {
@@ -60,7 +64,10 @@ public final class StagedCollection implements AutoCloseable {
         }
     }
 
-    /** False if the operation would give a packed collection, meet an item twice, or skip an expired field. */
+    /**
+     * Whether the trees equal the result of the operation. False if the operation would create a packed collection, has
+     * a duplicate item, or would skip an expired field.
+     */
     boolean isResultOf(long operation, long now) {
         return CollectionOperationWriter.type(operation) == trees.type
                 && itemBytes(operation) == itemBytes

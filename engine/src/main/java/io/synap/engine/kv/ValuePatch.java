@@ -10,17 +10,20 @@ public final class ValuePatch {
     /** The entry whose current value is the base, or 0. */
     long base;
     /** The offset for the new bytes. */
-    int at;
+    int offset;
     /** The address of the new bytes. */
     long source;
 
     int length;
-    /** See {@link KeyValueEntry#form(long)}. */
+    /** See {@link KeyValueEntry#encodingFlags(long)}. */
     int form;
-    /** Whether it has the trees of the present entry, which were changed after {@link KeySpace#beforeTreesChange}. */
+    /**
+     * Whether the value reuses the trees of the existing entry, which were modified after
+     * {@link KeySpace#beforeTreesChange}.
+     */
     boolean changedInPlace;
 
-    /** A collection. Its trees, if it has any, pass to the entry. */
+    /** Describes a collection value. The entry takes ownership of the collection's trees, if it has any. */
     public ValuePatch collection(int newForm, long newSource, int newLength, boolean inPlace) {
         replacing(newSource, newLength);
         form = newForm;
@@ -36,12 +39,12 @@ public final class ValuePatch {
         return patching(entry, 0, 0, 0);
     }
 
-    ValuePatch patching(long entry, int newAt, long newSource, int newLength) {
+    ValuePatch patching(long entry, int newOffset, long newSource, int newLength) {
         base = entry;
-        at = newAt;
+        offset = newOffset;
         source = newSource;
         length = newLength;
-        form = entry == 0 ? 0 : KeyValueEntry.form(entry);
+        form = entry == 0 ? 0 : KeyValueEntry.encodingFlags(entry);
         changedInPlace = false;
         return this;
     }
@@ -51,12 +54,12 @@ public final class ValuePatch {
         return base == 0 ? 0 : KeyValueEntry.valueLength(base);
     }
 
-    /** Whether it is an unchanged large value whose pieces can be reused. */
+    /** Whether the patch leaves a large value unchanged, so that its chunks can be reused. */
     boolean keepsLarge() {
         return base != 0 && length == 0 && KeyValueEntry.isLarge(base);
     }
 
-    int total() {
-        return Math.max(baseLength(), at + length);
+    int totalLength() {
+        return Math.max(baseLength(), offset + length);
     }
 }

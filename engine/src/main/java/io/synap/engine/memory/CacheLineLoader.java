@@ -3,10 +3,10 @@ package io.synap.engine.memory;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Loads several cache lines at the same time. Confined to one thread.
+ * Prefetches several cache lines in parallel. Confined to one thread.
  *
- * <p>Java has no instruction to prefetch, and a plain read stays in the processor's window until its data arrives. So the addresses are
- * collected first, and then read in a loop that does nothing else.
+ * <p>Java has no prefetch instruction, and a plain read occupies the processor's reorder window until its data arrives.
+ * The addresses are therefore collected first, and then read in a loop that does nothing else.
  */
 public final class CacheLineLoader {
     public static final int LINE_BYTES = 64;
@@ -15,7 +15,7 @@ public final class CacheLineLoader {
     private int count;
     /** Stores a result of the reads, so that the compiler does not remove them. */
     @SuppressWarnings("unused")
-    private long used;
+    private long blackhole;
 
     public CacheLineLoader(int linesMax) {
         lines = new long[linesMax];
@@ -26,13 +26,13 @@ public final class CacheLineLoader {
         lines[count++] = address;
     }
 
-    /** Loads the lines, and removes them. */
+    /** Loads the collected cache lines and clears the list. */
     public void load() {
         long sum = 0;
         for (int i = 0; i < count; i++) {
             sum += RawMemory.getByte(lines[i]);
         }
-        used += sum;
+        blackhole += sum;
         count = 0;
     }
 }

@@ -27,7 +27,7 @@ public final class KeyHash {
                 a = RawMemory.getInt(address) & 0xffff_ffffL;
                 b = RawMemory.getInt(address + length - 4) & 0xffff_ffffL;
             } else {
-                a = length == 0 ? 0 : shortest(address, length);
+                a = length == 0 ? 0 : readUpToThreeBytes(address, length);
                 b = 0;
             }
         } else {
@@ -56,13 +56,13 @@ public final class KeyHash {
     /** Mixes a byte string into a running hash. */
     public static long mix(long state, byte[] bytes) {
         long digest = mix(state, bytes.length);
-        for (byte each : bytes) {
-            digest = mix(digest, each);
+        for (byte value : bytes) {
+            digest = mix(digest, value);
         }
         return digest;
     }
 
-    private static long shortest(long address, int length) {
+    private static long readUpToThreeBytes(long address, int length) {
         return (long) RawMemory.getUnsignedByte(address) << 16
                 | (long) RawMemory.getUnsignedByte(address + (length >>> 1)) << 8
                 | RawMemory.getUnsignedByte(address + length - 1);

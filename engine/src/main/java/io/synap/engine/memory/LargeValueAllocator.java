@@ -5,41 +5,41 @@ import io.synap.protocol.state.ShardDigestRange;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Values in pieces of 64 KiB with a reference count, so that a reader can continue to send a value after its key was
- * overwritten. Confined to its shard's lock, except {@link #release}.
+ * Stores large values in chunks of 64 KiB with a reference count, so that a reader can continue to send a value after
+ * its key was overwritten. Confined to its shard's lock, except {@link #release}.
  *
  * <p>A value with a single reference belongs only to its entry and may be changed in place; any other value is
- * immutable. Any thread may drop the last reference. The value then goes to a list of unused values, the graveyard;
- * with each change the shard frees some of their pieces.
+ * immutable. Any thread may drop the last reference, which pushes the value onto a lock-free stack of unreferenced
+ * values. Each later change in the shard frees some of their chunks.
  *
  * <pre>
  *  0  i64  reference count
- *  8  i64  next in the graveyard
+ *  8  i64  next unreferenced value
  * 16  i64  next value that belongs to an entry
- * 24  i64  previous one
+ * 24  i64  previous value that belongs to an entry
  * 32  i32  length
- * 36  i32  remaining pieces
- * 40  i64  address of the table of pieces: directly after it, or in a separate page
- * 48  the table: the address of each piece
+ * 36  i32  number of chunks that are not freed yet
+ * 40  i64  address of the chunk table: directly after the header, or in a separate page
+ * 48  the chunk table: the address of each chunk
  * </pre>
  *
- * <p>Every piece is a page. Only the last one may be a smaller block, of the size that is needed.
+ * <p>Every chunk is one page, except that the last chunk may be a smaller slab block.
  */
 public final class LargeValueAllocator {
-    public static final int PIECE_BYTES = PagePool.PAGE_BYTES;
+    public static final int CHUNK_BYTES = PagePool.PAGE_BYTES;
 
     private static final int HEADER_BYTES = 48;
-    private static final int TAIL_BLOCK_BYTES_MAX = PIECE_BYTES / 2 - 32;
+    private static final int TAIL_BLOCK_BYTES_MAX = CHUNK_BYTES / 2 - 32;
     private static final int TABLE_BYTES_MAX = 16 << 10;
-    private static final int BURIALS_PER_CHANGE = 32;
-    private static final int SAMPLE_PIECES_MAX = 32;
+    private static final int CHUNKS_FREED_PER_CHANGE = 32;
+    private static final int SAMPLE_CHUNKS_MAX = 32;
 
     private final PagePool pool;
     private final SlabAllocator slab;
-    private final AtomicLong graveyard = new AtomicLong();
-    private long owned;
-    /** Unused values that were taken from the graveyard and are not freed yet, as a chain. */
-    private long dead;
+    private final AtomicLong unreferencedHead = new AtomicLong();
+    private long ownedHead;
+    /** The head of the list of values that were taken from {@link #unreferencedHead} and are not freed yet. */
+    private long freeingHead;
 
     public LargeValueAllocator(PagePool pool) {
         this.pool = pool;
@@ -48,67 +48,65 @@ public final class LargeValueAllocator {
 
     /** Creates a value with undefined content and one reference. */
     public long create(int length) {
-        int pieces = pieces(length);
-        reclaimBeforeAllocation(pieces);
-        long value = describe(pieces);
-        addPieces(value, 0, length);
+        int chunks = chunkCount(length);
+        reclaimBeforeAllocation(chunks);
+        long value = allocateDescriptor(chunks);
+        addChunks(value, 0, length);
         return value;
     }
 
     /**
-     * Extends an unshared value and returns it; its address may change. The cost depends on the added length, not on
-     * the old one, because complete pieces stay in place. The added bytes are undefined.
+     * Extends an unshared value and returns its address, which may change. The cost depends only on the added length,
+     * because full chunks stay in place. The added bytes are undefined.
      */
-    public long lengthen(long value, int length) {
-        int before = length(value);
-        int last = pieces(before) - 1;
-        int pieces = pieces(length);
-        reclaimBeforeAllocation(pieces - last);
-        long longer = hasCapacity(value, pieces) ? value : enlargeTable(value, pieces);
-        int tail = pieceBytes(before, last);
-        int longerTail = pieceBytes(length, last);
-        if (pieceCapacity(tail) != pieceCapacity(longerTail)) {
-            long slot = pieceSlot(longer, last);
+    public long extend(long value, int length) {
+        int oldLength = length(value);
+        int last = chunkCount(oldLength) - 1;
+        int chunks = chunkCount(length);
+        reclaimBeforeAllocation(chunks - last);
+        long extended = hasCapacity(value, chunks) ? value : enlargeTable(value, chunks);
+        int tail = chunkBytes(oldLength, last);
+        int extendedTail = chunkBytes(length, last);
+        if (chunkCapacity(tail) != chunkCapacity(extendedTail)) {
+            long slot = chunkSlot(extended, last);
             long old = RawMemory.getLong(slot);
-            long piece = newPiece(longerTail);
-            RawMemory.copy(old, piece, tail);
-            freePiece(old, tail);
-            RawMemory.putLong(slot, piece);
+            long chunk = allocateChunk(extendedTail);
+            RawMemory.copy(old, chunk, tail);
+            freeChunk(old, tail);
+            RawMemory.putLong(slot, chunk);
         }
-        addPieces(longer, last + 1, length);
-        return longer;
+        addChunks(extended, last + 1, length);
+        return extended;
     }
 
-    /** Releases a value from its entry. */
+    /** Drops the reference that the value's entry holds. */
     public void disown(long value) {
         unlink(value);
-        leave(value);
-        freeUnused(BURIALS_PER_CHANGE);
+        releaseFromEntry(value);
+        freeUnused(CHUNKS_FREED_PER_CHANGE);
     }
 
-    /**
-     * Removes all values that belong to entries, and returns the first of their chain for {@link #releaseFirst}, or 0.
-     */
+    /** Detaches all values that belong to entries. Returns the head of their list for {@link #releaseFirst}, or 0. */
     public long takeOwned() {
-        long chain = owned;
-        owned = 0;
+        long chain = ownedHead;
+        ownedHead = 0;
         return chain;
     }
 
     /** Releases the first value of a chain, and returns the next one or 0. */
     public long releaseFirst(long chain) {
         long next = RawMemory.getLong(chain + 16);
-        leave(chain);
+        releaseFromEntry(chain);
         return next;
     }
 
-    /** The size of all values in the pool that belong to no entry any more but are kept by readers. From any thread. */
-    public long leftBytes() {
-        return pool.leftBytes.get();
+    /** Returns the size of the values in the whole pool that only readers still retain. Thread-safe. */
+    public long retainedBytes() {
+        return pool.retainedBytes.get();
     }
 
-    private void leave(long value) {
-        var _ = pool.leftBytes.addAndGet(length(value));
+    private void releaseFromEntry(long value) {
+        var _ = pool.retainedBytes.addAndGet(length(value));
         release(value);
     }
 
@@ -119,12 +117,12 @@ public final class LargeValueAllocator {
     /** Drops a reference. From any thread. */
     public void release(long value) {
         if (RawMemory.addLong(value, -1) == 0) {
-            var _ = pool.leftBytes.addAndGet(-length(value));
+            var _ = pool.retainedBytes.addAndGet(-length(value));
             long next;
             do {
-                next = graveyard.get();
+                next = unreferencedHead.get();
                 RawMemory.putLong(value + 8, next);
-            } while (!graveyard.compareAndSet(next, value));
+            } while (!unreferencedHead.compareAndSet(next, value));
         }
     }
 
@@ -133,27 +131,27 @@ public final class LargeValueAllocator {
         return RawMemory.getLongAcquire(value) == 1;
     }
 
-    /** Frees at most this many pieces of unused values; false if none is left. */
-    public boolean freeUnused(int piecesMax) {
-        int budget = piecesMax;
+    /** Frees at most this many chunks of unreferenced values, and returns whether any remain. */
+    public boolean freeUnused(int chunksMax) {
+        int budget = chunksMax;
         while (budget > 0) {
-            if (dead == 0) {
-                if (graveyard.get() == 0) {
+            if (freeingHead == 0) {
+                if (unreferencedHead.get() == 0) {
                     return false;
                 }
-                dead = graveyard.getAndSet(0);
+                freeingHead = unreferencedHead.getAndSet(0);
             }
-            budget -= freePieces(dead, budget);
-            if (RawMemory.getInt(dead + 36) == 0) {
-                long next = RawMemory.getLong(dead + 8);
-                freeDescriptor(dead);
-                dead = next;
+            budget -= freeChunks(freeingHead, budget);
+            if (RawMemory.getInt(freeingHead + 36) == 0) {
+                long next = RawMemory.getLong(freeingHead + 8);
+                freeDescriptor(freeingHead);
+                freeingHead = next;
             }
         }
-        return dead != 0 || graveyard.get() != 0;
+        return freeingHead != 0 || unreferencedHead.get() != 0;
     }
 
-    /** The physical bytes of the blocks, without complete pages. */
+    /** Returns the physical bytes of the slab blocks, excluding chunks that occupy a whole page. */
     public long slabBytes() {
         return slab.pageBytes();
     }
@@ -165,129 +163,132 @@ public final class LargeValueAllocator {
     public static void copy(long value, int from, int length, long target) {
         int done = 0;
         while (done < length) {
-            int at = from + done;
-            int part = Math.min(length - done, PIECE_BYTES - at % PIECE_BYTES);
-            RawMemory.copy(address(value, at), target + done, part);
+            int offset = from + done;
+            int part = Math.min(length - done, CHUNK_BYTES - offset % CHUNK_BYTES);
+            RawMemory.copy(address(value, offset), target + done, part);
             done += part;
         }
     }
 
-    public static void write(long value, int at, int length, long source) {
+    public static void write(long value, int offset, int length, long source) {
         int done = 0;
         while (done < length) {
-            int part = Math.min(length - done, PIECE_BYTES - (at + done) % PIECE_BYTES);
-            RawMemory.copy(source + done, address(value, at + done), part);
+            int part = Math.min(length - done, CHUNK_BYTES - (offset + done) % CHUNK_BYTES);
+            RawMemory.copy(source + done, address(value, offset + done), part);
             done += part;
         }
     }
 
-    public static void zero(long value, int at, int length) {
+    public static void zero(long value, int offset, int length) {
         int done = 0;
         while (done < length) {
-            int part = Math.min(length - done, PIECE_BYTES - (at + done) % PIECE_BYTES);
-            RawMemory.fill(address(value, at + done), part, (byte) 0);
+            int part = Math.min(length - done, CHUNK_BYTES - (offset + done) % CHUNK_BYTES);
+            RawMemory.fill(address(value, offset + done), part, (byte) 0);
             done += part;
         }
     }
 
     /** Copies the start of another value. */
     public static void copyBetween(long source, long target, int length) {
-        for (int at = 0; at < length; at += PIECE_BYTES) {
-            RawMemory.copy(address(source, at), address(target, at), Math.min(PIECE_BYTES, length - at));
+        for (int offset = 0; offset < length; offset += CHUNK_BYTES) {
+            RawMemory.copy(address(source, offset), address(target, offset), Math.min(CHUNK_BYTES, length - offset));
         }
     }
 
     /** The size in memory of a value of this length. */
     public static long bytes(int length) {
-        int pieces = pieces(length);
-        int tail = pieceBytes(length, pieces - 1);
-        long table = hasOwnTable(pieces)
-                ? SizeClasses.blockBytes(HEADER_BYTES) + PIECE_BYTES
-                : SizeClasses.blockBytes(HEADER_BYTES + pieces * 8);
-        return table + (pieces - 1L) * PIECE_BYTES + pieceCapacity(tail);
+        int chunks = chunkCount(length);
+        int tail = chunkBytes(length, chunks - 1);
+        long table = hasOwnTable(chunks)
+                ? SizeClasses.blockBytes(HEADER_BYTES) + CHUNK_BYTES
+                : SizeClasses.blockBytes(HEADER_BYTES + chunks * 8);
+        return table + (chunks - 1L) * CHUNK_BYTES + chunkCapacity(tail);
     }
 
-    /** A digest of a value; for a sample, of some of its pieces. */
-    public static long digest(long value, long state, ShardDigestRange sample) {
+    /** Mixes a value into a digest. A sampled digest covers only some of the chunks. */
+    public static long digest(long value, long state, ShardDigestRange range) {
         int length = length(value);
-        int pieces = pieces(length);
-        int turns = sample.bits() == 0 ? 1 : Math.ceilDiv(pieces, SAMPLE_PIECES_MAX);
+        int chunks = chunkCount(length);
+        int stride = range.bits() == 0 ? 1 : Math.ceilDiv(chunks, SAMPLE_CHUNKS_MAX);
         long digest = KeyHash.mix(state, length);
-        for (int piece = sample.turn(turns); piece < pieces; piece += turns) {
-            int at = piece * PIECE_BYTES;
-            digest = KeyHash.mix(digest, KeyHash.hash(address(value, at), Math.min(PIECE_BYTES, length - at), 0));
+        for (int chunk = range.sliceIndex(stride); chunk < chunks; chunk += stride) {
+            int offset = chunk * CHUNK_BYTES;
+            digest = KeyHash.mix(digest, KeyHash.hash(address(value, offset), Math.min(CHUNK_BYTES, length - offset), 0));
         }
         return digest;
     }
 
-    /** Frees as many pieces as are about to be allocated, so that unused values do not accumulate. */
-    private void reclaimBeforeAllocation(int pieces) {
-        var _ = freeUnused(Math.max(BURIALS_PER_CHANGE, pieces));
+    /** Frees at least as many chunks as are about to be allocated, so that unreferenced values do not accumulate. */
+    private void reclaimBeforeAllocation(int chunks) {
+        var _ = freeUnused(Math.max(CHUNKS_FREED_PER_CHANGE, chunks));
     }
 
-    /** Creates a value with one reference, that of its entry, and without pieces. */
-    private long describe(int pieces) {
-        boolean ownTable = hasOwnTable(pieces);
-        long value = slab.allocate(HEADER_BYTES + (ownTable ? 0 : pieces * 8));
+    /**
+     * Allocates the header and chunk table of a value. The value has no chunks yet, and one reference, held by its
+     * entry.
+     */
+    private long allocateDescriptor(int chunks) {
+        boolean ownTable = hasOwnTable(chunks);
+        long value = slab.allocate(HEADER_BYTES + (ownTable ? 0 : chunks * 8));
         RawMemory.putLong(value, 1);
         RawMemory.putLong(value + 40, ownTable ? pool.allocate(1) : value + HEADER_BYTES);
-        own(value);
+        linkOwned(value);
         return value;
     }
 
-    /** Moves an unshared value's pieces to a value with a larger table. */
-    private long enlargeTable(long value, int pieces) {
-        long larger = describe(pieces);
-        RawMemory.copy(pieceSlot(value, 0), pieceSlot(larger, 0), 8L * RawMemory.getInt(value + 36));
+    /** Moves the chunks of an unshared value to a descriptor with a larger chunk table. */
+    private long enlargeTable(long value, int chunks) {
+        long larger = allocateDescriptor(chunks);
+        RawMemory.copy(chunkSlot(value, 0), chunkSlot(larger, 0), 8L * RawMemory.getInt(value + 36));
         unlink(value);
         slab.free(value);
         return larger;
     }
 
-    /** Whether a value's table has the size for this many pieces. */
-    private static boolean hasCapacity(long value, int pieces) {
-        int present = RawMemory.getInt(value + 36);
-        return pieces == present || hasOwnTable(present);
+    /** Whether the value's chunk table has the size for this many chunks. */
+    private static boolean hasCapacity(long value, int chunks) {
+        int currentChunks = RawMemory.getInt(value + 36);
+        return chunks == currentChunks || hasOwnTable(currentChunks);
     }
 
-    private static boolean hasOwnTable(int pieces) {
-        return pieces * 8 > TABLE_BYTES_MAX;
+    private static boolean hasOwnTable(int chunks) {
+        return chunks * 8 > TABLE_BYTES_MAX;
     }
 
-    /** Sets the value's length, and allocates all pieces from this one on. */
-    private void addPieces(long value, int from, int length) {
-        int pieces = pieces(length);
-        for (int i = from; i < pieces; i++) {
-            RawMemory.putLong(pieceSlot(value, i), newPiece(pieceBytes(length, i)));
+    /** Sets the value's length, and allocates the chunks from index {@code from} on. */
+    private void addChunks(long value, int from, int length) {
+        int chunks = chunkCount(length);
+        for (int i = from; i < chunks; i++) {
+            RawMemory.putLong(chunkSlot(value, i), allocateChunk(chunkBytes(length, i)));
         }
         RawMemory.putInt(value + 32, length);
-        RawMemory.putInt(value + 36, pieces);
+        RawMemory.putInt(value + 36, chunks);
     }
 
-    private long newPiece(int bytes) {
+    private long allocateChunk(int bytes) {
         return bytes <= TAIL_BLOCK_BYTES_MAX ? slab.allocate(bytes) : pool.allocate(1);
     }
 
-    private void freePiece(long piece, int bytes) {
+    private void freeChunk(long chunk, int bytes) {
         if (bytes <= TAIL_BLOCK_BYTES_MAX) {
-            slab.free(piece);
+            slab.free(chunk);
         } else {
-            pool.free(piece, 1);
+            pool.free(chunk, 1);
         }
     }
 
-    private static int pieceCapacity(int bytes) {
-        return bytes <= TAIL_BLOCK_BYTES_MAX ? SizeClasses.blockBytes(bytes) : PIECE_BYTES;
+    private static int chunkCapacity(int bytes) {
+        return bytes <= TAIL_BLOCK_BYTES_MAX ? SizeClasses.blockBytes(bytes) : CHUNK_BYTES;
     }
 
-    private int freePieces(long value, int budget) {
+    private int freeChunks(long value, int budget) {
         int left = RawMemory.getInt(value + 36);
         int length = length(value);
         int freed = 0;
         while (left > 0 && freed < budget) {
             left--;
             freed++;
-            freePiece(RawMemory.getLong(pieceSlot(value, left)), pieceBytes(length, left));
+            freeChunk(RawMemory.getLong(chunkSlot(value, left)), chunkBytes(length, left));
         }
         RawMemory.putInt(value + 36, left);
         return freed;
@@ -301,13 +302,13 @@ public final class LargeValueAllocator {
         slab.free(value);
     }
 
-    private void own(long value) {
-        RawMemory.putLong(value + 16, owned);
+    private void linkOwned(long value) {
+        RawMemory.putLong(value + 16, ownedHead);
         RawMemory.putLong(value + 24, 0);
-        if (owned != 0) {
-            RawMemory.putLong(owned + 24, value);
+        if (ownedHead != 0) {
+            RawMemory.putLong(ownedHead + 24, value);
         }
-        owned = value;
+        ownedHead = value;
     }
 
     private void unlink(long value) {
@@ -317,26 +318,26 @@ public final class LargeValueAllocator {
             RawMemory.putLong(next + 24, previous);
         }
         if (previous == 0) {
-            owned = next;
+            ownedHead = next;
         } else {
             RawMemory.putLong(previous + 16, next);
         }
     }
 
-    private static int pieces(int length) {
-        return (length + PIECE_BYTES - 1) / PIECE_BYTES;
+    private static int chunkCount(int length) {
+        return (length + CHUNK_BYTES - 1) / CHUNK_BYTES;
     }
 
-    private static int pieceBytes(int length, int piece) {
-        return Math.min(PIECE_BYTES, length - piece * PIECE_BYTES);
+    private static int chunkBytes(int length, int chunk) {
+        return Math.min(CHUNK_BYTES, length - chunk * CHUNK_BYTES);
     }
 
-    private static long pieceSlot(long value, int piece) {
-        return RawMemory.getLong(value + 40) + 8L * piece;
+    private static long chunkSlot(long value, int chunk) {
+        return RawMemory.getLong(value + 40) + 8L * chunk;
     }
 
     /** The address of one byte of a value. */
-    public static long address(long value, int at) {
-        return RawMemory.getLong(pieceSlot(value, at / PIECE_BYTES)) + at % PIECE_BYTES;
+    public static long address(long value, int offset) {
+        return RawMemory.getLong(chunkSlot(value, offset / CHUNK_BYTES)) + offset % CHUNK_BYTES;
     }
 }

@@ -21,7 +21,7 @@ public final class MappedChunkSet {
     private static final int BITMAP_BITS = 16;
 
     private static final int STRIPES = 64;
-    /** The counts of readers are 128 bytes apart, and as far from the array's header. */
+    /** The reader counters are 128 bytes from each other and from the array header, to avoid false sharing. */
     private static final int STRIDE = 32;
 
     private static final long PARK_NANOS = 10_000;
@@ -29,16 +29,18 @@ public final class MappedChunkSet {
     private final AtomicReferenceArray<@Nullable AtomicLongArray> bitmaps =
             new AtomicReferenceArray<>(1 << (ADDRESS_BITS - CHUNK_BITS - BITMAP_BITS));
     private final AtomicIntegerArray readers = new AtomicIntegerArray((STRIPES + 2) * STRIDE);
-    private final AtomicInteger stripesGiven = new AtomicInteger();
+    private final AtomicInteger stripesAssigned = new AtomicInteger();
 
     MappedChunkSet() {}
 
-    /** The argument of a further reader for {@link #enter} and {@link #exit}. Readers can share one. */
+    /**
+     * Assigns a counter stripe, which a reader passes to {@link #enter} and {@link #exit}. Readers may share a stripe.
+     */
     public int newStripe() {
-        return (Math.floorMod(stripesGiven.getAndIncrement(), STRIPES) + 1) * STRIDE;
+        return (Math.floorMod(stripesAssigned.getAndIncrement(), STRIPES) + 1) * STRIDE;
     }
 
-    /** The caller must not wait for anything until {@link #exit}. */
+    /** Begins a read-side critical section. The caller must not block until {@link #exit}. */
     public void enter(int stripe) {
         readers.incrementAndGet(stripe);
     }
@@ -47,19 +49,19 @@ public final class MappedChunkSet {
         readers.decrementAndGet(stripe);
     }
 
-    /** Accepts any number. */
+    /** Whether the address lies in a mapped chunk. The argument need not be a valid address. */
     public boolean contains(long address) {
         AtomicLongArray bitmap = address >>> ADDRESS_BITS == 0 ? bitmaps.get(bitmapOf(address)) : null;
         return bitmap != null && (bitmap.get(wordOf(address)) & bitOf(address)) != 0;
     }
 
-    /** After the chunk was mapped. */
+    /** Adds a chunk, which must already be mapped. */
     void add(long base) {
         AtomicLongArray bitmap = bitmap(base);
         bitmap.set(wordOf(base), bitmap.get(wordOf(base)) | bitOf(base));
     }
 
-    /** Returns when the chunk may be unmapped. */
+    /** Removes a chunk and waits for the active readers, so that the chunk can be unmapped. */
     void remove(long base) {
         AtomicLongArray bitmap = bitmap(base);
         bitmap.set(wordOf(base), bitmap.get(wordOf(base)) & ~bitOf(base));

@@ -9,9 +9,9 @@ import java.lang.invoke.MethodHandle;
 import java.util.Locale;
 
 /**
- * The operating system's functions for memory. Thread-safe, no state.
+ * Calls mmap and munmap. Thread-safe, no state.
  *
- * <p>Source: mmap(2), munmap(2); the constants are those of Linux and of macOS.
+ * <p>Source: mmap(2), munmap(2); the constants are those of Linux and macOS.
  */
 final class MmapSyscalls {
     private static final boolean MAC =
@@ -20,10 +20,10 @@ final class MmapSyscalls {
     private static final int PRIVATE_ANONYMOUS = MAC ? 0x1002 : 0x22;
     private static final long MAP_FAILED = -1;
 
-    private static final MethodHandle MMAP = function(
+    private static final MethodHandle MMAP = downcall(
             "mmap", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG));
     private static final MethodHandle MUNMAP =
-            function("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
+            downcall("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
 
     private MmapSyscalls() {}
 
@@ -67,8 +67,8 @@ final class MmapSyscalls {
         }
     }
 
-    private static MethodHandle function(String name, FunctionDescriptor shape) {
+    private static MethodHandle downcall(String name, FunctionDescriptor descriptor) {
         Linker linker = Linker.nativeLinker();
-        return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), shape);
+        return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), descriptor);
     }
 }

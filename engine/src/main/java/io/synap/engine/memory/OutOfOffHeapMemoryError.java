@@ -1,8 +1,8 @@
 package io.synap.engine.memory;
 
 /**
- * The operating system provided no memory. Whether a write fits was decided before it was logged, so the state can
- * neither refuse it nor apply a part of it. Code that catches this error must stop the node.
+ * Thrown when the operating system cannot map more memory. The write was already admitted, so the state machine can
+ * neither refuse it nor apply it partially. Code that catches this error must stop the node.
  */
 public final class OutOfOffHeapMemoryError extends Error {
     private static final long serialVersionUID = 1L;

@@ -28,10 +28,10 @@ public final class PagePool implements AutoCloseable {
 
     private final PagePoolChunkIndex chunks = new PagePoolChunkIndex();
     /** The chunks with a free page; the last one is used next. */
-    private final List<PagePoolChunk> open = new ArrayList<>();
+    private final List<PagePoolChunk> openChunks = new ArrayList<>();
 
-    /** See {@link LargeValueAllocator#leftBytes}. */
-    final AtomicLong leftBytes = new AtomicLong();
+    /** See {@link LargeValueAllocator#retainedBytes}. */
+    final AtomicLong retainedBytes = new AtomicLong();
 
     private long freePages;
     private long discardedPages;
@@ -47,22 +47,22 @@ public final class PagePool implements AutoCloseable {
     }
 
     public long retainedBytes() {
-        return leftBytes.get();
+        return retainedBytes.get();
     }
 
     /** Allocates one page, or two adjacent ones. The content is undefined. */
     public synchronized long allocate(int pages) {
-        for (int i = open.size() - 1; i >= 0; i--) {
-            PagePoolChunk chunk = open.get(i);
+        for (int i = openChunks.size() - 1; i >= 0; i--) {
+            PagePoolChunk chunk = openChunks.get(i);
             int discardedBefore = chunk.discardedPages();
-            long page = chunk.take(pages);
+            long page = chunk.allocate(pages);
             if (page != 0) {
                 freePages -= pages;
                 discardedPages -= discardedBefore - chunk.discardedPages();
                 if (chunk.isFull()) {
-                    open.remove(i);
+                    openChunks.remove(i);
                 }
-                publish();
+                updateReservedBytes();
                 return page;
             }
         }
@@ -72,34 +72,35 @@ public final class PagePool implements AutoCloseable {
 
     /** Frees pages from {@link #allocate}. */
     public synchronized void free(long page, int pages) {
-        PagePoolChunk chunk = chunks.of(page);
+        PagePoolChunk chunk = chunks.chunkOf(page);
         if (chunk.isFull()) {
-            open.add(chunk);
+            openChunks.add(chunk);
         }
-        chunk.give(page, pages);
+        chunk.release(page, pages);
         freePages += pages;
-        if (chunk.isFree() && surplus() > 0) {
+        if (chunk.isFree() && surplusPages() > 0) {
             unmap(chunk);
         }
-        publish();
+        updateReservedBytes();
     }
 
     /**
-     * Returns surplus free pages to the operating system. It handles only a few pages of one chunk per call, because
-     * other threads wait for the pool meanwhile. Returns true if there may be more. This is not done when a page is
-     * freed, because usually the rest of its chunk is freed soon after; returning a whole chunk takes one system call
-     * instead of 64 and splits no huge page.
+     * Returns surplus free pages to the operating system; the result is true if there may be more. One call handles
+     * only a few pages of one chunk, because it holds the pool's lock.
+     *
+     * <p>{@link #free} does not do this, because the rest of the chunk is usually freed soon afterwards. Unmapping a
+     * whole chunk takes one system call instead of 64, and splits no huge page.
      */
     public synchronized boolean trim() {
-        if (surplus() <= PagePoolChunk.PAGES) {
+        if (surplusPages() <= PagePoolChunk.PAGES) {
             return false;
         }
-        for (PagePoolChunk chunk : open) {
+        for (PagePoolChunk chunk : openChunks) {
             int discarded = chunk.discardFree(PAGES_PER_TRIM);
             if (discarded > 0) {
                 discardedPages += discarded;
-                publish();
-                return surplus() > PagePoolChunk.PAGES;
+                updateReservedBytes();
+                return surplusPages() > PagePoolChunk.PAGES;
             }
         }
         return false;
@@ -109,10 +110,10 @@ public final class PagePool implements AutoCloseable {
     @Override
     public synchronized void close() {
         chunks.unmapAll();
-        open.clear();
+        openChunks.clear();
         freePages = 0;
         discardedPages = 0;
-        publish();
+        updateReservedBytes();
     }
 
     private void map() {
@@ -122,25 +123,25 @@ public final class PagePool implements AutoCloseable {
         }
         PagePoolChunk chunk = new PagePoolChunk(base);
         chunks.add(chunk);
-        open.add(chunk);
+        openChunks.add(chunk);
         freePages += PagePoolChunk.PAGES;
     }
 
     private void unmap(PagePoolChunk chunk) {
         chunks.remove(chunk);
-        open.remove(chunk);
+        openChunks.remove(chunk);
         freePages -= PagePoolChunk.PAGES;
         discardedPages -= chunk.discardedPages();
         MmapSyscalls.unmap(chunk.base, PagePoolChunk.BYTES);
     }
 
     /** The number of free pages in memory above the reserve. */
-    private long surplus() {
+    private long surplusPages() {
         long used = (long) chunks.size() * PagePoolChunk.PAGES - freePages;
         return freePages - discardedPages - FREE_PAGES_KEPT - used / 16;
     }
 
-    private void publish() {
+    private void updateReservedBytes() {
         reservedBytes = ((long) chunks.size() * PagePoolChunk.PAGES - discardedPages) * PAGE_BYTES;
     }
 }

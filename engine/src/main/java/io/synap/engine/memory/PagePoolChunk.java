@@ -8,9 +8,9 @@ final class PagePoolChunk {
     static final long BYTES = (long) PAGES * PagePool.PAGE_BYTES;
 
     final long base;
-    private long free = -1;
+    private long freeMask = -1;
     /** The free pages whose memory was returned to the operating system. */
-    private long discarded;
+    private long discardedMask;
 
     PagePoolChunk(long base) {
         this.base = base;
@@ -21,45 +21,45 @@ final class PagePoolChunk {
     }
 
     boolean isFull() {
-        return free == 0;
+        return freeMask == 0;
     }
 
     boolean isFree() {
-        return free == -1;
+        return freeMask == -1;
     }
 
     /** Allocates one page or two adjacent ones; returns the address, or 0 if there are none. */
-    long take(int pages) {
-        long candidates = pages == 1 ? free : free & free >>> 1;
+    long allocate(int pages) {
+        long candidates = pages == 1 ? freeMask : freeMask & freeMask >>> 1;
         if (candidates == 0) {
             return 0;
         }
         int first = Long.numberOfTrailingZeros(candidates);
         long bits = bits(first, pages);
-        free &= ~bits;
-        discarded &= ~bits;
+        freeMask &= ~bits;
+        discardedMask &= ~bits;
         return base + (long) first * PagePool.PAGE_BYTES;
     }
 
-    void give(long page, int pages) {
-        free |= bits(indexOf(page), pages);
+    void release(long page, int pages) {
+        freeMask |= bits(indexOf(page), pages);
     }
 
     /** Returns the memory of at most this many free pages to the operating system; returns how many. */
-    int discardFree(int most) {
-        int given = 0;
-        for (long pages = free & ~discarded; pages != 0 && given < most; pages = free & ~discarded) {
+    int discardFree(int pagesMax) {
+        int discardedCount = 0;
+        for (long pages = freeMask & ~discardedMask; pages != 0 && discardedCount < pagesMax; pages = freeMask & ~discardedMask) {
             int first = Long.numberOfTrailingZeros(pages);
-            int adjacent = Math.min(Long.numberOfTrailingZeros(~(pages >>> first)), most - given);
+            int adjacent = Math.min(Long.numberOfTrailingZeros(~(pages >>> first)), pagesMax - discardedCount);
             MemoryAdvice.discard(base + (long) first * PagePool.PAGE_BYTES, (long) adjacent * PagePool.PAGE_BYTES);
-            discarded |= (-1L >>> (PAGES - adjacent)) << first;
-            given += adjacent;
+            discardedMask |= (-1L >>> (PAGES - adjacent)) << first;
+            discardedCount += adjacent;
         }
-        return given;
+        return discardedCount;
     }
 
     int discardedPages() {
-        return Long.bitCount(discarded);
+        return Long.bitCount(discardedMask);
     }
 
     private int indexOf(long page) {

@@ -18,12 +18,12 @@ final class PagePoolChunkIndex {
     }
 
     /** The chunk that contains an address. */
-    PagePoolChunk of(long address) {
-        int at = Arrays.binarySearch(bases, 0, size, PagePoolChunk.baseOf(address));
-        if (at < 0) {
+    PagePoolChunk chunkOf(long address) {
+        int index = Arrays.binarySearch(bases, 0, size, PagePoolChunk.baseOf(address));
+        if (index < 0) {
             throw new IllegalArgumentException("not an address of this pool");
         }
-        return chunks[at];
+        return chunks[index];
     }
 
     void add(PagePoolChunk chunk) {
@@ -31,22 +31,22 @@ final class PagePoolChunkIndex {
             bases = Arrays.copyOf(bases, 2 * size);
             chunks = Arrays.copyOf(chunks, 2 * size);
         }
-        int at = -Arrays.binarySearch(bases, 0, size, chunk.base) - 1;
-        System.arraycopy(bases, at, bases, at + 1, size - at);
-        System.arraycopy(chunks, at, chunks, at + 1, size - at);
-        bases[at] = chunk.base;
-        chunks[at] = chunk;
+        int index = -Arrays.binarySearch(bases, 0, size, chunk.base) - 1;
+        System.arraycopy(bases, index, bases, index + 1, size - index);
+        System.arraycopy(chunks, index, chunks, index + 1, size - index);
+        bases[index] = chunk.base;
+        chunks[index] = chunk;
         size++;
         mapped.add(chunk.base);
     }
 
-    /** Returns when the chunk may be unmapped. */
+    /** Removes a chunk and waits for lock-free readers, so that the chunk can be unmapped. */
     void remove(PagePoolChunk chunk) {
         mapped.remove(chunk.base);
-        int at = Arrays.binarySearch(bases, 0, size, chunk.base);
+        int index = Arrays.binarySearch(bases, 0, size, chunk.base);
         size--;
-        System.arraycopy(bases, at + 1, bases, at, size - at);
-        System.arraycopy(chunks, at + 1, chunks, at, size - at);
+        System.arraycopy(bases, index + 1, bases, index, size - index);
+        System.arraycopy(chunks, index + 1, chunks, index, size - index);
     }
 
     void unmapAll() {

@@ -12,8 +12,8 @@ public final class ScratchMemoryRegion implements AutoCloseable {
 
     /** Maps at least this many bytes. */
     public static ScratchMemoryRegion map(long bytes) {
-        long whole = (bytes + PagePool.PAGE_BYTES - 1) & -PagePool.PAGE_BYTES;
-        return new ScratchMemoryRegion(MmapSyscalls.map(whole, PagePool.PAGE_BYTES), whole);
+        long alignedBytes = (bytes + PagePool.PAGE_BYTES - 1) & -PagePool.PAGE_BYTES;
+        return new ScratchMemoryRegion(MmapSyscalls.map(alignedBytes, PagePool.PAGE_BYTES), alignedBytes);
     }
 
     public long address() {

@@ -3,16 +3,16 @@ package io.synap.engine.memory;
 import java.util.Arrays;
 
 /**
- * The sizes of blocks. Thread-safe, constants.
+ * The size classes of the slab allocator. Thread-safe, constants.
  *
- * <p>Up to 512 bytes there is a size every 16 bytes; then sizes are fractions of a page, about an eighth apart where
- * possible. The last size is two pages, for the longest keys.
+ * <p>Up to 512 bytes there is a class every 16 bytes. Larger classes are fractions of a page, about an eighth apart
+ * where possible. The last class is two pages, for the longest keys.
  */
 public final class SizeClasses {
     /** The size of a page's header. */
     static final int HEADER_BYTES = 64;
 
-    private static final int PAGE_ROOM = PagePool.PAGE_BYTES - HEADER_BYTES;
+    private static final int PAGE_CAPACITY = PagePool.PAGE_BYTES - HEADER_BYTES;
     private static final int SMALL_BYTES_MAX = 512;
     private static final int[] BYTES = sizes();
     private static final byte[] CLASS_OF_UNITS = classes();
@@ -30,7 +30,7 @@ public final class SizeClasses {
     }
 
     static int classOf(int bytes) {
-        return bytes > PAGE_ROOM ? COUNT - 1 : CLASS_OF_UNITS[(bytes + 15) >>> 4];
+        return bytes > PAGE_CAPACITY ? COUNT - 1 : CLASS_OF_UNITS[(bytes + 15) >>> 4];
     }
 
     static int bytesOf(int sizeClass) {
@@ -53,7 +53,7 @@ public final class SizeClasses {
             last += 16;
             sizes[count++] = last;
         }
-        int parts = PAGE_ROOM / last;
+        int parts = PAGE_CAPACITY / last;
         while (parts > 1) {
             parts--;
             while (parts > 1 && fraction(parts - 1) <= last + last / 8) {
@@ -75,11 +75,11 @@ public final class SizeClasses {
     }
 
     private static int fraction(int parts) {
-        return PAGE_ROOM / parts & -16;
+        return PAGE_CAPACITY / parts & -16;
     }
 
     private static byte[] classes() {
-        byte[] classes = new byte[(PAGE_ROOM >>> 4) + 1];
+        byte[] classes = new byte[(PAGE_CAPACITY >>> 4) + 1];
         int sizeClass = 0;
         for (int units = 0; units < classes.length; units++) {
             if (units << 4 > BYTES[sizeClass]) {

@@ -3,14 +3,14 @@ package io.synap.engine.memory;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Allocates blocks of a few sizes in pages of the pool. Confined to its shard's lock.
+ * Allocates blocks of fixed size classes in pages of the pool. Confined to its shard's lock.
  *
- * <p>A page contains blocks of one size. Its first 64 bytes contain this size, the number of used blocks, the free
- * blocks, and links to other pages of the same kind. So a block's page is found by masking its address. A page without
- * used blocks is returned to the pool at once. The sizes and addresses of blocks are multiples of 16 bytes.
+ * <p>A page contains blocks of one size class after a 64-byte header, which is found by masking a block's address. A
+ * page without used blocks is returned to the pool at once. The sizes and addresses of blocks are multiples of 16
+ * bytes.
  *
- * <p>A page that is less than half full is sparse. It gets new blocks only if no other page has space. If many pages
- * are sparse, {@link #empty} moves the blocks of one after another to other pages.
+ * <p>A page that is less than half full is sparse. It serves allocations only if no other page has space. If many pages
+ * are sparse, {@link #defragment} evacuates them one at a time. The page header is:
  *
  * <pre>
  *  0  i32  size class
@@ -23,7 +23,7 @@ import io.synap.protocol.memory.RawMemory;
  * </pre>
  */
 public final class SlabAllocator {
-    /** The owner, which knows the content of the blocks. */
+    /** Relocates blocks during defragmentation. Implemented by the code that knows their content. */
     @FunctionalInterface
     public interface BlockOwner {
         /**
@@ -45,9 +45,9 @@ public final class SlabAllocator {
 
     private static final int FULL = SizeClasses.COUNT;
     private static final int SPARSE = 2 * SizeClasses.COUNT;
-    private static final int EMPTYING = 3 * SizeClasses.COUNT;
+    private static final int EVACUATING = 3 * SizeClasses.COUNT;
 
-    /** Pages are emptied when at least one in this many is sparse. */
+    /** Defragmentation starts when at least one page in this many is sparse. */
     private static final int SPARSE_ONE_IN = 8;
     /** The number of sparse pages compared to find the emptiest one. */
     private static final int SPARSE_COMPARED_MAX = 8;
@@ -67,10 +67,10 @@ public final class SlabAllocator {
     private int[] pagesOfClass = NO_PAGES;
     private int[] sparseOfClass = NO_PAGES;
     private long pages;
-    /** The page that is being emptied, and the offset of its next block to check. */
-    private long emptying;
+    /** The page that is being evacuated, and the offset of its next block to check. */
+    private long evacuatingPage;
 
-    private int emptyingAt;
+    private int evacuationOffset;
 
     public SlabAllocator(PagePool pool) {
         this.pool = pool;
@@ -99,7 +99,7 @@ public final class SlabAllocator {
         int used = RawMemory.getInt(page + USED) + 1;
         RawMemory.putInt(page + USED, used);
         if (used == SizeClasses.blocksOf(sizeClass)) {
-            move(page, FULL + sizeClass);
+            moveToList(page, FULL + sizeClass);
         }
         return block;
     }
@@ -116,9 +116,9 @@ public final class SlabAllocator {
             unlink(page);
             dropPage(page, sizeClass);
         } else if (used + 1 == blocks) {
-            move(page, OPEN + sizeClass);
+            moveToList(page, OPEN + sizeClass);
         } else if (2 * used < blocks && 2 * (used + 1) >= blocks) {
-            move(page, SPARSE + sizeClass);
+            moveToList(page, SPARSE + sizeClass);
         }
     }
 
@@ -127,7 +127,10 @@ public final class SlabAllocator {
         return SizeClasses.classOf(bytes) == RawMemory.getInt(block & -PagePool.PAGE_BYTES);
     }
 
-    /** Whether a used block should be moved, by an owner that cannot be a {@link BlockOwner}. */
+    /**
+     * Whether a used block lies in a sparse page. Lets an owner that cannot implement {@link BlockOwner} defragment its
+     * own blocks.
+     */
     public static boolean isInSparsePage(long block) {
         return isSparse(RawMemory.getInt((block & -PagePool.PAGE_BYTES) + LIST));
     }
@@ -136,21 +139,21 @@ public final class SlabAllocator {
      * Moves a few blocks out of sparse pages if there are many. Every used block must belong to the owner. False if
      * there was nothing to do.
      */
-    public boolean empty(BlockOwner blockOwner) {
-        if (emptying == 0) {
-            beginEmptying();
+    public boolean defragment(BlockOwner blockOwner) {
+        if (evacuatingPage == 0) {
+            beginEvacuation();
         }
-        if (emptying == 0) {
+        if (evacuatingPage == 0) {
             return false;
         }
-        int blockBytes = SizeClasses.bytesOf(RawMemory.getInt(emptying));
-        int most = Math.max(1, Math.min(SLICE_BLOCKS_MAX, SLICE_BYTES_MAX / blockBytes));
-        for (int i = 0; i < most && emptying != 0; i++) {
-            if (emptyingAt == RawMemory.getInt(emptying + FRESH)) {
+        int blockBytes = SizeClasses.bytesOf(RawMemory.getInt(evacuatingPage));
+        int limit = Math.max(1, Math.min(SLICE_BLOCKS_MAX, SLICE_BYTES_MAX / blockBytes));
+        for (int i = 0; i < limit && evacuatingPage != 0; i++) {
+            if (evacuationOffset == RawMemory.getInt(evacuatingPage + FRESH)) {
                 throw new IllegalStateException("a page has used blocks without an owner");
             }
-            long block = emptying + emptyingAt;
-            emptyingAt += blockBytes;
+            long block = evacuatingPage + evacuationOffset;
+            evacuationOffset += blockBytes;
             blockOwner.move(block);
         }
         return true;
@@ -167,15 +170,15 @@ public final class SlabAllocator {
         pagesOfClass = NO_PAGES;
         sparseOfClass = NO_PAGES;
         pages = 0;
-        emptying = 0;
+        evacuatingPage = 0;
         return taken;
     }
 
     /** Frees at most this many pages with all their blocks; returns how many. */
-    public int freePages(int most) {
+    public int freePages(int limit) {
         int freed = 0;
         for (int list = 0; list < lists.length; list++) {
-            while (lists[list] != 0 && freed < most) {
+            while (lists[list] != 0 && freed < limit) {
                 long page = lists[list];
                 unlink(page);
                 dropPage(page, RawMemory.getInt(page));
@@ -185,13 +188,13 @@ public final class SlabAllocator {
         return freed;
     }
 
-    private void beginEmptying() {
+    private void beginEvacuation() {
         for (int sizeClass = 0; sizeClass < SizeClasses.COUNT; sizeClass++) {
             int sparse = sparseOfClass[sizeClass];
             if (sparse > 1 && sparse * SPARSE_ONE_IN >= pagesOfClass[sizeClass]) {
-                emptying = emptiest(lists[SPARSE + sizeClass]);
-                emptyingAt = SizeClasses.HEADER_BYTES;
-                move(emptying, EMPTYING + sizeClass);
+                evacuatingPage = emptiest(lists[SPARSE + sizeClass]);
+                evacuationOffset = SizeClasses.HEADER_BYTES;
+                moveToList(evacuatingPage, EVACUATING + sizeClass);
                 return;
             }
         }
@@ -215,7 +218,7 @@ public final class SlabAllocator {
         if (page == 0) {
             return addPage(sizeClass);
         }
-        move(page, OPEN + sizeClass);
+        moveToList(page, OPEN + sizeClass);
         return page;
     }
 
@@ -239,8 +242,8 @@ public final class SlabAllocator {
     }
 
     private void dropPage(long page, int sizeClass) {
-        if (page == emptying) {
-            emptying = 0;
+        if (page == evacuatingPage) {
+            evacuatingPage = 0;
         }
         int count = SizeClasses.pagesOf(sizeClass);
         pages -= count;
@@ -248,7 +251,7 @@ public final class SlabAllocator {
         pool.free(page, count);
     }
 
-    private void move(long page, int list) {
+    private void moveToList(long page, int list) {
         unlink(page);
         link(page, list);
     }
@@ -285,6 +288,6 @@ public final class SlabAllocator {
     }
 
     private static boolean isSparse(int list) {
-        return list >= SPARSE && list < EMPTYING;
+        return list >= SPARSE && list < EVACUATING;
     }
 }

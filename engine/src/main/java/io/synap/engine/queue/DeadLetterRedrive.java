@@ -8,30 +8,30 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.QueueOperationCodec;
 
 /**
- * Publishes matching dead letters again, at a limited rate. Confined to its shard's lock. Its actions depend only on
- * operations and their time.
+ * A redrive, which republishes matching dead letters at a limited rate. Confined to its shard's lock. It is
+ * deterministic: it depends only on operations and their time.
  *
- * <p>It checks the dead letters that existed when it started, in their order. If too many of the published messages
- * become dead letters again, by the rule of {@link RedriveJob}, it stops.
+ * <p>It examines, in order, the dead letters that existed when it started. It halts if too many redriven messages are
+ * dead-lettered again, by the rule of {@link RedriveJob}.
  */
 final class DeadLetterRedrive {
     private static final long MICROS_PER_SECOND = 1_000_000;
     private static final long RETRY_MILLIS = 1_000;
 
-    /** Counts up from 1 in each queue. */
+    /** The redrive's number, counted from 1 in each queue. */
     final int number;
 
     /** The required reason, 0 for any, combined with {@link QueueOperationCodec#REDRIVES_WITHOUT_TTL}. */
-    private final int kind;
+    private final int reasonAndFlags;
 
-    private final byte[] error;
-    private final long diedFrom;
-    private final long diedBefore;
+    private final byte[] errorFilter;
+    private final long deadLetteredFromMillis;
+    private final long deadLetteredBeforeMillis;
     private final int perSecond;
     /** Dead letters from this number on are newer than the redrive. */
     private final long end;
 
-    private long left;
+    private long remaining;
     /** The next dead letter to check. */
     private long position;
     /** When the next message may be published. */
@@ -40,37 +40,38 @@ final class DeadLetterRedrive {
     private boolean active = true;
     private boolean halted;
     private long redriven;
-    private long diedAgain;
+    private long deadLetteredAgain;
 
     private DeadLetterRedrive(int number, OperationBodyReader body) {
         this.number = number;
-        kind = body.getByte();
-        error = body.array();
-        diedFrom = body.getLong();
-        diedBefore = body.getLong();
-        left = body.getLong();
+        reasonAndFlags = body.getByte();
+        errorFilter = body.array();
+        deadLetteredFromMillis = body.getLong();
+        deadLetteredBeforeMillis = body.getLong();
+        remaining = body.getLong();
         perSecond = body.getInt();
         end = body.getLong();
     }
 
-    private DeadLetterRedrive(int number, int kind, long end, long now, OperationBodyReader body) {
+    private DeadLetterRedrive(int number, int reasonAndFlags, long end, long now, OperationBodyReader body) {
         this.number = number;
-        this.kind = kind;
-        error = body.array();
-        diedFrom = body.getLong();
-        diedBefore = body.getLong();
-        long most = body.getLong();
-        left = most == 0 ? Long.MAX_VALUE : most;
+        this.reasonAndFlags = reasonAndFlags;
+        errorFilter = body.array();
+        deadLetteredFromMillis = body.getLong();
+        deadLetteredBeforeMillis = body.getLong();
+        long limit = body.getLong();
+        remaining = limit == 0 ? Long.MAX_VALUE : limit;
         perSecond = body.getInt();
         this.end = end;
         nextMicros = now * 1000;
     }
 
     /**
-     * Starts a redrive of the dead letters before {@code end}, with the rest of a BEGIN_REDRIVE after its first byte.
+     * Starts a redrive of the dead letters numbered below {@code end}. The reader is positioned after the first byte of
+     * a BEGIN_REDRIVE body.
      */
-    static DeadLetterRedrive begin(int number, int kind, long end, long now, OperationBodyReader body) {
-        return new DeadLetterRedrive(number, kind, end, now, body);
+    static DeadLetterRedrive begin(int number, int reasonAndFlags, long end, long now, OperationBodyReader body) {
+        return new DeadLetterRedrive(number, reasonAndFlags, end, now, body);
     }
 
     /** Reads the format of {@link #write}. */
@@ -81,27 +82,27 @@ final class DeadLetterRedrive {
         redrive.active = body.getByte() != 0;
         redrive.halted = body.getByte() != 0;
         redrive.redriven = body.getLong();
-        redrive.diedAgain = body.getLong();
+        redrive.deadLetteredAgain = body.getLong();
         return redrive;
     }
 
     /** Whether the published messages no longer expire. */
     boolean withoutTtl() {
-        return (kind & QueueOperationCodec.REDRIVES_WITHOUT_TTL) != 0;
+        return (reasonAndFlags & QueueOperationCodec.REDRIVES_WITHOUT_TTL) != 0;
     }
 
-    /** The maximum length of {@link #write}. */
+    /** Returns the maximum number of bytes that {@link #write} writes. */
     int imageBytes() {
-        return 128 + error.length;
+        return 128 + errorFilter.length;
     }
 
-    /** Writes it for an image. */
+    /** Writes the redrive's state to a shard image. */
     void write(ShardImageItemWriter body) {
-        body.putByte(kind);
-        body.putBytes(error);
-        body.putLong(diedFrom);
-        body.putLong(diedBefore);
-        body.putLong(left);
+        body.putByte(reasonAndFlags);
+        body.putBytes(errorFilter);
+        body.putLong(deadLetteredFromMillis);
+        body.putLong(deadLetteredBeforeMillis);
+        body.putLong(remaining);
         body.putInt(perSecond);
         body.putLong(end);
         body.putLong(position);
@@ -109,15 +110,15 @@ final class DeadLetterRedrive {
         body.putByte(active ? 1 : 0);
         body.putByte(halted ? 1 : 0);
         body.putLong(redriven);
-        body.putLong(diedAgain);
+        body.putLong(deadLetteredAgain);
     }
 
     RedriveStatus status() {
-        return new RedriveStatus(active, halted, redriven, diedAgain);
+        return new RedriveStatus(active, halted, redriven, deadLetteredAgain);
     }
 
-    /** Whether it continues by itself. */
-    boolean isUnderWay() {
+    /** Whether the redrive has neither finished, been stopped nor halted. */
+    boolean isRunning() {
         return active && !halted;
     }
 
@@ -125,75 +126,78 @@ final class DeadLetterRedrive {
         active = false;
     }
 
-    /** When it continues; Long.MAX_VALUE for never. */
+    /** Returns the time of the next step, or Long.MAX_VALUE if the redrive is not running. */
     long nextMillis() {
-        return isUnderWay() ? Math.ceilDiv(nextMicros, 1000) : Long.MAX_VALUE;
+        return isRunning() ? Math.ceilDiv(nextMicros, 1000) : Long.MAX_VALUE;
     }
 
-    /** The messages that the rate allows now. The burst after a pause is at most one second's worth. */
-    long allowed(long now) {
+    /** Returns how many messages the rate limit allows. The burst after a pause is at most one second's worth. */
+    long allowedCount(long now) {
         if (perSecond == 0) {
             return Long.MAX_VALUE;
         }
-        long late = now * 1000 - nextMicros;
-        if (late < 0) {
+        long overdueMicros = now * 1000 - nextMicros;
+        if (overdueMicros < 0) {
             return 0;
         }
-        if (late > MICROS_PER_SECOND) {
+        if (overdueMicros > MICROS_PER_SECOND) {
             nextMicros = now * 1000 - MICROS_PER_SECOND;
-            late = MICROS_PER_SECOND;
+            overdueMicros = MICROS_PER_SECOND;
         }
-        return Math.max(1, late * perSecond / MICROS_PER_SECOND);
+        return Math.max(1, overdueMicros * perSecond / MICROS_PER_SECOND);
     }
 
-    /** The number of the next matching dead letter, and moves the position past it. */
+    /**
+     * Returns the number of the next dead letter to examine, and advances. If none remains, finishes the redrive and
+     * returns -1.
+     */
     long next(DeadLetterStore letters) {
-        long letter = left == 0 ? -1 : letters.ceiling(position);
-        if (letter < 0 || letter >= end) {
+        long letterNumber = remaining == 0 ? -1 : letters.ceiling(position);
+        if (letterNumber < 0 || letterNumber >= end) {
             active = false;
             return -1;
         }
-        position = letter + 1;
-        return letter;
+        position = letterNumber + 1;
+        return letterNumber;
     }
 
     boolean matches(long message) {
-        long died = QueueMessageBlock.lastDiedMillis(message);
-        int reason = kind & ~QueueOperationCodec.REDRIVES_WITHOUT_TTL;
+        long deadLetteredMillis = QueueMessageBlock.lastDeadLetteredMillis(message);
+        int reason = reasonAndFlags & ~QueueOperationCodec.REDRIVES_WITHOUT_TTL;
         return (reason == 0 || DeliveryHistory.reason(QueueMessageBlock.historyAt(message)) == reason)
-                && died >= diedFrom
-                && (diedBefore == 0 || died < diedBefore)
-                && contains(QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message));
+                && deadLetteredMillis >= deadLetteredFromMillis
+                && (deadLetteredBeforeMillis == 0 || deadLetteredMillis < deadLetteredBeforeMillis)
+                && containsErrorFilter(QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message));
     }
 
-    private boolean contains(long text, int length) {
-        for (int at = 0; at + error.length <= length; at++) {
-            if (RawMemory.same(text + at, error.length, error)) {
+    private boolean containsErrorFilter(long text, int length) {
+        for (int at = 0; at + errorFilter.length <= length; at++) {
+            if (RawMemory.same(text + at, errorFilter.length, errorFilter)) {
                 return true;
             }
         }
-        return error.length == 0;
+        return errorFilter.length == 0;
     }
 
     /** Counts a published message. */
-    void published() {
+    void onRedriven() {
         redriven++;
-        left--;
+        remaining--;
         if (perSecond > 0) {
             nextMicros += MICROS_PER_SECOND / perSecond;
         }
     }
 
-    /** There is no capacity for the last dead letter, so it is tried again later. */
-    void postpone(long letter, long now) {
-        position = letter;
+    /** Schedules a retry of a dead letter for which the queue has no capacity. */
+    void postpone(long letterNumber, long now) {
+        position = letterNumber;
         nextMicros = (now + RETRY_MILLIS) * 1000;
     }
 
-    /** A published message became a dead letter again. */
-    void diedAgain() {
-        diedAgain++;
-        if (active && RedriveJob.shouldHalt(redriven, diedAgain)) {
+    /** Counts a redriven message that was dead-lettered again, and halts the redrive if there are too many. */
+    void onDeadLetteredAgain() {
+        deadLetteredAgain++;
+        if (active && RedriveJob.shouldHalt(redriven, deadLetteredAgain)) {
             halted = true;
         }
     }
@@ -202,9 +206,9 @@ final class DeadLetterRedrive {
         long digest = KeyHash.mix(state, number);
         digest = KeyHash.mix(digest, position);
         digest = KeyHash.mix(digest, nextMicros);
-        digest = KeyHash.mix(digest, left);
+        digest = KeyHash.mix(digest, remaining);
         digest = KeyHash.mix(digest, redriven);
-        digest = KeyHash.mix(digest, diedAgain);
+        digest = KeyHash.mix(digest, deadLetteredAgain);
         return KeyHash.mix(digest, (active ? 1 : 0) | (halted ? 2 : 0));
     }
 }

@@ -4,19 +4,22 @@ import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.index.PagedIndex;
 
-/** The dead letters of a queue, numbered and ordered by the time of their last death. Confined to its shard's lock. */
-final class DeadLetterStore implements QueueMemory.Remains {
+/**
+ * The dead letters of a queue, numbered in the order in which they were last dead-lettered. Confined to its shard's
+ * lock.
+ */
+final class DeadLetterStore implements QueueMemory.Reclaimable {
     private final QueueMemory memory;
-    private final QueueByteCounter account;
+    private final QueueByteCounter byteCounter;
     private final PagedIndex letters;
-    /** (id, 0) with the letter's number. */
+    /** Maps the key (message id, 0) to the dead letter's number. */
     private final OrderedIndex byId;
 
     private final OrderedIndex.Item found = new OrderedIndex.Item();
 
     DeadLetterStore(QueueMemory memory, PagedIndex.BlockOwner blockOwner) {
         this.memory = memory;
-        account = new QueueByteCounter(memory.used);
+        byteCounter = new QueueByteCounter(memory.used);
         letters = new PagedIndex(memory.nodes, memory.units, blockOwner);
         byId = new OrderedIndex(memory.nodes);
     }
@@ -35,7 +38,7 @@ final class DeadLetterStore implements QueueMemory.Remains {
         return letters.size() == 0 ? 0 : letters.get(letters.ceiling(0));
     }
 
-    /** The lowest number of a dead letter from this one on; -1 if there is none. */
+    /** Returns the lowest dead letter number that is at least {@code number}, or -1. */
     long ceiling(long number) {
         return letters.ceiling(number);
     }
@@ -45,9 +48,9 @@ final class DeadLetterStore implements QueueMemory.Remains {
     }
 
     /** Passes dead letters to the sink, starting with this number; returns the next number, or 0 at the end. */
-    long read(long from, int most, OperationResultSink sink) {
+    long read(long from, int limit, OperationResultSink sink) {
         long number = letters.ceiling(from);
-        for (int i = 0; i < most && number >= 0; i++) {
+        for (int i = 0; i < limit && number >= 0; i++) {
             sink.value(letters.get(number));
             number = letters.ceiling(number + 1);
         }
@@ -56,61 +59,61 @@ final class DeadLetterStore implements QueueMemory.Remains {
 
     void add(long message, long number) {
         QueueMessageBlock.setState(message, QueueMessageState.DEAD);
-        QueueMessageBlock.setFirst(message, number);
-        QueueMessageBlock.setSecond(message, 0);
+        QueueMessageBlock.setFirstStateWord(message, number);
+        QueueMessageBlock.setSecondStateWord(message, 0);
         restore(message);
-        account.insert(byId, QueueMessageBlock.id(message), 0, number);
+        byteCounter.insert(byId, QueueMessageBlock.id(message), 0, number);
     }
 
     /** Removes a dead letter; its block is not freed. */
     void remove(long message) {
-        account.remove(letters, QueueMessageBlock.letterNumber(message));
-        account.remove(byId, QueueMessageBlock.id(message), 0);
-        account.add(-QueueMessageBlock.bytes(message));
+        byteCounter.remove(letters, QueueMessageBlock.deadLetterNumber(message));
+        byteCounter.remove(byId, QueueMessageBlock.id(message), 0);
+        byteCounter.add(-QueueMessageBlock.bytes(message));
     }
 
-    /** Stores a dead letter of an image until {@link #restored}. */
+    /** Stores a dead letter from a shard image. {@link #finishRestore} indexes it by id. */
     void restore(long message) {
-        if (letters.get(QueueMessageBlock.letterNumber(message)) != 0) {
+        if (letters.get(QueueMessageBlock.deadLetterNumber(message)) != 0) {
             throw new IllegalStateException("a dead letter occurs twice");
         }
-        account.put(letters, QueueMessageBlock.letterNumber(message), message);
-        account.add(QueueMessageBlock.bytes(message));
+        byteCounter.put(letters, QueueMessageBlock.deadLetterNumber(message), message);
+        byteCounter.add(QueueMessageBlock.bytes(message));
     }
 
-    /** Puts all dead letters of an image into the indexes. */
-    void restored() {
+    /** Builds the id index after all dead letters of a shard image were restored. */
+    void finishRestore() {
         for (long number = letters.ceiling(0); number >= 0; number = letters.ceiling(number + 1)) {
-            account.insert(byId, QueueMessageBlock.id(letters.get(number)), 0, number);
+            byteCounter.insert(byId, QueueMessageBlock.id(letters.get(number)), 0, number);
         }
     }
 
-    /** Moves a dead letter to a new block if this one is used; returns whether it was. */
+    /** Relocates a block for defragmentation, and returns false if it is not a dead letter of this store. */
     boolean move(long block) {
-        long number = QueueMessageBlock.letterNumber(block);
+        long number = QueueMessageBlock.deadLetterNumber(block);
         if (number < 0 || letters.get(number) != block) {
             return false;
         }
-        letters.moved(number, QueueMessageBlockFactory.copied(memory, block));
+        letters.updateAddress(number, QueueMessageBlockFactory.copyOf(memory, block));
         memory.messages.free(block);
         return true;
     }
 
     long usedBytes() {
-        return account.bytes();
+        return byteCounter.bytes();
     }
 
-    /** Subtracts the content from the account; it is freed later. */
+    /** Subtracts the store from the used memory. {@link #free} frees the blocks later. */
     void close() {
-        account.close();
+        byteCounter.close();
         var _ = letters.retire();
     }
 
     @Override
-    public boolean free(int most) {
-        boolean more = byId.drop(most);
+    public boolean free(int limit) {
+        boolean more = byId.removeFirst(limit);
         long number = letters.ceiling(0);
-        for (int i = 0; i < most && number >= 0; i++) {
+        for (int i = 0; i < limit && number >= 0; i++) {
             memory.free(letters.get(number));
             letters.remove(number);
             number = letters.ceiling(number + 1);

@@ -13,78 +13,81 @@ import io.synap.protocol.state.ShardDigestRange;
  * The deduplication ids that a queue remembers for a limited time, with the ids of their messages. Confined to its
  * shard's lock.
  *
- * <p>Each has a block, numbered in the order of arrival:
+ * <p>Each record is a block, numbered in the order of arrival:
  *
  * <pre>
  *  0  i64  expiry time, milliseconds since 1970
- *  8  i64  the message's id, and {@link #LEFT} or {@link #FORGOTTEN}
+ *  8  i64  the message's id, with the flag {@link #DEQUEUED} or {@link #INVALIDATED}
  * 16  u16  length, and the deduplication id
  * </pre>
  */
-final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockOwner {
+final class DeduplicationIndex implements QueueMemory.Reclaimable, PagedIndex.BlockOwner {
     private static final int HEADER_BYTES = 18;
 
     /** The message has left the queue, but not by a purge, so its deduplication id stays valid even after a purge. */
-    private static final long LEFT = 1L << 62;
+    private static final long DEQUEUED = 1L << 62;
     /** The message was removed, so its deduplication id is no longer valid. */
-    private static final long FORGOTTEN = 1L << 61;
+    private static final long INVALIDATED = 1L << 61;
 
     private final QueueMemory memory;
-    private final byte[] queue;
-    private final QueueByteCounter account;
+    private final byte[] queueName;
+    private final QueueByteCounter byteCounter;
     private final PagedIndex records;
-    /** (hash, {@link #newestFirst}). */
+    /** The records, keyed by (hash of the deduplication id, {@link #newestFirst} of the record number). */
     private final OrderedIndex byHash;
-    /** (expiry time, number). */
-    private final OrderedIndex ends;
+    /** The records, keyed by (expiry time, record number). */
+    private final OrderedIndex byExpiry;
 
     private final OrderedIndex.Item found = new OrderedIndex.Item();
-    /** For messages with lower ids, only those that still exist or are {@link #LEFT} count; the others were purged. */
+    /**
+     * A record with a lower message id is valid only if its message still exists or is {@link #DEQUEUED}; the other
+     * messages were purged.
+     */
     private long purgedBelow;
 
-    DeduplicationIndex(QueueMemory memory, byte[] queue) {
+    DeduplicationIndex(QueueMemory memory, byte[] queueName) {
         this.memory = memory;
-        this.queue = queue;
-        account = new QueueByteCounter(memory.used);
+        this.queueName = queueName;
+        byteCounter = new QueueByteCounter(memory.used);
         records = new PagedIndex(memory.nodes, memory.units, this);
         byHash = new OrderedIndex(memory.nodes);
-        ends = new OrderedIndex(memory.nodes);
+        byExpiry = new OrderedIndex(memory.nodes);
     }
 
     /**
-     * The message in the queue with this deduplication id, if the id is still remembered; 0 if there is none. Only the
-     * newest entry with the same id can be valid, because it was accepted only when no earlier one was.
+     * Returns the id of the message that was published with this deduplication id, or 0 if there is no valid record.
+     * Only the newest record for an id can be valid, because it was added only when no earlier record was valid.
      */
-    long find(Queue of, long id, int length, long now) {
+    long find(Queue owner, long id, int length, long now) {
         long hash = KeyHash.hash(id, length, memory.hashSeed);
         long from = Long.MIN_VALUE;
         while (byHash.seek(hash, from, found) && found.major == hash) {
             from = found.minor + 1;
             long block = records.get(newestFirst(found.minor));
             if (length(block) == length && RawMemory.same(block + HEADER_BYTES, id, length)) {
-                return until(block) > now && counts(of, block) ? message(block) : 0;
+                return expiryMillis(block) > now && isValid(owner, block) ? messageId(block) : 0;
             }
         }
         return 0;
     }
 
-    private boolean counts(Queue of, long block) {
-        long fate = RawMemory.getLong(block + 8) & (LEFT | FORGOTTEN);
-        return fate == LEFT || (fate == 0 && (message(block) >= purgedBelow || of.find(message(block)) != 0));
+    private boolean isValid(Queue owner, long block) {
+        long flag = RawMemory.getLong(block + 8) & (DEQUEUED | INVALIDATED);
+        return flag == DEQUEUED || (flag == 0 && (messageId(block) >= purgedBelow || owner.find(messageId(block)) != 0));
     }
 
-    /** A message has left the queue, but not by a purge. */
-    void onMessageRemoved(long message) {
-        mark(message, LEFT);
+    /** Records that a message has left the queue other than by a purge. */
+    void onMessageRemoved(long messageId) {
+        mark(messageId, DEQUEUED);
     }
 
-    /** A message was removed, so its deduplication id may be used again. */
-    void forget(long message) {
-        mark(message, FORGOTTEN);
+    /** Invalidates the deduplication id of a removed message, so that it can be reused. */
+    void invalidate(long messageId) {
+        mark(messageId, INVALIDATED);
     }
 
-    /** All messages with lower ids were purged, so their deduplication ids may be used again. */
-    void purged(long below) {
+    /** Records that all messages with lower ids were purged, so that their deduplication ids can be reused. */
+    void onPurged(long below) {
         purgedBelow = below;
     }
 
@@ -92,20 +95,20 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
         return purgedBelow;
     }
 
-    /** Finds the entry by binary search, because numbers rise with message ids. */
-    private void mark(long message, long fate) {
+    /** Sets a flag in a message's record. Uses binary search, because record numbers increase with message ids. */
+    private void mark(long messageId, long flag) {
         long low = 0;
         long high = records.size() == 0 ? -1 : records.floor(Long.MAX_VALUE);
         while (low <= high) {
             long middle = (low + high) >>> 1;
             long number = records.ceiling(middle);
             long block = records.get(number);
-            if (message(block) == message) {
+            if (messageId(block) == messageId) {
                 records.beforeChange(number);
-                RawMemory.putLong(block + 8, message | fate);
+                RawMemory.putLong(block + 8, messageId | flag);
                 return;
             }
-            if (message(block) < message) {
+            if (messageId(block) < messageId) {
                 low = number + 1;
             } else {
                 high = middle - 1;
@@ -113,43 +116,43 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
         }
     }
 
-    /** Images of earlier versions do not contain this information: no missing message counts as purged. */
-    void restoredWithoutPurgeState(Queue of) {
+    /** Marks all missing messages as dequeued, not purged. Used for older shard images, which have no purge state. */
+    void markMissingAsDequeued(Queue owner) {
         for (long number = records.ceiling(0); number >= 0; number = records.ceiling(number + 1)) {
-            long message = message(records.get(number));
-            if (of.find(message) == 0) {
-                RawMemory.putLong(records.get(number) + 8, message | LEFT);
+            long messageId = messageId(records.get(number));
+            if (owner.find(messageId) == 0) {
+                RawMemory.putLong(records.get(number) + 8, messageId | DEQUEUED);
             }
         }
     }
 
-    void add(long number, long id, int length, long message, long until) {
+    void add(long number, long id, int length, long messageId, long expiryMillis) {
         long block = memory.nodes.allocate(HEADER_BYTES + length);
-        RawMemory.putLong(block, until);
-        RawMemory.putLong(block + 8, message);
+        RawMemory.putLong(block, expiryMillis);
+        RawMemory.putLong(block + 8, messageId);
         RawMemory.putShort(block + 16, (short) length);
         RawMemory.copy(id, block + HEADER_BYTES, length);
-        keep(number, block);
+        store(number, block);
         index(number, block);
     }
 
-    /** When the first id expires; Long.MAX_VALUE if there is none. */
-    long nextEnd() {
-        return ends.firstMajor();
+    /** Returns the earliest expiry time, or Long.MAX_VALUE if the index is empty. */
+    long nextExpiryMillis() {
+        return byExpiry.firstMajor();
     }
 
-    /** Removes the first id; there must be one. */
-    void forgetFirst() {
-        long number = ends.firstMinor();
+    /** Removes the record that expires first. The index must not be empty. */
+    void expireFirst() {
+        long number = byExpiry.firstMinor();
         long block = records.get(number);
-        account.remove(ends, until(block), number);
-        account.remove(byHash, hash(block), newestFirst(number));
-        account.remove(records, number);
-        account.add(-bytes(block));
+        byteCounter.remove(byExpiry, expiryMillis(block), number);
+        byteCounter.remove(byHash, hash(block), newestFirst(number));
+        byteCounter.remove(records, number);
+        byteCounter.add(-bytes(block));
         memory.nodes.free(block);
     }
 
-    /** Stores an item of an image until {@link #restored}: the number and the block. */
+    /** Stores a shard image item, which is a record number and a block. {@link #finishRestore} indexes it. */
     void restore(long body, int length) {
         long source = body + 8;
         int blockLength = length - 8;
@@ -162,21 +165,21 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
         }
         long block = memory.nodes.allocate(blockLength);
         RawMemory.copy(source, block, blockLength);
-        keep(number, block);
+        store(number, block);
     }
 
-    /** Puts all items of an image into the indexes. */
-    void restored() {
+    /** Builds the indexes after all records of a shard image were restored. */
+    void finishRestore() {
         for (long number = records.ceiling(0); number >= 0; number = records.ceiling(number + 1)) {
             index(number, records.get(number));
         }
     }
 
-    long digest(long state, ShardDigestRange sample) {
+    long digest(long state, ShardDigestRange range) {
         long digest = KeyHash.mix(state, purgedBelow);
-        for (long number = sample.next(0, records::ceiling);
+        for (long number = range.next(0, records::ceiling);
                 number >= 0;
-                number = sample.next(number + 1, records::ceiling)) {
+                number = range.next(number + 1, records::ceiling)) {
             long block = records.get(number);
             digest = KeyHash.mix(digest, number);
             digest = KeyHash.mix(digest, KeyHash.hash(block, HEADER_BYTES + length(block), 0));
@@ -185,21 +188,21 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
     }
 
     long usedBytes() {
-        return account.bytes();
+        return byteCounter.bytes();
     }
 
-    /** Subtracts the content from the account; it is freed later. */
+    /** Subtracts the index from the used memory. {@link #free} frees the blocks later. */
     void close() {
-        account.close();
+        byteCounter.close();
         var _ = records.retire();
     }
 
     @Override
-    public boolean free(int most) {
-        boolean more = byHash.drop(most);
-        more |= ends.drop(most);
+    public boolean free(int limit) {
+        boolean more = byHash.removeFirst(limit);
+        more |= byExpiry.removeFirst(limit);
         long number = records.ceiling(0);
-        for (int i = 0; i < most && number >= 0; i++) {
+        for (int i = 0; i < limit && number >= 0; i++) {
             memory.nodes.free(records.get(number));
             records.remove(number);
             number = records.ceiling(number + 1);
@@ -209,7 +212,7 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
 
     @Override
     public long imageBytes(long block) {
-        return ShardImageBuffer.itemBytes(0, queue.length, 8 + HEADER_BYTES + length(block));
+        return ShardImageBuffer.itemBytes(0, queueName.length, 8 + HEADER_BYTES + length(block));
     }
 
     @Override
@@ -223,24 +226,24 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
             long block = page.block(slot);
             if (block != 0) {
                 long number = page.number(slot);
-                long at = target.begin(number, OperationType.QUEUE_DEDUP_IMAGE, 0, queue.length, 0, 0, 0);
-                RawMemory.copy(queue, 0, at, queue.length);
+                long at = target.begin(number, OperationType.QUEUE_DEDUP_IMAGE, 0, queueName.length, 0, 0, 0);
+                RawMemory.copy(queueName, 0, at, queueName.length);
                 int length = HEADER_BYTES + length(block);
-                RawMemory.putLong(at + queue.length, number);
-                RawMemory.copy(block, at + queue.length + 8, length);
-                target.end(at + queue.length + 8 + length);
+                RawMemory.putLong(at + queueName.length, number);
+                RawMemory.copy(block, at + queueName.length + 8, length);
+                target.end(at + queueName.length + 8 + length);
             }
         }
     }
 
-    private void keep(long number, long block) {
-        account.put(records, number, block);
-        account.add(bytes(block));
+    private void store(long number, long block) {
+        byteCounter.put(records, number, block);
+        byteCounter.add(bytes(block));
     }
 
     private void index(long number, long block) {
-        account.insert(ends, until(block), number, 0);
-        account.insert(byHash, hash(block), newestFirst(number), 0);
+        byteCounter.insert(byExpiry, expiryMillis(block), number, 0);
+        byteCounter.insert(byHash, hash(block), newestFirst(number), 0);
     }
 
     /** Converts a number, 0 or more, to a negative one that falls as the number rises, and back. */
@@ -253,12 +256,12 @@ final class DeduplicationIndex implements QueueMemory.Remains, PagedIndex.BlockO
         return KeyHash.hash(block + HEADER_BYTES, length(block), memory.hashSeed);
     }
 
-    private static long until(long block) {
+    private static long expiryMillis(long block) {
         return RawMemory.getLong(block);
     }
 
-    private static long message(long block) {
-        return RawMemory.getLong(block + 8) & ~(LEFT | FORGOTTEN);
+    private static long messageId(long block) {
+        return RawMemory.getLong(block + 8) & ~(DEQUEUED | INVALIDATED);
     }
 
     private static int length(long block) {

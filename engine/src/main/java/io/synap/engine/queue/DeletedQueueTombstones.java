@@ -10,22 +10,25 @@ import java.util.Arrays;
 import java.util.TreeMap;
 
 /**
- * The queues that were removed last. If a queue is created again with the same name, it continues the message ids, so
- * that a late answer to an old message cannot affect a new one. Confined to its shard's lock.
+ * Tombstones of the most recently deleted queues. A queue that is re-created with the same name continues the message
+ * ids, so that a late ack or nack of an old message cannot affect another message. Confined to its shard's lock.
  */
 final class DeletedQueueTombstones {
-    /** When there are more, the oldest are removed. They are small, so they are not included in the used memory. */
-    private static final int REMEMBERED_MAX = 256;
+    /** Beyond this limit the oldest tombstones are evicted. Tombstones are small and do not count as used memory. */
+    private static final int TOMBSTONES_MAX = 256;
 
     private static final int BODY_BYTES = 4 + 8 + 8;
 
-    /** In an image it is a QUEUE_IMAGE with the number 0, then i64 next id and i64 sequence of its removal. */
-    private static final class Removed extends CopyOnWriteUnit {
+    /**
+     * Stored in a shard image as a QUEUE_IMAGE with queue number 0, followed by the i64 next id and the i64 sequence of
+     * the deletion.
+     */
+    private static final class Tombstone extends CopyOnWriteUnit {
         private final byte[] name;
         private final long nextId;
         private final long sequence;
 
-        Removed(byte[] name, long nextId, long sequence) {
+        Tombstone(byte[] name, long nextId, long sequence) {
             this.name = name;
             this.nextId = nextId;
             this.sequence = sequence;
@@ -46,65 +49,65 @@ final class DeletedQueueTombstones {
     }
 
     private final CopyOnWriteUnitRegistry units;
-    /** Ordered by the sequence of their removal. */
-    private final TreeMap<Long, Removed> all = new TreeMap<>();
+    /** The tombstones by the sequence of the deletion. */
+    private final TreeMap<Long, Tombstone> tombstones = new TreeMap<>();
 
     DeletedQueueTombstones(CopyOnWriteUnitRegistry units) {
         this.units = units;
     }
 
     /** Whether the body of a QUEUE_IMAGE describes a removed queue. */
-    static boolean isRemoved(OperationBodyReader body) {
+    static boolean isTombstone(OperationBodyReader body) {
         return body.getInt() == 0;
     }
 
-    /** Restores a removed queue from the part of the body that {@link #isRemoved} has not read. */
+    /** Restores a tombstone from the part of the body that {@link #isTombstone} has not read. */
     void restore(byte[] name, OperationBodyReader body) {
-        put(new Removed(name, body.getLong(), body.getLong()));
+        put(new Tombstone(name, body.getLong(), body.getLong()));
     }
 
     void add(Queue queue, long sequence) {
         if (queue.nextId > 1) {
-            put(new Removed(queue.name(), queue.nextId, sequence));
+            put(new Tombstone(queue.name(), queue.nextId, sequence));
         }
-        if (all.size() > REMEMBERED_MAX) {
-            forget(all.firstEntry().getValue());
+        if (tombstones.size() > TOMBSTONES_MAX) {
+            remove(tombstones.firstEntry().getValue());
         }
     }
 
-    private void put(Removed removed) {
-        all.put(removed.sequence, removed);
-        units.add(removed);
+    private void put(Tombstone tombstone) {
+        tombstones.put(tombstone.sequence, tombstone);
+        units.add(tombstone);
     }
 
     /** Removes the entry of a queue that is created again; returns the id for its next message. */
     long takeNextId(byte[] name) {
-        for (Removed removed : all.values()) {
-            if (Arrays.equals(removed.name, name)) {
-                forget(removed);
-                return removed.nextId;
+        for (Tombstone tombstone : tombstones.values()) {
+            if (Arrays.equals(tombstone.name, name)) {
+                remove(tombstone);
+                return tombstone.nextId;
             }
         }
         return 1;
     }
 
-    private void forget(Removed removed) {
-        units.beforeChange(removed);
-        units.remove(removed);
-        all.remove(removed.sequence);
+    private void remove(Tombstone tombstone) {
+        units.beforeChange(tombstone);
+        units.remove(tombstone);
+        tombstones.remove(tombstone.sequence);
     }
 
     long digest(long state) {
         long digest = state;
-        for (Removed removed : all.values()) {
-            digest = KeyHash.mix(digest, removed.sequence);
-            digest = KeyHash.mix(digest, removed.nextId);
-            digest = KeyHash.mix(digest, Arrays.hashCode(removed.name));
+        for (Tombstone tombstone : tombstones.values()) {
+            digest = KeyHash.mix(digest, tombstone.sequence);
+            digest = KeyHash.mix(digest, tombstone.nextId);
+            digest = KeyHash.mix(digest, Arrays.hashCode(tombstone.name));
         }
         return digest;
     }
 
     void reset() {
-        all.clear();
+        tombstones.clear();
     }
 }

@@ -8,19 +8,19 @@ import io.synap.protocol.operation.QueueSetting;
 
 /** Handles deliveries that were not acknowledged, and creates dead letters. Stateless. */
 final class DeliveryFailureHandler {
-    /**
-     * The old dead letters evicted per new one, so that a lowered limit is reached gradually.
-     */
+    /** The maximum number of dead letters evicted for each added one, so that a lowered limit is reached gradually. */
     private static final int EVICTED_PER_DEAD_LETTER = 2;
 
     private DeliveryFailureHandler() {}
 
     /**
-     * The lease of a message has ended. The message becomes available again, or a dead letter after its last delivery.
+     * Handles a lease that ended without an ack. Requeues the message, or dead-letters it if this was its last allowed
+     * delivery.
      *
-     * @param delay in milliseconds, 0 for at once, or one of the negative values in {@link QueueOperationCodec}
+     * @param delay the redelivery delay in milliseconds, 0 for none, or one of the negative values in
+     *     {@link QueueOperationCodec}
      */
-    static void ended(
+    static void onLeaseEnded(
             Queue queue,
             long message,
             DeliveryHistoryEventType event,
@@ -28,29 +28,29 @@ final class DeliveryFailureHandler {
             int errorLength,
             long delay,
             long now) {
-        DeliveryFailureKind end = endOf(delay);
-        int own = QueueMessageBlock.maxDeliveries(message);
-        if (end.isLast(
-                QueueMessageBlock.deliveryCount(message), own > 0 ? own : queue.setting(QueueSetting.MAX_DELIVERIES))) {
+        DeliveryFailureKind failureKind = failureKindOf(delay);
+        int messageMaxDeliveries = QueueMessageBlock.maxDeliveries(message);
+        if (failureKind.exhaustsDeliveries(
+                QueueMessageBlock.deliveryCount(message), messageMaxDeliveries > 0 ? messageMaxDeliveries : queue.setting(QueueSetting.MAX_DELIVERIES))) {
             deadLetter(queue, message, DeathReason.MAX_DELIVERIES, event, error, errorLength, now);
             return;
         }
-        long told = QueueMessageBlockFactory.withEvent(
+        long updated = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, eventOf(delay, event), error, errorLength, 0, now);
-        queue.backlog.replace(message, told);
-        if (delay == QueueOperationCodec.BEHIND) {
-            queue.backlog.requeueAtTail(told, queue.nextId - 1, ++queue.requeuedToTail, now);
+        queue.backlog.replace(message, updated);
+        if (delay == QueueOperationCodec.REQUEUE_AT_TAIL) {
+            queue.backlog.requeueAtTail(updated, queue.nextId - 1, ++queue.requeuedToTail, now);
             return;
         }
-        long wait = delay >= 0 ? delay : waitMillis(queue, told, end, lostInARow(told, delay));
-        if (end == DeliveryFailureKind.LOST || delay == QueueOperationCodec.RELEASE) {
-            QueueMessageBlock.uncountDelivery(told);
+        long delayMillis = delay >= 0 ? delay : backoffMillis(queue, updated, failureKind, consecutiveLosses(updated, delay));
+        if (failureKind == DeliveryFailureKind.LOST || delay == QueueOperationCodec.RELEASE) {
+            QueueMessageBlock.uncountDelivery(updated);
         }
-        queue.backlog.requeue(told, wait == 0 ? 0 : now + wait, now);
+        queue.backlog.requeue(updated, delayMillis == 0 ? 0 : now + delayMillis, now);
     }
 
-    private static DeliveryFailureKind endOf(long delay) {
-        if (delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.BEHIND) {
+    private static DeliveryFailureKind failureKindOf(long delay) {
+        if (delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.REQUEUE_AT_TAIL) {
             return DeliveryFailureKind.FAILED;
         }
         return isLost(delay) ? DeliveryFailureKind.LOST : DeliveryFailureKind.RETURNED;
@@ -68,29 +68,29 @@ final class DeliveryFailureHandler {
     }
 
     /**
-     * The history contains only the last eight events. If all of them are lost subscriptions, the message's deliveries
-     * are counted instead.
+     * Returns the number of consecutive deliveries that were lost with their subscription. The history holds only eight
+     * events; if all are losses, the total delivery count is used instead.
      */
-    private static int lostInARow(long message, long delay) {
-        int told = DeliveryHistory.inARow(
+    private static int consecutiveLosses(long message, long delay) {
+        int recorded = DeliveryHistory.countTrailing(
                 QueueMessageBlock.historyAt(message), DeliveryHistoryEventType.SUBSCRIPTION_ENDED);
-        return delay == QueueOperationCodec.LOST && told == DeliveryHistory.EVENTS_MAX
+        return delay == QueueOperationCodec.LOST && recorded == DeliveryHistory.EVENTS_MAX
                 ? QueueMessageBlock.deliveriesTotal(message)
-                : told;
+                : recorded;
     }
 
-    private static long waitMillis(Queue queue, long message, DeliveryFailureKind end, int lostInARow) {
-        return end.waitMillis(
+    private static long backoffMillis(Queue queue, long message, DeliveryFailureKind failureKind, int consecutiveLosses) {
+        return failureKind.backoffMillis(
                 QueueMessageBlock.deliveryCount(message),
-                lostInARow,
+                consecutiveLosses,
                 queue.setting(QueueSetting.BACKOFF_MIN_MILLIS),
                 queue.setting(QueueSetting.BACKOFF_MAX_MILLIS),
                 KeyHash.mix(queue.number, QueueMessageBlock.id(message)));
     }
 
-    /** The time to live of a message has ended. */
+    /** Dead-letters a message whose TTL has expired. */
     static void expire(Queue queue, long message, long now) {
-        queue.count(QueueCounter.EXPIRED, 1);
+        queue.increment(QueueCounter.EXPIRED, 1);
         deadLetter(queue, message, DeathReason.EXPIRED, DeliveryHistoryEventType.EXPIRED, 0, 0, now);
     }
 
@@ -104,76 +104,76 @@ final class DeliveryFailureHandler {
             int errorLength,
             long now) {
         if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY)) {
-            queue.redrives.diedAgain(DeliveryHistory.job(QueueMessageBlock.historyAt(message)));
+            queue.redrives.onDeadLetteredAgain(DeliveryHistory.job(QueueMessageBlock.historyAt(message)));
         }
         queue.backlog.remove(message, now);
-        queue.count(QueueCounter.DEAD_LETTERED, 1);
-        long most = queue.setting(QueueSetting.DEAD_LETTERS_MAX);
-        if (most == 0) {
-            queue.count(QueueCounter.DEAD_LETTERS_DROPPED, 1);
+        queue.increment(QueueCounter.DEAD_LETTERED, 1);
+        long deadLettersMax = queue.setting(QueueSetting.DEAD_LETTERS_MAX);
+        if (deadLettersMax == 0) {
+            queue.increment(QueueCounter.DEAD_LETTERS_DROPPED, 1);
             queue.onMessageRemoved(message);
             return;
         }
         long letter = QueueMessageBlockFactory.withEvent(
                 queue.memory, message, event, error, errorLength, reason.code(), now);
         queue.memory.messages.free(message);
-        queue.letters.add(letter, queue.nextLetter++);
-        for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.letters.size() > most; i++) {
+        queue.deadLetters.add(letter, queue.nextDeadLetterNumber++);
+        for (int i = 0; i < EVICTED_PER_DEAD_LETTER && queue.deadLetters.size() > deadLettersMax; i++) {
             dropOldestDeadLetter(queue);
         }
     }
 
     /** Removes the oldest dead letter; there must be one. */
     static void dropOldestDeadLetter(Queue queue) {
-        long letter = queue.letters.first();
-        queue.letters.remove(letter);
+        long letter = queue.deadLetters.first();
+        queue.deadLetters.remove(letter);
         queue.onMessageRemoved(letter);
-        queue.count(QueueCounter.DEAD_LETTERS_DROPPED, 1);
+        queue.increment(QueueCounter.DEAD_LETTERS_DROPPED, 1);
     }
 
     /**
-     * Publishes a dead letter again.
+     * Moves a dead letter back to the backlog, and resets its delivery count.
      *
-     * @param job 0 if it was requested by message id
+     * @param job the redrive's number, or 0 for a redrive by message id
      * @param withoutTtl see {@link QueueOperationCodec#WITHOUT_TTL}
      */
-    static void publishAgain(Queue queue, long letter, int job, boolean withoutTtl, long now) {
-        queue.letters.remove(letter);
+    static void republish(Queue queue, long letter, int job, boolean withoutTtl, long now) {
+        queue.deadLetters.remove(letter);
         long message = QueueMessageBlockFactory.withEvent(
                 queue.memory, letter, DeliveryHistoryEventType.REDRIVEN, 0, 0, 0, now);
         queue.memory.messages.free(letter);
         DeliveryHistory.setJob(QueueMessageBlock.historyAt(message), job);
-        QueueMessageBlock.forgetDeliveries(message);
+        QueueMessageBlock.resetDeliveryCount(message);
         if (QueueMessageBlock.ttlDeadline(message) <= now
                 || (withoutTtl && QueueMessageBlock.has(message, QueueMessageBlock.HAS_TTL))) {
-            // The user who redrives it wants it to be received, so it no longer expires.
+            // A redriven message is meant to be received, so its TTL is removed.
             QueueMessageBlock.setTtlDeadline(message, Long.MAX_VALUE);
         }
-        queue.count(QueueCounter.REDRIVEN, 1);
+        queue.increment(QueueCounter.REDRIVEN, 1);
         queue.backlog.add(message, 0, now);
     }
 
-    /** Continues a redrive, which checks at most this many dead letters; returns how many. */
-    static long redrive(Queue queue, DeadLetterRedrive redrive, long most, long now) {
-        long allowed = redrive.allowed(now);
-        long looked = 0;
-        while (looked < most && allowed > 0) {
-            looked++;
-            long number = redrive.next(queue.letters);
+    /** Continues a redrive. Scans at most {@code limit} dead letters, and returns the number scanned. */
+    static long redrive(Queue queue, DeadLetterRedrive redrive, long limit, long now) {
+        long allowed = redrive.allowedCount(now);
+        long scanned = 0;
+        while (scanned < limit && allowed > 0) {
+            scanned++;
+            long number = redrive.next(queue.deadLetters);
             if (number < 0) {
                 break;
             }
-            long letter = queue.letters.get(number);
+            long letter = queue.deadLetters.get(number);
             if (redrive.matches(letter)) {
                 if (queue.isFull()) {
                     redrive.postpone(number, now);
                     break;
                 }
-                publishAgain(queue, letter, redrive.number, redrive.withoutTtl(), now);
-                redrive.published();
+                republish(queue, letter, redrive.number, redrive.withoutTtl(), now);
+                redrive.onRedriven();
                 allowed--;
             }
         }
-        return looked;
+        return scanned;
     }
 }

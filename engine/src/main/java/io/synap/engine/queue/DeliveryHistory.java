@@ -4,16 +4,16 @@ import io.synap.engine.retry.ErrorTextTruncator;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * The history of a message: a section of its block. Stateless flyweight over the section's address.
+ * The delivery history section of a message's block. Stateless flyweight over the section's address.
  *
  * <pre>
- *  0  u8   reason of the last death, 0 for none
+ *  0  u8   the last dead-letter reason, 0 for none
  *  1  u8   number of events
  *  2  u16  error length
- *  4  i32  number of deaths
- *  8  i64  time of the first death, milliseconds since 1970
- * 16  i64  time of the last death
- * 24  i32  the redrive job that published it last, 0 for none
+ *  4  i32  number of times dead-lettered
+ *  8  i64  time first dead-lettered, milliseconds since 1970
+ * 16  i64  time last dead-lettered
+ * 24  i32  the redrive job that last republished the message, 0 for none
  * 28  the last eight events: i64 time, i32 delivery number, u8 {@link DeliveryHistoryEventType#code}
  *     the last error
  * </pre>
@@ -30,19 +30,19 @@ final class DeliveryHistory {
         return RawMemory.getUnsignedByte(history);
     }
 
-    static int deaths(long history) {
+    static int deadLetterCount(long history) {
         return RawMemory.getInt(history + 4);
     }
 
-    static long firstDied(long history) {
+    static long firstDeadLetteredMillis(long history) {
         return RawMemory.getLong(history + 8);
     }
 
-    static long lastDied(long history) {
+    static long lastDeadLetteredMillis(long history) {
         return RawMemory.getLong(history + 16);
     }
 
-    /** The redrive job that published it last; 0 for none. */
+    /** Returns the redrive job that last republished the message, or 0. */
     static int job(long history) {
         return RawMemory.getInt(history + 24);
     }
@@ -51,12 +51,12 @@ final class DeliveryHistory {
         RawMemory.putInt(history + 24, job);
     }
 
-    static int events(long history) {
+    static int eventCount(long history) {
         return RawMemory.getUnsignedByte(history + 1);
     }
 
     static long error(long history) {
-        return history + HEADER_BYTES + (long) events(history) * EVENT_BYTES;
+        return history + HEADER_BYTES + (long) eventCount(history) * EVENT_BYTES;
     }
 
     static int errorLength(long history) {
@@ -64,11 +64,11 @@ final class DeliveryHistory {
     }
 
     static int bytes(long history) {
-        return HEADER_BYTES + events(history) * EVENT_BYTES + errorLength(history);
+        return HEADER_BYTES + eventCount(history) * EVENT_BYTES + errorLength(history);
     }
 
     static void visit(long history, QueueMessageBlock.HistoryVisitor visitor) {
-        for (int i = 0; i < events(history); i++) {
+        for (int i = 0; i < eventCount(history); i++) {
             long event = history + HEADER_BYTES + (long) i * EVENT_BYTES;
             visitor.event(
                     DeliveryHistoryEventType.ofCode(RawMemory.getUnsignedByte(event + 12)),
@@ -78,10 +78,10 @@ final class DeliveryHistory {
     }
 
     /** The number of consecutive events of this kind at the end. */
-    static int inARow(long history, DeliveryHistoryEventType event) {
+    static int countTrailing(long history, DeliveryHistoryEventType event) {
         int count = 0;
-        long last = history + HEADER_BYTES + (long) (events(history) - 1) * EVENT_BYTES;
-        while (count < events(history)
+        long last = history + HEADER_BYTES + (long) (eventCount(history) - 1) * EVENT_BYTES;
+        while (count < eventCount(history)
                 && RawMemory.getUnsignedByte(last - (long) count * EVENT_BYTES + 12) == event.code()) {
             count++;
         }
@@ -95,24 +95,23 @@ final class DeliveryHistory {
 
     /** Adds an event; if there are eight already, the oldest is removed. The section must have capacity for it. */
     static void add(long history, DeliveryHistoryEventType event, long now, int deliveryNumber) {
-        int events = events(history);
+        int eventCount = eventCount(history);
         long first = history + HEADER_BYTES;
-        if (events == EVENTS_MAX) {
+        if (eventCount == EVENTS_MAX) {
             RawMemory.copy(first + EVENT_BYTES, first, (long) (EVENTS_MAX - 1) * EVENT_BYTES);
-            events--;
+            eventCount--;
         } else {
             long error = error(history);
             RawMemory.copy(error, error + EVENT_BYTES, errorLength(history));
         }
-        long at = first + (long) events * EVENT_BYTES;
+        long at = first + (long) eventCount * EVENT_BYTES;
         RawMemory.putLong(at, now);
         RawMemory.putInt(at + 8, deliveryNumber);
         RawMemory.putByte(at + 12, (byte) event.code());
-        RawMemory.putByte(history + 1, (byte) (events + 1));
+        RawMemory.putByte(history + 1, (byte) (eventCount + 1));
     }
 
-    /** Removes the error. */
-    static void forgetError(long history) {
+    static void clearError(long history) {
         RawMemory.putShort(history + 2, (short) 0);
     }
 
@@ -122,11 +121,11 @@ final class DeliveryHistory {
         RawMemory.copy(error, error(history), length);
     }
 
-    static void putDeath(long history, int reason, long now) {
-        int deaths = deaths(history) + 1;
+    static void recordDeadLettering(long history, int reason, long now) {
+        int deadLetterCount = deadLetterCount(history) + 1;
         RawMemory.putByte(history, (byte) reason);
-        RawMemory.putInt(history + 4, deaths);
-        if (deaths == 1) {
+        RawMemory.putInt(history + 4, deadLetterCount);
+        if (deadLetterCount == 1) {
             RawMemory.putLong(history + 8, now);
         }
         RawMemory.putLong(history + 16, now);

@@ -5,15 +5,15 @@ public enum DeliveryHistoryEventType {
     NACKED(1, "nacked"),
     LEASE_EXPIRED(2, "lease_expired"),
     REJECTED(3, "rejected"),
-    /** Its time to live ended. */
+    /** The message's TTL expired. */
     EXPIRED(4, "expired"),
     /** The queue was full, and this was its oldest message. */
     DROPPED(5, "dropped"),
-    /** It was a dead letter and was published again. */
+    /** The message was redriven from the dead letters. */
     REDRIVEN(6, "redriven"),
-    /** Its consumer gave it back before it started to process it. */
+    /** The consumer released the message without starting to process it. */
     RELEASED(7, "released"),
-    /** Its consumer's subscription or connection ended. */
+    /** The consumer's subscription or connection ended. */
     SUBSCRIPTION_ENDED(8, "subscription_ended");
 
     private static final DeliveryHistoryEventType[] ALL = values();

@@ -52,7 +52,7 @@ final class IncomingQueueMessage {
         return has(QueueOperationCodec.HAS_PRIORITY) ? priority : (int) queue.setting(QueueSetting.DEFAULT_PRIORITY);
     }
 
-    /** 0 for no limit. */
+    /** Returns the message's TTL, or the queue's default; 0 means no expiry. */
     long ttlMillis(Queue queue) {
         return has(QueueOperationCodec.HAS_TTL) ? ttlMillis : queue.setting(QueueSetting.MESSAGE_TTL_MILLIS);
     }
@@ -61,7 +61,7 @@ final class IncomingQueueMessage {
         return payloadLength > QueueMessageBlock.INLINE_PAYLOAD_BYTES_MAX;
     }
 
-    /** The size of its block. */
+    /** Returns the size of the block that will store the message. */
     int blockBytes(Queue queue) {
         return QueueMessageBlock.HEADER_BYTES
                 + (ttlMillis(queue) > 0 ? 8 : 0)
@@ -70,7 +70,7 @@ final class IncomingQueueMessage {
                 + (isLarge() ? 8 : payloadLength);
     }
 
-    /** Its future logical size, see {@link QueueMessageBlock#bytes}. */
+    /** Returns the logical size that the stored message will have, see {@link QueueMessageBlock#bytes}. */
     long bytes(Queue queue) {
         return SizeClasses.blockBytes(blockBytes(queue)) + (isLarge() ? LargeValueAllocator.bytes(payloadLength) : 0);
     }

@@ -9,12 +9,15 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that a transaction is going to publish to one queue. It changes no state. Confined to the shard's lock. */
+/**
+ * Tracks the messages that a transaction will publish to one queue, for the capacity check of its dry run. Changes no
+ * state. Confined to the shard's lock.
+ */
 public final class PlannedMessages {
     private final QueuePublishExecutor publisher = new QueuePublishExecutor();
     private final Queue queue;
 
-    /** The hashes of their deduplication ids. */
+    /** The hashes of the planned messages' deduplication ids. */
     final Set<Integer> dedupIds = new HashSet<>();
 
     long count;
@@ -24,18 +27,21 @@ public final class PlannedMessages {
         this.queue = queue;
     }
 
-    /** Adds the messages of a PUBLISH or REDRIVE. Returns why the queue would reject them after the earlier ones; null if it would not. */
+    /**
+     * Adds the messages of a PUBLISH or REDRIVE. Returns the error with which the queue would reject them after the
+     * messages planned earlier, or null.
+     */
     public @Nullable ErrorCode add(long operation, long now) {
         return EncodedOperation.type(operation) == OperationType.QUEUE_REDRIVE
                 ? addDeadLetters(operation)
-                : publisher.refuse(queue, operation, now, this);
+                : publisher.checkCapacity(queue, operation, now, this);
     }
 
     private @Nullable ErrorCode addDeadLetters(long operation) {
         Set<Long> redriven = new HashSet<>();
         for (int at = 0; at < EncodedOperation.valueLength(operation); at += Long.BYTES) {
             long id = RawMemory.getLong(EncodedOperation.value(operation) + at) & ~QueueOperationCodec.WITHOUT_TTL;
-            if (queue.letters.find(id) != 0 && redriven.add(id)) {
+            if (queue.deadLetters.find(id) != 0 && redriven.add(id)) {
                 if (queue.isFullWith(count)) {
                     return ErrorCode.QUEUE_FULL;
                 }

@@ -8,19 +8,43 @@ import io.synap.protocol.operation.EpochSequenceNumbers;
 import io.synap.protocol.operation.QueueOperation.Scope;
 import io.synap.protocol.operation.QueueSetting;
 
-/** A queue with its settings, counters and messages. Confined to its shard's lock. */
+/**
+ * A work queue with its settings, counters and messages. Confined to its shard's lock.
+ *
+ * <p>Messages get increasing ids, and are passed around as the addresses of their {@link QueueMessageBlock}. Each is in
+ * one {@link QueueMessageState}:
+ *
+ * <ul>
+ *   <li>A published message is READY, or DELAYED until its delay ends, or WAITING behind a message with the same
+ *       ordering key.
+ *   <li>A receive makes it LEASED to a consumer, and an ack then removes it.
+ *   <li>A nack or an expired lease requeues it, possibly after a backoff.
+ *   <li>It becomes DEAD, a dead letter, when it is rejected, exhausts its deliveries, expires, or is dropped from a
+ *       full queue. A redrive republishes it under the same id.
+ * </ul>
+ *
+ * <p>{@link DeadLetterStore} holds the dead letters, and {@link QueueBacklog} all other messages. The executors of
+ * {@link ShardQueueStore} perform the transitions. The queue has no clock: it reports {@link #nextDeadline}, and timers
+ * fire only within logged operations.
+ *
+ * <p>As a copy-on-write unit of a shard image, this object covers only the queue's metadata. Messages are saved page by
+ * page.
+ */
 public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
-    /** The approximate size of the description. */
-    private static final long BYTES = 2048;
+    /** The approximate size of a queue's metadata. */
+    private static final long METADATA_BYTES = 2048;
 
-    /** A purge can keep about this many leased messages in the time that it needs to remove another one. */
+    /**
+     * The cost ratio that selects the purge strategy: carrying this many leased messages over to an empty backlog takes
+     * about as long as removing one message.
+     */
     private static final int KEPT_PER_REMOVAL = 8;
 
-    private static final int LIFE_SHIFT = 40;
-    private static final int LIFE_MAX = 2047;
+    private static final int ID_EPOCH_SHIFT = 40;
+    private static final int ID_EPOCH_MAX = 2047;
 
     private final byte[] name;
-    private final QueueMessageImageCodec items;
+    private final QueueMessageImageCodec imageCodec;
     final QueueMemory memory;
     final QueueConsumerTable consumers;
     final DeduplicationIndex dedup;
@@ -28,44 +52,44 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     final long[] counters = new long[QueueCounter.COUNT];
 
     QueueBacklog backlog;
-    DeadLetterStore letters;
+    DeadLetterStore deadLetters;
 
     /** Identifies the queue within the shard; 0 until it is read from an image. */
     int number;
 
     long nextId = 1;
-    long nextLetter = 1;
-    long nextDedup = 1;
+    long nextDeadLetterNumber = 1;
+    long nextDedupNumber = 1;
     /**
-     * The number of delivered messages in the lower 40 bits; the upper bits count how often numbers were skipped. It
-     * decides which deliveries take a message of the lowest priority.
+     * The lower 40 bits count deliveries, and the upper bits count the calls of {@link #skipIds}. The value decides
+     * which deliveries take a message of the lowest priority.
      */
     long deliveryCounter;
 
-    /** The total number of messages requeued behind others. */
+    /** The total number of messages that were requeued at the tail. */
     long requeuedToTail;
 
     final QueueRedriveRegistry redrives = new QueueRedriveRegistry();
 
-    /** Whether the image contains what happened to messages with deduplication ids. */
-    boolean hasFates;
+    /** Whether the restored shard image included the purge state of the deduplication ids. */
+    boolean hasPurgeState;
 
     /** The deadline in the schedule of {@link ShardQueueStore}. */
-    long scheduled = Long.MAX_VALUE;
+    long scheduledDeadline = Long.MAX_VALUE;
 
     Queue(QueueMemory memory, byte[] name, int number) {
         this.memory = memory;
         this.name = name;
         this.number = number;
-        items = new QueueMessageImageCodec(name, memory);
+        imageCodec = new QueueMessageImageCodec(name, memory);
         consumers = new QueueConsumerTable(memory.hashSeed);
         dedup = new DeduplicationIndex(memory, name);
-        backlog = new QueueBacklog(memory, items);
-        letters = new DeadLetterStore(memory, items);
+        backlog = new QueueBacklog(memory, imageCodec);
+        deadLetters = new DeadLetterStore(memory, imageCodec);
         for (QueueSetting setting : QueueSetting.values()) {
-            settings[setting.index()] = setting.initial();
+            settings[setting.index()] = setting.defaultValue();
         }
-        memory.used.add(descriptionBytes());
+        memory.used.add(metadataBytes());
     }
 
     @Override
@@ -78,20 +102,20 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /**
-     * Skips numbers, so that ids and receipts that may have been lost are not used again, as long as there are ids
-     * left.
+     * Skips message ids and starts the next id epoch, so that ids and receipts that a crash may have lost are not
+     * reused. No ids are skipped once half of their range is used.
      */
-    void skip() {
+    void skipIds() {
         if (nextId + EpochSequenceNumbers.SKIPPED <= QueueMessageBlock.ID_MAX / 2) {
             nextId += EpochSequenceNumbers.SKIPPED;
         }
-        deliveryCounter += 1L << LIFE_SHIFT;
+        deliveryCounter += 1L << ID_EPOCH_SHIFT;
     }
 
     /** The id epoch: 0 if ids were never skipped, else 1 to 2047, then from 1 again. */
     int idEpoch() {
-        long times = deliveryCounter >>> LIFE_SHIFT;
-        return times == 0 ? 0 : (int) ((times - 1) % LIFE_MAX) + 1;
+        long skips = deliveryCounter >>> ID_EPOCH_SHIFT;
+        return skips == 0 ? 0 : (int) ((skips - 1) % ID_EPOCH_MAX) + 1;
     }
 
     public boolean isPaused() {
@@ -108,7 +132,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** The number of messages in a state. */
     public long count(QueueMessageState state) {
-        return state == QueueMessageState.DEAD ? letters.size() : backlog.count(state);
+        return state == QueueMessageState.DEAD ? deadLetters.size() : backlog.count(state);
     }
 
     /** The number of messages, dead letters not counted. */
@@ -128,7 +152,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** The logical bytes of its messages, dead letters and indexes. */
     public long usedBytes() {
-        return backlog.usedBytes() + letters.usedBytes() + dedup.usedBytes();
+        return backlog.usedBytes() + deadLetters.usedBytes() + dedup.usedBytes();
     }
 
     /** When the oldest message that can be received was published, in milliseconds since 1970; 0 if there is none. */
@@ -139,7 +163,7 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
 
     /** The number of consumers with messages in flight. */
     public int consumersInFlight() {
-        return consumers.active();
+        return consumers.activeCount();
     }
 
     /** Whether a consumer has messages in flight, or had some recently. Not a part of the state. */
@@ -148,19 +172,19 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
     }
 
     /** The progress of the current or last redrives. */
-    public RedriveStatus redrive() {
+    public RedriveStatus redriveStatus() {
         return redrives.status();
     }
 
     /** The message with this id, even if it is a dead letter; 0 if there is none. */
     public long find(long id) {
         long message = id <= 0 ? 0 : backlog.get(id);
-        return message != 0 ? message : letters.find(id);
+        return message != 0 ? message : deadLetters.find(id);
     }
 
     /** The name of the consumer of a LEASED message; must not be modified. */
     public byte[] consumerOf(long message) {
-        return consumers.ofNumber(QueueMessageBlock.second(message)).name();
+        return consumers.ofNumber(QueueMessageBlock.secondStateWord(message)).name();
     }
 
     /**
@@ -170,10 +194,13 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      * @return the position for the next call; 0 at the end
      */
     public long deadLetters(long cursor, int countMax, OperationResultSink sink) {
-        return letters.read(cursor, countMax, sink);
+        return deadLetters.read(cursor, countMax, sink);
     }
 
-    /** As {@link #deadLetters}, for the messages in all other states, in the order of their ids. */
+    /**
+     * Like {@link #deadLetters(long, int, OperationResultSink)}, but reads the messages in all other states, in id
+     * order.
+     */
     public long messages(long cursor, int countMax, OperationResultSink sink) {
         long id = backlog.ceiling(cursor);
         for (int i = 0; i < countMax && id >= 0; i++) {
@@ -183,20 +210,20 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return Math.max(0, id);
     }
 
-    void count(QueueCounter counter, long more) {
-        counters[counter.index()] += more;
+    void increment(QueueCounter counter, long delta) {
+        counters[counter.index()] += delta;
     }
 
-    /** Whether it accepts no more messages. */
+    /** Whether the queue has reached its depth or byte limit. */
     boolean isFull() {
         return isFullWith(0);
     }
 
-    /** As {@link #isFull}, after this number of further messages. Their bytes do not count. */
-    boolean isFullWith(long messages) {
+    /** Whether the queue would be full with this many additional messages, ignoring their bytes. */
+    boolean isFullWith(long extraMessages) {
         long depthMax = setting(QueueSetting.MAX_DEPTH);
         long bytesMax = setting(QueueSetting.MAX_BYTES);
-        return (depthMax > 0 && depth() + messages >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
+        return (depthMax > 0 && depth() + extraMessages >= depthMax) || (bytesMax > 0 && bytes() >= bytesMax);
     }
 
     /** Whether it holds more than its max_depth or max_bytes. */
@@ -206,51 +233,51 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         return (depthMax > 0 && depth() > depthMax) || (bytesMax > 0 && bytes() > bytesMax);
     }
 
-    /** When the oldest dead letter must be removed; Long.MAX_VALUE for never. */
-    long nextLetterEnd() {
-        if (letters.size() > setting(QueueSetting.DEAD_LETTERS_MAX)) {
+    /** Returns the time at which the oldest dead letter must be removed, or Long.MAX_VALUE for never. */
+    long nextDeadLetterExpiry() {
+        if (deadLetters.size() > setting(QueueSetting.DEAD_LETTERS_MAX)) {
             return 0;
         }
         long retention = setting(QueueSetting.DEAD_LETTER_RETENTION_MILLIS);
-        return retention == 0 || letters.size() == 0
+        return retention == 0 || deadLetters.size() == 0
                 ? Long.MAX_VALUE
-                : QueueMessageBlock.lastDiedMillis(letters.first()) + retention;
+                : QueueMessageBlock.lastDeadLetteredMillis(deadLetters.first()) + retention;
     }
 
-    /** When something is due next; Long.MAX_VALUE if nothing is. */
+    /** Returns the earliest deadline of all of the queue's timers, or Long.MAX_VALUE if there is none. */
     long nextDeadline() {
         long next = Math.min(backlog.nextLeaseEnd(), backlog.nextTimer());
-        next = Math.min(next, Math.min(dedup.nextEnd(), nextLetterEnd()));
+        next = Math.min(next, Math.min(dedup.nextExpiryMillis(), nextDeadLetterExpiry()));
         return Math.min(next, redrives.nextMillis());
     }
 
     /**
-     * Removes messages at once, whatever their number; returns how many.
+     * Removes all messages of the scope in one step, and returns their number.
      *
-     * @param forgets whether their deduplication ids may be used again
+     * @param clearsDedupIds whether their deduplication ids may be reused
      */
-    long purge(Scope scope, boolean forgets, long now) {
-        long before = backlog.size() + letters.size();
-        if (scope != Scope.READY && letters.size() > 0) {
-            letters.close();
-            memory.retire(letters);
-            letters = new DeadLetterStore(memory, items);
+    long purge(Scope scope, boolean clearsDedupIds, long now) {
+        long before = backlog.size() + deadLetters.size();
+        if (scope != Scope.READY && deadLetters.size() > 0) {
+            deadLetters.close();
+            memory.retire(deadLetters);
+            deadLetters = new DeadLetterStore(memory, imageCodec);
         }
         long leased = backlog.count(QueueMessageState.LEASED);
         if (scope == Scope.ALL) {
             consumers.clear();
-            replaceBacklog(new QueueBacklog(memory, items));
+            replaceBacklog(new QueueBacklog(memory, imageCodec));
         } else if (scope == Scope.READY && (backlog.size() - leased) * KEPT_PER_REMOVAL <= leased) {
             removeUnleased(now);
         } else if (scope == Scope.READY) {
-            QueueBacklog rest = new QueueBacklog(memory, items);
-            rest.takeLeased(backlog);
-            replaceBacklog(rest);
+            QueueBacklog replacement = new QueueBacklog(memory, imageCodec);
+            replacement.takeLeased(backlog);
+            replaceBacklog(replacement);
         }
-        long purged = before - backlog.size() - letters.size();
-        count(QueueCounter.PURGED, purged);
-        if (forgets && purged > 0) {
-            dedup.purged(nextId);
+        long purged = before - backlog.size() - deadLetters.size();
+        increment(QueueCounter.PURGED, purged);
+        if (clearsDedupIds && purged > 0) {
+            dedup.onPurged(nextId);
         }
         return purged;
     }
@@ -262,27 +289,27 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
         }
     }
 
-    /** A message was removed, but not by a purge: frees it, and keeps its deduplication id. */
+    /** Frees a message that was removed other than by a purge. Its deduplication id stays valid. */
     void onMessageRemoved(long message) {
         dedup.onMessageRemoved(QueueMessageBlock.id(message));
         memory.free(message);
     }
 
-    private void replaceBacklog(QueueBacklog rest) {
+    private void replaceBacklog(QueueBacklog replacement) {
         backlog.close();
         memory.retire(backlog);
-        backlog = rest;
+        backlog = replacement;
     }
 
-    /** Sets everything aside, to be freed in small steps. */
+    /** Retires all of the queue's data, which is then freed incrementally. */
     void close() {
         backlog.close();
         memory.retire(backlog);
-        letters.close();
-        memory.retire(letters);
+        deadLetters.close();
+        memory.retire(deadLetters);
         dedup.close();
         memory.retire(dedup);
-        memory.used.add(-descriptionBytes());
+        memory.used.add(-metadataBytes());
     }
 
     /**
@@ -290,33 +317,33 @@ public final class Queue extends CopyOnWriteUnit implements NameTableEntry {
      *
      * @throws IllegalStateException if parts of the image contradict each other
      */
-    void restored() {
-        backlog.restored();
-        letters.restored();
-        dedup.restored();
-        if (!hasFates) {
-            dedup.restoredWithoutPurgeState(this);
+    void finishRestore() {
+        backlog.finishRestore();
+        deadLetters.finishRestore();
+        dedup.finishRestore();
+        if (!hasPurgeState) {
+            dedup.markMissingAsDequeued(this);
         }
-        for (long letter = letters.ceiling(0); letter >= 0; letter = letters.ceiling(letter + 1)) {
-            check(letters.get(letter));
+        for (long letter = deadLetters.ceiling(0); letter >= 0; letter = deadLetters.ceiling(letter + 1)) {
+            checkRestored(deadLetters.get(letter));
         }
         for (long id = backlog.ceiling(0); id >= 0; id = backlog.ceiling(id + 1)) {
             long message = backlog.get(id);
-            check(message);
+            checkRestored(message);
             if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
-                consumers.take(consumers.ofNumber(QueueMessageBlock.second(message)));
+                consumers.incrementInFlight(consumers.ofNumber(QueueMessageBlock.secondStateWord(message)));
             }
         }
     }
 
-    private void check(long message) {
+    private void checkRestored(long message) {
         if (QueueMessageBlock.queueNumber(message) != number || QueueMessageBlock.id(message) >= nextId) {
             throw new IllegalStateException("a message of an image contradicts its queue");
         }
     }
 
-    private long descriptionBytes() {
-        return BYTES + name.length;
+    private long metadataBytes() {
+        return METADATA_BYTES + name.length;
     }
 
     @Override

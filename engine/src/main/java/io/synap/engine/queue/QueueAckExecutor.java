@@ -17,54 +17,54 @@ final class QueueAckExecutor {
     private @Nullable ErrorCode error;
 
     private long id;
-    private long done;
+    private long successCount;
 
     void ack(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
-                queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
+                queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 queue.backlog.remove(message, now);
                 queue.onMessageRemoved(message);
             }
-            report(outcome);
+            reportItem(outcome);
         }
-        queue.count(QueueCounter.ACKED, done);
+        queue.increment(QueueCounter.ACKED, successCount);
         end(outcome);
     }
 
     void nack(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         long delay = body.getLong();
-        long text = body.bytes();
+        long errorText = body.bytes();
         int length = body.bytesLength();
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
-                queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
-                DeliveryFailureHandler.ended(queue, message, DeliveryHistoryEventType.NACKED, text, length, delay, now);
+                queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
+                DeliveryFailureHandler.onLeaseEnded(queue, message, DeliveryHistoryEventType.NACKED, errorText, length, delay, now);
             }
-            report(outcome);
+            reportItem(outcome);
         }
-        queue.count(QueueCounter.NACKED, done);
+        queue.increment(QueueCounter.NACKED, successCount);
         end(outcome);
     }
 
     void reject(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
-        long text = body.bytes();
+        long errorText = body.bytes();
         int length = body.bytesLength();
         while (body.hasMore()) {
             long message = readReceipt(queue);
             if (message != 0) {
-                queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
+                queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
                 DeliveryFailureHandler.deadLetter(
-                        queue, message, DeathReason.REJECTED, DeliveryHistoryEventType.REJECTED, text, length, now);
+                        queue, message, DeathReason.REJECTED, DeliveryHistoryEventType.REJECTED, errorText, length, now);
             }
-            report(outcome);
+            reportItem(outcome);
         }
-        queue.count(QueueCounter.REJECTED, done);
+        queue.increment(QueueCounter.REJECTED, successCount);
         end(outcome);
     }
 
@@ -76,7 +76,7 @@ final class QueueAckExecutor {
             if (message != 0) {
                 queue.backlog.extend(message, deadline);
             }
-            report(outcome);
+            reportItem(outcome);
         }
         end(outcome);
     }
@@ -84,14 +84,14 @@ final class QueueAckExecutor {
     void redrive(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         while (body.hasMore()) {
-            long named = body.getLong();
-            id = named & ~QueueOperationCodec.WITHOUT_TTL;
-            long letter = queue.letters.find(id);
+            long idWithFlag = body.getLong();
+            id = idWithFlag & ~QueueOperationCodec.WITHOUT_TTL;
+            long letter = queue.deadLetters.find(id);
             error = letter == 0 ? ErrorCode.MESSAGE_NOT_FOUND : queue.isFull() ? ErrorCode.QUEUE_FULL : null;
             if (error == null) {
-                DeliveryFailureHandler.publishAgain(queue, letter, 0, id != named, now);
+                DeliveryFailureHandler.republish(queue, letter, 0, id != idWithFlag, now);
             }
-            report(outcome);
+            reportItem(outcome);
         }
         end(outcome);
     }
@@ -99,30 +99,30 @@ final class QueueAckExecutor {
     void remove(Queue queue, long operation, long now, OperationOutcome outcome) {
         begin(operation);
         int flags = body.getByte();
-        boolean onlyDead = (flags & 1) != 0;
+        boolean deadLettersOnly = (flags & 1) != 0;
         while (body.hasMore()) {
             id = body.getLong();
-            long message = onlyDead ? queue.letters.find(id) : queue.find(id);
+            long message = deadLettersOnly ? queue.deadLetters.find(id) : queue.find(id);
             error = message == 0 ? ErrorCode.MESSAGE_NOT_FOUND : null;
             if (message != 0) {
                 remove(queue, message, now);
-                if ((flags & QueueOperationCodec.FORGETS_DEDUP) != 0) {
-                    queue.dedup.forget(id);
+                if ((flags & QueueOperationCodec.CLEARS_DEDUP_IDS) != 0) {
+                    queue.dedup.invalidate(id);
                 }
             }
-            report(outcome);
+            reportItem(outcome);
         }
-        queue.count(QueueCounter.REMOVED, done);
+        queue.increment(QueueCounter.REMOVED, successCount);
         end(outcome);
     }
 
     private static void remove(Queue queue, long message, long now) {
         QueueMessageState state = QueueMessageBlock.state(message);
         if (state == QueueMessageState.DEAD) {
-            queue.letters.remove(message);
+            queue.deadLetters.remove(message);
         } else {
             if (state == QueueMessageState.LEASED) {
-                queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
+                queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
             }
             queue.backlog.remove(message, now);
         }
@@ -131,12 +131,12 @@ final class QueueAckExecutor {
 
     private void begin(long operation) {
         body.of(operation);
-        done = 0;
+        successCount = 0;
     }
 
     /**
-     * Reads the next receipt and returns its message, or 0 with {@link #error} if the delivery has ended. A lease ends
-     * only when an operation advances the time past it, so an answer that is late but arrives before that is accepted.
+     * Reads the next receipt and returns its message. Returns 0 and sets {@link #error} if the delivery has ended. A
+     * lease expires only when an operation processes its timer, so a late receipt that arrives before that is accepted.
      */
     private long readReceipt(Queue queue) {
         id = body.getLong();
@@ -146,21 +146,21 @@ final class QueueAckExecutor {
             error = ErrorCode.MESSAGE_NOT_FOUND;
             return 0;
         }
-        boolean held = QueueMessageBlock.state(message) == QueueMessageState.LEASED
+        boolean leaseValid = QueueMessageBlock.state(message) == QueueMessageState.LEASED
                 && (delivery == 0 || delivery == QueueMessageBlock.deliveryNumber(message));
-        error = held ? null : ErrorCode.LEASE_LOST;
-        return held ? message : 0;
+        error = leaseValid ? null : ErrorCode.LEASE_LOST;
+        return leaseValid ? message : 0;
     }
 
-    private void report(OperationOutcome outcome) {
-        outcome.item(error, id);
-        done += error == null ? 1 : 0;
+    private void reportItem(OperationOutcome outcome) {
+        outcome.addItem(error, id);
+        successCount += error == null ? 1 : 0;
     }
 
     private void end(OperationOutcome outcome) {
-        if (done > 0) {
-            outcome.applied(0);
+        if (successCount > 0) {
+            outcome.markApplied(0);
         }
-        outcome.number(done);
+        outcome.setNumber(successCount);
     }
 }

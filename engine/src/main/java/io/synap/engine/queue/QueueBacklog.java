@@ -13,32 +13,32 @@ import io.synap.engine.index.PagedIndex;
  * <p>Each message has at most one timer: the end of its lease, or else the earlier of its delay and its time to live;
  * see {@link QueueMessageBlock#timer}.
  */
-final class QueueBacklog implements QueueMemory.Remains {
+final class QueueBacklog implements QueueMemory.Reclaimable {
     private final QueueMemory memory;
-    private final QueueByteCounter account;
+    private final QueueByteCounter byteCounter;
     private final PagedIndex messages;
     private final ReadyMessages ready;
-    /** (deadline, id) of the leases of LEASED messages. */
+    /** The leases of LEASED messages, keyed by (deadline, message id). */
     private OrderedIndex leases;
-    /** (deadline, id) of delays and times to live. */
+    /** The delay and TTL timers, keyed by (deadline, message id). */
     private final OrderedIndex timers;
-    /** (chain, id) of messages with an ordering key, see {@link QueueMessageBlock#chain}. */
+    /** The messages with an ordering key, keyed by ({@link QueueMessageBlock#chain}, message id). */
     private final OrderedIndex chains;
-    /** (id, 0) of DELAYED and WAITING messages. */
+    /** The DELAYED and WAITING messages, keyed by (message id, 0). */
     private final OrderedIndex heldBack;
 
     private final OrderedIndex.Item found = new OrderedIndex.Item();
     private final long[] counts = new long[QueueMessageState.COUNT];
     private long bytes;
     private long leasedBytes;
-    /** Whether a message has become READY since the last call that asked for this. */
+    /** Whether a message has become READY since the last {@link #takeBecameReady}. */
     private boolean becameReady;
 
     QueueBacklog(QueueMemory memory, PagedIndex.BlockOwner blockOwner) {
         this.memory = memory;
-        account = new QueueByteCounter(memory.used);
+        byteCounter = new QueueByteCounter(memory.used);
         messages = new PagedIndex(memory.nodes, memory.units, blockOwner);
-        ready = new ReadyMessages(memory.nodes, account, messages);
+        ready = new ReadyMessages(memory.nodes, byteCounter, messages);
         leases = new OrderedIndex(memory.nodes);
         timers = new OrderedIndex(memory.nodes);
         chains = new OrderedIndex(memory.nodes);
@@ -72,7 +72,7 @@ final class QueueBacklog implements QueueMemory.Remains {
         return messages.get(id);
     }
 
-    /** The lowest id from this one on; -1 if there is none. */
+    /** Returns the lowest message id that is at least {@code id}, or -1. */
     long ceiling(long id) {
         return messages.ceiling(id);
     }
@@ -99,7 +99,7 @@ final class QueueBacklog implements QueueMemory.Remains {
     }
 
     /** The message whose delay or time to live ends first; there must be one. */
-    long firstTimed() {
+    long firstTimerMessage() {
         return messages.get(timers.firstMinor());
     }
 
@@ -122,219 +122,222 @@ final class QueueBacklog implements QueueMemory.Remains {
         return heldBack.isEmpty() ? 0 : messages.get(heldBack.firstMajor());
     }
 
-    /** Adds a message that can be received from this time on, 0 for at once. */
+    /** Adds a message that becomes deliverable at {@code notBefore}; 0 means immediately. */
     void add(long message, long notBefore, long now) {
-        keep(message);
+        store(message);
         if (!QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
-            place(message, notBefore, now);
+            activate(message, notBefore, now);
             return;
         }
         long id = QueueMessageBlock.id(message);
         long chain = QueueMessageBlock.chain(message);
         long head = headOf(chain);
-        account.insert(chains, chain, id, 0);
-        if (head == 0 || (id < head && makesWait(messages.get(head)))) {
-            place(message, notBefore, now);
+        byteCounter.insert(chains, chain, id, 0);
+        if (head == 0 || (id < head && demoteToWaiting(messages.get(head)))) {
+            activate(message, notBefore, now);
         } else {
-            park(message, QueueMessageState.WAITING, notBefore);
+            enterState(message, QueueMessageState.WAITING, notBefore);
         }
     }
 
     /** Makes an active message wait for an older one; false if it is LEASED or already waiting. */
-    private boolean makesWait(long head) {
+    private boolean demoteToWaiting(long head) {
         QueueMessageState state = QueueMessageBlock.state(head);
         if (state == QueueMessageState.LEASED || state == QueueMessageState.WAITING) {
             return false;
         }
-        long notBefore = state == QueueMessageState.DELAYED ? QueueMessageBlock.first(head) : 0;
-        leave(head);
-        park(head, QueueMessageState.WAITING, notBefore);
+        long notBefore = state == QueueMessageState.DELAYED ? QueueMessageBlock.firstStateWord(head) : 0;
+        leaveState(head);
+        enterState(head, QueueMessageState.WAITING, notBefore);
         return true;
     }
 
     /** Leases a READY message to a consumer. */
-    void lease(long message, long deadline, int consumer, int life) {
-        leave(message);
-        QueueMessageBlock.countDelivery(message, life);
-        QueueMessageBlock.setSecond(message, consumer);
+    void lease(long message, long deadline, int consumer, int idEpoch) {
+        leaveState(message);
+        QueueMessageBlock.countDelivery(message, idEpoch);
+        QueueMessageBlock.setSecondStateWord(message, consumer);
         enterLease(message, deadline);
     }
 
     private void enterLease(long message, long deadline) {
         QueueMessageBlock.setState(message, QueueMessageState.LEASED);
-        QueueMessageBlock.setFirst(message, deadline);
-        account.insert(leases, deadline, QueueMessageBlock.id(message), 0);
+        QueueMessageBlock.setFirstStateWord(message, deadline);
+        byteCounter.insert(leases, deadline, QueueMessageBlock.id(message), 0);
         counts[QueueMessageState.LEASED.code()]++;
         leasedBytes += QueueMessageBlock.bytes(message);
     }
 
     /** Changes the end of a lease. */
     void extend(long message, long deadline) {
-        leave(message);
+        leaveState(message);
         enterLease(message, deadline);
     }
 
-    /** Ends the lease of a message that can be received again from this time on, 0 for at once. */
+    /** Ends a lease. The message becomes deliverable again at {@code notBefore}; 0 means immediately. */
     void requeue(long message, long notBefore, long now) {
-        leave(message);
+        leaveState(message);
         if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
             long chain = QueueMessageBlock.chain(message);
             if (headOf(chain) != QueueMessageBlock.id(message)) {
                 // An older message was redriven meanwhile and is next.
-                park(message, QueueMessageState.WAITING, notBefore);
+                enterState(message, QueueMessageState.WAITING, notBefore);
                 promote(chain, now);
                 return;
             }
         }
-        place(message, notBefore, now);
+        activate(message, notBefore, now);
     }
 
     /**
-     * Ends the lease of a message that is received again after all messages of its priority up to an id.
+     * Ends a lease, and requeues the message after all messages of its priority up to {@code afterId}.
      *
-     * @param number greater than the number of every message put behind others before
+     * @param requeueNumber greater than that of every earlier requeue at the tail
      */
-    void requeueAtTail(long message, long id, long number, long now) {
+    void requeueAtTail(long message, long afterId, long requeueNumber, long now) {
         requeue(message, 0, now);
         if (QueueMessageBlock.state(message) == QueueMessageState.READY) {
-            ready.putBehind(message, id, number);
+            ready.moveToTail(message, afterId, requeueNumber);
         }
     }
 
-    /** The delay of a DELAYED message has ended. */
+    /** Makes a DELAYED message READY. */
     void endDelay(long message, long now) {
-        leave(message);
-        place(message, 0, now);
+        leaveState(message);
+        activate(message, 0, now);
     }
 
     /** Removes a message; its block is not freed. */
     void remove(long message, long now) {
         boolean active = QueueMessageBlock.state(message) != QueueMessageState.WAITING;
         long id = QueueMessageBlock.id(message);
-        leave(message);
-        account.remove(messages, id);
+        leaveState(message);
+        byteCounter.remove(messages, id);
         long size = QueueMessageBlock.bytes(message);
         bytes -= size;
-        account.add(-size);
+        byteCounter.add(-size);
         if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
             long chain = QueueMessageBlock.chain(message);
-            account.remove(chains, chain, id);
+            byteCounter.remove(chains, chain, id);
             if (active) {
                 promote(chain, now);
             }
         }
     }
 
-    /** A LEASED message has moved to another block, and the old one is free. */
+    /** Replaces the block of a LEASED message, and frees the old block. */
     void replace(long message, long replacement) {
         long delta = QueueMessageBlock.bytes(replacement) - QueueMessageBlock.bytes(message);
         long id = QueueMessageBlock.id(message);
         messages.beforeChange(id);
-        messages.moved(id, replacement);
+        messages.updateAddress(id, replacement);
         bytes += delta;
         leasedBytes += delta;
-        account.add(delta);
+        byteCounter.add(delta);
         memory.messages.free(message);
     }
 
-    /** Moves a message to a new block if this one is used; returns whether it was. */
+    /** Relocates a block for defragmentation, and returns false if it is not a message of this backlog. */
     boolean move(long block) {
         long id = QueueMessageBlock.id(block);
         if (messages.get(id) != block) {
             return false;
         }
-        long moved = QueueMessageBlockFactory.copied(memory, block);
-        messages.moved(id, moved);
+        long moved = QueueMessageBlockFactory.copyOf(memory, block);
+        messages.updateAddress(id, moved);
         if (QueueMessageBlock.state(moved) == QueueMessageState.READY) {
-            ready.moved(moved);
+            ready.onRelocated(moved);
         }
         memory.messages.free(block);
         return true;
     }
 
-    /** Takes the LEASED messages of a backlog that is closed next, while this one is empty. */
+    /** Takes over the LEASED messages of a backlog that is about to be closed. This backlog must be empty. */
     void takeLeased(QueueBacklog other) {
         leases = other.leases;
         other.leases = new OrderedIndex(memory.nodes);
-        boolean isRead = memory.units.isRead(memory.units.lastImage());
+        boolean isImageOpen = memory.units.hasOpenImage(memory.units.lastImage());
         boolean hasKeys = !other.chains.isEmpty();
         leases.forEachMinor(id -> {
             if (messages.get(id) == 0 && !other.messages.movePageIfAll(id, QueueBacklog::isLeased, messages)) {
-                messages.put(id, other.handOver(id, isRead));
+                messages.put(id, other.transfer(id, isImageOpen));
             }
             if (hasKeys && QueueMessageBlock.has(messages.get(id), QueueMessageBlock.HAS_KEY)) {
-                account.insert(chains, QueueMessageBlock.chain(messages.get(id)), id, 0);
+                byteCounter.insert(chains, QueueMessageBlock.chain(messages.get(id)), id, 0);
             }
         });
         counts[QueueMessageState.LEASED.code()] = size();
         leasedBytes = other.leasedBytes;
         bytes = leasedBytes;
-        account.add(bytes + size() * QueueMemory.INDEX_ITEM_BYTES);
-        account.addPages(messages.pages());
+        byteCounter.add(bytes + size() * QueueMemory.INDEX_ITEM_BYTES);
+        byteCounter.addPages(messages.pages());
     }
 
     private static boolean isLeased(long message) {
         return QueueMessageBlock.state(message) == QueueMessageState.LEASED;
     }
 
-    /** A message for another backlog. While an image is open that is a copy, so that the image need not save the message's page. */
-    private long handOver(long id, boolean isRead) {
+    /**
+     * Returns a message for another backlog to own. While a shard image is open the result is a copy, so that the image
+     * need not save the message's page.
+     */
+    private long transfer(long id, boolean isImageOpen) {
         long message = messages.get(id);
-        if (!isRead) {
+        if (!isImageOpen) {
             messages.remove(id);
             return message;
         }
-        long copy = QueueMessageBlockFactory.copied(memory, message);
+        long copy = QueueMessageBlockFactory.copyOf(memory, message);
         if (QueueMessageBlock.isLarge(copy)) {
-            QueueMessageBlockFactory.ownPayload(memory, copy);
+            QueueMessageBlockFactory.copyLargePayload(memory, copy);
         }
         return copy;
     }
 
-    /** Stores a message of an image until {@link #restored}. */
+    /** Stores a message from a shard image. {@link #finishRestore} indexes it. */
     void restore(long message) {
         if (messages.get(QueueMessageBlock.id(message)) != 0) {
             throw new IllegalStateException("a message occurs twice");
         }
-        keep(message);
+        store(message);
     }
 
     /** Puts all messages of an image into their indexes. */
-    void restored() {
+    void finishRestore() {
         for (long id = messages.ceiling(0); id >= 0; id = messages.ceiling(id + 1)) {
             long message = messages.get(id);
             if (QueueMessageBlock.has(message, QueueMessageBlock.HAS_KEY)) {
-                account.insert(chains, QueueMessageBlock.chain(message), id, 0);
+                byteCounter.insert(chains, QueueMessageBlock.chain(message), id, 0);
             }
             QueueMessageState state = QueueMessageBlock.state(message);
             if (state == QueueMessageState.LEASED) {
-                enterLease(message, QueueMessageBlock.first(message));
+                enterLease(message, QueueMessageBlock.firstStateWord(message));
             } else {
-                park(message, state, QueueMessageBlock.first(message));
+                enterState(message, state, QueueMessageBlock.firstStateWord(message));
             }
         }
         becameReady = false;
     }
 
     long usedBytes() {
-        return account.bytes();
+        return byteCounter.bytes();
     }
 
-    /** Subtracts the content from the account; it is freed later. */
+    /** Subtracts the backlog from the used memory. {@link #free} frees the blocks later. */
     void close() {
-        account.close();
+        byteCounter.close();
         var _ = messages.retire();
     }
 
     @Override
-    public boolean free(int most) {
-        boolean more = ready.free(most);
-        more |= leases.drop(most);
-        more |= timers.drop(most);
-        more |= chains.drop(most);
-        more |= heldBack.drop(most);
+    public boolean free(int limit) {
+        boolean more = ready.free(limit);
+        more |= leases.removeFirst(limit);
+        more |= timers.removeFirst(limit);
+        more |= chains.removeFirst(limit);
+        more |= heldBack.removeFirst(limit);
         long id = messages.ceiling(0);
-        for (int i = 0; i < most && id >= 0; i++) {
+        for (int i = 0; i < limit && id >= 0; i++) {
             memory.free(messages.get(id));
             messages.remove(id);
             id = messages.ceiling(id + 1);
@@ -342,58 +345,61 @@ final class QueueBacklog implements QueueMemory.Remains {
         return more || id >= 0;
     }
 
-    private void keep(long message) {
-        account.put(messages, QueueMessageBlock.id(message), message);
+    private void store(long message) {
+        byteCounter.put(messages, QueueMessageBlock.id(message), message);
         long size = QueueMessageBlock.bytes(message);
         bytes += size;
-        account.add(size);
+        byteCounter.add(size);
     }
 
-    private void place(long message, long notBefore, long now) {
+    private void activate(long message, long notBefore, long now) {
         if (notBefore > now) {
-            park(message, QueueMessageState.DELAYED, notBefore);
+            enterState(message, QueueMessageState.DELAYED, notBefore);
         } else {
-            park(message, QueueMessageState.READY, 0);
+            enterState(message, QueueMessageState.READY, 0);
         }
     }
 
-    /** Sets the state of a message that has none. */
-    private void park(long message, QueueMessageState state, long notBefore) {
+    /**
+     * Sets a message's state and adds it to that state's indexes. The message must not be in the indexes of another
+     * state.
+     */
+    private void enterState(long message, QueueMessageState state, long notBefore) {
         QueueMessageBlock.setState(message, state);
         counts[state.code()]++;
         if (state == QueueMessageState.READY) {
             ready.add(message);
             becameReady = true;
         } else {
-            QueueMessageBlock.setFirst(message, notBefore);
-            QueueMessageBlock.setSecond(message, 0);
-            account.insert(heldBack, QueueMessageBlock.id(message), 0, 0);
+            QueueMessageBlock.setFirstStateWord(message, notBefore);
+            QueueMessageBlock.setSecondStateWord(message, 0);
+            byteCounter.insert(heldBack, QueueMessageBlock.id(message), 0, 0);
         }
         long timer = QueueMessageBlock.timer(message);
         if (timer != Long.MAX_VALUE) {
-            account.insert(timers, timer, QueueMessageBlock.id(message), 0);
+            byteCounter.insert(timers, timer, QueueMessageBlock.id(message), 0);
         }
     }
 
     /** Removes a message from the indexes of its state. */
-    private void leave(long message) {
+    private void leaveState(long message) {
         long id = QueueMessageBlock.id(message);
         messages.beforeChange(id);
         QueueMessageState state = QueueMessageBlock.state(message);
         counts[state.code()]--;
         if (state == QueueMessageState.LEASED) {
-            account.remove(leases, QueueMessageBlock.first(message), id);
+            byteCounter.remove(leases, QueueMessageBlock.firstStateWord(message), id);
             leasedBytes -= QueueMessageBlock.bytes(message);
             return;
         }
         if (state == QueueMessageState.READY) {
             ready.remove(message);
         } else {
-            account.remove(heldBack, id, 0);
+            byteCounter.remove(heldBack, id, 0);
         }
         long timer = QueueMessageBlock.timer(message);
         if (timer != Long.MAX_VALUE) {
-            account.remove(timers, timer, id);
+            byteCounter.remove(timers, timer, id);
         }
     }
 
@@ -405,9 +411,9 @@ final class QueueBacklog implements QueueMemory.Remains {
         }
         long message = messages.get(head);
         if (QueueMessageBlock.state(message) == QueueMessageState.WAITING) {
-            long notBefore = QueueMessageBlock.first(message);
-            leave(message);
-            place(message, notBefore, now);
+            long notBefore = QueueMessageBlock.firstStateWord(message);
+            leaveState(message);
+            activate(message, notBefore, now);
         }
     }
 

@@ -8,11 +8,11 @@ import io.synap.engine.index.PagedIndex;
 final class QueueByteCounter {
     private static final int PAGE_BYTES = PagedIndex.pageBytes(PagedIndex.PAGE_SLOTS);
 
-    private final SingleWriterCounter sum;
+    private final SingleWriterCounter total;
     private long bytes;
 
-    QueueByteCounter(SingleWriterCounter sum) {
-        this.sum = sum;
+    QueueByteCounter(SingleWriterCounter total) {
+        this.total = total;
     }
 
     long bytes() {
@@ -21,7 +21,7 @@ final class QueueByteCounter {
 
     void add(long delta) {
         bytes += delta;
-        sum.add(delta);
+        total.add(delta);
     }
 
     void addPages(int pages) {

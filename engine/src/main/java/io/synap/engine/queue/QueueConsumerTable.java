@@ -7,10 +7,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consumers with messages in flight, by name and by a number that messages store. Confined to its shard's lock.
+ * A queue's consumers with messages in flight, indexed by name and by the number that leased messages store. Confined
+ * to its shard's lock.
  *
- * <p>Some consumers without messages are kept, so that a consumer that returns is not created again each time. They and
- * the numbers are not a part of the state.
+ * <p>Some idle consumers are cached, so that they are not re-created for every receive. Neither idle consumers nor
+ * consumer numbers are part of the replicated state.
  */
 final class QueueConsumerTable {
     /** The maximum number of consumers with messages in flight. */
@@ -18,13 +19,12 @@ final class QueueConsumerTable {
 
     private static final int IDLE_MAX = 256;
 
-    /** The idle consumers that the queues of a shard share, because they are on the heap. */
-    private static final int IDLE_OF_SHARD = 1024;
+    /** The budget of idle consumers for all queues of a shard, which bounds their heap use. */
+    private static final int IDLE_PER_SHARD = 1024;
 
-    /** The search for idle consumers checks all, so it waits for one idle consumer among this many. */
+    /** Eviction scans all consumers, so it is deferred until one consumer in this many is idle. */
     private static final int ACTIVE_PER_IDLE = 8;
 
-    /** A consumer. */
     static final class Consumer implements NameTableEntry {
         private final byte[] name;
         final int number;
@@ -48,18 +48,18 @@ final class QueueConsumerTable {
 
     private final NameTable<Consumer> byName;
     private @Nullable Consumer[] byNumber = new Consumer[4];
-    private int[] free = new int[4];
+    private int[] freeNumbers = new int[4];
     private int freeCount;
-    private int numbers;
-    private int active;
+    private int nextNumber;
+    private int activeCount;
 
     QueueConsumerTable(long hashSeed) {
         byName = new NameTable<>(hashSeed);
     }
 
     /** Counts consumers with messages in flight. */
-    int active() {
-        return active;
+    int activeCount() {
+        return activeCount;
     }
 
     @Nullable
@@ -70,14 +70,14 @@ final class QueueConsumerTable {
     /**
      * Adds a new consumer.
      *
-     * @param queues the number of queues in the shard
+     * @param queueCount the number of queues in the shard
      */
-    Consumer add(long name, int length, int queues) {
-        if (byName.size() - active
-                > Math.clamp(Math.max(IDLE_OF_SHARD / queues, numbers / ACTIVE_PER_IDLE), 1, IDLE_MAX)) {
-            forgetIdle();
+    Consumer add(long name, int length, int queueCount) {
+        if (byName.size() - activeCount
+                > Math.clamp(Math.max(IDLE_PER_SHARD / queueCount, nextNumber / ACTIVE_PER_IDLE), 1, IDLE_MAX)) {
+            evictIdle();
         }
-        int number = freeCount > 0 ? free[--freeCount] : numbers++;
+        int number = freeCount > 0 ? freeNumbers[--freeCount] : nextNumber++;
         return put(new Consumer(RawMemory.toArray(name, length), number));
     }
 
@@ -87,29 +87,28 @@ final class QueueConsumerTable {
             throw new IllegalStateException("a consumer's number is out of range or occurs twice");
         }
         put(new Consumer(name, number));
-        numbers = Math.max(numbers, number + 1);
+        nextNumber = Math.max(nextNumber, number + 1);
     }
 
-    /** Called after the last consumer of an image. */
-    void restored() {
-        for (int number = 0; number < numbers; number++) {
+    /** Rebuilds the list of free numbers after all consumers of a shard image were restored. */
+    void finishRestore() {
+        for (int number = 0; number < nextNumber; number++) {
             if (get(number) == null) {
-                release(number);
+                releaseNumber(number);
             }
         }
     }
 
-    void take(Consumer consumer) {
+    void incrementInFlight(Consumer consumer) {
         if (consumer.inFlight++ == 0) {
-            active++;
+            activeCount++;
         }
     }
 
-    /** A message of the consumer is no longer in flight. */
     void decrementInFlight(long number) {
         Consumer consumer = ofNumber(number);
         if (--consumer.inFlight == 0) {
-            active--;
+            activeCount--;
         }
     }
 
@@ -122,13 +121,13 @@ final class QueueConsumerTable {
         return consumer;
     }
 
-    /** No consumer has messages in flight any more. */
+    /** Removes all consumers. None may have messages in flight. */
     void clear() {
         byName.clear();
         byNumber = new Consumer[4];
         freeCount = 0;
-        numbers = 0;
-        active = 0;
+        nextNumber = 0;
+        activeCount = 0;
     }
 
     /** The consumers in the order of their names; this may include some without messages in flight. */
@@ -149,21 +148,21 @@ final class QueueConsumerTable {
         return consumer;
     }
 
-    private void forgetIdle() {
-        for (int number = 0; number < numbers; number++) {
+    private void evictIdle() {
+        for (int number = 0; number < nextNumber; number++) {
             Consumer consumer = get(number);
             if (consumer != null && consumer.inFlight == 0) {
                 byName.remove(consumer);
                 byNumber[number] = null;
-                release(number);
+                releaseNumber(number);
             }
         }
     }
 
-    private void release(int number) {
-        if (freeCount == free.length) {
-            free = Arrays.copyOf(free, 2 * freeCount);
+    private void releaseNumber(int number) {
+        if (freeCount == freeNumbers.length) {
+            freeNumbers = Arrays.copyOf(freeNumbers, 2 * freeCount);
         }
-        free[freeCount++] = number;
+        freeNumbers[freeCount++] = number;
     }
 }

@@ -5,7 +5,7 @@ public enum QueueCounter {
     PUBLISHED(0),
     /** Messages ignored because their deduplication id was known. */
     DEDUPLICATED(1),
-    /** Deliveries, including repeated ones. */
+    /** Deliveries, including redeliveries. */
     DELIVERED(2),
     ACKED(3),
     NACKED(4),

@@ -5,16 +5,16 @@ import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.state.ShardDigestRange;
 
-/** Calculates digests of queues, which include only the state. Stateless. */
+/** Calculates the digest of a queue's replicated state, which is equal on every replica. Stateless. */
 final class QueueDigest {
     private QueueDigest() {}
 
-    static long of(Queue queue, long state, ShardDigestRange sample) {
+    static long of(Queue queue, long state, ShardDigestRange range) {
         long digest = KeyHash.mix(state, queue.name());
         digest = KeyHash.mix(digest, queue.number);
         digest = KeyHash.mix(digest, queue.nextId);
-        digest = KeyHash.mix(digest, queue.nextLetter);
-        digest = KeyHash.mix(digest, queue.nextDedup);
+        digest = KeyHash.mix(digest, queue.nextDeadLetterNumber);
+        digest = KeyHash.mix(digest, queue.nextDedupNumber);
         digest = KeyHash.mix(digest, queue.deliveryCounter);
         digest = KeyHash.mix(digest, queue.requeuedToTail);
         for (long setting : queue.settings) {
@@ -25,26 +25,26 @@ final class QueueDigest {
         }
         digest = queue.redrives.digest(digest);
         QueueBacklog backlog = queue.backlog;
-        for (long id = sample.next(0, backlog::ceiling); id >= 0; id = sample.next(id + 1, backlog::ceiling)) {
-            digest = ofMessage(queue, backlog.get(id), digest, sample);
+        for (long id = range.next(0, backlog::ceiling); id >= 0; id = range.next(id + 1, backlog::ceiling)) {
+            digest = ofMessage(queue, backlog.get(id), digest, range);
         }
-        DeadLetterStore letters = queue.letters;
-        for (long id = sample.next(0, letters::ceiling); id >= 0; id = sample.next(id + 1, letters::ceiling)) {
-            digest = ofMessage(queue, letters.get(id), digest, sample);
+        DeadLetterStore letters = queue.deadLetters;
+        for (long id = range.next(0, letters::ceiling); id >= 0; id = range.next(id + 1, letters::ceiling)) {
+            digest = ofMessage(queue, letters.get(id), digest, range);
         }
-        return queue.dedup.digest(digest, sample);
+        return queue.dedup.digest(digest, range);
     }
 
-    private static long ofMessage(Queue queue, long message, long state, ShardDigestRange sample) {
+    private static long ofMessage(Queue queue, long message, long state, ShardDigestRange range) {
         long digest = KeyHash.mix(state, RawMemory.getLong(message));
         digest = KeyHash.mix(digest, RawMemory.getLong(message + 8));
         digest = KeyHash.mix(digest, RawMemory.getLong(message + 16));
-        digest = KeyHash.mix(digest, RawMemory.getInt(message + 24) & ~(QueueMessageBlock.RETURNED << 24));
+        digest = KeyHash.mix(digest, RawMemory.getInt(message + 24) & ~(QueueMessageBlock.OUT_OF_ORDER << 24));
         if (QueueMessageBlock.state(message) != QueueMessageState.READY) {
-            digest = KeyHash.mix(digest, QueueMessageBlock.first(message));
-        } else if (QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
+            digest = KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message));
+        } else if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
             digest = KeyHash.mix(
-                    KeyHash.mix(digest, QueueMessageBlock.first(message)), QueueMessageBlock.second(message));
+                    KeyHash.mix(digest, QueueMessageBlock.firstStateWord(message)), QueueMessageBlock.secondStateWord(message));
         }
         if (QueueMessageBlock.state(message) == QueueMessageState.LEASED) {
             digest = KeyHash.mix(digest, queue.consumerOf(message));
@@ -53,7 +53,7 @@ final class QueueDigest {
         long payload = QueueMessageBlock.payload(message);
         digest = KeyHash.mix(digest, KeyHash.hash(sections, (int) (payload - sections), 0));
         return QueueMessageBlock.isLarge(message)
-                ? LargeValueAllocator.digest(QueueMessageBlock.pieces(message), digest, sample)
+                ? LargeValueAllocator.digest(QueueMessageBlock.largePayload(message), digest, range)
                 : KeyHash.mix(digest, KeyHash.hash(payload, QueueMessageBlock.payloadLength(message), 0));
     }
 }

@@ -6,15 +6,15 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Writes and reads a queue's description as an item of an image. Stateless.
+ * Writes and reads a queue's metadata as a shard image item. Stateless.
  *
  * <pre>
- * i32 number; i64 next id, next letter, next deduplication id, counter of deliveries
+ * i32 queue number; i64 next id, next dead letter number, next deduplication number, delivery counter
  * u8 number of settings, i64 each; u8 number of counters, i64 each
  * i32 number of redrives ever started, u8 number of existing ones, for each: i32 number, and the format of
  *     {@link DeadLetterRedrive}
  * i32 number of consumers with messages in flight, for each: i32 number, bytes name
- * i64 the id below which messages were purged, i64 number of messages put behind others; both are missing in
+ * i64 the id below which messages were purged, i64 number of messages requeued at the tail; both are missing in
  *     images of earlier versions
  * </pre>
  */
@@ -35,13 +35,13 @@ final class QueueImageCodec {
         ShardImageItemWriter body = target.begin(queue.number, OperationType.QUEUE_IMAGE, queue.name());
         body.putInt(queue.number);
         body.putLong(queue.nextId);
-        body.putLong(queue.nextLetter);
-        body.putLong(queue.nextDedup);
+        body.putLong(queue.nextDeadLetterNumber);
+        body.putLong(queue.nextDedupNumber);
         body.putLong(queue.deliveryCounter);
         putAll(body, queue.settings);
         putAll(body, queue.counters);
         queue.redrives.write(body);
-        body.putInt(queue.consumers.active());
+        body.putInt(queue.consumers.activeCount());
         for (QueueConsumerTable.Consumer consumer : queue.consumers.all()) {
             if (consumer.inFlight() > 0) {
                 body.putInt(consumer.number);
@@ -57,8 +57,8 @@ final class QueueImageCodec {
         OperationBodyReader body = new OperationBodyReader().of(item);
         queue.number = body.getInt();
         queue.nextId = body.getLong();
-        queue.nextLetter = body.getLong();
-        queue.nextDedup = body.getLong();
+        queue.nextDeadLetterNumber = body.getLong();
+        queue.nextDedupNumber = body.getLong();
         queue.deliveryCounter = body.getLong();
         getAll(body, queue.settings);
         getAll(body, queue.counters);
@@ -68,10 +68,10 @@ final class QueueImageCodec {
             int number = body.getInt();
             queue.consumers.restore(body.array(), number);
         }
-        queue.consumers.restored();
-        queue.hasFates = body.hasMore();
-        if (queue.hasFates) {
-            queue.dedup.purged(body.getLong());
+        queue.consumers.finishRestore();
+        queue.hasPurgeState = body.hasMore();
+        if (queue.hasPurgeState) {
+            queue.dedup.onPurged(body.getLong());
         }
         queue.requeuedToTail = body.hasMore() ? body.getLong() : 0;
     }

@@ -9,21 +9,21 @@ import java.util.ArrayDeque;
 
 /** The memory that the queues of a shard share, and the data that is freed later. Confined to the shard's lock. */
 final class QueueMemory {
-    /** Data that was detached at once and is freed in small steps. */
-    interface Remains {
+    /** Data that was detached from its queue and is freed incrementally. */
+    interface Reclaimable {
         /** Frees about this many messages; false if nothing is left. */
-        boolean free(int most);
+        boolean free(int limit);
     }
 
     /** The approximate size of an item in an index. */
     static final int INDEX_ITEM_BYTES = 32;
 
-    private record Retired(Remains remains, long lastImage) {}
+    private record Retired(Reclaimable data, long lastImage) {}
 
     private static final int FREED_PER_SLICE = 1024;
-    private static final int BURIALS_PER_SLICE = 64;
+    private static final int CHUNKS_FREED_PER_SLICE = 64;
 
-    /** Contains only messages, so that its pages can be emptied. */
+    /** Contains only messages, so that it can be defragmented. */
     final SlabAllocator messages;
 
     /** Contains nodes of indexes, pages of addresses, and deduplication ids. */
@@ -35,7 +35,7 @@ final class QueueMemory {
     final SingleWriterCounter used = new SingleWriterCounter();
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
 
-    QueueMemory(DataTypeStore.Parts parts) {
+    QueueMemory(DataTypeStore.ShardResources parts) {
         messages = new SlabAllocator(parts.pool());
         nodes = new SlabAllocator(parts.pool());
         largePayloads = new LargeValueAllocator(parts.pool());
@@ -46,30 +46,30 @@ final class QueueMemory {
     /** Frees a message's block, and its payload unless a reader still uses it. */
     void free(long message) {
         if (QueueMessageBlock.isLarge(message)) {
-            largePayloads.disown(QueueMessageBlock.pieces(message));
+            largePayloads.disown(QueueMessageBlock.largePayload(message));
         }
         messages.free(message);
     }
 
-    /** Frees data that was detached as soon as no image reads it any more. */
-    void retire(Remains remains) {
-        retired.add(new Retired(remains, units.lastImage()));
+    /** Schedules detached data to be freed once no shard image reads it. */
+    void retire(Reclaimable data) {
+        retired.add(new Retired(data, units.lastImage()));
     }
 
-    /** Frees a part of the data detached, and empties sparse pages; returns true if there is more to do. */
+    /** Frees a slice of the retired data, or defragments. Returns true if there is more to do. */
     boolean reclaimMemory(SlabAllocator.BlockOwner blockOwner) {
-        boolean more = largePayloads.freeUnused(BURIALS_PER_SLICE);
-        // Pages cannot be emptied while they contain data detached, because it belongs to no queue.
-        return (retired.isEmpty() ? messages.empty(blockOwner) : freeRetired(FREED_PER_SLICE)) || more;
+        boolean more = largePayloads.freeUnused(CHUNKS_FREED_PER_SLICE);
+        // Defragmentation waits for retired messages to be freed, because no queue can relocate them.
+        return (retired.isEmpty() ? messages.defragment(blockOwner) : freeRetired(FREED_PER_SLICE)) || more;
     }
 
     /** Frees about this many messages that were detached; false if there are none, or an image still reads them. */
-    boolean freeRetired(int most) {
+    boolean freeRetired(int limit) {
         Retired first = retired.peek();
-        if (first == null || units.isRead(first.lastImage())) {
+        if (first == null || units.hasOpenImage(first.lastImage())) {
             return false;
         }
-        if (!first.remains().free(most)) {
+        if (!first.data().free(limit)) {
             retired.remove();
         }
         return true;

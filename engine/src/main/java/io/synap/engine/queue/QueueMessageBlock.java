@@ -15,21 +15,21 @@ import org.jspecify.annotations.Nullable;
  *  0  u48  id
  *  6  u16  the queue's number
  *  8  u48  time of publishing, milliseconds since 1970
- * 14  u16  maximum number of deliveries; 0 for the queue's
+ * 14  u16  maximum number of deliveries; 0 for the queue's setting
  * 16  u32  payload length
  * 20  u32  number of the last delivery
  * 24  u16  deliveries since it was published or redriven
  * 26  u8   state (bits 0-3) and priority (bits 4-7)
  * 27  u8   flags
- * 28  i64  READY: the previous message in its list. DELAYED, WAITING: the earliest delivery time. LEASED: the end
- *          of the lease. DEAD: the letter's number. With the flag BEHIND: the id after which it is received
- * 36  i64  READY: the next message in its list. LEASED: the consumer's number. With the flag BEHIND: its number
- *          among messages with this flag
- * 44  i64  end of its time to live, only with the flag
- *     u16  length, and the ordering key, only with the flag
- *     u32  length, and the headers, only with the flag
- *     its history, see {@link DeliveryHistory}, only with the flag
- *     payload, or the address of a large payload's pieces (i64), see {@link LargeValueAllocator}
+ * 28  i64  first state word. READY: the previous message in its list. DELAYED, WAITING: the earliest delivery
+ *          time. LEASED: the lease deadline. DEAD: the dead letter number. With AT_TAIL: the id that it follows
+ * 36  i64  second state word. READY: the next message in its list. LEASED: the consumer's number.
+ *          With AT_TAIL: its requeue number
+ * 44  i64  TTL deadline, only with HAS_TTL
+ *     u16  length, and the ordering key, only with HAS_KEY
+ *     u32  length, and the headers, only with HAS_HEADERS
+ *     the {@link DeliveryHistory}, only with HAS_HISTORY
+ *     payload, or the address of a large payload (i64), see {@link LargeValueAllocator}
  * </pre>
  */
 public final class QueueMessageBlock {
@@ -43,11 +43,14 @@ public final class QueueMessageBlock {
     /** Receives the history of a message, oldest event first. */
     @FunctionalInterface
     public interface HistoryVisitor {
-        /** The time in milliseconds since 1970 and the number of the delivery; 0 if it was before the first one. */
+        /**
+         * Receives one event. The time is in milliseconds since 1970; the delivery number is 0 before the first
+         * delivery.
+         */
         void event(DeliveryHistoryEventType event, long atMillis, int deliveryNumber);
     }
 
-    /** Longer payloads are stored in pieces. */
+    /** Longer payloads are stored by {@link LargeValueAllocator}. */
     static final int INLINE_PAYLOAD_BYTES_MAX = 16 << 10;
 
     static final long ID_MAX = (1L << 48) - 1;
@@ -60,10 +63,10 @@ public final class QueueMessageBlock {
     static final int HAS_HEADERS = 1 << 2;
     static final int HAS_HISTORY = 1 << 3;
     static final int LARGE = 1 << 4;
-    /** It is in the index of returned messages, not in a list. */
-    static final int RETURNED = 1 << 5;
-    /** READY, but received after messages that were published later. */
-    static final int BEHIND = 1 << 6;
+    /** The message is READY, and {@link ReadyMessages} keeps it in its out-of-order index instead of a linked list. */
+    static final int OUT_OF_ORDER = 1 << 5;
+    /** The message is READY and was requeued at the tail, after messages that were published later. */
+    static final int AT_TAIL = 1 << 6;
 
     private static final int DELIVERY_BITS = 20;
     private static final int DELIVERIES_MASK = (1 << DELIVERY_BITS) - 1;
@@ -71,7 +74,7 @@ public final class QueueMessageBlock {
 
     private QueueMessageBlock() {}
 
-    /** Counts up from 1 in each queue. */
+    /** Returns the message id, counted from 1 in each queue. */
     public static long id(long message) {
         return RawMemory.getLong(message) & ID_MAX;
     }
@@ -80,19 +83,19 @@ public final class QueueMessageBlock {
         return QueueMessageState.ofCode(RawMemory.getByte(message + 26) & 0xf);
     }
 
-    /** From 0 to 9; 9 is delivered first. */
+    /** Returns the priority, from 0 to 9; 9 is delivered first. */
     public static int priority(long message) {
         return RawMemory.getUnsignedByte(message + 26) >>> 4;
     }
 
-    /** Milliseconds since 1970. */
+    /** Returns the publish time in milliseconds since 1970. */
     public static long publishedMillis(long message) {
         return RawMemory.getLong(message + 8) & MILLIS_MASK;
     }
 
     /**
-     * Together with the id it identifies one delivery; a message never gets the same number twice. See
-     * {@link #countDelivery}.
+     * Returns the number that, with the id, identifies the last delivery. A message never gets the same number twice.
+     * See {@link #countDelivery}.
      */
     public static int deliveryNumber(long message) {
         return RawMemory.getInt(message + 20);
@@ -103,7 +106,7 @@ public final class QueueMessageBlock {
         return deliveryNumber(message) & DELIVERIES_MASK;
     }
 
-    /** Whether its last delivery followed another one, however that ended. */
+    /** Whether the last delivery was not the first, regardless of how the earlier deliveries ended. */
     public static boolean isRedelivered(long message) {
         return deliveriesTotal(message) != 1;
     }
@@ -113,14 +116,14 @@ public final class QueueMessageBlock {
         return RawMemory.getUnsignedShort(message + 24);
     }
 
-    /** The maximum number of deliveries; 0 for the queue's. */
+    /** Returns the message's own delivery limit, or 0 if the queue's setting applies. */
     public static int maxDeliveries(long message) {
         return RawMemory.getUnsignedShort(message + 14);
     }
 
     /** When its lease ends, in milliseconds since 1970; 0 unless it is LEASED. */
     public static long leaseDeadline(long message) {
-        return state(message) == QueueMessageState.LEASED ? first(message) : 0;
+        return state(message) == QueueMessageState.LEASED ? firstStateWord(message) : 0;
     }
 
     /** When its time to live ends, in milliseconds since 1970; Long.MAX_VALUE for never. */
@@ -132,7 +135,10 @@ public final class QueueMessageBlock {
         return RawMemory.getInt(message + 16);
     }
 
-    /** Whether the payload is stored in pieces; then use {@link ShardQueueStore#retainLarge} to keep it readable. */
+    /**
+     * Whether the payload is stored outside the block. {@link ShardQueueStore#retainLarge} keeps such a payload
+     * readable.
+     */
     public static boolean isLarge(long message) {
         return has(message, LARGE);
     }
@@ -146,7 +152,7 @@ public final class QueueMessageBlock {
     /** Copies a part of the payload, large or not. */
     public static void copyPayload(long message, int from, int length, long target) {
         if (isLarge(message)) {
-            LargeValueAllocator.copy(pieces(message), from, length, target);
+            LargeValueAllocator.copy(largePayload(message), from, length, target);
         } else {
             RawMemory.copy(payload(message) + from, target, length);
         }
@@ -157,7 +163,7 @@ public final class QueueMessageBlock {
         return message + HEADER_BYTES + (has(message, HAS_TTL) ? 8 : 0) + 2;
     }
 
-    /** 0 if it has none. */
+    /** Returns 0 if the message has no ordering key. */
     public static int orderingKeyLength(long message) {
         return has(message, HAS_KEY) ? RawMemory.getUnsignedShort(orderingKey(message) - 2) : 0;
     }
@@ -179,24 +185,24 @@ public final class QueueMessageBlock {
         }
     }
 
-    /** Why it is or last was a dead letter; null if it never was. */
-    public static @Nullable DeathReason deathReason(long message) {
+    /** Returns why the message was last dead-lettered, or null if it never was. */
+    public static @Nullable DeathReason deadLetterReason(long message) {
         return has(message, HAS_HISTORY) ? DeathReason.ofCode(DeliveryHistory.reason(historyAt(message))) : null;
     }
 
-    /** Its dead-letter count. */
-    public static int deaths(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.deaths(historyAt(message)) : 0;
+    /** Returns how many times the message was dead-lettered. */
+    public static int deadLetterCount(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.deadLetterCount(historyAt(message)) : 0;
     }
 
     /** When it first became a dead letter, in milliseconds since 1970; 0 if it never did. */
-    public static long firstDiedMillis(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.firstDied(historyAt(message)) : 0;
+    public static long firstDeadLetteredMillis(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.firstDeadLetteredMillis(historyAt(message)) : 0;
     }
 
     /** When it last became a dead letter, in milliseconds since 1970; 0 if it never did. */
-    public static long lastDiedMillis(long message) {
-        return has(message, HAS_HISTORY) ? DeliveryHistory.lastDied(historyAt(message)) : 0;
+    public static long lastDeadLetteredMillis(long message) {
+        return has(message, HAS_HISTORY) ? DeliveryHistory.lastDeadLetteredMillis(historyAt(message)) : 0;
     }
 
     /** The address of the last error from a consumer, see {@link #lastErrorLength}. */
@@ -204,7 +210,7 @@ public final class QueueMessageBlock {
         return has(message, HAS_HISTORY) ? DeliveryHistory.error(historyAt(message)) : 0;
     }
 
-    /** 0 if there is none. */
+    /** Returns 0 if the message has no error. */
     public static int lastErrorLength(long message) {
         return has(message, HAS_HISTORY) ? DeliveryHistory.errorLength(historyAt(message)) : 0;
     }
@@ -217,8 +223,8 @@ public final class QueueMessageBlock {
     }
 
     /** The number by which dead letters are ordered; only if it is DEAD. */
-    public static long letterNumber(long message) {
-        return first(message);
+    public static long deadLetterNumber(long message) {
+        return firstStateWord(message);
     }
 
     static int queueNumber(long message) {
@@ -229,7 +235,7 @@ public final class QueueMessageBlock {
         return (RawMemory.getByte(message + 27) & flag) != 0;
     }
 
-    static void set(long message, int flag, boolean on) {
+    static void setFlag(long message, int flag, boolean on) {
         int flags = RawMemory.getUnsignedByte(message + 27);
         RawMemory.putByte(message + 27, (byte) (on ? flags | flag : flags & ~flag));
     }
@@ -238,28 +244,30 @@ public final class QueueMessageBlock {
         RawMemory.putByte(message + 26, (byte) (state.code() | priority(message) << 4));
     }
 
-    static long first(long message) {
+    /** Returns the word at offset 28, whose meaning depends on the state; see the class comment. */
+    static long firstStateWord(long message) {
         return RawMemory.getLong(message + 28);
     }
 
-    static void setFirst(long message, long link) {
-        RawMemory.putLong(message + 28, link);
+    static void setFirstStateWord(long message, long value) {
+        RawMemory.putLong(message + 28, value);
     }
 
-    static long second(long message) {
+    /** Returns the word at offset 36, whose meaning depends on the state; see the class comment. */
+    static long secondStateWord(long message) {
         return RawMemory.getLong(message + 36);
     }
 
-    static void setSecond(long message, long link) {
-        RawMemory.putLong(message + 36, link);
+    static void setSecondStateWord(long message, long value) {
+        RawMemory.putLong(message + 36, value);
     }
 
     /**
      * Counts a delivery in the lower 20 bits of its number. The upper bits are the queue's {@link Queue#idEpoch}, so a
      * delivery that was lost in a crash has a different number.
      */
-    static void countDelivery(long message, int life) {
-        int last = life == 0 ? deliveryNumber(message) : life << DELIVERY_BITS | deliveriesTotal(message);
+    static void countDelivery(long message, int idEpoch) {
+        int last = idEpoch == 0 ? deliveryNumber(message) : idEpoch << DELIVERY_BITS | deliveriesTotal(message);
         RawMemory.putInt(message + 20, last + 1);
         RawMemory.putShort(message + 24, (short) Math.min(0xffff, deliveryCount(message) + 1));
     }
@@ -269,7 +277,7 @@ public final class QueueMessageBlock {
         RawMemory.putShort(message + 24, (short) Math.max(0, deliveryCount(message) - 1));
     }
 
-    static void forgetDeliveries(long message) {
+    static void resetDeliveryCount(long message) {
         RawMemory.putShort(message + 24, (short) 0);
     }
 
@@ -277,8 +285,8 @@ public final class QueueMessageBlock {
         RawMemory.putLong(message + HEADER_BYTES, deadline);
     }
 
-    /** The address of a large payload's pieces. */
-    static long pieces(long message) {
+    /** Returns the address of a large payload in the {@link LargeValueAllocator}. */
+    static long largePayload(long message) {
         return RawMemory.getLong(payload(message));
     }
 
@@ -302,13 +310,13 @@ public final class QueueMessageBlock {
         return (int) (payload(message) - message) + (isLarge(message) ? 8 : payloadLength(message));
     }
 
-    /** Its logical size: its block and the pieces of a large payload. */
+    /** Returns the logical size: the block plus a large payload. */
     static long bytes(long message) {
         return SizeClasses.blockBytes(length(message))
                 + (isLarge(message) ? LargeValueAllocator.bytes(payloadLength(message)) : 0);
     }
 
-    /** The chain of messages with the same ordering key: the same number for the same key on every copy. */
+    /** Returns the id of the chain of messages with this ordering key. It is a hash that is equal on every replica. */
     static long chain(long message) {
         return KeyHash.hash(orderingKey(message), orderingKeyLength(message), 0);
     }
@@ -317,27 +325,26 @@ public final class QueueMessageBlock {
     static long timer(long message) {
         return switch (state(message)) {
             case READY, WAITING -> ttlDeadline(message);
-            case DELAYED -> Math.min(first(message), ttlDeadline(message));
-            case LEASED -> first(message);
+            case DELAYED -> Math.min(firstStateWord(message), ttlDeadline(message));
+            case LEASED -> firstStateWord(message);
             case DEAD -> Long.MAX_VALUE;
         };
     }
 
     /** Writes the header without the optional sections and the payload; the state is DELAYED. */
     static void putHeader(
-            long message, long id, int queue, long published, int maxDeliveries, int payloadLength, int kind) {
+            long message, long id, int queue, long published, int maxDeliveries, int payloadLength, int priorityAndFlags) {
         RawMemory.putLong(message, id | (long) queue << 48);
         RawMemory.putLong(message + 8, (published & MILLIS_MASK) | (long) maxDeliveries << 48);
         RawMemory.putInt(message + 16, payloadLength);
         RawMemory.putInt(message + 20, 0);
-        // The kind contains priority and flags.
-        RawMemory.putInt(message + 24, kind);
+        RawMemory.putInt(message + 24, priorityAndFlags);
         RawMemory.putLong(message + 28, 0);
         RawMemory.putLong(message + 36, 0);
     }
 
     /** Combines priority and flags for {@link #putHeader}. */
-    static int kind(int priority, int flags) {
+    static int priorityAndFlags(int priority, int flags) {
         return (QueueMessageState.DELAYED.code() | priority << 4) << 16 | flags << 24;
     }
 }

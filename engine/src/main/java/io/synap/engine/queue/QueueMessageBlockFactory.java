@@ -24,7 +24,7 @@ final class QueueMessageBlockFactory {
                 now,
                 newMessage.maxDeliveries,
                 newMessage.payloadLength,
-                QueueMessageBlock.kind(newMessage.priority(queue), flags));
+                QueueMessageBlock.priorityAndFlags(newMessage.priority(queue), flags));
         long at = message + QueueMessageBlock.HEADER_BYTES;
         if (ttl > 0) {
             RawMemory.putLong(at, now + ttl);
@@ -41,21 +41,20 @@ final class QueueMessageBlockFactory {
             at += 4 + newMessage.headersLength;
         }
         if (large) {
-            RawMemory.putLong(at, largePayload(memory, newMessage.payload, newMessage.payloadLength));
+            RawMemory.putLong(at, allocateLargePayload(memory, newMessage.payload, newMessage.payloadLength));
         } else {
             RawMemory.copy(newMessage.payload, at, newMessage.payloadLength);
         }
         return message;
     }
 
-    static long largePayload(QueueMemory memory, long payload, int length) {
-        long pieces = memory.largePayloads.create(length);
-        LargeValueAllocator.write(pieces, 0, length, payload);
-        return pieces;
+    static long allocateLargePayload(QueueMemory memory, long payload, int length) {
+        long largeValue = memory.largePayloads.create(length);
+        LargeValueAllocator.write(largeValue, 0, length, payload);
+        return largeValue;
     }
 
-    /** A copy of a block. */
-    static long copied(QueueMemory memory, long message) {
+    static long copyOf(QueueMemory memory, long message) {
         int length = QueueMessageBlock.length(message);
         long copy = memory.messages.allocate(length);
         RawMemory.copy(message, copy, length);
@@ -63,18 +62,18 @@ final class QueueMessageBlockFactory {
     }
 
     /** Gives a copied message its own copy of a large payload. */
-    static void ownPayload(QueueMemory memory, long message) {
+    static void copyLargePayload(QueueMemory memory, long message) {
         int length = QueueMessageBlock.payloadLength(message);
-        long pieces = memory.largePayloads.create(length);
-        LargeValueAllocator.copyBetween(QueueMessageBlock.pieces(message), pieces, length);
-        RawMemory.putLong(QueueMessageBlock.payload(message), pieces);
+        long largeValue = memory.largePayloads.create(length);
+        LargeValueAllocator.copyBetween(QueueMessageBlock.largePayload(message), largeValue, length);
+        RawMemory.putLong(QueueMessageBlock.payload(message), largeValue);
     }
 
     /**
-     * A copy of a message with one more event in its history; the old block stays.
+     * Returns a copy of a message with one more history event. The old block is not freed.
      *
-     * @param errorLength the length of the new error; 0 to keep the old one
-     * @param reason why it becomes a dead letter; 0 if it does not
+     * @param errorLength the length of the error, or 0 to keep the previous error
+     * @param reason the dead-letter reason code, or 0 if the message is not being dead-lettered
      */
     static long withEvent(
             QueueMemory memory,
@@ -84,35 +83,35 @@ final class QueueMessageBlockFactory {
             int errorLength,
             int reason,
             long now) {
-        boolean had = QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY);
-        long old = QueueMessageBlock.historyAt(message);
-        int oldBytes = had ? DeliveryHistory.bytes(old) : 0;
-        int events = Math.min(DeliveryHistory.EVENTS_MAX, (had ? DeliveryHistory.events(old) : 0) + 1);
-        int oldErrorLength = had ? DeliveryHistory.errorLength(old) : 0;
-        int newErrorLength = errorLength > 0 ? ErrorTextTruncator.keptBytes(error, errorLength) : oldErrorLength;
+        boolean hasHistory = QueueMessageBlock.has(message, QueueMessageBlock.HAS_HISTORY);
+        long oldHistory = QueueMessageBlock.historyAt(message);
+        int oldBytes = hasHistory ? DeliveryHistory.bytes(oldHistory) : 0;
+        int events = Math.min(DeliveryHistory.EVENTS_MAX, (hasHistory ? DeliveryHistory.eventCount(oldHistory) : 0) + 1);
+        int oldErrorLength = hasHistory ? DeliveryHistory.errorLength(oldHistory) : 0;
+        int newErrorLength = errorLength > 0 ? ErrorTextTruncator.truncatedLength(error, errorLength) : oldErrorLength;
         int newBytes = DeliveryHistory.HEADER_BYTES + events * DeliveryHistory.EVENT_BYTES + newErrorLength;
-        int headLength = (int) (old - message);
+        int headLength = (int) (oldHistory - message);
         int tailLength = QueueMessageBlock.length(message) - headLength - oldBytes;
         long copy = memory.messages.allocate(headLength + newBytes + tailLength);
         RawMemory.copy(message, copy, headLength);
-        QueueMessageBlock.set(copy, QueueMessageBlock.HAS_HISTORY, true);
+        QueueMessageBlock.setFlag(copy, QueueMessageBlock.HAS_HISTORY, true);
         long history = copy + headLength;
-        if (had) {
-            RawMemory.copy(old, history, oldBytes - (errorLength > 0 ? oldErrorLength : 0));
+        if (hasHistory) {
+            RawMemory.copy(oldHistory, history, oldBytes - (errorLength > 0 ? oldErrorLength : 0));
         } else {
             DeliveryHistory.clear(history);
         }
         if (errorLength > 0) {
-            DeliveryHistory.forgetError(history);
+            DeliveryHistory.clearError(history);
         }
         DeliveryHistory.add(history, event, now, QueueMessageBlock.deliveriesTotal(message));
         if (errorLength > 0) {
             DeliveryHistory.putError(history, error, newErrorLength);
         }
         if (reason != 0) {
-            DeliveryHistory.putDeath(history, reason, now);
+            DeliveryHistory.recordDeadLettering(history, reason, now);
         }
-        RawMemory.copy(old + oldBytes, history + newBytes, tailLength);
+        RawMemory.copy(oldHistory + oldBytes, history + newBytes, tailLength);
         return copy;
     }
 }

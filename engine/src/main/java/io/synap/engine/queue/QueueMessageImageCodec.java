@@ -8,21 +8,21 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Writes the messages of a queue as items of an image: the unchanged block, with a large payload instead of its
- * address. Confined to its shard's lock.
+ * Writes and reads queue messages as shard image items. An item is the message's block, with a large payload inlined in
+ * place of its address. Confined to its shard's lock.
  */
 final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
-    private final byte[] queue;
+    private final byte[] queueName;
     private final QueueMemory memory;
 
-    QueueMessageImageCodec(byte[] queue, QueueMemory memory) {
-        this.queue = queue;
+    QueueMessageImageCodec(byte[] queueName, QueueMemory memory) {
+        this.queueName = queueName;
         this.memory = memory;
     }
 
     @Override
     public long imageBytes(long message) {
-        return ShardImageBuffer.itemBytes(0, queue.length, QueueMessageBlock.length(message));
+        return ShardImageBuffer.itemBytes(0, queueName.length, QueueMessageBlock.length(message));
     }
 
     @Override
@@ -44,19 +44,19 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         boolean large = QueueMessageBlock.isLarge(message);
         int length = QueueMessageBlock.length(message) - (large ? 8 : 0);
         long at = target.begin(
-                QueueMessageBlock.id(message), OperationType.QUEUE_MESSAGE_IMAGE, 0, queue.length, 0, 0, 0);
-        RawMemory.copy(queue, 0, at, queue.length);
-        long copy = at + queue.length;
+                QueueMessageBlock.id(message), OperationType.QUEUE_MESSAGE_IMAGE, 0, queueName.length, 0, 0, 0);
+        RawMemory.copy(queueName, 0, at, queueName.length);
+        long copy = at + queueName.length;
         RawMemory.copy(message, copy, length);
         if (QueueMessageBlock.state(message) == QueueMessageState.READY
-                && !QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
+                && !QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
             // The links between messages are not a part of the state.
-            QueueMessageBlock.set(copy, QueueMessageBlock.RETURNED, false);
-            QueueMessageBlock.setFirst(copy, 0);
-            QueueMessageBlock.setSecond(copy, 0);
+            QueueMessageBlock.setFlag(copy, QueueMessageBlock.OUT_OF_ORDER, false);
+            QueueMessageBlock.setFirstStateWord(copy, 0);
+            QueueMessageBlock.setSecondStateWord(copy, 0);
         }
         if (large) {
-            target.endWithLarge(copy + length, memory.largePayloads, QueueMessageBlock.pieces(message));
+            target.endWithLarge(copy + length, memory.largePayloads, QueueMessageBlock.largePayload(message));
         } else {
             target.end(copy + length);
         }
@@ -75,7 +75,7 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         RawMemory.copy(source, message, head);
         if (large) {
             RawMemory.putLong(
-                    message + head, QueueMessageBlockFactory.largePayload(memory, source + head, payloadLength));
+                    message + head, QueueMessageBlockFactory.allocateLargePayload(memory, source + head, payloadLength));
         } else {
             RawMemory.copy(source + head, message + head, payloadLength);
         }
@@ -107,8 +107,8 @@ final class QueueMessageImageCodec implements PagedIndex.BlockOwner {
         return head;
     }
 
-    private static void check(boolean holds) {
-        if (!holds) {
+    private static void check(boolean condition) {
+        if (!condition) {
             throw new IllegalStateException("a message of an image is malformed");
         }
     }

@@ -2,15 +2,15 @@ package io.synap.engine.queue;
 
 /** The state of a message. Thread-safe. Codes are part of the on-disk format. */
 public enum QueueMessageState {
-    /** It can be received. */
+    /** The message can be received. */
     READY(0),
-    /** It can be received when its delay has ended. */
+    /** The message can be received when its delay has ended. */
     DELAYED(1),
-    /** It waits until an older message with the same ordering key is processed. */
+    /** The message waits until an older message with the same ordering key is processed. */
     WAITING(2),
-    /** It is leased to a consumer. */
+    /** The message is leased to a consumer. */
     LEASED(3),
-    /** It is a dead letter. */
+    /** The message is a dead letter. */
     DEAD(4);
 
     private static final QueueMessageState[] ALL = values();

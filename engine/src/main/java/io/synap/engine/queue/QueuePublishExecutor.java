@@ -16,7 +16,10 @@ final class QueuePublishExecutor {
     /** The maximum messages dropped per operation, so that a lowered limit is reached gradually. */
     private static final int DROPPED_MAX = 20_000;
 
-    /** More ids than one operation can need. At a million messages per second, the ids last for years. */
+    /**
+     * Publishing stops when fewer ids remain. This exceeds what one operation can need; at a million messages per
+     * second, the ids last for years.
+     */
     private static final long IDS_LEFT_MIN = 1L << 32;
 
     /** The maximum size of a message's items in the indexes. */
@@ -28,22 +31,22 @@ final class QueuePublishExecutor {
     /** Publishes all messages of a PUBLISH, or none. */
     void publish(Queue queue, long operation, long now, OperationOutcome outcome) {
         if (queue.nextId > QueueMessageBlock.ID_MAX - IDS_LEFT_MIN) {
-            outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+            outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;
         }
-        ErrorCode error = refuse(queue, operation, now, null);
+        ErrorCode error = checkCapacity(queue, operation, now, null);
         if (error != null) {
-            outcome.rejected(error, 0);
+            outcome.markRejected(error, 0);
             return;
         }
         body.of(operation);
-        boolean any = false;
+        boolean hasMessages = false;
         while (body.hasMore()) {
             newMessage.read(body);
-            outcome.item(null, publish(queue, now));
-            any = true;
+            outcome.addItem(null, publish(queue, now));
+            hasMessages = true;
         }
-        if (!any) {
+        if (!hasMessages) {
             return;
         }
         if (queue.setting(QueueSetting.OVERFLOW) != 0 && !overshoots(operation)) {
@@ -51,13 +54,13 @@ final class QueuePublishExecutor {
         }
         // Purged messages no longer count as used memory, so they must be freed faster than others take their place.
         var _ = queue.memory.freeRetired(2 * outcome.count());
-        outcome.applied(0);
-        outcome.number(outcome.count());
+        outcome.markApplied(0);
+        outcome.setNumber(outcome.count());
     }
 
     /** See {@link io.synap.engine.family.DataTypeStore#growth}. */
     long growth(Queue queue, long operation, long now) {
-        if (refuse(queue, operation, now, null) != null) {
+        if (checkCapacity(queue, operation, now, null) != null) {
             return 0;
         }
         long bytes = 0;
@@ -65,13 +68,13 @@ final class QueuePublishExecutor {
         body.of(operation);
         while (body.hasMore()) {
             newMessage.read(body);
-            if (earlier(queue, now) == 0) {
+            if (findOriginalId(queue, now) == 0) {
                 count++;
                 bytes += newMessage.bytes(queue) + newMessage.dedupIdLength + INDEXES_BYTES_MAX;
             }
         }
         return count == 1 && queue.setting(QueueSetting.OVERFLOW) != 0 && !overshoots(operation)
-                ? bytes - freedByOne(queue)
+                ? bytes - bytesFreedByOverflow(queue)
                 : bytes;
     }
 
@@ -80,15 +83,15 @@ final class QueuePublishExecutor {
     }
 
     /** The bytes freed for one more message if the queue is full and drops its oldest. */
-    private static long freedByOne(Queue queue) {
+    private static long bytesFreedByOverflow(Queue queue) {
         if (!queue.isFull()) {
             return 0;
         }
         long dropped = queue.backlog.oldestUnleased();
-        long most = queue.setting(QueueSetting.DEAD_LETTERS_MAX);
-        if (most > 0) {
-            // It becomes a dead letter, and replaces the oldest one if their maximum number is reached.
-            dropped = queue.letters.size() < most ? 0 : queue.letters.first();
+        long limit = queue.setting(QueueSetting.DEAD_LETTERS_MAX);
+        if (limit > 0) {
+            // The dropped message is dead-lettered, which frees memory only if that evicts the oldest dead letter.
+            dropped = queue.deadLetters.size() < limit ? 0 : queue.deadLetters.first();
         }
         return dropped == 0 ? 0 : QueueMessageBlock.bytes(dropped);
     }
@@ -104,33 +107,33 @@ final class QueuePublishExecutor {
         }
     }
 
-    /** Returns the id of the message; for a duplicate, the negative id of the first one. */
+    /** Publishes the current message and returns its id. For a duplicate, returns the negated id of the original. */
     private long publish(Queue queue, long now) {
-        long first = earlier(queue, now);
-        if (first != 0) {
-            queue.count(QueueCounter.DEDUPLICATED, 1);
-            return -first;
+        long originalId = findOriginalId(queue, now);
+        if (originalId != 0) {
+            queue.increment(QueueCounter.DEDUPLICATED, 1);
+            return -originalId;
         }
         long id = queue.nextId++;
         long window = queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS);
         if (newMessage.dedupIdLength > 0 && window > 0) {
-            queue.dedup.add(queue.nextDedup++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
+            queue.dedup.add(queue.nextDedupNumber++, newMessage.dedupId, newMessage.dedupIdLength, id, now + window);
         }
         long message = QueueMessageBlockFactory.create(queue.memory, newMessage, queue, id, now);
         queue.backlog.add(message, newMessage.delayMillis == 0 ? 0 : now + newMessage.delayMillis, now);
-        queue.count(QueueCounter.PUBLISHED, 1);
+        queue.increment(QueueCounter.PUBLISHED, 1);
         return id;
     }
 
     /**
-     * Why the queue has no capacity for all messages; null if it has. A queue that drops its oldest messages always has
-     * capacity, unless the new ones do not fit beside the LEASED ones. Duplicates within the same operation are counted
-     * as if they were none.
+     * Returns an error if the queue has no capacity for all messages of the operation, otherwise null. A queue that
+     * drops its oldest messages has capacity unless the incoming messages do not fit beside the LEASED ones. Duplicates
+     * within one operation count as distinct messages.
      *
-     * @param planned messages that count as published, to which these are added
+     * @param planned messages of a transaction that count as published; the operation's messages are added to them
      */
     @Nullable
-    ErrorCode refuse(Queue queue, long operation, long now, @Nullable PlannedMessages planned) {
+    ErrorCode checkCapacity(Queue queue, long operation, long now, @Nullable PlannedMessages planned) {
         long depthMax = queue.setting(QueueSetting.MAX_DEPTH);
         long bytesMax = queue.setting(QueueSetting.MAX_BYTES);
         if ((depthMax == 0 && bytesMax == 0) || overshoots(operation)) {
@@ -141,7 +144,7 @@ final class QueuePublishExecutor {
         body.of(operation);
         while (body.hasMore()) {
             newMessage.read(body);
-            if (earlier(queue, now) == 0 && (planned == null || isFirstOf(planned, queue))) {
+            if (findOriginalId(queue, now) == 0 && (planned == null || registerDedupId(planned, queue))) {
                 count++;
                 bytes += newMessage.bytes(queue);
             }
@@ -152,32 +155,32 @@ final class QueuePublishExecutor {
         if (exceeds(count, depthMax) || exceeds(bytes, bytesMax)) {
             return ErrorCode.MESSAGE_TOO_LARGE;
         }
-        boolean drops = queue.setting(QueueSetting.OVERFLOW) != 0;
-        long depth = drops ? queue.count(QueueMessageState.LEASED) : queue.depth();
-        long held = !drops ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
-        if (planned != null && !drops) {
+        boolean dropsOldest = queue.setting(QueueSetting.OVERFLOW) != 0;
+        long depth = dropsOldest ? queue.count(QueueMessageState.LEASED) : queue.depth();
+        long retainedBytes = !dropsOldest ? queue.bytes() : newMessage.dropsById() ? queue.backlog.leasedBytes() : 0;
+        if (planned != null && !dropsOldest) {
             depth += planned.count;
-            held += planned.bytes;
+            retainedBytes += planned.bytes;
             planned.count += count;
             planned.bytes += bytes;
         }
-        return exceeds(depth + count, depthMax) || exceeds(held + bytes, bytesMax) ? ErrorCode.QUEUE_FULL : null;
+        return exceeds(depth + count, depthMax) || exceeds(retainedBytes + bytes, bytesMax) ? ErrorCode.QUEUE_FULL : null;
     }
 
-    /** Notes the deduplication id of the draft; false if a planned message has it already. */
-    private boolean isFirstOf(PlannedMessages planned, Queue queue) {
+    /** Records the current message's deduplication id, and returns false if a planned message already has it. */
+    private boolean registerDedupId(PlannedMessages planned, Queue queue) {
         return newMessage.dedupIdLength == 0
                 || queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
                 || planned.dedupIds.add(
                         Arrays.hashCode(RawMemory.toArray(newMessage.dedupId, newMessage.dedupIdLength)));
     }
 
-    private static boolean exceeds(long number, long most) {
-        return most > 0 && number > most;
+    private static boolean exceeds(long number, long limit) {
+        return limit > 0 && number > limit;
     }
 
-    /** The earlier message that the draft is a duplicate of; 0 if it is not a duplicate. */
-    private long earlier(Queue queue, long now) {
+    /** Returns the id of the message that the current message duplicates, or 0. */
+    private long findOriginalId(Queue queue, long now) {
         return newMessage.dedupIdLength == 0 || queue.setting(QueueSetting.DEDUP_WINDOW_MILLIS) == 0
                 ? 0
                 : queue.dedup.find(queue, newMessage.dedupId, newMessage.dedupIdLength, now);

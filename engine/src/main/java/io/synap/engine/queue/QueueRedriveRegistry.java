@@ -9,14 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The redrives of a queue in progress, each with a separate filter and rate, and those that ended since the last one
- * started. Confined to its shard's lock.
+ * A queue's running redrives, each with its own filter and rate, and the redrives that finished after the latest start.
+ * Confined to its shard's lock.
  */
 final class QueueRedriveRegistry {
     /** The limit of concurrent redrives. */
     static final int ACTIVE_MAX = 16;
 
-    private final List<DeadLetterRedrive> all = new ArrayList<>();
+    private final List<DeadLetterRedrive> redrives = new ArrayList<>();
     /** The number of redrives ever started. */
     private int started;
 
@@ -27,50 +27,50 @@ final class QueueRedriveRegistry {
      */
     @Nullable
     DeadLetterRedrive begin(long end, long now, OperationBodyReader body) {
-        int first = body.getByte();
-        boolean beside = (first & QueueOperationCodec.REDRIVES_BESIDE) != 0;
-        if (beside && all.stream().filter(DeadLetterRedrive::isUnderWay).count() == ACTIVE_MAX) {
+        int flags = body.getByte();
+        boolean concurrent = (flags & QueueOperationCodec.REDRIVES_CONCURRENTLY) != 0;
+        if (concurrent && redrives.stream().filter(DeadLetterRedrive::isRunning).count() == ACTIVE_MAX) {
             return null;
         }
-        all.removeIf(each -> !beside || !each.isUnderWay());
+        redrives.removeIf(existing -> !concurrent || !existing.isRunning());
         DeadLetterRedrive redrive =
-                DeadLetterRedrive.begin(++started, first & ~QueueOperationCodec.REDRIVES_BESIDE, end, now, body);
-        all.add(redrive);
+                DeadLetterRedrive.begin(++started, flags & ~QueueOperationCodec.REDRIVES_CONCURRENTLY, end, now, body);
+        redrives.add(redrive);
         return redrive;
     }
 
     /** Stops all redrives; false if there are none. */
     boolean stop() {
-        boolean any = status().active();
-        all.forEach(DeadLetterRedrive::stop);
-        return any;
+        boolean wasActive = status().active();
+        redrives.forEach(DeadLetterRedrive::stop);
+        return wasActive;
     }
 
-    /** The first one that is due; null if there is none. */
+    /** Returns the first redrive whose next step is due, or null. */
     @Nullable
-    DeadLetterRedrive due(long now) {
-        for (DeadLetterRedrive each : all) {
-            if (each.nextMillis() <= now) {
-                return each;
+    DeadLetterRedrive firstDue(long now) {
+        for (DeadLetterRedrive redrive : redrives) {
+            if (redrive.nextMillis() <= now) {
+                return redrive;
             }
         }
         return null;
     }
 
-    /** When the next one is due; Long.MAX_VALUE for never. */
+    /** Returns the time of the next step of any redrive, or Long.MAX_VALUE for never. */
     long nextMillis() {
         long next = Long.MAX_VALUE;
-        for (DeadLetterRedrive each : all) {
-            next = Math.min(next, each.nextMillis());
+        for (DeadLetterRedrive redrive : redrives) {
+            next = Math.min(next, redrive.nextMillis());
         }
         return next;
     }
 
-    /** A message published by the redrive with this number became a dead letter again. */
-    void diedAgain(int number) {
-        for (DeadLetterRedrive each : all) {
-            if (each.number == number) {
-                each.diedAgain();
+    /** Records that a message of the redrive with this number was dead-lettered again. */
+    void onDeadLetteredAgain(int number) {
+        for (DeadLetterRedrive redrive : redrives) {
+            if (redrive.number == number) {
+                redrive.onDeadLetteredAgain();
             }
         }
     }
@@ -78,23 +78,23 @@ final class QueueRedriveRegistry {
     /** The combined status of all redrives. */
     RedriveStatus status() {
         RedriveStatus status = RedriveStatus.NONE;
-        for (DeadLetterRedrive each : all) {
-            status = status.and(each.status());
+        for (DeadLetterRedrive redrive : redrives) {
+            status = status.combine(redrive.status());
         }
         return status;
     }
 
     /** The maximum length of {@link #write}. */
     long imageBytes() {
-        return 8 + all.stream().mapToLong(DeadLetterRedrive::imageBytes).sum();
+        return 8 + redrives.stream().mapToLong(DeadLetterRedrive::imageBytes).sum();
     }
 
-    /** Writes them for an image. */
+    /** Writes the redrives to a shard image. */
     void write(ShardImageItemWriter body) {
-        body.putInt(started).putByte(all.size());
-        for (DeadLetterRedrive each : all) {
-            body.putInt(each.number);
-            each.write(body);
+        body.putInt(started).putByte(redrives.size());
+        for (DeadLetterRedrive redrive : redrives) {
+            body.putInt(redrive.number);
+            redrive.write(body);
         }
     }
 
@@ -102,14 +102,14 @@ final class QueueRedriveRegistry {
     void restore(OperationBodyReader body) {
         started = body.getInt();
         for (int left = body.getByte(); left > 0; left--) {
-            all.add(DeadLetterRedrive.restore(body.getInt(), body));
+            redrives.add(DeadLetterRedrive.restore(body.getInt(), body));
         }
     }
 
     long digest(long state) {
         long digest = KeyHash.mix(state, started);
-        for (DeadLetterRedrive each : all) {
-            digest = each.digest(digest);
+        for (DeadLetterRedrive redrive : redrives) {
+            digest = redrive.digest(digest);
         }
         return digest;
     }

@@ -7,29 +7,29 @@ final class QueueTimerProcessor {
     private QueueTimerProcessor() {}
 
     /** Processes at most this many due timers; returns how many. */
-    static long advance(Queue queue, long most, long now) {
-        long done = advanceMessages(queue, most, now);
-        while (done < most && queue.dedup.nextEnd() <= now) {
-            queue.dedup.forgetFirst();
-            done++;
+    static long advance(Queue queue, long limit, long now) {
+        long processed = advanceMessages(queue, limit, now);
+        while (processed < limit && queue.dedup.nextExpiryMillis() <= now) {
+            queue.dedup.expireFirst();
+            processed++;
         }
-        while (done < most && queue.nextLetterEnd() <= now) {
+        while (processed < limit && queue.nextDeadLetterExpiry() <= now) {
             DeliveryFailureHandler.dropOldestDeadLetter(queue);
-            done++;
+            processed++;
         }
-        DeadLetterRedrive redrive = queue.redrives.due(now);
-        if (redrive != null && done < most) {
-            done += DeliveryFailureHandler.redrive(queue, redrive, most - done, now);
+        DeadLetterRedrive redrive = queue.redrives.firstDue(now);
+        if (redrive != null && processed < limit) {
+            processed += DeliveryFailureHandler.redrive(queue, redrive, limit - processed, now);
         }
-        return done;
+        return processed;
     }
 
     /**
      * Processes at most this many leases, delays and times to live that have ended, earliest first; returns how many.
      */
-    static long advanceMessages(Queue queue, long most, long now) {
-        long done = 0;
-        while (done < most) {
+    static long advanceMessages(Queue queue, long limit, long now) {
+        long processed = 0;
+        while (processed < limit) {
             long leaseEnd = queue.backlog.nextLeaseEnd();
             long timer = queue.backlog.nextTimer();
             if (Math.min(leaseEnd, timer) > now) {
@@ -38,21 +38,21 @@ final class QueueTimerProcessor {
             if (leaseEnd <= timer) {
                 expireLease(queue, queue.backlog.firstLeased(), now);
             } else {
-                endTimer(queue, queue.backlog.firstTimed(), now);
+                fireTimer(queue, queue.backlog.firstTimerMessage(), now);
             }
-            done++;
+            processed++;
         }
-        return done;
+        return processed;
     }
 
     private static void expireLease(Queue queue, long message, long now) {
-        queue.count(QueueCounter.LEASES_EXPIRED, 1);
-        queue.consumers.decrementInFlight(QueueMessageBlock.second(message));
-        DeliveryFailureHandler.ended(
+        queue.increment(QueueCounter.LEASES_EXPIRED, 1);
+        queue.consumers.decrementInFlight(QueueMessageBlock.secondStateWord(message));
+        DeliveryFailureHandler.onLeaseEnded(
                 queue, message, DeliveryHistoryEventType.LEASE_EXPIRED, 0, 0, QueueOperationCodec.BACKOFF, now);
     }
 
-    private static void endTimer(Queue queue, long message, long now) {
+    private static void fireTimer(Queue queue, long message, long now) {
         if (QueueMessageBlock.ttlDeadline(message) <= now) {
             DeliveryFailureHandler.expire(queue, message, now);
         } else {

@@ -5,41 +5,41 @@ import io.synap.engine.index.PagedIndex;
 import io.synap.engine.memory.SlabAllocator;
 
 /**
- * The messages that can be received, ordered by priority and id; messages that were put behind others come later.
+ * The READY messages of a queue, ordered by priority and id, except for messages that were requeued at the tail.
  * Confined to its shard's lock.
  *
- * <p>Each priority has a linked list through the messages, in the order of ids. New messages are added at its end, and
- * returned ones at its start if they fit there. Returned messages that belong into the middle, and those put behind
- * others, are in a separate index. The order of delivery does not depend on which of the two contains a message.
+ * <p>Each priority has an intrusive linked list in id order. A message is linked at either end if its id fits there.
+ * Requeued messages that belong in the middle, and messages requeued at the tail, go to a separate out-of-order index.
+ * The delivery order does not depend on which structure holds a message.
  */
 final class ReadyMessages {
     static final int PRIORITIES = 10;
 
-    private final QueueByteCounter account;
+    private final QueueByteCounter byteCounter;
     private final PagedIndex messages;
     /**
-     * Messages that are in no list: (priority and the id that it follows, number) with the message's id, see
+     * The messages that are in no list. Maps the key (priority and position, requeue number) to the message id, see
      * {@link #major}.
      */
-    private final OrderedIndex returned;
-    /** (id, 0) of the messages that were put behind others. */
-    private final OrderedIndex behind;
+    private final OrderedIndex outOfOrder;
+    /** The messages that were requeued at the tail, keyed by (message id, 0). */
+    private final OrderedIndex requeuedAtTail;
 
     private final OrderedIndex.Item found = new OrderedIndex.Item();
     private final long[] heads = new long[PRIORITIES];
     private final long[] tails = new long[PRIORITIES];
     private final long[] counts = new long[PRIORITIES];
-    private final long[] returnedCounts = new long[PRIORITIES];
+    private final long[] outOfOrderCounts = new long[PRIORITIES];
     /** One bit for each priority with messages. */
-    private int present;
+    private int priorityMask;
 
     private long size;
 
-    ReadyMessages(SlabAllocator nodes, QueueByteCounter account, PagedIndex messages) {
-        this.account = account;
+    ReadyMessages(SlabAllocator nodes, QueueByteCounter byteCounter, PagedIndex messages) {
+        this.byteCounter = byteCounter;
         this.messages = messages;
-        this.returned = new OrderedIndex(nodes);
-        this.behind = new OrderedIndex(nodes);
+        this.outOfOrder = new OrderedIndex(nodes);
+        this.requeuedAtTail = new OrderedIndex(nodes);
     }
 
     long size() {
@@ -52,18 +52,18 @@ final class ReadyMessages {
 
     /** The first message of the highest priority; 0 if there is none. */
     long highest() {
-        return present == 0 ? 0 : first(31 - Integer.numberOfLeadingZeros(present));
+        return priorityMask == 0 ? 0 : first(31 - Integer.numberOfLeadingZeros(priorityMask));
     }
 
     /** The first message of the lowest priority; 0 if there is none. */
     long lowest() {
-        return present == 0 ? 0 : first(Integer.numberOfTrailingZeros(present));
+        return priorityMask == 0 ? 0 : first(Integer.numberOfTrailingZeros(priorityMask));
     }
 
     /** The oldest message; 0 if there is none. */
     long oldest() {
-        long oldest = behind.isEmpty() ? 0 : messages.get(behind.firstMajor());
-        for (int bits = present; bits != 0; bits &= bits - 1) {
+        long oldest = requeuedAtTail.isEmpty() ? 0 : messages.get(requeuedAtTail.firstMajor());
+        for (int bits = priorityMask; bits != 0; bits &= bits - 1) {
             long message = first(Integer.numberOfTrailingZeros(bits));
             if (oldest == 0 || QueueMessageBlock.id(message) < QueueMessageBlock.id(oldest)) {
                 oldest = message;
@@ -74,13 +74,13 @@ final class ReadyMessages {
 
     private long first(int priority) {
         long head = heads[priority];
-        if (returnedCounts[priority] == 0) {
+        if (outOfOrderCounts[priority] == 0) {
             return head;
         }
-        if (!returned.seek(major(priority, 0), 0, found)) {
+        if (!outOfOrder.seek(major(priority, 0), 0, found)) {
             throw new IllegalStateException("a returned message is missing");
         }
-        // Messages that were put behind the head follow it.
+        // On a tie the head wins, because the other message was requeued after it.
         return head != 0 && major(priority, QueueMessageBlock.id(head)) <= found.major
                 ? head
                 : messages.get(found.payload);
@@ -91,10 +91,10 @@ final class ReadyMessages {
         long id = QueueMessageBlock.id(message);
         long head = heads[priority];
         long tail = tails[priority];
-        if (QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
-            account.insert(behind, id, 0, 0);
-            account.add(QueueMemory.INDEX_ITEM_BYTES);
-            putAside(message);
+        if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
+            byteCounter.insert(requeuedAtTail, id, 0, 0);
+            byteCounter.add(QueueMemory.INDEX_ITEM_BYTES);
+            addOutOfOrder(message);
         } else if (head == 0) {
             link(0, message, 0, priority);
         } else if (id > QueueMessageBlock.id(tail)) {
@@ -102,101 +102,101 @@ final class ReadyMessages {
         } else if (id < QueueMessageBlock.id(head)) {
             link(0, message, head, priority);
         } else {
-            putAside(message);
+            addOutOfOrder(message);
         }
         counts[priority]++;
-        present |= 1 << priority;
+        priorityMask |= 1 << priority;
         size++;
     }
 
-    private void putAside(long message) {
-        QueueMessageBlock.set(message, QueueMessageBlock.RETURNED, true);
-        returned.insert(major(message), minor(message), QueueMessageBlock.id(message));
-        returnedCounts[QueueMessageBlock.priority(message)]++;
+    private void addOutOfOrder(long message) {
+        QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, true);
+        outOfOrder.insert(major(message), minor(message), QueueMessageBlock.id(message));
+        outOfOrderCounts[QueueMessageBlock.priority(message)]++;
     }
 
-    /** Puts a message behind the one with this id, as long as it can be received. */
-    void putBehind(long message, long id, long number) {
+    /** Orders a message after the message with {@code afterId}, for as long as it stays READY. */
+    void moveToTail(long message, long afterId, long requeueNumber) {
         remove(message);
-        QueueMessageBlock.set(message, QueueMessageBlock.BEHIND, true);
-        QueueMessageBlock.setFirst(message, id);
-        QueueMessageBlock.setSecond(message, number);
+        QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, true);
+        QueueMessageBlock.setFirstStateWord(message, afterId);
+        QueueMessageBlock.setSecondStateWord(message, requeueNumber);
         add(message);
     }
 
     void remove(long message) {
         int priority = QueueMessageBlock.priority(message);
-        if (QueueMessageBlock.has(message, QueueMessageBlock.RETURNED)) {
-            QueueMessageBlock.set(message, QueueMessageBlock.RETURNED, false);
-            if (!returned.remove(major(message), minor(message))) {
+        if (QueueMessageBlock.has(message, QueueMessageBlock.OUT_OF_ORDER)) {
+            QueueMessageBlock.setFlag(message, QueueMessageBlock.OUT_OF_ORDER, false);
+            if (!outOfOrder.remove(major(message), minor(message))) {
                 throw new IllegalStateException("a returned message is missing");
             }
-            returnedCounts[priority]--;
-            if (QueueMessageBlock.has(message, QueueMessageBlock.BEHIND)) {
-                QueueMessageBlock.set(message, QueueMessageBlock.BEHIND, false);
-                account.remove(behind, QueueMessageBlock.id(message), 0);
-                account.add(-QueueMemory.INDEX_ITEM_BYTES);
+            outOfOrderCounts[priority]--;
+            if (QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL)) {
+                QueueMessageBlock.setFlag(message, QueueMessageBlock.AT_TAIL, false);
+                byteCounter.remove(requeuedAtTail, QueueMessageBlock.id(message), 0);
+                byteCounter.add(-QueueMemory.INDEX_ITEM_BYTES);
             }
         } else {
-            long before = QueueMessageBlock.first(message);
-            long behind = QueueMessageBlock.second(message);
-            setBehind(before, behind, priority);
-            setBefore(behind, before, priority);
+            long previous = QueueMessageBlock.firstStateWord(message);
+            long next = QueueMessageBlock.secondStateWord(message);
+            setNext(previous, next, priority);
+            setPrevious(next, previous, priority);
         }
         if (--counts[priority] == 0) {
-            present &= ~(1 << priority);
+            priorityMask &= ~(1 << priority);
         }
         size--;
     }
 
-    /** A message has moved to another address, unchanged. */
-    void moved(long message) {
-        if (!QueueMessageBlock.has(message, QueueMessageBlock.RETURNED)) {
+    /** Updates the list links after a message's block was relocated. */
+    void onRelocated(long message) {
+        if (!QueueMessageBlock.has(message, QueueMessageBlock.OUT_OF_ORDER)) {
             int priority = QueueMessageBlock.priority(message);
-            setBehind(QueueMessageBlock.first(message), message, priority);
-            setBefore(QueueMessageBlock.second(message), message, priority);
+            setNext(QueueMessageBlock.firstStateWord(message), message, priority);
+            setPrevious(QueueMessageBlock.secondStateWord(message), message, priority);
         }
     }
 
     /** Frees at most this many items of each index; false if nothing is left. */
-    boolean free(int most) {
-        boolean more = returned.drop(most);
-        return behind.drop(most) || more;
+    boolean free(int limit) {
+        boolean more = outOfOrder.removeFirst(limit);
+        return requeuedAtTail.removeFirst(limit) || more;
     }
 
-    private void link(long before, long message, long behind, int priority) {
-        QueueMessageBlock.setFirst(message, before);
-        QueueMessageBlock.setSecond(message, behind);
-        setBehind(before, message, priority);
-        setBefore(behind, message, priority);
+    private void link(long previous, long message, long next, int priority) {
+        QueueMessageBlock.setFirstStateWord(message, previous);
+        QueueMessageBlock.setSecondStateWord(message, next);
+        setNext(previous, message, priority);
+        setPrevious(next, message, priority);
     }
 
-    private void setBehind(long before, long message, int priority) {
-        if (before == 0) {
+    private void setNext(long previous, long message, int priority) {
+        if (previous == 0) {
             heads[priority] = message;
         } else {
-            QueueMessageBlock.setSecond(before, message);
+            QueueMessageBlock.setSecondStateWord(previous, message);
         }
     }
 
-    private void setBefore(long behind, long message, int priority) {
-        if (behind == 0) {
+    private void setPrevious(long next, long message, int priority) {
+        if (next == 0) {
             tails[priority] = message;
         } else {
-            QueueMessageBlock.setFirst(behind, message);
+            QueueMessageBlock.setFirstStateWord(next, message);
         }
     }
 
     private static long major(long message) {
-        boolean behind = QueueMessageBlock.has(message, QueueMessageBlock.BEHIND);
+        boolean atTail = QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL);
         return major(
                 QueueMessageBlock.priority(message),
-                behind ? QueueMessageBlock.first(message) : QueueMessageBlock.id(message));
+                atTail ? QueueMessageBlock.firstStateWord(message) : QueueMessageBlock.id(message));
     }
 
-    /** 0 for a message that was not put behind others. */
+    /** Returns the requeue number, or 0 if the message was not requeued at the tail. */
     private static long minor(long message) {
-        return QueueMessageBlock.has(message, QueueMessageBlock.BEHIND) ? QueueMessageBlock.second(message) : 0;
+        return QueueMessageBlock.has(message, QueueMessageBlock.AT_TAIL) ? QueueMessageBlock.secondStateWord(message) : 0;
     }
 
     /** Orders by descending priority, then by id, which has 48 bits. */

@@ -3,25 +3,25 @@ package io.synap.engine.queue;
 /**
  * The progress of one redrive, or of all redrives of a queue together.
  *
- * @param active whether there are dead letters left to check
- * @param halted whether it stopped because half of the published messages became dead letters again
- * @param redriven the number of published messages
- * @param diedAgain how many of them are dead letters again
+ * @param active whether dead letters remain to be examined
+ * @param halted whether the redrive stopped because half of its messages were dead-lettered again
+ * @param redriven the number of republished messages
+ * @param deadLetteredAgain the number of republished messages that were dead-lettered again
  */
-public record RedriveStatus(boolean active, boolean halted, long redriven, long diedAgain) {
+public record RedriveStatus(boolean active, boolean halted, long redriven, long deadLetteredAgain) {
     static final RedriveStatus NONE = new RedriveStatus(false, false, 0, 0);
 
-    /** Whether it continues by itself. */
-    public boolean isUnderWay() {
+    /** Whether the redrive makes progress without intervention. */
+    public boolean isRunning() {
         return active && !halted;
     }
 
-    RedriveStatus and(RedriveStatus other) {
-        boolean underWay = isUnderWay() || other.isUnderWay();
+    RedriveStatus combine(RedriveStatus other) {
+        boolean running = isRunning() || other.isRunning();
         return new RedriveStatus(
                 active || other.active,
-                !underWay && (halted || other.halted),
+                !running && (halted || other.halted),
                 redriven + other.redriven,
-                diedAgain + other.diedAgain);
+                deadLetteredAgain + other.deadLetteredAgain);
     }
 }

@@ -22,24 +22,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queues of a shard. Confined to the shard's lock, except {@link #usedBytes} and {@link #count}.
+ * The state machine for the queues of a shard. Confined to the shard's lock, except {@link #usedBytes} and
+ * {@link #count}.
  *
- * <p>Each message has one block. A queue's {@link QueueBacklog} contains its active messages, and {@link DeadLetterStore} its
- * dead letters. Both store the blocks in pages, ordered by a number; images save a page before it changes. All other
- * indexes (lists, timers, leases, chains of ordering keys) can be calculated from the messages and are rebuilt when an
- * image is restored.
+ * <p>{@link #execute} finds the {@link Queue} that an operation names, and dispatches to the publish, receive or ack
+ * executor. It then reschedules the queue's next deadline, and notifies waiting consumers if messages can be received.
+ * Lease expiry, delays, TTLs and redrives run in {@link #advance}. All changes depend only on the operations and their
+ * time, so replay gives the same state.
+ *
+ * <p>Each message is one off-heap block. {@link QueueBacklog} holds a queue's live messages and {@link DeadLetterStore}
+ * its dead letters. Both keep the blocks in numbered pages, and an open shard image (a snapshot) saves a page before it
+ * changes. All other indexes (ready lists, timers, leases, ordering key chains) are derived from the messages, and are
+ * rebuilt on restore.
+ *
+ * <p>Deleting or purging a queue detaches its data, which {@link #reclaimMemory} frees incrementally. An invalid
+ * request is rejected through the outcome. An exception means a corrupt operation, image or state.
  */
 public final class ShardQueueStore implements DataTypeStore {
-    /** The dead letters that a redrive checks in the operation that starts it; the rest follows as time passes. */
-    private static final int REDRIVEN_AT_ONCE = 1_000;
+    /** The number of dead letters that a redrive scans in the operation that starts it. Timers process the rest. */
+    private static final int REDRIVE_FIRST_BATCH = 1_000;
 
     private final QueueMemory memory;
-    private final Readiness readiness;
+    private final ReadinessListener readiness;
     private final NameTable<Queue> queues;
-    private final DeletedQueueTombstones removed;
-    /** By number; the numbers of deleted queues are reused. */
+    private final DeletedQueueTombstones tombstones;
+    /** The queues by number. The numbers of deleted queues are reused. */
     private final List<@Nullable Queue> byNumber = new ArrayList<>();
-    /** (deadline, number) of the queues where something will be due. */
+    /** The queues with a pending timer, keyed by (deadline, queue number). */
     private final OrderedIndex schedule;
 
     private final SlabAllocator.BlockOwner mover = this::move;
@@ -49,11 +58,11 @@ public final class ShardQueueStore implements DataTypeStore {
     private final QueueAckExecutor ackExecutor = new QueueAckExecutor();
     private volatile int count;
 
-    public ShardQueueStore(Parts parts) {
+    public ShardQueueStore(ShardResources parts) {
         memory = new QueueMemory(parts);
         readiness = parts.readiness();
         queues = new NameTable<>(parts.hashSeed());
-        removed = new DeletedQueueTombstones(memory.units);
+        tombstones = new DeletedQueueTombstones(memory.units);
         schedule = new OrderedIndex(memory.nodes);
     }
 
@@ -89,7 +98,7 @@ public final class ShardQueueStore implements DataTypeStore {
         if (!QueueMessageBlock.isLarge(message)) {
             throw new IllegalArgumentException("the message's payload is not large");
         }
-        return new LargeValueHandle(memory.largePayloads, QueueMessageBlock.pieces(message));
+        return new LargeValueHandle(memory.largePayloads, QueueMessageBlock.largePayload(message));
     }
 
     @Override
@@ -103,7 +112,7 @@ public final class ShardQueueStore implements DataTypeStore {
             return;
         }
         if (queue == null) {
-            outcome.rejected(ErrorCode.QUEUE_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.QUEUE_NOT_FOUND, 0);
             return;
         }
         memory.units.beforeChange(queue);
@@ -125,8 +134,8 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_END_REDRIVE -> endRedrive(queue, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + type);
         }
-        boolean mayTakeMore = outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0;
-        changed(queue, outcome.applied() && mayTakeMore);
+        boolean mayReceiveMore = outcome.count() > 0 && queue.setting(QueueSetting.PREFETCH) > 0;
+        afterChange(queue, outcome.applied() && mayReceiveMore);
     }
 
     @Override
@@ -139,27 +148,27 @@ public final class ShardQueueStore implements DataTypeStore {
         };
     }
 
-    private void configure(@Nullable Queue present, long operation, OperationOutcome outcome) {
+    private void configure(@Nullable Queue existing, long operation, OperationOutcome outcome) {
         body.of(operation);
         int code = body.getByte();
         Mode mode = Mode.ofCode(code);
-        if (present == null ? mode == Mode.UPDATE : mode == Mode.CREATE) {
-            outcome.rejected(present == null ? ErrorCode.QUEUE_NOT_FOUND : ErrorCode.QUEUE_EXISTS, 0);
+        if (existing == null ? mode == Mode.UPDATE : mode == Mode.CREATE) {
+            outcome.markRejected(existing == null ? ErrorCode.QUEUE_NOT_FOUND : ErrorCode.QUEUE_EXISTS, 0);
             return;
         }
-        Queue queue = present;
+        Queue queue = existing;
         if (queue == null) {
             int number = freeNumber();
             if (number > QueueMessageBlock.QUEUE_NUMBER_MAX) {
-                outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+                outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
                 return;
             }
             byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
             queue = add(name, number);
-            long nextId = removed.takeNextId(name);
+            long nextId = tombstones.takeNextId(name);
             queue.nextId = (code & QueueOperationCodec.CONTINUES_IDS) != 0 ? nextId : 1;
-            outcome.applied(0);
-            outcome.number(1);
+            outcome.markApplied(0);
+            outcome.setNumber(1);
         } else {
             memory.units.beforeChange(queue);
         }
@@ -171,22 +180,22 @@ public final class ShardQueueStore implements DataTypeStore {
             }
             if (queue.settings[setting.index()] != value) {
                 queue.settings[setting.index()] = value;
-                outcome.applied(0);
+                outcome.markApplied(0);
             }
         }
-        changed(queue, outcome.applied());
+        afterChange(queue, outcome.applied());
     }
 
     private Queue add(byte[] name, int number) {
         Queue queue = new Queue(memory, name, number);
         queues.add(queue);
         memory.units.add(queue);
-        number(queue);
+        indexByNumber(queue);
         count = queues.size();
         return queue;
     }
 
-    private void number(Queue queue) {
+    private void indexByNumber(Queue queue) {
         while (byNumber.size() <= queue.number) {
             byNumber.add(null);
         }
@@ -203,12 +212,12 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     private void delete(Queue queue, long sequence, OperationOutcome outcome) {
-        outcome.applied(0);
-        outcome.number(queue.depth() + queue.count(QueueMessageState.DEAD));
+        outcome.markApplied(0);
+        outcome.setNumber(queue.depth() + queue.count(QueueMessageState.DEAD));
         queue.close();
-        removed.add(queue, sequence);
-        if (queue.scheduled != Long.MAX_VALUE) {
-            var _ = schedule.remove(queue.scheduled, queue.number);
+        tombstones.add(queue, sequence);
+        if (queue.scheduledDeadline != Long.MAX_VALUE) {
+            var _ = schedule.remove(queue.scheduledDeadline, queue.number);
         }
         memory.units.remove(queue);
         queues.remove(queue);
@@ -220,62 +229,62 @@ public final class ShardQueueStore implements DataTypeStore {
 
     private void purge(Queue queue, long operation, long now, OperationOutcome outcome) {
         int flags = body.of(operation).getByte();
-        long purged = queue.purge(Scope.ofCode(flags), (flags & QueueOperationCodec.FORGETS_DEDUP) != 0, now);
+        long purged = queue.purge(Scope.ofCode(flags), (flags & QueueOperationCodec.CLEARS_DEDUP_IDS) != 0, now);
         if (purged > 0) {
-            outcome.applied(0);
+            outcome.markApplied(0);
         }
-        outcome.number(purged);
+        outcome.setNumber(purged);
     }
 
     private void beginRedrive(Queue queue, long operation, long now, OperationOutcome outcome) {
-        if (queue.letters.size() == 0) {
+        if (queue.deadLetters.size() == 0) {
             return;
         }
-        DeadLetterRedrive redrive = queue.redrives.begin(queue.nextLetter, now, body.of(operation));
+        DeadLetterRedrive redrive = queue.redrives.begin(queue.nextDeadLetterNumber, now, body.of(operation));
         if (redrive == null) {
-            outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+            outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return;
         }
-        var _ = DeliveryFailureHandler.redrive(queue, redrive, REDRIVEN_AT_ONCE, now);
-        outcome.applied(0);
-        outcome.number(redrive.status().redriven());
+        var _ = DeliveryFailureHandler.redrive(queue, redrive, REDRIVE_FIRST_BATCH, now);
+        outcome.markApplied(0);
+        outcome.setNumber(redrive.status().redriven());
     }
 
     private static void endRedrive(Queue queue, OperationOutcome outcome) {
         if (queue.redrives.stop()) {
-            outcome.applied(0);
-            outcome.number(1);
+            outcome.markApplied(0);
+            outcome.setNumber(1);
         }
     }
 
-    /** Must be called after each change of a queue. */
-    private void changed(Queue queue, boolean mayTakeMore) {
+    /** Reschedules the queue and notifies waiting consumers. Must be called after each change of a queue. */
+    private void afterChange(Queue queue, boolean mayReceiveMore) {
         schedule(queue);
         boolean becameReady = queue.backlog.takeBecameReady();
-        if ((becameReady || mayTakeMore) && queue.hasReady()) {
+        if ((becameReady || mayReceiveMore) && queue.hasReady()) {
             readiness.ready(Kind.QUEUE, queue.name());
         }
     }
 
     private void schedule(Queue queue) {
         long deadline = queue.nextDeadline();
-        if (deadline == queue.scheduled) {
+        if (deadline == queue.scheduledDeadline) {
             return;
         }
-        if (queue.scheduled != Long.MAX_VALUE) {
-            var _ = schedule.remove(queue.scheduled, queue.number);
+        if (queue.scheduledDeadline != Long.MAX_VALUE) {
+            var _ = schedule.remove(queue.scheduledDeadline, queue.number);
         }
         if (deadline != Long.MAX_VALUE) {
             schedule.insert(deadline, queue.number, 0);
         }
-        queue.scheduled = deadline;
+        queue.scheduledDeadline = deadline;
     }
 
     @Override
     public void skip() {
         for (Queue queue : queues.all()) {
             memory.units.beforeChange(queue);
-            queue.skip();
+            queue.skipIds();
         }
     }
 
@@ -285,20 +294,20 @@ public final class ShardQueueStore implements DataTypeStore {
     }
 
     @Override
-    public long advance(long most, long sequence, long now) {
-        long done = 0;
-        while (done < most && schedule.firstMajor() <= now) {
+    public long advance(long limit, long sequence, long now) {
+        long processed = 0;
+        while (processed < limit && schedule.firstMajor() <= now) {
             Queue queue = ofNumber((int) schedule.firstMinor());
             memory.units.beforeChange(queue);
-            long more = QueueTimerProcessor.advance(queue, most - done, now);
-            if (more == 0) {
+            long fired = QueueTimerProcessor.advance(queue, limit - processed, now);
+            if (fired == 0) {
                 throw new IllegalStateException("something is due in a queue but nothing was processed");
             }
-            done += more;
+            processed += fired;
             // Expired messages may have been in front of messages that can be received.
-            changed(queue, true);
+            afterChange(queue, true);
         }
-        return done;
+        return processed;
     }
 
     private Queue ofNumber(int number) {
@@ -312,8 +321,8 @@ public final class ShardQueueStore implements DataTypeStore {
     @Override
     public void restore(long item, int length) {
         if (EncodedOperation.type(item) == OperationType.QUEUE_IMAGE
-                && DeletedQueueTombstones.isRemoved(body.of(item))) {
-            removed.restore(RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item)), body);
+                && DeletedQueueTombstones.isTombstone(body.of(item))) {
+            tombstones.restore(RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item)), body);
             return;
         }
         Queue queue = queues.find(EncodedOperation.key(item), EncodedOperation.keyLength(item));
@@ -334,7 +343,7 @@ public final class ShardQueueStore implements DataTypeStore {
             case OperationType.QUEUE_MESSAGE_IMAGE -> {
                 long message = QueueMessageImageCodec.restore(memory, item);
                 if (QueueMessageBlock.state(message) == QueueMessageState.DEAD) {
-                    queue.letters.restore(message);
+                    queue.deadLetters.restore(message);
                 } else {
                     queue.backlog.restore(message);
                 }
@@ -352,16 +361,16 @@ public final class ShardQueueStore implements DataTypeStore {
             check(
                     queue.number >= byNumber.size() || byNumber.get(queue.number) == null,
                     "two queues have the same number");
-            number(queue);
-            queue.restored();
+            indexByNumber(queue);
+            queue.finishRestore();
             schedule(queue);
         }
         count = queues.size();
     }
 
-    private static void check(boolean holds, String complaint) {
-        if (!holds) {
-            throw new IllegalStateException("image of queues: " + complaint);
+    private static void check(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalStateException("image of queues: " + message);
         }
     }
 
@@ -385,25 +394,25 @@ public final class ShardQueueStore implements DataTypeStore {
         int number = QueueMessageBlock.queueNumber(block);
         Queue queue = number < byNumber.size() ? byNumber.get(number) : null;
         if (queue != null && !queue.backlog.move(block)) {
-            var _ = queue.letters.move(block);
+            var _ = queue.deadLetters.move(block);
         }
     }
 
     @Override
-    public long digest(ShardDigestRange sample) {
+    public long digest(ShardDigestRange range) {
         long digest = 0;
         for (Queue queue : queues.all()) {
-            digest = QueueDigest.of(queue, digest, sample);
+            digest = QueueDigest.of(queue, digest, range);
         }
-        return removed.digest(digest);
+        return tombstones.digest(digest);
     }
 
     @Override
     public void reset() {
         memory.reset();
-        schedule.forget();
+        schedule.clearWithoutFreeing();
         queues.clear();
-        removed.reset();
+        tombstones.reset();
         byNumber.clear();
         count = 0;
     }

@@ -18,18 +18,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a shard: small data of the server itself. Confined to its shard's lock, except {@link #usedBytes}.
+ * The system records of a shard: small internal data such as users and API keys. Confined to its shard's lock, except
+ * {@link #usedBytes}.
  *
- * <p>Records lie on the heap, so the writer limits their total size. They do not expire, are not evicted, and FLUSH does
- * not remove them.
+ * <p>Records are on the heap, so the writer must limit their total size. They do not expire, are not evicted, and FLUSH
+ * does not remove them.
  */
 public final class ShardSystemRecordStore implements DataTypeStore {
     private final CopyOnWriteUnitRegistry units;
-    private final Readiness readiness;
+    private final ReadinessListener readiness;
     private final NameTable<StoredSystemRecord> records;
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
 
-    public ShardSystemRecordStore(Parts parts) {
+    public ShardSystemRecordStore(ShardResources parts) {
         units = parts.units();
         readiness = parts.readiness();
         records = new NameTable<>(parts.hashSeed());
@@ -44,11 +45,11 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     /** All records, in the unsigned order of their names. */
     public List<SystemRecordState> all() {
         List<SystemRecordState> all = new ArrayList<>(records.size());
-        records.all().forEach(each -> all.add(each.state()));
+        records.all().forEach(record -> all.add(record.state()));
         return all;
     }
 
-    /** Registers the records again after the units of the shard were cleared. */
+    /** Registers the records as copy-on-write units again, after the shard's registry was cleared. */
     public void registerUnits() {
         records.all().forEach(units::add);
     }
@@ -56,57 +57,57 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     /** Executes an operation. The sink receives nothing. */
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
-        StoredSystemRecord present =
+        StoredSystemRecord existing =
                 records.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        long version = present == null ? 0 : present.version();
+        long version = existing == null ? 0 : existing.version();
         long expected = EncodedOperation.argument(operation);
         if (expected != SystemRecordOperation.ANY_VERSION && expected != version) {
-            outcome.rejected(ErrorCode.VERSION_MISMATCH, version);
+            outcome.markRejected(ErrorCode.VERSION_MISMATCH, version);
             return;
         }
         switch (EncodedOperation.type(operation)) {
-            case OperationType.RECORD_PUT -> put(operation, present, sequence, outcome);
-            case OperationType.RECORD_REMOVE -> remove(present, outcome);
+            case OperationType.RECORD_PUT -> put(operation, existing, sequence, outcome);
+            case OperationType.RECORD_REMOVE -> remove(existing, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         }
     }
 
-    private void put(long operation, @Nullable StoredSystemRecord present, long sequence, OperationOutcome outcome) {
+    private void put(long operation, @Nullable StoredSystemRecord existing, long sequence, OperationOutcome outcome) {
         if (EncodedOperation.valueLength(operation) > SystemRecordOperation.VALUE_BYTES_MAX) {
-            outcome.rejected(ErrorCode.VALUE_TOO_LARGE, present == null ? 0 : present.version());
+            outcome.markRejected(ErrorCode.VALUE_TOO_LARGE, existing == null ? 0 : existing.version());
             return;
         }
         byte[] value = RawMemory.toArray(EncodedOperation.value(operation), EncodedOperation.valueLength(operation));
-        if (present == null) {
+        if (existing == null) {
             byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
             add(new StoredSystemRecord(name, value, sequence));
             readiness.ready(Kind.RECORD, name);
         } else {
-            units.beforeChange(present);
-            usedBytes.add(-present.usedBytes());
-            present.set(value, sequence);
-            usedBytes.add(present.usedBytes());
-            readiness.ready(Kind.RECORD, present.name());
+            units.beforeChange(existing);
+            usedBytes.add(-existing.usedBytes());
+            existing.set(value, sequence);
+            usedBytes.add(existing.usedBytes());
+            readiness.ready(Kind.RECORD, existing.name());
         }
-        outcome.applied(sequence);
+        outcome.markApplied(sequence);
     }
 
-    private void add(StoredSystemRecord added) {
-        records.add(added);
-        units.add(added);
-        usedBytes.add(added.usedBytes());
+    private void add(StoredSystemRecord record) {
+        records.add(record);
+        units.add(record);
+        usedBytes.add(record.usedBytes());
     }
 
-    private void remove(@Nullable StoredSystemRecord present, OperationOutcome outcome) {
-        if (present == null) {
+    private void remove(@Nullable StoredSystemRecord existing, OperationOutcome outcome) {
+        if (existing == null) {
             return;
         }
-        units.beforeChange(present);
-        units.remove(present);
-        records.remove(present);
-        usedBytes.add(-present.usedBytes());
-        readiness.ready(Kind.RECORD, present.name());
-        outcome.applied(0);
+        units.beforeChange(existing);
+        units.remove(existing);
+        records.remove(existing);
+        usedBytes.add(-existing.usedBytes());
+        readiness.ready(Kind.RECORD, existing.name());
+        outcome.markApplied(0);
     }
 
     @Override
@@ -115,9 +116,9 @@ public final class ShardSystemRecordStore implements DataTypeStore {
             return 0;
         }
         int nameLength = EncodedOperation.keyLength(operation);
-        StoredSystemRecord present = records.find(EncodedOperation.key(operation), nameLength);
+        StoredSystemRecord existing = records.find(EncodedOperation.key(operation), nameLength);
         long used = StoredSystemRecord.usedBytes(nameLength, EncodedOperation.valueLength(operation));
-        return present == null ? used : Math.max(0, used - present.usedBytes());
+        return existing == null ? used : Math.max(0, used - existing.usedBytes());
     }
 
     @Override
@@ -126,7 +127,7 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     }
 
     @Override
-    public long advance(long most, long sequence, long now) {
+    public long advance(long limit, long sequence, long now) {
         return 0;
     }
 
@@ -136,7 +137,7 @@ public final class ShardSystemRecordStore implements DataTypeStore {
         OperationBodyReader body = new OperationBodyReader().of(item);
         StoredSystemRecord restored = StoredSystemRecord.read(name, body);
         if (records.find(name) != null || body.hasMore()) {
-            throw new IllegalStateException("an item of records is wrong: it is too long, or occurs twice");
+            throw new IllegalStateException("a system record in a shard image is too long or occurs twice");
         }
         add(restored);
     }
@@ -157,10 +158,10 @@ public final class ShardSystemRecordStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(ShardDigestRange sample) {
+    public long digest(ShardDigestRange range) {
         long digest = records.size();
-        for (StoredSystemRecord each : records.all()) {
-            digest = each.digest(digest);
+        for (StoredSystemRecord record : records.all()) {
+            digest = record.digest(digest);
         }
         return digest;
     }

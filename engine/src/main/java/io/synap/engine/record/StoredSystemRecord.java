@@ -9,7 +9,7 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import java.util.Arrays;
 
-/** A record, on the heap. Confined to its shard's lock. */
+/** A system record, stored on the heap. Confined to its shard's lock. */
 final class StoredSystemRecord extends CopyOnWriteUnit implements NameTableEntry {
     private static final int OVERHEAD_BYTES = 176;
 
@@ -55,8 +55,8 @@ final class StoredSystemRecord extends CopyOnWriteUnit implements NameTableEntry
         return (long) OVERHEAD_BYTES + nameLength + valueLength;
     }
 
-    long digest(long from) {
-        long digest = KeyHash.mix(from, Arrays.hashCode(name));
+    long digest(long seed) {
+        long digest = KeyHash.mix(seed, Arrays.hashCode(name));
         digest = KeyHash.mix(digest, Arrays.hashCode(value));
         return KeyHash.mix(digest, version);
     }

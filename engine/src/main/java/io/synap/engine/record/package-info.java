@@ -1,4 +1,4 @@
-/** Records: small data of the server itself, such as users and API keys. Clients' commands do not reach them. */
+/** System records: small internal data of the server, such as users and API keys. Data commands cannot access them. */
 @NullMarked
 package io.synap.engine.record;
 

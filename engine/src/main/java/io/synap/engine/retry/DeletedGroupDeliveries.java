@@ -5,16 +5,16 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * The last delivery numbers of the shared groups that were deleted last. A recreated room repeats its offsets, so a
- * group with the same names continues these numbers, and a late receipt settles none of its events. Confined to its
+ * The last delivery numbers of recently deleted shared groups. A re-created room reuses its offsets, so a group with
+ * the same room and group name continues these numbers, and a stale receipt cannot settle its events. Confined to its
  * shard's lock.
  *
- * <p>It is not a part of the state: the operation that creates a group contains the number.
+ * <p>This is not part of the replicated state: the operation that creates a group carries the number.
  */
 public final class DeletedGroupDeliveries {
     private static final int REMEMBERED_MAX = 256;
 
-    /** By a hash of both names, the oldest first. A collision only skips numbers. */
+    /** Keyed by a hash of the room and group name, oldest first. A collision only skips numbers. */
     private final SequencedMap<Long, Long> lastDeliveries = new LinkedHashMap<>();
 
     /** @param last the number of the deleted group's last delivery; 0 if it had none */
@@ -28,7 +28,7 @@ public final class DeletedGroupDeliveries {
         }
     }
 
-    /** 0 if no such group is remembered. */
+    /** Returns the last delivery number of a deleted group, or 0 if the group is unknown. */
     public long lastDelivery(byte[] room, byte[] group) {
         return lastDeliveries.getOrDefault(hash(room, group), 0L);
     }

@@ -21,12 +21,12 @@ public final class DeliveryFailureHistory {
 
     /** The lease expired. */
     public static final int LEASE_EXPIRED = 1;
-    /** The consumer gave it back. */
+    /** The consumer nacked the event. */
     public static final int NACKED = 2;
 
     public static final int REJECTED = 3;
     /** The event had been removed from the room. */
-    public static final int GONE = 4;
+    public static final int EVENT_REMOVED = 4;
 
     public static final int BYTES_MAX = 8 + ATTEMPTS_MAX * 16 + ErrorTextTruncator.BYTES_MAX;
     private static final int HEADER_BYTES = 8;
@@ -41,17 +41,17 @@ public final class DeliveryFailureHistory {
 
     /** When an attempt ended, in milliseconds since 1970. */
     public static long endedAt(long failures, int attempt) {
-        return RawMemory.getLong(at(failures, attempt));
+        return RawMemory.getLong(attemptAddress(failures, attempt));
     }
 
     /** The number of the consumer that made the attempt. */
     public static int consumer(long failures, int attempt) {
-        return RawMemory.getInt(at(failures, attempt) + 8);
+        return RawMemory.getInt(attemptAddress(failures, attempt) + 8);
     }
 
-    /** The cause: {@link #LEASE_EXPIRED} to {@link #GONE}. */
+    /** Returns the cause of a failure, from {@link #LEASE_EXPIRED} to {@link #EVENT_REMOVED}. */
     public static int cause(long failures, int attempt) {
-        return RawMemory.getInt(at(failures, attempt) + 12);
+        return RawMemory.getInt(attemptAddress(failures, attempt) + 12);
     }
 
     public static int errorLength(long failures) {
@@ -59,7 +59,7 @@ public final class DeliveryFailureHistory {
     }
 
     public static long error(long failures) {
-        return at(failures, attempts(failures));
+        return attemptAddress(failures, attempts(failures));
     }
 
     public static int bytes(long failures) {
@@ -72,31 +72,32 @@ public final class DeliveryFailureHistory {
     }
 
     /**
-     * A new block with one more attempt; the old one is freed unless it is 0. Without a new error the last one is kept.
+     * Returns a block with one more attempt, and frees the previous block unless it is 0. An empty error keeps the
+     * previous error.
      */
-    public static long with(
-            SlabAllocator slab, long before, long endedAt, int consumer, int cause, long error, int errorLength) {
-        int kept = Math.min(attempts(before), ATTEMPTS_MAX - 1);
-        int dropped = attempts(before) - kept;
-        boolean fresh = errorLength > 0;
-        int length = fresh ? ErrorTextTruncator.keptBytes(error, errorLength) : errorLength(before);
-        long after = slab.allocate(HEADER_BYTES + (kept + 1) * ATTEMPT_BYTES + length);
-        RawMemory.putInt(after, length);
-        RawMemory.putInt(after + 4, kept + 1);
+    public static long withAttempt(
+            SlabAllocator slab, long previous, long endedAt, int consumer, int cause, long error, int errorLength) {
+        int kept = Math.min(attempts(previous), ATTEMPTS_MAX - 1);
+        int dropped = attempts(previous) - kept;
+        boolean hasError = errorLength > 0;
+        int length = hasError ? ErrorTextTruncator.truncatedLength(error, errorLength) : errorLength(previous);
+        long updated = slab.allocate(HEADER_BYTES + (kept + 1) * ATTEMPT_BYTES + length);
+        RawMemory.putInt(updated, length);
+        RawMemory.putInt(updated + 4, kept + 1);
         if (kept > 0) {
-            RawMemory.copy(at(before, dropped), at(after, 0), (long) kept * ATTEMPT_BYTES);
+            RawMemory.copy(attemptAddress(previous, dropped), attemptAddress(updated, 0), (long) kept * ATTEMPT_BYTES);
         }
-        long last = at(after, kept);
+        long last = attemptAddress(updated, kept);
         RawMemory.putLong(last, endedAt);
         RawMemory.putInt(last + 8, consumer);
         RawMemory.putInt(last + 12, cause);
         if (length > 0) {
-            RawMemory.copy(fresh ? error : error(before), error(after), length);
+            RawMemory.copy(hasError ? error : error(previous), error(updated), length);
         }
-        if (before != 0) {
-            slab.free(before);
+        if (previous != 0) {
+            slab.free(previous);
         }
-        return after;
+        return updated;
     }
 
     /** Whether the error contains this text. */
@@ -110,7 +111,7 @@ public final class DeliveryFailureHistory {
         return part.length == 0;
     }
 
-    private static long at(long failures, int attempt) {
+    private static long attemptAddress(long failures, int attempt) {
         return failures + HEADER_BYTES + (long) attempt * ATTEMPT_BYTES;
     }
 }

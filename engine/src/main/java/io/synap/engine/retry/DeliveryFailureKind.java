@@ -8,8 +8,8 @@ public enum DeliveryFailureKind {
     /** The consumer could not process the message, or its lease ended: this counts as a failed delivery. */
     FAILED,
     /**
-     * The consumer gave the message back before it started to process it: this does not count, and the message can be
-     * received at once.
+     * The consumer released the message without starting to process it. This does not count as a delivery, and the
+     * message can be received at once.
      */
     RETURNED,
     /**
@@ -27,26 +27,26 @@ public enum DeliveryFailureKind {
      * @param deliveries the number of deliveries that count, this one included
      * @param deliveriesMax 0 for no limit
      */
-    public boolean isLast(int deliveries, long deliveriesMax) {
+    public boolean exhaustsDeliveries(int deliveries, long deliveriesMax) {
         return this == FAILED && deliveriesMax > 0 && deliveries >= deliveriesMax;
     }
 
     /**
-     * The delay before the message can be received again, if the consumer did not choose one.
+     * Returns the redelivery delay that applies if the consumer did not choose one.
      *
-     * @param deliveries the number of deliveries that count, this one included
-     * @param lostInARow the number of lost deliveries in a row, this one included
-     * @param number the message's number, see {@link RedeliveryBackoff#millis}
+     * @param deliveries the number of counted deliveries, including this one
+     * @param consecutiveLosses the number of consecutive lost deliveries, including this one
+     * @param number identifies the message and seeds the jitter, see {@link RedeliveryBackoff#millis}
      * @return milliseconds, 0 for no delay
      */
-    public long waitMillis(int deliveries, int lostInARow, long leastMillis, long mostMillis, long number) {
+    public long backoffMillis(int deliveries, int consecutiveLosses, long minMillis, long maxMillis, long number) {
         return switch (this) {
-            case FAILED -> RedeliveryBackoff.millis(leastMillis, mostMillis, deliveries, number);
+            case FAILED -> RedeliveryBackoff.millis(minMillis, maxMillis, deliveries, number);
             case RETURNED -> 0;
             case LOST ->
-                lostInARow <= LOST_AT_ONCE_MAX
+                consecutiveLosses <= LOST_AT_ONCE_MAX
                         ? 0
-                        : RedeliveryBackoff.millis(leastMillis, mostMillis, lostInARow - LOST_AT_ONCE_MAX, number);
+                        : RedeliveryBackoff.millis(minMillis, maxMillis, consecutiveLosses - LOST_AT_ONCE_MAX, number);
         };
     }
 }

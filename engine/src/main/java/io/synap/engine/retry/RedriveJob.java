@@ -5,20 +5,22 @@ import io.synap.engine.memory.KeyHash;
 import io.synap.protocol.operation.OperationBodyReader;
 
 /**
- * Makes dead letters available again, one after another and at a limited rate. Confined to its shard's lock.
+ * The state of a job that redrives dead letters at a limited rate. Confined to its shard's lock.
  *
- * <p>It is a part of the state: its next step depends only on itself and the time. If at least {@value #DIED_AGAIN_MIN}
- * of its messages, and at least half of all, become dead letters again, its circuit opens, and it waits until it is
- * resumed. It affects only dead letters that existed when it started, in the order of numbers.
+ * <p>The job is part of the replicated state: its next step depends only on its fields and the time. It covers the dead
+ * letters that existed when it started, in the order of their numbers.
+ *
+ * <p>It has a circuit breaker. If at least {@value #HALT_FAILURES_MIN} of its messages, and at least half of them, are
+ * dead-lettered again, the circuit opens and the job pauses until it is resumed.
  */
 public final class RedriveJob {
-    /** The circuit stays closed until this many became dead letters again. */
-    public static final int DIED_AGAIN_MIN = 5;
-    /** The maximum result of {@link #next}. */
+    /** The circuit stays closed until this many messages were dead-lettered again. */
+    public static final int HALT_FAILURES_MIN = 5;
+    /** The maximum result of {@link #nextBatchSize}. */
     public static final int STEP_MAX = 64;
 
     private static final int THOUSANDTHS = 1000;
-    /** A job that was delayed for longer than this does not catch up on the rest. */
+    /** A delayed job accumulates rate credit for at most this long. */
     private static final long CATCH_UP_MILLIS_MAX = 1000;
 
     private static final long STEP_MILLIS_MIN = 10;
@@ -27,28 +29,28 @@ public final class RedriveJob {
     private final int number;
     private final int reason;
     private final byte[] error;
-    private final long diedFrom;
-    private final long diedBefore;
+    private final long deadLetteredFromMillis;
+    private final long deadLetteredBeforeMillis;
     private final long itemsMax;
     private final int perSecond;
     private final long startedMillis;
     private long cursor;
     private long redriven;
-    private long done;
-    private long diedAgain;
+    private long succeeded;
+    private long deadLetteredAgain;
     private boolean active = true;
     private boolean paused;
     /** The rate credit, in thousandths of an item, as of {@code creditAt}. */
     private long credit;
 
     private long creditAt;
-    private long due;
+    private long dueMillis;
 
     /**
      * @param number identifies the job within its queue or group, 1 or more
-     * @param reason the code of a death reason, 0 for any
-     * @param error a part of the last error's text; empty for any error
-     * @param diedBefore milliseconds since 1970; 0 for no limit
+     * @param reason the code of a dead-letter reason, 0 for any
+     * @param error a substring of the last error; empty for any error
+     * @param deadLetteredBeforeMillis milliseconds since 1970; 0 for no limit
      * @param itemsMax 0 for all
      * @param perSecond 0 for no limit
      */
@@ -56,22 +58,22 @@ public final class RedriveJob {
             int number,
             int reason,
             byte[] error,
-            long diedFrom,
-            long diedBefore,
+            long deadLetteredFromMillis,
+            long deadLetteredBeforeMillis,
             long itemsMax,
             int perSecond,
             long now) {
         this.number = number;
         this.reason = reason;
         this.error = error;
-        this.diedFrom = diedFrom;
-        this.diedBefore = diedBefore;
+        this.deadLetteredFromMillis = deadLetteredFromMillis;
+        this.deadLetteredBeforeMillis = deadLetteredBeforeMillis;
         this.itemsMax = itemsMax;
         this.perSecond = perSecond;
         this.startedMillis = now;
         this.credit = THOUSANDTHS;
         this.creditAt = now;
-        this.due = now;
+        this.dueMillis = now;
     }
 
     public int number() {
@@ -83,14 +85,14 @@ public final class RedriveJob {
         return redriven;
     }
 
-    /** The number of those processed successfully. */
-    public long done() {
-        return done;
+    /** Returns the number of redriven messages that were processed successfully. */
+    public long succeeded() {
+        return succeeded;
     }
 
-    /** The number of those dead-lettered again. */
-    public long diedAgain() {
-        return diedAgain;
+    /** Returns the number of redriven messages that were dead-lettered again. */
+    public long deadLetteredAgain() {
+        return deadLetteredAgain;
     }
 
     /** Whether there may be more to do. An inactive job is kept to show its result. */
@@ -113,17 +115,20 @@ public final class RedriveJob {
         return cursor;
     }
 
-    /** When it continues, in milliseconds since 1970; Long.MAX_VALUE while the circuit is open and after the end. */
-    public long due() {
-        return paused || !active ? Long.MAX_VALUE : due;
+    /**
+     * Returns the time of the next step in milliseconds since 1970, or Long.MAX_VALUE if the job is paused or has
+     * ended.
+     */
+    public long dueMillis() {
+        return paused || !active ? Long.MAX_VALUE : dueMillis;
     }
 
     /** Whether a dead letter matches the filter. */
-    public boolean matches(int itsReason, long diedAt) {
-        return (reason == 0 || reason == itsReason)
-                && diedAt >= diedFrom
-                && diedAt <= startedMillis
-                && (diedBefore == 0 || diedAt < diedBefore);
+    public boolean matches(int letterReason, long deadLetteredMillis) {
+        return (reason == 0 || reason == letterReason)
+                && deadLetteredMillis >= deadLetteredFromMillis
+                && deadLetteredMillis <= startedMillis
+                && (deadLetteredBeforeMillis == 0 || deadLetteredMillis < deadLetteredBeforeMillis);
     }
 
     /** The text that the last error must contain; empty for any error. */
@@ -132,13 +137,13 @@ public final class RedriveJob {
     }
 
     /** The number of dead letters to redrive now. */
-    public int next(long now) {
+    public int nextBatchSize(long now) {
         if (perSecond > 0) {
             credit += Math.min(CATCH_UP_MILLIS_MAX, now - creditAt) * perSecond;
             creditAt = now;
         }
-        long most = perSecond == 0 ? STEP_MAX : Math.min(STEP_MAX, credit / THOUSANDTHS);
-        return (int) (itemsMax == 0 ? most : Math.min(most, itemsMax - redriven));
+        long limit = perSecond == 0 ? STEP_MAX : Math.min(STEP_MAX, credit / THOUSANDTHS);
+        return (int) (itemsMax == 0 ? limit : Math.min(limit, itemsMax - redriven));
     }
 
     /** Reports progress: the number of items made available, and the next number to check, or -1 at the end. */
@@ -147,41 +152,43 @@ public final class RedriveJob {
         cursor = nextNumber;
         active = nextNumber >= 0 && (itemsMax == 0 || redriven < itemsMax);
         if (perSecond == 0) {
-            due = now;
+            dueMillis = now;
             return;
         }
         credit -= (long) items * THOUSANDTHS;
         long missing = THOUSANDTHS - credit;
-        due = missing <= 0 ? now : now + Math.max(STEP_MILLIS_MIN, (missing + perSecond - 1) / perSecond);
+        dueMillis = missing <= 0 ? now : now + Math.max(STEP_MILLIS_MIN, (missing + perSecond - 1) / perSecond);
     }
 
-    /** One of the items was processed successfully. */
+    /** Counts a redriven message that was processed successfully. */
     public void recordSuccess() {
-        done++;
+        succeeded++;
     }
 
-    /** One of the items became a dead letter again; returns true if that opened the circuit. */
+    /** Counts a redriven message that was dead-lettered again, and returns true if that opened the circuit. */
     public boolean recordDeadLetter() {
-        diedAgain++;
-        boolean opens = active && !paused && shouldHalt(redriven, diedAgain);
+        deadLetteredAgain++;
+        boolean opens = active && !paused && shouldHalt(redriven, deadLetteredAgain);
         paused |= opens;
         return opens;
     }
 
     /** Whether too many of the items became dead letters again, so the cause probably still exists. */
-    public static boolean shouldHalt(long redriven, long diedAgain) {
-        return diedAgain >= DIED_AGAIN_MIN && 2 * diedAgain >= redriven;
+    public static boolean shouldHalt(long redriven, long deadLetteredAgain) {
+        return deadLetteredAgain >= HALT_FAILURES_MIN && 2 * deadLetteredAgain >= redriven;
     }
 
-    /** Closes the circuit and resets the counts; false if it was not open. */
+    /**
+     * Closes the circuit and resets the failure count. Returns false if the circuit was not open or the job has ended.
+     */
     public boolean resume(long now) {
         if (!paused || !active) {
             return false;
         }
         paused = false;
-        diedAgain = 0;
+        deadLetteredAgain = 0;
         creditAt = now;
-        due = now;
+        dueMillis = now;
         return true;
     }
 
@@ -190,24 +197,24 @@ public final class RedriveJob {
         return FIXED_BYTES + error.length;
     }
 
-    /** Writes it for an image. */
+    /** Writes the job to a shard image. */
     public void write(ShardImageItemWriter body) {
         body.putInt(number)
                 .putByte(reason)
                 .putInt(perSecond)
                 .putByte((paused ? 1 : 0) | (active ? 2 : 0))
                 .putLongs(
-                        diedFrom,
-                        diedBefore,
+                        deadLetteredFromMillis,
+                        deadLetteredBeforeMillis,
                         itemsMax,
                         startedMillis,
                         cursor,
                         redriven,
-                        done,
-                        diedAgain,
+                        succeeded,
+                        deadLetteredAgain,
                         credit,
                         creditAt,
-                        due)
+                        dueMillis)
                 .putBytes(error);
     }
 
@@ -227,21 +234,21 @@ public final class RedriveJob {
         job.active = (state & 2) != 0;
         job.cursor = fields[4];
         job.redriven = fields[5];
-        job.done = fields[6];
-        job.diedAgain = fields[7];
+        job.succeeded = fields[6];
+        job.deadLetteredAgain = fields[7];
         job.credit = fields[8];
         job.creditAt = fields[9];
-        job.due = fields[10];
+        job.dueMillis = fields[10];
         return job;
     }
 
-    /** A digest that is the same on every copy. */
+    /** Returns a digest that is equal on every replica. */
     public long digest() {
         long digest = KeyHash.mix(number, perSecond);
-        for (long each : new long[] {
-            cursor, redriven, done, diedAgain, (paused ? 1 : 0) | (active ? 2 : 0), credit, creditAt, due
+        for (long field : new long[] {
+            cursor, redriven, succeeded, deadLetteredAgain, (paused ? 1 : 0) | (active ? 2 : 0), credit, creditAt, dueMillis
         }) {
-            digest = KeyHash.mix(digest, each);
+            digest = KeyHash.mix(digest, field);
         }
         return digest;
     }

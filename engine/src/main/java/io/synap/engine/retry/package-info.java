@@ -1,4 +1,4 @@
-/** Retries for queues and groups: delays, failed deliveries, and making dead letters available again. */
+/** Retry logic that queues and consumer groups share: backoff, failure history and redrive of dead letters. */
 @NullMarked
 package io.synap.engine.retry;
 

@@ -18,15 +18,16 @@ final class IdempotencySession extends CopyOnWriteUnit {
 
     private static final int BODY_BYTES = 5 * 8;
 
+    /** The upper and lower half of the 128-bit session id. */
     final long high;
     final long low;
     final IdempotentResultList results;
-    /** When it last executed an operation, and the sequence of that operation. */
+    /** The time and sequence of the session's last operation. */
     long lastMillis;
 
     long lastSequence;
 
-    /** Nothing is known any more of request numbers up to this one. */
+    /** The results of request numbers up to this one were discarded. */
     long floor;
     /** The highest request number and part that was executed. */
     private long highest;
@@ -35,10 +36,10 @@ final class IdempotencySession extends CopyOnWriteUnit {
 
     // Links to the other sessions of the shard, ordered by their last use.
     @Nullable
-    IdempotencySession earlier;
+    IdempotencySession older;
 
     @Nullable
-    IdempotencySession later;
+    IdempotencySession newer;
 
     IdempotencySession(long high, long low, SlabAllocator slab) {
         this.high = high;
@@ -49,12 +50,12 @@ final class IdempotencySession extends CopyOnWriteUnit {
     /** Reads a session from an item of an image. */
     static IdempotencySession read(byte[] id, OperationBodyReader body, SlabAllocator slab) {
         IdempotencySessionId session = IdempotencySessionId.of(id);
-        IdempotencySession read = new IdempotencySession(session.high(), session.low(), slab);
-        read.lastMillis = body.getLong();
-        read.lastSequence = body.getLong();
-        read.floor = body.getLong();
-        read.highest = body.getLong();
-        read.highestPart = (int) body.getLong();
+        IdempotencySession restored = new IdempotencySession(session.high(), session.low(), slab);
+        restored.lastMillis = body.getLong();
+        restored.lastSequence = body.getLong();
+        restored.floor = body.getLong();
+        restored.highest = body.getLong();
+        restored.highestPart = (int) body.getLong();
         while (body.hasMore()) {
             long result = body.position();
             int length = body.getInt();
@@ -63,17 +64,17 @@ final class IdempotencySession extends CopyOnWriteUnit {
                 throw new IllegalStateException("a session of an image has a result of " + length + " bytes");
             }
             body.skip(length - 4);
-            RawMemory.copy(result, read.results.append(length), length);
+            RawMemory.copy(result, restored.results.append(length), length);
         }
-        return read;
+        return restored;
     }
 
-    boolean is(long otherHigh, long otherLow) {
+    boolean hasId(long otherHigh, long otherLow) {
         return high == otherHigh && low == otherLow;
     }
 
     /** Whether neither this operation nor a later one was executed. This is the usual case, and it needs no search. */
-    boolean isBeyond(long number, int part) {
+    boolean isAboveHighest(long number, int part) {
         return number > highest || (number == highest && part > highestPart);
     }
 
@@ -84,8 +85,8 @@ final class IdempotencySession extends CopyOnWriteUnit {
     }
 
     /** Prepares for an operation: removes results that the client has received, and those outside the window. */
-    void executes(long number, int part, long answeredBelow) {
-        if (isBeyond(number, part)) {
+    void advanceWindow(long number, int part, long answeredBelow) {
+        if (isAboveHighest(number, part)) {
             highest = number;
             highestPart = part;
         }
@@ -111,8 +112,8 @@ final class IdempotencySession extends CopyOnWriteUnit {
         return OVERHEAD_BYTES + (long) results.bytes();
     }
 
-    long digest(long from) {
-        long[] digest = {KeyHash.mix(KeyHash.mix(from, high), low)};
+    long digest(long seed) {
+        long[] digest = {KeyHash.mix(KeyHash.mix(seed, high), low)};
         digest[0] = KeyHash.mix(KeyHash.mix(digest[0], lastMillis), lastSequence);
         digest[0] = KeyHash.mix(KeyHash.mix(KeyHash.mix(digest[0], floor), highest), highestPart);
         var _ = results.find(result -> {
@@ -132,8 +133,8 @@ final class IdempotencySession extends CopyOnWriteUnit {
         long at = target.begin(0, OperationType.SESSION_ITEM, 0, IdempotencySessionId.BYTES, 0, 0, 0);
         RawMemory.copy(new IdempotencySessionId(high, low).toArray(), 0, at, IdempotencySessionId.BYTES);
         long[] end = {at + IdempotencySessionId.BYTES};
-        for (long each : new long[] {lastMillis, lastSequence, floor, highest, highestPart}) {
-            RawMemory.putLong(end[0], each);
+        for (long field : new long[] {lastMillis, lastSequence, floor, highest, highestPart}) {
+            RawMemory.putLong(end[0], field);
             end[0] += 8;
         }
         var _ = results.find(result -> {

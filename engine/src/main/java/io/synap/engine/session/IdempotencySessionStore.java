@@ -19,29 +19,38 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of a shard. Confined to its shard's lock, except the counts.
+ * Deduplicates retried requests, by caching the results of each client session in a shard. Confined to its shard's
+ * lock, except the counters.
  *
- * <p>A session numbers its requests; the operations of a request are its parts. The result of each operation is
- * remembered with number and part. A repeated operation is answered with this result, so it is executed only once. An
- * operation that changed nothing is not logged, so it is remembered only if the caller applies its {@link #noOpRecord}.
+ * <p>A session numbers its requests, and the operations of a request are its parts. For an operation in a session, the
+ * shard calls:
  *
- * <p>Only results that may be needed for a repeat are kept. Each request tells below which number all requests were
- * answered; {@link IdempotencyLimits} sets further limits. If nothing is known any more of a repeated request, it is
- * refused and never executed. A session ends when time is advanced past its deadline.
+ * <ol>
+ *   <li>{@link #replayOrReject}, which completes a retry from the cache, so that it is not executed twice;
+ *   <li>{@link #recording}, which captures the returned data while the operation executes;
+ *   <li>{@link #cacheResult}, which stores the result under the request number and part.
+ * </ol>
+ *
+ * <p>An operation that changed nothing is not logged, so its result is cached only if the caller applies its
+ * {@link #noOpRecord}.
+ *
+ * <p>Each request carries the number below which the client has received all responses, and those results are
+ * discarded. {@link IdempotencyLimits} sets further limits. A retry whose result was discarded is refused, never
+ * executed. An idle session expires when time is advanced past its deadline.
  */
 public final class IdempotencySessionStore implements DataTypeStore {
     /** An operation's deduplication status before it runs. */
     public enum RequestStatus {
-        /** It was not executed before. */
+        /** The operation was not executed before. */
         NEW,
-        /** It was executed before; its result may still be known. */
+        /** The operation was executed before, and its result may still be cached. */
         DONE,
-        /** Its number was used for an operation of another type. */
-        ANOTHER,
-        /** Its number is too low, so nothing is known of it, or its session is full. */
-        PASSED,
-        /** Its session is unknown, and the maximum number of sessions is reached. */
-        TOO_MANY
+        /** The request number was used for an operation of another type. */
+        TYPE_MISMATCH,
+        /** The request number is below the session's window, or the session is full. */
+        OUT_OF_WINDOW,
+        /** The session is unknown, and the shard has the maximum number of sessions. */
+        TOO_MANY_SESSIONS
     }
 
     /** The bytes that one batch can add to a full session: at least the header of each result. */
@@ -50,51 +59,51 @@ public final class IdempotencySessionStore implements DataTypeStore {
     private final CopyOnWriteUnitRegistry units;
     private final SlabAllocator slab;
     private final IdempotencySessionTable table;
-    private final RecordingResultSink returned = new RecordingResultSink();
+    private final RecordingResultSink recorder = new RecordingResultSink();
     private final IdempotentResultWriter writer = new IdempotentResultWriter();
     private final IdempotentResultReader reader = new IdempotentResultReader();
     private final NoOpRecordCodec noOps = new NoOpRecordCodec();
     private final SingleWriterCounter usedBytes = new SingleWriterCounter();
     private final SingleWriterCounter count = new SingleWriterCounter();
-    private final SingleWriterCounter repeats = new SingleWriterCounter();
+    private final SingleWriterCounter retries = new SingleWriterCounter();
 
-    // Ordered by their last use.
+    // The ends of the list of sessions, ordered by last use.
     private @Nullable IdempotencySession earliest;
     private @Nullable IdempotencySession latest;
 
-    // The current operation.
+    // The lookup state of the operation that is being executed.
     private @Nullable IdempotencySession current;
-    private long found;
+    private long cachedResult;
     private boolean executed;
 
-    public IdempotencySessionStore(Parts parts) {
+    public IdempotencySessionStore(ShardResources parts) {
         units = parts.units();
         slab = new SlabAllocator(parts.pool());
         table = new IdempotencySessionTable(parts.hashSeed());
     }
 
-    /** The number of remembered sessions. From any thread. */
+    /** Returns the number of sessions. Thread-safe. */
     public long count() {
         return count.get();
     }
 
     /** The number of retries deduplicated since the start. From any thread. */
-    public long repeats() {
-        return repeats.get();
+    public long retries() {
+        return retries.get();
     }
 
-    /** Counts a repeated operation that was answered without {@link #answers}. */
-    public void countRepeat() {
-        repeats.add(1);
+    /** Counts a retry that was deduplicated without {@link #replayOrReject}. */
+    public void countRetry() {
+        retries.add(1);
     }
 
-    /** Whether a result of this request is remembered. */
-    public boolean remembers(IdempotencySessionId id, long number) {
+    /** Whether a result of this request is cached. */
+    public boolean hasResult(IdempotencySessionId id, long number) {
         IdempotencySession session = table.find(id.high(), id.low());
         return session != null && session.results.find(result -> IdempotentResult.number(result) == number) != 0;
     }
 
-    /** Whether the session of an operation with IN_SESSION is remembered. */
+    /** Whether the session of an operation with IN_SESSION exists. */
     public boolean hasSessionOf(long operation) {
         return table.find(IdempotencyHeader.high(operation), IdempotencyHeader.low(operation)) != null;
     }
@@ -102,7 +111,7 @@ public final class IdempotencySessionStore implements DataTypeStore {
     /** Whether a request with a higher number was executed. */
     public boolean hasExecutedAfter(IdempotencySessionId id, long number) {
         IdempotencySession session = table.find(id.high(), id.low());
-        return session != null && !session.isBeyond(number, Integer.MAX_VALUE);
+        return session != null && !session.isAboveHighest(number, Integer.MAX_VALUE);
     }
 
     /** Checks an operation with IN_SESSION before it, or its batch, is executed. */
@@ -114,34 +123,37 @@ public final class IdempotencySessionStore implements DataTypeStore {
         long high = IdempotencyHeader.high(operation);
         long low = IdempotencyHeader.low(operation);
         IdempotencySession session = latest;
-        if (session == null || !session.is(high, low)) {
+        if (session == null || !session.hasId(high, low)) {
             session = table.find(high, low);
         }
         current = session;
         if (session == null) {
-            return table.size() < IdempotencyLimits.SESSIONS_PER_SHARD_MAX ? RequestStatus.NEW : RequestStatus.TOO_MANY;
+            return table.size() < IdempotencyLimits.SESSIONS_PER_SHARD_MAX ? RequestStatus.NEW : RequestStatus.TOO_MANY_SESSIONS;
         }
         long number = IdempotencyHeader.number(operation);
         int part = IdempotencyHeader.part(operation);
-        if (session.isBeyond(number, part)) {
+        if (session.isAboveHighest(number, part)) {
             return RequestStatus.NEW;
         }
         if (number <= session.floor) {
-            return RequestStatus.PASSED;
+            return RequestStatus.OUT_OF_WINDOW;
         }
-        found = session.find(number, part);
-        if (found == 0) {
+        cachedResult = session.find(number, part);
+        if (cachedResult == 0) {
             // Operations in ascending order remove old results themselves; only other operations could grow without
             // limit.
-            return session.results.bytes() <= bytesMax ? RequestStatus.NEW : RequestStatus.PASSED;
+            return session.results.bytes() <= bytesMax ? RequestStatus.NEW : RequestStatus.OUT_OF_WINDOW;
         }
-        return NoOpRecordCodec.answers(found, EncodedOperation.type(operation))
+        return NoOpRecordCodec.matchesType(cachedResult, EncodedOperation.type(operation))
                 ? RequestStatus.DONE
-                : RequestStatus.ANOTHER;
+                : RequestStatus.TYPE_MISMATCH;
     }
 
-    /** Answers or refuses a repeated operation; false if the operation must be executed. It changes nothing. */
-    public boolean answers(long operation, OperationOutcome outcome, OperationResultSink sink) {
+    /**
+     * Replays the cached result of a retry, or rejects the operation. Returns false if the operation must be executed.
+     * Does not change the state.
+     */
+    public boolean replayOrReject(long operation, OperationOutcome outcome, OperationResultSink sink) {
         // A batch that was accepted is executed completely.
         RequestStatus status = requestStatus(operation, IdempotencyLimits.SESSION_BYTES_MAX + BATCH_BYTES_MAX);
         executed = status == RequestStatus.NEW;
@@ -150,27 +162,27 @@ public final class IdempotencySessionStore implements DataTypeStore {
                 return false;
             }
             case DONE -> {
-                countRepeat();
-                if (NoOpRecordCodec.isNoOp(found)) {
-                    NoOpRecordCodec.replay(found, reader, outcome, sink);
+                countRetry();
+                if (NoOpRecordCodec.isNoOp(cachedResult)) {
+                    NoOpRecordCodec.replay(cachedResult, reader, outcome, sink);
                 } else {
-                    reader.replay(found, outcome, sink);
+                    reader.replay(cachedResult, outcome, sink);
                 }
             }
-            case ANOTHER -> outcome.rejected(ErrorCode.INVALID_ARGUMENT, 0);
-            case PASSED -> outcome.rejected(ErrorCode.SESSION_NUMBER_PASSED, 0);
-            case TOO_MANY -> outcome.rejected(ErrorCode.TOO_MANY_SESSIONS, 0);
+            case TYPE_MISMATCH -> outcome.markRejected(ErrorCode.INVALID_ARGUMENT, 0);
+            case OUT_OF_WINDOW -> outcome.markRejected(ErrorCode.SESSION_NUMBER_PASSED, 0);
+            case TOO_MANY_SESSIONS -> outcome.markRejected(ErrorCode.TOO_MANY_SESSIONS, 0);
         }
         return true;
     }
 
-    /** Wraps the sink to record what the operation returns, for {@link #remember}. */
+    /** Wraps the sink to record the data that the operation returns, for {@link #cacheResult}. */
     public OperationResultSink recording(long operation, OperationResultSink sink) {
-        return returned.begin(EncodedOperation.type(operation), sink);
+        return recorder.begin(EncodedOperation.type(operation), sink);
     }
 
-    /** Remembers the result of an operation that was just executed, directly after {@link #answers}. */
-    public void remember(long operation, long sequence, long now, OperationOutcome outcome) {
+    /** Caches the result of an operation that was executed directly after {@link #replayOrReject}. */
+    public void cacheResult(long operation, long sequence, long now, OperationOutcome outcome) {
         long number = IdempotencyHeader.number(operation);
         int part = IdempotencyHeader.part(operation);
         IdempotencySession session = current;
@@ -181,41 +193,45 @@ public final class IdempotencySessionStore implements DataTypeStore {
             units.beforeChange(session);
             unlink(session);
         }
-        long before = session.usedBytes();
+        long bytesBefore = session.usedBytes();
         session.lastMillis = now;
         session.lastSequence = sequence;
         link(session);
-        session.executes(number, part, IdempotencyHeader.answeredBelow(operation));
-        writer.collect(outcome, returned);
+        session.advanceWindow(number, part, IdempotencyHeader.answeredBelow(operation));
+        writer.collect(outcome, recorder);
         if (!session.evictUntilFits(writer.length(), number)) {
-            writer.forget();
+            writer.discard();
         }
         writer.write(session.results.append(writer.length()), EncodedOperation.type(operation), number, part, outcome);
-        usedBytes.add(session.usedBytes() - before);
+        usedBytes.add(session.usedBytes() - bytesBefore);
     }
 
-    /** Whether a no-op is remembered under the number and the part of an operation with IN_SESSION. */
-    public boolean remembersNoOp(long operation) {
+    /** Whether a no-op result is cached under the request number and part of an operation with IN_SESSION. */
+    public boolean hasNoOpResult(long operation) {
         RequestStatus status = requestStatus(operation);
-        return (status == RequestStatus.DONE || status == RequestStatus.ANOTHER) && NoOpRecordCodec.isNoOp(found);
+        return (status == RequestStatus.DONE || status == RequestStatus.TYPE_MISMATCH) && NoOpRecordCodec.isNoOp(cachedResult);
     }
 
     /**
-     * The operation that remembers the outcome of the last operation, which had IN_SESSION. It is valid until the next record.
+     * Encodes a REMEMBER operation that caches the outcome of the last operation, which had IN_SESSION. It is valid
+     * until the next record is encoded.
      *
-     * @return 0 if the last operation changed something, or if its session answered it
+     * @return 0 if the last operation changed the state, or if {@link #replayOrReject} handled it
      */
     public long noOpRecord(long operation, OperationOutcome outcome) {
         if (!executed || outcome.applied()) {
             return 0;
         }
-        writer.collect(outcome, returned);
+        writer.collect(outcome, recorder);
         return noOps.encode(operation, EncodedOperation.type(operation), outcome, writer);
     }
 
-    /** As {@link #noOpRecord}, for an operation that was not executed. The record answers an operation of any type. */
+    /**
+     * Like {@link #noOpRecord}, but for an operation that was refused before execution. The record matches a retry of
+     * any operation type.
+     */
     public long refusalRecord(long operation, OperationOutcome outcome) {
-        writer.collect(outcome, returned.begin(NoOpRecordCodec.ANY_TYPE, OperationResultSink.NONE));
+        writer.collect(outcome, recorder.begin(NoOpRecordCodec.ANY_TYPE, OperationResultSink.NONE));
         return noOps.encode(operation, NoOpRecordCodec.ANY_TYPE, outcome, writer);
     }
 
@@ -228,36 +244,39 @@ public final class IdempotencySessionStore implements DataTypeStore {
 
     private void link(IdempotencySession session) {
         IdempotencySession last = latest;
-        session.earlier = last;
-        session.later = null;
+        session.older = last;
+        session.newer = null;
         if (last == null) {
             earliest = session;
         } else {
-            last.later = session;
+            last.newer = session;
         }
         latest = session;
     }
 
     private void unlink(IdempotencySession session) {
-        IdempotencySession before = session.earlier;
-        IdempotencySession behind = session.later;
-        if (before == null) {
-            earliest = behind;
+        IdempotencySession previous = session.older;
+        IdempotencySession next = session.newer;
+        if (previous == null) {
+            earliest = next;
         } else {
-            before.later = behind;
+            previous.newer = next;
         }
-        if (behind == null) {
-            latest = before;
+        if (next == null) {
+            latest = previous;
         } else {
-            behind.earlier = before;
+            next.older = previous;
         }
     }
 
-    /** The only operation is REMEMBER. It returns itself, so that its reply becomes its result. */
+    /**
+     * Executes REMEMBER, the only session operation. It passes itself to the sink, so that the reply it carries is
+     * cached as its result.
+     */
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
-        outcome.applied(0);
-        outcome.number(EncodedOperation.argument(operation));
+        outcome.markApplied(0);
+        outcome.setNumber(EncodedOperation.argument(operation));
         sink.value(operation);
     }
 
@@ -268,9 +287,9 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     @Override
-    public long advance(long most, long sequence, long now) {
-        long done = 0;
-        while (done < most && nextDeadline() <= now) {
+    public long advance(long limit, long sequence, long now) {
+        long expired = 0;
+        while (expired < limit && nextDeadline() <= now) {
             IdempotencySession first = earliest;
             if (first == null) {
                 break;
@@ -282,25 +301,27 @@ public final class IdempotencySessionStore implements DataTypeStore {
             count.add(-1);
             usedBytes.add(-first.usedBytes());
             first.results.clear();
-            done++;
+            expired++;
         }
-        return done;
+        return expired;
     }
 
     @Override
     public void restore(long item, int length) {
         byte[] id = RawMemory.toArray(EncodedOperation.key(item), EncodedOperation.keyLength(item));
         if (id.length != IdempotencySessionId.BYTES) {
-            throw new IllegalStateException("an item of sessions is wrong: an id has " + id.length + " bytes");
+            throw new IllegalStateException("a session id in a shard image has " + id.length + " bytes");
         }
         IdempotencySession session = IdempotencySession.read(id, new OperationBodyReader().of(item), slab);
         if (table.find(session.high, session.low) != null) {
-            throw new IllegalStateException("an item of sessions is wrong: one occurs twice");
+            throw new IllegalStateException("a session occurs twice in a shard image");
         }
         add(session);
     }
 
-    /** Sorts the sessions, because items arrive in any order. Each operation was the last one of only one session. */
+    /**
+     * Rebuilds the order of last use, because items arrive in any order. No two sessions have the same last sequence.
+     */
     @Override
     public void restoreEnd() {
         IdempotencySession[] all = table.all();
@@ -323,10 +344,10 @@ public final class IdempotencySessionStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(ShardDigestRange sample) {
+    public long digest(ShardDigestRange range) {
         long digest = table.size();
-        for (IdempotencySession session = earliest; session != null; session = session.later) {
-            digest = sample.has(session.low) ? session.digest(digest) : digest;
+        for (IdempotencySession session = earliest; session != null; session = session.newer) {
+            digest = range.contains(session.low) ? session.digest(digest) : digest;
         }
         return digest;
     }

@@ -24,10 +24,10 @@ final class IdempotencySessionTable {
     @Nullable
     IdempotencySession find(long high, long low) {
         int mask = slots.length - 1;
-        for (int at = hash(high, low) & mask; ; at = (at + 1) & mask) {
-            IdempotencySession there = slots[at];
-            if (there == null || there.is(high, low)) {
-                return there;
+        for (int index = hash(high, low) & mask; ; index = (index + 1) & mask) {
+            IdempotencySession candidate = slots[index];
+            if (candidate == null || candidate.hasId(high, low)) {
+                return candidate;
             }
         }
     }
@@ -37,7 +37,7 @@ final class IdempotencySessionTable {
         if (2 * (size + 1) > slots.length) {
             grow();
         }
-        place(session);
+        insert(session);
         size++;
     }
 
@@ -48,17 +48,17 @@ final class IdempotencySessionTable {
             hole = (hole + 1) & mask;
         }
         // Entries that collided with the removed one move up, so that they are still found.
-        int at = hole;
+        int index = hole;
         while (true) {
-            at = (at + 1) & mask;
-            IdempotencySession next = slots[at];
+            index = (index + 1) & mask;
+            IdempotencySession next = slots[index];
             if (next == null) {
                 break;
             }
             int home = hash(next.high, next.low) & mask;
-            if (((at - home) & mask) >= ((at - hole) & mask)) {
+            if (((index - home) & mask) >= ((index - hole) & mask)) {
                 slots[hole] = next;
-                hole = at;
+                hole = index;
             }
         }
         slots[hole] = null;
@@ -71,27 +71,27 @@ final class IdempotencySessionTable {
     }
 
     private void grow() {
-        @Nullable IdempotencySession[] before = slots;
-        slots = new IdempotencySession[2 * before.length];
-        for (IdempotencySession session : before) {
+        @Nullable IdempotencySession[] oldSlots = slots;
+        slots = new IdempotencySession[2 * oldSlots.length];
+        for (IdempotencySession session : oldSlots) {
             if (session != null) {
-                place(session);
+                insert(session);
             }
         }
     }
 
-    private void place(IdempotencySession session) {
+    private void insert(IdempotencySession session) {
         int mask = slots.length - 1;
-        int at = hash(session.high, session.low) & mask;
-        while (slots[at] != null) {
-            at = (at + 1) & mask;
+        int index = hash(session.high, session.low) & mask;
+        while (slots[index] != null) {
+            index = (index + 1) & mask;
         }
-        slots[at] = session;
+        slots[index] = session;
     }
 
     /** All sessions, in no particular order. */
     IdempotencySession[] all() {
-        return Arrays.stream(slots).filter(each -> each != null).toArray(IdempotencySession[]::new);
+        return Arrays.stream(slots).filter(session -> session != null).toArray(IdempotencySession[]::new);
     }
 
     private int hash(long high, long low) {

@@ -26,8 +26,8 @@ final class IdempotentResult {
     static final int ENTRY = 1;
     /** The ids of events, one for each item. */
     static final int EVENT_IDS = 2;
-    /** The result was too large to be remembered. */
-    static final int FORGOTTEN = 3;
+    /** The result was too large to be cached. */
+    static final int DISCARDED = 3;
 
     /** The reply of a whole request: its length (u32) and its bytes. */
     static final int REPLY = 4;
@@ -42,7 +42,7 @@ final class IdempotentResult {
         return RawMemory.getUnsignedShort(result + 4);
     }
 
-    static int returned(long result) {
+    static int dataKind(long result) {
         return RawMemory.getUnsignedByte(result + 6);
     }
 
@@ -63,8 +63,8 @@ final class IdempotentResult {
     }
 
     /** Writes everything before the items, except the length. */
-    static void putHead(long result, byte type, long number, int part, int returned, long outcomeNumber, long version) {
-        RawMemory.putInt(result + 4, part | returned << 16 | (type & 0xff) << 24);
+    static void putHead(long result, byte type, long number, int part, int dataKind, long outcomeNumber, long version) {
+        RawMemory.putInt(result + 4, part | dataKind << 16 | (type & 0xff) << 24);
         RawMemory.putLong(result + 8, number);
         RawMemory.putLong(result + 16, outcomeNumber);
         RawMemory.putLong(result + 24, version);

@@ -19,8 +19,8 @@ import java.util.function.LongPredicate;
 final class IdempotentResultList {
     private static final int HEADER_BYTES = 16;
     /**
-     * The minimum size of a block. Most sessions have few unanswered results; for a session with many, the next block
-     * is half as large as all results.
+     * The minimum block size. Most sessions have few unacknowledged results; with many, the next block is half as large
+     * as all results together.
      */
     private static final int BLOCK_BYTES_MIN = 256;
 

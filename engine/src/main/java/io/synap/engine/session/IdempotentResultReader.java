@@ -8,28 +8,28 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.memory.RawMemory;
 import org.jspecify.annotations.Nullable;
 
-/** Answers retried operations with cached results, see {@link IdempotentResult}. Confined to its shard's lock. */
+/** Replays cached results for retried operations, see {@link IdempotentResult}. Confined to its shard's lock. */
 final class IdempotentResultReader {
     private final IdOnlyStreamEvent event = new IdOnlyStreamEvent();
-    private long at;
+    private long position;
 
     /** Sets the outcome from a result, and passes the returned data to the sink. */
     void replay(long result, OperationOutcome outcome, OperationResultSink sink) {
-        int returned = IdempotentResult.returned(result);
-        if (returned == IdempotentResult.FORGOTTEN) {
-            outcome.rejected(ErrorCode.RESULT_FORGOTTEN, IdempotentResult.version(result));
+        int dataKind = IdempotentResult.dataKind(result);
+        if (dataKind == IdempotentResult.DISCARDED) {
+            outcome.markRejected(ErrorCode.RESULT_FORGOTTEN, IdempotentResult.version(result));
             return;
         }
-        outcome.deduplicated(IdempotentResult.outcomeNumber(result), IdempotentResult.version(result));
+        outcome.markDeduplicated(IdempotentResult.outcomeNumber(result), IdempotentResult.version(result));
         if (IdempotentResult.length(result) == IdempotentResult.HEAD_BYTES) {
             return;
         }
         int items = RawMemory.getInt(result + IdempotentResult.HEAD_BYTES);
-        at = result + IdempotentResult.HEAD_BYTES + 4;
+        position = result + IdempotentResult.HEAD_BYTES + 4;
         readItems(items, outcome);
-        switch (returned) {
-            case IdempotentResult.ENTRY, IdempotentResult.REPLY -> sink.value(at);
-            case IdempotentResult.EVENT_IDS -> showEvents(outcome, sink);
+        switch (dataKind) {
+            case IdempotentResult.ENTRY, IdempotentResult.REPLY -> sink.value(position);
+            case IdempotentResult.EVENT_IDS -> replayEventIds(outcome, sink);
             default -> {}
         }
     }
@@ -38,36 +38,36 @@ final class IdempotentResultReader {
         long last = -1;
         int left = items;
         while (left > 0) {
-            int run = (int) varint();
-            int code = RawMemory.getUnsignedByte(at++);
+            int runLength = (int) readVarint();
+            int code = RawMemory.getUnsignedByte(position++);
             @Nullable ErrorCode error = IdempotentResultWriter.error(code);
             int step = IdempotentResultWriter.isAscending(code) ? 1 : 0;
-            long number = last + Varint.signed(varint());
-            for (int i = 0; i < run; i++) {
-                outcome.item(error, number);
+            long number = last + Varint.signed(readVarint());
+            for (int i = 0; i < runLength; i++) {
+                outcome.addItem(error, number);
                 last = number;
                 number += step;
             }
-            left -= run;
+            left -= runLength;
         }
     }
 
-    private void showEvents(OperationOutcome outcome, OperationResultSink sink) {
+    private void replayEventIds(OperationOutcome outcome, OperationResultSink sink) {
         long millis = 0;
         long number = 0;
         for (int i = 0; i < outcome.count(); i++) {
-            millis += Varint.signed(varint());
-            number += Varint.signed(varint());
+            millis += Varint.signed(readVarint());
+            number += Varint.signed(readVarint());
             sink.value(event.of(outcome.itemNumber(i), millis, number));
         }
     }
 
-    private long varint() {
+    private long readVarint() {
         long value = 0;
         for (int shift = 0; ; shift += 7) {
-            int each = RawMemory.getUnsignedByte(at++);
-            value |= (each & 0x7fL) << shift;
-            if (each < 0x80) {
+            int nextByte = RawMemory.getUnsignedByte(position++);
+            value |= (nextByte & 0x7fL) << shift;
+            if (nextByte < 0x80) {
                 return value;
             }
         }

@@ -18,35 +18,35 @@ import org.jspecify.annotations.Nullable;
  * a few bytes, whatever its size.
  */
 final class IdempotentResultWriter {
-    /** The errors of items by their code on disk; the first one stands for no error. */
+    /** The item errors in the order of their stored codes, which start at 1. Code 0 means no error. */
     private static final List<ErrorCode> ERRORS =
             List.of(ErrorCode.MESSAGE_NOT_FOUND, ErrorCode.LEASE_LOST, ErrorCode.EVENT_NOT_FOUND);
 
     private static final int ASCENDING = 0x80;
     private static final int RUN_BYTES_MAX = 2 * Varint.BYTES_MAX + 1;
-    private static final int KEPT_BYTES_MAX = 16 * 1024;
+    private static final int RETAINED_BUFFER_BYTES_MAX = 16 * 1024;
 
     private final NativeBuffer buffer = new NativeBuffer(512);
     private int length;
-    private int returned;
+    private int dataKind;
 
-    /** Collects the content of a result after its header. If it is too large, it is marked as forgotten. */
-    void collect(OperationOutcome outcome, RecordingResultSink values) {
+    /** Collects the part of a result that follows the header. A result that is too large is marked as discarded. */
+    void collect(OperationOutcome outcome, RecordingResultSink resultSink) {
         length = 0;
-        returned = values.kind();
-        if (returned == IdempotentResult.FORGOTTEN || (outcome.count() == 0 && returned == IdempotentResult.NOTHING)) {
+        dataKind = resultSink.kind();
+        if (dataKind == IdempotentResult.DISCARDED || (outcome.count() == 0 && dataKind == IdempotentResult.NOTHING)) {
             return;
         }
-        buffer.shrinkTo(KEPT_BYTES_MAX);
-        long start = buffer.ensure(4 + (long) RUN_BYTES_MAX * outcome.count() + values.length(), 0);
+        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
+        long start = buffer.ensure(4 + (long) RUN_BYTES_MAX * outcome.count() + resultSink.length(), 0);
         RawMemory.putInt(start, outcome.count());
         long end = putItems(start + 4, outcome);
-        if (end == 0 || end - start + values.length() > IdempotencyLimits.RESULT_BYTES_MAX) {
-            returned = IdempotentResult.FORGOTTEN;
+        if (end == 0 || end - start + resultSink.length() > IdempotencyLimits.RESULT_BYTES_MAX) {
+            dataKind = IdempotentResult.DISCARDED;
             return;
         }
-        RawMemory.copy(values.address(), end, values.length());
-        length = (int) (end - start) + values.length();
+        RawMemory.copy(resultSink.address(), end, resultSink.length());
+        length = (int) (end - start) + resultSink.length();
     }
 
     /** The length of the whole result. */
@@ -54,15 +54,15 @@ final class IdempotentResultWriter {
         return IdempotentResult.HEAD_BYTES + length;
     }
 
-    /** Marks the result as forgotten, because there is no capacity for it. */
-    void forget() {
+    /** Marks the result as discarded, because the session has no capacity for it. */
+    void discard() {
         length = 0;
-        returned = IdempotentResult.FORGOTTEN;
+        dataKind = IdempotentResult.DISCARDED;
     }
 
     /** Writes the collected result to memory of {@link #length} bytes. */
     void write(long result, byte type, long number, int part, OperationOutcome outcome) {
-        IdempotentResult.putHead(result, type, number, part, returned, outcome.number(), outcome.version());
+        IdempotentResult.putHead(result, type, number, part, dataKind, outcome.number(), outcome.version());
         RawMemory.copy(buffer.address(), result + IdempotentResult.HEAD_BYTES, length);
     }
 
@@ -77,15 +77,15 @@ final class IdempotentResultWriter {
             if (code < 0) {
                 return 0;
             }
-            int run = 1;
+            int runLength = 1;
             long step = step(outcome, item);
-            while (step(outcome, item + run - 1) == step && step >= 0) {
-                run++;
+            while (step(outcome, item + runLength - 1) == step && step >= 0) {
+                runLength++;
             }
-            at = Varint.put(at, run);
+            at = Varint.put(at, runLength);
             RawMemory.putByte(at++, (byte) (code | (step == 0 ? 0 : ASCENDING)));
             at = Varint.putSigned(at, outcome.itemNumber(item) - last);
-            item += run;
+            item += runLength;
             last = outcome.itemNumber(item - 1);
         }
         return at;

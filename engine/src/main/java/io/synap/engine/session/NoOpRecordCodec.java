@@ -21,13 +21,16 @@ import java.util.Arrays;
  * reading it, so replay does not depend on this encoding.
  */
 final class NoOpRecordCodec {
-    /** The type of a record that answers an operation of any type. */
+    /** The type of a record that matches an operation of any type. */
     static final byte ANY_TYPE = 0;
 
-    /** The argument of any other REMEMBER operation is a 32-bit hash. */
+    /**
+     * Marks the argument of a no-op record. It is unambiguous, because any other REMEMBER operation has a 32-bit hash
+     * as its argument.
+     */
     private static final long MARK = 1L << 32;
 
-    private static final int KEPT_BYTES_MAX = 1024;
+    private static final int RETAINED_BUFFER_BYTES_MAX = 1024;
 
     private final NativeBuffer buffer = new NativeBuffer(256);
 
@@ -36,8 +39,8 @@ final class NoOpRecordCodec {
                 && (IdempotentResult.outcomeNumber(result) & ~0xffL) == MARK;
     }
 
-    /** Whether a stored result, of a no-op or of a change, answers an operation of this type. */
-    static boolean answers(long result, byte type) {
+    /** Whether a cached result, of a no-op or of a change, is valid for a retry of this operation type. */
+    static boolean matchesType(long result, byte type) {
         byte stored = isNoOp(result) ? (byte) IdempotentResult.outcomeNumber(result) : IdempotentResult.type(result);
         return stored == type || stored == ANY_TYPE;
     }
@@ -49,16 +52,16 @@ final class NoOpRecordCodec {
         int length = writer.length() + error.length;
         long number = IdempotencyHeader.number(operation);
         int part = IdempotencyHeader.part(operation);
-        buffer.shrinkTo(KEPT_BYTES_MAX);
+        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
         long target = buffer.ensure((long) EncodedOperation.PREFIX_BYTES_MAX + length, 0);
-        long unstamped = target + IdempotencyHeader.BYTES;
+        long withoutHeader = target + IdempotencyHeader.BYTES;
         long value = EncodedOperation.putPrefix(
-                unstamped, OperationType.REMEMBER, OperationFlags.HAS_ARGUMENT, 0, length, 0, MARK | (type & 0xff));
+                withoutHeader, OperationType.REMEMBER, OperationFlags.HAS_ARGUMENT, 0, length, 0, MARK | (type & 0xff));
         RawMemory.putInt(value, writer.length());
         writer.write(value, type, number, part, outcome);
         RawMemory.copy(error, 0, value + writer.length(), error.length);
         IdempotencyHeader.copy(
-                unstamped,
+                withoutHeader,
                 target,
                 IdempotencyHeader.high(operation),
                 IdempotencyHeader.low(operation),
@@ -76,14 +79,14 @@ final class NoOpRecordCodec {
             reader.replay(inner, outcome, sink);
             String error = new String(
                     RawMemory.toArray(inner + length, RawMemory.getInt(reply) - length), StandardCharsets.US_ASCII);
-            outcome.wasNoOp(error.isEmpty() ? outcome.rejection() : errorNamed(error));
+            outcome.markEarlierNoOp(error.isEmpty() ? outcome.rejection() : errorNamed(error));
         });
     }
 
-    /** A later version can have stored an error that this one does not know. */
+    /** Looks up an error code, with a fallback for codes that a later version has stored. */
     private static ErrorCode errorNamed(String name) {
         return Arrays.stream(ErrorCode.values())
-                .filter(each -> each.name().equals(name))
+                .filter(code -> code.name().equals(name))
                 .findFirst()
                 .orElse(ErrorCode.RESULT_FORGOTTEN);
     }

@@ -11,35 +11,35 @@ import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Records what an operation returns while passing it to the operation's sink. Confined to its shard's lock.
+ * Records the data that an operation returns, and forwards it to the operation's sink. Confined to its shard's lock.
  *
- * <p>An entry is stored with its value. For events only the ids are stored, as small differences. A reply is stored as it is. Anything else, or
- * anything too large, is marked as forgotten.
+ * <p>An entry is stored with its value, events as delta-encoded ids, and a reply unchanged. Any other data, or data
+ * that is too large, is marked as discarded.
  */
 final class RecordingResultSink implements OperationResultSink {
-    private static final int KEPT_BYTES_MAX = 4 * 1024;
+    private static final int RETAINED_BUFFER_BYTES_MAX = 4 * 1024;
 
     private final NativeBuffer buffer = new NativeBuffer(512);
-    private OperationResultSink next = OperationResultSink.NONE;
-    private boolean entries;
-    private boolean events;
-    private boolean replies;
+    private OperationResultSink delegate = OperationResultSink.NONE;
+    private boolean returnsEntries;
+    private boolean returnsEvents;
+    private boolean returnsReply;
     private int kind;
-    private int used;
-    private long millis;
-    private long number;
+    private int usedBytes;
+    private long lastIdMillis;
+    private long lastIdNumber;
 
-    /** Starts with an operation of this type. */
+    /** Starts recording an operation of this type. */
     RecordingResultSink begin(byte type, OperationResultSink sink) {
-        buffer.shrinkTo(KEPT_BYTES_MAX);
-        entries = OperationType.isOfKeys(type);
-        events = type == OperationType.ROOM_APPEND;
-        replies = type == OperationType.REMEMBER;
+        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
+        returnsEntries = OperationType.isKeyOperation(type);
+        returnsEvents = type == OperationType.ROOM_APPEND;
+        returnsReply = type == OperationType.REMEMBER;
         kind = IdempotentResult.NOTHING;
-        used = 0;
-        millis = 0;
-        number = 0;
-        next = sink;
+        usedBytes = 0;
+        lastIdMillis = 0;
+        lastIdNumber = 0;
+        delegate = sink;
         return this;
     }
 
@@ -54,65 +54,65 @@ final class RecordingResultSink implements OperationResultSink {
     }
 
     int length() {
-        return used;
+        return usedBytes;
     }
 
     @Override
     public void value(long returned) {
-        if (entries) {
-            keepEntry(returned);
-        } else if (replies && EncodedOperation.valueLength(returned) > 0) {
-            keepReply(returned);
-        } else if (events && kind != IdempotentResult.FORGOTTEN) {
-            keepId(returned);
+        if (returnsEntries) {
+            recordEntry(returned);
+        } else if (returnsReply && EncodedOperation.valueLength(returned) > 0) {
+            recordReply(returned);
+        } else if (returnsEvents && kind != IdempotentResult.DISCARDED) {
+            recordEventId(returned);
         } else {
-            kind = IdempotentResult.FORGOTTEN;
+            kind = IdempotentResult.DISCARDED;
         }
-        next.value(returned);
+        delegate.value(returned);
     }
 
     @Override
     public void processed(long millis) {
-        next.processed(millis);
+        delegate.processed(millis);
     }
 
     @Override
     public boolean isFull() {
-        return next.isFull();
+        return delegate.isFull();
     }
 
-    private void keepEntry(long entry) {
+    private void recordEntry(long entry) {
         int length = KeyValueEntry.valueLength(entry);
         if (length > IdempotencyLimits.VALUE_BYTES_MAX) {
-            kind = IdempotentResult.FORGOTTEN;
+            kind = IdempotentResult.DISCARDED;
             return;
         }
-        used = KeyValueEntry.BARE_HEAD_BYTES + length;
-        long target = buffer.ensure(used, 0);
+        usedBytes = KeyValueEntry.BARE_HEAD_BYTES + length;
+        long target = buffer.ensure(usedBytes, 0);
         KeyValueEntry.copyValue(entry, 0, length, KeyValueEntry.putBare(target, KeyValueEntry.version(entry), length));
         kind = IdempotentResult.ENTRY;
     }
 
-    private void keepReply(long operation) {
+    private void recordReply(long operation) {
         int length = EncodedOperation.valueLength(operation);
-        used = Integer.BYTES + length;
-        long target = buffer.ensure(used, 0);
+        usedBytes = Integer.BYTES + length;
+        long target = buffer.ensure(usedBytes, 0);
         RawMemory.putInt(target, length);
         RawMemory.copy(EncodedOperation.value(operation), target + Integer.BYTES, length);
         kind = IdempotentResult.REPLY;
     }
 
-    private void keepId(long event) {
-        if (used > IdempotencyLimits.RESULT_BYTES_MAX) {
-            kind = IdempotentResult.FORGOTTEN;
+    private void recordEventId(long event) {
+        if (usedBytes > IdempotencyLimits.RESULT_BYTES_MAX) {
+            kind = IdempotentResult.DISCARDED;
             return;
         }
-        long start = buffer.ensure(used + 2L * Varint.BYTES_MAX, used);
-        long at = Varint.putSigned(start + used, StoredStreamEvent.idMillis(event) - millis);
-        at = Varint.putSigned(at, StoredStreamEvent.idNumber(event) - number);
-        used = (int) (at - start);
-        millis = StoredStreamEvent.idMillis(event);
-        number = StoredStreamEvent.idNumber(event);
+        long start = buffer.ensure(usedBytes + 2L * Varint.BYTES_MAX, usedBytes);
+        long at = Varint.putSigned(start + usedBytes, StoredStreamEvent.idMillis(event) - lastIdMillis);
+        at = Varint.putSigned(at, StoredStreamEvent.idNumber(event) - lastIdNumber);
+        usedBytes = (int) (at - start);
+        lastIdMillis = StoredStreamEvent.idMillis(event);
+        lastIdNumber = StoredStreamEvent.idNumber(event);
         kind = IdempotentResult.EVENT_IDS;
     }
 }

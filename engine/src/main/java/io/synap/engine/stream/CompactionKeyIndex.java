@@ -27,13 +27,16 @@ final class CompactionKeyIndex {
         return find(room, keyOf(event), StoredStreamEvent.offset(event));
     }
 
-    /** The offset of the event with the key that the cursor is at, other than {@code own}; -1 if there is none. */
-    long find(StreamRoom room, StreamEventFieldCursor key, long own) {
+    /**
+     * Returns the offset of the event whose key equals the cursor's value, ignoring {@code excludedOffset}; -1 if there
+     * is none.
+     */
+    long find(StreamRoom room, StreamEventFieldCursor key, long excludedOffset) {
         long hash = key.valueHash(seed);
         long from = 0;
         while (offsets.seek(hash, from, item) && item.major == hash) {
             long offset = item.minor;
-            long other = offset == own ? 0 : room.event(offset);
+            long other = offset == excludedOffset ? 0 : room.event(offset);
             if (other != 0 && otherCursor.of(other).seek(StreamEventFieldFormat.KEY) && key.sameValue(otherCursor)) {
                 return offset;
             }
@@ -63,8 +66,8 @@ final class CompactionKeyIndex {
         return offsets.remove(hashOf(event), StoredStreamEvent.offset(event));
     }
 
-    /** Frees a part; returns true if there is more. */
-    boolean freeSome() {
+    /** Frees a slice of the index, and returns true if more remains. */
+    boolean freeSlice() {
         for (int i = 0; i < FREED_PER_SLICE && !offsets.isEmpty(); i++) {
             var _ = offsets.remove(offsets.firstMajor(), offsets.firstMinor());
         }

@@ -14,7 +14,7 @@ public final class ConsumerGroupCounters {
     long nacked;
     long rejected;
     long expired;
-    long died;
+    long deadLettered;
     long redriven;
     long dropped;
 
@@ -25,7 +25,7 @@ public final class ConsumerGroupCounters {
         return delivered;
     }
 
-    /** Repeated deliveries. */
+    /** Redeliveries. */
     public long redelivered() {
         return redelivered;
     }
@@ -49,11 +49,11 @@ public final class ConsumerGroupCounters {
     }
 
     /** Events that became dead letters. */
-    public long died() {
-        return died;
+    public long deadLettered() {
+        return deadLettered;
     }
 
-    /** Dead letters that were made available again. */
+    /** Redriven dead letters. */
     public long redriven() {
         return redriven;
     }
@@ -74,20 +74,20 @@ public final class ConsumerGroupCounters {
         nacked = body.getLong();
         rejected = body.getLong();
         expired = body.getLong();
-        died = body.getLong();
+        deadLettered = body.getLong();
         redriven = body.getLong();
         dropped = body.getLong();
     }
 
     long digest() {
         long digest = 0;
-        for (long each : fields()) {
-            digest = KeyHash.mix(digest, each);
+        for (long counter : fields()) {
+            digest = KeyHash.mix(digest, counter);
         }
         return digest;
     }
 
     private long[] fields() {
-        return new long[] {delivered, redelivered, acked, nacked, rejected, expired, died, redriven, dropped};
+        return new long[] {delivered, redelivered, acked, nacked, rejected, expired, deadLettered, redriven, dropped};
     }
 }

@@ -7,15 +7,15 @@ import io.synap.protocol.operation.SharedGroupOperation;
 import io.synap.protocol.state.ShardDigestRange;
 import java.util.Arrays;
 
-/** Calculates digests of groups, which are the same on every copy. Stateless. */
+/** Calculates the digest of a shared consumer group, which is equal on every replica. Stateless. */
 final class ConsumerGroupDigest {
     private ConsumerGroupDigest() {}
 
-    static long of(SharedConsumerGroup group, ShardDigestRange sample) {
+    static long of(SharedConsumerGroup group, ShardDigestRange range) {
         long digest =
                 KeyHash.mix(Arrays.hashCode(group.room.name()), Arrays.hashCode(group.name())) + group.room.database();
         SharedGroupOperation.Config config = group.config;
-        for (long each : new long[] {
+        for (long field : new long[] {
             config.leaseMillis(),
             config.deliveriesMax(),
             config.backoffMinMillis(),
@@ -25,15 +25,15 @@ final class ConsumerGroupDigest {
             config.pendingMax(),
             config.keepsDeadLetters() ? 1 : 0,
             group.cursor,
-            group.lastMillis,
-            group.lastNumber,
+            group.lastIdMillis,
+            group.lastIdNumber,
             group.entriesRead,
             group.deliveryCounter,
-            group.lastConsumer
+            group.lastConsumerNumber
         }) {
-            digest = KeyHash.mix(digest, each);
+            digest = KeyHash.mix(digest, field);
         }
-        digest = KeyHash.mix(digest, group.counts.digest());
+        digest = KeyHash.mix(digest, group.counters.digest());
         RedriveJob job = group.redrive;
         digest = KeyHash.mix(digest, job == null ? 0 : job.digest());
         for (GroupConsumer consumer : group.consumers()) {
@@ -43,30 +43,30 @@ final class ConsumerGroupDigest {
             digest = KeyHash.mix(digest, consumer.activeMillis);
             digest = KeyHash.mix(digest, consumer.pending);
         }
-        Entries entries = new Entries(group, digest, sample);
+        Entries entries = new Entries(group, digest, range);
         var _ = group.visitPending(null, 0, Integer.MAX_VALUE, entries);
-        var _ = group.visitDead(0, Integer.MAX_VALUE, entries);
+        var _ = group.visitDeadLetters(0, Integer.MAX_VALUE, entries);
         return entries.digest;
     }
 
     private static final class Entries implements SharedConsumerGroup.PendingVisitor {
         private final SharedConsumerGroup group;
-        private final ShardDigestRange sample;
+        private final ShardDigestRange range;
         private long digest;
 
-        Entries(SharedConsumerGroup group, long digest, ShardDigestRange sample) {
+        Entries(SharedConsumerGroup group, long digest, ShardDigestRange range) {
             this.group = group;
-            this.sample = sample;
+            this.range = range;
             this.digest = digest;
         }
 
         @Override
         public boolean pending(long pending) {
-            if (!sample.has(PendingStreamEntry.offset(pending))) {
+            if (!range.contains(PendingStreamEntry.offset(pending))) {
                 return true;
             }
             GroupConsumer holder = group.holder(pending);
-            for (long each : new long[] {
+            for (long field : new long[] {
                 PendingStreamEntry.offset(pending),
                 PendingStreamEntry.idMillis(pending),
                 PendingStreamEntry.idNumber(pending),
@@ -80,7 +80,7 @@ final class ConsumerGroupDigest {
                 PendingStreamEntry.redrive(pending),
                 holder == null ? 0 : holder.number
             }) {
-                digest = KeyHash.mix(digest, each);
+                digest = KeyHash.mix(digest, field);
             }
             long failures = PendingStreamEntry.failures(pending);
             if (failures != 0) {

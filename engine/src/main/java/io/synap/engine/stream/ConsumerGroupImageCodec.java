@@ -14,11 +14,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes groups to images and reads them. Stateless.
+ * Writes and reads shared consumer groups as shard image items. Stateless.
  *
- * <p>Items have the room's name and start with the group's number, an i32. A SHARED_IMAGE continues with the group's
- * name, settings and progress, its redrive and its consumers. Other items contain pending events or dead letters, each
- * with the number of its consumer and its failures. Bytes are an i32 length, then the bytes.
+ * <p>Each item is keyed by the room's name, and starts with the i32 group number. A SHARED_IMAGE continues with the
+ * group's name, settings, position, redrive and consumers. The other items contain pending entries or dead letters,
+ * each with its consumer number and failure history. A byte string is an i32 length, then the bytes.
  */
 final class ConsumerGroupImageCodec {
     private static final int CONFIG_BYTES = 8 + 4 + 8 + 8 + 1 + 4 + 4;
@@ -43,10 +43,10 @@ final class ConsumerGroupImageCodec {
         ShardImageItemWriter body =
                 begin(target, OperationType.SHARED_IMAGE, group).putBytes(group.name());
         putConfig(body, group.config);
-        body.putLongs(group.cursor, group.lastMillis, group.lastNumber, group.entriesRead, group.deliveryCounter)
-                .putInt(group.lastConsumer)
-                .putInt(group.lastRedrive);
-        group.counts.write(body);
+        body.putLongs(group.cursor, group.lastIdMillis, group.lastIdNumber, group.entriesRead, group.deliveryCounter)
+                .putInt(group.lastConsumerNumber)
+                .putInt(group.lastRedriveNumber);
+        group.counters.write(body);
         RedriveJob job = group.redrive;
         body.putByte(job == null ? 0 : 1);
         if (job != null) {
@@ -65,13 +65,13 @@ final class ConsumerGroupImageCodec {
     /** Reads a group's state from an item, starting after its settings. */
     static void read(SharedConsumerGroup group, OperationBodyReader item) {
         group.cursor = item.getLong();
-        group.lastMillis = item.getLong();
-        group.lastNumber = item.getLong();
+        group.lastIdMillis = item.getLong();
+        group.lastIdNumber = item.getLong();
         group.entriesRead = item.getLong();
         group.deliveryCounter = item.getLong();
-        group.lastConsumer = item.getInt();
-        group.lastRedrive = item.getInt();
-        group.counts.read(item);
+        group.lastConsumerNumber = item.getInt();
+        group.lastRedriveNumber = item.getInt();
+        group.counters.read(item);
         group.redrive = item.getByte() == 0 ? null : RedriveJob.read(item);
         for (int left = item.getInt(); left > 0; left--) {
             int number = item.getInt();
@@ -81,7 +81,10 @@ final class ConsumerGroupImageCodec {
         }
     }
 
-    /** Creates the block of a pending event. At first its slot contains the number of its consumer. */
+    /**
+     * Reads a pending entry into a block. Until the block is attached to its group, its slot field holds the consumer's
+     * number.
+     */
     static long readEntry(OperationBodyReader item, int group, ConsumerGroupMemory memory) {
         long offset = item.getLong();
         long block = memory.blocks.allocate(PendingStreamEntry.BYTES);
@@ -147,17 +150,17 @@ final class ConsumerGroupImageCodec {
             target.end(body);
         }
 
-        /** Writes all of them as one item. */
+        /** Writes all entries as one item. */
         void writeAll(ShardImageBuffer target) {
-            PagedIndex index = dead ? group.ledger.dead : group.ledger.pending;
+            PagedIndex index = dead ? group.pendingEntries.deadLetters : group.pendingEntries.pending;
             long bytes = pageBytes();
-            for (long at = index.ceiling(0); at >= 0; at = index.ceiling(at + 1)) {
-                bytes += imageBytes(index.get(at));
+            for (long offset = index.ceiling(0); offset >= 0; offset = index.ceiling(offset + 1)) {
+                bytes += imageBytes(index.get(offset));
             }
             target.ensure(bytes);
             ShardImageItemWriter body = begin(target, type(), group);
-            for (long at = index.ceiling(0); at >= 0; at = index.ceiling(at + 1)) {
-                write(index.get(at), body);
+            for (long offset = index.ceiling(0); offset >= 0; offset = index.ceiling(offset + 1)) {
+                write(index.get(offset), body);
             }
             target.end(body);
         }
@@ -187,7 +190,7 @@ final class ConsumerGroupImageCodec {
 
     /** The parts of a group that were already read from an image. Confined to its shard's lock. */
     static final class PartlyRestoredGroup {
-        /** Null until its description was read. */
+        /** Null until the group's SHARED_IMAGE item was read. */
         @Nullable
         SharedConsumerGroup group;
 
@@ -208,9 +211,9 @@ final class ConsumerGroupImageCodec {
                 int state = PendingStreamEntry.state(block);
                 int consumer = PendingStreamEntry.slot(block);
                 GroupConsumer holder = target.consumerByNumber(consumer);
-                boolean held = state == PendingStreamEntry.HELD;
+                boolean held = state == PendingStreamEntry.LEASED;
                 if (PendingStreamEntry.offset(block) < 0
-                        || state < PendingStreamEntry.HELD
+                        || state < PendingStreamEntry.LEASED
                         || state > PendingStreamEntry.DEAD
                         || held != (holder != null)
                         || (state == PendingStreamEntry.DEAD) == (PendingStreamEntry.reason(block) == null)
@@ -218,7 +221,7 @@ final class ConsumerGroupImageCodec {
                     throw new IllegalStateException("image: a pending event is malformed");
                 }
                 PendingStreamEntry.setSlot(block, holder == null ? PendingEntriesList.NO_OWNER : holder.slot);
-                target.ledger.restore(block);
+                target.pendingEntries.restore(block);
             }
         }
     }

@@ -21,7 +21,7 @@ final class ConsumerGroupMemory {
         this.usage = usage;
     }
 
-    void used(long delta) {
+    void addUsedBytes(long delta) {
         usage.accept(delta);
     }
 

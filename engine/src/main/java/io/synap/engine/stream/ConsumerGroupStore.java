@@ -27,55 +27,64 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared groups of a shard's rooms. Confined to its shard's lock.
+ * The state machine for the shared consumer groups of a shard's rooms, the counterpart of Redis Streams consumer
+ * groups. Confined to its shard's lock.
  *
- * <p>A group's number depends only on the groups that exist at its creation. So timers that are due at the same time
- * are processed in the same order on every copy. A removed group that is not freed yet can have the same number.
+ * <p>An operation names a room and a group. The store finds the {@link SharedConsumerGroup}, lets an open shard image
+ * save it, and dispatches to the admin, read, claim, ack or dead letter executor. The executors share one body reader,
+ * positioned after the group name. After a change, the store reschedules the group's deadline, and notifies the room if
+ * the offset that the group protects from retention has moved.
+ *
+ * <p>{@link #advance} expires leases, ends redelivery delays and continues redrives. A group's number depends only on
+ * the groups that exist at its creation, so timers with equal deadlines fire in the same order on every replica.
+ *
+ * <p>A removed group leaves the state at once. Its pending entries are freed incrementally when no shard image reads
+ * them. Until then, it can have the same number as a live group.
  */
 final class ConsumerGroupStore {
-    private static final int FREED_PER_TIDY = 64;
+    private static final int FREED_PER_SLICE = 64;
 
     private final ShardStreamStore rooms;
     private final CopyOnWriteUnitRegistry units;
     private final long hashSeed;
     private final ConsumerGroupMemory memory;
-    /** (deadline, number) of the groups where something will be due. */
+    /** The groups with a pending timer, keyed by (deadline, group number). */
     private final OrderedIndex schedule;
 
     private final TreeMap<Integer, SharedConsumerGroup> groups = new TreeMap<>();
     /** A removed group, and the last image that contains it. */
-    private record Gone(SharedConsumerGroup group, long lastImage) {}
+    private record RetiredGroup(SharedConsumerGroup group, long lastImage) {}
 
     /** Removed groups that are not freed yet, in the order of their removal. */
-    private final ArrayDeque<Gone> freed = new ArrayDeque<>();
+    private final ArrayDeque<RetiredGroup> retiredGroups = new ArrayDeque<>();
 
-    final DeletedGroupDeliveries deleted = new DeletedGroupDeliveries();
+    final DeletedGroupDeliveries deletedDeliveries = new DeletedGroupDeliveries();
 
     private volatile int count;
-    /** Only while an image is restored: blocks by the number of their group. */
-    private final Map<Integer, PartlyRestoredGroup> restored = new HashMap<>();
+    /** The partly restored groups by number. Empty except during a restore. */
+    private final Map<Integer, PartlyRestoredGroup> restoring = new HashMap<>();
 
     private final OperationBodyReader body = new OperationBodyReader();
-    private final GroupAdminExecutor admin;
-    private final GroupReadExecutor reads;
-    private final GroupClaimExecutor claims;
-    private final GroupAckExecutor settlement;
-    private final GroupDeadLetterExecutor deadLetters;
+    private final GroupAdminExecutor adminExecutor;
+    private final GroupReadExecutor readExecutor;
+    private final GroupClaimExecutor claimExecutor;
+    private final GroupAckExecutor ackExecutor;
+    private final GroupDeadLetterExecutor deadLetterExecutor;
 
     /**
      * @param usage receives the change of the logical size
      */
-    ConsumerGroupStore(DataTypeStore.Parts parts, ShardStreamStore rooms, LongConsumer usage) {
+    ConsumerGroupStore(DataTypeStore.ShardResources parts, ShardStreamStore rooms, LongConsumer usage) {
         this.rooms = rooms;
         this.units = parts.units();
         this.hashSeed = parts.hashSeed();
         this.memory = new ConsumerGroupMemory(parts.pool(), usage);
         this.schedule = new OrderedIndex(memory.indexes);
-        this.settlement = new GroupAckExecutor(rooms, body);
-        this.admin = new GroupAdminExecutor(this, rooms, body);
-        this.reads = new GroupReadExecutor(this, settlement, body);
-        this.claims = new GroupClaimExecutor(this, settlement, body);
-        this.deadLetters = new GroupDeadLetterExecutor(rooms, body);
+        this.ackExecutor = new GroupAckExecutor(rooms, body);
+        this.adminExecutor = new GroupAdminExecutor(this, rooms, body);
+        this.readExecutor = new GroupReadExecutor(this, ackExecutor, body);
+        this.claimExecutor = new GroupClaimExecutor(this, ackExecutor, body);
+        this.deadLetterExecutor = new GroupDeadLetterExecutor(rooms, body);
     }
 
     /** The number of groups. From any thread. */
@@ -91,28 +100,28 @@ final class ConsumerGroupStore {
         int length = body.bytesLength();
         byte type = EncodedOperation.type(operation);
         if (type == OperationType.SHARED_CREATE) {
-            admin.create(operation, room, name, length, sequence, now, outcome);
+            adminExecutor.create(operation, room, name, length, sequence, now, outcome);
             return;
         }
         if (room == null) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         SharedConsumerGroup group = find(room, name, length);
         if (group == null) {
-            outcome.rejected(ErrorCode.GROUP_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.GROUP_NOT_FOUND, 0);
             return;
         }
         if (type == OperationType.SHARED_DELETE) {
             delete(group);
-            outcome.applied(sequence);
+            outcome.markApplied(sequence);
             return;
         }
         units.beforeChange(group);
         long protectedBefore = group.protectedOffset();
         if (execute(type, group, now, outcome, sink)) {
-            outcome.applied(sequence);
-            changed(group, protectedBefore);
+            outcome.markApplied(sequence);
+            afterChange(group, protectedBefore);
         }
     }
 
@@ -124,14 +133,14 @@ final class ConsumerGroupStore {
         long name = body.bytes();
         int length = body.bytesLength();
         if (EncodedOperation.type(operation) == OperationType.SHARED_CREATE) {
-            long growth = admin.growth(room, name, length);
+            long growth = adminExecutor.growth(room, name, length);
             return room != null || growth == 0 ? growth : growth + StreamRoom.OVERHEAD_BYTES + roomLength;
         }
         SharedConsumerGroup group = find(room, name, length);
-        boolean makesConsumer = EncodedOperation.type(operation) == OperationType.SHARED_CREATE_CONSUMER
+        boolean createsConsumer = EncodedOperation.type(operation) == OperationType.SHARED_CREATE_CONSUMER
                 && group != null
                 && group.consumer(body.bytes(), body.bytesLength()) == null;
-        return makesConsumer ? SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) body.bytesLength() : 0;
+        return createsConsumer ? SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) body.bytesLength() : 0;
     }
 
     /** See {@link ShardStreamStore#throttle}. */
@@ -150,53 +159,56 @@ final class ConsumerGroupStore {
     }
 
     private static @Nullable SharedConsumerGroup find(@Nullable StreamRoom room, long name, int length) {
-        RoomConsumerGroups itsGroups = room == null ? null : room.groups;
-        return itsGroups == null ? null : itsGroups.find(name, length);
+        RoomConsumerGroups roomGroups = room == null ? null : room.groups;
+        return roomGroups == null ? null : roomGroups.find(name, length);
     }
 
     /** Returns whether anything changed. */
     private boolean execute(
             byte type, SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         return switch (type) {
-            case OperationType.SHARED_SET_POSITION -> admin.setPosition(group, outcome);
-            case OperationType.SHARED_CONFIGURE -> admin.configure(group);
-            case OperationType.SHARED_CREATE_CONSUMER -> admin.createConsumer(group, now, outcome);
-            case OperationType.SHARED_DELETE_CONSUMER -> admin.deleteConsumer(group, outcome);
-            case OperationType.SHARED_READ -> reads.read(group, now, outcome, sink);
-            case OperationType.SHARED_REREAD -> reads.reread(group, now, outcome, sink);
-            case OperationType.SHARED_CLAIM -> claims.claim(group, now, outcome, sink);
-            case OperationType.SHARED_AUTO_CLAIM -> claims.autoClaim(group, now, outcome, sink);
-            case OperationType.SHARED_ACK -> settlement.ack(group, now, outcome, sink);
-            case OperationType.SHARED_NACK -> settlement.nack(group, now, outcome);
-            case OperationType.SHARED_EXTEND -> settlement.extend(group, now, outcome);
-            case OperationType.SHARED_REDRIVE -> deadLetters.redrive(group, now, outcome);
-            case OperationType.SHARED_CONTROL_REDRIVE -> deadLetters.control(group, now);
-            case OperationType.SHARED_PURGE -> deadLetters.purge(group, outcome);
+            case OperationType.SHARED_SET_POSITION -> adminExecutor.setPosition(group, outcome);
+            case OperationType.SHARED_CONFIGURE -> adminExecutor.configure(group);
+            case OperationType.SHARED_CREATE_CONSUMER -> adminExecutor.createConsumer(group, now, outcome);
+            case OperationType.SHARED_DELETE_CONSUMER -> adminExecutor.deleteConsumer(group, outcome);
+            case OperationType.SHARED_READ -> readExecutor.read(group, now, outcome, sink);
+            case OperationType.SHARED_REREAD -> readExecutor.reread(group, now, outcome, sink);
+            case OperationType.SHARED_CLAIM -> claimExecutor.claim(group, now, outcome, sink);
+            case OperationType.SHARED_AUTO_CLAIM -> claimExecutor.autoClaim(group, now, outcome, sink);
+            case OperationType.SHARED_ACK -> ackExecutor.ack(group, now, outcome, sink);
+            case OperationType.SHARED_NACK -> ackExecutor.nack(group, now, outcome);
+            case OperationType.SHARED_EXTEND -> ackExecutor.extend(group, now, outcome);
+            case OperationType.SHARED_REDRIVE -> deadLetterExecutor.redrive(group, now, outcome);
+            case OperationType.SHARED_CONTROL_REDRIVE -> deadLetterExecutor.control(group, now);
+            case OperationType.SHARED_PURGE -> deadLetterExecutor.purge(group, outcome);
             default -> throw new IllegalArgumentException("unknown operation type " + type);
         };
     }
 
-    /** An event for a delivery: with its fields if it is sealed and was {@linkplain ShardHistory#stage staged}. */
+    /**
+     * Returns the event to deliver. For a sealed event that was {@linkplain ShardHistory#stage staged}, this is the
+     * copy with its fields.
+     */
     long staged(long event) {
-        return rooms.runs.fields.staged(event);
+        return rooms.historyFiles.fieldReader.staged(event);
     }
 
-    private void changed(SharedConsumerGroup group, long protectedBefore) {
+    private void afterChange(SharedConsumerGroup group, long protectedBefore) {
         reschedule(group);
         DeliveryThrottle throttle = group.throttle;
-        if (throttle != null && throttle.resumes()) {
-            rooms.ready(group.room);
+        if (throttle != null && throttle.tryResume()) {
+            rooms.notifyReady(group.room);
         }
         if (group.protectedOffset() != protectedBefore) {
-            rooms.protectionChanged(group.room);
+            rooms.onProtectionChanged(group.room);
         }
     }
 
     private void reschedule(SharedConsumerGroup group) {
         long deadline = group.deadline();
-        if (deadline != group.scheduled) {
+        if (deadline != group.scheduledDeadline) {
             unschedule(group);
-            group.scheduled = deadline;
+            group.scheduledDeadline = deadline;
             if (deadline != Long.MAX_VALUE) {
                 schedule.insert(deadline, group.number, 0);
             }
@@ -204,14 +216,14 @@ final class ConsumerGroupStore {
     }
 
     private void unschedule(SharedConsumerGroup group) {
-        if (group.scheduled != Long.MAX_VALUE) {
-            var _ = schedule.remove(group.scheduled, group.number);
-            group.scheduled = Long.MAX_VALUE;
+        if (group.scheduledDeadline != Long.MAX_VALUE) {
+            var _ = schedule.remove(group.scheduledDeadline, group.number);
+            group.scheduledDeadline = Long.MAX_VALUE;
         }
     }
 
     /** Skips numbers, so that a receipt that may have been lost is not used again. */
-    void skip(SharedConsumerGroup group) {
+    void skipDeliveryNumbers(SharedConsumerGroup group) {
         units.beforeChange(group);
         group.deliveryCounter += EpochSequenceNumbers.SKIPPED;
     }
@@ -221,9 +233,9 @@ final class ConsumerGroupStore {
     }
 
     /** Processes at most this many due timers; returns how many. */
-    long advance(long most, long now) {
-        long done = 0;
-        while (done < most && schedule.firstMajor() <= now) {
+    long advance(long limit, long now) {
+        long processed = 0;
+        while (processed < limit && schedule.firstMajor() <= now) {
             SharedConsumerGroup group = groups.get((int) schedule.firstMinor());
             if (group == null) {
                 throw new IllegalStateException("something is due in a group that does not exist");
@@ -231,15 +243,15 @@ final class ConsumerGroupStore {
             units.beforeChange(group);
             long protectedBefore = group.protectedOffset();
             RedriveJob job = group.redrive;
-            if (job != null && job.due() <= group.ledger.firstDeadline()) {
-                done += deadLetters.step(group, job, now);
+            if (job != null && job.dueMillis() <= group.pendingEntries.firstDeadline()) {
+                processed += deadLetterExecutor.step(group, job, now);
             } else {
-                settlement.due(group, now);
-                done++;
+                ackExecutor.fireFirstTimer(group, now);
+                processed++;
             }
-            changed(group, protectedBefore);
+            afterChange(group, protectedBefore);
         }
-        return done;
+        return processed;
     }
 
     /** Creates a group without a position. */
@@ -249,7 +261,7 @@ final class ConsumerGroupStore {
         count = groups.size();
         units.add(group);
         groupsOf(room).add(group);
-        memory.used(SharedConsumerGroup.OVERHEAD_BYTES + (long) name.length);
+        memory.addUsedBytes(SharedConsumerGroup.OVERHEAD_BYTES + (long) name.length);
         return group;
     }
 
@@ -258,20 +270,20 @@ final class ConsumerGroupStore {
     }
 
     RoomConsumerGroups groupsOf(StreamRoom room) {
-        RoomConsumerGroups present = room.groups;
-        if (present == null) {
-            present = new RoomConsumerGroups(room, hashSeed);
-            room.groups = present;
+        RoomConsumerGroups roomGroups = room.groups;
+        if (roomGroups == null) {
+            roomGroups = new RoomConsumerGroups(room, hashSeed);
+            room.groups = roomGroups;
         }
-        return present;
+        return roomGroups;
     }
 
     GroupConsumer createConsumer(SharedConsumerGroup group, byte[] name, long now) {
         // After an overflow, 0 is left out: in an image it stands for no consumer.
-        group.lastConsumer += group.lastConsumer == -1 ? 2 : 1;
-        GroupConsumer consumer = new GroupConsumer(name, group.lastConsumer, now);
+        group.lastConsumerNumber += group.lastConsumerNumber == -1 ? 2 : 1;
+        GroupConsumer consumer = new GroupConsumer(name, group.lastConsumerNumber, now);
         group.addConsumer(consumer);
-        memory.used(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) name.length);
+        memory.addUsedBytes(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) name.length);
         return consumer;
     }
 
@@ -281,42 +293,42 @@ final class ConsumerGroupStore {
      * @return null if there are too many consumers; then the outcome contains the error
      */
     @Nullable
-    GroupConsumer consumer(
+    GroupConsumer findOrCreateConsumer(
             SharedConsumerGroup group, long name, int length, int consumersMax, long now, OperationOutcome outcome) {
         GroupConsumer consumer = group.consumer(name, length);
         if (consumer == null) {
             if (group.consumerCount() >= consumersMax) {
-                outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+                outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
                 return null;
             }
             consumer = createConsumer(group, RawMemory.toArray(name, length), now);
         }
-        consumer.seen(now);
+        consumer.markSeen(now);
         return consumer;
     }
 
     void removeConsumer(SharedConsumerGroup group, GroupConsumer consumer) {
         group.removeConsumer(consumer);
-        memory.used(-SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES - (long) consumer.name().length);
+        memory.addUsedBytes(-SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES - (long) consumer.name().length);
     }
 
     private void delete(SharedConsumerGroup group) {
-        RoomConsumerGroups present = groupsOf(group.room);
+        RoomConsumerGroups roomGroups = groupsOf(group.room);
         remove(group);
-        present.remove(group);
+        roomGroups.remove(group);
         if (group.config.protectsEvents()) {
-            rooms.protectionChanged(group.room);
+            rooms.onProtectionChanged(group.room);
         }
         // Clients that wait for the group must learn that it was removed.
-        rooms.ready(group.room);
+        rooms.notifyReady(group.room);
     }
 
     /** Removes the groups of a room that is removed. */
-    void roomRemoved(StreamRoom room) {
-        RoomConsumerGroups present = room.groups;
-        if (present != null) {
-            present.all().forEach(this::remove);
-            present.clear();
+    void onRoomRemoved(StreamRoom room) {
+        RoomConsumerGroups roomGroups = room.groups;
+        if (roomGroups != null) {
+            roomGroups.all().forEach(this::remove);
+            roomGroups.clear();
             room.groups = null;
         }
     }
@@ -327,13 +339,13 @@ final class ConsumerGroupStore {
         units.remove(group);
         unschedule(group);
         groups.remove(group.number);
-        deleted.add(group.room.name(), group.name(), group.deliveryCounter);
+        deletedDeliveries.add(group.room.name(), group.name(), group.deliveryCounter);
         count = groups.size();
-        memory.used(-group.usedBytes());
-        freed.add(new Gone(group, group.ledger.retire()));
+        memory.addUsedBytes(-group.usedBytes());
+        retiredGroups.add(new RetiredGroup(group, group.pendingEntries.retire()));
     }
 
-    /** The number for a group: the one after the highest, or the lowest free one if there is none after it. */
+    /** Returns the next group number: the highest plus one, or the lowest free number if that would overflow. */
     int nextNumber() {
         int highest = groups.isEmpty() ? 0 : groups.lastKey();
         if (highest < Integer.MAX_VALUE) {
@@ -346,17 +358,17 @@ final class ConsumerGroupStore {
         return free;
     }
 
-    /** @param given 0 for the number in the item */
-    private int number(long item, int given) {
-        int own = body.of(item).getInt();
-        return given == 0 ? own : given;
+    /** Reads an item's group number. Returns {@code numberOverride} instead, unless that is 0. */
+    private int readGroupNumber(long item, int numberOverride) {
+        int storedNumber = body.of(item).getInt();
+        return numberOverride == 0 ? storedNumber : numberOverride;
     }
 
-    /** Restores a group's description, see {@link #number}. */
-    void restoreGroup(StreamRoom room, long item, int given) {
-        int number = number(item, given);
+    /** Restores a group's metadata. See {@link #readGroupNumber} for {@code numberOverride}. */
+    void restoreGroup(StreamRoom room, long item, int numberOverride) {
+        int number = readGroupNumber(item, numberOverride);
         byte[] name = body.array();
-        PartlyRestoredGroup parts = restored.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
+        PartlyRestoredGroup parts = restoring.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
         SharedConsumerGroup group = newGroup(room, name, number, SharedGroupOperationCodec.readConfig(body));
         if (parts.group != null || number <= 0) {
             throw new IllegalStateException("image: a group occurs twice");
@@ -366,16 +378,16 @@ final class ConsumerGroupStore {
     }
 
     /** Restores pending events or dead letters. */
-    void restoreEntries(long item, int given) {
-        int number = number(item, given);
-        PartlyRestoredGroup parts = restored.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
+    void restoreEntries(long item, int numberOverride) {
+        int number = readGroupNumber(item, numberOverride);
+        PartlyRestoredGroup parts = restoring.computeIfAbsent(number, _ -> new PartlyRestoredGroup());
         while (body.hasMore()) {
             parts.add(ConsumerGroupImageCodec.readEntry(body, number, memory));
         }
     }
 
     void restoreEnd() {
-        for (PartlyRestoredGroup parts : restored.values()) {
+        for (PartlyRestoredGroup parts : restoring.values()) {
             SharedConsumerGroup group = parts.group;
             if (group == null) {
                 throw new IllegalStateException("image: pending events of a group that does not exist");
@@ -383,56 +395,56 @@ final class ConsumerGroupStore {
             groups.put(group.number, group);
             units.add(group);
             groupsOf(group.room).add(group);
-            memory.used(SharedConsumerGroup.OVERHEAD_BYTES + (long) group.name().length);
+            memory.addUsedBytes(SharedConsumerGroup.OVERHEAD_BYTES + (long) group.name().length);
             for (GroupConsumer consumer : group.consumers()) {
-                memory.used(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) consumer.name().length);
+                memory.addUsedBytes(SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + (long) consumer.name().length);
             }
             parts.attach(group);
             reschedule(group);
         }
-        restored.clear();
+        restoring.clear();
         count = groups.size();
     }
 
-    /** Does a small part of the housekeeping; returns true if there is more to do. */
+    /** Frees a slice of the removed groups, and defragments. Returns true if there is more to do. */
     boolean reclaimMemory() {
-        boolean more = freeSome();
-        return memory.blocks.empty(this::move) || more;
+        boolean more = freeSlice();
+        return memory.blocks.defragment(this::move) || more;
     }
 
     /** Returns true if more can be freed now; data that an image still has to read is kept. */
-    private boolean freeSome() {
-        Gone first = freed.peek();
-        if (first == null || units.isRead(first.lastImage())) {
+    private boolean freeSlice() {
+        RetiredGroup first = retiredGroups.peek();
+        if (first == null || units.hasOpenImage(first.lastImage())) {
             return false;
         }
-        if (!first.group().ledger.freeSlice(FREED_PER_TIDY)) {
-            freed.remove();
+        if (!first.group().pendingEntries.freeSlice(FREED_PER_SLICE)) {
+            retiredGroups.remove();
         }
-        return !freed.isEmpty();
+        return !retiredGroups.isEmpty();
     }
 
     private void move(long block) {
         SharedConsumerGroup group = groups.get(PendingStreamEntry.group(block));
-        for (Gone gone : freed) {
-            SharedConsumerGroup removed = gone.group();
-            if (removed.number == PendingStreamEntry.group(block) && removed.ledger.has(block)) {
+        for (RetiredGroup retired : retiredGroups) {
+            SharedConsumerGroup removed = retired.group();
+            if (removed.number == PendingStreamEntry.group(block) && removed.pendingEntries.contains(block)) {
                 group = removed;
             }
         }
-        if (group == null || !group.ledger.has(block)) {
+        if (group == null || !group.pendingEntries.contains(block)) {
             return;
         }
         long target = memory.blocks.allocate(PendingStreamEntry.BYTES);
         RawMemory.copy(block, target, PendingStreamEntry.BYTES);
-        group.ledger.moved(target);
+        group.pendingEntries.onRelocated(target);
         memory.blocks.free(block);
     }
 
-    long digest(ShardDigestRange sample) {
+    long digest(ShardDigestRange range) {
         long digest = 0;
         for (SharedConsumerGroup group : groups.values()) {
-            digest = KeyHash.mix(digest, ConsumerGroupDigest.of(group, sample));
+            digest = KeyHash.mix(digest, ConsumerGroupDigest.of(group, range));
         }
         return digest;
     }
@@ -440,9 +452,9 @@ final class ConsumerGroupStore {
     void reset() {
         groups.clear();
         count = 0;
-        freed.clear();
-        restored.clear();
-        schedule.forget();
+        retiredGroups.clear();
+        restoring.clear();
+        schedule.clearWithoutFreeing();
         memory.freeAll();
     }
 

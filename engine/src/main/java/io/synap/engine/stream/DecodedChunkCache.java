@@ -3,15 +3,15 @@ package io.synap.engine.stream;
 import io.synap.engine.memory.PagePool;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.RunOutlineReader;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.HistoryFileOutlineReader;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The sealed chunks of a shard that were used last, decoded into events without fields. Confined to its shard's lock. It is not a part
- * of the state. An event's address is valid until {@link #CHUNKS_MAX} other chunks were used.
+ * An LRU cache of a shard's sealed chunks, decoded into events without fields. Confined to its shard's lock. It is not
+ * part of the replicated state. An event's address is valid until {@link #CHUNKS_MAX} other chunks were used.
  */
 final class DecodedChunkCache {
     private static final int CHUNKS_MAX = 8;
@@ -19,20 +19,20 @@ final class DecodedChunkCache {
             StoredStreamEvent.HEADER_BYTES_MAX + SealedEventReference.BYTES + StreamEventChunk.SLOT_BYTES;
 
     private final SlabAllocator slab;
-    private final RunOutlineReader reader = new RunOutlineReader();
-    /** The least recently used one is the first. */
+    private final HistoryFileOutlineReader reader = new HistoryFileOutlineReader();
+    /** The cached chunks, least recently used first. */
     private final List<StreamEventChunk> chunks = new ArrayList<>();
 
     DecodedChunkCache(PagePool pool) {
         this.slab = new SlabAllocator(pool);
     }
 
-    /** A chunk by its index in a run. */
-    StreamEventChunk get(StreamRoom room, SealedRun run, int at) {
-        long baseOffset = run.baseOffset(at);
+    /** Returns the chunk with this index in a history file, and decodes it on a miss. */
+    StreamEventChunk get(StreamRoom room, SealedHistoryFile file, int chunkIndex) {
+        long baseOffset = file.baseOffset(chunkIndex);
         for (int i = chunks.size() - 1; i >= 0; i--) {
             StreamEventChunk chunk = chunks.get(i);
-            if (chunk.run == run && chunk.baseOffset == baseOffset) {
+            if (chunk.historyFile == file && chunk.baseOffset == baseOffset) {
                 chunks.add(chunks.remove(i));
                 return chunk;
             }
@@ -40,34 +40,34 @@ final class DecodedChunkCache {
         if (chunks.size() == CHUNKS_MAX) {
             slab.free(chunks.removeFirst().block);
         }
-        chunks.add(decode(room, run, at));
+        chunks.add(decode(room, file, chunkIndex));
         return chunks.getLast();
     }
 
-    private StreamEventChunk decode(StreamRoom room, SealedRun run, int at) {
-        StreamEventChunk chunk = new StreamEventChunk(room, run.baseOffset(at), false);
-        chunk.run = run;
-        // Few sizes of blocks need few pages.
-        int capacity = run.count(at) <= 64 ? 64 : StreamEventChunk.EVENTS_MAX;
-        chunk.open(slab, reader.of(run, at).millis, capacity * EVENT_BYTES_MAX);
+    private StreamEventChunk decode(StreamRoom room, SealedHistoryFile file, int chunkIndex) {
+        StreamEventChunk chunk = new StreamEventChunk(room, file.baseOffset(chunkIndex), false);
+        chunk.historyFile = file;
+        // Only two block sizes are used, so that the slab needs few pages.
+        int capacity = file.count(chunkIndex) <= 64 ? 64 : StreamEventChunk.EVENTS_MAX;
+        chunk.open(slab, reader.of(file, chunkIndex).millis, capacity * EVENT_BYTES_MAX);
         while (reader.next()) {
-            if (!run.isRemoved(reader.index)) {
+            if (!file.isRemoved(reader.index)) {
                 int flags = reader.flags | StoredStreamEvent.SEALED;
-                int length = StoredStreamEvent.headLength(flags) + SealedEventReference.BYTES;
+                int length = StoredStreamEvent.headerLength(flags) + SealedEventReference.BYTES;
                 long event = chunk.reserve(slab, length, reader.offset, reader.millis);
-                StoredStreamEvent.putHead(event, flags, reader.number, reader.time(), reader.place());
-                // The fields are not counted, so that asking for their number fails.
+                StoredStreamEvent.putHeader(event, flags, reader.number, reader.time(), reader.appendPosition());
+                // Marks the field count as unknown, so that reading it fails.
                 RawMemory.putByte(event + 7, (byte) (StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
-                SealedEventReference.write(event, run, reader.position, reader.length, reader.index);
-                chunk.added(event);
+                SealedEventReference.write(event, file, reader.position, reader.length, reader.index);
+                chunk.commit(event);
             }
         }
         return chunk;
     }
 
-    /** Removes an event from a decoded chunk, after it was removed from its run. */
-    void remove(StreamEventChunk chunk, int place) {
-        chunk.remove(slab, place);
+    /** Removes an event from a decoded chunk, after it was marked as removed in its history file. */
+    void remove(StreamEventChunk chunk, int index) {
+        chunk.remove(slab, index);
     }
 
     void clear() {

@@ -4,11 +4,11 @@ import io.synap.engine.index.HandleTable;
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.RunRangeCollector;
+import io.synap.engine.tiering.HistoryFileRangeCollector;
 import io.synap.engine.tiering.SealedCauseIndex;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.operation.StreamEventFieldFormat;
-import io.synap.protocol.tiering.RunCacheMissException;
+import io.synap.protocol.tiering.HistoryFileCacheMissException;
 import java.util.Map;
 
 /**
@@ -18,9 +18,9 @@ import java.util.Map;
  */
 final class EventCorrelationIndex {
     /** An event is identified by its chunk's number and its offset within the chunk. */
-    private static final int WITHIN_BITS = 9;
+    private static final int CHUNK_OFFSET_BITS = 9;
 
-    private static final long WITHIN_MASK = (1L << WITHIN_BITS) - 1;
+    private static final long CHUNK_OFFSET_MASK = (1L << CHUNK_OFFSET_BITS) - 1;
     /** The items that a query scans per event that it may return. */
     private static final int SCANNED_PER_EVENT = 4;
 
@@ -41,14 +41,14 @@ final class EventCorrelationIndex {
     /** Returns how many items were added. */
     int add(StreamEventChunk chunk, long event) {
         int items = 0;
-        long place = StoredStreamEvent.place(event);
-        long payload = ((long) chunk.number << WITHIN_BITS) | (StoredStreamEvent.offset(event) - chunk.baseOffset);
+        long position = StoredStreamEvent.appendPosition(event);
+        long payload = ((long) chunk.number << CHUNK_OFFSET_BITS) | (StoredStreamEvent.offset(event) - chunk.baseOffset);
         if (cursor.of(event).seek(StreamEventFieldFormat.CORRELATION_ID)) {
-            correlations.insert(cursor.valueHash(seed), place, payload);
+            correlations.insert(cursor.valueHash(seed), position, payload);
             items++;
         }
         if (cursor.of(event).seek(StreamEventFieldFormat.CAUSATION_ID)) {
-            causations.insert(cursor.valueHash(seed), place, payload);
+            causations.insert(cursor.valueHash(seed), position, payload);
             items++;
         }
         return items;
@@ -57,56 +57,56 @@ final class EventCorrelationIndex {
     /** Returns how many items were removed. */
     int remove(long event) {
         int items = 0;
-        long place = StoredStreamEvent.place(event);
+        long position = StoredStreamEvent.appendPosition(event);
         if (cursor.of(event).seek(StreamEventFieldFormat.CORRELATION_ID)
-                && correlations.remove(cursor.valueHash(seed), place)) {
+                && correlations.remove(cursor.valueHash(seed), position)) {
             items++;
         }
         if (cursor.of(event).seek(StreamEventFieldFormat.CAUSATION_ID)
-                && causations.remove(cursor.valueHash(seed), place)) {
+                && causations.remove(cursor.valueHash(seed), position)) {
             items++;
         }
         return items;
     }
 
     /** Searches a field of the events in memory and of the sealed ones, see {@link ShardStreamStore#correlated}. */
-    long find(int field, long id, int length, long after, int most, ShardRunTable runs, RoomEventSink sink) {
+    long find(int field, long id, int length, long afterPosition, int limit, ShardHistoryFileTable files, RoomEventSink sink) {
         OrderedIndex index = field == StreamEventFieldFormat.CORRELATION_ID ? correlations : causations;
         long hash = StreamEventFieldCursor.hash(id, length, seed);
-        long key = SealedRun.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
-        SealedCauseIndex.Slice<StreamRoom> sealed = runs.causes.search(key, after, most);
-        long place = after;
+        long key = SealedHistoryFile.causeKey(field, StreamEventFieldCursor.hash(id, length, 0));
+        SealedCauseIndex.Slice<StreamRoom> sealed = files.causes.search(key, afterPosition, limit);
+        long position = afterPosition;
         int found = 0;
-        for (int looked = 0; ; looked++) {
-            long inMemory = index.seek(hash, place + 1, item) && item.major == hash ? item.minor : Long.MAX_VALUE;
+        for (int scanned = 0; ; scanned++) {
+            long inMemory = index.seek(hash, position + 1, item) && item.major == hash ? item.minor : Long.MAX_VALUE;
             Map.Entry<Long, SealedCauseIndex.Candidate<StreamRoom>> candidate =
                     sealed.candidates().firstEntry();
             long next = candidate == null ? inMemory : Math.min(inMemory, candidate.getKey());
-            if (next > sealed.lastPlace()) {
-                return sealed.lastPlace();
+            if (next > sealed.lastAppendPosition()) {
+                return sealed.lastAppendPosition();
             } else if (next == Long.MAX_VALUE) {
                 return -1;
-            } else if (found == most || looked >= (long) most * SCANNED_PER_EVENT) {
-                return place;
+            } else if (found == limit || scanned >= (long) limit * SCANNED_PER_EVENT) {
+                return position;
             }
             StreamRoom room;
             long event;
             // A sealed event is also in the index until its chunk is freed.
             if (candidate != null && candidate.getKey() == next) {
                 room = candidate.getValue().room();
-                event = runs.fields.read(room.event(candidate.getValue().offset()));
+                event = files.fieldReader.read(room.event(candidate.getValue().offset()));
                 if (event == 0 && found == 0) {
-                    throw miss(sealed);
+                    throw cacheMiss(sealed);
                 } else if (event == 0) {
-                    return place;
+                    return position;
                 }
                 sealed.candidates().remove(next);
             } else {
-                StreamEventChunk chunk = chunks.get(item.payload >>> WITHIN_BITS);
+                StreamEventChunk chunk = chunks.get(item.payload >>> CHUNK_OFFSET_BITS);
                 room = chunk == null || chunk.dropped || chunk.room.database() != 0 ? null : chunk.room;
-                event = chunk == null ? 0 : chunk.find(chunk.baseOffset + (item.payload & WITHIN_MASK));
+                event = chunk == null ? 0 : chunk.find(chunk.baseOffset + (item.payload & CHUNK_OFFSET_MASK));
             }
-            place = next;
+            position = next;
             if (room != null && event != 0 && cursor.of(event).seek(field) && cursor.valueIs(id, length)) {
                 found++;
                 sink.event(room, event);
@@ -114,20 +114,20 @@ final class EventCorrelationIndex {
         }
     }
 
-    /** The miss for the next candidates. */
-    private static RunCacheMissException miss(SealedCauseIndex.Slice<StreamRoom> sealed) {
-        RunRangeCollector ranges = new RunRangeCollector();
-        for (SealedCauseIndex.Candidate<StreamRoom> each : sealed.candidates().values()) {
+    /** Returns the cache miss that requests the file ranges of the next candidates. */
+    private static HistoryFileCacheMissException cacheMiss(SealedCauseIndex.Slice<StreamRoom> sealed) {
+        HistoryFileRangeCollector ranges = new HistoryFileRangeCollector();
+        for (SealedCauseIndex.Candidate<StreamRoom> candidate : sealed.candidates().values()) {
             if (!ranges.isFull()) {
-                SealedEventReference.collect(each.room().event(each.offset()), ranges);
+                SealedEventReference.collect(candidate.room().event(candidate.offset()), ranges);
             }
         }
-        return ranges.miss();
+        return ranges.toCacheMiss();
     }
 
-    /** Removes everything, after its nodes were freed. */
-    void forget() {
-        correlations.forget();
-        causations.forget();
+    /** Resets the indexes. Their nodes must already be freed. */
+    void reset() {
+        correlations.clearWithoutFreeing();
+        causations.clearWithoutFreeing();
     }
 }

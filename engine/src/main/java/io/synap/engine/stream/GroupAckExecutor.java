@@ -13,13 +13,11 @@ import io.synap.protocol.operation.SharedGroupOperationCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what happens to pending events: done, delivered again at once or later, or a dead letter. Confined to its
- * shard's lock.
+ * Settles the pending events of shared groups: acknowledges them, schedules a redelivery, or dead-letters them. The
+ * methods that execute an operation return whether the state changed. Confined to its shard's lock.
  */
 final class GroupAckExecutor {
-    /**
-     * The old dead letters evicted per new one, so that a lowered limit is reached gradually.
-     */
+    /** The maximum number of dead letters evicted for each added one, so that a lowered limit is reached gradually. */
     private static final int EVICTED_PER_DEAD_LETTER = 2;
 
     private static final Retry BACKOFF = new Retry.Backoff();
@@ -33,51 +31,50 @@ final class GroupAckExecutor {
         this.body = body;
     }
 
-    /** Returns whether anything changed, like all methods below. */
     boolean ack(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         boolean wasFull = group.isFull();
-        long done = 0;
+        long successCount = 0;
         while (body.hasMore()) {
-            long block = target(group, false);
-            outcome.item(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
+            long block = readTarget(group, false);
+            outcome.addItem(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
             if (block != 0) {
-                // A claim can record a time of delivery that is still to come.
+                // A claim can record a delivery time that is in the future.
                 sink.processed(Math.max(0, now - PendingStreamEntry.deliveredAt(block)));
-                done(group, block);
-                done++;
+                acknowledge(group, block);
+                successCount++;
             }
         }
-        outcome.number(done);
-        if (done > 0 && wasFull) {
-            rooms.ready(group.room);
+        outcome.setNumber(successCount);
+        if (successCount > 0 && wasFull) {
+            rooms.notifyReady(group.room);
         }
-        return done > 0;
+        return successCount > 0;
     }
 
     boolean nack(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         Retry retry = SharedGroupOperationCodec.readRetry(body);
         long error = body.bytes();
         int errorLength = body.bytesLength();
-        long done = 0;
+        long successCount = 0;
         while (body.hasMore()) {
-            long block = target(group, true);
-            outcome.item(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
+            long block = readTarget(group, true);
+            outcome.addItem(refusal, block == 0 ? -1 : PendingStreamEntry.offset(block));
             if (block != 0) {
                 nackEntry(group, block, now, error, errorLength, retry);
-                done++;
+                successCount++;
             }
         }
-        outcome.number(done);
-        return done > 0;
+        outcome.setNumber(successCount);
+        return successCount > 0;
     }
 
     private void nackEntry(SharedConsumerGroup group, long block, long now, long error, int errorLength, Retry retry) {
         boolean rejects = retry instanceof Retry.Never;
-        group.counts.nacked += rejects ? 0 : 1;
-        group.counts.rejected += rejects ? 1 : 0;
+        group.counters.nacked += rejects ? 0 : 1;
+        group.counters.rejected += rejects ? 1 : 0;
         if (retry instanceof Retry.Released) {
-            returned(group, block);
-            rooms.ready(group.room);
+            releaseUnprocessed(group, block);
+            rooms.notifyReady(group.room);
         } else {
             fail(
                     group,
@@ -90,65 +87,66 @@ final class GroupAckExecutor {
         }
     }
 
-    /** A consumer releases an event that it had not started to process, see {@link DeliveryFailureKind#RETURNED}. */
-    static void returned(SharedConsumerGroup group, long block) {
-        group.ledger.release(block);
+    /** Releases an event without counting its delivery, see {@link DeliveryFailureKind#RETURNED}. */
+    static void releaseUnprocessed(SharedConsumerGroup group, long block) {
+        group.pendingEntries.release(block);
         PendingStreamEntry.setDeliveries(block, Math.max(0, PendingStreamEntry.deliveries(block) - 1));
     }
 
     boolean extend(SharedConsumerGroup group, long now, OperationOutcome outcome) {
-        long end = group.leaseEnd(now, body.getLong());
-        long done = 0;
+        long leaseEnd = group.leaseEnd(now, body.getLong());
+        long successCount = 0;
         while (body.hasMore()) {
-            long block = target(group, true);
-            outcome.item(refusal, block == 0 ? -1 : end);
+            long block = readTarget(group, true);
+            outcome.addItem(refusal, block == 0 ? -1 : leaseEnd);
             if (block != 0) {
-                group.ledger.extend(block, end);
-                done++;
+                group.pendingEntries.extend(block, leaseEnd);
+                successCount++;
             }
         }
-        outcome.number(done);
-        return done > 0;
+        outcome.setNumber(successCount);
+        return successCount > 0;
     }
 
     /**
-     * The next pending event in the operation's body; 0 if it may not be settled, with the reason in {@code refusal}.
+     * Reads the next target of the operation and returns its pending entry. Returns 0 and sets {@code refusal} if it
+     * may not be settled.
      */
-    private long target(SharedConsumerGroup group, boolean mustBeHeld) {
+    private long readTarget(SharedConsumerGroup group, boolean mustBeHeld) {
         int kind = body.getByte();
         long first = body.getLong();
         long second = body.getLong();
         boolean byId = kind == SharedGroupOperationCodec.TARGET_ID;
-        long block = byId ? group.ledger.findById(first, second) : first < 0 ? 0 : group.pending(first);
-        boolean receipt = !byId && second != 0;
+        long block = byId ? group.pendingEntries.findById(first, second) : first < 0 ? 0 : group.pending(first);
+        boolean isReceipt = !byId && second != 0;
         refusal = null;
         if (block == 0) {
-            refusal = receipt ? ErrorCode.LEASE_LOST : ErrorCode.EVENT_NOT_FOUND;
+            refusal = isReceipt ? ErrorCode.LEASE_LOST : ErrorCode.EVENT_NOT_FOUND;
             return 0;
         }
-        boolean held = PendingStreamEntry.state(block) == PendingStreamEntry.HELD;
-        if ((receipt && (!held || PendingStreamEntry.deliveryNumber(block) != second)) || (mustBeHeld && !held)) {
+        boolean held = PendingStreamEntry.state(block) == PendingStreamEntry.LEASED;
+        if ((isReceipt && (!held || PendingStreamEntry.deliveryNumber(block) != second)) || (mustBeHeld && !held)) {
             refusal = ErrorCode.LEASE_LOST;
             return 0;
         }
         return block;
     }
 
-    /** Marks an event as done. */
-    void done(SharedConsumerGroup group, long block) {
-        group.counts.acked++;
+    /** Acknowledges an event and removes its pending entry. */
+    void acknowledge(SharedConsumerGroup group, long block) {
+        group.counters.acked++;
         RedriveJob job = jobOf(group, block);
         if (job != null) {
             job.recordSuccess();
         }
-        group.ledger.remove(block);
+        group.pendingEntries.remove(block);
     }
 
     /** Processes the first lease or delay that has ended. */
-    void due(SharedConsumerGroup group, long now) {
-        long block = group.ledger.firstDue();
-        if (PendingStreamEntry.state(block) == PendingStreamEntry.HELD) {
-            group.counts.expired++;
+    void fireFirstTimer(SharedConsumerGroup group, long now) {
+        long block = group.pendingEntries.firstDue();
+        if (PendingStreamEntry.state(block) == PendingStreamEntry.LEASED) {
+            group.counters.expired++;
             fail(group, block, now, DeliveryFailureHistory.LEASE_EXPIRED, 0, 0, BACKOFF);
         } else {
             release(group, block);
@@ -158,32 +156,32 @@ final class GroupAckExecutor {
     private void fail(
             SharedConsumerGroup group, long block, long now, int cause, long error, int errorLength, Retry retry) {
         GroupConsumer holder = group.holder(block);
-        group.ledger.failed(block, now, holder == null ? 0 : holder.number, cause, error, errorLength);
+        group.pendingEntries.recordFailure(block, now, holder == null ? 0 : holder.number, cause, error, errorLength);
         if (retry instanceof Retry.Never) {
             deadLetter(group, block, DeathReason.REJECTED, now);
-        } else if (DeliveryFailureKind.FAILED.isLast(
+        } else if (DeliveryFailureKind.FAILED.exhaustsDeliveries(
                 PendingStreamEntry.deliveries(block), group.config.deliveriesMax())) {
             deadLetter(group, block, DeathReason.MAX_DELIVERIES, now);
         } else if (group.event(block) == 0) {
             deadLetter(group, block, DeathReason.EXPIRED, now);
         } else {
-            long wait = wait(group, block, retry);
-            if (wait > 0) {
-                group.ledger.delay(block, now + wait);
+            long delayMillis = delayMillis(group, block, retry);
+            if (delayMillis > 0) {
+                group.pendingEntries.delay(block, now + delayMillis);
             } else {
                 release(group, block);
             }
         }
     }
 
-    private static long wait(SharedConsumerGroup group, long block, Retry retry) {
+    private static long delayMillis(SharedConsumerGroup group, long block, Retry retry) {
         return switch (retry) {
             case Retry.AtOnce ignored -> 0;
             case Retry.Never ignored -> 0;
             case Retry.Released ignored -> 0;
             case Retry.After after -> after.delayMillis();
             case Retry.Backoff ignored ->
-                DeliveryFailureKind.FAILED.waitMillis(
+                DeliveryFailureKind.FAILED.backoffMillis(
                         PendingStreamEntry.deliveries(block),
                         0,
                         group.config.backoffMinMillis(),
@@ -193,34 +191,34 @@ final class GroupAckExecutor {
     }
 
     private void release(SharedConsumerGroup group, long block) {
-        group.ledger.release(block);
-        rooms.ready(group.room);
+        group.pendingEntries.release(block);
+        rooms.notifyReady(group.room);
     }
 
     /** Makes an event a dead letter, if the group keeps any. */
     void deadLetter(SharedConsumerGroup group, long block, DeathReason reason, long now) {
         if (group.isFull()) {
-            rooms.ready(group.room);
+            rooms.notifyReady(group.room);
         }
-        group.counts.died++;
+        group.counters.deadLettered++;
         RedriveJob job = jobOf(group, block);
         if (job != null) {
             var _ = job.recordDeadLetter();
         }
-        int most = group.config.deadLettersMax();
-        if (most == 0) {
-            group.counts.dropped++;
-            group.ledger.remove(block);
+        int deadLettersMax = group.config.deadLettersMax();
+        if (deadLettersMax == 0) {
+            group.counters.dropped++;
+            group.pendingEntries.remove(block);
             return;
         }
-        group.ledger.deadLetter(block, reason, now);
-        for (int i = 0; i < EVICTED_PER_DEAD_LETTER && group.deadCount() > most; i++) {
-            group.counts.dropped++;
-            group.ledger.removeDead(group.dead(group.ledger.dead.ceiling(0)));
+        group.pendingEntries.deadLetter(block, reason, now);
+        for (int i = 0; i < EVICTED_PER_DEAD_LETTER && group.deadLetterCount() > deadLettersMax; i++) {
+            group.counters.dropped++;
+            group.pendingEntries.removeDeadLetter(group.deadLetter(group.pendingEntries.deadLetters.ceiling(0)));
         }
     }
 
-    /** The redrive in progress, if it made this event available again. */
+    /** Returns the group's redrive job if it redrove this event, otherwise null. */
     private static @Nullable RedriveJob jobOf(SharedConsumerGroup group, long block) {
         RedriveJob job = group.redrive;
         return job != null && PendingStreamEntry.redrive(block) == job.number() ? job : null;

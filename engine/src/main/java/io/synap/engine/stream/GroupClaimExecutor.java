@@ -20,8 +20,8 @@ final class GroupClaimExecutor {
     /** The pending events that an automatic claim scans per event that it may return. */
     private static final int SCANNED_PER_ITEM = 10;
 
-    /** The upper limit for this number, unless more events may be returned: checking takes time under the lock. */
-    private static final int LOOKS_MAX = 10_000;
+    /** Caps the scan, which holds the shard's lock, unless the claim requests more events than this. */
+    private static final int SCANNED_MAX = 10_000;
 
     /** The body of a claim between the consumer's name and the ids. */
     record Arguments(
@@ -46,8 +46,8 @@ final class GroupClaimExecutor {
         }
     }
 
-    private final ConsumerGroupStore space;
-    private final GroupAckExecutor settlement;
+    private final ConsumerGroupStore groupStore;
+    private final GroupAckExecutor ackExecutor;
     private final OperationBodyReader body;
     private final NativeBuffer scratch = new NativeBuffer(GroupEventDelivery.BYTES);
 
@@ -60,9 +60,9 @@ final class GroupClaimExecutor {
     private @Nullable GroupConsumer consumer;
     private boolean changed;
 
-    GroupClaimExecutor(ConsumerGroupStore space, GroupAckExecutor settlement, OperationBodyReader body) {
-        this.space = space;
-        this.settlement = settlement;
+    GroupClaimExecutor(ConsumerGroupStore groupStore, GroupAckExecutor ackExecutor, OperationBodyReader body) {
+        this.groupStore = groupStore;
+        this.ackExecutor = ackExecutor;
         this.body = body;
     }
 
@@ -72,7 +72,7 @@ final class GroupClaimExecutor {
         changed = false;
         consumer = group.consumer(consumerName, consumerNameLength);
         if (consumer != null) {
-            consumer.seen(now);
+            consumer.markSeen(now);
         }
     }
 
@@ -85,10 +85,10 @@ final class GroupClaimExecutor {
         idleMillis = claim.idleMillis();
         justIds = claim.justIds();
         consumersMax = claim.consumersMax();
-        goTo(group, claim.lastMillis(), claim.lastNumber());
+        advanceLastId(group, claim.lastMillis(), claim.lastNumber());
         long claimed = 0;
         while (body.hasMore()) {
-            long offset = claimable(group, body.getLong(), body.getLong(), claim.force(), now);
+            long offset = claimableOffset(group, body.getLong(), body.getLong(), claim.force(), now);
             if (offset < 0) {
                 continue;
             }
@@ -96,62 +96,62 @@ final class GroupClaimExecutor {
             if (claimer == null) {
                 break;
             }
-            // Read only now, because an event that becomes pending is no longer a dead letter.
-            long present = group.pending(offset);
-            long block = present == 0 ? group.ledger.add(group.room.event(offset)) : present;
-            int count = deliveries >= 0 ? (int) Math.min(deliveries, Integer.MAX_VALUE) : countOf(block);
-            give(group, block, claimer, deliveredAt, count, now, sink);
+            // Looked up only here, because an event that becomes pending is no longer a dead letter.
+            long existing = group.pending(offset);
+            long block = existing == 0 ? group.pendingEntries.add(group.room.event(offset)) : existing;
+            int count = deliveries >= 0 ? (int) Math.min(deliveries, Integer.MAX_VALUE) : nextDeliveryCount(block);
+            assign(group, block, claimer, deliveredAt, count, now, sink);
             claimed++;
         }
-        outcome.number(claimed);
+        outcome.setNumber(claimed);
         return changed;
     }
 
-    /** The group counts as having read up to this id, if that is ahead of its position. */
-    private void goTo(SharedConsumerGroup group, long millis, long number) {
-        if (EventId.compare(millis, number, group.lastMillis, group.lastNumber) > 0) {
-            GroupAdminExecutor.moveBehind(group, millis, number);
+    /** Advances the group's last delivered id to this id, if that is greater. */
+    private void advanceLastId(SharedConsumerGroup group, long millis, long number) {
+        if (EventId.compare(millis, number, group.lastIdMillis, group.lastIdNumber) > 0) {
+            GroupAdminExecutor.seekAfterId(group, millis, number);
             changed = true;
         }
     }
 
     /** The offset of the event with this id if it may be claimed, whether it is pending or not; else -1. */
-    private long claimable(SharedConsumerGroup group, long millis, long number, boolean force, long now) {
+    private long claimableOffset(SharedConsumerGroup group, long millis, long number, boolean force, long now) {
         StreamRoom room = group.room;
-        long block = group.ledger.findById(millis, number);
+        long block = group.pendingEntries.findById(millis, number);
         long offset = room.ceilingOfId(millis, number);
-        boolean lives = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
-        if (!lives && block != 0 && group.event(block) != 0) {
+        boolean exists = offset >= 0 && StoredStreamEvent.compareId(room.event(offset), millis, number) == 0;
+        if (!exists && block != 0 && group.event(block) != 0) {
             offset = PendingStreamEntry.offset(block);
-        } else if (!lives) {
+        } else if (!exists) {
             if (block != 0) {
-                settlement.deadLetter(group, block, DeathReason.EXPIRED, now);
+                ackExecutor.deadLetter(group, block, DeathReason.EXPIRED, now);
                 changed = true;
             }
             return -1;
         }
-        boolean may = block != 0
+        boolean isClaimable = block != 0
                 ? now - PendingStreamEntry.deliveredAt(block) >= idleMillis
                 : force && group.pendingCount() < group.config.pendingMax();
-        return may ? offset : -1;
+        return isClaimable ? offset : -1;
     }
 
     private @Nullable GroupConsumer claimer(SharedConsumerGroup group, long now, OperationOutcome outcome) {
-        GroupConsumer present = consumer;
-        if (present == null) {
-            present = space.consumer(group, consumerName, consumerNameLength, consumersMax, now, outcome);
-            consumer = present;
+        GroupConsumer existing = consumer;
+        if (existing == null) {
+            existing = groupStore.findOrCreateConsumer(group, consumerName, consumerNameLength, consumersMax, now, outcome);
+            consumer = existing;
         }
-        return present;
+        return existing;
     }
 
-    private int countOf(long block) {
+    private int nextDeliveryCount(long block) {
         // An event that was not pending counts as delivered once before.
         int before = PendingStreamEntry.deliveryNumber(block) == 0 ? 1 : PendingStreamEntry.deliveries(block);
         return justIds || before == Integer.MAX_VALUE ? before : before + 1;
     }
 
-    private void give(
+    private void assign(
             SharedConsumerGroup group,
             long block,
             GroupConsumer claimer,
@@ -159,24 +159,27 @@ final class GroupClaimExecutor {
             int deliveries,
             long now,
             OperationResultSink sink) {
-        group.ledger.hold(block, claimer, deliveredAt, group.leaseEnd(now, 0), deliveries);
+        group.pendingEntries.lease(block, claimer, deliveredAt, group.leaseEnd(now, 0), deliveries);
         claimer.activeMillis = now;
         changed = true;
         if (!justIds) {
-            group.counts.delivered++;
-            group.counts.redelivered++;
+            group.counters.delivered++;
+            group.counters.redelivered++;
         }
         GroupEventDelivery.write(
-                scratch.address(), GroupEventDelivery.EVENT, justIds ? 0 : space.staged(group.event(block)), block);
+                scratch.address(), GroupEventDelivery.EVENT, justIds ? 0 : groupStore.staged(group.event(block)), block);
         sink.value(scratch.address());
     }
 
-    /** The pending events that an automatic claim checks at most. */
-    static long looksMax(int count) {
-        return Math.max(count, Math.min((long) count * SCANNED_PER_ITEM, LOOKS_MAX));
+    /** Returns the maximum number of pending events that an auto-claim scans. */
+    static long scanLimit(int count) {
+        return Math.max(count, Math.min((long) count * SCANNED_PER_ITEM, SCANNED_MAX));
     }
 
-    /** Returns whether anything changed. The last delivery may be a cursor, where the next claim continues. */
+    /**
+     * Executes an auto-claim, and returns whether the state changed. The last item passed to the sink may be the cursor
+     * for the next call.
+     */
     boolean autoClaim(SharedConsumerGroup group, long now, OperationOutcome outcome, OperationResultSink sink) {
         begin(group, now);
         idleMillis = body.getLong();
@@ -185,15 +188,15 @@ final class GroupClaimExecutor {
         long bytesLeft = body.getLong();
         justIds = body.getByte() != 0;
         consumersMax = body.getInt();
-        long looksLeft = looksMax(countLeft);
+        long scansLeft = scanLimit(countLeft);
         long claimed = 0;
-        while (offset >= 0 && countLeft > 0 && bytesLeft > 0 && looksLeft-- > 0) {
+        while (offset >= 0 && countLeft > 0 && bytesLeft > 0 && scansLeft-- > 0) {
             long block = group.pending(offset);
             long event = group.event(block);
             if (event == 0) {
-                GroupEventDelivery.write(scratch.address(), GroupEventDelivery.GONE, 0, block);
+                GroupEventDelivery.write(scratch.address(), GroupEventDelivery.REMOVED, 0, block);
                 sink.value(scratch.address());
-                settlement.deadLetter(group, block, DeathReason.EXPIRED, now);
+                ackExecutor.deadLetter(group, block, DeathReason.EXPIRED, now);
                 changed = true;
                 countLeft--;
             } else if (!PendingStreamEntry.isDelayed(block)
@@ -202,18 +205,18 @@ final class GroupClaimExecutor {
                 if (claimer == null) {
                     break;
                 }
-                give(group, block, claimer, now, countOf(block), now, sink);
+                assign(group, block, claimer, now, nextDeliveryCount(block), now, sink);
                 claimed++;
                 countLeft--;
                 bytesLeft -= justIds ? 0 : StoredStreamEvent.fieldsLength(event);
             }
-            offset = group.ledger.pending.ceiling(offset + 1);
+            offset = group.pendingEntries.pending.ceiling(offset + 1);
         }
         if (offset >= 0 && (changed || outcome.rejection() == null)) {
             GroupEventDelivery.write(scratch.address(), GroupEventDelivery.CURSOR, 0, group.pending(offset));
             sink.value(scratch.address());
         }
-        outcome.number(claimed);
+        outcome.setNumber(claimed);
         return changed;
     }
 }

@@ -5,16 +5,16 @@ import io.synap.engine.index.NameTableEntry;
 /** A consumer of a shared group. Confined to its shard's lock. */
 public final class GroupConsumer implements NameTableEntry {
     private final byte[] name;
-    /** Counts up within the group and repeats after 2^32 consumers; never 0. */
+    /** The consumer's number, which increases within the group and wraps after 2^32 consumers; never 0. */
     final int number;
 
     final long createdMillis;
-    /** Its index in the group's list of consumers, which pending events store; reused. */
+    /** The index in the group's consumer list, which pending entries store. Slots are reused. */
     int slot;
 
     long activeMillis;
     long pending;
-    /** When it last sent a request to this node. This is not a part of the state. */
+    /** The time of the consumer's last request to this node. Not part of the replicated state. */
     private long seenMillis;
 
     GroupConsumer(byte[] name, int number, long createdMillis) {
@@ -33,17 +33,19 @@ public final class GroupConsumer implements NameTableEntry {
         return pending;
     }
 
-    /** When it last sent a request, in milliseconds since 1970; after a restart, when it last received an event. */
+    /**
+     * Returns the time of the last request in milliseconds since 1970; after a restart, the time of the last delivery.
+     */
     public long seenMillis() {
         return Math.max(seenMillis, Math.max(createdMillis, activeMillis));
     }
 
-    /** When it last received an event, in milliseconds since 1970; 0 for never. */
+    /** Returns the time of the last delivery in milliseconds since 1970, or 0 for never. */
     public long activeMillis() {
         return activeMillis;
     }
 
-    void seen(long now) {
+    void markSeen(long now) {
         seenMillis = Math.max(seenMillis, now);
     }
 }

@@ -9,13 +9,16 @@ import io.synap.protocol.operation.SharedGroupOperation.RedriveAction;
 import io.synap.protocol.operation.SharedGroupOperation.Selection;
 import io.synap.protocol.operation.SharedGroupOperationCodec;
 
-/** Makes a group's dead letters available again, or removes them. Confined to its shard's lock. */
+/**
+ * Redrives or purges the dead letters of a shared group. The methods that execute an operation return whether the state
+ * changed. Confined to its shard's lock.
+ */
 final class GroupDeadLetterExecutor {
     /** The dead letters that a background redrive scans per step. */
     private static final int SCANNED_PER_STEP = 256;
 
     /** The range of redrive numbers, which are stored as u16. */
-    private static final int NUMBERS = 0xffff;
+    private static final int REDRIVE_NUMBER_MAX = 0xffff;
 
     private final ShardStreamStore rooms;
     private final OperationBodyReader body;
@@ -25,57 +28,56 @@ final class GroupDeadLetterExecutor {
         this.body = body;
     }
 
-    /** Returns whether anything changed, like all methods below. */
     boolean redrive(SharedConsumerGroup group, long now, OperationOutcome outcome) {
         long itemsMax = body.getLong();
         int perSecond = body.getInt();
         return switch (SharedGroupOperationCodec.readSelection(body)) {
-            case Selection.Offsets some -> redrive(group, some, outcome);
-            case Selection.Matching matching -> begin(group, matching, itemsMax, perSecond, now, outcome);
+            case Selection.Offsets offsets -> redrive(group, offsets, outcome);
+            case Selection.Matching matching -> startJob(group, matching, itemsMax, perSecond, now, outcome);
         };
     }
 
     private boolean redrive(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
-        long done = 0;
+        long count = 0;
         for (long offset : selection.offsets()) {
-            long block = offset < 0 ? 0 : group.dead(offset);
-            boolean possible = block != 0 && group.event(block) != 0;
-            outcome.item(possible ? null : ErrorCode.EVENT_NOT_FOUND, offset);
-            if (possible) {
-                group.ledger.redriveDeadLetter(block, 0);
-                done++;
+            long block = offset < 0 ? 0 : group.deadLetter(offset);
+            boolean canRedrive = block != 0 && group.event(block) != 0;
+            outcome.addItem(canRedrive ? null : ErrorCode.EVENT_NOT_FOUND, offset);
+            if (canRedrive) {
+                group.pendingEntries.redriveDeadLetter(block, 0);
+                count++;
             }
         }
-        group.counts.redriven += done;
-        outcome.number(done);
-        if (done > 0) {
-            rooms.ready(group.room);
+        group.counters.redriven += count;
+        outcome.setNumber(count);
+        if (count > 0) {
+            rooms.notifyReady(group.room);
         }
-        return done > 0;
+        return count > 0;
     }
 
-    private static boolean begin(
+    private static boolean startJob(
             SharedConsumerGroup group,
-            Selection.Matching what,
+            Selection.Matching filter,
             long itemsMax,
             int perSecond,
             long now,
             OperationOutcome outcome) {
         RedriveJob last = group.redrive;
         if (last != null && last.isActive()) {
-            outcome.rejected(ErrorCode.LIMIT_REACHED, 0);
+            outcome.markRejected(ErrorCode.LIMIT_REACHED, 0);
             return false;
         }
-        if (group.deadCount() == 0) {
+        if (group.deadLetterCount() == 0) {
             return false;
         }
-        group.lastRedrive = group.lastRedrive % NUMBERS + 1;
+        group.lastRedriveNumber = group.lastRedriveNumber % REDRIVE_NUMBER_MAX + 1;
         group.redrive = new RedriveJob(
-                group.lastRedrive,
-                what.reason(),
-                what.error().toArray(),
-                what.diedFrom(),
-                what.diedBefore(),
+                group.lastRedriveNumber,
+                filter.reason(),
+                filter.error().toArray(),
+                filter.diedFrom(),
+                filter.diedBefore(),
                 itemsMax,
                 perSecond,
                 now);
@@ -99,37 +101,37 @@ final class GroupDeadLetterExecutor {
 
     /** Continues a redrive that is due; returns how many dead letters it checked, at least 1. */
     long step(SharedConsumerGroup group, RedriveJob job, long now) {
-        int most = job.next(now);
-        int done = 0;
-        int looks = 0;
-        long offset = group.ledger.dead.ceiling(job.cursor());
-        while (offset >= 0 && done < most && looks < SCANNED_PER_STEP) {
-            long block = group.dead(offset);
+        int batchSize = job.nextBatchSize(now);
+        int count = 0;
+        int scanned = 0;
+        long offset = group.pendingEntries.deadLetters.ceiling(job.cursor());
+        while (offset >= 0 && count < batchSize && scanned < SCANNED_PER_STEP) {
+            long block = group.deadLetter(offset);
             if (matches(job, block) && group.event(block) != 0) {
-                group.ledger.redriveDeadLetter(block, job.number());
-                done++;
+                group.pendingEntries.redriveDeadLetter(block, job.number());
+                count++;
             }
-            looks++;
-            offset = group.ledger.dead.ceiling(offset + 1);
+            scanned++;
+            offset = group.pendingEntries.deadLetters.ceiling(offset + 1);
         }
-        job.recordProgress(done, offset, now);
-        group.counts.redriven += done;
-        if (done > 0) {
-            rooms.ready(group.room);
+        job.recordProgress(count, offset, now);
+        group.counters.redriven += count;
+        if (count > 0) {
+            rooms.notifyReady(group.room);
         }
-        return Math.max(1, looks);
+        return Math.max(1, scanned);
     }
 
     private static boolean matches(RedriveJob job, long block) {
-        return job.matches(PendingStreamEntry.reasonCode(block), PendingStreamEntry.diedAt(block))
+        return job.matches(PendingStreamEntry.reasonCode(block), PendingStreamEntry.deadLetteredAt(block))
                 && DeliveryFailureHistory.errorContains(PendingStreamEntry.failures(block), job.error());
     }
 
-    private static boolean matches(Selection.Matching what, long block, byte[] error) {
-        long diedAt = PendingStreamEntry.diedAt(block);
-        return (what.reason() == 0 || what.reason() == PendingStreamEntry.reasonCode(block))
-                && diedAt >= what.diedFrom()
-                && (what.diedBefore() == 0 || diedAt < what.diedBefore())
+    private static boolean matches(Selection.Matching filter, long block, byte[] error) {
+        long deadLetteredMillis = PendingStreamEntry.deadLetteredAt(block);
+        return (filter.reason() == 0 || filter.reason() == PendingStreamEntry.reasonCode(block))
+                && deadLetteredMillis >= filter.diedFrom()
+                && (filter.diedBefore() == 0 || deadLetteredMillis < filter.diedBefore())
                 && DeliveryFailureHistory.errorContains(PendingStreamEntry.failures(block), error);
     }
 
@@ -137,45 +139,45 @@ final class GroupDeadLetterExecutor {
         long fromOffset = body.getLong();
         int itemsMax = body.getInt();
         return switch (SharedGroupOperationCodec.readSelection(body)) {
-            case Selection.Offsets some -> purge(group, some, outcome);
+            case Selection.Offsets offsets -> purge(group, offsets, outcome);
             case Selection.Matching matching -> purge(group, matching, fromOffset, itemsMax, outcome);
         };
     }
 
     private static boolean purge(SharedConsumerGroup group, Selection.Offsets selection, OperationOutcome outcome) {
-        long done = 0;
+        long count = 0;
         for (long offset : selection.offsets()) {
-            long block = offset < 0 ? 0 : group.dead(offset);
-            outcome.item(block != 0 ? null : ErrorCode.EVENT_NOT_FOUND, offset);
+            long block = offset < 0 ? 0 : group.deadLetter(offset);
+            outcome.addItem(block != 0 ? null : ErrorCode.EVENT_NOT_FOUND, offset);
             if (block != 0) {
-                group.ledger.removeDead(block);
-                done++;
+                group.pendingEntries.removeDeadLetter(block);
+                count++;
             }
         }
-        outcome.number(done);
-        return done > 0;
+        outcome.setNumber(count);
+        return count > 0;
     }
 
     /** The outcome's only item is the offset to continue from, -1 at the end. */
     private static boolean purge(
             SharedConsumerGroup group,
-            Selection.Matching what,
+            Selection.Matching filter,
             long fromOffset,
             int itemsMax,
             OperationOutcome outcome) {
-        byte[] error = what.error().toArray();
-        long done = 0;
-        long offset = group.ledger.dead.ceiling(fromOffset);
-        for (int looks = 0; offset >= 0 && looks < itemsMax; looks++) {
-            long block = group.dead(offset);
-            if (matches(what, block, error)) {
-                group.ledger.removeDead(block);
-                done++;
+        byte[] error = filter.error().toArray();
+        long count = 0;
+        long offset = group.pendingEntries.deadLetters.ceiling(fromOffset);
+        for (int scanned = 0; offset >= 0 && scanned < itemsMax; scanned++) {
+            long block = group.deadLetter(offset);
+            if (matches(filter, block, error)) {
+                group.pendingEntries.removeDeadLetter(block);
+                count++;
             }
-            offset = group.ledger.dead.ceiling(offset + 1);
+            offset = group.pendingEntries.deadLetters.ceiling(offset + 1);
         }
-        outcome.item(null, offset);
-        outcome.number(done);
-        return done > 0;
+        outcome.addItem(null, offset);
+        outcome.setNumber(count);
+        return count > 0;
     }
 }

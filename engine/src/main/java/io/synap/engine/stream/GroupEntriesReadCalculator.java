@@ -3,8 +3,8 @@ package io.synap.engine.stream;
 import io.synap.protocol.operation.StreamOperation.EventId;
 
 /**
- * Calculates how many of all events ever added a group has read, as in Redis 7: it is known only while no event in
- * between was removed. Stateless.
+ * Calculates a group's entries-read counter as Redis 7 does. The value is known only while no event in the range was
+ * deleted. Stateless.
  *
  * <p>Source: Redis 7.0, t_stream.c, streamEstimateDistanceFromFirstEverEntry and streamRangeHasTombstones.
  */
@@ -15,15 +15,15 @@ final class GroupEntriesReadCalculator {
 
     /** The group's entries-read count after it received the event with this id. */
     static long after(StreamRoom room, long entriesRead, long millis, long number) {
-        if (entriesRead != UNKNOWN && !hasRemovedBehind(room, millis, number)) {
+        if (entriesRead != UNKNOWN && !hasTombstonesFrom(room, millis, number)) {
             return entriesRead + 1;
         }
         return room.entriesAdded() == 0 ? entriesRead : entriesUpTo(room, millis, number);
     }
 
     /** Whether an event from this id on was removed individually. */
-    private static boolean hasRemovedBehind(StreamRoom room, long millis, long number) {
-        if (room.length() == 0 || hasRemovedNone(room)) {
+    private static boolean hasTombstonesFrom(StreamRoom room, long millis, long number) {
+        if (room.length() == 0 || hasNoTombstones(room)) {
             return false;
         }
         if (StoredStreamEvent.compareId(room.firstEvent(), room.removedIdMillis(), room.removedIdNumber()) > 0) {
@@ -46,7 +46,7 @@ final class GroupEntriesReadCalculator {
             return UNKNOWN;
         }
         long first = room.firstEvent();
-        if (hasRemovedNone(room)
+        if (hasNoTombstones(room)
                 || StoredStreamEvent.compareId(first, room.removedIdMillis(), room.removedIdNumber()) > 0) {
             int toFirst = -StoredStreamEvent.compareId(first, millis, number);
             if (toFirst < 0) {
@@ -59,7 +59,7 @@ final class GroupEntriesReadCalculator {
         return UNKNOWN;
     }
 
-    private static boolean hasRemovedNone(StreamRoom room) {
+    private static boolean hasNoTombstones(StreamRoom room) {
         return room.removedIdMillis() == 0 && room.removedIdNumber() == 0;
     }
 }

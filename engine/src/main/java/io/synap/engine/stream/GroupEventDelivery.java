@@ -22,7 +22,7 @@ public final class GroupEventDelivery {
     static final int BYTES = 56;
 
     static final int EVENT = 0;
-    static final int GONE = 1;
+    static final int REMOVED = 1;
     static final int CURSOR = 2;
 
     private GroupEventDelivery() {}
@@ -67,8 +67,8 @@ public final class GroupEventDelivery {
      * Whether the event was removed from the room. After a claim it is no longer pending either; otherwise it is still
      * pending and can be acknowledged.
      */
-    public static boolean isGone(long delivery) {
-        return RawMemory.getUnsignedByte(delivery + 52) == GONE;
+    public static boolean isRemoved(long delivery) {
+        return RawMemory.getUnsignedByte(delivery + 52) == REMOVED;
     }
 
     /** Whether this is not an event but the id where an automatic claim continues. */
@@ -98,7 +98,7 @@ public final class GroupEventDelivery {
     }
 
     /** Writes an event that needs no acknowledgement. */
-    static void writeDone(long target, long event) {
+    static void writeNoAck(long target, long event) {
         RawMemory.putLong(target, event);
         RawMemory.putLong(target + 8, StoredStreamEvent.offset(event));
         RawMemory.putLong(target + 16, StoredStreamEvent.idMillis(event));

@@ -20,7 +20,7 @@ public final class IdOnlyStreamEvent {
         RawMemory.fill(chunk, CHUNK_BYTES + EVENT_BYTES, (byte) 0);
         RawMemory.putLong(chunk + 8, offset);
         RawMemory.putLong(chunk + 16, millis);
-        StoredStreamEvent.moved(event, chunk);
+        StoredStreamEvent.updateBlockOffset(event, chunk);
         RawMemory.putShort(event + 2, (short) EVENT_BYTES);
         RawMemory.putByte(event + 6, (byte) StoredStreamEvent.WIDE_NUMBER);
         RawMemory.putLong(event + StoredStreamEvent.HEADER_BYTES, number);

@@ -7,10 +7,11 @@ import io.synap.engine.retry.DeliveryFailureHistory;
 import io.synap.protocol.operation.DeathReason;
 
 /**
- * A group's pending events and dead letters: blocks by offset, with indexes of their consumers and of their deadlines.
- * Confined to its shard's lock.
+ * A shared group's pending entries list (the PEL of Redis) and its dead letters. Entries are blocks stored by offset,
+ * and indexed by consumer and by deadline. Confined to its shard's lock.
  *
- * <p>Every change of a block is made here, so that image, indexes and counts are always consistent with it.
+ * <p>All changes of a block go through this class, which keeps the open shard image, the indexes and the counts
+ * consistent.
  */
 final class PendingEntriesList {
     /** The slot of available events, which belong to no consumer. */
@@ -26,10 +27,10 @@ final class PendingEntriesList {
     private final SharedConsumerGroup group;
     private final ConsumerGroupMemory memory;
     final PagedIndex pending;
-    final PagedIndex dead;
-    /** By (slot of the consumer, offset): leased events, and available ones under {@link #NO_OWNER}. */
-    private final OrderedIndex owned;
-    /** By (deadline, offset). */
+    final PagedIndex deadLetters;
+    /** The leased events, keyed by (consumer slot, offset). Available events are under {@link #NO_OWNER}. */
+    private final OrderedIndex byConsumer;
+    /** The lease and delay timers, keyed by (deadline, offset). */
     private final OrderedIndex timers;
 
     private final OrderedIndex.Item found = new OrderedIndex.Item();
@@ -42,8 +43,8 @@ final class PendingEntriesList {
         this.memory = memory;
         this.pending =
                 new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, false), PAGE_SLOTS);
-        this.dead = new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, true), PAGE_SLOTS);
-        this.owned = new OrderedIndex(memory.indexes);
+        this.deadLetters = new PagedIndex(memory.indexes, units, new ConsumerGroupImageCodec.Entries(group, true), PAGE_SLOTS);
+        this.byConsumer = new OrderedIndex(memory.indexes);
         this.timers = new OrderedIndex(memory.indexes);
     }
 
@@ -65,9 +66,9 @@ final class PendingEntriesList {
         return pending.get(timers.firstMinor());
     }
 
-    /** The lowest offset, from this one on, of an event in this slot; -1 if there is none. */
-    long nextOf(int slot, long fromOffset) {
-        return owned.seek(slot, fromOffset, found) && found.major == slot ? found.minor : -1;
+    /** Returns the lowest offset from {@code fromOffset} on that belongs to this consumer slot, or -1. */
+    long nextOffsetOf(int slot, long fromOffset) {
+        return byConsumer.seek(slot, fromOffset, found) && found.major == slot ? found.minor : -1;
     }
 
     /** The lowest offset of a pending event whose id is not below this one; -1 if there is none. */
@@ -92,27 +93,27 @@ final class PendingEntriesList {
 
     /** The pending event with this id; 0 if there is none. */
     long findById(long millis, long number) {
-        long living = group.room.ceilingOfId(millis, number);
-        if (living >= 0 && StoredStreamEvent.compareId(group.room.event(living), millis, number) == 0) {
-            return pending.get(living);
+        long liveOffset = group.room.ceilingOfId(millis, number);
+        if (liveOffset >= 0 && StoredStreamEvent.compareId(group.room.event(liveOffset), millis, number) == 0) {
+            return pending.get(liveOffset);
         }
         long offset = ceilingOfId(millis, number);
         long block = offset < 0 ? 0 : pending.get(offset);
         return block != 0 && PendingStreamEntry.compareId(block, millis, number) == 0 ? block : 0;
     }
 
-    /** Adds an event without a consumer; {@link #hold} must follow. */
+    /** Adds a pending entry without a consumer. The caller must then call {@link #lease}. */
     long add(long event) {
         long offset = StoredStreamEvent.offset(event);
-        long buried = dead.get(offset);
-        if (buried != 0) {
-            removeDead(buried);
+        long deadLetter = deadLetters.get(offset);
+        if (deadLetter != 0) {
+            removeDeadLetter(deadLetter);
         }
         long block = memory.blocks.allocate(PendingStreamEntry.BYTES);
         PendingStreamEntry.create(
                 block, group.number, offset, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event));
         put(pending, offset, block);
-        used(PendingStreamEntry.BYTES);
+        addUsedBytes(PendingStreamEntry.BYTES);
         return block;
     }
 
@@ -122,10 +123,10 @@ final class PendingEntriesList {
      * @param deliveredAt the delivery time to set
      * @param deadline when the lease ends, 0 for never
      */
-    void hold(long block, GroupConsumer consumer, long deliveredAt, long deadline, int deliveries) {
+    void lease(long block, GroupConsumer consumer, long deliveredAt, long deadline, int deliveries) {
         detach(block);
         PendingStreamEntry.setSlot(block, consumer.slot);
-        PendingStreamEntry.setState(block, PendingStreamEntry.HELD);
+        PendingStreamEntry.setState(block, PendingStreamEntry.LEASED);
         PendingStreamEntry.setDeliveredAt(block, deliveredAt);
         if (PendingStreamEntry.firstDeliveredAt(block) == 0) {
             PendingStreamEntry.setFirstDeliveredAt(block, deliveredAt);
@@ -157,30 +158,30 @@ final class PendingEntriesList {
         attach(block, until);
     }
 
-    /** Removes an event that is done. */
+    /** Removes and frees a pending entry. */
     void remove(long block) {
         detach(block);
-        take(pending, PendingStreamEntry.offset(block));
+        removeFrom(pending, PendingStreamEntry.offset(block));
         free(block);
     }
 
     /** Makes an event a dead letter. */
     void deadLetter(long block, DeathReason reason, long now) {
         detach(block);
-        take(pending, PendingStreamEntry.offset(block));
+        removeFrom(pending, PendingStreamEntry.offset(block));
         PendingStreamEntry.setSlot(block, NO_OWNER);
         PendingStreamEntry.setState(block, PendingStreamEntry.DEAD);
         PendingStreamEntry.setReason(block, reason.code());
         PendingStreamEntry.setDeadline(block, now);
-        put(dead, PendingStreamEntry.offset(block), block);
+        put(deadLetters, PendingStreamEntry.offset(block), block);
     }
 
     /** Makes a dead letter available again. */
     void redriveDeadLetter(long block, int redrive) {
         long offset = PendingStreamEntry.offset(block);
-        take(dead, offset);
-        long again = pending.get(offset);
-        if (again != 0) {
+        removeFrom(deadLetters, offset);
+        long alreadyPending = pending.get(offset);
+        if (alreadyPending != 0) {
             throw new IllegalStateException("an event is both pending and a dead letter");
         }
         put(pending, offset, block);
@@ -191,46 +192,46 @@ final class PendingEntriesList {
         attach(block, 0);
     }
 
-    void removeDead(long block) {
-        take(dead, PendingStreamEntry.offset(block));
+    void removeDeadLetter(long block) {
+        removeFrom(deadLetters, PendingStreamEntry.offset(block));
         free(block);
     }
 
-    /** Stores how an attempt failed. */
-    void failed(long block, long now, int consumer, int cause, long error, int errorLength) {
+    /** Adds a failed attempt to the entry's failure history. */
+    void recordFailure(long block, long now, int consumer, int cause, long error, int errorLength) {
         pending.beforeChange(PendingStreamEntry.offset(block));
         long before = PendingStreamEntry.failures(block);
-        used(-DeliveryFailureHistory.usedBytes(before));
-        long after = DeliveryFailureHistory.with(memory.failures, before, now, consumer, cause, error, errorLength);
+        addUsedBytes(-DeliveryFailureHistory.usedBytes(before));
+        long after = DeliveryFailureHistory.withAttempt(memory.failures, before, now, consumer, cause, error, errorLength);
         PendingStreamEntry.setFailures(block, after);
-        used(DeliveryFailureHistory.usedBytes(after));
+        addUsedBytes(DeliveryFailureHistory.usedBytes(after));
     }
 
     /** Restores a block from an image. */
     void restore(long block) {
         long offset = PendingStreamEntry.offset(block);
         boolean isDead = PendingStreamEntry.state(block) == PendingStreamEntry.DEAD;
-        PagedIndex index = isDead ? dead : pending;
+        PagedIndex index = isDead ? deadLetters : pending;
         if (index.get(offset) != 0) {
             throw new IllegalStateException("an event is pending twice in a group");
         }
         put(index, offset, block);
-        used(PendingStreamEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingStreamEntry.failures(block)));
+        addUsedBytes(PendingStreamEntry.BYTES + (long) DeliveryFailureHistory.usedBytes(PendingStreamEntry.failures(block)));
         if (!isDead) {
             attach(block, PendingStreamEntry.deadline(block));
         }
     }
 
-    /** The block has moved to another address, unchanged. */
-    void moved(long block) {
-        PagedIndex index = PendingStreamEntry.state(block) == PendingStreamEntry.DEAD ? dead : pending;
-        index.moved(PendingStreamEntry.offset(block), block);
+    /** Updates the index after a block was relocated. */
+    void onRelocated(long block) {
+        PagedIndex index = PendingStreamEntry.state(block) == PendingStreamEntry.DEAD ? deadLetters : pending;
+        index.updateAddress(PendingStreamEntry.offset(block), block);
     }
 
     /** Whether this is the block of one of the group's events. */
-    boolean has(long block) {
+    boolean contains(long block) {
         long offset = PendingStreamEntry.offset(block);
-        return offset >= 0 && (pending.get(offset) == block || dead.get(offset) == block);
+        return offset >= 0 && (pending.get(offset) == block || deadLetters.get(offset) == block);
     }
 
     /** The logical size. */
@@ -241,43 +242,43 @@ final class PendingEntriesList {
     private void put(PagedIndex index, long offset, long block) {
         int pages = index.pages();
         index.put(offset, block);
-        used((long) PAGE_BYTES * (index.pages() - pages));
+        addUsedBytes((long) PAGE_BYTES * (index.pages() - pages));
     }
 
-    private void take(PagedIndex index, long offset) {
+    private void removeFrom(PagedIndex index, long offset) {
         int pages = index.pages();
         index.remove(offset);
-        used((long) PAGE_BYTES * (index.pages() - pages));
+        addUsedBytes((long) PAGE_BYTES * (index.pages() - pages));
     }
 
-    private void used(long delta) {
+    private void addUsedBytes(long delta) {
         usedBytes += delta;
-        memory.used(delta);
+        memory.addUsedBytes(delta);
     }
 
     /**
-     * Sets the data of a removed group aside: images opened from now on do not contain it.
+     * Detaches the data of a removed group, so that shard images opened later do not contain it.
      *
-     * @return the last image that contains it
+     * @return the number of the last image that contains the data
      */
     long retire() {
-        var _ = dead.retire();
+        var _ = deadLetters.retire();
         return pending.retire();
     }
 
     /** Frees a part of a removed group; false if nothing is left. */
-    boolean freeSlice(int most) {
-        for (int i = 0; i < most; i++) {
+    boolean freeSlice(int limit) {
+        for (int i = 0; i < limit; i++) {
             long offset = pending.ceiling(0);
             if (offset >= 0) {
                 discard(pending, offset);
                 continue;
             }
-            offset = dead.ceiling(0);
+            offset = deadLetters.ceiling(0);
             if (offset < 0) {
                 return false;
             }
-            discard(dead, offset);
+            discard(deadLetters, offset);
         }
         return true;
     }
@@ -285,7 +286,7 @@ final class PendingEntriesList {
     private void discard(PagedIndex index, long offset) {
         long block = index.get(offset);
         if (index == pending) {
-            unlist(block);
+            removeFromIndexes(block);
         }
         index.remove(offset);
         long failures = PendingStreamEntry.failures(block);
@@ -297,7 +298,7 @@ final class PendingEntriesList {
 
     private void free(long block) {
         long failures = PendingStreamEntry.failures(block);
-        used(-PendingStreamEntry.BYTES - (long) DeliveryFailureHistory.usedBytes(failures));
+        addUsedBytes(-PendingStreamEntry.BYTES - (long) DeliveryFailureHistory.usedBytes(failures));
         if (failures != 0) {
             memory.failures.free(failures);
         }
@@ -305,17 +306,17 @@ final class PendingEntriesList {
         memory.blocks.free(block);
         RoomConsumerGroups groups = group.room.groups;
         if (groups != null) {
-            groups.settled(offset);
+            groups.onEntryRemoved(offset);
         }
     }
 
     /** Removes an event from the indexes of consumers and deadlines, before either changes. */
     private void detach(long block) {
         pending.beforeChange(PendingStreamEntry.offset(block));
-        used(-listedBytes(block));
-        unlist(block);
+        addUsedBytes(-indexBytes(block));
+        removeFromIndexes(block);
         switch (PendingStreamEntry.state(block)) {
-            case PendingStreamEntry.HELD -> group.consumerAt(PendingStreamEntry.slot(block)).pending--;
+            case PendingStreamEntry.LEASED -> group.consumerAt(PendingStreamEntry.slot(block)).pending--;
             case PendingStreamEntry.AVAILABLE -> available--;
             case PendingStreamEntry.DELAYED -> delayed--;
             default -> {
@@ -325,19 +326,19 @@ final class PendingEntriesList {
         PendingStreamEntry.setDeadline(block, 0);
     }
 
-    /** The size of its items in the indexes of consumers and deadlines. */
-    private static long listedBytes(long block) {
+    /** Returns the size of an entry's items in the consumer and deadline indexes. */
+    private static long indexBytes(long block) {
         int state = PendingStreamEntry.state(block);
-        int items = (state == PendingStreamEntry.HELD || state == PendingStreamEntry.AVAILABLE ? 1 : 0)
+        int items = (state == PendingStreamEntry.LEASED || state == PendingStreamEntry.AVAILABLE ? 1 : 0)
                 + (PendingStreamEntry.deadline(block) == 0 ? 0 : 1);
         return (long) INDEX_ITEM_BYTES * items;
     }
 
-    private void unlist(long block) {
+    private void removeFromIndexes(long block) {
         long offset = PendingStreamEntry.offset(block);
         int state = PendingStreamEntry.state(block);
-        if (state == PendingStreamEntry.HELD || state == PendingStreamEntry.AVAILABLE) {
-            var _ = owned.remove(PendingStreamEntry.slot(block), offset);
+        if (state == PendingStreamEntry.LEASED || state == PendingStreamEntry.AVAILABLE) {
+            var _ = byConsumer.remove(PendingStreamEntry.slot(block), offset);
         }
         if (PendingStreamEntry.deadline(block) != 0) {
             var _ = timers.remove(PendingStreamEntry.deadline(block), offset);
@@ -351,16 +352,16 @@ final class PendingEntriesList {
             timers.insert(deadline, offset, 0);
         }
         switch (PendingStreamEntry.state(block)) {
-            case PendingStreamEntry.HELD -> {
-                owned.insert(PendingStreamEntry.slot(block), offset, 0);
+            case PendingStreamEntry.LEASED -> {
+                byConsumer.insert(PendingStreamEntry.slot(block), offset, 0);
                 group.consumerAt(PendingStreamEntry.slot(block)).pending++;
             }
             case PendingStreamEntry.AVAILABLE -> {
-                owned.insert(NO_OWNER, offset, 0);
+                byConsumer.insert(NO_OWNER, offset, 0);
                 available++;
             }
             default -> delayed++;
         }
-        used(listedBytes(block));
+        addUsedBytes(indexBytes(block));
     }
 }

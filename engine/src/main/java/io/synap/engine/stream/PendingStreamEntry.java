@@ -15,26 +15,26 @@ import org.jspecify.annotations.Nullable;
  *  4  i32  slot of its consumer; 0 for none
  *  8  i64  offset
  * 16  i64  id, milliseconds
- * 24  i64  id, number
+ * 24  i64  id, sequence number
  * 32  i64  time of the last delivery
- * 40  i64  end of its lease or delay, 0 for never; for a dead letter, time of its death
+ * 40  i64  end of its lease or delay, 0 for never; for a dead letter, the time it was dead-lettered
  * 48  i64  number of its last delivery, 0 for none
  * 56  i64  time of the first delivery
  * 64  i64  address of its {@link DeliveryFailureHistory}, 0 for none
  * 72  i32  number of deliveries
  * 76  u8   state
- * 77  u8   reason of its death, the code of a {@link DeathReason}
- * 78  u16  the redrive that made it available again, 0 for none
+ * 77  u8   dead-letter reason, the code of a {@link DeathReason}
+ * 78  u16  the job that redrove it, 0 for none
  * </pre>
  */
 public final class PendingStreamEntry {
     static final int BYTES = 80;
 
-    /** It is leased to a consumer. */
-    static final int HELD = 1;
-    /** It is delivered with the next read. */
+    /** State: the event is leased to a consumer. */
+    static final int LEASED = 1;
+    /** State: the event is redelivered by the next read. */
     static final int AVAILABLE = 2;
-    /** It becomes available after a delay. */
+    /** State: the event becomes available after a delay. */
     static final int DELAYED = 3;
 
     static final int DEAD = 4;
@@ -43,7 +43,7 @@ public final class PendingStreamEntry {
 
     private PendingStreamEntry() {}
 
-    /** Its position in the room. */
+    /** Returns the event's offset in the room. */
     public static long offset(long pending) {
         return RawMemory.getLong(pending + 8);
     }
@@ -74,7 +74,7 @@ public final class PendingStreamEntry {
     }
 
     /** When it became a dead letter, in milliseconds since 1970. */
-    public static long diedAt(long pending) {
+    public static long deadLetteredAt(long pending) {
         return RawMemory.getLong(pending + 40);
     }
 

@@ -1,9 +1,9 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,15 +12,18 @@ import java.util.function.LongConsumer;
 
 /**
  * Events that retention removed from a room while they were dead letters of groups that protect their events. They can
- * still be redriven, but not read in any other way. Confined to its shard's lock. A sealed event stays an outline, and refers to its run.
+ * still be redriven, but not read in any other way. Confined to its shard's lock.
+ *
+ * <p>A sealed event is retained as an outline that refers to its history file. Such an event is <em>isolated</em> once
+ * a reseal has erased everything but dead letters from that file.
  */
 final class RetainedDeadLetterEvents {
     private final StreamRoom room;
     private final StreamChunkAllocator chunks;
     private final LongConsumer usage;
-    /** By the offset of the first event that was added. */
+    /** The chunks, keyed by their base offset. */
     private final TreeMap<Long, StreamEventChunk> byOffset = new TreeMap<>();
-    /** No sealed event before this offset has a run that contains other events than dead letters. It is not a part of the state. */
+    /** All sealed events below this offset are isolated. This search hint is not part of the replicated state. */
     private long isolatedBelow;
 
     /**
@@ -42,13 +45,13 @@ final class RetainedDeadLetterEvents {
         return entry == null ? 0 : entry.getValue().find(offset);
     }
 
-    /** The lowest offset from this one on; -1 if there is none. */
+    /** Returns the lowest retained offset that is at least {@code offset}, or -1. */
     long ceiling(long offset) {
         Map.Entry<Long, StreamEventChunk> entry = byOffset.floorEntry(offset);
         if (entry != null) {
-            int place = entry.getValue().ceiling(offset);
-            if (place < entry.getValue().count()) {
-                return StoredStreamEvent.offset(entry.getValue().event(place));
+            int index = entry.getValue().ceiling(offset);
+            if (index < entry.getValue().count()) {
+                return StoredStreamEvent.offset(entry.getValue().event(index));
             }
         }
         entry = byOffset.higherEntry(offset);
@@ -68,13 +71,13 @@ final class RetainedDeadLetterEvents {
     }
 
     /** Copies an event that the room is about to remove. The calls must be in the order of offsets. */
-    void keep(long event) {
+    void retain(long event) {
         // Indexes refer to the room's event, not to the copy.
         int flags = StoredStreamEvent.flags(event) & ~(StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
         boolean large = StoredStreamEvent.isLarge(event);
-        int head = StoredStreamEvent.headLength(flags);
+        int head = StoredStreamEvent.headerLength(flags);
         int length =
-                head + StoredStreamEvent.length(event) - StoredStreamEvent.headLength(StoredStreamEvent.flags(event));
+                head + StoredStreamEvent.length(event) - StoredStreamEvent.headerLength(StoredStreamEvent.flags(event));
         long offset = StoredStreamEvent.offset(event);
         long millis = StoredStreamEvent.idMillis(event);
         StreamEventChunk chunk = chunkFor(offset, millis, length, large);
@@ -83,31 +86,31 @@ final class RetainedDeadLetterEvents {
         RawMemory.putByte(copy + 7, RawMemory.getByte(event + 7));
         RawMemory.copy(event + 12, copy + 12, head - 12L);
         if (large) {
-            RawMemory.putLong(copy + head, chunks.copyOfLarge(StoredStreamEvent.pieces(event)));
+            RawMemory.putLong(copy + head, chunks.copyOfLarge(StoredStreamEvent.largeValue(event)));
         } else {
             RawMemory.copy(StoredStreamEvent.body(event), copy + head, length - head);
         }
-        chunk.added(copy);
+        chunk.commit(copy);
         usage.accept(chunk.bytesOf(copy));
-        retainRun(copy);
+        retainFile(copy);
     }
 
-    private void retainRun(long event) {
+    private void retainFile(long event) {
         if (StoredStreamEvent.isSealed(event)) {
-            ShardRunTable runs = room.space().runs;
-            runs.references.retain(SealedEventReference.run(event), SealedEventReference.contentLength(event));
-            runs.candidates.removedFrom(room);
+            ShardHistoryFileTable files = room.store().historyFiles;
+            files.references.retain(SealedEventReference.fileId(event), SealedEventReference.contentLength(event));
+            files.candidates.markResealable(room);
             isolatedBelow = Math.min(isolatedBelow, StoredStreamEvent.offset(event));
         }
     }
 
-    private void releaseRun(long event) {
+    private void releaseFile(long event) {
         if (StoredStreamEvent.isSealed(event)) {
-            room.space().runs.references.release(SealedEventReference.run(event));
+            room.store().historyFiles.references.release(SealedEventReference.fileId(event));
         }
     }
 
-    /** The first sealed event whose run contains other events than dead letters; 0 if there is none. */
+    /** Returns the first sealed event that is not isolated, or 0. */
     long firstNotIsolated() {
         for (long offset = ceiling(isolatedBelow); offset >= 0; offset = ceiling(isolatedBelow)) {
             long event = find(offset);
@@ -120,34 +123,37 @@ final class RetainedDeadLetterEvents {
         return 0;
     }
 
-    /** The consecutive events around an offset that refer to a run. */
-    List<Long> sealedIn(RunId run, long around) {
+    /** Returns the consecutive events around an offset that refer to this history file. */
+    List<Long> sealedIn(HistoryFileId fileId, long around) {
         long from = around;
-        while (refersTo(run, lower(from))) {
+        while (refersTo(fileId, lower(from))) {
             from = lower(from);
         }
         List<Long> events = new ArrayList<>();
-        for (long offset = ceiling(from); refersTo(run, offset); offset = ceiling(offset + 1)) {
+        for (long offset = ceiling(from); refersTo(fileId, offset); offset = ceiling(offset + 1)) {
             events.add(find(offset));
         }
         return events;
     }
 
-    /** @param offset of an event, or -1 */
-    private boolean refersTo(RunId run, long offset) {
+    /** @param offset the offset of a retained event, or -1 */
+    private boolean refersTo(HistoryFileId fileId, long offset) {
         long event = offset < 0 ? 0 : find(offset);
         return event != 0
                 && StoredStreamEvent.isSealed(event)
-                && SealedEventReference.run(event).equals(run);
+                && SealedEventReference.fileId(event).equals(fileId);
     }
 
-    /** Makes a reseal due if the run of a sealed event outlasts it: for the room's other events, or for other dead letters. */
-    private void scheduleErasure(long offset, RunId id) {
-        ShardRunTable runs = room.space().runs;
-        SealedRun run = ShardRunTable.find(room, offset, id);
-        if (run != null) {
-            chunks.units.beforeChange(run);
-            run.noteRemoval(runs.now);
+    /**
+     * Schedules a reseal that erases a removed event's fields, if other events of the room or other dead letters keep
+     * its history file alive.
+     */
+    private void scheduleErasure(long offset, HistoryFileId id) {
+        ShardHistoryFileTable files = room.store().historyFiles;
+        SealedHistoryFile file = ShardHistoryFileTable.find(room, offset, id);
+        if (file != null) {
+            chunks.units.beforeChange(file);
+            file.recordRemoval(files.now);
         } else {
             long other = refersTo(id, ceiling(offset + 1)) ? ceiling(offset + 1) : lower(offset);
             if (!refersTo(id, other)) {
@@ -157,22 +163,22 @@ final class RetainedDeadLetterEvents {
             SealedEventReference.setIndex(find(other), 0);
             isolatedBelow = Math.min(isolatedBelow, other);
         }
-        runs.candidates.removedFrom(room);
+        files.candidates.markResealable(room);
     }
 
     /**
-     * Makes sealed events refer to another run.
+     * Points sealed events to another history file.
      *
-     * @param isolated whether it contains only them
+     * @param isolated whether that file contains only these events
      */
-    void moveTo(List<Long> events, RunId run, boolean isolated) {
+    void moveTo(List<Long> events, HistoryFileId fileId, boolean isolated) {
         for (long event : events) {
             chunks.units.beforeChange(
                     byOffset.floorEntry(StoredStreamEvent.offset(event)).getValue());
-            releaseRun(event);
+            releaseFile(event);
             SealedEventReference.moveTo(
-                    event, run, isolated ? SealedEventReference.ISOLATED : SealedEventReference.index(event));
-            retainRun(event);
+                    event, fileId, isolated ? SealedEventReference.ISOLATED : SealedEventReference.index(event));
+            retainFile(event);
         }
     }
 
@@ -188,16 +194,16 @@ final class RetainedDeadLetterEvents {
     /** Restores a chunk from an image, starting after its base. */
     void restore(long offset, long millis, long item, long itemEnd) {
         StreamEventChunk chunk = open(offset, millis, 0);
-        chunk.restore(chunks.slab(), chunks.larges, item, itemEnd);
+        chunk.restore(chunks.slab(), chunks.largeValues, item, itemEnd);
         usage.accept(chunk.bytes);
-        for (int at = 0; at < chunk.count(); at++) {
-            retainRun(chunk.event(at));
+        for (int index = 0; index < chunk.count(); index++) {
+            retainFile(chunk.event(index));
         }
     }
 
     /** Adds an empty chunk, for a first event of this length. */
     private StreamEventChunk open(long offset, long millis, int length) {
-        StreamEventChunk chunk = chunks.openKept(room, offset, millis, length);
+        StreamEventChunk chunk = chunks.openRetained(room, offset, millis, length);
         byOffset.put(offset, chunk);
         usage.accept(StreamEventChunk.OVERHEAD_BYTES);
         return chunk;
@@ -207,7 +213,7 @@ final class RetainedDeadLetterEvents {
     void remove(long offset) {
         long event = find(offset);
         if (StoredStreamEvent.isSealed(event)) {
-            scheduleErasure(offset, SealedEventReference.run(event));
+            scheduleErasure(offset, SealedEventReference.fileId(event));
         }
         StreamEventChunk chunk = byOffset.floorEntry(offset).getValue();
         if (chunk.count() == 1) {
@@ -216,14 +222,14 @@ final class RetainedDeadLetterEvents {
             return;
         }
         chunks.units.beforeChange(chunk);
-        int place = chunk.ceiling(offset);
+        int index = chunk.ceiling(offset);
         usage.accept(-chunk.bytesOf(event));
-        releaseRun(event);
-        chunks.forget(chunk, event, null);
-        chunk.remove(chunks.slab(), place);
+        releaseFile(event);
+        chunks.releaseEvent(chunk, event, null);
+        chunk.remove(chunks.slab(), index);
     }
 
-    /** Removes all. */
+    /** Removes all retained events. */
     void clear() {
         byOffset.values().forEach(this::drop);
         byOffset.clear();
@@ -231,8 +237,8 @@ final class RetainedDeadLetterEvents {
 
     private void drop(StreamEventChunk chunk) {
         usage.accept(-chunk.bytes - StreamEventChunk.OVERHEAD_BYTES);
-        for (int at = 0; at < chunk.count(); at++) {
-            releaseRun(chunk.event(at));
+        for (int index = 0; index < chunk.count(); index++) {
+            releaseFile(chunk.event(index));
         }
         chunks.drop(chunk);
     }

@@ -1,8 +1,8 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.image.CopyOnWriteUnit;
-import io.synap.engine.tiering.RoomRuns;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.RoomHistoryFiles;
+import io.synap.engine.tiering.SealedHistoryFile;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
  * those in memory. Confined to its shard's lock.
  */
 abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
-    /** The minimum capacity for chunks, which an empty room keeps. */
+    /** An empty room keeps its chunk array only up to this length. */
     private static final int CHUNKS_KEPT_MAX = 8;
 
     private @Nullable StreamEventChunk[] chunks = new StreamEventChunk[1];
     private int first;
     private int end;
 
-    /** Null if no chunk is sealed. */
+    /** The room's history files, or null if no chunk is sealed. */
     @Nullable
-    RoomRuns runs;
+    RoomHistoryFiles historyFiles;
 
     int sealedChunks;
 
@@ -39,7 +39,7 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
                 high = middle - 1;
             }
         }
-        return runs != null && high < sealedChunks ? runs.chunkOf(offset) : high;
+        return historyFiles != null && high < sealedChunks ? historyFiles.chunkOf(offset) : high;
     }
 
     /** The last chunk whose first event's id is not above this one; -1 if there is none. A sealed event counts even if it is removed. */
@@ -54,14 +54,14 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
                 high = middle - 1;
             }
         }
-        return runs != null && high < sealedChunks
-                ? runs.lastChunk(event -> event.compareId(millis, number) <= 0)
+        return historyFiles != null && high < sealedChunks
+                ? historyFiles.lastChunk(event -> event.compareId(millis, number) <= 0)
                 : high;
     }
 
     /** The first chunk whose last event was not appended before this time; {@link #chunkCount} if there is none. */
     int chunkOfTime(long time) {
-        int low = runs == null ? 0 : Math.max(0, runs.lastChunk(event -> event.time() < time));
+        int low = historyFiles == null ? 0 : Math.max(0, historyFiles.lastChunk(event -> event.time() < time));
         int high = low + 1 < sealedChunks ? low + 1 : chunkCount();
         while (low < high) {
             int middle = (low + high) >>> 1;
@@ -80,20 +80,20 @@ abstract sealed class RoomChunks extends CopyOnWriteUnit permits StreamRoom {
     }
 
     /** A chunk by its index, oldest first. */
-    StreamEventChunk chunk(int at) {
-        if (at < sealedChunks && runs != null) {
-            SealedRun run = runs.runOfChunk(at);
-            return decode(run, at - runs.chunksBefore(run));
+    StreamEventChunk chunk(int index) {
+        if (index < sealedChunks && historyFiles != null) {
+            SealedHistoryFile file = historyFiles.fileOfChunk(index);
+            return decode(file, index - historyFiles.chunksBefore(file));
         }
-        StreamEventChunk chunk = chunks[first + at - sealedChunks];
+        StreamEventChunk chunk = chunks[first + index - sealedChunks];
         if (chunk == null) {
-            throw new IllegalStateException("a room has no chunk " + at);
+            throw new IllegalStateException("a room has no chunk " + index);
         }
         return chunk;
     }
 
-    /** A chunk by its index in a run, see {@link DecodedChunkCache}. */
-    abstract StreamEventChunk decode(SealedRun run, int at);
+    /** Returns the decoded chunk with this index in a history file, see {@link DecodedChunkCache}. */
+    abstract StreamEventChunk decode(SealedHistoryFile file, int index);
 
     /** The chunk that contains an offset, or would contain it; there must be a chunk. */
     int chunkIndex(long offset) {

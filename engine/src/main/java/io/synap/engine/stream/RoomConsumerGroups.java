@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public class RoomConsumerGroups {
     private final NameTable<SharedConsumerGroup> groups;
     private final StreamRoom room;
-    private @Nullable RetainedDeadLetterEvents kept;
+    private @Nullable RetainedDeadLetterEvents retainedEvents;
 
     RoomConsumerGroups(StreamRoom room, long hashSeed) {
         this.room = room;
@@ -36,62 +36,65 @@ public class RoomConsumerGroups {
 
     /** The lowest offset that a group protects from retention; Long.MAX_VALUE if there is none. */
     long protectedOffset() {
-        long least = Long.MAX_VALUE;
+        long lowest = Long.MAX_VALUE;
         if (groups.size() > 0) {
             for (SharedConsumerGroup group : groups.all()) {
-                least = Math.min(least, group.protectedOffset());
+                lowest = Math.min(lowest, group.protectedOffset());
             }
         }
-        return least;
+        return lowest;
     }
 
     /**
      * The lowest offset, from this one on, of a dead letter whose event retention keeps for its group; -1 if there is
      * none.
      */
-    long nextProtectedDead(long from) {
-        long least = -1;
+    long nextProtectedDeadLetter(long from) {
+        long lowest = -1;
         for (SharedConsumerGroup group : groups.all()) {
-            long next = group.config.keepsDeadLetters() ? group.ledger.dead.ceiling(from) : -1;
-            least = least < 0 || (next >= 0 && next < least) ? next : least;
+            long next = group.config.keepsDeadLetters() ? group.pendingEntries.deadLetters.ceiling(from) : -1;
+            lowest = lowest < 0 || (next >= 0 && next < lowest) ? next : lowest;
         }
-        return least;
+        return lowest;
     }
 
-    /** Events that were removed from the room but are kept for its groups. */
-    RetainedDeadLetterEvents kept() {
-        RetainedDeadLetterEvents present = kept;
-        if (present == null) {
-            present = room.space().newKeptEvents(room);
-            kept = present;
+    /**
+     * Returns the events that were removed from the room but are retained as dead letters. Creates the store on first
+     * use.
+     */
+    RetainedDeadLetterEvents retainedEvents() {
+        RetainedDeadLetterEvents retained = retainedEvents;
+        if (retained == null) {
+            retained = room.store().newRetainedEvents(room);
+            retainedEvents = retained;
         }
-        return present;
+        return retained;
     }
 
-    /** Whether an event is kept for the groups. */
-    public boolean keepsEvents() {
-        return kept != null && !kept.isEmpty();
+    /** Whether any removed event is retained for the groups. */
+    public boolean hasRetainedEvents() {
+        return retainedEvents != null && !retainedEvents.isEmpty();
     }
 
-    /** The event that is kept for the groups; 0 if there is none. */
-    long keptEvent(long offset) {
-        return kept == null ? 0 : kept.find(offset);
+    /** Returns the retained event with this offset, or 0. */
+    long retainedEvent(long offset) {
+        return retainedEvents == null ? 0 : retainedEvents.find(offset);
     }
 
-    Iterable<StreamEventChunk> keptChunks() {
-        return kept == null ? List.of() : kept.chunks();
+    Iterable<StreamEventChunk> retainedChunks() {
+        return retainedEvents == null ? List.of() : retainedEvents.chunks();
     }
 
-    /** An event is no longer pending or a dead letter in a group. */
-    void settled(long offset) {
-        if (kept != null && kept.find(offset) != 0 && !isWanted(offset)) {
-            kept.remove(offset);
+    /** Frees the retained event with this offset, unless a group still has it pending or dead-lettered. */
+    void onEntryRemoved(long offset) {
+        if (retainedEvents != null && retainedEvents.find(offset) != 0 && !isReferenced(offset)) {
+            retainedEvents.remove(offset);
         }
     }
 
-    private boolean isWanted(long offset) {
+    private boolean isReferenced(long offset) {
         for (SharedConsumerGroup group : groups.all()) {
-            if (group.pending(offset) != 0 || group.dead(offset) != 0) {
+            if (group.pending(offset) != 0 || group.deadLetter(offset) != 0) {
                 return true;
             }
         }
@@ -104,17 +107,17 @@ public class RoomConsumerGroups {
 
     void remove(SharedConsumerGroup group) {
         groups.remove(group);
-        RetainedDeadLetterEvents all = kept;
-        for (long offset = all == null ? -1 : all.ceiling(0); all != null && offset >= 0; ) {
-            settled(offset);
-            offset = all.ceiling(offset + 1);
+        RetainedDeadLetterEvents retained = retainedEvents;
+        for (long offset = retained == null ? -1 : retained.ceiling(0); retained != null && offset >= 0; ) {
+            onEntryRemoved(offset);
+            offset = retained.ceiling(offset + 1);
         }
     }
 
-    /** The room is removed. */
+    /** Frees the retained events when the room is removed. */
     void clear() {
-        if (kept != null) {
-            kept.clear();
+        if (retainedEvents != null) {
+            retainedEvents.clear();
         }
     }
 }

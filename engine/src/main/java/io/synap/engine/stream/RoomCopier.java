@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.image.ShardImageBuffer;
-import io.synap.engine.tiering.RoomRuns;
+import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
@@ -14,19 +14,20 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Turns a room into operations that create a copy of it, and executes them. They contain everything, because a shard is replayed
- * without the others; only the content of runs is shared. Confined to its shard's lock.
+ * Encodes a room as operations that create a copy of it, and executes such operations. They carry all of the data,
+ * because each shard is replayed independently; only history files are shared with the original. Confined to its
+ * shard's lock.
  */
 public final class RoomCopier {
     private static final int BUFFER_BYTES = 64 * 1024;
 
-    private final ShardStreamStore space;
-    private final RoomImageLoader restore;
+    private final ShardStreamStore store;
+    private final RoomImageLoader imageLoader;
     private final ConsumerGroupStore groups;
 
-    RoomCopier(ShardStreamStore space, RoomImageLoader restore, ConsumerGroupStore groups) {
-        this.space = space;
-        this.restore = restore;
+    RoomCopier(ShardStreamStore store, RoomImageLoader imageLoader, ConsumerGroupStore groups) {
+        this.store = store;
+        this.imageLoader = imageLoader;
         this.groups = groups;
     }
 
@@ -37,12 +38,12 @@ public final class RoomCopier {
                 + room.unsealedBytes()
                 + room.outlineBytes()
                 + (long) StreamEventChunk.OVERHEAD_BYTES * (room.chunkCount() - room.sealedChunks);
-        RoomConsumerGroups shared = room.groups;
-        if (shared != null) {
-            for (SharedConsumerGroup group : shared.all()) {
+        RoomConsumerGroups roomGroups = room.groups;
+        if (roomGroups != null) {
+            for (SharedConsumerGroup group : roomGroups.all()) {
                 bytes += group.usedBytes();
             }
-            for (StreamEventChunk chunk : shared.keptChunks()) {
+            for (StreamEventChunk chunk : roomGroups.retainedChunks()) {
                 bytes += chunk.usedBytes();
             }
         }
@@ -52,9 +53,9 @@ public final class RoomCopier {
     /** The approximate heap of a room's groups and their consumers. */
     public static long heapBytes(StreamRoom room) {
         long bytes = 0;
-        RoomConsumerGroups shared = room.groups;
-        if (shared != null) {
-            for (SharedConsumerGroup group : shared.all()) {
+        RoomConsumerGroups roomGroups = room.groups;
+        if (roomGroups != null) {
+            for (SharedConsumerGroup group : roomGroups.all()) {
                 bytes += group.heapBytes();
             }
         }
@@ -64,33 +65,33 @@ public final class RoomCopier {
     /** Emits the operations that create a copy with this name, in their order. Each is valid during its call. */
     public static void write(StreamRoom room, Bytes name, OperationWriter out, LongConsumer sink) {
         try (ShardImageBuffer items = new ShardImageBuffer(BUFFER_BYTES)) {
-            Runnable endPart = () -> sink.accept(operation(out.begin(OperationType.ROOM_LOAD_PART, name), items));
+            Runnable emitPart = () -> sink.accept(operation(out.begin(OperationType.ROOM_LOAD_PART, name), items));
             Consumer<StreamEventChunk> addChunk = chunk -> {
                 items.ensure(chunk.imageBytes());
                 chunk.writeTo(items);
-                endPart.run();
+                emitPart.run();
             };
             items.ensure(room.imageBytes());
             room.writeTo(items);
             sink.accept(operation(out.begin(OperationType.ROOM_LOAD, name), items));
-            RoomRuns runs = room.runs;
-            for (int at = 0; runs != null && at < runs.size(); at++) {
-                items.ensure(runs.get(at).imageBytes());
-                runs.get(at).writeTo(items);
-                endPart.run();
+            RoomHistoryFiles files = room.historyFiles;
+            for (int index = 0; files != null && index < files.size(); index++) {
+                items.ensure(files.get(index).imageBytes());
+                files.get(index).writeTo(items);
+                emitPart.run();
             }
-            for (int at = room.sealedChunks; at < room.chunkCount(); at++) {
-                addChunk.accept(room.chunk(at));
+            for (int index = room.sealedChunks; index < room.chunkCount(); index++) {
+                addChunk.accept(room.chunk(index));
             }
-            RoomConsumerGroups shared = room.groups;
-            if (shared != null) {
-                shared.keptChunks().forEach(addChunk);
-                for (SharedConsumerGroup group : shared.all()) {
+            RoomConsumerGroups roomGroups = room.groups;
+            if (roomGroups != null) {
+                roomGroups.retainedChunks().forEach(addChunk);
+                for (SharedConsumerGroup group : roomGroups.all()) {
                     items.ensure(group.imageBytes());
                     group.writeTo(items);
                     new ConsumerGroupImageCodec.Entries(group, false).writeAll(items);
                     new ConsumerGroupImageCodec.Entries(group, true).writeAll(items);
-                    endPart.run();
+                    emitPart.run();
                 }
             }
         }
@@ -99,41 +100,41 @@ public final class RoomCopier {
     private static long operation(OperationWriter out, ShardImageBuffer items) {
         try {
             items.drain((address, length) -> out.putRaw(address, (int) length));
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return out.end();
     }
 
     /** Executes {@link OperationType#ROOM_LOAD} or {@link OperationType#ROOM_LOAD_PART}. The state is consistent after each of them. */
     void load(long operation, long sequence, OperationOutcome outcome) {
-        StreamRoom room = space.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        StreamRoom room = store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         boolean creates = EncodedOperation.type(operation) == OperationType.ROOM_LOAD;
         if (creates != (room == null)) {
-            outcome.rejected(creates ? ErrorCode.ROOM_EXISTS : ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(creates ? ErrorCode.ROOM_EXISTS : ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         long item = EncodedOperation.value(operation) + ShardImageBuffer.VERSION_BYTES;
         if (room == null) {
-            room = space.createRoom(operation, sequence, 0);
-            restore.describe(room, item, sequence);
-            space.ready(room);
+            room = store.createRoom(operation, sequence, 0);
+            imageLoader.restoreMetadata(room, item, sequence);
+            store.notifyReady(room);
         } else if (EncodedOperation.type(item) == OperationType.CHUNK_ITEM) {
-            restore.copiedChunk(room, item, sequence);
-        } else if (EncodedOperation.type(item) == OperationType.RUN_ITEM) {
-            restore.copiedRun(room, item, sequence);
+            imageLoader.addCopiedChunk(room, item, sequence);
+        } else if (EncodedOperation.type(item) == OperationType.HISTORY_FILE_ITEM) {
+            imageLoader.addCopiedFile(room, item, sequence);
         } else {
             int number = groups.nextNumber();
             groups.restoreGroup(room, item, number);
-            groups.restoreEntries(next(item), number);
-            groups.restoreEntries(next(next(item)), number);
+            groups.restoreEntries(nextItem(item), number);
+            groups.restoreEntries(nextItem(nextItem(item)), number);
             groups.restoreEnd();
-            restore.retention.schedule(room);
+            imageLoader.retention.schedule(room);
         }
-        outcome.applied(room.epoch);
+        outcome.markApplied(room.epoch);
     }
 
-    private static long next(long item) {
+    private static long nextItem(long item) {
         return item + EncodedOperation.length(item) + ShardImageBuffer.VERSION_BYTES;
     }
 }

@@ -2,17 +2,17 @@ package io.synap.engine.stream;
 
 import io.synap.engine.memory.KeyHash;
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.RoomRuns;
+import io.synap.engine.tiering.RoomHistoryFiles;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.state.ShardDigestRange;
 import java.lang.foreign.Arena;
 
-/** Calculates the digest of a room with its events, which is the same on every copy. Stateless. */
+/** Calculates the digest of a room and its events, which is equal on every replica. Stateless. */
 final class RoomDigest {
     private RoomDigest() {}
 
-    static long of(StreamRoom room, StreamEventFieldCursor cursor, ShardDigestRange sample) {
+    static long of(StreamRoom room, StreamEventFieldCursor cursor, ShardDigestRange range) {
         long digest = hash(room.name()) + room.database() + EncodedOperation.DATABASES * room.expiresAt;
         long[] state = {
             room.epoch,
@@ -23,16 +23,16 @@ final class RoomDigest {
             room.config.compacted() ? 1 : 0,
             room.compactedFrom,
             room.nextOffset,
-            room.skips ? 1 : 0,
-            room.lastMillis,
-            room.lastNumber,
-            room.removedMillis,
-            room.removedNumber,
+            room.skipPending ? 1 : 0,
+            room.lastIdMillis,
+            room.lastIdNumber,
+            room.removedIdMillis,
+            room.removedIdNumber,
             room.entriesAdded,
             room.trimmedTo,
             room.length,
             room.bytes,
-            room.deadline
+            room.retentionDeadline
         };
         for (long number : state) {
             digest = KeyHash.mix(digest, number);
@@ -40,17 +40,17 @@ final class RoomDigest {
         if (room.config.memoryBytes() != 0) {
             digest = KeyHash.mix(digest, room.config.memoryBytes());
         }
-        RoomRuns runs = room.runs;
-        for (int at = sample.first(); runs != null && at < runs.size(); at += sample.step()) {
-            digest = runs.get(at).digest(digest, sample);
+        RoomHistoryFiles files = room.historyFiles;
+        for (int index = range.firstIndex(); files != null && index < files.size(); index += range.step()) {
+            digest = files.get(index).digest(digest, range);
         }
-        for (int at = room.sealedChunks + sample.first(); at < room.chunkCount(); at += sample.step()) {
-            digest = chunk(room.chunk(at), digest, cursor);
+        for (int index = room.sealedChunks + range.firstIndex(); index < room.chunkCount(); index += range.step()) {
+            digest = chunk(room.chunk(index), digest, cursor);
         }
         RoomConsumerGroups groups = room.groups;
         if (groups != null) {
-            for (StreamEventChunk chunk : groups.keptChunks()) {
-                digest = sample.has(chunk.baseOffset) ? chunk(chunk, digest, cursor) : digest;
+            for (StreamEventChunk chunk : groups.retainedChunks()) {
+                digest = range.contains(chunk.baseOffset) ? chunk(chunk, digest, cursor) : digest;
             }
         }
         return digest;
@@ -58,8 +58,8 @@ final class RoomDigest {
 
     private static long chunk(StreamEventChunk chunk, long state, StreamEventFieldCursor cursor) {
         long digest = KeyHash.mix(KeyHash.mix(state, chunk.baseOffset), chunk.filled());
-        for (int place = 0; place < chunk.count(); place++) {
-            digest = event(chunk.event(place), digest, cursor);
+        for (int index = 0; index < chunk.count(); index++) {
+            digest = event(chunk.event(index), digest, cursor);
         }
         return digest;
     }
@@ -70,7 +70,7 @@ final class RoomDigest {
         digest = KeyHash.mix(digest, StoredStreamEvent.idNumber(event));
         digest = KeyHash.mix(digest, StoredStreamEvent.time(event));
         digest = KeyHash.mix(
-                digest, StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.place(event) : 0);
+                digest, StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL) ? StoredStreamEvent.appendPosition(event) : 0);
         if (StoredStreamEvent.isSealed(event)) {
             return KeyHash.mix(digest, KeyHash.hash(StoredStreamEvent.body(event), SealedEventReference.BYTES, 0));
         }

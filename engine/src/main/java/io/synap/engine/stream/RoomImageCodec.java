@@ -6,18 +6,23 @@ import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Writes a room without its events to images and reads it. The value, all i64 except where noted: epoch, created,
- * eventsMax, bytesMax, ageMillisMax, compactedFrom, nextOffset, last id (two), greatest removed id (two), entriesAdded;
- * u8 compacted; i64 trimmedTo; u8 skips; i64 deadline, only if it has one or memoryBytes follows; i64 memoryBytes, only
- * if it is set. Stateless.
+ * Writes and reads a room's metadata as a shard image item. Stateless. The fields are i64 unless noted:
  *
- * <p>Images of earlier versions end before {@code trimmedTo}, or before {@code skips}. Without {@code trimmedTo},
- * everything before the oldest event counts as trimmed. A client that requests these events is told of a gap, even if
- * some were removed individually.
+ * <pre>
+ * epoch, created, eventsMax, bytesMax, ageMillisMax, compactedFrom, nextOffset
+ * last id (two fields), greatest removed id (two fields), entriesAdded
+ * u8 compacted, trimmedTo, u8 skipPending
+ * expiry deadline, only if it is set or memoryBytes follows
+ * memoryBytes, only if it is set
+ * </pre>
+ *
+ * <p>Images of earlier versions end before {@code trimmedTo} or before {@code skipPending}. Without {@code trimmedTo},
+ * everything before the oldest event counts as trimmed. A client that requests those events is notified of a gap, even
+ * if some were removed individually.
  */
 final class RoomImageCodec {
     private static final int BYTES = 13 * 8 + 2;
-    /** The value while it is unknown. */
+    /** The value of {@code trimmedTo} if the image does not contain it. */
     static final long UNKNOWN = -1;
 
     private RoomImageCodec() {}
@@ -35,14 +40,14 @@ final class RoomImageCodec {
         RawMemory.putLong(at + 32, room.config.ageMillisMax());
         RawMemory.putLong(at + 40, room.compactedFrom);
         RawMemory.putLong(at + 48, room.nextOffset);
-        RawMemory.putLong(at + 56, room.lastMillis);
-        RawMemory.putLong(at + 64, room.lastNumber);
-        RawMemory.putLong(at + 72, room.removedMillis);
-        RawMemory.putLong(at + 80, room.removedNumber);
+        RawMemory.putLong(at + 56, room.lastIdMillis);
+        RawMemory.putLong(at + 64, room.lastIdNumber);
+        RawMemory.putLong(at + 72, room.removedIdMillis);
+        RawMemory.putLong(at + 80, room.removedIdNumber);
         RawMemory.putLong(at + 88, room.entriesAdded);
         RawMemory.putByte(at + 96, (byte) (room.config.compacted() ? 1 : 0));
         RawMemory.putLong(at + 97, room.trimmedTo);
-        RawMemory.putByte(at + 105, (byte) (room.skips ? 1 : 0));
+        RawMemory.putByte(at + 105, (byte) (room.skipPending ? 1 : 0));
         RawMemory.putLong(at + BYTES, room.expiresAt);
         RawMemory.putLong(at + BYTES + 8, room.config.memoryBytes());
         int optional = room.config.memoryBytes() != 0 ? 2 : room.expiresAt != 0 ? 1 : 0;
@@ -58,14 +63,14 @@ final class RoomImageCodec {
         long ageMillisMax = item.getLong();
         room.compactedFrom = item.getLong();
         room.nextOffset = item.getLong();
-        room.lastMillis = item.getLong();
-        room.lastNumber = item.getLong();
-        room.removedMillis = item.getLong();
-        room.removedNumber = item.getLong();
+        room.lastIdMillis = item.getLong();
+        room.lastIdNumber = item.getLong();
+        room.removedIdMillis = item.getLong();
+        room.removedIdNumber = item.getLong();
         room.entriesAdded = item.getLong();
         boolean compacted = item.getByte() != 0;
         room.trimmedTo = item.hasMore() ? item.getLong() : UNKNOWN;
-        room.skips = item.hasMore() && item.getByte() != 0;
+        room.skipPending = item.hasMore() && item.getByte() != 0;
         long deadline = item.hasMore() ? item.getLong() : 0;
         room.config = config(eventsMax, bytesMax, ageMillisMax, compacted, item.hasMore() ? item.getLong() : 0);
         return deadline;

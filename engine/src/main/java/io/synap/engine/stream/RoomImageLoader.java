@@ -1,6 +1,6 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
@@ -9,24 +9,24 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds rooms from the items of an image or of a copy. Confined to its shard's lock. */
 final class RoomImageLoader {
-    private final ShardStreamStore space;
+    private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
     private final ConsumerGroupStore groups;
     final RoomRetentionEnforcer retention;
-    private final EventCorrelationIndex causes;
+    private final EventCorrelationIndex correlationIndex;
     private final OperationBodyReader items = new OperationBodyReader();
 
     RoomImageLoader(
-            ShardStreamStore space,
+            ShardStreamStore store,
             StreamChunkAllocator chunks,
             ConsumerGroupStore groups,
             RoomRetentionEnforcer retention,
-            EventCorrelationIndex causes) {
-        this.space = space;
+            EventCorrelationIndex correlationIndex) {
+        this.store = store;
         this.chunks = chunks;
         this.groups = groups;
         this.retention = retention;
-        this.causes = causes;
+        this.correlationIndex = correlationIndex;
     }
 
     /** Adds an item of an image. */
@@ -39,119 +39,126 @@ final class RoomImageLoader {
         long name = EncodedOperation.key(item);
         int nameLength = EncodedOperation.keyLength(item);
         int database = EncodedOperation.database(item);
-        StreamRoom found = space.tables().of(database).rooms.find(name, nameLength);
-        StreamRoom room = found == null ? space.addRoom(database, RawMemory.toArray(name, nameLength)) : found;
+        StreamRoom found = store.roomIndex().of(database).rooms.find(name, nameLength);
+        StreamRoom room = found == null ? store.addRoom(database, RawMemory.toArray(name, nameLength)) : found;
         switch (type) {
             case OperationType.ROOM_ITEM -> {
                 if (room.epoch != 0) {
                     throw new IllegalStateException("image: a room occurs twice");
                 }
-                describe(room, item, 0);
+                restoreMetadata(room, item, 0);
             }
             case OperationType.CHUNK_ITEM -> {
-                var _ = chunk(room, item);
+                var _ = readChunk(room, item);
             }
-            case OperationType.RUN_ITEM -> space.runs.add(room, run(room, item));
+            case OperationType.HISTORY_FILE_ITEM -> store.historyFiles.add(room, readFile(room, item));
             case OperationType.SHARED_IMAGE -> groups.restoreGroup(room, item, 0);
             default -> throw new IllegalStateException("image: an item has the unknown type " + type);
         }
     }
 
-    /** @param epoch 0 for that of the item */
-    void describe(StreamRoom room, long item, long epoch) {
+    /**
+     * Restores a room's metadata from an item.
+     *
+     * @param epoch the room's epoch, or 0 to use the item's
+     */
+    void restoreMetadata(StreamRoom room, long item, long epoch) {
         long deadline = RoomImageCodec.read(room, items.of(item));
         room.epoch = epoch == 0 ? room.epoch : epoch;
-        room.keys = room.config.compacted() ? space.newKeyIndex() : null;
-        space.tables().expireAt(room, deadline);
+        room.compactionIndex = room.config.compacted() ? store.newKeyIndex() : null;
+        store.roomIndex().expireAt(room, deadline);
     }
 
-    private SealedRun run(StreamRoom room, long item) {
-        return SealedRun.restore(
-                room, chunks.larges, items.of(item), EncodedOperation.value(item) + EncodedOperation.valueLength(item));
+    private SealedHistoryFile readFile(StreamRoom room, long item) {
+        return SealedHistoryFile.restore(
+                room, chunks.largeValues, items.of(item), EncodedOperation.value(item) + EncodedOperation.valueLength(item));
     }
 
-    /** Adds the next run to a copy, like {@link #copiedChunk}. */
-    void copiedRun(StreamRoom room, long item, long sequence) {
-        SealedRun run = run(room, item);
-        run.copiedAt(sequence << RoomOperationExecutor.PLACE_BITS);
-        space.runs.add(room, run);
+    /** Adds the next history file to a copied room, like {@link #addCopiedChunk}. */
+    void addCopiedFile(StreamRoom room, long item, long sequence) {
+        SealedHistoryFile file = readFile(room, item);
+        file.markCopied(sequence << RoomOperationExecutor.EVENT_INDEX_BITS);
+        store.historyFiles.add(room, file);
         retention.schedule(room);
     }
 
-    /** Returns null for events that are kept for groups. */
-    private @Nullable StreamEventChunk chunk(StreamRoom room, long item) {
+    /** Restores a chunk. Returns null if it holds retained dead letters instead of events of the room. */
+    private @Nullable StreamEventChunk readChunk(StreamRoom room, long item) {
         long baseOffset = items.of(item).getLong();
         long baseMillis = items.getLong();
         long end = EncodedOperation.value(item) + EncodedOperation.valueLength(item);
         if (baseOffset < 0) {
-            groups.groupsOf(room).kept().restore(~baseOffset, baseMillis, items.position(), end);
+            groups.groupsOf(room).retainedEvents().restore(~baseOffset, baseMillis, items.position(), end);
             return null;
         }
-        StreamEventChunk chunk = space.openChunk(room, baseOffset, baseMillis, 0);
-        chunk.restore(chunks.slab(), chunks.larges, items.position(), end);
+        StreamEventChunk chunk = store.openChunk(room, baseOffset, baseMillis, 0);
+        chunk.restore(chunks.slab(), chunks.largeValues, items.position(), end);
         return chunk;
     }
 
-    /** Adds the next chunk to a copy. In the index of causes its events count as appended by the operation with this sequence. */
-    void copiedChunk(StreamRoom room, long item, long sequence) {
-        StreamEventChunk chunk = chunk(room, item);
+    /**
+     * Adds the next chunk to a copied room. The correlation index orders its events as if the operation with this
+     * sequence had appended them.
+     */
+    void addCopiedChunk(StreamRoom room, long item, long sequence) {
+        StreamEventChunk chunk = readChunk(room, item);
         if (chunk != null) {
-            for (int at = 0; at < chunk.count(); at++) {
-                if (StoredStreamEvent.has(chunk.event(at), StoredStreamEvent.CAUSAL)) {
-                    StoredStreamEvent.setPlace(chunk.event(at), sequence << RoomOperationExecutor.PLACE_BITS | at);
+            for (int index = 0; index < chunk.count(); index++) {
+                if (StoredStreamEvent.has(chunk.event(index), StoredStreamEvent.CAUSAL)) {
+                    StoredStreamEvent.setAppendPosition(chunk.event(index), sequence << RoomOperationExecutor.EVENT_INDEX_BITS | index);
                 }
             }
-            var _ = restored(room, chunk, 0);
-            space.runs.candidates.changed(room);
+            var _ = indexChunk(room, chunk, 0);
+            store.historyFiles.candidates.onRoomChanged(room);
             retention.schedule(room);
         }
     }
 
-    /** Completes an image. */
-    void end() {
+    /** Sorts, validates and indexes the rooms after the last item of a shard image. */
+    void finishRestore() {
         groups.restoreEnd();
-        for (StreamRoom room : space.tables().all()) {
+        for (StreamRoom room : store.roomIndex().all()) {
             if (room.epoch == 0) {
                 throw new IllegalStateException("image: events of a room that does not exist");
             }
             room.sortChunks();
-            long next = room.runs == null ? 0 : room.runs.sort();
+            long next = room.historyFiles == null ? 0 : room.historyFiles.sort();
             if (room.trimmedTo == RoomImageCodec.UNKNOWN) {
                 room.trimmedTo = room.firstOffset();
             }
-            for (int at = room.sealedChunks; at < room.chunkCount(); at++) {
-                next = restored(room, room.chunk(at), next);
+            for (int index = room.sealedChunks; index < room.chunkCount(); index++) {
+                next = indexChunk(room, room.chunk(index), next);
             }
             if (next > room.nextOffset) {
                 throw new IllegalStateException("image: a room has events after its end");
             }
-            space.runs.candidates.changed(room);
+            store.historyFiles.candidates.onRoomChanged(room);
             retention.schedule(room);
         }
     }
 
     /** Counts a chunk's events and adds them to the indexes; returns the lowest allowed offset of the next chunk. */
-    private long restored(StreamRoom room, StreamEventChunk chunk, long next) {
+    private long indexChunk(StreamRoom room, StreamEventChunk chunk, long next) {
         if (chunk.count() == 0 || chunk.baseOffset < next) {
             throw new IllegalStateException("image: chunks of a room contradict each other");
         }
-        for (int at = 0; at < chunk.count(); at++) {
-            long event = chunk.event(at);
+        for (int index = 0; index < chunk.count(); index++) {
+            long event = chunk.event(index);
             room.length++;
             if (StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL)) {
-                chunk.causes += causes.add(chunk, event);
+                chunk.correlationItems += correlationIndex.add(chunk, event);
             }
-            CompactionKeyIndex keys = room.keys;
+            CompactionKeyIndex keys = room.compactionIndex;
             if (keys != null
                     && StoredStreamEvent.has(event, StoredStreamEvent.KEYED)
                     && StoredStreamEvent.offset(event) >= room.compactedFrom) {
                 keys.add(event);
-                chunk.keyed++;
+                chunk.keyItems++;
             }
         }
         room.bytes += chunk.bytes;
         // The size of an open chunk itself is already counted.
-        space.use(chunk.usedBytes() - StreamEventChunk.OVERHEAD_BYTES);
+        store.addUsedBytes(chunk.usedBytes() - StreamEventChunk.OVERHEAD_BYTES);
         return StoredStreamEvent.offset(chunk.lastEvent()) + 1;
     }
 }

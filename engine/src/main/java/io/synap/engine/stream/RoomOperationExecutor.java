@@ -18,35 +18,35 @@ import org.jspecify.annotations.Nullable;
 /** Executes operations on rooms. Confined to its shard's lock. */
 final class RoomOperationExecutor {
     /**
-     * An event's position among the shard's appends consists of the operation's sequence and the event's index in the
-     * operation.
+     * An event's append position orders it within the shard. It is the operation's sequence, followed by this many bits
+     * for the event's index in the operation.
      */
-    static final int PLACE_BITS = 16;
+    static final int EVENT_INDEX_BITS = 16;
 
     /** The maximum number of events in one append. */
-    static final int EVENTS_PER_APPEND_MAX = (1 << PLACE_BITS) - 1;
+    static final int EVENTS_PER_APPEND_MAX = (1 << EVENT_INDEX_BITS) - 1;
 
-    private final ShardStreamStore space;
+    private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
     private final CopyOnWriteUnitRegistry units;
     private final RoomRetentionEnforcer retention;
-    private final EventCorrelationIndex causes;
+    private final EventCorrelationIndex correlationIndex;
     private final OperationBodyReader body = new OperationBodyReader();
-    private final StreamIdGenerator nextId = new StreamIdGenerator();
+    private final StreamIdGenerator idGenerator = new StreamIdGenerator();
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
-    /** The number of last-checked events that may replace others. */
-    private int replacing;
+    /** The number of events in the last estimated append that may replace others by compaction. */
+    private int keyedEventCount;
 
     RoomOperationExecutor(
-            ShardStreamStore space,
+            ShardStreamStore store,
             StreamChunkAllocator chunks,
             RoomRetentionEnforcer retention,
-            EventCorrelationIndex causes) {
-        this.space = space;
+            EventCorrelationIndex correlationIndex) {
+        this.store = store;
         this.chunks = chunks;
         this.units = chunks.units;
         this.retention = retention;
-        this.causes = causes;
+        this.correlationIndex = correlationIndex;
     }
 
     void configure(long operation, long sequence, long now, OperationOutcome outcome) {
@@ -54,15 +54,15 @@ final class RoomOperationExecutor {
         body.of(operation);
         Mode mode = Mode.of(body.getByte());
         if (room != null && mode == Mode.CREATE) {
-            outcome.rejected(ErrorCode.ROOM_EXISTS, room.epoch);
+            outcome.markRejected(ErrorCode.ROOM_EXISTS, room.epoch);
             return;
         }
         if (room == null && mode == Mode.UPDATE) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        StreamRoom.Config config = configOf(room == null ? StreamRoom.Config.UNBOUNDED : room.config);
-        outcome.number(room == null ? 1 : 0);
+        StreamRoom.Config config = readConfig(room == null ? StreamRoom.Config.UNBOUNDED : room.config);
+        outcome.setNumber(room == null ? 1 : 0);
         if (room == null) {
             room = create(operation, sequence, now);
         } else if (config.equals(room.config)) {
@@ -70,37 +70,37 @@ final class RoomOperationExecutor {
         }
         units.beforeChange(room);
         if (config.compacted() != room.config.compacted()) {
-            space.compact(room, config.compacted());
+            store.setCompacted(room, config.compacted());
         }
         room.config = config;
-        var _ = retention.retain(room);
+        var _ = retention.enforceLimits(room);
         retention.schedule(room);
         chunks.freeDropped();
-        space.runs.candidates.changed(room);
-        outcome.applied(room.epoch);
+        store.historyFiles.candidates.onRoomChanged(room);
+        outcome.markApplied(room.epoch);
     }
 
-    private StreamRoom.Config configOf(StreamRoom.Config before) {
-        int given = body.getByte();
+    private StreamRoom.Config readConfig(StreamRoom.Config current) {
+        int presentMask = body.getByte();
         long eventsMax = body.getLong();
         long bytesMax = body.getLong();
         long ageMillisMax = body.getLong();
         boolean compacted = body.getByte() != 0;
         return RoomImageCodec.config(
-                (given & 1) != 0 ? eventsMax : before.eventsMax(),
-                (given & 2) != 0 ? bytesMax : before.bytesMax(),
-                (given & 4) != 0 ? ageMillisMax : before.ageMillisMax(),
-                (given & 8) != 0 ? compacted : before.compacted(),
-                (given & StreamOperationCodec.SETS_MEMORY_BYTES) != 0 ? body.getLong() : before.memoryBytes());
+                (presentMask & 1) != 0 ? eventsMax : current.eventsMax(),
+                (presentMask & 2) != 0 ? bytesMax : current.bytesMax(),
+                (presentMask & 4) != 0 ? ageMillisMax : current.ageMillisMax(),
+                (presentMask & 8) != 0 ? compacted : current.compacted(),
+                (presentMask & StreamOperationCodec.SETS_MEMORY_BYTES) != 0 ? body.getLong() : current.memoryBytes());
     }
 
     private @Nullable StreamRoom find(long operation) {
-        return space.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        return store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
     }
 
     StreamRoom create(long operation, long sequence, long now) {
         byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        StreamRoom room = space.addRoom(EncodedOperation.database(operation), name);
+        StreamRoom room = store.addRoom(EncodedOperation.database(operation), name);
         room.epoch = sequence;
         room.created = now;
         return room;
@@ -109,16 +109,16 @@ final class RoomOperationExecutor {
     void delete(long operation, OperationOutcome outcome) {
         StreamRoom room = find(operation);
         if (room == null) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         retention.unschedule(room);
-        space.removeRoom(room);
+        store.removeRoom(room);
         chunks.freeDropped();
         // Clients that wait for one of its groups must learn that it was removed.
-        space.ready(room);
-        outcome.applied(0);
-        outcome.number(1);
+        store.notifyReady(room);
+        outcome.markApplied(0);
+        outcome.setNumber(1);
     }
 
     void append(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
@@ -126,15 +126,15 @@ final class RoomOperationExecutor {
         body.of(operation);
         boolean create = body.getByte() != 0;
         if (room == null && !create) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
-        retention.read(body);
+        retention.readTrim(body);
         int count = body.getInt();
         long events = body.position();
-        ErrorCode error = refuse(room, count, now);
+        ErrorCode error = validateEvents(room, count, now);
         if (error != null) {
-            outcome.rejected(error, 0);
+            outcome.markRejected(error, 0);
             return;
         }
         if (room == null) {
@@ -144,24 +144,24 @@ final class RoomOperationExecutor {
         body.of(events, EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - events);
         beginIds(room, now);
         room.nextOffset = room.appendOffset();
-        room.skips = false;
+        room.skipPending = false;
         for (int i = 0; i < count; i++) {
-            var _ = nextId.take(body, now);
-            outcome.item(null, room.nextOffset);
-            appendEvent(room, (sequence << PLACE_BITS) | i, now, sink);
+            var _ = idGenerator.next(body, now);
+            outcome.addItem(null, room.nextOffset);
+            appendEvent(room, (sequence << EVENT_INDEX_BITS) | i, now, sink);
         }
-        room.lastMillis = nextId.millis;
-        room.lastNumber = nextId.number;
+        room.lastIdMillis = idGenerator.millis;
+        room.lastIdNumber = idGenerator.number;
         room.entriesAdded += count;
-        outcome.number(retention.trimAsRead(room));
+        outcome.setNumber(retention.applyRequestedTrim(room));
         if (room.config.isBounded()) {
-            var _ = retention.retain(room);
+            var _ = retention.enforceLimits(room);
             retention.schedule(room);
         }
         chunks.freeDropped();
-        space.runs.candidates.changed(room);
-        outcome.applied(room.epoch);
-        space.ready(room);
+        store.historyFiles.candidates.onRoomChanged(room);
+        outcome.markApplied(room.epoch);
+        store.notifyReady(room);
     }
 
     /** See {@link io.synap.engine.family.DataTypeStore#growth}. Events replaced by compaction are not subtracted. */
@@ -169,36 +169,36 @@ final class RoomOperationExecutor {
         StreamRoom room = find(operation);
         body.of(operation);
         boolean create = body.getByte() != 0;
-        retention.read(body);
+        retention.readTrim(body);
         int count = body.getInt();
         long events = body.position();
-        if ((room == null && !create) || refuse(room, count, now) != null) {
+        if ((room == null && !create) || validateEvents(room, count, now) != null) {
             return 0;
         }
         body.of(events, EncodedOperation.value(operation) + EncodedOperation.valueLength(operation) - events);
-        long adding = bytesMax(count, room != null && room.keys != null, now);
+        long addedBytes = bytesMax(count, room != null && room.compactionIndex != null, now);
         return room == null
-                ? adding + StreamRoom.OVERHEAD_BYTES + EncodedOperation.keyLength(operation)
-                : adding - retention.freedBy(room, count - replacing, adding);
+                ? addedBytes + StreamRoom.OVERHEAD_BYTES + EncodedOperation.keyLength(operation)
+                : addedBytes - retention.freedBy(room, count - keyedEventCount, addedBytes);
     }
 
     /** Why the events of an append would be rejected; null if they would not. */
     @Nullable
     ErrorCode rejection(long operation, long now) {
         var _ = body.of(operation).getByte();
-        retention.read(body);
-        return refuse(find(operation), body.getInt(), now);
+        retention.readTrim(body);
+        return validateEvents(find(operation), body.getInt(), now);
     }
 
     /** The fields of the event of an append; null if it has several. */
     @Nullable
     StreamEventFieldCursor singleEvent(long operation, long now) {
         var _ = body.of(operation).getByte();
-        retention.read(body);
+        retention.readTrim(body);
         if (body.getInt() != 1) {
             return null;
         }
-        var _ = nextId.take(body, now);
+        var _ = idGenerator.next(body, now);
         var _ = body.getInt();
         long fields = body.bytes();
         return cursor.of(fields, body.bytesLength());
@@ -207,10 +207,10 @@ final class RoomOperationExecutor {
     /** The maximum size of the events in the rest of the body, with their chunks and index items. */
     private long bytesMax(int count, boolean keyed, long now) {
         long bytes = 0;
-        replacing = 0;
+        keyedEventCount = 0;
         for (int i = 0; i < count; i++) {
             // The id was checked before; this only skips it.
-            var _ = nextId.take(body, now);
+            var _ = idGenerator.next(body, now);
             var _ = body.getInt();
             long fields = body.bytes();
             int indexed = 0;
@@ -221,7 +221,7 @@ final class RoomOperationExecutor {
                         code == StreamEventFieldFormat.CORRELATION_ID || code == StreamEventFieldFormat.CAUSATION_ID;
                 boolean replaces = keyed && code == StreamEventFieldFormat.KEY;
                 indexed += causal || replaces ? 1 : 0;
-                replacing += replaces ? 1 : 0;
+                keyedEventCount += replaces ? 1 : 0;
             }
             bytes +=
                     StoredStreamEvent.bytesMax(body.bytesLength()) + (long) StreamEventChunk.INDEX_ITEM_BYTES * indexed;
@@ -231,17 +231,17 @@ final class RoomOperationExecutor {
     }
 
     /** Why the events in the rest of the body cannot be appended; null if they can. */
-    private @Nullable ErrorCode refuse(@Nullable StreamRoom room, int count, long now) {
+    private @Nullable ErrorCode validateEvents(@Nullable StreamRoom room, int count, long now) {
         if (count <= 0 || count > EVENTS_PER_APPEND_MAX) {
             return ErrorCode.INVALID_ARGUMENT;
         }
         if (room == null) {
-            nextId.after(0, 0);
+            idGenerator.startAfter(0, 0);
         } else {
             beginIds(room, now);
         }
         for (int i = 0; i < count; i++) {
-            ErrorCode error = nextId.take(body, now);
+            ErrorCode error = idGenerator.next(body, now);
             if (error != null) {
                 return error;
             }
@@ -251,47 +251,50 @@ final class RoomOperationExecutor {
         return null;
     }
 
-    /** Ids continue after the last one. An automatic id also follows ids of the same millisecond that were lost. */
+    /**
+     * Starts the id generator after the room's last id. If a crash may have lost events, an automatic id also skips the
+     * ids that they could have had in this millisecond.
+     */
     private void beginIds(StreamRoom room, long now) {
-        nextId.after(room.lastMillis, room.lastNumber);
-        if (room.skips && RawMemory.getByte(body.position()) == EventId.Kind.AUTOMATIC.code()) {
-            boolean isLater = Long.compareUnsigned(now, room.lastMillis) > 0;
-            long number = isLater ? 0 : room.lastNumber;
+        idGenerator.startAfter(room.lastIdMillis, room.lastIdNumber);
+        if (room.skipPending && RawMemory.getByte(body.position()) == EventId.Kind.AUTOMATIC.code()) {
+            boolean isLater = Long.compareUnsigned(now, room.lastIdMillis) > 0;
+            long number = isLater ? 0 : room.lastIdNumber;
             if (Long.compareUnsigned(number, number + EpochSequenceNumbers.SKIPPED) < 0) {
-                nextId.after(isLater ? now : room.lastMillis, number + EpochSequenceNumbers.SKIPPED);
+                idGenerator.startAfter(isLater ? now : room.lastIdMillis, number + EpochSequenceNumbers.SKIPPED);
             }
         }
     }
 
-    private void appendEvent(StreamRoom room, long place, long now, OperationResultSink sink) {
+    private void appendEvent(StreamRoom room, long appendPosition, long now, OperationResultSink sink) {
         int fieldCount = body.getInt();
         long fields = body.bytes();
         int fieldsLength = body.bytesLength();
         boolean large = fieldsLength > StoredStreamEvent.INLINE_BYTES_MAX;
         int flags = flagsOf(fields, fieldsLength, now) | (large ? StoredStreamEvent.LARGE : 0);
-        int head = StoredStreamEvent.headLength(flags);
+        int head = StoredStreamEvent.headerLength(flags);
         int length = head + (large ? 8 : fieldsLength);
         long offset = room.nextOffset++;
         StreamEventChunk chunk = chunkFor(room, offset, length, large);
-        long event = chunk.reserve(chunks.slab(), length, offset, nextId.millis);
+        long event = chunk.reserve(chunks.slab(), length, offset, idGenerator.millis);
         RawMemory.putByte(event + 7, (byte) Math.min(fieldCount, StoredStreamEvent.FIELDS_COUNTED_MAX + 1));
-        StoredStreamEvent.putHead(event, flags, nextId.number, now, place);
+        StoredStreamEvent.putHeader(event, flags, idGenerator.number, now, appendPosition);
         if (large) {
-            long pieces = chunks.larges.create(fieldsLength);
-            LargeValueAllocator.write(pieces, 0, fieldsLength, fields);
-            RawMemory.putLong(event + head, pieces);
+            long largeValue = chunks.largeValues.create(fieldsLength);
+            LargeValueAllocator.write(largeValue, 0, fieldsLength, fields);
+            RawMemory.putLong(event + head, largeValue);
         } else {
             RawMemory.copy(fields, event + head, fieldsLength);
         }
         long before = chunk.usedBytes();
-        chunk.added(event);
+        chunk.commit(event);
         if ((flags & StoredStreamEvent.CAUSAL) != 0) {
-            chunk.causes += causes.add(chunk, event);
+            chunk.correlationItems += correlationIndex.add(chunk, event);
         }
-        CompactionKeyIndex keys = room.keys;
+        CompactionKeyIndex keys = room.compactionIndex;
         boolean replaces = keys != null && (flags & StoredStreamEvent.KEYED) != 0;
-        chunk.keyed += replaces ? 1 : 0;
-        space.added(room, StoredStreamEvent.bytes(event), chunk.usedBytes() - before);
+        chunk.keyItems += replaces ? 1 : 0;
+        store.onEventAdded(room, StoredStreamEvent.bytes(event), chunk.usedBytes() - before);
         sink.value(event);
         if (keys != null && replaces) {
             replace(room, keys, event);
@@ -302,18 +305,18 @@ final class RoomOperationExecutor {
         int last = room.chunkCount() - 1;
         if (last >= room.sealedChunks) {
             StreamEventChunk chunk = room.chunk(last);
-            if (!large && chunk.canHold(length, offset, nextId.millis)) {
+            if (!large && chunk.canHold(length, offset, idGenerator.millis)) {
                 units.beforeChange(chunk);
                 return chunk;
             }
             chunk.close(chunks.slab());
         }
-        return space.openChunk(room, offset, nextId.millis, length);
+        return store.openChunk(room, offset, idGenerator.millis, length);
     }
 
     private int flagsOf(long fields, int length, long now) {
-        int flags = (nextId.number >>> 32 == 0 ? 0 : StoredStreamEvent.WIDE_NUMBER)
-                | (nextId.millis == now ? 0 : StoredStreamEvent.OWN_TIME);
+        int flags = (idGenerator.number >>> 32 == 0 ? 0 : StoredStreamEvent.WIDE_NUMBER)
+                | (idGenerator.millis == now ? 0 : StoredStreamEvent.OWN_TIME);
         cursor.of(fields, length);
         while (cursor.next()) {
             flags |= switch (cursor.code()) {
@@ -328,31 +331,31 @@ final class RoomOperationExecutor {
 
     /** Removes the earlier event with the same key, because the room is compacted. */
     private void replace(StreamRoom room, CompactionKeyIndex keys, long event) {
-        long before = keys.findOther(room, event);
+        long previousOffset = keys.findOther(room, event);
         keys.add(event);
-        if (before >= 0) {
-            removeEvent(room, before);
+        if (previousOffset >= 0) {
+            removeEvent(room, previousOffset);
         }
     }
 
     void trim(long operation, OperationOutcome outcome) {
         StreamRoom room = find(operation);
         if (room == null) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         body.of(operation);
-        retention.read(body);
-        long removed = retention.trimAsRead(room);
+        retention.readTrim(body);
+        long removed = retention.applyRequestedTrim(room);
         if (removed > 0) {
-            removed(room, removed, outcome);
+            finishRemoval(room, removed, outcome);
         }
     }
 
     void remove(long operation, OperationOutcome outcome) {
         StreamRoom room = find(operation);
         if (room == null) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         body.of(operation);
@@ -361,22 +364,22 @@ final class RoomOperationExecutor {
             long event = room.eventWithId(body.getLong(), body.getLong());
             boolean found = event != 0;
             long offset = found ? StoredStreamEvent.offset(event) : -1;
-            outcome.item(found ? null : ErrorCode.EVENT_NOT_FOUND, offset);
+            outcome.addItem(found ? null : ErrorCode.EVENT_NOT_FOUND, offset);
             if (found) {
                 removeEvent(room, offset);
                 removed++;
             }
         }
         if (removed > 0) {
-            removed(room, removed, outcome);
+            finishRemoval(room, removed, outcome);
         }
     }
 
-    private void removed(StreamRoom room, long count, OperationOutcome outcome) {
+    private void finishRemoval(StreamRoom room, long count, OperationOutcome outcome) {
         retention.schedule(room);
         chunks.freeDropped();
-        outcome.number(count);
-        outcome.applied(room.epoch);
+        outcome.setNumber(count);
+        outcome.markApplied(room.epoch);
     }
 
     private void removeEvent(StreamRoom room, long offset) {
@@ -384,17 +387,17 @@ final class RoomOperationExecutor {
         long event = room.event(offset);
         long millis = StoredStreamEvent.idMillis(event);
         long number = StoredStreamEvent.idNumber(event);
-        if (EventId.compare(millis, number, room.removedMillis, room.removedNumber) > 0) {
-            room.removedMillis = millis;
-            room.removedNumber = number;
+        if (EventId.compare(millis, number, room.removedIdMillis, room.removedIdNumber) > 0) {
+            room.removedIdMillis = millis;
+            room.removedIdNumber = number;
         }
-        space.removeAt(room, room.chunkIndex(offset), offset);
+        store.removeAt(room, room.chunkIndex(offset), offset);
     }
 
     void setId(long operation, OperationOutcome outcome) {
         StreamRoom room = find(operation);
         if (room == null) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         body.of(operation);
@@ -404,23 +407,23 @@ final class RoomOperationExecutor {
         long removedMillis = body.getLong();
         long removedNumber = body.getLong();
         // Logs of earlier versions may set a lower id, because they do not contain this byte.
-        boolean givesNoneAgain = body.hasMore() && body.getByte() != 0;
-        ErrorCode error = givesNoneAgain && reusesId(room, millis, number)
+        boolean forbidsIdReuse = body.hasMore() && body.getByte() != 0;
+        ErrorCode error = forbidsIdReuse && reusesId(room, millis, number)
                 ? ErrorCode.LAST_ID_TOO_SMALL
-                : refuseId(room, millis, number, entriesAdded, removedMillis, removedNumber);
+                : validateId(room, millis, number, entriesAdded, removedMillis, removedNumber);
         if (error != null) {
-            outcome.rejected(error, room.epoch);
+            outcome.markRejected(error, room.epoch);
             return;
         }
         units.beforeChange(room);
-        room.lastMillis = millis;
-        room.lastNumber = number;
+        room.lastIdMillis = millis;
+        room.lastIdNumber = number;
         room.entriesAdded = entriesAdded >= 0 ? entriesAdded : room.entriesAdded;
         if (removedMillis != 0 || removedNumber != 0) {
-            room.removedMillis = removedMillis;
-            room.removedNumber = removedNumber;
+            room.removedIdMillis = removedMillis;
+            room.removedIdNumber = removedNumber;
         }
-        outcome.applied(room.epoch);
+        outcome.markApplied(room.epoch);
     }
 
     /**
@@ -428,17 +431,17 @@ final class RoomOperationExecutor {
      * own checks.
      */
     private static boolean reusesId(StreamRoom room, long millis, long number) {
-        return room.length == 0 && room.trimmedTo > 0 && isBefore(millis, number, room.lastMillis, room.lastNumber);
+        return room.length == 0 && room.trimmedTo > 0 && isBefore(millis, number, room.lastIdMillis, room.lastIdNumber);
     }
 
-    private static @Nullable ErrorCode refuseId(
+    private static @Nullable ErrorCode validateId(
             StreamRoom room, long millis, long number, long entriesAdded, long removedMillis, long removedNumber) {
         long last = room.lastEvent();
         if (last != 0 && StoredStreamEvent.compareId(last, millis, number) > 0) {
             return ErrorCode.LAST_ID_TOO_SMALL;
         }
         if (isBefore(millis, number, removedMillis, removedNumber)
-                || isBefore(millis, number, room.removedMillis, room.removedNumber)) {
+                || isBefore(millis, number, room.removedIdMillis, room.removedIdNumber)) {
             return ErrorCode.LAST_ID_BELOW_DELETED;
         }
         return entriesAdded >= 0 && room.length > entriesAdded ? ErrorCode.ENTRIES_ADDED_TOO_SMALL : null;

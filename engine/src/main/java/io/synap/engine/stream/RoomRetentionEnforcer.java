@@ -2,68 +2,68 @@ package io.synap.engine.stream;
 
 import io.synap.engine.index.OrderedIndex;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.engine.tiering.RoomRuns;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.RoomHistoryFiles;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.StreamOperation.Trim;
 
 /**
- * Removes the oldest events, as requested by an operation or by the room's settings. Confined to its shard's lock.
+ * Trims the oldest events of rooms, on request or by the rooms' retention settings. Confined to its shard's lock.
  *
- * <p>Retention by the room's settings keeps events that its groups protect; retention by size also keeps the newest
- * event. A request removes events without these exceptions.
+ * <p>Retention keeps the events that consumer groups protect, and retention by size also keeps the newest event. A
+ * requested trim has neither exception.
  */
 final class RoomRetentionEnforcer {
-    private final ShardStreamStore space;
+    private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
-    /** (deadline, epoch) with the room's number, for rooms whose oldest event will become too old. */
+    /** The rooms whose oldest event will exceed the age limit. Maps the key (deadline, epoch) to the room's number. */
     private final OrderedIndex deadlines;
 
-    // The current trim.
-    private Trim.By by = Trim.By.NOTHING;
+    // The parameters of the current trim.
+    private Trim.By trimBy = Trim.By.NOTHING;
     private boolean approximate;
     private long bound;
-    private long number;
+    private long boundIdNumber;
     private long limit;
     /** Whether the current trim comes from the room's settings, not from a request. */
-    private boolean own;
+    private boolean isRetention;
 
-    RoomRetentionEnforcer(ShardStreamStore space, StreamChunkAllocator chunks, SlabAllocator nodes) {
-        this.space = space;
+    RoomRetentionEnforcer(ShardStreamStore store, StreamChunkAllocator chunks, SlabAllocator nodes) {
+        this.store = store;
         this.chunks = chunks;
         this.deadlines = new OrderedIndex(nodes);
     }
 
     /** Reads the trim from a request. */
-    void read(OperationBodyReader body) {
-        by = Trim.By.of(body.getByte());
-        if (by != Trim.By.NOTHING) {
+    void readTrim(OperationBodyReader body) {
+        trimBy = Trim.By.of(body.getByte());
+        if (trimBy != Trim.By.NOTHING) {
             approximate = body.getByte() != 0;
             bound = body.getLong();
-            number = body.getLong();
+            boundIdNumber = body.getLong();
             limit = body.getLong();
         }
     }
 
-    /** Executes the trim that was read; returns how many events were removed. */
-    long trimAsRead(StreamRoom room) {
-        own = false;
-        return by == Trim.By.NOTHING ? 0 : trim(room, Long.MAX_VALUE);
+    /** Executes the trim from {@link #readTrim}, and returns the number of removed events. */
+    long applyRequestedTrim(StreamRoom room) {
+        isRetention = false;
+        return trimBy == Trim.By.NOTHING ? 0 : trim(room, Long.MAX_VALUE);
     }
 
     /**
      * Applies the room's settings, except the age, which {@link #advance} applies; returns how many events were
      * removed.
      */
-    long retain(StreamRoom room) {
+    long enforceLimits(StreamRoom room) {
         long removed = 0;
         StreamRoom.Config config = room.config;
         if (config.eventsMax() > 0 && room.length > config.eventsMax()) {
             removed += trim(room, Trim.By.LENGTH, config.eventsMax(), 0, protectedOffset(room));
         }
         if (config.bytesMax() > 0 && room.bytes > config.bytesMax()) {
-            long spared = Math.min(protectedOffset(room), room.nextOffset - 1);
-            removed += trim(room, Trim.By.BYTES, config.bytesMax(), 0, spared);
+            long protectedFrom = Math.min(protectedOffset(room), room.nextOffset - 1);
+            removed += trim(room, Trim.By.BYTES, config.bytesMax(), 0, protectedFrom);
         }
         return removed;
     }
@@ -75,24 +75,24 @@ final class RoomRetentionEnforcer {
     long freedBy(StreamRoom room, int added, long addedBytes) {
         RoomConsumerGroups groups = room.groups;
         // Removing sealed events frees almost no memory.
-        if (room.runs != null || (groups != null && groups.nextProtectedDead(0) >= 0)) {
+        if (room.historyFiles != null || (groups != null && groups.nextProtectedDeadLetter(0) >= 0)) {
             return 0;
         }
         StreamRoom.Config config = room.config;
         long eventsMax = config.eventsMax() > 0 ? config.eventsMax() : Long.MAX_VALUE;
-        if (by == Trim.By.LENGTH && !approximate && limit == 0) {
+        if (trimBy == Trim.By.LENGTH && !approximate && limit == 0) {
             eventsMax = Math.min(eventsMax, bound);
         }
         long bytesMax = config.bytesMax() > 0 ? config.bytesMax() : Long.MAX_VALUE;
-        long spared = protectedOffset(room);
+        long protectedFrom = protectedOffset(room);
         long events = room.length + added;
         long freed = 0;
         for (int at = 0; at < room.chunkCount(); at++) {
             StreamEventChunk chunk = room.chunk(at);
-            for (int place = 0; place < chunk.count(); place++) {
-                long event = chunk.event(place);
+            for (int index = 0; index < chunk.count(); index++) {
+                long event = chunk.event(index);
                 boolean fits = events <= eventsMax && room.bytes + addedBytes - freed <= bytesMax;
-                if (fits || freed >= addedBytes || StoredStreamEvent.offset(event) >= spared) {
+                if (fits || freed >= addedBytes || StoredStreamEvent.offset(event) >= protectedFrom) {
                     return Math.min(freed, addedBytes);
                 }
                 freed += StoredStreamEvent.bytes(event);
@@ -107,141 +107,144 @@ final class RoomRetentionEnforcer {
         return groups == null ? Long.MAX_VALUE : groups.protectedOffset();
     }
 
-    private long trim(StreamRoom room, Trim.By what, long newBound, long most, long spared) {
-        by = what;
+    private long trim(StreamRoom room, Trim.By criterion, long newBound, long eventsMax, long protectedFrom) {
+        trimBy = criterion;
         approximate = false;
         bound = newBound;
-        number = 0;
-        limit = most;
-        own = true;
-        return trim(room, spared);
+        boundIdNumber = 0;
+        limit = eventsMax;
+        isRetention = true;
+        return trim(room, protectedFrom);
     }
 
-    private long trim(StreamRoom room, long spared) {
+    private long trim(StreamRoom room, long protectedFrom) {
         long removed = 0;
         while (room.chunkCount() > 0) {
-            int whole = room.runs == null ? 0 : trimRun(room, room.runs, spared, removed);
-            if (whole > 0) {
-                removed += whole;
+            int fileEvents = room.historyFiles == null ? 0 : trimFirstFile(room, room.historyFiles, protectedFrom, removed);
+            if (fileEvents > 0) {
+                removed += fileEvents;
                 continue;
             }
             StreamEventChunk chunk = room.chunk(0);
-            int due = due(room, chunk);
+            int trimCount = trimCount(room, chunk);
             if (limit > 0) {
-                due = (int) Math.min(due, limit - removed);
+                trimCount = (int) Math.min(trimCount, limit - removed);
             }
-            if (due > 0 && spared != Long.MAX_VALUE) {
-                due = Math.min(due, chunk.ceiling(spared));
+            if (trimCount > 0 && protectedFrom != Long.MAX_VALUE) {
+                trimCount = Math.min(trimCount, chunk.ceiling(protectedFrom));
             }
-            if (own && due > 0) {
-                leaveDeadLetters(room, chunk, due);
+            if (isRetention && trimCount > 0) {
+                retainDeadLetters(room, chunk, trimCount);
             }
-            if (due < chunk.count()) {
-                if (!approximate && due > 0) {
-                    trimmed(room, StoredStreamEvent.offset(chunk.event(due - 1)));
-                    space.removeFirst(room, due);
-                    removed += due;
+            if (trimCount < chunk.count()) {
+                if (!approximate && trimCount > 0) {
+                    markTrimmed(room, StoredStreamEvent.offset(chunk.event(trimCount - 1)));
+                    store.removeFirst(room, trimCount);
+                    removed += trimCount;
                 }
                 return removed;
             }
-            removed += due;
-            trimmed(room, StoredStreamEvent.offset(chunk.lastEvent()));
-            space.dropChunk(room, 0);
+            removed += trimCount;
+            markTrimmed(room, StoredStreamEvent.offset(chunk.lastEvent()));
+            store.dropChunk(room, 0);
         }
         return removed;
     }
 
-    /** Removes the first run if all of its events are due, without decoding them; returns how many events were removed. */
-    private int trimRun(StreamRoom room, RoomRuns runs, long spared, long removed) {
-        SealedRun run = runs.get(0);
-        if (limit > 0 && limit - removed < run.count()) {
+    /**
+     * Removes the first history file as a whole if the trim covers all of its events. Returns the number of removed
+     * events.
+     */
+    private int trimFirstFile(StreamRoom room, RoomHistoryFiles files, long protectedFrom, long removed) {
+        SealedHistoryFile file = files.get(0);
+        if (limit > 0 && limit - removed < file.count()) {
             return 0;
         }
-        boolean due = switch (by) {
+        boolean trimsAll = switch (trimBy) {
             case NOTHING -> false;
-            case LENGTH -> room.length - bound >= run.count();
-            case BYTES -> room.bytes - bound >= run.bytes();
-            case OFFSET -> lastOffset(room, run) < bound;
+            case LENGTH -> room.length - bound >= file.count();
+            case BYTES -> room.bytes - bound >= file.bytes();
+            case OFFSET -> lastOffset(room, file) < bound;
             case ID, TIME -> {
-                StreamEventChunk last = room.chunk(run.chunkCount() - 1);
-                yield due(room, last) == last.count();
+                StreamEventChunk last = room.chunk(file.chunkCount() - 1);
+                yield trimCount(room, last) == last.count();
             }
         };
-        if (!due) {
+        if (!trimsAll) {
             return 0;
         }
 
         RoomConsumerGroups groups = room.groups;
-        long dead = own && groups != null ? groups.nextProtectedDead(run.baseOffset(0)) : -1;
-        long offset = lastOffset(room, run);
-        if (offset >= spared || (dead >= 0 && dead <= offset)) {
+        long deadLetterOffset = isRetention && groups != null ? groups.nextProtectedDeadLetter(file.baseOffset(0)) : -1;
+        long offset = lastOffset(room, file);
+        if (offset >= protectedFrom || (deadLetterOffset >= 0 && deadLetterOffset <= offset)) {
             return 0;
         }
-        trimmed(room, offset);
-        space.runs.remove(room, run);
-        return run.count();
+        markTrimmed(room, offset);
+        store.historyFiles.remove(room, file);
+        return file.count();
     }
 
-    private static long lastOffset(StreamRoom room, SealedRun first) {
-        long known = first.intactLastOffset();
-        return known >= 0
-                ? known
+    private static long lastOffset(StreamRoom room, SealedHistoryFile first) {
+        long intactOffset = first.intactLastOffset();
+        return intactOffset >= 0
+                ? intactOffset
                 : StoredStreamEvent.offset(room.chunk(first.chunkCount() - 1).lastEvent());
     }
 
     /** Keeps the dead letters of groups that protect their events, before the first events of a chunk are removed. */
-    private static void leaveDeadLetters(StreamRoom room, StreamEventChunk chunk, int due) {
+    private static void retainDeadLetters(StreamRoom room, StreamEventChunk chunk, int trimCount) {
         RoomConsumerGroups groups = room.groups;
         if (groups == null) {
             return;
         }
-        long last = StoredStreamEvent.offset(chunk.event(due - 1));
-        long offset = groups.nextProtectedDead(StoredStreamEvent.offset(chunk.firstEvent()));
+        long last = StoredStreamEvent.offset(chunk.event(trimCount - 1));
+        long offset = groups.nextProtectedDeadLetter(StoredStreamEvent.offset(chunk.firstEvent()));
         while (offset >= 0 && offset <= last) {
             long event = chunk.find(offset);
             if (event != 0) {
-                groups.kept().keep(event);
+                groups.retainedEvents().retain(event);
             }
-            offset = groups.nextProtectedDead(offset + 1);
+            offset = groups.nextProtectedDeadLetter(offset + 1);
         }
     }
 
-    /** Events up to this offset were removed. */
-    private void trimmed(StreamRoom room, long last) {
+    /** Records that the events up to this offset were trimmed. */
+    private void markTrimmed(StreamRoom room, long last) {
         chunks.units.beforeChange(room);
         room.trimmedTo = last + 1;
     }
 
     /** The number of events to trim from the first chunk. */
-    private int due(StreamRoom room, StreamEventChunk chunk) {
-        return switch (by) {
+    private int trimCount(StreamRoom room, StreamEventChunk chunk) {
+        return switch (trimBy) {
             case NOTHING -> 0;
             case LENGTH -> (int) Math.max(0, Math.min(chunk.count(), room.length - bound));
-            case ID -> chunk.ceilingOfId(bound, number);
+            case ID -> chunk.ceilingOfId(bound, boundIdNumber);
             case OFFSET -> chunk.ceiling(bound);
             case TIME -> chunk.ceilingOfTime(bound);
-            case BYTES -> dueByBytes(room.bytes - bound, chunk);
+            case BYTES -> trimCountByBytes(room.bytes - bound, chunk);
         };
     }
 
-    private static int dueByBytes(long excess, StreamEventChunk chunk) {
+    private static int trimCountByBytes(long excess, StreamEventChunk chunk) {
         if (excess >= chunk.bytes) {
             return chunk.count();
         }
         long rest = excess;
-        int due = 0;
-        for (; rest > 0; due++) {
-            rest -= StoredStreamEvent.bytes(chunk.event(due));
+        int trimCount = 0;
+        for (; rest > 0; trimCount++) {
+            rest -= StoredStreamEvent.bytes(chunk.event(trimCount));
         }
-        return due;
+        return trimCount;
     }
 
     /** Updates the room's deadline; must be called after each change of its oldest event or its settings. */
     void schedule(StreamRoom room) {
         long deadline = deadlineOf(room);
-        if (deadline != room.deadline) {
+        if (deadline != room.retentionDeadline) {
             unschedule(room);
-            room.deadline = deadline;
+            room.retentionDeadline = deadline;
             if (deadline != Long.MAX_VALUE) {
                 deadlines.insert(deadline, room.epoch, room.number);
             }
@@ -249,9 +252,9 @@ final class RoomRetentionEnforcer {
     }
 
     void unschedule(StreamRoom room) {
-        if (room.deadline != Long.MAX_VALUE) {
-            var _ = deadlines.remove(room.deadline, room.epoch);
-            room.deadline = Long.MAX_VALUE;
+        if (room.retentionDeadline != Long.MAX_VALUE) {
+            var _ = deadlines.remove(room.retentionDeadline, room.epoch);
+            room.retentionDeadline = Long.MAX_VALUE;
         }
     }
 
@@ -269,20 +272,20 @@ final class RoomRetentionEnforcer {
     }
 
     /** Removes at most this many events that are too old; returns how many. */
-    long advance(long most, long now) {
-        long done = 0;
-        while (done < most && deadlines.firstMajor() <= now) {
-            StreamRoom room = space.roomByNumber(deadlines.firstPayload());
-            long before = now - room.config.ageMillisMax() + 1;
-            done += trim(room, Trim.By.TIME, before, most - done, protectedOffset(room));
+    long advance(long eventsMax, long now) {
+        long removed = 0;
+        while (removed < eventsMax && deadlines.firstMajor() <= now) {
+            StreamRoom room = store.roomByNumber(deadlines.firstPayload());
+            long cutoffMillis = now - room.config.ageMillisMax() + 1;
+            removed += trim(room, Trim.By.TIME, cutoffMillis, eventsMax - removed, protectedOffset(room));
             schedule(room);
         }
         chunks.freeDropped();
-        return done;
+        return removed;
     }
 
-    /** Removes everything, after its nodes were freed. */
-    void forget() {
-        deadlines.forget();
+    /** Resets the deadline index. Its nodes must already be freed. */
+    void reset() {
+        deadlines.clearWithoutFreeing();
     }
 }

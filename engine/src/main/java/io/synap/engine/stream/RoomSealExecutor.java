@@ -3,10 +3,10 @@ package io.synap.engine.stream;
 import io.synap.engine.family.OperationOutcome;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.RoomRuns;
-import io.synap.engine.tiering.RunOutlineReader;
-import io.synap.engine.tiering.RunOutlineWriter;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.RoomHistoryFiles;
+import io.synap.engine.tiering.HistoryFileOutlineReader;
+import io.synap.engine.tiering.HistoryFileOutlineWriter;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.EncodedOperation;
@@ -16,133 +16,136 @@ import io.synap.protocol.operation.StreamEventFieldFormat;
 import io.synap.protocol.operation.StreamOperation.Reseal;
 import io.synap.protocol.operation.StreamOperation.Seal;
 import io.synap.protocol.operation.StreamOperationCodec;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunRange;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Plans and executes the operations that seal and reseal events. Confined to its shard's lock. */
+/**
+ * Plans and executes seals and reseals. A seal moves the fields of a room's oldest chunks into a history file. A reseal
+ * replaces a history file with a copy in which the fields of removed events are erased. Confined to its shard's lock.
+ */
 final class RoomSealExecutor {
-    /** No chunk is added to a run of this size, whatever the operation says. */
+    /** No chunk is added to a history file of this size, even if the operation requests it. */
     private static final long CONTENT_BYTES_MAX = 64 << 20;
 
     private static final int[] CAUSE_FIELDS = {
         StreamEventFieldFormat.CORRELATION_ID, StreamEventFieldFormat.CAUSATION_ID
     };
 
-    private final ShardStreamStore space;
+    private final ShardStreamStore store;
     private final StreamChunkAllocator chunks;
-    private final ShardRunTable table;
+    private final ShardHistoryFileTable fileTable;
     private final OperationBodyReader body = new OperationBodyReader();
-    private final RunOutlineReader reader = new RunOutlineReader();
+    private final HistoryFileOutlineReader reader = new HistoryFileOutlineReader();
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
-    RoomSealExecutor(ShardStreamStore space, StreamChunkAllocator chunks, ShardRunTable table) {
-        this.space = space;
+    RoomSealExecutor(ShardStreamStore store, StreamChunkAllocator chunks, ShardHistoryFileTable fileTable) {
+        this.store = store;
         this.chunks = chunks;
-        this.table = table;
+        this.fileTable = fileTable;
     }
 
-    /** Whether a room has opted in, and has enough events for a run before its last chunk. */
+    /** Whether a room has sealing enabled, and has enough events before its last chunk for a history file. */
     static boolean isSealable(StreamRoom room) {
         return room.config.memoryBytes() != 0
                 && !room.config.compacted()
-                && room.unsealedBytes() > ShardHistory.RUN_BYTES_MIN
-                && room.unsealedBytes() - room.chunk(room.chunkCount() - 1).bytes >= ShardHistory.RUN_BYTES_MIN;
+                && room.unsealedBytes() > ShardHistory.FILE_BYTES_MIN
+                && room.unsealedBytes() - room.chunk(room.chunkCount() - 1).bytes >= ShardHistory.FILE_BYTES_MIN;
     }
 
     /** See {@link ShardHistory#nextSeal}. */
-    static @Nullable Seal nextSeal(StreamRoom room, long keepBytes, RunId run) {
+    static @Nullable Seal nextSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
         long excess = room.unsealedBytes() - keepBytes;
         if (excess <= 0 || !isSealable(room)) {
             return null;
         }
         long bytes =
-                Math.clamp(Math.max(excess, keepBytes / 2), ShardHistory.RUN_BYTES_MIN, ShardHistory.RUN_BYTES_MAX);
-        List<StreamEventChunk> oldest = oldest(room, Long.MAX_VALUE, bytes);
-        long lastOffset = StoredStreamEvent.offset(oldest.getLast().lastEvent());
-        return new Seal(Bytes.of(room.name()), room.epoch, oldest.getFirst().baseOffset, lastOffset, run);
+                Math.clamp(Math.max(excess, keepBytes / 2), ShardHistory.FILE_BYTES_MIN, ShardHistory.FILE_BYTES_MAX);
+        List<StreamEventChunk> oldestChunks = oldestChunks(room, Long.MAX_VALUE, bytes);
+        long lastOffset = StoredStreamEvent.offset(oldestChunks.getLast().lastEvent());
+        return new Seal(Bytes.of(room.name()), room.epoch, oldestChunks.getFirst().baseOffset, lastOffset, fileId);
     }
 
-    /** The oldest chunks in memory that fit into a run, without the last one. */
-    private static List<StreamEventChunk> oldest(StreamRoom room, long lastOffset, long bytesMax) {
-        List<StreamEventChunk> oldest = new ArrayList<>();
+    /** Returns the oldest in-memory chunks that fit into one history file, excluding the room's last chunk. */
+    private static List<StreamEventChunk> oldestChunks(StreamRoom room, long lastOffset, long bytesMax) {
+        List<StreamEventChunk> oldestChunks = new ArrayList<>();
         long bytes = 0;
         int events = 0;
         for (int at = room.sealedChunks; at < room.chunkCount() - 1 && bytes < bytesMax; at++) {
             StreamEventChunk chunk = room.chunk(at);
             events += chunk.count();
-            if (events > SealedRun.EVENTS_MAX
-                    || oldest.size() == SealedRun.CHUNKS_MAX
+            if (events > SealedHistoryFile.EVENTS_MAX
+                    || oldestChunks.size() == SealedHistoryFile.CHUNKS_MAX
                     || StoredStreamEvent.offset(chunk.lastEvent()) > lastOffset) {
                 break;
             }
-            oldest.add(chunk);
+            oldestChunks.add(chunk);
             bytes += chunk.bytes;
         }
-        return oldest;
+        return oldestChunks;
     }
 
     /** See {@link ShardHistory#nextReseal}. */
-    static @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<RunId> isReadable, RunId target) {
-        RoomRuns runs = room.runs;
-        for (int at = 0; runs != null && at < runs.size(); at++) {
-            SealedRun run = runs.get(at);
-            if (run.removedAt() < removedBefore && isReadable.test(run.id())) {
-                return new Reseal(Bytes.of(room.name()), room.epoch, run.baseOffset(), run.id(), target);
+    static @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId target) {
+        RoomHistoryFiles files = room.historyFiles;
+        for (int at = 0; files != null && at < files.size(); at++) {
+            SealedHistoryFile file = files.get(at);
+            if (file.removedAt() < removedBefore && isReadable.test(file.id())) {
+                return new Reseal(Bytes.of(room.name()), room.epoch, file.baseOffset(), file.id(), target);
             }
         }
         RoomConsumerGroups groups = room.groups;
-        long event = groups == null ? 0 : groups.kept().firstNotIsolated();
+        long event = groups == null ? 0 : groups.retainedEvents().firstNotIsolated();
         if (event == 0) {
             return null;
         }
         long offset = StoredStreamEvent.offset(event);
-        RunId source = SealedEventReference.run(event);
-        return ShardRunTable.find(room, offset, source) != null || !isReadable.test(source)
+        HistoryFileId source = SealedEventReference.fileId(event);
+        return ShardHistoryFileTable.find(room, offset, source) != null || !isReadable.test(source)
                 ? null
                 : new Reseal(Bytes.of(room.name()), room.epoch, offset, source, target);
     }
 
     /** Executes {@link OperationType#ROOM_SEAL} or {@link OperationType#ROOM_RESEAL}. */
     void execute(long operation, OperationOutcome outcome) {
-        StreamRoom room = space.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        StreamRoom room = store.find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         if (room == null || room.epoch != body.of(operation).getLong()) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         long firstOffset = body.getLong();
         boolean applied = EncodedOperation.type(operation) == OperationType.ROOM_SEAL
-                ? seal(room, firstOffset, body.getLong(), StreamOperationCodec.readRun(body))
-                : reseal(room, firstOffset, StreamOperationCodec.readRun(body), StreamOperationCodec.readRun(body));
+                ? seal(room, firstOffset, body.getLong(), StreamOperationCodec.readFileId(body))
+                : reseal(room, firstOffset, StreamOperationCodec.readFileId(body), StreamOperationCodec.readFileId(body));
         if (applied) {
-            outcome.applied(room.epoch);
+            outcome.markApplied(room.epoch);
         }
     }
 
-    private boolean seal(StreamRoom room, long firstOffset, long lastOffset, RunId id) {
-        List<StreamEventChunk> oldest = oldest(room, lastOffset, CONTENT_BYTES_MAX);
+    private boolean seal(StreamRoom room, long firstOffset, long lastOffset, HistoryFileId id) {
+        List<StreamEventChunk> oldestChunks = oldestChunks(room, lastOffset, CONTENT_BYTES_MAX);
         if (room.config.compacted()
-                || oldest.isEmpty()
-                || oldest.getFirst().baseOffset != firstOffset
-                || table.references.has(id)) {
+                || oldestChunks.isEmpty()
+                || oldestChunks.getFirst().baseOffset != firstOffset
+                || fileTable.references.has(id)) {
             return false;
         }
-        SealedRun run = outline(oldest).finish(room, id, chunks.larges);
-        table.references.store().add(id, run.contentLength(), target -> copyContent(oldest, target));
-        for (int i = 0; i < oldest.size(); i++) {
-            space.dropChunk(room, room.sealedChunks);
+        SealedHistoryFile file = buildOutline(oldestChunks).finish(room, id, chunks.largeValues);
+        fileTable.references.store().add(id, file.contentLength(), target -> copyContent(oldestChunks, target));
+        for (int i = 0; i < oldestChunks.size(); i++) {
+            store.dropChunk(room, room.sealedChunks);
         }
-        table.add(room, run);
-        chunks.freeDropped(oldest.size(), run.count());
+        fileTable.add(room, file);
+        chunks.freeDropped(oldestChunks.size(), file.count());
         return true;
     }
 
-    private RunOutlineWriter outline(List<StreamEventChunk> oldest) {
-        RunOutlineWriter outline = new RunOutlineWriter();
-        for (StreamEventChunk chunk : oldest) {
+    private HistoryFileOutlineWriter buildOutline(List<StreamEventChunk> oldestChunks) {
+        HistoryFileOutlineWriter outline = new HistoryFileOutlineWriter();
+        for (StreamEventChunk chunk : oldestChunks) {
             outline.addChunk(
                     chunk.baseOffset, StoredStreamEvent.idMillis(chunk.firstEvent()), chunk.count(), chunk.bytes);
             for (int at = 0; at < chunk.count(); at++) {
@@ -152,7 +155,7 @@ final class RoomSealExecutor {
         return outline;
     }
 
-    private void add(long event, RunOutlineWriter outline) {
+    private void add(long event, HistoryFileOutlineWriter outline) {
         boolean causal = StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL);
         outline.addEvent(
                 StoredStreamEvent.flags(event),
@@ -160,11 +163,11 @@ final class RoomSealExecutor {
                 StoredStreamEvent.idMillis(event),
                 StoredStreamEvent.idNumber(event),
                 StoredStreamEvent.time(event),
-                causal ? StoredStreamEvent.place(event) : 0,
+                causal ? StoredStreamEvent.appendPosition(event) : 0,
                 StoredStreamEvent.fieldsLength(event));
         for (int code : CAUSE_FIELDS) {
             if (causal && cursor.of(event).seek(code)) {
-                outline.addCause(SealedRun.causeKey(code, cursor.valueHash(0)));
+                outline.addCause(SealedHistoryFile.causeKey(code, cursor.valueHash(0)));
             }
         }
     }
@@ -177,7 +180,7 @@ final class RoomSealExecutor {
                 long event = chunk.event(i);
                 int length = StoredStreamEvent.fieldsLength(event);
                 if (StoredStreamEvent.isLarge(event)) {
-                    LargeValueAllocator.copy(StoredStreamEvent.pieces(event), 0, length, at);
+                    LargeValueAllocator.copy(StoredStreamEvent.largeValue(event), 0, length, at);
                 } else {
                     StoredStreamEvent.copyFields(event, at);
                 }
@@ -186,41 +189,41 @@ final class RoomSealExecutor {
         }
     }
 
-    private boolean reseal(StreamRoom room, long firstOffset, RunId source, RunId id) {
-        SealedRun run = ShardRunTable.find(room, firstOffset, source);
+    private boolean reseal(StreamRoom room, long firstOffset, HistoryFileId source, HistoryFileId id) {
+        SealedHistoryFile file = ShardHistoryFileTable.find(room, firstOffset, source);
         RoomConsumerGroups groups = room.groups;
-        long from = run == null ? firstOffset : run.baseOffset();
-        List<Long> letters = groups == null ? List.of() : groups.kept().sealedIn(source, from);
-        if ((run == null && letters.isEmpty()) || table.references.has(id)) {
+        long from = file == null ? firstOffset : file.baseOffset();
+        List<Long> deadLetters = groups == null ? List.of() : groups.retainedEvents().sealedIn(source, from);
+        if ((file == null && deadLetters.isEmpty()) || fileTable.references.has(id)) {
             return false;
         }
         // Dead letters were trimmed, so they are before the room's events.
-        List<RunRange> erased = new ArrayList<>();
+        List<HistoryFileRange> erased = new ArrayList<>();
         int end = 0;
-        for (long event : letters) {
-            end = keep(erased, source, end, SealedEventReference.position(event), SealedEventReference.length(event));
+        for (long event : deadLetters) {
+            end = eraseGapBefore(erased, source, end, SealedEventReference.position(event), SealedEventReference.length(event));
         }
-        for (int chunk = 0; run != null && chunk < run.chunkCount(); chunk++) {
-            for (reader.of(run, chunk); reader.next(); ) {
-                end = run.isRemoved(reader.index) ? end : keep(erased, source, end, reader.position, reader.length);
+        for (int chunk = 0; file != null && chunk < file.chunkCount(); chunk++) {
+            for (reader.of(file, chunk); reader.next(); ) {
+                end = file.isRemoved(reader.index) ? end : eraseGapBefore(erased, source, end, reader.position, reader.length);
             }
         }
-        int length = run != null ? run.contentLength() : SealedEventReference.contentLength(letters.getFirst());
-        var _ = keep(erased, source, end, length, 0);
-        table.references.store().addErased(id, source, length, erased);
-        if (run != null) {
-            table.rename(run, id);
+        int length = file != null ? file.contentLength() : SealedEventReference.contentLength(deadLetters.getFirst());
+        var _ = eraseGapBefore(erased, source, end, length, 0);
+        fileTable.references.store().addErased(id, source, length, erased);
+        if (file != null) {
+            fileTable.rename(file, id);
         }
         if (groups != null) {
-            groups.kept().moveTo(letters, id, run == null);
+            groups.retainedEvents().moveTo(deadLetters, id, file == null);
         }
         return true;
     }
 
-    /** Erases everything between the last kept range and this one; returns the end of this one. */
-    private static int keep(List<RunRange> erased, RunId source, int end, int position, int length) {
+    /** Marks the gap between the previous live range and this range for erasure. Returns the end of this range. */
+    private static int eraseGapBefore(List<HistoryFileRange> erased, HistoryFileId source, int end, int position, int length) {
         if (position > end) {
-            erased.add(new RunRange(source, end, position - end));
+            erased.add(new HistoryFileRange(source, end, position - end));
         }
         return position + length;
     }

@@ -2,7 +2,7 @@ package io.synap.engine.stream;
 
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.RunRangeCollector;
+import io.synap.engine.tiering.HistoryFileRangeCollector;
 
 /** Reads slices of a room's events, see {@link StreamRoom#read}. Stateless; it runs under the shard's lock. */
 final class RoomSliceReader {
@@ -13,36 +13,36 @@ final class RoomSliceReader {
         if (event == 0 || !StoredStreamEvent.isSealed(event)) {
             return event;
         }
-        long complete = room.space().runs.fields.read(event);
+        long complete = room.store().historyFiles.fieldReader.read(event);
         if (complete == 0) {
-            RunRangeCollector ranges = new RunRangeCollector();
+            HistoryFileRangeCollector ranges = new HistoryFileRangeCollector();
             SealedEventReference.collect(event, ranges);
-            throw ranges.miss();
+            throw ranges.toCacheMiss();
         }
         return complete;
     }
 
     static long read(
-            StreamRoom room, long from, long to, int most, long bytesMost, boolean fields, OperationResultSink sink) {
-        int left = most;
-        long bytesLeft = bytesMost;
-        for (int at = Math.max(0, room.chunkOf(from)); at < room.chunkCount(); at++) {
-            StreamEventChunk chunk = room.chunk(at);
-            boolean loads = fields && chunk.run != null;
+            StreamRoom room, long from, long to, int countMax, long bytesMax, boolean withFields, OperationResultSink sink) {
+        int remaining = countMax;
+        long bytesLeft = bytesMax;
+        for (int chunkIndex = Math.max(0, room.chunkOf(from)); chunkIndex < room.chunkCount(); chunkIndex++) {
+            StreamEventChunk chunk = room.chunk(chunkIndex);
+            boolean needsLoad = withFields && chunk.historyFile != null;
             int count = chunk.count();
-            for (int place = chunk.ceiling(from); place < count; place++) {
-                long event = chunk.event(place);
+            for (int index = chunk.ceiling(from); index < count; index++) {
+                long event = chunk.event(index);
                 long offset = StoredStreamEvent.offset(event);
                 if (offset > to) {
                     return -1;
                 }
-                if (left == 0 || bytesLeft <= 0) {
+                if (remaining == 0 || bytesLeft <= 0) {
                     return offset;
                 }
-                if (loads && (event = room.space().runs.fields.read(event)) == 0) {
-                    return left < most ? offset : miss(room, offset, to, most, bytesMost, false);
+                if (needsLoad && (event = room.store().historyFiles.fieldReader.read(event)) == 0) {
+                    return remaining < countMax ? offset : throwCacheMiss(room, offset, to, countMax, bytesMax, false);
                 }
-                left--;
+                remaining--;
                 bytesLeft -= readBytes(event);
                 sink.value(event);
             }
@@ -51,29 +51,29 @@ final class RoomSliceReader {
     }
 
     static long readBack(
-            StreamRoom room, long from, long to, int most, long bytesMost, boolean fields, OperationResultSink sink) {
-        int left = most;
-        long bytesLeft = bytesMost;
-        for (int at = room.chunkOf(from); at >= 0; at--) {
-            StreamEventChunk chunk = room.chunk(at);
-            boolean loads = fields && chunk.run != null;
-            int place = chunk.ceiling(from);
-            if (place == chunk.count() || StoredStreamEvent.offset(chunk.event(place)) > from) {
-                place--;
+            StreamRoom room, long from, long to, int countMax, long bytesMax, boolean withFields, OperationResultSink sink) {
+        int remaining = countMax;
+        long bytesLeft = bytesMax;
+        for (int chunkIndex = room.chunkOf(from); chunkIndex >= 0; chunkIndex--) {
+            StreamEventChunk chunk = room.chunk(chunkIndex);
+            boolean needsLoad = withFields && chunk.historyFile != null;
+            int index = chunk.ceiling(from);
+            if (index == chunk.count() || StoredStreamEvent.offset(chunk.event(index)) > from) {
+                index--;
             }
-            for (; place >= 0; place--) {
-                long event = chunk.event(place);
+            for (; index >= 0; index--) {
+                long event = chunk.event(index);
                 long offset = StoredStreamEvent.offset(event);
                 if (offset < to) {
                     return -1;
                 }
-                if (left == 0 || bytesLeft <= 0) {
+                if (remaining == 0 || bytesLeft <= 0) {
                     return offset;
                 }
-                if (loads && (event = room.space().runs.fields.read(event)) == 0) {
-                    return left < most ? offset : miss(room, offset, to, most, bytesMost, true);
+                if (needsLoad && (event = room.store().historyFiles.fieldReader.read(event)) == 0) {
+                    return remaining < countMax ? offset : throwCacheMiss(room, offset, to, countMax, bytesMax, true);
                 }
-                left--;
+                remaining--;
                 bytesLeft -= readBytes(event);
                 sink.value(event);
             }
@@ -81,19 +81,19 @@ final class RoomSliceReader {
         return -1;
     }
 
-    /** Throws the miss that asks for the start of a slice. */
-    private static long miss(StreamRoom room, long from, long to, int most, long bytesMost, boolean back) {
-        RunRangeCollector ranges = new RunRangeCollector();
-        long bytes = Math.min(bytesMost, RunRangeCollector.BYTES_MAX);
+    /** Throws a cache miss that requests the file ranges for the start of a slice. */
+    private static long throwCacheMiss(StreamRoom room, long from, long to, int countMax, long bytesMax, boolean backwards) {
+        HistoryFileRangeCollector ranges = new HistoryFileRangeCollector();
+        long bytes = Math.min(bytesMax, HistoryFileRangeCollector.BYTES_MAX);
         OperationResultSink sink = event -> {
             if (!ranges.isFull()) {
                 SealedEventReference.collect(event, ranges);
             }
         };
-        var _ = back
-                ? readBack(room, from, to, most, bytes, false, sink)
-                : read(room, from, to, most, bytes, false, sink);
-        throw ranges.miss();
+        var _ = backwards
+                ? readBack(room, from, to, countMax, bytes, false, sink)
+                : read(room, from, to, countMax, bytes, false, sink);
+        throw ranges.toCacheMiss();
     }
 
     private static long readBytes(long event) {

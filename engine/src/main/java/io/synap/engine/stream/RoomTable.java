@@ -31,7 +31,7 @@ public final class RoomTable {
         return expiringCount.get();
     }
 
-    /** See {@link ShardRoomIndex#mark}. */
+    /** Returns the room names that match the filter set by {@link ShardRoomIndex#mark}. */
     public Iterable<Bytes> marked() {
         return marked;
     }
@@ -41,7 +41,7 @@ public final class RoomTable {
         return rooms.find(name.toArray());
     }
 
-    /** In the unsigned order of their names. */
+    /** Returns all rooms, in the unsigned order of their names. */
     public Iterable<StreamRoom> all() {
         return rooms.all();
     }

@@ -2,49 +2,52 @@ package io.synap.engine.stream;
 
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
-import io.synap.engine.tiering.RunReferences;
+import io.synap.engine.tiering.HistoryFileReferences;
 import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Gives sealed events their fields. Confined to its shard's lock. The state never depends on it. */
+/**
+ * Reads the fields of sealed events from the history file cache. Confined to its shard's lock. The replicated state
+ * never depends on it.
+ */
 final class SealedFieldReader {
-    private record Key(RunId run, long offset) {
+    private record Key(HistoryFileId fileId, long offset) {
         static Key of(long event) {
-            return new Key(SealedEventReference.run(event), StoredStreamEvent.offset(event));
+            return new Key(SealedEventReference.fileId(event), StoredStreamEvent.offset(event));
         }
     }
 
-    private final RunReferences references;
+    private final HistoryFileReferences references;
     private final SealedEventBuffer current;
     private final SealedEventBuffer staged;
     private Map<Key, Long> stagedPositions = new HashMap<>();
-    /** Whether the cache counts as empty. */
-    boolean refuses;
+    /** Whether every read is treated as a cache miss. */
+    boolean forcesMisses;
 
-    SealedFieldReader(RunReferences references, LargeValueAllocator larges) {
+    SealedFieldReader(HistoryFileReferences references, LargeValueAllocator largeValues) {
         this.references = references;
-        this.current = new SealedEventBuffer(larges);
-        this.staged = new SealedEventBuffer(larges);
+        this.current = new SealedEventBuffer(largeValues);
+        this.staged = new SealedEventBuffer(largeValues);
     }
 
-    /** A sealed event with its fields, valid until the next call; 0 if they are not in the cache. */
+    /** Returns a copy of a sealed event with its fields, valid until the next call, or 0 on a cache miss. */
     long read(long sealed) {
         current.clear();
-        long position = refuses ? -1 : current.add(sealed, references.store());
+        long position = forcesMisses ? -1 : current.add(sealed, references.store());
         return position < 0 ? 0 : current.event(position);
     }
 
-    /** Keeps the fields of a sealed event for {@link #staged}; false if they are not in the cache. */
+    /** Copies the fields of a sealed event for {@link #staged}. Returns false on a cache miss. */
     boolean stage(long sealed) {
         Key key = Key.of(sealed);
         if (!stagedPositions.containsKey(key)) {
-            long position = refuses ? -1 : staged.add(sealed, references.store());
+            long position = forcesMisses ? -1 : staged.add(sealed, references.store());
             if (position < 0) {
                 return false;
             }
@@ -80,21 +83,21 @@ final class SealedFieldReader {
      * other {@link StoredStreamEvent}.
      */
     private static final class SealedEventBuffer {
-        private final LargeValueAllocator larges;
+        private final LargeValueAllocator largeValues;
         private final NativeBuffer buffer = NativeBuffer.uncounted(0);
         private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
         private final List<Long> values = new ArrayList<>();
         private long used;
 
-        SealedEventBuffer(LargeValueAllocator larges) {
-            this.larges = larges;
+        SealedEventBuffer(LargeValueAllocator largeValues) {
+            this.largeValues = largeValues;
         }
 
         /** Adds a sealed event; returns its position, or -1 if its fields are not in the cache. */
-        long add(long sealed, RunStore store) {
+        long add(long sealed, HistoryFileStore store) {
             int flags = (StoredStreamEvent.flags(sealed) & ~StoredStreamEvent.SEALED) | StoredStreamEvent.LOADED;
             boolean large = (flags & StoredStreamEvent.LARGE) != 0;
-            int head = StoredStreamEvent.headLength(flags);
+            int head = StoredStreamEvent.headerLength(flags);
             int length = head + (large ? Long.BYTES : SealedEventReference.length(sealed));
             long block = buffer.ensure(used + StreamEventChunk.HEADER_BYTES + length, used) + used;
             long event = block + StreamEventChunk.HEADER_BYTES;
@@ -103,7 +106,7 @@ final class SealedFieldReader {
             }
             RawMemory.copy(StoredStreamEvent.block(sealed), block, StreamEventChunk.HEADER_BYTES);
             RawMemory.copy(sealed, event, head);
-            StoredStreamEvent.moved(event, block);
+            StoredStreamEvent.updateBlockOffset(event, block);
             RawMemory.putShort(event + 2, (short) length);
             RawMemory.putByte(event + 6, (byte) flags);
             int fields = 0;
@@ -115,22 +118,22 @@ final class SealedFieldReader {
             return event - buffer.address();
         }
 
-        private static boolean read(long sealed, RunStore store, long target) {
+        private static boolean read(long sealed, HistoryFileStore store, long target) {
             int length = SealedEventReference.length(sealed);
             return length == 0
                     || store.read(
-                            SealedEventReference.run(sealed), SealedEventReference.position(sealed), length, target);
+                            SealedEventReference.fileId(sealed), SealedEventReference.position(sealed), length, target);
         }
 
-        private boolean readLarge(long sealed, RunStore store, long target) {
-            RunId run = SealedEventReference.run(sealed);
+        private boolean readLarge(long sealed, HistoryFileStore store, long target) {
+            HistoryFileId fileId = SealedEventReference.fileId(sealed);
             int position = SealedEventReference.position(sealed);
             int length = SealedEventReference.length(sealed);
-            long value = larges.create(length);
-            for (int at = 0; at < length; at += LargeValueAllocator.PIECE_BYTES) {
-                int part = Math.min(LargeValueAllocator.PIECE_BYTES, length - at);
-                if (!store.read(run, position + at, part, LargeValueAllocator.address(value, at))) {
-                    larges.disown(value);
+            long value = largeValues.create(length);
+            for (int at = 0; at < length; at += LargeValueAllocator.CHUNK_BYTES) {
+                int part = Math.min(LargeValueAllocator.CHUNK_BYTES, length - at);
+                if (!store.read(fileId, position + at, part, LargeValueAllocator.address(value, at))) {
+                    largeValues.disown(value);
                     return false;
                 }
             }
@@ -146,7 +149,7 @@ final class SealedFieldReader {
 
         void clear() {
             while (!values.isEmpty()) {
-                larges.disown(values.removeLast());
+                largeValues.disown(values.removeLast());
             }
             used = 0;
         }

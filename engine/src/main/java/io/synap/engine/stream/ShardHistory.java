@@ -1,14 +1,14 @@
 package io.synap.engine.stream;
 
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.StreamOperation.Reseal;
 import io.synap.protocol.operation.StreamOperation.Seal;
-import io.synap.protocol.tiering.RunCacheMissException;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileCacheMissException;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -16,126 +16,135 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sealed events of a shard's rooms. Confined to its shard's lock, except where noted.
+ * The server's access to the sealed events of a shard's rooms (tiered storage). Confined to its shard's lock, except
+ * where noted.
  *
- * <p>Sealing moves the fields of a room's oldest chunks to a {@link RunStore}, and keeps an outline of each event: its offset, id, time
- * and size. Operations need only outlines, so the state never depends on the store.
+ * <p>Sealing moves the fields of a room's oldest chunks to a history file in the {@link #store}, and keeps an outline
+ * of each event in memory: its offset, id, time and size. Operations need only outlines, so the state never depends on
+ * the store. Resealing rewrites a file to erase the fields of removed events.
  */
 public final class ShardHistory {
-    /** Fewer bytes of events are not sealed. */
-    public static final int RUN_BYTES_MIN = 256 << 10;
+    /** The minimum size of the events in a history file. */
+    public static final int FILE_BYTES_MIN = 256 << 10;
 
-    /** A run ends with the chunk that reaches this size. */
-    public static final int RUN_BYTES_MAX = 4 << 20;
+    /** A history file ends with the chunk that reaches this size. */
+    public static final int FILE_BYTES_MAX = 4 << 20;
 
-    private static final RunId ANY_RUN = new RunId(0, 0);
+    private static final HistoryFileId ANY_FILE = new HistoryFileId(0, 0);
 
-    private final ShardStreamStore space;
-    private final ShardRunTable table;
+    private final ShardStreamStore streamStore;
+    private final ShardHistoryFileTable fileTable;
     private final LongSupplier shardTime;
     private final OperationBodyReader body = new OperationBodyReader();
 
-    ShardHistory(ShardStreamStore space, ShardRunTable table, LongSupplier shardTime) {
+    ShardHistory(ShardStreamStore streamStore, ShardHistoryFileTable fileTable, LongSupplier shardTime) {
         this.shardTime = shardTime;
-        this.space = space;
-        this.table = table;
+        this.streamStore = streamStore;
+        this.fileTable = fileTable;
     }
 
-    /** Sets the store. Without one, sealing or restoring a run throws an {@link IllegalStateException}. */
-    public void useStore(RunStore store) {
-        table.references.use(store);
+    /** Sets the store. Without a store, sealing or restoring a history file throws an {@link IllegalStateException}. */
+    public void useStore(HistoryFileStore store) {
+        fileTable.references.useStore(store);
     }
 
-    /** @throws IllegalStateException if there is none */
-    public RunStore store() {
-        return table.references.store();
+    /** @throws IllegalStateException if no store is set */
+    public HistoryFileStore store() {
+        return fileTable.references.store();
     }
 
-    /** The runs that rooms and dead letters refer to, with the lengths of their content. */
-    public Map<RunId, Integer> runs() {
-        return table.references.runs();
+    /** Returns the history files that rooms and dead letters refer to, with their content lengths. */
+    public Map<HistoryFileId, Integer> files() {
+        return fileTable.references.files();
     }
 
-    /** The number of runs in rooms. From any thread. */
-    public long runCount() {
-        return table.runCount.get();
+    /** Returns the number of history files in rooms. Thread-safe. */
+    public long fileCount() {
+        return fileTable.fileCount.get();
     }
 
     /** The number of sealed events in rooms. From any thread. */
     public long sealedEvents() {
-        return table.events.get();
+        return fileTable.events.get();
     }
 
-    /** Their size, as retention counts it. From any thread. */
+    /** Returns the size of the sealed events, as retention counts it. Thread-safe. */
     public long sealedBytes() {
-        return table.bytes.get();
+        return fileTable.bytes.get();
     }
 
-    /** The logical bytes of their outlines, which are a part of the used memory. From any thread. */
+    /** Returns the logical bytes of all outlines, which count as used memory. Thread-safe. */
     public long outlineBytes() {
-        return table.outlineBytes.get();
+        return fileTable.outlineBytes.get();
     }
 
     /** Sets the listener that is called, under the lock, when {@link #isSealDue} becomes true. */
     public void onSealDue(Runnable listener) {
-        table.candidates.onDue(listener);
+        fileTable.candidates.onDue(listener);
     }
 
     /** Sets the listener that is called, under the lock, at once and when {@link #hasSealable} has changed. */
     public void onSealableChange(Runnable listener) {
-        table.candidates.onSealableChange(listener);
+        fileTable.candidates.onSealableChange(listener);
     }
 
     /** Whether a sealable room may be above its {@code memoryBytes}. Only {@link #sealable} resets it. From any thread. */
     public boolean isSealDue() {
-        return table.candidates.isDue();
+        return fileTable.candidates.isDue();
     }
 
     /** False if {@link #sealable} is empty. From any thread. */
     public boolean hasSealable() {
-        return table.candidates.hasSealable();
+        return fileTable.candidates.hasSealable();
     }
 
     /** False if {@link #resealable} is empty. From any thread. */
     public boolean hasResealable() {
-        return table.candidates.hasResealable();
+        return fileTable.candidates.hasResealable();
     }
 
-    /** The rooms of all databases that have opted in and have enough events in memory for a run, even below their limit. */
+    /**
+     * Returns the rooms of all databases that have sealing enabled and enough in-memory events for a history file, even
+     * if they are below their limit.
+     */
     public List<StreamRoom> sealable() {
-        return table.candidates.sealable();
+        return fileTable.candidates.sealable();
     }
 
-    /** The rooms of all databases with a run that contains the fields of removed events. */
+    /** Returns the rooms of all databases with a history file that still contains the fields of removed events. */
     public List<StreamRoom> resealable() {
-        return table.candidates.resealable(room -> nextReseal(room, SealedRun.NEVER, ANY_RUN) != null);
-    }
-
-    /** The operation that seals a room's next run; null if it has at most {@code keepBytes} in memory, or too few for a run. */
-    public @Nullable Seal nextSeal(StreamRoom room, long keepBytes, RunId run) {
-        return RoomSealExecutor.nextSeal(room, keepBytes, run);
+        return fileTable.candidates.resealable(room -> nextReseal(room, SealedHistoryFile.NEVER, ANY_FILE) != null);
     }
 
     /**
-     * The operation that reseals a room's next run; null if none is due. A run that only dead letters refer to is due at once.
+     * Returns the operation that seals a room's next history file. Returns null if the room has at most
+     * {@code keepBytes} in memory, or too little for a file.
+     */
+    public @Nullable Seal nextSeal(StreamRoom room, long keepBytes, HistoryFileId fileId) {
+        return RoomSealExecutor.nextSeal(room, keepBytes, fileId);
+    }
+
+    /**
+     * Returns the operation that reseals a room's next history file, or null if none is due. A file that only dead
+     * letters refer to is due at once.
      *
-     * @param removedBefore a run is due if one of its events was removed before this time of the shard
+     * @param removedBefore a file is due if one of its events was removed before this shard time
      */
-    public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, RunId run) {
-        return nextReseal(room, removedBefore, _ -> true, run);
+    public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, HistoryFileId fileId) {
+        return nextReseal(room, removedBefore, _ -> true, fileId);
     }
 
-    /** As {@link #nextReseal(StreamRoom, long, RunId)}, but it skips the runs that cannot be read. */
-    public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<RunId> isReadable, RunId run) {
-        return RoomSealExecutor.nextReseal(room, removedBefore, isReadable, run);
+    /** Returns the next due reseal, skipping the history files that cannot be read. */
+    public @Nullable Reseal nextReseal(StreamRoom room, long removedBefore, Predicate<HistoryFileId> isReadable, HistoryFileId fileId) {
+        return RoomSealExecutor.nextReseal(room, removedBefore, isReadable, fileId);
     }
 
     /**
-     * While this is true, the fields of every sealed event are a miss, whatever the cache holds, and {@link #stage} lowers no count. Reset
-     * it before unlocking.
+     * While enabled, every read of sealed fields is a cache miss, and {@link #stage} lowers no count. Disable it before
+     * releasing the lock.
      */
-    public void refuseFields(boolean refuses) {
-        table.fields.refuses = refuses;
+    public void forceCacheMisses(boolean enabled) {
+        fileTable.fieldReader.forcesMisses = enabled;
     }
 
     /**
@@ -145,22 +154,22 @@ public final class ShardHistory {
      *
      * <p>It lowers the count in the encoded operation if about as much is cached as a miss asks for. A claim by ids has no count, and needs all of its events.
      *
-     * @throws RunCacheMissException if fields must be loaded first; nothing has changed
+     * @throws HistoryFileCacheMissException if fields must be loaded first; nothing has changed
      */
     public void stage(long operation, long now) {
-        if (table.references.isEmpty()) {
+        if (fileTable.references.isEmpty()) {
             return;
         }
-        table.fields.unstage();
-        StreamRoom room = space.tables()
+        fileTable.fieldReader.unstage();
+        StreamRoom room = streamStore.roomIndex()
                 .of(EncodedOperation.database(operation))
                 .rooms
                 .find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         RoomConsumerGroups groups = room == null ? null : room.groups;
         SharedConsumerGroup group =
                 groups == null ? null : groups.find(body.of(operation).bytes(), body.bytesLength());
-        if (groups != null && group != null && (group.room.runs != null || groups.keepsEvents())) {
-            new GroupDeliveryStager(table.fields, group, body)
+        if (groups != null && group != null && (group.room.historyFiles != null || groups.hasRetainedEvents())) {
+            new GroupDeliveryStager(fileTable.fieldReader, group, body)
                     .stage(EncodedOperation.type(operation), Math.max(now, shardTime.getAsLong()));
         }
     }

@@ -14,19 +14,22 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The rooms of a shard as keys: by database, by number and by deadline. Confined to its shard's lock, except where noted. */
+/**
+ * Indexes the rooms of a shard by database and name, by number, and by expiry time. Confined to its shard's lock,
+ * except where noted.
+ */
 public final class ShardRoomIndex {
     final HandleTable<StreamRoom> numbers = new HandleTable<>();
     private final long hashSeed;
     private final CopyOnWriteUnitRegistry units;
     private final AtomicReferenceArray<@Nullable RoomTable> tables =
             new AtomicReferenceArray<>(EncodedOperation.DATABASES);
-    /** Stands for the databases that never had a room. */
+    /** The shared table of all databases that never had a room. */
     private final RoomTable empty;
 
     private final TreeSet<StreamRoom> expiring =
             new TreeSet<>(Comparator.comparingLong(StreamRoom::expiresAt).thenComparingLong(StreamRoom::epoch));
-    private Predicate<byte[]> marks = name -> false;
+    private Predicate<byte[]> markFilter = name -> false;
 
     ShardRoomIndex(long hashSeed, CopyOnWriteUnitRegistry units) {
         this.hashSeed = hashSeed;
@@ -34,13 +37,13 @@ public final class ShardRoomIndex {
         this.empty = new RoomTable(0, hashSeed);
     }
 
-    /** The rooms of a database, to be read. From any thread. */
+    /** Returns the rooms of a database, for reading only. Thread-safe. */
     public RoomTable of(int database) {
         RoomTable table = tables.get(database);
         return table == null ? empty : table;
     }
 
-    RoomTable make(int database) {
+    RoomTable getOrCreate(int database) {
         if (tables.get(database) == null) {
             tables.set(database, new RoomTable(database, hashSeed));
         }
@@ -56,19 +59,24 @@ public final class ShardRoomIndex {
         return all;
     }
 
-    /** Chooses the names that {@link RoomTable#marked} lists. The state does not depend on it. */
-    public void mark(Predicate<byte[]> test) {
-        marks = test;
+    /**
+     * Sets the filter for the names that {@link RoomTable#marked} lists. The replicated state does not depend on it.
+     */
+    public void mark(Predicate<byte[]> filter) {
+        markFilter = filter;
         all().forEach(this::mark);
     }
 
     private void mark(StreamRoom room) {
-        if (marks.test(room.name())) {
+        if (markFilter.test(room.name())) {
             room.table().marked.add(Bytes.of(room.name()));
         }
     }
 
-    /** Every room has a number below this one. It keeps its number while it exists, so that a scan does not miss it. */
+    /**
+     * Returns the exclusive upper bound of room numbers. A room keeps its number while it exists, so that a scan does
+     * not miss it.
+     */
     public int numberEnd() {
         return numbers.end();
     }
@@ -88,24 +96,24 @@ public final class ShardRoomIndex {
         room.table().rooms.add(room);
         room.table().count.add(1);
         mark(room);
-        countDeadline(room, 1);
+        updateExpiryIndex(room, 1);
     }
 
     void remove(StreamRoom room) {
         room.table().rooms.remove(room);
         room.table().count.add(-1);
         room.table().marked.remove(Bytes.of(room.name()));
-        countDeadline(room, -1);
+        updateExpiryIndex(room, -1);
     }
 
     /** @param deadline 0 for none */
     void expireAt(StreamRoom room, long deadline) {
-        countDeadline(room, -1);
+        updateExpiryIndex(room, -1);
         room.expiresAt = deadline;
-        countDeadline(room, 1);
+        updateExpiryIndex(room, 1);
     }
 
-    private void countDeadline(StreamRoom room, int change) {
+    private void updateExpiryIndex(StreamRoom room, int change) {
         if (room.expiresAt != 0) {
             room.table().expiringCount.add(change);
             var _ = change > 0 ? expiring.add(room) : expiring.remove(room);
@@ -114,25 +122,25 @@ public final class ShardRoomIndex {
 
     void move(StreamRoom room, int database, byte[] name) {
         remove(room);
-        room.moveTo(make(database), name);
+        room.moveTo(getOrCreate(database), name);
         add(room);
     }
 
     /** Exchanges two databases, except for the rooms with these names. */
-    void swap(int one, int other, List<Bytes> staying) {
-        RoomTable first = make(one);
-        RoomTable second = make(other);
-        List<StreamRoom> back = Stream.of(first, second)
-                .flatMap(table -> staying.stream().map(table::find))
+    void swap(int firstDatabase, int secondDatabase, List<Bytes> excludedNames) {
+        RoomTable first = getOrCreate(firstDatabase);
+        RoomTable second = getOrCreate(secondDatabase);
+        List<StreamRoom> excludedRooms = Stream.of(first, second)
+                .flatMap(table -> excludedNames.stream().map(table::find))
                 .filter(Objects::nonNull)
                 .toList();
-        back.forEach(this::remove);
-        tables.set(one, second);
-        tables.set(other, first);
-        first.database.set(other, units);
-        second.database.set(one, units);
-        for (StreamRoom room : back) {
-            room.moveTo(room.database() == one ? first : second, room.name());
+        excludedRooms.forEach(this::remove);
+        tables.set(firstDatabase, second);
+        tables.set(secondDatabase, first);
+        first.database.set(secondDatabase, units);
+        second.database.set(firstDatabase, units);
+        for (StreamRoom room : excludedRooms) {
+            room.moveTo(room.database() == firstDatabase ? first : second, room.name());
             add(room);
         }
     }

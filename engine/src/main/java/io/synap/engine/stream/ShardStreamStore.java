@@ -25,33 +25,47 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rooms of a shard. Confined to its shard's lock, except {@link #usedBytes} and {@link #roomCount}.
+ * The state machine for the rooms (event streams) of a shard. Confined to its shard's lock, except {@link #usedBytes},
+ * {@link #roomCount} and {@link #groupCount}.
  *
- * <p>The state consists of the rooms and their chunks. The other indexes can be rebuilt from it: causes, the keys of
- * compacted rooms, deadlines.
+ * <p>A {@link StreamRoom} stores its events in off-heap chunks. {@link #execute} dispatches an operation by type:
+ *
+ * <ul>
+ *   <li>{@link RoomOperationExecutor} configures, appends, trims and deletes;
+ *   <li>{@link RoomSealExecutor} moves the fields of old events to history files;
+ *   <li>{@link RoomCopier} loads the copy of a room;
+ *   <li>{@link ConsumerGroupStore} executes the operations of shared consumer groups.
+ * </ul>
+ *
+ * <p>{@link #advance} applies retention by age and fires the groups' timers. Changes depend only on the operations and
+ * their time, and no operation reads a file, so replay gives the same state.
+ *
+ * <p>The state consists of the rooms, their chunks, the outlines of sealed events, and the groups. The correlation,
+ * compaction and deadline indexes are derived, and are rebuilt on restore. Removed data stops counting as used memory
+ * at once, but is freed incrementally, after open shard images (snapshots) have read it.
  */
 public final class ShardStreamStore implements DataTypeStore {
-    private final Readiness readiness;
+    private final ReadinessListener readiness;
     private final long hashSeed;
-    private final ShardRoomIndex tables;
+    private final ShardRoomIndex roomIndex;
     /** The database in which rooms are found and listed. */
-    private int shown;
+    private int selectedDatabase;
 
     /** The nodes of all indexes that can be rebuilt. */
     private final SlabAllocator nodes;
 
-    private final EventCorrelationIndex causes;
-    final LargeValueAllocator larges;
+    private final EventCorrelationIndex correlationIndex;
+    final LargeValueAllocator largeValues;
     private final StreamChunkAllocator chunks;
     private final RoomRetentionEnforcer retention;
-    private final RoomOperationExecutor writer;
+    private final RoomOperationExecutor roomExecutor;
     private final ConsumerGroupStore groups;
-    private final RoomImageLoader restore;
-    private final RoomCopier copies;
-    final ShardRunTable runs;
-    private final RoomSealExecutor seals;
+    private final RoomImageLoader imageLoader;
+    private final RoomCopier copier;
+    final ShardHistoryFileTable historyFiles;
+    private final RoomSealExecutor sealExecutor;
     private final ShardHistory history;
-    private final ArrayDeque<CompactionKeyIndex> freedKeys = new ArrayDeque<>();
+    private final ArrayDeque<CompactionKeyIndex> retiredKeyIndexes = new ArrayDeque<>();
     /** Changed only under the lock. */
     private final AtomicLong usedBytes = new AtomicLong();
 
@@ -60,32 +74,32 @@ public final class ShardStreamStore implements DataTypeStore {
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
 
     /** @param time the time of the shard's last operation */
-    public ShardStreamStore(Parts parts, LongSupplier time) {
+    public ShardStreamStore(ShardResources parts, LongSupplier time) {
         this.readiness = parts.readiness();
         this.hashSeed = parts.hashSeed();
-        this.tables = new ShardRoomIndex(hashSeed, parts.units());
+        this.roomIndex = new ShardRoomIndex(hashSeed, parts.units());
         this.nodes = new SlabAllocator(parts.pool());
         HandleTable<StreamEventChunk> chunkNumbers = new HandleTable<>();
-        this.causes = new EventCorrelationIndex(nodes, hashSeed, chunkNumbers);
-        this.chunks = new StreamChunkAllocator(parts.pool(), parts.units(), chunkNumbers, causes);
-        this.larges = chunks.larges;
-        this.runs = new ShardRunTable(this, chunks, parts.pool());
-        this.seals = new RoomSealExecutor(this, chunks, runs);
-        this.history = new ShardHistory(this, runs, time);
+        this.correlationIndex = new EventCorrelationIndex(nodes, hashSeed, chunkNumbers);
+        this.chunks = new StreamChunkAllocator(parts.pool(), parts.units(), chunkNumbers, correlationIndex);
+        this.largeValues = chunks.largeValues;
+        this.historyFiles = new ShardHistoryFileTable(this, chunks, parts.pool());
+        this.sealExecutor = new RoomSealExecutor(this, chunks, historyFiles);
+        this.history = new ShardHistory(this, historyFiles, time);
         this.retention = new RoomRetentionEnforcer(this, chunks, nodes);
-        this.writer = new RoomOperationExecutor(this, chunks, retention, causes);
-        this.groups = new ConsumerGroupStore(parts, this, this::use);
-        this.restore = new RoomImageLoader(this, chunks, groups, retention, causes);
-        this.copies = new RoomCopier(this, restore, groups);
+        this.roomExecutor = new RoomOperationExecutor(this, chunks, retention, correlationIndex);
+        this.groups = new ConsumerGroupStore(parts, this, this::addUsedBytes);
+        this.imageLoader = new RoomImageLoader(this, chunks, groups, retention, correlationIndex);
+        this.copier = new RoomCopier(this, imageLoader, groups);
     }
 
     /** Selects the database in which rooms are found and listed. Only the shard calls it. */
     public void selectDatabase(int database) {
-        shown = database;
+        selectedDatabase = database;
     }
 
-    public ShardRoomIndex tables() {
-        return tables;
+    public ShardRoomIndex roomIndex() {
+        return roomIndex;
     }
 
     /** The sealed events. */
@@ -99,7 +113,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** The room with this name, even if it is expired; null if there is none. */
     public @Nullable StreamRoom find(long name, int length) {
-        RoomTable table = tables.of(shown);
+        RoomTable table = roomIndex.of(selectedDatabase);
         return table.count() == 0 ? null : table.rooms.find(name, length);
     }
 
@@ -111,12 +125,12 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** All rooms, in the unsigned order of their names. */
     public Iterable<StreamRoom> all() {
-        return tables.of(shown).all();
+        return roomIndex.of(selectedDatabase).all();
     }
 
     /** The rooms whose names follow this one, in the unsigned order of their names; all rooms for null. */
     public Iterable<StreamRoom> after(byte @Nullable [] name) {
-        return tables.of(shown).rooms.after(name);
+        return roomIndex.of(selectedDatabase).rooms.after(name);
     }
 
     /** The number of rooms in all databases. From any thread. */
@@ -142,7 +156,7 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** The number of the last delivery of a deleted shared group; 0 if none is remembered. */
     public long lastDeliveryOfDeleted(byte[] room, byte[] group) {
-        return groups.deleted.lastDelivery(room, group);
+        return groups.deletedDeliveries.lastDelivery(room, group);
     }
 
     /**
@@ -153,41 +167,41 @@ public final class ShardStreamStore implements DataTypeStore {
         if (!StoredStreamEvent.isLarge(event)) {
             throw new IllegalArgumentException("the event is not large");
         }
-        return new LargeValueHandle(larges, StoredStreamEvent.pieces(event));
+        return new LargeValueHandle(largeValues, StoredStreamEvent.largeValue(event));
     }
 
     /**
      * Passes all events with this correlation_id to the sink, from all rooms of the shard, in the order in which they
-     * were appended. It returns at most {@code most} events, and checks at most a few times as many.
+     * were appended. It returns at most {@code limit} events, and checks at most a few times as many.
      *
      * @param after the position to continue from: 0, or the result of the last call
      * @return the position for the next call, or -1 if there are no more events now
-     * @throws io.synap.protocol.tiering.RunCacheMissException if fields must be loaded before the first event can be passed
+     * @throws io.synap.protocol.tiering.HistoryFileCacheMissException if fields must be loaded before the first event can be passed
      */
-    public long correlated(long id, int length, long after, int most, RoomEventSink sink) {
-        return causes.find(StreamEventFieldFormat.CORRELATION_ID, id, length, after, most, runs, sink);
+    public long correlated(long id, int length, long after, int limit, RoomEventSink sink) {
+        return correlationIndex.find(StreamEventFieldFormat.CORRELATION_ID, id, length, after, limit, historyFiles, sink);
     }
 
     /** Like {@link #correlated}, for events with this causation_id. */
-    public long caused(long id, int length, long after, int most, RoomEventSink sink) {
-        return causes.find(StreamEventFieldFormat.CAUSATION_ID, id, length, after, most, runs, sink);
+    public long caused(long id, int length, long after, int limit, RoomEventSink sink) {
+        return correlationIndex.find(StreamEventFieldFormat.CAUSATION_ID, id, length, after, limit, historyFiles, sink);
     }
 
     @Override
     public void execute(long operation, long sequence, long now, OperationOutcome outcome, OperationResultSink sink) {
-        runs.now = now;
+        historyFiles.now = now;
         switch (EncodedOperation.type(operation)) {
-            case OperationType.ROOM_CONFIGURE -> writer.configure(operation, sequence, now, outcome);
-            case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> writer.delete(operation, outcome);
+            case OperationType.ROOM_CONFIGURE -> roomExecutor.configure(operation, sequence, now, outcome);
+            case OperationType.ROOM_DELETE, OperationType.ROOM_EXPIRED -> roomExecutor.delete(operation, outcome);
             case OperationType.ROOM_EXPIRE -> expire(operation, outcome);
             case OperationType.ROOM_MOVE -> move(operation, outcome);
-            case OperationType.ROOM_LEFT -> outcome.applied(0);
-            case OperationType.ROOM_LOAD, OperationType.ROOM_LOAD_PART -> copies.load(operation, sequence, outcome);
-            case OperationType.ROOM_APPEND -> writer.append(operation, sequence, now, outcome, sink);
-            case OperationType.ROOM_TRIM -> writer.trim(operation, outcome);
-            case OperationType.ROOM_REMOVE -> writer.remove(operation, outcome);
-            case OperationType.ROOM_SET_ID -> writer.setId(operation, outcome);
-            case OperationType.ROOM_SEAL, OperationType.ROOM_RESEAL -> seals.execute(operation, outcome);
+            case OperationType.ROOM_LEFT -> outcome.markApplied(0);
+            case OperationType.ROOM_LOAD, OperationType.ROOM_LOAD_PART -> copier.load(operation, sequence, outcome);
+            case OperationType.ROOM_APPEND -> roomExecutor.append(operation, sequence, now, outcome, sink);
+            case OperationType.ROOM_TRIM -> roomExecutor.trim(operation, outcome);
+            case OperationType.ROOM_REMOVE -> roomExecutor.remove(operation, outcome);
+            case OperationType.ROOM_SET_ID -> roomExecutor.setId(operation, outcome);
+            case OperationType.ROOM_SEAL, OperationType.ROOM_RESEAL -> sealExecutor.execute(operation, outcome);
             default -> groups.execute(operation, sequence, now, outcome, sink);
         }
     }
@@ -195,42 +209,42 @@ public final class ShardStreamStore implements DataTypeStore {
     private void expire(long operation, OperationOutcome outcome) {
         StreamRoom room = find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         if (room == null) {
-            outcome.rejected(ErrorCode.ROOM_NOT_FOUND, 0);
+            outcome.markRejected(ErrorCode.ROOM_NOT_FOUND, 0);
             return;
         }
         units().beforeChange(room);
-        tables.expireAt(room, EncodedOperation.deadline(operation));
-        outcome.applied(room.epoch);
-        outcome.number(1);
+        roomIndex.expireAt(room, EncodedOperation.deadline(operation));
+        outcome.markApplied(room.epoch);
+        outcome.setNumber(1);
     }
 
     private void move(long operation, OperationOutcome outcome) {
         byte[] name = RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
-        StreamRoom room = tables.of(body.of(operation).getByte()).rooms.find(body.array());
-        if (room == null || tables.of(shown).rooms.find(name) != null) {
-            outcome.rejected(room == null ? ErrorCode.ROOM_NOT_FOUND : ErrorCode.ROOM_EXISTS, 0);
+        StreamRoom room = roomIndex.of(body.of(operation).getByte()).rooms.find(body.array());
+        if (room == null || roomIndex.of(selectedDatabase).rooms.find(name) != null) {
+            outcome.markRejected(room == null ? ErrorCode.ROOM_NOT_FOUND : ErrorCode.ROOM_EXISTS, 0);
             return;
         }
-        ready(room);
-        use(name.length - room.name().length);
-        tables.move(room, shown, name);
-        ready(room);
-        outcome.applied(room.epoch);
+        notifyReady(room);
+        addUsedBytes(name.length - room.name().length);
+        roomIndex.move(room, selectedDatabase, name);
+        notifyReady(room);
+        outcome.markApplied(room.epoch);
     }
 
     /** Executes the part of {@link OperationType#SWAP_DATABASES} for rooms. */
     public void swap(long operation) {
-        List<Bytes> staying = new ArrayList<>();
+        List<Bytes> excludedNames = new ArrayList<>();
         for (body.of(operation); body.hasMore(); ) {
-            staying.add(Bytes.of(RawMemory.toArray(body.shortBytes(), body.bytesLength())));
+            excludedNames.add(Bytes.of(RawMemory.toArray(body.shortBytes(), body.bytesLength())));
         }
-        tables.swap(EncodedOperation.database(operation), (int) EncodedOperation.argument(operation), staying);
+        roomIndex.swap(EncodedOperation.database(operation), (int) EncodedOperation.argument(operation), excludedNames);
     }
 
     @Override
     public long growth(long operation, long now) {
         return switch (EncodedOperation.type(operation)) {
-            case OperationType.ROOM_APPEND -> writer.growth(operation, now);
+            case OperationType.ROOM_APPEND -> roomExecutor.growth(operation, now);
             case OperationType.ROOM_CONFIGURE ->
                 find(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)) == null
                         ? StreamRoom.OVERHEAD_BYTES + (long) EncodedOperation.keyLength(operation)
@@ -242,8 +256,8 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** The size of the event that an append of a single event would replace by compaction; 0 if there is none. */
     public long replacedBytes(StreamRoom room, long append, long now) {
-        CompactionKeyIndex keys = room.keys;
-        StreamEventFieldCursor fields = writer.singleEvent(append, now);
+        CompactionKeyIndex keys = room.compactionIndex;
+        StreamEventFieldCursor fields = roomExecutor.singleEvent(append, now);
         long offset = keys != null && fields != null && fields.seek(StreamEventFieldFormat.KEY)
                 ? keys.find(room, fields, -1)
                 : -1;
@@ -252,23 +266,23 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** Why the events of an append would be rejected, for example for their ids; null if they would not. Changes nothing. */
     public @Nullable ErrorCode rejection(long append, long now) {
-        return writer.rejection(append, now);
+        return roomExecutor.rejection(append, now);
     }
 
     /** Whether an append has a single event, and that lacks the field with this code. */
     public boolean lacksField(long append, int code, long now) {
-        StreamEventFieldCursor fields = writer.singleEvent(append, now);
+        StreamEventFieldCursor fields = roomExecutor.singleEvent(append, now);
         return fields != null && !fields.seek(code);
     }
 
     @Override
     public void skip() {
-        for (StreamRoom room : tables.all()) {
+        for (StreamRoom room : roomIndex.all()) {
             chunks.units.beforeChange(room);
-            room.skips = true;
-            RoomConsumerGroups present = room.groups;
-            if (present != null) {
-                present.all().forEach(groups::skip);
+            room.skipPending = true;
+            RoomConsumerGroups roomGroups = room.groups;
+            if (roomGroups != null) {
+                roomGroups.all().forEach(groups::skipDeliveryNumbers);
             }
         }
     }
@@ -279,28 +293,28 @@ public final class ShardStreamStore implements DataTypeStore {
     }
 
     @Override
-    public long advance(long most, long sequence, long now) {
-        runs.now = now;
-        long done = retention.advance(most, now);
-        return done + groups.advance(most - done, now);
+    public long advance(long limit, long sequence, long now) {
+        historyFiles.now = now;
+        long done = retention.advance(limit, now);
+        return done + groups.advance(limit - done, now);
     }
 
     /**
      * Must be called when the events that a room's groups protect have changed: removes events that were only kept for
      * the groups, and updates the room's deadline.
      */
-    void protectionChanged(StreamRoom room) {
-        var _ = retention.retain(room);
+    void onProtectionChanged(StreamRoom room) {
+        var _ = retention.enforceLimits(room);
         retention.schedule(room);
         chunks.freeDropped();
     }
 
-    RetainedDeadLetterEvents newKeptEvents(StreamRoom room) {
-        return new RetainedDeadLetterEvents(room, chunks, this::use);
+    RetainedDeadLetterEvents newRetainedEvents(StreamRoom room) {
+        return new RetainedDeadLetterEvents(room, chunks, this::addUsedBytes);
     }
 
     StreamRoom roomByNumber(long number) {
-        StreamRoom room = tables.numbers.get(number);
+        StreamRoom room = roomIndex.numbers.get(number);
         if (room == null) {
             throw new IllegalStateException("no room has the number " + number);
         }
@@ -309,18 +323,18 @@ public final class ShardStreamStore implements DataTypeStore {
 
     /** Creates the room of an operation, like an append to a missing room. */
     StreamRoom createRoom(long operation, long sequence, long now) {
-        return writer.create(operation, sequence, now);
+        return roomExecutor.create(operation, sequence, now);
     }
 
     /** Adds a room; the caller must set its epoch. */
     StreamRoom addRoom(int database, byte[] name) {
-        int number = tables.numbers.next();
-        StreamRoom room = new StreamRoom(this, tables.make(database), name, number);
-        tables.numbers.put(number, room);
-        tables.add(room);
+        int number = roomIndex.numbers.allocate();
+        StreamRoom room = new StreamRoom(this, roomIndex.getOrCreate(database), name, number);
+        roomIndex.numbers.put(number, room);
+        roomIndex.add(room);
         chunks.units.add(room);
         roomCount.setOpaque(roomCount.getPlain() + 1);
-        use(StreamRoom.OVERHEAD_BYTES + name.length);
+        addUsedBytes(StreamRoom.OVERHEAD_BYTES + name.length);
         return room;
     }
 
@@ -328,96 +342,96 @@ public final class ShardStreamStore implements DataTypeStore {
     void removeRoom(StreamRoom room) {
         chunks.units.beforeChange(room);
         chunks.units.remove(room);
-        groups.roomRemoved(room);
-        tables.remove(room);
-        while (room.runs != null) {
-            runs.remove(room, room.runs.get(0));
+        groups.onRoomRemoved(room);
+        roomIndex.remove(room);
+        while (room.historyFiles != null) {
+            historyFiles.remove(room, room.historyFiles.get(0));
         }
         while (room.chunkCount() > 0) {
             dropChunk(room, room.chunkCount() - 1);
         }
-        runs.candidates.remove(room);
-        tables.numbers.remove(room.number);
+        historyFiles.candidates.remove(room);
+        roomIndex.numbers.remove(room.number);
         roomCount.setOpaque(roomCount.getPlain() - 1);
-        use(-StreamRoom.OVERHEAD_BYTES - room.name().length);
+        addUsedBytes(-StreamRoom.OVERHEAD_BYTES - room.name().length);
     }
 
     StreamEventChunk openChunk(StreamRoom room, long offset, long millis, int length) {
-        use(StreamEventChunk.OVERHEAD_BYTES);
+        addUsedBytes(StreamEventChunk.OVERHEAD_BYTES);
         return chunks.open(room, offset, millis, length);
     }
 
     /** Removes a chunk with all its events from a room. */
-    void dropChunk(StreamRoom room, int at) {
-        StreamEventChunk chunk = room.chunk(at);
-        if (chunk.run != null) {
-            runs.removeEvents(chunk, 0, chunk.count());
+    void dropChunk(StreamRoom room, int chunkIndex) {
+        StreamEventChunk chunk = room.chunk(chunkIndex);
+        if (chunk.historyFile != null) {
+            historyFiles.removeEvents(chunk, 0, chunk.count());
             return;
         }
-        room.removeChunk(at);
+        room.removeChunk(chunkIndex);
         room.length -= chunk.count();
         room.bytes -= chunk.bytes;
-        use(-chunk.usedBytes());
+        addUsedBytes(-chunk.usedBytes());
         chunks.drop(chunk);
     }
 
-    /** Removes this many events from the start of a room's first chunk, which has more. */
+    /** Removes this many events from the start of a room's first chunk, which must have more events than that. */
     void removeFirst(StreamRoom room, int count) {
         StreamEventChunk chunk = room.chunk(0);
-        if (chunk.run != null) {
-            runs.removeEvents(chunk, 0, count);
+        if (chunk.historyFile != null) {
+            historyFiles.removeEvents(chunk, 0, count);
             return;
         }
         chunks.units.beforeChange(chunk);
         for (int i = 0; i < count; i++) {
-            take(room, chunk, 0);
+            removeEvent(room, chunk, 0);
         }
     }
 
     /** Removes one event. */
-    void removeAt(StreamRoom room, int at, long offset) {
-        StreamEventChunk chunk = room.chunk(at);
-        if (chunk.run != null) {
-            runs.removeEvents(chunk, chunk.ceiling(offset), 1);
+    void removeAt(StreamRoom room, int chunkIndex, long offset) {
+        StreamEventChunk chunk = room.chunk(chunkIndex);
+        if (chunk.historyFile != null) {
+            historyFiles.removeEvents(chunk, chunk.ceiling(offset), 1);
         } else if (chunk.count() == 1) {
-            dropChunk(room, at);
+            dropChunk(room, chunkIndex);
         } else {
             chunks.units.beforeChange(chunk);
-            take(room, chunk, chunk.ceiling(offset));
+            removeEvent(room, chunk, chunk.ceiling(offset));
         }
     }
 
-    private void take(StreamRoom room, StreamEventChunk chunk, int place) {
-        long event = chunk.event(place);
+    private void removeEvent(StreamRoom room, StreamEventChunk chunk, int index) {
+        long event = chunk.event(index);
         long bytes = StoredStreamEvent.bytes(event);
         long before = chunk.usedBytes();
-        chunks.forget(chunk, event, room.keys);
-        chunk.remove(chunks.slab(), place);
+        chunks.releaseEvent(chunk, event, room.compactionIndex);
+        chunk.remove(chunks.slab(), index);
         room.length--;
         room.bytes -= bytes;
-        use(chunk.usedBytes() - before);
+        addUsedBytes(chunk.usedBytes() - before);
     }
 
     /** Counts an added event with its size; {@code used} includes its items in indexes. */
-    void added(StreamRoom room, long bytes, long used) {
+    void onEventAdded(StreamRoom room, long bytes, long used) {
         room.length++;
         room.bytes += bytes;
-        use(used);
+        addUsedBytes(used);
     }
 
     /** Switches compaction on for future events, or off. */
-    void compact(StreamRoom room, boolean on) {
-        CompactionKeyIndex before = room.keys;
+    void setCompacted(StreamRoom room, boolean on) {
+        CompactionKeyIndex before = room.compactionIndex;
         if (before != null) {
-            freedKeys.add(before);
-            for (int at = room.sealedChunks; at < room.chunkCount(); at++) {
-                StreamEventChunk chunk = room.chunk(at);
-                use(-chunk.usedBytes());
-                chunk.keyed = 0;
-                use(chunk.usedBytes());
+            retiredKeyIndexes.add(before);
+            for (int chunkIndex = room.sealedChunks; chunkIndex < room.chunkCount(); chunkIndex++) {
+                StreamEventChunk chunk = room.chunk(chunkIndex);
+                addUsedBytes(-chunk.usedBytes());
+                chunk.keyItems = 0;
+                addUsedBytes(chunk.usedBytes());
             }
         }
-        room.keys = on ? newKeyIndex() : null;
+        room.compactionIndex = on ? newKeyIndex() : null;
         room.compactedFrom = on ? room.nextOffset : 0;
     }
 
@@ -425,22 +439,23 @@ public final class ShardStreamStore implements DataTypeStore {
         return new CompactionKeyIndex(nodes, hashSeed);
     }
 
-    void ready(StreamRoom room) {
+    /** Wakes the clients that wait for this room. */
+    void notifyReady(StreamRoom room) {
         readiness.ready(Kind.ROOM, room.name());
     }
 
-    void use(long bytes) {
+    void addUsedBytes(long bytes) {
         usedBytes.setOpaque(usedBytes.getPlain() + bytes);
     }
 
     @Override
     public void restore(long item, int length) {
-        restore.item(item);
+        imageLoader.item(item);
     }
 
     @Override
     public void restoreEnd() {
-        restore.end();
+        imageLoader.finishRestore();
     }
 
     @Override
@@ -450,32 +465,32 @@ public final class ShardStreamStore implements DataTypeStore {
 
     @Override
     public boolean reclaimMemory() {
-        CompactionKeyIndex keys = freedKeys.peek();
-        if (keys != null && !keys.freeSome()) {
-            freedKeys.remove();
+        CompactionKeyIndex keys = retiredKeyIndexes.peek();
+        if (keys != null && !keys.freeSlice()) {
+            retiredKeyIndexes.remove();
         }
         boolean more = groups.reclaimMemory();
-        more |= runs.reclaimMemory();
-        return chunks.reclaimMemory() || more || !freedKeys.isEmpty();
+        more |= historyFiles.reclaimMemory();
+        return chunks.reclaimMemory() || more || !retiredKeyIndexes.isEmpty();
     }
 
     @Override
-    public long digest(ShardDigestRange sample) {
+    public long digest(ShardDigestRange range) {
         long digest = 0;
-        for (StreamRoom room : tables.all()) {
-            digest = KeyHash.mix(digest, RoomDigest.of(room, cursor, sample));
+        for (StreamRoom room : roomIndex.all()) {
+            digest = KeyHash.mix(digest, RoomDigest.of(room, cursor, range));
         }
-        return KeyHash.mix(digest, groups.digest(sample));
+        return KeyHash.mix(digest, groups.digest(range));
     }
 
     @Override
     public void reset() {
-        tables.clear();
-        causes.forget();
-        retention.forget();
-        freedKeys.clear();
+        roomIndex.clear();
+        correlationIndex.reset();
+        retention.reset();
+        retiredKeyIndexes.clear();
         groups.reset();
-        runs.reset();
+        historyFiles.reset();
         chunks.reset(nodes);
         usedBytes.setOpaque(0);
         roomCount.setOpaque(0);

@@ -16,11 +16,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shared consumer group of a room: its position, its consumers, and their pending events. Confined to its shard's
- * lock. Addresses of pending events are valid until the next change.
+ * A shared consumer group of a room, as in Redis Streams: its position, its consumers, and their pending events.
+ * Confined to its shard's lock. Addresses of pending events are valid until the next change.
  *
- * <p>An event is new (from the cursor on), pending (a consumer has it, or it waits for another delivery), a dead
- * letter, or done.
+ * <p>For the group, an event is undelivered (from the cursor on), pending (leased to a consumer or awaiting
+ * redelivery), a dead letter, or acknowledged.
  */
 public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTableEntry {
     /**
@@ -40,23 +40,23 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     final StreamRoom room;
     final int number;
     private final byte[] name;
-    final PendingEntriesList ledger;
-    final ConsumerGroupCounters counts = new ConsumerGroupCounters();
+    final PendingEntriesList pendingEntries;
+    final ConsumerGroupCounters counters = new ConsumerGroupCounters();
 
     private final NameTable<GroupConsumer> consumers;
     /** The consumers by slot; the first slot stands for no consumer. */
     private final List<@Nullable GroupConsumer> slots = new ArrayList<>();
 
     Config config;
-    /** The offset of the next new event, or a lower one. */
+    /** A lower bound for the offset of the next undelivered event. */
     long cursor;
 
-    long lastMillis;
-    long lastNumber;
+    long lastIdMillis;
+    long lastIdNumber;
     long entriesRead = GroupEntriesReadCalculator.UNKNOWN;
     long deliveryCounter;
-    int lastConsumer;
-    int lastRedrive;
+    int lastConsumerNumber;
+    int lastRedriveNumber;
 
     @Nullable
     RedriveJob redrive;
@@ -69,10 +69,10 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
      * Every pending event below this offset is in {@link RetainedDeadLetterEvents}, so {@link #protectedOffset} checks each event
      * only once.
      */
-    private long keptBelow;
+    private long retainedBelow;
 
     /** The deadline in the shard's schedule; Long.MAX_VALUE if the group is not in it. */
-    long scheduled = Long.MAX_VALUE;
+    long scheduledDeadline = Long.MAX_VALUE;
 
     SharedConsumerGroup(
             StreamRoom room,
@@ -86,7 +86,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         this.name = name;
         this.number = number;
         this.config = config;
-        this.ledger = new PendingEntriesList(this, memory, units);
+        this.pendingEntries = new PendingEntriesList(this, memory, units);
         this.consumers = new NameTable<>(hashSeed);
         this.slots.add(null);
     }
@@ -100,8 +100,8 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return config;
     }
 
-    public ConsumerGroupCounters counts() {
-        return counts;
+    public ConsumerGroupCounters counters() {
+        return counters;
     }
 
     /** Events from this offset on are new to the group. */
@@ -111,11 +111,11 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The milliseconds of the highest id that was delivered to the group. */
     public long lastIdMillis() {
-        return lastMillis;
+        return lastIdMillis;
     }
 
     public long lastIdNumber() {
-        return lastNumber;
+        return lastIdNumber;
     }
 
     /** The entries-read count, as in Redis; -1 for unknown. */
@@ -125,7 +125,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The number of events that were not delivered to the group yet. */
     public long lag() {
-        long next = GroupReadExecutor.nextNew(this);
+        long next = GroupReadExecutor.nextUndeliveredOffset(this);
         return next < 0 ? 0 : room.lengthFrom(next);
     }
 
@@ -143,21 +143,21 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The number of pending events: leased, available again, or delayed. */
     public long pendingCount() {
-        return ledger.pending.size();
+        return pendingEntries.pending.size();
     }
 
     /** The number of pending events available for the next read. */
     public long availableCount() {
-        return ledger.available();
+        return pendingEntries.available();
     }
 
     /** The number of pending events in a redelivery delay. */
     public long delayedCount() {
-        return ledger.delayed();
+        return pendingEntries.delayed();
     }
 
-    public long deadCount() {
-        return ledger.dead.size();
+    public long deadLetterCount() {
+        return pendingEntries.deadLetters.size();
     }
 
     /** The last redrive in the background, running or not; null if there was none. */
@@ -175,8 +175,8 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /** Finds a consumer by its name in native memory; null if there is none. */
-    public @Nullable GroupConsumer consumer(long itsName, int length) {
-        return consumers.find(itsName, length);
+    public @Nullable GroupConsumer consumer(long consumerName, int length) {
+        return consumers.find(consumerName, length);
     }
 
     /** The consumer of a pending event; null if no consumer has it. */
@@ -185,9 +185,9 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /** The consumer with this number, see {@link DeliveryFailureHistory#consumer}; null if it was removed. */
-    public @Nullable GroupConsumer consumerByNumber(int itsNumber) {
+    public @Nullable GroupConsumer consumerByNumber(int consumerNumber) {
         for (GroupConsumer consumer : slots) {
-            if (consumer != null && consumer.number == itsNumber) {
+            if (consumer != null && consumer.number == consumerNumber) {
                 return consumer;
             }
         }
@@ -196,12 +196,12 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The pending event with this offset, see {@link PendingStreamEntry}; 0 if there is none. */
     public long pending(long offset) {
-        return ledger.pending.get(offset);
+        return pendingEntries.pending.get(offset);
     }
 
     /** The dead letter with this offset, see {@link PendingStreamEntry}; 0 if there is none. */
-    public long dead(long offset) {
-        return ledger.dead.get(offset);
+    public long deadLetter(long offset) {
+        return pendingEntries.deadLetters.get(offset);
     }
 
     /** The failures of a pending event or a dead letter, see {@link DeliveryFailureHistory}; 0 if there are none. */
@@ -209,45 +209,45 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         return PendingStreamEntry.failures(pending);
     }
 
-    /** The event of a pending event or a dead letter; 0 if it was removed from the room. */
+    /** Returns the stored event of a pending entry or dead letter, or 0 if it no longer exists. */
     public long event(long pending) {
         long offset = PendingStreamEntry.offset(pending);
         long event = room.event(offset);
-        return event != 0 ? event : keptEvent(offset);
+        return event != 0 ? event : retainedEvent(offset);
     }
 
     /** The event that retention removed from the room but kept for its groups; 0 if there is none. */
-    private long keptEvent(long offset) {
+    private long retainedEvent(long offset) {
         RoomConsumerGroups groups = room.groups;
-        return groups == null ? 0 : groups.keptEvent(offset);
+        return groups == null ? 0 : groups.retainedEvent(offset);
     }
 
     /** The offset of the first pending event whose id is not below this one; -1 if there is none. */
     public long pendingCeilingOfId(long millis, long idNumber) {
-        return ledger.ceilingOfId(millis, idNumber);
+        return pendingEntries.ceilingOfId(millis, idNumber);
     }
 
     /** The lowest offset of a pending event; -1 if there is none. */
     public long firstPending() {
-        return ledger.pending.ceiling(0);
+        return pendingEntries.pending.ceiling(0);
     }
 
     /** The highest offset of a pending event; -1 if there is none. */
     public long lastPending() {
-        return ledger.pending.floor(Long.MAX_VALUE);
+        return pendingEntries.pending.floor(Long.MAX_VALUE);
     }
 
     /**
      * Visits pending events in the order of offsets.
      *
      * @param consumer visits only events of this consumer; null for all
-     * @param most the maximum number of events to check
+     * @param limit the maximum number of events to check
      * @return the offset to continue from, -1 at the end; if the visitor stopped, the offset of that event
      */
-    public long visitPending(@Nullable GroupConsumer consumer, long fromOffset, int most, PendingVisitor visitor) {
+    public long visitPending(@Nullable GroupConsumer consumer, long fromOffset, int limit, PendingVisitor visitor) {
         long offset = next(consumer, fromOffset);
-        for (int i = 0; i < most && offset >= 0; i++) {
-            if (!visitor.pending(ledger.pending.get(offset))) {
+        for (int i = 0; i < limit && offset >= 0; i++) {
+            if (!visitor.pending(pendingEntries.pending.get(offset))) {
                 return offset;
             }
             offset = next(consumer, offset + 1);
@@ -256,21 +256,21 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /** Visits dead letters in the order of offsets, like {@link #visitPending}. */
-    public long visitDead(long fromOffset, int most, PendingVisitor visitor) {
-        long offset = ledger.dead.ceiling(fromOffset);
-        for (int i = 0; i < most && offset >= 0; i++) {
-            if (!visitor.pending(ledger.dead.get(offset))) {
+    public long visitDeadLetters(long fromOffset, int limit, PendingVisitor visitor) {
+        long offset = pendingEntries.deadLetters.ceiling(fromOffset);
+        for (int i = 0; i < limit && offset >= 0; i++) {
+            if (!visitor.pending(pendingEntries.deadLetters.get(offset))) {
                 return offset;
             }
-            offset = ledger.dead.ceiling(offset + 1);
+            offset = pendingEntries.deadLetters.ceiling(offset + 1);
         }
         return offset;
     }
 
     private long next(@Nullable GroupConsumer consumer, long fromOffset) {
         return consumer == null
-                ? ledger.pending.ceiling(fromOffset)
-                : ledger.nextOf(consumer.slot, Math.max(0, fromOffset));
+                ? pendingEntries.pending.ceiling(fromOffset)
+                : pendingEntries.nextOffsetOf(consumer.slot, Math.max(0, fromOffset));
     }
 
     /** The lowest offset that retention must keep; Long.MAX_VALUE if it may remove everything. */
@@ -278,18 +278,18 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         if (!config.protectsEvents()) {
             return Long.MAX_VALUE;
         }
-        long oldest = ledger.pending.ceiling(keptBelow);
-        while (oldest >= 0 && keptEvent(oldest) != 0) {
-            keptBelow = oldest + 1;
-            oldest = ledger.pending.ceiling(keptBelow);
+        long oldest = pendingEntries.pending.ceiling(retainedBelow);
+        while (oldest >= 0 && retainedEvent(oldest) != 0) {
+            retainedBelow = oldest + 1;
+            oldest = pendingEntries.pending.ceiling(retainedBelow);
         }
         return oldest < 0 ? cursor : Math.min(oldest, cursor);
     }
 
-    /** When something is due next; Long.MAX_VALUE if nothing is. */
+    /** Returns the group's next timer deadline, or Long.MAX_VALUE if there is none. */
     long deadline() {
-        long first = ledger.firstDeadline();
-        return redrive == null ? first : Math.min(first, redrive.due());
+        long first = pendingEntries.firstDeadline();
+        return redrive == null ? first : Math.min(first, redrive.dueMillis());
     }
 
     /** When the lease of an event that is delivered now ends; 0 for never. */
@@ -300,7 +300,7 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
 
     /** The logical size of the group with all its data. */
     long usedBytes() {
-        return heapBytes() + ledger.usedBytes();
+        return heapBytes() + pendingEntries.usedBytes();
     }
 
     /** The approximate heap of the group and its consumers. */
@@ -353,14 +353,15 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
     }
 
     /**
-     * Limits a group's entries, which are its pending events and dead letters, during one period of memory pressure. Confined to its shard's
-     * lock. It is not a part of the state: the server asks it before an operation is executed, and replay never does.
+     * Limits a group's entries, which are its pending events and dead letters, during one period of memory pressure.
+     * Confined to its shard's lock. It is not part of the replicated state: the server consults it before executing an
+     * operation, and replay never does.
      *
-     * <p>The limit is relative to the fewest entries that the group has had in the period. So the entries of a failed consumer do not starve
-     * the others.
+     * <p>The limit is relative to the group's lowest entry count in the period, so that the entries of a failed
+     * consumer do not starve the other consumers.
      */
     static final class DeliveryThrottle {
-        /** The entries that a group may add. All groups can do so above the memory limit. */
+        /** The number of entries that every group may add, even above the memory limit. */
         private static final int GROWTH_MAX = 16;
 
         final long period;
@@ -376,52 +377,52 @@ public final class SharedConsumerGroup extends CopyOnWriteUnit implements NameTa
         /**
          * See {@link ShardStreamStore#throttle}.
          *
-         * @param body stands after the group's name
+         * @param body positioned after the group's name
          */
         boolean admits(byte type, OperationBodyReader body) {
             entriesMax = Math.min(entriesMax, entries() + GROWTH_MAX);
-            long free = Math.max(0, entriesMax - entries());
-            // The consumer's name.
+            long capacity = Math.max(0, entriesMax - entries());
+            // Skips the consumer's name.
             var _ = body.bytes();
             boolean admits = switch (type) {
-                case OperationType.SHARED_READ -> admitsRead(GroupReadExecutor.Arguments.read(body), free);
-                case OperationType.SHARED_CLAIM -> forcedCount(body) <= free;
+                case OperationType.SHARED_READ -> admitsRead(GroupReadExecutor.Arguments.read(body), capacity);
+                case OperationType.SHARED_CLAIM -> forcedCount(body) <= capacity;
                 default -> true;
             };
             hasRefused |= !admits;
             return admits;
         }
 
-        private boolean admitsRead(GroupReadExecutor.Arguments read, long free) {
-            if (read.noAck() || GroupReadExecutor.nextNew(group) < 0) {
+        private boolean admitsRead(GroupReadExecutor.Arguments read, long capacity) {
+            if (read.noAck() || GroupReadExecutor.nextUndeliveredOffset(group) < 0) {
                 return true;
             }
-            long countMax = group.availableCount() + free;
+            long countMax = group.availableCount() + capacity;
             if (countMax > 0 && countMax < read.countMax()) {
-                RawMemory.putInt(read.countAt(), (int) countMax);
+                RawMemory.putInt(read.countAddress(), (int) countMax);
             }
             return countMax > 0;
         }
 
-        /** The most events that a claim makes pending. */
+        /** Returns the maximum number of pending entries that a forced claim adds. */
         private long forcedCount(OperationBodyReader body) {
             boolean force = GroupClaimExecutor.Arguments.read(body).force();
             long count = 0;
             while (force && body.hasMore()) {
-                count += group.ledger.findById(body.getLong(), body.getLong()) == 0 ? 1 : 0;
+                count += group.pendingEntries.findById(body.getLong(), body.getLong()) == 0 ? 1 : 0;
             }
             return count;
         }
 
         /** Returns true once after a refusal, when the group can add an entry again. */
-        boolean resumes() {
+        boolean tryResume() {
             boolean resumes = hasRefused && entries() < entriesMax;
             hasRefused &= !resumes;
             return resumes;
         }
 
         private long entries() {
-            return group.pendingCount() + group.deadCount();
+            return group.pendingCount() + group.deadLetterCount();
         }
     }
 }

@@ -1,12 +1,12 @@
 package io.synap.engine.stream;
 
 import io.synap.engine.memory.LargeValueAllocator;
-import io.synap.engine.tiering.RunOutlineReader;
-import io.synap.engine.tiering.RunRangeCollector;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.HistoryFileOutlineReader;
+import io.synap.engine.tiering.HistoryFileRangeCollector;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.StreamOperation.EventId;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 
 /**
  * An event in its chunk's block. Stateless flyweight over the event's address, which is valid under the shard's lock
@@ -36,23 +36,23 @@ public final class StoredStreamEvent {
     /** If the fields have more bytes, they are stored as a large value. */
     static final int INLINE_BYTES_MAX = 16 << 10;
 
-    // The outlines of runs store the four lowest flags.
+    // The outlines of history files store the four lowest flags.
     static final int LARGE = 1;
     static final int WIDE_NUMBER = 1 << 1;
     static final int OWN_TIME = 1 << 2;
-    static final int CAUSAL = RunOutlineReader.CAUSAL;
-    /** It has a key. */
+    static final int CAUSAL = HistoryFileOutlineReader.CAUSAL;
+    /** The event has a key field. */
     static final int KEYED = 1 << 4;
-    /** Its fields are in a run. LARGE then only says how its size is counted. */
+    /** The event's fields are in a history file. LARGE then only affects how its size is counted. */
     static final int SEALED = 1 << 5;
-    /** It is a copy of a sealed event with its fields, and no part of the state. */
+    /** The event is a temporary copy of a sealed event with its fields, and not part of the state. */
     static final int LOADED = 1 << 6;
 
     static final int FIELDS_COUNTED_MAX = 254;
 
     private StoredStreamEvent() {}
 
-    /** Its position in the room, from 0. */
+    /** Returns the event's offset in the room, counted from 0. */
     public static long offset(long event) {
         return StreamEventChunk.baseOffset(block(event)) + RawMemory.getUnsignedShort(event + 4);
     }
@@ -79,9 +79,9 @@ public final class StoredStreamEvent {
     /** The size of all its fields in the format of {@link io.synap.protocol.operation.StreamEventFieldFormat}. */
     public static int fieldsLength(long event) {
         if (!has(event, LARGE | SEALED)) {
-            return length(event) - headLength(flags(event));
+            return length(event) - headerLength(flags(event));
         }
-        return isSealed(event) ? SealedEventReference.length(event) : LargeValueAllocator.length(pieces(event));
+        return isSealed(event) ? SealedEventReference.length(event) : LargeValueAllocator.length(largeValue(event));
     }
 
     /** The number of fields. */
@@ -98,17 +98,23 @@ public final class StoredStreamEvent {
         return count;
     }
 
-    /** Whether its fields are stored in pieces, see {@link ShardStreamStore#retainLarge}. */
+    /** Whether the fields are stored as a large value, see {@link ShardStreamStore#retainLarge}. */
     public static boolean isLarge(long event) {
         return (flags(event) & (LARGE | SEALED)) == LARGE;
     }
 
-    /** Whether it is an outline: reading its fields or their number throws an {@link IllegalStateException}. */
+    /**
+     * Whether the event is only an outline. Reading its fields or their count then throws an
+     * {@link IllegalStateException}.
+     */
     public static boolean isSealed(long event) {
         return has(event, SEALED);
     }
 
-    /** Whether it was loaded from a run for one reader. Retaining its large value then takes memory, which nothing else counts. */
+    /**
+     * Whether the event was loaded from a history file for one reader. Retaining its large value then uses memory that
+     * is not accounted elsewhere.
+     */
     public static boolean isLoaded(long event) {
         return has(event, LOADED);
     }
@@ -126,27 +132,27 @@ public final class StoredStreamEvent {
         return body(event);
     }
 
-    /** The address after its head. */
+    /** Returns the address after the event's header. */
     static long body(long event) {
-        return event + headLength(flags(event));
+        return event + headerLength(flags(event));
     }
 
     /** Its fields as a large value; only if it is large. */
-    static long pieces(long event) {
+    static long largeValue(long event) {
         return RawMemory.getLong(fields(event));
     }
 
     /** Its position in the order of all appends in the shard; only for events with CAUSAL. */
-    static long place(long event) {
+    static long appendPosition(long event) {
         return RawMemory.getLong(body(event) - 8);
     }
 
-    static void setPlace(long event, long place) {
-        RawMemory.putLong(body(event) - 8, place);
+    static void setAppendPosition(long event, long appendPosition) {
+        RawMemory.putLong(body(event) - 8, appendPosition);
     }
 
-    /** Writes the flags, and those of the other values that they ask for. */
-    static void putHead(long event, int flags, long number, long time, long place) {
+    /** Writes the flags and the id's sequence number, and the optional header fields that the flags select. */
+    static void putHeader(long event, int flags, long number, long time, long appendPosition) {
         RawMemory.putByte(event + 6, (byte) flags);
         long at = event + HEADER_BYTES;
         if ((flags & WIDE_NUMBER) != 0) {
@@ -161,7 +167,7 @@ public final class StoredStreamEvent {
             at += 8;
         }
         if ((flags & CAUSAL) != 0) {
-            RawMemory.putLong(at, place);
+            RawMemory.putLong(at, appendPosition);
         }
     }
 
@@ -177,7 +183,7 @@ public final class StoredStreamEvent {
         return (flags(event) & flag) != 0;
     }
 
-    static int headLength(int flags) {
+    static int headerLength(int flags) {
         return HEADER_BYTES
                 + ((flags & WIDE_NUMBER) != 0 ? 8 : 0)
                 + ((flags & OWN_TIME) != 0 ? 8 : 0)
@@ -197,18 +203,18 @@ public final class StoredStreamEvent {
         return HEADER_BYTES_MAX + StreamEventChunk.SLOT_BYTES + fields;
     }
 
-    /** Its logical size, which is the same on every copy, and the same after it is sealed. */
+    /** Returns the event's logical size, which is equal on every replica and is not changed by sealing. */
     static long bytes(long event) {
         if (!has(event, LARGE | SEALED)) {
             return length(event) + (long) StreamEventChunk.SLOT_BYTES;
         }
         int length = fieldsLength(event);
         long fields = has(event, LARGE) ? 8 + LargeValueAllocator.bytes(length) : length;
-        return headLength(flags(event)) + fields + StreamEventChunk.SLOT_BYTES;
+        return headerLength(flags(event)) + fields + StreamEventChunk.SLOT_BYTES;
     }
 
-    /** The event has moved to another position in the block. */
-    static void moved(long event, long block) {
+    /** Stores the event's distance from the start of its block, after the event was moved. */
+    static void updateBlockOffset(long event, long block) {
         RawMemory.putShort(event, (short) (event - block));
     }
 
@@ -217,44 +223,45 @@ public final class StoredStreamEvent {
     }
 
     /**
-     * Where the fields of a sealed event are. It takes their place in the {@link StoredStreamEvent}. Stateless flyweight over the event's
-     * address.
+     * The location of a sealed event's fields, stored in place of the fields in the {@link StoredStreamEvent}.
+     * Stateless flyweight over the event's address.
      *
      * <pre>
-     *  0  i64  the run, high half
-     *  8  i64  the run, low half
-     * 16  i32  length of the run's content
+     *  0  i64  history file id, high half
+     *  8  i64  history file id, low half
+     * 16  i32  length of the file's content
      * 20  i32  position of the fields in the content
-     * 24  i32  their length
-     * 28  i32  the event's index in the run. For a dead letter, {@link #ISOLATED} or any other number, which makes a reseal due
+     * 24  i32  length of the fields
+     * 28  i32  the event's index in the file. For a retained dead letter, any value
+     *          but {@link #ISOLATED} makes a reseal due
      * </pre>
      */
     static final class SealedEventReference {
         static final int BYTES = 32;
-        /** The dead letter's run contained only dead letters when it was resealed. */
+        /** Marks a dead letter whose history file contained only dead letters when it was resealed. */
         static final int ISOLATED = -1;
 
         private SealedEventReference() {}
 
-        static void write(long event, SealedRun run, int position, int length, int index) {
+        static void write(long event, SealedHistoryFile file, int position, int length, int index) {
             long at = StoredStreamEvent.body(event);
-            moveTo(event, run.id(), index);
-            RawMemory.putInt(at + 16, run.contentLength());
+            moveTo(event, file.id(), index);
+            RawMemory.putInt(at + 16, file.contentLength());
             RawMemory.putInt(at + 20, position);
             RawMemory.putInt(at + 24, length);
         }
 
-        /** Refers to the same range of another run. */
-        static void moveTo(long event, RunId run, int index) {
+        /** Points the event to the same range of another history file. */
+        static void moveTo(long event, HistoryFileId fileId, int index) {
             long at = StoredStreamEvent.body(event);
-            RawMemory.putLong(at, run.high());
-            RawMemory.putLong(at + 8, run.low());
+            RawMemory.putLong(at, fileId.high());
+            RawMemory.putLong(at + 8, fileId.low());
             setIndex(event, index);
         }
 
-        static RunId run(long event) {
+        static HistoryFileId fileId(long event) {
             long at = StoredStreamEvent.body(event);
-            return new RunId(RawMemory.getLong(at), RawMemory.getLong(at + 8));
+            return new HistoryFileId(RawMemory.getLong(at), RawMemory.getLong(at + 8));
         }
 
         static int contentLength(long event) {
@@ -270,9 +277,9 @@ public final class StoredStreamEvent {
         }
 
         /** Adds the fields of an event to the ranges if it is sealed. */
-        static void collect(long event, RunRangeCollector ranges) {
+        static void collect(long event, HistoryFileRangeCollector ranges) {
             if (StoredStreamEvent.isSealed(event)) {
-                ranges.add(run(event), position(event), length(event));
+                ranges.add(fileId(event), position(event), length(event));
             }
         }
 

@@ -21,30 +21,30 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     private static final int STEPS_PER_CHANGE = 2 * STEPS_PER_CHUNK;
     private static final int STEPS_PER_SLICE = 8 * STEPS_PER_CHUNK;
     private static final int RETIRED_PER_SLICE = 8;
-    private static final int PIECES_PER_SLICE = 32;
+    private static final int LARGE_CHUNKS_PER_SLICE = 32;
 
-    final LargeValueAllocator larges;
+    final LargeValueAllocator largeValues;
     final CopyOnWriteUnitRegistry units;
     private final HandleTable<StreamEventChunk> chunks;
-    private final ArrayDeque<StreamEventChunk> aside = new ArrayDeque<>();
-    /** The number of released events in the first of them. */
+    private final ArrayDeque<StreamEventChunk> droppedChunks = new ArrayDeque<>();
+    /** The number of events already released in the first dropped chunk. */
     private int releasedEvents;
-    /** Slabs and a chain of large values left from a reset. */
+    /** The slabs that a reset left to be freed. */
     private final ArrayDeque<SlabAllocator> retired = new ArrayDeque<>();
 
-    private final EventCorrelationIndex causes;
-    private long retiredLarges;
+    private final EventCorrelationIndex correlationIndex;
+    private long retiredLargeValues;
     private SlabAllocator slab;
 
     StreamChunkAllocator(
             PagePool pool,
             CopyOnWriteUnitRegistry units,
             HandleTable<StreamEventChunk> chunks,
-            EventCorrelationIndex causes) {
+            EventCorrelationIndex correlationIndex) {
         this.units = units;
         this.chunks = chunks;
-        this.causes = causes;
-        this.larges = new LargeValueAllocator(pool);
+        this.correlationIndex = correlationIndex;
+        this.largeValues = new LargeValueAllocator(pool);
         this.slab = new SlabAllocator(pool);
     }
 
@@ -60,36 +60,36 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     }
 
     /** Creates a chunk for {@link RetainedDeadLetterEvents}. */
-    StreamEventChunk openKept(StreamRoom room, long offset, long millis, int length) {
+    StreamEventChunk openRetained(StreamRoom room, long offset, long millis, int length) {
         return open(new StreamEventChunk(room, offset, true), millis, length);
     }
 
     /** Copies a large value. */
-    long copyOfLarge(long pieces) {
-        int length = LargeValueAllocator.length(pieces);
-        long copy = larges.create(length);
-        LargeValueAllocator.copyBetween(pieces, copy, length);
+    long copyOfLarge(long largeValue) {
+        int length = LargeValueAllocator.length(largeValue);
+        long copy = largeValues.create(length);
+        LargeValueAllocator.copyBetween(largeValue, copy, length);
         return copy;
     }
 
     private StreamEventChunk open(StreamEventChunk chunk, long millis, int length) {
-        chunk.number = chunks.next();
+        chunk.number = chunks.allocate();
         chunks.put(chunk.number, chunk);
         chunk.open(slab, millis, length);
         units.add(chunk);
         return chunk;
     }
 
-    /** Sets a chunk aside that was removed from its room. */
+    /** Schedules a chunk that was removed from its room to be freed. */
     void drop(StreamEventChunk chunk) {
-        units.setAside(chunk);
+        units.detach(chunk);
         chunk.dropped = true;
-        aside.add(chunk);
+        droppedChunks.add(chunk);
     }
 
     /** Frees a few chunks; called with each change. */
     void freeDropped() {
-        if (!aside.isEmpty()) {
+        if (!droppedChunks.isEmpty()) {
             var _ = freeDropped(STEPS_PER_CHANGE);
         }
     }
@@ -103,16 +103,16 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     private boolean freeDropped(int steps) {
         int left = steps;
         while (left > 0) {
-            StreamEventChunk chunk = aside.peek();
+            StreamEventChunk chunk = droppedChunks.peek();
             if (chunk == null || units.isNeeded(chunk)) {
                 return false;
             }
-            CompactionKeyIndex keys = chunk.room.keys;
-            for (; chunk.entangled && releasedEvents < chunk.count() && left > 0; left--) {
-                forget(chunk, chunk.event(releasedEvents++), keys);
+            CompactionKeyIndex keys = chunk.room.compactionIndex;
+            for (; chunk.hasExternalReferences && releasedEvents < chunk.count() && left > 0; left--) {
+                releaseEvent(chunk, chunk.event(releasedEvents++), keys);
             }
-            if (!chunk.entangled || releasedEvents == chunk.count()) {
-                aside.remove();
+            if (!chunk.hasExternalReferences || releasedEvents == chunk.count()) {
+                droppedChunks.remove();
                 releasedEvents = 0;
                 slab.free(chunk.block);
                 units.remove(chunk);
@@ -120,39 +120,39 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
                 left -= STEPS_PER_CHUNK;
             }
         }
-        return !aside.isEmpty();
+        return !droppedChunks.isEmpty();
     }
 
     /** Releases the data that an event refers to, and removes it from the indexes. */
-    void forget(StreamEventChunk chunk, long event, @Nullable CompactionKeyIndex keys) {
+    void releaseEvent(StreamEventChunk chunk, long event, @Nullable CompactionKeyIndex keys) {
         if (StoredStreamEvent.has(event, StoredStreamEvent.CAUSAL)) {
-            chunk.causes -= causes.remove(event);
+            chunk.correlationItems -= correlationIndex.remove(event);
         }
         if (keys != null && StoredStreamEvent.has(event, StoredStreamEvent.KEYED) && keys.remove(event)) {
-            chunk.keyed--;
+            chunk.keyItems--;
         }
         if (StoredStreamEvent.isLarge(event)) {
-            larges.disown(StoredStreamEvent.pieces(event));
+            largeValues.disown(StoredStreamEvent.largeValue(event));
         }
     }
 
     /** Does a small part of the housekeeping; returns true if there is more to do. */
     boolean reclaimMemory() {
         boolean more = freeDropped(STEPS_PER_SLICE);
-        more |= larges.freeUnused(PIECES_PER_SLICE);
-        more |= slab.empty(this);
+        more |= largeValues.freeUnused(LARGE_CHUNKS_PER_SLICE);
+        more |= slab.defragment(this);
         return freeRetired() || more;
     }
 
     private boolean freeRetired() {
-        for (int i = 0; i < RETIRED_PER_SLICE && retiredLarges != 0; i++) {
-            retiredLarges = larges.releaseFirst(retiredLarges);
+        for (int i = 0; i < RETIRED_PER_SLICE && retiredLargeValues != 0; i++) {
+            retiredLargeValues = largeValues.releaseFirst(retiredLargeValues);
         }
         SlabAllocator first = retired.peek();
         if (first != null && first.freePages(RETIRED_PER_SLICE) == 0) {
             retired.remove();
         }
-        return retiredLarges != 0 || !retired.isEmpty();
+        return retiredLargeValues != 0 || !retired.isEmpty();
     }
 
     @Override
@@ -167,17 +167,17 @@ final class StreamChunkAllocator implements SlabAllocator.BlockOwner {
     void reset(SlabAllocator nodes) {
         retired.add(slab.takeAll());
         retired.add(nodes.takeAll());
-        while (retiredLarges != 0) {
-            retiredLarges = larges.releaseFirst(retiredLarges);
+        while (retiredLargeValues != 0) {
+            retiredLargeValues = largeValues.releaseFirst(retiredLargeValues);
         }
-        retiredLarges = larges.takeOwned();
+        retiredLargeValues = largeValues.takeOwned();
         chunks.clear();
-        aside.clear();
+        droppedChunks.clear();
         releasedEvents = 0;
     }
 
     /** The physical bytes, without complete pages of large values. */
     long slabBytes() {
-        return slab.pageBytes() + larges.slabBytes();
+        return slab.pageBytes() + largeValues.slabBytes();
     }
 }

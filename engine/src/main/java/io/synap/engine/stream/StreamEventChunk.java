@@ -5,7 +5,7 @@ import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.memory.LargeValueAllocator;
 import io.synap.engine.memory.SizeClasses;
 import io.synap.engine.memory.SlabAllocator;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.OperationType;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +41,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     final StreamRoom room;
     final long baseOffset;
     /** Whether its events were already removed from the room, see {@link RetainedDeadLetterEvents}. */
-    private final boolean kept;
+    private final boolean retained;
     /** Its number in the shard's table of chunks. */
     int number;
 
@@ -56,7 +56,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     private int end;
     /** The size of the existing events in the block. */
-    private int living;
+    private int liveBytes;
     /** The logical size of the existing events, see {@link StoredStreamEvent#bytes}. */
     long bytes;
 
@@ -64,22 +64,22 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     /** The approximate size of an index item. Items are added in random order, so nodes are two thirds full. */
     static final int INDEX_ITEM_BYTES = 42;
 
-    /** The existing events' item counts in the causation index and the key index. */
-    int causes;
+    /** The number of items that the live events have in the correlation index and in the compaction key index. */
+    int correlationItems;
 
-    int keyed;
+    int keyItems;
     /** Whether an event refers to data outside the chunk, or an index refers to an event. */
-    boolean entangled;
-    /** Whether it no longer belongs to its room. */
+    boolean hasExternalReferences;
+    /** Whether the chunk was removed from its room. */
     boolean dropped;
-    /** The run that it was decoded from, see {@link DecodedChunkCache}; null if it is a part of the state. */
+    /** The history file that the chunk was decoded from, see {@link DecodedChunkCache}; null for an in-memory chunk. */
     @Nullable
-    SealedRun run;
+    SealedHistoryFile historyFile;
 
-    StreamEventChunk(StreamRoom room, long baseOffset, boolean kept) {
+    StreamEventChunk(StreamRoom room, long baseOffset, boolean retained) {
         this.room = room;
         this.baseOffset = baseOffset;
-        this.kept = kept;
+        this.retained = retained;
     }
 
     static long baseOffset(long block) {
@@ -102,12 +102,15 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     /** The logical size: its events, their items in indexes, and the chunk itself. */
     long usedBytes() {
-        return OVERHEAD_BYTES + bytes + (long) INDEX_ITEM_BYTES * (causes + keyed);
+        return OVERHEAD_BYTES + bytes + (long) INDEX_ITEM_BYTES * (correlationItems + keyItems);
     }
 
-    /** The logical size of one of its events. Retention does not count a dead letter, so a sealed one counts without its fields. */
+    /**
+     * Returns the logical size of an event. A sealed, retained dead letter counts without its fields, because retention
+     * no longer applies to it.
+     */
     long bytesOf(long event) {
-        return kept && StoredStreamEvent.isSealed(event)
+        return retained && StoredStreamEvent.isSealed(event)
                 ? StoredStreamEvent.length(event) + (long) SLOT_BYTES
                 : StoredStreamEvent.bytes(event);
     }
@@ -118,8 +121,8 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     /** An existing event by its index. */
-    long event(int at) {
-        return block + RawMemory.getUnsignedShort(slot(first + at));
+    long event(int index) {
+        return block + RawMemory.getUnsignedShort(slot(first + index));
     }
 
     long firstEvent() {
@@ -152,11 +155,11 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     /** The existing event with this offset; 0 if there is none. */
     long find(long offset) {
-        int place = ceiling(offset);
-        if (place == count()) {
+        int index = ceiling(offset);
+        if (index == count()) {
             return 0;
         }
-        long event = event(place);
+        long event = event(index);
         return StoredStreamEvent.offset(event) == offset ? event : 0;
     }
 
@@ -215,8 +218,8 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     }
 
     /**
-     * Reserves space for an event of this length and returns its address. The caller writes its length, flags, fields
-     * and id, then calls {@link #added}.
+     * Reserves space for an event of this length and returns its address. The caller writes the flags, id and fields,
+     * then calls {@link #commit}.
      */
     long reserve(SlabAllocator slab, int length, long offset, long millis) {
         int needed = used + length + (end + 1) * SLOT_BYTES;
@@ -231,21 +234,21 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         return event;
     }
 
-    /** The content of an event from {@link #reserve} is written. */
-    void added(long event) {
+    /** Adds an event from {@link #reserve} to the chunk, after its content was written. */
+    void commit(long event) {
         int length = StoredStreamEvent.length(event);
         RawMemory.putShort(slot(end), (short) used);
         end++;
         used += length;
         filled += length + SLOT_BYTES;
-        living += length;
+        liveBytes += length;
         bytes += bytesOf(event);
         large |= StoredStreamEvent.isLarge(event);
-        entangled |= StoredStreamEvent.has(
+        hasExternalReferences |= StoredStreamEvent.has(
                 event, StoredStreamEvent.LARGE | StoredStreamEvent.CAUSAL | StoredStreamEvent.KEYED);
     }
 
-    /** No more events are added: frees unused space if there is much of it. */
+    /** Shrinks the block after its last event was added, if that saves at least an eighth. */
     void close(SlabAllocator slab) {
         int needed = used + end * SLOT_BYTES;
         if (8 * SizeClasses.blockBytes(needed) <= 7 * capacity) {
@@ -253,68 +256,68 @@ final class StreamEventChunk extends CopyOnWriteUnit {
         }
     }
 
-    private void resize(SlabAllocator slab, int wanted) {
-        long before = block;
-        int capacityBefore = capacity;
-        long millis = baseMillis(before);
-        allocate(slab, wanted);
+    private void resize(SlabAllocator slab, int newCapacity) {
+        long oldBlock = block;
+        int oldCapacity = capacity;
+        long millis = baseMillis(oldBlock);
+        allocate(slab, newCapacity);
         RawMemory.putLong(block + 16, millis);
-        RawMemory.copy(before + HEADER_BYTES, block + HEADER_BYTES, used - HEADER_BYTES);
+        RawMemory.copy(oldBlock + HEADER_BYTES, block + HEADER_BYTES, used - HEADER_BYTES);
         int directory = end * SLOT_BYTES;
-        RawMemory.copy(before + capacityBefore - directory, block + capacity - directory, directory);
-        slab.free(before);
+        RawMemory.copy(oldBlock + oldCapacity - directory, block + capacity - directory, directory);
+        slab.free(oldBlock);
     }
 
     /** Removes an existing event by its index. Its references must already be released. */
-    void remove(SlabAllocator slab, int at) {
-        long event = event(at);
+    void remove(SlabAllocator slab, int index) {
+        long event = event(index);
         bytes -= bytesOf(event);
-        living -= StoredStreamEvent.length(event);
-        if (at == 0) {
+        liveBytes -= StoredStreamEvent.length(event);
+        if (index == 0) {
             first++;
         } else {
             // The later slots move up by one, towards the end of the block.
             long from = slot(end - 1);
-            RawMemory.copy(from, from + SLOT_BYTES, (long) (end - 1 - (first + at)) * SLOT_BYTES);
+            RawMemory.copy(from, from + SLOT_BYTES, (long) (end - 1 - (first + index)) * SLOT_BYTES);
             end--;
         }
-        if (count() > 0 && 2 * living < used - HEADER_BYTES && capacity > BLOCK_BYTES_MIN) {
+        if (count() > 0 && 2 * liveBytes < used - HEADER_BYTES && capacity > BLOCK_BYTES_MIN) {
             rewrite(slab);
         }
     }
 
     /** Copies the existing events to a block of the right size. */
     private void rewrite(SlabAllocator slab) {
-        long before = block;
+        long oldBlock = block;
         int count = count();
-        int wanted = HEADER_BYTES + living + count * SLOT_BYTES;
+        int newCapacity = HEADER_BYTES + liveBytes + count * SLOT_BYTES;
         int directory = first;
-        int capacityBefore = capacity;
-        long millis = baseMillis(before);
-        allocate(slab, wanted);
+        int oldCapacity = capacity;
+        long millis = baseMillis(oldBlock);
+        allocate(slab, newCapacity);
         RawMemory.putLong(block + 16, millis);
         long at = block + HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long event = before
-                    + RawMemory.getUnsignedShort(before + capacityBefore - (long) (directory + i + 1) * SLOT_BYTES);
+            long event = oldBlock
+                    + RawMemory.getUnsignedShort(oldBlock + oldCapacity - (long) (directory + i + 1) * SLOT_BYTES);
             int length = StoredStreamEvent.length(event);
             RawMemory.copy(event, at, length);
-            StoredStreamEvent.moved(at, block);
+            StoredStreamEvent.updateBlockOffset(at, block);
             RawMemory.putShort(slot(i), (short) (at - block));
             at += length;
         }
         first = 0;
         end = count;
         used = (int) (at - block);
-        slab.free(before);
+        slab.free(oldBlock);
     }
 
-    /** Moves the block unchanged; see {@link SlabAllocator#empty}. */
+    /** Relocates the block; see {@link SlabAllocator#defragment}. */
     void move(SlabAllocator slab) {
-        long before = block;
+        long oldBlock = block;
         block = slab.allocate(capacity);
-        RawMemory.copy(before, block, capacity);
-        slab.free(before);
+        RawMemory.copy(oldBlock, block, capacity);
+        slab.free(oldBlock);
     }
 
     private long slot(int at) {
@@ -323,7 +326,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
 
     @Override
     protected long imageBytes() {
-        return room.itemBytes(32L + living);
+        return room.itemBytes(32L + liveBytes);
     }
 
     /**
@@ -334,7 +337,7 @@ final class StreamEventChunk extends CopyOnWriteUnit {
     @Override
     protected void writeTo(ShardImageBuffer target) {
         long at = room.beginItem(target, OperationType.CHUNK_ITEM).position();
-        RawMemory.putLong(at, kept ? ~baseOffset : baseOffset);
+        RawMemory.putLong(at, retained ? ~baseOffset : baseOffset);
         RawMemory.putLong(at + 8, baseMillis(block));
         RawMemory.putInt(at + 16, filled);
         RawMemory.putInt(at + 20, count());
@@ -347,52 +350,52 @@ final class StreamEventChunk extends CopyOnWriteUnit {
             at += length;
         }
         if (large) {
-            long pieces = StoredStreamEvent.pieces(firstEvent());
+            long largeValue = StoredStreamEvent.largeValue(firstEvent());
             RawMemory.putLong(at - 8, 0);
-            target.endWithLarge(at, room.space().larges, pieces);
+            target.endWithLarge(at, room.store().largeValues, largeValue);
         } else {
             target.end(at);
         }
     }
 
     /** Reads the format of {@link #writeTo}, starting after the base. */
-    void restore(SlabAllocator slab, LargeValueAllocator larges, long item, long itemEnd) {
+    void restore(SlabAllocator slab, LargeValueAllocator largeValues, long item, long itemEnd) {
         int count = RawMemory.getInt(item + 4);
         long at = item + 8;
         for (int i = 0; i < count; i++) {
-            at = restoreEvent(slab, larges, at, itemEnd);
+            at = restoreEvent(slab, largeValues, at, itemEnd);
         }
         check(large ? count == 1 : at == itemEnd);
         filled = RawMemory.getInt(item);
-        check(filled >= living + count * SLOT_BYTES && filled <= FILLED_BYTES_MAX);
+        check(filled >= liveBytes + count * SLOT_BYTES && filled <= FILLED_BYTES_MAX);
     }
 
-    private long restoreEvent(SlabAllocator slab, LargeValueAllocator larges, long from, long itemEnd) {
+    private long restoreEvent(SlabAllocator slab, LargeValueAllocator largeValues, long from, long itemEnd) {
         check(itemEnd - from >= StoredStreamEvent.HEADER_BYTES);
         int length = StoredStreamEvent.length(from);
-        check(length >= StoredStreamEvent.headLength(StoredStreamEvent.flags(from))
+        check(length >= StoredStreamEvent.headerLength(StoredStreamEvent.flags(from))
                 && length <= itemEnd - from
                 && !large);
         long offset = baseOffset + RawMemory.getUnsignedShort(from + 4);
         check(offset - baseOffset < EVENTS_MAX && (count() == 0 || offset > StoredStreamEvent.offset(lastEvent())));
         long millis = baseMillis(block) + (RawMemory.getInt(from + 8) & 0xffff_ffffL);
         long event = reserve(slab, length, offset, millis);
-        int placed = RawMemory.getUnsignedShort(event);
+        int blockOffset = RawMemory.getUnsignedShort(event);
         RawMemory.copy(from, event, length);
-        RawMemory.putShort(event, (short) placed);
+        RawMemory.putShort(event, (short) blockOffset);
         if (StoredStreamEvent.isLarge(event)) {
             int largeLength = (int) (itemEnd - from - length);
             check(largeLength > 0);
-            long pieces = larges.create(largeLength);
-            LargeValueAllocator.write(pieces, 0, largeLength, from + length);
-            RawMemory.putLong(StoredStreamEvent.fields(event), pieces);
+            long largeValue = largeValues.create(largeLength);
+            LargeValueAllocator.write(largeValue, 0, largeLength, from + length);
+            RawMemory.putLong(StoredStreamEvent.fields(event), largeValue);
         }
-        added(event);
+        commit(event);
         return from + length;
     }
 
-    private void check(boolean holds) {
-        if (!holds) {
+    private void check(boolean condition) {
+        if (!condition) {
             throw new IllegalStateException("image: a chunk of events is malformed");
         }
     }

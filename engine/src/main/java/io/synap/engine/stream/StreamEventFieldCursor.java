@@ -11,24 +11,24 @@ import org.jspecify.annotations.Nullable;
  * Iterates over an event's fields without allocation. Confined to its owner, which reuses it. Its addresses are valid
  * as long as the event is.
  *
- * <p>The name or value of a large event may be split over several pieces; then it has no address and must be copied.
- * Its position within the fields is also the position in the {@link io.synap.engine.memory.LargeValueHandle}.
+ * <p>In a large event, a name or value may span several 64 KiB chunks. It then has no address and must be copied. Its
+ * position within the fields is also its position in the {@link io.synap.engine.memory.LargeValueHandle}.
  */
 public final class StreamEventFieldCursor {
-    private static final int PIECE_BYTES = 1 << 16;
-    /** Values are hashed in parts of this size, because a value may continue in the next piece. */
+    private static final int CHUNK_BYTES = 1 << 16;
+    /** Values are hashed in parts of this size, because a value may continue in the next chunk. */
     private static final int HASHED_BYTES = 256;
 
-    /** The address of the fields, or 0 if they are stored in pieces. */
+    /** The address of the fields, or 0 if they are stored as a large value. */
     private long fields;
 
-    private long pieces;
+    private long largeValue;
     private int end;
     private int next;
     private int code;
-    private int nameAt;
+    private int namePosition;
     private int nameLength;
-    private int valueAt;
+    private int valuePosition;
     private int valueLength;
     private @Nullable NativeBuffer scratch;
 
@@ -36,7 +36,7 @@ public final class StreamEventFieldCursor {
     public StreamEventFieldCursor of(long event) {
         boolean large = StoredStreamEvent.isLarge(event);
         fields = large ? 0 : StoredStreamEvent.fields(event);
-        pieces = large ? StoredStreamEvent.pieces(event) : 0;
+        largeValue = large ? StoredStreamEvent.largeValue(event) : 0;
         end = StoredStreamEvent.fieldsLength(event);
         next = 0;
         return this;
@@ -45,7 +45,7 @@ public final class StreamEventFieldCursor {
     /** Starts before the first field in an encoded operation. */
     public StreamEventFieldCursor of(long address, int length) {
         fields = address;
-        pieces = 0;
+        largeValue = 0;
         end = length;
         next = 0;
         return this;
@@ -58,25 +58,25 @@ public final class StreamEventFieldCursor {
         }
         code = fields != 0
                 ? RawMemory.getUnsignedByte(fields + next)
-                : RawMemory.getUnsignedByte(LargeValueAllocator.address(pieces, next));
+                : RawMemory.getUnsignedByte(LargeValueAllocator.address(largeValue, next));
         int at = next + 1;
         nameLength = StreamEventFieldFormat.nameLength(code);
         if (code == 0) {
             nameLength = varint(at);
             at += StreamEventFieldFormat.varintBytes(nameLength);
-            nameAt = at;
+            namePosition = at;
             at += nameLength;
         }
         valueLength = varint(at);
-        valueAt = at + StreamEventFieldFormat.varintBytes(valueLength);
-        next = valueAt + valueLength;
+        valuePosition = at + StreamEventFieldFormat.varintBytes(valueLength);
+        next = valuePosition + valueLength;
         return true;
     }
 
-    /** Moves to the first field with this well-known name, starting with the current one; false if there is none. */
-    public boolean seek(int wanted) {
+    /** Advances to the next field with this well-known name, and returns false if there is none. */
+    public boolean seek(int fieldCode) {
         while (next()) {
-            if (code == wanted) {
+            if (code == fieldCode) {
                 return true;
             }
         }
@@ -92,16 +92,16 @@ public final class StreamEventFieldCursor {
         return nameLength;
     }
 
-    /** The address of the name; 0 if it is split over pieces. */
+    /** Returns the address of the name, or 0 if it spans chunks. */
     public long nameAddress() {
-        return code != 0 ? StreamEventFieldFormat.nameAddress(code) : address(nameAt, nameLength);
+        return code != 0 ? StreamEventFieldFormat.nameAddress(code) : address(namePosition, nameLength);
     }
 
     public void copyName(long target) {
         if (code != 0) {
             RawMemory.copy(StreamEventFieldFormat.nameAddress(code), target, nameLength);
         } else {
-            copy(nameAt, nameLength, target);
+            copy(namePosition, nameLength, target);
         }
     }
 
@@ -109,19 +109,19 @@ public final class StreamEventFieldCursor {
         return valueLength;
     }
 
-    /** The address of the value; 0 if it is split over pieces. */
+    /** Returns the address of the value, or 0 if it spans chunks. */
     public long valueAddress() {
-        return address(valueAt, valueLength);
+        return address(valuePosition, valueLength);
     }
 
     /** The position of the value within the fields. */
     public int valuePosition() {
-        return valueAt;
+        return valuePosition;
     }
 
     /** Copies a part of the value. */
     public void copyValue(int from, int length, long target) {
-        copy(valueAt + from, length, target);
+        copy(valuePosition + from, length, target);
     }
 
     boolean valueIs(long address, int length) {
@@ -129,12 +129,12 @@ public final class StreamEventFieldCursor {
             return false;
         }
         if (fields != 0) {
-            return RawMemory.same(fields + valueAt, address, length);
+            return RawMemory.same(fields + valuePosition, address, length);
         }
         int done = 0;
         while (done < length) {
-            int part = Math.min(length - done, PIECE_BYTES - ((valueAt + done) & (PIECE_BYTES - 1)));
-            if (!RawMemory.same(LargeValueAllocator.address(pieces, valueAt + done), address + done, part)) {
+            int part = Math.min(length - done, CHUNK_BYTES - ((valuePosition + done) & (CHUNK_BYTES - 1)));
+            if (!RawMemory.same(LargeValueAllocator.address(largeValue, valuePosition + done), address + done, part)) {
                 return false;
             }
             done += part;
@@ -149,7 +149,7 @@ public final class StreamEventFieldCursor {
         int done = 0;
         while (done < valueLength) {
             int part = Math.min(HASHED_BYTES, valueLength - done);
-            if (!RawMemory.same(contiguous(valueAt + done, part), other.contiguous(other.valueAt + done, part), part)) {
+            if (!RawMemory.same(contiguous(valuePosition + done, part), other.contiguous(other.valuePosition + done, part), part)) {
                 return false;
             }
             done += part;
@@ -159,11 +159,11 @@ public final class StreamEventFieldCursor {
 
     /** A hash of the value, which does not depend on how it is stored. */
     long valueHash(long seed) {
-        return hash(valueAt, valueLength, seed);
+        return hash(valuePosition, valueLength, seed);
     }
 
     long nameHash(long seed) {
-        return code != 0 ? hash(nameAddress(), nameLength, seed) : hash(nameAt, nameLength, seed);
+        return code != 0 ? hash(nameAddress(), nameLength, seed) : hash(namePosition, nameLength, seed);
     }
 
     private long hash(int from, int length, long seed) {
@@ -204,15 +204,15 @@ public final class StreamEventFieldCursor {
         if (fields != 0) {
             return fields + at;
         }
-        boolean whole = (at & (PIECE_BYTES - 1)) + (long) length <= PIECE_BYTES;
-        return whole && length > 0 ? LargeValueAllocator.address(pieces, at) : 0;
+        boolean inOneChunk = (at & (CHUNK_BYTES - 1)) + (long) length <= CHUNK_BYTES;
+        return inOneChunk && length > 0 ? LargeValueAllocator.address(largeValue, at) : 0;
     }
 
     private void copy(int at, int length, long target) {
         if (fields != 0) {
             RawMemory.copy(fields + at, target, length);
         } else if (length > 0) {
-            LargeValueAllocator.copy(pieces, at, length, target);
+            LargeValueAllocator.copy(largeValue, at, length, target);
         }
     }
 
@@ -222,7 +222,7 @@ public final class StreamEventFieldCursor {
         }
         int number = 0;
         for (int i = 0; ; i++) {
-            int part = RawMemory.getByte(LargeValueAllocator.address(pieces, at + i));
+            int part = RawMemory.getByte(LargeValueAllocator.address(largeValue, at + i));
             number |= (part & 0x7f) << (7 * i);
             if (part >= 0) {
                 return number;

@@ -22,14 +22,16 @@ final class StreamIdGenerator {
     long number;
 
     /** Starts after this id. */
-    void after(long lastMillis, long lastNumber) {
+    void startAfter(long lastMillis, long lastNumber) {
         millis = lastMillis;
         number = lastNumber;
     }
 
-    /** Takes the next id as requested in the body; returns null, or the error if there is none. */
+    /**
+     * Reads the requested id from the body and advances to it. Returns null, or an error if that id cannot be assigned.
+     */
     @Nullable
-    ErrorCode take(OperationBodyReader body, long now) {
+    ErrorCode next(OperationBodyReader body, long now) {
         int kind = body.getByte();
         if (kind == EXPLICIT) {
             return explicit(body.getLong(), body.getLong());
@@ -56,31 +58,31 @@ final class StreamIdGenerator {
         return null;
     }
 
-    private @Nullable ErrorCode explicit(long askedMillis, long askedNumber) {
-        if (askedMillis == 0 && askedNumber == 0) {
+    private @Nullable ErrorCode explicit(long requestedMillis, long requestedNumber) {
+        if (requestedMillis == 0 && requestedNumber == 0) {
             return ErrorCode.EVENT_ID_ZERO;
         }
         if (isExhausted()) {
             return ErrorCode.EVENT_IDS_EXHAUSTED;
         }
-        if (EventId.compare(askedMillis, askedNumber, millis, number) <= 0) {
+        if (EventId.compare(requestedMillis, requestedNumber, millis, number) <= 0) {
             return ErrorCode.EVENT_ID_TOO_SMALL;
         }
-        millis = askedMillis;
-        number = askedNumber;
+        millis = requestedMillis;
+        number = requestedNumber;
         return null;
     }
 
-    private @Nullable ErrorCode partial(long askedMillis) {
+    private @Nullable ErrorCode partial(long requestedMillis) {
         if (isExhausted()) {
             return ErrorCode.EVENT_IDS_EXHAUSTED;
         }
-        int byMillis = Long.compareUnsigned(askedMillis, millis);
+        int byMillis = Long.compareUnsigned(requestedMillis, millis);
         if (byMillis < 0 || (byMillis == 0 && number == -1)) {
             return ErrorCode.EVENT_ID_TOO_SMALL;
         }
         number = byMillis == 0 ? number + 1 : 0;
-        millis = askedMillis;
+        millis = requestedMillis;
         return null;
     }
 

@@ -5,24 +5,29 @@ import io.synap.engine.image.ImageVersionedValue;
 import io.synap.engine.image.ShardImageBuffer;
 import io.synap.engine.image.ShardImageItemWriter;
 import io.synap.engine.index.NameTableEntry;
-import io.synap.engine.tiering.RunOwner;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.HistoryFileOwner;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.operation.EpochSequenceNumbers;
-import io.synap.protocol.tiering.RunCacheMissException;
+import io.synap.protocol.tiering.HistoryFileCacheMissException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A room: finds its events by offset, id and time. Confined to its shard's lock. Addresses of events are valid until an
- * event is appended or removed.
+ * A room: an append-only event stream that is searched by offset, id and time. Confined to its shard's lock. Addresses
+ * of events are valid until an event is appended or removed.
  *
- * <p>Offsets count up from 0 and are never reused. Ids are two unsigned numbers, milliseconds and a sequence number,
- * and rise with the offsets. Removed events leave gaps, which all methods skip. Reading is done in slices: each call is
- * limited and returns where to continue. Events that are removed in between are skipped too.
+ * <p>Offsets count up from 0 and are never reused. Ids are two unsigned numbers, milliseconds and a sequence number, as
+ * in Redis Streams, and increase with the offsets. Removed events leave gaps, which all methods skip. If a crash may
+ * have lost events, the next append also leaves a gap, so that their offsets are not reused. The {@link #epoch}
+ * distinguishes the room from earlier rooms of the same name.
  *
- * <p>Methods that return a single event return an outline if it is sealed, see {@link #withFields}. Its address is valid while at most
- * seven other sealed chunks of the shard are used.
+ * <p>Reads proceed in slices: each call is bounded and returns the offset to continue from. Events that are removed
+ * between calls are skipped.
+ *
+ * <p>The oldest events may be sealed, which moves their fields to history files. A method that returns a single sealed
+ * event returns only its outline, see {@link #withFields}. That address is valid while at most seven other sealed
+ * chunks of the shard are used.
  */
-public final class StreamRoom extends RoomChunks implements NameTableEntry, RunOwner {
+public final class StreamRoom extends RoomChunks implements NameTableEntry, HistoryFileOwner {
     /** The logical size of a room without its name and events. */
     static final int OVERHEAD_BYTES = 352;
 
@@ -47,12 +52,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
         }
     }
 
-    private final ShardStreamStore space;
-    private final ImageVersionedValue<QualifiedRoomName> place;
-    /** Its number in the shard's table of rooms on this copy. */
+    private final ShardStreamStore store;
+    private final ImageVersionedValue<QualifiedRoomName> qualifiedName;
+    /** The room's number in the shard's table, which is local to this replica. */
     final int number;
 
-    /** 0 until it is known, while an image is restored. */
+    /** See {@link #epoch()}. During a restore it is 0 until the room's metadata is read. */
     long epoch;
 
     long created;
@@ -63,36 +68,38 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     long nextOffset;
     /** Whether its last events may have been lost, so the next event must not reuse their offsets and ids. */
-    boolean skips;
+    boolean skipPending;
 
-    long lastMillis;
-    long lastNumber;
-    long removedMillis;
-    long removedNumber;
+    long lastIdMillis;
+    long lastIdNumber;
+    long removedIdMillis;
+    long removedIdNumber;
     long entriesAdded;
-    /** Events before this offset were removed because they were the oldest. */
+    /** Events before this offset were trimmed. */
     long trimmedTo;
 
     long length;
     long bytes;
-    /** When its oldest event becomes too old, as in the index of deadlines; Long.MAX_VALUE if it is not there. */
-    long deadline = Long.MAX_VALUE;
+    /**
+     * The time at which the oldest event exceeds the age limit, as scheduled; Long.MAX_VALUE if it is not scheduled.
+     */
+    long retentionDeadline = Long.MAX_VALUE;
 
     @Nullable
     RoomConsumerGroups groups;
 
     @Nullable
-    CompactionKeyIndex keys;
+    CompactionKeyIndex compactionIndex;
 
-    StreamRoom(ShardStreamStore space, RoomTable table, byte[] name, int number) {
-        this.space = space;
-        this.place = new ImageVersionedValue<>(new QualifiedRoomName(table, name));
+    StreamRoom(ShardStreamStore store, RoomTable table, byte[] name, int number) {
+        this.store = store;
+        this.qualifiedName = new ImageVersionedValue<>(new QualifiedRoomName(table, name));
         this.number = number;
     }
 
     @Override
     public byte[] name() {
-        return place.get().name;
+        return qualifiedName.get().name;
     }
 
     public int database() {
@@ -110,23 +117,23 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
     }
 
     void moveTo(RoomTable table, byte[] name) {
-        place.set(new QualifiedRoomName(table, name), space.units());
+        qualifiedName.set(new QualifiedRoomName(table, name), store.units());
     }
 
     RoomTable table() {
-        return place.get().table;
+        return qualifiedName.get().table;
     }
 
     @Override
     public long itemBytes(long bodyBytes) {
-        return ShardImageBuffer.itemBytes(0, place.inImage(space.units()).name.length, bodyBytes);
+        return ShardImageBuffer.itemBytes(0, qualifiedName.inImage(store.units()).name.length, bodyBytes);
     }
 
     @Override
     public ShardImageItemWriter beginItem(ShardImageBuffer target, byte type) {
-        QualifiedRoomName then = place.inImage(space.units());
-        ShardImageItemWriter body = target.begin(0, type, then.name);
-        target.database(then.table.database.inImage(space.units()));
+        QualifiedRoomName nameInImage = qualifiedName.inImage(store.units());
+        ShardImageItemWriter body = target.begin(0, type, nameInImage.name);
+        target.database(nameInImage.table.database.inImage(store.units()));
         return body;
     }
 
@@ -151,14 +158,14 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** Whether a group protects some of its events from retention. */
     public boolean hasProtectedEvents() {
-        RoomConsumerGroups present = groups;
-        return present != null && (present.protectedOffset() < nextOffset || present.nextProtectedDead(0) >= 0);
+        RoomConsumerGroups roomGroups = groups;
+        return roomGroups != null && (roomGroups.protectedOffset() < nextOffset || roomGroups.nextProtectedDeadLetter(0) >= 0);
     }
 
     /** The offset of the oldest event; {@link #nextOffset} if there is none. */
     public long firstOffset() {
-        if (runs != null) {
-            return runs.firstOffset();
+        if (historyFiles != null) {
+            return historyFiles.firstOffset();
         }
         return chunkCount() == 0 ? nextOffset : StoredStreamEvent.offset(chunk(0).firstEvent());
     }
@@ -170,7 +177,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The offset that an event would get now. */
     public long appendOffset() {
-        return skips ? nextOffset + EpochSequenceNumbers.SKIPPED : nextOffset;
+        return skipPending ? nextOffset + EpochSequenceNumbers.SKIPPED : nextOffset;
     }
 
     /** The number of events from this offset on, including removed ones. */
@@ -178,7 +185,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
         return countFrom(offset, firstOffset(), nextOffset, length);
     }
 
-    /** As above, for a room with these bounds and this number of events. */
+    /** Like {@link #countFrom(long)}, for a room with these bounds and this number of events. */
     public static long countFrom(long offset, long first, long next, long length) {
         if (offset >= next) {
             return 0;
@@ -193,33 +200,33 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
         if (length == countFrom(firstOffset())) {
             return countFrom(offset);
         }
-        int at = chunkOf(offset);
-        int before = chunk(at).ceiling(offset);
-        if (runs != null && at < sealedChunks) {
-            return length - runs.lengthBefore(at) - before;
+        int chunkIndex = chunkOf(offset);
+        int before = chunk(chunkIndex).ceiling(offset);
+        if (historyFiles != null && chunkIndex < sealedChunks) {
+            return length - historyFiles.lengthBefore(chunkIndex) - before;
         }
-        // Groups are usually near one of the ends.
-        boolean isEarly = at - sealedChunks < chunkCount() - at;
-        long others = isEarly ? sealedLength() : 0;
-        for (int other = isEarly ? sealedChunks : at + 1; other < (isEarly ? at : chunkCount()); other++) {
+        // Counts from the nearer end, because groups are usually near the start or the end.
+        boolean isNearStart = chunkIndex - sealedChunks < chunkCount() - chunkIndex;
+        long others = isNearStart ? sealedLength() : 0;
+        for (int other = isNearStart ? sealedChunks : chunkIndex + 1; other < (isNearStart ? chunkIndex : chunkCount()); other++) {
             others += chunk(other).count();
         }
-        return isEarly ? length - others - before : others + chunk(at).count() - before;
+        return isNearStart ? length - others - before : others + chunk(chunkIndex).count() - before;
     }
 
     /**
      * Whether the room ever had an event with this offset, even if it was removed. The result is false for events that
      * were lost in a crash, and for an event that was removed individually and was the last one before a crash.
      */
-    public boolean had(long offset) {
+    public boolean everContained(long offset) {
         if (offset < 0 || offset >= nextOffset) {
             return false;
         }
         if (offset < trimmedTo) {
             return true;
         }
-        long there = ceiling(offset);
-        return EpochSequenceNumbers.isUnbroken(offset, there < 0 ? nextOffset - 1 : there);
+        long nextExisting = ceiling(offset);
+        return EpochSequenceNumbers.isContiguous(offset, nextExisting < 0 ? nextOffset - 1 : nextExisting);
     }
 
     /**
@@ -242,12 +249,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The number of sealed events. */
     public long sealedLength() {
-        return runs == null ? 0 : runs.length();
+        return historyFiles == null ? 0 : historyFiles.length();
     }
 
     /** The part of {@link #bytes} that is sealed. */
     public long sealedBytes() {
-        return runs == null ? 0 : runs.bytes();
+        return historyFiles == null ? 0 : historyFiles.bytes();
     }
 
     /** The part of {@link #bytes} that is in memory. */
@@ -257,25 +264,25 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The logical bytes that the sealed events take in memory. */
     public long outlineBytes() {
-        return runs == null ? 0 : runs.usedBytes();
+        return historyFiles == null ? 0 : historyFiles.usedBytes();
     }
 
     /** The milliseconds of the highest id ever used; 0-0 if there was none. */
     public long lastIdMillis() {
-        return lastMillis;
+        return lastIdMillis;
     }
 
     public long lastIdNumber() {
-        return lastNumber;
+        return lastIdNumber;
     }
 
     /** The milliseconds of the highest id of an event that was removed individually; 0-0 if there was none. */
     public long removedIdMillis() {
-        return removedMillis;
+        return removedIdMillis;
     }
 
     public long removedIdNumber() {
-        return removedNumber;
+        return removedIdNumber;
     }
 
     /** The entries-added count, or the number that was set instead. */
@@ -295,16 +302,16 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The event with this key in a compacted room; 0 if there is none. */
     public long eventWithKey(long key, int length) {
-        return keys == null ? 0 : keys.find(this, key, length);
+        return compactionIndex == null ? 0 : compactionIndex.find(this, key, length);
     }
 
     /** The event with this offset; 0 if there is none. */
     public long event(long offset) {
-        int at = chunkOf(offset);
-        if (at < 0) {
+        int chunkIndex = chunkOf(offset);
+        if (chunkIndex < 0) {
             return 0;
         }
-        return chunk(at).find(offset);
+        return chunk(chunkIndex).find(offset);
     }
 
     /** The event with this id; 0 if there is none. */
@@ -316,12 +323,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The lowest offset of an event that is not below this one; -1 if there is none. */
     public long ceiling(long offset) {
-        int at = Math.max(0, chunkOf(offset));
-        for (; at < chunkCount(); at++) {
-            StreamEventChunk chunk = chunk(at);
-            int place = chunk.ceiling(offset);
-            if (place < chunk.count()) {
-                return StoredStreamEvent.offset(chunk.event(place));
+        int chunkIndex = Math.max(0, chunkOf(offset));
+        for (; chunkIndex < chunkCount(); chunkIndex++) {
+            StreamEventChunk chunk = chunk(chunkIndex);
+            int index = chunk.ceiling(offset);
+            if (index < chunk.count()) {
+                return StoredStreamEvent.offset(chunk.event(index));
             }
         }
         return -1;
@@ -329,26 +336,26 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The highest offset of an event that is not above this one; -1 if there is none. */
     public long floor(long offset) {
-        int at = chunkOf(offset);
-        if (at < 0) {
+        int chunkIndex = chunkOf(offset);
+        if (chunkIndex < 0) {
             return -1;
         }
-        StreamEventChunk chunk = chunk(at);
-        int place = chunk.ceiling(offset);
-        if (place < chunk.count() && StoredStreamEvent.offset(chunk.event(place)) == offset) {
+        StreamEventChunk chunk = chunk(chunkIndex);
+        int index = chunk.ceiling(offset);
+        if (index < chunk.count() && StoredStreamEvent.offset(chunk.event(index)) == offset) {
             return offset;
         }
-        return place > 0 ? StoredStreamEvent.offset(chunk.event(place - 1)) : lastOffsetBefore(at);
+        return index > 0 ? StoredStreamEvent.offset(chunk.event(index - 1)) : lastOffsetBefore(chunkIndex);
     }
 
     /** The offset of the first event whose id is not below this one; -1 if there is none. */
     public long ceilingOfId(long millis, long number) {
-        int at = Math.max(0, chunkOfId(millis, number));
-        for (; at < chunkCount(); at++) {
-            StreamEventChunk chunk = chunk(at);
-            int place = chunk.ceilingOfId(millis, number);
-            if (place < chunk.count()) {
-                return StoredStreamEvent.offset(chunk.event(place));
+        int chunkIndex = Math.max(0, chunkOfId(millis, number));
+        for (; chunkIndex < chunkCount(); chunkIndex++) {
+            StreamEventChunk chunk = chunk(chunkIndex);
+            int index = chunk.ceilingOfId(millis, number);
+            if (index < chunk.count()) {
+                return StoredStreamEvent.offset(chunk.event(index));
             }
         }
         return -1;
@@ -356,25 +363,25 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /** The offset of the last event whose id is not above this one; -1 if there is none. */
     public long floorOfId(long millis, long number) {
-        int at = chunkOfId(millis, number);
-        if (at < 0) {
+        int chunkIndex = chunkOfId(millis, number);
+        if (chunkIndex < 0) {
             return -1;
         }
-        StreamEventChunk chunk = chunk(at);
-        int place = chunk.ceilingOfId(millis, number);
-        if (place < chunk.count() && StoredStreamEvent.compareId(chunk.event(place), millis, number) == 0) {
-            return StoredStreamEvent.offset(chunk.event(place));
+        StreamEventChunk chunk = chunk(chunkIndex);
+        int index = chunk.ceilingOfId(millis, number);
+        if (index < chunk.count() && StoredStreamEvent.compareId(chunk.event(index), millis, number) == 0) {
+            return StoredStreamEvent.offset(chunk.event(index));
         }
-        return place > 0 ? StoredStreamEvent.offset(chunk.event(place - 1)) : lastOffsetBefore(at);
+        return index > 0 ? StoredStreamEvent.offset(chunk.event(index - 1)) : lastOffsetBefore(chunkIndex);
     }
 
     /** The offset of the first event that was appended at this time or later; -1 if there is none. */
     public long ceilingOfTime(long time) {
-        int at = chunkOfTime(time);
-        if (at == chunkCount()) {
+        int chunkIndex = chunkOfTime(time);
+        if (chunkIndex == chunkCount()) {
             return -1;
         }
-        StreamEventChunk chunk = chunk(at);
+        StreamEventChunk chunk = chunk(chunkIndex);
         return StoredStreamEvent.offset(chunk.event(chunk.ceilingOfTime(time)));
     }
 
@@ -382,7 +389,7 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
      * The event with its fields; 0 for 0. If it was an outline, the result is valid until the fields of another sealed event of the shard
      * are read.
      *
-     * @throws RunCacheMissException if its fields must be loaded first
+     * @throws HistoryFileCacheMissException if its fields must be loaded first
      */
     public long withFields(long event) {
         return RoomSliceReader.withFields(this, event);
@@ -390,23 +397,23 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
 
     /**
      * Passes events with their fields to the sink in order, from one offset to another, both inclusive. It stops after {@code most}
-     * events, when their size reaches {@code bytesMost}, or before a sealed event whose fields are not in the cache.
+     * events, when their size reaches {@code bytesMax}, or before a sealed event whose fields are not in the cache.
      *
      * @return the offset to continue from, or -1 if there are no more events up to the current end
-     * @throws RunCacheMissException if the fields of the first event must be loaded
+     * @throws HistoryFileCacheMissException if the fields of the first event must be loaded
      */
-    public long read(long from, long to, int most, long bytesMost, OperationResultSink sink) {
-        return RoomSliceReader.read(this, from, to, most, bytesMost, true, sink);
+    public long read(long from, long to, int most, long bytesMax, OperationResultSink sink) {
+        return RoomSliceReader.read(this, from, to, most, bytesMax, true, sink);
     }
 
     /** Like {@link #read}, but backwards: from an offset down to another, both inclusive. */
-    public long readBack(long from, long to, int most, long bytesMost, OperationResultSink sink) {
-        return RoomSliceReader.readBack(this, from, to, most, bytesMost, true, sink);
+    public long readBack(long from, long to, int most, long bytesMax, OperationResultSink sink) {
+        return RoomSliceReader.readBack(this, from, to, most, bytesMax, true, sink);
     }
 
     /** Like {@link #read}, but sealed events are passed as outlines, so it never misses. */
-    public long readOutlines(long from, long to, int most, long bytesMost, OperationResultSink sink) {
-        return RoomSliceReader.read(this, from, to, most, bytesMost, false, sink);
+    public long readOutlines(long from, long to, int most, long bytesMax, OperationResultSink sink) {
+        return RoomSliceReader.read(this, from, to, most, bytesMax, false, sink);
     }
 
     private long lastOffsetBefore(int chunk) {
@@ -414,12 +421,12 @@ public final class StreamRoom extends RoomChunks implements NameTableEntry, RunO
     }
 
     @Override
-    StreamEventChunk decode(SealedRun run, int at) {
-        return space.runs.decoded.get(this, run, at);
+    StreamEventChunk decode(SealedHistoryFile file, int chunkIndex) {
+        return store.historyFiles.decodedChunks.get(this, file, chunkIndex);
     }
 
-    ShardStreamStore space() {
-        return space;
+    ShardStreamStore store() {
+        return store;
     }
 
     @Override

@@ -6,8 +6,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The rooms of a shard that may have something to seal or reseal. Confined to its shard's lock, except the flags. It is not a part of the
- * state. Rooms are added when they change, and removed when they are listed.
+ * The rooms of a shard that may need a seal or a reseal. Confined to its shard's lock, except the flags. It is not part
+ * of the replicated state. Rooms are added when they change; those that no longer qualify are dropped when the
+ * candidates are listed.
  */
 public final class SealCandidates<R> {
     private final Predicate<R> isSealable;
@@ -57,8 +58,8 @@ public final class SealCandidates<R> {
         return hasResealable;
     }
 
-    /** A room has more events or other settings. */
-    public void changed(R room) {
+    /** Re-evaluates a room after an append or a change of its settings. */
+    public void onRoomChanged(R room) {
         if (!isSealable.test(room)) {
             return;
         }
@@ -71,8 +72,8 @@ public final class SealCandidates<R> {
         }
     }
 
-    /** A run of a room or of its dead letters contains removed events. */
-    public void removedFrom(R room) {
+    /** Records that a history file of the room or of its dead letters contains removed events. */
+    public void markResealable(R room) {
         resealable.add(room);
         hasResealable = true;
     }

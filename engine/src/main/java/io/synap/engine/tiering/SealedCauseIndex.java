@@ -7,12 +7,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Finds the sealed events that may have a correlation_id or a causation_id, by the tables of hashes in the outlines. Confined to its
- * shard's lock.
+ * Finds the sealed events that may have a given correlation_id or causation_id, using the sorted hash tables in the
+ * outlines of history files. Confined to its shard's lock.
  */
 public final class SealedCauseIndex<R> {
-    /** The runs that one slice of a search enters. */
-    private static final int RUNS_PER_SLICE = 512;
+    /** The maximum number of further history files that one slice of a search visits. */
+    private static final int FILES_PER_SLICE = 512;
 
     /** An event whose id has the hash that is searched. */
     public record Candidate<R>(R room, long offset) {}
@@ -20,38 +20,41 @@ public final class SealedCauseIndex<R> {
     /** The candidates of one slice of a search. */
     public static final class Slice<R> {
         private final NavigableMap<Long, Candidate<R>> candidates = new TreeMap<>();
-        private long lastPlace = Long.MAX_VALUE;
+        private long lastAppendPosition = Long.MAX_VALUE;
 
-        /** By their position among the shard's appends. The caller removes those that it has checked. */
+        /** Returns the candidates by append position. The caller removes the candidates that it has checked. */
         public NavigableMap<Long, Candidate<R>> candidates() {
             return candidates;
         }
 
-        /** No candidate up to this position is missing. */
-        public long lastPlace() {
-            return lastPlace;
+        /** Returns the append position up to which the candidates are complete. */
+        public long lastAppendPosition() {
+            return lastAppendPosition;
         }
     }
 
-    /** The runs with a table, and their rooms. No two events of a shard have the same position. */
-    private final TreeMap<SealedRun, R> rooms = new TreeMap<>(Comparator.comparingLong(run -> run.firstPlace));
+    /**
+     * The files that have cause entries, with their rooms, ordered by their first append position, which is unique in a
+     * shard.
+     */
+    private final TreeMap<SealedHistoryFile, R> rooms = new TreeMap<>(Comparator.comparingLong(file -> file.firstAppendPosition));
 
     private final Predicate<R> isSearched;
-    private final RunOutlineReader reader = new RunOutlineReader();
+    private final HistoryFileOutlineReader reader = new HistoryFileOutlineReader();
 
     public SealedCauseIndex(Predicate<R> isSearched) {
         this.isSearched = isSearched;
     }
 
-    public void add(R room, SealedRun run) {
-        if (run.layout.causes() > 0) {
-            rooms.put(run, room);
+    public void add(R room, SealedHistoryFile file) {
+        if (file.layout.causes() > 0) {
+            rooms.put(file, room);
         }
     }
 
-    public void remove(SealedRun run) {
-        if (run.layout.causes() > 0) {
-            rooms.remove(run);
+    public void remove(SealedHistoryFile file) {
+        if (file.layout.causes() > 0) {
+            rooms.remove(file);
         }
     }
 
@@ -59,62 +62,62 @@ public final class SealedCauseIndex<R> {
         rooms.clear();
     }
 
-    /** The first candidates after a position that have a {@link SealedRun#causeKey}. */
-    public Slice<R> search(long key, long after, int most) {
+    /** The first candidates after a position that have a {@link SealedHistoryFile#causeKey}. */
+    public Slice<R> search(long key, long afterPosition, int limit) {
         Slice<R> slice = new Slice<>();
-        int entered = 0;
-        for (Map.Entry<SealedRun, R> entry : rooms.entrySet()) {
-            SealedRun run = entry.getKey();
-            if (run.firstPlace > slice.lastPlace) {
+        int visited = 0;
+        for (Map.Entry<SealedHistoryFile, R> entry : rooms.entrySet()) {
+            SealedHistoryFile file = entry.getKey();
+            if (file.firstAppendPosition > slice.lastAppendPosition) {
                 break;
             }
-            if (run.firstPlace > after && ++entered > RUNS_PER_SLICE) {
-                slice.lastPlace = run.firstPlace - 1;
-            } else if (run.lastPlace > after && isSearched.test(entry.getValue())) {
-                search(entry.getValue(), run, key, after, Math.max(1, most), slice);
+            if (file.firstAppendPosition > afterPosition && ++visited > FILES_PER_SLICE) {
+                slice.lastAppendPosition = file.firstAppendPosition - 1;
+            } else if (file.lastAppendPosition > afterPosition && isSearched.test(entry.getValue())) {
+                search(entry.getValue(), file, key, afterPosition, Math.max(1, limit), slice);
             }
         }
         return slice;
     }
 
-    private void search(R room, SealedRun run, long key, long after, int most, Slice<R> slice) {
-        int start = run.firstPlace > after
+    private void search(R room, SealedHistoryFile file, long key, long afterPosition, int limit, Slice<R> slice) {
+        int start = file.firstAppendPosition > afterPosition
                 ? 0
                 : Math.max(
                         0,
-                        RoomRuns.last(run.chunkCount, at -> reader.of(run, at).place() <= after));
-        long least = key | run.firstIndex(start);
-        int causes = run.layout.causes();
+                        RoomHistoryFiles.lastMatching(file.chunkCount, at -> reader.of(file, at).appendPosition() <= afterPosition));
+        long lowerBound = key | file.firstIndex(start);
+        int causes = file.layout.causes();
         int chunk = -1;
-        for (int at = RoomRuns.last(causes, each -> run.cause(each) < least) + 1;
-                at < causes && (run.cause(at) & ~SealedRun.INDEX_MASK) == key;
+        for (int at = RoomHistoryFiles.lastMatching(causes, probe -> file.cause(probe) < lowerBound) + 1;
+                at < causes && (file.cause(at) & ~SealedHistoryFile.INDEX_MASK) == key;
                 at++) {
-            int index = (int) (run.cause(at) & SealedRun.INDEX_MASK);
-            if (run.isRemoved(index)) {
+            int index = (int) (file.cause(at) & SealedHistoryFile.INDEX_MASK);
+            if (file.isRemoved(index)) {
                 continue;
             }
-            chunk = moveTo(run, chunk, index);
-            if (reader.place() > slice.lastPlace) {
+            chunk = moveTo(file, chunk, index);
+            if (reader.appendPosition() > slice.lastAppendPosition) {
                 return;
             }
-            if (reader.place() > after) {
-                slice.candidates.put(reader.place(), new Candidate<>(room, reader.offset));
+            if (reader.appendPosition() > afterPosition) {
+                slice.candidates.put(reader.appendPosition(), new Candidate<>(room, reader.offset));
             }
-            if (slice.candidates.size() > most) {
-                slice.lastPlace = slice.candidates.pollLastEntry().getKey() - 1;
+            if (slice.candidates.size() > limit) {
+                slice.lastAppendPosition = slice.candidates.pollLastEntry().getKey() - 1;
             }
         }
     }
 
     /** Moves the reader forward to an existing event; returns its chunk. */
-    private int moveTo(SealedRun run, int current, int index) {
-        int chunk = RoomRuns.last(run.chunkCount, at -> run.firstIndex(at) <= index);
+    private int moveTo(SealedHistoryFile file, int current, int index) {
+        int chunk = RoomHistoryFiles.lastMatching(file.chunkCount, at -> file.firstIndex(at) <= index);
         if (chunk != current) {
-            reader.of(run, chunk);
+            reader.of(file, chunk);
         }
         while (reader.index < index) {
             if (!reader.next()) {
-                throw new IllegalStateException("the outline of the run " + run.id + " lacks an event");
+                throw new IllegalStateException("the outline of history file " + file.id + " lacks an event");
             }
         }
         return chunk;

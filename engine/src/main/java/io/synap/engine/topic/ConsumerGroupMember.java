@@ -2,7 +2,7 @@ package io.synap.engine.topic;
 
 import java.util.Comparator;
 
-/** A member of a group, with its session. Confined to its shard's lock. */
+/** A member of an exclusive consumer group, with its session. Confined to its shard's lock. */
 final class ConsumerGroupMember {
     /** Orders members by the end of their sessions. */
     static final Comparator<ConsumerGroupMember> BY_DEADLINE = Comparator.comparingLong(
@@ -18,10 +18,10 @@ final class ConsumerGroupMember {
     /** When the session ends. It is changed only while the member is not in the set ordered by deadlines. */
     long deadline;
     /**
-     * Whether it reports when it has stopped reading a partition that it lost. No other member gets the partition
-     * before.
+     * Whether the member rebalances cooperatively: it reports when it has stopped reading a revoked partition, and no
+     * other member gets the partition before that.
      */
-    boolean releases;
+    boolean cooperative;
     /** Its index among the group's members, which is set whenever partitions are assigned. */
     int index;
 

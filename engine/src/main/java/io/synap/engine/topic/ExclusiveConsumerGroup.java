@@ -27,11 +27,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An exclusive group: its members, the owner of each partition in the current generation, and the committed offsets.
- * Confined to its shard's lock.
+ * An exclusive consumer group, as in Kafka: its members, the owner of each partition in the current generation, and the
+ * committed offsets. Confined to its shard's lock.
  *
- * <p>A partition has no owner only if the group has no members. Until the previous owner has released a partition, it
- * is the holder: the new owner may not read the partition yet, and the holder may still commit.
+ * <p>A partition has no owner only if the group has no members. When a partition is revoked from a cooperative member,
+ * that member remains its holder until it releases the partition. Meanwhile the next owner may not read the partition,
+ * and the holder may still commit.
  */
 final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableEntry {
     private static final int FIXED_BODY_BYTES = 1 + 4 + 4 + 1 + 8 + 8 + 8 + 8 + 4 + 1;
@@ -55,7 +56,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     private final long[] committed;
     private long generation;
     /** Whether the last generations may have been lost, so the next one must not reuse their numbers. */
-    private boolean skips;
+    private boolean skipPending;
     /** When the generation started, in milliseconds since 1970; 0 before the first one. */
     private long assignedMillis;
     /** The logical size of the members. */
@@ -111,10 +112,10 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     /** Adds a member; the caller must assign the partitions again. */
-    ConsumerGroupMember add(byte[] id, long timeoutMillis, long number, long now, boolean releases) {
+    ConsumerGroupMember add(byte[] id, long timeoutMillis, long number, long now, boolean cooperative) {
         long timeout = timeoutMillis == 0 ? sessionTimeoutMillis : timeoutMillis;
         ConsumerGroupMember member = new ConsumerGroupMember(this, id, timeout, number, now + timeout);
-        member.releases = releases;
+        member.cooperative = cooperative;
         put(member);
         return member;
     }
@@ -125,11 +126,11 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     /** Replaces a member by another with the same id, which takes over its partitions. */
-    void replace(ConsumerGroupMember before, ConsumerGroupMember next) {
-        memberBytes -= memberBytes(before.id.length);
+    void replace(ConsumerGroupMember previous, ConsumerGroupMember next) {
+        memberBytes -= memberBytes(previous.id.length);
         for (int partition = 0; partition < owners.length; partition++) {
-            owners[partition] = before.equals(owners[partition]) ? next : owners[partition];
-            holders[partition] = before.equals(holders[partition]) ? next : holders[partition];
+            owners[partition] = previous.equals(owners[partition]) ? next : owners[partition];
+            holders[partition] = previous.equals(holders[partition]) ? next : holders[partition];
         }
     }
 
@@ -138,15 +139,15 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
      * again, because the new owners have not read them yet.
      */
     boolean release(ConsumerGroupMember member) {
-        boolean any = false;
+        boolean released = false;
         for (int partition = 0; partition < holders.length; partition++) {
             if (member.equals(holders[partition])) {
                 holders[partition] = null;
                 owners[partition] = null;
-                any = true;
+                released = true;
             }
         }
-        return any;
+        return released;
     }
 
     private void put(ConsumerGroupMember member) {
@@ -166,27 +167,27 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         var _ = release(member);
     }
 
-    void skip() {
-        skips = true;
+    void skipGenerations() {
+        skipPending = true;
     }
 
     /** Starts a new generation with a new assignment. */
     void assign(long now) {
-        generation += skips ? EpochSequenceNumbers.SKIPPED + 1 : 1;
-        skips = false;
+        generation += skipPending ? EpochSequenceNumbers.SKIPPED + 1 : 1;
+        skipPending = false;
         assignedMillis = now;
-        List<ConsumerGroupMember> sorted = number();
-        int[] before = indexes(owners);
-        int[] after = PartitionAssignor.assign(strategy, sorted.size(), before);
+        List<ConsumerGroupMember> sorted = indexMembers();
+        int[] previous = indexes(owners);
+        int[] after = PartitionAssignor.assign(strategy, sorted.size(), previous);
         for (int partition = 0; partition < after.length; partition++) {
-            own(partition, after[partition] == PartitionAssignor.NO_OWNER ? null : sorted.get(after[partition]));
+            setOwner(partition, after[partition] == PartitionAssignor.NO_OWNER ? null : sorted.get(after[partition]));
         }
     }
 
-    private void own(int partition, @Nullable ConsumerGroupMember next) {
+    private void setOwner(int partition, @Nullable ConsumerGroupMember next) {
         ConsumerGroupMember last = owners[partition];
         ConsumerGroupMember holder = holders[partition];
-        if (holder == null && last != null && last.releases && !last.equals(next)) {
+        if (holder == null && last != null && last.cooperative && !last.equals(next)) {
             holders[partition] = last;
         } else if (holder != null && holder.equals(next)) {
             holders[partition] = null;
@@ -201,7 +202,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     /** Sets the indexes of the members. */
-    private List<ConsumerGroupMember> number() {
+    private List<ConsumerGroupMember> indexMembers() {
         List<ConsumerGroupMember> sorted = new ArrayList<>(members.values());
         for (int index = 0; index < sorted.size(); index++) {
             sorted.get(index).index = index;
@@ -220,16 +221,16 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
 
     /** Why the member may not commit these offsets in this generation; null if it may. */
     @Nullable
-    ErrorCode commitError(ConsumerGroupMember member, long ofGeneration, List<PartitionOffset> offsets) {
-        if (ofGeneration != generation) {
+    ErrorCode commitError(ConsumerGroupMember member, long memberGeneration, List<PartitionOffset> offsets) {
+        if (memberGeneration != generation) {
             return ErrorCode.STALE_GENERATION;
         }
-        ErrorCode wrong = offsetsError(offsets);
-        if (wrong != null) {
-            return wrong;
+        ErrorCode error = offsetsError(offsets);
+        if (error != null) {
+            return error;
         }
-        for (PartitionOffset each : offsets) {
-            if (!member.equals(reader(each.partition()))) {
+        for (PartitionOffset offset : offsets) {
+            if (!member.equals(reader(offset.partition()))) {
                 return ErrorCode.PARTITION_NOT_ASSIGNED;
             }
         }
@@ -245,11 +246,11 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     /** Why these offsets are invalid for this group; null if they are valid. */
     @Nullable
     ErrorCode offsetsError(List<PartitionOffset> offsets) {
-        for (PartitionOffset each : offsets) {
-            if (each.partition() < 0 || each.partition() >= committed.length) {
+        for (PartitionOffset offset : offsets) {
+            if (offset.partition() < 0 || offset.partition() >= committed.length) {
                 return ErrorCode.PARTITION_NOT_FOUND;
             }
-            if (each.offset() < 0) {
+            if (offset.offset() < 0) {
                 return ErrorCode.OFFSET_OUT_OF_RANGE;
             }
         }
@@ -257,7 +258,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
     }
 
     void commit(List<PartitionOffset> offsets) {
-        offsets.forEach(each -> committed[each.partition()] = each.offset());
+        offsets.forEach(offset -> committed[offset.partition()] = offset.offset());
     }
 
     long usedBytes() {
@@ -284,7 +285,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
                     Bytes.of(member.id),
                     member.sessionTimeoutMillis,
                     member.deadline,
-                    member.releases ? member.number : 0,
+                    member.cooperative ? member.number : 0,
                     List.copyOf(owned.getOrDefault(member, List.of())),
                     List.copyOf(revoked.getOrDefault(member, List.of()))));
         }
@@ -313,22 +314,22 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         return sourceName;
     }
 
-    long digest(long from) {
-        var _ = number();
-        long digest = KeyHash.mix(KeyHash.mix(from, name), sourceName.toArray());
+    long digest(long seed) {
+        var _ = indexMembers();
+        long digest = KeyHash.mix(KeyHash.mix(seed, name), sourceName.toArray());
         digest = KeyHash.mix(digest, source.code());
         digest = KeyHash.mix(digest, strategy.code());
         digest = KeyHash.mix(digest, sessionTimeoutMillis);
         digest = KeyHash.mix(digest, createdMillis);
         digest = KeyHash.mix(digest, generation);
-        digest = KeyHash.mix(digest, skips ? 1 : 0);
+        digest = KeyHash.mix(digest, skipPending ? 1 : 0);
         digest = KeyHash.mix(digest, assignedMillis);
         for (ConsumerGroupMember member : members.values()) {
             digest = KeyHash.mix(digest, member.id);
             digest = KeyHash.mix(digest, member.sessionTimeoutMillis);
             digest = KeyHash.mix(digest, member.number);
             digest = KeyHash.mix(digest, member.deadline);
-            digest = KeyHash.mix(digest, member.releases ? 1 : 0);
+            digest = KeyHash.mix(digest, member.cooperative ? 1 : 0);
         }
         int[] indexes = indexes(owners);
         int[] holding = indexes(holders);
@@ -351,7 +352,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
                 + (long) MEMBER_BODY_BYTES * members.size()
                 + ids
                 + (long) PARTITION_BODY_BYTES * committed.length
-                + (anyReleases() ? (long) members.size() + (long) Integer.BYTES * committed.length : 0);
+                + (hasCooperativeMember() ? (long) members.size() + (long) Integer.BYTES * committed.length : 0);
         return ShardImageBuffer.itemBytes(0, name.length, body);
     }
 
@@ -367,7 +368,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
                 .putLong(generation)
                 .putLong(assignedMillis)
                 .putInt(members.size());
-        for (ConsumerGroupMember member : number()) {
+        for (ConsumerGroupMember member : indexMembers()) {
             body.putBytes(member.id)
                     .putLong(member.sessionTimeoutMillis)
                     .putLong(member.number)
@@ -377,9 +378,9 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         for (int partition = 0; partition < indexes.length; partition++) {
             body.putInt(indexes[partition]).putLong(committed[partition]);
         }
-        body.putByte(skips ? 1 : 0);
-        if (anyReleases()) {
-            members.values().forEach(member -> body.putByte(member.releases ? 1 : 0));
+        body.putByte(skipPending ? 1 : 0);
+        if (hasCooperativeMember()) {
+            members.values().forEach(member -> body.putByte(member.cooperative ? 1 : 0));
             for (int holder : indexes(holders)) {
                 body.putInt(holder);
             }
@@ -387,8 +388,8 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         target.end(body);
     }
 
-    private boolean anyReleases() {
-        return members.values().stream().anyMatch(member -> member.releases);
+    private boolean hasCooperativeMember() {
+        return members.values().stream().anyMatch(member -> member.cooperative);
     }
 
     /** Reads a group from an item of an image. */
@@ -407,7 +408,7 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
             group.put(new ConsumerGroupMember(group, body.array(), body.getLong(), body.getLong(), body.getLong()));
         }
         check(group.members.size() == count, "a member occurs twice");
-        List<ConsumerGroupMember> sorted = group.number();
+        List<ConsumerGroupMember> sorted = group.indexMembers();
         for (int partition = 0; partition < partitions; partition++) {
             int owner = body.getInt();
             check(owner >= PartitionAssignor.NO_OWNER && owner < count, "the owner of a partition is not a member");
@@ -415,15 +416,15 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
             group.committed[partition] = body.getLong();
         }
         // Images of earlier versions end here.
-        group.skips = body.hasMore() && body.getByte() != 0;
+        group.skipPending = body.hasMore() && body.getByte() != 0;
         if (body.hasMore()) {
-            group.readReleases(sorted, body);
+            group.readCooperativeState(sorted, body);
         }
         return group;
     }
 
-    private void readReleases(List<ConsumerGroupMember> sorted, OperationBodyReader body) {
-        sorted.forEach(member -> member.releases = body.getByte() != 0);
+    private void readCooperativeState(List<ConsumerGroupMember> sorted, OperationBodyReader body) {
+        sorted.forEach(member -> member.cooperative = body.getByte() != 0);
         for (int partition = 0; partition < holders.length; partition++) {
             int holder = body.getInt();
             check(
@@ -433,9 +434,9 @@ final class ExclusiveConsumerGroup extends CopyOnWriteUnit implements NameTableE
         }
     }
 
-    private static void check(boolean holds, String complaint) {
-        if (!holds) {
-            throw new IllegalStateException("an item of a group is wrong: " + complaint);
+    private static void check(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalStateException("invalid consumer group in a shard image: " + message);
         }
     }
 }

@@ -30,13 +30,14 @@ public record ExclusiveGroupState(
     public static final long NONE = -1;
 
     /**
-     * A member.
+     * The state of one member.
      *
-     * @param sessionDeadline when it is removed if it sends no heartbeat, in milliseconds since 1970
-     * @param epoch distinguishes it from earlier and later members with its id; 0 if it does not release partitions
-     * @param partitions the partitions that it may read in this generation, ascending, without those that their last
-     * owner has not released yet
-     * @param revoked the partitions that it has lost and not released, ascending
+     * @param sessionDeadline when the member is removed unless it sends a heartbeat, in milliseconds since 1970
+     * @param epoch distinguishes the member from earlier and later members with its id; 0 if it does not rebalance
+     *     cooperatively
+     * @param partitions the partitions that the member may read in this generation, ascending, excluding those that
+     *     their previous owner has not released yet
+     * @param revoked the partitions that were revoked from the member and are not released yet, ascending
      */
     public record MemberState(
             Bytes id,

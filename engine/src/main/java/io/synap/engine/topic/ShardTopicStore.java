@@ -34,13 +34,13 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics and exclusive groups of a shard. Confined to its shard's lock, except the counts.
+ * The topics and exclusive consumer groups of a shard. Confined to its shard's lock, except the counts.
  *
  * <p>Topics and groups are small objects on the heap, so their number is limited when they are created. A group belongs
- * to the slot of its own name, not of its topic's. So creating a group requires the locks of both shards.
+ * to the hash slot of its own name, not of its topic's, so creating a group requires the locks of both shards.
  *
- * <p>A session ends only when time is advanced past its deadline. Until then it is a member, and it may commit, because
- * no other member has received its partitions.
+ * <p>A member's session ends only when time is advanced past its deadline. Until then the member may commit, because no
+ * other member has received its partitions.
  */
 public final class ShardTopicStore implements DataTypeStore {
     private final CopyOnWriteUnitRegistry units;
@@ -54,7 +54,7 @@ public final class ShardTopicStore implements DataTypeStore {
     private final SingleWriterCounter topicCount = new SingleWriterCounter();
     private final ExclusiveGroupCounts groupCounts = new ExclusiveGroupCounts();
 
-    public ShardTopicStore(Parts parts) {
+    public ShardTopicStore(ShardResources parts) {
         units = parts.units();
         topics = new NameTable<>(parts.hashSeed());
         groups = new NameTable<>(parts.hashSeed());
@@ -95,29 +95,32 @@ public final class ShardTopicStore implements DataTypeStore {
     /**
      * At most this many names of topics that follow a name, in the unsigned order of names; null starts with the first.
      */
-    public List<Bytes> topicNames(byte @Nullable [] after, int most) {
-        return topicNames(after, most, name -> true);
+    public List<Bytes> topicNames(byte @Nullable [] after, int limit) {
+        return topicNames(after, limit, name -> true);
     }
 
-    /** As {@link #topicNames(byte[], int)}, of those whose name is accepted. */
-    public List<Bytes> topicNames(byte @Nullable [] after, int most, Predicate<byte[]> accepted) {
-        return first(topics.after(after), most, topic -> accepted.test(topic.name()));
+    /** Like {@link #topicNames(byte[], int)}, but returns only the names that pass the filter. */
+    public List<Bytes> topicNames(byte @Nullable [] after, int limit, Predicate<byte[]> filter) {
+        return firstNames(topics.after(after), limit, topic -> filter.test(topic.name()));
     }
 
     /**
      * At most this many names of groups that follow a name, in the unsigned order of names; null starts with the first.
      */
-    public List<Bytes> groupNames(byte @Nullable [] after, int most) {
-        return groupNames(after, most, name -> true);
+    public List<Bytes> groupNames(byte @Nullable [] after, int limit) {
+        return groupNames(after, limit, name -> true);
     }
 
-    /** As {@link #groupNames(byte[], int)}, of those whose name is accepted, and that of their topic or room too. */
-    public List<Bytes> groupNames(byte @Nullable [] after, int most, Predicate<byte[]> accepted) {
-        return first(
+    /**
+     * Like {@link #groupNames(byte[], int)}, but both the group's name and the name of its topic or room must pass the
+     * filter.
+     */
+    public List<Bytes> groupNames(byte @Nullable [] after, int limit, Predicate<byte[]> filter) {
+        return firstNames(
                 groups.after(after),
-                most,
-                group -> accepted.test(group.name())
-                        && accepted.test(group.sourceName().toArray()));
+                limit,
+                group -> filter.test(group.name())
+                        && filter.test(group.sourceName().toArray()));
     }
 
     /** The names of groups that read one of these topics or rooms, in the unsigned order of names. */
@@ -139,14 +142,14 @@ public final class ShardTopicStore implements DataTypeStore {
                 .toList();
     }
 
-    private static <T extends NameTableEntry> List<Bytes> first(Iterable<T> all, int most, Predicate<T> wanted) {
+    private static <T extends NameTableEntry> List<Bytes> firstNames(Iterable<T> entries, int limit, Predicate<T> filter) {
         List<Bytes> names = new ArrayList<>();
-        for (T each : all) {
-            if (names.size() == most) {
+        for (T entry : entries) {
+            if (names.size() == limit) {
                 break;
             }
-            if (wanted.test(each)) {
-                names.add(Bytes.of(each.name()));
+            if (filter.test(entry)) {
+                names.add(Bytes.of(entry.name()));
             }
         }
         return names;
@@ -179,9 +182,9 @@ public final class ShardTopicStore implements DataTypeStore {
             case TopicOperation.ResumeSessions ignored -> resume(now);
         };
         if (error == null) {
-            outcome.applied(0);
+            outcome.markApplied(0);
         } else {
-            outcome.rejected(error, 0);
+            outcome.markRejected(error, 0);
         }
     }
 
@@ -214,13 +217,13 @@ public final class ShardTopicStore implements DataTypeStore {
         };
     }
 
-    private interface OnGroup {
-        /** Why the operation is refused; null if it was executed. */
+    private interface GroupAction {
+        /** Executes the operation, and returns null or the error that refuses it. */
         @Nullable
         ErrorCode execute(ExclusiveConsumerGroup group);
     }
 
-    private @Nullable ErrorCode onGroup(long name, int length, OperationOutcome outcome, OnGroup action) {
+    private @Nullable ErrorCode onGroup(long name, int length, OperationOutcome outcome, GroupAction action) {
         ExclusiveConsumerGroup group = groups.find(name, length);
         if (group == null) {
             return ErrorCode.GROUP_NOT_FOUND;
@@ -229,7 +232,7 @@ public final class ShardTopicStore implements DataTypeStore {
         ErrorCode error = action.execute(group);
         if (error == null) {
             usedBytes.add(group.usedBytes() - before);
-            outcome.number(group.generation());
+            outcome.setNumber(group.generation());
         }
         return error;
     }
@@ -294,16 +297,17 @@ public final class ShardTopicStore implements DataTypeStore {
         return null;
     }
 
+    /** Adds, renews or replaces a member; see {@link Join} for the rules. */
     private @Nullable ErrorCode join(ExclusiveConsumerGroup group, Join join, long sequence, long now) {
         units.beforeChange(group);
-        ConsumerGroupMember present = group.member(join.member());
-        if (present != null && join.generation() != 0) {
-            renew(present, now);
-            boolean stops = join.generation() == Join.NO_RELEASE && present.releases;
-            if (stops) {
-                present.releases = false;
+        ConsumerGroupMember existing = group.member(join.member());
+        if (existing != null && join.generation() != 0) {
+            renew(existing, now);
+            boolean stopsCooperating = join.generation() == Join.NO_RELEASE && existing.cooperative;
+            if (stopsCooperating) {
+                existing.cooperative = false;
             }
-            if ((stops || join.generation() == group.generation()) && group.release(present)) {
+            if ((stopsCooperating || join.generation() == group.generation()) && group.release(existing)) {
                 group.assign(now);
             }
             return null;
@@ -311,12 +315,12 @@ public final class ShardTopicStore implements DataTypeStore {
         if (join.generation() > 0) {
             return ErrorCode.MEMBER_NOT_FOUND;
         }
-        boolean releases = join.generation() >= 0;
+        boolean cooperative = join.generation() >= 0;
         ConsumerGroupMember added =
-                group.add(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, releases);
-        if (present != null) {
-            sessions.remove(present);
-            group.replace(present, added);
+                group.add(join.member().toArray(), join.sessionTimeoutMillis(), sequence, now, cooperative);
+        if (existing != null) {
+            sessions.remove(existing);
+            group.replace(existing, added);
         }
         sessions.add(added);
         group.assign(now);
@@ -396,7 +400,7 @@ public final class ShardTopicStore implements DataTypeStore {
     public void skip() {
         for (ExclusiveConsumerGroup group : groups.all()) {
             units.beforeChange(group);
-            group.skip();
+            group.skipGenerations();
         }
     }
 
@@ -407,10 +411,10 @@ public final class ShardTopicStore implements DataTypeStore {
 
     /** Ends expired sessions. If several members of a group expire together, the group gets only one new generation. */
     @Override
-    public long advance(long most, long sequence, long now) {
+    public long advance(long limit, long sequence, long now) {
         Set<ExclusiveConsumerGroup> changed = new LinkedHashSet<>();
-        long done = 0;
-        while (done < most && nextDeadline() <= now) {
+        long expired = 0;
+        while (expired < limit && nextDeadline() <= now) {
             ConsumerGroupMember member = sessions.removeFirst();
             ExclusiveConsumerGroup group = member.group;
             if (changed.add(group)) {
@@ -418,13 +422,13 @@ public final class ShardTopicStore implements DataTypeStore {
                 usedBytes.add(-group.usedBytes());
             }
             group.remove(member);
-            done++;
+            expired++;
         }
         for (ExclusiveConsumerGroup group : changed) {
             group.assign(now);
             usedBytes.add(group.usedBytes());
         }
-        return done;
+        return expired;
     }
 
     @Override
@@ -445,9 +449,9 @@ public final class ShardTopicStore implements DataTypeStore {
         check(!body.hasMore(), "it is too long");
     }
 
-    private static void check(boolean holds, String complaint) {
-        if (!holds) {
-            throw new IllegalStateException("an item of topics is wrong: " + complaint);
+    private static void check(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalStateException("invalid topic item in a shard image: " + message);
         }
     }
 
@@ -467,7 +471,7 @@ public final class ShardTopicStore implements DataTypeStore {
     }
 
     @Override
-    public long digest(ShardDigestRange sample) {
+    public long digest(ShardDigestRange range) {
         long digest = topics.size();
         for (TopicMetadata topic : topics.all()) {
             digest = topic.digest(digest);

@@ -8,7 +8,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.OperationBodyReader;
 import io.synap.protocol.operation.OperationType;
 
-/** The description of a topic, which never changes. Confined to its shard's lock. */
+/** The immutable metadata of a topic. Confined to its shard's lock. */
 final class TopicMetadata extends CopyOnWriteUnit implements NameTableEntry {
     private static final int BODY_BYTES = 4 + 8;
     private static final int OVERHEAD_BYTES = 176;
@@ -45,8 +45,8 @@ final class TopicMetadata extends CopyOnWriteUnit implements NameTableEntry {
         return OVERHEAD_BYTES + (long) name.length;
     }
 
-    long digest(long from) {
-        long digest = KeyHash.mix(from, name);
+    long digest(long seed) {
+        long digest = KeyHash.mix(seed, name);
         digest = KeyHash.mix(digest, partitions);
         return KeyHash.mix(digest, createdMillis);
     }

@@ -262,8 +262,8 @@ final class QueueEngineFixture implements AutoCloseable {
                 StandardCharsets.UTF_8);
         return new Letter(
                 QueueMessageBlock.id(message),
-                QueueMessageBlock.deathReason(message),
-                QueueMessageBlock.deaths(message),
+                QueueMessageBlock.deadLetterReason(message),
+                QueueMessageBlock.deadLetterCount(message),
                 error,
                 history);
     }

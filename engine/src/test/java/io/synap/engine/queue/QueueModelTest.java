@@ -105,7 +105,7 @@ final class QueueModelTest {
             cursor = queue.deadLetters(
                     cursor,
                     4,
-                    letter -> letters.add(QueueMessageBlock.id(letter) + " " + QueueMessageBlock.deathReason(letter)));
+                    letter -> letters.add(QueueMessageBlock.id(letter) + " " + QueueMessageBlock.deadLetterReason(letter)));
         } while (cursor != 0);
         return letters;
     }

@@ -50,8 +50,8 @@ final class QueueOrderingTest {
             store.publish("m");
         }
         store.publish(new MessageBuilder("low").priority(1).build());
-        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.BEHIND, "");
-        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.BEHIND, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.REQUEUE_AT_TAIL, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.REQUEUE_AT_TAIL, "");
         assertThat(store.publish("later")).isEqualTo(5);
         assertThat(QueueMessageBlock.id(store.queue().backlog.ready().oldest())).isEqualTo(1);
         assertThat(store.receiveIds("c", 9)).containsExactly(3L, 1L, 2L, 5L, 4L);
@@ -67,7 +67,7 @@ final class QueueOrderingTest {
         store.publish(new MessageBuilder("first").key("k").build());
         store.publish(new MessageBuilder("second").key("k").build());
         store.publish("other");
-        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.BEHIND, "");
+        store.nack(store.receiveOne("c").receipt(), QueueOperationCodec.REQUEUE_AT_TAIL, "");
         assertThat(store.receiveIds("c", 9)).containsExactly(3L, 1L);
         store.ack(new Receipt(1, 2));
         assertThat(store.receiveIds("c", 9)).containsExactly(2L);

@@ -41,7 +41,7 @@ final class QueueRedriveTest {
         assertThat(store.letters())
                 .containsExactly(new QueueEngineFixture.Letter(
                         1, DeathReason.REJECTED, 2, "bad", List.of("rejected@1", "redriven@1", "rejected@2")));
-        assertThat(QueueMessageBlock.firstDiedMillis(store.queue().find(1))).isEqualTo(store.now);
+        assertThat(QueueMessageBlock.firstDeadLetteredMillis(store.queue().find(1))).isEqualTo(store.now);
     }
 
     @Test
@@ -117,13 +117,13 @@ final class QueueRedriveTest {
             }
             assertThat(store.count(QueueMessageState.READY)).isEqualTo(1 + 10 * second);
         }
-        assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(true, false, 21, 0));
+        assertThat(store.queue().redriveStatus()).isEqualTo(new RedriveStatus(true, false, 21, 0));
         store.now += 60_000;
         store.advance();
         assertThat(store.count(QueueMessageState.READY)).isEqualTo(30);
         store.now += 1_000;
         store.advance();
-        assertThat(store.queue().redrive().active()).isFalse();
+        assertThat(store.queue().redriveStatus().active()).isFalse();
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -152,12 +152,12 @@ final class QueueRedriveTest {
             store.now += 100;
             store.advance();
         }
-        assertThat(store.queue().redrive().redriven()).isEqualTo(10);
+        assertThat(store.queue().redriveStatus().redriven()).isEqualTo(10);
         store.receive("c", 5).forEach(each -> store.ack(each.receipt()));
         store.receive("c", 4).forEach(each -> store.reject(each.receipt(), "again"));
-        assertThat(store.queue().redrive().halted()).isFalse();
+        assertThat(store.queue().redriveStatus().halted()).isFalse();
         store.reject(store.receiveOne("c").receipt(), "again");
-        assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(true, true, 10, 5));
+        assertThat(store.queue().redriveStatus()).isEqualTo(new RedriveStatus(true, true, 10, 5));
         store.now += 10_000;
         assertThat(store.advance()).isZero();
         assertThat(store.apply(new QueueOperation.EndRedrive(QueueEngineFixture.name()))
@@ -178,7 +178,7 @@ final class QueueRedriveTest {
         begin(0, "first", 0, 0, 0, 1);
         begin(0, "second", 0, 0, 0, 2);
         assertThat(begin(0, "third", 0, 0, 0, 0)).isZero();
-        assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(true, false, 2, 0));
+        assertThat(store.queue().redriveStatus()).isEqualTo(new RedriveStatus(true, false, 2, 0));
         store.now += 1_000;
         store.advance();
         assertThat(store.letters()).extracting(QueueEngineFixture.Letter::id).containsExactly(3L, 4L, 8L);
@@ -187,7 +187,7 @@ final class QueueRedriveTest {
         store.now += 2_000;
         store.advance();
         assertThat(store.letters()).isEmpty();
-        assertThat(store.queue().redrive().active()).isFalse();
+        assertThat(store.queue().redriveStatus().active()).isFalse();
     }
 
     @Test
@@ -215,7 +215,7 @@ final class QueueRedriveTest {
             store.now += 1_000;
             store.advance();
         }
-        assertThat(store.queue().redrive()).isEqualTo(new RedriveStatus(false, false, 3, 1));
+        assertThat(store.queue().redriveStatus()).isEqualTo(new RedriveStatus(false, false, 3, 1));
         assertThat(store.letters()).hasSize(1);
     }
 

@@ -102,7 +102,7 @@ final class QueueReferenceModel {
     }
 
     private long setting(QueueSetting setting) {
-        return settings.getOrDefault(setting, setting.initial());
+        return settings.getOrDefault(setting, setting.defaultValue());
     }
 
     private void configure(QueueOperation.Configure configure) {
@@ -293,7 +293,7 @@ final class QueueReferenceModel {
     private void ended(ReferenceModelMessage item, Bytes error, long delay, long now) {
         long most =
                 item.message.maxDeliveries() > 0 ? item.message.maxDeliveries() : setting(QueueSetting.MAX_DELIVERIES);
-        boolean failed = delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.BEHIND;
+        boolean failed = delay >= QueueOperationCodec.BACKOFF || delay == QueueOperationCodec.REQUEUE_AT_TAIL;
         if (failed && item.count >= most) {
             die(item, DeathReason.MAX_DELIVERIES, error, now);
             return;
@@ -308,7 +308,7 @@ final class QueueReferenceModel {
             wait = backoff(item, (item.lost == 8 ? item.delivery : item.lost) - 2);
         }
         enter(item, wait == 0 ? 0 : now + wait, now);
-        if (delay == QueueOperationCodec.BEHIND) {
+        if (delay == QueueOperationCodec.REQUEUE_AT_TAIL) {
             putBehind++;
             if (item.state == QueueMessageState.READY) {
                 item.place = nextId - 1;

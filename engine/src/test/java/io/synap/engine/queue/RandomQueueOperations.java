@@ -70,7 +70,7 @@ final class RandomQueueOperations {
                 case 1 -> QueueOperationCodec.RELEASE;
                 case 2 -> QueueOperationCodec.LOST;
                 case 3 -> QueueOperationCodec.RELEASE_COUNTED;
-                case 4 -> QueueOperationCodec.BEHIND;
+                case 4 -> QueueOperationCodec.REQUEUE_AT_TAIL;
                 default -> upTo(2, 200);
             };
             return new QueueOperation.Nack(queue, delay, error(), receipts());

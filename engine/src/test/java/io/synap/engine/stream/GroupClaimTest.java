@@ -115,7 +115,7 @@ final class GroupClaimTest {
         store.create(SharedGroupFixture.LEASED);
         store.read("a", 1);
         store.nack(store.out.getFirst(), new SharedGroupOperation.Retry.Never(), "no");
-        assertThat(store.group().deadCount()).isEqualTo(1);
+        assertThat(store.group().deadLetterCount()).isEqualTo(1);
         List<Target.Id> ids = List.of(new Target.Id(1, 0));
         store.apply(new SharedGroupOperation.Claim(
                 SharedGroupFixture.ROOM,
@@ -132,7 +132,7 @@ final class GroupClaimTest {
                 ids));
         assertThat(store.outcome.rejection()).isEqualTo(ErrorCode.LIMIT_REACHED);
         assertThat(store.outcome.applied()).isFalse();
-        assertThat(store.group().deadCount()).isEqualTo(1);
+        assertThat(store.group().deadLetterCount()).isEqualTo(1);
         assertThat(store.pending()).isEmpty();
     }
 

@@ -83,7 +83,7 @@ final class GroupDeadLetterTest {
         store.nack(redriven.getFirst(), NEVER, "again");
         store.ack(redriven.getLast());
         assertThat(store.shard.usedBytes()).isLessThan(used);
-        assertThat(store.group().event(store.group().dead(3))).isNotZero();
+        assertThat(store.group().event(store.group().deadLetter(3))).isNotZero();
     }
 
     /**
@@ -123,10 +123,10 @@ final class GroupDeadLetterTest {
         store.nack(store.out.getFirst(), AT_ONCE, "still none");
         assertThat(store.pending()).isEmpty();
         assertThat(store.dead()).isEqualTo("0 max_deliveries");
-        long dead = store.group().dead(0);
+        long dead = store.group().deadLetter(0);
         assertThat(PendingStreamEntry.deliveries(dead)).isEqualTo(3);
         assertThat(PendingStreamEntry.firstDeliveredAt(dead)).isEqualTo(first);
-        assertThat(PendingStreamEntry.diedAt(dead)).isEqualTo(store.now);
+        assertThat(PendingStreamEntry.deadLetteredAt(dead)).isEqualTo(store.now);
         assertThat(store.group().event(dead)).isNotZero();
         long failures = SharedConsumerGroup.failures(dead);
         assertThat(errorOf(failures)).isEqualTo("still none");
@@ -146,9 +146,9 @@ final class GroupDeadLetterTest {
         reject(5, "no");
         store.apply(new SharedGroupOperation.Configure(
                 SharedGroupFixture.ROOM, SharedGroupFixture.GROUP, new Config(1_000, 3, 0, 0, false, 1, 1_000)));
-        assertThat(store.group().deadCount()).isEqualTo(5);
+        assertThat(store.group().deadLetterCount()).isEqualTo(5);
         reject(1, "no");
-        assertThat(store.group().deadCount()).isEqualTo(4);
+        assertThat(store.group().deadLetterCount()).isEqualTo(4);
     }
 
     private static String errorOf(long failures) {
@@ -166,7 +166,7 @@ final class GroupDeadLetterTest {
             store.now += 10;
             store.nack(store.out.getFirst(), AT_ONCE, "x".repeat(i == 12 ? 3_000 : i));
         }
-        long failures = SharedConsumerGroup.failures(store.group().dead(0));
+        long failures = SharedConsumerGroup.failures(store.group().deadLetter(0));
         assertThat(DeliveryFailureHistory.attempts(failures)).isEqualTo(8);
         assertThat(DeliveryFailureHistory.endedAt(failures, 7)).isEqualTo(store.now);
         assertThat(DeliveryFailureHistory.endedAt(failures, 0)).isEqualTo(store.now - 70);
@@ -179,8 +179,8 @@ final class GroupDeadLetterTest {
         store.create(new Config(1_000, 3, 0, 0, false, 3, 1_000));
         reject(5, "no");
         assertThat(store.dead()).isEqualTo("2 rejected, 3 rejected, 4 rejected");
-        assertThat(store.group().counts().dropped()).isEqualTo(2);
-        assertThat(store.group().counts().died()).isEqualTo(5);
+        assertThat(store.group().counters().dropped()).isEqualTo(2);
+        assertThat(store.group().counters().deadLettered()).isEqualTo(5);
     }
 
     @Test
@@ -190,7 +190,7 @@ final class GroupDeadLetterTest {
         reject(1, "no");
         assertThat(store.dead()).isEmpty();
         assertThat(store.group().pendingCount()).isZero();
-        assertThat(store.group().counts().dropped()).isEqualTo(1);
+        assertThat(store.group().counters().dropped()).isEqualTo(1);
     }
 
     @Test
@@ -201,7 +201,7 @@ final class GroupDeadLetterTest {
         store.trimTo(1);
         store.pass(1_000);
         assertThat(store.dead()).isEqualTo("0 expired, 1 expired");
-        assertThat(store.group().event(store.group().dead(0))).isZero();
+        assertThat(store.group().event(store.group().deadLetter(0))).isZero();
         assertThat(store.read("b", 9)).isEqualTo("2");
         redrive(new Selection.Offsets(List.of(0L)), 0, 0);
         assertThat(store.outcome.itemError(0)).isEqualTo(ErrorCode.EVENT_NOT_FOUND);
@@ -245,18 +245,18 @@ final class GroupDeadLetterTest {
         redrive(new Selection.Matching(DeathReason.REJECTED.code(), Bytes.utf8("disk"), 0, 0), 0, 0);
         assertThat(store.pass(0)).isGreaterThan(0);
         assertThat(store.group().availableCount()).isEqualTo(100);
-        assertThat(store.group().deadCount()).isEqualTo(100);
+        assertThat(store.group().deadLetterCount()).isEqualTo(100);
         assertThat(job().isActive()).isFalse();
         assertThat(job().redriven()).isEqualTo(100);
         redrive(new Selection.Matching(0, Bytes.EMPTY, 0, store.now), 0, 0);
         store.pass(0);
-        assertThat(store.group().deadCount()).as("all died later").isEqualTo(100);
+        assertThat(store.group().deadLetterCount()).as("all died later").isEqualTo(100);
         redrive(new Selection.Matching(DeathReason.EXPIRED.code(), Bytes.EMPTY, 0, 0), 0, 0);
         store.pass(0);
-        assertThat(store.group().deadCount()).as("none expired").isEqualTo(100);
+        assertThat(store.group().deadLetterCount()).as("none expired").isEqualTo(100);
         redrive(ALL, 7, 0);
         store.pass(0);
-        assertThat(store.group().deadCount()).isEqualTo(93);
+        assertThat(store.group().deadLetterCount()).isEqualTo(93);
     }
 
     @Test
@@ -299,7 +299,7 @@ final class GroupDeadLetterTest {
             }
         }
         assertThat(job().isPaused()).isTrue();
-        assertThat(job().diedAgain()).isEqualTo(RedriveJob.DIED_AGAIN_MIN);
+        assertThat(job().deadLetteredAgain()).isEqualTo(RedriveJob.HALT_FAILURES_MIN);
         long redriven = job().redriven();
         store.pass(60_000);
         assertThat(job().redriven()).isEqualTo(redriven);
@@ -312,8 +312,8 @@ final class GroupDeadLetterTest {
             }
         }
         assertThat(job().redriven()).isEqualTo(60);
-        assertThat(job().done()).isEqualTo(60 - died);
-        assertThat(store.group().deadCount())
+        assertThat(job().succeeded()).isEqualTo(60 - died);
+        assertThat(store.group().deadLetterCount())
                 .as("an event that died again is not redriven twice")
                 .isEqualTo(died);
     }

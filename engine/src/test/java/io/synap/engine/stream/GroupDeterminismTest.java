@@ -119,7 +119,7 @@ final class GroupDeterminismTest {
                 SharedGroupFixture copy = new SharedGroupFixture()) {
             store.appendMany(3);
             store.create(SharedGroupFixture.LEASED);
-            store.group().lastConsumer = -2;
+            store.group().lastConsumerNumber = -2;
             var _ = store.read("a", 1);
             store.nack(store.out.getFirst(), new Retry.After(900), "busy");
             var _ = store.read("b", 1);

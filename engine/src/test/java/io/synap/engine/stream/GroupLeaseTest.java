@@ -119,7 +119,7 @@ final class GroupLeaseTest {
         store.nack(store.out.getFirst(), AT_ONCE, "first failure");
         assertThat(store.read("a", 1)).isEqualTo("0x2");
         store.nack(store.out.getFirst(), AT_ONCE, "second failure");
-        assertThat(store.group().deadCount()).isEqualTo(1);
+        assertThat(store.group().deadLetterCount()).isEqualTo(1);
     }
 
     @Test

@@ -183,8 +183,8 @@ final class RandomHistoryOperations {
     private void visitPending(int most, LongConsumer visitor) {
         RoomConsumerGroups groups = room.groups();
         for (SharedConsumerGroup each : groups == null ? List.<SharedConsumerGroup>of() : groups.all()) {
-            long offset = Bytes.of(each.name()).equals(group) ? each.ledger.pending.ceiling(0) : -1;
-            for (int left = most; left > 0 && offset >= 0; left--, offset = each.ledger.pending.ceiling(offset + 1)) {
+            long offset = Bytes.of(each.name()).equals(group) ? each.pendingEntries.pending.ceiling(0) : -1;
+            for (int left = most; left > 0 && offset >= 0; left--, offset = each.pendingEntries.pending.ceiling(offset + 1)) {
                 visitor.accept(each.pending(offset));
             }
         }

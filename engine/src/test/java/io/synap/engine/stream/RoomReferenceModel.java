@@ -206,13 +206,13 @@ final class RoomReferenceModel {
         return id;
     }
 
-    private void removeAll(ModelRoom room, Predicate<Item> which) {
+    private void removeAll(ModelRoom room, Predicate<Item> filter) {
         room.items.stream()
-                .filter(which)
+                .filter(filter)
                 .map(Item::id)
                 .max(Comparator.naturalOrder())
                 .ifPresent(id -> room.removedId = room.removedId.max(id));
-        room.items.removeIf(which);
+        room.items.removeIf(filter);
     }
 
     private long trim(ModelRoom room, Trim trim) {

@@ -84,7 +84,7 @@ final class SealedRoomComparisonTest {
                 for (SealedRoomFixture copy : List.of(restored, replayed)) {
                     assertThat(copy.rooms.shard.digest()).isEqualTo(sealed.rooms.shard.digest());
                     assertThat(copy.rooms.shard.usedBytes()).isEqualTo(sealed.rooms.shard.usedBytes());
-                    assertThat(copy.history.runs()).isEqualTo(sealed.history.runs());
+                    assertThat(copy.history.files()).isEqualTo(sealed.history.files());
                     assertThat(copy.store.reads).isZero();
                     compareEverything(copy);
                 }
@@ -104,9 +104,9 @@ final class SealedRoomComparisonTest {
                     run(random.nextInt(100));
                 } while (image.next((address, length) -> RoomEngineFixture.append(bytes, address, length)));
                 run(100);
-                image.runs().keySet().forEach(run -> {
-                    assertThat(sealed.store.files).containsKey(run);
-                    copy.store.files.put(run, sealed.store.files.get(run));
+                image.historyFiles().keySet().forEach(fileId -> {
+                    assertThat(sealed.store.files).containsKey(fileId);
+                    copy.store.files.put(fileId, sealed.store.files.get(fileId));
                 });
                 copy.rooms.restore(bytes.toByteArray(), image.sequence(), image.time());
             }
@@ -124,7 +124,7 @@ final class SealedRoomComparisonTest {
             assertThat(sealed.rooms.shard.streams().slabBytes()).isZero();
             ShardHistory history = sealed.history;
             assertThat(List.of(
-                            history.runCount(), history.sealedEvents(), history.sealedBytes(), history.outlineBytes()))
+                            history.fileCount(), history.sealedEvents(), history.sealedBytes(), history.outlineBytes()))
                     .containsOnly(0L);
         }
 
@@ -204,7 +204,7 @@ final class SealedRoomComparisonTest {
 
         /** Without its last chunk a room would append to the chunk before it, but not to a sealed one. */
         private Operation sparingTheLast(StreamOperation.Remove remove) {
-            StreamRoom room = plain.rooms.shard.streams().tables().of(0).find(remove.room());
+            StreamRoom room = plain.rooms.shard.streams().roomIndex().of(0).find(remove.room());
             long last = room == null ? 0 : room.lastEvent();
             return new StreamOperation.Remove(
                     remove.room(),
@@ -222,7 +222,7 @@ final class SealedRoomComparisonTest {
                     reply.add(List.of(
                             GroupEventDelivery.offset(value),
                             GroupEventDelivery.deliveries(value),
-                            GroupEventDelivery.isGone(value)));
+                            GroupEventDelivery.isRemoved(value)));
                 }
             });
             reply.add(outcome.applied() + " " + outcome.rejection() + " " + outcome.number());
@@ -249,8 +249,8 @@ final class SealedRoomComparisonTest {
                                 room.chunkCount(),
                                 room.firstOffset(),
                                 room.trimmedTo(),
-                                room.deadline),
-                        List.of(room.ceiling(offset), room.floor(offset), room.had(offset)),
+                                room.retentionDeadline),
+                        List.of(room.ceiling(offset), room.floor(offset), room.everContained(offset)),
                         List.of(
                                 room.ceilingOfId(millis, number),
                                 room.floorOfId(millis, number),
@@ -269,10 +269,10 @@ final class SealedRoomComparisonTest {
             RoomConsumerGroups groups = room.groups();
             for (SharedConsumerGroup group : groups == null ? List.<SharedConsumerGroup>of() : groups.all()) {
                 state.add(List.of(
-                        group.cursor(), group.lag(), group.entriesRead(), group.pendingCount(), group.deadCount()));
-                long offset = group.ledger.dead.ceiling(0);
-                for (int left = most; left > 0 && offset >= 0; left--, offset = group.ledger.dead.ceiling(offset + 1)) {
-                    long event = group.event(group.dead(offset));
+                        group.cursor(), group.lag(), group.entriesRead(), group.pendingCount(), group.deadLetterCount()));
+                long offset = group.pendingEntries.deadLetters.ceiling(0);
+                for (int left = most; left > 0 && offset >= 0; left--, offset = group.pendingEntries.deadLetters.ceiling(offset + 1)) {
+                    long event = group.event(group.deadLetter(offset));
                     reach(
                             "sealed dead letter",
                             event != 0 && StoredStreamEvent.isSealed(event) && offset < room.trimmedTo());

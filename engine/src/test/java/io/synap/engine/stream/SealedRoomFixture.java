@@ -11,7 +11,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.StreamOperation;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ final class SealedRoomFixture implements AutoCloseable {
 
     SealedRoomFixture(long hashSeed) {
         rooms = new RoomEngineFixture(hashSeed);
-        rooms.engine.useRunStore(store);
+        rooms.engine.useHistoryFileStore(store);
         history = rooms.shard.streams().history();
     }
 
@@ -67,8 +67,8 @@ final class SealedRoomFixture implements AutoCloseable {
         return rooms.outcome;
     }
 
-    RunId nextRun() {
-        return new RunId(1, ++lastRun);
+    HistoryFileId nextRun() {
+        return new HistoryFileId(1, ++lastRun);
     }
 
     StreamOperation.Seal sealUpTo(StreamRoom room, long lastOffset) {

@@ -7,7 +7,7 @@ import io.synap.engine.Shard;
 import io.synap.engine.family.OperationResultSink;
 import io.synap.engine.memory.LargeValueHandle;
 import io.synap.engine.stream.RoomEngineFixture.Seen;
-import io.synap.engine.tiering.SealedRun;
+import io.synap.engine.tiering.SealedHistoryFile;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.operation.Bytes;
@@ -26,8 +26,8 @@ import io.synap.protocol.operation.StreamOperation.NewEvent;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.state.ShardImage;
-import io.synap.protocol.tiering.RunCacheMissException;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileCacheMissException;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
@@ -95,17 +95,17 @@ final class SealedRoomTest {
 
     @Test
     void onlyOperationsThatUseHistoryNeedItsFeatureLevel() {
-        RunId run = new RunId(-1, 2);
+        HistoryFileId fileId = new HistoryFileId(-1, 2);
         Operation plain = new StreamOperation.Configure(ROOM, Mode.EITHER, new Settings(1L, 2L, 3L, true));
-        assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::level))
+        assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::featureLevel))
                 .isEqualTo(1);
         assertThat(RoomEngineFixture.withEncoded(plain, EncodedOperation::valueLength))
                 .isEqualTo(27);
         for (Operation each : List.of(
                 new StreamOperation.Configure(ROOM, Mode.EITHER, memoryBytes(5)),
-                new StreamOperation.Seal(ROOM, 1, 2, 3, run),
-                new StreamOperation.Reseal(ROOM, 1, 2, run, new RunId(3, 4)))) {
-            assertThat(RoomEngineFixture.withEncoded(each, EncodedOperation::level))
+                new StreamOperation.Seal(ROOM, 1, 2, 3, fileId),
+                new StreamOperation.Reseal(ROOM, 1, 2, fileId, new HistoryFileId(3, 4)))) {
+            assertThat(RoomEngineFixture.withEncoded(each, EncodedOperation::featureLevel))
                     .isEqualTo(7);
             assertThat(RoomEngineFixture.<Operation>withEncoded(each, OperationCodec::decode))
                     .isEqualTo(each);
@@ -129,7 +129,7 @@ final class SealedRoomTest {
         }
         var _ = history.sealable();
         assertThat(history.isSealDue()).isFalse();
-        assertThat(history.runCount()).isEqualTo(3);
+        assertThat(history.fileCount()).isEqualTo(3);
         assertThat(room().bytes()).isEqualTo(bytes);
         assertThat(room().unsealedBytes()).isBetween(1L << 19, 1L << 20);
         assertThat(history.sealedBytes()).isEqualTo(bytes - room().unsealedBytes());
@@ -189,8 +189,8 @@ final class SealedRoomTest {
         var _ = sealed.seen(room(), room().event(0));
         assertThat(room().read(0, 99, 100, Long.MAX_VALUE, OperationResultSink.NONE))
                 .isEqualTo(8);
-        history.refuseFields(true);
-        assertThatThrownBy(() -> room().withFields(room().event(0))).isInstanceOf(RunCacheMissException.class);
+        history.forceCacheMisses(true);
+        assertThatThrownBy(() -> room().withFields(room().event(0))).isInstanceOf(HistoryFileCacheMissException.class);
     }
 
     @Test
@@ -201,7 +201,7 @@ final class SealedRoomTest {
         byte[] read = SealedRoomFixture.encoded(groupRead(50, false));
         var _ = sealed.seen(room(), room().event(0));
         assertThatThrownBy(() -> SealedRoomFixture.with(read, address -> history.stage(address, rooms.now)))
-                .isInstanceOf(RunCacheMissException.class);
+                .isInstanceOf(HistoryFileCacheMissException.class);
         assertThat(rooms.shard.digest()).isEqualTo(digest);
         var _ = store.loading(() -> {
             SealedRoomFixture.with(read, address -> history.stage(address, rooms.now));
@@ -280,12 +280,12 @@ final class SealedRoomTest {
         assertThat(sealed.reseal()).isEqualTo(1);
         assertThat(files()).contains("<5>", "<10>").doesNotContain("<4>", "<6>");
         rooms.trim("r", Trim.By.LENGTH, 1);
-        assertThat(history.runCount()).isZero();
+        assertThat(history.fileCount()).isZero();
         assertThat(sealed.reseal()).isEqualTo(1);
         assertThat(files()).contains("<5>").doesNotContain("<10>");
         SharedConsumerGroup group =
                 Objects.requireNonNull(room().groups()).all().iterator().next();
-        assertThat(sealed.seen(room(), group.event(group.dead(5))).value("data"))
+        assertThat(sealed.seen(room(), group.event(group.deadLetter(5))).value("data"))
                 .endsWith("<5>");
         sealed.apply(new SharedGroupOperation.Delete(ROOM, GROUP));
         assertThat(store.files).isEmpty();
@@ -319,12 +319,12 @@ final class SealedRoomTest {
     @Test
     void openImageKeepsARunThatItHasAlreadyWritten() throws IOException {
         fillAndSeal(100);
-        Set<RunId> runs = history.runs().keySet();
+        Set<HistoryFileId> runs = history.files().keySet();
         try (ShardImage image = rooms.engine.openImage(rooms.shard.index())) {
             assertThat(image.next((_, _) -> {})).isTrue();
             rooms.delete("r");
             rooms.tidy();
-            assertThat(history.runs()).isEmpty();
+            assertThat(history.files()).isEmpty();
             assertThat(store.files).containsOnlyKeys(runs);
         }
         rooms.tidy();
@@ -345,7 +345,7 @@ final class SealedRoomTest {
         rooms.delete("r");
         StreamRoom copy = other.streams().all().iterator().next();
         assertThat(sealed.read(copy, 0, 100, false)).isEqualTo(events);
-        assertThat(rooms.engine.runs()).containsOnlyKeys(store.files.keySet()).hasSize(1);
+        assertThat(rooms.engine.historyFiles()).containsOnlyKeys(store.files.keySet()).hasSize(1);
     }
 
     @Test
@@ -361,7 +361,7 @@ final class SealedRoomTest {
     @Test
     void hashOfACauseIsAPartOfTheStoredFormat() {
         long hash = RoomEngineFixture.withText("order-1", (id, length) -> StreamEventFieldCursor.hash(id, length, 0));
-        assertThat(SealedRun.causeKey(StreamEventFieldFormat.CORRELATION_ID, hash))
+        assertThat(SealedHistoryFile.causeKey(StreamEventFieldFormat.CORRELATION_ID, hash))
                 .isEqualTo(6318153113607733248L);
     }
 

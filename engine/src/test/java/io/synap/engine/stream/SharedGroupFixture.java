@@ -130,7 +130,7 @@ final class SharedGroupFixture implements AutoCloseable {
                 GroupEventDelivery.offset(delivery),
                 GroupEventDelivery.deliveryNumber(delivery),
                 GroupEventDelivery.deliveries(delivery),
-                GroupEventDelivery.isGone(delivery),
+                GroupEventDelivery.isRemoved(delivery),
                 GroupEventDelivery.isCursor(delivery),
                 event != 0,
                 GroupEventDelivery.deadline(delivery)));
@@ -280,7 +280,7 @@ final class SharedGroupFixture implements AutoCloseable {
     /** The dead letters: offset, reason. */
     String dead() {
         List<String> lines = new ArrayList<>();
-        var _ = group().visitDead(
+        var _ = group().visitDeadLetters(
                         0,
                         Integer.MAX_VALUE,
                         dead -> lines.add(PendingStreamEntry.offset(dead) + " "

@@ -104,7 +104,7 @@ class SkippedNumbersTest {
             store.fill("room", 2);
             assertThat(store.offsets("room"))
                     .containsExactly(0L, 1L, 2L, EpochSequenceNumbers.SKIPPED + 3, EpochSequenceNumbers.SKIPPED + 4);
-            assertThat(List.of(room.had(2), room.had(3), room.had(100), room.had(EpochSequenceNumbers.SKIPPED + 3)))
+            assertThat(List.of(room.everContained(2), room.everContained(3), room.everContained(100), room.everContained(EpochSequenceNumbers.SKIPPED + 3)))
                     .containsExactly(true, false, false, true);
             assertThat(List.of(room.countFrom(0), room.countFrom(2), room.countFrom(EpochSequenceNumbers.SKIPPED + 4)))
                     .containsExactly(5L, 3L, 1L);
@@ -126,7 +126,7 @@ class SkippedNumbersTest {
             List.of("2-0", "3-0", "4-0").forEach(id -> store.add("room", id, "data", "a"));
             assertThat(store.remove("room", "3-0")).isOne();
 
-            assertThat(room.had(EpochSequenceNumbers.SKIPPED - 1)).isTrue();
+            assertThat(room.everContained(EpochSequenceNumbers.SKIPPED - 1)).isTrue();
         }
     }
 
@@ -138,7 +138,7 @@ class SkippedNumbersTest {
             store.apply(new ShardControlOperation.Skip());
             store.fill("room", 1);
 
-            assertThat(room.had(EpochSequenceNumbers.SKIPPED + 3)).isFalse();
+            assertThat(room.everContained(EpochSequenceNumbers.SKIPPED + 3)).isFalse();
         }
     }
 

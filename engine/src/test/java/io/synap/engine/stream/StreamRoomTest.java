@@ -305,11 +305,11 @@ final class StreamRoomTest {
         store.now += 2_000;
         assertThat(store.advance(100)).isZero();
         unread[0] = 4;
-        store.shard.streams().protectionChanged(room);
+        store.shard.streams().onProtectionChanged(room);
         assertThat(store.offsets("r")).isEqualTo(range(4, 8));
         assertThat(store.shard.nextDeadline()).isEqualTo(Long.MAX_VALUE);
         unread[0] = Long.MAX_VALUE;
-        store.shard.streams().protectionChanged(room);
+        store.shard.streams().onProtectionChanged(room);
         assertThat(store.advance(100)).isEqualTo(3);
         assertThat(store.trim("r", By.LENGTH, 0)).isZero();
     }

@@ -30,43 +30,43 @@ import java.util.function.Supplier;
 public final class ApiMonitoringService implements ExtensionService, RequestRollupJob {
     private final LogProjectStore store;
     private final ApiMonitorSettings settings;
-    private final RequestRollupWorker windows;
+    private final RequestRollupWorker rollupWorker;
     private final GeoLocator geoLocator;
-    private final HttpCaptureStore snapshots;
+    private final HttpCaptureStore captureStore;
 
     ApiMonitoringService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         LogAnalysisService logs = context.get(LogAnalysisService.class);
-        HttpReplaySettings replay = context.get(HttpReplaySettings.class);
-        HttpReplayCounters replays = context.get(HttpReplayCounters.class);
-        RequestIngestCounters requests = context.get(RequestIngestCounters.class);
+        HttpReplaySettings replaySettings = context.get(HttpReplaySettings.class);
+        HttpReplayCounters replayCounters = context.get(HttpReplayCounters.class);
+        RequestIngestCounters ingestCounters = context.get(RequestIngestCounters.class);
         HttpAndMailTransport transport = context.get(HttpAndMailTransport.class);
         store = logs.store();
         settings = context.get(ApiMonitorSettings.class);
-        windows = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
+        rollupWorker = new RequestRollupWorker(store, settings.windows(), context.get(RollupCounters.class));
         geoLocator = new GeoLocator(settings.geoHeader(), settings.geoFile());
-        snapshots = new HttpCaptureStore(store, replay, replays);
-        new RequestIngestCommands(store, requests, logs.shippers(), geoLocator, snapshots).register(handlers);
+        captureStore = new HttpCaptureStore(store, replaySettings, replayCounters);
+        new RequestIngestCommands(store, ingestCounters, logs.ingestCommands(), geoLocator, captureStore).register(handlers);
         new RequestRecordCommands(store).register(handlers);
         new RequestMetricCommands(store).register(handlers);
-        new RequestReplayCommands(store, replay, replays, snapshots, transport).register(handlers);
+        new RequestReplayCommands(store, replaySettings, replayCounters, captureStore, transport).register(handlers);
         // Jobs are created after this service.
         Supplier<JobService> jobs = () -> context.get(JobService.class);
-        new TraceCommands(store, logs.index(), snapshots, jobs).register(handlers);
+        new TraceCommands(store, logs.index(), captureStore, jobs).register(handlers);
     }
 
-    public RequestRollupWorker windows() {
-        return windows;
+    public RequestRollupWorker rollupWorker() {
+        return rollupWorker;
     }
 
-    public HttpCaptureStore snapshots() {
-        return snapshots;
+    public HttpCaptureStore captureStore() {
+        return captureStore;
     }
 
     /** Appends records of the server's own requests to {@code monitor.project}. */
     public void appendAccessRecords(List<RequestRecordEncoder> batches) {
         geoLocator.refresh();
         List<NewEvent<byte[]>> events = batches.stream()
-                .map(each -> settings.geoFile().isEmpty() ? each : each.located(geoLocator::locate))
+                .map(batch -> settings.geoFile().isEmpty() ? batch : batch.withLocations(geoLocator::locate))
                 .map(RequestRecordEncoder::toEvent)
                 .toList();
         store.ensureProject(settings.project(), true);
@@ -75,16 +75,16 @@ public final class ApiMonitoringService implements ExtensionService, RequestRoll
 
     @Override
     public Object rollUp() {
-        return windows.process();
+        return rollupWorker.process();
     }
 
     @Override
     public void start() {
-        windows.start();
+        rollupWorker.start();
     }
 
     @Override
     public void stop() {
-        windows.stop();
+        rollupWorker.stop();
     }
 }

@@ -24,9 +24,9 @@ public final class ExtensionContext {
 
     /** @throws IllegalStateException if no component has this type */
     public <T> T get(Class<T> type) {
-        for (Object each : components) {
-            if (type.isInstance(each)) {
-                return type.cast(each);
+        for (Object component : components) {
+            if (type.isInstance(component)) {
+                return type.cast(component);
             }
         }
         throw new IllegalStateException("no component has the type " + type.getName());

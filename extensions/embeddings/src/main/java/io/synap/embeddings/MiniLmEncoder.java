@@ -80,8 +80,8 @@ public final class MiniLmEncoder implements Encoder {
                 OrtSession.Result result =
                         session.run(Map.of("input_ids", tokens, "attention_mask", mask, "token_type_ids", types))) {
             return mean(((OnnxTensor) result.get(0)).getFloatBuffer());
-        } catch (OrtException failed) {
-            throw new IllegalStateException("the model has failed", failed);
+        } catch (OrtException e) {
+            throw new IllegalStateException("the model has failed", e);
         } finally {
             lock.unlock();
         }
@@ -106,8 +106,8 @@ public final class MiniLmEncoder implements Encoder {
     }
 
     @Override
-    public double similarity(byte[] one, byte[] other) {
-        return product(one, other) / Math.sqrt((double) product(one, one) * product(other, other));
+    public double similarity(byte[] first, byte[] second) {
+        return product(first, second) / Math.sqrt((double) product(first, first) * product(second, second));
     }
 
     private static int product(byte[] one, byte[] other) {
@@ -123,8 +123,8 @@ public final class MiniLmEncoder implements Encoder {
         lock.lock();
         try {
             session.close();
-        } catch (OrtException failed) {
-            throw new IllegalStateException("the model cannot be closed", failed);
+        } catch (OrtException e) {
+            throw new IllegalStateException("the model cannot be closed", e);
         } finally {
             lock.unlock();
         }

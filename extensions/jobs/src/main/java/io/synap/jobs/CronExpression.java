@@ -173,10 +173,10 @@ final class CronExpression {
                 ((count == 5 ? "0 " : "") + text).toUpperCase(Locale.ROOT).split("[ \\t]+", -1);
         try {
             return new CronExpression(fields, ZoneId.of(timeZone));
-        } catch (DateTimeException unknown) {
+        } catch (DateTimeException e) {
             throw ExtensionRequest.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
-        } catch (IllegalArgumentException wrong) {
-            throw ExtensionRequest.invalid("cron is not valid: " + wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw ExtensionRequest.invalid("cron is not valid: " + e.getMessage());
         }
     }
 

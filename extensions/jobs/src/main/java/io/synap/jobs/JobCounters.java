@@ -45,13 +45,13 @@ public final class JobCounters implements ExtensionMetrics {
     }
 
     @Override
-    public void collect(MetricScrapeSink to) {
-        to.counter("jobs_processed_total", "Jobs that have ended, by type and status.", points -> {
+    public void collect(MetricScrapeSink sink) {
+        sink.counter("jobs_processed_total", "Jobs that have ended, by type and status.", points -> {
             points.add(0, "type", FIRST_TYPE, "status", "completed");
             processed.forEach((type, byStatus) ->
                     byStatus.forEach((status, count) -> points.add(count, "type", type, "status", status)));
         });
-        to.gauge("jobs_waiting_in_queue", "Jobs that wait for a worker, a delay or a retry.", points -> {
+        sink.gauge("jobs_waiting_in_queue", "Jobs that wait for a worker, a delay or a retry.", points -> {
             points.add(0, "type", FIRST_TYPE);
             waiting.forEach((type, count) -> points.add(count, "type", type));
         });

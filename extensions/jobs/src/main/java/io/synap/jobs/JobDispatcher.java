@@ -37,7 +37,7 @@ final class JobDispatcher {
     private record Attempt(String type, Delivery<byte[]> delivery) {}
 
     private final JobRunHistory runs;
-    private final JobExecutor handlers;
+    private final JobExecutor jobExecutor;
     private final Queues<byte[]> queues;
     private final long heapBytesMax;
     private final AtomicLong heapBytes;
@@ -53,9 +53,9 @@ final class JobDispatcher {
     private long renewedNanos = System.nanoTime();
     private boolean started;
 
-    JobDispatcher(LogProjectStore store, JobRunHistory runs, JobExecutor handlers) {
+    JobDispatcher(LogProjectStore store, JobRunHistory runs, JobExecutor jobExecutor) {
         this.runs = runs;
-        this.handlers = handlers;
+        this.jobExecutor = jobExecutor;
         queues = store.client().queues(Codec.bytes());
         heapBytesMax = store.settings().heapBytesMax() / 8;
         heapBytes = store.counters().jobHeapBytes;
@@ -114,7 +114,7 @@ final class JobDispatcher {
                                 .forEach(delivery -> begin(new Attempt(type.id(), delivery))));
             }
         }
-        return pollBackoff.pause(all.stream().map(JobType::id).collect(Collectors.toSet()));
+        return pollBackoff.shortestPauseMillis(all.stream().map(JobType::id).collect(Collectors.toSet()));
     }
 
     /** Renews the leases if that is due, and returns the types. */
@@ -169,22 +169,22 @@ final class JobDispatcher {
     private void run(Attempt attempt) {
         Delivery<byte[]> delivery = attempt.delivery();
         try {
-            handlers.handle(attempt.type(), delivery);
+            jobExecutor.handle(attempt.type(), delivery);
             send(queues.ack(delivery));
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             // The queue has the error for the history. A defect also needs its stack trace.
-            if (!(failed instanceof IOException
-                    || failed instanceof SynapException
-                    || failed instanceof SynapClientException)) {
-                LOG.warn("a job has failed", failed);
+            if (!(e instanceof IOException
+                    || e instanceof SynapException
+                    || e instanceof SynapClientException)) {
+                LOG.warn("a job has failed", e);
             }
             if (end()) {
                 send(
-                        failed instanceof SynapException refused && refused.code() == ErrorCode.JOB_REFUSED
-                                ? queues.reject(delivery, failed.toString())
-                                : queues.nack(delivery, Nack.withBackoff().because(failed.toString())));
+                        e instanceof SynapException refused && refused.code() == ErrorCode.JOB_REFUSED
+                                ? queues.reject(delivery, e.toString())
+                                : queues.nack(delivery, Nack.withBackoff().because(e.toString())));
             }
         }
     }

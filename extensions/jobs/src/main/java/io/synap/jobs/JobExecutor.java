@@ -78,10 +78,10 @@ final class JobExecutor {
         while (true) {
             try {
                 return jobStore.with(change);
-            } catch (SynapClientException refused) {
-                boolean isFull = refused.is(ErrorCode.DISK_FULL) || refused.is(ErrorCode.OUT_OF_MEMORY);
+            } catch (SynapClientException e) {
+                boolean isFull = e.is(ErrorCode.DISK_FULL) || e.is(ErrorCode.OUT_OF_MEMORY);
                 if (!isFull || System.nanoTime() - deadlineNanos > 0) {
-                    throw refused;
+                    throw e;
                 }
             }
             LockSupport.parkNanos(FULL_PAUSE.toNanos());

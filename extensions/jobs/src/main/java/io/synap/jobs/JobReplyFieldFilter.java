@@ -16,7 +16,7 @@ final class JobReplyFieldFilter {
 
     /** A caller that may not read the type gets only these fields. */
     static ObjectNode to(ExtensionRequest request, String type, ObjectNode json, List<String> fields) {
-        return request.caller().mayQueue(Permission.READ, JobType.queue(type)) ? json : json.retain(fields);
+        return request.caller().hasQueuePermission(Permission.READ, JobType.queue(type)) ? json : json.retain(fields);
     }
 
     /** Removes nulls and empty texts. */

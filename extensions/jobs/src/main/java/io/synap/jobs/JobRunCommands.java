@@ -71,7 +71,7 @@ final class JobRunCommands {
                 request -> jobStore.with(contents -> start(
                         contents,
                         request,
-                        JobTypeRegistry.named(contents, request, Permission.WRITE),
+                        JobTypeRegistry.findAuthorized(contents, request, Permission.WRITE),
                         "",
                         limited(request, PAYLOAD, PAYLOAD_BYTES_MAX))));
         handlers.add(JobRunDescriptors.REPORT, request -> jobStore.with(contents -> report(contents, request)));
@@ -91,7 +91,7 @@ final class JobRunCommands {
     /** @param schedule empty for none */
     ExtensionReply start(
             JobStore.Contents contents, ExtensionRequest request, JobType type, String schedule, JsonNode payload) {
-        MaintenanceJobs.check(type, payload);
+        MaintenanceJobs.validatePayload(type, payload);
         String id = request.has(KEY) ? type.id() + ":" + key(request) : "job-" + UUID.randomUUID();
         CompletionNotifier.Recipient recipient = request.caller().recipient();
         String given = TextTruncation.line(request.header("x-correlation-id"));
@@ -128,7 +128,7 @@ final class JobRunCommands {
     }
 
     private ExtensionReply report(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = JobTypeRegistry.named(contents, request, Permission.READ);
+        JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.READ);
         if (type.runsInServer()) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "the server executes the jobs of this type itself");
         }
@@ -169,16 +169,16 @@ final class JobRunCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         List<JobRun> readable = jobStore.with(contents -> contents.list(JobType.class).stream()
-                .filter(type -> request.caller().mayQueue(Permission.READ, type.queue()))
+                .filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue()))
                 .flatMap(type ->
                         Stream.of(JobStore.Group.values()).flatMap(group -> contents.runs(type.id(), group).stream()))
                 .toList());
-        return FIELDS.answer(request, readable.stream(), JobRun::json);
+        return FIELDS.query(request, readable.stream(), JobRun::json);
     }
 
     private static ExtensionReply get(JobStore.Contents contents, ExtensionRequest request) {
         JobRun run = contents.find(JobRun.class, request.text(ID))
-                .filter(found -> request.caller().mayQueue(Permission.READ, JobType.queue(found.type())))
+                .filter(found -> request.caller().hasQueuePermission(Permission.READ, JobType.queue(found.type())))
                 .orElseThrow(() -> new SynapException(ErrorCode.JOB_NOT_FOUND, "the history has no job with this id"));
         ObjectNode json = run.json();
         contents.result(run.id()).ifPresent(result -> json.set("result", result));

@@ -46,7 +46,7 @@ final class JobRunHistory {
     private final JobCounters counters;
     private final LogProjectStore store;
     private final JobSettings settings;
-    private final CompletionNotifier reports;
+    private final CompletionNotifier notifier;
     private final Consumer<String> touched;
     private final BlockingQueues<byte[]> queues;
 
@@ -55,13 +55,13 @@ final class JobRunHistory {
             LogProjectStore store,
             JobSettings settings,
             JobCounters counters,
-            CompletionNotifier reports,
+            CompletionNotifier notifier,
             Consumer<String> touched) {
         this.settings = settings;
         this.counters = counters;
         this.touched = touched;
         this.store = store;
-        this.reports = reports;
+        this.notifier = notifier;
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
@@ -125,7 +125,7 @@ final class JobRunHistory {
                             + " of all types");
         }
         var _ = freeHistory(contents);
-        long fitting = store.capacity().freeBytes(type.queue()) / SCHEDULED_BYTES_MAX;
+        long fitting = store.storageBudget().freeBytes(type.queue()) / SCHEDULED_BYTES_MAX;
         if (fitting <= 0) {
             throw new SynapException(
                     ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
@@ -138,7 +138,7 @@ final class JobRunHistory {
      * remove.
      */
     boolean freeHistory(JobStore.Contents contents) {
-        if (store.capacity().freeBytes(JobStore.ROOM) > 0) {
+        if (store.storageBudget().freeBytes(JobStore.ROOM) > 0) {
             return true;
         }
         Collection<JobRun> longest = contents.list(JobType.class).stream()
@@ -180,11 +180,11 @@ final class JobRunHistory {
             if (!published.isEmpty()) {
                 contents.record(published);
             }
-        } catch (SynapException | SynapClientException refused) {
+        } catch (SynapException | SynapClientException e) {
             // The jobs are published, so the caller must not get an error. After a restart the run tracker finds their
             // messages.
-            LOG.warn("the message ids of {} jobs are not stored: {}", published.size(), refused.getMessage());
-            published.forEach(contents::note);
+            LOG.warn("the message ids of {} jobs are not stored: {}", published.size(), e.getMessage());
+            published.forEach(contents::updateCached);
         }
     }
 
@@ -282,7 +282,7 @@ final class JobRunHistory {
         if (!run.is(JobRun.COMPLETED)) {
             data.put("error", state.error());
         }
-        reports.completed(run.recipient(), run.id(), "job", run.is(JobRun.COMPLETED), data);
+        notifier.completed(run.recipient(), run.id(), "job", run.is(JobRun.COMPLETED), data);
     }
 
     /** Dead runs have a bound of their own, so that completed ones do not evict those that can be redriven. */

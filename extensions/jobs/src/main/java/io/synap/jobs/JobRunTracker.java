@@ -42,14 +42,14 @@ final class JobRunTracker {
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
-    private static JobStore.Seen seen(JobStore.Contents contents, String type) {
-        return contents.find(JobStore.Seen.class, type).orElse(new JobStore.Seen(type, NONE, 0, 0, true));
+    private static JobStore.QueueCheckpoint seen(JobStore.Contents contents, String type) {
+        return contents.find(JobStore.QueueCheckpoint.class, type).orElse(new JobStore.QueueCheckpoint(type, NONE, 0, 0, true));
     }
 
     /** The counts to store with a run that changes between polls, so that its deliveries are not counted twice. */
-    static JobStore.Seen counted(JobStore.Contents contents, JobRun run) {
-        JobStore.Seen seen = seen(contents, run.type());
-        return new JobStore.Seen(
+    static JobStore.QueueCheckpoint counted(JobStore.Contents contents, JobRun run) {
+        JobStore.QueueCheckpoint seen = seen(contents, run.type());
+        return new JobStore.QueueCheckpoint(
                 seen.id(),
                 seen.counts(),
                 seen.inFlight(),
@@ -67,7 +67,7 @@ final class JobRunTracker {
     void pollQueue(JobStore.Contents contents, JobType type) {
         QueueStats before = runs.open(type);
         counters.waiting.put(type.id(), before.depth() - before.inFlight());
-        JobStore.Seen seen = seen(contents, type.id());
+        JobStore.QueueCheckpoint seen = seen(contents, type.id());
         Collection<JobRun> open = contents.runs(type.id(), JobStore.Group.OPEN);
         boolean hasChanged = !before.counts().equals(seen.counts())
                 || before.inFlight() != seen.inFlight()
@@ -80,7 +80,7 @@ final class JobRunTracker {
         pollBackoff.recordPoll(type.id(), hasChanged, before.depth() == 0);
     }
 
-    private void compare(JobStore.Contents contents, JobType type, JobStore.Seen seen, QueueStats before) {
+    private void compare(JobStore.Contents contents, JobType type, JobStore.QueueCheckpoint seen, QueueStats before) {
         Map<String, JobRun> present = new LinkedHashMap<>();
         long free = runs.freeRuns(contents, type);
         for (Iterator<StoredMessage> all = messages(type).iterator(); all.hasNext(); ) {
@@ -138,7 +138,7 @@ final class JobRunTracker {
                 contents,
                 type,
                 changed,
-                List.of(new JobStore.Seen(type.id(), before.counts(), before.inFlight(), 0, exact)));
+                List.of(new JobStore.QueueCheckpoint(type.id(), before.counts(), before.inFlight(), 0, exact)));
     }
 
     /** It grows whenever a dead letter leaves. */

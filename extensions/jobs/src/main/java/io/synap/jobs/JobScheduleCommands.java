@@ -98,15 +98,15 @@ final class JobScheduleCommands {
         JobSchedule schedule = scheduler
                 .find(contents, id)
                 .filter(found -> Stream.of(Permission.READ, right)
-                        .anyMatch(each -> request.caller().mayQueue(each, JobType.queue(found.type()))))
+                        .anyMatch(each -> request.caller().hasQueuePermission(each, JobType.queue(found.type()))))
                 .orElseThrow(
                         () -> new SynapException(ErrorCode.SCHEDULE_NOT_FOUND, "no schedule has the id '" + id + "'"));
-        JobTypeRegistry.find(contents, schedule.type()).require(request.caller(), right);
+        JobTypeRegistry.find(contents, schedule.type()).requirePermission(request.caller(), right);
         return schedule;
     }
 
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
-        JobType type = JobTypeRegistry.named(contents, request, Permission.CONFIGURE);
+        JobType type = JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE);
         String id = LogProjectStore.checkId("schedule", request.text(ID));
         if (scheduler.find(contents, id).isPresent()) {
             throw new SynapException(ErrorCode.SCHEDULE_EXISTS, "a schedule has the id '" + id + "' already");
@@ -135,10 +135,10 @@ final class JobScheduleCommands {
         JobType type = JobTypeRegistry.find(contents, before.type());
         if (!paused || request.has(PAYLOAD)) {
             // Its ticks publish for the caller.
-            type.require(request.caller(), Permission.WRITE);
+            type.requirePermission(request.caller(), Permission.WRITE);
         }
         JsonNode payload = JobRunCommands.limited(request, PAYLOAD, PAYLOAD_BYTES_MAX);
-        MaintenanceJobs.check(type, payload);
+        MaintenanceJobs.validatePayload(type, payload);
         JobSchedule given = new JobSchedule(
                 before.id(),
                 before.type(),
@@ -199,10 +199,10 @@ final class JobScheduleCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return FIELDS.answer(
+        return FIELDS.query(
                 request,
                 jobStore.with(scheduler::all).stream()
-                        .filter(each -> request.caller().mayQueue(Permission.READ, JobType.queue(each.type()))),
+                        .filter(each -> request.caller().hasQueuePermission(Permission.READ, JobType.queue(each.type()))),
                 this::json);
     }
 

@@ -107,8 +107,8 @@ final class JobScheduler {
                     .orElse(CronExpression.NEVER));
             errors.remove(id);
             return next;
-        } catch (SynapException | SynapClientException failed) {
-            String why = String.valueOf(failed.getMessage());
+        } catch (SynapException | SynapClientException e) {
+            String why = String.valueOf(e.getMessage());
             if (!why.equals(errors.put(id, why)) && !Thread.currentThread().isInterrupted()) {
                 LOG.warn("the schedule {} cannot publish its job, and tries again: {}", id, why);
             }

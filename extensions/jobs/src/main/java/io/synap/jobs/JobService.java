@@ -49,12 +49,12 @@ public final class JobService implements ExtensionService {
             JobSettings settings,
             JobCounters counters,
             HttpAndMailTransport outboundTransport,
-            CompletionNotifier reports,
+            CompletionNotifier notifier,
             Dependencies parts,
             ExtensionHandler.Registry handlers) {
         this.counters = counters;
         jobStore = new JobStore(store.client());
-        JobRunHistory runs = new JobRunHistory(store, settings, counters, reports, this::touched);
+        JobRunHistory runs = new JobRunHistory(store, settings, counters, notifier, this::touched);
         runTracker = new JobRunTracker(store, counters, runs, pollBackoff);
         WebhookClient webhooks = new WebhookClient(
                 new AllowedHosts("jobs.webhook_hosts", settings.webhookHosts(), ErrorCode.JOB_REFUSED),
@@ -76,7 +76,7 @@ public final class JobService implements ExtensionService {
     public List<JobRun> correlated(String correlationId, ExtensionRequest.Caller caller) {
         return jobStore.with(contents -> contents.list(JobRun.class)).stream()
                 .filter(run -> run.correlationId().equals(correlationId))
-                .filter(run -> caller.mayQueue(Permission.READ, JobType.queue(run.type())))
+                .filter(run -> caller.hasQueuePermission(Permission.READ, JobType.queue(run.type())))
                 .sorted(Comparator.comparingLong(JobRun::createdMs))
                 .toList();
     }
@@ -115,16 +115,16 @@ public final class JobService implements ExtensionService {
             try {
                 jobStore.use(contents -> contents.find(JobType.class, each.id())
                         .ifPresent(type -> runTracker.pollQueue(contents, type)));
-            } catch (RuntimeException failed) {
+            } catch (RuntimeException e) {
                 // One type must not hold up the others.
-                failure = failed;
+                failure = e;
             }
         }
         if (failure != null) {
             throw failure;
         }
         return Math.max(
-                pollBackoff.pause(types.stream().map(JobType::id).collect(Collectors.toSet())),
+                pollBackoff.shortestPauseMillis(types.stream().map(JobType::id).collect(Collectors.toSet())),
                 PAUSE_FACTOR * (System.nanoTime() - start) / 1_000_000);
     }
 }

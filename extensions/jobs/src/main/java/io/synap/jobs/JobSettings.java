@@ -2,5 +2,5 @@ package io.synap.jobs;
 
 import java.util.List;
 
-/** The settings of jobs; the server's section {@code jobs} explains them. Immutable. */
+/** The job settings, which the server's configuration section {@code jobs} documents. Immutable. */
 public record JobSettings(List<String> webhookHosts, int waitingMax, int historyMax, boolean defaultsPaused) {}

@@ -35,16 +35,29 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores job types, schedules and runs in a compacted room, with a copy on the heap. Thread-safe; its methods wait for
- * the server.
+ * Stores job types, schedules and runs in a compacted room, and caches them on the heap.
  *
- * <p>A commit is one transaction with the messages that it publishes. The transaction watches the room, so the server refuses it
- * if another leader has written since the copy was read.
+ * <p>Each item is one event with the key {@code KIND/ID}. Callers access the cache, {@link Contents}, through
+ * {@link #with} or {@link #use}. Both take the store's lock and first catch up with the room. Job results are not
+ * cached, but read on demand.
+ *
+ * <p>There are three ways to write an item:
+ *
+ * <ul>
+ *   <li>{@code commit} stores items and publishes their queue messages in one transaction, and waits for the disk.
+ *   <li>{@code update} stores one type or schedule without a transaction, and waits for the disk.
+ *   <li>{@code record} stores run history without a transaction, and does not wait for the disk.
+ * </ul>
+ *
+ * <p>All three are fenced: the server refuses the write if another leader has written since the cache was refreshed. A
+ * transaction watches the room's next offset; the other writes use explicit stream ids.
+ *
+ * <p>Thread-safe. The methods block on server calls, so they must not run on an event loop.
  */
 final class JobStore {
     static final String ROOM = JobStorageNames.ROOM;
 
-    /** That are on their way at once. */
+    /** The maximum number of removal requests in flight. */
     private static final int REMOVALS_MAX = 100;
 
     /** A stored item, with the key {@code KIND/ID}. */
@@ -56,14 +69,14 @@ final class JobStore {
     record Result(String id, JsonNode value) implements Item {}
 
     /**
-     * The counters of a type's queue that the history reflects.
+     * The counters of a job type's queue that the run history already reflects.
      *
-     * @param reported deliveries since then that the history knows from reports of workers
-     * @param exact whether they did not change while the messages were read
+     * @param reported the number of later deliveries that the history knows from worker reports
+     * @param exact whether the counters stayed unchanged while the messages were read
      */
-    record Seen(String id, QueueStats.Counts counts, long inFlight, long reported, boolean exact) implements Item {}
+    record QueueCheckpoint(String id, QueueStats.Counts counts, long inFlight, long reported, boolean exact) implements Item {}
 
-    /** The runs of a type that have a bound of their own. */
+    /** The categories of a job type's runs. Each category has its own size limit. */
     enum Group {
         OPEN,
         DEAD,
@@ -79,30 +92,30 @@ final class JobStore {
             "run",
             Result.class,
             "result",
-            Seen.class,
+            QueueCheckpoint.class,
             "seen");
 
     private record Stored(long offset, @Nullable Item item) {}
 
-    private final SynapClient durable;
+    private final SynapClient durableClient;
     private final CompactedTable table;
     private final Contents contents = new Contents();
 
     JobStore(SynapClient client) {
-        durable = client.durable(Durability.DISK);
+        durableClient = client.durable(Durability.DISK);
         table = new CompactedTable(client, ROOM);
     }
 
-    /** Runs calls on the present contents, without other changes between them. */
-    synchronized <T> T with(Function<Contents, T> calls) {
+    /** Refreshes the cache and applies {@code action} to it, under the store's lock. */
+    synchronized <T> T with(Function<Contents, T> action) {
         contents.refresh();
-        return calls.apply(contents);
+        return action.apply(contents);
     }
 
-    void use(Consumer<Contents> calls) {
-        var _ = with(present -> {
-            calls.accept(present);
-            return present;
+    void use(Consumer<Contents> action) {
+        var _ = with(current -> {
+            action.accept(current);
+            return current;
         });
     }
 
@@ -115,12 +128,13 @@ final class JobStore {
                 .type(Objects.requireNonNull(KINDS.get(item.getClass())));
     }
 
-    /** The copy. Confined to the job store's lock. */
+    /** The heap cache of the room. Guarded by the job store's lock. */
     final class Contents {
         private final NavigableMap<String, Stored> items = new TreeMap<>();
-        /** By type and group, in the order of their last change. */
+        /** The runs by type and group, ordered by their last change. */
         private final Map<String, Map<String, JobRun>> groups = new HashMap<>();
 
+        /** The epoch of the room, or 0 if the room does not exist. */
         private long epoch;
         private long nextOffset;
         private String lastStreamId = "0-0";
@@ -141,7 +155,7 @@ final class JobStore {
                     .toList();
         }
 
-        /** A view. */
+        /** Returns a view, not a copy, of the type's runs in this group. */
         Collection<JobRun> runs(String type, Group group) {
             return groups.getOrDefault(type + "/" + group, Map.of()).values();
         }
@@ -154,14 +168,14 @@ final class JobStore {
         }
 
         /**
-         * Stores items and publishes jobs with their runs, all or nothing, and returns when they are on disk. A queue can still
-         * refuse a message, if a client has filled or deleted it a moment ago.
+         * Atomically stores items and publishes jobs with their runs, and waits until they are on disk. A queue can
+         * still refuse a message if a client has just filled or deleted the queue.
          *
-         * @return for each job the answer of its queue: {@code message_id} or {@code error}
+         * @return the queue's response for each job: {@code message_id} or {@code error}
          * @throws SynapException OVERLOADED if another leader has written
          */
         List<Value> commit(List<? extends Item> changed, List<UnpublishedJob> jobs) {
-            createRoom();
+            createRoomIfAbsent();
             List<Item> all = new ArrayList<>(changed);
             ArrayNode commands = SnakeCaseJson.MAPPER.createArrayNode();
             jobs.forEach(job -> all.add(job.run()));
@@ -176,16 +190,16 @@ final class JobStore {
                     .put("data", new String(SnakeCaseJson.write(item), UTF_8)));
             // The items come first, because nothing is written after a message that its queue refuses.
             jobs.forEach(
-                    job -> commands.addObject().put("command", "queue.publish").set("payload", job.publication()));
-            Value answer = Caller.await(durable.command(
+                    job -> commands.addObject().put("command", "queue.publish").set("payload", job.publishArguments()));
+            Value response = Caller.await(durableClient.command(
                     "transaction.run",
                     Arguments.none()
                             .json("commands", commands.toString())
                             .object("watch_rooms", Arguments.none().integer(ROOM, nextOffset))));
-            if (!answer.get("success").flag()) {
+            if (!response.get("success").flag()) {
                 throw CompactedTable.leaderChanged();
             }
-            List<Value> results = answer.get("results").elements();
+            List<Value> results = response.get("results").elements();
             Value stored = results.getFirst();
             if (!stored.get("code").isNull()) {
                 throw new SynapException(
@@ -197,35 +211,39 @@ final class JobStore {
         }
 
         /**
-         * Stores history without waiting for the disk. It is as durable as the acknowledgements that it reflects. It is no
-         * transaction, because full memory refuses those; its stream ids are refused if another leader has written.
+         * Stores run history without waiting for the disk, so the history is as durable as the acknowledgements that it
+         * reflects. This avoids a transaction, which the server would refuse when memory is full. Stream ids fence the
+         * write instead: they are refused if another leader has written.
          */
         void record(List<? extends Item> changed) {
-            createRoom();
+            createRoomIfAbsent();
             table.putAfter(lastStreamId, changed.stream().map(JobStore::row).toList());
             refresh();
         }
 
-        /** Changes a type or a schedule, also while the memory is full, and returns when it is on disk. It is fenced as {@link #record} is. */
+        /**
+         * Stores a type or a schedule, even when memory is full, and waits until it is on disk. The write is fenced
+         * like {@link #record}.
+         */
         void update(Item item) {
-            createRoom();
+            createRoomIfAbsent();
             table.durable().putAfter(lastStreamId, List.of(row(item)));
             refresh();
         }
 
-        private void createRoom() {
+        private void createRoomIfAbsent() {
             if (epoch == 0) {
                 table.create();
             }
         }
 
-        /** Changes a run in the copy only, with what can be found out again. */
-        void note(JobRun run) {
+        /** Updates a run in the cache only. Use this for state that can be derived again. */
+        void updateCached(JobRun run) {
             String key = key(JobRun.class, run.id());
             put(key, new Stored(Objects.requireNonNull(items.get(key)).offset(), run));
         }
 
-        /** Returns when that is on disk. */
+        /** Removes an item, and waits until the removal is on disk. */
         void remove(Class<? extends Item> kind, String id) {
             remove(table.durable(), List.of(key(kind, id)));
         }
@@ -237,7 +255,10 @@ final class JobStore {
             }
         }
 
-        /** Sends a batch at once, because in a cluster each answer waits for a majority, and all jobs wait for the lock. */
+        /**
+         * Pipelines the removals in batches, because in a cluster each response waits for a quorum while all jobs wait
+         * for the lock.
+         */
         private void remove(CompactedTable target, List<String> keys) {
             keys.stream()
                     .filter(items::containsKey)
@@ -272,9 +293,12 @@ final class JobStore {
             return run.type() + "/" + (run.isOpen() ? Group.OPEN : run.is(JobRun.DEAD) ? Group.DEAD : Group.ENDED);
         }
 
-        /** Reads what was appended, and everything if another server has removed something. */
+        /**
+         * Reads newly appended events into the cache. Reloads the whole room if it was recreated or another server has
+         * removed an item.
+         */
         private void refresh() {
-            boolean exists = StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> {
+            boolean exists = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> {
                 RoomInfo room = table.info();
                 if (room.epoch() == epoch && room.nextOffset() > nextOffset) {
                     read(From.offset(Math.max(nextOffset, room.firstOffset())));

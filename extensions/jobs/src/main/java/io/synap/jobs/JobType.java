@@ -5,10 +5,10 @@ import io.synap.extension.storage.JobStorageNames;
 import io.synap.protocol.command.Permission;
 
 /**
- * A type of job with the settings of its queue. Immutable.
+ * A job type with the settings of its queue. Immutable.
  *
- * @param url empty unless the handler is a webhook, as is {@code secret}
- * @param concurrency how many of its jobs the server executes at once
+ * @param url the webhook URL; like {@code secret}, it is empty for other handlers
+ * @param concurrency the maximum number of jobs of this type that the server executes concurrently
  */
 record JobType(
         String id,
@@ -42,12 +42,15 @@ record JobType(
         return !handler.equals(WORKER);
     }
 
-    /** Requires a right on its queue. A type that makes the server act needs more than the right to publish. */
-    void require(ExtensionRequest.Caller caller, Permission right) {
-        caller.requireQueue(right, queue());
-        if (right != Permission.READ && handler.equals(WEBHOOK)) {
+    /**
+     * Requires a permission on the type's queue. Except for reads, a webhook type also requires CONFIGURE and a
+     * built-in type requires an administrator, because the server itself executes their jobs.
+     */
+    void requirePermission(ExtensionRequest.Caller caller, Permission permission) {
+        caller.requireQueue(permission, queue());
+        if (permission != Permission.READ && handler.equals(WEBHOOK)) {
             caller.requireQueue(Permission.CONFIGURE, queue());
-        } else if (right != Permission.READ && handler.equals(BUILT_IN)) {
+        } else if (permission != Permission.READ && handler.equals(BUILT_IN)) {
             caller.requireAdministrator();
         }
     }

@@ -38,10 +38,10 @@ final class JobTypeCommands {
 
     private static final int CONCURRENCY_MAX = 16;
     private static final int TYPES_MAX = 200;
-    /** They are parts of routes. */
-    private static final Set<String> RESERVED = Set.of("runs", "schedules", "times");
+    /** Names that a job type cannot have, because they are segments of HTTP routes. */
+    private static final Set<String> RESERVED_NAMES = Set.of("runs", "schedules", "times");
 
-    private static final List<String> WITHOUT_READ = List.of("type", "queue");
+    private static final List<String> FIELDS_WITHOUT_READ_PERMISSION = List.of("type", "queue");
     private static final ListQuerySchema<JobType> FIELDS = ListQuerySchema.of("type", JobType::id)
             .text("handler", JobType::handler)
             .text("description", JobType::description)
@@ -73,42 +73,43 @@ final class JobTypeCommands {
         handlers.add(
                 JobTypeDescriptors.GET_TYPE,
                 request -> ExtensionReply.of(
-                        json(jobStore.with(contents -> JobTypeRegistry.named(contents, request, Permission.READ)))));
+                        toJson(jobStore.with(contents -> JobTypeRegistry.findAuthorized(contents, request, Permission.READ)))));
         handlers.add(JobTypeDescriptors.UPDATE_TYPE, request -> jobStore.with(contents -> update(contents, request)));
         handlers.add(
                 JobTypeDescriptors.DELETE_TYPE,
                 request -> jobStore.with(
-                        contents -> delete(contents, JobTypeRegistry.named(contents, request, Permission.CONFIGURE))));
+                        contents -> delete(contents, JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE))));
     }
 
     private ExtensionReply create(JobStore.Contents contents, ExtensionRequest request) {
-        String id = LogProjectStore.checkId("type of job", request.text(TYPE));
+        String id = LogProjectStore.checkId("job type", request.text(TYPE));
         request.caller().requireQueue(Permission.CONFIGURE, JobType.queue(id));
         String handler = request.choice(HANDLER, "", List.of(JobType.WORKER, JobType.WEBHOOK));
         if (handler.equals(JobType.WEBHOOK)) {
-            // As for another url: the type can replace a deleted one, whose publishers go on.
+            // READ is required, as for a URL change: the type may replace a deleted type whose publishers are still
+            // sending payloads.
             request.caller().requireQueue(Permission.READ, JobType.queue(id));
         }
         List<JobType> all = JobTypeRegistry.all(contents);
-        if (RESERVED.contains(id) || all.stream().anyMatch(type -> type.id().equals(id))) {
-            throw new SynapException(ErrorCode.ID_TAKEN, "the name '" + id + "' of a type of job is taken");
+        if (RESERVED_NAMES.contains(id) || all.stream().anyMatch(type -> type.id().equals(id))) {
+            throw new SynapException(ErrorCode.ID_TAKEN, "the job type name '" + id + "' is taken");
         }
         if (all.size() >= TYPES_MAX) {
-            throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " types of jobs");
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "a server has at most " + TYPES_MAX + " job types");
         }
         String secret = handler.equals(JobType.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
-        ObjectNode json = json(save(contents, JobType.of(id, handler, "", secret, store.nowMillis()), request));
+        ObjectNode json = toJson(save(contents, JobType.of(id, handler, "", secret, store.nowMillis()), request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
     private ExtensionReply update(JobStore.Contents contents, ExtensionRequest request) {
-        JobType before = JobTypeRegistry.named(contents, request, Permission.CONFIGURE);
-        if (request.has(URL) && !WebhookClient.url(request.text(URL)).equals(before.url())) {
-            // The receiver gets the payloads of the jobs that others have published.
-            before.require(request.caller(), Permission.READ);
+        JobType before = JobTypeRegistry.findAuthorized(contents, request, Permission.CONFIGURE);
+        if (request.has(URL) && !WebhookClient.parseUrl(request.text(URL)).equals(before.url())) {
+            // READ is required because the new URL receives the payloads of jobs that other users have published.
+            before.requirePermission(request.caller(), Permission.READ);
         }
         JobType type = save(contents, before, request);
-        return ExtensionReply.of(JobReplyFieldFilter.to(request, type.id(), json(type), WITHOUT_READ));
+        return ExtensionReply.of(JobReplyFieldFilter.to(request, type.id(), toJson(type), FIELDS_WITHOUT_READ_PERMISSION));
     }
 
     private JobType save(JobStore.Contents contents, JobType before, ExtensionRequest request) {
@@ -120,7 +121,7 @@ final class JobTypeCommands {
                 before.id(),
                 before.handler(),
                 request.line(DESCRIPTION, before.description()),
-                isWebhook ? WebhookClient.url(request.text(URL, before.url())) : "",
+                isWebhook ? WebhookClient.parseUrl(request.text(URL, before.url())) : "",
                 request.text(SECRET, before.secret()),
                 (int) request.integer(ATTEMPTS_MAX, before.attemptsMax()),
                 request.integer(BACKOFF_MS, before.backoffMs()),
@@ -131,49 +132,52 @@ final class JobTypeCommands {
             var _ = WebhookSignature.key(type.secret());
             webhooks.check(URI.create(type.url()));
         }
-        // Full memory refuses the queue of a further type.
+        // Configure the queue first: when memory is full, creating the queue of a new type is refused.
         runs.configure(type);
         contents.update(type);
         return type;
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return FIELDS.answer(
+        return FIELDS.query(
                 request,
                 jobStore.with(JobTypeRegistry::all).stream()
-                        .filter(type -> request.caller().mayQueue(Permission.READ, type.queue())),
-                this::json);
+                        .filter(type -> request.caller().hasQueuePermission(Permission.READ, type.queue())),
+                this::toJson);
     }
 
-    /** The type goes last, so that the command can be repeated after a crash. */
+    /**
+     * Deletes a type with its queue and history. The type is removed last, so that the command can be retried after a
+     * crash.
+     */
     private ExtensionReply delete(JobStore.Contents contents, JobType type) {
         if (type.handler().equals(JobType.BUILT_IN)) {
-            throw new SynapException(ErrorCode.JOB_REFUSED, "a built-in type stays; pause its schedule instead");
+            throw new SynapException(ErrorCode.JOB_REFUSED, "a built-in type cannot be deleted; pause its schedule instead");
         }
         if (contents.list(JobSchedule.class).stream()
-                .anyMatch(each -> each.type().equals(type.id()))) {
+                .anyMatch(schedule -> schedule.type().equals(type.id()))) {
             throw new SynapException(ErrorCode.JOB_REFUSED, "the type has schedules; delete them first");
         }
-        StorageCalls.unless(
+        StorageCalls.runIgnoring(
                 ErrorCode.QUEUE_NOT_FOUND,
                 () -> store.client().queues().blocking().delete(type.queue()));
         for (JobStore.Group group : JobStore.Group.values()) {
             contents.remove(List.copyOf(contents.runs(type.id(), group)));
         }
-        contents.remove(JobStore.Seen.class, type.id());
+        contents.remove(JobStore.QueueCheckpoint.class, type.id());
         contents.remove(JobType.class, type.id());
         counters.forget(type.id());
         return ExtensionReply.of(Map.of("type", type.id(), "deleted", true));
     }
 
-    private ObjectNode json(JobType type) {
+    private ObjectNode toJson(JobType type) {
         Optional<QueueStats> queue = runs.stats(type);
         return JobReplyFieldFilter.compact(SnakeCaseJson.object()
                 .put("type", type.id())
                 .put("handler", type.handler())
                 .put("description", type.description())
                 .put("queue", type.queue())
-                .put("url", WebhookClient.shown(type.url()))
+                .put("url", WebhookClient.redactUrl(type.url()))
                 .put("attempts_max", type.attemptsMax())
                 .put("backoff_ms", type.backoffMs())
                 .put("timeout_ms", type.timeoutMs())

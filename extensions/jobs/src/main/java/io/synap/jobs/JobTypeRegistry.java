@@ -10,7 +10,7 @@ import io.synap.protocol.error.SynapException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The stored types, and the built-in ones, which are stored when they are first used. Stateless. */
+/** Looks up job types, including built-in types, which are not stored until their first use. Stateless. */
 final class JobTypeRegistry {
     private JobTypeRegistry() {}
 
@@ -30,15 +30,18 @@ final class JobTypeRegistry {
                 .filter(type -> type.id().equals(id))
                 .findFirst()
                 .orElseThrow(() -> new SynapException(
-                        ErrorCode.JOB_NOT_FOUND, "the type of job '" + id + "' has no handler; create the type first"));
+                        ErrorCode.JOB_NOT_FOUND, "the job type '" + id + "' has no handler; create the type first"));
     }
 
-    /** Only a caller with the right learns whether the type exists. */
-    static JobType named(JobStore.Contents contents, ExtensionRequest request, Permission right) {
-        String id = LogProjectStore.checkId("type of job", request.text(TYPE));
-        request.caller().requireQueue(right, JobType.queue(id));
+    /**
+     * Returns the type that the request names. The permission is checked first, so an unauthorized caller cannot learn
+     * whether the type exists.
+     */
+    static JobType findAuthorized(JobStore.Contents contents, ExtensionRequest request, Permission permission) {
+        String id = LogProjectStore.checkId("job type", request.text(TYPE));
+        request.caller().requireQueue(permission, JobType.queue(id));
         JobType type = find(contents, id);
-        type.require(request.caller(), right);
+        type.requirePermission(request.caller(), permission);
         return type;
     }
 }

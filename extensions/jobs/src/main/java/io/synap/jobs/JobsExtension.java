@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Jobs and their schedules. Stateless. */
+/** The extension that provides jobs and their schedules. Stateless. */
 public final class JobsExtension implements Extension {
     @Override
     public List<CommandSpec> commands() {

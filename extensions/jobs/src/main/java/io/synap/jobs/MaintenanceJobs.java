@@ -23,22 +23,22 @@ import java.util.function.Predicate;
 final class MaintenanceJobs {
     private static final String DAYS = "days";
     private static final String DELETED_DAYS = "deleted_days";
-    private static final int DAYS_KEPT = 30;
+    private static final int DEFAULT_RETENTION_DAYS = 30;
     private static final int DAYS_MAX = 36_500;
     private static final Duration BACKLOG_AGE_MAX = Duration.ofMinutes(5);
 
     private final LogProjectStore store;
     private final JobStore jobStore;
-    private final JobService.Dependencies parts;
+    private final JobService.Dependencies dependencies;
 
-    MaintenanceJobs(LogProjectStore store, JobStore jobStore, JobService.Dependencies parts) {
+    MaintenanceJobs(LogProjectStore store, JobStore jobStore, JobService.Dependencies dependencies) {
         this.store = store;
         this.jobStore = jobStore;
-        this.parts = parts;
+        this.dependencies = dependencies;
     }
 
     /** @throws SynapException INVALID_ARGUMENT if the job of a built-in type cannot use this payload */
-    static void check(JobType type, JsonNode payload) {
+    static void validatePayload(JobType type, JsonNode payload) {
         if (!type.handler().equals(JobType.BUILT_IN) || (payload.isObject() && payload.isEmpty())) {
             return;
         }
@@ -46,13 +46,13 @@ final class MaintenanceJobs {
             throw ExtensionRequest.invalid(type.id() + " takes no payload");
         }
         if (!payload.isObject()
-                || !payload.propertyStream().allMatch(field -> isDays(field.getKey(), field.getValue()))) {
+                || !payload.propertyStream().allMatch(field -> isValidDaysField(field.getKey(), field.getValue()))) {
             throw ExtensionRequest.invalid(
                     "the payload of CLEANUP_LOGS has only days and deleted_days, integers from 1 to " + DAYS_MAX);
         }
     }
 
-    private static boolean isDays(String name, JsonNode days) {
+    private static boolean isValidDaysField(String name, JsonNode days) {
         return (name.equals(DAYS) || name.equals(DELETED_DAYS))
                 && days.isIntegralNumber()
                 && days.canConvertToInt()
@@ -60,10 +60,10 @@ final class MaintenanceJobs {
                 && days.intValue() <= DAYS_MAX;
     }
 
-    /** Returns the result. */
+    /** Executes a built-in job and returns its result. */
     Object run(BuiltInJobType job, JsonNode payload) throws IOException {
         return switch (job) {
-            case PROCESS_RAW_METRICS -> parts.rollups().rollUp();
+            case PROCESS_RAW_METRICS -> dependencies.rollups().rollUp();
             case CLEANUP_LOGS -> cleanUp(payload);
             case HEALTH_CHECK -> checkHealth();
         };
@@ -71,9 +71,9 @@ final class MaintenanceJobs {
 
     private Object cleanUp(JsonNode payload) {
         long historyMillis =
-                Duration.ofDays(payload.path(DAYS).asInt(DAYS_KEPT)).toMillis();
-        // What is softly deleted can be restored for ever, unless an administrator sets a time.
-        long keptMillis = payload.has(DELETED_DAYS)
+                Duration.ofDays(payload.path(DAYS).asInt(DEFAULT_RETENTION_DAYS)).toMillis();
+        // Soft-deleted items stay restorable indefinitely, unless an administrator sets deleted_days.
+        long gracePeriodMillis = payload.has(DELETED_DAYS)
                 ? Duration.ofDays(payload.path(DELETED_DAYS).asInt()).toMillis()
                 : Long.MAX_VALUE;
         long now = store.nowMillis();
@@ -81,19 +81,19 @@ final class MaintenanceJobs {
         int files = 0;
         for (LogProjectDefinition project : store.metadata().list(ProjectMetadataStore.PROJECTS)) {
             if (project.deletedMillis() != 0) {
-                // It is asked again, because it can be restored until the moment of its removal.
+                // The condition is evaluated under the removal lock, because the project can be restored until then.
                 Predicate<LogProjectDefinition> isDue =
-                        present -> isOver(present, present.deletedMillis(), keptMillis, now);
-                projects += parts.removeProject().test(project.id(), isDue) ? 1 : 0;
+                        current -> isPurgeable(current, current.deletedMillis(), gracePeriodMillis, now);
+                projects += dependencies.removeProject().test(project.id(), isDue) ? 1 : 0;
                 continue;
             }
             for (UploadedFileMetadata file : store.metadata().list(UploadedFileMetadata.KIND, project.id())) {
-                if (isOver(project, file.deletedMillis(), keptMillis, now)) {
-                    Arguments which = Arguments.none()
+                if (isPurgeable(project, file.deletedMillis(), gracePeriodMillis, now)) {
+                    Arguments arguments = Arguments.none()
                             .text("project", project.id())
                             .text("id", file.id())
                             .flag("hard", true);
-                    files += Caller.await(store.client().command("logs.delete_file", which))
+                    files += Caller.await(store.client().command("logs.delete_file", arguments))
                                     .get("removed")
                                     .flag()
                             ? 1
@@ -111,28 +111,31 @@ final class MaintenanceJobs {
         return Map.of("projects", projects, "files", files, "runs", runs);
     }
 
-    /** A deleted item gets no new records, so all of its records expire within the project's retention. */
-    private static boolean isOver(LogProjectDefinition project, long deletedMillis, long keptMillis, long now) {
+    /**
+     * Returns whether a soft-deleted item can be removed permanently. A deleted item gets no new records, so all of its
+     * records expire within the project's retention.
+     */
+    private static boolean isPurgeable(LogProjectDefinition project, long deletedMillis, long gracePeriodMillis, long now) {
         return deletedMillis != 0
                 && project.retentionMillis() != 0
-                && now - deletedMillis > Math.max(keptMillis, project.retentionMillis());
+                && now - deletedMillis > Math.max(gracePeriodMillis, project.retentionMillis());
     }
 
     private Object checkHealth() throws IOException {
         LogAnalysisCounters counters = store.counters();
         List<String> problems = new ArrayList<>();
         long backlogBytes = 0;
-        int behind = 0;
-        List<String> projects = store.metadata().presentProjects().toList();
+        int laggingProjects = 0;
+        List<String> projects = store.metadata().activeProjectIds().toList();
         Instant oldest = store.clock().instant().minus(BACKLOG_AGE_MAX);
         for (String project : projects) {
             RoomInfo input = new LogProjectRooms(store.client(), project).backlog();
             backlogBytes += input.bytes();
-            behind += input.oldest().filter(oldest::isAfter).isPresent() ? 1 : 0;
+            laggingProjects += input.oldest().filter(oldest::isAfter).isPresent() ? 1 : 0;
         }
-        if (behind > 0) {
+        if (laggingProjects > 0) {
             problems.add(
-                    "projects whose lines wait for more than " + BACKLOG_AGE_MAX.toMinutes() + " minutes: " + behind);
+                    "projects whose lines wait for more than " + BACKLOG_AGE_MAX.toMinutes() + " minutes: " + laggingProjects);
         }
         if (counters.failingSources.get() > 0) {
             problems.add("sources that fail: " + counters.failingSources);

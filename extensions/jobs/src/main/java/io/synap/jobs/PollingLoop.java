@@ -7,17 +7,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Repeats a step on a virtual thread, at least once a second, so that it notices a clock that was set. Thread-safe. */
+/**
+ * Runs a step repeatedly on a virtual thread. The step runs at least once a second, so that it notices wall clock
+ * adjustments. Thread-safe.
+ */
 final class PollingLoop {
     private static final long PAUSE_MILLIS_MAX = 1000;
 
     private final String name;
     private final LongSupplier step;
     private final Logger log;
-    private final Semaphore wakes = new Semaphore(0);
+    private final Semaphore wakeups = new Semaphore(0);
     private volatile @Nullable Thread thread;
 
-    /** @param step returns the milliseconds until it has more to do */
+    /** @param step does the due work, and returns the milliseconds until more work is due */
     PollingLoop(String name, LongSupplier step) {
         this(name, step, LoggerFactory.getLogger(PollingLoop.class));
     }
@@ -30,48 +33,48 @@ final class PollingLoop {
 
     synchronized void start() {
         if (thread == null) {
-            Thread own = Thread.ofVirtual().name("synap-jobs-" + name).unstarted(this::run);
-            thread = own;
-            own.start();
+            Thread loopThread = Thread.ofVirtual().name("synap-jobs-" + name).unstarted(this::run);
+            thread = loopThread;
+            loopThread.start();
         }
     }
 
     void wake() {
-        if (wakes.availablePermits() == 0) {
-            wakes.release();
+        if (wakeups.availablePermits() == 0) {
+            wakeups.release();
         }
     }
 
-    /** A step that runs can still end afterwards. */
+    /** Interrupts the loop without waiting. A running step may finish after this returns. */
     synchronized void stop() {
-        Thread own = thread;
+        Thread loopThread = thread;
         thread = null;
-        if (own != null) {
-            own.interrupt();
+        if (loopThread != null) {
+            loopThread.interrupt();
         }
     }
 
-    private boolean isCurrent() {
+    private boolean isActiveLoopThread() {
         return Thread.currentThread().equals(thread);
     }
 
     private void run() {
         boolean isFailing = false;
-        while (isCurrent()) {
-            long pause = PAUSE_MILLIS_MAX;
+        while (isActiveLoopThread()) {
+            long pauseMillis = PAUSE_MILLIS_MAX;
             try {
-                pause = Math.min(pause, step.getAsLong());
+                pauseMillis = Math.min(pauseMillis, step.getAsLong());
                 isFailing = false;
-            } catch (RuntimeException failed) {
+            } catch (RuntimeException e) {
                 // A full memory or disk can last for hours, so only the first failure in a row is logged.
-                if (isCurrent() && !isFailing) {
-                    log.warn("the {} of jobs has failed, and tries again: {}", name, failed.toString());
+                if (isActiveLoopThread() && !isFailing) {
+                    log.warn("the job {} failed and will retry: {}", name, e.toString());
                 }
                 isFailing = true;
             }
             try {
-                var _ = wakes.tryAcquire(pause, TimeUnit.MILLISECONDS);
-            } catch (InterruptedException stopped) {
+                var _ = wakeups.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }

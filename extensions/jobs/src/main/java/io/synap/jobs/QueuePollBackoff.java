@@ -10,44 +10,47 @@ final class QueuePollBackoff {
     private static final long PAUSE_MILLIS_MIN = 100;
     private static final long PAUSE_MILLIS_MAX = 1000;
     private static final long EMPTY_PAUSE_MILLIS_MAX = 5000;
-    /** A pause is this part of the time without a change. */
-    private static final int QUIET_PARTS = 10;
+    /** The poll interval is the time since the last change, divided by this number. */
+    private static final int IDLE_TIME_DIVISOR = 10;
 
-    private record PollState(long changedMillis, long millis, long pauseMillis) {}
+    private record PollState(long changedMillis, long polledMillis, long pauseMillis) {}
 
     private final LongSupplier clock;
-    private final Map<String, PollState> last = new HashMap<>();
+    private final Map<String, PollState> statesByType = new HashMap<>();
 
-    /** @param clock milliseconds that never go back */
+    /** @param clock a monotonic clock in milliseconds */
     QueuePollBackoff(LongSupplier clock) {
         this.clock = clock;
     }
 
-    /** Makes a type due. Returns whether its next poll would have been later than after the shortest pause. */
+    /**
+     * Makes a type due for polling at once. Returns true if the type was unknown or its poll interval was above the
+     * minimum.
+     */
     synchronized boolean markDue(String type) {
         long now = clock.getAsLong();
-        PollState before = last.put(type, new PollState(now, now, 0));
+        PollState before = statesByType.put(type, new PollState(now, now, 0));
         return before == null || before.pauseMillis() > PAUSE_MILLIS_MIN;
     }
 
     synchronized boolean isDue(String type) {
-        PollState look = last.get(type);
-        return look == null || clock.getAsLong() - look.millis() >= look.pauseMillis();
+        PollState state = statesByType.get(type);
+        return state == null || clock.getAsLong() - state.polledMillis() >= state.pauseMillis();
     }
 
     synchronized void recordPoll(String type, boolean hasChanged, boolean isEmpty) {
         long now = clock.getAsLong();
-        PollState before = last.get(type);
+        PollState before = statesByType.get(type);
         long changed = hasChanged || before == null ? now : before.changedMillis();
-        long most = isEmpty ? EMPTY_PAUSE_MILLIS_MAX : PAUSE_MILLIS_MAX;
-        last.put(type, new PollState(changed, now, Math.clamp((now - changed) / QUIET_PARTS, PAUSE_MILLIS_MIN, most)));
+        long pauseMillisMax = isEmpty ? EMPTY_PAUSE_MILLIS_MAX : PAUSE_MILLIS_MAX;
+        statesByType.put(type, new PollState(changed, now, Math.clamp((now - changed) / IDLE_TIME_DIVISOR, PAUSE_MILLIS_MIN, pauseMillisMax)));
     }
 
-    /** The shortest pause of these types, in milliseconds. Other types are forgotten. */
-    synchronized long pause(Collection<String> types) {
-        last.keySet().retainAll(types);
-        return last.values().stream()
-                .mapToLong(look -> Math.max(PAUSE_MILLIS_MIN, look.pauseMillis()))
+    /** Returns the shortest poll interval of these types, and removes the state of all other types. */
+    synchronized long shortestPauseMillis(Collection<String> types) {
+        statesByType.keySet().retainAll(types);
+        return statesByType.values().stream()
+                .mapToLong(state -> Math.max(PAUSE_MILLIS_MIN, state.pauseMillis()))
                 .min()
                 .orElse(Long.MAX_VALUE);
     }

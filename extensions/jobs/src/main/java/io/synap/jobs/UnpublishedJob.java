@@ -9,15 +9,13 @@ import io.synap.extension.text.Sha256;
 import io.synap.extension.text.SnakeCaseJson;
 
 /**
- * A run that is about to be published, with its message. Immutable.
+ * A run that is about to be published, with its queue message. Immutable.
  *
- * @param body as JSON
- * @param dueMs when workers can receive it
+ * @param body the message body as JSON
+ * @param dueMs the time from which workers can receive the message
  */
 record UnpublishedJob(JobRun run, String body, long dueMs) {
-    /**
-     * Why a job is published. Texts are empty and the tick is 0 if there is none.
-     */
+    /** The reason why a job is published. Absent strings are empty, and an absent tick is 0. */
     record Cause(
             String schedule,
             long tickMs,
@@ -51,7 +49,7 @@ record UnpublishedJob(JobRun run, String body, long dueMs) {
     }
 
     /** The arguments of {@code queue.publish}. */
-    ObjectNode publication() {
+    ObjectNode publishArguments() {
         ObjectNode json = SnakeCaseJson.object()
                 .put("queue", JobType.queue(run.type()))
                 .put("payload", body)

@@ -13,18 +13,18 @@ class JobTypeTest {
     /** It may do everything with queues but configure them. */
     private static final class Publisher implements ExtensionRequest.Caller {
         @Override
-        public boolean may(Permission right, String project) {
+        public boolean hasPermission(Permission permission, String project) {
             return false;
         }
 
         @Override
-        public void require(Permission right, String project) {
+        public void require(Permission permission, String project) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
         @Override
-        public void requireQueue(Permission right, String queue) {
-            if (right == Permission.CONFIGURE) {
+        public void requireQueue(Permission permission, String queue) {
+            if (permission == Permission.CONFIGURE) {
                 throw new SynapException(ErrorCode.NO_PERMISSION, "configure on " + queue);
             }
         }
@@ -36,9 +36,9 @@ class JobTypeTest {
     @Test
     void theRightToPublishDoesNotStartAWebhook() {
         JobType webhook = JobType.of("hook", JobType.WEBHOOK, "", "", 0);
-        JobType.of("mail", JobType.WORKER, "", "", 0).require(new Publisher(), Permission.WRITE);
-        webhook.require(new Publisher(), Permission.READ);
-        assertThatThrownBy(() -> webhook.require(new Publisher(), Permission.WRITE))
+        JobType.of("mail", JobType.WORKER, "", "", 0).requirePermission(new Publisher(), Permission.WRITE);
+        webhook.requirePermission(new Publisher(), Permission.READ);
+        assertThatThrownBy(() -> webhook.requirePermission(new Publisher(), Permission.WRITE))
                 .hasMessageContaining("configure on {logs}:jobs:hook");
     }
 }

@@ -27,11 +27,11 @@ class QueuePollBackoffTest {
         assertThat(looksInAMinute(false, false)).isLessThan(100);
         assertThat(looksInAMinute(false, false)).isEqualTo(60);
         assertThat(looksInAMinute(false, true)).isEqualTo(12);
-        assertThat(pollBackoff.pause(Set.of("t"))).isEqualTo(5000);
+        assertThat(pollBackoff.shortestPauseMillis(Set.of("t"))).isEqualTo(5000);
 
         assertThat(pollBackoff.markDue("t")).isTrue();
         assertThat(pollBackoff.isDue("t")).isTrue();
-        assertThat(pollBackoff.pause(Set.of("t"))).isEqualTo(100);
-        assertThat(pollBackoff.pause(Set.of())).isEqualTo(Long.MAX_VALUE);
+        assertThat(pollBackoff.shortestPauseMillis(Set.of("t"))).isEqualTo(100);
+        assertThat(pollBackoff.shortestPauseMillis(Set.of())).isEqualTo(Long.MAX_VALUE);
     }
 }

@@ -49,7 +49,28 @@ import io.synap.logs.store.ProjectMetadataStore;
 import java.time.Clock;
 import org.jspecify.annotations.Nullable;
 
-/** Log analysis in a server: its commands, and on a primary the sources and the worker. Thread-safe. */
+/**
+ * Wires the components of log analysis together and controls their lifecycle.
+ *
+ * <p>The constructor registers all command handlers on top of one {@link LogProjectStore}, but starts nothing. Projects
+ * are stored in the server's own rooms through a {@link SynapClient}, so they are persisted and replicated like other
+ * data.
+ *
+ * <p>Sources, uploads and log shippers append raw lines to a project's input room. The {@link LogMiningWorker} parses
+ * the lines, mines patterns, and writes the records and state rooms. Queries, analyses and exports read those rooms.
+ * The {@link LogSearchIndex} is a local cache of the records.
+ *
+ * <p>Background work follows the node's role:
+ *
+ * <ul>
+ *   <li>{@link #start} runs on a primary. It starts the worker, the disk quota, analyses, sources and the index.
+ *   <li>{@link #stop} stops all of these except the index. The service can be started again.
+ *   <li>{@link #standBy} starts only the index.
+ *   <li>{@link #close} closes the index, semantic search and knowledge suggestions.
+ * </ul>
+ *
+ * <p>Thread-safe.
+ */
 public final class LogAnalysisService implements ExtensionService {
     private final LogProjectStore store;
     private final LogSearchIndex index;
@@ -57,8 +78,8 @@ public final class LogAnalysisService implements ExtensionService {
     private final LogAnalysisCommands analyses;
     private final AiGateway ai;
     private final LogProjectCommands projects;
-    private final LogLineIngestCommands shippers;
-    private final SemanticPatternSearch meaning;
+    private final LogLineIngestCommands ingestCommands;
+    private final SemanticPatternSearch semanticSearch;
     private final KnowledgeSuggester knowledge;
     private final BuiltInBenchmarkCommands benchmarks;
     private volatile @Nullable LogMiningWorker worker;
@@ -66,7 +87,7 @@ public final class LogAnalysisService implements ExtensionService {
     /** Guarded by this. */
     private @Nullable LogHistoryQuota quota;
 
-    /** Starts nothing. */
+    /** Creates the components and registers their command handlers, without starting background work. */
     LogAnalysisService(ExtensionContext context, ExtensionHandler.Registry handlers) {
         SynapClient client = context.get(SynapClient.class);
         store = new LogProjectStore(
@@ -79,9 +100,9 @@ public final class LogAnalysisService implements ExtensionService {
                 context.get(Clock.class));
         index = new LogSearchIndex(store);
         sources = new LogSourceSupervisor(store, context.get(LogSourceTransport.class));
-        meaning = new SemanticPatternSearch(store);
-        new SemanticSearchCommands(meaning).register(handlers);
-        knowledge = new KnowledgeSuggester(store, meaning::encoder);
+        semanticSearch = new SemanticPatternSearch(store);
+        new SemanticSearchCommands(semanticSearch).register(handlers);
+        knowledge = new KnowledgeSuggester(store, semanticSearch::encoder);
         new KnowledgeCommands(store, knowledge).register(handlers);
         ai = new AiGateway(store, context.get(HttpAndMailTransport.class));
         ai.register(handlers);
@@ -91,30 +112,30 @@ public final class LogAnalysisService implements ExtensionService {
         new LogFormatCommands(store).register(handlers);
         new LogPatternCommands(store).register(handlers);
         new ClassificationCommands(store).register(handlers);
-        LogScanExecutor calculations = new LogScanExecutor(store);
-        new AnomalyCommands(store, calculations).register(handlers);
-        new CorrelationCommands(store, calculations).register(handlers);
+        LogScanExecutor scanExecutor = new LogScanExecutor(store);
+        new AnomalyCommands(store, scanExecutor).register(handlers);
+        new CorrelationCommands(store, scanExecutor).register(handlers);
         new LogRecordCommands(store).register(handlers);
-        FullTextSearchCommands searches = new FullTextSearchCommands(store, index, meaning);
+        FullTextSearchCommands searches = new FullTextSearchCommands(store, index, semanticSearch);
         searches.register(handlers);
         new SavedSearches(store, searches).register(handlers);
         new LokiApi(store, index).register(handlers);
-        analyses = new LogAnalysisCommands(store, context.get(CompletionNotifier.class), calculations);
+        analyses = new LogAnalysisCommands(store, context.get(CompletionNotifier.class), scanExecutor);
         analyses.register(handlers);
         new PromptContextCommands(store).register(handlers);
         new LogTicketCommands(store).register(handlers);
-        new BottleneckCommands(store, calculations).register(handlers);
+        new BottleneckCommands(store, scanExecutor).register(handlers);
         ReportExporter exports = new ReportExporter(store, knowledge);
         new LogExportCommands(store, index, exports).register(handlers);
         ShareLinkCommands shares = new ShareLinkCommands(store, exports, context.get(SharePasswordHasher.class));
         shares.register(handlers);
         projects = new LogProjectCommands(store, sources, files);
-        projects.onRemoval(knowledge::forget);
-        projects.onRemoval(shares::forget);
+        projects.onRemoval(knowledge::removeProject);
+        projects.onRemoval(shares::removeProject);
         projects.register(handlers);
-        shippers = new LogLineIngestCommands(store);
-        shippers.register(handlers);
-        new AssistantCommands(store, ai, meaning, knowledge).register(handlers);
+        ingestCommands = new LogLineIngestCommands(store);
+        ingestCommands.register(handlers);
+        new AssistantCommands(store, ai, semanticSearch, knowledge).register(handlers);
         benchmarks = new BuiltInBenchmarkCommands(store);
         benchmarks.register(handlers);
     }
@@ -123,8 +144,8 @@ public final class LogAnalysisService implements ExtensionService {
         return projects;
     }
 
-    public LogLineIngestCommands shippers() {
-        return shippers;
+    public LogLineIngestCommands ingestCommands() {
+        return ingestCommands;
     }
 
     public LogAnalysisCommands analyses() {
@@ -151,7 +172,7 @@ public final class LogAnalysisService implements ExtensionService {
                     store.client(),
                     settings.workerThreads(),
                     settings.memoryBytesMax(),
-                    store.capacity(),
+                    store.storageBudget(),
                     store.counters());
             quota = new LogHistoryQuota(store);
             quota.start();
@@ -185,7 +206,7 @@ public final class LogAnalysisService implements ExtensionService {
     @Override
     public void close() {
         knowledge.close();
-        meaning.close();
+        semanticSearch.close();
         index.close();
     }
 }

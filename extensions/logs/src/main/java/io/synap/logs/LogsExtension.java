@@ -90,7 +90,7 @@ public final class LogsExtension implements Extension {
     @Override
     public @Nullable ErrorBody errorBody(String command, ErrorCode code, String detail, boolean isPage) {
         if (code.retryIsSafe() && command.equals(LogIngestDescriptors.BULK.name())) {
-            // rsyslog would drop its lines after JSON.
+            // Respond in plain text, because rsyslog drops its lines when the error body is JSON.
             return new ErrorBody(detail + "\n", "");
         }
         if (command.startsWith(LokiApi.PREFIX)) {

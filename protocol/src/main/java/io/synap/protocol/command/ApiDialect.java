@@ -4,6 +4,6 @@ package io.synap.protocol.command;
 public enum ApiDialect {
     /** RFC 9457 problems; unknown fields are refused. */
     REST,
-    /** {@code {"error","code"}}, as the hivellm/synap-compatible API has it; unknown fields are ignored. */
+    /** Errors are {@code {"error","code"}}, as in the hivellm/synap-compatible API; unknown fields are ignored. */
     SHORT
 }

@@ -2,9 +2,9 @@ package io.synap.protocol.command;
 
 /** The family of a command. */
 public enum CommandFamily {
-    /** Values under keys. */
+    /** String values. */
     KV("string", "@string", PermissionDomain.KV),
-    /** Keys as such: names, types, copies. */
+    /** Generic key commands: names, types, copies. */
     KEY("generic", "@keyspace", PermissionDomain.KV),
     HASH("hash", "@hash", PermissionDomain.KV),
     LIST("list", "@list", PermissionDomain.KV),
@@ -19,11 +19,11 @@ public enum CommandFamily {
     STREAM("stream", "@stream", PermissionDomain.STREAM),
     /** Topics: events in partitions. */
     TOPIC("stream", "@stream", PermissionDomain.STREAM),
-    /** Groups whose members own partitions. */
+    /** Exclusive consumer groups, whose members own partitions. */
     GROUP("stream", "@stream", PermissionDomain.STREAM),
     /** Queues, their messages and their dead letters. */
     QUEUE("queue", "@queue", PermissionDomain.QUEUE),
-    /** Channels that store nothing. */
+    /** Pub/sub channels, which store nothing. */
     PUBSUB("pubsub", "@pubsub", PermissionDomain.PUBSUB),
     /** The members of a room. */
     PRESENCE("pubsub", "@pubsub", PermissionDomain.STREAM),

@@ -6,10 +6,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Declares the commands of one descriptor class, and lists them in that order. Confined to the initializer of that class until {@link
- * #commandsOf} has listed them; immutable afterwards.
+ * Declares the commands of one descriptor class, and lists them in declaration order. Confined to the initializer of
+ * that class until {@link #commandsOf} has listed them; immutable afterwards.
  *
- * <p>A view adds its commands to the same list, with further defaults.
+ * <p>A view is a group that adds its commands to the same list, with additional defaults.
  */
 public final class CommandGroup {
     private final List<CommandSpec> commands;
@@ -40,13 +40,13 @@ public final class CommandGroup {
     }
 
     /** A view that applies further defaults to each of its commands. */
-    public CommandGroup each(Consumer<CommandSpec> more) {
-        return new CommandGroup(commands, family, defaults.andThen(more));
+    public CommandGroup withDefaults(Consumer<CommandSpec> extraDefaults) {
+        return new CommandGroup(commands, family, defaults.andThen(extraDefaults));
     }
 
     /** A view for commands that name a resource; see {@link CommandSpec#of}. */
     public CommandGroup of(ResourceKind resource, Field... arguments) {
-        return each(command -> command.of(resource, arguments));
+        return withDefaults(command -> command.of(resource, arguments));
     }
 
     /** Declares a command that reads stored data. */

@@ -6,8 +6,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP method and path at which a command is served. Immutable. It inherits the summary, the arguments and the result of its
- * command, unless it declares others. A variable such as {@code {queue}} is the argument with that name.
+ * An HTTP method and path at which a command is served. Immutable: each builder method returns a copy. A route inherits
+ * the summary, arguments and result of its command, unless it declares its own. A path variable such as {@code {queue}}
+ * is the argument with that name.
  */
 public final class CommandRoute {
     public static final String PREFIX = "/api/v1";
@@ -19,9 +20,9 @@ public final class CommandRoute {
         JSON,
         /** Any bytes, or JSON if the content type says so. */
         RAW,
-        /** Any bytes with any Content-Encoding, as a shipper of logs sends them. */
+        /** Any bytes with any Content-Encoding, as log shippers send them. */
         BYTES,
-        /** The same without a limit. The handler reads them while they arrive. */
+        /** Like {@link #BYTES}, but without a size limit. The handler reads the body as it arrives. */
         STREAM;
 
         /** Whether the server leaves the content to the handler. */
@@ -38,14 +39,14 @@ public final class CommandRoute {
     private @Nullable FieldSchema query;
     private @Nullable FieldSchema request;
     private @Nullable FieldSchema response;
-    private List<String> media = List.of("application/json");
+    private List<String> mediaTypes = List.of("application/json");
     private int status = 200;
     private boolean hasAlias;
     private boolean conditional;
-    private boolean changing;
+    private boolean mutating;
     private boolean isPublic;
     private boolean superseded;
-    private String items = "";
+    private String listField = "";
     private ListOrder listOrder = ListOrder.INDEX;
 
     private CommandRoute(String method, String template, Body body) {
@@ -61,14 +62,14 @@ public final class CommandRoute {
         copy.query = query;
         copy.request = request;
         copy.response = response;
-        copy.media = media;
+        copy.mediaTypes = mediaTypes;
         copy.status = status;
         copy.hasAlias = hasAlias;
         copy.conditional = conditional;
-        copy.changing = changing;
+        copy.mutating = mutating;
         copy.isPublic = isPublic;
         copy.superseded = superseded;
-        copy.items = items;
+        copy.listField = listField;
         copy.listOrder = listOrder;
         change.accept(copy);
         return copy;
@@ -110,55 +111,59 @@ public final class CommandRoute {
         return with(route -> route.dialect = other);
     }
 
-    /** It is also served below {@link #PREFIX}, unless a REST route has that path. */
+    /** Also serves the route below {@link #PREFIX}, unless a REST route has that path. */
     public CommandRoute withPrefixAlias() {
         return with(route -> route.hasAlias = true);
     }
 
-    /** It belongs to the hivellm/synap-compatible API. */
+    /** Marks the route as part of the hivellm/synap-compatible API. */
     public CommandRoute compatible() {
         return inDialect(ApiDialect.SHORT).withPrefixAlias().superseded();
     }
 
-    /** The canonical API omits it: another route has its meaning, or it serves another protocol or a browser. */
+    /**
+     * Omits the route from the canonical API, because another route replaces it, or it serves another protocol or a
+     * browser.
+     */
     public CommandRoute superseded() {
         return with(route -> route.superseded = true);
     }
 
     /**
-     * This member of the response is a list without pages. The HTTP transport adds {@code limit}, {@code cursor}, {@code data}
-     * and {@code metadata}. If the route takes {@code offset} and {@code count}, they select the page.
+     * Declares that this response field is an unpaginated list, which the HTTP transport paginates by adding
+     * {@code limit}, {@code cursor}, {@code data} and {@code metadata}. If the route takes {@code offset} and
+     * {@code count}, they select the page.
      */
     public CommandRoute listing(String member) {
         return listing(member, ListOrder.INDEX);
     }
 
-    /** As {@link #listing(String)}, with pages in this order. */
+    /** Like {@link #listing(String)}, with pages in this order. */
     public CommandRoute listing(String member, ListOrder order) {
         return with(route -> {
-            route.items = member;
+            route.listField = member;
             route.listOrder = order;
         });
     }
 
-    /** The parameters of the query. */
+    /** Declares the query parameters. */
     public CommandRoute query(FieldSchemaPart... fields) {
         return with(route -> route.query = FieldSchema.of(fields));
     }
 
-    /** The fields of the JSON body. */
-    public CommandRoute reads(FieldSchemaPart... fields) {
+    /** Declares the fields of the JSON request body. */
+    public CommandRoute requestBody(FieldSchemaPart... fields) {
         return with(route -> route.request = FieldSchema.of(fields));
     }
 
-    /** The fields of the JSON response. */
-    public CommandRoute answers(FieldSchemaPart... fields) {
+    /** Declares the fields of the JSON response. */
+    public CommandRoute returns(FieldSchemaPart... fields) {
         return with(route -> route.response = FieldSchema.of(fields));
     }
 
-    /** The media types of the response, if it is not always JSON. The first is the usual one. */
-    public CommandRoute answersAs(String... types) {
-        return with(route -> route.media = List.of(types));
+    /** Declares the media types of a response that is not always JSON. The first is the default. */
+    public CommandRoute produces(String... types) {
+        return with(route -> route.mediaTypes = List.of(types));
     }
 
     /** The status of a success, unless the handler sets another. With 204 the result is not sent. */
@@ -166,18 +171,20 @@ public final class CommandRoute {
         return with(route -> route.status = code);
     }
 
-    /** It supports If-Match and If-None-Match. Other routes refuse writes with these headers. */
+    /** Declares support for If-Match and If-None-Match. Other routes refuse writes with these headers. */
     public CommandRoute withPreconditions() {
         return with(route -> route.conditional = true);
     }
 
-    /** It changes data although the method is GET. An image on a page cannot cause it, nor can a HEAD request. */
-    public CommandRoute changing() {
-        return with(route -> route.changing = true);
+    /**
+     * Marks a GET route that changes data, so that neither an image on a web page nor a HEAD request can trigger it.
+     */
+    public CommandRoute mutating() {
+        return with(route -> route.mutating = true);
     }
 
-    /** Links and forms of every site may lead to it. Such links can have any further parameters. */
-    public CommandRoute forEverySite() {
+    /** Allows links and forms of any site to reach the route. Such requests may have undeclared query parameters. */
+    public CommandRoute allowCrossSite() {
         return with(route -> route.isPublic = true);
     }
 
@@ -197,8 +204,8 @@ public final class CommandRoute {
         return dialect;
     }
 
-    public List<String> media() {
-        return media;
+    public List<String> mediaTypes() {
+        return mediaTypes;
     }
 
     public int status() {
@@ -217,7 +224,7 @@ public final class CommandRoute {
         return isPublic;
     }
 
-    /** Whether the canonical API has it. All its paths start with {@link #PREFIX}. */
+    /** Whether the route is part of the canonical API, whose paths all start with {@link #PREFIX}. */
     public boolean isCanonical() {
         return !superseded && template.startsWith(PREFIX + "/");
     }
@@ -227,9 +234,9 @@ public final class CommandRoute {
         return dialect == ApiDialect.REST || !superseded;
     }
 
-    /** The member that {@link #listing} names; empty for none. */
-    public String listed() {
-        return items;
+    /** Returns the response field that {@link #listing} names, or an empty string. */
+    public String listField() {
+        return listField;
     }
 
     public ListOrder listOrder() {
@@ -237,8 +244,8 @@ public final class CommandRoute {
     }
 
     /** Whether it changes data, with any method. */
-    public boolean changes() {
-        return changing || !method.equals("GET");
+    public boolean mutatesData() {
+        return mutating || !method.equals("GET");
     }
 
     /** The names of the path's variables, in their order. */
@@ -253,13 +260,16 @@ public final class CommandRoute {
         return summary == null ? command.summary() : summary;
     }
 
-    /** Log shippers and links add parameters of their own, so such routes accept any. */
+    /**
+     * Returns the query schema. Routes for log shippers and cross-site links accept undeclared parameters, because such
+     * clients add their own.
+     */
     public FieldSchema queryOf(CommandSpec command) {
         FieldSchema fields = query;
         if (fields == null) {
             fields = body == Body.NONE || body.isOpaque() ? command.arguments(template) : FieldSchema.NONE;
         }
-        return isPublic || body.isOpaque() ? fields.withOthers() : fields;
+        return isPublic || body.isOpaque() ? fields.allowingUndeclared() : fields;
     }
 
     public FieldSchema requestOf(CommandSpec command) {
@@ -273,6 +283,6 @@ public final class CommandRoute {
         if (response != null) {
             return response;
         }
-        return status == 204 ? FieldSchema.NONE : command.answers();
+        return status == 204 ? FieldSchema.NONE : command.resultSchema();
     }
 }

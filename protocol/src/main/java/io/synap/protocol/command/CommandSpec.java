@@ -9,11 +9,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The descriptor of a command, for every transport and for the OpenAPI document. A {@link CommandGroup} creates it, and its
- * declaration changes it in place. Immutable once it is frozen, as all commands of the catalogue are.
+ * The descriptor of a command, which all transports and the OpenAPI document share. It contains no handler.
  *
- * <p>A command has a name of the form {@code family.verb}, by which the envelope, WebSockets and clients in the same process
- * call it, a name of the Redis protocol, or both.
+ * <p>A command has a name of the form {@code family.verb}, a Redis name, or both. The JSON command envelope, WebSockets
+ * and in-process clients use the former. The descriptor also declares:
+ *
+ * <ul>
+ *   <li>the arguments, the result and the HTTP routes;
+ *   <li>the arity, key positions and flags for the Redis protocol;
+ *   <li>the required permissions, and the arguments that name the resources they apply to;
+ *   <li>the retry safety, rate limit class, metric label and {@link CommandTrait}s.
+ * </ul>
+ *
+ * <p>A {@link CommandGroup} creates the descriptor, and the fluent methods modify it in place on the declaring thread.
+ * After {@link #freeze} it is immutable, and those methods throw an {@link IllegalStateException}. All commands of the
+ * catalogue are frozen.
  */
 public final class CommandSpec {
     /** An argument that holds the name of a resource. */
@@ -33,8 +43,8 @@ public final class CommandSpec {
     private KeySpec keys = KeySpec.NONE;
     private Set<RedisCommandFlag> flags = EnumSet.noneOf(RedisCommandFlag.class);
     private List<Name> names = List.of();
-    private FieldSchema takes = FieldSchema.NONE;
-    private FieldSchema answers = FieldSchema.NONE;
+    private FieldSchema argumentSchema = FieldSchema.NONE;
+    private FieldSchema resultSchema = FieldSchema.NONE;
     private FieldSchema pathVariables = FieldSchema.NONE;
     private List<CommandRoute> routes = List.of();
     private Set<CommandTrait> traits = EnumSet.noneOf(CommandTrait.class);
@@ -42,7 +52,7 @@ public final class CommandSpec {
     private String label;
     private List<Permission> needs;
     private PermissionDomain domain;
-    private @Nullable RateLimitClass requestClass;
+    private @Nullable RateLimitClass rateLimitClass;
     private boolean frozen;
 
     CommandSpec(String name, CommandFamily family, Permission permission, String summary) {
@@ -64,13 +74,13 @@ public final class CommandSpec {
         return this;
     }
 
-    /** Ends its declaration. */
+    /** Ends the declaration and makes the descriptor immutable. */
     public CommandSpec freeze() {
         frozen = true;
         return this;
     }
 
-    /** A copy that is in no group, and is not frozen. */
+    /** Returns an unfrozen copy with another name, which belongs to no group. */
     public CommandSpec renamed(String otherName) {
         CommandSpec copy = new CommandSpec(otherName, family, permission, summary);
         copy.flags = flags;
@@ -79,8 +89,8 @@ public final class CommandSpec {
         copy.arity = arity;
         copy.keys = keys;
         copy.names = names;
-        copy.takes = takes;
-        copy.answers = answers;
+        copy.argumentSchema = argumentSchema;
+        copy.resultSchema = resultSchema;
         copy.pathVariables = pathVariables;
         copy.routes = routes;
         copy.traits = traits;
@@ -88,11 +98,15 @@ public final class CommandSpec {
         copy.label = label;
         copy.needs = needs;
         copy.domain = domain;
-        copy.requestClass = requestClass;
+        copy.rateLimitClass = rateLimitClass;
         return copy;
     }
 
-    /** @param count arguments with the name; negative for at least that many */
+    /**
+     * Exposes the command in the Redis protocol.
+     *
+     * @param count the arity, including the command name; negative for at least that many
+     */
     public CommandSpec redis(String upperName, int count, KeySpec keySpec, RedisCommandFlag... more) {
         Set<RedisCommandFlag> all = EnumSet.copyOf(flags);
         Collections.addAll(all, more);
@@ -104,14 +118,14 @@ public final class CommandSpec {
         });
     }
 
-    /** As {@link #redis}, for a command that clients cannot call by name. */
+    /** Like {@link #redis}, for a command that clients cannot call by its {@code family.verb} name. */
     public CommandSpec redisOnly(String upperName, int count, KeySpec keySpec, RedisCommandFlag... more) {
         return redis(upperName, count, keySpec, more).unnamed();
     }
 
-    /** It has the arguments and the result of another command, and is counted with it. */
+    /** Uses the arguments, result and metric label of another command. */
     public CommandSpec variantOf(CommandSpec other) {
-        return takes(other.takes).answers(other.answers).countedAs(other.label);
+        return takes(other.argumentSchema).returns(other.resultSchema).countedAs(other.label);
     }
 
     /** Adds flags to a command that the Redis protocol does not have. */
@@ -121,12 +135,12 @@ public final class CommandSpec {
         return edit(spec -> spec.flags = all);
     }
 
-    /** No client can call it by name: it belongs to the Redis protocol or to a route. */
+    /** Prevents calls by the {@code family.verb} name, so that only RESP or HTTP routes reach the command. */
     public CommandSpec unnamed() {
         return edit(spec -> spec.named = false);
     }
 
-    /** Clients can call it by name too. */
+    /** Allows calls by the {@code family.verb} name. */
     public CommandSpec named() {
         return edit(spec -> spec.named = true);
     }
@@ -143,14 +157,14 @@ public final class CommandSpec {
         return edit(spec -> spec.traits = others);
     }
 
-    /** Adds arguments, beside the names. */
+    /** Adds arguments other than resource names. */
     public CommandSpec takes(FieldSchemaPart... fields) {
-        return edit(spec -> spec.takes = takes.equals(FieldSchema.NONE) ? FieldSchema.of(fields) : takes.and(fields));
+        return edit(spec -> spec.argumentSchema = argumentSchema.equals(FieldSchema.NONE) ? FieldSchema.of(fields) : argumentSchema.and(fields));
     }
 
-    /** The members of its result. */
-    public CommandSpec answers(FieldSchemaPart... fields) {
-        return edit(spec -> spec.answers = FieldSchema.of(fields));
+    /** Declares the fields of the result. */
+    public CommandSpec returns(FieldSchemaPart... fields) {
+        return edit(spec -> spec.resultSchema = FieldSchema.of(fields));
     }
 
     /** Adds an HTTP route. */
@@ -160,12 +174,12 @@ public final class CommandSpec {
         return edit(spec -> spec.routes = List.copyOf(all));
     }
 
-    /** The variables of its paths that are none of its arguments. */
+    /** Declares the path variables that are not arguments of the command. */
     public CommandSpec pathVariables(Field... variables) {
         return edit(spec -> spec.pathVariables = FieldSchema.of(variables));
     }
 
-    /** These arguments hold names, on which the client needs the permissions. */
+    /** Declares arguments that name resources, on which the client needs the command's permissions. */
     public CommandSpec of(ResourceKind resource, Field... arguments) {
         List<Name> all = new ArrayList<>(names);
         for (Field argument : arguments) {
@@ -174,36 +188,36 @@ public final class CommandSpec {
         return edit(spec -> spec.names = List.copyOf(all));
     }
 
-    public CommandSpec retried(RetrySafety when) {
-        return edit(spec -> spec.retry = when);
+    public CommandSpec retried(RetrySafety safety) {
+        return edit(spec -> spec.retry = safety);
     }
 
-    /** It needs these permissions instead of {@link #permission}, such as both to read and to write. */
+    /** Requires these permissions instead of {@link #permission}, for example both READ and WRITE. */
     public CommandSpec needs(Permission first, Permission... more) {
         return edit(spec -> spec.needs = List.copyOf(EnumSet.of(first, more)));
     }
 
-    /** A client can execute it before it is authenticated. */
+    /** Allows the command before the client is authenticated. */
     public CommandSpec withoutLogin() {
         return flagged(RedisCommandFlag.NO_AUTH, RedisCommandFlag.LOADING);
     }
 
     /** Overrides the derived rate limit class. */
-    public CommandSpec counts(RateLimitClass as) {
-        return edit(spec -> spec.requestClass = as);
+    public CommandSpec rateLimitedAs(RateLimitClass limitClass) {
+        return edit(spec -> spec.rateLimitClass = limitClass);
     }
 
-    /** It is about resources of another domain than its family. */
-    public CommandSpec on(PermissionDomain other) {
+    /** Overrides the permission domain of the command's family. */
+    public CommandSpec inDomain(PermissionDomain other) {
         return edit(spec -> spec.domain = other);
     }
 
-    /** Counted with another command, so that the label of its metrics has few values. */
+    /** Sets the metric label. Commands share labels to keep their cardinality low. */
     public CommandSpec countedAs(String operation) {
         return edit(spec -> spec.label = operation);
     }
 
-    /** Stable, of the form {@code family.verb}. */
+    /** Returns the stable name, of the form {@code family.verb}. */
     public String name() {
         return name;
     }
@@ -243,13 +257,13 @@ public final class CommandSpec {
     }
 
     /** The rate limit class. Commands that search or change everything, or operate the server, are expensive. */
-    public RateLimitClass requestClass() {
-        RateLimitClass own = requestClass;
-        if (own != null) {
-            return own;
+    public RateLimitClass rateLimitClass() {
+        RateLimitClass declared = rateLimitClass;
+        if (declared != null) {
+            return declared;
         }
         boolean onData = has(RedisCommandFlag.READONLY) || has(RedisCommandFlag.WRITE);
-        boolean onAnyName = names.isEmpty() && !keys.any() && !has(RedisCommandFlag.FAST);
+        boolean onAnyName = names.isEmpty() && !keys.hasKeys() && !has(RedisCommandFlag.FAST);
         return onAnyName && (onData || permission == Permission.ADMIN)
                 ? RateLimitClass.EXPENSIVE
                 : RateLimitClass.GENERAL;
@@ -284,8 +298,8 @@ public final class CommandSpec {
     }
 
     /**
-     * Whether it uses what is stored, so that a node without its data refuses it. Redis has no flags for commands with
-     * subcommands; then it depends on what the command is about.
+     * Whether the command uses stored data, so that a node without its data refuses it. Redis has no flags for commands
+     * with subcommands; for those, the permission domain decides.
      */
     public boolean needsData() {
         return flags.isEmpty()
@@ -293,7 +307,7 @@ public final class CommandSpec {
                 : !has(RedisCommandFlag.LOADING) && !has(RedisCommandFlag.STALE);
     }
 
-    /** Arguments in the Redis protocol with the name; negative for at least that many. */
+    /** Returns the Redis arity, including the command name; negative for at least that many. */
     public int arity() {
         return arity;
     }
@@ -322,19 +336,22 @@ public final class CommandSpec {
 
     /** Whether it runs a script or a function that may write. SCRIPT and FUNCTION run none. */
     public boolean isScriptThatMayWrite() {
-        return family == CommandFamily.SCRIPT && mayWrite() && (keys.any() || has(RedisCommandFlag.WRITE));
+        return family == CommandFamily.SCRIPT && mayWrite() && (keys.hasKeys() || has(RedisCommandFlag.WRITE));
     }
 
     public List<CommandRoute> routes() {
         return routes;
     }
 
-    /** All arguments but those that stand in a path, where {@code {partition}} is the argument {@code partition_id} too. */
+    /**
+     * Returns the arguments that are not variables of this path. A variable such as {@code {partition}} also matches
+     * the argument {@code partition_id}.
+     */
     public FieldSchema arguments(String path) {
         FieldSchema all = names.isEmpty()
-                ? takes
+                ? argumentSchema
                 : FieldSchema.of(names.stream().map(Name::field).toArray(Field[]::new))
-                        .and(takes);
+                        .and(argumentSchema);
         return all.without(field -> isIn(path, field));
     }
 
@@ -351,19 +368,19 @@ public final class CommandSpec {
         return path.contains(variable) || path.contains(variable.replace("_id}", "}"));
     }
 
-    /** The arguments that hold names. */
+    /** Returns the arguments that name resources. */
     public List<Name> names() {
         return names;
     }
 
-    /** The fields of its JSON payload beside {@link #names}. */
-    public FieldSchema takes() {
-        return takes;
+    /** Returns the fields of the JSON payload other than {@link #names}. */
+    public FieldSchema argumentSchema() {
+        return argumentSchema;
     }
 
-    /** The fields of its JSON result; none when that is no object. */
-    public FieldSchema answers() {
-        return answers;
+    /** Returns the fields of the JSON result; empty if the result is not an object. */
+    public FieldSchema resultSchema() {
+        return resultSchema;
     }
 
     /** Whether it can wait for a message, an event or long work. */
@@ -380,18 +397,21 @@ public final class CommandSpec {
         return label;
     }
 
-    /** One sentence. */
+    /** Returns the one-sentence description. */
     public String summary() {
         return summary;
     }
 
-    /** The argument in the Redis protocol whose name metrics are kept by, a queue or a room; 0 when it has no fixed place. */
-    public int namedAt() {
+    /**
+     * Returns the index of the RESP argument with the queue or room name that metrics are kept by, or 0 if it has no
+     * fixed position.
+     */
+    public int metricNameIndex() {
         return family == CommandFamily.QUEUE || family == CommandFamily.STREAM ? keys.first() : 0;
     }
 
-    /** Whether that many arguments in the Redis protocol, the name included, are right. */
-    public boolean accepts(int arguments) {
+    /** Whether this number of RESP arguments, including the command name, matches the arity. */
+    public boolean acceptsArgumentCount(int arguments) {
         return arity >= 0 ? arguments == arity : arguments >= -arity;
     }
 

@@ -2,32 +2,41 @@ package io.synap.protocol.command;
 
 /** A property of a command for which Redis has no {@link RedisCommandFlag}. */
 public enum CommandTrait {
-    /** It is about everything in its domain: the client needs its permissions on all names. */
+    /** The command affects its whole domain, so the client needs the permissions on all resource names. */
     ON_ALL_NAMES,
-    /** It is in Redis' category {@code @dangerous}, although it needs no administrator. */
+    /** The command is in Redis' category {@code @dangerous}, although it needs no administrator. */
     DANGEROUS,
-    /** Its arguments can be secrets, so nothing may show them. */
+    /** The arguments can be secrets and must never be displayed or logged. */
     SECRETS,
-    /** It can wait for a message, an event or long work. */
+    /** The command can block for a message, an event or long work. */
     WAITS,
-    /** It can change data and return it, so it is executed only while there is memory for replies. */
+    /** The command can change data and return it, so it is executed only while there is memory for replies. */
     RETURNS_DATA,
-    /** It is refused at a full disk, although it lacks {@link RedisCommandFlag#DENYOOM}. A transaction checks that ahead. */
+    /**
+     * The command is refused when the disk is full, although it lacks {@link RedisCommandFlag#DENYOOM}. A transaction
+     * checks this in advance.
+     */
     NEEDS_DISK,
-    /** A follower forwards it to the leader, although it is about the server and does not write. */
+    /** A follower forwards the command to the leader, although it is a server command that does not write. */
     ON_LEADER,
-    /** It logs in, or opens or ends a subscription. A follower executes it for its own connections, after a fence. */
+    /**
+     * The command logs in, subscribes or unsubscribes. A follower executes it for its own connections, after a read
+     * fence.
+     */
     ON_MEMBER,
-    /** It opens a subscription that only the leader serves. */
+    /** The command opens a subscription that only the leader serves. */
     LEADER_SUBSCRIPTION,
-    /** It changes accounts, and is answered also if that ends the permissions of its own client. */
+    /** The command changes accounts. Its response is sent even if the change revokes the client's own permissions. */
     CHANGES_ACCOUNTS,
-    /** A member without a leader answers it, if the client accepts stale reads. */
+    /** A member without a leader still executes the command, if the client accepts stale reads. */
     SIGN_IN,
-    /** Its routes accept {@code Prefer: respond-async}. */
+    /** The command's routes accept {@code Prefer: respond-async}. */
     RESPONDS_ASYNC,
-    /** Of an extension: it can take seconds, and runs on the threads for slow commands. */
+    /** An extension command that can take seconds. It runs on the thread pool for slow commands. */
     SLOW,
-    /** Of an extension: it can stream its reply, and runs on the threads for streams unless it is {@link #SLOW}. */
+    /**
+     * An extension command that can stream its response. It runs on the streaming thread pool unless it is
+     * {@link #SLOW}.
+     */
     STREAMS
 }

@@ -61,17 +61,17 @@ public record Field(String name, JsonType type, String description, boolean requ
         return as(JsonType.anyOf(type, JsonType.NULL));
     }
 
-    /** The same with another type. */
+    /** Returns a copy with another type. */
     public Field as(JsonType other) {
         return new Field(name, other, description, required, spelling);
     }
 
-    /** The same under another name, which is canonical. */
+    /** Returns a copy with another name, which is canonical. */
     public Field named(String other) {
         return new Field(other, type, description, required, Spelling.Plain.CANONICAL);
     }
 
-    /** The same with another description. */
+    /** Returns a copy with another description. */
     public Field about(String other) {
         return new Field(name, type, other, required, spelling);
     }
@@ -80,26 +80,29 @@ public record Field(String name, JsonType type, String description, boolean requ
         return new Field(name, type, description, false, spelling);
     }
 
-    /** The canonical HTTP API omits it, because another field has its meaning. */
+    /** Omits the field from the canonical HTTP API, because another field replaces it. */
     public Field superseded() {
         return new Field(name, type, description, required, Spelling.Plain.SUPERSEDED);
     }
 
-    /** The canonical HTTP API has the same value under this name. */
-    public Field canonically(String other) {
-        return canonically(other, Spelling.Format.SAME);
+    /** Gives the field another name in the canonical HTTP API, with the same value. */
+    public Field canonically(String canonicalName) {
+        return canonically(canonicalName, Spelling.Format.SAME);
     }
 
-    /** The canonical HTTP API has it in milliseconds, under this name. */
-    public Field canonically(String other, Spelling.Format declared) {
-        return canonically(other, declared, "");
+    /**
+     * Gives the field another name in the canonical HTTP API, where its value is in milliseconds instead of the
+     * declared format.
+     */
+    public Field canonically(String canonicalName, Spelling.Format declared) {
+        return canonically(canonicalName, declared, "");
     }
 
-    public Field canonically(String other, Spelling.Format declared, String about) {
-        return new Field(name, type, description, required, new Spelling.Translated(other, declared, about));
+    public Field canonically(String canonicalName, Spelling.Format declared, String canonicalDescription) {
+        return new Field(name, type, description, required, new Spelling.Translated(canonicalName, declared, canonicalDescription));
     }
 
-    /** The field as the canonical HTTP API has it; null if it is superseded. */
+    /** Returns the field as it appears in the canonical HTTP API, or null if it is superseded. */
     public @Nullable Field canonical() {
         if (!(spelling instanceof Spelling.Translated translated)) {
             return spelling == Spelling.Plain.CANONICAL ? this : null;

@@ -27,7 +27,7 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     private final String typeName;
     private final @Nullable Field value;
 
-    /** Computed at its first use, which most of the thousands of schemas never have. */
+    /** The field names. Computed lazily, because most of the thousands of schemas never need them. */
     private volatile @Nullable Set<String> names;
 
     private FieldSchema(List<Field> declared, Undeclared undeclared, String typeName, @Nullable Field value) {
@@ -41,7 +41,7 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
         this.value = value;
     }
 
-    /** The fields of all parts. Of those with the same name, the first counts. */
+    /** Combines the fields of all parts. If a name occurs twice, the first field wins. */
     public static FieldSchema of(FieldSchemaPart... parts) {
         return parts.length == 1 && parts[0] instanceof FieldSchema only ? only : type("", parts);
     }
@@ -73,14 +73,14 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
         return of(this, of(more));
     }
 
-    /** The same with each field replaced. */
+    /** Returns a copy with each field transformed. */
     public FieldSchema map(UnaryOperator<Field> change) {
         List<Field> changed = new ArrayList<>(fields);
         changed.replaceAll(change);
         return new FieldSchema(changed, undeclared, "", null);
     }
 
-    /** The same fields, of which only these stay required. */
+    /** Returns a copy in which only these fields stay required. */
     public FieldSchema requiring(Field... required) {
         return map(field -> List.of(required).contains(field) ? field : field.optional());
     }
@@ -96,13 +96,16 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
         return new FieldSchema(kept, undeclared, "", value);
     }
 
-    /** It also accepts {@code field__operator} and {@code attributes.NAME}. Its fields of any type are the filters. */
+    /**
+     * Returns a copy that also accepts {@code field__operator} and {@code attributes.NAME}. The fields of type
+     * {@link JsonType#ANY} are the filters.
+     */
     public FieldSchema withFilters() {
         return new FieldSchema(fields, Undeclared.FILTERS, typeName, value);
     }
 
-    /** It also accepts every other name. */
-    public FieldSchema withOthers() {
+    /** Returns a copy that accepts any undeclared name. */
+    public FieldSchema allowingUndeclared() {
         return new FieldSchema(fields, Undeclared.ALL, typeName, value);
     }
 
@@ -110,13 +113,13 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
         return fields.isEmpty();
     }
 
-    /** Whether it is {@link #withFilters}. */
-    public boolean admitsFilters() {
+    /** Whether the schema accepts filters, see {@link #withFilters}. */
+    public boolean acceptsFilters() {
         return undeclared == Undeclared.FILTERS;
     }
 
     /** Whether it accepts a field of this name. */
-    public boolean knows(String name) {
+    public boolean accepts(String name) {
         return names().contains(name)
                 || switch (undeclared) {
                     case NONE -> false;
@@ -131,21 +134,21 @@ public final class FieldSchema implements FieldSchemaPart, JsonType {
     }
 
     public Set<String> names() {
-        Set<String> known = names;
-        if (known == null) {
-            known = Collections.unmodifiableSet(
+        Set<String> cached = names;
+        if (cached == null) {
+            cached = Collections.unmodifiableSet(
                     new LinkedHashSet<>(fields.stream().map(Field::name).toList()));
-            names = known;
+            names = cached;
         }
-        return known;
+        return cached;
     }
 
-    /** Empty unless it is a {@link #type}. */
+    /** Returns the OpenAPI type name; empty unless the schema was created by {@link #type}. */
     public String typeName() {
         return typeName;
     }
 
-    /** Null unless it is {@link #ofValue}. */
+    /** Returns the single value of a schema from {@link #ofValue}, otherwise null. */
     public @Nullable Field value() {
         return value;
     }

@@ -1,12 +1,13 @@
 package io.synap.protocol.command;
 
 /**
- * Which arguments are keys, in Redis' convention: the first, the last (negative counts from the end)
- * and the step between them, where argument 0 is the command's name. With a keyword they follow that
- * word, and are the first half of what does; first, last and step are 0 then.
+ * The positions of a command's keys, in Redis' convention: the first, the last (negative counts from the end) and the
+ * step between them, where argument 0 is the command's name.
  *
- * @param countAt the argument that says how many further keys follow it; 0 for none
- * @param optionsAt the first of the options, among which STORE and STOREDIST name a further key; 0 for none
+ * @param keyword if not empty, the keys are the first half of the arguments after this word, as in XREAD; first, last
+ *     and step are then 0
+ * @param countAt the index of the numkeys argument, which that many keys follow; 0 for none
+ * @param optionsAt the index of the first option, if STORE or STOREDIST can name a further key; 0 for none
  */
 public record KeySpec(int first, int last, int step, String keyword, int countAt, int optionsAt) {
     public static final KeySpec NONE = range(0, 0, 0);
@@ -21,19 +22,22 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
 
     public static final KeySpec AFTER_STREAMS = new KeySpec(0, 0, 0, "STREAMS", 0, 0);
 
-    /** As many pairs of a key and a value as the first argument says. */
+    /** Key-value pairs, whose number is the first argument. */
     public static final KeySpec COUNTED_PAIRS = range(0, 0, 2).counted(1);
 
     public static KeySpec range(int first, int last, int step) {
         return new KeySpec(first, last, step, "", 0, 0);
     }
 
-    /** These keys, and as many after an argument as it says: {@code NONE.counted(2)} for EVAL, {@code ONE.counted(2)} for ZUNIONSTORE. */
+    /**
+     * Adds the keys that follow a numkeys argument at this index: {@code NONE.counted(2)} for EVAL,
+     * {@code ONE.counted(2)} for ZUNIONSTORE.
+     */
     public KeySpec counted(int argument) {
         return new KeySpec(first, last, step, keyword, argument, optionsAt);
     }
 
-    /** These keys, and a destination among the options from an argument on: {@code ONE.storing(2)} for SORT. */
+    /** Adds a destination key among the options that start at this index: {@code ONE.storing(2)} for SORT. */
     public KeySpec storing(int argument) {
         return new KeySpec(first, last, step, keyword, countAt, argument);
     }
@@ -43,7 +47,7 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
         return first == 0 ? Math.max(1, step) : 1;
     }
 
-    public boolean any() {
+    public boolean hasKeys() {
         return first > 0 || isMovable();
     }
 
@@ -52,7 +56,7 @@ public record KeySpec(int first, int last, int step, String keyword, int countAt
         return first == last && !isMovable();
     }
 
-    /** Whether a word says where the keys are. */
+    /** Whether the keys follow a keyword. */
     public boolean isByKeyword() {
         return !keyword.isEmpty();
     }

@@ -6,6 +6,6 @@ public enum ListOrder {
     INDEX,
     /** Keyset pagination by the items' unique integer {@code id}, so concurrent changes neither skip nor repeat an item. */
     ID_ASCENDING,
-    /** As {@link #ID_ASCENDING}, with the highest id first. */
+    /** Like {@link #ID_ASCENDING}, with the highest id first. */
     ID_DESCENDING
 }

@@ -22,7 +22,7 @@ public enum Permission {
         return this == other || this == ADMIN || (this == READ && other == INSPECT);
     }
 
-    /** As it is written in grants. */
+    /** Returns the name that grants use. */
     public String text() {
         return text;
     }

@@ -18,12 +18,12 @@ public enum PermissionDomain {
     CLUSTER,
     /** Projects of the log analysis. */
     LOGS,
-    /** Projects whose snapshots of requests may be sent to other hosts. */
+    /** Projects whose captured requests may be replayed to other hosts. */
     REPLAY;
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
-    /** As it is written in grants. */
+    /** Returns the name that grants use. */
     public String text() {
         return text;
     }

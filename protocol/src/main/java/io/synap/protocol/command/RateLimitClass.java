@@ -2,12 +2,12 @@ package io.synap.protocol.command;
 
 /** A request's cost class in the client's rate limit. */
 public enum RateLimitClass {
-    /** Not at all, so that health checks and metrics always work. */
+    /** Not rate limited, so that health checks and metrics always work. */
     FREE,
-    /** Once. */
+    /** Counts as one request. */
     GENERAL,
-    /** As several requests, because it reads or changes much. */
+    /** Counts as several requests, because the command reads or changes much data. */
     EXPENSIVE,
-    /** In a separate quota, because another service has to be paid for it. */
+    /** Counts against a separate quota, because the command calls a paid external service. */
     AI
 }

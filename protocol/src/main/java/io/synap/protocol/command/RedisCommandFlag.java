@@ -2,14 +2,14 @@ package io.synap.protocol.command;
 
 import java.util.Locale;
 
-/** A property of a command, in the words of Redis' COMMAND. */
+/** A command flag, as Redis' COMMAND reports it. */
 public enum RedisCommandFlag {
     WRITE,
     READONLY,
     /** Refused when memory is full. */
     DENYOOM,
     ADMIN,
-    /** Of publish and subscribe. */
+    /** A pub/sub command. */
     PUBSUB,
     FAST,
     NOSCRIPT,
@@ -20,7 +20,7 @@ public enum RedisCommandFlag {
 
     private final String text = name().toLowerCase(Locale.ROOT);
 
-    /** As COMMAND says it. */
+    /** Returns the name in the reply to COMMAND. */
     public String text() {
         return text;
     }

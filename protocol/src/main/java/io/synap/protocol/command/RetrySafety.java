@@ -2,15 +2,15 @@ package io.synap.protocol.command;
 
 /** When a client may retry a command whose reply was lost. */
 public enum RetrySafety {
-    /** Always: it is read-only or idempotent. */
+    /** A retry is always safe, because the command is read-only or idempotent. */
     FREELY,
     /**
-     * With the same number in a session: the server returns the stored result.
+     * A retry is safe with the same request number in an idempotency session: the server returns the cached result.
      *
-     * <p>Such a command writes in an order that follows from the request alone, so that a repeat writes the same, part
-     * by part.
+     * <p>The order of such a command's operations must depend only on the request, so that a retry produces the same
+     * parts.
      */
     IN_SESSION,
-    /** Never. */
+    /** A retry is never safe. */
     NEVER
 }

@@ -1,18 +1,21 @@
 package io.synap.protocol.command;
 
-/** How the canonical HTTP API has a {@link Field}: names are in snake case, and times in milliseconds. Immutable. */
+/**
+ * How a {@link Field} appears in the canonical HTTP API, where names are in snake case and times in milliseconds.
+ * Immutable.
+ */
 public sealed interface Spelling {
     enum Plain implements Spelling {
-        /** As it is declared. */
+        /** The field appears as declared. */
         CANONICAL,
-        /** Not at all, because another field has its meaning. */
+        /** The field is omitted, because another field replaces it. */
         SUPERSEDED
     }
 
     /**
-     * Under another name. The HTTP transport translates requests, and adds that name to responses.
+     * The field appears under another name. The HTTP transport translates requests, and adds that name to responses.
      *
-     * @param description empty if that of the field applies
+     * @param description empty to use the field's description
      */
     record Translated(String name, Format declared, String description) implements Spelling {}
 

@@ -1,8 +1,17 @@
 package io.synap.protocol.error;
 
 /**
- * Every error that a client can receive: its stable name, its class, its HTTP status, its RESP prefix and its default
- * message. Messages use Redis' own wording where Redis has one, because clients match on it.
+ * Every error that a client can receive, on any transport. Immutable.
+ *
+ * <p>An error has a stable name, a {@link Kind}, an HTTP status, a RESP prefix and a default message. The engine
+ * rejects an operation by putting a code in its outcome; other code throws a {@link SynapException}, which can carry a
+ * more specific message. Each transport renders the code in its own format.
+ *
+ * <p>The kind tells a client whether it may retry. An UNAVAILABLE request was not executed, so a retry is safe. An
+ * INDETERMINATE request may have been executed, and should be retried only within an idempotency session.
+ *
+ * <p>Names must not change: clients match on them, and idempotency sessions store them. Messages use Redis' own wording
+ * where Redis has one, because Redis clients match on the text.
  */
 public enum ErrorCode {
     UNKNOWN_COMMAND(Kind.INVALID, 404, "ERR", "unknown command"),
@@ -39,7 +48,7 @@ public enum ErrorCode {
     ACCOUNT_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such user, key or role"),
     ACCOUNT_EXISTS(Kind.REJECTED, 409, "ERR", "the user already exists"),
     LAST_ADMINISTRATOR(
-            Kind.REJECTED, 409, "ERR", "the last administrator cannot be removed, disabled or lose its rights"),
+            Kind.REJECTED, 409, "ERR", "the last administrator cannot be removed, disabled or lose its permissions"),
     CLIENT_NOT_FOUND(Kind.REJECTED, 404, "ERR", "No such client"),
     SUBSCRIPTION_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such subscription on this connection"),
     ALREADY_SUBSCRIBED(Kind.REJECTED, 409, "ERR", "this connection already has a subscription with this name"),
@@ -47,7 +56,7 @@ public enum ErrorCode {
             Kind.REJECTED, 409, "ERR", "this connection has reached its maximum number of subscriptions"),
     SLOW_CONSUMER(Kind.REJECTED, 409, "ERR", "the subscriber did not read its messages fast enough"),
     CURSOR_EXPIRED(Kind.REJECTED, 410, "ERR", "the events after this cursor have been removed"),
-    CANCELLED(Kind.REJECTED, 409, "ERR", "the client has cancelled the request while it waited; it has taken nothing"),
+    CANCELLED(Kind.REJECTED, 409, "ERR", "the client cancelled the request while it was waiting; nothing was consumed"),
 
     NOT_INTEGER(Kind.REJECTED, 409, "ERR", "value is not an integer or out of range"),
     NOT_FLOAT(Kind.REJECTED, 409, "ERR", "value is not a valid float"),
@@ -107,7 +116,7 @@ public enum ErrorCode {
     CHANNEL_REFUSED(Kind.REJECTED, 409, "ERR", "the server's settings do not allow the channel, or a rule uses it"),
     AI_NOT_CONFIGURED(Kind.REJECTED, 409, "ERR", "the project has no AI provider"),
     AI_REFUSED(Kind.REJECTED, 409, "ERR", "the AI providers refuse the request, the model or the key"),
-    AI_FAILED(Kind.REJECTED, 502, "ERR", "no AI provider has given a whole answer"),
+    AI_FAILED(Kind.REJECTED, 502, "ERR", "no AI provider returned a complete response"),
     FORMAT_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such log format"),
     SOURCE_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such source"),
     SOURCE_EXISTS(Kind.REJECTED, 409, "ERR", "the source already exists"),
@@ -130,14 +139,14 @@ public enum ErrorCode {
     PATTERN_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such pattern"),
     REQUEST_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such captured request"),
     REPLAY_REFUSED(Kind.REJECTED, 409, "ERR", "the request cannot be replayed to this target"),
-    REPLAY_FAILED(Kind.REJECTED, 502, "ERR", "the target has not given a whole response"),
+    REPLAY_FAILED(Kind.REJECTED, 502, "ERR", "the target did not return a complete response"),
     JOB_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such job or type of job"),
     JOB_REFUSED(Kind.REJECTED, 409, "ERR", "the job has no handler, or the server's settings do not allow it"),
     SCHEDULE_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such schedule"),
     SCHEDULE_EXISTS(Kind.REJECTED, 409, "ERR", "the schedule already exists"),
     BENCHMARK_NOT_FOUND(Kind.REJECTED, 404, "ERR", "no such run of the benchmark"),
     HOOK_REFUSED(Kind.REJECTED, 403, "ERR", "the application's backend refuses this"),
-    HOOK_FAILED(Kind.REJECTED, 502, "ERR", "the application's backend has not given a valid answer"),
+    HOOK_FAILED(Kind.REJECTED, 502, "ERR", "the application's backend did not return a valid response"),
     CANNOT_FOLLOW(Kind.REJECTED, 409, "ERR", "the server cannot follow this primary"),
     CLUSTER_REFUSED(Kind.REJECTED, 409, "ERR", "the cluster refuses this"),
     LIMIT_REACHED(Kind.REJECTED, 409, "LIMITREACHED", "a limit of the server is reached"),
@@ -185,7 +194,7 @@ public enum ErrorCode {
     public enum Kind {
         /** Rejected before execution: the request itself is invalid. */
         INVALID,
-        /** Rejected by the current state; repeating it gives the same answer until the state changes. */
+        /** Rejected by the current state; a retry gets the same error until the state changes. */
         REJECTED,
         /** Not executed; safe to retry. */
         UNAVAILABLE,
@@ -230,8 +239,9 @@ public enum ErrorCode {
     }
 
     /**
-     * Whether it refuses a valid command because of a limit, a quota or the state of the server. Later commands of a transaction
-     * then write nothing, because they may remove what that one should have stored.
+     * Whether the error refuses a valid command because of a limit, a quota or the state of the server. Later commands
+     * of the same transaction then write nothing, because they might delete data that the refused command should have
+     * stored.
      */
     public boolean isCapacityRefusal() {
         return switch (this) {

@@ -30,7 +30,7 @@ final class ErrorHints {
             default ->
                 switch (code.kind()) {
                     case UNAVAILABLE -> "nothing was executed: retry later";
-                    case INDETERMINATE -> "it may have been executed: check before you repeat it";
+                    case INDETERMINATE -> "it may have been executed: check before you retry";
                     case FAULT -> "check the server's log";
                     case INVALID, REJECTED -> "";
                 };

@@ -13,7 +13,7 @@ public final class DurableRename {
 
     /** Replaces the target atomically with a synced file of the same directory, and syncs that directory. */
     public static void replace(Path synced, Path target) throws IOException {
-        // It is opened first, so that an unreadable directory leaves the target as it is.
+        // The directory is opened first, so that a failure to open it leaves the target unchanged.
         try (FileChannel directory =
                 FileChannel.open(target.toAbsolutePath().resolveSibling("."), StandardOpenOption.READ)) {
             Files.move(synced, target, StandardCopyOption.ATOMIC_MOVE);

@@ -11,14 +11,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the methods behind {@link RawMemory}: those of {@code sun.misc.Unsafe} if the JVM was started with the permission for them, and
- * otherwise those of {@code java.lang.foreign}. The results are the same, but the JIT compiler produces faster code around the former.
- * Immutable.
+ * Provides the method handles behind {@link RawMemory}. They use {@code sun.misc.Unsafe} if the JVM was started with
+ * permission for it, and otherwise {@code java.lang.foreign}. The results are the same, but the JIT compiler produces
+ * faster code with Unsafe. Immutable.
  */
 final class MemoryAccessHandles {
     static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
-    /** Little-endian, and with unaligned accesses. */
+    /** The architectures that are little-endian and allow unaligned access. */
     private static final Set<String> PROCESSORS = Set.of("amd64", "x86_64", "aarch64");
 
     private final @Nullable Object unsafe;
@@ -26,8 +26,8 @@ final class MemoryAccessHandles {
     MemoryAccessHandles(boolean usesUnsafe) {
         try {
             unsafe = usesUnsafe ? unsafe() : null;
-        } catch (ReflectiveOperationException missing) {
-            throw new LinkageError("sun.misc.Unsafe is missing", missing);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("sun.misc.Unsafe is missing", e);
         }
     }
 
@@ -43,21 +43,21 @@ final class MemoryAccessHandles {
         return instance.get(null);
     }
 
-    /** Takes an address and returns a value. */
+    /** Returns a handle that takes an address and returns the value there. */
     MethodHandle getter(String name, ValueLayout layout) {
         return unsafe == null
                 ? layout.varHandle().toMethodHandle(VarHandle.AccessMode.GET).bindTo(ALL)
                 : bound(unsafe, name, MethodType.methodType(layout.carrier(), long.class));
     }
 
-    /** Takes an address and a value. */
+    /** Returns a handle that takes an address and the value to write. */
     MethodHandle setter(String name, ValueLayout layout) {
         return unsafe == null
                 ? layout.varHandle().toMethodHandle(VarHandle.AccessMode.SET).bindTo(ALL)
                 : bound(unsafe, name, MethodType.methodType(void.class, long.class, layout.carrier()));
     }
 
-    /** Takes the source, the target and the length. */
+    /** Returns a handle that takes the source address, the target address and the length. */
     MethodHandle copier() {
         MethodType type = MethodType.methodType(void.class, long.class, long.class, long.class);
         return unsafe == null ? bound(this, "copy", type) : bound(unsafe, "copyMemory", type);
@@ -70,12 +70,12 @@ final class MemoryAccessHandles {
     private static MethodHandle bound(Object receiver, String name, MethodType type) {
         try {
             return MethodHandles.lookup().bind(receiver, name, type);
-        } catch (ReflectiveOperationException missing) {
-            throw new LinkageError("the method " + name + " is missing", missing);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("the method " + name + " is missing", e);
         }
     }
 
-    /** For what a method handle throws; none of these has a checked exception. */
+    /** Rethrows an Error, or casts to RuntimeException. None of the handles throws a checked exception. */
     static RuntimeException unchecked(Throwable thrown) {
         if (thrown instanceof Error error) {
             throw error;

@@ -9,9 +9,9 @@ import java.lang.invoke.MethodHandle;
 import java.util.Locale;
 
 /**
- * Tells the kernel how anonymous memory is used. Thread-safe, no state.
+ * Advises the kernel how anonymous memory is used. Thread-safe, no state.
  *
- * <p>Source: madvise(2); the constants are those of Linux and of macOS.
+ * <p>Source: madvise(2); the constants are those of Linux and macOS.
  */
 public final class MemoryAdvice {
     private static final boolean MAC =

@@ -11,16 +11,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NativeBuffer {
     private static final int BYTES_MIN = 256;
+    /** Whether growth counts against the JVM's direct memory limit; see {@link #uncounted}. */
     private final boolean isCounted;
     private MemorySegment segment;
 
-    /** Frees the memory that an uncounted buffer uses in place of its segment. */
-    private Cleaner.@Nullable Cleanable grown;
-    // Those of the segment, whose methods are too slow for a writer of single fields.
+    /** Frees the malloc block that an uncounted buffer uses instead of its segment after it has grown. */
+    private Cleaner.@Nullable Cleanable mallocCleanup;
+    // The current address and size are cached, because the segment's accessors are too slow to call for each field.
     private long address;
     private long capacity;
 
-    private static final class Cleaning {
+    private static final class CleanerHolder {
         static final Cleaner CLEANER = Cleaner.create();
     }
 
@@ -65,7 +66,7 @@ public final class NativeBuffer {
         if (isCounted) {
             segment = allocate(Math.max(BYTES_MIN, bytes));
         } else {
-            use(segment.address(), segment.byteSize(), null);
+            switchTo(segment.address(), segment.byteSize(), null);
         }
     }
 
@@ -78,15 +79,15 @@ public final class NativeBuffer {
         } else {
             long larger = MallocAllocator.resize(0, size);
             RawMemory.copy(address, larger, keep);
-            use(larger, size, Cleaning.CLEANER.register(this, () -> MallocAllocator.free(larger)));
+            switchTo(larger, size, CleanerHolder.CLEANER.register(this, () -> MallocAllocator.free(larger)));
         }
     }
 
-    private void use(long block, long bytes, Cleaner.@Nullable Cleanable free) {
-        if (grown != null) {
-            grown.clean();
+    private void switchTo(long block, long bytes, Cleaner.@Nullable Cleanable cleanup) {
+        if (mallocCleanup != null) {
+            mallocCleanup.clean();
         }
-        grown = free;
+        mallocCleanup = cleanup;
         address = block;
         capacity = bytes;
     }

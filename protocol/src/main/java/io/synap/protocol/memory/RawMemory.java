@@ -44,8 +44,8 @@ public final class RawMemory {
     public static byte getByte(long address) {
         try {
             return (byte) GET_BYTE.invokeExact(address);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
@@ -56,24 +56,24 @@ public final class RawMemory {
     public static int getUnsignedShort(long address) {
         try {
             return (short) GET_SHORT.invokeExact(address) & 0xffff;
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
     public static int getInt(long address) {
         try {
             return (int) GET_INT.invokeExact(address);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
     public static long getLong(long address) {
         try {
             return (long) GET_LONG.invokeExact(address);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
@@ -92,32 +92,32 @@ public final class RawMemory {
     public static void putByte(long address, byte value) {
         try {
             PUT_BYTE.invokeExact(address, value);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
     public static void putShort(long address, short value) {
         try {
             PUT_SHORT.invokeExact(address, value);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
     public static void putInt(long address, int value) {
         try {
             PUT_INT.invokeExact(address, value);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
     public static void putLong(long address, long value) {
         try {
             PUT_LONG.invokeExact(address, value);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 
@@ -164,8 +164,8 @@ public final class RawMemory {
     private static void copyAny(long source, long target, long length) {
         try {
             COPY.invokeExact(source, target, length);
-        } catch (Throwable thrown) {
-            throw MemoryAccessHandles.unchecked(thrown);
+        } catch (Throwable e) {
+            throw MemoryAccessHandles.unchecked(e);
         }
     }
 

@@ -28,35 +28,35 @@ public final class BinaryNameEscaper {
     }
 
     private static String escaped(byte[] name) {
-        StringBuilder shown = new StringBuilder(name.length + 2 * ESCAPE_CHARS);
+        StringBuilder escaped = new StringBuilder(name.length + 2 * ESCAPE_CHARS);
         ByteBuffer in = ByteBuffer.wrap(name);
         CharBuffer out = CharBuffer.allocate(name.length);
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         while (true) {
             CoderResult result = decoder.decode(in, out, true);
-            appendText(shown, out.flip());
+            appendText(escaped, out.flip());
             out.clear();
             if (!result.isMalformed()) {
-                return shown.toString();
+                return escaped.toString();
             }
             for (int i = 0; i < result.length(); i++) {
-                appendByte(shown, in.get());
+                appendByte(escaped, in.get());
             }
             decoder.reset();
         }
     }
 
-    private static void appendText(StringBuilder shown, CharBuffer text) {
+    private static void appendText(StringBuilder escaped, CharBuffer text) {
         for (int i = 0; i < text.length(); i++) {
-            if (readsAsByte(text, i)) {
-                appendByte(shown, (byte) '\\');
+            if (looksLikeEscape(text, i)) {
+                appendByte(escaped, (byte) '\\');
             } else {
-                shown.append(text.charAt(i));
+                escaped.append(text.charAt(i));
             }
         }
     }
 
-    private static boolean readsAsByte(CharBuffer text, int at) {
+    private static boolean looksLikeEscape(CharBuffer text, int at) {
         return at + ESCAPE_CHARS <= text.length()
                 && text.charAt(at) == '\\'
                 && text.charAt(at + 1) == 'x'
@@ -68,7 +68,7 @@ public final class BinaryNameEscaper {
         return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
     }
 
-    private static void appendByte(StringBuilder shown, byte each) {
-        shown.append("\\x").append(Character.forDigit(each >> 4 & 15, 16)).append(Character.forDigit(each & 15, 16));
+    private static void appendByte(StringBuilder escaped, byte value) {
+        escaped.append("\\x").append(Character.forDigit(value >> 4 & 15, 16)).append(Character.forDigit(value & 15, 16));
     }
 }

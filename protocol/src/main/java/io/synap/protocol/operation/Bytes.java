@@ -53,7 +53,7 @@ public final class Bytes {
         return Arrays.hashCode(content);
     }
 
-    /** As {@link BinaryNameEscaper} formats it. */
+    /** Formats the bytes with {@link BinaryNameEscaper}. */
     @Override
     public String toString() {
         return BinaryNameEscaper.of(content);

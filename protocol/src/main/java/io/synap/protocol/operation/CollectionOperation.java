@@ -7,8 +7,8 @@ import java.util.List;
 /**
  * A change of a hash, list, set or sorted set, see {@link CollectionOperationWriter}.
  *
- * @param deadline of the key, with the option REPLACE; otherwise 0
- * @param rank of INSERT and SET; otherwise 0
+ * @param deadline the key's expiry time with the option REPLACE; otherwise 0
+ * @param rank the list index for INSERT and SET; otherwise 0
  */
 public record CollectionOperation(
         CollectionVerb verb, ValueType type, Bytes key, int options, long deadline, long rank, List<Item> items)
@@ -36,14 +36,14 @@ public record CollectionOperation(
                 .putByte(options);
         for (Item item : items) {
             switch (item) {
-                case Member each -> out.putBytes(each.member);
-                case Scored each -> out.putBytes(each.member).putLong(Double.doubleToRawLongBits(each.score));
-                case Deadline each -> out.putBytes(each.field).putLong(each.deadline);
-                case Range each -> out.putLong(each.rank).putLong(each.count);
-                case Field each -> {
-                    out.putBytes(each.field).putBytes(each.value);
+                case Member member -> out.putBytes(member.member);
+                case Scored scored -> out.putBytes(scored.member).putLong(Double.doubleToRawLongBits(scored.score));
+                case Deadline expiry -> out.putBytes(expiry.field).putLong(expiry.deadline);
+                case Range range -> out.putLong(range.rank).putLong(range.count);
+                case Field field -> {
+                    out.putBytes(field.field).putBytes(field.value);
                     if ((options & CollectionOperationWriter.WITH_DEADLINES) != 0) {
-                        out.putLong(each.deadline);
+                        out.putLong(field.deadline);
                     }
                 }
             }

@@ -4,22 +4,26 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Writes the operations on hashes, lists, sets and sorted sets. Confined to its owner, which reuses it. Start with a verb, add the items,
- * and call {@link #end}; the operation is valid until the next start.
+ * Writes the operations on hashes, lists, sets and sorted sets. Confined to its owner, which reuses it. Start with a
+ * verb, add the items, and call {@link #end}; the operation is valid until the next start.
  *
- * <p>An operation is rejected with WRONG_TYPE if the key has another type. It creates the key when it adds the first item, and removes
- * the key with the last one. An operation that changes nothing is not applied. Its outcome has these results, also then:
+ * <p>An operation is rejected with WRONG_TYPE if the key has another type. It creates the key when it adds the first
+ * item, and removes the key with the last item. An operation that changes nothing is not applied. Applied or not, its
+ * outcome contains:
  *
  * <ul>
- *   <li>{@code number()}: how many items were added, or removed
- *   <li>{@code itemNumber(CHANGED)}: how many items that existed got another value, score or deadline
+ *   <li>{@code number()}: how many items were added or removed
+ *   <li>{@code itemNumber(CHANGED)}: how many existing items got another value, score or deadline
  *   <li>{@code itemNumber(SIZE)}: the size of the collection afterwards
  * </ul>
  *
  * <pre>
  * body:  u8 verb, u8 type, u8 options, items
- * item:  bytes member; then of PUT to a hash: bytes value, and i64 deadline with WITH_DEADLINES; of PUT to a sorted set: f64 score;
- *        of EXPIRE: i64 deadline. REMOVE_RANGES has i64 rank, i64 count instead
+ * item:  PUT to a hash        bytes member, bytes value, i64 deadline only with WITH_DEADLINES
+ *        PUT to a sorted set  bytes member, f64 score
+ *        EXPIRE               bytes member, i64 deadline
+ *        REMOVE_RANGES        i64 rank, i64 count
+ *        otherwise            bytes member
  * </pre>
  */
 public final class CollectionOperationWriter {
@@ -67,10 +71,10 @@ public final class CollectionOperationWriter {
     }
 
     /**
-     * As {@link #put}, but first removes what the key holds, whatever its type. Without items it only removes the key. Further items can
-     * follow with {@link #put}.
+     * Like {@link #put}, but first removes the key's value, whatever its type. Without items it only removes the key.
+     * Further items can follow with {@link #put}.
      *
-     * @param deadline of the key; 0 for none
+     * @param deadline the key's expiry time; 0 for none
      */
     public CollectionOperationWriter replace(ValueType type, long key, int keyLength, int options, long deadline) {
         return begin(CollectionVerb.PUT, type, key, keyLength, options | REPLACE, deadline, 0);
@@ -144,7 +148,7 @@ public final class CollectionOperationWriter {
         return this;
     }
 
-    /** Any number except NaN. */
+    /** Adds a score, which must not be NaN. */
     public CollectionOperationWriter score(double score) {
         out.putLong(Double.doubleToRawLongBits(score));
         return this;
@@ -156,7 +160,7 @@ public final class CollectionOperationWriter {
         return this;
     }
 
-    /** At most this many items from a rank on, which counts from 0. */
+    /** Adds a range of at most {@code count} items that starts at a zero-based rank. */
     public CollectionOperationWriter range(long rank, long count) {
         out.putLong(rank).putLong(count);
         return this;

@@ -25,7 +25,7 @@ public enum CollectionVerb {
         return ordinal();
     }
 
-    /** Whether it never needs memory. */
+    /** Whether the verb only removes items, and so never needs memory. */
     public boolean removes() {
         return this == REMOVE || this == REMOVE_RANGES;
     }

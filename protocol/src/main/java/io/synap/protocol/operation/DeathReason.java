@@ -4,11 +4,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Why a message became a dead letter. Thread-safe. Codes are part of the on-disk format: never reused. */
 public enum DeathReason {
-    /** A consumer rejected it. */
+    /** A consumer rejected the message. */
     REJECTED(1, "rejected"),
-    /** Its time to live ended. */
+    /** The message's TTL expired. */
     EXPIRED(2, "expired"),
-    /** It reached the maximum number of deliveries. */
+    /** The message reached the maximum number of deliveries. */
     MAX_DELIVERIES(3, "max_deliveries"),
     /** The queue was full, and this was its oldest message. */
     MAX_LENGTH(4, "max_length");

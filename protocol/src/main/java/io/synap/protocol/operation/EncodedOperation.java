@@ -3,25 +3,28 @@ package io.synap.protocol.operation;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * The canonical form of an operation: a flyweight over raw memory. Stateless; the caller owns the
- * memory.
+ * The canonical binary form of an operation, which is one change of a shard. A stateless flyweight over raw memory that
+ * the caller owns.
+ *
+ * <p>An operation is encoded once, when its request is handled. The engine executes these bytes, and the operation log,
+ * replay, replicas and change feeds see the same bytes. The layout is therefore part of the on-disk format. The
+ * accessors check nothing; replay validates with {@link #isWellFormed}. {@link OperationCodec} converts to the decoded
+ * {@link Operation}.
  *
  * <pre>
  *  0  u8   type            {@link OperationType}
  *  1  u8   database        of a key or a room; otherwise 0
  *  2  u16  flags           {@link OperationFlags}
  *  4  u16  key length      bytes, 0 if the operation has no key
- *  6  u8   event           for notifications and the change feed; 0 for the usual one
+ *  6  u8   event           for notifications and the change feed; 0 for the default
  *  7  u8   reserved, 0
  *  8  u32  value length    bytes
  * 12  i64  deadline        only with HAS_DEADLINE
  *     i64  argument        only with HAS_ARGUMENT
  *     36 B session         only with IN_SESSION: {@link IdempotencyHeader}
- *     key
- *     value
+ *     key                  the name of the key, queue, room or other target
+ *     value                a plain value, or a body of fields from {@link OperationWriter}
  * </pre>
- *
- * It is written once, at the edge; the log, replay, replicas and feeds see the same bytes.
  */
 public final class EncodedOperation {
     public static final int HEADER_BYTES = 12;
@@ -44,7 +47,7 @@ public final class EncodedOperation {
     }
 
     /** The feature level that a reader of the operation must understand. */
-    public static int level(long operation) {
+    public static int featureLevel(long operation) {
         byte type = type(operation);
         if ((type == OperationType.ROOM_CONFIGURE && StreamOperationCodec.setsMemoryBytes(operation))
                 || (type == OperationType.SHARED_CREATE && SharedGroupOperationCodec.continuesDeliveries(operation))) {
@@ -53,7 +56,7 @@ public final class EncodedOperation {
         if (type == OperationType.QUEUE_PUBLISH && has(operation, OperationFlags.OVERSHOOTS)) {
             return OperationType.QUEUE_OVERSHOOT_LEVEL;
         }
-        return Math.max(database(operation) != 0 ? 2 : 1, OperationType.level(type));
+        return Math.max(database(operation) != 0 ? 2 : 1, OperationType.featureLevel(type));
     }
 
     public static int database(long operation) {
@@ -154,8 +157,8 @@ public final class EncodedOperation {
     }
 
     /**
-     * Whether the bytes are one well-formed operation of exactly this length. Replay checks it; the edge does not need
-     * to.
+     * Whether the bytes are one well-formed operation of exactly this length. Replay checks this; freshly encoded
+     * operations need no check.
      */
     public static boolean isWellFormed(long operation, long length) {
         if (length < HEADER_BYTES) {

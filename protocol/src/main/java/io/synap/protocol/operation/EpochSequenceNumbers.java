@@ -1,10 +1,12 @@
 package io.synap.protocol.operation;
 
 /**
- * Numbers that count up and skip {@link #SKIPPED} numbers when a server starts that may have lost the last ones. The
- * lower 32 bits continue to count, the upper ones count how often numbers were skipped. So a number that was assigned
- * and then lost is never assigned again, and the count between two numbers is known without a list. The
- * count carries into the upper bits, so a single number does not tell skips from carries. Stateless.
+ * Arithmetic for counters, such as ids and offsets, that must never repeat a number after a crash. Stateless.
+ *
+ * <p>A server that may have lost its last operations adds {@link #SKIPPED} to each counter when it starts. The lower 32
+ * bits continue to count, and the upper bits act as an epoch. A lost number is therefore never assigned again, and the
+ * count between two numbers can be calculated without a list of gaps. Counting also carries into the upper bits, so a
+ * single number does not distinguish skips from carries.
  */
 public final class EpochSequenceNumbers {
     public static final long SKIPPED = 1L << 32;
@@ -22,7 +24,7 @@ public final class EpochSequenceNumbers {
     }
 
     /** Whether no numbers were skipped from the lower to the higher one; false if they are over two billion apart. */
-    public static boolean isUnbroken(long from, long to) {
+    public static boolean isContiguous(long from, long to) {
         return to - from < SKIPPED / 2;
     }
 }

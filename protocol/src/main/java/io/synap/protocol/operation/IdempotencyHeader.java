@@ -3,18 +3,17 @@ package io.synap.protocol.operation;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * The session fields of an encoded operation; they are stored before its key. Stateless.
+ * The idempotency session fields of an encoded operation, stored before its key. Stateless. {@link IdempotentRequestId}
+ * explains their meaning.
  *
  * <pre>
- *  0  i64  session, first half
- *  8  i64  session, second half
- * 16  i64  number
- * 24  i64  answered below
+ *  0  i64  session id, first half
+ *  8  i64  session id, second half
+ * 16  i64  request number
+ * 24  i64  answeredBelow
  * 32  u16  part
  * 34  u16  reserved, 0
  * </pre>
- *
- * See {@link IdempotentRequestId} for what they mean.
  */
 public final class IdempotencyHeader {
     public static final int BYTES = 36;
@@ -23,27 +22,27 @@ public final class IdempotencyHeader {
 
     /** The session's first half. Like the other methods, valid only for operations with IN_SESSION. */
     public static long high(long operation) {
-        return RawMemory.getLong(at(operation));
+        return RawMemory.getLong(headerAddress(operation));
     }
 
     public static long low(long operation) {
-        return RawMemory.getLong(at(operation) + 8);
+        return RawMemory.getLong(headerAddress(operation) + 8);
     }
 
     public static long number(long operation) {
-        return RawMemory.getLong(at(operation) + 16);
+        return RawMemory.getLong(headerAddress(operation) + 16);
     }
 
     public static long answeredBelow(long operation) {
-        return RawMemory.getLong(at(operation) + 24);
+        return RawMemory.getLong(headerAddress(operation) + 24);
     }
 
     public static int part(long operation) {
-        return RawMemory.getUnsignedShort(at(operation) + 32);
+        return RawMemory.getUnsignedShort(headerAddress(operation) + 32);
     }
 
     /** All fields as one object. */
-    public static IdempotentRequestId stamp(long operation) {
+    public static IdempotentRequestId requestId(long operation) {
         return new IdempotentRequestId(
                 new IdempotencySessionId(high(operation), low(operation)),
                 number(operation),
@@ -51,15 +50,15 @@ public final class IdempotencyHeader {
                 part(operation));
     }
 
-    /** Whether the fields are valid for a stamp. */
+    /** Whether the fields form a valid {@link IdempotentRequestId}. */
     static boolean isValid(long operation) {
         long answeredBelow = answeredBelow(operation);
         return (high(operation) | low(operation)) != 0 && answeredBelow >= 1 && answeredBelow <= number(operation);
     }
 
     /**
-     * Copies an operation without a stamp and adds one; the copy is {@link #BYTES} longer. The ranges may overlap only
-     * if the target is exactly that many bytes before the operation.
+     * Copies an operation that has no idempotency header, and inserts one; the copy is {@link #BYTES} longer. The
+     * ranges may overlap only if the target is exactly that many bytes before the operation.
      */
     public static void copy(
             long operation, long target, long high, long low, long number, long answeredBelow, int part) {
@@ -79,7 +78,7 @@ public final class IdempotencyHeader {
         RawMemory.putInt(at + 32, part);
     }
 
-    private static long at(long operation) {
+    private static long headerAddress(long operation) {
         return operation
                 + EncodedOperation.prefixLength(EncodedOperation.flags(operation) & ~OperationFlags.IN_SESSION);
     }

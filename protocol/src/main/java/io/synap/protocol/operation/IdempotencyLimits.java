@@ -1,29 +1,29 @@
 package io.synap.protocol.operation;
 
 /**
- * The limits of what shards remember of sessions. Thread-safe, constants. They affect the state, so they are the same
- * on every server and cannot be configured. Clients obey them too.
+ * The limits of the results that shards cache for idempotency sessions. Thread-safe, constants. They affect the
+ * replicated state, so they are the same on every server and cannot be configured. Clients obey them too.
  */
 public final class IdempotencyLimits {
-    /** The deduplication window: the highest request numbers; a client never has more unanswered requests. */
+    /** The deduplication window, in request numbers up to the highest. A client never has more requests in flight. */
     public static final int WINDOW = 4_096;
 
     /**
-     * A shard forgets a session that executes nothing there for this long. So a client may repeat a request only for
-     * this long after it first sent it.
+     * A shard expires a session that executes nothing there for this long. A client may therefore retry a request only
+     * for this long after its first attempt.
      */
     public static final long IDLE_MILLIS = 600_000;
 
     /** The largest part number of a request's operations. */
     public static final int PART_MAX = 0xffff;
 
-    /** The maximum number of sessions that a shard remembers. */
+    /** The maximum number of sessions in a shard. */
     public static final int SESSIONS_PER_SHARD_MAX = 10_000;
 
-    /** An old value that the request returns is not remembered if it has more bytes. */
+    /** The maximum size of a returned old value that is cached. */
     public static final int VALUE_BYTES_MAX = 256;
 
-    /** A result with more bytes is not remembered, such as the results for thousands of messages. */
+    /** The maximum size of a cached result. The result for thousands of messages can exceed it. */
     public static final int RESULT_BYTES_MAX = 16_000;
 
     /**

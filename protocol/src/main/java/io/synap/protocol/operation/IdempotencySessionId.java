@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
 /**
- * Identifies a client that may repeat requests: 16 bytes that it chooses at random when it starts. Immutable.
+ * Identifies a client's idempotency session: 16 bytes that the client chooses at random when it starts. Immutable.
  *
  * @param high the first eight bytes, as a big-endian number
  * @param low the last eight bytes

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-/** An operation that belongs to a session. If it is repeated, it is answered but not executed again. Immutable. */
+/** An operation in an idempotency session. A retry gets the cached result and is not executed again. Immutable. */
 public record IdempotentOperation(Operation operation, IdempotentRequestId stamp) implements Operation {
     public IdempotentOperation {
         if (operation instanceof IdempotentOperation) {

@@ -4,8 +4,9 @@ package io.synap.protocol.operation;
  * The session and the request that an operation belongs to. Immutable.
  *
  * @param number the request's number, 1 or more; the client never uses it for another request
- * @param answeredBelow every request with a lower number has been answered; 1 or more, at most the number
- * @param part which of the request's operations it is, 0 to 65,535
+ * @param answeredBelow the client has received the responses of all requests with a lower number; from 1 to
+ *     {@code number}
+ * @param part the operation's index within the request, 0 to 65,535
  */
 public record IdempotentRequestId(IdempotencySessionId session, long number, long answeredBelow, int part) {
     public IdempotentRequestId {

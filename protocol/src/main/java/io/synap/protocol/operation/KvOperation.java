@@ -1,6 +1,19 @@
 package io.synap.protocol.operation;
 
-/** A change of keys. */
+/**
+ * The decoded form of an operation on keys and string values. Immutable.
+ *
+ * <p>An operation is a logged change, not a command: many commands map to {@link Set}, for example, and reads have no
+ * operation. Each operation affects one key, except {@link Flush}. Hashes, lists, sets and sorted sets are changed by a
+ * {@link CollectionOperation}.
+ *
+ * <p>Operations are deterministic. Deadlines are absolute times, and a {@link Condition} is evaluated under the shard's
+ * lock, so replay gives the same result. A key's version is a sequence number of its shard. A rejected operation is
+ * never logged.
+ *
+ * <p>The engine executes the {@link EncodedOperation} form. These records serve tools, feeds and tests, and
+ * {@link OperationCodec} converts between the two.
+ */
 public sealed interface KvOperation extends Operation {
     /** The condition for a write. */
     sealed interface Condition {
@@ -52,13 +65,14 @@ public sealed interface KvOperation extends Operation {
     record Append(Bytes key, Bytes value) implements KvOperation {}
 
     /**
-     * Takes from a rate limiter, if enough is left. A limiter is a key whose value says when it is full again; it is empty
-     * when that is {@code capacityNanos} from now. Taking moves that time by {@code costNanos}.
+     * Takes tokens from a GCRA rate limiter, if enough are left. A limiter is a key whose value is the time at which it
+     * is full again; it is empty when that time is {@code capacityNanos} from now. Taking advances the time by
+     * {@code costNanos}.
      */
     record Take(Bytes key, long costNanos, long capacityNanos) implements KvOperation {}
 
     record SetRange(Bytes key, long offset, Bytes value) implements KvOperation {}
 
-    /** Removes every key of the shard. */
+    /** Removes every key of one database in the shard. */
     record Flush() implements KvOperation {}
 }

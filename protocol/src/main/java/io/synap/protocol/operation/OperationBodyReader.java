@@ -3,14 +3,14 @@ package io.synap.protocol.operation;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Reads the body of an operation, field by field, as {@link OperationWriter} wrote it. Confined to its
- * owner, which reuses it.
+ * Reads the body of an operation, field by field, as {@link OperationWriter} wrote it. Confined to its owner, which
+ * reuses it.
  *
- * <p>It never reads past the end of the body: a truncated body is an {@link IllegalStateException}, because bodies come
- * only from Synap's own edges, logs and images, which validate their input.
+ * <p>It never reads past the end of the body. A truncated body is an {@link IllegalStateException}, because bodies come
+ * only from Synap's own request handlers, logs and shard images, which validate their input.
  */
 public final class OperationBodyReader {
-    private long at;
+    private long position;
     private long end;
     private int bytesLength;
 
@@ -20,19 +20,19 @@ public final class OperationBodyReader {
     }
 
     public OperationBodyReader of(long address, long length) {
-        at = address;
+        position = address;
         end = address + length;
         return this;
     }
 
     /** Whether there are more fields. */
     public boolean hasMore() {
-        return at < end;
+        return position < end;
     }
 
     /** The address of the next field. */
     public long position() {
-        return at;
+        return position;
     }
 
     public int getByte() {
@@ -80,11 +80,11 @@ public final class OperationBodyReader {
     }
 
     private long advance(long bytes) {
-        if (bytes > end - at) {
+        if (bytes > end - position) {
             throw new IllegalStateException("a body is truncated");
         }
-        long from = at;
-        at += bytes;
+        long from = position;
+        position += bytes;
         return from;
     }
 }

@@ -16,7 +16,7 @@ import io.synap.protocol.operation.KvOperation.Condition;
 import io.synap.protocol.operation.KvOperation.ExpireRule;
 import io.synap.protocol.operation.KvOperation.Expiry;
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ public final class OperationCodec {
     /** An upper bound of what {@link #encode} writes for this operation, in bytes. */
     public static int encodedLengthMax(Operation operation) {
         int body = switch (operation) {
-            case IdempotentOperation within -> encodedLengthMax(within.operation());
+            case IdempotentOperation idempotent -> encodedLengthMax(idempotent.operation());
             case StreamOperation stream -> StreamOperationCodec.lengthMax(stream);
             case SharedGroupOperation group -> SharedGroupOperationCodec.lengthMax(group);
             case KvOperation.Set set -> set.key().length() + set.value().length();
@@ -55,10 +55,10 @@ public final class OperationCodec {
             case ShardControlOperation.Advance advance ->
                 advance.expired().stream().mapToInt(key -> 2 + key.length()).sum();
             case ShardControlOperation.Skip ignored -> 0;
-            case ShardControlOperation.Remember kept -> kept.reply().length();
-            case ShardControlOperation.Place ignored -> 1 + Integer.BYTES + Long.BYTES;
-            case ShardControlOperation.Piece piece -> piece.bytes().length();
-            case ShardControlOperation.Hold hold -> hold.runs().size() * ShardControlOperation.Hold.RUN_BYTES;
+            case ShardControlOperation.Remember remember -> remember.reply().length();
+            case ShardControlOperation.SetPlacement ignored -> 1 + Integer.BYTES + Long.BYTES;
+            case ShardControlOperation.MigrationChunk chunk -> chunk.bytes().length();
+            case ShardControlOperation.Hold hold -> hold.runs().size() * ShardControlOperation.Hold.FILE_ID_BYTES;
             case ShardControlOperation.Load ignored -> 0;
         };
         return EncodedOperation.PREFIX_BYTES_MAX + body;
@@ -67,7 +67,7 @@ public final class OperationCodec {
     /** Writes the canonical form at an address and returns its length in bytes. */
     public static int encode(Operation operation, long target) {
         return switch (operation) {
-            case IdempotentOperation within -> encode(within, target);
+            case IdempotentOperation idempotent -> encode(idempotent, target);
             case StreamOperation stream -> StreamOperationCodec.encode(stream, target);
             case SharedGroupOperation group -> SharedGroupOperationCodec.encode(group, target);
             case KvOperation.Set set -> encodeSet(set, target);
@@ -108,11 +108,11 @@ public final class OperationCodec {
             case ShardControlOperation.Advance advance -> encodeAdvance(advance, target);
             case ShardControlOperation.Skip ignored ->
                 put(target, OperationType.SKIP, 0, Bytes.EMPTY, Bytes.EMPTY, 0, 0);
-            case ShardControlOperation.Remember kept ->
-                put(target, OperationType.REMEMBER, HAS_ARGUMENT, Bytes.EMPTY, kept.reply(), 0, kept.command());
-            case ShardControlOperation.Place place -> encode(place.placement(), target);
-            case ShardControlOperation.Piece piece ->
-                put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, piece.bytes(), 0, 0);
+            case ShardControlOperation.Remember remember ->
+                put(target, OperationType.REMEMBER, HAS_ARGUMENT, Bytes.EMPTY, remember.reply(), 0, remember.command());
+            case ShardControlOperation.SetPlacement place -> encode(place.placement(), target);
+            case ShardControlOperation.MigrationChunk chunk ->
+                put(target, OperationType.MOVE_PIECE, 0, Bytes.EMPTY, chunk.bytes(), 0, 0);
             case ShardControlOperation.Hold hold -> encode(hold, target);
             case ShardControlOperation.Load load ->
                 put(target, OperationType.MOVE_LOAD, HAS_ARGUMENT, Bytes.EMPTY, Bytes.EMPTY, 0, load.sequence());
@@ -121,30 +121,30 @@ public final class OperationCodec {
 
     /** Reads a well-formed operation ({@link EncodedOperation#isWellFormed}). */
     public static Operation decode(long operation) {
-        Operation decoded = decodeItself(operation);
+        Operation decoded = decodeWithoutSession(operation);
         return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
-                ? new IdempotentOperation(decoded, IdempotencyHeader.stamp(operation))
+                ? new IdempotentOperation(decoded, IdempotencyHeader.requestId(operation))
                 : decoded;
     }
 
-    private static Operation decodeItself(long operation) {
+    private static Operation decodeWithoutSession(long operation) {
         byte type = EncodedOperation.type(operation);
-        if (OperationType.isOfQueues(type)) {
+        if (OperationType.isQueueType(type)) {
             return QueueOperationCodec.decode(operation);
         }
         if (type == OperationType.COLLECTION) {
             return CollectionOperation.decode(operation);
         }
-        if (SharedGroupOperationCodec.isGroup(type)) {
+        if (SharedGroupOperationCodec.isGroupOperation(type)) {
             return SharedGroupOperationCodec.decode(operation);
         }
-        if (OperationType.isOfStreams(type)) {
+        if (OperationType.isStreamType(type)) {
             return StreamOperationCodec.decode(operation);
         }
-        return OperationType.isOfTopics(type) ? TopicOperationCodec.decode(operation) : decodePlain(operation);
+        return OperationType.isTopicType(type) ? TopicOperationCodec.decode(operation) : decodePlain(operation);
     }
 
-    /** Operations whose value is not a body of several fields. */
+    /** Decodes the operations that have no codec of their own. */
     private static Operation decodePlain(long operation) {
         int flags = EncodedOperation.flags(operation);
         Bytes key = bytes(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
@@ -172,13 +172,13 @@ public final class OperationCodec {
             case OperationType.TAKE ->
                 new KvOperation.Take(key, argument, RawMemory.getLong(EncodedOperation.value(operation)));
             case OperationType.FLUSH -> new KvOperation.Flush();
-            case OperationType.ADVANCE -> new ShardControlOperation.Advance(argument, expired(operation));
+            case OperationType.ADVANCE -> new ShardControlOperation.Advance(argument, expiredKeys(operation));
             case OperationType.SKIP -> new ShardControlOperation.Skip();
             case OperationType.REMEMBER -> new ShardControlOperation.Remember(argument, value);
             case OperationType.MOVE_PLACE ->
-                new ShardControlOperation.Place(placement(new OperationBodyReader().of(operation)));
-            case OperationType.MOVE_PIECE -> new ShardControlOperation.Piece(value);
-            case OperationType.MOVE_HOLD -> new ShardControlOperation.Hold(heldRuns(operation));
+                new ShardControlOperation.SetPlacement(placement(new OperationBodyReader().of(operation)));
+            case OperationType.MOVE_PIECE -> new ShardControlOperation.MigrationChunk(value);
+            case OperationType.MOVE_HOLD -> new ShardControlOperation.Hold(heldFiles(operation));
             case OperationType.MOVE_LOAD -> new ShardControlOperation.Load(argument);
             case OperationType.RECORD_PUT -> new SystemRecordOperation.Put(key, value, argument);
             case OperationType.RECORD_REMOVE -> new SystemRecordOperation.Remove(key, argument);
@@ -187,33 +187,33 @@ public final class OperationCodec {
     }
 
     private static int encode(ShardControlOperation.Hold hold, long target) {
-        ByteBuffer ids = ByteBuffer.allocate(hold.runs().size() * ShardControlOperation.Hold.RUN_BYTES)
+        ByteBuffer ids = ByteBuffer.allocate(hold.runs().size() * ShardControlOperation.Hold.FILE_ID_BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        hold.runs().forEach(run -> ids.putLong(run.high()).putLong(run.low()));
+        hold.runs().forEach(fileId -> ids.putLong(fileId.high()).putLong(fileId.low()));
         return put(target, OperationType.MOVE_HOLD, 0, Bytes.EMPTY, Bytes.of(ids.array()), 0, 0);
     }
 
-    /** The runs of a MOVE_HOLD or a HOLD_ITEM. */
-    public static List<RunId> heldRuns(long operation) {
+    /** Returns the history file ids in a MOVE_HOLD or a HOLD_ITEM. */
+    public static List<HistoryFileId> heldFiles(long operation) {
         OperationBodyReader body = new OperationBodyReader().of(operation);
-        return Stream.generate(() -> new RunId(body.getLong(), body.getLong()))
-                .limit(EncodedOperation.valueLength(operation) / ShardControlOperation.Hold.RUN_BYTES)
+        return Stream.generate(() -> new HistoryFileId(body.getLong(), body.getLong()))
+                .limit(EncodedOperation.valueLength(operation) / ShardControlOperation.Hold.FILE_ID_BYTES)
                 .toList();
     }
 
-    private static int encode(IdempotentOperation within, long target) {
-        // Written after its final place, so that only the part before the key has to be moved.
-        long itself = target + IdempotencyHeader.BYTES;
-        var _ = encode(within.operation(), itself);
-        IdempotentRequestId stamp = within.stamp();
+    private static int encode(IdempotentOperation idempotent, long target) {
+        // Encodes at an offset of one header, so that inserting the header moves only the part before the key.
+        long inner = target + IdempotencyHeader.BYTES;
+        var _ = encode(idempotent.operation(), inner);
+        IdempotentRequestId requestId = idempotent.stamp();
         IdempotencyHeader.copy(
-                itself,
+                inner,
                 target,
-                stamp.session().high(),
-                stamp.session().low(),
-                stamp.number(),
-                stamp.answeredBelow(),
-                stamp.part());
+                requestId.session().high(),
+                requestId.session().low(),
+                requestId.number(),
+                requestId.answeredBelow(),
+                requestId.part());
         return EncodedOperation.length(target);
     }
 
@@ -274,7 +274,7 @@ public final class OperationCodec {
         return writer.copyTo(target);
     }
 
-    private static List<Bytes> expired(long advance) {
+    private static List<Bytes> expiredKeys(long advance) {
         List<Bytes> keys = new ArrayList<>();
         OperationBodyReader body = new OperationBodyReader().of(advance);
         while (body.hasMore()) {

@@ -1,6 +1,9 @@
 package io.synap.protocol.operation;
 
-/** The first byte of an encoded operation. Values are part of the on-disk format: never reused. */
+/**
+ * The type byte of an encoded operation, or of an item in a shard image (a snapshot). The MOVE_ types belong to shard
+ * migration. Values are part of the on-disk format and are never reused.
+ */
 public final class OperationType {
     /** Set a key: value, optional deadline, optional condition. */
     public static final byte SET = 1;
@@ -23,18 +26,18 @@ public final class OperationType {
      * lists the keys among them, which are all in the database of the operation: for each a u16 length and the bytes.
      */
     public static final byte ADVANCE = 9;
-    /** Skip numbers in everything that the shard counts, see {@link EpochSequenceNumbers}. */
+    /** Skip ahead in all counters of the shard, see {@link EpochSequenceNumbers}. */
     public static final byte SKIP = 10;
     /** Take from a rate limiter: the cost as argument, the capacity as an i64 value, both in nanoseconds. */
     public static final byte TAKE = 11;
 
-    /** Set where the shard is served, see {@link ShardControlOperation.Place}. */
+    /** Set where the shard is served, see {@link ShardControlOperation.SetPlacement}. */
     public static final byte MOVE_PLACE = 12;
 
-    /** Keep the value as the next piece of a shard that arrives. */
+    /** Store the value as the next chunk of an incoming shard migration. */
     public static final byte MOVE_PIECE = 13;
 
-    /** Load the pieces. The argument is the lowest sequence that the shard has afterwards. */
+    /** Load the stored migration chunks. The argument is the lowest sequence that the shard has afterwards. */
     public static final byte MOVE_LOAD = 14;
 
     /** Change a hash, list, set or sorted set, see {@link CollectionOperationWriter}. */
@@ -55,20 +58,20 @@ public final class OperationType {
     public static final byte QUEUE_ACK = 21;
     /** Nack messages. */
     public static final byte QUEUE_NACK = 22;
-    /** Make messages dead letters. */
+    /** Dead-letter messages. */
     public static final byte QUEUE_REJECT = 23;
-    /** Set a new end for leases. */
+    /** Extend leases. */
     public static final byte QUEUE_EXTEND = 24;
-    /** Publish dead letters again. */
+    /** Redrive dead letters by id. */
     public static final byte QUEUE_REDRIVE = 25;
-    /** Start to publish matching dead letters again, at a limited rate. */
+    /** Start a rate-limited redrive of the dead letters that match a filter. */
     public static final byte QUEUE_BEGIN_REDRIVE = 26;
 
     public static final byte QUEUE_END_REDRIVE = 27;
     /** Remove messages, whatever their state, or only dead letters. */
     public static final byte QUEUE_REMOVE = 28;
 
-    /** Keep the reply to a request of a session, see {@link ShardControlOperation.Remember}. */
+    /** Cache the reply to a request of an idempotency session, see {@link ShardControlOperation.Remember}. */
     public static final byte REMEMBER = 31;
 
     /** The first of the operations on rooms and their groups, see StreamOperation. */
@@ -91,13 +94,19 @@ public final class OperationType {
     /** Remove a room because its deadline has passed. */
     public static final byte ROOM_EXPIRED = 39;
 
-    /** Move a room of the same shard to this database and name, where no room is. The body: its u8 database, bytes its name. */
+    /**
+     * Move a room of the same shard to this database and name, which must be free. The body is the source: u8 database,
+     * bytes name.
+     */
     public static final byte ROOM_MOVE = 40;
 
     /** Create the copy of a room, without its events and groups. The body is a {@link #ROOM_ITEM}, as in an image. */
     public static final byte ROOM_LOAD = 41;
 
-    /** Add to the copy of a room, in the same record. The body is a chunk, a run, or a shared group with its entries, as in an image. */
+    /**
+     * Add to the copy of a room, in the same log record. The body is a chunk, a history file outline, or a shared group
+     * with its entries, as in an image.
+     */
     public static final byte ROOM_LOAD_PART = 42;
 
     /**
@@ -106,16 +115,22 @@ public final class OperationType {
      */
     public static final byte SWAP_DATABASES = 43;
 
-    /** Tells readers of the log that a room has left this name by the {@link #ROOM_MOVE} before it. It only takes a sequence. */
+    /**
+     * Notify readers of the log that the preceding {@link #ROOM_MOVE} has vacated this name. It only consumes a
+     * sequence number.
+     */
     public static final byte ROOM_LEFT = 44;
 
-    /** Turn a room's oldest chunks that are in memory into a run. */
+    /** Seal a room's oldest in-memory chunks into a history file. */
     public static final byte ROOM_SEAL = 45;
 
-    /** Replace a run by one without the fields of removed events. */
+    /** Replace a history file with a copy without the fields of removed events. */
     public static final byte ROOM_RESEAL = 46;
 
-    /** Keep the files of runs for a shard that arrives, see {@link ShardControlOperation.Hold}. It is no operation on a room. */
+    /**
+     * Retain history files for an incoming shard migration, see {@link ShardControlOperation.Hold}. Despite its value,
+     * it is not a room operation.
+     */
     public static final byte MOVE_HOLD = 47;
 
     /** The first of the operations on shared groups, see {@link SharedGroupOperation}. */
@@ -171,8 +186,8 @@ public final class OperationType {
     public static final byte ROOM_ITEM = 96;
     /** A chunk of a room's events. */
     public static final byte CHUNK_ITEM = 97;
-    /** The outline of a run of sealed events. */
-    public static final byte RUN_ITEM = 98;
+    /** The outline of a history file. */
+    public static final byte HISTORY_FILE_ITEM = 98;
     /** A shared group: its description, consumers and progress. */
     public static final byte SHARED_IMAGE = 104;
     /** Events that are pending in a shared group. */
@@ -184,16 +199,16 @@ public final class OperationType {
     public static final byte TOPIC_ITEM = TOPIC_IMAGE_FIRST;
     public static final byte TOPIC_GROUP_ITEM = 113;
 
-    /** A session with its remembered results. */
+    /** An idempotency session with its cached results. */
     public static final byte SESSION_ITEM = 120;
 
     public static final byte RECORD_ITEM = 121;
 
-    /** Where a shard is served, if it has ever moved. */
+    /** The placement of a shard that has been migrated. */
     public static final byte PLACEMENT_ITEM = 122;
 
-    /** A piece of a shard that arrives. */
-    public static final byte PIECE_ITEM = 123;
+    /** A chunk of an incoming shard migration. */
+    public static final byte MIGRATION_CHUNK_ITEM = 123;
 
     /** A small collection. */
     public static final byte PACKED_ITEM = 124;
@@ -201,7 +216,7 @@ public final class OperationType {
     /** A part of a large collection. */
     public static final byte TREE_ITEM = 125;
 
-    /** Runs whose files are kept for a shard that arrives. */
+    /** The history files that are retained for an incoming shard migration. */
     public static final byte HOLD_ITEM = 126;
 
     /** The feature level of sealed events. */
@@ -212,12 +227,12 @@ public final class OperationType {
 
     private OperationType() {}
 
-    /** Whether it belongs to the move of a shard: an operation or an item of an image. */
-    public static boolean isOfMoves(byte type) {
+    /** Whether the type is an operation or image item of shard migration. */
+    public static boolean isMigrationType(byte type) {
         return (type >= MOVE_PLACE && type <= MOVE_LOAD)
                 || type == MOVE_HOLD
                 || type == PLACEMENT_ITEM
-                || type == PIECE_ITEM
+                || type == MIGRATION_CHUNK_ITEM
                 || type == HOLD_ITEM;
     }
 
@@ -227,18 +242,18 @@ public final class OperationType {
     }
 
     /** The feature level from which an operation exists. */
-    static int level(byte type) {
-        boolean second = type == COLLECTION
+    static int featureLevel(byte type) {
+        boolean isAboveFirstLevel = type == COLLECTION
                 || (type > QUEUE_REMOVE && type < STREAM_FIRST)
                 || (type > ROOM_SET_ID && type < SHARED_FIRST);
-        if (!second) {
+        if (!isAboveFirstLevel) {
             return 1;
         }
         return type >= ROOM_SEAL ? HISTORY_LEVEL : 2;
     }
 
     /** Whether it is an operation on keys. */
-    public static boolean isOfKeys(byte type) {
+    public static boolean isKeyOperation(byte type) {
         return type < ADVANCE || type == TAKE || type == COLLECTION;
     }
 
@@ -247,9 +262,9 @@ public final class OperationType {
         return type >= SHARED_READ && type <= SHARED_AUTO_CLAIM;
     }
 
-    /** Whether it has a database. */
-    public static boolean isOfDatabase(byte type) {
-        return isOfKeys(type) || isOfStreams(type);
+    /** Whether the type applies to one of the numbered databases. */
+    public static boolean hasDatabase(byte type) {
+        return isKeyOperation(type) || isStreamType(type);
     }
 
     /** Whether it is an operation on a queue. */
@@ -258,12 +273,12 @@ public final class OperationType {
     }
 
     /** Whether it belongs to queues: an operation or an item of an image. */
-    public static boolean isOfQueues(byte type) {
+    public static boolean isQueueType(byte type) {
         return isQueueOperation(type) || (type >= IMAGE_FIRST && type < STREAM_IMAGE_FIRST);
     }
 
-    /** Whether rooms and their groups execute or restore it. */
-    public static boolean isOfStreams(byte type) {
+    /** Whether the type is an operation or image item of rooms and shared groups. */
+    public static boolean isStreamType(byte type) {
         return (type >= STREAM_FIRST && type < TOPIC_FIRST && type != MOVE_HOLD)
                 || (type >= STREAM_IMAGE_FIRST && type < TOPIC_IMAGE_FIRST);
     }
@@ -273,13 +288,13 @@ public final class OperationType {
         return type >= TOPIC_FIRST && type < RECORD_FIRST;
     }
 
-    /** Whether topics and exclusive groups execute or restore it. */
-    public static boolean isOfTopics(byte type) {
+    /** Whether the type is an operation or image item of topics and exclusive groups. */
+    public static boolean isTopicType(byte type) {
         return isTopicOperation(type) || (type >= TOPIC_IMAGE_FIRST && type < SESSION_ITEM);
     }
 
-    /** Whether records execute or restore it. */
-    public static boolean isOfRecords(byte type) {
+    /** Whether the type is an operation or image item of system records. */
+    public static boolean isSystemRecordType(byte type) {
         return (type >= RECORD_FIRST && type < IMAGE_FIRST) || type == RECORD_ITEM;
     }
 

@@ -11,12 +11,12 @@ import java.lang.ref.Reference;
  * <p>Numbers are little-endian; bytes are a u32 length, then the bytes. {@link OperationBodyReader} reads them.
  */
 public final class OperationWriter {
-    private static final int KEPT_BYTES_MAX = 1 << 20;
+    private static final int RETAINED_BUFFER_BYTES_MAX = 1 << 20;
 
     private final NativeBuffer buffer;
     private long base;
     private long used;
-    private long body;
+    private long bodyOffset;
 
     public OperationWriter() {
         this(new NativeBuffer(4 * 1024));
@@ -33,13 +33,13 @@ public final class OperationWriter {
 
     /** Starts an operation on a name in native memory. */
     public OperationWriter begin(byte type, int flags, long name, int nameLength, long deadline, long argument) {
-        buffer.shrinkTo(KEPT_BYTES_MAX);
+        buffer.shrinkTo(RETAINED_BUFFER_BYTES_MAX);
         used = 0;
         long target = reserve(EncodedOperation.PREFIX_BYTES_MAX + (long) nameLength);
         long at = EncodedOperation.putPrefix(target, type, flags, nameLength, 0, deadline, argument);
         RawMemory.copy(name, at, nameLength);
         used = at + nameLength - target;
-        body = used;
+        bodyOffset = used;
         return this;
     }
 
@@ -60,7 +60,7 @@ public final class OperationWriter {
         EncodedOperation.putPrefix(base, type, flags, name.length(), 0, deadline, argument);
         name.copyTo(target);
         used += name.length();
-        body = used;
+        bodyOffset = used;
         return this;
     }
 
@@ -133,12 +133,12 @@ public final class OperationWriter {
 
     /** The body's length so far, in bytes. */
     public long bodyBytes() {
-        return used - body;
+        return used - bodyOffset;
     }
 
     /** Ends the operation and returns its address. */
     public long end() {
-        EncodedOperation.setValueLength(base, (int) (used - body));
+        EncodedOperation.setValueLength(base, (int) (used - bodyOffset));
         return base;
     }
 

@@ -60,7 +60,7 @@ public sealed interface QueueOperation extends Operation {
 
         /** The scope from the first byte of a PURGE. */
         public static Scope ofCode(int code) {
-            return switch (code & ~QueueOperationCodec.FORGETS_DEDUP) {
+            return switch (code & ~QueueOperationCodec.CLEARS_DEDUP_IDS) {
                 case 1 -> ALL;
                 case 2 -> DEAD;
                 default -> READY;
@@ -76,10 +76,10 @@ public sealed interface QueueOperation extends Operation {
     /**
      * A message to be published.
      *
-     * @param priority 0 to 9, or -1 for the queue's
+     * @param priority 0 to 9, or -1 for the queue's default
      * @param delayMillis 0 for none
-     * @param ttlMillis 0 for the queue's
-     * @param maxDeliveries 0 for the queue's
+     * @param ttlMillis 0 for the queue's default
+     * @param maxDeliveries 0 for the queue's default
      * @param dedupId empty for none
      * @param orderingKey empty for none
      */
@@ -106,7 +106,7 @@ public sealed interface QueueOperation extends Operation {
     /**
      * Delivers messages.
      *
-     * @param leaseMillis 0 for the queue's
+     * @param leaseMillis 0 for the queue's default
      * @param noAck whether messages are removed as soon as they are delivered
      */
     record Receive(Bytes queue, Bytes consumer, int messagesMax, long leaseMillis, boolean noAck)
@@ -117,22 +117,22 @@ public sealed interface QueueOperation extends Operation {
     /** Nacks messages. The delay may be {@link QueueOperationCodec#BACKOFF} or another special value from there. */
     record Nack(Bytes queue, long delayMillis, Bytes error, List<Receipt> receipts) implements QueueOperation {}
 
-    /** Makes messages dead letters. */
+    /** Dead-letters messages. */
     record Reject(Bytes queue, Bytes error, List<Receipt> receipts) implements QueueOperation {}
 
     /** Sets the end of leases to this long from now. */
     record Extend(Bytes queue, long leaseMillis, List<Receipt> receipts) implements QueueOperation {}
 
-    /** Publishes dead letters again. */
+    /** Republishes dead letters by id. */
     record Redrive(Bytes queue, List<Long> ids) implements QueueOperation {}
 
     /**
-     * Starts to publish matching dead letters again.
+     * Starts a redrive of the dead letters that match a filter.
      *
      * @param reason the code of a {@link DeathReason}, 0 for any
-     * @param error a part of the last error's text; empty for any error
-     * @param diedFrom milliseconds since 1970
-     * @param diedBefore milliseconds since 1970; 0 for no limit
+     * @param error a substring of the last error; empty for any error
+     * @param deadLetteredFrom milliseconds since 1970
+     * @param deadLetteredBefore milliseconds since 1970; 0 for no limit
      * @param messagesMax 0 for all
      * @param perSecond 0 for no limit
      */

@@ -17,7 +17,7 @@ import java.util.Map;
  * <pre>
  * QUEUE_CONFIGURE      u8 mode and {@link #CONTINUES_IDS}, then for each setting: u8 code, i64 value
  * QUEUE_DELETE         nothing
- * QUEUE_PURGE          u8 scope and {@link #FORGETS_DEDUP}
+ * QUEUE_PURGE          u8 scope and {@link #CLEARS_DEDUP_IDS}
  * QUEUE_PUBLISH        for each message: u8 {@link #HAS_PRIORITY flags}, then the fields of the set flags in
  *                      the order of their bits, bytes payload
  * QUEUE_RECEIVE        u8 1 for no ack else 0, i32 maximum number of messages, i64 lease, bytes consumer
@@ -26,10 +26,10 @@ import java.util.Map;
  * QUEUE_REJECT         bytes error, receipts
  * QUEUE_EXTEND         i64 lease, receipts
  * QUEUE_REDRIVE        for each message: i64 id
- * QUEUE_BEGIN_REDRIVE  u8 reason and {@link #REDRIVES_BESIDE}, bytes error, i64 died from, i64 died before,
+ * QUEUE_BEGIN_REDRIVE  u8 reason and {@link #REDRIVES_CONCURRENTLY}, bytes error, i64 died from, i64 died before,
  *                      i64 maximum number of messages, i32 per second
  * QUEUE_END_REDRIVE    nothing
- * QUEUE_REMOVE         u8 1 if only dead letters else 0, and {@link #FORGETS_DEDUP}; for each message: i64 id
+ * QUEUE_REMOVE         u8 1 if only dead letters else 0, and {@link #CLEARS_DEDUP_IDS}; for each message: i64 id
  * </pre>
  *
  * Bytes are a u32 length and the bytes. Headers are bytes that hold for each header: u16 length and name,
@@ -42,11 +42,11 @@ public final class QueueOperationCodec {
     public static final int HAS_DELAY = 1 << 1;
     /** PUBLISH: i64 time to live, milliseconds. */
     public static final int HAS_TTL = 1 << 2;
-    /** PUBLISH: i32 deliveries. */
+    /** PUBLISH: i32 maximum number of deliveries. */
     public static final int HAS_MAX_DELIVERIES = 1 << 3;
-    /** PUBLISH: bytes. */
+    /** PUBLISH: bytes deduplication id. */
     public static final int HAS_DEDUP_ID = 1 << 4;
-    /** PUBLISH: bytes. */
+    /** PUBLISH: bytes ordering key. */
     public static final int HAS_ORDERING_KEY = 1 << 5;
     /** PUBLISH: bytes of headers. */
     public static final int HAS_HEADERS = 1 << 6;
@@ -59,20 +59,22 @@ public final class QueueOperationCodec {
 
     /** NACK: the delay value for the queue's backoff. */
     public static final long BACKOFF = -1;
-    /**
-     * NACK, only in logs of earlier versions: deliver again at once and never make it a dead letter, but count the
-     * delivery.
-     */
+    /** NACK, only in logs of earlier versions: redeliver at once and never dead-letter, but count the delivery. */
     public static final long RELEASE_COUNTED = -2;
     /**
      * NACK: the delay value for a message that its consumer had not started: deliver it again at once and do not count
      * the delivery.
      */
     public static final long RELEASE = -3;
-    /** NACK, only in logs of earlier versions: like LOST, but after eight times in a row the delay no longer grows. */
+    /**
+     * NACK, only in logs of earlier versions: like {@link #LOST}, but the delay stops growing after eight consecutive
+     * losses.
+     */
     public static final long LOST_EIGHT_TIMES = -4;
-    /** NACK: deliver again at once, but after all messages of the same priority published so far. */
-    public static final long BEHIND = -5;
+    /**
+     * NACK: the delay value that requeues a message at once, after all messages of the same priority published so far.
+     */
+    public static final long REQUEUE_AT_TAIL = -5;
     /**
      * NACK: the delay value for messages in progress when their subscription ended: like RELEASE, but with a delay if
      * that happens repeatedly.
@@ -83,16 +85,16 @@ public final class QueueOperationCodec {
      * CONFIGURE: in its first byte, whether a queue that was removed and is created again continues its message ids.
      */
     public static final int CONTINUES_IDS = 4;
-    /** PURGE and REMOVE: in their first byte, whether the deduplication ids of the removed messages are forgotten. */
-    public static final int FORGETS_DEDUP = 4;
-    /** BEGIN_REDRIVE: in its first byte, whether redrives in progress continue beside it. */
-    public static final int REDRIVES_BESIDE = 1 << 7;
+    /** PURGE and REMOVE, a flag in the first byte: the deduplication ids of the removed messages may be reused. */
+    public static final int CLEARS_DEDUP_IDS = 4;
+    /** BEGIN_REDRIVE, a flag in the first byte: running redrives continue instead of being replaced. */
+    public static final int REDRIVES_CONCURRENTLY = 1 << 7;
     /**
-     * BEGIN_REDRIVE: in its first byte, whether the published messages no longer expire. Without it, this applies only
-     * to messages that had expired.
+     * BEGIN_REDRIVE, a flag in the first byte: all redriven messages lose their TTL. Without the flag, only expired
+     * messages do.
      */
     public static final int REDRIVES_WITHOUT_TTL = 1 << 6;
-    /** REDRIVE: the same, as a bit of each id. */
+    /** REDRIVE, a flag in each id with the meaning of {@link #REDRIVES_WITHOUT_TTL}. */
     public static final long WITHOUT_TTL = 1L << 62;
 
     private static final int FIXED_BYTES_MAX = 64;
@@ -150,7 +152,7 @@ public final class QueueOperationCodec {
                         .forEach((setting, value) ->
                                 writer.putByte(setting.code()).putLong(value));
             }
-            case QueueOperation.Purge purge -> writer.putByte(purge.scope().code() | FORGETS_DEDUP);
+            case QueueOperation.Purge purge -> writer.putByte(purge.scope().code() | CLEARS_DEDUP_IDS);
             case QueueOperation.Publish publish -> publish.messages().forEach(message -> put(writer, message));
             case QueueOperation.Receive receive ->
                 writer.putByte(receive.noAck() ? 1 : 0)
@@ -164,14 +166,14 @@ public final class QueueOperationCodec {
             case QueueOperation.Extend extend -> put(writer.putLong(extend.leaseMillis()), extend.receipts());
             case QueueOperation.Redrive redrive -> redrive.ids().forEach(id -> writer.putLong(id | WITHOUT_TTL));
             case QueueOperation.BeginRedrive begin ->
-                writer.putByte(begin.reason() | REDRIVES_BESIDE | REDRIVES_WITHOUT_TTL)
+                writer.putByte(begin.reason() | REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL)
                         .putBytes(begin.error())
                         .putLong(begin.diedFrom())
                         .putLong(begin.diedBefore())
                         .putLong(begin.messagesMax())
                         .putInt(begin.perSecond());
             case QueueOperation.Remove remove -> {
-                writer.putByte((remove.onlyDead() ? 1 : 0) | FORGETS_DEDUP);
+                writer.putByte((remove.onlyDead() ? 1 : 0) | CLEARS_DEDUP_IDS);
                 remove.ids().forEach(writer::putLong);
             }
             case QueueOperation.Delete ignored -> {}
@@ -259,9 +261,9 @@ public final class QueueOperationCodec {
             case OperationType.QUEUE_PUBLISH -> new QueueOperation.Publish(queue, messages(body));
             case OperationType.QUEUE_RECEIVE -> {
                 boolean noAck = body.getByte() != 0;
-                int most = body.getInt();
+                int messagesMax = body.getInt();
                 long lease = body.getLong();
-                yield new QueueOperation.Receive(queue, bytes(body), most, lease, noAck);
+                yield new QueueOperation.Receive(queue, bytes(body), messagesMax, lease, noAck);
             }
             case OperationType.QUEUE_ACK -> new QueueOperation.Ack(queue, receipts(body));
             case OperationType.QUEUE_NACK ->
@@ -272,7 +274,7 @@ public final class QueueOperationCodec {
             case OperationType.QUEUE_BEGIN_REDRIVE ->
                 new QueueOperation.BeginRedrive(
                         queue,
-                        body.getByte() & ~(REDRIVES_BESIDE | REDRIVES_WITHOUT_TTL),
+                        body.getByte() & ~(REDRIVES_CONCURRENTLY | REDRIVES_WITHOUT_TTL),
                         bytes(body),
                         body.getLong(),
                         body.getLong(),

@@ -47,13 +47,13 @@ public enum QueueSetting {
     private static final QueueSetting[] ALL = values();
 
     private final int code;
-    private final long initial;
+    private final long defaultValue;
     private final long min;
     private final long max;
 
-    QueueSetting(int code, long initial, long min, long max) {
+    QueueSetting(int code, long defaultValue, long min, long max) {
         this.code = code;
-        this.initial = initial;
+        this.defaultValue = defaultValue;
         this.min = min;
         this.max = max;
     }
@@ -68,9 +68,8 @@ public enum QueueSetting {
         return code - 1;
     }
 
-    /** The default. */
-    public long initial() {
-        return initial;
+    public long defaultValue() {
+        return defaultValue;
     }
 
     public long min() {

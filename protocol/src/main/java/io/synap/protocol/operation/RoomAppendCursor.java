@@ -12,7 +12,7 @@ public final class RoomAppendCursor {
     private static final int TRIM_BYTES = 1 + 3 * Long.BYTES;
 
     private final OperationBodyReader body = new OperationBodyReader();
-    private int left;
+    private int remaining;
     private long type;
     private int typeLength;
 
@@ -23,15 +23,15 @@ public final class RoomAppendCursor {
         if (body.getByte() != Trim.By.NOTHING.code()) {
             body.skip(TRIM_BYTES);
         }
-        left = body.getInt();
+        remaining = body.getInt();
     }
 
     /** Moves to the next event; false when there is none. */
     public boolean next() {
-        if (left == 0) {
+        if (remaining == 0) {
             return false;
         }
-        left--;
+        remaining--;
         EventId.Kind kind = EventId.Kind.of(body.getByte());
         if (kind != EventId.Kind.AUTOMATIC) {
             body.skip(kind == EventId.Kind.EXPLICIT ? 2 * Long.BYTES : Long.BYTES);
@@ -46,20 +46,20 @@ public final class RoomAppendCursor {
         for (int i = 0; i < count; i++) {
             int code = RawMemory.getUnsignedByte(at++);
             if (code == 0) {
-                at = behind(at);
+                at = skipLengthPrefixed(at);
             }
             if (code == StreamEventFieldFormat.EVENT) {
                 typeLength = StreamEventFieldFormat.varint(at);
                 type = at + StreamEventFieldFormat.varintBytes(typeLength);
                 return;
             }
-            at = behind(at);
+            at = skipLengthPrefixed(at);
         }
         type = fields;
         typeLength = 0;
     }
 
-    private static long behind(long at) {
+    private static long skipLengthPrefixed(long at) {
         int length = StreamEventFieldFormat.varint(at);
         return at + StreamEventFieldFormat.varintBytes(length) + length;
     }

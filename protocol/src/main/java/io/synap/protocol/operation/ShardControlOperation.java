@@ -1,7 +1,7 @@
 package io.synap.protocol.operation;
 
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.util.List;
 
 /** An operation on the shard itself, not on a key, queue, room or topic. */
@@ -19,42 +19,46 @@ public sealed interface ShardControlOperation extends Operation {
     }
 
     /**
-     * Skips numbers in everything that the shard counts and users see: its sequence, ids, offsets, receipts. A server
-     * that may have lost operations starts with it, so that no number is used twice. See {@link EpochSequenceNumbers}.
+     * Skips ahead in all counters of the shard that users see: its sequence, ids, offsets and receipts. A server that
+     * may have lost operations executes this first, so that no number is used twice. See {@link EpochSequenceNumbers}.
      */
     record Skip() implements ShardControlOperation {}
 
     /**
-     * Keeps the reply to a request of a session, whose changes are the other operations of the same record. It also keeps
-     * the outcome of an operation that changed nothing, and the number of a retry.
+     * Caches the reply to a request of an idempotency session, whose changes are the other operations of the same log
+     * record. It is also used to cache the outcome of an operation that changed nothing, and the number of a retry.
      *
-     * @param command tells the request from those of other commands
-     * @param reply empty if it is too large to be kept
+     * @param command distinguishes the request from requests of other commands
+     * @param reply empty if the reply is too large to be cached
      */
     record Remember(long command, Bytes reply) implements ShardControlOperation {}
 
-    /** Sets where the shard is served. A shard that is away or arrives loses all data of clients. */
-    record Place(ShardPlacement placement) implements ShardControlOperation {}
+    /**
+     * Sets which shard group serves the shard. A shard that has migrated away, or starts to migrate in, loses all
+     * client data.
+     */
+    record SetPlacement(ShardPlacement placement) implements ShardControlOperation {}
 
-    /** Keeps the next bytes of a shard that arrives, at least one; see {@link ShardMigrationFrames}. */
-    record Piece(Bytes bytes) implements ShardControlOperation {}
+    /** Stores the next bytes, at least one, of an incoming shard migration; see {@link ShardMigrationFrames}. */
+    record MigrationChunk(Bytes bytes) implements ShardControlOperation {}
 
     /**
-     * Keeps the history files of these runs, present or not, until the shard that arrives is served or away.
+     * Retains these history files, whether present or not, until the incoming shard is served or marked as away.
      *
-     * @param runs at most {@link #RUNS_MAX}
+     * @param files at most {@link #FILES_MAX}
      */
-    record Hold(List<RunId> runs) implements ShardControlOperation {
-        public static final int RUNS_MAX = 1024;
+    record Hold(List<HistoryFileId> runs) implements ShardControlOperation {
+        public static final int FILES_MAX = 1024;
 
-        /** The encoded size of a run's id. */
-        public static final int RUN_BYTES = 2 * Long.BYTES;
+        /** The encoded size of a history file id. */
+        public static final int FILE_ID_BYTES = 2 * Long.BYTES;
     }
 
     /**
-     * Loads the pieces, and removes them.
+     * Loads the stored migration chunks into the shard, and removes them.
      *
-     * @param sequence what the copy has reached in the other group; the shard's own is at least this afterwards
+     * @param sequence the sequence that the copy has reached in the source group; the shard's sequence is at least this
+     *     afterwards
      */
     record Load(long sequence) implements ShardControlOperation {}
 }

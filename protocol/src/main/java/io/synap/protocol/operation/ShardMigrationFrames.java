@@ -3,13 +3,17 @@ package io.synap.protocol.operation;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * The copy of a shard that moves to another group: frames, which are cut into {@link ShardControlOperation.Piece}s anywhere. Stateless.
+ * The stream format of a shard migration: a sequence of frames, which is split into
+ * {@link ShardControlOperation.MigrationChunk}s at arbitrary positions. Stateless.
+ *
+ * <p>The first frames contain the items of a shard image. An empty frame ends the image, and each later frame contains
+ * one operation.
  *
  * <pre>
  *  0  i32  length of the content
- *  4  i64  sequence; -1 if the content is items of an image
+ *  4  i64  sequence; -1 if the content is image items
  * 12  i64  the shard's time at that sequence
- * 20  the content: items, then none for the end of the image, then one operation in each frame
+ * 20  the content
  * </pre>
  */
 public final class ShardMigrationFrames {

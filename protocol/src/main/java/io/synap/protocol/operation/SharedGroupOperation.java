@@ -85,7 +85,7 @@ public sealed interface SharedGroupOperation extends Operation {
         record Delivery(long offset, long delivery) implements Target {}
     }
 
-    /** When an event is delivered again after a member gave it back. */
+    /** When a nacked event is redelivered. */
     sealed interface Retry {
         record AtOnce() implements Retry {}
 
@@ -106,12 +106,12 @@ public sealed interface SharedGroupOperation extends Operation {
         record Offsets(List<Long> offsets) implements Selection {}
 
         /**
-         * All dead letters with this reason and from this time range.
+         * The dead letters that match a filter.
          *
          * @param reason the code of a {@link DeathReason}, 0 for any
-         * @param error a part of the last error's text; empty for any error
-         * @param diedFrom milliseconds since 1970
-         * @param diedBefore milliseconds since 1970; 0 for no limit
+         * @param error a substring of the last error; empty for any error
+         * @param deadLetteredFrom milliseconds since 1970
+         * @param deadLetteredBefore milliseconds since 1970; 0 for no limit
          */
         record Matching(int reason, Bytes error, long diedFrom, long diedBefore) implements Selection {}
     }
@@ -148,9 +148,9 @@ public sealed interface SharedGroupOperation extends Operation {
                 Config config,
                 Start start,
                 long entriesRead,
-                boolean makesRoom,
+                boolean createsRoom,
                 int groupsMax) {
-            this(room, group, config, start, entriesRead, makesRoom, groupsMax, 0);
+            this(room, group, config, start, entriesRead, createsRoom, groupsMax, 0);
         }
     }
 
@@ -191,7 +191,7 @@ public sealed interface SharedGroupOperation extends Operation {
             int consumersMax)
             implements SharedGroupOperation {}
 
-    /** Delivers again to a member its own pending events after an id. */
+    /** Redelivers a member's own pending events after an id. */
     record Reread(
             Bytes room,
             Bytes group,
@@ -228,7 +228,9 @@ public sealed interface SharedGroupOperation extends Operation {
             List<Target.Id> ids)
             implements SharedGroupOperation {}
 
-    /** Moves events to this member that have been pending for a long time, from an id on. */
+    /**
+     * Claims the events that have been pending for at least {@code idleMillis}, scanning from an id, like XAUTOCLAIM.
+     */
     record AutoClaim(
             Bytes room,
             Bytes group,
@@ -252,11 +254,10 @@ public sealed interface SharedGroupOperation extends Operation {
     record Extend(Bytes room, Bytes group, long leaseMillis, List<Target> targets) implements SharedGroupOperation {}
 
     /**
-     * Makes dead letters available again: those listed by offset at once, those that match a filter one after another
-     * in the background.
+     * Redrives dead letters. A list of offsets is redriven at once; a filter starts a background job.
      *
      * @param itemsMax the maximum number in total; 0 for no limit
-     * @param perSecond how many per second; 0 for no limit
+     * @param perSecond the rate limit; 0 for no limit
      */
     record Redrive(Bytes room, Bytes group, Selection selection, long itemsMax, int perSecond)
             implements SharedGroupOperation {}

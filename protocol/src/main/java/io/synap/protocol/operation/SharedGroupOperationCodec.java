@@ -46,7 +46,7 @@ public final class SharedGroupOperationCodec {
     private SharedGroupOperationCodec() {}
 
     /** Whether an operation of this type is one on shared groups. */
-    public static boolean isGroup(byte type) {
+    public static boolean isGroupOperation(byte type) {
         return type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST;
     }
 
@@ -56,14 +56,14 @@ public final class SharedGroupOperationCodec {
     }
 
     static int lengthMax(SharedGroupOperation operation) {
-        return written(operation).length();
+        return encoded(operation).length();
     }
 
     static int encode(SharedGroupOperation operation, long target) {
-        return written(operation).copyTo(target);
+        return encoded(operation).copyTo(target);
     }
 
-    private static OperationWriter written(SharedGroupOperation operation) {
+    private static OperationWriter encoded(SharedGroupOperation operation) {
         OperationWriter writer = new OperationWriter();
         var _ = write(operation, writer);
         return writer;
@@ -381,7 +381,7 @@ public final class SharedGroupOperationCodec {
         for (Target target : targets) {
             switch (target) {
                 case Target.Id id -> writeTarget(writer, TARGET_ID, id.millis(), id.number());
-                case Target.Delivery out -> writeTarget(writer, TARGET_DELIVERY, out.offset(), out.delivery());
+                case Target.Delivery delivery -> writeTarget(writer, TARGET_DELIVERY, delivery.offset(), delivery.delivery());
             }
         }
     }
@@ -456,15 +456,15 @@ public final class SharedGroupOperationCodec {
         };
     }
 
-    private static int bit(boolean yes) {
-        return yes ? 1 : 0;
+    private static int bit(boolean value) {
+        return value ? 1 : 0;
     }
 
     private static Bytes bytes(OperationBodyReader body) {
         return Bytes.of(body.array());
     }
 
-    private static IllegalStateException unknown(String what, int code) {
-        return new IllegalStateException("unknown " + what + " " + code);
+    private static IllegalStateException unknown(String fieldName, int code) {
+        return new IllegalStateException("unknown " + fieldName + " " + code);
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.protocol.operation;
 
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * ROOM_REMOVE     i32 number of ids, ids: i64 millis, i64 number
  * ROOM_SET_ID     i64 millis, i64 number, i64 entriesAdded (-1: unchanged), i64 and i64 the greatest removed
  *                 id (0-0: unchanged)
- * ROOM_SEAL       i64 epoch, i64 firstOffset, i64 lastOffset, run
- * ROOM_RESEAL     i64 epoch, i64 firstOffset, run: the source, run
- * run             i64 high, i64 low
+ * ROOM_SEAL       i64 epoch, i64 firstOffset, i64 lastOffset, file
+ * ROOM_RESEAL     i64 epoch, i64 firstOffset, source file, target file
+ * file            the id of a history file: i64 high, i64 low
  * trim            u8 by (Trim.By; nothing follows NOTHING), u8 approximate, i64 bound, i64 number of the
  *                 bound if it is an id, i64 maximum number of events to remove (0: no limit)
  * </pre>
@@ -189,18 +189,19 @@ public sealed interface StreamOperation extends Operation {
             implements StreamOperation {}
 
     /**
-     * Turns the oldest chunks in memory into a run. It changes nothing if the room has another epoch or is compacted. The last chunk is
-     * never sealed.
+     * Seals the oldest in-memory chunks into a history file. It changes nothing if the room has another epoch or is
+     * compacted. The last chunk is never sealed.
      *
-     * @param firstOffset where the first chunk in memory must start, so that a repeated operation changes nothing
-     * @param lastOffset no later event is sealed
+     * @param firstOffset the required base offset of the first in-memory chunk, which makes the operation idempotent
+     * @param lastOffset the highest offset that may be sealed
      */
-    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, RunId run) implements StreamOperation {}
+    record Seal(Bytes room, long epoch, long firstOffset, long lastOffset, HistoryFileId run) implements StreamOperation {}
 
     /**
-     * Replaces a run by one without the fields of removed events. It changes nothing if the room does not refer to the source.
+     * Replaces a history file with a copy without the fields of removed events. It changes nothing if the room does not
+     * refer to the source file.
      *
-     * @param firstOffset an event of the source that the room or a dead letter refers to
+     * @param firstOffset the offset of an event in the source file that the room or a dead letter refers to
      */
-    record Reseal(Bytes room, long epoch, long firstOffset, RunId source, RunId run) implements StreamOperation {}
+    record Reseal(Bytes room, long epoch, long firstOffset, HistoryFileId source, HistoryFileId run) implements StreamOperation {}
 }

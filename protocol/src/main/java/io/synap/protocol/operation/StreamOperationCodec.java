@@ -14,7 +14,7 @@ import io.synap.protocol.operation.StreamOperation.SetId;
 import io.synap.protocol.operation.StreamOperation.Settings;
 import io.synap.protocol.operation.StreamOperation.Trim;
 import io.synap.protocol.operation.StreamOperation.TrimRoom;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,14 +28,14 @@ public final class StreamOperationCodec {
     private StreamOperationCodec() {}
 
     static int lengthMax(StreamOperation operation) {
-        return written(operation).length();
+        return encoded(operation).length();
     }
 
     static int encode(StreamOperation operation, long target) {
-        return written(operation).copyTo(target);
+        return encoded(operation).copyTo(target);
     }
 
-    private static OperationWriter written(StreamOperation operation) {
+    private static OperationWriter encoded(StreamOperation operation) {
         OperationWriter writer = new OperationWriter();
         var _ = write(operation, writer);
         return writer;
@@ -71,14 +71,14 @@ public final class StreamOperationCodec {
                         .putLong(seal.epoch())
                         .putLong(seal.firstOffset())
                         .putLong(seal.lastOffset());
-                writeRun(seal.run(), writer);
+                writeFileId(seal.run(), writer);
             }
             case Reseal reseal -> {
                 writer.begin(OperationType.ROOM_RESEAL, reseal.room())
                         .putLong(reseal.epoch())
                         .putLong(reseal.firstOffset());
-                writeRun(reseal.source(), writer);
-                writeRun(reseal.run(), writer);
+                writeFileId(reseal.source(), writer);
+                writeFileId(reseal.run(), writer);
             }
         }
         return writer.end();
@@ -86,14 +86,14 @@ public final class StreamOperationCodec {
 
     private static void writeConfigure(Configure configure, OperationWriter writer) {
         Settings settings = configure.settings();
-        int given = (settings.eventsMax() == null ? 0 : 1)
+        int presentMask = (settings.eventsMax() == null ? 0 : 1)
                 | (settings.bytesMax() == null ? 0 : 2)
                 | (settings.ageMillisMax() == null ? 0 : 4)
                 | (settings.compacted() == null ? 0 : 8)
                 | (settings.memoryBytes() == null ? 0 : SETS_MEMORY_BYTES);
         writer.begin(OperationType.ROOM_CONFIGURE, configure.room())
                 .putByte(configure.mode().code())
-                .putByte(given)
+                .putByte(presentMask)
                 .putLong(orZero(settings.eventsMax()))
                 .putLong(orZero(settings.bytesMax()))
                 .putLong(orZero(settings.ageMillisMax()))
@@ -108,13 +108,13 @@ public final class StreamOperationCodec {
         return (RawMemory.getByte(EncodedOperation.value(operation) + 1) & SETS_MEMORY_BYTES) != 0;
     }
 
-    private static void writeRun(RunId run, OperationWriter writer) {
-        writer.putLong(run.high()).putLong(run.low());
+    private static void writeFileId(HistoryFileId fileId, OperationWriter writer) {
+        writer.putLong(fileId.high()).putLong(fileId.low());
     }
 
-    /** Reads the name of a run. */
-    public static RunId readRun(OperationBodyReader body) {
-        return new RunId(body.getLong(), body.getLong());
+    /** Reads the id of a history file. */
+    public static HistoryFileId readFileId(OperationBodyReader body) {
+        return new HistoryFileId(body.getLong(), body.getLong());
     }
 
     private static long orZero(@Nullable Long number) {
@@ -189,25 +189,25 @@ public final class StreamOperationCodec {
             case OperationType.ROOM_SET_ID ->
                 new SetId(room, body.getLong(), body.getLong(), body.getLong(), body.getLong(), body.getLong());
             case OperationType.ROOM_SEAL ->
-                new Seal(room, body.getLong(), body.getLong(), body.getLong(), readRun(body));
+                new Seal(room, body.getLong(), body.getLong(), body.getLong(), readFileId(body));
             case OperationType.ROOM_RESEAL ->
-                new Reseal(room, body.getLong(), body.getLong(), readRun(body), readRun(body));
+                new Reseal(room, body.getLong(), body.getLong(), readFileId(body), readFileId(body));
             default -> throw new IllegalArgumentException("unknown operation type " + EncodedOperation.type(operation));
         };
     }
 
     private static Settings readSettings(OperationBodyReader body) {
-        int given = body.getByte();
+        int presentMask = body.getByte();
         long eventsMax = body.getLong();
         long bytesMax = body.getLong();
         long ageMillisMax = body.getLong();
         boolean compacted = body.getByte() != 0;
         return new Settings(
-                (given & 1) == 0 ? null : eventsMax,
-                (given & 2) == 0 ? null : bytesMax,
-                (given & 4) == 0 ? null : ageMillisMax,
-                (given & 8) == 0 ? null : compacted,
-                (given & SETS_MEMORY_BYTES) == 0 ? null : body.getLong());
+                (presentMask & 1) == 0 ? null : eventsMax,
+                (presentMask & 2) == 0 ? null : bytesMax,
+                (presentMask & 4) == 0 ? null : ageMillisMax,
+                (presentMask & 8) == 0 ? null : compacted,
+                (presentMask & SETS_MEMORY_BYTES) == 0 ? null : body.getLong());
     }
 
     private static Trim readTrim(OperationBodyReader body) {

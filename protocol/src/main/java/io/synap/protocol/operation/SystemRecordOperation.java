@@ -1,11 +1,11 @@
 package io.synap.protocol.operation;
 
 /**
- * A change of a record: small data of the server itself, which commands of clients do not reach. The version of a record is
- * the sequence of the operation that wrote it.
+ * A change of a system record, which is small internal data of the server that data commands cannot access. The version
+ * of a record is the sequence of the operation that wrote it.
  */
 public sealed interface SystemRecordOperation extends Operation {
-    /** Stands for every version, also that of a missing record. */
+    /** Matches every version, and also a missing record. */
     long ANY_VERSION = -1;
 
     /** The maximum length of a value. */
@@ -17,7 +17,7 @@ public sealed interface SystemRecordOperation extends Operation {
      * @param expectedVersion the version that it must have, 0 if it must not exist, or {@link #ANY_VERSION}
      */
     record Put(Bytes name, Bytes value, long expectedVersion) implements SystemRecordOperation {
-        /** Without the value, which can be secret. */
+        /** Omits the value, which can be secret. */
         @Override
         public String toString() {
             return "Put[" + name + ", " + value.length() + " bytes, expectedVersion=" + expectedVersion + "]";

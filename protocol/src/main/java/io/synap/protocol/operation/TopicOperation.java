@@ -93,24 +93,31 @@ public sealed interface TopicOperation extends Operation {
     record DeleteGroup(Bytes group) implements TopicOperation {}
 
     /**
-     * Adds a member, which creates a new generation. If the member already exists, its session is renewed.
+     * Adds a member, which starts a generation, or renews the session of an existing member.
      *
-     * <p>A member that releases its partitions keeps a partition that is assigned to another member until it joins
-     * again with the current generation, or leaves. If it joins with generation 0 although a member of that name
-     * exists, it replaces that member, which creates a new generation too. With a later generation the member must
-     * exist: else MEMBER_NOT_FOUND. If it joins with {@link #NO_RELEASE}, it continues as a member that releases
-     * nothing, and the partitions that it still held are assigned again.
+     * <p>A cooperative member keeps a revoked partition until it rejoins with the current generation, or leaves. The
+     * generation selects the behaviour:
      *
-     * @param sessionTimeoutMillis 0 for the group's
-     * @param generation the generation whose assignment the member follows, 0 for none yet; {@link #NO_RELEASE} if it
-     * does not release partitions, so that other members get them at once
+     * <ul>
+     *   <li>0 joins as a cooperative member. It replaces an existing member of that name, which also starts a
+     *       generation.
+     *   <li>A positive value is the generation whose assignment the member follows. The member must exist; otherwise
+     *       the join fails with MEMBER_NOT_FOUND.
+     *   <li>{@link #NO_RELEASE} joins or continues as a non-cooperative member, whose revoked partitions are reassigned
+     *       at once, including those that it still held.
+     * </ul>
+     *
+     * @param sessionTimeoutMillis 0 for the group's default
      */
     record Join(Bytes group, Bytes member, long sessionTimeoutMillis, long generation) implements TopicOperation {
-        /** Stands for the generation of a member that does not release its partitions. */
+        /** The generation value of a non-cooperative member, which does not release its partitions explicitly. */
         public static final long NO_RELEASE = -1;
 
-        /** Like {@link #NO_RELEASE}, in logs of earlier versions: an existing member keeps the way it joined with. */
-        public static final long UNSAID = -2;
+        /**
+         * Only in logs of earlier versions: like {@link #NO_RELEASE}, but an existing cooperative member stays
+         * cooperative.
+         */
+        public static final long UNSPECIFIED = -2;
 
         public Join(Bytes group, Bytes member, long sessionTimeoutMillis) {
             this(group, member, sessionTimeoutMillis, NO_RELEASE);
@@ -136,9 +143,6 @@ public sealed interface TopicOperation extends Operation {
      */
     record ResetOffsets(Bytes group, List<PartitionOffset> offsets) implements TopicOperation {}
 
-    /**
-     * The node serves again after a time in which no heartbeat could reach it: every session of the shard lasts at
-     * least its timeout from now on.
-     */
+    /** Renews every session of the shard, after a period in which no heartbeat could reach the node. */
     record ResumeSessions() implements TopicOperation {}
 }

@@ -38,7 +38,7 @@ public final class TopicOperationCodec {
                 writer.begin(OperationType.TOPIC_GROUP_JOIN, join.group())
                         .putBytes(join.member())
                         .putLong(join.sessionTimeoutMillis());
-                yield join.generation() == TopicOperation.Join.UNSAID
+                yield join.generation() == TopicOperation.Join.UNSPECIFIED
                         ? writer.end()
                         : writer.putLong(join.generation()).end();
             }
@@ -51,13 +51,13 @@ public final class TopicOperationCodec {
                         .putBytes(heartbeat.member())
                         .end();
             case TopicOperation.Commit commit ->
-                offsets(
+                writeOffsetsAndEnd(
                         writer.begin(OperationType.TOPIC_GROUP_COMMIT, commit.group())
                                 .putBytes(commit.member())
                                 .putLong(commit.generation()),
                         commit.offsets());
             case TopicOperation.ResetOffsets reset ->
-                offsets(writer.begin(OperationType.TOPIC_GROUP_RESET, reset.group()), reset.offsets());
+                writeOffsetsAndEnd(writer.begin(OperationType.TOPIC_GROUP_RESET, reset.group()), reset.offsets());
             case TopicOperation.ResumeSessions ignored ->
                 writer.begin(OperationType.TOPIC_RESUME_SESSIONS, Bytes.EMPTY).end();
         };
@@ -87,7 +87,7 @@ public final class TopicOperationCodec {
                 new TopicOperation.CreateGroup(
                         name,
                         Source.of(body.getByte()),
-                        bytes(body),
+                        readBytes(body),
                         body.getInt(),
                         Strategy.of(body.getByte()),
                         body.getLong());
@@ -95,30 +95,30 @@ public final class TopicOperationCodec {
             case OperationType.TOPIC_GROUP_JOIN ->
                 new TopicOperation.Join(
                         name,
-                        bytes(body),
+                        readBytes(body),
                         body.getLong(),
-                        body.hasMore() ? body.getLong() : TopicOperation.Join.UNSAID);
-            case OperationType.TOPIC_GROUP_LEAVE -> new TopicOperation.Leave(name, bytes(body));
-            case OperationType.TOPIC_GROUP_HEARTBEAT -> new TopicOperation.Heartbeat(name, bytes(body));
+                        body.hasMore() ? body.getLong() : TopicOperation.Join.UNSPECIFIED);
+            case OperationType.TOPIC_GROUP_LEAVE -> new TopicOperation.Leave(name, readBytes(body));
+            case OperationType.TOPIC_GROUP_HEARTBEAT -> new TopicOperation.Heartbeat(name, readBytes(body));
             case OperationType.TOPIC_GROUP_COMMIT ->
-                new TopicOperation.Commit(name, bytes(body), body.getLong(), offsets(body));
-            case OperationType.TOPIC_GROUP_RESET -> new TopicOperation.ResetOffsets(name, offsets(body));
+                new TopicOperation.Commit(name, readBytes(body), body.getLong(), readOffsets(body));
+            case OperationType.TOPIC_GROUP_RESET -> new TopicOperation.ResetOffsets(name, readOffsets(body));
             case OperationType.TOPIC_RESUME_SESSIONS -> new TopicOperation.ResumeSessions();
-            default -> throw new IllegalStateException("no operation on topics is of type " + type);
+            default -> throw new IllegalStateException("unknown topic operation type " + type);
         };
     }
 
-    private static Bytes bytes(OperationBodyReader body) {
+    private static Bytes readBytes(OperationBodyReader body) {
         return Bytes.of(body.array());
     }
 
-    private static long offsets(OperationWriter writer, List<PartitionOffset> offsets) {
+    private static long writeOffsetsAndEnd(OperationWriter writer, List<PartitionOffset> offsets) {
         writer.putInt(offsets.size());
-        offsets.forEach(each -> writer.putInt(each.partition()).putLong(each.offset()));
+        offsets.forEach(offset -> writer.putInt(offset.partition()).putLong(offset.offset()));
         return writer.end();
     }
 
-    private static List<PartitionOffset> offsets(OperationBodyReader body) {
+    private static List<PartitionOffset> readOffsets(OperationBodyReader body) {
         int count = body.getInt();
         List<PartitionOffset> offsets = new ArrayList<>();
         for (int i = 0; i < count; i++) {

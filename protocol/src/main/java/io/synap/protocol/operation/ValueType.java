@@ -25,7 +25,7 @@ public enum ValueType {
         return ordinal();
     }
 
-    /** The name that TYPE answers. */
+    /** Returns the type name in the reply of TYPE. */
     public String text() {
         return text;
     }

@@ -8,7 +8,7 @@ public final class Crc64 {
 
     private static final long POLYNOMIAL = Long.reverse(0xad93_d235_94c9_35a9L);
 
-    /** Table k contains at b the remainder of byte b followed by k zero bytes. */
+    /** Lookup tables for slicing-by-8. Entry b of table k is the CRC of byte b followed by k zero bytes. */
     private static final long[] TABLES = new long[8 << 8];
 
     static {

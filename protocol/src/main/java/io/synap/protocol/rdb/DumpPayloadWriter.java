@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the payload of DUMP for one value, which has at least one item. Confined to its owner. Redis 7.0 and all later
- * servers read it, except a hash with deadlines of fields: that has the format of Valkey 9.
+ * Writes the DUMP payload of one value, which must have at least one item. Redis 7.0 and all later servers can read it.
+ * The exception is a hash with field TTLs, which is written in the Valkey 9 format. Confined to its owner.
  */
 public final class DumpPayloadWriter {
 
@@ -13,9 +13,9 @@ public final class DumpPayloadWriter {
     private final boolean hasFieldDeadlines;
     private final boolean prefersValkey;
     private @Nullable RdbStreamWriter stream;
-    private RdbOutput.@Nullable Counter counter;
+    private RdbOutput.@Nullable Counter itemCount;
 
-    /** @param hasFieldDeadlines whether it is a hash in which a field has a deadline */
+    /** @param hasFieldDeadlines whether the value is a hash in which at least one field expires */
     public DumpPayloadWriter(boolean hasFieldDeadlines) {
         this(hasFieldDeadlines, false);
     }
@@ -28,7 +28,7 @@ public final class DumpPayloadWriter {
 
     public static byte[] of(List<RdbValueElement> items) {
         DumpPayloadWriter writer = new DumpPayloadWriter(items.stream()
-                .anyMatch(item -> item instanceof RdbValueElement.Field at && at.deadline() != 0));
+                .anyMatch(item -> item instanceof RdbValueElement.Field field && field.deadline() != 0));
         items.forEach(writer::add);
         return writer.finish();
     }
@@ -37,18 +37,18 @@ public final class DumpPayloadWriter {
         switch (item) {
             case RdbValueElement.Text text -> {
                 out.write(RdbTypes.STRING);
-                out.stringOrInteger(text.value());
+                out.writeStringOrInteger(text.value());
             }
-            case RdbValueElement.Element element -> next(RdbTypes.LIST, element.value());
-            case RdbValueElement.Member member -> next(RdbTypes.SET, member.name());
+            case RdbValueElement.Element element -> beginItem(RdbTypes.LIST, element.value());
+            case RdbValueElement.Member member -> beginItem(RdbTypes.SET, member.name());
             case RdbValueElement.Scored scored -> {
-                next(RdbTypes.SORTED_SET, scored.name());
-                out.littleEndian(Double.doubleToRawLongBits(scored.score()), 8);
+                beginItem(RdbTypes.SORTED_SET, scored.name());
+                out.writeLittleEndian(Double.doubleToRawLongBits(scored.score()), 8);
             }
             case RdbValueElement.Field field -> {
-                next(hasFieldDeadlines ? RdbTypes.HASH_OF_VALKEY : RdbTypes.HASH, field.name());
-                out.string(field.value());
-                out.littleEndian(field.deadline() == 0 ? -1 : field.deadline(), hasFieldDeadlines ? 8 : 0);
+                beginItem(hasFieldDeadlines ? RdbTypes.VALKEY_HASH : RdbTypes.HASH, field.name());
+                out.writeString(field.value());
+                out.writeLittleEndian(field.deadline() == 0 ? -1 : field.deadline(), hasFieldDeadlines ? 8 : 0);
             }
             case RdbValueElement.Event event -> stream().add(event);
             case RdbValueElement.Counters counters -> stream().add(counters);
@@ -59,13 +59,14 @@ public final class DumpPayloadWriter {
         }
     }
 
-    private void next(int type, byte[] first) {
-        if (counter == null) {
+    /** Counts a collection item and writes its first string. Writes the collection's header before the first item. */
+    private void beginItem(int type, byte[] firstString) {
+        if (itemCount == null) {
             out.write(type);
-            counter = out.counter();
+            itemCount = out.reserveCounter();
         }
-        counter.value++;
-        out.string(first);
+        itemCount.value++;
+        out.writeString(firstString);
     }
 
     private RdbStreamWriter stream() {
@@ -75,7 +76,7 @@ public final class DumpPayloadWriter {
         return stream;
     }
 
-    /** About the size of the payload so far. */
+    /** Returns the approximate payload size so far, in bytes. */
     public int size() {
         return out.size();
     }
@@ -84,7 +85,7 @@ public final class DumpPayloadWriter {
         return out;
     }
 
-    boolean hasStreamOfValkey() {
+    boolean hasValkeyOnlyStream() {
         return stream != null && stream.needsValkey();
     }
 
@@ -96,6 +97,6 @@ public final class DumpPayloadWriter {
 
     public byte[] finish() {
         endValue();
-        return out.sealed(hasFieldDeadlines ? RdbDumpPayload.VERSION_OF_VALKEY : RdbDumpPayload.VERSION);
+        return out.finishPayload(hasFieldDeadlines ? RdbDumpPayload.VALKEY_VERSION : RdbDumpPayload.VERSION);
     }
 }

@@ -11,50 +11,50 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The payload of DUMP and of FUNCTION DUMP: the content, the version of the format (u16), and the checksum of both (u64).
- * {@link DumpPayloadWriter} writes that of a value. Stateless.
+ * The payload format of DUMP and FUNCTION DUMP: the content, the RDB version (u16), and a checksum of both (u64).
+ * {@link DumpPayloadWriter} writes the payload of a value. Stateless.
  */
 public final class RdbDumpPayload {
 
-    /** That of Redis 7.0. Every later server reads it. */
+    /** The RDB version of Redis 7.0, which every later server can read. */
     static final int VERSION = 10;
 
-    /** That of Valkey 9. */
-    static final int VERSION_OF_VALKEY = 80;
+    /** The RDB version of Valkey 9. */
+    static final int VALKEY_VERSION = 80;
 
-    /** That of Redis 8.8. */
+    /** The RDB version of Redis 8.8. */
     private static final int VERSION_MAX = 14;
 
-    static final int END_BYTES = 10;
+    static final int FOOTER_BYTES = 10;
 
     private RdbDumpPayload() {}
 
-    static boolean isKnown(long version) {
-        return (version >= 0 && version <= VERSION_MAX) || version == VERSION_OF_VALKEY;
+    static boolean isSupportedVersion(long version) {
+        return (version >= 0 && version <= VERSION_MAX) || version == VALKEY_VERSION;
     }
 
-    /** Whether a payload has a hash in a format with deadlines of fields. */
+    /** Returns whether a payload contains a hash in an encoding with field TTLs. */
     public static boolean hasFieldDeadlines(byte[] payload) {
-        return payload[0] == RdbTypes.HASH_OF_VALKEY
+        return payload[0] == RdbTypes.VALKEY_HASH
                 || payload[0] == RdbTypes.HASH_WITH_DEADLINES
                 || payload[0] == RdbTypes.HASH_LISTPACK_WITH_DEADLINES;
     }
 
     /** Whether the remaining bytes end with a known version and the right checksum. */
     public static boolean isIntact(ByteBuffer payload) {
-        ByteBuffer all = payload.slice().order(ByteOrder.LITTLE_ENDIAN);
-        int length = all.remaining();
-        return length >= END_BYTES
-                && isKnown(all.getShort(length - END_BYTES))
-                && all.getLong(length - Long.BYTES) == Crc64.update(0, all.slice(0, length - Long.BYTES));
+        ByteBuffer bytes = payload.slice().order(ByteOrder.LITTLE_ENDIAN);
+        int length = bytes.remaining();
+        return length >= FOOTER_BYTES
+                && isSupportedVersion(bytes.getShort(length - FOOTER_BYTES))
+                && bytes.getLong(length - Long.BYTES) == Crc64.update(0, bytes.slice(0, length - Long.BYTES));
     }
 
     /**
-     * Reads the value of a payload. The checksum is checked last, after all items.
+     * Reads the value of a payload. The checksum is verified last, after all items were emitted.
      *
-     * @param length of the payload; no more is taken from the stream
-     * @param stringBytesMax a value with a larger string is {@link RdbValueElement.Unsupported}
-     * @throws RdbException if it is not a valid payload
+     * @param length the payload length; no more bytes are read from the stream
+     * @param stringBytesMax a value with a larger string is reported as {@link RdbValueElement.Unsupported}
+     * @throws RdbException if the payload is invalid
      */
     public static void readValue(
             InputStream payload, long length, int stringBytesMax, Consumer<RdbValueElement> items) {
@@ -62,17 +62,18 @@ public final class RdbDumpPayload {
     }
 
     private static void readValue(RdbInput in, Consumer<RdbValueElement> items) {
-        new RdbValueReader(in, items).read(in.unsignedByte());
-        end(in);
+        new RdbValueReader(in, items).read(in.readUnsignedByte());
+        verifyFooter(in);
     }
 
     /**
-     * As {@link #readValue(InputStream, long, int, Consumer)}, from native memory.
+     * Reads a value like {@link #readValue(InputStream, long, int, Consumer)}, but from native memory.
      *
-     * @throws io.synap.protocol.error.SynapException LIMIT_REACHED if decompression gives more than {@code expandedBytesMax}
+     * @throws io.synap.protocol.error.SynapException LIMIT_REACHED if the decompressed size exceeds
+     *     {@code decompressedBytesMax}
      */
     public static void readValue(
-            NativeRange payload, int stringBytesMax, long expandedBytesMax, Consumer<RdbValueElement> items) {
+            NativeRange payload, int stringBytesMax, long decompressedBytesMax, Consumer<RdbValueElement> items) {
         ByteBuffer bytes =
                 RawMemory.segment(payload.address(), payload.length()).asByteBuffer();
         InputStream stream = new InputStream() {
@@ -87,7 +88,7 @@ public final class RdbDumpPayload {
                 return length;
             }
         };
-        readValue(new RdbInput(stream, payload.length(), stringBytesMax).expandingAtMost(expandedBytesMax), items);
+        readValue(new RdbInput(stream, payload.length(), stringBytesMax).withDecompressionLimit(decompressedBytesMax), items);
     }
 
     /**
@@ -95,21 +96,21 @@ public final class RdbDumpPayload {
      *
      * @throws RdbException if it is not such a payload, or the libraries together are larger than the limit
      */
-    public static List<byte[]> libraries(byte[] payload, int bytesMax) {
+    public static List<byte[]> readLibraries(byte[] payload, int bytesMax) {
         RdbInput in = new RdbInput(new ByteArrayInputStream(payload), payload.length, bytesMax);
         List<byte[]> libraries = new ArrayList<>();
         long bytes = 0;
-        while (in.position() < payload.length - END_BYTES) {
-            if (in.unsignedByte() != RdbTypes.LIBRARY) {
+        while (in.position() < payload.length - FOOTER_BYTES) {
+            if (in.readUnsignedByte() != RdbTypes.LIBRARY) {
                 throw new RdbException("given type is not a function");
             }
-            libraries.add(in.string());
+            libraries.add(in.readString());
             bytes += RdbValueElement.OVERHEAD_BYTES + libraries.getLast().length;
             if (bytes > bytesMax) {
                 throw new RdbException("the libraries have more than " + bytesMax + " bytes");
             }
         }
-        end(in);
+        verifyFooter(in);
         return libraries;
     }
 
@@ -118,14 +119,14 @@ public final class RdbDumpPayload {
         RdbOutput out = new RdbOutput();
         for (byte[] code : libraries) {
             out.write(RdbTypes.LIBRARY);
-            out.string(code);
+            out.writeString(code);
         }
-        return out.sealed(VERSION);
+        return out.finishPayload(VERSION);
     }
 
-    private static void end(RdbInput in) {
-        long version = in.littleEndian(2);
-        if (!isKnown(version) || in.checksum() != in.littleEndian(8) || in.hasMore()) {
+    private static void verifyFooter(RdbInput in) {
+        long version = in.readLittleEndian(2);
+        if (!isSupportedVersion(version) || in.checksum() != in.readLittleEndian(8) || in.hasMore()) {
             throw RdbException.damaged("the version or the checksum is wrong");
         }
     }

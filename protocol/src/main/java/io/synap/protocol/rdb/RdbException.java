@@ -1,6 +1,6 @@
 package io.synap.protocol.rdb;
 
-/** The input is damaged, incomplete, or in a format that cannot be read. Nothing after that place can be read. */
+/** Thrown if RDB input is corrupt, truncated or in an unsupported format. The rest of the input cannot be read. */
 public final class RdbException extends IllegalArgumentException {
 
     private static final long serialVersionUID = 1;
@@ -9,7 +9,7 @@ public final class RdbException extends IllegalArgumentException {
         super(message);
     }
 
-    static RdbException damaged(String what) {
-        return new RdbException("the data is damaged: " + what);
+    static RdbException damaged(String detail) {
+        return new RdbException("the data is damaged: " + detail);
     }
 }

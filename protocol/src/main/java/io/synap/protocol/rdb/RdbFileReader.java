@@ -13,11 +13,11 @@ public final class RdbFileReader {
 
     /** The current file section. */
     public enum Part {
-        /** {@link #readValue} must follow. */
+        /** A key. The caller must call {@link #readValue} next. */
         KEY,
         /** A library of functions. */
         LIBRARY,
-        /** The checksum is right, or the file has none. */
+        /** The end of the file. Its checksum is valid, or it has none. */
         END
     }
 
@@ -25,16 +25,16 @@ public final class RdbFileReader {
     private static final int HEADER_BYTES = 9;
     private static final int FIRST_VERSION_WITH_CHECKSUM = 5;
 
-    private static final int SLOT_SIZES = 244;
-    private static final int MODULE_DATA = 247;
-    private static final int IDLE_TIME = 248;
-    private static final int FREQUENCY = 249;
-    private static final int PROPERTY = 250;
-    private static final int DATABASE_SIZES = 251;
-    static final int DEADLINE_MILLIS = 252;
-    private static final int DEADLINE_SECONDS = 253;
-    static final int DATABASE = 254;
-    static final int END_OF_FILE = 255;
+    private static final int OPCODE_SLOT_INFO = 244;
+    private static final int OPCODE_MODULE_AUX = 247;
+    private static final int OPCODE_IDLE = 248;
+    private static final int OPCODE_FREQ = 249;
+    private static final int OPCODE_AUX = 250;
+    private static final int OPCODE_RESIZEDB = 251;
+    static final int OPCODE_EXPIRETIME_MS = 252;
+    private static final int OPCODE_EXPIRETIME = 253;
+    static final int OPCODE_SELECTDB = 254;
+    static final int OPCODE_EOF = 255;
 
     /** The EOF mark that a primary appends, which redis-cli cannot remove from its standard output. */
     private static final int END_MARK_BYTES = 40;
@@ -54,48 +54,49 @@ public final class RdbFileReader {
         in = new RdbInput(stream, size, stringBytesMax);
         StringBuilder start = new StringBuilder();
         while (start.length() < HEADER_BYTES && in.hasMore()) {
-            start.append((char) in.unsignedByte());
+            start.append((char) in.readUnsignedByte());
         }
         Matcher header = HEADER.matcher(start);
         if (!header.matches()) {
-            throw new RdbException(otherFormat(start.toString()));
+            throw new RdbException(describeWrongFormat(start.toString()));
         }
         version = Integer.parseInt(header.group(header.group(1) == null ? 2 : 1));
-        if (!RdbDumpPayload.isKnown(version)) {
+        if (!RdbDumpPayload.isSupportedVersion(version)) {
             throw new RdbException("version " + version + " of the RDB format is not supported");
         }
     }
 
-    private static String otherFormat(String start) {
+    private static String describeWrongFormat(String start) {
         if (start.startsWith("*") || start.startsWith("file ") || start.startsWith("#TS:")) {
             return "it is an append-only file, not an RDB file; SAVE or 'redis-cli --rdb FILE' writes one";
         }
         return start.isEmpty() ? "it is empty" : "it is not an RDB file, which starts with REDIS or VALKEY";
     }
 
+    /** Advances to the next key or function library, or to the end of the file. Skips metadata. */
     public Part next() {
         deadline = 0;
         while (true) {
-            type = in.unsignedByte();
+            type = in.readUnsignedByte();
             switch (type) {
-                case SLOT_SIZES -> skipNumbers(3);
-                case MODULE_DATA -> RdbValueReader.skipModule(in);
-                case IDLE_TIME -> skipNumbers(1);
-                case FREQUENCY -> in.skip(1);
-                case PROPERTY -> {
-                    var _ = in.string();
-                    var _ = in.stringUnlessLarge();
+                case OPCODE_SLOT_INFO -> skipNumbers(3);
+                case OPCODE_MODULE_AUX -> RdbValueReader.skipModule(in);
+                case OPCODE_IDLE -> skipNumbers(1);
+                case OPCODE_FREQ -> in.skip(1);
+                case OPCODE_AUX -> {
+                    var _ = in.readString();
+                    var _ = in.readStringOrSkip();
                 }
-                case DATABASE_SIZES -> skipNumbers(2);
-                case DEADLINE_MILLIS -> deadline = Math.max(1, in.littleEndian(8));
-                case DEADLINE_SECONDS -> deadline = Math.max(1, in.littleEndian(4) * 1000);
-                case DATABASE -> database = in.number();
-                case END_OF_FILE -> {
-                    end();
+                case OPCODE_RESIZEDB -> skipNumbers(2);
+                case OPCODE_EXPIRETIME_MS -> deadline = Math.max(1, in.readLittleEndian(8));
+                case OPCODE_EXPIRETIME -> deadline = Math.max(1, in.readLittleEndian(4) * 1000);
+                case OPCODE_SELECTDB -> database = in.readNumber();
+                case OPCODE_EOF -> {
+                    verifyEndOfFile();
                     return Part.END;
                 }
                 default -> {
-                    name = in.string();
+                    name = in.readString();
                     return type == RdbTypes.LIBRARY ? Part.LIBRARY : Part.KEY;
                 }
             }
@@ -104,19 +105,19 @@ public final class RdbFileReader {
 
     private void skipNumbers(int count) {
         for (int i = 0; i < count; i++) {
-            var _ = in.number();
+            var _ = in.readNumber();
         }
     }
 
-    private void end() {
+    private void verifyEndOfFile() {
         long calculated = in.checksum();
-        long stored = version < FIRST_VERSION_WITH_CHECKSUM ? 0 : in.littleEndian(8);
+        long stored = version < FIRST_VERSION_WITH_CHECKSUM ? 0 : in.readLittleEndian(8);
         if (stored != 0 && stored != calculated) {
             throw RdbException.damaged("the checksum is wrong");
         }
         StringBuilder rest = new StringBuilder();
         while (rest.length() <= END_MARK_BYTES && in.hasMore()) {
-            rest.append((char) in.unsignedByte());
+            rest.append((char) in.readUnsignedByte());
         }
         if (!rest.toString().matches("|[0-9a-f]{" + END_MARK_BYTES + "}")) {
             throw new RdbException("more data follows the RDB file, as in an append-only file; SAVE or"
@@ -133,13 +134,13 @@ public final class RdbFileReader {
         return database;
     }
 
-    /** Milliseconds since 1970; 0 for none. */
+    /** Returns the key's expiry time in epoch milliseconds, or 0 if it has none. */
     public long deadline() {
         return deadline;
     }
 
     public void readValue(Consumer<RdbValueElement> items) {
-        if (type == RdbTypes.HASH_OF_VALKEY && version != RdbDumpPayload.VERSION_OF_VALKEY) {
+        if (type == RdbTypes.VALKEY_HASH && version != RdbDumpPayload.VALKEY_VERSION) {
             throw new RdbException("a hash has the format of a release candidate of Redis 7.4");
         }
         new RdbValueReader(in, items).read(type);

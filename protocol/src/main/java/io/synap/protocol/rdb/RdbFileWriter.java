@@ -12,22 +12,23 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Writes an RDB file without holding a value in memory. It has the version of Redis 7.0, or that of Valkey 9 if Redis cannot
- * read a value. Confined to its owner. Every method throws {@link UncheckedIOException} if the file fails.
+ * Writes an RDB file without holding a whole value in memory. The file gets the RDB version of Redis 7.0, or the Valkey
+ * 9 version if it contains a value that Redis cannot read. Confined to its owner. Every method throws
+ * {@link UncheckedIOException} on an I/O error.
  */
 public final class RdbFileWriter {
 
     private static final int BUFFER_BYTES = 256 * 1024;
     private static final String HEADER = "REDIS00" + RdbDumpPayload.VERSION;
-    private static final String HEADER_OF_VALKEY = "VALKEY0" + RdbDumpPayload.VERSION_OF_VALKEY;
+    private static final String VALKEY_HEADER = "VALKEY0" + RdbDumpPayload.VALKEY_VERSION;
 
-    /** A position in the file, and what the file contains up to it. */
+    /** A rollback point: a file position and the writer's state at that position. */
     public record Mark(long position, long database, boolean needsValkey) {}
 
     private final FileChannel file;
     private final RdbOutput out = new RdbOutput();
-    private final byte[] piece = new byte[BUFFER_BYTES];
-    private long written;
+    private final byte[] copyBuffer = new byte[BUFFER_BYTES];
+    private long flushedBytes;
     private long database = -1;
     private boolean needsValkey;
 
@@ -37,108 +38,110 @@ public final class RdbFileWriter {
         out.writeBytes(HEADER.getBytes(StandardCharsets.US_ASCII));
     }
 
-    public void library(byte[] code) {
+    public void writeLibrary(byte[] code) {
         out.write(RdbTypes.LIBRARY);
-        out.string(code);
+        out.writeString(code);
     }
 
     /**
-     * Adds a key with the value in a payload of DUMP that {@link DumpPayloadWriter} has written.
+     * Writes a key whose value is a DUMP payload from {@link DumpPayloadWriter}.
      *
-     * @param deadline milliseconds since 1970; 0 for none
-     * @param timedFields replaces each field of a hash that has deadlines of fields
+     * @param deadline the expiry time in epoch milliseconds; 0 for none
+     * @param fieldMapper transforms each field of a hash that has field TTLs
      */
-    public void key(
-            long inDatabase,
+    public void writeKey(
+            long keyDatabase,
             byte[] name,
             long deadline,
             InputStream payload,
             long length,
-            UnaryOperator<RdbValueElement> timedFields) {
+            UnaryOperator<RdbValueElement> fieldMapper) {
         try {
             int type = payload.read();
-            boolean isTimed = type == RdbTypes.HASH_OF_VALKEY;
-            if (isTimed || type == RdbTypes.STREAM_2) {
-                // A stream's payload has the encoding of Redis, which crashes Valkey 9 for some sizes of a field.
-                InputStream whole =
+            boolean hasFieldDeadlines = type == RdbTypes.VALKEY_HASH;
+            if (hasFieldDeadlines || type == RdbTypes.STREAM_2) {
+                // A stream is re-encoded, because its payload uses Redis' encoding, which crashes Valkey 9 for some
+                // field sizes.
+                InputStream fullPayload =
                         new SequenceInputStream(new ByteArrayInputStream(new byte[] {(byte) type}), payload);
-                key(
-                        inDatabase,
+                writeKey(
+                        keyDatabase,
                         name,
                         deadline,
-                        isTimed,
+                        hasFieldDeadlines,
                         items -> RdbDumpPayload.readValue(
-                                whole,
+                                fullPayload,
                                 length,
                                 Integer.MAX_VALUE,
-                                item -> items.accept(isTimed ? timedFields.apply(item) : item)));
+                                item -> items.accept(hasFieldDeadlines ? fieldMapper.apply(item) : item)));
                 return;
             }
-            head(inDatabase, name, deadline, type);
-            for (long left = length - 1 - RdbDumpPayload.END_BYTES; left > 0; ) {
-                int read = payload.readNBytes(piece, 0, (int) Math.min(piece.length, left));
+            writeKeyHeader(keyDatabase, name, deadline, type);
+            for (long remaining = length - 1 - RdbDumpPayload.FOOTER_BYTES; remaining > 0; ) {
+                int read = payload.readNBytes(copyBuffer, 0, (int) Math.min(copyBuffer.length, remaining));
                 if (read == 0) {
                     throw RdbException.damaged("the payload ends too early");
                 }
-                append(piece, 0, read);
-                left -= read;
+                append(copyBuffer, 0, read);
+                remaining -= read;
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /**
-     * Adds a key, unless it has no items.
+     * Writes a key, unless its value has no items.
      *
-     * @param value passes the items to its argument
+     * @param itemSource emits the value's items to the consumer that it is given
      */
-    public void key(
-            long inDatabase,
+    public void writeKey(
+            long keyDatabase,
             byte[] name,
             long deadline,
             boolean hasFieldDeadlines,
-            Consumer<Consumer<RdbValueElement>> value) {
-        DumpPayloadWriter items = new DumpPayloadWriter(hasFieldDeadlines, true);
-        // The position that the type would have if the name did not follow it.
+            Consumer<Consumer<RdbValueElement>> itemSource) {
+        DumpPayloadWriter valueWriter = new DumpPayloadWriter(hasFieldDeadlines, true);
+        // The file position that corresponds to offset 0 of the payload. In the file, the key name lies between the
+        // type byte and the rest of the payload.
         long[] start = {-1};
         Runnable drain = () -> {
-            byte[] bytes = items.output().drain();
+            byte[] bytes = valueWriter.output().drain();
             int from = start[0] < 0 && bytes.length > 0 ? 1 : 0;
             if (from == 1) {
-                head(inDatabase, name, deadline, bytes[0]);
+                writeKeyHeader(keyDatabase, name, deadline, bytes[0]);
                 start[0] = size() - 1;
             }
             append(bytes, from, bytes.length - from);
         };
-        value.accept(item -> {
-            items.add(item);
-            if (items.size() >= BUFFER_BYTES) {
+        itemSource.accept(item -> {
+            valueWriter.add(item);
+            if (valueWriter.size() >= BUFFER_BYTES) {
                 drain.run();
             }
         });
-        items.endValue();
-        needsValkey |= items.hasStreamOfValkey();
+        valueWriter.endValue();
+        needsValkey |= valueWriter.hasValkeyOnlyStream();
         drain.run();
         flush();
-        for (RdbOutput.Counter each : items.output().counters()) {
-            write(ByteBuffer.allocate(Integer.BYTES).putInt(0, each.value), start[0] + each.position);
+        for (RdbOutput.Counter counter : valueWriter.output().counters()) {
+            write(ByteBuffer.allocate(Integer.BYTES).putInt(0, counter.value), start[0] + counter.position);
         }
     }
 
-    private void head(long inDatabase, byte[] name, long deadline, int type) {
-        if (inDatabase != database) {
-            out.write(RdbFileReader.DATABASE);
-            out.number(inDatabase);
-            database = inDatabase;
+    private void writeKeyHeader(long keyDatabase, byte[] name, long deadline, int type) {
+        if (keyDatabase != database) {
+            out.write(RdbFileReader.OPCODE_SELECTDB);
+            out.writeNumber(keyDatabase);
+            database = keyDatabase;
         }
         if (deadline != 0) {
-            out.write(RdbFileReader.DEADLINE_MILLIS);
-            out.littleEndian(deadline, 8);
+            out.write(RdbFileReader.OPCODE_EXPIRETIME_MS);
+            out.writeLittleEndian(deadline, 8);
         }
-        needsValkey |= type == RdbTypes.HASH_OF_VALKEY;
+        needsValkey |= type == RdbTypes.VALKEY_HASH;
         out.write(type);
-        out.string(name);
+        out.writeString(name);
     }
 
     private void append(byte[] bytes, int from, int length) {
@@ -150,8 +153,8 @@ public final class RdbFileWriter {
 
     private void flush() {
         byte[] bytes = out.drain();
-        write(ByteBuffer.wrap(bytes), written);
-        written += bytes.length;
+        write(ByteBuffer.wrap(bytes), flushedBytes);
+        flushedBytes += bytes.length;
     }
 
     private void write(ByteBuffer bytes, long position) {
@@ -159,13 +162,13 @@ public final class RdbFileWriter {
             while (bytes.hasRemaining()) {
                 file.write(bytes, position + bytes.position());
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     public long size() {
-        return written + out.size();
+        return flushedBytes + out.size();
     }
 
     /** Whether Redis cannot load the file. */
@@ -178,27 +181,30 @@ public final class RdbFileWriter {
     }
 
     /** Removes what was added after a mark. */
-    public void rollBack(Mark to) {
+    public void rollBack(Mark mark) {
         flush();
-        written = to.position;
-        database = to.database;
-        needsValkey = to.needsValkey;
+        flushedBytes = mark.position;
+        database = mark.database;
+        needsValkey = mark.needsValkey;
     }
 
-    /** Completes the file, and syncs it. The checksum needs a second pass, because counts precede what they count. */
+    /**
+     * Completes the file and fsyncs it. The checksum needs a second pass, because item counts are patched in after
+     * their items are written.
+     */
     public void finish() throws IOException {
-        out.write(RdbFileReader.END_OF_FILE);
+        out.write(RdbFileReader.OPCODE_EOF);
         flush();
-        file.truncate(written);
+        file.truncate(flushedBytes);
         if (needsValkey) {
-            write(ByteBuffer.wrap(HEADER_OF_VALKEY.getBytes(StandardCharsets.US_ASCII)), 0);
+            write(ByteBuffer.wrap(VALKEY_HEADER.getBytes(StandardCharsets.US_ASCII)), 0);
         }
         long checksum = 0;
         file.position(0);
-        for (ByteBuffer bytes = ByteBuffer.wrap(piece); file.read(bytes.clear()) > 0; ) {
+        for (ByteBuffer bytes = ByteBuffer.wrap(copyBuffer); file.read(bytes.clear()) > 0; ) {
             checksum = Crc64.update(checksum, bytes.flip());
         }
-        out.littleEndian(checksum, 8);
+        out.writeLittleEndian(checksum, 8);
         flush();
         file.force(true);
     }

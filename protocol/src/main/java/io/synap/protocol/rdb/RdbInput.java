@@ -17,30 +17,30 @@ final class RdbInput {
 
     private static final int BUFFER_BYTES = 64 * 1024;
 
-    /** Three bytes of LZF stand for at most 264. */
+    /** The maximum LZF compression ratio: three compressed bytes expand to at most 264. */
     private static final int EXPANSION_MAX = 88;
 
     private final InputStream in;
     private final long size;
     private final int stringBytesMax;
     private final byte[] buffer;
-    private int at;
-    private int end;
+    private int bufferPosition;
+    private int bufferLimit;
 
-    /** The bytes of the buffer that the checksum contains. */
-    private int summed;
+    /** The number of buffer bytes that the checksum already covers. */
+    private int checksummedBytes;
 
     private long checksum;
 
-    /** The bytes before those in the buffer. */
-    private long passed;
+    /** The stream offset of the buffer's first byte. */
+    private long bufferStartOffset;
 
-    private long expandedBytes;
-    private long expandedBytesMax = Long.MAX_VALUE;
+    private long decompressedBytes;
+    private long decompressedBytesMax = Long.MAX_VALUE;
 
     /**
-     * @param size no more than this is taken from the stream
-     * @param stringBytesMax no larger string is held in memory
+     * @param size the maximum number of bytes to read from the stream
+     * @param stringBytesMax the size of the largest string that is held in memory
      */
     RdbInput(InputStream in, long size, int stringBytesMax) {
         this.in = in;
@@ -50,8 +50,8 @@ final class RdbInput {
     }
 
     /** Limits the total size of the compressed strings after decompression. Above it, a read throws LIMIT_REACHED. */
-    RdbInput expandingAtMost(long bytes) {
-        expandedBytesMax = bytes;
+    RdbInput withDecompressionLimit(long bytes) {
+        decompressedBytesMax = bytes;
         return this;
     }
 
@@ -60,30 +60,30 @@ final class RdbInput {
     }
 
     long position() {
-        return passed + at;
+        return bufferStartOffset + bufferPosition;
     }
 
     long checksum() {
-        checksum = Crc64.update(checksum, ByteBuffer.wrap(buffer, summed, at - summed));
-        summed = at;
+        checksum = Crc64.update(checksum, ByteBuffer.wrap(buffer, checksummedBytes, bufferPosition - checksummedBytes));
+        checksummedBytes = bufferPosition;
         return checksum;
     }
 
     boolean hasMore() {
-        if (at == end) {
+        if (bufferPosition == bufferLimit) {
             var _ = checksum();
-            passed += end;
-            at = 0;
-            summed = 0;
+            bufferStartOffset += bufferLimit;
+            bufferPosition = 0;
+            checksummedBytes = 0;
             try {
-                end = passed == size
+                bufferLimit = bufferStartOffset == size
                         ? 0
-                        : Math.max(0, in.read(buffer, 0, (int) Math.min(buffer.length, size - passed)));
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+                        : Math.max(0, in.read(buffer, 0, (int) Math.min(buffer.length, size - bufferStartOffset)));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
-        return at < end;
+        return bufferPosition < bufferLimit;
     }
 
     private void fill() {
@@ -96,84 +96,84 @@ final class RdbInput {
         return new RdbException("the data ends too early: it is incomplete or damaged");
     }
 
-    int unsignedByte() {
+    int readUnsignedByte() {
         fill();
-        return buffer[at++] & 0xff;
+        return buffer[bufferPosition++] & 0xff;
     }
 
-    /** A signed number, with the lowest byte first. */
-    long littleEndian(int bytes) {
-        return Long.reverseBytes(bigEndian(bytes)) >> (64 - 8 * bytes);
+    /** Reads a signed little-endian integer. */
+    long readLittleEndian(int bytes) {
+        return Long.reverseBytes(readBigEndian(bytes)) >> (64 - 8 * bytes);
     }
 
-    long bigEndian(int bytes) {
+    long readBigEndian(int bytes) {
         long number = 0;
         for (int i = 0; i < bytes; i++) {
-            number = number << 8 | unsignedByte();
+            number = number << 8 | readUnsignedByte();
         }
         return number;
     }
 
-    /** A number of up to 64 bits, in the encoding of lengths. */
-    long number() {
-        return number(unsignedByte());
+    /** Reads a number of up to 64 bits in the RDB length encoding. */
+    long readNumber() {
+        return readNumber(readUnsignedByte());
     }
 
-    private long number(int first) {
+    private long readNumber(int first) {
         if (first < 0x80) {
-            return first < 0x40 ? first : (first & 0x3f) << 8 | unsignedByte();
+            return first < 0x40 ? first : (first & 0x3f) << 8 | readUnsignedByte();
         }
         if (first > 0x81) {
             throw RdbException.damaged("a length has an unknown encoding");
         }
-        return bigEndian(first == 0x80 ? 4 : 8);
+        return readBigEndian(first == 0x80 ? 4 : 8);
     }
 
-    /** A count of items that follow, each of which has at least one byte. */
-    long count() {
-        return available(number());
+    /** Reads an item count, and checks that the remaining input has at least one byte for each item. */
+    long readCount() {
+        return requireAvailable(readNumber());
     }
 
-    private long available(long bytes) {
+    private long requireAvailable(long bytes) {
         if (bytes < 0 || bytes > size - position()) {
             throw incomplete();
         }
         return bytes;
     }
 
-    /** A string; null if it is too large, and then it has been skipped. */
-    byte @Nullable [] stringUnlessLarge() {
-        int first = unsignedByte();
+    /** Reads a string. Skips it and returns null if it exceeds the size limit. */
+    byte @Nullable [] readStringOrSkip() {
+        int first = readUnsignedByte();
         if (first >= 0xc0 && first <= 0xc2) {
-            return text(littleEndian(1 << (first - 0xc0)));
+            return toDecimalBytes(readLittleEndian(1 << (first - 0xc0)));
         }
         boolean isCompressed = first == 0xc3;
-        long stored = isCompressed ? count() : available(number(first));
-        long length = isCompressed ? number() : stored;
-        if (length < 0 || length / EXPANSION_MAX > stored) {
+        long storedBytes = isCompressed ? readCount() : requireAvailable(readNumber(first));
+        long length = isCompressed ? readNumber() : storedBytes;
+        if (length < 0 || length / EXPANSION_MAX > storedBytes) {
             throw RdbException.damaged("a compressed string has an impossible length");
         }
         if (length > stringBytesMax) {
-            skip(stored);
+            skip(storedBytes);
             return null;
         }
-        return isCompressed ? expanded(stored, (int) length) : bytes((int) length);
+        return isCompressed ? decompress(storedBytes, (int) length) : readBytes((int) length);
     }
 
-    /** A string that is never large in valid input, such as a name. */
-    byte[] string() {
-        byte[] string = stringUnlessLarge();
+    /** Reads a string that never exceeds the size limit in valid input, such as a name. */
+    byte[] readString() {
+        byte[] string = readStringOrSkip();
         if (string == null) {
             throw new RdbException("a name is longer than " + stringBytesMax + " bytes");
         }
         return string;
     }
 
-    static byte[] text(long number) {
+    static byte[] toDecimalBytes(long number) {
         return Long.toString(number).getBytes(StandardCharsets.US_ASCII);
     }
 
-    byte[] bytes(int length) {
+    byte[] readBytes(int length) {
         byte[] bytes = new byte[length];
         copy(bytes, 0, length);
         return bytes;
@@ -182,38 +182,38 @@ final class RdbInput {
     private void copy(byte[] target, int offset, int length) {
         for (int done = 0; done < length; ) {
             fill();
-            int part = Math.min(length - done, end - at);
-            System.arraycopy(buffer, at, target, offset + done, part);
-            at += part;
-            done += part;
+            int chunkBytes = Math.min(length - done, bufferLimit - bufferPosition);
+            System.arraycopy(buffer, bufferPosition, target, offset + done, chunkBytes);
+            bufferPosition += chunkBytes;
+            done += chunkBytes;
         }
     }
 
     void skip(long bytes) {
-        for (long left = bytes; left > 0; ) {
+        for (long remaining = bytes; remaining > 0; ) {
             fill();
-            int part = (int) Math.min(left, end - at);
-            at += part;
-            left -= part;
+            int chunkBytes = (int) Math.min(remaining, bufferLimit - bufferPosition);
+            bufferPosition += chunkBytes;
+            remaining -= chunkBytes;
         }
     }
 
-    /** LZF is a sequence of literal runs, and of copies of earlier output. */
-    private byte[] expanded(long stored, int length) {
-        expandedBytes += length;
-        if (expandedBytes > expandedBytesMax) {
+    /** Decompresses an LZF string, which is a sequence of literal runs and back-references. */
+    private byte[] decompress(long storedBytes, int length) {
+        decompressedBytes += length;
+        if (decompressedBytes > decompressedBytesMax) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "the payload has more than " + (expandedBytesMax >> 20) + " MiB after decompression");
+                    "the payload has more than " + (decompressedBytesMax >> 20) + " MiB after decompression");
         }
         byte[] plain = new byte[length];
-        long last = position() + stored;
+        long endPosition = position() + storedBytes;
         int done = 0;
-        while (position() < last) {
-            int control = unsignedByte();
+        while (position() < endPosition) {
+            int control = readUnsignedByte();
             int kind = control >>> 5;
-            int run = kind == 0 ? control + 1 : kind + 2 + (kind == 7 ? unsignedByte() : 0);
-            int distance = kind == 0 ? 0 : ((control & 0x1f) << 8 | unsignedByte()) + 1;
+            int run = kind == 0 ? control + 1 : kind + 2 + (kind == 7 ? readUnsignedByte() : 0);
+            int distance = kind == 0 ? 0 : ((control & 0x1f) << 8 | readUnsignedByte()) + 1;
             if (run > length - done || distance > done) {
                 throw RdbException.damaged("a compressed string refers to bytes outside of it");
             }
@@ -227,8 +227,8 @@ final class RdbInput {
             }
             done += run;
         }
-        if (done != length || position() != last) {
-            throw RdbException.damaged("a compressed string has another length than it states");
+        if (done != length || position() != endPosition) {
+            throw RdbException.damaged("a compressed string does not have its declared length");
         }
         return plain;
     }

@@ -14,10 +14,10 @@ final class RdbOutput extends ByteArrayOutputStream {
     private static final Pattern INTEGER = Pattern.compile("0|-?[1-9][0-9]{0,9}");
     private static final int INTEGER_CHARS_MAX = 11;
 
-    /** The space for the end of a payload, so that the buffer of a large string is not doubled for it. */
+    /** Spare capacity for the payload footer, so that the footer does not double the buffer after a large string. */
     private static final int SPARE_BYTES = 64;
 
-    /** A count of four bytes, with the highest byte first. */
+    /** A four-byte big-endian count that is patched in after its items are written. */
     static final class Counter {
         final long position;
         int value;
@@ -28,36 +28,36 @@ final class RdbOutput extends ByteArrayOutputStream {
     }
 
     private final List<Counter> counters = new ArrayList<>();
-    private long drained;
+    private long drainedBytes;
 
-    void littleEndian(long number, int bytes) {
+    void writeLittleEndian(long number, int bytes) {
         for (int i = 0; i < bytes; i++) {
             write((int) (number >>> (8 * i)));
         }
     }
 
-    void bigEndian(long number, int bytes) {
-        littleEndian(Long.reverseBytes(number) >>> (64 - 8 * bytes), bytes);
+    void writeBigEndian(long number, int bytes) {
+        writeLittleEndian(Long.reverseBytes(number) >>> (64 - 8 * bytes), bytes);
     }
 
-    /** An unsigned number, in the encoding of lengths. */
-    void number(long number) {
+    /** Writes an unsigned number in the RDB length encoding. */
+    void writeNumber(long number) {
         if (number >>> 6 == 0) {
             write((int) number);
         } else if (number >>> 14 == 0) {
-            bigEndian(number | 0x4000, 2);
+            writeBigEndian(number | 0x4000, 2);
         } else {
             boolean isLong = number >>> 32 != 0;
             write(isLong ? 0x81 : 0x80);
-            bigEndian(number, isLong ? 8 : 4);
+            writeBigEndian(number, isLong ? 8 : 4);
         }
     }
 
     /** Reserves the space for a count that is not known yet. */
-    Counter counter() {
+    Counter reserveCounter() {
         write(0x80);
-        counters.add(new Counter(drained + count));
-        bigEndian(0, 4);
+        counters.add(new Counter(drainedBytes + count));
+        writeBigEndian(0, 4);
         return counters.getLast();
     }
 
@@ -68,37 +68,37 @@ final class RdbOutput extends ByteArrayOutputStream {
     /** Removes the bytes that were written so far. The caller must fill in the {@link #counters}. */
     byte[] drain() {
         byte[] bytes = toByteArray();
-        drained += count;
+        drainedBytes += count;
         reset();
         return bytes;
     }
 
-    void string(byte[] string) {
+    void writeString(byte[] string) {
         if (string.length > buf.length) {
             buf = Arrays.copyOf(buf, count + string.length + SPARE_BYTES);
         }
-        number(string.length);
+        writeNumber(string.length);
         writeBytes(string);
     }
 
-    /** As {@link #string}, but the text of an integer of 32 bits is stored as a number, as Redis does. */
-    void stringOrInteger(byte[] string) {
+    /** Writes a string. The decimal text of a 32-bit integer is stored as an integer, as Redis does. */
+    void writeStringOrInteger(byte[] string) {
         String text = string.length > INTEGER_CHARS_MAX ? "" : new String(string, StandardCharsets.ISO_8859_1);
         long number = INTEGER.matcher(text).matches() ? Long.parseLong(text) : Long.MAX_VALUE;
         if (number == (int) number) {
             int size = number == (byte) number ? 0 : number == (short) number ? 1 : 2;
             write(0xc0 + size);
-            littleEndian(number, 1 << size);
+            writeLittleEndian(number, 1 << size);
         } else {
-            string(string);
+            writeString(string);
         }
     }
 
-    /** Ends a payload. */
-    byte[] sealed(int version) {
-        counters.forEach(each -> ByteBuffer.wrap(buf).putInt((int) each.position, each.value));
-        littleEndian(version, 2);
-        littleEndian(Crc64.update(0, ByteBuffer.wrap(buf, 0, count)), 8);
+    /** Patches in the counts, appends the version and the checksum, and returns the payload. */
+    byte[] finishPayload(int version) {
+        counters.forEach(counter -> ByteBuffer.wrap(buf).putInt((int) counter.position, counter.value));
+        writeLittleEndian(version, 2);
+        writeLittleEndian(Crc64.update(0, ByteBuffer.wrap(buf, 0, count)), 8);
         return toByteArray();
     }
 }

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Reads the entries that Redis packs into one string. Confined to its owner. Every method throws {@link RdbException} for
- * wrong input.
+ * Reads the entries of a Redis listpack, ziplist or intset. Confined to its owner. Every method throws
+ * {@link RdbException} for invalid input.
  */
 final class RdbPackedReader {
 
@@ -25,47 +25,48 @@ final class RdbPackedReader {
     private final Format format;
     private final byte[] bytes;
     private final int end;
+    /** The first header field, in bytes: the integer width of an intset, or the total size of the other formats. */
     private final int width;
 
-    /** Negative if the header does not have the number. */
-    private long left;
+    /** The number of unread entries; negative if the header has no count. */
+    private long remainingEntries;
 
-    private int at;
+    private int position;
 
     RdbPackedReader(Format format, byte[] bytes) {
         this.format = format;
         this.bytes = bytes;
         boolean isIntset = format == Format.INTSET;
         end = isIntset ? bytes.length : bytes.length - 1;
-        width = (int) signed(4);
+        width = (int) readSigned(4);
         if (isIntset) {
-            left = signed(4);
-            check((width == 2 || width == 4 || width == 8) && left * width == end - at);
+            remainingEntries = readSigned(4);
+            check((width == 2 || width == 4 || width == 8) && remainingEntries * width == end - position);
         } else {
-            var _ = take(format == Format.ZIPLIST ? 4 : 0);
-            long count = signed(2) & 0xffff;
-            left = count == COUNT_UNKNOWN ? -1 : count;
+            var _ = advance(format == Format.ZIPLIST ? 4 : 0);
+            long count = readSigned(2) & 0xffff;
+            remainingEntries = count == COUNT_UNKNOWN ? -1 : count;
             check(width == bytes.length && (bytes[end] & 0xff) == END);
         }
     }
 
     boolean hasNext() {
-        check(left < 0 || (left == 0) == (at == end));
-        return at < end;
+        check(remainingEntries < 0 || (remainingEntries == 0) == (position == end));
+        return position < end;
     }
 
-    /** The next entry; an integer as its text. */
+    /** Returns the next entry. An integer is returned as decimal text. */
     byte[] next() {
         check(hasNext());
-        left--;
+        remainingEntries--;
         return switch (format) {
-            case INTSET -> RdbInput.text(signed(width));
-            case ZIPLIST -> ofZiplist();
+            case INTSET -> RdbInput.toDecimalBytes(readSigned(width));
+            case ZIPLIST -> readZiplistEntry();
             case LISTPACK -> {
-                int start = at;
-                byte[] entry = ofListpack();
+                int start = position;
+                byte[] entry = readListpackEntry();
                 // Redis 7.0 writes a leading 0 for some sizes, and later servers do not.
-                var _ = take(sizeBytes(at - start) + (bytes[at] == 0 ? 1 : 0));
+                var _ = advance(backlenBytes(position - start) + (bytes[position] == 0 ? 1 : 0));
                 yield entry;
             }
         };
@@ -74,56 +75,59 @@ final class RdbPackedReader {
     long nextInteger() {
         try {
             return Long.parseLong(new String(next(), StandardCharsets.ISO_8859_1));
-        } catch (NumberFormatException other) {
+        } catch (NumberFormatException e) {
             throw RdbException.damaged("a packed entry is not an integer");
         }
     }
 
-    /** The length of the size after an entry of a listpack. It has seven bits in each byte. */
-    static int sizeBytes(int size) {
+    /**
+     * Returns the length of the "backlen" field that follows a listpack entry of this size. The field has seven bits in
+     * each byte.
+     */
+    static int backlenBytes(int size) {
         return Math.ceilDiv(Integer.SIZE - Integer.numberOfLeadingZeros(size), 7);
     }
 
-    private byte[] ofListpack() {
-        int first = unsignedByte();
+    private byte[] readListpackEntry() {
+        int first = readUnsignedByte();
         return switch (Integer.numberOfLeadingZeros(~first << 24)) {
-            case 0 -> RdbInput.text(first);
-            case 1 -> string(first & 0x3f);
-            case 2 -> RdbInput.text((first << 8 | unsignedByte()) << 19 >> 19);
-            case 3 -> string((first & 0xf) << 8 | unsignedByte());
+            case 0 -> RdbInput.toDecimalBytes(first);
+            case 1 -> readString(first & 0x3f);
+            case 2 -> RdbInput.toDecimalBytes((first << 8 | readUnsignedByte()) << 19 >> 19);
+            case 3 -> readString((first & 0xf) << 8 | readUnsignedByte());
             default -> {
                 check(first <= 0xf4);
-                yield first == 0xf0 ? string(signed(4)) : RdbInput.text(signed(first == 0xf4 ? 8 : first - 0xef));
+                yield first == 0xf0 ? readString(readSigned(4)) : RdbInput.toDecimalBytes(readSigned(first == 0xf4 ? 8 : first - 0xef));
             }
         };
     }
 
-    private byte[] ofZiplist() {
-        var _ = take(unsignedByte() == 0xfe ? 4 : 0);
-        int first = unsignedByte();
+    private byte[] readZiplistEntry() {
+        var _ = advance(readUnsignedByte() == 0xfe ? 4 : 0);
+        int first = readUnsignedByte();
         if (first < 0x80) {
-            return string(first < 0x40 ? first : (first & 0x3f) << 8 | unsignedByte());
+            return readString(first < 0x40 ? first : (first & 0x3f) << 8 | readUnsignedByte());
         }
         return switch (first) {
-            case 0x80 -> string(Integer.reverseBytes((int) signed(4)));
-            case 0xfe -> RdbInput.text(signed(1));
-            case 0xc0 -> RdbInput.text(signed(2));
-            case 0xf0 -> RdbInput.text(signed(3));
-            case 0xd0 -> RdbInput.text(signed(4));
-            case 0xe0 -> RdbInput.text(signed(8));
+            case 0x80 -> readString(Integer.reverseBytes((int) readSigned(4)));
+            case 0xfe -> RdbInput.toDecimalBytes(readSigned(1));
+            case 0xc0 -> RdbInput.toDecimalBytes(readSigned(2));
+            case 0xf0 -> RdbInput.toDecimalBytes(readSigned(3));
+            case 0xd0 -> RdbInput.toDecimalBytes(readSigned(4));
+            case 0xe0 -> RdbInput.toDecimalBytes(readSigned(8));
             default -> {
                 check(first > 0xf0 && first != END);
-                yield RdbInput.text(first - 0xf1);
+                yield RdbInput.toDecimalBytes(first - 0xf1);
             }
         };
     }
 
-    private int unsignedByte() {
-        return bytes[take(1)] & 0xff;
+    private int readUnsignedByte() {
+        return bytes[advance(1)] & 0xff;
     }
 
-    private long signed(int length) {
-        int start = take(length);
+    private long readSigned(int length) {
+        int start = advance(length);
         long number = bytes[start + length - 1];
         for (int i = length - 2; i >= 0; i--) {
             number = number << 8 | (bytes[start + i] & 0xff);
@@ -131,16 +135,16 @@ final class RdbPackedReader {
         return number;
     }
 
-    private byte[] string(long length) {
-        int start = take(length);
-        return Arrays.copyOfRange(bytes, start, at);
+    private byte[] readString(long length) {
+        int start = advance(length);
+        return Arrays.copyOfRange(bytes, start, position);
     }
 
-    /** Passes some bytes, and returns where they start. */
-    private int take(long length) {
-        check(length >= 0 && length <= end - at);
-        at += (int) length;
-        return at - (int) length;
+    /** Advances by {@code length} bytes, and returns the previous position. */
+    private int advance(long length) {
+        check(length >= 0 && length <= end - position);
+        position += (int) length;
+        return position - (int) length;
     }
 
     private static void check(boolean isValid) {

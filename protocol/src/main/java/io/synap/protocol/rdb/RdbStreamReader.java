@@ -9,181 +9,186 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Reads one stream. Confined to its owner.
+ * Reads one Redis stream from RDB input. Confined to its owner.
  *
- * <p>Events are stored in nodes: an id, and a listpack. The listpack starts with the numbers of present and removed events,
- * the number and the names of the usual fields, and 0. Each event has flags, its id minus that of the node, either the values
- * of the usual fields or a number of names and values, and the number of these entries.
+ * <p>Events are stored in nodes, each with a base id and a listpack. The listpack starts with Redis' master entry: the
+ * counts of live and deleted events, the count and names of the master fields, and 0. Each event then has flags, its id
+ * as a delta from the base id, either the values of the master fields or a count and name-value pairs, and the number
+ * of its listpack entries.
  */
 final class RdbStreamReader {
 
-    static final int REMOVED = 1;
-    static final int HAS_USUAL_FIELDS = 2;
+    static final int FLAG_DELETED = 1;
+    static final int FLAG_SAME_FIELDS = 2;
 
     private static final int ID_BYTES = 16;
 
-    /** An id, the time of the delivery, and the number of deliveries. */
+    /** The longs per pending entry: two for the id, the delivery time, and the delivery count. */
     private static final int PENDING_LONGS = 4;
 
-    private static final byte[] NO_READER = {};
+    private static final byte[] NO_CONSUMER = {};
 
     private final RdbInput in;
-    private final RdbValueReader value;
+    private final RdbValueReader valueReader;
     private final Consumer<RdbValueElement> items;
     private final int type;
-    private StreamId previous = StreamId.ZERO;
+    private StreamId previousId = StreamId.ZERO;
 
-    /** The pending events of the present group, in the order of their ids. Their readers come later. */
+    /** The pending entries list of the current group, in id order. The owning consumers follow later in the input. */
     private long[] pending = new long[PENDING_LONGS];
 
     private int pendingCount;
+    /** The indexes of the pending entries whose consumer has been read. */
     private final BitSet assigned = new BitSet();
 
-    /** Whether a part was too large, so that the rest cannot be checked. */
+    /** Whether an oversized part was skipped, so that the rest cannot be checked for consistency. */
     private boolean isPartial;
 
-    private long events;
+    private long eventCount;
 
-    RdbStreamReader(RdbInput in, RdbValueReader value, Consumer<RdbValueElement> items, int type) {
+    RdbStreamReader(RdbInput in, RdbValueReader valueReader, Consumer<RdbValueElement> items, int type) {
         this.in = in;
-        this.value = value;
+        this.valueReader = valueReader;
         this.items = items;
         this.type = type;
     }
 
     void read() {
-        for (long left = in.count(); left > 0; left--) {
-            ByteBuffer base = ByteBuffer.wrap(in.string());
+        for (long remaining = in.readCount(); remaining > 0; remaining--) {
+            ByteBuffer base = ByteBuffer.wrap(in.readString());
             check(base.remaining() == ID_BYTES);
-            byte[] node = in.stringUnlessLarge();
+            byte[] node = in.readStringOrSkip();
             if (node == null) {
-                tooLarge();
+                reportTooLarge();
             } else {
-                node(
+                readNode(
                         new StreamId(base.getLong(), base.getLong()),
                         new RdbPackedReader(RdbPackedReader.Format.LISTPACK, node));
             }
         }
-        counters();
-        for (long left = in.count(); left > 0; left--) {
-            group();
+        readCounters();
+        for (long remaining = in.readCount(); remaining > 0; remaining--) {
+            readGroup();
         }
         if (type >= RdbTypes.STREAM_4) {
             skipProducers();
         }
     }
 
-    private void tooLarge() {
+    private void reportTooLarge() {
         isPartial = true;
-        value.tooLarge();
+        valueReader.reportTooLarge();
     }
 
-    private void node(StreamId base, RdbPackedReader at) {
-        long count = at.nextInteger() + at.nextInteger();
-        List<byte[]> usual = new ArrayList<>();
-        if (!hasRoom(at, at.nextInteger(), usual)) {
+    private void readNode(StreamId base, RdbPackedReader listpack) {
+        long count = listpack.nextInteger() + listpack.nextInteger();
+        List<byte[]> masterFields = new ArrayList<>();
+        if (!tryReadEntries(listpack, listpack.nextInteger(), masterFields)) {
             return;
         }
-        check(at.nextInteger() == 0);
+        check(listpack.nextInteger() == 0);
         for (; count > 0; count--) {
-            long flags = at.nextInteger();
-            StreamId id = new StreamId(base.millis() + at.nextInteger(), base.number() + at.nextInteger());
+            long flags = listpack.nextInteger();
+            StreamId id = new StreamId(base.millis() + listpack.nextInteger(), base.number() + listpack.nextInteger());
             List<byte[]> fields = new ArrayList<>();
-            if ((flags & HAS_USUAL_FIELDS) != 0) {
-                for (byte[] name : usual) {
+            if ((flags & FLAG_SAME_FIELDS) != 0) {
+                for (byte[] name : masterFields) {
                     fields.add(name);
-                    fields.add(at.next());
+                    fields.add(listpack.next());
                 }
-            } else if (!hasRoom(at, 2 * at.nextInteger(), fields)) {
+            } else if (!tryReadEntries(listpack, 2 * listpack.nextInteger(), fields)) {
                 return;
             }
-            var _ = at.nextInteger();
-            if ((flags & REMOVED) == 0) {
-                check(id.compareTo(previous) > 0 && !fields.isEmpty());
-                previous = id;
-                events++;
+            var _ = listpack.nextInteger();
+            if ((flags & FLAG_DELETED) == 0) {
+                check(id.compareTo(previousId) > 0 && !fields.isEmpty());
+                previousId = id;
+                eventCount++;
                 items.accept(new RdbValueElement.Event(id, fields));
             }
         }
-        check(!at.hasNext());
+        check(!listpack.hasNext());
     }
 
-    /** Reads some entries, unless there are too many. A small entry takes much more memory here than in a listpack. */
-    private boolean hasRoom(RdbPackedReader at, long count, List<byte[]> entries) {
+    /**
+     * Reads {@code count} entries, or reports the value as too large and returns false. A small entry takes much more
+     * memory on the heap than in a listpack.
+     */
+    private boolean tryReadEntries(RdbPackedReader listpack, long count, List<byte[]> entries) {
         if (count > in.stringBytesMax() / (2 * RdbValueElement.OVERHEAD_BYTES)) {
-            tooLarge();
+            reportTooLarge();
             return false;
         }
         for (long i = 0; i < count; i++) {
-            entries.add(at.next());
+            entries.add(listpack.next());
         }
         return true;
     }
 
-    private void counters() {
-        long length = in.number();
-        StreamId last = id();
+    private void readCounters() {
+        long length = in.readNumber();
+        StreamId last = readId();
         StreamId removed = StreamId.ZERO;
         long added = length;
         if (type >= RdbTypes.STREAM_2) {
             // The first id follows from the events.
-            var _ = id();
-            removed = id();
-            added = in.number();
+            var _ = readId();
+            removed = readId();
+            added = in.readNumber();
         }
-        check((isPartial || length == events) && last.compareTo(previous) >= 0);
+        check((isPartial || length == eventCount) && last.compareTo(previousId) >= 0);
         items.accept(new RdbValueElement.Counters(
                 last, Math.max(added, length), removed.compareTo(last) > 0 ? last : removed));
     }
 
-    private void group() {
-        byte[] group = value.string();
+    private void readGroup() {
+        byte[] group = valueReader.readString();
         items.accept(
-                new RdbValueElement.Group(group, id(), type >= RdbTypes.STREAM_2 ? Math.max(-1, in.number()) : -1));
+                new RdbValueElement.Group(group, readId(), type >= RdbTypes.STREAM_2 ? Math.max(-1, in.readNumber()) : -1));
         readPending();
-        for (long readers = in.count(); readers > 0; readers--) {
-            byte[] reader = value.string();
-            items.accept(new RdbValueElement.Reader(group, reader, in.littleEndian(8)));
+        for (long consumers = in.readCount(); consumers > 0; consumers--) {
+            byte[] consumer = valueReader.readString();
+            items.accept(new RdbValueElement.Reader(group, consumer, in.readLittleEndian(8)));
             in.skip(type >= RdbTypes.STREAM_3 ? 8 : 0);
-            assign(group, reader, in.count());
+            readConsumerPending(group, consumer, in.readCount());
         }
-        long released = type >= RdbTypes.STREAM_5 ? in.count() : 0;
+        long released = type >= RdbTypes.STREAM_5 ? in.readCount() : 0;
         if (released > 0) {
-            items.accept(new RdbValueElement.Reader(group, NO_READER, 0));
-            assign(group, NO_READER, released);
+            items.accept(new RdbValueElement.Reader(group, NO_CONSUMER, 0));
+            readConsumerPending(group, NO_CONSUMER, released);
         }
         check(isPartial || assigned.cardinality() == pendingCount);
     }
 
     private void readPending() {
-        long count = in.count();
+        long count = in.readCount();
         if (count > in.stringBytesMax() / (PENDING_LONGS * Long.BYTES)) {
-            tooLarge();
+            reportTooLarge();
         }
         pendingCount = 0;
         assigned.clear();
         for (long i = 0; i < count; i++) {
-            int at = pendingCount * PENDING_LONGS;
-            if (at == pending.length) {
-                pending = Arrays.copyOf(pending, (int) Math.min(2L * at, (count + 1) * PENDING_LONGS));
+            int offset = pendingCount * PENDING_LONGS;
+            if (offset == pending.length) {
+                pending = Arrays.copyOf(pending, (int) Math.min(2L * offset, (count + 1) * PENDING_LONGS));
             }
-            pending[at] = in.bigEndian(8);
-            pending[at + 1] = in.bigEndian(8);
-            pending[at + 2] = in.littleEndian(8);
-            pending[at + 3] = in.number();
+            pending[offset] = in.readBigEndian(8);
+            pending[offset + 1] = in.readBigEndian(8);
+            pending[offset + 2] = in.readLittleEndian(8);
+            pending[offset + 3] = in.readNumber();
             pendingCount += isPartial ? 0 : 1;
         }
     }
 
-    private void assign(byte[] group, byte[] reader, long count) {
+    private void readConsumerPending(byte[] group, byte[] consumer, long count) {
         for (long i = 0; i < count; i++) {
-            StreamId id = new StreamId(in.bigEndian(8), in.bigEndian(8));
+            StreamId id = new StreamId(in.readBigEndian(8), in.readBigEndian(8));
             if (!isPartial) {
                 int index = indexOf(id);
                 check(!assigned.get(index));
                 assigned.set(index);
-                int at = index * PENDING_LONGS;
-                items.accept(new RdbValueElement.Pending(group, reader, id, pending[at + 2], pending[at + 3]));
+                int offset = index * PENDING_LONGS;
+                items.accept(new RdbValueElement.Pending(group, consumer, id, pending[offset + 2], pending[offset + 3]));
             }
         }
     }
@@ -204,21 +209,24 @@ final class RdbStreamReader {
         }
     }
 
-    /** Two settings, the producers with the ids that they have sent, and two counters. */
+    /**
+     * Skips the state of idempotent producers: two settings, the producers with the ids that they have sent, and two
+     * counters.
+     */
     private void skipProducers() {
-        var _ = id();
-        for (long producers = in.count(); producers > 0; producers--) {
-            var _ = in.string();
-            for (long sent = in.count(); sent > 0; sent--) {
-                var _ = in.string();
-                var _ = id();
+        var _ = readId();
+        for (long producers = in.readCount(); producers > 0; producers--) {
+            var _ = in.readString();
+            for (long sent = in.readCount(); sent > 0; sent--) {
+                var _ = in.readString();
+                var _ = readId();
             }
         }
-        var _ = id();
+        var _ = readId();
     }
 
-    private StreamId id() {
-        return new StreamId(in.number(), in.number());
+    private StreamId readId() {
+        return new StreamId(in.readNumber(), in.readNumber());
     }
 
     private static void check(boolean isValid) {

@@ -16,65 +16,65 @@ final class RdbStreamWriter {
 
     private static final int NODE_BYTES = 4096;
 
-    private record Holder(RdbValueElement.Reader reader, List<RdbValueElement.Pending> pending) {}
+    private record ConsumerState(RdbValueElement.Reader reader, List<RdbValueElement.Pending> pending) {}
 
     private final RdbOutput out;
-    private final RdbOutput.Counter nodes;
-    private final List<RdbValueElement.Event> node = new ArrayList<>();
+    private final RdbOutput.Counter nodeCount;
+    private final List<RdbValueElement.Event> nodeEvents = new ArrayList<>();
     private long nodeBytes;
-    private long events;
-    private StreamId first = StreamId.ZERO;
-    private RdbOutput.@Nullable Counter groups;
+    private long eventCount;
+    private StreamId firstId = StreamId.ZERO;
+    private RdbOutput.@Nullable Counter groupCount;
     private boolean isInGroup;
-    private final List<Holder> holders = new ArrayList<>();
+    private final List<ConsumerState> consumers = new ArrayList<>();
 
-    private final RdbOutput entries = new RdbOutput();
+    private final RdbOutput listpack = new RdbOutput();
     private int entryCount;
     private final boolean prefersValkey;
     private boolean needsValkey;
 
-    /** @param prefersValkey whose encoding an entry gets if Redis and Valkey 9 disagree */
+    /** @param prefersValkey whether to use Valkey 9's encoding of a listpack entry where it differs from Redis' */
     RdbStreamWriter(RdbOutput out, boolean prefersValkey) {
         this.out = out;
         this.prefersValkey = prefersValkey;
         out.write(RdbTypes.STREAM_2);
-        nodes = out.counter();
+        nodeCount = out.reserveCounter();
     }
 
     void add(RdbValueElement.Event event) {
-        first = events++ == 0 ? event.id() : first;
-        node.add(event);
+        firstId = eventCount++ == 0 ? event.id() : firstId;
+        nodeEvents.add(event);
         nodeBytes += event.bytes();
-        if (node.size() == NODE_EVENTS_MAX || nodeBytes > NODE_BYTES) {
+        if (nodeEvents.size() == NODE_EVENTS_MAX || nodeBytes > NODE_BYTES) {
             endNode();
         }
     }
 
     void add(RdbValueElement.Counters counters) {
         endNode();
-        out.number(events);
-        id(counters.last());
-        id(first);
-        id(counters.removed());
-        out.number(counters.added());
-        groups = out.counter();
+        out.writeNumber(eventCount);
+        writeId(counters.last());
+        writeId(firstId);
+        writeId(counters.removed());
+        out.writeNumber(counters.added());
+        groupCount = out.reserveCounter();
     }
 
     void add(RdbValueElement.Group group) {
         endGroup();
         isInGroup = true;
-        Objects.requireNonNull(groups).value++;
-        out.string(group.name());
-        id(group.last());
-        out.number(group.read());
+        Objects.requireNonNull(groupCount).value++;
+        out.writeString(group.name());
+        writeId(group.last());
+        out.writeNumber(group.read());
     }
 
     void add(RdbValueElement.Reader reader) {
-        holders.add(new Holder(reader, new ArrayList<>()));
+        consumers.add(new ConsumerState(reader, new ArrayList<>()));
     }
 
     void add(RdbValueElement.Pending pending) {
-        holders.getLast().pending.add(pending);
+        consumers.getLast().pending.add(pending);
     }
 
     boolean needsValkey() {
@@ -85,119 +85,122 @@ final class RdbStreamWriter {
         if (!isInGroup) {
             return;
         }
-        List<RdbValueElement.Pending> all = holders.stream()
-                .flatMap(holder -> holder.pending.stream())
+        List<RdbValueElement.Pending> allPending = consumers.stream()
+                .flatMap(consumer -> consumer.pending.stream())
                 .sorted(Comparator.comparing(RdbValueElement.Pending::id))
                 .toList();
-        out.number(all.size());
-        for (RdbValueElement.Pending pending : all) {
-            rawId(pending.id());
-            out.littleEndian(pending.deliveredAt(), 8);
-            out.number(pending.deliveries());
+        out.writeNumber(allPending.size());
+        for (RdbValueElement.Pending pending : allPending) {
+            writeRawId(pending.id());
+            out.writeLittleEndian(pending.deliveredAt(), 8);
+            out.writeNumber(pending.deliveries());
         }
-        out.number(holders.size());
-        for (Holder holder : holders) {
-            out.string(holder.reader.name());
-            out.littleEndian(holder.reader.seenAt(), 8);
-            out.number(holder.pending.size());
-            holder.pending.forEach(pending -> rawId(pending.id()));
+        out.writeNumber(consumers.size());
+        for (ConsumerState consumer : consumers) {
+            out.writeString(consumer.reader.name());
+            out.writeLittleEndian(consumer.reader.seenAt(), 8);
+            out.writeNumber(consumer.pending.size());
+            consumer.pending.forEach(pending -> writeRawId(pending.id()));
         }
-        holders.clear();
+        consumers.clear();
     }
 
     private void endNode() {
-        if (node.isEmpty()) {
+        if (nodeEvents.isEmpty()) {
             return;
         }
-        StreamId base = node.getFirst().id();
-        List<byte[]> usual = node.getFirst().fields();
-        entry(node.size());
-        entry(0);
-        entry(usual.size() / 2);
-        for (int i = 0; i < usual.size(); i += 2) {
-            entry(usual.get(i));
+        StreamId base = nodeEvents.getFirst().id();
+        List<byte[]> masterFields = nodeEvents.getFirst().fields();
+        writeEntry(nodeEvents.size());
+        writeEntry(0);
+        writeEntry(masterFields.size() / 2);
+        for (int i = 0; i < masterFields.size(); i += 2) {
+            writeEntry(masterFields.get(i));
         }
-        entry(0);
-        node.forEach(event -> entries(event, base, usual));
+        writeEntry(0);
+        nodeEvents.forEach(event -> writeEvent(event, base, masterFields));
 
-        nodes.value++;
-        out.number(2 * Long.BYTES);
-        rawId(base);
-        int size = Integer.BYTES + Short.BYTES + entries.size() + 1;
-        out.number(size);
-        out.littleEndian(size, 4);
-        out.littleEndian(Math.min(entryCount, 0xffff), 2);
-        out.writeBytes(entries.toByteArray());
+        nodeCount.value++;
+        out.writeNumber(2 * Long.BYTES);
+        writeRawId(base);
+        int size = Integer.BYTES + Short.BYTES + listpack.size() + 1;
+        out.writeNumber(size);
+        out.writeLittleEndian(size, 4);
+        out.writeLittleEndian(Math.min(entryCount, 0xffff), 2);
+        out.writeBytes(listpack.toByteArray());
         out.write(RdbPackedReader.END);
-        entries.reset();
+        listpack.reset();
         entryCount = 0;
-        node.clear();
+        nodeEvents.clear();
         nodeBytes = 0;
     }
 
-    private void entries(RdbValueElement.Event event, StreamId base, List<byte[]> usual) {
+    private void writeEvent(RdbValueElement.Event event, StreamId base, List<byte[]> masterFields) {
         List<byte[]> fields = event.fields();
-        boolean isUsual = fields.size() == usual.size();
-        for (int i = 0; isUsual && i < fields.size(); i += 2) {
-            isUsual = Arrays.equals(fields.get(i), usual.get(i));
+        boolean hasSameFields = fields.size() == masterFields.size();
+        for (int i = 0; hasSameFields && i < fields.size(); i += 2) {
+            hasSameFields = Arrays.equals(fields.get(i), masterFields.get(i));
         }
         int before = entryCount;
-        entry(isUsual ? RdbStreamReader.HAS_USUAL_FIELDS : 0);
-        entry(event.id().millis() - base.millis());
-        entry(event.id().number() - base.number());
-        if (!isUsual) {
-            entry(fields.size() / 2);
+        writeEntry(hasSameFields ? RdbStreamReader.FLAG_SAME_FIELDS : 0);
+        writeEntry(event.id().millis() - base.millis());
+        writeEntry(event.id().number() - base.number());
+        if (!hasSameFields) {
+            writeEntry(fields.size() / 2);
         }
-        for (int i = isUsual ? 1 : 0; i < fields.size(); i += isUsual ? 2 : 1) {
-            entry(fields.get(i));
+        for (int i = hasSameFields ? 1 : 0; i < fields.size(); i += hasSameFields ? 2 : 1) {
+            writeEntry(fields.get(i));
         }
-        entry(entryCount - before);
+        writeEntry(entryCount - before);
     }
 
-    private void entry(long number) {
-        int start = entries.size();
+    private void writeEntry(long number) {
+        int start = listpack.size();
         if (number >>> 7 == 0) {
-            entries.write((int) number);
+            listpack.write((int) number);
         } else {
             boolean isShort = number == (short) number;
-            entries.write(isShort ? 0xf1 : 0xf4);
-            entries.littleEndian(number, isShort ? 2 : 8);
+            listpack.write(isShort ? 0xf1 : 0xf4);
+            listpack.writeLittleEndian(number, isShort ? 2 : 8);
         }
         endEntry(start);
     }
 
-    private void entry(byte[] string) {
-        int start = entries.size();
+    private void writeEntry(byte[] string) {
+        int start = listpack.size();
         if (string.length < 64) {
-            entries.write(0x80 | string.length);
+            listpack.write(0x80 | string.length);
         } else {
-            entries.write(0xf0);
-            entries.littleEndian(string.length, 4);
+            listpack.write(0xf0);
+            listpack.writeLittleEndian(string.length, 4);
         }
-        entries.writeBytes(string);
+        listpack.writeBytes(string);
         endEntry(start);
     }
 
-    /** The size is read from right to left, so every byte but the first has the bit for "more". */
+    /**
+     * Writes the entry's "backlen" field. It is read from right to left, so every byte but the first has the
+     * continuation bit.
+     */
     private void endEntry(int start) {
-        int size = entries.size() - start;
-        // Redis 7.0 expects one byte more for the greatest size of two, three and four bytes.
-        int ofRedis = RdbPackedReader.sizeBytes(size == 127 ? size : size + 1);
-        int bytes = prefersValkey ? RdbPackedReader.sizeBytes(size) : ofRedis;
-        needsValkey |= bytes != ofRedis;
+        int size = listpack.size() - start;
+        // Redis 7.0 expects an extra byte for the largest sizes that fit in two, three and four bytes.
+        int redisBytes = RdbPackedReader.backlenBytes(size == 127 ? size : size + 1);
+        int bytes = prefersValkey ? RdbPackedReader.backlenBytes(size) : redisBytes;
+        needsValkey |= bytes != redisBytes;
         for (int i = 0; i < bytes; i++) {
-            entries.write((size >>> (7 * (bytes - 1 - i)) & 0x7f) | (i == 0 ? 0 : 0x80));
+            listpack.write((size >>> (7 * (bytes - 1 - i)) & 0x7f) | (i == 0 ? 0 : 0x80));
         }
         entryCount++;
     }
 
-    private void id(StreamId id) {
-        out.number(id.millis());
-        out.number(id.number());
+    private void writeId(StreamId writeId) {
+        out.writeNumber(writeId.millis());
+        out.writeNumber(writeId.number());
     }
 
-    private void rawId(StreamId id) {
-        out.bigEndian(id.millis(), 8);
-        out.bigEndian(id.number(), 8);
+    private void writeRawId(StreamId writeId) {
+        out.writeBigEndian(writeId.millis(), 8);
+        out.writeBigEndian(writeId.number(), 8);
     }
 }

@@ -6,12 +6,12 @@ final class RdbTypes {
     static final int STRING = 0;
     static final int LIST = 1;
     static final int SET = 2;
-    static final int SORTED_SET_OF_TEXTS = 3;
+    static final int SORTED_SET_TEXT_SCORES = 3;
     static final int HASH = 4;
     static final int SORTED_SET = 5;
     static final int MODULE = 7;
     static final int LIST_ZIPLIST = 10;
-    static final int SET_OF_INTEGERS = 11;
+    static final int SET_INTSET = 11;
     static final int SORTED_SET_ZIPLIST = 12;
     static final int HASH_ZIPLIST = 13;
     static final int LIST_OF_ZIPLISTS = 14;
@@ -28,8 +28,8 @@ final class RdbTypes {
     /** Redis 7.2 adds the time when a consumer was active. */
     static final int STREAM_3 = 21;
 
-    /** A hash with deadlines of fields. Release candidates of Redis 7.4 used this number for another format. */
-    static final int HASH_OF_VALKEY = 22;
+    /** Valkey's hash with field TTLs. Release candidates of Redis 7.4 used this number for another format. */
+    static final int VALKEY_HASH = 22;
 
     static final int HASH_WITH_DEADLINES = 24;
     static final int HASH_LISTPACK_WITH_DEADLINES = 25;
@@ -42,7 +42,7 @@ final class RdbTypes {
 
     static final int ARRAY = 28;
 
-    /** Not a value: the code of a library of functions. */
+    /** The source code of a function library. This is an opcode rather than a value type. */
     static final int LIBRARY = 245;
 
     private RdbTypes() {}

@@ -3,9 +3,9 @@ package io.synap.protocol.rdb;
 import java.util.List;
 
 /**
- * A part of a value. A string is one item, and a collection has one for each of its elements. A stream has its events, then
- * its {@link Counters}, then each {@link Group} followed by its readers and their pending events. Times are milliseconds since
- * 1970.
+ * One item of an RDB value. A string is one item, and a collection has one item per element. A stream has its events,
+ * then its {@link Counters}, then each {@link Group} followed by its consumers and their pending entries. Times are
+ * epoch milliseconds.
  */
 @SuppressWarnings("ArrayRecordComponent") // Values of many megabytes must not be copied, and items are not compared.
 public sealed interface RdbValueElement {
@@ -30,36 +30,60 @@ public sealed interface RdbValueElement {
         }
     }
 
+    /** A string value. */
     record Text(byte[] value) implements RdbValueElement {}
 
-    /** Of a list. */
+    /** A list element. */
     record Element(byte[] value) implements RdbValueElement {}
 
-    /** Of a set. */
+    /** A set member. */
     record Member(byte[] name) implements RdbValueElement {}
 
-    /** Of a sorted set. */
+    /** A sorted set member with its score. */
     record Scored(byte[] name, double score) implements RdbValueElement {}
 
-    /** @param deadline 0 for none */
+    /**
+     * A hash field.
+     *
+     * @param deadline the field's expiry time; 0 for none
+     */
     record Field(byte[] name, byte[] value, long deadline) implements RdbValueElement {}
 
-    /** @param fields name, value, name, value and so on */
+    /**
+     * A stream entry.
+     *
+     * @param fields alternating names and values
+     */
     record Event(StreamId id, List<byte[]> fields) implements RdbValueElement {}
 
-    /** @param removed the greatest id that XDEL has removed */
+    /**
+     * The metadata of a stream.
+     *
+     * @param last the last generated id
+     * @param added the number of events ever added
+     * @param removed the greatest id that XDEL has removed
+     */
     record Counters(StreamId last, long added, StreamId removed) implements RdbValueElement {}
 
-    /** @param read the number of events that it has read; -1 if that is not known */
+    /**
+     * A consumer group.
+     *
+     * @param last the last delivered id
+     * @param read the number of events that the group has read; -1 if unknown
+     */
     record Group(byte[] name, StreamId last, long read) implements RdbValueElement {}
 
     /** A consumer of a group. */
     record Reader(byte[] group, byte[] name, long seenAt) implements RdbValueElement {}
 
+    /** An entry in the pending entries list of a consumer. */
     record Pending(byte[] group, byte[] reader, StreamId id, long deliveredAt, long deliveries)
             implements RdbValueElement {}
 
-    /** The value cannot be used. Further items of it can follow, and mean nothing. The next value can be read. */
+    /**
+     * Marks the value as unusable. Further items of the value may follow and must be ignored. The next value can still
+     * be read.
+     */
     record Unsupported(String reason) implements RdbValueElement {}
 
     /** The approximate size. */
@@ -73,7 +97,7 @@ public sealed interface RdbValueElement {
                     case Field field -> (long) field.name.length + field.value.length;
                     case Event event ->
                         event.fields.stream()
-                                .mapToLong(each -> each.length + OVERHEAD_BYTES / 2)
+                                .mapToLong(nameOrValue -> nameOrValue.length + OVERHEAD_BYTES / 2)
                                 .sum();
                     case Group group -> group.name.length;
                     case Reader reader -> (long) reader.group.length + reader.name.length;

@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 /** Reads one value in any of its encodings, and emits its items. Confined to its owner. */
 final class RdbValueReader {
 
-    private static final String MODULE_LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    private static final String MODULE_NAME_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-    /** A node of a list that is one large element. */
+    /** The kind of a quicklist node that holds one large element. */
     private static final int PLAIN_NODE = 1;
 
     private static final int PACKED_NODE = 2;
@@ -27,34 +27,34 @@ final class RdbValueReader {
 
     void read(int type) {
         switch (type) {
-            case RdbTypes.STRING -> items.accept(new RdbValueElement.Text(string()));
-            case RdbTypes.LIST -> each(() -> new RdbValueElement.Element(string()));
-            case RdbTypes.SET -> each(() -> new RdbValueElement.Member(string()));
-            case RdbTypes.SORTED_SET_OF_TEXTS -> each(() -> scored(string(), scoreOfText()));
-            case RdbTypes.SORTED_SET -> each(() -> scored(string(), Double.longBitsToDouble(in.littleEndian(8))));
-            case RdbTypes.HASH -> each(() -> new RdbValueElement.Field(string(), string(), 0));
-            case RdbTypes.HASH_OF_VALKEY ->
-                each(() -> new RdbValueElement.Field(string(), string(), Math.max(0, in.littleEndian(8))));
+            case RdbTypes.STRING -> items.accept(new RdbValueElement.Text(readString()));
+            case RdbTypes.LIST -> emitItems(() -> new RdbValueElement.Element(readString()));
+            case RdbTypes.SET -> emitItems(() -> new RdbValueElement.Member(readString()));
+            case RdbTypes.SORTED_SET_TEXT_SCORES -> emitItems(() -> scored(readString(), readTextScore()));
+            case RdbTypes.SORTED_SET -> emitItems(() -> scored(readString(), Double.longBitsToDouble(in.readLittleEndian(8))));
+            case RdbTypes.HASH -> emitItems(() -> new RdbValueElement.Field(readString(), readString(), 0));
+            case RdbTypes.VALKEY_HASH ->
+                emitItems(() -> new RdbValueElement.Field(readString(), readString(), Math.max(0, in.readLittleEndian(8))));
             case RdbTypes.HASH_WITH_DEADLINES -> {
-                long earliest = in.littleEndian(8);
-                each(() -> {
-                    long later = in.number();
-                    return new RdbValueElement.Field(string(), string(), later == 0 ? 0 : earliest + later - 1);
+                long earliest = in.readLittleEndian(8);
+                emitItems(() -> {
+                    long delta = in.readNumber();
+                    return new RdbValueElement.Field(readString(), readString(), delta == 0 ? 0 : earliest + delta - 1);
                 });
             }
             case RdbTypes.HASH_LISTPACK_WITH_DEADLINES -> {
                 in.skip(8);
-                eachPacked(Format.LISTPACK, at -> new RdbValueElement.Field(at.next(), at.next(), at.nextInteger()));
+                emitPackedItems(Format.LISTPACK, packed -> new RdbValueElement.Field(packed.next(), packed.next(), packed.nextInteger()));
             }
-            case RdbTypes.HASH_ZIPLIST -> eachPacked(Format.ZIPLIST, RdbValueReader::field);
-            case RdbTypes.HASH_LISTPACK -> eachPacked(Format.LISTPACK, RdbValueReader::field);
-            case RdbTypes.SET_OF_INTEGERS -> eachPacked(Format.INTSET, at -> new RdbValueElement.Member(at.next()));
-            case RdbTypes.SET_LISTPACK -> eachPacked(Format.LISTPACK, at -> new RdbValueElement.Member(at.next()));
-            case RdbTypes.SORTED_SET_ZIPLIST -> eachPacked(Format.ZIPLIST, at -> scored(at.next(), score(at.next())));
-            case RdbTypes.SORTED_SET_LISTPACK -> eachPacked(Format.LISTPACK, at -> scored(at.next(), score(at.next())));
-            case RdbTypes.LIST_ZIPLIST -> eachPacked(Format.ZIPLIST, at -> new RdbValueElement.Element(at.next()));
-            case RdbTypes.LIST_OF_ZIPLISTS -> nodes(Format.ZIPLIST);
-            case RdbTypes.LIST_OF_LISTPACKS -> nodes(Format.LISTPACK);
+            case RdbTypes.HASH_ZIPLIST -> emitPackedItems(Format.ZIPLIST, RdbValueReader::readField);
+            case RdbTypes.HASH_LISTPACK -> emitPackedItems(Format.LISTPACK, RdbValueReader::readField);
+            case RdbTypes.SET_INTSET -> emitPackedItems(Format.INTSET, packed -> new RdbValueElement.Member(packed.next()));
+            case RdbTypes.SET_LISTPACK -> emitPackedItems(Format.LISTPACK, packed -> new RdbValueElement.Member(packed.next()));
+            case RdbTypes.SORTED_SET_ZIPLIST -> emitPackedItems(Format.ZIPLIST, packed -> scored(packed.next(), parseScore(packed.next())));
+            case RdbTypes.SORTED_SET_LISTPACK -> emitPackedItems(Format.LISTPACK, packed -> scored(packed.next(), parseScore(packed.next())));
+            case RdbTypes.LIST_ZIPLIST -> emitPackedItems(Format.ZIPLIST, packed -> new RdbValueElement.Element(packed.next()));
+            case RdbTypes.LIST_OF_ZIPLISTS -> readQuicklist(Format.ZIPLIST);
+            case RdbTypes.LIST_OF_LISTPACKS -> readQuicklist(Format.LISTPACK);
             case RdbTypes.STREAM_1, RdbTypes.STREAM_2, RdbTypes.STREAM_3, RdbTypes.STREAM_4, RdbTypes.STREAM_5 ->
                 new RdbStreamReader(in, this, items, type).read();
             case RdbTypes.MODULE ->
@@ -66,52 +66,52 @@ final class RdbValueReader {
         }
     }
 
-    /** A string; an empty one after {@link RdbValueElement.Unsupported}. */
-    byte[] string() {
-        byte[] string = in.stringUnlessLarge();
+    /** Reads a string. If it is too large, emits {@link RdbValueElement.Unsupported} and returns an empty string. */
+    byte[] readString() {
+        byte[] string = in.readStringOrSkip();
         if (string == null) {
-            tooLarge();
+            reportTooLarge();
         }
         return string == null ? new byte[0] : string;
     }
 
-    void tooLarge() {
+    void reportTooLarge() {
         items.accept(new RdbValueElement.Unsupported("it has a part of more than " + in.stringBytesMax() + " bytes"));
     }
 
-    private void each(Supplier<RdbValueElement> next) {
-        for (long left = in.count(); left > 0; left--) {
-            items.accept(next.get());
+    private void emitItems(Supplier<RdbValueElement> itemReader) {
+        for (long remaining = in.readCount(); remaining > 0; remaining--) {
+            items.accept(itemReader.get());
         }
     }
 
-    private void eachPacked(Format format, Function<RdbPackedReader, RdbValueElement> next) {
-        byte[] bytes = in.stringUnlessLarge();
+    private void emitPackedItems(Format format, Function<RdbPackedReader, RdbValueElement> itemReader) {
+        byte[] bytes = in.readStringOrSkip();
         if (bytes == null) {
-            tooLarge();
+            reportTooLarge();
             return;
         }
         RdbPackedReader entries = new RdbPackedReader(format, bytes);
         while (entries.hasNext()) {
-            items.accept(next.apply(entries));
+            items.accept(itemReader.apply(entries));
         }
     }
 
-    private void nodes(Format format) {
-        for (long left = in.count(); left > 0; left--) {
-            long kind = format == Format.LISTPACK ? in.number() : PACKED_NODE;
+    private void readQuicklist(Format format) {
+        for (long remaining = in.readCount(); remaining > 0; remaining--) {
+            long kind = format == Format.LISTPACK ? in.readNumber() : PACKED_NODE;
             if (kind == PLAIN_NODE) {
-                items.accept(new RdbValueElement.Element(string()));
+                items.accept(new RdbValueElement.Element(readString()));
             } else if (kind == PACKED_NODE) {
-                eachPacked(format, at -> new RdbValueElement.Element(at.next()));
+                emitPackedItems(format, packed -> new RdbValueElement.Element(packed.next()));
             } else {
                 throw RdbException.damaged("a list has a node of an unknown kind");
             }
         }
     }
 
-    private static RdbValueElement field(RdbPackedReader at) {
-        return new RdbValueElement.Field(at.next(), at.next(), 0);
+    private static RdbValueElement readField(RdbPackedReader packed) {
+        return new RdbValueElement.Field(packed.next(), packed.next(), 0);
     }
 
     private static RdbValueElement scored(byte[] name, double score) {
@@ -121,58 +121,58 @@ final class RdbValueReader {
         return new RdbValueElement.Scored(name, score);
     }
 
-    private double scoreOfText() {
-        int length = in.unsignedByte();
+    private double readTextScore() {
+        int length = in.readUnsignedByte();
         return switch (length) {
             case 253 -> Double.NaN;
             case 254 -> Double.POSITIVE_INFINITY;
             case 255 -> Double.NEGATIVE_INFINITY;
-            default -> score(in.bytes(length));
+            default -> parseScore(in.readBytes(length));
         };
     }
 
-    private static double score(byte[] text) {
+    private static double parseScore(byte[] text) {
         try {
             String lower = new String(text, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
             return Double.parseDouble(lower.replace("inf", "Infinity"));
-        } catch (NumberFormatException other) {
+        } catch (NumberFormatException e) {
             return Double.NaN;
         }
     }
 
     /** Skips the data of a module, and returns the name of its type. Each part of the data starts with its kind. */
     static String skipModule(RdbInput in) {
-        long id = in.number();
-        for (long kind = in.number(); kind != 0; kind = in.number()) {
+        long id = in.readNumber();
+        for (long kind = in.readNumber(); kind != 0; kind = in.readNumber()) {
             switch (Math.clamp(kind, 0, 6)) {
-                case 1, 2 -> in.number();
+                case 1, 2 -> in.readNumber();
                 case 3 -> in.skip(4);
                 case 4 -> in.skip(8);
-                case 5 -> in.stringUnlessLarge();
+                case 5 -> in.readStringOrSkip();
                 default -> throw RdbException.damaged("the data of a module has a part of an unknown kind");
             }
         }
         StringBuilder name = new StringBuilder();
         for (int shift = 58; shift >= 10; shift -= 6) {
-            name.append(MODULE_LETTERS.charAt((int) (id >>> shift) & 63));
+            name.append(MODULE_NAME_ALPHABET.charAt((int) (id >>> shift) & 63));
         }
         return name.toString();
     }
 
-    /** The count, perhaps the position of the next insertion, and for each element its index, its kind and its value. */
+    /** Skips an array value: the count, an optional insert position, and the index, kind and value of each element. */
     private void skipArray() {
         items.accept(new RdbValueElement.Unsupported("it has the type array"));
-        long count = in.count();
-        if (in.number() != 0) {
-            var _ = in.number();
+        long count = in.readCount();
+        if (in.readNumber() != 0) {
+            var _ = in.readNumber();
         }
         for (long i = 0; i < count; i++) {
-            var _ = in.number();
-            long kind = in.number();
+            var _ = in.readNumber();
+            long kind = in.readNumber();
             if (kind == 1 || kind == 2) {
                 in.skip(8);
             } else {
-                var _ = in.stringUnlessLarge();
+                var _ = in.readStringOrSkip();
             }
         }
     }

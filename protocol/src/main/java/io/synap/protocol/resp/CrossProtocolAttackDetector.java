@@ -25,24 +25,24 @@ final class CrossProtocolAttackDetector {
 
     /** Whether the words of an inline request are HTTP: the request line, or the Host header. */
     static boolean isHttp(RespArguments words) {
-        return words.count() > 0 && (words.is(0, "POST") || begins(words, 0, HOST) || isRequestLine(words));
+        return words.count() > 0 && (words.is(0, "POST") || startsWith(words, 0, HOST) || isRequestLine(words));
     }
 
     /**
-     * A page may choose any word as its method, even SET. But a path or an address always follows, and the page cannot
-     * change that.
+     * Returns whether the words are an HTTP request line. A web page may choose any word as the method, even SET. But a
+     * path or URL always follows, and the page cannot change that.
      */
     private static boolean isRequestLine(RespArguments words) {
         int last = words.count() - 1;
-        if (last < 2 || !begins(words, last, VERSION)) {
+        if (last < 2 || !startsWith(words, last, VERSION)) {
             return false;
         }
         return METHODS.contains(words.latin1(0))
-                || (last == 2 && (begins(words, 1, "/") || begins(words, 1, "HTTP:") || begins(words, 1, "HTTPS:")));
+                || (last == 2 && (startsWith(words, 1, "/") || startsWith(words, 1, "HTTP:") || startsWith(words, 1, "HTTPS:")));
     }
 
-    private static boolean begins(RespArguments words, int index, String upper) {
-        return words.length(index) >= upper.length()
-                && RespText.equalsIgnoreCase(words.address(index), upper.length(), upper);
+    private static boolean startsWith(RespArguments words, int index, String upperCasePrefix) {
+        return words.length(index) >= upperCasePrefix.length()
+                && RespText.equalsIgnoreCase(words.address(index), upperCasePrefix.length(), upperCasePrefix);
     }
 }

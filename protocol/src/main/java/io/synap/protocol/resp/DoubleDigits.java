@@ -25,11 +25,11 @@ final class DoubleDigits {
     private static final long[] POWER_BITS = new long[87];
     private static final int[] POWER_EXPONENTS = new int[POWER_BITS.length];
 
-    private static final long[] TENS = new long[19];
+    private static final long[] POWERS_OF_TEN = new long[19];
 
     static {
-        for (int i = 0; i < TENS.length; i++) {
-            TENS[i] = i == 0 ? 1 : 10 * TENS[i - 1];
+        for (int i = 0; i < POWERS_OF_TEN.length; i++) {
+            POWERS_OF_TEN[i] = i == 0 ? 1 : 10 * POWERS_OF_TEN[i - 1];
         }
         int scale = 1300;
         for (int i = 0; i < POWER_BITS.length; i++) {
@@ -46,10 +46,10 @@ final class DoubleDigits {
 
     /** @param exponent 0 to 18 */
     static long powerOfTen(int exponent) {
-        return TENS[exponent];
+        return POWERS_OF_TEN[exponent];
     }
 
-    /** Returns the address after the text. */
+    /** Writes the number as decimal text, and returns the address after the text. */
     static long put(long target, double number) {
         long bits = Double.doubleToRawLongBits(number);
         int biased = (int) (bits >>> FRACTION_BITS);
@@ -63,65 +63,66 @@ final class DoubleDigits {
 
         // 0.30103 is the decimal logarithm of 2.
         int power = ((int) (-(exponent + POWER_BITS.length) * 0.30103) - POWER_FIRST) / POWER_STEP;
-        while (point(exponent, power) > POINT_MAX) {
+        while (fractionBits(exponent, power) > POINT_MAX) {
             power++;
         }
-        while (point(exponent, power) < POINT_MIN) {
+        while (fractionBits(exponent, power) < POINT_MIN) {
             power--;
         }
-        long upper = times(exact + above, POWER_BITS[power]) - 1;
-        long lower = times(exact - below, POWER_BITS[power]) + 1;
-        long distance = upper - times(exact, POWER_BITS[power]);
-        return putWithin(
-                target, upper, upper - lower, distance, point(exponent, power), -POWER_FIRST - power * POWER_STEP);
+        long upper = multiplyHigh(exact + above, POWER_BITS[power]) - 1;
+        long lower = multiplyHigh(exact - below, POWER_BITS[power]) + 1;
+        long distance = upper - multiplyHigh(exact, POWER_BITS[power]);
+        return putShortestDigits(
+                target, upper, upper - lower, distance, fractionBits(exponent, power), -POWER_FIRST - power * POWER_STEP);
     }
 
-    private static int point(int exponent, int power) {
+    private static int fractionBits(int exponent, int power) {
         return -(exponent + POWER_EXPONENTS[power] + Long.SIZE);
     }
 
     /** The upper half of the product, rounded. */
-    private static long times(long left, long right) {
+    private static long multiplyHigh(long left, long right) {
         return Math.unsignedMultiplyHigh(left, right) + ((left * right) >>> 63);
     }
 
     /**
-     * Cuts off as many digits of the upper end of an interval as its width allows.
+     * Writes the upper bound of the rounding interval, and drops as many trailing digits as the interval's width
+     * allows.
      *
-     * @param distance from the upper end down to the number
-     * @param point the bits after the point in these three
+     * @param distance the distance from the upper bound down to the number
+     * @param point the number of fraction bits in {@code upper}, {@code width} and {@code distance}
      */
-    private static long putWithin(long target, long upper, long width, long distance, int point, int exponent) {
-        long whole = upper >>> point;
+    private static long putShortestDigits(long target, long upper, long width, long distance, int point, int exponent) {
+        long integerPart = upper >>> point;
         long one = 1L << point;
-        long rest = upper & (one - 1);
-        for (int cut = RespText.length(whole) - 1; cut >= 0; cut--) {
-            long dropped = ((whole % TENS[cut]) << point) + rest;
+        long fraction = upper & (one - 1);
+        for (int cut = RespText.length(integerPart) - 1; cut >= 0; cut--) {
+            long dropped = ((integerPart % POWERS_OF_TEN[cut]) << point) + fraction;
             if (Long.compareUnsigned(dropped, width) <= 0) {
-                long digits = whole / TENS[cut] - steps(dropped, TENS[cut] << point, width, distance);
+                long digits = integerPart / POWERS_OF_TEN[cut] - roundingSteps(dropped, POWERS_OF_TEN[cut] << point, width, distance);
                 return putDigits(target, digits, exponent + cut);
             }
         }
-        long digits = whole;
+        long digits = integerPart;
         int places = 0;
         do {
             places++;
-            digits = digits * 10 + ((rest * 10) >>> point);
-            rest = (rest * 10) & (one - 1);
-        } while (Long.compareUnsigned(rest, width * TENS[places]) >= 0);
-        digits -= steps(rest, one, width * TENS[places], distance * TENS[places]);
+            digits = digits * 10 + ((fraction * 10) >>> point);
+            fraction = (fraction * 10) & (one - 1);
+        } while (Long.compareUnsigned(fraction, width * POWERS_OF_TEN[places]) >= 0);
+        digits -= roundingSteps(fraction, one, width * POWERS_OF_TEN[places], distance * POWERS_OF_TEN[places]);
         return putDigits(target, digits, exponent - places);
     }
 
-    /** By how much the last digit is lowered to come closest to the number, within the interval. */
-    private static int steps(long dropped, long step, long width, long distance) {
+    /** Returns how much to lower the last digit to come closest to the number without leaving the interval. */
+    private static int roundingSteps(long dropped, long step, long width, long distance) {
         int steps = 0;
-        for (long at = dropped;
-                Long.compareUnsigned(at, distance) < 0
-                        && Long.compareUnsigned(width - at, step) >= 0
-                        && (Long.compareUnsigned(at + step, distance) < 0
-                                || Long.compareUnsigned(distance - at, at + step - distance) > 0);
-                at += step) {
+        for (long remainder = dropped;
+                Long.compareUnsigned(remainder, distance) < 0
+                        && Long.compareUnsigned(width - remainder, step) >= 0
+                        && (Long.compareUnsigned(remainder + step, distance) < 0
+                                || Long.compareUnsigned(distance - remainder, remainder + step - distance) > 0);
+                remainder += step) {
             steps++;
         }
         return steps;
@@ -139,16 +140,16 @@ final class DoubleDigits {
                     ? putWithPoint(target, digits, magnitude + 1)
                     : RespText.putLong(putZeros(RespText.putAscii(target, "0."), -magnitude - 1), digits);
         }
-        long at = count == 1 ? RespText.putLong(target, digits) : putWithPoint(target, digits, 1);
-        return RespText.putLong(RespText.putAscii(at, magnitude < 0 ? "e" : "e+"), magnitude);
+        long position = count == 1 ? RespText.putLong(target, digits) : putWithPoint(target, digits, 1);
+        return RespText.putLong(RespText.putAscii(position, magnitude < 0 ? "e" : "e+"), magnitude);
     }
 
-    private static long putWithPoint(long target, long digits, int before) {
+    private static long putWithPoint(long target, long digits, int integerDigits) {
         long end = RespText.putLong(target + 1, digits);
-        for (int i = 0; i < before; i++) {
+        for (int i = 0; i < integerDigits; i++) {
             RawMemory.putByte(target + i, RawMemory.getByte(target + i + 1));
         }
-        RawMemory.putByte(target + before, (byte) '.');
+        RawMemory.putByte(target + integerDigits, (byte) '.');
         return end;
     }
 

@@ -28,14 +28,14 @@ public final class DoubleTextCodec {
 
     private DoubleTextCodec() {}
 
-    /** The number; NaN if the text is none, or if the number is too large or too small for a double. */
+    /** Parses a double. Returns NaN if the text is not a number, or if it overflows or underflows a double. */
     public static double parse(long address, int length) {
         return parse(address, length, false);
     }
 
     /**
-     * As {@link #parse}, but as Redis reads the ends of ranges and the weights of SORT: spaces may precede the number, a zero
-     * byte ends it, an empty text is 0, and a number that does not fit becomes 0 or an infinity.
+     * Parses a double as Redis parses range bounds and SORT weights. Unlike in {@link #parse}, leading spaces are
+     * allowed, a zero byte ends the number, empty text is 0, and an out-of-range number becomes 0 or an infinity.
      */
     public static double parseLeniently(long address, int length) {
         int end = 0;
@@ -56,14 +56,14 @@ public final class DoubleTextCodec {
         int first = length == 0 ? 0 : RawMemory.getByte(address);
         int start = first == '-' || first == '+' ? 1 : 0;
         double sign = first == '-' ? -1 : 1;
-        long sum = 0;
+        long significand = 0;
         int digits = 0;
         int point = -1;
-        int at = start;
-        for (; at < length && digits < LONG_DIGITS; at++) {
-            int digit = RawMemory.getByte(address + at) - '0';
+        int position = start;
+        for (; position < length && digits < LONG_DIGITS; position++) {
+            int digit = RawMemory.getByte(address + position) - '0';
             if (digit >= 0 && digit <= 9) {
-                sum = sum * 10 + digit;
+                significand = significand * 10 + digit;
                 digits++;
             } else if (digit == '.' - '0' && point < 0) {
                 point = digits;
@@ -71,21 +71,21 @@ public final class DoubleTextCodec {
                 break;
             }
         }
-        if (at == length && digits > 0 && point < 0) {
-            return sign * sum;
+        if (position == length && digits > 0 && point < 0) {
+            return sign * significand;
         }
-        if (at == length && digits > 0 && sum <= EXACT_INTEGER_MAX) {
+        if (position == length && digits > 0 && significand <= EXACT_INTEGER_MAX) {
             // Both numbers are exact, so the quotient is rounded once.
-            return sign * sum / DoubleDigits.powerOfTen(digits - point);
+            return sign * significand / DoubleDigits.powerOfTen(digits - point);
         }
         if (RespText.equalsIgnoreCase(address + start, length - start, "INF")
                 || RespText.equalsIgnoreCase(address + start, length - start, "INFINITY")) {
             return sign * Double.POSITIVE_INFINITY;
         }
-        return length > TEXT_BYTES_MAX ? Double.NaN : parseAny(text(address, length), saturates);
+        return length > TEXT_BYTES_MAX ? Double.NaN : parseSlowPath(text(address, length), saturates);
     }
 
-    private static double parseAny(String text, boolean saturates) {
+    private static double parseSlowPath(String text, boolean saturates) {
         Matcher parts = DECIMAL.matcher(text);
         String complete = text;
         if (!parts.matches()) {
@@ -95,9 +95,9 @@ public final class DoubleTextCodec {
             complete = parts.group(2) == null ? text + "p0" : text;
         }
         double number = Double.parseDouble(complete);
-        boolean lost = Double.isInfinite(number)
+        boolean isOutOfRange = Double.isInfinite(number)
                 || (number == 0 && parts.group(1).chars().anyMatch(digit -> digit > '0'));
-        return lost && !saturates ? Double.NaN : number;
+        return isOutOfRange && !saturates ? Double.NaN : number;
     }
 
     /** Writes a short text that reads as the same number, and returns the address after it. */
@@ -105,15 +105,15 @@ public final class DoubleTextCodec {
         if (Double.isNaN(number)) {
             return RespText.putAscii(target, "nan");
         }
-        long at = Double.doubleToRawLongBits(number) < 0 ? RespText.putAscii(target, "-") : target;
-        double size = Math.abs(number);
-        if (size <= PLAIN_INTEGER_MAX && size == Math.rint(size)) {
-            return RespText.putLong(at, (long) size);
+        long position = Double.doubleToRawLongBits(number) < 0 ? RespText.putAscii(target, "-") : target;
+        double magnitude = Math.abs(number);
+        if (magnitude <= PLAIN_INTEGER_MAX && magnitude == Math.rint(magnitude)) {
+            return RespText.putLong(position, (long) magnitude);
         }
-        return Double.isInfinite(size) ? RespText.putAscii(at, "inf") : DoubleDigits.put(at, size);
+        return Double.isInfinite(magnitude) ? RespText.putAscii(position, "inf") : DoubleDigits.put(position, magnitude);
     }
 
-    /** The text of {@link #put}. */
+    /** Returns the text that {@link #put} writes. */
     public static String of(double number) {
         NativeBuffer buffer = new NativeBuffer(BYTES_MAX);
         try {

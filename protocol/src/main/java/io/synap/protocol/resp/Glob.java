@@ -11,28 +11,30 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pattern as in Redis' KEYS: {@code ?} matches one byte, {@code *} any number, {@code [a-z]}, {@code [^a]}, and a
- * backslash escapes the next character. Immutable, thread-safe.
+ * A glob pattern as in Redis' KEYS: {@code ?} matches one byte, {@code *} any number of bytes, {@code [a-z]} and
+ * {@code [^a]} are character classes, and a backslash escapes the next character. A <em>symbol</em> is a pattern
+ * element that matches one byte. Immutable, thread-safe.
  *
- * <p>After a mismatch only the last star is tried again: whatever an earlier star could match in addition, the last one
- * can match too. What follows the pattern's last star is compared once, with the end of the text. If the parts between
- * stars need much backtracking, the bit-parallel Shift-And algorithm continues, with one pass over the text for 64
- * symbols. A symbol is what matches one byte. A long pattern is shortened first, so that a short text never takes long.
+ * <p>After a mismatch, matching backtracks only to the most recent star, which can absorb anything that an earlier star
+ * could. The suffix after the pattern's last star is compared once, with the end of the text. If backtracking exceeds
+ * its budget, matching switches to the bit-parallel Shift-And algorithm (Baeza-Yates and Gonnet, "A new approach to
+ * text searching", 1992), which makes one pass over the text per 64 symbols. A long pattern is simplified first, so
+ * that matching a short text is always fast.
  */
 public final class Glob {
     /** The length of a negated class that lists every byte with an escape. */
     private static final int CLASS_BYTES_MAX = 3 + 2 * 256;
 
-    /** Backtracking may discard this many bytes of the pattern for each byte of the text. */
+    /** The backtracking budget, in pattern bytes per text byte. */
     private static final int BACKTRACKED_PER_BYTE_MAX = 4;
 
-    /** And this many more, which take about as long as the start of Shift-And. */
-    private static final int BACKTRACKED_FREE = 1024;
+    /** An additional fixed backtracking budget, which costs about as much as setting up Shift-And. */
+    private static final int BACKTRACK_BASE_BUDGET = 1024;
 
     private static final int SCAN_PASSES_MAX = 8;
 
     private final byte[] pattern;
-    private final boolean everything;
+    private final boolean matchesAll;
     private final int passesMax;
 
     /** The position of the last star; -1 if there is none. */
@@ -41,21 +43,21 @@ public final class Glob {
     /** The number of symbols after the last star. */
     private final int suffixLength;
 
-    /** For a pattern or for texts whose length has a small limit. */
+    /** Creates a glob without a complexity limit. Use it only if the pattern or the texts are known to be short. */
     public Glob(byte[] pattern) {
         this(pattern, Integer.MAX_VALUE);
     }
 
     private Glob(byte[] pattern, int passesMax) {
         this.passesMax = passesMax;
-        this.pattern = pattern.length <= CLASS_BYTES_MAX ? pattern.clone() : shortened(pattern);
-        this.everything = pattern.length == 1 && pattern[0] == '*';
+        this.pattern = pattern.length <= CLASS_BYTES_MAX ? pattern.clone() : simplify(pattern);
+        this.matchesAll = pattern.length == 1 && pattern[0] == '*';
         int star = -1;
         int symbols = 0;
-        for (int at = 0; at < this.pattern.length; at = endOfSymbol(at)) {
+        for (int index = 0; index < this.pattern.length; index = endOfSymbol(index)) {
             symbols++;
-            if (this.pattern[at] == '*') {
-                star = at;
+            if (this.pattern[index] == '*') {
+                star = index;
                 symbols = 0;
             }
         }
@@ -63,30 +65,33 @@ public final class Glob {
         this.suffixLength = symbols;
     }
 
-    /** For a client's pattern on stored names. A match takes linear time, or throws INVALID_ARGUMENT. */
+    /**
+     * Creates a glob that matches a client's pattern against stored names. A match takes linear time, or throws
+     * INVALID_ARGUMENT.
+     */
     public static Glob forScan(byte[] pattern) {
         return new Glob(pattern, SCAN_PASSES_MAX);
     }
 
-    private int endOfSymbol(int at) {
-        return Math.abs(one(at, (byte) 0));
+    private int endOfSymbol(int index) {
+        return Math.abs(matchSymbol(index, (byte) 0));
     }
 
     /** The same pattern without repeated stars, and without repeated members in its long classes. */
-    private static byte[] shortened(byte[] pattern) {
+    private static byte[] simplify(byte[] pattern) {
         ByteBuffer out = ByteBuffer.allocate(pattern.length);
-        for (int at = 0; at < pattern.length; ) {
-            if (pattern[at] == '[') {
-                at = copyClass(pattern, at, out);
+        for (int index = 0; index < pattern.length; ) {
+            if (pattern[index] == '[') {
+                index = copyClass(pattern, index, out);
                 continue;
             }
-            byte first = pattern[at++];
+            byte first = pattern[index++];
             out.put(first);
-            if (first == '\\' && at < pattern.length) {
-                out.put(pattern[at++]);
+            if (first == '\\' && index < pattern.length) {
+                out.put(pattern[index++]);
             }
-            while (first == '*' && at < pattern.length && pattern[at] == '*') {
-                at++;
+            while (first == '*' && index < pattern.length && pattern[index] == '*') {
+                index++;
             }
         }
         return Arrays.copyOf(out.array(), out.position());
@@ -97,61 +102,61 @@ public final class Glob {
     }
 
     /**
-     * Returns the position after a class, negated if the class does not match the letter.
+     * Returns the position after a character class, negated if the class does not match the byte.
      *
-     * @param listed gets its members, counted from {@link Byte#MIN_VALUE}
+     * @param members receives the bytes that the class lists, indexed from {@link Byte#MIN_VALUE}
      */
-    private static int readClass(byte[] pattern, int bracket, byte letter, @Nullable BitSet listed) {
+    private static int readClass(byte[] pattern, int bracket, byte textByte, @Nullable BitSet members) {
         boolean negated = isNegated(pattern, bracket);
         boolean found = false;
-        int at = bracket + (negated ? 2 : 1);
-        for (; at < pattern.length && pattern[at] != ']'; at++) {
-            byte first = pattern[at];
-            if (first == '\\' && at + 1 < pattern.length) {
-                first = pattern[++at];
-            } else if (at + 2 < pattern.length && pattern[at + 1] == '-') {
-                at += 2;
+        int index = bracket + (negated ? 2 : 1);
+        for (; index < pattern.length && pattern[index] != ']'; index++) {
+            byte first = pattern[index];
+            if (first == '\\' && index + 1 < pattern.length) {
+                first = pattern[++index];
+            } else if (index + 2 < pattern.length && pattern[index + 1] == '-') {
+                index += 2;
             }
-            int low = Math.min(first, pattern[at]);
-            int high = Math.max(first, pattern[at]);
-            found |= letter >= low && letter <= high;
-            if (listed != null) {
-                listed.set(low - Byte.MIN_VALUE, high - Byte.MIN_VALUE + 1);
+            int low = Math.min(first, pattern[index]);
+            int high = Math.max(first, pattern[index]);
+            found |= textByte >= low && textByte <= high;
+            if (members != null) {
+                members.set(low - Byte.MIN_VALUE, high - Byte.MIN_VALUE + 1);
             }
         }
-        int end = Math.min(at + 1, pattern.length);
+        int end = Math.min(index + 1, pattern.length);
         return found == negated ? -end : end;
     }
 
-    private static int readClass(byte[] pattern, int bracket, BitSet listed) {
-        return Math.abs(readClass(pattern, bracket, (byte) 0, listed));
+    private static int readClass(byte[] pattern, int bracket, BitSet members) {
+        return Math.abs(readClass(pattern, bracket, (byte) 0, members));
     }
 
-    /** Returns the position after the class. */
+    /** Copies a character class, deduplicating a long one, and returns the position after it. */
     private static int copyClass(byte[] pattern, int bracket, ByteBuffer out) {
-        BitSet listed = new BitSet(256);
-        int end = readClass(pattern, bracket, listed);
+        BitSet members = new BitSet(256);
+        int end = readClass(pattern, bracket, members);
         if (end - bracket <= CLASS_BYTES_MAX) {
             out.put(pattern, bracket, end - bracket);
         } else {
             out.put(pattern, bracket, isNegated(pattern, bracket) ? 2 : 1);
-            listed.stream().forEach(each -> out.put((byte) '\\').put((byte) (each + Byte.MIN_VALUE)));
+            members.stream().forEach(value -> out.put((byte) '\\').put((byte) (value + Byte.MIN_VALUE)));
             out.put((byte) ']');
         }
         return end;
     }
 
-    /** Whether stars are its only special characters. */
+    /** Returns whether the pattern has no special characters other than stars. */
     public boolean hasOnlyStars() {
-        for (byte each : pattern) {
-            if (each == '?' || each == '[' || each == '\\') {
+        for (byte value : pattern) {
+            if (value == '?' || value == '[' || value == '\\') {
                 return false;
             }
         }
         return true;
     }
 
-    /** The bytes before its first special character, with which every matching text starts. */
+    /** Returns the literal prefix before the first special character. Every matching text starts with it. */
     public byte[] prefix() {
         int end = 0;
         while (end < pattern.length && "*?[\\".indexOf(pattern[end]) < 0) {
@@ -172,50 +177,50 @@ public final class Glob {
 
     /** Whether a text in native memory matches. */
     public boolean matches(long text, int length) {
-        if (everything) {
+        if (matchesAll) {
             return true;
         }
-        int at = 0;
-        int in = 0;
-        int starAt = -1;
-        int starIn = 0;
+        int index = 0;
+        int textIndex = 0;
+        int starIndex = -1;
+        int starTextIndex = 0;
         long backtracked = 0;
-        while (in < length) {
-            if (at == lastStar) {
-                return length - in >= suffixLength && matchesSuffix(text + length - suffixLength);
+        while (textIndex < length) {
+            if (index == lastStar) {
+                return length - textIndex >= suffixLength && matchesSuffix(text + length - suffixLength);
             }
-            if (at < pattern.length && pattern[at] == '*') {
-                starAt = at++;
-                starIn = in;
+            if (index < pattern.length && pattern[index] == '*') {
+                starIndex = index++;
+                starTextIndex = textIndex;
                 continue;
             }
-            int next = at < pattern.length ? one(at, RawMemory.getByte(text + in)) : -1;
+            int next = index < pattern.length ? matchSymbol(index, RawMemory.getByte(text + textIndex)) : -1;
             if (next >= 0) {
-                at = next;
-                in++;
-            } else if (starAt >= 0) {
-                backtracked += -next - starAt - 1;
-                if (backtracked > (long) BACKTRACKED_PER_BYTE_MAX * length + BACKTRACKED_FREE) {
-                    return matchesBitParallel(starAt + 1, text + starIn, length - starIn);
+                index = next;
+                textIndex++;
+            } else if (starIndex >= 0) {
+                backtracked += -next - starIndex - 1;
+                if (backtracked > (long) BACKTRACKED_PER_BYTE_MAX * length + BACKTRACK_BASE_BUDGET) {
+                    return matchesBitParallel(starIndex + 1, text + starTextIndex, length - starTextIndex);
                 }
-                at = starAt + 1;
-                in = ++starIn;
+                index = starIndex + 1;
+                textIndex = ++starTextIndex;
             } else {
                 return false;
             }
         }
-        while (at < pattern.length && pattern[at] == '*') {
-            at++;
+        while (index < pattern.length && pattern[index] == '*') {
+            index++;
         }
-        return at == pattern.length;
+        return index == pattern.length;
     }
 
     private boolean matchesSuffix(long suffix) {
-        int at = lastStar + 1;
-        for (int in = 0; in < suffixLength && at >= 0; in++) {
-            at = one(at, RawMemory.getByte(suffix + in));
+        int index = lastStar + 1;
+        for (int textIndex = 0; textIndex < suffixLength && index >= 0; textIndex++) {
+            index = matchSymbol(index, RawMemory.getByte(suffix + textIndex));
         }
-        return at >= 0;
+        return index >= 0;
     }
 
     /** Whether the rest of the pattern matches. It starts with a symbol, and a star precedes it. */
@@ -225,7 +230,7 @@ public final class Glob {
         Arrays.fill(ends, -1);
         long[] masks = new long[256];
         int firstWord = 0;
-        for (int at = from, passes = 0; at < pattern.length; passes++) {
+        for (int index = from, passes = 0; index < pattern.length; passes++) {
             if (passes == passesMax) {
                 throw new SynapException(
                         ErrorCode.INVALID_ARGUMENT,
@@ -235,8 +240,8 @@ public final class Glob {
             Arrays.fill(masks, 0);
             long beforeStar = 0;
             long last = 0;
-            for (long bit = 1; bit != 0 && at < pattern.length; bit <<= 1) {
-                for (at = addSymbol(at, bit, masks); at < pattern.length && pattern[at] == '*'; at++) {
+            for (long bit = 1; bit != 0 && index < pattern.length; bit <<= 1) {
+                for (index = addSymbol(index, bit, masks); index < pattern.length && pattern[index] == '*'; index++) {
                     beforeStar |= bit;
                 }
                 last = bit;
@@ -264,31 +269,31 @@ public final class Glob {
     }
 
     /** Sets a bit in the mask of each byte that a symbol matches, and returns the position after the symbol. */
-    private int addSymbol(int at, long bit, long[] masks) {
-        if (pattern[at] != '?' && pattern[at] != '[') {
-            int end = endOfSymbol(at);
+    private int addSymbol(int index, long bit, long[] masks) {
+        if (pattern[index] != '?' && pattern[index] != '[') {
+            int end = endOfSymbol(index);
             masks[pattern[end - 1] - Byte.MIN_VALUE] |= bit;
             return end;
         }
-        BitSet listed = new BitSet(256);
-        int end = pattern[at] == '?' ? at + 1 : readClass(pattern, at, listed);
-        boolean negated = pattern[at] == '?' || isNegated(pattern, at);
-        for (int each = 0; each < masks.length; each++) {
-            masks[each] |= listed.get(each) == negated ? 0 : bit;
+        BitSet members = new BitSet(256);
+        int end = pattern[index] == '?' ? index + 1 : readClass(pattern, index, members);
+        boolean negated = pattern[index] == '?' || isNegated(pattern, index);
+        for (int value = 0; value < masks.length; value++) {
+            masks[value] |= members.get(value) == negated ? 0 : bit;
         }
         return end;
     }
 
-    /** Returns the position after a symbol, negated if the symbol does not match the letter. */
-    private int one(int at, byte letter) {
-        return switch (pattern[at]) {
-            case '?' -> at + 1;
-            case '[' -> readClass(pattern, at, letter, null);
+    /** Returns the position after a symbol, negated if the symbol does not match the byte. */
+    private int matchSymbol(int index, byte textByte) {
+        return switch (pattern[index]) {
+            case '?' -> index + 1;
+            case '[' -> readClass(pattern, index, textByte, null);
             case '\\' -> {
-                int end = Math.min(at + 2, pattern.length);
-                yield pattern[end - 1] == letter ? end : -end;
+                int end = Math.min(index + 2, pattern.length);
+                yield pattern[end - 1] == textByte ? end : -end;
             }
-            default -> pattern[at] == letter ? at + 1 : -(at + 1);
+            default -> pattern[index] == textByte ? index + 1 : -(index + 1);
         };
     }
 }

@@ -12,66 +12,67 @@ final class InlineCommandSplitter {
 
     /** Splits the line; false if a quote is not closed or a closing quote is not followed by white space. */
     static boolean split(long start, long end, RespArguments arguments) {
-        long at = start;
+        long position = start;
         while (true) {
-            while (at < end && isSpace(RawMemory.getByte(at))) {
-                at++;
+            while (position < end && isSpace(RawMemory.getByte(position))) {
+                position++;
             }
-            if (at == end) {
+            if (position == end) {
                 return true;
             }
-            at = argument(start, at, end, arguments);
-            if (at < 0) {
+            position = parseArgument(start, position, end, arguments);
+            if (position < 0) {
                 return false;
             }
         }
     }
 
-    private static long argument(long start, long from, long end, RespArguments arguments) {
-        long at = from;
+    /** Adds the argument at {@code from}, and returns the address after it, or -1 if its quoting is invalid. */
+    private static long parseArgument(long start, long from, long end, RespArguments arguments) {
+        long position = from;
         long target = from;
-        while (at < end && !isSpace(RawMemory.getByte(at)) && RawMemory.getByte(at) != 0) {
-            byte letter = RawMemory.getByte(at);
-            if (letter == '"' || letter == '\'') {
-                long close = letter == '"' ? closingDouble(at + 1, end) : closingSingle(at + 1, end);
+        while (position < end && !isSpace(RawMemory.getByte(position)) && RawMemory.getByte(position) != 0) {
+            byte character = RawMemory.getByte(position);
+            if (character == '"' || character == '\'') {
+                long close = character == '"' ? findClosingDoubleQuote(position + 1, end) : findClosingSingleQuote(position + 1, end);
                 if (close < 0 || (close + 1 < end && !isSpace(RawMemory.getByte(close + 1)))) {
                     return -1;
                 }
-                target = letter == '"' ? unescapeDouble(at + 1, close, target) : unescapeSingle(at + 1, close, target);
-                at = close + 1;
+                target = character == '"' ? unescapeDouble(position + 1, close, target) : unescapeSingle(position + 1, close, target);
+                position = close + 1;
                 break;
             }
-            RawMemory.putByte(target, letter);
+            RawMemory.putByte(target, character);
             target++;
-            at++;
+            position++;
         }
-        if (at < end && RawMemory.getByte(at) == 0) {
+        if (position < end && RawMemory.getByte(position) == 0) {
             // Redis treats the line as a C string, so it ends here.
-            at = end;
+            position = end;
         }
         arguments.add(from - start, (int) (target - from));
-        return at;
+        return position;
     }
 
-    private static long closingDouble(long from, long end) {
-        for (long at = from; at < end; at++) {
-            byte letter = RawMemory.getByte(at);
-            if (letter == '\\' && at + 1 < end) {
-                at++;
-            } else if (letter == '"') {
-                return at;
+    private static long findClosingDoubleQuote(long from, long end) {
+        for (long position = from; position < end; position++) {
+            byte character = RawMemory.getByte(position);
+            if (character == '\\' && position + 1 < end) {
+                position++;
+            } else if (character == '"') {
+                return position;
             }
         }
         return -1;
     }
 
-    private static long closingSingle(long from, long end) {
-        for (long at = from; at < end; at++) {
-            byte letter = RawMemory.getByte(at);
-            if (letter == '\\' && at + 1 < end && RawMemory.getByte(at + 1) == '\'') {
-                at++;
-            } else if (letter == '\'') {
-                return at;
+    private static long findClosingSingleQuote(long from, long end) {
+        for (long position = from; position < end; position++) {
+            byte character = RawMemory.getByte(position);
+            if (character == '\\' && position + 1 < end && RawMemory.getByte(position + 1) == '\'') {
+                position++;
+            } else if (character == '\'') {
+                return position;
             }
         }
         return -1;
@@ -79,52 +80,52 @@ final class InlineCommandSplitter {
 
     private static long unescapeDouble(long from, long to, long into) {
         long target = into;
-        long at = from;
-        while (at < to) {
-            byte letter = RawMemory.getByte(at++);
-            if (letter == '\\' && at < to) {
-                letter = RawMemory.getByte(at++);
-                if (letter == 'x' && at + 1 < to && hex(at) >= 0 && hex(at + 1) >= 0) {
-                    letter = (byte) (hex(at) << 4 | hex(at + 1));
-                    at += 2;
+        long position = from;
+        while (position < to) {
+            byte character = RawMemory.getByte(position++);
+            if (character == '\\' && position < to) {
+                character = RawMemory.getByte(position++);
+                if (character == 'x' && position + 1 < to && hexDigitAt(position) >= 0 && hexDigitAt(position + 1) >= 0) {
+                    character = (byte) (hexDigitAt(position) << 4 | hexDigitAt(position + 1));
+                    position += 2;
                 } else {
-                    letter = escaped(letter);
+                    character = decodeEscape(character);
                 }
             }
-            RawMemory.putByte(target++, letter);
+            RawMemory.putByte(target++, character);
         }
         return target;
     }
 
     private static long unescapeSingle(long from, long to, long into) {
         long target = into;
-        long at = from;
-        while (at < to) {
-            byte letter = RawMemory.getByte(at++);
-            if (letter == '\\' && at < to && RawMemory.getByte(at) == '\'') {
-                letter = RawMemory.getByte(at++);
+        long position = from;
+        while (position < to) {
+            byte character = RawMemory.getByte(position++);
+            if (character == '\\' && position < to && RawMemory.getByte(position) == '\'') {
+                character = RawMemory.getByte(position++);
             }
-            RawMemory.putByte(target++, letter);
+            RawMemory.putByte(target++, character);
         }
         return target;
     }
 
-    private static byte escaped(byte letter) {
-        return switch (letter) {
+    private static byte decodeEscape(byte character) {
+        return switch (character) {
             case 'n' -> '\n';
             case 'r' -> '\r';
             case 't' -> '\t';
             case 'b' -> '\b';
             case 'a' -> 7;
-            default -> letter;
+            default -> character;
         };
     }
 
-    private static int hex(long at) {
-        return Character.digit(RawMemory.getByte(at), 16);
+    private static int hexDigitAt(long position) {
+        return Character.digit(RawMemory.getByte(position), 16);
     }
 
-    static boolean isSpace(byte letter) {
-        return letter == ' ' || (letter >= '\t' && letter <= '\r');
+    static boolean isSpace(byte character) {
+        return character == ' ' || (character >= '\t' && character <= '\r');
     }
 }

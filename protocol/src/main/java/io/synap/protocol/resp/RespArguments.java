@@ -13,19 +13,23 @@ import org.jspecify.annotations.Nullable;
  * or the memory moves.
  */
 public final class RespArguments {
-    /** The maximum ranges kept allocated between requests. */
-    private static final int KEPT_MAX = 16 * 1024;
+    /** The maximum length of the range array that is retained between requests. */
+    private static final int RETAINED_LENGTH_MAX = 16 * 1024;
 
-    /** The limit of {@link #countCopy}. A request can be larger than the heap, and a handler makes several copies of a text. */
+    /**
+     * The maximum bytes that one command may copy to the heap. A request can be larger than the heap, and a handler may
+     * copy a string several times.
+     */
     private static final long COPIED_BYTES_MAX =
             Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 16);
 
-    private static final int OBJECT_BYTES = 48;
+    private static final int COPY_OVERHEAD_BYTES = 48;
 
-    /** The memory of a copy. */
+    /** The backing memory of an instance made by {@link #copy}; otherwise null. */
     private @Nullable NativeBuffer memory;
 
     private long base;
+    /** An offset from the base address and a length for each argument. */
     private int[] ranges = new int[32];
     private int count;
     private long copiedBytes;
@@ -43,7 +47,7 @@ public final class RespArguments {
         return ranges[(index << 1) + 1];
     }
 
-    /** The total size in bytes of the arguments from this one on. */
+    /** Returns the total size in bytes of the arguments from index {@code first} on. */
     public long bytesFrom(int first) {
         long bytes = 0;
         for (int i = first; i < count; i++) {
@@ -54,12 +58,12 @@ public final class RespArguments {
 
     /** The heap memory of the ranges if there are very many arguments; 0 for normal requests. */
     public long heapBytes() {
-        return ranges.length <= KEPT_MAX ? 0 : (long) ranges.length * Integer.BYTES;
+        return ranges.length <= RETAINED_LENGTH_MAX ? 0 : (long) ranges.length * Integer.BYTES;
     }
 
     /** Whether an argument is this word, ignoring case; the word must be in upper case. */
-    public boolean is(int index, String upper) {
-        return RespText.equalsIgnoreCase(address(index), length(index), upper);
+    public boolean is(int index, String upperCaseWord) {
+        return RespText.equalsIgnoreCase(address(index), length(index), upperCaseWord);
     }
 
     /** An argument as a string, each byte decoded as Latin-1, so that it can be converted back exactly. */
@@ -87,19 +91,24 @@ public final class RespArguments {
         return copy;
     }
 
-    /** @throws SynapException as {@link #countCopy} */
+    /**
+     * Copies an argument to the heap.
+     *
+     * @throws SynapException LIMIT_REACHED, see {@link #countCopy}
+     */
     public byte[] bytes(int index) {
         countCopy(index);
         return RawMemory.toArray(address(index), length(index));
     }
 
     /**
-     * Counts an argument that the command copies to the heap. It must do so before its first change.
+     * Charges an argument against the command's limit on heap copies. The command must call this before it changes any
+     * data.
      *
-     * @throws SynapException LIMIT_REACHED
+     * @throws SynapException LIMIT_REACHED if the limit is exceeded
      */
     public void countCopy(int index) {
-        copiedBytes += OBJECT_BYTES + (long) length(index);
+        copiedBytes += COPY_OVERHEAD_BYTES + (long) length(index);
         if (copiedBytes > COPIED_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
@@ -108,33 +117,33 @@ public final class RespArguments {
         }
     }
 
-    /** Starts an attempt to execute the command. */
+    /** Resets the count of copied bytes, before each attempt to execute the command. */
     public void resetCopies() {
         copiedBytes = 0;
     }
 
     /** Removes all arguments. */
-    public void begin() {
+    public void clear() {
         resetCopies();
         count = 0;
-        if (ranges.length > KEPT_MAX) {
+        if (ranges.length > RETAINED_LENGTH_MAX) {
             ranges = new int[32];
         }
     }
 
     /** Sets the address to which the offsets of {@link #add} are relative. */
-    public void base(long start) {
+    public void setBaseAddress(long start) {
         base = start;
     }
 
     /** Adds a range; its offset is relative to the request's first byte. */
     public void add(long offset, int length) {
-        int at = count << 1;
-        if (at == ranges.length) {
+        int slot = count << 1;
+        if (slot == ranges.length) {
             ranges = Arrays.copyOf(ranges, ranges.length * 2);
         }
-        ranges[at] = (int) offset;
-        ranges[at + 1] = length;
+        ranges[slot] = (int) offset;
+        ranges[slot + 1] = length;
         count++;
     }
 }

@@ -5,13 +5,25 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.RawMemory;
 
 /**
- * Reads one request after another from native memory. Confined to one thread.
+ * An incremental, zero-copy parser of RESP requests in native memory. Confined to one thread.
  *
- * <p>If a request is incomplete, parsing continues later from where it stopped, not from the request's beginning. The
- * bytes may have moved meanwhile, because the parser keeps offsets only. Arguments are ranges of the input memory and
- * are not copied; those of an inline request with quotes are unescaped in place.
+ * <p>The owner calls {@link #parse} with the bytes received so far. The first byte selects the format:
  *
- * <p>Source: the Redis serialization protocol specification, and Redis' wording of errors.
+ * <ul>
+ *   <li>A multibulk request starts with {@code *}. The parser reads the argument count (state {@code COUNT}), and then
+ *       the length ({@code BULK_LENGTH}) and the content ({@code BULK}) of each argument.
+ *   <li>Anything else is an inline request ({@code INLINE}): one line, whose quoted arguments are unescaped in place.
+ * </ul>
+ *
+ * <p>If a request is incomplete, the next call resumes where parsing stopped. The owner may move the bytes between
+ * calls, because the parser keeps only offsets from the start of the request. The {@link RespArguments} point into the
+ * input, and are valid until the next call. An owner that cannot execute a complete request yet calls {@link #hold},
+ * and gets the same request again.
+ *
+ * <p>The parser throws if a request is malformed, exceeds its {@link RespLimits}, or is HTTP or TLS. It cannot
+ * resynchronize after that.
+ *
+ * <p>It follows the Redis serialization protocol specification, and uses Redis' error messages.
  */
 public final class RespParser {
     private enum State {
@@ -24,7 +36,7 @@ public final class RespParser {
         HELD
     }
 
-    /** A length that Redis refuses too has exactly its error. */
+    /** Redis' own limit. A length above it gets exactly Redis' error message, without the name of a Synap setting. */
     private static final int REDIS_BULK_BYTES_MAX = 512 << 20;
 
     private static final int SHORT_LINE_BYTES_MAX = "$99\r\n".length();
@@ -56,28 +68,28 @@ public final class RespParser {
      * cannot be used after that
      */
     public long parse(long start, long end) {
-        arguments.base(start);
+        arguments.setBaseAddress(start);
         if (state == State.BEGIN) {
             if (start == end) {
                 return 0;
             }
-            arguments.begin();
+            arguments.clear();
             position = 0;
             state = RawMemory.getByte(start) == '*' ? State.COUNT : State.INLINE;
             inline = state == State.INLINE;
         }
         if (state == State.INLINE) {
-            return inline(start, end);
+            return parseInline(start, end);
         }
         if (state == State.HELD) {
             state = State.BEGIN;
             return start + position;
         }
-        if (state == State.COUNT && !count(start, end)) {
+        if (state == State.COUNT && !parseArgumentCount(start, end)) {
             return 0;
         }
         while (argumentsLeft > 0) {
-            if (state == State.BULK_LENGTH && !bulkLength(start, end)) {
+            if (state == State.BULK_LENGTH && !parseBulkLength(start, end)) {
                 return 0;
             }
             if (end - start < bulkEnd()) {
@@ -92,7 +104,10 @@ public final class RespParser {
         return start + position;
     }
 
-    /** Whether the request is a line of text. That is unescaped in place, so its bytes cannot be parsed again. */
+    /**
+     * Returns whether the request is inline. An inline request is unescaped in place, so its bytes cannot be parsed
+     * again.
+     */
     public boolean isInline() {
         return inline;
     }
@@ -105,7 +120,7 @@ public final class RespParser {
     /** Resets the parser for a new connection. */
     public void reset() {
         state = State.BEGIN;
-        arguments.begin();
+        arguments.clear();
     }
 
     /** The request bytes that must have arrived before parsing can continue. */
@@ -117,7 +132,7 @@ public final class RespParser {
         };
     }
 
-    /** Whether the request ends where {@link #bytesNeeded} says. */
+    /** Returns whether the request is complete once {@link #bytesNeeded} bytes have arrived. */
     public boolean isAtLastArgument() {
         return state == State.HELD || (state == State.BULK && argumentsLeft == 1);
     }
@@ -126,14 +141,14 @@ public final class RespParser {
         return position + (long) bulkLength + 2;
     }
 
-    private boolean count(long start, long end) {
-        long count = shortLine(start, end, '*');
+    private boolean parseArgumentCount(long start, long end) {
+        long count = parseShortHeader(start, end, '*');
         if (count < 0) {
-            int lineEnd = lineEnd(start, end, "too big mbulk count string");
+            int lineEnd = findLineEnd(start, end, "too big mbulk count string");
             if (lineEnd < 0) {
                 return false;
             }
-            count = number(start + 1, start + lineEnd);
+            count = parseNumber(start + 1, start + lineEnd);
             position = lineEnd + 2;
         }
         if (count > limits.argumentsMax()) {
@@ -144,10 +159,10 @@ public final class RespParser {
         return true;
     }
 
-    private boolean bulkLength(long start, long end) {
-        long length = shortLine(start, end, '$');
+    private boolean parseBulkLength(long start, long end) {
+        long length = parseShortHeader(start, end, '$');
         if (length < 0) {
-            int lineEnd = lineEnd(start, end, "too big bulk count string");
+            int lineEnd = findLineEnd(start, end, "too big bulk count string");
             if (lineEnd < 0) {
                 return false;
             }
@@ -156,7 +171,7 @@ public final class RespParser {
                 char shown = first == '\r' || first == '\n' ? ' ' : (char) (first & 0xff);
                 throw malformed("expected '$', got '" + shown + "'");
             }
-            length = number(start + position + 1, start + lineEnd);
+            length = parseNumber(start + position + 1, start + lineEnd);
             position = lineEnd + 2;
         }
         if (length < 0 || length > limits.bulkBytesMax()) {
@@ -169,8 +184,10 @@ public final class RespParser {
         return true;
     }
 
-    /** Reads the usual line, which has a number from 1 to 99 after its prefix. For any other it returns -1 and reads nothing. */
-    private int shortLine(long start, long end, char prefix) {
+    /**
+     * Fast path for a header line whose number is between 1 and 99. Returns -1 and consumes nothing for any other line.
+     */
+    private int parseShortHeader(long start, long end, char prefix) {
         if (end - start - position < SHORT_LINE_BYTES_MAX) {
             return -1;
         }
@@ -192,43 +209,43 @@ public final class RespParser {
     }
 
     /** The offset of the line's CR if its LF has arrived too, else -1. */
-    private int lineEnd(long start, long end, String tooLong) {
+    private int findLineEnd(long start, long end, String tooLongMessage) {
         // The limit bounds how much is scanned again each time more bytes arrive.
         long stop = Math.min(end, start + position + limits.inlineBytesMax() + 1);
-        for (long at = start + position; at < stop; at++) {
-            if (RawMemory.getByte(at) == '\r') {
-                return at + 1 < end ? (int) (at - start) : -1;
+        for (long cursor = start + position; cursor < stop; cursor++) {
+            if (RawMemory.getByte(cursor) == '\r') {
+                return cursor + 1 < end ? (int) (cursor - start) : -1;
             }
         }
         if (stop < end) {
-            throw malformed(tooLong);
+            throw malformed(tooLongMessage);
         }
         return -1;
     }
 
     /** A line's number; if it is not a number, a value larger than any limit. */
-    private static long number(long from, long to) {
+    private static long parseNumber(long from, long to) {
         int length = (int) (to - from);
         return RespText.isLong(from, length) ? RespText.toLong(from, length) : Long.MAX_VALUE;
     }
 
-    private long inline(long start, long end) {
+    private long parseInline(long start, long end) {
         if (CrossProtocolAttackDetector.isTls(start)) {
             throw new SynapException(ErrorCode.WRONG_PROTOCOL);
         }
-        long at = start + position;
+        long cursor = start + position;
         long stop = Math.min(end, start + limits.inlineBytesMax() + 1);
-        while (at < stop && RawMemory.getByte(at) != '\n') {
-            at++;
+        while (cursor < stop && RawMemory.getByte(cursor) != '\n') {
+            cursor++;
         }
-        if (at == stop) {
+        if (cursor == stop) {
             if (stop < end || end - start > limits.inlineBytesMax()) {
                 throw malformed("too big inline request");
             }
-            position = (int) (at - start);
+            position = (int) (cursor - start);
             return 0;
         }
-        long lineEnd = at > start && RawMemory.getByte(at - 1) == '\r' ? at - 1 : at;
+        long lineEnd = cursor > start && RawMemory.getByte(cursor - 1) == '\r' ? cursor - 1 : cursor;
         if (!InlineCommandSplitter.split(start, lineEnd, arguments)) {
             throw malformed("unbalanced quotes in request");
         }
@@ -236,8 +253,8 @@ public final class RespParser {
             throw new SynapException(ErrorCode.WRONG_PROTOCOL);
         }
         state = State.BEGIN;
-        position = (int) (at + 1 - start);
-        return at + 1;
+        position = (int) (cursor + 1 - start);
+        return cursor + 1;
     }
 
     private void checkSize(long bytes) {
@@ -246,7 +263,7 @@ public final class RespParser {
         }
     }
 
-    private static SynapException malformed(String what) {
-        return new SynapException(ErrorCode.MALFORMED, "Protocol error: " + what);
+    private static SynapException malformed(String detail) {
+        return new SynapException(ErrorCode.MALFORMED, "Protocol error: " + detail);
     }
 }

@@ -7,9 +7,9 @@ public final class RespText {
     /** The maximum number of characters of a 64-bit integer. */
     public static final int LONG_DIGITS_MAX = 20;
 
-    private static final byte[] PAIRS = pairs();
+    private static final byte[] DIGIT_PAIRS = pairs();
     /** At index n the smallest number with more than n digits; 0 counts as having one digit. */
-    private static final long[] LEAST = powersOfTen();
+    private static final long[] DIGIT_THRESHOLDS = powersOfTen();
 
     private RespText() {}
 
@@ -22,8 +22,8 @@ public final class RespText {
         long rest = Math.abs(value);
         // 1233 / 4096 approximates the decimal logarithm of 2 well enough for 64 bits.
         int bits = Long.SIZE - Long.numberOfLeadingZeros(rest | 1);
-        int below = (bits * 1233) >>> 12;
-        return sign + below + (rest >= LEAST[below] ? 1 : 0);
+        int log10Estimate = (bits * 1233) >>> 12;
+        return sign + log10Estimate + (rest >= DIGIT_THRESHOLDS[log10Estimate] ? 1 : 0);
     }
 
     /** Writes a number in decimal and returns the address after it. */
@@ -33,18 +33,18 @@ public final class RespText {
             return target + 1;
         }
         int length = length(value);
-        long at = target + length;
-        // Negative numbers throughout, because the smallest number has no positive counterpart.
+        long position = target + length;
+        // Compute with negative numbers, because Long.MIN_VALUE has no positive counterpart.
         long rest = value < 0 ? value : -value;
         while (rest <= -100) {
             long quotient = rest / 100;
-            at = putPair(at - 2, (int) (quotient * 100 - rest));
+            position = putPair(position - 2, (int) (quotient * 100 - rest));
             rest = quotient;
         }
         if (rest <= -10) {
-            putPair(at - 2, (int) -rest);
+            putPair(position - 2, (int) -rest);
         } else {
-            RawMemory.putByte(at - 1, (byte) ('0' - rest));
+            RawMemory.putByte(position - 1, (byte) ('0' - rest));
         }
         if (value < 0) {
             RawMemory.putByte(target, (byte) '-');
@@ -53,8 +53,8 @@ public final class RespText {
     }
 
     private static long putPair(long target, int pair) {
-        RawMemory.putByte(target, PAIRS[2 * pair]);
-        RawMemory.putByte(target + 1, PAIRS[2 * pair + 1]);
+        RawMemory.putByte(target, DIGIT_PAIRS[2 * pair]);
+        RawMemory.putByte(target + 1, DIGIT_PAIRS[2 * pair + 1]);
         return target;
     }
 
@@ -88,34 +88,34 @@ public final class RespText {
         if (first == '0') {
             return length == 1;
         }
-        long rest = 0;
-        for (int at = i; at < length; at++) {
-            int digit = RawMemory.getByte(address + at) - '0';
-            if (digit < 0 || digit > 9 || rest < (Long.MIN_VALUE + digit) / 10) {
+        long negated = 0;
+        for (int position = i; position < length; position++) {
+            int digit = RawMemory.getByte(address + position) - '0';
+            if (digit < 0 || digit > 9 || negated < (Long.MIN_VALUE + digit) / 10) {
                 return false;
             }
-            rest = rest * 10 - digit;
+            negated = negated * 10 - digit;
         }
-        return i == 1 || rest != Long.MIN_VALUE;
+        return i == 1 || negated != Long.MIN_VALUE;
     }
 
     /** Parses an integer for which {@link #isLong} returned true. */
     public static long toLong(long address, int length) {
         boolean negative = RawMemory.getByte(address) == '-';
-        long rest = 0;
-        for (int at = negative ? 1 : 0; at < length; at++) {
-            rest = rest * 10 - (RawMemory.getByte(address + at) - '0');
+        long negated = 0;
+        for (int position = negative ? 1 : 0; position < length; position++) {
+            negated = negated * 10 - (RawMemory.getByte(address + position) - '0');
         }
-        return negative ? rest : -rest;
+        return negative ? negated : -negated;
     }
 
     /** Whether the text is this word, ignoring case; the word must be in upper case. */
-    public static boolean equalsIgnoreCase(long address, int length, String upper) {
-        if (length != upper.length()) {
+    public static boolean equalsIgnoreCase(long address, int length, String upperCaseWord) {
+        if (length != upperCaseWord.length()) {
             return false;
         }
         for (int i = 0; i < length; i++) {
-            if (upper(RawMemory.getByte(address + i)) != upper.charAt(i)) {
+            if (toUpperCase(RawMemory.getByte(address + i)) != upperCaseWord.charAt(i)) {
                 return false;
             }
         }
@@ -123,7 +123,7 @@ public final class RespText {
     }
 
     /** An ASCII letter in upper case; any other byte unchanged, 0 to 255. */
-    public static int upper(byte letter) {
+    public static int toUpperCase(byte letter) {
         return letter >= 'a' && letter <= 'z' ? letter - 32 : letter & 0xff;
     }
 

@@ -3,39 +3,40 @@ package io.synap.protocol.state;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Which part of a shard a digest covers: one of 2<sup>bits</sup>, in each round the next one. It does not depend on how a copy of the
- * shard is stored. Immutable.
+ * The sample of a shard that one digest covers. The shard is divided into 2<sup>bits</sup> parts, and each round
+ * selects the next part. The selection is independent of the storage layout, so all replicas sample the same data.
+ * Immutable.
  *
  * @param seed the seed of the hash that assigns keys to parts
  */
 public record ShardDigestRange(long seed, int bits, long round) {
-    /** Everything. */
+    /** The range that covers the whole shard. */
     public static final ShardDigestRange ALL = new ShardDigestRange(0, 0, 0);
 
-    // The most of a shard that a sample has, about.
-    private static final long KEYS = 4 << 10;
-    private static final long BYTES = 2 << 20;
+    // The approximate maximum size of one part.
+    private static final long PART_KEYS_MAX = 4 << 10;
+    private static final long PART_BYTES_MAX = 2 << 20;
 
-    /** A small part of a shard of this size. */
+    /** Returns a range that covers a small part of a shard with the given key count and size. */
     public static ShardDigestRange of(long seed, long keys, long bytes, long round) {
         return new ShardDigestRange(
-                seed, Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / KEYS, bytes / BYTES)), round);
+                seed, Long.SIZE - Long.numberOfLeadingZeros(Math.max(keys / PART_KEYS_MAX, bytes / PART_BYTES_MAX)), round);
     }
 
-    /** Numbers belong to the same part in runs of 256, so that a digest reads memory in one place. */
-    private static final int RUN_BITS = 8;
+    /** Numbered items are assigned to parts in blocks of 256, so that a digest reads contiguous memory. */
+    private static final int BLOCK_BITS = 8;
 
     /** The lowest hash of the part's keys. */
     public long firstHash() {
         return bits == 0 ? 0 : round << (64 - bits);
     }
 
-    public boolean hasHash(long hash) {
+    public boolean containsHash(long hash) {
         return bits == 0 || (hash ^ firstHash()) >>> (64 - bits) == 0;
     }
 
-    /** The first of a list's items that belongs to the part; after it, each {@link #step}th does. */
-    public int first() {
+    /** Returns the first list index in this part. The others follow at intervals of {@link #step}. */
+    public int firstIndex() {
         return (int) (round & (step() - 1));
     }
 
@@ -43,30 +44,35 @@ public record ShardDigestRange(long seed, int bits, long round) {
         return 1 << bits;
     }
 
-    public boolean has(long number) {
-        return missing(number) == 0;
-    }
-
-    /** The runs to skip until the part resumes. */
-    private long missing(long number) {
-        return (round - (number >>> RUN_BITS)) & (step() - 1);
+    public boolean contains(long number) {
+        return blocksToSkip(number) == 0;
     }
 
     /**
-     * The first number of the part from this one on; negative if there is none.
+     * Returns the number of blocks from the item's block to the next block of this part; 0 if the item is in this part.
+     */
+    private long blocksToSkip(long number) {
+        return (round - (number >>> BLOCK_BITS)) & (step() - 1);
+    }
+
+    /**
+     * Returns the first existing item number in this part that is at least {@code from}; negative if there is none.
      *
-     * @param ceiling the first number that exists from its argument on
+     * @param ceiling returns the first existing item number that is at least its argument
      */
     public long next(long from, LongUnaryOperator ceiling) {
         long number = ceiling.applyAsLong(from);
-        while (number >= 0 && !has(number)) {
-            number = ceiling.applyAsLong(((number >>> RUN_BITS) + missing(number)) << RUN_BITS);
+        while (number >= 0 && !contains(number)) {
+            number = ceiling.applyAsLong(((number >>> BLOCK_BITS) + blocksToSkip(number)) << BLOCK_BITS);
         }
         return number;
     }
 
-    /** Which of several turns it is to look at something that is too large for one round. */
-    public int turn(int turns) {
-        return (int) Long.remainderUnsigned(round >>> bits, turns);
+    /**
+     * Selects the slice to check of an object that is too large for one round. The index advances after each cycle
+     * through all parts.
+     */
+    public int sliceIndex(int sliceCount) {
+        return (int) Long.remainderUnsigned(round >>> bits, sliceCount);
     }
 }

@@ -1,6 +1,6 @@
 package io.synap.protocol.state;
 
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.io.IOException;
 import java.util.Map;
 
@@ -15,8 +15,11 @@ public interface ShardImage extends AutoCloseable {
     /** The shard's time at that sequence. */
     long time();
 
-    /** The runs that it refers to, with the lengths of their content. They are retained until it is closed or fails. */
-    default Map<RunId, Integer> runs() {
+    /**
+     * Returns the history files that the image refers to, with their content lengths. They are retained until the image
+     * is closed or fails.
+     */
+    default Map<HistoryFileId, Integer> historyFiles() {
         return Map.of();
     }
 
@@ -33,7 +36,10 @@ public interface ShardImage extends AutoCloseable {
 
     /** Receives items of an image. */
     interface Sink {
-        /** Complete items, in the form that {@link StateMachine#restoreItems} takes; valid during the call. */
+        /**
+         * Receives complete items in the format of {@link StateMachine#restoreItems}. The memory is valid only during
+         * the call.
+         */
         void items(long address, long length) throws IOException;
     }
 }

@@ -3,37 +3,44 @@ package io.synap.protocol.state;
 import java.util.List;
 
 /**
- * Where a shard is served, as far as one group of a cluster has recorded it. Immutable.
+ * One shard group's record of where a shard is served. Immutable.
  *
- * @param group the group that has the shard, or gets it from this one; 0 if it is served here, see {@link #isSuperseded}
- * @param moves how often the shard has moved until then; of two records the one with more moves counts
+ * @param group the other shard group that owns the shard or is receiving it; 0 if the shard is served locally, see
+ *     {@link #isSuperseded}
+ * @param moves the number of migrations of the shard so far. It acts as an epoch: the record with the higher number
+ *     wins
  */
 public record ShardPlacement(State state, int group, long moves) {
 
-    /** A shard that has never moved. */
-    public static final ShardPlacement FIRST = new ShardPlacement(State.SERVED, 0, 0);
+    /** The placement of a shard that has never migrated. */
+    public static final ShardPlacement INITIAL = new ShardPlacement(State.SERVED, 0, 0);
 
     /**
-     * Whether another group has the shard after a take-over, or its owner after a cutover is not known. The copy here can have writes that
-     * no other group has, so it is kept, but no client uses it.
+     * Returns whether another group has taken over the shard, or its owner after a cutover is unknown. The local copy
+     * may contain writes that no other group has, so it is kept, but not served.
      */
     public boolean isSuperseded() {
         return state == State.SERVED && group != 0;
     }
 
-    /** Whether the shard belongs to this group: it is served here, or the other group has not confirmed its arrival. */
+    /**
+     * Returns whether this group owns the shard: it serves the shard, or the migration target has not yet confirmed
+     * receipt.
+     */
     public boolean isOwned() {
         return state == State.LEAVING || (state == State.SERVED && !isSuperseded());
     }
 
     public enum State {
-        /** Clients use it here, unless it is superseded. */
+        /** This group serves the shard, unless the placement is superseded. */
         SERVED(0),
-        /** It does not change any more. Its data stays until the other group confirms that it has everything. */
+        /**
+         * The shard is frozen for migration. Its data is kept until the target group confirms that it has all of it.
+         */
         LEAVING(1),
-        /** It is empty here. */
+        /** Another group owns the shard, and the local shard is empty. */
         AWAY(2),
-        /** The other group serves it, and sends a copy. */
+        /** Another group still serves the shard, and is sending a copy to this group. */
         ARRIVING(3);
 
         private static final List<State> BY_CODE = List.of(values());
@@ -44,7 +51,7 @@ public record ShardPlacement(State state, int group, long moves) {
             this.code = code;
         }
 
-        /** Its number in the log and in images. */
+        /** Returns the code that is stored in the operation log and in shard images. */
         public int code() {
             return code;
         }

@@ -1,6 +1,6 @@
 package io.synap.protocol.state;
 
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileStore;
 
 /**
  * A deterministic state, split into {@link io.synap.protocol.HashSlots#SHARDS} shards. Each shard counts the operations
@@ -11,7 +11,10 @@ public interface StateMachine {
     /** The number of operations applied to the shard since it was created. */
     long sequence(int shard);
 
-    /** As {@link #sequence}, for metrics: does not wait for a long script, and counts its unlogged operations. */
+    /**
+     * Returns the sequence for metrics. Unlike {@link #sequence}, it does not wait for a long script, and includes the
+     * script's unlogged operations.
+     */
     default long appliedSequence(int shard) {
         return sequence(shard);
     }
@@ -28,7 +31,7 @@ public interface StateMachine {
     void replay(int shard, long sequence, long time, long operation);
 
     /** Sets where the fields of sealed events are stored, before anything is restored or replayed. A state without rooms ignores it. */
-    default void useRunStore(RunStore store) {}
+    default void useHistoryFileStore(HistoryFileStore store) {}
 
     /** Opens an image of the shard at its current sequence, to be read while the shard serves requests. */
     ShardImage openImage(int shard);

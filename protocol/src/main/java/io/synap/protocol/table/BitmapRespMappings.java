@@ -19,7 +19,7 @@ import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** The named commands on bitmaps and HyperLogLogs. Immutable. */
+/** Maps the JSON commands on bitmaps and HyperLogLogs to Redis commands. Immutable. */
 final class BitmapRespMappings {
     private static final Argument OFFSET = RespArgumentType.INTEGER.named("offset", "The position of the bit.");
     private static final Argument VALUE = RespArgumentType.INTEGER.named("value", "The bit: 0 or 1.");
@@ -64,40 +64,40 @@ final class BitmapRespMappings {
             mapping("hyperloglog.pfadd", "PFADD", KEY, ifGiven(ELEMENTS), new RespCommandMapping.Modifier(ELEMENT_TYPE))
                     .then(ifGiven(word("EXPIRE"), KEY, TTL_SECS))
                     .then(ifGiven(word("PEXPIRE"), KEY, TTL_MS))
-                    .answers(ADDED, echo(KEY))
+                    .returns(ADDED, echo(KEY))
                     .at(post("/api/v1/hyperloglogs/{key}"))
                     .at(post("/hyperloglog/{key}/pfadd").compatible()),
             mapping("hyperloglog.pfcount", "PFCOUNT", KEY, ifGiven(KEYS))
-                    .answers(COUNT, echo(KEY))
+                    .returns(COUNT, echo(KEY))
                     .at(get("/api/v1/hyperloglogs/{key}"))
                     .at(get("/hyperloglog/{key}/pfcount").compatible()),
             mapping("hyperloglog.pfmerge", "PFMERGE", DESTINATION, SOURCES)
                     .then(word("PFCOUNT"), DESTINATION)
-                    .answers(COUNT, echo(DESTINATION))
+                    .returns(COUNT, echo(DESTINATION))
                     .at(post("/hyperloglog/{destination}/pfmerge").compatible()),
             mapping("bitmap.setbit", "SETBIT", KEY, OFFSET, VALUE)
-                    .answers(
+                    .returns(
                             RespReplyConversion.INTEGER.named("old_value", "The previous bit."),
                             echo(KEY),
                             echo(OFFSET))
                     .at(put("/api/v1/bitmaps/{key}/bits/{offset}"))
                     .at(post("/bitmap/{key}/setbit").compatible()),
             mapping("bitmap.getbit", "GETBIT", KEY, OFFSET)
-                    .answers(RespReplyConversion.INTEGER.named("value", "The bit: 0 or 1."), echo(KEY), echo(OFFSET))
+                    .returns(RespReplyConversion.INTEGER.named("value", "The bit: 0 or 1."), echo(KEY), echo(OFFSET))
                     .at(get("/api/v1/bitmaps/{key}/bits/{offset}"))
                     .at(get("/bitmap/{key}/getbit/{offset}").compatible()),
             mapping("bitmap.bitcount", "BITCOUNT", KEY, RANGE)
-                    .answers(RespReplyConversion.INTEGER.named("count", "The number of bits that are 1."), echo(KEY))
+                    .returns(RespReplyConversion.INTEGER.named("count", "The number of bits that are 1."), echo(KEY))
                     .at(get("/api/v1/bitmaps/{key}"))
                     .at(get("/bitmap/{key}/bitcount").compatible()),
             mapping("bitmap.bitpos", "BITPOS", KEY, VALUE, RANGE)
-                    .answers(POSITION, echo(KEY))
+                    .returns(POSITION, echo(KEY))
                     .at(get("/bitmap/{key}/bitpos").compatible()),
             mapping("bitmap.bitop", "BITOP", OPERATION, DESTINATION, SOURCE_KEYS)
-                    .answers(LENGTH, echo(DESTINATION))
+                    .returns(LENGTH, echo(DESTINATION))
                     .at(post("/bitmap/{destination}/bitop").compatible()),
             mapping("bitmap.bitfield", "BITFIELD", KEY, OPERATIONS)
-                    .answers(RESULTS, echo(KEY))
+                    .returns(RESULTS, echo(KEY))
                     .at(post("/bitmap/{key}/bitfield").compatible()));
 
     private BitmapRespMappings() {}

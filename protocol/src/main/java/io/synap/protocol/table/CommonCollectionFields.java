@@ -28,16 +28,16 @@ final class CommonCollectionFields {
     static final Argument KEYS = RespArgumentType.KEYS.named("keys", "The keys; at most limits.command_batch_max.");
     static final Argument MEMBERS = RespArgumentType.VALUES.named("members", "The members.");
     static final Argument MEMBER = RespArgumentType.VALUE.named("member", "The member.");
-    static final Argument NX = RespArgumentType.FLAG.named("nx", "Only those that are absent.");
-    static final Argument XX = RespArgumentType.FLAG.named("xx", "Only those that exist.");
-    static final Argument CH = RespArgumentType.FLAG.named("ch", "Also count those that were changed.");
+    static final Argument NX = RespArgumentType.FLAG.named("nx", "Only add members; do not update existing ones.");
+    static final Argument XX = RespArgumentType.FLAG.named("xx", "Only update existing members.");
+    static final Argument CH = RespArgumentType.FLAG.named("ch", "Also count the members that were updated.");
 
     static final List<Part> SCAN_OPTIONS =
             List.of(CURSOR.orElse("0"), option("MATCH", PATTERN), word("COUNT"), LIMIT.orElse("100"));
 
-    static final Result SUCCESS = RespReplyConversion.TRUE.named("success", "Whether it was done.");
+    static final Result SUCCESS = RespReplyConversion.TRUE.named("success", "Whether the command succeeded.");
     static final Result ADDED = RespReplyConversion.INTEGER.named("added", "How many were added.");
-    static final Result FOUND = RespReplyConversion.FOUND.named("found", "Whether there was one.");
+    static final Result FOUND = RespReplyConversion.FOUND.named("found", "Whether a value was found.");
     static final Result VALUE_RESULT = RespReplyConversion.VALUE.named(
             "value", "The value; an object with value_base64 if it is not UTF-8, and null if there is none.");
     static final Result GETALL_COUNT = RespReplyConversion.SIZE.named("count", "The number of items.");

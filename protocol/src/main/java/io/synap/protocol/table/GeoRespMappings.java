@@ -31,7 +31,7 @@ import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** The named commands on positions. Immutable. */
+/** Maps the geospatial JSON commands to Redis commands. Immutable. */
 final class GeoRespMappings {
     private static final FieldSchema GEO_POINT =
             type("GeoPoint", any("lon", "The longitude in degrees."), any("lat", "The latitude in degrees."));
@@ -73,17 +73,17 @@ final class GeoRespMappings {
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("geospatial.geoadd", "GEOADD", KEY, NX, XX, CH, LOCATIONS)
-                    .answers(ADDED, echo(KEY))
+                    .returns(ADDED, echo(KEY))
                     .at(post("/api/v1/geo/{key}/members"))
                     .at(post("/geospatial/{key}/geoadd").compatible()),
             mapping("geospatial.geopos", "GEOPOS", KEY, MEMBERS)
-                    .answers(COORDINATES, echo(KEY))
+                    .returns(COORDINATES, echo(KEY))
                     .at(post("/geospatial/{key}/geopos").compatible()),
             mapping("geospatial.geohash", "GEOHASH", KEY, MEMBERS)
-                    .answers(GEOHASHES, echo(KEY))
+                    .returns(GEOHASHES, echo(KEY))
                     .at(post("/geospatial/{key}/geohash").compatible()),
             mapping("geospatial.geodist", "GEODIST", KEY, MEMBER1, MEMBER2, UNIT.orElse("m"))
-                    .answers(DISTANCE, echo(KEY), echo(MEMBER1), echo(MEMBER2), echo(UNIT))
+                    .returns(DISTANCE, echo(KEY), echo(MEMBER1), echo(MEMBER2), echo(UNIT))
                     .at(get("/geospatial/{key}/geodist/{member1}/{member2}").compatible()),
             mapping(
                             "geospatial.georadius",
@@ -94,11 +94,11 @@ final class GeoRespMappings {
                             RADIUS,
                             UNIT.orElse("m"))
                     .and(SEARCH_OPTIONS)
-                    .answers(RESULTS, echo(KEY))
+                    .returns(RESULTS, echo(KEY))
                     .at(get("/geospatial/{key}/georadius").compatible()),
             mapping("geospatial.georadiusbymember", "GEORADIUSBYMEMBER_RO", KEY, MEMBER, RADIUS, UNIT.orElse("m"))
                     .and(SEARCH_OPTIONS)
-                    .answers(RESULTS, echo(KEY))
+                    .returns(RESULTS, echo(KEY))
                     .at(get("/geospatial/{key}/georadiusbymember/{member}").compatible()),
             mapping(
                             "geospatial.geosearch",
@@ -111,7 +111,7 @@ final class GeoRespMappings {
                             option("BYRADIUS", BY_RADIUS),
                             option("BYBOX", BY_BOX))
                     .and(SEARCH_OPTIONS)
-                    .answers(RESULTS, echo(KEY))
+                    .returns(RESULTS, echo(KEY))
                     .at(post("/api/v1/geo/{key}/search"))
                     .at(post("/geospatial/{key}/geosearch").compatible()));
 

@@ -35,7 +35,7 @@ import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** The named commands on hashes. Immutable. */
+/** Maps the JSON commands on hashes to Redis commands. Immutable. */
 final class HashRespMappings {
     private static final FieldSchema HASH_ENTRY = type(
             "HashEntry",
@@ -75,83 +75,83 @@ final class HashRespMappings {
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("hash.set", "HSET", KEY, FIELD, VALUE)
-                    .answers(CREATED, SUCCESS, echo(KEY), echo(FIELD))
+                    .returns(CREATED, SUCCESS, echo(KEY), echo(FIELD))
                     .at(put("/api/v1/hashes/{key}/fields/{field}"))
                     .at(post("/hash/{key}/set").compatible()),
             mapping("hash.setnx", "HSETNX", KEY, FIELD, VALUE)
-                    .answers(CREATED, echo(KEY), echo(FIELD))
+                    .returns(CREATED, echo(KEY), echo(FIELD))
                     .at(post("/hash/{key}/setnx").compatible()),
             mapping("hash.mset", "HSET", KEY, ENTRIES)
-                    .answers(ADDED, SUCCESS, echo(KEY))
+                    .returns(ADDED, SUCCESS, echo(KEY))
                     .at(patch("/api/v1/hashes/{key}"))
                     .at(post("/hash/{key}/mset").compatible()),
             mapping("hash.get", "HGET", KEY, FIELD)
-                    .answers(FOUND, VALUE_RESULT)
+                    .returns(FOUND, VALUE_RESULT)
                     .at(get("/api/v1/hashes/{key}/fields/{field}"), VALUE_RESULT)
                     .at(get("/hash/{key}/{field}").compatible()),
             mapping("hash.mget", "HMGET", KEY, FIELDS)
-                    .answers(RespReplyConversion.ASKED.named("values", "The values by their fields."))
+                    .returns(RespReplyConversion.REQUESTED_FIELDS.named("values", "The values by their fields."))
                     .at(post("/hash/{key}/mget").compatible(), BARE_LIST),
             mapping("hash.getall", "HGETALL", KEY)
-                    .answers(RespReplyConversion.OBJECT.named("fields", "The values by their fields."), GETALL_COUNT)
+                    .returns(RespReplyConversion.OBJECT.named("fields", "The values by their fields."), GETALL_COUNT)
                     .at(get("/api/v1/hashes/{key}"))
                     .at(
                             get("/hash/{key}/getall").compatible(),
                             RespReplyConversion.OBJECT.named("", "The values by their fields.")),
             mapping("hash.keys", "HKEYS", KEY)
-                    .answers(
+                    .returns(
                             RespReplyConversion.VALUES.named("keys", "The fields."),
                             RespReplyConversion.VALUES.named("fields", "The same as keys."),
                             GETALL_COUNT)
                     .at(get("/hash/{key}/keys").compatible(), BARE_LIST),
             mapping("hash.vals", "HVALS", KEY)
                     .alias("hash.values")
-                    .answers(VALUES_RESULT, GETALL_COUNT)
+                    .returns(VALUES_RESULT, GETALL_COUNT)
                     .at(get("/hash/{key}/vals").compatible(), BARE_LIST),
             mapping("hash.exists", "HEXISTS", KEY, FIELD)
-                    .answers(RespReplyConversion.FLAG.named("exists", "Whether it exists."))
+                    .returns(RespReplyConversion.FLAG.named("exists", "Whether it exists."))
                     .at(get("/hash/{key}/{field}/exists").compatible()),
             mapping("hash.len", "HLEN", KEY)
-                    .answers(LENGTH)
+                    .returns(LENGTH)
                     .at(get("/hash/{key}/len").compatible()),
             mapping("hash.del", "HDEL", KEY, ifGiven(FIELD), ifGiven(FIELDS))
-                    .answers(RespReplyConversion.INTEGER.named("deleted", "How many were removed."), echo(KEY))
+                    .returns(RespReplyConversion.INTEGER.named("deleted", "How many were removed."), echo(KEY))
                     .at(delete("/api/v1/hashes/{key}/fields/{field}"))
                     .at(delete("/hash/{key}/del").compatible().body(CommandRoute.Body.JSON)),
             mapping("hash.incrby", "HINCRBY", KEY, FIELD, INTEGER_INCREMENT.orElse("1"))
-                    .answers(RespReplyConversion.SUM.named("value", "The sum."))
+                    .returns(RespReplyConversion.SUM.named("value", "The sum."))
                     .at(post("/api/v1/hashes/{key}/fields/{field}/incr"))
                     .at(post("/hash/{key}/incrby").compatible()),
             mapping("hash.incrbyfloat", "HINCRBYFLOAT", KEY, FIELD, INCREMENT)
-                    .answers(RespReplyConversion.NUMBER.named(
+                    .returns(RespReplyConversion.NUMBER.named(
                             "value", "The sum; a string if it is too large for a double."))
                     .at(post("/hash/{key}/incrbyfloat").compatible()),
             mapping("hash.randfield", "HRANDFIELD", KEY, COUNT.orElse("1"), word("WITHVALUES"))
-                    .answers(DATA),
+                    .returns(DATA),
             mapping("hash.scan", "HSCAN", KEY)
                     .and(SCAN_OPTIONS)
-                    .answers(DATA.from(1), METADATA.from(0))
+                    .returns(DATA.from(1), METADATA.from(0))
                     .at(get("/api/v1/hashes/{key}/fields")),
-            mapping("hash.expire", "HEXPIRE", KEY, TTL).and(EXPIRY_OPTIONS).answers(RESULTS),
+            mapping("hash.expire", "HEXPIRE", KEY, TTL).and(EXPIRY_OPTIONS).returns(RESULTS),
             mapping("hash.pexpire", "HPEXPIRE", KEY, TTL_MS)
                     .and(EXPIRY_OPTIONS)
-                    .answers(RESULTS)
+                    .returns(RESULTS)
                     .at(post("/api/v1/hashes/{key}/expire")),
             mapping("hash.expireat", "HEXPIREAT", KEY, EXPIRE_AT)
                     .and(EXPIRY_OPTIONS)
-                    .answers(RESULTS),
+                    .returns(RESULTS),
             mapping("hash.pexpireat", "HPEXPIREAT", KEY, EXPIRE_AT_MS)
                     .and(EXPIRY_OPTIONS)
-                    .answers(RESULTS),
+                    .returns(RESULTS),
             mapping("hash.persist", "HPERSIST", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
-                    .answers(RespReplyConversion.VALUES.named(
+                    .returns(RespReplyConversion.VALUES.named(
                             "results",
                             arrayOf(INTEGER),
                             "For each field: 1 if it was done, -1 if it had no TTL, -2 if it is absent.")),
             mapping("hash.ttl", "HTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
-                    .answers(FIELD_TTLS),
+                    .returns(FIELD_TTLS),
             mapping("hash.pttl", "HPTTL", KEY, word("FIELDS"), lengthOf(FIELDS), FIELDS)
-                    .answers(FIELD_TTLS));
+                    .returns(FIELD_TTLS));
 
     private HashRespMappings() {}
 }

@@ -27,7 +27,7 @@ import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** The named commands on lists. Immutable. */
+/** Maps the JSON commands on lists to Redis commands. Immutable. */
 final class ListRespMappings {
     private static final Argument VALUES = RespArgumentType.VALUES.named("values", "The values.");
     private static final Argument INDEX =
@@ -49,73 +49,73 @@ final class ListRespMappings {
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("list.lpush", "LPUSH", KEY, VALUES)
-                    .answers(LENGTH, echo(KEY))
+                    .returns(LENGTH, echo(KEY))
                     .at(post("/api/v1/lists/{key}/lpush"))
                     .at(post("/list/{key}/lpush").compatible()),
             mapping("list.rpush", "RPUSH", KEY, VALUES)
-                    .answers(LENGTH, echo(KEY))
+                    .returns(LENGTH, echo(KEY))
                     .at(post("/api/v1/lists/{key}/rpush"))
                     .at(post("/list/{key}/rpush").compatible()),
             mapping("list.lpushx", "LPUSHX", KEY, VALUES)
-                    .answers(LENGTH, echo(KEY))
+                    .returns(LENGTH, echo(KEY))
                     .at(post("/list/{key}/lpushx").compatible()),
             mapping("list.rpushx", "RPUSHX", KEY, VALUES)
-                    .answers(LENGTH, echo(KEY))
+                    .returns(LENGTH, echo(KEY))
                     .at(post("/list/{key}/rpushx").compatible()),
             mapping("list.lpop", "LPOP", KEY, COUNT.orElse("1"))
-                    .answers(VALUES_RESULT, echo(KEY))
+                    .returns(VALUES_RESULT, echo(KEY))
                     .at(post("/api/v1/lists/{key}/lpop"))
                     .at(post("/list/{key}/lpop").compatible()),
             mapping("list.rpop", "RPOP", KEY, COUNT.orElse("1"))
-                    .answers(VALUES_RESULT, echo(KEY))
+                    .returns(VALUES_RESULT, echo(KEY))
                     .at(post("/api/v1/lists/{key}/rpop"))
                     .at(post("/list/{key}/rpop").compatible()),
             mapping("list.range", "LRANGE", KEY, START.orElse("0"), STOP.orElse("-1"))
                     .alias("list.lrange")
-                    .answers(VALUES_RESULT, echo(KEY))
+                    .returns(VALUES_RESULT, echo(KEY))
                     .at(get("/api/v1/lists/{key}"))
                     .at(get("/list/{key}/range").compatible()),
             mapping("list.len", "LLEN", KEY)
                     .alias("list.llen")
-                    .answers(LENGTH, echo(KEY))
+                    .returns(LENGTH, echo(KEY))
                     .at(get("/list/{key}/len").compatible()),
             mapping("list.index", "LINDEX", KEY, INDEX)
                     .alias("list.lindex")
-                    .answers(VALUE_RESULT, echo(KEY), echo(INDEX))
+                    .returns(VALUE_RESULT, echo(KEY), echo(INDEX))
                     .at(get("/api/v1/lists/{key}/items/{index}"))
                     .at(get("/list/{key}/index/{index}").compatible()),
             mapping("list.set", "LSET", KEY, INDEX, VALUE)
                     .alias("list.lset")
-                    .answers(SUCCESS, echo(KEY), echo(INDEX))
+                    .returns(SUCCESS, echo(KEY), echo(INDEX))
                     .at(put("/api/v1/lists/{key}/items/{index}"))
                     .at(post("/list/{key}/set").compatible()),
             mapping("list.trim", "LTRIM", KEY, START.orElse("0"), STOP.orElse("-1"))
                     .alias("list.ltrim")
-                    .answers(SUCCESS, echo(KEY))
+                    .returns(SUCCESS, echo(KEY))
                     .at(post("/api/v1/lists/{key}/trim"))
                     .at(post("/list/{key}/trim").compatible()),
             mapping("list.rem", "LREM", KEY, REMOVAL_COUNT.orElse("0"), VALUE)
                     .alias("list.lrem")
-                    .answers(REMOVED, echo(KEY))
+                    .returns(REMOVED, echo(KEY))
                     .at(post("/list/{key}/rem").compatible()),
             mapping("list.insert", "LINSERT", KEY, SIDE.alias("before"), PIVOT, VALUE)
                     .alias("list.linsert")
-                    .answers(LENGTH, echo(KEY))
+                    .returns(LENGTH, echo(KEY))
                     .at(post("/list/{key}/insert").compatible()),
             mapping("list.pos", "LPOS", KEY, VALUE.alias("element"), option("RANK", RANK))
                     .alias("list.lpos")
-                    .answers(POSITION, echo(KEY)),
+                    .returns(POSITION, echo(KEY)),
             mapping("list.rpoplpush", "RPOPLPUSH", SOURCE, DESTINATION)
-                    .answers(VALUE_RESULT, echo(SOURCE), echo(DESTINATION))
+                    .returns(VALUE_RESULT, echo(SOURCE), echo(DESTINATION))
                     .at(post("/list/{source}/rpoplpush/{destination}").compatible()),
             mapping("list.move", "LMOVE", SOURCE, DESTINATION, FROM.orElse("left"), TO.orElse("right"))
-                    .answers(VALUE_RESULT),
+                    .returns(VALUE_RESULT),
             mapping("list.blpop", "BLPOP", KEYS, TIMEOUT)
-                    .answers(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1))
+                    .returns(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1))
                     .at(post("/api/v1/lists/blpop")),
-            mapping("list.brpop", "BRPOP", KEYS, TIMEOUT).answers(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1)),
+            mapping("list.brpop", "BRPOP", KEYS, TIMEOUT).returns(FOUND, KEY_RESULT.from(0), VALUE_RESULT.from(1)),
             mapping("list.bmove", "BLMOVE", SOURCE, DESTINATION, FROM.orElse("left"), TO.orElse("right"), TIMEOUT)
-                    .answers(VALUE_RESULT)
+                    .returns(VALUE_RESULT)
                     .at(post("/api/v1/lists/{source}/move")));
 
     private ListRespMappings() {}

@@ -12,7 +12,7 @@ import io.synap.protocol.command.JsonType;
 import io.synap.protocol.table.RespCommandMapping.Argument;
 import java.util.List;
 
-/** The type of a payload field, and its RESP arguments. */
+/** The type of a JSON request field, which determines how the field is converted to RESP arguments. */
 @SuppressWarnings("ImmutableEnumChecker") // JsonType is immutable
 public enum RespArgumentType {
     KEY(STRING),
@@ -20,20 +20,23 @@ public enum RespArgumentType {
     /** Text, bytes, or other JSON as its compact text. */
     VALUE(ANY),
     VALUES(arrayOf(ANY)),
-    /** Values, of which an array of numbers stands for these bytes. */
+    /** A list of values, in which an array of numbers is read as raw bytes. */
     OCTETS(arrayOf(ANY)),
     TEXT(STRING),
-    /** Of 64 bits, also as text. */
+    /** A 64-bit integer, given as a number or a string. */
     INTEGER(JsonType.INTEGER),
     /** An integer that sets the length of a result. */
     COUNT(JsonType.INTEGER),
-    /** Also as text, which can be {@code inf} or {@code -inf}, and begin with {@code (} for an excluded bound. */
+    /**
+     * A number, or a string that may also be {@code inf} or {@code -inf}, or start with {@code (} for an exclusive
+     * bound.
+     */
     NUMBER(ANY),
-    /** Numbers, and perhaps a unit of length. */
+    /** A list of numbers with an optional distance unit. */
     NUMBERS(arrayOf(ANY)),
-    /** True becomes its name. */
+    /** A boolean. If it is true, the field's name is sent as a keyword. */
     FLAG(BOOLEAN),
-    /** One of some words, in any case. True stands for the first and false for the second. */
+    /** One of a fixed set of keywords, case-insensitive. True selects the first keyword, and false the second. */
     WORD(STRING),
     /** An object, or a list of {@code {field, value}}. */
     PAIRS(anyOf(mapOf(ANY), arrayOf(ANY))),
@@ -54,7 +57,7 @@ public enum RespArgumentType {
         return new Argument(Field.field(name, json, description), this, List.of(name), "");
     }
 
-    /** A {@link #WORD}. */
+    /** Creates a {@link #WORD} argument that accepts the given keywords. */
     static Argument choice(String name, String description, String... words) {
         return new Argument(Field.string(name, description).oneOf(words), WORD, List.of(name), "");
     }

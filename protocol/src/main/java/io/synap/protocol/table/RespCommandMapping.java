@@ -13,48 +13,50 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A named command that is executed as commands of the Redis protocol. Immutable.
+ * Describes how a JSON command, such as {@code hash.get}, is executed as one or more Redis commands. Immutable.
  *
- * @param names its name, and then its aliases
- * @param steps the arguments of each of these commands. The last one that is not optional gives the reply
+ * @param names the command's name, followed by its aliases
+ * @param steps the argument template of each Redis command. The last non-optional step provides the reply
+ * @param results the response fields
+ * @param endpoints the command's HTTP routes
  */
 public record RespCommandMapping(
         List<String> names, List<List<Part>> steps, List<Result> results, List<Endpoint> endpoints) {
-    /** The timeout of a blocking command, which takes {@code wait_ms} in its place. */
+    /** The placeholder for the timeout of a blocking Redis command. The JSON command takes {@code wait_ms} instead. */
     static final Word TIMEOUT = new Word("0");
 
-    /** Some arguments. */
+    /** An element of an argument template, which expands to zero or more RESP arguments. */
     public sealed interface Part {}
 
-    /** An argument as it stands. */
+    /** A literal argument. */
     public record Word(String text) implements Part {}
 
     /** The number of elements in a field. */
     public record Length(String field) implements Part {}
 
-    /** A field that says how others are read, and is no argument itself. */
+    /** A field that controls how other fields are converted, and produces no argument itself. */
     public record Modifier(Argument argument) implements Part {}
 
-    /** Arguments that are left out unless one of their fields is given, other than a key. */
+    /** Optional arguments, which are sent only if the request has one of their non-key fields. */
     public record Group(List<Part> parts) implements Part {}
 
     /**
-     * A field of the payload.
+     * An argument that is taken from a request field.
      *
-     * @param names its name, and then its aliases
-     * @param otherwise its default; empty for none
+     * @param names the field's name, followed by its aliases
+     * @param defaultValue the default; empty for none
      */
-    public record Argument(Field field, RespArgumentType type, List<String> names, String otherwise) implements Part {
+    public record Argument(Field field, RespArgumentType type, List<String> names, String defaultValue) implements Part {
         Argument orElse(String value) {
             return new Argument(field.optional(), type, names, value);
         }
 
         Argument superseded() {
-            return new Argument(field.superseded(), type, names, otherwise);
+            return new Argument(field.superseded(), type, names, defaultValue);
         }
 
         Argument alias(String other) {
-            return new Argument(field, type, List.of(name(), other), otherwise);
+            return new Argument(field, type, List.of(name(), other), defaultValue);
         }
 
         public String name() {
@@ -65,17 +67,17 @@ public record RespCommandMapping(
             return field.required() && type != RespArgumentType.FLAG;
         }
 
-        /** Values of a {@link RespArgumentType#WORD}. */
+        /** Returns the allowed keywords of a {@link RespArgumentType#WORD} argument. */
         public List<String> words() {
             return field.choices();
         }
 
-        /** The field, and those that can stand beside it or in its place. */
-        private FieldSchemaPart forms() {
-            FieldSchemaPart all = required() ? field : field.optional();
+        /** Returns the schema of the field, including its alias and companion fields. */
+        private FieldSchemaPart schemaPart() {
+            FieldSchemaPart schema = required() ? field : field.optional();
             if (names.size() > 1) {
-                all = FieldSchema.optional(
-                        all,
+                schema = FieldSchema.optional(
+                        schema,
                         type == RespArgumentType.WORD
                                 ? Field.flag(
                                         names.getLast(),
@@ -84,36 +86,36 @@ public record RespCommandMapping(
             }
             if (type == RespArgumentType.VALUE && name().equals("value")) {
                 return FieldSchema.optional(
-                        all, Field.string("value_base64", "The value as base64, instead of value."));
+                        schema, Field.string("value_base64", "The value as base64, instead of value."));
             }
             return type == RespArgumentType.SCORED
-                    ? FieldSchema.optional(all, Field.array("scores", JsonType.ANY, "The score of each member."))
-                    : all;
+                    ? FieldSchema.optional(schema, Field.array("scores", JsonType.ANY, "The score of each member."))
+                    : schema;
         }
     }
 
     /**
-     * A member of the result, or without a name the whole result.
+     * A response field, or the whole response if the name is empty.
      *
-     * @param element the index of the reply's element that it shows; -1 for the whole reply
+     * @param element the index of the reply element that is converted; -1 for the whole reply
      */
-    public record Result(Field field, RespReplyConversion form, int element) {
+    public record Result(Field field, RespReplyConversion conversion, int element) {
 
         Result from(int index) {
-            return new Result(field, form, index);
+            return new Result(field, conversion, index);
         }
 
         public String name() {
             return field.name();
         }
 
-        private FieldSchemaPart forms() {
+        private FieldSchemaPart schemaPart() {
             if (name().isEmpty()) {
                 return FieldSchema.ofValue(field.type(), field.description());
             }
-            return switch (form) {
+            return switch (conversion) {
                 case SUM -> withSibling("_text", JsonType.STRING, "The sum as text, if it is too large for a double.");
-                case OBJECT, ASKED ->
+                case OBJECT, REQUESTED_FIELDS ->
                     withSibling(
                             "_base64",
                             field.type(),
@@ -147,11 +149,11 @@ public record RespCommandMapping(
 
     static Part ifGiven(Part... parts) {
         return new Group(Stream.of(parts)
-                .map(part -> part instanceof Argument each ? each.orElse(each.otherwise()) : part)
+                .map(part -> part instanceof Argument argument ? argument.orElse(argument.defaultValue()) : part)
                 .toList());
     }
 
-    /** A keyword with its value, if that is given. */
+    /** Returns a keyword and its value, which are sent only if the request has the value. */
     static Part option(String keyword, Argument value) {
         return ifGiven(word(keyword), value);
     }
@@ -159,49 +161,49 @@ public record RespCommandMapping(
     /** Repeats an argument in the result. */
     static Result echo(Argument argument) {
         return argument.type() == RespArgumentType.KEY
-                ? RespReplyConversion.GIVEN.named(
+                ? RespReplyConversion.ECHO.named(
                         argument.name(), "The key; an object with value_base64 if it is not UTF-8.")
-                : new Result(argument.field(), RespReplyConversion.GIVEN, -1);
+                : new Result(argument.field(), RespReplyConversion.ECHO, -1);
     }
 
     RespCommandMapping alias(String other) {
-        return new RespCommandMapping(plus(names, other), steps, results, endpoints);
+        return new RespCommandMapping(append(names, other), steps, results, endpoints);
     }
 
-    /** Appends arguments to its only command. */
+    /** Appends arguments to a mapping that has a single step. */
     RespCommandMapping and(List<Part> more) {
         List<Part> step =
                 Stream.concat(steps.getFirst().stream(), more.stream()).toList();
         return new RespCommandMapping(names, List.of(step), results, endpoints);
     }
 
-    /** A further command, executed atomically with the first. */
+    /** Adds a Redis command that is executed atomically with the first. */
     RespCommandMapping then(Part... step) {
-        return new RespCommandMapping(names, plus(steps, List.of(step)), results, endpoints);
+        return new RespCommandMapping(names, append(steps, List.of(step)), results, endpoints);
     }
 
-    RespCommandMapping answers(Result... members) {
-        return new RespCommandMapping(names, steps, List.of(members), endpoints);
+    RespCommandMapping returns(Result... responseFields) {
+        return new RespCommandMapping(names, steps, List.of(responseFields), endpoints);
     }
 
-    /** Adds a route, with a result of its own if one is given. It follows {@link #answers}. */
-    RespCommandMapping at(CommandRoute route, Result... members) {
-        RespCommandMapping own = members.length == 0 ? this : answers(members);
-        CommandRoute described = members.length == 0 ? route : route.answers(own.response());
+    /** Adds an HTTP route, optionally with its own response fields. Call it after {@link #returns}. */
+    RespCommandMapping at(CommandRoute route, Result... responseFields) {
+        RespCommandMapping routeMapping = responseFields.length == 0 ? this : returns(responseFields);
+        CommandRoute described = responseFields.length == 0 ? route : route.returns(routeMapping.response());
         if (route.body() == CommandRoute.Body.NONE) {
-            // A query has no lists.
+            // A query string cannot carry arrays.
             described = described.query(request()
                     .without(field -> field.type() instanceof JsonType.ArrayOf
                             || route.template().contains("{" + field.name() + "}")));
         }
-        return new RespCommandMapping(names, steps, results, plus(endpoints, new Endpoint(described, own)));
+        return new RespCommandMapping(names, steps, results, append(endpoints, new Endpoint(described, routeMapping)));
     }
 
-    /** One mapping for each of its names. The first has the routes. */
+    /** Returns one mapping for the name and one for each alias. Only the first has the routes. */
     Stream<RespCommandMapping> perName() {
         return names.stream()
-                .map(each -> new RespCommandMapping(
-                        List.of(each), steps, results, each.equals(name()) ? endpoints : List.of()));
+                .map(commandName -> new RespCommandMapping(
+                        List.of(commandName), steps, results, commandName.equals(name()) ? endpoints : List.of()));
     }
 
     public String name() {
@@ -221,14 +223,14 @@ public record RespCommandMapping(
     }
 
     public FieldSchema request() {
-        FieldSchema all = FieldSchema.of(fields().stream().map(Argument::forms).toArray(FieldSchemaPart[]::new));
+        FieldSchema schema = FieldSchema.of(fields().stream().map(Argument::schemaPart).toArray(FieldSchemaPart[]::new));
         boolean blocks =
                 steps.getFirst().getLast() instanceof Word last && last.text().equals(TIMEOUT.text());
-        return blocks ? all.and(CommonCommandFields.WAIT_MS.optional()) : all;
+        return blocks ? schema.and(CommonCommandFields.WAIT_MS.optional()) : schema;
     }
 
     public FieldSchema response() {
-        return FieldSchema.of(results.stream().map(Result::forms).toArray(FieldSchemaPart[]::new));
+        return FieldSchema.of(results.stream().map(Result::schemaPart).toArray(FieldSchemaPart[]::new));
     }
 
     private static void collect(List<Part> parts, Map<String, Argument> fields) {
@@ -243,7 +245,7 @@ public record RespCommandMapping(
         }
     }
 
-    private static <T> List<T> plus(List<T> list, T last) {
+    private static <T> List<T> append(List<T> list, T last) {
         List<T> all = new ArrayList<>(list);
         all.add(last);
         return List.copyOf(all);

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The named commands of collections, bitmaps, HyperLogLog, geo and scripts. Immutable. */
+/** All mappings from JSON commands to Redis commands: collections, bitmaps, HyperLogLog, geo and scripts. Immutable. */
 public final class RespCommandMappings {
     public static final List<RespCommandMapping> ALL = Stream.of(
                     HashRespMappings.ALL,
@@ -26,7 +26,7 @@ public final class RespCommandMappings {
 
     private RespCommandMappings() {}
 
-    /** The row of a command; null if it has none. */
+    /** Returns the mapping of a command, or null if it has none. */
     public static @Nullable RespCommandMapping find(String name) {
         return BY_NAME.get(name);
     }

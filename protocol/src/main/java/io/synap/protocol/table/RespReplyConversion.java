@@ -16,13 +16,13 @@ import io.synap.protocol.table.RespCommandMapping.Result;
 /** Converts a RESP reply to a result field. */
 @SuppressWarnings("ImmutableEnumChecker") // JsonType is immutable
 public enum RespReplyConversion {
-    /** Not the reply, but the field of the payload with the same name. */
-    GIVEN(ANY),
+    /** Ignores the reply, and echoes the request field of the same name. */
+    ECHO(ANY),
     /** Always true. */
     TRUE(BOOLEAN),
-    /** Whether it is not null. */
+    /** True if the reply is not null. */
     FOUND(BOOLEAN),
-    /** Whether it is not 0. */
+    /** True if the reply is not 0. */
     FLAG(BOOLEAN),
     FLAGS(arrayOf(BOOLEAN)),
     INTEGER(JsonType.INTEGER),
@@ -34,14 +34,14 @@ public enum RespReplyConversion {
     NUMBER(ANY),
     /** The reply as it is. */
     VALUE(ANY),
-    /** As {@link #VALUE}, but null is an empty list. */
+    /** The reply as a list. A null reply becomes an empty list. */
     VALUES(arrayOf(ANY)),
-    /** The number of its elements or pairs. */
+    /** The number of elements or pairs in the reply. */
     SIZE(JsonType.INTEGER),
-    /** The pairs as an object. Those whose names are not UTF-8 are in {@code NAME_base64}. */
+    /** The name-value pairs as an object. Pairs whose names are not UTF-8 go to {@code NAME_base64}. */
     OBJECT(mapOf(ANY)),
-    /** As {@link #OBJECT}, with the names in the payload's {@code fields}. */
-    ASKED(mapOf(ANY)),
+    /** An object like {@link #OBJECT}, whose names come from the request's {@code fields}. */
+    REQUESTED_FIELDS(mapOf(ANY)),
     /** A list of {@code {field, value}}. */
     PAIRS(arrayOf(ANY)),
     /** A list of {@code {member, score}}. */
@@ -65,7 +65,7 @@ public enum RespReplyConversion {
         return named(name, json, description);
     }
 
-    /** @param type more precise than that of the conversion */
+    /** Creates a result whose JSON type is more specific than the conversion's default. */
     Result named(String name, JsonType type, String description) {
         return new Result(Field.field(name, type, description), this, -1);
     }

@@ -13,7 +13,7 @@ import io.synap.protocol.table.RespCommandMapping.Argument;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** The named commands on scripts. Immutable. */
+/** Maps the JSON commands on scripts to Redis commands. Immutable. */
 final class ScriptRespMappings {
     private static final Argument SCRIPT = RespArgumentType.TEXT.named("script", "The source in Lua.");
     private static final Argument ARGS = RespArgumentType.VALUES.named("args", "The values of ARGV.");
@@ -27,21 +27,21 @@ final class ScriptRespMappings {
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("script.eval", "EVAL", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
-                    .answers(RESULT, SHA1_RESULT)
+                    .returns(RESULT, SHA1_RESULT)
                     .at(post("/api/v1/scripts/eval"))
                     .at(post("/script/eval").compatible()),
             mapping("script.evalsha", "EVALSHA", SHA1, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
-                    .answers(RESULT, echo(SHA1))
+                    .returns(RESULT, echo(SHA1))
                     .at(post("/api/v1/scripts/evalsha"))
                     .at(post("/script/evalsha").compatible()),
             mapping("script.eval_ro", "EVAL_RO", SCRIPT, lengthOf(KEYS), ifGiven(KEYS), ifGiven(ARGS))
-                    .answers(RESULT, SHA1_RESULT),
+                    .returns(RESULT, SHA1_RESULT),
             mapping("script.load", "SCRIPT", word("LOAD"), SCRIPT)
-                    .answers(RespReplyConversion.VALUE.named("sha1", STRING, "The SHA-1 of the script."))
+                    .returns(RespReplyConversion.VALUE.named("sha1", STRING, "The SHA-1 of the script."))
                     .at(post("/api/v1/scripts"))
                     .at(post("/script/load").compatible()),
             mapping("script.exists", "SCRIPT", word("EXISTS"), HASHES)
-                    .answers(EXISTS)
+                    .returns(EXISTS)
                     .at(post("/script/exists").compatible()));
 
     private ScriptRespMappings() {}

@@ -21,7 +21,7 @@ import static io.synap.protocol.table.RespCommandMapping.mapping;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** The named commands on sets. Immutable. */
+/** Maps the JSON commands on sets to Redis commands. Immutable. */
 final class SetRespMappings {
     private static final Result CARDINALITY =
             RespReplyConversion.INTEGER.named("cardinality", "The number of members.");
@@ -33,59 +33,59 @@ final class SetRespMappings {
 
     static final List<RespCommandMapping> ALL = List.of(
             mapping("set.add", "SADD", KEY, MEMBERS)
-                    .answers(ADDED, echo(KEY))
+                    .returns(ADDED, echo(KEY))
                     .at(post("/api/v1/sets/{key}/members"))
                     .at(post("/set/{key}/add").compatible()),
             mapping("set.rem", "SREM", KEY, MEMBERS)
-                    .answers(REMOVED, echo(KEY))
+                    .returns(REMOVED, echo(KEY))
                     .at(post("/api/v1/sets/{key}/remove"))
                     .at(post("/set/{key}/rem").compatible()),
             mapping("set.ismember", "SISMEMBER", KEY, MEMBER)
-                    .answers(IS_MEMBER, echo(KEY))
+                    .returns(IS_MEMBER, echo(KEY))
                     .at(get("/api/v1/sets/{key}/members/{member}"))
                     .at(post("/set/{key}/ismember").compatible()),
-            mapping("set.mismember", "SMISMEMBER", KEY, MEMBERS).answers(RESULTS),
+            mapping("set.mismember", "SMISMEMBER", KEY, MEMBERS).returns(RESULTS),
             mapping("set.members", "SMEMBERS", KEY)
-                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .returns(MEMBERS_RESULT, echo(KEY))
                     .at(get("/api/v1/sets/{key}"))
                     .at(get("/set/{key}/members").compatible()),
             mapping("set.card", "SCARD", KEY)
                     .alias("set.size")
-                    .answers(
+                    .returns(
                             RespReplyConversion.INTEGER.named("size", "The number of members."),
                             CARDINALITY,
                             COUNT_RESULT,
                             echo(KEY))
                     .at(get("/set/{key}/card").compatible()),
             mapping("set.pop", "SPOP", KEY, COUNT.orElse("1"))
-                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .returns(MEMBERS_RESULT, echo(KEY))
                     .at(post("/set/{key}/pop").compatible()),
             mapping("set.randmember", "SRANDMEMBER", KEY, COUNT.orElse("1"))
-                    .answers(MEMBERS_RESULT, echo(KEY))
+                    .returns(MEMBERS_RESULT, echo(KEY))
                     .at(get("/set/{key}/randmember").compatible()),
             mapping("set.move", "SMOVE", SOURCE, DESTINATION, MEMBER)
-                    .answers(MOVED, echo(SOURCE), echo(DESTINATION))
+                    .returns(MOVED, echo(SOURCE), echo(DESTINATION))
                     .at(post("/set/{source}/move/{destination}").compatible()),
             mapping("set.scan", "SSCAN", KEY)
                     .and(SCAN_OPTIONS)
-                    .answers(
+                    .returns(
                             RespReplyConversion.VALUES
                                     .named("data", "The members.")
                                     .from(1),
                             METADATA.from(0))
                     .at(get("/api/v1/sets/{key}/members")),
             mapping("set.inter", "SINTER", KEYS)
-                    .answers(MEMBERS_RESULT)
+                    .returns(MEMBERS_RESULT)
                     .at(post("/set/inter").compatible()),
             mapping("set.union", "SUNION", KEYS)
-                    .answers(MEMBERS_RESULT)
+                    .returns(MEMBERS_RESULT)
                     .at(post("/set/union").compatible()),
             mapping("set.diff", "SDIFF", KEYS)
-                    .answers(MEMBERS_RESULT)
+                    .returns(MEMBERS_RESULT)
                     .at(post("/set/diff").compatible()),
-            mapping("set.interstore", "SINTERSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)),
-            mapping("set.unionstore", "SUNIONSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)),
-            mapping("set.diffstore", "SDIFFSTORE", DESTINATION, KEYS).answers(CARDINALITY, echo(DESTINATION)));
+            mapping("set.interstore", "SINTERSTORE", DESTINATION, KEYS).returns(CARDINALITY, echo(DESTINATION)),
+            mapping("set.unionstore", "SUNIONSTORE", DESTINATION, KEYS).returns(CARDINALITY, echo(DESTINATION)),
+            mapping("set.diffstore", "SDIFFSTORE", DESTINATION, KEYS).returns(CARDINALITY, echo(DESTINATION)));
 
     private SetRespMappings() {}
 }

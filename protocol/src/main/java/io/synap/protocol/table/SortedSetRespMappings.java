@@ -40,7 +40,7 @@ import io.synap.protocol.table.RespCommandMapping.Part;
 import io.synap.protocol.table.RespCommandMapping.Result;
 import java.util.List;
 
-/** The named commands on sorted sets. Immutable. */
+/** Maps the JSON commands on sorted sets to Redis commands. Immutable. */
 final class SortedSetRespMappings {
     private static final FieldSchema SCORED_MEMBER = type(
             "ScoredMember",
@@ -92,81 +92,81 @@ final class SortedSetRespMappings {
                             CH,
                             ifGiven(NEW_SCORE, MEMBER),
                             ifGiven(SCORED_MEMBERS))
-                    .answers(ADDED, echo(KEY))
+                    .returns(ADDED, echo(KEY))
                     .at(post("/api/v1/sorted-sets/{key}/members"))
                     .at(post("/sortedset/{key}/zadd").compatible()),
             mapping("sortedset.zincrby", "ZINCRBY", KEY, INCREMENT.alias("score"), MEMBER)
-                    .answers(SCORE, echo(KEY))
+                    .returns(SCORE, echo(KEY))
                     .at(post("/api/v1/sorted-sets/{key}/members/{member}/incr"))
                     .at(post("/sortedset/{key}/zincrby").compatible()),
             mapping("sortedset.zrem", "ZREM", KEY, MEMBERS)
-                    .answers(REMOVED, echo(KEY))
+                    .returns(REMOVED, echo(KEY))
                     .at(post("/api/v1/sorted-sets/{key}/remove"))
                     .at(post("/sortedset/{key}/zrem").compatible()),
             mapping("sortedset.zcard", "ZCARD", KEY)
-                    .answers(COUNT_RESULT, echo(KEY))
+                    .returns(COUNT_RESULT, echo(KEY))
                     .at(get("/sortedset/{key}/zcard").compatible()),
             mapping("sortedset.zscore", "ZSCORE", KEY, MEMBER)
-                    .answers(SCORE, echo(KEY), echo(MEMBER))
+                    .returns(SCORE, echo(KEY), echo(MEMBER))
                     .at(get("/api/v1/sorted-sets/{key}/members/{member}"))
                     .at(get("/sortedset/{key}/{member}/zscore").compatible()),
             mapping("sortedset.zmscore", "ZMSCORE", KEY, MEMBERS)
-                    .answers(RespReplyConversion.VALUES.named("scores", "The score of each member."), echo(KEY))
+                    .returns(RespReplyConversion.VALUES.named("scores", "The score of each member."), echo(KEY))
                     .at(post("/sortedset/{key}/zmscore").compatible()),
             mapping("sortedset.zrank", "ZRANK", KEY, MEMBER)
-                    .answers(RANK, echo(KEY), echo(MEMBER))
+                    .returns(RANK, echo(KEY), echo(MEMBER))
                     .at(get("/sortedset/{key}/{member}/zrank").compatible()),
             mapping("sortedset.zrevrank", "ZREVRANK", KEY, MEMBER)
-                    .answers(RANK, echo(KEY), echo(MEMBER))
+                    .returns(RANK, echo(KEY), echo(MEMBER))
                     .at(get("/sortedset/{key}/{member}/zrevrank").compatible()),
             mapping("sortedset.zcount", "ZCOUNT", KEY, MIN, MAX)
-                    .answers(COUNT_RESULT, echo(KEY))
+                    .returns(COUNT_RESULT, echo(KEY))
                     .at(get("/sortedset/{key}/zcount").compatible()),
             mapping("sortedset.zrange", "ZRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
-                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .returns(ZRANGE_MEMBERS, echo(KEY))
                     .at(get("/api/v1/sorted-sets/{key}"))
                     .at(get("/sortedset/{key}/zrange").compatible()),
             mapping("sortedset.zrevrange", "ZREVRANGE", KEY, START.orElse("0"), STOP.orElse("-1"), word("WITHSCORES"))
-                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .returns(ZRANGE_MEMBERS, echo(KEY))
                     .at(get("/sortedset/{key}/zrevrange").compatible()),
             mapping("sortedset.zrangebyscore", "ZRANGEBYSCORE", KEY, MIN, MAX, word("WITHSCORES"), PAGE)
-                    .answers(ZRANGE_MEMBERS, echo(KEY))
+                    .returns(ZRANGE_MEMBERS, echo(KEY))
                     .at(get("/api/v1/sorted-sets/{key}/members").listing("members"))
                     .at(get("/sortedset/{key}/zrangebyscore").compatible()),
             mapping("sortedset.zrevrangebyscore", "ZREVRANGEBYSCORE", KEY, MAX, MIN, word("WITHSCORES"), PAGE)
-                    .answers(ZRANGE_MEMBERS, echo(KEY)),
+                    .returns(ZRANGE_MEMBERS, echo(KEY)),
             mapping("sortedset.zrangebylex", "ZRANGEBYLEX", KEY, LEX_MIN.orElse("-"), LEX_MAX.orElse("+"), PAGE)
-                    .answers(MEMBERS_RESULT, echo(KEY)),
+                    .returns(MEMBERS_RESULT, echo(KEY)),
             mapping("sortedset.zrandmember", "ZRANDMEMBER", KEY, COUNT.orElse("1"), word("WITHSCORES"))
-                    .answers(ZRANGE_MEMBERS, echo(KEY)),
-            mapping("sortedset.zscan", "ZSCAN", KEY).and(SCAN_OPTIONS).answers(DATA.from(1), METADATA.from(0)),
+                    .returns(ZRANGE_MEMBERS, echo(KEY)),
+            mapping("sortedset.zscan", "ZSCAN", KEY).and(SCAN_OPTIONS).returns(DATA.from(1), METADATA.from(0)),
             mapping("sortedset.zpopmin", "ZPOPMIN", KEY, COUNT.orElse("1"))
-                    .answers(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
+                    .returns(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
                     .at(post("/api/v1/sorted-sets/{key}/popmin"))
                     .at(post("/sortedset/{key}/zpopmin").compatible()),
             mapping("sortedset.zpopmax", "ZPOPMAX", KEY, COUNT.orElse("1"))
-                    .answers(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
+                    .returns(ZRANGE_MEMBERS, GETALL_COUNT, echo(KEY))
                     .at(post("/sortedset/{key}/zpopmax").compatible()),
             mapping("sortedset.bzpopmin", "BZPOPMIN", KEYS, TIMEOUT)
-                    .answers(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+                    .returns(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
             mapping("sortedset.bzpopmax", "BZPOPMAX", KEYS, TIMEOUT)
-                    .answers(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
+                    .returns(FOUND, KEY_RESULT.from(0), MEMBER_RESULT.from(1), SCORE.from(2)),
             mapping("sortedset.zremrangebyrank", "ZREMRANGEBYRANK", KEY, START, STOP)
-                    .answers(REMOVED, echo(KEY))
+                    .returns(REMOVED, echo(KEY))
                     .at(post("/sortedset/{key}/zremrangebyrank").compatible()),
             mapping("sortedset.zremrangebyscore", "ZREMRANGEBYSCORE", KEY, MIN, MAX)
-                    .answers(REMOVED, echo(KEY))
+                    .returns(REMOVED, echo(KEY))
                     .at(post("/sortedset/{key}/zremrangebyscore").compatible()),
             mapping("sortedset.zinterstore", "ZINTERSTORE", DESTINATION)
                     .and(WEIGHTED_KEYS)
-                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .returns(COUNT_RESULT, echo(DESTINATION))
                     .at(post("/sortedset/zinterstore").compatible()),
             mapping("sortedset.zunionstore", "ZUNIONSTORE", DESTINATION)
                     .and(WEIGHTED_KEYS)
-                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .returns(COUNT_RESULT, echo(DESTINATION))
                     .at(post("/sortedset/zunionstore").compatible()),
             mapping("sortedset.zdiffstore", "ZDIFFSTORE", DESTINATION, lengthOf(KEYS), KEYS)
-                    .answers(COUNT_RESULT, echo(DESTINATION))
+                    .returns(COUNT_RESULT, echo(DESTINATION))
                     .at(post("/sortedset/zdiffstore").compatible()));
 
     private SortedSetRespMappings() {}

@@ -1,4 +1,4 @@
-/** The named commands that are executed as commands of the Redis protocol, as data for the server and its clients. */
+/** Tables that map JSON commands to Redis commands, shared by the server and its clients. */
 @NullMarked
 package io.synap.protocol.table;
 

@@ -11,19 +11,19 @@ import java.util.regex.Pattern;
  * powers of 1024.
  */
 public final class ByteSize {
-    private static final Pattern FORM = Pattern.compile("([0-9]{1,19}(?:\\.[0-9]{1,9})?)\\s*(?:([kmgt])(?:i?b?)|b)?");
+    private static final Pattern SIZE_PATTERN = Pattern.compile("([0-9]{1,19}(?:\\.[0-9]{1,9})?)\\s*(?:([kmgt])(?:i?b?)|b)?");
     private static final String[] UNITS = {"", "kb", "mb", "gb", "tb"};
 
     private ByteSize() {}
 
     /** The size in bytes; empty if the text is not a size, not a whole number of bytes, or larger than 63 bits. */
     public static OptionalLong parse(String text) {
-        Matcher form = FORM.matcher(text.strip().toLowerCase(Locale.ROOT));
-        if (!form.matches()) {
+        Matcher matcher = SIZE_PATTERN.matcher(text.strip().toLowerCase(Locale.ROOT));
+        if (!matcher.matches()) {
             return OptionalLong.empty();
         }
-        int power = form.group(2) == null ? 0 : 1 + "kmgt".indexOf(form.group(2));
-        String amount = form.group(1);
+        int power = matcher.group(2) == null ? 0 : 1 + "kmgt".indexOf(matcher.group(2));
+        String amount = matcher.group(1);
         long unit = 1L << (10 * power);
         try {
             return OptionalLong.of(
@@ -32,7 +32,7 @@ public final class ByteSize {
                             : new BigDecimal(amount)
                                     .multiply(BigDecimal.valueOf(unit))
                                     .longValueExact());
-        } catch (ArithmeticException | NumberFormatException fractionOrTooLarge) {
+        } catch (ArithmeticException | NumberFormatException e) {
             return OptionalLong.empty();
         }
     }

@@ -21,21 +21,21 @@ public final class Durations {
      * @throws IllegalArgumentException if the text is not a duration
      */
     public static Duration parse(String text) {
-        String given = text.strip().toLowerCase(Locale.ROOT);
+        String normalized = text.strip().toLowerCase(Locale.ROOT);
         try {
-            if (given.matches("[0-9]+")) {
-                return Duration.ofSeconds(Long.parseLong(given));
+            if (normalized.matches("[0-9]+")) {
+                return Duration.ofSeconds(Long.parseLong(normalized));
             }
-            return given.startsWith("p") ? Duration.parse(given) : parts(given);
-        } catch (DateTimeParseException | ArithmeticException | NumberFormatException wrong) {
-            throw wrong(text);
+            return normalized.startsWith("p") ? Duration.parse(normalized) : parseParts(normalized);
+        } catch (DateTimeParseException | ArithmeticException | NumberFormatException e) {
+            throw invalidDuration(text);
         }
     }
 
-    private static Duration parts(String text) {
+    private static Duration parseParts(String text) {
         Matcher part = PART.matcher(text);
         Duration sum = Duration.ZERO;
-        int at = 0;
+        int position = 0;
         while (part.lookingAt()) {
             long count = Long.parseLong(part.group(1));
             sum = sum.plus(
@@ -46,21 +46,21 @@ public final class Durations {
                         case "h" -> Duration.ofHours(count);
                         default -> Duration.ofDays(count);
                     });
-            at = part.end();
-            part.region(at, text.length());
+            position = part.end();
+            part.region(position, text.length());
         }
-        if (at == 0 || at < text.length()) {
-            throw wrong(text);
+        if (position == 0 || position < text.length()) {
+            throw invalidDuration(text);
         }
         return sum;
     }
 
-    private static IllegalArgumentException wrong(String text) {
+    private static IllegalArgumentException invalidDuration(String text) {
         return new IllegalArgumentException("'" + text + "' is not a duration; write 500ms, 10s, 5m, 2h or 1d");
     }
 
     /** The shortest text for exactly this duration. */
-    public static String text(Duration duration) {
+    public static String format(Duration duration) {
         long millis = duration.toMillis();
         if (millis == 0) {
             return "0s";

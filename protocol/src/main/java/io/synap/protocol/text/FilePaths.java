@@ -7,7 +7,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Parses paths and explains errors of files. Stateless. */
+/** Parses paths and describes file errors. Stateless. */
 public final class FilePaths {
     private FilePaths() {}
 
@@ -25,21 +25,21 @@ public final class FilePaths {
         return Path.of(home == null || home.isEmpty() ? System.getProperty("user.home") : home, text.substring(1));
     }
 
-    /** Why a file cannot be used, with its name if it is known. */
+    /** Describes a file error, including the file name if it is known. */
     public static String explain(IOException failure) {
-        return failure instanceof FileSystemException named && named.getFile() != null
-                ? "'" + named.getFile() + "': " + reason(failure)
+        return failure instanceof FileSystemException fileError && fileError.getFile() != null
+                ? "'" + fileError.getFile() + "': " + reason(failure)
                 : reason(failure);
     }
 
-    /** Why a file cannot be used, for a message that already contains its name. */
+    /** Describes a file error without the file name. */
     public static String reason(IOException failure) {
-        String said = failure instanceof FileSystemException named ? named.getReason() : failure.getMessage();
+        String message = failure instanceof FileSystemException fileError ? fileError.getReason() : failure.getMessage();
         return switch (failure) {
             case NoSuchFileException _ -> "there is no such file";
             case AccessDeniedException _ -> "permission denied";
             case FileAlreadyExistsException _ -> "it already exists";
-            default -> said == null ? failure.toString() : said;
+            default -> message == null ? failure.toString() : message;
         };
     }
 }

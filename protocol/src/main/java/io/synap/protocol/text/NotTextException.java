@@ -11,12 +11,12 @@ public final class NotTextException extends IllegalArgumentException {
      * @param before the text up to the invalid byte
      */
     NotTextException(String encoding, String before, byte octet) {
-        super("byte 0x%02x%s is not %s".formatted(octet, place(before), encoding));
-        this.line = 1 + before.chars().filter(each -> each == '\n').count();
+        super("byte 0x%02x%s is not %s".formatted(octet, describeContext(before), encoding));
+        this.line = 1 + before.chars().filter(character -> character == '\n').count();
         this.column = before.length() - before.lastIndexOf('\n');
     }
 
-    private static String place(String before) {
+    private static String describeContext(String before) {
         String line = before.substring(Math.max(before.lastIndexOf('\n') + 1, before.length() - SHOWN_CHARS));
         return line.isEmpty() ? "" : " after '" + line.replaceAll("\\p{Cntrl}", "?") + "'";
     }

@@ -17,42 +17,45 @@ public final class SpellingSuggester {
      * At most three words, the nearest first. A word qualifies if at most a third of the letters differ, or if it
      * starts with the typed text.
      */
-    public static List<String> to(String typed, Collection<String> words) {
-        String wanted = typed.toLowerCase(Locale.ROOT);
-        int allowed = Math.max(1, wanted.length() / 3);
+    public static List<String> suggest(String typed, Collection<String> words) {
+        String input = typed.toLowerCase(Locale.ROOT);
+        int distanceMax = Math.max(1, input.length() / 3);
         return words.stream()
                 .distinct()
-                .map(word -> new Candidate(word, rank(wanted, word.toLowerCase(Locale.ROOT))))
-                .filter(candidate -> candidate.distance() <= allowed)
+                .map(word -> new Candidate(word, rank(input, word.toLowerCase(Locale.ROOT))))
+                .filter(candidate -> candidate.distance() <= distanceMax)
                 .sorted(Comparator.comparingInt(Candidate::distance).thenComparing(Candidate::word))
                 .limit(WORDS_MAX)
                 .map(Candidate::word)
                 .toList();
     }
 
-    private static int rank(String wanted, String word) {
-        boolean isPrefix = wanted.replace("-", "").length() >= 2 && word.startsWith(wanted);
-        return isPrefix ? Math.min(1, distance(wanted, word)) : distance(wanted, word);
+    private static int rank(String input, String word) {
+        boolean isPrefix = input.replace("-", "").length() >= 2 && word.startsWith(input);
+        return isPrefix ? Math.min(1, distance(input, word)) : distance(input, word);
     }
 
-    /** The number of letters to insert, delete, replace, or swap with the next one. */
+    /**
+     * Returns the restricted Damerau-Levenshtein distance: the number of insertions, deletions, substitutions and
+     * adjacent transpositions.
+     */
     static int distance(String left, String right) {
-        int[][] steps = new int[left.length() + 1][right.length() + 1];
+        int[][] distances = new int[left.length() + 1][right.length() + 1];
         for (int i = 0; i <= left.length(); i++) {
             for (int j = 0; j <= right.length(); j++) {
-                steps[i][j] = i == 0 || j == 0 ? i + j : step(steps, left, right, i, j);
+                distances[i][j] = i == 0 || j == 0 ? i + j : computeCell(distances, left, right, i, j);
             }
         }
-        return steps[left.length()][right.length()];
+        return distances[left.length()][right.length()];
     }
 
-    private static int step(int[][] steps, String left, String right, int i, int j) {
+    private static int computeCell(int[][] distances, String left, String right, int i, int j) {
         boolean same = left.charAt(i - 1) == right.charAt(j - 1);
-        int best = Math.min(steps[i - 1][j - 1] + (same ? 0 : 1), Math.min(steps[i - 1][j], steps[i][j - 1]) + 1);
+        int best = Math.min(distances[i - 1][j - 1] + (same ? 0 : 1), Math.min(distances[i - 1][j], distances[i][j - 1]) + 1);
         boolean swapped = i > 1
                 && j > 1
                 && left.charAt(i - 1) == right.charAt(j - 2)
                 && left.charAt(i - 2) == right.charAt(j - 1);
-        return swapped ? Math.min(best, steps[i - 2][j - 2] + 1) : best;
+        return swapped ? Math.min(best, distances[i - 2][j - 2] + 1) : best;
     }
 }

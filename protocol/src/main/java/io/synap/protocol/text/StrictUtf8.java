@@ -16,7 +16,7 @@ public final class StrictUtf8 {
         if (text.indexOf(REPLACEMENT) < 0) {
             return text;
         }
-        // The client sent this character, or it replaces invalid bytes.
+        // U+FFFD is either part of the input or a replacement for invalid bytes. The strict decoder tells these apart.
         return StandardCharsets.UTF_8
                 .newDecoder()
                 .decode(ByteBuffer.wrap(bytes, from, length))

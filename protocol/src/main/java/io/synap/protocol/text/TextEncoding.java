@@ -12,8 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The encoding of a text file. Its first bytes show it: a byte-order mark, or the zero bytes that UTF-16 and UTF-32 put
- * beside ASCII characters; otherwise it is UTF-8. Immutable.
+ * The encoding of a text file, detected from its first bytes: a byte-order mark, or the zero bytes that UTF-16 and
+ * UTF-32 put beside ASCII characters. The default is UTF-8. Immutable.
  */
 public record TextEncoding(Charset charset) {
     public static final TextEncoding UTF_8 = new TextEncoding(StandardCharsets.UTF_8);
@@ -22,7 +22,7 @@ public record TextEncoding(Charset charset) {
     public static final int START_BYTES = 4;
 
     private static final int SECRET_BYTES_MAX = 1 << 20;
-    private static final char MARK = '\ufeff';
+    private static final char BYTE_ORDER_MARK = '\ufeff';
     private static final char REPLACEMENT = '\ufffd';
 
     private static final TextEncoding UTF_16LE = new TextEncoding(StandardCharsets.UTF_16LE);
@@ -33,9 +33,9 @@ public record TextEncoding(Charset charset) {
     /** Detects the encoding from the first bytes of a text. */
     public static TextEncoding of(byte[] text) {
         int length = Math.min(text.length, START_BYTES);
-        StringBuilder shape = new StringBuilder(START_BYTES);
+        StringBuilder signature = new StringBuilder(START_BYTES);
         for (int i = 0; i < length; i++) {
-            shape.append(
+            signature.append(
                     switch (text[i]) {
                         case 0 -> '0';
                         case (byte) 0xfe -> 'E';
@@ -43,22 +43,23 @@ public record TextEncoding(Charset charset) {
                         default -> 'x';
                     });
         }
-        return switch (shape.toString()) {
+        return switch (signature.toString()) {
             case "FE00", "x000" -> UTF_32LE;
             case "00EF", "000x" -> UTF_32BE;
             case "x0", "x0x", "x0x0" -> UTF_16LE;
             case "0x", "0x0", "0x0x" -> UTF_16BE;
-            default -> shape.indexOf("FE") == 0 ? UTF_16LE : shape.indexOf("EF") == 0 ? UTF_16BE : UTF_8;
+            default -> signature.indexOf("FE") == 0 ? UTF_16LE : signature.indexOf("EF") == 0 ? UTF_16BE : UTF_8;
         };
     }
 
-    /** Decodes a whole file in the encoding that it was detected to have. */
+    /** Detects the encoding of a file's content, and decodes it. */
     public static String read(byte[] file) {
         return of(file).decode(file);
     }
 
     /**
-     * Reads a file that holds only a secret, with its white space. No exception shows a part of the content.
+     * Reads a file that contains only a secret, without trimming white space. Exceptions never reveal any of the
+     * content.
      *
      * @throws CharConversionException if the file is not text
      */
@@ -66,15 +67,15 @@ public record TextEncoding(Charset charset) {
         return readSecret(file, SECRET_BYTES_MAX);
     }
 
-    /** As {@link #readSecret(Path)}, with another limit for the size of the file. */
+    /** Reads a secret like {@link #readSecret(Path)}, with a custom file size limit. */
     public static String readSecret(Path file, int bytesMax) throws IOException {
         if (Files.size(file) > bytesMax) {
             throw new IOException("the file " + file + " is too large to hold only a secret");
         }
         try {
             return read(Files.readAllBytes(file));
-        } catch (NotTextException binary) {
-            // Without the cause, whose message shows a part of the secret.
+        } catch (NotTextException e) {
+            // The cause is omitted, because its message would reveal part of the secret.
             throw new CharConversionException(
                     "the secret in " + file + " is not text; 'openssl rand -base64 32' makes one");
         }
@@ -88,11 +89,11 @@ public record TextEncoding(Charset charset) {
     public String decode(byte[] bytes) {
         String text = new String(bytes, charset);
         // A replacement character is either part of the text or stands for invalid bytes.
-        String sure = text.indexOf(REPLACEMENT) < 0 ? text : strictly(bytes);
-        return !sure.isEmpty() && sure.charAt(0) == MARK ? sure.substring(1) : sure;
+        String validated = text.indexOf(REPLACEMENT) < 0 ? text : decodeStrictly(bytes);
+        return !validated.isEmpty() && validated.charAt(0) == BYTE_ORDER_MARK ? validated.substring(1) : validated;
     }
 
-    private String strictly(byte[] bytes) {
+    private String decodeStrictly(byte[] bytes) {
         CharsetDecoder decoder = charset.newDecoder();
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CharBuffer out = CharBuffer.allocate((int) Math.ceil(bytes.length * (double) decoder.maxCharsPerByte()));

@@ -1,6 +1,6 @@
 package io.synap.protocol.thread;
 
-/** Functions for threads. No state. */
+/** Thread utilities. Stateless. */
 public final class Threads {
     private Threads() {}
 
@@ -10,7 +10,7 @@ public final class Threads {
         while (thread.isAlive()) {
             try {
                 thread.join();
-            } catch (InterruptedException hurried) {
+            } catch (InterruptedException e) {
                 interrupted = true;
             }
         }

@@ -1,6 +1,6 @@
 /**
- * History on disk. A run is a sequence of old events of a room. The engine keeps their outline, and a
- * {@link io.synap.protocol.tiering.RunStore} keeps their fields.
+ * Tiered storage of room history. A history file holds a sequence of old events of one room. The engine keeps their
+ * metadata in memory, and a {@link io.synap.protocol.tiering.HistoryFileStore} stores their fields.
  */
 @NullMarked
 package io.synap.protocol.tiering;

@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.function.Function;
 
 /**
- * Reads protobuf's wire format from an array. Nested messages limit how far it reads. Confined to its owner. Invalid
- * input fails as its {@link Policy} says.
+ * Reads the protobuf wire format from an array. The {@link Policy} determines the exception for invalid input. Confined
+ * to its owner.
  */
 public final class ProtobufReader {
     /**
@@ -27,18 +27,18 @@ public final class ProtobufReader {
 
     private final byte[] bytes;
     private final Policy policy;
-    private int at;
-    private int end;
+    private int position;
+    private int limit;
 
     public ProtobufReader(byte[] content, int from, int to, Policy policy) {
         this.policy = policy;
         bytes = content;
-        at = from;
-        end = to;
+        position = from;
+        limit = to;
     }
 
     public boolean hasMore() {
-        return at < end;
+        return position < limit;
     }
 
     /** The array that {@link #position} refers to. */
@@ -47,39 +47,39 @@ public final class ProtobufReader {
     }
 
     public int position() {
-        return at;
+        return position;
     }
 
     /** Limits reading to the next {@code length} bytes. Returns the argument for {@link #leave}. */
     public int enter(int length) {
-        int outer = end;
-        end = at + length;
-        return outer;
+        int outerLimit = limit;
+        limit = position + length;
+        return outerLimit;
     }
 
     /** Continues after the entered message, even if it was not read completely. */
-    public void leave(int outer) {
-        at = end;
-        end = outer;
+    public void leave(int outerLimit) {
+        position = limit;
+        limit = outerLimit;
     }
 
-    /** Another reader for the rest. */
+    /** Returns an independent reader for the remaining bytes. */
     public ProtobufReader copy() {
-        return new ProtobufReader(bytes, at, end, policy);
+        return new ProtobufReader(bytes, position, limit, policy);
     }
 
-    /** A reader for the next field, which this reader skips. */
-    public ProtobufReader message() {
-        int length = length();
-        at += length;
-        return new ProtobufReader(bytes, at - length, at, policy);
+    /** Returns a reader for the next length-delimited field, and skips that field in this reader. */
+    public ProtobufReader readMessage() {
+        int length = readLength();
+        position += length;
+        return new ProtobufReader(bytes, position - length, position, policy);
     }
 
     /** Skips to the content of the next field with this tag; false if there is none. */
-    public boolean find(int wanted) {
+    public boolean find(int wantedTag) {
         while (hasMore()) {
-            int tag = tag();
-            if (tag == wanted) {
+            int tag = readTag();
+            if (tag == wantedTag) {
                 return true;
             }
             skip(tag);
@@ -87,82 +87,82 @@ public final class ProtobufReader {
         return false;
     }
 
-    public int tag() {
-        long tag = varint();
+    public int readTag() {
+        long tag = readVarint();
         if (tag <= 7 || tag > 0xffff_ffffL) {
             throw malformed("a field has no number");
         }
         return (int) tag;
     }
 
-    public long varint() {
-        if (at < end && bytes[at] >= 0) {
-            return bytes[at++];
+    public long readVarint() {
+        if (position < limit && bytes[position] >= 0) {
+            return bytes[position++];
         }
         long value = 0;
         for (int i = 0; i < VARINT_BYTES_MAX; i++) {
-            if (at >= end) {
+            if (position >= limit) {
                 throw malformed("it ends within a number");
             }
-            byte each = bytes[at++];
-            value |= (long) (each & 0x7f) << (7 * i);
-            if (each >= 0) {
+            byte octet = bytes[position++];
+            value |= (long) (octet & 0x7f) << (7 * i);
+            if (octet >= 0) {
                 return value;
             }
         }
         throw malformed("a number has more than 10 bytes");
     }
 
-    public long signed() {
-        long value = varint();
+    public long readZigZag() {
+        long value = readVarint();
         return (value >>> 1) ^ -(value & 1);
     }
 
-    public double fraction() {
-        need(8);
-        long bits = (long) LONG.get(bytes, at);
-        at += 8;
+    public double readDouble() {
+        requireRemaining(8);
+        long bits = (long) LONG.get(bytes, position);
+        position += 8;
         return Double.longBitsToDouble(bits);
     }
 
-    /** The length of the next field. All its bytes are available. */
-    public int length() {
-        long length = varint();
-        if (length < 0 || length > end - at) {
+    /** Reads a length prefix, and checks that this many bytes remain. */
+    public int readLength() {
+        long length = readVarint();
+        if (length < 0 || length > limit - position) {
             throw malformed("a length exceeds its message");
         }
         return (int) length;
     }
 
-    public byte[] octets() {
-        int length = length();
-        byte[] content = Arrays.copyOfRange(bytes, at, at + length);
-        at += length;
+    public byte[] readBytes() {
+        int length = readLength();
+        byte[] content = Arrays.copyOfRange(bytes, position, position + length);
+        position += length;
         return content;
     }
 
-    public String text() {
-        int length = length();
+    public String readString() {
+        int length = readLength();
         String text = decode(length);
-        at += length;
+        position += length;
         return text;
     }
 
-    /** A text that many requests have, such as a name. */
-    public String name() {
-        int length = length();
-        String cached = WireNameCache.find(bytes, at, length);
+    /** Reads a frequently repeated string, such as a command or field name, through {@link WireNameCache}. */
+    public String readName() {
+        int length = readLength();
+        String cached = WireNameCache.find(bytes, position, length);
         String text = cached == null ? decode(length) : cached;
-        at += length;
+        position += length;
         return text;
     }
 
     private String decode(int length) {
         try {
             return policy.strictUtf8()
-                    ? StrictUtf8.decode(bytes, at, length)
-                    : new String(bytes, at, length, StandardCharsets.UTF_8);
-        } catch (CharacterCodingException wrong) {
+                    ? StrictUtf8.decode(bytes, position, length)
+                    : new String(bytes, position, length, StandardCharsets.UTF_8);
+        } catch (CharacterCodingException e) {
             throw malformed("a text is not UTF-8");
         }
     }
@@ -170,21 +170,21 @@ public final class ProtobufReader {
     /** Skips an unknown field. */
     public void skip(int tag) {
         switch (tag & 7) {
-            case ProtobufTags.VARINT -> varint();
+            case ProtobufTags.VARINT -> readVarint();
             case ProtobufTags.FIXED_64 -> advance(8);
-            case ProtobufTags.BYTES -> advance(length());
+            case ProtobufTags.BYTES -> advance(readLength());
             case ProtobufTags.FIXED_32 -> advance(4);
             default -> throw malformed("a field has a wire type that is not used here");
         }
     }
 
     public void advance(int length) {
-        need(length);
-        at += length;
+        requireRemaining(length);
+        position += length;
     }
 
-    private void need(int length) {
-        if (end - at < length) {
+    private void requireRemaining(int length) {
+        if (limit - position < length) {
             throw malformed("it ends within a field");
         }
     }

@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
  * thread's entry yet creates the string again.
  */
 final class WireNameCache {
-    private static final int KEPT = 1024;
-    private static final int KEPT_CHARS_MAX = 40;
-    private static final @Nullable String[] ALL = new String[KEPT];
+    private static final int CAPACITY = 1024;
+    private static final int NAME_CHARS_MAX = 40;
+    private static final @Nullable String[] NAMES = new String[CAPACITY];
 
     private WireNameCache() {}
 
     /** The name for these bytes; null if it is too long or not ASCII, because such names are not cached. */
     static @Nullable String find(byte[] bytes, int from, int length) {
-        if (length > KEPT_CHARS_MAX) {
+        if (length > NAME_CHARS_MAX) {
             return null;
         }
         int hash = length;
@@ -26,17 +26,17 @@ final class WireNameCache {
             }
             hash = 31 * hash + bytes[i];
         }
-        int place = (hash ^ hash >>> 10) & KEPT - 1;
-        String known = ALL[place];
-        if (known != null && isThat(known, bytes, from, length)) {
-            return known;
+        int slot = (hash ^ hash >>> 10) & CAPACITY - 1;
+        String cached = NAMES[slot];
+        if (cached != null && matches(cached, bytes, from, length)) {
+            return cached;
         }
-        String made = new String(bytes, from, length, StandardCharsets.ISO_8859_1);
-        ALL[place] = made;
-        return made;
+        String decoded = new String(bytes, from, length, StandardCharsets.ISO_8859_1);
+        NAMES[slot] = decoded;
+        return decoded;
     }
 
-    private static boolean isThat(String name, byte[] bytes, int from, int length) {
+    private static boolean matches(String name, byte[] bytes, int from, int length) {
         if (name.length() != length) {
             return false;
         }

@@ -12,14 +12,14 @@ class CommandGroupTest {
 
     @Test
     void viewsShareTheListButNotTheirDefaults() {
-        CommandSpec push = all.each(command -> command.takes(QUEUE))
+        CommandSpec push = all.withDefaults(command -> command.takes(QUEUE))
                 .write("queue.push", "")
                 .takes(CommonCommandFields.LIMIT);
         CommandSpec list = all.read("queue.list", "");
 
         assertThat(CommandGroup.commandsOf(all)).containsExactly(push, list);
-        assertThat(push.takes().names()).containsExactly("queue", "limit");
-        assertThat(list.takes().names()).isEmpty();
+        assertThat(push.argumentSchema().names()).containsExactly("queue", "limit");
+        assertThat(list.argumentSchema().names()).isEmpty();
     }
 
     @Test

@@ -38,7 +38,7 @@ final class RdbPayloadTest {
     private static byte[] sealed(String hex) {
         RdbOutput out = new RdbOutput();
         out.writeBytes(HexFormat.of().parseHex(hex.replace(" ", "")));
-        return out.sealed(RdbDumpPayload.VERSION);
+        return out.finishPayload(RdbDumpPayload.VERSION);
     }
 
     private static void assertItems(byte[] payload, RdbValueElement... expected) {
@@ -107,7 +107,7 @@ final class RdbPayloadTest {
 
     @Test
     void librariesAreReadAsTheyWereWritten() {
-        assertThat(RdbDumpPayload.libraries(RdbDumpPayload.ofLibraries(List.of(A, B)), STRING_BYTES_MAX))
+        assertThat(RdbDumpPayload.readLibraries(RdbDumpPayload.ofLibraries(List.of(A, B)), STRING_BYTES_MAX))
                 .containsExactly(A, B);
     }
 }

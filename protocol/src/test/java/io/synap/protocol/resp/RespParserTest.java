@@ -57,8 +57,8 @@ class RespParserTest {
             byte[] bytes = random.nextBoolean() ? noise(random) : damaged(random);
             try {
                 parseInSteps(bytes, random.nextInt(bytes.length + 1), bytes.length);
-            } catch (SynapException refused) {
-                assertThat(refused.getMessage()).as("seed %d", SEED).startsWith("Protocol error: ");
+            } catch (SynapException e) {
+                assertThat(e.getMessage()).as("seed %d", SEED).startsWith("Protocol error: ");
             }
         }
     }

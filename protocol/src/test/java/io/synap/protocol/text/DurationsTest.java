@@ -35,6 +35,6 @@ final class DurationsTest {
     @ParameterizedTest
     @ValueSource(strings = {"500ms", "10s", "1m30s", "2h", "3d4h5m6s7ms", "0s"})
     void formattedTextCanBeParsed(String text) {
-        assertThat(Durations.text(Durations.parse(text))).isEqualTo(text);
+        assertThat(Durations.format(Durations.parse(text))).isEqualTo(text);
     }
 }

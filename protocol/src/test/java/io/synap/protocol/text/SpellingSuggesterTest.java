@@ -23,18 +23,18 @@ final class SpellingSuggesterTest {
         "HTTP.HOTS, http.host"
     })
     void aTypingErrorFindsItsWord(String typed, String meant) {
-        assertThat(SpellingSuggester.to(typed, WORDS)).first().isEqualTo(meant);
+        assertThat(SpellingSuggester.suggest(typed, WORDS)).first().isEqualTo(meant);
     }
 
     @ParameterizedTest
     @CsvSource({"flamingo", "--", "kafka.brokers", "''"})
     void nothingIsSuggestedWhenNoWordIsSimilar(String typed) {
-        assertThat(SpellingSuggester.to(typed, WORDS)).isEmpty();
+        assertThat(SpellingSuggester.suggest(typed, WORDS)).isEmpty();
     }
 
     @Test
     void atMostThreeAreSuggested() {
-        assertThat(SpellingSuggester.to("aab", List.of("aaa", "aac", "aad", "aae")))
+        assertThat(SpellingSuggester.suggest("aab", List.of("aaa", "aac", "aad", "aae")))
                 .hasSize(3);
     }
 

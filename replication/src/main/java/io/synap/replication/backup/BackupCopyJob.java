@@ -1,6 +1,6 @@
 package io.synap.replication.backup;
 
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.clock.PersistedClock;
@@ -22,8 +22,8 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
-import io.synap.replication.tiering.RequiredRunsFile;
-import io.synap.replication.tiering.RunFolder;
+import io.synap.replication.tiering.RequiredHistoryFileList;
+import io.synap.replication.tiering.HistoryFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -41,7 +41,11 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
-/** Copies the files of a manifest into an empty directory and verifies them. Confined to one thread. */
+/**
+ * Copies the files of a manifest into an empty directory and verifies them, for a backup or a restore. The caller runs
+ * {@code copy}, {@code copyHistory} and {@link #finish} in this order; until then the target is marked as unfinished.
+ * Confined to one thread.
+ */
 final class BackupCopyJob {
     private interface Step {
         void run() throws IOException;
@@ -53,41 +57,45 @@ final class BackupCopyJob {
 
     /** Further files that the next start needs. */
     private static final List<String> EXTRA_FILES =
-            List.of(PersistedClock.NAME, FeatureLevelFile.NAME, RequiredRunsFile.NAME);
+            List.of(PersistedClock.NAME, FeatureLevelFile.NAME, RequiredHistoryFileList.NAME);
 
-    private static final int LISTED_MAX = 10;
+    private static final int LISTED_WARNINGS_MAX = 10;
 
     private final FileStore files;
     private final Path source;
     private final Path target;
-    private final RunFolder sourceRuns;
-    private final RunFolder targetRuns;
+    private final HistoryFolder sourceHistory;
+    private final HistoryFolder targetHistory;
     private final Set<String> warnings = new LinkedHashSet<>();
+    /** Descriptions of the data that the copy lacks, apart from history files. */
     private final List<String> gaps = new ArrayList<>();
     private final List<String> extraFiles = new ArrayList<>();
     private boolean lacksHistory;
     private boolean isAppliedOnly;
-    private int count;
+    private int fileCount;
     private long bytes;
 
     BackupCopyJob(FileStore files, Path source, Path target) {
         this.files = files;
         this.source = source;
         this.target = target;
-        this.sourceRuns = new RunFolder(files, source);
-        this.targetRuns = new RunFolder(files, target);
+        this.sourceHistory = new HistoryFolder(files, source);
+        this.targetHistory = new HistoryFolder(files, target);
     }
 
     /** Reads the source, which is not in use, and fails if it is damaged. */
     RepairPlan examineSource() throws IOException {
-        IntegrityReport examination = doctor(files).examineUnlocked(source);
-        examination.gaps().forEach(this::lacks);
-        RepairPlan content = verified(source, examination);
+        IntegrityReport report = doctor(files).examineUnlocked(source);
+        report.gaps().forEach(this::markIncomplete);
+        RepairPlan content = requireUndamaged(source, report);
         isAppliedOnly = ManifestFile.read(files, source).isCopy() && BackupInventoryFile.isAppliedOnly(files, source);
         return content;
     }
 
-    /** The copy can lack acknowledged writes, so it is not "verified". It is a consistent earlier state, so a restore accepts it. */
+    /**
+     * Marks a copy that has only the applied Raft entries. It can lack acknowledged writes, so it is not reported as
+     * "verified". It is a consistent earlier state, so a restore accepts it.
+     */
     void markAppliedOnly() {
         isAppliedOnly = true;
     }
@@ -97,7 +105,7 @@ final class BackupCopyJob {
     }
 
     /** Marks the copy as incomplete, for a reason that its files do not show. */
-    void lacks(String gap) {
+    void markIncomplete(String gap) {
         gaps.add(gap);
         warn(gap);
     }
@@ -109,9 +117,9 @@ final class BackupCopyJob {
     /** Deletes an incomplete copy, and fails. Its directory stays marked as unfinished, so no server starts on it. */
     void refuseIncomplete() throws IOException {
         if (!isComplete()) {
-            begin();
-            String listed = warnings.stream().limit(LISTED_MAX).collect(Collectors.joining("\n"));
-            String more = warnings.size() > LISTED_MAX ? "\nand " + (warnings.size() - LISTED_MAX) + " more" : "";
+            resetTarget();
+            String listed = warnings.stream().limit(LISTED_WARNINGS_MAX).collect(Collectors.joining("\n"));
+            String more = warnings.size() > LISTED_WARNINGS_MAX ? "\nand " + (warnings.size() - LISTED_WARNINGS_MAX) + " more" : "";
             throw new IOException(source + " is incomplete:\n" + listed + more
                     + "\nNothing was restored. To restore what it has, add --allow-incomplete.");
         }
@@ -119,7 +127,7 @@ final class BackupCopyJob {
 
     /** The first step: copies the snapshots, and the log up to {@code end}. */
     void copy(StorageManifest manifest, List<Long> segments, WalPosition end) throws IOException {
-        begin();
+        resetTarget();
         for (SnapshotInfo snapshot : manifest.snapshots()) {
             copy(snapshot.fileName(), Long.MAX_VALUE);
         }
@@ -138,27 +146,30 @@ final class BackupCopyJob {
     }
 
     /**
-     * The second step: links or copies history files, and verifies them. One that the source has lost only makes the copy incomplete,
-     * because it must not prevent every backup of the other data.
+     * The second step: hard-links or copies the history files, and verifies them. A file that the source has lost only
+     * marks the copy as incomplete, so that the other data can still be backed up.
      */
-    void copyHistory(Predicate<RunId> needed) throws IOException {
+    void copyHistory(Predicate<HistoryFileId> needed) throws IOException {
         copyHistory(needed, (_, step) -> step.run());
     }
 
-    /** As above, but it fails if one file takes longer than the timeout. A thread waits for the disk then, and does nothing more. */
-    void copyHistory(Predicate<RunId> needed, Duration timeout) throws IOException {
-        ExecutorService thread = Executors.newSingleThreadExecutor(
+    /**
+     * Copies the history files, and fails if one file takes longer than the timeout. The worker thread then stays
+     * blocked on the disk, and copies no further file.
+     */
+    void copyHistory(Predicate<HistoryFileId> needed, Duration timeout) throws IOException {
+        ExecutorService executor = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("synap-backup-history").daemon().factory());
         try {
-            copyHistory(needed, (file, step) -> await(thread, step, file, timeout));
+            copyHistory(needed, (file, step) -> await(executor, step, file, timeout));
         } finally {
-            thread.shutdownNow();
+            executor.shutdownNow();
         }
     }
 
-    private static void await(ExecutorService thread, Step step, Path file, Duration timeout) throws IOException {
+    private static void await(ExecutorService executor, Step step, Path file, Duration timeout) throws IOException {
         try {
-            var _ = thread.submit(() -> {
+            var _ = executor.submit(() -> {
                         step.run();
                         return true;
                     })
@@ -172,47 +183,47 @@ final class BackupCopyJob {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted during a backup", e);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof IOException ofDisk ? ofDisk : new IOException(e.getCause());
+            throw e.getCause() instanceof IOException ioFailure ? ioFailure : new IOException(e.getCause());
         }
     }
 
-    private void copyHistory(Predicate<RunId> needed, StepRunner runner) throws IOException {
-        Set<RunId> present = new LinkedHashSet<>();
-        runner.run(sourceRuns.path(), () -> present.addAll(sourceRuns.list()));
-        present.removeIf(needed.negate());
-        if (!present.isEmpty()) {
-            files.createDirectories(targetRuns.path());
-            for (RunId run : present) {
-                runner.run(sourceRuns.path(run), () -> copyRun(run));
+    private void copyHistory(Predicate<HistoryFileId> needed, StepRunner runner) throws IOException {
+        Set<HistoryFileId> sourceFiles = new LinkedHashSet<>();
+        runner.run(sourceHistory.path(), () -> sourceFiles.addAll(sourceHistory.list()));
+        sourceFiles.removeIf(needed.negate());
+        if (!sourceFiles.isEmpty()) {
+            files.createDirectories(targetHistory.path());
+            for (HistoryFileId fileId : sourceFiles) {
+                runner.run(sourceHistory.path(fileId), () -> copyHistoryFile(fileId));
             }
-            targetRuns.sync();
+            targetHistory.sync();
         }
         try {
-            RequiredRunsFile.read(files, target).stream()
-                    .filter(run -> !present.contains(run))
-                    .forEach(run -> warnOfLoss(sourceRuns.path(run) + " is missing"));
+            RequiredHistoryFileList.read(files, target).stream()
+                    .filter(fileId -> !sourceFiles.contains(fileId))
+                    .forEach(fileId -> warnOfLoss(sourceHistory.path(fileId) + " is missing"));
         } catch (CorruptDataException e) {
             lacksHistory = true;
             warn("it is unknown whether history files are missing: " + e.describe());
         }
     }
 
-    private void copyRun(RunId run) throws IOException {
-        Path from = sourceRuns.path(run);
-        Path to = targetRuns.path(run);
+    private void copyHistoryFile(HistoryFileId fileId) throws IOException {
+        Path from = sourceHistory.path(fileId);
+        Path to = targetHistory.path(fileId);
         // A history file is never changed, only replaced, so a link is as good as a copy on the same disk.
         bytes += files.link(from, to) ? files.size(to) : FileCopy.copy(files, from, to, Long.MAX_VALUE);
-        count++;
+        fileCount++;
         try {
-            var _ = targetRuns.verify(run);
-        } catch (IOException ofCopy) {
+            var _ = targetHistory.verify(fileId);
+        } catch (IOException e) {
             try {
-                var _ = sourceRuns.verify(run);
+                var _ = sourceHistory.verify(fileId);
             } catch (CorruptDataException ofSource) {
                 warnOfLoss(ofSource.describe());
                 return;
             }
-            throw ofCopy;
+            throw e;
         }
     }
 
@@ -222,11 +233,11 @@ final class BackupCopyJob {
     }
 
     /** Counts the segments after this one, which the caller has added to the copy. */
-    void countAfter(long segment) throws IOException {
-        List<LiveWalSegment> added = WalFiles.starts(files, target).stream()
-                .filter(each -> each.number() > segment)
+    void countSegmentsAfter(long segment) throws IOException {
+        List<LiveWalSegment> added = WalFiles.readSegmentStarts(files, target).stream()
+                .filter(candidate -> candidate.number() > segment)
                 .toList();
-        count += added.size();
+        fileCount += added.size();
         bytes += WalFiles.bytes(files, target, added);
     }
 
@@ -234,23 +245,23 @@ final class BackupCopyJob {
     BackupReport finish(StorageManifest manifest) throws IOException {
         files.syncDirectory(target);
         ManifestFile.write(files, target, manifest);
-        IntegrityReport examination = doctor(files).examineUnfinished(target);
-        RepairPlan content = verified(target, examination);
-        examination.gaps().forEach(this::lacks);
+        IntegrityReport report = doctor(files).examineUnfinished(target);
+        RepairPlan content = requireUndamaged(target, report);
+        report.gaps().forEach(this::markIncomplete);
         if (manifest.isCopy()) {
-            BackupInventoryFile.write(files, target, content.kept(), extraFiles, gaps, isAppliedOnly);
+            BackupInventoryFile.write(files, target, content.keptSequences(), extraFiles, gaps, isAppliedOnly);
         }
-        files.delete(unfinished());
+        files.delete(unfinishedMarker());
         files.syncDirectory(target);
         String scope = isAppliedOnly ? "only applied writes" : "";
-        return new BackupReport(target, content, count, bytes, List.copyOf(warnings), isComplete(), scope);
+        return new BackupReport(target, content, fileCount, bytes, List.copyOf(warnings), isComplete(), scope);
     }
 
-    /** Deletes the files of an unfinished copy that has filled its disk, which can be that of the server. */
+    /** Deletes the files of an unfinished copy if it has filled its disk, which may also be the server's disk. */
     void discardIfFull(IOException failure) {
         try {
-            if (FileErrors.isFull(failure) && files.exists(unfinished())) {
-                begin();
+            if (FileErrors.isFull(failure) && files.exists(unfinishedMarker())) {
+                resetTarget();
             }
         } catch (IOException e) {
             failure.addSuppressed(e);
@@ -261,41 +272,43 @@ final class BackupCopyJob {
         return new DataDirectoryDoctor(files, Clock.systemUTC(), RandomGenerator.getDefault());
     }
 
-    private static RepairPlan verified(Path directory, IntegrityReport examination) throws IOException {
-        if (examination.isDamaged()) {
-            throw new IOException(directory + " is damaged:\n" + examination.describe());
+    private static RepairPlan requireUndamaged(Path directory, IntegrityReport report) throws IOException {
+        if (report.isDamaged()) {
+            throw new IOException(directory + " is damaged:\n" + report.describe());
         }
-        return examination.plan();
+        return report.plan();
     }
 
-    /** Marks the directory as unfinished. It must be empty, or contain only files of an interrupted copy. */
-    private void begin() throws IOException {
+    /**
+     * Marks the target as unfinished, and deletes the files of an interrupted copy. Fails if it contains anything else.
+     */
+    private void resetTarget() throws IOException {
         files.createDirectories(target);
-        boolean again = files.exists(unfinished());
+        boolean wasInterrupted = files.exists(unfinishedMarker());
         for (String name : files.list(target)) {
-            if (again && isCopied(name)) {
+            if (wasInterrupted && isBackupFile(name)) {
                 files.delete(target.resolve(name));
             } else if (!name.equals(NodePersistence.LOCK) && !name.equals(DataDirectory.UNFINISHED)) {
                 throw new IOException(target + " is not empty: it contains " + name);
             }
         }
-        for (RunId run : targetRuns.list()) {
-            if (!again) {
-                throw new IOException(target + " is not empty: it contains " + targetRuns.path(run));
+        for (HistoryFileId fileId : targetHistory.list()) {
+            if (!wasInterrupted) {
+                throw new IOException(target + " is not empty: it contains " + targetHistory.path(fileId));
             }
-            files.delete(targetRuns.path(run));
+            files.delete(targetHistory.path(fileId));
         }
-        if (!again) {
-            files.create(unfinished()).close();
+        if (!wasInterrupted) {
+            files.create(unfinishedMarker()).close();
         }
         files.syncDirectory(target);
     }
 
-    private Path unfinished() {
+    private Path unfinishedMarker() {
         return target.resolve(DataDirectory.UNFINISHED);
     }
 
-    private static boolean isCopied(String name) {
+    private static boolean isBackupFile(String name) {
         return WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name)
                 || name.equals(WalWatermark.NAME)
@@ -306,6 +319,6 @@ final class BackupCopyJob {
 
     private void copy(String name, long bytesMax) throws IOException {
         bytes += FileCopy.copy(files, source.resolve(name), target.resolve(name), bytesMax);
-        count++;
+        fileCount++;
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.replication.backup;
 
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.corruption.CorruptDataException;
@@ -37,8 +37,12 @@ import java.util.function.BooleanSupplier;
  * included completely or not at all. Thread-safe, no state. The copy is read again to verify it.
  */
 public final class BackupCreator {
-    /** @param runs what the copied snapshot and log can refer to */
-    private record Copied(StorageManifest manifest, Set<RunId> runs) {}
+    /**
+     * The result of copying the snapshot and the log.
+     *
+     * @param historyFiles the history files that they can refer to
+     */
+    private record Copied(StorageManifest manifest, Set<HistoryFileId> historyFiles) {}
 
     /** The default timeout for the copy of one history file. */
     public static final Duration HISTORY_FILE_TIMEOUT = Duration.ofMinutes(1);
@@ -65,22 +69,23 @@ public final class BackupCreator {
         boolean wasLeaderless = isLeaderless.getAsBoolean();
         await(persistence.snapshots().snapshotNow());
         BackupCopyJob job = new BackupCopyJob(files, persistence.directory(), target);
-        // One at a time: another backup into the same folder would take this one for an interrupted one.
+        // Backups run one at a time, because a second backup into the same folder would mistake this one for an
+        // interrupted one.
         synchronized (persistence) {
-            try (RunStore.Pin _ = persistence.runs().holdAll()) {
+            try (HistoryFileStore.Pin _ = persistence.historyFiles().holdAll()) {
                 // Nothing is deleted between snapshots, so the files in the manifest stay.
-                Copied copied = await(persistence.snapshots().between(() -> copyRunning(persistence, job)));
+                Copied copied = await(persistence.snapshots().runExclusive(() -> copyRunning(persistence, job)));
                 // This can take hours, so snapshots continue meanwhile.
-                job.copyHistory(copied.runs()::contains, fileTimeout);
+                job.copyHistory(copied.historyFiles()::contains, fileTimeout);
                 if (wasLeaderless || isLeaderless.getAsBoolean()) {
                     job.markAppliedOnly();
-                    job.warn("this member hears no leader, so acknowledged writes may be missing; stop it, and back up"
+                    job.warn("this member has no contact with a leader, so acknowledged writes may be missing; stop it, and back up"
                             + " its folder");
                 }
                 return job.finish(copied.manifest());
-            } catch (IOException failed) {
-                job.discardIfFull(failed);
-                throw failed;
+            } catch (IOException e) {
+                job.discardIfFull(e);
+                throw e;
             }
         }
     }
@@ -98,16 +103,19 @@ public final class BackupCreator {
                 .withSegmentAtLeast(end.segment())
                 .copied();
         job.copy(copied, segments, end);
-        return new Copied(copied, Set.copyOf(persistence.runs().sinceNewestSnapshot()));
+        return new Copied(copied, Set.copyOf(persistence.historyFiles().sinceNewestSnapshot()));
     }
 
-    /** Backs up the data directory of a stopped server; that of a cluster's member with its {@link RaftLogTail}. */
+    /**
+     * Backs up the data directory of a stopped server. For a cluster member, the backup includes its
+     * {@link RaftLogTail}.
+     */
     public static BackupReport create(Path directory, FileStore files, Path target) throws IOException {
         return create(directory, files, target, true);
     }
 
-    /** As above, with or without the tail. */
-    public static BackupReport create(Path directory, FileStore files, Path target, boolean withTail)
+    /** Backs up the data directory of a stopped server, with or without the unapplied tail of its Raft log. */
+    public static BackupReport create(Path directory, FileStore files, Path target, boolean includeRaftTail)
             throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             BackupCopyJob job = new BackupCopyJob(files, directory, target);
@@ -121,39 +129,45 @@ public final class BackupCreator {
                     .toList();
             job.copy(manifest, segments, plan.end());
             job.copyHistory(_ -> true);
-            checkFullSync(files, directory, plan.kept(), job);
-            if (!withTail) {
+            checkFullSync(files, directory, plan.keptSequences(), job);
+            if (!includeRaftTail) {
                 if (AppliedIndex.isMember(directory)) {
                     job.markAppliedOnly();
                 }
                 return job.finish(manifest);
             }
-            RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.kept(), _ -> {});
+            RaftLogTail.Summary tail = RaftLogTail.read(files, directory, plan.keptSequences(), _ -> {});
             if (tail.operations() > 0) {
                 manifest = appendTail(directory, files, target, manifest, plan);
-                job.countAfter(plan.end().segment());
+                job.countSegmentsAfter(plan.end().segment());
             }
             tail.warnings().forEach(job::warn);
             if (!tail.damage().isEmpty()) {
-                job.lacks(tail.warnings().getLast());
+                job.markIncomplete(tail.warnings().getLast());
             }
             return job.finish(manifest);
         }
     }
 
-    /** The shards of a replica are at different moments until it has caught up after a full sync. */
+    /**
+     * Marks the copy as incomplete if the source is a replica that has not caught up after a full sync. Until then its
+     * shards are at different points in time.
+     */
     static void checkFullSync(FileStore files, Path directory, ShardSequenceVector copied, BackupCopyJob job)
             throws IOException {
         try {
-            if (!ReplicaOfState.at(files, directory, "").completeAt().isWithin(copied)) {
-                job.lacks("the source is a replica that had not completed its full sync");
+            if (!ReplicaOfState.load(files, directory, "").completeAt().isWithin(copied)) {
+                job.markIncomplete("the source is a replica that had not completed its full sync");
             }
         } catch (CorruptDataException e) {
-            job.lacks("it is unknown whether the source had completed its full sync: " + e.describe());
+            job.markIncomplete("it is unknown whether the source had completed its full sync: " + e.describe());
         }
     }
 
-    /** The tail gets a history of its own, because the cluster can have committed other operations instead. */
+    /**
+     * Appends the unapplied Raft entries to the backup's log. They get their own replication history, because the
+     * cluster may have committed other operations instead.
+     */
     private static StorageManifest appendTail(
             Path directory, FileStore files, Path target, StorageManifest copied, RepairPlan plan) throws IOException {
         SecureRandom random = new SecureRandom();
@@ -166,16 +180,16 @@ public final class BackupCreator {
                 history,
                 plan.end().segment() + 1,
                 List.of(),
-                plan.kept(),
+                plan.keptSequences(),
                 clock,
                 random);
         try (log) {
-            var _ = RaftLogTail.read(files, directory, plan.kept(), record -> {
+            var _ = RaftLogTail.read(files, directory, plan.keptSequences(), record -> {
                 log.awaitCapacity(record.bytes());
                 var _ = log.append(record);
             });
         }
-        return copied.branched(history, plan.kept(), ReplicationHistory.Cause.REPAIR, clock.millis())
+        return copied.branched(history, plan.keptSequences(), ReplicationHistory.Cause.REPAIR, clock.millis())
                 .withSegmentAtLeast(log.storedEnd().segment())
                 .copied();
     }

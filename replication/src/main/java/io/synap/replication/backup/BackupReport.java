@@ -19,17 +19,17 @@ public record BackupReport(
         List<String> warnings,
         boolean isComplete,
         String scope) {
-    /** Begins the line of a warning. */
+    /** The prefix of a warning line. */
     public static final String WARNING = "warning: ";
 
     public ShardSequenceVector sequences() {
-        return content.kept();
+        return content.keptSequences();
     }
 
-    /** Restricts the scope further, unless the part is empty. */
-    public BackupReport withScope(String part) {
-        String both = scope.isEmpty() || part.isEmpty() ? scope + part : scope + "; " + part;
-        return new BackupReport(target, content, files, bytes, warnings, isComplete, both);
+    /** Returns a report with a further restriction added to its scope. An empty string adds nothing. */
+    public BackupReport withScope(String restriction) {
+        String combined = scope.isEmpty() || restriction.isEmpty() ? scope + restriction : scope + "; " + restriction;
+        return new BackupReport(target, content, files, bytes, warnings, isComplete, combined);
     }
 
     /** A description in one line. It says "verified" only if nothing is missing. */

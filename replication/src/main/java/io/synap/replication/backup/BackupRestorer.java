@@ -33,21 +33,21 @@ public final class BackupRestorer {
         return restore(backup, directory, files, clock, random, false);
     }
 
-    /** As above, but it can accept an incomplete backup. The report then says what is missing. */
+    /** Restores a backup, optionally even if it is incomplete. The report then says what is missing. */
     public static BackupReport restore(
             Path backup, Path directory, FileStore files, Clock clock, RandomGenerator random, boolean allowsIncomplete)
             throws IOException {
         BackupCopyJob job = new BackupCopyJob(files, backup, directory);
         RepairPlan content = job.examineSource();
         if (AppliedIndex.isMember(backup)
-                && RaftLogTail.read(files, backup, content.kept(), _ -> {}).operations() > 0) {
-            job.lacks("it is the data directory of a member, and some writes are only in its Raft log; './synap backup"
+                && RaftLogTail.read(files, backup, content.keptSequences(), _ -> {}).operations() > 0) {
+            job.markIncomplete("it is the data directory of a member, and some writes are only in its Raft log; './synap backup"
                     + " --data' includes them");
         }
-        BackupCreator.checkFullSync(files, backup, content.kept(), job);
+        BackupCreator.checkFullSync(files, backup, content.keptSequences(), job);
         StorageManifest manifest = ManifestFile.read(files, backup);
         StorageManifest restored = manifest.branched(
-                ReplicationHistoryId.random(random), content.kept(), ReplicationHistory.Cause.RESTORE, clock.millis());
+                ReplicationHistoryId.random(random), content.keptSequences(), ReplicationHistory.Cause.RESTORE, clock.millis());
         List<Long> segments = WalSegmentNames.list(files, backup);
         files.createDirectories(directory);
         try (Closeable _ = DataDirectory.lock(directory, files)) {

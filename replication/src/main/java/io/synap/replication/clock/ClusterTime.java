@@ -1,15 +1,15 @@
 package io.synap.replication.clock;
 
 /**
- * The time of a cluster, as one of its members knows it.
+ * The cluster's time, as one member knows it.
  *
- * @param stateMillis the time of the state
- * @param wallAheadMillis how far the member's wall clock is ahead of it
- * @param shownAheadMillis how far the clock that clients see is ahead of it
- * @param estimated whether the member has only its wall clock to tell how much time has passed before its start
+ * @param stateMillis the monotonic time of the state machine, which operations carry
+ * @param wallAheadMillis how far the member's wall clock is ahead of that time
+ * @param shownAheadMillis how far the clock that clients see is ahead of that time
+ * @param estimated whether the member had to estimate its downtime from its wall clock alone
  */
 public record ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis, boolean estimated) {
-    /** The time of a member that has it from a leader. */
+    /** Creates a time that was received from a leader, and so is not estimated. */
     public ClusterTime(long stateMillis, long wallAheadMillis, long shownAheadMillis) {
         this(stateMillis, wallAheadMillis, shownAheadMillis, false);
     }

@@ -9,12 +9,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state's time at the last stop. With it, the next start continues the time even if the wall clock was changed.
+ * The offsets of the state machine's monotonic time, as stored at the last stop. They let the next start continue that
+ * time even if the wall clock was changed.
  *
- * @param boot identifies the machine's boot during which the server ran; empty if unknown
- * @param bootedMillis the state's time at that boot
- * @param wallAheadMillis how far the wall clock was ahead of the state's time; negative if it was behind
- * @param shownAheadMillis how far the clock that clients see was ahead: in a cluster it can differ from the wall clock
+ * @param boot identifies the operating system boot during which the server ran; empty if unknown
+ * @param bootedMillis the state machine time at which the operating system booted
+ * @param wallAheadMillis how far the wall clock was ahead of the state machine time; negative if it was behind
+ * @param shownAheadMillis how far the clock that clients see was ahead; in a cluster it can differ from the wall clock
  */
 public record PersistedClock(String boot, long bootedMillis, long wallAheadMillis, long shownAheadMillis) {
     /** The name of the file. */
@@ -41,7 +42,7 @@ public record PersistedClock(String boot, long bootedMillis, long wallAheadMilli
                         .formatted(HEADER, bootedMillis, boot, wallAheadMillis, shownAheadMillis));
     }
 
-    /** The largest difference of a value to that of another time. */
+    /** Returns the largest difference between corresponding fields of this clock and another. */
     public long differenceMillis(PersistedClock other) {
         return Math.max(
                 Math.abs(bootedMillis - other.bootedMillis),
@@ -55,9 +56,9 @@ public record PersistedClock(String boot, long bootedMillis, long wallAheadMilli
         Path path = directory.resolve(NAME);
         try {
             return files.exists(path) ? parse(ChecksummedTextFile.read(files, path)) : NONE;
-        } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
-            String why = damaged instanceof CorruptDataException of ? of.what() : damaged.getMessage();
-            LOG.warn("{} is ignored: {}; the time continues with the wall clock", path, why);
+        } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
+            String reason = e instanceof CorruptDataException corrupt ? corrupt.problem() : e.getMessage();
+            LOG.warn("{} is ignored: {}; the time continues with the wall clock", path, reason);
             return NONE;
         }
     }

@@ -1,4 +1,4 @@
-/** Stores the time of the state in the data directory. */
+/** Stores the state machine's monotonic time in the data directory. */
 @NullMarked
 package io.synap.replication.clock;
 

@@ -7,13 +7,13 @@ import java.nio.file.Path;
 public final class CorruptDataException extends IOException {
     private final Path file;
     private final long offset;
-    private final String what;
+    private final String problem;
 
-    public CorruptDataException(Path file, long offset, String what) {
-        super(file + " at byte " + offset + ": " + what);
+    public CorruptDataException(Path file, long offset, String problem) {
+        super(file + " at byte " + offset + ": " + problem);
         this.file = file;
         this.offset = offset;
-        this.what = what;
+        this.problem = problem;
     }
 
     public Path file() {
@@ -21,12 +21,12 @@ public final class CorruptDataException extends IOException {
     }
 
     /** The problem, without the position. */
-    public String what() {
-        return what;
+    public String problem() {
+        return problem;
     }
 
     /** The position and the problem. */
     public String describe() {
-        return file + " at byte " + offset + ": " + what;
+        return file + " at byte " + offset + ": " + problem;
     }
 }

@@ -25,8 +25,10 @@ public final class BackupInventoryFile {
     private BackupInventoryFile() {}
 
     /**
-     * @param names the files that the manifest does not list
-     * @param gaps what the source lacked already, if the backup's files do not show it
+     * Writes the inventory of a backup.
+     *
+     * @param names the files in the backup that the manifest does not list
+     * @param gaps descriptions of data that the source already lacked, if the backup's files do not show it
      */
     public static void write(
             FileStore files,
@@ -50,7 +52,7 @@ public final class BackupInventoryFile {
     public static boolean isAppliedOnly(FileStore files, Path backup) throws IOException {
         try {
             return read(files, backup).contains(APPLIED_ONLY);
-        } catch (CorruptDataException reportedAsGap) {
+        } catch (CorruptDataException e) {
             return false;
         }
     }
@@ -62,8 +64,8 @@ public final class BackupInventoryFile {
                 : List.of();
     }
 
-    /** Describes each thing that a backup with these sequences lacks. */
-    static List<String> gaps(FileStore files, Path backup, ShardSequenceVector present) throws IOException {
+    /** Compares a backup with its inventory, and returns a description of each missing part. */
+    static List<String> gaps(FileStore files, Path backup, ShardSequenceVector actualSequences) throws IOException {
         List<String> lines;
         try {
             lines = read(files, backup);
@@ -73,7 +75,7 @@ public final class BackupInventoryFile {
         List<String> gaps = new ArrayList<>();
         for (String line : lines) {
             String value = line.substring(line.indexOf(' ') + 1);
-            if (line.startsWith(SEQUENCES) && !ShardSequenceVector.parse(value).isWithin(present)) {
+            if (line.startsWith(SEQUENCES) && !ShardSequenceVector.parse(value).isWithin(actualSequences)) {
                 gaps.add("the log in " + backup + " has lost its last operations");
             } else if (line.startsWith(FILE) && !files.exists(backup.resolve(value))) {
                 gaps.add(backup.resolve(value) + " is missing");

@@ -1,6 +1,6 @@
 package io.synap.replication.doctor;
 
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.files.FileCopy;
 import io.synap.replication.files.FileStore;
@@ -14,7 +14,7 @@ import io.synap.replication.snapshot.ManifestFile;
 import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.StorageManifest;
-import io.synap.replication.tiering.RunFolder;
+import io.synap.replication.tiering.HistoryFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ public final class DataDirectoryDoctor {
      */
     public IntegrityReport examine(Path directory) throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            return examineUnlocked(directory).with(new HistoryChecker(files, directory).examine());
+            return examineUnlocked(directory).withFindings(new HistoryChecker(files, directory).examine());
         }
     }
 
@@ -67,69 +67,69 @@ public final class DataDirectoryDoctor {
     public IntegrityReport repair(Path directory) throws IOException {
         try (Closeable _ = DataDirectory.lock(directory, files)) {
             DataDirectory.refuseUnfinished(directory, files);
-            IntegrityChecker examiner = new IntegrityChecker(files, directory);
-            IntegrityReport examination = examiner.examine();
+            IntegrityChecker checker = new IntegrityChecker(files, directory);
+            IntegrityReport report = checker.examine();
             HistoryChecker history = new HistoryChecker(files, directory);
-            List<IntegrityFinding> ofHistory = history.examine();
-            if (examination.isDamaged()) {
-                executePlan(directory, examination.plan(), examiner.manifest());
+            List<IntegrityFinding> historyFindings = history.examine();
+            if (report.isDamaged()) {
+                executePlan(directory, report.plan(), checker.manifest());
             }
             quarantineHistory(directory, history.replaceable());
-            return examination.with(ofHistory);
+            return report.withFindings(historyFindings);
         }
     }
 
-    private void quarantineHistory(Path directory, List<RunId> runs) throws IOException {
-        if (runs.isEmpty()) {
+    private void quarantineHistory(Path directory, List<HistoryFileId> fileIds) throws IOException {
+        if (fileIds.isEmpty()) {
             return;
         }
-        RunFolder folder = new RunFolder(files, directory);
-        Path aside = emptyFolder(directory);
-        for (RunId run : runs) {
-            // A copy, because the history can be on another file system.
-            FileCopy.copy(files, folder.path(run), aside.resolve(run.toString()), Long.MAX_VALUE);
-            files.syncDirectory(aside);
-            files.delete(folder.path(run));
+        HistoryFolder folder = new HistoryFolder(files, directory);
+        Path quarantineFolder = newQuarantineFolder(directory);
+        for (HistoryFileId fileId : fileIds) {
+            // Copy instead of renaming, because the history files can be on another file system.
+            FileCopy.copy(files, folder.path(fileId), quarantineFolder.resolve(fileId.toString()), Long.MAX_VALUE);
+            files.syncDirectory(quarantineFolder);
+            files.delete(folder.path(fileId));
         }
         folder.sync();
     }
 
-    private void executePlan(Path directory, RepairPlan plan, Optional<StorageManifest> before) throws IOException {
+    private void executePlan(Path directory, RepairPlan plan, Optional<StorageManifest> existingManifest) throws IOException {
         ReplicationHistoryId id = ReplicationHistoryId.random(random);
-        StorageManifest known = before.isPresent() ? before.get() : rebuilt(directory, plan);
-        long next = WalSegmentNames.list(files, directory).stream().reduce(0L, Math::max) + 1;
+        StorageManifest manifest = existingManifest.isPresent() ? existingManifest.get() : rebuildManifest(directory, plan);
+        long nextSegment = WalSegmentNames.list(files, directory).stream().reduce(0L, Math::max) + 1;
         quarantine(directory, plan);
         boolean logKept = plan.firstSegment() >= 0;
         ManifestFile.write(
                 files,
                 directory,
-                known.withSnapshots(plan.base().stream().toList())
-                        .withSegmentAtLeast(logKept ? plan.end().segment() : next)
-                        .branched(id, plan.kept(), ReplicationHistory.Cause.REPAIR, clock.millis()));
+                manifest.withSnapshots(plan.base().stream().toList())
+                        .withSegmentAtLeast(logKept ? plan.end().segment() : nextSegment)
+                        .branched(id, plan.keptSequences(), ReplicationHistory.Cause.REPAIR, clock.millis()));
         WalWatermark.delete(files, directory);
         if (!logKept) {
-            // Without a log after the base an empty log is created. This follows the manifest, which must contain its
+            // No log is kept, so create an empty one. The manifest is written first, because it must list the log's
             // history.
-            WalFiles.open(files, directory, WalOptions.empty(), id, next, List.of(), plan.kept(), clock, random)
+            WalFiles.open(files, directory, WalOptions.empty(), id, nextSegment, List.of(), plan.keptSequences(), clock, random)
                     .close();
         }
     }
 
     private void quarantine(Path directory, RepairPlan plan) throws IOException {
-        Path aside = emptyFolder(directory);
-        new RunFolder(files, directory).linkInto(aside);
+        Path quarantineFolder = newQuarantineFolder(directory);
+        new HistoryFolder(files, directory).linkInto(quarantineFolder);
         String base = plan.base().map(SnapshotInfo::fileName).orElse("");
         for (String name : SnapshotFiles.list(files, directory)) {
             if (!name.equals(base)) {
-                files.rename(directory.resolve(name), aside.resolve(name));
+                files.rename(directory.resolve(name), quarantineFolder.resolve(name));
             }
         }
         for (long number : WalSegmentNames.list(files, directory)) {
             Path path = WalSegmentNames.path(directory, number);
-            Path target = aside.resolve(path.getFileName());
+            Path target = quarantineFolder.resolve(path.getFileName());
             if (number == plan.end().segment() && plan.firstSegment() >= 0) {
                 FileCopy.copy(files, path, target, Long.MAX_VALUE);
-                WalFiles.truncate(files, directory, plan.end());
+                WalFiles.truncateSegment(files, directory, plan.end());
             } else if (plan.firstSegment() < 0
                     || number < plan.firstSegment()
                     || number > plan.end().segment()) {
@@ -137,15 +137,18 @@ public final class DataDirectoryDoctor {
             }
         }
         if (ManifestFile.exists(files, directory)) {
-            Path copy = aside.resolve(ManifestFile.NAME);
+            Path copy = quarantineFolder.resolve(ManifestFile.NAME);
             FileCopy.copy(files, directory.resolve(ManifestFile.NAME), copy, Long.MAX_VALUE);
         }
-        files.syncDirectory(aside);
+        files.syncDirectory(quarantineFolder);
         files.syncDirectory(directory);
     }
 
-    /** A new directory for each repair, even directly after an interrupted one. */
-    private Path emptyFolder(Path directory) throws IOException {
+    /**
+     * Creates an empty directory for the files that a repair removes. Each repair gets its own, even directly after an
+     * interrupted one.
+     */
+    private Path newQuarantineFolder(Path directory) throws IOException {
         for (long millis = clock.millis(); ; millis++) {
             Path folder = directory.resolve("damaged-" + millis);
             files.createDirectories(folder);
@@ -156,7 +159,7 @@ public final class DataDirectoryDoctor {
     }
 
     /** Creates a manifest from the histories in the kept segments and snapshot. */
-    private StorageManifest rebuilt(Path directory, RepairPlan plan) throws IOException {
+    private StorageManifest rebuildManifest(Path directory, RepairPlan plan) throws IOException {
         LinkedHashSet<ReplicationHistoryId> ids = new LinkedHashSet<>();
         plan.base().ifPresent(info -> ids.add(info.history()));
         for (long number : WalSegmentNames.list(files, directory)) {

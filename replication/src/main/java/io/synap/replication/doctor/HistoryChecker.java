@@ -1,12 +1,12 @@
 package io.synap.replication.doctor;
 
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.tiering.RequiredRunsFile;
-import io.synap.replication.tiering.RunFolder;
+import io.synap.replication.tiering.RequiredHistoryFileList;
+import io.synap.replication.tiering.HistoryFolder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,52 +18,52 @@ import java.util.Set;
 final class HistoryChecker {
     private final FileStore files;
     private final Path directory;
-    private final RunFolder folder;
+    private final HistoryFolder folder;
     private final List<IntegrityFinding> findings = new ArrayList<>();
-    private final List<RunId> replaceable = new ArrayList<>();
+    private final List<HistoryFileId> replaceable = new ArrayList<>();
 
     HistoryChecker(FileStore files, Path directory) {
         this.files = files;
         this.directory = directory;
-        this.folder = new RunFolder(files, directory);
+        this.folder = new HistoryFolder(files, directory);
     }
 
     List<IntegrityFinding> examine() throws IOException {
-        Set<RunId> all = new LinkedHashSet<>(folder.list());
-        Set<RunId> required = required(all);
-        all.addAll(required);
-        int valid = 0;
+        Set<HistoryFileId> fileIds = new LinkedHashSet<>(folder.list());
+        Set<HistoryFileId> required = required(fileIds);
+        fileIds.addAll(required);
+        int validCount = 0;
         long bytes = 0;
-        for (RunId run : all) {
+        for (HistoryFileId fileId : fileIds) {
             try {
-                bytes += folder.verify(run);
-                valid++;
-            } catch (NewerFormatException newer) {
-                throw newer;
+                bytes += folder.verify(fileId);
+                validCount++;
+            } catch (NewerFormatException e) {
+                throw e;
             } catch (IOException e) {
-                if (required.contains(run)) {
+                if (required.contains(fileId)) {
                     findings.add(new IntegrityFinding(Severity.LOSS, String.valueOf(e.getMessage())));
                 } else {
-                    replaceable.add(run);
+                    replaceable.add(fileId);
                     findings.add(new IntegrityFinding(Severity.STALE, String.valueOf(e.getMessage())));
                 }
             }
         }
-        if (valid > 0) {
+        if (validCount > 0) {
             findings.add(new IntegrityFinding(
-                    Severity.NOTE, "%d files in %s are valid: %d bytes".formatted(valid, folder.path(), bytes)));
+                    Severity.NOTE, "%d files in %s are valid: %d bytes".formatted(validCount, folder.path(), bytes)));
         }
         return findings;
     }
 
     /** The damaged files that the data does not need, or that replay writes again if they are absent. */
-    List<RunId> replaceable() {
+    List<HistoryFileId> replaceable() {
         return replaceable;
     }
 
-    private Set<RunId> required(Set<RunId> present) throws IOException {
+    private Set<HistoryFileId> required(Set<HistoryFileId> present) throws IOException {
         try {
-            return new LinkedHashSet<>(RequiredRunsFile.read(files, directory));
+            return new LinkedHashSet<>(RequiredHistoryFileList.read(files, directory));
         } catch (CorruptDataException e) {
             findings.add(new IntegrityFinding(
                     Severity.WARNING, e.describe() + "; missing history files cannot be found until the next start"));

@@ -1,5 +1,6 @@
 package io.synap.replication.doctor;
 
+import io.synap.protocol.text.Plural;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.doctor.IntegrityFinding.Severity;
 import io.synap.replication.files.FileStore;
@@ -33,9 +34,9 @@ final class IntegrityChecker {
     private final FileStore files;
     private final Path directory;
     private final List<IntegrityFinding> findings = new ArrayList<>();
-    private final List<SnapshotInfo> whole = new ArrayList<>();
+    private final List<SnapshotInfo> validSnapshots = new ArrayList<>();
     private Optional<StorageManifest> manifest = Optional.empty();
-    private ShardSequenceVector farthest = ShardSequenceVector.ZERO;
+    private ShardSequenceVector highestSequences = ShardSequenceVector.ZERO;
 
     IntegrityChecker(FileStore files, Path directory) {
         this.files = files;
@@ -45,11 +46,11 @@ final class IntegrityChecker {
     IntegrityReport examine() throws IOException {
         examineManifest();
         examineSnapshots();
-        List<Long> numbers = WalSegmentNames.list(files, directory);
-        examineLog(numbers);
-        RepairPlan plan = plan(numbers);
+        List<Long> segmentNumbers = WalSegmentNames.list(files, directory);
+        examineLog(segmentNumbers);
+        RepairPlan plan = plan(segmentNumbers);
         if (isBackup()) {
-            BackupInventoryFile.gaps(files, directory, plan.kept()).forEach(gap -> add(Severity.PARTIAL, gap));
+            BackupInventoryFile.gaps(files, directory, plan.keptSequences()).forEach(gap -> add(Severity.PARTIAL, gap));
         }
         return new IntegrityReport(List.copyOf(findings), plan);
     }
@@ -73,12 +74,12 @@ final class IntegrityChecker {
             return;
         }
         try {
-            StorageManifest read = ManifestFile.read(files, directory);
-            manifest = Optional.of(read);
+            StorageManifest parsed = ManifestFile.read(files, directory);
+            manifest = Optional.of(parsed);
             add(
                     Severity.NOTE,
-                    "the manifest is valid: history %s, %d snapshots"
-                            .formatted(read.history().id(), read.snapshots().size()));
+                    "the manifest is valid: history %s, %s"
+                            .formatted(parsed.history().id(), Plural.of(parsed.snapshots().size(), "snapshot")));
         } catch (CorruptDataException e) {
             add(Severity.DAMAGE, e.describe());
         }
@@ -86,8 +87,8 @@ final class IntegrityChecker {
 
     private void examineSnapshots() throws IOException {
         List<String> present = SnapshotFiles.list(files, directory);
-        List<String> listed = manifest.map(known ->
-                        known.snapshots().stream().map(SnapshotInfo::fileName).toList())
+        List<String> listed = manifest.map(stored ->
+                        stored.snapshots().stream().map(SnapshotInfo::fileName).toList())
                 .orElse(present);
         for (String name : listed) {
             if (present.contains(name)) {
@@ -101,15 +102,15 @@ final class IntegrityChecker {
     private void examineSnapshot(Path path) throws IOException {
         try (SnapshotReader reader = new SnapshotReader(files, path)) {
             SnapshotInfo info = reader.info();
-            farthest = farthest.max(info.sequences());
+            highestSequences = highestSequences.max(info.sequences());
             reader.verify();
             boolean listed =
-                    manifest.map(known -> known.snapshots().contains(info)).orElse(true);
+                    manifest.map(stored -> stored.snapshots().contains(info)).orElse(true);
             if (!listed) {
                 add(Severity.DAMAGE, path + " is not the snapshot that the manifest lists");
                 return;
             }
-            whole.add(info);
+            validSnapshots.add(info);
             add(
                     Severity.NOTE,
                     "%s is valid: %d operations, taken %s"
@@ -119,16 +120,16 @@ final class IntegrityChecker {
         }
     }
 
-    private void examineLog(List<Long> numbers) throws IOException {
-        WalScanResult scan = scan(numbers);
-        farthest = farthest.max(scan.sequences());
-        switch (scan.ending()) {
+    private void examineLog(List<Long> segmentNumbers) throws IOException {
+        WalScanResult scan = scan(segmentNumbers);
+        highestSequences = highestSequences.max(scan.sequences());
+        switch (scan.endState()) {
             case WalEndState.Empty ignored -> add(Severity.NOTE, "the log is empty");
             case WalEndState.Closed ignored ->
-                add(Severity.NOTE, "the log is valid, %s, and was closed".formatted(size(scan)));
+                add(Severity.NOTE, "the log is valid, %s, and was closed".formatted(describeSize(scan)));
             case WalEndState.Unclosed ignored ->
-                add(Severity.NOTE, "the log is valid, %s; it was not closed".formatted(size(scan)));
-            // A backup ends with a whole record, so this is no interrupted write.
+                add(Severity.NOTE, "the log is valid, %s; it was not closed".formatted(describeSize(scan)));
+            // A backup always ends with a complete record, so this cannot be an interrupted write.
             case WalEndState.Torn torn
             when isBackup() ->
                 add(
@@ -138,16 +139,16 @@ final class IntegrityChecker {
                 add(
                         Severity.WARNING,
                         "%s; %s; this part was not durable yet, and the next start removes it"
-                                .formatted(torn.damage().describe(), extent(torn.damage())));
+                                .formatted(torn.damage().describe(), describeExtent(torn.damage())));
             case WalEndState.Broken broken ->
                 add(
                         Severity.DAMAGE,
                         "%s; %s; this part was already durable"
-                                .formatted(broken.damage().describe(), extent(broken.damage())));
+                                .formatted(broken.corruption().describe(), describeExtent(broken.corruption())));
         }
-        examineReach(numbers, scan);
+        examineLogRange(segmentNumbers, scan);
         Optional<ReplicationHistoryId> unknownHistory =
-                manifest.flatMap(known -> known.unknownHistory(scan.histories()));
+                manifest.flatMap(stored -> stored.findUnknownHistory(scan.histories()));
         if (unknownHistory.isPresent()) {
             add(
                     Severity.DAMAGE,
@@ -158,76 +159,76 @@ final class IntegrityChecker {
     }
 
     /** Checks whether the log starts and ends where manifest and snapshots require it. */
-    private void examineReach(List<Long> numbers, WalScanResult scan) throws IOException {
-        long atLeast = manifest.map(StorageManifest::segmentAtLeast).orElse(0L);
-        if (scan.end().segment() < atLeast && !(scan.ending() instanceof WalEndState.Broken)) {
-            add(Severity.DAMAGE, WalSegmentNames.path(directory, atLeast) + ", which was in use, is missing or empty");
+    private void examineLogRange(List<Long> segmentNumbers, WalScanResult scan) throws IOException {
+        long requiredSegment = manifest.map(StorageManifest::segmentAtLeast).orElse(0L);
+        if (scan.end().segment() < requiredSegment && !(scan.endState() instanceof WalEndState.Broken)) {
+            add(Severity.DAMAGE, WalSegmentNames.path(directory, requiredSegment) + ", which was in use, is missing or empty");
         }
-        if (numbers.isEmpty()) {
+        if (segmentNumbers.isEmpty()) {
             return;
         }
-        List<LiveWalSegment> starts = WalFiles.starts(files, directory);
+        List<LiveWalSegment> starts = WalFiles.readSegmentStarts(files, directory);
         List<ShardSequenceVector> bases = new ArrayList<>();
-        whole.forEach(info -> bases.add(info.sequences()));
+        validSnapshots.forEach(info -> bases.add(info.sequences()));
         if (bases.isEmpty()) {
             bases.add(ShardSequenceVector.ZERO);
         }
         for (ShardSequenceVector base : bases) {
-            if (atLeast > 0 && WalFiles.firstNeeded(starts, base) < 0) {
+            if (requiredSegment > 0 && WalFiles.firstNeeded(starts, base) < 0) {
                 add(Severity.DAMAGE, "the log starts after the end of the snapshots");
-            } else if (!base.isWithin(scan.sequences()) && !(scan.ending() instanceof WalEndState.Broken)) {
+            } else if (!base.isWithin(scan.sequences()) && !(scan.endState() instanceof WalEndState.Broken)) {
                 add(Severity.DAMAGE, "the log ends before the end of a snapshot");
             }
         }
     }
 
-    private static String size(WalScanResult scan) {
-        return "%d operations in %d segments"
-                .formatted(scan.operations(), scan.segments().size());
+    private static String describeSize(WalScanResult scan) {
+        return "%s in %s"
+                .formatted(Plural.of(scan.operations(), "operation"), Plural.of(scan.segments().size(), "segment"));
     }
 
-    private String extent(WalCorruption damage) {
-        farthest = farthest.max(damage.farthest());
-        String bytes = "%d bytes follow".formatted(damage.bytesBehind());
-        return damage.readable()
+    private String describeExtent(WalCorruption corruption) {
+        highestSequences = highestSequences.max(corruption.farthest());
+        String bytes = "%d bytes follow".formatted(corruption.bytesBehind());
+        return corruption.readable()
                 ? "%s, with operations of %s to %s"
                         .formatted(
-                                bytes, Instant.ofEpochMilli(damage.timeFrom()), Instant.ofEpochMilli(damage.timeTo()))
+                                bytes, Instant.ofEpochMilli(corruption.timeFrom()), Instant.ofEpochMilli(corruption.timeTo()))
                 : bytes;
     }
 
-    private WalScanResult scan(List<Long> numbers) throws IOException {
-        return new WalScanner(files, directory, (shard, sequence, time, operation) -> {}).scan(numbers);
+    private WalScanResult scan(List<Long> segmentNumbers) throws IOException {
+        return new WalScanner(files, directory, (shard, sequence, time, operation) -> {}).scan(segmentNumbers);
     }
 
     /**
      * Tries every snapshot as the base, and also an empty state, and chooses the one that keeps the most operations.
      */
-    private RepairPlan plan(List<Long> numbers) throws IOException {
-        List<LiveWalSegment> starts = WalFiles.starts(files, directory);
+    private RepairPlan plan(List<Long> segmentNumbers) throws IOException {
+        List<LiveWalSegment> starts = WalFiles.readSegmentStarts(files, directory);
         List<RepairPlan> plans = new ArrayList<>();
-        for (SnapshotInfo info : whole) {
-            plans.add(planFrom(Optional.of(info), starts, numbers));
+        for (SnapshotInfo info : validSnapshots) {
+            plans.add(planFrom(Optional.of(info), starts, segmentNumbers));
         }
-        plans.add(planFrom(Optional.empty(), starts, numbers));
-        // Not by their total, in which the count of a shard overflows after 2^32 operations.
+        plans.add(planFrom(Optional.empty(), starts, segmentNumbers));
+        // Do not compare by total(), in which the count of a shard overflows after 2^32 operations.
         return Collections.max(
                 plans,
                 Comparator.comparingLong(
-                        plan -> LongStream.of(plan.kept().toArray()).sum()));
+                        plan -> LongStream.of(plan.keptSequences().toArray()).sum()));
     }
 
-    private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveWalSegment> starts, List<Long> numbers)
+    private RepairPlan planFrom(Optional<SnapshotInfo> base, List<LiveWalSegment> starts, List<Long> segmentNumbers)
             throws IOException {
         ShardSequenceVector from = base.map(SnapshotInfo::sequences).orElse(ShardSequenceVector.ZERO);
         long first = WalFiles.firstNeeded(starts, from);
         if (first >= 0) {
             WalScanResult scan =
-                    scan(numbers.stream().filter(number -> number >= first).toList());
+                    scan(segmentNumbers.stream().filter(number -> number >= first).toList());
             if (from.isWithin(scan.sequences())) {
-                return new RepairPlan(base, first, scan.end(), scan.sequences(), farthest, true);
+                return new RepairPlan(base, first, scan.end(), scan.sequences(), highestSequences, true);
             }
         }
-        return new RepairPlan(base, -1, WalPosition.START, from, farthest, false);
+        return new RepairPlan(base, -1, WalPosition.START, from, highestSequences, false);
     }
 }

@@ -14,7 +14,10 @@ public record IntegrityFinding(Severity severity, String text) {
         LOSS,
         /** The server starts, but this backup lacks data of its source. No repair can restore it. */
         PARTIAL,
-        /** The server starts. A history file is damaged that is not needed, or that the log can replace after a repair. */
+        /**
+         * The server starts. A damaged history file is either not needed, or can be rebuilt from the log after a
+         * repair.
+         */
         STALE
     }
 }

@@ -18,12 +18,12 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
         return isDamaged() || has(Severity.STALE);
     }
 
-    /** Whether sealed events are unreadable, also after a repair. */
+    /** Returns whether sealed events are unreadable, even after a repair. */
     public boolean lacksHistory() {
         return has(Severity.LOSS);
     }
 
-    /** What a backup lacks, apart from history files. */
+    /** Returns descriptions of the data that a backup lacks, apart from history files. */
     public List<String> gaps() {
         return findings.stream()
                 .filter(finding -> finding.severity() == Severity.PARTIAL)
@@ -31,9 +31,9 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
                 .toList();
     }
 
-    IntegrityReport with(List<IntegrityFinding> more) {
+    IntegrityReport withFindings(List<IntegrityFinding> additional) {
         return new IntegrityReport(
-                Stream.concat(findings.stream(), more.stream()).toList(), plan);
+                Stream.concat(findings.stream(), additional.stream()).toList(), plan);
     }
 
     private boolean has(Severity severity) {
@@ -81,18 +81,18 @@ public record IntegrityReport(List<IntegrityFinding> findings, RepairPlan plan) 
                         : "the log up to segment %d, byte %d"
                                 .formatted(plan.end().segment(), plan.end().offset()));
         text.append(": %d operations. It would lose %d known operations%s.\n"
-                .formatted(plan.kept().total(), plan.lost(), perShard(plan.kept(), plan.farthest())));
-        if (!plan.wholeLog()) {
+                .formatted(plan.keptSequences().total(), plan.lost(), perShard(plan.keptSequences(), plan.highestSequences())));
+        if (!plan.isLogContiguous()) {
             text.append("An operation on several shards may be incomplete.\n");
         }
         return text.append("Files that are not kept are moved aside, not deleted.\n")
                 .toString();
     }
 
-    private static String perShard(ShardSequenceVector kept, ShardSequenceVector farthest) {
+    private static String perShard(ShardSequenceVector kept, ShardSequenceVector highestSequences) {
         StringBuilder text = new StringBuilder();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            long lost = kept.countUntil(farthest, shard);
+            long lost = kept.countUntil(highestSequences, shard);
             if (lost > 0) {
                 text.append("%s shard %d: %d".formatted(text.isEmpty() ? " (" : ",", shard, lost));
             }

@@ -41,7 +41,8 @@ public final class SystemRecordReader {
                 snapshot.readShard(HashSlots.shardOf(reader.name), buffer, reader::visitItems);
             }
         }
-        // The log can begin before the snapshot. It has every later change then, so its last one is the newest.
+        // The log can begin before the snapshot. It still has every later change, so the last value in it is the
+        // newest.
         List<Long> segments = WalSegmentNames.list(files, directory).stream()
                 .filter(number -> content.firstSegment() >= 0 && number >= content.firstSegment())
                 .toList();
@@ -49,7 +50,7 @@ public final class SystemRecordReader {
         return new String(reader.value, StandardCharsets.UTF_8);
     }
 
-    /** Each item is a version and an encoded operation. */
+    /** Visits the items of a snapshot chunk. Each item is a version and an encoded operation. */
     private void visitItems(long address, long length) {
         for (long at = address; at < address + length; at += Long.BYTES + EncodedOperation.length(at + Long.BYTES)) {
             visit(at + Long.BYTES);

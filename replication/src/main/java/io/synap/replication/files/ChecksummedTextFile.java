@@ -21,17 +21,17 @@ public final class ChecksummedTextFile {
     /** Replaces the file durably; each line ends with a line feed. */
     public static void write(FileStore files, Path directory, String name, String lines) throws IOException {
         byte[] content = (lines + checksumLine(lines)).getBytes(StandardCharsets.US_ASCII);
-        Path aside = directory.resolve(name + WRITING_SUFFIX);
-        if (files.exists(aside)) {
-            files.delete(aside);
+        Path tempFile = directory.resolve(name + WRITING_SUFFIX);
+        if (files.exists(tempFile)) {
+            files.delete(tempFile);
         }
-        try (FileHandle file = files.create(aside);
+        try (FileHandle file = files.create(tempFile);
                 FileIoBuffer buffer = new FileIoBuffer(content.length)) {
             RawMemory.copy(content, 0, buffer.address(), content.length);
             file.write(0, buffer.address(), content.length);
             file.sync();
         }
-        files.rename(aside, directory.resolve(name));
+        files.rename(tempFile, directory.resolve(name));
         files.syncDirectory(directory);
     }
 

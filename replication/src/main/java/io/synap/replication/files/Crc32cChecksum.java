@@ -9,16 +9,16 @@ import java.util.zip.CRC32C;
  * window.
  */
 public final class Crc32cChecksum {
-    private static final long PIECE_BYTES = 1 << 30;
+    private static final long CHUNK_BYTES = 1 << 30;
 
     private final CRC32C crc = new CRC32C();
     private final long base;
     private final ByteBuffer window;
 
-    /** The window is the memory that contains most ranges; it may be empty. */
+    /** Creates a checksum whose window is the memory region that will contain most ranges. The window may be empty. */
     public Crc32cChecksum(long base, long bytes) {
         this.base = base;
-        this.window = RawMemory.segment(base, Math.min(bytes, PIECE_BYTES)).asByteBuffer();
+        this.window = RawMemory.segment(base, Math.min(bytes, CHUNK_BYTES)).asByteBuffer();
     }
 
     public int of(long address, long length) {
@@ -28,9 +28,9 @@ public final class Crc32cChecksum {
             window.clear().position((int) offset).limit((int) (offset + length));
             crc.update(window);
         } else {
-            for (long done = 0; done < length; done += PIECE_BYTES) {
-                long piece = Math.min(PIECE_BYTES, length - done);
-                crc.update(RawMemory.segment(address + done, piece).asByteBuffer());
+            for (long done = 0; done < length; done += CHUNK_BYTES) {
+                long chunkBytes = Math.min(CHUNK_BYTES, length - done);
+                crc.update(RawMemory.segment(address + done, chunkBytes).asByteBuffer());
             }
         }
         return (int) crc.getValue();

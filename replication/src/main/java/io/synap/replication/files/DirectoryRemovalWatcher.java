@@ -28,11 +28,11 @@ final class DirectoryRemovalWatcher implements Closeable {
     DirectoryRemovalWatcher(Path directory, Runnable action) throws IOException {
         this.service = directory.getFileSystem().newWatchService();
         this.action = action;
-        Path place = directory.toAbsolutePath().normalize();
-        watch(place, Path.of(""));
-        for (Path parent = place.getParent(); parent != null; parent = place.getParent()) {
-            watch(parent, place.getFileName());
-            place = parent;
+        Path current = directory.toAbsolutePath().normalize();
+        watch(current, Path.of(""));
+        for (Path parent = current.getParent(); parent != null; parent = current.getParent()) {
+            watch(parent, current.getFileName());
+            current = parent;
         }
         Thread.ofPlatform().daemon().name("synap-directory-watch").start(this::run);
     }
@@ -50,9 +50,9 @@ final class DirectoryRemovalWatcher implements Closeable {
             while (true) {
                 WatchKey key = service.take();
                 Path name = names.getOrDefault(key, Path.of(""));
-                boolean concerned = key.pollEvents().stream().anyMatch(event -> concerns(event, name));
-                boolean gone = !key.reset();
-                if (concerned || gone) {
+                boolean relevant = key.pollEvents().stream().anyMatch(event -> isRelevant(event, name));
+                boolean keyInvalid = !key.reset();
+                if (relevant || keyInvalid) {
                     action.run();
                 }
             }
@@ -63,7 +63,7 @@ final class DirectoryRemovalWatcher implements Closeable {
         }
     }
 
-    private static boolean concerns(WatchEvent<?> event, Path name) {
+    private static boolean isRelevant(WatchEvent<?> event, Path name) {
         return event.kind().equals(StandardWatchEventKinds.OVERFLOW)
                 || name.toString().isEmpty()
                 || name.equals(event.context());

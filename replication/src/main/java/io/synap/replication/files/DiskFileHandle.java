@@ -27,8 +27,8 @@ final class DiskFileHandle implements FileHandle {
     @Override
     public void write(long position, long address, long length) throws IOException {
         for (long done = 0; done < length; ) {
-            long call = Math.min(length - done, CALL_BYTES_MAX);
-            done += channel.write(buffer(address + done, call), position + done);
+            long chunkBytes = Math.min(length - done, CALL_BYTES_MAX);
+            done += channel.write(buffer(address + done, chunkBytes), position + done);
         }
     }
 
@@ -36,8 +36,8 @@ final class DiskFileHandle implements FileHandle {
     public long read(long position, long address, long length) throws IOException {
         long done = 0;
         while (done < length) {
-            long call = Math.min(length - done, CALL_BYTES_MAX);
-            int count = channel.read(buffer(address + done, call), position + done);
+            long chunkBytes = Math.min(length - done, CALL_BYTES_MAX);
+            int count = channel.read(buffer(address + done, chunkBytes), position + done);
             if (count < 0) {
                 break;
             }
@@ -48,10 +48,10 @@ final class DiskFileHandle implements FileHandle {
 
     @Override
     public void setSize(long size) throws IOException {
-        long present = channel.size();
-        if (size < present) {
+        long currentSize = channel.size();
+        if (size < currentSize) {
             channel.truncate(size);
-        } else if (size > present) {
+        } else if (size > currentSize) {
             // Writes only the last byte; the rest is a hole, which reads as zeros.
             channel.write(ByteBuffer.wrap(new byte[1]), size - 1);
         }
@@ -68,7 +68,7 @@ final class DiskFileHandle implements FileHandle {
 
     @Override
     public void sync() throws IOException {
-        // Without the timestamps; size and blocks are synced in any case.
+        // Skip metadata such as timestamps (fdatasync). The size and the blocks are synced in any case.
         channel.force(false);
     }
 

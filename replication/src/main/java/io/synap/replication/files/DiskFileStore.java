@@ -91,7 +91,7 @@ public final class DiskFileStore implements FileStore {
             return;
         }
         createDirectories(parent);
-        // The data is not for other users of the machine.
+        // Other users of the machine must not be able to read the data.
         if (absolute.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             Files.createDirectories(absolute, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
         } else {
@@ -142,27 +142,28 @@ public final class DiskFileStore implements FileStore {
     }
 
     /**
-     * Takes two locks. The lock of the directory stays valid whatever happens to its files, and a second attempt of
-     * this process does not release it. The lock of the file is for file systems that cannot lock directories, and for
-     * earlier versions. The process loses that lock as soon as it closes any handle of the file, so it is taken second.
+     * Locks both the directory and the file. The directory lock stays valid whatever happens to the files, and a second
+     * attempt by this process does not release it. The file lock is for file systems that cannot lock directories, and
+     * for earlier versions. A process loses the file lock as soon as it closes any handle of that file, so it is taken
+     * second.
      */
     @Override
     public Closeable lock(Path file) throws IOException {
         Path directory = file.toAbsolutePath().getParent();
         int descriptor = directory == null ? FileSyscalls.UNSUPPORTED : FileSyscalls.open(directory);
-        Closeable outer = descriptor == FileSyscalls.UNSUPPORTED ? () -> {} : () -> FileSyscalls.close(descriptor);
+        Closeable directoryLock = descriptor == FileSyscalls.UNSUPPORTED ? () -> {} : () -> FileSyscalls.close(descriptor);
         try {
             if (descriptor != FileSyscalls.UNSUPPORTED && FileSyscalls.isLockedByAnother(descriptor)) {
                 throw new FileLockedException(directory + " is locked by another process, or by this one");
             }
-            FileChannel inner = lockFile(file);
+            FileChannel lockedChannel = lockFile(file);
             return () -> {
-                try (outer) {
-                    inner.close();
+                try (directoryLock) {
+                    lockedChannel.close();
                 }
             };
         } catch (IOException | RuntimeException e) {
-            outer.close();
+            directoryLock.close();
             throw e;
         }
     }
@@ -175,7 +176,7 @@ public final class DiskFileStore implements FileStore {
                 throw new FileLockedException(file + " is locked by another process");
             }
             channel.truncate(0);
-            // Information for users who want to know the owner; only the lock is relevant.
+            // The process ID is only information for users; the lock alone provides the exclusion.
             String owner = ProcessHandle.current().pid() + "\n";
             channel.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.US_ASCII)), 0);
             return channel;

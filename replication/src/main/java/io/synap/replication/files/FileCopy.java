@@ -5,7 +5,7 @@ import java.nio.file.Path;
 
 /** Copies files durably. Thread-safe, no state. */
 public final class FileCopy {
-    private static final long PIECE_BYTES = 1 << 20;
+    private static final long CHUNK_BYTES = 1 << 20;
 
     private FileCopy() {}
 
@@ -25,10 +25,10 @@ public final class FileCopy {
     }
 
     private static long copy(Path from, FileHandle source, FileHandle target, long bytesMax) throws IOException {
-        try (FileIoBuffer buffer = new FileIoBuffer(PIECE_BYTES)) {
+        try (FileIoBuffer buffer = new FileIoBuffer(CHUNK_BYTES)) {
             long bytes = Math.min(source.size(), bytesMax);
             for (long done = 0; done < bytes; ) {
-                long read = source.read(done, buffer.address(), Math.min(PIECE_BYTES, bytes - done));
+                long read = source.read(done, buffer.address(), Math.min(CHUNK_BYTES, bytes - done));
                 if (read == 0) {
                     throw new IOException(from + " was truncated while it was copied");
                 }

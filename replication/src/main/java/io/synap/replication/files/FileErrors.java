@@ -7,8 +7,8 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Finds the reason for an error of the file system. Thread-safe, no state. Java provides only the system's message in
- * the user's language, so it is compared with the C library's messages for the errors in question.
+ * Classifies file system errors. Java exposes only the localized system message and no errno, so the message is
+ * compared with the result of {@code strerror}. Thread-safe, no state.
  */
 public final class FileErrors {
     private static final int NO_SPACE = 28;
@@ -23,23 +23,23 @@ public final class FileErrors {
 
     /** Whether there was no space: the file system is full, or the user's quota is used up. */
     public static boolean isFull(Throwable failure) {
-        return says(failure, NO_SPACE) || says(failure, QUOTA_EXCEEDED);
+        return hasErrno(failure, NO_SPACE) || hasErrno(failure, QUOTA_EXCEEDED);
     }
 
-    static boolean isFull(int error) {
-        return error == NO_SPACE || error == QUOTA_EXCEEDED;
+    static boolean isFull(int errno) {
+        return errno == NO_SPACE || errno == QUOTA_EXCEEDED;
     }
 
     /** Whether the file system is mounted read-only. */
     public static boolean isReadOnly(Throwable failure) {
-        return says(failure, READ_ONLY);
+        return hasErrno(failure, READ_ONLY);
     }
 
-    private static boolean says(Throwable failure, int error) {
-        String wanted = message(error);
-        for (Throwable each = failure; each != null; each = each.getCause()) {
-            String text = each.getMessage();
-            if (each instanceof IOException && text != null && text.contains(wanted)) {
+    private static boolean hasErrno(Throwable failure, int errno) {
+        String expectedMessage = message(errno);
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            String text = cause.getMessage();
+            if (cause instanceof IOException && text != null && text.contains(expectedMessage)) {
                 return true;
             }
         }
@@ -47,10 +47,10 @@ public final class FileErrors {
     }
 
     /** The system's message for an error number. */
-    static String message(int error) {
+    static String message(int errno) {
         try {
-            MemorySegment text = (MemorySegment) STRERROR.invokeExact(error);
-            return text.reinterpret(1024).getString(0, FileSyscalls.NAMES);
+            MemorySegment text = (MemorySegment) STRERROR.invokeExact(errno);
+            return text.reinterpret(1024).getString(0, FileSyscalls.SYSTEM_CHARSET);
         } catch (Throwable e) {
             throw new AssertionError(e);
         }

@@ -28,17 +28,17 @@ public final class FileIoBuffer implements AutoCloseable {
         return checksum;
     }
 
-    /** Grows to at least this many bytes and keeps the first ones; the address may change. */
-    public void grow(long wanted, long keep) {
-        if (wanted <= bytes) {
+    /** Grows to at least {@code minBytes}, and preserves the first {@code preservedBytes}. The address may change. */
+    public void grow(long minBytes, long preservedBytes) {
+        if (minBytes <= bytes) {
             return;
         }
-        long larger = MallocAllocator.allocate(wanted);
-        RawMemory.copy(address, larger, keep);
+        long larger = MallocAllocator.allocate(minBytes);
+        RawMemory.copy(address, larger, preservedBytes);
         MallocAllocator.free(address);
         address = larger;
-        bytes = wanted;
-        checksum = new Crc32cChecksum(larger, wanted);
+        bytes = minBytes;
+        checksum = new Crc32cChecksum(larger, minBytes);
     }
 
     /** Frees the memory. Closing it again has no effect. */

@@ -58,7 +58,7 @@ public interface FileStore {
 
     /**
      * Runs the action on a separate thread after the directory, or something in it, was deleted or renamed. The call
-     * may be late or without a reason, so the action must check the directory.
+     * may be late or spurious, so the action must check the directory.
      */
     default Closeable watch(Path directory, Runnable action) {
         return () -> {};

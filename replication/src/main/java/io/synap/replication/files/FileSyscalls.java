@@ -18,20 +18,22 @@ final class FileSyscalls {
     static final int UNSUPPORTED = -1;
 
     /** {@code LOCK_EX | LOCK_NB}, which has the same value on all systems with flock. */
-    private static final int LOCK_NOW = 2 | 4;
+    private static final int LOCK_EXCLUSIVE_NON_BLOCKING = 2 | 4;
     /** EWOULDBLOCK on Linux and on macOS; flock never returns the other system's number. */
-    private static final int LOCKED_ON_LINUX = 11;
+    private static final int EWOULDBLOCK_LINUX = 11;
 
-    private static final int LOCKED_ON_MACOS = 35;
+    private static final int EWOULDBLOCK_MACOS = 35;
     private static final int READ_ONLY = 0;
     private static final int READ_AND_WRITE = 2;
 
     private static final Linker LINKER = Linker.nativeLinker();
     /** The charset of the system's file names and messages. */
-    static final Charset NAMES =
+    static final Charset SYSTEM_CHARSET =
             Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"), Charset.defaultCharset());
 
-    /** Linked on first use, because most programs that read a data directory do not lock it. */
+    /**
+     * Holds functions that are linked on first use, because most programs that read a data directory do not lock it.
+     */
     private static final class Locking {
         static final Optional<MethodHandle> OPEN = link(
                 "open",
@@ -81,7 +83,7 @@ final class FileSyscalls {
 
     private static int open(Path file, int mode) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment name = arena.allocateFrom(file.toString(), NAMES);
+            MemorySegment name = arena.allocateFrom(file.toString(), SYSTEM_CHARSET);
             return Locking.OPEN.isEmpty()
                     ? UNSUPPORTED
                     : (int) Locking.OPEN.get().invokeExact(name, mode);
@@ -98,15 +100,18 @@ final class FileSyscalls {
         }
     }
 
-    /** Whether another process holds the lock of an open file; if not, this descriptor has taken it. */
+    /**
+     * Tries to flock an open file. Returns true if the lock is held elsewhere; otherwise this descriptor has taken it,
+     * if the system supports flock.
+     */
     static boolean isLockedByAnother(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment state = arena.allocate(Linker.Option.captureStateLayout());
             int result =
-                    Locking.FLOCK.isEmpty() ? 0 : (int) Locking.FLOCK.get().invokeExact(state, descriptor, LOCK_NOW);
-            // Java names the members of the captured state; errno is the only one on systems with flock.
-            int error = state.get(ValueLayout.JAVA_INT, 0);
-            return result != 0 && (error == LOCKED_ON_LINUX || error == LOCKED_ON_MACOS);
+                    Locking.FLOCK.isEmpty() ? 0 : (int) Locking.FLOCK.get().invokeExact(state, descriptor, LOCK_EXCLUSIVE_NON_BLOCKING);
+            // On systems with flock, errno is the only member of the captured state, so it is at offset 0.
+            int errno = state.get(ValueLayout.JAVA_INT, 0);
+            return result != 0 && (errno == EWOULDBLOCK_LINUX || errno == EWOULDBLOCK_MACOS);
         } catch (Throwable e) {
             throw new AssertionError(e);
         }

@@ -1,20 +1,22 @@
 package io.synap.replication.fullsync;
 
-import io.synap.protocol.tiering.RunStore;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.protocol.tiering.HistoryFileStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a replica from deleting history files until it has caught up. Thread-safe. The files of a full sync arrive before the snapshot
- * that refers to them, over any number of connections and restarts, and the data that it replaces needs its own until then.
+ * Keeps a replica from deleting history files until it has caught up. Thread-safe.
+ *
+ * <p>The history files of a full sync arrive before the snapshot that refers to them, possibly over several connections
+ * and restarts, so they look unused. The old data also needs its own files until it is replaced.
  */
 public final class FullSyncHold {
-    private final FileRunStore store;
+    private final DiskHistoryFileStore store;
 
     /** Guarded by this. */
-    private RunStore.@Nullable Pin pin;
+    private HistoryFileStore.@Nullable Pin pin;
 
-    public FullSyncHold(FileRunStore store) {
+    public FullSyncHold(DiskHistoryFileStore store) {
         this.store = store;
     }
 
@@ -25,7 +27,7 @@ public final class FullSyncHold {
     }
 
     public synchronized void release() {
-        try (RunStore.Pin _ = pin) {
+        try (HistoryFileStore.Pin _ = pin) {
             pin = null;
         }
     }

@@ -16,8 +16,8 @@ import io.synap.replication.snapshot.SnapshotFiles;
 import io.synap.replication.snapshot.SnapshotInfo;
 import io.synap.replication.snapshot.SnapshotReader;
 import io.synap.replication.snapshot.StorageManifest;
-import io.synap.replication.tiering.RequiredRunsFile;
-import io.synap.replication.tiering.RunFolder;
+import io.synap.replication.tiering.RequiredHistoryFileList;
+import io.synap.replication.tiering.HistoryFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,17 +28,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives a full sync into a folder of the data directory. Confined to one thread. The present data stays as it is
- * until the copy is complete and verified; the next start replaces it.
+ * Receives a full sync into a subfolder of the data directory. The current data stays untouched until the received copy
+ * is complete and verified; {@link #install} then replaces it at the next start. Confined to one thread.
  */
 public final class FullSyncReceiver implements Closeable {
     /** The subdirectory of a full sync in progress. */
     public static final String FOLDER = "incoming";
 
     private static final Logger LOG = LoggerFactory.getLogger(FullSyncReceiver.class);
-    /** Exists once everything was received; contains the name of the folder for the present data. */
+    /**
+     * The marker file that exists once everything was received. It contains the name of the folder that the old data is
+     * moved to.
+     */
     private static final String COMPLETE = "COMPLETE";
-    /** Exists while the received files are moved to their place, after the present ones were moved away. */
+    /**
+     * The marker file that exists while the received files are moved into place, after the old files were moved away.
+     */
     private static final String MOVING = "MOVING";
 
     private static final String REPLACED = "replaced";
@@ -52,10 +57,10 @@ public final class FullSyncReceiver implements Closeable {
     private final SnapshotInfo snapshot;
     private final FileHandle file;
     private final FileIoBuffer buffer = new FileIoBuffer(256 << 10);
-    private long received;
+    private long receivedBytes;
     private boolean complete;
 
-    /** Begins a copy, and deletes what is left of an earlier one. */
+    /** Starts a full sync, and deletes the leftovers of an earlier one. */
     public FullSyncReceiver(FileStore files, Path directory, SnapshotInfo snapshot) throws IOException {
         this.files = files;
         this.directory = directory;
@@ -70,32 +75,32 @@ public final class FullSyncReceiver implements Closeable {
     public void write(byte[] bytes, int offset, int length) throws IOException {
         buffer.grow(length, 0);
         RawMemory.copy(bytes, offset, buffer.address(), length);
-        file.write(received, buffer.address(), length);
-        received += length;
+        file.write(receivedBytes, buffer.address(), length);
+        receivedBytes += length;
     }
 
     /** The size of the snapshot. */
-    public long expected() {
+    public long expectedBytes() {
         return snapshot.bytes();
     }
 
-    public long received() {
-        return received;
+    public long receivedBytes() {
+        return receivedBytes;
     }
 
     /**
-     * Verifies what was received, and lets the next start use it.
+     * Verifies the received snapshot, and marks the full sync as ready to install at the next start.
      *
-     * @param source the manifest of the other server
-     * @param givenUp how many operations of the present data the copy lacks; if there are any, the present data is kept in a
-     *     folder {@code damaged-…}
+     * @param source the manifest of the sending server
+     * @param lostOperations the number of local operations that the received copy lacks; if there are any, the old data
+     *     is kept in a folder {@code damaged-…}
      */
     public void complete(
             StorageManifest source,
             long hashSeed,
             PersistedClock time,
-            ReplicaOfState following,
-            long givenUp,
+            ReplicaOfState replicaState,
+            long lostOperations,
             Clock clock,
             RandomGenerator random)
             throws IOException {
@@ -115,30 +120,33 @@ public final class FullSyncReceiver implements Closeable {
         ManifestFile.write(files, folder, new StorageManifest(source.histories(), List.of(snapshot), 1));
         time.write(files, folder);
         HashSeed.write(files, folder, hashSeed);
-        following.write(files, folder);
-        ChecksummedTextFile.write(files, folder, COMPLETE, aside(givenUp, clock) + "\n");
+        replicaState.write(files, folder);
+        ChecksummedTextFile.write(files, folder, COMPLETE, oldDataFolder(lostOperations, clock) + "\n");
         complete = true;
     }
 
-    /** Where the present data goes. If it is itself a copy that was never complete, the data before it stays. */
-    private String aside(long givenUp, Clock clock) throws IOException {
-        if (givenUp > 0) {
+    /**
+     * Returns the name of the folder for the old data. If that data is itself a full sync that never caught up, it must
+     * not overwrite the data that it had replaced.
+     */
+    private String oldDataFolder(long lostOperations, Clock clock) throws IOException {
+        if (lostOperations > 0) {
             return DAMAGED + clock.millis();
         }
         return files.exists(directory.resolve(REPLACED).resolve(ManifestFile.NAME)) ? DISCARDED : REPLACED;
     }
 
     /**
-     * Lets the next start put the present data into a folder {@code damaged-…}, and continue without any.
+     * Makes the next start move the current data into a folder {@code damaged-…}, and continue empty.
      *
-     * @param following where the data shall be copied from
+     * @param replicaState names the primary to resync from
      */
-    public static void quarantine(FileStore files, Path directory, ReplicaOfState following, Clock clock)
+    public static void quarantine(FileStore files, Path directory, ReplicaOfState replicaState, Clock clock)
             throws IOException {
         Path folder = directory.resolve(FOLDER);
         files.createDirectories(folder);
         deleteAll(files, folder);
-        following.write(files, folder);
+        replicaState.write(files, folder);
         ChecksummedTextFile.write(files, folder, COMPLETE, DAMAGED + clock.millis() + "\n");
     }
 
@@ -157,7 +165,7 @@ public final class FullSyncReceiver implements Closeable {
         buffer.close();
         file.close();
         if (!complete) {
-            // A disk that was too small for it has its space again.
+            // Free the space, in case the sync has failed because the disk is full.
             deleteAll(files, folder);
         }
     }
@@ -168,22 +176,25 @@ public final class FullSyncReceiver implements Closeable {
         return files.exists(folder.resolve(COMPLETE)) || files.exists(folder.resolve(MOVING));
     }
 
-    /** Replaces the data of a directory by a complete copy, if there is one. A crash at any point only repeats it. */
+    /**
+     * Replaces the data of a directory with a completed full sync, if there is one. After a crash at any point, the
+     * next call continues.
+     */
     public static void install(FileStore files, Path directory) throws IOException {
         Path folder = directory.resolve(FOLDER);
         if (files.exists(folder.resolve(COMPLETE))) {
-            Path aside = directory.resolve(
+            Path oldDataFolder = directory.resolve(
                     ChecksummedTextFile.read(files, folder.resolve(COMPLETE)).strip());
-            files.createDirectories(aside);
-            if (directory.relativize(aside).toString().startsWith(DAMAGED)) {
-                new RunFolder(files, directory).linkInto(aside);
+            files.createDirectories(oldDataFolder);
+            if (directory.relativize(oldDataFolder).toString().startsWith(DAMAGED)) {
+                new HistoryFolder(files, directory).linkInto(oldDataFolder);
             }
             for (String name : files.list(directory)) {
-                if (isData(name)) {
-                    files.rename(directory.resolve(name), aside.resolve(name));
+                if (isDataFile(name)) {
+                    files.rename(directory.resolve(name), oldDataFolder.resolve(name));
                 }
             }
-            files.syncDirectory(aside);
+            files.syncDirectory(oldDataFolder);
             files.syncDirectory(directory);
             files.rename(folder.resolve(COMPLETE), folder.resolve(MOVING));
             files.syncDirectory(folder);
@@ -200,24 +211,27 @@ public final class FullSyncReceiver implements Closeable {
         }
     }
 
-    /** Whether a file of a data directory is replaced by a copy. */
-    public static boolean isData(String name) {
+    /** Returns whether a full sync replaces this file of a data directory. */
+    public static boolean isDataFile(String name) {
         return name.equals(ManifestFile.NAME)
                 || name.equals(PersistedClock.NAME)
                 || name.equals(HashSeed.NAME)
-                || name.equals(RequiredRunsFile.NAME)
+                || name.equals(RequiredHistoryFileList.NAME)
                 || name.equals(WalWatermark.NAME)
                 || WalSegmentNames.isSegment(name)
                 || SnapshotFiles.isSnapshot(name);
     }
 
-    /** Deletes data that a copy has replaced, and that the copy contains, once the copy is the state of one moment. */
+    /**
+     * Deletes the old data that a full sync has replaced, except quarantined data. Call this once the replica has
+     * caught up to a consistent state.
+     */
     public static void deleteReplaced(FileStore files, Path directory) {
         try {
             deleteAll(files, directory.resolve(REPLACED));
             deleteAll(files, directory.resolve(DISCARDED));
-        } catch (IOException failed) {
-            LOG.warn("{} could not be deleted", directory.resolve(REPLACED), failed);
+        } catch (IOException e) {
+            LOG.warn("{} could not be deleted", directory.resolve(REPLACED), e);
         }
     }
 

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The seed of the hash tables. Cursors of SCAN are positions of hashes, so all copies of a directory have the same seed, and
- * a scan can continue on another copy and after a restart. It is secret: clients that know it could choose keys that collide.
- * No state.
+ * Stores the seed of the hash tables. SCAN cursors depend on hash values, so all replicas use the same seed; a scan can
+ * then continue on another replica or after a restart. The seed is secret, because a client that knows it could choose
+ * colliding keys. Stateless.
  */
 public final class HashSeed {
     static final String NAME = "HASH_SEED";
@@ -30,8 +30,8 @@ public final class HashSeed {
                 try {
                     String[] lines = ChecksummedTextFile.read(files, path).split("\n", -1);
                     return Long.parseUnsignedLong(lines[1], 16);
-                } catch (CorruptDataException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
-                    LOG.warn("{} is damaged, so scans start again: {}", path, damaged.getMessage());
+                } catch (CorruptDataException | IllegalArgumentException | IndexOutOfBoundsException e) {
+                    LOG.warn("{} is damaged, so scans start again: {}", path, e.getMessage());
                 }
             }
         }
@@ -50,8 +50,8 @@ public final class HashSeed {
     private static boolean isSame(FileStore files, Path path, String lines) throws IOException {
         try {
             return ChecksummedTextFile.read(files, path).equals(lines);
-        } catch (CorruptDataException damaged) {
-            LOG.debug("{} is written again", path, damaged);
+        } catch (CorruptDataException e) {
+            LOG.debug("{} is written again", path, e);
             return false;
         }
     }

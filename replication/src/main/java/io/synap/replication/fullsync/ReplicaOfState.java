@@ -9,16 +9,17 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a directory is a replica of another server, as an administrator has decided last: by the configuration or by
- * a command. Immutable.
+ * The stored REPLICAOF setting of a data directory. The latest change wins, whether it came from the configuration or
+ * from a command. Immutable.
  *
- * @param primary the address of the server that it follows, {@code host:port}; empty if it is a primary
- * @param configured what the configuration said at that time. If it says something else at a start, it has changed
- *     since, and is the later decision
- * @param replaces whether the directory discards data that has nothing in common with that server's
- * @param completeAt before these sequences, the content is not the state of any moment, and must not be shown
+ * @param primary the {@code host:port} of the primary; empty if this server is a primary
+ * @param configured the primary in the configuration when this state was stored. If the configuration differs at
+ *     startup, it has changed since and takes precedence
+ * @param replacesUnrelatedData whether local data is discarded if it shares no history with the primary's
+ * @param completeAt the sequences from which the data is consistent after a full sync; before them it must not be
+ *     served
  */
-public record ReplicaOfState(String primary, String configured, boolean replaces, ShardSequenceVector completeAt) {
+public record ReplicaOfState(String primary, String configured, boolean replacesUnrelatedData, ShardSequenceVector completeAt) {
     public static final String NAME = "REPLICA";
 
     /** A marker file that shows the loss of {@link #NAME} on a standalone replica. */
@@ -27,8 +28,8 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
     private static final String HEADER = "synap-replica 1";
     private static final String NONE = "-";
 
-    /** The decision in force at a start. */
-    public static ReplicaOfState at(FileStore files, Path directory, String configured) throws IOException {
+    /** Returns the effective state at startup, from the stored file and the configured primary. */
+    public static ReplicaOfState load(FileStore files, Path directory, String configured) throws IOException {
         ReplicaOfState stored = stored(files, directory);
         if (stored == null) {
             return new ReplicaOfState(configured, configured, false, ShardSequenceVector.ZERO);
@@ -39,7 +40,7 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
     }
 
     /** Whether the directory followed another server until its last stop. */
-    public static boolean hasFollowed(FileStore files, Path directory) throws IOException {
+    public static boolean wasReplica(FileStore files, Path directory) throws IOException {
         ReplicaOfState stored = stored(files, directory);
         return stored != null && !stored.isPrimary();
     }
@@ -65,7 +66,7 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
     }
 
     private static @Nullable ReplicaOfState stored(FileStore files, Path directory) throws IOException {
-        // While a copy is moved to its place, the file can be in either folder.
+        // While a full sync is being installed, the file can be in either folder.
         Path incoming = directory.resolve(FullSyncReceiver.FOLDER).resolve(NAME);
         Path path = FullSyncReceiver.isComplete(files, directory) && files.exists(incoming)
                 ? incoming
@@ -84,8 +85,8 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
                     value(lines[2]),
                     Boolean.parseBoolean(value(lines[3])),
                     ShardSequenceVector.parse(value(lines[4])));
-        } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
-            throw new CorruptDataException(path, 0, "the file is invalid: " + wrong.getMessage());
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            throw new CorruptDataException(path, 0, "the file is invalid: " + e.getMessage());
         }
     }
 
@@ -98,24 +99,24 @@ public record ReplicaOfState(String primary, String configured, boolean replaces
         return primary.isEmpty();
     }
 
-    /** The same directory after a command; an empty address makes it a primary. */
-    public ReplicaOfState changed(String address, boolean replacesOwn) {
-        return new ReplicaOfState(address, configured, replacesOwn, completeAt);
+    /** Returns the state after a REPLICAOF command; an empty address makes the server a primary. */
+    public ReplicaOfState withPrimary(String address, boolean replaceData) {
+        return new ReplicaOfState(address, configured, replaceData, completeAt);
     }
 
-    /** The same decision for a copy of the primary's data. */
-    public ReplicaOfState copied(ShardSequenceVector complete) {
-        return new ReplicaOfState(primary, configured, false, complete);
+    /** Returns the state for a full sync that becomes consistent at these sequences. */
+    public ReplicaOfState afterFullSync(ShardSequenceVector consistentAt) {
+        return new ReplicaOfState(primary, configured, false, consistentAt);
     }
 
-    /** Stores the decision durably. */
+    /** Stores this state durably. */
     public void write(FileStore files, Path directory) throws IOException {
         ChecksummedTextFile.write(
                 files,
                 directory,
                 NAME,
                 "%s\nprimary %s\nconfigured %s\nreplaces %s\ncomplete-at %s\n"
-                        .formatted(HEADER, orNone(primary), orNone(configured), replaces, completeAt));
+                        .formatted(HEADER, orNone(primary), orNone(configured), replacesUnrelatedData, completeAt));
     }
 
     private static String orNone(String value) {

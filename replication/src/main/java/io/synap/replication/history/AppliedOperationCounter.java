@@ -2,23 +2,26 @@ package io.synap.replication.history;
 
 import java.util.function.Supplier;
 
-/** Counts the operations since its creation. It must be read once in 2^32 operations of a shard. Thread-safe. */
+/**
+ * Counts the operations applied since its creation. To avoid an overflow, it must be read at least once per 2^32
+ * operations of any shard. Thread-safe.
+ */
 public final class AppliedOperationCounter {
     private final Supplier<ShardSequenceVector> applied;
 
     // Guarded by this.
-    private ShardSequenceVector counted;
+    private ShardSequenceVector lastSequences;
     private long count;
 
     public AppliedOperationCounter(Supplier<ShardSequenceVector> applied) {
         this.applied = applied;
-        this.counted = applied.get();
+        this.lastSequences = applied.get();
     }
 
     public synchronized long count() {
-        ShardSequenceVector present = applied.get();
-        count += counted.countUntil(present);
-        counted = present;
+        ShardSequenceVector current = applied.get();
+        count += lastSequences.countUntil(current);
+        lastSequences = current;
         return count;
     }
 }

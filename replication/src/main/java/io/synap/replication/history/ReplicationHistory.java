@@ -1,18 +1,19 @@
 package io.synap.replication.history;
 
 /**
- * A part of a data directory's life in which no operation was lost. Within a history, a vector of sequences identifies
- * the state exactly. Two histories have only the operations before their branch in common.
+ * A period of a data directory's life in which no operation was lost, like a replication ID in Redis or a timeline in
+ * PostgreSQL. Within a history, a vector of sequences identifies the state exactly. Two histories share only the
+ * operations before their branch point.
  *
- * @param startedMillis milliseconds since 1970
+ * @param startedMillis the start time in milliseconds since 1970
  */
 public record ReplicationHistory(ReplicationHistoryId id, Origin origin, long startedMillis) {
     /** A history's origin. */
     public sealed interface Origin {
-        /** In an empty directory. */
+        /** The history began in an empty directory. */
         record Initial() implements Origin {}
 
-        /** As a continuation of another history, which it contains up to these sequences. */
+        /** The history continues its parent, whose operations it contains up to the {@code branch} sequences. */
         record Branched(ReplicationHistoryId parent, ShardSequenceVector branch, Cause cause) implements Origin {}
     }
 
@@ -22,13 +23,14 @@ public record ReplicationHistory(ReplicationHistoryId id, Origin origin, long st
     }
 
     /**
-     * Whether operations after these sequences that clients saw may be missing, and no requests were served since. The
-     * second is the case if a shard is still at the branch, because numbers are skipped in all shards first.
+     * Returns whether this history began with a possible loss of operations that clients saw, and has served no request
+     * yet. The latter holds if any shard is still at the branch point, because all shards skip sequence numbers before
+     * requests are served.
      */
     public boolean beginsAfterLossAt(ShardSequenceVector sequences) {
         return origin instanceof Origin.Branched branched
                 && branched.cause() != Cause.HARD_STOP
-                && branched.branch().meets(sequences);
+                && branched.branch().equalsInAnyShard(sequences);
     }
 
     /** Why a new history was started. */
@@ -39,7 +41,7 @@ public record ReplicationHistory(ReplicationHistoryId id, Origin origin, long st
         HARD_STOP,
         REPAIR,
         RESTORE,
-        /** A copy became the primary. The former primary may have had operations that the copy never received. */
+        /** A replica became the primary. The former primary may have had operations that the replica never received. */
         PROMOTION
     }
 }

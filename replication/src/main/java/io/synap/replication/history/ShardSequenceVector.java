@@ -26,7 +26,7 @@ public final class ShardSequenceVector {
         return new ShardSequenceVector(sequences.clone());
     }
 
-    /** Reads each shard by itself, so the result is not the position of one moment. */
+    /** Creates a vector by reading each shard separately, so the result is not an atomic snapshot. */
     public static ShardSequenceVector of(IntToLongFunction sequenceOfShard) {
         long[] sequences = new long[HashSlots.SHARDS];
         Arrays.setAll(sequences, sequenceOfShard);
@@ -46,7 +46,7 @@ public final class ShardSequenceVector {
         return sequences.clone();
     }
 
-    /** The applied sequences. It does not wait for shards that are held for long. */
+    /** Returns the applied sequences of a state machine, without waiting for shards that are locked for a long time. */
     public static ShardSequenceVector applied(StateMachine machine) {
         return of(machine::appliedSequence);
     }
@@ -59,12 +59,12 @@ public final class ShardSequenceVector {
         return Arrays.stream(sequences).map(EpochSequenceNumbers::count).sum();
     }
 
-    /** The number of operations of a shard that another position has after this one, below 2^32. */
+    /** Returns by how many operations the other position is ahead in one shard, modulo 2^32; 0 if it is not ahead. */
     public long countUntil(ShardSequenceVector other, int shard) {
         return EpochSequenceNumbers.count(Math.max(0, other.sequences[shard] - sequences[shard]));
     }
 
-    /** As above, in all shards. */
+    /** Returns by how many operations the other position is ahead, summed over all shards. */
     public long countUntil(ShardSequenceVector other) {
         return IntStream.range(0, sequences.length)
                 .mapToLong(shard -> countUntil(other, shard))
@@ -82,7 +82,7 @@ public final class ShardSequenceVector {
     }
 
     /** Whether at least one shard has the same sequence in both. */
-    public boolean meets(ShardSequenceVector other) {
+    public boolean equalsInAnyShard(ShardSequenceVector other) {
         for (int shard = 0; shard < sequences.length; shard++) {
             if (sequences[shard] == other.sequences[shard]) {
                 return true;

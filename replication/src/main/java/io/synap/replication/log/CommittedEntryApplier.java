@@ -11,11 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates committed entries, and applies their records to the state and the log of a member. Confined to the thread
- * that applies entries; any thread can ask how far it is.
+ * Validates committed Raft entries, and applies their records to the state and the local log of a member. Confined to
+ * the thread that applies entries; any thread can read its progress.
  *
- * <p>All members must decide alike, also one that applies entries again after a start, when its state has later
- * operations already. So only the entries before decide, and never the state.
+ * <p>All members must accept or ignore the same entries. That includes a member that reapplies entries after a restart,
+ * whose state already has later operations. The decision therefore depends only on the preceding entries, never on the
+ * state.
  */
 public final class CommittedEntryApplier implements Closeable {
     /** Receives a record, which is valid only during the call. */
@@ -28,80 +29,88 @@ public final class CommittedEntryApplier implements Closeable {
 
     private final WalRecordReassembler records = new WalRecordReassembler();
     private final WalRecordBuilder record = new WalRecordBuilder();
-    /** The logged sequences. */
-    private final long[] logged;
+    /** The last sequence of each shard in the local log. */
+    private final long[] loggedSequences;
 
-    private Consumer<ShardDigest> checks = check -> {};
-    /** The sequences after the last entry; null until the entries have reached the state, if they were not stored. */
-    private volatile @Nullable ShardSequenceVector reached;
+    private Consumer<ShardDigest> digestListener = digest -> {};
+    /**
+     * The sequences after the last accepted entry. If they were not stored, this is null until the entries have caught
+     * up with the state.
+     */
+    private volatile @Nullable ShardSequenceVector lastEntrySequences;
 
     private volatile long term;
-    private volatile long number;
+    private volatile long lastEntryNumber;
     private volatile ShardSequenceVector sequences;
     private volatile long time;
 
-    /** @param sequences what the log contains */
+    /**
+     * Creates an applier.
+     *
+     * @param sequences the sequences that the local log already contains
+     */
     public CommittedEntryApplier(ShardSequenceVector sequences) {
-        this.logged = sequences.toArray();
+        this.loggedSequences = sequences.toArray();
         this.sequences = sequences;
-        this.reached = sequences;
+        this.lastEntrySequences = sequences;
     }
 
     /** See {@link ReplicatedLog#continueAfter}. */
-    public void continueAfter(long executedIn, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
-        term = executedIn;
-        number = lastNumber;
-        reached = lastSequences;
+    public void continueAfter(long executionTerm, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
+        term = executionTerm;
+        lastEntryNumber = lastNumber;
+        lastEntrySequences = lastSequences;
     }
 
-    void onCheck(Consumer<ShardDigest> comparison) {
-        checks = comparison;
+    void onDigest(Consumer<ShardDigest> listener) {
+        digestListener = listener;
     }
 
     /**
-     * Takes the next entry. If it does not count, no later one of its term does.
+     * Validates the next committed entry. If it is ignored, so are all later entries of its term.
      *
-     * @return whether it counts, so that {@link #apply} must follow
-     * @throws IOException if the entry is malformed, or if the other members count what this one has ignored
+     * @return whether it is accepted, in which case {@link #apply} must follow
+     * @throws IOException if the entry is malformed, or if the other members have accepted an entry that this one has
+     *     ignored
      */
-    public boolean accept(long inTerm, byte[] entry) throws IOException {
+    public boolean accept(long commitTerm, byte[] entry) throws IOException {
         ByteBuffer header = ByteBuffer.wrap(entry);
-        long executedIn = header.getLong();
+        long executionTerm = header.getLong();
         long entryNumber = header.getLong();
-        if (executedIn != term) {
+        if (executionTerm != term) {
             // A leader's incomplete record is discarded with its term.
             records.clear();
-            term = executedIn;
-            number = 0;
+            term = executionTerm;
+            lastEntryNumber = 0;
         }
-        if (executedIn == inTerm && entryNumber > number + ReplicatedLog.IN_FLIGHT_MAX) {
-            // A leader gets so far only if it has counted the next entry.
+        if (executionTerm == commitTerm && entryNumber > lastEntryNumber + ReplicatedLog.IN_FLIGHT_MAX) {
+            // A leader can be this far ahead only if it has accepted the entry that this member still expects.
             throw new IOException(
                     "this member lacks operations that the others have committed; start it with an empty folder"
                             + " (--data)");
         }
-        if (executedIn != inTerm || entryNumber != number + 1) {
+        if (executionTerm != commitTerm || entryNumber != lastEntryNumber + 1) {
             return false;
         }
         records.add(entry, ReplicatedLog.HEADER_BYTES);
-        ShardSequenceVector before = reached;
+        ShardSequenceVector before = lastEntrySequences;
         if (before != null) {
             long[] after = before.toArray();
-            if (!records.allMatch(record, each -> follows(each, after))) {
+            if (!records.allMatch(record, candidate -> advanceSequences(candidate, after))) {
                 LOG.error(
                         "an entry of the leader of term {} is ignored: its operations do not follow those before",
                         term);
                 records.clear();
                 return false;
             }
-            reached = ShardSequenceVector.of(after);
+            lastEntrySequences = ShardSequenceVector.of(after);
         }
-        number = entryNumber;
+        lastEntryNumber = entryNumber;
         return true;
     }
 
     /** Advances the sequences by a record; false if one of its operations is not the next of its shard. */
-    private static boolean follows(WalRecordBuilder record, long[] sequences) {
+    private static boolean advanceSequences(WalRecordBuilder record, long[] sequences) {
         for (int i = 0; i < record.count(); i++) {
             int shard = record.shard(i);
             if (record.sequence(i) != EncodedOperation.sequenceAfter(sequences[shard], record.operation(i))) {
@@ -115,30 +124,30 @@ public final class CommittedEntryApplier implements Closeable {
     /**
      * Applies the complete records that the state does not have yet.
      *
-     * @param compares whether the state is compared with the leader's checks
+     * @param comparesDigests whether to compare the state with the leader's digests
      */
-    public void apply(boolean compares, RecordSink sink) throws IOException {
-        Consumer<ShardDigest> comparison = compares ? this::compare : check -> time = check.time();
+    public void apply(boolean comparesDigests, RecordSink sink) throws IOException {
+        Consumer<ShardDigest> listener = comparesDigests ? this::compareDigest : digest -> time = digest.time();
         boolean advanced = false;
-        while (records.next(record, shard -> logged[shard], comparison)) {
+        while (records.next(record, shard -> loggedSequences[shard], listener)) {
             sink.accept(record);
             time = record.time();
             for (int i = 0; i < record.count(); i++) {
-                logged[record.shard(i)] = record.sequence(i);
+                loggedSequences[record.shard(i)] = record.sequence(i);
             }
             advanced = true;
         }
-        sequences = ShardSequenceVector.of(logged);
-        if (advanced && reached == null) {
-            reached = sequences;
+        sequences = ShardSequenceVector.of(loggedSequences);
+        if (advanced && lastEntrySequences == null) {
+            lastEntrySequences = sequences;
         }
     }
 
-    private void compare(ShardDigest check) {
-        time = check.time();
+    private void compareDigest(ShardDigest digest) {
+        time = digest.time();
         // After a restart the state can have later operations already.
-        if (check.sequence() == logged[check.shard()]) {
-            checks.accept(check);
+        if (digest.sequence() == loggedSequences[digest.shard()]) {
+            digestListener.accept(digest);
         }
     }
 
@@ -146,13 +155,13 @@ public final class CommittedEntryApplier implements Closeable {
         return term;
     }
 
-    long number() {
-        return number;
+    long lastEntryNumber() {
+        return lastEntryNumber;
     }
 
     @Nullable
-    ShardSequenceVector reached() {
-        return reached;
+    ShardSequenceVector lastEntrySequences() {
+        return lastEntrySequences;
     }
 
     ShardSequenceVector sequences() {

@@ -5,42 +5,49 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Times one thread's current wait for the disk. A disk that hangs reports no error. Any thread can read it. */
+/**
+ * Measures how long one thread has been waiting for the disk, because a hung disk reports no error. Any thread can read
+ * it.
+ */
 final class DiskStallTimer {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskStallTimer.class);
 
     private final Path directory;
-    private final String call;
+    private final String operation;
 
-    private volatile long beganNanos;
+    private volatile long startNanos;
     private volatile boolean waiting;
 
-    /** @param call what the thread waits for, such as "a write" */
-    DiskStallTimer(Path directory, String call) {
+    /**
+     * Creates a timer.
+     *
+     * @param operation the name of the I/O operation for log messages, such as "a write"
+     */
+    DiskStallTimer(Path directory, String operation) {
         this.directory = directory;
-        this.call = call;
+        this.operation = operation;
     }
 
     void begin() {
-        beganNanos = System.nanoTime();
+        startNanos = System.nanoTime();
         waiting = true;
     }
 
     void end() {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(nanos());
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(elapsedNanos());
         waiting = false;
         if (seconds >= OperationLog.STALLED_SECONDS) {
-            LOG.warn("{}: {} of the log took {} seconds; check the disk", directory, call, seconds);
+            LOG.warn("{}: {} of the log took {} seconds; check the disk", directory, operation, seconds);
         }
     }
 
-    /** 0 if the thread does not wait. */
-    long nanos() {
+    /** Returns the duration of the current wait; 0 if the thread is not waiting. */
+    long elapsedNanos() {
         if (!waiting) {
             return 0;
         }
-        long began = beganNanos;
-        return System.nanoTime() - began;
+        long start = startNanos;
+        return System.nanoTime() - start;
     }
 }

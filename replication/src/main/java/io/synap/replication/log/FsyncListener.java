@@ -1,8 +1,8 @@
 package io.synap.replication.log;
 
-/** Is notified by the thread that synced; it must not block. */
+/** A listener for the synced position of a log. It is called on the thread that synced, and must not block. */
 @FunctionalInterface
 public interface FsyncListener {
-    /** Everything before this log position is durable. */
+    /** Called when everything before this log position is durable. */
     void synced(long position);
 }

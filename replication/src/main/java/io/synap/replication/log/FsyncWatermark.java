@@ -7,16 +7,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
- * The WAL's synced position. Thread-safe; only one thread syncs at a time: the writer, or the syncer, or the closing
- * writer after it.
+ * Runs the WAL's fsyncs and tracks the synced position. Thread-safe, but only one thread syncs at a time: the writer or
+ * the syncer, depending on the policy, and at close the writer after the syncer has stopped.
  */
 final class FsyncWatermark {
     private final WalRingBuffer ring;
     private final WalSegmentChain chain;
     private final WalFailureLatch failure;
     private final List<FsyncListener> listeners = new CopyOnWriteArrayList<>();
-    private final AtomicLong syncs = new AtomicLong();
-    private volatile LongConsumer durations = nanos -> {};
+    private final AtomicLong syncCount = new AtomicLong();
+    private volatile LongConsumer durationListener = nanos -> {};
     private volatile long position;
 
     FsyncWatermark(WalRingBuffer ring, WalSegmentChain chain, WalFailureLatch failure) {
@@ -29,16 +29,16 @@ final class FsyncWatermark {
         return position;
     }
 
-    long syncs() {
-        return syncs.get();
+    long syncCount() {
+        return syncCount.get();
     }
 
-    void listen(FsyncListener listener) {
+    void addListener(FsyncListener listener) {
         listeners.add(listener);
     }
 
-    void timed(LongConsumer listener) {
-        durations = listener;
+    void setDurationListener(LongConsumer listener) {
+        durationListener = listener;
     }
 
     /** Makes everything durable that was written before the call. */
@@ -47,10 +47,10 @@ final class FsyncWatermark {
         if (written == position || failure.isSet()) {
             return;
         }
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         chain.sync();
-        durations.accept(System.nanoTime() - began);
-        syncs.incrementAndGet();
+        durationListener.accept(System.nanoTime() - startNanos);
+        syncCount.incrementAndGet();
         position = written;
         for (FsyncListener listener : listeners) {
             listener.synced(written);

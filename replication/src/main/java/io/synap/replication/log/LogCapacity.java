@@ -5,7 +5,7 @@ package io.synap.replication.log;
  * advance.
  */
 public enum LogCapacity {
-    /** Enough for everything. */
+    /** There is space for all operations. */
     ENOUGH("there is room for the log again"),
     /** The rest is reserved for operations that free memory and disk space: deletes, acknowledgements, expiry. */
     REMOVALS_ONLY("no space is left on the disk; the rest of the log is reserved for deletes"),

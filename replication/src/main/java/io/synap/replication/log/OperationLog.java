@@ -13,17 +13,23 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of applied operations of a node. Thread-safe; the operations of a shard are appended under its lock, in the
- * order of their sequences.
+ * The write-ahead log of a node's applied operations, stored in segment files. Thread-safe; the operations of a shard
+ * are appended under its lock, in the order of their sequences.
  *
- * <p>Appending copies the operation into a ring buffer in native memory. After {@link #hasCapacity} it never waits,
- * allocates or does I/O. One thread writes the published records and, under {@link FsyncPolicy#ALWAYS}, syncs them:
- * everything appended during one fsync shares the next one. Under the other policies a separate thread syncs, so that
- * no request waits for the disk.
+ * <p>Appending copies the operation into a ring buffer in native memory. After {@link #hasCapacity} it never waits or
+ * does I/O, and allocates only for large records. Without capacity, the caller applies backpressure and registers with
+ * {@link #whenCapacity}.
  *
- * <p>A <em>log position</em> counts the bytes appended since the process started. It shows the progress of writing and
- * syncing and is not stored. After a failed write or fsync the log stays failed: nothing more counts as synced, because
- * the state on disk is unknown.
+ * <p>The writer thread drains the ring buffer into the current segment. Under {@link FsyncPolicy#ALWAYS} it also syncs,
+ * as a group commit: everything appended during one fsync shares the next one. Under the other policies a separate
+ * thread syncs, so that no request waits for the disk.
+ *
+ * <p>A <em>log position</em> counts the bytes appended since the process started, and is not stored. Three positions
+ * show the progress: {@code synced() <= written() <= appended()}. A {@link WalPosition}, in contrast, is a segment and
+ * an offset on disk.
+ *
+ * <p>After a failed write or fsync the log stays failed: nothing more counts as synced, because the state on disk is
+ * unknown. {@link #close} writes an end record, by which recovery recognizes a clean shutdown.
  */
 public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /** A disk that takes this long for one write or fsync is reported. */
@@ -35,9 +41,9 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private static final long IDLE_NANOS = 1_000_000_000;
     private static final long SYNC_POLL_NANOS = 100_000;
 
-    // Immutable. The ring is visible to tests that stop an append half-way.
+    // These references never change. The ring is package-private for tests that stop an append half-way.
     final WalRingBuffer ring;
-    private final WalAppendBuffer input;
+    private final WalAppendBuffer appendBuffer;
     private final WalOptions options;
     private final WalSegmentChain chain;
     private final WalWriter writer;
@@ -45,17 +51,17 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private final Thread writerThread;
     private final Thread syncerThread;
     private final WalFailureLatch failure = new WalFailureLatch();
-    private final FsyncWatermark synced;
+    private final FsyncWatermark fsyncWatermark;
     private final WalReadableWatermark readable;
     private final WalRetentionHolds holds = new WalRetentionHolds(Long.MAX_VALUE);
 
     // Written by any thread.
-    volatile boolean syncWanted;
-    private volatile boolean segmentWanted;
+    volatile boolean syncRequested;
+    private volatile boolean rollRequested;
     private volatile boolean closing;
     private volatile boolean defersWrites;
     /** When a feed or a replica last read the log. */
-    private volatile long tailedNanos = System.nanoTime() - IDLE_NANOS;
+    private volatile long lastTailedNanos = System.nanoTime() - IDLE_NANOS;
     // Owned by the writer.
     /** The position that must be written before the next requested sync; the maximum value if none was requested. */
     private long syncTarget = Long.MAX_VALUE;
@@ -63,16 +69,16 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     OperationLog(WalOptions options, WalSegmentChain chain, long[] sequences, Clock clock) {
         this.options = options;
         this.chain = chain;
-        this.input = new WalAppendBuffer(options, failure);
-        this.ring = input.ring;
+        this.appendBuffer = new WalAppendBuffer(options, failure);
+        this.ring = appendBuffer.ring;
         this.readable = new WalReadableWatermark(chain, options.fsync() == FsyncPolicy.ALWAYS);
-        this.synced = new FsyncWatermark(ring, chain, failure);
-        this.writer = new WalWriter(input, chain, clock, sequences);
+        this.fsyncWatermark = new FsyncWatermark(ring, chain, failure);
+        this.writer = new WalWriter(appendBuffer, chain, clock, sequences);
         this.syncer = new WalSyncer(
                 options.fsync() == FsyncPolicy.EVERYSEC ? options.syncIntervalMillis() : 0, this::syncInBackground);
-        this.writerThread = Thread.ofPlatform().name("synap-log").unstarted(this::write);
+        this.writerThread = Thread.ofPlatform().name("synap-log").unstarted(this::runWriter);
         this.syncerThread = Thread.ofPlatform().name("synap-log-sync").unstarted(syncer);
-        input.setConsumer(writerThread);
+        appendBuffer.setConsumer(writerThread);
     }
 
     void start() throws IOException {
@@ -89,7 +95,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     @Override
     public boolean hasCapacity(long bytes) {
-        return input.hasCapacity(bytes);
+        return appendBuffer.hasCapacity(bytes);
     }
 
     @Override
@@ -97,7 +103,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return chain.capacity();
     }
 
-    /** As {@link WriteAheadLog#hasDiskCapacity}. Space for records inside the ring is already reserved. */
+    /** {@inheritDoc} Disk space for records inside the ring buffer is already reserved. */
     @Override
     public boolean hasDiskCapacity(long bytes) {
         return bytes <= options.inlineBytesMax() || chain.hasCapacityFor(bytes);
@@ -113,64 +119,67 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
                 step();
                 continue;
             }
-            CountDownLatch room = new CountDownLatch(1);
-            whenCapacity(room::countDown);
+            CountDownLatch capacityAvailable = new CountDownLatch(1);
+            whenCapacity(capacityAvailable::countDown);
             endBatch();
             try {
-                var _ = room.await(1, TimeUnit.SECONDS);
-            } catch (InterruptedException stopping) {
+                var _ = capacityAvailable.await(1, TimeUnit.SECONDS);
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new IOException("the server is stopping", stopping);
+                throw new IOException("the server is stopping", e);
             }
         }
     }
 
     @Override
-    public void whenCapacity(Runnable wake) {
-        input.whenCapacity(wake);
+    public void whenCapacity(Runnable callback) {
+        appendBuffer.whenCapacity(callback);
     }
 
     @Override
     public long append(int shard, long sequence, long time, long operation, int length) {
-        return input.append(shard, sequence, time, operation, length);
+        return appendBuffer.append(shard, sequence, time, operation, length);
     }
 
     @Override
-    public long append(WalRecordBuilder parts) {
-        return input.append(parts);
+    public long append(WalRecordBuilder record) {
+        return appendBuffer.append(record);
     }
 
     @Override
-    public long appendReplayed(WalRecordBuilder parts) {
-        return input.append(parts);
+    public long appendReplayed(WalRecordBuilder record) {
+        return appendBuffer.append(record);
     }
 
     /** Ends a batch of appends: wakes the writer if it would not check for new records soon. */
     @Override
     public void endBatch() {
-        input.endBatch();
+        appendBuffer.endBatch();
     }
 
     @Override
     public void requestSync() {
-        syncWanted = true;
-        input.wakeConsumer();
+        syncRequested = true;
+        appendBuffer.wakeConsumer();
     }
 
     /** Lets the log continue in the next segment as soon as there is disk space for it. */
-    public void requestSegment() {
-        segmentWanted = true;
+    public void requestSegmentRoll() {
+        rollRequested = true;
         requestSync();
     }
 
-    /** For a log whose records are durable in the Raft log: it writes at most every 10 ms, unless it is tailed, synced or full. */
+    /**
+     * Batches writes to at most one every 10 ms, unless the log is tailed, synced or full. Used when the records are
+     * already durable in the Raft log.
+     */
     void deferWrites() {
         defersWrites = true;
     }
 
     // --- Progress ---
 
-    /** No other server writes. */
+    /** Returns 0: reads never wait, because no other server can write. */
     @Override
     public long readBarrier() {
         return 0;
@@ -181,10 +190,10 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return null;
     }
 
-    /** Everything before this log position is durable. */
+    /** Returns the log position before which everything is durable. */
     @Override
     public long synced() {
-        return synced.position();
+        return fsyncWatermark.position();
     }
 
     /** Waits until everything before this log position is durable, whatever the policy. */
@@ -202,7 +211,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         }
     }
 
-    /** Everything before this log position was written to the operating system. */
+    /** Returns the log position before which everything was written to the operating system. */
     public long written() {
         return ring.consumed();
     }
@@ -214,12 +223,12 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     /** Adds a listener that is called after each fsync, on the thread that synced. */
     @Override
     public void onSynced(FsyncListener listener) {
-        synced.listen(listener);
+        fsyncWatermark.addListener(listener);
     }
 
     /** Sets a listener for the duration of each fsync in nanoseconds, called on the thread that synced. */
     public void onSyncDuration(LongConsumer listener) {
-        synced.timed(listener);
+        fsyncWatermark.setDurationListener(listener);
     }
 
     public boolean failed() {
@@ -232,26 +241,26 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     /** Adds a listener that is called when the log fails, or at once if it has already failed. */
     public void onFailure(Consumer<Throwable> listener) {
-        failure.listen(listener);
+        failure.addListener(listener);
     }
 
     /** Fails the log if its directory was moved or deleted, or its last segment is missing. */
     public void checkDirectory() {
         try {
-            chain.ensureInPlace();
+            chain.ensureSegmentExists();
         } catch (IOException e) {
             fail(e);
         }
     }
 
-    /** For how long the present write or fsync has been waiting for the disk; 0 if there is none. */
+    /** Returns how long the current write or fsync has been waiting for the disk; 0 if there is none. */
     public long diskWaitNanos() {
         return chain.diskWaitNanos();
     }
 
     /** The number of fsyncs since the start. */
-    public long syncs() {
-        return synced.syncs();
+    public long syncCount() {
+        return fsyncWatermark.syncCount();
     }
 
     /** The bytes stored since the start. */
@@ -264,9 +273,9 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return chain.written();
     }
 
-    /** Everything before this position of the stored log is durable. */
+    /** Returns the position on disk before which everything is durable. */
     public WalPosition storedSynced() {
-        return chain.known();
+        return chain.syncedPosition();
     }
 
     /**
@@ -274,7 +283,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
      * {@link FsyncPolicy#ALWAYS} of the synced part, because clients must not see data that a power cut can remove.
      */
     public WalPosition readableEnd() {
-        tailedNanos = System.nanoTime();
+        lastTailedNanos = System.nanoTime();
         return readable.end();
     }
 
@@ -287,7 +296,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return readable.follow(sequences);
     }
 
-    /** The log contains everything after these sequences. */
+    /** Returns the oldest sequences after which the log still contains every operation. */
     public ShardSequenceVector oldest() {
         return chain.oldest();
     }
@@ -312,7 +321,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     /** Deletes the segments that contain only operations up to these sequences, except those that are held. */
     public int trim(ShardSequenceVector sequences) throws IOException {
-        return chain.trim(sequences, holds.firstNeeded(segment -> chain.bytesAfter(new WalPosition(segment, 0))));
+        return chain.trim(sequences, holds.firstNeededSegment(segment -> chain.bytesAfter(new WalPosition(segment, 0))));
     }
 
     /** The parts of the log that are kept for replicas. */
@@ -327,12 +336,12 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     // --- The writer's thread ---
 
-    private void write() {
+    private void runWriter() {
         try {
-            int idle = 0;
+            int idleIterations = 0;
             while (!closing && !failure.isSet()) {
-                idle = work() ? 0 : idle + 1;
-                idle(idle);
+                idleIterations = writeBatch() ? 0 : idleIterations + 1;
+                waitForWork(idleIterations);
             }
             if (!failure.isSet()) {
                 finish();
@@ -342,17 +351,17 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         }
     }
 
-    /** Returns whether there was anything to write. */
-    private boolean work() throws IOException {
+    /** Runs one iteration of the writer. Returns whether there was anything to write. */
+    private boolean writeBatch() throws IOException {
         boolean wrote = writer.drain();
-        if (segmentWanted && chain.canRollEarly()) {
-            segmentWanted = false;
+        if (rollRequested && chain.canRollEarly()) {
+            rollRequested = false;
             writer.roll();
         }
-        ring.limit(chain.checkCapacity());
+        ring.limitToDiskSpace(chain.checkCapacity());
         syncIfDue();
         readable.notifyReaders();
-        input.wakeWaiting();
+        appendBuffer.wakeCapacityWaiters();
         return wrote;
     }
 
@@ -361,10 +370,13 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         return options.stepped();
     }
 
-    /** Does once what the threads of other logs repeat; only for {@link WalOptions#stepped} ones. */
+    /**
+     * Runs one iteration of the writer and the syncer on the calling thread. Only for a
+     * {@linkplain WalOptions#stepped stepped} log.
+     */
     public void step() {
         try {
-            if (!failure.isSet() && !work()) {
+            if (!failure.isSet() && !writeBatch()) {
                 markIfIdle();
             }
             if (syncer.takeRequest() && syncInBackground()) {
@@ -377,13 +389,13 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     private void syncIfDue() throws IOException {
         if (options.fsync() == FsyncPolicy.ALWAYS) {
-            syncWanted = false;
-            synced.sync();
+            syncRequested = false;
+            fsyncWatermark.sync();
             return;
         }
-        if (syncWanted && syncTarget == Long.MAX_VALUE) {
+        if (syncRequested && syncTarget == Long.MAX_VALUE) {
             // Cleared before the claimed position is read, so that everything appended before the request is included.
-            syncWanted = false;
+            syncRequested = false;
             syncTarget = ring.claimed();
             writer.drain();
         }
@@ -397,16 +409,17 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         }
     }
 
-    private void idle(int idle) throws IOException {
+    private void waitForWork(int idleIterations) throws IOException {
         if (options.fsync() == FsyncPolicy.ALWAYS) {
-            if (idle > 0) {
-                // At once: otherwise acknowledged data could be mistaken for an incomplete write later.
+            if (idleIterations > 0) {
+                // Record the synced position at once. Otherwise recovery could mistake corrupt acknowledged data for a
+                // torn write.
                 markIfIdle();
                 park();
             }
-        } else if (defersWrites && idle == 0 && ring.isHalfEmpty() && System.nanoTime() - tailedNanos > IDLE_NANOS) {
+        } else if (defersWrites && idleIterations == 0 && ring.isHalfEmpty() && System.nanoTime() - lastTailedNanos > IDLE_NANOS) {
             LockSupport.parkNanos(DEFER_NANOS);
-        } else if ((defersWrites || idle > SHORT_PARKS_MAX) && ring.claimed() == ring.consumed()) {
+        } else if ((defersWrites || idleIterations > SHORT_PARKS_MAX) && ring.claimed() == ring.consumed()) {
             park();
         } else if (ring.isHalfEmpty()) {
             // Under load this collects a batch; no thread waits for it, so no thread needs to wake the writer.
@@ -415,7 +428,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     }
 
     private void park() throws IOException {
-        if (input.park(IDLE_NANOS, () -> syncWanted || closing)) {
+        if (appendBuffer.park(IDLE_NANOS, () -> syncRequested || closing)) {
             markIfIdle();
         }
     }
@@ -432,7 +445,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         while (writer.drain()) {
             // Continue until nothing is left.
         }
-        synced.sync();
+        fsyncWatermark.sync();
         if (!failure.isSet()) {
             writer.end();
         }
@@ -442,7 +455,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
 
     private boolean syncInBackground() {
         try {
-            synced.sync();
+            fsyncWatermark.sync();
             return !failure.isSet();
         } catch (Throwable e) {
             fail(e);
@@ -453,7 +466,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
     private void fail(Throwable cause) {
         failure.set(cause);
         syncer.stop();
-        input.wakeWaiting();
+        appendBuffer.wakeCapacityWaiters();
         LockSupport.unpark(writerThread);
     }
 
@@ -464,7 +477,7 @@ public final class OperationLog implements WriteAheadLog, AutoCloseable {
         chain.stopWaiting();
         LockSupport.unpark(writerThread);
         if (options.stepped()) {
-            write();
+            runWriter();
         }
         Threads.join(writerThread);
         syncer.stop();

@@ -4,19 +4,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Decides when the leader proposes its next entry. An entry costs the members as much as hundreds of small records in
- * it, so concurrent clients should share one, as in a group commit. Thread-safe; the times are those of
+ * Decides when the leader proposes its next Raft entry. The fixed cost of an entry equals that of hundreds of small
+ * records, so concurrent clients should share one, as in a group commit. Thread-safe; all times come from
  * {@link System#nanoTime}.
  *
  * <ul>
- *   <li>A small entry waits for the one before it, unless that is slow.
- *   <li>If records were waiting when an entry was committed, clients are concurrent. The next entry lingers until the clients that
- *       were just answered have written again, at most as long as that entry took.
- *   <li>If they all did, they share one entry and no record waits at its commit. They still count as concurrent; otherwise the first of
- *       them would get an entry of its own.
+ *   <li>A small entry waits for the commit of the previous entry, unless that commit is slow.
+ *   <li>If records were waiting when an entry was committed, clients are concurrent. The next entry then lingers until
+ *       the clients that just got their replies have written again, at most as long as the last commit took.
+ *   <li>If they all did, they share one entry and no record waits at its commit. They still count as concurrent;
+ *       otherwise the first of them would get an entry of its own.
  * </ul>
  *
- * A single client never waits, and neither does a large entry.
+ * <p>A single client never waits, and neither does a large entry.
  */
 final class RaftProposalPacer {
     static final int LARGE_BYTES = 64 << 10;
@@ -35,40 +35,43 @@ final class RaftProposalPacer {
     private int inFlight;
     private long proposedNanos;
     private long proposedRecords;
-    private boolean allReturned;
+    private boolean allExpectedArrived;
     private long lingerEndNanos;
 
-    /** Counts a write. Read barriers and digests do not count, because no further one follows from their commit. */
-    void appending() {
+    /**
+     * Counts an appended write. Read barriers and digests are not counted, because their commit triggers no further
+     * write.
+     */
+    void onAppend() {
         waitingRecords.incrementAndGet();
     }
 
-    synchronized void proposed(long now) {
+    synchronized void onProposed(long now) {
         inFlight++;
         proposedNanos = now;
         proposedRecords = waitingRecords.getAndSet(0);
-        allReturned = expectedRecords > 1 && proposedRecords >= expectedRecords;
+        allExpectedArrived = expectedRecords > 1 && proposedRecords >= expectedRecords;
         expectedRecords = 0;
     }
 
-    /** Must be called before the entry's clients are answered. */
-    synchronized void committed(long now) {
+    /** Records a commit. Must be called before the entry's clients get their replies. */
+    synchronized void onCommitted(long now) {
         inFlight--;
         long waiting = waitingRecords.get();
-        if (inFlight == 0 && (waiting > 0 || allReturned)) {
+        if (inFlight == 0 && (waiting > 0 || allExpectedArrived)) {
             expectedRecords = waiting + proposedRecords;
             lingerEndNanos = now + Math.min(now - proposedNanos, LINGER_NANOS_MAX);
         }
     }
 
-    /** Whether an entry lingers and has what it waits for. Takes no lock. */
+    /** Returns whether a lingering entry has collected enough records or bytes. Takes no lock. */
     boolean endsLinger(long waitingBytes) {
         long expected = expectedRecords;
         return expected > 0 && (waitingRecords.get() >= expected || waitingBytes >= LARGE_BYTES);
     }
 
     /** The nanoseconds to wait, unless a commit or {@link #endsLinger} comes first; 0 if the waiting records are to be proposed. */
-    synchronized long delay(long waitingBytes, long now) {
+    synchronized long delayNanos(long waitingBytes, long now) {
         if (waitingBytes >= LARGE_BYTES) {
             return 0;
         }

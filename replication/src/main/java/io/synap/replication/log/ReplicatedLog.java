@@ -15,11 +15,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write-ahead log of a cluster member. The leader executes operations and proposes them to the members; they are
- * committed once a quorum has them. Each member appends what was committed to its own log, which contains nothing else,
- * and executes it unless it has done so already. Thread-safe; {@link #applyCommitted} is confined to one thread.
+ * The write-ahead log of a cluster member, on top of Raft (Ongaro and Ousterhout, "In Search of an Understandable
+ * Consensus Algorithm", 2014). Thread-safe; {@link #applyCommitted} is confined to one thread.
  *
- * <p>An entry contains records, or a piece of one that is larger:
+ * <p>The leader executes an operation first, and then appends it here. A proposer thread batches the records into Raft
+ * entries. When an entry is committed, every member appends its records to its local {@link OperationLog}, which holds
+ * only committed operations. Followers also execute them. The leader advances {@link #synced}, which releases the
+ * replies. Reads are linearizable through a leader lease, or else wait for the commit of a {@link #readBarrier}.
+ *
+ * <p>An entry contains several records, or a chunk of a large one:
  *
  * <pre>
  *  0  i64  the term in which its operations were executed
@@ -27,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  * 16  the records in the format of the log, without checksums
  * </pre>
  *
- * <p>All members ignore an entry as a whole if its number or its sequences do not follow, or if it was committed in
- * another term. Its author steps down.
+ * <p>All members ignore an entry whose number or sequences leave a gap, or that was committed in another term than it
+ * was executed in. The leader that proposed it steps down.
  *
- * <p>A leader that steps down may have executed operations that are never committed, so its state must be loaded again,
- * and the instance never leads again. A leadership transfer leaves none, and needs no reload.
+ * <p>A leader that steps down may have executed operations that are never committed, so its state must be reloaded, and
+ * this instance never leads again. A leadership transfer commits everything first, and needs no reload.
  */
 public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** Proposes an entry to Raft. Each member receives committed entries by {@link #applyCommitted}. */
@@ -40,7 +44,7 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         void propose(byte[] entry);
     }
 
-    /** Executes operations of another member here; it also appends them, by {@link #appendReplayed}. */
+    /** Executes the leader's operations on a follower, and appends them with {@link #appendReplayed}. */
     @FunctionalInterface
     public interface Replayer {
         void replay(WalRecordBuilder record) throws IOException;
@@ -58,24 +62,24 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long NOT_LEADING = -1;
 
-    private final OperationLog log;
+    private final OperationLog localLog;
     private final long leaseNanosMax;
     private volatile long leaseNanos;
     private final WalFailureLatch failure = new WalFailureLatch();
     private final RaftProposalPacer pacer = new RaftProposalPacer();
-    private final WalAppendBuffer input;
-    private final CommittedEntryApplier entries;
+    private final WalAppendBuffer appendBuffer;
+    private final CommittedEntryApplier applier;
     private final List<FsyncListener> listeners = new CopyOnWriteArrayList<>();
     private final ArrayDeque<Proposal> inFlight = new ArrayDeque<>(); // guarded by itself
 
     private volatile long leaderTerm = NOT_LEADING;
-    /** Proposes; null before this member leads. */
-    private volatile @Nullable Thread thread;
+    /** The thread that proposes entries; null while this member does not propose. */
+    private volatile @Nullable Thread proposerThread;
 
     private volatile @Nullable Proposer proposer;
     // Confined to the thread that proposes.
-    private @Nullable RaftEntryBatcher collector;
-    private long proposed;
+    private @Nullable RaftEntryBatcher batcher;
+    private long lastProposedNumber;
 
     private volatile long commitPosition;
     private volatile long leaseEndNanos;
@@ -88,45 +92,49 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private volatile boolean closed;
 
     /**
-     * @param sequences what the log contains
-     * @param leaseNanos for how long after the proposal of an entry the leader answers reads without another one; 0 for never
+     * Creates the log in the follower role.
+     *
+     * @param sequences the sequences that the local log contains
+     * @param leaseNanos the duration of the read lease, from the proposal of the last committed entry; 0 disables lease
+     *     reads
      */
-    public ReplicatedLog(OperationLog log, WalOptions options, ShardSequenceVector sequences, long leaseNanos) {
-        this.log = log;
+    public ReplicatedLog(OperationLog localLog, WalOptions options, ShardSequenceVector sequences, long leaseNanos) {
+        this.localLog = localLog;
         this.leaseNanosMax = leaseNanos;
         this.leaseNanos = leaseNanos;
-        this.input = new WalAppendBuffer(options, failure);
-        this.entries = new CommittedEntryApplier(sequences);
-        log.deferWrites();
+        this.appendBuffer = new WalAppendBuffer(options, failure);
+        this.applier = new CommittedEntryApplier(sequences);
+        localLog.deferWrites();
     }
 
     // --- The leader ---
 
-    /** This member leads from here on, and may append. */
-    public void becomeLeader(long inTerm, Proposer to) {
+    /** Makes this member the leader for a term, and starts proposing. It may append from then on. */
+    public void becomeLeader(long newTerm, Proposer raftProposer) {
         if (leaderTerm != NOT_LEADING) {
             throw new IllegalStateException("this member leads already, or has to load its state again");
         }
         leaseEndNanos = System.nanoTime();
-        // A member that was asked to take over can still do so.
-        leaseNanos = inTerm == term() && number() > 0 ? 0 : leaseNanosMax;
+        // After a failed transfer there is no lease for the rest of the term, because the transfer's target can still
+        // take over.
+        leaseNanos = newTerm == term() && lastEntryNumber() > 0 ? 0 : leaseNanosMax;
         // A member can lead again in the same term, if its leadership transfer has failed.
-        long last = inTerm == term() ? number() : 0;
-        // A barrier of an earlier leadership counts as committed, also if it was never proposed.
+        long last = newTerm == term() ? lastEntryNumber() : 0;
+        // Do not reuse a barrier of an earlier leadership: it counts as committed even if it was never proposed.
         lastReadBarrier = 0;
-        leaderTerm = inTerm;
+        leaderTerm = newTerm;
         transferBarrier = 0;
-        collector = new RaftEntryBatcher(input, ENTRY_BYTES_MAX);
-        proposed = last;
-        proposer = to;
+        batcher = new RaftEntryBatcher(appendBuffer, ENTRY_BYTES_MAX);
+        lastProposedNumber = last;
+        proposer = raftProposer;
         startProposing();
     }
 
     private void startProposing() {
-        if (!log.isStepped()) {
-            Thread proposing = Thread.ofPlatform().name("synap-agreed-log").unstarted(this::propose);
-            thread = proposing;
-            input.setConsumer(proposing);
+        if (!localLog.isStepped()) {
+            Thread proposing = Thread.ofPlatform().name("synap-agreed-log").unstarted(this::runProposer);
+            proposerThread = proposing;
+            appendBuffer.setConsumer(proposing);
             proposing.start();
         }
     }
@@ -134,44 +142,50 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     /** Steps down: the commit position does not advance any more. */
     public void stepDown(Throwable reason) {
         failure.set(reason);
-        input.wakeWaiting();
-        input.wakeConsumer();
+        appendBuffer.wakeCapacityWaiters();
+        appendBuffer.wakeConsumer();
     }
 
     /** Adds a listener for the end of the leadership. It must not wait. */
     public void onStepDown(Consumer<Throwable> listener) {
-        failure.listen(listener);
-    }
-
-    /** Lets the other members compare their state. Must be called like {@link #append(int, long, long, long, int)}. */
-    public void append(ShardDigest check) {
-        input.append(check);
-    }
-
-    /** Sets who compares this member's state with that of the leader, before the first call of {@link #applyCommitted}. */
-    public void onCheck(Consumer<ShardDigest> comparison) {
-        entries.onCheck(comparison);
+        failure.addListener(listener);
     }
 
     /**
-     * Ends the leadership so that nothing has to be loaded again. Nobody may write any more. Waits until everything is
-     * committed; then clients are shown nothing before {@link #becomeFollower} or {@link #becomeLeader}.
-     *
-     * @return whether it has ended; false if the commit times out, and this one still leads
+     * Appends a digest with which the followers verify their state. Like an operation, it must be appended under the
+     * shard's lock.
      */
-    public boolean prepareTransfer(long millisMax) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millisMax);
-        long end = input.appendBarrier();
-        input.endBatch();
+    public void append(ShardDigest digest) {
+        appendBuffer.append(digest);
+    }
+
+    /**
+     * Sets the listener that compares this member's state with the leader's digests. Call this before the first
+     * {@link #applyCommitted}.
+     */
+    public void onDigest(Consumer<ShardDigest> listener) {
+        applier.onDigest(listener);
+    }
+
+    /**
+     * Ends the leadership cleanly, so that no reload is needed. The caller must have stopped all writes. Waits until
+     * everything is committed; reads are then held until {@link #becomeFollower} or {@link #becomeLeader}.
+     *
+     * @return whether the leadership has ended; false if the commit times out and this member still leads
+     */
+    public boolean prepareTransfer(long timeoutMillis) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        long endPosition = appendBuffer.appendBarrier();
+        appendBuffer.endBatch();
         // The commit is awaited later, because read barriers can keep entries in flight for as long as this member
         // proposes.
         if (!awaitProposals(
-                () -> (inFlight.isEmpty() ? commitPosition : inFlight.getLast().end()) >= end, deadline)) {
+                () -> (inFlight.isEmpty() ? commitPosition : inFlight.getLast().end()) >= endPosition, deadline)) {
             return false;
         }
         stopProposing();
-        transferBarrier = input.appendBarrier();
-        if (!awaitProposals(() -> commitPosition >= end && inFlight.isEmpty(), deadline)) {
+        transferBarrier = appendBuffer.appendBarrier();
+        if (!awaitProposals(() -> commitPosition >= endPosition && inFlight.isEmpty(), deadline)) {
             transferBarrier = 0;
             startProposing();
             return false;
@@ -183,37 +197,40 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     private boolean awaitProposals(BooleanSupplier condition, long deadline) throws InterruptedException {
         synchronized (inFlight) {
             while (!condition.getAsBoolean()) {
-                long left = deadline - System.nanoTime();
-                if (left <= 0 || failure.isSet()) {
+                long remainingNanos = deadline - System.nanoTime();
+                if (remainingNanos <= 0 || failure.isSet()) {
                     return false;
                 }
-                TimeUnit.NANOSECONDS.timedWait(inFlight, left);
+                TimeUnit.NANOSECONDS.timedWait(inFlight, remainingNanos);
             }
         }
         return !failure.isSet();
     }
 
     private void stopProposing() {
-        Thread proposing = thread;
-        thread = null;
+        Thread proposing = proposerThread;
+        proposerThread = null;
         if (proposing != null) {
             LockSupport.unpark(proposing);
             Threads.join(proposing);
         }
     }
 
-    /** After {@link #prepareTransfer}: another member leads, and who took this one for the leader is disconnected. */
+    /**
+     * Completes a transfer after {@link #prepareTransfer}, and releases the held reads. Another member must be the
+     * leader, and the clients that treated this one as the leader must be disconnected.
+     */
     public void becomeFollower() {
-        // A read can have appended its barrier after that of the transfer.
-        commitPosition = input.appendBarrier();
+        // A read may have appended its barrier after the transfer barrier.
+        commitPosition = appendBuffer.appendBarrier();
         transferBarrier = 0;
         notifyCommitted();
     }
 
-    private void propose() {
-        while (!closed && !failure.isSet() && Thread.currentThread().equals(thread)) {
-            long waitingBytes = input.waitingBytes();
-            long delay = waitingBytes == 0 ? 0 : pacer.delay(waitingBytes, System.nanoTime());
+    private void runProposer() {
+        while (!closed && !failure.isSet() && Thread.currentThread().equals(proposerThread)) {
+            long waitingBytes = appendBuffer.waitingBytes();
+            long delay = waitingBytes == 0 ? 0 : pacer.delayNanos(waitingBytes, System.nanoTime());
             if (delay > 0) {
                 LockSupport.parkNanos(delay);
             } else if (waitingBytes == 0 || !step()) {
@@ -227,30 +244,30 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
      * this, unless its own log is {@link WalOptions#stepped}.
      */
     public boolean step() {
-        Proposer to = proposer;
-        RaftEntryBatcher from = collector;
-        if (to == null || from == null || failure.isSet() || isFull()) {
+        Proposer currentProposer = proposer;
+        RaftEntryBatcher currentBatcher = batcher;
+        if (currentProposer == null || currentBatcher == null || failure.isSet() || isPipelineFull()) {
             return false;
         }
-        byte[] entry = from.next(HEADER_BYTES);
+        byte[] entry = currentBatcher.next(HEADER_BYTES);
         if (entry == null) {
             return false;
         }
-        proposed++;
-        ByteBuffer.wrap(entry).putLong(leaderTerm).putLong(proposed);
+        lastProposedNumber++;
+        ByteBuffer.wrap(entry).putLong(leaderTerm).putLong(lastProposedNumber);
         synchronized (inFlight) {
-            inFlight.add(new Proposal(proposed, input.ring.consumed(), System.nanoTime()));
+            inFlight.add(new Proposal(lastProposedNumber, appendBuffer.ring.consumed(), System.nanoTime()));
             inFlight.notifyAll();
         }
-        pacer.proposed(System.nanoTime());
-        to.propose(entry);
-        input.wakeWaiting();
+        pacer.onProposed(System.nanoTime());
+        currentProposer.propose(entry);
+        appendBuffer.wakeCapacityWaiters();
         return true;
     }
 
     /** Whether this member is about to propose another entry. */
     public boolean hasUnproposedRecords() {
-        return thread != null && input.waitingBytes() > 0;
+        return proposerThread != null && appendBuffer.waitingBytes() > 0;
     }
 
     /** How long the oldest proposed entry has waited for its commit at this {@link System#nanoTime}; 0 if none waits. */
@@ -261,55 +278,55 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
         }
     }
 
-    private boolean isFull() {
+    private boolean isPipelineFull() {
         synchronized (inFlight) {
             return inFlight.size() >= IN_FLIGHT_MAX;
         }
     }
 
     private void idle() {
-        if (input.waitingBytes() > 0 && isFull()) {
+        if (appendBuffer.waitingBytes() > 0 && isPipelineFull()) {
             LockSupport.parkNanos(IDLE_NANOS);
         } else {
-            var _ = input.park(IDLE_NANOS, () -> closed || failure.isSet() || thread == null);
+            var _ = appendBuffer.park(IDLE_NANOS, () -> closed || failure.isSet() || proposerThread == null);
         }
     }
 
     // --- Every member ---
 
     /**
-     * Applies a committed entry. All members are given the same entries in the same order.
+     * Applies a committed entry. All members receive the same entries in the same order.
      *
-     * @param inTerm the term in which it was committed
-     * @return whether it was applied; a leader that has stepped down applies nothing, and has to load its state again
-     * @throws IOException if the own log has failed
+     * @param commitTerm the term in which the entry was committed
+     * @return whether it was applied; a leader that has stepped down applies nothing, and must reload its state
+     * @throws IOException if the local log has failed
      */
-    public boolean applyCommitted(long inTerm, byte[] entry, Replayer replayer) throws IOException {
-        boolean own = ByteBuffer.wrap(entry).getLong() == leaderTerm;
-        if (failure.isSet() || (leaderTerm != NOT_LEADING && !own)) {
+    public boolean applyCommitted(long commitTerm, byte[] entry, Replayer replayer) throws IOException {
+        boolean isOwnEntry = ByteBuffer.wrap(entry).getLong() == leaderTerm;
+        if (failure.isSet() || (leaderTerm != NOT_LEADING && !isOwnEntry)) {
             stepDown(new IllegalStateException("another member leads"));
             return false;
         }
-        if (!entries.accept(inTerm, entry)) {
-            if (own) {
+        if (!applier.accept(commitTerm, entry)) {
+            if (isOwnEntry) {
                 stepDown(new IllegalStateException("an operation was not committed"));
             }
             return true;
         }
         // The leader has executed its own operations, so only its log lacks them.
-        Replayer target = own ? this::appendReplayed : replayer;
-        entries.apply(!own, record -> {
-            log.awaitCapacity(record.bytes());
+        Replayer target = isOwnEntry ? this::appendReplayed : replayer;
+        applier.apply(!isOwnEntry, record -> {
+            localLog.awaitCapacity(record.bytes());
             target.replay(record);
         });
-        log.endBatch();
-        if (own) {
-            release(entries.number());
+        localLog.endBatch();
+        if (isOwnEntry) {
+            completeProposal(applier.lastEntryNumber());
         }
         return true;
     }
 
-    private void release(long number) {
+    private void completeProposal(long number) {
         Proposal committed;
         synchronized (inFlight) {
             committed = inFlight.remove();
@@ -318,10 +335,10 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             throw new IllegalStateException("entry " + number + " was committed before " + committed.number());
         }
         leaseEndNanos = committed.nanos() + leaseNanos;
-        pacer.committed(System.nanoTime());
+        pacer.onCommitted(System.nanoTime());
         commitPosition = committed.end();
-        if (input.waitingBytes() > 0) {
-            input.wakeConsumer();
+        if (appendBuffer.waitingBytes() > 0) {
+            appendBuffer.wakeConsumer();
         }
         notifyCommitted();
         synchronized (inFlight) {
@@ -330,107 +347,109 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     }
 
     private void notifyCommitted() {
-        for (FsyncListener each : listeners) {
-            each.synced(commitPosition);
+        for (FsyncListener listener : listeners) {
+            listener.synced(commitPosition);
         }
     }
 
     /**
-     * Sets where the entries continue that {@link #applyCommitted} is given, before the first one.
+     * Sets the last applied entry after a restart. Call this before the first {@link #applyCommitted}.
      *
-     * @param lastSequences those after the last entry, see {@link #reached}
+     * @param lastSequences the sequences after that entry; see {@link #lastEntrySequences}
      */
     public void continueAfter(long executedInTerm, long lastNumber, @Nullable ShardSequenceVector lastSequences) {
-        entries.continueAfter(executedInTerm, lastNumber, lastSequences);
+        applier.continueAfter(executedInTerm, lastNumber, lastSequences);
     }
 
     /** The sequences after the last entry; null if they are not known. After a start the log can contain more. */
-    public @Nullable ShardSequenceVector reached() {
-        return entries.reached();
+    public @Nullable ShardSequenceVector lastEntrySequences() {
+        return applier.lastEntrySequences();
     }
 
     /** The term in which the last operations were executed. */
     public long term() {
-        return entries.term();
+        return applier.term();
     }
 
-    /** The number of the last entry in that term. */
-    public long number() {
-        return entries.number();
+    /** Returns the number of the last accepted entry within {@link #term}. */
+    public long lastEntryNumber() {
+        return applier.lastEntryNumber();
     }
 
-    /** The leader's time of the last operation or check that was applied; 0 if there was none since the start. */
+    /** Returns the leader's time of the last applied operation or digest; 0 if there was none since the start. */
     public long time() {
-        return entries.time();
+        return applier.time();
     }
 
-    /** The own log, which has the committed operations. */
-    public OperationLog ownLog() {
-        return log;
+    /** Returns the local log, which has the committed operations. */
+    public OperationLog localLog() {
+        return localLog;
     }
 
-    /** Waits until the own log is durable. */
+    /** Waits until the local log is durable. */
     public void awaitStored() throws IOException {
-        log.awaitSynced(log.appended());
+        localLog.awaitSynced(localLog.appended());
     }
 
-    /** Whether the last entry ended with a complete record, so that the own log contains everything up to it. */
+    /**
+     * Returns whether the last entry ended with a complete record, so that the local log contains everything up to it.
+     */
     public boolean isBetweenRecords() {
-        return entries.isBetweenRecords();
+        return applier.isBetweenRecords();
     }
 
-    /** Everything up to these sequences was committed, and appended to the own log. */
+    /** Returns the sequences up to which everything was committed and appended to the local log. */
     @Override
     public ShardSequenceVector sequences() {
-        return entries.sequences();
+        return applier.sequences();
     }
 
     // --- The write-ahead log ---
 
     @Override
     public boolean hasCapacity(long bytes) {
-        return input.hasCapacity(bytes);
+        return appendBuffer.hasCapacity(bytes);
     }
 
     @Override
-    public void whenCapacity(Runnable wake) {
-        input.whenCapacity(wake);
+    public void whenCapacity(Runnable callback) {
+        appendBuffer.whenCapacity(callback);
     }
 
     @Override
     public LogCapacity capacity() {
-        return log.capacity();
+        return localLog.capacity();
     }
 
     @Override
     public boolean hasDiskCapacity(long bytes) {
-        return log.hasDiskCapacity(bytes);
+        return localLog.hasDiskCapacity(bytes);
     }
 
     @Override
     public long append(int shard, long sequence, long time, long operation, int length) {
-        pacer.appending();
-        return input.append(shard, sequence, time, operation, length);
+        pacer.onAppend();
+        return appendBuffer.append(shard, sequence, time, operation, length);
     }
 
     @Override
-    public long append(WalRecordBuilder parts) {
-        pacer.appending();
-        return input.append(parts);
+    public long append(WalRecordBuilder record) {
+        pacer.onAppend();
+        return appendBuffer.append(record);
     }
 
-    /** Appends what was committed to the own log; nobody has to wait for it. */
+    /** Appends a committed record to the local log. Returns 0, because no reply has to wait for it. */
     @Override
-    public long appendReplayed(WalRecordBuilder parts) {
-        var _ = log.append(parts);
+    public long appendReplayed(WalRecordBuilder record) {
+        var _ = localLog.append(record);
         return 0;
     }
 
     @Override
     public void endBatch() {
-        input.endBatch();
-        if (pacer.endsLinger(input.waitingBytes())) {
-            input.wakeConsumer();
+        appendBuffer.endBatch();
+        if (pacer.endsLinger(appendBuffer.waitingBytes())) {
+            appendBuffer.wakeConsumer();
         }
     }
 
@@ -446,17 +465,17 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
             return position;
         }
         if (failure.isSet()) {
-            // Another member can have written already.
+            // This leader has stepped down and another may already have written, so the read must never complete.
             return Long.MAX_VALUE;
         }
         if (System.nanoTime() - leaseEndNanos < 0) {
             return 0;
         }
         position = lastReadBarrier;
-        if (position <= input.ring.consumed()) {
-            position = input.appendBarrier();
+        if (position <= appendBuffer.ring.consumed()) {
+            position = appendBuffer.appendBarrier();
             lastReadBarrier = position;
-            input.endBatch();
+            appendBuffer.endBatch();
         }
         // After a transfer nobody would commit this position. The transfer has proved the leadership.
         return leaderTerm == NOT_LEADING ? transferBarrier : position;
@@ -477,11 +496,11 @@ public final class ReplicatedLog implements WriteAheadLog, Closeable {
     public void close() {
         closed = true;
         stopProposing();
-        entries.close();
+        applier.close();
     }
 
     /** Frees the memory of a closed log, which no thread may use any more. */
     public void freeMemory() {
-        input.ring.release();
+        appendBuffer.ring.release();
     }
 }

@@ -40,12 +40,12 @@ final class SparseWalIndex {
                 && high.offset() - low.offset() < DISTANCE_BYTES;
     }
 
-    /** The last position that all operations after these sequences follow. */
+    /** Returns the last mark from which a reader finds all operations after these sequences; null if there is none. */
     synchronized @Nullable Mark lastWithin(ShardSequenceVector sequences) {
-        for (Map.Entry<WalPosition, ShardSequenceVector> each :
+        for (Map.Entry<WalPosition, ShardSequenceVector> entry :
                 marks.descendingMap().entrySet()) {
-            if (each.getValue().isWithin(sequences)) {
-                return new Mark(each.getKey(), each.getValue());
+            if (entry.getValue().isWithin(sequences)) {
+                return new Mark(entry.getKey(), entry.getValue());
             }
         }
         return null;

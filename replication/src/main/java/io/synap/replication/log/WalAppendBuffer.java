@@ -24,7 +24,7 @@ final class WalAppendBuffer {
 
     private final WalOptions options;
     private final WalFailureLatch failure;
-    private final ConcurrentLinkedQueue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Runnable> capacityWaiters = new ConcurrentLinkedQueue<>();
     private volatile @Nullable Thread consumer;
     // Set by the consumer, cleared by the thread that wakes it.
     private volatile boolean parked;
@@ -40,7 +40,10 @@ final class WalAppendBuffer {
         consumer = thread;
     }
 
-    /** About how many bytes were appended and not taken yet, with those of the records outside the ring. */
+    /**
+     * Returns the approximate number of bytes that are appended and not yet consumed, including records outside the
+     * ring.
+     */
     long waitingBytes() {
         return ring.publishable() - ring.consumed() + externalBytes.get();
     }
@@ -53,21 +56,21 @@ final class WalAppendBuffer {
     }
 
     /** See {@link WriteAheadLog#whenCapacity}. */
-    void whenCapacity(Runnable wake) {
-        waiting.add(wake);
+    void whenCapacity(Runnable callback) {
+        capacityWaiters.add(callback);
         wakeConsumer();
         VarHandle.fullFence();
-        wakeWaiting();
+        wakeCapacityWaiters();
     }
 
     /** Runs the actions that wait for capacity, if there is some. */
-    void wakeWaiting() {
+    void wakeCapacityWaiters() {
         while (failure.isSet() || (ring.isHalfEmpty() && externalBytes.get() <= options.externalBytesMax() / 2)) {
-            Runnable wake = waiting.poll();
-            if (wake == null) {
+            Runnable callback = capacityWaiters.poll();
+            if (callback == null) {
                 return;
             }
-            wake.run();
+            callback.run();
         }
     }
 
@@ -86,23 +89,23 @@ final class WalAppendBuffer {
     }
 
     /** Returns the log position after the record. */
-    long append(WalRecordBuilder parts) {
-        long bytes = parts.completeBytes();
+    long append(WalRecordBuilder builder) {
+        long bytes = builder.validatedBytes();
         if (bytes > options.inlineBytesMax()) {
             long record = allocateExternal(bytes);
-            parts.writeTo(record);
+            builder.writeTo(record);
             return appendExternal(record, bytes);
         }
         long position = claim((int) bytes);
-        parts.writeTo(ring.address(position));
+        builder.writeTo(ring.address(position));
         ring.publish(position, bytes);
         return position + bytes;
     }
 
-    /** Appends what is no operation, and only for the members of a cluster. */
-    void append(ShardDigest check) {
+    /** Appends a digest record, which only cluster members use. */
+    void append(ShardDigest digest) {
         long position = claim(ShardDigest.BYTES);
-        check.writeTo(ring.address(position));
+        digest.writeTo(ring.address(position));
         ring.publish(position, ShardDigest.BYTES);
     }
 
@@ -115,7 +118,10 @@ final class WalAppendBuffer {
         RawMemory.copy(operation, part + WalRecordFormat.PART_BYTES, length);
     }
 
-    /** A thread that appends more than it asked for waits for the consumer, which needs no shard's lock. */
+    /**
+     * Claims space in the ring. A thread that appends more than it has checked capacity for waits here. That cannot
+     * deadlock, because the consumer takes no shard lock.
+     */
     private long claim(int bytes) {
         long position = ring.claim(bytes);
         while (!ring.isFree(position + bytes)) {
@@ -147,7 +153,10 @@ final class WalAppendBuffer {
         return position + WalRingBuffer.STUB_BYTES;
     }
 
-    /** Appends no record, only a position that the consumer reaches after this call. */
+    /**
+     * Appends an empty marker instead of a record. Returns a log position that the consumer can reach only after this
+     * call.
+     */
     long appendBarrier() {
         long position = claim(WalRingBuffer.EMPTY_BYTES);
         ring.publish(position, WalRingBuffer.EMPTY | WalRingBuffer.EMPTY_BYTES);
@@ -160,7 +169,7 @@ final class WalAppendBuffer {
         externalBytes.addAndGet(-bytes);
     }
 
-    /** Wakes the consumer if it would not look for new records soon. */
+    /** Wakes the consumer if it is parked. */
     void endBatch() {
         // A consumer that is about to park must see the published length words.
         VarHandle.fullFence();
@@ -175,14 +184,14 @@ final class WalAppendBuffer {
     }
 
     /**
-     * Lets the consumer wait until it is woken, unless there is a record already.
+     * Parks the consumer until it is woken or the timeout ends, unless a record is already available.
      *
-     * @return whether it was not woken by a {@link #endBatch}
+     * @return whether it stayed idle, that is, was not woken by {@link #endBatch}
      */
-    boolean park(long nanosMax, BooleanSupplier awake) {
+    boolean park(long nanosMax, BooleanSupplier shouldStayAwake) {
         parked = true;
         VarHandle.fullFence();
-        if (ring.published(ring.consumed()) == 0 && !awake.getAsBoolean()) {
+        if (ring.published(ring.consumed()) == 0 && !shouldStayAwake.getAsBoolean()) {
             LockSupport.parkNanos(nanosMax);
         }
         boolean idle = parked;

@@ -4,13 +4,13 @@ import io.synap.replication.history.ShardSequenceVector;
 import java.nio.file.Path;
 
 /**
- * The position where a log becomes invalid, and what follows it.
+ * The position where a log becomes invalid, and a summary of the data after it.
  *
- * @param bytesBehind the number of bytes from there to the end of the log, without zeros at the end
- * @param readable whether valid records follow
- * @param farthest the highest sequences in these records, at least those before the damage
- * @param timeFrom the time of the earliest such record in milliseconds since 1970, 0 if there is none
- * @param timeTo the time of the latest one
+ * @param bytesAfter the number of bytes from there to the end of the log, without trailing zeros
+ * @param hasValidRecords whether valid records follow
+ * @param highestSequences the highest sequences in those records, and at least the sequences before the corruption
+ * @param firstTimeMillis the time of the earliest such record in milliseconds since 1970; 0 if there is none
+ * @param lastTimeMillis the time of the latest such record
  */
 public record WalCorruption(
         Path file,

@@ -18,27 +18,28 @@ final class WalCorruptionScanner {
     private final FileStore files;
     private final Path directory;
 
-    private WalPosition known;
-    private long bytesBehind;
-    private boolean readable;
-    private long timeFrom = Long.MAX_VALUE;
-    private long timeTo;
-    private final long[] farthest;
+    /** The highest position that is known to have been synced. */
+    private WalPosition provenSynced;
+    private long bytesAfter;
+    private boolean hasValidRecords;
+    private long firstTimeMillis = Long.MAX_VALUE;
+    private long lastTimeMillis;
+    private final long[] highestSequences;
 
-    WalCorruptionScanner(FileStore files, Path directory, WalPosition known, long[] sequences) {
+    WalCorruptionScanner(FileStore files, Path directory, WalPosition provenSynced, long[] sequences) {
         this.files = files;
         this.directory = directory;
-        this.known = known;
-        this.farthest = sequences.clone();
+        this.provenSynced = provenSynced;
+        this.highestSequences = sequences.clone();
     }
 
     /** Checks the rest of the reader's current segment. */
-    void surveyRest(WalSegmentReader reader) throws IOException {
-        bytesBehind += reader.contentEnd(reader.offset()) - reader.offset();
+    void scanRest(WalSegmentReader reader) throws IOException {
+        bytesAfter += reader.contentEnd(reader.offset()) - reader.offset();
         WalSegmentReader.Outcome outcome = reader.search();
         while (outcome != WalSegmentReader.Outcome.END) {
             if (outcome == WalSegmentReader.Outcome.RECORD) {
-                take(reader.record());
+                inspectRecord(reader.record());
                 outcome = reader.next();
             } else {
                 outcome = reader.search();
@@ -46,38 +47,38 @@ final class WalCorruptionScanner {
         }
     }
 
-    void surveySegments(List<Long> numbers) throws IOException {
+    void scanSegments(List<Long> numbers) throws IOException {
         for (long number : numbers) {
             try (WalSegmentReader reader = new WalSegmentReader(files, directory, number)) {
                 WalSegmentReader.Outcome outcome = reader.next();
                 if (outcome == WalSegmentReader.Outcome.RECORD) {
-                    take(reader.record());
+                    inspectRecord(reader.record());
                 }
                 if (outcome != WalSegmentReader.Outcome.END) {
-                    surveyRest(reader);
+                    scanRest(reader);
                 }
             } catch (CorruptDataException e) {
                 // Headers are durable before the file gets its name, so this cannot be an incomplete write.
-                known = new WalPosition(Long.MAX_VALUE, 0);
+                provenSynced = new WalPosition(Long.MAX_VALUE, 0);
             }
         }
     }
 
-    private void take(long record) {
+    private void inspectRecord(long record) {
         switch (WalRecordFormat.type(record)) {
-            case WalRecordFormat.OPERATIONS -> takeOperations(record);
+            case WalRecordFormat.OPERATIONS -> inspectOperations(record);
             default -> {
                 WalPosition synced = WalRecordFormat.synced(record);
-                known = synced.isAfter(known) ? synced : known;
+                provenSynced = synced.isAfter(provenSynced) ? synced : provenSynced;
             }
         }
     }
 
-    private void takeOperations(long record) {
-        readable = true;
+    private void inspectOperations(long record) {
+        hasValidRecords = true;
         long time = WalRecordFormat.time(record);
-        timeFrom = Math.min(timeFrom, time);
-        timeTo = Math.max(timeTo, time);
+        firstTimeMillis = Math.min(firstTimeMillis, time);
+        lastTimeMillis = Math.max(lastTimeMillis, time);
         long at = record + WalRecordFormat.HEADER_BYTES;
         for (int i = WalRecordFormat.partCount(record); i > 0; i--) {
             long part = RawMemory.getLong(at);
@@ -85,7 +86,7 @@ final class WalCorruptionScanner {
             if (shard >= HashSlots.SHARDS) {
                 return;
             }
-            farthest[shard] = Math.max(farthest[shard], WalRecordFormat.sequence(part));
+            highestSequences[shard] = Math.max(highestSequences[shard], WalRecordFormat.sequence(part));
             at += WalRecordFormat.PART_BYTES;
             if (i > 1) {
                 at += EncodedOperation.length(at);
@@ -93,23 +94,23 @@ final class WalCorruptionScanner {
         }
     }
 
-    /** The result: torn if nothing proves that the position had been synced. */
-    WalEndState verdict(Path file, WalPosition position, String what) {
-        WalCorruption damage = new WalCorruption(
+    /** Classifies the invalid position: broken if a record proves that it had been synced, otherwise torn. */
+    WalEndState classify(Path file, WalPosition position, String problem) {
+        WalCorruption corruption = new WalCorruption(
                 file,
                 position,
-                what,
-                bytesBehind,
-                readable,
-                ShardSequenceVector.of(farthest),
-                readable ? timeFrom : 0,
-                timeTo);
-        return known.isAfter(position) ? new WalEndState.Broken(damage) : new WalEndState.Torn(damage);
+                problem,
+                bytesAfter,
+                hasValidRecords,
+                ShardSequenceVector.of(highestSequences),
+                hasValidRecords ? firstTimeMillis : 0,
+                lastTimeMillis);
+        return provenSynced.isAfter(position) ? new WalEndState.Broken(corruption) : new WalEndState.Torn(corruption);
     }
 
-    /** The result if the bytes are what was written, but their content is wrong. */
-    WalEndState broken(Path file, WalPosition position, String what) {
-        known = new WalPosition(Long.MAX_VALUE, 0);
-        return verdict(file, position, what);
+    /** Classifies a record that was written completely but has invalid content. That is never a torn write. */
+    WalEndState classifyAsBroken(Path file, WalPosition position, String problem) {
+        provenSynced = new WalPosition(Long.MAX_VALUE, 0);
+        return classify(file, position, problem);
     }
 }

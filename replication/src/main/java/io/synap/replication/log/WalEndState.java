@@ -1,6 +1,6 @@
 package io.synap.replication.log;
 
-/** The WAL's end state. */
+/** The state in which a scan has found the end of the write-ahead log. */
 public sealed interface WalEndState {
     /** The log is empty. */
     record Empty() implements WalEndState {}
@@ -20,5 +20,5 @@ public sealed interface WalEndState {
     record Torn(WalCorruption damage) implements WalEndState {}
 
     /** The log becomes invalid in a part that was synced: acknowledged operations may be unreadable. */
-    record Broken(WalCorruption damage) implements WalEndState {}
+    record Broken(WalCorruption corruption) implements WalEndState {}
 }

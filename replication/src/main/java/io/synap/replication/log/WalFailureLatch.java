@@ -23,26 +23,26 @@ final class WalFailureLatch {
 
     /** Sets the failure; later failures are ignored. */
     void set(Throwable failure) {
-        List<Consumer<Throwable>> toTell;
+        List<Consumer<Throwable>> toNotify;
         synchronized (this) {
             if (cause != null) {
                 return;
             }
             cause = failure;
-            toTell = List.copyOf(listeners);
+            toNotify = List.copyOf(listeners);
         }
-        toTell.forEach(listener -> listener.accept(failure));
+        toNotify.forEach(listener -> listener.accept(failure));
     }
 
     /** Notifies the listener of the failure, at once if it has already happened. */
-    void listen(Consumer<Throwable> listener) {
-        Throwable happened;
+    void addListener(Consumer<Throwable> listener) {
+        Throwable existing;
         synchronized (this) {
             listeners.add(listener);
-            happened = cause;
+            existing = cause;
         }
-        if (happened != null) {
-            listener.accept(happened);
+        if (existing != null) {
+            listener.accept(existing);
         }
     }
 }

@@ -20,15 +20,18 @@ import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** The stored log as a whole: which part to read, where to truncate it, how to continue it. Thread-safe, no state. */
+/**
+ * Operations on the segment files of a log: finding the segments to replay, truncating the log, and opening it for
+ * appends. Thread-safe, no state.
+ */
 public final class WalFiles {
     private WalFiles() {}
 
     /**
-     * The starts of all segments in a directory that can be read without a scan. Unused segments and those with an
-     * invalid start are left out.
+     * Reads the start sequences of each segment from its first record. Unused segments and segments with an invalid
+     * first record are left out.
      */
-    public static List<LiveWalSegment> starts(FileStore files, Path directory) throws IOException {
+    public static List<LiveWalSegment> readSegmentStarts(FileStore files, Path directory) throws IOException {
         List<LiveWalSegment> starts = new ArrayList<>();
         for (long number : WalSegmentNames.list(files, directory)) {
             try (WalSegmentReader reader = new WalSegmentReader(files, directory, number)) {
@@ -45,8 +48,8 @@ public final class WalFiles {
     }
 
     /**
-     * The number of the first segment that is needed to have everything after these sequences, -1 if the log does not
-     * contain it.
+     * Returns the number of the segment at which a replay after these sequences must start; -1 if the log no longer
+     * reaches back that far.
      */
     public static long firstNeeded(List<LiveWalSegment> starts, ShardSequenceVector sequences) {
         long first = -1;
@@ -80,7 +83,7 @@ public final class WalFiles {
      * Truncates the log at a position, durably. Later segments are deleted in reverse order, so that a crash in between
      * only leaves a shorter log.
      */
-    public static void cut(FileStore files, Path directory, WalPosition end) throws IOException {
+    public static void truncateLog(FileStore files, Path directory, WalPosition end) throws IOException {
         List<Long> numbers = new ArrayList<>(WalSegmentNames.list(files, directory));
         Collections.reverse(numbers);
         for (long number : numbers) {
@@ -89,11 +92,11 @@ public final class WalFiles {
                 files.syncDirectory(directory);
             }
         }
-        truncate(files, directory, end);
+        truncateSegment(files, directory, end);
     }
 
     /** Removes everything after the position in its segment, and makes the part before it durable. */
-    public static void truncate(FileStore files, Path directory, WalPosition end) throws IOException {
+    public static void truncateSegment(FileStore files, Path directory, WalPosition end) throws IOException {
         Path path = WalSegmentNames.path(directory, end.segment());
         if (files.exists(path)) {
             try (FileHandle file = files.open(path)) {
@@ -104,18 +107,18 @@ public final class WalFiles {
     }
 
     /**
-     * Makes durable what a scan has read. Data that was possibly not synced is stored again in new files. The reason:
-     * after a failed fsync the system marks pages as written although they never reached the disk, so reading still
-     * returns them, and another fsync of the same file proves nothing.
+     * Makes the scanned log durable by copying the possibly unsynced segments to new files. Another fsync would prove
+     * nothing: after a failed fsync, the kernel marks pages as clean although they never reached the disk, and reads
+     * still return them.
      */
     public static void makeDurable(FileStore files, Path directory, WalScanResult scan) throws IOException {
-        if (scan.ending() instanceof WalEndState.Closed) {
+        if (scan.endState() instanceof WalEndState.Closed) {
             return;
         }
         for (LiveWalSegment segment : scan.segments()) {
             long number = segment.number();
             if (number >= scan.synced().segment()) {
-                store(
+                rewriteSegment(
                         files,
                         directory,
                         number,
@@ -125,27 +128,30 @@ public final class WalFiles {
         files.syncDirectory(directory);
     }
 
-    private static void store(FileStore files, Path directory, long number, long bytesMax) throws IOException {
+    private static void rewriteSegment(FileStore files, Path directory, long number, long bytesMax) throws IOException {
         Path path = WalSegmentNames.path(directory, number);
-        Path aside = WalSegmentNames.preparing(directory, number);
-        if (files.exists(aside)) {
-            files.delete(aside);
+        Path tempFile = WalSegmentNames.temporaryPath(directory, number);
+        if (files.exists(tempFile)) {
+            files.delete(tempFile);
         }
         try {
-            long bytes = FileCopy.copy(files, path, aside, bytesMax);
-            verify(files, aside, number, bytes);
-            files.rename(aside, path);
+            long bytes = FileCopy.copy(files, path, tempFile, bytesMax);
+            verify(files, tempFile, number, bytes);
+            files.rename(tempFile, path);
         } catch (IOException e) {
             if (!FileErrors.isFull(e)) {
                 throw e;
             }
-            // Not ideal, because these may be the blocks that failed. But a full disk must not prevent a start.
-            files.delete(aside);
+            // Rewrite in place. This may reuse the blocks that failed, but a full disk must not prevent a start.
+            files.delete(tempFile);
             FileCopy.rewrite(files, path, bytesMax);
         }
     }
 
-    /** The system may have dropped its pages since the scan; then the copy contains what the disk has. */
+    /**
+     * Verifies a copied segment. The kernel may have evicted unwritten pages since the scan, in which case the copy has
+     * the older content of the disk.
+     */
     private static void verify(FileStore files, Path copy, long number, long bytes) throws IOException {
         try (WalSegmentReader reader = new WalSegmentReader(files, number, copy)) {
             WalSegmentReader.Outcome outcome = reader.next();
@@ -161,8 +167,8 @@ public final class WalFiles {
         }
     }
 
-    /** Deletes files of segments that were not finished. */
-    public static void sweep(FileStore files, Path directory) throws IOException {
+    /** Deletes the temporary files of segments whose preparation was interrupted. */
+    public static void deleteTempFiles(FileStore files, Path directory) throws IOException {
         for (String name : files.list(directory)) {
             if (name.endsWith(".preparing")) {
                 files.delete(directory.resolve(name));
@@ -187,7 +193,7 @@ public final class WalFiles {
             Clock clock,
             RandomGenerator random)
             throws IOException {
-        WalSegmentPreallocator preparer = new WalSegmentPreallocator(
+        WalSegmentPreallocator preallocator = new WalSegmentPreallocator(
                 files,
                 directory,
                 history,
@@ -197,8 +203,8 @@ public final class WalFiles {
                 options.stepped()
                         ? Runnable::run
                         : task -> Thread.ofPlatform().name("synap-log-prepare").start(task));
-        PreparedWalSegment first = preparer.prepareNow(number);
-        WalSegmentChain chain = new WalSegmentChain(files, directory, preparer, first, options, older);
+        PreparedWalSegment first = preallocator.prepareNow(number);
+        WalSegmentChain chain = new WalSegmentChain(files, directory, preallocator, first, options, older);
         try {
             OperationLog log = new OperationLog(options, chain, sequences.toArray(), clock);
             log.start();

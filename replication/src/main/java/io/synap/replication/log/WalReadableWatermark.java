@@ -9,9 +9,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 final class WalReadableWatermark {
     private final WalSegmentChain chain;
     private final boolean syncedOnly;
-    private final SparseWalIndex marks = new SparseWalIndex();
+    private final SparseWalIndex sparseIndex = new SparseWalIndex();
     private final List<Runnable> readers = new CopyOnWriteArrayList<>();
-    /** The end that readers know; owned by the writer. */
+    /** The end position at the last notification of the readers. Owned by the log writer. */
     private WalPosition notifiedEnd = WalPosition.START;
 
     /** @param syncedOnly whether data that a power cut can remove must not be read */
@@ -21,19 +21,20 @@ final class WalReadableWatermark {
     }
 
     WalPosition end() {
-        return syncedOnly ? chain.known() : chain.written();
+        return syncedOnly ? chain.syncedPosition() : chain.written();
     }
 
+    /** Opens a tailer for the operations after these sequences. */
     WalTailer follow(ShardSequenceVector sequences) throws WalTrimmedException {
         LiveWalSegment segment = chain.segmentAt(sequences);
         if (segment == null) {
             throw new WalTrimmedException(chain.oldest());
         }
-        SparseWalIndex.Mark mark = marks.lastWithin(sequences);
+        SparseWalIndex.Mark mark = sparseIndex.lastWithin(sequences);
         SparseWalIndex.Mark start = mark != null && mark.position().segment() >= segment.number()
                 ? mark
                 : new SparseWalIndex.Mark(new WalPosition(segment.number(), 0), segment.start());
-        return new WalTailer(chain, marks, start, sequences);
+        return new WalTailer(chain, sparseIndex, start, sequences);
     }
 
     void add(Runnable reader) {
@@ -44,7 +45,7 @@ final class WalReadableWatermark {
         readers.remove(reader);
     }
 
-    /** Wakes the readers if there is more for them. */
+    /** Wakes the readers if the readable end has advanced. */
     void notifyReaders() {
         if (readers.isEmpty()) {
             return;

@@ -9,12 +9,12 @@ import java.util.Objects;
  * Confined to one thread; reusable. The operations' memory must stay valid until the append.
  */
 public final class WalRecordBuilder {
-    // An entry has the part, the address of the operation, and its length. There can be millions, so they are off the
-    // heap.
-    private static final int OPERATION = 8;
-    private static final int LENGTH = 16;
+    // An entry holds the shard and sequence, the address of the operation, and its length. There can be millions of
+    // entries, so they are off the heap.
+    private static final int OPERATION_OFFSET = 8;
+    private static final int LENGTH_OFFSET = 16;
     private static final long ENTRY_BYTES = 24;
-    private static final int KEPT_BYTES_MAX = 96 * 1024;
+    private static final int RETAINED_BYTES_MAX = 96 * 1024;
 
     private final NativeBuffer entries = NativeBuffer.uncounted(0);
     private long time;
@@ -25,7 +25,7 @@ public final class WalRecordBuilder {
     public WalRecordBuilder begin(long timeMillis) {
         time = timeMillis;
         count = 0;
-        entries.shrinkTo(KEPT_BYTES_MAX);
+        entries.shrinkTo(RETAINED_BYTES_MAX);
         bytes = WalRecordFormat.HEADER_BYTES;
         return this;
     }
@@ -34,8 +34,8 @@ public final class WalRecordBuilder {
     public WalRecordBuilder add(int shard, long sequence, long operation, int length) {
         long entry = entries.ensure((count + 1) * ENTRY_BYTES, count * ENTRY_BYTES) + count * ENTRY_BYTES;
         RawMemory.putLong(entry, WalRecordFormat.part(shard, sequence));
-        RawMemory.putLong(entry + OPERATION, operation);
-        RawMemory.putInt(entry + LENGTH, length);
+        RawMemory.putLong(entry + OPERATION_OFFSET, operation);
+        RawMemory.putInt(entry + LENGTH_OFFSET, length);
         count++;
         bytes += WalRecordFormat.PART_BYTES + length;
         return this;
@@ -45,25 +45,25 @@ public final class WalRecordBuilder {
         return count;
     }
 
-    /** When the operations were executed. */
+    /** The execution time of the operations, in epoch milliseconds. */
     public long time() {
         return time;
     }
 
     public int shard(int index) {
-        return WalRecordFormat.shard(RawMemory.getLong(entry(index)));
+        return WalRecordFormat.shard(RawMemory.getLong(entryAddress(index)));
     }
 
     public long sequence(int index) {
-        return WalRecordFormat.sequence(RawMemory.getLong(entry(index)));
+        return WalRecordFormat.sequence(RawMemory.getLong(entryAddress(index)));
     }
 
     /** The address of an encoded operation. */
     public long operation(int index) {
-        return RawMemory.getLong(entry(index) + OPERATION);
+        return RawMemory.getLong(entryAddress(index) + OPERATION_OFFSET);
     }
 
-    private long entry(int index) {
+    private long entryAddress(int index) {
         return entries.address() + Objects.checkIndex(index, count) * ENTRY_BYTES;
     }
 
@@ -72,8 +72,8 @@ public final class WalRecordBuilder {
         return WalRecordFormat.align(bytes);
     }
 
-    /** As {@link #bytes}, for a record that is complete. */
-    long completeBytes() {
+    /** Returns {@link #bytes} after checking that the record has a valid number of operations. */
+    long validatedBytes() {
         if (count == 0 || count > WalRecordFormat.PARTS_MAX) {
             throw new IllegalArgumentException("a record holds 1 to 16,777,215 operations");
         }
@@ -86,13 +86,13 @@ public final class WalRecordBuilder {
         RawMemory.putInt(
                 record + WalRecordFormat.TYPE_AND_COUNT,
                 WalRecordFormat.typeAndCount(WalRecordFormat.OPERATIONS, count));
-        long at = record + WalRecordFormat.HEADER_BYTES;
+        long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            RawMemory.putLong(at, RawMemory.getLong(entry(i)));
-            at += WalRecordFormat.PART_BYTES;
-            int length = RawMemory.getInt(entry(i) + LENGTH);
-            RawMemory.copy(operation(i), at, length);
-            at += length;
+            RawMemory.putLong(cursor, RawMemory.getLong(entryAddress(i)));
+            cursor += WalRecordFormat.PART_BYTES;
+            int length = RawMemory.getInt(entryAddress(i) + LENGTH_OFFSET);
+            RawMemory.copy(operation(i), cursor, length);
+            cursor += length;
         }
     }
 }

@@ -26,13 +26,13 @@ import io.synap.replication.files.Crc32cChecksum;
  */
 final class WalRecordFormat {
     static final byte OPERATIONS = 1;
-    /** Contains what is known to be synced. */
+    /** A record with the position up to which the log is known to be synced. */
     static final byte MARK = 2;
     /** The first record of a segment in use. */
     static final byte START = 3;
     /** The last record of a log that was closed. */
     static final byte CLOSE = 4;
-    /** Only between the members of a cluster: see {@link ShardDigest}. */
+    /** A record with a {@link ShardDigest}. It is only sent between the members of a cluster. */
     static final byte CHECK = 5;
 
     static final int TIME = 8;
@@ -41,6 +41,7 @@ final class WalRecordFormat {
     static final int PART_BYTES = 8;
     static final int PARTS_MAX = 0xff_ffff;
     static final int MARK_BYTES = 40;
+    /** The size of a start or close record, which has the sequence of each shard. */
     static final int VECTOR_BYTES = MARK_BYTES + 8 * HashSlots.SHARDS;
     /** The size of the largest record, which a reader must be able to hold in memory. */
     static final int RECORD_BYTES_MAX = 1 << 30;
@@ -76,6 +77,7 @@ final class WalRecordFormat {
         return RawMemory.getLong(record + TIME);
     }
 
+    /** Packs a shard and a sequence into the header of one part of a record. */
     static long part(int shard, long sequence) {
         return shard | sequence << 16;
     }
@@ -104,6 +106,7 @@ final class WalRecordFormat {
         return length;
     }
 
+    /** Reads the synced position from a mark, start or close record. */
     static WalPosition synced(long record) {
         return new WalPosition(RawMemory.getLong(record + SYNCED_SEGMENT), RawMemory.getLong(record + SYNCED_OFFSET));
     }
@@ -117,18 +120,18 @@ final class WalRecordFormat {
     }
 
     /** Writes the checksum for the record's position. */
-    static void seal(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
+    static void writeChecksum(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
         RawMemory.putInt(record + 4, seed(salt, fileOffset));
         RawMemory.putInt(record + 4, checksum.of(record, length));
     }
 
     /** Whether the checksum is valid; does not change the record. */
-    static boolean isSealed(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
+    static boolean hasValidChecksum(Crc32cChecksum checksum, long record, long length, int salt, long fileOffset) {
         int stored = RawMemory.getInt(record + 4);
         RawMemory.putInt(record + 4, seed(salt, fileOffset));
-        boolean same = checksum.of(record, length) == stored;
+        boolean matches = checksum.of(record, length) == stored;
         RawMemory.putInt(record + 4, stored);
-        return same;
+        return matches;
     }
 
     private static int seed(int salt, long fileOffset) {

@@ -10,95 +10,104 @@ import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reassembles records that arrive from another server in pieces of any size. Confined to one thread. */
+/** Reassembles records that arrive from another server in chunks of any size. Confined to one thread. */
 public final class WalRecordReassembler implements Closeable {
-    private static final int SMALL_BYTES = 64 << 10;
+    private static final int INITIAL_BUFFER_BYTES = 64 << 10;
 
-    private static final int KEPT_BYTES_MAX = 16 << 20;
+    private static final int RETAINED_BYTES_MAX = 16 << 20;
 
-    private FileIoBuffer buffer = new FileIoBuffer(SMALL_BYTES);
-    private long read;
-    private long filled;
+    private FileIoBuffer buffer = new FileIoBuffer(INITIAL_BUFFER_BYTES);
+    private long readOffset;
+    private long writeOffset;
 
-    /** Adds the next bytes. Earlier operations become invalid. */
+    /** Appends the next chunk. This invalidates the addresses of the operations that were returned earlier. */
     public void add(byte[] bytes) {
         add(bytes, 0);
     }
 
-    /** As {@link #add(byte[])}, for the bytes from an offset on. */
+    /** Like {@link #add(byte[])}, but skips the bytes before the offset. */
     void add(byte[] bytes, int offset) {
         int length = bytes.length - offset;
-        if (read > 0) {
-            RawMemory.copy(buffer.address() + read, buffer.address(), filled - read);
-            filled -= read;
-            read = 0;
+        if (readOffset > 0) {
+            RawMemory.copy(buffer.address() + readOffset, buffer.address(), writeOffset - readOffset);
+            writeOffset -= readOffset;
+            readOffset = 0;
         }
-        if (filled == 0 && buffer.bytes() > KEPT_BYTES_MAX) {
+        if (writeOffset == 0 && buffer.bytes() > RETAINED_BYTES_MAX) {
             buffer.close();
-            buffer = new FileIoBuffer(SMALL_BYTES);
+            buffer = new FileIoBuffer(INITIAL_BUFFER_BYTES);
         }
-        buffer.grow(Math.max(filled + length, expected()), filled);
-        RawMemory.copy(bytes, offset, buffer.address() + filled, length);
-        filled += length;
+        buffer.grow(Math.max(writeOffset + length, expectedRecordBytes()), writeOffset);
+        RawMemory.copy(bytes, offset, buffer.address() + writeOffset, length);
+        writeOffset += length;
     }
 
-    /** The size of the record that arrives, so that the buffer grows once. */
-    private long expected() {
-        return filled < WalRecordFormat.HEADER_BYTES
+    /**
+     * Returns the size of the partly received record, so that the buffer grows only once; 0 if its header is
+     * incomplete.
+     */
+    private long expectedRecordBytes() {
+        return writeOffset < WalRecordFormat.HEADER_BYTES
                 ? 0
                 : Math.min(
                         WalRecordFormat.RECORD_BYTES_MAX, Integer.toUnsignedLong(RawMemory.getInt(buffer.address())));
     }
 
     /**
-     * Fills the builder with the operations of the next complete record that a copy does not have yet. False if no record is
-     * complete. The operations are valid until more bytes are added.
+     * Fills the builder with the next complete record's operations that the receiver has not applied yet. The
+     * operations are valid until more bytes are added.
      *
-     * @param present the sequence of a shard in the copy
-     * @throws IOException if the bytes are no record
+     * @param appliedSequence returns the receiver's current sequence of a shard
+     * @return false if there is no such record yet
+     * @throws IOException if the record is malformed
      */
-    public boolean next(WalRecordBuilder target, IntToLongFunction present) throws IOException {
-        return next(target, present, null);
+    public boolean next(WalRecordBuilder target, IntToLongFunction appliedSequence) throws IOException {
+        return next(target, appliedSequence, null);
     }
 
-    /** As {@link #next(WalRecordBuilder, IntToLongFunction)}, for records between which there can be checks. */
-    boolean next(WalRecordBuilder target, IntToLongFunction present, @Nullable Consumer<ShardDigest> checks)
+    /**
+     * Like {@link #next(WalRecordBuilder, IntToLongFunction)}, but also accepts digest records and passes them to the
+     * listener.
+     */
+    boolean next(WalRecordBuilder target, IntToLongFunction appliedSequence, @Nullable Consumer<ShardDigest> digestListener)
             throws IOException {
-        while (filled - read >= WalRecordFormat.HEADER_BYTES) {
-            long record = buffer.address() + read;
+        while (writeOffset - readOffset >= WalRecordFormat.HEADER_BYTES) {
+            long record = buffer.address() + readOffset;
             long length = Integer.toUnsignedLong(RawMemory.getInt(record));
             if (length % 8 != 0
                     || length <= WalRecordFormat.HEADER_BYTES
                     || length > WalRecordFormat.RECORD_BYTES_MAX) {
                 throw new IOException("a record that was received is malformed");
             }
-            if (filled - read < length) {
+            if (writeOffset - readOffset < length) {
                 return false;
             }
-            read += length;
-            if (checks != null
+            readOffset += length;
+            if (digestListener != null
                     && WalRecordFormat.type(record) == WalRecordFormat.CHECK
                     && length == ShardDigest.BYTES) {
-                checks.accept(ShardDigest.read(record));
-            } else if (take(record, length, target, present)) {
+                digestListener.accept(ShardDigest.read(record));
+            } else if (readNewOperations(record, length, target, appliedSequence)) {
                 return true;
             }
         }
         return false;
     }
 
-    /** Whether all complete records pass a test, in their order. They remain for {@link #next}. */
+    /**
+     * Returns whether all complete records match the predicate. The records are tested in order and are not consumed.
+     */
     boolean allMatch(WalRecordBuilder target, Predicate<WalRecordBuilder> test) throws IOException {
-        long first = read;
-        boolean all = true;
-        while (all && next(target, shard -> -1, check -> {})) {
-            all = test.test(target);
+        long startOffset = readOffset;
+        boolean allMatched = true;
+        while (allMatched && next(target, shard -> -1, digest -> {})) {
+            allMatched = test.test(target);
         }
-        read = first;
-        return all;
+        readOffset = startOffset;
+        return allMatched;
     }
 
-    private static boolean take(long record, long length, WalRecordBuilder target, IntToLongFunction present)
+    private static boolean readNewOperations(long record, long length, WalRecordBuilder target, IntToLongFunction appliedSequence)
             throws IOException {
         int count = WalRecordFormat.partCount(record);
         if (WalRecordFormat.type(record) != WalRecordFormat.OPERATIONS
@@ -106,28 +115,28 @@ public final class WalRecordReassembler implements Closeable {
             throw new IOException("the operations of a record that was received are malformed");
         }
         target.begin(WalRecordFormat.time(record));
-        long at = record + WalRecordFormat.HEADER_BYTES;
+        long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = RawMemory.getLong(at);
-            long operation = at + WalRecordFormat.PART_BYTES;
+            long part = RawMemory.getLong(cursor);
+            long operation = cursor + WalRecordFormat.PART_BYTES;
             int bytes = EncodedOperation.length(operation);
-            if (WalRecordFormat.sequence(part) > present.applyAsLong(WalRecordFormat.shard(part))) {
+            if (WalRecordFormat.sequence(part) > appliedSequence.applyAsLong(WalRecordFormat.shard(part))) {
                 target.add(WalRecordFormat.shard(part), WalRecordFormat.sequence(part), operation, bytes);
             }
-            at = operation + bytes;
+            cursor = operation + bytes;
         }
         return target.count() > 0;
     }
 
     /** Whether no part of a record is left. */
     boolean isEmpty() {
-        return read == filled;
+        return readOffset == writeOffset;
     }
 
-    /** Removes everything, after a link has ended. */
+    /** Discards all buffered bytes. Called after a connection has closed. */
     public void clear() {
-        read = 0;
-        filled = 0;
+        readOffset = 0;
+        writeOffset = 0;
     }
 
     @Override

@@ -4,7 +4,7 @@ package io.synap.replication.log;
 @FunctionalInterface
 public interface WalRecordVisitor {
     /**
-     * An operation in its encoded form, at an address that is valid during the call.
+     * Visits an encoded operation. Its address is valid only during the call.
      *
      * @throws IllegalStateException if the operation does not match the state
      */

@@ -11,43 +11,44 @@ import java.util.function.LongUnaryOperator;
  * after it exceeds a size, so that a replica that never returns cannot fill the disk.
  */
 public final class WalRetentionHolds {
-    private final Map<String, Long> segments = new HashMap<>();
+    private final Map<String, Long> firstSegmentByReplica = new HashMap<>();
     private volatile long bytesMax;
 
     /** The time of the last {@link #hold}. Guarded by this. */
-    private OptionalLong heldNanos = OptionalLong.empty();
+    private OptionalLong lastHoldNanos = OptionalLong.empty();
 
     WalRetentionHolds(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    /** Changes the size of the log up to which segments are kept for replicas. */
-    public void limit(long bytes) {
+    /** Sets the maximum size of the log that is retained for a replica. */
+    public void setBytesMax(long bytes) {
         bytesMax = bytes;
     }
 
-    /** Keeps the segments from this one on, in place of what was kept for the same replica. */
-    public synchronized void hold(String copy, long segment) {
-        segments.put(copy, segment);
-        heldNanos = OptionalLong.of(System.nanoTime());
+    /** Retains this segment and all later segments for a replica. Replaces the replica's previous hold. */
+    public synchronized void hold(String replica, long segment) {
+        firstSegmentByReplica.put(replica, segment);
+        lastHoldNanos = OptionalLong.of(System.nanoTime());
     }
 
     /** Whether another server has begun a full sync or advanced its hold within this time, even if it has disconnected. */
     public synchronized boolean wasHeldWithin(Duration time) {
-        return heldNanos.isPresent() && System.nanoTime() - heldNanos.getAsLong() < time.toNanos();
+        return lastHoldNanos.isPresent() && System.nanoTime() - lastHoldNanos.getAsLong() < time.toNanos();
     }
 
-    public synchronized void release(String copy) {
-        segments.remove(copy);
+    public synchronized void release(String replica) {
+        firstSegmentByReplica.remove(replica);
     }
 
     /**
-     * The first segment that must stay; the maximum value if there is none.
+     * Drops the holds that exceed the size limit, and returns the first segment to retain, or {@code Long.MAX_VALUE} if
+     * there is no hold.
      *
-     * @param bytesFrom the size of the log from a segment on
+     * @param bytesFrom returns the size of the log from a given segment to the end
      */
-    synchronized long firstNeeded(LongUnaryOperator bytesFrom) {
-        segments.values().removeIf(segment -> bytesFrom.applyAsLong(segment) > bytesMax);
-        return segments.values().stream().mapToLong(Long::longValue).min().orElse(Long.MAX_VALUE);
+    synchronized long firstNeededSegment(LongUnaryOperator bytesFrom) {
+        firstSegmentByReplica.values().removeIf(segment -> bytesFrom.applyAsLong(segment) > bytesMax);
+        return firstSegmentByReplica.values().stream().mapToLong(Long::longValue).min().orElse(Long.MAX_VALUE);
     }
 }

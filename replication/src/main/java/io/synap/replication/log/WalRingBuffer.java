@@ -18,12 +18,15 @@ import org.jspecify.annotations.Nullable;
  * the ring stays unused in that lap.
  */
 final class WalRingBuffer {
-    /** In the upper half of a length word: the record is stored elsewhere, and this is only a reference. */
+    /**
+     * Marker in the upper half of a length word: the record is stored outside the ring, and this entry only points to
+     * it.
+     */
     static final long STUB = 0xffff_ffffL << 32;
 
     static final int STUB_BYTES = 24;
 
-    /** In the upper half of a length word: there is no record here. */
+    /** Marker in the upper half of a length word: this entry holds no record. */
     static final long EMPTY = 0xffff_fffeL << 32;
 
     static final int EMPTY_BYTES = 8;
@@ -34,7 +37,7 @@ final class WalRingBuffer {
     private final long reserve;
     private final long bytes;
 
-    /** Keeps the memory. */
+    /** Keeps the native memory reachable, so that it is not freed. */
     @SuppressWarnings("unused")
     private volatile @Nullable MemorySegment memory;
 
@@ -42,15 +45,18 @@ final class WalRingBuffer {
     private final PaddedCounter claimed = new PaddedCounter();
     // Written by the writer.
     private final PaddedCounter consumed = new PaddedCounter();
-    private long room = Long.MAX_VALUE;
+    private long diskSpaceBytes = Long.MAX_VALUE;
     private volatile long claimable;
 
-    /** The reserve is how much all threads together may claim after asking for capacity. */
+    /**
+     * Creates a ring with a reserve of one maximum-size record per appender, because all appenders may pass
+     * {@link #hasCapacity} at once.
+     */
     WalRingBuffer(int capacity, int recordBytesMax, int appendersMax) {
         // Freed when unreachable or released, not when the log is closed, because a thread may still append.
         this.bytes = capacity + (long) recordBytesMax;
         MemorySegment allocated = Arena.ofAuto().allocate(bytes, 64);
-        // The arena has zeroed it, which makes all of it resident before its use.
+        // The arena has zeroed the memory, which made all pages resident. Return them to the OS until they are used.
         MemoryAdvice.discard(allocated.address(), bytes);
         this.memory = allocated;
         this.base = allocated.address();
@@ -59,10 +65,10 @@ final class WalRingBuffer {
         this.claimable = capacity - reserve;
     }
 
-    /** Limits how far claims may be ahead of the writer to this many bytes, for which the disk has space. */
-    void limit(long roomBytes) {
-        room = roomBytes;
-        long limited = Math.max(0, Math.min(capacity, roomBytes) - reserve);
+    /** Limits the claimed but unwritten bytes to the space that is left on disk. */
+    void limitToDiskSpace(long freeBytes) {
+        diskSpaceBytes = freeBytes;
+        long limited = Math.max(0, Math.min(capacity, freeBytes) - reserve);
         if (limited != claimable) {
             claimable = limited;
         }
@@ -126,14 +132,14 @@ final class WalRingBuffer {
     void consume(long end) {
         long from = consumed.getPlain();
         RawMemory.fill(address(from), end - from, (byte) 0);
-        if (room != Long.MAX_VALUE) {
-            // Before the memory is freed, so that no more is claimed than fits on the disk.
-            limit(room - (end - from));
+        if (diskSpaceBytes != Long.MAX_VALUE) {
+            // Lower the limit before freeing the memory, so that appenders cannot claim more than fits on the disk.
+            limitToDiskSpace(diskSpaceBytes - (end - from));
         }
         consumed.setRelease(end);
     }
 
-    /** A checksum whose window is the ring. */
+    /** Creates a checksum calculator over the ring's memory. */
     Crc32cChecksum checksum() {
         return new Crc32cChecksum(base, bytes);
     }

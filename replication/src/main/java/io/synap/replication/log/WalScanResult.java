@@ -21,4 +21,4 @@ public record WalScanResult(
         ShardSequenceVector sequences,
         long operations,
         List<ReplicationHistoryId> histories,
-        WalEndState ending) {}
+        WalEndState endState) {}

@@ -19,8 +19,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stored log once: verifies every record and emits its operations, up to the end of the log or the first
- * error. Confined to one thread; writes nothing.
+ * Reads a stored log once: verifies every record and passes its operations to a visitor, up to the end of the log or
+ * the first error. Confined to one thread; writes nothing.
+ *
+ * <p>Segments must have consecutive numbers. Each segment in use begins with a start record, whose sequences must equal
+ * those at the end of the previous segment. Each operation must continue the sequence of its shard.
+ *
+ * <p>The result says how the log ends:
+ *
+ * <ul>
+ *   <li>Empty, closed or unclosed: all records are valid.
+ *   <li>Torn: the damage lies after the last position that is known to be synced, so a crash explains it.
+ *   <li>Broken: synced data is damaged or missing, or a record with a valid checksum is inconsistent.
+ * </ul>
+ *
+ * <p>The synced position comes from the control records in the log and from the {@link WalWatermark}. A
+ * {@link WalCorruptionScanner} searches for control records after the damage.
  */
 public final class WalScanner {
     private final FileStore files;
@@ -30,7 +44,7 @@ public final class WalScanner {
     private final List<LiveWalSegment> segments = new ArrayList<>();
     private final Set<ReplicationHistoryId> histories = new LinkedHashSet<>();
     private long[] sequences = new long[HashSlots.SHARDS];
-    private WalPosition known = WalPosition.START;
+    private WalPosition syncedPosition = WalPosition.START;
     private WalPosition end = WalPosition.START;
     private boolean closed;
     private long operations;
@@ -43,56 +57,56 @@ public final class WalScanner {
 
     /** Scans segments; their numbers must be ascending. */
     public WalScanResult scan(List<Long> numbers) throws IOException {
-        WalEndState ending = null;
-        for (int i = 0; i < numbers.size() && ending == null; i++) {
+        WalEndState endState = null;
+        for (int i = 0; i < numbers.size() && endState == null; i++) {
             long number = numbers.get(i);
             if (i > 0 && number != numbers.get(i - 1) + 1) {
-                ending = missing(numbers.get(i - 1) + 1, numbers.subList(i, numbers.size()));
+                endState = missingSegmentEndState(numbers.get(i - 1) + 1, numbers.subList(i, numbers.size()));
             } else {
-                ending = scanSegment(number, numbers.subList(i + 1, numbers.size()));
+                endState = scanSegment(number, numbers.subList(i + 1, numbers.size()));
             }
         }
-        if (ending == null) {
-            ending = end();
+        if (endState == null) {
+            endState = intactEndState();
         }
-        if (!(ending instanceof WalEndState.Broken)
+        if (!(endState instanceof WalEndState.Broken)
                 && WalWatermark.read(files, directory).isAfter(end)) {
-            ending = shortened(ending);
+            endState = truncatedEndState(endState);
         }
         return new WalScanResult(
                 List.copyOf(segments),
-                known,
+                syncedPosition,
                 end,
                 ShardSequenceVector.of(sequences),
                 operations,
                 List.copyOf(histories),
-                ending);
+                endState);
     }
 
-    private WalEndState end() {
+    private WalEndState intactEndState() {
         if (segments.isEmpty()) {
             return new WalEndState.Empty();
         }
         return closed ? new WalEndState.Closed() : new WalEndState.Unclosed();
     }
 
-    /** The log ends before a position that was synced. */
-    private WalEndState shortened(WalEndState ending) {
-        return ending instanceof WalEndState.Torn torn
+    /** Returns the end state of a log that ends before a position that was synced. */
+    private WalEndState truncatedEndState(WalEndState endState) {
+        return endState instanceof WalEndState.Torn torn
                 ? new WalEndState.Broken(torn.damage())
-                : new WalCorruptionScanner(files, directory, known, sequences)
-                        .broken(WalSegmentNames.path(directory, end.segment()), end, "the end of the log is missing");
+                : new WalCorruptionScanner(files, directory, syncedPosition, sequences)
+                        .classifyAsBroken(WalSegmentNames.path(directory, end.segment()), end, "the end of the log is missing");
     }
 
-    private WalEndState missing(long number, List<Long> behind) throws IOException {
-        WalCorruptionScanner survey = new WalCorruptionScanner(files, directory, known, sequences);
-        survey.surveySegments(behind);
-        return survey.broken(
+    private WalEndState missingSegmentEndState(long number, List<Long> laterSegments) throws IOException {
+        WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(files, directory, syncedPosition, sequences);
+        corruptionScanner.scanSegments(laterSegments);
+        return corruptionScanner.classifyAsBroken(
                 WalSegmentNames.path(directory, number), new WalPosition(number, 0), "the segment is missing");
     }
 
-    /** Returns how the log ends if it ends in this segment. */
-    private @Nullable WalEndState scanSegment(long number, List<Long> behind) throws IOException {
+    /** Scans one segment. Returns the end state if the segment is damaged, otherwise null. */
+    private @Nullable WalEndState scanSegment(long number, List<Long> laterSegments) throws IOException {
         try (WalSegmentReader reader = new WalSegmentReader(files, directory, number)) {
             WalSegmentReader.Outcome outcome = reader.next();
             if (outcome == WalSegmentReader.Outcome.END) {
@@ -100,114 +114,120 @@ public final class WalScanner {
                 return null;
             }
             histories.add(reader.header().history());
-            @Nullable WalEndState wrong = null;
+            @Nullable WalEndState failure = null;
             boolean first = true;
-            while (wrong == null && outcome == WalSegmentReader.Outcome.RECORD) {
-                wrong = first ? begin(reader, behind) : take(reader, behind);
+            while (failure == null && outcome == WalSegmentReader.Outcome.RECORD) {
+                failure = first ? readStartRecord(reader, laterSegments) : readRecord(reader, laterSegments);
                 first = false;
-                if (wrong == null) {
+                if (failure == null) {
                     end = new WalPosition(number, reader.offset() + reader.length());
                     outcome = reader.next();
                 }
             }
-            return wrong == null && outcome == WalSegmentReader.Outcome.INVALID ? invalid(reader, behind) : wrong;
+            return failure == null && outcome == WalSegmentReader.Outcome.INVALID ? checksumMismatchEndState(reader, laterSegments) : failure;
         } catch (CorruptDataException e) {
-            WalCorruptionScanner survey = new WalCorruptionScanner(files, directory, known, sequences);
-            survey.surveySegments(behind);
-            return survey.broken(e.file(), new WalPosition(number, 0), e.what());
+            WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(files, directory, syncedPosition, sequences);
+            corruptionScanner.scanSegments(laterSegments);
+            return corruptionScanner.classifyAsBroken(e.file(), new WalPosition(number, 0), e.problem());
         }
     }
 
-    private WalEndState invalid(WalSegmentReader reader, List<Long> behind) throws IOException {
+    private WalEndState checksumMismatchEndState(WalSegmentReader reader, List<Long> laterSegments) throws IOException {
         WalPosition position = reader.position();
-        WalCorruptionScanner survey = new WalCorruptionScanner(files, directory, known, sequences);
-        survey.surveyRest(reader);
-        survey.surveySegments(behind);
-        return survey.verdict(reader.path(), position, "the checksum of the record does not match");
+        WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(files, directory, syncedPosition, sequences);
+        corruptionScanner.scanRest(reader);
+        corruptionScanner.scanSegments(laterSegments);
+        return corruptionScanner.classify(reader.path(), position, "the checksum of the record does not match");
     }
 
-    private WalEndState wrong(WalSegmentReader reader, List<Long> behind, String what) throws IOException {
+    private WalEndState brokenEndState(WalSegmentReader reader, List<Long> laterSegments, String problem) throws IOException {
         WalPosition position = reader.position();
-        WalCorruptionScanner survey = new WalCorruptionScanner(files, directory, known, sequences);
-        survey.surveyRest(reader);
-        survey.surveySegments(behind);
-        return survey.broken(reader.path(), position, what);
+        WalCorruptionScanner corruptionScanner = new WalCorruptionScanner(files, directory, syncedPosition, sequences);
+        corruptionScanner.scanRest(reader);
+        corruptionScanner.scanSegments(laterSegments);
+        return corruptionScanner.classifyAsBroken(reader.path(), position, problem);
     }
 
     /** Checks the first record of a segment: it must continue the previous segment. */
-    private @Nullable WalEndState begin(WalSegmentReader reader, List<Long> behind) throws IOException {
+    private @Nullable WalEndState readStartRecord(WalSegmentReader reader, List<Long> laterSegments) throws IOException {
         long record = reader.record();
         if (WalRecordFormat.type(record) != WalRecordFormat.START) {
-            return wrong(reader, behind, "the first record of the segment is not a start record");
+            return brokenEndState(reader, laterSegments, "the first record of the segment is not a start record");
         }
         WalPosition synced = WalRecordFormat.synced(record);
         long[] start = WalRecordFormat.sequences(record);
         if (!segments.isEmpty() && !Arrays.equals(start, sequences)) {
-            return gap(reader, behind, start, synced);
+            return gapEndState(reader, laterSegments, start, synced);
         }
-        know(synced);
+        advanceSyncedPosition(synced);
         sequences = start;
         closed = false;
         segments.add(new LiveWalSegment(reader.header().number(), ShardSequenceVector.of(start)));
         return null;
     }
 
-    /** Operations between two segments are missing. They were lost in a crash, or files were deleted. */
-    private WalEndState gap(WalSegmentReader reader, List<Long> behind, long[] start, WalPosition synced)
+    /**
+     * Returns the end state of a log that lacks operations between two segments. They were lost in a crash, or files
+     * were deleted.
+     */
+    private WalEndState gapEndState(WalSegmentReader reader, List<Long> laterSegments, long[] start, WalPosition synced)
             throws IOException {
-        WalCorruptionScanner survey =
-                new WalCorruptionScanner(files, directory, synced.isAfter(known) ? synced : known, sequences);
-        survey.surveyRest(reader);
-        survey.surveySegments(behind);
-        String what = "operations between this segment and the next one are missing";
+        WalCorruptionScanner corruptionScanner =
+                new WalCorruptionScanner(files, directory, synced.isAfter(syncedPosition) ? synced : syncedPosition, sequences);
+        corruptionScanner.scanRest(reader);
+        corruptionScanner.scanSegments(laterSegments);
+        String problem = "operations between this segment and the next one are missing";
         Path file = WalSegmentNames.path(directory, end.segment());
         return ShardSequenceVector.of(sequences).isWithin(ShardSequenceVector.of(start))
-                ? survey.verdict(file, end, what)
-                : survey.broken(file, end, "the next segment does not follow");
+                ? corruptionScanner.classify(file, end, problem)
+                : corruptionScanner.classifyAsBroken(file, end, "the next segment does not follow");
     }
 
-    private @Nullable WalEndState take(WalSegmentReader reader, List<Long> behind) throws IOException {
+    /**
+     * Processes a record after the start record. Returns the end state if the record is inconsistent, otherwise null.
+     */
+    private @Nullable WalEndState readRecord(WalSegmentReader reader, List<Long> laterSegments) throws IOException {
         long record = reader.record();
         if (closed) {
-            return wrong(reader, behind, "a record follows the end of the log");
+            return brokenEndState(reader, laterSegments, "a record follows the end of the log");
         }
-        String what = switch (WalRecordFormat.type(record)) {
-            case WalRecordFormat.OPERATIONS -> takeOperations(record, reader.length());
-            case WalRecordFormat.CLOSE -> takeClose(record);
-            case WalRecordFormat.MARK -> takeMark(record);
+        String problem = switch (WalRecordFormat.type(record)) {
+            case WalRecordFormat.OPERATIONS -> readOperations(record, reader.length());
+            case WalRecordFormat.CLOSE -> readClose(record);
+            case WalRecordFormat.MARK -> readMark(record);
             default -> "the segment has a second start record";
         };
-        return what == null ? null : wrong(reader, behind, what);
+        return problem == null ? null : brokenEndState(reader, laterSegments, problem);
     }
 
-    private @Nullable String takeMark(long record) {
-        know(WalRecordFormat.synced(record));
+    private @Nullable String readMark(long record) {
+        advanceSyncedPosition(WalRecordFormat.synced(record));
         return null;
     }
 
-    private @Nullable String takeClose(long record) {
-        know(WalRecordFormat.synced(record));
+    private @Nullable String readClose(long record) {
+        advanceSyncedPosition(WalRecordFormat.synced(record));
         closed = Arrays.equals(WalRecordFormat.sequences(record), sequences);
         return closed ? null : "the end of the log has different sequences";
     }
 
-    private void know(WalPosition synced) {
-        known = synced.isAfter(known) ? synced : known;
+    private void advanceSyncedPosition(WalPosition synced) {
+        syncedPosition = synced.isAfter(syncedPosition) ? synced : syncedPosition;
     }
 
     /** Checks all parts before the first one is emitted; returns the error, if any. */
-    private @Nullable String takeOperations(long record, long length) {
+    private @Nullable String readOperations(long record, long length) {
         int count = WalRecordFormat.partCount(record);
         if (!isWellFormed(record, length, count)) {
             return "the record is valid, but its operations are malformed";
         }
         long time = WalRecordFormat.time(record);
-        long at = record + WalRecordFormat.HEADER_BYTES;
+        long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = RawMemory.getLong(at);
+            long part = RawMemory.getLong(cursor);
             int shard = WalRecordFormat.shard(part);
             long sequence = WalRecordFormat.sequence(part);
-            long operation = at + WalRecordFormat.PART_BYTES;
+            long operation = cursor + WalRecordFormat.PART_BYTES;
             if (sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
                 return "shard %d goes from sequence %d to %d".formatted(shard, sequences[shard], sequence);
             }
@@ -218,17 +238,17 @@ public final class WalScanner {
             }
             sequences[shard] = sequence;
             operations++;
-            at = operation + EncodedOperation.length(operation);
+            cursor = operation + EncodedOperation.length(operation);
         }
         return null;
     }
 
     /** Whether a record with a valid checksum contains exactly this many well-formed operations. */
     static boolean isWellFormed(long record, long length, int count) {
-        long at = record + WalRecordFormat.HEADER_BYTES;
+        long cursor = record + WalRecordFormat.HEADER_BYTES;
         long end = record + length;
         for (int i = 0; i < count; i++) {
-            long operation = at + WalRecordFormat.PART_BYTES;
+            long operation = cursor + WalRecordFormat.PART_BYTES;
             if (end - operation < EncodedOperation.HEADER_BYTES || EncodedOperation.valueLength(operation) < 0) {
                 return false;
             }
@@ -236,12 +256,12 @@ public final class WalScanner {
                     + (long) EncodedOperation.keyLength(operation)
                     + EncodedOperation.valueLength(operation);
             if (bytes > end - operation
-                    || WalRecordFormat.shard(RawMemory.getLong(at)) >= HashSlots.SHARDS
+                    || WalRecordFormat.shard(RawMemory.getLong(cursor)) >= HashSlots.SHARDS
                     || !EncodedOperation.isWellFormed(operation, bytes)) {
                 return false;
             }
-            at = operation + bytes;
+            cursor = operation + bytes;
         }
-        return count > 0 && end - at < 8;
+        return count > 0 && end - cursor < 8;
     }
 }

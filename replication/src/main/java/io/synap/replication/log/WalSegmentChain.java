@@ -36,26 +36,26 @@ final class WalSegmentChain implements Closeable {
 
     private static final long RETRY_NANOS = 100_000_000;
 
-    /** Removals can use a segment until one of these is left. */
-    private static final int PARTS_OF_SEGMENT = 8;
+    /** When the disk is full, removals are accepted at least until one eighth of the segment is left. */
+    private static final int RESERVE_DIVISOR = 8;
 
     // Immutable.
     private final FileStore files;
     private final Path directory;
     private final WalOptions options;
 
-    private final Object identity;
+    private final Object directoryIdentity;
     private final WalWatermark watermark;
-    private final DiskStallTimer writeWait;
-    private final DiskStallTimer syncWait;
+    private final DiskStallTimer writeTimer;
+    private final DiskStallTimer syncTimer;
 
     // Owned by the writer.
-    private final FileIoBuffer control = new FileIoBuffer(WalRecordFormat.VECTOR_BYTES);
+    private final FileIoBuffer controlRecordBuffer = new FileIoBuffer(WalRecordFormat.VECTOR_BYTES);
     private final NextWalSegment next;
     private PreparedWalSegment current;
     private long offset;
     private long firstRecordEnd;
-    private WalPosition marked;
+    private WalPosition lastMarkedPosition;
 
     // Written by the writer.
     private volatile long bytes;
@@ -64,55 +64,55 @@ final class WalSegmentChain implements Closeable {
     private volatile boolean stopping;
 
     // Guarded by this.
-    private final List<FileHandle> retired = new ArrayList<>();
-    private final List<LiveWalSegment> live = new ArrayList<>();
-    /** Where the records end in the full segments. */
-    private final Map<Long, Long> ends = new HashMap<>();
+    private final List<FileHandle> retiredFiles = new ArrayList<>();
+    private final List<LiveWalSegment> liveSegments = new ArrayList<>();
+    /** The offset after the last record of each full segment, by segment number. */
+    private final Map<Long, Long> endOffsets = new HashMap<>();
 
-    private FileHandle writing;
+    private FileHandle currentFile;
     private WalPosition written;
     private int writtenSalt;
-    private WalPosition known;
+    private WalPosition syncedPosition;
 
     /** Starts the chain with its first segment, whose file is already durable. */
     WalSegmentChain(
             FileStore files,
             Path directory,
-            WalSegmentPreallocator preparer,
+            WalSegmentPreallocator preallocator,
             PreparedWalSegment first,
             WalOptions options,
             List<LiveWalSegment> older)
             throws IOException {
         this.files = files;
         this.directory = directory;
-        this.identity = files.identity(directory);
+        this.directoryIdentity = files.identity(directory);
         this.options = options;
-        this.writeWait = new DiskStallTimer(directory, "a write");
-        this.syncWait = new DiskStallTimer(directory, "an fsync");
-        live.addAll(older);
-        for (LiveWalSegment each : older) {
-            try (FileHandle file = files.openForReading(WalSegmentNames.path(directory, each.number()))) {
-                ends.put(each.number(), file.size());
+        this.writeTimer = new DiskStallTimer(directory, "a write");
+        this.syncTimer = new DiskStallTimer(directory, "an fsync");
+        liveSegments.addAll(older);
+        for (LiveWalSegment segment : older) {
+            try (FileHandle file = files.openForReading(WalSegmentNames.path(directory, segment.number()))) {
+                endOffsets.put(segment.number(), file.size());
             }
         }
         this.current = first;
-        this.writing = first.file();
+        this.currentFile = first.file();
         this.offset = WalSegmentHeader.BYTES;
-        // Recovery has synced everything before.
-        this.known = new WalPosition(first.header().number(), offset);
-        this.written = known;
-        this.marked = known;
+        // Recovery has synced everything before this position.
+        this.syncedPosition = new WalPosition(first.header().number(), offset);
+        this.written = syncedPosition;
+        this.lastMarkedPosition = syncedPosition;
         this.watermark = new WalWatermark(files, directory);
-        this.next = new NextWalSegment(preparer, () -> stopping);
+        this.next = new NextWalSegment(preallocator, () -> stopping);
         next.prepare(first.header().number() + 1);
     }
 
     /** Writes the start record, which contains the sequences at the start of the current segment. */
     void start(long time, long[] sequences) throws IOException {
         synchronized (this) {
-            live.add(new LiveWalSegment(current.header().number(), ShardSequenceVector.of(sequences)));
+            liveSegments.add(new LiveWalSegment(current.header().number(), ShardSequenceVector.of(sequences)));
         }
-        writeControl(WalRecordFormat.START, time, known(), sequences);
+        writeControl(WalRecordFormat.START, time, syncedPosition(), sequences);
         firstRecordEnd = offset;
     }
 
@@ -149,7 +149,7 @@ final class WalSegmentChain implements Closeable {
      * file systems that cannot reserve space. The data that was not written stays in memory and waits.
      */
     private boolean tryWrite(long address, long length) throws IOException {
-        writeWait.begin();
+        writeTimer.begin();
         try {
             current.file().write(offset, address, length);
             return true;
@@ -159,35 +159,35 @@ final class WalSegmentChain implements Closeable {
             }
             return false;
         } finally {
-            writeWait.end();
+            writeTimer.end();
         }
     }
 
-    /** For how long the present write or sync has been waiting. */
+    /** Returns how long the write or fsync in progress has been waiting for the disk. */
     long diskWaitNanos() {
-        return Math.max(writeWait.nanos(), syncWait.nanos());
+        return Math.max(writeTimer.elapsedNanos(), syncTimer.elapsedNanos());
     }
 
     /** Checks the disk space; returns how many bytes may be waiting to be written. */
     long checkCapacity() {
-        boolean lacking = next.lacksSpace();
-        long left = current.bytes() - offset;
-        LogCapacity now = LogCapacity.ENOUGH;
-        // Writes in progress can need the margin. Removals are small, so a small segment gives them most of it.
+        boolean isDiskFull = next.lacksSpace();
+        long remainingBytes = current.bytes() - offset;
+        LogCapacity newCapacity = LogCapacity.ENOUGH;
+        // Writes in flight may need this margin. Removals are small, so they may use most of a small segment.
         long margin = 2 * options.reserveBytes();
-        if (lacking && left <= Math.min(margin, current.bytes() / PARTS_OF_SEGMENT)) {
-            now = LogCapacity.NONE;
-        } else if (lacking && left <= Math.max(margin, current.bytes() / 2)) {
-            now = LogCapacity.REMOVALS_ONLY;
+        if (isDiskFull && remainingBytes <= Math.min(margin, current.bytes() / RESERVE_DIVISOR)) {
+            newCapacity = LogCapacity.NONE;
+        } else if (isDiskFull && remainingBytes <= Math.max(margin, current.bytes() / 2)) {
+            newCapacity = LogCapacity.REMOVALS_ONLY;
         }
-        if (now != capacity) {
-            LOG.warn("{}: {}", directory, now.describe());
-            capacity = now;
+        if (newCapacity != capacity) {
+            LOG.warn("{}: {}", directory, newCapacity.describe());
+            capacity = newCapacity;
         }
-        boolean small = lacking || current.bytes() < options.segmentBytes();
-        // Minus the ends of segments, into which the next record may not fit.
-        return small && now != LogCapacity.NONE
-                ? left + next.bytes() - 2L * (options.inlineBytesMax() + END_BYTES)
+        boolean isSpaceLimited = isDiskFull || current.bytes() < options.segmentBytes();
+        // Subtract the tails of both segments, because the next record may not fit into them.
+        return isSpaceLimited && newCapacity != LogCapacity.NONE
+                ? remainingBytes + next.bytes() - 2L * (options.inlineBytesMax() + END_BYTES)
                 : Long.MAX_VALUE;
     }
 
@@ -206,114 +206,119 @@ final class WalSegmentChain implements Closeable {
         }
     }
 
-    /** The log is being closed, so it no longer waits for disk space. */
+    /** Stops waiting for disk space. Called when the log is being closed. */
     void stopWaiting() {
         stopping = true;
     }
 
-    /** Whether {@link #roll} would not wait for disk space, and leave capacity unused meanwhile. */
+    /**
+     * Whether {@link #roll} would succeed without waiting for disk space while the current segment still has capacity.
+     */
     boolean canRollEarly() {
         return capacity == LogCapacity.ENOUGH && next.awaitAttempt();
     }
 
     /** Continues in the next segment. The previous one still has to be synced. */
     void roll(long time, long[] sequences) throws IOException {
-        PreparedWalSegment following = next.take(() -> capacity = LogCapacity.NONE);
+        PreparedWalSegment nextSegment = next.take(() -> capacity = LogCapacity.NONE);
         synchronized (this) {
-            retired.add(writing);
-            ends.put(current.header().number(), offset);
+            retiredFiles.add(currentFile);
+            endOffsets.put(current.header().number(), offset);
             // The position is not advanced until the start is written, because a segment without a start is not in use.
-            writing = following.file();
+            currentFile = nextSegment.file();
         }
-        current = following;
+        current = nextSegment;
         offset = WalSegmentHeader.BYTES;
-        next.prepare(following.header().number() + 1);
+        next.prepare(nextSegment.header().number() + 1);
         start(time, sequences);
     }
 
-    /** Writes which part is known to be synced, unless that was already written. */
+    /** Writes a mark record with the synced position, if that has advanced since the last mark. */
     void mark(long time) throws IOException {
-        WalPosition synced = known();
+        WalPosition synced = syncedPosition();
         boolean fits = offset + END_BYTES <= current.bytes() || offset > current.bytes();
-        // If there is no capacity for it, the start of the next segment contains it.
-        if (fits && synced.isAfter(marked)) {
+        // If the mark does not fit, the start record of the next segment carries the position.
+        if (fits && synced.isAfter(lastMarkedPosition)) {
             writeControl(WalRecordFormat.MARK, time, synced, new long[0]);
-            marked = synced;
+            lastMarkedPosition = synced;
         }
     }
 
     /** Writes the end record. */
     void end(long time, long[] sequences) throws IOException {
-        if (written().isAfter(known())) {
+        if (written().isAfter(syncedPosition())) {
             // The end record states that everything before it is durable, and a mark may have followed the last sync.
             sync();
         }
-        WalPosition here = new WalPosition(current.header().number(), offset);
-        writeControl(WalRecordFormat.CLOSE, time, here, sequences);
+        WalPosition endPosition = new WalPosition(current.header().number(), offset);
+        writeControl(WalRecordFormat.CLOSE, time, endPosition, sequences);
         current.file().setSize(offset);
         try {
             current.file().sync();
         } catch (IOException e) {
             // The next start must not find an end record that may not be on the disk.
-            current.file().setSize(here.offset());
+            current.file().setSize(endPosition.offset());
             throw e;
         }
     }
 
     private void writeControl(byte type, long time, WalPosition synced, long[] sequences) throws IOException {
-        long record = control.address();
+        long record = controlRecordBuffer.address();
         int length = WalRecordFormat.putControl(record, type, time, synced, sequences);
-        WalRecordFormat.seal(control.checksum(), record, length, salt(), offset);
+        WalRecordFormat.writeChecksum(controlRecordBuffer.checksum(), record, length, salt(), offset);
         write(record, length);
     }
 
     /** Makes everything durable that was written before the call. */
     void sync() throws IOException {
-        List<FileHandle> full;
+        List<FileHandle> filesToRetire;
         FileHandle last;
         WalPosition position;
         int salt;
         synchronized (this) {
-            full = List.copyOf(retired);
-            last = writing;
+            filesToRetire = List.copyOf(retiredFiles);
+            last = currentFile;
             position = written;
             salt = writtenSalt;
         }
-        syncWait.begin();
+        syncTimer.begin();
         try {
-            for (FileHandle file : full) {
+            for (FileHandle file : filesToRetire) {
                 file.sync();
             }
             last.sync();
         } finally {
-            syncWait.end();
+            syncTimer.end();
         }
-        ensureInPlace(position.segment());
+        ensureSegmentExists(position.segment());
         watermark.write(position, salt);
         synchronized (this) {
-            retired.removeAll(full);
-            known = position;
+            retiredFiles.removeAll(filesToRetire);
+            syncedPosition = position;
         }
-        for (FileHandle file : full) {
+        for (FileHandle file : filesToRetire) {
             file.close();
         }
     }
 
-    /** Fails if a start would not find the current segment. */
-    void ensureInPlace() throws IOException {
-        ensureInPlace(written().segment());
+    /**
+     * Fails if the directory or the current segment was deleted or replaced, so that a restart would not find the
+     * segment.
+     */
+    void ensureSegmentExists() throws IOException {
+        ensureSegmentExists(written().segment());
     }
 
-    private void ensureInPlace(long segment) throws IOException {
-        if (!isInPlace() || !files.exists(path(segment))) {
+    private void ensureSegmentExists(long segment) throws IOException {
+        if (!isSameDirectory() || !files.exists(path(segment))) {
             throw new IOException(directory.toAbsolutePath()
                     + " was deleted, moved or replaced while the server was running; further writes would be lost");
         }
     }
 
-    private boolean isInPlace() throws IOException {
+    private boolean isSameDirectory() throws IOException {
         try {
-            return files.identity(directory).equals(identity);
+            return files.identity(directory).equals(directoryIdentity);
         } catch (NoSuchFileException e) {
             return false;
         }
@@ -325,11 +330,11 @@ final class WalSegmentChain implements Closeable {
     }
 
     synchronized boolean hasRetired() {
-        return !retired.isEmpty();
+        return !retiredFiles.isEmpty();
     }
 
-    synchronized WalPosition known() {
-        return known;
+    synchronized WalPosition syncedPosition() {
+        return syncedPosition;
     }
 
     synchronized WalPosition written() {
@@ -349,18 +354,18 @@ final class WalSegmentChain implements Closeable {
     }
 
     synchronized long firstSegment() {
-        return live.getFirst().number();
+        return liveSegments.getFirst().number();
     }
 
-    /** The chain contains everything after these sequences. */
+    /** Returns the sequences at the start of the oldest segment. The chain contains all later operations. */
     synchronized ShardSequenceVector oldest() {
-        return live.getFirst().start();
+        return liveSegments.getFirst().start();
     }
 
     /** The last segment in use that starts at or before these sequences; none if later operations were deleted. */
     synchronized @Nullable LiveWalSegment segmentAt(ShardSequenceVector sequences) {
         LiveWalSegment found = null;
-        for (LiveWalSegment segment : live) {
+        for (LiveWalSegment segment : liveSegments) {
             if (!segment.start().isWithin(sequences)) {
                 return found;
             }
@@ -372,10 +377,10 @@ final class WalSegmentChain implements Closeable {
     /** The numbers of the segments that contain everything after these sequences, ascending. */
     synchronized List<Long> segmentsFrom(ShardSequenceVector sequences) {
         int first = 0;
-        while (first + 1 < live.size() && live.get(first + 1).start().isWithin(sequences)) {
+        while (first + 1 < liveSegments.size() && liveSegments.get(first + 1).start().isWithin(sequences)) {
             first++;
         }
-        return live.subList(first, live.size()).stream()
+        return liveSegments.subList(first, liveSegments.size()).stream()
                 .map(LiveWalSegment::number)
                 .toList();
     }
@@ -383,37 +388,43 @@ final class WalSegmentChain implements Closeable {
     /** The size of the log after a position. */
     synchronized long bytesAfter(WalPosition position) {
         long after = written.offset() - position.offset();
-        for (LiveWalSegment each : live) {
-            if (each.number() >= position.segment() && each.number() < written.segment()) {
-                after += ends.getOrDefault(each.number(), 0L);
+        for (LiveWalSegment segment : liveSegments) {
+            if (segment.number() >= position.segment() && segment.number() < written.segment()) {
+                after += endOffsets.getOrDefault(segment.number(), 0L);
             }
         }
         return Math.max(0, after);
     }
 
-    /** Deletes the segments before {@code kept} that contain only operations up to these sequences. */
-    int trim(ShardSequenceVector sequences, long kept) throws IOException {
-        long needed = Math.min(kept, segmentsFrom(sequences).getFirst());
+    /**
+     * Deletes the segments before {@code firstRetained} that contain only operations up to these sequences. Returns
+     * their count.
+     */
+    int trim(ShardSequenceVector sequences, long firstRetained) throws IOException {
+        long needed = Math.min(firstRetained, segmentsFrom(sequences).getFirst());
         // The start of a later segment is not durable, so a power cut could leave no log at all.
-        needed = Math.min(needed, known().segment());
+        needed = Math.min(needed, syncedPosition().segment());
         int deleted = 0;
         while (true) {
             LiveWalSegment oldest;
             synchronized (this) {
-                oldest = live.getFirst();
+                oldest = liveSegments.getFirst();
                 if (oldest.number() >= needed) {
                     return deleted;
                 }
                 // Removed first, so that a reader that does not find the file can determine the reason.
-                live.removeFirst();
-                ends.remove(oldest.number());
+                liveSegments.removeFirst();
+                endOffsets.remove(oldest.number());
             }
             delete(oldest);
             deleted++;
         }
     }
 
-    /** One at a time, so that neither a power cut nor a failure can leave a gap in the middle. */
+    /**
+     * Deletes one segment durably. Segments are deleted one at a time, so that neither a power cut nor a failure can
+     * leave a gap in the log.
+     */
     private void delete(LiveWalSegment oldest) throws IOException {
         Path path = path(oldest.number());
         try {
@@ -423,7 +434,7 @@ final class WalSegmentChain implements Closeable {
             files.syncDirectory(directory);
         } catch (IOException e) {
             synchronized (this) {
-                live.addFirst(oldest);
+                liveSegments.addFirst(oldest);
             }
             throw e;
         }
@@ -436,13 +447,13 @@ final class WalSegmentChain implements Closeable {
             discardPrepared();
         } finally {
             synchronized (this) {
-                for (FileHandle file : retired) {
+                for (FileHandle file : retiredFiles) {
                     file.close();
                 }
-                retired.clear();
-                writing.close();
+                retiredFiles.clear();
+                currentFile.close();
             }
-            control.close();
+            controlRecordBuffer.close();
         }
     }
 
@@ -450,7 +461,7 @@ final class WalSegmentChain implements Closeable {
         PreparedWalSegment unused = next.abandon();
         if (unused != null) {
             unused.file().close();
-            if (isInPlace()) {
+            if (isSameDirectory()) {
                 files.delete(WalSegmentNames.path(directory, unused.header().number()));
                 files.syncDirectory(directory);
             }

@@ -75,26 +75,26 @@ final class WalSegmentReader implements Closeable {
     }
 
     /** Continues at the start of a record, which is known from an earlier pass. */
-    void startAt(long place) {
-        offset = place;
+    void startAt(long recordOffset) {
+        offset = recordOffset;
         length = 0;
     }
 
-    /** Moves to the next record, at first to the first one. */
+    /** Advances to the next record. The first call advances to the first record. */
     Outcome next() throws IOException {
         offset += length;
         length = 0;
         if (offset + 8 > size) {
             return isZeroFrom(offset) ? Outcome.END : Outcome.INVALID;
         }
-        long claimed = Integer.toUnsignedLong(RawMemory.getInt(load(offset, 8)));
-        if (claimed == 0) {
+        long declaredLength = Integer.toUnsignedLong(RawMemory.getInt(load(offset, 8)));
+        if (declaredLength == 0) {
             return isZeroFrom(offset) ? Outcome.END : Outcome.INVALID;
         }
-        if (!isRecord(claimed)) {
+        if (!isRecord(declaredLength)) {
             return Outcome.INVALID;
         }
-        length = claimed;
+        length = declaredLength;
         return Outcome.RECORD;
     }
 
@@ -102,43 +102,43 @@ final class WalSegmentReader implements Closeable {
     Outcome search() throws IOException {
         long budget = SEARCH_BYTES_MAX;
         length = 0;
-        for (long at = offset + 8; at + WalRecordFormat.MARK_BYTES <= size; at += 8) {
-            long claimed = Integer.toUnsignedLong(RawMemory.getInt(load(at, 8)));
-            boolean small = claimed <= WalRecordFormat.VECTOR_BYTES;
-            if (claimed == 0 || (!small && budget < claimed)) {
+        for (long scanOffset = offset + 8; scanOffset + WalRecordFormat.MARK_BYTES <= size; scanOffset += 8) {
+            long declaredLength = Integer.toUnsignedLong(RawMemory.getInt(load(scanOffset, 8)));
+            boolean small = declaredLength <= WalRecordFormat.VECTOR_BYTES;
+            if (declaredLength == 0 || (!small && budget < declaredLength)) {
                 continue;
             }
-            offset = at;
-            if (isRecord(claimed)) {
-                length = claimed;
+            offset = scanOffset;
+            if (isRecord(declaredLength)) {
+                length = declaredLength;
                 return Outcome.RECORD;
             }
-            budget -= claimed % 8 == 0 && claimed <= size - at ? claimed : 0;
+            budget -= declaredLength % 8 == 0 && declaredLength <= size - scanOffset ? declaredLength : 0;
         }
         offset = size;
         return Outcome.END;
     }
 
-    private boolean isRecord(long claimed) throws IOException {
-        if (claimed < WalRecordFormat.HEADER_BYTES
-                || claimed % 8 != 0
-                || claimed > WalRecordFormat.RECORD_BYTES_MAX
-                || claimed > size - offset) {
+    private boolean isRecord(long declaredLength) throws IOException {
+        if (declaredLength < WalRecordFormat.HEADER_BYTES
+                || declaredLength % 8 != 0
+                || declaredLength > WalRecordFormat.RECORD_BYTES_MAX
+                || declaredLength > size - offset) {
             return false;
         }
         byte type = WalRecordFormat.type(load(offset, WalRecordFormat.HEADER_BYTES + 4));
         boolean plausible = switch (type) {
             case WalRecordFormat.OPERATIONS -> true;
-            case WalRecordFormat.MARK -> claimed == WalRecordFormat.MARK_BYTES;
-            case WalRecordFormat.START, WalRecordFormat.CLOSE -> claimed == WalRecordFormat.VECTOR_BYTES;
+            case WalRecordFormat.MARK -> declaredLength == WalRecordFormat.MARK_BYTES;
+            case WalRecordFormat.START, WalRecordFormat.CLOSE -> declaredLength == WalRecordFormat.VECTOR_BYTES;
             default -> false;
         };
         if (!plausible) {
             return false;
         }
-        // First, because the window can grow, and its checksum with it.
-        long record = load(offset, claimed);
-        return WalRecordFormat.isSealed(window.checksum(), record, claimed, header.salt(), offset);
+        // Load the record before getting the checksum calculator, which is replaced when the window grows.
+        long record = load(offset, declaredLength);
+        return WalRecordFormat.hasValidChecksum(window.checksum(), record, declaredLength, header.salt(), offset);
     }
 
     /** The position of the current record, or of invalid bytes. */
@@ -166,14 +166,14 @@ final class WalSegmentReader implements Closeable {
     /** The position after the last byte that is not zero, but at least {@code from}. */
     long contentEnd(long from) throws IOException {
         long end = from;
-        for (long at = from; at < size; at += WINDOW_BYTES) {
-            long bytes = Math.min(WINDOW_BYTES, size - at);
-            long address = load(at, bytes);
+        for (long scanOffset = from; scanOffset < size; scanOffset += WINDOW_BYTES) {
+            long bytes = Math.min(WINDOW_BYTES, size - scanOffset);
+            long address = load(scanOffset, bytes);
             for (long i = 0; i < bytes; i++) {
                 if (i % 8 == 0 && i + 8 <= bytes && RawMemory.getLong(address + i) == 0) {
                     i += 7;
                 } else if (RawMemory.getByte(address + i) != 0) {
-                    end = at + i + 1;
+                    end = scanOffset + i + 1;
                 }
             }
         }

@@ -3,8 +3,8 @@ package io.synap.replication.log;
 import java.util.function.BooleanSupplier;
 
 /**
- * The thread that syncs if the writer does not do it: at intervals, on request, or both. Thread-safe. The interval does
- * not depend on writes.
+ * The background thread that fsyncs the log when the log writer does not: periodically, on request, or both.
+ * Thread-safe. The interval does not depend on writes.
  */
 final class WalSyncer implements Runnable {
     private final long intervalMillis;
@@ -25,11 +25,11 @@ final class WalSyncer implements Runnable {
         notifyAll();
     }
 
-    /** For a log without this thread: whether a sync was requested since the last call. */
+    /** Returns whether an fsync was requested, and clears the request. Used by a log that does not run this thread. */
     synchronized boolean takeRequest() {
-        boolean taken = requested;
+        boolean wasRequested = requested;
         requested = false;
-        return taken;
+        return wasRequested;
     }
 
     synchronized void stop() {
@@ -40,13 +40,13 @@ final class WalSyncer implements Runnable {
     @Override
     public void run() {
         boolean healthy = true;
-        while (healthy && awaitTurn()) {
+        while (healthy && awaitNextSync()) {
             healthy = sync.getAsBoolean();
         }
     }
 
     @SuppressWarnings("WaitNotInLoop") // A spurious wake-up only causes an early sync.
-    private synchronized boolean awaitTurn() {
+    private synchronized boolean awaitNextSync() {
         try {
             if (!requested && !stopped) {
                 wait(intervalMillis);

@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WalTailer implements Closeable {
     private final WalSegmentChain chain;
-    private final SparseWalIndex marks;
+    private final SparseWalIndex sparseIndex;
     /** Operations up to these sequences are skipped. */
-    private final long[] from;
+    private final long[] startSequences;
     /** The sequences of everything read so far. */
-    private final long[] read;
+    private final long[] readSequences;
 
     private final WalPosition start;
 
@@ -37,27 +37,27 @@ public final class WalTailer implements Closeable {
 
     /** Where to start in the first segment; 0 for its first record. */
     private long startOffset;
-    /** The offset of the last mark in the segment. */
-    private long markedOffset;
+    /** The offset in the current segment that was last added to the sparse index. */
+    private long lastIndexedOffset;
     /** The number of operations that were not skipped. */
     private long operations;
 
     /** Whether the current segment is complete, and its reader uses the final size. */
-    private boolean complete;
+    private boolean isSegmentComplete;
 
     // The current record: its parts, and the index of the current one.
     private long time;
     private int count;
     private int part = -1;
     private long[] parts = new long[8];
-    private long[] encoded = new long[8];
+    private long[] operationAddresses = new long[8];
 
     /** Starts at a position after which all operations that follow the sequences are found. */
-    WalTailer(WalSegmentChain chain, SparseWalIndex marks, SparseWalIndex.Mark start, ShardSequenceVector from) {
+    WalTailer(WalSegmentChain chain, SparseWalIndex sparseIndex, SparseWalIndex.Mark start, ShardSequenceVector startSequences) {
         this.chain = chain;
-        this.marks = marks;
-        this.from = from.toArray();
-        this.read = start.sequences().toArray();
+        this.sparseIndex = sparseIndex;
+        this.startSequences = startSequences.toArray();
+        this.readSequences = start.sequences().toArray();
         this.start = start.position();
         this.segment = start.position().segment();
         this.startOffset = start.position().offset();
@@ -73,27 +73,27 @@ public final class WalTailer implements Closeable {
     public boolean next(WalPosition end) throws IOException {
         while (true) {
             while (++part < count) {
-                if (take()) {
+                if (consumePart()) {
                     return true;
                 }
             }
-            if (!read(end)) {
+            if (!readRecord(end)) {
                 return false;
             }
         }
     }
 
     /**
-     * As {@link #next}, but moves to the next whole record that contains an operation which is not skipped. Then {@link
-     * #record} has all operations that were executed atomically.
+     * Like {@link #next}, but advances to the next record with at least one operation that is not skipped.
+     * {@link #record} then returns the whole record, with all operations that were executed atomically.
      */
     public boolean nextRecord(WalPosition end) throws IOException {
-        while (read(end)) {
-            boolean wanted = false;
+        while (readRecord(end)) {
+            boolean isNew = false;
             while (++part < count) {
-                wanted |= take();
+                isNew |= consumePart();
             }
-            if (wanted) {
+            if (isNew) {
                 return true;
             }
         }
@@ -101,19 +101,19 @@ public final class WalTailer implements Closeable {
     }
 
     /**
-     * Reads until everything is read that must be skipped. Returns whether the last skipped operation of a shard was
-     * executed after the time that is given for this shard. The tailer is of no further use.
+     * Reads all operations up to the start sequences. Returns whether, for any shard, the last of them was executed
+     * after {@code times[shard]}. The tailer must not be used afterwards.
      */
     public boolean skipsLaterThan(long[] times, WalPosition end) throws IOException {
-        long shardsLeft = IntStream.range(0, from.length)
-                .filter(shard -> read[shard] < from[shard])
+        long shardsLeft = IntStream.range(0, startSequences.length)
+                .filter(shard -> readSequences[shard] < startSequences[shard])
                 .count();
-        while (shardsLeft > 0 && read(end)) {
+        while (shardsLeft > 0 && readRecord(end)) {
             while (++part < count) {
                 int shard = shard();
-                boolean skipping = read[shard] < from[shard];
-                var _ = take();
-                if (skipping && read[shard] >= from[shard]) {
+                boolean skipping = readSequences[shard] < startSequences[shard];
+                var _ = consumePart();
+                if (skipping && readSequences[shard] >= startSequences[shard]) {
                     if (time > times[shard]) {
                         return true;
                     }
@@ -124,22 +124,24 @@ public final class WalTailer implements Closeable {
         return false;
     }
 
-    /** Counts a part as read; false if it must be skipped. */
-    private boolean take() throws IOException {
+    /**
+     * Verifies the current operation's sequence and marks it as read. Returns false if the operation must be skipped.
+     */
+    private boolean consumePart() throws IOException {
         int shard = shard();
         long sequence = sequence();
-        if (sequence != EncodedOperation.sequenceAfter(read[shard], operation())) {
-            throw damaged("shard %d goes from sequence %d to %d".formatted(shard, read[shard], sequence));
+        if (sequence != EncodedOperation.sequenceAfter(readSequences[shard], operation())) {
+            throw damaged("shard %d goes from sequence %d to %d".formatted(shard, readSequences[shard], sequence));
         }
-        boolean wanted = sequence > from[shard];
-        if (wanted) {
-            operations += EpochSequenceNumbers.count(sequence - read[shard]);
+        boolean isNew = sequence > startSequences[shard];
+        if (isNew) {
+            operations += EpochSequenceNumbers.count(sequence - readSequences[shard]);
         }
-        read[shard] = sequence;
-        return wanted;
+        readSequences[shard] = sequence;
+        return isNew;
     }
 
-    private boolean read(WalPosition end) throws IOException {
+    private boolean readRecord(WalPosition end) throws IOException {
         count = 0;
         part = -1;
         while (true) {
@@ -150,10 +152,10 @@ public final class WalTailer implements Closeable {
                 }
                 current = open();
             }
-            limit(current, end);
+            limitReader(current, end);
             switch (current.next()) {
                 case RECORD -> {
-                    if (begin(current)) {
+                    if (beginRecord(current)) {
                         return true;
                     }
                 }
@@ -172,12 +174,12 @@ public final class WalTailer implements Closeable {
         }
     }
 
-    private void limit(WalSegmentReader current, WalPosition end) throws IOException {
+    private void limitReader(WalSegmentReader current, WalPosition end) throws IOException {
         if (segment == end.segment()) {
             current.endAt(end.offset());
-        } else if (!complete) {
+        } else if (!isSegmentComplete) {
             current.endWithFile();
-            complete = true;
+            isSegmentComplete = true;
         }
     }
 
@@ -194,8 +196,8 @@ public final class WalTailer implements Closeable {
             throw e;
         }
         reader = opened;
-        complete = false;
-        markedOffset = startOffset;
+        isSegmentComplete = false;
+        lastIndexedOffset = startOffset;
         if (startOffset > 0) {
             opened.startAt(startOffset);
             startOffset = 0;
@@ -204,19 +206,19 @@ public final class WalTailer implements Closeable {
     }
 
     /** Starts a record; false if it contains no operations. */
-    private boolean begin(WalSegmentReader current) throws IOException {
+    private boolean beginRecord(WalSegmentReader current) throws IOException {
         long record = current.record();
         switch (WalRecordFormat.type(record)) {
             case WalRecordFormat.OPERATIONS -> {
-                if (current.offset() >= markedOffset + SparseWalIndex.DISTANCE_BYTES) {
-                    marks.add(current.position(), read);
-                    markedOffset = current.offset();
+                if (current.offset() >= lastIndexedOffset + SparseWalIndex.DISTANCE_BYTES) {
+                    sparseIndex.add(current.position(), readSequences);
+                    lastIndexedOffset = current.offset();
                 }
                 findParts(record, current.length());
                 return true;
             }
             case WalRecordFormat.START -> {
-                if (!Arrays.equals(WalRecordFormat.sequences(record), read)) {
+                if (!Arrays.equals(WalRecordFormat.sequences(record), readSequences)) {
                     throw damaged("the segment does not follow the one before");
                 }
             }
@@ -228,28 +230,28 @@ public final class WalTailer implements Closeable {
     }
 
     private void findParts(long record, long length) throws IOException {
-        int all = WalRecordFormat.partCount(record);
-        if (!WalScanner.isWellFormed(record, length, all)) {
+        int partCount = WalRecordFormat.partCount(record);
+        if (!WalScanner.isWellFormed(record, length, partCount)) {
             throw damaged("the record is valid, but its operations are malformed");
         }
-        if (all > parts.length) {
-            parts = new long[all];
-            encoded = new long[all];
+        if (partCount > parts.length) {
+            parts = new long[partCount];
+            operationAddresses = new long[partCount];
         }
-        long at = record + WalRecordFormat.HEADER_BYTES;
-        for (int i = 0; i < all; i++) {
-            parts[i] = RawMemory.getLong(at);
-            encoded[i] = at + WalRecordFormat.PART_BYTES;
-            at = encoded[i] + EncodedOperation.length(encoded[i]);
+        long cursor = record + WalRecordFormat.HEADER_BYTES;
+        for (int i = 0; i < partCount; i++) {
+            parts[i] = RawMemory.getLong(cursor);
+            operationAddresses[i] = cursor + WalRecordFormat.PART_BYTES;
+            cursor = operationAddresses[i] + EncodedOperation.length(operationAddresses[i]);
         }
         time = WalRecordFormat.time(record);
-        count = all;
+        count = partCount;
     }
 
-    private CorruptDataException damaged(String what) {
+    private CorruptDataException damaged(String problem) {
         WalSegmentReader current = reader;
         long offset = current == null ? 0 : current.offset();
-        return new CorruptDataException(chain.path(segment), offset, what);
+        return new CorruptDataException(chain.path(segment), offset, problem);
     }
 
     // The current operation, valid until the next step.
@@ -262,14 +264,14 @@ public final class WalTailer implements Closeable {
         return WalRecordFormat.sequence(parts[part]);
     }
 
-    /** When it was applied, milliseconds since 1970. */
+    /** The execution time of the current operation, in epoch milliseconds. */
     public long time() {
         return time;
     }
 
     /** The encoded operation's address. */
     public long operation() {
-        return encoded[part];
+        return operationAddresses[part];
     }
 
     /** The index of the operation among those that were executed atomically, from 0. */
@@ -284,12 +286,12 @@ public final class WalTailer implements Closeable {
 
     /** The address of another operation of the same atomic group. */
     public long operation(int index) {
-        return encoded[index];
+        return operationAddresses[index];
     }
 
     // The current record, after nextRecord, valid until the next step.
 
-    /** Its address, in the form of the log. */
+    /** The address of the current record, in {@link WalRecordFormat}. */
     public long record() throws IOException {
         return Objects.requireNonNull(reader).record();
     }
@@ -304,13 +306,13 @@ public final class WalTailer implements Closeable {
 
     // Progress.
 
-    /** At most so many bytes of the log are before this position and were not read, or belong to the current record. */
+    /** Returns an upper bound of the bytes from the start of the current record to this position. */
     public long bytesLeft(WalPosition end) {
         WalSegmentReader current = reader;
         return current == null || segment != end.segment() ? Long.MAX_VALUE / 2 : end.offset() - current.offset();
     }
 
-    /** Where reading has started: everything before this position belongs to operations that are skipped. */
+    /** The position at which reading started. All operations before it are skipped. */
     public WalPosition start() {
         return start;
     }
@@ -320,19 +322,19 @@ public final class WalTailer implements Closeable {
         return operations;
     }
 
-    /** Everything up to these sequences was returned or skipped. */
+    /** The sequences up to which all operations were returned or skipped. */
     public ShardSequenceVector position() {
-        long[] position = from.clone();
+        long[] position = startSequences.clone();
         for (int shard = 0; shard < position.length; shard++) {
-            position[shard] = Math.max(position[shard], read[shard]);
+            position[shard] = Math.max(position[shard], readSequences[shard]);
         }
         return ShardSequenceVector.of(position);
     }
 
     /** Whether no more operations have to be skipped. */
     public boolean isPastStart() {
-        for (int shard = 0; shard < from.length; shard++) {
-            if (read[shard] < from[shard]) {
+        for (int shard = 0; shard < startSequences.length; shard++) {
+            if (readSequences[shard] < startSequences[shard]) {
                 return false;
             }
         }

@@ -18,7 +18,7 @@ public final class WalTrimmedException extends IOException {
         this.oldest = oldest;
     }
 
-    /** The log contains everything after these sequences. */
+    /** The sequences after which the log still contains all operations. */
     public ShardSequenceVector oldest() {
         return oldest;
     }

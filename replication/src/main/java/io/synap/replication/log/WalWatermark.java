@@ -50,13 +50,13 @@ public final class WalWatermark implements Closeable {
         }
         try (FileHandle stored = files.openForReading(directory.resolve(NAME));
                 FileIoBuffer content = new FileIoBuffer(BYTES)) {
-            long at = content.address();
-            if (stored.read(0, at, BYTES) < BYTES
-                    || content.checksum().of(at, CHECKSUM_AT) != RawMemory.getInt(at + CHECKSUM_AT)) {
+            long address = content.address();
+            if (stored.read(0, address, BYTES) < BYTES
+                    || content.checksum().of(address, CHECKSUM_AT) != RawMemory.getInt(address + CHECKSUM_AT)) {
                 return WalPosition.START;
             }
-            WalPosition synced = new WalPosition(RawMemory.getLong(at), RawMemory.getLong(at + OFFSET_AT));
-            return hasSegment(files, directory, synced.segment(), RawMemory.getInt(at + SALT_AT))
+            WalPosition synced = new WalPosition(RawMemory.getLong(address), RawMemory.getLong(address + OFFSET_AT));
+            return hasSegment(files, directory, synced.segment(), RawMemory.getInt(address + SALT_AT))
                     ? synced
                     : WalPosition.START;
         }
@@ -74,7 +74,7 @@ public final class WalWatermark implements Closeable {
         }
     }
 
-    /** Accepts a log that a repair has shortened, durably. */
+    /** Deletes the file durably, so that recovery accepts a log that a repair has truncated. */
     public static void delete(FileStore files, Path directory) throws IOException {
         if (files.exists(directory.resolve(NAME))) {
             files.delete(directory.resolve(NAME));
@@ -82,24 +82,28 @@ public final class WalWatermark implements Closeable {
         }
     }
 
-    /** @param salt that of the position's segment */
+    /**
+     * Stores the synced position.
+     *
+     * @param salt the salt of the segment that contains the position
+     */
     synchronized void write(WalPosition synced, int salt) throws IOException {
-        long at = buffer.address();
-        RawMemory.putLong(at, synced.segment());
-        RawMemory.putLong(at + OFFSET_AT, synced.offset());
-        RawMemory.putInt(at + SALT_AT, salt);
-        RawMemory.putInt(at + CHECKSUM_AT, buffer.checksum().of(at, CHECKSUM_AT));
+        long address = buffer.address();
+        RawMemory.putLong(address, synced.segment());
+        RawMemory.putLong(address + OFFSET_AT, synced.offset());
+        RawMemory.putInt(address + SALT_AT, salt);
+        RawMemory.putInt(address + CHECKSUM_AT, buffer.checksum().of(address, CHECKSUM_AT));
         try {
             if (file == null) {
                 file = files.exists(path) ? files.open(path) : files.create(path);
             }
-            file.write(0, at, BYTES);
-        } catch (IOException failed) {
-            if (!FileErrors.isFull(failed)) {
-                throw failed;
+            file.write(0, address, BYTES);
+        } catch (IOException e) {
+            if (!FileErrors.isFull(e)) {
+                throw e;
             }
-            // The log has reserved its space, and must still take removals.
-            LOG.debug("{} keeps an earlier position, because the disk is full", path, failed);
+            // A full disk must not fail the log, which has reserved its own space and must still accept removals.
+            LOG.debug("{} keeps an earlier position, because the disk is full", path, e);
         }
     }
 

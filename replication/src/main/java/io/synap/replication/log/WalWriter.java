@@ -12,7 +12,7 @@ final class WalWriter {
     /** Large enough that system calls cost little, and small enough that the data is still in the CPU cache. */
     private static final long BATCH_BYTES_MAX = 512 << 10;
 
-    private final WalAppendBuffer input;
+    private final WalAppendBuffer appendBuffer;
     private final WalRingBuffer ring;
     private final WalSegmentChain chain;
     private final Clock clock;
@@ -21,9 +21,9 @@ final class WalWriter {
 
     private long batchStart;
 
-    WalWriter(WalAppendBuffer input, WalSegmentChain chain, Clock clock, long[] sequences) {
-        this.input = input;
-        this.ring = input.ring;
+    WalWriter(WalAppendBuffer appendBuffer, WalSegmentChain chain, Clock clock, long[] sequences) {
+        this.appendBuffer = appendBuffer;
+        this.ring = appendBuffer.ring;
         this.chain = chain;
         this.clock = clock;
         this.checksum = ring.checksum();
@@ -34,7 +34,10 @@ final class WalWriter {
         chain.start(clock.millis(), sequences);
     }
 
-    /** Writes the published part of what was claimed before the call; returns whether there was anything. */
+    /**
+     * Writes the records that were claimed before the call, up to the first unpublished one. Returns whether any record
+     * was written.
+     */
     boolean drain() throws IOException {
         long position = ring.consumed();
         long end = ring.publishable();
@@ -44,37 +47,37 @@ final class WalWriter {
         }
         chain.mark(clock.millis());
         while (position < end) {
-            long word = ring.published(position);
-            if (word == 0) {
+            long lengthWord = ring.published(position);
+            if (lengthWord == 0) {
                 break;
             }
             if (position - batchStart >= BATCH_BYTES_MAX || ring.beginsLap(batchStart, position)) {
                 flush(position);
             }
-            if ((word & WalRingBuffer.STUB) == WalRingBuffer.STUB) {
+            if ((lengthWord & WalRingBuffer.STUB) == WalRingBuffer.STUB) {
                 flush(position);
                 writeExternal(ring.address(position));
                 position += WalRingBuffer.STUB_BYTES;
                 ring.consume(position);
                 batchStart = position;
             } else {
-                takeIntoBatch(position, word);
-                position += word;
+                addToBatch(position, lengthWord);
+                position += lengthWord;
             }
         }
         flush(position);
         return true;
     }
 
-    private void takeIntoBatch(long position, long length) throws IOException {
+    private void addToBatch(long position, long length) throws IOException {
         if (!chain.fits(position - batchStart, length)) {
             flush(position);
             roll();
         }
         long record = ring.address(position);
-        follow(record);
+        advanceSequences(record);
         long fileOffset = chain.offset() + (position - batchStart);
-        WalRecordFormat.seal(checksum, record, length, chain.salt(), fileOffset);
+        WalRecordFormat.writeChecksum(checksum, record, length, chain.salt(), fileOffset);
     }
 
     /** Continues in the next segment; everything that was taken from the ring must be written. */
@@ -90,39 +93,43 @@ final class WalWriter {
         }
     }
 
+    /** Writes and frees a record that is stored outside the ring. */
     private void writeExternal(long stub) throws IOException {
         long record = RawMemory.getLong(stub + 8);
         long length = RawMemory.getLong(stub + 16);
         if (!chain.fits(0, length)) {
             roll();
         }
-        follow(record);
-        WalRecordFormat.seal(checksum, record, length, chain.salt(), chain.offset());
+        advanceSequences(record);
+        WalRecordFormat.writeChecksum(checksum, record, length, chain.salt(), chain.offset());
         chain.write(record, length);
-        input.free(record, length);
+        appendBuffer.free(record, length);
     }
 
-    /** Checks the sequences. It is better to stop than to write a log that recovery would reject. */
-    private void follow(long record) {
+    /**
+     * Verifies and advances the sequences of a record's shards. It is better to stop than to write a log that recovery
+     * would reject.
+     */
+    private void advanceSequences(long record) {
         int count = WalRecordFormat.partCount(record);
-        long at = record + WalRecordFormat.HEADER_BYTES;
+        long cursor = record + WalRecordFormat.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
-            long part = RawMemory.getLong(at);
+            long part = RawMemory.getLong(cursor);
             int shard = WalRecordFormat.shard(part);
             long sequence = WalRecordFormat.sequence(part);
-            long operation = at + WalRecordFormat.PART_BYTES;
+            long operation = cursor + WalRecordFormat.PART_BYTES;
             if (shard >= HashSlots.SHARDS || sequence != EncodedOperation.sequenceAfter(sequences[shard], operation)) {
                 throw new IllegalStateException(
                         "shard %d: sequence %d does not follow the last one appended".formatted(shard, sequence));
             }
             sequences[shard] = sequence;
             if (i + 1 < count) {
-                at = operation + EncodedOperation.length(operation);
+                cursor = operation + EncodedOperation.length(operation);
             }
         }
     }
 
-    /** Writes which part is known to be synced, while there is nothing else to write. */
+    /** Writes a mark record with the synced position. Called when there is nothing else to write. */
     void markIdle() throws IOException {
         chain.mark(clock.millis());
     }

@@ -4,9 +4,9 @@ import io.synap.replication.history.ShardSequenceVector;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write-ahead log of a node. It stores operations, and tells when clients may see them: when a disk has them, or a
- * majority of servers. Thread-safe; the operations of a shard are appended under its lock, in the order of their
- * sequences.
+ * The write-ahead log of a node. It stores operations, and reports when clients may see them: after an fsync, or after
+ * a quorum has committed them. Thread-safe; the operations of a shard are appended under its lock, in the order of
+ * their sequences.
  *
  * <p>A <em>log position</em> counts the bytes appended since the process started. It is not stored.
  */
@@ -18,7 +18,7 @@ public interface WriteAheadLog {
     boolean hasCapacity(long bytes);
 
     /** Runs the action when there is capacity again, or after a failure; on any thread, possibly at once. */
-    void whenCapacity(Runnable wake);
+    void whenCapacity(Runnable callback);
 
     /** The available disk space. Callers must refuse operations that do not fit before {@link #hasCapacity}. */
     LogCapacity capacity();
@@ -34,10 +34,10 @@ public interface WriteAheadLog {
     long append(int shard, long sequence, long time, long operation, int length);
 
     /** Appends several operations as one record, under the locks of all their shards. */
-    long append(WalRecordBuilder parts);
+    long append(WalRecordBuilder record);
 
     /** Appends operations that another node has executed, under the locks of all their shards. */
-    long appendReplayed(WalRecordBuilder parts);
+    long appendReplayed(WalRecordBuilder record);
 
     /** Ends a batch of appends. */
     void endBatch();
@@ -46,8 +46,8 @@ public interface WriteAheadLog {
     void requestSync();
 
     /**
-     * The log position that {@link #synced} must reach before clients may be shown what was read until now; 0 if they may be
-     * shown it at once. It proves that no other server has written meanwhile.
+     * Returns the log position that {@link #synced} must reach before the results of earlier reads may be sent to
+     * clients, or 0 if they may be sent at once. Reaching it proves that no other server has written meanwhile.
      */
     long readBarrier();
 
@@ -55,7 +55,7 @@ public interface WriteAheadLog {
     @Nullable
     ShardSequenceVector sequences();
 
-    /** Everything before this log position is safe. */
+    /** The log position before which all operations are durable: synced to disk, or committed in a cluster. */
     long synced();
 
     /** Adds a listener that is called when {@link #synced} has advanced. */

@@ -10,13 +10,14 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last Raft term and index applied to a data directory. It can contain more. Immutable.
+ * The last Raft entry that is known to be applied to a data directory. The directory may also contain later entries.
+ * Immutable.
  *
- * @param term the term of the entry
+ * @param term the entry's term
  * @param index the entry's index
- * @param executedTerm the term in which the last operations were executed
- * @param number the number of the last entry in that term
- * @param sequences those after the entry; null if they are not known
+ * @param executedTerm the term in which the leader executed the last operations
+ * @param number the leader's serial number of the last entry in {@code executedTerm}
+ * @param sequences the shard sequences after the entry; null if they are not known
  */
 public record AppliedIndex(
         long term,
@@ -28,7 +29,7 @@ public record AppliedIndex(
     /** The subdirectory for the Raft log and the vote. */
     static final String RAFT_DIRECTORY = "consensus";
 
-    /** The index of data that is older than the cluster. */
+    /** The applied index of data that existed before the cluster was bootstrapped. */
     static final AppliedIndex BOOTSTRAP = new AppliedIndex(0, 0, 0, 0, null);
 
     private static final String HEADER = "synap-agreed 1\n";
@@ -52,8 +53,8 @@ public record AppliedIndex(
                         "unknown format: " + text.lines().findFirst().orElse(""));
             }
             return parse(text.substring(HEADER.length()));
-        } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
-            throw new CorruptDataException(path, 0, "the file is invalid: " + wrong.getMessage());
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            throw new CorruptDataException(path, 0, "the file is invalid: " + e.getMessage());
         }
     }
 
@@ -63,7 +64,7 @@ public record AppliedIndex(
         ShardSequenceVector sequences = lines.length > 4 && lines[4].startsWith(SEQUENCES)
                 ? ShardSequenceVector.parse(lines[4].substring(SEQUENCES.length()))
                 : null;
-        return new AppliedIndex(value(lines[0]), value(lines[1]), value(lines[2]), value(lines[3]), sequences);
+        return new AppliedIndex(parseValue(lines[0]), parseValue(lines[1]), parseValue(lines[2]), parseValue(lines[3]), sequences);
     }
 
     String print() {
@@ -78,7 +79,7 @@ public record AppliedIndex(
         }
     }
 
-    private static long value(String line) {
+    private static long parseValue(String line) {
         return Long.parseLong(line.substring(line.indexOf(' ') + 1));
     }
 

@@ -9,9 +9,12 @@ import org.slf4j.LoggerFactory;
 
 /** Keeps a server without data from bootstrapping a second cluster. Thread-safe; the RPCs block. */
 public final class BootstrapGuard {
-    /** Knows nodes of the group that cluster.nodes lacks. It can be incomplete at any time. */
+    /**
+     * A discovery source for nodes of the shard group that cluster.nodes does not list. It can be incomplete at any
+     * time.
+     */
     public interface Directory {
-        /** The nodes of the group, with this one; empty while the directory is not available. */
+        /** The nodes of the group, including the local node; empty while the directory is unavailable. */
         List<ClusterMember> nodes();
 
         /** Stores the members of the cluster that the server joins, for its next start. */
@@ -23,7 +26,7 @@ public final class BootstrapGuard {
     private volatile boolean isForbidden;
     private volatile @Nullable Directory directory;
 
-    /** For a server that only joins: it waits, even if no other member belongs to a cluster. */
+    /** Forbids bootstrapping. The server waits to join a cluster, even if no other member belongs to one. */
     public void forbid() {
         isForbidden = true;
     }
@@ -32,42 +35,43 @@ public final class BootstrapGuard {
         return isForbidden;
     }
 
-    /** Lets the server ask the nodes of a directory before it bootstraps. */
-    public void consult(Directory known) {
-        directory = known;
+    /** Sets the directory whose nodes the server queries before it bootstraps. */
+    public void setDirectory(Directory nodeDirectory) {
+        directory = nodeDirectory;
     }
 
-    /** Whether there is no directory, or it shows all these members. */
-    boolean showsAll(List<ClusterMember> listed) {
-        Directory known = directory;
-        return known == null || new HashSet<>(known.nodes()).containsAll(listed);
+    /** Whether the directory contains all these members; true if there is no directory. */
+    boolean directoryContainsAll(List<ClusterMember> configuredMembers) {
+        Directory nodeDirectory = directory;
+        return nodeDirectory == null || new HashSet<>(nodeDirectory.nodes()).containsAll(configuredMembers);
     }
 
     /**
-     * Asks the nodes of the directory that the group lacks. If one belongs to a cluster, that is the cluster of the group from here
-     * on. A silent node does not count, because one that waits for this bootstrap has no open port.
+     * Queries the nodes of the directory that are not configured members. If one of them belongs to a cluster, points
+     * the client at that cluster and forbids bootstrapping. An unreachable node is ignored, because a node that waits
+     * for this bootstrap has no open port.
      *
-     * @return the name of that node; null if there is none
+     * @return the name of the node that belongs to a cluster; null if there is none
      */
     @Nullable
     String findCluster(RaftGroupClient group) throws IOException {
-        Directory known = directory;
-        if (known == null || isForbidden) {
+        Directory nodeDirectory = directory;
+        if (nodeDirectory == null || isForbidden) {
             return null;
         }
-        List<ClusterMember> listed = group.members();
-        for (ClusterMember node : known.nodes()) {
+        List<ClusterMember> configuredMembers = group.members();
+        for (ClusterMember node : nodeDirectory.nodes()) {
             // Names are unique within a group, so a listed name at another address belongs to another group.
-            if (listed.stream().anyMatch(each -> each.name().equals(node.name()))) {
+            if (configuredMembers.stream().anyMatch(member -> member.name().equals(node.name()))) {
                 continue;
             }
-            RaftGroupClient found = group.other(List.of(node));
-            if (hasCluster(found, node)) {
-                LOG.info("{} belongs to a cluster, so this server joins that one and bootstraps none", node);
-                known.store(found.members());
+            RaftGroupClient nodeClient = group.newClientFor(List.of(node));
+            if (hasCluster(nodeClient, node)) {
+                LOG.info("{} belongs to a cluster, so this server joins it instead of bootstrapping a new cluster", node);
+                nodeDirectory.store(nodeClient.members());
                 forbid();
-                group.setClusterId(found.raft().getGroupId());
-                group.setMembers(found.raft().getPeers());
+                group.setClusterId(nodeClient.raftGroup().getGroupId());
+                group.setMembers(nodeClient.raftGroup().getPeers());
                 return node.name();
             }
         }
@@ -77,8 +81,8 @@ public final class BootstrapGuard {
     private static boolean hasCluster(RaftGroupClient client, ClusterMember node) {
         try {
             return client.discover(node) == RaftGroupClient.BootstrapStage.EXISTS;
-        } catch (IOException silent) {
-            LOG.debug("{} does not answer", node, silent);
+        } catch (IOException e) {
+            LOG.debug("{} does not answer", node, e);
             return false;
         }
     }

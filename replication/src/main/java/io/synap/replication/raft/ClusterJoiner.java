@@ -1,5 +1,6 @@
 package io.synap.replication.raft;
 
+import io.synap.protocol.text.Plural;
 import io.synap.replication.raft.MemberStateMachine.State;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -14,11 +15,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bootstraps a cluster together with the other servers, or joins the existing one. One thread runs it, and any can
- * close it.
+ * Bootstraps a cluster together with the other servers, or joins the existing cluster. It runs on its own virtual
+ * thread; any thread may close it.
  *
- * <p>A server without data may be a member that has lost acknowledged entries. So it votes only after a full sync, when
- * the leader has confirmed that it has caught up.
+ * <p>The thread polls the other configured members until this server is a voter:
+ *
+ * <ul>
+ *   <li>If all members respond and none belongs to a cluster, the bootstrap member creates the Raft group, and the
+ *       other initial voters follow it.
+ *   <li>If a cluster exists, this server first does a full sync from its leader. When there is a vacancy, it adds the
+ *       Raft group and asks the leader for promotion to voter.
+ *   <li>If the cluster still lists this server although it has lost its data, the server first removes itself from the
+ *       voters.
+ * </ul>
+ *
+ * <p>A server without data may be a member that has lost acknowledged entries. It therefore votes in an existing
+ * cluster only after a full sync, when the leader has confirmed that it has caught up.
+ *
+ * <p>Failed RPCs are retried. A name conflict or an incompatible version is reported to {@link RoleListener#onFailure}.
  */
 final class ClusterJoiner implements AutoCloseable {
     /** Adds a Raft group to the local Ratis server. */
@@ -27,7 +41,9 @@ final class ClusterJoiner implements AutoCloseable {
         void apply(RaftGroup group) throws IOException;
     }
 
-    /** @param bootstrap is used instead of {@code join} if the cluster is new */
+    /**
+     * The actions that add the Raft group: {@code bootstrap} for a new cluster, {@code join} for an existing cluster.
+     */
     record GroupActions(GroupAction bootstrap, GroupAction join) {}
 
     private static final long POLL_MILLIS = 200;
@@ -44,14 +60,14 @@ final class ClusterJoiner implements AutoCloseable {
     private final VoterPromotion promotion;
     private final MembershipMonitor monitor;
     private final GroupActions actions;
-    private final long begin = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final CountDownLatch closing = new CountDownLatch(1);
-    private long pauseMillis = POLL_MILLIS;
+    private long pollDelayMillis = POLL_MILLIS;
 
-    /** Since when a member with the name of this server answers; 0 if none does. */
+    /** The time since which another reachable member has this server's name; 0 if there is no conflict. */
     private long nameConflictNanos;
 
-    private String warned = "";
+    private String lastWarning = "";
 
     ClusterJoiner(
             RaftGroupClient group,
@@ -74,31 +90,32 @@ final class ClusterJoiner implements AutoCloseable {
     }
 
     /**
-     * Waits until all others say that they belong to no cluster. One that is silent could belong to one.
+     * Waits until all other members report that they belong to no cluster. An unreachable member could belong to a
+     * cluster.
      *
-     * @throws IOException if one of them belongs to a cluster, or does not answer in time
+     * @throws IOException if a member belongs to a cluster, or does not respond in time
      */
-    static void ensureNew(RaftGroupClient group, String self) throws IOException {
-        long begin = System.nanoTime();
-        for (ClusterMember other : group.others(self)) {
-            RaftGroupClient.BootstrapStage found = null;
-            while (found == null) {
+    static void ensureNoClusterExists(RaftGroupClient group, String self) throws IOException {
+        long startNanos = System.nanoTime();
+        for (ClusterMember other : group.otherMembers(self)) {
+            RaftGroupClient.BootstrapStage stage = null;
+            while (stage == null) {
                 try {
-                    found = group.discover(other);
-                } catch (RaftGroupClient.MemberListMismatchException wrong) {
-                    throw wrong;
-                } catch (IOException unreachable) {
-                    if (System.nanoTime() - begin > 2 * GRACE_NANOS) {
+                    stage = group.discover(other);
+                } catch (RaftGroupClient.MemberListMismatchException e) {
+                    throw e;
+                } catch (IOException e) {
+                    if (System.nanoTime() - startNanos > 2 * GRACE_NANOS) {
                         throw new IOException(
                                 other.name()
                                         + " does not answer, so it is not known whether the cluster exists already;"
                                         + " start the other members first",
-                                unreachable);
+                                e);
                     }
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
                 }
             }
-            if (found != RaftGroupClient.BootstrapStage.NONE) {
+            if (stage != RaftGroupClient.BootstrapStage.NONE) {
                 throw new IOException("the cluster exists already, at " + other.name()
                         + ", so it cannot begin with the data of this server; start with an empty folder (--data)");
             }
@@ -112,60 +129,61 @@ final class ClusterJoiner implements AutoCloseable {
     private void run() {
         try {
             boolean done = false;
-            while (!done && !closing.await(pauseMillis, TimeUnit.MILLISECONDS)) {
+            while (!done && !closing.await(pollDelayMillis, TimeUnit.MILLISECONDS)) {
                 done = poll();
             }
             if (done) {
                 membership.promote();
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException failed) {
-            roleListener.onFailure(failed);
+        } catch (IOException | RuntimeException e) {
+            roleListener.onFailure(e);
         }
     }
 
-    /** Returns whether this server is a voter. */
+    /** Makes one attempt to bootstrap or join. Returns whether this server has become a voter. */
     private boolean poll() throws IOException {
-        pauseMillis = POLL_MILLIS;
+        pollDelayMillis = POLL_MILLIS;
         List<ClusterMember> unreachable = new ArrayList<>();
-        boolean first = group.bootstrapMember().equals(self.name());
-        boolean bootstrapping = first && !promotion.spare();
-        for (ClusterMember other : group.others(self.name())) {
-            RaftGroupClient.BootstrapStage found;
+        boolean isBootstrapMember = group.bootstrapMember().equals(self.name());
+        boolean bootstrapping = isBootstrapMember && !promotion.spare();
+        for (ClusterMember other : group.otherMembers(self.name())) {
+            RaftGroupClient.BootstrapStage stage;
             try {
-                found = group.discover(other);
-            } catch (RaftGroupClient.MemberListMismatchException wrong) {
-                warn("the cluster cannot be bootstrapped: " + wrong.getMessage());
+                stage = group.discover(other);
+            } catch (RaftGroupClient.MemberListMismatchException e) {
+                warnOnce("the cluster cannot be bootstrapped: " + e.getMessage());
                 return false;
-            } catch (IOException silent) {
-                LOG.debug("{} does not answer yet", other.name(), silent);
+            } catch (IOException e) {
+                LOG.debug("{} does not answer yet", other.name(), e);
                 unreachable.add(other);
                 continue;
             }
-            if (found == RaftGroupClient.BootstrapStage.EXISTS) {
+            if (stage == RaftGroupClient.BootstrapStage.EXISTS) {
                 return join(other.name());
             }
-            bootstrapping |= found == RaftGroupClient.BootstrapStage.BOOTSTRAPPING;
+            bootstrapping |= stage == RaftGroupClient.BootstrapStage.BOOTSTRAPPING;
         }
-        // Read first, so that the nodes of a directory that has just become complete are asked.
-        boolean awaitsDirectory = first && System.nanoTime() - begin < GRACE_NANOS && !guard.showsAll(group.members());
-        String unlisted = membership.state() == State.EMPTY ? guard.findCluster(group) : null;
-        if (unlisted != null) {
-            return join(unlisted);
+        // Evaluate this before findCluster, so that the nodes of a directory that has just become complete are still
+        // queried.
+        boolean awaitsDirectory = isBootstrapMember && System.nanoTime() - startNanos < GRACE_NANOS && !guard.directoryContainsAll(group.members());
+        String discoveredMember = membership.state() == State.EMPTY ? guard.findCluster(group) : null;
+        if (discoveredMember != null) {
+            return join(discoveredMember);
         }
-        if (!unreachable.isEmpty() && System.nanoTime() - begin > GRACE_NANOS) {
-            warn("this server waits for members that do not answer: " + unreachable);
+        if (!unreachable.isEmpty() && System.nanoTime() - startNanos > GRACE_NANOS) {
+            warnOnce("this server waits for members that do not answer: " + unreachable);
         }
         if (membership.state() != State.EMPTY || !unreachable.isEmpty()) {
             return false;
         }
         if (guard.isForbidden()) {
-            warn("the members that this server has discovered belong to no cluster; start it with an empty folder");
+            warnOnce("the members that this server has discovered belong to no cluster; start it with an empty folder");
             return false;
         }
-        if (!bootstrapping && first) {
-            warn("a spare bootstraps no cluster; start the others with a list that does not name it (cluster.nodes)");
+        if (!bootstrapping && isBootstrapMember) {
+            warnOnce("a spare cannot bootstrap a cluster; start the others with a list that does not name it (cluster.nodes)");
         }
         List<ClusterMember> initialVoters = group.initialVoters();
         if (!bootstrapping || awaitsDirectory || !initialVoters.contains(self)) {
@@ -186,46 +204,46 @@ final class ClusterJoiner implements AutoCloseable {
         actions.bootstrap().apply(initialGroup);
     }
 
-    /** Joins the cluster that exists, as far as that is possible now. */
+    /** Takes the next step of joining an existing cluster. Returns whether this server has become a voter. */
     private boolean join(String member) throws IOException {
         ClusterStatus status;
         try {
             status = group.status();
-        } catch (IOException unreachable) {
-            LOG.debug("the cluster does not answer", unreachable);
-            waitForLeader(member);
+        } catch (IOException e) {
+            LOG.debug("the cluster does not answer", e);
+            warnIfStillLeaderless(member);
             return false;
         }
         if (status.leader().isEmpty()) {
-            waitForLeader(member);
+            warnIfStillLeaderless(member);
             return false;
         }
-        ClusterStatus.MemberProgress listed = status.member(self.name()).orElse(null);
-        if (listed != null && membership.hasRaftGroup() && listed.member().equals(self)) {
+        ClusterStatus.MemberProgress ownProgress = status.member(self.name()).orElse(null);
+        if (ownProgress != null && membership.hasRaftGroup() && ownProgress.member().equals(self)) {
             if (!monitor.isVoter()) {
                 return false;
             }
-            int members = status.members().size();
-            LOG.info("this server is a member of the cluster, which has {}", members);
-            warnIfEven(members);
+            int memberCount = status.members().size();
+            LOG.info("this server is a member of the cluster, which has {}", Plural.of(memberCount, "member"));
+            warnIfEven(memberCount);
             return true;
         }
-        if (listed == null || !listed.reachable()) {
+        if (ownProgress == null || !ownProgress.reachable()) {
             nameConflictNanos = 0;
         } else {
-            // The leader has heard it a moment ago, or a server elsewhere has the same name.
+            // Either the leader heard from this server just before it restarted, or another server has the same name.
             nameConflictNanos = nameConflictNanos == 0 ? System.nanoTime() : nameConflictNanos;
             if (System.nanoTime() - nameConflictNanos > GRACE_NANOS) {
-                throw listed.member().nameTaken();
+                throw ownProgress.member().nameConflictException();
             }
             return false;
         }
         ensureCompatible(status.leader());
         try {
-            if (listed != null) {
+            if (ownProgress != null) {
                 LOG.info("this server has lost its data, so it does not vote before a full sync");
                 membership.markReturning();
-                group.changeMembers(status.without(self.name()), status);
+                group.changeMembers(status.votersExcept(self.name()), status);
                 return false;
             }
             Optional<VoterPromotion.Vacancy> vacancy = membership.needsFullSync(group.id())
@@ -234,20 +252,21 @@ final class ClusterJoiner implements AutoCloseable {
             if (vacancy.isPresent()) {
                 requestPromotion(vacancy.get(), status);
             } else {
-                // Then this server restarts as a replica, unless the full sync cannot begin.
+                // This restarts the server as a replica, unless the full sync cannot begin.
                 roleListener.onFullSyncNeeded(status.leader());
-                pauseMillis = RETRY_MILLIS;
+                pollDelayMillis = RETRY_MILLIS;
             }
-        } catch (IOException notYet) {
-            LOG.info("the cluster cannot be joined yet: {}", notYet.getMessage());
-            pauseMillis = RETRY_MILLIS;
+        } catch (IOException e) {
+            LOG.info("the cluster cannot be joined yet: {}", e.getMessage());
+            pollDelayMillis = RETRY_MILLIS;
         }
         return false;
     }
 
     /**
-     * The leader makes the change in one step, when this server has caught up, and only if the voters are still those
-     * of the status. So of two servers that want one vacancy, the second is refused.
+     * Asks the leader to make this server a voter. The leader changes the configuration atomically when this server has
+     * caught up, and only if the voters still match the status. If two servers compete for one vacancy, the second is
+     * therefore refused.
      */
     private void requestPromotion(VoterPromotion.Vacancy vacancy, ClusterStatus status) throws IOException {
         if (!membership.hasRaftGroup()) {
@@ -260,31 +279,31 @@ final class ClusterJoiner implements AutoCloseable {
         group.changeMembers(
                 Stream.concat(vacancy.remaining().stream(), Stream.of(self)).toList(), status);
         if (!vacancy.replaced().isEmpty()) {
-            // It can have returned, and acknowledged an entry meanwhile.
+            // Announce again, because the replaced member may have returned and acknowledged an entry meanwhile.
             monitor.announceReplacement(vacancy.replaced(), status.leader());
         }
     }
 
-    /** The cluster has no leader that could let this server join. */
-    private void waitForLeader(String member) {
-        if (System.nanoTime() - begin > GRACE_NANOS) {
-            warn(member
+    /** Warns, after the grace period, that the cluster has no leader to admit this server. */
+    private void warnIfStillLeaderless(String member) {
+        if (System.nanoTime() - startNanos > GRACE_NANOS) {
+            warnOnce(member
                     + " belongs to a cluster without a leader, which this server cannot join; start a majority of its"
                     + " members, or " + member + " with its own folder if it has that of another cluster");
         }
     }
 
-    /** Says why this server waits, once for each reason. */
-    private void warn(String reason) {
-        if (!warned.equals(reason)) {
+    /** Logs why this server is waiting, unless the reason is unchanged. */
+    private void warnOnce(String reason) {
+        if (!lastWarning.equals(reason)) {
             LOG.warn("{}", reason);
-            warned = reason;
+            lastWarning = reason;
         }
     }
 
-    private static void warnIfEven(int members) {
-        if (members % 2 == 0) {
-            LOG.warn("{} members survive no more failures than one member less; add or remove one", members);
+    private static void warnIfEven(int memberCount) {
+        if (memberCount % 2 == 0) {
+            LOG.warn("{} members survive no more failures than one member less; add or remove one", memberCount);
         }
     }
 
@@ -292,8 +311,8 @@ final class ClusterJoiner implements AutoCloseable {
         MemberCapabilities leaderCapabilities;
         try {
             leaderCapabilities = group.fetchStatus(leader).capabilities();
-        } catch (IOException unreachable) {
-            LOG.debug("{} does not answer", leader, unreachable);
+        } catch (IOException e) {
+            LOG.debug("{} does not answer", leader, e);
             return;
         }
         capabilities.ensureCompatible(leaderCapabilities);

@@ -7,7 +7,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 /**
  * A member of a cluster.
  *
- * @param address where the others reach it, {@code host:port}; an IPv6 address is in brackets
+ * @param address the {@code host:port} at which the other members reach it; an IPv6 address is in brackets
  */
 public record ClusterMember(String name, String address) {
     /** Parses {@code name@host:port}. */
@@ -27,7 +27,7 @@ public record ClusterMember(String name, String address) {
         return RaftPeerId.valueOf(name + "_" + Integer.toHexString(address.hashCode()));
     }
 
-    /** The name in an {@link #id}. */
+    /** Extracts the member name from a peer {@link #id}. */
     static String name(RaftPeerId id) {
         String text = id.toString();
         return text.substring(0, Math.max(0, text.lastIndexOf('_')));
@@ -37,8 +37,8 @@ public record ClusterMember(String name, String address) {
         return name(RaftPeerId.valueOf(peer.getId()));
     }
 
-    /** The failure of another server that has the name of this one. */
-    public IOException nameTaken() {
+    /** Creates the exception for a server that tries to join under this running member's name. */
+    public IOException nameConflictException() {
         return new IOException("the cluster has a member " + name + " at " + address
                 + ", which runs; give this server another name (cluster.node)");
     }

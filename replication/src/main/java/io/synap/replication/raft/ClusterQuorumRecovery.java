@@ -33,39 +33,39 @@ import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the folder of a stopped member into a cluster with one voter, after the majority was lost. Confined to one thread. A recovery
- * that was interrupted can be repeated; until then no member starts on the folder.
+ * Turns the data folder of a stopped member into a cluster with one voter, after the quorum was lost. Confined to one
+ * thread. An interrupted recovery can be run again; until then, no member can start on the folder.
  */
 public final class ClusterQuorumRecovery implements Closeable {
     /**
-     * The result that a recovery would have.
+     * A preview of the result of a recovery.
      *
-     * @param members those of the former cluster
-     * @param newest when the folder received its last data
-     * @param missingEntries how many committed entries the folder is known to lack; it can lack more
+     * @param members the members of the former cluster
+     * @param newest the time of the newest data in the folder
+     * @param missingEntries a lower bound of the number of committed entries that the folder lacks
      */
     public record Plan(List<ClusterMember> members, RaftLogTail.Summary tail, Instant newest, long missingEntries) {}
 
     private static final String HEADER = "synap-recovering 1\n";
 
-    /** Begins the name of the folder that keeps the former Raft log. */
-    private static final String FORMER = "consensus-former-";
+    /** The name prefix of the folder that keeps the former Raft log. */
+    private static final String FORMER_LOG_PREFIX = "consensus-former-";
 
     private final FileStore files;
     private final Path directory;
     private final StateMachine machine;
     private final Clock clock;
     private final RandomGenerator random;
-    private final NodePersistence data;
-    private final RaftGroupId next;
+    private final NodePersistence persistence;
+    private final RaftGroupId newClusterId;
 
     /** Null if an interrupted recovery has moved the former Raft log already. */
-    private final @Nullable RaftGroupId former;
+    private final @Nullable RaftGroupId formerClusterId;
 
     /**
-     * Locks the folder, and loads its data into an empty state machine, as a start does.
+     * Locks the folder, and loads its data into an empty state machine, as at startup.
      *
-     * @throws IOException if the folder is in use, damaged, fenced, or not that of a voter
+     * @throws IOException if the folder is in use, damaged or fenced, or does not belong to a voter
      */
     public ClusterQuorumRecovery(
             FileStore files, Path directory, StateMachine machine, Clock clock, RandomGenerator random)
@@ -79,41 +79,42 @@ public final class ClusterQuorumRecovery implements Closeable {
         RaftGroupId id = RaftNode.clusterIdOf(files, directory);
         Path marker = directory.resolve(FormerMemberFence.RECOVERING);
         if (files.exists(marker)) {
-            next = RaftGroupId.valueOf(UUID.fromString(ChecksummedTextFile.read(files, marker)
+            newClusterId = RaftGroupId.valueOf(UUID.fromString(ChecksummedTextFile.read(files, marker)
                     .substring(HEADER.length())
                     .strip()));
-        } else if (id == null || ReplicaOfState.hasFollowed(files, directory)) {
+        } else if (id == null || ReplicaOfState.wasReplica(files, directory)) {
             throw new IOException(directory + " is not the folder of a voter, or was in a full sync. To use its data,"
                     + " restore a backup of it, and start that with cluster.keep_data");
         } else {
-            next = FormerMemberFence.next(id, random);
+            newClusterId = FormerMemberFence.nextClusterId(id, random);
         }
-        former = next.equals(id) ? null : id;
+        formerClusterId = newClusterId.equals(id) ? null : id;
         PersistenceOptions options = new PersistenceOptions(
                 RaftLogTail.LOG_OPTIONS,
                 new SnapshotOptions(Long.MAX_VALUE, 0, 0, 1),
                 Runtime.getRuntime().availableProcessors(),
                 true);
-        data = NodePersistence.open(directory, options, files, machine, clock, random);
+        persistence = NodePersistence.open(directory, options, files, machine, clock, random);
     }
 
     /**
-     * Examines the folder, and asks the former members.
+     * Examines the folder, and checks that no former member is running.
      *
-     * @param assumedDown the names of members that are not asked
-     * @throws IOException if one of them runs: it can have a longer log, a quorum, or the recovered cluster
+     * @param assumedDown the names of the members that are not contacted
+     * @throws IOException if a former member is running, because it may have a longer log, be part of a quorum, or be
+     *     recovered already
      */
     public Plan plan(RaftGroupClient.@Nullable Tls tls, List<String> assumedDown) throws IOException {
         RaftLogTail.Summary tail =
-                RaftLogTail.read(files, directory, data.recovery().sequences(), _ -> {});
+                RaftLogTail.read(files, directory, persistence.recovery().sequences(), _ -> {});
         long time =
                 IntStream.range(0, HashSlots.SHARDS).mapToLong(machine::time).reduce(tail.timeMillis(), Math::max);
         Instant newest = Instant.ofEpochMilli(
                 time + PersistedClock.read(files, directory).wallAheadMillis());
-        if (former == null) {
+        if (formerClusterId == null) {
             return new Plan(List.of(), tail, newest, 0);
         }
-        List<ClusterMember> members = RaftNode.storedMembers(directory, former);
+        List<ClusterMember> members = RaftNode.storedMembers(directory, formerClusterId);
         if (members.isEmpty() && AppliedIndex.BOOTSTRAP.equals(AppliedIndex.read(files, directory))) {
             throw new IOException(directory + " was recovered already; start its server");
         }
@@ -122,13 +123,13 @@ public final class ClusterQuorumRecovery implements Closeable {
                     + " Stop all of them, and name them with --assume-down");
         }
         RaftGroupClient group = new RaftGroupClient(members, tls);
-        for (ClusterMember each : members) {
-            if (!assumedDown.contains(each.name()) && acceptsConnections(each)) {
-                ensureNoMember(group, each, former);
+        for (ClusterMember member : members) {
+            if (!assumedDown.contains(member.name()) && acceptsConnections(member)) {
+                ensureNotRunningAsMember(group, member, formerClusterId);
             }
         }
         MatchIndexes matchIndexes = new MatchIndexes();
-        matchIndexes.read(files, RaftNode.folder(directory, former));
+        matchIndexes.read(files, RaftNode.folder(directory, formerClusterId));
         return new Plan(members, tail, newest, Math.max(0, matchIndexes.highest() - tail.index()));
     }
 
@@ -136,52 +137,56 @@ public final class ClusterQuorumRecovery implements Closeable {
         try (Socket probe = new Socket()) {
             probe.connect(
                     new InetSocketAddress(member.host(), member.port()),
-                    RaftGroupClient.REPLY_TIME_MAX.toIntExact(TimeUnit.MILLISECONDS));
+                    RaftGroupClient.RPC_TIMEOUT.toIntExact(TimeUnit.MILLISECONDS));
             return true;
-        } catch (IOException down) {
+        } catch (IOException e) {
             return false;
         }
     }
 
-    private static void ensureNoMember(RaftGroupClient group, ClusterMember member, RaftGroupId former)
+    private static void ensureNotRunningAsMember(RaftGroupClient group, ClusterMember member, RaftGroupId formerClusterId)
             throws IOException {
         Optional<RaftGroupId> id;
         try {
             id = group.clusterId(member);
-        } catch (IOException silent) {
+        } catch (IOException e) {
             throw new IOException(
                     member + " accepts connections but does not answer, so it may run. Pass the member's"
                             + " certificates (--config), or stop it. If only a proxy listens there, add --assume-down "
                             + member.name(),
-                    silent);
+                    e);
         }
-        if (id.filter(each -> FormerMemberFence.supersedes(each, former)).isPresent()) {
-            throw FormerMemberFence.recoveredAt(member.name());
+        if (id.filter(clusterId -> FormerMemberFence.supersedes(clusterId, formerClusterId)).isPresent()) {
+            throw FormerMemberFence.alreadyRecoveredException(member.name());
         }
-        if (id.equals(Optional.of(former))) {
+        if (id.equals(Optional.of(formerClusterId))) {
             throw new IOException("the member " + member.name() + " runs. If a majority can run, start it: that loses"
                     + " nothing. Otherwise stop all members, and recover the one with the last entry");
         }
     }
 
-    /** @param withTail whether the cluster gets the {@link RaftLogTail} */
+    /**
+     * Replaces the former Raft log with empty Raft storage under a new cluster id.
+     *
+     * @param withTail whether to apply the {@link RaftLogTail} to the data first
+     */
     public void recover(boolean withTail) throws IOException {
-        // First: with uncommitted operations, the folder must never return to the former cluster.
-        ChecksummedTextFile.write(files, directory, FormerMemberFence.RECOVERING, HEADER + next.getUuid() + "\n");
-        Path raft = directory.resolve(AppliedIndex.RAFT_DIRECTORY);
-        if (former != null) {
+        // Write the marker first: once the folder has uncommitted operations, it must never rejoin the former cluster.
+        ChecksummedTextFile.write(files, directory, FormerMemberFence.RECOVERING, HEADER + newClusterId.getUuid() + "\n");
+        Path raftDirectory = directory.resolve(AppliedIndex.RAFT_DIRECTORY);
+        if (formerClusterId != null) {
             if (withTail) {
                 applyTail();
             }
-            // Lost writes had versions and offsets that clients may hold.
-            var _ = data.promote();
-            files.rename(raft, directory.resolve(FORMER + former.getUuid()));
+            // Start a new epoch, because clients may hold the versions and offsets of lost writes.
+            var _ = persistence.promote();
+            files.rename(raftDirectory, directory.resolve(FORMER_LOG_PREFIX + formerClusterId.getUuid()));
             files.syncDirectory(directory);
         }
         AppliedIndex.BOOTSTRAP.write(files, directory);
-        FileUtils.deleteFully(raft);
+        FileUtils.deleteFully(raftDirectory);
         try (RaftStorage storage = RaftStorage.newBuilder()
-                .setDirectory(RaftNode.folder(directory, next).toFile())
+                .setDirectory(RaftNode.folder(directory, newClusterId).toFile())
                 .setOption(RaftStorage.StartupOption.FORMAT)
                 .setStorageFreeSpaceMin(SizeInBytes.ZERO)
                 .build()) {
@@ -196,17 +201,17 @@ public final class ClusterQuorumRecovery implements Closeable {
     }
 
     private void applyTail() throws IOException {
-        ShardSequenceVector logged = data.recovery().sequences();
-        // The former cluster can have committed other operations instead, so its replicas share no history with the
-        // tail.
-        var _ = data.manifest()
-                .change(own -> own.branched(
+        ShardSequenceVector logged = persistence.recovery().sequences();
+        // Branch the history: the former cluster may have committed other operations, so its replicas share no history
+        // with the tail.
+        var _ = persistence.manifest()
+                .change(manifest -> manifest.branched(
                         ReplicationHistoryId.random(random), logged, ReplicationHistory.Cause.REPAIR, clock.millis()));
         var _ = RaftLogTail.read(files, directory, logged, record -> {
-            data.runs().awaitRecoveryCapacity();
+            persistence.historyFiles().awaitRecoveryCapacity();
             replay(record);
-            data.log().awaitCapacity(record.bytes());
-            var _ = data.log().append(record);
+            persistence.log().awaitCapacity(record.bytes());
+            var _ = persistence.log().append(record);
         });
     }
 
@@ -215,16 +220,16 @@ public final class ClusterQuorumRecovery implements Closeable {
             for (int i = 0; i < record.count(); i++) {
                 machine.replay(record.shard(i), record.sequence(i), record.time(), record.operation(i));
             }
-        } catch (RuntimeException wrong) {
+        } catch (RuntimeException e) {
             throw new IOException(
-                    "an operation in the Raft log does not apply to the data (" + wrong.getMessage()
+                    "an operation in the Raft log does not apply to the data (" + e.getMessage()
                             + "); repeat the command with --applied-only",
-                    wrong);
+                    e);
         }
     }
 
     @Override
     public void close() throws IOException {
-        data.close();
+        persistence.close();
     }
 }

@@ -25,126 +25,129 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
     /** A member's role in its cluster. */
     public enum Role {
         LEADER,
-        /** It votes, and counts for the majority. */
+        /** A member that votes and counts towards the quorum. */
         VOTER,
-        /** It only receives the data. */
+        /** A member that only receives data. */
         LEARNER,
-        /** It is a replica of a member, and can replace a voter. */
+        /** A replica of a member that can replace a voter. */
         SPARE
     }
 
     /**
-     * One of the members.
+     * The replication progress of one member.
      *
-     * @param reachable whether it has answered the server that asks, or the leader during the last seconds
-     * @param lag how many committed entries it has not applied; -1 if that is not known
-     * @param silentMillis for how long it has not answered the leader; 0 if that is not known
+     * @param reachable whether it responded to this status query, or to the leader within the last seconds
+     * @param lag the number of committed entries that it has not applied; -1 if unknown
+     * @param silentMillis the time since it last responded to the leader; 0 if unknown
      */
     public record MemberProgress(ClusterMember member, Role role, boolean reachable, long lag, long silentMillis) {}
 
     private static final long LEADER_SILENT_MILLIS_MAX = 3_000;
-    /** The longest election timeout: a new leader begins as if all members had answered so long ago. */
+    /**
+     * Equals the longest election timeout, because a new leader starts as if all members had last responded that long
+     * ago.
+     */
     private static final long MEMBER_SILENT_MILLIS_MAX = 2_000;
 
     /** The member with this name. */
     public Optional<MemberProgress> member(String name) {
         return members.stream()
-                .filter(each -> each.member().name().equals(name))
+                .filter(progress -> progress.member().name().equals(name))
                 .findFirst();
     }
 
     /** The members that vote. */
     public List<ClusterMember> voters() {
         return members.stream()
-                .filter(each -> each.role() == Role.LEADER || each.role() == Role.VOTER)
+                .filter(progress -> progress.role() == Role.LEADER || progress.role() == Role.VOTER)
                 .map(MemberProgress::member)
                 .toList();
     }
 
-    /** The voters without one. */
-    public List<ClusterMember> without(String name) {
-        return voters().stream().filter(each -> !each.name().equals(name)).toList();
+    /** Returns the voters, except for the one with this name. */
+    public List<ClusterMember> votersExcept(String excludedName) {
+        return voters().stream().filter(progress -> !progress.name().equals(excludedName)).toList();
     }
 
     /** The same status with these spares after the members. */
-    public ClusterStatus with(List<SpareNodeStatus> spares) {
+    public ClusterStatus withSpares(List<SpareNodeStatus> spares) {
         return new ClusterStatus(
                 leader,
                 term,
-                Stream.concat(members.stream(), spares.stream().map(SpareNodeStatus::state))
+                Stream.concat(members.stream(), spares.stream().map(SpareNodeStatus::toMemberProgress))
                         .toList());
     }
 
     /** The candidates for a leadership transfer, the most up-to-date first. */
     public List<String> successors() {
         return members.stream()
-                .filter(each -> each.role() == Role.VOTER && each.reachable())
+                .filter(progress -> progress.role() == Role.VOTER && progress.reachable())
                 .sorted(Comparator.comparingLong(MemberProgress::lag))
-                .map(each -> each.member().name())
+                .map(progress -> progress.member().name())
                 .toList();
     }
 
-    /** Combines what some of the members say; there must be at least one. */
+    /** Combines the replies of one or more members into a status. */
     static ClusterStatus of(Collection<GroupInfoReply> replies) {
         // A partitioned leader can still believe that it leads.
-        GroupInfoReply best = replies.stream()
+        GroupInfoReply newestReply = replies.stream()
                 .max(Comparator.comparingLong(ClusterStatus::termOf).thenComparing(ClusterStatus::isLeader))
                 .orElseThrow();
         long commitIndex = replies.stream()
-                .flatMap(each -> each.getCommitInfos().stream())
+                .flatMap(reply -> reply.getCommitInfos().stream())
                 .mapToLong(CommitInfoProto::getCommitIndex)
                 .max()
                 .orElse(-1);
-        RaftConfigurationProto members = best.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
-        String leader = leader(best.getRoleInfoProto());
+        RaftConfigurationProto configuration = newestReply.getConf().orElseGet(RaftConfigurationProto::getDefaultInstance);
+        String leader = leader(newestReply.getRoleInfoProto());
         List<MemberProgress> states = new ArrayList<>();
-        for (RaftPeerProto each : members.getPeersList()) {
-            Role role = ClusterMember.name(each).equals(leader) ? Role.LEADER : Role.VOTER;
-            states.add(state(each, role, best, replies, commitIndex));
+        for (RaftPeerProto peer : configuration.getPeersList()) {
+            Role role = ClusterMember.name(peer).equals(leader) ? Role.LEADER : Role.VOTER;
+            states.add(progressOf(peer, role, newestReply, replies, commitIndex));
         }
-        for (RaftPeerProto each : members.getListenersList()) {
-            states.add(state(each, Role.LEARNER, best, replies, commitIndex));
+        for (RaftPeerProto peer : configuration.getListenersList()) {
+            states.add(progressOf(peer, Role.LEARNER, newestReply, replies, commitIndex));
         }
-        states.sort(Comparator.comparing(each -> each.member().name()));
-        return new ClusterStatus(leader, termOf(best), List.copyOf(states));
+        states.sort(Comparator.comparing(progress -> progress.member().name()));
+        return new ClusterStatus(leader, termOf(newestReply), List.copyOf(states));
     }
 
-    private static MemberProgress state(
-            RaftPeerProto peer, Role role, GroupInfoReply best, Collection<GroupInfoReply> replies, long commitIndex) {
+    private static MemberProgress progressOf(
+            RaftPeerProto peer, Role role, GroupInfoReply newestReply, Collection<GroupInfoReply> replies, long commitIndex) {
         String name = ClusterMember.name(peer);
-        OptionalLong silent = best.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                .filter(each -> ClusterMember.name(each.getId()).equals(name))
+        OptionalLong silentMillis = newestReply.getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
+                .filter(follower -> ClusterMember.name(follower.getId()).equals(name))
                 .mapToLong(ServerRpcProto::getLastRpcElapsedTimeMs)
                 .min();
-        boolean heard = silent.orElse(Long.MAX_VALUE) < MEMBER_SILENT_MILLIS_MAX;
-        OptionalLong applied = replies.stream()
-                .filter(each -> isOf(each, name))
-                .mapToLong(each -> each.getLogInfoProto().getApplied().getIndex())
+        boolean respondedRecently = silentMillis.orElse(Long.MAX_VALUE) < MEMBER_SILENT_MILLIS_MAX;
+        OptionalLong appliedIndex = replies.stream()
+                .filter(reply -> isFrom(reply, name))
+                .mapToLong(reply -> reply.getLogInfoProto().getApplied().getIndex())
                 .findFirst();
-        OptionalLong confirmed = best.getCommitInfos().stream()
-                .filter(each -> ClusterMember.name(each.getServer()).equals(name))
+        OptionalLong memberCommitIndex = newestReply.getCommitInfos().stream()
+                .filter(commitInfo -> ClusterMember.name(commitInfo.getServer()).equals(name))
                 .mapToLong(CommitInfoProto::getCommitIndex)
                 .findFirst();
-        long reached = applied.orElse(confirmed.orElse(-1));
+        long progressIndex = appliedIndex.orElse(memberCommitIndex.orElse(-1));
         return new MemberProgress(
                 new ClusterMember(name, peer.getAddress()),
                 role,
-                heard || applied.isPresent(),
-                reached < 0 ? -1 : Math.max(0, commitIndex - reached),
-                silent.orElse(0));
+                respondedRecently || appliedIndex.isPresent(),
+                progressIndex < 0 ? -1 : Math.max(0, commitIndex - progressIndex),
+                silentMillis.orElse(0));
     }
 
     private static String leader(RoleInfoProto role) {
         if (role.getRole() == RaftPeerRole.LEADER) {
             return ClusterMember.name(role.getSelf());
         }
-        ServerRpcProto followed = role.getFollowerInfo().getLeaderInfo();
-        return followed.hasId() && followed.getLastRpcElapsedTimeMs() < LEADER_SILENT_MILLIS_MAX
-                ? ClusterMember.name(followed.getId())
+        ServerRpcProto leaderRpc = role.getFollowerInfo().getLeaderInfo();
+        return leaderRpc.hasId() && leaderRpc.getLastRpcElapsedTimeMs() < LEADER_SILENT_MILLIS_MAX
+                ? ClusterMember.name(leaderRpc.getId())
                 : "";
     }
 
-    private static boolean isOf(GroupInfoReply reply, String name) {
+    private static boolean isFrom(GroupInfoReply reply, String name) {
         return ClusterMember.name(reply.getRoleInfoProto().getSelf()).equals(name);
     }
 
@@ -152,7 +155,10 @@ public record ClusterStatus(String leader, long term, List<MemberProgress> membe
         return reply.getRoleInfoProto().getRole() == RaftPeerRole.LEADER;
     }
 
-    /** Only a leader reports its current term. A follower's log is empty after it has installed a snapshot. */
+    /**
+     * Returns the highest term in a reply. Only a leader reports its current term, and a follower's log is empty after
+     * it has installed a snapshot.
+     */
     private static long termOf(GroupInfoReply reply) {
         return Stream.of(
                         reply.getRoleInfoProto().getLeaderInfo().getTerm(),

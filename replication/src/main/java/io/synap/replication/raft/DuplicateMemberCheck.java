@@ -17,25 +17,27 @@ final class DuplicateMemberCheck {
     private DuplicateMemberCheck() {}
 
     /**
-     * Called before this server listens, so whoever answers at its address is another server.
+     * Checks that this member is not already running. Called before this server listens, so any response from its
+     * address comes from another server.
      *
-     * @throws IOException if it is the same member. Another one can answer while a DNS name still has a reassigned IP address
+     * @throws IOException if that server is the same member. A different member is tolerated, because a stale DNS name
+     *     may point to a reassigned IP address
      */
     static void ensureAbsent(RaftGroupClient group, ClusterMember self) throws IOException {
-        if (answers(group.other(List.of(self)), self)) {
+        if (isRunning(group.newClientFor(List.of(self)), self)) {
             throw new IOException("another server runs as the member " + self
                     + ", so this one is a copy; give it addresses of its own in cluster.nodes");
         }
     }
 
-    private static boolean answers(RaftGroupClient client, ClusterMember member) {
+    private static boolean isRunning(RaftGroupClient client, ClusterMember member) {
         try {
             try (Socket probe = new Socket()) {
                 probe.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS_MAX);
             }
-            return client.answersAs(member);
-        } catch (IOException absent) {
-            LOG.debug("no other server answers as {}", member, absent);
+            return client.hasPeerIdOf(member);
+        } catch (IOException e) {
+            LOG.debug("no other server answers as {}", member, e);
             return false;
         }
     }

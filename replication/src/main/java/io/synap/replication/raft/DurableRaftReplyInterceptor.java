@@ -11,15 +11,15 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Lets RequestVote and AppendEntries replies promise only what is on the disk. Thread-safe; called by the threads of
- * Ratis.
+ * Ensures that RequestVote and AppendEntries replies acknowledge only state that is on disk. Thread-safe; called by
+ * Ratis threads.
  */
 final class DurableRaftReplyInterceptor implements ServerInterceptor {
 
-    private final RaftStateMachine state;
+    private final RaftStateMachine stateMachine;
 
-    DurableRaftReplyInterceptor(RaftStateMachine state) {
-        this.state = state;
+    DurableRaftReplyInterceptor(RaftStateMachine stateMachine) {
+        this.stateMachine = stateMachine;
     }
 
     @Override
@@ -30,36 +30,37 @@ final class DurableRaftReplyInterceptor implements ServerInterceptor {
                     @Override
                     @SuppressWarnings("unchecked") // The reply keeps its class.
                     public void sendMessage(R reply) {
-                        super.sendMessage((R) durable(reply));
+                        super.sendMessage((R) toDurableReply(reply));
                     }
                 },
                 headers);
     }
 
-    private Object durable(Object reply) {
+    private Object toDurableReply(Object reply) {
         if (reply instanceof RequestVoteReplyProto vote && vote.getServerReply().getSuccess()) {
-            state.recordVote();
-        } else if (reply instanceof AppendEntriesReplyProto appended && appended.getResult() == AppendResult.SUCCESS) {
-            RaftLog log = state.division().getRaftLog();
-            AppendEntriesReplyProto sent = limited(appended, log.getFlushIndex(), log.getLastCommittedIndex());
-            if (sent.getMatchIndex() >= 0) {
-                state.recordAcknowledged(sent.getTerm(), sent.getMatchIndex());
+            stateMachine.recordVote();
+        } else if (reply instanceof AppendEntriesReplyProto appendReply && appendReply.getResult() == AppendResult.SUCCESS) {
+            RaftLog log = stateMachine.division().getRaftLog();
+            AppendEntriesReplyProto limitedReply = limitToFlushed(appendReply, log.getFlushIndex(), log.getLastCommittedIndex());
+            if (limitedReply.getMatchIndex() >= 0) {
+                stateMachine.recordAcknowledged(limitedReply.getTerm(), limitedReply.getMatchIndex());
             }
-            return sent;
+            return limitedReply;
         }
         return reply;
     }
 
     /**
-     * Ratis acknowledges entries that it receives a second time at once, also if they still wait for the disk. And it
-     * can report the leader's commit index as its own, so that the {@link MatchIndexes} would later report a rollback.
+     * Limits a reply to the entries that are on disk. Ratis acknowledges resent entries at once, even if they are not
+     * flushed yet. It can also report the leader's commit index as its own, which {@link MatchIndexes} would later
+     * mistake for a rollback.
      *
-     * @param flushIndex the last entry on the disk
-     * @param commitIndex the last of these that is known to be committed
+     * @param flushIndex the last entry on disk
+     * @param commitIndex the last entry on disk that is known to be committed
      */
-    static AppendEntriesReplyProto limited(AppendEntriesReplyProto reply, long flushIndex, long commitIndex) {
+    static AppendEntriesReplyProto limitToFlushed(AppendEntriesReplyProto reply, long flushIndex, long commitIndex) {
         if (reply.getMatchIndex() > flushIndex) {
-            // The leader sends them again.
+            // Reject the unflushed entries, so that the leader resends them.
             return reply.toBuilder()
                     .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
                     .setResult(AppendResult.INCONSISTENCY)

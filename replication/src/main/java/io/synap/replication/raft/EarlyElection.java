@@ -33,11 +33,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts an election before Ratis' election timeout, when a majority suspects the leader (decision 78). Thread-safe. Its thread does no
- * network I/O, because the {@link LeaderFailureDetector} takes a late tick for a pause.
+ * Starts an election before Ratis' election timeout, when a majority suspects that the leader has failed (decision 78).
+ * Thread-safe.
+ *
+ * <p>When the leader's heartbeat is overdue, a follower requests the suspicion and last log entry of the other
+ * followers. If a majority suspects the leader, the follower with the newest log starts an election, at most once per
+ * term.
+ *
+ * <p>The thread of this class does no network I/O, because the {@link LeaderFailureDetector} treats a late tick as a
+ * process pause.
  */
 final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
-    private record Response(LeaderSuspicion suspicion, long askedNanos) {}
+    private record Response(LeaderSuspicion suspicion, long requestedNanos) {}
 
     static final MemberRequest REQUEST =
             MemberRequest.newBuilder().setSuspicion(Empty.getDefaultInstance()).build();
@@ -46,9 +53,12 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private static final long RESPONSE_AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** How long a majority waits for the other followers, one of which can be a better candidate. */
-    private static final long MINORITY_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(150);
+    private static final long STRAGGLER_WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(150);
 
-    /** Firewalls drop idle connections silently, and a restarted member can have another IP address. */
+    /**
+     * The interval for refreshing connections: firewalls silently drop idle connections, and a restarted member may
+     * have another IP address.
+     */
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final int CONNECT_MILLIS_MAX = 500;
@@ -63,19 +73,19 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     private final Map<String, Response> responses = new ConcurrentHashMap<>();
 
     /** The members with a call in flight; each has at most one. */
-    private final Set<ClusterMember> called = ConcurrentHashMap.newKeySet();
+    private final Set<ClusterMember> callsInFlight = ConcurrentHashMap.newKeySet();
 
-    private final LongAdder started = new LongAdder();
+    private final LongAdder electionsStarted = new LongAdder();
     private volatile BooleanSupplier enabled = () -> false;
-    private volatile BooleanSupplier yields = () -> false;
+    private volatile BooleanSupplier declinesCandidacy = () -> false;
     private volatile @Nullable Thread thread;
 
     /** Null before the first append. */
     private volatile RaftServer.@Nullable Division division;
 
     // Confined to the thread.
-    private long connectedTerm;
-    private long connectedNanos;
+    private long lastPollTerm;
+    private long lastPollNanos;
     private long attemptedTerm;
     private boolean suspecting;
     private long suspectedNanos;
@@ -101,12 +111,12 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
     }
 
     /** While the condition holds, this member reports an empty log, so that another one becomes the candidate. It still votes. */
-    void yieldWhen(BooleanSupplier condition) {
-        yields = condition;
+    void declineCandidacyWhen(BooleanSupplier condition) {
+        declinesCandidacy = condition;
     }
 
-    long started() {
-        return started.sum();
+    long electionsStarted() {
+        return electionsStarted.sum();
     }
 
     FormerLeaderLease lease() {
@@ -129,7 +139,10 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         detector.onReply();
     }
 
-    /** Ratis counts a pause of this process as the leader's silence, and would grant a pre-vote after it. */
+    /**
+     * Refuses a pre-vote against a leader that is not overdue. Ratis would grant it after a pause of this process,
+     * which it counts as silence of the leader.
+     */
     @Override
     public boolean allowsVote(RequestVoteRequestProto request) {
         RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
@@ -162,15 +175,15 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         if (member == null) {
             return LeaderSuspicion.getDefaultInstance();
         }
-        // The term comes first, so that the silence of one leader is not held against the next.
-        LeaderSuspicion.Builder own = LeaderSuspicion.newBuilder()
+        // Read the term first, so that the silence of one leader is not attributed to the next.
+        LeaderSuspicion.Builder ownSuspicion = LeaderSuspicion.newBuilder()
                 .setTerm(member.getInfo().getCurrentTerm())
-                .setSuspects(leader().isPresent() && detector.suspects());
+                .setSuspects(leader().isPresent() && detector.suspectsLeader());
         TermIndex last = member.getRaftLog().getLastEntryTermIndex();
-        if (last != null && !yields.getAsBoolean()) {
-            own.setLastTerm(last.getTerm()).setLastIndex(last.getIndex());
+        if (last != null && !declinesCandidacy.getAsBoolean()) {
+            ownSuspicion.setLastTerm(last.getTerm()).setLastIndex(last.getIndex());
         }
-        return own.build();
+        return ownSuspicion.build();
     }
 
     private void run() {
@@ -182,47 +195,51 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                 if (thread != null && member != null && leader.isPresent() && enabled.getAsBoolean()) {
                     check(member, leader.get());
                 }
-            } catch (IOException | RuntimeException failed) {
-                LOG.warn("an early election cannot start, so the election timeout applies", failed);
-                attemptedTerm = connectedTerm;
+            } catch (IOException | RuntimeException e) {
+                LOG.warn("an early election cannot start, so the election timeout applies", e);
+                attemptedTerm = lastPollTerm;
             }
         }
     }
 
+    /**
+     * Starts an election if this member is the candidate. Otherwise polls the followers and probes the leader, as
+     * needed.
+     */
     private void check(RaftServer.Division member, RaftPeerId leader) throws IOException {
         long term = member.getInfo().getCurrentTerm();
         if (!suspecting) {
             suspectedNanos = System.nanoTime();
         }
-        suspecting = detector.suspects();
-        // A round at the start of a term opens the connections and loads the classes that a failover needs.
-        boolean asks =
-                term != connectedTerm || clock.getAsLong() - connectedNanos >= KEEPALIVE_NANOS || detector.isOverdue();
-        if (asks) {
-            connectedTerm = term;
-            connectedNanos = clock.getAsLong();
+        suspecting = detector.suspectsLeader();
+        // One poll at the start of each term opens the connections and loads the classes that a failover needs.
+        boolean pollsFollowers =
+                term != lastPollTerm || clock.getAsLong() - lastPollNanos >= KEEPALIVE_NANOS || detector.isOverdue();
+        if (pollsFollowers) {
+            lastPollTerm = term;
+            lastPollNanos = clock.getAsLong();
         }
         RaftConfiguration configuration = member.getRaftConf();
-        if (!(asks || detector.needsProbe())
+        if (!(pollsFollowers || detector.needsProbe())
                 || term == attemptedTerm
                 || !configuration.getPreviousPeers().isEmpty()
                 || configuration.getPeer(member.getId()) == null) {
             return;
         }
         List<ClusterMember> voters = RaftGroupClient.members(configuration.getCurrentPeers());
-        responses.values().removeIf(each -> System.nanoTime() - each.askedNanos() > RESPONSE_AGE_NANOS_MAX);
+        responses.values().removeIf(response -> System.nanoTime() - response.requestedNanos() > RESPONSE_AGE_NANOS_MAX);
         if (suspecting && tryStart(member, leader, voters)) {
             return;
         }
-        for (ClusterMember each : voters) {
-            if (each.id().equals(leader)) {
+        for (ClusterMember voter : voters) {
+            if (voter.id().equals(leader)) {
                 if (detector.needsProbe()) {
-                    callAsync(each, this::probe);
+                    callAsync(voter, this::probe);
                 }
-            } else if (asks
-                    && !each.id().equals(member.getId())
-                    && (suspecting || !responses.containsKey(each.name()))) {
-                callAsync(each, other -> ask(member, other));
+            } else if (pollsFollowers
+                    && !voter.id().equals(member.getId())
+                    && (suspecting || !responses.containsKey(voter.name()))) {
+                callAsync(voter, other -> requestSuspicion(member, other));
             }
         }
     }
@@ -232,87 +249,87 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
         Map<String, LeaderSuspicion> others = new HashMap<>();
         responses.forEach((name, response) -> others.put(name, response.suspicion()));
         others.keySet().retainAll(voters.stream().map(ClusterMember::name).toList());
-        boolean waits = others.size() < voters.size() - 2 && System.nanoTime() - suspectedNanos < MINORITY_NANOS_MAX;
-        LeaderSuspicion own = suspicion();
-        if (waits
-                || yields.getAsBoolean()
-                || !isCandidate(ClusterMember.name(member.getId()), own, others, voters.size())) {
+        boolean awaitsStragglers = others.size() < voters.size() - 2 && System.nanoTime() - suspectedNanos < STRAGGLER_WAIT_NANOS_MAX;
+        LeaderSuspicion ownSuspicion = suspicion();
+        if (awaitsStragglers
+                || declinesCandidacy.getAsBoolean()
+                || !isCandidate(ClusterMember.name(member.getId()), ownSuspicion, others, voters.size())) {
             return false;
         }
-        attemptedTerm = own.getTerm();
+        attemptedTerm = ownSuspicion.getTerm();
         // Ratis refuses unless this entry is of the current term, so a late attempt cannot end a later term.
         StartLeaderElectionRequestProto request = StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(header(member, leader, member.getId()))
                 .setLeaderLastEntry(
-                        TermIndex.valueOf(own.getLastTerm(), own.getLastIndex()).toProto())
+                        TermIndex.valueOf(ownSuspicion.getLastTerm(), ownSuspicion.getLastIndex()).toProto())
                 .build();
         if (guard.startElection(member.getRaftServer(), request)
                 .getServerReply()
                 .getSuccess()) {
-            started.increment();
+            electionsStarted.increment();
             LOG.info(
-                    "a majority suspects the leader {}, so this server starts an election", ClusterMember.name(leader));
+                    "a majority suspects the leader {}, so this server starts an election (current term {})", ClusterMember.name(leader), attemptedTerm);
         }
         return true;
     }
 
     /** Whether a majority suspects the leader of this member's term, and this member has the newest log. The first name wins a tie. */
-    static boolean isCandidate(String self, LeaderSuspicion own, Map<String, LeaderSuspicion> others, int voters) {
-        int suspecting = 1;
-        for (Map.Entry<String, LeaderSuspicion> each : others.entrySet()) {
-            LeaderSuspicion other = each.getValue();
-            int order = BY_LOG.compare(other, own);
-            if (other.getTerm() > own.getTerm()
+    static boolean isCandidate(String self, LeaderSuspicion ownSuspicion, Map<String, LeaderSuspicion> others, int voters) {
+        int suspectingCount = 1;
+        for (Map.Entry<String, LeaderSuspicion> entry : others.entrySet()) {
+            LeaderSuspicion other = entry.getValue();
+            int order = BY_LOG.compare(other, ownSuspicion);
+            if (other.getTerm() > ownSuspicion.getTerm()
                     || order > 0
-                    || (order == 0 && each.getKey().compareTo(self) < 0)) {
+                    || (order == 0 && entry.getKey().compareTo(self) < 0)) {
                 return false;
             }
-            if (other.getSuspects() && other.getTerm() == own.getTerm()) {
-                suspecting++;
+            if (other.getSuspects() && other.getTerm() == ownSuspicion.getTerm()) {
+                suspectingCount++;
             }
         }
-        return own.getSuspects() && 2 * suspecting > voters;
+        return ownSuspicion.getSuspects() && 2 * suspectingCount > voters;
     }
 
     private void callAsync(ClusterMember other, RaftGroupClient.MemberRpc rpc) {
-        if (called.add(other)) {
+        if (callsInFlight.add(other)) {
             Thread.startVirtualThread(() -> {
                 try {
                     rpc.call(other);
-                } catch (IOException | RuntimeException unreachable) {
-                    LOG.debug("{} does not answer", other.name(), unreachable);
+                } catch (IOException | RuntimeException e) {
+                    LOG.debug("{} does not answer", other.name(), e);
                 } finally {
-                    called.remove(other);
+                    callsInFlight.remove(other);
                 }
             });
         }
     }
 
     private void probe(ClusterMember leader) throws IOException {
-        long appends = detector.appends();
+        long appends = detector.appendCount();
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(leader.host(), leader.port()), CONNECT_MILLIS_MAX);
-        } catch (ConnectException refused) {
+        } catch (ConnectException e) {
             detector.onConnectionRefused(appends);
             LockSupport.unpark(thread);
         }
     }
 
-    private void ask(RaftServer.Division member, ClusterMember other) throws IOException {
+    private void requestSuspicion(RaftServer.Division member, ClusterMember other) throws IOException {
         if (!responses.containsKey(other.name())) {
             connectForVotes(member, other.id());
         }
-        long asked = System.nanoTime();
+        long requestedNanos = System.nanoTime();
         LeaderSuspicion suspicion = group.call(other.name(), REQUEST).getSuspicion();
-        Response before = responses.put(other.name(), new Response(suspicion, asked));
-        if (suspicion.getSuspects() && (before == null || !before.suspicion().getSuspects())) {
+        Response previous = responses.put(other.name(), new Response(suspicion, requestedNanos));
+        if (suspicion.getSuspects() && (previous == null || !previous.suspicion().getSuspects())) {
             LockSupport.unpark(thread);
         }
     }
 
     /**
-     * Sends a pre-vote with an empty log, which changes nothing. Votes have their own connection. After a member was down, gRPC fails
-     * them until its reconnect backoff ends, which grows to two minutes.
+     * Opens the connection for votes by sending a pre-vote with an empty log, which has no effect. After a member was
+     * down, gRPC fails votes until its reconnect backoff ends, which grows to two minutes.
      */
     private void connectForVotes(RaftServer.Division member, RaftPeerId other) throws IOException {
         var transport = member.getRaftServer().getServerRpc();
@@ -321,12 +338,13 @@ final class EarlyElection implements RaftTermGuard.Listener, AutoCloseable {
                     .setServerRequest(header(member, member.getId(), other))
                     .setPreVote(true)
                     .build());
-        } catch (IOException | RuntimeException failed) {
-            // A leader's appends use this connection too. A candidate needs another one, and Ratis opens none.
+        } catch (IOException | RuntimeException e) {
+            // Reset the connection, because Ratis does not reconnect for a candidate. A leader keeps it, because its
+            // appends use it too.
             if (!member.getInfo().isLeader()) {
-                transport.handleException(other, failed, true);
+                transport.handleException(other, e, true);
             }
-            throw failed;
+            throw e;
         }
     }
 

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The feature level that is needed to read a data directory. It is a file, because the data itself may have what a version does not
- * understand. No state.
+ * Stores the feature level that is needed to read a data directory. It is a separate file, because an older version may
+ * be unable to parse the data itself. Stateless.
  */
 public final class FeatureLevelFile {
     /** The name of the file. */
@@ -21,7 +21,11 @@ public final class FeatureLevelFile {
 
     private FeatureLevelFile() {}
 
-    /** @throws IOException if this version does not understand the data, because it only knows levels up to this one */
+    /**
+     * Checks the stored feature level.
+     *
+     * @throws IOException if it exceeds {@code levelMax}, the highest level that this version supports
+     */
     public static void ensureAtMost(int levelMax, FileStore files, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         if (files.exists(path)) {
@@ -34,8 +38,8 @@ public final class FeatureLevelFile {
             return Integer.parseInt(ChecksummedTextFile.read(files, path)
                     .substring(HEADER.length())
                     .strip());
-        } catch (CorruptDataException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
-            LOG.warn("{} is damaged, and is written again: {}", path, damaged.getMessage());
+        } catch (CorruptDataException | IllegalArgumentException | IndexOutOfBoundsException e) {
+            LOG.warn("{} is damaged, and is written again: {}", path, e.getMessage());
             return 0;
         }
     }

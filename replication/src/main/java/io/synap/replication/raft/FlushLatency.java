@@ -26,11 +26,13 @@ final class FlushLatency {
     private long completedMillis;
 
     /**
+     * Takes one sample.
+     *
      * @param lastIndex the last entry that the member has to store
      * @param flushIndex the last entry on its disk
      */
     void tick(long lastIndex, long flushIndex) {
-        // The log can have been truncated.
+        // The log may have been truncated.
         timedIndex = Math.min(timedIndex, lastIndex);
         if (flushIndex < timedIndex) {
             waitedMillis += TICK_MILLIS;

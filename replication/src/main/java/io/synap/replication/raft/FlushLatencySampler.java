@@ -20,14 +20,18 @@ final class FlushLatencySampler implements AutoCloseable {
         return latencies;
     }
 
-    /** @param division is empty until the member has a Raft log */
+    /**
+     * Starts the sampling thread.
+     *
+     * @param division supplies the local Ratis member; empty until it has a Raft log
+     */
     void start(Supplier<Optional<RaftServer.Division>> division) {
         Thread.ofPlatform().daemon().name("synap-flush-latency").start(() -> {
             try {
                 while (!closing.await(FlushLatency.TICK_MILLIS, TimeUnit.MILLISECONDS)) {
                     division.get().ifPresent(this::sample);
                 }
-            } catch (InterruptedException stopping) {
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         });
@@ -37,8 +41,8 @@ final class FlushLatencySampler implements AutoCloseable {
         try {
             RaftLog log = member.getRaftLog();
             latencies.tick(log.getNextIndex() - 1, log.getFlushIndex(), RaftLeadershipTransfer.matchIndexes(member));
-        } catch (RuntimeException notRunning) {
-            LOG.debug("Ratis does not report its indexes while it starts or stops", notRunning);
+        } catch (RuntimeException e) {
+            LOG.debug("Ratis does not report its indexes while it starts or stops", e);
         }
     }
 

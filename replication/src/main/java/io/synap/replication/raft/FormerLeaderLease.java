@@ -4,8 +4,9 @@ import io.synap.replication.log.ReplicatedLog;
 import java.util.function.LongSupplier;
 
 /**
- * The latest end of an earlier leader's read lease. A lease begins at the proposal of an entry that is then committed. Each later leader
- * has received that entry after its proposal, or had it at its start. Thread-safe.
+ * Tracks the latest time at which a former leader's read lease can end. A lease starts when an entry is proposed that
+ * is later committed. Every later leader received that entry after its proposal, or already had it at startup, so the
+ * time of receipt bounds the start of the lease. Thread-safe.
  */
 final class FormerLeaderLease {
     /** A tenth longer than the lease, for clocks with different rates. */
@@ -27,7 +28,10 @@ final class FormerLeaderLease {
         receivedNanos = clock.getAsLong();
     }
 
-    /** The leader of a term transfers the leadership. It uses no lease for the rest of that term, also if the transfer fails. */
+    /**
+     * Records that the leader of this term is transferring its leadership. That leader uses no lease for the rest of
+     * the term, even if the transfer fails.
+     */
     synchronized void onTransfer(long term) {
         successorTerm = term + 1;
     }

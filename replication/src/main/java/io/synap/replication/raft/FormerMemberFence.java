@@ -11,17 +11,18 @@ import java.util.random.RandomGenerator;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * Stops the former members of a cluster that was recovered without them. Two of three would be a quorum, and accept writes of their
- * own. No state.
+ * Fences the former members of a cluster that was recovered without them. Otherwise two of three former members could
+ * form a quorum and accept writes (split brain). Stateless.
  *
- * <p>A cluster id has 64 bits that a recovery keeps, a generation of 16 bits that it increments, and 48 random bits. So the id of any
- * member of the recovered cluster proves that the former cluster has ended.
+ * <p>A cluster id has 64 bits that a recovery keeps, a generation of 16 bits that it increments, and 48 random bits.
+ * The cluster id reported by any member of the recovered cluster therefore proves that the former cluster is
+ * superseded.
  */
 final class FormerMemberFence {
-    /** Exists in the folder of a member that has met the recovered cluster. */
+    /** Marker file in the folder of a former member that has detected the recovered cluster. */
     static final String FENCED = "FENCED";
 
-    /** Exists while a recovery changes the folder, and names the next cluster id. */
+    /** Marker file that exists while a recovery changes the folder. It contains the new cluster id. */
     static final String RECOVERING = "RECOVERING";
 
     private static final int RANDOM_BITS = 48;
@@ -29,7 +30,7 @@ final class FormerMemberFence {
     private FormerMemberFence() {}
 
     /** The id of a cluster that is recovered from this one. */
-    static RaftGroupId next(RaftGroupId id, RandomGenerator random) {
+    static RaftGroupId nextClusterId(RaftGroupId id, RandomGenerator random) {
         long low = (generation(id) + 1) << RANDOM_BITS | random.nextLong(1L << RANDOM_BITS);
         return RaftGroupId.valueOf(new UUID(id.getUuid().getMostSignificantBits(), low));
     }
@@ -43,20 +44,20 @@ final class FormerMemberFence {
     }
 
     /**
-     * For the first start after a recovery.
+     * Checks, at the first start after a recovery, that only this survivor was recovered.
      *
-     * @throws IOException if another survivor was recovered too, and runs
+     * @throws IOException if another recovered survivor is running
      */
-    static void ensureOnlyRecovery(RaftGroupId own, Map<String, RaftGroupId> others) throws IOException {
-        for (Map.Entry<String, RaftGroupId> each : others.entrySet()) {
-            RaftGroupId id = each.getValue();
-            if (!id.equals(own) && haveSameOrigin(id, own) && generation(id) == generation(own)) {
-                throw recoveredAt(each.getKey());
+    static void ensureOnlyRecovery(RaftGroupId ownId, Map<String, RaftGroupId> otherIds) throws IOException {
+        for (Map.Entry<String, RaftGroupId> entry : otherIds.entrySet()) {
+            RaftGroupId id = entry.getValue();
+            if (!id.equals(ownId) && haveSameOrigin(id, ownId) && generation(id) == generation(ownId)) {
+                throw alreadyRecoveredException(entry.getKey());
             }
         }
     }
 
-    static IOException recoveredAt(String member) {
+    static IOException alreadyRecoveredException(String member) {
         return new IOException("the cluster was recovered already, and " + member
                 + " is its member; start this server with an empty folder (--data)");
     }
@@ -66,7 +67,7 @@ final class FormerMemberFence {
     }
 
     /** @throws IOException if no member may run on this folder */
-    static void ensureOpen(FileStore files, Path directory) throws IOException {
+    static void ensureStartable(FileStore files, Path directory) throws IOException {
         if (files.exists(directory.resolve(RECOVERING))) {
             throw new IOException(
                     "the recovery of " + directory + " was interrupted; run './synap cluster recover' again");
@@ -84,13 +85,13 @@ final class FormerMemberFence {
     }
 
     /**
-     * Fences a folder durably if one of these ids is that of its recovered cluster.
+     * Fences a folder durably if one of the other cluster ids supersedes its own.
      *
      * @throws IOException if the folder is fenced
      */
-    static void check(RaftGroupId own, Collection<RaftGroupId> others, FileStore files, Path directory)
+    static void fenceIfSuperseded(RaftGroupId ownId, Collection<RaftGroupId> otherIds, FileStore files, Path directory)
             throws IOException {
-        if (others.stream().anyMatch(each -> supersedes(each, own))) {
+        if (otherIds.stream().anyMatch(otherId -> supersedes(otherId, ownId))) {
             ChecksummedTextFile.write(files, directory, FENCED, "synap-fenced 1\n");
             ensureNotFenced(files, directory);
         }

@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 
 /** Decides whether a follower suspects its leader. A pause of the follower does not count as silence. Thread-safe. */
 final class LeaderFailureDetector {
-    /** An idle leader sends a heartbeat every 500 ms. */
+    /** The silence after which a heartbeat is overdue. An idle leader sends one every 500 ms. */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(800);
 
     static final long SILENCE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(1_200);
@@ -19,29 +19,31 @@ final class LeaderFailureDetector {
     private final LongSupplier clock;
 
     // Guarded by this.
-    private long heardNanos;
+    private long lastContactNanos;
     private long nextTickNanos;
-    private long appends;
+    private long appendCount;
     private boolean streamClosed;
-    private boolean refused;
+    private boolean connectionRefused;
 
     LeaderFailureDetector(LongSupplier clock) {
         this.clock = clock;
-        heardNanos = clock.getAsLong();
-        nextTickNanos = heardNanos;
+        lastContactNanos = clock.getAsLong();
+        nextTickNanos = lastContactNanos;
     }
 
-    /** The leader has sent entries or a heartbeat. */
+    /** Called when entries or a heartbeat arrive from the leader. */
     synchronized void onAppend() {
-        heardNanos = clock.getAsLong();
-        appends++;
+        lastContactNanos = clock.getAsLong();
+        appendCount++;
         streamClosed = false;
-        refused = false;
+        connectionRefused = false;
     }
 
-    /** The leader's heartbeat interval begins at this member's last reply, which a slow disk delays. */
+    /**
+     * Called when this member replies. The leader's heartbeat interval starts at that reply, which a slow disk delays.
+     */
     synchronized void onReply() {
-        heardNanos = clock.getAsLong();
+        lastContactNanos = clock.getAsLong();
     }
 
     synchronized void onStreamClosed() {
@@ -50,37 +52,44 @@ final class LeaderFailureDetector {
 
     /** Whether a connection attempt can show that the leader's process has ended. */
     synchronized boolean needsProbe() {
-        return streamClosed && !suspects();
+        return streamClosed && !suspectsLeader();
     }
 
-    synchronized long appends() {
-        return appends;
+    synchronized long appendCount() {
+        return appendCount;
     }
 
-    /** @param appendsBefore the {@link #appends} before the connection attempt */
+    /**
+     * Records a refused connection to the leader, unless an append has arrived meanwhile.
+     *
+     * @param appendsBefore the {@link #appendCount} before the connection attempt
+     */
     synchronized void onConnectionRefused(long appendsBefore) {
-        refused |= appends == appendsBefore;
+        connectionRefused |= appendCount == appendsBefore;
     }
 
-    /** Silence grows only while this is called in time. Returns the nanoseconds until the next call. */
+    /**
+     * Subtracts any pause of this process from the measured silence. Returns the nanoseconds until the next call; a
+     * late call counts as a pause.
+     */
     synchronized long tick(boolean hasLeader) {
         long now = clock.getAsLong();
-        heardNanos = now - silenceNanos(now);
-        long delay = hasLeader && (streamClosed || now - heardNanos >= OVERDUE_NANOS) ? SHORT_TICK_NANOS : TICK_NANOS;
+        lastContactNanos = now - silenceNanos(now);
+        long delay = hasLeader && (streamClosed || now - lastContactNanos >= OVERDUE_NANOS) ? SHORT_TICK_NANOS : TICK_NANOS;
         nextTickNanos = now + delay;
         return delay;
     }
 
     synchronized boolean isOverdue() {
-        return refused || silenceNanos(clock.getAsLong()) >= OVERDUE_NANOS;
+        return connectionRefused || silenceNanos(clock.getAsLong()) >= OVERDUE_NANOS;
     }
 
-    synchronized boolean suspects() {
-        return refused || silenceNanos(clock.getAsLong()) >= SILENCE_NANOS_MAX;
+    synchronized boolean suspectsLeader() {
+        return connectionRefused || silenceNanos(clock.getAsLong()) >= SILENCE_NANOS_MAX;
     }
 
     private long silenceNanos(long now) {
         long pause = Math.max(0, now - nextTickNanos - LATE_NANOS_MAX);
-        return Math.max(0, now - heardNanos - pause);
+        return Math.max(0, now - lastContactNanos - pause);
     }
 }

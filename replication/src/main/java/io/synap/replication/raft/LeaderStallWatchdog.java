@@ -20,25 +20,26 @@ final class LeaderStallWatchdog {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStallWatchdog.class);
     private static final long READY_SECONDS_MAX = 10;
     private static final long STALLED_SECONDS_MAX = 5;
-    private static final Executor LATER =
+    private static final Executor ONE_SECOND_DELAY =
             CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread);
 
-    // The seconds are counted checks, so a pause of the process adds only one.
+    // Seconds are measured by counting checks, so a pause of the process adds only one.
     private long seconds;
     private long stalledSeconds;
     private long lastApplied = -1;
 
     /** Called when a member was elected. */
     static void watch(RaftServer.Division member) {
-        // A server that has stopped meanwhile must not be kept in memory: the next one in this process needs it.
+        // Use a weak reference, so that a stopped server does not retain memory that the next server in this process
+        // needs.
         new LeaderStallWatchdog()
                 .checkLater(new WeakReference<>(member), member.getInfo().getCurrentTerm());
     }
 
-    private void checkLater(WeakReference<RaftServer.Division> running, long term) {
-        LATER.execute(() -> {
-            RaftServer.Division member = running.get();
-            if (member == null || !RaftLeadershipTransfer.leads(member.getInfo(), term)) {
+    private void checkLater(WeakReference<RaftServer.Division> memberReference, long term) {
+        ONE_SECOND_DELAY.execute(() -> {
+            RaftServer.Division member = memberReference.get();
+            if (member == null || !RaftLeadershipTransfer.isLeaderInTerm(member.getInfo(), term)) {
                 return;
             }
             long applied = member.getInfo().getLastAppliedIndex();
@@ -46,7 +47,7 @@ final class LeaderStallWatchdog {
             boolean waitsForLeader = log.getFlushIndex() > applied
                     ? log.getLastCommittedIndex() > applied
                     : isAnyAhead(RaftLeadershipTransfer.matchIndexes(member).values(), log.getFlushIndex());
-            String reason = afterSecond(member.getInfo().isLeaderReady(), applied, waitsForLeader);
+            String reason = tick(member.getInfo().isLeaderReady(), applied, waitsForLeader);
             if (reason != null && member.getRaftConf().getCurrentPeers().size() > 1) {
                 LOG.warn(
                         "the leader {} of term {} {}, so it steps down",
@@ -56,7 +57,7 @@ final class LeaderStallWatchdog {
                 // Only a leader that is ready can name its successor.
                 RaftLeadershipTransfer.stepDown(member);
             }
-            checkLater(running, term);
+            checkLater(memberReference, term);
         });
     }
 
@@ -65,16 +66,17 @@ final class LeaderStallWatchdog {
      * enough, because the others may wait for earlier entries, which the leader cannot read from its disk.
      */
     static boolean isAnyAhead(Collection<Long> matchIndexes, long flushIndex) {
-        return matchIndexes.stream().anyMatch(each -> each > flushIndex);
+        return matchIndexes.stream().anyMatch(matchIndex -> matchIndex > flushIndex);
     }
 
     /**
-     * Why the leader has to step down; null if it need not.
+     * Counts one second. Returns the reason why the leader must step down, or null.
      *
-     * @param waitsForLeader whether the next entry waits for this member, which has to store or apply it, and not for the others
+     * @param waitsForLeader whether the next entry waits for this member to store or apply it, rather than for the
+     *     followers
      */
     @Nullable
-    String afterSecond(boolean ready, long applied, boolean waitsForLeader) {
+    String tick(boolean ready, long applied, boolean waitsForLeader) {
         seconds++;
         stalledSeconds = waitsForLeader && applied == lastApplied ? stalledSeconds + 1 : 0;
         lastApplied = applied;

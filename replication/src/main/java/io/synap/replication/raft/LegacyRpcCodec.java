@@ -16,7 +16,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** The text encoding of membership RPCs, for a rolling upgrade from a version without protobuf. Stateless. It gets no further RPC or field. */
+/**
+ * The text encoding of membership RPCs, for a rolling upgrade from a version without protobuf. Stateless. Do not add
+ * RPCs or fields to it.
+ */
 final class LegacyRpcCodec {
     private static final String TRANSFER = "hand over ";
     private static final String TRANSFER_TO = "transfer to ";
@@ -27,7 +30,10 @@ final class LegacyRpcCodec {
     private static final String MATCH_INDEXES = MEMBERSHIP_REQUEST + "roll\n";
     private static final String SPARE_SEPARATOR = "\f";
 
-    /** These requests begin like those of a {@link ShardGroupRpcConnection}. */
+    /**
+     * The prefix of the requests about spares and match indexes. It starts like a request of a
+     * {@link ShardGroupRpcConnection}.
+     */
     static final ByteString MEMBERSHIP_PREFIX = ByteString.copyFromUtf8(MEMBERSHIP_REQUEST);
 
     private LegacyRpcCodec() {}
@@ -122,13 +128,17 @@ final class LegacyRpcCodec {
                         printCapabilities(status.capabilities()));
     }
 
-    /** @throws IllegalArgumentException if the text is none of {@link #printStatus} */
+    /**
+     * Parses the format of {@link #printStatus}.
+     *
+     * @throws IllegalArgumentException if the text is malformed
+     */
     private static MemberStatus parseStatus(String text) {
         String[] parts = text.split("\n\n", 2);
         String[] lines = parts[0].split("\n", 2);
         String[] words = lines[0].split(" ", -1);
         if (parts.length != 2 || words.length < 8) {
-            throw new IllegalArgumentException("another member answers with " + text);
+            throw new IllegalArgumentException("malformed status response from another member: " + text);
         }
         return new MemberStatus(
                 new ClientPorts(Integer.parseInt(words[0]), Integer.parseInt(words[1])),
@@ -167,14 +177,14 @@ final class LegacyRpcCodec {
 
     private static String printSpares(SpareList spares) {
         return MembershipRpcCodec.fromProto(spares).stream()
-                .map(each -> each.member() + " " + each.reachable() + " " + each.lag() + "\n"
-                        + printCapabilities(each.capabilities()))
+                .map(spare -> spare.member() + " " + spare.reachable() + " " + spare.lag() + "\n"
+                        + printCapabilities(spare.capabilities()))
                 .collect(Collectors.joining(SPARE_SEPARATOR));
     }
 
     private static SpareList parseSpares(String text) {
         return MembershipRpcCodec.toProto(Stream.of(text.split(SPARE_SEPARATOR, -1))
-                .filter(each -> !each.isEmpty())
+                .filter(spareText -> !spareText.isEmpty())
                 .map(LegacyRpcCodec::parseSpare)
                 .toList());
     }

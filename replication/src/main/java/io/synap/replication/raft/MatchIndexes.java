@@ -31,7 +31,7 @@ final class MatchIndexes {
     private static final Pattern LINE = Pattern.compile("^(\\w+ \\S+) (\\d{1,18})$", Pattern.MULTILINE);
     private static final int LINES_MAX = 256;
 
-    /** Guarded by this. */
+    /** The indexes by "kind member", such as "confirmed node1". Guarded by this. */
     private final Map<String, Long> indexes = new TreeMap<>();
 
     /** Fetches the indexes of another member. */
@@ -41,14 +41,14 @@ final class MatchIndexes {
         return matchIndexes;
     }
 
-    /** Adds what {@link #write} has stored. */
+    /** Merges the indexes that {@link #write} has stored. */
     void read(FileStore files, Path folder) throws IOException {
         try {
             if (files.exists(folder.resolve(NAME))) {
                 merge(ChecksummedTextFile.read(files, folder.resolve(NAME)));
             }
-        } catch (CorruptDataException damaged) {
-            LOG.warn("{} is damaged, and is written again: {}", folder.resolve(NAME), damaged.getMessage());
+        } catch (CorruptDataException e) {
+            LOG.warn("{} is damaged, and is written again: {}", folder.resolve(NAME), e.getMessage());
         }
     }
 
@@ -56,22 +56,22 @@ final class MatchIndexes {
         ChecksummedTextFile.write(files, folder, NAME, HEADER + print());
     }
 
-    /** Afterwards both know what either of them knew. */
+    /** Exchanges indexes with another member, so that both have the merged result. */
     void exchange(RaftGroupClient group, String member) throws IOException {
         MemberRequest request =
                 MemberRequest.newBuilder().setMatchIndexes(toProto()).build();
         merge(group.call(member, request).getMatchIndexes());
     }
 
-    /** Exchanges the indexes with all other members that answer, at the same time. */
+    /** Exchanges indexes with all other reachable members, in parallel. */
     void exchangeWithOthers(RaftGroupClient group, String self) {
         group.callOthers(self, other -> exchange(group, other.name()));
     }
 
     synchronized MatchIndexList toProto() {
         MatchIndexList.Builder proto = MatchIndexList.newBuilder();
-        indexes.forEach((subject, index) -> {
-            String[] words = subject.split(" ", 2);
+        indexes.forEach((key, index) -> {
+            String[] words = key.split(" ", 2);
             proto.addEntries(MatchIndexList.Entry.newBuilder()
                     .setKind(words[0])
                     .setMember(words[1])
@@ -83,11 +83,11 @@ final class MatchIndexes {
     /** The lines of the file. */
     synchronized String print() {
         return indexes.entrySet().stream()
-                .map(each -> each.getKey() + " " + each.getValue() + "\n")
+                .map(entry -> entry.getKey() + " " + entry.getValue() + "\n")
                 .collect(Collectors.joining());
     }
 
-    /** Adds the lines of {@link #print}, and ignores others. */
+    /** Merges lines in the format of {@link #print}. Other lines are ignored. */
     void merge(String text) {
         Matcher line = LINE.matcher(text);
         while (line.find()) {
@@ -95,25 +95,25 @@ final class MatchIndexes {
         }
     }
 
-    /** Ignores an entry that would be no valid line of the file. */
+    /** Merges received indexes. An entry that would not form a valid line of the file is ignored. */
     void merge(MatchIndexList proto) {
-        for (MatchIndexList.Entry each : proto.getEntriesList()) {
-            String subject = each.getKind() + " " + each.getMember();
-            if (LINE.matcher(subject + " " + each.getIndex()).matches()) {
-                advance(subject, each.getIndex());
+        for (MatchIndexList.Entry entry : proto.getEntriesList()) {
+            String key = entry.getKind() + " " + entry.getMember();
+            if (LINE.matcher(key + " " + entry.getIndex()).matches()) {
+                advance(key, entry.getIndex());
             }
         }
     }
 
-    private synchronized void advance(String subject, long index) {
-        indexes.merge(subject, index, Math::max);
+    private synchronized void advance(String key, long index) {
+        indexes.merge(key, index, Math::max);
         if (indexes.size() > LINES_MAX) {
             indexes.remove(Collections.min(indexes.entrySet(), Map.Entry.comparingByValue())
                     .getKey());
         }
     }
 
-    /** A member has said that its disk has the entries up to this one, and that they are committed. */
+    /** Records that a member has the entries up to this index on disk, and knows that they are committed. */
     void acknowledge(String member, long index) {
         if (index >= 0) {
             advance(CONFIRMED + member, index);
@@ -125,12 +125,12 @@ final class MatchIndexes {
         return indexes.getOrDefault(CONFIRMED + member, -1L);
     }
 
-    /** A spare replaces a member now. */
+    /** Records that a spare is replacing a member. */
     synchronized void markReplaced(String member) {
         advance(REPLACED + member, highest());
     }
 
-    /** An administrator removes a member now. An earlier attempt of a spare to replace it does not count any more. */
+    /** Records that an administrator is removing a member. This overrides a spare's earlier attempt to replace it. */
     synchronized void markRemoved(String member) {
         advance(REMOVED + member, highest());
     }

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 /**
  * A member's version, feature levels and limits. Immutable.
  *
- * @param version of the program
+ * @param version the Synap version
  * @param levelMax the highest feature level that this version understands
  * @param level the feature level of the cluster, as far as the member knows
  * @param limits the settings that decide which commands it accepts as a leader
@@ -19,10 +19,17 @@ public record MemberCapabilities(String version, int levelMax, int level, Map<St
     public static final String MEGABYTES = "mb";
 
     private static final String MEMORY = "memory.max";
-    /** The machines of a cluster have about the same memory, and the default depends on it. */
+    /**
+     * Memory limits within this ratio count as equal. The default limit depends on the machine's memory, which varies
+     * slightly between equal machines.
+     */
     private static final double MEMORY_RATIO_MAX = 1.1;
 
-    /** @throws IOException if a server with this setup cannot take part, because the cluster has a higher feature level */
+    /**
+     * Checks that this server can join the leader's cluster.
+     *
+     * @throws IOException if the cluster's feature level is too high for this version
+     */
     void ensureCompatible(MemberCapabilities leader) throws IOException {
         if (leader.level > levelMax) {
             throw new IOException(
@@ -33,23 +40,23 @@ public record MemberCapabilities(String version, int levelMax, int level, Map<St
 
     /** The limits that differ from those of another member, as {@code NAME: VALUE instead of VALUE}. */
     public List<String> differences(MemberCapabilities other) {
-        List<String> all = new ArrayList<>();
+        List<String> differences = new ArrayList<>();
         new TreeMap<>(limits).forEach((name, value) -> {
-            String its = other.limits.getOrDefault(name, value);
-            if (!value.equals(its) && !(name.equals(MEMORY) && isSimilar(memoryBytesMax(), other.memoryBytesMax()))) {
-                all.add(name + ": " + value + " instead of " + its);
+            String otherValue = other.limits.getOrDefault(name, value);
+            if (!value.equals(otherValue) && !(name.equals(MEMORY) && isSimilar(memoryBytesMax(), other.memoryBytesMax()))) {
+                differences.add(name + ": " + value + " instead of " + otherValue);
             }
         });
-        return all;
+        return differences;
     }
 
-    /** The {@code memory.max}, rounded down to megabytes; the maximum if there is none. */
+    /** Returns {@code memory.max} in bytes, rounded down to megabytes; {@code Long.MAX_VALUE} if it is unlimited. */
     public long memoryBytesMax() {
         long megabytes = Long.parseLong(limits.getOrDefault(MEMORY, "0").replace(MEGABYTES, ""));
         return megabytes == 0 ? Long.MAX_VALUE : megabytes << 20;
     }
 
-    /** Whether one size exceeds another by more than the limits of equal machines differ. */
+    /** Whether the first size is at least 10% larger than the second, which is more than equal machines differ. */
     public static boolean isMoreMemory(long bytes, long thanBytes) {
         return bytes >= thanBytes * MEMORY_RATIO_MAX;
     }

@@ -8,7 +8,7 @@ import io.synap.replication.files.FileStore;
 import io.synap.replication.fullsync.FullSyncReceiver;
 import io.synap.replication.fullsync.ReplicaOfState;
 import io.synap.replication.snapshot.ManifestFile;
-import io.synap.replication.tiering.RunFolder;
+import io.synap.replication.tiering.HistoryFolder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,19 +24,19 @@ import org.slf4j.LoggerFactory;
 
 /** Quarantines the files of a member that cannot start, so that it can rejoin. No state. */
 public final class MemberDataQuarantine {
-    /** The cluster knows a member under another address than its configuration. */
+    /** The member's configured address differs from its address in the cluster. */
     static final class AddressChangedException extends IOException {
-        AddressChangedException(ClusterMember self, String known) {
-            super("the cluster knows " + self.name() + " at " + known + ", not at " + self.address()
+        AddressChangedException(ClusterMember self, String clusterAddress) {
+            super("the cluster knows " + self.name() + " at " + clusterAddress + ", not at " + self.address()
                     + "; a member can change its address only while the others run and have a leader");
         }
     }
 
     /** The folder lacks entries that its member has acknowledged, so its votes could lose acknowledged writes. */
     static final class RolledBackException extends IOException {
-        RolledBackException(long last, long confirmed) {
-            super("the folder of this server was rolled back to an earlier state: it ends with entry " + last
-                    + ", and this member has acknowledged entry " + confirmed
+        RolledBackException(long lastIndex, long acknowledgedIndex) {
+            super("the folder of this server was rolled back to an earlier state: it ends with entry " + lastIndex
+                    + ", and this member has acknowledged entry " + acknowledgedIndex
                     + "\nStart it again when the others have a leader; it then copies their data.");
         }
     }
@@ -49,18 +49,18 @@ public final class MemberDataQuarantine {
     private MemberDataQuarantine() {}
 
     /**
-     * Quarantines what has kept a member from starting, if the others continue without it. Otherwise the folder can be
-     * the last one with some writes, and stays as it is.
+     * Quarantines the files that prevented a member from starting, if the other members have a leader. Otherwise the
+     * folder is left unchanged, because it may hold the only copy of some writes.
      *
-     * @param group as the configuration names it
-     * @param failure why the start has failed; nothing of it may run any more
+     * @param group the client for the configured members
+     * @param failure the cause of the failed start; everything from that start must be stopped
      * @return whether the member can start
      */
     public static boolean repair(RaftGroupClient group, String self, Path directory, Throwable failure, Clock clock)
             throws IOException {
-        boolean moved = failure instanceof AddressChangedException;
+        boolean addressChanged = failure instanceof AddressChangedException;
         FileStore files = new DiskFileStore();
-        if (!(moved || isDamage(failure)) || !hasClusterData(files, directory)) {
+        if (!(addressChanged || isDamage(failure)) || !hasClusterData(files, directory)) {
             return false;
         }
         if (!awaitOtherLeader(group, self)) {
@@ -80,16 +80,16 @@ public final class MemberDataQuarantine {
                             + " leader, and it copies their data",
                     failure);
         }
-        RaftGroupId own = RaftNode.clusterIdOf(files, directory);
-        if (own != null && !own.equals(group.raft().getGroupId())) {
+        RaftGroupId ownClusterId = RaftNode.clusterIdOf(files, directory);
+        if (ownClusterId != null && !ownClusterId.equals(group.raftGroup().getGroupId())) {
             throw new IOException(
                     "the folder of this server belongs to another cluster; start it with its own folder, or with an"
                             + " empty one (--data)",
                     failure);
         }
         try (Closeable _ = DataDirectory.lock(directory, files)) {
-            // In this order: without its votes the member joins as a new one, and without a manifest the rest is
-            // damaged.
+            // The order matters after a crash: without its Raft directory the member joins as a new member, and without
+            // a manifest the remaining files count as damaged.
             List<String> names = new ArrayList<>(List.of(
                     AppliedIndex.RAFT_DIRECTORY,
                     FullSyncReceiver.FOLDER,
@@ -97,11 +97,11 @@ public final class MemberDataQuarantine {
                     AppliedIndex.NAME,
                     ReplicaOfState.NAME));
             names.addAll(files.list(directory).stream()
-                    .filter(FullSyncReceiver::isData)
+                    .filter(FullSyncReceiver::isDataFile)
                     .toList());
             Path quarantine = directory.resolve(FullSyncReceiver.DAMAGED + clock.millis());
             files.createDirectories(quarantine);
-            new RunFolder(files, directory).linkInto(quarantine);
+            new HistoryFolder(files, directory).linkInto(quarantine);
             for (String name : names) {
                 if (files.exists(directory.resolve(name))) {
                     files.rename(directory.resolve(name), quarantine.resolve(name));
@@ -109,7 +109,7 @@ public final class MemberDataQuarantine {
                 }
             }
             files.syncDirectory(quarantine);
-            String reason = moved
+            String reason = addressChanged
                     ? "it has another address"
                     : String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
             LOG.warn("this server joins the cluster again, and keeps its former files in {}: {}", quarantine, reason);
@@ -117,12 +117,18 @@ public final class MemberDataQuarantine {
         return true;
     }
 
-    /** A spare, or a server in its first full sync, has no Raft log and no applied index. */
+    /**
+     * Whether the directory has data of a cluster. A spare, or a server in its first full sync, has only the replica
+     * state file.
+     */
     private static boolean hasClusterData(FileStore files, Path directory) throws IOException {
         return AppliedIndex.isMember(directory) || files.exists(directory.resolve(ReplicaOfState.NAME));
     }
 
-    /** The others need an election if this member has led, and a busy one does not answer at the first attempt. */
+    /**
+     * Polls until the other members have a leader. They need an election if this member was the leader, and a busy
+     * member may not respond at once.
+     */
     private static boolean awaitOtherLeader(RaftGroupClient group, String self) {
         long deadline = System.nanoTime() + LEADER_WAIT_NANOS_MAX;
         while (!group.hasLeaderWithout(self)) {
@@ -135,11 +141,11 @@ public final class MemberDataQuarantine {
     }
 
     private static boolean isDamage(Throwable failure) {
-        for (Throwable each = failure; each != null; each = each.getCause()) {
-            if (each instanceof CorruptDataException
-                    || each instanceof RolledBackException
-                    || each instanceof ChecksumException
-                    || (each instanceof UnusableDataDirectoryException refused && refused.isDamage())) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CorruptDataException
+                    || cause instanceof RolledBackException
+                    || cause instanceof ChecksumException
+                    || (cause instanceof UnusableDataDirectoryException refused && refused.isDamage())) {
                 return true;
             }
         }

@@ -10,16 +10,16 @@ import java.util.TreeMap;
  */
 public final class MemberDiskLatencies {
     // Guarded by this.
-    private final FlushLatency own = new FlushLatency();
+    private final FlushLatency ownLatency = new FlushLatency();
     private final Map<String, FlushLatency> followers = new TreeMap<>();
 
     /**
-     * See {@link FlushLatency#tick}.
+     * Takes one sample; see {@link FlushLatency#tick}.
      *
-     * @param matchIndexes those of the other voters; empty unless this member leads
+     * @param matchIndexes the match indexes of the other voters; empty unless this member is the leader
      */
     synchronized void tick(long lastIndex, long flushIndex, Map<String, Long> matchIndexes) {
-        own.tick(lastIndex, flushIndex);
+        ownLatency.tick(lastIndex, flushIndex);
         followers.keySet().retainAll(matchIndexes.keySet());
         matchIndexes.forEach((name, index) ->
                 followers.computeIfAbsent(name, _ -> new FlushLatency()).tick(lastIndex, index));
@@ -27,12 +27,12 @@ public final class MemberDiskLatencies {
 
     /** The current latency of this member's disk. */
     public synchronized long ownMillis() {
-        return own.millis();
+        return ownLatency.millis();
     }
 
     /** Whether the disk of this member has been slow for some seconds. */
     synchronized boolean isOwnDiskSlow() {
-        return own.isSlow();
+        return ownLatency.isSlow();
     }
 
     /** Whether a follower has acknowledged entries slowly for some seconds. */
@@ -41,7 +41,10 @@ public final class MemberDiskLatencies {
         return latency != null && latency.isSlow();
     }
 
-    /** Whether a follower has acknowledged entries quickly for some seconds. None is slow or fast at the start of a term. */
+    /**
+     * Whether a follower has acknowledged entries quickly for some seconds. At the start of a term, followers are
+     * neither slow nor fast.
+     */
     public synchronized boolean isFast(String follower) {
         FlushLatency latency = followers.get(follower);
         return latency != null && latency.isFast();
@@ -53,7 +56,7 @@ public final class MemberDiskLatencies {
      */
     public synchronized List<String> fasterQuorum() {
         List<String> faster = followers.entrySet().stream()
-                .filter(each -> each.getValue().isMuchFasterThan(own))
+                .filter(entry -> entry.getValue().isMuchFasterThan(ownLatency))
                 .map(Map.Entry::getKey)
                 .toList();
         return 2 * faster.size() > followers.size() + 1 ? faster : List.of();

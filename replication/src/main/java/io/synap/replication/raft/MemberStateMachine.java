@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The membership state of this server, and the marker files that carry it over a restart. Thread-safe: one thread joins, and any can
- * report a removal. Whether a voter leads or follows is the state of Ratis.
+ * The membership state of this server, and the marker files that preserve it across a restart. Thread-safe: one thread
+ * joins, and any thread may report a removal. Ratis tracks whether a voter is leader or follower.
  *
  * <p>The data directory decides the initial state; the first line that matches applies:
  *
@@ -34,26 +34,35 @@ import org.slf4j.LoggerFactory;
  * VOTER        to REMOVED      onRemoved     the leader's configuration does not list it
  * any initial state
  *              to REJECTED     onRemoved     the same, before it was a voter
- * REJECTED     to REMOVED      promote, resume: the removal has overtaken that step
+ * REJECTED     to REMOVED      promote, resume: the removal raced with that step
  * </pre>
  *
- * <p>A full sync runs without a Raft node, and so without this object: the server restarts as a replica, stays a spare while there is no
- * vacancy, and restarts again. It continues as SYNCED, or with its Raft log if the cluster still lists it. That is the way of EMPTY
- * into an existing cluster, of SYNCED without a vacancy or from another cluster, of a member that lags or has diverged, of REJECTED,
- * and of REMOVED if a spare has replaced it. Otherwise REMOVED stops the server.
+ * <p>A full sync runs without a Raft node, and so without this object: the server restarts as a replica, stays a spare
+ * while there is no vacancy, and restarts again. It continues as SYNCED, or with its Raft log if the cluster still
+ * lists it. A server does a full sync if it:
+ *
+ * <ul>
+ *   <li>is EMPTY and joins an existing cluster;
+ *   <li>is SYNCED, but finds no vacancy or has the data of another cluster;
+ *   <li>lags, has diverged, or is REJECTED;
+ *   <li>is REMOVED because a spare replaced it. Any other removal stops the server.
+ * </ul>
  */
 final class MemberStateMachine {
     enum State {
-        /** It may have lost acknowledged entries, so it votes only in a cluster that is being bootstrapped. */
+        /**
+         * The server has no data. It may have lost acknowledged entries, so it votes only in a cluster that is being
+         * bootstrapped.
+         */
         EMPTY,
-        /** It has completed a full sync from another member. */
+        /** The server has completed a full sync from another member. */
         SYNCED,
-        /** It accepts the entries of the leader, and does not vote. */
+        /** The server accepts the leader's entries, but does not vote. */
         CATCHING_UP,
         /** A voter whose Raft node is starting. */
         RECOVERING,
         VOTER,
-        /** Ratis has closed it before it was a voter. */
+        /** The server was removed from the Raft group before it became a voter. */
         REJECTED,
         /** A former voter. */
         REMOVED
@@ -67,12 +76,12 @@ final class MemberStateMachine {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberStateMachine.class);
 
-    /** Exists from before the directory accepts entries until it has the one that makes it a voter. */
+    /** Marker file that exists from before the server accepts entries until it has the entry that makes it a voter. */
     private static final String JOINING = "JOINING";
-    /** Exists while a voter that has lost its data rejoins. */
+    /** Marker file that exists while a voter that has lost its data rejoins. */
     private static final String RETURNING = "RETURNING";
 
-    /** Names the cluster of the last full sync, until the server is a voter. */
+    /** Marker file with the cluster id of the last full sync. It exists until the server is a voter. */
     private static final String SYNCED_WITH = "SYNCED";
 
     private final FileStore files;
@@ -103,12 +112,18 @@ final class MemberStateMachine {
         return !isIn(State.EMPTY, State.SYNCED);
     }
 
-    /** Until then, the match indexes can be about an earlier directory with the name of this server. */
+    /**
+     * Whether this server has become a voter. Before that, the match indexes under its name may refer to an earlier
+     * data directory.
+     */
     boolean wasPromoted() {
         return isIn(State.VOTER, State.REMOVED);
     }
 
-    /** If {@code join} fails, the state stays, and the call can be repeated. */
+    /**
+     * Adds the Raft group and enters CATCHING_UP. If {@code join} fails, the state is unchanged and the call can be
+     * retried.
+     */
     void startCatchUp(GroupJoin join) throws IOException {
         require(State.SYNCED, State.REJECTED);
         ChecksummedTextFile.write(files, directory, JOINING, "synap-joining 1\n");
@@ -134,7 +149,10 @@ final class MemberStateMachine {
         });
     }
 
-    /** This server leaves the voters for a full sync, and is promoted again even if it is a spare. The state stays. */
+    /**
+     * Records that this server leaves the voters for a full sync, so that it is promoted again even if it is configured
+     * as a spare. The state is unchanged.
+     */
     void markReturning() throws IOException {
         ChecksummedTextFile.write(files, directory, RETURNING, "synap-returning 1\n");
     }
@@ -158,8 +176,8 @@ final class MemberStateMachine {
         try {
             return files.exists(marker)
                     && ChecksummedTextFile.read(files, marker).equals(syncedText(clusterId));
-        } catch (CorruptDataException damaged) {
-            LOG.warn("the full sync is repeated, because its marker is damaged: {}", damaged.describe());
+        } catch (CorruptDataException e) {
+            LOG.warn("the full sync is repeated, because its marker is damaged: {}", e.describe());
             return false;
         }
     }
@@ -168,7 +186,7 @@ final class MemberStateMachine {
         return "synap-synced 1\n" + clusterId + "\n";
     }
 
-    /** Makes a directory that of a voter. */
+    /** Deletes the marker files, so that the directory starts as a voter. */
     static void deleteMarkers(FileStore files, Path directory) throws IOException {
         for (String name : List.of(RETURNING, JOINING, SYNCED_WITH)) {
             if (files.exists(directory.resolve(name))) {

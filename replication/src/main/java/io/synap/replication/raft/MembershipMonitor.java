@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that this server is still a valid member of its cluster. It owns the {@link MatchIndexes} and the spare registry.
- * Thread-safe.
+ * Checks that this server is still a valid member of its cluster. It detects a data folder that was rolled back or
+ * belongs to another cluster, a quorum recovery without this member, and the member's removal or replacement. It owns
+ * the {@link MatchIndexes} and the spare registry. Thread-safe.
  */
 final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipMonitor.class);
@@ -44,18 +45,18 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     private final SpareNodeRegistry spares = new SpareNodeRegistry();
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /** The members whose match indexes have shown no rollback of this one since its start. */
-    private final Set<RaftPeerId> checkedWith = ConcurrentHashMap.newKeySet();
+    /** The members whose match indexes have shown, since startup, that this member was not rolled back. */
+    private final Set<RaftPeerId> rollbackCheckedWith = ConcurrentHashMap.newKeySet();
 
-    /** The rollback check in flight with each member. It completes with true if that member has answered. */
+    /** The rollback check in flight with each member. It completes with true if that member has responded. */
     private final Map<RaftPeerId, CompletableFuture<Boolean>> exchanges = new ConcurrentHashMap<>();
 
     /** The last log index at the start; empty if the folder belonged to no cluster. */
     private volatile OptionalLong startIndex = OptionalLong.empty();
 
-    /** The last that were logged. Confined to the thread that checks. */
+    /** The members of another cluster that were last logged. Confined to the monitor thread. */
     private List<String> foreignMembers = List.of();
-    /** The result of the last check. Confined to the thread that checks. */
+    /** Whether Ratis was stopped at the previous check. Confined to the monitor thread. */
     private boolean wasStopped;
 
     MembershipMonitor(
@@ -73,94 +74,99 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     }
 
     /**
-     * Fetches this member's match index before it starts. The others check their own logs against the request.
+     * Exchanges match indexes with the other members before this member starts. Both sides check their logs against the
+     * result.
      *
-     * @param last its last log index
-     * @throws MemberDataQuarantine.RolledBackException if the log ends before the match index
+     * @param lastLogIndex this member's last log index
+     * @throws MemberDataQuarantine.RolledBackException if the log ends before this member's match index
      * @throws IOException if the cluster was recovered without this member
      */
-    void ensureNotRolledBack(long last) throws IOException {
+    void ensureNotRolledBack(long lastLogIndex) throws IOException {
         matchIndexes.read(promotion.files(), folder());
-        // At the same time, because each waits for members that do not answer.
+        // Run both rounds of RPCs in parallel, because each waits for unreachable members.
         CompletableFuture<Map<String, RaftGroupId>> ids =
                 CompletableFuture.supplyAsync(() -> group.clusterIds(self), Thread::startVirtualThread);
-        startIndex = OptionalLong.of(last);
+        startIndex = OptionalLong.of(lastLogIndex);
         group.callOthers(self, other -> {
             matchIndexes.exchange(group, other.name());
-            checkedWith.add(other.id());
+            rollbackCheckedWith.add(other.id());
         });
         checkFence(ids.join());
-        if (RaftNode.storedMembers(promotion.directory(), group.raft().getGroupId())
+        if (RaftNode.storedMembers(promotion.directory(), group.raftGroup().getGroupId())
                 .isEmpty()) {
-            FormerMemberFence.ensureOnlyRecovery(group.raft().getGroupId(), ids.join());
+            FormerMemberFence.ensureOnlyRecovery(group.raftGroup().getGroupId(), ids.join());
         }
-        // So that the next start knows it, also if nobody answers then.
+        // Persist the indexes, so that the next start detects the rollback even if no member responds.
         matchIndexes.write(promotion.files(), folder());
-        if (matchIndexes.matchIndex(self) > last) {
-            throw new MemberDataQuarantine.RolledBackException(last, matchIndexes.matchIndex(self));
+        if (matchIndexes.matchIndex(self) > lastLogIndex) {
+            throw new MemberDataQuarantine.RolledBackException(lastLogIndex, matchIndexes.matchIndex(self));
         }
     }
 
     @Override
     public void beforeAppend(RaftServer.Division member, AppendEntriesRequestProto request) throws IOException {
-        ensureCheckedWith(RaftPeerId.valueOf(request.getServerRequest().getRequestorId()));
+        ensureRollbackCheckedWith(RaftPeerId.valueOf(request.getServerRequest().getRequestorId()));
     }
 
-    /** A voter that lacks entries that it has acknowledged gets no vote. Ratis tells a removed one to stop. */
+    /**
+     * Refuses to vote for a voter that lacks entries that it has acknowledged. A removed member's request passes, so
+     * that Ratis tells it to stop.
+     */
     @Override
     public boolean allowsVote(RequestVoteRequestProto request) throws IOException {
         RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
-        ensureCheckedWith(candidate);
-        return group.raft().getPeer(candidate) == null
+        ensureRollbackCheckedWith(candidate);
+        return group.raftGroup().getPeer(candidate) == null
                 || request.getCandidateLastEntry().getIndex() >= matchIndexes.matchIndex(ClusterMember.name(candidate));
     }
 
     /**
-     * Repeats the rollback check with a member that did not answer at the start, before this one votes for it or follows it. A member that
-     * was added meanwhile cannot be asked: its address comes with its entries.
+     * Retries the rollback check with a member that was unreachable at startup, before this server votes for it or
+     * follows it. A member that was added meanwhile is skipped, because its address only arrives with its entries.
      */
-    private void ensureCheckedWith(RaftPeerId sender) throws IOException {
-        if (startIndex.isEmpty() || checkedWith.contains(sender) || group.raft().getPeer(sender) == null) {
+    private void ensureRollbackCheckedWith(RaftPeerId sender) throws IOException {
+        if (startIndex.isEmpty() || rollbackCheckedWith.contains(sender) || group.raftGroup().getPeer(sender) == null) {
             return;
         }
         if (!exchangeWith(sender)) {
-            // Without a cause: Ratis serializes this exception, and those of gRPC are not serializable.
+            // Omit the cause: Ratis serializes this exception, and gRPC exceptions are not serializable.
             throw new IOException(ClusterMember.name(sender) + " does not answer the rollback check");
         }
-        long confirmed = matchIndexes.matchIndex(self);
-        long last = Math.max(
+        long acknowledgedIndex = matchIndexes.matchIndex(self);
+        long lastLogIndex = Math.max(
                 startIndex.getAsLong(),
                 division().map(MembershipMonitor::lastIndex).orElse(-1L));
-        if (confirmed > last) {
-            var rolledBack = new MemberDataQuarantine.RolledBackException(last, confirmed);
-            checkedWith.clear();
+        if (acknowledgedIndex > lastLogIndex) {
+            var rolledBack = new MemberDataQuarantine.RolledBackException(lastLogIndex, acknowledgedIndex);
+            rollbackCheckedWith.clear();
             roleListener.onFailure(rolledBack);
             throw rolledBack;
         }
-        checkedWith.add(sender);
+        rollbackCheckedWith.add(sender);
     }
 
     /**
-     * Concurrent RPCs share one exchange. A candidate retries sooner than an exchange times out. With a TLS handshake for each retry,
-     * members that are short of CPU would complete none, and elect no leader.
+     * Exchanges match indexes with the sender, and returns whether it responded. Concurrent RPCs share one exchange,
+     * because a candidate retries sooner than an exchange times out. With a TLS handshake for each retry, members that
+     * are short of CPU would complete no exchange and elect no leader.
      */
     private boolean exchangeWith(RaftPeerId sender) {
-        CompletableFuture<Boolean> own = new CompletableFuture<>();
-        CompletableFuture<Boolean> running = exchanges.putIfAbsent(sender, own);
-        if (running != null) {
-            return running.join();
+        CompletableFuture<Boolean> exchange = new CompletableFuture<>();
+        CompletableFuture<Boolean> inFlight = exchanges.putIfAbsent(sender, exchange);
+        if (inFlight != null) {
+            return inFlight.join();
         }
-        boolean answered = false;
+        boolean responded = false;
         try {
             matchIndexes.exchange(group, ClusterMember.name(sender));
-            answered = true;
-        } catch (IOException unreachable) {
-            LOG.debug("{} does not answer", ClusterMember.name(sender), unreachable);
+            responded = true;
+        } catch (IOException e) {
+            LOG.debug("{} does not answer", ClusterMember.name(sender), e);
         } finally {
-            exchanges.remove(sender, own);
-            own.complete(answered);
+            exchanges.remove(sender, exchange);
+            exchange.complete(responded);
         }
-        return answered;
+        return responded;
     }
 
     private static long lastIndex(RaftServer.Division division) {
@@ -168,19 +174,23 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                 division.getRaftLog().getNextIndex() - 1, division.getInfo().getLastAppliedIndex());
     }
 
-    /** @param belongs whether the folder belongs to a cluster already */
-    void start(boolean belongs) {
-        Thread.ofVirtual().name("synap-cluster-check").start(() -> check(belongs));
+    /**
+     * Starts the monitor thread.
+     *
+     * @param hasCluster whether the folder already belongs to a cluster
+     */
+    void start(boolean hasCluster) {
+        Thread.ofVirtual().name("synap-cluster-check").start(() -> runChecks(hasCluster));
     }
 
-    /** Whether this server has applied the entry that makes it a voter for good. */
+    /** Whether this server has applied a final, non-joint configuration that lists it as a voter. */
     boolean isVoter() {
         return division()
-                .filter(each -> {
-                    RaftConfiguration members = each.getRaftConf();
-                    return members.getPreviousPeers().isEmpty()
-                            && members.getPeer(server.getId()) != null
-                            && each.getInfo().getLastAppliedIndex() >= members.getLogEntryIndex();
+                .filter(division -> {
+                    RaftConfiguration configuration = division.getRaftConf();
+                    return configuration.getPreviousPeers().isEmpty()
+                            && configuration.getPeer(server.getId()) != null
+                            && division.getInfo().getLastAppliedIndex() >= configuration.getLogEntryIndex();
                 })
                 .isPresent();
     }
@@ -190,25 +200,29 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         return matchIndexes.isReplaced(self);
     }
 
-    /** Tells the members that this server is about to replace one of them, so that it can learn why it was removed. */
-    void announceReplacement(String lost, String leader) throws IOException {
+    /**
+     * Notifies the members that this server is about to replace a lost member, so that the lost member can learn why it
+     * was removed.
+     */
+    void announceReplacement(String lostMember, String leader) throws IOException {
         matchIndexes.exchange(group, leader);
-        matchIndexes.markReplaced(lost);
+        matchIndexes.markReplaced(lostMember);
         matchIndexes.exchange(group, leader);
-        matchIndexes.exchangeWithOthers(group, lost);
+        matchIndexes.exchangeWithOthers(group, lostMember);
     }
 
     private Path folder() {
-        return RaftNode.folder(promotion.directory(), group.raft().getGroupId());
+        return RaftNode.folder(promotion.directory(), group.raftGroup().getGroupId());
     }
 
+    /** Returns the local Ratis member; empty until it has opened its log. */
     Optional<RaftServer.Division> division() {
         try {
-            RaftServer.Division division = server.getDivision(group.raft().getGroupId());
-            // Ratis lists it before it has opened the log, and refuses this call until then.
+            RaftServer.Division division = server.getDivision(group.raftGroup().getGroupId());
+            // Ratis lists the division before it has opened the log, and this call throws until then.
             var _ = division.getRaftLog();
             return Optional.of(division);
-        } catch (IOException | IllegalStateException notYet) {
+        } catch (IOException | IllegalStateException e) {
             return Optional.empty();
         }
     }
@@ -216,8 +230,8 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
     /** Records the heartbeats of spares, and returns all known spares. */
     SpareList onHeartbeats(SpareList heartbeats) {
         long now = System.nanoTime();
-        MembershipRpcCodec.fromProto(heartbeats).forEach(each -> spares.onHeartbeat(each, now));
-        group.members().forEach(each -> spares.remove(each.name()));
+        MembershipRpcCodec.fromProto(heartbeats).forEach(spare -> spares.onHeartbeat(spare, now));
+        group.members().forEach(member -> spares.remove(member.name()));
         return MembershipRpcCodec.toProto(spares.all(now));
     }
 
@@ -228,30 +242,33 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         return matchIndexes.toProto();
     }
 
-    /** Updates the match indexes. This member stops if it has started before those that know of its rollback. */
+    /**
+     * Updates the match indexes, and stops this member if they show a rollback. This covers a member that started
+     * before the members that know of its rollback.
+     */
     private void checkRollback(RaftServer.Division division) {
         recordCommitIndexes(division);
-        // First, because both grow.
-        long confirmed = matchIndexes.matchIndex(self);
-        long last = lastIndex(division);
-        if (membership.wasPromoted() && confirmed > last) {
-            roleListener.onFailure(new MemberDataQuarantine.RolledBackException(last, confirmed));
+        // Read the match index before the log index, because both grow concurrently.
+        long acknowledgedIndex = matchIndexes.matchIndex(self);
+        long lastLogIndex = lastIndex(division);
+        if (membership.wasPromoted() && acknowledgedIndex > lastLogIndex) {
+            roleListener.onFailure(new MemberDataQuarantine.RolledBackException(lastLogIndex, acknowledgedIndex));
         }
     }
 
     private void recordCommitIndexes(RaftServer.Division division) {
         division.getCommitInfos()
-                .forEach(each -> matchIndexes.acknowledge(ClusterMember.name(each.getServer()), each.getCommitIndex()));
+                .forEach(commitInfo -> matchIndexes.acknowledge(ClusterMember.name(commitInfo.getServer()), commitInfo.getCommitIndex()));
     }
 
     /**
-     * Ratis can stop by itself, for example without memory, and nobody is told. Members of another cluster are looked for during some
-     * time, because they can start later.
+     * Runs the periodic checks. Polling is needed because Ratis can stop without notice, for example when it is out of
+     * memory. The first checks also compare cluster ids, because members of another cluster may start later.
      */
-    private void check(boolean belongs) {
+    private void runChecks(boolean hasCluster) {
         try {
             for (int i = 0; !closing.await(CHECK_SECONDS, TimeUnit.SECONDS); i++) {
-                if (belongs && i < CLUSTER_ID_CHECKS) {
+                if (hasCluster && i < CLUSTER_ID_CHECKS) {
                     checkClusterIds();
                 } else if (membership.wasPromoted()
                         && division()
@@ -264,35 +281,35 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                 }
                 checkMembership();
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             if (closing.getCount() > 0) {
-                roleListener.onFailure(failed);
+                roleListener.onFailure(e);
             } else {
-                LOG.debug("a check has failed while the server stops", failed);
+                LOG.debug("a check has failed while the server stops", e);
             }
         }
     }
 
-    /** Whether the leader or a follower is silent, and so can belong to a recovered cluster. */
+    /** Whether the leader or a follower is unreachable, and so may belong to a recovered cluster. */
     private static boolean hasUnreachableMember(RaftServer.Division division) {
         return division.getInfo().getLeaderId() == null
                 || division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-                        .anyMatch(each -> each.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
+                        .anyMatch(follower -> follower.getLastRpcElapsedTimeMs() > TimeUnit.SECONDS.toMillis(CHECK_SECONDS));
     }
 
     private void checkFence(Map<String, RaftGroupId> ids) throws IOException {
-        FormerMemberFence.check(group.raft().getGroupId(), ids.values(), promotion.files(), promotion.directory());
+        FormerMemberFence.fenceIfSuperseded(group.raftGroup().getGroupId(), ids.values(), promotion.files(), promotion.directory());
     }
 
     private void checkMembership() throws IOException {
-        Optional<RaftServer.Division> current = division();
-        boolean stopped = current.filter(
-                        each -> each.getInfo().getLifeCycleState().isClosingOrClosed())
+        Optional<RaftServer.Division> localDivision = division();
+        boolean stopped = localDivision.filter(
+                        division -> division.getInfo().getLifeCycleState().isClosingOrClosed())
                 .isPresent();
         boolean leaderless =
-                current.filter(each -> each.getInfo().getLeaderId() == null).isPresent();
+                localDivision.filter(division -> division.getInfo().getLeaderId() == null).isPresent();
         if (membership.wasPromoted()
                 && (stopped || leaderless || membership.state() == State.REMOVED)
                 && becomeSpareIfReplaced()) {
@@ -308,34 +325,34 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
                     "this server was removed from the cluster; to let it join again, start it with an empty"
                             + " folder (--data)");
         }
-        // Ratis reports a removal only after it has closed, so the first check can come in between.
+        // Require two consecutive checks, because Ratis reports a removal only after it has closed.
         if (stopped && wasStopped) {
             throw new IOException("the Raft server of this member has stopped");
         }
         wasStopped = stopped;
     }
 
-    /** Lets this server continue as a spare if one has replaced it; returns whether that is so. */
+    /** Turns this server into a spare if another spare has replaced it. Returns whether it did. */
     private boolean becomeSpareIfReplaced() {
         matchIndexes.exchangeWithOthers(group, self);
         if (!isReplaced()) {
             return false;
         }
-        Optional<ClusterStatus> without =
+        Optional<ClusterStatus> statusWithoutSelf =
                 statusWithLeader().filter(status -> status.member(self).isEmpty());
-        without.ifPresent(status -> {
+        statusWithoutSelf.ifPresent(status -> {
             LOG.warn("a spare has replaced this server, which stands by from here on");
             fullSyncFromLeader(status);
         });
-        return without.isPresent();
+        return statusWithoutSelf.isPresent();
     }
 
     private Optional<ClusterStatus> statusWithLeader() {
         try {
-            return Optional.of(group.status(group.others(self)))
+            return Optional.of(group.status(group.otherMembers(self)))
                     .filter(status -> !status.leader().isEmpty());
-        } catch (IOException unreachable) {
-            LOG.debug("no other member answers", unreachable);
+        } catch (IOException e) {
+            LOG.debug("no other member answers", e);
             return Optional.empty();
         }
     }
@@ -345,38 +362,45 @@ final class MembershipMonitor implements RaftTermGuard.Listener, Closeable {
         roleListener.onFullSyncNeeded(status.leader());
     }
 
-    /** @throws IOException if most members belong to another cluster, so that this server has the wrong folder */
+    /**
+     * Compares the cluster ids of the other members with this server's.
+     *
+     * @throws IOException if most members belong to another cluster, which means that this server has the wrong folder
+     */
     private void checkClusterIds() throws IOException {
         Map<String, RaftGroupId> ids = group.clusterIds(self);
         checkFence(ids);
-        RaftGroupId own = group.raft().getGroupId();
+        RaftGroupId ownId = group.raftGroup().getGroupId();
         // Former members of a recovered cluster stop by themselves.
-        ids.values().removeIf(id -> id.equals(own) || FormerMemberFence.supersedes(own, id));
-        List<String> found = List.copyOf(ids.keySet());
-        if (2 * found.size() > group.raft().getPeers().size()) {
+        ids.values().removeIf(id -> id.equals(ownId) || FormerMemberFence.supersedes(ownId, id));
+        List<String> foreignNames = List.copyOf(ids.keySet());
+        if (2 * foreignNames.size() > group.raftGroup().getPeers().size()) {
             throw new IOException("the folder of this server belongs to another cluster than "
-                    + String.join(" and ", found) + "; start it with its own folder, or with an empty one (--data)");
+                    + String.join(" and ", foreignNames) + "; start it with its own folder, or with an empty one (--data)");
         }
-        if (!found.isEmpty() && !found.equals(foreignMembers)) {
-            LOG.warn("{} and this server have the folders of different clusters", String.join(", ", found));
+        if (!foreignNames.isEmpty() && !foreignNames.equals(foreignMembers)) {
+            LOG.warn("{} and this server have the folders of different clusters", String.join(", ", foreignNames));
         }
-        foreignMembers = found;
+        foreignMembers = foreignNames;
     }
 
-    /** Nothing is written after the last time, because the folder can be in use again by then. */
-    private synchronized void saveMatchIndexes(boolean last) {
-        Optional<RaftServer.Division> current = division();
+    /**
+     * Persists the match indexes. Nothing is written after the final save, because the folder may be in use again by
+     * then.
+     */
+    private synchronized void saveMatchIndexes(boolean isFinalSave) {
+        Optional<RaftServer.Division> localDivision = division();
         try {
             if (closing.getCount() > 0
-                    && current.isPresent()
+                    && localDivision.isPresent()
                     && promotion.files().exists(folder())) {
-                recordCommitIndexes(current.get());
+                recordCommitIndexes(localDivision.get());
                 matchIndexes.write(promotion.files(), folder());
             }
-        } catch (IOException failed) {
-            LOG.warn("the match indexes cannot be stored: {}", failed.getMessage());
+        } catch (IOException e) {
+            LOG.warn("the match indexes cannot be stored: {}", e.getMessage());
         } finally {
-            if (last) {
+            if (isFinalSave) {
                 closing.countDown();
             }
         }

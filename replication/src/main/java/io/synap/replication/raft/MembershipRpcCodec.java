@@ -43,7 +43,10 @@ final class MembershipRpcCodec {
 
     private MembershipRpcCodec() {}
 
-    /** Calls a member. A version without protobuf executes nothing and responds with its status, so the request is repeated as text. */
+    /**
+     * Sends an RPC to a member. A version without protobuf executes nothing and responds with its status, so the
+     * request is retried in the text encoding.
+     */
     static MemberResponse call(RpcChannel channel, MemberRequest request) throws IOException {
         ByteString response = channel.send(encode(request));
         if (isProtobuf(response)) {
@@ -64,8 +67,8 @@ final class MembershipRpcCodec {
         }
         try {
             return handler.apply(MemberRequest.parseFrom(body(request))).thenApply(MembershipRpcCodec::encode);
-        } catch (InvalidProtocolBufferException malformed) {
-            return CompletableFuture.failedFuture(malformed);
+        } catch (InvalidProtocolBufferException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
@@ -116,13 +119,13 @@ final class MembershipRpcCodec {
 
     static SpareList toProto(List<SpareNodeStatus> spares) {
         SpareList.Builder proto = SpareList.newBuilder();
-        for (SpareNodeStatus each : spares) {
+        for (SpareNodeStatus spare : spares) {
             proto.addSpares(SpareStatusProto.newBuilder()
-                    .setName(each.member().name())
-                    .setAddress(each.member().address())
-                    .setReachable(each.reachable())
-                    .setLag(each.lag())
-                    .setCapabilities(toProto(each.capabilities())));
+                    .setName(spare.member().name())
+                    .setAddress(spare.member().address())
+                    .setReachable(spare.reachable())
+                    .setLag(spare.lag())
+                    .setCapabilities(toProto(spare.capabilities())));
         }
         return proto.build();
     }
@@ -163,11 +166,11 @@ final class MembershipRpcCodec {
 
     static List<SpareNodeStatus> fromProto(SpareList spares) {
         return spares.getSparesList().stream()
-                .map(each -> new SpareNodeStatus(
-                        new ClusterMember(each.getName(), each.getAddress()),
-                        each.getReachable(),
-                        each.getLag(),
-                        fromProto(each.getCapabilities())))
+                .map(spare -> new SpareNodeStatus(
+                        new ClusterMember(spare.getName(), spare.getAddress()),
+                        spare.getReachable(),
+                        spare.getLag(),
+                        fromProto(spare.getCapabilities())))
                 .toList();
     }
 

@@ -11,7 +11,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
-/** Dispatches the RPCs that a member receives beside those of Raft. Thread-safe; it does not block. */
+/** Dispatches the membership and shard group RPCs that a member receives. Thread-safe; it does not block. */
 final class MembershipRpcHandler {
     private final RoleListener roleListener;
     private final Function<@Nullable AppliedIndex, MemberStatus> memberStatus;
@@ -24,9 +24,9 @@ final class MembershipRpcHandler {
     }
 
     /** Called before the Raft server starts. */
-    void attach(MembershipMonitor current, EarlyElection early) {
-        election = early;
-        monitor = current;
+    void attach(MembershipMonitor membershipMonitor, EarlyElection earlyElection) {
+        election = earlyElection;
+        monitor = membershipMonitor;
     }
 
     CompletableFuture<ByteString> handle(ByteString request, @Nullable AppliedIndex appliedIndex) {

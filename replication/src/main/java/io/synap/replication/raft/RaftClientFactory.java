@@ -28,18 +28,21 @@ import org.jspecify.annotations.Nullable;
  * times the CPU of the client itself. Thread-safe.
  */
 final class RaftClientFactory {
-    /** The transport of Ratis logs by itself. Kept here, because unused loggers lose their level. */
-    private static final Logger TRANSPORT = Logger.getLogger("org.apache.ratis.thirdparty");
+    /**
+     * The logger of Ratis' shaded gRPC transport. The field prevents its garbage collection, which would reset the
+     * level.
+     */
+    private static final Logger TRANSPORT_LOGGER = Logger.getLogger("org.apache.ratis.thirdparty");
 
     static {
-        TRANSPORT.setLevel(Level.SEVERE);
+        TRANSPORT_LOGGER.setLevel(Level.SEVERE);
     }
 
     private final RaftGroupClient.@Nullable Tls tls;
 
     // Guarded by this.
     private @Nullable GrpcFactory transport;
-    private List<Long> modified = List.of();
+    private List<Long> certificateModifiedTimes = List.of();
 
     RaftClientFactory(RaftGroupClient.@Nullable Tls tls) {
         this.tls = tls;
@@ -53,7 +56,10 @@ final class RaftClientFactory {
         return parameters;
     }
 
-    /** Ratis' default is its native OpenSSL, which cannot be loaded if java.io.tmpdir is read-only or noexec. */
+    /**
+     * Falls back to the JDK's TLS provider if Ratis' default, native OpenSSL, cannot be loaded, as when java.io.tmpdir
+     * is read-only or noexec.
+     */
     private static GrpcTlsConfig mutualTls(RaftGroupClient.Tls tls) {
         if (OpenSsl.isAvailable()) {
             return new GrpcTlsConfig(tls.key(), tls.certificate(), tls.authorities(), true);
@@ -82,14 +88,14 @@ final class RaftClientFactory {
     }
 
     synchronized GrpcFactory transport() {
-        List<Long> current = tls == null
+        List<Long> modifiedTimes = tls == null
                 ? List.of()
                 : Stream.of(tls.key(), tls.certificate(), tls.authorities())
                         .map(File::lastModified)
                         .toList();
-        if (transport == null || !current.equals(modified)) {
+        if (transport == null || !modifiedTimes.equals(certificateModifiedTimes)) {
             transport = new GrpcFactory(parameters());
-            modified = current;
+            certificateModifiedTimes = modifiedTimes;
         }
         return transport;
     }

@@ -12,8 +12,9 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one idle RPC client for each member, while it is open. Thread-safe. Concurrent calls share no client, because a failed call of
- * Ratis waits for all others on its connection. A client that has failed is closed, so no call meets gRPC's reconnect backoff.
+ * Keeps one idle RPC client for each member while the pool is open. Thread-safe. Concurrent calls never share a client,
+ * because a failed Ratis call waits for all other calls on its connection. A failed client is closed, so that no call
+ * is delayed by gRPC's reconnect backoff.
  */
 final class RaftClientPool {
     // Guarded by this.
@@ -21,7 +22,7 @@ final class RaftClientPool {
     private boolean open;
 
     /** The cluster id and members that the idle clients were built for. */
-    private @Nullable RaftGroup builtFor;
+    private @Nullable RaftGroup pooledGroup;
 
     synchronized void open() {
         open = true;
@@ -29,9 +30,9 @@ final class RaftClientPool {
 
     <T> T call(RaftGroup group, RaftPeerId member, Supplier<RaftClient> factory, RaftGroupClient.ClientRpc<T> rpc)
             throws IOException {
-        closeUnless(group);
-        RaftClient kept = take(group, member);
-        RaftClient client = kept == null ? factory.get() : kept;
+        closeOutdatedClients(group);
+        RaftClient pooled = take(group, member);
+        RaftClient client = pooled == null ? factory.get() : pooled;
         boolean returned = false;
         try {
             T response = rpc.call(client);
@@ -45,32 +46,32 @@ final class RaftClientPool {
     }
 
     private synchronized @Nullable RaftClient take(RaftGroup group, RaftPeerId member) {
-        return group.equals(builtFor) ? idle.remove(member) : null;
+        return group.equals(pooledGroup) ? idle.remove(member) : null;
     }
 
     private synchronized boolean offer(RaftGroup group, RaftPeerId member, RaftClient client) {
-        return open && group.equals(builtFor) && idle.putIfAbsent(member, client) == null;
+        return open && group.equals(pooledGroup) && idle.putIfAbsent(member, client) == null;
     }
 
-    private void closeUnless(@Nullable RaftGroup group) throws IOException {
+    private void closeOutdatedClients(@Nullable RaftGroup group) throws IOException {
         List<RaftClient> outdated = new ArrayList<>();
         synchronized (this) {
-            if (group == null || !group.equals(builtFor)) {
-                builtFor = group;
+            if (group == null || !group.equals(pooledGroup)) {
+                pooledGroup = group;
                 outdated.addAll(idle.values());
                 idle.clear();
             }
         }
-        for (RaftClient each : outdated) {
-            each.close();
+        for (RaftClient client : outdated) {
+            client.close();
         }
     }
 
-    /** Later calls still work, each with its own connection. */
+    /** Closes the idle clients. Later calls still work, each with its own connection. */
     void close() throws IOException {
         synchronized (this) {
             open = false;
         }
-        closeUnless(null);
+        closeOutdatedClients(null);
     }
 }

@@ -15,45 +15,49 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftDirectorySyncer {
 
-    /** Changes within one tick of the system's clock give the folder the same time. */
+    /**
+     * The resolution of modification times: changes within one tick of the system clock give the folder the same time.
+     */
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** The tick of file systems that keep no parts of seconds. */
+    /** The resolution on file systems without sub-second timestamps. */
     private static final long COARSE_TICK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** The folders of the cluster and of all clusters, which Ratis creates too, and the data directory. */
+    /**
+     * The number of parent directories to fsync: the Raft group's folder, Ratis' storage root, and the data directory.
+     */
     private static final int PARENTS = 3;
 
     private final FileStore files;
     private final Path path;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
 
     // Guarded by this.
-    private @Nullable FileTime modified;
-    private long noticedNanos;
+    private @Nullable FileTime lastModified;
+    private long changeDetectedNanos;
     private boolean synced;
 
-    RaftDirectorySyncer(FileStore files, Path path, LongSupplier nanos) throws IOException {
+    RaftDirectorySyncer(FileStore files, Path path, LongSupplier nanoClock) throws IOException {
         this.files = files;
         this.path = path;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
         for (int i = 1; i <= PARENTS; i++) {
             files.syncDirectory(path.resolve("../".repeat(i)).normalize());
         }
     }
 
-    /** Makes the names in the folder durable. Unless they have changed, that takes no access to the disk. */
+    /** Makes the directory entries durable. The fsync is skipped if the directory has not changed. */
     synchronized void sync() throws IOException {
         FileTime current = Files.getLastModifiedTime(path);
-        long now = nanos.getAsLong();
-        if (!current.equals(modified)) {
-            modified = current;
-            noticedNanos = now;
+        long now = nanoClock.getAsLong();
+        if (!current.equals(lastModified)) {
+            lastModified = current;
+            changeDetectedNanos = now;
             synced = false;
         }
         if (!synced) {
             files.syncDirectory(path);
-            synced = now - noticedNanos > (current.toMillis() % 1_000 == 0 ? COARSE_TICK_NANOS : TICK_NANOS);
+            synced = now - changeDetectedNanos > (current.toMillis() % 1_000 == 0 ? COARSE_TICK_NANOS : TICK_NANOS);
         }
     }
 }

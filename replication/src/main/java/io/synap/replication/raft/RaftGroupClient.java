@@ -37,24 +37,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends RPCs to the members of one Raft group: at first those of cluster.nodes, then those of the Raft configuration.
- * Thread-safe; the RPCs block.
+ * Sends RPCs to the members of one Raft group. The member list starts as cluster.nodes, and then follows the Raft
+ * configuration. Thread-safe; the RPCs block.
  */
 public final class RaftGroupClient {
     /**
      * Certificates for the connections between members, in PEM files.
      *
-     * @param authorities those that have signed the members' certificates
+     * @param authorities the CA certificates that signed the members' certificates
      */
     public record Tls(File key, File certificate, File authorities) {}
 
     /** The bootstrap stage of a server's cluster. */
     public enum BootstrapStage {
-        /** The server belongs to none. */
+        /** The server belongs to no cluster. */
         NONE,
-        /** It waits for the first election. */
+        /** The cluster is waiting for its first election. */
         BOOTSTRAPPING,
-        /** It has log entries. */
+        /** The cluster has log entries. */
         EXISTS
     }
 
@@ -70,16 +70,18 @@ public final class RaftGroupClient {
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupClient.class);
 
     private static final long STATUS_MILLIS_MAX = 1_000;
-    static final TimeDuration REPLY_TIME_MAX = TimeDuration.valueOf(3, TimeUnit.SECONDS);
-    /** A new member has to catch up in this time, and another leader has to be found. */
-    private static final TimeDuration CHANGE_TIME_MAX = TimeDuration.valueOf(10, TimeUnit.SECONDS);
+    static final TimeDuration RPC_TIMEOUT = TimeDuration.valueOf(3, TimeUnit.SECONDS);
+    /**
+     * The timeout of a configuration change, which includes the new member's catch-up, and of a leadership transfer.
+     */
+    private static final TimeDuration CHANGE_TIMEOUT = TimeDuration.valueOf(10, TimeUnit.SECONDS);
 
     private final @Nullable Tls tls;
     private final RaftClientFactory clientFactory;
     private final TlsFailureLogger tlsFailures;
     private final RaftClientPool pool = new RaftClientPool();
     private final BootstrapGuard bootstrapGuard = new BootstrapGuard();
-    private volatile RaftGroup raft;
+    private volatile RaftGroup raftGroup;
 
     public RaftGroupClient(List<ClusterMember> members, @Nullable Tls tls) {
         this(members, tls, new RaftClientFactory(tls), new TlsFailureLogger());
@@ -91,25 +93,25 @@ public final class RaftGroupClient {
         this.tls = tls;
         this.clientFactory = clientFactory;
         // Only the bootstrap member's id counts; the others adopt it.
-        this.raft = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
+        this.raftGroup = RaftGroup.valueOf(RaftGroupId.randomId(), peers(members));
     }
 
     static List<RaftPeer> peers(List<ClusterMember> members) {
         return members.stream()
-                .map(each -> RaftPeer.newBuilder()
-                        .setId(each.id())
-                        .setAddress(each.address())
+                .map(member -> RaftPeer.newBuilder()
+                        .setId(member.id())
+                        .setAddress(member.address())
                         .build())
                 .toList();
     }
 
     List<ClusterMember> members() {
-        return members(raft.getPeers());
+        return members(raftGroup.getPeers());
     }
 
     static List<ClusterMember> members(Collection<RaftPeer> peers) {
         return peers.stream()
-                .map(each -> new ClusterMember(ClusterMember.name(each.getId()), each.getAddress()))
+                .map(member -> new ClusterMember(ClusterMember.name(member.getId()), member.getAddress()))
                 .sorted(Comparator.comparing(ClusterMember::name))
                 .toList();
     }
@@ -132,11 +134,14 @@ public final class RaftGroupClient {
         return pool;
     }
 
-    RaftGroup raft() {
-        return raft;
+    RaftGroup raftGroup() {
+        return raftGroup;
     }
 
-    /** Asks the other members at the same time for their cluster. Those that do not answer, or have none, are left out. */
+    /**
+     * Fetches the cluster ids of the other members in parallel. Members that are unreachable or have no cluster are
+     * omitted.
+     */
     Map<String, RaftGroupId> clusterIds(String self) {
         Map<String, RaftGroupId> ids = new ConcurrentSkipListMap<>();
         callOthers(self, other -> clusterId(other).ifPresent(id -> ids.put(other.name(), id)));
@@ -158,57 +163,57 @@ public final class RaftGroupClient {
         void call(ClusterMember member) throws IOException;
     }
 
-    /** Calls all other members at the same time, and waits until each has answered or failed. */
+    /** Calls all other members in parallel, and waits until each call has completed or failed. */
     void callOthers(String self, MemberRpc rpc) {
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (ClusterMember other : others(self)) {
+            for (ClusterMember other : otherMembers(self)) {
                 executor.execute(() -> {
                     try {
                         rpc.call(other);
-                    } catch (IOException unreachable) {
-                        LOG.debug("{} does not answer", other.name(), unreachable);
+                    } catch (IOException e) {
+                        LOG.debug("{} does not answer", other.name(), e);
                     }
                 });
             }
         }
     }
 
-    /** The same cluster with some of the members; others join later. */
-    RaftGroup withMembers(List<ClusterMember> first) {
-        return RaftGroup.valueOf(raft.getGroupId(), peers(first));
+    /** Returns a Raft group with this cluster's id and only these members. */
+    RaftGroup withMembers(List<ClusterMember> initialMembers) {
+        return RaftGroup.valueOf(raftGroup.getGroupId(), peers(initialMembers));
     }
 
     /** The id of the Raft group, which each bootstrap generates. It is valid once this server is a member. */
     public String id() {
-        return raft.getGroupId().getUuid().toString();
+        return raftGroup.getGroupId().getUuid().toString();
     }
 
-    /** Sets the cluster id; the members are not known yet. */
+    /** Sets the cluster id, and keeps the member list. */
     void setClusterId(RaftGroupId id) {
-        raft = RaftGroup.valueOf(id, raft.getPeers());
+        raftGroup = RaftGroup.valueOf(id, raftGroup.getPeers());
     }
 
     /** Sets the members, unless the list is empty. */
     void setMembers(Collection<RaftPeer> members) {
         if (!members.isEmpty()) {
-            raft = RaftGroup.valueOf(raft.getGroupId(), members);
+            raftGroup = RaftGroup.valueOf(raftGroup.getGroupId(), members);
         }
     }
 
-    /** Sets the members to the voters of this status. For a server that receives no entries. */
+    /** Sets the members to the voters of this status. Used by a server that receives no Raft entries. */
     public void setMembers(ClusterStatus status) {
         setMembers(peers(status.voters()));
     }
 
-    /** The members except one. */
-    public List<ClusterMember> others(String self) {
-        return members().stream().filter(each -> !each.name().equals(self)).toList();
+    /** Returns all members except {@code self}. */
+    public List<ClusterMember> otherMembers(String self) {
+        return members().stream().filter(member -> !member.name().equals(self)).toList();
     }
 
     /** @throws IllegalArgumentException if no member has this name */
     public ClusterMember member(String name) {
         return members().stream()
-                .filter(each -> each.name().equals(name))
+                .filter(member -> member.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("no member has the name " + name));
     }
@@ -217,14 +222,17 @@ public final class RaftGroupClient {
         return clientFactory.parameters();
     }
 
-    /** Warns if the others cannot accept the certificate of this server: then it cannot ask itself either. */
+    /**
+     * Sends an RPC to this server itself, so that a warning is logged if the other members would refuse its
+     * certificate.
+     */
     public void checkCertificate(ClusterMember self) {
         try {
             if (tls != null) {
-                var _ = other(List.of(self)).discover(self);
+                var _ = newClientFor(List.of(self)).discover(self);
             }
-        } catch (IOException unreachable) {
-            LOG.debug("this server does not answer itself", unreachable);
+        } catch (IOException e) {
+            LOG.debug("this server does not answer itself", e);
         }
     }
 
@@ -235,15 +243,15 @@ public final class RaftGroupClient {
     }
 
     /**
-     * Transfers the leadership, if this member leads.
+     * Asks a member to transfer the leadership, if it is the leader.
      *
-     * @param client the connection of the client of that member that wants it; 0 for none
+     * @param client the id of the requesting client's connection to that member; 0 for none
      */
     public void transferLeadership(String name, long client) throws IOException {
         transferLeadership(name, client, "");
     }
 
-    /** As {@link #transferLeadership(String, long)}, to one voter. */
+    /** Like {@link #transferLeadership(String, long)}, but names the successor. */
     public void transferLeadership(String name, long client, String successor) throws IOException {
         MemberRequest request = MemberRequest.newBuilder()
                 .setTransfer(TransferRequest.newBuilder().setClient(client).setSuccessor(successor))
@@ -253,16 +261,16 @@ public final class RaftGroupClient {
         }
     }
 
-    /** Whether an RPC has timed out or lost its connection, so that the member can have executed it. */
+    /** Whether an RPC has timed out or lost its connection, so that the member may have executed it. */
     public static boolean isOutcomeUnknown(IOException failure) {
         return failure instanceof TimeoutIOException || failure.getCause() instanceof StatusRuntimeException;
     }
 
     /**
-     * Tells a member that the data of another one differs from the leader's after an entry.
+     * Notifies a member that another member's data differs from the leader's after an entry.
      *
-     * @param term in which the entry's operations were executed
-     * @return whether that member has compared its data after the entry, and has the leader's
+     * @param term the term in which the entry's operations were executed
+     * @return whether the notified member has compared its own data after that entry, and it matched the leader's
      */
     public boolean reportDivergence(String name, String diverged, long term, long number) throws IOException {
         DivergenceReport.Builder report =
@@ -271,14 +279,14 @@ public final class RaftGroupClient {
                 .getMatchesLeader();
     }
 
-    /** Opens a connection to a member, for a server of another group. {@link #discover} comes first. */
+    /** Opens a connection to a member for RPCs between shard groups. Call {@link #discover} first. */
     public ShardGroupRpcConnection connect(String name, Duration timeout) {
-        TimeDuration millis = TimeDuration.valueOf(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        return new ShardGroupRpcConnection(client(name, millis), member(name).id());
+        TimeDuration ratisTimeout = TimeDuration.valueOf(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        return new ShardGroupRpcConnection(client(name, ratisTimeout), member(name).id());
     }
 
-    /** Another group, which is asked with the certificates of this one. */
-    public RaftGroupClient other(List<ClusterMember> members) {
+    /** Creates a client for other members that shares this client's certificates. */
+    public RaftGroupClient newClientFor(List<ClusterMember> members) {
         return new RaftGroupClient(members, tls, clientFactory, tlsFailures);
     }
 
@@ -289,7 +297,7 @@ public final class RaftGroupClient {
     }
 
     static MemberResponse send(RaftClient client, ClusterMember member, MemberRequest request) throws IOException {
-        // A member that has just started responds to these too, although it has no commit index yet.
+        // A member that has just started must serve these RPCs, although it has no commit index yet.
         long commitIndexMin = request.hasSpares() || request.hasMatchIndexes() || request.hasSuspicion() ? -1 : 0;
         MembershipRpcCodec.RpcChannel channel = content -> {
             RaftClientReply reply = client.io().sendStaleRead(Message.valueOf(content), commitIndexMin, member.id());
@@ -310,36 +318,36 @@ public final class RaftGroupClient {
     }
 
     /**
-     * Asks all members at the same time.
+     * Fetches the cluster status from all members in parallel.
      *
-     * @throws IOException if none answers
+     * @throws IOException if no member responds
      */
     public ClusterStatus status() throws IOException {
         return status(members());
     }
 
-    ClusterStatus status(List<ClusterMember> some) throws IOException {
+    ClusterStatus status(List<ClusterMember> queriedMembers) throws IOException {
         List<GroupInfoReply> responses =
-                collect(some.stream().map(this::fetchGroupInfo).toList(), STATUS_MILLIS_MAX);
+                collect(queriedMembers.stream().map(this::fetchGroupInfo).toList(), STATUS_MILLIS_MAX);
         if (responses.isEmpty()) {
-            throw new IOException("no member answers that belongs to the cluster; it is founded when all members run");
+            throw new IOException("no member of the cluster responds; a new cluster is bootstrapped once all its members are running");
         }
         return ClusterStatus.of(responses);
     }
 
     /**
-     * The responses that arrive within this time; a failed call has none. Without any, this server may be the slow one, as in its first
-     * TLS handshakes, so the calls get their whole timeout.
+     * Collects the responses that arrive within this time, skipping failed calls. If there are none, it waits for the
+     * full RPC timeout, because this server may be the slow side, as in its first TLS handshakes.
      */
     static <T> List<T> collect(List<CompletableFuture<Optional<T>>> calls, long millis) {
         List<T> responses = List.of();
-        for (long wait : new long[] {millis, REPLY_TIME_MAX.toLong(TimeUnit.MILLISECONDS)}) {
+        for (long waitMillis : new long[] {millis, RPC_TIMEOUT.toLong(TimeUnit.MILLISECONDS)}) {
             if (responses.isEmpty()) {
                 CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
-                        .completeOnTimeout(null, wait, TimeUnit.MILLISECONDS)
+                        .completeOnTimeout(null, waitMillis, TimeUnit.MILLISECONDS)
                         .join();
                 responses = calls.stream()
-                        .flatMap(each -> each.getNow(Optional.empty()).stream())
+                        .flatMap(call -> call.getNow(Optional.empty()).stream())
                         .toList();
             }
         }
@@ -352,16 +360,16 @@ public final class RaftGroupClient {
             try {
                 response.complete(Optional.of(call(
                         member.name(),
-                        client -> client.getGroupManagementApi(member.id()).info(raft.getGroupId()))));
-            } catch (IOException | RuntimeException unreachable) {
-                LOG.debug("{} does not answer", member.name(), unreachable);
+                        client -> client.getGroupManagementApi(member.id()).info(raftGroup.getGroupId()))));
+            } catch (IOException | RuntimeException e) {
+                LOG.debug("{} does not answer", member.name(), e);
                 response.complete(Optional.empty());
             }
         });
         return response;
     }
 
-    /** Empty if the server at the member's address belongs to no cluster. */
+    /** Fetches the Raft group of the server at the member's address; empty if it belongs to no cluster. */
     private Optional<GroupInfoReply> fetchAnyGroupInfo(ClusterMember member) throws IOException {
         return call(member.name(), client -> {
             GroupManagementApi groups = client.getGroupManagementApi(member.id());
@@ -371,24 +379,26 @@ public final class RaftGroupClient {
     }
 
     /** Whether the server at the member's address has the member's peer id. */
-    boolean answersAs(ClusterMember member) throws IOException {
+    boolean hasPeerIdOf(ClusterMember member) throws IOException {
         return fetchAnyGroupInfo(member)
                 .map(info -> info.getRoleInfoProto().getSelf().getId())
                 .filter(member.id().toByteString()::equals)
                 .isPresent();
     }
 
-    /** Asks a member which cluster it belongs to. If it belongs to one, that is the cluster of this group from here on. */
+    /**
+     * Asks a member which cluster it belongs to. If it has a cluster, this client adopts that cluster's id and members.
+     */
     public BootstrapStage discover(ClusterMember member) throws IOException {
         Optional<GroupInfoReply> response = fetchAnyGroupInfo(member);
         if (response.isEmpty()) {
             return BootstrapStage.NONE;
         }
-        GroupInfoReply found = response.get();
-        List<RaftPeer> peers = found.getConf()
+        GroupInfoReply groupInfo = response.get();
+        List<RaftPeer> peers = groupInfo.getConf()
                 .map(members -> ProtoUtils.toRaftPeers(members.getPeersList()))
                 .orElse(List.of());
-        LogInfoProto log = found.getLogInfoProto();
+        LogInfoProto log = groupInfo.getLogInfoProto();
         boolean exists = log.hasLastEntry() || log.hasLastSnapshot();
         if (!exists && peers.isEmpty()) {
             return BootstrapStage.NONE;
@@ -396,14 +406,16 @@ public final class RaftGroupClient {
         if (!exists && !members(peers).equals(initialVoters())) {
             throw new MemberListMismatchException(member.name());
         }
-        setClusterId(found.getGroup().getGroupId());
+        setClusterId(groupInfo.getGroup().getGroupId());
         setMembers(peers);
         return exists ? BootstrapStage.EXISTS : BootstrapStage.BOOTSTRAPPING;
     }
 
-    /** Whether the others have a leader without this server, so that they have everything that was acknowledged. */
+    /**
+     * Whether another reachable member is the leader, which means that the other members have all acknowledged writes.
+     */
     boolean hasLeaderWithout(String self) {
-        for (ClusterMember other : others(self)) {
+        for (ClusterMember other : otherMembers(self)) {
             try {
                 if (discover(other) == BootstrapStage.EXISTS) {
                     ClusterStatus status = status();
@@ -412,8 +424,8 @@ public final class RaftGroupClient {
                                     .filter(ClusterStatus.MemberProgress::reachable)
                                     .isPresent();
                 }
-            } catch (IOException unreachable) {
-                LOG.debug("{} does not answer", other.name(), unreachable);
+            } catch (IOException e) {
+                LOG.debug("{} does not answer", other.name(), e);
             }
         }
         return false;
@@ -422,41 +434,41 @@ public final class RaftGroupClient {
     /**
      * Changes the Raft configuration by compare-and-set. A new member has to catch up first.
      *
-     * @throws IOException if the leader refuses, or is none any more
+     * @throws IOException if the leader refuses, or is no longer the leader
      */
-    public void changeMembers(List<ClusterMember> next, ClusterStatus current) throws IOException {
+    public void changeMembers(List<ClusterMember> newVoters, ClusterStatus currentStatus) throws IOException {
         try {
-            setConfiguration(next, current);
-        } catch (IOException refused) {
-            // A leader of Ratis can go on sending to a member that was removed while it failed. After an attempt
-            // to add that member again, it refuses every change in this way for as long as it leads.
-            if (String.valueOf(refused.getMessage()).startsWith(IllegalStateException.class.getName())) {
+            setConfiguration(newVoters, currentStatus);
+        } catch (IOException e) {
+            // A Ratis leader can keep replicating to a member that was removed while it was down. After an attempt to
+            // add that member again, the leader refuses every change with this exception until it steps down.
+            if (String.valueOf(e.getMessage()).startsWith(IllegalStateException.class.getName())) {
                 LOG.warn(
                         "{} cannot change the members any more, so another member has to lead",
-                        current.leader(),
-                        refused);
-                transferLeadership(current.leader(), 0);
+                        currentStatus.leader(),
+                        e);
+                transferLeadership(currentStatus.leader(), 0);
             }
-            throw refused;
+            throw e;
         }
     }
 
-    /** Removes a member for good, as {@link #changeMembers} does: it does not return as a spare. */
-    public void remove(String name, ClusterStatus current) throws IOException {
-        MatchIndexes matchIndexes = MatchIndexes.fetch(this, current.leader());
+    /** Removes a member permanently through {@link #changeMembers}, so that it does not return as a spare. */
+    public void remove(String name, ClusterStatus currentStatus) throws IOException {
+        MatchIndexes matchIndexes = MatchIndexes.fetch(this, currentStatus.leader());
         matchIndexes.exchangeWithOthers(this, name);
         matchIndexes.markRemoved(name);
         matchIndexes.exchangeWithOthers(this, name);
-        changeMembers(current.without(name), current);
+        changeMembers(currentStatus.votersExcept(name), currentStatus);
     }
 
-    private void setConfiguration(List<ClusterMember> next, ClusterStatus current) throws IOException {
-        var _ = call(current.leader(), CHANGE_TIME_MAX, client -> {
+    private void setConfiguration(List<ClusterMember> newVoters, ClusterStatus currentStatus) throws IOException {
+        var _ = call(currentStatus.leader(), CHANGE_TIMEOUT, client -> {
             RaftClientReply reply = client.admin()
                     .setConfiguration(SetConfigurationRequest.Arguments.newBuilder()
                             .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                            .setServersInCurrentConf(peers(current.voters()))
-                            .setServersInNewConf(peers(next))
+                            .setServersInCurrentConf(peers(currentStatus.voters()))
+                            .setServersInNewConf(peers(newVoters))
                             .build());
             if (!reply.isSuccess()) {
                 throw new IOException("the leader refuses: " + reason(reply), reply.getException());
@@ -472,34 +484,34 @@ public final class RaftGroupClient {
 
     /** Sends a membership RPC. The response has no result if the member's version does not know it. */
     MemberResponse call(String name, MemberRequest request) throws IOException {
-        TimeDuration timeout = request.hasTransfer() ? CHANGE_TIME_MAX : REPLY_TIME_MAX;
+        TimeDuration timeout = request.hasTransfer() ? CHANGE_TIMEOUT : RPC_TIMEOUT;
         return call(name, timeout, client -> send(client, member(name), request));
     }
 
-    private <T> T call(String name, ClientRpc<T> query) throws IOException {
-        return call(name, REPLY_TIME_MAX, query);
+    private <T> T call(String name, ClientRpc<T> rpc) throws IOException {
+        return call(name, RPC_TIMEOUT, rpc);
     }
 
-    private <T> T call(String name, TimeDuration timeout, ClientRpc<T> query) throws IOException {
-        // With the address, because the members of other groups can have the same names.
-        String called = name;
+    private <T> T call(String name, TimeDuration timeout, ClientRpc<T> rpc) throws IOException {
+        // The target includes the address, because members of other groups can have the same name.
+        String target = name;
         try {
-            called = member(name).toString();
-            // The timeout is a property of the client.
-            RaftClientPool clients = timeout.equals(REPLY_TIME_MAX) ? pool : new RaftClientPool();
-            T response = clients.call(raft, member(name).id(), () -> client(name, timeout), query);
-            tlsFailures.onResponse(called);
+            target = member(name).toString();
+            // The timeout is a property of the client, so only clients with the default timeout are pooled.
+            RaftClientPool clients = timeout.equals(RPC_TIMEOUT) ? pool : new RaftClientPool();
+            T response = clients.call(raftGroup, member(name).id(), () -> client(name, timeout), rpc);
+            tlsFailures.onResponse(target);
             return response;
-        } catch (IOException unreachable) {
-            tlsFailures.onFailure(called, unreachable);
-            throw unreachable;
-        } catch (RuntimeException unreachable) { // the transport throws these
-            tlsFailures.onFailure(called, unreachable);
-            throw new IOException(name + " does not answer", unreachable);
+        } catch (IOException e) {
+            tlsFailures.onFailure(target, e);
+            throw e;
+        } catch (RuntimeException e) { // the transport throws these
+            tlsFailures.onFailure(target, e);
+            throw new IOException(name + " does not answer", e);
         }
     }
 
     RaftClient client(String member, TimeDuration timeout) {
-        return clientFactory.create(raft, member(member).id(), timeout);
+        return clientFactory.create(raftGroup, member(member).id(), timeout);
     }
 }

@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends a leadership in Ratis. No state; the methods block.
+ * Transfers or gives up the leadership in Ratis. Stateless; the methods block.
  *
- * <p>A timeout of Ratis does not cancel a transfer: a successor that was asked can start its election at any later time. A leader that
- * writes by then has to reload its data. So it steps down at once, while all its operations are committed.
+ * <p>A Ratis timeout does not cancel a transfer: a successor that was asked can start its election at any later time. A
+ * leader that has resumed writing by then would have to reload its data. After a timeout, the leader therefore steps
+ * down at once, while all its operations are committed.
  */
 final class RaftLeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(RaftLeadershipTransfer.class);
@@ -29,36 +30,39 @@ final class RaftLeadershipTransfer {
 
     private RaftLeadershipTransfer() {}
 
-    /** Asks the successors in turn. Returns whether the member leads no more in this term. */
+    /**
+     * Tries to transfer the leadership to each successor in order. Returns whether the member is no longer the leader
+     * of this term.
+     */
     static boolean run(RaftServer.Division member, long term, List<String> successors) {
-        boolean asked = false;
+        boolean electionRequested = false;
         for (String name : successors) {
             for (RaftPeer peer : member.getRaftConf().getCurrentPeers()) {
-                if (ClusterMember.name(peer.getId()).equals(name) && leads(member.getInfo(), term)) {
-                    asked |= ask(member, peer.getId());
+                if (ClusterMember.name(peer.getId()).equals(name) && isLeaderInTerm(member.getInfo(), term)) {
+                    electionRequested |= tryTransfer(member, peer.getId());
                 }
             }
         }
-        if (asked && leads(member.getInfo(), term)) {
-            LOG.warn("no successor has taken over in time, so this server steps down");
+        if (electionRequested && isLeaderInTerm(member.getInfo(), term)) {
+            LOG.warn("no successor has taken over in time, so leader {} of term {} steps down", ClusterMember.name(member.getId()), term);
             stepDown(member);
         }
-        return !leads(member.getInfo(), term);
+        return !isLeaderInTerm(member.getInfo(), term);
     }
 
     /** Returns whether the successor was asked to start an election. Ratis asks it once it has the whole log. */
-    private static boolean ask(RaftServer.Division member, RaftPeerId successor) {
+    private static boolean tryTransfer(RaftServer.Division member, RaftPeerId successor) {
         try {
-            request(member, successor, TRANSFER_MILLIS_MAX);
+            sendTransferRequest(member, successor, TRANSFER_MILLIS_MAX);
             return true;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (!member.getInfo().isLeader()) {
                 // A slow disk takes longer than the timeout to store the vote for the successor.
                 return true;
             }
             LOG.warn(
-                    "the leadership transfer to {} has failed: {}", ClusterMember.name(successor), failed.getMessage());
-            return String.valueOf(failed.getMessage()).contains("TIMED_OUT") && hasWholeLog(member, successor);
+                    "the leadership transfer to {} has failed: {}", ClusterMember.name(successor), e.getMessage());
+            return String.valueOf(e.getMessage()).contains("TIMED_OUT") && hasWholeLog(member, successor);
         }
     }
 
@@ -69,7 +73,7 @@ final class RaftLeadershipTransfer {
 
     /** The last entry on the disk of each other voter, by name; empty unless the member leads. */
     static Map<String, Long> matchIndexes(RaftServer.Division member) {
-        // Both are in the order of the log appenders.
+        // The match indexes and the follower list are both in the order of the log appenders.
         long[] indexes = member.getInfo().getFollowerMatchIndices();
         if (indexes == null) {
             return Map.of();
@@ -86,20 +90,20 @@ final class RaftLeadershipTransfer {
         return byName;
     }
 
-    static boolean leads(DivisionInfo now, long term) {
-        return now.isAlive() && now.isLeader() && now.getCurrentTerm() == term;
+    static boolean isLeaderInTerm(DivisionInfo info, long term) {
+        return info.isAlive() && info.isLeader() && info.getCurrentTerm() == term;
     }
 
-    /** Ends the leadership without a successor. The members elect one, which can be the same member. */
+    /** Steps down without naming a successor. The next election may choose the same member. */
     static void stepDown(RaftServer.Division member) {
         try {
-            request(member, null, STEP_DOWN_MILLIS_MAX);
-        } catch (IOException failed) {
-            LOG.warn("this server cannot step down", failed);
+            sendTransferRequest(member, null, STEP_DOWN_MILLIS_MAX);
+        } catch (IOException e) {
+            LOG.warn("this server cannot step down", e);
         }
     }
 
-    private static void request(RaftServer.Division member, @Nullable RaftPeerId successor, long timeoutMillis)
+    private static void sendTransferRequest(RaftServer.Division member, @Nullable RaftPeerId successor, long timeoutMillis)
             throws IOException {
         RaftClientReply reply = member.getRaftServer()
                 .transferLeadership(new TransferLeadershipRequest(

@@ -22,7 +22,10 @@ import org.apache.ratis.util.TimeDuration;
  * burst half a second late. This class sends a heartbeat for a commit that no entry follows.
  */
 final class RaftLogAppender extends GrpcLogAppender {
-    /** The time for the clients of a committed entry to send their next write, whose entry carries the commit index. */
+    /**
+     * The delay before a commit is announced by a heartbeat. It lets clients send their next write, whose entry carries
+     * the commit index.
+     */
     private static final long COMMIT_DELAY_MILLIS = 1;
 
     private static final long APPEND_BYTES_MAX =
@@ -31,7 +34,10 @@ final class RaftLogAppender extends GrpcLogAppender {
     private final BooleanSupplier hasUnproposedRecords;
     private final AwaitForSignal signal = new LatchedSignal();
 
-    /** Each commit gets one heartbeat at most. If that is lost, the periodic one follows. */
+    /**
+     * The last commit index announced by a heartbeat. Each commit is announced at most once; the periodic heartbeat
+     * covers a loss.
+     */
     private volatile long announcedIndex = -1;
 
     RaftLogAppender(
@@ -43,20 +49,22 @@ final class RaftLogAppender extends GrpcLogAppender {
         this.hasUnproposedRecords = hasUnproposedRecords;
     }
 
-    /** Ratis would cast the transport of the server, which is a proxy of {@link RaftTermGuard}. */
+    /** Unwraps the {@link RaftTermGuard} proxy around the server's transport, which Ratis would fail to cast. */
     @Override
     public GrpcServicesImpl getServerRpc() {
         return RaftTransport.unguarded(getServer());
     }
 
-    /** After a failed read, Ratis only starts another appender, which would fail at the same entry forever. */
+    /**
+     * Reports an unreadable entry. Ratis would only restart the appender, which would fail at the same entry forever.
+     */
     @Override
     public AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat) throws RaftLogIOException {
         try {
             return super.newAppendEntriesRequest(callId, heartbeat);
-        } catch (RaftLogIOException failed) {
+        } catch (RaftLogIOException e) {
             reportUnreadableEntry();
-            throw failed;
+            throw e;
         }
     }
 
@@ -71,15 +79,18 @@ final class RaftLogAppender extends GrpcLogAppender {
                 }
                 bytes += entry.getSerializedSize();
             }
-        } catch (RaftLogIOException unreadable) {
+        } catch (RaftLogIOException e) {
             // Ratis stops an appender with an interrupt, which fails a read too.
-            if (isRunning() && getServer().getStateMachine() instanceof RaftStateMachine own) {
-                own.purgeUnreadable(index, unreadable);
+            if (isRunning() && getServer().getStateMachine() instanceof RaftStateMachine stateMachine) {
+                stateMachine.purgeUnreadable(index, e);
             }
         }
     }
 
-    /** The interval at which Ratis polls the connection of a follower that reads nothing. It would be 200 µs. */
+    /**
+     * The interval at which Ratis polls the connection of a follower that is not reading. Without this override it is
+     * 200 µs.
+     */
     @Override
     protected TimeDuration getWaitTimeMin() {
         return TimeDuration.ONE_MILLISECOND;
@@ -90,7 +101,10 @@ final class RaftLogAppender extends GrpcLogAppender {
         return signal;
     }
 
-    /** Ratis calls this for each reply of any follower. Most of them leave nothing to send. */
+    /**
+     * Wakes the appender only if it has work. Ratis calls this for each reply of any follower, and most replies leave
+     * nothing to send.
+     */
     @Override
     public void notifyLogAppender() {
         if (!isRunning() || shouldSendAppendEntries() || needsCommitIndex()) {
@@ -98,7 +112,10 @@ final class RaftLogAppender extends GrpcLogAppender {
         }
     }
 
-    /** A heartbeat can overtake pending entries, so it commits nothing before they are acknowledged. */
+    /**
+     * Whether a heartbeat must announce the commit index. It is false while entries are pending, because a heartbeat
+     * can overtake them and would commit nothing.
+     */
     private boolean needsCommitIndex() {
         return getRaftLog().getLastCommittedIndex()
                         > Math.max(announcedIndex, getFollower().getCommitIndex())

@@ -9,8 +9,8 @@ import org.apache.ratis.protocol.RaftPeer;
 /** Decides which entries of the Raft log are kept for other members. No state. */
 final class RaftLogRetention {
     /**
-     * The time for a server to load a full sync and join. It is no member until then, but needs the entries that arrive meanwhile, or it
-     * would need another full sync at once.
+     * The time that a server has to load a full sync and join. It is not yet a member, but needs the entries that
+     * arrive meanwhile, or it would need another full sync at once.
      */
     static final Duration FULL_SYNC_GRACE = Duration.ofHours(1);
 
@@ -22,24 +22,24 @@ final class RaftLogRetention {
     private RaftLogRetention() {}
 
     /**
-     * The last entry that can be purged; negative if there is none.
+     * Returns the last entry that can be purged; negative if there is none.
      *
      * @param commits the known commit indexes of the members
-     * @param servedFullSync whether a server has copied this one within {@link #FULL_SYNC_GRACE}
+     * @param servedFullSync whether this server has served a full sync within {@link #FULL_SYNC_GRACE}
      */
     static long purgeIndex(
             Path folder, Collection<RaftPeer> members, Collection<CommitInfoProto> commits, boolean servedFullSync) {
-        long unneeded = servedFullSync ? -1 : RaftLogSegment.lastPurgeableIndex(folder, BYTES_MIN, ENTRIES_MIN);
+        long lastUnneededIndex = servedFullSync ? -1 : RaftLogSegment.lastPurgeableIndex(folder, BYTES_MIN, ENTRIES_MIN);
         for (RaftPeer member : members) {
             long commitIndex = commits.stream()
-                    .filter(each ->
-                            each.getServer().getId().equals(member.getId().toByteString()))
+                    .filter(commitInfo ->
+                            commitInfo.getServer().getId().equals(member.getId().toByteString()))
                     .mapToLong(CommitInfoProto::getCommitIndex)
                     .min()
                     .orElse(0);
-            // An append names the entry before its first one.
-            unneeded = Math.min(unneeded, commitIndex - 1);
+            // Keep one more entry, because AppendEntries refers to the entry before its first entry.
+            lastUnneededIndex = Math.min(lastUnneededIndex, commitIndex - 1);
         }
-        return Math.max(unneeded, RaftLogSegment.lastPurgeableIndex(folder, BYTES_MAX, ENTRIES_MAX));
+        return Math.max(lastUnneededIndex, RaftLogSegment.lastPurgeableIndex(folder, BYTES_MAX, ENTRIES_MAX));
     }
 }

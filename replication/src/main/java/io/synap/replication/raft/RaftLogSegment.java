@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A segment file of the Raft log. A member that was killed, or lost power, may leave the last one incomplete, with
- * zeros for what was not written. Ratis would refuse to start, so that end is removed. Damage can look the same, so {@link
- * RaftStorageCheck} must have compared the log with what the member has acknowledged.
+ * Reads, verifies and repairs the segment files of the Raft log. A crash or power cut can leave the last segment with a
+ * torn tail, which has zeros in place of unwritten bytes. Ratis would refuse to start, so the tail is truncated.
+ * Corruption can look the same, so {@link RaftStorageCheck} must first have compared the log with what the member has
+ * acknowledged.
  */
 final class RaftLogSegment {
     @FunctionalInterface
@@ -39,26 +40,26 @@ final class RaftLogSegment {
     /**
      * The intact entries at the start of a file.
      *
-     * @param next the index after the last of them
-     * @param isTorn whether something incomplete follows them
+     * @param next the index after the last intact entry
+     * @param isTorn whether an incomplete entry follows
      */
     record Extent(long first, long next, boolean isTorn) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftLogSegment.class);
-    private static final String OPEN = "log_inprogress_";
-    private static final Pattern CLOSED = Pattern.compile("log_\\d+-(\\d+)");
-    /** That of CRC32C, with the bits in the order in which it takes them. */
+    private static final String OPEN_PREFIX = "log_inprogress_";
+    private static final Pattern CLOSED_NAME = Pattern.compile("log_\\d+-(\\d+)");
+    /** The CRC32C polynomial, in reflected bit order. */
     private static final int POLYNOMIAL = 0x82f63b78;
 
     private static final long NO_TERM = -1;
-    private static final int DEPTH = 3;
+    private static final int SEARCH_DEPTH = 3;
     private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
     private static final int HEADER_BYTES = HEADER.length;
     private static final int LENGTH_BYTES_MAX = 3;
     private static final int CHECKSUM_BYTES = 4;
     private static final int ENTRY_BYTES_MAX = 2 << 20;
 
-    /** Disks write these as a whole. */
+    /** The unit that disks write atomically. */
     private static final int SECTOR_BYTES = 512;
 
     private final Path path;
@@ -70,67 +71,71 @@ final class RaftLogSegment {
     }
 
     /**
-     * Like {@link #repair(Path, long)}, and deletes a log that conflicts with the applied entry of a full sync. Ratis does not
-     * compare their terms, and as a leader would replicate the uncommitted entries. The term and the vote stay.
+     * Like {@link #repair(Path, long)}, but also deletes a log that conflicts with the applied entry of a full sync.
+     * Ratis does not compare their terms, and as a leader would replicate the uncommitted entries. The current term and
+     * the vote are kept.
      */
     static long repair(FileStore files, Path folder, @Nullable AppliedIndex applied) throws IOException {
-        long last = repair(folder, applied == null ? -1 : applied.index());
+        long lastIndex = repair(folder, applied == null ? -1 : applied.index());
         if (applied == null || !conflicts(folder, applied)) {
-            return last;
+            return lastIndex;
         }
         long index = applied.index();
         long term = termAt(folder, index);
-        // An earlier version kept the conflict, and can have acknowledged entries after it. Each term begins a file.
+        // A folder written by an older Synap version may have acknowledged entries after the conflict. Each term starts
+        // a new file.
         long nextTerm = termAt(folder, index + 1);
-        boolean keepsLater = nextTerm >= applied.term() && nextTerm != term;
-        List<Path> kept = keepsLater ? after(folder, index) : List.of();
-        Path conflicting = after(folder, index - 1).getFirst();
+        boolean keepsLaterSegments = nextTerm >= applied.term() && nextTerm != term;
+        List<Path> kept = keepsLaterSegments ? segmentsAfter(folder, index) : List.of();
+        Path conflicting = segmentsAfter(folder, index - 1).getFirst();
         if (kept.contains(conflicting)) {
-            return last;
+            return lastIndex;
         }
         LOG.info("{} has uncommitted entries of term {}, which a full sync has replaced", conflicting, term);
-        for (Path each : after(folder, -1)) {
-            if (!each.equals(conflicting) && !kept.contains(each)) {
-                Files.delete(each);
+        for (Path segmentFile : segmentsAfter(folder, -1)) {
+            if (!segmentFile.equals(conflicting) && !kept.contains(segmentFile)) {
+                Files.delete(segmentFile);
             }
         }
-        // The conflict goes last, so that the start after a crash finds it again.
+        // Delete the conflicting file last, so that a restart after a crash detects the conflict again.
         Path directory = Objects.requireNonNull(conflicting.getParent());
         files.syncDirectory(directory);
         Files.delete(conflicting);
         files.syncDirectory(directory);
-        return keepsLater ? last : index;
+        return keepsLaterSegments ? lastIndex : index;
     }
 
     /**
-     * Removes incomplete entries at the end, and the file if the data directory has everything in it and later entries,
-     * from a full sync: Ratis would append the next entry to it and fail, because those between are missing.
+     * Truncates a torn tail. Also deletes an open segment that ends before the applied index, as after a full sync:
+     * Ratis would append the next entry to it and fail because of the gap.
      *
-     * @param folder where Ratis keeps its files
+     * @param folder the Ratis storage folder
      * @param applied the last entry that the data directory contains; -1 for none
      * @return the last entry that the data directory or the files contain; -1 for none
      * @throws CorruptDataException if an entry was changed after it was written
      */
     static long repair(Path folder, long applied) throws IOException {
-        List<Path> open;
+        List<Path> openSegments;
         try (Stream<Path> files = Files.find(
-                folder, DEPTH, (path, _) -> path.getFileName().toString().startsWith(OPEN))) {
-            open = files.toList();
+                folder, SEARCH_DEPTH, (path, _) -> path.getFileName().toString().startsWith(OPEN_PREFIX))) {
+            openSegments = files.toList();
         }
-        long last = Math.max(applied, lastPurgeableIndex(folder, 0, 0));
-        for (Path each : open) {
-            long next = new RaftLogSegment(each).repair(applied);
-            last = Math.max(last, next - 1);
+        long lastIndex = Math.max(applied, lastPurgeableIndex(folder, 0, 0));
+        for (Path segmentFile : openSegments) {
+            long next = new RaftLogSegment(segmentFile).repair(applied);
+            lastIndex = Math.max(lastIndex, next - 1);
             if (next <= applied) {
-                LOG.info("{} is not needed any more, because a full sync has replaced its entries", each);
-                Files.delete(each);
+                LOG.info("{} is not needed any more, because a full sync has replaced its entries", segmentFile);
+                Files.delete(segmentFile);
             }
         }
-        return last;
+        return lastIndex;
     }
 
-    /** Whether the log has the entries after an applied one, and a start at that entry would keep them. */
-    static boolean continues(Path folder, AppliedIndex applied) throws IOException {
+    /**
+     * Whether the log continues after the applied entry without a gap or a conflict, so that a restart would keep it.
+     */
+    static boolean continuesAfter(Path folder, AppliedIndex applied) throws IOException {
         return firstIndex(folder) <= applied.index() + 1 && !conflicts(folder, applied);
     }
 
@@ -146,15 +151,15 @@ final class RaftLogSegment {
         return entry == null ? NO_TERM : entry.getTerm();
     }
 
-    /** Null if the files lack the entry, or are not intact up to it. */
+    /** Reads an entry; null if the files lack it, or are damaged before it. */
     static @Nullable LogEntryProto entryAt(Path folder, long index) throws IOException {
-        List<Path> files = after(folder, Math.max(0, index) - 1);
+        List<Path> files = segmentsAfter(folder, Math.max(0, index) - 1);
         if (files.isEmpty()) {
             return null;
         }
-        RaftLogSegment file = new RaftLogSegment(files.getFirst());
-        Scan scan = file.scan(index - 1, null);
-        return scan.next() == index && scan.following().isIntact() ? file.parse(scan.end(), scan.following()) : null;
+        RaftLogSegment logSegment = new RaftLogSegment(files.getFirst());
+        Scan scan = logSegment.scan(index - 1, null);
+        return scan.next() == index && scan.following().isIntact() ? logSegment.parse(scan.end(), scan.following()) : null;
     }
 
     /**
@@ -163,46 +168,49 @@ final class RaftLogSegment {
      * @throws CorruptDataException if the header is damaged, or a closed segment lacks an entry
      */
     static Extent verify(Path path) throws IOException {
-        RaftLogSegment file = new RaftLogSegment(path);
+        RaftLogSegment logSegment = new RaftLogSegment(path);
         // Ratis syncs the header before it writes an entry.
-        boolean hasHeader = Arrays.equals(HEADER, Arrays.copyOf(file.bytes, HEADER_BYTES));
-        if (!hasHeader && !file.isZero(0, file.bytes.length)) {
+        boolean hasHeader = Arrays.equals(HEADER, Arrays.copyOf(logSegment.bytes, HEADER_BYTES));
+        if (!hasHeader && !logSegment.isZero(0, logSegment.bytes.length)) {
             throw new CorruptDataException(path, 0, "the header of the Raft segment is damaged");
         }
-        long last = lastIndexMax(path);
-        Scan scan = file.scan(last, null);
+        long lastIndex = lastIndexMax(path);
+        Scan scan = logSegment.scan(lastIndex, null);
         long next = scan.next();
         int end = scan.end();
-        boolean isOpen = last == Long.MAX_VALUE;
-        if (!isOpen && next <= last) {
+        boolean isOpen = lastIndex == Long.MAX_VALUE;
+        if (!isOpen && next <= lastIndex) {
             throw new CorruptDataException(path, end, "entry " + next + " of the Raft log is missing or damaged");
         }
-        return new Extent(firstIndexOf(path), next, isOpen && !(hasHeader && file.isZero(end, file.bytes.length)));
+        return new Extent(firstIndexOf(path), next, isOpen && !(hasHeader && logSegment.isZero(end, logSegment.bytes.length)));
     }
 
     /** Whether the log has an open segment whose end is incomplete. */
     static boolean hasTornTail(Path folder) throws IOException {
-        List<Path> open = after(folder, Long.MAX_VALUE - 1);
-        return !open.isEmpty() && verify(open.getLast()).isTorn();
+        List<Path> openSegments = segmentsAfter(folder, Long.MAX_VALUE - 1);
+        return !openSegments.isEmpty() && verify(openSegments.getLast()).isTorn();
     }
 
-    /** The name for a closed segment that ends early, with a whole entry that is not before {@code lastMin}; null for any other file. */
+    /**
+     * Returns the correct name for a closed segment that is shorter than its name says, if it ends with a complete
+     * entry at or after {@code lastMin}. Returns null for any other file.
+     */
     static @Nullable Path nameAfterTruncation(Path path, long lastMin) throws IOException {
         if (lastIndexMax(path) == Long.MAX_VALUE) {
             return null;
         }
-        RaftLogSegment file = new RaftLogSegment(path);
+        RaftLogSegment logSegment = new RaftLogSegment(path);
         long first = firstIndexOf(path);
-        Scan scan = file.scan(Long.MAX_VALUE, null);
+        Scan scan = logSegment.scan(Long.MAX_VALUE, null);
         long last = scan.next() - 1;
-        return scan.end() == file.bytes.length && last >= Math.max(first, lastMin) && last < lastIndexMax(path)
+        return scan.end() == logSegment.bytes.length && last >= Math.max(first, lastMin) && last < lastIndexMax(path)
                 ? path.resolveSibling("log_" + first + "-" + last)
                 : null;
     }
 
     /** The last index of the segment with this entry, whose file can be missing; -1 if no segment follows it. */
     static long endOfSegment(Path current, long index) {
-        // As File, because Ratis renames and deletes them meanwhile.
+        // Use File.listFiles, which tolerates that Ratis renames and deletes segments concurrently.
         return Stream.of(Objects.requireNonNullElse(current.toFile().listFiles(), new File[0]))
                 .map(File::toPath)
                 .filter(file -> lastIndexMax(file) >= 0)
@@ -213,8 +221,8 @@ final class RaftLogSegment {
     }
 
     /** The files that can have entries after an index, in order. */
-    static List<Path> after(Path folder, long index) throws IOException {
-        try (Stream<Path> files = Files.find(folder, DEPTH, (path, _) -> lastIndexMax(path) > index)) {
+    static List<Path> segmentsAfter(Path folder, long index) throws IOException {
+        try (Stream<Path> files = Files.find(folder, SEARCH_DEPTH, (path, _) -> lastIndexMax(path) > index)) {
             return files.sorted(Comparator.comparingLong(RaftLogSegment::lastIndexMax))
                     .toList();
         }
@@ -222,7 +230,7 @@ final class RaftLogSegment {
 
     /** The index at which the files begin; {@link Long#MAX_VALUE} if there are none. */
     static long firstIndex(Path folder) throws IOException {
-        List<Path> files = after(folder, -1);
+        List<Path> files = segmentsAfter(folder, -1);
         return files.isEmpty() ? Long.MAX_VALUE : firstIndexOf(files.getFirst());
     }
 
@@ -231,43 +239,50 @@ final class RaftLogSegment {
         return Long.parseLong(name.substring(name.lastIndexOf('_') + 1).split("-", 2)[0]);
     }
 
+    /**
+     * Returns the last index in a closed segment's name, {@code Long.MAX_VALUE} for an open segment, or -1 for any
+     * other file.
+     */
     private static long lastIndexMax(Path file) {
         String name = file.getFileName().toString();
-        Matcher closed = CLOSED.matcher(name);
-        return closed.matches() ? Long.parseLong(closed.group(1)) : name.startsWith(OPEN) ? Long.MAX_VALUE : -1;
+        Matcher closed = CLOSED_NAME.matcher(name);
+        return closed.matches() ? Long.parseLong(closed.group(1)) : name.startsWith(OPEN_PREFIX) ? Long.MAX_VALUE : -1;
     }
 
     /**
-     * Passes the complete entries of a file, without changing it.
+     * Passes the complete entries of a file to the visitor, without changing the file.
      *
      * @throws CorruptDataException at an entry that was changed after it was written
      */
     static void read(Path path, Visitor visitor) throws IOException {
-        RaftLogSegment file = new RaftLogSegment(path);
-        Scan scan = file.scan(Long.MAX_VALUE, visitor);
-        if (!file.isZero(scan.end(), file.bytes.length)) {
-            file.ensureTorn(scan.end(), scan.following(), true);
+        RaftLogSegment logSegment = new RaftLogSegment(path);
+        Scan scan = logSegment.scan(Long.MAX_VALUE, visitor);
+        if (!logSegment.isZero(scan.end(), logSegment.bytes.length)) {
+            logSegment.ensureTorn(scan.end(), scan.following(), true);
         }
     }
 
-    /** The last entry of the newest file after which there are at least so many bytes or entries; -1 if there is none. */
+    /**
+     * Returns the last index of the newest closed segment that is followed by at least this many bytes or entries; -1
+     * if there is none.
+     */
     static long lastPurgeableIndex(Path folder, long bytes, long entries) {
         TreeMap<Long, Long> sizes = new TreeMap<>();
         for (File group : Objects.requireNonNullElse(folder.toFile().listFiles(), new File[0])) {
-            // As File, because Ratis renames and deletes them meanwhile.
-            for (File each : Objects.requireNonNullElse(new File(group, "current").listFiles(), new File[0])) {
-                Matcher name = CLOSED.matcher(each.getName());
+            // Use File.listFiles, which tolerates that Ratis renames and deletes segments concurrently.
+            for (File segmentFile : Objects.requireNonNullElse(new File(group, "current").listFiles(), new File[0])) {
+                Matcher name = CLOSED_NAME.matcher(segmentFile.getName());
                 if (name.matches()) {
-                    sizes.put(Long.parseLong(name.group(1)), each.length());
+                    sizes.put(Long.parseLong(name.group(1)), segmentFile.length());
                 }
             }
         }
-        long after = 0;
-        for (Map.Entry<Long, Long> each : sizes.descendingMap().entrySet()) {
-            if (after >= bytes || sizes.lastKey() - each.getKey() >= entries) {
-                return each.getKey();
+        long laterBytes = 0;
+        for (Map.Entry<Long, Long> sizeByLastIndex : sizes.descendingMap().entrySet()) {
+            if (laterBytes >= bytes || sizes.lastKey() - sizeByLastIndex.getKey() >= entries) {
+                return sizeByLastIndex.getKey();
             }
-            after += each.getValue();
+            laterBytes += sizeByLastIndex.getValue();
         }
         return -1;
     }
@@ -297,28 +312,32 @@ final class RaftLogSegment {
     private Scan scan(long lastMax, @Nullable Visitor visitor) throws IOException {
         long next = firstIndexOf(path);
         int end = HEADER_BYTES;
-        Entry entry = entry(end);
+        Entry entry = checkEntry(end);
         while (entry.isIntact() && next <= lastMax) {
             if (visitor != null) {
                 visitor.accept(parse(end, entry));
             }
             next++;
             end = entry.end();
-            entry = entry(end);
+            entry = checkEntry(end);
         }
         return new Scan(next, end, entry);
     }
 
-    /** @param mustBeLast whether an intact entry after it counts as damage */
+    /**
+     * Throws unless an invalid entry looks like a torn write.
+     *
+     * @param mustBeLast whether an intact entry after it counts as damage
+     */
     private void ensureTorn(int start, Entry entry, boolean mustBeLast) throws CorruptDataException {
-        if (!isTorn(start, entry.end()) || hasFlippedBit(start, entry) || (mustBeLast && isFollowed(entry))) {
+        if (!isTorn(start, entry.end()) || hasFlippedBit(start, entry) || (mustBeLast && isFollowedByIntactEntry(entry))) {
             throw new CorruptDataException(path, start, "an entry of the cluster is damaged");
         }
     }
 
     /**
-     * Ratis takes all entries that it finds for durable. But the member can have ended before it synced them, or after a failed
-     * sync, whose pages Linux treats as written. So they are written again.
+     * Rewrites and fsyncs the intact entries. Ratis assumes that all entries that it finds are durable, but the process
+     * may have ended before the fsync, or after a failed fsync, whose pages Linux marks as clean.
      */
     private void rewrite(int end, int size) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
@@ -329,29 +348,33 @@ final class RaftLogSegment {
     }
 
     /**
-     * @param end where it ends, with its checksum; beyond the file if that is too short
-     * @param difference the bits in which its checksum is wrong; 0 also if it has none
+     * The result of checking one entry.
+     *
+     * @param end the offset after the entry's checksum; beyond the file if the entry is truncated
+     * @param difference the XOR of the stored and the computed checksum; also 0 if there is no checksum
      */
     private record Entry(int end, boolean isIntact, int difference) {}
 
-    /** An entry has its length in the format of Protocol Buffers, its bytes, and the checksum of both. */
-    private Entry entry(int start) {
+    /**
+     * Checks the entry at an offset. An entry consists of its length as a varint, its bytes, and the checksum of both.
+     */
+    private Entry checkEntry(int start) {
         int length = 0;
-        int at = start;
-        for (int shift = 0; at < bytes.length && shift < Integer.SIZE; shift += 7) {
-            length |= (bytes[at] & 0x7f) << shift;
-            if (bytes[at++] >= 0) {
+        int offset = start;
+        for (int shift = 0; offset < bytes.length && shift < Integer.SIZE; shift += 7) {
+            length |= (bytes[offset] & 0x7f) << shift;
+            if (bytes[offset++] >= 0) {
                 break;
             }
         }
-        long end = (long) at + Math.max(0, length) + CHECKSUM_BYTES;
+        long end = (long) offset + Math.max(0, length) + CHECKSUM_BYTES;
         if (length <= 0 || end > bytes.length) {
             return new Entry((int) Math.min(end, Integer.MAX_VALUE), false, 0);
         }
-        int checked = (int) end - CHECKSUM_BYTES;
+        int checksumOffset = (int) end - CHECKSUM_BYTES;
         CRC32C checksum = new CRC32C();
-        checksum.update(bytes, start, checked - start);
-        int difference = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checked);
+        checksum.update(bytes, start, checksumOffset - start);
+        int difference = (int) checksum.getValue() ^ ByteBuffer.wrap(bytes).getInt(checksumOffset);
         return new Entry((int) end, difference == 0, difference);
     }
 
@@ -359,29 +382,29 @@ final class RaftLogSegment {
         return LogEntryProto.parseDelimitedFrom(new ByteArrayInputStream(bytes, start, entry.end() - start));
     }
 
-    /** Whether one changed bit explains what is wrong. Zeros in an entry do not prove that it was not written. */
+    /** Whether a single flipped bit explains the invalid entry. Zeros in an entry do not prove a torn write. */
     private boolean hasFlippedBit(int start, Entry entry) {
         for (int bit = 0; bit < Byte.SIZE * LENGTH_BYTES_MAX && start + bit / Byte.SIZE < bytes.length; bit++) {
             byte mask = (byte) (1 << bit % Byte.SIZE);
             bytes[start + bit / Byte.SIZE] ^= mask;
-            boolean explains = entry(start).isIntact();
+            boolean isIntactAfterFlip = checkEntry(start).isIntact();
             bytes[start + bit / Byte.SIZE] ^= mask;
-            if (explains) {
+            if (isIntactAfterFlip) {
                 return true;
             }
         }
         if (entry.difference() == 0) {
             return false;
         }
-        // What a changed bit does to a checksum depends only on its distance from the end.
-        int effect = 1;
+        // The effect of a flipped bit on a CRC depends only on the bit's distance from the end.
+        int syndrome = 1;
         for (long bit = 0; bit < (long) Byte.SIZE * (entry.end() - start - CHECKSUM_BYTES); bit++) {
-            effect = (effect >>> 1) ^ (-(effect & 1) & POLYNOMIAL);
-            if (effect == entry.difference()) {
+            syndrome = (syndrome >>> 1) ^ (-(syndrome & 1) & POLYNOMIAL);
+            if (syndrome == entry.difference()) {
                 return true;
             }
         }
-        return Integer.bitCount(entry.difference()) == 1 && isFollowed(entry);
+        return Integer.bitCount(entry.difference()) == 1 && isFollowedByIntactEntry(entry);
     }
 
     /** Whether a part of an entry was never written: its end is missing, or one of its sectors has only zeros. */
@@ -403,9 +426,12 @@ final class RaftLogSegment {
         return false;
     }
 
-    /** Whether there is an intact entry after it. A disk can write those that were not acknowledged in any order. */
-    private boolean isFollowed(Entry entry) {
-        return entry.end() < bytes.length && entry(entry.end()).isIntact();
+    /**
+     * Whether an intact entry follows. This alone does not prove damage, because a disk can write unsynced entries in
+     * any order.
+     */
+    private boolean isFollowedByIntactEntry(Entry entry) {
+        return entry.end() < bytes.length && checkEntry(entry.end()).isIntact();
     }
 
     private boolean isZero(int from, int to) {

@@ -21,67 +21,67 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftLogTail {
     /**
-     * The content of a tail.
+     * A summary of a tail.
      *
-     * @param term of the last entry
-     * @param index of the last entry; -1 for none
+     * @param term the term of the last entry
+     * @param index the index of the last entry; -1 for none
      * @param timeMillis the cluster's time at the last entry; 0 if it is not known
-     * @param damage why the entries after the last one cannot be read; empty if there are none
+     * @param damage the reason why later entries cannot be read; empty if the log is intact
      */
     public record Summary(long term, long index, long operations, long timeMillis, String damage) {
-        /** The lines that a user of the tail must read. */
+        /** The warnings to show to an operator who uses the tail. */
         public List<String> warnings() {
-            List<String> all = new ArrayList<>();
+            List<String> warnings = new ArrayList<>();
             if (operations > 0) {
-                all.add(operations
+                warnings.add(operations
                         + " operations come from the tail of the Raft log; they may include writes that were"
                         + " never acknowledged");
             }
             if (!damage.isEmpty()) {
-                all.add("the Raft log is unusable after entry " + index + ", so acknowledged writes may be missing: "
+                warnings.add("the Raft log is unusable after entry " + index + ", so acknowledged writes may be missing: "
                         + damage);
             }
-            return all;
+            return warnings;
         }
     }
 
-    /** For an operation log to which one thread appends a tail. */
+    /** The options for an operation log to which one thread appends a tail. */
     public static final WalOptions LOG_OPTIONS =
             new WalOptions(FsyncPolicy.OS, 1 << 20, 64 << 10, 2, 64 << 20, 64 << 20, 1_000);
 
-    private final CommittedEntryApplier entries;
+    private final CommittedEntryApplier applier;
     private final CommittedEntryApplier.RecordSink sink;
     private long term;
     private long index = -1;
     private long operations;
 
-    private RaftLogTail(CommittedEntryApplier entries, CommittedEntryApplier.RecordSink sink) {
-        this.entries = entries;
+    private RaftLogTail(CommittedEntryApplier applier, CommittedEntryApplier.RecordSink sink) {
+        this.applier = applier;
         this.sink = sink;
     }
 
     /**
-     * Passes the records of the tail in order, by the same rules as a running member. It changes no file.
+     * Passes the records of the tail to the sink in order, by the same rules as a running member. It changes no file.
      *
-     * @param logged the sequences that the operation log has
+     * @param logged the sequences at the end of the operation log
      */
     public static Summary read(
             FileStore files, Path directory, ShardSequenceVector logged, CommittedEntryApplier.RecordSink sink)
             throws IOException {
-        try (CommittedEntryApplier entries = new CommittedEntryApplier(logged)) {
-            RaftLogTail tail = new RaftLogTail(entries, sink);
+        try (CommittedEntryApplier applier = new CommittedEntryApplier(logged)) {
+            RaftLogTail tail = new RaftLogTail(applier, sink);
             String damage = "";
             try {
                 // During a full sync the data comes from another member, and the Raft log is outdated.
                 if (files.exists(directory.resolve(AppliedIndex.RAFT_DIRECTORY))
-                        && !ReplicaOfState.hasFollowed(files, directory)) {
+                        && !ReplicaOfState.wasReplica(files, directory)) {
                     tail.readAfter(AppliedIndex.read(files, directory), directory, logged);
                     tail.ensureComplete(files, directory);
                 }
-            } catch (CorruptDataException damaged) {
-                damage = damaged.describe();
+            } catch (CorruptDataException e) {
+                damage = e.describe();
             }
-            return new Summary(tail.term, tail.index, tail.operations, entries.time(), damage);
+            return new Summary(tail.term, tail.index, tail.operations, applier.time(), damage);
         }
     }
 
@@ -91,9 +91,9 @@ public final class RaftLogTail {
         term = appliedIndex.term();
         index = appliedIndex.index();
         appliedIndex.ensureLogged(logged, directory);
-        entries.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
-        for (Path file : RaftLogSegment.after(directory.resolve(AppliedIndex.RAFT_DIRECTORY), index)) {
-            RaftLogSegment.read(file, entry -> take(file, entry));
+        applier.continueAfter(appliedIndex.executedTerm(), appliedIndex.number(), appliedIndex.sequences());
+        for (Path file : RaftLogSegment.segmentsAfter(directory.resolve(AppliedIndex.RAFT_DIRECTORY), index)) {
+            RaftLogSegment.read(file, entry -> applyEntry(file, entry));
         }
     }
 
@@ -105,7 +105,7 @@ public final class RaftLogTail {
         }
     }
 
-    private void take(Path file, LogEntryProto entry) throws IOException {
+    private void applyEntry(Path file, LogEntryProto entry) throws IOException {
         // A full sync can leave uncommitted entries of an earlier term behind.
         if (entry.getIndex() <= index || entry.getTerm() < term) {
             return;
@@ -114,10 +114,10 @@ public final class RaftLogTail {
             throw new CorruptDataException(file, 0, "entry " + (index + 1) + " is missing");
         }
         if (entry.hasStateMachineLogEntry()
-                && entries.accept(
+                && applier.accept(
                         entry.getTerm(),
                         entry.getStateMachineLogEntry().getLogData().toByteArray())) {
-            entries.apply(false, record -> {
+            applier.apply(false, record -> {
                 sink.accept(record);
                 operations += record.count();
             });

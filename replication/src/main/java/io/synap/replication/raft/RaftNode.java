@@ -47,22 +47,45 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This server's Raft node. Thread-safe. Ratis provides the Raft log, leader election and the transport. */
+/**
+ * This server's member of a Raft group (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm",
+ * USENIX ATC 2014). Apache Ratis provides the Raft log, leader election and the transport; this class starts Ratis and
+ * connects it to the {@link ReplicatedLog}. Thread-safe.
+ *
+ * <p>The leader executes a write first and commits it afterwards:
+ *
+ * <ol>
+ *   <li>The replicated log batches executed operations into an entry and calls {@link #propose}.
+ *   <li>Ratis replicates the entry, and commits it when a quorum has it on disk.
+ *   <li>On each member, {@link RaftStateMachine} passes the committed entry to the replicated log. The leader releases
+ *       the waiting replies, and followers replay the operations.
+ * </ol>
+ *
+ * <p>An entry is never proposed twice. If a proposal fails, the leader steps down, because its memory may contain
+ * operations that will never be committed. Role changes and fatal errors go to the {@link RoleListener}.
+ *
+ * <p>A member must not vote if it may have lost acknowledged entries. Before Ratis starts, {@link RaftStorageCheck}
+ * therefore verifies its files, and {@link MembershipMonitor} asks the other members whether the folder was rolled
+ * back. A server that is not yet a voter runs a {@link ClusterJoiner}.
+ */
 public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
-    static final String CURRENT = "current";
+    static final String CURRENT_DIRECTORY = "current";
 
-    /** Where Ratis keeps the last configuration entry. */
-    static final String MEMBERS = CURRENT + "/raft-meta.conf";
+    /** The file in which Ratis keeps the last configuration entry. */
+    static final String CONFIGURATION_FILE = CURRENT_DIRECTORY + "/raft-meta.conf";
 
     private final ReplicatedLog log;
     private final RaftGroupClient group;
     private final RaftServer server;
     private final RaftStateMachine stateMachine;
-    /** New for each leadership, so that no reply to an earlier one can be mistaken for one of this. */
-    private volatile ClientId client = ClientId.randomId();
+    /**
+     * The Ratis client id of proposals. It changes at each leadership transfer, so that late replies to earlier
+     * proposals are ignored.
+     */
+    private volatile ClientId clientId = ClientId.randomId();
 
-    private final AtomicLong calls = new AtomicLong();
+    private final AtomicLong lastCallId = new AtomicLong();
     private final MembershipMonitor monitor;
     private final EarlyElection election;
     private final RaftTermGuard guard;
@@ -102,59 +125,61 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
             String host,
             boolean keepsData,
             VoterPromotion promotion,
-            ReplicationStorage data,
+            ReplicationStorage storage,
             ReplicatedLog log,
             ReplicatedLog.Replayer replayer,
             RoleListener roleListener,
             Function<@Nullable AppliedIndex, MemberStatus> memberStatus)
             throws IOException {
-        Path directory = data.directory();
-        FormerMemberFence.ensureOpen(data.files(), directory);
-        RaftGroupId id = clusterIdOf(data.files(), directory);
-        AppliedIndex appliedIndex = appliedIndexOf(data, id, keepsData, group, name);
-        // The others get the data before the first entry by a full sync, and join then.
-        boolean alone = AppliedIndex.BOOTSTRAP.equals(appliedIndex);
-        MemberStateMachine membership = new MemberStateMachine(data.files(), directory, id != null, appliedIndex);
-        State initial = membership.state();
+        Path directory = storage.directory();
+        FormerMemberFence.ensureStartable(storage.files(), directory);
+        RaftGroupId id = clusterIdOf(storage.files(), directory);
+        AppliedIndex appliedIndex = appliedIndexOf(storage, id, keepsData, group, name);
+        // A server that bootstraps with existing data is the only initial voter. The other members get that data by a
+        // full sync, and then join.
+        boolean isSoleInitialVoter = AppliedIndex.BOOTSTRAP.equals(appliedIndex);
+        MemberStateMachine membership = new MemberStateMachine(storage.files(), directory, id != null, appliedIndex);
+        State initialState = membership.state();
         ClusterMember self = group.member(name);
         ensurePortFree(host, self.port());
         DuplicateMemberCheck.ensureAbsent(group, self);
         MembershipRpcHandler rpcHandler = new MembershipRpcHandler(roleListener, memberStatus);
         RaftStateMachine stateMachine = new RaftStateMachine(
-                group, log, data.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
+                group, log, storage.files(), directory, replayer, roleListener, rpcHandler, membership::onRemoved);
         RaftTermGuard guard = new RaftTermGuard(log::stepDown);
         EarlyElection election = new EarlyElection(group, guard, System::nanoTime);
         RaftServer.Builder builder = builder(group, self, host, directory, stateMachine, guard, election)
                 .setOption(id == null ? StartupOption.FORMAT : StartupOption.RECOVER);
-        long last = -1;
+        long lastIndex = -1;
         if (id != null) {
             group.setClusterId(id);
-            last = RaftStorageCheck.verifyAndRepair(data.files(), folder(directory, id), appliedIndex);
+            lastIndex = RaftStorageCheck.verifyAndRepair(storage.files(), folder(directory, id), appliedIndex);
         }
-        if (id != null || alone) {
-            // The list of the configuration would let a server vote that has not been added yet.
+        if (id != null || isSoleInitialVoter) {
+            // A server that is catching up starts without peers, because the configured list would let it vote before
+            // it was added.
             builder.setGroup(group.withMembers(
-                    initial == State.CATCHING_UP ? List.of() : alone ? List.of(self) : group.initialVoters()));
+                    initialState == State.CATCHING_UP ? List.of() : isSoleInitialVoter ? List.of(self) : group.initialVoters()));
         }
         RaftServer server = builder.build();
         MembershipMonitor monitor = new MembershipMonitor(group, server, promotion, roleListener, membership);
         rpcHandler.attach(monitor, election);
-        RaftNode started = new RaftNode(log, group, stateMachine, server, monitor, election, guard);
-        started.startServer(directory, id, last, initial, self, roleListener);
-        monitor.start(id != null || alone);
-        if (initial == State.RECOVERING) {
+        RaftNode node = new RaftNode(log, group, stateMachine, server, monitor, election, guard);
+        node.startServer(directory, id, lastIndex, initialState, self, roleListener);
+        monitor.start(id != null || isSoleInitialVoter);
+        if (initialState == State.RECOVERING) {
             membership.resume();
         } else {
-            started.join(self, membership, memberStatus.apply(null), promotion, roleListener, data);
+            node.join(self, membership, memberStatus.apply(null), promotion, roleListener, storage);
         }
-        return started;
+        return node;
     }
 
     private void startServer(
             Path directory,
             @Nullable RaftGroupId id,
             long lastIndex,
-            State initial,
+            State initialState,
             ClusterMember self,
             RoleListener roleListener)
             throws IOException {
@@ -169,32 +194,32 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 server.start();
                 tornTail.onStarted();
             }
-            if (id != null && initial == State.RECOVERING) {
+            if (id != null && initialState == State.RECOVERING) {
                 loadConfiguration(id, self, roleListener);
             }
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             server.close();
             guard.onServerClosed();
             stateMachine.closeWatermark();
-            throw failed;
+            throw e;
         }
         group.pool().open();
         sampler.start(monitor::division);
         reconnector.start(monitor::division);
-        election.yieldWhen(() -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
+        election.declineCandidacyWhen(() -> diskLatencies().isOwnDiskSlow() || log.capacity() != LogCapacity.ENOUGH);
         election.start();
     }
 
-    /** Ratis would end the whole process if it cannot listen. */
+    /** Checks the port in advance, because Ratis exits the process if it cannot listen. */
     private static void ensurePortFree(String host, int port) throws IOException {
         try (ServerSocket probe = new ServerSocket()) {
             probe.bind(new InetSocketAddress(host, port));
-        } catch (IOException refused) {
+        } catch (IOException e) {
             throw new IOException(
-                    "cannot listen for members on " + host + ":" + port + " (" + refused.getMessage()
+                    "cannot listen for members on " + host + ":" + port + " (" + e.getMessage()
                             + "): stop the program that listens there, or correct cluster.host or this server's entry"
                             + " in cluster.nodes",
-                    refused);
+                    e);
         }
     }
 
@@ -222,59 +247,62 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     private void join(
             ClusterMember self,
             MemberStateMachine membership,
-            MemberStatus own,
+            MemberStatus ownStatus,
             VoterPromotion promotion,
             RoleListener roleListener,
-            ReplicationStorage data) {
-        ClusterJoiner.GroupActions entries =
-                new ClusterJoiner.GroupActions(initialGroup -> bootstrap(initialGroup, data), this::addGroup);
+            ReplicationStorage storage) {
+        ClusterJoiner.GroupActions actions =
+                new ClusterJoiner.GroupActions(initialGroup -> bootstrap(initialGroup, storage), this::addGroup);
         joiner = new ClusterJoiner(
-                group, self, membership, own.capabilities(), promotion, roleListener, monitor, entries);
+                group, self, membership, ownStatus.capabilities(), promotion, roleListener, monitor, actions);
         joiner.start();
     }
 
     /** The applied index of a directory; the bootstrap index if the cluster begins with its data. */
     private static @Nullable AppliedIndex appliedIndexOf(
-            ReplicationStorage data, @Nullable RaftGroupId id, boolean keepsData, RaftGroupClient group, String name)
+            ReplicationStorage storage, @Nullable RaftGroupId id, boolean keepsData, RaftGroupClient group, String name)
             throws IOException {
-        AppliedIndex appliedIndex = AppliedIndex.read(data.files(), data.directory());
+        AppliedIndex appliedIndex = AppliedIndex.read(storage.files(), storage.directory());
         if (appliedIndex != null) {
-            appliedIndex.ensureLogged(data.sequences(), data.directory());
+            appliedIndex.ensureLogged(storage.sequences(), storage.directory());
         }
-        boolean isOlder = appliedIndex == null || appliedIndex.equals(AppliedIndex.BOOTSTRAP);
-        if (id != null || !isOlder || data.sequences().total() == 0) {
+        boolean predatesCluster = appliedIndex == null || appliedIndex.equals(AppliedIndex.BOOTSTRAP);
+        if (id != null || !predatesCluster || storage.sequences().total() == 0) {
             return appliedIndex;
         }
         if (!keepsData) {
             throw new IOException(
-                    data.directory() + " has data from before the cluster; start with an empty folder (--data),"
+                    storage.directory() + " has data from before the cluster; start with an empty folder (--data),"
                             + " or let the cluster begin with this data (cluster.keep_data)");
         }
-        ClusterJoiner.ensureNew(group, name);
-        AppliedIndex.BOOTSTRAP.write(data.files(), data.directory());
+        ClusterJoiner.ensureNoClusterExists(group, name);
+        AppliedIndex.BOOTSTRAP.write(storage.files(), storage.directory());
         LOG.info("the cluster begins with the data of this server");
         return AppliedIndex.BOOTSTRAP;
     }
 
-    /** The Raft configuration overrides cluster.nodes, which can be older. */
+    /**
+     * Adopts the stored Raft configuration, which overrides a possibly outdated cluster.nodes, and checks that it lists
+     * this server.
+     */
     private void loadConfiguration(RaftGroupId id, ClusterMember self, RoleListener roleListener) throws IOException {
         Collection<RaftPeer> members = server.getDivision(id).getRaftConf().getCurrentPeers();
-        for (RaftPeer each : members) {
-            if (ClusterMember.name(each.getId()).equals(self.name())
-                    && !each.getId().equals(self.id())) {
-                throw new MemberDataQuarantine.AddressChangedException(self, each.getAddress());
+        for (RaftPeer peer : members) {
+            if (ClusterMember.name(peer.getId()).equals(self.name())
+                    && !peer.getId().equals(self.id())) {
+                throw new MemberDataQuarantine.AddressChangedException(self, peer.getAddress());
             }
         }
-        if (members.size() > 1 && group.others(self.name()).isEmpty()) {
+        if (members.size() > 1 && group.otherMembers(self.name()).isEmpty()) {
             LOG.warn("cluster.nodes names only this server, so an empty folder would bootstrap a second cluster;"
                     + " add the other members");
         }
         group.setMembers(members);
         if (!members.isEmpty()
                 && !monitor.isReplaced()
-                && members.stream().noneMatch(each -> each.getId().equals(server.getId()))) {
+                && members.stream().noneMatch(peer -> peer.getId().equals(server.getId()))) {
             String names = members.stream()
-                    .map(each -> ClusterMember.name(each.getId()))
+                    .map(peer -> ClusterMember.name(peer.getId()))
                     .collect(Collectors.joining(", "));
             roleListener.onFailure(new IOException("this server was removed from the cluster of " + names
                     + ", or has the folder of another server; start it with its own folder, or with an empty one"
@@ -282,46 +310,49 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
     }
 
-    /** All members have one history, named after the cluster, so that cursors and replicas can continue on any of them. */
-    private void bootstrap(RaftGroup initialGroup, ReplicationStorage data) throws IOException {
+    /**
+     * Bootstraps the Raft group. All members share one history id, derived from the cluster id, so that cursors and
+     * replicas can continue on any member.
+     */
+    private void bootstrap(RaftGroup initialGroup, ReplicationStorage storage) throws IOException {
         UUID id = initialGroup.getGroupId().getUuid();
         ReplicationHistoryId shared =
                 new ReplicationHistoryId(id.getMostSignificantBits(), id.getLeastSignificantBits());
-        var _ = data.manifest()
-                .change(own -> own.following(List.of(new ReplicationHistory(
+        var _ = storage.manifest()
+                .change(manifest -> manifest.withPrimaryHistories(List.of(new ReplicationHistory(
                         shared,
                         new ReplicationHistory.Origin.Initial(),
-                        own.history().startedMillis()))));
+                        manifest.history().startedMillis()))));
         addGroup(initialGroup);
     }
 
-    private void addGroup(RaftGroup into) throws IOException {
+    private void addGroup(RaftGroup raftGroup) throws IOException {
         RaftClientReply reply = server.groupManagement(
-                GroupManagementRequest.newAdd(client, server.getId(), calls.incrementAndGet(), into, true));
+                GroupManagementRequest.newAdd(clientId, server.getId(), lastCallId.incrementAndGet(), raftGroup, true));
         if (!reply.isSuccess()) {
             throw new IOException("this server cannot join the Raft group", reply.getException());
         }
     }
 
     /**
-     * Stores the Raft configuration after a full sync, which skips the configuration entries. A directory without
-     * a Raft log stores only the cluster id.
+     * Stores the Raft configuration after a full sync, which skips the configuration entries. A directory without a
+     * Raft log stores only the cluster id.
      *
-     * @param appliedIndex what the full sync contains
+     * @param appliedIndex the last entry that the full sync contains
      */
     public static void installConfiguration(
-            ReplicationStorage data, String clusterId, String self, AppliedIndex appliedIndex, ClusterStatus status)
+            ReplicationStorage storage, String clusterId, String self, AppliedIndex appliedIndex, ClusterStatus status)
             throws IOException {
-        Path directory = data.directory();
-        RaftGroupId id = clusterIdOf(data.files(), directory);
+        Path directory = storage.directory();
+        RaftGroupId id = clusterIdOf(storage.files(), directory);
         if (id == null || status.member(self).isEmpty()) {
-            MemberStateMachine.markSynced(data.files(), directory, clusterId);
+            MemberStateMachine.markSynced(storage.files(), directory, clusterId);
         }
         if (id == null) {
             return;
         }
         if (status.member(self).isEmpty()) {
-            // It fell behind while it was being added, and joins again.
+            // The server fell behind while it was being added, so it must join again.
             FileUtils.deleteFully(directory.resolve(AppliedIndex.RAFT_DIRECTORY));
             return;
         }
@@ -331,45 +362,50 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder()
                         .addAllPeers(ProtoUtils.toRaftPeerProtos(RaftGroupClient.peers(status.voters()))))
                 .build();
-        Path file = folder(directory, id).resolve(MEMBERS);
+        Path file = folder(directory, id).resolve(CONFIGURATION_FILE);
         // The next start records the checksum of this entry.
         RaftWatermark.store(
                 folder(directory, id), RaftWatermark.read(folder(directory, id)).withConfiguration(new byte[0]));
         try (OutputStream out = new AtomicFileOutputStream(file.toFile())) {
             entry.writeTo(out);
         }
-        data.files().syncDirectory(folder(directory, id).resolve(CURRENT));
+        storage.files().syncDirectory(folder(directory, id).resolve(CURRENT_DIRECTORY));
     }
 
     /** Whether a directory has a Raft log of this cluster. */
-    public static boolean hasRaftLog(ReplicationStorage data, String clusterId) throws IOException {
-        RaftGroupId id = clusterIdOf(data.files(), data.directory());
+    public static boolean hasRaftLog(ReplicationStorage storage, String clusterId) throws IOException {
+        RaftGroupId id = clusterIdOf(storage.files(), storage.directory());
         return id != null && id.getUuid().toString().equals(clusterId);
     }
 
-    /** Whether a directory has applied a later entry of this cluster, and its data still contains that entry. */
-    public static boolean hasAppliedAfter(ReplicationStorage data, String clusterId, long index) throws IOException {
-        AppliedIndex own = hasRaftLog(data, clusterId) ? AppliedIndex.read(data.files(), data.directory()) : null;
-        if (own == null || own.index() <= index) {
+    /**
+     * Whether a directory has applied an entry of this cluster after the index, and its data still contains that entry.
+     */
+    public static boolean hasAppliedAfter(ReplicationStorage storage, String clusterId, long index) throws IOException {
+        AppliedIndex ownApplied = hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
+        if (ownApplied == null || ownApplied.index() <= index) {
             return false;
         }
-        ShardSequenceVector sequences = own.sequences();
-        return sequences != null && sequences.isWithin(data.sequences());
+        ShardSequenceVector sequences = ownApplied.sequences();
+        return sequences != null && sequences.isWithin(storage.sequences());
     }
 
-    /** Whether the data or the Raft log of a directory has each entry after this index that the directory has applied. */
-    public static boolean canResumeAt(ReplicationStorage data, String clusterId, AppliedIndex target)
+    /**
+     * Whether the member can resume at the target without losing an applied entry: each later one is still in its data
+     * or its Raft log.
+     */
+    public static boolean canResumeAt(ReplicationStorage storage, String clusterId, AppliedIndex target)
             throws IOException {
-        AppliedIndex own = hasRaftLog(data, clusterId) ? AppliedIndex.read(data.files(), data.directory()) : null;
-        return own == null
-                || own.index() <= target.index()
-                || hasAppliedAfter(data, clusterId, target.index())
-                || RaftLogSegment.continues(data.directory().resolve(AppliedIndex.RAFT_DIRECTORY), target);
+        AppliedIndex ownApplied = hasRaftLog(storage, clusterId) ? AppliedIndex.read(storage.files(), storage.directory()) : null;
+        return ownApplied == null
+                || ownApplied.index() <= target.index()
+                || hasAppliedAfter(storage, clusterId, target.index())
+                || RaftLogSegment.continuesAfter(storage.directory().resolve(AppliedIndex.RAFT_DIRECTORY), target);
     }
 
     /** The voters that a directory has last applied. */
     static List<ClusterMember> storedMembers(Path directory, RaftGroupId id) throws IOException {
-        Path file = folder(directory, id).resolve(MEMBERS);
+        Path file = folder(directory, id).resolve(CONFIGURATION_FILE);
         if (!Files.exists(file)) {
             return List.of();
         }
@@ -393,23 +429,29 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
         }
         try (Stream<Path> groups = Files.list(folder)) {
             return groups.findFirst()
-                    .map(each -> RaftGroupId.valueOf(
-                            UUID.fromString(each.getFileName().toString())))
+                    .map(groupFolder -> RaftGroupId.valueOf(
+                            UUID.fromString(groupFolder.getFileName().toString())))
                     .orElse(null);
         }
     }
 
-    /** Allows elections before the election timeout while this holds. All members must respect {@link #formerLeaseNanos} by then. */
+    /**
+     * Allows elections before the election timeout while the condition holds. It must hold only if all members respect
+     * {@link #formerLeaseNanos}.
+     */
     public void enableEarlyElections(BooleanSupplier condition) {
         election.enableWhen(condition);
     }
 
-    /** The elections that this member has started because a majority suspected the leader. */
+    /** The number of elections that this member has started because a majority suspected the leader. */
     public long earlyElections() {
-        return election.started();
+        return election.electionsStarted();
     }
 
-    /** For how long an earlier leader can still have a read lease. The leader of a term must wait for this time before it serves. */
+    /**
+     * Returns how much longer a former leader may hold a read lease. The leader of this term must wait that long before
+     * it serves.
+     */
     public long formerLeaseNanos(long term) {
         return election.lease().remainingNanos(term);
     }
@@ -422,55 +464,58 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
     /** This member's local view of the cluster. It does not block. */
     public ClusterStatus status() throws IOException {
         return ClusterStatus.of(List.of(server.getGroupInfo(
-                new GroupInfoRequest(client, server.getId(), group.raft().getGroupId(), calls.incrementAndGet()))));
+                new GroupInfoRequest(clientId, server.getId(), group.raftGroup().getGroupId(), lastCallId.incrementAndGet()))));
     }
 
     /**
-     * Transfers the leadership of a term to the first successor that takes it. Everything that this member has executed must be committed,
-     * unless its log has stepped down.
+     * Transfers the leadership of a term to the first successor that accepts it. Everything that this member has
+     * executed must be committed, unless its log has stepped down.
      *
-     * @return whether this member leads no more in that term
+     * @return whether this member is no longer the leader of that term
      */
     public boolean transferLeadership(long term, List<String> successors) throws IOException {
-        RaftServer.Division member = server.getDivision(group.raft().getGroupId());
-        // Late responses to this leadership are of no interest.
-        client = ClientId.randomId();
-        stateMachine.leads(false);
+        RaftServer.Division member = server.getDivision(group.raftGroup().getGroupId());
+        // Ignore late replies to the proposals of this leadership.
+        clientId = ClientId.randomId();
+        stateMachine.setLeader(false);
         if (RaftLeadershipTransfer.run(member, term, successors)) {
             return true;
         }
-        // First, so that the end of the leadership is not missed.
-        stateMachine.leads(true);
-        boolean leads = RaftLeadershipTransfer.leads(member.getInfo(), term);
-        stateMachine.leads(leads);
-        return !leads;
+        // Set the flag before checking the role, so that a concurrent step-down is not missed.
+        stateMachine.setLeader(true);
+        boolean isLeader = RaftLeadershipTransfer.isLeaderInTerm(member.getInfo(), term);
+        stateMachine.setLeader(isLeader);
+        return !isLeader;
     }
 
     @Override
     public void propose(byte[] entry) {
-        ClientId sender = client;
+        ClientId sender = clientId;
         RaftClientRequest request = RaftClientRequest.newBuilder()
                 .setClientId(sender)
                 .setServerId(server.getId())
-                .setGroupId(group.raft().getGroupId())
-                .setCallId(calls.incrementAndGet())
+                .setGroupId(group.raftGroup().getGroupId())
+                .setCallId(lastCallId.incrementAndGet())
                 .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)))
                 .setType(RaftClientRequest.writeRequestType())
                 .build();
         try {
-            // The server's own method would hand the request to a pool thread, and wait for it.
+            // Call the division directly: the server's method would hand the request to a pool thread and wait for it.
             var division = (RaftClientAsynchronousProtocol) server.getDivision(request.getRaftGroupId());
             var _ = division.submitClientRequestAsync(request).whenComplete((reply, failure) -> {
-                if (sender.equals(client)) {
+                if (sender.equals(clientId)) {
                     onProposalReply(reply, failure);
                 }
             });
-        } catch (IOException | RuntimeException refused) {
-            log.stepDown(refused);
+        } catch (IOException | RuntimeException e) {
+            log.stepDown(e);
         }
     }
 
-    /** Commits arrive through the state machine. A failure makes the leader step down; a success means nothing. */
+    /**
+     * Steps down if a proposal has failed. A successful reply is ignored, because commits arrive through the state
+     * machine.
+     */
     private void onProposalReply(@Nullable RaftClientReply reply, @Nullable Throwable failure) {
         if (failure != null) {
             log.stepDown(failure);
@@ -481,9 +526,9 @@ public final class RaftNode implements ReplicatedLog.Proposer, Closeable {
 
     @Override
     public void close() throws IOException {
-        ClusterJoiner started = joiner;
-        if (started != null) {
-            started.close();
+        ClusterJoiner runningJoiner = joiner;
+        if (runningJoiner != null) {
+            runningJoiner.close();
         }
         election.close();
         sampler.close();

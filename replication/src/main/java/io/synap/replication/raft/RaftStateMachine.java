@@ -39,7 +39,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Ratis state machine: applies committed entries to the replicated log, in order. Called by Ratis' threads. */
+/**
+ * The Ratis state machine: passes committed entries to the {@link ReplicatedLog} in order, and reports Ratis' events to
+ * the {@link RoleListener}. It is called by Ratis' threads, one of which applies all entries.
+ *
+ * <p>The data directory serves as the Raft snapshot. A checkpoint waits until the applied operations are durable in the
+ * operation log, and then stores the {@link AppliedIndex}. After a restart, Ratis applies the entries after that index
+ * again. Periodic checkpoints run on their own thread, and then purge the entries that {@link RaftLogRetention} does
+ * not keep. A follower that needs purged entries gets a full sync instead of a Ratis snapshot.
+ *
+ * <p>This class also adds durability guarantees that Ratis lacks. It fsyncs the storage directory, and records votes
+ * and acknowledged indexes in the {@link RaftWatermark} before another member or a client relies on them.
+ *
+ * <p>Membership and shard group RPCs arrive as Ratis stale reads; see {@link #queryStale}.
+ *
+ * <p>A failure to apply, sync or checkpoint is fatal, and is reported to {@link RoleListener#onFailure}.
+ */
 final class RaftStateMachine extends BaseStateMachine {
     /** A Raft snapshot without files: the data directory is the snapshot. */
     private record DirectoryAsSnapshot(TermIndex termIndex) implements SnapshotInfo {
@@ -61,7 +76,7 @@ final class RaftStateMachine extends BaseStateMachine {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftStateMachine.class);
     private static final long FULL_SYNC_START_SECONDS_MAX = 10;
-    // A checkpoint follows 64 MB or 2,048 entries, which a start applies again.
+    // A checkpoint is taken after 64 MB or 2,048 entries. This bounds what a restart applies again.
     private static final long CHECKPOINT_BYTES = 64 << 20;
     private static final long ENTRY_BYTES_MIN = CHECKPOINT_BYTES / 2_048;
 
@@ -73,11 +88,14 @@ final class RaftStateMachine extends BaseStateMachine {
     private final RoleListener roleListener;
     private final MembershipRpcHandler rpcHandler;
 
-    /** A removal is no failure if a spare has replaced this server; {@link MembershipMonitor} decides. */
+    /**
+     * Called when this server is removed. {@link MembershipMonitor} decides whether that is a failure or a replacement
+     * by a spare.
+     */
     private final Runnable onRemoved;
 
-    /** Runs checkpoints, so that no reply waits for their fsyncs. One that is queued also covers later requests. */
-    private final ExecutorService checkpoints = new ThreadPoolExecutor(
+    /** Runs checkpoints, so that no reply waits for their fsyncs. A queued checkpoint also covers later requests. */
+    private final ExecutorService checkpointExecutor = new ThreadPoolExecutor(
             0,
             1,
             1,
@@ -92,12 +110,12 @@ final class RaftStateMachine extends BaseStateMachine {
     private volatile @Nullable AppliedIndex applied;
 
     private volatile @Nullable AppliedIndex checkpointed;
-    private volatile boolean leads;
+    private volatile boolean isLeader;
 
     /** The last term in which this member has led; -1 for none. */
-    private volatile long ledTerm = -1;
+    private volatile long lastLeaderTerm = -1;
 
-    /** Null until Ratis has opened it. */
+    /** Null until Ratis has opened its storage directory. */
     private volatile @Nullable RaftDirectorySyncer directorySyncer;
     /** Null until Ratis has opened its directory. */
     private volatile @Nullable RaftWatermark watermark;
@@ -140,7 +158,7 @@ final class RaftStateMachine extends BaseStateMachine {
     public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage) throws IOException {
         super.initialize(server, group, storage);
         closeWatermark();
-        // Before the directory syncer, which makes the name of this file durable.
+        // Create the watermark before the directory syncer, which makes the file's directory entry durable.
         RaftWatermark opened =
                 new RaftWatermark(storage.getStorageDir().getRoot().toPath());
         opened.startSyncing(roleListener::onFailure);
@@ -161,97 +179,103 @@ final class RaftStateMachine extends BaseStateMachine {
                 : new DirectoryAsSnapshot(TermIndex.valueOf(appliedIndex.term(), appliedIndex.index()));
     }
 
-    /** Called before Ratis syncs entries. Their file can be new, and so can the term. */
+    /** Fsyncs the directory before Ratis syncs entries, because their segment file or the stored term may be new. */
     @Override
     public CompletableFuture<Void> flush(long index) {
         syncDirectory();
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Makes the last vote and the names of the files durable, or stops this member. */
+    /** Fsyncs the storage directory, which makes the last vote and new files durable. A failure stops this member. */
     private void syncDirectory() {
-        RaftDirectorySyncer open = directorySyncer;
+        RaftDirectorySyncer syncer = directorySyncer;
         try {
-            if (open != null) {
-                open.sync();
+            if (syncer != null) {
+                syncer.sync();
             }
-        } catch (IOException failed) {
-            roleListener.onFailure(failed);
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            roleListener.onFailure(e);
+            throw new UncheckedIOException(e);
         }
     }
 
     /** Makes the term and the vote durable, and records them. Must be called before another member relies on them. */
     void recordVote() {
-        update(open -> {
+        update(openWatermark -> {
             // Read first, because the sync does not cover a later vote.
             RaftStorageMetadata vote = division().getRaftLog().loadMetadata();
             syncDirectory();
-            open.recordVote(vote);
+            openWatermark.recordVote(vote);
         });
     }
 
     /** Must be called before this member acknowledges durable entries in a term, to the leader or to a client. */
     void recordAcknowledged(long term, long index) {
-        update(open -> {
-            if (term > open.term()) {
+        update(openWatermark -> {
+            if (term > openWatermark.term()) {
                 recordVote();
             }
-            open.advance(term, index);
+            openWatermark.advance(term, index);
         });
     }
 
     /** Called before Ratis removes the uncommitted entries from this index on. */
     @Override
     public CompletableFuture<Void> truncate(long index) {
-        update(open -> open.truncate(division().getInfo().getCurrentTerm(), index));
+        update(openWatermark -> openWatermark.truncate(division().getInfo().getCurrentTerm(), index));
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Updates the watermark, or stops this member. */
+    /** Updates the watermark. A failure stops this member. */
     private void update(WatermarkUpdate update) {
-        RaftWatermark open = watermark;
+        RaftWatermark openWatermark = watermark;
         try {
-            if (open != null) {
-                update.apply(open);
+            if (openWatermark != null) {
+                update.apply(openWatermark);
             }
-        } catch (IOException failed) {
-            roleListener.onFailure(failed);
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            roleListener.onFailure(e);
+            throw new UncheckedIOException(e);
         }
     }
 
     /** Called when the server has closed. Ratis closes the state machine earlier, while it can still acknowledge entries. */
     void closeWatermark() throws IOException {
-        RaftWatermark open = watermark;
-        if (open != null) {
-            open.close();
+        RaftWatermark openWatermark = watermark;
+        if (openWatermark != null) {
+            openWatermark.close();
         }
     }
 
-    /** Purges the log up to the end of a damaged segment, once the data has its entries. A follower that needs them gets a full sync. */
+    /**
+     * Purges the log up to the end of a damaged segment, once its entries are applied. A follower that needs them gets
+     * a full sync.
+     */
     void purgeUnreadable(long index, IOException cause) {
         long end = RaftLogSegment.endOfSegment(
-                RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CURRENT), index);
+                RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CURRENT_DIRECTORY), index);
         if (unreadableIndex.getAndAccumulate(end, Math::max) < end) {
             LOG.error(
                     "entry {} of the Raft log cannot be read, so the log is purged up to entry {}", index, end, cause);
         }
-        checkpoints.execute(this::checkpointAndPurge);
+        checkpointExecutor.execute(this::checkpointAndPurge);
     }
 
-    /** Returns no index, because Ratis would delete all entries up to it. */
+    /** Takes a checkpoint. Returns -1 instead of its index, because Ratis would purge all entries up to that index. */
     @Override
     public long takeSnapshot() throws IOException {
         var _ = checkpoint();
         return -1;
     }
 
-    /** Purges the entries that neither this member needs nor, probably, one that returns or joins. */
+    /**
+     * Takes a checkpoint, and purges the entries that this member no longer needs and that other members are unlikely
+     * to need.
+     */
     private void checkpointAndPurge() {
         try {
             long durableIndex = checkpoint();
-            if (checkpoints.isShutdown()) {
+            if (checkpointExecutor.isShutdown()) {
                 return;
             }
             RaftServer.Division member = division();
@@ -259,20 +283,20 @@ final class RaftStateMachine extends BaseStateMachine {
                     directory.resolve(AppliedIndex.RAFT_DIRECTORY),
                     member.getRaftConf().getAllPeers(),
                     member.getCommitInfos(),
-                    log.ownLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
+                    log.localLog().holds().wasHeldWithin(RaftLogRetention.FULL_SYNC_GRACE));
             long purgeIndex = Math.min(durableIndex, Math.max(unneededIndex, unreadableIndex.get()));
             if (purgeIndex >= 0) {
-                // Without its entry, only the watermark can verify the stored configuration.
+                // Once the configuration entry is purged, only the watermark can verify the stored configuration.
                 update(RaftWatermark::sync);
-                // Ratis logs a failure, and the next call deletes these too.
+                // Ratis logs a failed purge, and the next purge covers these entries too.
                 var _ = member.getRaftLog().purge(purgeIndex);
             }
-        } catch (IOException | RuntimeException | Error failed) {
-            roleListener.onFailure(failed);
+        } catch (IOException | RuntimeException | Error e) {
+            roleListener.onFailure(e);
         }
     }
 
-    /** Makes everything durable that was applied; returns the index of the last entry of that, or -1. */
+    /** Makes all applied entries durable. Returns the index of the last one, or -1 if there is none. */
     long checkpoint() throws IOException {
         synchronized (checkpointLock) {
             // Read before the fsync, which does not cover the entries that are applied meanwhile.
@@ -292,23 +316,24 @@ final class RaftStateMachine extends BaseStateMachine {
     /** Waits for a running checkpoint, because a full sync can replace the directory next. */
     @Override
     public void close() {
-        checkpoints.close();
+        checkpointExecutor.close();
         if (directorySyncer != null) {
             stopCacheEviction();
         }
     }
 
     /**
-     * Ratis closes its log next. It joins the eviction thread under the write lock, and deadlocks if that thread waits for the lock.
-     * The thread cannot stop earlier: Ratis first applies all committed entries, which loads their segments into the heap.
+     * Stops Ratis' cache eviction thread before Ratis closes its log. Ratis joins that thread under the write lock, and
+     * deadlocks if the thread waits for the lock. The thread cannot stop earlier: Ratis first applies all committed
+     * entries, which loads their segments into the heap.
      */
     private void stopCacheEviction() {
         try {
             Field eviction = SegmentedRaftLog.class.getDeclaredField("cacheEviction");
             eviction.setAccessible(true);
             ((AwaitToRun) eviction.get(division().getRaftLog())).close();
-        } catch (ReflectiveOperationException changed) {
-            throw new IllegalStateException("cannot stop the cache eviction of Ratis", changed);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot stop the cache eviction of Ratis", e);
         }
     }
 
@@ -320,23 +345,24 @@ final class RaftStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         byte[] content = entry.getStateMachineLogEntry().getLogData().toByteArray();
-        if (entry.getTerm() == ledTerm) {
+        if (entry.getTerm() == lastLeaderTerm) {
             // A leader commits only what is on its own disk.
             recordAcknowledged(entry.getTerm(), entry.getIndex());
         }
         try {
             if (log.applyCommitted(entry.getTerm(), content, replayer) && log.isBetweenRecords()) {
-                applied = new AppliedIndex(entry.getTerm(), entry.getIndex(), log.term(), log.number(), log.reached());
+                applied = new AppliedIndex(entry.getTerm(), entry.getIndex(), log.term(), log.lastEntryNumber(), log.lastEntrySequences());
             }
             bytesSinceCheckpoint += Math.max(content.length, ENTRY_BYTES_MIN);
             if (bytesSinceCheckpoint >= CHECKPOINT_BYTES) {
                 bytesSinceCheckpoint = 0;
-                checkpoints.execute(this::checkpointAndPurge);
+                checkpointExecutor.execute(this::checkpointAndPurge);
             }
-        } catch (IOException | RuntimeException | Error failed) {
-            roleListener.onFailure(failed);
-            // Ratis only stops if the call itself fails, and must not go on.
-            throw failed instanceof IOException io ? new UncheckedIOException(io) : asUnchecked(failed);
+        } catch (IOException | RuntimeException | Error e) {
+            roleListener.onFailure(e);
+            // Throw instead of returning a failed future, because only an exception stops Ratis from applying further
+            // entries.
+            throw e instanceof IOException io ? new UncheckedIOException(io) : asUnchecked(e);
         }
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
@@ -345,7 +371,7 @@ final class RaftStateMachine extends BaseStateMachine {
     /** Receives the RPCs of other members and shard groups. */
     @Override
     public CompletableFuture<Message> queryStale(Message request, long indexMin) {
-        // A member that copied the bootstrap index would bootstrap the cluster itself.
+        // Hide the bootstrap index: a member that copied it would bootstrap the cluster itself.
         AppliedIndex appliedIndex = AppliedIndex.BOOTSTRAP.equals(applied) ? null : applied;
         return rpcHandler.handle(request.getContent(), appliedIndex).thenApply(Message::valueOf);
     }
@@ -357,24 +383,24 @@ final class RaftStateMachine extends BaseStateMachine {
         return (RuntimeException) failed;
     }
 
-    /** Whether this member leads, so that it has to load its state again when it steps down. */
-    void leads(boolean now) {
-        leads = now;
+    /** Sets whether this member is the leader, in which case it must reload its state when it steps down. */
+    void setLeader(boolean leader) {
+        isLeader = leader;
     }
 
     @Override
     public void notifyLeaderReady() {
-        leads = true;
+        isLeader = true;
         long term = division().getInfo().getCurrentTerm();
-        ledTerm = term;
+        lastLeaderTerm = term;
         roleListener.onLeaderReady(term);
     }
 
     RaftServer.Division division() {
         try {
             return getServer().join().getDivision(getGroupId());
-        } catch (IOException gone) {
-            throw new UncheckedIOException(gone);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -388,17 +414,17 @@ final class RaftStateMachine extends BaseStateMachine {
                 .setConfigurationEntry(members)
                 .build();
         syncDirectory();
-        update(open -> {
+        update(openWatermark -> {
             // Ratis only logs a failed write, and keeps the former file.
-            byte[] stored = RaftStorageCheck.contentOf(
-                    RaftNode.folder(directory, getGroupId()).resolve(RaftNode.MEMBERS));
+            byte[] stored = RaftStorageCheck.readOrEmpty(
+                    RaftNode.folder(directory, getGroupId()).resolve(RaftNode.CONFIGURATION_FILE));
             if (Arrays.equals(stored, entry.toByteArray())) {
-                open.recordConfiguration(stored);
+                openWatermark.recordConfiguration(stored);
             }
         });
     }
 
-    /** Called when the others do not count this server as a member any more. */
+    /** Called when the other members have removed this server from the group. */
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
         if (!allServer) {
@@ -408,12 +434,15 @@ final class RaftStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pending) {
-        if (leads) {
+        if (isLeader) {
             roleListener.onStepDown();
         }
     }
 
-    /** Ratis takes no entry any more after its log has failed, for example on a full disk, and says so only here. */
+    /**
+     * Stops this member. After its log has failed, for example on a full disk, Ratis accepts no more entries and
+     * reports that only here.
+     */
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
         roleListener.onFailure(cause);
@@ -426,12 +455,12 @@ final class RaftStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId group, RaftPeerId leader) {
-        boolean self = leader != null && leader.equals(getId());
-        if (self) {
-            // It has voted for itself, and has sent no entry yet.
+        boolean isSelf = leader != null && leader.equals(getId());
+        if (isSelf) {
+            // The new leader has voted for itself. Record that vote before it sends any entry.
             recordVote();
             LeaderStallWatchdog.watch(division());
-        } else if (leads) {
+        } else if (isLeader) {
             roleListener.onStepDown();
         } else {
             roleListener.onLeaderChanged(leader == null ? null : ClusterMember.name(leader));

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * that looks empty, and does not know where its log must end.
  */
 final class RaftStorageCheck {
-    private static final String VOTE = RaftNode.CURRENT + "/raft-meta";
+    private static final String VOTE_FILE = RaftNode.CURRENT_DIRECTORY + "/raft-meta";
 
     private RaftStorageCheck() {}
 
@@ -34,34 +34,37 @@ final class RaftStorageCheck {
     static long verifyAndRepair(FileStore files, Path folder, @Nullable AppliedIndex applied) throws IOException {
         RaftWatermark.State acknowledged = RaftWatermark.read(folder);
         if (acknowledged.equals(RaftWatermark.State.UNKNOWN)
-                && !Files.exists(folder.resolve(VOTE))
-                && RaftLogSegment.after(folder, -1).isEmpty()) {
+                && !Files.exists(folder.resolve(VOTE_FILE))
+                && RaftLogSegment.segmentsAfter(folder, -1).isEmpty()) {
             // The member has stopped while Ratis formatted the directory.
             return applied == null ? -1 : applied.index();
         }
-        RaftStorageMetadata vote = verifyVote(folder.resolve(VOTE), acknowledged);
+        RaftStorageMetadata vote = verifyVote(folder.resolve(VOTE_FILE), acknowledged);
         byte[] configuration = verifyConfiguration(folder, acknowledged, vote.getTerm());
         if (applied != null && RaftLogSegment.conflicts(folder, applied)) {
-            // These entries were never committed, and an interrupted deletion can have left gaps between them.
+            // These entries were never committed, and an interrupted deletion may have left gaps between them.
             acknowledged = acknowledged.withIndex(applied.index());
             if (RaftLogSegment.hasTornTail(folder)) {
                 TornTailGuard.mark(files, folder);
             }
         } else {
             finishTruncation(files, folder, acknowledged);
-            long last = verifyLog(files, folder, applied == null ? -1 : applied.index(), acknowledged);
-            acknowledged = acknowledged.withIndex(Math.min(last, acknowledged.index()));
+            long lastIndex = verifyLog(files, folder, applied == null ? -1 : applied.index(), acknowledged);
+            acknowledged = acknowledged.withIndex(Math.min(lastIndex, acknowledged.index()));
         }
-        // The member can have stopped before it synced the names of these files.
-        files.syncDirectory(folder.resolve(RaftNode.CURRENT));
+        // The member may have stopped before it fsynced the directory.
+        files.syncDirectory(folder.resolve(RaftNode.CURRENT_DIRECTORY));
         RaftWatermark.store(folder, acknowledged.withVote(vote).withConfiguration(configuration));
         return RaftLogSegment.repair(files, folder.resolve("..").normalize(), applied);
     }
 
-    /** Ratis shortens a closed segment before it renames the file. Damage after the watermark can look the same as a crash in between. */
+    /**
+     * Completes an interrupted truncation: Ratis shortens a closed segment before it renames the file. Damage after the
+     * watermark can look the same as a crash between these steps, so the tail is marked as torn.
+     */
     private static void finishTruncation(FileStore files, Path folder, RaftWatermark.State acknowledged)
             throws IOException {
-        List<Path> segments = RaftLogSegment.after(folder, -1);
+        List<Path> segments = RaftLogSegment.segmentsAfter(folder, -1);
         if (segments.isEmpty() || acknowledged.index() < 0) {
             return;
         }
@@ -72,24 +75,27 @@ final class RaftStorageCheck {
         }
     }
 
-    /** Returns the last entry that the data directory or the log contains. */
+    /**
+     * Verifies that the segments are intact, contiguous and reach the acknowledged index. Returns the last entry that
+     * the data directory or the log contains.
+     */
     private static long verifyLog(FileStore files, Path folder, long applied, RaftWatermark.State acknowledged)
             throws IOException {
-        long next = Math.min(RaftLogSegment.firstIndex(folder), applied + 1);
+        long nextIndex = Math.min(RaftLogSegment.firstIndex(folder), applied + 1);
         boolean isTorn = false;
-        Path last = folder;
-        for (Path file : RaftLogSegment.after(folder, -1)) {
+        Path lastSegment = folder;
+        for (Path file : RaftLogSegment.segmentsAfter(folder, -1)) {
             RaftLogSegment.Extent extent = RaftLogSegment.verify(file);
-            if (extent.first() != next) {
-                throw new CorruptDataException(file, 0, "the Raft log must continue with entry " + next);
+            if (extent.first() != nextIndex) {
+                throw new CorruptDataException(file, 0, "the Raft log must continue with entry " + nextIndex);
             }
-            next = extent.next();
+            nextIndex = extent.next();
             isTorn = extent.isTorn();
-            last = file;
+            lastSegment = file;
         }
-        long end = Math.max(applied, next - 1);
+        long end = Math.max(applied, nextIndex - 1);
         LogEntryProto entry = RaftLogSegment.entryAt(folder, end);
-        ensureReaches(last, entry == null ? 0 : entry.getTerm(), end, acknowledged);
+        ensureReaches(lastSegment, entry == null ? 0 : entry.getTerm(), end, acknowledged);
         if (isTorn) {
             TornTailGuard.mark(files, folder);
         }
@@ -97,19 +103,23 @@ final class RaftStorageCheck {
     }
 
     /** Fails if a log ends before an entry that its member has acknowledged. */
-    static void ensureReaches(Path log, long lastTerm, long last, RaftWatermark.State acknowledged)
+    static void ensureReaches(Path log, long lastTerm, long lastIndex, RaftWatermark.State acknowledged)
             throws CorruptDataException {
-        // An entry of a later term proves that a leader has truncated the log while an earlier version ran here.
-        if (last < acknowledged.index() && lastTerm <= acknowledged.term()) {
+        // An entry of a later term proves that a leader truncated the log while an older Synap version, which keeps no
+        // watermark, used the folder.
+        if (lastIndex < acknowledged.index() && lastTerm <= acknowledged.term()) {
             throw new CorruptDataException(
                     log,
                     0,
-                    "the Raft log is readable up to entry " + last + ", and this member has acknowledged entry "
+                    "the Raft log is readable up to entry " + lastIndex + ", and this member has acknowledged entry "
                             + acknowledged.index());
         }
     }
 
-    /** A later term than the acknowledged one is safe, because the member then votes in no earlier term. */
+    /**
+     * Verifies the stored term and vote against the watermark. A later term is safe, because the member never votes in
+     * an earlier term.
+     */
     private static RaftStorageMetadata verifyVote(Path file, RaftWatermark.State acknowledged) throws IOException {
         RaftStorageMetadata stored = readVote(file);
         boolean hasOtherVote =
@@ -121,35 +131,38 @@ final class RaftStorageCheck {
     }
 
     private static RaftStorageMetadata readVote(Path file) throws IOException {
-        Properties lines = new Properties();
+        Properties properties = new Properties();
         try {
-            lines.load(new StringReader(new String(contentOf(file), StandardCharsets.UTF_8)));
-            String member = lines.getProperty("votedFor");
-            if (member == null) {
+            properties.load(new StringReader(new String(readOrEmpty(file), StandardCharsets.UTF_8)));
+            String votedFor = properties.getProperty("votedFor");
+            if (votedFor == null) {
                 throw new CorruptDataException(file, 0, "the vote is missing");
             }
             return RaftStorageMetadata.valueOf(
-                    Long.parseUnsignedLong(lines.getProperty("term", "")), RaftPeerId.valueOf(member));
-        } catch (IllegalArgumentException invalid) {
-            throw new CorruptDataException(file, 0, "the file is invalid: " + invalid.getMessage());
+                    Long.parseUnsignedLong(properties.getProperty("term", "")), RaftPeerId.valueOf(votedFor));
+        } catch (IllegalArgumentException e) {
+            throw new CorruptDataException(file, 0, "the file is invalid: " + e.getMessage());
         }
     }
 
-    /** The file must have the recorded checksum or equal an entry of the log, because Ratis writes it before the checksum is recorded. */
+    /**
+     * Verifies and returns the stored configuration. It must have the recorded checksum or equal an entry of the log,
+     * because Ratis writes it before the checksum is recorded.
+     */
     private static byte[] verifyConfiguration(Path folder, RaftWatermark.State acknowledged, long term)
             throws IOException {
-        Path file = folder.resolve(RaftNode.MEMBERS);
-        byte[] content = contentOf(file);
+        Path file = folder.resolve(RaftNode.CONFIGURATION_FILE);
+        byte[] content = readOrEmpty(file);
         if (acknowledged.configuration() == 0 && !Files.exists(file)) {
             return content;
         }
         LogEntryProto entry;
         try {
             entry = LogEntryProto.parseFrom(content);
-        } catch (InvalidProtocolBufferException invalid) {
-            throw new CorruptDataException(file, 0, "the file is invalid: " + invalid.getMessage());
+        } catch (InvalidProtocolBufferException e) {
+            throw new CorruptDataException(file, 0, "the file is invalid: " + e.getMessage());
         }
-        // An earlier version, which records no checksum, can have used the directory in a later term.
+        // An older Synap version, which records no checksum, may have used the directory in a later term.
         boolean isRecorded =
                 acknowledged.configuration() != 0 && (entry.getTerm() <= acknowledged.term() || entry.getTerm() > term);
         if (entry.getConfigurationEntry().getPeersCount() == 0
@@ -161,8 +174,8 @@ final class RaftStorageCheck {
         return content;
     }
 
-    /** Empty for a missing file. */
-    static byte[] contentOf(Path file) throws IOException {
+    /** Reads a file; returns an empty array if it is missing. */
+    static byte[] readOrEmpty(Path file) throws IOException {
         return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
     }
 }

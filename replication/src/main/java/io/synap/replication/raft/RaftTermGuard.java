@@ -31,34 +31,37 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the term check of a Raft RPC and its action one step. Thread-safe. Decision 59 has the schedules, and
+ * Makes the term check of a Raft RPC atomic with its action. Thread-safe. Decision 59 lists the races, and
  * {@code RatisContractTest} pins what this class assumes of Ratis.
  *
- * <p>Ratis checks the term of an append under its monitor, and adds the entries to the log outside it. So each RPC that can change the
- * term or the log holds one lock until Ratis returns. The entries of an append are in the log by then, though not yet on disk. Ratis
- * itself starts no candidacy during an append.
+ * <p>Ratis checks the term of an append under its monitor, but adds the entries to the log outside it. This class
+ * therefore proxies the Ratis server, and each RPC that can change the term or the log holds one lock until Ratis
+ * returns. The entries of an append are in the log by then, though not yet on disk. Ratis itself starts no candidacy
+ * during an append.
  */
 final class RaftTermGuard {
-    /** Sees the RPCs of other members before Ratis does, outside the lock. An exception fails the RPC. */
+    /** Intercepts the RPCs of other members before Ratis handles them, outside the lock. An exception fails the RPC. */
     interface Listener {
         void beforeAppend(RaftServer.Division member, AppendEntriesRequestProto request) throws IOException;
 
-        /** An append is on disk, and its reply follows. Must not block. */
+        /** Called when an append is on disk, before its reply is sent. Must not block. */
         default void afterAppend() {}
 
-        /** False rejects the vote or pre-vote. */
+        /** Returns false to reject a vote or pre-vote request. */
         boolean allowsVote(RequestVoteRequestProto request) throws IOException;
 
-        /** Sees the reply to a vote or pre-vote request of this member. False turns it into a rejection. */
+        /**
+         * Intercepts the reply to this member's vote or pre-vote request. Returns false to turn it into a rejection.
+         */
         default boolean countsVote(RequestVoteRequestProto request, RequestVoteReplyProto reply) throws IOException {
             return true;
         }
 
-        /** The leader of this term asks this member to take over. */
+        /** Called when the leader of this term asks this member to take over. */
         default void beforeTransfer(long term) {}
     }
 
-    /** The transport whose vote replies the listeners see. */
+    /** A transport proxy that passes vote replies to the listeners. */
     interface GuardedTransport extends GrpcServices {
         GrpcServices unguarded();
     }
@@ -78,7 +81,7 @@ final class RaftTermGuard {
     private volatile List<Listener> listeners = List.of();
 
     /** Completes when all appends so far are on disk or have failed. Guarded by the lock. */
-    private CompletableFuture<?> appended = CompletableFuture.completedFuture(true);
+    private CompletableFuture<?> pendingAppends = CompletableFuture.completedFuture(true);
 
     /** Fails when the server has closed, and never completes otherwise. */
     private final CompletableFuture<AppendEntriesReplyProto> closed = new CompletableFuture<>();
@@ -86,8 +89,8 @@ final class RaftTermGuard {
     /** The term at the start of the running RPC, if that RPC can wait for an election thread. */
     private volatile long rpcTerm = NO_TERM;
 
-    /** Why this member must restart before it takes part again. */
-    private volatile @Nullable RuntimeException refusal;
+    /** The reason why this member must restart before it takes part in Raft again; normally null. */
+    private volatile @Nullable RuntimeException restartReason;
 
     /** @param restart restarts this member; must not block */
     RaftTermGuard(Consumer<Throwable> restart) {
@@ -95,17 +98,17 @@ final class RaftTermGuard {
     }
 
     /** Called before the Raft server starts. */
-    void setListeners(Listener... all) {
-        listeners = List.of(all);
+    void setListeners(Listener... newListeners) {
+        listeners = List.of(newListeners);
     }
 
-    /** Fails a waiting append. Ratis never completes one that was still queued when its log closed. */
+    /** Fails a waiting append. Ratis never completes an append that was still queued when its log closed. */
     void onServerClosed() {
         closed.completeExceptionally(new IOException("the server has stopped"));
     }
 
-    /** The server as the transport must call it. */
-    RaftServer around(RaftServer server) {
+    /** Returns a proxy of the server that guards incoming RPCs. The transport must call this proxy. */
+    RaftServer wrap(RaftServer server) {
         InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
             case "appendEntriesAsync" -> append(server, (AppendEntriesRequestProto) arguments[0]);
             case "requestVote" -> vote(server, (RequestVoteRequestProto) arguments[0]);
@@ -117,10 +120,10 @@ final class RaftTermGuard {
                 Proxy.newProxyInstance(RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, handler);
     }
 
-    /** The transport as the server must call it. */
-    GrpcServices around(GrpcServices transport) {
+    /** Returns a proxy of the transport that filters vote replies. The server must call this proxy. */
+    GrpcServices wrap(GrpcServices transport) {
         InvocationHandler handler = (_, method, arguments) -> switch (method.getName()) {
-            case "requestVote" -> askForVote(transport, (RequestVoteRequestProto) arguments[0]);
+            case "requestVote" -> sendVoteRequest(transport, (RequestVoteRequestProto) arguments[0]);
             case "unguarded" -> transport;
             default -> delegate(transport, method, arguments);
         };
@@ -128,11 +131,11 @@ final class RaftTermGuard {
                 GuardedTransport.class.getClassLoader(), new Class<?>[] {GuardedTransport.class}, handler);
     }
 
-    private RequestVoteReplyProto askForVote(GrpcServices transport, RequestVoteRequestProto request)
+    private RequestVoteReplyProto sendVoteRequest(GrpcServices transport, RequestVoteRequestProto request)
             throws IOException {
         RequestVoteReplyProto reply = transport.requestVote(request);
-        for (Listener each : listeners) {
-            if (!each.countsVote(request, reply)) {
+        for (Listener listener : listeners) {
+            if (!listener.countsVote(request, reply)) {
                 return reply.toBuilder()
                         .setServerReply(reply.getServerReply().toBuilder().setSuccess(false))
                         .build();
@@ -144,43 +147,43 @@ final class RaftTermGuard {
     private StartLeaderElectionReplyProto takeOver(RaftServer server, StartLeaderElectionRequestProto request)
             throws IOException {
         listeners.forEach(
-                each -> each.beforeTransfer(request.getLeaderLastEntry().getTerm()));
+                listener -> listener.beforeTransfer(request.getLeaderLastEntry().getTerm()));
         return startElection(server, request);
     }
 
     /** Makes this member a candidate, without a pre-vote. */
     StartLeaderElectionReplyProto startElection(RaftServer server, StartLeaderElectionRequestProto request)
             throws IOException {
-        return locked(() -> server.startLeaderElection(request));
+        return withLock(() -> server.startLeaderElection(request));
     }
 
     private static Object delegate(Object target, Method method, Object[] arguments) throws Throwable {
         try {
             return method.invoke(target, arguments);
-        } catch (InvocationTargetException failed) {
-            throw failed.getTargetException();
+        } catch (InvocationTargetException e) {
+            throw e.getTargetException();
         }
     }
 
     private CompletableFuture<AppendEntriesReplyProto> append(RaftServer server, AppendEntriesRequestProto request)
             throws IOException {
-        // This waits for a group that is being added. Ratis would append later, on another thread.
+        // This lookup blocks while the group is being added. Without it, Ratis would append later, on another thread.
         RaftServer.Division member = division(server, request.getServerRequest());
-        for (Listener each : listeners) {
-            each.beforeAppend(member, request);
+        for (Listener listener : listeners) {
+            listener.beforeAppend(member, request);
         }
         long term = request.getLeaderTerm();
         if (request.getEntriesCount() == 0
                 && member.getInfo().getLifeCycleState().isRunning()
                 && keepsRole(member, term)) {
-            // A follower with a slow disk still answers its leader's heartbeats.
+            // Heartbeats bypass the lock, so that a follower with a slow disk still responds to them.
             return server.appendEntriesAsync(request);
         }
-        return locked(() -> {
+        return withLock(() -> {
             if (keepsRole(member, term)) {
                 return appendInOrder(server, request);
             }
-            return CompletableFuture.completedFuture(endingCandidacy(
+            return CompletableFuture.completedFuture(callEndingCandidacy(
                     member,
                     term,
                     () -> IOUtils.getFromFuture(
@@ -195,34 +198,35 @@ final class RaftTermGuard {
     }
 
     /**
-     * Ratis acknowledges an entry that it receives twice at once. The flush index cannot tell whether that entry is on
-     * disk: until a truncation is done, it counts the truncated entries.
+     * Appends, and delays the reply until all earlier appends have completed, because Ratis acknowledges a duplicate
+     * entry at once. The flush index cannot tell whether that entry is on disk: until a truncation is done, it counts
+     * the truncated entries.
      */
     private CompletableFuture<AppendEntriesReplyProto> appendInOrder(
             RaftServer server, AppendEntriesRequestProto request) throws IOException {
         CompletableFuture<AppendEntriesReplyProto> reply = server.appendEntriesAsync(request)
-                .thenCombine(appended, (own, _) -> {
-                    if (own.getResult() == AppendResult.SUCCESS) {
+                .thenCombine(pendingAppends, (appendReply, _) -> {
+                    if (appendReply.getResult() == AppendResult.SUCCESS) {
                         listeners.forEach(Listener::afterAppend);
                     }
-                    return own;
+                    return appendReply;
                 });
-        appended = reply.handle((_, _) -> true);
+        pendingAppends = reply.handle((_, _) -> true);
         return reply;
     }
 
     private RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
         RaftServer.Division member = division(server, request.getServerRequest());
-        for (Listener each : listeners) {
-            if (!each.allowsVote(request)) {
+        for (Listener listener : listeners) {
+            if (!listener.allowsVote(request)) {
                 return rejection(member, request.getServerRequest());
             }
         }
         Rpc<RequestVoteReplyProto> vote = () -> server.requestVote(request);
         if (request.getPreVote()) {
-            return locked(vote);
+            return withLock(vote);
         }
-        return locked(() -> endingCandidacy(
+        return withLock(() -> callEndingCandidacy(
                 member,
                 request.getCandidateTerm(),
                 vote,
@@ -243,7 +247,7 @@ final class RaftTermGuard {
     private InstallSnapshotReplyProto installSnapshot(RaftServer server, InstallSnapshotRequestProto request)
             throws IOException {
         RaftServer.Division member = division(server, request.getServerRequest());
-        return locked(() -> endingCandidacy(
+        return withLock(() -> callEndingCandidacy(
                 member,
                 request.getLeaderTerm(),
                 () -> server.installSnapshot(request),
@@ -251,19 +255,20 @@ final class RaftTermGuard {
     }
 
     /**
-     * Runs an RPC that can end a candidacy. Its reply comes only when the thread of that election has ended. That thread does not take
-     * Ratis' monitor, so until then it can overwrite the stored term and vote with earlier ones.
+     * Runs an RPC that can end a candidacy, and then verifies the stored term. Ratis replies only when the election
+     * thread has ended. That thread does not take Ratis' monitor, so until then it can overwrite the stored term and
+     * vote with older values.
      *
-     * @param follows whether this member is a follower after this reply
+     * @param isFollowerAfter tests whether this member is a follower after a reply
      */
-    private <T> T endingCandidacy(RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> follows)
+    private <T> T callEndingCandidacy(RaftServer.Division member, long senderTerm, Rpc<T> rpc, Predicate<T> isFollowerAfter)
             throws IOException {
         rpcTerm = member.getInfo().getCurrentTerm();
         try {
             T reply = rpc.call();
             long term = Math.min(senderTerm, member.getInfo().getCurrentTerm());
-            if (follows.test(reply) && isOverwritten(member, term)) {
-                throw refuse("an earlier election has overwritten term " + term + " on disk");
+            if (isFollowerAfter.test(reply) && isOverwritten(member, term)) {
+                throw requireRestart("an earlier election has overwritten term " + term + " on disk");
             }
             return reply;
         } finally {
@@ -284,7 +289,7 @@ final class RaftTermGuard {
     private synchronized void endRpc() {
         rpcTerm = NO_TERM;
         notifyAll();
-        RuntimeException reason = refusal;
+        RuntimeException reason = restartReason;
         if (reason != null) {
             restart.accept(reason);
         }
@@ -304,11 +309,11 @@ final class RaftTermGuard {
             while (term > rpcTerm && deadline - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        if (term > rpcTerm || term != member.getCurrentTerm() || refusal != null) {
-            RuntimeException reason = refuse("an earlier election was still running in term " + term);
+        if (term > rpcTerm || term != member.getCurrentTerm() || restartReason != null) {
+            RuntimeException reason = requireRestart("an earlier election was still running in term " + term);
             if (rpcTerm == NO_TERM) {
                 restart.accept(reason);
             }
@@ -316,9 +321,9 @@ final class RaftTermGuard {
         }
     }
 
-    private RuntimeException refuse(String reason) {
+    private RuntimeException requireRestart(String reason) {
         RuntimeException refused = new IllegalStateException(reason);
-        refusal = refused;
+        restartReason = refused;
         return refused;
     }
 
@@ -326,18 +331,18 @@ final class RaftTermGuard {
         return server.getDivision(ProtoUtils.toRaftGroupId(request.getRaftGroupId()));
     }
 
-    private <T> T locked(Rpc<T> rpc) throws IOException {
+    private <T> T withLock(Rpc<T> rpc) throws IOException {
         try {
             if (!lock.tryLock(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new IOException("an earlier Raft RPC has not finished in " + WAIT_SECONDS_MAX + " seconds");
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("the server is stopping", stopping);
+            throw new IOException("the server is stopping", e);
         }
         try {
-            if (refusal != null) {
-                throw new IOException("this member restarts", refusal);
+            if (restartReason != null) {
+                throw new IOException("this member restarts", restartReason);
             }
             return rpc.call();
         } finally {

@@ -15,7 +15,7 @@ import org.apache.ratis.server.leader.LogAppender;
  * The gRPC transport of Ratis, with a {@link RaftTermGuard} and {@link RaftLogAppender}s. Ratis creates this class by its name. No state.
  */
 final class RaftTransport implements RpcType {
-    /** The parameter that has the guard. */
+    /** The key of the {@link RaftTermGuard} in Ratis' parameters. */
     static final String GUARD = "synap.term-guard";
 
     /** The transport of Ratis behind the guard. */
@@ -35,7 +35,7 @@ final class RaftTransport implements RpcType {
         return new GrpcFactory(parameters) {
             @Override
             public GrpcServices newRaftServerRpc(RaftServer server) {
-                return guard.around(super.newRaftServerRpc(guard.around(server)));
+                return guard.wrap(super.newRaftServerRpc(guard.wrap(server)));
             }
 
             @Override
@@ -45,7 +45,7 @@ final class RaftTransport implements RpcType {
                         server,
                         leader,
                         member,
-                        () -> server.getStateMachine() instanceof RaftStateMachine own && own.hasUnproposedRecords());
+                        () -> server.getStateMachine() instanceof RaftStateMachine stateMachine && stateMachine.hasUnproposedRecords());
             }
         };
     }

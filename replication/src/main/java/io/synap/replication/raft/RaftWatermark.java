@@ -16,10 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records what the files of Ratis must contain, so that {@link RaftStorageCheck} notices a loss that leaves no trace in them. Thread-safe.
+ * Records what the files of Ratis must contain, so that {@link RaftStorageCheck} detects data loss that leaves no trace
+ * in them. Thread-safe.
  *
- * <p>A fact is written after it has become durable and before it is acknowledged, but the file is synced only once per second. So it is
- * exact after a crash of the process, and a lower bound after a power cut. It never claims more than the disk had (decision 103).
+ * <p>An index, vote or configuration is recorded after it has become durable and before it is acknowledged, but this
+ * file is synced only once per second. It is therefore exact after a process crash, and a lower bound after a power
+ * cut. It is never ahead of Ratis' files (decision 103).
  */
 final class RaftWatermark implements Closeable {
     /**
@@ -54,12 +56,15 @@ final class RaftWatermark implements Closeable {
     private static final int BYTES = CONTENT_BYTES + Integer.BYTES;
     private static final long SYNC_SECONDS = 1;
 
-    /** Not a channel, which an interrupt of any writer would close. */
+    /** A RandomAccessFile, because an interrupt of any writing thread would close a FileChannel. */
     private final RandomAccessFile file;
 
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    /** Held during an fsync, for which the writers do not wait. It is taken before the monitor of this object. */
+    /**
+     * Held during an fsync, so that writers need not wait for it. Lock order: this lock before the monitor of this
+     * object.
+     */
     private final Object syncLock = new Object();
 
     /** Guarded by the sync lock. */
@@ -75,7 +80,10 @@ final class RaftWatermark implements Closeable {
         file = new RandomAccessFile(folder.resolve(NAME).toFile(), "rw");
     }
 
-    /** A file that is missing or damaged claims nothing. Earlier versions wrote none. */
+    /**
+     * Reads the stored state. Returns {@link State#UNKNOWN} if the file is damaged or missing, as in a folder of an
+     * older Synap version.
+     */
     static State read(Path folder) throws IOException {
         Path path = folder.resolve(NAME);
         if (!Files.exists(path) || Files.size(path) == 0) {
@@ -90,7 +98,7 @@ final class RaftWatermark implements Closeable {
         return stored;
     }
 
-    /** Replaces the content durably, while Ratis does not run. */
+    /** Replaces the content durably. Ratis must not be running. */
     static void store(Path folder, State state) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(folder.resolve(NAME).toFile(), "rw")) {
             file.write(encode(state));
@@ -105,8 +113,8 @@ final class RaftWatermark implements Closeable {
                 while (!closed.await(SYNC_SECONDS, TimeUnit.SECONDS)) {
                     sync();
                 }
-            } catch (IOException | InterruptedException failed) {
-                onFailure.accept(failed);
+            } catch (IOException | InterruptedException e) {
+                onFailure.accept(e);
             }
         });
     }
@@ -115,7 +123,7 @@ final class RaftWatermark implements Closeable {
         return state.term();
     }
 
-    /** The entries up to this index are durable, and match the log of the leader of this term. */
+    /** Records that the entries up to this index are durable, and match the log of the leader of this term. */
     synchronized void advance(long term, long index) throws IOException {
         // A late reply to an earlier leader can be about entries that were truncated meanwhile.
         if (term >= truncationTerm && index > state.index()) {
@@ -123,7 +131,10 @@ final class RaftWatermark implements Closeable {
         }
     }
 
-    /** Must return before the leader of this term removes the entries from this index on. */
+    /**
+     * Durably lowers the watermark to below this index. Must return before the leader of this term truncates the log
+     * there.
+     */
     void truncate(long term, long index) throws IOException {
         synchronized (this) {
             truncationTerm = term;
@@ -136,7 +147,7 @@ final class RaftWatermark implements Closeable {
     }
 
     synchronized void recordVote(RaftStorageMetadata durable) throws IOException {
-        // Concurrent callers can arrive in another order than they have read the vote.
+        // Concurrent callers may arrive out of order, so an older vote is ignored.
         if (durable.getTerm() > state.term() || (durable.getTerm() == state.term() && state.vote() == 0)) {
             write(state.withVote(durable));
         }
@@ -175,7 +186,7 @@ final class RaftWatermark implements Closeable {
                 .array();
     }
 
-    /** It is 0 for no bytes. */
+    /** Returns the CRC32C, which is 0 for an empty array. */
     private static int checksum(byte[] bytes) {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes);

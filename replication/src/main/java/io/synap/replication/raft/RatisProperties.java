@@ -9,7 +9,10 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 
 /** The configuration of Ratis. No state. */
 final class RatisProperties {
-    /** The most that Ratis reads at once. It cannot read the end of a log that has an entry of more than half of this. */
+    /**
+     * The maximum size of one read by Ratis. Ratis cannot read the end of a log that has an entry larger than half of
+     * this size.
+     */
     static final String READ_BYTES_MAX = "3MB";
 
     private static final int OUTSTANDING_APPENDS_MAX = 4;
@@ -17,11 +20,11 @@ final class RatisProperties {
 
     private RatisProperties() {}
 
-    static RaftProperties of(Path directory, String host, ClusterMember own) {
+    static RaftProperties of(Path directory, String host, ClusterMember self) {
         RaftProperties properties = new RaftProperties();
         RaftConfigKeys.Rpc.setType(properties, new RaftTransport());
         GrpcConfigKeys.Server.setHost(properties, host);
-        GrpcConfigKeys.Server.setPort(properties, own.port());
+        GrpcConfigKeys.Server.setPort(properties, self.port());
         RaftServerConfigKeys.setStorageDir(
                 properties,
                 List.of(directory.resolve(AppliedIndex.RAFT_DIRECTORY).toFile()));
@@ -36,22 +39,23 @@ final class RatisProperties {
         properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, "1s");
         properties.set(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, "2s");
         properties.set(RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_KEY, "10s");
-        // Above the timeout: a busy machine is no reason to step down.
+        // Well above the election timeout, so that a leader on a busy machine does not step down.
         properties.set(RaftServerConfigKeys.SLEEP_DEVIATION_THRESHOLD_KEY, "10s");
-        // By default Ratis stops for good after a pause of a minute, as in a machine that was suspended.
+        // By default Ratis shuts down permanently after a pause of one minute, as on a suspended machine.
         properties.set(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, "3650d");
-        // A member that catches up has all of these full of entries, and a heap of 256 MB.
+        // Keep these buffers small: a member that catches up fills all of them, and has a heap of 256 MB.
         properties.set(RaftServerConfigKeys.Log.SEGMENT_SIZE_MAX_KEY, "8MB");
         properties.set(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, "4MB");
         properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_NUM_MAX_KEY, "2");
         properties.set(RaftServerConfigKeys.Log.SEGMENT_CACHE_SIZE_MAX_KEY, "8MB");
         properties.set(RaftServerConfigKeys.Log.QUEUE_BYTE_LIMIT_KEY, "8MB");
         properties.set(RaftServerConfigKeys.Log.Appender.BUFFER_BYTE_LIMIT_KEY, READ_BYTES_MAX);
-        // The default waits five seconds after some errors. A member that returns would take itself for cut off
+        // The default policy waits five seconds after some errors. A returning member would consider itself partitioned
         // meanwhile.
         properties.set(RaftServerConfigKeys.Log.Appender.RETRY_POLICY_KEY, "1ms,10, 200ms,1000000");
         GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, OUTSTANDING_APPENDS_MAX);
-        // Each entry would be followed by one with the commit index, which followers learn from the leader anyway.
+        // With log metadata, each entry would be followed by an entry with the commit index, which followers learn from
+        // the leader anyway.
         properties.setBoolean(RaftServerConfigKeys.Log.LOG_METADATA_ENABLED_KEY, false);
         // RaftStateMachine decides when to checkpoint and purge; Ratis takes a snapshot only when it stops.
         properties.setInt(RaftServerConfigKeys.Log.PURGE_GAP_KEY, 1);
@@ -59,8 +63,8 @@ final class RatisProperties {
         properties.setLong(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, Long.MAX_VALUE);
         // Ratis keeps each reply on the heap for this time, and no entry is proposed twice.
         properties.set(RaftServerConfigKeys.RetryCache.EXPIRY_TIME_KEY, "1s");
-        // ReplicatedLog has batched the records of an entry already. Without any wait, a member whose disk stalls would
-        // get heartbeats without a pause.
+        // The wait is short, because ReplicatedLog already batches records. With no wait at all, a member whose disk
+        // stalls would be flooded with heartbeats.
         properties.set(RaftServerConfigKeys.Log.Appender.WAIT_TIME_MIN_KEY, "200us");
         return properties;
     }

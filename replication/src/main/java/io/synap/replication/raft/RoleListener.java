@@ -6,40 +6,41 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives the Raft role changes and RPCs of a member. Called by Ratis' threads; must not block. */
 public interface RoleListener {
-    /** This member is the leader, and has applied all committed entries. */
+    /** Called when this member is the leader and has applied all committed entries. */
     void onLeaderReady(long term);
 
-    /** Another member leads; null if nobody does, or if it is not known. */
+    /** Called when another member has become the leader. The argument is null if no leader is known. */
     void onLeaderChanged(@Nullable String leader);
 
-    /** This member has stepped down. */
+    /** Called when this member has stepped down. */
     void onStepDown();
 
     /**
-     * Transfers the leadership. Completes when another member leads, or at once if this member does not lead.
+     * Transfers the leadership. Completes when another member is the leader, or at once if this member is not the
+     * leader.
      *
-     * @param client the connection of the client of this member that wants it; 0 for none
-     * @param successor empty for any voter
+     * @param clientId the id of the requesting client's connection to this member; 0 for none
+     * @param successor the name of the successor; empty for any voter
      */
-    CompletableFuture<Void> transferLeadership(long client, String successor);
+    CompletableFuture<Void> transferLeadership(long clientId, String successor);
 
-    /** This leader has not reached a follower for some time. */
+    /** Called on the leader when a follower has been unreachable for some time. */
     void onFollowerUnreachable(String member);
 
-    /** This member lags so far that it needs a full sync from that member. */
+    /** Called when this member needs a full sync from the given member. */
     void onFullSyncNeeded(String member);
 
     /**
-     * The data of another member differs from the leader's after an entry.
+     * Called when another member's data differs from the leader's after an entry.
      *
-     * @param term in which the entry's operations were executed
-     * @return whether this member has compared its data after the same entry, and has the leader's
+     * @param term the term in which the entry's operations were executed
+     * @return whether this member has compared its own data after that entry, and it matched the leader's
      */
     boolean onDivergence(String member, long term, long number);
 
     /** Handles an RPC of another shard group, see {@link ShardGroupRpcConnection}. */
     CompletableFuture<byte[]> handleRpc(ByteBuffer request);
 
-    /** This member has failed, and must restart. */
+    /** Called when this member has failed and must restart. */
     void onFailure(Throwable reason);
 }

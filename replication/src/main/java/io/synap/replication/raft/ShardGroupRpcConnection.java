@@ -14,7 +14,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 public final class ShardGroupRpcConnection implements Closeable {
 
-    /** Begins each request. */
+    /** The prefix that distinguishes these requests from membership RPCs. */
     static final ByteString PREFIX = ByteString.copyFromUtf8("group ");
 
     private final RaftClient client;
@@ -34,8 +34,8 @@ public final class ShardGroupRpcConnection implements Closeable {
                     .getMessage()
                     .getContent()
                     .asReadOnlyByteBuffer();
-        } catch (RuntimeException unreachable) { // the transport throws these
-            throw new IOException(ClusterMember.name(member) + " does not answer", unreachable);
+        } catch (RuntimeException e) { // the transport throws these
+            throw new IOException(ClusterMember.name(member) + " does not answer", e);
         }
     }
 

@@ -16,28 +16,28 @@ final class SpareNodeRegistry {
 
     private final Map<String, SpareHeartbeat> heartbeats = new TreeMap<>();
 
-    /** Records a heartbeat, unless another server that runs has this name. */
+    /** Records a heartbeat, unless another live spare has the same name or the registry is full. */
     synchronized void onHeartbeat(SpareNodeStatus spare, long nanos) {
-        SpareHeartbeat before = heartbeats.get(spare.member().name());
-        boolean accepted = before == null
+        SpareHeartbeat previous = heartbeats.get(spare.member().name());
+        boolean accepted = previous == null
                 ? heartbeats.size() < COUNT_MAX
-                : before.spare.member().equals(spare.member()) || nanos - before.nanos > SILENT_NANOS_MAX;
+                : previous.spare.member().equals(spare.member()) || nanos - previous.nanos > SILENT_NANOS_MAX;
         if (accepted) {
             heartbeats.put(spare.member().name(), new SpareHeartbeat(spare, nanos));
         }
     }
 
-    /** Those that have reported during the last minute, by name. */
+    /** Returns the spares that have sent a heartbeat within the last minute, sorted by name. */
     synchronized List<SpareNodeStatus> all(long nanos) {
-        heartbeats.values().removeIf(each -> nanos - each.nanos > RETENTION_NANOS);
+        heartbeats.values().removeIf(heartbeat -> nanos - heartbeat.nanos > RETENTION_NANOS);
         return heartbeats.values().stream()
-                .map(each -> nanos - each.nanos > SILENT_NANOS_MAX
-                        ? new SpareNodeStatus(each.spare.member(), false, -1, each.spare.capabilities())
-                        : each.spare)
+                .map(heartbeat -> nanos - heartbeat.nanos > SILENT_NANOS_MAX
+                        ? new SpareNodeStatus(heartbeat.spare.member(), false, -1, heartbeat.spare.capabilities())
+                        : heartbeat.spare)
                 .toList();
     }
 
-    /** Forgets a spare, because it votes. */
+    /** Removes a spare that has become a voter. */
     synchronized void remove(String name) {
         heartbeats.remove(name);
     }

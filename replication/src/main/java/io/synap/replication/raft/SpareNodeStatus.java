@@ -7,8 +7,8 @@ package io.synap.replication.raft;
  * @param lag how many committed entries it lacks at most; -1 if that is not known
  */
 public record SpareNodeStatus(ClusterMember member, boolean reachable, long lag, MemberCapabilities capabilities) {
-    /** Its entry in the cluster status. */
-    public ClusterStatus.MemberProgress state() {
+    /** Returns this spare's entry in the cluster status. */
+    public ClusterStatus.MemberProgress toMemberProgress() {
         return new ClusterStatus.MemberProgress(member, ClusterStatus.Role.SPARE, reachable, lag, 0);
     }
 }

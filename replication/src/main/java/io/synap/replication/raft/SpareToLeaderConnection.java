@@ -17,17 +17,17 @@ public final class SpareToLeaderConnection implements Closeable {
     public SpareToLeaderConnection(RaftGroupClient group, String name) {
         this.group = group;
         this.leader = group.member(name);
-        this.client = group.client(name, RaftGroupClient.REPLY_TIME_MAX);
+        this.client = group.client(name, RaftGroupClient.RPC_TIMEOUT);
     }
 
     public ClusterMember leader() {
         return leader;
     }
 
-    /** The cluster as this member sees it. */
+    /** Fetches the cluster status as the presumed leader sees it. */
     public ClusterStatus status() throws IOException {
-        return call(open -> ClusterStatus.of(List.of(
-                open.getGroupManagementApi(leader.id()).info(group.raft().getGroupId()))));
+        return call(raftClient -> ClusterStatus.of(List.of(
+                raftClient.getGroupManagementApi(leader.id()).info(group.raftGroup().getGroupId()))));
     }
 
     /** Fetches the leader's own status. */
@@ -43,14 +43,14 @@ public final class SpareToLeaderConnection implements Closeable {
     }
 
     private MemberResponse send(MemberRequest request) throws IOException {
-        return call(open -> RaftGroupClient.send(open, leader, request));
+        return call(raftClient -> RaftGroupClient.send(raftClient, leader, request));
     }
 
     private <T> T call(RaftGroupClient.ClientRpc<T> rpc) throws IOException {
         try {
             return rpc.call(client);
-        } catch (RuntimeException unreachable) { // the transport throws these
-            throw new IOException(leader.name() + " does not answer", unreachable);
+        } catch (RuntimeException e) { // the transport throws these
+            throw new IOException(leader.name() + " does not answer", e);
         }
     }
 

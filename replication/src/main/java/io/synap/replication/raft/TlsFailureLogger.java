@@ -13,23 +13,26 @@ public final class TlsFailureLogger {
     private static final Logger LOG = LoggerFactory.getLogger(TlsFailureLogger.class);
     private static final int CAUSES_MAX = 20;
 
-    /** The members that a warning has named, and that have not answered since. */
+    /** The members for which a warning was logged, and that have not responded since. */
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     void onResponse(String member) {
         warned.remove(member);
     }
 
-    /** A member does not answer. */
+    /** Logs a warning, once per outage, if an RPC to a member has failed because of TLS. */
     void onFailure(String member, Throwable failure) {
         tlsCause(failure).ifPresent(reason -> warn(member, reason));
     }
 
-    /** The innermost cause of a failure, if TLS has caused it. The outer ones say only that the handshake has failed. */
+    /**
+     * Returns the innermost cause of a TLS failure; empty for other failures. The outer exceptions say only that the
+     * handshake has failed.
+     */
     public static Optional<Throwable> tlsCause(Throwable failure) {
-        return Stream.iterate(failure, each -> each != null, Throwable::getCause)
+        return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
                 .limit(CAUSES_MAX)
-                .dropWhile(each -> !(each instanceof SSLException))
+                .dropWhile(cause -> !(cause instanceof SSLException))
                 .reduce((_, inner) -> inner);
     }
 

@@ -38,11 +38,11 @@ final class TornTailGuard implements RaftTermGuard.Listener {
     private final RaftGroupId id;
     private volatile boolean isRestricted;
 
-    /** The last entry of each other voter, as heard since the start. Guarded by this. */
+    /** The last log entry that each other voter has reported since startup. Guarded by this. */
     private final Map<RaftPeerId, TermIndex> lastEntries = new HashMap<>();
 
     /** The term of the latest leader, and the highest index in its first append. Guarded by this. */
-    private TermIndex target = TermIndex.valueOf(0, 0);
+    private TermIndex catchUpTarget = TermIndex.valueOf(0, 0);
 
     /** @param folder the storage directory of the Raft group */
     TornTailGuard(Path folder, RaftServer server, RaftGroupId id) {
@@ -52,19 +52,19 @@ final class TornTailGuard implements RaftTermGuard.Listener {
         this.isRestricted = Files.exists(marker);
     }
 
-    /** Must be called before the end of the log is removed. */
+    /** Writes the marker file. Must be called before the torn tail is truncated. */
     static void mark(FileStore files, Path folder) throws IOException {
         ChecksummedTextFile.write(files, folder, NAME, "synap-torn 1\n");
     }
 
-    /** Called when Ratis has loaded the configuration. The only voter of a group has nobody to wait for. */
+    /** Called when Ratis has loaded the configuration. Lifts the restriction if this member is the only voter. */
     synchronized void onStarted() throws IOException {
         if (!isRestricted) {
             return;
         }
         var voters = server.getDivision(id).getRaftConf();
         if (voters.getAllPeers().size() == 1 && voters.getPeer(server.getId()) != null) {
-            lift();
+            liftRestriction();
         } else {
             LOG.warn(
                     "the end of the Raft log was incomplete, so this server votes only when all voters answer, or when"
@@ -84,16 +84,16 @@ final class TornTailGuard implements RaftTermGuard.Listener {
     }
 
     private synchronized void liftIfCaughtUp(RaftLog log, AppendEntriesRequestProto request) throws IOException {
-        if (request.getLeaderTerm() > target.getTerm()) {
+        if (request.getLeaderTerm() > catchUpTarget.getTerm()) {
             // The leader can still count an earlier acknowledgement for the entries that it has sent.
-            long sent = request.getPreviousLog().getIndex() + request.getEntriesCount();
-            target = TermIndex.valueOf(request.getLeaderTerm(), Math.max(sent, request.getLeaderCommit()));
+            long lastSentIndex = request.getPreviousLog().getIndex() + request.getEntriesCount();
+            catchUpTarget = TermIndex.valueOf(request.getLeaderTerm(), Math.max(lastSentIndex, request.getLeaderCommit()));
         }
         // The commit index of a leader covers the earlier terms only when it is in its own term.
         long commitIndex = log.getLastCommittedIndex();
         TermIndex committed = commitIndex < 0 ? null : log.getTermIndex(commitIndex);
-        if (committed != null && committed.compareTo(target) >= 0) {
-            lift();
+        if (committed != null && committed.compareTo(catchUpTarget) >= 0) {
+            liftRestriction();
         }
     }
 
@@ -105,26 +105,26 @@ final class TornTailGuard implements RaftTermGuard.Listener {
         if (!isRestricted || isProbe) {
             return !isRestricted;
         }
-        TermIndex last = TermIndex.valueOf(request.getCandidateLastEntry());
-        hear(RaftPeerId.valueOf(request.getServerRequest().getRequestorId()), last);
-        return isMostUpToDate(last);
+        TermIndex lastEntry = TermIndex.valueOf(request.getCandidateLastEntry());
+        recordLastEntry(RaftPeerId.valueOf(request.getServerRequest().getRequestorId()), lastEntry);
+        return isMostUpToDate(lastEntry);
     }
 
     @Override
     public synchronized boolean countsVote(RequestVoteRequestProto request, RequestVoteReplyProto reply)
             throws IOException {
         if (isRestricted && reply.hasLastEntry()) {
-            hear(RaftPeerId.valueOf(request.getServerRequest().getReplyId()), TermIndex.valueOf(reply.getLastEntry()));
+            recordLastEntry(RaftPeerId.valueOf(request.getServerRequest().getReplyId()), TermIndex.valueOf(reply.getLastEntry()));
         }
         if (isRestricted && isMostUpToDate(TermIndex.valueOf(request.getCandidateLastEntry()))) {
-            lift();
+            liftRestriction();
         }
         return !isRestricted;
     }
 
-    private void hear(RaftPeerId member, TermIndex last) throws IOException {
+    private void recordLastEntry(RaftPeerId member, TermIndex lastEntry) throws IOException {
         if (server.getDivision(id).getRaftConf().getPeer(member) != null) {
-            lastEntries.put(member, last);
+            lastEntries.put(member, lastEntry);
         }
     }
 
@@ -133,11 +133,14 @@ final class TornTailGuard implements RaftTermGuard.Listener {
                 .map(RaftPeer::getId)
                 .filter(voter -> !voter.equals(server.getId()))
                 .map(lastEntries::get)
-                .allMatch(last -> last != null && last.compareTo(candidate) <= 0);
+                .allMatch(lastEntry -> lastEntry != null && lastEntry.compareTo(candidate) <= 0);
     }
 
-    /** The directory is not synced: a marker that returns after a power cut loses nothing. */
-    private void lift() throws IOException {
+    /**
+     * Deletes the marker. The directory is not fsynced, because a marker that reappears after a power cut loses no
+     * data.
+     */
+    private void liftRestriction() throws IOException {
         if (Files.deleteIfExists(marker)) {
             LOG.info("the incomplete end of the Raft log no longer restricts the vote of this server");
         }

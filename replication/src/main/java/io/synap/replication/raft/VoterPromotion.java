@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Decides whether a non-voting server becomes a voter or stays a spare. Thread-safe.
  *
- * @param spare whether it leaves a vacancy to others
- * @param replaceSeconds after how long it replaces an unreachable voter; 0 for never
+ * @param spare whether the server is configured as a spare, which replaces lost voters but does not enlarge the group
+ * @param replaceSeconds how long a voter must be unreachable before the server replaces it; 0 for never
  */
 public record VoterPromotion(FileStore files, Path directory, boolean spare, int replaceSeconds) {
     /**
@@ -29,17 +29,20 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
         boolean wasReplaced() throws IOException;
     }
 
-    /** More would make every write slower, and not much safer. */
+    /** More voters would make every write slower, and not much safer. */
     static final int VOTERS_MAX = 5;
 
-    /** A new leader begins as if all members had been silent for two seconds. */
+    /**
+     * The lower bound of {@code replaceSeconds}, because a new leader starts as if all members had been silent for two
+     * seconds.
+     */
     private static final int REPLACE_SECONDS_MIN = 5;
 
     /**
-     * The vacancy that this server can fill now.
+     * Returns the vacancy that this server can fill, if any.
      *
-     * @param status does not list this server
-     * @throws IOException if the leader does not answer
+     * @param status a cluster status that does not list this server
+     * @throws IOException if the leader does not respond
      */
     public Optional<Vacancy> vacancy(RaftGroupClient group, String self, ClusterStatus status) throws IOException {
         return status.leader().isEmpty()
@@ -50,7 +53,8 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
 
     Optional<Vacancy> vacancy(ClusterStatus status, ReplacementCheck replacement) throws IOException {
         List<ClusterMember> voters = status.voters();
-        // The others must be a majority before and after the change, so that nothing depends on the new voter.
+        // The reachable voters must be a quorum before and after the change, so that availability does not depend on
+        // the new voter.
         long reachable = status.members().stream()
                 .filter(ClusterStatus.MemberProgress::reachable)
                 .count();
@@ -65,9 +69,9 @@ public record VoterPromotion(FileStore files, Path directory, boolean spare, int
         }
         long millis = TimeUnit.SECONDS.toMillis(Math.max(replaceSeconds, REPLACE_SECONDS_MIN));
         return status.members().stream()
-                .filter(each -> !each.reachable() && each.silentMillis() >= millis)
+                .filter(progress -> !progress.reachable() && progress.silentMillis() >= millis)
                 .max(Comparator.comparingLong(ClusterStatus.MemberProgress::silentMillis))
-                .map(each -> each.member().name())
-                .map(lost -> new Vacancy(status.without(lost), lost));
+                .map(progress -> progress.member().name())
+                .map(lost -> new Vacancy(status.votersExcept(lost), lost));
     }
 }

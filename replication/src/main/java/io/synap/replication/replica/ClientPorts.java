@@ -1,4 +1,4 @@
 package io.synap.replication.replica;
 
-/** The ports of a server for its clients; 0 if it does not have one. */
+/** A server's client ports; 0 for a port that it does not listen on. */
 public record ClientPorts(int http, int resp) {}

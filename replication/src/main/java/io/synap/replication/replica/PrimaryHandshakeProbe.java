@@ -9,22 +9,22 @@ import java.util.function.LongSupplier;
 
 /** Asks a server whether it would accept this one as its replica. Nothing changes on either side. Stateless. */
 public final class PrimaryHandshakeProbe {
-    private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private PrimaryHandshakeProbe() {}
 
     /**
-     * Waits for the answer, and closes the link.
+     * Performs the handshake, and closes the connection. It blocks for up to three seconds.
      *
-     * @return whether this server has a later history than that one, so that following it replaces data
-     * @throws IOException if this server cannot follow the other one; the message says why
+     * @return whether this server's history descends from the other server's, so that following it would replace data
+     * @throws IOException if this server cannot follow the other server; the message says why
      */
     public static boolean probe(
-            ReplicationLink link, ReplicationStorage source, ReplicaOptions options, ReplicationClocks timing)
+            ReplicationLink link, ReplicationStorage storage, ReplicaOptions options, ReplicationClocks clocks)
             throws IOException {
         StorageManifest primary = fetchManifest(
-                link, new ReplicaHandshake(source, options), options.following().replaces(), timing.nanos());
-        return source.manifest().manifest().descendsFrom(primary.history().id());
+                link, new ReplicaHandshake(storage, options), options.replicaOf().replacesUnrelatedData(), clocks.nanos());
+        return storage.manifest().manifest().descendsFrom(primary.history().id());
     }
 
     /**
@@ -49,23 +49,23 @@ public final class PrimaryHandshakeProbe {
 
     private static StorageManifest fetchManifest(
             ReplicationLink link, ReplicaHandshake handshake, boolean replaces, LongSupplier nanos) throws IOException {
-        Thread waiting = Thread.currentThread();
+        Thread waitingThread = Thread.currentThread();
         long start = nanos.getAsLong();
         try (ReplicationChannel channel = new ReplicationChannel(link)) {
-            link.onChange(() -> LockSupport.unpark(waiting));
+            link.onChange(() -> LockSupport.unpark(waitingThread));
             while (true) {
                 switch (channel.receive()) {
                     case null -> {
-                        long left = start + NANOS_MAX - nanos.getAsLong();
-                        if (left <= 0) {
+                        long remainingNanos = start + TIMEOUT_NANOS - nanos.getAsLong();
+                        if (remainingNanos <= 0) {
                             throw new IOException("it does not answer as a port for replicas does;"
                                     + " the primary's setting replication.port has the number");
                         }
-                        LockSupport.parkNanos(link, left);
+                        LockSupport.parkNanos(link, remainingNanos);
                     }
                     case ReplicationMessage.Challenge challenge ->
                         channel.send(handshake.respond(challenge, replaces, true));
-                    case ReplicationMessage.Refusal(boolean lasting, String reason) -> throw new IOException(reason);
+                    case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> throw new IOException(reason);
                     case ReplicationMessage.Welcome accepted -> {
                         handshake.check(accepted);
                         return accepted.manifest();

@@ -4,10 +4,10 @@ package io.synap.replication.replica;
  * The primary as its replica sees it.
  *
  * @param address the address of its replication port
- * @param problem why the replica is not connected, or applies nothing; empty if there is no problem, or was none yet
- * @param copiedBytes how much of the history files and the snapshot has arrived
- * @param copyBytes their size, which is an estimate while files arrive; 0 without a full sync
- * @param silentMillis the time since it was last heard; negative if it never was
+ * @param problem why the replica is not connected or not applying operations; empty if no problem has occurred
+ * @param copiedBytes the bytes of history files and snapshot that have arrived
+ * @param copyBytes the total size of the full sync, estimated while files arrive; 0 without a full sync
+ * @param silentMillis the time since the primary's last message; negative if there was none
  */
 public record PrimaryStatus(
         String address, Stage stage, String problem, long copiedBytes, long copyBytes, long silentMillis) {

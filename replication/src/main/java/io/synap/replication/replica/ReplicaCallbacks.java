@@ -14,24 +14,24 @@ public interface ReplicaCallbacks {
      */
     void replay(WalRecordBuilder record);
 
-    /** The primary has accepted this server, and clients reach it at these ports. */
-    void accepted(ClientPorts ports);
+    /** Called when the primary has accepted this server. The ports are the primary's client ports. */
+    void onAccepted(ClientPorts ports);
 
-    /** The data is being replaced, and must not be shown any more. */
-    void copying();
+    /** Called when a full sync starts. The data is being replaced, and must no longer be served. */
+    void onFullSyncStarted();
 
-    /** The data is the state of the primary at one moment, and can be shown. */
-    void complete();
+    /** Called when the data equals a point-in-time state of the primary, and may be served. */
+    void onDataConsistent();
 
-    /** The server must open its data again, because a copy has replaced it. */
+    /** Requests that the server reopens its data, because a full sync has replaced it or the hash seed has changed. */
     void reopen();
 
-    /** The replica's data does not match the primary's log. */
-    void failed(Throwable reason);
+    /** Called when the replica's data does not match the primary's log. */
+    void onFailure(Throwable reason);
 
     /** The clock to persist, so that a restart continues from this state time. */
     PersistedClock timeOf(long stateMillis, OptionalLong offsetMillis);
 
-    /** The primary has sent its {@link ReplicationClocks#offsetMillis}. */
-    default void clockOffset(long offsetMillis) {}
+    /** Called when the primary has sent its {@link ReplicationClocks#offsetMillis}. */
+    default void onClockOffset(long offsetMillis) {}
 }

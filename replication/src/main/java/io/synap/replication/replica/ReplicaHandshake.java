@@ -28,8 +28,8 @@ final class ReplicaHandshake {
     private byte[] challenge = new byte[0];
     private byte[] nonce = new byte[0];
 
-    ReplicaHandshake(ReplicationStorage source, ReplicaOptions options) {
-        this(() -> new Position(source.manifest().manifest(), source.sequences(), source.machine()::time), options);
+    ReplicaHandshake(ReplicationStorage storage, ReplicaOptions options) {
+        this(() -> new Position(storage.manifest().manifest(), storage.sequences(), storage.machine()::time), options);
     }
 
     ReplicaHandshake(Supplier<Position> position, ReplicaOptions options) {
@@ -38,20 +38,20 @@ final class ReplicaHandshake {
     }
 
     /**
-     * The replica's first message.
+     * Builds the replica's first message.
      *
-     * @param replaces whether it discards data that the primary does not have
-     * @param asks whether it only asks if it would be accepted
-     * @throws IOException if the primary has another version
+     * @param replaces whether the replica discards data that the primary does not have
+     * @param isProbe whether it only checks that it would be accepted
+     * @throws IOException if the primary has another protocol version
      */
-    ReplicationMessage.Hello respond(ReplicationMessage.Challenge from, boolean replaces, boolean asks)
+    ReplicationMessage.Hello respond(ReplicationMessage.Challenge primaryChallenge, boolean replaces, boolean isProbe)
             throws IOException {
-        if (from.version() != ReplicationSender.VERSION) {
-            throw new IOException("it speaks version " + from.version()
+        if (primaryChallenge.version() != ReplicationSender.VERSION) {
+            throw new IOException("it speaks version " + primaryChallenge.version()
                     + " of the replication protocol, and this server version " + ReplicationSender.VERSION
                     + "; both need the same version of Synap");
         }
-        challenge = from.nonce();
+        challenge = primaryChallenge.nonce();
         nonce = new byte[NONCE_BYTES];
         options.random().nextBytes(nonce);
         Position own = position.get();
@@ -64,24 +64,32 @@ final class ReplicaHandshake {
                 IntStream.range(0, HashSlots.SHARDS).mapToLong(own.times()).toArray(),
                 replaces,
                 options.clientPorts(),
-                asks,
+                isProbe,
                 options.levelMax());
     }
 
-    /** The connection has ended, so that no proof of it is valid any more. */
-    void end() {
+    /** Invalidates the proofs of a connection that has closed. */
+    void reset() {
         nonce = new byte[0];
     }
 
-    /** @throws IOException if the server does not know the secret */
+    /**
+     * Authenticates the primary.
+     *
+     * @throws IOException if it does not know the secret
+     */
     void checkProof(byte[] proof) throws IOException {
         options.secret().checkPrimary(proof, nonce, challenge);
     }
 
-    /** @throws IOException if the server is not the right one to follow */
-    void check(ReplicationMessage.Welcome accepted) throws IOException {
-        checkProof(accepted.proof());
-        List<String> path = List.of(accepted.path().split(" ", -1));
+    /**
+     * Authenticates the primary, and checks for a replication cycle.
+     *
+     * @throws IOException if this server must not follow it
+     */
+    void check(ReplicationMessage.Welcome welcome) throws IOException {
+        checkProof(welcome.proof());
+        List<String> path = List.of(welcome.path().split(" ", -1));
         if (path.getLast().equals(options.self())) {
             throw new IOException("it is this server itself");
         }

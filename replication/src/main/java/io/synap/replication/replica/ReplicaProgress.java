@@ -7,65 +7,65 @@ import java.util.ArrayDeque;
 
 /** One replica's sent and acknowledged positions. Thread-safe. */
 final class ReplicaProgress {
-    /** Before every log position, also the first one of the process. */
-    static final long NOTHING = -1;
+    /** A value below every log position, including the first of the process. */
+    static final long NO_POSITION = -1;
 
     /** The maximum number of messages that a replica has not acknowledged. */
-    private static final int UNCONFIRMED_MAX = 4096;
+    private static final int UNACKNOWLEDGED_MAX = 4096;
 
     private static final long ALIVE_MILLIS = 2_000;
 
     /**
-     * A part of the log that was sent.
+     * A batch of log records that was sent.
      *
-     * @param written everything before this log position of the process, see {@link OperationLog}, is before its end
-     * @param operations the number of operations that were sent up to its end
-     * @param millis when its first operation was executed
+     * @param logPosition a log position (see {@link OperationLog}); everything before it lies before {@code end}
+     * @param operations the total number of operations sent up to the end of this batch
+     * @param millis the execution time of the batch's first operation
      */
-    private record Part(WalPosition end, long written, long operations, long millis) {
-        Part including(long more) {
-            return new Part(end, more, operations, millis);
+    private record SentBatch(WalPosition end, long logPosition, long operations, long millis) {
+        SentBatch withLogPosition(long newLogPosition) {
+            return new SentBatch(end, newLogPosition, operations, millis);
         }
     }
 
-    /** The last part that was acknowledged, and those after it. */
-    private static final class Confirmed {
-        private final ArrayDeque<Part> open = new ArrayDeque<>();
-        private Part last;
-        /** When everything was acknowledged for the last time. */
-        private long currentMillis;
+    /** Tracks the last acknowledged batch and the batches in flight after it. */
+    private static final class AckTracker {
+        private final ArrayDeque<SentBatch> inFlight = new ArrayDeque<>();
+        private SentBatch lastAcknowledged;
+        /** The last time at which all batches were acknowledged. */
+        private long caughtUpMillis;
 
-        Confirmed(Part start) {
-            last = start;
-            currentMillis = start.millis;
+        AckTracker(SentBatch start) {
+            lastAcknowledged = start;
+            caughtUpMillis = start.millis;
         }
 
-        void until(WalPosition position, long nowMillis) {
-            for (Part next = open.peek(); next != null && !next.end.isAfter(position); next = open.peek()) {
-                last = open.remove();
+        void acknowledgeUpTo(WalPosition position, long nowMillis) {
+            for (SentBatch next = inFlight.peek(); next != null && !next.end.isAfter(position); next = inFlight.peek()) {
+                lastAcknowledged = inFlight.remove();
             }
-            if (open.isEmpty()) {
-                currentMillis = nowMillis;
+            if (inFlight.isEmpty()) {
+                caughtUpMillis = nowMillis;
             }
         }
 
-        void includes(long written) {
-            Part sent = open.pollLast();
+        void extendLastBatch(long logPosition) {
+            SentBatch sent = inFlight.pollLast();
             if (sent == null) {
-                last = last.including(written);
+                lastAcknowledged = lastAcknowledged.withLogPosition(logPosition);
             } else {
-                open.add(sent.including(written));
+                inFlight.add(sent.withLogPosition(logPosition));
             }
         }
 
         ReplicationLag lag(long operations, long unsentMillis, long nowMillis, OperationLog log) {
-            long missing = Math.max(0, operations - last.operations);
-            if (missing == 0) {
+            long missingOperations = Math.max(0, operations - lastAcknowledged.operations);
+            if (missingOperations == 0) {
                 return ReplicationLag.NONE;
             }
-            long idle = unsentMillis == 0 ? currentMillis : unsentMillis;
-            long since = open.isEmpty() ? idle : open.getFirst().millis;
-            return new ReplicationLag(missing, log.bytesAfter(last.end), Math.max(0, nowMillis - since));
+            long lagStartIfIdleMillis = unsentMillis == 0 ? caughtUpMillis : unsentMillis;
+            long lagStartMillis = inFlight.isEmpty() ? lagStartIfIdleMillis : inFlight.getFirst().millis;
+            return new ReplicationLag(missingOperations, log.bytesAfter(lastAcknowledged.end), Math.max(0, nowMillis - lagStartMillis));
         }
     }
 
@@ -75,14 +75,14 @@ final class ReplicaProgress {
 
     // Guarded by this.
     private ReplicaStatus.Stage stage = ReplicaStatus.Stage.COPYING;
-    private Confirmed applied;
-    private Confirmed synced;
-    private long heardMillis;
-    private boolean copySent;
-    /** When the first operation was executed that was read but not sent; 0 if there is none. */
+    private AckTracker applied;
+    private AckTracker synced;
+    private long lastAckMillis;
+    private boolean snapshotSent;
+    /** The execution time of the first operation that was read but not sent; 0 if there is none. */
     private long unsentMillis;
-    /** The position up to which the log was read for it, and the number of operations that were read. */
-    private ShardSequenceVector readUntil;
+    /** The sequences up to which the log was read for this replica. */
+    private ShardSequenceVector readSequences;
 
     private long operationsRead;
 
@@ -91,30 +91,31 @@ final class ReplicaProgress {
             String address,
             ClientPorts clientPorts,
             WalPosition start,
-            ShardSequenceVector shared,
+            ShardSequenceVector commonSequences,
             long nowMillis) {
         this.name = name;
         this.address = address;
         this.clientPorts = clientPorts;
-        // It may lack operations before the start, so it counts as having nothing until it acknowledges a part.
-        Part nothing = new Part(start, NOTHING, 0, nowMillis);
-        this.applied = new Confirmed(nothing);
-        this.synced = new Confirmed(nothing);
-        this.heardMillis = nowMillis;
-        this.readUntil = shared;
+        // The replica may lack operations before the start, so it counts as having nothing until it acknowledges a
+        // batch.
+        SentBatch emptyBatch = new SentBatch(start, NO_POSITION, 0, nowMillis);
+        this.applied = new AckTracker(emptyBatch);
+        this.synced = new AckTracker(emptyBatch);
+        this.lastAckMillis = nowMillis;
+        this.readSequences = commonSequences;
     }
 
-    synchronized void stage(ReplicaStatus.Stage now) {
-        stage = now;
+    synchronized void setStage(ReplicaStatus.Stage newStage) {
+        stage = newStage;
     }
 
-    synchronized void copySent() {
-        copySent = true;
+    synchronized void markSnapshotSent() {
+        snapshotSent = true;
     }
 
-    /** Whether it was sent a complete snapshot over this connection. */
-    synchronized boolean wasSentCopy() {
-        return copySent;
+    /** Whether a complete snapshot was sent over this connection. */
+    synchronized boolean wasSnapshotSent() {
+        return snapshotSent;
     }
 
     synchronized boolean isStreaming() {
@@ -134,54 +135,57 @@ final class ReplicaProgress {
         return address.substring(0, Math.max(0, address.lastIndexOf(':')));
     }
 
-    /** Whether it was heard just now. Replicas acknowledge at least once a second. */
+    /** Whether the replica is connected and has acknowledged recently. Replicas acknowledge at least once a second. */
     synchronized boolean isAlive(long nowMillis) {
-        return isConnected() && nowMillis - heardMillis < ALIVE_MILLIS;
+        return isConnected() && nowMillis - lastAckMillis < ALIVE_MILLIS;
     }
 
-    /** Whether it should acknowledge something before it is sent more. */
-    synchronized boolean isBehind() {
-        return synced.open.size() >= UNCONFIRMED_MAX;
+    /** Whether sending must pause until the replica has acknowledged more batches as synced. */
+    synchronized boolean isSendWindowFull() {
+        return synced.inFlight.size() >= UNACKNOWLEDGED_MAX;
     }
 
-    synchronized void read(ShardSequenceVector until, long operations, long firstUnsentMillis) {
-        readUntil = until;
+    synchronized void recordRead(ShardSequenceVector until, long operations, long firstUnsentMillis) {
+        readSequences = until;
         operationsRead = operations;
         unsentMillis = firstUnsentMillis;
     }
 
-    synchronized void sent(WalPosition end, long written, long operations, long millis) {
-        Part part = new Part(end, written, operations, millis);
-        applied.open.add(part);
-        synced.open.add(part);
+    synchronized void recordSent(WalPosition end, long logPosition, long operations, long millis) {
+        SentBatch batch = new SentBatch(end, logPosition, operations, millis);
+        applied.inFlight.add(batch);
+        synced.inFlight.add(batch);
     }
 
-    /** Everything before this log position of the process is before the end of the last part that was sent. */
-    synchronized void includes(long written) {
-        applied.includes(written);
-        synced.includes(written);
+    /** Records that the last sent batch covers everything before this log position. */
+    synchronized void extendLastBatch(long logPosition) {
+        applied.extendLastBatch(logPosition);
+        synced.extendLastBatch(logPosition);
     }
 
-    synchronized void confirmed(WalPosition appliedEnd, WalPosition syncedEnd, long nowMillis) {
-        heardMillis = nowMillis;
+    synchronized void recordAcknowledged(WalPosition appliedEnd, WalPosition syncedEnd, long nowMillis) {
+        lastAckMillis = nowMillis;
         if (isStreaming()) {
-            applied.until(appliedEnd, nowMillis);
-            synced.until(syncedEnd, nowMillis);
+            applied.acknowledgeUpTo(appliedEnd, nowMillis);
+            synced.acknowledgeUpTo(syncedEnd, nowMillis);
         }
     }
 
-    /** The position up to which its disk has the log. */
+    /** The position up to which the replica has the log on disk. */
     synchronized WalPosition syncedEnd() {
-        return synced.last.end;
+        return synced.lastAcknowledged.end;
     }
 
-    /** Everything before this log position of the process is in its state, or on its disk; {@link #NOTHING} if it is not connected. */
-    synchronized long confirmed(boolean onDisk) {
-        return isStreaming() ? (onDisk ? synced : applied).last.written : NOTHING;
+    /**
+     * Returns the log position up to which the replica has applied operations or, with {@code onDisk}, synced them;
+     * {@link #NO_POSITION} if it is not streaming.
+     */
+    synchronized long acknowledgedPosition(boolean onDisk) {
+        return isStreaming() ? (onDisk ? synced : applied).lastAcknowledged.logPosition : NO_POSITION;
     }
 
     synchronized ReplicaStatus status(ShardSequenceVector primary, long nowMillis, OperationLog log) {
-        long operations = operationsRead + readUntil.countUntil(primary);
+        long operations = operationsRead + readSequences.countUntil(primary);
         ReplicationLag appliedLag = applied.lag(operations, unsentMillis, nowMillis, log);
         return new ReplicaStatus(
                 name,
@@ -191,6 +195,6 @@ final class ReplicaProgress {
                 Math.max(0, primary.total() - appliedLag.operations()),
                 appliedLag,
                 synced.lag(operations, unsentMillis, nowMillis, log),
-                Math.max(0, nowMillis - heardMillis));
+                Math.max(0, nowMillis - lastAckMillis));
     }
 }

@@ -18,92 +18,92 @@ public final class ReplicaRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRegistry.class);
 
     /** The maximum number of replicas in the list, connected or not. */
-    private static final int LISTED_MAX = 64;
+    private static final int REPLICAS_MAX = 64;
 
-    private final ReplicationStorage source;
-    private final ReplicationClocks timing;
-    private final ConcurrentHashMap<String, ReplicaProgress> all = new ConcurrentHashMap<>();
-    private final Set<String> needingCopy = ConcurrentHashMap.newKeySet();
+    private final ReplicationStorage storage;
+    private final ReplicationClocks clocks;
+    private final ConcurrentHashMap<String, ReplicaProgress> replicasByName = new ConcurrentHashMap<>();
+    private final Set<String> needingFullSync = ConcurrentHashMap.newKeySet();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final LongAdder sentBytes = new LongAdder();
     private final LongAdder sentOperations = new LongAdder();
     private final LongAdder fullSyncs = new LongAdder();
     private final LongAdder failedFullSyncs = new LongAdder();
-    private final AtomicLong wanted = new AtomicLong();
-    private final AtomicLong wantedOnDisk = new AtomicLong();
-    private volatile Runnable feeds = () -> {};
+    private final AtomicLong awaitedPosition = new AtomicLong();
+    private final AtomicLong awaitedSyncedPosition = new AtomicLong();
+    private volatile Runnable wakeSenders = () -> {};
 
-    public ReplicaRegistry(ReplicationStorage source, ReplicationClocks timing) {
-        this.source = source;
-        this.timing = timing;
+    public ReplicaRegistry(ReplicationStorage storage, ReplicationClocks clocks) {
+        this.storage = storage;
+        this.clocks = clocks;
     }
 
     /**
-     * Counts the connected replicas that acknowledged a WAL position of this process, see {@link OperationLog}.
+     * Counts the connected replicas that have acknowledged a log position (see {@link OperationLog}).
      *
-     * @param onDisk whether they must have it on disk; otherwise in their state
+     * @param onDisk whether they must have synced it, or only applied it
      */
     public int countAcknowledged(long position, boolean onDisk) {
         int count = 0;
-        for (ReplicaProgress each : all.values()) {
-            count += each.confirmed(onDisk) >= position ? 1 : 0;
+        for (ReplicaProgress replica : replicasByName.values()) {
+            count += replica.acknowledgedPosition(onDisk) >= position ? 1 : 0;
         }
         return count;
     }
 
     /**
-     * Lets the replicas have everything before this log position of the process soon, because a client waits for it.
+     * Requests prompt replication up to this log position, because a client is waiting for it.
      *
-     * @param onDisk whether they sync it, whatever their fsync policy
+     * @param onDisk whether the replicas must also fsync, regardless of their fsync policy
      */
-    public void want(long position, boolean onDisk) {
-        wanted.accumulateAndGet(position, Math::max);
-        if (onDisk && wantedOnDisk.getAndAccumulate(position, Math::max) < position) {
-            feeds.run();
+    public void requestReplication(long position, boolean onDisk) {
+        awaitedPosition.accumulateAndGet(position, Math::max);
+        if (onDisk && awaitedSyncedPosition.getAndAccumulate(position, Math::max) < position) {
+            wakeSenders.run();
         }
     }
 
-    /** The last log position that a client wants on replicas. */
-    long wanted() {
-        return wanted.get();
+    /** The highest log position whose replication a client has waited for. */
+    long awaitedPosition() {
+        return awaitedPosition.get();
     }
 
-    /** The last log position that a client wants on the disks of replicas. */
-    long wantedOnDisk() {
-        return wantedOnDisk.get();
+    /** The highest log position whose fsync on replicas a client has waited for. */
+    long awaitedSyncedPosition() {
+        return awaitedSyncedPosition.get();
     }
 
     /** Sets an action that wakes the senders of all replicas. */
-    void wakeFeeds(Runnable wake) {
-        feeds = wake;
+    void setSenderWakeup(Runnable wake) {
+        wakeSenders = wake;
     }
 
-    /** The names of the replicas that receive the log and answer, and lack something before a log position of this process. */
-    public List<String> lagging(long position) {
-        long now = timing.stateMillis().getAsLong();
-        return all.values().stream()
-                .filter(each -> each.isStreaming() && each.isAlive(now) && each.confirmed(false) < position)
-                .map(each -> each.name)
+    /** Returns the names of the live, streaming replicas that have not yet applied this log position. */
+    public List<String> laggingReplicas(long position) {
+        long now = clocks.stateMillis().getAsLong();
+        return replicasByName.values().stream()
+                .filter(replica -> replica.isStreaming() && replica.isAlive(now) && replica.acknowledgedPosition(false) < position)
+                .map(replica -> replica.name)
                 .toList();
     }
 
-    public int connected() {
-        return (int) all.values().stream().filter(ReplicaProgress::isConnected).count();
+    public int connectedCount() {
+        return (int) replicasByName.values().stream().filter(ReplicaProgress::isConnected).count();
     }
 
     /** Adds an action that runs whenever a replica has acknowledged something. It must only wake another thread. */
-    public void onConfirmed(Runnable action) {
+    public void addAckListener(Runnable action) {
         listeners.add(action);
     }
 
-    /** All known replicas by their names. */
+    /** Returns the status of all known replicas, sorted by name. */
     public List<ReplicaStatus> status() {
-        List<ReplicaStatus> list = new ArrayList<>();
-        ShardSequenceVector applied = ShardSequenceVector.applied(source.machine());
-        long now = timing.stateMillis().getAsLong();
-        all.values().forEach(each -> list.add(each.status(applied, now, source.log())));
-        list.sort(Comparator.comparing(ReplicaStatus::name));
-        return list;
+        List<ReplicaStatus> statuses = new ArrayList<>();
+        ShardSequenceVector applied = ShardSequenceVector.applied(storage.machine());
+        long now = clocks.stateMillis().getAsLong();
+        replicasByName.values().forEach(replica -> statuses.add(replica.status(applied, now, storage.log())));
+        statuses.sort(Comparator.comparing(ReplicaStatus::name));
+        return statuses;
     }
 
     /** The bytes that were sent to replicas since the start. */
@@ -126,69 +126,69 @@ public final class ReplicaRegistry {
         return failedFullSyncs.sum();
     }
 
-    /** The stored log cannot be read for this replica, so next time it receives a snapshot. */
+    /** Forces a full sync at the replica's next connection, because the stored log cannot be read for it. */
     void requireFullSync(String name) {
-        needingCopy.add(name);
+        needingFullSync.add(name);
     }
 
-    /** Whether {@link #requireFullSync} was called since the last time. */
+    /** Returns whether {@link #requireFullSync} was called for this replica, and clears the request. */
     boolean takeFullSyncRequest(String name) {
-        return needingCopy.remove(name);
+        return needingFullSync.remove(name);
     }
 
-    /** Whether the last connection of a replica has brought it a complete snapshot. */
-    boolean wasSentCopy(String name) {
-        ReplicaProgress last = all.get(name);
-        return last != null && last.wasSentCopy();
+    /** Whether a complete snapshot was sent over the replica's last connection. */
+    boolean wasSnapshotSent(String name) {
+        ReplicaProgress last = replicasByName.get(name);
+        return last != null && last.wasSnapshotSent();
     }
 
-    /** Whether a replica with this name is connected, and not just the rest of a connection that was cut. */
-    boolean isTaken(String name) {
-        ReplicaProgress present = all.get(name);
-        return present != null && present.isAlive(timing.stateMillis().getAsLong());
+    /** Whether a live replica has this name. A half-open connection does not count. */
+    boolean isNameInUse(String name) {
+        ReplicaProgress registered = replicasByName.get(name);
+        return registered != null && registered.isAlive(clocks.stateMillis().getAsLong());
     }
 
     /**
-     * Whether the replica that asks is the one that has its name: it is connected, and wants to follow this server at
-     * another address.
+     * Whether a handshake comes from the replica that is registered under its name. That happens when a connected
+     * replica probes this server at another address.
      */
-    boolean isSame(ReplicationMessage.Hello asking, ReplicationLink link) {
-        ReplicaProgress present = all.get(asking.name());
-        return present != null && present.isFrom(link.peer(), asking.clientPorts());
+    boolean isSameReplica(ReplicationMessage.Hello hello, ReplicationLink link) {
+        ReplicaProgress registered = replicasByName.get(hello.name());
+        return registered != null && registered.isFrom(link.peer(), hello.clientPorts());
     }
 
-    /** Replaces an earlier connection with the same name. */
-    void opened(ReplicaProgress replica) {
-        ReplicaProgress before = all.put(replica.name, replica);
-        if (before != null && before.isConnected()) {
+    /** Registers a replica, replacing an earlier connection with the same name. */
+    void register(ReplicaProgress replica) {
+        ReplicaProgress previous = replicasByName.put(replica.name, replica);
+        if (previous != null && previous.isConnected()) {
             LOG.warn(
                     "two replicas have the name {}, or one has connected again; with replication.name each can have"
                             + " its own",
                     replica.name);
         }
-        if (all.size() > LISTED_MAX) {
-            all.values().stream().filter(each -> !each.isConnected()).findAny().ifPresent(this::forget);
+        if (replicasByName.size() > REPLICAS_MAX) {
+            replicasByName.values().stream().filter(each -> !each.isConnected()).findAny().ifPresent(this::evict);
         }
     }
 
-    private void forget(ReplicaProgress replica) {
-        all.remove(replica.name, replica);
-        source.log().holds().release(replica.name);
+    private void evict(ReplicaProgress replica) {
+        replicasByName.remove(replica.name, replica);
+        storage.log().holds().release(replica.name);
     }
 
-    void confirmed() {
+    void notifyAckListeners() {
         listeners.forEach(Runnable::run);
     }
 
-    void sent(long bytes) {
+    void recordSentBytes(long bytes) {
         sentBytes.add(bytes);
     }
 
-    void sentOperations(long operations) {
+    void recordSentOperations(long operations) {
         sentOperations.add(operations);
     }
 
-    void copied(boolean completely) {
-        (completely ? fullSyncs : failedFullSyncs).increment();
+    void recordFullSync(boolean succeeded) {
+        (succeeded ? fullSyncs : failedFullSyncs).increment();
     }
 }

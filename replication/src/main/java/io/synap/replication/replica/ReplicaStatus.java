@@ -4,12 +4,12 @@ package io.synap.replication.replica;
  * A replica as its primary sees it.
  *
  * @param name the name that the replica has given itself
- * @param address the other end of its connection
- * @param clientPorts where clients reach it
- * @param operations the number of operations in its state
- * @param applied how far its state is behind
- * @param synced how far its disk is behind
- * @param silentMillis the time since it was last heard
+ * @param address the remote address of its connection
+ * @param clientPorts the ports at which clients reach it
+ * @param operations the number of operations that it has applied
+ * @param applied the lag of its in-memory state
+ * @param synced the lag of its disk
+ * @param silentMillis the time since its last acknowledgement
  */
 public record ReplicaStatus(
         String name,
@@ -22,11 +22,11 @@ public record ReplicaStatus(
         long silentMillis) {
     /** A replica's sync stage. */
     public enum Stage {
-        /** It receives a snapshot, because the log does not have everything that it lacks. */
+        /** The replica is receiving a full sync, because the log does not have everything that it lacks. */
         COPYING,
-        /** It receives the log. */
+        /** The replica is receiving the log. */
         STREAMING,
-        /** It is not connected. */
+        /** The replica is disconnected. */
         AWAY
     }
 }

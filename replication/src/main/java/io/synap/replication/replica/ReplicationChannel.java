@@ -1,7 +1,7 @@
 package io.synap.replication.replica;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.ManifestFile;
@@ -18,8 +18,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages over a link. Confined to one thread. Each frame has a running number and a checksum, so a frame that is damaged,
- * lost, repeated or out of order ends the link.
+ * Sends and receives replication messages over a connection. Confined to one thread. Each frame has a sequence number
+ * and a checksum, so a damaged, lost, duplicated or reordered frame closes the connection.
  *
  * <pre>
  *  0  u32  CRC32C of the rest
@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 final class ReplicationChannel implements Closeable {
     static final int HEADER_BYTES = 9;
 
-    private static final byte LOG_BYTES = 6;
+    private static final byte LOG_BYTES_TYPE = 6;
 
     private final ReplicationLink link;
-    private int sent;
-    private int received;
+    private int sentFrames;
+    private int receivedFrames;
 
     ReplicationChannel(ReplicationLink link) {
         this.link = link;
@@ -45,22 +45,25 @@ final class ReplicationChannel implements Closeable {
         return link;
     }
 
-    /** Returns the size of the frame. */
+    /** Sends a message, and returns the size of its frame. */
     int send(ReplicationMessage message) {
         ByteBuffer frame = encode(message);
         send(frame);
         return frame.capacity();
     }
 
-    /** Sends {@link ReplicationMessage.LogBytes}, which stand in the frame after {@link #HEADER_BYTES} of free room. It is not copied. */
+    /**
+     * Sends a {@link ReplicationMessage.LogBytes} message without copying it. The payload must follow
+     * {@link #HEADER_BYTES} of free space in the array.
+     */
     void sendLog(byte[] frame) {
-        frame[8] = LOG_BYTES;
+        frame[8] = LOG_BYTES_TYPE;
         send(ByteBuffer.wrap(frame));
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // Each buffer is one whole frame.
     private void send(ByteBuffer frame) {
-        frame.putInt(4, sent++);
+        frame.putInt(4, sentFrames++);
         frame.putInt(0, checksum(frame.array()));
         link.send(frame.array());
     }
@@ -76,13 +79,13 @@ final class ReplicationChannel implements Closeable {
         if (bytes.length < HEADER_BYTES || frame.getInt(0) != checksum(bytes)) {
             throw new IOException("a frame of " + link.peer() + " is damaged, or not one of a Synap server");
         }
-        if (frame.getInt(4) != received++) {
+        if (frame.getInt(4) != receivedFrames++) {
             throw new IOException("a frame of " + link.peer() + " is missing or repeated");
         }
         try {
             return decode(frame.position(HEADER_BYTES));
-        } catch (RuntimeException wrong) {
-            throw new IOException("a message of " + link.peer() + " is malformed", wrong);
+        } catch (RuntimeException e) {
+            throw new IOException("a message of " + link.peer() + " is malformed", e);
         }
     }
 
@@ -95,11 +98,11 @@ final class ReplicationChannel implements Closeable {
     private static ByteBuffer encode(ReplicationMessage message) {
         return switch (message) {
             case ReplicationMessage.Challenge(int version, byte[] nonce) ->
-                put(begin(1, 8 + nonce.length).putInt(version), nonce);
+                put(newFrame(1, 8 + nonce.length).putInt(version), nonce);
             case ReplicationMessage.Hello hello -> {
                 byte[] name = text(hello.name());
                 byte[] manifest = text(ManifestFile.print(hello.manifest()));
-                ByteBuffer frame = begin(
+                ByteBuffer frame = newFrame(
                         2,
                         30
                                 + hello.nonce().length
@@ -115,100 +118,100 @@ final class ReplicationChannel implements Closeable {
                 byte[] manifest = text(ManifestFile.print(welcome.manifest()));
                 byte[] path = text(welcome.path());
                 ByteBuffer frame =
-                        begin(3, 44 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
+                        newFrame(3, 44 + welcome.proof().length + manifest.length + path.length + 2 * VECTOR_BYTES);
                 put(put(frame, welcome.proof()), manifest).putLong(welcome.hashSeed());
                 put(put(frame, welcome.completeAt()), welcome.common());
                 frame.putLong(welcome.stateMillis());
                 yield put(put(frame, path), welcome.clientPorts())
                         .putLong(welcome.offsetMillis().orElseThrow());
             }
-            case ReplicationMessage.Refusal(boolean lasting, String reason) -> {
+            case ReplicationMessage.Refusal(boolean isPermanent, String reason) -> {
                 byte[] text = text(reason);
-                yield put(begin(4, 5 + text.length).put(flag(lasting)), text);
+                yield put(newFrame(4, 5 + text.length).put(flag(isPermanent)), text);
             }
             case ReplicationMessage.SnapshotBytes(byte[] bytes) ->
-                begin(5, bytes.length).put(bytes);
+                newFrame(5, bytes.length).put(bytes);
             case ReplicationMessage.LogBytes(byte[] bytes) ->
-                begin(LOG_BYTES, bytes.length).put(bytes);
-            case ReplicationMessage.Sent(WalPosition end, boolean current, OptionalLong offsetMillis) ->
-                put(begin(7, 25), end).put(flag(current)).putLong(offsetMillis.orElseThrow());
-            case ReplicationMessage.SyncWanted() -> begin(9, 0);
+                newFrame(LOG_BYTES_TYPE, bytes.length).put(bytes);
+            case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) ->
+                put(newFrame(7, 25), end).put(flag(isCaughtUp)).putLong(offsetMillis.orElseThrow());
+            case ReplicationMessage.SyncRequest() -> newFrame(9, 0);
             case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) ->
-                put(put(begin(8, 32), applied), synced);
-            case ReplicationMessage.RunMessage aboutRuns -> encodeRuns(aboutRuns);
+                put(put(newFrame(8, 32), applied), synced);
+            case ReplicationMessage.HistoryFileMessage fileMessage -> encodeHistoryFileMessage(fileMessage);
         };
     }
 
-    private static ByteBuffer encodeRuns(ReplicationMessage.RunMessage message) {
+    private static ByteBuffer encodeHistoryFileMessage(ReplicationMessage.HistoryFileMessage message) {
         return switch (message) {
-            case ReplicationMessage.RunHello(byte[] nonce, byte[] proof) ->
-                put(put(begin(10, 8 + nonce.length + proof.length), nonce), proof);
-            case ReplicationMessage.RunsOffered(byte[] proof) -> put(begin(11, 4 + proof.length), proof);
-            case ReplicationMessage.SnapshotWanted() -> begin(12, 0);
-            case ReplicationMessage.ListRuns() -> begin(13, 0);
-            case ReplicationMessage.FetchRun(RunId run) -> put(begin(14, RUN_ID_BYTES), run);
-            case ReplicationMessage.RunList(List<RunId> runs, boolean last) -> {
-                ByteBuffer frame = begin(15, runs.size() * RUN_ID_BYTES + 1);
-                runs.forEach(run -> put(frame, run));
+            case ReplicationMessage.HistoryFileHello(byte[] nonce, byte[] proof) ->
+                put(put(newFrame(10, 8 + nonce.length + proof.length), nonce), proof);
+            case ReplicationMessage.HistoryFilesOffered(byte[] proof) -> put(newFrame(11, 4 + proof.length), proof);
+            case ReplicationMessage.SnapshotRequest() -> newFrame(12, 0);
+            case ReplicationMessage.ListHistoryFiles() -> newFrame(13, 0);
+            case ReplicationMessage.FetchHistoryFile(HistoryFileId fileId) -> put(newFrame(14, FILE_ID_BYTES), fileId);
+            case ReplicationMessage.HistoryFileList(List<HistoryFileId> fileIds, boolean last) -> {
+                ByteBuffer frame = newFrame(15, fileIds.size() * FILE_ID_BYTES + 1);
+                fileIds.forEach(fileId -> put(frame, fileId));
                 yield frame.put(flag(last));
             }
-            case ReplicationMessage.RunBytes(RunId run, long fileBytes, byte[] bytes) ->
-                put(begin(16, RUN_ID_BYTES + 8 + bytes.length), run)
+            case ReplicationMessage.HistoryFileBytes(HistoryFileId fileId, long fileBytes, byte[] bytes) ->
+                put(newFrame(16, FILE_ID_BYTES + 8 + bytes.length), fileId)
                         .putLong(fileBytes)
                         .put(bytes);
-            case ReplicationMessage.RunUnavailable(RunId run) -> put(begin(17, RUN_ID_BYTES), run);
+            case ReplicationMessage.HistoryFileUnavailable(HistoryFileId fileId) -> put(newFrame(17, FILE_ID_BYTES), fileId);
         };
     }
 
     private static ReplicationMessage decode(ByteBuffer frame) {
         byte type = frame.get(8);
         return switch (type) {
-            case 1 -> new ReplicationMessage.Challenge(frame.getInt(), bytes(frame));
+            case 1 -> new ReplicationMessage.Challenge(frame.getInt(), readBytes(frame));
             case 2 ->
                 new ReplicationMessage.Hello(
-                        bytes(frame),
-                        bytes(frame),
-                        text(frame),
-                        manifest(frame),
-                        sequences(frame),
-                        ofShards(frame),
+                        readBytes(frame),
+                        readBytes(frame),
+                        readText(frame),
+                        readManifest(frame),
+                        readSequences(frame),
+                        readShardValues(frame),
                         frame.get() != 0,
-                        ports(frame),
+                        readPorts(frame),
                         frame.get() != 0,
-                        frame.hasRemaining() ? frame.getInt() : ReplicationMessage.Hello.RUNS_LEVEL - 1);
+                        frame.hasRemaining() ? frame.getInt() : ReplicationMessage.Hello.HISTORY_FILES_LEVEL - 1);
             case 3 ->
                 new ReplicationMessage.Welcome(
-                        bytes(frame),
-                        manifest(frame),
+                        readBytes(frame),
+                        readManifest(frame),
                         frame.getLong(),
-                        sequences(frame),
-                        sequences(frame),
+                        readSequences(frame),
+                        readSequences(frame),
                         frame.getLong(),
-                        text(frame),
-                        ports(frame),
-                        optional(frame));
-            case 4 -> new ReplicationMessage.Refusal(frame.get() != 0, text(frame));
-            case 5 -> new ReplicationMessage.SnapshotBytes(rest(frame));
-            case LOG_BYTES -> new ReplicationMessage.LogBytes(rest(frame));
-            case 7 -> new ReplicationMessage.Sent(position(frame), frame.get() != 0, optional(frame));
-            case 8 -> new ReplicationMessage.Acknowledged(position(frame), position(frame));
-            case 9 -> new ReplicationMessage.SyncWanted();
-            case 10 -> new ReplicationMessage.RunHello(bytes(frame), bytes(frame));
-            case 11 -> new ReplicationMessage.RunsOffered(bytes(frame));
-            case 12 -> new ReplicationMessage.SnapshotWanted();
-            case 13 -> new ReplicationMessage.ListRuns();
-            case 14 -> new ReplicationMessage.FetchRun(run(frame));
-            case 15 -> new ReplicationMessage.RunList(runs(frame), frame.get() != 0);
-            case 16 -> new ReplicationMessage.RunBytes(run(frame), frame.getLong(), rest(frame));
-            case 17 -> new ReplicationMessage.RunUnavailable(run(frame));
+                        readText(frame),
+                        readPorts(frame),
+                        readOptionalLong(frame));
+            case 4 -> new ReplicationMessage.Refusal(frame.get() != 0, readText(frame));
+            case 5 -> new ReplicationMessage.SnapshotBytes(readRemaining(frame));
+            case LOG_BYTES_TYPE -> new ReplicationMessage.LogBytes(readRemaining(frame));
+            case 7 -> new ReplicationMessage.Sent(readPosition(frame), frame.get() != 0, readOptionalLong(frame));
+            case 8 -> new ReplicationMessage.Acknowledged(readPosition(frame), readPosition(frame));
+            case 9 -> new ReplicationMessage.SyncRequest();
+            case 10 -> new ReplicationMessage.HistoryFileHello(readBytes(frame), readBytes(frame));
+            case 11 -> new ReplicationMessage.HistoryFilesOffered(readBytes(frame));
+            case 12 -> new ReplicationMessage.SnapshotRequest();
+            case 13 -> new ReplicationMessage.ListHistoryFiles();
+            case 14 -> new ReplicationMessage.FetchHistoryFile(readFileId(frame));
+            case 15 -> new ReplicationMessage.HistoryFileList(readFileIds(frame), frame.get() != 0);
+            case 16 -> new ReplicationMessage.HistoryFileBytes(readFileId(frame), frame.getLong(), readRemaining(frame));
+            case 17 -> new ReplicationMessage.HistoryFileUnavailable(readFileId(frame));
             default -> throw new IllegalArgumentException("unknown type " + type);
         };
     }
 
     private static final int VECTOR_BYTES = 8 * HashSlots.SHARDS;
-    private static final int RUN_ID_BYTES = 16;
+    private static final int FILE_ID_BYTES = 16;
 
-    private static ByteBuffer begin(int type, int bytes) {
+    private static ByteBuffer newFrame(int type, int bytes) {
         return ByteBuffer.allocate(HEADER_BYTES + bytes).put(8, (byte) type).position(HEADER_BYTES);
     }
 
@@ -224,9 +227,9 @@ final class ReplicationChannel implements Closeable {
         return put(frame, sequences.toArray());
     }
 
-    private static ByteBuffer put(ByteBuffer frame, long[] ofShards) {
-        for (long each : ofShards) {
-            frame.putLong(each);
+    private static ByteBuffer put(ByteBuffer frame, long[] shardValues) {
+        for (long value : shardValues) {
+            frame.putLong(value);
         }
         return frame;
     }
@@ -235,8 +238,8 @@ final class ReplicationChannel implements Closeable {
         return frame.putInt(ports.http()).putInt(ports.resp());
     }
 
-    private static ByteBuffer put(ByteBuffer frame, RunId run) {
-        return frame.putLong(run.high()).putLong(run.low());
+    private static ByteBuffer put(ByteBuffer frame, HistoryFileId fileId) {
+        return frame.putLong(fileId.high()).putLong(fileId.low());
     }
 
     private static byte flag(boolean value) {
@@ -247,7 +250,7 @@ final class ReplicationChannel implements Closeable {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static byte[] bytes(ByteBuffer frame) {
+    private static byte[] readBytes(ByteBuffer frame) {
         int length = frame.getInt();
         if (length < 0 || length > frame.remaining()) {
             throw new IllegalArgumentException("a length is out of range");
@@ -257,52 +260,52 @@ final class ReplicationChannel implements Closeable {
         return bytes;
     }
 
-    private static byte[] rest(ByteBuffer frame) {
+    private static byte[] readRemaining(ByteBuffer frame) {
         byte[] bytes = new byte[frame.remaining()];
         frame.get(bytes);
         return bytes;
     }
 
-    private static String text(ByteBuffer frame) {
-        return new String(bytes(frame), StandardCharsets.UTF_8);
+    private static String readText(ByteBuffer frame) {
+        return new String(readBytes(frame), StandardCharsets.UTF_8);
     }
 
-    private static StorageManifest manifest(ByteBuffer frame) {
-        return ManifestFile.parse(text(frame));
+    private static StorageManifest readManifest(ByteBuffer frame) {
+        return ManifestFile.parse(readText(frame));
     }
 
-    private static ShardSequenceVector sequences(ByteBuffer frame) {
-        return ShardSequenceVector.of(ofShards(frame));
+    private static ShardSequenceVector readSequences(ByteBuffer frame) {
+        return ShardSequenceVector.of(readShardValues(frame));
     }
 
-    private static long[] ofShards(ByteBuffer frame) {
+    private static long[] readShardValues(ByteBuffer frame) {
         long[] numbers = new long[HashSlots.SHARDS];
         Arrays.setAll(numbers, shard -> frame.getLong());
         return numbers;
     }
 
-    /** A last field, which servers below feature level 4 neither send nor read. */
-    private static OptionalLong optional(ByteBuffer frame) {
+    /** Reads an optional trailing field, which servers below feature level 4 neither send nor read. */
+    private static OptionalLong readOptionalLong(ByteBuffer frame) {
         return frame.hasRemaining() ? OptionalLong.of(frame.getLong()) : OptionalLong.empty();
     }
 
-    private static RunId run(ByteBuffer frame) {
-        return new RunId(frame.getLong(), frame.getLong());
+    private static HistoryFileId readFileId(ByteBuffer frame) {
+        return new HistoryFileId(frame.getLong(), frame.getLong());
     }
 
-    private static List<RunId> runs(ByteBuffer frame) {
-        List<RunId> runs = new ArrayList<>();
-        while (frame.remaining() >= RUN_ID_BYTES) {
-            runs.add(run(frame));
+    private static List<HistoryFileId> readFileIds(ByteBuffer frame) {
+        List<HistoryFileId> fileIds = new ArrayList<>();
+        while (frame.remaining() >= FILE_ID_BYTES) {
+            fileIds.add(readFileId(frame));
         }
-        return runs;
+        return fileIds;
     }
 
-    private static ClientPorts ports(ByteBuffer frame) {
+    private static ClientPorts readPorts(ByteBuffer frame) {
         return new ClientPorts(frame.getInt(), frame.getInt());
     }
 
-    private static WalPosition position(ByteBuffer frame) {
+    private static WalPosition readPosition(ByteBuffer frame) {
         return new WalPosition(frame.getLong(), frame.getLong());
     }
 

@@ -9,26 +9,29 @@ public interface ReplicationLink extends Closeable {
     /** The size of the largest frame. */
     int FRAME_BYTES_MAX = 1 << 20;
 
-    /** Sends a frame, which must not be changed afterwards. Frames that cannot be sent are lost with the link. */
+    /** Sends a frame, which must not be changed afterwards. Unsent frames are lost if the connection fails. */
     void send(byte[] frame);
 
-    /** The size of the frames that the network has not taken yet. */
+    /** The total size of the frames that are not yet written to the network. */
     long unsentBytes();
 
     /**
-     * The next frame that has arrived; null if there is none yet.
+     * Returns the next received frame; null if there is none yet.
      *
-     * @throws IOException if the link has ended, after everything that had arrived was returned
+     * @throws IOException if the connection is closed and all received frames were returned
      */
     byte @Nullable [] receive() throws IOException;
 
-    /** Sets an action that runs, on any thread, when one of the other methods would return something else than before. */
+    /**
+     * Sets a callback that runs, on any thread, when the result of another method changes: a frame arrives, data is
+     * sent, or the connection closes.
+     */
     void onChange(Runnable wake);
 
     /** The address of the other server. */
     String peer();
 
-    /** Ends the link after everything was sent. */
+    /** Closes the connection after all frames are sent. */
     @Override
     void close();
 }

@@ -1,26 +1,26 @@
 package io.synap.replication.replica;
 
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.snapshot.StorageManifest;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** The messages of the replication protocol, in this order. */
+/** The messages of the replication protocol, in the order in which they are used. */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared, and their arrays belong to one reader.
 sealed interface ReplicationMessage {
-    /** The primary begins; the replica must prove that it knows the secret. */
+    /** The primary's first message. The replica must prove that it knows the secret. */
     record Challenge(int version, byte[] nonce) implements ReplicationMessage {}
 
     /**
-     * The replica describes its data.
+     * The replica's handshake, which describes its data.
      *
-     * @param name names the replica in the primary's list
-     * @param times when the last operation of each shard was executed
+     * @param name the replica's name in the primary's list of replicas
+     * @param times the execution time of the last operation of each shard
      * @param replaces whether it discards data that has nothing in common with the primary's
-     * @param clientPorts where clients reach the replica
-     * @param asks whether it only asks if it would be accepted
+     * @param clientPorts the ports at which clients reach the replica
+     * @param isProbe whether it only checks that it would be accepted
      * @param levelMax the highest feature level that it understands
      */
     record Hello(
@@ -35,18 +35,18 @@ sealed interface ReplicationMessage {
             boolean asks,
             int levelMax)
             implements ReplicationMessage {
-        /** The feature level from which servers send {@link #levelMax}, and the messages about runs. */
-        static final int RUNS_LEVEL = 7;
+        /** The feature level from which servers send {@link #levelMax} and the history file messages. */
+        static final int HISTORY_FILES_LEVEL = 7;
     }
 
     /**
      * The primary accepts the replica.
      *
-     * @param manifest its histories; with the snapshot that it sends, if the replica needs one
-     * @param completeAt before these sequences, the snapshot is not the state of any moment
+     * @param manifest the primary's histories, and the snapshot that follows if the replica needs one
+     * @param completeAt the sequences that the replica must reach before the snapshot's data is consistent
      * @param common the last position that the replica's data has in common with the primary's
-     * @param stateMillis the time of the state now
-     * @param path the servers from the first primary to the sender, by random numbers
+     * @param stateMillis the primary's current state time
+     * @param path the random ids of the servers in the replication chain, from the first primary to the sender
      * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
      */
     record Welcome(
@@ -61,7 +61,7 @@ sealed interface ReplicationMessage {
             OptionalLong offsetMillis)
             implements ReplicationMessage {}
 
-    /** The primary refuses the replica; with a lasting reason, it tries again only after a long pause. */
+    /** The primary refuses the replica. After a permanent refusal, the replica retries only after a long backoff. */
     record Refusal(boolean lasting, String reason) implements ReplicationMessage {}
 
     /** The next bytes of the snapshot. */
@@ -71,45 +71,51 @@ sealed interface ReplicationMessage {
     record LogBytes(byte[] bytes) implements ReplicationMessage {}
 
     /**
-     * Everything before this position of the primary's log was sent.
+     * Everything before this position of the primary's log was sent. The message also serves as a heartbeat.
      *
-     * @param current whether the primary had nothing more, so that its state at that moment is the same
+     * @param isCaughtUp whether the primary had nothing more to send, so that both have the same state
      * @param offsetMillis see {@link ReplicationClocks}; empty if the frame ends before it
      */
     record Sent(WalPosition end, boolean current, OptionalLong offsetMillis) implements ReplicationMessage {}
 
-    /** Clients wait until the replica has on its disk what it has received. */
-    record SyncWanted() implements ReplicationMessage {}
+    /** Asks the replica to fsync what it has received, because clients are waiting for that. */
+    record SyncRequest() implements ReplicationMessage {}
 
     /** The replica has applied, and stored durably, everything before these positions of the primary's log. */
     record Acknowledged(WalPosition applied, WalPosition synced) implements ReplicationMessage {}
 
-    /** The messages that transfer the files of runs. */
-    sealed interface RunMessage extends ReplicationMessage {}
+    /** The messages that transfer history files. */
+    sealed interface HistoryFileMessage extends ReplicationMessage {}
 
-    /** In place of {@link Hello}: the server only fetches files. */
-    record RunHello(byte[] nonce, byte[] proof) implements RunMessage {}
+    /** The handshake of a server that only fetches history files; it replaces {@link Hello}. */
+    record HistoryFileHello(byte[] nonce, byte[] proof) implements HistoryFileMessage {}
 
-    /** Requests may follow. It answers {@link RunHello}, and begins a full sync. */
-    record RunsOffered(byte[] proof) implements RunMessage {}
+    /**
+     * The primary accepts history file requests. This is the response to {@link HistoryFileHello}, and the first
+     * message of a full sync.
+     */
+    record HistoryFilesOffered(byte[] proof) implements HistoryFileMessage {}
 
-    /** The replica has the files, so the full sync continues with {@link Welcome}. After the snapshot it requests the remaining ones. */
-    record SnapshotWanted() implements RunMessage {}
+    /**
+     * The replica has fetched the history files, so the full sync continues with {@link Welcome}. After the snapshot,
+     * it requests the remaining files.
+     */
+    record SnapshotRequest() implements HistoryFileMessage {}
 
-    sealed interface RunRequest extends RunMessage {}
+    sealed interface HistoryFileRequest extends HistoryFileMessage {}
 
-    /** Asks for the runs that a full sync needs. */
-    record ListRuns() implements RunRequest {}
+    /** Requests the list of history files that a full sync needs. */
+    record ListHistoryFiles() implements HistoryFileRequest {}
 
-    record FetchRun(RunId run) implements RunRequest {}
+    record FetchHistoryFile(HistoryFileId run) implements HistoryFileRequest {}
 
-    sealed interface RunResponse extends RunMessage {}
+    sealed interface HistoryFileResponse extends HistoryFileMessage {}
 
-    record RunList(List<RunId> runs, boolean last) implements RunResponse {}
+    record HistoryFileList(List<HistoryFileId> runs, boolean last) implements HistoryFileResponse {}
 
     /** The next bytes of a file. */
-    record RunBytes(RunId run, long fileBytes, byte[] bytes) implements RunResponse {}
+    record HistoryFileBytes(HistoryFileId run, long fileBytes, byte[] bytes) implements HistoryFileResponse {}
 
     /** The file is missing or damaged. */
-    record RunUnavailable(RunId run) implements RunResponse {}
+    record HistoryFileUnavailable(HistoryFileId run) implements HistoryFileResponse {}
 }

@@ -21,42 +21,58 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replica's side: connects to the primary, and continues its log here. Confined to one thread, which calls {@link #step}
- * repeatedly, except {@link #status} and {@link #path}.
+ * The replica's side of replication: connects to the primary, and replays its log on this server. Confined to one
+ * thread, which calls {@link #step} repeatedly; only {@link #status} and {@link #path} are thread-safe.
+ *
+ * <p>After the handshake, the primary chooses one of two modes:
+ *
+ * <ul>
+ *   <li>Streaming: each record is applied and appended to the local log. The replica acknowledges the positions that it
+ *       has applied and synced, at least once a second.
+ *   <li>Full sync: the replica fetches the history files, then the snapshot, then the remaining history files. This
+ *       receiver then finishes, and the server reopens its data.
+ * </ul>
+ *
+ * <p>A snapshot alone is not a point-in-time state, so its data is not served until the log has made it consistent.
+ * While the local log or the history store has no capacity, the receiver stops reading, which applies backpressure to
+ * the primary.
+ *
+ * <p>After an I/O error it reconnects in one second; after a permanent refusal or a full disk, in 30 seconds. An
+ * operation that does not match the local data is fatal, and is reported to {@link ReplicaCallbacks#onFailure}.
  */
 public final class ReplicationReceiver implements Closeable {
-    /** Opens links to the primary. */
+    /** Opens connections to the primary. */
     @FunctionalInterface
     public interface Connector {
-        /** Waits until the link is open. */
+        /** Blocks until the connection is open. */
         ReplicationLink connect() throws IOException;
     }
 
-    /** A position of the primary's log, and that of this server's log with the same content. */
-    private record Mark(WalPosition primary, long own) {}
+    /** A position in the primary's log, and the corresponding position in the local log. */
+    private record PositionMapping(WalPosition primary, long local) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationReceiver.class);
     private static final int UNSYNCED_MAX = 1024;
     private static final int MESSAGES_PER_STEP = 64;
     private static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long REFUSAL_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final ReplicationStorage source;
-    private final ReplicaCallbacks node;
+    private final ReplicationStorage storage;
+    private final ReplicaCallbacks callbacks;
     private final ReplicaOptions options;
     private final String primary;
     private final ReplicaHandshake handshake;
-    private final ReplicationClocks timing;
+    private final ReplicationClocks clocks;
     private final Connector connector;
-    private final WalRecordReassembler records = new WalRecordReassembler();
+    private final WalRecordReassembler reassembler = new WalRecordReassembler();
     private final WalRecordBuilder record = new WalRecordBuilder();
-    private final ArrayDeque<Mark> unsynced = new ArrayDeque<>();
+    private final ArrayDeque<PositionMapping> unsynced = new ArrayDeque<>();
 
-    private ReplicaOfState following;
+    private ReplicaOfState replicaOfState;
     private @Nullable ReplicationChannel channel;
-    private @Nullable RunReceiver runs;
-    private @Nullable FullSyncReceiver copy;
+    private @Nullable HistoryFileReceiver historyFileReceiver;
+    private @Nullable FullSyncReceiver fullSync;
     private ReplicationMessage.@Nullable Welcome welcome;
     /** The primary's state time on the local clock, as of the handshake. */
     private PersistedClock time = PersistedClock.NONE;
@@ -64,96 +80,100 @@ public final class ReplicationReceiver implements Closeable {
     /** Whether the record was read, but not applied, because the log or the unwritten history is at its limit. */
     private boolean blocked;
 
-    /** Whether the primary knows this server, so that it expects to hear from it. */
+    /** Whether this server has sent its handshake, so that the primary expects heartbeats. */
     private boolean handshakeDone;
 
-    private boolean complete;
-    /** Whether the data could be shown before the copy began that is being received. */
-    private boolean completeBefore;
+    private boolean isConsistent;
+    /** Whether the data could be served before the current full sync began. */
+    private boolean wasConsistentBeforeFullSync;
 
-    private boolean over;
+    private boolean isFinished;
     private WalPosition applied = WalPosition.START;
     private WalPosition synced = WalPosition.START;
-    private ReplicationMessage.@Nullable Acknowledged confirmed;
-    private long confirmedNanos;
+    private ReplicationMessage.@Nullable Acknowledged lastAck;
+    private long lastAckNanos;
     private long retryNanos;
-    private long heardNanos;
+    private long lastReceivedNanos;
 
     private volatile PrimaryStatus status;
-    private volatile long heardMillis = -1;
+    private volatile long lastReceivedMillis = -1;
     private volatile String path;
 
-    /** @param complete whether the present data can be shown */
+    /**
+     * Creates a receiver, which connects in its first step.
+     *
+     * @param isConsistent whether the current data may be served
+     */
     public ReplicationReceiver(
-            ReplicationStorage source,
-            ReplicaCallbacks node,
+            ReplicationStorage storage,
+            ReplicaCallbacks callbacks,
             ReplicaOptions options,
-            ReplicationClocks timing,
+            ReplicationClocks clocks,
             Connector connector,
-            boolean complete) {
-        this.source = source;
-        this.node = node;
+            boolean isConsistent) {
+        this.storage = storage;
+        this.callbacks = callbacks;
         this.options = options;
-        this.following = options.following();
-        this.primary = following.primary();
-        this.handshake = new ReplicaHandshake(source, options);
-        this.timing = timing;
+        this.replicaOfState = options.replicaOf();
+        this.primary = replicaOfState.primary();
+        this.handshake = new ReplicaHandshake(storage, options);
+        this.clocks = clocks;
         this.connector = connector;
-        this.complete = complete;
-        this.retryNanos = timing.nanos().getAsLong();
+        this.isConsistent = isConsistent;
+        this.retryNanos = clocks.nanos().getAsLong();
         this.path = options.self();
-        this.status = new PrimaryStatus(primary, PrimaryStatus.Stage.CONNECTING, "", 0, 0, heardMillis);
+        this.status = new PrimaryStatus(primary, PrimaryStatus.Stage.CONNECTING, "", 0, 0, lastReceivedMillis);
     }
 
-    /** The servers from the first primary to this one. */
+    /** The ids of the servers in the replication chain, from the first primary to this server. */
     public String path() {
         return path;
     }
 
     public PrimaryStatus status() {
-        PrimaryStatus now = status;
-        long heard = heardMillis;
-        long silent = heard < 0 ? -1 : Math.max(0, timing.stateMillis().getAsLong() - heard);
-        return new PrimaryStatus(now.address(), now.stage(), now.problem(), now.copiedBytes(), now.copyBytes(), silent);
+        PrimaryStatus lastStatus = status;
+        long receivedMillis = lastReceivedMillis;
+        long silentMillis = receivedMillis < 0 ? -1 : Math.max(0, clocks.stateMillis().getAsLong() - receivedMillis);
+        return new PrimaryStatus(lastStatus.address(), lastStatus.stage(), lastStatus.problem(), lastStatus.copiedBytes(), lastStatus.copyBytes(), silentMillis);
     }
 
-    private void show(PrimaryStatus.Stage stage, String problem) {
-        long received = (runs == null ? 0 : runs.receivedBytes()) + (copy == null ? 0 : copy.received());
-        long expected = (runs == null ? 0 : runs.expectedBytes()) + (copy == null ? 0 : copy.expected());
+    private void updateStatus(PrimaryStatus.Stage stage, String problem) {
+        long received = (historyFileReceiver == null ? 0 : historyFileReceiver.receivedBytes()) + (fullSync == null ? 0 : fullSync.receivedBytes());
+        long expected = (historyFileReceiver == null ? 0 : historyFileReceiver.expectedBytes()) + (fullSync == null ? 0 : fullSync.expectedBytes());
         status = new PrimaryStatus(primary, stage, problem, received, expected, -1);
     }
 
     /**
-     * Does a limited part of the work.
+     * Does a bounded amount of work.
      *
-     * @return after how many nanoseconds it must be called again at the latest; 0 if there is more to do
+     * @return the maximum delay until the next call, in nanoseconds; 0 if there is more to do
      */
     public long step() {
-        if (over) {
+        if (isFinished) {
             return HEARTBEAT_NANOS;
         }
         try {
-            ReplicationChannel open = channel;
-            if (open == null) {
-                long wait = retryNanos - timing.nanos().getAsLong();
-                if (wait > 0) {
-                    return wait;
+            ReplicationChannel openChannel = channel;
+            if (openChannel == null) {
+                long waitNanos = retryNanos - clocks.nanos().getAsLong();
+                if (waitNanos > 0) {
+                    return waitNanos;
                 }
-                open = new ReplicationChannel(connector.connect());
-                open.link().onChange(options.wake());
-                channel = open;
-                heardNanos = timing.nanos().getAsLong();
+                openChannel = new ReplicationChannel(connector.connect());
+                openChannel.link().onChange(options.wake());
+                channel = openChannel;
+                lastReceivedNanos = clocks.nanos().getAsLong();
             }
-            return receive(open);
-        } catch (RunReceiver.NoSpaceException full) {
-            disconnect(String.valueOf(full.getMessage()), REFUSED_NANOS);
+            return receive(openChannel);
+        } catch (HistoryFileReceiver.NoSpaceException e) {
+            disconnect(String.valueOf(e.getMessage()), REFUSAL_BACKOFF_NANOS);
             return 0;
-        } catch (IOException failed) {
-            disconnect(String.valueOf(failed.getMessage()), RETRY_NANOS);
+        } catch (IOException e) {
+            disconnect(String.valueOf(e.getMessage()), RETRY_NANOS);
             return 0;
-        } catch (RuntimeException different) {
-            over = true;
-            node.failed(different);
+        } catch (RuntimeException e) {
+            isFinished = true;
+            callbacks.onFailure(e);
             return 0;
         }
     }
@@ -162,197 +182,201 @@ public final class ReplicationReceiver implements Closeable {
         if (!problem.equals(status.problem())) {
             LOG.warn("the primary {} cannot be followed: {}", primary, problem);
         }
-        boolean abandoned = copy != null && completeBefore;
-        endLink();
+        boolean abandoned = fullSync != null && wasConsistentBeforeFullSync;
+        closeConnection();
         if (abandoned) {
-            // The data that the copy was to replace is still here, and may be the last there is.
-            complete = true;
-            node.complete();
+            // Serve the old data again: the full sync did not replace it, and it may be the only remaining copy.
+            isConsistent = true;
+            callbacks.onDataConsistent();
         }
-        retryNanos = timing.nanos().getAsLong() + pauseNanos;
-        show(PrimaryStatus.Stage.CONNECTING, problem);
+        retryNanos = clocks.nanos().getAsLong() + pauseNanos;
+        updateStatus(PrimaryStatus.Stage.CONNECTING, problem);
     }
 
-    private void endLink() {
-        ReplicationChannel open = channel;
+    private void closeConnection() {
+        ReplicationChannel openChannel = channel;
         channel = null;
-        if (open != null) {
-            open.close();
+        if (openChannel != null) {
+            openChannel.close();
         }
-        endCopy();
-        records.clear();
+        closeFullSync();
+        reassembler.clear();
         unsynced.clear();
         blocked = false;
         welcome = null;
         handshakeDone = false;
-        handshake.end();
+        handshake.reset();
         applied = WalPosition.START;
         synced = WalPosition.START;
-        confirmed = null;
+        lastAck = null;
     }
 
-    private void endCopy() {
-        try (FullSyncReceiver _ = copy;
-                RunReceiver _ = runs) {
-            copy = null;
-            runs = null;
-        } catch (IOException failed) {
-            LOG.debug("the file of an unfinished copy could not be closed", failed);
+    private void closeFullSync() {
+        try (FullSyncReceiver _ = fullSync;
+                HistoryFileReceiver _ = historyFileReceiver) {
+            fullSync = null;
+            historyFileReceiver = null;
+        } catch (IOException e) {
+            LOG.debug("the file of an unfinished copy could not be closed", e);
         }
     }
 
-    private long receive(ReplicationChannel from) throws IOException {
-        int left = MESSAGES_PER_STEP;
-        while (left > 0 && applyRecords()) {
-            ReplicationMessage next = from.receive();
+    private long receive(ReplicationChannel primaryChannel) throws IOException {
+        int messagesLeft = MESSAGES_PER_STEP;
+        while (messagesLeft > 0 && applyRecords()) {
+            ReplicationMessage next = primaryChannel.receive();
             if (next == null) {
                 break;
             }
-            left--;
-            heardNanos = timing.nanos().getAsLong();
-            heardMillis = timing.stateMillis().getAsLong();
-            take(from, next);
-            if (over || channel == null) {
+            messagesLeft--;
+            lastReceivedNanos = clocks.nanos().getAsLong();
+            lastReceivedMillis = clocks.stateMillis().getAsLong();
+            handleMessage(primaryChannel, next);
+            if (isFinished || channel == null) {
                 return 0;
             }
         }
-        source.log().endBatch();
-        acknowledge(from);
-        if (timing.nanos().getAsLong() - heardNanos > ReplicationSender.SILENCE_NANOS_MAX) {
+        storage.log().endBatch();
+        acknowledge(primaryChannel);
+        if (clocks.nanos().getAsLong() - lastReceivedNanos > ReplicationSender.SILENCE_NANOS_MAX) {
             throw new IOException("it does not answer");
         }
-        return left == 0 ? 0 : HEARTBEAT_NANOS;
+        return messagesLeft == 0 ? 0 : HEARTBEAT_NANOS;
     }
 
-    private void take(ReplicationChannel from, ReplicationMessage message) throws IOException {
+    private void handleMessage(ReplicationChannel primaryChannel, ReplicationMessage message) throws IOException {
         switch (message) {
             case ReplicationMessage.Challenge challenge
             when !handshakeDone -> {
-                from.send(handshake.respond(challenge, following.replaces(), false));
+                primaryChannel.send(handshake.respond(challenge, replicaOfState.replacesUnrelatedData(), false));
                 handshakeDone = true;
             }
-            case ReplicationMessage.RunsOffered(byte[] proof)
-            when runs == null && welcome == null -> {
+            case ReplicationMessage.HistoryFilesOffered(byte[] proof)
+            when historyFileReceiver == null && welcome == null -> {
                 handshake.checkProof(proof);
-                source.fullSyncHold().acquire();
-                runs = new RunReceiver(source, from);
-                runs.startRound();
+                storage.fullSyncHold().acquire();
+                historyFileReceiver = new HistoryFileReceiver(storage, primaryChannel);
+                historyFileReceiver.startRound();
             }
-            case ReplicationMessage.RunResponse response when runs != null -> takeRuns(from, runs, response);
-            case ReplicationMessage.Welcome accepted when welcome == null -> begin(accepted);
-            case ReplicationMessage.Refusal(boolean lasting, String reason) ->
-                disconnect(reason, lasting ? REFUSED_NANOS : RETRY_NANOS);
-            case ReplicationMessage.SnapshotBytes(byte[] bytes) -> addToCopy(bytes);
-            case ReplicationMessage.LogBytes(byte[] bytes) when welcome != null && copy == null -> records.add(bytes);
-            case ReplicationMessage.Sent(WalPosition end, boolean current, OptionalLong offsetMillis) -> {
-                offsetMillis.ifPresent(node::clockOffset);
-                reached(end, current);
+            case ReplicationMessage.HistoryFileResponse response when historyFileReceiver != null -> handleHistoryFileResponse(primaryChannel, historyFileReceiver, response);
+            case ReplicationMessage.Welcome accepted when welcome == null -> handleWelcome(accepted);
+            case ReplicationMessage.Refusal(boolean isPermanent, String reason) ->
+                disconnect(reason, isPermanent ? REFUSAL_BACKOFF_NANOS : RETRY_NANOS);
+            case ReplicationMessage.SnapshotBytes(byte[] bytes) -> handleSnapshotBytes(bytes);
+            case ReplicationMessage.LogBytes(byte[] bytes) when welcome != null && fullSync == null -> reassembler.add(bytes);
+            case ReplicationMessage.Sent(WalPosition end, boolean isCaughtUp, OptionalLong offsetMillis) -> {
+                offsetMillis.ifPresent(callbacks::onClockOffset);
+                handleSentPosition(end, isCaughtUp);
             }
-            case ReplicationMessage.SyncWanted() -> source.log().requestSync();
+            case ReplicationMessage.SyncRequest() -> storage.log().requestSync();
             default -> throw new IOException("it has sent an unexpected message");
         }
     }
 
-    /** Most files precede the snapshot, so that the primary need not keep its log while they are copied. */
-    private void takeRuns(ReplicationChannel from, RunReceiver receiver, ReplicationMessage.RunResponse response)
+    /**
+     * Stores a history file response, and advances the full sync. Most files precede the snapshot, so that the primary
+     * need not retain its log while they are copied.
+     */
+    private void handleHistoryFileResponse(ReplicationChannel primaryChannel, HistoryFileReceiver receiver, ReplicationMessage.HistoryFileResponse response)
             throws IOException {
-        receiver.take(response);
+        receiver.handleResponse(response);
         if (!receiver.isIdle()) {
-            show(PrimaryStatus.Stage.COPYING, "");
-        } else if (copy != null && welcome != null) {
-            completeCopy(copy, welcome);
+            updateStatus(PrimaryStatus.Stage.COPYING, "");
+        } else if (fullSync != null && welcome != null) {
+            completeFullSync(fullSync, welcome);
         } else if (!receiver.repeatRound()) {
-            from.send(new ReplicationMessage.SnapshotWanted());
+            primaryChannel.send(new ReplicationMessage.SnapshotRequest());
         }
     }
 
-    private void begin(ReplicationMessage.Welcome accepted) throws IOException {
+    private void handleWelcome(ReplicationMessage.Welcome accepted) throws IOException {
         handshake.check(accepted);
         welcome = accepted;
-        time = node.timeOf(accepted.stateMillis(), accepted.offsetMillis());
-        accepted.offsetMillis().ifPresent(node::clockOffset);
+        time = callbacks.timeOf(accepted.stateMillis(), accepted.offsetMillis());
+        accepted.offsetMillis().ifPresent(callbacks::onClockOffset);
         path = accepted.path() + " " + options.self();
-        node.accepted(accepted.clientPorts());
+        callbacks.onAccepted(accepted.clientPorts());
         if (!accepted.manifest().snapshots().isEmpty()) {
             SnapshotInfo info = accepted.manifest().snapshots().getFirst();
             LOG.info("receiving a full sync of {} bytes from {}", info.bytes(), primary);
-            source.ensureSpace("a copy", info.bytes());
-            source.fullSyncHold().acquire();
-            copy = new FullSyncReceiver(source.files(), source.directory(), info);
-            node.copying();
-            completeBefore = complete;
-            complete = false;
-            show(PrimaryStatus.Stage.COPYING, "");
+            storage.ensureSpace("a copy", info.bytes());
+            storage.fullSyncHold().acquire();
+            fullSync = new FullSyncReceiver(storage.files(), storage.directory(), info);
+            callbacks.onFullSyncStarted();
+            wasConsistentBeforeFullSync = isConsistent;
+            isConsistent = false;
+            updateStatus(PrimaryStatus.Stage.COPYING, "");
             return;
         }
-        adopt(accepted.manifest());
-        if (following.replaces()) {
-            // Nothing had to be replaced, and a later primary must ask again.
-            keepCopied(following.completeAt());
+        adoptHistories(accepted.manifest());
+        if (replicaOfState.replacesUnrelatedData()) {
+            // Clear the replace flag: nothing had to be replaced, and the permission must not carry over to a later
+            // primary.
+            persistSyncedState(replicaOfState.completeAt());
         }
-        if (accepted.hashSeed() != source.hashSeed()) {
-            HashSeed.write(source.files(), source.directory(), accepted.hashSeed());
+        if (accepted.hashSeed() != storage.hashSeed()) {
+            HashSeed.write(storage.files(), storage.directory(), accepted.hashSeed());
             reopen();
             return;
         }
         LOG.info("following {}", primary);
-        show(PrimaryStatus.Stage.STREAMING, "");
+        updateStatus(PrimaryStatus.Stage.STREAMING, "");
     }
 
-    /** From here on the present data belongs to the primary's current history. */
-    private void adopt(StorageManifest theirs) throws IOException {
-        StorageManifest own = source.manifest().manifest();
-        if (!own.following(theirs.histories()).equals(own)) {
-            source.manifest().change(present -> present.following(theirs.histories()));
+    /** Adopts the primary's histories, so that the local data belongs to its current history. */
+    private void adoptHistories(StorageManifest primaryManifest) throws IOException {
+        StorageManifest local = storage.manifest().manifest();
+        if (!local.withPrimaryHistories(primaryManifest.histories()).equals(local)) {
+            storage.manifest().change(manifest -> manifest.withPrimaryHistories(primaryManifest.histories()));
         }
     }
 
-    private void keepCopied(ShardSequenceVector completeAt) throws IOException {
-        ReplicaOfState copied = following.copied(completeAt);
-        copied.write(source.files(), source.directory());
-        following = copied;
+    private void persistSyncedState(ShardSequenceVector completeAt) throws IOException {
+        ReplicaOfState copied = replicaOfState.afterFullSync(completeAt);
+        copied.write(storage.files(), storage.directory());
+        replicaOfState = copied;
     }
 
     private void reopen() {
-        over = true;
-        endLink();
-        node.reopen();
+        isFinished = true;
+        closeConnection();
+        callbacks.reopen();
     }
 
-    private void addToCopy(byte[] bytes) throws IOException {
-        FullSyncReceiver incoming = copy;
-        ReplicationMessage.Welcome from = welcome;
-        if (incoming == null || from == null) {
+    private void handleSnapshotBytes(byte[] bytes) throws IOException {
+        FullSyncReceiver incoming = fullSync;
+        ReplicationMessage.Welcome announcement = welcome;
+        if (incoming == null || announcement == null) {
             throw new IOException("it has sent a snapshot that was not announced");
         }
         incoming.write(bytes, 0, bytes.length);
-        show(PrimaryStatus.Stage.COPYING, "");
-        if (incoming.received() < incoming.expected()) {
+        updateStatus(PrimaryStatus.Stage.COPYING, "");
+        if (incoming.receivedBytes() < incoming.expectedBytes()) {
             return;
         }
-        if (runs == null) {
+        if (historyFileReceiver == null) {
             // A primary of an earlier version has no history files.
-            completeCopy(incoming, from);
+            completeFullSync(incoming, announcement);
         } else {
-            runs.startRound();
+            historyFileReceiver.startRound();
         }
     }
 
-    private void completeCopy(FullSyncReceiver incoming, ReplicationMessage.Welcome from) throws IOException {
-        long givenUp = from.common().countUntil(source.sequences());
-        if (givenUp > 0) {
+    private void completeFullSync(FullSyncReceiver incoming, ReplicationMessage.Welcome announcement) throws IOException {
+        long discardedOperations = announcement.common().countUntil(storage.sequences());
+        if (discardedOperations > 0) {
             LOG.warn(
                     "{} operations of this server are not part of the primary's data; they are kept in a folder"
                             + " damaged-… of {}",
-                    givenUp,
-                    source.directory());
+                    discardedOperations,
+                    storage.directory());
         }
         incoming.complete(
-                from.manifest(),
-                from.hashSeed(),
+                announcement.manifest(),
+                announcement.hashSeed(),
                 time,
-                following.copied(from.completeAt()),
-                givenUp,
+                replicaOfState.afterFullSync(announcement.completeAt()),
+                discardedOperations,
                 options.clock(),
                 options.random());
         reopen();
@@ -360,77 +384,78 @@ public final class ReplicationReceiver implements Closeable {
 
     /** Applies the records that have arrived; false if there is no capacity for the next one. */
     private boolean applyRecords() throws IOException {
-        while (blocked || records.next(record, source.machine()::sequence)) {
-            boolean waited = blocked;
+        while (blocked || reassembler.next(record, storage.machine()::sequence)) {
+            boolean wasBlocked = blocked;
             blocked =
-                    !source.log().hasCapacity(record.bytes()) || !source.runs().hasReplayCapacity();
+                    !storage.log().hasCapacity(record.bytes()) || !storage.historyFiles().hasReplayCapacity();
             if (blocked) {
-                awaitCapacity(waited);
+                awaitCapacity(wasBlocked);
                 return false;
             }
-            if (waited && !status.problem().isEmpty()) {
-                show(PrimaryStatus.Stage.STREAMING, "");
+            if (wasBlocked && !status.problem().isEmpty()) {
+                updateStatus(PrimaryStatus.Stage.STREAMING, "");
             }
-            node.replay(record);
+            callbacks.replay(record);
         }
         return true;
     }
 
-    private void awaitCapacity(boolean waited) {
-        source.log().endBatch();
-        if (!waited) {
-            source.log().whenCapacity(options.wake());
-            source.runs().whenReplayCapacity(options.wake());
+    private void awaitCapacity(boolean wasBlocked) {
+        storage.log().endBatch();
+        if (!wasBlocked) {
+            storage.log().whenCapacity(options.wake());
+            storage.historyFiles().whenReplayCapacity(options.wake());
         }
-        // The primary may be silent meanwhile, because nothing that it sends is read.
-        heardNanos = timing.nanos().getAsLong();
-        if (source.log().capacity() != LogCapacity.ENOUGH || !source.runs().hasDiskSpace()) {
-            show(PrimaryStatus.Stage.STREAMING, "no space is left on the disk of this replica");
+        // Reset the timeout, because nothing is read from the primary while the receiver is blocked.
+        lastReceivedNanos = clocks.nanos().getAsLong();
+        if (storage.log().capacity() != LogCapacity.ENOUGH || !storage.historyFiles().hasDiskSpace()) {
+            updateStatus(PrimaryStatus.Stage.STREAMING, "no space is left on the disk of this replica");
         }
     }
 
-    private void reached(WalPosition end, boolean current) throws IOException {
-        if (welcome == null || copy != null) {
+    private void handleSentPosition(WalPosition end, boolean isCaughtUp) throws IOException {
+        if (welcome == null || fullSync != null) {
             // The primary is still preparing or sending the snapshot.
             return;
         }
         if (end.isAfter(applied)) {
             applied = end;
-            unsynced.add(new Mark(end, source.log().appended()));
+            unsynced.add(new PositionMapping(end, storage.log().appended()));
         }
         if (unsynced.size() >= UNSYNCED_MAX) {
-            // The fsync policy can be to leave it to the operating system, and the primary waits at some point.
-            source.log().requestSync();
+            // Force an fsync: the policy may leave it to the OS, but the primary pauses after too many unsynced
+            // batches.
+            storage.log().requestSync();
         }
-        if (!complete && current) {
-            // The sequences that the copy was announced with may not come: a primary can lose its last operations.
-            keepCopied(source.sequences());
-            complete = true;
-            node.complete();
+        if (!isConsistent && isCaughtUp) {
+            // Do not wait for the sequences announced with the snapshot: the primary may have lost its last operations.
+            persistSyncedState(storage.sequences());
+            isConsistent = true;
+            callbacks.onDataConsistent();
         }
-        if (current) {
-            source.fullSyncHold().release();
+        if (isCaughtUp) {
+            storage.fullSyncHold().release();
         }
     }
 
-    private void acknowledge(ReplicationChannel to) {
-        long durable = source.log().synced();
-        for (Mark next = unsynced.peek(); next != null && next.own() <= durable; next = unsynced.peek()) {
+    private void acknowledge(ReplicationChannel primaryChannel) {
+        long durable = storage.log().synced();
+        for (PositionMapping next = unsynced.peek(); next != null && next.local() <= durable; next = unsynced.peek()) {
             synced = unsynced.remove().primary();
         }
-        long now = timing.nanos().getAsLong();
-        ReplicationMessage.Acknowledged state = new ReplicationMessage.Acknowledged(applied, synced);
-        if (handshakeDone && (!state.equals(confirmed) || now - confirmedNanos >= HEARTBEAT_NANOS)) {
-            to.send(state);
-            confirmed = state;
-            confirmedNanos = now;
+        long now = clocks.nanos().getAsLong();
+        ReplicationMessage.Acknowledged ack = new ReplicationMessage.Acknowledged(applied, synced);
+        if (handshakeDone && (!ack.equals(lastAck) || now - lastAckNanos >= HEARTBEAT_NANOS)) {
+            primaryChannel.send(ack);
+            lastAck = ack;
+            lastAckNanos = now;
         }
     }
 
     @Override
     public void close() {
-        over = true;
-        endLink();
-        records.close();
+        isFinished = true;
+        closeConnection();
+        reassembler.close();
     }
 }

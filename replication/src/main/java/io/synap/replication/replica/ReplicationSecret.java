@@ -9,11 +9,11 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The secret that a primary and its replicas share. Each proves that it knows it by an HMAC over random numbers of both, so
- * the secret itself is never sent. Thread-safe.
+ * The secret that a primary and its replicas share. Each side proves that it knows the secret by an HMAC over both
+ * sides' nonces, so the secret itself is never sent. Thread-safe.
  */
 public final class ReplicationSecret {
-    /** Why a server with accounts and without a secret refuses a replica. */
+    /** The refusal message of a server that has accounts but no secret. */
     public static final String REQUIRED =
             "it has accounts, so replicas need a secret: set the same replication.secret_file for both";
 
@@ -32,7 +32,7 @@ public final class ReplicationSecret {
         this.isToken = isToken;
     }
 
-    /** This secret; if it is empty, the token that the members of a cluster get from each other by RPC. */
+    /** Returns this secret or, if it is empty, a secret based on the token that cluster members exchange by RPC. */
     public ReplicationSecret orToken(Supplier<String> token) {
         return text.get().isEmpty() ? new ReplicationSecret(token, true) : this;
     }
@@ -41,27 +41,31 @@ public final class ReplicationSecret {
         return isToken;
     }
 
-    /** Bytes that only those can know who know the secret. */
-    public byte[] proof(String role, byte[] first, byte[] second) {
+    /** Computes the HMAC of a role and two nonces, which proves knowledge of the secret. */
+    public byte[] proof(String role, byte[] firstNonce, byte[] secondNonce) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
             mac.init(new SecretKeySpec(("synap " + text.get()).getBytes(StandardCharsets.UTF_8), ALGORITHM));
             mac.update(role.getBytes(StandardCharsets.US_ASCII));
-            mac.update(first);
-            return mac.doFinal(second);
-        } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("every Java platform has " + ALGORITHM, missing);
+            mac.update(firstNonce);
+            return mac.doFinal(secondNonce);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java platform has " + ALGORITHM, e);
         }
     }
 
-    /** @throws IOException unless the other server has proved that it knows the secret, for the nonce of this one */
+    /**
+     * Verifies the primary's proof for this server's nonce.
+     *
+     * @throws IOException if the primary does not know the secret
+     */
     void checkPrimary(byte[] proof, byte[] nonce, byte[] challenge) throws IOException {
-        if (nonce.length == 0 || !proves(proof, "primary", nonce, challenge)) {
+        if (nonce.length == 0 || !isValidProof(proof, "primary", nonce, challenge)) {
             throw new IOException("it does not know the secret of replication.secret_file");
         }
     }
 
-    boolean proves(byte[] proof, String role, byte[] first, byte[] second) {
-        return MessageDigest.isEqual(proof, proof(role, first, second));
+    boolean isValidProof(byte[] proof, String role, byte[] firstNonce, byte[] secondNonce) {
+        return MessageDigest.isEqual(proof, proof(role, firstNonce, secondNonce));
     }
 }

@@ -21,13 +21,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The primary's side of the link to one replica. Confined to one thread, which calls {@link #step} repeatedly.
+ * The primary's side of the connection to one replica. Confined to one thread, which calls {@link #step} repeatedly.
  *
- * <p>It reads the log from its files, so a slow replica costs no memory, and never delays a client.
+ * <p>The sender opens with a challenge, and {@link ReplicaAdmission} checks the replica's handshake. Then:
+ *
+ * <ul>
+ *   <li>If the replica's data is a prefix of this server's and the log still has the rest, the sender streams the log.
+ *       It announces its position after each batch, and records acknowledgements in the {@link ReplicaProgress}.
+ *   <li>Otherwise it sends a full sync: history files on request, and a snapshot. The replica then reconnects to stream
+ *       the log.
+ * </ul>
+ *
+ * <p>The log is read from its files, so a slow replica costs no memory, and never delays a client. Sending pauses while
+ * the connection's buffer is full, the bandwidth limit is reached, or too many batches are unacknowledged.
+ *
+ * <p>A retention hold keeps the segments that the replica has not synced, up to a size limit. If needed segments are
+ * deleted or damaged, the connection ends, and the replica's next connection gets a full sync.
  */
 public final class ReplicationSender implements Closeable {
     /** A full sync whose snapshot is not chosen yet, so that it holds no log while the replica fetches history files. */
-    private record PendingFullSync(ReplicationMessage.Hello hello, ShardSequenceVector common, boolean fresh) {}
+    private record PendingFullSync(ReplicationMessage.Hello hello, ShardSequenceVector common, boolean needsFreshSnapshot) {}
 
     static final int VERSION = 1;
 
@@ -39,104 +52,111 @@ public final class ReplicationSender implements Closeable {
     private static final int FRAME_BYTES = 64 << 10;
     private static final int FRAMES_PER_STEP = 16;
     private static final long HEARTBEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** After this many operations at once, more are about to come, and are sent together. */
+    /**
+     * A step that sends more operations than this indicates high load, so the sender lingers to batch the next
+     * operations.
+     */
     private static final int BUSY_OPERATIONS = 64;
 
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-    /** A connection without a handshake counts against the replica limit. */
+    /** The handshake timeout. It is short, because an unauthenticated connection counts against the replica limit. */
     private static final long HANDSHAKE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
-    private final ReplicationStorage source;
+    private final ReplicationStorage storage;
     private final ReplicaRegistry replicas;
     private final PrimaryOptions options;
-    private final ReplicationClocks timing;
+    private final ReplicationClocks clocks;
     private final ReplicationChannel channel;
     private final byte[] nonce;
     private final BandwidthLimiter limiter;
 
     private @Nullable ReplicaProgress replica;
-    private @Nullable PendingFullSync pending;
-    private @Nullable RunSender runs;
+    private @Nullable PendingFullSync pendingFullSync;
+    private @Nullable HistoryFileSender historyFileSender;
     private @Nullable SnapshotSender snapshot;
     private @Nullable WalTailer tailer;
-    /** Whether the tailer is at a record that was not sent completely, and how much of it was. */
+    /** Whether the tailer is at a record that is not completely sent. */
     private boolean inRecord;
 
-    private long recordSent;
-    /** The operations that were sent completely. */
+    private long recordBytesSent;
+    /** The number of operations that were sent completely. */
     private long operationsSent;
-    /** When the first operation was executed that was sent since the replica was told a position. */
-    private long firstMillis;
+    /** The execution time of the first operation sent since the last announced position; 0 if there is none. */
+    private long batchStartMillis;
 
-    /** The end of the log when it was last looked at. It is looked at again when everything before this was sent. */
+    /** The cached readable end of the log. It is refreshed when everything before it was sent. */
     private WalPosition end = WalPosition.START;
 
     private boolean atEnd = true;
-    /** Everything before this log position of the process is before that end. */
-    private long included;
+    /** A log position such that everything before it lies before {@link #end}. */
+    private long endLogPosition;
 
     private WalPosition announced = WalPosition.START;
-    private long announcedWritten = ReplicaProgress.NOTHING;
+    private long announcedLogPosition = ReplicaProgress.NO_POSITION;
     /** The log position up to which the replica was asked to sync. */
-    private long syncAsked;
+    private long syncRequestedPosition;
 
     private long announcedNanos;
-    private long heardNanos;
-    private boolean copySent;
-    private boolean over;
-    /** The history that the replica knows as the current one. */
+    private long lastReceivedNanos;
+    private boolean snapshotSent;
+    private boolean isFinished;
+    /** The current history as announced to the replica. */
     private @Nullable ReplicationHistoryId history;
 
-    /** @param nonce random bytes */
+    /**
+     * Creates a sender, and sends the challenge.
+     *
+     * @param nonce the random bytes of the challenge
+     */
     public ReplicationSender(
-            ReplicationStorage source,
+            ReplicationStorage storage,
             ReplicaRegistry replicas,
             PrimaryOptions options,
-            ReplicationClocks timing,
+            ReplicationClocks clocks,
             ReplicationLink link,
             byte[] nonce) {
-        this.source = source;
+        this.storage = storage;
         this.replicas = replicas;
         this.options = options;
-        this.timing = timing;
+        this.clocks = clocks;
         this.channel = new ReplicationChannel(link);
         this.nonce = nonce;
-        this.limiter = new BandwidthLimiter(options.bytesPerSecondMax(), timing.nanos());
-        this.heardNanos = timing.nanos().getAsLong();
-        replicas.wakeFeeds(options.wake());
+        this.limiter = new BandwidthLimiter(options.bytesPerSecondMax(), clocks.nanos());
+        this.lastReceivedNanos = clocks.nanos().getAsLong();
+        replicas.setSenderWakeup(options.wake());
         channel.send(new ReplicationMessage.Challenge(VERSION, nonce));
     }
 
-    /** Tells a replica that this server cannot have replicas now, and ends the link. */
+    /** Notifies a replica that this server cannot accept replicas at present, and closes the connection. */
     public static void refuse(ReplicationLink link, String reason) {
         new ReplicationChannel(link).send(new ReplicationMessage.Refusal(false, reason));
         link.close();
     }
 
     /**
-     * Does a limited part of the work.
+     * Does a bounded amount of work.
      *
-     * @return after how many nanoseconds it must be called again at the latest; 0 if there is more to do
-     * @throws IOException if the link has ended, or must end
+     * @return the maximum delay until the next call, in nanoseconds; 0 if there is more to do
+     * @throws IOException if the connection is closed, or must be closed
      */
     public long step() throws IOException {
-        for (ReplicationMessage next = channel.receive(); next != null && !over; next = channel.receive()) {
-            heardNanos = timing.nanos().getAsLong();
-            take(next);
+        for (ReplicationMessage next = channel.receive(); next != null && !isFinished; next = channel.receive()) {
+            lastReceivedNanos = clocks.nanos().getAsLong();
+            handleMessage(next);
         }
-        if (over) {
+        if (isFinished) {
             return 0;
         }
-        if (timing.nanos().getAsLong() - heardNanos > (isAccepted() ? SILENCE_NANOS_MAX : HANDSHAKE_NANOS_MAX)) {
+        if (clocks.nanos().getAsLong() - lastReceivedNanos > (isAccepted() ? SILENCE_NANOS_MAX : HANDSHAKE_NANOS_MAX)) {
             throw new IOException("the replica does not answer");
         }
-        if (runs != null && !runs.isIdle()) {
+        if (historyFileSender != null && !historyFileSender.isIdle()) {
             heartbeat();
-            return sendRuns(runs);
+            return sendHistoryFiles(historyFileSender);
         }
-        if (copySent) {
+        if (snapshotSent) {
             return HEARTBEAT_NANOS;
         }
         heartbeat();
@@ -145,35 +165,35 @@ public final class ReplicationSender implements Closeable {
                 return sendSnapshot(snapshot);
             }
             return tailer == null ? HEARTBEAT_NANOS : sendLog(tailer);
-        } catch (WalTrimmedException trimmed) {
-            return tooSlow();
-        } catch (CorruptDataException damaged) {
+        } catch (WalTrimmedException e) {
+            return rejectAsTooSlow();
+        } catch (CorruptDataException e) {
             LOG.error(
                     "a file cannot be read for a replica, which receives a fresh snapshot instead: {}",
-                    damaged.describe());
+                    e.describe());
             replicas.requireFullSync(Objects.requireNonNull(replica).name);
-            // The log after that full sync must not begin before the damage.
-            source.log().requestSegment();
-            throw damaged;
+            // Roll the segment, so that the log after that full sync starts after the damage.
+            storage.log().requestSegmentRoll();
+            throw e;
         }
     }
 
     private boolean isAccepted() {
-        return replica != null || runs != null;
+        return replica != null || historyFileSender != null;
     }
 
-    private void take(ReplicationMessage message) throws IOException {
+    private void handleMessage(ReplicationMessage message) throws IOException {
         switch (message) {
             case ReplicationMessage.Hello hello when !isAccepted() -> handshake(hello);
-            case ReplicationMessage.RunHello hello when !isAccepted() -> handshake(hello);
-            case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) -> confirm(applied, synced);
-            case ReplicationMessage.RunRequest request when runs != null -> runs.add(request);
-            case ReplicationMessage.SnapshotWanted() when pending != null -> chooseSnapshot(pending);
+            case ReplicationMessage.HistoryFileHello hello when !isAccepted() -> handshake(hello);
+            case ReplicationMessage.Acknowledged(WalPosition applied, WalPosition synced) -> handleAck(applied, synced);
+            case ReplicationMessage.HistoryFileRequest request when historyFileSender != null -> historyFileSender.add(request);
+            case ReplicationMessage.SnapshotRequest() when pendingFullSync != null -> chooseSnapshot(pendingFullSync);
             default -> throw new IOException("the replica has sent an unexpected message");
         }
     }
 
-    private long tooSlow() {
+    private long rejectAsTooSlow() {
         reject(
                 true,
                 "the replica is too slow, and the log that it needs was deleted; it receives a copy later. If this"
@@ -181,157 +201,157 @@ public final class ReplicationSender implements Closeable {
         return 0;
     }
 
-    /** Shows the replica that this server is alive, also while there is nothing to send or the rate is limited. */
+    /** Sends a heartbeat if one is due, even while there is nothing to send or the rate is limited. */
     private void heartbeat() {
-        long now = timing.nanos().getAsLong();
+        long now = clocks.nanos().getAsLong();
         if (replica != null && now - announcedNanos >= HEARTBEAT_NANOS) {
-            channel.send(new ReplicationMessage.Sent(announced, false, offset()));
+            channel.send(new ReplicationMessage.Sent(announced, false, clockOffset()));
             announcedNanos = now;
         }
     }
 
-    private OptionalLong offset() {
-        return OptionalLong.of(timing.offsetMillis().getAsLong());
+    private OptionalLong clockOffset() {
+        return OptionalLong.of(clocks.offsetMillis().getAsLong());
     }
 
-    private void handshake(ReplicationMessage.RunHello hello) {
+    private void handshake(ReplicationMessage.HistoryFileHello hello) {
         ReplicaAdmission.Refused refused =
-                new ReplicaAdmission(source, replicas, options).authenticate(hello.proof(), nonce, hello.nonce());
+                new ReplicaAdmission(storage, replicas, options).authenticate(hello.proof(), nonce, hello.nonce());
         if (refused == null) {
-            offerRuns(hello.nonce());
+            offerHistoryFiles(hello.nonce());
         } else {
-            reject(refused.lasting(), refused.reason());
+            reject(refused.isPermanent(), refused.reason());
         }
     }
 
-    private void offerRuns(byte[] replicaNonce) {
-        runs = new RunSender(source.runs());
-        channel.send(new ReplicationMessage.RunsOffered(options.secret().proof("primary", replicaNonce, nonce)));
+    private void offerHistoryFiles(byte[] replicaNonce) {
+        historyFileSender = new HistoryFileSender(storage.historyFiles());
+        channel.send(new ReplicationMessage.HistoryFilesOffered(options.secret().proof("primary", replicaNonce, nonce)));
     }
 
     private void handshake(ReplicationMessage.Hello hello) throws IOException {
-        switch (new ReplicaAdmission(source, replicas, options).decide(hello, nonce, channel.link())) {
-            case ReplicaAdmission.Refused(boolean lasting, String reason) -> reject(lasting, reason);
+        switch (new ReplicaAdmission(storage, replicas, options).decide(hello, nonce, channel.link())) {
+            case ReplicaAdmission.Refused(boolean isPermanent, String reason) -> reject(isPermanent, reason);
             case ReplicaAdmission.Accepted accepted -> accept(hello, accepted.common());
         }
     }
 
-    private void reject(boolean lasting, String reason) {
+    private void reject(boolean isPermanent, String reason) {
         LOG.warn("the replica at {} is refused: {}", channel.link().peer(), reason);
-        channel.send(new ReplicationMessage.Refusal(lasting, reason));
-        over = true;
+        channel.send(new ReplicationMessage.Refusal(isPermanent, reason));
+        isFinished = true;
     }
 
     private void accept(ReplicationMessage.Hello hello, @Nullable ShardSequenceVector common) throws IOException {
         if (hello.asks()) {
-            welcome(hello, null, ShardSequenceVector.ZERO);
-            over = true;
+            sendWelcome(hello, null, ShardSequenceVector.ZERO);
+            isFinished = true;
             return;
         }
-        boolean contained = common != null && common.equals(hello.sequences());
+        boolean isPrefix = common != null && common.equals(hello.sequences());
         boolean readable = !replicas.takeFullSyncRequest(hello.name());
-        WalTailer from = contained && readable ? follow(hello.sequences()) : null;
-        if (from == null && options.level().getAsInt() > hello.levelMax()) {
-            reject(true, ReplicaAdmission.levelTooHigh(options));
+        WalTailer logTailer = isPrefix && readable ? tryOpenTailer(hello.sequences()) : null;
+        if (logTailer == null && options.level().getAsInt() > hello.levelMax()) {
+            reject(true, ReplicaAdmission.levelTooHighMessage(options));
             return;
         }
         ShardSequenceVector shared = common == null ? ShardSequenceVector.ZERO : common;
-        // A replica that needs a full sync right after one can have found it damaged.
-        boolean fresh = !readable || replicas.wasSentCopy(hello.name());
-        ReplicaProgress opened = new ReplicaProgress(
+        // A replica that needs two full syncs in a row may have found the snapshot damaged.
+        boolean needsFreshSnapshot = !readable || replicas.wasSnapshotSent(hello.name());
+        ReplicaProgress progress = new ReplicaProgress(
                 hello.name(),
                 channel.link().peer(),
                 hello.clientPorts(),
-                from == null ? WalPosition.START : from.start(),
+                logTailer == null ? WalPosition.START : logTailer.start(),
                 shared,
-                timing.stateMillis().getAsLong());
-        replica = opened;
-        replicas.opened(opened);
-        if (from == null && hello.levelMax() < ReplicationMessage.Hello.RUNS_LEVEL) {
-            chooseSnapshot(new PendingFullSync(hello, shared, fresh));
-        } else if (from == null) {
-            pending = new PendingFullSync(hello, shared, fresh);
-            offerRuns(hello.nonce());
+                clocks.stateMillis().getAsLong());
+        replica = progress;
+        replicas.register(progress);
+        if (logTailer == null && hello.levelMax() < ReplicationMessage.Hello.HISTORY_FILES_LEVEL) {
+            chooseSnapshot(new PendingFullSync(hello, shared, needsFreshSnapshot));
+        } else if (logTailer == null) {
+            pendingFullSync = new PendingFullSync(hello, shared, needsFreshSnapshot);
+            offerHistoryFiles(hello.nonce());
         } else {
-            source.log().holds().hold(hello.name(), from.start().segment());
-            welcome(hello, null, shared);
-            opened.stage(ReplicaStatus.Stage.STREAMING);
-            tailer = from;
+            storage.log().holds().hold(hello.name(), logTailer.start().segment());
+            sendWelcome(hello, null, shared);
+            progress.setStage(ReplicaStatus.Stage.STREAMING);
+            tailer = logTailer;
         }
     }
 
     private void chooseSnapshot(PendingFullSync sync) throws IOException {
-        pending = null;
-        snapshot = new SnapshotSender(source, sync.hello().name(), sync.fresh(), options.wake(), chosen -> {
-            if (runs != null) {
-                runs.holdSnapshotRuns();
+        pendingFullSync = null;
+        snapshot = new SnapshotSender(storage, sync.hello().name(), sync.needsFreshSnapshot(), options.wake(), chosen -> {
+            if (historyFileSender != null) {
+                historyFileSender.pinSnapshotFiles();
             }
-            welcome(sync.hello(), chosen, sync.common());
+            sendWelcome(sync.hello(), chosen, sync.common());
         });
     }
 
-    private @Nullable WalTailer follow(ShardSequenceVector sequences) {
+    private @Nullable WalTailer tryOpenTailer(ShardSequenceVector sequences) {
         try {
-            return source.log().follow(sequences);
-        } catch (WalTrimmedException trimmed) {
+            return storage.log().follow(sequences);
+        } catch (WalTrimmedException e) {
             return null;
         }
     }
 
-    /** Whether everything was said, so that the link must be closed. */
-    public boolean isOver() {
-        return over;
+    /** Whether the final message was sent, so that the connection must be closed. */
+    public boolean isFinished() {
+        return isFinished;
     }
 
-    private void welcome(ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
+    private void sendWelcome(ReplicationMessage.Hello hello, @Nullable SnapshotInfo chosen, ShardSequenceVector common) {
         StorageManifest histories = new StorageManifest(
-                source.manifest().manifest().histories(), chosen == null ? List.of() : List.of(chosen), 0);
+                storage.manifest().manifest().histories(), chosen == null ? List.of() : List.of(chosen), 0);
         history = histories.history().id();
         channel.send(new ReplicationMessage.Welcome(
                 options.secret().proof("primary", hello.nonce(), nonce),
                 histories,
-                source.hashSeed(),
-                source.sequences(),
+                storage.hashSeed(),
+                storage.sequences(),
                 common,
-                timing.stateMillis().getAsLong(),
+                clocks.stateMillis().getAsLong(),
                 options.path().get(),
                 options.clientPorts().get(),
-                offset()));
+                clockOffset()));
     }
 
-    private void confirm(WalPosition applied, WalPosition synced) throws IOException {
-        ReplicaProgress opened = replica;
-        if (opened == null) {
+    private void handleAck(WalPosition applied, WalPosition synced) throws IOException {
+        ReplicaProgress progress = replica;
+        if (progress == null) {
             throw new IOException("the replica has sent no handshake");
         }
-        long before = opened.syncedEnd().segment();
-        opened.confirmed(applied, synced, timing.stateMillis().getAsLong());
-        long now = opened.syncedEnd().segment();
-        if (now != before) {
-            source.log().holds().hold(opened.name, now);
+        long previousSegment = progress.syncedEnd().segment();
+        progress.recordAcknowledged(applied, synced, clocks.stateMillis().getAsLong());
+        long syncedSegment = progress.syncedEnd().segment();
+        if (syncedSegment != previousSegment) {
+            storage.log().holds().hold(progress.name, syncedSegment);
         }
-        replicas.confirmed();
+        replicas.notifyAckListeners();
     }
 
-    private long sendRuns(RunSender sender) throws IOException {
+    private long sendHistoryFiles(HistoryFileSender sender) throws IOException {
         for (int i = 0; i < FRAMES_PER_STEP && !sender.isIdle(); i++) {
-            long pause = mayPause();
+            long pause = sendDelayNanos();
             if (pause > 0) {
                 return pause;
             }
-            count(channel.send(sender.next()));
-            // A server that only fetches files sends no heartbeats, but it has read what was sent before.
-            heardNanos = timing.nanos().getAsLong();
+            recordSentBytes(channel.send(sender.next()));
+            // A server that only fetches files sends no heartbeats, so progress in sending counts as a sign of life.
+            lastReceivedNanos = clocks.nanos().getAsLong();
         }
         return 0;
     }
 
     private long sendSnapshot(SnapshotSender sender) throws IOException {
         if (sender.isOutdated()) {
-            return tooSlow();
+            return rejectAsTooSlow();
         }
         for (int i = 0; i < FRAMES_PER_STEP; i++) {
-            long pause = mayPause();
+            long pause = sendDelayNanos();
             if (pause > 0) {
                 return pause;
             }
@@ -340,12 +360,12 @@ public final class ReplicationSender implements Closeable {
                 return HEARTBEAT_NANOS;
             }
             channel.send(new ReplicationMessage.SnapshotBytes(bytes));
-            count(bytes.length);
+            recordSentBytes(bytes.length);
             if (sender.isComplete()) {
-                // The replica ends the link when it has everything. Ended here, it could lose what it has not read yet.
-                copySent = true;
-                Objects.requireNonNull(replica).copySent();
-                replicas.copied(true);
+                // The replica closes the connection when it has everything. Closing it here could discard unread data.
+                snapshotSent = true;
+                Objects.requireNonNull(replica).markSnapshotSent();
+                replicas.recordFullSync(true);
                 return HEARTBEAT_NANOS;
             }
         }
@@ -353,136 +373,137 @@ public final class ReplicationSender implements Closeable {
     }
 
     /** The delay before the next send; 0 if it can be sent now. */
-    private long mayPause() {
+    private long sendDelayNanos() {
         return channel.link().unsentBytes() >= UNSENT_BYTES_MAX ? HEARTBEAT_NANOS : limiter.pauseNanos();
     }
 
-    private void count(long bytes) {
-        limiter.spend(bytes);
-        replicas.sent(bytes);
+    private void recordSentBytes(long bytes) {
+        limiter.recordSent(bytes);
+        replicas.recordSentBytes(bytes);
     }
 
-    private long sendLog(WalTailer log) throws IOException {
-        ReplicaProgress to = Objects.requireNonNull(replica);
-        boolean looked = atEnd;
-        if (looked) {
+    private long sendLog(WalTailer logTailer) throws IOException {
+        ReplicaProgress progress = Objects.requireNonNull(replica);
+        boolean refreshedEnd = atEnd;
+        if (refreshedEnd) {
             refreshEnd();
         }
-        if (!source.manifest().manifest().history().id().equals(history)) {
+        if (!storage.manifest().manifest().history().id().equals(history)) {
             throw new IOException("another history has started, which the replica learns when it connects again");
         }
         long sentBefore = operationsSent;
-        long writtenBefore = announcedWritten;
+        long writtenBefore = announcedLogPosition;
         for (int i = 0; i < FRAMES_PER_STEP; i++) {
-            long pause = to.isBehind() ? HEARTBEAT_NANOS : mayPause();
+            long pause = progress.isSendWindowFull() ? HEARTBEAT_NANOS : sendDelayNanos();
             if (pause > 0) {
                 return pause;
             }
-            long before = operationsSent;
+            long sentBeforeFrame = operationsSent;
             byte[] frame = new byte
-                    [(int) Math.min(FRAME_BYTES, ReplicationChannel.HEADER_BYTES + log.bytesLeft(end) - recordSent)];
-            int filled = fill(frame, log);
-            to.read(log.position(), log.operations(), inRecord ? log.time() : 0);
-            replicas.sentOperations(operationsSent - before);
+                    [(int) Math.min(FRAME_BYTES, ReplicationChannel.HEADER_BYTES + logTailer.bytesLeft(end) - recordBytesSent)];
+            int filled = fill(frame, logTailer);
+            progress.recordRead(logTailer.position(), logTailer.operations(), inRecord ? logTailer.time() : 0);
+            replicas.recordSentOperations(operationsSent - sentBeforeFrame);
             if (filled > ReplicationChannel.HEADER_BYTES) {
                 channel.sendLog(filled == frame.length ? frame : Arrays.copyOf(frame, filled));
-                count(filled);
+                recordSentBytes(filled);
             }
-            if (!inRecord || recordSent == 0) {
-                sendPosition(to, inRecord ? log.recordStart() : end, inRecord ? announcedWritten : included);
+            if (!inRecord || recordBytesSent == 0) {
+                sendPosition(progress, inRecord ? logTailer.recordStart() : end, inRecord ? announcedLogPosition : endLogPosition);
             }
             if (!inRecord) {
                 atEnd = true;
                 requestReplicaSync();
-                if (!looked) {
-                    // The log can have grown in earlier steps, which were woken for it.
+                if (!refreshedEnd) {
+                    // Step again at once: the log may have grown, and earlier steps have consumed the wake-ups.
                     return 0;
                 }
                 boolean busy = operationsSent - sentBefore > BUSY_OPERATIONS;
-                return busy && replicas.wanted() <= writtenBefore ? LINGER_NANOS : HEARTBEAT_NANOS;
+                return busy && replicas.awaitedPosition() <= writtenBefore ? LINGER_NANOS : HEARTBEAT_NANOS;
             }
         }
         return 0;
     }
 
     private void refreshEnd() {
-        // In this order, so that the stored positions include the others.
-        long synced = source.log().synced();
-        long written = source.log().written();
-        WalPosition stored = source.log().storedEnd();
-        end = source.log().readableEnd();
-        included = stored.isAfter(end) ? synced : written;
+        // Read the log positions first, so that the file positions read afterwards cover them.
+        long synced = storage.log().synced();
+        long written = storage.log().written();
+        WalPosition stored = storage.log().storedEnd();
+        end = storage.log().readableEnd();
+        endLogPosition = stored.isAfter(end) ? synced : written;
         atEnd = false;
     }
 
     private void requestReplicaSync() {
-        // Earlier clients must not wait for what a later one has written.
-        long wanted = Math.min(replicas.wantedOnDisk(), announcedWritten);
-        if (wanted > syncAsked) {
-            syncAsked = wanted;
-            channel.send(new ReplicationMessage.SyncWanted());
+        // Request an fsync of what was sent so far, so that earlier clients do not wait for a later client's writes.
+        long awaitedPosition = Math.min(replicas.awaitedSyncedPosition(), announcedLogPosition);
+        if (awaitedPosition > syncRequestedPosition) {
+            syncRequestedPosition = awaitedPosition;
+            channel.send(new ReplicationMessage.SyncRequest());
         }
     }
 
     /**
      * Fills a frame with whole records, or with a part of one that is larger than a frame, after its header.
      */
-    private int fill(byte[] frame, WalTailer log) throws IOException {
+    private int fill(byte[] frame, WalTailer logTailer) throws IOException {
         int filled = ReplicationChannel.HEADER_BYTES;
-        while (inRecord || log.nextRecord(end)) {
+        while (inRecord || logTailer.nextRecord(end)) {
             inRecord = true;
-            firstMillis = firstMillis == 0 ? log.time() : firstMillis;
-            long left = log.recordBytes() - recordSent;
-            if (filled > ReplicationChannel.HEADER_BYTES && left > frame.length - filled) {
+            batchStartMillis = batchStartMillis == 0 ? logTailer.time() : batchStartMillis;
+            long remainingBytes = logTailer.recordBytes() - recordBytesSent;
+            if (filled > ReplicationChannel.HEADER_BYTES && remainingBytes > frame.length - filled) {
                 return filled;
             }
-            int part = (int) Math.min(left, frame.length - filled);
-            RawMemory.copy(log.record() + recordSent, frame, filled, part);
-            filled += part;
-            recordSent += part;
-            if (part < left) {
+            int chunkBytes = (int) Math.min(remainingBytes, frame.length - filled);
+            RawMemory.copy(logTailer.record() + recordBytesSent, frame, filled, chunkBytes);
+            filled += chunkBytes;
+            recordBytesSent += chunkBytes;
+            if (chunkBytes < remainingBytes) {
                 return filled;
             }
             inRecord = false;
-            recordSent = 0;
-            operationsSent = log.operations();
+            recordBytesSent = 0;
+            operationsSent = logTailer.operations();
         }
         return filled;
     }
 
-    /** Tells the replica how far it has everything, which it acknowledges. */
-    private void sendPosition(ReplicaProgress to, WalPosition until, long written) {
+    /** Announces the position up to which everything was sent. The replica acknowledges that position. */
+    private void sendPosition(ReplicaProgress progress, WalPosition until, long written) {
         if (until.isAfter(announced)) {
-            to.sent(
+            progress.recordSent(
                     until,
                     written,
                     operationsSent,
-                    firstMillis == 0 ? timing.stateMillis().getAsLong() : firstMillis);
-            firstMillis = 0;
-            channel.send(new ReplicationMessage.Sent(until, !inRecord, offset()));
+                    batchStartMillis == 0 ? clocks.stateMillis().getAsLong() : batchStartMillis);
+            batchStartMillis = 0;
+            channel.send(new ReplicationMessage.Sent(until, !inRecord, clockOffset()));
             announced = until;
-            announcedWritten = written;
-            announcedNanos = timing.nanos().getAsLong();
-        } else if (written > announcedWritten) {
-            // The end was read just after the log had grown, and the log position just before.
-            announcedWritten = written;
-            to.includes(written);
-            replicas.confirmed();
+            announcedLogPosition = written;
+            announcedNanos = clocks.nanos().getAsLong();
+        } else if (written > announcedLogPosition) {
+            // The announced end already covers this log position, because the log grew between the reads in an earlier
+            // refreshEnd.
+            announcedLogPosition = written;
+            progress.extendLastBatch(written);
+            replicas.notifyAckListeners();
         }
     }
 
     @Override
     public void close() throws IOException {
         channel.close();
-        ReplicaProgress opened = replica;
-        if (opened != null) {
-            opened.stage(ReplicaStatus.Stage.AWAY);
+        ReplicaProgress progress = replica;
+        if (progress != null) {
+            progress.setStage(ReplicaStatus.Stage.AWAY);
         }
-        try (RunSender _ = runs;
+        try (HistoryFileSender _ = historyFileSender;
                 SnapshotSender _ = snapshot;
                 WalTailer _ = tailer) {
-            if ((pending != null || snapshot != null) && !copySent) {
-                replicas.copied(false);
+            if ((pendingFullSync != null || snapshot != null) && !snapshotSent) {
+                replicas.recordFullSync(false);
             }
         }
     }

@@ -7,31 +7,31 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.snapshot.ManifestStore;
 import io.synap.replication.snapshot.Snapshotter;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The stored data of this server, which replicas copy, or which follows a primary. */
+/** The storage components that replication reads on a primary and writes on a replica. */
 public record ReplicationStorage(
         Path directory,
         FileStore files,
         StateMachine machine,
         OperationLog log,
         Snapshotter snapshots,
-        FileRunStore runs,
+        DiskHistoryFileStore historyFiles,
         FullSyncHold fullSyncHold,
         ManifestStore manifest,
         long hashSeed) {
     private static final long DISK_RESERVE_BYTES = 64 << 20;
 
-    /** Fails unless the disk has space for something that another server sends, and for the log beside it. */
-    void ensureSpace(String what, long bytes) throws IOException {
+    /** Fails unless the disk has space for an incoming transfer, plus a reserve for the log. */
+    void ensureSpace(String description, long bytes) throws IOException {
         if (files.freeBytes(directory) < bytes + DISK_RESERVE_BYTES) {
-            throw new RunReceiver.NoSpaceException(what, bytes);
+            throw new HistoryFileReceiver.NoSpaceException(description, bytes);
         }
     }
 
-    /** The present position. Each shard is read by itself, so it is not the position of one moment. */
+    /** Returns the current sequences. Shards are read one by one, so the result is not an atomic snapshot. */
     public ShardSequenceVector sequences() {
         return ShardSequenceVector.of(machine::sequence);
     }

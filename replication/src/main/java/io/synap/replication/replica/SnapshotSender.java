@@ -17,107 +17,111 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the snapshot that a replica receives: the newest one, or a fresh one if the log after it is long. Confined to one
- * thread. It also keeps the log after the snapshot for that replica.
+ * Reads the snapshot for a replica's full sync: the newest snapshot, or a fresh one if the log after it is long. It
+ * also retains the log after the snapshot for that replica. Confined to one thread.
  */
 final class SnapshotSender implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
     private static final int CHUNK_BYTES = 64 << 10;
-    /** A shorter log after the snapshot is no reason for a fresh one. */
+    /**
+     * An existing snapshot is recent enough if the log after it is at most this size, or at most the snapshot's size.
+     */
     private static final long SHORT_LOG_BYTES = 64 << 20;
 
-    private final ReplicationStorage source;
+    private final ReplicationStorage storage;
     private final String replica;
     private final Runnable wake;
-    private final Consumer<SnapshotInfo> chosen;
+    private final Consumer<SnapshotInfo> onChosen;
     private final FileIoBuffer buffer = new FileIoBuffer(CHUNK_BYTES);
 
-    private @Nullable CompletableFuture<SnapshotInfo> fresh;
+    private @Nullable CompletableFuture<SnapshotInfo> freshSnapshot;
     private @Nullable FileHandle file;
-    private @Nullable SnapshotInfo opened;
-    private long bytes;
-    private long sent;
+    private @Nullable SnapshotInfo openSnapshot;
+    private long snapshotBytes;
+    private long sentBytes;
 
     /**
-     * @param mustBeFresh whether the present snapshots, or the log after them, may be damaged
-     * @param chosen is told the snapshot before its first bytes are read
+     * Opens the newest snapshot, or starts a fresh one.
+     *
+     * @param mustBeFresh whether the existing snapshots, or the log after them, may be damaged
+     * @param onChosen called with the snapshot before its first bytes are read
      */
     SnapshotSender(
-            ReplicationStorage source,
+            ReplicationStorage storage,
             String replica,
             boolean mustBeFresh,
             Runnable wake,
-            Consumer<SnapshotInfo> chosen)
+            Consumer<SnapshotInfo> onChosen)
             throws IOException {
-        this.source = source;
+        this.storage = storage;
         this.replica = replica;
         this.wake = wake;
-        this.chosen = chosen;
-        List<SnapshotInfo> present = source.manifest().manifest().snapshots();
-        if (mustBeFresh || present.isEmpty() || !isUseful(present.getFirst()) || !open(present.getFirst())) {
-            takeFresh();
+        this.onChosen = onChosen;
+        List<SnapshotInfo> existing = storage.manifest().manifest().snapshots();
+        if (mustBeFresh || existing.isEmpty() || !isRecentEnough(existing.getFirst()) || !open(existing.getFirst())) {
+            takeFreshSnapshot();
         }
     }
 
-    private boolean isUseful(SnapshotInfo info) {
-        long first = source.log().segmentsFrom(info.sequences()).getFirst();
-        return source.log().bytesAfter(new WalPosition(first, 0)) <= Math.max(SHORT_LOG_BYTES, info.bytes());
+    private boolean isRecentEnough(SnapshotInfo info) {
+        long firstSegment = storage.log().segmentsFrom(info.sequences()).getFirst();
+        return storage.log().bytesAfter(new WalPosition(firstSegment, 0)) <= Math.max(SHORT_LOG_BYTES, info.bytes());
     }
 
-    private void takeFresh() {
-        CompletableFuture<SnapshotInfo> taken = source.snapshots().snapshotNow();
-        fresh = taken;
-        var _ = taken.whenComplete((info, failure) -> wake.run());
+    private void takeFreshSnapshot() {
+        CompletableFuture<SnapshotInfo> future = storage.snapshots().snapshotNow();
+        freshSnapshot = future;
+        var _ = future.whenComplete((info, failure) -> wake.run());
     }
 
     /** Opens a snapshot; false if it, or the log after it, was deleted meanwhile. An open file can be read to its end. */
     private boolean open(SnapshotInfo info) throws IOException {
-        source.log()
+        storage.log()
                 .holds()
-                .hold(replica, source.log().segmentsFrom(info.sequences()).getFirst());
-        if (!source.log().oldest().isWithin(info.sequences())
-                || !source.files().exists(info.path(source.directory()))) {
+                .hold(replica, storage.log().segmentsFrom(info.sequences()).getFirst());
+        if (!storage.log().oldest().isWithin(info.sequences())
+                || !storage.files().exists(info.path(storage.directory()))) {
             return false;
         }
-        file = source.files().openForReading(info.path(source.directory()));
-        opened = info;
-        bytes = info.bytes();
+        file = storage.files().openForReading(info.path(storage.directory()));
+        openSnapshot = info;
+        snapshotBytes = info.bytes();
         LOG.info("replica {} receives snapshot {}, {} bytes", replica, info.number(), info.bytes());
-        chosen.accept(info);
+        onChosen.accept(info);
         return true;
     }
 
     /** Whether the log after the snapshot was deleted, so that the replica could not continue from it. */
     boolean isOutdated() {
-        return opened != null && !source.log().oldest().isWithin(opened.sequences());
+        return openSnapshot != null && !storage.log().oldest().isWithin(openSnapshot.sequences());
     }
 
     /** Whether {@link #next} has returned the last bytes. */
     boolean isComplete() {
-        return file != null && sent == bytes;
+        return file != null && sentBytes == snapshotBytes;
     }
 
     /** The next bytes; null while the snapshot is being taken. */
     byte @Nullable [] next() throws IOException {
-        FileHandle open = file;
-        if (open == null) {
-            CompletableFuture<SnapshotInfo> taken = fresh;
-            if (taken != null && taken.isDone()) {
-                if (taken.isCompletedExceptionally()) {
-                    throw new IOException("a snapshot for the replica could not be taken", taken.exceptionNow());
+        FileHandle openFile = file;
+        if (openFile == null) {
+            CompletableFuture<SnapshotInfo> future = freshSnapshot;
+            if (future != null && future.isDone()) {
+                if (future.isCompletedExceptionally()) {
+                    throw new IOException("a snapshot for the replica could not be taken", future.exceptionNow());
                 }
-                if (!open(taken.resultNow())) {
-                    takeFresh();
+                if (!open(future.resultNow())) {
+                    takeFreshSnapshot();
                 }
             }
             return null;
         }
-        int length = (int) open.read(sent, buffer.address(), Math.min(CHUNK_BYTES, bytes - sent));
+        int length = (int) openFile.read(sentBytes, buffer.address(), Math.min(CHUNK_BYTES, snapshotBytes - sentBytes));
         if (length <= 0) {
             throw new CorruptDataException(
-                    Objects.requireNonNull(opened).path(source.directory()), sent, "the snapshot ends before its size");
+                    Objects.requireNonNull(openSnapshot).path(storage.directory()), sentBytes, "the snapshot ends before its size");
         }
-        sent += length;
+        sentBytes += length;
         return RawMemory.toArray(buffer.address(), length);
     }
 

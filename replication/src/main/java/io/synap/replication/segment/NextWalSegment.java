@@ -21,30 +21,30 @@ public final class NextWalSegment {
     private static final Logger LOG = LoggerFactory.getLogger(NextWalSegment.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final WalSegmentPreallocator preparer;
+    private final WalSegmentPreallocator preallocator;
     private final BooleanSupplier stopped;
 
     private long number;
-    private long triedNanos;
+    private long lastAttemptNanos;
     private boolean lacksSpace;
     private CompletableFuture<PreparedWalSegment> segment = new CompletableFuture<>();
 
-    public NextWalSegment(WalSegmentPreallocator preparer, BooleanSupplier stopped) {
-        this.preparer = preparer;
+    public NextWalSegment(WalSegmentPreallocator preallocator, BooleanSupplier stopped) {
+        this.preallocator = preallocator;
         this.stopped = stopped;
     }
 
-    public void prepare(long wanted) {
-        number = wanted;
-        triedNanos = System.nanoTime();
-        segment = preparer.prepare(wanted);
+    public void prepare(long segmentNumber) {
+        number = segmentNumber;
+        lastAttemptNanos = System.nanoTime();
+        segment = preallocator.prepare(segmentNumber);
     }
 
-    /** Whether the last attempt failed because there was no disk space. */
+    /** Returns whether the last attempt failed because the disk was full, and starts a retry if one is due. */
     public boolean lacksSpace() {
         if (segment.isDone()) {
             lacksSpace = segment.isCompletedExceptionally() && FileErrors.isFull(segment.exceptionNow());
-            if (lacksSpace && System.nanoTime() - triedNanos >= RETRY_NANOS) {
+            if (lacksSpace && System.nanoTime() - lastAttemptNanos >= RETRY_NANOS) {
                 prepare(number);
             }
         }
@@ -52,10 +52,10 @@ public final class NextWalSegment {
     }
 
     /**
-     * Returns the segment. It waits until the segment is ready, and for disk space if necessary, until the log must
-     * stop. The action is called if there is no space.
+     * Blocks until the segment is ready, and returns it. While the disk is full, it calls {@code onDiskFull} and
+     * retries until the log is stopped.
      */
-    public PreparedWalSegment take(Runnable onLackOfRoom) throws IOException {
+    public PreparedWalSegment take(Runnable onDiskFull) throws IOException {
         boolean isRetried = false;
         while (true) {
             try {
@@ -67,7 +67,7 @@ public final class NextWalSegment {
                 throw new InterruptedIOException("interrupted while waiting for the next segment");
             } catch (ExecutionException e) {
                 if (!isRetried && !FileErrors.isFull(e)) {
-                    // The attempt can be old, and its cause gone, such as a lack of file descriptors.
+                    // The failure may be old, and its cause, such as a lack of file descriptors, may be gone.
                     LOG.warn("segment {} of the log could not be prepared; trying once more", number, e.getCause());
                     isRetried = true;
                     prepare(number);
@@ -76,13 +76,13 @@ public final class NextWalSegment {
                 if (!lacksSpace() || stopped.getAsBoolean()) {
                     throw new IOException("the next segment could not be prepared", e.getCause());
                 }
-                onLackOfRoom.run();
+                onDiskFull.run();
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
     }
 
-    /** Waits for the present attempt, but not for disk space; returns false if {@link #take} would wait for that. */
+    /** Waits for the current attempt. Returns false if the disk is full, so that {@link #take} would block. */
     public boolean awaitAttempt() {
         return segment.handle((_, failure) -> failure == null || !FileErrors.isFull(failure))
                 .join();

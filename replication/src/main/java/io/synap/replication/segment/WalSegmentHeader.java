@@ -32,32 +32,32 @@ public record WalSegmentHeader(long number, ReplicationHistoryId history, int sa
 
     private static final long MAGIC = 0x474f4c50414e5953L;
     private static final int VERSION = 1;
-    private static final int CHECKED_BYTES = 40;
+    private static final int CHECKSUMMED_BYTES = 40;
 
     void write(FileHandle file) throws IOException {
         try (FileIoBuffer buffer = new FileIoBuffer(BYTES)) {
-            long at = buffer.address();
-            RawMemory.putLong(at, MAGIC);
-            RawMemory.putInt(at + 8, VERSION);
-            RawMemory.putInt(at + 12, salt);
-            RawMemory.putLong(at + 16, number);
-            RawMemory.putLong(at + 24, history.high());
-            RawMemory.putLong(at + 32, history.low());
-            RawMemory.putInt(at + CHECKED_BYTES, buffer.checksum().of(at, CHECKED_BYTES));
-            RawMemory.copy(at, at + COPY_BYTES, COPY_BYTES);
-            file.write(0, at, BYTES);
+            long address = buffer.address();
+            RawMemory.putLong(address, MAGIC);
+            RawMemory.putInt(address + 8, VERSION);
+            RawMemory.putInt(address + 12, salt);
+            RawMemory.putLong(address + 16, number);
+            RawMemory.putLong(address + 24, history.high());
+            RawMemory.putLong(address + 32, history.low());
+            RawMemory.putInt(address + CHECKSUMMED_BYTES, buffer.checksum().of(address, CHECKSUMMED_BYTES));
+            RawMemory.copy(address, address + COPY_BYTES, COPY_BYTES);
+            file.write(0, address, BYTES);
         }
     }
 
     public static WalSegmentHeader read(Path path, FileHandle file, long number) throws IOException {
         try (FileIoBuffer buffer = new FileIoBuffer(BYTES)) {
-            long at = buffer.address();
-            if (file.read(0, at, BYTES) < BYTES) {
+            long address = buffer.address();
+            if (file.read(0, address, BYTES) < BYTES) {
                 throw new CorruptDataException(path, 0, "the segment is shorter than its header");
             }
-            for (long copy = at; copy < at + BYTES; copy += COPY_BYTES) {
-                int checksum = buffer.checksum().of(copy, CHECKED_BYTES);
-                if (RawMemory.getLong(copy) == MAGIC && RawMemory.getInt(copy + CHECKED_BYTES) == checksum) {
+            for (long copy = address; copy < address + BYTES; copy += COPY_BYTES) {
+                int checksum = buffer.checksum().of(copy, CHECKSUMMED_BYTES);
+                if (RawMemory.getLong(copy) == MAGIC && RawMemory.getInt(copy + CHECKSUMMED_BYTES) == checksum) {
                     return read(path, copy, number);
                 }
             }
@@ -65,15 +65,15 @@ public record WalSegmentHeader(long number, ReplicationHistoryId history, int sa
         }
     }
 
-    private static WalSegmentHeader read(Path path, long at, long number) throws IOException {
-        int version = RawMemory.getInt(at + 8);
+    private static WalSegmentHeader read(Path path, long address, long number) throws IOException {
+        int version = RawMemory.getInt(address + 8);
         if (version != VERSION) {
             throw new NewerFormatException(path, version, VERSION);
         }
-        if (RawMemory.getLong(at + 16) != number) {
-            throw new CorruptDataException(path, 16, "the segment has the number " + RawMemory.getLong(at + 16));
+        if (RawMemory.getLong(address + 16) != number) {
+            throw new CorruptDataException(path, 16, "the segment has the number " + RawMemory.getLong(address + 16));
         }
-        ReplicationHistoryId history = new ReplicationHistoryId(RawMemory.getLong(at + 24), RawMemory.getLong(at + 32));
-        return new WalSegmentHeader(number, history, RawMemory.getInt(at + 12));
+        ReplicationHistoryId history = new ReplicationHistoryId(RawMemory.getLong(address + 24), RawMemory.getLong(address + 32));
+        return new WalSegmentHeader(number, history, RawMemory.getInt(address + 12));
     }
 }

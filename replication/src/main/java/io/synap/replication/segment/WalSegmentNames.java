@@ -17,7 +17,7 @@ public final class WalSegmentNames {
         return directory.resolve("log-%016d.segment".formatted(number));
     }
 
-    public static Path preparing(Path directory, long number) {
+    public static Path temporaryPath(Path directory, long number) {
         return directory.resolve("log-%016d.preparing".formatted(number));
     }
 

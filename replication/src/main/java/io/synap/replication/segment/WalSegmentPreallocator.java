@@ -14,44 +14,49 @@ import java.util.random.RandomGenerator;
 
 /** Creates segment files before they are needed. Thread-safe. */
 public final class WalSegmentPreallocator {
-    /** Linux caches a file in folios of the size of its writes, and each later write and fsync examines all blocks of a folio. */
+    /**
+     * The size of each write that zero-fills a segment. It is small, because Linux caches a file in folios of the size
+     * of its writes, and each later write and fsync examines all blocks of a folio.
+     */
     private static final long FILL_BYTES = 16 << 10;
 
-    /** On a small disk, a segment uses at most this fraction, so that snapshots have space too. */
-    private static final int PARTS_OF_DISK = 4;
+    /** On a small disk, a segment uses at most a quarter of the free space, so that snapshots have space too. */
+    private static final int FREE_SPACE_DIVISOR = 4;
 
-    private static final long SMALLEST_BYTES = 4 << 20;
+    private static final long SEGMENT_BYTES_MIN = 4 << 20;
     /**
      * The minimum size of the first segment. A server must be able to start on a nearly full disk, so that data can be
      * deleted.
      */
-    private static final long SMALLEST_FIRST_BYTES = 64 << 10;
+    private static final long FIRST_SEGMENT_BYTES_MIN = 64 << 10;
 
     private final FileStore files;
     private final Path directory;
     private final ReplicationHistoryId history;
     private final long segmentBytes;
-    private final boolean filled;
+    private final boolean zeroFill;
     private final RandomGenerator random;
     private final Executor executor;
 
     /**
-     * @param filled whether all blocks of a segment are written at once. Then a later fsync writes only the new data
-     * and no metadata of the file system, which is an advantage if every write waits for its fsync.
+     * Creates a preallocator.
+     *
+     * @param zeroFill whether all blocks of a segment are written in advance. A later fsync then writes only data and
+     *     no file system metadata, which helps if every write waits for its fsync
      */
     public WalSegmentPreallocator(
             FileStore files,
             Path directory,
             ReplicationHistoryId history,
             long segmentBytes,
-            boolean filled,
+            boolean zeroFill,
             RandomGenerator random,
             Executor executor) {
         this.files = files;
         this.directory = directory;
         this.history = history;
         this.segmentBytes = segmentBytes;
-        this.filled = filled;
+        this.zeroFill = zeroFill;
         this.random = random;
         this.executor = executor;
     }
@@ -61,7 +66,7 @@ public final class WalSegmentPreallocator {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return prepareNow(number, salt, SMALLEST_BYTES);
+                        return prepareNow(number, salt, SEGMENT_BYTES_MIN);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -69,32 +74,35 @@ public final class WalSegmentPreallocator {
                 executor);
     }
 
-    /** Prepares the first segment of a run, which is needed at once. */
+    /** Synchronously prepares the first segment after startup. */
     public PreparedWalSegment prepareNow(long number) throws IOException {
-        return prepareNow(number, random.nextInt(), SMALLEST_FIRST_BYTES);
+        return prepareNow(number, random.nextInt(), FIRST_SEGMENT_BYTES_MIN);
     }
 
-    /** The content is written before the file gets its name, so a file with a segment's name always has a header. */
+    /**
+     * Creates a segment under a temporary name and then renames it, so that a file with a segment's name always has a
+     * header.
+     */
     private PreparedWalSegment prepareNow(long number, int salt, long bytesMin) throws IOException {
         Path path = WalSegmentNames.path(directory, number);
-        Path aside = WalSegmentNames.preparing(directory, number);
+        Path temporary = WalSegmentNames.temporaryPath(directory, number);
         if (files.exists(path)) {
             throw new IOException(path + " already exists; is another server writing here?");
         }
-        if (files.exists(aside)) {
-            files.delete(aside);
+        if (files.exists(temporary)) {
+            files.delete(temporary);
         }
-        FileHandle file = files.create(aside);
-        Path created = aside;
+        FileHandle file = files.create(temporary);
+        Path created = temporary;
         try {
             WalSegmentHeader header = new WalSegmentHeader(number, history, salt);
             long bytes = allocate(file, Math.min(bytesMin, segmentBytes));
             header.write(file);
-            if (filled) {
+            if (zeroFill) {
                 fill(file, bytes);
             }
             file.sync();
-            files.rename(aside, path);
+            files.rename(temporary, path);
             created = path;
             files.syncDirectory(directory);
             return new PreparedWalSegment(header, file, bytes);
@@ -109,18 +117,18 @@ public final class WalSegmentPreallocator {
     }
 
     /** Reserves space for the segment, less if the disk or the quota does not have enough; returns the size. */
-    private long allocate(FileHandle file, long least) throws IOException {
-        long part = Math.max(SMALLEST_BYTES, files.freeBytes(directory) / PARTS_OF_DISK & -8);
-        long bytes = Math.min(part, segmentBytes);
+    private long allocate(FileHandle file, long bytesMin) throws IOException {
+        long diskShareBytes = Math.max(SEGMENT_BYTES_MIN, files.freeBytes(directory) / FREE_SPACE_DIVISOR & -8);
+        long bytes = Math.min(diskShareBytes, segmentBytes);
         while (true) {
             try {
                 file.allocate(bytes);
                 return bytes;
             } catch (IOException e) {
-                if (!FileErrors.isFull(e) || bytes == least) {
+                if (!FileErrors.isFull(e) || bytes == bytesMin) {
                     throw e;
                 }
-                bytes = Math.max(least, bytes / 2 & -8);
+                bytes = Math.max(bytesMin, bytes / 2 & -8);
             }
         }
     }

@@ -16,8 +16,8 @@ import java.util.List;
 public final class ManifestFile {
     public static final String NAME = "MANIFEST";
 
-    private static final String NAME_OF_FORMAT = "synap-manifest ";
-    private static final int FORMAT = 1;
+    private static final String FORMAT_PREFIX = "synap-manifest ";
+    private static final int FORMAT_VERSION = 1;
 
     private ManifestFile() {}
 
@@ -34,9 +34,9 @@ public final class ManifestFile {
         Path path = directory.resolve(NAME);
         try {
             String text = ChecksummedTextFile.read(files, path);
-            int format = Integer.parseInt(text.substring(NAME_OF_FORMAT.length(), text.indexOf('\n')));
-            if (format > FORMAT) {
-                throw new NewerFormatException(path, format, FORMAT);
+            int format = Integer.parseInt(text.substring(FORMAT_PREFIX.length(), text.indexOf('\n')));
+            if (format > FORMAT_VERSION) {
+                throw new NewerFormatException(path, format, FORMAT_VERSION);
             }
             return parse(text);
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
@@ -46,19 +46,19 @@ public final class ManifestFile {
 
     /** The text of the file, without its checksum. */
     public static String print(StorageManifest manifest) {
-        StringBuilder text = new StringBuilder(NAME_OF_FORMAT).append(FORMAT).append('\n');
+        StringBuilder text = new StringBuilder(FORMAT_PREFIX).append(FORMAT_VERSION).append('\n');
         for (ReplicationHistory history : manifest.histories()) {
             text.append("history %s %d ".formatted(history.id(), history.startedMillis()));
             switch (history.origin()) {
                 case ReplicationHistory.Origin.Initial ignored -> text.append("founded");
-                case ReplicationHistory.Origin.Branched from ->
-                    text.append("branched %s %s %s".formatted(from.cause(), from.parent(), from.branch()));
+                case ReplicationHistory.Origin.Branched branched ->
+                    text.append("branched %s %s %s".formatted(branched.cause(), branched.parent(), branched.branch()));
             }
             text.append('\n');
         }
-        for (SnapshotInfo each : manifest.snapshots()) {
+        for (SnapshotInfo snapshot : manifest.snapshots()) {
             text.append("snapshot %d %s %d %d %s\n"
-                    .formatted(each.number(), each.history(), each.takenMillis(), each.bytes(), each.sequences()));
+                    .formatted(snapshot.number(), snapshot.history(), snapshot.takenMillis(), snapshot.bytes(), snapshot.sequences()));
         }
         return text.append("segment-at-least ")
                 .append(manifest.segmentAtLeast())
@@ -66,10 +66,14 @@ public final class ManifestFile {
                 .toString();
     }
 
-    /** @throws IllegalArgumentException if the text is not one of {@link #print} */
+    /**
+     * Parses the format of {@link #print}.
+     *
+     * @throws IllegalArgumentException if the text is malformed
+     */
     public static StorageManifest parse(String text) {
         List<String> lines = text.lines().toList();
-        if (!lines.getFirst().equals(NAME_OF_FORMAT + FORMAT)) {
+        if (!lines.getFirst().equals(FORMAT_PREFIX + FORMAT_VERSION)) {
             throw new IllegalArgumentException("unknown format: " + lines.getFirst());
         }
         List<ReplicationHistory> histories = new ArrayList<>();

@@ -13,7 +13,7 @@ public final class ManifestStore {
     /** Changed under the lock, but read without it, because a change waits for the disk. */
     private volatile StorageManifest manifest;
 
-    /** The manifest must already be stored. */
+    /** Wraps a manifest that is already on disk. */
     public ManifestStore(FileStore files, Path directory, StorageManifest manifest) {
         this.files = files;
         this.directory = directory;

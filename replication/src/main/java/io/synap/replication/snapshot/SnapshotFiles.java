@@ -32,11 +32,11 @@ public final class SnapshotFiles {
                 files.delete(directory.resolve(name));
             }
         }
-        retire(files, directory, manifest);
+        deleteUnlisted(files, directory, manifest);
     }
 
     /** Deletes the snapshots that the manifest does not list. */
-    static void retire(FileStore files, Path directory, StorageManifest manifest) throws IOException {
+    static void deleteUnlisted(FileStore files, Path directory, StorageManifest manifest) throws IOException {
         List<String> listed =
                 manifest.snapshots().stream().map(SnapshotInfo::fileName).toList();
         for (String name : list(files, directory)) {

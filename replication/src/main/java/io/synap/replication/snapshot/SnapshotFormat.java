@@ -10,7 +10,7 @@ import io.synap.protocol.HashSlots;
  *                   | i64 taken | u32 0 | u32 checksum of the 52 bytes before
  * the shards in any order, each a sequence of blocks
  *   block: u32 length | u32 checksum | items
- * the runs without a history file, each a block whose items are: 2 × i64 id | content
+ * the unwritten history files, each a block whose items are: 2 × i64 id | content
  * footer: 64 entries in shard order, then u32 checksum of them | u32 0 | "SYNAPEND"
  *   entry: i64 offset | i64 bytes | i64 blocks | i64 sequence | i64 time
  * </pre>
@@ -25,7 +25,7 @@ final class SnapshotFormat {
     static final int HEADER_BYTES = 64;
     static final int HEADER_CHECKED_BYTES = 52;
     static final int BLOCK_HEADER_BYTES = 8;
-    static final int RUN_ID_BYTES = 16;
+    static final int HISTORY_FILE_ID_BYTES = 16;
     static final int ENTRY_BYTES = 40;
     static final int ENTRIES_BYTES = ENTRY_BYTES * HashSlots.SHARDS;
     static final int FOOTER_BYTES = ENTRIES_BYTES + 16;

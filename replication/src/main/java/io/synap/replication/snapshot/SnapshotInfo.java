@@ -5,10 +5,10 @@ import io.synap.replication.history.ShardSequenceVector;
 import java.nio.file.Path;
 
 /**
- * A complete snapshot.
+ * The metadata of a complete snapshot.
  *
- * @param number ascending, part of the file's name
- * @param takenMillis milliseconds since 1970
+ * @param number an increasing number, which is part of the file's name
+ * @param takenMillis the start time of the snapshot, in epoch milliseconds
  */
 public record SnapshotInfo(
         long number, ReplicationHistoryId history, long takenMillis, long bytes, ShardSequenceVector sequences) {

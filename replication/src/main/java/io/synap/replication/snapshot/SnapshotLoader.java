@@ -18,13 +18,13 @@ public final class SnapshotLoader {
 
     /** Loads all shards; after an exception the state machine must not be used. */
     public static void load(SnapshotReader reader, StateMachine machine, int threads) throws IOException {
-        AtomicInteger next = new AtomicInteger();
+        AtomicInteger nextShard = new AtomicInteger();
         try (ExecutorService executor = Executors.newFixedThreadPool(
                 threads, Thread.ofPlatform().name("synap-load-", 0).factory())) {
             List<Future<?>> loads = new ArrayList<>();
             for (int i = 0; i < threads; i++) {
                 loads.add(executor.submit(() -> {
-                    loadShards(reader, machine, next);
+                    loadShards(reader, machine, nextShard);
                     return null;
                 }));
             }
@@ -34,9 +34,9 @@ public final class SnapshotLoader {
         }
     }
 
-    private static void loadShards(SnapshotReader reader, StateMachine machine, AtomicInteger next) throws IOException {
+    private static void loadShards(SnapshotReader reader, StateMachine machine, AtomicInteger nextShard) throws IOException {
         try (FileIoBuffer buffer = SnapshotReader.newBuffer()) {
-            for (int i = next.getAndIncrement(); i < HashSlots.SHARDS; i = next.getAndIncrement()) {
+            for (int i = nextShard.getAndIncrement(); i < HashSlots.SHARDS; i = nextShard.getAndIncrement()) {
                 int shard = i;
                 reader.readShard(shard, buffer, (address, length) -> machine.restoreItems(shard, address, length));
                 machine.restoreEnd(shard, reader.info().sequences().get(shard), reader.time(shard));

@@ -6,15 +6,17 @@ import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Lets a snapshot wait until the log is durable as far as the snapshot shows. Thread-safe; one thread waits. */
+/**
+ * Blocks a snapshot until all operations that it contains are durable in the log. Thread-safe; only one thread waits.
+ */
 final class SnapshotLogBarrier {
     private static final long POLL_MILLIS = 1000;
 
     private final OperationLog log;
     private final BooleanSupplier stopped;
-    private final Object logSynced = new Object();
+    private final Object monitor = new Object();
     private volatile boolean awaitingLog;
-    private volatile Predicate<ShardSequenceVector> logged = sequences -> true;
+    private volatile Predicate<ShardSequenceVector> commitCheck = sequences -> true;
 
     SnapshotLogBarrier(OperationLog log, BooleanSupplier stopped) {
         this.log = log;
@@ -22,22 +24,22 @@ final class SnapshotLogBarrier {
     }
 
     /** See {@link Snapshotter#setCommitCheck}. */
-    void setCommitCheck(Predicate<ShardSequenceVector> contained) {
-        logged = contained;
+    void setCommitCheck(Predicate<ShardSequenceVector> check) {
+        commitCheck = check;
     }
 
     void await(ShardSequenceVector sequences) throws IOException {
-        awaitOperations(sequences);
-        awaitLog(log.appended());
+        awaitCommitted(sequences);
+        awaitSynced(log.appended());
     }
 
-    /** Waits until the log contains everything that a snapshot shows. */
-    private void awaitOperations(ShardSequenceVector sequences) throws IOException {
+    /** Waits until the log contains all operations up to the snapshot's sequences. */
+    private void awaitCommitted(ShardSequenceVector sequences) throws IOException {
         try {
-            synchronized (logSynced) {
-                while (!logged.test(sequences)) {
+            synchronized (monitor) {
+                while (!commitCheck.test(sequences)) {
                     failIfStopped();
-                    logSynced.wait(POLL_MILLIS);
+                    monitor.wait(POLL_MILLIS);
                 }
             }
         } catch (InterruptedException e) {
@@ -46,13 +48,13 @@ final class SnapshotLogBarrier {
         }
     }
 
-    /** Waits until the log is durable up to a position, whatever the policy. */
-    private void awaitLog(long position) throws IOException {
+    /** Waits until the log is durable up to a position, regardless of the fsync policy. */
+    private void awaitSynced(long position) throws IOException {
         if (log.isStepped()) {
             log.awaitSynced(position);
             return;
         }
-        synchronized (logSynced) {
+        synchronized (monitor) {
             awaitingLog = true;
             log.requestSync();
             try {
@@ -61,7 +63,7 @@ final class SnapshotLogBarrier {
                         throw new IOException("the log failed", log.failure());
                     }
                     failIfStopped();
-                    logSynced.wait(POLL_MILLIS);
+                    monitor.wait(POLL_MILLIS);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -74,8 +76,8 @@ final class SnapshotLogBarrier {
 
     void wake() {
         if (awaitingLog) {
-            synchronized (logSynced) {
-                logSynced.notifyAll();
+            synchronized (monitor) {
+                monitor.notifyAll();
             }
         }
     }

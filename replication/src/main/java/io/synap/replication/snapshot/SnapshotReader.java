@@ -2,8 +2,8 @@ package io.synap.replication.snapshot;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.corruption.NewerFormatException;
 import io.synap.replication.files.FileHandle;
@@ -45,11 +45,11 @@ public final class SnapshotReader implements Closeable {
             long number = RawMemory.getLong(buffer.address() + 16);
             ReplicationHistoryId history = new ReplicationHistoryId(
                     RawMemory.getLong(buffer.address() + 24), RawMemory.getLong(buffer.address() + 32));
-            long taken = RawMemory.getLong(buffer.address() + 40);
+            long takenMillis = RawMemory.getLong(buffer.address() + 40);
             this.entries = readFooter(buffer, size);
             ShardSequenceVector sequences = ShardSequenceVector.of(
                     entries.stream().mapToLong(Entry::sequence).toArray());
-            this.info = new SnapshotInfo(number, history, taken, size, sequences);
+            this.info = new SnapshotInfo(number, history, takenMillis, size, sequences);
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
@@ -57,28 +57,28 @@ public final class SnapshotReader implements Closeable {
     }
 
     private void readHeader(FileIoBuffer buffer, long size) throws IOException {
-        long at = buffer.address();
+        long address = buffer.address();
         if (size < SnapshotFormat.HEADER_BYTES + SnapshotFormat.FOOTER_BYTES) {
             throw new CorruptDataException(path, size, "the snapshot is truncated");
         }
-        read(0, at, SnapshotFormat.HEADER_BYTES);
-        int checked = SnapshotFormat.HEADER_CHECKED_BYTES;
-        if (RawMemory.getLong(at) != SnapshotFormat.MAGIC
-                || buffer.checksum().of(at, checked) != RawMemory.getInt(at + checked)
-                || RawMemory.getLong(at + 56) != 0) {
+        read(0, address, SnapshotFormat.HEADER_BYTES);
+        int checksummedBytes = SnapshotFormat.HEADER_CHECKED_BYTES;
+        if (RawMemory.getLong(address) != SnapshotFormat.MAGIC
+                || buffer.checksum().of(address, checksummedBytes) != RawMemory.getInt(address + checksummedBytes)
+                || RawMemory.getLong(address + 56) != 0) {
             throw new CorruptDataException(path, 0, "the checksum of the snapshot's header does not match");
         }
-        if (RawMemory.getInt(at + 8) != SnapshotFormat.VERSION) {
-            throw new NewerFormatException(path, RawMemory.getInt(at + 8), SnapshotFormat.VERSION);
+        if (RawMemory.getInt(address + 8) != SnapshotFormat.VERSION) {
+            throw new NewerFormatException(path, RawMemory.getInt(address + 8), SnapshotFormat.VERSION);
         }
     }
 
     private List<Entry> readFooter(FileIoBuffer buffer, long size) throws IOException {
         long offset = size - SnapshotFormat.FOOTER_BYTES;
-        long at = buffer.address();
-        read(offset, at, SnapshotFormat.FOOTER_BYTES);
-        long end = at + SnapshotFormat.ENTRIES_BYTES;
-        int crc = buffer.checksum().of(at, SnapshotFormat.ENTRIES_BYTES);
+        long address = buffer.address();
+        read(offset, address, SnapshotFormat.FOOTER_BYTES);
+        long end = address + SnapshotFormat.ENTRIES_BYTES;
+        int crc = buffer.checksum().of(address, SnapshotFormat.ENTRIES_BYTES);
         if (RawMemory.getLong(end + 8) != SnapshotFormat.END_MAGIC
                 || RawMemory.getInt(end) != crc + salt
                 || RawMemory.getInt(end + 4) != 0) {
@@ -87,12 +87,12 @@ public final class SnapshotReader implements Closeable {
         List<Entry> result = new ArrayList<>();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
             result.add(new Entry(
-                    RawMemory.getLong(at),
-                    RawMemory.getLong(at + 8),
-                    RawMemory.getLong(at + 16),
-                    RawMemory.getLong(at + 24),
-                    RawMemory.getLong(at + 32)));
-            at += SnapshotFormat.ENTRY_BYTES;
+                    RawMemory.getLong(address),
+                    RawMemory.getLong(address + 8),
+                    RawMemory.getLong(address + 16),
+                    RawMemory.getLong(address + 24),
+                    RawMemory.getLong(address + 32)));
+            address += SnapshotFormat.ENTRY_BYTES;
         }
         return List.copyOf(result);
     }
@@ -118,18 +118,18 @@ public final class SnapshotReader implements Closeable {
         }
     }
 
-    /** Verifies the runs that had no history file, and adds them to a store. */
-    public void readRuns(RunStore store) throws IOException {
-        readRunBlocks((address, bytes) -> {
-            RunId run = new RunId(RawMemory.getLong(address), RawMemory.getLong(address + Long.BYTES));
-            int length = (int) bytes - SnapshotFormat.RUN_ID_BYTES;
-            store.add(run, length, target -> RawMemory.copy(address + SnapshotFormat.RUN_ID_BYTES, target, length));
+    /** Verifies the unwritten history files that the snapshot embeds, and adds them to a store. */
+    public void readHistoryFiles(HistoryFileStore store) throws IOException {
+        readHistoryFileBlocks((address, bytes) -> {
+            HistoryFileId fileId = new HistoryFileId(RawMemory.getLong(address), RawMemory.getLong(address + Long.BYTES));
+            int length = (int) bytes - SnapshotFormat.HISTORY_FILE_ID_BYTES;
+            store.add(fileId, length, target -> RawMemory.copy(address + SnapshotFormat.HISTORY_FILE_ID_BYTES, target, length));
         });
     }
 
-    private void readRunBlocks(ItemSink sink) throws IOException {
+    private void readHistoryFileBlocks(ItemSink sink) throws IOException {
         long start = entries.stream()
-                .mapToLong(each -> each.offset() + each.bytes())
+                .mapToLong(entry -> entry.offset() + entry.bytes())
                 .max()
                 .orElseThrow();
         try (FileIoBuffer buffer = new FileIoBuffer(SnapshotFormat.BLOCK_HEADER_BYTES)) {
@@ -137,7 +137,7 @@ public final class SnapshotReader implements Closeable {
         }
     }
 
-    /** Returns their number. */
+    /** Verifies the blocks in a range of the file, and passes them to the sink. Returns the number of blocks. */
     private long readBlocks(long start, long end, FileIoBuffer buffer, ItemSink sink) throws IOException {
         long blocks = 0;
         for (long offset = start; offset < end; blocks++) {
@@ -167,7 +167,7 @@ public final class SnapshotReader implements Closeable {
                 readShard(shard, buffer, (address, length) -> {});
             }
         }
-        readRunBlocks((address, length) -> {});
+        readHistoryFileBlocks((address, length) -> {});
     }
 
     static FileIoBuffer newBuffer() {

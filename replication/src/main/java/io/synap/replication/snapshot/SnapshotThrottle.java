@@ -5,8 +5,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Slows a thread down to a maximum number of bytes per second. Confined to one thread. It reads no clock, so the time
- * for the work itself is added.
+ * Throttles a thread to a maximum number of bytes per second. Confined to one thread. It reads no clock, so the pauses
+ * add to the time of the work itself.
  */
 final class SnapshotThrottle {
     private static final long SLICE_BYTES = 256 << 10;
@@ -14,33 +14,33 @@ final class SnapshotThrottle {
 
     private final long bytesPerSecond;
     private final BooleanSupplier stopped;
-    private long owed;
+    private long bytesSincePause;
 
-    /** 0 bytes a second means no limit. */
+    /** Creates a throttle; a rate of 0 means no limit. */
     SnapshotThrottle(long bytesPerSecond, BooleanSupplier stopped) {
         this.bytesPerSecond = bytesPerSecond;
         this.stopped = stopped;
     }
 
     /** Counts written bytes, and stops the work with an exception if the server is closing. */
-    void spent(long bytes) throws IOException {
+    void recordWritten(long bytes) throws IOException {
         failIfStopped();
         if (bytesPerSecond == 0) {
             return;
         }
-        owed += bytes;
-        if (owed >= SLICE_BYTES) {
-            long nanos = (long) (owed * 1e9 / bytesPerSecond);
-            owed = 0;
+        bytesSincePause += bytes;
+        if (bytesSincePause >= SLICE_BYTES) {
+            long nanos = (long) (bytesSincePause * 1e9 / bytesPerSecond);
+            bytesSincePause = 0;
             pause(nanos);
         }
     }
 
     /** Waits in short steps, so that closing does not take long if the limit is low. */
     private void pause(long nanos) throws IOException {
-        for (long left = nanos; left > 0; left -= PAUSE_NANOS_MAX) {
+        for (long remainingNanos = nanos; remainingNanos > 0; remainingNanos -= PAUSE_NANOS_MAX) {
             failIfStopped();
-            LockSupport.parkNanos(Math.min(left, PAUSE_NANOS_MAX));
+            LockSupport.parkNanos(Math.min(remainingNanos, PAUSE_NANOS_MAX));
         }
     }
 

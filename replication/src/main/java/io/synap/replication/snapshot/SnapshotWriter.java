@@ -3,7 +3,7 @@ package io.synap.replication.snapshot;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.memory.RawMemory;
 import io.synap.protocol.state.ShardImage;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.files.Crc32cChecksum;
 import io.synap.replication.files.FileHandle;
 import io.synap.replication.files.FileIoBuffer;
@@ -35,19 +35,19 @@ final class SnapshotWriter implements AutoCloseable {
     }
 
     void begin(long number, ReplicationHistoryId history, long takenMillis) throws IOException {
-        long at = buffer.address();
-        RawMemory.putLong(at, SnapshotFormat.MAGIC);
-        RawMemory.putInt(at + 8, SnapshotFormat.VERSION);
-        RawMemory.putInt(at + 12, salt);
-        RawMemory.putLong(at + 16, number);
-        RawMemory.putLong(at + 24, history.high());
-        RawMemory.putLong(at + 32, history.low());
-        RawMemory.putLong(at + 40, takenMillis);
-        RawMemory.putInt(at + 48, 0);
-        int checked = SnapshotFormat.HEADER_CHECKED_BYTES;
-        RawMemory.putInt(at + checked, buffer.checksum().of(at, checked));
-        RawMemory.putLong(at + 56, 0);
-        file.write(0, at, SnapshotFormat.HEADER_BYTES);
+        long cursor = buffer.address();
+        RawMemory.putLong(cursor, SnapshotFormat.MAGIC);
+        RawMemory.putInt(cursor + 8, SnapshotFormat.VERSION);
+        RawMemory.putInt(cursor + 12, salt);
+        RawMemory.putLong(cursor + 16, number);
+        RawMemory.putLong(cursor + 24, history.high());
+        RawMemory.putLong(cursor + 32, history.low());
+        RawMemory.putLong(cursor + 40, takenMillis);
+        RawMemory.putInt(cursor + 48, 0);
+        int checksummedBytes = SnapshotFormat.HEADER_CHECKED_BYTES;
+        RawMemory.putInt(cursor + checksummedBytes, buffer.checksum().of(cursor, checksummedBytes));
+        RawMemory.putLong(cursor + 56, 0);
+        file.write(0, cursor, SnapshotFormat.HEADER_BYTES);
     }
 
     /** Writes the next shard; after a failure the same shard may be written again. */
@@ -63,14 +63,14 @@ final class SnapshotWriter implements AutoCloseable {
         entries.add(new Entry(start, offset - start, blocks, image.sequence(), image.time()));
     }
 
-    /** Writes a run that has no history file, after the last shard. */
-    void writeRun(RunId run, long address, int length) throws IOException {
-        int contentAt = SnapshotFormat.BLOCK_HEADER_BYTES + SnapshotFormat.RUN_ID_BYTES;
-        buffered = contentAt + length;
+    /** Embeds the content of an unwritten history file. Must be called after the last shard. */
+    void writeHistoryFile(HistoryFileId fileId, long address, int length) throws IOException {
+        int contentOffset = SnapshotFormat.BLOCK_HEADER_BYTES + SnapshotFormat.HISTORY_FILE_ID_BYTES;
+        buffered = contentOffset + length;
         buffer.grow(buffered, 0);
-        RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES, run.high());
-        RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES + Long.BYTES, run.low());
-        RawMemory.copy(address, buffer.address() + contentAt, length);
+        RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES, fileId.high());
+        RawMemory.putLong(buffer.address() + SnapshotFormat.BLOCK_HEADER_BYTES + Long.BYTES, fileId.low());
+        RawMemory.copy(address, buffer.address() + contentOffset, length);
         flush();
     }
 
@@ -121,7 +121,7 @@ final class SnapshotWriter implements AutoCloseable {
         offset += SnapshotFormat.BLOCK_HEADER_BYTES + (long) length;
         blocks++;
         buffered = SnapshotFormat.BLOCK_HEADER_BYTES;
-        throttle.spent(SnapshotFormat.BLOCK_HEADER_BYTES + (long) length);
+        throttle.recordWritten(SnapshotFormat.BLOCK_HEADER_BYTES + (long) length);
     }
 
     /** Writes the footer and syncs; returns the file's size. */
@@ -130,19 +130,19 @@ final class SnapshotWriter implements AutoCloseable {
             throw new IllegalStateException("a snapshot needs every shard");
         }
         long end = offset;
-        long at = buffer.address();
+        long cursor = buffer.address();
         for (Entry entry : entries) {
-            RawMemory.putLong(at, entry.offset());
-            RawMemory.putLong(at + 8, entry.bytes());
-            RawMemory.putLong(at + 16, entry.blocks());
-            RawMemory.putLong(at + 24, entry.sequence());
-            RawMemory.putLong(at + 32, entry.time());
-            at += SnapshotFormat.ENTRY_BYTES;
+            RawMemory.putLong(cursor, entry.offset());
+            RawMemory.putLong(cursor + 8, entry.bytes());
+            RawMemory.putLong(cursor + 16, entry.blocks());
+            RawMemory.putLong(cursor + 24, entry.sequence());
+            RawMemory.putLong(cursor + 32, entry.time());
+            cursor += SnapshotFormat.ENTRY_BYTES;
         }
         int crc = buffer.checksum().of(buffer.address(), SnapshotFormat.ENTRIES_BYTES);
-        RawMemory.putInt(at, crc + salt);
-        RawMemory.putInt(at + 4, 0);
-        RawMemory.putLong(at + 8, SnapshotFormat.END_MAGIC);
+        RawMemory.putInt(cursor, crc + salt);
+        RawMemory.putInt(cursor + 4, 0);
+        RawMemory.putLong(cursor + 8, SnapshotFormat.END_MAGIC);
         file.write(end, buffer.address(), SnapshotFormat.FOOTER_BYTES);
         file.setSize(end + SnapshotFormat.FOOTER_BYTES);
         file.sync();

@@ -12,7 +12,7 @@ import io.synap.replication.history.ShardSequenceVector;
 import io.synap.replication.log.LogCapacity;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -30,23 +30,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes snapshots while the server is running. Thread-safe; a separate thread does the work.
+ * Takes snapshots while the server is running, and trims the log. Thread-safe; a dedicated thread does the work. A
+ * snapshot is taken on request, when the log has grown enough, periodically, or to reclaim disk space.
  *
- * <p>The shards are written one after another, each as of one sequence, to a file that gets its name only when it is
- * complete and durable. A snapshot is valid when the manifest lists it. It is listed only after the log is durable at
- * least as far, so a start never finds a snapshot that is ahead of the log. Its history files are durable too, or it has their content. The previous snapshot is kept, with the log
- * after it. If a snapshot fails, for example because the disk is full, it is cancelled and reported, and the server
- * continues.
+ * <ol>
+ *   <li>The shards are written one after another to a temporary file. Each is a copy-on-write image as of its own
+ *       sequence, so writes continue, and only the log makes the shards consistent with each other.
+ *   <li>The thread waits until the log is durable up to those sequences, so that recovery never finds a snapshot that
+ *       is ahead of the log.
+ *   <li>It waits until the referenced history files are durable, or embeds their content in the snapshot.
+ *   <li>The file is fsynced, renamed and added to the manifest. Only a snapshot in the manifest is valid.
+ *   <li>The previous snapshot is kept as a fallback, with the log after it. Older snapshots and segments are deleted.
+ * </ol>
+ *
+ * <p>If a snapshot fails, for example because the disk is full, it is cancelled, logged and retried later. The server
+ * continues, but the log grows until a snapshot succeeds.
  */
 public final class Snapshotter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshotter.class);
     private static final long POLL_MILLIS = 1000;
-    private static final long FULL_PAUSE_NANOS = 3_000_000_000L;
+    private static final long DISK_FULL_PAUSE_NANOS = 3_000_000_000L;
     private static final long SMALL_LOG_BYTES = 1 << 20;
-    /** The delay before the next attempt after a failure; it doubles with each further failure. */
+    /** The delay before the next attempt after a failure. It is multiplied by the number of consecutive failures. */
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final int RETRY_PAUSES_MAX = 30;
+    private static final int RETRY_FACTOR_MAX = 30;
 
     /** Work that must not run during a snapshot or while the log is trimmed. */
     private record Task(Callable<?> work, CompletableFuture<Object> done) {}
@@ -57,12 +65,12 @@ public final class Snapshotter implements AutoCloseable {
     private volatile SnapshotOptions options;
     private final StateMachine machine;
     private final OperationLog log;
-    private final FileRunStore runs;
+    private final DiskHistoryFileStore historyFiles;
     private final ManifestStore manifest;
     private final Clock clock;
     private final RandomGenerator random;
     private final Thread thread;
-    private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong completedCount = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private final AtomicLong polls = new AtomicLong();
     private final SnapshotLogBarrier logBarrier;
@@ -72,26 +80,30 @@ public final class Snapshotter implements AutoCloseable {
     private boolean stopped;
 
     // Owned by the snapshotter's thread.
-    private long logBytesBefore;
-    private long appendedBefore;
-    private long lastNanos;
+    private long logBytesAtLastAttempt;
+    private long appendedAtLastAttempt;
+    private long lastAttemptNanos;
     private long nextNumber;
-    private long lastBytes;
+    private long lastSnapshotBytes;
 
     // Written by the snapshotter's thread.
     private volatile @Nullable Throwable lastFailure;
-    private volatile int failuresInARow;
+    private volatile int consecutiveFailures;
     private volatile boolean running;
     private volatile long lastDurationNanos;
 
-    /** {@code logBytes} is the size of the log after the newest snapshot, as found by recovery. */
+    /**
+     * Creates a snapshotter.
+     *
+     * @param logBytes the size of the log after the newest snapshot, as found by recovery
+     */
     public Snapshotter(
             FileStore files,
             Path directory,
             SnapshotOptions options,
             StateMachine machine,
             OperationLog log,
-            FileRunStore runs,
+            DiskHistoryFileStore historyFiles,
             ManifestStore manifest,
             Clock clock,
             RandomGenerator random,
@@ -102,19 +114,19 @@ public final class Snapshotter implements AutoCloseable {
         this.machine = machine;
         this.log = log;
         this.logBarrier = new SnapshotLogBarrier(log, this::isStopped);
-        this.runs = runs;
+        this.historyFiles = historyFiles;
         this.manifest = manifest;
         this.clock = clock;
         this.random = random;
-        this.logBytesBefore = log.storedBytes() - logBytes;
-        // The log found at the start has waited for a snapshot since the last one, whatever the number of restarts.
-        this.appendedBefore = logBytes > 0 ? -1 : log.appended();
-        StorageManifest found = manifest.manifest();
-        long sinceMillis = found.snapshots().isEmpty()
-                ? found.histories().getFirst().startedMillis()
-                : found.snapshots().getFirst().takenMillis();
+        this.logBytesAtLastAttempt = log.storedBytes() - logBytes;
+        // Measure the interval from the last snapshot, so that restarts do not postpone the next one.
+        this.appendedAtLastAttempt = logBytes > 0 ? -1 : log.appended();
+        StorageManifest initialManifest = manifest.manifest();
+        long sinceMillis = initialManifest.snapshots().isEmpty()
+                ? initialManifest.histories().getFirst().startedMillis()
+                : initialManifest.snapshots().getFirst().takenMillis();
         long waitedMillis = Math.clamp(clock.millis() - sinceMillis, 0, options.intervalMillis());
-        this.lastNanos = nanos() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
+        this.lastAttemptNanos = nanos() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
         this.nextNumber = manifest.manifest().snapshots().stream()
                         .mapToLong(SnapshotInfo::number)
                         .max()
@@ -131,31 +143,31 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    /** Does what is due, if anything is; only for a log without threads. */
+    /** Runs one queued task or a due snapshot. Only for stepped mode, in which the log has no threads. */
     public void step() {
-        var _ = runs.step();
+        var _ = historyFiles.step();
         Task task;
         synchronized (this) {
             task = tasks.poll();
         }
         if (task != null || isDue()) {
-            execute(task == null ? new Task(this::take, new CompletableFuture<>()) : task);
+            execute(task == null ? new Task(this::takeSnapshot, new CompletableFuture<>()) : task);
         }
     }
 
-    /** Uses other options from the next snapshot on. */
-    public void change(SnapshotOptions changed) {
-        options = changed;
+    /** Sets the options for subsequent snapshots. */
+    public void setOptions(SnapshotOptions newOptions) {
+        options = newOptions;
     }
 
     /** Takes a snapshot that includes at least everything applied so far. */
     public CompletableFuture<SnapshotInfo> snapshotNow() {
-        return between(this::take);
+        return runExclusive(this::takeSnapshot);
     }
 
     /** Runs work on the thread that takes snapshots and trims the log, so that neither happens meanwhile. */
     @SuppressWarnings("unchecked") // The task completes with what its own work returned.
-    public <T> CompletableFuture<T> between(Callable<T> work) {
+    public <T> CompletableFuture<T> runExclusive(Callable<T> work) {
         CompletableFuture<Object> done = new CompletableFuture<>();
         synchronized (this) {
             if (stopped) {
@@ -169,8 +181,8 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** The number of snapshots taken since the start. */
-    public long taken() {
-        return taken.get();
+    public long completedCount() {
+        return completedCount.get();
     }
 
     /** The number of snapshots that failed since the start. */
@@ -189,7 +201,7 @@ public final class Snapshotter implements AutoCloseable {
 
     /** Whether several snapshots in a row have failed. Until one succeeds, the log is not trimmed and grows. */
     public boolean isFailing() {
-        return failuresInARow > 1;
+        return consecutiveFailures > 1;
     }
 
     /** The last snapshot's duration; 0 before the first one. */
@@ -213,11 +225,12 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /**
-     * Sets whether the log contains everything up to these sequences. Otherwise it is taken to contain what the state
-     * does; but in a cluster the state can be ahead of the commit index, and no snapshot may show that.
+     * Sets the check whether the log contains everything up to given sequences. By default it is always true. In a
+     * cluster, however, the state can be ahead of the commit index, and a snapshot must not contain uncommitted
+     * operations.
      */
-    public void setCommitCheck(Predicate<ShardSequenceVector> contained) {
-        logBarrier.setCommitCheck(contained);
+    public void setCommitCheck(Predicate<ShardSequenceVector> commitCheck) {
+        logBarrier.setCommitCheck(commitCheck);
     }
 
     // --- The snapshotter's thread ---
@@ -238,7 +251,7 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    /** The next task or automatic snapshot; none when the thread must stop. */
+    /** Blocks until a task is queued or an automatic snapshot is due. Returns null when the thread must stop. */
     private synchronized @Nullable Task awaitTask() {
         while (!stopped) {
             Task next = tasks.poll();
@@ -248,7 +261,7 @@ public final class Snapshotter implements AutoCloseable {
             boolean due = isDue();
             polls.incrementAndGet();
             if (due) {
-                return new Task(this::take, new CompletableFuture<>());
+                return new Task(this::takeSnapshot, new CompletableFuture<>());
             }
             try {
                 wait(POLL_MILLIS);
@@ -262,50 +275,53 @@ public final class Snapshotter implements AutoCloseable {
         return null;
     }
 
-    /** Without threads, only the given clock decides what happens. */
+    /** Returns the current time. Stepped mode uses only the injected clock, so that it is deterministic. */
     private long nanos() {
         return log.isStepped() ? TimeUnit.MILLISECONDS.toNanos(clock.millis()) : System.nanoTime();
     }
 
     private boolean isDue() {
-        long grown = log.storedBytes() - logBytesBefore;
-        long retryNanos = RETRY_NANOS * Math.min(failuresInARow, RETRY_PAUSES_MAX);
-        long free = freeBytes();
-        List<SnapshotInfo> listed = manifest.manifest().snapshots();
-        runs.observeDisk(free, listed.isEmpty() ? 0 : listed.getFirst().bytes());
-        return grown >= options.logBytes()
-                || freesDiskSpace(grown, free)
+        long logGrowthBytes = log.storedBytes() - logBytesAtLastAttempt;
+        long retryNanos = RETRY_NANOS * Math.min(consecutiveFailures, RETRY_FACTOR_MAX);
+        long freeDiskBytes = freeBytes();
+        List<SnapshotInfo> snapshots = manifest.manifest().snapshots();
+        historyFiles.observeDisk(freeDiskBytes, snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes());
+        return logGrowthBytes >= options.logBytes()
+                || freesDiskSpace(logGrowthBytes, freeDiskBytes)
                 || (retryNanos == 0
                         && HistoryReclaimPolicy.isDue(
-                                runs, listed, trimmableLogBytes(listed), nanos() - lastNanos, clock.millis()))
-                || (retryNanos > 0 && nanos() - lastNanos >= retryNanos)
+                                historyFiles, snapshots, trimmableLogBytes(snapshots), nanos() - lastAttemptNanos, clock.millis()))
+                || (retryNanos > 0 && nanos() - lastAttemptNanos >= retryNanos)
                 || (options.intervalMillis() > 0
-                        && log.appended() != appendedBefore
-                        && TimeUnit.NANOSECONDS.toMillis(nanos() - lastNanos) >= options.intervalMillis());
+                        && log.appended() != appendedAtLastAttempt
+                        && TimeUnit.NANOSECONDS.toMillis(nanos() - lastAttemptNanos) >= options.intervalMillis());
     }
 
     /**
-     * Whether a snapshot is worth it to free disk space used by the log. On a small disk, the log could use the space
-     * that a snapshot needs before it reaches the normal size. On a full disk, snapshots free space after data was
-     * deleted. This takes two of them, because the log after the previous snapshot is kept.
+     * Whether a snapshot should be taken to free the log's disk space. On a small disk, the log could use the space
+     * that a snapshot needs before it reaches its normal size. On a full disk, snapshots free space after data was
+     * deleted. That takes two snapshots, because the log after the previous snapshot is kept.
      */
-    private boolean freesDiskSpace(long grown, long free) {
+    private boolean freesDiskSpace(long logGrowthBytes, long freeDiskBytes) {
         if (log.capacity() != LogCapacity.ENOUGH) {
-            boolean changed = lastFailure == null || log.appended() != appendedBefore;
-            return changed && nanos() - lastNanos >= FULL_PAUSE_NANOS;
+            boolean changed = lastFailure == null || log.appended() != appendedAtLastAttempt;
+            return changed && nanos() - lastAttemptNanos >= DISK_FULL_PAUSE_NANOS;
         }
-        return grown >= SMALL_LOG_BYTES && grown > free / 2 && lastBytes < free;
+        return logGrowthBytes >= SMALL_LOG_BYTES && logGrowthBytes > freeDiskBytes / 2 && lastSnapshotBytes < freeDiskBytes;
     }
 
-    /** The size of the log that the listed snapshots keep; 0 if that is one segment. */
-    private long trimmableLogBytes(List<SnapshotInfo> listed) {
-        List<Long> segments = log.segmentsFrom(logStart(listed));
+    /** The size of the log that is retained for these snapshots; 0 if it is a single segment. */
+    private long trimmableLogBytes(List<SnapshotInfo> snapshots) {
+        List<Long> segments = log.segmentsFrom(logStart(snapshots));
         return segments.size() < 2 ? 0 : log.bytesAfter(new WalPosition(segments.getFirst(), 0));
     }
 
-    /** If there is only one snapshot, the alternative is an empty state and the whole log. */
-    private static ShardSequenceVector logStart(List<SnapshotInfo> listed) {
-        return listed.size() < 2 ? ShardSequenceVector.ZERO : listed.getLast().sequences();
+    /**
+     * Returns the sequences after which the log must be retained. With only one snapshot, the fallback is an empty
+     * state and the whole log.
+     */
+    private static ShardSequenceVector logStart(List<SnapshotInfo> snapshots) {
+        return snapshots.size() < 2 ? ShardSequenceVector.ZERO : snapshots.getLast().sequences();
     }
 
     private long freeBytes() {
@@ -317,46 +333,46 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private SnapshotInfo take() throws IOException {
+    private SnapshotInfo takeSnapshot() throws IOException {
         running = true;
         long startNanos = System.nanoTime();
-        long bytesNow = log.storedBytes();
-        long appendedNow = log.appended();
+        long logBytesAtStart = log.storedBytes();
+        long appendedAtStart = log.appended();
         try {
             SnapshotInfo info = write();
-            taken.incrementAndGet();
+            completedCount.incrementAndGet();
             lastDurationNanos = System.nanoTime() - startNanos;
-            lastBytes = info.bytes();
+            lastSnapshotBytes = info.bytes();
             lastFailure = null;
-            failuresInARow = 0;
+            consecutiveFailures = 0;
             LOG.info("snapshot {} taken, {} bytes", info.number(), info.bytes());
             return info;
         } catch (IOException | RuntimeException | Error e) {
             // This includes errors, for example if there is no native memory: no caller waits for an automatic
             // snapshot, so this is the only report.
             if (!isStopped()) {
-                report(e);
+                reportFailure(e);
             }
             throw e;
         } finally {
-            // Also after a failure, so that the next attempt does not follow at once.
-            logBytesBefore = bytesNow;
-            appendedBefore = appendedNow;
-            lastNanos = nanos();
+            // Update these even after a failure, so that the next attempt does not follow at once.
+            logBytesAtLastAttempt = logBytesAtStart;
+            appendedAtLastAttempt = appendedAtStart;
+            lastAttemptNanos = nanos();
             running = false;
         }
     }
 
     /** Logs the first failure with its cause, and a warning if further ones follow. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only the snapshotter's thread updates it.
-    private void report(Throwable failure) {
+    private void reportFailure(Throwable failure) {
         failed.incrementAndGet();
         lastFailure = failure;
-        failuresInARow++;
-        if (failuresInARow == 2) {
+        consecutiveFailures++;
+        if (consecutiveFailures == 2) {
             LOG.warn("snapshots keep failing; until one succeeds the log grows: {}", failure.getMessage());
-        } else if (failuresInARow > 2) {
-            LOG.debug("the snapshot was cancelled, like {} before it", failuresInARow - 1, failure);
+        } else if (consecutiveFailures > 2) {
+            LOG.debug("the snapshot was cancelled, like {} before it", consecutiveFailures - 1, failure);
         } else if (FileErrors.isFull(failure)) {
             LOG.warn("the snapshot was cancelled because the disk is full: {}", failure.getMessage());
         } else {
@@ -367,33 +383,33 @@ public final class Snapshotter implements AutoCloseable {
     private SnapshotInfo write() throws IOException {
         long number = nextNumber++;
         long takenMillis = clock.millis();
-        Path aside = directory.resolve(number + SnapshotFormat.WRITING_SUFFIX);
-        if (runs.reclaimableBytes() > 0) {
-            // The present segment can contain removed events too, and only a finished one can be trimmed.
-            log.requestSegment();
+        Path temporary = directory.resolve(number + SnapshotFormat.WRITING_SUFFIX);
+        if (historyFiles.reclaimableBytes() > 0) {
+            // Roll the segment: it may contain removed events too, and only a finished segment can be trimmed.
+            log.requestSegmentRoll();
         }
-        long ticket = runs.beginSnapshot();
+        long ticket = historyFiles.beginSnapshot();
         SnapshotInfo info;
         try {
-            info = writeTemporary(aside, number, takenMillis, ticket);
-            files.rename(aside, info.path(directory));
+            info = writeTemporary(temporary, number, takenMillis, ticket);
+            files.rename(temporary, info.path(directory));
             files.syncDirectory(directory);
         } catch (IOException | RuntimeException | Error e) {
-            deleteQuietly(aside);
+            deleteQuietly(temporary);
             throw e;
         }
-        StorageManifest listed = list(info);
-        runs.snapshotListed(ticket);
-        retire(listed);
+        StorageManifest updatedManifest = addToManifest(info);
+        historyFiles.snapshotListed(ticket);
+        deleteObsoleteFiles(updatedManifest);
         return info;
     }
 
-    private StorageManifest list(SnapshotInfo info) throws IOException {
+    private StorageManifest addToManifest(SnapshotInfo info) throws IOException {
         long segment = log.storedSynced().segment();
         try {
             return manifest.change(m -> m.withSnapshot(info).withSegmentAtLeast(segment));
         } catch (IOException e) {
-            // If the new manifest is in place, it is unknown which one is on the disk, so all snapshots are kept.
+            // If the new manifest is visible, it is unknown which manifest is durable, so all snapshots are kept.
             if (!ManifestFile.read(files, directory).snapshots().contains(info)) {
                 deleteQuietly(info.path(directory));
             }
@@ -401,11 +417,11 @@ public final class Snapshotter implements AutoCloseable {
         }
     }
 
-    private SnapshotInfo writeTemporary(Path aside, long number, long takenMillis, long ticket) throws IOException {
-        if (files.exists(aside)) {
-            files.delete(aside);
+    private SnapshotInfo writeTemporary(Path temporary, long number, long takenMillis, long ticket) throws IOException {
+        if (files.exists(temporary)) {
+            files.delete(temporary);
         }
-        try (FileHandle file = files.create(aside);
+        try (FileHandle file = files.create(temporary);
                 SnapshotWriter writer = new SnapshotWriter(file, random.nextInt(), throttle())) {
             var history = manifest.manifest().history().id();
             writer.begin(number, history, takenMillis);
@@ -413,7 +429,7 @@ public final class Snapshotter implements AutoCloseable {
                 writeShard(writer, shard);
             }
             logBarrier.await(writer.sequences());
-            runs.awaitDurable(ticket, this::isStopped, writer::writeRun);
+            historyFiles.awaitDurable(ticket, this::isStopped, writer::writeHistoryFile);
             long bytes = writer.end();
             return new SnapshotInfo(number, history, takenMillis, bytes, writer.sequences());
         }
@@ -450,19 +466,19 @@ public final class Snapshotter implements AutoCloseable {
     }
 
     /** Deletes snapshots that are not in the manifest, and log segments that no snapshot needs. */
-    private void retire(StorageManifest now) throws IOException {
-        SnapshotFiles.retire(files, directory, now);
-        int trimmed = log.trim(logStart(now.snapshots()));
+    private void deleteObsoleteFiles(StorageManifest currentManifest) throws IOException {
+        SnapshotFiles.deleteUnlisted(files, directory, currentManifest);
+        int trimmed = log.trim(logStart(currentManifest.snapshots()));
         LOG.debug("{} log segments deleted", trimmed);
     }
 
-    private void deleteQuietly(Path aside) {
+    private void deleteQuietly(Path temporary) {
         try {
-            if (files.exists(aside)) {
-                files.delete(aside);
+            if (files.exists(temporary)) {
+                files.delete(temporary);
             }
         } catch (IOException e) {
-            LOG.warn("{} could not be deleted", aside, e);
+            LOG.warn("{} could not be deleted", temporary, e);
         }
     }
 }

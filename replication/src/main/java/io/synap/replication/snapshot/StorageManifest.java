@@ -15,12 +15,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The valid files and the histories of a data directory. Immutable.
+ * The valid files and the replication histories of a data directory. A history is a timeline of operations, like a
+ * Redis replication id; a promotion, restore or repair branches off a new history. Immutable.
  *
- * @param histories in chronological order; the last one is the current one
- * @param snapshots the newest first
- * @param segmentAtLeast the highest known number of a log segment in use. The log may have later segments; but if it
- * ends before this one, files are missing
+ * @param histories in chronological order; the last is the current history
+ * @param snapshots the valid snapshots, newest first
+ * @param segmentAtLeast the highest known number of a log segment in use. The log may have later segments, but if it
+ *     ends before this segment, files are missing
  */
 public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotInfo> snapshots, long segmentAtLeast) {
     private static final int HISTORIES_MAX = 64;
@@ -38,63 +39,63 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     }
 
     /**
-     * Whether the current history contains everything up to these sequences of another history. This is the case if it
-     * is the same one, or branched off from it at or after these sequences.
+     * Whether the current history contains everything up to these sequences of the given history: it is that history,
+     * or branched off from it at or after these sequences.
      */
     public boolean continues(ReplicationHistoryId id, ShardSequenceVector sequences) {
-        ReplicationHistoryId wanted = history().id();
+        ReplicationHistoryId ancestorId = history().id();
         for (int i = histories.size() - 1; i >= 0; i--) {
-            ReplicationHistory each = histories.get(i);
-            if (!each.id().equals(wanted)) {
+            ReplicationHistory candidate = histories.get(i);
+            if (!candidate.id().equals(ancestorId)) {
                 continue;
             }
-            if (each.id().equals(id)) {
+            if (candidate.id().equals(id)) {
                 return true;
             }
-            if (!(each.origin() instanceof ReplicationHistory.Origin.Branched branched)
+            if (!(candidate.origin() instanceof ReplicationHistory.Origin.Branched branched)
                     || !sequences.isWithin(branched.branch())) {
                 return false;
             }
-            wanted = branched.parent();
+            ancestorId = branched.parent();
         }
         return false;
     }
 
-    /** Whether the current history has branched off another one, directly or through others. */
+    /** Whether the given history is an ancestor of the current history. */
     public boolean descendsFrom(ReplicationHistoryId id) {
         return !history().id().equals(id) && continues(id, ShardSequenceVector.ZERO);
     }
 
     /**
-     * The last position that a copy has in common with this directory: the copy's own position if its whole content is here
-     * too, and an earlier one if both continued separately. Null if the two have no history in common.
+     * Returns the last position that a copy has in common with this directory: the copy's own position if its whole
+     * content is here too, or an earlier position if they have diverged. Returns null if they share no history.
      *
-     * @param present the position of this directory
-     * @param copied the position of the copy
+     * @param ownSequences the position of this directory
+     * @param copySequences the position of the copy
      */
-    public @Nullable ShardSequenceVector common(
-            ShardSequenceVector present, StorageManifest copy, ShardSequenceVector copied) {
-        Map<ReplicationHistoryId, ShardSequenceVector> own = reached(present);
-        return copy.reached(copied).entrySet().stream()
-                .filter(each -> own.containsKey(each.getKey()))
-                .map(each -> each.getValue().min(Objects.requireNonNull(own.get(each.getKey()))))
+    public @Nullable ShardSequenceVector commonSequences(
+            ShardSequenceVector ownSequences, StorageManifest copy, ShardSequenceVector copySequences) {
+        Map<ReplicationHistoryId, ShardSequenceVector> ownReached = sequencesByHistory(ownSequences);
+        return copy.sequencesByHistory(copySequences).entrySet().stream()
+                .filter(entry -> ownReached.containsKey(entry.getKey()))
+                .map(entry -> entry.getValue().min(Objects.requireNonNull(ownReached.get(entry.getKey()))))
                 .findFirst()
                 .orElse(null);
     }
 
     /** The sequences reached in the current history and in its ancestors, the latest first. */
-    private Map<ReplicationHistoryId, ShardSequenceVector> reached(ShardSequenceVector present) {
+    private Map<ReplicationHistoryId, ShardSequenceVector> sequencesByHistory(ShardSequenceVector ownSequences) {
         Map<ReplicationHistoryId, ShardSequenceVector> reached = new LinkedHashMap<>();
-        ReplicationHistoryId wanted = history().id();
-        ShardSequenceVector until = present;
-        for (ReplicationHistory each : histories.reversed()) {
-            if (each.id().equals(wanted)) {
-                reached.put(each.id(), until);
-                if (!(each.origin() instanceof ReplicationHistory.Origin.Branched branched)) {
+        ReplicationHistoryId ancestorId = history().id();
+        ShardSequenceVector until = ownSequences;
+        for (ReplicationHistory candidate : histories.reversed()) {
+            if (candidate.id().equals(ancestorId)) {
+                reached.put(candidate.id(), until);
+                if (!(candidate.origin() instanceof ReplicationHistory.Origin.Branched branched)) {
                     break;
                 }
                 until = until.min(branched.branch());
-                wanted = branched.parent();
+                ancestorId = branched.parent();
             }
         }
         return reached;
@@ -103,15 +104,16 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     /**
      * Whether a sequence of a shard belonged to an operation that is missing in the current history.
      *
-     * @param present the current sequence of the shard
+     * @param currentSequence the current sequence of the shard
      */
-    public boolean lacks(int shard, long sequence, long present) {
-        long end = present;
-        for (ReplicationHistory each : histories.reversed()) {
-            if (each.origin() instanceof ReplicationHistory.Origin.Branched branched) {
+    public boolean isLostSequence(int shard, long sequence, long currentSequence) {
+        long end = currentSequence;
+        for (ReplicationHistory candidate : histories.reversed()) {
+            if (candidate.origin() instanceof ReplicationHistory.Origin.Branched branched) {
                 long branch = branched.branch().get(shard);
                 if (sequence > branch) {
-                    // Earlier versions did not skip numbers at the start of a history.
+                    // Check that the gap exists, because older Synap versions did not skip sequences at the start of a
+                    // history.
                     long next = branch + EpochSequenceNumbers.SKIPPED;
                     return sequence < next && next <= end;
                 }
@@ -122,18 +124,18 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     }
 
     /**
-     * The first history in a log that cannot come from this directory. The log's first histories may be older than
-     * those that the manifest still contains.
+     * Returns the first history in a log that cannot come from this directory. The log's oldest histories may have been
+     * evicted from a full manifest.
      *
-     * @param ofLog in chronological order
+     * @param logHistories the log's histories, in chronological order
      */
-    public Optional<ReplicationHistoryId> unknownHistory(List<ReplicationHistoryId> ofLog) {
-        Set<ReplicationHistoryId> known =
+    public Optional<ReplicationHistoryId> findUnknownHistory(List<ReplicationHistoryId> logHistories) {
+        Set<ReplicationHistoryId> knownIds =
                 histories.stream().map(ReplicationHistory::id).collect(Collectors.toSet());
-        long forgotten = histories.size() < HISTORIES_MAX
+        long evictedCount = histories.size() < HISTORIES_MAX
                 ? 0
-                : ofLog.stream().takeWhile(id -> !known.contains(id)).count();
-        return ofLog.stream().skip(forgotten).filter(id -> !known.contains(id)).findFirst();
+                : logHistories.stream().takeWhile(id -> !knownIds.contains(id)).count();
+        return logHistories.stream().skip(evictedCount).filter(id -> !knownIds.contains(id)).findFirst();
     }
 
     /** Whether this is a copy that no server has used yet. */
@@ -161,27 +163,27 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
     /** Starts a new history, which contains everything up to these sequences of the current one. */
     public StorageManifest branched(
             ReplicationHistoryId id, ShardSequenceVector sequences, ReplicationHistory.Cause cause, long nowMillis) {
-        List<ReplicationHistory> longer = new ArrayList<>(original().histories);
+        List<ReplicationHistory> extended = new ArrayList<>(original().histories);
         ReplicationHistory.Origin origin =
-                new ReplicationHistory.Origin.Branched(longer.getLast().id(), sequences, cause);
-        longer.add(new ReplicationHistory(id, origin, nowMillis));
-        return withHistories(longer);
+                new ReplicationHistory.Origin.Branched(extended.getLast().id(), sequences, cause);
+        extended.add(new ReplicationHistory(id, origin, nowMillis));
+        return withHistories(extended);
     }
 
     /**
-     * The manifest of a copy that follows a server with these histories. It still lists its own ones, because its log can
-     * contain them.
+     * Returns the manifest of a replica that follows a primary with these histories. The replica's own histories stay
+     * listed, because its log can contain them.
      */
-    public StorageManifest following(List<ReplicationHistory> others) {
-        List<ReplicationHistory> all = new ArrayList<>(histories);
-        all.removeAll(others);
-        all.addAll(others);
-        return withHistories(all);
+    public StorageManifest withPrimaryHistories(List<ReplicationHistory> primaryHistories) {
+        List<ReplicationHistory> merged = new ArrayList<>(histories);
+        merged.removeAll(primaryHistories);
+        merged.addAll(primaryHistories);
+        return withHistories(merged);
     }
 
-    private StorageManifest withHistories(List<ReplicationHistory> others) {
-        int forgotten = Math.max(0, others.size() - HISTORIES_MAX);
-        return new StorageManifest(others.subList(forgotten, others.size()), snapshots, segmentAtLeast);
+    private StorageManifest withHistories(List<ReplicationHistory> newHistories) {
+        int evictedCount = Math.max(0, newHistories.size() - HISTORIES_MAX);
+        return new StorageManifest(newHistories.subList(evictedCount, newHistories.size()), snapshots, segmentAtLeast);
     }
 
     /** Adds a newer snapshot; only one older one is kept. */
@@ -194,8 +196,8 @@ public record StorageManifest(List<ReplicationHistory> histories, List<SnapshotI
         return new StorageManifest(histories, kept, segmentAtLeast);
     }
 
-    public StorageManifest withSnapshots(List<SnapshotInfo> others) {
-        return new StorageManifest(histories, others, segmentAtLeast);
+    public StorageManifest withSnapshots(List<SnapshotInfo> newSnapshots) {
+        return new StorageManifest(histories, newSnapshots, segmentAtLeast);
     }
 
     public StorageManifest withSegmentAtLeast(long segment) {

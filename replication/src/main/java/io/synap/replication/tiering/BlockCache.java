@@ -1,10 +1,10 @@
 package io.synap.replication.tiering;
 
-import static io.synap.replication.tiering.RunFormat.BLOCK_BYTES;
+import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
 
 import io.synap.protocol.memory.MallocAllocator;
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * and requests that load more while they hold a pin could wait for each other.
  */
 final class BlockCache {
-    record Key(RunId run, int block) {}
+    record Key(HistoryFileId fileId, int block) {}
 
-    /** Guarded by the cache. */
+    /** A cached block. Guarded by the cache's lock. */
     static final class Block {
         private final long address;
         private final int length;
@@ -35,23 +35,23 @@ final class BlockCache {
 
     private final Map<Key, Block> blocks = new LinkedHashMap<>(16, 0.75f, true);
     private long capacityBytes;
-    private int pinned;
+    private int pinnedBlocks;
 
     BlockCache(long capacityBytes) {
         this.capacityBytes = capacityBytes;
     }
 
     /** Copies a range if all its blocks are present. */
-    synchronized boolean read(RunId run, int position, int length, long target) {
-        for (int done = 0; done < length; ) {
-            Block block = blocks.get(new Key(run, (position + done) / BLOCK_BYTES));
-            int offset = (position + done) % BLOCK_BYTES;
-            int piece = Math.min(length - done, BLOCK_BYTES - offset);
-            if (block == null || offset + piece > block.length) {
+    synchronized boolean read(HistoryFileId fileId, int position, int length, long target) {
+        for (int copiedBytes = 0; copiedBytes < length; ) {
+            Block block = blocks.get(new Key(fileId, (position + copiedBytes) / BLOCK_BYTES));
+            int offset = (position + copiedBytes) % BLOCK_BYTES;
+            int chunkBytes = Math.min(length - copiedBytes, BLOCK_BYTES - offset);
+            if (block == null || offset + chunkBytes > block.length) {
                 return false;
             }
-            RawMemory.copy(block.address + offset, target + done, piece);
-            done += piece;
+            RawMemory.copy(block.address + offset, target + copiedBytes, chunkBytes);
+            copiedBytes += chunkBytes;
         }
         return true;
     }
@@ -60,23 +60,26 @@ final class BlockCache {
         return blocks.containsKey(key);
     }
 
-    /** Null if the block is absent. */
+    /** Pins a cached block, so that it is not evicted. Returns null if the block is absent. */
     synchronized @Nullable Block pin(Key key) {
         Block block = blocks.get(key);
         if (block != null && block.pins++ == 0) {
-            pinned++;
+            pinnedBlocks++;
         }
         return block;
     }
 
     synchronized void unpin(Block block) {
         if (--block.pins == 0) {
-            pinned--;
+            pinnedBlocks--;
             shrink();
         }
     }
 
-    /** Memory for a block, from the least recently used one if the cache is full. The caller inserts or frees it. */
+    /**
+     * Allocates memory for a block, reusing the least recently used block if the cache is full. The caller must insert
+     * or free it.
+     */
     long allocate() {
         long address;
         synchronized (this) {
@@ -87,14 +90,14 @@ final class BlockCache {
 
     /** Takes over the memory from {@link #allocate}; returns the block, pinned. */
     synchronized Block insert(Key key, long address, int length) {
-        Block present = pin(key);
-        if (present != null) {
+        Block existing = pin(key);
+        if (existing != null) {
             MallocAllocator.free(address);
-            return present;
+            return existing;
         }
         Block block = new Block(address, length);
         block.pins = 1;
-        pinned++;
+        pinnedBlocks++;
         blocks.put(key, block);
         return block;
     }
@@ -108,32 +111,32 @@ final class BlockCache {
     }
 
     synchronized long pinnedBytes() {
-        return (long) pinned * BLOCK_BYTES;
+        return (long) pinnedBlocks * BLOCK_BYTES;
     }
 
     synchronized long pinnedBytesMax() {
         return Math.max(capacityBytes, PINNED_BYTES_MAX);
     }
 
-    /** With 0, each block is freed as soon as it is not pinned. */
+    /** Sets the capacity. With a capacity of 0, each block is freed as soon as it is unpinned. */
     synchronized void resize(long bytes) {
         capacityBytes = bytes;
         shrink();
     }
 
     private void shrink() {
-        while (bytes() > capacityBytes && blocks.size() > pinned) {
+        while (bytes() > capacityBytes && blocks.size() > pinnedBlocks) {
             MallocAllocator.free(evict());
         }
     }
 
     /** Removes the least recently used block that is not pinned; returns its memory, or 0. */
     private long evict() {
-        if (blocks.size() > pinned) {
-            for (Iterator<Block> each = blocks.values().iterator(); each.hasNext(); ) {
-                Block block = each.next();
+        if (blocks.size() > pinnedBlocks) {
+            for (Iterator<Block> iterator = blocks.values().iterator(); iterator.hasNext(); ) {
+                Block block = iterator.next();
                 if (block.pins == 0) {
-                    each.remove();
+                    iterator.remove();
                     return block.address;
                 }
             }

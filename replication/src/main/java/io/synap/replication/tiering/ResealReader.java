@@ -1,8 +1,8 @@
 package io.synap.replication.tiering;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.tiering.RunRange;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileRange;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.files.FileIoBuffer;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -16,60 +16,64 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the content of an unwritten reseal from its source, for a snapshot. Confined to one thread. The loader's threads read the file, so
- * a disk that hangs does not stop the caller.
+ * Reads the content of an unwritten reseal for a snapshot. A reseal is a copy of a source history file with some ranges
+ * erased. Confined to one thread. The loader's threads read the source, so a disk that hangs does not block the caller
+ * indefinitely.
  */
 final class ResealReader {
     private static final Logger LOG = LoggerFactory.getLogger(ResealReader.class);
     private static final long POLL_MILLIS = 100;
     private static final long POLLS_MAX = TimeUnit.SECONDS.toMillis(10) / POLL_MILLIS;
 
-    private final RunTable table;
-    private final RunLoader loader;
+    private final HistoryFileTable table;
+    private final HistoryFileLoader loader;
     private final BooleanSupplier stopped;
 
-    ResealReader(RunTable table, RunLoader loader, BooleanSupplier stopped) {
+    ResealReader(HistoryFileTable table, HistoryFileLoader loader, BooleanSupplier stopped) {
         this.table = table;
         this.loader = loader;
         this.stopped = stopped;
     }
 
-    /** Passes the content of a pinned run, with zeros in the erased ranges. Returns false if a block cannot be read. */
-    boolean copy(StoredRun run, FileRunStore.ContentSink sink) throws IOException {
-        List<RunRange> erased = table.erased(run);
-        try (FileIoBuffer buffer = new FileIoBuffer(run.length)) {
-            for (int block = 0; block < RunFormat.blocks(run.length); block++) {
-                int position = block * RunFormat.BLOCK_BYTES;
-                RunRange range = new RunRange(run.id, position, RunFormat.blockLength(run.length, block));
+    /**
+     * Passes the content of a pinned file to the sink, with zeros in the erased ranges. Returns false if a block cannot
+     * be read.
+     */
+    boolean copy(HistoryFileState state, DiskHistoryFileStore.ContentSink sink) throws IOException {
+        List<HistoryFileRange> erased = table.erased(state);
+        try (FileIoBuffer buffer = new FileIoBuffer(state.length)) {
+            for (int block = 0; block < HistoryFileFormat.blockCount(state.length); block++) {
+                int position = block * HistoryFileFormat.BLOCK_BYTES;
+                HistoryFileRange range = new HistoryFileRange(state.id, position, HistoryFileFormat.blockLength(state.length, block));
                 if (!read(range, buffer.address() + position)) {
                     return false;
                 }
             }
             erased.forEach(range -> RawMemory.fill(buffer.address() + range.position(), range.length(), (byte) 0));
-            sink.run(run.id, buffer.address(), run.length);
+            sink.accept(state.id, buffer.address(), state.length);
             return true;
         }
     }
 
-    private boolean read(RunRange range, long target) throws IOException {
-        CompletableFuture<RunStore.Pin> load = loader.load(List.of(range)).toCompletableFuture();
+    private boolean read(HistoryFileRange range, long target) throws IOException {
+        CompletableFuture<HistoryFileStore.Pin> load = loader.load(List.of(range)).toCompletableFuture();
         try {
             for (int poll = 0; poll < POLLS_MAX && !stopped.getAsBoolean(); poll++) {
                 try {
                     var _ = load.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
-                    return table.read(range.run(), range.position(), range.length(), target);
-                } catch (TimeoutException notYet) {
+                    return table.read(range.fileId(), range.position(), range.length(), target);
+                } catch (TimeoutException e) {
                     // Check whether the caller has stopped.
                 }
             }
-        } catch (ExecutionException unreadable) {
-            LOG.warn("the snapshot cannot include {}: {}", range.run(), unreadable.getMessage());
+        } catch (ExecutionException e) {
+            LOG.warn("the snapshot cannot include {}: {}", range.fileId(), e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while reading " + range.run());
+            throw new InterruptedIOException("interrupted while reading " + range.fileId());
         } finally {
-            // Also if the load completes later.
-            var _ = load.thenAccept(RunStore.Pin::close);
+            // Release the pin, even if the load completes later.
+            var _ = load.thenAccept(HistoryFileStore.Pin::close);
         }
         return false;
     }

@@ -11,16 +11,16 @@ class RaftProposalPacerTest {
 
     private void write(int records) {
         for (int i = 0; i < records; i++) {
-            pace.appending();
+            pace.onAppend();
         }
     }
 
     /** An entry of three records is committed while two more wait. */
     private void commitBesideOtherClients(long now) {
         write(3);
-        pace.proposed(0);
+        pace.onProposed(0);
         write(2);
-        pace.committed(now);
+        pace.onCommitted(now);
     }
 
     @Test
@@ -28,33 +28,33 @@ class RaftProposalPacerTest {
         long now = 0;
         for (int pipeline : new int[] {1, 16, 16, 1, 2, 1}) {
             write(pipeline);
-            assertThat(pace.delay(100, now)).isZero();
-            pace.proposed(now);
+            assertThat(pace.delayNanos(100, now)).isZero();
+            pace.onProposed(now);
             now += MILLI;
-            pace.committed(now);
+            pace.onCommitted(now);
         }
     }
 
     @Test
     void aSmallEntryWaitsForTheOneBeforeUnlessThatIsSlow() {
-        pace.proposed(0);
+        pace.onProposed(0);
 
-        assertThat(pace.delay(100, MILLI)).isPositive();
-        assertThat(pace.delay(100, RaftProposalPacer.SLOW_NANOS)).isZero();
+        assertThat(pace.delayNanos(100, MILLI)).isPositive();
+        assertThat(pace.delayNanos(100, RaftProposalPacer.SLOW_NANOS)).isZero();
     }
 
     @Test
     void aLargeEntryDoesNotWait() {
-        pace.proposed(0);
-        assertThat(pace.delay(RaftProposalPacer.LARGE_BYTES, 0)).isZero();
+        pace.onProposed(0);
+        assertThat(pace.delayNanos(RaftProposalPacer.LARGE_BYTES, 0)).isZero();
     }
 
     @Test
     void aReadBarrierDoesNotWaitForMoreReaders() {
-        pace.proposed(0);
-        pace.committed(MILLI);
+        pace.onProposed(0);
+        pace.onCommitted(MILLI);
 
-        assertThat(pace.delay(WalRingBuffer.EMPTY_BYTES, MILLI)).isZero();
+        assertThat(pace.delayNanos(WalRingBuffer.EMPTY_BYTES, MILLI)).isZero();
     }
 
     @Test
@@ -62,11 +62,11 @@ class RaftProposalPacerTest {
         commitBesideOtherClients(MILLI);
 
         write(2);
-        assertThat(pace.delay(400, MILLI)).isPositive();
+        assertThat(pace.delayNanos(400, MILLI)).isPositive();
         assertThat(pace.endsLinger(400)).isFalse();
         assertThat(pace.endsLinger(RaftProposalPacer.LARGE_BYTES)).isTrue();
         write(1);
-        assertThat(pace.delay(410, MILLI)).isZero();
+        assertThat(pace.delayNanos(410, MILLI)).isZero();
         assertThat(pace.endsLinger(410)).isTrue();
     }
 
@@ -74,37 +74,37 @@ class RaftProposalPacerTest {
     void clientsThatSharedAnEntryShareTheNextOne() {
         commitBesideOtherClients(MILLI);
         write(3);
-        pace.proposed(MILLI);
-        pace.committed(2 * MILLI);
+        pace.onProposed(MILLI);
+        pace.onCommitted(2 * MILLI);
 
         write(1);
-        assertThat(pace.delay(100, 2 * MILLI)).isPositive();
+        assertThat(pace.delayNanos(100, 2 * MILLI)).isPositive();
         write(4);
-        assertThat(pace.delay(500, 2 * MILLI)).isZero();
+        assertThat(pace.delayNanos(500, 2 * MILLI)).isZero();
     }
 
     @Test
     void clientsThatHaveLeftAreAwaitedOnlyOnce() {
         commitBesideOtherClients(MILLI);
-        pace.proposed(2 * MILLI);
-        pace.committed(3 * MILLI);
+        pace.onProposed(2 * MILLI);
+        pace.onCommitted(3 * MILLI);
 
         write(1);
-        assertThat(pace.delay(100, 3 * MILLI)).isZero();
+        assertThat(pace.delayNanos(100, 3 * MILLI)).isZero();
     }
 
     @Test
     void anEntryWaitsForClientsAtMostAsLongAsTheOneBeforeTook() {
         commitBesideOtherClients(MILLI);
 
-        assertThat(pace.delay(200, MILLI)).isEqualTo(MILLI);
-        assertThat(pace.delay(200, 2 * MILLI)).isZero();
+        assertThat(pace.delayNanos(200, MILLI)).isEqualTo(MILLI);
+        assertThat(pace.delayNanos(200, 2 * MILLI)).isZero();
     }
 
     @Test
     void aSlowEntryDoesNotProlongTheWaitForClients() {
         commitBesideOtherClients(900 * MILLI);
 
-        assertThat(pace.delay(200, 900 * MILLI)).isEqualTo(RaftProposalPacer.LINGER_NANOS_MAX);
+        assertThat(pace.delayNanos(200, 900 * MILLI)).isEqualTo(RaftProposalPacer.LINGER_NANOS_MAX);
     }
 }

@@ -81,8 +81,8 @@ final class ReplicatedLogTest {
         boolean agree(long term, byte[] entry) {
             try {
                 return log.applyCommitted(term, entry, this::replay);
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
 
@@ -150,8 +150,8 @@ final class ReplicatedLogTest {
                     }
                 }
                 agreeUntil(last);
-            } catch (InterruptedException stopped) {
-                throw new AssertionError(stopped);
+            } catch (InterruptedException e) {
+                throw new AssertionError(e);
             }
             assertSameContent();
         });
@@ -208,7 +208,7 @@ final class ReplicatedLogTest {
         long safe = leader.log.synced();
         byte[] entry = joined(misnumbered(2, 1), misnumbered(1, wrong));
         byte[] later = misnumbered(3, 1);
-        ByteBuffer.wrap(later).putLong(Long.BYTES, leader.log.number() + 2);
+        ByteBuffer.wrap(later).putLong(Long.BYTES, leader.log.lastEntryNumber() + 2);
 
         assertThat(follower.agree(TERM, entry)).isTrue();
         assertThat(follower.agree(TERM, later)).isTrue();

@@ -39,7 +39,7 @@ final class RequestedSyncTest {
             long claimed = log.ring.claim((int) slow.bytes());
             long position = log.append(2, 1, 1, operation.address(), length);
             log.requestSync();
-            awaitTrue(() -> !log.syncWanted);
+            awaitTrue(() -> !log.syncRequested);
             slow.writeTo(log.ring.address(claimed));
             log.ring.publish(claimed, slow.bytes());
             log.endBatch();

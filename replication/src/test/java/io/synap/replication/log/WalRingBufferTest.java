@@ -31,7 +31,7 @@ final class WalRingBufferTest {
         SplittableRandom random = new SplittableRandom(SEED);
         for (int round = 0; round < 200; round++) {
             long disk = random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2048, CAPACITY);
-            ring.limit(disk);
+            ring.limitToDiskSpace(disk);
             long limit = Math.min(CAPACITY, disk) - RECORD_BYTES_MAX * APPENDERS;
             while (ring.claimed() - ring.consumed() <= limit) {
                 assertThat(ring.hasCapacity()).as("seed %d", SEED).isTrue();

@@ -143,7 +143,7 @@ final class ClusterQuorumRecoveryTest {
     @Test
     void aSurvivorThatHasLostItsConfigurationIsNotRecoveredUnasked() throws IOException {
         Path survivor = survivor("a");
-        Files.write(RaftNode.folder(survivor, id(survivor)).resolve(RaftNode.MEMBERS), new byte[0]);
+        Files.write(RaftNode.folder(survivor, id(survivor)).resolve(RaftNode.CONFIGURATION_FILE), new byte[0]);
 
         try (ClusterQuorumRecovery recovery = recovery(files, survivor)) {
             assertThatThrownBy(() -> recovery.plan(null, List.of())).hasMessageContaining("--assume-down");
@@ -165,7 +165,7 @@ final class ClusterQuorumRecoveryTest {
     @Test
     void aDamagedTailIsReportedAndUsedUpToTheDamage() throws IOException {
         Path survivor = survivor("a");
-        Path file = RaftLogSegment.after(survivor.resolve(AppliedIndex.RAFT_DIRECTORY), -1)
+        Path file = RaftLogSegment.segmentsAfter(survivor.resolve(AppliedIndex.RAFT_DIRECTORY), -1)
                 .getFirst();
         byte[] bytes = Files.readAllBytes(file);
         bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("key2")] ^= 1;
@@ -208,7 +208,7 @@ final class ClusterQuorumRecoveryTest {
             assertThat(failure).hasStackTraceContaining("the disk has failed");
             if (Files.exists(survivor.resolve(FormerMemberFence.RECOVERING))) {
                 interrupted++;
-                assertThatThrownBy(() -> FormerMemberFence.ensureOpen(files, survivor))
+                assertThatThrownBy(() -> FormerMemberFence.ensureStartable(files, survivor))
                         .hasMessageContaining("was interrupted");
             } else if (id(survivor).equals(id(original))) {
                 assertThat(operations(survivor)).as("step %d", step).isOne();
@@ -216,7 +216,7 @@ final class ClusterQuorumRecoveryTest {
 
             recover(files, survivor);
 
-            FormerMemberFence.ensureOpen(files, survivor);
+            FormerMemberFence.ensureStartable(files, survivor);
             assertThat(FormerMemberFence.supersedes(id(survivor), id(original))).isTrue();
             assertThat(operations(survivor)).as("step %d", step).isEqualTo(3);
         }
@@ -252,15 +252,15 @@ final class ClusterQuorumRecoveryTest {
     void onlyALaterGenerationOfTheSameClusterFences() {
         Random random = new Random(1);
         RaftGroupId first = RaftGroupId.randomId();
-        RaftGroupId second = FormerMemberFence.next(first, random);
+        RaftGroupId second = FormerMemberFence.nextClusterId(first, random);
 
-        assertThat(FormerMemberFence.supersedes(FormerMemberFence.next(second, random), first))
+        assertThat(FormerMemberFence.supersedes(FormerMemberFence.nextClusterId(second, random), first))
                 .isTrue();
         assertThat(FormerMemberFence.supersedes(first, second)).isFalse();
-        assertThat(FormerMemberFence.next(first, random))
+        assertThat(FormerMemberFence.nextClusterId(first, random))
                 .isNotEqualTo(second)
                 .matches(twin -> !FormerMemberFence.supersedes(twin, second));
-        assertThat(FormerMemberFence.supersedes(FormerMemberFence.next(RaftGroupId.randomId(), random), first))
+        assertThat(FormerMemberFence.supersedes(FormerMemberFence.nextClusterId(RaftGroupId.randomId(), random), first))
                 .isFalse();
     }
 
@@ -270,8 +270,8 @@ final class ClusterQuorumRecoveryTest {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
         List<InProcessRaftMember> running = new ArrayList<>();
         try {
-            for (ClusterMember each : listed) {
-                running.add(new InProcessRaftMember(listed, each.name(), folder));
+            for (ClusterMember member : listed) {
+                running.add(new InProcessRaftMember(listed, member.name(), folder));
             }
             awaitTrue(60, () -> running.stream().allMatch(each -> each.term > 0 || each.leader != null));
             running.removeFirst().close();

@@ -75,12 +75,12 @@ final class EarlyElectionTest {
     private void assertElected(ScriptedFollower winner) throws IOException {
         awaitTrue(winner.info()::isLeaderReady);
         assertThat(winner.info().getCurrentTerm()).isEqualTo(2);
-        assertThat((winner == first ? last : first).election.started()).isZero();
+        assertThat((winner == first ? last : first).election.electionsStarted()).isZero();
     }
 
     private void assertNoElectionDuring(AtomicInteger rounds) throws IOException {
         int end = rounds.get() + ROUNDS;
-        awaitTrue(() -> rounds.get() > end || first.election.started() > 0);
+        awaitTrue(() -> rounds.get() > end || first.election.electionsStarted() > 0);
         assertThat(first.info().getCurrentTerm()).isOne();
     }
 
@@ -105,7 +105,7 @@ final class EarlyElectionTest {
 
     @Test
     void memberWithABadDiskLetsAnotherOneWinTheTie() throws Exception {
-        first.election.yieldWhen(() -> true);
+        first.election.declineCandidacyWhen(() -> true);
 
         breakStream(last);
         breakStream(first);
@@ -119,7 +119,7 @@ final class EarlyElectionTest {
 
         awaitTrue(() -> {
             List.of(first, last).forEach(each -> each.nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(10)));
-            return first.election.started() + last.election.started() > 0;
+            return first.election.electionsStarted() + last.election.electionsStarted() > 0;
         });
 
         assertElected(last);

@@ -29,11 +29,11 @@ final class ElectionRulesTest {
     @Test
     void anIdleLeaderMayMissOneHeartbeat() {
         run(1_199);
-        assertThat(detector.suspects()).isFalse();
+        assertThat(detector.suspectsLeader()).isFalse();
         run(1);
-        assertThat(detector.suspects()).isTrue();
+        assertThat(detector.suspectsLeader()).isTrue();
         detector.onAppend();
-        assertThat(detector.suspects()).isFalse();
+        assertThat(detector.suspectsLeader()).isFalse();
     }
 
     @Test
@@ -42,19 +42,19 @@ final class ElectionRulesTest {
         nanos += TimeUnit.MINUTES.toNanos(1);
         assertThat(detector.isOverdue()).isFalse();
         run(500);
-        assertThat(detector.suspects()).isFalse();
+        assertThat(detector.suspectsLeader()).isFalse();
         run(200);
-        assertThat(detector.suspects()).isTrue();
+        assertThat(detector.suspectsLeader()).isTrue();
     }
 
     @Test
     void neitherAClosedStreamNorARefusalBeforeTheLastAppendIsASuspicion() {
         detector.onStreamClosed();
-        assertThat(detector.suspects()).isFalse();
-        long before = detector.appends();
+        assertThat(detector.suspectsLeader()).isFalse();
+        long before = detector.appendCount();
         detector.onAppend();
         detector.onConnectionRefused(before);
-        assertThat(detector.suspects()).isFalse();
+        assertThat(detector.suspectsLeader()).isFalse();
     }
 
     @Test

@@ -64,7 +64,7 @@ final class InProcessRaftMember extends NoOpRoleListener implements AutoCloseabl
                 "127.0.0.1",
                 false,
                 new VoterPromotion(new DiskFileStore(), folder.resolve(name), false, 0),
-                node.persistence().source(1),
+                node.persistence().replicationStorage(1),
                 log,
                 this::replay,
                 this,

@@ -119,7 +119,7 @@ final class LateMemberTest extends NoOpRoleListener {
         }
         assertThat(refusals)
                 .hasSize(4)
-                .allSatisfy(each -> assertThat(IOUtils.object2Bytes(each)).isNotEmpty());
+                .allSatisfy(cause -> assertThat(IOUtils.object2Bytes(cause)).isNotEmpty());
     }
 
     @Test
@@ -135,12 +135,12 @@ final class LateMemberTest extends NoOpRoleListener {
         RaftClient second = call(client -> client);
         assertThat(second).isNotSameAs(first);
 
-        group.setMembers(RaftGroupClient.peers(group.others("b")));
+        group.setMembers(RaftGroupClient.peers(group.otherMembers("b")));
         assertThat(call(client -> client)).isNotSameAs(second);
     }
 
     private RaftClient call(RaftGroupClient.ClientRpc<RaftClient> rpc) throws IOException {
         return group.pool()
-                .call(group.raft(), late.ratis.getId(), () -> group.client("c", RaftGroupClient.REPLY_TIME_MAX), rpc);
+                .call(group.raftGroup(), late.ratis.getId(), () -> group.client("c", RaftGroupClient.RPC_TIMEOUT), rpc);
     }
 }

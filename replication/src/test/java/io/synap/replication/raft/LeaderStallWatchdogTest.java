@@ -31,19 +31,19 @@ final class LeaderStallWatchdogTest {
 
     @Test
     void fiveSecondsAfterItsDiskHasStalled() {
-        assertThat(first(second -> readiness.afterSecond(true, Math.min(second, 20), true)))
+        assertThat(first(second -> readiness.tick(true, Math.min(second, 20), true)))
                 .isEqualTo(25);
     }
 
     @Test
     void tenSecondsAfterItsElectionIfItIsNotReady() {
-        assertThat(first(second -> readiness.afterSecond(false, second, true))).isEqualTo(10);
+        assertThat(first(second -> readiness.tick(false, second, true))).isEqualTo(10);
     }
 
     @Test
     void notWhileItMakesProgressOrWaitsForTheOthers() {
-        assertThat(first(second -> readiness.afterSecond(true, second / 4, true)))
+        assertThat(first(second -> readiness.tick(true, second / 4, true)))
                 .isZero();
-        assertThat(first(second -> readiness.afterSecond(true, 7, false))).isZero();
+        assertThat(first(second -> readiness.tick(true, 7, false))).isZero();
     }
 }

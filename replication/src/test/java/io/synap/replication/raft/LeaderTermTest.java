@@ -35,8 +35,8 @@ final class LeaderTermTest {
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
-        for (ClusterMember each : listed) {
-            members.add(new InProcessRaftMember(listed, each.name(), folder));
+        for (ClusterMember member : listed) {
+            members.add(new InProcessRaftMember(listed, member.name(), folder));
         }
     }
 
@@ -116,8 +116,8 @@ final class LeaderTermTest {
     private boolean isHandedOver(InProcessRaftMember leader) {
         try {
             return leader.consensus.transferLeadership(leader.term, List.of(next(leader).name));
-        } catch (IOException failed) {
-            throw new AssertionError(failed);
+        } catch (IOException e) {
+            throw new AssertionError(e);
         }
     }
 

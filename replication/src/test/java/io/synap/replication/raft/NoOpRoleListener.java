@@ -17,7 +17,7 @@ class NoOpRoleListener implements RoleListener {
     public void onStepDown() {}
 
     @Override
-    public CompletableFuture<Void> transferLeadership(long client, String successor) {
+    public CompletableFuture<Void> transferLeadership(long clientId, String successor) {
         return CompletableFuture.completedFuture(null);
     }
 

@@ -216,7 +216,7 @@ final class RaftLogSegmentTest {
 
         assertThat(repairAt(new DiskFileStore(), term, index)).isEqualTo(index);
 
-        assertThat(RaftLogSegment.after(folder, -1)).isEmpty();
+        assertThat(RaftLogSegment.segmentsAfter(folder, -1)).isEmpty();
         assertThat(vote).exists();
     }
 
@@ -226,7 +226,7 @@ final class RaftLogSegmentTest {
     void aLogWithTheAppliedEntryIsKept(long term, long index) throws IOException {
         writeTerms(1, 3, 5);
         assertThat(repairAt(new DiskFileStore(), term, index)).isEqualTo(8);
-        assertThat(RaftLogSegment.after(folder, -1)).hasSize(3);
+        assertThat(RaftLogSegment.segmentsAfter(folder, -1)).hasSize(3);
     }
 
     @ParameterizedTest
@@ -244,7 +244,7 @@ final class RaftLogSegmentTest {
     void aLogContinuesAnEntryWithoutAGapOrAConflict(long term, long index, boolean continues) throws IOException {
         writeTerms(1, 3, 5);
         Files.delete(file.resolveSibling("log_0-2"));
-        assertThat(RaftLogSegment.continues(folder, new AppliedIndex(term, index, 0, 0, null)))
+        assertThat(RaftLogSegment.continuesAfter(folder, new AppliedIndex(term, index, 0, 0, null)))
                 .isEqualTo(continues);
     }
 
@@ -256,9 +256,9 @@ final class RaftLogSegmentTest {
                     throw new IOException("the sync has failed");
                 });
         assertThatThrownBy(() -> repairAt(failing, 6, 4)).hasMessage("the sync has failed");
-        assertThat(RaftLogSegment.after(folder, -1)).containsExactly(file.resolveSibling("log_3-5"));
+        assertThat(RaftLogSegment.segmentsAfter(folder, -1)).containsExactly(file.resolveSibling("log_3-5"));
 
         assertThat(repairAt(new DiskFileStore(), 6, 4)).isEqualTo(4);
-        assertThat(RaftLogSegment.after(folder, -1)).isEmpty();
+        assertThat(RaftLogSegment.segmentsAfter(folder, -1)).isEmpty();
     }
 }

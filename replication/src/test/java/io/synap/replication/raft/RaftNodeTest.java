@@ -90,7 +90,7 @@ final class RaftNodeTest {
                         "127.0.0.1",
                         false,
                         new VoterPromotion(new SimulatedFileStore(), Path.of("data"), false, 0),
-                        node.persistence().source(1),
+                        node.persistence().replicationStorage(1),
                         log,
                         record -> {},
                         new NoOpRoleListener(),

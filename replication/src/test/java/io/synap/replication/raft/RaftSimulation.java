@@ -89,8 +89,8 @@ final class RaftSimulation implements AutoCloseable {
                 step();
             }
             checkEnd();
-        } catch (AssertionError | RuntimeException failed) {
-            throw new AssertionError(failed.getMessage() + "\n" + String.join("\n", events), failed);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(e.getMessage() + "\n" + String.join("\n", events), e);
         }
     }
 

@@ -27,8 +27,8 @@ class RaftSimulationTest {
                 totals[0] += simulation.leaders;
                 totals[1] += simulation.shown;
                 totals[2] += simulation.compared;
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         });
         assertThat(totals[0]).as("leaders").isPositive();
@@ -48,8 +48,8 @@ class RaftSimulationTest {
                 assertThat(followers.getFirst().different).isEqualTo(changed);
                 assertThat(followers.getLast().different).isEmpty();
                 found[0] += followers.getFirst().different.size();
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         });
         assertThat(found[0]).as("differences").isPositive();

@@ -175,7 +175,7 @@ final class RaftStateMachineTest {
         afterPowerCut.restorePower(new Random(1));
         try (TestNode restarted = new TestNode(afterPowerCut, FsyncPolicy.OS, 3)) {
             Objects.requireNonNull(AppliedIndex.read(afterPowerCut, TestNode.DIRECTORY))
-                    .ensureLogged(restarted.persistence().source(1).sequences(), TestNode.DIRECTORY);
+                    .ensureLogged(restarted.persistence().replicationStorage(1).sequences(), TestNode.DIRECTORY);
         }
     }
 

@@ -40,7 +40,7 @@ final class RaftStorageCheckTest {
     static void leadTwice() throws IOException {
         List<ClusterMember> alone = InProcessRaftMember.threeOnFreePorts().subList(0, 1);
         lead(alone);
-        Files.write(RaftLogSegment.after(originalFolder(), -1).getLast(), TORN_ENTRY, StandardOpenOption.APPEND);
+        Files.write(RaftLogSegment.segmentsAfter(originalFolder(), -1).getLast(), TORN_ENTRY, StandardOpenOption.APPEND);
         lead(alone);
     }
 
@@ -73,7 +73,7 @@ final class RaftStorageCheckTest {
     }
 
     private Path file(String name) {
-        return folder.resolve(RaftNode.CURRENT).resolve(name);
+        return folder.resolve(RaftNode.CURRENT_DIRECTORY).resolve(name);
     }
 
     private long check() throws IOException {

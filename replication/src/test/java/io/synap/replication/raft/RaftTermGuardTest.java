@@ -43,7 +43,7 @@ final class RaftTermGuardTest {
             case RequestVoteReplyProto vote -> electionEnds.thenApply(_ -> vote).join();
             case Object other -> other;
         };
-        guarded = guard.around((RaftServer)
+        guarded = guard.wrap((RaftServer)
                 Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {RaftServer.class}, delaying));
     }
 

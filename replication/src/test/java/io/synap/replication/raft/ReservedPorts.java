@@ -26,9 +26,9 @@ final class ReservedPorts {
                 LOCKS.add(new DatagramSocket(port, loopback));
                 new ServerSocket(port, 1, loopback).close();
                 return port;
-            } catch (BindException inUse) {
+            } catch (BindException e) {
                 if (port >= LAST) {
-                    throw inUse;
+                    throw e;
                 }
             }
         }

@@ -91,7 +91,7 @@ final class ScriptedFollower extends BaseStateMachine {
                 .setProperties(properties)
                 .build();
         ratis.start();
-        guarded = guard.around(ratis);
+        guarded = guard.wrap(ratis);
     }
 
     DivisionInfo info() throws IOException {
@@ -124,11 +124,11 @@ final class ScriptedFollower extends BaseStateMachine {
         return request.build();
     }
 
-    RequestVoteRequestProto vote(long term, TermIndex last) {
+    RequestVoteRequestProto vote(long term, TermIndex lastEntry) {
         return RequestVoteRequestProto.newBuilder()
                 .setServerRequest(header(RIVAL))
                 .setCandidateTerm(term)
-                .setCandidateLastEntry(last.toProto())
+                .setCandidateLastEntry(lastEntry.toProto())
                 .build();
     }
 

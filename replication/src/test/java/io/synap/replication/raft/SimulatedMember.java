@@ -135,7 +135,7 @@ final class SimulatedMember {
             serves = 0;
             restartWanted = true;
         });
-        agreed.onCheck(this::compare);
+        agreed.onDigest(this::compare);
         state = new RaftStateMachine(
                 ALONE,
                 agreed,
@@ -176,9 +176,9 @@ final class SimulatedMember {
         log().close();
         try {
             persistence().close();
-        } catch (IOException | RuntimeException gone) {
+        } catch (IOException | RuntimeException e) {
             if (how == 0) {
-                throw gone;
+                throw e;
             }
         }
         engine().close();
@@ -265,21 +265,21 @@ final class SimulatedMember {
     // --- Comparisons ---
 
     /** Lets the other members compare a shard with that of this leader. */
-    void check(int index, ShardDigestRange sample) {
+    void check(int index, ShardDigestRange range) {
         if (serves != 0 && isUp() && log().hasCapacity(ShardDigest.BYTES)) {
             Shard shard = engine().shard(index);
-            log().append(new ShardDigest(index, shard.sequence(), sample, shard.digest(sample), shard.time()));
+            log().append(new ShardDigest(index, shard.sequence(), range, shard.digest(range), shard.time()));
         }
     }
 
-    private void compare(ShardDigest check) {
-        Shard shard = engine().shard(check.shard());
-        if (shard.sequence() != check.sequence()) {
+    private void compare(ShardDigest digest) {
+        Shard shard = engine().shard(digest.shard());
+        if (shard.sequence() != digest.sequence()) {
             throw new AssertionError(name + " compares another state");
         }
         compared++;
-        if (shard.digest(check.sample()) != check.digest()) {
-            different.add(check.shard());
+        if (shard.digest(digest.range()) != digest.digest()) {
+            different.add(digest.shard());
         }
     }
 

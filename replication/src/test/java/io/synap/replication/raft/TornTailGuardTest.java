@@ -74,9 +74,9 @@ final class TornTailGuardTest {
                 .join();
     }
 
-    private static boolean grants(ScriptedFollower member, int candidate, long term, TermIndex last)
+    private static boolean grants(ScriptedFollower member, int candidate, long term, TermIndex lastEntry)
             throws IOException {
-        RequestVoteRequestProto request = member.vote(term, last).toBuilder()
+        RequestVoteRequestProto request = member.vote(term, lastEntry).toBuilder()
                 .setServerRequest(member.header(candidate))
                 .build();
         return member.guarded.requestVote(request).getServerReply().getSuccess();
@@ -98,7 +98,7 @@ final class TornTailGuardTest {
         List<ClusterMember> listed = InProcessRaftMember.threeOnFreePorts();
         for (Path current : runAndWrite(listed, 1)) {
             assertThat(RaftWatermark.read(current.resolve("..")).index()).isPositive();
-            Files.write(RaftLogSegment.after(current, -1).getLast(), new byte[] {100, 1}, StandardOpenOption.APPEND);
+            Files.write(RaftLogSegment.segmentsAfter(current, -1).getLast(), new byte[] {100, 1}, StandardOpenOption.APPEND);
         }
 
         runAndWrite(listed, 2);
@@ -108,8 +108,8 @@ final class TornTailGuardTest {
     private List<Path> runAndWrite(List<ClusterMember> listed, long operations) throws IOException {
         List<InProcessRaftMember> members = new ArrayList<>();
         try {
-            for (ClusterMember each : listed) {
-                members.add(new InProcessRaftMember(listed, each.name(), folder));
+            for (ClusterMember member : listed) {
+                members.add(new InProcessRaftMember(listed, member.name(), folder));
             }
             awaitTrue(90, () -> members.stream().anyMatch(each -> each.term > 0));
             InProcessRaftMember leader =

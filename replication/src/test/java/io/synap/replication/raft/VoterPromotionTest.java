@@ -69,7 +69,7 @@ final class VoterPromotionTest {
         assertThat(lost(promotion(true, 0), voters(0, 0, 9_999))).isEmpty();
         ClusterStatus status = voters(0, 600, 0, 700, 0);
         assertThat(promotion(false, TEN_MINUTES).vacancy(status, () -> false))
-                .contains(new VoterPromotion.Vacancy(status.without("n3"), "n3"));
+                .contains(new VoterPromotion.Vacancy(status.votersExcept("n3"), "n3"));
     }
 
     @Test

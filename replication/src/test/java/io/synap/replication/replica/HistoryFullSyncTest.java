@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.AwaitConditions;
 import io.synap.replication.TestNode;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -49,35 +49,35 @@ class HistoryFullSyncTest {
         pair.close();
     }
 
-    private FileRunStore source() {
-        return pair.primary.persistence().runs();
+    private DiskHistoryFileStore source() {
+        return pair.primary.persistence().historyFiles();
     }
 
-    private FileRunStore target() {
-        return pair.replica.persistence().runs();
+    private DiskHistoryFileStore target() {
+        return pair.replica.persistence().historyFiles();
     }
 
-    private List<RunId> received() {
+    private List<HistoryFileId> received() {
         return HistoryWorkload.stored(pair.replica.persistence(), pair.replicaFiles);
     }
 
     /** Adds runs to the primary, and writes their files. */
-    private List<RunId> seal(int count) {
-        List<RunId> runs = new ArrayList<>();
+    private List<HistoryFileId> seal(int count) {
+        List<HistoryFileId> runs = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             runs.add(add(source()));
         }
         return runs;
     }
 
-    private RunId add(FileRunStore store) {
-        RunId run = RunId.random(pair.random);
+    private HistoryFileId add(DiskHistoryFileStore store) {
+        HistoryFileId fileId = HistoryFileId.random(pair.random);
         byte[] content = new byte[RUN_BYTES];
         pair.random.nextBytes(content);
-        store.add(run, RUN_BYTES, address -> RawMemory.copy(content, 0, address, RUN_BYTES));
-        store.retain(run, RUN_BYTES);
+        store.add(fileId, RUN_BYTES, address -> RawMemory.copy(content, 0, address, RUN_BYTES));
+        store.retain(fileId, RUN_BYTES);
         assertThat(store.step()).isTrue();
-        return run;
+        return fileId;
     }
 
     /** Lets the node delete all files and log segments that nothing holds. */
@@ -87,22 +87,22 @@ class HistoryFullSyncTest {
             node.persistence().snapshots().step();
             assertThat(taken).isCompleted();
         }
-        while (node.persistence().runs().step()) {
+        while (node.persistence().historyFiles().step()) {
             // Each step deletes a file.
         }
     }
 
-    private void awaitCopyWith(List<RunId> runs) {
+    private void awaitCopyWith(List<HistoryFileId> runs) {
         pair.runUntil(() -> pair.shown && pair.isSame());
-        for (RunId run : runs) {
-            assertThat(target().isStored(run)).as("%s", run).isTrue();
-            assertThat(pair.replicaFiles.content(target().path(run)))
-                    .isEqualTo(pair.primaryFiles.content(source().path(run)));
+        for (HistoryFileId fileId : runs) {
+            assertThat(target().isStored(fileId)).as("%s", fileId).isTrue();
+            assertThat(pair.replicaFiles.content(target().path(fileId)))
+                    .isEqualTo(pair.primaryFiles.content(source().path(fileId)));
         }
     }
 
     /** Adds a run after the replica has fetched all others, and has asked for the snapshot. */
-    private RunId sealJustBeforeTheSnapshot() {
+    private HistoryFileId sealJustBeforeTheSnapshot() {
         pair.takesSnapshots = false;
         for (int i = 0; i < 20; i++) {
             pair.step();
@@ -113,22 +113,22 @@ class HistoryFullSyncTest {
 
     @Test
     void aRunThatThePrimaryCannotWriteArrivesInItsSnapshot() {
-        RunId run = RunId.random(pair.random);
-        pair.primaryFiles.fillUpFor(file -> file.toString().contains(run.toString()));
-        source().add(run, RUN_BYTES, address -> RawMemory.fill(address, RUN_BYTES, (byte) 7));
-        source().retain(run, RUN_BYTES);
+        HistoryFileId fileId = HistoryFileId.random(pair.random);
+        pair.primaryFiles.fillUpFor(file -> file.toString().contains(fileId.toString()));
+        source().add(fileId, RUN_BYTES, address -> RawMemory.fill(address, RUN_BYTES, (byte) 7));
+        source().retain(fileId, RUN_BYTES);
 
         pair.runUntil(() -> pair.shown && pair.isSame());
         var _ = target().step();
 
-        assertThat(source().isStored(run)).isFalse();
-        assertThat(target().isStored(run)).isTrue();
+        assertThat(source().isStored(fileId)).isFalse();
+        assertThat(target().isStored(fileId)).isTrue();
     }
 
     @Test
     void copyingTheFilesMayOutlastTheKeptLog() {
-        List<RunId> runs = seal(8);
-        pair.primary.log().holds().limit(1);
+        List<HistoryFileId> runs = seal(8);
+        pair.primary.log().holds().setBytesMax(1);
         pair.rate = 1 << 20;
 
         for (int copied = 1; copied < runs.size() - 1; copied++) {
@@ -145,7 +145,7 @@ class HistoryFullSyncTest {
 
     @Test
     void filesThatAreSealedMeanwhilePrecedeTheSnapshotToo() {
-        List<RunId> runs = seal(6);
+        List<HistoryFileId> runs = seal(6);
         pair.rate = 1 << 20;
         pair.runUntil(() -> !received().isEmpty());
         PrimaryStatus status = pair.follower.status();
@@ -161,7 +161,7 @@ class HistoryFullSyncTest {
     @Test
     void theFilesOfTheSnapshotAreHeldAndFollowIt() {
         write(300);
-        RunId late = sealJustBeforeTheSnapshot();
+        HistoryFileId late = sealJustBeforeTheSnapshot();
         pair.rate = 1 << 20;
         pair.runUntil(() -> pair.copies == 1);
         assertThat(received()).isEmpty();
@@ -177,7 +177,7 @@ class HistoryFullSyncTest {
 
     @Test
     void aTransferResumesAfterACutAndARestart() throws IOException {
-        List<RunId> runs = seal(10);
+        List<HistoryFileId> runs = seal(10);
         pair.rate = 1 << 20;
         pair.runUntil(() -> received().size() >= 3);
         pair.cut();
@@ -197,7 +197,7 @@ class HistoryFullSyncTest {
 
     @Test
     void theFilesOfEarlierDataAreDeletedAfterTheFullSync() {
-        RunId earlier = add(target());
+        HistoryFileId earlier = add(target());
         pair.runUntil(() -> pair.replica.state().sequence(1) > 0);
         reclaim(pair.replica);
         assertThat(received()).as("until it has caught up").containsExactly(earlier);
@@ -210,7 +210,7 @@ class HistoryFullSyncTest {
 
     @Test
     void filesThatThePrimaryHasLostOrDeletedDoNotPreventTheFullSync() throws IOException {
-        List<RunId> runs = seal(9);
+        List<HistoryFileId> runs = seal(9);
         pair.rate = 1 << 20;
         pair.runUntil(() -> !received().isEmpty());
 
@@ -227,11 +227,11 @@ class HistoryFullSyncTest {
 
     @Test
     void aFileThatIsDamagedWhileItIsSentIsNotStored() throws IOException {
-        RunId run = seal(1).getFirst();
+        HistoryFileId fileId = seal(1).getFirst();
         pair.rate = 100 << 10;
         pair.runUntil(() -> pair.follower.status().copiedBytes() > 0);
 
-        pair.primaryFiles.flip(source().path(run), 8L * (RUN_BYTES - 1_000));
+        pair.primaryFiles.flip(source().path(fileId), 8L * (RUN_BYTES - 1_000));
 
         awaitCopyWith(List.of());
         assertThat(pair.replicaFiles.list(ReplicaPair.REPLICA.resolve("history")))
@@ -240,7 +240,7 @@ class HistoryFullSyncTest {
 
     @Test
     void aFullDiskPausesTheTransfer() {
-        List<RunId> runs = seal(2);
+        List<HistoryFileId> runs = seal(2);
         pair.replicaFiles.fillUpAfter(1 << 20);
 
         pair.runUntil(() -> pair.follower.status().problem().contains("the disk has no space for a history file"));
@@ -256,7 +256,7 @@ class HistoryFullSyncTest {
         for (int writes = 0; interrupted; writes++) {
             pair.close();
             open(writes);
-            List<RunId> runs = seal(1);
+            List<HistoryFileId> runs = seal(1);
             pair.replicaFiles.cutPowerAfter(writes);
             runs.add(sealJustBeforeTheSnapshot());
             pair.runUntil(() -> pair.shown || !pair.replicaFiles.hasPower());
@@ -274,8 +274,8 @@ class HistoryFullSyncTest {
     @Test
     void aReplicaAppliesNothingWhileTooMuchIsUnwritten() {
         awaitCopyWith(List.of());
-        int bytes = (int) FileRunStore.UNWRITTEN_BYTES_MAX;
-        target().add(RunId.random(pair.random), bytes, address -> RawMemory.fill(address, bytes, (byte) 0));
+        int bytes = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
+        target().add(HistoryFileId.random(pair.random), bytes, address -> RawMemory.fill(address, bytes, (byte) 0));
 
         write(2);
         for (int i = 0; i < 100; i++) {
@@ -302,8 +302,8 @@ class HistoryFullSyncTest {
 
     @Test
     void aFetchNeedsTheSecret() throws IOException {
-        List<RunId> runs = seal(1);
-        RunId unknown = RunId.random(pair.random);
+        List<HistoryFileId> runs = seal(1);
+        HistoryFileId unknown = HistoryFileId.random(pair.random);
 
         assertThatThrownBy(() -> fetch("another", runs)).hasMessageContaining("the secret differs");
         assertThat(received()).isEmpty();
@@ -317,19 +317,19 @@ class HistoryFullSyncTest {
     void aServerWithoutTheSecretCannotOfferFiles() {
         pair.greetsWith(
                 new ReplicationMessage.Challenge(ReplicationSender.VERSION, new byte[32]),
-                new ReplicationMessage.RunsOffered(new byte[32]));
+                new ReplicationMessage.HistoryFilesOffered(new byte[32]));
 
         pair.runUntil(() -> pair.follower.status().problem().contains("does not know the secret"));
     }
 
-    private void fetch(String secret, List<RunId> runs) {
+    private void fetch(String secret, List<HistoryFileId> runs) {
         ReplicationLink link = pair.connect();
-        RunFetcher fetcher = new RunFetcher(pair.replica.persistence().source(1), new Random(1), System::nanoTime);
+        HistoryFileFetcher fetcher = new HistoryFileFetcher(pair.replica.persistence().replicationStorage(1), new Random(1), System::nanoTime);
         CompletableFuture<Void> done = CompletableFuture.runAsync(() -> {
             try {
                 fetcher.fetch(link, new ReplicationSecret(secret), runs);
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         });
         AwaitConditions.awaitTrue(60, () -> {

@@ -10,11 +10,11 @@ import io.synap.protocol.operation.Operation;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Trim;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.files.FileStore;
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.RunFolder;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.HistoryFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -57,8 +57,8 @@ final class HistoryWorkload {
             case 0 ->
                 new StreamOperation.Configure(
                         ROOM, StreamOperation.Mode.UPDATE, new StreamOperation.Settings(null, null, null, null, 1L));
-            case 1, 2 -> history.nextSeal(room, 1, RunId.random(random));
-            case 3 -> history.nextReseal(room, Long.MAX_VALUE - 1, RunId.random(random));
+            case 1, 2 -> history.nextSeal(room, 1, HistoryFileId.random(random));
+            case 3 -> history.nextReseal(room, Long.MAX_VALUE - 1, HistoryFileId.random(random));
             case 4 ->
                 random.nextInt(3) == 0
                         ? new StreamOperation.TrimRoom(
@@ -87,7 +87,7 @@ final class HistoryWorkload {
 
     /** No file is damaged and none is repaired, so recovery and full sync alone must supply every run of the state. */
     static void checkComplete(SimulatedServer server) {
-        assertThat(server.persistence().runs().unavailable())
+        assertThat(server.persistence().historyFiles().unavailable())
                 .as("the missing history files of %s", server.name)
                 .isEmpty();
     }
@@ -96,7 +96,7 @@ final class HistoryWorkload {
     static void checkSameFiles(List<SimulatedServer> servers) {
         SimulatedServer first = servers.getFirst();
         for (SimulatedServer each : servers) {
-            FileRunStore store = each.persistence().runs();
+            DiskHistoryFileStore store = each.persistence().historyFiles();
             for (int i = 0; i < 2; i++) {
                 var taken = each.persistence().snapshots().snapshotNow();
                 while (!taken.isDone() || store.step()) {
@@ -106,22 +106,22 @@ final class HistoryWorkload {
             }
             assertThat(stored(each.persistence(), each.files))
                     .as("the history files of %s", each.name)
-                    .containsExactlyInAnyOrderElementsOf(first.engine().runs().keySet());
-            for (RunId run : stored(each.persistence(), each.files)) {
-                assertThat(Arrays.equals(each.files.content(store.path(run)), first.files.content(store.path(run))))
-                        .as("%s of %s", run, each.name)
+                    .containsExactlyInAnyOrderElementsOf(first.engine().historyFiles().keySet());
+            for (HistoryFileId fileId : stored(each.persistence(), each.files)) {
+                assertThat(Arrays.equals(each.files.content(store.path(fileId)), first.files.content(store.path(fileId))))
+                        .as("%s of %s", fileId, each.name)
                         .isTrue();
             }
         }
     }
 
     /** The runs with an intact file. */
-    static List<RunId> stored(NodePersistence data, FileStore files) {
+    static List<HistoryFileId> stored(NodePersistence data, FileStore files) {
         try {
-            return new RunFolder(files, data.directory())
-                    .list().stream().filter(data.runs()::isStored).toList();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            return new HistoryFolder(files, data.directory())
+                    .list().stream().filter(data.historyFiles()::isStored).toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -37,29 +37,29 @@ final class MessageForger {
     }
 
     /** A planted bug: histories seem to contain everything of those before them. */
-    static ReplicationStorage withoutBranches(ReplicationStorage source) {
+    static ReplicationStorage withoutBranches(ReplicationStorage storage) {
         long[] all = new long[HashSlots.SHARDS];
         Arrays.fill(all, Long.MAX_VALUE);
-        List<ReplicationHistory> histories = source.manifest().manifest().histories().stream()
-                .map(each -> each.origin() instanceof ReplicationHistory.Origin.Branched from
+        List<ReplicationHistory> histories = storage.manifest().manifest().histories().stream()
+                .map(candidate -> candidate.origin() instanceof ReplicationHistory.Origin.Branched from
                         ? new ReplicationHistory(
-                                each.id(),
+                                candidate.id(),
                                 new ReplicationHistory.Origin.Branched(
                                         from.parent(), ShardSequenceVector.of(all), from.cause()),
-                                each.startedMillis())
-                        : each)
+                                candidate.startedMillis())
+                        : candidate)
                 .toList();
         ManifestStore wrong =
-                new ManifestStore(source.files(), source.directory(), new StorageManifest(histories, List.of(), 0));
+                new ManifestStore(storage.files(), storage.directory(), new StorageManifest(histories, List.of(), 0));
         return new ReplicationStorage(
-                source.directory(),
-                source.files(),
-                source.machine(),
-                source.log(),
-                source.snapshots(),
-                source.runs(),
-                source.fullSyncHold(),
+                storage.directory(),
+                storage.files(),
+                storage.machine(),
+                storage.log(),
+                storage.snapshots(),
+                storage.historyFiles(),
+                storage.fullSyncHold(),
                 wrong,
-                source.hashSeed());
+                storage.hashSeed());
     }
 }

@@ -134,7 +134,7 @@ class PrimaryReplicaTest {
             for (int i = 0; i < 20; i++) {
                 pair.primary.set(1, "key" + i, text(i));
                 long position = pair.primary.log().appended();
-                pair.replicas.want(position, true);
+                pair.replicas.requestReplication(position, true);
                 pair.runUntil(() -> pair.replicas.countAcknowledged(position, true) == 1);
             }
         }
@@ -417,7 +417,7 @@ class PrimaryReplicaTest {
             assertThat(pair.primary.log().oldest().isWithin(needed)).isTrue();
             assertThat(pair.replicas.status().getFirst().applied().operations()).isGreaterThan(100);
 
-            pair.primary.log().holds().limit(1_000);
+            pair.primary.log().holds().setBytesMax(1_000);
             writeSnapshots(pair);
             pair.runUntil(() -> pair.follower.status().problem().contains("replication.log_bytes_max"));
 

@@ -47,7 +47,7 @@ final class ReplicaPair implements AutoCloseable {
 
     boolean replaces;
     int level = 1;
-    int replicaLevelMax = ReplicationMessage.Hello.RUNS_LEVEL;
+    int replicaLevelMax = ReplicationMessage.Hello.HISTORY_FILES_LEVEL;
     FsyncPolicy replicaFsync = FsyncPolicy.EVERYSEC;
     String secret = "shared";
     /** How many bytes a second the replica is sent; 0 for no limit. */
@@ -59,8 +59,8 @@ final class ReplicaPair implements AutoCloseable {
     /** The monotonic clock. Only steps and the test advance it. */
     private final AtomicLong nanos = new AtomicLong(System.nanoTime());
 
-    private final ReplicationClocks timing = new ReplicationClocks(nanos::get, System::currentTimeMillis);
-    private @Nullable ReplicationSender feed;
+    private final ReplicationClocks clocks = new ReplicationClocks(nanos::get, System::currentTimeMillis);
+    private @Nullable ReplicationSender sender;
     private List<ReplicationMessage> greeting = List.of();
 
     ReplicaPair(long seed) throws IOException {
@@ -78,7 +78,7 @@ final class ReplicaPair implements AutoCloseable {
 
     void openPrimary(SimulatedFileStore files) throws IOException {
         primary = new TestNode(TestNode.DIRECTORY, files, options(FsyncPolicy.EVERYSEC, false), random.nextLong());
-        replicas = new ReplicaRegistry(source(primary, 1), timing);
+        replicas = new ReplicaRegistry(source(primary, 1), clocks);
     }
 
     void reopenPrimary(SimulatedFileStore files) throws IOException {
@@ -93,7 +93,7 @@ final class ReplicaPair implements AutoCloseable {
     }
 
     private ReplicationStorage source(TestNode node, long seed) {
-        return node.persistence().source(seed);
+        return node.persistence().replicationStorage(seed);
     }
 
     private TestNode open() throws IOException {
@@ -107,9 +107,9 @@ final class ReplicaPair implements AutoCloseable {
     }
 
     private ReplicationReceiver follow() throws IOException {
-        ReplicaOfState following = ReplicaOfState.at(replicaFiles, REPLICA, FOLLOWING.primary());
+        ReplicaOfState replicaOf = ReplicaOfState.load(replicaFiles, REPLICA, FOLLOWING.primary());
         if (replaces) {
-            following = following.changed(FOLLOWING.primary(), true);
+            replicaOf = replicaOf.withPrimary(FOLLOWING.primary(), true);
         }
         long seed = HashSeed.of(replicaFiles, REPLICA, random);
         return new ReplicationReceiver(
@@ -120,12 +120,12 @@ final class ReplicaPair implements AutoCloseable {
                         "replica",
                         new ClientPorts(3, 4),
                         Long.toString(random.nextLong()),
-                        following,
+                        replicaOf,
                         replicaLevelMax,
                         Clock.systemUTC(),
                         random,
                         () -> {}),
-                timing,
+                clocks,
                 this::connect,
                 false);
     }
@@ -138,7 +138,7 @@ final class ReplicaPair implements AutoCloseable {
         }
         byte[] nonce = new byte[32];
         random.nextBytes(nonce);
-        feed = new ReplicationSender(
+        sender = new ReplicationSender(
                 source(primary, 1),
                 replicas,
                 new PrimaryOptions(
@@ -149,7 +149,7 @@ final class ReplicaPair implements AutoCloseable {
                         () -> new ClientPorts(1, 2),
                         () -> level,
                         () -> {}),
-                timing,
+                clocks,
                 ends[1],
                 nonce);
         return ends[0];
@@ -165,7 +165,7 @@ final class ReplicaPair implements AutoCloseable {
 
     void step() {
         long wait = follower.step();
-        if (feed == null) {
+        if (sender == null) {
             // The replica waits before it connects again.
             pass(wait);
         }
@@ -184,14 +184,14 @@ final class ReplicaPair implements AutoCloseable {
 
     /** Returns the delay until its next step. */
     long stepSender() {
-        ReplicationSender open = feed;
+        ReplicationSender open = sender;
         long wait = Long.MAX_VALUE;
         try {
             wait = open == null ? wait : open.step();
-            if (open != null && open.isOver()) {
+            if (open != null && open.isFinished()) {
                 cut();
             }
-        } catch (IOException ended) {
+        } catch (IOException e) {
             cut();
         }
         return wait;
@@ -203,13 +203,13 @@ final class ReplicaPair implements AutoCloseable {
 
     /** The network cuts the link. */
     void cut() {
-        ReplicationSender open = feed;
-        feed = null;
+        ReplicationSender open = sender;
+        sender = null;
         if (open != null) {
             try {
                 open.close();
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
     }
@@ -260,18 +260,18 @@ final class ReplicaPair implements AutoCloseable {
         }
 
         @Override
-        public void accepted(ClientPorts ports) {
+        public void onAccepted(ClientPorts ports) {
             assertThat(ports).isEqualTo(new ClientPorts(1, 2));
         }
 
         @Override
-        public void copying() {
+        public void onFullSyncStarted() {
             shown = false;
             copies++;
         }
 
         @Override
-        public void complete() {
+        public void onDataConsistent() {
             FullSyncReceiver.deleteReplaced(replicaFiles, REPLICA);
             shown = true;
         }
@@ -282,13 +282,13 @@ final class ReplicaPair implements AutoCloseable {
             replicaFiles.cutPowerAfter(Long.MAX_VALUE);
             try {
                 reopenReplica();
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
 
         @Override
-        public void failed(Throwable reason) {
+        public void onFailure(Throwable reason) {
             throw new AssertionError(reason);
         }
 

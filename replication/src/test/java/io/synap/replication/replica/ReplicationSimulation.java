@@ -94,8 +94,8 @@ final class ReplicationSimulation implements AutoCloseable {
     void run() throws IOException {
         try {
             runAll();
-        } catch (AssertionError failed) {
-            throw new AssertionError(failed.getMessage() + "\n" + String.join("\n", events), failed);
+        } catch (AssertionError e) {
+            throw new AssertionError(e.getMessage() + "\n" + String.join("\n", events), e);
         }
     }
 
@@ -190,7 +190,7 @@ final class ReplicationSimulation implements AutoCloseable {
             default -> rot(server);
         }
         if (bug == PlantedBug.LOG_TRIMMED_TOO_EARLY && leader.isUp()) {
-            leader.persistence().log().trim(leader.persistence().source(0).sequences());
+            leader.persistence().log().trim(leader.persistence().replicationStorage(0).sequences());
         }
         return happened;
     }
@@ -228,7 +228,7 @@ final class ReplicationSimulation implements AutoCloseable {
             next.promote();
             leader = next;
             note(next.name + " is promoted: " + describe());
-        } catch (IOException full) {
+        } catch (IOException e) {
             next.crash(false);
         }
         return true;
@@ -266,14 +266,14 @@ final class ReplicationSimulation implements AutoCloseable {
     private void start(SimulatedServer server, Start start) {
         try {
             start.run();
-        } catch (UnusableDataDirectoryException refused) {
+        } catch (UnusableDataDirectoryException e) {
             if (server.isDamaged()) {
                 note(server.name + " is wiped");
                 server.wipe();
                 return;
             }
-            throw new AssertionError(server.name + " does not start: " + refused.getMessage(), refused);
-        } catch (IOException full) {
+            throw new AssertionError(server.name + " does not start: " + e.getMessage(), e);
+        } catch (IOException e) {
             server.crash(false);
         }
     }
@@ -330,16 +330,16 @@ final class ReplicationSimulation implements AutoCloseable {
         List<ReplicationHistory> histories =
                 server.persistence().manifest().manifest().histories();
         ReplicationHistory present = histories.getLast();
-        for (ReplicationHistory each : histories.reversed()) {
-            if (each.id().equals(present.id())) {
-                if (!(each.origin() instanceof ReplicationHistory.Origin.Branched from)
+        for (ReplicationHistory candidate : histories.reversed()) {
+            if (candidate.id().equals(present.id())) {
+                if (!(candidate.origin() instanceof ReplicationHistory.Origin.Branched from)
                         || sequence > from.branch().get(shard)) {
                     break;
                 }
                 present = histories.stream()
                         .filter(earlier -> earlier.id().equals(from.parent()))
                         .findFirst()
-                        .orElse(each);
+                        .orElse(candidate);
             }
         }
         return new Moment(present.id(), shard, sequence);
@@ -364,7 +364,7 @@ final class ReplicationSimulation implements AutoCloseable {
     }
 
     private static long operationsOf(SimulatedServer server) {
-        return server.persistence().source(0).sequences().total();
+        return server.persistence().replicationStorage(0).sequences().total();
     }
 
     /** Whether the client has its answer, or never will. */
@@ -413,9 +413,9 @@ final class ReplicationSimulation implements AutoCloseable {
         }
         // The reported lag must end too.
         return leader.replicas().status().stream()
-                .filter(each -> each.stage() != ReplicaStatus.Stage.AWAY)
-                .allMatch(each -> each.applied().equals(ReplicationLag.NONE)
-                        && each.synced().equals(ReplicationLag.NONE));
+                .filter(replica -> replica.stage() != ReplicaStatus.Stage.AWAY)
+                .allMatch(replica -> replica.applied().equals(ReplicationLag.NONE)
+                        && replica.synced().equals(ReplicationLag.NONE));
     }
 
     /** What happened last. */

@@ -25,8 +25,8 @@ class ReplicationSimulationTest {
         try (ReplicationSimulation simulation = new ReplicationSimulation(seed, bug, seals)) {
             simulation.run();
             return simulation.events();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -108,47 +108,47 @@ final class SimulatedServer {
     }
 
     void start() throws IOException {
-        ReplicaOfState following = ReplicaOfState.at(files, DIRECTORY, configured);
+        ReplicaOfState replicaOf = ReplicaOfState.load(files, DIRECTORY, configured);
         long seed = HashSeed.of(files, DIRECTORY, random);
         StorageEngine state = new StorageEngine(new EngineOptions(seed, LruLfuMode.NONE, VALUE_BYTES_MAX));
         StateMachine machine =
                 world.bug == PlantedBug.SNAPSHOT_WITHOUT_LEASES ? new LossySnapshotStateMachine(state) : state;
         try {
             persistence =
-                    NodePersistence.open(DIRECTORY, options(!following.isPrimary()), files, machine, clock(), random);
-        } catch (IOException | RuntimeException failed) {
+                    NodePersistence.open(DIRECTORY, options(!replicaOf.isPrimary()), files, machine, clock(), random);
+        } catch (IOException | RuntimeException e) {
             state.close();
-            throw failed;
+            throw e;
         }
         HashSeed.write(files, DIRECTORY, seed);
         engine = state;
-        ReplicationStorage source = persistence().source(seed);
-        fed = world.bug == PlantedBug.WRONG_BRANCH_CHECK ? MessageForger.withoutBranches(source) : source;
-        ReplicationClocks timing = new ReplicationClocks(world.network::nanos, this::now);
-        replicas = new ReplicaRegistry(source, timing);
-        ShardSequenceVector present = source.sequences();
-        boolean complete = present.total() > 0 && following.completeAt().isWithin(present);
-        role = following.isPrimary() ? Role.PRIMARY : complete ? Role.REPLICA : Role.LOADING;
-        if (!following.isPrimary()) {
+        ReplicationStorage storage = persistence().replicationStorage(seed);
+        fed = world.bug == PlantedBug.WRONG_BRANCH_CHECK ? MessageForger.withoutBranches(storage) : storage;
+        ReplicationClocks clocks = new ReplicationClocks(world.network::nanos, this::now);
+        replicas = new ReplicaRegistry(storage, clocks);
+        ShardSequenceVector present = storage.sequences();
+        boolean complete = present.total() > 0 && replicaOf.completeAt().isWithin(present);
+        role = replicaOf.isPrimary() ? Role.PRIMARY : complete ? Role.REPLICA : Role.LOADING;
+        if (!replicaOf.isPrimary()) {
             follower = new ReplicationReceiver(
-                    source,
+                    storage,
                     new Node(),
                     new ReplicaOptions(
                             new ReplicationSecret(""),
                             name,
                             new ClientPorts(0, 0),
                             name + random.nextInt(),
-                            following,
-                            ReplicationMessage.Hello.RUNS_LEVEL,
+                            replicaOf,
+                            ReplicationMessage.Hello.HISTORY_FILES_LEVEL,
                             clock(),
                             random,
                             () -> {}),
-                    timing,
-                    () -> world.connect(this, following.primary()),
+                    clocks,
+                    () -> world.connect(this, replicaOf.primary()),
                     complete);
         }
         restartWanted = false;
-        followed = following.primary();
+        followed = replicaOf.primary();
         world.note("started " + describe());
         world.checkConfirmed(this);
     }
@@ -224,8 +224,8 @@ final class SimulatedServer {
         misread.forEach(Runnable::run);
         misread.clear();
         world.network.cut(name);
-        for (ReplicationSender feed : feeds) {
-            close(feed);
+        for (ReplicationSender sender : feeds) {
+            close(sender);
         }
         feeds.clear();
         if (follower != null) {
@@ -242,8 +242,8 @@ final class SimulatedServer {
 
     /** As the command of an administrator. */
     void follow(String primary, boolean replace) throws IOException {
-        ReplicaOfState.at(files, DIRECTORY, configured)
-                .changed(primary, replace)
+        ReplicaOfState.load(files, DIRECTORY, configured)
+                .withPrimary(primary, replace)
                 .write(files, DIRECTORY);
         followed = primary;
         restartWanted = true;
@@ -257,7 +257,7 @@ final class SimulatedServer {
         feeds.forEach(this::close);
         feeds.clear();
         persistence().promote();
-        ReplicaOfState.at(files, DIRECTORY, configured).changed("", false).write(files, DIRECTORY);
+        ReplicaOfState.load(files, DIRECTORY, configured).withPrimary("", false).write(files, DIRECTORY);
         followed = "";
         role = Role.PRIMARY;
     }
@@ -319,7 +319,7 @@ final class SimulatedServer {
 
     String describe() {
         return name + " " + (isUp() ? role : "down") + " " + (follower == null ? "" : follower.status()) + " "
-                + (isUp() ? persistence().source(0).sequences().total() : 0);
+                + (isUp() ? persistence().replicationStorage(0).sequences().total() : 0);
     }
 
     // --- Steps ---
@@ -337,7 +337,7 @@ final class SimulatedServer {
             start();
             return;
         }
-        feeds.removeIf(feed -> !runs(feed));
+        feeds.removeIf(sender -> !runs(sender));
         persistence().log().step();
         if (random.nextInt(20) == 0) {
             persistence().log().requestSync();
@@ -345,23 +345,23 @@ final class SimulatedServer {
         persistence().snapshots().step();
     }
 
-    private boolean runs(ReplicationSender feed) {
+    private boolean runs(ReplicationSender sender) {
         try {
-            if (!feed.isOver()) {
-                var _ = feed.step();
+            if (!sender.isFinished()) {
+                var _ = sender.step();
                 return true;
             }
-        } catch (IOException ended) {
+        } catch (IOException e) {
             // The replica connects again.
         }
-        close(feed);
+        close(sender);
         return false;
     }
 
-    private void close(ReplicationSender feed) {
+    private void close(ReplicationSender sender) {
         try {
-            feed.close();
-        } catch (IOException gone) {
+            sender.close();
+        } catch (IOException e) {
             // The process that opened its files has ended.
         }
     }
@@ -452,17 +452,17 @@ final class SimulatedServer {
         }
 
         @Override
-        public void accepted(ClientPorts ports) {
+        public void onAccepted(ClientPorts ports) {
             // Only clients need them.
         }
 
         @Override
-        public void copying() {
+        public void onFullSyncStarted() {
             role = Role.LOADING;
         }
 
         @Override
-        public void complete() {
+        public void onDataConsistent() {
             role = Role.REPLICA;
             wiped = wiped
                     && world.isWiped(Objects.requireNonNull(follower).status().address());
@@ -476,7 +476,7 @@ final class SimulatedServer {
         }
 
         @Override
-        public void failed(Throwable reason) {
+        public void onFailure(Throwable reason) {
             throw new AssertionError(name + " cannot apply what its primary has sent", reason);
         }
 

@@ -13,7 +13,7 @@ final class SnapshotThrottleTest {
         AtomicInteger asked = new AtomicInteger();
         // With this rate the pause would take twelve days.
         SnapshotThrottle throttle = new SnapshotThrottle(1, () -> asked.incrementAndGet() > 3);
-        assertThatThrownBy(() -> throttle.spent(1 << 20))
+        assertThatThrownBy(() -> throttle.recordWritten(1 << 20))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("closing");
     }
@@ -22,7 +22,7 @@ final class SnapshotThrottleTest {
     void workTakesAtLeastAsLongAsTheLimitSays() throws IOException {
         long began = System.nanoTime();
         SnapshotThrottle throttle = new SnapshotThrottle(10 << 20, () -> false);
-        throttle.spent(1 << 20);
+        throttle.recordWritten(1 << 20);
         // Parking may sometimes end slightly too early.
         assertThat(System.nanoTime() - began).isGreaterThan(50_000_000);
     }

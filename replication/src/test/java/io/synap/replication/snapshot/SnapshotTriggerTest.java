@@ -42,9 +42,9 @@ final class SnapshotTriggerTest {
         try (TestNode node = node(LOG_BYTES, Duration.ZERO)) {
             Snapshotter snapshots = node.persistence().snapshots();
             write(node, LOG_BYTES);
-            awaitChecking(snapshots, () -> snapshots.taken() == 1);
+            awaitChecking(snapshots, () -> snapshots.completedCount() == 1);
             write(node, LOG_BYTES);
-            awaitChecking(snapshots, () -> snapshots.taken() == 2);
+            awaitChecking(snapshots, () -> snapshots.completedCount() == 2);
         }
         try (TestNode node = node(LOG_BYTES, Duration.ZERO)) {
             assertThat(node.persistence().recovery().snapshot()).isPresent();
@@ -97,16 +97,16 @@ final class SnapshotTriggerTest {
         try (TestNode node = node(Long.MAX_VALUE, Duration.ofDays(1))) {
             write(node, 300);
             awaitALook(node.persistence().snapshots());
-            assertThat(node.persistence().snapshots().taken()).isZero();
+            assertThat(node.persistence().snapshots().completedCount()).isZero();
         }
         try (TestNode node = node(Long.MAX_VALUE, MOMENT)) {
             Snapshotter snapshots = node.persistence().snapshots();
             // Because of the log that was found at the start.
-            awaitChecking(snapshots, () -> snapshots.taken() == 1);
+            awaitChecking(snapshots, () -> snapshots.completedCount() == 1);
             awaitALook(snapshots);
-            assertThat(snapshots.taken()).isEqualTo(1);
+            assertThat(snapshots.completedCount()).isEqualTo(1);
             write(node, 300);
-            awaitTrue(() -> snapshots.taken() == 2);
+            awaitTrue(() -> snapshots.completedCount() == 2);
         }
     }
 
@@ -120,7 +120,7 @@ final class SnapshotTriggerTest {
     /** By itself, the snapshotter checks only once per second whether a snapshot is due. */
     private static void awaitChecking(Snapshotter snapshots, BooleanSupplier condition) {
         awaitTrue(() -> {
-            snapshots.between(() -> "checks again after this task").join();
+            snapshots.runExclusive(() -> "checks again after this task").join();
             return condition.getAsBoolean();
         });
     }
@@ -135,7 +135,7 @@ final class SnapshotTriggerTest {
             assertThat(snapshots.lastFailure()).hasMessageContaining("No space left");
             files.fillUpFor(path -> false);
             write(node, LOG_BYTES);
-            awaitChecking(snapshots, () -> snapshots.taken() == 1);
+            awaitChecking(snapshots, () -> snapshots.completedCount() == 1);
             assertThat(snapshots.failures()).isEqualTo(1);
             assertThat(snapshots.lastFailure()).isNull();
             assertThat(node.log().failed()).isFalse();
@@ -191,7 +191,7 @@ final class SnapshotTriggerTest {
         PersistenceOptions options =
                 TestNode.options(FsyncPolicy.OS, new SnapshotOptions(Long.MAX_VALUE, interval.toMillis(), 0, 3));
         try (TestNode node = new TestNode(TestNode.DIRECTORY, files, options, later, 2)) {
-            awaitTrue(() -> node.persistence().snapshots().taken() == 1);
+            awaitTrue(() -> node.persistence().snapshots().completedCount() == 1);
         }
     }
 

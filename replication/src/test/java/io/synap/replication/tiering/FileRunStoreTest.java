@@ -1,14 +1,14 @@
 package io.synap.replication.tiering;
 
 import static io.synap.replication.AwaitConditions.awaitTrue;
-import static io.synap.replication.tiering.RunFormat.BLOCK_BYTES;
+import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.synap.protocol.memory.RawMemory;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunRange;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.corruption.CorruptDataException;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.files.FileIoBuffer;
@@ -30,13 +30,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The cache, backpressure and transfers of the store, without an engine. */
 class FileRunStoreTest {
-    private static final RunId RUN = new RunId(1, 1);
-    private static final RunId REWRITTEN = new RunId(1, 2);
+    private static final HistoryFileId RUN = new HistoryFileId(1, 1);
+    private static final HistoryFileId REWRITTEN = new HistoryFileId(1, 2);
     private static final byte[] CONTENT = content(20 * BLOCK_BYTES + 17);
 
     @Test
     void threadsReadRangesThatAreLargerThanTheCache(@TempDir Path directory) throws IOException {
-        try (FileRunStore store = open(new DiskFileStore(), directory, BLOCK_BYTES, false)) {
+        try (DiskHistoryFileStore store = open(new DiskFileStore(), directory, BLOCK_BYTES, false)) {
             add(store, RUN);
             awaitTrue(() -> store.isStored(RUN));
 
@@ -58,7 +58,7 @@ class FileRunStoreTest {
 
     @Test
     void aSequentialReadLoadsAheadAndARandomOneDoesNot() throws IOException {
-        try (FileRunStore store = stepped(new SimulatedFileStore(), 64 << 20)) {
+        try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 64 << 20)) {
             add(store, RUN);
             var _ = store.step();
 
@@ -71,9 +71,9 @@ class FileRunStoreTest {
 
     @Test
     void aPinOutlastsTheWritingOfARunAndOfItsRewrite() throws IOException {
-        try (FileRunStore store = stepped(new SimulatedFileStore(), 0)) {
+        try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 0)) {
             add(store, RUN);
-            try (RunStore.Pin _ = pin(store, RUN, 0, 100)) {
+            try (HistoryFileStore.Pin _ = pin(store, RUN, 0, 100)) {
                 var _ = store.step();
                 assertThat(read(store, RUN, 0, 100)).isEqualTo(Arrays.copyOf(CONTENT, 100));
             }
@@ -81,8 +81,8 @@ class FileRunStoreTest {
                     REWRITTEN,
                     RUN,
                     CONTENT.length,
-                    List.of(new RunRange(RUN, 200, 3 * BLOCK_BYTES), new RunRange(RUN, 3 * BLOCK_BYTES + 300, 5)));
-            try (RunStore.Pin _ = pin(store, REWRITTEN, 0, 100)) {
+                    List.of(new HistoryFileRange(RUN, 200, 3 * BLOCK_BYTES), new HistoryFileRange(RUN, 3 * BLOCK_BYTES + 300, 5)));
+            try (HistoryFileStore.Pin _ = pin(store, REWRITTEN, 0, 100)) {
                 var _ = store.step();
                 assertThat(store.isStored(REWRITTEN)).isTrue();
                 assertThat(read(store, REWRITTEN, 0, 100)).isEqualTo(Arrays.copyOf(CONTENT, 100));
@@ -99,7 +99,7 @@ class FileRunStoreTest {
 
     @Test
     void aLoadAboveTheLimitOfPinsIsRefusedWithTheSetting() throws IOException {
-        try (FileRunStore store = stepped(new SimulatedFileStore(), 0)) {
+        try (DiskHistoryFileStore store = stepped(new SimulatedFileStore(), 0)) {
             assertThatThrownBy(() -> pin(store, RUN, 0, 300 << 20)).hasMessageContaining("cache_bytes");
         }
     }
@@ -107,8 +107,8 @@ class FileRunStoreTest {
     @Test
     void replayWaitsForTheWriterButNotForAFullDisk() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
-        try (FileRunStore store = stepped(files, 0)) {
-            int length = (int) FileRunStore.UNWRITTEN_BYTES_MAX;
+        try (DiskHistoryFileStore store = stepped(files, 0)) {
+            int length = (int) DiskHistoryFileStore.UNWRITTEN_BYTES_MAX;
             store.add(RUN, length, address -> RawMemory.fill(address, length, (byte) 1));
             AtomicBoolean woken = new AtomicBoolean();
             store.whenReplayCapacity(() -> woken.set(true));
@@ -128,14 +128,14 @@ class FileRunStoreTest {
     @Test
     void aWriteThatFailsWithoutAnIoExceptionIsAFailedWriteToo() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
-        try (FileRunStore store = stepped(files, 0)) {
+        try (DiskHistoryFileStore store = stepped(files, 0)) {
             add(store, RUN);
             store.retain(RUN, CONTENT.length);
             files.failSyncs(_ -> {
                 throw new IllegalStateException("no buffer");
             });
 
-            assertThatThrownBy(() -> store.send(RUN))
+            assertThatThrownBy(() -> store.openForSending(RUN))
                     .isInstanceOf(IOException.class)
                     .hasMessageContainingAll(RUN.toString(), "no buffer");
             assertThat(store.hasDiskSpace()).isFalse();
@@ -149,29 +149,29 @@ class FileRunStoreTest {
     @Test
     void loadsShareOneRepairAndOnlyAnIntactFileIsAccepted() throws IOException {
         SimulatedFileStore files = new SimulatedFileStore();
-        try (FileRunStore sender = stepped(new SimulatedFileStore(), 0);
-                FileRunStore store = stepped(files, 0)) {
+        try (DiskHistoryFileStore sender = stepped(new SimulatedFileStore(), 0);
+                DiskHistoryFileStore store = stepped(files, 0)) {
             add(sender, RUN);
             byte[] file;
-            try (OutgoingRun outgoing = sender.send(RUN)) {
+            try (OutgoingHistoryFile outgoing = sender.openForSending(RUN)) {
                 file = new byte[(int) outgoing.size()];
                 assertThat(outgoing.read(0, file, 0, file.length)).isEqualTo(file.length);
             }
             AtomicInteger repairs = new AtomicInteger();
             CompletableFuture<Void> repaired = new CompletableFuture<>();
-            store.useRepair(_ -> {
+            store.setRepairAction(_ -> {
                 repairs.incrementAndGet();
                 return repaired;
             });
             store.retain(RUN, CONTENT.length);
-            var first = store.load(List.of(new RunRange(RUN, 0, 100)));
-            var second = store.load(List.of(new RunRange(RUN, 5, 100)));
+            var first = store.load(List.of(new HistoryFileRange(RUN, 0, 100)));
+            var second = store.load(List.of(new HistoryFileRange(RUN, 5, 100)));
             assertThat(store.unavailable()).containsExactly(RUN);
 
             assertThatThrownBy(() -> receive(store, RUN, Arrays.copyOf(file, file.length - 1)))
                     .isInstanceOf(CorruptDataException.class);
             assertThatThrownBy(() -> receive(store, REWRITTEN, file)).hasMessageContaining("wrong name");
-            assertThat(files.list(HistoryNode.DIRECTORY.resolve(RunFolder.NAME)))
+            assertThat(files.list(HistoryNode.DIRECTORY.resolve(HistoryFolder.NAME)))
                     .isEmpty();
             receive(store, RUN, file);
             repaired.complete(null);
@@ -188,13 +188,13 @@ class FileRunStoreTest {
     void aFileThatAKilledProcessRenamedIsDurableAfterTheNextStart() throws IOException {
         for (int seed = 0; seed < 8; seed++) {
             SimulatedFileStore files = new SimulatedFileStore().syncingDirectoriesSeparately();
-            try (FileRunStore killed = stepped(files, 0)) {
-                files.failSyncs(path -> path.endsWith(RunFolder.NAME));
+            try (DiskHistoryFileStore killed = stepped(files, 0)) {
+                files.failSyncs(path -> path.endsWith(HistoryFolder.NAME));
                 add(killed, RUN);
                 var _ = killed.step();
                 files.failSyncs(_ -> false);
             }
-            try (FileRunStore store = stepped(files, 0)) {
+            try (DiskHistoryFileStore store = stepped(files, 0)) {
                 assertThat(store.isStored(RUN)).isTrue();
                 files.restorePower(new Random(seed * 7919L));
                 assertThat(files.exists(store.path(RUN))).isTrue();
@@ -202,13 +202,13 @@ class FileRunStoreTest {
         }
     }
 
-    private static FileRunStore stepped(FileStore files, long cacheBytes) throws IOException {
+    private static DiskHistoryFileStore stepped(FileStore files, long cacheBytes) throws IOException {
         return open(files, HistoryNode.DIRECTORY, cacheBytes, true);
     }
 
-    private static FileRunStore open(FileStore files, Path directory, long cacheBytes, boolean stepped)
+    private static DiskHistoryFileStore open(FileStore files, Path directory, long cacheBytes, boolean stepped)
             throws IOException {
-        return FileRunStore.open(files, directory, new RunStoreOptions(cacheBytes, 0), stepped, Clock.systemUTC());
+        return DiskHistoryFileStore.open(files, directory, new HistoryFileStoreOptions(cacheBytes, 0), stepped, Clock.systemUTC());
     }
 
     /** Every other block is compressible. */
@@ -221,33 +221,33 @@ class FileRunStoreTest {
         return content;
     }
 
-    private static void add(FileRunStore store, RunId run) {
-        store.add(run, CONTENT.length, address -> RawMemory.copy(CONTENT, 0, address, CONTENT.length));
-        store.retain(run, CONTENT.length);
+    private static void add(DiskHistoryFileStore store, HistoryFileId fileId) {
+        store.add(fileId, CONTENT.length, address -> RawMemory.copy(CONTENT, 0, address, CONTENT.length));
+        store.retain(fileId, CONTENT.length);
     }
 
-    private static void receive(FileRunStore store, RunId run, byte[] file) throws IOException {
-        try (IncomingRun incoming = store.receive(run)) {
+    private static void receive(DiskHistoryFileStore store, HistoryFileId fileId, byte[] file) throws IOException {
+        try (IncomingHistoryFile incoming = store.beginReceiving(fileId)) {
             incoming.write(file, 0, file.length);
             incoming.commit();
         }
     }
 
-    private static RunStore.Pin pin(FileRunStore store, RunId run, int position, int length) {
-        return store.load(List.of(new RunRange(run, position, length)))
+    private static HistoryFileStore.Pin pin(DiskHistoryFileStore store, HistoryFileId fileId, int position, int length) {
+        return store.load(List.of(new HistoryFileRange(fileId, position, length)))
                 .toCompletableFuture()
                 .join();
     }
 
-    private static byte[] load(FileRunStore store, RunId run, int position, int length) {
-        try (RunStore.Pin _ = pin(store, run, position, length)) {
-            return read(store, run, position, length);
+    private static byte[] load(DiskHistoryFileStore store, HistoryFileId fileId, int position, int length) {
+        try (HistoryFileStore.Pin _ = pin(store, fileId, position, length)) {
+            return read(store, fileId, position, length);
         }
     }
 
-    private static byte[] read(FileRunStore store, RunId run, int position, int length) {
+    private static byte[] read(DiskHistoryFileStore store, HistoryFileId fileId, int position, int length) {
         try (FileIoBuffer buffer = new FileIoBuffer(length + 1)) {
-            assertThat(store.read(run, position, length, buffer.address())).isTrue();
+            assertThat(store.read(fileId, position, length, buffer.address())).isTrue();
             return RawMemory.toArray(buffer.address(), length);
         }
     }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunRange;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
 import io.synap.replication.backup.BackupCreator;
 import io.synap.replication.backup.BackupRestorer;
 import io.synap.replication.doctor.DataDirectoryDoctor;
@@ -46,15 +46,15 @@ class HistoryDamageTest {
     private static final Path BACKUP = Path.of("/backup");
 
     private final SimulatedFileStore files = new SimulatedFileStore();
-    private final RunFolder folder = new RunFolder(files, DIRECTORY);
+    private final HistoryFolder folder = new HistoryFolder(files, DIRECTORY);
     private final DataDirectoryDoctor doctor = new DataDirectoryDoctor(files, Clock.systemUTC(), new Random(1));
 
     @ParameterizedTest
     @EnumSource
     void damageIsNamedUntilTheFileIsPutBack(Damage damage) throws IOException {
-        List<RunId> runs = storeTwoRuns();
-        RunId run = runs.getFirst();
-        Path file = folder.path(run);
+        List<HistoryFileId> runs = storeTwoRuns();
+        HistoryFileId fileId = runs.getFirst();
+        Path file = folder.path(fileId);
         FileCopy.copy(files, file, Path.of("/saved"), Long.MAX_VALUE);
         inflict(damage, file, folder.path(runs.getLast()));
 
@@ -69,29 +69,29 @@ class HistoryDamageTest {
 
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.idle(Duration.ofSeconds(65), Duration.ofSeconds(1));
-            assertThat(node.runs.unavailable()).containsExactly(run);
+            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
             assertThatThrownBy(node::ids)
                     .hasCauseInstanceOf(IOException.class)
-                    .hasMessageContaining(": history/" + run);
-            assertThatThrownBy(() -> node.runs.send(run)).hasMessageContaining(file.toString());
+                    .hasMessageContaining(": history/" + fileId);
+            assertThatThrownBy(() -> node.historyFiles.openForSending(fileId)).hasMessageContaining(file.toString());
             node.snapshot();
 
             files.rename(Path.of("/saved"), file);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
             node.idle(Duration.ofSeconds(65), Duration.ofSeconds(1));
-            assertThat(node.runs.unavailable()).isEmpty();
+            assertThat(node.historyFiles.unavailable()).isEmpty();
         }
         assertThat(doctor.examine(DIRECTORY).describe()).contains("2 files in", "Nothing to repair");
     }
 
     @Test
     void aRepairLetsTheLogReplaceADamagedFile() throws IOException {
-        RunId run;
+        HistoryFileId fileId;
         try (HistoryNode node = new HistoryNode(files, 1)) {
-            run = node.appendRun();
+            fileId = node.appendRun();
             node.settle();
         }
-        inflict(Damage.BLOCK, folder.path(run), folder.path(run));
+        inflict(Damage.BLOCK, folder.path(fileId), folder.path(fileId));
 
         IntegrityReport report = doctor.repair(DIRECTORY);
         assertThat(report.isRepairable()).isTrue();
@@ -104,15 +104,15 @@ class HistoryDamageTest {
 
     @Test
     void aRewriteKeepsTheIntactBlocksOfADamagedSourceAndInventsNoOthers() throws IOException {
-        RunId source = storeTwoRuns().getFirst();
+        HistoryFileId source = storeTwoRuns().getFirst();
         inflict(Damage.BLOCK, folder.path(source), folder.path(source));
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.remove(20);
-            RunId run = Objects.requireNonNull(node.reseal());
+            HistoryFileId fileId = Objects.requireNonNull(node.reseal());
             node.snapshot();
 
-            assertThat(node.runs.unavailable()).containsExactly(run);
-            assertThat(node.runs.load(List.of(new RunRange(run, 0, 1)))).isCompletedExceptionally();
+            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
+            assertThat(node.historyFiles.load(List.of(new HistoryFileRange(fileId, 0, 1)))).isCompletedExceptionally();
             node.trimTo(2 * RUN_EVENTS - 10);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS - 10);
         }
@@ -123,11 +123,11 @@ class HistoryDamageTest {
         files.delete(folder.path(storeTwoRuns().getFirst()));
         try (HistoryNode node = new HistoryNode(files, 2)) {
             node.remove(20);
-            RunId run = Objects.requireNonNull(node.reseal());
+            HistoryFileId fileId = Objects.requireNonNull(node.reseal());
             node.snapshot();
 
-            assertThat(node.runs.unavailable()).containsExactly(run);
-            assertThat(node.runs.unwrittenBytes()).isZero();
+            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
+            assertThat(node.historyFiles.unwrittenBytes()).isZero();
         }
     }
 
@@ -150,14 +150,14 @@ class HistoryDamageTest {
                 HistoryNode other = new HistoryNode(otherDisk, 2)) {
             node.remove(20);
             other.remove(20);
-            RunId run = Objects.requireNonNull(node.reseal());
-            assertThat(other.reseal()).isEqualTo(run);
+            HistoryFileId fileId = Objects.requireNonNull(node.reseal());
+            assertThat(other.reseal()).isEqualTo(fileId);
             node.settle();
             other.settle();
 
-            assertThat(node.runs.unavailable()).containsExactly(run);
-            byte[] content = otherDisk.content(folder.path(run));
-            try (IncomingRun fetched = node.runs.receive(run)) {
+            assertThat(node.historyFiles.unavailable()).containsExactly(fileId);
+            byte[] content = otherDisk.content(folder.path(fileId));
+            try (IncomingHistoryFile fetched = node.historyFiles.beginReceiving(fileId)) {
                 fetched.write(content, 0, content.length);
                 fetched.commit();
             }
@@ -169,27 +169,27 @@ class HistoryDamageTest {
     @Test
     void anInterruptedTransferIsNoDamage(@TempDir Path directory) throws IOException {
         try (HistoryNode node = new HistoryNode(new DiskFileStore(), directory, true, 1)) {
-            RunId run = node.appendRun();
+            HistoryFileId fileId = node.appendRun();
             node.settle();
 
             Thread.currentThread().interrupt();
-            Throwable failure = catchThrowable(() -> node.runs.send(run));
+            Throwable failure = catchThrowable(() -> node.historyFiles.openForSending(fileId));
             assertThat(Thread.interrupted()).isTrue();
 
             assertThat(failure).isInstanceOf(IOException.class);
-            assertThat(node.runs.unavailable()).isEmpty();
+            assertThat(node.historyFiles.unavailable()).isEmpty();
         }
     }
 
     @Test
     void aBackupHasTheFilesThatItNeedsAndARestoreCarriesThem() throws IOException {
-        List<RunId> runs = storeTwoRuns();
+        List<HistoryFileId> runs = storeTwoRuns();
         Path restored = Path.of("/restored");
         try (HistoryNode node = new HistoryNode(files, 2)) {
-            RunId unwritten = node.appendRun();
+            HistoryFileId unwritten = node.appendRun();
             node.trimTo(2 * RUN_EVENTS);
             assertThat(node.backup(BACKUP).warnings()).isEmpty();
-            assertThat(new RunFolder(files, BACKUP).list()).containsExactlyInAnyOrder(runs.getLast(), unwritten);
+            assertThat(new HistoryFolder(files, BACKUP).list()).containsExactlyInAnyOrder(runs.getLast(), unwritten);
         }
         assertThat(BackupRestorer.restore(BACKUP, restored, files, Clock.systemUTC(), new Random(1))
                         .warnings())
@@ -202,9 +202,9 @@ class HistoryDamageTest {
     @ParameterizedTest
     @EnumSource
     void aBackupThatLacksAFileIsRestoredOnlyOnRequest(Damage damage) throws IOException {
-        List<RunId> runs = storeTwoRuns();
+        List<HistoryFileId> runs = storeTwoRuns();
         assertThat(BackupCreator.create(DIRECTORY, files, BACKUP).describe()).endsWith("verified");
-        RunFolder copied = new RunFolder(files, BACKUP);
+        HistoryFolder copied = new HistoryFolder(files, BACKUP);
         inflict(damage, copied.path(runs.getFirst()), copied.path(runs.getLast()));
         Path restored = Path.of("/restored");
 
@@ -215,36 +215,36 @@ class HistoryDamageTest {
         assertThat(BackupRestorer.restore(BACKUP, restored, files, Clock.systemUTC(), new Random(1), true)
                         .describe())
                 .endsWith("INCOMPLETE");
-        assertThat(new RunFolder(files, restored).list()).contains(runs.getLast());
+        assertThat(new HistoryFolder(files, restored).list()).contains(runs.getLast());
     }
 
     @Test
     void aBackupWithoutItsListOfFilesIsIncomplete() throws IOException {
         storeTwoRuns();
         BackupCreator.create(DIRECTORY, files, BACKUP);
-        files.delete(BACKUP.resolve(RequiredRunsFile.NAME));
+        files.delete(BACKUP.resolve(RequiredHistoryFileList.NAME));
 
         assertThat(doctor.examine(BACKUP).describe())
-                .contains("PARTIAL", RequiredRunsFile.NAME)
+                .contains("PARTIAL", RequiredHistoryFileList.NAME)
                 .doesNotContain("Nothing to repair");
     }
 
     @Test
     void quarantinedDataKeepsItsFiles() throws IOException {
-        List<RunId> runs = storeTwoRuns();
+        List<HistoryFileId> runs = storeTwoRuns();
         files.flip(DIRECTORY.resolve("snapshot-0000000000000001.snapshot"), 8 * 100);
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
 
         var _ = new DataDirectoryDoctor(files, clock, new Random(1)).repair(DIRECTORY);
 
-        assertThat(new RunFolder(files, DIRECTORY.resolve("damaged-5")).list())
+        assertThat(new HistoryFolder(files, DIRECTORY.resolve("damaged-5")).list())
                 .containsExactlyInAnyOrderElementsOf(runs);
     }
 
     /** Afterwards only the files have their events. */
-    private List<RunId> storeTwoRuns() throws IOException {
+    private List<HistoryFileId> storeTwoRuns() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
-            List<RunId> runs = List.of(node.appendRun(), node.appendRun());
+            List<HistoryFileId> runs = List.of(node.appendRun(), node.appendRun());
             node.snapshot();
             return runs;
         }
@@ -253,7 +253,7 @@ class HistoryDamageTest {
     private void inflict(Damage damage, Path file, Path other) throws IOException {
         switch (damage) {
             case BLOCK -> files.flip(file, 8 * 1000);
-            case HEADER -> files.flip(file, 8 * RunFormat.DIRECTORY_AT);
+            case HEADER -> files.flip(file, 8 * HistoryFileFormat.BLOCK_INDEX_OFFSET);
             case TRUNCATED -> {
                 try (FileHandle handle = files.open(file)) {
                     handle.setSize(handle.size() - 1);

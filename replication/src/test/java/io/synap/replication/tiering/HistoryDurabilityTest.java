@@ -6,8 +6,8 @@ import static io.synap.replication.tiering.HistoryNode.RUN_EVENTS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.DataDirectory;
 import io.synap.replication.doctor.DataDirectoryDoctor;
 import io.synap.replication.files.FileStore;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 /** History files exist as long as a start can need them, and not much longer. */
 class HistoryDurabilityTest {
     private final SimulatedFileStore files = new SimulatedFileStore().syncingDirectoriesSeparately();
-    private final RunFolder folder = new RunFolder(files, DIRECTORY);
+    private final HistoryFolder folder = new HistoryFolder(files, DIRECTORY);
 
     @Test
     void aServerWithoutHistoryHasNoFolderAndNoList() throws IOException {
@@ -42,7 +42,7 @@ class HistoryDurabilityTest {
             node.snapshot();
         }
         assertThat(files.exists(folder.path())).isFalse();
-        assertThat(files.list(DIRECTORY)).doesNotContain(RequiredRunsFile.NAME);
+        assertThat(files.list(DIRECTORY)).doesNotContain(RequiredHistoryFileList.NAME);
     }
 
     @Test
@@ -67,16 +67,16 @@ class HistoryDurabilityTest {
 
     @Test
     void replayWritesAMissingFileAndKeepsAPresentOne() throws IOException {
-        RunId written;
-        RunId unwritten;
+        HistoryFileId written;
+        HistoryFileId unwritten;
         try (HistoryNode node = new HistoryNode(files, 1)) {
             written = node.appendRun();
             node.settle();
             unwritten = node.appendRun();
         }
         try (HistoryNode node = new HistoryNode(files, 2)) {
-            assertThat(node.runs.isStored(written)).isTrue();
-            assertThat(node.runs.isStored(unwritten)).isFalse();
+            assertThat(node.historyFiles.isStored(written)).isTrue();
+            assertThat(node.historyFiles.isStored(unwritten)).isFalse();
             node.settle();
             assertThat(folder.list()).containsExactlyInAnyOrder(written, unwritten);
             assertThat(node.ids()).hasSize(2 * RUN_EVENTS);
@@ -130,17 +130,17 @@ class HistoryDurabilityTest {
     @Test
     void aReleasedFileIsDeletedAfterTwoSnapshotsUnlessItIsHeld() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
-            RunId free = node.appendRun();
-            RunId held = node.appendRun();
-            RunId reserved = node.appendRun();
-            RunStore.Pin hold = node.runs.hold(List.of(held));
-            node.runs.reserve(reserved);
+            HistoryFileId free = node.appendRun();
+            HistoryFileId held = node.appendRun();
+            HistoryFileId reserved = node.appendRun();
+            HistoryFileStore.Pin hold = node.historyFiles.hold(List.of(held));
+            node.historyFiles.reserve(reserved);
             node.trimTo(1);
 
             node.snapshot();
             node.settle();
             assertThat(folder.list()).containsExactlyInAnyOrder(free, held, reserved);
-            try (RunStore.Pin _ = node.runs.holdAll()) {
+            try (HistoryFileStore.Pin _ = node.historyFiles.holdAll()) {
                 node.snapshot();
                 node.settle();
                 assertThat(folder.list()).hasSize(3);
@@ -149,13 +149,13 @@ class HistoryDurabilityTest {
             assertThat(folder.list()).containsExactlyInAnyOrder(held, reserved);
 
             hold.close();
-            node.runs.unreserve(reserved);
+            node.historyFiles.unreserve(reserved);
             node.settle();
             assertThat(folder.list()).containsExactly(reserved);
-            node.runs.change(new RunStoreOptions(0, Long.MAX_VALUE));
+            node.historyFiles.setOptions(new HistoryFileStoreOptions(0, Long.MAX_VALUE));
             node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
             assertThat(folder.list()).isEmpty();
-            assertThat(node.runs.stats().diskBytes()).isZero();
+            assertThat(node.historyFiles.stats().diskBytes()).isZero();
         }
     }
 
@@ -176,7 +176,7 @@ class HistoryDurabilityTest {
             assertThat(filesWith(HistoryNode.marker(2))).isEmpty();
             assertThat(node.ids()).hasSize(RUN_EVENTS - 1).doesNotContain(2L);
             node.idle(Duration.ofHours(3), Duration.ofMinutes(10));
-            assertThat(node.persistence.snapshots().taken()).isEqualTo(2);
+            assertThat(node.persistence.snapshots().completedCount()).isEqualTo(2);
         }
     }
 
@@ -200,16 +200,16 @@ class HistoryDurabilityTest {
                 node.appendRun();
             }
             node.idle(Duration.ofSeconds(15), Duration.ofSeconds(1));
-            assertThat(node.persistence.snapshots().taken()).isZero();
+            assertThat(node.persistence.snapshots().completedCount()).isZero();
             assertThat(filesWith(HistoryNode.marker(2))).hasSize(2);
 
-            node.runs.change(new RunStoreOptions(0, Long.MAX_VALUE));
+            node.historyFiles.setOptions(new HistoryFileStoreOptions(0, Long.MAX_VALUE));
             node.idle(Duration.ofMinutes(1), Duration.ofSeconds(1));
 
             assertThat(filesWith(HistoryNode.marker(2)))
                     .singleElement()
                     .matches(file -> file.startsWith(folder.path()));
-            assertThat(node.persistence.snapshots().taken()).isEqualTo(2);
+            assertThat(node.persistence.snapshots().completedCount()).isEqualTo(2);
         }
     }
 
@@ -217,20 +217,20 @@ class HistoryDurabilityTest {
     void aFullDiskLosesNothing() throws IOException {
         files.fillUpFor(file -> file.startsWith(folder.path()));
         try (HistoryNode node = new HistoryNode(files, 1)) {
-            RunId run = node.appendRun();
+            HistoryFileId fileId = node.appendRun();
             node.settle();
 
-            assertThat(node.runs.hasDiskSpace()).isFalse();
-            assertThat(node.runs.stats().writeErrors()).isPositive();
+            assertThat(node.historyFiles.hasDiskSpace()).isFalse();
+            assertThat(node.historyFiles.stats().writeErrors()).isPositive();
             assertThat(files.list(folder.path())).isEmpty();
-            assertThat(node.runs.isStored(run)).isFalse();
+            assertThat(node.historyFiles.isStored(fileId)).isFalse();
             assertThat(node.ids()).hasSize(RUN_EVENTS);
         }
         try (HistoryNode node = new HistoryNode(files, 2)) {
             assertThat(node.ids()).hasSize(RUN_EVENTS);
             files.fillUpFor(_ -> false);
             node.snapshot();
-            assertThat(node.runs.hasDiskSpace()).isTrue();
+            assertThat(node.historyFiles.hasDiskSpace()).isTrue();
         }
         try (HistoryNode node = new HistoryNode(files, 3)) {
             assertThat(node.ids()).hasSize(RUN_EVENTS);
@@ -242,7 +242,7 @@ class HistoryDurabilityTest {
         Path backup = Path.of("/backup");
         files.fillUpFor(file -> file.startsWith(folder.path()));
         HistoryNode node = new HistoryNode(files, 1);
-        List<RunId> runs = List.of(node.appendRun(), node.appendRun());
+        List<HistoryFileId> runs = List.of(node.appendRun(), node.appendRun());
         node.snapshot();
         assertThat(node.backup(backup).warnings()).isEmpty();
         files.cutPower();
@@ -255,7 +255,7 @@ class HistoryDurabilityTest {
                 assertThat(restarted.persistence.recovery().replayed()).isZero();
                 assertThat(restarted.ids()).hasSize(2 * RUN_EVENTS);
                 restarted.snapshot();
-                assertThat(new RunFolder(files, directory).list()).containsExactlyInAnyOrderElementsOf(runs);
+                assertThat(new HistoryFolder(files, directory).list()).containsExactlyInAnyOrderElementsOf(runs);
                 assertThat(newestSnapshot(restarted).bytes()).isLessThan(RUN_EVENTS * HistoryNode.EVENT_BYTES / 2);
             }
         }
@@ -319,7 +319,7 @@ class HistoryDurabilityTest {
         files.cutPower();
         node.abandon();
         files.restorePower(new Random(1));
-        for (RunId source : folder.list()) {
+        for (HistoryFileId source : folder.list()) {
             files.delete(folder.path(source));
         }
         try (HistoryNode restarted = new HistoryNode(files, 2)) {
@@ -331,12 +331,12 @@ class HistoryDurabilityTest {
     @Test
     void aResealThatCanNeitherBeWrittenNorReadPreventsSnapshots() throws IOException {
         try (HistoryNode node = new HistoryNode(files, 1)) {
-            RunId source = node.appendRun();
+            HistoryFileId source = node.appendRun();
             node.settle();
             files.flip(folder.path(source), 8 * (files.size(folder.path(source)) - 1000));
             files.fillUpFor(file -> file.startsWith(folder.path()));
             node.remove(2);
-            RunId resealed = node.reseal();
+            HistoryFileId resealed = node.reseal();
 
             assertThatThrownBy(node::snapshot).hasMessageContainingAll(String.valueOf(resealed), "No space");
         }
@@ -378,8 +378,8 @@ class HistoryDurabilityTest {
             node.snapshot();
             node.settle();
 
-            assertThat(node.runs.unwrittenBytes()).isZero();
-            assertThat(node.runs.hasDiskSpace()).isTrue();
+            assertThat(node.historyFiles.unwrittenBytes()).isZero();
+            assertThat(node.historyFiles.hasDiskSpace()).isTrue();
         }
     }
 

@@ -17,9 +17,9 @@ import io.synap.protocol.operation.OperationCodec;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperation.EventId;
 import io.synap.protocol.operation.StreamOperation.Trim;
-import io.synap.protocol.tiering.RunCacheMissException;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileCacheMissException;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.NodePersistence;
 import io.synap.replication.PersistenceOptions;
 import io.synap.replication.backup.BackupCreator;
@@ -63,7 +63,7 @@ final class HistoryNode implements AutoCloseable {
 
     private final StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.NONE, 1 << 20));
     final NodePersistence persistence;
-    final FileRunStore runs;
+    final DiskHistoryFileStore historyFiles;
 
     private final FileStore files;
     private final Shard shard = engine.shard(SHARD);
@@ -81,7 +81,7 @@ final class HistoryNode implements AutoCloseable {
         this.random = new Random(seed);
         WalOptions log = new WalOptions(FsyncPolicy.OS, 128 << 10, 16 << 10, 2, 1 << 20, 512 << 10, 1000, stepped);
         PersistenceOptions options = new PersistenceOptions(log, new SnapshotOptions(Long.MAX_VALUE, 0, 0, 3), 1)
-                .withRuns(new RunStoreOptions(RunFormat.BLOCK_BYTES, 0));
+                .withHistoryFiles(new HistoryFileStoreOptions(HistoryFileFormat.BLOCK_BYTES, 0));
         InstantSource source = () -> Instant.ofEpochMilli(millis.get());
         Clock clock = source.withZone(ZoneOffset.UTC);
         try {
@@ -90,7 +90,7 @@ final class HistoryNode implements AutoCloseable {
             engine.close();
             throw e;
         }
-        runs = persistence.runs();
+        historyFiles = persistence.historyFiles();
     }
 
     /** Bytes that only the event with this id contains, one in each character. */
@@ -118,7 +118,7 @@ final class HistoryNode implements AutoCloseable {
     }
 
     /** Appends enough events for a run, and seals them; the file is not written yet in stepped mode. */
-    RunId appendRun() throws IOException {
+    HistoryFileId appendRun() throws IOException {
         if (room() == null) {
             create();
         }
@@ -131,8 +131,8 @@ final class HistoryNode implements AutoCloseable {
 
     /** Null if there are too few events. */
     @Nullable
-    RunId seal() throws IOException {
-        var seal = shard.streams().history().nextSeal(Objects.requireNonNull(room()), 0, RunId.random(random));
+    HistoryFileId seal() throws IOException {
+        var seal = shard.streams().history().nextSeal(Objects.requireNonNull(room()), 0, HistoryFileId.random(random));
         if (seal == null) {
             return null;
         }
@@ -142,10 +142,10 @@ final class HistoryNode implements AutoCloseable {
 
     /** Null if no run has removed events. */
     @Nullable
-    RunId reseal() throws IOException {
+    HistoryFileId reseal() throws IOException {
         var reseal = shard.streams()
                 .history()
-                .nextReseal(Objects.requireNonNull(room()), Long.MAX_VALUE - 1, RunId.random(random));
+                .nextReseal(Objects.requireNonNull(room()), Long.MAX_VALUE - 1, HistoryFileId.random(random));
         if (reseal == null) {
             return null;
         }
@@ -192,7 +192,7 @@ final class HistoryNode implements AutoCloseable {
 
     /** Lets the store do all its work. */
     void settle() {
-        while (runs.step()) {
+        while (historyFiles.step()) {
             // Each step handles one file.
         }
     }
@@ -253,8 +253,8 @@ final class HistoryNode implements AutoCloseable {
     private byte[] value(StreamRoom room, long offset) {
         try {
             return cachedValue(room, offset);
-        } catch (RunCacheMissException miss) {
-            try (RunStore.Pin _ = runs.load(miss.ranges()).toCompletableFuture().join()) {
+        } catch (HistoryFileCacheMissException e) {
+            try (HistoryFileStore.Pin _ = historyFiles.load(e.ranges()).toCompletableFuture().join()) {
                 return cachedValue(room, offset);
             }
         }

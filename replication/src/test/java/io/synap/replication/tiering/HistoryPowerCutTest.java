@@ -71,7 +71,7 @@ class HistoryPowerCutTest {
             assertThat(recovered).isBetween(synced, states.size() - 1);
             states.subList(recovered + 1, states.size()).clear();
             synced = recovered;
-            assertThat(node.runs.unavailable()).isEmpty();
+            assertThat(node.historyFiles.unavailable()).isEmpty();
             assertThat(node.ids()).isEqualTo(states.getLast());
         }
 
@@ -135,7 +135,7 @@ class HistoryPowerCutTest {
                     }
                 }
                 case 11 -> {
-                    var _ = node.runs.step();
+                    var _ = node.historyFiles.step();
                 }
                 case 12 -> {
                     backup = Path.of("/backup-" + ++backups);

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Detects arguments of the command line that Java could not decode. Stateless. */
+/** Detects command-line arguments that Java could not decode. Stateless. */
 final class ArgumentEncodingCheck {
     /** Java replaces bytes that it cannot decode with this character. */
     private static final String REPLACEMENT = "\ufffd";
@@ -18,22 +18,26 @@ final class ArgumentEncodingCheck {
     private ArgumentEncodingCheck() {}
 
     /**
-     * The first argument that was not decoded, because it has another encoding or there is no locale. Only Linux can
-     * detect this.
+     * Returns the first argument that Java could not decode, because it has another encoding or no locale is set. Works
+     * only on Linux.
      */
-    static Optional<String> misread(String... words) {
-        Optional<String> doubtful =
-                Stream.of(words).filter(word -> word.contains(REPLACEMENT)).findFirst();
-        return doubtful.filter(_ -> !wasTyped(words));
+    static Optional<String> findUndecodable(String... arguments) {
+        Optional<String> suspect =
+                Stream.of(arguments).filter(argument -> argument.contains(REPLACEMENT)).findFirst();
+        return suspect.filter(_ -> !matchesRawCommandLine(arguments));
     }
 
-    private static boolean wasTyped(String... words) {
+    /**
+     * Whether the arguments appear unchanged in the raw command line, which means that the user typed the replacement
+     * character. Returns true if there is no {@code /proc}.
+     */
+    private static boolean matchesRawCommandLine(String... arguments) {
         try {
-            String typed = TextEncoding.UTF_8.decode(Files.readAllBytes(COMMAND_LINE));
-            return Stream.of(words).allMatch(typed::contains);
-        } catch (NotTextException otherEncoding) {
+            String rawCommandLine = TextEncoding.UTF_8.decode(Files.readAllBytes(COMMAND_LINE));
+            return Stream.of(arguments).allMatch(rawCommandLine::contains);
+        } catch (NotTextException e) {
             return false;
-        } catch (IOException noSuchSystem) {
+        } catch (IOException e) {
             return true;
         }
     }

@@ -31,8 +31,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Copies a data directory to a folder and verifies the copy. A running server first writes the backup to its own
- * folder, and this command copies it from there. So network clients can never make the server write elsewhere.
+ * Copies a data directory to a folder and verifies the copy. A running server first writes the backup inside its own
+ * data folder, and this command copies it from there, so that a network client can never make the server write
+ * elsewhere.
  */
 @Command(
         name = "backup",
@@ -41,7 +42,7 @@ import picocli.CommandLine.Spec;
 final class BackupCommand implements Callable<Integer> {
     private static final int UNAUTHORIZED = 401;
     private static final int FORBIDDEN = 403;
-    private static final String NAME_IT = "; name the server of this folder with --server HOST:PORT";
+    private static final String SERVER_OPTION_HINT = "; name the server of this folder with --server HOST:PORT";
 
     @Mixin
     private ConfigCliOptions options = new ConfigCliOptions();
@@ -53,7 +54,7 @@ final class BackupCommand implements Callable<Integer> {
                     + " then the one that the settings describe.")
     private Optional<String> server = Optional.empty();
 
-    @Option(names = "--applied-only", description = ClusterRecoverCommand.APPLIED_ONLY)
+    @Option(names = "--applied-only", description = ClusterRecoverCommand.APPLIED_ONLY_HELP)
     private boolean appliedOnly;
 
     @Spec
@@ -68,28 +69,29 @@ final class BackupCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         SynapConfig config = options.load();
         Path folder = config.persistence().dir().toAbsolutePath().normalize();
-        Optional<String> named = server.or(this::configuredServer);
-        boolean hasData = named.isEmpty() && DataDirectoryChecks.hasData(folder);
-        boolean isServed = hasData && DataDirectoryChecks.isInUse(folder);
-        // Any server can answer on the port. Only the default folder may be a leftover in the working folder.
-        boolean isMeant = options.namesData() || isServed || (hasData && !isDefault(config));
-        if (named.isEmpty() && isMeant && !isServed) {
+        Optional<String> explicitServer = server.or(this::serverFromEnvironment);
+        boolean hasData = explicitServer.isEmpty() && DataDirectoryChecks.hasData(folder);
+        boolean isInUse = hasData && DataDirectoryChecks.isInUse(folder);
+        // An unrelated server may listen on the port, so its folder is checked against the one that the user intends. A
+        // default folder that is not in use shows no intent: it may be a leftover in the working directory.
+        boolean isFolderIntended = options.specifiesDataFolder() || isInUse || (hasData && !usesDefaultDataFolder(config));
+        if (explicitServer.isEmpty() && isFolderIntended && !isInUse) {
             return copy(folder);
         }
         ServerAddress address;
         Optional<Path> backup;
         try {
-            address = named.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
-            backup = askServer(address, filesOf(config).context(), "backup-" + System.currentTimeMillis());
-        } catch (IllegalArgumentException wrong) {
+            address = explicitServer.map(ServerAddress::parse).orElseGet(() -> addressOf(config));
+            backup = requestBackup(address, tlsFiles(config).context(), "backup-" + System.currentTimeMillis());
+        } catch (IllegalArgumentException e) {
             return FatalErrorReporter.print(
-                    spec.commandLine().getErr(), "synap: " + wrong.getMessage(), ServerExitCodes.USAGE);
+                    spec.commandLine().getErr(), "synap: " + e.getMessage(), ServerExitCodes.USAGE);
         }
         if (backup.isPresent()) {
-            return takeOver(backup.get(), address, isMeant ? Optional.of(folder) : Optional.empty());
+            return moveServerBackup(backup.get(), address, isFolderIntended ? Optional.of(folder) : Optional.empty());
         }
-        if (isServed) {
-            throw new IOException(folder + " is in use, but no server answers at " + address + NAME_IT);
+        if (isInUse) {
+            throw new IOException(folder + " is in use, but no server answers at " + address + SERVER_OPTION_HINT);
         }
         if (server.isPresent() || !Files.isDirectory(folder)) {
             throw new IOException("no server answers at " + address
@@ -99,24 +101,27 @@ final class BackupCommand implements Callable<Integer> {
         return copy(folder);
     }
 
-    private static boolean isDefault(SynapConfig config) {
+    private static boolean usesDefaultDataFolder(SynapConfig config) {
         return config.persistence().dir().normalize().equals(Path.of("data"));
     }
 
     private int copy(Path folder) throws IOException {
-        DataDirectoryChecks.refuseForeign(folder);
+        DataDirectoryChecks.refuseUnrelatedFolder(folder);
         return print(BackupCreator.create(folder, new DiskFileStore(), target, !appliedOnly));
     }
 
     /** Prints the result of a backup or a restore, and returns the exit code. */
     static int print(BackupReport report) throws IOException {
         System.out.println(ShardGroupScope.addTo(report).describe());
-        report.warnings().forEach(each -> System.err.println(BackupReport.WARNING + each));
+        report.warnings().forEach(warning -> System.err.println(BackupReport.WARNING + warning));
         return ServerExitCodes.OK;
     }
 
-    /** The server of the environment, as for other commands. An option, such as {@code --data}, names another one. */
-    private Optional<String> configuredServer() {
+    /**
+     * Returns the first address in {@code SYNAP_SERVER}. Returns empty if any option, such as {@code --data}, is given,
+     * because options take precedence.
+     */
+    private Optional<String> serverFromEnvironment() {
         String servers = System.getenv().getOrDefault("SYNAP_SERVER", "");
         boolean hasOptions =
                 !spec.commandLine().getParseResult().matchedOptions().isEmpty();
@@ -129,70 +134,79 @@ final class BackupCommand implements Callable<Integer> {
                 config.tls().http(), http.host().contains(":") ? '[' + http.host() + ']' : http.host(), http.port());
     }
 
-    /** A server with TLS on this machine is recognized by its own certificate; otherwise as by other commands. */
-    private static TlsFiles filesOf(SynapConfig config) {
+    /**
+     * Returns the client's TLS files. If the settings enable TLS, the server's own certificate is trusted; otherwise
+     * {@code SYNAP_CACERT} applies, as in other commands.
+     */
+    private static TlsFiles tlsFiles(SynapConfig config) {
         return new TlsFiles(
-                config.tls().http() ? Optional.of(config.tls().certificate()) : fileIn("SYNAP_CACERT"),
-                fileIn("SYNAP_CERT")
-                        .flatMap(own -> fileIn("SYNAP_CERT_KEY").map(key -> new TlsFiles.Identity(own, key))));
+                config.tls().http() ? Optional.of(config.tls().certificate()) : pathFromEnvironment("SYNAP_CACERT"),
+                pathFromEnvironment("SYNAP_CERT")
+                        .flatMap(certificate -> pathFromEnvironment("SYNAP_CERT_KEY").map(key -> new TlsFiles.Identity(certificate, key))));
     }
 
-    private static Optional<Path> fileIn(String variable) {
+    private static Optional<Path> pathFromEnvironment(String variable) {
         return Optional.ofNullable(System.getenv(variable))
                 .filter(name -> !name.isBlank())
                 .map(FilePaths::of);
     }
 
-    /** The folder of the backup that a running server has made; empty if no server answers. */
-    private static Optional<Path> askServer(ServerAddress address, SSLContext tls, String name)
+    /**
+     * Requests a backup from a running server and returns the backup's folder, or empty if the connection is refused.
+     */
+    private static Optional<Path> requestBackup(ServerAddress address, SSLContext tls, String name)
             throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(address.http("/api/v1/backups?name=" + name))
                 .POST(HttpRequest.BodyPublishers.noBody());
-        Response answer;
+        Response response;
         try {
-            answer = CliHttpClient.exchange(
+            response = CliHttpClient.exchange(
                     CliCredentials.of(System.getenv()).addTo(request),
                     tls,
                     (status, body) -> new Response(status, new String(body.readAllBytes(), StandardCharsets.UTF_8)));
-        } catch (ConnectException refused) {
+        } catch (ConnectException e) {
             return Optional.empty();
-        } catch (SSLException refused) {
+        } catch (SSLException e) {
             throw new IOException(
-                    "the certificate of the server at " + address + " is not accepted: " + refused.getMessage()
+                    "the certificate of the server at " + address + " is not accepted: " + e.getMessage()
                             + "; name its authority in SYNAP_CACERT, and use a name that it contains, with --server"
                             + " https://NAME:PORT",
-                    refused);
-        } catch (IOException lost) {
+                    e);
+        } catch (IOException e) {
             throw new IOException(
-                    "the server at " + address + " has not answered (" + lost.getMessage()
+                    "the server at " + address + " has not answered (" + e.getMessage()
                             + "); name its port for HTTP with --server HOST:PORT, with TLS https://HOST:PORT",
-                    lost);
+                    e);
         }
-        if (answer.status() == UNAUTHORIZED
-                || (answer.status() == FORBIDDEN && answer.body().contains("NO_PERMISSION"))) {
+        if (response.status() == UNAUTHORIZED
+                || (response.status() == FORBIDDEN && response.body().contains("NO_PERMISSION"))) {
             throw new IOException("the server at " + address
                     + " needs a login of an administrator: set SYNAP_USER and SYNAP_PASSWORD, or SYNAP_KEY");
         }
-        if (answer.status() != 200) {
-            throw new IOException("the server at " + address + " refused: " + answer.body());
+        if (response.status() != 200) {
+            throw new IOException("the server at " + address + " refused: " + response.body());
         }
-        // The message begins with the folder, which ends with the name.
-        String message = JsonValueParser.parse(answer.body()).get("message").text();
+        // The message starts with the backup's path, which ends with the backup's name.
+        String message = JsonValueParser.parse(response.body()).get("message").text();
         message.lines().filter(line -> line.startsWith(BackupReport.WARNING)).forEach(System.err::println);
         return Optional.of(Path.of(message.substring(0, message.indexOf(name) + name.length())));
     }
 
-    /** @param meant the data folder that the server must have */
-    private int takeOver(Path backup, ServerAddress address, Optional<Path> meant) throws IOException {
+    /**
+     * Copies the backup that the server has written to the target, and then deletes the server's copy.
+     *
+     * @param expectedDataFolder the data folder that the server must be using, if known
+     */
+    private int moveServerBackup(Path backup, ServerAddress address, Optional<Path> expectedDataFolder) throws IOException {
         if (!Files.isReadable(backup)) {
             throw new IOException("the server at " + address + " has made the backup in " + backup
                     + ", which cannot be read here; copy it on that machine");
         }
         try {
-            Path served = backup.resolve("../..").normalize();
-            if (meant.isPresent() && !(Files.exists(meant.get()) && Files.isSameFile(served, meant.get()))) {
+            Path serverDataFolder = backup.resolve("../..").normalize();
+            if (expectedDataFolder.isPresent() && !(Files.exists(expectedDataFolder.get()) && Files.isSameFile(serverDataFolder, expectedDataFolder.get()))) {
                 throw new IOException(
-                        "the server at " + address + " uses " + served + ", not " + meant.get() + NAME_IT);
+                        "the server at " + address + " uses " + serverDataFolder + ", not " + expectedDataFolder.get() + SERVER_OPTION_HINT);
             }
             return copy(backup);
         } finally {
@@ -209,10 +223,10 @@ final class BackupCommand implements Callable<Integer> {
                 Files.delete(file);
             }
         }
-        Path all = folder.resolveSibling("");
-        if (!Files.isSymbolicLink(all)) {
-            // It stays if it has other backups, or is a mount point.
-            var _ = all.toFile().delete();
+        Path backupsFolder = folder.resolveSibling("");
+        if (!Files.isSymbolicLink(backupsFolder)) {
+            // The deletion fails harmlessly if the folder holds other backups or is a mount point.
+            var _ = backupsFolder.toFile().delete();
         }
     }
 }

@@ -24,14 +24,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Makes a cluster from the folder of a stopped member, after the majority was lost. */
+/** Bootstraps a cluster from the data folder of a stopped member after quorum loss. */
 @Command(
         name = "recover",
         description = "After quorum loss, bootstrap a cluster from the folder of a stopped member. Shows only "
                 + "the plan without --yes.",
         mixinStandardHelpOptions = true)
 final class ClusterRecoverCommand implements Callable<Integer> {
-    static final String APPLIED_ONLY =
+    static final String APPLIED_ONLY_HELP =
             "Leave out the entries of a member's Raft log that it has not applied, although they can be acknowledged"
                     + " writes.";
 
@@ -41,10 +41,10 @@ final class ClusterRecoverCommand implements Callable<Integer> {
     @Option(names = "--yes", description = "Recover. The former members can then join only with empty folders.")
     private boolean confirmed;
 
-    @Option(names = "--applied-only", description = APPLIED_ONLY)
+    @Option(names = "--applied-only", description = APPLIED_ONLY_HELP)
     private boolean appliedOnly;
 
-    @Option(names = "--assume-down", paramLabel = "NAME", description = "Do not ask this member whether it runs.")
+    @Option(names = "--assume-down", paramLabel = "NAME", description = "Assume that this member is down, without contacting it.")
     private List<String> assumedDown = new ArrayList<>();
 
     @Override
@@ -58,12 +58,12 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         DiskFileStore files = new DiskFileStore();
         SecureRandom random = new SecureRandom();
         FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, files, folder);
-        EngineOptions sizes =
+        EngineOptions engineOptions =
                 new EngineOptions(HashSeed.of(files, folder, random), LruLfuMode.LRU, EngineOptions.VALUE_BYTES_LIMIT);
-        try (StorageEngine engine = new StorageEngine(sizes);
+        try (StorageEngine engine = new StorageEngine(engineOptions);
                 ClusterQuorumRecovery recovery =
                         new ClusterQuorumRecovery(files, folder, engine, Clock.systemUTC(), random)) {
-            print(recovery.plan(config.tls().ofMembers(), assumedDown));
+            print(recovery.plan(config.tls().raftTls(), assumedDown));
             if (confirmed) {
                 recovery.recover(!appliedOnly);
             }
@@ -84,7 +84,7 @@ final class ClusterRecoverCommand implements Callable<Integer> {
         if (plan.missingEntries() > 0) {
             System.out.println("warning: at least " + plan.missingEntries() + " committed entries are missing");
         }
-        tail.warnings().forEach(each -> System.out.println("warning: " + each));
+        tail.warnings().forEach(warning -> System.out.println("warning: " + warning));
         if (appliedOnly) {
             System.out.println("warning: the tail is left out, with its acknowledged writes (--applied-only)");
         }

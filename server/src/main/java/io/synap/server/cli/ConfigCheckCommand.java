@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Checks a configuration file as the start of the server does. */
+/** Validates a configuration file with the checks that the server runs at startup. */
 @Command(
         name = "check",
         description = "Check a configuration file, and the files that it names, without a server. Exit code 2 if it has"

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options for settings, the same for every command. */
+/** The configuration options that all server commands share. */
 final class ConfigCliOptions {
     @Option(
             names = "--config",
@@ -29,81 +29,81 @@ final class ConfigCliOptions {
     @Option(names = "--resp-port", paramLabel = "N", description = "Redis protocol port; 0 takes a free one.")
     private @Nullable String respPort;
 
-    @Option(names = "--set", paramLabel = "PATH=VALUE", description = "Any setting of config.yml, any number of times.")
-    private List<String> sets = new ArrayList<>();
+    @Option(names = "--set", paramLabel = "PATH=VALUE", description = "Override any setting of config.yml; repeatable.")
+    private List<String> overrides = new ArrayList<>();
 
     /**
-     * Reads these options as the parser of command lines does, without loading it.
+     * Parses these options as picocli does, but without loading picocli.
      *
-     * @return empty unless each word is an option of this class, with its value
+     * @return empty unless every argument is an option of this class or its value
      */
-    static Optional<ConfigCliOptions> of(List<String> words) {
+    static Optional<ConfigCliOptions> tryParse(List<String> arguments) {
         ConfigCliOptions options = new ConfigCliOptions();
-        for (int i = 0; i < words.size(); i++) {
-            String word = words.get(i);
-            int equals = word.indexOf('=');
-            String name = equals < 0 ? word : word.substring(0, equals);
-            if (equals < 0 && ++i == words.size()) {
+        for (int i = 0; i < arguments.size(); i++) {
+            String argument = arguments.get(i);
+            int equalsIndex = argument.indexOf('=');
+            String name = equalsIndex < 0 ? argument : argument.substring(0, equalsIndex);
+            if (equalsIndex < 0 && ++i == arguments.size()) {
                 return Optional.empty();
             }
-            String value = equals < 0 ? words.get(i) : word.substring(equals + 1);
-            if (!isPlain(value) || !options.accept(name, value)) {
+            String value = equalsIndex < 0 ? arguments.get(i) : argument.substring(equalsIndex + 1);
+            if (!isPlain(value) || !options.trySetOption(name, value)) {
                 return Optional.empty();
             }
         }
         return Optional.of(options);
     }
 
-    /** Whether a value can be neither an option nor a text in the wrong encoding. */
+    /** Whether the value is non-empty ASCII that does not look like an option. */
     private static boolean isPlain(String value) {
-        return !value.isEmpty() && value.charAt(0) != '-' && value.chars().allMatch(each -> each < 0x80);
+        return !value.isEmpty() && value.charAt(0) != '-' && value.chars().allMatch(character -> character < 0x80);
     }
 
     /** Sets an option, unless it is unknown or was already set. */
-    private boolean accept(String name, String value) {
-        boolean isFirst = switch (name) {
+    private boolean trySetOption(String name, String value) {
+        boolean isAccepted = switch (name) {
             case "--config" -> file == null;
             case "--data" -> data == null;
             case "--http-port" -> httpPort == null;
             case "--resp-port" -> respPort == null;
             default -> name.equals("--set");
         };
-        if (isFirst) {
+        if (isAccepted) {
             switch (name) {
                 case "--config" -> file = FilePaths.of(value);
                 case "--data" -> data = FilePaths.of(value);
                 case "--http-port" -> httpPort = value;
                 case "--resp-port" -> respPort = value;
-                default -> sets.add(value);
+                default -> overrides.add(value);
             }
         }
-        return isFirst;
+        return isAccepted;
     }
 
     /** Whether the command line names the data folder. */
-    boolean namesData() {
-        return data != null || sets.stream().anyMatch(set -> set.startsWith("persistence.dir="));
+    boolean specifiesDataFolder() {
+        return data != null || overrides.stream().anyMatch(override -> override.startsWith("persistence.dir="));
     }
 
-    /** Reads the settings; a short option overrides {@code --set}. */
+    /** Loads the settings. A dedicated option, such as {@code --data}, overrides {@code --set}. */
     SynapConfig load() {
-        return loadWithPlaces().config();
+        return loadWithOrigins().config();
     }
 
-    /** As {@link #load}, together with where each setting comes from. */
-    LoadedConfig loadWithPlaces() {
-        List<String> all = new ArrayList<>(sets);
-        add(all, "persistence.dir", data);
-        add(all, "http.port", httpPort);
-        add(all, "resp.port", respPort);
-        ConfigSource source = ConfigSource.of(file, System.getenv(), all);
+    /** Like {@link #load}, but also returns the origin of each setting. */
+    LoadedConfig loadWithOrigins() {
+        List<String> allOverrides = new ArrayList<>(overrides);
+        addOverride(allOverrides, "persistence.dir", data);
+        addOverride(allOverrides, "http.port", httpPort);
+        addOverride(allOverrides, "resp.port", respPort);
+        ConfigSource source = ConfigSource.of(file, System.getenv(), allOverrides);
         LoadedConfig loaded = source.load();
-        unused(source, loaded.config(), Path.of("")).forEach(text -> System.err.println("synap: warning: " + text));
+        ignoredSettingWarnings(source, loaded.config(), Path.of("")).forEach(text -> System.err.println("synap: warning: " + text));
         return loaded;
     }
 
-    /** Probable settings of the user that have no effect. */
-    static List<String> unused(ConfigSource source, SynapConfig config, Path workingFolder) {
+    /** Returns warnings about files and settings that the user probably meant to apply, but that have no effect. */
+    static List<String> ignoredSettingWarnings(ConfigSource source, SynapConfig config, Path workingFolder) {
         List<String> warnings = new ArrayList<>();
         for (String name : List.of("config.yaml", "config.yml.txt")) {
             if (source.file() == null && Files.exists(workingFolder.resolve(name))) {
@@ -119,9 +119,9 @@ final class ConfigCliOptions {
         return warnings;
     }
 
-    private static void add(List<String> all, String path, @Nullable Object value) {
+    private static void addOverride(List<String> allOverrides, String path, @Nullable Object value) {
         if (value != null) {
-            all.add(path + "=" + value);
+            allOverrides.add(path + "=" + value);
         }
     }
 }

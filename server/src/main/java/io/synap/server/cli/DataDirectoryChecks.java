@@ -23,11 +23,11 @@ final class DataDirectoryChecks {
             return false;
         }
         try (Stream<Path> files = Files.list(folder)) {
-            return files.map(file -> file.getFileName().toString()).anyMatch(DataDirectoryChecks::isData);
+            return files.map(file -> file.getFileName().toString()).anyMatch(DataDirectoryChecks::isDataFile);
         }
     }
 
-    private static boolean isData(String name) {
+    private static boolean isDataFile(String name) {
         return name.equals(ManifestFile.NAME)
                 || name.equals(PersistedClock.NAME)
                 || name.equals(DataDirectory.UNFINISHED)
@@ -35,8 +35,8 @@ final class DataDirectoryChecks {
                 || SnapshotFiles.isSnapshot(name);
     }
 
-    /** Refuses a folder with other content, which would be taken for damaged data. */
-    static void refuseForeign(Path folder) throws IOException {
+    /** Refuses an existing folder without Synap files, which would otherwise be reported as damaged data. */
+    static void refuseUnrelatedFolder(Path folder) throws IOException {
         if (Files.isDirectory(folder) && !hasData(folder)) {
             throw new IOException(folder.toAbsolutePath().normalize()
                     + " contains no data of Synap: no MANIFEST, no log and no snapshot. Check the name of the folder.");
@@ -48,11 +48,11 @@ final class DataDirectoryChecks {
         try {
             DataDirectory.lock(folder, new DiskFileStore()).close();
             return false;
-        } catch (UnusableDataDirectoryException refused) {
-            if (refused.getCause() instanceof FileLockedException) {
+        } catch (UnusableDataDirectoryException e) {
+            if (e.getCause() instanceof FileLockedException) {
                 return true;
             }
-            throw refused;
+            throw e;
         }
     }
 }

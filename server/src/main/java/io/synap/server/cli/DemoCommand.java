@@ -39,7 +39,7 @@ final class DemoCommand implements Callable<Integer> {
             description = "HTTP port; further members count upwards. 0 takes free ports.")
     private int httpPort = 15_500;
 
-    @Option(names = "--resp-port", paramLabel = "N", description = "The same for the Redis protocol.")
+    @Option(names = "--resp-port", paramLabel = "N", description = "Redis protocol port; assigned like --http-port.")
     private int respPort = 6380;
 
     @Override
@@ -49,9 +49,9 @@ final class DemoCommand implements Callable<Integer> {
         try {
             int size = cluster ? LocalClusterPlanner.MEMBERS : 1;
             members = new LocalClusterPlanner(directory.path(), size, Map.of(), SETTINGS).plan(httpPort, respPort);
-        } catch (IOException | RuntimeException refused) {
+        } catch (IOException | RuntimeException e) {
             directory.delete();
-            throw refused;
+            throw e;
         }
         new LocalClusterSupervisor(members, RESTART_DELAY, new DemoListener(directory)).run();
         return ServerExitCodes.OK;
@@ -90,7 +90,8 @@ final class DemoCommand implements Callable<Integer> {
                     ? "To watch a failover, start the demo with --cluster."
                     : cluster.failoverHint() + "\n  That process is the leader. It restarts after "
                             + RESTART_DELAY.toSeconds() + " s and rejoins.";
-            // Only the leader's overview has the throughput. The other links must survive its failure.
+            // The console link points to the leader, because only its overview shows the throughput. The other links
+            // point to a follower, so that they survive a failover.
             System.out.printf(
                     """
 

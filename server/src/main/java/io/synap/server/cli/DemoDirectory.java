@@ -14,19 +14,19 @@ import java.nio.file.Path;
 import java.util.Comparator;
 
 /**
- * Thread-safe. The demo's temporary folder. A file lock tells it from the folder of a demo that got SIGKILL. The lock file is named
- * after its folder, so that a copy that the user has made is kept.
+ * The demo's temporary folder. Thread-safe. A file lock distinguishes it from the folder of a demo that was killed with
+ * SIGKILL. The lock file is named after its folder, so that a user's copy of the folder is not deleted.
  */
 record DemoDirectory(Path path, FileChannel lock) {
     private static final String PREFIX = "synap-demo-";
 
-    /** Also deletes the folders that this user's killed demos have left. */
+    /** Creates and locks a folder, and deletes the folders that this user's killed demos have left behind. */
     static DemoDirectory create(Path parent) throws IOException {
         Path path = Files.createTempDirectory(parent, PREFIX);
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(parent, PREFIX + "*")) {
-            all.forEach(other -> deleteIfAbandoned(other, path));
+        try (DirectoryStream<Path> demoFolders = Files.newDirectoryStream(parent, PREFIX + "*")) {
+            demoFolders.forEach(otherFolder -> deleteIfAbandoned(otherFolder, path));
         }
-        // Renamed afterwards, so that no other demo finds the file unlocked.
+        // The file gets its final name only after it is locked, so that no other demo sees it unlocked.
         Path unlocked = path.resolve("lock.new");
         FileChannel lock = FileChannel.open(unlocked, CREATE_NEW, WRITE);
         var _ = lock.lock();
@@ -38,19 +38,19 @@ record DemoDirectory(Path path, FileChannel lock) {
         return folder.resolve(folder.getFileName() + ".lock");
     }
 
-    private static void deleteIfAbandoned(Path other, Path own) {
+    private static void deleteIfAbandoned(Path otherFolder, Path ownFolder) {
         try {
-            if (Files.isDirectory(other, NOFOLLOW_LINKS)
-                    && Files.getOwner(other, NOFOLLOW_LINKS).equals(Files.getOwner(own))
-                    && Files.exists(lockFile(other))) {
-                try (FileChannel lock = FileChannel.open(lockFile(other), WRITE)) {
+            if (Files.isDirectory(otherFolder, NOFOLLOW_LINKS)
+                    && Files.getOwner(otherFolder, NOFOLLOW_LINKS).equals(Files.getOwner(ownFolder))
+                    && Files.exists(lockFile(otherFolder))) {
+                try (FileChannel lock = FileChannel.open(lockFile(otherFolder), WRITE)) {
                     if (lock.tryLock() != null) {
-                        deleteTree(other);
+                        deleteTree(otherFolder);
                     }
                 }
             }
-        } catch (IOException failed) {
-            System.err.println("synap: warning: cannot delete an earlier demo: " + FilePaths.explain(failed));
+        } catch (IOException e) {
+            System.err.println("synap: warning: cannot delete an earlier demo: " + FilePaths.explain(e));
         }
     }
 
@@ -62,8 +62,8 @@ record DemoDirectory(Path path, FileChannel lock) {
             for (Path file : files.sorted(order).toList()) {
                 Files.delete(file);
             }
-        } catch (UncheckedIOException unreadable) {
-            throw unreadable.getCause();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 

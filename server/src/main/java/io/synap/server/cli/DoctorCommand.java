@@ -37,20 +37,20 @@ final class DoctorCommand implements Callable<Integer> {
             System.out.println(directory + " is empty: nothing was stored there yet.");
             return ServerExitCodes.OK;
         }
-        DataDirectoryChecks.refuseForeign(directory);
+        DataDirectoryChecks.refuseUnrelatedFolder(directory);
         DataDirectoryDoctor doctor =
                 new DataDirectoryDoctor(new DiskFileStore(), Clock.systemUTC(), new SecureRandom());
-        IntegrityReport found = repair ? doctor.repair(directory) : doctor.examine(directory);
-        String scope = found.isDamaged() ? "" : ShardGroupScope.of(directory, found.plan());
+        IntegrityReport report = repair ? doctor.repair(directory) : doctor.examine(directory);
+        String scope = report.isDamaged() ? "" : ShardGroupScope.of(directory, report.plan());
         if (!scope.isEmpty()) {
             System.out.println("NOTE    the directory has " + scope);
         }
-        System.out.println(found.describe());
-        if (repair && found.isRepairable()) {
-            System.out.println(found.lacksHistory() ? "repaired, except for the LOSS." : "repaired.");
+        System.out.println(report.describe());
+        if (repair && report.isRepairable()) {
+            System.out.println(report.lacksHistory() ? "repaired, except for the LOSS." : "repaired.");
         }
-        boolean lacksData = found.lacksHistory() || (!found.gaps().isEmpty() && !found.isDamaged());
-        return lacksData || (found.isRepairable() && !repair) ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
+        boolean lacksData = report.lacksHistory() || (!report.gaps().isEmpty() && !report.isDamaged());
+        return lacksData || (report.isRepairable() && !repair) ? ServerExitCodes.DAMAGED : ServerExitCodes.OK;
     }
 
     private static boolean isEmpty(Path directory) throws IOException {

@@ -13,19 +13,22 @@ public final class FastServerLauncher {
     /**
      * Runs the server and returns its exit code ({@link ServerExitCodes}).
      *
-     * @return empty if the arguments are anything but options of the server with their values; nothing has happened
-     *     then, and {@link RootCliCommand} knows what they mean
+     * @return empty, without side effects, unless the arguments are {@code server} followed by plain options; the
+     *     caller then falls back to {@link RootCliCommand}
      */
     public static OptionalInt run(String... arguments) {
-        List<String> words = List.of(arguments);
-        if (words.isEmpty() || !words.getFirst().equals("server")) {
+        List<String> argumentList = List.of(arguments);
+        if (argumentList.isEmpty() || !argumentList.getFirst().equals("server")) {
             return OptionalInt.empty();
         }
-        Optional<ConfigCliOptions> options = ConfigCliOptions.of(words.subList(1, words.size()));
+        Optional<ConfigCliOptions> options = ConfigCliOptions.tryParse(argumentList.subList(1, argumentList.size()));
         return options.isPresent() ? OptionalInt.of(run(new RunServerCommand(options.get()))) : OptionalInt.empty();
     }
 
-    /** For the main thread. The threads of a server that has partly started would keep the process alive, and its data folder locked. */
+    /**
+     * Makes an uncaught error on the calling (main) thread halt the JVM. Otherwise the threads of a partly started
+     * server would keep the process alive and its data folder locked.
+     */
     public static void haltOnUncaughtError() {
         Thread.currentThread().setUncaughtExceptionHandler((_, error) -> {
             try {
@@ -39,8 +42,8 @@ public final class FastServerLauncher {
     static int run(RunServerCommand command) {
         try {
             return command.call();
-        } catch (Exception failure) {
-            return FatalErrorReporter.explain(failure, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
+        } catch (Exception e) {
+            return FatalErrorReporter.report(e, new PrintWriter(System.err, true, StandardCharsets.UTF_8));
         }
     }
 }

@@ -13,18 +13,21 @@ import org.slf4j.LoggerFactory;
 final class FatalErrorReporter {
     private FatalErrorReporter() {}
 
-    /** Errors that a user can fix are short messages; only internal errors have a stack trace. */
-    static int explain(Exception failure, PrintWriter err) {
+    /**
+     * Reports the failure and returns the exit code. Errors that a user can fix get a short message; only internal
+     * errors get a stack trace.
+     */
+    static int report(Exception failure, PrintWriter err) {
         return switch (failure) {
-            case ConfigException wrong -> print(err, wrong.getMessage(), ServerExitCodes.USAGE);
-            case UnusableDataDirectoryException refused ->
+            case ConfigException configError -> print(err, configError.getMessage(), ServerExitCodes.USAGE);
+            case UnusableDataDirectoryException directoryError ->
                 print(
                         err,
-                        "synap: " + refused.getMessage(),
-                        refused.isDamage() ? ServerExitCodes.DAMAGED : ServerExitCodes.FAILED);
-            case IOException io -> print(err, "synap: " + FilePaths.explain(io), ServerExitCodes.FAILED);
+                        "synap: " + directoryError.getMessage(),
+                        directoryError.isDamage() ? ServerExitCodes.DAMAGED : ServerExitCodes.FAILED);
+            case IOException ioError -> print(err, "synap: " + FilePaths.explain(ioError), ServerExitCodes.FAILED);
             default -> {
-                // Created only when needed, because logging takes longer to start than most commands to run.
+                // The logger is created lazily, because initializing logging takes longer than most commands run.
                 LoggerFactory.getLogger(RootCliCommand.class).error("the program failed", failure);
                 LoggingSetup.stop();
                 yield ServerExitCodes.FAULT;

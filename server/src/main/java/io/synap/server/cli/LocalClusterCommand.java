@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Runs a {@link LocalClusterSupervisor} on a folder that is kept. Confined to one thread. */
+/** Runs a {@link LocalClusterSupervisor} on a persistent data folder. Confined to one thread. */
 @Command(
         name = "local",
         description = "Run a cluster of three members on this machine until Ctrl-C. A killed member is restarted.",
@@ -26,7 +26,7 @@ final class LocalClusterCommand implements Callable<Integer> {
             description = "HTTP port of n1; the others count upwards. 0 takes free ports.")
     private int httpPort = 15_500;
 
-    @Option(names = "--resp-port", paramLabel = "N", description = "The same for the Redis protocol.")
+    @Option(names = "--resp-port", paramLabel = "N", description = "Redis protocol port; assigned like --http-port.")
     private int respPort = 6380;
 
     @Option(
@@ -37,7 +37,7 @@ final class LocalClusterCommand implements Callable<Integer> {
     private Duration restartDelay = Duration.ZERO;
 
     @Option(names = "--set", paramLabel = "PATH=VALUE", description = "A setting for all members, any number of times.")
-    private List<String> sets = new ArrayList<>();
+    private List<String> overrides = new ArrayList<>();
 
     @Option(
             names = "--add",
@@ -49,7 +49,7 @@ final class LocalClusterCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<String> settings = new ArrayList<>(List.of("grid.enabled=true", "cluster.auto_rebalance=true"));
-        settings.addAll(sets);
+        settings.addAll(overrides);
         var planner = new LocalClusterPlanner(data, LocalClusterPlanner.MEMBERS, System.getenv(), settings);
         LocalClusterSupervisor supervisor = addedGroup == null
                 ? new LocalClusterSupervisor(

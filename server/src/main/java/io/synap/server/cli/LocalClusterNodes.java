@@ -13,15 +13,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The files of a local cluster for discovery: the seed addresses of its present run, and the nodes that were added to its
- * first members. Immutable.
+ * The discovery files of a local cluster: the seed addresses of its current run, and the nodes that were added after
+ * its initial members. Immutable.
  */
 record LocalClusterNodes(Path data) {
     static final Pattern GROUP_NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,62}");
 
     private static final Pattern LINE = Pattern.compile("n(\\d{1,4}) (" + GROUP_NAME + ") (\\d{1,5})");
 
-    /** @param number 1 for n1 */
+    /**
+     * A node of the local cluster.
+     *
+     * @param number the number in the node's name: 1 for n1
+     */
     record Node(int number, String group, int raftPort) {
         String name() {
             return "n" + number;
@@ -40,12 +44,12 @@ record LocalClusterNodes(Path data) {
         return data.resolve("grid-seeds");
     }
 
-    List<Node> added() throws IOException {
+    List<Node> readAddedNodes() throws IOException {
         List<Node> nodes = new ArrayList<>();
         for (String line : Files.exists(addedFile()) ? Files.readAllLines(addedFile()) : List.<String>of()) {
-            Matcher node = LINE.matcher(line);
-            if (node.matches()) {
-                nodes.add(new Node(Integer.parseInt(node.group(1)), node.group(2), Integer.parseInt(node.group(3))));
+            Matcher matcher = LINE.matcher(line);
+            if (matcher.matches()) {
+                nodes.add(new Node(Integer.parseInt(matcher.group(1)), matcher.group(2), Integer.parseInt(matcher.group(3))));
             } else if (!line.isBlank()) {
                 throw new ConfigException(
                         List.of(addedFile() + ": '" + line + "' is not NODE GROUP RAFT_PORT, such as n4 g2 15703"));
@@ -56,12 +60,12 @@ record LocalClusterNodes(Path data) {
 
     void add(List<Node> nodes) throws IOException {
         String lines = nodes.stream()
-                .map(each -> each.name() + " " + each.group() + " " + each.raftPort() + "\n")
+                .map(node -> node.name() + " " + node.group() + " " + node.raftPort() + "\n")
                 .collect(Collectors.joining());
         Files.writeString(addedFile(), lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
-    /** Empty if the cluster was last started without the grid. */
+    /** Returns the seed addresses, or none if the cluster was last started without the grid. */
     List<String> seeds() throws IOException {
         return Files.exists(seedsFile()) ? Files.readAllLines(seedsFile()) : List.of();
     }

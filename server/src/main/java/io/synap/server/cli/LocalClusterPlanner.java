@@ -33,63 +33,63 @@ final class LocalClusterPlanner {
     private record Ports(int http, int resp, int grid) {}
 
     private final Path data;
-    private final Path file;
-    private final LocalClusterNodes stored;
-    private final int size;
+    private final Path configFile;
+    private final LocalClusterNodes discoveryFiles;
+    private final int initialMemberCount;
     private final Map<String, String> environment;
-    private final List<String> sets;
-    /** Bound until all ports are chosen, so that none is chosen twice. */
-    private final List<ServerSocket> reserved = new ArrayList<>();
+    private final List<String> overrides;
+    /** These sockets stay bound until all ports are chosen, so that no port is chosen twice. */
+    private final List<ServerSocket> reservedSockets = new ArrayList<>();
 
-    /** A size of 1 gives a single server without Raft. */
-    LocalClusterPlanner(Path data, int size, Map<String, String> environment, List<String> sets) {
+    /** A member count of 1 gives a single server without Raft. */
+    LocalClusterPlanner(Path data, int initialMemberCount, Map<String, String> environment, List<String> overrides) {
         this.data = data;
-        this.file = data.resolve("cluster.yml");
-        this.stored = new LocalClusterNodes(data);
-        this.size = size;
+        this.configFile = data.resolve("cluster.yml");
+        this.discoveryFiles = new LocalClusterNodes(data);
+        this.initialMemberCount = initialMemberCount;
         this.environment = environment;
-        this.sets = sets;
+        this.overrides = overrides;
     }
 
-    /** Plans the first members and all added nodes. Takes the ports of n1; 0 selects free ports. */
+    /** Plans the initial members and all added nodes. The arguments are the ports of n1; 0 selects free ports. */
     List<MemberSpec> plan(int httpPort, int respPort) throws IOException {
         try {
             return reserveCluster(httpPort, respPort);
         } finally {
-            release();
+            releasePorts();
         }
     }
 
-    /** Plans further nodes of the running cluster: three for a group that it lacks, otherwise one. */
+    /** Plans additional nodes for the running cluster: three if the shard group does not exist yet, otherwise one. */
     List<MemberSpec> planAddition(String group, int httpPort, int respPort) throws IOException {
         try {
             return reserveAddition(group, httpPort, respPort);
         } finally {
-            release();
+            releasePorts();
         }
     }
 
-    private void release() throws IOException {
-        for (ServerSocket each : reserved) {
-            each.close();
+    private void releasePorts() throws IOException {
+        for (ServerSocket socket : reservedSockets) {
+            socket.close();
         }
     }
 
     private List<MemberSpec> reserveCluster(int httpPort, int respPort) throws IOException {
-        List<Node> added = stored.added();
-        List<Integer> numbers = Stream.concat(
-                        IntStream.rangeClosed(1, size).boxed(), added.stream().map(Node::number))
+        List<Node> added = discoveryFiles.readAddedNodes();
+        List<Integer> nodeNumbers = Stream.concat(
+                        IntStream.rangeClosed(1, initialMemberCount).boxed(), added.stream().map(Node::number))
                 .toList();
-        List<Integer> http = reserveClientPorts("--http-port", httpPort, numbers);
-        List<Integer> resp = reserveClientPorts("--resp-port", respPort, numbers);
-        boolean isFirstStart = !Files.exists(file);
+        List<Integer> http = reserveClientPorts("--http-port", httpPort, nodeNumbers);
+        List<Integer> resp = reserveClientPorts("--resp-port", respPort, nodeNumbers);
+        boolean isFirstStart = !Files.exists(configFile);
         if (isFirstStart) {
             writeConfig(http);
         }
         SynapConfig config = loadConfig();
         if (!isFirstStart) {
             for (int port : raftPorts(config)) {
-                var _ = reserve(port, "it is a Raft port in " + file + ", so this cluster may be running already");
+                var _ = reserve(port, "it is a Raft port in " + configFile + ", so this cluster may be running already");
             }
         }
         for (Node node : added) {
@@ -97,18 +97,18 @@ final class LocalClusterPlanner {
                     node.raftPort(), "it is the Raft port of " + node.name() + ", which may be running already");
         }
         if (!added.isEmpty() && !config.grid().enabled()) {
-            throw new ConfigException(List.of("grid.enabled: the nodes in " + stored.addedFile() + " need the grid"));
+            throw new ConfigException(List.of("grid.enabled: the nodes in " + discoveryFiles.addedFile() + " need the grid"));
         }
         List<Integer> gridPorts = reserveGridPorts(http);
         List<String> seeds = config.grid().enabled()
                 ? gridPorts.stream().map(port -> HOST + ":" + port).toList()
                 : List.of();
-        stored.storeSeeds(seeds);
+        discoveryFiles.storeSeeds(seeds);
         List<MemberSpec> members = new ArrayList<>();
-        for (int i = 0; i < numbers.size(); i++) {
-            // Only the first members have their Raft ports in the configuration.
-            Node node = i < size ? new Node(i + 1, GridConfig.FIRST_GROUP, 0) : added.get(i - size);
-            members.add(member(config, node, seeds, new Ports(http.get(i), resp.get(i), gridPorts.get(i))));
+        for (int i = 0; i < nodeNumbers.size(); i++) {
+            // The Raft ports of the initial members come from the configuration file, so 0 is a placeholder.
+            Node node = i < initialMemberCount ? new Node(i + 1, GridConfig.FIRST_GROUP, 0) : added.get(i - initialMemberCount);
+            members.add(memberSpec(config, node, seeds, new Ports(http.get(i), resp.get(i), gridPorts.get(i))));
         }
         return members;
     }
@@ -118,62 +118,62 @@ final class LocalClusterPlanner {
             throw new ConfigException(
                     List.of("--add: '" + group + "' is not a name of lower-case letters, digits and hyphens"));
         }
-        if (!Files.exists(file) || raftPorts(loadConfig()).stream().allMatch(LocalClusterPlanner::isFree)) {
+        if (!Files.exists(configFile) || raftPorts(loadConfig()).stream().allMatch(LocalClusterPlanner::isFree)) {
             throw new IOException("no cluster runs on " + data + "; start it without --add, in another terminal");
         }
         SynapConfig config = loadConfig();
-        List<String> seeds = stored.seeds();
+        List<String> seeds = discoveryFiles.seeds();
         if (seeds.isEmpty() || !config.grid().enabled()) {
             throw new ConfigException(List.of("grid.enabled: --add needs the grid, also on the running members"));
         }
-        List<Node> added = stored.added();
-        boolean exists = group.equals(GridConfig.FIRST_GROUP)
-                || added.stream().anyMatch(each -> each.group().equals(group));
-        int last = added.stream().mapToInt(Node::number).max().orElse(size);
-        // A node that was removed has left its data.
-        while (Files.exists(data.resolve("n" + (last + 1)))) {
-            last++;
+        List<Node> added = discoveryFiles.readAddedNodes();
+        boolean groupExists = group.equals(GridConfig.FIRST_GROUP)
+                || added.stream().anyMatch(node -> node.group().equals(group));
+        int lastNumber = added.stream().mapToInt(Node::number).max().orElse(initialMemberCount);
+        // Skip the numbers of removed nodes whose data folders remain.
+        while (Files.exists(data.resolve("n" + (lastNumber + 1)))) {
+            lastNumber++;
         }
-        List<Integer> numbers = IntStream.rangeClosed(last + 1, last + (exists ? 1 : MEMBERS))
+        List<Integer> nodeNumbers = IntStream.rangeClosed(lastNumber + 1, lastNumber + (groupExists ? 1 : MEMBERS))
                 .boxed()
                 .toList();
-        List<Integer> http = reserveClientPorts("--http-port", httpPort, numbers);
-        List<Integer> resp = reserveClientPorts("--resp-port", respPort, numbers);
+        List<Integer> http = reserveClientPorts("--http-port", httpPort, nodeNumbers);
+        List<Integer> resp = reserveClientPorts("--resp-port", respPort, nodeNumbers);
         List<Integer> gridPorts = reserveGridPorts(http);
         List<Node> nodes = new ArrayList<>();
         List<MemberSpec> members = new ArrayList<>();
-        for (int i = 0; i < numbers.size(); i++) {
-            nodes.add(new Node(numbers.get(i), group, bindPreferably(http.get(i) + RAFT_PORT_OFFSET)));
-            members.add(member(config, nodes.get(i), seeds, new Ports(http.get(i), resp.get(i), gridPorts.get(i))));
+        for (int i = 0; i < nodeNumbers.size(); i++) {
+            nodes.add(new Node(nodeNumbers.get(i), group, bindOrAnyFree(http.get(i) + RAFT_PORT_OFFSET)));
+            members.add(memberSpec(config, nodes.get(i), seeds, new Ports(http.get(i), resp.get(i), gridPorts.get(i))));
         }
-        stored.add(nodes);
+        discoveryFiles.add(nodes);
         return members;
     }
 
     private SynapConfig loadConfig() {
-        return SynapConfig.load(file, environment, sets);
+        return SynapConfig.load(configFile, environment, overrides);
     }
 
     private static List<Integer> raftPorts(SynapConfig config) {
         return config.cluster().nodes().stream()
-                .map(each -> ClusterMember.parse(each).port())
+                .map(node -> ClusterMember.parse(node).port())
                 .toList();
     }
 
-    private MemberSpec member(SynapConfig config, Node node, List<String> seeds, Ports ports) throws IOException {
+    private MemberSpec memberSpec(SynapConfig config, Node node, List<String> seeds, Ports ports) throws IOException {
         List<String> settings = sharedSettings(config);
         settings.add("cluster.node=" + node.name());
         if (!seeds.isEmpty()) {
             settings.addAll(List.of("grid.port=" + ports.grid(), "grid.bus_port=0", "grid.seeds=" + seeds));
         }
-        if (node.number() > size) {
+        if (node.number() > initialMemberCount) {
             settings.addAll(List.of(
                     "cluster.nodes=[]",
                     "grid.group=" + node.group(),
                     "grid.raft_address=" + HOST + ":" + node.raftPort()));
         }
-        List<String> options = new ArrayList<>(List.of("--config=" + file, "--data=" + data.resolve(node.name())));
-        settings.forEach(each -> options.add("--set=" + each));
+        List<String> options = new ArrayList<>(List.of("--config=" + configFile, "--data=" + data.resolve(node.name())));
+        settings.forEach(setting -> options.add("--set=" + setting));
         options.addAll(List.of("--http-port=" + ports.http(), "--resp-port=" + ports.resp()));
         return new MemberSpec(
                 node.name(),
@@ -185,65 +185,68 @@ final class LocalClusterPlanner {
     }
 
     private List<String> sharedSettings(SynapConfig config) throws IOException {
-        List<String> shared = new ArrayList<>(sets);
+        List<String> shared = new ArrayList<>(overrides);
         if (config.replication().secretFile().isEmpty()) {
             Path secret = data.resolve("replication.secret");
             var _ = SecretFile.readOrCreate(secret, 1, new SecureRandom());
             shared.add("replication.secret_file=" + secret);
         }
         if (config.memory().max().isEmpty()) {
-            // The default is for one server on a machine.
-            long megabytes = (config.memoryLimitBytes() >> 20) / size;
+            // The default limit assumes one server per machine, so divide it among the members.
+            long megabytes = (config.memoryLimitBytes() >> 20) / initialMemberCount;
             shared.add("memory.max=" + Math.max(MEMORY_MEGABYTES_MIN, megabytes) + "mb");
         }
         return shared;
     }
 
-    /** The Raft ports are stored, because an address is part of a member's identity. */
+    /**
+     * Writes the shared configuration file. It fixes the Raft ports, because the address is part of a member's
+     * identity.
+     */
     private void writeConfig(List<Integer> http) throws IOException {
         List<String> nodes = new ArrayList<>();
-        for (int i = 0; i < size; i++) {
-            nodes.add("'n" + (i + 1) + "@" + HOST + ":" + bindPreferably(http.get(i) + RAFT_PORT_OFFSET) + "'");
+        for (int i = 0; i < initialMemberCount; i++) {
+            nodes.add("'n" + (i + 1) + "@" + HOST + ":" + bindOrAnyFree(http.get(i) + RAFT_PORT_OFFSET) + "'");
         }
         Files.createDirectories(data);
-        Files.writeString(file, """
+        Files.writeString(configFile, """
             # The settings of all members of 'synap cluster local'.
             cluster:
               enabled: %b
               nodes: %s
             replication:
               port: 0
-            """.formatted(size > 1, size > 1 ? nodes : List.of()));
+            """.formatted(initialMemberCount > 1, initialMemberCount > 1 ? nodes : List.of()));
     }
 
-    /** The port of a node is that of n1 plus its number minus one. */
-    private List<Integer> reserveClientPorts(String option, int first, List<Integer> numbers) throws IOException {
-        int count = Collections.max(numbers);
-        int firstMax = PORT_MAX - count + 1;
-        if (first < 0 || first > firstMax) {
-            throw new ConfigException(List.of(option + ": '" + first + "' is not allowed; allowed: 0.." + firstMax));
+    /** Reserves one port per node: the port of n1 plus the node's number minus one. */
+    private List<Integer> reserveClientPorts(String option, int firstPort, List<Integer> nodeNumbers) throws IOException {
+        int count = Collections.max(nodeNumbers);
+        int firstPortMax = PORT_MAX - count + 1;
+        if (firstPort < 0 || firstPort > firstPortMax) {
+            throw new ConfigException(List.of(option + ": '" + firstPort + "' is not allowed; allowed: 0.." + firstPortMax));
         }
         String hint = option + " must name " + (count == 1 ? "a free port" : "the first of " + count + " ports")
                 + ", or 0 for any";
         List<Integer> ports = new ArrayList<>();
-        for (int number : numbers) {
-            ports.add(reserve(first == 0 ? 0 : first + number - 1, hint));
+        for (int number : nodeNumbers) {
+            ports.add(reserve(firstPort == 0 ? 0 : firstPort + number - 1, hint));
         }
         return ports;
     }
 
     private List<Integer> reserveGridPorts(List<Integer> http) throws IOException {
         List<Integer> ports = new ArrayList<>();
-        for (int each : http) {
-            ports.add(bindPreferably(each + GRID_PORT_OFFSET));
+        for (int httpPort : http) {
+            ports.add(bindOrAnyFree(httpPort + GRID_PORT_OFFSET));
         }
         return ports;
     }
 
-    private int bindPreferably(int port) throws IOException {
+    private int bindOrAnyFree(int port) throws IOException {
         try {
             return bind(Math.min(PORT_MAX, port));
-        } catch (BindException inUse) {
+        } catch (BindException e) {
             return bind(0);
         }
     }
@@ -251,7 +254,7 @@ final class LocalClusterPlanner {
     private static boolean isFree(int port) {
         try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             return true;
-        } catch (IOException inUse) {
+        } catch (IOException e) {
             return false;
         }
     }
@@ -259,15 +262,15 @@ final class LocalClusterPlanner {
     private int reserve(int port, String hint) throws IOException {
         try {
             return bind(port);
-        } catch (BindException refused) {
+        } catch (BindException e) {
             throw new IOException(
-                    "cannot listen on port " + port + " (" + refused.getMessage() + "); " + hint, refused);
+                    "cannot listen on port " + port + " (" + e.getMessage() + "); " + hint, e);
         }
     }
 
     private int bind(int port) throws IOException {
         ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
-        reserved.add(socket);
+        reservedSockets.add(socket);
         return socket.getLocalPort();
     }
 }

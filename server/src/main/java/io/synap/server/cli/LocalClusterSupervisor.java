@@ -27,15 +27,18 @@ final class LocalClusterSupervisor {
     /**
      * A member's launch parameters.
      *
-     * @param options those of {@code synap server}
+     * @param options the options for {@code synap server}
      */
     record MemberSpec(String name, boolean inFirstGroup, String http, String resp, Path log, List<String> options) {}
 
-    /** The callbacks of a command in the life cycle of the members. */
+    /** Callbacks through which a command takes part in the members' lifecycle. */
     interface Listener {
         default void beforeStart(ProcessBuilder member) {}
 
-        /** False if the leader of the first shard group can be a process of another command. */
+        /**
+         * Whether the cluster is ready only once a supervised member leads the first shard group. False if another
+         * command may supervise that leader.
+         */
         default boolean awaitsLeader() {
             return true;
         }
@@ -47,13 +50,16 @@ final class LocalClusterSupervisor {
         default void afterStop() throws IOException {}
     }
 
-    /** A member is not restarted after this number of short runs in a row. */
+    /** The crash loop threshold: a member is not restarted after this many consecutive short runs. */
     private static final int SHORT_RUNS_MAX = 5;
 
     private static final long SHORT_RUN_NANOS = TimeUnit.SECONDS.toNanos(30);
-    private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
-    /** Ctrl-C signals the members too, and one can exit before this process has handled the signal. */
-    private static final long SIGNAL_MILLIS_MAX = 200;
+    private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /**
+     * How long to wait before a member's exit counts as a crash. Ctrl-C also signals the members, so one can exit
+     * before this process has handled the signal.
+     */
+    private static final long SIGNAL_GRACE_MILLIS = 200;
 
     private final List<MemberSpec> members;
     private final Duration restartDelay;
@@ -98,13 +104,13 @@ final class LocalClusterSupervisor {
         });
         try {
             var _ = supervisors.take().get();
-        } catch (ExecutionException failed) {
+        } catch (ExecutionException e) {
             if (isStopping()) {
-                // The listener has lost the members that the signal stops.
+                // The listener is expected to fail while the members shut down.
                 return;
             }
             exitCode = ServerExitCodes.FAILED;
-            throw failed.getCause() instanceof IOException reason ? reason : new IOException(failed);
+            throw e.getCause() instanceof IOException reason ? reason : new IOException(e);
         }
     }
 
@@ -120,21 +126,21 @@ final class LocalClusterSupervisor {
         Files.deleteIfExists(member.log());
         int shortRuns = 0;
         do {
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             Process process = start(member);
             try (BufferedReader output = process.inputReader()) {
                 output.lines().forEach(line -> onOutput(member, line));
             }
-            String exit = member.name() + " exited with code " + process.waitFor();
-            if (stopping.await(SIGNAL_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
+            String exitMessage = member.name() + " exited with code " + process.waitFor();
+            if (stopping.await(SIGNAL_GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
                 return;
             }
-            shortRuns = System.nanoTime() - began < SHORT_RUN_NANOS ? shortRuns + 1 : 0;
+            shortRuns = System.nanoTime() - startNanos < SHORT_RUN_NANOS ? shortRuns + 1 : 0;
             if (!isReady() || shortRuns == SHORT_RUNS_MAX) {
-                String when = isReady() ? ", and is in a crash loop" : " before the cluster was ready";
-                throw new IOException(exit + when + "; " + member.log() + " ends with:\n" + lastLine(member.log()));
+                String detail = isReady() ? ", and is in a crash loop" : " before the cluster was ready";
+                throw new IOException(exitMessage + detail + "; " + member.log() + " ends with:\n" + lastLine(member.log()));
             }
-            System.out.println(exit + "; it restarts in " + restartDelay.toSeconds() + " s");
+            System.out.println(exitMessage + "; it restarts in " + restartDelay.toSeconds() + " s");
         } while (!stopping.await(restartDelay.toMillis(), TimeUnit.MILLISECONDS));
     }
 
@@ -144,7 +150,7 @@ final class LocalClusterSupervisor {
         }
     }
 
-    /** The launcher gives this process the JVM options of a server, so the members inherit them. */
+    /** Starts a member with this process's JVM options, which the launcher has chosen for a server. */
     private synchronized Process start(MemberSpec member) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -181,16 +187,16 @@ final class LocalClusterSupervisor {
     }
 
     synchronized void printMembers() {
-        for (MemberSpec each : members) {
+        for (MemberSpec member : members) {
             System.out.printf(
                     "%s http=%s resp=%s pid=%d log=%s%n",
-                    each.name(), each.http(), each.resp(), pid(each.name()), each.log());
+                    member.name(), member.http(), member.resp(), pid(member.name()), member.log());
         }
     }
 
     synchronized MemberSpec leader() {
         return members.stream()
-                .filter(each -> each.name().equals(leader))
+                .filter(member -> member.name().equals(leader))
                 .findAny()
                 .orElseThrow();
     }
@@ -220,22 +226,22 @@ final class LocalClusterSupervisor {
     /** The shutdown hook. It holds the lock until the process ends, so that no member restarts. */
     private synchronized void stop() {
         stopping.countDown();
-        long deadline = System.nanoTime() + STOP_NANOS_MAX;
-        processes.values().forEach(each -> each.toHandle().destroy());
+        long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
+        processes.values().forEach(process -> process.toHandle().destroy());
         try {
-            for (Process each : processes.values()) {
-                if (!each.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                    System.err.println("synap: the member with pid " + each.pid() + " does not stop, and is killed");
-                    each.toHandle().destroyForcibly();
-                    var _ = each.waitFor(STOP_NANOS_MAX, TimeUnit.NANOSECONDS);
+            for (Process process : processes.values()) {
+                if (!process.waitFor(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+                    System.err.println("synap: the member with pid " + process.pid() + " does not stop, and is killed");
+                    process.toHandle().destroyForcibly();
+                    var _ = process.waitFor(STOP_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
                     exitCode = ServerExitCodes.FAULT;
                 }
             }
             listener.afterStop();
-        } catch (IOException failed) {
-            System.err.println("synap: " + FilePaths.explain(failed));
+        } catch (IOException e) {
+            System.err.println("synap: " + FilePaths.explain(e));
             exitCode = ServerExitCodes.FAILED;
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         // Without this, the JVM would exit with 128 + signal.

@@ -9,8 +9,8 @@ import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
 
 /**
- * A server as a child process of {@link LocalClusterSupervisor}. Stateless. It prints each change of its role, and stops when its standard input
- * ends. The kernel closes that pipe however the parent exits, also after SIGKILL.
+ * Runs a server as a child process of {@link LocalClusterSupervisor}. Stateless. It prints each role change, and stops
+ * when its standard input ends. The kernel closes that pipe whenever the parent exits, even after SIGKILL.
  */
 final class LocalMemberMain {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -28,8 +28,8 @@ final class LocalMemberMain {
     private static void exitWithParent() {
         try {
             System.in.transferTo(OutputStream.nullOutputStream());
-        } catch (IOException broken) {
-            System.err.println("synap: the pipe from the parent process failed: " + broken.getMessage());
+        } catch (IOException e) {
+            System.err.println("synap: the pipe from the parent process failed: " + e.getMessage());
         }
         System.exit(ServerExitCodes.OK);
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The commands that analyse logs. Those that use a server are added to it, see {@link RootCliCommand}. */
+/** The {@code logs} command group. {@link RootCliCommand} adds the subcommands that need a server. */
 @Command(
         name = "logs",
         description = "Analyse logs.",
@@ -34,14 +34,14 @@ final class LogAnalysisCliCommand {
             if (Files.isDirectory(file)) {
                 throw new IOException(file + " is a folder; name a log in it");
             }
-            // The rest of the heap is for the collector and for the tables that an eviction builds.
+            // The rest of the heap is headroom for the garbage collector and for the tables that an eviction builds.
             long bytesMax = Runtime.getRuntime().maxMemory() / 3;
             try (InputStream log = file.toString().equals("-") ? System.in : Files.newInputStream(file)) {
                 // System.out would hide a full disk.
                 report(FilePatternMiner.mine(log, new FileOutputStream(FileDescriptor.out), bytesMax));
-            } catch (IOException failure) {
-                if (!CliErrorReporter.isClosedPipe(String.valueOf(failure.getMessage()))) {
-                    throw failure;
+            } catch (IOException e) {
+                if (!CliErrorReporter.isClosedPipe(String.valueOf(e.getMessage()))) {
+                    throw e;
                 }
             }
             return ServerExitCodes.OK;

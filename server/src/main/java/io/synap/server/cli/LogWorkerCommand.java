@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 
-/** Runs a worker of log analysis in a process of its own, as a client of a server. Stateless. */
+/** Runs a log analysis worker in a separate process, as a client of a server. Stateless. */
 final class LogWorkerCommand {
     private static final int THREADS_MAX = 64;
     private static final long MEMORY_BYTES_MIN = 1 << 20;
@@ -55,30 +55,30 @@ final class LogWorkerCommand {
         if (threads < 1 || threads > THREADS_MAX) {
             throw run.misused("--threads must be from 1 to " + THREADS_MAX);
         }
-        long heap = Runtime.getRuntime().maxMemory();
-        long memory = run.find(MEMORY).orElse(heap / 3);
-        if (memory < MEMORY_BYTES_MIN || memory > heap / 2) {
-            throw run.misused("--memory must be from 1MB to half of the heap, " + (heap >> 21)
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        long memoryBytes = run.find(MEMORY).orElse(heapBytes / 3);
+        if (memoryBytes < MEMORY_BYTES_MIN || memoryBytes > heapBytes / 2) {
+            throw run.misused("--memory must be from 1MB to half of the heap, " + (heapBytes >> 21)
                     + "MB; SYNAP_JAVA_OPTS=-Xmx1g enlarges the heap");
         }
         LoggingSetup.logUncaughtExceptions();
         SynapClient client = run.client();
-        // A wrong login ends the command. Later failures are repeated.
+        // Fail fast on bad credentials. Later failures are retried.
         var _ = ProjectMetadataStore.projectIds(client);
         List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
         LogAnalysisCounters counters = new ExtensionContext(metrics).get(LogAnalysisCounters.class);
         CliResultBuilder ready =
-                new CliResultBuilder().number("threads", threads).number("memory_bytes", memory);
+                new CliResultBuilder().number("threads", threads).number("memory_bytes", memoryBytes);
         String text = "ready server=" + String.join(",", run.servers()) + " threads=" + threads + " memory="
-                + (memory >> 20) + "MB";
+                + (memoryBytes >> 20) + "MB";
         if (run.has(METRICS)) {
             String address =
-                    serve(ServerAddress.parse(run.get(METRICS), METRICS_PORT), new ExtensionMetricSource(metrics));
+                    serveMetrics(ServerAddress.parse(run.get(METRICS), METRICS_PORT), new ExtensionMetricSource(metrics));
             ready.text("metrics", address);
             text += " metrics=" + address;
         }
         LogMiningWorker worker =
-                new LogMiningWorker(client, (int) threads, memory, ExtensionStorageBudget.UNKNOWN, counters);
+                new LogMiningWorker(client, (int) threads, memoryBytes, ExtensionStorageBudget.UNKNOWN, counters);
         Runtime.getRuntime()
                 .addShutdownHook(Thread.ofPlatform().name("synap-stop").unstarted(() -> stop(worker, client)));
         run.output().value(ready.make(), text);
@@ -86,27 +86,27 @@ final class LogWorkerCommand {
         return ServerExitCodes.OK;
     }
 
-    /** Returns the address, with the port that the system has chosen for 0. */
-    private static String serve(ServerAddress address, ExtensionMetricSource metrics)
+    /** Starts the metrics endpoint and returns its address, with the actual port if port 0 was requested. */
+    private static String serveMetrics(ServerAddress address, ExtensionMetricSource metrics)
             throws IOException, InterruptedException {
         Vertx vertx = VertxInternals.create(new VertxOptions().setEventLoopPoolSize(1), Transport.NIO);
         try {
             return address.host() + ":"
                     + vertx.createHttpServer(new HttpServerOptions().setIdleTimeout(METRICS_IDLE_SECONDS))
                             .requestHandler(request -> {
-                                boolean isKnown = "/metrics".equals(request.path());
+                                boolean isMetricsPath = "/metrics".equals(request.path());
                                 request.response()
-                                        .setStatusCode(isKnown ? 200 : 404)
+                                        .setStatusCode(isMetricsPath ? 200 : 404)
                                         .putHeader("Content-Type", ExpositionFormat.PROMETHEUS.contentType())
-                                        .end(isKnown ? metrics.text() : "");
+                                        .end(isMetricsPath ? metrics.text() : "");
                             })
                             .listen(address.port(), address.bareHost())
                             .toCompletionStage()
                             .toCompletableFuture()
                             .get()
                             .actualPort();
-        } catch (ExecutionException refused) {
-            throw new IOException("cannot serve metrics at " + address + ": " + refused.getMessage(), refused);
+        } catch (ExecutionException e) {
+            throw new IOException("cannot serve metrics at " + address + ": " + e.getMessage(), e);
         }
     }
 

@@ -4,7 +4,7 @@ import java.util.List;
 
 /** Preloads the native functions that every server calls. Stateless. */
 final class NativeFunctionPreloader {
-    /** Each links its functions when it is initialized, and needs no other class of the server for that. */
+    /** Classes that link their native functions in static initializers, without needing any other server class. */
     private static final List<String> CLASSES = List.of(
             "io.synap.engine.memory.MmapSyscalls",
             "io.synap.replication.files.FileSyscalls$Locking",
@@ -14,13 +14,14 @@ final class NativeFunctionPreloader {
     private NativeFunctionPreloader() {}
 
     /**
-     * Links them. Java generates code for each, which takes a sixth of a start, so it is done on a thread of its own while
-     * the settings are read. Who needs a function earlier waits for it.
+     * Links the native functions. The JVM generates code for each one, which takes a sixth of the startup time, so this
+     * runs on a separate thread while the settings are read. A thread that needs a function earlier blocks until it is
+     * linked.
      */
     static void link() {
         try {
-            for (String each : CLASSES) {
-                Class.forName(each);
+            for (String className : CLASSES) {
+                Class.forName(className);
             }
         } catch (ClassNotFoundException e) {
             throw new AssertionError(e);

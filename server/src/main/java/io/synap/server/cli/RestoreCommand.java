@@ -31,7 +31,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        DataDirectoryChecks.refuseForeign(backup);
+        DataDirectoryChecks.refuseUnrelatedFolder(backup);
         BackupReport report = BackupRestorer.restore(
                 backup,
                 options.load().persistence().dir(),

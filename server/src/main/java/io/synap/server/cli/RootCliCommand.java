@@ -17,7 +17,7 @@ import picocli.CommandLine.IVersionProvider;
         description =
                 "A distributed in-memory data server: keys, queues, event streams, pub/sub and log " + "analysis.",
         mixinStandardHelpOptions = true,
-        versionProvider = RootCliCommand.Versions.class,
+        versionProvider = RootCliCommand.VersionProvider.class,
         subcommands = {
             RunServerCommand.class,
             DemoCommand.class,
@@ -28,7 +28,7 @@ import picocli.CommandLine.IVersionProvider;
             HelpCommand.class
         })
 public final class RootCliCommand {
-    static final class Versions implements IVersionProvider {
+    static final class VersionProvider implements IVersionProvider {
         @Override
         public String[] getVersion() {
             return new String[] {"synap " + ServerVersion.current()};
@@ -37,26 +37,26 @@ public final class RootCliCommand {
 
     /** Runs the program and returns its exit code ({@link ServerExitCodes}). */
     public static int run(String... arguments) {
-        try (CliContext here = CliContext.ofProcess()) {
-            CommandLine line = new CommandLine(new RootCliCommand());
-            line.setExecutionExceptionHandler(
-                    (failure, command, parsed) -> FatalErrorReporter.explain(failure, command.getErr()));
-            Objects.requireNonNull(line.getSubcommands().get("logs"))
-                    .addSubcommand("worker", LogWorkerCommand.command().toSpec(here, List.of()));
-            CliCommandRegistry.addTo(line, here, arguments);
-            CliCommandRegistry.addToGroup(line, "config", ConfigCheckCommand::new);
-            CliCommandRegistry.addToGroup(line, "cluster", LocalClusterCommand::new);
-            CliCommandRegistry.addToGroup(line, "cluster", ClusterRecoverCommand::new);
-            Optional<String> misread = ArgumentEncodingCheck.misread(arguments);
-            if (misread.isPresent()) {
+        try (CliContext context = CliContext.ofProcess()) {
+            CommandLine commandLine = new CommandLine(new RootCliCommand());
+            commandLine.setExecutionExceptionHandler(
+                    (failure, command, parsed) -> FatalErrorReporter.report(failure, command.getErr()));
+            Objects.requireNonNull(commandLine.getSubcommands().get("logs"))
+                    .addSubcommand("worker", LogWorkerCommand.command().toSpec(context, List.of()));
+            CliCommandRegistry.addTo(commandLine, context, arguments);
+            CliCommandRegistry.addToGroup(commandLine, "config", ConfigCheckCommand::new);
+            CliCommandRegistry.addToGroup(commandLine, "cluster", LocalClusterCommand::new);
+            CliCommandRegistry.addToGroup(commandLine, "cluster", ClusterRecoverCommand::new);
+            Optional<String> undecodable = ArgumentEncodingCheck.findUndecodable(arguments);
+            if (undecodable.isPresent()) {
                 return FatalErrorReporter.print(
-                        line.getErr(),
-                        "error: USAGE '" + misread.get()
+                        commandLine.getErr(),
+                        "error: USAGE '" + undecodable.get()
                                 + "' is not UTF-8\nhint: write it in UTF-8, under a locale such as"
                                 + " LC_ALL=C.UTF-8; a value can also be @FILE",
                         ServerExitCodes.USAGE);
             }
-            return arguments.length == 0 ? line.execute("--help") : line.execute(arguments);
+            return arguments.length == 0 ? commandLine.execute("--help") : commandLine.execute(arguments);
         }
     }
 }

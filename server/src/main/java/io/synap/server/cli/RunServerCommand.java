@@ -39,13 +39,13 @@ final class RunServerCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         var _ = Thread.ofPlatform().name("synap-native").daemon().start(NativeFunctionPreloader::link);
-        LoadedConfig loaded = options.loadWithPlaces();
+        LoadedConfig loaded = options.loadWithOrigins();
         LoggingSetup.start(loaded.config().withListener().logging(), ServerVersion.current());
-        // First, because the signal would end a server that loads its data.
-        SighupHandler.reload(this::running);
+        // Register the handler first: an unhandled SIGHUP would kill the server while it loads its data.
+        SighupHandler.install(this::running);
         SynapServer server = start(loaded);
         running = server;
-        RetainedHeapLimit.watch(loaded.config().cluster().enabled(), RequestHeapBudget.OF_PROCESS::taken);
+        RetainedHeapLimit.watch(loaded.config().cluster().enabled(), RequestHeapBudget.GLOBAL::reservedBytes);
         Thread hook = Thread.ofPlatform().name("synap-stop").unstarted(this::stopRunning);
         Runtime.getRuntime().addShutdownHook(hook);
         LoggingSetup.started();
@@ -53,25 +53,28 @@ final class RunServerCommand implements Callable<Integer> {
         System.out.println(server.describe() + " in " + uptimeMillis + " ms");
         System.out.flush();
         server.awaitEnd();
-        while (server.wantsRestart() && server.close() && startAgain(server)) {
+        while (server.wantsRestart() && server.close() && restart(server)) {
             server = Objects.requireNonNull(running);
             server.awaitEnd();
         }
         return server.failed() || server.wantsRestart() ? ServerExitCodes.FAULT : ServerExitCodes.OK;
     }
 
-    /** Null while the server starts or restarts. */
+    /** Returns the running server, or null while it starts or restarts. */
     @Nullable
     SynapServer running() {
         return running;
     }
 
-    /** Returns false if the process is being stopped. A signal waits until the server has started, to stop it cleanly. */
-    private synchronized boolean startAgain(SynapServer closed) throws IOException {
+    /**
+     * Restarts the server within this process, or returns false if the process is stopping. The shutdown hook waits for
+     * the restart to finish, so that it can stop the server cleanly.
+     */
+    private synchronized boolean restart(SynapServer closedServer) throws IOException {
         if (!stopping) {
             // If the start fails, the clean stop before it must not decide the exit code.
             running = null;
-            SynapServer server = closed.startAgain();
+            SynapServer server = closedServer.startAgain();
             running = server;
             LOG.info("{}, after a restart within the process", server.describe());
         }
@@ -88,10 +91,10 @@ final class RunServerCommand implements Callable<Integer> {
     private static SynapServer start(LoadedConfig loaded) throws IOException {
         try {
             return SynapServer.start(loaded);
-        } catch (IOException failed) {
-            // The lines before the failure help to explain it.
+        } catch (IOException e) {
+            // Flush the log, because the lines before the failure help to explain it.
             LoggingSetup.stop();
-            throw failed;
+            throw e;
         }
     }
 

@@ -14,15 +14,16 @@ final class SighupHandler {
 
     private SighupHandler() {}
 
-    static void reload(Supplier<@Nullable SynapServer> running) {
+    static void install(Supplier<@Nullable SynapServer> runningServer) {
         var _ = Signals.register("HUP", () -> {
             try {
-                SynapServer server = running.get();
+                SynapServer server = runningServer.get();
                 if (server != null) {
                     server.reload();
                 }
-            } catch (ConfigException wrong) {
-                LOG.error("the configuration stays as it is: {}", wrong.getMessage());
+            // The previous configuration stays in effect.
+            } catch (ConfigException e) {
+                LOG.error("the configuration stays as it is: {}", e.getMessage());
             }
         });
     }

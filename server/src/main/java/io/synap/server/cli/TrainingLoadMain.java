@@ -12,20 +12,21 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The load under which the launcher records the AOT cache: reads and writes of keys over HTTP, WebSocket and RESP, and pipelines
- * of other commands, without which the compiler would treat those as rare.
- * Only methods that reach the optimizing compiler get a profile, which takes more requests than a shell script can send. Confined to
- * the main thread.
+ * Generates the load under which the launcher records the AOT cache. Confined to the main thread.
+ *
+ * <p>It reads and writes keys over HTTP, WebSocket and RESP, and pipelines other commands so that the JIT compiler does
+ * not treat them as rare. Only methods that reach the optimizing compiler get a profile, which takes more requests than
+ * a shell script can send.
  */
 public final class TrainingLoadMain {
-    private static final int CONNECTIONS_EACH = 4;
+    private static final int CONNECTIONS_PER_KIND = 4;
     private static final int ROUNDS = 10_000;
-    /** Each connection is opened again after this many requests, so that the profiles contain that too. */
+    /** Each connection is reopened after this many requests, so that the profiles also cover connection setup. */
     private static final int ROUNDS_PER_CONNECTION = 500;
 
-    private static final int PIPELINE = 16;
-    private static final int NUMBERS = 50_000;
-    private static final String[] PIPELINED = {
+    private static final int PIPELINE_DEPTH = 16;
+    private static final int KEY_SPACE_SIZE = 50_000;
+    private static final String[] PIPELINED_COMMANDS = {
         "SET training:# " + "v".repeat(64),
         "GET training:#",
         "INCR training:counter:#",
@@ -45,15 +46,15 @@ public final class TrainingLoadMain {
             "{\"command\":\"kv.get\",\"request_id\":\"1\",\"payload\":{\"key\":\"" + KEY + "\"}}";
     private static final String SET =
             "{\"command\":\"kv.set\",\"request_id\":\"2\",\"payload\":{\"key\":\"" + KEY + "\",\"value\":\"v\"}}";
-    private static final String JSON = "User-Agent: synap\r\nAccept: */*\r\nContent-Type: application/json\r\n";
-    private static final String UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+    private static final String JSON_HEADERS = "User-Agent: synap\r\nAccept: */*\r\nContent-Type: application/json\r\n";
+    private static final String UPGRADE_HEADERS = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
             + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
 
     private enum Protocol {
         HTTP,
         WEBSOCKET,
         RESP,
-        /** Sends each of its requests {@link #PIPELINE} times at once, with a number in place of #. */
+        /** Sends each of its requests {@link #PIPELINE_DEPTH} times at once, with a random number in place of #. */
         PIPELINED_RESP
     }
 
@@ -68,40 +69,40 @@ public final class TrainingLoadMain {
     }
 
     /**
-     * Returns the number of requests; a pipeline counts as one.
+     * Runs the load and returns the number of requests sent; a pipeline counts as one.
      *
-     * @throws IOException also if a request is refused
+     * @throws IOException if a connection fails or a request is refused
      */
     static long run(int httpPort, int respPort, int rounds) throws IOException {
         long requests = 0;
         SplittableRandom random = new SplittableRandom(1);
-        for (int done = 0; done < rounds; done += ROUNDS_PER_CONNECTION) {
+        for (int completedRounds = 0; completedRounds < rounds; completedRounds += ROUNDS_PER_CONNECTION) {
             List<Connection> connections = new ArrayList<>();
             try {
-                for (int i = 0; i < CONNECTIONS_EACH; i++) {
-                    openEach(httpPort, respPort, connections);
+                for (int i = 0; i < CONNECTIONS_PER_KIND; i++) {
+                    openOneOfEachKind(httpPort, respPort, connections);
                 }
-                for (int round = 0; round < Math.min(ROUNDS_PER_CONNECTION, rounds - done); round++) {
-                    for (Connection each : connections) {
+                for (int round = 0; round < Math.min(ROUNDS_PER_CONNECTION, rounds - completedRounds); round++) {
+                    for (Connection connection : connections) {
                         String request =
-                                each.requests().get(round % each.requests().size());
-                        send(each, each.protocol() == Protocol.PIPELINED_RESP ? pipeline(request, random) : request);
+                                connection.requests().get(round % connection.requests().size());
+                        send(connection, connection.protocol() == Protocol.PIPELINED_RESP ? pipeline(request, random) : request);
                     }
-                    for (Connection each : connections) {
-                        readReply(each);
+                    for (Connection connection : connections) {
+                        readReply(connection);
                     }
                     requests += connections.size();
                 }
             } finally {
-                for (Connection each : connections) {
-                    each.socket().close();
+                for (Connection connection : connections) {
+                    connection.socket().close();
                 }
             }
         }
         return requests;
     }
 
-    private static void openEach(int httpPort, int respPort, List<Connection> opened) throws IOException {
+    private static void openOneOfEachKind(int httpPort, int respPort, List<Connection> opened) throws IOException {
         String path = "/api/v1/kv/" + KEY;
         String get = http("GET " + path, "", "");
         String put = http("PUT " + path, "", VALUE);
@@ -109,14 +110,14 @@ public final class TrainingLoadMain {
         opened.add(open(
                 Protocol.HTTP,
                 httpPort,
-                http("PUT " + path, JSON, "{\"value\":\"" + VALUE + "\"}"),
-                http("GET " + path, JSON, ""),
-                http("POST /api/v1/command", JSON, SET),
-                http("POST /api/v1/command", JSON, GET)));
+                http("PUT " + path, JSON_HEADERS, "{\"value\":\"" + VALUE + "\"}"),
+                http("GET " + path, JSON_HEADERS, ""),
+                http("POST /api/v1/command", JSON_HEADERS, SET),
+                http("POST /api/v1/command", JSON_HEADERS, GET)));
         opened.add(open(Protocol.RESP, respPort, resp("SET", KEY, VALUE), resp("GET", KEY)));
-        opened.add(open(Protocol.PIPELINED_RESP, respPort, PIPELINED));
+        opened.add(open(Protocol.PIPELINED_RESP, respPort, PIPELINED_COMMANDS));
         opened.add(open(Protocol.WEBSOCKET, httpPort, frame(SET), frame(GET), frame(GET)));
-        send(opened.getLast(), http("GET /ws", UPGRADE, ""));
+        send(opened.getLast(), http("GET /ws", UPGRADE_HEADERS, ""));
         readResponse(opened.getLast().in(), "101");
     }
 
@@ -143,8 +144,8 @@ public final class TrainingLoadMain {
 
     private static String pipeline(String command, SplittableRandom random) {
         StringBuilder requests = new StringBuilder();
-        for (int i = 0; i < PIPELINE; i++) {
-            requests.append(resp(command.replace("#", Integer.toString(random.nextInt(NUMBERS)))
+        for (int i = 0; i < PIPELINE_DEPTH; i++) {
+            requests.append(resp(command.replace("#", Integer.toString(random.nextInt(KEY_SPACE_SIZE)))
                     .split(" ", -1)));
         }
         return requests.toString();
@@ -166,7 +167,7 @@ public final class TrainingLoadMain {
             case WEBSOCKET -> readFrame(in);
             case RESP -> readRespReply(in);
             case PIPELINED_RESP -> {
-                for (int i = 0; i < PIPELINE; i++) {
+                for (int i = 0; i < PIPELINE_DEPTH; i++) {
                     readRespReply(in);
                 }
             }

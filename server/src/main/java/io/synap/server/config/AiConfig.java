@@ -55,35 +55,39 @@ public record AiConfig(
         @Setting(value = "16mb", range = "1mb..1gb", about = "Maximum heap for cached answers.")
         long cacheBytesMax) {
 
-    /** A key in the environment adds the provider of its type, unless one has that type or name. Nothing chooses it. */
+    /**
+     * Returns the declared providers plus implicit ones. An API key in the environment, or a mention in
+     * {@code default_providers}, adds the provider of that type, unless a declared provider has that type or name. A
+     * key alone does not make any project use the provider.
+     */
     public List<AiSettings.Provider> resolveProviders(Map<String, String> environment) {
-        List<AiSettings.Provider> all = new ArrayList<>();
-        providers.forEach((name, declared) -> all.add(declared.read(name, environment)));
+        List<AiSettings.Provider> resolved = new ArrayList<>();
+        providers.forEach((name, declared) -> resolved.add(declared.resolve(name, environment)));
         for (AiSettings.Type type : AiSettings.Type.values()) {
             String name = AiProvider.nameOf(type);
-            boolean isWanted = !environment.getOrDefault(type.variable(), "").isBlank()
+            boolean isWanted = !environment.getOrDefault(type.apiKeyVariable(), "").isBlank()
                     || defaultProviders.stream().anyMatch(choice -> choice.split(":", 2)[0].equals(name));
             if (isWanted
                     && type != AiSettings.Type.COMPATIBLE
-                    && all.stream()
+                    && resolved.stream()
                             .noneMatch(
-                                    each -> each.type() == type || each.name().equals(name))) {
-                all.add(new AiProvider(Map.of("type", name)).read(name, environment));
+                                    provider -> provider.type() == type || provider.name().equals(name))) {
+                resolved.add(new AiProvider(Map.of("type", name)).resolve(name, environment));
             }
         }
-        return List.copyOf(all);
+        return List.copyOf(resolved);
     }
 
     List<SettingConflict> conflicts() {
-        List<SettingConflict> all = new ArrayList<>();
+        List<SettingConflict> conflicts = new ArrayList<>();
         providers.forEach((name, declared) -> declared.problem()
                 .ifPresent(
-                        problem -> all.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
-        Optional<String> wrong = all.isEmpty() && !defaultProviders.isEmpty()
-                ? AiSettings.problem(defaultProviders, resolveProviders(Map.of()))
+                        problem -> conflicts.add(new SettingConflict(List.of("logs.ai.providers"), name + ": " + problem))));
+        Optional<String> defaultsProblem = conflicts.isEmpty() && !defaultProviders.isEmpty()
+                ? AiSettings.validateChoices(defaultProviders, resolveProviders(Map.of()))
                 : Optional.empty();
-        wrong.ifPresent(problem ->
-                all.add(new SettingConflict(List.of("logs.ai.default_providers", "logs.ai.providers"), problem)));
-        return all;
+        defaultsProblem.ifPresent(problem ->
+                conflicts.add(new SettingConflict(List.of("logs.ai.default_providers", "logs.ai.providers"), problem)));
+        return conflicts;
     }
 }

@@ -10,9 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** An entry of {@code logs.ai.providers}, as it was written. Its text and its problems never show the key. Immutable. */
+/**
+ * An unvalidated entry of {@code logs.ai.providers}. Neither {@link #toString} nor the validation messages reveal the
+ * API key. Immutable.
+ */
 public record AiProvider(Map<String, String> fields) {
-    private static final List<String> NAMES =
+    private static final List<String> FIELD_NAMES =
             List.of("type", "url", "model", "key", "key_file", "input_price", "output_price", "daily_tokens_max");
 
     static String nameOf(AiSettings.Type type) {
@@ -20,8 +23,8 @@ public record AiProvider(Map<String, String> fields) {
     }
 
     Optional<String> problem() {
-        if (!NAMES.containsAll(fields.keySet())) {
-            return Optional.of("a field is unknown; allowed: " + String.join(", ", NAMES));
+        if (!FIELD_NAMES.containsAll(fields.keySet())) {
+            return Optional.of("a field is unknown; allowed: " + String.join(", ", FIELD_NAMES));
         }
         if (type().isEmpty()) {
             return Optional.of("type must be openai, anthropic, gemini, openrouter or compatible");
@@ -44,8 +47,8 @@ public record AiProvider(Map<String, String> fields) {
         return Optional.empty();
     }
 
-    /** For an entry without a {@link #problem}. */
-    AiSettings.Provider read(String name, Map<String, String> environment) {
+    /** Converts this entry, which must have no {@link #problem}, to a provider. */
+    AiSettings.Provider resolve(String name, Map<String, String> environment) {
         AiSettings.Type type = type().orElseThrow();
         boolean readsVariable = type != AiSettings.Type.COMPATIBLE && !fields.containsKey("key_file");
         return new AiSettings.Provider(
@@ -53,7 +56,7 @@ public record AiProvider(Map<String, String> fields) {
                 type,
                 URI.create(url().orElseThrow()),
                 field("model"),
-                fields.getOrDefault("key", readsVariable ? environment.getOrDefault(type.variable(), "") : ""),
+                fields.getOrDefault("key", readsVariable ? environment.getOrDefault(type.apiKeyVariable(), "") : ""),
                 field("key_file"),
                 price("input_price"),
                 price("output_price"),
@@ -62,12 +65,12 @@ public record AiProvider(Map<String, String> fields) {
 
     private Optional<AiSettings.Type> type() {
         return Stream.of(AiSettings.Type.values())
-                .filter(each -> nameOf(each).equals(field("type")))
+                .filter(candidate -> nameOf(candidate).equals(field("type")))
                 .findFirst();
     }
 
     private Optional<String> url() {
-        return AllowedHosts.url(fields.getOrDefault("url", type().orElseThrow().url))
+        return AllowedHosts.parseUrl(fields.getOrDefault("url", type().orElseThrow().url))
                 .filter(url -> !url.contains("?") && !url.contains("#"))
                 .map(url -> url.replaceFirst("/+$", ""));
     }
@@ -82,8 +85,8 @@ public record AiProvider(Map<String, String> fields) {
 
     @Override
     public String toString() {
-        Map<String, String> shown = new LinkedHashMap<>(fields);
-        shown.replace("key", "[redacted]");
-        return MapSettingType.LABELS.write(shown);
+        Map<String, String> redacted = new LinkedHashMap<>(fields);
+        redacted.replace("key", "[redacted]");
+        return MapSettingType.LABELS.write(redacted);
     }
 }

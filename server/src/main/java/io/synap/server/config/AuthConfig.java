@@ -34,6 +34,9 @@ public record AuthConfig(
 
         @Setting(value = "100000", range = "1..100000000", about = "Maximum number of events in the audit log.")
         int auditEventsMax) {
-    /** The environment variable with the administrator's key itself, which is no setting: settings can be read. */
+    /**
+     * The environment variable that holds the administrator API key. The key is not a setting, because settings can be
+     * read back.
+     */
     public static final String ADMIN_KEY_VARIABLE = "SYNAP_AUTH_ADMIN_KEY";
 }

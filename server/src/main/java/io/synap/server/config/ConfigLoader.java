@@ -13,16 +13,16 @@ import java.util.TreeMap;
 import org.yaml.snakeyaml.nodes.Node;
 
 /**
- * Collects values from several sources, where later ones override earlier ones, and all problems. Confined to one
- * thread; used once.
+ * Collects setting values from several sources, where later sources override earlier ones, and accumulates all
+ * validation problems. Confined to one thread; single use.
  */
 final class ConfigLoader {
     private final SettingCatalogue catalogue;
     private final Map<String, Object> values = new HashMap<>();
-    /** The position of each value, for conflicts. */
-    private final Map<String, String> places = new HashMap<>();
+    /** Where each value was set, by setting path; used to report conflicts. */
+    private final Map<String, String> origins = new HashMap<>();
     /** Settings with invalid values. Their conflicts are not reported. */
-    private final Set<String> misread = new HashSet<>();
+    private final Set<String> invalidPaths = new HashSet<>();
 
     private final List<String> problems = new ArrayList<>();
 
@@ -35,68 +35,68 @@ final class ConfigLoader {
     }
 
     void readEnvironment(Map<String, String> environment) {
-        Map<String, SettingDefinition> known = new HashMap<>();
+        Map<String, SettingDefinition> settingsByVariable = new HashMap<>();
         for (SettingDefinition setting : catalogue.settings()) {
-            known.put(setting.environmentName(), setting);
+            settingsByVariable.put(setting.environmentName(), setting);
         }
         new TreeMap<>(environment).forEach((name, value) -> {
-            if (ReservedEnvironmentVariables.concernsSettings(name, value)) {
-                String place = "environment variable " + name;
-                SettingDefinition setting = known.get(name);
+            if (ReservedEnvironmentVariables.mayBeSetting(name, value)) {
+                String origin = "environment variable " + name;
+                SettingDefinition setting = settingsByVariable.get(name);
                 if (setting == null) {
-                    unknown(
-                            place,
+                    reportUnknown(
+                            origin,
                             name,
-                            SpellingSuggester.to(name, known.keySet()).stream().findFirst());
+                            SpellingSuggester.suggest(name, settingsByVariable.keySet()).stream().findFirst());
                 } else {
-                    accept(place, setting, setting.type().read(value), value);
+                    accept(origin, setting, setting.type().read(value), value);
                 }
             }
         });
     }
 
-    void readSets(List<String> sets) {
-        for (String set : sets) {
-            // The key of a provider is not shown, also if the name of the setting is misspelt.
-            String place = "--set " + set.replaceFirst("(?s)^([\\w.]*\\bai\\.provider[\\w.]*).*", "$1");
-            int equals = set.indexOf('=');
-            String path = equals < 0 ? set : set.substring(0, equals);
+    void readOverrides(List<String> overrides) {
+        for (String override : overrides) {
+            // Hide an AI provider's API key in messages, even if the setting's name is misspelled.
+            String origin = "--set " + override.replaceFirst("(?s)^([\\w.]*\\bai\\.provider[\\w.]*).*", "$1");
+            int equalsIndex = override.indexOf('=');
+            String path = equalsIndex < 0 ? override : override.substring(0, equalsIndex);
             SettingDefinition setting = catalogue.find(path);
-            if (equals < 0) {
-                problem(place, "a value is missing; write --set path.to.key=value");
+            if (equalsIndex < 0) {
+                reportProblem(origin, "a value is missing; write --set path.to.key=value");
             } else if (setting == null) {
-                unknown(place, path, catalogue.nearestTo(path));
+                reportUnknown(origin, path, catalogue.nearestTo(path));
             } else {
-                String value = set.substring(equals + 1);
-                accept(place, setting, setting.type().read(value), value);
+                String value = override.substring(equalsIndex + 1);
+                accept(origin, setting, setting.type().read(value), value);
             }
         }
     }
 
     /** Adds a value from the file. */
-    void accept(String place, SettingDefinition setting, Node node, String text) {
-        accept(place, setting, setting.type().read(node), text);
+    void accept(String origin, SettingDefinition setting, Node node, String text) {
+        accept(origin, setting, setting.type().read(node), text);
     }
 
-    void unknown(String place, String name, Optional<String> nearest) {
-        String hint = nearest.map(known -> "; did you mean '" + known + "'?").orElse("");
-        problem(place, "unknown setting '" + name + "'" + hint);
+    void reportUnknown(String origin, String name, Optional<String> nearest) {
+        String hint = nearest.map(suggestion -> "; did you mean '" + suggestion + "'?").orElse("");
+        reportProblem(origin, "unknown setting '" + name + "'" + hint);
     }
 
-    void problem(String place, String message) {
-        problems.add(place + ": " + message);
+    void reportProblem(String origin, String message) {
+        problems.add(origin + ": " + message);
     }
 
-    /** The position of each value. */
-    Map<String, String> places() {
-        return places;
+    /** Returns where each value was set, by setting path. */
+    Map<String, String> origins() {
+        return origins;
     }
 
     SynapConfig finish() {
         SynapConfig config = catalogue.build(values, SynapConfig.class);
         for (SettingConflict conflict : SettingConflict.of(config)) {
-            if (conflict.paths().stream().noneMatch(misread::contains)) {
-                problem(placeOf(conflict), conflict.paths().getFirst() + ": " + conflict.message());
+            if (conflict.paths().stream().noneMatch(invalidPaths::contains)) {
+                reportProblem(originOf(conflict), conflict.paths().getFirst() + ": " + conflict.message());
             }
         }
         if (!problems.isEmpty()) {
@@ -105,21 +105,21 @@ final class ConfigLoader {
         return config;
     }
 
-    private void accept(String place, SettingDefinition setting, Optional<Object> value, String text) {
+    private void accept(String origin, SettingDefinition setting, Optional<Object> value, String text) {
         if (value.isEmpty()) {
-            misread.add(setting.path());
-            problem(place, setting.errorMessage(text));
+            invalidPaths.add(setting.path());
+            reportProblem(origin, setting.errorMessage(text));
         } else {
             values.put(setting.path(), value.get());
-            places.put(setting.path(), place);
+            origins.put(setting.path(), origin);
         }
     }
 
-    private String placeOf(SettingConflict conflict) {
+    private String originOf(SettingConflict conflict) {
         for (String path : conflict.paths()) {
-            String place = places.get(path);
-            if (place != null) {
-                return place;
+            String origin = origins.get(path);
+            if (origin != null) {
+                return origin;
             }
         }
         return "defaults";

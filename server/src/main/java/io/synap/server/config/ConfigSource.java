@@ -7,10 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the settings of a server come from. Immutable. The file can be read again after it has changed.
+ * The sources of a server's settings. Immutable. The file can be reloaded after it has changed.
  *
- * @param file null if there is none
- * @param sets as on the command line: {@code http.port=0}, the last one overrides earlier ones
+ * @param file the configuration file; null if there is none
+ * @param sets the {@code --set} overrides, such as {@code http.port=0}; a later one wins
  */
 public record ConfigSource(@Nullable Path file, Map<String, String> environment, List<String> sets) {
     public ConfigSource {
@@ -19,41 +19,45 @@ public record ConfigSource(@Nullable Path file, Map<String, String> environment,
     }
 
     /**
-     * Finds the file as the server does.
+     * Locates the configuration file as the server does.
      *
-     * @param named the file that the user has named; if null, the one that {@code SYNAP_CONFIG} names; otherwise {@code
-     *     config.yml} in the working folder if it exists
+     * @param explicitFile the file that the user has specified; if null, the file in {@code SYNAP_CONFIG} is used, or
+     *     else {@code config.yml} in the working folder if it exists
      */
-    public static ConfigSource of(@Nullable Path named, Map<String, String> environment, List<String> sets) {
-        return of(named, Path.of(""), environment, sets);
+    public static ConfigSource of(@Nullable Path explicitFile, Map<String, String> environment, List<String> sets) {
+        return of(explicitFile, Path.of(""), environment, sets);
     }
 
     static ConfigSource of(
-            @Nullable Path named, Path workingFolder, Map<String, String> environment, List<String> sets) {
-        return new ConfigSource(named == null ? standardFile(workingFolder, environment) : named, environment, sets);
+            @Nullable Path explicitFile, Path workingFolder, Map<String, String> environment, List<String> sets) {
+        return new ConfigSource(explicitFile == null ? defaultFile(workingFolder, environment) : explicitFile, environment, sets);
     }
 
-    private static @Nullable Path standardFile(Path workingFolder, Map<String, String> environment) {
-        String named = environment.get(ReservedEnvironmentVariables.CONFIG_FILE);
-        if (named != null) {
-            return FilePaths.of(named);
+    private static @Nullable Path defaultFile(Path workingFolder, Map<String, String> environment) {
+        String fileName = environment.get(ReservedEnvironmentVariables.CONFIG_FILE);
+        if (fileName != null) {
+            return FilePaths.of(fileName);
         }
         Path local = workingFolder.resolve("config.yml");
         return local.toFile().exists() ? local : null;
     }
 
-    /** @throws ConfigException with every unknown name, invalid value and conflict */
+    /**
+     * Loads the file, then the environment, then the overrides.
+     *
+     * @throws ConfigException with every unknown name, invalid value and conflict
+     */
     public LoadedConfig load() {
-        ConfigLoader loader = new ConfigLoader(SettingCatalogue.OF_SYNAP);
+        ConfigLoader loader = new ConfigLoader(SettingCatalogue.INSTANCE);
         if (file != null) {
             loader.readFile(file);
         }
         loader.readEnvironment(environment);
-        loader.readSets(sets);
-        return new LoadedConfig(loader.finish(), loader.places(), this);
+        loader.readOverrides(sets);
+        return new LoadedConfig(loader.finish(), loader.origins(), this);
     }
 
-    /** Whether it gives the same settings only once. */
+    /** Whether the file is standard input, which cannot be reloaded. */
     boolean isStandardInput() {
         return file != null && YamlConfigReader.isStandardInput(file);
     }

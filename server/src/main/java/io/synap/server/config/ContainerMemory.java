@@ -5,25 +5,29 @@ import io.netty.util.internal.PlatformDependent;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 
-/** The available memory. Stateless. */
+/** Derives {@code memory.max: auto} from the memory of the container or machine. Stateless. */
 public final class ContainerMemory {
     /** The minimum of {@code memory.max}. */
-    static final long LEAST_BYTES = 16L << 20;
+    static final long BUDGET_BYTES_MIN = 16L << 20;
 
+    /** The maximum percentage of the total memory that is used for data. */
     private static final int SHARE_PERCENT = 60;
 
     /**
-     * The percentage of the memory that the process leaves; the rest is for partly filled pages, snapshots, files and
-     * sockets.
+     * The percentage of the memory left after the process's own needs that is used for data. The rest is for partly
+     * filled pages, snapshots, files and sockets.
      */
     private static final int STORED_PERCENT = 80;
 
     /**
      * The memory of the virtual machine in addition to the heap: classes, compiled code, threads and the log's ring.
      */
-    private static final long VIRTUAL_MACHINE_BYTES = 128L << 20;
+    private static final long JVM_OVERHEAD_BYTES = 128L << 20;
 
-    /** More direct memory is not subtracted: the launcher chooses more only where {@link #SHARE_PERCENT} leaves it. */
+    /**
+     * The most direct memory that is subtracted. The launcher configures more only if it fits outside the data's
+     * {@link #SHARE_PERCENT}.
+     */
     private static final long SOCKET_BUFFERS_BYTES_MAX = 256L << 20;
 
     /** A cluster member's overhead: the classes, compiled code, threads and buffers of Ratis. */
@@ -48,28 +52,28 @@ public final class ContainerMemory {
         return budgetBytes(totalBytes() - (hasGrid ? GRID_BYTES : 0), true);
     }
 
-    /** The virtual machine respects the limits of cgroups, version 1 and 2. */
+    /** Returns the total memory, within the limits of cgroups v1 and v2. */
     static long totalBytes() {
         return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
     }
 
-    private static long budgetBytes(long totalBytes, boolean member) {
+    private static long budgetBytes(long totalBytes, boolean isClusterMember) {
         long buffers = Math.min(PlatformDependent.maxDirectMemory(), SOCKET_BUFFERS_BYTES_MAX);
-        return budget(totalBytes, Runtime.getRuntime().maxMemory(), buffers, member);
+        return budget(totalBytes, Runtime.getRuntime().maxMemory(), buffers, isClusterMember);
     }
 
-    static long budget(long totalBytes, long heapBytes, long socketBuffersBytes, boolean member) {
-        long own = heapBytes + socketBuffersBytes + VIRTUAL_MACHINE_BYTES + (member ? MEMBER_BYTES : 0);
-        long left = (totalBytes - own) / 100 * STORED_PERCENT;
-        if (left < LEAST_BYTES) {
+    static long budget(long totalBytes, long heapBytes, long socketBuffersBytes, boolean isClusterMember) {
+        long processBytes = heapBytes + socketBuffersBytes + JVM_OVERHEAD_BYTES + (isClusterMember ? MEMBER_BYTES : 0);
+        long availableBytes = (totalBytes - processBytes) / 100 * STORED_PERCENT;
+        if (availableBytes < BUDGET_BYTES_MIN) {
             throw new ConfigException(List.of("memory.max: auto leaves no room for data: there are "
                     + megabytes(totalBytes)
-                    + ", and the process takes up to " + megabytes(own) + " itself (heap " + megabytes(heapBytes)
+                    + ", and the process takes up to " + megabytes(processBytes) + " itself (heap " + megabytes(heapBytes)
                     + ", socket buffers " + megabytes(socketBuffersBytes)
-                    + "); give the container at least " + (member ? 512 : 256)
+                    + "); give the container at least " + (isClusterMember ? 512 : 256)
                     + " MB, lower the heap (-Xmx), or set memory.max"));
         }
-        return Math.min(share(totalBytes), left);
+        return Math.min(share(totalBytes), availableBytes);
     }
 
     private static String megabytes(long bytes) {
@@ -77,6 +81,6 @@ public final class ContainerMemory {
     }
 
     static long share(long totalBytes) {
-        return Math.max(LEAST_BYTES, totalBytes / 100 * SHARE_PERCENT);
+        return Math.max(BUDGET_BYTES_MIN, totalBytes / 100 * SHARE_PERCENT);
     }
 }

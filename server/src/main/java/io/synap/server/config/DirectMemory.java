@@ -12,7 +12,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     /** The largest record that is copied into the log's ring. */
     public static final int INLINE_RECORD_BYTES_MAX = 64 * 1024;
 
-    /** The least that {@code resp.buffers_bytes_max: 0} asks for. */
+    /** The minimum budget that {@code resp.buffers_bytes_max: 0} requests. */
     static final long RESP_BYTES = 128L << 20;
 
     private static final long WEBSOCKET_BYTES = 64L << 20;
@@ -22,7 +22,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     private static final long BYTES_PER_LOOP = 32L << 20;
 
     /** The overhead of an event loop: scratch buffers and chunks of the allocator. */
-    private static final long LOOP_OWN_BYTES = 2L << 20;
+    private static final long LOOP_OVERHEAD_BYTES = 2L << 20;
 
     /** The write buffers of Ratis. A member also has a second ring. */
     private static final long MEMBER_BYTES = 9L << 20;
@@ -30,7 +30,7 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
     /** Threads other than the event loops that append to the log. */
     private static final int OTHER_APPENDERS = 8;
 
-    /** That of this process. */
+    /** Returns the division of this process's direct memory. */
     public static DirectMemory of(SynapConfig config) {
         return new DirectMemory(
                 config,
@@ -44,15 +44,18 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
         return Math.clamp(Math.min(cores / 2, bytes / BYTES_PER_LOOP), 1, 256);
     }
 
-    /** Each thread may write one large record after it has checked for space, and small ones without a check. */
+    /**
+     * Returns the number of large records for which the ring needs headroom: two per appending thread. Each thread may
+     * write one large record after it has checked for space, and small records without a check.
+     */
     public int appenders() {
         return 2 * (eventLoops + OTHER_APPENDERS);
     }
 
     /** The size of the log's ring, a power of two. */
     public int ringBytes() {
-        long least = Math.max(config.persistence().ringBytes(), 2L * appenders() * INLINE_RECORD_BYTES_MAX);
-        return Math.toIntExact(Long.highestOneBit(least - 1) << 1);
+        long minimumBytes = Math.max(config.persistence().ringBytes(), 2L * appenders() * INLINE_RECORD_BYTES_MAX);
+        return Math.toIntExact(Long.highestOneBit(minimumBytes - 1) << 1);
     }
 
     private long logBytes() {
@@ -62,7 +65,11 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
         return config.cluster().enabled() ? 2L * ringBytes() + MEMBER_BYTES : ringBytes();
     }
 
-    /** @throws ConfigException if the buffers of the log do not fit */
+    /**
+     * Checks that the log's buffers fit into the direct memory.
+     *
+     * @throws ConfigException if they do not
+     */
     public void ensureLogFits() {
         if (logBytes() >= bytes) {
             throw new ConfigException(List.of("the log needs " + (logBytes() >> 20) + " MB of the " + (bytes >> 20)
@@ -72,26 +79,26 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
         }
     }
 
-    /** Whether the event loops can take more than half of what the log leaves. */
+    /** Whether the event loops' overhead exceeds half of the direct memory that remains after the log. */
     public boolean hasTooManyLoops() {
-        return eventLoops > 1 && eventLoops * LOOP_OWN_BYTES > (bytes - logBytes()) / 2;
+        return eventLoops > 1 && eventLoops * LOOP_OVERHEAD_BYTES > (bytes - logBytes()) / 2;
     }
 
     /** The direct memory for connections, without the log and the event loops. */
     private long connectionBytes() {
-        long left = bytes - logBytes();
-        return Math.max(left / 2, left - eventLoops * LOOP_OWN_BYTES);
+        long availableBytes = bytes - logBytes();
+        return Math.max(availableBytes / 2, availableBytes - eventLoops * LOOP_OVERHEAD_BYTES);
     }
 
     /** The buffer budget of all connections of the Redis protocol. */
     public long respBytes() {
-        return fitted(config.resp().buffersBytesMax(), Math.max(RESP_BYTES, spareBytes() / 2));
+        return cappedBudget(config.resp().buffersBytesMax(), Math.max(RESP_BYTES, spareBytes() / 2));
     }
 
     /** The buffer budget of all WebSockets. */
     public long webSocketBytes() {
         long derived = Math.min(Math.max(WEBSOCKET_BYTES, spareBytes() / 4), connectionBytes() / 2);
-        return fitted(config.websocket().buffersBytesMax(), derived);
+        return cappedBudget(config.websocket().buffersBytesMax(), derived);
     }
 
     /** The buffer budget of the server-sent events of one event loop. */
@@ -99,12 +106,16 @@ public record DirectMemory(SynapConfig config, long bytes, long containerBytes, 
         return Math.min(SSE_LOOP_BYTES, connectionBytes() / 4 / eventLoops);
     }
 
-    /** Without the launcher the direct memory is as large as the heap, which may be more than the stored data leaves. */
+    /**
+     * Returns the direct memory from which default budgets are derived, capped at a sixteenth of the container. Without
+     * the launcher, the direct memory limit equals the heap size, which may exceed the memory that the data leaves
+     * free.
+     */
     private long spareBytes() {
         return Math.min(bytes, containerBytes / 16);
     }
 
-    private long fitted(long configured, long derived) {
+    private long cappedBudget(long configured, long derived) {
         return Math.min(configured == 0 ? derived : configured, connectionBytes() / 4 * 3);
     }
 }

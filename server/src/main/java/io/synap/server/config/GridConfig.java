@@ -134,10 +134,10 @@ public record GridConfig(
     }
 
     private static void checkPorts(List<SettingConflict> conflicts, String path, Stream<String> addresses) {
-        addresses.forEach(each -> {
-            int number = Integer.parseInt(each.substring(each.lastIndexOf(':') + 1));
+        addresses.forEach(address -> {
+            int number = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
             if (number < 1 || number > PORT_MAX) {
-                add(conflicts, "the port of " + each + " is not in 1.." + PORT_MAX, path);
+                add(conflicts, "the port of " + address + " is not in 1.." + PORT_MAX, path);
             }
         });
     }

@@ -27,12 +27,20 @@ public record HistoryConfig(
                 about = "How long a read waits for the disk, and a write for one that hangs.")
         int readTimeoutMillis) {
 
-    /** @param memoryBytes the value of {@code memory.max} */
+    /**
+     * Returns the effective size of the read cache.
+     *
+     * @param memoryBytes the value of {@code memory.max}
+     */
     public long cacheBytes(long memoryBytes) {
         return cacheBytes.orElse(Math.clamp(memoryBytes / 16, 4L << 20, 256L << 20));
     }
 
-    /** @param diskBytes the size of the data folder's disk */
+    /**
+     * Returns the effective disk reserve.
+     *
+     * @param diskBytes the size of the data folder's disk
+     */
     public long diskReserveBytes(long diskBytes) {
         return diskReserveBytes.orElse(Math.clamp(diskBytes / 20, 64L << 20, 1L << 30));
     }

@@ -84,10 +84,10 @@ public record HttpConfig(
     static final String NETWORK = "((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])(\\.(?!/|$)|(?=/|$))){4}(/(3[0-2]|[12]?[0-9]))?"
             + "|[0-9a-fA-F]*:[0-9a-fA-F:.]*(/(12[0-8]|1[01][0-9]|[0-9]?[0-9]))?";
 
-    /** The allowed origins, and that of the public address. */
+    /** Returns the allowed origins, plus the origin of the public URL. */
     public List<String> origins() {
-        Stream<String> own = publicUrl.stream().map(url -> url.replaceFirst("(://[^/]+).*", "$1"));
-        return Stream.concat(allowedOrigins.stream(), own).toList();
+        Stream<String> publicOrigin = publicUrl.stream().map(url -> url.replaceFirst("(://[^/]+).*", "$1"));
+        return Stream.concat(allowedOrigins.stream(), publicOrigin).toList();
     }
 
     /** Whether other machines can reach the port. */

@@ -77,12 +77,18 @@ public record LimitsConfig(
 
     private static final long USUAL_VALUE_BYTES = 32L << 20;
 
-    /** The setting; for {@code auto} the smaller of its sizes. The server enforces {@link SynapConfig#valueLimitBytes}. */
+    /**
+     * Returns the configured limit, or the smaller of the two defaults for {@code auto}. The server enforces
+     * {@link SynapConfig#valueLimitBytes}.
+     */
     public long valueBytesMax() {
         return valueBytesMaxOrAuto.orElse(SMALL_VALUE_BYTES);
     }
 
-    /** With little memory, one value of the usual maximum would evict nearly all keys. */
+    /**
+     * Returns the limit for a given {@code memory.max}. With little memory, {@code auto} is lower, because one value of
+     * the usual maximum size would evict nearly all keys.
+     */
     long valueBytesMaxFor(long memoryBytesMax) {
         return valueBytesMaxOrAuto.orElse(
                 memoryBytesMax < 2 * USUAL_VALUE_BYTES ? SMALL_VALUE_BYTES : USUAL_VALUE_BYTES);

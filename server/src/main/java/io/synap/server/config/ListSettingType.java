@@ -10,18 +10,19 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * A list of texts that match a pattern, in the file, and the same elsewhere, where brackets and quotes are optional.
+ * A setting whose value is a list of strings that match a pattern. It is written as a YAML sequence, or as
+ * comma-separated text with optional brackets and quotes.
  *
- * @param form describes the pattern
+ * @param form describes the pattern in error messages
  */
 record ListSettingType(Pattern element, String form) implements SettingType {
     @Override
     public Optional<Object> read(Node node) {
         return switch (node) {
-            case ScalarNode one when !one.getTag().equals(Tag.NULL) -> read(one.getValue());
+            case ScalarNode scalar when !scalar.getTag().equals(Tag.NULL) -> read(scalar.getValue());
             case SequenceNode list ->
-                checked(list.getValue().stream()
-                        .map(each -> each instanceof ScalarNode text ? text.getValue() : "")
+                validate(list.getValue().stream()
+                        .map(item -> item instanceof ScalarNode text ? text.getValue() : "")
                         .toList());
             default -> Optional.empty();
         };
@@ -31,16 +32,16 @@ record ListSettingType(Pattern element, String form) implements SettingType {
     public Optional<Object> read(String text) {
         boolean bracketed = text.startsWith("[") && text.endsWith("]");
         String list = bracketed ? text.substring(1, text.length() - 1) : text;
-        return checked(
+        return validate(
                 list.isBlank()
                         ? List.of()
                         : Stream.of(list.split(",", -1))
-                                .map(each -> each.strip().replaceAll("^([\"'])(.*)\\1$", "$2"))
+                                .map(item -> item.strip().replaceAll("^([\"'])(.*)\\1$", "$2"))
                                 .toList());
     }
 
-    private Optional<Object> checked(List<String> given) {
-        return given.stream().allMatch(each -> element.matcher(each).matches()) ? Optional.of(given) : Optional.empty();
+    private Optional<Object> validate(List<String> values) {
+        return values.stream().allMatch(item -> element.matcher(item).matches()) ? Optional.of(values) : Optional.empty();
     }
 
     @Override

@@ -17,16 +17,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current configuration; some settings can change while the server runs. Thread-safe: a change replaces the whole
- * configuration at once. Changes are not written to the file.
+ * The configuration in effect, some of whose settings can change while the server runs. Thread-safe: a change replaces
+ * the whole configuration atomically. Changes are not written to the file.
  *
- * <p>On a cluster member, the values that the cluster has committed override the server's own, and later pending changes override both.
+ * <p>On a cluster member there are three layers, each overriding the previous one: the server's local settings, the
+ * values that the cluster has committed, and more recent pending changes that are not committed yet.
  */
 public final class LiveSettings {
-    private static final String CHANGED = "CONFIG SET";
-    private static final String DEFAULT = "default";
-    private static final String CLUSTER = "cluster";
-    private static final long COMMIT_SECONDS_MAX = 60;
+    private static final String ORIGIN_CONFIG_SET = "CONFIG SET";
+    private static final String ORIGIN_DEFAULT = "default";
+    private static final String ORIGIN_CLUSTER = "cluster";
+    private static final long COMMIT_TIMEOUT_SECONDS = 60;
 
     /** Commits replicated settings in a cluster, without blocking. */
     @FunctionalInterface
@@ -36,20 +37,20 @@ public final class LiveSettings {
     }
 
     /**
-     * A setting in force.
+     * A setting with its effective value.
      *
-     * @param source where its value comes from, such as {@code config.yml:3:9}
-     * @param live whether it can change while the server runs
+     * @param source where the value comes from, such as {@code config.yml:3:9}
+     * @param live whether the setting can change while the server runs
      */
-    public record Shown(
+    public record SettingDescription(
             String name, String value, String source, boolean live, String byDefault, String allowed, String about) {}
 
     /**
-     * A setting that has another value in the file than in force.
+     * A setting whose reloaded value differs from the value that was in effect.
      *
-     * @param applied false if it needs a restart
+     * @param applied false if the change needs a restart
      */
-    public record Reloaded(String name, String value, boolean applied) {}
+    public record ReloadedSetting(String name, String value, boolean applied) {}
 
     private final List<Consumer<SynapConfig>> listeners = new CopyOnWriteArrayList<>();
     private final @Nullable ConfigSource source;
@@ -70,12 +71,16 @@ public final class LiveSettings {
     public LiveSettings(LoadedConfig loaded) {
         this.source = loaded.source();
         this.pending.putAll(loaded.pending());
-        this.current = changed(loaded, texts(pending), CHANGED);
+        this.current = withChanges(loaded, texts(pending), ORIGIN_CONFIG_SET);
         this.local = loaded;
         checkMemory(loaded);
     }
 
-    /** @throws ConfigException if {@code memory.max: auto} leaves no memory for data */
+    /**
+     * Validates the memory limit.
+     *
+     * @throws ConfigException if {@code memory.max: auto} leaves no memory for data
+     */
     private static void checkMemory(LoadedConfig loaded) {
         var _ = loaded.config().memoryLimitBytes();
     }
@@ -91,14 +96,14 @@ public final class LiveSettings {
     }
 
     /** All settings, in the order of {@code config.yml}. */
-    public List<Shown> shown() {
-        LoadedConfig now = current;
-        Map<String, Object> values = SettingCatalogue.OF_SYNAP.valuesOf(now.config());
-        return SettingCatalogue.OF_SYNAP.settings().stream()
-                .map(setting -> new Shown(
+    public List<SettingDescription> describeAll() {
+        LoadedConfig snapshot = current;
+        Map<String, Object> values = SettingCatalogue.INSTANCE.valuesOf(snapshot.config());
+        return SettingCatalogue.INSTANCE.settings().stream()
+                .map(setting -> new SettingDescription(
                         setting.path(),
                         setting.type().write(Objects.requireNonNull(values.get(setting.path()))),
-                        now.places().getOrDefault(setting.path(), DEFAULT),
+                        snapshot.places().getOrDefault(setting.path(), ORIGIN_DEFAULT),
                         setting.live(),
                         setting.defaultText(),
                         setting.type().allowed(),
@@ -113,60 +118,66 @@ public final class LiveSettings {
      * @throws ConfigException if a setting is unknown, cannot change while the server runs, or does not allow the value
      */
     public synchronized void change(Map<String, String> changes) {
-        check(changes);
-        local = changed(local, select(changes, false), CHANGED);
-        pending.putAll(timed(select(changes, true)));
+        validate(changes);
+        local = withChanges(local, filterByReplicated(changes, false), ORIGIN_CONFIG_SET);
+        pending.putAll(withTimestamps(filterByReplicated(changes, true)));
         publish();
     }
 
-    /** As {@link #change}, but completes when the cluster has committed the replicated settings. If that fails, no other one changes. */
+    /**
+     * Like {@link #change}, but completes when the cluster has committed the replicated settings. If the commit fails,
+     * the other settings do not change either.
+     */
     public CompletionStage<Void> commit(Map<String, String> changes) {
-        check(changes);
-        Map<String, String> replicated = select(changes, true);
+        validate(changes);
+        Map<String, String> replicated = filterByReplicated(changes, true);
         if (replicated.isEmpty()) {
             change(changes);
             return CompletableFuture.completedFuture(null);
         }
-        return replicator.commit(replicated).thenAccept(done -> change(done ? select(changes, false) : changes));
+        return replicator.commit(replicated).thenAccept(isCommitted -> change(isCommitted ? filterByReplicated(changes, false) : changes));
     }
 
-    private void check(Map<String, String> changes) {
-        var _ = changed(
-                changed(current, select(changes, false), CHANGED), withoutResets(select(changes, true)), CHANGED);
+    private void validate(Map<String, String> changes) {
+        var _ = withChanges(
+                withChanges(current, filterByReplicated(changes, false), ORIGIN_CONFIG_SET), withoutResets(filterByReplicated(changes, true)), ORIGIN_CONFIG_SET);
     }
 
-    private <T> Map<String, T> select(Map<String, T> changes, boolean replicated) {
+    private <T> Map<String, T> filterByReplicated(Map<String, T> changes, boolean replicated) {
         Map<String, T> selected = new LinkedHashMap<>(changes);
         selected.keySet().removeIf(path -> isReplicated(path) != replicated);
         return selected;
     }
 
     boolean isReplicated(String path) {
-        SettingDefinition setting = SettingCatalogue.OF_SYNAP.find(path);
+        SettingDefinition setting = SettingCatalogue.INSTANCE.find(path);
         return setting != null && setting.replicated() && config().cluster().enabled();
     }
 
-    /** The empty text removes the cluster's value of a replicated setting. */
+    /** Filters out resets. A reset is an empty string, which removes the cluster's value of a replicated setting. */
     private static Map<String, String> withoutResets(Map<String, String> texts) {
-        Map<String, String> rest = new HashMap<>(texts);
-        rest.values().removeIf(String::isEmpty);
-        return rest;
+        Map<String, String> remaining = new HashMap<>(texts);
+        remaining.values().removeIf(String::isEmpty);
+        return remaining;
     }
 
-    /** The texts of the values that were not removed. */
+    /** Returns the text of each value that is not a reset. */
     private static Map<String, String> texts(Map<String, TimedValue> values) {
         Map<String, String> texts = new HashMap<>();
         values.forEach((path, value) -> texts.put(path, value.text()));
         return withoutResets(texts);
     }
 
-    /** Sets the clock of the cluster. */
-    public synchronized void timeBy(Clock cluster) {
-        clock = cluster;
+    /** Sets the clock that timestamps changes to the cluster's clock. */
+    public synchronized void setClock(Clock clusterClock) {
+        clock = clusterClock;
     }
 
-    /** Gives changes the cluster time. Each is later than the value in force on this server. */
-    public synchronized Map<String, TimedValue> timed(Map<String, String> changes) {
+    /**
+     * Timestamps changes with the cluster time. Each timestamp is later than that of the value in effect on this
+     * server.
+     */
+    public synchronized Map<String, TimedValue> withTimestamps(Map<String, String> changes) {
         Map<String, TimedValue> values = new HashMap<>();
         changes.forEach((path, text) -> {
             TimedValue old = pending.getOrDefault(path, committed.getOrDefault(path, TimedValue.NONE));
@@ -175,145 +186,150 @@ public final class LiveSettings {
         return values;
     }
 
-    /** Sets who commits replicated settings. */
-    public void replicateBy(Replicator cluster) {
-        replicator = cluster;
+    /** Sets the replicator that commits replicated settings. */
+    public void setReplicator(Replicator clusterReplicator) {
+        replicator = clusterReplicator;
     }
 
-    /** The changes of replicated settings that hold on this server, and are not committed yet. */
+    /** Returns the changes to replicated settings that are in effect on this server, but not committed yet. */
     public synchronized Map<String, TimedValue> pending() {
         return Map.copyOf(pending);
     }
 
     /** Applies the values that the cluster has committed, and drops the pending changes that these include or supersede. */
-    public synchronized void committed(Map<String, TimedValue> values) {
+    public synchronized void applyCommitted(Map<String, TimedValue> values) {
         if (!pending.isEmpty() || !values.equals(committed)) {
             pending.entrySet()
-                    .removeIf(each -> !each.getValue().isAfter(values.getOrDefault(each.getKey(), TimedValue.NONE)));
-            committed = select(values, true);
+                    .removeIf(entry -> !entry.getValue().isAfter(values.getOrDefault(entry.getKey(), TimedValue.NONE)));
+            committed = filterByReplicated(values, true);
             publish();
         }
     }
 
     /**
-     * Reads the file again, and applies what can change while the server runs. The environment and the command line still
-     * override the file. A value of the cluster stays, unless the file has another value than when it was last read: then this blocks until
-     * the cluster has committed that one.
+     * Reloads the file, and applies the settings that can change at runtime. The environment and the command line still
+     * override the file.
+     *
+     * <p>A value that the cluster has committed is kept, unless that setting was edited in the file since the last
+     * load. In that case this method blocks until the cluster has committed the edited value.
      *
      * @return the settings that have changed
-     * @throws ConfigException if the file is wrong, or the commit fails; nothing else changes then
+     * @throws ConfigException if the file is invalid or the commit fails; nothing else changes then
      */
-    public List<Reloaded> reload() {
-        ConfigSource from = source;
-        if (from == null || from.isStandardInput()) {
+    public List<ReloadedSetting> reload() {
+        ConfigSource configSource = source;
+        if (configSource == null || configSource.isStandardInput()) {
             throw new ConfigException(List.of("the server has not read its settings from a file"));
         }
-        LoadedConfig read = from.load();
+        LoadedConfig reloaded = configSource.load();
         SynapConfig before = config();
-        Map<String, String> edited = editedClusterValues(read.config());
+        Map<String, String> edited = editedClusterValues(reloaded.config());
         if (!edited.isEmpty()) {
             try {
                 commit(edited)
                         .toCompletableFuture()
-                        .orTimeout(COMMIT_SECONDS_MAX, TimeUnit.SECONDS)
+                        .orTimeout(COMMIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .join();
-            } catch (CompletionException | SynapException failed) {
+            } catch (CompletionException | SynapException e) {
                 throw new ConfigException(List.of(edited.keySet() + ": the cluster has not confirmed the change: "
-                        + Objects.requireNonNullElse(failed.getCause(), failed).getMessage()));
+                        + Objects.requireNonNullElse(e.getCause(), e).getMessage()));
             }
         }
-        return replaceWith(read, before);
+        return replaceWith(reloaded, before);
     }
 
-    private synchronized Map<String, String> editedClusterValues(SynapConfig read) {
-        Map<String, Object> before = SettingCatalogue.OF_SYNAP.valuesOf(local.config());
+    private synchronized Map<String, String> editedClusterValues(SynapConfig reloaded) {
+        Map<String, Object> before = SettingCatalogue.INSTANCE.valuesOf(local.config());
         Map<String, String> edited = new HashMap<>();
-        SettingCatalogue.OF_SYNAP.valuesOf(read).forEach((path, value) -> {
+        SettingCatalogue.INSTANCE.valuesOf(reloaded).forEach((path, value) -> {
             if (texts(committed).containsKey(path) && !value.equals(before.get(path))) {
-                edited.put(path, SettingCatalogue.OF_SYNAP.required(path).type().write(value));
+                edited.put(path, SettingCatalogue.INSTANCE.required(path).type().write(value));
             }
         });
         return edited;
     }
 
-    private synchronized List<Reloaded> replaceWith(LoadedConfig read, SynapConfig before) {
-        Map<String, Object> old = SettingCatalogue.OF_SYNAP.valuesOf(before);
-        Map<String, Object> now = SettingCatalogue.OF_SYNAP.valuesOf(config());
-        List<Reloaded> report = new ArrayList<>();
+    private synchronized List<ReloadedSetting> replaceWith(LoadedConfig reloaded, SynapConfig before) {
+        Map<String, Object> old = SettingCatalogue.INSTANCE.valuesOf(before);
+        Map<String, Object> currentValues = SettingCatalogue.INSTANCE.valuesOf(config());
+        List<ReloadedSetting> report = new ArrayList<>();
         Map<String, Object> applied = new HashMap<>();
-        Map<String, String> places = new HashMap<>();
-        SettingCatalogue.OF_SYNAP.valuesOf(read.config()).forEach((path, value) -> {
-            SettingDefinition setting = SettingCatalogue.OF_SYNAP.required(path);
+        Map<String, String> origins = new HashMap<>();
+        SettingCatalogue.INSTANCE.valuesOf(reloaded.config()).forEach((path, value) -> {
+            SettingDefinition setting = SettingCatalogue.INSTANCE.required(path);
             boolean same = value.equals(old.get(path));
-            boolean overridden = texts(committed).containsKey(path) && !value.equals(now.get(path));
+            boolean overridden = texts(committed).containsKey(path) && !value.equals(currentValues.get(path));
             if (!same && !overridden) {
-                report.add(new Reloaded(path, setting.type().write(value), setting.live()));
+                report.add(new ReloadedSetting(path, setting.type().write(value), setting.live()));
             }
-            // The same value can come from another line.
+            // Update the origin of an unchanged value too, because it may have moved to another line.
             if (same || setting.live()) {
                 applied.put(path, value);
-                places.put(path, read.places().getOrDefault(path, DEFAULT));
+                origins.put(path, reloaded.places().getOrDefault(path, ORIGIN_DEFAULT));
             }
         });
-        local = merged(local, applied, places, new ArrayList<>());
+        local = merged(local, applied, origins, new ArrayList<>());
         pending.keySet().retainAll(texts(committed).keySet());
         publish();
         return report;
     }
 
-    /** This server's own settings with other values for some of them, for a server that starts again. */
-    public synchronized LoadedConfig with(Map<String, ?> values) {
-        Map<String, Object> all = new HashMap<>(SettingCatalogue.OF_SYNAP.valuesOf(local.config()));
-        all.putAll(values);
+    /** Returns this server's local settings with some values replaced, for a restart within the process. */
+    public synchronized LoadedConfig localConfigWith(Map<String, ?> values) {
+        Map<String, Object> allValues = new HashMap<>(SettingCatalogue.INSTANCE.valuesOf(local.config()));
+        allValues.putAll(values);
         return new LoadedConfig(
-                SettingCatalogue.OF_SYNAP.build(all, SynapConfig.class), local.places(), source, pending);
+                SettingCatalogue.INSTANCE.build(allValues, SynapConfig.class), local.places(), source, pending);
     }
 
-    private static LoadedConfig changed(LoadedConfig base, Map<String, String> changes, String place) {
+    private static LoadedConfig withChanges(LoadedConfig base, Map<String, String> changes, String origin) {
         if (changes.isEmpty()) {
             return base;
         }
         List<String> problems = new ArrayList<>();
         Map<String, Object> values = new HashMap<>();
-        Map<String, String> places = new HashMap<>();
+        Map<String, String> origins = new HashMap<>();
         changes.forEach((path, text) -> {
-            SettingDefinition setting = SettingCatalogue.OF_SYNAP.find(path);
+            SettingDefinition setting = SettingCatalogue.INSTANCE.find(path);
             if (setting == null) {
                 problems.add(path + ": unknown setting");
             } else if (!setting.live()) {
                 problems.add(path + ": cannot change while the server runs");
             } else {
-                places.put(path, place);
+                origins.put(path, origin);
                 setting.type()
                         .read(text)
                         .ifPresentOrElse(
                                 value -> values.put(path, value), () -> problems.add(setting.errorMessage(text)));
             }
         });
-        return merged(base, values, places, problems);
+        return merged(base, values, origins, problems);
     }
 
     private static LoadedConfig merged(
-            LoadedConfig base, Map<String, Object> values, Map<String, String> places, List<String> problems) {
-        Map<String, Object> all = new HashMap<>(SettingCatalogue.OF_SYNAP.valuesOf(base.config()));
-        all.putAll(values);
-        SynapConfig changed = SettingCatalogue.OF_SYNAP.build(all, SynapConfig.class);
+            LoadedConfig base, Map<String, Object> values, Map<String, String> origins, List<String> problems) {
+        Map<String, Object> allValues = new HashMap<>(SettingCatalogue.INSTANCE.valuesOf(base.config()));
+        allValues.putAll(values);
+        SynapConfig changed = SettingCatalogue.INSTANCE.build(allValues, SynapConfig.class);
         for (SettingConflict conflict : SettingConflict.of(changed)) {
             problems.add(conflict.paths().getFirst() + ": " + conflict.message());
         }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        Map<String, String> allPlaces = new HashMap<>(base.places());
-        allPlaces.putAll(places);
-        return new LoadedConfig(changed, allPlaces, base.source());
+        Map<String, String> allOrigins = new HashMap<>(base.places());
+        allOrigins.putAll(origins);
+        return new LoadedConfig(changed, allOrigins, base.source());
     }
 
-    /** The listeners are called under the lock, so that the last call has the last change. */
+    /**
+     * Rebuilds the effective configuration and notifies the listeners. They run under the lock, so that they see the
+     * changes in order.
+     */
     private synchronized void publish() {
         Map<String, String> cluster = texts(committed);
         cluster.keySet().removeAll(pending.keySet());
-        LoadedConfig next = changed(changed(local, cluster, CLUSTER), texts(pending), CHANGED);
+        LoadedConfig next = withChanges(withChanges(local, cluster, ORIGIN_CLUSTER), texts(pending), ORIGIN_CONFIG_SET);
         checkMemory(next);
         current = next;
         listeners.forEach(listener -> listener.accept(next.config()));

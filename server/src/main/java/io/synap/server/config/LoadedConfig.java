@@ -4,10 +4,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings, and where they come from. Immutable.
+ * A configuration with the origin of each setting. Immutable.
  *
- * @param places the position of each setting that is not at its default, by its path
- * @param source null if a program has created the settings
+ * @param origins where each non-default setting was set, by setting path
+ * @param source null if the settings were created programmatically
  * @param pending the {@link LiveSettings#pending} changes of a server that restarts within its process
  */
 public record LoadedConfig(
@@ -20,11 +20,11 @@ public record LoadedConfig(
         pending = Map.copyOf(pending);
     }
 
-    LoadedConfig(SynapConfig config, Map<String, String> places, @Nullable ConfigSource source) {
-        this(config, places, source, Map.of());
+    LoadedConfig(SynapConfig config, Map<String, String> origins, @Nullable ConfigSource source) {
+        this(config, origins, source, Map.of());
     }
 
-    /** Settings that a program has created. */
+    /** Wraps settings that were created programmatically. */
     public static LoadedConfig of(SynapConfig config) {
         return new LoadedConfig(config, Map.of(), null);
     }

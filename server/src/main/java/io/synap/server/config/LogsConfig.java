@@ -230,7 +230,7 @@ public record LogsConfig(
     /** The heap of a server without log analysis, with its connections. */
     private static final long SERVER_HEAP_BYTES = 48 << 20;
 
-    /** The heap budget in force in this process. */
+    /** Returns the effective heap budget of log analysis in this process. */
     public long heapBytes() {
         long heap = Runtime.getRuntime().maxMemory();
         return Math.min(heap / 4 * 3, heapBytesMax.orElse(Math.max(heap / 4, (heap - SERVER_HEAP_BYTES) / 4 * 3)));

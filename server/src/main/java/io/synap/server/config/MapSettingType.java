@@ -14,9 +14,10 @@ import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 
 /**
- * Names with a value each: a mapping in the file, and the same in braces elsewhere, which includes JSON.
+ * A setting whose value is a map. It is written as a YAML mapping in the file, and in YAML flow style, which includes
+ * JSON, in the environment and on the command line.
  *
- * @param allowed describes the names and values
+ * @param allowed describes the valid names and values in error messages
  */
 record MapSettingType(Pattern name, SettingType value, String allowed) implements SettingType {
     /** Label names and values. Prometheus reserves names that begin with two underscores. */
@@ -43,13 +44,13 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
             new SettingType.Size(1L << 20, 64L << 40),
             "a mapping of projects to sizes from 1mb, such as {shop: 2gb}");
 
-    /** Each value becomes an {@link AiProvider}, which checks its fields. */
+    /** AI providers, by name. Each value becomes an {@link AiProvider}, which validates its fields. */
     static final MapSettingType PROVIDERS = new MapSettingType(
             Pattern.compile("[\\w.-]{1,64}"),
             LABELS,
             "a mapping of names to providers, such as {openai: {type: openai, model: gpt-4o-mini}}");
 
-    /** {@link NamespaceConfigParser} checks the fields of each value. */
+    /** Namespaces, by prefix. {@link NamespaceConfigParser} validates the fields of each value. */
     static final MapSettingType NAMESPACES = new MapSettingType(
             Pattern.compile("[!-~]{1,128}"),
             LABELS,
@@ -82,8 +83,8 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
                     || !name.matcher(key.getValue()).matches()) {
                 return Optional.empty();
             }
-            Optional<Object> read = readValue(entry.getValueNode());
-            if (read.isEmpty() || entries.put(key.getValue(), read.get()) != null) {
+            Optional<Object> parsed = readValue(entry.getValueNode());
+            if (parsed.isEmpty() || entries.put(key.getValue(), parsed.get()) != null) {
                 return Optional.empty();
             }
         }
@@ -128,11 +129,11 @@ record MapSettingType(Pattern name, SettingType value, String allowed) implement
         return text.matches("[\\w$][\\w$.-]*") ? text : quoted(text);
     }
 
-    private String writeValue(Object each) {
+    private String writeValue(Object entryValue) {
         if (hasSecrets()) {
-            return each.toString();
+            return entryValue.toString();
         }
-        return value instanceof MapSettingType ? value.write(each) : quoted(value.write(each));
+        return value instanceof MapSettingType ? value.write(entryValue) : quoted(value.write(entryValue));
     }
 
     private static String quoted(String text) {

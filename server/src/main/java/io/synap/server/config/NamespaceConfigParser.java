@@ -7,17 +7,21 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** An entry of {@code realtime.namespaces}, as it was written. Immutable. */
+/** Parses and validates the fields of one entry of {@code realtime.namespaces}. Immutable. */
 record NamespaceConfigParser(Map<String, String> fields) {
-    private static final List<String> NAMES = List.of(
+    private static final List<String> FIELD_NAMES = List.of(
             "history", "retention_seconds", "retention_bytes", "presence", "publish", "subscribe_hook", "publish_hook");
     private static final SettingType.WholeNumber COUNT = new SettingType.WholeNumber(1, Integer.MAX_VALUE);
 
-    /** @throws IllegalArgumentException with the reason */
+    /**
+     * Returns the namespace for this prefix.
+     *
+     * @throws IllegalArgumentException if the prefix or a field is invalid; the message gives the reason
+     */
     Namespace read(String prefix) {
         for (String name : fields.keySet()) {
-            if (!NAMES.contains(name)) {
-                throw new IllegalArgumentException("unknown field " + name + "; allowed: " + String.join(", ", NAMES));
+            if (!FIELD_NAMES.contains(name)) {
+                throw new IllegalArgumentException("unknown field " + name + "; allowed: " + String.join(", ", FIELD_NAMES));
             }
         }
         if (prefix.matches(".*/\\d*")) {
@@ -38,15 +42,15 @@ record NamespaceConfigParser(Map<String, String> fields) {
                 flag("publish_hook"));
     }
 
-    private @Nullable Long limit(String name, SettingType type, long unit) {
-        return fields.containsKey(name) ? ((Number) value(name, type)).longValue() * unit : null;
+    private @Nullable Long limit(String name, SettingType type, long multiplier) {
+        return fields.containsKey(name) ? ((Number) value(name, type)).longValue() * multiplier : null;
     }
 
-    private <T extends Enum<T>> T choice(String name, T otherwise) {
-        Class<T> type = otherwise.getDeclaringClass();
+    private <T extends Enum<T>> T choice(String name, T defaultValue) {
+        Class<T> type = defaultValue.getDeclaringClass();
         return fields.containsKey(name)
                 ? type.cast(value(name, new SettingType.Choice(List.of(type.getEnumConstants()))))
-                : otherwise;
+                : defaultValue;
     }
 
     private boolean flag(String name) {

@@ -49,7 +49,10 @@ public record PubSubConfig(
                         + "docs/guides/keyspace-notifications.md.")
         String notifyKeyspaceEvents) {
 
-    /** The size that {@code message_bytes_max} stands for. A message is on the heap, and its JSON can be six times as large. */
+    /**
+     * Returns the effective value of {@code message_bytes_max}. The default depends on the heap size, because a message
+     * is held on the heap, and its JSON form can be six times as large.
+     */
     public long messageBytesMax(LimitsConfig limits, long heapBytes) {
         if (messageBytesMax != 0) {
             return messageBytesMax;
@@ -60,7 +63,7 @@ public record PubSubConfig(
     }
 
     /** The parsed value of {@code notify_keyspace_events}. */
-    public KeyspaceEventFlags notices() {
+    public KeyspaceEventFlags keyspaceEventFlags() {
         return notifyKeyspaceEvents.equals(OFF)
                 ? KeyspaceEventFlags.OFF
                 : KeyspaceEventFlags.parse(notifyKeyspaceEvents).orElseThrow();

@@ -1,8 +1,8 @@
 package io.synap.server.config;
 
-/** Rate limits with one name. */
+/** A named set of rate limits. */
 public enum RateLimitPreset {
-    /** The limits are those of the other settings. */
+    /** No preset: the individual settings apply. */
     NONE,
     /** For a server on the internet: 100 requests in 15 minutes, and 20 AI requests in 5 minutes. */
     PUBLIC

@@ -2,8 +2,8 @@ package io.synap.server.config;
 
 /** The leadership check that a cluster's leader makes before it serves a read. */
 public enum ReadProof {
-    /** A majority has confirmed an operation that was proposed less than half a second ago. */
+    /** Leader lease: a quorum has acknowledged an entry that was proposed less than half a second ago. */
     LEASE,
-    /** A majority confirms an entry that is proposed after the read. */
+    /** Quorum round trip: a quorum acknowledges an entry that is proposed after the read. */
     QUORUM
 }

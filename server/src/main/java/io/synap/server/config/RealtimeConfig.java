@@ -69,30 +69,34 @@ public record RealtimeConfig(
         @Setting(value = "256kb", range = "1kb..4mb", about = "Maximum size of a backend response.")
         long answerBytesMax) {
 
-    /** For a configuration without conflicts. */
+    /** Parses the namespaces. The configuration must have been validated. */
     public NamespaceResolver readNamespaces() {
         return new NamespaceResolver(namespaces.entrySet().stream()
-                .map(each -> new NamespaceConfigParser(each.getValue()).read(each.getKey()))
+                .map(entry -> new NamespaceConfigParser(entry.getValue()).read(entry.getKey()))
                 .toList());
     }
 
-    /** For a configuration without conflicts. */
+    /** Parses the permission grants. The configuration must have been validated. */
     public List<PermissionGrant> readGrants() {
         return grants.entrySet().stream()
-                .map(each -> PermissionGrant.of(
-                        each.getKey(), List.of(each.getValue().split(" *, *", -1))))
+                .map(entry -> PermissionGrant.of(
+                        entry.getKey(), List.of(entry.getValue().split(" *, *", -1))))
                 .toList();
     }
 
-    /** @throws ConfigException if a hook is on, and something that it needs is missing */
+    /**
+     * Checks the prerequisites of the enabled hooks.
+     *
+     * @throws ConfigException if a setting that an enabled hook needs is missing
+     */
     public void ensureComplete() {
         List<String> problems = new ArrayList<>();
-        boolean hooks = connectHook
-                || readNamespaces().all().stream().anyMatch(each -> each.subscribeHook() || each.publishHook());
-        if (hooks && hookUrl.flatMap(AllowedHosts::url).isEmpty()) {
+        boolean usesHooks = connectHook
+                || readNamespaces().all().stream().anyMatch(namespace -> namespace.subscribeHook() || namespace.publishHook());
+        if (usesHooks && hookUrl.flatMap(AllowedHosts::parseUrl).isEmpty()) {
             problems.add("realtime.hook_url: hooks need the address of the backend");
         }
-        if (hooks && secretFile.isEmpty()) {
+        if (usesHooks && secretFile.isEmpty()) {
             problems.add("realtime.secret_file: hooks are signed, so they need a secret");
         }
         if (disconnectHook && !connectHook) {
@@ -104,29 +108,29 @@ public record RealtimeConfig(
     }
 
     List<SettingConflict> conflicts(AuthConfig auth) {
-        List<SettingConflict> all = new ArrayList<>();
-        List<Namespace> read = new ArrayList<>();
+        List<SettingConflict> conflicts = new ArrayList<>();
+        List<Namespace> parsedNamespaces = new ArrayList<>();
         namespaces.forEach((prefix, fields) -> {
             try {
-                read.add(new NamespaceConfigParser(fields).read(prefix));
-            } catch (IllegalArgumentException wrong) {
-                all.add(conflict(prefix + ": " + wrong.getMessage(), "realtime.namespaces"));
+                parsedNamespaces.add(new NamespaceConfigParser(fields).read(prefix));
+            } catch (IllegalArgumentException e) {
+                conflicts.add(conflict(prefix + ": " + e.getMessage(), "realtime.namespaces"));
             }
         });
         try {
-            if (readGrants().stream().anyMatch(each -> each.permissions().contains(Permission.ADMIN))) {
-                all.add(conflict("a hook cannot give the action admin", "realtime.grants"));
+            if (readGrants().stream().anyMatch(grant -> grant.permissions().contains(Permission.ADMIN))) {
+                conflicts.add(conflict("a hook cannot give the action admin", "realtime.grants"));
             }
-        } catch (SynapException wrong) {
-            all.add(conflict(String.valueOf(wrong.getMessage()), "realtime.grants"));
+        } catch (SynapException e) {
+            conflicts.add(conflict(String.valueOf(e.getMessage()), "realtime.grants"));
         }
-        if (!auth.enabled() && read.stream().anyMatch(each -> each.subscribeHook() || each.guards(Permission.WRITE))) {
-            all.add(conflict(
+        if (!auth.enabled() && parsedNamespaces.stream().anyMatch(namespace -> namespace.subscribeHook() || namespace.guards(Permission.WRITE))) {
+            conflicts.add(conflict(
                     "false lets every client do everything, so a namespace can have no hook and no rule for publishers",
                     "auth.enabled",
                     "realtime.namespaces"));
         }
-        return all;
+        return conflicts;
     }
 
     private static SettingConflict conflict(String message, String... paths) {

@@ -19,29 +19,29 @@ import org.jspecify.annotations.Nullable;
  * <p>Source: the pages of the commands on redis.io. Error messages are those of Redis 7.
  */
 public final class RedisConfig {
-    private final LiveSettings live;
+    private final LiveSettings liveSettings;
     private final SequencedMap<String, RedisConfigParameter> parameters = RedisConfigParameter.all();
 
-    public RedisConfig(LiveSettings live) {
-        this.live = live;
+    public RedisConfig(LiveSettings liveSettings) {
+        this.liveSettings = liveSettings;
     }
 
     /** The parameters whose names match a glob pattern, with their values; ignores case. */
     public SequencedMap<String, String> get(String pattern) {
-        Glob names = new Glob(pattern.toLowerCase(Locale.ROOT).getBytes(StandardCharsets.ISO_8859_1));
-        SequencedMap<String, String> found = new LinkedHashMap<>();
+        Glob glob = new Glob(pattern.toLowerCase(Locale.ROOT).getBytes(StandardCharsets.ISO_8859_1));
+        SequencedMap<String, String> matches = new LinkedHashMap<>();
         parameters.forEach((name, parameter) -> {
-            if (names.matches(name)) {
-                found.put(name, parameter.value(live.config()));
+            if (glob.matches(name)) {
+                matches.put(name, parameter.value(liveSettings.config()));
             }
         });
-        return found;
+        return matches;
     }
 
-    /** Whether the parameter stands for a setting that can change, and that a cluster does not replicate. */
+    /** Whether the parameter maps to a setting that can change at runtime and is not replicated in the cluster. */
     public boolean isNodeSetting(String name) {
         return parameters.get(name.toLowerCase(Locale.ROOT)) instanceof RedisConfigParameter.Live changeable
-                && !live.isReplicated(changeable.path());
+                && !liveSettings.isReplicated(changeable.path());
     }
 
     /** Changes one parameter. Returns the error line, or empty on success. */
@@ -56,14 +56,14 @@ public final class RedisConfig {
      * @return the error line without its leading minus, or empty on success
      */
     public Optional<String> set(List<String> pairs) {
-        return set(pairs, live::change);
+        return set(pairs, liveSettings::change);
     }
 
-    /** As {@link #set(List)}, but completes when a cluster has committed the replicated settings. */
+    /** Like {@link #set(List)}, but completes when the cluster has committed the replicated settings. */
     public CompletableFuture<Optional<String>> commit(List<String> pairs) {
         List<CompletableFuture<Void>> commits = new ArrayList<>();
         Optional<String> error =
-                set(pairs, changes -> commits.add(live.commit(changes).toCompletableFuture()));
+                set(pairs, changes -> commits.add(liveSettings.commit(changes).toCompletableFuture()));
         return commits.isEmpty()
                 ? CompletableFuture.completedFuture(error)
                 : commits.getFirst().thenApply(_ -> error);
@@ -83,33 +83,34 @@ public final class RedisConfig {
                 return Optional.of(
                         "ERR Unknown option or number of arguments for CONFIG SET - '%s'".formatted(pairs.get(i)));
             }
-            String problem = seen.put(name, value) == null ? plan(parameter, value, changes) : "duplicate parameter";
+            String problem = seen.put(name, value) == null ? collectChange(parameter, value, changes) : "duplicate parameter";
             if (problem != null) {
-                return failed(name, problem);
+                return failureReply(name, problem);
             }
         }
         try {
             apply.accept(changes);
             return Optional.empty();
         } catch (ConfigException e) {
-            return failed(seen.keySet().iterator().next(), e.problems().getFirst());
+            return failureReply(seen.keySet().iterator().next(), e.problems().getFirst());
         }
     }
 
-    private @Nullable String plan(RedisConfigParameter parameter, String value, Map<String, String> changes) {
-        boolean same = value.equals(parameter.value(live.config()));
+    /** Adds the parameter's setting to {@code changes}. Returns an error message, or null if the value is accepted. */
+    private @Nullable String collectChange(RedisConfigParameter parameter, String value, Map<String, String> changes) {
+        boolean isUnchanged = value.equals(parameter.value(liveSettings.config()));
         return switch (parameter) {
             case RedisConfigParameter.Ignored _ -> null;
-            case RedisConfigParameter.Fixed _ -> same ? null : "can't set immutable config";
+            case RedisConfigParameter.Fixed _ -> isUnchanged ? null : "can't set immutable config";
             case RedisConfigParameter.Live changeable -> {
-                Optional<String> translated = changeable.translated(value);
+                Optional<String> translated = changeable.toSettingText(value);
                 translated.ifPresent(text -> changes.put(changeable.path(), text));
-                yield same || translated.isPresent() ? null : changeable.complaint();
+                yield isUnchanged || translated.isPresent() ? null : changeable.complaint();
             }
         };
     }
 
-    private static Optional<String> failed(String name, String problem) {
+    private static Optional<String> failureReply(String name, String problem) {
         return Optional.of("ERR CONFIG SET failed (possibly related to argument '%s') - %s".formatted(name, problem));
     }
 }

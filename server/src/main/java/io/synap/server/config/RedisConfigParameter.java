@@ -29,11 +29,11 @@ sealed interface RedisConfigParameter {
     }
 
     /**
-     * A parameter that can be changed.
+     * A parameter that can be changed at runtime.
      *
-     * @param path the setting
-     * @param writer converts a value of Redis to one of the setting
-     * @param complaint the error for a value that is not allowed
+     * @param path the path of the setting
+     * @param writer converts a value from Redis's format to the setting's format
+     * @param errorMessage the error for an invalid value
      */
     record Live(
             String name,
@@ -47,18 +47,18 @@ sealed interface RedisConfigParameter {
             return reader.apply(config);
         }
 
-        /** The value of the setting, or empty if it is not allowed. */
-        Optional<String> translated(String value) {
+        /** Converts a Redis value to the setting's text, or returns empty if the value is invalid. */
+        Optional<String> toSettingText(String value) {
             String translated = writer.apply(value);
             return setting().type().read(translated).map(_ -> translated);
         }
 
         private SettingDefinition setting() {
-            return SettingCatalogue.OF_SYNAP.required(path);
+            return SettingCatalogue.INSTANCE.required(path);
         }
     }
 
-    /** A parameter that tunes what Synap does not have. A client can set it, which changes nothing. */
+    /** A parameter for a Redis feature that Synap does not have. Setting it succeeds, but has no effect. */
     record Ignored(String name, String usual) implements RedisConfigParameter {
         @Override
         public String value(SynapConfig config) {
@@ -106,7 +106,7 @@ sealed interface RedisConfigParameter {
                         "resp.slowlog_entries_max",
                         config -> config.resp().slowlogEntriesMax()),
                 new Fixed("client-output-buffer-limit", config -> bufferLimits(config.resp())),
-                notices(),
+                keyspaceEvents(),
                 new Fixed("latency-monitor-threshold", _ -> "0"),
                 new Fixed("latency-tracking", _ -> "no"),
                 logLevel(),
@@ -160,7 +160,7 @@ sealed interface RedisConfigParameter {
                 "memory.max",
                 config -> Long.toString(config.memoryLimitBytes()),
                 RedisConfigParameter::memoryText,
-                "argument must be 0, or a memory value of at least " + ByteSize.format(ContainerMemory.LEAST_BYTES));
+                "argument must be 0, or a memory value of at least " + ByteSize.format(ContainerMemory.BUDGET_BYTES_MIN));
     }
 
     private static Live policy() {
@@ -169,7 +169,7 @@ sealed interface RedisConfigParameter {
                 "memory.policy",
                 config -> config.memory().policy().toString(),
                 value -> value.toLowerCase(Locale.ROOT),
-                oneOf(SettingCatalogue.OF_SYNAP.required("memory.policy").type().words()));
+                oneOf(SettingCatalogue.INSTANCE.required("memory.policy").type().words()));
     }
 
     private static Live backlog() {
@@ -179,17 +179,17 @@ sealed interface RedisConfigParameter {
                 config -> config.replication().logBytesMax());
     }
 
-    /** Redis has no such parameter, so it has the name of the setting. */
+    /** The bandwidth limit per replica. Redis has no equivalent, so the parameter is named after the setting. */
     private static Live replicaRate() {
         String path = "replication.bytes_per_second_max";
         return size(path, path, config -> config.replication().bytesPerSecondMax());
     }
 
-    private static Live notices() {
+    private static Live keyspaceEvents() {
         return new Live(
                 "notify-keyspace-events",
                 "pubsub.notify_keyspace_events",
-                config -> config.pubsub().notices().text(),
+                config -> config.pubsub().keyspaceEventFlags().text(),
                 value -> value.isEmpty() ? PubSubConfig.OFF : value.equals(PubSubConfig.OFF) ? "" : value,
                 "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
     }
@@ -205,9 +205,9 @@ sealed interface RedisConfigParameter {
                         .toList()));
     }
 
-    /** Redis has no such parameter, so it has the name of the setting. */
+    /** Exposes a setting that has no Redis equivalent under its own path. */
     private static Live setting(String path, Function<SynapConfig, Object> reader) {
-        SettingType type = SettingCatalogue.OF_SYNAP.required(path).type();
+        SettingType type = SettingCatalogue.INSTANCE.required(path).type();
         return new Live(
                 path,
                 path,
@@ -223,7 +223,7 @@ sealed interface RedisConfigParameter {
                 config -> Long.toString(reader.applyAsLong(config)),
                 UnaryOperator.identity(),
                 "argument must be "
-                        + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
+                        + SettingCatalogue.INSTANCE.required(path).type().allowed());
     }
 
     private static Live number(String name, String path, Function<SynapConfig, Integer> reader) {
@@ -233,14 +233,17 @@ sealed interface RedisConfigParameter {
                 config -> reader.apply(config).toString(),
                 UnaryOperator.identity(),
                 "argument must be "
-                        + SettingCatalogue.OF_SYNAP.required(path).type().allowed());
+                        + SettingCatalogue.INSTANCE.required(path).type().allowed());
     }
 
     private static String oneOf(List<String> words) {
         return "argument(s) must be one of the following: " + String.join(", ", words);
     }
 
-    /** In Redis {@code k}, {@code m} and {@code g} are powers of 1000. Its 0, no limit, is {@code auto} here. */
+    /**
+     * Converts a {@code maxmemory} value. In Redis, {@code k}, {@code m} and {@code g} are powers of 1000, and 0 means
+     * no limit, which maps to {@code auto}.
+     */
     private static String memoryText(String value) {
         String text = value.toLowerCase(Locale.ROOT);
         if (text.equals("0")) {
@@ -264,7 +267,10 @@ sealed interface RedisConfigParameter {
         return intervalSeconds == 0 ? "" : intervalSeconds + " 1";
     }
 
-    /** The shortest interval of the pairs of seconds and changes, since a snapshot is taken after any change. */
+    /**
+     * Converts the seconds/changes pairs of {@code save} to their shortest interval. The change counts are ignored,
+     * because any change triggers a snapshot after the interval.
+     */
     private static String saveSeconds(String value) {
         if (value.isBlank()) {
             return "0";

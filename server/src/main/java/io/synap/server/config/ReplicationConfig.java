@@ -53,6 +53,9 @@ public record ReplicationConfig(
         return SettingConflict.isLoopback(host);
     }
 
-    /** The environment variable with the secret itself, which is no setting: settings can be read. */
+    /**
+     * The environment variable that holds the replication secret. The secret is not a setting, because settings can be
+     * read back.
+     */
     public static final String SECRET_VARIABLE = "SYNAP_REPLICATION_SECRET";
 }

@@ -30,7 +30,7 @@ import java.lang.annotation.Target;
     /** Whether it can be changed while the server runs, see {@link LiveSettings}. */
     boolean live() default false;
 
-    /** Whether a live change holds for the whole cluster, because clients observe the setting. */
+    /** Whether a runtime change is replicated to the whole cluster, because clients can observe the setting. */
     boolean replicated() default false;
 
     /** A description in one line. */

@@ -30,17 +30,17 @@ import org.jspecify.annotations.Nullable;
  * All settings of a record and its sections, in order of declaration. Converts records to values and back. Immutable.
  */
 final class SettingCatalogue {
-    /** The components of a record, with the paths of their settings and sections. */
-    private record Parts(Constructor<?> constructor, List<String> paths, List<Method> accessors) {}
+    /** The reflective layout of a record: its constructor, and the path and accessor of each component. */
+    private record RecordLayout(Constructor<?> constructor, List<String> paths, List<Method> accessors) {}
 
     private static final Pattern WORD_START = Pattern.compile("(?<=[a-z])[A-Z]");
 
-    static final SettingCatalogue OF_SYNAP = new SettingCatalogue(SynapConfig.class);
+    static final SettingCatalogue INSTANCE = new SettingCatalogue(SynapConfig.class);
 
     private final SequencedMap<String, SettingDefinition> settings = new LinkedHashMap<>();
     private final SequencedMap<String, String> sections = new LinkedHashMap<>();
     /** The accessors and constructor of each section's record, by path prefix. */
-    private final Map<String, Parts> records = new HashMap<>();
+    private final Map<String, RecordLayout> records = new HashMap<>();
 
     private SettingCatalogue(Class<? extends Record> root) {
         collect(root, "");
@@ -74,11 +74,11 @@ final class SettingCatalogue {
     Optional<String> nearestTo(String path) {
         List<String> paths = new ArrayList<>(sections.keySet());
         paths.addAll(settings.keySet());
-        Optional<String> nearest = SpellingSuggester.to(path, paths).stream().findFirst();
+        Optional<String> nearest = SpellingSuggester.suggest(path, paths).stream().findFirst();
         return nearest.isPresent() ? nearest : sameNameElsewhere(path);
     }
 
-    /** A record with these values, and defaults for the others. */
+    /** Builds a record from these values, with defaults for all other settings. */
     <T extends Record> T build(Map<String, Object> values, Class<T> type) {
         return type.cast(build(values, ""));
     }
@@ -91,12 +91,12 @@ final class SettingCatalogue {
     }
 
     private void addValues(Object config, String prefix, Map<String, Object> values) {
-        Parts parts = parts(prefix);
-        for (int i = 0; i < parts.paths().size(); i++) {
-            String path = parts.paths().get(i);
+        RecordLayout layout = layout(prefix);
+        for (int i = 0; i < layout.paths().size(); i++) {
+            String path = layout.paths().get(i);
             Object value;
             try {
-                value = Objects.requireNonNull(parts.accessors().get(i).invoke(config));
+                value = Objects.requireNonNull(layout.accessors().get(i).invoke(config));
             } catch (ReflectiveOperationException e) {
                 throw new IllegalStateException(e);
             }
@@ -108,7 +108,7 @@ final class SettingCatalogue {
         }
     }
 
-    private Parts parts(String prefix) {
+    private RecordLayout layout(String prefix) {
         return Objects.requireNonNull(records.get(prefix));
     }
 
@@ -123,10 +123,10 @@ final class SettingCatalogue {
     private void collect(Class<?> type, String prefix) {
         RecordComponent[] components = type.getRecordComponents();
         List<String> paths =
-                Stream.of(components).map(each -> prefix + name(each)).toList();
+                Stream.of(components).map(component -> prefix + name(component)).toList();
         records.put(
                 prefix,
-                new Parts(
+                new RecordLayout(
                         constructor(type, components),
                         paths,
                         Stream.of(components).map(RecordComponent::getAccessor).toList()));
@@ -159,14 +159,14 @@ final class SettingCatalogue {
 
     private static SettingDefinition definition(String path, RecordComponent component) {
         Setting setting = Objects.requireNonNull(component.getAnnotation(Setting.class), path);
-        SettingType type = inUnitOf(path, type(component, setting));
-        Object byDefault =
+        SettingType type = withTimeUnit(path, type(component, setting));
+        Object defaultValue =
                 type.read(setting.value()).orElseThrow(() -> new IllegalStateException("bad default of " + path));
-        return new SettingDefinition(path, type, byDefault, setting.live(), setting.replicated(), setting.about());
+        return new SettingDefinition(path, type, defaultValue, setting.live(), setting.replicated(), setting.about());
     }
 
-    /** A number whose name ends with a unit of time can also be written with a unit. */
-    private static SettingType inUnitOf(String path, SettingType type) {
+    /** Lets a number accept durations such as {@code 5s} if the setting's name ends with a time unit. */
+    private static SettingType withTimeUnit(String path, SettingType type) {
         String unit = path.substring(path.lastIndexOf('_') + 1);
         return type instanceof SettingType.WholeNumber count
                 ? switch (unit) {
@@ -236,15 +236,15 @@ final class SettingCatalogue {
     }
 
     private Object build(Map<String, Object> values, String prefix) {
-        Parts parts = parts(prefix);
-        Object[] arguments = new Object[parts.paths().size()];
+        RecordLayout layout = layout(prefix);
+        Object[] arguments = new Object[layout.paths().size()];
         for (int i = 0; i < arguments.length; i++) {
-            String path = parts.paths().get(i);
+            String path = layout.paths().get(i);
             SettingDefinition setting = settings.get(path);
             arguments[i] = setting == null ? build(values, path + ".") : values.getOrDefault(path, setting.byDefault());
         }
         try {
-            return parts.constructor().newInstance(arguments);
+            return layout.constructor().newInstance(arguments);
         } catch (InvocationTargetException e) {
             throw new IllegalStateException(e.getCause());
         } catch (ReflectiveOperationException e) {

@@ -7,9 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Settings that are allowed separately, but not together. The problem is reported at the first one. */
+/** A combination of settings that are valid separately, but not together. The problem is reported at the first path. */
 record SettingConflict(List<String> paths, String message) {
-    /** Only localhost is allowed as a name: another one that starts with 127. could have any address. */
+    /**
+     * Matches loopback addresses. The only accepted host name is localhost: a name that merely starts with "127." could
+     * resolve to any address.
+     */
     static final Pattern LOOPBACK = Pattern.compile("localhost|::1|127(\\.[0-9]{1,3}){3}");
 
     /** The maximum size of a command in addition to key and value. */
@@ -18,32 +21,32 @@ record SettingConflict(List<String> paths, String message) {
     /** All conflicts in a configuration. */
     static List<SettingConflict> of(SynapConfig config) {
         List<SettingConflict> conflicts = new ArrayList<>();
-        listeners(config, conflicts);
-        sizes(config, conflicts);
-        buffers(config.resp(), conflicts);
-        tokens(config.auth(), conflicts);
-        logs(config.logging(), conflicts);
+        checkListeners(config, conflicts);
+        checkSizes(config, conflicts);
+        checkBuffers(config.resp(), conflicts);
+        checkTokens(config.auth(), conflicts);
+        checkLogging(config.logging(), conflicts);
         if (config.replication().follow().isPresent() && !config.persistence().enabled()) {
             conflicts.add(new SettingConflict(
                     List.of("replication.follow", "persistence.enabled"),
                     "a replica stores what it receives, so persistence.enabled must be true"));
         }
-        cluster(config, conflicts);
+        checkCluster(config, conflicts);
         conflicts.addAll(config.grid().conflicts(config));
         conflicts.addAll(config.logs().ai().conflicts());
         conflicts.addAll(config.realtime().conflicts(config.auth()));
         config.logs().redactionPatterns().forEach((name, regex) -> {
             try {
                 var _ = new BoundedRegexCompiler().compile(regex);
-            } catch (IllegalArgumentException invalid) {
+            } catch (IllegalArgumentException e) {
                 conflicts.add(
-                        new SettingConflict(List.of("logs.redaction_patterns"), name + ": " + invalid.getMessage()));
+                        new SettingConflict(List.of("logs.redaction_patterns"), name + ": " + e.getMessage()));
             }
         });
         return conflicts;
     }
 
-    private static void cluster(SynapConfig config, List<SettingConflict> conflicts) {
+    private static void checkCluster(SynapConfig config, List<SettingConflict> conflicts) {
         ClusterConfig cluster = config.cluster();
         if (!cluster.enabled()) {
             return;
@@ -56,26 +59,26 @@ record SettingConflict(List<String> paths, String message) {
         if ((config.tls().http() || config.tls().resp()) && !config.tls().replication()) {
             conflicts.add(new SettingConflict(
                     List.of("cluster.enabled", "tls.replication"),
-                    "members pass on requests to the leader's ports, whose certificate they check with tls.primary_ca,"
+                    "members forward requests to the leader's ports, whose certificate they check with tls.primary_ca,"
                             + " so tls.replication must be true"));
         }
         if (!config.persistence().enabled()) {
             conflicts.add(new SettingConflict(
                     List.of("cluster.enabled", "persistence.enabled"),
-                    "a member stores what was agreed on, so persistence.enabled must be true"));
+                    "a member stores the Raft log, so persistence.enabled must be true"));
         }
         if (config.replication().follow().isPresent()) {
             conflicts.add(new SettingConflict(
-                    List.of("cluster.enabled", "replication.follow"), "a member of a cluster follows nobody else"));
+                    List.of("cluster.enabled", "replication.follow"), "a cluster member cannot also be a replica"));
         }
     }
 
-    private static void listeners(SynapConfig config, List<SettingConflict> conflicts) {
+    private static void checkListeners(SynapConfig config, List<SettingConflict> conflicts) {
         HttpConfig http = config.http();
         RespConfig resp = config.resp();
-        withoutPort(conflicts, "http", http.enabled(), http.host());
-        withoutPort(conflicts, "resp", resp.enabled(), resp.host());
-        boolean isRespPort = resp.enabled() && http.grpcPort() == resp.port() && overlap(http.host(), resp.host());
+        checkHostHasNoPort(conflicts, "http", http.enabled(), http.host());
+        checkHostHasNoPort(conflicts, "resp", resp.enabled(), resp.host());
+        boolean isRespPort = resp.enabled() && http.grpcPort() == resp.port() && hostsOverlap(http.host(), resp.host());
         if (http.enabled() && http.grpcPort() != 0 && (isRespPort || http.grpcPort() == http.port())) {
             conflicts.add(new SettingConflict(
                     List.of("http.grpc_port", isRespPort ? "resp.port" : "http.port"),
@@ -85,13 +88,13 @@ record SettingConflict(List<String> paths, String message) {
                 && resp.enabled()
                 && http.port() == resp.port()
                 && http.port() != 0
-                && overlap(http.host(), resp.host())) {
+                && hostsOverlap(http.host(), resp.host())) {
             conflicts.add(new SettingConflict(
                     List.of("resp.port", "http.port"), "both are " + http.port() + "; two listeners need two ports"));
         }
     }
 
-    private static void withoutPort(List<SettingConflict> conflicts, String section, boolean enabled, String host) {
+    private static void checkHostHasNoPort(List<SettingConflict> conflicts, String section, boolean enabled, String host) {
         if (enabled && host.matches("[^:]*:[0-9]+|.*://.*")) {
             conflicts.add(new SettingConflict(
                     List.of(section + ".host"),
@@ -104,7 +107,7 @@ record SettingConflict(List<String> paths, String message) {
         return LOOPBACK.matcher(host).matches();
     }
 
-    private static boolean overlap(String left, String right) {
+    private static boolean hostsOverlap(String left, String right) {
         return left.equals(right) || isEveryInterface(left) || isEveryInterface(right);
     }
 
@@ -112,50 +115,50 @@ record SettingConflict(List<String> paths, String message) {
         return host.equals("0.0.0.0") || host.equals("::");
     }
 
-    private static void sizes(SynapConfig config, List<SettingConflict> conflicts) {
-        PersistenceConfig log = config.persistence();
+    private static void checkSizes(SynapConfig config, List<SettingConflict> conflicts) {
+        PersistenceConfig persistence = config.persistence();
         LimitsConfig limits = config.limits();
-        // A query buffer that holds only the smaller default is accepted, and then limits values.
-        long value = limits.valueBytesMax();
-        long command = value + EncodedOperation.KEY_BYTES_MAX + COMMAND_OVERHEAD_BYTES;
-        atLeast(
+        // With value_bytes_max: auto, only the smaller default must fit. The query buffer then limits larger values.
+        long valueBytes = limits.valueBytesMax();
+        long commandBytes = valueBytes + EncodedOperation.KEY_BYTES_MAX + COMMAND_OVERHEAD_BYTES;
+        checkAtLeast(
                 conflicts,
                 List.of("persistence.snapshot.log_bytes", "persistence.segment_bytes"),
-                log.snapshot().logBytes(),
-                log.segmentBytes(),
+                persistence.snapshot().logBytes(),
+                persistence.segmentBytes(),
                 "the log is trimmed by whole segments");
-        atLeast(
+        checkAtLeast(
                 conflicts,
                 List.of("resp.query_buffer_bytes_max", "limits.value_bytes_max"),
                 config.resp().queryBufferBytesMax(),
-                command,
+                commandBytes,
                 "a command with the largest key and value must fit into it");
     }
 
-    private static void buffers(RespConfig resp, List<SettingConflict> conflicts) {
-        // A configuration is valid on every machine or on none.
-        long all = resp.buffersBytesMax() == 0 ? DirectMemory.RESP_BYTES : resp.buffersBytesMax();
-        atLeast(
+    private static void checkBuffers(RespConfig resp, List<SettingConflict> conflicts) {
+        // Use the fixed minimum instead of the derived budget, so that validity does not depend on the machine.
+        long totalBufferBytes = resp.buffersBytesMax() == 0 ? DirectMemory.RESP_BYTES : resp.buffersBytesMax();
+        checkAtLeast(
                 conflicts,
                 List.of("resp.output_buffer_bytes_max", "resp.output_wait_bytes"),
                 resp.outputBufferBytesMax(),
                 resp.outputWaitBytes(),
                 "requests must wait before their replies reach the limit");
-        atLeast(
+        checkAtLeast(
                 conflicts,
                 List.of("resp.buffers_bytes_max", "resp.pubsub_buffer_bytes_max"),
-                all,
+                totalBufferBytes,
                 resp.pubsubBufferBytesMax(),
                 "one subscriber must be able to use its share");
-        atLeast(
+        checkAtLeast(
                 conflicts,
                 List.of("resp.buffers_bytes_max", "resp.output_buffer_bytes_max", "resp.query_buffer_bytes_max"),
-                all,
+                totalBufferBytes,
                 Math.max(resp.outputBufferBytesMax(), resp.queryBufferBytesMax()),
                 "one connection must be able to use its share");
     }
 
-    private static void tokens(AuthConfig auth, List<SettingConflict> conflicts) {
+    private static void checkTokens(AuthConfig auth, List<SettingConflict> conflicts) {
         if (auth.tokenSeconds() > auth.tokenSecondsMax()) {
             conflicts.add(new SettingConflict(
                     List.of("auth.token_seconds", "auth.token_seconds_max"),
@@ -163,7 +166,7 @@ record SettingConflict(List<String> paths, String message) {
         }
     }
 
-    private static void logs(LoggingConfig logging, List<SettingConflict> conflicts) {
+    private static void checkLogging(LoggingConfig logging, List<SettingConflict> conflicts) {
         if (logging.output() == LogOutput.HTTP && logging.url().isEmpty()) {
             conflicts.add(new SettingConflict(
                     List.of("logging.url", "logging.output"), "the output http needs the address of a collector"));
@@ -171,7 +174,7 @@ record SettingConflict(List<String> paths, String message) {
         if (logging.file().toString().contains("%")) {
             conflicts.add(new SettingConflict(List.of("logging.file"), "the path must not contain '%'"));
         }
-        atLeast(
+        checkAtLeast(
                 conflicts,
                 List.of("logging.files_bytes_max", "logging.file_bytes_max"),
                 logging.filesBytesMax(),
@@ -179,12 +182,12 @@ record SettingConflict(List<String> paths, String message) {
                 "all files together cannot be smaller than one");
     }
 
-    private static void atLeast(
-            List<SettingConflict> conflicts, List<String> paths, long actual, long least, String reason) {
-        if (actual < least) {
+    private static void checkAtLeast(
+            List<SettingConflict> conflicts, List<String> paths, long actual, long minimum, String reason) {
+        if (actual < minimum) {
             String others = String.join(" and ", paths.subList(1, paths.size()));
             String message = "%s is less than the %s that %s require: %s"
-                    .formatted(ByteSize.format(actual), ByteSize.format(least), others, reason);
+                    .formatted(ByteSize.format(actual), ByteSize.format(minimum), others, reason);
             conflicts.add(new SettingConflict(paths, message));
         }
     }

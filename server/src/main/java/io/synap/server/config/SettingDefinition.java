@@ -19,9 +19,9 @@ record SettingDefinition(
         return type.write(byDefault);
     }
 
-    /** The error for a text that is not allowed, with the allowed values. */
+    /** Returns the error message for an invalid value, including the allowed values. */
     String errorMessage(String text) {
-        String hint = SpellingSuggester.to(text, type.words()).stream()
+        String hint = SpellingSuggester.suggest(text, type.words()).stream()
                 .findFirst()
                 .map(word -> "; did you mean '" + word + "'?")
                 .orElse("");

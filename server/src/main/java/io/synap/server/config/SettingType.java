@@ -19,10 +19,10 @@ import org.yaml.snakeyaml.nodes.Tag;
 
 /** The type of a setting's values. Immutable. */
 sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSettingType {
-    /** The value of a node of the file; empty if it is not allowed. */
+    /** Parses a YAML node of the configuration file; returns empty if the value is invalid. */
     Optional<Object> read(Node node);
 
-    /** The value of a text from elsewhere; empty if it is not allowed. */
+    /** Parses a value given as text, such as an environment variable; returns empty if it is invalid. */
     Optional<Object> read(String text);
 
     /** The canonical text of a value, which {@link #read(String)} accepts. */
@@ -33,7 +33,10 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
     /** Describes the allowed values, to follow "allowed: ". */
     String allowed();
 
-    /** Whether a value can contain a key. Then no error quotes it, and {@link #write} leaves the key out. */
+    /**
+     * Whether a value can contain an API key. If so, error messages do not quote the value, and {@link #write} redacts
+     * the key.
+     */
     default boolean hasSecrets() {
         return false;
     }
@@ -98,15 +101,16 @@ sealed interface SettingType permits SettingType.Scalar, MapSettingType, ListSet
         @Override
         public Optional<Object> read(String text) {
             Optional<Object> number = count.read(text);
-            return number.isPresent() || text.matches("[-+0-9]*") ? number : count.read(counted(text));
+            return number.isPresent() || text.matches("[-+0-9]*") ? number : count.read(toUnitCount(text));
         }
 
-        private String counted(String text) {
+        /** Converts a duration to a whole number of units, or to an empty string if that is not possible. */
+        private String toUnitCount(String text) {
             try {
                 Duration time = Durations.parse(text);
                 long units = time.dividedBy(unit.getDuration());
                 return unit.getDuration().multipliedBy(units).equals(time) ? Long.toString(units) : "";
-            } catch (IllegalArgumentException none) {
+            } catch (IllegalArgumentException e) {
                 return "";
             }
         }

@@ -4,9 +4,9 @@ import java.util.Locale;
 
 /** The policy for a slow subscriber. */
 public enum SlowConsumer {
-    /** It is disconnected. */
+    /** The subscriber is disconnected. */
     DISCONNECT,
-    /** Its oldest messages are dropped, and it receives a message about the gap. */
+    /** The subscriber's oldest messages are dropped, and it is notified of the gap. */
     DROP_OLDEST;
 
     @Override

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration of the server. Immutable; every value is allowed, and there are no conflicts. Settings that can
- * change while the server runs are read through {@link LiveSettings}.
+ * The server's validated configuration. Immutable. Settings that can change while the server runs are read through
+ * {@link LiveSettings}.
  */
 public record SynapConfig(
         ServerConfig server,
@@ -41,23 +41,24 @@ public record SynapConfig(
 
     /** Every setting at its default. */
     public static SynapConfig defaults() {
-        return SettingCatalogue.OF_SYNAP.build(Map.of(), SynapConfig.class);
+        return SettingCatalogue.INSTANCE.build(Map.of(), SynapConfig.class);
     }
 
     /**
-     * Reads the settings. Later sources override earlier ones: the defaults, the file, the environment ({@code
-     * SYNAP_HTTP_PORT}), {@code sets} ({@code http.port=0}, the last one).
+     * Loads the settings. In order of increasing precedence, the sources are the defaults, the file, the environment
+     * ({@code SYNAP_HTTP_PORT}) and the overrides ({@code http.port=0}).
      *
-     * @param file the file; if null, the one that {@code SYNAP_CONFIG} names; otherwise {@code config.yml} in the
-     *     working folder if it exists
+     * @param file the configuration file; if null, the file in {@code SYNAP_CONFIG} is used, or else {@code config.yml}
+     *     in the working folder if it exists
      * @throws ConfigException with every unknown name, invalid value and conflict
      */
-    public static SynapConfig load(@Nullable Path file, Map<String, String> environment, List<String> sets) {
-        return load(file, Path.of(""), environment, sets);
+    public static SynapConfig load(@Nullable Path file, Map<String, String> environment, List<String> overrides) {
+        return load(file, Path.of(""), environment, overrides);
     }
 
     /**
-     * Returns this configuration if it has a listener. Only clients in the same process need none.
+     * Returns this configuration after checking that HTTP or RESP is enabled. Only an embedded server can run without a
+     * listener.
      *
      * @throws ConfigException if there is no listener
      */
@@ -69,7 +70,9 @@ public record SynapConfig(
         return this;
     }
 
-    /** Whether only programs on the same machine can reach the server. A proxy lets others reach a loopback address too. */
+    /**
+     * Whether only local programs can reach the server. A loopback address behind a trusted proxy counts as exposed.
+     */
     public boolean isLoopbackOnly() {
         return (!http.enabled()
                         || (SettingConflict.isLoopback(http.host())
@@ -78,8 +81,8 @@ public record SynapConfig(
     }
 
     static SynapConfig load(
-            @Nullable Path file, Path workingFolder, Map<String, String> environment, List<String> sets) {
-        return ConfigSource.of(file, workingFolder, environment, sets).load().config();
+            @Nullable Path file, Path workingFolder, Map<String, String> environment, List<String> overrides) {
+        return ConfigSource.of(file, workingFolder, environment, overrides).load().config();
     }
 
     /** Whether this node joins the grid. Only members of a cluster do. */
@@ -89,7 +92,7 @@ public record SynapConfig(
 
     /** Whether this node finds its group through the grid, because {@code cluster.nodes} does not list it. */
     public boolean isDiscovered() {
-        return hasGrid() && cluster.nodes().stream().noneMatch(each -> each.startsWith(cluster.node() + "@"));
+        return hasGrid() && cluster.nodes().stream().noneMatch(member -> member.startsWith(cluster.node() + "@"));
     }
 
     /** The maximum memory for data in bytes. With {@code auto}, a member of a cluster has less than a single server. */

@@ -1,10 +1,10 @@
 package io.synap.server.config;
 
 /**
- * A value of a replicated setting. Immutable.
+ * A timestamped value of a replicated setting. Immutable.
  *
- * @param text empty if the cluster's value was removed
- * @param millis the cluster time of the change, since 1970
+ * @param text the value; empty if the cluster's value was removed
+ * @param millis the cluster time of the change, in epoch milliseconds
  */
 public record TimedValue(String text, long millis) {
     /** Older than every change. */
@@ -14,7 +14,7 @@ public record TimedValue(String text, long millis) {
         return millis > other.millis;
     }
 
-    /** This value with a later time than the one that it replaces, also if clocks differ. */
+    /** Returns this value with a timestamp later than that of the value it replaces, even under clock skew. */
     public TimedValue replacing(TimedValue other) {
         return isAfter(other) ? this : new TimedValue(text, other.millis + 1);
     }

@@ -42,7 +42,7 @@ public record TlsConfig(
     }
 
     /** The certificates for the connections between members; null for none. */
-    public RaftGroupClient.@Nullable Tls ofMembers() {
+    public RaftGroupClient.@Nullable Tls raftTls() {
         return replication ? new RaftGroupClient.Tls(key.toFile(), certificate.toFile(), primaryCa.toFile()) : null;
     }
 }

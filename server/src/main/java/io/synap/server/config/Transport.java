@@ -1,13 +1,13 @@
 package io.synap.server.config;
 
-/** The system interface to the sockets. */
+/** The Netty transport for socket I/O. */
 public enum Transport {
     /** {@link #EPOLL} if it can be loaded, otherwise {@link #NIO}. */
     AUTO,
-    /** Linux. */
+    /** Native epoll, on Linux. */
     EPOLL,
-    /** Linux, kernel 5.14 or later, if it is permitted. */
+    /** Native io_uring, on Linux 5.14 or later, if it is permitted. */
     IO_URING,
-    /** The implementation of Java. */
+    /** The JDK's portable NIO transport. */
     NIO
 }

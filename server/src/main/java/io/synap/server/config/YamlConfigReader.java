@@ -46,26 +46,27 @@ final class YamlConfigReader {
             Node root = compose(TextEncoding.read(in.readAllBytes()));
             if (root instanceof MappingNode mapping) {
                 readMapping(mapping, "");
-            } else if (root != null && !isNothing(root)) {
-                loader.problem(place(root), "expected settings, found " + textOf(root));
+            } else if (root != null && !isEmptyNode(root)) {
+                loader.reportProblem(location(root), "expected settings, found " + textOf(root));
             }
         } catch (NoSuchFileException e) {
-            loader.problem(name(), "there is no such file");
+            loader.reportProblem(name(), "there is no such file");
         } catch (IOException e) {
-            loader.problem(name(), "the file cannot be read: " + FilePaths.reason(e));
+            loader.reportProblem(name(), "the file cannot be read: " + FilePaths.reason(e));
         } catch (NotTextException e) {
-            loader.problem(place(e.line(), e.column()), e.getMessage() + "; save the file as UTF-8");
+            loader.reportProblem(location(e.line(), e.column()), e.getMessage() + "; save the file as UTF-8");
         } catch (MarkedYAMLException e) {
-            loader.problem(place(e.getProblemMark()), "malformed YAML: " + e.getProblem());
+            loader.reportProblem(location(e.getProblemMark()), "malformed YAML: " + e.getProblem());
         } catch (YAMLException e) {
-            loader.problem(name(), "malformed YAML: " + e.getMessage());
+            loader.reportProblem(name(), "malformed YAML: " + e.getMessage());
         }
     }
 
     /**
-     * The node of a text, as of {@code Yaml.compose}, without loading what creates objects from nodes.
+     * Parses YAML into a node tree like {@code Yaml.compose}, but without loading SnakeYAML's object construction
+     * classes.
      *
-     * @return null if there is only white space
+     * @return null if the text is only white space
      */
     static @Nullable Node compose(String text) {
         LoaderOptions options = new LoaderOptions();
@@ -87,14 +88,14 @@ final class YamlConfigReader {
         for (NodeTuple entry : mapping.getValue()) {
             Node key = entry.getKeyNode();
             if (!(key instanceof ScalarNode name)) {
-                loader.problem(place(key), "expected the name of a setting, found " + textOf(key));
+                loader.reportProblem(location(key), "expected the name of a setting, found " + textOf(key));
                 continue;
             }
             String path = prefix + name.getValue();
             Node first = seen.putIfAbsent(name.getValue(), key);
             if (first != null) {
                 int line = first.getStartMark().getLine() + 1;
-                loader.problem(place(key), path + ": is already set in line " + line);
+                loader.reportProblem(location(key), path + ": is already set in line " + line);
             } else {
                 readEntry(key, path, entry.getValueNode());
             }
@@ -104,29 +105,29 @@ final class YamlConfigReader {
     private void readEntry(Node key, String path, Node value) {
         SettingDefinition setting = catalogue.find(path);
         if (setting != null) {
-            Node shown = wrongElement(setting, value).orElse(value);
-            loader.accept(place(shown), setting, value, textOf(shown));
+            Node reportedNode = firstInvalidElement(setting, value).orElse(value);
+            loader.accept(location(reportedNode), setting, value, textOf(reportedNode));
         } else if (!catalogue.isSection(path)) {
-            loader.unknown(place(key), path, catalogue.nearestTo(path));
+            loader.reportUnknown(location(key), path, catalogue.nearestTo(path));
         } else if (value instanceof MappingNode mapping) {
             readMapping(mapping, path + ".");
-        } else if (!isNothing(value)) {
-            loader.problem(place(value), path + ": expected a section with settings, found " + textOf(value));
+        } else if (!isEmptyNode(value)) {
+            loader.reportProblem(location(value), path + ": expected a section with settings, found " + textOf(value));
         }
     }
 
-    /** The first element that a list does not allow. */
-    private static Optional<Node> wrongElement(SettingDefinition setting, Node value) {
+    /** Returns the first invalid element, if the setting is a list. */
+    private static Optional<Node> firstInvalidElement(SettingDefinition setting, Node value) {
         return setting.type() instanceof ListSettingType type && value instanceof SequenceNode list
                 ? list.getValue().stream()
-                        .filter(each -> !(each instanceof ScalarNode text
+                        .filter(item -> !(item instanceof ScalarNode text
                                 && type.element().matcher(text.getValue()).matches()))
                         .findFirst()
                 : Optional.empty();
     }
 
-    /** Whether all settings of a section are commented out. */
-    private static boolean isNothing(Node node) {
+    /** Whether the node has no value, as when all settings of a section are commented out. */
+    private static boolean isEmptyNode(Node node) {
         return node.getTag().equals(Tag.NULL);
     }
 
@@ -138,15 +139,15 @@ final class YamlConfigReader {
         };
     }
 
-    private String place(Node node) {
-        return place(node.getStartMark());
+    private String location(Node node) {
+        return location(node.getStartMark());
     }
 
-    private String place(Mark mark) {
-        return place(mark.getLine() + 1L, mark.getColumn() + 1L);
+    private String location(Mark mark) {
+        return location(mark.getLine() + 1L, mark.getColumn() + 1L);
     }
 
-    private String place(long line, long column) {
+    private String location(long line, long column) {
         return name() + ":" + line + ":" + column;
     }
 }

@@ -19,7 +19,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of access control: the role of the node, and the rate limits of the configuration. Used by the threads that start
+ * Builds the access control rules: the node's role check and the configured rate limits. Used by the threads that start
  * and stop the server.
  */
 final class AccessControlWiring implements AutoCloseable {
@@ -34,14 +34,14 @@ final class AccessControlWiring implements AutoCloseable {
         this.telemetry = telemetry;
     }
 
-    AccessControl start(DataNode node, AccountAuthenticator accounts, List<AccessControl.Rule> more)
+    AccessControl start(DataNode node, AccountAuthenticator accounts, List<AccessControl.Rule> extraRules)
             throws IOException {
         List<AccessControl.Rule> rules = new ArrayList<>();
         if (config.cluster().enabled() && !config.auth().enabled()) {
             rules.add(new ShardGroupWiring.AuthRequiredRule(accounts));
         }
         rules.add(new NodeRoleCheck(node));
-        rules.addAll(more);
+        rules.addAll(extraRules);
         if (config.rateLimit().enabled()) {
             rules.add(new RateLimitCheck(limiters(settings(config.rateLimit()))));
         }

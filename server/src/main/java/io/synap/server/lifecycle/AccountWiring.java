@@ -23,14 +23,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/** Opens the accounts with the secrets of the configuration. No state. */
+/** Creates the account authenticator from the configured secrets. Stateless. */
 final class AccountWiring {
-    /** In the data folder. Backups do not contain it, because it allows signing tokens. */
-    private static final String TOKEN_SECRET = "token_secret";
+    /** The name of the token secret's file in the data folder. Backups exclude it, because it allows signing tokens. */
+    private static final String TOKEN_SECRET_FILE = "token_secret";
 
     private static final long AUDIT_REPEAT_MILLIS = 10_000;
 
-    private static final String NOBODY =
+    private static final String NO_USERS_MESSAGE =
             "http.host, resp.host, http.trusted_proxies: other machines could reach the server, and it has no user who"
                     + " could log in. Set the key of an administrator: in a container with 'docker run --env "
                     + AuthConfig.ADMIN_KEY_VARIABLE
@@ -45,7 +45,7 @@ final class AccountWiring {
         telemetry.add(families -> families.counter(
                 "audit_events_lost_total",
                 "Events of the audit log that could not be written.",
-                points -> points.add(audit.lost())));
+                points -> points.add(audit.lostEvents())));
         return audit;
     }
 
@@ -63,17 +63,17 @@ final class AccountWiring {
                 auth.auditRoom(),
                 clock,
                 random);
-        accounts.guardBy(config.realtime().readNamespaces());
-        // A replica receives its accounts later, and lets nobody in before.
+        accounts.setNamespaces(config.realtime().readNamespaces());
+        // A replica receives its accounts through replication, and refuses logins until then.
         boolean isPrimary = node.role() == ReplicationRole.PRIMARY;
-        if (isPrimary && auth.enabled() && !config.isLoopbackOnly() && !accounts.exist()) {
+        if (isPrimary && auth.enabled() && !config.isLoopbackOnly() && !accounts.hasAccounts()) {
             accounts.close();
-            throw new ConfigException(List.of(NOBODY));
+            throw new ConfigException(List.of(NO_USERS_MESSAGE));
         }
         return accounts;
     }
 
-    /** Reads the files with secrets that the configuration names. */
+    /** Verifies that the configured secret files are readable and valid. */
     static void check(SynapConfig config) throws IOException {
         AuthConfig auth = config.auth();
         var _ = HookWiring.secret(config.realtime());
@@ -88,7 +88,7 @@ final class AccountWiring {
         String key = file.isPresent()
                 ? SecretFile.read(FilePaths.of(file.get()), AccountAuthenticator.ADMIN_KEY_CHARS_MIN)
                 : System.getenv(AuthConfig.ADMIN_KEY_VARIABLE);
-        // No header can carry white space around a key.
+        // The key is stripped, because an HTTP header cannot carry surrounding white space.
         return key == null
                 ? Optional.empty()
                 : Optional.of(SecretFile.checked(
@@ -101,12 +101,12 @@ final class AccountWiring {
     static Optional<Path> generatedSecret(SynapConfig config) {
         return config.auth().tokenSecretFile().isPresent() || ReplicationWiring.hasSecret(config.replication())
                 ? Optional.empty()
-                : Optional.of(config.persistence().dir().resolve(TOKEN_SECRET));
+                : Optional.of(config.persistence().dir().resolve(TOKEN_SECRET_FILE));
     }
 
     private static String tokenSecret(SynapConfig config, SecureRandom random) throws IOException {
         Optional<String> file = config.auth().tokenSecretFile();
-        PersistenceConfig data = config.persistence();
+        PersistenceConfig persistence = config.persistence();
         if (file.isPresent()) {
             return SecretFile.read(FilePaths.of(file.get()), JwtCodec.SECRET_CHARS_MIN);
         }
@@ -115,8 +115,8 @@ final class AccountWiring {
             ReplicationSecret shared = ReplicationWiring.secret(config.replication());
             return HexFormat.of().formatHex(shared.proof("tokens", new byte[0], new byte[0]));
         }
-        return data.enabled()
-                ? SecretFile.readOrCreate(data.dir().resolve(TOKEN_SECRET), JwtCodec.SECRET_CHARS_MIN, random)
+        return persistence.enabled()
+                ? SecretFile.readOrCreate(persistence.dir().resolve(TOKEN_SECRET_FILE), JwtCodec.SECRET_CHARS_MIN, random)
                 : SecretFile.random(random);
     }
 }

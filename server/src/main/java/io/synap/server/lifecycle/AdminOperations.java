@@ -36,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The operations of an administrator, on every transport. Thread-safe. Long ones run on other threads and complete a
+ * The admin operations that all transports share. Thread-safe. Long operations run on other threads and complete a
  * future.
  */
 final class AdminOperations {
@@ -48,15 +48,15 @@ final class AdminOperations {
     private final ExpirySweeper expiry;
     private final Runnable shutdown;
     private final CompletionEventPublisher completions;
-    private final LiveSettings live;
+    private final LiveSettings liveSettings;
 
     AdminOperations(
             NodeStorage storage,
             ExpirySweeper expiry,
             CompletionEventPublisher completions,
             Runnable shutdown,
-            LiveSettings live) {
-        this.live = live;
+            LiveSettings liveSettings) {
+        this.liveSettings = liveSettings;
         this.completions = completions;
         this.storage = storage;
         this.expiry = expiry;
@@ -66,26 +66,26 @@ final class AdminOperations {
     /** Takes a snapshot. Fails if persistence is disabled. */
     CompletableFuture<SnapshotInfo> snapshotNow() {
         NodePersistence persistence = storage.persistence();
-        return persistence == null ? notKept() : persistence.snapshots().snapshotNow();
+        return persistence == null ? persistenceDisabled() : persistence.snapshots().snapshotNow();
     }
 
-    /** As {@link #snapshotNow()}, and notifies the requester of the result. */
-    CompletionStage<SnapshotInfo> snapshotNow(OperationRequester by) {
-        return completions.follow(
-                by,
+    /** Like {@link #snapshotNow()}, and also notifies the requester of the result. */
+    CompletionStage<SnapshotInfo> snapshotNow(OperationRequester requester) {
+        return completions.reportCompletionOf(
+                requester,
                 new CompletionEventPublisher.Subject("snapshot", "server", "data"),
                 snapshotNow(),
                 info -> Map.of("number", info.number(), "bytes", info.bytes()));
     }
 
     /**
-     * As {@link #backup(String)}, and notifies the requester of the result.
+     * Like {@link #backup(String)}, and also notifies the requester of the result.
      *
      * @throws SynapException INVALID_ARGUMENT
      */
-    CompletionStage<BackupReport> backup(String name, OperationRequester by) {
-        return completions.follow(
-                by,
+    CompletionStage<BackupReport> backup(String name, OperationRequester requester) {
+        return completions.reportCompletionOf(
+                requester,
                 new CompletionEventPublisher.Subject("backup", "backup", name),
                 backup(name),
                 report -> Map.of(
@@ -98,11 +98,10 @@ final class AdminOperations {
     }
 
     /**
-     * Backs the server up into a folder of its data directory: a name from the network never leads
-     * anywhere else.
+     * Writes a backup into a subfolder of the data folder. The name is validated to prevent path traversal.
      *
-     * @return fails with KEY_EXISTS if there is a backup with this name
-     * @throws SynapException INVALID_ARGUMENT if the name is not letters, digits, dots, dashes, underscores
+     * @return a future that fails with KEY_EXISTS if a backup with this name exists
+     * @throws SynapException INVALID_ARGUMENT unless the name consists of letters, digits, dots, dashes and underscores
      */
     CompletableFuture<BackupReport> backup(String name) {
         if (!BACKUP_NAME.matcher(name).matches()) {
@@ -112,18 +111,18 @@ final class AdminOperations {
         }
         NodePersistence persistence = storage.persistence();
         if (persistence == null) {
-            return notKept();
+            return persistenceDisabled();
         }
-        CompletableFuture<BackupReport> done = new CompletableFuture<>();
+        CompletableFuture<BackupReport> result = new CompletableFuture<>();
         Thread.ofVirtual().name("synap-backup").start(() -> {
             try {
-                done.complete(backup(
+                result.complete(backup(
                         persistence, persistence.directory().resolve(BACKUPS).resolve(name)));
-            } catch (IOException | RuntimeException failed) {
-                done.completeExceptionally(failed);
+            } catch (IOException | RuntimeException e) {
+                result.completeExceptionally(e);
             }
         });
-        return done;
+        return result;
     }
 
     private BackupReport backup(NodePersistence persistence, Path target) throws IOException {
@@ -132,10 +131,10 @@ final class AdminOperations {
         try {
             report = BackupCreator.create(
                     persistence, new DiskFileStore(), target, BackupCreator.HISTORY_FILE_TIMEOUT, this::isLeaderless);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             // A concurrent request may have completed a backup with the same name.
             ensureAbsent(target);
-            throw failed;
+            throw e;
         }
         return ShardGroupScope.addTo(report);
     }
@@ -145,14 +144,16 @@ final class AdminOperations {
         return cluster != null && storage.node().role() != ReplicationRole.PRIMARY && !cluster.hasLeaderContact();
     }
 
-    /** The message about a backup. */
+    /** Formats a backup report and its warnings for the user. */
     static String describe(BackupReport report) {
         return report.warnings().stream()
-                .map(each -> "\n" + BackupReport.WARNING + each)
+                .map(warning -> "\n" + BackupReport.WARNING + warning)
                 .collect(Collectors.joining("", report.describe(), ""));
     }
 
-    /** An interrupted backup does not count: the next one with its name replaces it. */
+    /**
+     * Throws if a backup exists at this path. An interrupted backup is ignored, because the next backup replaces it.
+     */
     private static void ensureAbsent(Path target) {
         if (Files.exists(target) && !Files.exists(target.resolve(DataDirectory.UNFINISHED))) {
             throw new SynapException(
@@ -167,56 +168,63 @@ final class AdminOperations {
 
     private Optional<SnapshotInfo> lastSnapshot() {
         return Optional.ofNullable(storage.persistence())
-                .flatMap(kept -> kept.manifest().manifest().snapshots().stream().findFirst());
+                .flatMap(persistence -> persistence.manifest().manifest().snapshots().stream().findFirst());
     }
 
-    /** The settings in force. */
-    List<LiveSettings.Shown> settings() {
-        return live.shown();
+    /** Returns the effective settings. */
+    List<LiveSettings.SettingDescription> settings() {
+        return liveSettings.describeAll();
     }
 
-    /** @throws SynapException INVALID_ARGUMENT if the setting cannot get this value */
+    /** @throws SynapException INVALID_ARGUMENT if the value is invalid for this setting */
     CompletionStage<Void> changeSetting(String name, String value) {
         try {
-            return live.commit(Map.of(name, value));
-        } catch (ConfigException wrong) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, String.join("; ", wrong.problems()));
+            return liveSettings.commit(Map.of(name, value));
+        } catch (ConfigException e) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, String.join("; ", e.problems()));
         }
     }
 
-    /** As {@link SynapServer#reload}. Fails with INVALID_ARGUMENT if the file is wrong. */
-    CompletableFuture<List<LiveSettings.Reloaded>> reload() {
+    /**
+     * Like {@link SynapServer#reload}, but asynchronous. Fails with INVALID_ARGUMENT if the configuration file is
+     * invalid.
+     */
+    CompletableFuture<List<LiveSettings.ReloadedSetting>> reload() {
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return reload(live);
-                    } catch (ConfigException wrong) {
-                        throw new SynapException(ErrorCode.INVALID_ARGUMENT, String.valueOf(wrong.getMessage()));
+                        return reload(liveSettings);
+                    } catch (ConfigException e) {
+                        throw new SynapException(ErrorCode.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
                     }
                 },
                 task -> Thread.ofVirtual().name("synap-reload").start(task));
     }
 
-    /** @throws ConfigException if the file is wrong */
-    static List<LiveSettings.Reloaded> reload(LiveSettings live) {
-        List<LiveSettings.Reloaded> changes = live.reload();
+    /**
+     * Reloads the configuration file and logs the changes.
+     *
+     * @throws ConfigException if the file is invalid
+     */
+    static List<LiveSettings.ReloadedSetting> reload(LiveSettings liveSettings) {
+        List<LiveSettings.ReloadedSetting> changes = liveSettings.reload();
         int applied = 0;
-        for (LiveSettings.Reloaded each : changes) {
-            if (each.applied()) {
+        for (LiveSettings.ReloadedSetting change : changes) {
+            if (change.applied()) {
                 applied++;
-                LOG.info("{} is {} from now on", each.name(), each.value());
+                LOG.info("{} changed to {}", change.name(), change.value());
             } else {
-                LOG.warn("{} can only become {} with a restart", each.name(), each.value());
+                LOG.warn("changing {} to {} requires a restart", change.name(), change.value());
             }
         }
         LOG.info(
-                "the configuration was read again: {} settings have changed, {} need a restart",
+                "reloaded the configuration; changes applied: {}, pending a restart: {}",
                 applied,
                 changes.size() - applied);
         return changes;
     }
 
-    /** Starts a clean stop. */
+    /** Starts a graceful shutdown. */
     void shutdown(boolean snapshotFirst) {
         if (!snapshotFirst || storage.persistence() == null) {
             shutdown.run();
@@ -230,7 +238,7 @@ final class AdminOperations {
         LOG.info("stopping after a snapshot (started: {})", !stopping.isDone());
     }
 
-    /** The fields of a section of INFO that only the whole server knows. */
+    /** Returns the server-wide fields of an INFO section. */
     Map<String, Object> info(String section) {
         return switch (section) {
             case "server" -> Map.of("synap_version", ServerVersion.current());
@@ -244,30 +252,30 @@ final class AdminOperations {
     }
 
     private Map<String, Object> persistenceInfo() {
-        Map<String, Object> facts = new LinkedHashMap<>();
+        Map<String, Object> fields = new LinkedHashMap<>();
         NodePersistence persistence = storage.persistence();
-        facts.put("aof_enabled", persistence == null ? 0 : 1);
+        fields.put("aof_enabled", persistence == null ? 0 : 1);
         ShardSequenceVector saved = lastSnapshot().map(last -> last.sequences()).orElse(ShardSequenceVector.ZERO);
-        facts.put("rdb_changes_since_last_save", saved.countUntil(storage.applied()));
+        fields.put("rdb_changes_since_last_save", saved.countUntil(storage.applied()));
         if (persistence == null) {
-            return facts;
+            return fields;
         }
-        facts.put("rdb_bgsave_in_progress", persistence.snapshots().isRunning() ? 1 : 0);
-        facts.put("rdb_saves", persistence.snapshots().taken());
+        fields.put("rdb_bgsave_in_progress", persistence.snapshots().isRunning() ? 1 : 0);
+        fields.put("rdb_saves", persistence.snapshots().completedCount());
         long lastNanos = persistence.snapshots().lastDurationNanos();
-        facts.put("rdb_last_bgsave_time_sec", lastNanos == 0 ? -1 : TimeUnit.NANOSECONDS.toSeconds(lastNanos));
-        facts.put("rdb_last_bgsave_status", persistence.snapshots().lastFailure() == null ? "ok" : "err");
-        facts.put(
+        fields.put("rdb_last_bgsave_time_sec", lastNanos == 0 ? -1 : TimeUnit.NANOSECONDS.toSeconds(lastNanos));
+        fields.put("rdb_last_bgsave_status", persistence.snapshots().lastFailure() == null ? "ok" : "err");
+        fields.put(
                 "aof_last_write_status",
                 persistence.log().failed() || persistence.log().capacity() != LogCapacity.ENOUGH ? "err" : "ok");
-        facts.put("aof_current_size", PersistenceMetrics.logBytes(persistence));
-        facts.put("synap_history", persistence.history().id());
-        facts.put("synap_log_fsyncs", persistence.log().syncs());
-        new HistoryMetrics(storage.node()).addInfo(facts);
-        return facts;
+        fields.put("aof_current_size", PersistenceMetrics.logBytes(persistence));
+        fields.put("synap_history", persistence.history().id());
+        fields.put("synap_log_fsyncs", persistence.log().syncCount());
+        new HistoryMetrics(storage.node()).addInfo(fields);
+        return fields;
     }
 
-    private static <T> CompletableFuture<T> notKept() {
+    private static <T> CompletableFuture<T> persistenceDisabled() {
         return CompletableFuture.failedFuture(
                 new SynapException(ErrorCode.NOT_SUPPORTED, "nothing is stored on disk: persistence.enabled is false"));
     }

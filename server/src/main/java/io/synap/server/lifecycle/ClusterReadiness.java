@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides whether a member or a spare can serve clients (decision 104). Thread-safe; it waits for neither a disk nor a quorum. */
 final class ClusterReadiness {
-    /** The grace periods need {@link #problem} to be called at this interval, also if nobody probes. */
+    /**
+     * The interval at which {@link #problem} must be called, even without readiness probes, to keep the grace periods
+     * up to date.
+     */
     static final long CHECK_MILLIS = 1_000;
 
     static final String RUNBOOK =
@@ -20,8 +23,8 @@ final class ClusterReadiness {
     private final LeaderTracker leadership;
     private final @Nullable ReplicatedLog log;
     private final LongSupplier clock;
-    private final ReadinessGracePeriod leader;
-    private final ReadinessGracePeriod shards;
+    private final ReadinessGracePeriod leaderGrace;
+    private final ReadinessGracePeriod shardsGrace;
 
     /** @param clock on the scale of {@link System#nanoTime} */
     ClusterReadiness(NodeStorage storage, LongSupplier clock) {
@@ -29,19 +32,19 @@ final class ClusterReadiness {
         this.leadership = Objects.requireNonNull(node.leadership());
         this.log = storage.replicatedLog();
         this.clock = clock;
-        this.leader = new ReadinessGracePeriod(clock);
-        this.shards = new ReadinessGracePeriod(clock);
+        this.leaderGrace = new ReadinessGracePeriod(clock);
+        this.shardsGrace = new ReadinessGracePeriod(clock);
     }
 
-    /** Why this node is not ready; null if it is. */
+    /** Returns the reason why this node is not ready, or null if it is ready. */
     @Nullable
     String problem() {
         ShardGroupTopology groups = node.groups();
         boolean hasShards =
-                groups.servesAny() || groups.others().stream().anyMatch(each -> groups.leader(each) != null);
+                groups.servesAny() || groups.others().stream().anyMatch(group -> groups.leader(group) != null);
         // A spare polls no other group, and forwards to its leader.
-        boolean hadShards = shards.observe(hasShards || log == null);
-        boolean hadLeader = leader.observe(!node.isBehindLeader() || leadership.otherLeader() != null);
+        boolean hadShards = shardsGrace.observe(hasShards || log == null);
+        boolean hadLeader = leaderGrace.observe(!node.isNonLeaderMember() || leadership.otherLeader() != null);
         if (leadership.links().isReloading()) {
             return "loading";
         }
@@ -62,6 +65,6 @@ final class ClusterReadiness {
         if (!hasShards && unlisted != 0) {
             return "group " + unlisted + " does not belong to the cluster; if it was removed, stop this node";
         }
-        return hadShards ? null : "group " + groups.self() + " serves no shard, and no other group answers it";
+        return hadShards ? null : "group " + groups.ownGroup() + " serves no shard, and no other group answers it";
     }
 }

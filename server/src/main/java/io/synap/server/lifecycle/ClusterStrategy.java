@@ -1,7 +1,7 @@
 package io.synap.server.lifecycle;
 
 /** How a server joins its Raft group and its grid. A restart within the process keeps it. */
-record ClusterStrategy(ClusterWiring.JoinStrategy joining, GridWiring.TransportFactory transports) {
+record ClusterStrategy(ClusterWiring.JoinStrategy joinStrategy, GridWiring.TransportFactory transports) {
     static final ClusterStrategy DEFAULT = joining(ClusterWiring::join);
 
     static ClusterStrategy joining(ClusterWiring.JoinStrategy joining) {

@@ -40,44 +40,44 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets the server take part in a cluster. No state. */
+/** Creates and connects the components that make a server a cluster member. Stateless. */
 public final class ClusterWiring {
     /** Makes a server a member of its cluster. */
     @FunctionalInterface
     interface JoinStrategy {
-        /** Returns what ends the membership. */
+        /** Joins the cluster. Closing the returned handle stops the member's cluster components. */
         AutoCloseable join(
                 SynapConfig config,
                 RaftGroupClient group,
                 NodeStorage storage,
-                ReplicationService copies,
+                ReplicationService replication,
                 MetricSourceRegistry telemetry,
                 Supplier<ClientPorts> ports,
                 Runnable restart,
-                ShardGroupWiring features)
+                ShardGroupWiring shardGroupWiring)
                 throws IOException;
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
 
     /** The settings that decide which commands a leader accepts. */
-    private static final List<String> LIMITS = List.of("limits.", "memory.", "rate_limit.");
+    private static final List<String> LIMIT_SETTING_PREFIXES = List.of("limits.", "memory.", "rate_limit.");
 
     private ClusterWiring() {}
 
     /** The role of a member, {@code leader} or {@code follower}; empty while it knows no leader. */
     public static String role(SynapServer member) {
         DataNode node = member.storage().node();
-        if (!node.isBehindLeader()) {
+        if (!node.isNonLeaderMember()) {
             return "leader";
         }
         return Objects.requireNonNull(node.leadership()).otherLeader() == null ? "" : "follower";
     }
 
     /**
-     * The cluster that the configuration names, or that was discovered; null for none.
+     * Returns a client for the configured or discovered Raft group, or null if there is none.
      *
-     * @throws ConfigException if the list of members is wrong
+     * @throws ConfigException if the member list is invalid
      */
     static @Nullable RaftGroupClient group(SynapConfig config) throws IOException {
         if (!config.cluster().enabled()) {
@@ -89,7 +89,7 @@ public final class ClusterWiring {
         String self = config.cluster().node();
         List<ClusterMember> members =
                 config.cluster().nodes().stream().map(ClusterMember::parse).toList();
-        if (members.stream().noneMatch(each -> each.name().equals(self))) {
+        if (members.stream().noneMatch(member -> member.name().equals(self))) {
             throw new ConfigException(List.of(
                     "cluster.nodes: no member has the name " + self + ", which is that of cluster.node; add it"));
         }
@@ -98,46 +98,49 @@ public final class ClusterWiring {
             throw new ConfigException(
                     List.of("cluster.nodes: two members have the same name or address; give each its own"));
         }
-        return GridWiring.listedGroup(config, members);
+        return GridWiring.configuredGroup(config, members);
     }
 
-    /** Returns what ends the membership. */
+    /**
+     * Starts the cluster components: the Raft member, or a full sync if the node has no replicated log. Closing the
+     * returned handle stops them.
+     */
     static AutoCloseable join(
             SynapConfig config,
             RaftGroupClient group,
             NodeStorage storage,
-            ReplicationService copies,
+            ReplicationService replication,
             MetricSourceRegistry telemetry,
             Supplier<ClientPorts> ports,
             Runnable restart,
-            ShardGroupWiring features)
+            ShardGroupWiring shardGroupWiring)
             throws IOException {
         Map<String, String> limits = limits(config);
         telemetry.add(new MemberLinkMetrics(
                 Objects.requireNonNull(storage.node().leadership()).links()));
         ReplicatedLog replicatedLog = storage.replicatedLog();
         if (replicatedLog == null) {
-            MemberFullSync copy = new MemberFullSync(
+            MemberFullSync fullSync = new MemberFullSync(
                     config.cluster(),
                     group,
                     storage.node(),
                     storage,
-                    () -> setup(storage.node(), limits),
+                    () -> capabilities(storage.node(), limits),
                     ports.get(),
-                    copies,
+                    replication,
                     restart);
-            copy.start();
-            copies.startRepair(group, config.cluster().node());
-            // It copies the data of a member that has a leader.
-            telemetry.add(families -> ClusterMetrics.leaderKnown(families, copies.isConnected()));
+            fullSync.start();
+            replication.startRepair(group, config.cluster().node());
+            // A connected full sync implies a known leader, because its source is a member that has one.
+            telemetry.add(families -> ClusterMetrics.collectLeaderKnown(families, replication.isConnected()));
             ShardGroupRpcServer rpc = ShardGroupRpcServer.ofSpare(
                     storage.node(),
                     group,
-                    Objects.requireNonNull(storage.source()).log());
-            features.shareState(rpc.rpcClient());
-            maintainDiscovery(config, group, rpc, features);
+                    Objects.requireNonNull(storage.storage()).log());
+            shardGroupWiring.shareState(rpc.rpcClient());
+            maintainDiscovery(config, group, rpc, shardGroupWiring);
             return () -> {
-                copy.close();
+                fullSync.close();
                 rpc.close();
             };
         }
@@ -147,31 +150,31 @@ public final class ClusterWiring {
                 storage.node(),
                 storage,
                 replicatedLog,
-                () -> setup(storage.node(), limits),
+                () -> capabilities(storage.node(), limits),
                 ports,
                 () -> telemetry
-                        .traffic()
+                        .requestSources()
                         .mapToLong(RequestMetricSource::connections)
                         .sum(),
-                copies,
+                replication,
                 restart));
-        features.connect(membership.groups());
+        shardGroupWiring.connect(membership.shardGroupRpcServer());
         telemetry.add(RebalanceCoordinator.start(
-                membership.groups().rpcClient(),
+                membership.shardGroupRpcServer().rpcClient(),
                 new ShardGroupAdmin(new ShardLeaderClientFactory(storage.node(), group)),
                 config.cluster().autoRebalance()));
-        maintainDiscovery(config, group, membership.groups(), features);
+        maintainDiscovery(config, group, membership.shardGroupRpcServer(), shardGroupWiring);
         membership.start();
-        copies.startRepair(group, config.cluster().node());
+        replication.startRepair(group, config.cluster().node());
         telemetry.add(new ClusterMetrics(membership, storage.node()));
         return membership;
     }
 
     private static void maintainDiscovery(
-            SynapConfig config, RaftGroupClient group, ShardGroupRpcServer rpc, ShardGroupWiring features)
+            SynapConfig config, RaftGroupClient group, ShardGroupRpcServer rpc, ShardGroupWiring shardGroupWiring)
             throws IOException {
         if (config.hasGrid()) {
-            DiscoveryMaintenance.start(config, GridWiring.self(config), group, rpc.rpcClient(), features.grid());
+            DiscoveryMaintenance.start(config, GridWiring.self(config), group, rpc.rpcClient(), shardGroupWiring.grid());
         }
     }
 
@@ -179,8 +182,8 @@ public final class ClusterWiring {
     static boolean leave(@Nullable AutoCloseable membership) {
         try (AutoCloseable _ = membership) {
             return true;
-        } catch (Exception failed) { // AutoCloseable allows any
-            LOG.error("the cluster could not be left", failed);
+        } catch (Exception e) { // AutoCloseable allows any
+            LOG.error("failed to stop the cluster member", e);
             return false;
         }
     }
@@ -195,31 +198,31 @@ public final class ClusterWiring {
 
     private static Map<String, String> limits(SynapConfig config) {
         return new LiveSettings(config)
-                .shown().stream()
-                        .filter(each -> LIMITS.stream().anyMatch(each.name()::startsWith))
-                        .collect(Collectors.toMap(LiveSettings.Shown::name, LiveSettings.Shown::value));
+                .describeAll().stream()
+                        .filter(setting -> LIMIT_SETTING_PREFIXES.stream().anyMatch(setting.name()::startsWith))
+                        .collect(Collectors.toMap(LiveSettings.SettingDescription::name, LiveSettings.SettingDescription::value));
     }
 
-    private static MemberCapabilities setup(DataNode node, Map<String, String> limits) {
-        Map<String, String> present = new TreeMap<>(limits);
-        // It can change while the server runs, and its default is a percentage.
-        present.put("memory.max", (node.budget().maxBytes() >> 20) + MemberCapabilities.MEGABYTES);
-        present.put("memory.policy", node.budget().policy().toString());
+    private static MemberCapabilities capabilities(DataNode node, Map<String, String> limits) {
+        Map<String, String> currentLimits = new TreeMap<>(limits);
+        // Reports the effective memory limit, because the setting can change at runtime and defaults to a percentage.
+        currentLimits.put("memory.max", (node.budget().maxBytes() >> 20) + MemberCapabilities.MEGABYTES);
+        currentLimits.put("memory.policy", node.budget().policy().toString());
         return new MemberCapabilities(
-                ServerVersion.current(), FeatureLevel.MAX, node.featureLevel().get(), present);
+                ServerVersion.current(), FeatureLevel.MAX, node.featureLevel().get(), currentLimits);
     }
 
     /**
-     * Gives the members of a new cluster the same numbers, which nobody else knows: the members' list and their secret decide
-     * them.
+     * Returns a generator that is seeded from the member list and the replication secret. All founding members get the
+     * same sequence, and outsiders cannot predict it.
      */
-    static RandomGenerator random(SynapConfig config) throws IOException {
+    static RandomGenerator sharedRandom(SynapConfig config) throws IOException {
         ReplicationSecret secret = ReplicationWiring.secret(config.replication());
         List<String> group = config.isDiscovered()
                 ? List.of(config.grid().cluster(), config.grid().group())
                 : config.cluster().nodes();
-        byte[] known = String.join(",", group).getBytes(StandardCharsets.UTF_8);
+        byte[] groupIdentity = String.join(",", group).getBytes(StandardCharsets.UTF_8);
         return new SplittableRandom(
-                ByteBuffer.wrap(secret.proof("hash seed", known, new byte[0])).getLong());
+                ByteBuffer.wrap(secret.proof("hash seed", groupIdentity, new byte[0])).getLong());
     }
 }

@@ -1,5 +1,6 @@
 package io.synap.server.lifecycle;
 
+import io.synap.protocol.text.Plural;
 import io.synap.server.config.DirectMemory;
 import io.synap.server.config.ServerConfig;
 import io.synap.server.config.SynapConfig;
@@ -14,17 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Starts the threads that read sockets, on the configured transport. */
+/** Starts the event loops on the configured Netty transport, and checks the file descriptor limit. */
 final class EventLoopFactory {
     private static final Logger LOG = LoggerFactory.getLogger(EventLoopFactory.class);
 
-    /** The bytes the log may write until the next fsync, which closes full segments. */
-    private static final long WRITTEN_BYTES = 256L << 20;
+    /** The bytes that the log may write between two fsyncs. Full segments stay open until the next fsync. */
+    private static final long UNSYNCED_BYTES_MAX = 256L << 20;
 
     private static final long SEGMENTS_MAX = 64;
 
     /** File descriptors per event loop: a selector and its wakeup. */
-    private static final int FILES_EACH = 3;
+    private static final int FILES_PER_LOOP = 3;
 
     /** The descriptors a cluster member opens later: its Raft log and peer connections. */
     private static final int MEMBER_FILES = 64;
@@ -32,12 +33,13 @@ final class EventLoopFactory {
     private EventLoopFactory() {}
 
     /**
-     * Checks the limit of open files before anything starts: a process without a free file cannot even load the classes to stop with.
+     * Checks the open file limit before anything starts, because a process without a free descriptor cannot even load
+     * the classes that it needs to shut down.
      *
-     * @throws IOException if it allows no clients
+     * @throws IOException if the limit allows no clients
      */
     static void ensureCapacity(SynapConfig config) throws IOException {
-        var _ = clientCapacity(config, (long) config.server().eventLoopCount() * FILES_EACH);
+        var _ = clientCapacity(config, (long) config.server().eventLoopCount() * FILES_PER_LOOP);
         DirectMemory direct = DirectMemory.of(config);
         if (direct.hasTooManyLoops()) {
             LOG.warn(
@@ -51,11 +53,11 @@ final class EventLoopFactory {
     /** @throws IllegalArgumentException if the transport is not available on this machine */
     static Vertx start(ServerConfig config) {
         Transport transport = transport(config);
-        LOG.info("{} event loops on {}", config.eventLoopCount(), transport.name());
+        LOG.info("{} on {}", Plural.of(config.eventLoopCount(), "event loop"), transport.name());
         return start(transport, config.eventLoopCount());
     }
 
-    /** One more event loop, so that clients do not wait while a replica receives a copy of all data. */
+    /** Starts a separate event loop for replication, so that a full sync does not delay clients. */
     static Vertx startForReplicas(ServerConfig config) {
         return start(transport(config), 1);
     }
@@ -67,49 +69,49 @@ final class EventLoopFactory {
 
     private static Transport transport(ServerConfig config) {
         return switch (config.transport()) {
-            case AUTO -> automatic();
-            case IO_URING -> demand(Transport.IO_URING);
-            case EPOLL -> demand(Transport.EPOLL);
+            case AUTO -> bestAvailable();
+            case IO_URING -> requireAvailable(Transport.IO_URING);
+            case EPOLL -> requireAvailable(Transport.EPOLL);
             case NIO -> Transport.NIO;
         };
     }
 
     /**
-     * Lowers the number of clients to what the limit of open files and the heap allow, and logs that.
+     * Caps the number of clients at what the open file limit and the heap allow, and logs the cap.
      *
-     * @throws IOException if they allow none
+     * @throws IOException if they allow no clients
      */
     static void limitClients(SynapConfig config) throws IOException {
-        int room = clientCapacity(config, 0);
-        if (clients(config) > room) {
-            // The transports share the capacity, so it is only too small if one of them can never have its maximum.
-            LOG.atLevel(Math.max(httpClients(config), respClients(config)) > room ? Level.WARN : Level.INFO)
+        int capacity = clientCapacity(config, 0);
+        if (configuredClients(config) > capacity) {
+            // The transports share the capacity. Warn only if a single transport's maximum exceeds it.
+            LOG.atLevel(Math.max(httpClients(config), respClients(config)) > capacity ? Level.WARN : Level.INFO)
                     .log(
                             "the limit of open files (ulimit -n) and the heap (-Xmx) allow {} clients at once, over all"
                                     + " transports, not the {} of http.connections_max and resp.connections_max",
-                            room,
-                            clients(config));
+                            capacity,
+                            configuredClients(config));
         }
     }
 
     /**
-     * Measures how many clients there can be.
+     * Computes the maximum number of client connections.
      *
-     * @param files what else will be opened
+     * @param extraFiles further file descriptors that will be opened
      */
-    private static int clientCapacity(SynapConfig config, long files) throws IOException {
+    private static int clientCapacity(SynapConfig config, long extraFiles) throws IOException {
         long segments =
-                Math.min(SEGMENTS_MAX, WRITTEN_BYTES / config.persistence().segmentBytes());
-        int member = config.cluster().enabled() ? MEMBER_FILES : 0;
-        int room = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + member + files);
-        if (room < 1 && clients(config) > 0) {
+                Math.min(SEGMENTS_MAX, UNSYNCED_BYTES_MAX / config.persistence().segmentBytes());
+        int memberFiles = config.cluster().enabled() ? MEMBER_FILES : 0;
+        int capacity = ConnectionLimit.measure(config.feed().catchUpsMax() + segments + memberFiles + extraFiles);
+        if (capacity < 1 && configuredClients(config) > 0) {
             throw new IOException(
                     "the limit of open files allows no clients; raise it, for example with ulimit -n 1024");
         }
-        return room;
+        return capacity;
     }
 
-    private static int clients(SynapConfig config) {
+    private static int configuredClients(SynapConfig config) {
         return httpClients(config) + respClients(config);
     }
 
@@ -121,11 +123,11 @@ final class EventLoopFactory {
         return config.resp().enabled() ? config.resp().connectionsMax() : 0;
     }
 
-    private static Transport automatic() {
+    private static Transport bestAvailable() {
         return isAvailable(Transport.EPOLL) ? Transport.EPOLL : Transport.NIO;
     }
 
-    private static Transport demand(Transport transport) {
+    private static Transport requireAvailable(Transport transport) {
         if (!isAvailable(transport)) {
             throw new IllegalArgumentException("server.transport is not available on this machine; use auto");
         }

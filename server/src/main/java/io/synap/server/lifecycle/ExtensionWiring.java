@@ -35,83 +35,83 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the extensions with the server. Thread-safe. They have an embedded endpoint of their own, so their calls
- * neither count in the metrics of commands nor hold up other clients in the process.
+ * Connects the extensions to the server. Thread-safe. Extensions use their own embedded endpoint, so their calls
+ * neither count in the command metrics nor delay other in-process clients.
  */
 public final class ExtensionWiring implements AutoCloseable {
     private static final int SUBSCRIPTIONS_MAX = LiveTailService.TAILS_MAX + 1024;
 
     private final List<ExtensionMetrics> metrics = ExtensionRegistry.newMetrics();
     /** Null if the extensions are switched off. */
-    private final @Nullable LogSourceSockets network;
+    private final @Nullable LogSourceSockets sourceSockets;
 
-    private final ExtensionHost service;
+    private final ExtensionHost host;
 
     // Guarded by this.
-    private @Nullable HandlerDependencies services;
-    private @Nullable EmbeddedEndpoint edge;
+    private @Nullable HandlerDependencies handlerDependencies;
+    private @Nullable EmbeddedEndpoint endpoint;
 
     private final class AccountPasswords implements SharePasswordHasher {
         @Override
         public CompletionStage<String> hash(String password) {
-            return services().accounts().changes().hashed(password);
+            return handlerDependencies().accounts().writer().hashPassword(password);
         }
 
         @Override
         public CompletionStage<Boolean> matches(String hash, String password, String address) {
-            return services().accounts().matches(hash, password, address);
+            return handlerDependencies().accounts().matches(hash, password, address);
         }
     }
 
-    /** @param data the data directory; empty without persistence */
-    public ExtensionWiring(SynapConfig all, DataNode node, Optional<Path> data) {
-        LogsConfig config = all.logs();
+    /** @param dataFolder empty without persistence */
+    public ExtensionWiring(SynapConfig serverConfig, DataNode node, Optional<Path> dataFolder) {
+        LogsConfig config = serverConfig.logs();
         node.budget()
-                .logs()
-                .limit(new ExtensionMemoryBudget.Limits(
+                .extensions()
+                .setLimits(new ExtensionMemoryBudget.Limits(
                         config.storedBytesMax(), config.projectBytesMax(), config.projectCeilings()));
         ExtensionContext dependencies = new ExtensionContext(metrics);
-        network = config.enabled() ? new LogSourceSockets(node, new ProxyEnvironment(System.getenv())) : null;
-        if (network != null) {
+        sourceSockets = config.enabled() ? new LogSourceSockets(node, new ProxyEnvironment(System.getenv())) : null;
+        if (sourceSockets != null) {
             List.of(
                             node.clock(),
-                            network,
-                            new HttpAndMailSender(network, config),
+                            sourceSockets,
+                            new HttpAndMailSender(sourceSockets, config),
                             new AccountPasswords(),
-                            ExtensionHistoryAdapter.of(node.history(), data),
+                            ExtensionHistoryAdapter.of(node.history(), dataFolder),
                             (ExtensionFeatureLevel) level -> node.featureLevel().use(level, node.leadership() != null),
                             (ExtensionStorageBudget)
-                                    name -> node.budget().logs().freeBytes(node, name),
-                            ExtensionCaller.over((by, subject, result, error) ->
-                                    services().reports().ended(by, subject, result, error)))
+                                    name -> node.budget().extensions().freeBytes(node, name),
+                            ExtensionCaller.completionNotifier((requester, subject, result, error) ->
+                                    handlerDependencies().reports().onCompleted(requester, subject, result, error)))
                     .forEach(dependencies::add);
-            ExtensionConfigMapper.of(all, node.budget().familiesMaxBytes(), data)
+            ExtensionConfigMapper.of(serverConfig, node.budget().messagingMaxBytes(), dataFolder)
                     .forEach(dependencies::add);
         }
-        service = new ExtensionHost(node, config, dependencies, () -> services().performance(), this::client);
+        host = new ExtensionHost(node, config, dependencies, () -> handlerDependencies().performance(), this::client);
     }
 
     List<ExtensionMetrics> metrics() {
         return metrics;
     }
 
-    public ExtensionHost service() {
-        return service;
+    public ExtensionHost host() {
+        return host;
     }
 
-    /** Called before clients are served. The services contain {@link #service}. */
-    public void open(HandlerDependencies all, AuditLog audit, Vertx vertx, boolean isMember) {
+    /** Starts the extensions, before clients are served. The handler dependencies contain {@link #host}. */
+    public void open(HandlerDependencies handlerDependencies, AuditLog audit, Vertx vertx, boolean isMember) {
         synchronized (this) {
-            services = all;
+            this.handlerDependencies = handlerDependencies;
         }
-        service.open(audit);
+        host.open(audit);
         if (isMember) {
-            var _ = vertx.setPeriodic(1000, timer -> service.standBy());
+            var _ = vertx.setPeriodic(1000, timer -> host.standBy());
         }
     }
 
-    private synchronized HandlerDependencies services() {
-        HandlerDependencies all = services;
+    private synchronized HandlerDependencies handlerDependencies() {
+        HandlerDependencies all = handlerDependencies;
         if (all == null) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
@@ -119,24 +119,24 @@ public final class ExtensionWiring implements AutoCloseable {
     }
 
     private synchronized SynapClient client() {
-        HandlerDependencies all = services();
-        if (edge == null) {
-            edge = new EmbeddedEndpoint(all, () -> CommandMetricsRecorder.NONE, SUBSCRIPTIONS_MAX);
+        HandlerDependencies handlerDependencies = handlerDependencies();
+        if (endpoint == null) {
+            endpoint = new EmbeddedEndpoint(handlerDependencies, () -> CommandMetricsRecorder.NONE, SUBSCRIPTIONS_MAX);
         }
-        return SynapClient.over(edge.newTransport(ClientIdentity.SERVER), new ClientOptions());
+        return SynapClient.over(endpoint.newTransport(ClientIdentity.SERVER), new ClientOptions());
     }
 
     /** No extension executes a command after this method has returned. */
     @Override
     public void close() {
-        service.close();
-        if (network != null) {
-            network.close();
+        host.close();
+        if (sourceSockets != null) {
+            sourceSockets.close();
         }
         synchronized (this) {
-            services = null;
-            if (edge != null) {
-                edge.close();
+            handlerDependencies = null;
+            if (endpoint != null) {
+                endpoint.close();
             }
         }
     }

@@ -26,7 +26,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The grid of a server and the discovery of its group, if they are configured. Thread-safe. */
+/**
+ * Starts the server's grid (the Hazelcast directory and message bus) and the discovery of its shard group, if they are
+ * configured. Thread-safe.
+ */
 final class GridWiring implements AutoCloseable {
     /** Creates the transport of a node's grid. */
     @FunctionalInterface
@@ -75,9 +78,9 @@ final class GridWiring implements AutoCloseable {
     static GridTransport hazelcast(GridConfig settings) {
         try {
             return HazelcastTransport.of(settings);
-        } catch (NoClassDefFoundError missing) {
+        } catch (NoClassDefFoundError e) {
             throw new ConfigException(List.of("grid.enabled: add the library io.vertx:vertx-hazelcast to the class"
-                    + " path, which lacks " + missing.getMessage()));
+                    + " path, which lacks " + e.getMessage()));
         }
     }
 
@@ -85,75 +88,81 @@ final class GridWiring implements AutoCloseable {
     static ClusterMember self(SynapConfig config) {
         String name = config.cluster().node();
         String host = config.grid().host();
-        String byDefault = (host.contains(":") ? "[" + host + "]" : host) + ":" + RAFT_PORT;
+        String defaultAddress = (host.contains(":") ? "[" + host + "]" : host) + ":" + RAFT_PORT;
         return config.cluster().nodes().stream()
                 .map(ClusterMember::parse)
-                .filter(each -> each.name().equals(name))
+                .filter(member -> member.name().equals(name))
                 .findFirst()
-                .orElse(new ClusterMember(name, config.grid().raftAddress().orElse(byDefault)));
+                .orElse(new ClusterMember(name, config.grid().raftAddress().orElse(defaultAddress)));
     }
 
-    /** Opens the data. At the first start of a discovered node, it first waits until the node's group is found. */
+    /** Opens the node's storage. With discovery, the first start blocks until the node's group is found. */
     NodeStorage openStorage(Clock clock) throws IOException {
-        DiscoveredMembers found = null;
+        DiscoveredMembers discovered = null;
         if (grid != null && config.isDiscovered() && discoveredGroup(config) == null) {
-            found = new GroupDiscovery(config.grid(), grid, config.tls().ofMembers()).await();
+            discovered = new GroupDiscovery(config.grid(), grid, config.tls().raftTls()).await();
         }
         NodeStorage storage = NodeStorage.open(config, clock);
         if (grid != null) {
             grid.suspendWhile(storage.node().groups().recognition()::isCopy);
         }
         try {
-            if (found != null) {
-                found.write(config.persistence().dir());
-            } else if (hasNamedGroup() && !config.isDiscovered() && isNew(storage)) {
-                storeListed(true);
+            if (discovered != null) {
+                discovered.write(config.persistence().dir());
+            } else if (hasNamedGroup() && !config.isDiscovered() && isEmpty(storage)) {
+                storeConfiguredMembers(true);
             }
             return storage;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             storage.close();
-            throw failed;
+            throw e;
         }
     }
 
-    private static boolean isNew(NodeStorage storage) {
-        return Objects.requireNonNull(storage.source()).sequences().total() == 0;
+    private static boolean isEmpty(NodeStorage storage) {
+        return Objects.requireNonNull(storage.storage()).sequences().total() == 0;
     }
 
     private boolean hasNamedGroup() {
         return grid != null && !config.grid().group().equals(GridConfig.FIRST_GROUP);
     }
 
-    private void storeListed(boolean bootstraps) throws IOException {
-        List<ClusterMember> listed =
+    private void storeConfiguredMembers(boolean bootstraps) throws IOException {
+        List<ClusterMember> configured =
                 config.cluster().nodes().stream().map(ClusterMember::parse).toList();
-        new DiscoveredMembers(config.grid().group(), bootstraps, listed)
+        new DiscoveredMembers(config.grid().group(), bootstraps, configured)
                 .write(config.persistence().dir());
     }
 
-    /** As {@link ClusterWiring#group}. A node with {@code cluster.nodes} asks the grid's nodes before it bootstraps. */
+    /**
+     * Like {@link ClusterWiring#group}. A node with {@code cluster.nodes} also consults the grid before it bootstraps a
+     * cluster.
+     */
     @Nullable
     RaftGroupClient group() throws IOException {
         RaftGroupClient group = ClusterWiring.group(config);
         if (group != null && grid != null && !config.isDiscovered()) {
-            Path data = config.persistence().dir();
-            group.bootstrapGuard().consult(new FounderDirectory(grid, data));
+            Path dataFolder = config.persistence().dir();
+            group.bootstrapGuard().setDirectory(new FounderDirectory(grid, dataFolder));
         }
         return group;
     }
 
-    /** The members of {@code cluster.nodes}, and those of a cluster that the node has found in the grid. */
-    static RaftGroupClient listedGroup(SynapConfig config, List<ClusterMember> listed) throws IOException {
-        Path data = config.persistence().dir();
-        DiscoveredMembers joined = config.hasGrid() ? FounderDirectory.stored(data) : null;
+    /**
+     * Returns a client for the members in {@code cluster.nodes}, plus the members of any existing cluster that the node
+     * has found in the grid.
+     */
+    static RaftGroupClient configuredGroup(SynapConfig config, List<ClusterMember> configured) throws IOException {
+        Path dataFolder = config.persistence().dir();
+        DiscoveredMembers joined = config.hasGrid() ? FounderDirectory.stored(dataFolder) : null;
         if (joined == null) {
-            return new RaftGroupClient(listed, config.tls().ofMembers());
+            return new RaftGroupClient(configured, config.tls().raftTls());
         }
-        for (ClusterMember each : listed) {
-            joined = joined.including(each);
+        for (ClusterMember member : configured) {
+            joined = joined.including(member);
         }
         RaftGroupClient group =
-                new RaftGroupClient(joined.members(), config.tls().ofMembers());
+                new RaftGroupClient(joined.members(), config.tls().raftTls());
         group.bootstrapGuard().forbid();
         return group;
     }
@@ -170,31 +179,37 @@ final class GridWiring implements AutoCloseable {
                             + "; use that name, or an empty folder (--data)"));
         }
         RaftGroupClient group = new RaftGroupClient(
-                stored.including(self(config)).members(), config.tls().ofMembers());
+                stored.including(self(config)).members(), config.tls().raftTls());
         if (!stored.bootstraps()) {
             group.bootstrapGuard().forbid();
         }
         return group;
     }
 
-    /** Null unless the node can belong to a group that still has to be added to the cluster. Called once, before clients connect. */
+    /**
+     * Returns the rule that refuses clients until the node's group is added to the cluster, or null if the group cannot
+     * be pending. Called once, before clients connect.
+     */
     @Nullable
     PendingGroupRule pendingGroup(DataNode node) throws IOException {
-        if (hasNamedGroup() && (config.isDiscovered() || isListedFounder(node))) {
+        if (hasNamedGroup() && (config.isDiscovered() || isConfiguredFounder(node))) {
             pendingGroup = new PendingGroupRule(node);
         }
         return pendingGroup;
     }
 
-    /** False for a node that is older than the name of its group, and from its first start with data on. */
-    private boolean isListedFounder(DataNode node) throws IOException {
+    /**
+     * Returns whether this node founds a group that can still be added to a cluster. False if the node existed before
+     * its group got a name, and permanently false once it has started with data.
+     */
+    private boolean isConfiguredFounder(DataNode node) throws IOException {
         DiscoveredMembers stored = DiscoveredMembers.read(config.persistence().dir());
         if (stored == null || !stored.bootstraps()) {
             return false;
         }
         boolean canBeAdded = ShardGroupNameRegistry.canBeAdded(node);
         if (!canBeAdded) {
-            storeListed(false);
+            storeConfiguredMembers(false);
         }
         return canBeAdded;
     }

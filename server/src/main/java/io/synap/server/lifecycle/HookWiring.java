@@ -17,14 +17,14 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
-/** Gives each event loop of HTTP the rules of namespaces and a client for hooks. No state. */
+/** Gives each HTTP event loop a namespace authorizer and a hook client. Stateless. */
 final class HookWiring {
     private HookWiring() {}
 
     /**
-     * Nothing if the configuration has no namespace and no hook.
+     * Returns the factories for each event loop; empty if no namespace and no connect hook is configured.
      *
-     * @throws IOException as {@link #secret}
+     * @throws IOException see {@link #secret}
      */
     static List<SubscriptionTransport.Factory> of(SynapConfig config, MetricSourceRegistry telemetry)
             throws IOException {
@@ -46,12 +46,12 @@ final class HookWiring {
                 realtime.timeoutMillis(),
                 realtime.connectionsMax(),
                 Math.toIntExact(realtime.answerBytesMax()));
-        Semaphore places = new Semaphore(realtime.callsMax());
-        HookMetrics metrics = new HookMetrics(() -> realtime.callsMax() - places.availablePermits());
+        Semaphore callPermits = new Semaphore(realtime.callsMax());
+        HookMetrics metrics = new HookMetrics(() -> realtime.callsMax() - callPermits.availablePermits());
         telemetry.add(metrics);
         return List.of(loop -> {
             HookClient hookClient = new HookClient(
-                    settings, places, metrics, loop.node().clock(), loop.vertx().getOrCreateContext());
+                    settings, callPermits, metrics, loop.node().clock(), loop.vertx().getOrCreateContext());
             loop.commands().setAuthorizer(new HookNamespaceAuthorizer(loop.commands(), hookClient));
             return new SubscriptionTransport() {
                 @Override
@@ -63,9 +63,9 @@ final class HookWiring {
     }
 
     /**
-     * Checks that the hooks have what they need. Returns the secret that signs them; empty if there is none.
+     * Validates the hook settings and returns the signing secret, which is empty if none is configured.
      *
-     * @throws IOException if its file cannot be read, or has something else
+     * @throws IOException if the secret file is unreadable or invalid
      */
     static String secret(RealtimeConfig realtime) throws IOException {
         realtime.ensureComplete();
@@ -75,8 +75,8 @@ final class HookWiring {
         String secret = SecretFile.read(FilePaths.of(realtime.secretFile().get()), 1);
         try {
             var _ = WebhookSignature.key(secret);
-        } catch (SynapException wrong) {
-            throw new IOException("realtime.secret_file: " + wrong.getMessage(), wrong);
+        } catch (SynapException e) {
+            throw new IOException("realtime.secret_file: " + e.getMessage(), e);
         }
         return secret;
     }

@@ -95,7 +95,7 @@ final class HttpWiring implements ServerAdmin {
     private final WebSocketMetrics webSocketMetrics = new WebSocketMetrics();
     private final SseStreamMetrics sseMetrics = new SseStreamMetrics();
     private final McpToolMetrics mcpMetrics = new McpToolMetrics();
-    private final ChangeFeed changes;
+    private final ChangeFeed changeFeed;
     private final PubSubService pubSub;
     private final RespServer resp;
     private final ReplicationAdmin replication;
@@ -109,7 +109,7 @@ final class HttpWiring implements ServerAdmin {
             AdminOperations operations,
             MetricSourceRegistry telemetry,
             CommandMetrics commandMetrics,
-            ChangeFeed changes,
+            ChangeFeed changeFeed,
             PubSubService pubSub,
             RespServer resp,
             ReplicationAdmin replication,
@@ -120,7 +120,7 @@ final class HttpWiring implements ServerAdmin {
         this.cluster =
                 group == null ? null : new ClusterAdmin(group, config.cluster().node(), storage.node());
         this.clusterReadiness = group == null ? null : new ClusterReadiness(storage, System::nanoTime);
-        this.changes = changes;
+        this.changeFeed = changeFeed;
         this.config = config;
         this.storage = storage;
         this.operations = operations;
@@ -148,24 +148,24 @@ final class HttpWiring implements ServerAdmin {
                         config.limits().commandBatchMax(),
                         config.limits().scanCountMax(),
                         CommandLimits.DEFAULTS.replyBytesMax()),
-                RespWiring.streams(config),
-                RespWiring.queues(config),
+                RespWiring.streamLimits(config),
+                RespWiring.queueLimits(config),
                 topicLimits(config),
-                changes,
+                changeFeed,
                 rooms,
                 completions,
                 pubSub,
-                PubSubWiring.channels(config.pubsub()),
+                PubSubWiring.subscriberLimits(config.pubsub()),
                 this,
                 performance,
                 new HttpConnectionRegistry(storage.node()),
                 accounts,
                 logs,
-                completions::ended,
-                new CollectionHandlerRegistry.Shared(storage.node(), resp.commands()));
+                completions::onCompleted,
+                new CollectionHandlerRegistry.Shared(storage.node(), resp.commandBridge()));
     }
 
-    HttpApiServer.Setup setup(HandlerDependencies services, ListenerTls tls, PeerTls peers, RequestTracer tracing)
+    HttpApiServer.Setup setup(HandlerDependencies handlerDependencies, ListenerTls tls, PeerTls peers, RequestTracer tracing)
             throws IOException {
         HttpConfig http = config.http();
         return new HttpApiServer.Setup(
@@ -177,70 +177,70 @@ final class HttpWiring implements ServerAdmin {
                 config.server().eventLoopCount(),
                 new CorsOriginGuard(http.origins(), http.serverNames(), http.isExposed()),
                 new TrustedProxies(http.trustedProxies()),
-                services,
+                handlerDependencies,
                 limits(http),
                 httpMetrics,
                 new CommandMetricsRecorder(commandMetrics, tracing),
                 new RequestIdGenerator(),
-                Stream.concat(live().stream(), HookWiring.of(config, telemetry).stream())
+                Stream.concat(subscriptionTransports().stream(), HookWiring.of(config, telemetry).stream())
                         .toList(),
                 stallMillis());
     }
 
-    private List<SubscriptionTransport.Factory> live() {
-        SseLimits events = events(config.sse());
-        WebSocketSettings sockets = webSockets(config.websocket());
-        ConnectionBufferBudget buffers = new ConnectionBufferBudget(sockets.buffersBytesMax());
-        McpSettings tools = new McpSettings(
+    private List<SubscriptionTransport.Factory> subscriptionTransports() {
+        SseLimits sseLimits = sseLimits(config.sse());
+        WebSocketSettings socketSettings = webSocketSettings(config.websocket());
+        ConnectionBufferBudget buffers = new ConnectionBufferBudget(socketSettings.buffersBytesMax());
+        McpSettings mcpSettings = new McpSettings(
                 config.logs().enabled(),
                 ExtensionConfigMapper.publicUrl(config),
                 ExtensionConfigMapper.redaction(config.logs()),
                 () -> McpLogTools.CATALOGUE);
-        McpLongPollRegistry waits = new McpLongPollRegistry();
+        McpLongPollRegistry longPolls = new McpLongPollRegistry();
         OpenApiRoutes openApi = new OpenApiRoutes(ServerVersion.current());
         return List.of(
-                loop -> new SseRoutes(loop, events, sseMetrics),
-                loop -> new McpRoutes(loop, ServerVersion.current(), tools, mcpMetrics, waits),
-                loop -> new WebSocketEndpoint(loop, sockets, buffers, webSocketMetrics.newCounters()),
+                loop -> new SseRoutes(loop, sseLimits, sseMetrics),
+                loop -> new McpRoutes(loop, ServerVersion.current(), mcpSettings, mcpMetrics, longPolls),
+                loop -> new WebSocketEndpoint(loop, socketSettings, buffers, webSocketMetrics.newCounters()),
                 _ -> openApi);
     }
 
     private long stallMillis() {
-        int events = config.sse().stallSeconds();
-        int sockets = config.websocket().stallSeconds();
-        return events == 0 || sockets == 0 ? 0 : TimeUnit.SECONDS.toMillis(Math.max(events, sockets));
+        int sseSeconds = config.sse().stallSeconds();
+        int webSocketSeconds = config.websocket().stallSeconds();
+        return sseSeconds == 0 || webSocketSeconds == 0 ? 0 : TimeUnit.SECONDS.toMillis(Math.max(sseSeconds, webSocketSeconds));
     }
 
-    private WebSocketSettings webSockets(WebSocketConfig given) {
+    private WebSocketSettings webSocketSettings(WebSocketConfig webSocketConfig) {
         return new WebSocketSettings(
-                given.compression(),
-                Math.toIntExact(given.messageBytesMax()),
-                given.outputBytesMax(),
+                webSocketConfig.compression(),
+                Math.toIntExact(webSocketConfig.messageBytesMax()),
+                webSocketConfig.outputBytesMax(),
                 DirectMemory.of(config).webSocketBytes(),
-                given.subscriptionsMax(),
-                given.commandsMax(),
-                TimeUnit.SECONDS.toMillis(given.pingSeconds()),
-                TimeUnit.SECONDS.toMillis(given.idleTimeoutSeconds()),
-                TimeUnit.SECONDS.toMillis(given.stallSeconds()),
-                // Only for conformance tests, so it is no setting.
+                webSocketConfig.subscriptionsMax(),
+                webSocketConfig.commandsMax(),
+                TimeUnit.SECONDS.toMillis(webSocketConfig.pingSeconds()),
+                TimeUnit.SECONDS.toMillis(webSocketConfig.idleTimeoutSeconds()),
+                TimeUnit.SECONDS.toMillis(webSocketConfig.stallSeconds()),
+                // A system property rather than a setting, because only conformance tests use it.
                 Boolean.getBoolean("synap.test.websocket.echo"));
     }
 
     private static HttpLimits limits(HttpConfig http) {
-        HttpLimits usual = HttpLimits.DEFAULTS;
+        HttpLimits defaults = HttpLimits.DEFAULTS;
         return new HttpLimits(
                 Math.toIntExact(http.bodyBytesMax()),
-                Math.max(usual.pendingBodyBytesMax(), http.bodyBytesMax()),
+                Math.max(defaults.pendingBodyBytesMax(), http.bodyBytesMax()),
                 http.connectionsMax(),
                 Math.toIntExact(http.headerBytesMax()),
-                usual.uriBytesMax(),
-                usual.headerTimeoutMillis(),
-                usual.bodyTimeoutMillis(),
+                defaults.uriBytesMax(),
+                defaults.headerTimeoutMillis(),
+                defaults.bodyTimeoutMillis(),
                 TimeUnit.SECONDS.toMillis(http.idleTimeoutSeconds()),
                 Math.toIntExact(http.gzipBytesMin()));
     }
 
-    private SseLimits events(SseConfig sse) {
+    private SseLimits sseLimits(SseConfig sse) {
         return new SseLimits(
                 Math.toIntExact(sse.outputBytesMax()),
                 TimeUnit.SECONDS.toMillis(sse.stallSeconds()),
@@ -281,7 +281,7 @@ final class HttpWiring implements ServerAdmin {
             return new Readiness(false, "the operation log has failed");
         }
         String problem = clusterReadiness == null ? null : clusterReadiness.problem();
-        // A leader has the role LOADING during a leadership transfer too, while its requests wait for the successor.
+        // A leader also has the role LOADING during a leadership transfer, while its requests wait for the next leader.
         boolean mayTransfer = clusterReadiness != null && storage.replicatedLog() != null && problem == null;
         if (storage.node().role() == ReplicationRole.LOADING && !mayTransfer) {
             return new Readiness(false, "loading");
@@ -300,19 +300,19 @@ final class HttpWiring implements ServerAdmin {
         if (persistence == null) {
             return Readiness.READY;
         }
-        long waited = TimeUnit.NANOSECONDS.toSeconds(persistence.log().diskWaitNanos());
-        if (waited >= OperationLog.STALLED_SECONDS) {
-            return new Readiness(true, "the log has been waiting for the disk for " + waited + " seconds");
+        long waitedSeconds = TimeUnit.NANOSECONDS.toSeconds(persistence.log().diskWaitNanos());
+        if (waitedSeconds >= OperationLog.STALLED_SECONDS) {
+            return new Readiness(true, "the log has been waiting for the disk for " + waitedSeconds + " seconds");
         }
         LeaderTracker cluster = storage.node().leadership();
-        if (cluster != null && cluster.missesLeader()) {
+        if (cluster != null && cluster.isLeaderUnreachable()) {
             // Still ready: its requests wait for the next leader.
             return new Readiness(true, "this member does not hear the leader" + ClusterReadiness.RUNBOOK);
         }
-        LogCapacity room = persistence.log().capacity();
-        if (room != LogCapacity.ENOUGH) {
+        LogCapacity capacity = persistence.log().capacity();
+        if (capacity != LogCapacity.ENOUGH) {
             // Still ready: reads work, and clients must be able to remove data.
-            return new Readiness(true, room.describe());
+            return new Readiness(true, capacity.describe());
         }
         return persistence.snapshots().isFailing()
                 ? new Readiness(true, "snapshots keep failing; until one succeeds the log grows")
@@ -322,31 +322,31 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public Map<String, Object> info(String section) {
         if (!section.isEmpty()) {
-            return facts(section);
+            return infoSection(section);
         }
-        Map<String, Object> all = new LinkedHashMap<>();
-        SECTIONS.forEach(each -> all.put(each, facts(each)));
-        return all;
+        Map<String, Object> sections = new LinkedHashMap<>();
+        SECTIONS.forEach(name -> sections.put(name, infoSection(name)));
+        return sections;
     }
 
-    private Map<String, Object> facts(String section) {
-        Map<String, Object> facts = new LinkedHashMap<>(operations.info(section));
+    private Map<String, Object> infoSection(String section) {
+        Map<String, Object> fields = new LinkedHashMap<>(operations.info(section));
         if (section.equals("memory")) {
-            facts.put("used_memory", storage.engine().usedBytes());
-            facts.put("used_memory_messages", storage.engine().familyBytes());
-            facts.put("reserved_memory", storage.engine().reservedBytes());
-            facts.put("maxmemory", storage.node().budget().maxBytes());
-            facts.put("maxmemory_messages", storage.node().budget().familiesMaxBytes());
-            facts.put("maxmemory_policy", storage.node().budget().policy().text());
+            fields.put("used_memory", storage.engine().usedBytes());
+            fields.put("used_memory_messages", storage.engine().nonKeyBytes());
+            fields.put("reserved_memory", storage.engine().reservedBytes());
+            fields.put("maxmemory", storage.node().budget().maxBytes());
+            fields.put("maxmemory_messages", storage.node().budget().messagingMaxBytes());
+            fields.put("maxmemory_policy", storage.node().budget().policy().text());
         }
         if (section.equals("persistence") && config.persistence().enabled()) {
-            facts.put("rdb_last_save_time", operations.lastSnapshotMillis() / 1000);
+            fields.put("rdb_last_save_time", operations.lastSnapshotMillis() / 1000);
         }
         if (section.equals("keyspace")) {
-            facts.put("keys", storage.engine().keyCount());
-            facts.put("expires", storage.engine().expiringKeyCount());
+            fields.put("keys", storage.engine().keyCount());
+            fields.put("expires", storage.engine().expiringKeyCount());
         }
-        return facts;
+        return fields;
     }
 
     @Override
@@ -373,33 +373,33 @@ final class HttpWiring implements ServerAdmin {
     }
 
     @Override
-    public CompletionStage<Void> snapshotNow(OperationRequester by) {
-        return operations.snapshotNow(by).thenAccept(info -> {});
+    public CompletionStage<Void> snapshotNow(OperationRequester requester) {
+        return operations.snapshotNow(requester).thenAccept(info -> {});
     }
 
     @Override
-    public CompletionStage<String> backup(String name, OperationRequester by) {
-        return operations.backup(name, by).thenApply(AdminOperations::describe);
+    public CompletionStage<String> backup(String name, OperationRequester requester) {
+        return operations.backup(name, requester).thenApply(AdminOperations::describe);
     }
 
     @Override
     public List<Map<String, Object>> settings() {
         return operations.settings().stream()
-                .map(each -> facts(
+                .map(setting -> orderedMap(
                         "name",
-                        each.name(),
+                        setting.name(),
                         "value",
-                        each.value(),
+                        setting.value(),
                         "source",
-                        each.source(),
+                        setting.source(),
                         "live",
-                        each.live(),
+                        setting.live(),
                         "default",
-                        each.byDefault(),
+                        setting.byDefault(),
                         "allowed",
-                        each.allowed(),
+                        setting.allowed(),
                         "description",
-                        each.about()))
+                        setting.about()))
                 .toList();
     }
 
@@ -408,7 +408,7 @@ final class HttpWiring implements ServerAdmin {
         return operations
                 .reload()
                 .thenApply(changes -> changes.stream()
-                        .map(each -> facts("name", each.name(), "value", each.value(), "applied", each.applied()))
+                        .map(change -> orderedMap("name", change.name(), "value", change.value(), "applied", change.applied()))
                         .toList());
     }
 
@@ -420,16 +420,16 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public List<Map<String, Object>> slowLog() {
         return resp.slowLog().latest(Long.MAX_VALUE).stream()
-                .map(each -> facts(
-                        "id", each.id(),
-                        "timestamp", TimeUnit.SECONDS.toMillis(each.seconds()),
-                        "duration_micros", each.micros(),
+                .map(entry -> orderedMap(
+                        "id", entry.id(),
+                        "timestamp", TimeUnit.SECONDS.toMillis(entry.seconds()),
+                        "duration_micros", entry.micros(),
                         "arguments",
-                                each.arguments().stream()
+                                entry.arguments().stream()
                                         .map(BinaryNameEscaper::of)
                                         .toList(),
-                        "addr", each.address(),
-                        "name", each.clientName()))
+                        "addr", entry.address(),
+                        "name", entry.clientName()))
                 .toList();
     }
 
@@ -438,12 +438,12 @@ final class HttpWiring implements ServerAdmin {
         resp.slowLog().clear();
     }
 
-    private static Map<String, Object> facts(Object... namesAndValues) {
-        Map<String, Object> facts = new LinkedHashMap<>();
+    private static Map<String, Object> orderedMap(Object... namesAndValues) {
+        Map<String, Object> fields = new LinkedHashMap<>();
         for (int i = 0; i < namesAndValues.length; i += 2) {
-            facts.put((String) namesAndValues[i], namesAndValues[i + 1]);
+            fields.put((String) namesAndValues[i], namesAndValues[i + 1]);
         }
-        return facts;
+        return fields;
     }
 
     @Override
@@ -468,15 +468,15 @@ final class HttpWiring implements ServerAdmin {
     @Override
     public List<Map<String, Object>> clients() {
         List<Map<String, Object>> clients = new ArrayList<>();
-        for (RespClientListEntry each : resp.clients(System.currentTimeMillis())) {
-            clients.add(facts(
+        for (RespClientListEntry client : resp.clients(System.currentTimeMillis())) {
+            clients.add(orderedMap(
                     "protocol", "resp",
-                    "id", each.id(),
-                    "addr", each.address(),
-                    "age", each.ageSeconds(),
-                    "idle", each.idleSeconds(),
-                    "name", each.name(),
-                    "cmd", each.lastCommand()));
+                    "id", client.id(),
+                    "addr", client.address(),
+                    "age", client.ageSeconds(),
+                    "idle", client.idleSeconds(),
+                    "name", client.name(),
+                    "cmd", client.lastCommand()));
         }
         return clients;
     }

@@ -11,12 +11,12 @@ import io.synap.server.data.pubsub.PubSubService;
 import io.vertx.core.Vertx;
 
 /** Publishes keyspace notifications on one event loop, and counts them. Thread-safe. */
-record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop)
+record KeyspaceNotificationWiring(PubSubService pubSub, PubSubDispatcher dispatcher)
         implements KeyspaceNotificationPublisher.Publisher {
     /** Starts to publish the events that the settings select. */
-    static void start(DataNode node, PubSubService hub, Vertx vertx, MetricSourceRegistry telemetry) {
+    static void start(DataNode node, PubSubService pubSub, Vertx vertx, MetricSourceRegistry telemetry) {
         EventLoop eventLoop = VertxInternals.eventLoop(vertx.getOrCreateContext());
-        KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(hub, hub.loop(eventLoop));
+        KeyspaceNotificationWiring publisher = new KeyspaceNotificationWiring(pubSub, pubSub.dispatcher(eventLoop));
         KeyspaceNotificationPublisher notifier =
                 new KeyspaceNotificationPublisher(node.notifications(), eventLoop, node::synced, publisher);
         node.onSynced(position -> notifier.wake());
@@ -33,14 +33,14 @@ record KeyspaceNotificationWiring(PubSubService hub, PubSubDispatcher loop)
     }
 
     @Override
-    public boolean hasAudience() {
-        return !hub.isEmpty();
+    public boolean hasSubscribers() {
+        return !pubSub.isEmpty();
     }
 
     @Override
     public void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss) {
-        if (loop.hasSubscribers(channel)) {
-            var _ = loop.publish(hub.ownMessage(channel, payload, domain, name, miss));
+        if (dispatcher.hasSubscribers(channel)) {
+            var _ = dispatcher.publish(pubSub.serverNotification(channel, payload, domain, name, miss));
         }
     }
 }

@@ -15,7 +15,7 @@ import io.synap.server.data.kv.KeyspaceMetrics;
 import io.synap.server.data.queue.QueueMetrics;
 import io.vertx.core.Vertx;
 
-/** Registers the metrics of a node's data and event loops. No state. */
+/** Registers the metrics of a node's data and event loops. Stateless. */
 final class NodeMetricsWiring {
     private NodeMetricsWiring() {}
 

@@ -24,7 +24,7 @@ import io.synap.replication.replica.ReplicaRegistry;
 import io.synap.replication.replica.ReplicationClocks;
 import io.synap.replication.replica.ReplicationStorage;
 import io.synap.replication.snapshot.SnapshotOptions;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.cluster.replica.ReplicationPersistence;
 import io.synap.server.cluster.sharding.ShardGroupScope;
 import io.synap.server.config.DirectMemory;
@@ -54,8 +54,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data and its persistence: the engine and, if enabled, log and snapshots. Created and closed by one thread;
- * otherwise thread-safe.
+ * Opens and owns a node's data: the {@link StorageEngine}, its persistence if enabled, and the {@link DataNode} that
+ * joins them.
+ *
+ * <p>{@link #open} has these steps:
+ *
+ * <ol>
+ *   <li>Check that the data folder fits the configuration and this release's feature level.
+ *   <li>Recover the engine from the snapshot and the operation log.
+ *   <li>On a cluster member, put a {@link ReplicatedLog} in front of the local operation log.
+ *   <li>Set the initial role. A member starts as REPLICA until it is elected. A replica without a consistent copy
+ *       starts as LOADING. A standalone server is PRIMARY.
+ * </ol>
+ *
+ * <p>A failure of the operation log faults the node. {@link #close} frees native memory, so all threads that read data
+ * must have stopped; if that is not certain, use {@link #closeFiles}.
+ *
+ * <p>One thread creates and closes the storage. Otherwise it is thread-safe.
  */
 final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeStorage.class);
@@ -66,8 +81,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     private final StorageEngine engine;
     private final @Nullable NodePersistence persistence;
     private final DataNode node;
-    private final @Nullable ReplicationStorage source;
-    private volatile ReplicaOfState following;
+    private final @Nullable ReplicationStorage storage;
+    private volatile ReplicaOfState replicaOf;
 
     /** The replicated log; null outside a cluster. */
     private final @Nullable ReplicatedLog replicatedLog;
@@ -79,148 +94,153 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
             StorageEngine engine,
             @Nullable NodePersistence persistence,
             DataNode node,
-            @Nullable ReplicationStorage source,
-            ReplicaOfState following,
+            @Nullable ReplicationStorage storage,
+            ReplicaOfState replicaOf,
             @Nullable ReplicatedLog replicatedLog,
             @Nullable ReplicaRegistry replicas) {
         this.engine = engine;
         this.persistence = persistence;
         this.node = node;
-        this.source = source;
-        this.following = following;
+        this.storage = storage;
+        this.replicaOf = replicaOf;
         this.replicatedLog = replicatedLog;
         this.replicas = replicas;
-        this.sealing = persistence == null ? null : new SealingThread(node, persistence.runs());
+        this.sealing = persistence == null ? null : new SealingThread(node, persistence.historyFiles());
     }
 
     /** Recovers the content of the data directory, if persistence is enabled. */
     static NodeStorage open(SynapConfig config, Clock clock) throws IOException {
-        PersistenceConfig kept = config.persistence();
-        if (kept.enabled()) {
+        PersistenceConfig persistenceConfig = config.persistence();
+        if (persistenceConfig.enabled()) {
             ensureUsable(config);
         }
         SecureRandom random = new SecureRandom();
         String primary = config.replication().follow().orElse("");
-        ReplicaOfState following = kept.enabled()
-                ? ReplicaOfState.at(new DiskFileStore(), kept.dir(), primary)
+        ReplicaOfState replicaOf = persistenceConfig.enabled()
+                ? ReplicaOfState.load(new DiskFileStore(), persistenceConfig.dir(), primary)
                 : new ReplicaOfState("", primary, false, ShardSequenceVector.ZERO);
         long hashSeed = hashSeed(config, random);
         StorageEngine engine = new StorageEngine(
                 new EngineOptions(hashSeed, tracking(config.memory().policy()), config.valueLimitBytes()));
         try {
-            NodePersistence persistence = kept.enabled()
+            NodePersistence persistence = persistenceConfig.enabled()
                     ? NodePersistence.open(
-                            kept.dir(), options(config, following), new DiskFileStore(), engine, clock, random)
+                            persistenceConfig.dir(), options(config, replicaOf), new DiskFileStore(), engine, clock, random)
                     : null;
-            if (persistence != null && following.isPrimary() && bootstrapsAfterDataLoss(config, persistence)) {
+            if (persistence != null && replicaOf.isPrimary() && bootstrapsAfterDataLoss(config, persistence)) {
                 var _ = persistence.promote();
             }
             ReplicatedLog replicatedLog =
-                    persistence == null ? null : replicatedLog(config, following, persistence, engine);
-            DataNode node = node(config, engine, persistence, replicatedLog, clock, random);
+                    persistence == null ? null : createReplicatedLog(config, replicaOf, persistence, engine);
+            DataNode node = createNode(config, engine, persistence, replicatedLog, clock, random);
             if (persistence != null) {
-                settle(config, persistence, following, engine);
+                persistReplicaState(config, persistence, replicaOf, engine);
             }
             if (config.cluster().enabled()) {
                 LeaderTracker leadership = new LeaderTracker(config.cluster().node(), random);
-                leadership.links().servesReads(config.cluster().reads() == ReadLocation.MEMBER);
+                leadership.links().setServesReads(config.cluster().reads() == ReadLocation.MEMBER);
                 node.joinCluster(leadership);
-            } else if (following.isPrimary()) {
+            } else if (replicaOf.isPrimary()) {
                 ShardGroupScope.markStandaloneCopy(node);
             }
-            node.become(replicatedLog == null ? role(following, engine) : ReplicationRole.REPLICA);
-            followLevel(node, persistence);
+            node.become(replicatedLog == null ? initialRole(replicaOf, engine) : ReplicationRole.REPLICA);
+            watchFeatureLevel(node, persistence);
             if (persistence == null) {
-                return new NodeStorage(engine, null, node, null, following, null, null);
+                return new NodeStorage(engine, null, node, null, replicaOf, null, null);
             }
-            HashSeed.write(new DiskFileStore(), kept.dir(), hashSeed);
-            persistence.log().holds().limit(config.replication().logBytesMax());
-            ReplicationStorage source = persistence.source(hashSeed);
+            HashSeed.write(new DiskFileStore(), persistenceConfig.dir(), hashSeed);
+            persistence.log().holds().setBytesMax(config.replication().logBytesMax());
+            ReplicationStorage storage = persistence.replicationStorage(hashSeed);
             if (replicatedLog != null) {
-                persistence.snapshots().setCommitCheck(shown -> shown.isWithin(replicatedLog.sequences()));
+                persistence.snapshots().setCommitCheck(snapshotSequences -> snapshotSequences.isWithin(replicatedLog.sequences()));
             }
             ReplicaRegistry replicas =
-                    new ReplicaRegistry(source, new ReplicationClocks(System::nanoTime, node.time()::now));
+                    new ReplicaRegistry(storage, new ReplicationClocks(System::nanoTime, node.time()::now));
             if (replicatedLog == null) {
-                // The positions of a cluster's log are not those of the own one, which replicas confirm.
+                // Standalone only: replicas acknowledge positions of the local log, which differ from those of the
+                // replicated log.
                 node.setReplicas(replicas);
             }
-            return new NodeStorage(engine, persistence, node, source, following, replicatedLog, replicas);
-        } catch (IOException | RuntimeException failed) {
+            return new NodeStorage(engine, persistence, node, storage, replicaOf, replicatedLog, replicas);
+        } catch (IOException | RuntimeException e) {
             engine.close();
-            throw failed;
+            throw e;
         }
     }
 
-    /** Null outside a cluster, and during a full sync. */
-    private static @Nullable ReplicatedLog replicatedLog(
-            SynapConfig config, ReplicaOfState following, NodePersistence persistence, StorageEngine engine) {
-        if (!config.cluster().enabled() || !following.isPrimary()) {
+    /** Creates the replicated log. Returns null outside a cluster, and during a full sync. */
+    private static @Nullable ReplicatedLog createReplicatedLog(
+            SynapConfig config, ReplicaOfState replicaOf, NodePersistence persistence, StorageEngine engine) {
+        if (!config.cluster().enabled() || !replicaOf.isPrimary()) {
             return null;
         }
         return new ReplicatedLog(
                 persistence.log(),
-                options(config, following).log(),
+                options(config, replicaOf).log(),
                 ShardSequenceVector.of(engine::sequence),
                 config.cluster().confirm() == ReadProof.LEASE ? ReplicatedLog.LEASE_NANOS_MAX : 0);
     }
 
-    /** A member skips no numbers at its start. One that bootstraps a cluster must, if its data can lack acknowledged writes. */
+    /**
+     * Returns whether the node bootstraps a cluster from data that may lack acknowledged writes. It must then skip
+     * sequence numbers, which a member otherwise never does at startup.
+     */
     private static boolean bootstrapsAfterDataLoss(SynapConfig config, NodePersistence persistence) {
-        RecoveryReport found = persistence.recovery();
+        RecoveryReport recovery = persistence.recovery();
         return config.cluster().enabled()
                 && config.cluster().keepData()
                 && !AppliedIndex.isMember(persistence.directory())
-                && found.sequences().total() > 0
-                && (found.history().beginsAfterLossAt(found.sequences())
-                        || !(found.ending() instanceof WalEndState.Closed));
+                && recovery.sequences().total() > 0
+                && (recovery.history().beginsAfterLossAt(recovery.sequences())
+                        || !(recovery.endState() instanceof WalEndState.Closed));
     }
 
     private static void ensureUsable(SynapConfig config) throws IOException {
-        PersistenceConfig kept = config.persistence();
-        if (!config.cluster().enabled() && AppliedIndex.isMember(kept.dir())) {
-            throw new IOException(kept.dir()
+        PersistenceConfig persistenceConfig = config.persistence();
+        if (!config.cluster().enabled() && AppliedIndex.isMember(persistenceConfig.dir())) {
+            throw new IOException(persistenceConfig.dir()
                     + " has the data of a cluster's member; start it with cluster.enabled, or copy the data with"
-                    + " './synap backup' and './synap restore' for a server of its own");
+                    + " './synap backup' and './synap restore' for a standalone server");
         }
         if (!config.cluster().enabled() && config.replication().follow().isEmpty()) {
-            ReplicaOfState.ensureNotLost(new DiskFileStore(), kept.dir());
+            ReplicaOfState.ensureNotLost(new DiskFileStore(), persistenceConfig.dir());
         }
         DirectMemory.of(config).ensureLogFits();
-        FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, new DiskFileStore(), kept.dir());
+        FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, new DiskFileStore(), persistenceConfig.dir());
     }
 
-    private static void followLevel(DataNode node, @Nullable NodePersistence persistence) throws IOException {
+    /** Persists each change of the feature level, and faults the node if this release does not support the level. */
+    private static void watchFeatureLevel(DataNode node, @Nullable NodePersistence persistence) throws IOException {
         node.featureLevel().watch(level -> {
             try {
                 if (persistence != null) {
                     FeatureLevelFile.write(level, new DiskFileStore(), persistence.directory());
                 }
                 FeatureLevelFile.ensureAtMost(FeatureLevel.MAX, level);
-            } catch (IOException refused) {
-                var _ = node.fault(refused);
+            } catch (IOException e) {
+                var _ = node.fault(e);
             }
         });
-        Throwable refused = node.failure();
-        if (refused != null) {
+        Throwable failure = node.failure();
+        if (failure != null) {
             if (persistence != null) {
                 persistence.close();
             }
-            throw new IOException(refused.getMessage(), refused);
+            throw new IOException(failure.getMessage(), failure);
         }
         node.featureLevel().raiseAtFirstUse();
     }
 
     private static long hashSeed(SynapConfig config, RandomGenerator random) throws IOException {
-        Path data = config.persistence().dir();
+        Path dataFolder = config.persistence().dir();
         if (!config.persistence().enabled()) {
             return random.nextLong();
         }
         return HashSeed.of(
-                new DiskFileStore(), data, config.cluster().enabled() ? ClusterWiring.random(config) : random);
+                new DiskFileStore(), dataFolder, config.cluster().enabled() ? ClusterWiring.sharedRandom(config) : random);
     }
 
-    private static DataNode node(
+    private static DataNode createNode(
             SynapConfig config,
             StorageEngine engine,
             @Nullable NodePersistence persistence,
@@ -230,40 +250,43 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         OperationLog log = persistence == null ? null : persistence.log();
         DataMemoryBudget budget = new DataMemoryBudget(
                 engine::usedBytes, config.memoryLimitBytes(), config.memory().policy());
-        budget.boundFamilies(config.memory().messagesPercentMax());
-        boolean gated = replicatedLog != null || config.persistence().fsync() == FsyncPolicy.ALWAYS;
+        budget.setMessagingPercentMax(config.memory().messagesPercentMax());
+        boolean repliesAwaitSync = replicatedLog != null || config.persistence().fsync() == FsyncPolicy.ALWAYS;
         DataNode node = new DataNode(
                 engine,
                 replicatedLog == null ? log : replicatedLog,
-                gated,
+                repliesAwaitSync,
                 budget,
-                time(
+                createClock(
                         ClockSources.ofMachine(clock),
                         engine,
                         persistence,
                         config.cluster().enabled()),
                 random);
         node.limit(TransactionSizeLimit.of(config.limits().transactionBytesMax(), budget.maxBytes()));
-        OffHeapMemberBuffer.allow(config.limits().transactionBytesMax());
+        OffHeapMemberBuffer.raiseLimit(config.limits().transactionBytesMax());
         if (persistence != null) {
             persistence.log().onFailure(node::fault);
-            persistence.runs().change(historyOptions(config));
-            node.history().readTimeout(config.persistence().history().readTimeoutMillis());
-            node.history().use(persistence.runs());
+            persistence.historyFiles().setOptions(historyOptions(config));
+            node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
+            node.history().setStore(persistence.historyFiles());
         }
-        node.notifications().enable(config.pubsub().notices());
+        node.notifications().enable(config.pubsub().keyspaceEventFlags());
         return node;
     }
 
-    /** Stores whom the folder follows. One that no longer follows a server gets a history of its own. */
-    private static void settle(
-            SynapConfig config, NodePersistence persistence, ReplicaOfState following, StorageEngine engine)
+    /**
+     * Persists which primary the data folder replicates. A former replica is promoted, and gets its own replication
+     * history.
+     */
+    private static void persistReplicaState(
+            SynapConfig config, NodePersistence persistence, ReplicaOfState replicaOf, StorageEngine engine)
             throws IOException {
         DiskFileStore files = new DiskFileStore();
         Path folder = persistence.directory();
-        boolean complete = following.completeAt().isWithin(ShardSequenceVector.of(engine::sequence));
-        boolean followed = ReplicaOfState.hasFollowed(files, folder);
-        if (following.isPrimary() && followed) {
+        boolean complete = replicaOf.completeAt().isWithin(ShardSequenceVector.of(engine::sequence));
+        boolean wasReplica = ReplicaOfState.wasReplica(files, folder);
+        if (replicaOf.isPrimary() && wasReplica) {
             if (!complete) {
                 persistence.close();
                 throw new IOException(
@@ -274,43 +297,46 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                     "this folder no longer follows a server, and continues in history {}",
                     persistence.promote().id());
         }
-        if (followed || !following.isPrimary()) {
-            following.write(files, folder);
+        if (wasReplica || !replicaOf.isPrimary()) {
+            replicaOf.write(files, folder);
         }
         if (!config.cluster().enabled()) {
-            following.updateMarker(files, folder);
+            replicaOf.updateMarker(files, folder);
         }
         if (complete) {
             FullSyncReceiver.deleteReplaced(files, folder);
         }
     }
 
-    /** A replica shows its data only if it is the state of a moment; without any, it waits for a copy. */
-    private static ReplicationRole role(ReplicaOfState following, StorageEngine engine) {
-        if (following.isPrimary()) {
+    /**
+     * Returns the role at startup. A replica serves reads only if its data is a consistent point-in-time state;
+     * otherwise it waits for a sync.
+     */
+    private static ReplicationRole initialRole(ReplicaOfState replicaOf, StorageEngine engine) {
+        if (replicaOf.isPrimary()) {
             return ReplicationRole.PRIMARY;
         }
-        ShardSequenceVector present = ShardSequenceVector.of(engine::sequence);
-        return present.total() > 0 && following.completeAt().isWithin(present)
+        ShardSequenceVector applied = ShardSequenceVector.of(engine::sequence);
+        return applied.total() > 0 && replicaOf.completeAt().isWithin(applied)
                 ? ReplicationRole.REPLICA
                 : ReplicationRole.LOADING;
     }
 
-    /** The time continues where that of the recovered data ended. */
-    private static NodeClock time(
+    /** Creates the node's clock, which continues from the time of the recovered data. */
+    private static NodeClock createClock(
             ClockSources clocks, StorageEngine engine, @Nullable NodePersistence persistence, boolean isMember) {
         if (persistence == null) {
-            return new NodeClock(clocks, PersistedClock.NONE, 0, isMember, kept -> {});
+            return new NodeClock(clocks, PersistedClock.NONE, 0, isMember, persistedClock -> {});
         }
         DiskFileStore files = new DiskFileStore();
         Path directory = persistence.directory();
-        return new NodeClock(clocks, PersistedClock.read(files, directory), engine.time(), isMember, kept -> {
+        return new NodeClock(clocks, PersistedClock.read(files, directory), engine.time(), isMember, persistedClock -> {
             try {
-                kept.write(files, directory);
-            } catch (IOException failed) {
+                persistedClock.write(files, directory);
+            } catch (IOException e) {
                 LOG.warn(
                         "a change of the wall clock could be mistaken for elapsed time at the next start: {}",
-                        failed.getMessage());
+                        e.getMessage());
             }
         });
     }
@@ -320,14 +346,14 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         return policy.countsFrequency() ? LruLfuMode.LFU : LruLfuMode.LRU;
     }
 
-    private static PersistenceOptions options(SynapConfig config, ReplicaOfState following) {
+    private static PersistenceOptions options(SynapConfig config, ReplicaOfState replicaOf) {
         PersistenceConfig settings = config.persistence();
         DirectMemory direct = DirectMemory.of(config);
-        // A voter's writes are durable in the Raft log before they reach this one. A spare has no Raft log.
-        boolean syncsTwice =
-                config.cluster().enabled() && following.isPrimary() && settings.fsync() == FsyncPolicy.ALWAYS;
+        // A voter's writes are durable in the Raft log before they reach the local log. A spare has no Raft log.
+        boolean wouldSyncTwice =
+                config.cluster().enabled() && replicaOf.isPrimary() && settings.fsync() == FsyncPolicy.ALWAYS;
         WalOptions log = new WalOptions(
-                syncsTwice ? FsyncPolicy.EVERYSEC : settings.fsync(),
+                wouldSyncTwice ? FsyncPolicy.EVERYSEC : settings.fsync(),
                 direct.ringBytes(),
                 DirectMemory.INLINE_RECORD_BYTES_MAX,
                 direct.appenders(),
@@ -338,13 +364,13 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
                 log,
                 snapshotOptions(config),
                 Runtime.getRuntime().availableProcessors(),
-                !following.isPrimary() || config.cluster().enabled());
+                !replicaOf.isPrimary() || config.cluster().enabled());
     }
 
     /** The data folder must exist. */
-    private static RunStoreOptions historyOptions(SynapConfig config) {
+    private static HistoryFileStoreOptions historyOptions(SynapConfig config) {
         HistoryConfig history = config.persistence().history();
-        return new RunStoreOptions(
+        return new HistoryFileStoreOptions(
                 history.cacheBytes(config.memoryLimitBytes()),
                 history.diskReserveBytes(config.persistence().dir().toFile().getTotalSpace()));
     }
@@ -358,18 +384,18 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     /** Applies the settings that can change while the server runs. */
-    void change(SynapConfig config) {
+    void applySettings(SynapConfig config) {
         EvictionPolicy policy = config.memory().policy();
         if (tracking(policy) != tracking(node.budget().policy())) {
             engine.trackAccess(tracking(policy));
         }
-        node.notifications().enable(config.pubsub().notices());
+        node.notifications().enable(config.pubsub().keyspaceEventFlags());
         node.budget().change(config.memoryLimitBytes(), policy);
         if (persistence != null) {
-            persistence.snapshots().change(snapshotOptions(config));
-            node.history().readTimeout(config.persistence().history().readTimeoutMillis());
-            persistence.runs().change(historyOptions(config));
-            persistence.log().holds().limit(config.replication().logBytesMax());
+            persistence.snapshots().setOptions(snapshotOptions(config));
+            node.history().setReadTimeoutMillis(config.persistence().history().readTimeoutMillis());
+            persistence.historyFiles().setOptions(historyOptions(config));
+            persistence.log().holds().setBytesMax(config.replication().logBytesMax());
         }
     }
 
@@ -393,8 +419,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     @Override
-    public @Nullable ReplicationStorage source() {
-        return source;
+    public @Nullable ReplicationStorage storage() {
+        return storage;
     }
 
     @Override
@@ -403,16 +429,16 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
     }
 
     @Override
-    public ReplicaOfState following() {
-        return following;
+    public ReplicaOfState replicaOfState() {
+        return replicaOf;
     }
 
     @Override
-    public void change(ReplicaOfState changed) throws IOException {
+    public void storeReplicaOfState(ReplicaOfState changed) throws IOException {
         if (persistence != null) {
             changed.write(new DiskFileStore(), persistence.directory());
         }
-        following = changed;
+        replicaOf = changed;
     }
 
     @Override
@@ -429,7 +455,8 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         try (engine) {
             closeFiles();
         } finally {
-            // Libraries can refer to this server for some seconds, while the next one in this process needs the memory.
+            // Freed explicitly: libraries may keep references to this server for some seconds, while the next server in
+            // this process needs the memory.
             if (persistence != null) {
                 persistence.log().freeMemory();
             }
@@ -446,7 +473,9 @@ final class NodeStorage implements ReplicationPersistence, AutoCloseable {
         }
     }
 
-    /** As {@link #close}, but keeps the memory. A thread that still read it after it was freed would end the process. */
+    /**
+     * Like {@link #close}, but does not free native memory. A thread that read freed memory would crash the process.
+     */
     void closeFiles() throws IOException {
         stopSealing();
         node.records().close();

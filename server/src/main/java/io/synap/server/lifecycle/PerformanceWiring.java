@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Joins the performance monitor with the metrics and with Sentry. Thread-safe. */
+/** Connects the performance monitor to the metrics and to Sentry. Thread-safe. */
 final class PerformanceWiring {
     private static final Logger LOG = LoggerFactory.getLogger(PerformanceWiring.class);
 
     private volatile @Nullable PerformanceMonitor monitor;
     private volatile @Nullable SentryReporter sentry;
 
-    /** @throws IOException if the file with the DSN is wrong */
+    /** @throws IOException if the Sentry DSN file is unreadable or invalid */
     PerformanceMonitor start(SynapConfig config, DataNode node, MetricSourceRegistry telemetry, Vertx vertx)
             throws IOException {
         Map<String, String> environment = System.getenv();
@@ -40,10 +40,10 @@ final class PerformanceWiring {
                                 config.cluster().enabled() ? config.cluster().node() : ""),
                         node.clock()));
         sentry = reporter.orElse(null);
-        reporter.ifPresent(present -> telemetry.add(families -> families.counter(
+        reporter.ifPresent(sentryReporter -> telemetry.add(families -> families.counter(
                 "sentry_events_total",
-                "Errors and alerts for Sentry, by what became of them.",
-                points -> present.counts().forEach((status, count) -> points.add(count, "status", status)))));
+                "Errors and alerts for Sentry, by outcome.",
+                points -> sentryReporter.counts().forEach((status, count) -> points.add(count, "status", status)))));
         ServerPerformanceProbe probe = new ServerPerformanceProbe(
                 telemetry,
                 node,
@@ -56,7 +56,7 @@ final class PerformanceWiring {
                 probe,
                 node.records(),
                 node.clock(),
-                report -> reporter.ifPresent(present -> present.alert(report)));
+                report -> reporter.ifPresent(sentryReporter -> sentryReporter.alert(report)));
         monitor = started;
         telemetry.add(new PerformanceMetrics(started));
         started.start();
@@ -64,9 +64,10 @@ final class PerformanceWiring {
     }
 
     /**
-     * The variable can be meant for another program, so a wrong one does not prevent the start.
+     * Reads the Sentry DSN from the configured file or from {@code SENTRY_DSN}. An invalid variable is only logged,
+     * because it may be meant for another program.
      *
-     * @throws IOException if the file is wrong
+     * @throws IOException if the file is unreadable or invalid
      */
     static Optional<SentryDsn> dsn(PerformanceConfig config, Map<String, String> environment) throws IOException {
         if (config.sentryDsnFile().isPresent()) {
@@ -88,7 +89,7 @@ final class PerformanceWiring {
         Optional.ofNullable(monitor).ifPresent(PerformanceMonitor::close);
     }
 
-    /** Called last, so that errors of the stop are sent. */
+    /** Called last, so that errors during shutdown are still reported. */
     void stopReports() {
         Optional.ofNullable(sentry).ifPresent(SentryReporter::close);
     }

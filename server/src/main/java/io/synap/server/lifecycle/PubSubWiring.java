@@ -10,7 +10,7 @@ import io.synap.server.data.pubsub.PubSubRelay;
 import io.synap.server.data.pubsub.PubSubService;
 import io.synap.server.data.pubsub.SlowSubscriberLimits;
 
-/** Creates pub/sub with its limits. No state. */
+/** Creates the pub/sub service with its limits. Stateless. */
 final class PubSubWiring {
     private PubSubWiring() {}
 
@@ -21,17 +21,17 @@ final class PubSubWiring {
                 Math.toIntExact(config.pubsub().channelBytesMax()),
                 Math.toIntExact(config.pubsub()
                         .messageBytesMax(config.limits(), Runtime.getRuntime().maxMemory())));
-        PubSubService hub =
+        PubSubService pubSub =
                 new PubSubService(limits, node.clock(), config.metrics().namesMax());
-        telemetry.add(hub.metrics());
+        telemetry.add(pubSub.metrics());
         if (node.leadership() != null) {
-            PubSubRelay.connect(hub, node);
+            PubSubRelay.connect(pubSub, node);
         }
-        return hub;
+        return pubSub;
     }
 
     /** The backlog limits of HTTP and WebSocket subscribers. */
-    static SlowSubscriberLimits channels(PubSubConfig config) {
+    static SlowSubscriberLimits subscriberLimits(PubSubConfig config) {
         return new SlowSubscriberLimits(
                 config.bufferMessagesMax(), config.bufferBytesMax(), config.slowConsumer() == SlowConsumer.DROP_OLDEST);
     }

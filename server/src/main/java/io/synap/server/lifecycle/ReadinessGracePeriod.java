@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Lets a condition of readiness fail for as long as a request waits for a leader, so that an election does not take all members out of a
- * load balancer. A condition that has never held gets no grace period. Thread-safe.
+ * Tolerates a failing readiness condition for as long as a request would wait for a leader, so that an election does
+ * not take all members out of a load balancer. A condition that has never held gets no grace period. Thread-safe.
  */
 final class ReadinessGracePeriod {
-    static final long NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    static final long NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
 
     private final LongSupplier clock;
 

@@ -22,13 +22,13 @@ import java.time.Clock;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Creates replication with the settings and secrets of the configuration. No state. */
+/** Creates the replication service from the configured settings and secrets. Stateless. */
 final class ReplicationWiring {
     private static final int SECRET_CHARS_MIN = 16;
 
     private ReplicationWiring() {}
 
-    /** Its ports are opened later, by {@link ReplicationService#start}. */
+    /** Creates the service. {@link ReplicationService#start} opens its ports later. */
     static ReplicationService create(
             SynapConfig config,
             LiveSettings live,
@@ -38,7 +38,7 @@ final class ReplicationWiring {
             Supplier<ClientPorts> ports,
             Runnable restart)
             throws IOException {
-        // First, because nothing closes the event loop if this fails.
+        // Read the secret before starting the event loop, which would leak if this failed.
         ReplicationSecret secret = secret(config.replication());
         boolean unprotected = config.auth().enabled() && !hasSecret(config.replication());
         return new ReplicationService(new ReplicationService.Dependencies(
@@ -48,7 +48,7 @@ final class ReplicationWiring {
                 storage,
                 () -> live.config().replication(),
                 secret,
-                () -> unprotected && accounts.exist(),
+                () -> unprotected && accounts.hasAccounts(),
                 tls,
                 ports,
                 restart));
@@ -62,9 +62,9 @@ final class ReplicationWiring {
         }
         DiskFileStore files = new DiskFileStore();
         Path directory = config.persistence().dir();
-        ReplicaOfState following = ReplicaOfState.at(
+        ReplicaOfState following = ReplicaOfState.load(
                 files, directory, config.replication().follow().orElse(""));
-        if (following.isPrimary() || !ReplicaOfState.hasFollowed(files, directory)) {
+        if (following.isPrimary() || !ReplicaOfState.wasReplica(files, directory)) {
             return false;
         }
         TlsWiring tls = TlsWiring.load(config.tls());

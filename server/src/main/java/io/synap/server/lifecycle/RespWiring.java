@@ -42,16 +42,16 @@ final class RespWiring implements RespAdminOperations {
     private static final int HELD_BATCHES_MAX = 64;
     private static final int RUN_ID_BYTES = 20;
 
-    private final RedisConfig names;
+    private final RedisConfig redisConfig;
     private final String sentinelName;
-    private final String runId = drawRunId();
+    private final String runId = newRunId();
     private final AdminOperations operations;
     private final CommandMetrics commandMetrics;
     private final AccountAuthenticator accounts;
     private final ReplicationAdmin replication;
 
     RespWiring(
-            LiveSettings live,
+            LiveSettings liveSettings,
             AdminOperations operations,
             CommandMetrics commandMetrics,
             AccountAuthenticator accounts,
@@ -59,13 +59,13 @@ final class RespWiring implements RespAdminOperations {
         this.replication = replication;
         this.accounts = accounts;
         this.commandMetrics = commandMetrics;
-        this.names = new RedisConfig(live);
-        this.sentinelName = live.config().resp().sentinelName();
+        this.redisConfig = new RedisConfig(liveSettings);
+        this.sentinelName = liveSettings.config().resp().sentinelName();
         this.operations = operations;
     }
 
-    /** Differs after each start. */
-    private static String drawRunId() {
+    /** Returns a random {@code run_id}, which differs after each start. */
+    private static String newRunId() {
         byte[] bytes = new byte[RUN_ID_BYTES];
         new SecureRandom().nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
@@ -85,7 +85,7 @@ final class RespWiring implements RespAdminOperations {
                 config.resp().port(),
                 config.server().eventLoopCount(),
                 limits,
-                tuning(config.resp()),
+                dynamicSettings(config.resp()),
                 HELD_BYTES_MAX,
                 config.resp().outputWaitBytes(),
                 config.resp().outputBufferBytesMax(),
@@ -93,24 +93,24 @@ final class RespWiring implements RespAdminOperations {
                 config.resp().pubsubBufferBytesMax(),
                 DirectMemory.of(config).respBytes(),
                 HELD_BATCHES_MAX,
-                streams(config).eventBytesMax());
+                streamLimits(config).eventBytesMax());
     }
 
     /** The command families, whose administrative commands use this object. */
-    RespCommandServices families(SynapConfig config, DataNode node, PubSubService pubSub) {
+    RespCommandServices commandServices(SynapConfig config, DataNode node, PubSubService pubSub) {
         ScriptsConfig limits = config.scripts();
         SharedScriptState scripts = new SharedScriptState(node);
-        scripts.limit(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
+        scripts.setLimits(new ScriptLimits(limits.timeMillisMax(), limits.loopTimeMillisMax(), limits.memoryBytesMax()));
         scripts.allowUndeclaredKeys(limits.undeclaredKeys());
         LeaderTracker leadership = node.leadership();
         if (leadership != null) {
             SwitchMasterPublisher.start(leadership, pubSub, sentinelName);
         }
-        return new RespCommandServices(streams(config), queues(config), pubSub, scripts, this);
+        return new RespCommandServices(streamLimits(config), queueLimits(config), pubSub, scripts, this);
     }
 
     /** The limits of rooms, on every transport. */
-    static StreamLimits streams(SynapConfig config) {
+    static StreamLimits streamLimits(SynapConfig config) {
         return new StreamLimits(
                 Math.toIntExact(config.limits().messageBytesMax()),
                 config.limits().roomsMax(),
@@ -118,7 +118,7 @@ final class RespWiring implements RespAdminOperations {
     }
 
     /** The settings that can change while the server runs. */
-    static RespDynamicSettings tuning(RespConfig config) {
+    static RespDynamicSettings dynamicSettings(RespConfig config) {
         return new RespDynamicSettings(
                 Math.min(config.connectionsMax(), ConnectionLimit.max()),
                 TimeUnit.SECONDS.toMillis(config.idleTimeoutSeconds()),
@@ -128,17 +128,17 @@ final class RespWiring implements RespAdminOperations {
 
     @Override
     public Map<String, String> configGet(String glob) {
-        return names.get(glob);
+        return redisConfig.get(glob);
     }
 
     @Override
     public CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait) {
-        return mayWait ? names.commit(pairs) : CompletableFuture.completedFuture(names.set(pairs));
+        return mayWait ? redisConfig.commit(pairs) : CompletableFuture.completedFuture(redisConfig.set(pairs));
     }
 
     @Override
     public boolean isNodeSetting(String parameter) {
-        return names.isNodeSetting(parameter);
+        return redisConfig.isNodeSetting(parameter);
     }
 
     @Override
@@ -183,7 +183,7 @@ final class RespWiring implements RespAdminOperations {
         operations.shutdown(snapshot);
     }
 
-    static QueueLimits queues(SynapConfig config) {
+    static QueueLimits queueLimits(SynapConfig config) {
         return new QueueLimits(
                 Math.toIntExact(config.limits().messageBytesMax()),
                 config.limits().queuesMax());

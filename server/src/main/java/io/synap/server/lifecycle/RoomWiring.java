@@ -28,65 +28,65 @@ import java.util.concurrent.TimeUnit;
  *
  * @param completions must be closed before the log
  */
-record RoomWiring(RoomSubscriptionContext live, CompletionEventPublisher completions) {
+record RoomWiring(RoomSubscriptionContext subscriptions, CompletionEventPublisher completions) {
     static RoomWiring of(
-            SynapConfig config, NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commands) {
-        storage.node().serverRooms().setNamespaces(config.realtime().readNamespaces());
+            SynapConfig config, NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commandMetrics) {
+        storage.node().internalRooms().setNamespaces(config.realtime().readNamespaces());
         PresenceConfig presence = config.presence();
         CompletionConfig completion = config.completion();
         CompletionRoomSettings settings = new CompletionRoomSettings(
                 completion.eventsMax(),
                 TimeUnit.SECONDS.toMillis(completion.ageSeconds()),
                 TimeUnit.SECONDS.toMillis(completion.idleSeconds()));
-        RoomSubscriberCounts audience = new RoomSubscriberCounts();
-        PresenceService present = new PresenceService(
+        RoomSubscriberCounts subscriberCounts = new RoomSubscriberCounts();
+        PresenceService presenceService = new PresenceService(
                 new PresenceLimits(presence.graceMillis(), presence.membersMax(), presence.roomsMax()),
                 storage.node().clock(),
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         if (storage.node().leadership() != null) {
-            PresenceRelay.connect(present, storage.node());
+            PresenceRelay.connect(presenceService, storage.node());
         }
-        RoomSubscriptionContext live = new RoomSubscriptionContext(
-                audience,
-                present,
-                name -> OperationRequester.isRoom(name.toArray())
-                        ? CompletionRoomSettings.OF_ROOMS
+        RoomSubscriptionContext subscriptions = new RoomSubscriptionContext(
+                subscriberCounts,
+                presenceService,
+                name -> OperationRequester.isResultRoom(name.toArray())
+                        ? CompletionRoomSettings.ROOM_SETTINGS
                         : RoomSubscriptionContext.UNBOUNDED);
-        LeaderTracker cluster = storage.node().leadership();
-        if (cluster != null) {
-            RoomSubscriberRelay.connect(audience, storage.node());
-            cluster.links()
+        LeaderTracker leaderTracker = storage.node().leadership();
+        if (leaderTracker != null) {
+            RoomSubscriberRelay.connect(subscriberCounts, storage.node());
+            leaderTracker.links()
                     .asLeader()
-                    .handle(
+                    .setHandler(
                             MemberLink.Kind.CREATE_ROOM,
-                            new RoomCreationHandler(storage.node(), RespWiring.streams(config), live));
+                            new RoomCreationHandler(storage.node(), RespWiring.streamLimits(config), subscriptions));
         }
         telemetry.add(families -> {
-            if (present.total() > 0) {
+            if (presenceService.totalMembers() > 0) {
                 families.gauge(
                         "presence_members",
                         "Members that are present in all rooms.",
-                        points -> points.add(present.total()));
+                        points -> points.add(presenceService.totalMembers()));
             }
         });
         return new RoomWiring(
-                live,
+                subscriptions,
                 new CompletionEventPublisher(
                         storage.node(),
-                        RespWiring.streams(config),
+                        RespWiring.streamLimits(config),
                         settings,
-                        audience,
-                        commands.newEventCounters()::appended));
+                        subscriberCounts,
+                        commandMetrics.newEventCounters()::countAppended));
     }
 
     /** Registers the metrics of rooms and topics. */
-    void watch(NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commands, int namesMax) {
+    void registerMetrics(NodeStorage storage, MetricSourceRegistry telemetry, CommandMetrics commandMetrics, int namesMax) {
         telemetry.add(new TopicMetrics(storage.node(), namesMax));
         telemetry.add(new StreamGauges(
                 storage.engine(),
                 storage.node().time(),
-                live.subscriberCounts(),
-                commands.names(ResourceMetricFamily.STREAM)::label,
+                subscriptions.subscriberCounts(),
+                commandMetrics.names(ResourceMetricFamily.STREAM)::label,
                 namesMax));
     }
 }

@@ -5,7 +5,7 @@ import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
 
-/** The version of the server, its active users and its own log. Thread-safe. */
+/** Metrics for the server's version, its active users and its log output. Thread-safe. */
 record ServerInfoMetrics(DataNode node) implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {

@@ -20,8 +20,8 @@ public final class ServerVersion {
             Properties properties = new Properties();
             properties.load(in);
             return properties.getProperty("version");
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -31,7 +31,9 @@ import io.synap.server.data.topic.json.TopicListScatterGather;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the features that have no single shard with the other shard groups. Thread-safe. */
+/**
+ * Connects the cluster-wide features, such as accounts, pub/sub and listings, to the other shard groups. Thread-safe.
+ */
 record ShardGroupWiring(
         SynapConfig config,
         AccountAuthenticator accounts,
@@ -49,22 +51,22 @@ record ShardGroupWiring(
         AuthConfig auth = config.auth();
         rpcServer.exchangeHints(grid);
         shareState(rpcClient);
-        rpcServer.require(ShardGroupAccountSync.start(accounts, auth.enabled(), rpcClient));
+        rpcServer.setJoinCheck(ShardGroupAccountSync.start(accounts, auth.enabled(), rpcClient));
         if (!auth.enabled()) {
             accounts.onAuthRequired(() -> node.clients().disconnect(client -> true));
         }
         PubSubShardGroupBridge.connect(pubSub, rpcClient);
         audit.connect(rpcClient);
         completions.connect(rpcClient);
-        KeyspaceScatterGather.serve(rpcClient);
+        KeyspaceScatterGather.registerRpcHandlers(rpcClient);
         SharedTopicCoordinator.connect(rpcClient, HttpWiring.topicLimits(config));
         RemotePartitionReader.serve(rpcClient);
-        for (ScatterGatherListing each : List.of(
+        for (ScatterGatherListing listing : List.of(
                 QueueHandlerRegistry.QUEUES,
                 StreamHandlerRegistry.ROOMS,
                 TopicListScatterGather.TOPICS,
                 TopicListScatterGather.GROUPS)) {
-            each.serve(rpcClient);
+            listing.registerRpcHandler(rpcClient);
         }
     }
 
@@ -77,11 +79,14 @@ record ShardGroupWiring(
         sync.start();
     }
 
-    /** For a member with {@code auth.enabled: false}: it serves nobody while the first group asks for credentials. */
+    /**
+     * The rule for a member with {@code auth.enabled: false}: it refuses network clients while shard group 1 requires
+     * authentication.
+     */
     record AuthRequiredRule(AccountAuthenticator accounts) implements AccessControl.Rule {
         @Override
         public @Nullable SynapException refusal(CommandSpec command, AccessControl.Client client) {
-            return isOpen() || client.who().isInProcess() || command.has(RedisCommandFlag.NO_AUTH)
+            return isOpen() || client.authState().isInProcess() || command.has(RedisCommandFlag.NO_AUTH)
                     ? null
                     : new SynapException(
                             ErrorCode.UNAUTHENTICATED,

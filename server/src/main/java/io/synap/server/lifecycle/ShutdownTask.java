@@ -14,19 +14,23 @@ import org.slf4j.LoggerFactory;
 final class ShutdownTask {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
 
-    private final FutureTask<Boolean> stop;
+    private final FutureTask<Boolean> shutdownFuture;
     private final AtomicBoolean stopping = new AtomicBoolean();
 
     /** @param shutdown returns whether it was clean */
     ShutdownTask(Callable<Boolean> shutdown) {
-        this.stop = new FutureTask<>(shutdown);
+        this.shutdownFuture = new FutureTask<>(shutdown);
     }
 
-    /** Returns whether the shutdown was clean; false at once on a thread of the server, which must not wait for itself. */
+    /**
+     * Starts the shutdown, waits for it, and returns whether it was clean. On one of the server's own threads it
+     * returns false immediately, to avoid a deadlock.
+     */
     boolean run(Vertx vertx) {
         if (stopping.compareAndSet(false, true)) {
-            // The caller's thread may be interrupted, or may have to end.
-            var _ = Thread.ofPlatform().name("synap-server-stop").daemon(false).start(stop);
+            // Uses a separate thread, because the caller's thread may be interrupted, or may be stopped by the
+            // shutdown.
+            var _ = Thread.ofPlatform().name("synap-server-stop").daemon(false).start(shutdownFuture);
         }
         return !isOwnThread(vertx) && awaitStop();
     }
@@ -41,12 +45,12 @@ final class ShutdownTask {
         try {
             while (true) {
                 try {
-                    return stop.get();
-                } catch (InterruptedException hurried) {
-                    // The data directory is in use until the server has stopped.
+                    return shutdownFuture.get();
+                } catch (InterruptedException e) {
+                    // Keep waiting, because the data folder is in use until the server has stopped.
                     interrupted = true;
-                } catch (ExecutionException failed) {
-                    LOG.error("the server did not stop cleanly", failed.getCause());
+                } catch (ExecutionException e) {
+                    LOG.error("the server did not stop cleanly", e.getCause());
                     return false;
                 }
             }

@@ -50,10 +50,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A complete server: data, log and transports. Thread-safe.
+ * A complete server: data, operation log and transports. It creates the components and owns their lifecycle.
+ * Thread-safe.
  *
- * <p>It starts with recovery, then opens the ports. It stops in the opposite order, so that everything that was
- * acknowledged is in the log at the end.
+ * <p>{@link #start(SynapConfig)} blocks the calling thread for these steps:
+ *
+ * <ol>
+ *   <li>Load the TLS certificate, start the grid if it is configured, and recover the data.
+ *   <li>Start the event loops, the accounts, access control and the metrics.
+ *   <li>Open the RESP port, the HTTP port, and then replication.
+ *   <li>Join the cluster, if one is configured.
+ * </ol>
+ *
+ * <p>If a step fails, the components that have started are closed. {@link #close} stops them in roughly the reverse
+ * order. Everything that writes stops before replication and the log, so that the log contains every acknowledged
+ * write.
+ *
+ * <p>The server does not stop itself. A shutdown command, a storage failure or a required restart only makes
+ * {@link #awaitEnd} return. The owner then calls {@link #close}, and {@link #startAgain} if {@link #wantsRestart} is
+ * true.
  */
 public final class SynapServer {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
@@ -62,9 +77,9 @@ public final class SynapServer {
     private final SynapConfig config;
     private final NodeStorage storage;
     private final ExpirySweeper expiry;
-    private final ChangeFeed changes;
+    private final ChangeFeed changeFeed;
     private final Vertx vertx;
-    private final LiveSettings live;
+    private final LiveSettings liveSettings;
     private final TlsWiring tls;
     private final TracingWiring tracing;
     private final GridWiring grid;
@@ -72,11 +87,11 @@ public final class SynapServer {
     private final CommandMetrics commandMetrics;
     private final RespMetrics respMetrics = new RespMetrics();
     private final PubSubService pubSub;
-    private final AccessControlWiring access;
+    private final AccessControlWiring accessControlWiring;
     private final RoomWiring rooms;
-    private final ExtensionWiring logs;
+    private final ExtensionWiring extensions;
     private final PerformanceWiring performance = new PerformanceWiring();
-    private final CountDownLatch end = new CountDownLatch(1);
+    private final CountDownLatch stopRequested = new CountDownLatch(1);
     private final ShutdownTask shutdown = new ShutdownTask(this::stopAll);
     private @Nullable RespServer resp;
     private @Nullable HttpApiServer http;
@@ -85,7 +100,7 @@ public final class SynapServer {
     private @Nullable ReplicationService replication;
     private @Nullable AutoCloseable membership;
     private int respPort;
-    private volatile boolean restartWanted;
+    private volatile boolean restartRequested;
 
     /** Guarded by this. */
     private @Nullable EmbeddedEndpoint embedded;
@@ -93,7 +108,7 @@ public final class SynapServer {
     private boolean closed;
 
     /** Null until the server has started. */
-    private @Nullable HandlerDependencies services;
+    private @Nullable HandlerDependencies handlerDependencies;
 
     private SynapServer(
             LoadedConfig loaded,
@@ -104,7 +119,7 @@ public final class SynapServer {
             ClusterStrategy strategy) {
         this.grid = grid;
         this.strategy = strategy;
-        this.live = new LiveSettings(loaded);
+        this.liveSettings = new LiveSettings(loaded);
         this.tracing = tracing;
         SynapConfig config = loaded.config();
         this.config = config;
@@ -114,7 +129,7 @@ public final class SynapServer {
                 storage.node(),
                 config.expiry().intervalMillis(),
                 config.expiry().batch());
-        this.changes = new ChangeFeed(
+        this.changeFeed = new ChangeFeed(
                 storage.node(),
                 storage.persistence(),
                 new ChangeFeedLimits(
@@ -125,9 +140,9 @@ public final class SynapServer {
                 new MetricSourceRegistry(config.metrics(), config.persistence().dir());
         this.commandMetrics = new CommandMetrics(config.metrics().namesMax(), OperationRequester.requestRoom(""));
         this.pubSub = PubSubWiring.start(config, storage.node(), telemetry);
-        this.access = new AccessControlWiring(config, grid, telemetry);
+        this.accessControlWiring = new AccessControlWiring(config, grid, telemetry);
         this.rooms = RoomWiring.of(config, storage, telemetry, commandMetrics);
-        this.logs = new ExtensionWiring(
+        this.extensions = new ExtensionWiring(
                 config,
                 storage.node(),
                 config.persistence().enabled()
@@ -137,11 +152,10 @@ public final class SynapServer {
     }
 
     /**
-     * Recovers the data and opens the ports.
+     * Recovers the data and opens the ports. After a failure, nothing is left running.
      *
-     * @throws IOException if the data cannot be read or is damaged, or if a port is not available;
-     *     InterruptedIOException if the thread is interrupted, whose interrupt status stays set. Then nothing is left
-     *     running.
+     * @throws IOException if the data is unreadable or damaged, or if a port is not available; InterruptedIOException
+     *     if the thread is interrupted, in which case its interrupt status stays set
      */
     public static SynapServer start(SynapConfig config) throws IOException {
         return start(config, Clock.systemUTC());
@@ -151,7 +165,7 @@ public final class SynapServer {
         return start(LoadedConfig.of(config), clock, List.of(), TracingWiring.start(System.getenv()));
     }
 
-    /** As {@link #start(SynapConfig)}, with settings that {@link #reload} can read again. */
+    /** Like {@link #start(SynapConfig)}, with settings that {@link #reload} can read again. */
     public static SynapServer start(LoadedConfig loaded) throws IOException {
         return startOrRepair(loaded, ClusterStrategy.DEFAULT);
     }
@@ -161,10 +175,10 @@ public final class SynapServer {
         Clock clock = Clock.systemUTC();
         try {
             return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
-        } catch (IOException | CompletionException failed) {
-            if (!ClusterWiring.repair(loaded.config(), failed, clock)
-                    && !ReplicationWiring.repair(loaded.config(), failed, clock)) {
-                throw failed;
+        } catch (IOException | CompletionException e) {
+            if (!ClusterWiring.repair(loaded.config(), e, clock)
+                    && !ReplicationWiring.repair(loaded.config(), e, clock)) {
+                throw e;
             }
         }
         return start(loaded, clock, List.of(), TracingWiring.start(System.getenv()), strategy);
@@ -175,7 +189,7 @@ public final class SynapServer {
         return start(loaded, clock, rules, tracing, ClusterStrategy.DEFAULT);
     }
 
-    /** As above, in a cluster that is joined in another way. */
+    /** Starts the server with a custom strategy for joining the cluster. */
     static SynapServer start(
             LoadedConfig loaded,
             Clock clock,
@@ -186,16 +200,16 @@ public final class SynapServer {
         SynapServer server;
         try {
             server = create(loaded, clock, tracing, strategy);
-        } catch (Throwable failed) {
+        } catch (Throwable e) {
             tracing.close();
-            throw failed;
+            throw e;
         }
         try {
             server.open(clock, rules);
             return server;
-        } catch (Throwable failed) {
+        } catch (Throwable e) {
             server.close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -208,17 +222,17 @@ public final class SynapServer {
         try {
             storage = grid.openStorage(clock);
             return new SynapServer(loaded, tls, tracing, grid, storage, strategy);
-        } catch (Throwable failed) {
+        } catch (Throwable e) {
             grid.close();
             if (storage != null) {
                 storage.close();
             }
-            throw failed;
+            throw e;
         }
     }
 
     /**
-     * Reads the files that a configuration names, the certificate and those with secrets, and its list of members.
+     * Validates a configuration without starting a server: the certificate, the secret files and the member list.
      *
      * @throws IOException if a server could not start with them
      */
@@ -236,114 +250,117 @@ public final class SynapServer {
         if (Thread.currentThread().isInterrupted()) {
             throw new InterruptedIOException("the start was interrupted");
         }
-        live.onChange(storage::change);
-        live.onChange(changed -> LoggingSetup.setLevels(changed.logging()));
-        storage.node().onFailure(reason -> end.countDown());
-        RoomAuditLog events = AccountWiring.audit(config.auth(), storage.node(), telemetry);
-        audit = events;
-        AccountAuthenticator opened = AccountWiring.open(config, storage.node(), events, clock);
-        accounts = opened;
-        AccessControl control = access.start(storage.node(), opened, rules);
-        AdminOperations operations = new AdminOperations(storage, expiry, rooms.completions(), end::countDown, live);
-        watch();
+        liveSettings.onChange(storage::applySettings);
+        liveSettings.onChange(changed -> LoggingSetup.setLevels(changed.logging()));
+        storage.node().onFailure(reason -> stopRequested.countDown());
+        RoomAuditLog auditLog = AccountWiring.audit(config.auth(), storage.node(), telemetry);
+        audit = auditLog;
+        AccountAuthenticator authenticator = AccountWiring.open(config, storage.node(), auditLog, clock);
+        accounts = authenticator;
+        AccessControl control = accessControlWiring.start(storage.node(), authenticator, rules);
+        AdminOperations operations = new AdminOperations(storage, expiry, rooms.completions(), stopRequested::countDown, liveSettings);
+        registerMetrics();
         PerformanceMonitor monitor = performance.start(config, storage.node(), telemetry, vertx);
-        ReplicationService copies =
-                ReplicationWiring.create(config, live, storage, opened, tls.peers(), this::clientPorts, this::restart);
-        replication = copies;
-        telemetry.add(new ReplicationMetrics(copies));
-        RespCommandServices families = new RespWiring(live, operations, commandMetrics, opened, copies)
-                .families(config, storage.node(), pubSub);
-        // Other transports use its handlers, also if its port is off.
-        RespServer edge = new RespServer(
+        ReplicationService replicationService =
+                ReplicationWiring.create(config, liveSettings, storage, authenticator, tls.peers(), this::clientPorts, this::restart);
+        replication = replicationService;
+        telemetry.add(new ReplicationMetrics(replicationService));
+        RespCommandServices respServices = new RespWiring(liveSettings, operations, commandMetrics, authenticator, replicationService)
+                .commandServices(config, storage.node(), pubSub);
+        // Created even if the RESP port is disabled, because other transports use its handlers.
+        RespServer respServer = new RespServer(
                 vertx,
                 RespWiring.settings(config),
                 tls.resp(),
                 config.tls().resp() ? tls.peers() : PeerTls.NONE,
                 storage.node(),
                 control,
-                families,
+                respServices,
                 () -> new RespCommandMetrics(respMetrics, commandMetrics, tracing.tracing()));
-        live.onChange(changed -> edge.change(RespWiring.tuning(changed.resp())));
-        ReplicatedSettingsStore settings = new ReplicatedSettingsStore(storage.node(), live);
-        resp = edge;
+        liveSettings.onChange(changed -> respServer.updateSettings(RespWiring.dynamicSettings(changed.resp())));
+        ReplicatedSettingsStore settings = new ReplicatedSettingsStore(storage.node(), liveSettings);
+        resp = respServer;
         if (config.resp().enabled()) {
             respPort = TransportLifecycle.await(
-                    edge.start(), "resp", config.resp().host(), config.resp().port());
+                    respServer.start(), "resp", config.resp().host(), config.resp().port());
         }
         RaftGroupClient group = grid.group();
         HttpWiring wiring = new HttpWiring(
-                config, storage, operations, telemetry, commandMetrics, changes, pubSub, edge, copies, group, grid);
+                config, storage, operations, telemetry, commandMetrics, changeFeed, pubSub, respServer, replicationService, group, grid);
         wiring.watchReadiness(vertx);
-        services = wiring.services(control, opened, rooms.live(), rooms.completions(), logs.service(), monitor);
-        logs.open(services, events, vertx, group != null);
+        handlerDependencies = wiring.services(control, authenticator, rooms.subscriptions(), rooms.completions(), extensions.host(), monitor);
+        extensions.open(handlerDependencies, auditLog, vertx, group != null);
         if (config.http().enabled()) {
-            openHttp(wiring, services);
+            openHttp(wiring, handlerDependencies);
         }
-        // Replicas are told where clients connect.
-        copies.start();
+        // Replication starts after the client ports are open, because it announces them to replicas.
+        replicationService.start();
         if (group != null) {
-            var libraries = families.scripts().libraries();
-            var all = new ShardGroupWiring(
-                    config, opened, pubSub, events, rooms.completions(), settings, libraries, grid());
-            membership = strategy.joining()
-                    .join(config, group, storage, copies, telemetry, this::clientPorts, this::restart, all);
+            var libraries = respServices.scripts().libraries();
+            var shardGroupWiring = new ShardGroupWiring(
+                    config, authenticator, pubSub, auditLog, rooms.completions(), settings, libraries, grid());
+            membership = strategy.joinStrategy()
+                    .join(config, group, storage, replicationService, telemetry, this::clientPorts, this::restart, shardGroupWiring);
         }
         tls.watch();
     }
 
-    private void openHttp(HttpWiring wiring, HandlerDependencies commands) throws IOException {
+    private void openHttp(HttpWiring wiring, HandlerDependencies dependencies) throws IOException {
         PeerTls peers = config.tls().http() ? tls.peers() : PeerTls.NONE;
         http = TransportLifecycle.await(
-                HttpApiServer.start(vertx, wiring.setup(commands, tls.http(), peers, tracing.tracing())),
+                HttpApiServer.start(vertx, wiring.setup(dependencies, tls.http(), peers, tracing.tracing())),
                 "http",
                 config.http().host(),
                 config.http().port());
     }
 
-    /** Registers the metrics of what exists before the transports. */
-    private void watch() {
+    /** Registers the metrics of the components that are created before the transports. */
+    private void registerMetrics() {
         telemetry.add(commandMetrics);
         telemetry.add(respMetrics);
-        NodeMetricsWiring.register(telemetry, storage, expiry, changes, commandMetrics, vertx);
+        NodeMetricsWiring.register(telemetry, storage, expiry, changeFeed, commandMetrics, vertx);
         KeyspaceNotificationWiring.start(storage.node(), pubSub, vertx, telemetry);
-        rooms.watch(storage, telemetry, commandMetrics, config.metrics().namesMax());
-        telemetry.add(new ExtensionMetricSource(logs.metrics()));
+        rooms.registerMetrics(storage, telemetry, commandMetrics, config.metrics().namesMax());
+        telemetry.add(new ExtensionMetricSource(extensions.metrics()));
         grid.addMetrics(telemetry);
         telemetry.add(tls);
         telemetry.add(tracing);
     }
 
     private ClientPorts clientPorts() {
-        HttpApiServer edge = http;
-        return new ClientPorts(edge == null ? 0 : edge.port(), respPort);
+        HttpApiServer httpServer = http;
+        return new ClientPorts(httpServer == null ? 0 : httpServer.port(), respPort);
     }
 
     private void restart() {
-        restartWanted = true;
-        end.countDown();
+        restartRequested = true;
+        stopRequested.countDown();
     }
 
     /**
-     * Starts again in the same process, with the settings in force and on the same ports. This server must be closed.
+     * Restarts in the same process, with the effective settings and on the same ports. This server must be closed.
      *
-     * @throws IOException as {@link #start(SynapConfig)}
+     * @throws IOException see {@link #start(SynapConfig)}
      */
     public SynapServer startAgain() throws IOException {
         ClientPorts ports = clientPorts();
-        Map<String, Integer> open = new HashMap<>(Map.of(
+        Map<String, Integer> boundPorts = new HashMap<>(Map.of(
                 "http.port",
                 ports.http(),
                 "resp.port",
                 ports.resp(),
                 "replication.port",
                 Objects.requireNonNull(replication).port()));
-        open.values().removeIf(port -> port == 0);
-        return startOrRepair(live.with(open), strategy);
+        boundPorts.values().removeIf(port -> port == 0);
+        return startOrRepair(liveSettings.localConfigWith(boundPorts), strategy);
     }
 
-    /** Whether the server ends to start again in the same process, because its data was replaced or its role has changed. */
+    /**
+     * Returns whether the server has requested an in-process restart, because its data was replaced or its role has
+     * changed.
+     */
     public boolean wantsRestart() {
-        return restartWanted;
+        return restartRequested;
     }
 
     /**
@@ -356,31 +373,31 @@ public final class SynapServer {
         if (closed) {
             throw new IllegalStateException("the server is closed");
         }
-        EmbeddedEndpoint edge = embedded;
-        if (edge == null) {
-            edge = new EmbeddedEndpoint(
-                    Objects.requireNonNull(services),
+        EmbeddedEndpoint endpoint = embedded;
+        if (endpoint == null) {
+            endpoint = new EmbeddedEndpoint(
+                    Objects.requireNonNull(handlerDependencies),
                     () -> new CommandMetricsRecorder(commandMetrics, RequestTracer.OFF),
                     config.websocket().subscriptionsMax());
-            embedded = edge;
+            embedded = endpoint;
         }
-        return edge.newTransport();
+        return endpoint.newTransport();
     }
 
     private synchronized void closeEmbedded() {
         closed = true;
-        EmbeddedEndpoint edge = embedded;
-        if (edge != null) {
-            edge.close();
+        EmbeddedEndpoint endpoint = embedded;
+        if (endpoint != null) {
+            endpoint.close();
         }
     }
 
     /** The line that the program prints after its start: {@code ready http=… resp=… data=…}. */
     public String describe() {
         StringBuilder line = new StringBuilder("ready");
-        HttpApiServer edge = http;
-        if (edge != null) {
-            line.append(" http=").append(config.http().host()).append(':').append(edge.port());
+        HttpApiServer httpServer = http;
+        if (httpServer != null) {
+            line.append(" http=").append(config.http().host()).append(':').append(httpServer.port());
         }
         if (respPort != 0) {
             line.append(" resp=").append(config.resp().host()).append(':').append(respPort);
@@ -399,8 +416,8 @@ public final class SynapServer {
         return Objects.requireNonNull(accounts);
     }
 
-    ExtensionWiring logs() {
-        return logs;
+    ExtensionWiring extensions() {
+        return extensions;
     }
 
     ClusterGrid grid() {
@@ -412,17 +429,17 @@ public final class SynapServer {
     }
 
     /**
-     * Reads the configuration file again, applies what can change while the server runs, and logs what needs a restart.
+     * Reloads the configuration file, applies the dynamic settings, and logs the changes that need a restart.
      *
-     * @throws ConfigException if the file is wrong; nothing changes then
+     * @throws ConfigException if the file is invalid, in which case nothing changes
      */
     public void reload() {
-        var _ = AdminOperations.reload(live);
+        var _ = AdminOperations.reload(liveSettings);
     }
 
     /** Waits until the server is asked to stop, or fails. */
     public void awaitEnd() throws InterruptedException {
-        end.await();
+        stopRequested.await();
     }
 
     /** Whether the log has failed, so that the server cannot store anything. */
@@ -431,13 +448,12 @@ public final class SynapServer {
     }
 
     /**
-     * Stops the server. Further calls, also of other threads, wait for the same stop. On a thread of the server itself,
-     * such as in a callback of an embedded client, it does not wait.
+     * Stops the server. Further calls, from any thread, wait for the same shutdown. A call on one of the server's own
+     * threads, such as in a callback of an embedded client, does not wait.
      *
-     * <p>A block of {@code try} closes it with {@code Closeable _ = server::close}.
+     * <p>For try-with-resources, use {@code Closeable _ = server::close}.
      *
-     * @return whether everything that was acknowledged is stored and the log is complete; false if the call did not
-     *     wait
+     * @return whether all acknowledged writes are stored and the log is complete; false if the call did not wait
      */
     public boolean close() {
         return shutdown.run(vertx);
@@ -446,21 +462,21 @@ public final class SynapServer {
     private boolean stopAll() {
         boolean clean = !failed();
         if (resp != null) {
-            // First, because it needs its event loop, and in a cluster the leadership.
+            // A running script must finish first, because it needs its event loop and, in a cluster, the leadership.
             resp.finishScript();
         }
-        logs.close();
+        extensions.close();
         if (replication != null) {
             replication.stopFollowing();
         }
         clean &= ClusterWiring.leave(membership);
-        changes.close();
+        changeFeed.close();
 
         boolean stopped = TransportLifecycle.stop("resp", resp == null ? null : resp.stop());
         closeEmbedded();
         stopped &= TransportLifecycle.stop("http", http == null ? null : http.stop());
         tls.close();
-        access.close();
+        accessControlWiring.close();
         performance.stopMonitor();
         rooms.completions().close();
         if (accounts != null) {
@@ -471,7 +487,7 @@ public final class SynapServer {
         }
         expiry.close();
         storage.stopSealing();
-        // After everything that writes, so that replicas have all that was acknowledged.
+        // Replication stops after all writers, so that replicas receive every acknowledged write.
         stopped &= TransportLifecycle.stop("replication", replication == null ? null : replication.stop());
         clean &= stopped;
         try {
@@ -480,8 +496,8 @@ public final class SynapServer {
             } else {
                 storage.closeFiles();
             }
-        } catch (IOException failed) {
-            LOG.error("the log could not be closed: {}", failed.getMessage(), failed);
+        } catch (IOException e) {
+            LOG.error("the log could not be closed: {}", e.getMessage(), e);
             clean = false;
         }
         grid.close();
@@ -489,7 +505,7 @@ public final class SynapServer {
         telemetry.close();
         tracing.close();
         TransportLifecycle.stop("vertx", vertx.close());
-        end.countDown();
+        stopRequested.countDown();
         return clean;
     }
 }

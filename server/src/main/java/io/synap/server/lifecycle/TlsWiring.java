@@ -9,7 +9,7 @@ import io.synap.server.core.tls.PeerTls;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the listeners that use TLS their certificate, and exports when it ends. Thread-safe. */
+/** Provides the certificate to the TLS listeners, and exports its expiry time as a metric. Thread-safe. */
 final class TlsWiring implements MetricSource {
     private final TlsConfig config;
     private final @Nullable CertificateReloader certificates;
@@ -19,7 +19,7 @@ final class TlsWiring implements MetricSource {
         this.certificates = certificates;
     }
 
-    /** @throws IOException if a file of the certificate is missing or wrong; the message names it */
+    /** @throws IOException if a certificate file is missing or invalid; the message names the file */
     static TlsWiring load(TlsConfig config) throws IOException {
         return new TlsWiring(config, config.isUsed() ? CertificateReloader.load(config) : null);
     }
@@ -38,12 +38,12 @@ final class TlsWiring implements MetricSource {
 
     @Override
     public void collect(MetricFamilies families) {
-        CertificateReloader present = certificates;
-        if (present != null) {
+        CertificateReloader reloader = certificates;
+        if (reloader != null) {
             families.gauge(
                     "tls_certificate_expiration_timestamp_seconds",
-                    "When the server's certificate ends, in seconds since 1970.",
-                    points -> points.add(present.expires().getEpochSecond()));
+                    "When the server's certificate expires, in seconds since 1970.",
+                    points -> points.add(reloader.expires().getEpochSecond()));
         }
     }
 

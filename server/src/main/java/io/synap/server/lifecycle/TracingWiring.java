@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Traces requests if the environment variables of OpenTelemetry ask for it, and counts the spans. Thread-safe. */
+/** Traces requests if the OpenTelemetry environment variables enable it, and counts the exported spans. Thread-safe. */
 final class TracingWiring implements MetricSource {
     private final RequestTracer tracing;
     private final @Nullable SpanExportPipeline export;
@@ -18,13 +18,13 @@ final class TracingWiring implements MetricSource {
         this.export = export;
     }
 
-    /** @throws IOException if the variables are wrong; the message says which */
+    /** @throws IOException if a variable is invalid; the message names it */
     static TracingWiring start(Map<String, String> environment) throws IOException {
-        if (!SpanExportPipeline.isWanted(environment)) {
+        if (!SpanExportPipeline.isEnabled(environment)) {
             return new TracingWiring(RequestTracer.OFF, null);
         }
         SpanExportPipeline export = SpanExportPipeline.start(environment, ServerVersion.current());
-        return new TracingWiring(export.tracing(), export);
+        return new TracingWiring(export.tracer(), export);
     }
 
     RequestTracer tracing() {
@@ -33,14 +33,14 @@ final class TracingWiring implements MetricSource {
 
     @Override
     public void collect(MetricFamilies families) {
-        SpanExportPipeline present = export;
-        if (present != null) {
+        SpanExportPipeline pipeline = export;
+        if (pipeline != null) {
             families.counter(
                     "trace_spans_total",
-                    "Spans by whether the collector has accepted them. Those for which there was no space are missing.",
+                    "Spans by whether the collector has accepted them. Spans dropped from a full export" + " queue are not counted.",
                     points -> {
-                        points.add(present.sent(), "status", "success");
-                        points.add(present.failed(), "status", "error");
+                        points.add(pipeline.sent(), "status", "success");
+                        points.add(pipeline.failed(), "status", "error");
                     });
         }
     }

@@ -11,37 +11,37 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Waits for transports to start and stop on their event loops. No state. */
+/** Waits for transports to start and stop on their event loops. Stateless. */
 final class TransportLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(SynapServer.class);
     private static final long STOP_SECONDS_MAX = 20;
 
     private TransportLifecycle() {}
 
-    static <T> T await(Future<T> starting, String edge, String host, int port) throws IOException {
+    static <T> T await(Future<T> starting, String transport, String host, int port) throws IOException {
         try {
             return PortBindAwaiter.await(starting);
-        } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof HttpApiServer.GrpcPortException refused) {
-                throw refused;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof HttpApiServer.GrpcPortException cause) {
+                throw cause;
             }
-            if (failed.getCause() instanceof IOException refused) {
-                throw new PortBindException(edge, host, port, refused);
+            if (e.getCause() instanceof IOException cause) {
+                throw new PortBindException(transport, host, port, cause);
             }
-            throw new IOException("the " + edge + " listener cannot start: " + failed.getCause(), failed);
+            throw new IOException("the " + transport + " listener cannot start: " + e.getCause(), e);
         }
     }
 
-    /** Returns whether it has stopped cleanly. */
-    static boolean stop(String what, @Nullable Future<?> stopping) {
+    /** Waits for a component to stop, and returns whether it stopped cleanly and in time. */
+    static boolean stop(String component, @Nullable Future<?> stopping) {
         if (stopping == null) {
             return true;
         }
         try {
             stopping.await(STOP_SECONDS_MAX, TimeUnit.SECONDS);
             return true;
-        } catch (TimeoutException | RuntimeException failed) {
-            LOG.error("{} did not stop cleanly", what, failed);
+        } catch (TimeoutException | RuntimeException e) {
+            LOG.error("{} did not stop cleanly", component, e);
             return false;
         }
     }

@@ -1,6 +1,6 @@
 /**
- * Starts and stops the server, and joins transports, commands, metrics and settings. Begin with {@link
- * io.synap.server.lifecycle.SynapServer}.
+ * Starts and stops the server, and wires up transports, commands, metrics and settings. Begin with
+ * {@link io.synap.server.lifecycle.SynapServer}.
  */
 @NullMarked
 package io.synap.server.lifecycle;

@@ -43,21 +43,21 @@ class LogQlAlertConditionTest {
     /** The labels of the findings. Times are seconds after the start. */
     private List<Map<String, String>> findings(
             String query, double threshold, int last, int now, int awake, Set<Map<String, String>> firing) {
-        AlertConditionSpec trigger = new AlertConditionSpec(
+        AlertConditionSpec spec = new AlertConditionSpec(
                 AlertRuleType.QUERY, "", "unknown", Map.of(), List.of(), 0, threshold, "", query, "gt", 0, "", 0);
-        AlertNotificationPolicy origin =
+        AlertNotificationPolicy policy =
                 new AlertNotificationPolicy(project, "r", "r", "info", new TreeMap<>(), List.of(), 0, 0);
         return server
                 .extensions()
                 .runtime()
                 .get(AlertService.class)
-                .condition(new AlertRule(origin, trigger, 0, true, 0, 0, 0, 0))
+                .createCondition(new AlertRule(policy, spec, 0, true, 0, 0, 0, 0))
                 .evaluate(new AlertCondition.EvaluationContext(
                         start + now * 1000L, start + last * 1000L, start + awake * 1000L, firing, 10))
                 .orElseThrow()
-                .findings()
+                .matches()
                 .stream()
-                .<Map<String, String>>map(each -> each.labels())
+                .<Map<String, String>>map(match -> match.labels())
                 .toList();
     }
 

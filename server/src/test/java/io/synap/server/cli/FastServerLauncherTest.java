@@ -34,7 +34,7 @@ final class FastServerLauncherTest {
         ConfigCliOptions parsed = new ConfigCliOptions();
         new CommandLine(parsed).registerConverter(Path.class, FilePaths::of).parseArgs(words.toArray(String[]::new));
         assertThat(words).contains("--config", "--set");
-        assertThat(ConfigCliOptions.of(words)).get().usingRecursiveComparison().isEqualTo(parsed);
+        assertThat(ConfigCliOptions.tryParse(words)).get().usingRecursiveComparison().isEqualTo(parsed);
     }
 
     @ParameterizedTest
@@ -42,7 +42,7 @@ final class FastServerLauncherTest {
             strings = {"--help", "--data", "--data=", "--data --help", "--data a --data b", "--dato a", "a", "--data ö"
             })
     void theParserExplainsAllElse(String words) {
-        assertThat(ConfigCliOptions.of(List.of(words.split(" ", -1)))).isEmpty();
+        assertThat(ConfigCliOptions.tryParse(List.of(words.split(" ", -1)))).isEmpty();
     }
 
     @Test
@@ -50,7 +50,7 @@ final class FastServerLauncherTest {
         ConfigSource source = new ConfigSource(null, Map.of(), List.of("cluster.nodes=[n1@127.0.0.1:15700]"));
         Files.createFile(folder.resolve("config.yaml"));
 
-        assertThat(ConfigCliOptions.unused(source, source.load().config(), folder))
+        assertThat(ConfigCliOptions.ignoredSettingWarnings(source, source.load().config(), folder))
                 .containsExactly(
                         "config.yaml is not read; rename it to config.yml, or use --config config.yaml",
                         "cluster.nodes has no effect without cluster.enabled: true");

@@ -143,8 +143,8 @@ final class ChannelClientTest {
                 while (items.hasNext()) {
                     items.next();
                 }
-            } catch (SynapClientException ended) {
-                code = ended.code();
+            } catch (SynapClientException e) {
+                code = e.code();
             }
             assertThat(code).isEqualTo(ErrorCode.SLOW_CONSUMER.name());
         }

@@ -37,9 +37,9 @@ final class DisconnectingProxy implements AutoCloseable {
         while (!closed) {
             try {
                 pass(listening.accept());
-            } catch (IOException ended) {
+            } catch (IOException e) {
                 if (!closed) {
-                    throw new UncheckedIOException(ended);
+                    throw new UncheckedIOException(e);
                 }
             }
         }
@@ -49,7 +49,7 @@ final class DisconnectingProxy implements AutoCloseable {
         Socket server;
         try {
             server = new Socket(InetAddress.getLoopbackAddress(), target);
-        } catch (SocketException nobodyThere) {
+        } catch (SocketException e) {
             // Refused, or reset because the server was killed at that moment.
             client.close();
             return;
@@ -66,7 +66,7 @@ final class DisconnectingProxy implements AutoCloseable {
         try (from;
                 to) {
             var _ = from.getInputStream().transferTo(to.getOutputStream());
-        } catch (IOException cut) {
+        } catch (IOException e) {
             // That is what it is for; both ends are closed now.
         }
     }

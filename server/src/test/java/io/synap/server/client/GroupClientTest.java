@@ -228,9 +228,9 @@ final class GroupClientTest {
             started.countDown();
             try {
                 new CountDownLatch(1).await();
-            } catch (InterruptedException stopped) {
+            } catch (InterruptedException e) {
                 interrupted.complete(true);
-                throw stopped;
+                throw e;
             }
         });
         started.await();
@@ -391,8 +391,8 @@ final class GroupClientTest {
     private static String refusal(Runnable call) {
         try {
             call.run();
-        } catch (SynapClientException refused) {
-            return refused.code();
+        } catch (SynapClientException e) {
+            return e.code();
         }
         return "done";
     }

@@ -120,11 +120,11 @@ final class KvWatchClientTest {
             // What does not carry its value is read from the key, which has gone on: whatever it says, it must not say
             // more.
             KeyEvent<String> next = events.take();
-            while (!(next instanceof KeyEvent.Removed<String> removed)) {
+            while (!(next instanceof KeyEvent.Removed<String> tombstone)) {
                 assertThat(next).isInstanceOfAny(KeyEvent.Unseen.class, KeyEvent.Written.class);
                 next = events.take();
             }
-            assertThat(removed.renamedTo()).contains("user:2");
+            assertThat(tombstone.renamedTo()).contains("user:2");
         }
     }
 
@@ -138,9 +138,9 @@ final class KvWatchClientTest {
             assertThat(set.key()).isEqualTo("team:1");
             assertThat(set.expiresAt()).isPresent();
             kv.delete("team:1");
-            KeyEvent.Removed<String> removed = (KeyEvent.Removed<String>) events.take();
-            assertThat(removed.key()).isEqualTo("team:1");
-            assertThat(removed.renamedTo()).isEmpty();
+            KeyEvent.Removed<String> tombstone = (KeyEvent.Removed<String>) events.take();
+            assertThat(tombstone.key()).isEqualTo("team:1");
+            assertThat(tombstone.renamedTo()).isEmpty();
             kv.flush();
             assertThat(events.take()).isInstanceOf(KeyEvent.Flushed.class);
         }

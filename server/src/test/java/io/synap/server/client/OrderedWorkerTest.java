@@ -105,7 +105,7 @@ final class OrderedWorkerTest {
                 try {
                     // More than there are partitions: then a handler has finished one and started the next.
                     awaitMore(5);
-                } catch (InterruptedException stopped) {
+                } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
             }
@@ -441,9 +441,9 @@ final class OrderedWorkerTest {
                 running.countDown();
                 try {
                     new CountDownLatch(1).await();
-                } catch (InterruptedException stopped) {
+                } catch (InterruptedException e) {
                     if (rethrows) {
-                        throw stopped;
+                        throw e;
                     }
                     Thread.currentThread().interrupt();
                 }

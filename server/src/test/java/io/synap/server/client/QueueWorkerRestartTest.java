@@ -84,7 +84,7 @@ final class QueueWorkerRestartTest {
         until(() -> {
             try {
                 return queues.publishEach("jobs", messages).size() == BATCH;
-            } catch (SynapClientException unknown) {
+            } catch (SynapClientException e) {
                 return false;
             }
         });

@@ -116,7 +116,7 @@ final class QueueWorkerTest {
             assertThat(worker.figures().failed()).isEqualTo(3);
         }
         assertThat(seen).containsExactlyInAnyOrder("good 1", "bad 1", "bad 2", "bad 3", "better 1");
-        assertThat(told).hasSize(3).allSatisfy(each -> assertThat(each).hasMessage("bad luck"));
+        assertThat(told).hasSize(3).allSatisfy(cause -> assertThat(cause).hasMessage("bad luck"));
         MessageDetail<String> letter = queues.deadLetters().get("fails", 2);
         assertThat(letter.message().death().orElseThrow().reason()).isEqualTo(DeathReason.MAX_DELIVERIES);
         assertThat(letter.message().lastError()).contains("java.lang.IllegalStateException: bad luck");
@@ -377,9 +377,9 @@ final class QueueWorkerTest {
             started.countDown();
             try {
                 new CountDownLatch(1).await();
-            } catch (InterruptedException stopped) {
+            } catch (InterruptedException e) {
                 interrupted.complete(true);
-                throw stopped;
+                throw e;
             }
         });
         started.await();

@@ -280,8 +280,8 @@ class ReplicaAckedWritesTest {
     private static String get(String path) {
         try {
             return http("GET", path, "").body();
-        } catch (Exception failed) {
-            throw new IllegalStateException(path, failed);
+        } catch (Exception e) {
+            throw new IllegalStateException(path, e);
         }
     }
 

@@ -63,12 +63,12 @@ final class RestartUnderLoadTest {
                 var _ = Caller.await(stage);
                 acknowledged.incrementAndGet();
                 return true;
-            } catch (IndeterminateException unknown) {
+            } catch (IndeterminateException e) {
                 undecided.incrementAndGet();
-            } catch (UnavailableException notDone) {
+            } catch (UnavailableException e) {
                 // It says that nothing has happened, which the sums will show.
-            } catch (SynapClientException unexpected) {
-                wrong.add(unexpected.toString());
+            } catch (SynapClientException e) {
+                wrong.add(e.toString());
             }
             return false;
         }

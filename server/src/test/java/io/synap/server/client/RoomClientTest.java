@@ -372,8 +372,8 @@ final class RoomClientTest {
     private static String refusal(Runnable call) {
         try {
             call.run();
-        } catch (SynapClientException refused) {
-            return refused.code();
+        } catch (SynapClientException e) {
+            return e.code();
         }
         return "done";
     }

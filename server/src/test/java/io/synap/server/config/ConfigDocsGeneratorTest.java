@@ -16,7 +16,7 @@ class ConfigDocsGeneratorTest {
     private static final String HOW_TO_REGENERATE = "%s differs from the settings' declarations; regenerate it with"
             + " './synap test ConfigDocsGeneratorTest -Dsynap.regenerate=true'";
 
-    private final ConfigDocsGenerator reference = new ConfigDocsGenerator(SettingCatalogue.OF_SYNAP);
+    private final ConfigDocsGenerator reference = new ConfigDocsGenerator(SettingCatalogue.INSTANCE);
 
     @Test
     void committedFileIsTheGeneratedOne() throws IOException {

@@ -30,8 +30,8 @@ class ConfigReloadTest {
                 .load());
     }
 
-    private static String source(LiveSettings live, String name) {
-        return live.shown().stream()
+    private static String source(LiveSettings liveSettings, String name) {
+        return liveSettings.describeAll().stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
                 .orElseThrow()
@@ -40,64 +40,64 @@ class ConfigReloadTest {
 
     @Test
     void whatCanChangeIsAppliedAndTheRestIsReported() throws IOException {
-        LiveSettings live = start();
+        LiveSettings liveSettings = start();
         List<LogLevel> heard = new ArrayList<>();
-        live.onChange(changed -> heard.add(changed.logging().level()));
+        liveSettings.onChange(changed -> heard.add(changed.logging().level()));
         Files.writeString(file, "\nlogging: {level: debug}\nhttp: {port: 3}\n");
-        assertThat(live.reload())
+        assertThat(liveSettings.reload())
                 .containsExactlyInAnyOrder(
-                        new LiveSettings.Reloaded("http.port", "3", false),
-                        new LiveSettings.Reloaded("logging.level", "debug", true));
+                        new LiveSettings.ReloadedSetting("http.port", "3", false),
+                        new LiveSettings.ReloadedSetting("logging.level", "debug", true));
         assertThat(heard).containsExactly(LogLevel.DEBUG);
-        assertThat(live.config().http().port()).isEqualTo(1);
-        assertThat(source(live, "logging.level")).endsWith("c.yml:2:18");
+        assertThat(liveSettings.config().http().port()).isEqualTo(1);
+        assertThat(source(liveSettings, "logging.level")).endsWith("c.yml:2:18");
     }
 
     @Test
     void theCommandLineStillOverridesTheFile() throws IOException {
-        LiveSettings live = start("logging.level=error");
+        LiveSettings liveSettings = start("logging.level=error");
         Files.writeString(file, "http: {port: 1}\nlogging: {level: debug}\n");
-        assertThat(live.reload()).isEmpty();
-        assertThat(source(live, "logging.level")).isEqualTo("--set logging.level=error");
-        assertThat(source(live, "resp.port")).isEqualTo("environment variable SYNAP_RESP_PORT");
+        assertThat(liveSettings.reload()).isEmpty();
+        assertThat(source(liveSettings, "logging.level")).isEqualTo("--set logging.level=error");
+        assertThat(source(liveSettings, "resp.port")).isEqualTo("environment variable SYNAP_RESP_PORT");
     }
 
     @Test
     void afterAnErrorInTheFileNothingHasChanged() throws IOException {
-        LiveSettings live = start();
+        LiveSettings liveSettings = start();
         Files.writeString(file, "http: {port: 1}\nlogging: {level: debug, format: jsn}\n");
-        assertThat(ConfigErrorsTest.problems(live::reload))
+        assertThat(ConfigErrorsTest.problems(liveSettings::reload))
                 .singleElement()
                 .asString()
                 .contains("c.yml:2:", "'json'");
-        assertThat(live.config().logging().level()).isEqualTo(LogLevel.WARN);
+        assertThat(liveSettings.config().logging().level()).isEqualTo(LogLevel.WARN);
     }
 
     @Test
     void theFileReplacesWhatWasSetInTheMeantime() {
-        LiveSettings live = start();
-        live.change(Map.of("logging.level", "trace"));
-        assertThat(source(live, "logging.level")).isEqualTo("CONFIG SET");
-        assertThat(live.reload()).containsExactly(new LiveSettings.Reloaded("logging.level", "warn", true));
+        LiveSettings liveSettings = start();
+        liveSettings.change(Map.of("logging.level", "trace"));
+        assertThat(source(liveSettings, "logging.level")).isEqualTo("CONFIG SET");
+        assertThat(liveSettings.reload()).containsExactly(new LiveSettings.ReloadedSetting("logging.level", "warn", true));
     }
 
     @Test
     void aValueThatHasMovedInTheFileHasItsNewLine() throws IOException {
-        LiveSettings live = start();
-        live.change(Map.of("logging.level", "warn"));
+        LiveSettings liveSettings = start();
+        liveSettings.change(Map.of("logging.level", "warn"));
         Files.writeString(file, "\n\nhttp: {port: 1}\nlogging: {level: warn}\n");
-        assertThat(live.reload()).isEmpty();
-        assertThat(source(live, "http.port")).endsWith("c.yml:3:14");
-        assertThat(source(live, "logging.level")).endsWith("c.yml:4:18");
+        assertThat(liveSettings.reload()).isEmpty();
+        assertThat(source(liveSettings, "http.port")).endsWith("c.yml:3:14");
+        assertThat(source(liveSettings, "logging.level")).endsWith("c.yml:4:18");
     }
 
     /** A listener keeps what it was called with last. */
     @Test
     void listenersAreCalledInTheOrderOfTheChanges() throws InterruptedException {
-        LiveSettings live = start();
-        Thread other = Thread.ofPlatform().unstarted(() -> live.change(Map.of("logging.level", "error")));
+        LiveSettings liveSettings = start();
+        Thread other = Thread.ofPlatform().unstarted(() -> liveSettings.change(Map.of("logging.level", "error")));
         List<LogLevel> heard = new ArrayList<>();
-        live.onChange(changed -> {
+        liveSettings.onChange(changed -> {
             if (other.getState() == Thread.State.NEW) {
                 other.start();
                 while (other.isAlive() && other.getState() != Thread.State.BLOCKED) {
@@ -105,20 +105,20 @@ class ConfigReloadTest {
                 }
             }
         });
-        live.onChange(changed -> heard.add(changed.logging().level()));
-        live.change(Map.of("logging.level", "debug"));
+        liveSettings.onChange(changed -> heard.add(changed.logging().level()));
+        liveSettings.change(Map.of("logging.level", "debug"));
         other.join();
         assertThat(heard).containsExactly(LogLevel.DEBUG, LogLevel.ERROR);
     }
 
     @Test
     void settingsOfAProgramCannotBeReadAgain() {
-        LiveSettings live = new LiveSettings(SynapConfig.defaults());
-        assertThat(ConfigErrorsTest.problems(live::reload))
+        LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
+        assertThat(ConfigErrorsTest.problems(liveSettings::reload))
                 .singleElement()
                 .asString()
                 .contains("from a file");
-        assertThat(source(live, "http.port")).isEqualTo("default");
+        assertThat(source(liveSettings, "http.port")).isEqualTo("default");
     }
 
     @Test
@@ -127,7 +127,7 @@ class ConfigReloadTest {
                 null, Map.of(), List.of("cluster.enabled=true", "cluster.nodes=[n1@127.0.0.1:15701]")));
         member.change(Map.of("resp.idle_timeout_seconds", "700"));
 
-        LiveSettings restarted = new LiveSettings(member.with(Map.of()));
+        LiveSettings restarted = new LiveSettings(member.localConfigWith(Map.of()));
 
         assertThat(restarted.pending()).isEqualTo(member.pending());
         assertThat(restarted.config().resp()).isEqualTo(member.config().resp());

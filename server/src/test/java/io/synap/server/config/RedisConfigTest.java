@@ -12,14 +12,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RedisConfigTest {
-    private final LiveSettings live = new LiveSettings(SynapConfig.defaults());
-    private final RedisConfig names = new RedisConfig(live);
+    private final LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
+    private final RedisConfig names = new RedisConfig(liveSettings);
 
     @Test
     void everyParameterHasAValue() {
         assertThat(List.copyOf(names.get("*").entrySet()))
                 .startsWith(
-                        Map.entry("maxmemory", Long.toString(live.config().memoryLimitBytes())),
+                        Map.entry("maxmemory", Long.toString(liveSettings.config().memoryLimitBytes())),
                         Map.entry("maxmemory-policy", "noeviction"),
                         Map.entry("appendonly", "yes"),
                         Map.entry("appendfsync", "everysec"),
@@ -87,9 +87,9 @@ class RedisConfigTest {
     @Test
     void zeroMemoryIsTheContainersShare() {
         assertThat(names.set("maxmemory", "32mb")).isEmpty();
-        assertThat(live.config().memoryLimitBytes()).isEqualTo(32 << 20);
+        assertThat(liveSettings.config().memoryLimitBytes()).isEqualTo(32 << 20);
         assertThat(names.set("maxmemory", "0")).isEmpty();
-        assertThat(live.config().memoryLimitBytes()).isEqualTo(ContainerMemory.budgetBytes());
+        assertThat(liveSettings.config().memoryLimitBytes()).isEqualTo(ContainerMemory.budgetBytes());
     }
 
     @ParameterizedTest
@@ -115,7 +115,7 @@ class RedisConfigTest {
     void badValueIsRefusedInRedisWording(String name, String value, String problem) {
         assertThat(names.set(name, value))
                 .contains("ERR CONFIG SET failed (possibly related to argument '%s') - %s".formatted(name, problem));
-        assertThat(live.config()).isEqualTo(SynapConfig.defaults());
+        assertThat(liveSettings.config()).isEqualTo(SynapConfig.defaults());
     }
 
     @Test
@@ -127,9 +127,9 @@ class RedisConfigTest {
     @Test
     void severalAreSetAllOrNone() {
         assertThat(names.set(List.of("timeout", "5", "maxclients", "0"))).isPresent();
-        assertThat(live.config()).isEqualTo(SynapConfig.defaults());
+        assertThat(liveSettings.config()).isEqualTo(SynapConfig.defaults());
         assertThat(names.set(List.of("timeout", "5", "maxclients", "6"))).isEmpty();
-        assertThat(live.config().resp().connectionsMax()).isEqualTo(6);
+        assertThat(liveSettings.config().resp().connectionsMax()).isEqualTo(6);
         assertThat(names.set(List.of("timeout", "5", "TIMEOUT", "6")))
                 .contains("ERR CONFIG SET failed (possibly related to argument 'timeout') - duplicate parameter");
         assertThat(names.set(List.of("timeout"))).contains("ERR wrong number of arguments for 'config|set' command");
@@ -138,7 +138,7 @@ class RedisConfigTest {
     @Test
     void listenersHearOfChanges() {
         List<EvictionPolicy> heard = new ArrayList<>();
-        live.onChange(config -> heard.add(config.memory().policy()));
+        liveSettings.onChange(config -> heard.add(config.memory().policy()));
         names.set("maxmemory-policy", "allkeys-lru");
         names.set("maxmemory-policy", "bad");
         assertThat(heard).containsExactly(EvictionPolicy.ALLKEYS_LRU);
@@ -146,7 +146,7 @@ class RedisConfigTest {
 
     @Test
     void exactlyTheLiveSettingsCanBeSet() {
-        List<String> live = SettingCatalogue.OF_SYNAP.settings().stream()
+        List<String> live = SettingCatalogue.INSTANCE.settings().stream()
                 .filter(SettingDefinition::live)
                 .map(SettingDefinition::path)
                 .toList();

@@ -28,7 +28,7 @@ class SettingsTest {
     private static final Map<String, String> OTHERS = others();
 
     private static final SynapConfig DEFAULTS = SynapConfig.defaults();
-    private static final Map<String, Object> DEFAULT_VALUES = SettingCatalogue.OF_SYNAP.valuesOf(DEFAULTS);
+    private static final Map<String, Object> DEFAULT_VALUES = SettingCatalogue.INSTANCE.valuesOf(DEFAULTS);
 
     @TempDir
     static Path folder;
@@ -273,13 +273,13 @@ class SettingsTest {
     @ParameterizedTest
     @MethodSource("settings")
     void liveSettingsChangeAndOthersDoNot(SettingDefinition setting) {
-        LiveSettings live = new LiveSettings(DEFAULTS);
+        LiveSettings liveSettings = new LiveSettings(DEFAULTS);
         Map<String, String> change = Map.of(setting.path(), other(setting));
         if (setting.live()) {
-            live.change(change);
-            assertChanged(setting, live.config());
+            liveSettings.change(change);
+            assertChanged(setting, liveSettings.config());
         } else {
-            assertThat(ConfigErrorsTest.problems(() -> live.change(change)))
+            assertThat(ConfigErrorsTest.problems(() -> liveSettings.change(change)))
                     .containsExactly(setting.path() + ": cannot change while the server runs");
         }
     }
@@ -358,7 +358,7 @@ class SettingsTest {
         Object value = setting.type().read(other(setting)).orElseThrow();
         assertThat(value).isNotEqualTo(setting.byDefault());
         expected.put(setting.path(), value);
-        assertThat(SettingCatalogue.OF_SYNAP.valuesOf(config)).isEqualTo(expected);
+        assertThat(SettingCatalogue.INSTANCE.valuesOf(config)).isEqualTo(expected);
     }
 
     private SynapConfig load(Map<String, String> environment, List<String> sets) {
@@ -384,7 +384,7 @@ class SettingsTest {
     }
 
     static Stream<SettingDefinition> settings() {
-        return SettingCatalogue.OF_SYNAP.settings().stream();
+        return SettingCatalogue.INSTANCE.settings().stream();
     }
 
     private static Map<String, String> others() {

@@ -106,9 +106,9 @@ class CommandTraitsTest {
             socket.getOutputStream().write(("POST " + AI.path() + head).getBytes(US_ASCII));
             var _ = ask(client);
             Eventually.until(() -> callers.size() == 2);
-            assertThat(callers).noneMatch(ExtensionRequest.Caller::isGone);
+            assertThat(callers).noneMatch(ExtensionRequest.Caller::isDisconnected);
         }
-        Eventually.until(() -> callers.stream().allMatch(ExtensionRequest.Caller::isGone));
+        Eventually.until(() -> callers.stream().allMatch(ExtensionRequest.Caller::isDisconnected));
         answers.release(2);
     }
 

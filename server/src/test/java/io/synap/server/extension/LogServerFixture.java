@@ -133,8 +133,8 @@ public final class LogServerFixture implements AutoCloseable {
     public static LogServerFixture start(Clock clock, String... sets) {
         try {
             return new LogServerFixture(clock, List.of(sets));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -247,15 +247,15 @@ public final class LogServerFixture implements AutoCloseable {
         try {
             HttpResponse<byte[]> response = HTTP.send(request.headers(headers), BodyHandlers.ofByteArray());
             return new Answer(response.statusCode(), response.headers(), response.body());
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (method.equals("GET") && !server().instance().equals(target)) {
                 // A restart has closed the connection.
                 return send(method, path, body, headers);
             }
-            throw new UncheckedIOException(failed);
-        } catch (InterruptedException stopped) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(stopped);
+            throw new IllegalStateException(e);
         }
     }
 

@@ -68,9 +68,9 @@ class StreamedReplyTest {
                     out.write(MEGABYTE);
                 }
                 failure.complete("none");
-            } catch (IOException failed) {
-                failure.complete(String.valueOf(failed.getMessage()));
-                throw failed;
+            } catch (IOException e) {
+                failure.complete(String.valueOf(e.getMessage()));
+                throw e;
             }
         }
     }
@@ -178,7 +178,7 @@ class StreamedReplyTest {
                 try {
                     socket.getOutputStream().write('\n');
                     return false;
-                } catch (IOException closed) {
+                } catch (IOException e) {
                     return true;
                 }
             });

@@ -26,8 +26,8 @@ public record StubLogCommand(CommandSpec command, String path) {
             ((Map<CommandSpec, ExtensionHandler>)
                             handlers.get(server.extensions().runtime()))
                     .put(command, handler);
-        } catch (ReflectiveOperationException changed) {
-            throw new LinkageError("ExtensionRuntime has no field with its handlers", changed);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("ExtensionRuntime has no field with its handlers", e);
         }
     }
 }

@@ -41,9 +41,9 @@ final class DirtyReadDetector {
     }
 
     void committed(String entry) {
-        Matcher found = MARK.matcher(entry);
-        while (found.find()) {
-            committed.merge(found.group(), 1, Integer::sum);
+        Matcher matcher = MARK.matcher(entry);
+        while (matcher.find()) {
+            committed.merge(matcher.group(), 1, Integer::sum);
         }
     }
 
@@ -108,11 +108,11 @@ final class DirtyReadDetector {
 
     /** A client was shown something that may have marks. */
     void shown(String what, @Nullable Object content) {
-        Matcher found = MARK.matcher(String.valueOf(content));
-        while (found.find()) {
+        Matcher matcher = MARK.matcher(String.valueOf(content));
+        while (matcher.find()) {
             use(what);
-            if (count(found.group()) == 0) {
-                reportViolation(what + " shows " + found.group() + ", which is not agreed on: " + content);
+            if (count(matcher.group()) == 0) {
+                reportViolation(what + " shows " + matcher.group() + ", which is not agreed on: " + content);
             }
         }
     }

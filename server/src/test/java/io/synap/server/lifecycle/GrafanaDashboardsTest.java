@@ -143,8 +143,8 @@ class GrafanaDashboardsTest {
     private static String scrape() {
         try {
             return client.ask(server, "GET /metrics").asText();
-        } catch (Exception failed) {
-            throw new IllegalStateException(failed);
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
         }
     }
 

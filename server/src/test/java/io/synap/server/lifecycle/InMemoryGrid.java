@@ -85,7 +85,7 @@ public final class InMemoryGrid implements AutoCloseable {
 
     /** Delivers these bytes to every node, as anybody on the network can. */
     public void inject(byte[] message) {
-        run(() -> members.values().forEach(each -> each.onMessage(message)));
+        run(() -> members.values().forEach(listener -> listener.onMessage(message)));
     }
 
     /** Returns what gives the signed messages that are published from here on. */

@@ -61,7 +61,7 @@ class LockedShardTest {
 
         Hold(long busyMillis, int furtherShard) {
             server.redis("SET", "{held}n", "0");
-            node.longScriptLocks().busyAfter(busyMillis);
+            node.longScriptLocks().setBusyTimeoutMillis(busyMillis);
             access.begin(1L << SHARD | 1L << furtherShard, true);
             var _ = new KvService(access).increment(key, 1);
             transaction = access.pause();

@@ -73,9 +73,9 @@ final class MemberDivergenceTest {
                 Clock.systemUTC(),
                 List.of(),
                 TracingWiring.start(Map.of()),
-                ClusterStrategy.joining((now, group, storage, copies, telemetry, ports, restart, features) -> {
+                ClusterStrategy.joining((now, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
                     loaded.put(now.cluster().node(), storage);
-                    return ClusterWiring.join(now, group, storage, copies, telemetry, ports, restart, features);
+                    return ClusterWiring.join(now, group, storage, copies, telemetry, ports, restart, shardGroupWiring);
                 }));
     }
 
@@ -145,8 +145,8 @@ final class MemberDivergenceTest {
                     .filter(each -> each.startsWith("synap_cluster_differences_total{member=\"" + member))
                     .mapToInt(each -> (int) Double.parseDouble(each.substring(each.indexOf(' ') + 1)))
                     .sum();
-        } catch (IOException | InterruptedException failed) {
-            throw new IllegalStateException(failed);
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
         }
     }
 

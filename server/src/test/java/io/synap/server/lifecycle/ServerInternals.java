@@ -36,7 +36,7 @@ public final class ServerInternals {
     }
 
     public static ExtensionHost extensions(SynapServer server) {
-        return server.logs().service();
+        return server.extensions().host();
     }
 
     public static StorageEngine engine(SynapServer server) {
@@ -104,11 +104,11 @@ public final class ServerInternals {
             member.putAll(Map.of("persistence.enabled", true, "persistence.dir", own, "logs.history_memory_bytes", 0L));
         }
         return SynapServer.start(
-                new LiveSettings(loaded).with(member),
+                new LiveSettings(loaded).localConfigWith(member),
                 clock,
                 rules,
                 tracing,
-                ClusterStrategy.joining((config, group, storage, copies, telemetry, ports, restart, features) -> {
+                ClusterStrategy.joining((config, group, storage, copies, telemetry, ports, restart, shardGroupWiring) -> {
                     ReplicatedLog log = Objects.requireNonNull(storage.replicatedLog());
                     DataNode node = storage.node();
                     // As a member does, see Membership.

@@ -32,7 +32,7 @@ final class SpareFsyncTest {
                         "cluster.enabled=true",
                         "cluster.nodes=[n1@127.0.0.1:1]"));
         try (NodeStorage joining = NodeStorage.open(config, Clock.systemUTC())) {
-            joining.change(joining.following().changed("127.0.0.1:2", true));
+            joining.storeReplicaOfState(joining.replicaOfState().withPrimary("127.0.0.1:2", true));
         }
         try (NodeStorage spare = NodeStorage.open(config, Clock.systemUTC())) {
             assertThat(spare.replicatedLog()).isNull();

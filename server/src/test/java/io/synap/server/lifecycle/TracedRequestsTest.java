@@ -200,8 +200,8 @@ class TracedRequestsTest {
             return http.send(TestRequest.to("http://" + address + "/metrics")
                             .header("accept", "application/openmetrics-text"))
                     .body();
-        } catch (IOException | InterruptedException failed) {
-            throw new IllegalStateException(failed);
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
         }
     }
 

@@ -63,7 +63,7 @@ class UncommittedWritesTest {
     private final DirtyReadDetector marks = new DirtyReadDetector();
     private final TestHttpClient http = new TestHttpClient();
     private final AtomicInteger leaders = new AtomicInteger();
-    private final long requestMemory = RequestHeapBudget.OF_PROCESS.taken();
+    private final long requestMemory = RequestHeapBudget.GLOBAL.reservedBytes();
     private volatile boolean over;
     private TestServer server;
 
@@ -90,7 +90,7 @@ class UncommittedWritesTest {
         http.close();
         server.close();
         // Also that of requests that were never answered.
-        Eventually.until(() -> RequestHeapBudget.OF_PROCESS.taken() == requestMemory);
+        Eventually.until(() -> RequestHeapBudget.GLOBAL.reservedBytes() == requestMemory);
     }
 
     @Test
@@ -126,11 +126,11 @@ class UncommittedWritesTest {
         while (!over) {
             try {
                 client.use(random);
-            } catch (IOException | CompletionException away) {
+            } catch (IOException | CompletionException e) {
                 // The server starts again.
                 LockSupport.parkNanos(PAUSE_NANOS);
-            } catch (Exception failed) {
-                marks.fail(failed);
+            } catch (Exception e) {
+                marks.fail(e);
                 return;
             }
         }
@@ -294,8 +294,8 @@ class UncommittedWritesTest {
         HttpResponse<Stream<String>> answer = http.send(request, BodyHandlers.ofLines());
         try (Stream<String> lines = answer.body()) {
             lines.takeWhile(line -> !over).forEach(line -> marks.shown("a server-sent event", line));
-        } catch (UncheckedIOException ended) {
-            throw ended.getCause();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 }

@@ -60,8 +60,8 @@ public final class ClassDataArchive {
                 Files.createFile(marker);
             }
             return created;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

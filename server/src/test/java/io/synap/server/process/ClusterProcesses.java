@@ -273,7 +273,7 @@ public final class ClusterProcesses implements AutoCloseable {
                 client.call("READONLY");
             }
             return client.call(command);
-        } catch (IOException away) {
+        } catch (IOException e) {
             return null;
         }
     }
@@ -294,11 +294,11 @@ public final class ClusterProcesses implements AutoCloseable {
         try (TestHttpClient client = TestHttpClient.offeringHttp2()) {
             HttpResponse<String> reply = client.send(request);
             return reply.statusCode() + " " + reply.body();
-        } catch (IOException away) {
+        } catch (IOException e) {
             return "";
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(interrupted);
+            throw new IllegalStateException(e);
         }
     }
 
@@ -349,8 +349,8 @@ public final class ClusterProcesses implements AutoCloseable {
                 leader[0] = leader();
                 return leader[0] >= 0;
             });
-        } catch (AssertionError timeout) {
-            throw new AssertionError("no member leads" + logs(), timeout);
+        } catch (AssertionError e) {
+            throw new AssertionError("no member leads" + logs(), e);
         }
         return leader[0];
     }
@@ -367,7 +367,7 @@ public final class ClusterProcesses implements AutoCloseable {
                 if (leads(client.call("ROLE"))) {
                     return i;
                 }
-            } catch (IOException away) {
+            } catch (IOException e) {
                 // It is not asked again.
             }
         }
@@ -433,9 +433,9 @@ public final class ClusterProcesses implements AutoCloseable {
                     ensureAllRun();
                     return value.equals(callItself(member, "GET", key));
                 });
-            } catch (AssertionError timeout) {
+            } catch (AssertionError e) {
                 String answer = "n" + member + " answers " + callItself(member, "GET", key);
-                throw new AssertionError(answer + logs() + threadDumps(), timeout);
+                throw new AssertionError(answer + logs() + threadDumps(), e);
             }
         }
     }

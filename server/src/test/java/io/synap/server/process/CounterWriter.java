@@ -21,7 +21,7 @@ public final class CounterWriter {
                         confirmed = i;
                     }
                 }
-            } catch (IOException killed) {
+            } catch (IOException e) {
                 // The server has ended.
             }
         });

@@ -42,9 +42,9 @@ public final class NetworkNamespaces implements AutoCloseable {
                 add(i);
             }
             heal();
-        } catch (IOException refused) {
+        } catch (IOException e) {
             close();
-            throw refused;
+            throw e;
         }
     }
 
@@ -126,9 +126,9 @@ public final class NetworkNamespaces implements AutoCloseable {
                 throw new IOException(String.join(" ", command) + ": " + said.strip());
             }
             return said;
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted", interrupted);
+            throw new IOException("interrupted", e);
         }
     }
 

@@ -2,7 +2,7 @@ package io.synap.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -120,7 +120,7 @@ public final class SealedRoom {
         return names == null
                 ? List.of()
                 : Stream.of(names)
-                        .filter(each -> RunId.parse(each) != null)
+                        .filter(each -> HistoryFileId.parse(each) != null)
                         .sorted()
                         .toList();
     }

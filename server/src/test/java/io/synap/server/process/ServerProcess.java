@@ -86,8 +86,8 @@ public final class ServerProcess implements AutoCloseable {
                         "the server did not start, said '" + line + "':\n" + Files.readString(log));
             }
             return new ServerProcess(process, log, Integer.parseInt(ports.group(1)), Integer.parseInt(ports.group(2)));
-        } catch (Exception failed) {
-            throw new IllegalStateException("cannot start a server: " + failed.getMessage(), failed);
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot start a server: " + e.getMessage(), e);
         }
     }
 
@@ -114,11 +114,11 @@ public final class ServerProcess implements AutoCloseable {
                 throw new IllegalStateException("the server refused, but with exit code 0");
             }
             return out + Files.readString(log);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        } catch (InterruptedException interrupted) {
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(interrupted);
+            throw new IllegalStateException(e);
         }
     }
 
@@ -169,8 +169,8 @@ public final class ServerProcess implements AutoCloseable {
                 line = out.readLine();
             }
             return seen.toString();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -193,8 +193,8 @@ public final class ServerProcess implements AutoCloseable {
     public String log() {
         try {
             return Files.readString(log, StandardCharsets.UTF_8);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -215,11 +215,11 @@ public final class ServerProcess implements AutoCloseable {
             } finally {
                 jcmd.destroyForcibly();
             }
-        } catch (IOException failed) {
-            return failed.toString();
-        } catch (InterruptedException interrupted) {
+        } catch (IOException e) {
+            return e.toString();
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return interrupted.toString();
+            return e.toString();
         }
     }
 
@@ -229,8 +229,8 @@ public final class ServerProcess implements AutoCloseable {
         Eventually.until(() -> {
             try (Stream<Path> threads = Files.list(Path.of("/proc", Long.toString(pid()), "task"))) {
                 return threads.allMatch(ServerProcess::isStopped);
-            } catch (IOException ended) {
-                throw new UncheckedIOException(ended);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         });
     }
@@ -243,7 +243,7 @@ public final class ServerProcess implements AutoCloseable {
         try {
             String state = Files.readString(thread.resolve("stat"));
             return state.startsWith(" T", state.lastIndexOf(')') + 1);
-        } catch (IOException ended) {
+        } catch (IOException e) {
             return true;
         }
     }
@@ -275,9 +275,9 @@ public final class ServerProcess implements AutoCloseable {
                 throw new IllegalStateException("the server did not stop:\n" + log());
             }
             return process.exitValue();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(interrupted);
+            throw new IllegalStateException(e);
         }
     }
 

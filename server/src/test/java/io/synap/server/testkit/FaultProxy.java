@@ -48,8 +48,8 @@ public final class FaultProxy implements AutoCloseable {
         this.target = target;
         try {
             listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         start(this::accept);
     }
@@ -93,7 +93,7 @@ public final class FaultProxy implements AutoCloseable {
             try {
                 each.setSoLinger(true, 0);
                 each.close();
-            } catch (SocketException closed) {
+            } catch (SocketException e) {
                 // By the thread that forwards its bytes.
             }
         }
@@ -137,7 +137,7 @@ public final class FaultProxy implements AutoCloseable {
                     connect(client);
                 }
             }
-        } catch (IOException end) {
+        } catch (IOException e) {
             // The proxy is closed.
         }
     }
@@ -150,7 +150,7 @@ public final class FaultProxy implements AutoCloseable {
         Socket server;
         try {
             server = new Socket(InetAddress.getLoopbackAddress(), target);
-        } catch (IOException nobodyThere) {
+        } catch (IOException e) {
             client.close();
             return;
         }
@@ -178,7 +178,7 @@ public final class FaultProxy implements AutoCloseable {
                 }
                 read = in.read(piece);
             }
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // One of the two has left, so the other is let go.
         }
     }
@@ -190,7 +190,7 @@ public final class FaultProxy implements AutoCloseable {
             while (stalled.contains(side) && !closed) {
                 try {
                     wait();
-                } catch (InterruptedException interrupted) {
+                } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     return 0;
                 }
@@ -229,7 +229,7 @@ public final class FaultProxy implements AutoCloseable {
         for (Thread each : all) {
             try {
                 each.join();
-            } catch (InterruptedException interrupted) {
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }

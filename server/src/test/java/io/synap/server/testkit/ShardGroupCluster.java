@@ -134,8 +134,8 @@ public class ShardGroupCluster extends TestCluster {
         try (RespClient client = connect(group)) {
             Object reply = client.call(command);
             return reply instanceof RespClient.ErrorReply error ? error.message() : reply;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

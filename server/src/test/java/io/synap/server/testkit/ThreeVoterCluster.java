@@ -102,7 +102,7 @@ public final class ThreeVoterCluster extends TestCluster {
     }
 
     private boolean leadsAll(String name) {
-        return !node(name).isBehindLeader()
+        return !node(name).isNonLeaderMember()
                 && running().stream().allMatch(other -> {
                     MemberLink link = tracker(other).links().toLeader();
                     return !member(other).instance().wantsRestart()

@@ -89,12 +89,12 @@ final class EmbeddedCostMain {
     /** One operation on the key of that number, for a thread of its own. */
     private IntConsumer engineSet(int bytes) {
         ShardAccessor access = server.storage().node().newAccess();
-        KvService commands = new KvService(access);
+        KvService kvService = new KvService(access);
         NativeByteString value = new NativeByteString().set(new byte[bytes]);
         NativeByteString[] keys = keys();
         return i -> {
             access.tick();
-            var _ = commands.set(keys[i], value, 0, 0, 0, ShardAccessor.noSink());
+            var _ = kvService.set(keys[i], value, 0, 0, 0, ShardAccessor.noSink());
             access.endBatch();
         };
     }
@@ -185,8 +185,8 @@ final class EmbeddedCostMain {
         public void run() {
             try {
                 start.await();
-            } catch (Exception broken) {
-                throw new IllegalStateException(broken);
+            } catch (Exception e) {
+                throw new IllegalStateException(e);
             }
             var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
             long allocated = threads.getCurrentThreadAllocatedBytes();

@@ -39,7 +39,7 @@ public final class AlertRuleDescriptors {
     public static final Field FILTERS = map(
             "filters",
             STRING,
-            "Filters on records, as their list takes them; for requests on service, method and endpoint.");
+            "Filters on records, as for listing records. For requests: filters on service, method and endpoint.");
     public static final Field GROUP_BY =
             array("group_by", STRING, "One alert for each combination of these fields, attributes or stream labels.");
     public static final Field WINDOW_MS = integer("window_ms", "How far the condition looks back.");
@@ -62,7 +62,7 @@ public final class AlertRuleDescriptors {
     public static final Field FOR_MS = integer("for_ms", "How long the condition must hold before its alert fires.")
             .range(0, Duration.ofDays(1));
     public static final Field COOLDOWN_MS = integer(
-                    "cooldown_ms", "The least time between two notifications that a group fires.")
+                    "cooldown_ms", "The minimum time between two firing notifications for a group.")
             .range(0, Duration.ofDays(7));
     public static final Field SEVERITY = string("severity", "For receivers and silences: info, warning or critical.");
     public static final Field LABELS = map("labels", STRING, "Further labels for receivers and silences.");
@@ -71,14 +71,14 @@ public final class AlertRuleDescriptors {
     private static final Field STATE = string("state", "One of ok, pending, firing, failing and disabled.");
     private static final Field FIRING = integer("firing", "The number of alerts that fire.");
     private static final Field GROUPS_OMITTED =
-            integer("groups_omitted", "The series or anomalies that meet the condition and are above that limit.");
+            integer("groups_omitted", "The number of matching series or anomalies beyond the group limit of the rule.");
     private static final Field LAST_ERROR = string("last_error", "Why the last evaluation has failed.");
     static final Field RULE = string("rule", "The id of the rule.");
-    static final Field ALERT_SEVERITY = string("severity", "That of the rule.");
+    static final Field ALERT_SEVERITY = string("severity", "The severity of the rule.");
     static final Field STATUS = string("status", "One of pending, firing and resolved.");
     static final Field SUMMARY = string("summary", "Why the condition holds.");
     static final Field EXAMPLE = string("example", "The start of a line, or a template; empty if there is none.");
-    private static final Field STARTED_MS = integer("started_ms", "Since when the condition holds.");
+    private static final Field STARTED_MS = integer("started_ms", "When the condition started to hold.");
     static final Field SUPPRESSED = string("suppressed", "Why nobody was notified: silence or cooldown.")
             .orNull();
 
@@ -114,7 +114,7 @@ public final class AlertRuleDescriptors {
             STATE,
             FIRING,
             integer("pending", "The number of alerts that wait for the end of for_ms."),
-            integer("groups_max", "The maximum number of groups that the rule keeps apart."),
+            integer("groups_max", "The maximum number of groups that the rule tracks."),
             GROUPS_OMITTED,
             optional(
                     integer("last_evaluation_ms", "The time of its last evaluation."),
@@ -157,34 +157,34 @@ public final class AlertRuleDescriptors {
     public static final CommandSpec CREATE_ALERT_RULE = ALL.configure(
                     "logs.create_alert_rule", "Creates an alert rule.")
             .takes(ID, TYPE, RULE_SETTINGS)
-            .answers(ALERT_RULE_TYPE)
+            .returns(ALERT_RULE_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/rules").status(201));
     public static final CommandSpec LIST_ALERT_RULES = ALL.read(
                     "logs.list_alert_rules", "Lists the alert rules of a project.")
             .takes(
                     filters(ID, NAME, TYPE, SEVERITY, STATE, LAST_ERROR, LogCommandFields.CREATED_MS),
                     LogCommandFields.LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(ALERT_RULE_TYPE, "The rules."))
+            .returns(LogCommandFields.pageOf(ALERT_RULE_TYPE, "The rules."))
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/rules"));
     public static final CommandSpec GET_ALERT_RULE = ALL.read(
                     "logs.get_alert_rule", "Shows an alert rule with its state.")
             .takes(ID)
-            .answers(ALERT_RULE_TYPE)
+            .returns(ALERT_RULE_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec UPDATE_ALERT_RULE = ALL.configure(
-                    "logs.update_alert_rule", "Changes those settings of an alert rule that are given.")
+                    "logs.update_alert_rule", "Updates the given settings of an alert rule.")
             .takes(ID, optional(TYPE), RULE_SETTINGS)
-            .answers(ALERT_RULE_TYPE)
+            .returns(ALERT_RULE_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec DELETE_ALERT_RULE = ALL.configure(
                     "logs.delete_alert_rule", "Deletes an alert rule, and resolves its alerts.")
             .takes(ID)
-            .answers(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete(PROJECT_PATH + "/alerts/rules/{id}"));
     public static final CommandSpec TRY_ALERT_RULE = ALL.read(
                     "logs.try_alert_rule", "Shows what an alert rule would send, and stores nothing.")
             .takes(optional(ID, TYPE), RULE_SETTINGS)
-            .answers(
+            .returns(
                     ALERTS,
                     GROUPS_OMITTED,
                     field("notification", anyOf(NOTIFICATION_TYPE, NULL), "What the channels would get."),
@@ -198,7 +198,7 @@ public final class AlertRuleDescriptors {
             .takes(
                     filters(ID, RULE, ALERT_SEVERITY, STATUS, SUMMARY, SUPPRESSED, STARTED_MS),
                     LogCommandFields.LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
+            .returns(LogCommandFields.pageOf(ACTIVE_ALERT_TYPE, "The alerts."))
             .at(CommandRoute.get(PROJECT_PATH + "/alerts"));
 
     private AlertRuleDescriptors() {}

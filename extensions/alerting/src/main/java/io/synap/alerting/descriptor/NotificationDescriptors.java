@@ -37,7 +37,7 @@ public final class NotificationDescriptors {
             string("routing_key", "For pagerduty: the integration key. No response shows it.");
     public static final Field TO = array("to", STRING, "For email: the recipients.");
     public static final Field ATTEMPTS_MAX = integer(
-                    "attempts_max", "After so many failed attempts a notification is a dead letter.")
+                    "attempts_max", "The number of failed attempts after which a notification is dead-lettered.")
             .range(1, 100);
     public static final Field BACKOFF_MS = integer(
                     "backoff_ms", "The backoff after the first failed attempt. It doubles up to 10 minutes.")
@@ -59,7 +59,7 @@ public final class NotificationDescriptors {
             "One of max_deliveries, rejected (by the settings or the receiver) and max_length (the queue was full).");
     private static final Field DIED_MS = integer("died_ms", "When it became a dead letter.");
     public static final Field SECRET =
-            string("secret", "For webhook: whsec_ and a key in Base64. The server shows one that it has made, once.");
+            string("secret", "For webhook: whsec_ and a key in Base64. A secret that the server generates is shown only once.");
     private static final Field NOTIFICATION_ID =
             string("id", "In the path the id of the channel; in the response that of the notification.");
     public static final Field MESSAGE_IDS = array("message_ids", STRING, "Only these dead letters.");
@@ -76,7 +76,7 @@ public final class NotificationDescriptors {
             BACKOFF_MS,
             LogCommandFields.CREATED_MS,
             integer("waiting", "The notifications in its queue."),
-            integer("dead_letters", "The notifications that it has given up."),
+            integer("dead_letters", "The number of dead-lettered notifications."),
             integer("dead_letters_dropped", "The dead letters that were removed because there were too many."),
             optional(
                     integer("last_attempt_ms", "When the last attempt of this server has ended."),
@@ -101,63 +101,63 @@ public final class NotificationDescriptors {
     public static final CommandSpec CREATE_CHANNEL = ALL.configure(
                     "logs.create_channel", "Creates a channel for the notifications of alerts.")
             .takes(ID, TYPE, CHANNEL_SETTINGS)
-            .answers(ALERT_CHANNEL_TYPE, optional(SECRET))
+            .returns(ALERT_CHANNEL_TYPE, optional(SECRET))
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels").status(201));
     public static final CommandSpec LIST_CHANNELS = ALL.read("logs.list_channels", "Lists the channels of a project.")
             .takes(filters(ID, TYPE, LogCommandFields.CREATED_MS), LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(ALERT_CHANNEL_TYPE, "The channels."))
+            .returns(LogCommandFields.pageOf(ALERT_CHANNEL_TYPE, "The channels."))
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels"));
     public static final CommandSpec GET_CHANNEL = ALL.read(
                     "logs.get_channel", "Shows a channel with the state of its queue.")
             .takes(ID)
-            .answers(ALERT_CHANNEL_TYPE)
+            .returns(ALERT_CHANNEL_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec UPDATE_CHANNEL = ALL.configure(
-                    "logs.update_channel", "Changes those settings of a channel that are given.")
+                    "logs.update_channel", "Updates the given settings of a channel.")
             .takes(ID, CHANNEL_SETTINGS)
-            .answers(ALERT_CHANNEL_TYPE)
+            .returns(ALERT_CHANNEL_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec DELETE_CHANNEL = ALL.configure(
                     "logs.delete_channel", "Deletes a channel that no rule uses, with its queue.")
             .takes(ID)
-            .answers(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}"));
     public static final CommandSpec TEST_CHANNEL = ALL.configure(
                     "logs.test_channel", "Sends a notification to a channel, with one attempt.")
             .takes(NOTIFICATION_ID)
-            .answers(
+            .returns(
                     NOTIFICATION_ID,
                     string("status", "How the attempt has ended within 2 seconds.")
                             .oneOf("delivered", "failed", "waiting"),
                     optional(string("error", "Why it has failed or waits.")))
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/test"));
     public static final CommandSpec LIST_DEAD_NOTIFICATIONS = ALL.read(
-                    "logs.list_dead_notifications", "Lists what a channel has not delivered.")
+                    "logs.list_dead_notifications", "Lists the dead letters of a channel.")
             .takes(ID, filters(MESSAGE_ID, REASON, LogCommandFields.ERROR_TEXT, DIED_MS), LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
+            .returns(LogCommandFields.pageOf(DEAD_NOTIFICATION_TYPE, "The dead letters."))
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec REDRIVE_NOTIFICATIONS = ALL.configure(
                     "logs.redrive_notifications", "Redrives the dead letters of a channel.")
             .takes(ID, optional(MESSAGE_IDS))
-            .answers(LogCommandFields.ENTRY_COUNT)
+            .returns(LogCommandFields.ENTRY_COUNT)
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/channels/{id}/dead-letters/redrive"));
     public static final CommandSpec PURGE_DEAD_NOTIFICATIONS = ALL.configure(
                     "logs.purge_dead_notifications", "Deletes the dead letters of a channel.")
             .takes(ID)
-            .answers(LogCommandFields.ENTRY_COUNT)
+            .returns(LogCommandFields.ENTRY_COUNT)
             .at(CommandRoute.delete(PROJECT_PATH + "/alerts/channels/{id}/dead-letters"));
     public static final CommandSpec CREATE_SILENCE = ALL.configure(
-                    "logs.create_silence", "Holds back the notifications of some alerts for a time.")
+                    "logs.create_silence", "Mutes the notifications of matching alerts for a time.")
             .takes(optional(ID, MATCHERS, STARTS_MS, ENDS_MS, DURATION_MS, COMMENT))
-            .answers(ALERT_SILENCE_TYPE)
+            .returns(ALERT_SILENCE_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/alerts/silences").status(201));
     public static final CommandSpec LIST_SILENCES = ALL.read("logs.list_silences", "Lists the silences of a project.")
             .takes(filters(ID, STATE, COMMENT, STARTS_MS, ENDS_MS), LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
+            .returns(LogCommandFields.pageOf(ALERT_SILENCE_TYPE, "The silences."))
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/silences"));
     public static final CommandSpec DELETE_SILENCE = ALL.configure("logs.delete_silence", "Deletes a silence.")
             .takes(ID)
-            .answers(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete(PROJECT_PATH + "/alerts/silences/{id}"));
     public static final CommandSpec ALERT_HISTORY = ALL.read(
                     "logs.alert_history", "Lists when alerts have fired and were resolved.")
@@ -173,7 +173,7 @@ public final class NotificationDescriptors {
                             AlertRuleDescriptors.SUPPRESSED,
                             NOTIFICATION),
                     LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(ALERT_EVENT_TYPE, "The changes, the latest first."))
+            .returns(LogCommandFields.pageOf(ALERT_EVENT_TYPE, "The changes, the latest first."))
             .at(CommandRoute.get(PROJECT_PATH + "/alerts/history"));
 
     private NotificationDescriptors() {}

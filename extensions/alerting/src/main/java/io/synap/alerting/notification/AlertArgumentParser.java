@@ -11,33 +11,36 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Reads the arguments that rules, channels and silences have in common. Each method throws INVALID_ARGUMENT. Stateless. */
+/**
+ * Parses and validates the arguments that rules, channels and silences share. Invalid values throw INVALID_ARGUMENT.
+ * Stateless.
+ */
 public final class AlertArgumentParser {
     private static final Pattern LABEL = Pattern.compile("[A-Za-z_][A-Za-z0-9_.-]{0,63}");
     private static final int LABELS_MAX = 8;
 
     private AlertArgumentParser() {}
 
-    /** An object with the names and the values of labels. */
-    public static SortedMap<String, String> labels(
-            ExtensionRequest request, Field field, Map<String, String> otherwise) {
+    /** Parses a JSON object of label names and values. Returns the defaults if the field is absent. */
+    public static SortedMap<String, String> parseLabels(
+            ExtensionRequest request, Field field, Map<String, String> defaults) {
         if (!request.has(field)) {
-            return new TreeMap<>(otherwise);
+            return new TreeMap<>(defaults);
         }
-        JsonNode given = request.json(field);
-        if (!given.isObject()
-                || given.size() > LABELS_MAX
-                || !given.valueStream().allMatch(JsonNode::isTextual)) {
+        JsonNode json = request.json(field);
+        if (!json.isObject()
+                || json.size() > LABELS_MAX
+                || !json.valueStream().allMatch(JsonNode::isTextual)) {
             throw ExtensionRequest.invalid(field + " must be an object with at most " + LABELS_MAX + " strings");
         }
         SortedMap<String, String> labels = new TreeMap<>();
-        given.forEachEntry((label, value) ->
-                labels.put(label(field.name(), label), ExtensionRequest.checkLine(field.name(), value.asText())));
+        json.forEachEntry((label, value) ->
+                labels.put(checkLabelName(field.name(), label), ExtensionRequest.checkLine(field.name(), value.asText())));
         return labels;
     }
 
     /** Checks the name of a label in this argument. */
-    public static String label(String argument, String label) {
+    public static String checkLabelName(String argument, String label) {
         if (!LABEL.matcher(label).matches()) {
             throw ExtensionRequest.invalid(
                     "a label in " + argument + " has 1 to 64 letters, digits and _.-, and starts with a letter or _");
@@ -45,21 +48,26 @@ public final class AlertArgumentParser {
         return label;
     }
 
-    /** Refuses a further item of a project that has its id, or has too many. */
-    public static void checkFree(
+    /**
+     * Checks that an item can be created: its id is unused, and neither the project's nor the server's limit is
+     * reached.
+     *
+     * @throws SynapException ID_TAKEN or LIMIT_REACHED
+     */
+    public static void checkCanCreate(
             ProjectMetadataStore metadata,
             ProjectMetadataStore.Kind<?> kind,
             String project,
             String id,
-            int max,
-            int allMax) {
+            int perProjectMax,
+            int perServerMax) {
         if (metadata.find(kind, metadata.project(project).id(), id).isPresent()) {
             throw new SynapException(ErrorCode.ID_TAKEN, "the project has a " + kind.name() + " '" + id + "' already");
         }
-        if (metadata.list(kind, project).size() >= max || metadata.list(kind).size() >= allMax) {
+        if (metadata.list(kind, project).size() >= perProjectMax || metadata.list(kind).size() >= perServerMax) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "a project has at most " + max + " " + kind.name() + "s, and a server " + allMax);
+                    "a project has at most " + perProjectMax + " " + kind.name() + "s, and a server " + perServerMax);
         }
     }
 }

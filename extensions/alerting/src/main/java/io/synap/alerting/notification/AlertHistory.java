@@ -19,7 +19,11 @@ final class AlertHistory {
     private static final int EVENTS_MAX = 10_000;
     private static final int BYTES_MAX = 4 << 20;
 
-    /** @param notification the id; null if the change was suppressed */
+    /**
+     * One stored transition.
+     *
+     * @param notification the notification id; null if the notification was suppressed
+     */
     record Row(
             String id,
             long timeMs,
@@ -34,7 +38,7 @@ final class AlertHistory {
             @Nullable String suppressed,
             @Nullable String notification) {}
 
-    private static final ListQuerySchema<Row> FIELDS = ListQuerySchema.of("id", Row::id)
+    private static final ListQuerySchema<Row> LIST_SCHEMA = ListQuerySchema.of("id", Row::id)
             .time("time_ms", Row::timeMs)
             .text("rule", Row::rule)
             .text("severity", Row::severity)
@@ -53,23 +57,23 @@ final class AlertHistory {
         return project.room(ReservedNames.PREFIX + "alert-history:" + project.project());
     }
 
-    static void append(LogProjectRooms project, AlertTransitionBatch report) {
+    static void append(LogProjectRooms project, AlertTransitionBatch batch) {
         List<NewEvent<byte[]>> events = new ArrayList<>();
-        for (AlertTransition change : report.changes()) {
+        for (AlertTransition transition : batch.changes()) {
             Row row = new Row(
-                    report.id() + "-" + events.size(),
-                    report.timeMs(),
-                    report.origin().id(),
-                    report.origin().severity(),
-                    change.status(),
-                    change.labels(),
-                    change.value(),
-                    change.summary(),
-                    change.example(),
-                    change.startedMs(),
-                    change.suppressed(),
-                    change.suppressed() == null ? report.id() : null);
-            events.add(NewEvent.of(SnakeCaseJson.write(row)).type(change.status()));
+                    batch.id() + "-" + events.size(),
+                    batch.timeMs(),
+                    batch.origin().id(),
+                    batch.origin().severity(),
+                    transition.status(),
+                    transition.labels(),
+                    transition.value(),
+                    transition.summary(),
+                    transition.example(),
+                    transition.startedMs(),
+                    transition.suppressed(),
+                    transition.suppressed() == null ? batch.id() : null);
+            events.add(NewEvent.of(SnakeCaseJson.write(row)).type(transition.status()));
         }
         room(project)
                 .getOrCreate(RoomSettings.unchanged().keepEvents(EVENTS_MAX).keepBytes(BYTES_MAX));
@@ -77,7 +81,7 @@ final class AlertHistory {
     }
 
     static ExtensionReply list(LogProjectRooms project, ExtensionRequest request) {
-        return FIELDS.answer(
+        return LIST_SCHEMA.query(
                 request, room(project).scan().map(event -> SnakeCaseJson.read(event.value(), Row.class)), row -> row);
     }
 

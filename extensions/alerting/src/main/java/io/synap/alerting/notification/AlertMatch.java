@@ -6,11 +6,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A group for which a condition holds. Its texts are cut to one short line each. Immutable.
+ * A label group for which an alert condition holds. The summary and the example are each truncated to one short line.
+ * Immutable.
  *
- * @param labels identify the group
- * @param summary why it holds, as a sentence
- * @param example such as a log line; empty if there is none
+ * @param labels the labels that identify the group
+ * @param summary a sentence that explains why the condition holds
+ * @param example a sample such as a log line; empty if there is none
  */
 public record AlertMatch(SortedMap<String, String> labels, double value, String summary, String example) {
     private static final int VALUE_BYTES_MAX = 100;
@@ -21,25 +22,28 @@ public record AlertMatch(SortedMap<String, String> labels, double value, String 
         example = TextTruncation.line(example);
     }
 
-    /** Labels of a bounded size. If that changes them, the label {@code cut} has a hash, which keeps the groups apart. */
-    public static SortedMap<String, String> bounded(SortedMap<String, String> labels) {
-        SortedMap<String, String> kept = new TreeMap<>();
+    /**
+     * Truncates labels to the size limits. If any label changes, adds the label {@code cut} with a hash of the
+     * originals, so that different groups stay distinct.
+     */
+    public static SortedMap<String, String> truncateLabels(SortedMap<String, String> labels) {
+        SortedMap<String, String> truncated = new TreeMap<>();
         int bytes = 0;
-        for (Map.Entry<String, String> each : labels.entrySet()) {
-            String name = TextTruncation.line(each.getKey(), VALUE_BYTES_MAX);
-            String value = TextTruncation.line(each.getValue(), VALUE_BYTES_MAX);
+        for (Map.Entry<String, String> label : labels.entrySet()) {
+            String name = TextTruncation.line(label.getKey(), VALUE_BYTES_MAX);
+            String value = TextTruncation.line(label.getValue(), VALUE_BYTES_MAX);
             bytes += 6
                     + (name + value)
                             .codePoints()
                             .map(TextTruncation::bytesInJson)
                             .sum();
             if (bytes <= LABELS_BYTES_MAX) {
-                kept.put(name, value);
+                truncated.put(name, value);
             }
         }
-        if (!kept.equals(labels)) {
-            kept.put("cut", Integer.toHexString(labels.toString().hashCode()));
+        if (!truncated.equals(labels)) {
+            truncated.put("cut", Integer.toHexString(labels.toString().hashCode()));
         }
-        return kept;
+        return truncated;
     }
 }

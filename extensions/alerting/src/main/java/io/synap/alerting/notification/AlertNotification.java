@@ -16,8 +16,10 @@ public record AlertNotification(String id, String type, String timestamp, Data d
     static final String TEST = "alert.test";
 
     /**
-     * @param firing how many alerts have fired, also among those that are not listed
-     * @param alertsOmitted how many are not listed; the history has them
+     * The rule and its alerts.
+     *
+     * @param firing the number of alerts that fired, including omitted ones
+     * @param alertsOmitted the number of alerts that are not listed; they are in the alert history
      */
     public record Data(
             String project,
@@ -36,7 +38,7 @@ public record AlertNotification(String id, String type, String timestamp, Data d
         return TextTruncation.line("[" + status + "] " + data.project() + ": " + data.name());
     }
 
-    /** For people. Everything from a log is within one indented line. */
+    /** Renders the notification as plain text. Each value that comes from a log stays within one indented line. */
     String text() {
         StringBuilder text = new StringBuilder(subject()).append("\n\n");
         text.append("Rule: " + data.rule() + "\nSeverity: " + data.severity() + "\nTime: " + timestamp + "\n");

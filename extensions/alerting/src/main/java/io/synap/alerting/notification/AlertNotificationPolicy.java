@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * The owner of a condition, such as a rule, and how it notifies. Immutable.
+ * The identity and notification settings of an alert source, such as a rule. Immutable.
  *
- * @param labels for receivers and silences, beside those of a group
+ * @param labels labels for receivers and silences, in addition to each group's labels
  * @param forMs how long a condition must hold before its alert fires
- * @param cooldownMs the least time between two notifications that a group fires
+ * @param cooldownMs the minimum time between two firing notifications for a group
  */
 public record AlertNotificationPolicy(
         String project,
@@ -22,12 +22,14 @@ public record AlertNotificationPolicy(
         long forMs,
         long cooldownMs) {
 
-    /** The labels that silences match. A log line cannot replace the labels of the origin. */
-    Map<String, String> labelsWith(Map<String, String> group) {
-        Map<String, String> all = new HashMap<>(group);
-        all.putAll(labels);
-        all.put("rule", id);
-        all.put("severity", severity);
-        return all;
+    /**
+     * Returns the labels that silences match. The policy's labels take precedence, so a log line cannot override them.
+     */
+    Map<String, String> labelsWith(Map<String, String> groupLabels) {
+        Map<String, String> merged = new HashMap<>(groupLabels);
+        merged.putAll(labels);
+        merged.put("rule", id);
+        merged.put("severity", severity);
+        return merged;
     }
 }

@@ -15,7 +15,7 @@ public record AlertSilence(
     static final ProjectMetadataStore.Kind<AlertSilence> KIND =
             new ProjectMetadataStore.Kind<>("silence", AlertSilence.class);
 
-    /** Those of a project that are in force. */
+    /** Returns the currently active silences of a project. */
     public static List<AlertSilence> active(LogProjectStore store, String project) {
         long now = store.nowMillis();
         return store.metadata().list(KIND, project).stream()
@@ -29,6 +29,6 @@ public record AlertSilence(
 
     boolean matches(Map<String, String> labels) {
         return matchers.entrySet().stream()
-                .allMatch(each -> each.getValue().equals(labels.getOrDefault(each.getKey(), "")));
+                .allMatch(matcher -> matcher.getValue().equals(labels.getOrDefault(matcher.getKey(), "")));
     }
 }

@@ -24,11 +24,11 @@ import java.util.UUID;
 final class AlertSilenceCommands {
     private static final int SILENCES_MAX = 100;
     private static final int ALL_SILENCES_MAX = 5000;
-    private static final long MILLIS_MAX = NotificationDescriptors.DURATION_MS.max();
+    private static final long DURATION_MILLIS_MAX = NotificationDescriptors.DURATION_MS.max();
 
     private record Row(AlertSilence silence, String state) {}
 
-    private static final ListQuerySchema<Row> FIELDS = ListQuerySchema.<Row>of(
+    private static final ListQuerySchema<Row> LIST_SCHEMA = ListQuerySchema.<Row>of(
                     "id", row -> row.silence().id())
             .text("state", Row::state)
             .text("comment", row -> row.silence().comment())
@@ -57,33 +57,33 @@ final class AlertSilenceCommands {
         if (request.has(ENDS_MS) == request.has(DURATION_MS)) {
             throw ExtensionRequest.invalid("a silence needs either ends_ms or duration_ms");
         }
-        long starts = request.integer(STARTS_MS, now, 0, now + MILLIS_MAX);
-        long from = Math.max(starts, now);
-        long ends = request.integer(ENDS_MS, from + request.integer(DURATION_MS, 0), from + 1, from + MILLIS_MAX);
+        long startMillis = request.integer(STARTS_MS, now, 0, now + DURATION_MILLIS_MAX);
+        long effectiveStartMillis = Math.max(startMillis, now);
+        long endMillis = request.integer(ENDS_MS, effectiveStartMillis + request.integer(DURATION_MS, 0), effectiveStartMillis + 1, effectiveStartMillis + DURATION_MILLIS_MAX);
         AlertSilence silence = new AlertSilence(
                 project,
                 LogProjectStore.checkId(
                         "silence", request.text(ID, UUID.randomUUID().toString())),
-                AlertArgumentParser.labels(request, MATCHERS, Map.of()),
-                starts,
-                ends,
+                AlertArgumentParser.parseLabels(request, MATCHERS, Map.of()),
+                startMillis,
+                endMillis,
                 request.line(COMMENT, ""));
         metadata.list(AlertSilence.KIND, project).stream()
-                .filter(each -> each.endsMs() <= now)
+                .filter(existing -> existing.endsMs() <= now)
                 .forEach(ended -> metadata.remove(AlertSilence.KIND, project, ended.id()));
-        AlertArgumentParser.checkFree(
+        AlertArgumentParser.checkCanCreate(
                 metadata, AlertSilence.KIND, project, silence.id(), SILENCES_MAX, ALL_SILENCES_MAX);
         metadata.put(AlertSilence.KIND, project, silence.id(), silence);
-        return ExtensionReply.of(json(new Row(silence, silence.state(now))));
+        return ExtensionReply.of(toJson(new Row(silence, silence.state(now))));
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         long now = store.nowMillis();
-        return FIELDS.answer(
+        return LIST_SCHEMA.query(
                 request,
                 metadata.list(AlertSilence.KIND, store.projectId(request)).stream()
                         .map(silence -> new Row(silence, silence.state(now))),
-                AlertSilenceCommands::json);
+                AlertSilenceCommands::toJson);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
@@ -94,7 +94,7 @@ final class AlertSilenceCommands {
         return ExtensionReply.deleted(id);
     }
 
-    private static ObjectNode json(Row row) {
+    private static ObjectNode toJson(Row row) {
         return SnakeCaseJson.object(row.silence()).put("state", row.state());
     }
 }

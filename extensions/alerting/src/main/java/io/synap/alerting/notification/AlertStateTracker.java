@@ -7,7 +7,23 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The alerts of one {@link AlertNotificationPolicy}, from one evaluation to the next. It reads no clock. Stateless. */
+/**
+ * The alert state machine: computes the alerts of one {@link AlertNotificationPolicy} from their previous state and the
+ * result of an evaluation. It is stateless and reads no clock; the caller stores the alerts.
+ *
+ * <p>Each label group has at most one alert, in one of three states:
+ *
+ * <ul>
+ *   <li>{@code pending}: the condition holds, but not yet for the policy's {@code forMs}. If it stops holding, no
+ *       transition is reported.
+ *   <li>{@code firing}: the condition has held long enough. A silence or the cooldown can suppress the notification,
+ *       which is then sent by the first evaluation at which neither applies.
+ *   <li>{@code resolved}: the condition no longer holds. The alert is kept only to enforce the rest of its cooldown.
+ * </ul>
+ *
+ * <p>A firing alert is notified at most once. Its resolution is notified exactly if its firing was, even during a
+ * silence, so that no receiver keeps the alert open. Suppressed transitions are still returned, for the alert history.
+ */
 public final class AlertStateTracker {
     public static final String PENDING = "pending";
     public static final String FIRING = "firing";
@@ -17,10 +33,11 @@ public final class AlertStateTracker {
     private static final String COOLDOWN = "cooldown";
 
     /**
-     * The state of a group.
+     * The alert state of one label group.
      *
-     * @param suppressed why its firing has not been notified; else null
-     * @param notifiedMs when a firing of this group was last notified; 0 for never
+     * @param finding the group's latest match
+     * @param suppressed why the firing notification was suppressed; null if it was not
+     * @param notifiedMs the time of the group's last firing notification; 0 for never
      */
     public record Alert(
             String status,
@@ -28,14 +45,14 @@ public final class AlertStateTracker {
             long startedMs,
             @Nullable String suppressed,
             long notifiedMs) {
-        /** Without times in the future, where they are after the clock was set back. */
-        public Alert limitedTo(long now) {
+        /** Returns a copy with its timestamps clamped to {@code now}, in case the clock was set back. */
+        public Alert clampedTo(long now) {
             return new Alert(status, finding, Math.min(startedMs, now), suppressed, Math.min(notifiedMs, now));
         }
 
-        AlertTransition change(String to) {
+        AlertTransition toTransition(String newStatus) {
             return new AlertTransition(
-                    to, finding.labels(), finding.value(), finding.summary(), finding.example(), startedMs, suppressed);
+                    newStatus, finding.labels(), finding.value(), finding.summary(), finding.example(), startedMs, suppressed);
         }
     }
 
@@ -45,42 +62,42 @@ public final class AlertStateTracker {
     private AlertStateTracker() {}
 
     /**
-     * A firing alert is notified once, as soon as no silence and no cooldown prevent that. Its end is notified if its firing was,
-     * also during a silence, so that no receiver keeps it open.
+     * Applies one evaluation to the previous alerts.
      *
-     * @param findings all groups for which the condition holds at this time
-     * @param silences those in force
-     * @param coolingMax how many resolved alerts are kept for their cooldown, the latest first
+     * @param matches all groups for which the condition currently holds
+     * @param silences the active silences
+     * @param cooldownAlertsMax the maximum number of resolved alerts kept for their cooldown; the most recently
+     *     notified are kept
      */
     public static Step step(
-            AlertNotificationPolicy origin,
-            List<Alert> before,
-            List<AlertMatch> findings,
+            AlertNotificationPolicy policy,
+            List<Alert> previousAlerts,
+            List<AlertMatch> matches,
             List<AlertSilence> silences,
-            long millis,
-            int coolingMax) {
-        Map<Map<String, String>, Alert> ended = new LinkedHashMap<>();
-        before.forEach(alert -> ended.put(alert.finding().labels(), alert));
+            long nowMillis,
+            int cooldownAlertsMax) {
+        Map<Map<String, String>, Alert> unmatched = new LinkedHashMap<>();
+        previousAlerts.forEach(alert -> unmatched.put(alert.finding().labels(), alert));
         List<Alert> alerts = new ArrayList<>();
         List<AlertTransition> changes = new ArrayList<>();
-        for (AlertMatch finding : findings) {
-            Alert last = ended.remove(finding.labels());
-            if (last == null || last.status().equals(RESOLVED)) {
-                last = new Alert(PENDING, finding, millis, null, last == null ? 0 : last.notifiedMs());
+        for (AlertMatch match : matches) {
+            Alert previous = unmatched.remove(match.labels());
+            if (previous == null || previous.status().equals(RESOLVED)) {
+                previous = new Alert(PENDING, match, nowMillis, null, previous == null ? 0 : previous.notifiedMs());
             }
-            Alert next = holding(origin, last, finding, silences, millis);
-            if (!next.status().equals(last.status()) || next.notifiedMs() != last.notifiedMs()) {
-                changes.add(next.change(FIRING));
+            Alert next = advanceMatchedAlert(policy, previous, match, silences, nowMillis);
+            if (!next.status().equals(previous.status()) || next.notifiedMs() != previous.notifiedMs()) {
+                changes.add(next.toTransition(FIRING));
             }
             alerts.add(next);
         }
-        ended.values().stream()
+        unmatched.values().stream()
                 .filter(alert -> alert.status().equals(FIRING))
-                .forEach(alert -> changes.add(alert.change(RESOLVED)));
-        ended.values().stream()
-                .filter(alert -> isCooling(origin, alert, millis))
+                .forEach(alert -> changes.add(alert.toTransition(RESOLVED)));
+        unmatched.values().stream()
+                .filter(alert -> isInCooldown(policy, alert, nowMillis))
                 .sorted(Comparator.comparingLong(Alert::notifiedMs).reversed())
-                .limit(coolingMax)
+                .limit(cooldownAlertsMax)
                 .forEach(alert -> alerts.add(new Alert(
                         RESOLVED,
                         new AlertMatch(alert.finding().labels(), 0, "", ""),
@@ -90,22 +107,22 @@ public final class AlertStateTracker {
         return new Step(alerts, changes);
     }
 
-    private static Alert holding(
-            AlertNotificationPolicy origin, Alert last, AlertMatch finding, List<AlertSilence> silences, long millis) {
-        boolean waits = last.status().equals(PENDING) && origin.forMs() > Math.max(0, millis - last.startedMs());
-        boolean isNotified = last.status().equals(FIRING) && last.suppressed() == null;
-        if (waits || isNotified) {
-            return new Alert(last.status(), finding, last.startedMs(), null, last.notifiedMs());
+    private static Alert advanceMatchedAlert(
+            AlertNotificationPolicy policy, Alert previous, AlertMatch match, List<AlertSilence> silences, long nowMillis) {
+        boolean isStillPending = previous.status().equals(PENDING) && policy.forMs() > Math.max(0, nowMillis - previous.startedMs());
+        boolean isNotified = previous.status().equals(FIRING) && previous.suppressed() == null;
+        if (isStillPending || isNotified) {
+            return new Alert(previous.status(), match, previous.startedMs(), null, previous.notifiedMs());
         }
-        Map<String, String> labels = origin.labelsWith(finding.labels());
+        Map<String, String> labels = policy.labelsWith(match.labels());
         String suppressed = silences.stream().anyMatch(silence -> silence.matches(labels))
                 ? SILENCE
-                : isCooling(origin, last, millis) ? COOLDOWN : null;
+                : isInCooldown(policy, previous, nowMillis) ? COOLDOWN : null;
         return new Alert(
-                FIRING, finding, last.startedMs(), suppressed, suppressed == null ? millis : last.notifiedMs());
+                FIRING, match, previous.startedMs(), suppressed, suppressed == null ? nowMillis : previous.notifiedMs());
     }
 
-    private static boolean isCooling(AlertNotificationPolicy origin, Alert alert, long millis) {
-        return alert.notifiedMs() != 0 && Math.max(0, millis - alert.notifiedMs()) < origin.cooldownMs();
+    private static boolean isInCooldown(AlertNotificationPolicy policy, Alert alert, long nowMillis) {
+        return alert.notifiedMs() != 0 && Math.max(0, nowMillis - alert.notifiedMs()) < policy.cooldownMs();
     }
 }

@@ -4,11 +4,11 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An alert has fired, is notified after a delay, or is resolved. Immutable.
+ * A change of one alert: it fired, its suppressed notification became due, or it was resolved. Immutable.
  *
  * @param status {@link AlertStateTracker#FIRING} or {@link AlertStateTracker#RESOLVED}
- * @param startedMs since when the condition holds
- * @param suppressed why nobody is notified: {@code silence} or {@code cooldown}; else null
+ * @param startedMs when the condition started to hold
+ * @param suppressed why no notification is sent ({@code silence} or {@code cooldown}); null if one is sent
  */
 public record AlertTransition(
         String status,

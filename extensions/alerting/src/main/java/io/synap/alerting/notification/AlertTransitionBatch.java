@@ -8,33 +8,34 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The transitions of one evaluation. Its origin stores it before {@link NotificationDispatcher#publish} gets it, so that it keeps its
- * id after a crash. Immutable.
+ * The transitions of one evaluation. A batch is persisted before {@link NotificationDispatcher#publish} is called, so
+ * that it keeps its id after a crash. Immutable.
  *
- * @param groupsOmitted groups for which the condition holds and that are not tracked
+ * @param origin the policy of the rule that was evaluated
+ * @param groupsOmitted the number of matching groups that are not tracked
  */
 public record AlertTransitionBatch(
         String id, long timeMs, AlertNotificationPolicy origin, List<AlertTransition> changes, long groupsOmitted) {
     public static AlertTransitionBatch of(
-            long timeMs, AlertNotificationPolicy origin, List<AlertTransition> changes, long groupsOmitted) {
+            long timeMs, AlertNotificationPolicy policy, List<AlertTransition> changes, long groupsOmitted) {
         return new AlertTransitionBatch(
-                "msg_" + UUID.randomUUID().toString().replace("-", ""), timeMs, origin, changes, groupsOmitted);
+                "msg_" + UUID.randomUUID().toString().replace("-", ""), timeMs, policy, changes, groupsOmitted);
     }
 
-    /** Repeats the alerts that fire. */
+    /** Creates a batch that resends the currently firing alerts. */
     public static AlertTransitionBatch ofFiring(
-            long timeMs, AlertNotificationPolicy origin, List<AlertStateTracker.Alert> alerts) {
+            long timeMs, AlertNotificationPolicy policy, List<AlertStateTracker.Alert> alerts) {
         return of(
                 timeMs,
-                origin,
+                policy,
                 alerts.stream()
                         .filter(alert -> alert.status().equals(AlertStateTracker.FIRING))
-                        .map(alert -> alert.change(AlertStateTracker.FIRING))
+                        .map(alert -> alert.toTransition(AlertStateTracker.FIRING))
                         .toList(),
                 0);
     }
 
-    /** As many notifications as it takes to omit no alert. */
+    /** Splits the batch into as many notifications as are needed to list every unsuppressed alert. */
     List<AlertNotification> pages() {
         List<AlertNotification> pages = new ArrayList<>();
         for (int from = 0; from < changes.size(); from += AlertNotification.ALERTS_MAX) {
@@ -47,17 +48,17 @@ public record AlertTransitionBatch(
         return pages;
     }
 
-    /** Empty if all changes are suppressed. */
+    /** Returns one notification for the batch, or empty if all transitions are suppressed. */
     public Optional<AlertNotification> notification() {
-        List<AlertTransition> told =
-                changes.stream().filter(change -> change.suppressed() == null).toList();
-        if (told.isEmpty()) {
+        List<AlertTransition> unsuppressed =
+                changes.stream().filter(transition -> transition.suppressed() == null).toList();
+        if (unsuppressed.isEmpty()) {
             return Optional.empty();
         }
-        int firing = (int) told.stream()
-                .filter(change -> change.status().equals(AlertStateTracker.FIRING))
+        int firing = (int) unsuppressed.stream()
+                .filter(transition -> transition.status().equals(AlertStateTracker.FIRING))
                 .count();
-        List<AlertTransition> listed = told.subList(0, Math.min(told.size(), AlertNotification.ALERTS_MAX));
+        List<AlertTransition> listed = unsuppressed.subList(0, Math.min(unsuppressed.size(), AlertNotification.ALERTS_MAX));
         return Optional.of(new AlertNotification(
                 id,
                 "alert." + (firing > 0 ? AlertStateTracker.FIRING : AlertStateTracker.RESOLVED),
@@ -69,23 +70,23 @@ public record AlertTransitionBatch(
                         origin.severity(),
                         origin.labels(),
                         firing,
-                        told.size() - firing,
+                        unsuppressed.size() - firing,
                         listed,
-                        told.size() - listed.size(),
+                        unsuppressed.size() - listed.size(),
                         groupsOmitted)));
     }
 
     /** The alerts that fire and are not suppressed. */
     public List<FiringAlert> firing() {
         return changes.stream()
-                .filter(change -> change.status().equals(AlertStateTracker.FIRING) && change.suppressed() == null)
-                .map(change -> new FiringAlert(
+                .filter(transition -> transition.status().equals(AlertStateTracker.FIRING) && transition.suppressed() == null)
+                .map(transition -> new FiringAlert(
                         origin.project(),
                         origin.id(),
                         origin.severity(),
-                        change.labels(),
-                        change.value(),
-                        change.summary()))
+                        transition.labels(),
+                        transition.value(),
+                        transition.summary()))
                 .toList();
     }
 }

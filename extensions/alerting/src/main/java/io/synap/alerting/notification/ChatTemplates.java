@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** The messages for Slack, Discord and Teams. Text from logs is only in elements without markup, so it cannot mention or link. Stateless. */
+/**
+ * Renders notifications for Slack, Discord and Teams. Log text appears only in elements without markup, so it cannot
+ * inject mentions or links. Stateless.
+ */
 final class ChatTemplates {
     private static final int SLACK_HEADER_CHARS_MAX = 150;
     private static final int SLACK_SECTION_CHARS_MAX = 3000;
@@ -28,7 +31,9 @@ final class ChatTemplates {
 
     private ChatTemplates() {}
 
-    /** Block Kit, for an incoming webhook. The member {@code text} is for push notifications. */
+    /**
+     * Renders a Block Kit message for an incoming webhook. Slack uses the field {@code text} for push notifications.
+     */
     static Map<String, Object> slack(AlertNotification notification) {
         List<Object> blocks = new ArrayList<>();
         blocks.add(slackBlock("header", escapeSlack(notification.subject()), SLACK_HEADER_CHARS_MAX));
@@ -58,7 +63,7 @@ final class ChatTemplates {
 
     /** An embed with a code block. Discord has no escape for a backtick in a code block. */
     static Map<String, Object> discord(AlertNotification notification) {
-        String text = String.join("\n\n", paragraphs(notification, each -> each.replace('`', '\''), DISCORD_BYTES_MAX));
+        String text = String.join("\n\n", paragraphs(notification, paragraph -> paragraph.replace('`', '\''), DISCORD_BYTES_MAX));
         Object embed = Map.of(
                 "title",
                 notification.subject(),
@@ -109,7 +114,9 @@ final class ChatTemplates {
         return Map.of("type", "RichTextBlock", "spacing", spacing, "inlines", List.of(run));
     }
 
-    /** The alerts that fit, how many do not, and the rule. */
+    /**
+     * Returns a paragraph for each alert that fits in {@code bytesMax}, followed by the omitted counts and the rule.
+     */
     private static List<String> paragraphs(AlertNotification notification, UnaryOperator<String> escape, int bytesMax) {
         AlertNotification.Data data = notification.data();
         String rule = escape.apply(TextTruncation.abridge(
@@ -141,7 +148,7 @@ final class ChatTemplates {
         return labels.isEmpty()
                 ? ""
                 : labels.entrySet().stream()
-                        .map(each -> each.getKey() + "=" + each.getValue())
+                        .map(label -> label.getKey() + "=" + label.getValue())
                         .collect(Collectors.joining(", ", "\n", ""));
     }
 }

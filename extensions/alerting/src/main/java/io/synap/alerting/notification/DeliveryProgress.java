@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The recipients or events of one notification that need no further attempt. A failover forgets them, so they are sent again. Confined
- * to one thread.
+ * Tracks which recipients or events of one notification need no retry. This state is lost in a failover, after which
+ * they are sent again. Confined to one thread.
  */
 final class DeliveryProgress {
     final Set<String> done = new HashSet<>();

@@ -12,16 +12,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The events for PagerDuty and Alertmanager, which keep a state for each alert. Stateless. */
+/** Renders notifications for PagerDuty and Alertmanager, which track the state of each alert. Stateless. */
 final class IncidentTemplates {
     private static final int SUMMARY_BYTES_MAX = 1000;
 
-    /** Alertmanager ends an alert that is not repeated within this time. It covers a restart or a failover. */
+    /**
+     * Alertmanager resolves an alert that is not resent within this time, which is long enough for a restart or a
+     * failover.
+     */
     private static final Duration VALIDITY = Duration.ofMinutes(5);
 
     private IncidentTemplates() {}
 
-    /** For the Events API v2, which takes one event in a request. A test resolves itself. */
+    /**
+     * Renders events for the PagerDuty Events API v2, which takes one event per request. A test notification triggers
+     * an alert and then resolves it.
+     */
     static List<JsonNode> pagerDuty(AlertNotification notification, String routingKey) {
         AlertNotification.Data data = notification.data();
         boolean isTest = notification.type().equals(AlertNotification.TEST);
@@ -34,14 +40,14 @@ final class IncidentTemplates {
                             isTest
                                     ? notification.id()
                                     : SnakeCaseJson.digest(data.project(), data.rule(), alert.labels()));
-            boolean fires = alert.status().equals(AlertStateTracker.FIRING);
-            if (fires) {
+            boolean isFiring = alert.status().equals(AlertStateTracker.FIRING);
+            if (isFiring) {
                 events.add(event.deepCopy()
                         .put("event_action", "trigger")
                         .put("client", "Synap")
                         .set("payload", pagerDutyPayload(data, alert)));
             }
-            if (!fires || isTest) {
+            if (!isFiring || isTest) {
                 events.add(event.put("event_action", "resolve"));
             }
         }
@@ -64,7 +70,7 @@ final class IncidentTemplates {
         return payload;
     }
 
-    /** For {@code POST /api/v2/alerts}. */
+    /** Renders the body of Alertmanager's {@code POST /api/v2/alerts}. */
     static JsonNode alertmanager(AlertNotification notification, Instant now) {
         AlertNotification.Data data = notification.data();
         ArrayNode alerts = SnakeCaseJson.MAPPER.createArrayNode();
@@ -88,15 +94,18 @@ final class IncidentTemplates {
         return alerts;
     }
 
-    /** With Prometheus's names. One that is taken gets a prefix, so a log line cannot change the routing, and groups stay apart. */
+    /**
+     * Merges the labels and converts their names to valid Prometheus names. A conflicting name gets the prefix
+     * {@code exported_}, so that a log line cannot change the routing and groups stay distinct.
+     */
     private static Map<String, String> labels(AlertNotification.Data data, AlertTransition alert) {
         Map<String, String> labels =
                 new TreeMap<>(Map.of("alertname", data.rule(), "project", data.project(), "severity", data.severity()));
-        for (Map<String, String> further : List.of(data.labels(), alert.labels())) {
-            further.forEach((name, value) -> {
-                String legal = name.replaceAll("\\W", "_").replaceFirst("^(?=\\d|$)", "_");
-                while (labels.putIfAbsent(legal, value) != null) {
-                    legal = "exported_" + legal;
+        for (Map<String, String> extraLabels : List.of(data.labels(), alert.labels())) {
+            extraLabels.forEach((name, value) -> {
+                String validName = name.replaceAll("\\W", "_").replaceFirst("^(?=\\d|$)", "_");
+                while (labels.putIfAbsent(validName, value) != null) {
+                    validName = "exported_" + validName;
                 }
             });
         }

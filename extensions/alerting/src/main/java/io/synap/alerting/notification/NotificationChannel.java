@@ -7,12 +7,13 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Where notifications go. The fields of the other types are empty. Immutable.
+ * A destination for notifications. Fields that do not apply to its type are empty. Immutable.
  *
- * @param url its path and its query can be a secret
- * @param secret signs a webhook, or is the routing key of PagerDuty
- * @param headers with names in lower case; the values are secrets
- * @param backoffMs the pause after the first failed attempt
+ * @param url the receiver's URL, whose path and query may be secret
+ * @param secret the webhook signing secret, or the PagerDuty routing key
+ * @param to the email recipients
+ * @param backoffMs the backoff after the first failed attempt
+ * @param headers extra HTTP headers, with lower-case names and secret values
  */
 record NotificationChannel(
         String project,
@@ -39,7 +40,7 @@ record NotificationChannel(
     static final List<String> HTTP_TYPES = List.of(WEBHOOK, SLACK, DISCORD, TEAMS, PAGERDUTY, ALERTMANAGER);
 
     NotificationChannel {
-        // Earlier versions have stored none.
+        // Channels stored by earlier versions have no headers.
         headers = Objects.requireNonNullElse(headers, Map.of());
     }
 
@@ -48,21 +49,24 @@ record NotificationChannel(
         return type.equals(PAGERDUTY) || type.equals(ALERTMANAGER);
     }
 
-    /** A credential can select the receiver too. */
-    boolean hasReceiverOf(NotificationChannel other) {
+    /**
+     * Returns whether both channels deliver to the same receiver. Credentials are compared too, because they can select
+     * the receiver.
+     */
+    boolean hasSameReceiverAs(NotificationChannel other) {
         return List.of(room, url, to, secret, headers)
                 .equals(List.of(other.room, other.url, other.to, other.secret, other.headers));
     }
 
-    String queue() {
-        return queue(project, id);
+    String queueName() {
+        return queueName(project, id);
     }
 
-    static String queue(String project, String id) {
+    static String queueName(String project, String id) {
         return ReservedNames.PREFIX + "notifications:" + project + ":" + id;
     }
 
-    /** Without the secrets. */
+    /** Returns only the project and the id, so that secrets are never logged. */
     @Override
     public String toString() {
         return project + "/" + id;

@@ -43,21 +43,21 @@ final class NotificationChannelCommands {
     private static final int CHANNELS_MAX = 20;
     private static final int ALL_CHANNELS_MAX = 1000;
     private static final int RECIPIENTS_MAX = 20;
-    private static final int ROOM_EVENTS = 10_000;
+    private static final int ROOM_RETAINED_EVENTS = 10_000;
 
     private static final int HEADERS_MAX = 16;
     private static final int HEADER_CHARS_MAX = 8192;
     private static final Pattern HEADER = Pattern.compile("[\\w-]{1,64}\n[ -~]*");
-    private static final Pattern OWN_HEADER =
+    private static final Pattern RESERVED_HEADER =
             Pattern.compile("host|connection|content-length|transfer-encoding|te|upgrade|expect|(proxy|webhook)-.*");
-    private static final String HIDDEN = "***";
+    private static final String REDACTED = "***";
     private static final String PAGERDUTY_URL = "https://events.pagerduty.com/v2/enqueue";
 
-    /** The feature level of headers, and of the types with a template. */
+    /** The feature level that custom headers and templated channel types require. */
     private static final int TEMPLATES_LEVEL = 6;
 
     /** The types of channel that take each argument. */
-    private static final Map<String, List<String>> TYPES = Map.of(
+    private static final Map<String, List<String>> TYPES_BY_ARGUMENT = Map.of(
             "room",
             List.of(NotificationChannel.ROOM),
             "url",
@@ -71,50 +71,51 @@ final class NotificationChannelCommands {
             "to",
             List.of(NotificationChannel.EMAIL));
 
-    private static final ListQuerySchema<NotificationChannel> FIELDS = ListQuerySchema.of("id", NotificationChannel::id)
+    private static final ListQuerySchema<NotificationChannel> LIST_SCHEMA = ListQuerySchema.of("id", NotificationChannel::id)
             .text("type", NotificationChannel::type)
             .time("created_ms", NotificationChannel::createdMs)
             .searching("id");
 
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
-    private final NotificationDispatcher channels;
-    private final BiFunction<String, String, List<String>> users;
+    private final NotificationDispatcher dispatcher;
+    /** Returns the ids of the rules that use a channel, given the project and the channel id. */
+    private final BiFunction<String, String, List<String>> rulesUsingChannel;
     private final ExtensionFeatureLevel features;
 
     NotificationChannelCommands(
             LogProjectStore store,
-            NotificationDispatcher channels,
-            BiFunction<String, String, List<String>> users,
+            NotificationDispatcher dispatcher,
+            BiFunction<String, String, List<String>> rulesUsingChannel,
             ExtensionFeatureLevel features) {
         this.features = features;
         this.store = store;
         this.metadata = store.metadata();
-        this.channels = channels;
-        this.users = users;
+        this.dispatcher = dispatcher;
+        this.rulesUsingChannel = rulesUsingChannel;
     }
 
     void register(ExtensionHandler.Registry handlers) {
         handlers.add(NotificationDescriptors.CREATE_CHANNEL, request -> metadata.exclusively(() -> create(request)));
         handlers.add(NotificationDescriptors.LIST_CHANNELS, this::list);
-        handlers.add(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(json(named(request))));
+        handlers.add(NotificationDescriptors.GET_CHANNEL, request -> ExtensionReply.of(toJson(findChannel(request))));
         handlers.add(
                 NotificationDescriptors.UPDATE_CHANNEL,
-                request -> metadata.exclusively(() -> ExtensionReply.of(json(save(named(request), request)))));
+                request -> metadata.exclusively(() -> ExtensionReply.of(toJson(save(findChannel(request), request)))));
         handlers.add(
-                NotificationDescriptors.DELETE_CHANNEL, request -> metadata.exclusively(() -> delete(named(request))));
+                NotificationDescriptors.DELETE_CHANNEL, request -> metadata.exclusively(() -> delete(findChannel(request))));
     }
 
-    private NotificationChannel named(ExtensionRequest request) {
-        return channels.find(request.project(), request.text(ID));
+    private NotificationChannel findChannel(ExtensionRequest request) {
+        return dispatcher.find(request.project(), request.text(ID));
     }
 
     private ExtensionReply create(ExtensionRequest request) {
         String id = LogProjectStore.checkId("channel", request.text(ID));
-        AlertArgumentParser.checkFree(
+        AlertArgumentParser.checkCanCreate(
                 metadata, NotificationChannel.KIND, request.project(), id, CHANNELS_MAX, ALL_CHANNELS_MAX);
         String type = request.text(TYPE);
-        if (TYPES.values().stream().noneMatch(types -> types.contains(type))) {
+        if (TYPES_BY_ARGUMENT.values().stream().noneMatch(types -> types.contains(type))) {
             throw ExtensionRequest.invalid(
                     "type must be room, email, webhook, slack, discord, teams, pagerduty or alertmanager");
         }
@@ -122,44 +123,45 @@ final class NotificationChannelCommands {
                 type.equals(NotificationChannel.WEBHOOK) && !request.has(SECRET) ? WebhookSignature.newSecret() : "";
         String url = type.equals(NotificationChannel.PAGERDUTY) ? PAGERDUTY_URL : "";
         long now = store.nowMillis();
-        ObjectNode json = json(save(
+        ObjectNode json = toJson(save(
                 new NotificationChannel(
                         request.project(), id, type, "", url, secret, List.of(), 12, 5_000, now, Map.of()),
                 request));
         return ExtensionReply.of(secret.isEmpty() ? json : json.put("secret", secret));
     }
 
-    private NotificationChannel save(NotificationChannel before, ExtensionRequest request) {
-        TYPES.forEach((argument, types) -> {
-            if (request.arguments().hasNonNull(argument) && !types.contains(before.type())) {
+    private NotificationChannel save(NotificationChannel previous, ExtensionRequest request) {
+        TYPES_BY_ARGUMENT.forEach((argument, types) -> {
+            if (request.arguments().hasNonNull(argument) && !types.contains(previous.type())) {
                 throw ExtensionRequest.invalid(
                         argument + " is only for a channel of the type " + String.join(", ", types));
             }
         });
         NotificationChannel channel = new NotificationChannel(
-                before.project(),
-                before.id(),
-                before.type(),
-                request.line(ROOM, before.room()),
-                request.has(URL) ? WebhookClient.url(request.text(URL)) : before.url(),
-                request.text(SECRET, request.text(ROUTING_KEY, before.secret())),
-                request.texts(TO, before.to(), RECIPIENTS_MAX),
-                (int) request.integer(ATTEMPTS_MAX, before.attemptsMax()),
-                request.integer(BACKOFF_MS, before.backoffMs()),
-                before.createdMs(),
-                request.has(HEADERS) ? headers(request.json(HEADERS), before.headers()) : before.headers());
+                previous.project(),
+                previous.id(),
+                previous.type(),
+                request.line(ROOM, previous.room()),
+                request.has(URL) ? WebhookClient.parseUrl(request.text(URL)) : previous.url(),
+                request.text(SECRET, request.text(ROUTING_KEY, previous.secret())),
+                request.texts(TO, previous.to(), RECIPIENTS_MAX),
+                (int) request.integer(ATTEMPTS_MAX, previous.attemptsMax()),
+                request.integer(BACKOFF_MS, previous.backoffMs()),
+                previous.createdMs(),
+                request.has(HEADERS) ? parseHeaders(request.json(HEADERS), previous.headers()) : previous.headers());
         if (channel.room().isEmpty() && channel.url().isEmpty() && channel.to().isEmpty()) {
             throw ExtensionRequest.invalid("a channel needs room, url or to, as its type says");
         }
         if (request.has(SECRET)) {
             var _ = WebhookSignature.key(channel.secret());
         }
-        if (!channel.hasReceiverOf(before)) {
-            // Rules send it log text. After a creation, a deleted rule that names its id can still send a resolution.
+        if (!channel.hasSameReceiverAs(previous)) {
+            // The receiver will get log text, so the caller needs read permission. This also applies to a channel that
+            // was just created: a deleted rule that refers to its id can still send a resolution.
             request.caller().require(Permission.READ, channel.project());
         }
-        checkCredentials(before, channel, request);
-        channels.check(channel);
+        checkCredentials(previous, channel, request);
+        dispatcher.check(channel);
         if (!channel.headers().isEmpty()
                 || !(channel.url().isEmpty() || channel.type().equals(NotificationChannel.WEBHOOK))) {
             features.use(TEMPLATES_LEVEL);
@@ -167,39 +169,42 @@ final class NotificationChannelCommands {
         if (request.has(ROOM)) {
             openRoom(request.caller(), channel.room());
         }
-        channels.save(channel);
+        dispatcher.save(channel);
         return channel;
     }
 
-    /** A value that is sent back as responses show it stays unchanged. */
-    private static Map<String, String> headers(JsonNode given, Map<String, String> before) {
-        if (!given.isObject() || given.size() > HEADERS_MAX || given.toString().length() > HEADER_CHARS_MAX) {
+    /** Parses custom headers. A value that equals the redaction placeholder keeps the stored value. */
+    private static Map<String, String> parseHeaders(JsonNode json, Map<String, String> previous) {
+        if (!json.isObject() || json.size() > HEADERS_MAX || json.toString().length() > HEADER_CHARS_MAX) {
             throw ExtensionRequest.invalid("headers must be an object with at most " + HEADERS_MAX + " members and "
                     + HEADER_CHARS_MAX + " characters");
         }
         Map<String, String> headers = new TreeMap<>();
-        given.forEachEntry((written, value) -> {
-            String name = written.toLowerCase(Locale.ROOT);
+        json.forEachEntry((rawName, value) -> {
+            String name = rawName.toLowerCase(Locale.ROOT);
             if (!value.isTextual()
                     || !HEADER.matcher(name + "\n" + value.asText()).matches()) {
                 throw ExtensionRequest.invalid(
                         "headers must have names of letters, digits, - and _, and strings in printable ASCII");
             }
-            if (OWN_HEADER.matcher(name).matches()) {
+            if (RESERVED_HEADER.matcher(name).matches()) {
                 throw ExtensionRequest.invalid("headers must not have " + name + ", which the server sets");
             }
             headers.put(
                     name,
-                    value.asText().equals(HIDDEN)
-                            ? before.getOrDefault(name, HIDDEN)
+                    value.asText().equals(REDACTED)
+                            ? previous.getOrDefault(name, REDACTED)
                             : value.asText().strip());
         });
         return headers;
     }
 
-    /** A stored credential does not follow the channel to another receiver, which would show it. */
+    /**
+     * Validates the routing key, and refuses a URL change that reuses stored credentials, which would leak them to the
+     * other receiver.
+     */
     private static void checkCredentials(
-            NotificationChannel before, NotificationChannel channel, ExtensionRequest request) {
+            NotificationChannel previous, NotificationChannel channel, ExtensionRequest request) {
         boolean isPagerDuty = channel.type().equals(NotificationChannel.PAGERDUTY);
         if (isPagerDuty && !channel.secret().matches("\\w{32}")) {
             throw ExtensionRequest.invalid("routing_key must be an integration key with 32 characters");
@@ -207,9 +212,9 @@ final class NotificationChannelCommands {
         boolean keepsHeader = request.has(HEADERS)
                 ? request.json(HEADERS)
                         .valueStream()
-                        .anyMatch(value -> value.asText().equals(HIDDEN))
-                : !before.headers().isEmpty();
-        if (!before.url().equals(channel.url()) && (keepsHeader || (isPagerDuty && !request.has(ROUTING_KEY)))) {
+                        .anyMatch(value -> value.asText().equals(REDACTED))
+                : !previous.headers().isEmpty();
+        if (!previous.url().equals(channel.url()) && (keepsHeader || (isPagerDuty && !request.has(ROUTING_KEY)))) {
             throw ExtensionRequest.invalid(
                     (keepsHeader ? HEADERS : ROUTING_KEY) + " must be given again with another url");
         }
@@ -220,27 +225,27 @@ final class NotificationChannelCommands {
         RoomHandle target = new RoomHandle(store.client(), room);
         if (target.infoIfExists().isEmpty()) {
             caller.requireTargetRoom(Permission.CONFIGURE, room);
-            target.getOrCreate(RoomSettings.unchanged().keepEvents(ROOM_EVENTS));
+            target.getOrCreate(RoomSettings.unchanged().keepEvents(ROOM_RETAINED_EVENTS));
         }
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         String project = store.projectId(request);
-        return FIELDS.answer(request, metadata.list(NotificationChannel.KIND, project).stream(), this::json);
+        return LIST_SCHEMA.query(request, metadata.list(NotificationChannel.KIND, project).stream(), this::toJson);
     }
 
     private ExtensionReply delete(NotificationChannel channel) {
-        List<String> rules = users.apply(channel.project(), channel.id());
+        List<String> rules = rulesUsingChannel.apply(channel.project(), channel.id());
         if (!rules.isEmpty()) {
             throw new SynapException(
                     ErrorCode.CHANNEL_REFUSED,
                     "the rule '" + rules.getFirst() + "' uses the channel; change or delete the rules first");
         }
-        channels.remove(channel);
+        dispatcher.remove(channel);
         return ExtensionReply.deleted(channel.id());
     }
 
-    private ObjectNode json(NotificationChannel channel) {
+    private ObjectNode toJson(NotificationChannel channel) {
         ObjectNode json = SnakeCaseJson.object()
                 .put("project", channel.project())
                 .put("id", channel.id())
@@ -248,20 +253,20 @@ final class NotificationChannelCommands {
         switch (channel.type()) {
             case NotificationChannel.ROOM -> json.put("room", channel.room());
             case NotificationChannel.EMAIL -> json.set("to", SnakeCaseJson.tree(channel.to()));
-            default -> json.put("url", WebhookClient.shown(channel.url()));
+            default -> json.put("url", WebhookClient.redactUrl(channel.url()));
         }
         channel.headers()
                 .keySet()
-                .forEach(name -> json.withObjectProperty("headers").put(name, HIDDEN));
-        channels.restoreQueue(channel.project(), channel.id());
-        QueueStats queue = store.client().queues().blocking().stats(channel.queue());
+                .forEach(name -> json.withObjectProperty("headers").put(name, REDACTED));
+        dispatcher.restoreQueue(channel.project(), channel.id());
+        QueueStats queue = store.client().queues().blocking().stats(channel.queueName());
         json.put("attempts_max", channel.attemptsMax())
                 .put("backoff_ms", channel.backoffMs())
                 .put("created_ms", channel.createdMs())
                 .put("waiting", queue.depth())
                 .put("dead_letters", queue.deadLetters())
                 .put("dead_letters_dropped", queue.counts().deadLettersDropped());
-        channels.deliveryWorker(channel.project(), channel.id()).last().ifPresent(attempt -> {
+        dispatcher.deliveryWorker(channel.project(), channel.id()).lastAttempt().ifPresent(attempt -> {
             json.put("last_attempt_ms", attempt.timeMs());
             Optional.ofNullable(attempt.error()).ifPresent(error -> json.put("last_error", error));
         });

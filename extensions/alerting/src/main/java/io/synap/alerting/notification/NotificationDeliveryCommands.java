@@ -33,15 +33,15 @@ import java.util.stream.Stream;
 
 /** Tests a channel, and lists, redrives and deletes its dead letters. Thread-safe. */
 final class NotificationDeliveryCommands {
-    /** The request holds a thread that all projects share. */
+    /** How long a test waits for delivery. It is short, because the request blocks a thread that all projects share. */
     private static final Duration TEST_WAIT = Duration.ofSeconds(2);
 
-    private static final int PAGE_LETTERS = 1000;
+    private static final int PAGE_SIZE = 1000;
 
-    private record Letter(long messageId, String reason, String error, int attempts, long diedMs) {
-        static Letter of(StoredMessage message) {
+    private record DeadLetterRow(long messageId, String reason, String error, int attempts, long diedMs) {
+        static DeadLetterRow of(StoredMessage message) {
             StoredMessage.Death death = message.death().orElseThrow();
-            return new Letter(
+            return new DeadLetterRow(
                     message.messageId(),
                     String.valueOf(death.reason()).toLowerCase(Locale.ROOT),
                     message.lastError().orElse(""),
@@ -50,91 +50,91 @@ final class NotificationDeliveryCommands {
         }
     }
 
-    private static final ListQuerySchema<Letter> FIELDS = ListQuerySchema.<Letter>of(
+    private static final ListQuerySchema<DeadLetterRow> LIST_SCHEMA = ListQuerySchema.<DeadLetterRow>of(
                     "message_id", row -> Long.toString(row.messageId()))
-            .text("reason", Letter::reason)
-            .text("error", Letter::error)
-            .time("died_ms", Letter::diedMs)
+            .text("reason", DeadLetterRow::reason)
+            .text("error", DeadLetterRow::error)
+            .time("died_ms", DeadLetterRow::diedMs)
             .searching("error")
             .orderedBy("died_ms", true);
 
     private final LogProjectStore store;
-    private final NotificationDispatcher channels;
+    private final NotificationDispatcher dispatcher;
     private final BlockingQueues<byte[]> queues;
 
-    NotificationDeliveryCommands(LogProjectStore store, NotificationDispatcher channels) {
+    NotificationDeliveryCommands(LogProjectStore store, NotificationDispatcher dispatcher) {
         this.store = store;
-        this.channels = channels;
+        this.dispatcher = dispatcher;
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(NotificationDescriptors.TEST_CHANNEL, request -> test(named(request)));
+        handlers.add(NotificationDescriptors.TEST_CHANNEL, request -> test(findChannel(request)));
         handlers.add(NotificationDescriptors.LIST_DEAD_NOTIFICATIONS, this::list);
         handlers.add(NotificationDescriptors.REDRIVE_NOTIFICATIONS, this::redrive);
         handlers.add(NotificationDescriptors.PURGE_DEAD_NOTIFICATIONS, request -> {
-            NotificationChannel channel = named(request);
-            return changed(channel, queues.deadLetters().purge(channel.queue()));
+            NotificationChannel channel = findChannel(request);
+            return wakeWorkerAndReply(channel, queues.deadLetters().purge(channel.queueName()));
         });
     }
 
-    private NotificationChannel named(ExtensionRequest request) {
-        NotificationChannel channel = channels.find(request.project(), request.text(ID));
-        channels.restoreQueue(channel.project(), channel.id());
+    private NotificationChannel findChannel(ExtensionRequest request) {
+        NotificationChannel channel = dispatcher.find(request.project(), request.text(ID));
+        dispatcher.restoreQueue(channel.project(), channel.id());
         return channel;
     }
 
     private ExtensionReply test(NotificationChannel channel) throws InterruptedIOException {
         long now = store.nowMillis();
-        AlertNotificationPolicy origin = new AlertNotificationPolicy(
+        AlertNotificationPolicy policy = new AlertNotificationPolicy(
                 channel.project(), "test", "Test of " + channel.id(), "info", new TreeMap<>(), List.of(), 0, 0);
-        AlertTransition change = new AlertTransition(
+        AlertTransition transition = new AlertTransition(
                 AlertStateTracker.FIRING, new TreeMap<>(), 1, "This is a test. No rule has fired.", "", now, null);
-        AlertNotification example = AlertTransitionBatch.of(now, origin, List.of(change), 0)
+        AlertNotification example = AlertTransitionBatch.of(now, policy, List.of(transition), 0)
                 .notification()
                 .orElseThrow();
         long messageId = queues.publish(
-                        channel.queue(),
+                        channel.queueName(),
                         SnakeCaseJson.write(new AlertNotification(
                                 example.id(), AlertNotification.TEST, example.timestamp(), example.data())),
                         PublishOptions.none().maxDeliveries(1))
                 .messageId();
-        NotificationWorker deliveryWorker = channels.deliveryWorker(channel.project(), channel.id());
+        NotificationWorker deliveryWorker = dispatcher.deliveryWorker(channel.project(), channel.id());
         deliveryWorker.wake();
         Optional<NotificationWorker.Attempt> attempt;
         try {
-            attempt = deliveryWorker.await(messageId, TEST_WAIT);
-        } catch (InterruptedException stopped) {
+            attempt = deliveryWorker.awaitAttempt(messageId, TEST_WAIT);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
         ObjectNode json = SnakeCaseJson.object().put("id", example.id());
         Optional<String> error = attempt.map(NotificationWorker.Attempt::error);
-        boolean waits = attempt.map(NotificationWorker.Attempt::isPostponed).orElse(true);
-        json.put("status", waits ? "waiting" : error.isPresent() ? "failed" : "delivered");
+        boolean isWaiting = attempt.map(NotificationWorker.Attempt::isPostponed).orElse(true);
+        json.put("status", isWaiting ? "waiting" : error.isPresent() ? "failed" : "delivered");
         error.ifPresent(text -> json.put("error", text));
         return ExtensionReply.of(json);
     }
 
-    private Stream<Letter> letters(NotificationChannel channel) {
-        Function<Optional<String>, DeadLetterPage> read =
-                cursor -> queues.deadLetters().list(channel.queue(), DeadLetterFilter.all(), PAGE_LETTERS, cursor);
+    private Stream<DeadLetterRow> deadLetters(NotificationChannel channel) {
+        Function<Optional<String>, DeadLetterPage> readPage =
+                cursor -> queues.deadLetters().list(channel.queueName(), DeadLetterFilter.all(), PAGE_SIZE, cursor);
         return StorageCalls.pages(
-                        read.apply(Optional.empty()),
-                        page -> page.cursor().map(Optional::of).map(read))
+                        readPage.apply(Optional.empty()),
+                        page -> page.cursor().map(Optional::of).map(readPage))
                 .flatMap(page -> page.letters().stream())
-                .map(Letter::of);
+                .map(DeadLetterRow::of);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        NotificationChannel channel = named(request);
-        return FIELDS.answer(request, letters(channel), letter -> {
+        NotificationChannel channel = findChannel(request);
+        return LIST_SCHEMA.query(request, deadLetters(channel), letter -> {
             ObjectNode json = SnakeCaseJson.object(letter);
             json.put("message_id", Long.toString(letter.messageId()));
-            // Another request can have redriven it.
-            StorageCalls.unless(ErrorCode.MESSAGE_NOT_FOUND, () -> {
+            // A concurrent request may have redriven the dead letter.
+            StorageCalls.runIgnoring(ErrorCode.MESSAGE_NOT_FOUND, () -> {
                 byte[] body = queues.deadLetters()
-                        .get(channel.queue(), letter.messageId())
+                        .get(channel.queueName(), letter.messageId())
                         .payload();
                 json.set("notification", SnakeCaseJson.read(body, JsonNode.class));
             });
@@ -143,22 +143,22 @@ final class NotificationDeliveryCommands {
     }
 
     private ExtensionReply redrive(ExtensionRequest request) {
-        NotificationChannel channel = named(request);
-        Set<String> wanted = Set.copyOf(request.texts(MESSAGE_IDS, List.of(), PAGE_LETTERS));
-        List<Long> ids = letters(channel)
-                .map(Letter::messageId)
-                .filter(id -> !request.has(MESSAGE_IDS) || wanted.contains(id.toString()))
+        NotificationChannel channel = findChannel(request);
+        Set<String> requestedIds = Set.copyOf(request.texts(MESSAGE_IDS, List.of(), PAGE_SIZE));
+        List<Long> ids = deadLetters(channel)
+                .map(DeadLetterRow::messageId)
+                .filter(id -> !request.has(MESSAGE_IDS) || requestedIds.contains(id.toString()))
                 .sorted()
                 .toList();
-        return changed(
+        return wakeWorkerAndReply(
                 channel,
                 ids.isEmpty()
                         ? 0
-                        : queues.deadLetters().redrive(channel.queue(), ids).done());
+                        : queues.deadLetters().redrive(channel.queueName(), ids).done());
     }
 
-    private ExtensionReply changed(NotificationChannel channel, long count) {
-        channels.deliveryWorker(channel.project(), channel.id()).wake();
+    private ExtensionReply wakeWorkerAndReply(NotificationChannel channel, long count) {
+        dispatcher.deliveryWorker(channel.project(), channel.id()).wake();
         return ExtensionReply.of(Map.of("count", count));
     }
 }

@@ -34,21 +34,21 @@ public final class NotificationDispatcher {
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
     private final NotificationSender sender;
-    private final BiFunction<String, String, List<AlertTransitionBatch>> firing;
+    private final BiFunction<String, String, List<AlertTransitionBatch>> firingAlerts;
     private final BlockingQueues<byte[]> queues;
 
     // Guarded by this.
     private final Map<String, NotificationWorker> deliveryWorkers = new HashMap<>();
     private boolean started;
 
-    /** @param firing gives the alerts that fire at present, for a project and one of its channels */
+    /** @param firingAlerts gives the alerts that fire at present, for a project and one of its channels */
     public NotificationDispatcher(
             LogProjectStore store,
             AlertCounters counters,
             NotificationSettings settings,
             HttpAndMailTransport outboundTransport,
-            BiFunction<String, String, List<AlertTransitionBatch>> firing) {
-        this.firing = firing;
+            BiFunction<String, String, List<AlertTransitionBatch>> firingAlerts) {
+        this.firingAlerts = firingAlerts;
         this.counters = counters;
         this.store = store;
         this.metadata = store.metadata();
@@ -61,13 +61,13 @@ public final class NotificationDispatcher {
     /**
      * Adds the commands on channels, silences and the history.
      *
-     * @param users gives the ids of the rules of a project that notify a channel
+     * @param rulesUsingChannel gives the ids of the rules of a project that notify a channel
      */
     public void register(
             ExtensionHandler.Registry handlers,
-            BiFunction<String, String, List<String>> users,
+            BiFunction<String, String, List<String>> rulesUsingChannel,
             ExtensionFeatureLevel features) {
-        new NotificationChannelCommands(store, this, users, features).register(handlers);
+        new NotificationChannelCommands(store, this, rulesUsingChannel, features).register(handlers);
         new NotificationDeliveryCommands(store, this).register(handlers);
         new AlertSilenceCommands(store).register(handlers);
         handlers.add(
@@ -80,16 +80,16 @@ public final class NotificationDispatcher {
             started = true;
         }
         // Restoring a queue needs memory, and log analysis must also start without it.
-        wakeLanes();
+        tickWorkers();
     }
 
     /** Should be called regularly: Alertmanager expires alerts, a queue can have been unavailable, or its project restored. */
     public void wakeAll() {
-        wakeLanes();
+        tickWorkers();
         metadata.list(NotificationChannel.KIND).forEach(channel -> restoreQueue(channel.project(), channel.id()));
     }
 
-    private void wakeLanes() {
+    private void tickWorkers() {
         metadata.list(NotificationChannel.KIND)
                 .forEach(channel ->
                         deliveryWorker(channel.project(), channel.id()).tick());
@@ -118,35 +118,35 @@ public final class NotificationDispatcher {
      * Writes a report to the history and to the queues of its channels. It can be repeated: a queue drops a notification that it
      * has had in the last hour, and the history shows each change once.
      */
-    public void publish(AlertTransitionBatch report) {
-        AlertNotificationPolicy origin = report.origin();
-        report.notification().ifPresent(notification -> {
-            for (String id : origin.channels()) {
-                restoreQueue(origin.project(), id);
-                metadata.find(NotificationChannel.KIND, origin.project(), id)
+    public void publish(AlertTransitionBatch batch) {
+        AlertNotificationPolicy policy = batch.origin();
+        batch.notification().ifPresent(notification -> {
+            for (String id : policy.channels()) {
+                restoreQueue(policy.project(), id);
+                metadata.find(NotificationChannel.KIND, policy.project(), id)
                         .ifPresent(channel ->
-                                enqueue(channel, channel.tracksAlerts() ? report.pages() : List.of(notification)));
+                                enqueue(channel, channel.tracksAlerts() ? batch.pages() : List.of(notification)));
             }
         });
-        AlertHistory.append(store.rooms(origin.project()), report);
+        AlertHistory.append(store.rooms(policy.project()), batch);
     }
 
     private void enqueue(NotificationChannel channel, List<AlertNotification> notifications) {
-        for (AlertNotification each : notifications) {
+        for (AlertNotification notification : notifications) {
             // A key keeps a resolved alert behind its firing, also during retries.
             PublishOptions options = PublishOptions.none()
-                    .dedupId(each.id())
-                    .orderingKey(each.data().rule());
-            if (StorageCalls.unless(
+                    .dedupId(notification.id())
+                    .orderingKey(notification.data().rule());
+            if (StorageCalls.runIgnoring(
                     ErrorCode.QUEUE_NOT_FOUND,
-                    () -> queues.publish(channel.queue(), SnakeCaseJson.write(each), options))) {
+                    () -> queues.publish(channel.queueName(), SnakeCaseJson.write(notification), options))) {
                 deliveryWorker(channel.project(), channel.id()).wake();
             }
         }
     }
 
     /** Removes the queues and the history of a project. */
-    public void forget(String project) {
+    public void removeProject(String project) {
         metadata.list(NotificationChannel.KIND, project).forEach(this::remove);
         AlertHistory.delete(new LogProjectRooms(store.client(), project));
     }
@@ -163,7 +163,7 @@ public final class NotificationDispatcher {
     void save(NotificationChannel channel) {
         Duration backoff = Duration.ofMillis(channel.backoffMs());
         queues.create(
-                channel.queue(),
+                channel.queueName(),
                 QueueSettings.none()
                         .maxDepth(MESSAGES_MAX)
                         .overflow(Overflow.DROP_OLDEST)
@@ -178,8 +178,8 @@ public final class NotificationDispatcher {
 
     /** Creates the queue of a channel again if a client has deleted it. */
     void restoreQueue(String project, String id) {
-        if (!StorageCalls.unless(
-                ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queue(project, id)))) {
+        if (!StorageCalls.runIgnoring(
+                ErrorCode.QUEUE_NOT_FOUND, () -> queues.length(NotificationChannel.queueName(project, id)))) {
             metadata.runExclusively(
                     () -> metadata.find(NotificationChannel.KIND, project, id).ifPresent(this::save));
         }
@@ -187,11 +187,11 @@ public final class NotificationDispatcher {
 
     void remove(NotificationChannel channel) {
         synchronized (this) {
-            Optional.ofNullable(deliveryWorkers.remove(channel.queue())).ifPresent(NotificationWorker::close);
+            Optional.ofNullable(deliveryWorkers.remove(channel.queueName())).ifPresent(NotificationWorker::close);
         }
         // Between the two steps, restoreQueue would create a queue that nothing deletes.
         metadata.runExclusively(() -> {
-            StorageCalls.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queue()));
+            StorageCalls.runIgnoring(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(channel.queueName()));
             metadata.remove(NotificationChannel.KIND, channel.project(), channel.id());
         });
     }
@@ -199,13 +199,13 @@ public final class NotificationDispatcher {
     /** A closed one if this server does not deliver. */
     synchronized NotificationWorker deliveryWorker(String project, String id) {
         if (!started) {
-            NotificationWorker idle =
-                    new NotificationWorker(store, counters, sender, project, id, () -> firing.apply(project, id));
-            idle.close();
-            return idle;
+            NotificationWorker closedWorker =
+                    new NotificationWorker(store, counters, sender, project, id, () -> firingAlerts.apply(project, id));
+            closedWorker.close();
+            return closedWorker;
         }
         return deliveryWorkers.computeIfAbsent(
-                NotificationChannel.queue(project, id),
-                queue -> new NotificationWorker(store, counters, sender, project, id, () -> firing.apply(project, id)));
+                NotificationChannel.queueName(project, id),
+                queue -> new NotificationWorker(store, counters, sender, project, id, () -> firingAlerts.apply(project, id)));
     }
 }

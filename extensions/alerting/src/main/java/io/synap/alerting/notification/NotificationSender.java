@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /** Makes one attempt to deliver a notification, if the settings allow its destination. Thread-safe. */
 final class NotificationSender {
     /** For a name, and again for the answer. */
-    static final Duration WAIT_MAX = Duration.ofSeconds(15);
+    static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     /** Without quotes, comments and blanks, so it is safe in a header and in a command of SMTP. */
     private static final Pattern ADDRESS = Pattern.compile("[A-Za-z0-9._+=-]{1,64}@[A-Za-z0-9.-]{1,189}");
@@ -35,19 +35,19 @@ final class NotificationSender {
     /** It becomes a part of mail and HTTP headers. */
     private static final Pattern ID = Pattern.compile("[\\w-]{1,64}");
 
-    private final BiConsumer<String, NewEvent<byte[]>> rooms;
+    private final BiConsumer<String, NewEvent<byte[]>> roomPublisher;
     private final NotificationSettings settings;
     private final WebhookClient webhooks;
     private final Clock clock;
     private final HttpAndMailTransport outboundTransport;
 
-    /** @param rooms publishes an event to a room */
+    /** @param roomPublisher publishes an event to a room */
     NotificationSender(
-            BiConsumer<String, NewEvent<byte[]>> rooms,
+            BiConsumer<String, NewEvent<byte[]>> roomPublisher,
             NotificationSettings settings,
             HttpAndMailTransport outboundTransport,
             Clock clock) {
-        this.rooms = rooms;
+        this.roomPublisher = roomPublisher;
         this.clock = clock;
         this.settings = settings;
         this.webhooks = new WebhookClient(
@@ -79,7 +79,7 @@ final class NotificationSender {
         }
         String domain = "*" + address.substring(address.indexOf('@'));
         if (settings.recipients().stream()
-                .noneMatch(each -> each.equalsIgnoreCase(address) || each.equalsIgnoreCase(domain))) {
+                .noneMatch(allowed -> allowed.equalsIgnoreCase(address) || allowed.equalsIgnoreCase(domain))) {
             throw refused("logs.mail_recipients does not have " + address);
         }
     }
@@ -98,10 +98,10 @@ final class NotificationSender {
         }
         switch (channel.type()) {
             case NotificationChannel.ROOM ->
-                rooms.accept(
+                roomPublisher.accept(
                         channel.room(),
                         NewEvent.of(body).type(notification.type()).correlationId(notification.id()));
-            case NotificationChannel.EMAIL -> mail(channel, notification, progress, extendLease);
+            case NotificationChannel.EMAIL -> sendMail(channel, notification, progress, extendLease);
             case NotificationChannel.WEBHOOK ->
                 post(
                         channel,
@@ -134,20 +134,20 @@ final class NotificationSender {
         post(channel, Map.of("content-type", "application/json", "user-agent", "Synap"), SnakeCaseJson.write(payload));
     }
 
-    private void post(NotificationChannel channel, Map<String, String> ofType, byte[] body)
+    private void post(NotificationChannel channel, Map<String, String> defaultHeaders, byte[] body)
             throws IOException, InterruptedException {
-        Map<String, String> headers = new HashMap<>(ofType);
+        Map<String, String> headers = new HashMap<>(defaultHeaders);
         headers.putAll(channel.headers());
         List<String> secrets = Stream.concat(Stream.of(channel.secret()), channel.headers().values().stream())
                 .toList();
-        WebhookResponse response = webhooks.send(endpoint(channel), headers, body, secrets, WAIT_MAX);
+        WebhookResponse response = webhooks.send(endpoint(channel), headers, body, secrets, TIMEOUT);
         int status = response.status();
         // The connectors of Teams report failures with the status 200.
         if (status / 100 != 2
                 || (channel.type().equals(NotificationChannel.TEAMS)
                         && response.reason().contains("returned HTTP error"))) {
             // Retries of an invalid payload would only delay the later notifications of its rule.
-            throw response.failure(!channel.type().equals(NotificationChannel.WEBHOOK)
+            throw response.toException(!channel.type().equals(NotificationChannel.WEBHOOK)
                     && (status == 400 || status == 413 || status == 422));
         }
     }
@@ -166,49 +166,49 @@ final class NotificationSender {
     }
 
     /** A recipient who is refused among others is tried alone, because only then the mail client reports the reason. */
-    private void mail(
+    private void sendMail(
             NotificationChannel channel,
             AlertNotification notification,
             DeliveryProgress progress,
             Runnable extendLease)
             throws IOException, InterruptedException {
         if (progress.done.isEmpty() && channel.to().size() > 1) {
-            progress.done.addAll(mail(channel.to(), notification));
+            progress.done.addAll(sendMail(channel.to(), notification));
         }
-        DeliveryException deferred = null;
+        DeliveryException retryableFailure = null;
         for (String recipient : channel.to()) {
             if (progress.done.contains(recipient)) {
                 continue;
             }
             extendLease.run();
             try {
-                progress.done.addAll(mail(List.of(recipient), notification));
-            } catch (DeliveryException refused) {
-                if (refused.isPermanent()) {
+                progress.done.addAll(sendMail(List.of(recipient), notification));
+            } catch (DeliveryException e) {
+                if (e.isPermanent()) {
                     progress.done.add(recipient);
-                    progress.refusals.add(String.valueOf(refused.getMessage()));
+                    progress.refusals.add(String.valueOf(e.getMessage()));
                 } else {
-                    deferred = refused;
+                    retryableFailure = e;
                 }
             }
         }
-        if (deferred != null) {
-            throw deferred;
+        if (retryableFailure != null) {
+            throw retryableFailure;
         }
         if (!progress.refusals.isEmpty()) {
-            int all = progress.done.size();
+            int recipientCount = progress.done.size();
             throw new DeliveryException(
-                    "sent to " + (all - progress.refusals.size()) + " of " + all + " recipients; "
+                    "sent to " + (recipientCount - progress.refusals.size()) + " of " + recipientCount + " recipients; "
                             + String.join("; ", progress.refusals),
                     true,
                     Duration.ZERO);
         }
     }
 
-    private List<String> mail(List<String> to, AlertNotification notification)
+    private List<String> sendMail(List<String> to, AlertNotification notification)
             throws IOException, InterruptedException {
         return WebhookClient.await(
-                outboundTransport.mail(notification.id(), to, notification.subject(), notification.text()), WAIT_MAX);
+                outboundTransport.mail(notification.id(), to, notification.subject(), notification.text()), TIMEOUT);
     }
 
     private static SynapException refused(String message) {

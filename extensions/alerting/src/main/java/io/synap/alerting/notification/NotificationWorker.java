@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class NotificationWorker {
     /** It covers one call to the receiver. */
-    static final Duration LEASE = NotificationSender.WAIT_MAX.multipliedBy(2).plusSeconds(5);
+    static final Duration LEASE = NotificationSender.TIMEOUT.multipliedBy(2).plusSeconds(5);
 
     static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
 
@@ -53,20 +53,20 @@ final class NotificationWorker {
     private final LogProjectStore store;
     private final NotificationSender sender;
     private final String project;
-    private final String id;
+    private final String channelId;
     private final BlockingQueues<byte[]> queues;
     private final AlertCounters counters;
-    private final Supplier<List<AlertTransitionBatch>> firing;
+    private final Supplier<List<AlertTransitionBatch>> firingAlerts;
     private final AtomicBoolean isResendDue = new AtomicBoolean();
 
     /** By the id of the message. Confined to the thread. */
-    private final SequencedMap<Long, DeliveryProgress> unfinished = new LinkedHashMap<>();
+    private final SequencedMap<Long, DeliveryProgress> progressByMessageId = new LinkedHashMap<>();
 
     // Guarded by this.
     private @Nullable Thread thread;
     private boolean woken;
     private boolean closed;
-    private @Nullable Attempt last;
+    private @Nullable Attempt lastAttempt;
     private long waiting;
     private long deadLetters;
 
@@ -75,14 +75,14 @@ final class NotificationWorker {
             AlertCounters counters,
             NotificationSender sender,
             String project,
-            String id,
-            Supplier<List<AlertTransitionBatch>> firing) {
-        this.firing = firing;
+            String channelId,
+            Supplier<List<AlertTransitionBatch>> firingAlerts) {
+        this.firingAlerts = firingAlerts;
         this.counters = counters;
         this.store = store;
         this.sender = sender;
         this.project = project;
-        this.id = id;
+        this.channelId = channelId;
         this.queues = store.client().queues(Codec.bytes()).blocking();
     }
 
@@ -100,42 +100,42 @@ final class NotificationWorker {
         }
     }
 
-    synchronized Optional<Attempt> last() {
-        return Optional.ofNullable(last);
+    synchronized Optional<Attempt> lastAttempt() {
+        return Optional.ofNullable(lastAttempt);
     }
 
     /** Empty if no attempt with this message ends in time. */
-    synchronized Optional<Attempt> await(long messageId, Duration time) throws InterruptedException {
-        long deadline = System.nanoTime() + time.toNanos();
-        while ((last == null || last.messageId() != messageId) && deadline - System.nanoTime() > 0) {
+    synchronized Optional<Attempt> awaitAttempt(long messageId, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while ((lastAttempt == null || lastAttempt.messageId() != messageId) && deadline - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
         }
-        return last().filter(attempt -> attempt.messageId() == messageId);
+        return lastAttempt().filter(attempt -> attempt.messageId() == messageId);
     }
 
     private void run() {
-        while (goesOn()) {
+        while (shouldContinue()) {
             try {
                 drain();
-            } catch (InterruptedException stopped) {
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-            } catch (RuntimeException failed) {
+            } catch (RuntimeException e) {
                 if (!isClosed()) {
                     LOG.warn(
                             "the channel {}/{} cannot use its queue, and tries again: {}",
                             project,
-                            id,
-                            failed.toString());
+                            channelId,
+                            e.toString());
                 }
             }
         }
     }
 
-    private synchronized boolean goesOn() {
-        boolean goesOn = woken && !closed;
+    private synchronized boolean shouldContinue() {
+        boolean shouldContinue = woken && !closed;
         woken = false;
-        thread = goesOn ? thread : null;
-        return goesOn;
+        thread = shouldContinue ? thread : null;
+        return shouldContinue;
     }
 
     private synchronized boolean isClosed() {
@@ -143,9 +143,9 @@ final class NotificationWorker {
     }
 
     private void drain() throws InterruptedException {
-        String queue = NotificationChannel.queue(project, id);
+        String queue = NotificationChannel.queueName(project, channelId);
         resendIfDue();
-        while (!isClosed() && channel().isPresent() && measure(queues.stats(queue))) {
+        while (!isClosed() && channel().isPresent() && recordQueueStats(queues.stats(queue))) {
             Optional<Delivery<byte[]>> next = queues.receive(queue, RECEIVE_WAIT);
             if (next.isPresent()) {
                 deliver(next.get());
@@ -160,31 +160,31 @@ final class NotificationWorker {
      */
     private void resendIfDue() throws InterruptedException {
         Optional<NotificationChannel> channel =
-                channel().filter(each -> each.type().equals(NotificationChannel.ALERTMANAGER));
+                channel().filter(candidate -> candidate.type().equals(NotificationChannel.ALERTMANAGER));
         if (channel.isEmpty() || !isResendDue.getAndSet(false)) {
             return;
         }
         try {
-            for (AlertTransitionBatch rule : firing.get()) {
-                for (AlertNotification page : rule.pages()) {
+            for (AlertTransitionBatch batch : firingAlerts.get()) {
+                for (AlertNotification page : batch.pages()) {
                     sender.send(channel.get(), SnakeCaseJson.write(page), new DeliveryProgress(), () -> {});
-                    ended(new Attempt(NO_MESSAGE, store.nowMillis(), null, false));
+                    recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), null, false));
                 }
             }
-        } catch (IOException | SynapException failed) {
+        } catch (IOException | SynapException e) {
             counters.failedDeliveries.increment();
-            ended(new Attempt(NO_MESSAGE, store.nowMillis(), error(failed), false));
+            recordAttempt(new Attempt(NO_MESSAGE, store.nowMillis(), errorMessage(e), false));
         }
     }
 
-    private static String error(Exception failed) {
-        return TextTruncation.line(String.valueOf(failed.getMessage()), ERROR_BYTES_MAX);
+    private static String errorMessage(Exception failure) {
+        return TextTruncation.line(String.valueOf(failure.getMessage()), ERROR_BYTES_MAX);
     }
 
     /** Empty while its project is deleted. */
     private Optional<NotificationChannel> channel() {
         return store.metadata().isPresent(project)
-                ? store.metadata().find(NotificationChannel.KIND, project, id)
+                ? store.metadata().find(NotificationChannel.KIND, project, channelId)
                 : Optional.empty();
     }
 
@@ -195,39 +195,39 @@ final class NotificationWorker {
             return;
         }
         String error = null;
-        boolean isFinal = false;
-        boolean isFull = false;
+        boolean isPermanent = false;
+        boolean isServerFull = false;
         Duration pause = Duration.ZERO;
         DeliveryProgress progress =
-                Objects.requireNonNullElseGet(unfinished.remove(delivery.messageId()), DeliveryProgress::new);
+                Objects.requireNonNullElseGet(progressByMessageId.remove(delivery.messageId()), DeliveryProgress::new);
         try {
             sender.send(channel.get(), delivery.payload(), progress, () -> queues.extend(delivery, LEASE));
-        } catch (DeliveryException refused) {
-            error = error(refused);
-            isFinal = refused.isPermanent();
-            pause = refused.retryAfter();
-        } catch (InterruptedException stopped) {
+        } catch (DeliveryException e) {
+            error = errorMessage(e);
+            isPermanent = e.isPermanent();
+            pause = e.retryAfter();
+        } catch (InterruptedException e) {
             queues.nack(delivery, Nack.released());
-            throw stopped;
-        } catch (IOException | RuntimeException failed) {
-            error = error(failed);
-            isFinal = failed instanceof SynapException;
-            isFull = failed instanceof SynapClientException refused
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            error = errorMessage(e);
+            isPermanent = e instanceof SynapException;
+            isServerFull = e instanceof SynapClientException refused
                     && (refused.is(ErrorCode.OUT_OF_MEMORY) || refused.is(ErrorCode.DISK_FULL));
         }
         if (error == null) {
             queues.ack(delivery);
-        } else if (isFull) {
+        } else if (isServerFull) {
             // The server's own limit uses no attempt.
             queues.nack(delivery, Nack.released());
             pause = Duration.ofMillis(Math.max(1000, channel.get().backoffMs()));
-        } else if (isFinal) {
+        } else if (isPermanent) {
             queues.reject(delivery, error);
         } else {
             retry(channel.get(), delivery, progress, error);
         }
         (error == null ? counters.delivered : counters.failedDeliveries).increment();
-        ended(new Attempt(delivery.messageId(), store.nowMillis(), error, isFull));
+        recordAttempt(new Attempt(delivery.messageId(), store.nowMillis(), error, isServerFull));
         pause(channel, pause);
     }
 
@@ -237,66 +237,66 @@ final class NotificationWorker {
      */
     private void retry(
             NotificationChannel channel, Delivery<byte[]> delivery, DeliveryProgress progress, String error) {
-        remember(delivery.messageId(), progress);
+        saveProgress(delivery.messageId(), progress);
         int attemptsLeft = delivery.maxDeliveries() - delivery.deliveryCount();
         boolean isPartlyMailed =
                 channel.type().equals(NotificationChannel.EMAIL) && progress.done.size() > progress.refusals.size();
         if (isPartlyMailed && attemptsLeft > 0 && delivery.orderingKey().isPresent()) {
             PublishOptions unordered =
                     PublishOptions.none().maxDeliveries(attemptsLeft).delay(Duration.ofMillis(channel.backoffMs()));
-            remember(
-                    queues.publish(channel.queue(), delivery.payload(), unordered)
+            saveProgress(
+                    queues.publish(channel.queueName(), delivery.payload(), unordered)
                             .messageId(),
                     progress);
             queues.ack(delivery);
-            unfinished.remove(delivery.messageId());
+            progressByMessageId.remove(delivery.messageId());
         } else {
             queues.nack(delivery, Nack.withBackoff().because(error));
             if (attemptsLeft == 0) {
-                unfinished.remove(delivery.messageId());
+                progressByMessageId.remove(delivery.messageId());
             }
         }
     }
 
-    private void remember(long messageId, DeliveryProgress progress) {
-        unfinished.putLast(messageId, progress);
-        if (unfinished.size() > NotificationDispatcher.MESSAGES_MAX + 1) {
-            unfinished.pollFirstEntry();
+    private void saveProgress(long messageId, DeliveryProgress progress) {
+        progressByMessageId.putLast(messageId, progress);
+        if (progressByMessageId.size() > NotificationDispatcher.MESSAGES_MAX + 1) {
+            progressByMessageId.pollFirstEntry();
         }
     }
 
     /** A rate limit applies to the notifications of all rules. A change of the channel ends the pause. */
-    private void pause(Optional<NotificationChannel> limited, Duration asked) throws InterruptedException {
-        long seconds = Math.min(asked.toSeconds(), BACKOFF_MAX.toSeconds());
-        for (long passed = 0; passed < seconds && channel().equals(limited); passed++) {
+    private void pause(Optional<NotificationChannel> pausedChannel, Duration duration) throws InterruptedException {
+        long seconds = Math.min(duration.toSeconds(), BACKOFF_MAX.toSeconds());
+        for (long elapsedSeconds = 0; elapsedSeconds < seconds && channel().equals(pausedChannel); elapsedSeconds++) {
             TimeUnit.SECONDS.sleep(1);
         }
     }
 
-    private synchronized void ended(Attempt attempt) {
-        last = attempt;
+    private synchronized void recordAttempt(Attempt attempt) {
+        lastAttempt = attempt;
         notifyAll();
     }
 
     /** Returns whether the queue has messages. */
-    private synchronized boolean measure(QueueStats stats) {
+    private synchronized boolean recordQueueStats(QueueStats stats) {
         if (!closed) {
-            count(stats.depth(), stats.deadLetters());
+            updateGauges(stats.depth(), stats.deadLetters());
         }
         return waiting > 0;
     }
 
-    private void count(long nowWaiting, long nowDead) {
-        counters.waiting.addAndGet(nowWaiting - waiting);
-        counters.deadLetters.addAndGet(nowDead - deadLetters);
-        waiting = nowWaiting;
-        deadLetters = nowDead;
+    private void updateGauges(long waitingCount, long deadLetterCount) {
+        counters.waiting.addAndGet(waitingCount - waiting);
+        counters.deadLetters.addAndGet(deadLetterCount - deadLetters);
+        waiting = waitingCount;
+        deadLetters = deadLetterCount;
     }
 
     /** An attempt that runs is broken off, and is repeated later. */
     synchronized void close() {
         closed = true;
-        count(0, 0);
+        updateGauges(0, 0);
         if (thread != null) {
             thread.interrupt();
         }

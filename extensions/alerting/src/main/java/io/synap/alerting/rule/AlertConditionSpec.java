@@ -62,7 +62,7 @@ record AlertConditionSpec(
         metric = Objects.requireNonNullElse(metric, "");
     }
 
-    static AlertConditionSpec blank(ExtensionRequest request) {
+    static AlertConditionSpec defaultsFor(ExtensionRequest request) {
         AlertRuleType type = AlertRuleType.of(request.text(TYPE));
         String metric = switch (type) {
             case REQUESTS -> request.text(METRIC);
@@ -70,8 +70,8 @@ record AlertConditionSpec(
             default -> "";
         };
         // The settings of the server have thresholds for its own metrics.
-        boolean hasThreshold = type == AlertRuleType.PERFORMANCE && !metric.startsWith("custom.");
-        if (type.arguments().contains("threshold") && !request.has(THRESHOLD) && !hasThreshold) {
+        boolean hasDefaultThreshold = type == AlertRuleType.PERFORMANCE && !metric.startsWith("custom.");
+        if (type.arguments().contains("threshold") && !request.has(THRESHOLD) && !hasDefaultThreshold) {
             throw ExtensionRequest.invalid("threshold is missing");
         }
         long minCount = type != AlertRuleType.REQUESTS || metric.equals("count") ? 0 : 1;
@@ -80,7 +80,7 @@ record AlertConditionSpec(
     }
 
     /** With the settings that a request has. */
-    AlertConditionSpec with(ExtensionRequest request) {
+    AlertConditionSpec updatedFrom(ExtensionRequest request) {
         if (!request.text(TYPE, type.text()).equals(type.text())) {
             throw ExtensionRequest.invalid("the type of a rule cannot be changed");
         }
@@ -91,15 +91,15 @@ record AlertConditionSpec(
                 .forEach(name -> {
                     throw ExtensionRequest.invalid("a rule of the type " + type.text() + " does not take " + name);
                 });
-        AlertConditionSpec next = new AlertConditionSpec(
+        AlertConditionSpec updated = new AlertConditionSpec(
                 type,
                 request.line(AlertRuleDescriptors.PATTERN_ID, patternId),
                 request.choice(LEVEL, level, PatternSummary.LEVELS),
-                AlertArgumentParser.labels(request, FILTERS, filters),
+                AlertArgumentParser.parseLabels(request, FILTERS, filters),
                 request.texts(GROUP_BY, groupBy, GROUP_LABELS_MAX),
                 request.integer(
                         WINDOW_MS, windowMs, 1000, type == AlertRuleType.ANOMALY ? HOUR_MILLIS : 7 * 24 * HOUR_MILLIS),
-                request.has(THRESHOLD) ? number(request.json(THRESHOLD)) : threshold,
+                request.has(THRESHOLD) ? parseThreshold(request.json(THRESHOLD)) : threshold,
                 AnomalySensitivity.of(request.text(SENSITIVITY, sensitivity)).text(),
                 request.text(QUERY, query),
                 request.choice(OPERATOR, operator, List.of("gt", "gte", "lt", "lte", "eq", "ne")),
@@ -108,13 +108,13 @@ record AlertConditionSpec(
                         ? request.choice(METRIC, metric, RequestAlertCondition.METRICS)
                         : request.line(METRIC, metric),
                 request.integer(MIN_COUNT, minCount, 0, Integer.MAX_VALUE));
-        next.check();
-        return next;
+        updated.check();
+        return updated;
     }
 
-    private static double number(JsonNode given) {
-        double number = given.asDouble(Double.NaN);
-        if (!Double.isFinite(number) || given.isBoolean()) {
+    private static double parseThreshold(JsonNode json) {
+        double number = json.asDouble(Double.NaN);
+        if (!Double.isFinite(number) || json.isBoolean()) {
             throw ExtensionRequest.invalid("threshold must be a number");
         }
         return number;
@@ -124,7 +124,7 @@ record AlertConditionSpec(
         if (type != AlertRuleType.REQUESTS && type != AlertRuleType.PERFORMANCE) {
             var _ = filter();
         }
-        groupBy.forEach(label -> AlertArgumentParser.label("group_by", label));
+        groupBy.forEach(label -> AlertArgumentParser.checkLabelName("group_by", label));
         if (type == AlertRuleType.ABSENCE && groupBy.contains(PATTERN_ID)) {
             throw ExtensionRequest.invalid("an absence cannot be grouped by pattern_id, because these ids change");
         }
@@ -134,12 +134,12 @@ record AlertConditionSpec(
         ExtensionRequest.checkLength("query", query, QUERY_CHARS_MAX);
     }
 
-    boolean isForUnseen() {
+    boolean matchesUnseenPatterns() {
         return type == AlertRuleType.PATTERN && patternId.isEmpty();
     }
 
     /** Whether the operator holds between this value and the threshold. */
-    boolean holds(double value) {
+    boolean meetsThreshold(double value) {
         return switch (operator) {
             case "gt" -> value > threshold;
             case "gte" -> value >= threshold;
@@ -165,12 +165,12 @@ record AlertConditionSpec(
 
     /** The level and the filters. */
     Predicate<Found> filter() {
-        LogEntryLevel least = leastLevel();
+        LogEntryLevel minLevel = minLevel();
         Predicate<Found> filter = LogRecordQuery.filter(filterArguments());
-        return record -> record.entry().level().compareTo(least) >= 0 && filter.test(record);
+        return record -> record.entry().level().compareTo(minLevel) >= 0 && filter.test(record);
     }
 
-    LogEntryLevel leastLevel() {
+    LogEntryLevel minLevel() {
         return LogEntryLevel.valueOf(level.toUpperCase(Locale.ROOT));
     }
 }

@@ -30,46 +30,46 @@ record AlertDryRun(
         List<String> channels,
         boolean partial) {
 
-    private static final Duration TIME_MAX = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    static AlertDryRun of(LogProjectStore store, AlertService all, AlertRule rule, int groupsMax) {
-        AlertNotificationPolicy origin = rule.origin();
-        LogProjectRooms rooms = store.rooms(origin.project());
-        AlertLogReader feed = new AlertLogReader(store, rooms);
-        long until = feed.untilMillis();
-        AlertConditionSpec trigger = rule.trigger();
+    static AlertDryRun of(LogProjectStore store, AlertService alertService, AlertRule rule, int groupsMax) {
+        AlertNotificationPolicy policy = rule.origin();
+        LogProjectRooms rooms = store.rooms(policy.project());
+        AlertLogReader reader = new AlertLogReader(store, rooms);
+        long watermarkMillis = reader.watermarkMillis();
+        AlertConditionSpec spec = rule.trigger();
         AlertCondition condition;
         boolean isComplete = true;
-        if (trigger.type().readsRecords()) {
+        if (spec.type().readsRecords()) {
             // An absence needs the groups of the window before.
-            boolean needsGroups = trigger.type() == AlertRuleType.ABSENCE
-                    && !trigger.groupBy().isEmpty();
-            long from = until - (needsGroups ? 2 : 1) * trigger.windowMs();
-            LogCountAlertCondition counts = new LogCountAlertCondition(trigger, from, List.of());
+            boolean needsGroups = spec.type() == AlertRuleType.ABSENCE
+                    && !spec.groupBy().isEmpty();
+            long from = watermarkMillis - (needsGroups ? 2 : 1) * spec.windowMs();
+            LogCountAlertCondition countCondition = new LogCountAlertCondition(spec, from, List.of());
             PatternIdResolver patterns = new PatternIdResolver(rooms);
-            isComplete = feed.read(
+            isComplete = reader.read(
                     From.time(Instant.ofEpochMilli(from)),
-                    event -> counts.add(event, patterns, groupsMax),
-                    FilteredLogScan.Progress.within(TIME_MAX));
-            condition = counts;
+                    event -> countCondition.add(event, patterns, groupsMax),
+                    FilteredLogScan.Progress.within(TIMEOUT));
+            condition = countCondition;
         } else {
-            condition = all.condition(rule);
+            condition = alertService.createCondition(rule);
         }
-        Optional<AlertCondition.Outcome> found = condition.evaluate(
-                new AlertCondition.EvaluationContext(feed.untilMillis(), until, 0, Set.of(), groupsMax));
-        AlertCondition.Outcome outcome = found.orElse(new AlertCondition.Outcome(List.of(), 0));
-        AlertNotificationPolicy atOnce = new AlertNotificationPolicy(
-                origin.project(), origin.id(), origin.name(), origin.severity(), origin.labels(), List.of(), 0, 0);
+        Optional<AlertCondition.Outcome> result = condition.evaluate(
+                new AlertCondition.EvaluationContext(reader.watermarkMillis(), watermarkMillis, 0, Set.of(), groupsMax));
+        AlertCondition.Outcome outcome = result.orElse(new AlertCondition.Outcome(List.of(), 0));
+        AlertNotificationPolicy immediatePolicy = new AlertNotificationPolicy(
+                policy.project(), policy.id(), policy.name(), policy.severity(), policy.labels(), List.of(), 0, 0);
         List<AlertTransition> changes = AlertStateTracker.step(
-                        atOnce, List.of(), outcome.findings(), AlertSilence.active(store, origin.project()), until, 0)
+                        immediatePolicy, List.of(), outcome.matches(), AlertSilence.active(store, policy.project()), watermarkMillis, 0)
                 .changes();
         return new AlertDryRun(
                 changes,
                 outcome.omitted(),
-                AlertTransitionBatch.of(until, origin, changes, outcome.omitted())
+                AlertTransitionBatch.of(watermarkMillis, policy, changes, outcome.omitted())
                         .notification()
                         .orElse(null),
-                origin.channels(),
-                !isComplete || found.isEmpty());
+                policy.channels(),
+                !isComplete || result.isEmpty());
     }
 }

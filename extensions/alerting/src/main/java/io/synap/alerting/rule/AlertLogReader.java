@@ -24,42 +24,42 @@ final class AlertLogReader {
     private static final Logger LOG = LoggerFactory.getLogger(AlertLogReader.class);
 
     /**
-     * @param millis its receipt, but not in the future: stream ids stand still after the clock was set back
+     * @param receivedMillis its receipt, but not in the future: stream ids stand still after the clock was set back
      * @param firstOfPatterns those of the records with which a pattern has started
      */
-    record Event(long offset, long millis, List<Found> records, List<Found> firstOfPatterns) {}
+    record Event(long offset, long receivedMillis, List<Found> records, List<Found> firstOfPatterns) {}
 
     private final LogProjectStore store;
     private final LogProjectRooms rooms;
-    private final boolean isRefusing;
+    private final boolean isBacklogged;
 
     /** The stream id of the oldest input; null if there is none. */
-    private final @Nullable String waitingId;
+    private final @Nullable String oldestInputId;
 
     private final RoomInfo records;
-    private long untilMillis;
+    private long watermarkMillis;
 
     AlertLogReader(LogProjectStore store, LogProjectRooms rooms) {
         this.store = store;
         this.rooms = rooms;
         // In this order: what has left the input is among the records.
         long now = store.nowMillis();
-        RoomEvent<byte[]> waiting = rooms.input().first(From.first()).orElse(null);
-        waitingId = waiting != null ? waiting.streamId() : null;
-        untilMillis = waiting != null ? Math.min(now, LogProjectRooms.receivedMillis(waiting)) : now;
-        isRefusing =
-                waiting != null && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
+        RoomEvent<byte[]> oldestInput = rooms.input().first(From.first()).orElse(null);
+        oldestInputId = oldestInput != null ? oldestInput.streamId() : null;
+        watermarkMillis = oldestInput != null ? Math.min(now, LogProjectRooms.receivedMillis(oldestInput)) : now;
+        isBacklogged =
+                oldestInput != null && rooms.backlog().bytes() >= store.settings().backlogBytesMax() / 2;
         records = rooms.records().info();
     }
 
     /** All lines that were received before this time are committed, and {@link #read} has passed them on. */
-    long untilMillis() {
-        return untilMillis;
+    long watermarkMillis() {
+        return watermarkMillis;
     }
 
     /** Whether the backlog is so large that senders may have been refused. */
-    boolean isRefusing() {
-        return isRefusing;
+    boolean isBacklogged() {
+        return isBacklogged;
     }
 
     /** The retention has removed the records before it. */
@@ -72,39 +72,39 @@ final class AlertLogReader {
     }
 
     /** Emits at least one event if there is one. Returns false if {@code progress} has ended the reading. */
-    boolean read(From from, Consumer<Event> reader, FilteredLogScan.Progress progress) {
-        LogRecordQuery all = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.object());
+    boolean read(From from, Consumer<Event> consumer, FilteredLogScan.Progress progress) {
+        LogRecordQuery query = new LogRecordQuery(store, rooms.project(), SnakeCaseJson.object());
         Iterator<RoomEvent<byte[]>> events = rooms.records().events(from).iterator();
         for (boolean isFirst = true; events.hasNext(); isFirst = false) {
             RoomEvent<byte[]> event = events.next();
             long received = Math.min(LogProjectRooms.receivedMillis(event), store.nowMillis());
             if (event.offset() >= endOffset()
-                    || (waitingId != null && !StreamIds.isBefore(event.streamId(), waitingId))) {
+                    || (oldestInputId != null && !StreamIds.isBefore(event.streamId(), oldestInputId))) {
                 break;
             }
-            if (!isFirst && !progress.goesOn(0)) {
-                untilMillis = Math.min(untilMillis, received);
+            if (!isFirst && !progress.shouldContinue(0)) {
+                watermarkMillis = Math.min(watermarkMillis, received);
                 return false;
             }
-            reader.accept(decode(all, event, received));
+            consumer.accept(decode(query, event, received));
         }
         return true;
     }
 
-    private static Event decode(LogRecordQuery all, RoomEvent<byte[]> event, long millis) {
+    private static Event decode(LogRecordQuery query, RoomEvent<byte[]> event, long receivedMillis) {
         try {
-            List<Found> found = all.matching(event).stream()
-                    .filter(each -> !each.entry().continuation())
+            List<Found> found = query.matching(event).stream()
+                    .filter(record -> !record.entry().continuation())
                     .toList();
-            Set<Integer> first = LogRecord.firstOfPatterns(event);
+            Set<Integer> firstIndexes = LogRecord.firstOfPatterns(event);
             return new Event(
                     event.offset(),
-                    millis,
+                    receivedMillis,
                     found,
-                    found.stream().filter(each -> first.contains(each.index())).toList());
-        } catch (RuntimeException unreadable) {
-            LOG.warn("alert rules skip the event {}, because it cannot be read: {}", event.id(), unreadable.toString());
-            return new Event(event.offset(), millis, List.of(), List.of());
+                    found.stream().filter(record -> firstIndexes.contains(record.index())).toList());
+        } catch (RuntimeException e) {
+            LOG.warn("alert rules skip the event {}, because it cannot be read: {}", event.id(), e.toString());
+            return new Event(event.offset(), receivedMillis, List.of(), List.of());
         }
     }
 }

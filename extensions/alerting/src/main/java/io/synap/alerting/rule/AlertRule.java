@@ -40,42 +40,42 @@ record AlertRule(
     }
 
     /** Whether it has a further channel, or tells its channels of another condition. Notifications quote the logs. */
-    boolean sendsMoreThan(AlertRule before) {
-        return !before.origin.channels().containsAll(origin.channels())
-                || (!origin.channels().isEmpty() && !trigger.equals(before.trigger));
+    boolean disclosesMoreThan(AlertRule previous) {
+        return !previous.origin.channels().containsAll(origin.channels())
+                || (!origin.channels().isEmpty() && !trigger.equals(previous.trigger));
     }
 
     /** With the defaults of the type that a request names. */
-    static AlertRule blank(ExtensionRequest request, String id, long now) {
-        AlertConditionSpec trigger = AlertConditionSpec.blank(request);
-        AlertNotificationPolicy origin = new AlertNotificationPolicy(
+    static AlertRule defaultsFor(ExtensionRequest request, String id, long now) {
+        AlertConditionSpec spec = AlertConditionSpec.defaultsFor(request);
+        AlertNotificationPolicy policy = new AlertNotificationPolicy(
                 request.project(), id, id, "warning", new TreeMap<>(), List.of(), 0, 300_000);
-        boolean isCheap = trigger.type() != AlertRuleType.ANOMALY && trigger.type() != AlertRuleType.QUERY;
-        return new AlertRule(origin, trigger, isCheap ? 10_000 : 60_000, false, now, now, 0, 0);
+        boolean isCheap = spec.type() != AlertRuleType.ANOMALY && spec.type() != AlertRuleType.QUERY;
+        return new AlertRule(policy, spec, isCheap ? 10_000 : 60_000, false, now, now, 0, 0);
     }
 
     /** With the settings that a request has. */
-    AlertRule with(ExtensionRequest request, long now, long endOffset) {
-        AlertNotificationPolicy changed = new AlertNotificationPolicy(
+    AlertRule updatedFrom(ExtensionRequest request, long now, long endOffset) {
+        AlertNotificationPolicy policy = new AlertNotificationPolicy(
                 origin.project(),
                 id(),
                 request.line(NAME, origin.name()),
                 request.choice(SEVERITY, origin.severity(), List.of("info", "warning", "critical")),
-                AlertArgumentParser.labels(request, LABELS, origin.labels()),
+                AlertArgumentParser.parseLabels(request, LABELS, origin.labels()),
                 request.texts(CHANNELS, origin.channels(), CHANNELS_MAX),
                 request.integer(FOR_MS, origin.forMs()),
                 request.integer(COOLDOWN_MS, origin.cooldownMs()));
-        AlertConditionSpec next = trigger.with(request);
+        AlertConditionSpec spec = trigger.updatedFrom(request);
         boolean isNew = sinceMs == 0;
-        boolean goesOn = enabled && next.equals(trigger);
+        boolean keepsCounts = enabled && spec.equals(trigger);
         return new AlertRule(
-                changed,
-                next,
+                policy,
+                spec,
                 request.integer(INTERVAL_MS, intervalMs),
                 request.flag(ENABLED, enabled || isNew),
                 createdMs,
                 now,
-                goesOn ? sinceMs : Math.max(now, sinceMs + 1),
-                goesOn ? firstOffset : endOffset);
+                keepsCounts ? sinceMs : Math.max(now, sinceMs + 1),
+                keepsCounts ? firstOffset : endOffset);
     }
 }

@@ -39,13 +39,13 @@ final class AlertRuleCommands {
                 return "disabled";
             }
             return Stream.of(AlertStateTracker.FIRING, AlertStateTracker.PENDING)
-                    .filter(each -> status.with(each).findAny().isPresent())
+                    .filter(alertStatus -> status.alertsWithStatus(alertStatus).findAny().isPresent())
                     .findFirst()
                     .orElse(error.isEmpty() ? "ok" : "failing");
         }
     }
 
-    private record Active(
+    private record ActiveAlert(
             String rule,
             String severity,
             String status,
@@ -56,7 +56,7 @@ final class AlertRuleCommands {
             long startedMs,
             @Nullable String suppressed) {}
 
-    private static final ListQuerySchema<Row> FIELDS = ListQuerySchema.<Row>of(
+    private static final ListQuerySchema<Row> RULE_LIST_SCHEMA = ListQuerySchema.<Row>of(
                     "id", row -> row.rule().id())
             .text("name", row -> row.rule().origin().name())
             .text("type", row -> row.rule().trigger().type().text())
@@ -66,50 +66,50 @@ final class AlertRuleCommands {
             .time("created_ms", row -> row.rule().createdMs())
             .searching("id", "name");
 
-    private static final ListQuerySchema<Active> ACTIVE_FIELDS = ListQuerySchema.<Active>of(
+    private static final ListQuerySchema<ActiveAlert> ALERT_LIST_SCHEMA = ListQuerySchema.<ActiveAlert>of(
                     "id", row -> row.rule() + row.labels())
-            .text("rule", Active::rule)
-            .text("severity", Active::severity)
-            .text("status", Active::status)
-            .text("summary", Active::summary)
-            .text("suppressed", Active::suppressed)
-            .time("started_ms", Active::startedMs)
+            .text("rule", ActiveAlert::rule)
+            .text("severity", ActiveAlert::severity)
+            .text("status", ActiveAlert::status)
+            .text("summary", ActiveAlert::summary)
+            .text("suppressed", ActiveAlert::suppressed)
+            .time("started_ms", ActiveAlert::startedMs)
             .attributes((row, name) -> row.labels().getOrDefault(name, ""))
             .searching("id", "summary")
             .orderedBy("started_ms", true);
 
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
-    private final AlertService alerts;
-    private final NotificationDispatcher channels;
+    private final AlertService alertService;
+    private final NotificationDispatcher dispatcher;
 
-    AlertRuleCommands(LogProjectStore store, AlertService alerts, NotificationDispatcher channels) {
+    AlertRuleCommands(LogProjectStore store, AlertService alertService, NotificationDispatcher dispatcher) {
         this.store = store;
         this.metadata = store.metadata();
-        this.alerts = alerts;
-        this.channels = channels;
+        this.alertService = alertService;
+        this.dispatcher = dispatcher;
     }
 
     void register(ExtensionHandler.Registry handlers) {
-        handlers.add(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> unused(request)));
+        handlers.add(AlertRuleDescriptors.CREATE_ALERT_RULE, request -> save(request, () -> newRule(request)));
         handlers.add(
                 AlertRuleDescriptors.LIST_ALERT_RULES,
-                request -> FIELDS.answer(request, rows(request.project()), AlertRuleCommands::json));
-        handlers.add(AlertRuleDescriptors.GET_ALERT_RULE, request -> show(request, named(request)));
-        handlers.add(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> named(request)));
+                request -> RULE_LIST_SCHEMA.query(request, rows(request.project()), AlertRuleCommands::toJson));
+        handlers.add(AlertRuleDescriptors.GET_ALERT_RULE, request -> replyWithRule(request, findRule(request)));
+        handlers.add(AlertRuleDescriptors.UPDATE_ALERT_RULE, request -> save(request, () -> findRule(request)));
         handlers.add(AlertRuleDescriptors.DELETE_ALERT_RULE, this::delete);
         handlers.add(AlertRuleDescriptors.TRY_ALERT_RULE, this::dryRun);
-        handlers.add(AlertRuleDescriptors.LIST_ALERTS, this::active);
+        handlers.add(AlertRuleDescriptors.LIST_ALERTS, this::listActiveAlerts);
     }
 
-    private AlertRule named(ExtensionRequest request) {
+    private AlertRule findRule(ExtensionRequest request) {
         return metadata.get(AlertRule.KIND, request.project(), request.text(ID), ErrorCode.RULE_NOT_FOUND);
     }
 
-    private AlertRule unused(ExtensionRequest request) {
+    private AlertRule newRule(ExtensionRequest request) {
         String id = LogProjectStore.checkId("rule", request.text(ID));
-        AlertArgumentParser.checkFree(metadata, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
-        return AlertRule.blank(request, id, store.nowMillis());
+        AlertArgumentParser.checkCanCreate(metadata, AlertRule.KIND, request.project(), id, RULES_MAX, ALL_RULES_MAX);
+        return AlertRule.defaultsFor(request, id, store.nowMillis());
     }
 
     /** It can read all patterns, so it must not hold up the metadata store. */
@@ -121,67 +121,67 @@ final class AlertRuleCommands {
         }
     }
 
-    private AlertRule changed(AlertRule before, ExtensionRequest request) {
-        if (before.trigger().type() == AlertRuleType.PERFORMANCE) {
+    private AlertRule applyRequest(AlertRule baseRule, ExtensionRequest request) {
+        if (baseRule.trigger().type() == AlertRuleType.PERFORMANCE) {
             request.caller().requireMetrics();
         }
         LogProjectRooms rooms = store.rooms(request.project());
         AlertRule rule =
-                before.with(request, store.nowMillis(), rooms.records().info().nextOffset());
-        rule.origin().channels().forEach(id -> channels.require(request.project(), id));
+                baseRule.updatedFrom(request, store.nowMillis(), rooms.records().info().nextOffset());
+        rule.origin().channels().forEach(id -> dispatcher.require(request.project(), id));
         if (!rule.trigger().type().readsRecords()) {
-            var _ = alerts.condition(rule);
+            var _ = alertService.createCondition(rule);
         }
         return rule;
     }
 
-    private ExtensionReply save(ExtensionRequest request, Supplier<AlertRule> before) {
+    private ExtensionReply save(ExtensionRequest request, Supplier<AlertRule> baseRule) {
         checkPattern(request);
         AlertRule saved;
         try {
             saved = metadata.exclusively(() -> {
-                AlertRule stored = before.get();
-                AlertRule rule = changed(stored, request);
-                if (rule.sendsMoreThan(stored)) {
+                AlertRule stored = baseRule.get();
+                AlertRule rule = applyRequest(stored, request);
+                if (rule.disclosesMoreThan(stored)) {
                     request.caller().require(Permission.READ, request.project());
                 }
                 AlertRuleState.table(store, request.project()).create();
                 metadata.put(AlertRule.KIND, request.project(), rule.id(), rule);
                 return rule;
             });
-        } catch (SynapClientException unknown) {
+        } catch (SynapClientException e) {
             // The rule can be stored nevertheless.
-            alerts.changed(request.project());
-            throw unknown;
+            alertService.onRulesChanged(request.project());
+            throw e;
         }
-        alerts.changed(request.project());
-        return show(request, saved);
+        alertService.onRulesChanged(request.project());
+        return replyWithRule(request, saved);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
-        AlertRule rule = named(request);
+        AlertRule rule = findRule(request);
         metadata.remove(AlertRule.KIND, request.project(), rule.id());
-        alerts.changed(request.project());
+        alertService.onRulesChanged(request.project());
         return ExtensionReply.deleted(rule.id());
     }
 
     private ExtensionReply dryRun(ExtensionRequest request) {
         checkPattern(request);
         // With a type the request is a whole rule, as for its creation.
-        AlertRule before = request.has(TYPE) || !request.has(ID)
-                ? AlertRule.blank(
+        AlertRule baseRule = request.has(TYPE) || !request.has(ID)
+                ? AlertRule.defaultsFor(
                         request, LogProjectStore.checkId("rule", request.text(ID, "dry-run")), store.nowMillis())
-                : named(request);
-        int rules = metadata.list(AlertRule.KIND, request.project()).size();
+                : findRule(request);
+        int ruleCount = metadata.list(AlertRule.KIND, request.project()).size();
         return ExtensionReply.of(AlertDryRun.of(
-                store, alerts, changed(before, request), AlertService.groupsOfRule(alerts.groupsOfProject(), rules)));
+                store, alertService, applyRequest(baseRule, request), AlertService.ruleGroupsMax(alertService.projectGroupsMax(), ruleCount)));
     }
 
-    private ExtensionReply active(ExtensionRequest request) {
-        Stream<Active> all = rows(request.project())
+    private ExtensionReply listActiveAlerts(ExtensionRequest request) {
+        Stream<ActiveAlert> activeAlerts = rows(request.project())
                 .flatMap(row -> row.status().alerts().stream()
                         .filter(alert -> !alert.status().equals(AlertStateTracker.RESOLVED))
-                        .map(alert -> new Active(
+                        .map(alert -> new ActiveAlert(
                                 row.rule().id(),
                                 row.rule().origin().severity(),
                                 alert.status(),
@@ -191,34 +191,34 @@ final class AlertRuleCommands {
                                 alert.finding().example(),
                                 alert.startedMs(),
                                 alert.suppressed())));
-        return ACTIVE_FIELDS.answer(request, all, row -> row);
+        return ALERT_LIST_SCHEMA.query(request, activeAlerts, row -> row);
     }
 
     private Stream<Row> rows(String project) {
         List<AlertRule> rules =
                 metadata.list(AlertRule.KIND, metadata.project(project).id());
-        return rules.stream().map(rowsOf(project, rules.size()));
+        return rules.stream().map(rowMapper(project, rules.size()));
     }
 
-    private Function<AlertRule, Row> rowsOf(String project, int rules) {
-        Map<String, AlertRuleState.Status> statuses = alerts.statuses(project);
-        String error = alerts.error(project);
-        int groupsMax = AlertService.groupsOfRule(alerts.groupsOfProject(), rules);
+    private Function<AlertRule, Row> rowMapper(String project, int ruleCount) {
+        Map<String, AlertRuleState.Status> statuses = alertService.statuses(project);
+        String error = alertService.error(project);
+        int groupsMax = AlertService.ruleGroupsMax(alertService.projectGroupsMax(), ruleCount);
         return rule -> {
             AlertRuleState.Status status = statuses.getOrDefault(rule.id(), AlertRuleState.Status.NONE);
             return new Row(rule, status, error.isEmpty() ? status.error() : error, groupsMax);
         };
     }
 
-    private ExtensionReply show(ExtensionRequest request, AlertRule rule) {
+    private ExtensionReply replyWithRule(ExtensionRequest request, AlertRule rule) {
         String project = rule.origin().project();
-        Row row = rowsOf(project, metadata.list(AlertRule.KIND, project).size()).apply(rule);
+        Row row = rowMapper(project, metadata.list(AlertRule.KIND, project).size()).apply(rule);
         // The state tells whether the logs contain what the rule searches for.
-        boolean mayRead = request.caller().may(Permission.READ, project);
-        return ExtensionReply.of(json(mayRead ? row : new Row(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
+        boolean mayRead = request.caller().hasPermission(Permission.READ, project);
+        return ExtensionReply.of(toJson(mayRead ? row : new Row(rule, AlertRuleState.Status.NONE, "", row.groupsMax())));
     }
 
-    private static ObjectNode json(Row row) {
+    private static ObjectNode toJson(Row row) {
         AlertRule rule = row.rule();
         AlertRuleState.Status status = row.status();
         ObjectNode json = SnakeCaseJson.object(rule.origin());
@@ -230,8 +230,8 @@ final class AlertRuleCommands {
                 .put("created_ms", rule.createdMs())
                 .put("updated_ms", rule.updatedMs())
                 .put("state", row.state())
-                .put("firing", status.with(AlertStateTracker.FIRING).count())
-                .put("pending", status.with(AlertStateTracker.PENDING).count())
+                .put("firing", status.alertsWithStatus(AlertStateTracker.FIRING).count())
+                .put("pending", status.alertsWithStatus(AlertStateTracker.PENDING).count())
                 .put("groups_max", row.groupsMax())
                 .put("groups_omitted", status.groupsOmitted());
         if (status.evaluatedMs() != 0) {

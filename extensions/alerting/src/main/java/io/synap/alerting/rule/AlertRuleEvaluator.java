@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
 /** Evaluates one alert rule. Confined to one thread at a time. After an exception it must not be used again. */
 final class AlertRuleEvaluator {
     /** A restart reads the records of at most this time again. */
-    private static final long STORE_MILLIS = 60_000;
+    private static final long CHECKPOINT_INTERVAL_MILLIS = 60_000;
 
     /** A rule that waits longer for its lines says so. */
-    private static final long WAIT_MILLIS_MAX = 60_000;
+    private static final long LAG_MILLIS_MAX = 60_000;
 
     private final AlertCounters counters;
     private final LogProjectStore store;
-    private final NotificationDispatcher channels;
+    private final NotificationDispatcher dispatcher;
     private final CompactedTable table;
 
-    private AlertNotificationPolicy origin;
+    private AlertNotificationPolicy policy;
 
     /** Null while the rule is disabled or deleted. */
     private @Nullable AlertCondition condition;
@@ -42,44 +42,44 @@ final class AlertRuleEvaluator {
     private long dueMillis;
 
     /** The offset of its stored state; -1 if it has none. */
-    private long storedAt = -1;
+    private long stateOffset = -1;
 
-    private long storedMillis;
-    private long storedOffset;
+    private long checkpointMillis;
+    private long checkpointRecordOffset;
 
     AlertRuleEvaluator(
             LogProjectStore store,
             AlertCounters counters,
-            NotificationDispatcher channels,
-            AlertNotificationPolicy origin) {
+            NotificationDispatcher dispatcher,
+            AlertNotificationPolicy policy) {
         this.counters = counters;
         this.store = store;
-        this.channels = channels;
-        this.origin = origin;
-        this.table = AlertRuleState.table(store, origin.project());
+        this.dispatcher = dispatcher;
+        this.policy = policy;
+        this.table = AlertRuleState.table(store, policy.project());
     }
 
     /** Continues from a stored state, and sends what that had to send. */
-    void restore(AlertRuleState state, long at) {
+    void restore(AlertRuleState state, long tableOffset) {
         sinceMillis = state.sinceMs();
         offset = state.offset();
         storedGroups = state.groups();
         status = state.status();
-        storedAt = at;
-        storedOffset = offset;
+        stateOffset = tableOffset;
+        checkpointRecordOffset = offset;
         if (state.outbox() != null) {
-            channels.publish(state.outbox());
-            write(null);
+            dispatcher.publish(state.outbox());
+            checkpoint(null);
         }
     }
 
     /** @param rule as the metadata store has it; null if it is deleted */
-    void follow(@Nullable AlertRule rule, Function<AlertRule, AlertCondition> others) {
-        origin = rule == null ? origin : rule.origin();
+    void syncWithRule(@Nullable AlertRule rule, Function<AlertRule, AlertCondition> conditionFactory) {
+        policy = rule == null ? policy : rule.origin();
         if (rule == null || !rule.enabled()) {
             condition = null;
             storedGroups = List.of();
-            dueMillis = status.with(AlertStateTracker.RESOLVED).count()
+            dueMillis = status.alertsWithStatus(AlertStateTracker.RESOLVED).count()
                             == status.alerts().size()
                     ? Long.MAX_VALUE
                     : 0;
@@ -98,7 +98,7 @@ final class AlertRuleEvaluator {
         if (condition == null) {
             condition = rule.trigger().type().readsRecords()
                     ? new LogCountAlertCondition(rule.trigger(), sinceMillis, storedGroups)
-                    : others.apply(rule);
+                    : conditionFactory.apply(rule);
             storedGroups = List.of();
         }
     }
@@ -125,25 +125,25 @@ final class AlertRuleEvaluator {
     }
 
     void add(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
-        if (condition instanceof LogCountAlertCondition counts && event.offset() >= offset) {
-            counts.add(event, patterns, groupsMax);
+        if (condition instanceof LogCountAlertCondition countCondition && event.offset() >= offset) {
+            countCondition.add(event, patterns, groupsMax);
             offset = event.offset() + 1;
         }
     }
 
     /** See {@link AlertCondition.EvaluationContext} for the times. */
-    void evaluate(long untilMillis, long awakeMillis, int groupsMax, List<AlertSilence> silences) {
+    void evaluate(long watermarkMillis, long ingestingSinceMillis, int groupsMax, List<AlertSilence> silences) {
         long now = store.nowMillis();
         dueMillis = condition == null ? Long.MAX_VALUE : now + intervalMillis;
-        if (condition instanceof LogCountAlertCondition counts) {
-            counts.limitTo(now);
+        if (condition instanceof LogCountAlertCondition countCondition) {
+            countCondition.clampTo(now);
         }
-        AlertRuleState.Status before = status;
-        AlertCondition.EvaluationContext moment = new AlertCondition.EvaluationContext(
-                untilMillis,
-                Math.max(before.untilMs(), sinceMillis),
-                awakeMillis,
-                before.labels(AlertStateTracker.FIRING),
+        AlertRuleState.Status previous = status;
+        AlertCondition.EvaluationContext context = new AlertCondition.EvaluationContext(
+                watermarkMillis,
+                Math.max(previous.untilMs(), sinceMillis),
+                ingestingSinceMillis,
+                previous.labelsWithStatus(AlertStateTracker.FIRING),
                 groupsMax);
         String error = hasLostRecords ? "the retention has removed records before the rule has read them" : "";
         hasLostRecords = false;
@@ -151,52 +151,52 @@ final class AlertRuleEvaluator {
         try {
             outcome = condition == null
                     ? Optional.of(new AlertCondition.Outcome(List.of(), 0))
-                    : condition.evaluate(moment);
-        } catch (RuntimeException failed) {
-            error = TextTruncation.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
+                    : condition.evaluate(context);
+        } catch (RuntimeException e) {
+            error = TextTruncation.line(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         }
-        if (outcome.isEmpty() && error.isEmpty() && now - moment.lastMillis() > intervalMillis + WAIT_MILLIS_MAX) {
+        if (outcome.isEmpty() && error.isEmpty() && now - context.previousWatermarkMillis() > intervalMillis + LAG_MILLIS_MAX) {
             error = "the rule is not evaluated, because the worker or the index is behind";
         }
         (error.isEmpty() ? counters.evaluations : counters.failedEvaluations).increment();
         if (outcome.isEmpty()) {
-            status = new AlertRuleState.Status(before.alerts(), now, before.untilMs(), error, before.groupsOmitted());
+            status = new AlertRuleState.Status(previous.alerts(), now, previous.untilMs(), error, previous.groupsOmitted());
             return;
         }
         long omitted = outcome.get().omitted();
         List<AlertStateTracker.Alert> alerts =
-                before.alerts().stream().map(alert -> alert.limitedTo(now)).toList();
+                previous.alerts().stream().map(alert -> alert.clampedTo(now)).toList();
         AlertStateTracker.Step step =
-                AlertStateTracker.step(origin, alerts, outcome.get().findings(), silences, untilMillis, groupsMax);
-        status = new AlertRuleState.Status(step.alerts(), now, untilMillis, error, omitted);
+                AlertStateTracker.step(policy, alerts, outcome.get().matches(), silences, watermarkMillis, groupsMax);
+        status = new AlertRuleState.Status(step.alerts(), now, watermarkMillis, error, omitted);
         if (!step.changes().isEmpty()) {
-            AlertTransitionBatch report = AlertTransitionBatch.of(now, origin, step.changes(), omitted);
-            write(report);
-            channels.publish(report);
+            AlertTransitionBatch batch = AlertTransitionBatch.of(now, policy, step.changes(), omitted);
+            checkpoint(batch);
+            dispatcher.publish(batch);
             if (condition != null) {
-                condition.reported(report);
+                condition.onPublished(batch);
             }
-            write(null);
-        } else if (!status.labels(AlertStateTracker.PENDING).equals(before.labels(AlertStateTracker.PENDING))
-                || (now - storedMillis >= STORE_MILLIS && (offset != storedOffset || offset() == Long.MAX_VALUE))) {
-            write(null);
+            checkpoint(null);
+        } else if (!status.labelsWithStatus(AlertStateTracker.PENDING).equals(previous.labelsWithStatus(AlertStateTracker.PENDING))
+                || (now - checkpointMillis >= CHECKPOINT_INTERVAL_MILLIS && (offset != checkpointRecordOffset || offset() == Long.MAX_VALUE))) {
+            checkpoint(null);
         }
     }
 
     /** A report is on disk before a channel gets it. The queues are in the same log, so what follows them needs no wait. */
-    private void write(@Nullable AlertTransitionBatch outbox) {
+    private void checkpoint(@Nullable AlertTransitionBatch outbox) {
         List<LogCountAlertCondition.Group> groups =
-                condition instanceof LogCountAlertCondition counts ? counts.groups() : storedGroups;
-        AlertRuleState state = new AlertRuleState(origin, sinceMillis, offset, groups, status, outbox);
-        storedAt = (outbox == null ? table : table.durable()).put("state", origin.id(), state);
-        storedMillis = store.nowMillis();
-        storedOffset = offset;
+                condition instanceof LogCountAlertCondition countCondition ? countCondition.groups() : storedGroups;
+        AlertRuleState state = new AlertRuleState(policy, sinceMillis, offset, groups, status, outbox);
+        stateOffset = (outbox == null ? table : table.durable()).put("state", policy.id(), state);
+        checkpointMillis = store.nowMillis();
+        checkpointRecordOffset = offset;
     }
 
     /** Removes the state of a deleted rule. */
     void remove() {
-        if (storedAt >= 0) {
-            table.remove(storedAt);
+        if (stateOffset >= 0) {
+            table.remove(stateOffset);
         }
     }
 }

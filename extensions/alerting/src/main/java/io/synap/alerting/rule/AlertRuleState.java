@@ -42,12 +42,12 @@ record AlertRuleState(
             List<AlertStateTracker.Alert> alerts, long evaluatedMs, long untilMs, String error, long groupsOmitted) {
         static final Status NONE = new Status(List.of(), 0, 0, "", 0);
 
-        Stream<AlertStateTracker.Alert> with(String status) {
+        Stream<AlertStateTracker.Alert> alertsWithStatus(String status) {
             return alerts.stream().filter(alert -> alert.status().equals(status));
         }
 
-        Set<Map<String, String>> labels(String status) {
-            return with(status).map(alert -> alert.finding().labels()).collect(Collectors.toSet());
+        Set<Map<String, String>> labelsWithStatus(String status) {
+            return alertsWithStatus(status).map(alert -> alert.finding().labels()).collect(Collectors.toSet());
         }
     }
 
@@ -57,10 +57,10 @@ record AlertRuleState(
     }
 
     /** None if the project has never had a rule. */
-    static void readAll(LogProjectStore store, String project, ObjLongConsumer<AlertRuleState> withOffset) {
+    static void readAll(LogProjectStore store, String project, ObjLongConsumer<AlertRuleState> consumer) {
         table(store, project)
                 .scan()
                 .forEach(event ->
-                        withOffset.accept(SnakeCaseJson.read(event.value(), AlertRuleState.class), event.offset()));
+                        consumer.accept(SnakeCaseJson.read(event.value(), AlertRuleState.class), event.offset()));
     }
 }

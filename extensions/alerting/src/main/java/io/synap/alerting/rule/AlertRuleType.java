@@ -24,7 +24,7 @@ enum AlertRuleType {
 
     static AlertRuleType of(String text) {
         return Stream.of(values())
-                .filter(each -> each.text().equals(text))
+                .filter(type -> type.text().equals(text))
                 .findFirst()
                 .orElseThrow(() -> ExtensionRequest.invalid(
                         "type must be pattern, rate, absence, anomaly, query, requests or performance"));

@@ -46,14 +46,14 @@ public final class AlertService implements ExtensionService {
     private final LogSearchIndex index;
     private final LiveIncidentMonitor incidents;
     private final ServerMetricSource serverMetrics;
-    private final NotificationDispatcher channels;
-    private final Map<String, ProjectAlertEvaluator> projects = new ConcurrentHashMap<>();
+    private final NotificationDispatcher dispatcher;
+    private final Map<String, ProjectAlertEvaluator> evaluators = new ConcurrentHashMap<>();
 
     // Guarded by this.
     private boolean started;
 
     /** Null until there is a rule or a channel. It has at most one turn of each project. */
-    private @Nullable ScheduledThreadPoolExecutor threads;
+    private @Nullable ScheduledThreadPoolExecutor executor;
 
     /** Starts nothing. */
     public AlertService(
@@ -68,15 +68,15 @@ public final class AlertService implements ExtensionService {
         this.index = index;
         this.incidents = new LiveIncidentMonitor(store);
         this.store = store;
-        this.channels = new NotificationDispatcher(store, counters, settings, outboundTransport, this::firing);
+        this.dispatcher = new NotificationDispatcher(store, counters, settings, outboundTransport, this::firingAlerts);
     }
 
     public void register(ExtensionHandler.Registry handlers, ExtensionFeatureLevel features) {
-        new AlertRuleCommands(store, this, channels).register(handlers);
-        channels.register(handlers, this::rulesOfChannel, features);
+        new AlertRuleCommands(store, this, dispatcher).register(handlers);
+        dispatcher.register(handlers, this::rulesUsingChannel, features);
     }
 
-    private List<String> rulesOfChannel(String project, String channel) {
+    private List<String> rulesUsingChannel(String project, String channel) {
         return store.metadata().list(AlertRule.KIND, project).stream()
                 .filter(rule -> rule.origin().channels().contains(channel))
                 .map(AlertRule::id)
@@ -84,7 +84,7 @@ public final class AlertService implements ExtensionService {
     }
 
     /** The alerts that fire at present, of each rule that notifies a channel. */
-    private List<AlertTransitionBatch> firing(String project, String channel) {
+    private List<AlertTransitionBatch> firingAlerts(String project, String channel) {
         Map<String, AlertRuleState.Status> statuses = statuses(project);
         return store.metadata().list(AlertRule.KIND, project).stream()
                 .filter(rule -> rule.origin().channels().contains(channel))
@@ -101,14 +101,14 @@ public final class AlertService implements ExtensionService {
         synchronized (this) {
             started = true;
         }
-        channels.start();
+        dispatcher.start();
         // A project without rules can have the alerts of a deleted one.
         Stream.concat(
                         store.metadata().list(AlertRule.KIND).stream()
                                 .map(rule -> rule.origin().project()),
-                        channels.projects().stream())
+                        dispatcher.projects().stream())
                 .distinct()
-                .forEach(this::changed);
+                .forEach(this::onRulesChanged);
     }
 
     @Override
@@ -116,78 +116,78 @@ public final class AlertService implements ExtensionService {
         List<ProjectAlertEvaluator> stopped;
         synchronized (this) {
             started = false;
-            stopped = List.copyOf(projects.values());
-            projects.clear();
+            stopped = List.copyOf(evaluators.values());
+            evaluators.clear();
             incidents.clear();
             stopped.forEach(ProjectAlertEvaluator::stop);
-            if (threads != null) {
-                threads.shutdown();
-                threads = null;
+            if (executor != null) {
+                executor.shutdown();
+                executor = null;
             }
         }
         stopped.forEach(ProjectAlertEvaluator::awaitStop);
-        channels.stop();
+        dispatcher.stop();
     }
 
     /** Removes what a project has outside the metadata store, after it was deleted softly. */
-    public void forget(String project) {
-        ProjectAlertEvaluator run = projects.remove(project);
-        if (run != null) {
-            run.stop();
-            run.awaitStop();
+    public void removeProject(String project) {
+        ProjectAlertEvaluator evaluator = evaluators.remove(project);
+        if (evaluator != null) {
+            evaluator.stop();
+            evaluator.awaitStop();
         }
         AlertRuleState.table(store, project).deleteIfExists();
-        channels.forget(project);
+        dispatcher.removeProject(project);
     }
 
     /** Evaluates the rules of a project that are due, on the caller's thread. */
     public void evaluate(String project) {
-        ProjectAlertEvaluator run = projects.get(project);
-        if (run != null) {
+        ProjectAlertEvaluator evaluator = evaluators.get(project);
+        if (evaluator != null) {
             do {
-                run.runTimeSlice(groupsOfProject());
-            } while (run.isDue());
+                evaluator.runTimeSlice(projectGroupsMax());
+            } while (evaluator.isDue());
         }
     }
 
     /** Called after a rule of a project has changed. */
-    synchronized void changed(String project) {
+    synchronized void onRulesChanged(String project) {
         if (!started) {
             return;
         }
-        if (threads == null) {
-            threads = new ScheduledThreadPoolExecutor(
+        if (executor == null) {
+            executor = new ScheduledThreadPoolExecutor(
                     THREADS,
                     Thread.ofPlatform().name("synap-logs-alerts-", 1).daemon().factory());
-            var _ = threads.scheduleWithFixedDelay(
-                    () -> projects.values().forEach(this::offer), 1, 1, TimeUnit.SECONDS);
-            var _ = threads.scheduleWithFixedDelay(
+            var _ = executor.scheduleWithFixedDelay(
+                    () -> evaluators.values().forEach(this::submitIfDue), 1, 1, TimeUnit.SECONDS);
+            var _ = executor.scheduleWithFixedDelay(
                     this::wakeChannels, WAKE_CHANNELS_SECONDS, WAKE_CHANNELS_SECONDS, TimeUnit.SECONDS);
         }
-        ProjectAlertEvaluator run = projects.computeIfAbsent(
-                project, id -> new ProjectAlertEvaluator(store, counters, channels, this::condition, id));
-        run.markDue();
-        offer(run);
+        ProjectAlertEvaluator evaluator = evaluators.computeIfAbsent(
+                project, id -> new ProjectAlertEvaluator(store, counters, dispatcher, this::createCondition, id));
+        evaluator.markDue();
+        submitIfDue(evaluator);
     }
 
-    private synchronized void offer(ProjectAlertEvaluator run) {
-        if (threads != null && run.isDue() && run.isQueued.compareAndSet(false, true)) {
-            threads.execute(() -> {
+    private synchronized void submitIfDue(ProjectAlertEvaluator evaluator) {
+        if (executor != null && evaluator.isDue() && evaluator.isQueued.compareAndSet(false, true)) {
+            executor.execute(() -> {
                 try {
-                    run.runTimeSlice(groupsOfProject());
+                    evaluator.runTimeSlice(projectGroupsMax());
                 } finally {
-                    run.isQueued.set(false);
+                    evaluator.isQueued.set(false);
                 }
-                offer(run);
+                submitIfDue(evaluator);
             });
         }
     }
 
     private void wakeChannels() {
         try {
-            channels.wakeAll();
-        } catch (RuntimeException failed) {
-            LOG.warn("the notification channels cannot be read: {}", failed.toString());
+            dispatcher.wakeAll();
+        } catch (RuntimeException e) {
+            LOG.warn("the notification channels cannot be read: {}", e.toString());
         }
     }
 
@@ -196,7 +196,7 @@ public final class AlertService implements ExtensionService {
      *
      * @throws SynapException INVALID_ARGUMENT
      */
-    AlertCondition condition(AlertRule rule) {
+    AlertCondition createCondition(AlertRule rule) {
         String project = rule.origin().project();
         if (rule.trigger().type() == AlertRuleType.PERFORMANCE) {
             return new PerformanceAlertCondition(serverMetrics, rule.trigger());
@@ -209,17 +209,17 @@ public final class AlertService implements ExtensionService {
                 : new AnomalyAlertCondition(store, incidents, project, rule.trigger());
     }
 
-    int groupsOfProject() {
-        return Math.min(PROJECT_GROUPS_MAX, SERVER_GROUPS_MAX / Math.max(1, projects.size()));
+    int projectGroupsMax() {
+        return Math.min(PROJECT_GROUPS_MAX, SERVER_GROUPS_MAX / Math.max(1, evaluators.size()));
     }
 
-    static int groupsOfRule(int groupsOfProject, int rules) {
-        return Math.clamp(groupsOfProject / Math.max(1, rules), RULE_GROUPS_MIN, RULE_GROUPS_MAX);
+    static int ruleGroupsMax(int projectGroupsMax, int ruleCount) {
+        return Math.clamp(projectGroupsMax / Math.max(1, ruleCount), RULE_GROUPS_MIN, RULE_GROUPS_MAX);
     }
 
     /** By the id of the rule. */
     Map<String, AlertRuleState.Status> statuses(String project) {
-        return Optional.ofNullable(projects.get(project))
+        return Optional.ofNullable(evaluators.get(project))
                 .flatMap(ProjectAlertEvaluator::statuses)
                 .orElseGet(() -> {
                     Map<String, AlertRuleState.Status> stored = new HashMap<>();
@@ -233,7 +233,7 @@ public final class AlertService implements ExtensionService {
 
     /** Why no rule of a project can be evaluated; else empty. */
     String error(String project) {
-        return Optional.ofNullable(projects.get(project))
+        return Optional.ofNullable(evaluators.get(project))
                 .map(ProjectAlertEvaluator::error)
                 .orElse("");
     }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 final class AnomalyAlertCondition implements AlertCondition {
     /** The search ends at the present, where lines that are not processed look like a silence. */
-    private static final long BEHIND_MILLIS_MAX = 10_000;
+    private static final long LAG_MILLIS_MAX = 10_000;
 
     /** The search counts by minutes, and the first minute after a pause has too few lines. */
     private static final long MINUTE_MILLIS = 60_000;
@@ -33,76 +33,76 @@ final class AnomalyAlertCondition implements AlertCondition {
     private final LogProjectStore store;
     private final LiveIncidentMonitor monitor;
     private final String project;
-    private final AlertConditionSpec trigger;
+    private final AlertConditionSpec spec;
 
     /** The finding of each alert of the last evaluation. */
-    private Map<Map<String, String>, AnomalyFinding> previous = Map.of();
+    private Map<Map<String, String>, AnomalyFinding> previousFindings = Map.of();
 
     AnomalyAlertCondition(
-            LogProjectStore store, LiveIncidentMonitor monitor, String project, AlertConditionSpec trigger) {
+            LogProjectStore store, LiveIncidentMonitor monitor, String project, AlertConditionSpec spec) {
         this.store = store;
         this.monitor = monitor;
         this.project = project;
-        this.trigger = trigger;
+        this.spec = spec;
     }
 
     @Override
-    public Optional<Outcome> evaluate(EvaluationContext moment) {
+    public Optional<Outcome> evaluate(EvaluationContext context) {
         long now = store.nowMillis();
-        if (now - moment.millis() > BEHIND_MILLIS_MAX) {
+        if (now - context.watermarkMillis() > LAG_MILLIS_MAX) {
             return Optional.empty();
         }
-        Duration window = Duration.ofMillis(Math.max(trigger.windowMs(), now - moment.lastMillis()));
-        return outcome(
-                monitor.evaluate(project, window, AnomalySensitivity.of(trigger.sensitivity())),
-                moment,
+        Duration window = Duration.ofMillis(Math.max(spec.windowMs(), now - context.previousWatermarkMillis()));
+        return toOutcome(
+                monitor.evaluate(project, window, AnomalySensitivity.of(spec.sensitivity())),
+                context,
                 now - window.toMillis());
     }
 
-    private Optional<Outcome> outcome(LiveIncidentMonitor.Result result, EvaluationContext moment, long fromMillis) {
-        Map<Map<String, String>, AnomalyFinding> found = new LinkedHashMap<>();
-        List<AnomalyFinding> others = new ArrayList<>(result.others());
+    private Optional<Outcome> toOutcome(LiveIncidentMonitor.Result result, EvaluationContext context, long fromMillis) {
+        Map<Map<String, String>, AnomalyFinding> findingsByLabels = new LinkedHashMap<>();
+        List<AnomalyFinding> standaloneFindings = new ArrayList<>(result.others());
         for (LogIncident incident : result.incidents()) {
-            List<AnomalyFinding> repeats = others.stream()
-                    .filter(each -> incident.explains(each, MINUTE_MILLIS))
+            List<AnomalyFinding> explainedFindings = standaloneFindings.stream()
+                    .filter(finding -> incident.explains(finding, MINUTE_MILLIS))
                     .toList();
-            List<Map<String, String>> known = Stream.concat(moment.firing().stream(), previous.keySet().stream())
-                    .filter(labels -> belongs(labels, incident, repeats))
+            List<Map<String, String>> existingAlerts = Stream.concat(context.firing().stream(), previousFindings.keySet().stream())
+                    .filter(labels -> belongsToIncident(labels, incident, explainedFindings))
                     .toList();
-            if (!known.isEmpty() || incident.findings().stream().anyMatch(each -> counts(each, moment))) {
-                others.removeAll(repeats);
+            if (!existingAlerts.isEmpty() || incident.findings().stream().anyMatch(finding -> shouldAlert(finding, context))) {
+                standaloneFindings.removeAll(explainedFindings);
                 AnomalyFinding cause = incident.findings().getFirst();
                 // No records arrive while the server is down, which is no recovery.
-                boolean isUnobserved = !known.isEmpty() && fromMillis < moment.awakeMillis() && incident.isOngoing();
+                boolean isUnobserved = !existingAlerts.isEmpty() && fromMillis < context.ingestingSinceMillis() && incident.isOngoing();
                 if (incident.toMillis() > fromMillis || isUnobserved) {
-                    (known.isEmpty() ? List.of(labels(cause)) : known)
-                            .forEach(labels -> found.putIfAbsent(labels, cause));
+                    (existingAlerts.isEmpty() ? List.of(labels(cause)) : existingAlerts)
+                            .forEach(labels -> findingsByLabels.putIfAbsent(labels, cause));
                 }
             }
         }
-        others.stream().filter(each -> counts(each, moment)).forEach(each -> found.putIfAbsent(labels(each), each));
-        if (!result.isComplete() && moment.firing().stream().anyMatch(labels -> canBeMissingIncident(labels, found))) {
+        standaloneFindings.stream().filter(finding -> shouldAlert(finding, context)).forEach(finding -> findingsByLabels.putIfAbsent(labels(finding), finding));
+        if (!result.isComplete() && context.firing().stream().anyMatch(labels -> canBeMissingIncident(labels, findingsByLabels))) {
             return Optional.empty();
         }
-        previous = found;
+        previousFindings = findingsByLabels;
         return Optional.of(Outcome.limited(
-                found.entrySet().stream()
-                        .map(each -> match(each.getKey(), each.getValue()))
+                findingsByLabels.entrySet().stream()
+                        .map(entry -> toMatch(entry.getKey(), entry.getValue()))
                         .toList(),
-                moment));
+                context));
     }
 
-    private boolean canBeMissingIncident(Map<String, String> labels, Map<Map<String, String>, AnomalyFinding> found) {
-        AnomalyFinding earlier = previous.get(labels);
-        AnomalyFinding present = found.get(labels);
+    private boolean canBeMissingIncident(Map<String, String> labels, Map<Map<String, String>, AnomalyFinding> findingsByLabels) {
+        AnomalyFinding earlier = previousFindings.get(labels);
+        AnomalyFinding current = findingsByLabels.get(labels);
         return earlier == null
-                ? present == null
-                : earlier.change() != null && (present == null || present.change() == null);
+                ? current == null
+                : earlier.change() != null && (current == null || current.change() == null);
     }
 
     /** After a failover, only its labels tell the incident of an alert. */
-    private boolean belongs(Map<String, String> labels, LogIncident incident, List<AnomalyFinding> repeats) {
-        AnomalyFinding earlier = previous.get(labels);
+    private boolean belongsToIncident(Map<String, String> labels, LogIncident incident, List<AnomalyFinding> explainedFindings) {
+        AnomalyFinding earlier = previousFindings.get(labels);
         if (earlier != null) {
             return earlier.change() == null
                     ? incident.explains(earlier, MINUTE_MILLIS)
@@ -110,14 +110,14 @@ final class AnomalyAlertCondition implements AlertCondition {
                             || (earlier.fromMs() >= incident.fromMillis() && earlier.fromMs() < incident.toMillis());
         }
         return incident.hasPattern(labels.getOrDefault(AlertConditionSpec.PATTERN_ID, ""))
-                || Stream.concat(incident.findings().stream(), repeats.stream())
-                        .anyMatch(each -> labels(each).equals(labels));
+                || Stream.concat(incident.findings().stream(), explainedFindings.stream())
+                        .anyMatch(finding -> labels(finding).equals(labels));
     }
 
-    private boolean counts(AnomalyFinding finding, EvaluationContext moment) {
-        return LogEntryLevel.of(finding.level()).compareTo(trigger.leastLevel()) >= 0
+    private boolean shouldAlert(AnomalyFinding finding, EvaluationContext context) {
+        return LogEntryLevel.of(finding.level()).compareTo(spec.minLevel()) >= 0
                 && (finding.observed() >= finding.expected()
-                        || moment.trustsLack(labels(finding), finding.fromMs() - MINUTE_MILLIS));
+                        || context.isAbsenceReliable(labels(finding), finding.fromMs() - MINUTE_MILLIS));
     }
 
     private static Map<String, String> labels(AnomalyFinding finding) {
@@ -128,10 +128,10 @@ final class AnomalyAlertCondition implements AlertCondition {
         } else if (finding.change() != null) {
             labels.put("service", finding.change().service());
         }
-        return AlertMatch.bounded(labels);
+        return AlertMatch.truncateLabels(labels);
     }
 
-    private AlertMatch match(Map<String, String> labels, AnomalyFinding finding) {
+    private AlertMatch toMatch(Map<String, String> labels, AnomalyFinding finding) {
         AnomalyFinding.Change change = finding.change();
         String example = Objects.requireNonNullElse(finding.template(), "");
         if (change != null) {

@@ -27,10 +27,10 @@ final class LogCountAlertCondition implements AlertCondition {
     private static final SortedMap<String, String> OVERFLOW =
             Collections.unmodifiableSortedMap(new TreeMap<>(Map.of("overflow", "true")));
 
-    private static final int STEPS = 20;
+    private static final int BUCKETS = 20;
 
     /** A group that is absent so much longer than the window is forgotten. */
-    private static final long FORGET_MILLIS = Duration.ofDays(1).toMillis();
+    private static final long GROUP_EXPIRY_MILLIS = Duration.ofDays(1).toMillis();
 
     /** The counts of a group. Its fields are stored. */
     @JsonAutoDetect(fieldVisibility = JsonAutoDetect.Visibility.ANY)
@@ -40,27 +40,27 @@ final class LogCountAlertCondition implements AlertCondition {
         private String example = "";
 
         /** The records of each step of the window; the first one has {@link #lastMs}. */
-        private long[] counts = new long[STEPS + 1];
+        private long[] counts = new long[BUCKETS + 1];
 
         /** The most records in a window since the last evaluation. */
         private long peak;
     }
 
-    private final AlertConditionSpec trigger;
+    private final AlertConditionSpec spec;
     private final Predicate<Found> filter;
     private final List<String> groupBy;
-    private final long stepMillis;
+    private final long bucketMillis;
     private final Map<Map<String, String>, Group> groups = new LinkedHashMap<>();
     private long sinceMillis;
 
-    LogCountAlertCondition(AlertConditionSpec trigger, long sinceMillis, List<Group> stored) {
-        this.trigger = trigger;
+    LogCountAlertCondition(AlertConditionSpec spec, long sinceMillis, List<Group> stored) {
+        this.spec = spec;
         this.sinceMillis = sinceMillis;
-        filter = trigger.filter();
-        groupBy = trigger.isForUnseen() && trigger.groupBy().isEmpty()
+        filter = spec.filter();
+        groupBy = spec.matchesUnseenPatterns() && spec.groupBy().isEmpty()
                 ? List.of(AlertConditionSpec.PATTERN_ID)
-                : trigger.groupBy();
-        stepMillis = Math.ceilDiv(trigger.windowMs(), STEPS);
+                : spec.groupBy();
+        bucketMillis = Math.ceilDiv(spec.windowMs(), BUCKETS);
         stored.forEach(group -> groups.put(group.labels, group));
     }
 
@@ -70,16 +70,16 @@ final class LogCountAlertCondition implements AlertCondition {
     }
 
     /** Moves its times out of the future, where they are after the clock was set back. */
-    void limitTo(long now) {
+    void clampTo(long now) {
         sinceMillis = Math.min(sinceMillis, now);
         groups.values().forEach(group -> group.lastMs = Math.min(group.lastMs, now));
     }
 
     void add(AlertLogReader.Event event, PatternIdResolver patterns, int groupsMax) {
-        for (Found record : trigger.isForUnseen() ? event.firstOfPatterns() : event.records()) {
+        for (Found record : spec.matchesUnseenPatterns() ? event.firstOfPatterns() : event.records()) {
             if (filter.test(record)
-                    && (trigger.patternId().isEmpty() || patterns.areSame(record.patternId(), trigger.patternId()))) {
-                add(record, event.millis(), groupOf(record, groupsMax));
+                    && (spec.patternId().isEmpty() || patterns.areSame(record.patternId(), spec.patternId()))) {
+                add(record, event.receivedMillis(), groupOf(record, groupsMax));
             }
         }
     }
@@ -88,22 +88,22 @@ final class LogCountAlertCondition implements AlertCondition {
         if (group.lastMs != millis) {
             group.example = TextTruncation.line(record.entry().body());
         }
-        int age = age(group, millis);
-        System.arraycopy(group.counts, 0, group.counts, age, group.counts.length - age);
-        Arrays.fill(group.counts, 0, age, 0);
+        int elapsedBuckets = elapsedBuckets(group, millis);
+        System.arraycopy(group.counts, 0, group.counts, elapsedBuckets, group.counts.length - elapsedBuckets);
+        Arrays.fill(group.counts, 0, elapsedBuckets, 0);
         group.counts[0]++;
         group.lastMs = Math.max(group.lastMs, millis);
-        group.peak = Math.max(group.peak, count(group, group.lastMs));
+        group.peak = Math.max(group.peak, countInWindow(group, group.lastMs));
     }
 
     /** The steps since its last record. */
-    private int age(Group group, long millis) {
-        return Math.clamp(millis / stepMillis - group.lastMs / stepMillis, 0, group.counts.length);
+    private int elapsedBuckets(Group group, long millis) {
+        return Math.clamp(millis / bucketMillis - group.lastMs / bucketMillis, 0, group.counts.length);
     }
 
-    private long count(Group group, long millis) {
+    private long countInWindow(Group group, long millis) {
         long sum = 0;
-        for (int i = group.counts.length - age(group, millis) - 1; i >= 0; i--) {
+        for (int i = group.counts.length - elapsedBuckets(group, millis) - 1; i >= 0; i--) {
             sum += group.counts[i];
         }
         return sum;
@@ -116,12 +116,12 @@ final class LogCountAlertCondition implements AlertCondition {
         if (group != null) {
             return group;
         }
-        SortedMap<String, String> bounded = AlertMatch.bounded(labels);
+        SortedMap<String, String> bounded = AlertMatch.truncateLabels(labels);
         SortedMap<String, String> key = groups.size() < groupsMax || groups.containsKey(bounded) ? bounded : OVERFLOW;
         return groups.computeIfAbsent(key, absent -> {
-            Group fresh = new Group();
-            fresh.labels = key;
-            return fresh;
+            Group created = new Group();
+            created.labels = key;
+            return created;
         });
     }
 
@@ -139,50 +139,50 @@ final class LogCountAlertCondition implements AlertCondition {
     }
 
     @Override
-    public Optional<Outcome> evaluate(EvaluationContext moment) {
-        List<AlertMatch> findings = trigger.type() == AlertRuleType.ABSENCE ? absent(moment) : frequent(moment);
+    public Optional<Outcome> evaluate(EvaluationContext context) {
+        List<AlertMatch> matches = spec.type() == AlertRuleType.ABSENCE ? findAbsentGroups(context) : findGroupsAboveThreshold(context);
         // A notification lists only the first ones.
-        findings.sort(Comparator.comparing((AlertMatch each) -> !each.labels().equals(OVERFLOW))
-                .thenComparingDouble(each -> -each.value()));
-        return Optional.of(new Outcome(findings, 0));
+        matches.sort(Comparator.comparing((AlertMatch match) -> !match.labels().equals(OVERFLOW))
+                .thenComparingDouble(match -> -match.value()));
+        return Optional.of(new Outcome(matches, 0));
     }
 
-    private List<AlertMatch> frequent(EvaluationContext moment) {
-        List<AlertMatch> findings = new ArrayList<>();
-        String what = trigger.isForUnseen() ? "unseen pattern" : "record";
+    private List<AlertMatch> findGroupsAboveThreshold(EvaluationContext context) {
+        List<AlertMatch> matches = new ArrayList<>();
+        String noun = spec.matchesUnseenPatterns() ? "unseen pattern" : "record";
         String limit =
-                trigger.type() == AlertRuleType.RATE ? ", more than " + AlertCondition.number(trigger.threshold()) : "";
+                spec.type() == AlertRuleType.RATE ? ", more than " + AlertCondition.formatNumber(spec.threshold()) : "";
         for (Group group : groups.values()) {
-            long count = Math.max(group.peak, count(group, moment.millis()));
+            long count = Math.max(group.peak, countInWindow(group, context.watermarkMillis()));
             group.peak = 0;
-            if (count > trigger.threshold()) {
+            if (count > spec.threshold()) {
                 String summary =
-                        count + " " + what + (count == 1 ? "" : "s") + " in " + AlertCondition.time(trigger.windowMs());
-                findings.add(finding(group, count, summary + limit, moment));
+                        count + " " + noun + (count == 1 ? "" : "s") + " in " + AlertCondition.formatDuration(spec.windowMs());
+                matches.add(toMatch(group, count, summary + limit, context));
             }
         }
-        groups.values().removeIf(group -> count(group, moment.millis()) == 0);
-        return findings;
+        groups.values().removeIf(group -> countInWindow(group, context.watermarkMillis()) == 0);
+        return matches;
     }
 
-    private List<AlertMatch> absent(EvaluationContext moment) {
-        long from = moment.millis() - trigger.windowMs();
-        groups.values().removeIf(group -> !group.labels.isEmpty() && group.lastMs < from - FORGET_MILLIS);
-        List<AlertMatch> findings = new ArrayList<>();
+    private List<AlertMatch> findAbsentGroups(EvaluationContext context) {
+        long from = context.watermarkMillis() - spec.windowMs();
+        groups.values().removeIf(group -> !group.labels.isEmpty() && group.lastMs < from - GROUP_EXPIRY_MILLIS);
+        List<AlertMatch> matches = new ArrayList<>();
         for (Group group : groups.isEmpty() ? List.of(new Group()) : groups.values()) {
-            long last = Math.max(group.lastMs, sinceMillis);
-            if (last <= from && moment.trustsLack(group.labels, from)) {
-                String since = "no record since " + Instant.ofEpochSecond(last / 1000);
-                findings.add(finding(group, (moment.millis() - last) / 1000, since, moment));
+            long lastSeenMillis = Math.max(group.lastMs, sinceMillis);
+            if (lastSeenMillis <= from && context.isAbsenceReliable(group.labels, from)) {
+                String summary = "no record since " + Instant.ofEpochSecond(lastSeenMillis / 1000);
+                matches.add(toMatch(group, (context.watermarkMillis() - lastSeenMillis) / 1000, summary, context));
             }
         }
-        return findings;
+        return matches;
     }
 
-    private static AlertMatch finding(Group group, long value, String summary, EvaluationContext moment) {
-        String others = group.labels.equals(OVERFLOW)
-                ? ", for all groups above the limit of " + moment.groupsMax() + " together"
+    private static AlertMatch toMatch(Group group, long value, String summary, EvaluationContext context) {
+        String overflowNote = group.labels.equals(OVERFLOW)
+                ? ", for all groups above the limit of " + context.groupsMax() + " together"
                 : "";
-        return new AlertMatch(group.labels, (double) value, summary + others, group.example);
+        return new AlertMatch(group.labels, (double) value, summary + overflowNote, group.example);
     }
 }

@@ -23,8 +23,8 @@ import java.util.stream.IntStream;
 
 /** A metric query in LogQL with a threshold; each series is a group. Confined to one thread at a time, which may wait. */
 final class LogQlAlertCondition implements AlertCondition {
-    private static final Duration TIME_MAX = Duration.ofSeconds(5);
-    private static final long NANOS = 1_000_000;
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
+    private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int STEPS_MAX = 200;
 
     /** A search waits so long for the index. */
@@ -38,76 +38,76 @@ final class LogQlAlertCondition implements AlertCondition {
     private final LogProjectStore store;
     private final LogSearchIndex index;
     private final String project;
-    private final AlertConditionSpec trigger;
+    private final AlertConditionSpec spec;
 
     /** Whether too few lines can make it hold. */
-    private final boolean watchesLack;
+    private final boolean canFireOnMissingLines;
 
     private long shortestRangeMillis = Long.MAX_VALUE;
-    private long reachMillis;
+    private long lookbackMillis;
     private boolean hasTimedOut;
 
     /** @throws SynapException INVALID_ARGUMENT */
-    LogQlAlertCondition(LogProjectStore store, LogSearchIndex index, String project, AlertConditionSpec trigger) {
+    LogQlAlertCondition(LogProjectStore store, LogSearchIndex index, String project, AlertConditionSpec spec) {
         this.store = store;
         this.index = index;
         this.project = project;
-        this.trigger = trigger;
-        boolean holdsWithoutLines = query().metrics(this::probe, QueryTimeSteps.at(PROBE_NANOS)).series().stream()
-                .anyMatch(series -> trigger.holds(series.value(0)));
-        watchesLack = holdsWithoutLines
-                || List.of("lt", "lte", "eq").contains(trigger.operator())
-                || QUOTED.matcher(trigger.query()).replaceAll("").contains("<");
+        this.spec = spec;
+        boolean holdsWithoutLines = parseQuery().metrics(this::probe, QueryTimeSteps.at(PROBE_NANOS)).series().stream()
+                .anyMatch(series -> spec.meetsThreshold(series.value(0)));
+        canFireOnMissingLines = holdsWithoutLines
+                || List.of("lt", "lte", "eq").contains(spec.operator())
+                || QUOTED.matcher(spec.query()).replaceAll("").contains("<");
     }
 
     /** It is not kept, because its regular expressions can take megabytes, and a server has thousands of rules. */
-    private LogQlQuery query() {
-        return LogQlQuery.parse(trigger.query());
+    private LogQlQuery parseQuery() {
+        return LogQlQuery.parse(spec.query());
     }
 
     private boolean probe(LogQlLineSource.Scan scan, LogQlLineSource.Order order, Predicate<LabeledLogLine> reader) {
-        shortestRangeMillis = Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS));
-        reachMillis = Math.max(reachMillis, Math.ceilDiv(PROBE_NANOS - scan.fromNanos(), NANOS));
+        shortestRangeMillis = Math.min(shortestRangeMillis, Math.ceilDiv(scan.toNanos() - scan.fromNanos(), NANOS_PER_MILLI));
+        lookbackMillis = Math.max(lookbackMillis, Math.ceilDiv(PROBE_NANOS - scan.fromNanos(), NANOS_PER_MILLI));
         return true;
     }
 
     @Override
-    public Optional<Outcome> evaluate(EvaluationContext moment) {
-        if (index.awaitedLag(project).millis() > trigger.delayMs() + INDEX_WAIT_MILLIS) {
+    public Optional<Outcome> evaluate(EvaluationContext context) {
+        if (index.awaitedLag(project).millis() > spec.delayMs() + INDEX_WAIT_MILLIS) {
             return Optional.empty();
         }
-        long end = moment.millis() - trigger.delayMs();
-        IndexedLogQlSource lines = new IndexedLogQlSource(store, index, project, TIME_MAX);
+        long end = context.watermarkMillis() - spec.delayMs();
+        IndexedLogQlSource source = new IndexedLogQlSource(store, index, project, QUERY_TIMEOUT);
         long start = System.nanoTime();
-        LogQlMetricResult result = query().metrics(
-                        lines, steps(end, watchesLack || hasTimedOut ? 0 : moment.millis() - moment.lastMillis()));
-        hasTimedOut = System.nanoTime() - start > TIME_MAX.toNanos();
+        LogQlMetricResult result = parseQuery().metrics(
+                        source, steps(end, canFireOnMissingLines || hasTimedOut ? 0 : context.watermarkMillis() - context.previousWatermarkMillis()));
+        hasTimedOut = System.nanoTime() - start > QUERY_TIMEOUT.toNanos();
         if (result.isPartial()) {
-            throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", lines.warnings()));
+            throw new SynapException(ErrorCode.LIMIT_REACHED, String.join(" ", source.warnings()));
         }
-        List<AlertMatch> findings = new ArrayList<>();
+        List<AlertMatch> matches = new ArrayList<>();
         for (LogQlSeries series : result.series()) {
-            SortedMap<String, String> labels = AlertMatch.bounded(series.labels());
-            if (!watchesLack || moment.trustsLack(labels, end - reachMillis)) {
+            SortedMap<String, String> labels = AlertMatch.truncateLabels(series.labels());
+            if (!canFireOnMissingLines || context.isAbsenceReliable(labels, end - lookbackMillis)) {
                 IntStream.range(0, result.steps().count())
-                        .filter(step -> series.has(step) && trigger.holds(series.value(step)))
+                        .filter(step -> series.has(step) && spec.meetsThreshold(series.value(step)))
                         .max()
-                        .ifPresent(step -> findings.add(finding(labels, series.value(step))));
+                        .ifPresent(step -> matches.add(toMatch(labels, series.value(step))));
             }
         }
-        return Optional.of(Outcome.limited(findings, moment));
+        return Optional.of(Outcome.limited(matches, context));
     }
 
     /** Their ranges cover the time since the last evaluation, so that a burst between two evaluations counts. */
     private QueryTimeSteps steps(long endMillis, long spanMillis) {
         long step = Math.max(1, Math.min(spanMillis, shortestRangeMillis));
         long count = Math.clamp(Math.ceilDiv(spanMillis, step), 1, STEPS_MAX);
-        return QueryTimeSteps.of((endMillis - (count - 1) * step) * NANOS, endMillis * NANOS, step * NANOS);
+        return QueryTimeSteps.of((endMillis - (count - 1) * step) * NANOS_PER_MILLI, endMillis * NANOS_PER_MILLI, step * NANOS_PER_MILLI);
     }
 
-    private AlertMatch finding(SortedMap<String, String> labels, double value) {
-        String summary = "the query gives " + AlertCondition.number(value) + " (" + trigger.operator() + " "
-                + AlertCondition.number(trigger.threshold()) + ")";
+    private AlertMatch toMatch(SortedMap<String, String> labels, double value) {
+        String summary = "the query gives " + AlertCondition.formatNumber(value) + " (" + spec.operator() + " "
+                + AlertCondition.formatNumber(spec.threshold()) + ")";
         // JSON has no infinity.
         return new AlertMatch(labels, Math.clamp(value, -Double.MAX_VALUE, Double.MAX_VALUE), summary, "");
     }

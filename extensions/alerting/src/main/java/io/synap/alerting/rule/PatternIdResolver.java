@@ -16,42 +16,42 @@ final class PatternIdResolver {
     private static final int IDS_MAX = 5000;
 
     /** After this time it learns of the merges of users. */
-    private static final long AGE_MILLIS_MAX = 60_000;
+    private static final long CACHE_TTL_MILLIS = 60_000;
 
     private final LogProjectRooms rooms;
-    private final Map<String, String> present = new HashMap<>();
-    private @Nullable UnaryOperator<String> known;
+    private final Map<String, String> currentIds = new HashMap<>();
+    private @Nullable UnaryOperator<String> redirects;
     private long clearedMillis;
 
     PatternIdResolver(LogProjectRooms rooms) {
         this.rooms = rooms;
     }
 
-    boolean areSame(String one, String other) {
-        if (one.isEmpty() || one.equals(other)) {
-            return !one.isEmpty();
+    boolean areSame(String id, String otherId) {
+        if (id.isEmpty() || id.equals(otherId)) {
+            return !id.isEmpty();
         }
-        learn(one);
-        learn(other);
-        return Objects.equals(present.get(one), present.get(other));
+        resolve(id);
+        resolve(otherId);
+        return Objects.equals(currentIds.get(id), currentIds.get(otherId));
     }
 
-    private void learn(String id) {
-        if (!present.containsKey(id)) {
-            UnaryOperator<String> all = known == null ? new StoredPatternReader(rooms).presentIds() : known;
-            if (known == null) {
-                present.replaceAll((former, before) -> all.apply(former));
+    private void resolve(String id) {
+        if (!currentIds.containsKey(id)) {
+            UnaryOperator<String> toCurrentId = redirects == null ? new StoredPatternReader(rooms).currentIdResolver() : redirects;
+            if (redirects == null) {
+                currentIds.replaceAll((formerId, staleId) -> toCurrentId.apply(formerId));
             }
-            known = all;
-            present.put(id, all.apply(id));
+            redirects = toCurrentId;
+            currentIds.put(id, toCurrentId.apply(id));
         }
     }
 
     /** Called after each reading of records. */
     void release(long now) {
-        known = null;
-        if (present.size() > IDS_MAX || now - clearedMillis > AGE_MILLIS_MAX) {
-            present.clear();
+        redirects = null;
+        if (currentIds.size() > IDS_MAX || now - clearedMillis > CACHE_TTL_MILLIS) {
+            currentIds.clear();
             clearedMillis = now;
         }
     }

@@ -17,53 +17,53 @@ final class PerformanceAlertCondition implements AlertCondition {
 
     private static final Pattern CUSTOM = Pattern.compile("custom\\.[a-z][a-z0-9_]{0,63}");
 
-    private final ServerMetricSource server;
-    private final AlertConditionSpec trigger;
+    private final ServerMetricSource metricSource;
+    private final AlertConditionSpec spec;
     /** Whether the thresholds are those of the server's settings. */
-    private final boolean usesSettings;
+    private final boolean usesConfiguredThresholds;
 
     /** @throws SynapException INVALID_ARGUMENT */
-    PerformanceAlertCondition(ServerMetricSource server, AlertConditionSpec trigger) {
-        this.server = server;
-        this.trigger = trigger;
-        boolean isAll = trigger.metric().equals(ALL);
-        boolean isOwn = isAll || ServerMetricSource.METRICS.contains(trigger.metric());
-        if (!isOwn && !CUSTOM.matcher(trigger.metric()).matches()) {
+    PerformanceAlertCondition(ServerMetricSource metricSource, AlertConditionSpec spec) {
+        this.metricSource = metricSource;
+        this.spec = spec;
+        boolean isAll = spec.metric().equals(ALL);
+        boolean isBuiltIn = isAll || ServerMetricSource.METRICS.contains(spec.metric());
+        if (!isBuiltIn && !CUSTOM.matcher(spec.metric()).matches()) {
             throw ExtensionRequest.invalid(
                     "metric must be all, " + String.join(", ", ServerMetricSource.METRICS) + " or custom.NAME");
         }
-        usesSettings = isOwn && trigger.threshold() == 0;
-        if (isAll && !usesSettings) {
+        usesConfiguredThresholds = isBuiltIn && spec.threshold() == 0;
+        if (isAll && !usesConfiguredThresholds) {
             throw ExtensionRequest.invalid("a threshold needs a metric");
         }
-        if (usesSettings && !trigger.operator().equals("gt")) {
+        if (usesConfiguredThresholds && !spec.operator().equals("gt")) {
             throw ExtensionRequest.invalid("an operator needs a threshold");
         }
     }
 
     @Override
-    public Optional<Outcome> evaluate(EvaluationContext moment) {
-        List<AlertMatch> findings = server.metrics().stream()
-                .filter(this::holds)
-                .map(figure -> new AlertMatch(AlertMatch.bounded(figure.labels()), figure.value(), summary(figure), ""))
+    public Optional<Outcome> evaluate(EvaluationContext context) {
+        List<AlertMatch> matches = metricSource.metrics().stream()
+                .filter(this::isMatch)
+                .map(metric -> new AlertMatch(AlertMatch.truncateLabels(metric.labels()), metric.value(), summary(metric), ""))
                 .toList();
-        return Optional.of(Outcome.limited(findings, moment));
+        return Optional.of(Outcome.limited(matches, context));
     }
 
-    private boolean holds(Metric figure) {
-        return (trigger.metric().equals(ALL) || trigger.metric().equals(figure.metric()))
-                && figure.labels().entrySet().containsAll(trigger.filters().entrySet())
-                && (usesSettings ? figure.value() > figure.threshold() : trigger.holds(figure.value()));
+    private boolean isMatch(Metric metric) {
+        return (spec.metric().equals(ALL) || spec.metric().equals(metric.metric()))
+                && metric.labels().entrySet().containsAll(spec.filters().entrySet())
+                && (usesConfiguredThresholds ? metric.value() > metric.threshold() : spec.meetsThreshold(metric.value()));
     }
 
-    private String summary(Metric figure) {
-        return figure.summary() + " (" + trigger.operator() + " "
-                + AlertCondition.number(usesSettings ? figure.threshold() : trigger.threshold())
-                + (Double.isNaN(figure.threshold()) ? ")" : " %)");
+    private String summary(Metric metric) {
+        return metric.summary() + " (" + spec.operator() + " "
+                + AlertCondition.formatNumber(usesConfiguredThresholds ? metric.threshold() : spec.threshold())
+                + (Double.isNaN(metric.threshold()) ? ")" : " %)");
     }
 
     @Override
-    public void reported(AlertTransitionBatch report) {
-        server.reported(report.firing());
+    public void onPublished(AlertTransitionBatch batch) {
+        metricSource.onAlertsFiring(batch.firing());
     }
 }

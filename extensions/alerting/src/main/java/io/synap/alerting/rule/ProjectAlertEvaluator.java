@@ -30,50 +30,50 @@ final class ProjectAlertEvaluator {
     private static final Logger LOG = LoggerFactory.getLogger(ProjectAlertEvaluator.class);
 
     /** For reading, and again for evaluating. Then other projects have their turn. */
-    private static final Duration TURN = Duration.ofMillis(200);
+    private static final Duration TIME_SLICE = Duration.ofMillis(200);
 
-    private static final long TURN_EVERY_MILLIS = 10_000;
+    private static final long SLICE_INTERVAL_MILLIS_MAX = 10_000;
 
     /** With so much time between two turns, the server was suspended or its clock has jumped. */
-    private static final long PAUSE_MILLIS = 60_000;
+    private static final long PAUSE_THRESHOLD_MILLIS = 60_000;
 
     /** Whether a turn waits for a thread or runs. */
     final AtomicBoolean isQueued = new AtomicBoolean();
 
     private final AlertCounters counters;
     private final LogProjectStore store;
-    private final NotificationDispatcher channels;
-    private final Function<AlertRule, AlertCondition> conditions;
+    private final NotificationDispatcher dispatcher;
+    private final Function<AlertRule, AlertCondition> conditionFactory;
     private final LogProjectRooms rooms;
     private final AtomicLong dueMillis = new AtomicLong();
-    private final Map<String, AlertRuleEvaluator> runs = new ConcurrentHashMap<>();
+    private final Map<String, AlertRuleEvaluator> evaluators = new ConcurrentHashMap<>();
     private volatile boolean loaded;
     private volatile boolean closed;
     private volatile String error = "";
 
     // Guarded by this.
     private final PatternIdResolver patterns;
-    private long turnMillis;
-    private long awakeMillis;
+    private long lastSliceMillis;
+    private long ingestingSinceMillis;
 
-    /** @param conditions makes those that read no records */
+    /** @param conditionFactory makes those that read no records */
     ProjectAlertEvaluator(
             LogProjectStore store,
             AlertCounters counters,
-            NotificationDispatcher channels,
-            Function<AlertRule, AlertCondition> conditions,
+            NotificationDispatcher dispatcher,
+            Function<AlertRule, AlertCondition> conditionFactory,
             String project) {
         this.counters = counters;
         this.store = store;
-        this.channels = channels;
-        this.conditions = conditions;
+        this.dispatcher = dispatcher;
+        this.conditionFactory = conditionFactory;
         rooms = new LogProjectRooms(store.client(), project);
         patterns = new PatternIdResolver(rooms);
     }
 
     boolean isDue() {
-        long wait = dueMillis.get() - store.nowMillis();
-        return !closed && (wait <= 0 || wait > TURN_EVERY_MILLIS);
+        long delayMillis = dueMillis.get() - store.nowMillis();
+        return !closed && (delayMillis <= 0 || delayMillis > SLICE_INTERVAL_MILLIS_MAX);
     }
 
     /** Called after a rule has changed. */
@@ -83,9 +83,9 @@ final class ProjectAlertEvaluator {
 
     /** Empty while the stored states are the latest. */
     Optional<Map<String, AlertRuleState.Status>> statuses() {
-        Map<String, AlertRuleState.Status> all = new HashMap<>();
-        runs.forEach((id, run) -> all.put(id, run.status()));
-        return loaded ? Optional.of(all) : Optional.empty();
+        Map<String, AlertRuleState.Status> statuses = new HashMap<>();
+        evaluators.forEach((id, evaluator) -> statuses.put(id, evaluator.status()));
+        return loaded ? Optional.of(statuses) : Optional.empty();
     }
 
     /** Why the last turn has failed; else empty. */
@@ -96,24 +96,24 @@ final class ProjectAlertEvaluator {
     /** @param groupsMax of all its rules together */
     synchronized void runTimeSlice(int groupsMax) {
         long now = store.nowMillis();
-        dueMillis.set(now + TURN_EVERY_MILLIS);
+        dueMillis.set(now + SLICE_INTERVAL_MILLIS_MAX);
         try {
             if (!closed && store.metadata().isPresent(rooms.project())) {
-                awakeMillis = loaded && Math.abs(now - turnMillis) < PAUSE_MILLIS ? awakeMillis : now;
-                turnMillis = now;
+                ingestingSinceMillis = loaded && Math.abs(now - lastSliceMillis) < PAUSE_THRESHOLD_MILLIS ? ingestingSinceMillis : now;
+                lastSliceMillis = now;
                 dueMillis.accumulateAndGet(evaluate(now, groupsMax), Math::min);
             } else {
                 unload();
             }
             error = "";
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             // A write can have an unknown outcome, so only the room knows the state.
             unload();
             counters.failedEvaluations.increment();
             if (error.isEmpty() && !closed) {
-                LOG.warn("the alert rules of {} cannot be evaluated, and are tried again", rooms.project(), failed);
+                LOG.warn("the alert rules of {} cannot be evaluated, and are tried again", rooms.project(), e);
             }
-            error = TextTruncation.line(Objects.requireNonNullElse(failed.getMessage(), failed.toString()));
+            error = TextTruncation.line(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         } finally {
             patterns.release(now);
         }
@@ -121,64 +121,64 @@ final class ProjectAlertEvaluator {
 
     private void unload() {
         loaded = false;
-        runs.clear();
+        evaluators.clear();
     }
 
     /** Returns when the next turn is due. */
-    private long evaluate(long now, int allGroupsMax) {
-        Map<String, AlertRule> rules = follow();
-        int groupsMax = AlertService.groupsOfRule(allGroupsMax, rules.size());
-        AlertLogReader feed = new AlertLogReader(store, rooms);
-        awakeMillis = feed.isRefusing() ? now : awakeMillis;
-        runs.values().forEach(run -> run.skipTo(feed.firstOffset()));
-        long offset = runs.values().stream()
+    private long evaluate(long now, int projectGroupsMax) {
+        Map<String, AlertRule> rules = syncRules();
+        int groupsMax = AlertService.ruleGroupsMax(projectGroupsMax, rules.size());
+        AlertLogReader reader = new AlertLogReader(store, rooms);
+        ingestingSinceMillis = reader.isBacklogged() ? now : ingestingSinceMillis;
+        evaluators.values().forEach(evaluator -> evaluator.skipTo(reader.firstOffset()));
+        long offset = evaluators.values().stream()
                 .mapToLong(AlertRuleEvaluator::offset)
                 .min()
                 .orElse(Long.MAX_VALUE);
-        boolean hasReadAll = offset >= feed.endOffset()
-                || feed.read(
+        boolean hasReadAll = offset >= reader.endOffset()
+                || reader.read(
                         From.offset(offset),
-                        event -> runs.values().forEach(run -> run.add(event, patterns, groupsMax)),
-                        FilteredLogScan.Progress.within(TURN));
+                        event -> evaluators.values().forEach(evaluator -> evaluator.add(event, patterns, groupsMax)),
+                        FilteredLogScan.Progress.within(TIME_SLICE));
 
         List<AlertSilence> silences = AlertSilence.active(store, rooms.project());
-        FilteredLogScan.Progress time = FilteredLogScan.Progress.within(TURN);
-        runs.values().stream()
-                .filter(run -> run.dueMillis(now) <= now)
-                .sorted(Comparator.comparingLong(run -> run.dueMillis(now)))
-                .takeWhile(run -> !closed && time.goesOn(0))
-                .forEach(run -> run.evaluate(feed.untilMillis(), awakeMillis, groupsMax, silences));
-        for (Map.Entry<String, AlertRuleEvaluator> each : Map.copyOf(runs).entrySet()) {
-            if (!rules.containsKey(each.getKey()) && each.getValue().dueMillis(now) == Long.MAX_VALUE) {
-                each.getValue().remove();
-                runs.remove(each.getKey());
+        FilteredLogScan.Progress timeBudget = FilteredLogScan.Progress.within(TIME_SLICE);
+        evaluators.values().stream()
+                .filter(evaluator -> evaluator.dueMillis(now) <= now)
+                .sorted(Comparator.comparingLong(evaluator -> evaluator.dueMillis(now)))
+                .takeWhile(evaluator -> !closed && timeBudget.shouldContinue(0))
+                .forEach(evaluator -> evaluator.evaluate(reader.watermarkMillis(), ingestingSinceMillis, groupsMax, silences));
+        for (Map.Entry<String, AlertRuleEvaluator> entry : Map.copyOf(evaluators).entrySet()) {
+            if (!rules.containsKey(entry.getKey()) && entry.getValue().dueMillis(now) == Long.MAX_VALUE) {
+                entry.getValue().remove();
+                evaluators.remove(entry.getKey());
             }
         }
         long end = store.nowMillis();
         return hasReadAll
-                ? runs.values().stream()
-                        .mapToLong(run -> run.dueMillis(end))
+                ? evaluators.values().stream()
+                        .mapToLong(evaluator -> evaluator.dueMillis(end))
                         .min()
                         .orElse(Long.MAX_VALUE)
                 : now;
     }
 
     /** Makes the runs match the metadata store, and returns its rules. */
-    private Map<String, AlertRule> follow() {
+    private Map<String, AlertRule> syncRules() {
         if (!loaded) {
             AlertRuleState.readAll(store, rooms.project(), (state, offset) -> {
-                AlertRuleEvaluator run = new AlertRuleEvaluator(store, counters, channels, state.origin());
-                run.restore(state, offset);
-                runs.put(state.origin().id(), run);
+                AlertRuleEvaluator evaluator = new AlertRuleEvaluator(store, counters, dispatcher, state.origin());
+                evaluator.restore(state, offset);
+                evaluators.put(state.origin().id(), evaluator);
             });
             loaded = true;
         }
         Map<String, AlertRule> rules = new HashMap<>();
         for (AlertRule rule : store.metadata().list(AlertRule.KIND, rooms.project())) {
             rules.put(rule.id(), rule);
-            runs.computeIfAbsent(rule.id(), id -> new AlertRuleEvaluator(store, counters, channels, rule.origin()));
+            evaluators.computeIfAbsent(rule.id(), id -> new AlertRuleEvaluator(store, counters, dispatcher, rule.origin()));
         }
-        runs.forEach((id, run) -> run.follow(rules.get(id), conditions));
+        evaluators.forEach((id, evaluator) -> evaluator.syncWithRule(rules.get(id), conditionFactory));
         return rules;
     }
 

@@ -24,20 +24,20 @@ final class RequestAlertCondition implements AlertCondition {
 
     private static final List<String> LABELS = List.of("service", "method", "endpoint");
     private static final long MINUTE_MILLIS = 60_000;
-    private static final long BEHIND_MILLIS_MAX = 10_000;
+    private static final long LAG_MILLIS_MAX = 10_000;
     /** A middleware sends the records that it has kept during an outage within this time after it. */
     private static final long RESEND_MILLIS = 60_000;
     /** Of the evaluations that are made up for. */
-    private static final int STEPS_MAX = 60;
+    private static final int CATCH_UP_STEPS_MAX = 60;
 
-    private static final int STEPS_OF_WINDOW = 5;
+    private static final int CATCH_UP_STEPS_PER_WINDOW = 5;
 
-    /** @param found the groups that evaluations have found since its end */
-    private record Outage(long fromMillis, long toMillis, Set<Map<String, String>> found) {}
+    /** @param reportedGroups the groups that evaluations have found since its end */
+    private record Outage(long fromMillis, long toMillis, Set<Map<String, String>> reportedGroups) {}
 
     private final LogProjectStore store;
     private final String project;
-    private final AlertConditionSpec trigger;
+    private final AlertConditionSpec spec;
     private final Predicate<EndpointKey> filter;
 
     /** 0 before the first evaluation. */
@@ -46,155 +46,155 @@ final class RequestAlertCondition implements AlertCondition {
     private @Nullable Outage outage;
 
     /** @throws SynapException INVALID_ARGUMENT */
-    RequestAlertCondition(LogProjectStore store, String project, AlertConditionSpec trigger) {
+    RequestAlertCondition(LogProjectStore store, String project, AlertConditionSpec spec) {
         this.store = store;
         this.project = project;
-        this.trigger = trigger;
-        this.filter = EndpointKey.filter(trigger.filterArguments());
-        if (!LABELS.containsAll(trigger.groupBy())) {
+        this.spec = spec;
+        this.filter = EndpointKey.filter(spec.filterArguments());
+        if (!LABELS.containsAll(spec.groupBy())) {
             throw ExtensionRequest.invalid("requests can be grouped by " + String.join(", ", LABELS));
         }
-        if (trigger.windowMs() % MINUTE_MILLIS != 0) {
+        if (spec.windowMs() % MINUTE_MILLIS != 0) {
             throw ExtensionRequest.invalid("window_ms of a rule on requests must be whole minutes");
         }
-        if (trigger.threshold() < 0 || (trigger.metric().equals("error_rate") && trigger.threshold() > 1)) {
+        if (spec.threshold() < 0 || (spec.metric().equals("error_rate") && spec.threshold() > 1)) {
             throw ExtensionRequest.invalid(
                     "threshold must not be negative, and that of error_rate is a share from 0 to 1");
         }
     }
 
     @Override
-    public Optional<Outcome> evaluate(EvaluationContext moment) {
-        if (RollupQuery.lagMillis(store, project) > BEHIND_MILLIS_MAX) {
+    public Optional<Outcome> evaluate(EvaluationContext context) {
+        if (RollupQuery.lagMillis(store, project) > LAG_MILLIS_MAX) {
             return Optional.empty();
         }
         long now = store.nowMillis();
-        if (trigger.metric().equals("count") && !trigger.operator().startsWith("gt")) {
-            return Optional.of(Outcome.limited(lacking(moment, minute(now)).values(), moment));
+        if (spec.metric().equals("count") && !spec.operator().startsWith("gt")) {
+            return Optional.of(Outcome.limited(findLowTrafficGroups(context, floorToMinute(now)).values(), context));
         }
-        Map<SortedMap<String, String>, AlertMatch> findings = at(reading(), minute(now));
-        Outage before = outage;
-        if (before != null && now - before.toMillis() >= RESEND_MILLIS) {
+        Map<SortedMap<String, String>, AlertMatch> matches = matchesAt(newQuery(), floorToMinute(now));
+        Outage previousOutage = outage;
+        if (previousOutage != null && now - previousOutage.toMillis() >= RESEND_MILLIS) {
             outage = null;
-            between(before.fromMillis(), before.toMillis()).values().stream()
-                    .filter(finding -> !before.found().contains(finding.labels()))
-                    .forEach(finding -> findings.putIfAbsent(finding.labels(), finding));
+            matchesBetween(previousOutage.fromMillis(), previousOutage.toMillis()).values().stream()
+                    .filter(match -> !previousOutage.reportedGroups().contains(match.labels()))
+                    .forEach(match -> matches.putIfAbsent(match.labels(), match));
         }
-        long last = evaluatedMillis;
-        if (last == 0) {
-            last = moment.awakeMillis() > moment.lastMillis() ? moment.lastMillis() : now;
+        long lastEvaluationMillis = evaluatedMillis;
+        if (lastEvaluationMillis == 0) {
+            lastEvaluationMillis = context.ingestingSinceMillis() > context.previousWatermarkMillis() ? context.previousWatermarkMillis() : now;
         }
         evaluatedMillis = now;
-        if (minute(last) < minute(now) - MINUTE_MILLIS) {
-            outage = moment.awakeMillis() > last ? new Outage(last, now, new HashSet<>()) : outage;
-            between(last, now).forEach(findings::putIfAbsent);
+        if (floorToMinute(lastEvaluationMillis) < floorToMinute(now) - MINUTE_MILLIS) {
+            outage = context.ingestingSinceMillis() > lastEvaluationMillis ? new Outage(lastEvaluationMillis, now, new HashSet<>()) : outage;
+            matchesBetween(lastEvaluationMillis, now).forEach(matches::putIfAbsent);
         }
-        Outcome outcome = Outcome.limited(findings.values(), moment);
-        Outage open = outage;
-        if (open != null) {
-            outcome.findings().forEach(finding -> open.found().add(finding.labels()));
+        Outcome outcome = Outcome.limited(matches.values(), context);
+        Outage currentOutage = outage;
+        if (currentOutage != null) {
+            outcome.matches().forEach(match -> currentOutage.reportedGroups().add(match.labels()));
         }
         return Optional.of(outcome);
     }
 
-    private static long minute(long millis) {
+    private static long floorToMinute(long millis) {
         return millis / MINUTE_MILLIS * MINUTE_MILLIS;
     }
 
     /** The matches at the end of this minute. */
-    private Map<SortedMap<String, String>, AlertMatch> at(RollupQuery reading, long minute) {
-        long from = minute - trigger.windowMs();
+    private Map<SortedMap<String, String>, AlertMatch> matchesAt(RollupQuery query, long minute) {
+        long from = minute - spec.windowMs();
         long next = minute + MINUTE_MILLIS;
-        Map<SortedMap<String, String>, AlertMatch> findings = new LinkedHashMap<>();
-        if (trigger.metric().equals("count")) {
+        Map<SortedMap<String, String>, AlertMatch> matches = new LinkedHashMap<>();
+        if (spec.metric().equals("count")) {
             // A count must not cover more than its window. The present minute can only add to it.
-            find(read(reading, from, minute), findings);
-            find(read(reading, from + MINUTE_MILLIS, next), findings);
+            collectMatches(readStatistics(query, from, minute), matches);
+            collectMatches(readStatistics(query, from + MINUTE_MILLIS, next), matches);
         } else {
-            find(read(reading, from, next), findings);
+            collectMatches(readStatistics(query, from, next), matches);
         }
-        return findings;
+        return matches;
     }
 
     /** The matches of all evaluations between two times. A long outage has records only at its start and its end. */
-    private Map<SortedMap<String, String>, AlertMatch> between(long fromMillis, long toMillis) {
-        long step = Math.max(MINUTE_MILLIS, minute(trigger.windowMs() / STEPS_OF_WINDOW));
-        long first = minute(fromMillis);
-        long count = Math.ceilDiv(minute(toMillis) - first, step);
-        RollupQuery reading = reading();
-        Map<SortedMap<String, String>, AlertMatch> findings = new LinkedHashMap<>();
-        long skipped = Math.max(0, count - STEPS_MAX);
+    private Map<SortedMap<String, String>, AlertMatch> matchesBetween(long fromMillis, long toMillis) {
+        long step = Math.max(MINUTE_MILLIS, floorToMinute(spec.windowMs() / CATCH_UP_STEPS_PER_WINDOW));
+        long first = floorToMinute(fromMillis);
+        long count = Math.ceilDiv(floorToMinute(toMillis) - first, step);
+        RollupQuery query = newQuery();
+        Map<SortedMap<String, String>, AlertMatch> matches = new LinkedHashMap<>();
+        long skipped = Math.max(0, count - CATCH_UP_STEPS_MAX);
         for (long i = 0; i < count - skipped; i++) {
-            long minute = first + (i < STEPS_MAX / 2 ? i : i + skipped) * step;
+            long minute = first + (i < CATCH_UP_STEPS_MAX / 2 ? i : i + skipped) * step;
             String until = ", until " + Instant.ofEpochMilli(minute + MINUTE_MILLIS);
-            at(reading, minute)
-                    .forEach((labels, found) -> findings.putIfAbsent(
-                            labels, new AlertMatch(labels, found.value(), found.summary() + until, "")));
+            matchesAt(query, minute)
+                    .forEach((labels, match) -> matches.putIfAbsent(
+                            labels, new AlertMatch(labels, match.value(), match.summary() + until, "")));
         }
-        return findings;
+        return matches;
     }
 
-    private Map<SortedMap<String, String>, AlertMatch> lacking(EvaluationContext moment, long minute) {
-        long from = minute - trigger.windowMs();
+    private Map<SortedMap<String, String>, AlertMatch> findLowTrafficGroups(EvaluationContext context, long minute) {
+        long from = minute - spec.windowMs();
         // Minutes that the retention has removed must not count as a lack of requests.
         Map<SortedMap<String, String>, RequestStatistics> groups =
-                read(reading(), reading().widened(from), minute);
+                readStatistics(newQuery(), newQuery().widenToRetained(from), minute);
         // A group without requests has no series: it is known from the window before, or from its alert.
-        read(reading(), from - trigger.windowMs(), from)
+        readStatistics(newQuery(), from - spec.windowMs(), from)
                 .keySet()
                 .forEach(labels -> groups.putIfAbsent(labels, RequestStatistics.NONE));
-        moment.firing().stream()
-                .filter(labels -> labels.keySet().containsAll(trigger.groupBy()))
+        context.firing().stream()
+                .filter(labels -> labels.keySet().containsAll(spec.groupBy()))
                 .forEach(labels -> groups.putIfAbsent(new TreeMap<>(labels), RequestStatistics.NONE));
-        if (trigger.groupBy().isEmpty()) {
+        if (spec.groupBy().isEmpty()) {
             groups.putIfAbsent(new TreeMap<>(), RequestStatistics.NONE);
         }
-        groups.keySet().removeIf(labels -> !moment.trustsLack(labels, from));
-        Map<SortedMap<String, String>, AlertMatch> findings = new LinkedHashMap<>();
-        find(groups, findings);
-        return findings;
+        groups.keySet().removeIf(labels -> !context.isAbsenceReliable(labels, from));
+        Map<SortedMap<String, String>, AlertMatch> matches = new LinkedHashMap<>();
+        collectMatches(groups, matches);
+        return matches;
     }
 
-    private RollupQuery reading() {
+    private RollupQuery newQuery() {
         return new RollupQuery(store, List.of(project), filter);
     }
 
-    private Map<SortedMap<String, String>, RequestStatistics> read(
-            RollupQuery reading, long fromMillis, long toMillis) {
-        return reading.statistics(fromMillis, toMillis, this::labels, new TreeMap<>(Map.of("overflow", "true")));
+    private Map<SortedMap<String, String>, RequestStatistics> readStatistics(
+            RollupQuery query, long fromMillis, long toMillis) {
+        return query.statistics(fromMillis, toMillis, this::labels, new TreeMap<>(Map.of("overflow", "true")));
     }
 
     private SortedMap<String, String> labels(EndpointKey endpoint) {
         SortedMap<String, String> labels = new TreeMap<>();
-        trigger.groupBy().forEach(name -> labels.put(name, endpoint.label(name)));
-        return AlertMatch.bounded(labels);
+        spec.groupBy().forEach(name -> labels.put(name, endpoint.label(name)));
+        return AlertMatch.truncateLabels(labels);
     }
 
-    private void find(
+    private void collectMatches(
             Map<SortedMap<String, String>, RequestStatistics> groups,
-            Map<SortedMap<String, String>, AlertMatch> findings) {
-        groups.forEach((labels, figures) -> {
-            double value = switch (trigger.metric()) {
-                case "error_rate" -> figures.errorRate();
-                case "p50" -> figures.p50();
-                case "p95" -> figures.p95();
-                case "p99" -> figures.p99();
-                default -> figures.count();
+            Map<SortedMap<String, String>, AlertMatch> matches) {
+        groups.forEach((labels, statistics) -> {
+            double value = switch (spec.metric()) {
+                case "error_rate" -> statistics.errorRate();
+                case "p50" -> statistics.p50();
+                case "p95" -> statistics.p95();
+                case "p99" -> statistics.p99();
+                default -> statistics.count();
             };
-            if (figures.count() >= trigger.minCount() && trigger.holds(value)) {
-                findings.put(labels, new AlertMatch(labels, value, summary(value, figures.count()), ""));
+            if (statistics.count() >= spec.minCount() && spec.meetsThreshold(value)) {
+                matches.put(labels, new AlertMatch(labels, value, summary(value, statistics.count()), ""));
             }
         });
     }
 
     private String summary(double value, long count) {
         String requests =
-                count + (count == 1 ? " request in " : " requests in ") + AlertCondition.time(trigger.windowMs());
-        String unit = trigger.metric().startsWith("p") ? " ms" : "";
-        String limit = " (" + trigger.operator() + " " + AlertCondition.number(trigger.threshold()) + unit + ")";
-        return trigger.metric().equals("count")
+                count + (count == 1 ? " request in " : " requests in ") + AlertCondition.formatDuration(spec.windowMs());
+        String unit = spec.metric().startsWith("p") ? " ms" : "";
+        String limit = " (" + spec.operator() + " " + AlertCondition.formatNumber(spec.threshold()) + unit + ")";
+        return spec.metric().equals("count")
                 ? requests + limit
-                : trigger.metric() + " is " + AlertCondition.number(RequestStatistics.rounded(value)) + unit + " for "
+                : spec.metric() + " is " + AlertCondition.formatNumber(RequestStatistics.rounded(value)) + unit + " for "
                         + requests + limit;
     }
 }

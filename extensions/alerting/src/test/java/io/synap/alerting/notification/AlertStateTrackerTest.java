@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 class AlertStateTrackerTest {
     @Test
     void onlyTheLatestResolvedAlertsAreKeptForTheirCooldown() {
-        AlertNotificationPolicy origin =
+        AlertNotificationPolicy policy =
                 new AlertNotificationPolicy("p", "r", "r", "info", new TreeMap<>(), List.of(), 0, 1000);
         List<AlertStateTracker.Alert> alerts = List.of();
         for (int i = 1; i <= 10; i++) {
-            AlertMatch finding = new AlertMatch(new TreeMap<>(Map.of("host", "h" + i)), 1, "", "");
-            alerts = AlertStateTracker.step(origin, alerts, List.of(finding), List.of(), i, 2)
+            AlertMatch match = new AlertMatch(new TreeMap<>(Map.of("host", "h" + i)), 1, "", "");
+            alerts = AlertStateTracker.step(policy, alerts, List.of(match), List.of(), i, 2)
                     .alerts();
         }
 

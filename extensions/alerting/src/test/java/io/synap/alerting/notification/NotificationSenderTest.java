@@ -38,9 +38,9 @@ class NotificationSenderTest {
                 List<InetAddress> checked,
                 Map<String, String> headers,
                 byte[] body,
-                Receiver to) {
+                Receiver receiver) {
             checked.forEach(address -> connected.add(address.getHostAddress()));
-            to.head(200, Map.of());
+            receiver.onHeaders(200, Map.of());
             return CompletableFuture.completedFuture(true);
         }
 
@@ -88,10 +88,10 @@ class NotificationSenderTest {
         outside.addresses = List.of("192.0.2.7");
         assertThatThrownBy(() -> send("http://my_hooks:81/", "my_hooks:80"))
                 .hasMessageEndingWith("the host my_hooks:81");
-        assertThatThrownBy(() -> WebhookClient.url("http://my_hooks:80@other_host/"))
+        assertThatThrownBy(() -> WebhookClient.parseUrl("http://my_hooks:80@other_host/"))
                 .hasMessageContaining("url must be");
         assertThatThrownBy(() -> send("https://my_hooks/", "my_hooks")).hasMessageContaining("underscore");
-        send(WebhookClient.url("http://my_hooks:81/"), "my_hooks:81");
+        send(WebhookClient.parseUrl("http://my_hooks:81/"), "my_hooks:81");
         assertThat(outside.connected).containsExactly("192.0.2.7");
     }
 

@@ -177,11 +177,11 @@ public final class HttpReplayDescriptors {
                             ExtensionCommandFields.OFFSET.about("The number of snapshots to skip."),
                             ExtensionCommandFields.CURSOR),
                     ExtensionDescriptorFactory.FILTER_OPERATORS)
-            .answers(LogCommandFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))
+            .returns(LogCommandFields.pageOf(REQUEST_SNAPSHOT_TYPE, "The snapshots, without headers and bodies."))
             .at(CommandRoute.get("/api/v1/replay"));
     public static final CommandSpec GET = ALL.read("replay.get", "Shows a snapshot with its headers and bodies.")
             .takes(ID)
-            .answers(
+            .returns(
                     SNAPSHOT_HEADER,
                     optional(REQUEST_CONTEXT),
                     RequestRecordDescriptors.GEO,
@@ -195,11 +195,11 @@ public final class HttpReplayDescriptors {
             .at(CommandRoute.get("/api/v1/replay/{id}"));
     public static final CommandSpec DELETE = ALL.configure("replay.delete", "Removes a snapshot.")
             .takes(ID, optional(flag("hard", "Has no effect: a snapshot is always removed.")))
-            .answers(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete("/api/v1/replay/{id}"));
     public static final CommandSpec SEND = ALL.write(
                     "replay.send", "Sends a snapshot to a target, and compares the responses.")
-            .on(PermissionDomain.REPLAY)
+            .inDomain(PermissionDomain.REPLAY)
             .with(CommandTrait.SLOW, CommandTrait.WAITS)
             .takes(
                     ID,
@@ -215,7 +215,7 @@ public final class HttpReplayDescriptors {
                             BODY_ENCODING,
                             REDACTED,
                             IGNORE))
-            .answers(
+            .returns(
                     ID,
                     REPLAY_METHOD,
                     string("url", "Where the request was sent, redacted."),
@@ -230,12 +230,12 @@ public final class HttpReplayDescriptors {
             .at(CommandRoute.post("/api/v1/replay/{id}/replay"));
     public static final CommandSpec GET_SETTINGS = SCOPED.read(
                     "replay.get_settings", "Shows which snapshots a project keeps, and their counts.")
-            .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
+            .returns(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
             .at(CommandRoute.get(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
     public static final CommandSpec CONFIGURE_COMMAND = SCOPED.configure(
                     "replay.configure", "Changes those settings of a project's snapshots that are given.")
             .takes(optional(RULES, TARGET, IGNORE))
-            .answers(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
+            .returns(PROJECT, RULES, TARGET, IGNORE, STATISTICS)
             .at(CommandRoute.put(ExtensionDescriptorFactory.PROJECT_PATH + "/replay"));
 
     private HttpReplayDescriptors() {}

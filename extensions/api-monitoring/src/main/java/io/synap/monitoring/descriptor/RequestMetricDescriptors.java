@@ -75,7 +75,7 @@ public final class RequestMetricDescriptors {
                     "windowSize", "The length of a window: seconds, or a number with s, m, h or d.")
             .canonically("window_ms", Format.SECONDS_WITH_UNIT, "The length of a window; whole minutes.");
 
-    private static final FieldSchema FIGURES = FieldSchema.of(
+    private static final FieldSchema STATISTICS = FieldSchema.of(
             TRAFFIC_COUNT,
             integer("errorCount", "Requests with a status of 500 or more.").canonically("error_count"),
             integer("clientErrorCount", "Requests with a status from 400 to 499.")
@@ -99,7 +99,7 @@ public final class RequestMetricDescriptors {
             integer("lost_batches", "Batches of records that were removed before they were read, or that are damaged."),
             integer("lag_ms", "For how long the oldest record that is not aggregated has waited."));
     private static final FieldSchema RANGE = FieldSchema.of(METRIC_PROJECT, START_DATE, END_DATE);
-    private static final FieldSchema METRIC_SUMS_TYPE = type("MetricSums", WINDOW_START, WINDOW_END, ENDPOINT, FIGURES);
+    private static final FieldSchema METRIC_SUMS_TYPE = type("MetricSums", WINDOW_START, WINDOW_END, ENDPOINT, STATISTICS);
     private static final FieldSchema COUNTRY_TRAFFIC_TYPE =
             type("CountryTraffic", COUNTRY, TRAFFIC_COUNT, number("share", "Its share of all requests, from 0 to 1."));
     private static final FieldSchema METRIC_PAGE_TYPE =
@@ -120,7 +120,7 @@ public final class RequestMetricDescriptors {
     private static final FieldSchema METRIC_FILTERS = FieldSchema.of(
             filters(string("id", "The start of the window and the series; it orders rows that are otherwise equal.")),
             ENDPOINT_FILTERS,
-            filters(FIGURES));
+            filters(STATISTICS));
     private static final FieldSchema METRIC_LIST_OPTIONS = optional(
             SEARCH,
             ExtensionCommandFields.ORDER_BY,
@@ -140,7 +140,7 @@ public final class RequestMetricDescriptors {
     public static final CommandSpec LIST_METRICS = ALL.read(
                     "monitor.list_metrics", "Lists the windows of each endpoint, the newest first.")
             .takes(optional(RANGE, WINDOW_SIZE), METRIC_FILTERS, filters(WINDOW_START, WINDOW_END), METRIC_LIST_OPTIONS)
-            .answers(DATA, ERROR, METRIC_METADATA)
+            .returns(DATA, ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/metrics"));
     public static final CommandSpec GET_AGGREGATE = ALL.read(
                     "monitor.get_aggregate", "Adds up the requests of a range, as a series and in total.")
@@ -149,7 +149,7 @@ public final class RequestMetricDescriptors {
                     ENDPOINT_FILTERS,
                     optional(SEARCH),
                     ExtensionDescriptorFactory.FILTER_OPERATORS)
-            .answers(
+            .returns(
                     array("data", METRIC_SUMS_TYPE, "The windows of the range, the oldest first."),
                     field("total", METRIC_SUMS_TYPE, "The whole range."),
                     ERROR,
@@ -158,17 +158,17 @@ public final class RequestMetricDescriptors {
     public static final CommandSpec LIST_ENDPOINTS = ALL.read(
                     "monitor.list_endpoints", "Lists the endpoints of a range, the busiest first.")
             .takes(optional(RANGE), METRIC_FILTERS, METRIC_LIST_OPTIONS)
-            .answers(DATA, ERROR, METRIC_METADATA)
+            .returns(DATA, ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/endpoints"));
     public static final CommandSpec LIST_COUNTRIES = ALL.read(
                     "monitor.list_countries", "Lists the countries of a range, the busiest first.")
             .takes(optional(RANGE), ENDPOINT_FILTERS, filters(COUNTRY, TRAFFIC_COUNT), METRIC_LIST_OPTIONS)
-            .answers(array("data", COUNTRY_TRAFFIC_TYPE, "The countries."), ERROR, METRIC_METADATA)
+            .returns(array("data", COUNTRY_TRAFFIC_TYPE, "The countries."), ERROR, METRIC_METADATA)
             .at(get("/api/v1/monitor/countries"));
     public static final CommandSpec LIST_STATUS = ALL.read(
                     "monitor.list_status", "Lists how many records of each project are in its windows.")
             .takes(optional(METRIC_PROJECT), filters(PROGRESS), METRIC_LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
+            .returns(LogCommandFields.pageOf(WINDOW_STATUS_TYPE, "The projects."))
             .at(get("/api/v1/monitor/metrics/status"));
     public static final CommandSpec SUBSCRIBE = ALL.read("monitor.subscribe", "Subscribes to the windows of requests.")
             .with(CommandTrait.LEADER_SUBSCRIPTION);

@@ -37,7 +37,7 @@ public final class RequestRecordDescriptors {
     static final Field LIMIT = integer("limit", "The maximum number of items per page. The server can return fewer.")
             .atLeast(1);
 
-    private static final FieldSchema REQUEST_PLACE_TYPE = type(
+    private static final FieldSchema REQUEST_LOCATION_TYPE = type(
             "RequestPlace",
             string("country", "Two letters of ISO 3166-1.").orNull(),
             string("region", "As the source names it.").orNull(),
@@ -51,7 +51,7 @@ public final class RequestRecordDescriptors {
             DURATION_MS,
             integer("request_bytes", "The size of the body; 0 if it is not known."),
             integer("response_bytes", "The size of the body; 0 if it is not known."));
-    static final Field GEO = field("geo", REQUEST_PLACE_TYPE, "Where the client is.");
+    static final Field GEO = field("geo", REQUEST_LOCATION_TYPE, "Where the client is.");
     private static final FieldSchema REQUEST_RECORD_TYPE = type(
             "RequestRecord",
             PROJECT,
@@ -78,7 +78,7 @@ public final class RequestRecordDescriptors {
 
     public static final CommandSpec PUSH = SCOPED.write("monitor.push", "Adds records of HTTP requests to a project.")
             .unnamed()
-            .answers(
+            .returns(
                     integer("accepted", "The number of records that are stored."),
                     integer("rejected", "The number of records that are invalid."),
                     LogCommandFields.ERRORS)
@@ -125,7 +125,7 @@ public final class RequestRecordDescriptors {
                             ExtensionCommandFields.OFFSET.about("The number of records to skip."),
                             ExtensionCommandFields.CURSOR),
                     ExtensionDescriptorFactory.FILTER_OPERATORS)
-            .answers(LogCommandFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
+            .returns(LogCommandFields.pageOf(REQUEST_RECORD_TYPE, "The records."))
             .at(CommandRoute.get("/api/v1/monitor/requests"));
 
     private RequestRecordDescriptors() {}

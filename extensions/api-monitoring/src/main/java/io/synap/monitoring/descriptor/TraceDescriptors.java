@@ -81,7 +81,7 @@ public final class TraceDescriptors {
                     "trace.get", "Shows the events, messages, jobs, requests and logs of a chain as a tree.")
             .with(CommandTrait.SLOW, CommandTrait.WAITS)
             .takes(CORRELATION_ID, optional(PROJECT), filters(FROM, TO), optional(LIMIT, TIMEOUT_MS))
-            .answers(
+            .returns(
                     CORRELATION_ID,
                     array("ids", STRING, "All ids that were searched for."),
                     integer("count", "The number of all nodes."),

@@ -54,7 +54,7 @@ public final class GeoLocationParser {
     private static final Pattern DEGREES = Pattern.compile("-?\\d{1,3}(\\.\\d{1,30})?");
 
     /** Platforms send these for a client whose country they do not know. */
-    private static final Set<String> UNKNOWN = Set.of("XX", "ZZ");
+    private static final Set<String> UNKNOWN_COUNTRY_CODES = Set.of("XX", "ZZ");
 
     private GeoLocationParser() {}
 
@@ -62,44 +62,44 @@ public final class GeoLocationParser {
     public static GeoLocation of(
             String country, String region, String city, String lat, String lon, GeoLocation.Source source) {
         String code = country.strip().toUpperCase(Locale.ROOT);
-        if (!COUNTRY.matcher(code).matches() || UNKNOWN.contains(code)) {
+        if (!COUNTRY.matcher(code).matches() || UNKNOWN_COUNTRY_CODES.contains(code)) {
             return GeoLocation.NONE;
         }
-        double north = degrees(lat);
-        double east = degrees(lon);
+        double latitude = parseDegrees(lat);
+        double longitude = parseDegrees(lon);
         // App Engine sends 0,0 for a client whose city it does not know.
-        boolean isPoint = Math.abs(north) <= 90 && Math.abs(east) <= 180 && (north != 0 || east != 0);
+        boolean hasCoordinates = Math.abs(latitude) <= 90 && Math.abs(longitude) <= 180 && (latitude != 0 || longitude != 0);
         return new GeoLocation(
-                code, name(region), name(city), isPoint ? north : Double.NaN, isPoint ? east : Double.NaN, source);
+                code, cleanName(region), cleanName(city), hasCoordinates ? latitude : Double.NaN, hasCoordinates ? longitude : Double.NaN, source);
     }
 
     /**
      * By the headers of a platform, else by the configured one.
      *
      * @param headers gives the value for a name in lower case; empty if there is none
-     * @param configured empty for none
+     * @param countryHeader empty for none
      */
-    public static GeoLocation ofHeaders(UnaryOperator<String> headers, String configured) {
-        GeoLocation place = ofPlatform(headers);
-        return place.isKnown() || configured.isEmpty()
-                ? place
-                : of(headers.apply(configured), "", "", "", "", GeoLocation.Source.HEADER);
+    public static GeoLocation ofHeaders(UnaryOperator<String> headers, String countryHeader) {
+        GeoLocation location = ofPlatform(headers);
+        return location.isKnown() || countryHeader.isEmpty()
+                ? location
+                : of(headers.apply(countryHeader), "", "", "", "", GeoLocation.Source.HEADER);
     }
 
     private static GeoLocation ofPlatform(UnaryOperator<String> headers) {
-        for (Platform each : PLATFORMS) {
-            String country = headers.apply(each.country());
-            GeoLocation place = country.isEmpty()
+        for (Platform platform : PLATFORMS) {
+            String country = headers.apply(platform.country());
+            GeoLocation location = country.isEmpty()
                     ? GeoLocation.NONE
                     : of(
                             country,
-                            decoded(headers.apply(each.region())),
-                            decoded(headers.apply(each.city())),
-                            headers.apply(each.lat()).split(",", -1)[0],
-                            List.of(headers.apply(each.lon()).split(",", -1)).getLast(),
+                            decodeName(headers.apply(platform.region())),
+                            decodeName(headers.apply(platform.city())),
+                            headers.apply(platform.lat()).split(",", -1)[0],
+                            List.of(headers.apply(platform.lon()).split(",", -1)).getLast(),
                             GeoLocation.Source.PLATFORM);
-            if (place.isKnown()) {
-                return place;
+            if (location.isKnown()) {
+                return location;
             }
         }
         return headers.apply(NETLIFY).isEmpty()
@@ -114,54 +114,54 @@ public final class GeoLocationParser {
                     ? value.getBytes(StandardCharsets.UTF_8)
                     : Base64.getDecoder().decode(value);
             return ofJson(SnakeCaseJson.MAPPER.readTree(json), GeoLocation.Source.PLATFORM);
-        } catch (IOException | IllegalArgumentException invalid) {
+        } catch (IOException | IllegalArgumentException e) {
             return GeoLocation.NONE;
         }
     }
 
     /** Reads the layouts of GeoLite2 and DB-IP, the flat ones of other databases, and that of Netlify. */
-    static GeoLocation ofJson(JsonNode place, GeoLocation.Source source) {
+    static GeoLocation ofJson(JsonNode location, GeoLocation.Source source) {
         return of(
-                first(place, "/country/iso_code", "/country/code", "/country_code", "/country"),
-                first(
-                        place,
+                firstNonEmpty(location, "/country/iso_code", "/country/code", "/country_code", "/country"),
+                firstNonEmpty(
+                        location,
                         "/subdivisions/0/iso_code",
                         "/subdivisions/0/names/en",
                         "/subdivision/code",
                         "/state1",
                         "/region"),
-                first(place, "/city/names/en", "/city"),
-                first(place, "/location/latitude", "/latitude"),
-                first(place, "/location/longitude", "/longitude"),
+                firstNonEmpty(location, "/city/names/en", "/city"),
+                firstNonEmpty(location, "/location/latitude", "/latitude"),
+                firstNonEmpty(location, "/location/longitude", "/longitude"),
                 source);
     }
 
-    private static String first(JsonNode place, String... paths) {
+    private static String firstNonEmpty(JsonNode location, String... paths) {
         return Stream.of(paths)
-                .map(path -> place.at(path).asText(""))
+                .map(path -> location.at(path).asText(""))
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
     }
 
     /** Some platforms escape names as in URLs. Others send UTF-8, which servers read as ISO 8859-1. */
-    private static String decoded(String name) {
+    private static String decodeName(String name) {
         try {
             if (name.indexOf('%') >= 0) {
                 return URLDecoder.decode(name.replace("+", "%2B"), StandardCharsets.UTF_8);
             }
-        } catch (IllegalArgumentException notEscaped) {
+        } catch (IllegalArgumentException e) {
             return name;
         }
         String utf8 = new String(name.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
-        return utf8.indexOf('\ufffd') < 0 && name.chars().allMatch(each -> each < 256) ? utf8 : name;
+        return utf8.indexOf('\ufffd') < 0 && name.chars().allMatch(character -> character < 256) ? utf8 : name;
     }
 
-    private static String name(String text) {
-        return text.equals("?") ? "" : TextTruncation.cut(text.strip(), NAME_CHARS_MAX);
+    private static String cleanName(String text) {
+        return text.equals("?") ? "" : TextTruncation.truncate(text.strip(), NAME_CHARS_MAX);
     }
 
-    private static double degrees(String text) {
+    private static double parseDegrees(String text) {
         return DEGREES.matcher(text.strip()).matches() ? Double.parseDouble(text) : Double.NaN;
     }
 }

@@ -37,7 +37,7 @@ public final class GeoLocator {
     private volatile @Nullable Database database;
 
     /** The file's fingerprint at its last read. Guarded by this. */
-    private String stamp = "";
+    private String fingerprint = "";
 
     /**
      * Reads nothing yet.
@@ -54,18 +54,18 @@ public final class GeoLocator {
         if (fileName.isEmpty()) {
             return;
         }
-        String before = stamp;
+        String previousFingerprint = fingerprint;
         try {
-            stamp = "missing";
+            fingerprint = "missing";
             Path file = Path.of(fileName);
-            BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
-            stamp = found.fileKey() + " " + found.size() + " " + found.lastModifiedTime();
-            if (!stamp.equals(before)) {
+            BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+            fingerprint = attributes.fileKey() + " " + attributes.size() + " " + attributes.lastModifiedTime();
+            if (!fingerprint.equals(previousFingerprint)) {
                 database = new Database(open(file), new ConcurrentHashMap<>());
             }
-        } catch (IOException | RuntimeException unreadable) {
-            if (!stamp.equals(before)) {
-                LOG.warn("monitor.geo_file cannot be read: {}", unreadable.toString());
+        } catch (IOException | RuntimeException e) {
+            if (!fingerprint.equals(previousFingerprint)) {
+                LOG.warn("monitor.geo_file cannot be read: {}", e.toString());
             }
         }
     }
@@ -85,32 +85,32 @@ public final class GeoLocator {
 
     /** @param headers gives the value for a name in lower case; empty if there is none */
     public GeoLocation locate(UnaryOperator<String> headers, String ip) {
-        GeoLocation place = GeoLocationParser.ofHeaders(headers, header);
-        return place.isKnown() ? place : locate(ip);
+        GeoLocation location = GeoLocationParser.ofHeaders(headers, header);
+        return location.isKnown() ? location : locate(ip);
     }
 
     /** A text that is no IP address has no location; it is never resolved as a name. */
     public GeoLocation locate(String ip) {
-        Database present = database;
-        if (present == null || ip.isEmpty()) {
+        Database current = database;
+        if (current == null || ip.isEmpty()) {
             return GeoLocation.NONE;
         }
-        GeoLocation place = present.cache().get(ip);
-        if (place == null) {
-            place = find(present.reader(), ip);
-            if (present.cache().size() >= CACHED_MAX) {
-                present.cache().clear();
+        GeoLocation location = current.cache().get(ip);
+        if (location == null) {
+            location = find(current.reader(), ip);
+            if (current.cache().size() >= CACHED_MAX) {
+                current.cache().clear();
             }
-            present.cache().put(ip, place);
+            current.cache().put(ip, location);
         }
-        return place;
+        return location;
     }
 
     private static GeoLocation find(Reader reader, String ip) {
-        Matcher alone = WITH_PORT.matcher(ip);
+        Matcher withPort = WITH_PORT.matcher(ip);
         try {
             InetAddress address =
-                    InetAddress.ofLiteral(alone.matches() ? alone.group(alone.group(1) == null ? 2 : 1) : ip);
+                    InetAddress.ofLiteral(withPort.matches() ? withPort.group(withPort.group(1) == null ? 2 : 1) : ip);
             // The reader would take the start of the address for one of IPv4.
             boolean isCovered =
                     address instanceof Inet4Address || reader.getMetadata().ipVersion() == 6;
@@ -118,8 +118,8 @@ public final class GeoLocator {
             return found == null
                     ? GeoLocation.NONE
                     : GeoLocationParser.ofJson(SnakeCaseJson.MAPPER.valueToTree(found), GeoLocation.Source.IP);
-        } catch (IOException | RuntimeException failed) {
-            LOG.debug("an address is invalid, or its entry in monitor.geo_file is damaged", failed);
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("an address is invalid, or its entry in monitor.geo_file is damaged", e);
             return GeoLocation.NONE;
         }
     }

@@ -64,8 +64,8 @@ final class RawRequestRecord {
                 EndpointNormalizer.of(texts.getOrDefault("endpoint", ""), path),
                 path,
                 text("service"),
-                bytes(requestBytes),
-                bytes(responseBytes),
+                checkSize(requestBytes),
+                checkSize(responseBytes),
                 text("id"),
                 text("correlation_id"),
                 text("causation_id"),
@@ -80,24 +80,24 @@ final class RawRequestRecord {
     }
 
     private String text(String name) {
-        return TextTruncation.cut(texts.getOrDefault(name, ""), TEXT_CHARS_MAX);
+        return TextTruncation.truncate(texts.getOrDefault(name, ""), TEXT_CHARS_MAX);
     }
 
     /** An id of zeros is no id. */
     private String hexId(String name) {
         String id = text(name);
-        return id.isEmpty() ? id : OtlpLogsProtocol.id(id.toLowerCase(Locale.ROOT));
+        return id.isEmpty() ? id : OtlpLogsProtocol.normalizeId(id.toLowerCase(Locale.ROOT));
     }
 
     /** Servlets have -1 for a size that is not known. */
-    private static long bytes(double size) {
+    private static long checkSize(double size) {
         require(size >= -1 && size <= BYTES_MAX, "request_bytes and response_bytes must be from 0 to 2^40");
         return Math.max(0, (long) size);
     }
 
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw ExtensionRequest.invalid(otherwise);
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw ExtensionRequest.invalid(message);
         }
     }
 }

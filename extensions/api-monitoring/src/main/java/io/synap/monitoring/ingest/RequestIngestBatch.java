@@ -24,83 +24,83 @@ final class RequestIngestBatch {
     private static final int REASONS_MAX = 10;
 
     /** Spares most texts the search: a secret of a known form is longer than these parts, or has other characters. */
-    private static final Pattern PLAIN = Pattern.compile("(?:(?:[0-9a-f-]++|[a-z]++|[\\w.@-]{0,13}+)(?:/|\\z))*+");
+    private static final Pattern SECRET_FREE = Pattern.compile("(?:(?:[0-9a-f-]++|[a-z]++|[\\w.@-]{0,13}+)(?:/|\\z))*+");
 
     private final IngestHeapBudget.Reservation heap;
-    private final RedactionSettings secrets;
+    private final RedactionSettings redactionSettings;
     private final List<NewEvent<byte[]>> events = new ArrayList<>();
     private final List<HttpCapture.Captured> captures = new ArrayList<>();
     private final List<LogIngestBatch.Reason> reasons = new ArrayList<>();
-    private RequestRecordEncoder batch = new RequestRecordEncoder();
+    private RequestRecordEncoder encoder = new RequestRecordEncoder();
     private long accepted;
     private long rejected;
-    private long read;
+    private long recordCount;
 
     /** @param errors why the first records were rejected */
     record Receipt(long accepted, long rejected, List<LogIngestBatch.Reason> errors) {}
 
-    RequestIngestBatch(IngestHeapBudget.Reservation heap, RedactionSettings ofLogs) {
+    RequestIngestBatch(IngestHeapBudget.Reservation heap, RedactionSettings logRedaction) {
         this.heap = heap;
-        this.secrets = new RedactionSettings(false, ofLogs.patterns());
+        this.redactionSettings = new RedactionSettings(false, logRedaction.patterns());
     }
 
     /** Runs the reader of one record, which adds it or skips it. The record is rejected if the reader finds it invalid. */
-    void read(Runnable reader) {
-        if (read++ == RECORDS_MAX) {
+    void decodeRecord(Runnable decoder) {
+        if (recordCount++ == RECORDS_MAX) {
             throw new SynapException(
                     ErrorCode.BODY_TOO_LARGE,
                     "the request has too many records; send at most " + RECORDS_MAX + " at a time");
         }
         try {
-            reader.run();
-        } catch (SynapException failed) {
-            if (failed.code() != ErrorCode.MALFORMED && failed.code() != ErrorCode.INVALID_ARGUMENT) {
-                throw failed;
+            decoder.run();
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.MALFORMED && e.code() != ErrorCode.INVALID_ARGUMENT) {
+                throw e;
             }
             if (rejected++ < REASONS_MAX) {
-                reasons.add(new LogIngestBatch.Reason(read - 1, String.valueOf(failed.getMessage())));
+                reasons.add(new LogIngestBatch.Reason(recordCount - 1, String.valueOf(e.getMessage())));
             }
         }
     }
 
     void add(HttpRequestRecord record, @Nullable HttpCapture capture) {
-        batch.add(redacted(record));
+        encoder.add(redact(record));
         accepted++;
-        if (batch.isFull()) {
+        if (encoder.isFull()) {
             endBatch();
         }
         if (capture != null) {
-            heap.take(2L * (record.path().length() + record.endpoint().length()));
+            heap.reserve(2L * (record.path().length() + record.endpoint().length()));
             captures.add(new HttpCapture.Captured(record, capture));
         }
     }
 
     /** A template such as {@code /reset/{token:.+}} looks like a secret, so it is searched only if the path has one. */
-    private HttpRequestRecord redacted(HttpRequestRecord record) {
-        String path = redacted(record.path());
-        String endpoint = path.equals(record.path()) ? record.endpoint() : redacted(record.endpoint());
-        return record.with(endpoint, path, redacted(record.user()), record.geo());
+    private HttpRequestRecord redact(HttpRequestRecord record) {
+        String path = redact(record.path());
+        String endpoint = path.equals(record.path()) ? record.endpoint() : redact(record.endpoint());
+        return record.with(endpoint, path, redact(record.user()), record.geo());
     }
 
-    private String redacted(String text) {
-        if (secrets.patterns().isEmpty() && PLAIN.matcher(text).matches()) {
+    private String redact(String text) {
+        if (redactionSettings.patterns().isEmpty() && SECRET_FREE.matcher(text).matches()) {
             return text;
         }
-        TextRedactor redaction = new TextRedactor(secrets);
-        String shown = redaction.apply(text);
-        return redaction.counts().isEmpty() ? text : shown;
+        TextRedactor redactor = new TextRedactor(redactionSettings);
+        String redactedText = redactor.apply(text);
+        return redactor.counts().isEmpty() ? text : redactedText;
     }
 
     /** Takes heap for a capture. */
-    void take(long bytes) {
-        heap.take(bytes);
+    void reserveHeap(long bytes) {
+        heap.reserve(bytes);
     }
 
     private void endBatch() {
         // The command that appends the batches copies them.
-        heap.take(2L * batch.bytes());
-        events.add(batch.toEvent());
-        batch = new RequestRecordEncoder();
+        heap.reserve(2L * encoder.bytes());
+        events.add(encoder.toEvent());
+        encoder = new RequestRecordEncoder();
     }
 
     /** Returns when the records are on disk. */
@@ -110,11 +110,11 @@ final class RequestIngestBatch {
             String project,
             String protocol,
             HttpCapture.Sink sink) {
-        if (batch.count() > 0) {
+        if (encoder.count() > 0) {
             endBatch();
         }
         new RequestRecordStore(store, project).appendBatches(events, true);
-        counters.received(protocol, accepted);
+        counters.addReceived(protocol, accepted);
         counters.rejected.add(rejected);
         if (!captures.isEmpty()) {
             sink.accept(project, captures);

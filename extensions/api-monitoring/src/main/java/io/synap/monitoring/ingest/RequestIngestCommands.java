@@ -19,27 +19,27 @@ import java.util.function.BiConsumer;
 public final class RequestIngestCommands {
     private final RequestIngestCounters counters;
     private final LogProjectStore store;
-    private final LogLineIngestCommands shippers;
+    private final LogLineIngestCommands logIngest;
     private final GeoLocator geoLocator;
-    private final HttpCapture.Sink captures;
+    private final HttpCapture.Sink captureSink;
 
     public RequestIngestCommands(
             LogProjectStore store,
             RequestIngestCounters counters,
-            LogLineIngestCommands shippers,
+            LogLineIngestCommands logIngest,
             GeoLocator geoLocator,
-            HttpCapture.Sink captures) {
+            HttpCapture.Sink captureSink) {
         this.counters = counters;
         this.store = store;
-        this.shippers = shippers;
+        this.logIngest = logIngest;
         this.geoLocator = geoLocator;
-        this.captures = captures;
+        this.captureSink = captureSink;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(RequestRecordDescriptors.PUSH, this::push);
         handlers.add(
-                RequestRecordDescriptors.OTLP, LogLineIngestCommands.refusing(new OtlpLogsProtocol(), this::traces));
+                RequestRecordDescriptors.OTLP, LogLineIngestCommands.withProtocolErrors(new OtlpLogsProtocol(), this::ingestTraces));
     }
 
     private ExtensionReply push(ExtensionRequest request) throws IOException {
@@ -50,30 +50,30 @@ public final class RequestIngestCommands {
                         .read(IngestTextDecoder.contentType(request), body)));
     }
 
-    private ExtensionReply traces(ExtensionRequest request) throws IOException {
+    private ExtensionReply ingestTraces(ExtensionRequest request) throws IOException {
         RequestIngestBatch.Receipt receipt = receive(
                 request,
                 "otlp",
                 (body, batch) -> new OtlpSpanDecoder(batch, geoLocator, store.nowMillis())
-                        .read(OtlpLogsProtocol.export(request, body)));
+                        .read(OtlpLogsProtocol.exportRequestReader(request, body)));
         String message = receipt.rejected() == 0
                 ? ""
                 : receipt.rejected() + " spans were rejected; the first has index "
                         + receipt.errors().getFirst().index() + ": "
                         + receipt.errors().getFirst().message();
-        return OtlpLogsProtocol.answer(request, "rejectedSpans", receipt.rejected(), message);
+        return OtlpLogsProtocol.exportResponse(request, "rejectedSpans", receipt.rejected(), message);
     }
 
     private RequestIngestBatch.Receipt receive(
-            ExtensionRequest request, String protocol, BiConsumer<byte[], RequestIngestBatch> reader)
+            ExtensionRequest request, String protocol, BiConsumer<byte[], RequestIngestBatch> decoder)
             throws IOException {
-        String project = shippers.project(request);
+        String project = logIngest.resolveProject(request);
         geoLocator.refresh();
-        try (IngestHeapBudget.Reservation heap = shippers.share(request)) {
+        try (IngestHeapBudget.Reservation heap = logIngest.newHeapReservation(request)) {
             RequestIngestBatch batch =
                     new RequestIngestBatch(heap, store.settings().redaction());
-            reader.accept(shippers.payload(request, heap).bytes(), batch);
-            return batch.commit(store, counters, project, protocol, captures);
+            decoder.accept(logIngest.readBody(request, heap).bytes(), batch);
+            return batch.commit(store, counters, project, protocol, captureSink);
         }
     }
 }

@@ -23,9 +23,9 @@ final class RequestRecordJsonDecoder {
     private static final int HEADER_CHARS_MAX = (8 << 10) + 1;
 
     /** Of the objects around the texts of a capture, and of those of a header. */
-    private static final int CAPTURE_BYTES = 2048;
+    private static final int CAPTURE_OVERHEAD_BYTES = 2048;
 
-    private static final int HEADER_BYTES = 128;
+    private static final int HEADER_OVERHEAD_BYTES = 128;
 
     private final RequestIngestBatch batch;
     private final GeoLocator geoLocator;
@@ -39,21 +39,21 @@ final class RequestRecordJsonDecoder {
 
     /** @throws SynapException MALFORMED if the body is not JSON; of JSON lines only that line is rejected */
     void read(String contentType, byte[] body) {
-        boolean saysLines = contentType.contains("ndjson") || contentType.contains("jsonl");
-        boolean hasLines = saysLines || startsAsLines(body);
-        for (int at = LazyJsonValue.skipBlanks(body, 0, body.length); at < body.length; ) {
-            int start = at;
+        boolean declaresJsonLines = contentType.contains("ndjson") || contentType.contains("jsonl");
+        boolean isJsonLines = declaresJsonLines || looksLikeJsonLines(body);
+        for (int position = LazyJsonValue.skipBlanks(body, 0, body.length); position < body.length; ) {
+            int start = position;
             int end =
-                    hasLines ? LazyJsonValue.lineEnd(body, at) : readValue(LazyJsonValue.first(body, at, body.length));
-            if (hasLines) {
-                batch.read(() -> add(LazyJsonValue.object(body, start, end)));
+                    isJsonLines ? LazyJsonValue.lineEnd(body, position) : readValue(LazyJsonValue.first(body, position, body.length));
+            if (isJsonLines) {
+                batch.decodeRecord(() -> add(LazyJsonValue.object(body, start, end)));
             }
-            at = LazyJsonValue.skipBlanks(body, end, body.length);
+            position = LazyJsonValue.skipBlanks(body, end, body.length);
         }
     }
 
     /** The first two lines start an object. No printer of JSON does that within one value, unless that is an array. */
-    private static boolean startsAsLines(byte[] body) {
+    private static boolean looksLikeJsonLines(byte[] body) {
         int start = LazyJsonValue.skipBlanks(body, 0, body.length);
         int end = LazyJsonValue.lineEnd(body, start);
         int next = LazyJsonValue.skipBlanks(body, end, body.length);
@@ -63,8 +63,8 @@ final class RequestRecordJsonDecoder {
     /** Returns the position after it. */
     private int readValue(LazyJsonValue value) {
         LazyJsonValue records = value.isArray() ? value : value.member("requests");
-        for (LazyJsonValue each : records == null ? List.of(value) : records.elements()) {
-            batch.read(() -> add(each));
+        for (LazyJsonValue element : records == null ? List.of(value) : records.elements()) {
+            batch.decodeRecord(() -> add(element));
         }
         return value.end();
     }
@@ -73,18 +73,18 @@ final class RequestRecordJsonDecoder {
         if (!record.isObject()) {
             throw ExtensionRequest.invalid("a record must be an object");
         }
-        RawRequestRecord sent = new RawRequestRecord();
+        RawRequestRecord rawRecord = new RawRequestRecord();
         HttpCapture capture = null;
-        for (LazyJsonValue each : record.members()) {
-            switch (each.isNull() ? "" : each.name()) {
-                case "time_ms" -> sent.timeMillis = number(each);
-                case "duration_ms" -> sent.durationMillis = number(each);
-                case "status" -> sent.status = number(each);
-                case "request_bytes" -> sent.requestBytes = number(each);
-                case "response_bytes" -> sent.responseBytes = number(each);
-                case "headers" -> sent.headers = headers(each);
-                case "geo" -> sent.geo = geo(object(each));
-                case "capture" -> capture = capture(object(each));
+        for (LazyJsonValue field : record.members()) {
+            switch (field.isNull() ? "" : field.name()) {
+                case "time_ms" -> rawRecord.timeMillis = number(field);
+                case "duration_ms" -> rawRecord.durationMillis = number(field);
+                case "status" -> rawRecord.status = number(field);
+                case "request_bytes" -> rawRecord.requestBytes = number(field);
+                case "response_bytes" -> rawRecord.responseBytes = number(field);
+                case "headers" -> rawRecord.headers = headers(field);
+                case "geo" -> rawRecord.geo = geo(requireObject(field));
+                case "capture" -> capture = capture(requireObject(field));
                 case "method",
                         "path",
                         "endpoint",
@@ -98,11 +98,11 @@ final class RequestRecordJsonDecoder {
                         "user",
                         "version",
                         "stage",
-                        "ip" -> sent.texts.put(each.name(), text(each));
+                        "ip" -> rawRecord.texts.put(field.name(), text(field));
                 default -> {}
             }
         }
-        batch.add(sent.toRecord(nowMillis, geoLocator), capture);
+        batch.add(rawRecord.toRecord(nowMillis, geoLocator), capture);
     }
 
     private static GeoLocation geo(LazyJsonValue geo) {
@@ -117,10 +117,10 @@ final class RequestRecordJsonDecoder {
 
     private HttpCapture capture(LazyJsonValue capture) {
         // A character takes up to two bytes.
-        batch.take(CAPTURE_BYTES + 2L * capture.length());
+        batch.reserveHeap(CAPTURE_OVERHEAD_BYTES + 2L * capture.length());
         Map<String, String> headers = headers(capture.member("headers"));
         Map<String, String> responseHeaders = headers(capture.member("response_headers"));
-        batch.take((long) HEADER_BYTES * (headers.size() + responseHeaders.size()));
+        batch.reserveHeap((long) HEADER_OVERHEAD_BYTES * (headers.size() + responseHeaders.size()));
         String query = text(capture, "query");
         return new HttpCapture(
                 query.startsWith("?") ? query.substring(1) : query,
@@ -137,25 +137,25 @@ final class RequestRecordJsonDecoder {
         if (!List.of("", "text", "base64").contains(encoding)) {
             throw ExtensionRequest.invalid(name + "_encoding must be text or base64");
         }
-        boolean isCut = text(capture, name + "_truncated").equals("true")
+        boolean isTruncated = text(capture, name + "_truncated").equals("true")
                 || (body != null && body.length() > IngestTextDecoder.BYTES_MAX);
-        return new HttpCapture.Body(body == null ? "" : body.text(), encoding.equals("base64"), isCut);
+        return new HttpCapture.Body(body == null ? "" : body.text(), encoding.equals("base64"), isTruncated);
     }
 
     /** The values of a repeated header can be an array. Too many headers do not reject the record: a client could hide that way. */
     private static Map<String, String> headers(@Nullable LazyJsonValue object) {
         Map<String, String> headers = new LinkedHashMap<>();
         int count = 0;
-        for (LazyJsonValue each :
-                object == null ? List.<LazyJsonValue>of() : object(object).members()) {
-            for (LazyJsonValue value : each.isArray() ? each.elements() : List.of(each)) {
+        for (LazyJsonValue field :
+                object == null ? List.<LazyJsonValue>of() : requireObject(object).members()) {
+            for (LazyJsonValue value : field.isArray() ? field.elements() : List.of(field)) {
                 if (++count > HEADERS_MAX) {
                     return headers;
                 }
                 if (!value.isNull()) {
                     headers.merge(
-                            each.name().toLowerCase(Locale.ROOT),
-                            TextTruncation.cut(value.text(), HEADER_CHARS_MAX),
+                            field.name().toLowerCase(Locale.ROOT),
+                            TextTruncation.truncate(value.text(), HEADER_CHARS_MAX),
                             (first, next) -> first + ", " + next);
                 }
             }
@@ -163,7 +163,7 @@ final class RequestRecordJsonDecoder {
         return headers;
     }
 
-    private static LazyJsonValue object(LazyJsonValue value) {
+    private static LazyJsonValue requireObject(LazyJsonValue value) {
         if (!value.isObject()) {
             throw ExtensionRequest.invalid(value.name() + " must be an object");
         }
@@ -185,8 +185,8 @@ final class RequestRecordJsonDecoder {
 
     private static double number(LazyJsonValue value) {
         try {
-            return value.fraction();
-        } catch (SynapException other) {
+            return value.doubleValue();
+        } catch (SynapException e) {
             throw ExtensionRequest.invalid(value.name() + " must be a number");
         }
     }

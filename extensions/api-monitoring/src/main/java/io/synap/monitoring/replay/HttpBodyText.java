@@ -43,19 +43,19 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
     }
 
     /** Decompresses gzip and deflate, whatever the headers say, and never more than the limit. */
-    static HttpBodyText of(byte[] sent, boolean truncated, String contentType, int bytesMax) {
-        ByteArrayOutputStream plain = new ByteArrayOutputStream();
-        boolean isCut = truncated;
-        try (InputStream in = open(sent)) {
+    static HttpBodyText of(byte[] rawBody, boolean truncated, String contentType, int bytesMax) {
+        ByteArrayOutputStream decompressed = new ByteArrayOutputStream();
+        boolean isTruncated = truncated;
+        try (InputStream in = open(rawBody)) {
             byte[] chunk = new byte[4096];
-            for (int count = 0; count >= 0 && plain.size() <= bytesMax; count = in.read(chunk)) {
-                plain.write(chunk, 0, count);
+            for (int count = 0; count >= 0 && decompressed.size() <= bytesMax; count = in.read(chunk)) {
+                decompressed.write(chunk, 0, count);
             }
-        } catch (IOException damaged) {
-            isCut = true;
+        } catch (IOException e) {
+            isTruncated = true;
         }
-        isCut |= plain.size() > bytesMax;
-        String bytes = TextTruncation.cut(plain.toString(StandardCharsets.ISO_8859_1), bytesMax);
+        isTruncated |= decompressed.size() > bytesMax;
+        String bytes = TextTruncation.truncate(decompressed.toString(StandardCharsets.ISO_8859_1), bytesMax);
         List<Part> parts = parts(bytes, contentType);
         StringBuilder text = new StringBuilder();
         for (Part part : parts) {
@@ -64,16 +64,16 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
                     .append(
                             isEncoded
                                     ? BINARY
-                                    : decode(part.content(), part.type(), isCut).orElse(BINARY))
+                                    : decode(part.content(), part.type(), isTruncated).orElse(BINARY))
                     .append(part.end());
         }
-        Optional<String> decoded = parts.isEmpty() ? decode(bytes, contentType, isCut) : Optional.of(text.toString());
-        return new HttpBodyText(decoded.orElse(""), isCut, decoded.isEmpty());
+        Optional<String> decoded = parts.isEmpty() ? decode(bytes, contentType, isTruncated) : Optional.of(text.toString());
+        return new HttpBodyText(decoded.orElse(""), isTruncated, decoded.isEmpty());
     }
 
-    private static InputStream open(byte[] sent) throws IOException {
-        int magic = sent.length < 2 ? 0 : ByteBuffer.wrap(sent).getChar();
-        InputStream in = new ByteArrayInputStream(sent);
+    private static InputStream open(byte[] rawBody) throws IOException {
+        int magic = rawBody.length < 2 ? 0 : ByteBuffer.wrap(rawBody).getChar();
+        InputStream in = new ByteArrayInputStream(rawBody);
         return switch (magic) {
             case 0x1f8b -> DecompressingInputStream.gzip(in);
             case 0x7801, 0x789c, 0x78da -> DecompressingInputStream.zlib(in);
@@ -82,11 +82,11 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
     }
 
     /** @param bytes one character for each */
-    private static Optional<String> decode(String bytes, String contentType, boolean isCut) {
+    private static Optional<String> decode(String bytes, String contentType, boolean isTruncated) {
         CharBuffer text = CharBuffer.allocate(bytes.length());
         boolean isInvalid = StandardCharsets.UTF_8
                 .newDecoder()
-                .decode(StandardCharsets.ISO_8859_1.encode(bytes), text, !isCut)
+                .decode(StandardCharsets.ISO_8859_1.encode(bytes), text, !isTruncated)
                 .isError();
         boolean isBinary = isInvalid
                 || CONTROL.matcher(text.flip()).find()
@@ -98,16 +98,16 @@ record HttpBodyText(String text, boolean truncated, boolean binary) {
     static List<Part> parts(String body, String contentType) {
         Matcher boundary = BOUNDARY.matcher(contentType);
         // A sender may have left out the header.
-        String first = body.startsWith("--") ? body.lines().findFirst().orElse("") : "";
-        String delimiter = boundary.find() ? "--" + boundary.group(1).strip() : first;
+        String firstLine = body.startsWith("--") ? body.lines().findFirst().orElse("") : "";
+        String delimiter = boundary.find() ? "--" + boundary.group(1).strip() : firstLine;
         boolean hasParts = delimiter.length() > 2
                 && delimiter.length() < 256
                 && body.contains(delimiter)
                 && body.toLowerCase(Locale.ROOT).contains("\ncontent-");
         List<Part> parts = new ArrayList<>();
         for (String part : hasParts ? body.split("(?<=\n)(?=" + Pattern.quote(delimiter) + ")", -1) : new String[0]) {
-            Matcher empty = EMPTY_LINE.matcher(part);
-            int start = part.startsWith(delimiter) && empty.find() ? empty.end() : 0;
+            Matcher emptyLine = EMPTY_LINE.matcher(part);
+            int start = part.startsWith(delimiter) && emptyLine.find() ? emptyLine.end() : 0;
             int end = Math.max(start, part.length() - (part.endsWith("\r\n") ? 2 : part.endsWith("\n") ? 1 : 0));
             parts.add(new Part(part.substring(0, start), part.substring(start, end), part.substring(end)));
         }

@@ -59,23 +59,23 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     private final RandomGenerator random;
 
     /** By the id of a project and the time of its creation. */
-    private final Map<Map.Entry<String, Long>, Tally> tallies = new ConcurrentHashMap<>();
+    private final Map<Map.Entry<String, Long>, ProjectState> projectStates = new ConcurrentHashMap<>();
 
-    private final class Tally {
+    private final class ProjectState {
         final HttpReplayCounters.Captures counts = new HttpReplayCounters.Captures();
         volatile @Nullable String lastError;
         private double tokens;
-        private long filledMillis;
+        private long lastRefillMillis;
 
         synchronized boolean takeToken() {
             long now = store.nowMillis();
-            double seconds = Math.max(0, now - filledMillis) / 1000.0;
+            double seconds = Math.max(0, now - lastRefillMillis) / 1000.0;
             int rate = settings.snapshotsPerSecond();
             tokens = Math.min(rate * BURST_SECONDS, tokens + seconds * rate);
-            filledMillis = now;
-            boolean hasOne = tokens >= 1;
-            tokens -= hasOne ? 1 : 0;
-            return hasOne;
+            lastRefillMillis = now;
+            boolean hasToken = tokens >= 1;
+            tokens -= hasToken ? 1 : 0;
+            return hasToken;
         }
 
         synchronized void charge(int bytes) {
@@ -98,50 +98,50 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     /** Returns when the snapshots are on disk. A failure only counts, because a sender that repeats its batch repeats the records. */
     @Override
     public void accept(String project, List<HttpCapture.Captured> captures) {
-        Tally tally;
+        ProjectState projectState;
         try {
-            tally = tally(project);
-        } catch (SynapException | SynapClientException unreadable) {
+            projectState = projectState(project);
+        } catch (SynapException | SynapClientException e) {
             counters.captures.failed.add(captures.size());
             return;
         }
-        int left = captures.size();
+        int remaining = captures.size();
         try {
             RequestCapturePolicy policy = RequestCapturePolicy.of(store, project);
             List<NewEvent<byte[]>> events = new ArrayList<>();
             int bytes = 0;
-            for (HttpCapture.Captured each : captures) {
-                boolean isChosen = !each.capture().headers().containsKey(HttpReplayRequest.MARKER)
-                        && policy.chooses(each.record(), random.nextDouble());
-                if (isChosen && tally.takeToken()) {
-                    events.add(NewEvent.of(StoredHttpCapture.redacted(each, HttpRedactor.of(store, settings))));
+            for (HttpCapture.Captured captured : captures) {
+                boolean isSampled = !captured.capture().headers().containsKey(HttpReplayRequest.REPLAY_HEADER)
+                        && policy.shouldKeep(captured.record(), random.nextDouble());
+                if (isSampled && projectState.takeToken()) {
+                    events.add(NewEvent.of(StoredHttpCapture.redactAndEncode(captured, HttpRedactor.of(store, settings))));
                     bytes += events.getLast().data().length;
-                    tally.charge(events.getLast().data().length);
+                    projectState.charge(events.getLast().data().length);
                 } else {
-                    tally.count(counts -> isChosen ? counts.dropped : counts.skipped, 1);
-                    left--;
+                    projectState.count(counts -> isSampled ? counts.dropped : counts.skipped, 1);
+                    remaining--;
                 }
                 if (!events.isEmpty()
-                        && (events.size() == Math.min(left, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
-                    prepare(project).durable().publishAll(events);
-                    tally.count(counts -> counts.stored, events.size());
-                    left -= events.size();
+                        && (events.size() == Math.min(remaining, WRITE_EVENTS_MAX) || bytes >= WRITE_BYTES_MAX)) {
+                    ensureRoom(project).durable().publishAll(events);
+                    projectState.count(counts -> counts.stored, events.size());
+                    remaining -= events.size();
                     events = new ArrayList<>();
                     bytes = 0;
                 }
             }
-        } catch (SynapException | SynapClientException refused) {
-            tally.count(counts -> counts.failed, left);
-            tally.lastError = String.valueOf(refused.getMessage());
+        } catch (SynapException | SynapClientException e) {
+            projectState.count(counts -> counts.failed, remaining);
+            projectState.lastError = String.valueOf(e.getMessage());
         }
     }
 
-    private Tally tally(String project) {
+    private ProjectState projectState(String project) {
         Map.Entry<String, Long> key = key(project);
-        if (!tallies.containsKey(key)) {
-            tallies.keySet().removeIf(other -> !other.equals(key(other.getKey())));
+        if (!projectStates.containsKey(key)) {
+            projectStates.keySet().removeIf(other -> !other.equals(key(other.getKey())));
         }
-        return tallies.computeIfAbsent(key, _ -> new Tally());
+        return projectStates.computeIfAbsent(key, _ -> new ProjectState());
     }
 
     private Map.Entry<String, Long> key(String project) {
@@ -154,17 +154,17 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     }
 
     /** Creates the room or adjusts its retention, and returns it. */
-    private RoomHandle prepare(String project) {
+    private RoomHandle ensureRoom(String project) {
         LogProjectRooms rooms = store.rooms(project);
-        long ofProject = store.metadata().project(project).retentionMillis();
-        RoomSettings wanted = RoomSettings.unchanged()
+        long projectRetentionMillis = store.metadata().project(project).retentionMillis();
+        RoomSettings roomSettings = RoomSettings.unchanged()
                 .keepEvents(SNAPSHOTS_MAX)
                 .keepBytes(settings.retentionBytes())
                 .keepFor(Duration.ofMillis(
-                        Math.min(settings.retention().toMillis(), ofProject == 0 ? Long.MAX_VALUE : ofProject)))
+                        Math.min(settings.retention().toMillis(), projectRetentionMillis == 0 ? Long.MAX_VALUE : projectRetentionMillis)))
                 .compactByKey(false);
-        if (!rooms.snapshots().infoIfExists().map(RoomInfo::settings).equals(Optional.of(wanted))) {
-            store.metadata().addToProject(project, () -> rooms.snapshots().getOrCreate(wanted));
+        if (!rooms.snapshots().infoIfExists().map(RoomInfo::settings).equals(Optional.of(roomSettings))) {
+            store.metadata().addToProject(project, () -> rooms.snapshots().getOrCreate(roomSettings));
         }
         return rooms.snapshots();
     }
@@ -172,19 +172,19 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     /** A project's storage usage, and its capture counters in this process. */
     ObjectNode statistics(String project) {
         Optional<RoomInfo> room = store.rooms(project).snapshots().infoIfExists();
-        Tally tally = tally(project);
+        ProjectState projectState = projectState(project);
         return SnakeCaseJson.object()
                 .put("snapshots", room.map(RoomInfo::length).orElse(0L))
                 .put("bytes", room.map(RoomInfo::bytes).orElse(0L))
-                .put("stored", tally.counts.stored.sum())
-                .put("skipped", tally.counts.skipped.sum())
-                .put("dropped", tally.counts.dropped.sum())
-                .put("failed", tally.counts.failed.sum())
-                .put("last_error", tally.lastError);
+                .put("stored", projectState.counts.stored.sum())
+                .put("skipped", projectState.counts.skipped.sum())
+                .put("dropped", projectState.counts.dropped.sum())
+                .put("failed", projectState.counts.failed.sum())
+                .put("last_error", projectState.lastError);
     }
 
     /** The oldest first. */
-    Stream<StoredHttpCapture> all(String project) {
+    Stream<StoredHttpCapture> scan(String project) {
         LogProjectRooms rooms = new LogProjectRooms(store.client(), project);
         return rooms.snapshots()
                 .scan(ReadOptions.from(From.first()).limit(READ_EVENTS_MAX), READ_EVENTS_MAX)
@@ -204,8 +204,8 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
     StoredHttpCapture get(String id) {
         LogProjectRooms rooms = store.rooms(projectOf(id));
         String streamId = id.substring(rooms.project().length() + 1);
-        ReadOptions one = ReadOptions.from(From.streamId(streamId)).limit(1);
-        return rooms.snapshots().readIfExists(one).events().stream()
+        ReadOptions options = ReadOptions.from(From.streamId(streamId)).limit(1);
+        return rooms.snapshots().readIfExists(options).events().stream()
                 .filter(event -> event.streamId().equals(streamId))
                 .map(event -> new StoredHttpCapture(rooms.project(), event))
                 .findFirst()
@@ -231,10 +231,10 @@ public final class HttpCaptureStore implements HttpCapture.Sink {
      * @return each with {@code id}, and with the fields of its record; the id of that is {@code request_id}
      */
     public List<ObjectNode> find(String project, String correlationId, Set<String> requestIds, int limit) {
-        return all(project)
-                .filter(each -> (!each.text("request_id").isEmpty() && requestIds.contains(each.text("request_id")))
+        return scan(project)
+                .filter(snapshot -> (!snapshot.text("request_id").isEmpty() && requestIds.contains(snapshot.text("request_id")))
                         || (!correlationId.isEmpty()
-                                && List.of(each.text("correlation_id"), each.text("trace_id"))
+                                && List.of(snapshot.text("correlation_id"), snapshot.text("trace_id"))
                                         .contains(correlationId)))
                 .limit(limit)
                 .map(StoredHttpCapture::summary)

@@ -28,14 +28,14 @@ import java.util.stream.Stream;
  * so that it can be sent again. Confined to one thread.
  */
 final class HttpRedactor {
-    static final int PLACE_CHARS_MAX = 300;
+    static final int LOCATION_CHARS_MAX = 300;
 
-    private static final int PLACES_MAX = 100;
+    private static final int LOCATIONS_MAX = 100;
 
     /** Bounds the work for places that repeat. */
-    private static final int NOTES_MAX = 500;
+    private static final int LOCATION_REPORTS_MAX = 500;
 
-    private static final int RESULTS_MAX = 4096;
+    private static final int CACHE_ENTRIES_MAX = 4096;
     private static final int HEADERS_MAX = 100;
     private static final int HEADER_CHARS_MAX = 8192;
 
@@ -53,27 +53,27 @@ final class HttpRedactor {
             Pattern.compile("<([\\w:.-]++)[^<>]*+(?<!/)>\\s*+(?:<!\\[CDATA\\[)?+((?<=CDATA\\[)[^\\]]++|[^<]++)"),
             Pattern.compile("\\bname=[\"']([^\"'<>]{1,100})[\"'][^<>]{0,200}?\\b(?:value|content)=[\"']([^\"']++)"));
 
-    private final TextRedactor redaction;
+    private final TextRedactor textRedactor;
     private final int bytesMax;
-    private final Set<String> places = new LinkedHashSet<>();
+    private final Set<String> locations = new LinkedHashSet<>();
 
     /** Of the present pass, by name and value. The names of JSON repeat, and a search costs far more than a lookup. */
-    private final Map<List<String>, String> results = new HashMap<>();
+    private final Map<List<String>, String> cache = new HashMap<>();
 
-    private int notes;
+    private int locationReports;
 
     HttpRedactor(RedactionSettings settings, int bodyBytesMax) {
         this(new TextRedactor(settings), bodyBytesMax);
     }
 
-    private HttpRedactor(TextRedactor redaction, int bodyBytesMax) {
-        this.redaction = redaction;
+    private HttpRedactor(TextRedactor textRedactor, int bodyBytesMax) {
+        this.textRedactor = textRedactor;
         this.bytesMax = bodyBytesMax;
     }
 
     /** One that knows the same secrets, and has places of its own. */
     HttpRedactor sibling() {
-        return new HttpRedactor(redaction, bytesMax);
+        return new HttpRedactor(textRedactor, bytesMax);
     }
 
     static HttpRedactor of(LogProjectStore store, HttpReplaySettings settings) {
@@ -84,7 +84,7 @@ final class HttpRedactor {
     }
 
     /** Finds the placeholders of these kinds, and those of a service that redacts its captures itself. */
-    static Pattern placeholders(Collection<String> kinds) {
+    static Pattern placeholderPattern(Collection<String> kinds) {
         return Pattern.compile(kinds.stream()
                 .map(kind -> "|" + Pattern.quote(kind))
                 .collect(Collectors.joining("", "(?:\\[|%5B)(?:secret|binary|(?i:redacted)", ")(?:-\\d+)?(?:]|%5D)")));
@@ -92,35 +92,35 @@ final class HttpRedactor {
 
     /** The kinds of the placeholders so far. */
     List<String> kinds() {
-        return List.copyOf(redaction.counts().keySet());
+        return List.copyOf(textRedactor.counts().keySet());
     }
 
     /** Such as {@code /headers/cookie} or {@code /body/user/password}. Beyond the first hundred they name only the part. */
-    List<String> places() {
-        return List.copyOf(places);
+    List<String> locations() {
+        return List.copyOf(locations);
     }
 
     /** Notes the secrets of headers, so that they are also found where nothing marks them. */
-    void learn(Map<String, String> headers) {
+    void learnSecrets(Map<String, String> headers) {
         headers.forEach((name, value) -> {
             if (SecretFieldFinder.isSecret(name) && value.length() <= HEADER_CHARS_MAX) {
-                var _ = redaction.apply(name, value);
-                var _ = redaction.apply(name, value.substring(value.indexOf(' ') + 1));
-                LONG_COOKIE.matcher(value).results().forEach(cookie -> redaction.apply(name, cookie.group(1)));
+                var _ = textRedactor.apply(name, value);
+                var _ = textRedactor.apply(name, value.substring(value.indexOf(' ') + 1));
+                LONG_COOKIE.matcher(value).results().forEach(cookie -> textRedactor.apply(name, cookie.group(1)));
             }
         });
     }
 
     /** Repeats a redaction that has found further secrets, because they can also stand before the name that marks them. */
-    <T> T thoroughly(Supplier<T> redact) {
-        Map<String, Integer> known = redaction.counts();
-        results.clear();
+    <T> T redactInTwoPasses(Supplier<T> redact) {
+        Map<String, Integer> countsBefore = textRedactor.counts();
+        cache.clear();
         T first = redact.get();
-        results.clear();
-        return redaction.counts().equals(known) ? first : redact.get();
+        cache.clear();
+        return textRedactor.counts().equals(countsBefore) ? first : redact.get();
     }
 
-    HttpBodyText read(byte[] body, boolean truncated, Map<String, String> headers) {
+    HttpBodyText decodeBody(byte[] body, boolean truncated, Map<String, String> headers) {
         return HttpBodyText.of(body, truncated, headers.getOrDefault("content-type", ""), readBytesMax());
     }
 
@@ -129,153 +129,153 @@ final class HttpRedactor {
     }
 
     /** @param prefix of the names of its places */
-    RedactedHttpMessage message(String prefix, Map<String, String> headers, HttpBodyText body) {
-        Map<String, String> shown = new TreeMap<>();
+    RedactedHttpMessage redactMessage(String prefix, Map<String, String> headers, HttpBodyText body) {
+        Map<String, String> redactedHeaders = new TreeMap<>();
         headers.entrySet().stream().limit(HEADERS_MAX).forEach(header -> {
-            String place = "/" + prefix + "headers/" + header.getKey();
+            String location = "/" + prefix + "headers/" + header.getKey();
             String value = header.getValue();
             // JSON with half a surrogate pair in a name cannot be read again.
-            shown.put(
-                    text(place, TextTruncation.cut(InvisibleCharacterFilter.of(header.getKey()), PLACE_CHARS_MAX)),
-                    noted(place, value, value.length() > HEADER_CHARS_MAX ? "[redacted]" : header(header)));
+            redactedHeaders.put(
+                    redactText(location, TextTruncation.truncate(InvisibleCharacterFilter.strip(header.getKey()), LOCATION_CHARS_MAX)),
+                    recordIfChanged(location, value, value.length() > HEADER_CHARS_MAX ? "[redacted]" : redactHeader(header)));
         });
-        String text = body("/" + prefix + "body", body.text(), headers.getOrDefault("content-type", ""), true);
-        boolean isCut = body.truncated() || body.text().getBytes(StandardCharsets.UTF_8).length > bytesMax;
-        return new RedactedHttpMessage(shown, isCut ? start(text) : text, isCut, body.binary());
+        String text = redactBody("/" + prefix + "body", body.text(), headers.getOrDefault("content-type", ""), true);
+        boolean isTruncated = body.truncated() || body.text().getBytes(StandardCharsets.UTF_8).length > bytesMax;
+        return new RedactedHttpMessage(redactedHeaders, isTruncated ? truncateToLimit(text) : text, isTruncated, body.binary());
     }
 
-    private String start(String text) {
+    private String truncateToLimit(String text) {
         CharBuffer rest = CharBuffer.wrap(text);
         var _ = StandardCharsets.UTF_8.newEncoder().encode(rest, ByteBuffer.allocate(bytesMax), true);
         return text.substring(0, rest.position());
     }
 
-    private String header(Map.Entry<String, String> header) {
+    private String redactHeader(Map.Entry<String, String> header) {
         String value = header.getValue();
         String[] url = value.split("\\?", 2);
         boolean isUrl =
                 (value.startsWith("/") || value.contains("://")) && !SecretFieldFinder.isSecret(header.getKey());
-        return field(
-                header.getKey(), isUrl ? segments(url[0]) + (url.length == 1 ? "" : "?" + pairs("", url[1])) : value);
+        return redactField(
+                header.getKey(), isUrl ? redactSegments(url[0]) + (url.length == 1 ? "" : "?" + redactParameters("", url[1])) : value);
     }
 
-    String text(String place, String text) {
-        return noted(place, text, field("", text));
+    String redactText(String location, String text) {
+        return recordIfChanged(location, text, redactField("", text));
     }
 
-    String path(String place, String path) {
-        return noted(place, path, field("", segments(path)));
+    String redactPath(String location, String path) {
+        return recordIfChanged(location, path, redactField("", redactSegments(path)));
     }
 
     /** A segment can be percent-encoded, or a secret that is known from elsewhere. */
-    private String segments(String path) {
+    private String redactSegments(String path) {
         return Stream.of(path.split("/", -1))
                 .map(segment -> {
-                    String plain = PercentEncoding.decode(segment);
-                    String shown = field("", plain);
-                    return shown.equals(plain) ? segment : PercentEncoding.encodeForm(shown);
+                    String decoded = PercentEncoding.decode(segment);
+                    String redactedValue = redactField("", decoded);
+                    return redactedValue.equals(decoded) ? segment : PercentEncoding.encodeForm(redactedValue);
                 })
                 .collect(Collectors.joining("/"));
     }
 
     /** A query or a form. */
-    String pairs(String place, String text) {
-        StringJoiner all = new StringJoiner("&");
+    String redactParameters(String location, String text) {
+        StringJoiner result = new StringJoiner("&");
         for (String pair : text.split("&", -1)) {
             String[] parts = pair.split("=", 2);
             String name = PercentEncoding.decodeForm(parts[0]);
             String value = parts.length == 1 ? "" : PercentEncoding.decodeForm(parts[1]);
-            String shownName = field("", name);
-            String shown = named(name, value);
-            String redacted = shown.equals(value) && shownName.equals(name)
+            String redactedName = redactField("", name);
+            String redactedValue = redactParameterValue(name, value);
+            String redacted = redactedValue.equals(value) && redactedName.equals(name)
                     ? pair
-                    : (shownName.equals(name) ? parts[0] : PercentEncoding.encodeForm(shownName))
-                            + (parts.length == 1 ? "" : "=" + PercentEncoding.encodeForm(shown));
-            all.add(place.isEmpty() ? redacted : noted(place + "/" + name, pair, redacted));
+                    : (redactedName.equals(name) ? parts[0] : PercentEncoding.encodeForm(redactedName))
+                            + (parts.length == 1 ? "" : "=" + PercentEncoding.encodeForm(redactedValue));
+            result.add(location.isEmpty() ? redacted : recordIfChanged(location + "/" + name, pair, redacted));
         }
-        return all.toString();
+        return result.toString();
     }
 
     /** Some names, such as {@code key} and {@code user[pwd]}, are secret only as parameters. */
-    private String named(String name, String value) {
+    private String redactParameterValue(String name, String value) {
         String probe = "?" + name + "=x";
         boolean isSecret = (name.equals("key") || name.equals("code") || name.endsWith("]"))
-                && !field("", probe).equals(probe);
-        return field(isSecret ? "secret" : name, value);
+                && !redactField("", probe).equals(probe);
+        return redactField(isSecret ? "secret" : name, value);
     }
 
     /** The content decides, because a Content-Type is often wrong. */
-    private String body(String place, String text, String contentType, boolean canHaveParts) {
+    private String redactBody(String location, String text, String contentType, boolean canHaveParts) {
         List<HttpBodyText.Part> parts = canHaveParts ? HttpBodyText.parts(text, contentType) : List.of();
         if (!parts.isEmpty()) {
-            return parts.stream().map(part -> part(place, part)).collect(Collectors.joining());
+            return parts.stream().map(part -> redactPart(location, part)).collect(Collectors.joining());
         }
         String start = text.stripLeading();
         if (start.startsWith("{") || start.startsWith("[")) {
-            return JsonRedactor.redact(this, place, text);
+            return JsonRedactor.redact(this, location, text);
         }
         if (start.startsWith("<")) {
-            return text(place, markup(place, text));
+            return redactText(location, redactMarkup(location, text));
         }
         // A value of a form that is not encoded can contain an ampersand, so the whole is searched too.
-        return text(
-                place, contentType.contains("urlencoded") || FORM.matcher(text).matches() ? pairs(place, text) : text);
+        return redactText(
+                location, contentType.contains("urlencoded") || FORM.matcher(text).matches() ? redactParameters(location, text) : text);
     }
 
-    private String part(String place, HttpBodyText.Part part) {
-        Matcher named = PART_NAME.matcher(part.head());
-        String name = named.find() ? named.group(1) : "";
-        String here = name.isEmpty() ? place : place + "/" + name;
-        String content = noted(here, part.content(), named(name, body(here, part.content(), part.type(), false)));
+    private String redactPart(String location, HttpBodyText.Part part) {
+        Matcher nameMatcher = PART_NAME.matcher(part.head());
+        String name = nameMatcher.find() ? nameMatcher.group(1) : "";
+        String partLocation = name.isEmpty() ? location : location + "/" + name;
+        String content = recordIfChanged(partLocation, part.content(), redactParameterValue(name, redactBody(partLocation, part.content(), part.type(), false)));
         // The lines of a head keep their ends.
         return Stream.of(part.head().split("\r\n", -1))
-                        .map(line -> text(here, line))
+                        .map(line -> redactText(partLocation, line))
                         .collect(Collectors.joining("\r\n"))
                 + content
                 + part.end();
     }
 
-    private String markup(String place, String original) {
+    private String redactMarkup(String location, String original) {
         String text = original;
         for (Pattern pattern : MARKUP) {
             StringBuilder result = new StringBuilder();
             int copied = 0;
             for (Matcher match = pattern.matcher(text); match.find(); ) {
                 if (SecretFieldFinder.isSecret(match.group(1))) {
-                    result.append(text, copied, match.start(2)).append(field(match.group(1), match.group(2)));
+                    result.append(text, copied, match.start(2)).append(redactField(match.group(1), match.group(2)));
                     copied = match.end(2);
                 }
             }
             text = result.append(text, copied, text.length()).toString();
         }
-        return noted(place, original, text);
+        return recordIfChanged(location, original, text);
     }
 
     /** @param name empty if the value has none */
-    String field(String name, String value) {
-        if (results.size() == RESULTS_MAX) {
-            results.clear();
+    String redactField(String name, String value) {
+        if (cache.size() == CACHE_ENTRIES_MAX) {
+            cache.clear();
         }
-        return results.computeIfAbsent(List.of(name, value), _ -> {
-            String redacted = value.isEmpty() ? value : redaction.apply(name, value);
-            return redacted.equals(InvisibleCharacterFilter.of(value)) ? value : redacted;
+        return cache.computeIfAbsent(List.of(name, value), _ -> {
+            String redacted = value.isEmpty() ? value : textRedactor.apply(name, value);
+            return redacted.equals(InvisibleCharacterFilter.strip(value)) ? value : redacted;
         });
     }
 
-    private String noted(String place, String original, String redacted) {
+    private String recordIfChanged(String location, String original, String redacted) {
         if (!redacted.equals(original) || original.equals(HttpBodyText.BINARY)) {
-            note(place, () -> "");
+            recordLocation(location, () -> "");
         }
         return redacted;
     }
 
     /** A name in a place can be a secret itself. */
-    void note(String place, Supplier<String> below) {
-        places.add(
-                places.size() < PLACES_MAX && notes++ < NOTES_MAX
+    void recordLocation(String location, Supplier<String> suffix) {
+        locations.add(
+                locations.size() < LOCATIONS_MAX && locationReports++ < LOCATION_REPORTS_MAX
                         ? TextTruncation.abridge(
-                                field("", TextTruncation.cut(place + below.get(), 2 * PLACE_CHARS_MAX)),
-                                PLACE_CHARS_MAX)
-                        : "/" + place.split("/", 3)[1]);
+                                redactField("", TextTruncation.truncate(location + suffix.get(), 2 * LOCATION_CHARS_MAX)),
+                                LOCATION_CHARS_MAX)
+                        : "/" + location.split("/", 3)[1]);
     }
 }

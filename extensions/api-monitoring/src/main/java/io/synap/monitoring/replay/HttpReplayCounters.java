@@ -27,14 +27,14 @@ public final class HttpReplayCounters implements ExtensionMetrics {
     }
 
     @Override
-    public void collect(MetricScrapeSink to) {
-        to.counter("replay_captures_total", "Captures that services have offered, by result.", points -> {
+    public void collect(MetricScrapeSink sink) {
+        sink.counter("replay_captures_total", "Captures that services have offered, by result.", points -> {
             points.add(captures.stored, "result", "stored");
             points.add(captures.skipped, "result", "skipped");
             points.add(captures.dropped, "result", "dropped");
             points.add(captures.failed, "result", "failed");
         });
-        to.counter("replay_requests_total", "Replays of snapshots, by result.", points -> {
+        sink.counter("replay_requests_total", "Replays of snapshots, by result.", points -> {
             points.add(same, "result", "same");
             points.add(different, "result", "different");
             points.add(refused, "result", "refused");

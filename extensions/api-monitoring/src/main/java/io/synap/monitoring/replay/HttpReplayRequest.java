@@ -27,20 +27,20 @@ import java.util.stream.Collectors;
 /** The request of a replay: a snapshot with the changes of the caller. Confined to one thread. */
 final class HttpReplayRequest {
     /** Tells a service that a request is a replay. Its value is the id of the snapshot. */
-    static final String MARKER = "x-synap-replay";
+    static final String REPLAY_HEADER = "x-synap-replay";
 
-    private static final int CHANGES_MAX = 100;
+    private static final int OVERRIDES_MAX = 100;
     private static final int TEXT_CHARS_MAX = 16_384;
     private static final int PATH_CHARS_MAX = 4096;
     private static final int BODY_BYTES_MAX = 1 << 20;
 
     /** They belong to one connection, or could lead to another host or path than the one that was checked. */
-    private static final Pattern RESERVED = Pattern.compile(":.*|host|content-length|connection|keep-alive|te|trailer"
+    private static final Pattern RESERVED_HEADERS = Pattern.compile(":.*|host|content-length|connection|keep-alive|te|trailer"
             + "|transfer-encoding|upgrade|expect|http2-settings|proxy-.*|x-(?:original|rewrite|forwarded)-ur[il]"
-            + "|x-forwarded-(?:host|prefix)|forwarded|" + MARKER);
+            + "|x-forwarded-(?:host|prefix)|forwarded|" + REPLAY_HEADER);
 
     /** They describe the way or the encoding of the original request, and are sent only if the caller sets them. */
-    private static final Pattern OUTDATED = Pattern.compile("accept-encoding|content-encoding|content-md5"
+    private static final Pattern STALE_HEADERS = Pattern.compile("accept-encoding|content-encoding|content-md5"
             + "|(?:content-|repr-)?digest|via|x-forwarded-.*|x-real-ip|traceparent|tracestate"
             + "|x-(?:request|correlation|causation)-id");
 
@@ -58,27 +58,27 @@ final class HttpReplayRequest {
 
     private final ExtensionRequest request;
     private final Pattern placeholder;
-    private final String choice;
+    private final String placeholderMode;
     private final List<String> unresolved = new ArrayList<>();
 
     /** @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED */
-    HttpReplayRequest(StoredHttpCapture snapshot, ExtensionRequest request) {
+    HttpReplayRequest(StoredHttpCapture httpCapture, ExtensionRequest request) {
         this.request = request;
-        placeholder = HttpRedactor.placeholders(snapshot.content().kinds());
-        choice = request.text(REDACTED, "refuse");
-        if (!REDACTED.choices().contains(choice)) {
+        placeholder = HttpRedactor.placeholderPattern(httpCapture.content().kinds());
+        placeholderMode = request.text(REDACTED, "refuse");
+        if (!REDACTED.choices().contains(placeholderMode)) {
             throw ExtensionRequest.invalid("redacted must be refuse, omit or send");
         }
-        method = snapshot.text("method");
+        method = httpCapture.text("method");
         if (!TOKEN.matcher(method).matches() || method.matches("(?i)CONNECT|TRACE")) {
             throw ReplayTargetAllowlist.refused("the method " + method + " is not replayed");
         }
-        path = request.text(PATH, snapshot.text("path"), PATH_CHARS_MAX);
-        var _ = keeps("/path", path, false);
-        query = query(snapshot.content().query());
-        headers(snapshot.content().request().headers());
-        headers.put(MARKER, snapshot.id());
-        body = body(snapshot.content().request());
+        path = request.text(PATH, httpCapture.text("path"), PATH_CHARS_MAX);
+        var _ = checkPlaceholders("/path", path, false);
+        query = buildQuery(httpCapture.content().query());
+        buildHeaders(httpCapture.content().request().headers());
+        headers.put(REPLAY_HEADER, httpCapture.id());
+        body = buildBody(httpCapture.content().request());
         if (body.length == 0 && List.of("POST", "PUT", "PATCH").contains(method)) {
             // Some servers answer 411 without it.
             headers.put("content-length", "0");
@@ -91,36 +91,36 @@ final class HttpReplayRequest {
     }
 
     /** Whether a value is sent. */
-    private boolean keeps(String place, String value, boolean canBeOmitted) {
-        if (choice.equals("send") || !placeholder.matcher(value).find()) {
+    private boolean checkPlaceholders(String location, String value, boolean canBeOmitted) {
+        if (placeholderMode.equals("send") || !placeholder.matcher(value).find()) {
             return true;
         }
-        (canBeOmitted && choice.equals("omit") ? omitted : unresolved).add(place);
+        (canBeOmitted && placeholderMode.equals("omit") ? omitted : unresolved).add(location);
         return false;
     }
 
     /** A text replaces the query. An object sets parameters, and removes those that are null. */
-    private String query(String recorded) {
-        boolean isWhole = request.json(QUERY).isTextual();
-        Map<String, JsonNode> changes = isWhole ? Map.of() : changes(QUERY);
+    private String buildQuery(String recorded) {
+        boolean replacesQuery = request.json(QUERY).isTextual();
+        Map<String, JsonNode> overrides = replacesQuery ? Map.of() : parseOverrides(QUERY);
         List<String> pairs = new ArrayList<>();
-        Set<String> set = new HashSet<>();
-        for (String pair : (isWhole ? request.text(QUERY).replaceFirst("^\\?", "") : recorded).split("&", -1)) {
+        Set<String> appliedNames = new HashSet<>();
+        for (String pair : (replacesQuery ? request.text(QUERY).replaceFirst("^\\?", "") : recorded).split("&", -1)) {
             String name = nameOf(pair);
-            JsonNode change = changes.get(name);
-            if (change == null) {
+            JsonNode override = overrides.get(name);
+            if (override == null) {
                 pairs.add(pair);
-            } else if (set.add(name) && !change.isNull()) {
-                pairs.add(pair(name, change));
+            } else if (appliedNames.add(name) && !override.isNull()) {
+                pairs.add(pair(name, override));
             }
         }
-        changes.forEach((name, value) -> {
-            if (!set.contains(name) && !value.isNull()) {
+        overrides.forEach((name, value) -> {
+            if (!appliedNames.contains(name) && !value.isNull()) {
                 pairs.add(pair(name, value));
             }
         });
         return pairs.stream()
-                .filter(pair -> !pair.isEmpty() && keeps("/query/" + nameOf(pair), pair, true))
+                .filter(pair -> !pair.isEmpty() && checkPlaceholders("/query/" + nameOf(pair), pair, true))
                 .collect(Collectors.collectingAndThen(
                         Collectors.joining("&"),
                         text -> ExtensionRequest.checkLength("query", text, 4 * TEXT_CHARS_MAX)));
@@ -134,14 +134,14 @@ final class HttpReplayRequest {
         return PercentEncoding.encodeForm(name) + "=" + PercentEncoding.encodeForm(value.asText());
     }
 
-    private void headers(Map<String, String> recorded) {
-        List<String> ofConnection = List.of(
+    private void buildHeaders(Map<String, String> recorded) {
+        List<String> hopByHopHeaders = List.of(
                 recorded.getOrDefault("connection", "").toLowerCase(Locale.ROOT).split("\\s*,\\s*", -1));
         headers.putAll(recorded);
         headers.keySet()
-                .removeIf(name -> isReserved(name) || OUTDATED.matcher(name).matches() || ofConnection.contains(name));
-        changes(HEADERS).forEach((given, value) -> {
-            String name = given.toLowerCase(Locale.ROOT);
+                .removeIf(name -> isReserved(name) || STALE_HEADERS.matcher(name).matches() || hopByHopHeaders.contains(name));
+        parseOverrides(HEADERS).forEach((rawName, value) -> {
+            String name = rawName.toLowerCase(Locale.ROOT);
             if (value.isNull()) {
                 headers.remove(name);
             } else if (isReserved(name)) {
@@ -150,7 +150,7 @@ final class HttpReplayRequest {
                 headers.put(name, value.asText().strip());
             }
         });
-        headers.entrySet().removeIf(each -> !keeps("/headers/" + each.getKey(), each.getKey() + each.getValue(), true));
+        headers.entrySet().removeIf(header -> !checkPlaceholders("/headers/" + header.getKey(), header.getKey() + header.getValue(), true));
         headers.forEach((name, value) -> {
             if (!TOKEN.matcher(name).matches() || !HEADER_VALUE.matcher(value).matches()) {
                 throw ExtensionRequest.invalid("the header " + TextTruncation.abridge(name, 100)
@@ -161,50 +161,50 @@ final class HttpReplayRequest {
 
     /** Some servers read an underscore as a hyphen. */
     private static boolean isReserved(String name) {
-        return RESERVED.matcher(name.replace('_', '-')).matches();
+        return RESERVED_HEADERS.matcher(name.replace('_', '-')).matches();
     }
 
-    private Map<String, JsonNode> changes(Field field) {
-        JsonNode given = request.json(field);
+    private Map<String, JsonNode> parseOverrides(Field field) {
+        JsonNode json = request.json(field);
         if (request.has(field)
-                && (!given.isObject()
-                        || given.size() > CHANGES_MAX
-                        || !given.valueStream().allMatch(JsonNode::isValueNode))) {
-            throw ExtensionRequest.invalid(field + " must be an object of at most " + CHANGES_MAX + " texts or nulls");
+                && (!json.isObject()
+                        || json.size() > OVERRIDES_MAX
+                        || !json.valueStream().allMatch(JsonNode::isValueNode))) {
+            throw ExtensionRequest.invalid(field + " must be an object of at most " + OVERRIDES_MAX + " texts or nulls");
         }
-        Map<String, JsonNode> changes = new LinkedHashMap<>();
-        given.forEachEntry(changes::put);
-        changes.values()
+        Map<String, JsonNode> overrides = new LinkedHashMap<>();
+        json.forEachEntry(overrides::put);
+        overrides.values()
                 .forEach(value -> ExtensionRequest.checkLength("a value of " + field, value.asText(), TEXT_CHARS_MAX));
-        return changes;
+        return overrides;
     }
 
-    private byte[] body(RedactedHttpMessage recorded) {
-        JsonNode given = request.json(BODY);
+    private byte[] buildBody(RedactedHttpMessage recorded) {
+        JsonNode json = request.json(BODY);
         String encoding = request.text(BODY_ENCODING, "text");
-        if (!encoding.equals("text") && !(encoding.equals("base64") && !given.isContainerNode())) {
+        if (!encoding.equals("text") && !(encoding.equals("base64") && !json.isContainerNode())) {
             throw ExtensionRequest.invalid("body_encoding must be text, or base64 with a body that is a string");
         }
         if (!request.has(BODY) && (recorded.truncated() || recorded.binary())) {
             throw ReplayTargetAllowlist.refused("the snapshot does not have the whole body, because that is "
                     + (recorded.binary() ? "binary" : "cut") + "; give a body");
         }
-        if (request.has(BODY) && !given.isTextual()) {
+        if (request.has(BODY) && !json.isTextual()) {
             headers.putIfAbsent("content-type", "application/json");
         }
-        String text = !request.has(BODY) ? recorded.body() : given.isTextual() ? given.asText() : given.toString();
+        String text = !request.has(BODY) ? recorded.body() : json.isTextual() ? json.asText() : json.toString();
         byte[] bytes;
         try {
-            bytes = encoding.equals("text") || !given.isTextual()
+            bytes = encoding.equals("text") || !json.isTextual()
                     ? text.getBytes(StandardCharsets.UTF_8)
                     : Base64.getDecoder().decode(text);
-        } catch (IllegalArgumentException other) {
+        } catch (IllegalArgumentException e) {
             throw ExtensionRequest.invalid("body is not Base64");
         }
         if (request.has(BODY) && bytes.length > BODY_BYTES_MAX) {
             throw ExtensionRequest.invalid("body has at most " + BODY_BYTES_MAX + " bytes");
         }
-        var _ = keeps("/body", new String(bytes, StandardCharsets.UTF_8), false);
+        var _ = checkPlaceholders("/body", new String(bytes, StandardCharsets.UTF_8), false);
         return bytes;
     }
 }

@@ -22,92 +22,92 @@ final class JsonRedactor {
             .build();
 
     private final HttpRedactor redactor;
-    private final String place;
+    private final String location;
     private final String text;
     private final StringBuilder result = new StringBuilder();
-    private int copied;
+    private int copiedEnd;
 
     /** The end of the last whole token. */
-    private int read;
+    private int tokenEnd;
 
     /** The name that marks the next value as secret; empty if there is none. */
     private String secretName = "";
 
     /** The same for a field {@code value}, as in {@code {"name": "password", "value": "x"}}. */
-    private String announced = "";
+    private String siblingSecretName = "";
 
-    private JsonRedactor(HttpRedactor redactor, String place, String text) {
+    private JsonRedactor(HttpRedactor redactor, String location, String text) {
         this.redactor = redactor;
-        this.place = place;
+        this.location = location;
         this.text = text;
     }
 
-    static String redact(HttpRedactor redactor, String place, String text) {
-        return new JsonRedactor(redactor, place, text).redact();
+    static String redact(HttpRedactor redactor, String location, String text) {
+        return new JsonRedactor(redactor, location, text).redact();
     }
 
     private String redact() {
         try (JsonParser parser = FACTORY.createParser(text.toCharArray())) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.FIELD_NAME) {
-                    name(parser);
+                    redactName(parser);
                 } else {
-                    value(parser, token);
+                    redactValue(parser, token);
                 }
             }
-            return result.append(text, copied, text.length()).toString();
-        } catch (IOException malformed) {
-            int from = Math.max(read, copied);
-            result.append(text, copied, from);
+            return result.append(text, copiedEnd, text.length()).toString();
+        } catch (IOException e) {
+            int from = Math.max(tokenEnd, copiedEnd);
+            result.append(text, copiedEnd, from);
             if (secretName.isEmpty()) {
-                return result + redactor.text(place, text.substring(from));
+                return result + redactor.redactText(location, text.substring(from));
             }
             // The end of the value is not known.
-            redactor.note(place, () -> "/" + secretName);
+            redactor.recordLocation(location, () -> "/" + secretName);
             return result + ":\"[secret]";
         }
     }
 
-    private void name(JsonParser parser) throws IOException {
+    private void redactName(JsonParser parser) throws IOException {
         String name = parser.currentName();
         int start = (int) parser.currentTokenLocation().getCharOffset();
-        read = start + 1;
-        while (text.charAt(read) != '"') {
-            read += text.charAt(read) == '\\' ? 2 : 1;
+        tokenEnd = start + 1;
+        while (text.charAt(tokenEnd) != '"') {
+            tokenEnd += text.charAt(tokenEnd) == '\\' ? 2 : 1;
         }
-        read++;
-        replace(parser, start, name, redactor.field("", name));
-        secretName = SecretFieldFinder.isSecret(InvisibleCharacterFilter.of(name))
+        tokenEnd++;
+        replace(parser, start, name, redactor.redactField("", name));
+        secretName = SecretFieldFinder.isSecret(InvisibleCharacterFilter.strip(name))
                 ? name
-                : name.equals("value") ? announced : "";
+                : name.equals("value") ? siblingSecretName : "";
     }
 
-    private void value(JsonParser parser, JsonToken token) throws IOException {
+    private void redactValue(JsonParser parser, JsonToken token) throws IOException {
         int start = (int) parser.currentTokenLocation().getCharOffset();
         String value = parser.getText();
-        boolean isWhole = token.isStructStart() && !secretName.isEmpty();
-        if (isWhole) {
+        boolean isSecretContainer = token.isStructStart() && !secretName.isEmpty();
+        if (isSecretContainer) {
             parser.skipChildren();
         }
-        read = token == JsonToken.VALUE_STRING || isWhole
+        tokenEnd = token == JsonToken.VALUE_STRING || isSecretContainer
                 ? (int) parser.currentLocation().getCharOffset()
                 : start + value.length();
-        if (token == JsonToken.VALUE_STRING || token.isNumeric() || isWhole) {
-            value = isWhole ? text.substring(start, read) : value;
-            replace(parser, start, value, redactor.field(secretName, value));
+        if (token == JsonToken.VALUE_STRING || token.isNumeric() || isSecretContainer) {
+            value = isSecretContainer ? text.substring(start, tokenEnd) : value;
+            replace(parser, start, value, redactor.redactField(secretName, value));
         }
         if (token.isStructEnd() || "name".equals(parser.currentName()) || "key".equals(parser.currentName())) {
-            announced = SecretFieldFinder.isSecret(value) ? value : "";
+            siblingSecretName = SecretFieldFinder.isSecret(value) ? value : "";
         }
         secretName = "";
     }
 
     private void replace(JsonParser parser, int start, String original, String redacted) {
         if (!redacted.equals(original)) {
-            result.append(text, copied, start).append(TextNode.valueOf(redacted));
-            copied = read;
-            redactor.note(
-                    place, () -> parser.getParsingContext().pathAsPointer().toString());
+            result.append(text, copiedEnd, start).append(TextNode.valueOf(redacted));
+            copiedEnd = tokenEnd;
+            redactor.recordLocation(
+                    location, () -> parser.getParsingContext().pathAsPointer().toString());
         }
     }
 }

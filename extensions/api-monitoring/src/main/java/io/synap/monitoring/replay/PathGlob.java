@@ -31,19 +31,19 @@ record PathGlob(String text) {
     private static boolean matches(String pattern, String path) {
         boolean[] ends = new boolean[path.length() + 1];
         ends[0] = true;
-        boolean isAlive = true;
-        for (int at = 0; at < pattern.length() && isAlive; at++) {
-            char symbol = pattern.charAt(at);
+        boolean canMatch = true;
+        for (int index = 0; index < pattern.length() && canMatch; index++) {
+            char symbol = pattern.charAt(index);
             if (symbol == '*') {
-                boolean crosses = pattern.startsWith("**", at);
+                boolean crossesSegments = pattern.startsWith("**", index);
                 for (int n = 1; n < ends.length; n++) {
-                    ends[n] |= ends[n - 1] && (crosses || path.charAt(n - 1) != '/');
+                    ends[n] |= ends[n - 1] && (crossesSegments || path.charAt(n - 1) != '/');
                 }
             } else {
-                isAlive = false;
+                canMatch = false;
                 for (int n = ends.length - 1; n >= 0; n--) {
                     ends[n] = n > 0 && ends[n - 1] && path.charAt(n - 1) == symbol;
-                    isAlive |= ends[n];
+                    canMatch |= ends[n];
                 }
             }
         }

@@ -30,7 +30,7 @@ final class PercentEncoding {
     }
 
     /** Encodes what a path or a query must not contain, and leaves the rest as it is. */
-    static String legal(String text) {
+    static String encodeIllegalChars(String text) {
         return ILLEGAL.matcher(STRAY_PERCENT.matcher(text).replaceAll("%25")).replaceAll(run -> encode(run.group()));
     }
 }

@@ -24,12 +24,12 @@ final class ReplayTargetAllowlist {
     private static final Pattern PADDING = Pattern.compile("^ ++|(?<![. ])[. ]++$");
 
     private final AllowedHosts hosts;
-    private final List<PathGlob> blocked;
+    private final List<PathGlob> blockedPaths;
 
     ReplayTargetAllowlist(HttpReplaySettings settings) {
         hosts = new AllowedHosts("replay.allowed_hosts", settings.allowedHosts(), ErrorCode.REPLAY_REFUSED);
-        blocked = settings.blockedPaths().stream()
-                .map(pattern -> new PathGlob(normal(PercentEncoding.decode(pattern))))
+        blockedPaths = settings.blockedPaths().stream()
+                .map(pattern -> new PathGlob(normalize(PercentEncoding.decode(pattern))))
                 .toList();
     }
 
@@ -38,8 +38,8 @@ final class ReplayTargetAllowlist {
     }
 
     /** An allowed base URL, without a slash at its end. */
-    URI base(String target) {
-        URI url = AllowedHosts.url(target)
+    URI checkBaseUrl(String target) {
+        URI url = AllowedHosts.parseUrl(target)
                 .filter(text -> text.length() <= URL_CHARS_MAX && !text.contains("?") && !text.contains("#"))
                 .map(text -> URI.create(text.replaceFirst("/+$", "")))
                 .orElseThrow(() -> ExtensionRequest.invalid(
@@ -50,56 +50,56 @@ final class ReplayTargetAllowlist {
     }
 
     /** The path follows the host after a slash, so it cannot change the host. */
-    URI url(URI base, String path, String query) {
+    URI buildUrl(URI base, String path, String query) {
         if (!path.startsWith("/")) {
             throw refused("the path does not start with /");
         }
-        String legal = PercentEncoding.legal(path).replace("?", "%3F");
-        check(legal);
-        check(base.getRawPath() + legal);
-        return URI.create(base + legal + (query.isEmpty() ? "" : "?" + PercentEncoding.legal(query)));
+        String encodedPath = PercentEncoding.encodeIllegalChars(path).replace("?", "%3F");
+        checkPath(encodedPath);
+        checkPath(base.getRawPath() + encodedPath);
+        return URI.create(base + encodedPath + (query.isEmpty() ? "" : "?" + PercentEncoding.encodeIllegalChars(query)));
     }
 
     List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
-        return hosts.addresses(url, resolved);
+        return hosts.allowedAddresses(url, resolved);
     }
 
     /** Proxies and servers decode a path at different steps, so each form of it must pass. */
-    private void check(String path) {
-        Set<String> forms = new HashSet<>(Set.of(path));
+    private void checkPath(String path) {
+        Set<String> variants = new HashSet<>(Set.of(path));
         for (int i = 0; i <= DECODINGS_MAX; i++) {
-            for (String form : List.copyOf(forms)) {
-                forms.add(PercentEncoding.decode(form));
-                forms.add(PercentEncoding.decode(PARAMETERS.matcher(form).replaceAll("")));
+            for (String variant : List.copyOf(variants)) {
+                variants.add(PercentEncoding.decode(variant));
+                variants.add(PercentEncoding.decode(PARAMETERS.matcher(variant).replaceAll("")));
             }
         }
-        for (String form : forms) {
-            if (!forms.contains(PercentEncoding.decode(form)) || form.chars().anyMatch(Character::isISOControl)) {
+        for (String variant : variants) {
+            if (!variants.contains(PercentEncoding.decode(variant)) || variant.chars().anyMatch(Character::isISOControl)) {
                 throw refused("the path has a control character, or is percent-encoded too often");
             }
-            String normal = normal(form);
-            for (PathGlob pattern : blocked) {
-                if (pattern.covers(normal)) {
-                    throw refused("replay.blocked_paths has " + (pattern.text().isEmpty() ? "/" : pattern.text()));
+            String normalized = normalize(variant);
+            for (PathGlob pathGlob : blockedPaths) {
+                if (pathGlob.covers(normalized)) {
+                    throw refused("replay.blocked_paths has " + (pathGlob.text().isEmpty() ? "/" : pathGlob.text()));
                 }
             }
         }
     }
 
     /** Empty for the root. A step upwards is refused, because it could also leave the path of the target. */
-    private static String normal(String path) {
+    private static String normalize(String path) {
         String plain = Normalizer.normalize(path, Normalizer.Form.NFKC)
                 .toUpperCase(Locale.ROOT)
                 .toLowerCase(Locale.ROOT)
                 .replace('\\', '/');
-        StringBuilder normal = new StringBuilder();
+        StringBuilder normalized = new StringBuilder();
         for (String segment : PARAMETERS.matcher(plain).replaceAll("").split("/", -1)) {
             String name = PADDING.matcher(segment).replaceAll("");
             if (name.isEmpty() && segment.contains("..")) {
                 throw refused("the path has a segment '..'");
             }
-            normal.append(name.isEmpty() ? "" : "/" + name);
+            normalized.append(name.isEmpty() ? "" : "/" + name);
         }
-        return normal.toString();
+        return normalized.toString();
     }
 }

@@ -56,64 +56,64 @@ record RequestCapturePolicy(List<Rule> rules, String target, List<String> ignore
         return store.metadata().find(KIND, project, "").orElse(DEFAULT);
     }
 
-    /** @param chance a random number from 0 to below 1 */
-    boolean chooses(HttpRequestRecord record, double chance) {
+    /** @param random a random number from 0 to below 1 */
+    boolean shouldKeep(HttpRequestRecord record, double random) {
         return rules.stream()
                 .filter(rule -> rule.matches(record))
                 .findFirst()
-                .map(rule -> chance < rule.sample())
+                .map(rule -> random < rule.sample())
                 .orElse(rules.isEmpty());
     }
 
     /** With the settings that the request has. */
-    RequestCapturePolicy changed(ExtensionRequest request) {
+    RequestCapturePolicy updatedFrom(ExtensionRequest request) {
         return new RequestCapturePolicy(
-                request.has(RULES) ? rules(request) : rules,
+                request.has(RULES) ? parseRules(request) : rules,
                 request.text(TARGET, target),
-                request.has(IGNORE) ? ignored(request) : ignore);
+                request.has(IGNORE) ? parseIgnoredPaths(request) : ignore);
     }
 
     /** The argument {@code ignore}. */
-    static List<String> ignored(ExtensionRequest request) {
+    static List<String> parseIgnoredPaths(ExtensionRequest request) {
         return request.list(IGNORE, ITEMS_MAX).stream()
                 .map(text -> PathGlob.of("a path to ignore", text).text())
                 .toList();
     }
 
-    private static List<Rule> rules(ExtensionRequest request) {
-        JsonNode given = request.json(RULES);
-        if (!given.isArray() || given.size() > ITEMS_MAX || !given.valueStream().allMatch(JsonNode::isObject)) {
+    private static List<Rule> parseRules(ExtensionRequest request) {
+        JsonNode json = request.json(RULES);
+        if (!json.isArray() || json.size() > ITEMS_MAX || !json.valueStream().allMatch(JsonNode::isObject)) {
             throw ExtensionRequest.invalid("rules must be an array of at most " + ITEMS_MAX + " objects");
         }
-        return given.valueStream()
-                .map(each -> rule(request.with((ObjectNode) each)))
+        return json.valueStream()
+                .map(element -> parseRule(request.withArguments((ObjectNode) element)))
                 .toList();
     }
 
-    private static Rule rule(ExtensionRequest given) {
-        given.arguments().forEachEntry((name, _) -> {
+    private static Rule parseRule(ExtensionRequest ruleArguments) {
+        ruleArguments.arguments().forEachEntry((name, _) -> {
             if (!RULE_FIELDS.contains(name)) {
                 throw ExtensionRequest.invalid("a rule has only the fields " + String.join(", ", RULE_FIELDS));
             }
         });
-        String method = given.text(METHOD, "").replace(" ", "").toUpperCase(Locale.ROOT);
+        String method = ruleArguments.text(METHOD, "").replace(" ", "").toUpperCase(Locale.ROOT);
         if (!METHODS.matcher(method).matches()) {
             throw ExtensionRequest.invalid("method must be such as POST or POST,PUT");
         }
-        String status = given.has(STATUS) ? given.arguments().get("status").toString() : "";
+        String status = ruleArguments.has(STATUS) ? ruleArguments.arguments().get("status").toString() : "";
         status = status.replaceAll("[\" ]", "").toLowerCase(Locale.ROOT);
         if (!STATUSES.matcher(status).matches()) {
             throw ExtensionRequest.invalid("status must be such as 404, 5xx or 404,5xx");
         }
-        JsonNode sample = given.arguments().path("sample");
-        if (given.has(SAMPLE) && !(sample.isNumber() && sample.asDouble() >= 0 && sample.asDouble() <= 1)) {
+        JsonNode sample = ruleArguments.arguments().path("sample");
+        if (ruleArguments.has(SAMPLE) && !(sample.isNumber() && sample.asDouble() >= 0 && sample.asDouble() <= 1)) {
             throw ExtensionRequest.invalid("sample must be a number from 0 to 1");
         }
         return new Rule(
                 method,
-                PathGlob.of("path", given.text(REPLAY_PATH, "/**")).text(),
+                PathGlob.of("path", ruleArguments.text(REPLAY_PATH, "/**")).text(),
                 status,
-                given.integer(DURATION_MS_MIN, 0),
+                ruleArguments.integer(DURATION_MS_MIN, 0),
                 sample.asDouble(1));
     }
 }

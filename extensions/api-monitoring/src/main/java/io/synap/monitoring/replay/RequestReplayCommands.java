@@ -26,19 +26,19 @@ public final class RequestReplayCommands {
     private final HttpReplayCounters counters;
     private final HttpReplaySettings settings;
     private final LogProjectStore store;
-    private final HttpCaptureStore snapshots;
+    private final HttpCaptureStore captureStore;
     private final RequestReplayer replayer;
 
     public RequestReplayCommands(
             LogProjectStore store,
             HttpReplaySettings settings,
             HttpReplayCounters counters,
-            HttpCaptureStore snapshots,
+            HttpCaptureStore captureStore,
             HttpAndMailTransport outboundTransport) {
         this.settings = settings;
         this.counters = counters;
         this.store = store;
-        this.snapshots = snapshots;
+        this.captureStore = captureStore;
         this.replayer = new RequestReplayer(settings, outboundTransport);
     }
 
@@ -47,15 +47,15 @@ public final class RequestReplayCommands {
         handlers.add(
                 HttpReplayDescriptors.GET,
                 request -> ExtensionReply.of(
-                        snapshots.get(id(request, Permission.READ)).json()));
+                        captureStore.get(authorizedSnapshotId(request, Permission.READ)).json()));
         handlers.add(HttpReplayDescriptors.DELETE, this::delete);
         handlers.add(HttpReplayDescriptors.SEND, this::send);
-        handlers.add(HttpReplayDescriptors.GET_SETTINGS, request -> settings(request.project()));
+        handlers.add(HttpReplayDescriptors.GET_SETTINGS, request -> replyWithSettings(request.project()));
         handlers.add(HttpReplayDescriptors.CONFIGURE_COMMAND, this::configure);
     }
 
-    private static String id(ExtensionRequest request, Permission right) {
-        request.caller().require(right, HttpCaptureStore.projectOf(request.text(ID)));
+    private static String authorizedSnapshotId(ExtensionRequest request, Permission permission) {
+        request.caller().require(permission, HttpCaptureStore.projectOf(request.text(ID)));
         return request.text(ID);
     }
 
@@ -65,75 +65,75 @@ public final class RequestReplayCommands {
             throw ExtensionRequest.invalid("snapshots cannot be ordered by their query or their bodies");
         }
         // The filters come first, so that the rows of the page do not keep their bodies on the heap.
-        Predicate<StoredHttpCapture> filter = StoredHttpCapture.FIELDS.filter(request.arguments());
+        Predicate<StoredHttpCapture> filter = StoredHttpCapture.LIST_SCHEMA.filter(request.arguments());
         ObjectNode paging = request.arguments().deepCopy().retain("order_by", "order", "limit", "offset", "cursor");
-        try (ListHeap heap = new ListHeap(request)) {
-            return StoredHttpCapture.FIELDS.answer(
-                    request.with(paging),
-                    projects.stream().flatMap(snapshots::all).filter(filter).map(heap::keep),
+        try (ListHeapReservation heap = new ListHeapReservation(request)) {
+            return StoredHttpCapture.LIST_SCHEMA.query(
+                    request.withArguments(paging),
+                    projects.stream().flatMap(captureStore::scan).filter(filter).map(heap::retain),
                     StoredHttpCapture::summary);
         }
     }
 
     /** Counts what a list keeps for the heap of requests: all ids, and the summaries up to the end of its page. */
-    private static final class ListHeap implements AutoCloseable {
+    private static final class ListHeapReservation implements AutoCloseable {
         private static final int ID_BYTES = 128;
 
         private final ExtensionRequest.Heap heap;
         private int summariesLeft;
-        private long takenBytes;
+        private long reservedBytes;
 
-        ListHeap(ExtensionRequest request) {
+        ListHeapReservation(ExtensionRequest request) {
             heap = request.heap();
             summariesLeft = ListQuerySchema.offset(request) + ListQuerySchema.limit(request);
         }
 
-        StoredHttpCapture keep(StoredHttpCapture row) {
+        StoredHttpCapture retain(StoredHttpCapture row) {
             long bytes = ID_BYTES + (summariesLeft-- > 0 ? row.heapBytes() : 0);
-            if (!heap.take(bytes)) {
+            if (!heap.tryReserve(bytes)) {
                 throw new SynapException(
                         ErrorCode.OVERLOADED,
                         "the server has no memory for this list; retry later, add a filter, or page with the cursor");
             }
-            takenBytes += bytes;
+            reservedBytes += bytes;
             return row.withoutContent();
         }
 
         @Override
         public void close() {
-            heap.refund(takenBytes);
+            heap.refund(reservedBytes);
         }
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
-        String id = id(request, Permission.CONFIGURE);
-        snapshots.remove(id);
+        String id = authorizedSnapshotId(request, Permission.CONFIGURE);
+        captureStore.remove(id);
         request.caller().audit("replay.deleted", Map.of("project", HttpCaptureStore.projectOf(id), "snapshot", id));
         return ExtensionReply.deleted(id);
     }
 
     private ExtensionReply send(ExtensionRequest request) {
-        Map<String, String> facts = new HashMap<>();
+        Map<String, String> auditFields = new HashMap<>();
         try {
             String project = HttpCaptureStore.projectOf(request.text(ID));
-            facts.put("project", project);
-            facts.put("snapshot", request.text(ID));
+            auditFields.put("project", project);
+            auditFields.put("snapshot", request.text(ID));
             request.caller().requireReplay(project);
             ObjectNode result = replayer.replay(
-                    snapshots.get(id(request, Permission.READ)),
+                    captureStore.get(authorizedSnapshotId(request, Permission.READ)),
                     RequestCapturePolicy.of(store, project),
                     request,
                     HttpRedactor.of(store, settings),
-                    facts);
+                    auditFields);
             (result.at("/comparison/same_structure").asBoolean() ? counters.same : counters.different).increment();
-            request.caller().audit("replay.sent", facts);
+            request.caller().audit("replay.sent", auditFields);
             return ExtensionReply.of(result);
-        } catch (SynapException failure) {
-            boolean wasTried = failure.code() == ErrorCode.REPLAY_FAILED;
-            (wasTried ? counters.failed : counters.refused).increment();
-            facts.put("reason", HttpRedactor.of(store, settings).field("", String.valueOf(failure.getMessage())));
-            request.caller().audit(wasTried ? "replay.failed" : "replay.refused", facts);
-            throw failure;
+        } catch (SynapException e) {
+            boolean wasAttempted = e.code() == ErrorCode.REPLAY_FAILED;
+            (wasAttempted ? counters.failed : counters.refused).increment();
+            auditFields.put("reason", HttpRedactor.of(store, settings).redactField("", String.valueOf(e.getMessage())));
+            request.caller().audit(wasAttempted ? "replay.failed" : "replay.refused", auditFields);
+            throw e;
         }
     }
 
@@ -143,21 +143,21 @@ public final class RequestReplayCommands {
             // The replays of others go there, with the secrets that they put in.
             request.caller().requireReplay(project);
             if (!request.text(TARGET).isEmpty()) {
-                var _ = new ReplayTargetAllowlist(settings).base(request.text(TARGET));
+                var _ = new ReplayTargetAllowlist(settings).checkBaseUrl(request.text(TARGET));
             }
         }
         store.metadata().addToProject(project, () -> {
             RequestCapturePolicy policy =
-                    RequestCapturePolicy.of(store, project).changed(request);
+                    RequestCapturePolicy.of(store, project).updatedFrom(request);
             store.metadata().put(RequestCapturePolicy.KIND, project, "", policy);
         });
-        return settings(project);
+        return replyWithSettings(project);
     }
 
-    private ExtensionReply settings(String project) {
+    private ExtensionReply replyWithSettings(String project) {
         return ExtensionReply.of(SnakeCaseJson.object()
                 .put("project", project)
                 .<ObjectNode>setAll(SnakeCaseJson.object(RequestCapturePolicy.of(store, project)))
-                .set("statistics", snapshots.statistics(project)));
+                .set("statistics", captureStore.statistics(project)));
     }
 }

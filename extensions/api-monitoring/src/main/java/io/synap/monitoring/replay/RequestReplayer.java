@@ -27,12 +27,12 @@ import java.util.stream.Stream;
 final class RequestReplayer {
     private final HttpAndMailTransport outboundTransport;
     private final HttpReplaySettings settings;
-    private final ReplayTargetAllowlist targets;
-    private final Semaphore places;
+    private final ReplayTargetAllowlist allowlist;
+    private final Semaphore concurrencyPermits;
 
     /** Collects the start of a response on an event loop. */
     private static final class Response implements HttpAndMailTransport.Receiver {
-        private final CompletableFuture<Object> end = new CompletableFuture<>();
+        private final CompletableFuture<Object> limitReached = new CompletableFuture<>();
         private final ByteArrayOutputStream body = new ByteArrayOutputStream();
         private final int bytesMax;
         private volatile int status;
@@ -44,18 +44,18 @@ final class RequestReplayer {
         }
 
         @Override
-        public void head(int code, Map<String, String> all) {
+        public void onHeaders(int code, Map<String, String> responseHeaders) {
             status = code;
-            headers = all;
+            headers = responseHeaders;
         }
 
         @Override
-        public void body(byte[] part) {
-            int length = Math.min(part.length, bytesMax - body.size());
-            body.write(part, 0, length);
-            if (length < part.length) {
+        public void onBodyChunk(byte[] chunk) {
+            int length = Math.min(chunk.length, bytesMax - body.size());
+            body.write(chunk, 0, length);
+            if (length < chunk.length) {
                 truncated = true;
-                end.complete(this);
+                limitReached.complete(this);
             }
         }
     }
@@ -63,102 +63,102 @@ final class RequestReplayer {
     RequestReplayer(HttpReplaySettings settings, HttpAndMailTransport outboundTransport) {
         this.outboundTransport = outboundTransport;
         this.settings = settings;
-        this.targets = new ReplayTargetAllowlist(settings);
-        this.places = new Semaphore(settings.concurrentMax());
+        this.allowlist = new ReplayTargetAllowlist(settings);
+        this.concurrencyPermits = new Semaphore(settings.concurrentMax());
     }
 
     /**
-     * @param facts gets what the audit log may show
+     * @param auditFields gets what the audit log may show
      * @throws SynapException INVALID_ARGUMENT, REPLAY_REFUSED and TOO_MANY_REQUESTS if nothing was sent; REPLAY_FAILED
      */
     ObjectNode replay(
-            StoredHttpCapture snapshot,
+            StoredHttpCapture httpCapture,
             RequestCapturePolicy policy,
             ExtensionRequest request,
             HttpRedactor redactor,
-            Map<String, String> facts) {
+            Map<String, String> auditFields) {
         String target = request.text(TARGET, policy.target());
         if (target.isEmpty()) {
             throw ExtensionRequest.invalid("target is missing, and the project has no default target");
         }
-        List<String> ignored = Stream.concat(policy.ignore().stream(), RequestCapturePolicy.ignored(request).stream())
+        List<String> ignored = Stream.concat(policy.ignore().stream(), RequestCapturePolicy.parseIgnoredPaths(request).stream())
                 .toList();
-        URI base = targets.base(target);
-        facts.put("target", redactor.field("", base.toString()));
-        HttpReplayRequest outgoing = new HttpReplayRequest(snapshot, request);
+        URI base = allowlist.checkBaseUrl(target);
+        auditFields.put("target", redactor.redactField("", base.toString()));
+        HttpReplayRequest replayRequest = new HttpReplayRequest(httpCapture, request);
         // A response can repeat the secrets that the caller has put in.
-        HttpRedactor ofRequest = redactor.sibling();
-        ofRequest.learn(outgoing.headers);
-        ofRequest.message("", Map.of(), ofRequest.read(outgoing.body, false, outgoing.headers));
-        String query = ofRequest.pairs("/query", outgoing.query);
-        String path = ofRequest.path("/path", outgoing.path);
-        facts.put("method", outgoing.method);
-        facts.put("path", TextTruncation.abridge(path, HttpRedactor.PLACE_CHARS_MAX));
-        URI url = targets.url(base, outgoing.path, outgoing.query);
+        HttpRedactor requestRedactor = redactor.sibling();
+        requestRedactor.learnSecrets(replayRequest.headers);
+        requestRedactor.redactMessage("", Map.of(), requestRedactor.decodeBody(replayRequest.body, false, replayRequest.headers));
+        String query = requestRedactor.redactParameters("/query", replayRequest.query);
+        String path = requestRedactor.redactPath("/path", replayRequest.path);
+        auditFields.put("method", replayRequest.method);
+        auditFields.put("path", TextTruncation.abridge(path, HttpRedactor.LOCATION_CHARS_MAX));
+        URI url = allowlist.buildUrl(base, replayRequest.path, replayRequest.query);
 
         long start = System.nanoTime();
         Response response = send(
-                url, outgoing, redactor.readBytesMax(), () -> request.caller().audit("replay.started", facts));
+                url, replayRequest, redactor.readBytesMax(), () -> request.caller().audit("replay.started", auditFields));
         ObjectNode json = SnakeCaseJson.object()
-                .put("id", snapshot.id())
-                .put("method", outgoing.method)
-                .put("url", facts.get("target") + path + (query.isEmpty() ? "" : "?" + query))
+                .put("id", httpCapture.id())
+                .put("method", replayRequest.method)
+                .put("url", auditFields.get("target") + path + (query.isEmpty() ? "" : "?" + query))
                 .put("status", response.status)
                 .put("duration_ms", TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - start) / 1000.0);
-        facts.put("status", Integer.toString(response.status));
-        HttpBodyText body = redactor.read(response.body.toByteArray(), response.truncated, response.headers);
-        redactor.learn(response.headers);
-        RedactedHttpMessage replayed = redactor.thoroughly(() -> redactor.message("response_", response.headers, body));
+        auditFields.put("status", Integer.toString(response.status));
+        HttpBodyText body = redactor.decodeBody(response.body.toByteArray(), response.truncated, response.headers);
+        redactor.learnSecrets(response.headers);
+        RedactedHttpMessage replayed = redactor.redactInTwoPasses(() -> redactor.redactMessage("response_", response.headers, body));
         replayed.addTo(json, "response_");
-        json.set("redacted", SnakeCaseJson.tree(redactor.places()));
-        json.set("omitted", SnakeCaseJson.tree(outgoing.omitted));
-        StoredHttpCapture.Content recorded = snapshot.content();
+        json.set("redacted", SnakeCaseJson.tree(redactor.locations()));
+        json.set("omitted", SnakeCaseJson.tree(replayRequest.omitted));
+        StoredHttpCapture.Content recorded = httpCapture.content();
         Pattern placeholder =
-                HttpRedactor.placeholders(Stream.concat(recorded.kinds().stream(), redactor.kinds().stream())
+                HttpRedactor.placeholderPattern(Stream.concat(recorded.kinds().stream(), redactor.kinds().stream())
                         .toList());
-        int status = snapshot.summary().path("status").asInt();
+        int status = httpCapture.summary().path("status").asInt();
         return json.set(
                 "comparison",
                 ResponseComparison.of(status, recorded.response(), response.status, replayed, ignored, placeholder));
     }
 
-    /** @param starting runs before the request leaves, because the server can end before its response */
-    private Response send(URI url, HttpReplayRequest outgoing, int bytesMax, Runnable starting) {
-        if (!places.tryAcquire()) {
+    /** @param beforeSend runs before the request leaves, because the server can end before its response */
+    private Response send(URI url, HttpReplayRequest replayRequest, int bytesMax, Runnable beforeSend) {
+        if (!concurrencyPermits.tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_REQUESTS, "too many replays at once (replay.concurrent_max); retry later");
         }
         try {
             long deadline = System.nanoTime() + settings.timeout().toNanos();
-            List<InetAddress> addresses = targets.addresses(url, await(outboundTransport.resolve(url), deadline));
+            List<InetAddress> addresses = allowlist.addresses(url, await(outboundTransport.resolve(url), deadline));
             Response response = new Response(bytesMax);
-            starting.run();
+            beforeSend.run();
             CompletableFuture<?> sent =
-                    outboundTransport.send(outgoing.method, url, addresses, outgoing.headers, outgoing.body, response);
+                    outboundTransport.send(replayRequest.method, url, addresses, replayRequest.headers, replayRequest.body, response);
             try {
-                var _ = await(CompletableFuture.anyOf(response.end, sent), deadline);
+                var _ = await(CompletableFuture.anyOf(response.limitReached, sent), deadline);
             } finally {
                 sent.cancel(true);
             }
             return response;
         } finally {
-            places.release();
+            concurrencyPermits.release();
         }
     }
 
     private <T> T await(CompletableFuture<T> result, long deadlineNanos) {
         try {
             return result.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException late) {
+        } catch (TimeoutException e) {
             throw new SynapException(
                     ErrorCode.REPLAY_FAILED,
                     "no whole response within " + settings.timeout().toMillis() + " ms (replay.timeout_millis)");
-        } catch (ExecutionException failed) {
-            Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+        } catch (ExecutionException e) {
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
             throw new SynapException(
                     ErrorCode.REPLAY_FAILED,
                     "no whole response: " + Objects.requireNonNullElse(cause.getMessage(), cause.toString()));
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             // Not SHUTTING_DOWN, after which a client repeats its request.
             throw new SynapException(ErrorCode.REPLAY_FAILED, "the server has stopped before the response");

@@ -42,7 +42,7 @@ final class ResponseComparison {
     private final ObjectNode result = SnakeCaseJson.object();
 
     /** Where the structure differs. Values are not compared there. */
-    private final Set<String> reported = new HashSet<>();
+    private final Set<String> structuralPaths = new HashSet<>();
 
     private boolean isSameStructure = true;
     private boolean isSameValues = true;
@@ -66,17 +66,17 @@ final class ResponseComparison {
         result.putObject("status").put("recorded", recordedStatus).put("replayed", status);
         result.putObject("content_type").put("recorded", recorded.mediaType()).put("replayed", replayed.mediaType());
         List.of("added", "removed", "type_changed", "changed").forEach(result::putArray);
-        String body = comparison.bodies(recorded, replayed);
+        String comparedAs = comparison.compareBodies(recorded, replayed);
         // A sender may have left out the headers.
         boolean isSameType =
                 recorded.mediaType().isEmpty() || recorded.mediaType().equals(replayed.mediaType());
         return result.put("same_structure", comparison.isSameStructure && isSameType && recordedStatus == status)
                 .put("same_values", comparison.isSameValues)
-                .put("compared_as", body)
+                .put("compared_as", comparedAs)
                 .put("differences_omitted", comparison.omitted);
     }
 
-    private String bodies(RedactedHttpMessage recorded, RedactedHttpMessage replayed) {
+    private String compareBodies(RedactedHttpMessage recorded, RedactedHttpMessage replayed) {
         if (recorded.truncated() || replayed.truncated() || recorded.binary() || replayed.binary()) {
             boolean isBinary = recorded.binary() || replayed.binary();
             isSameValues = false;
@@ -87,17 +87,17 @@ final class ResponseComparison {
         JsonNode before = parse(recorded.body());
         JsonNode after = parse(replayed.body());
         if (before.isMissingNode() != after.isMissingNode()) {
-            structural("type_changed", "")
+            addStructuralDifference("type_changed", "")
                     .put("recorded", before.isMissingNode() ? "text" : types(List.of(before)))
                     .put("replayed", after.isMissingNode() ? "text" : types(List.of(after)));
             return "text";
         }
         if (before.isMissingNode()) {
-            values("", "", TextNode.valueOf(recorded.body()), TextNode.valueOf(replayed.body()));
+            compareValues("", "", TextNode.valueOf(recorded.body()), TextNode.valueOf(replayed.body()));
             return "text";
         }
-        structure("", List.of(before), List.of(after));
-        values("", "", before, after);
+        compareStructure("", List.of(before), List.of(after));
+        compareValues("", "", before, after);
         return "json";
     }
 
@@ -106,30 +106,30 @@ final class ResponseComparison {
         try (JsonParser parser = JsonRedactor.FACTORY.createParser(text)) {
             JsonNode tree = READER.readTree(parser);
             return tree == null ? MissingNode.getInstance() : tree;
-        } catch (IOException | NumberFormatException other) {
+        } catch (IOException | NumberFormatException e) {
             return MissingNode.getInstance();
         }
     }
 
     /** The lists have all values at this path. */
-    private void structure(String path, List<JsonNode> before, List<JsonNode> after) {
+    private void compareStructure(String path, List<JsonNode> before, List<JsonNode> after) {
         if (isIgnored(path)) {
             return;
         }
         if (before.isEmpty() || after.isEmpty()) {
-            structural(before.isEmpty() ? "added" : "removed", path)
+            addStructuralDifference(before.isEmpty() ? "added" : "removed", path)
                     .put(before.isEmpty() ? "replayed" : "recorded", types(before.isEmpty() ? after : before));
             return;
         }
         if (!types(before).equals(types(after))) {
-            structural("type_changed", path).put("recorded", types(before)).put("replayed", types(after));
+            addStructuralDifference("type_changed", path).put("recorded", types(before)).put("replayed", types(after));
         }
         if (before.stream().anyMatch(JsonNode::isObject) && after.stream().anyMatch(JsonNode::isObject)) {
             Map<String, List<JsonNode>> fieldsBefore = fields(before);
             Map<String, List<JsonNode>> fieldsAfter = fields(after);
             for (String name : union(fieldsBefore.keySet().stream(), fieldsAfter.keySet().stream())) {
-                structure(
-                        below(path, name),
+                compareStructure(
+                        childPath(path, name),
                         fieldsBefore.getOrDefault(name, List.of()),
                         fieldsAfter.getOrDefault(name, List.of()));
             }
@@ -138,12 +138,12 @@ final class ResponseComparison {
         List<JsonNode> elementsBefore = elements(before);
         List<JsonNode> elementsAfter = elements(after);
         if (!elementsBefore.isEmpty() && !elementsAfter.isEmpty()) {
-            structure(below(path, "*"), elementsBefore, elementsAfter);
+            compareStructure(childPath(path, "*"), elementsBefore, elementsAfter);
         }
     }
 
-    /** @param shape the path with stars for the indexes */
-    private void values(String path, String shape, JsonNode before, JsonNode after) {
+    /** @param structuralPath the path with stars for the indexes */
+    private void compareValues(String path, String structuralPath, JsonNode before, JsonNode after) {
         if (before.equals(after) || isIgnored(path)) {
             return;
         }
@@ -151,16 +151,16 @@ final class ResponseComparison {
             for (String name : union(
                     before.propertyStream().map(Map.Entry::getKey),
                     after.propertyStream().map(Map.Entry::getKey))) {
-                values(below(path, name), below(shape, name), before.path(name), after.path(name));
+                compareValues(childPath(path, name), childPath(structuralPath, name), before.path(name), after.path(name));
             }
         } else if (before.isArray() && after.isArray()) {
             for (int i = 0; i < Math.max(before.size(), after.size()); i++) {
-                values(below(path, Integer.toString(i)), below(shape, "*"), before.path(i), after.path(i));
+                compareValues(childPath(path, Integer.toString(i)), childPath(structuralPath, "*"), before.path(i), after.path(i));
             }
-        } else if (!(before.getNodeType() != after.getNodeType() && reported.contains(shape))
+        } else if (!(before.getNodeType() != after.getNodeType() && structuralPaths.contains(structuralPath))
                 && !isSame(before, after)) {
             isSameValues = false;
-            difference("changed", path).put("recorded", shown(before)).put("replayed", shown(after));
+            addDifference("changed", path).put("recorded", abridgedJson(before)).put("replayed", abridgedJson(after));
         }
     }
 
@@ -172,37 +172,37 @@ final class ResponseComparison {
         if (!before.isTextual() || !after.isTextual()) {
             return false;
         }
-        String one = placeholder.matcher(before.asText()).replaceAll("[secret]");
-        String other = placeholder.matcher(after.asText()).replaceAll("[secret]");
-        return one.equals(other) || one.equals("[secret]") || other.equals("[secret]");
+        String maskedBefore = placeholder.matcher(before.asText()).replaceAll("[secret]");
+        String maskedAfter = placeholder.matcher(after.asText()).replaceAll("[secret]");
+        return maskedBefore.equals(maskedAfter) || maskedBefore.equals("[secret]") || maskedAfter.equals("[secret]");
     }
 
-    private ObjectNode structural(String list, String path) {
+    private ObjectNode addStructuralDifference(String listName, String path) {
         isSameStructure = false;
-        reported.add(path);
-        return difference(list, path);
+        structuralPaths.add(path);
+        return addDifference(listName, path);
     }
 
-    private ObjectNode difference(String list, String path) {
-        ArrayNode all = result.withArrayProperty(list);
-        if (all.size() == DIFFERENCES_MAX) {
+    private ObjectNode addDifference(String listName, String path) {
+        ArrayNode differences = result.withArrayProperty(listName);
+        if (differences.size() == DIFFERENCES_MAX) {
             omitted++;
             return result.objectNode();
         }
-        return all.addObject().put("path", path);
+        return differences.addObject().put("path", path);
     }
 
     private boolean isIgnored(String path) {
-        return ignored.stream().anyMatch(pattern -> pattern.matches(path));
+        return ignored.stream().anyMatch(pathGlob -> pathGlob.matches(path));
     }
 
-    private static String below(String path, String name) {
+    private static String childPath(String path, String name) {
         return TextTruncation.abridge(
-                path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.PLACE_CHARS_MAX);
+                path + "/" + name.replace("~", "~0").replace("/", "~1"), HttpRedactor.LOCATION_CHARS_MAX);
     }
 
     /** As JSON; null if the value is absent. */
-    private static @Nullable String shown(JsonNode value) {
+    private static @Nullable String abridgedJson(JsonNode value) {
         return value.isMissingNode() ? null : TextTruncation.abridge(value.toString(), VALUE_CHARS_MAX);
     }
 

@@ -21,12 +21,12 @@ import java.util.function.Supplier;
  */
 final class StoredHttpCapture {
     private static final int QUERY_CHARS_MAX = 16_384;
-    private static final int TREE_BYTES = 1536;
+    private static final int SUMMARY_OVERHEAD_BYTES = 1536;
 
-    static final ListQuerySchema<StoredHttpCapture> FIELDS = fields();
+    static final ListQuerySchema<StoredHttpCapture> LIST_SCHEMA = fields();
 
     /**
-     * @param redacted see {@link HttpRedactor#places}
+     * @param redacted see {@link HttpRedactor#locations}
      * @param kinds of its placeholders
      */
     record Content(
@@ -74,63 +74,63 @@ final class StoredHttpCapture {
         for (String name : List.of("status", "request_bytes", "response_bytes")) {
             fields = fields.integer(name, row -> row.summary.path(name).asLong());
         }
-        String texts = "method endpoint path service request_id correlation_id trace_id user version stage ip";
-        for (String name : texts.split(" ", -1)) {
+        String textFields = "method endpoint path service request_id correlation_id trace_id user version stage ip";
+        for (String name : textFields.split(" ", -1)) {
             fields = fields.text(name, row -> row.text(name));
         }
         for (String name : List.of("country", "region", "city")) {
             fields = fields.text(name, row -> row.summary.path("geo").path(name).asText(""));
         }
-        return fields.searching((texts + " query body response_body").split(" ", -1))
+        return fields.searching((textFields + " query body response_body").split(" ", -1))
                 .orderedBy("time_ms", true);
     }
 
     /** The data of the event of a capture. Nothing of it is stored that has not passed the redactor. */
-    static byte[] redacted(HttpCapture.Captured captured, HttpRedactor redactor) {
+    static byte[] redactAndEncode(HttpCapture.Captured captured, HttpRedactor redactor) {
         HttpCapture capture = captured.capture();
         HttpRequestRecord record = captured.record();
-        HttpBodyText body = read(redactor, capture.body(), record.requestBytes(), capture.headers());
+        HttpBodyText body = decodeBody(redactor, capture.body(), record.requestBytes(), capture.headers());
         HttpBodyText responseBody =
-                read(redactor, capture.responseBody(), record.responseBytes(), capture.responseHeaders());
-        redactor.learn(capture.headers());
-        redactor.learn(capture.responseHeaders());
-        Content content = redactor.thoroughly(() -> new Content(
-                redactor.pairs("/query", capture.query().length() > QUERY_CHARS_MAX ? "[redacted]" : capture.query()),
-                redactor.message("", capture.headers(), body),
-                redactor.message("response_", capture.responseHeaders(), responseBody),
+                decodeBody(redactor, capture.responseBody(), record.responseBytes(), capture.responseHeaders());
+        redactor.learnSecrets(capture.headers());
+        redactor.learnSecrets(capture.responseHeaders());
+        Content content = redactor.redactInTwoPasses(() -> new Content(
+                redactor.redactParameters("/query", capture.query().length() > QUERY_CHARS_MAX ? "[redacted]" : capture.query()),
+                redactor.redactMessage("", capture.headers(), body),
+                redactor.redactMessage("response_", capture.responseHeaders(), responseBody),
                 List.of(),
                 List.of()));
         ObjectNode summary = record.json()
-                .put("path", redactor.path("/path", record.path()))
-                .put("endpoint", redactor.path("/endpoint", record.endpoint()))
+                .put("path", redactor.redactPath("/path", record.path()))
+                .put("endpoint", redactor.redactPath("/endpoint", record.endpoint()))
                 .put(
                         "truncated",
                         content.request().truncated() || content.response().truncated());
         summary.set("request_id", summary.remove("id"));
         for (String name : List.of("user", "ip")) {
             if (summary.hasNonNull(name)) {
-                summary.put(name, redactor.text("/" + name, summary.get(name).asText()));
+                summary.put(name, redactor.redactText("/" + name, summary.get(name).asText()));
             }
         }
         ByteArrayOutputStream data = new ByteArrayOutputStream();
         data.writeBytes(SnakeCaseJson.write(summary));
         data.write('\n');
         data.writeBytes(SnakeCaseJson.write(new Content(
-                content.query(), content.request(), content.response(), redactor.places(), redactor.kinds())));
+                content.query(), content.request(), content.response(), redactor.locations(), redactor.kinds())));
         return data.toByteArray();
     }
 
-    private static HttpBodyText read(
+    private static HttpBodyText decodeBody(
             HttpRedactor redactor, HttpCapture.Body body, long size, Map<String, String> headers) {
         // A sender can leave out a body.
         boolean truncated = body.truncated() || (size > 0 && body.content().isEmpty());
         try {
             byte[] bytes = body.base64()
                     ? Base64.getDecoder().decode(body.content())
-                    : TextTruncation.cut(body.content(), redactor.readBytesMax() + 2)
+                    : TextTruncation.truncate(body.content(), redactor.readBytesMax() + 2)
                             .getBytes(StandardCharsets.UTF_8);
-            return redactor.read(bytes, truncated, headers);
-        } catch (IllegalArgumentException notBase64) {
+            return redactor.decodeBody(bytes, truncated, headers);
+        } catch (IllegalArgumentException e) {
             return new HttpBodyText("", truncated, true);
         }
     }
@@ -158,7 +158,7 @@ final class StoredHttpCapture {
 
     /** An estimate, without the content. */
     long heapBytes() {
-        return TREE_BYTES + 2L * summaryBytes;
+        return SUMMARY_OVERHEAD_BYTES + 2L * summaryBytes;
     }
 
     /** Frees the heap of the content. */

@@ -19,18 +19,18 @@ public final class RequestIngestCounters implements ExtensionMetrics {
     public final LongAdder notWritable = new LongAdder();
     public final LongAdder failed = new LongAdder();
 
-    public void received(String protocol, long records) {
+    public void addReceived(String protocol, long records) {
         Objects.requireNonNull(received.get(protocol)).add(records);
     }
 
     @Override
-    public void collect(MetricScrapeSink to) {
-        to.counter(
+    public void collect(MetricScrapeSink sink) {
+        sink.counter(
                 "monitor_received_records_total",
                 "Records of requests that were stored, by protocol.",
                 points -> received.forEach((protocol, records) -> points.add(records, "protocol", protocol)));
-        to.counter("monitor_rejected_records_total", "Records of requests that were invalid.", rejected);
-        to.counter(
+        sink.counter("monitor_rejected_records_total", "Records of requests that were invalid.", rejected);
+        sink.counter(
                 "monitor_dropped_records_total",
                 "Requests to monitor.paths that have no record, by reason.",
                 points -> {

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 
 /** Lists request records. Thread-safe. */
 public final class RequestRecordCommands {
-    private record Found(String project, int index, HttpRequestRecord record, Predicate<Found> filter)
+    private record RequestRow(String project, int index, HttpRequestRecord record, Predicate<RequestRow> filter)
             implements LogRecordPager.Row {
         @Override
         public boolean matches() {
@@ -37,7 +37,7 @@ public final class RequestRecordCommands {
         }
     }
 
-    private static final ListQuerySchema<Found> FIELDS = ListQuerySchema.of("project", Found::project)
+    private static final ListQuerySchema<RequestRow> LIST_SCHEMA = ListQuerySchema.of("project", RequestRow::project)
             .time("time_ms", row -> row.record.timeMillis())
             .text("method", row -> row.record.method())
             .text("endpoint", row -> row.record.endpoint())
@@ -75,7 +75,7 @@ public final class RequestRecordCommands {
         request.checkRange();
         long from = request.time(FROM, Long.MIN_VALUE);
         long to = request.time(TO, Long.MAX_VALUE);
-        Predicate<Found> filter = FIELDS.filter(request.arguments())
+        Predicate<RequestRow> filter = LIST_SCHEMA.filter(request.arguments())
                 .and(row -> row.record.timeMillis() >= from && row.record.timeMillis() < to);
         List<String> projects = store.readableProjects(request);
         return new LogRecordPager(store, request, LogProjectRooms.REQUESTS, project -> event -> {
@@ -83,9 +83,9 @@ public final class RequestRecordCommands {
                             ? RequestRecordDecoder.records(event)
                             : List.of();
                     return IntStream.range(0, records.size())
-                            .mapToObj(i -> new Found(project, i, records.get(i), filter))
+                            .mapToObj(i -> new RequestRow(project, i, records.get(i), filter))
                             .toList();
                 })
-                .answer(projects);
+                .readPage(projects);
     }
 }

@@ -21,21 +21,21 @@ public final class RequestRecordDecoder {
     /** In rows they are all the same. Those of paths and ids are missing if they can be skipped. */
     private final List<ColumnReader> columns;
 
-    private final boolean isWhole;
-    private final List<String> texts = new ArrayList<>(List.of(""));
-    private final List<GeoLocation> places = new ArrayList<>(List.of(GeoLocation.NONE));
+    private final boolean includesPathsAndIds;
+    private final List<String> stringDictionary = new ArrayList<>(List.of(""));
+    private final List<GeoLocation> locationDictionary = new ArrayList<>(List.of(GeoLocation.NONE));
     private ColumnReader in;
-    private int field;
+    private int nextColumn;
     private long chars;
-    private HttpRequestRecord last = RequestRecordEncoder.START;
+    private HttpRequestRecord previous = RequestRecordEncoder.DELTA_BASE;
 
     /** The lowest bit tells whether the next field has changed. */
-    private int mask;
+    private int changeMask;
 
-    private RequestRecordDecoder(List<ColumnReader> columns, boolean isWhole) {
+    private RequestRecordDecoder(List<ColumnReader> columns, boolean includesPathsAndIds) {
         this.columns = columns;
         this.in = columns.getFirst();
-        this.isWhole = isWhole;
+        this.includesPathsAndIds = includesPathsAndIds;
     }
 
     public static List<HttpRequestRecord> records(RoomEvent<byte[]> event) {
@@ -45,26 +45,26 @@ public final class RequestRecordDecoder {
     }
 
     /** The records without their paths and ids, which are empty. This is faster: it creates no text for each record. */
-    public static void summaries(RoomEvent<byte[]> event, Consumer<HttpRequestRecord> taker) {
-        read(event, false, taker);
+    public static void forEachSummary(RoomEvent<byte[]> event, Consumer<HttpRequestRecord> consumer) {
+        read(event, false, consumer);
     }
 
-    private static void read(RoomEvent<byte[]> event, boolean isWhole, Consumer<HttpRequestRecord> taker) {
+    private static void read(RoomEvent<byte[]> event, boolean includesPathsAndIds, Consumer<HttpRequestRecord> consumer) {
         if (event.type().orElse("").equals(RequestRecordEncoder.TYPE)) {
-            read(event.data().orElse(new byte[0]), isWhole, taker);
+            read(event.data().orElse(new byte[0]), includesPathsAndIds, consumer);
         }
     }
 
-    static void read(byte[] bytes, boolean isWhole, Consumer<HttpRequestRecord> taker) {
+    static void read(byte[] bytes, boolean includesPathsAndIds, Consumer<HttpRequestRecord> consumer) {
         boolean isColumnar = ColumnBatch.isColumnar(bytes);
-        RequestRecordDecoder reader =
-                new RequestRecordDecoder(isColumnar ? columns(bytes, isWhole) : rows(bytes), isWhole);
-        for (int count = 1; reader.columns.getFirst().hasMore(); count++) {
-            reader.last = reader.record();
+        RequestRecordDecoder decoder =
+                new RequestRecordDecoder(isColumnar ? columns(bytes, includesPathsAndIds) : rows(bytes), includesPathsAndIds);
+        for (int count = 1; decoder.columns.getFirst().hasMore(); count++) {
+            decoder.previous = decoder.readRecord();
             ColumnReader.require(!isColumnar
-                    || (count <= RequestRecordEncoder.FULL_RECORDS
-                            && reader.chars <= RequestRecordEncoder.COLUMN_CHARS_MAX));
-            taker.accept(reader.last);
+                    || (count <= RequestRecordEncoder.BATCH_RECORDS_MAX
+                            && decoder.chars <= RequestRecordEncoder.COLUMN_CHARS_MAX));
+            consumer.accept(decoder.previous);
         }
     }
 
@@ -75,51 +75,51 @@ public final class RequestRecordDecoder {
         return Collections.nCopies(COLUMNS, new ColumnReader(bytes, 1, bytes.length));
     }
 
-    private static List<ColumnReader> columns(byte[] bytes, boolean isWhole) {
+    private static List<ColumnReader> columns(byte[] bytes, boolean includesPathsAndIds) {
         ColumnBatch batch = new ColumnBatch(bytes);
         List<ColumnReader> columns =
                 new ArrayList<>(batch.columns(0, SUMMARY_COLUMNS).subList(0, SUMMARY_COLUMNS));
-        if (isWhole) {
+        if (includesPathsAndIds) {
             columns.addAll(batch.columns(1, COLUMNS - SUMMARY_COLUMNS));
         }
         return columns;
     }
 
-    private HttpRequestRecord record() {
-        long timeMillis = last.timeMillis() + columns.get(0).signed();
-        long durationMicros = columns.get(1).number();
-        mask = 0;
-        field = RequestRecordEncoder.FIXED_COLUMNS;
+    private HttpRequestRecord readRecord() {
+        long timeMillis = previous.timeMillis() + columns.get(0).readZigZag();
+        long durationMicros = columns.get(1).readVarint();
+        changeMask = 0;
+        nextColumn = RequestRecordEncoder.FIXED_COLUMNS;
         for (int i = 0; i < RequestRecordEncoder.MASK_BYTES; i++) {
-            mask |= columns.get(2).nextByte() << (Byte.SIZE * i);
+            changeMask |= columns.get(2).nextByte() << (Byte.SIZE * i);
         }
-        int status = hasChanged() ? (int) in.number() : last.status();
-        long requestBytes = hasChanged() ? in.number() : last.requestBytes();
-        long responseBytes = hasChanged() ? in.number() : last.responseBytes();
-        String method = hasChanged() ? shared() : last.method();
-        String endpoint = hasChanged() ? shared() : last.endpoint();
-        String service = hasChanged() ? shared() : last.service();
-        String version = hasChanged() ? shared() : last.version();
-        String stage = hasChanged() ? shared() : last.stage();
-        String user = hasChanged() ? shared() : last.user();
-        String ip = hasChanged() ? shared() : last.ip();
-        GeoLocation geo = hasChanged() ? place() : last.geo();
+        int status = nextFieldChanged() ? (int) in.readVarint() : previous.status();
+        long requestBytes = nextFieldChanged() ? in.readVarint() : previous.requestBytes();
+        long responseBytes = nextFieldChanged() ? in.readVarint() : previous.responseBytes();
+        String method = nextFieldChanged() ? readDictionaryString() : previous.method();
+        String endpoint = nextFieldChanged() ? readDictionaryString() : previous.endpoint();
+        String service = nextFieldChanged() ? readDictionaryString() : previous.service();
+        String version = nextFieldChanged() ? readDictionaryString() : previous.version();
+        String stage = nextFieldChanged() ? readDictionaryString() : previous.stage();
+        String user = nextFieldChanged() ? readDictionaryString() : previous.user();
+        String ip = nextFieldChanged() ? readDictionaryString() : previous.ip();
+        GeoLocation geo = nextFieldChanged() ? readLocation() : previous.geo();
         return new HttpRequestRecord(
                 timeMillis,
                 durationMicros,
                 status,
                 method,
                 endpoint,
-                own(last.path()),
+                readPrefixCompressed(previous.path()),
                 service,
                 requestBytes,
                 responseBytes,
-                own(last.id()),
-                own(last.correlationId()),
-                own(last.causationId()),
-                own(last.traceId()),
-                own(last.spanId()),
-                own(last.parentSpanId()),
+                readPrefixCompressed(previous.id()),
+                readPrefixCompressed(previous.correlationId()),
+                readPrefixCompressed(previous.causationId()),
+                readPrefixCompressed(previous.traceId()),
+                readPrefixCompressed(previous.spanId()),
+                readPrefixCompressed(previous.parentSpanId()),
                 user,
                 version,
                 stage,
@@ -128,54 +128,54 @@ public final class RequestRecordDecoder {
     }
 
     /** Moves to the next field. */
-    private boolean hasChanged() {
-        boolean isSet = (mask & 1) != 0 && field < columns.size();
-        in = isSet ? columns.get(field) : in;
-        mask >>>= 1;
-        field++;
+    private boolean nextFieldChanged() {
+        boolean isSet = (changeMask & 1) != 0 && nextColumn < columns.size();
+        in = isSet ? columns.get(nextColumn) : in;
+        changeMask >>>= 1;
+        nextColumn++;
         return isSet;
     }
 
-    private String own(String before) {
-        if (!hasChanged()) {
-            return before;
+    private String readPrefixCompressed(String previousValue) {
+        if (!nextFieldChanged()) {
+            return previousValue;
         }
-        if (!isWhole) {
-            var _ = in.number();
+        if (!includesPathsAndIds) {
+            var _ = in.readVarint();
             var _ = in.skipText();
             return "";
         }
-        int common = in.below(before.length() + 1);
-        String text = common > 0 ? before.substring(0, common) + in.text() : in.text();
+        int prefixLength = in.readVarintBelow(previousValue.length() + 1);
+        String text = prefixLength > 0 ? previousValue.substring(0, prefixLength) + in.readString() : in.readString();
         chars += text.length();
         return text;
     }
 
     @SuppressWarnings("EnumOrdinal") // The order is stored.
-    private GeoLocation place() {
-        int known = in.below(places.size() + 1);
-        if (known != 0) {
-            return places.get(known - 1);
+    private GeoLocation readLocation() {
+        int reference = in.readVarintBelow(locationDictionary.size() + 1);
+        if (reference != 0) {
+            return locationDictionary.get(reference - 1);
         }
         GeoLocation.Source[] sources = GeoLocation.Source.values();
-        GeoLocation.Source source = sources[in.below(sources.length)];
-        places.add(new GeoLocation(shared(), shared(), shared(), degrees(), degrees(), source));
-        return places.getLast();
+        GeoLocation.Source source = sources[in.readVarintBelow(sources.length)];
+        locationDictionary.add(new GeoLocation(readDictionaryString(), readDictionaryString(), readDictionaryString(), readDegrees(), readDegrees(), source));
+        return locationDictionary.getLast();
     }
 
-    private double degrees() {
-        long stored = in.number();
+    private double readDegrees() {
+        long stored = in.readVarint();
         return stored == 0
                 ? Double.NaN
-                : (stored - 1 - 180 * RequestRecordEncoder.PARTS_OF_DEGREE) / RequestRecordEncoder.PARTS_OF_DEGREE;
+                : (stored - 1 - 180 * RequestRecordEncoder.UNITS_PER_DEGREE) / RequestRecordEncoder.UNITS_PER_DEGREE;
     }
 
-    private String shared() {
-        int known = in.below(texts.size() + 1);
-        if (known != 0) {
-            return texts.get(known - 1);
+    private String readDictionaryString() {
+        int reference = in.readVarintBelow(stringDictionary.size() + 1);
+        if (reference != 0) {
+            return stringDictionary.get(reference - 1);
         }
-        texts.add(in.text());
-        return texts.getLast();
+        stringDictionary.add(in.readString());
+        return stringDictionary.getLast();
     }
 }

@@ -24,7 +24,7 @@ public final class RequestRecordEncoder {
     static final int VERSION = 1;
 
     /** Coordinates are stored in these parts of a degree, which are about 11 m. */
-    static final double PARTS_OF_DEGREE = 10_000;
+    static final double UNITS_PER_DEGREE = 10_000;
 
     /** Fields of the event: how many records it has, and the earliest and the latest of their times. */
     private static final String COUNT = "count";
@@ -33,21 +33,21 @@ public final class RequestRecordEncoder {
     private static final String TO = "to";
 
     /** A reader keeps a page of events on the heap. */
-    private static final int FULL_BYTES = 64 << 10;
+    private static final int BATCH_BYTES_MAX = 64 << 10;
 
     /** It also keeps the records of one event, which can be much larger than their encoding. */
-    static final int FULL_RECORDS = 8192;
+    static final int BATCH_RECORDS_MAX = 8192;
 
-    private static final int FULL_CHARS = 1 << 20;
+    private static final int BATCH_CHARS_MAX = 1 << 20;
 
     /** The delta base of the first record. */
-    static final HttpRequestRecord START = HttpRequestRecord.of(0, "", "", 0, 0);
+    static final HttpRequestRecord DELTA_BASE = HttpRequestRecord.of(0, "", "", 0, 0);
 
     /** The bytes of the mask of changed fields. */
     static final int MASK_BYTES = 3;
 
     /** Of the paths and ids of a batch in columns. With shared prefixes, a hostile batch could have gigabytes. */
-    static final int COLUMN_CHARS_MAX = 2 * FULL_CHARS;
+    static final int COLUMN_CHARS_MAX = 2 * BATCH_CHARS_MAX;
 
     /** The start, the duration and the mask have the first columns, and each field of the mask a further one. */
     static final int FIXED_COLUMNS = 3;
@@ -58,16 +58,16 @@ public final class RequestRecordEncoder {
     static final int SUMMARY_COLUMNS = FIXED_COLUMNS + 11;
 
     private final ColumnWriter[] columns = new ColumnWriter[COLUMNS];
-    private final Map<String, Integer> texts = new HashMap<>();
-    private final Map<GeoLocation, Integer> places = new HashMap<>();
+    private final Map<String, Integer> stringDictionary = new HashMap<>();
+    private final Map<GeoLocation, Integer> locationDictionary = new HashMap<>();
     private int count;
     private int chars;
-    private HttpRequestRecord last = START;
+    private HttpRequestRecord previous = DELTA_BASE;
 
     // Of the record that is being written: the fields that have changed, the index of the next field, and the present
     // column.
-    private int mask;
-    private int field;
+    private int changeMask;
+    private int fieldIndex;
     private ColumnWriter out;
 
     private long fromMillis = Long.MAX_VALUE;
@@ -79,21 +79,21 @@ public final class RequestRecordEncoder {
 
     private RequestRecordEncoder(boolean isColumnar) {
         out = new ColumnWriter(1024);
-        out.number(VERSION);
+        out.writeVarint(VERSION);
         Arrays.setAll(columns, _ -> isColumnar ? new ColumnWriter(64) : out);
-        texts.put("", 1);
-        places.put(GeoLocation.NONE, 1);
+        stringDictionary.put("", 1);
+        locationDictionary.put(GeoLocation.NONE, 1);
     }
 
     /** An event of {@link #toEvent} in columns, which needs feature level 7; itself if that is smaller. */
-    static NewEvent<byte[]> inColumns(NewEvent<byte[]> rows) {
+    static NewEvent<byte[]> toColumnar(NewEvent<byte[]> rows) {
         RequestRecordEncoder batch = new RequestRecordEncoder(true);
         RequestRecordDecoder.read(rows.data(), true, batch::add);
-        if (batch.count > FULL_RECORDS || batch.chars > COLUMN_CHARS_MAX) {
+        if (batch.count > BATCH_RECORDS_MAX || batch.chars > COLUMN_CHARS_MAX) {
             return rows;
         }
-        List<ColumnWriter> all = List.of(batch.columns);
-        return ColumnBatch.encode(List.of(all.subList(0, SUMMARY_COLUMNS), all.subList(SUMMARY_COLUMNS, COLUMNS)))
+        List<ColumnWriter> writers = List.of(batch.columns);
+        return ColumnBatch.encode(List.of(writers.subList(0, SUMMARY_COLUMNS), writers.subList(SUMMARY_COLUMNS, COLUMNS)))
                 .filter(data -> data.length < rows.data().length)
                 .map(batch::toEvent)
                 .orElse(rows);
@@ -113,51 +113,51 @@ public final class RequestRecordEncoder {
 
     /** Event loops call it for each request, so the usual record allocates nothing. */
     public void add(HttpRequestRecord record) {
-        columns[0].signed(record.timeMillis() - last.timeMillis());
+        columns[0].writeZigZag(record.timeMillis() - previous.timeMillis());
         fromMillis = Math.min(fromMillis, record.timeMillis());
         toMillis = Math.max(toMillis, record.timeMillis());
-        columns[1].number(record.durationMicros());
+        columns[1].writeVarint(record.durationMicros());
         ColumnWriter masks = columns[2];
-        int maskAt = masks.length();
+        int maskPosition = masks.length();
         for (int i = 0; i < MASK_BYTES; i++) {
             masks.put(0);
         }
-        mask = 0;
-        field = 0;
-        number(record.status(), last.status());
-        number(record.requestBytes(), last.requestBytes());
-        number(record.responseBytes(), last.responseBytes());
-        shared(record.method(), last.method());
-        shared(record.endpoint(), last.endpoint());
-        shared(record.service(), last.service());
-        shared(record.version(), last.version());
-        shared(record.stage(), last.stage());
-        shared(record.user(), last.user());
-        shared(record.ip(), last.ip());
-        if (changes(record.geo().isKnown() || last.geo().isKnown())) {
-            place(record.geo());
+        changeMask = 0;
+        fieldIndex = 0;
+        writeNumber(record.status(), previous.status());
+        writeNumber(record.requestBytes(), previous.requestBytes());
+        writeNumber(record.responseBytes(), previous.responseBytes());
+        writeDictionaryString(record.method(), previous.method());
+        writeDictionaryString(record.endpoint(), previous.endpoint());
+        writeDictionaryString(record.service(), previous.service());
+        writeDictionaryString(record.version(), previous.version());
+        writeDictionaryString(record.stage(), previous.stage());
+        writeDictionaryString(record.user(), previous.user());
+        writeDictionaryString(record.ip(), previous.ip());
+        if (beginField(record.geo().isKnown() || previous.geo().isKnown())) {
+            writeLocation(record.geo());
         }
-        own(record.path(), last.path());
-        own(record.id(), last.id());
-        own(record.correlationId(), last.correlationId());
-        own(record.causationId(), last.causationId());
-        own(record.traceId(), last.traceId());
-        own(record.spanId(), last.spanId());
-        own(record.parentSpanId(), last.parentSpanId());
+        writePrefixCompressed(record.path(), previous.path());
+        writePrefixCompressed(record.id(), previous.id());
+        writePrefixCompressed(record.correlationId(), previous.correlationId());
+        writePrefixCompressed(record.causationId(), previous.causationId());
+        writePrefixCompressed(record.traceId(), previous.traceId());
+        writePrefixCompressed(record.spanId(), previous.spanId());
+        writePrefixCompressed(record.parentSpanId(), previous.parentSpanId());
         for (int i = 0; i < MASK_BYTES; i++) {
-            masks.set(maskAt + i, mask >>> (Byte.SIZE * i));
+            masks.set(maskPosition + i, changeMask >>> (Byte.SIZE * i));
         }
-        last = record;
+        previous = record;
         count++;
     }
 
     /** The same records, with locations for the addresses of those that have none. */
-    public RequestRecordEncoder located(Function<String, GeoLocation> placeOfAddress) {
+    public RequestRecordEncoder withLocations(Function<String, GeoLocation> locator) {
         RequestRecordEncoder located = new RequestRecordEncoder();
         RequestRecordDecoder.read(
                 out.toArray(),
                 true,
-                each -> located.add(each.geo().isKnown() ? each : each.at(placeOfAddress.apply(each.ip()))));
+                record -> located.add(record.geo().isKnown() ? record : record.withLocation(locator.apply(record.ip()))));
         return located;
     }
 
@@ -171,7 +171,7 @@ public final class RequestRecordEncoder {
 
     /** Whether further records belong into another batch. */
     public boolean isFull() {
-        return bytes() >= FULL_BYTES || count >= FULL_RECORDS || chars >= FULL_CHARS;
+        return bytes() >= BATCH_BYTES_MAX || count >= BATCH_RECORDS_MAX || chars >= BATCH_CHARS_MAX;
     }
 
     public NewEvent<byte[]> toEvent() {
@@ -186,67 +186,67 @@ public final class RequestRecordEncoder {
                 .field(TO, Long.toString(toMillis));
     }
 
-    private boolean changes(boolean differs) {
-        mask |= differs ? 1 << field : 0;
-        out = columns[FIXED_COLUMNS + field++];
+    private boolean beginField(boolean differs) {
+        changeMask |= differs ? 1 << fieldIndex : 0;
+        out = columns[FIXED_COLUMNS + fieldIndex++];
         return differs;
     }
 
-    private void number(long number, long before) {
-        if (changes(number != before)) {
-            out.number(number);
+    private void writeNumber(long number, long previousValue) {
+        if (beginField(number != previousValue)) {
+            out.writeVarint(number);
         }
     }
 
-    private void shared(String text, String before) {
-        if (changes(!text.equals(before))) {
-            shared(text);
+    private void writeDictionaryString(String text, String previousValue) {
+        if (beginField(!text.equals(previousValue))) {
+            writeDictionaryString(text);
         }
     }
 
     /** Paths and ids usually start as those before them. */
-    private void own(String text, String before) {
-        if (changes(!text.equals(before))) {
-            int common = 0;
-            int end = Math.min(text.length(), before.length());
-            while (common < end && text.charAt(common) == before.charAt(common) && text.charAt(common) < 0x80) {
-                common++;
+    private void writePrefixCompressed(String text, String previousValue) {
+        if (beginField(!text.equals(previousValue))) {
+            int prefixLength = 0;
+            int end = Math.min(text.length(), previousValue.length());
+            while (prefixLength < end && text.charAt(prefixLength) == previousValue.charAt(prefixLength) && text.charAt(prefixLength) < 0x80) {
+                prefixLength++;
             }
-            out.number(common);
-            out.text(text, common);
+            out.writeVarint(prefixLength);
+            out.writeString(text, prefixLength);
             chars += text.length();
         }
     }
 
     @SuppressWarnings("EnumOrdinal") // The order is stored.
-    private void place(GeoLocation geo) {
-        if (isFirst(places, geo)) {
-            out.number(geo.source().ordinal());
-            shared(geo.country());
-            shared(geo.region());
-            shared(geo.city());
-            degrees(geo.lat());
-            degrees(geo.lon());
+    private void writeLocation(GeoLocation geo) {
+        if (writeReference(locationDictionary, geo)) {
+            out.writeVarint(geo.source().ordinal());
+            writeDictionaryString(geo.country());
+            writeDictionaryString(geo.region());
+            writeDictionaryString(geo.city());
+            writeDegrees(geo.lat());
+            writeDegrees(geo.lon());
         }
     }
 
-    private void degrees(double degrees) {
-        out.number(Double.isNaN(degrees) ? 0 : 1 + Math.round((degrees + 180) * PARTS_OF_DEGREE));
+    private void writeDegrees(double degrees) {
+        out.writeVarint(Double.isNaN(degrees) ? 0 : 1 + Math.round((degrees + 180) * UNITS_PER_DEGREE));
     }
 
-    private void shared(String text) {
-        if (isFirst(texts, text)) {
-            out.text(text);
+    private void writeDictionaryString(String text) {
+        if (writeReference(stringDictionary, text)) {
+            out.writeString(text);
         }
     }
 
     /** Writes the number of a value, or 0 if the value has none yet and must follow. */
-    private <T> boolean isFirst(Map<T, Integer> numbers, T value) {
-        Integer known = numbers.get(value);
-        if (known == null) {
-            numbers.put(value, numbers.size() + 1);
+    private <T> boolean writeReference(Map<T, Integer> dictionary, T value) {
+        Integer reference = dictionary.get(value);
+        if (reference == null) {
+            dictionary.put(value, dictionary.size() + 1);
         }
-        out.number(known == null ? 0 : known);
-        return known == null;
+        out.writeVarint(reference == null ? 0 : reference);
+        return reference == null;
     }
 }

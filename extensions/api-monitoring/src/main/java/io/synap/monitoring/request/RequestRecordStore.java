@@ -80,7 +80,7 @@ public final class RequestRecordStore {
                 .publishAll(
                         hasHistory
                                 ? batches.stream()
-                                        .map(RequestRecordEncoder::inColumns)
+                                        .map(RequestRecordEncoder::toColumnar)
                                         .toList()
                                 : batches);
         var _ = store.client().pubsub().publish(CHANNEL, project);

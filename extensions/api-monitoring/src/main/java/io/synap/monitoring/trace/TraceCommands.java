@@ -33,21 +33,21 @@ public final class TraceCommands {
     /** The limit on further ids per search. */
     static final int IDS_MAX = 16;
 
-    private static final int SEARCHES_MAX = 2;
+    private static final int CONCURRENT_SEARCHES_MAX = 2;
     private static final int WAIT_SECONDS_MAX = 30;
 
     private final LogProjectStore store;
     private final LogSearchIndex index;
-    private final HttpCaptureStore snapshots;
+    private final HttpCaptureStore captureStore;
     private final Supplier<JobService> jobs;
     /** Each search has pages of events and its tree on the heap. */
-    private final Semaphore searches = new Semaphore(SEARCHES_MAX, true);
+    private final Semaphore searchPermits = new Semaphore(CONCURRENT_SEARCHES_MAX, true);
 
     public TraceCommands(
-            LogProjectStore store, LogSearchIndex index, HttpCaptureStore snapshots, Supplier<JobService> jobs) {
+            LogProjectStore store, LogSearchIndex index, HttpCaptureStore captureStore, Supplier<JobService> jobs) {
         this.store = store;
         this.index = index;
-        this.snapshots = snapshots;
+        this.captureStore = captureStore;
         this.jobs = jobs;
     }
 
@@ -61,66 +61,66 @@ public final class TraceCommands {
             throw ExtensionRequest.invalid(
                     "correlation_id must have 1 to " + TraceTreeNode.TEXT_CHARS_MAX + " characters");
         }
-        TraceSearchState chain = new TraceSearchState(request, store.readableProjects(request));
+        TraceSearchState searchState = new TraceSearchState(request, store.readableProjects(request));
         try {
-            if (!searches.tryAcquire(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+            if (!searchPermits.tryAcquire(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new SynapException(ErrorCode.TOO_MANY_REQUESTS, "too many traces at once; retry later");
             }
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
         try {
-            return ExtensionReply.of(trace(id, chain));
+            return ExtensionReply.of(trace(id, searchState));
         } finally {
-            searches.release();
+            searchPermits.release();
         }
     }
 
     /** A second round looks for the other correlation ids and trace ids of what the first has found. */
-    private ObjectNode trace(String id, TraceSearchState chain) {
+    private ObjectNode trace(String id, TraceSearchState searchState) {
         Set<String> ids = new LinkedHashSet<>(List.of(id));
         if (id.matches("[\\dA-Fa-f]{32}")) {
             // Trace ids are stored in lower case.
             ids.add(id.toLowerCase(Locale.ROOT));
         }
-        search(chain, ids);
-        List<String> others = chain.nodes().stream()
+        search(searchState, ids);
+        List<String> relatedIds = searchState.nodes().stream()
                 .flatMap(node -> Stream.of(node.correlationId, node.traceId))
                 .filter(other -> !other.isEmpty() && !ids.contains(other))
                 .distinct()
                 .toList();
-        if (others.size() > IDS_MAX) {
-            chain.gaps.add(new TraceSearchState.Gap("ids", "limit"));
+        if (relatedIds.size() > IDS_MAX) {
+            searchState.gaps.add(new TraceSearchState.Gap("ids", "limit"));
         }
-        if (!others.isEmpty()) {
-            Set<String> further = new LinkedHashSet<>(others.subList(0, Math.min(others.size(), IDS_MAX)));
-            search(chain, further);
-            ids.addAll(further);
+        if (!relatedIds.isEmpty()) {
+            Set<String> followedIds = new LinkedHashSet<>(relatedIds.subList(0, Math.min(relatedIds.size(), IDS_MAX)));
+            search(searchState, followedIds);
+            ids.addAll(followedIds);
         }
-        chain.nodes(TraceTreeNode.Kind.REQUEST).stream()
+        searchState.nodes(TraceTreeNode.Kind.REQUEST).stream()
                 .collect(Collectors.groupingBy(node -> node.json.get("project").asText()))
-                .forEach((project, requests) -> TraceRequestSearch.addSnapshots(snapshots, project, requests));
+                .forEach((project, requests) -> TraceRequestSearch.addSnapshots(captureStore, project, requests));
 
-        ObjectNode answer = SnakeCaseJson.object().put("correlation_id", id);
-        ids.forEach(answer.putArray("ids")::add);
-        answer.put("count", chain.nodes().size()).set("nodes", new TraceTreeBuilder(chain).roots());
-        return answer.set("incomplete", SnakeCaseJson.tree(chain.gaps));
+        ObjectNode response = SnakeCaseJson.object().put("correlation_id", id);
+        ids.forEach(response.putArray("ids")::add);
+        response.put("count", searchState.nodes().size()).set("nodes", new TraceTreeBuilder(searchState).roots());
+        return response.set("incomplete", SnakeCaseJson.tree(searchState.gaps));
     }
 
-    private void search(TraceSearchState chain, Set<String> ids) {
-        chain.run(
+    private void search(TraceSearchState searchState, Set<String> ids) {
+        searchState.run(
                 TraceTreeNode.Kind.REQUEST,
-                chain.projects.stream().map(project -> new TraceRequestSearch(store, chain, project, ids)));
-        chain.run(TraceTreeNode.Kind.EVENT, ids.stream().map(id -> new TraceRoomSearch(store.client(), chain, id)));
-        ids.forEach(id -> jobs.get().correlated(id, chain.caller).forEach(run -> chain.add(node(run))));
-        Deque<TraceSearchState.Scan> queues = new ArrayDeque<>();
-        queues.add(new TraceQueueSearch(store.client(), chain, ids, queues));
-        chain.run(TraceTreeNode.Kind.MESSAGE, queues);
-        Map<String, Set<String>> values = TraceLogSearch.valuesOf(chain, ids);
-        chain.run(
+                searchState.projects.stream().map(project -> new TraceRequestSearch(store, searchState, project, ids)));
+        searchState.run(TraceTreeNode.Kind.EVENT, ids.stream().map(id -> new TraceRoomSearch(store.client(), searchState, id)));
+        ids.forEach(id -> jobs.get().correlated(id, searchState.caller).forEach(run -> searchState.add(node(run))));
+        Deque<TraceSearchState.Scan> queueScans = new ArrayDeque<>();
+        queueScans.add(new TraceQueueSearch(store.client(), searchState, ids, queueScans));
+        searchState.run(TraceTreeNode.Kind.MESSAGE, queueScans);
+        Map<String, Set<String>> values = TraceLogSearch.searchValues(searchState, ids);
+        searchState.run(
                 TraceTreeNode.Kind.LOG,
-                chain.projects.stream().map(project -> new TraceLogSearch(index, chain, project, values)));
+                searchState.projects.stream().map(project -> new TraceLogSearch(index, searchState, project, values)));
     }
 
     private static TraceTreeNode node(JobRun run) {
@@ -130,7 +130,7 @@ public final class TraceCommands {
                 .text("type", run.type())
                 .text("error", state.error())
                 .correlation(run.correlationId())
-                .cause(run.causationId());
+                .causedBy(run.causationId());
         node.json.put("attempts", state.attempts());
         if (state.endedMs() > 0) {
             node.json.put("duration_ms", Math.max(0, state.endedMs() - run.createdMs()));

@@ -24,43 +24,43 @@ final class TraceLogSearch implements TraceSearchState.Scan {
     private static final List<String> JOB = List.of("job_id", "jobId");
 
     private final LogSearchIndex index;
-    private final TraceSearchState chain;
+    private final TraceSearchState searchState;
     private final String project;
-    private final Map<String, Set<String>> values;
+    private final Map<String, Set<String>> valuesByField;
 
-    TraceLogSearch(LogSearchIndex index, TraceSearchState chain, String project, Map<String, Set<String>> values) {
+    TraceLogSearch(LogSearchIndex index, TraceSearchState searchState, String project, Map<String, Set<String>> valuesByField) {
         this.index = index;
-        this.chain = chain;
+        this.searchState = searchState;
         this.project = project;
-        this.values = values;
+        this.valuesByField = valuesByField;
     }
 
     /** By field, what a record of these ids, or of the requests and jobs that were found, can have. */
-    static Map<String, Set<String>> valuesOf(TraceSearchState chain, Set<String> ids) {
-        Map<String, Set<String>> values = new HashMap<>(Map.of("trace_id", ids));
-        Set<String> requests = with(ids, chain.nodes(TraceTreeNode.Kind.REQUEST));
-        Set<String> jobs = with(ids, chain.nodes(TraceTreeNode.Kind.JOB));
-        CORRELATION.forEach(name -> values.put(ListQuerySchema.ATTRIBUTES + name, ids));
-        REQUEST.forEach(name -> values.put(ListQuerySchema.ATTRIBUTES + name, requests));
-        JOB.forEach(name -> values.put(ListQuerySchema.ATTRIBUTES + name, jobs));
-        return values;
+    static Map<String, Set<String>> searchValues(TraceSearchState searchState, Set<String> ids) {
+        Map<String, Set<String>> valuesByField = new HashMap<>(Map.of("trace_id", ids));
+        Set<String> requestIds = withNodeIds(ids, searchState.nodes(TraceTreeNode.Kind.REQUEST));
+        Set<String> jobIds = withNodeIds(ids, searchState.nodes(TraceTreeNode.Kind.JOB));
+        CORRELATION.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTES + name, ids));
+        REQUEST.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTES + name, requestIds));
+        JOB.forEach(name -> valuesByField.put(ListQuerySchema.ATTRIBUTES + name, jobIds));
+        return valuesByField;
     }
 
-    private static Set<String> with(Set<String> ids, List<TraceTreeNode> nodes) {
-        Set<String> all = new HashSet<>(ids);
+    private static Set<String> withNodeIds(Set<String> ids, List<TraceTreeNode> nodes) {
+        Set<String> allIds = new HashSet<>(ids);
         nodes.stream()
                 .filter(node -> node.json.has("id"))
-                .forEach(node -> all.add(node.json.get("id").asText()));
-        return all;
+                .forEach(node -> allIds.add(node.json.get("id").asText()));
+        return allIds;
     }
 
     @Override
-    public boolean next() {
+    public boolean readNextPage() {
         try (LogIndexSearch search = index.search(
-                LogSearchCriteria.ofAny(project, chain.fromMillis, chain.toMillis, values), chain.left())) {
-            search.read(false, null, (record, _) -> chain.add(node(record)));
+                LogSearchCriteria.ofAny(project, searchState.fromMillis, searchState.toMillis, valuesByField), searchState.remainingTime())) {
+            search.read(false, null, (record, _) -> searchState.add(node(record)));
             if (search.isPartial()) {
-                chain.cut(TraceTreeNode.Kind.LOG, search.isTimedOut() ? "time" : "index");
+                searchState.markIncomplete(TraceTreeNode.Kind.LOG, search.isTimedOut() ? "time" : "index");
             }
         }
         return false;
@@ -81,10 +81,10 @@ final class TraceLogSearch implements TraceSearchState.Scan {
                 .text("source", record.source())
                 .text("span_id", entry.spanId())
                 .correlation(attribute(entry, CORRELATION))
-                .within(entry.traceId(), entry.spanId())
-                .below("job", attribute(entry, JOB))
-                .below("request", attribute(entry, REQUEST))
-                .cause(attribute(entry, CAUSATION));
+                .inSpan(entry.traceId(), entry.spanId())
+                .childOf("job", attribute(entry, JOB))
+                .childOf("request", attribute(entry, REQUEST))
+                .causedBy(attribute(entry, CAUSATION));
         // The id of a record is unique only in its project, and a record causes nothing.
         node.names.clear();
         return node;

@@ -17,64 +17,64 @@ import java.util.Set;
 
 /** Lists the queues, and adds a scan for each one that the caller may read. Queues have no index of headers. Confined to one thread. */
 final class TraceQueueSearch implements TraceSearchState.Scan {
-    private static final int PAGE = 256;
+    private static final int PAGE_SIZE = 256;
 
     private final BlockingQueues<String> queues;
-    private final TraceSearchState chain;
+    private final TraceSearchState searchState;
     private final Set<String> ids;
     private final Deque<TraceSearchState.Scan> scans;
     private Optional<String> cursor = Optional.empty();
 
-    TraceQueueSearch(SynapClient client, TraceSearchState chain, Set<String> ids, Deque<TraceSearchState.Scan> scans) {
+    TraceQueueSearch(SynapClient client, TraceSearchState searchState, Set<String> ids, Deque<TraceSearchState.Scan> scans) {
         this.queues = client.queues().blocking();
-        this.chain = chain;
+        this.searchState = searchState;
         this.ids = ids;
         this.scans = scans;
     }
 
     @Override
-    public boolean next() {
-        QueuePage page = queues.list(PAGE, cursor);
+    public boolean readNextPage() {
+        QueuePage page = queues.list(PAGE_SIZE, cursor);
         for (String queue : page.names()) {
-            if (chain.caller.mayQueue(Permission.READ, queue)) {
-                scans.add(new OfQueue(queue, false));
-                scans.add(new OfQueue(queue, true));
+            if (searchState.caller.hasQueuePermission(Permission.READ, queue)) {
+                scans.add(new QueueScan(queue, false));
+                scans.add(new QueueScan(queue, true));
             }
         }
         cursor = page.cursor();
         return cursor.isPresent();
     }
 
-    private final class OfQueue implements TraceSearchState.Scan {
+    private final class QueueScan implements TraceSearchState.Scan {
         private final String queue;
-        private final boolean dead;
-        private Optional<String> place = Optional.empty();
+        private final boolean scansDeadLetters;
+        private Optional<String> messageCursor = Optional.empty();
 
-        OfQueue(String queue, boolean dead) {
+        QueueScan(String queue, boolean scansDeadLetters) {
             this.queue = queue;
-            this.dead = dead;
+            this.scansDeadLetters = scansDeadLetters;
         }
 
         @Override
-        public boolean next() {
-            if (dead) {
-                DeadLetterPage page = queues.deadLetters().list(queue, DeadLetterFilter.all(), PAGE, place);
-                return take(page.letters(), page.cursor());
+        public boolean readNextPage() {
+            if (scansDeadLetters) {
+                DeadLetterPage page = queues.deadLetters().list(queue, DeadLetterFilter.all(), PAGE_SIZE, messageCursor);
+                return processPage(page.letters(), page.cursor());
             }
-            MessagePage page = queues.messages(queue, PAGE, place);
-            return take(page.messages(), page.cursor());
+            MessagePage page = queues.messages(queue, PAGE_SIZE, messageCursor);
+            return processPage(page.messages(), page.cursor());
         }
 
-        private boolean take(List<StoredMessage> messages, Optional<String> further) {
+        private boolean processPage(List<StoredMessage> messages, Optional<String> nextCursor) {
             for (StoredMessage message : messages) {
                 String correlation = header(message, "correlationid");
-                String trace = header(message, "traceparent");
-                if (ids.contains(correlation) || (trace.length() > 35 && ids.contains(trace.substring(3, 35)))) {
-                    chain.add(node(message).correlation(correlation).within(trace));
+                String traceparent = header(message, "traceparent");
+                if (ids.contains(correlation) || (traceparent.length() > 35 && ids.contains(traceparent.substring(3, 35)))) {
+                    searchState.add(node(message).correlation(correlation).inSpan(traceparent));
                 }
             }
-            place = further;
-            return place.isPresent();
+            messageCursor = nextCursor;
+            return messageCursor.isPresent();
         }
 
         private TraceTreeNode node(StoredMessage message) {
@@ -85,22 +85,22 @@ final class TraceQueueSearch implements TraceSearchState.Scan {
                             id,
                             message.publishedAt().toEpochMilli(),
                             queue)
-                    .status(message.state().name().toLowerCase(Locale.ROOT), dead)
+                    .status(message.state().name().toLowerCase(Locale.ROOT), scansDeadLetters)
                     .text("message_id", Long.toString(message.messageId()))
                     .text("error", message.lastError().orElse(""))
-                    .below("job", header(message, "jobid"))
-                    .cause(header(message, "causationid"));
+                    .childOf("job", header(message, "jobid"))
+                    .causedBy(header(message, "causationid"));
             node.json.put("queue", queue).put("attempts", message.deliveriesTotal());
             return node;
         }
     }
 
     /** In any spelling, such as {@code correlation_id}, {@code correlationId} or {@code X-Correlation-Id}. */
-    private static String header(StoredMessage message, String plain) {
-        for (Map.Entry<String, String> each : message.headers().entrySet()) {
-            String name = each.getKey().replace("-", "").replace("_", "");
-            if (name.equalsIgnoreCase(plain) || name.equalsIgnoreCase("x" + plain)) {
-                return each.getValue();
+    private static String header(StoredMessage message, String normalizedName) {
+        for (Map.Entry<String, String> entry : message.headers().entrySet()) {
+            String name = entry.getKey().replace("-", "").replace("_", "");
+            if (name.equalsIgnoreCase(normalizedName) || name.equalsIgnoreCase("x" + normalizedName)) {
+                return entry.getValue();
             }
         }
         return "";

@@ -19,36 +19,36 @@ import java.util.stream.Stream;
 final class TraceRequestSearch implements TraceSearchState.Scan {
     private static final int SNAPSHOTS_MAX = 1000;
 
-    private final RequestRecordStore room;
-    private final TraceSearchState chain;
+    private final RequestRecordStore recordStore;
+    private final TraceSearchState searchState;
     private final String project;
     private final Set<String> ids;
 
-    private From next = From.last();
+    private From position = From.last();
 
-    TraceRequestSearch(LogProjectStore store, TraceSearchState chain, String project, Set<String> ids) {
-        this.room = new RequestRecordStore(store, project);
-        this.chain = chain;
+    TraceRequestSearch(LogProjectStore store, TraceSearchState searchState, String project, Set<String> ids) {
+        this.recordStore = new RequestRecordStore(store, project);
+        this.searchState = searchState;
         this.project = project;
         this.ids = ids;
     }
 
     @Override
-    public boolean next() {
-        List<RoomEvent<byte[]>> events = room.readBackwards(next);
+    public boolean readNextPage() {
+        List<RoomEvent<byte[]>> events = recordStore.readBackwards(position);
         for (RoomEvent<byte[]> event : events) {
-            if (RequestRecordEncoder.canOverlap(event, chain.fromMillis, chain.toMillis)) {
+            if (RequestRecordEncoder.canOverlap(event, searchState.fromMillis, searchState.toMillis)) {
                 RequestRecordDecoder.records(event).stream()
-                        .filter(each -> ids.contains(each.correlationId())
-                                || ids.contains(each.traceId())
-                                || ids.contains(each.id()))
-                        .forEach(each -> chain.add(node(each)));
+                        .filter(request -> ids.contains(request.correlationId())
+                                || ids.contains(request.traceId())
+                                || ids.contains(request.id()))
+                        .forEach(request -> searchState.add(node(request)));
             }
         }
         if (events.isEmpty() || events.getLast().offset() == 0) {
             return false;
         }
-        next = From.offset(events.getLast().offset() - 1);
+        position = From.offset(events.getLast().offset() - 1);
         return true;
     }
 
@@ -65,8 +65,8 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
                 .text("endpoint", record.endpoint())
                 .text("span_id", record.spanId())
                 .correlation(record.correlationId())
-                .cause(record.causationId())
-                .within(record.traceId(), record.parentSpanId());
+                .causedBy(record.causationId())
+                .inSpan(record.traceId(), record.parentSpanId());
         node.json.put("duration_ms", record.durationMillis());
         if (!record.spanId().isEmpty()) {
             node.names.addAll(List.of(TraceTreeNode.spanName(record.traceId(), record.spanId()), record.spanId()));
@@ -75,29 +75,29 @@ final class TraceRequestSearch implements TraceSearchState.Scan {
     }
 
     /** Gives these requests of one project the ids of their snapshots. */
-    static void addSnapshots(HttpCaptureStore snapshots, String project, List<TraceTreeNode> requests) {
+    static void addSnapshots(HttpCaptureStore captureStore, String project, List<TraceTreeNode> requests) {
         Set<String> requestIds = new HashSet<>();
-        Set<String> others = new HashSet<>(Set.of(""));
-        for (TraceTreeNode each : requests) {
-            requestIds.add(each.json.path("id").asText());
-            if (!each.json.has("id")) {
-                others.add(each.correlationId.isEmpty() ? each.traceId : each.correlationId);
+        Set<String> correlationIds = new HashSet<>(Set.of(""));
+        for (TraceTreeNode request : requests) {
+            requestIds.add(request.json.path("id").asText());
+            if (!request.json.has("id")) {
+                correlationIds.add(request.correlationId.isEmpty() ? request.traceId : request.correlationId);
             }
         }
         Set<ObjectNode> found = new LinkedHashSet<>();
-        others.stream()
+        correlationIds.stream()
                 .limit(TraceCommands.IDS_MAX + 1)
-                .forEach(id -> found.addAll(snapshots.find(project, id, requestIds, SNAPSHOTS_MAX)));
+                .forEach(id -> found.addAll(captureStore.find(project, id, requestIds, SNAPSHOTS_MAX)));
         for (ObjectNode snapshot : found) {
             requests.stream()
-                    .filter(each -> !each.json.has("snapshot_id") && isOf(snapshot, each.json))
+                    .filter(request -> !request.json.has("snapshot_id") && isSnapshotOf(snapshot, request.json))
                     .findFirst()
-                    .ifPresent(each -> each.json.set("snapshot_id", snapshot.get("id")));
+                    .ifPresent(request -> request.json.set("snapshot_id", snapshot.get("id")));
         }
     }
 
     /** Services can repeat ids or send none, and the path of a snapshot is redacted. */
-    private static boolean isOf(ObjectNode snapshot, ObjectNode request) {
+    private static boolean isSnapshotOf(ObjectNode snapshot, ObjectNode request) {
         return snapshot.path("time_ms").asLong() == request.path("time_ms").asLong()
                 && snapshot.path("request_id")
                         .asText("")

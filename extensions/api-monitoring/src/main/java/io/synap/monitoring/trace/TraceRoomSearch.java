@@ -14,56 +14,56 @@ final class TraceRoomSearch implements TraceSearchState.Scan {
     private static final int SHARDS = 64;
 
     private final SynapClient client;
-    private final TraceSearchState chain;
-    private final String id;
+    private final TraceSearchState searchState;
+    private final String correlationId;
     /** A shard and a position in it. */
     private String cursor = "0.0";
 
-    TraceRoomSearch(SynapClient client, TraceSearchState chain, String id) {
+    TraceRoomSearch(SynapClient client, TraceSearchState searchState, String correlationId) {
         this.client = client;
-        this.chain = chain;
-        this.id = id;
+        this.searchState = searchState;
+        this.correlationId = correlationId;
     }
 
     @Override
-    public boolean next() {
+    public boolean readNextPage() {
         Arguments arguments = Arguments.none()
-                .text("correlation_id", id)
+                .text("correlation_id", correlationId)
                 .integer("limit", PAGE_EVENTS)
                 .text("cursor", cursor);
         Value page;
         try {
             page = Caller.await(client.command("stream.correlated", arguments));
-        } catch (SynapClientException failed) {
-            if (!TraceSearchState.isElsewhere(failed)) {
-                throw failed;
+        } catch (SynapClientException e) {
+            if (!TraceSearchState.isOnOtherShardGroup(e)) {
+                throw e;
             }
-            chain.cut(TraceTreeNode.Kind.EVENT, "other_group");
+            searchState.markIncomplete(TraceTreeNode.Kind.EVENT, "other_group");
             int shard = Integer.parseInt(cursor, 0, cursor.indexOf('.'), 10) + 1;
             cursor = shard + ".0";
             return shard < SHARDS;
         }
-        for (Value each : page.get("data").elements()) {
-            Map<String, Value> event = each.members();
-            if (chain.caller.mayReadRoom(text(event, "room"))) {
-                chain.add(node(event));
+        for (Value element : page.get("data").elements()) {
+            Map<String, Value> event = element.members();
+            if (searchState.caller.mayReadRoom(text(event, "room"))) {
+                searchState.add(node(event));
             }
         }
-        Optional<String> further = page.get("metadata").get("cursor").textIfAny();
-        cursor = further.orElse(cursor);
-        return further.isPresent();
+        Optional<String> nextCursor = page.get("metadata").get("cursor").textIfAny();
+        cursor = nextCursor.orElse(cursor);
+        return nextCursor.isPresent();
     }
 
     private TraceTreeNode node(Map<String, Value> event) {
-        String own = text(event, "id");
+        String eventId = text(event, "id");
         String type = text(event, "event");
         Map<String, Value> metadata = object(event, "metadata");
         TraceTreeNode node = new TraceTreeNode(
-                        TraceTreeNode.Kind.EVENT, own, own, number(event, "timestamp"), type.isEmpty() ? own : type)
-                .correlation(id)
-                .cause(text(metadata, "causation_id"))
-                .within(text(object(event, "headers"), "traceparent"))
-                .below("request", text(metadata, "request_id"));
+                        TraceTreeNode.Kind.EVENT, eventId, eventId, number(event, "timestamp"), type.isEmpty() ? eventId : type)
+                .correlation(correlationId)
+                .causedBy(text(metadata, "causation_id"))
+                .inSpan(text(object(event, "headers"), "traceparent"))
+                .childOf("request", text(metadata, "request_id"));
         node.json.put("room", text(event, "room")).put("offset", number(event, "offset"));
         return node;
     }

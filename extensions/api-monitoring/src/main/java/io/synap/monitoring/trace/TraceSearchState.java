@@ -28,7 +28,7 @@ final class TraceSearchState {
     /** Reads one page of a room, a queue or a project. */
     interface Scan {
         /** Returns whether there is more. */
-        boolean next();
+        boolean readNextPage();
     }
 
     final ExtensionRequest.Caller caller;
@@ -40,7 +40,7 @@ final class TraceSearchState {
     final Set<Gap> gaps = new LinkedHashSet<>();
 
     private final int limit;
-    private final Duration time;
+    private final Duration sourceTimeout;
     private final Map<String, TraceTreeNode> nodes = new LinkedHashMap<>();
     private final Map<TraceTreeNode.Kind, Integer> counts = new EnumMap<>(TraceTreeNode.Kind.class);
     private long deadlineNanos;
@@ -52,7 +52,7 @@ final class TraceSearchState {
         fromMillis = request.time(FROM, Long.MIN_VALUE);
         toMillis = request.time(TO, Long.MAX_VALUE);
         limit = (int) request.integer(LIMIT, 200);
-        time = Duration.ofMillis(request.integer(TIMEOUT_MS, 2000));
+        sourceTimeout = Duration.ofMillis(request.integer(TIMEOUT_MS, 2000));
     }
 
     /** Only what the caller may read gets here, so nothing else counts for a limit. Returns whether there is space for more. */
@@ -61,7 +61,7 @@ final class TraceSearchState {
             return true;
         }
         if (counts.merge(node.kind, 1, Integer::sum) > limit) {
-            cut(node.kind, "limit");
+            markIncomplete(node.kind, "limit");
             return false;
         }
         nodes.put(node.key, node);
@@ -76,33 +76,33 @@ final class TraceSearchState {
         return nodes.values().stream().filter(node -> node.kind == kind).toList();
     }
 
-    void cut(TraceTreeNode.Kind kind, String reason) {
+    void markIncomplete(TraceTreeNode.Kind kind, String reason) {
         gaps.add(new Gap(kind.text() + "s", reason));
     }
 
     /** The time that is left for the present source. */
-    Duration left() {
+    Duration remainingTime() {
         return Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
     }
 
     /** Runs scans in turn, so that a large one does not take the time of all. A scan may add further ones. */
     void run(TraceTreeNode.Kind kind, Deque<Scan> scans) {
-        deadlineNanos = System.nanoTime() + time.toNanos();
-        while (!scans.isEmpty() && counts.getOrDefault(kind, 0) <= limit && !caller.isGone()) {
-            if (left().isZero()) {
-                cut(kind, "time");
+        deadlineNanos = System.nanoTime() + sourceTimeout.toNanos();
+        while (!scans.isEmpty() && counts.getOrDefault(kind, 0) <= limit && !caller.isDisconnected()) {
+            if (remainingTime().isZero()) {
+                markIncomplete(kind, "time");
                 return;
             }
             Scan scan = scans.remove();
             try {
-                if (scan.next()) {
+                if (scan.readNextPage()) {
                     scans.add(scan);
                 }
-            } catch (SynapClientException failed) {
-                if (isElsewhere(failed)) {
-                    cut(kind, "other_group");
-                } else if (!failed.is(ErrorCode.QUEUE_NOT_FOUND) && !failed.is(ErrorCode.ROOM_NOT_FOUND)) {
-                    throw failed;
+            } catch (SynapClientException e) {
+                if (isOnOtherShardGroup(e)) {
+                    markIncomplete(kind, "other_group");
+                } else if (!e.is(ErrorCode.QUEUE_NOT_FOUND) && !e.is(ErrorCode.ROOM_NOT_FOUND)) {
+                    throw e;
                 }
             }
         }
@@ -112,7 +112,7 @@ final class TraceSearchState {
         run(kind, new ArrayDeque<>(scans.toList()));
     }
 
-    static boolean isElsewhere(SynapClientException failed) {
+    static boolean isOnOtherShardGroup(SynapClientException failed) {
         return failed.is(ErrorCode.MOVED) || failed.is(ErrorCode.SHARD_MOVING);
     }
 }

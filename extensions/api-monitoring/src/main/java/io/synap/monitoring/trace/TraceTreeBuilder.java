@@ -16,24 +16,24 @@ final class TraceTreeBuilder {
     /** A level is two levels of JSON, and parsers have limits. */
     static final int DEPTH_MAX = 24;
 
-    private final TraceSearchState chain;
+    private final TraceSearchState searchState;
     private final List<TraceTreeNode> ordered;
     private final Map<TraceTreeNode, TraceTreeNode> parents = new HashMap<>();
 
-    TraceTreeBuilder(TraceSearchState chain) {
-        this.chain = chain;
-        ordered = chain.nodes().stream()
+    TraceTreeBuilder(TraceSearchState searchState) {
+        this.searchState = searchState;
+        ordered = searchState.nodes().stream()
                 .sorted(Comparator.<TraceTreeNode>comparingLong(node -> node.timeMillis)
                         .thenComparing(node -> node.kind))
                 .toList();
-        Map<String, List<TraceTreeNode>> named = new HashMap<>();
+        Map<String, List<TraceTreeNode>> nodesByName = new HashMap<>();
         ordered.forEach(node -> node.names.forEach(
-                name -> named.computeIfAbsent(name, _ -> new ArrayList<>()).add(node)));
+                name -> nodesByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(node)));
         // The newest first, so that a cycle is opened at its oldest node.
         for (TraceTreeNode node : ordered.reversed()) {
-            for (TraceTreeNode.Reference reference : node.parents) {
-                TraceTreeNode parent = closest(named.getOrDefault(reference.name(), List.of()), node);
-                if (parent != null && !isBelow(parent, node)) {
+            for (TraceTreeNode.Reference reference : node.parentReferences) {
+                TraceTreeNode parent = closestParent(nodesByName.getOrDefault(reference.name(), List.of()), node);
+                if (parent != null && !isDescendant(parent, node)) {
                     parents.put(node, parent);
                     node.json.put("link", reference.link());
                     break;
@@ -43,22 +43,22 @@ final class TraceTreeBuilder {
     }
 
     /** Of several with one name, the last that has started by the time of the child, or else the first. */
-    private static @Nullable TraceTreeNode closest(List<TraceTreeNode> candidates, TraceTreeNode child) {
+    private static @Nullable TraceTreeNode closestParent(List<TraceTreeNode> candidates, TraceTreeNode child) {
         TraceTreeNode found = null;
-        for (TraceTreeNode each : candidates) {
-            if (!each.equals(child) && (found == null || each.timeMillis <= child.timeMillis)) {
-                found = each;
+        for (TraceTreeNode candidate : candidates) {
+            if (!candidate.equals(child) && (found == null || candidate.timeMillis <= child.timeMillis)) {
+                found = candidate;
             }
         }
         return found;
     }
 
-    private boolean isBelow(TraceTreeNode node, TraceTreeNode ancestor) {
-        TraceTreeNode each = node;
-        while (each != null && !each.equals(ancestor)) {
-            each = parents.get(each);
+    private boolean isDescendant(TraceTreeNode node, TraceTreeNode ancestor) {
+        TraceTreeNode current = node;
+        while (current != null && !current.equals(ancestor)) {
+            current = parents.get(current);
         }
-        return each != null;
+        return current != null;
     }
 
     /** The nodes without a parent, with their children. Nodes that are too deep are put into the last level. */
@@ -66,15 +66,15 @@ final class TraceTreeBuilder {
         ArrayNode roots = SnakeCaseJson.MAPPER.createArrayNode();
         ordered.forEach(node -> node.json.putArray("children"));
         for (TraceTreeNode node : ordered) {
-            Deque<TraceTreeNode> above = new ArrayDeque<>();
-            for (TraceTreeNode each = parents.get(node); each != null; each = parents.get(each)) {
-                above.add(each);
-                if (above.size() == DEPTH_MAX) {
-                    above.removeFirst();
-                    chain.gaps.add(new TraceSearchState.Gap("tree", "depth"));
+            Deque<TraceTreeNode> ancestors = new ArrayDeque<>();
+            for (TraceTreeNode current = parents.get(node); current != null; current = parents.get(current)) {
+                ancestors.add(current);
+                if (ancestors.size() == DEPTH_MAX) {
+                    ancestors.removeFirst();
+                    searchState.gaps.add(new TraceSearchState.Gap("tree", "depth"));
                 }
             }
-            (above.isEmpty() ? roots : above.getFirst().json.withArrayProperty("children")).add(node.json);
+            (ancestors.isEmpty() ? roots : ancestors.getFirst().json.withArrayProperty("children")).add(node.json);
         }
         return roots;
     }

@@ -33,7 +33,7 @@ final class TraceTreeNode {
     /** By these other nodes can name it. */
     final List<String> names = new ArrayList<>();
     /** The first one that exists is its parent. */
-    final List<Reference> parents = new ArrayList<>();
+    final List<Reference> parentReferences = new ArrayList<>();
 
     String correlationId = "";
     String traceId = "";
@@ -68,27 +68,27 @@ final class TraceTreeNode {
         return text("correlation_id", id);
     }
 
-    TraceTreeNode cause(String id) {
-        return text("causation_id", id).below("causation", id);
+    TraceTreeNode causedBy(String id) {
+        return text("causation_id", id).childOf("causation", id);
     }
 
-    TraceTreeNode below(String link, String name) {
+    TraceTreeNode childOf(String link, String name) {
         if (!name.isEmpty()) {
-            parents.add(new Reference(link, TextTruncation.cut(name, 4 * TEXT_CHARS_MAX)));
+            parentReferences.add(new Reference(link, TextTruncation.truncate(name, 4 * TEXT_CHARS_MAX)));
         }
         return this;
     }
 
     /** It belongs to a trace, and has happened within this span. */
-    TraceTreeNode within(String trace, String span) {
+    TraceTreeNode inSpan(String trace, String span) {
         traceId = trace;
-        return text("trace_id", trace).below("span", span.isEmpty() ? "" : spanName(trace, span));
+        return text("trace_id", trace).childOf("span", span.isEmpty() ? "" : spanName(trace, span));
     }
 
     /** The same from a header of W3C, which may be wrong or empty. */
-    TraceTreeNode within(String traceparent) {
-        Traceparent sent = Traceparent.of(traceparent);
-        return sent.isValid() ? within(sent.traceId(), sent.parentId()) : this;
+    TraceTreeNode inSpan(String traceparent) {
+        Traceparent parsed = Traceparent.of(traceparent);
+        return parsed.isValid() ? inSpan(parsed.traceId(), parsed.parentId()) : this;
     }
 
     static String spanName(String trace, String span) {

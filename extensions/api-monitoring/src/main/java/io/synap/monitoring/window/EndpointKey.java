@@ -14,18 +14,18 @@ import java.util.function.Predicate;
 public record EndpointKey(String project, String service, String method, String route) {
     /** The filters on series. */
     static final ListQuerySchema<EndpointKey> FIELDS =
-            fields(ListQuerySchema.of("project", EndpointKey::project), Function.identity());
+            addFields(ListQuerySchema.of("project", EndpointKey::project), Function.identity());
 
     /** The series for the endpoints beyond a limit. No request has it, because each has a method. */
     static EndpointKey overflow(String project) {
         return new EndpointKey(project, "", "", "(other)");
     }
 
-    static <T> ListQuerySchema<T> fields(ListQuerySchema<T> listing, Function<T, EndpointKey> of) {
-        return listing.text("project", of.andThen(EndpointKey::project))
-                .text("service", of.andThen(EndpointKey::service))
-                .text("method", of.andThen(EndpointKey::method))
-                .text("endpoint", of.andThen(EndpointKey::route))
+    static <T> ListQuerySchema<T> addFields(ListQuerySchema<T> schema, Function<T, EndpointKey> keyOf) {
+        return schema.text("project", keyOf.andThen(EndpointKey::project))
+                .text("service", keyOf.andThen(EndpointKey::service))
+                .text("method", keyOf.andThen(EndpointKey::method))
+                .text("endpoint", keyOf.andThen(EndpointKey::route))
                 .searching("service", "method", "endpoint");
     }
 
@@ -39,14 +39,14 @@ public record EndpointKey(String project, String service, String method, String 
     }
 
     /** The same for the arguments of a list whose rows have further fields. */
-    static Predicate<EndpointKey> filterAmong(ObjectNode arguments) {
-        ObjectNode own = arguments.objectNode();
+    static Predicate<EndpointKey> filterIgnoringOtherFields(ObjectNode arguments) {
+        ObjectNode endpointArguments = arguments.objectNode();
         arguments.forEachEntry((name, value) -> {
             if (isFilter(name)) {
-                own.set(name, value);
+                endpointArguments.set(name, value);
             }
         });
-        return filter(own);
+        return filter(endpointArguments);
     }
 
     static boolean isFilter(String argument) {
@@ -59,7 +59,7 @@ public record EndpointKey(String project, String service, String method, String 
     }
 
     /** About the heap of its texts and of its id, which a list keeps. */
-    int bytes() {
+    int heapBytes() {
         return 2 * Character.BYTES * (project.length() + service.length() + route.length());
     }
 

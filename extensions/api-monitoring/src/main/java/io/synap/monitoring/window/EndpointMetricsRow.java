@@ -9,17 +9,17 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
 
 /** One endpoint's metrics in a time range. Immutable. */
-public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey endpoint, RequestStatistics figures) {
+public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey endpoint, RequestStatistics statistics) {
     /** The fields of a row that covers the whole range of its list. */
-    static final ListQuerySchema<EndpointMetricsRow> OF_RANGE = RequestStatistics.fields(
-                    EndpointKey.fields(
+    static final ListQuerySchema<EndpointMetricsRow> RANGE_SCHEMA = RequestStatistics.addFields(
+                    EndpointKey.addFields(
                             ListQuerySchema.<EndpointMetricsRow>of(
                                     "id", row -> row.startMillis + " " + row.endpoint.id()),
                             EndpointMetricsRow::endpoint),
-                    EndpointMetricsRow::figures)
+                    EndpointMetricsRow::statistics)
             .orderedBy("trafficCount", true);
 
-    static final ListQuerySchema<EndpointMetricsRow> OF_WINDOW = OF_RANGE.time(
+    static final ListQuerySchema<EndpointMetricsRow> WINDOW_SCHEMA = RANGE_SCHEMA.time(
                     "windowStart", EndpointMetricsRow::startMillis)
             .time("windowEnd", EndpointMetricsRow::endMillis)
             .orderedBy("windowStart", true);
@@ -27,20 +27,20 @@ public record EndpointMetricsRow(long startMillis, long endMillis, EndpointKey e
     private static final DateTimeFormatter TIME =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 
-    static EndpointMetricsRow of(RollupInterval span, RollupWindow.Series series) {
-        return new EndpointMetricsRow(span.startMs(), span.endMs(), series.endpoint(), series.figures());
+    static EndpointMetricsRow of(RollupInterval interval, RollupWindow.Series series) {
+        return new EndpointMetricsRow(interval.startMs(), interval.endMs(), series.endpoint(), series.statistics());
     }
 
     /** As JavaScript writes a date. */
-    static String time(long millis) {
+    static String formatTime(long millis) {
         return TIME.format(Instant.ofEpochMilli(millis));
     }
 
-    static ObjectNode range(long startMillis, long endMillis) {
-        return SnakeCaseJson.object().put("windowStart", time(startMillis)).put("windowEnd", time(endMillis));
+    static ObjectNode rangeJson(long startMillis, long endMillis) {
+        return SnakeCaseJson.object().put("windowStart", formatTime(startMillis)).put("windowEnd", formatTime(endMillis));
     }
 
     public ObjectNode json() {
-        return figures.writeTo(endpoint.writeTo(range(startMillis, endMillis)));
+        return statistics.writeTo(endpoint.writeTo(rangeJson(startMillis, endMillis)));
     }
 }

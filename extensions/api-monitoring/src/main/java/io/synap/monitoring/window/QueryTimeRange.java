@@ -25,10 +25,10 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     private static final Pattern SIZE = Pattern.compile("(\\d{1,11})([smhd]?)");
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
 
-    /** @param lengthMillis without {@code startDate} */
-    static QueryTimeRange of(ExtensionRequest request, long nowMillis, long lengthMillis) {
-        long to = time(request, END_DATE, nowMillis + 1);
-        long from = time(request, START_DATE, Math.max(0, RollupResolution.MINUTE.ceiling(to) - lengthMillis));
+    /** @param defaultLengthMillis without {@code startDate} */
+    static QueryTimeRange of(ExtensionRequest request, long nowMillis, long defaultLengthMillis) {
+        long to = parseTime(request, END_DATE, nowMillis + 1);
+        long from = parseTime(request, START_DATE, Math.max(0, RollupResolution.MINUTE.ceiling(to) - defaultLengthMillis));
         if (from >= to) {
             throw ExtensionRequest.invalid("startDate must be before endDate, which is the present by default");
         }
@@ -41,11 +41,11 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
         return of(request, END_MILLIS - 1, END_MILLIS);
     }
 
-    private static long time(ExtensionRequest request, Field field, long otherwise) {
+    private static long parseTime(ExtensionRequest request, Field field, long defaultMillis) {
         String text = request.json(field).asText();
         long millis = DATE.matcher(text).matches()
-                ? ListQuerySchema.millis(field.name(), text + "T00:00:00Z")
-                : request.time(field, otherwise);
+                ? ListQuerySchema.parseMillis(field.name(), text + "T00:00:00Z")
+                : request.time(field, defaultMillis);
         if (millis < 0 || millis > END_MILLIS) {
             throw ExtensionRequest.invalid(field + " must be in the years 1970 to 9999");
         }
@@ -53,7 +53,7 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     }
 
     /** The argument {@code windowSize} in milliseconds; 0 if the request does not have it. */
-    static long size(ExtensionRequest request) {
+    static long parseWindowSize(ExtensionRequest request) {
         if (!request.has(WINDOW_SIZE)) {
             return 0;
         }
@@ -77,13 +77,13 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     }
 
     /** Moves each end at which the finer windows are no longer kept to the next bound of the coarser ones. */
-    QueryTimeRange widened(RollupQuery reading, RollupResolution coarsest) {
+    QueryTimeRange widenToRetained(RollupQuery query, RollupResolution coarsest) {
         QueryTimeRange range = this;
-        for (RollupResolution level = RollupResolution.MINUTE; level != coarsest; level = level.coarser()) {
-            long kept = reading.keptFromMillis(level);
-            RollupResolution next = level.coarser();
-            if (range.fromMillis < kept) {
-                long to = next.floor(range.toMillis) < kept ? next.ceiling(range.toMillis) : range.toMillis;
+        for (RollupResolution resolution = RollupResolution.MINUTE; resolution != coarsest; resolution = resolution.coarser()) {
+            long retainedFromMillis = query.retainedFromMillis(resolution);
+            RollupResolution next = resolution.coarser();
+            if (range.fromMillis < retainedFromMillis) {
+                long to = next.floor(range.toMillis) < retainedFromMillis ? next.ceiling(range.toMillis) : range.toMillis;
                 range = new QueryTimeRange(next.floor(range.fromMillis), to, next);
             }
         }
@@ -91,8 +91,8 @@ record QueryTimeRange(long fromMillis, long toMillis, RollupResolution finest) {
     }
 
     ObjectNode writeTo(ObjectNode metadata, boolean isPartial) {
-        return metadata.put("startDate", EndpointMetricsRow.time(fromMillis))
-                .put("endDate", EndpointMetricsRow.time(toMillis))
+        return metadata.put("startDate", EndpointMetricsRow.formatTime(fromMillis))
+                .put("endDate", EndpointMetricsRow.formatTime(toMillis))
                 .put("partial", isPartial);
     }
 }

@@ -25,7 +25,7 @@ final class RequestAggregate {
     private long clientErrors;
 
     /** A fast request has two, a tolerable one has one. */
-    private long points;
+    private long apdexPoints;
 
     private long requestBytes;
     private long responseBytes;
@@ -34,9 +34,9 @@ final class RequestAggregate {
         durations.add(record.durationMillis());
         errors += record.status() >= 500 ? 1 : 0;
         clientErrors += record.status() / 100 == 4 ? 1 : 0;
-        points += record.durationMicros() <= FAST_MICROS ? 2 : record.durationMicros() <= TOLERABLE_MICROS ? 1 : 0;
-        requestBytes = sum(requestBytes, record.requestBytes());
-        responseBytes = sum(responseBytes, record.responseBytes());
+        apdexPoints += record.durationMicros() <= FAST_MICROS ? 2 : record.durationMicros() <= TOLERABLE_MICROS ? 1 : 0;
+        requestBytes = saturatedAdd(requestBytes, record.requestBytes());
+        responseBytes = saturatedAdd(responseBytes, record.responseBytes());
         add(record.geo().country(), 1);
     }
 
@@ -50,10 +50,10 @@ final class RequestAggregate {
         ByteBuffer in = ByteBuffer.wrap(encoded);
         errors += Varints.number(in);
         clientErrors += Varints.number(in);
-        points += Varints.number(in);
-        requestBytes = sum(requestBytes, Varints.number(in));
-        responseBytes = sum(responseBytes, Varints.number(in));
-        for (long left = Varints.number(in); left > 0; left--) {
+        apdexPoints += Varints.number(in);
+        requestBytes = saturatedAdd(requestBytes, Varints.number(in));
+        responseBytes = saturatedAdd(responseBytes, Varints.number(in));
+        for (long remaining = Varints.number(in); remaining > 0; remaining--) {
             String country = Varints.text(in);
             long count = Varints.number(in);
             if (withCountries) {
@@ -69,14 +69,14 @@ final class RequestAggregate {
     }
 
     /** Sizes are what senders claim, so their sum stops at the greatest number. */
-    private static long sum(long one, long other) {
-        return one + other < 0 ? Long.MAX_VALUE : one + other;
+    private static long saturatedAdd(long first, long second) {
+        return first + second < 0 ? Long.MAX_VALUE : first + second;
     }
 
     byte[] encode() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        for (long each : new long[] {errors, clientErrors, points, requestBytes, responseBytes, countries.size()}) {
-            Varints.put(out, each);
+        for (long value : new long[] {errors, clientErrors, apdexPoints, requestBytes, responseBytes, countries.size()}) {
+            Varints.put(out, value);
         }
         countries.forEach((country, count) -> {
             Varints.put(out, country);
@@ -91,13 +91,13 @@ final class RequestAggregate {
     }
 
     /** About how much heap it uses. */
-    int bytes() {
+    int heapBytes() {
         return FIXED_BYTES + durations.bytes() + countries.size() * COUNTRY_BYTES;
     }
 
     /** The number of requests of each country; the unknown one is empty. */
     Stream<Map.Entry<String, Long>> countries() {
-        return countries.entrySet().stream().map(each -> Map.entry(each.getKey(), each.getValue()[0]));
+        return countries.entrySet().stream().map(entry -> Map.entry(entry.getKey(), entry.getValue()[0]));
     }
 
     RequestStatistics statistics() {
@@ -111,7 +111,7 @@ final class RequestAggregate {
                 durations.percentile(99),
                 durations.total() / divisor,
                 durations.max(),
-                points / (2 * divisor),
+                apdexPoints / (2 * divisor),
                 requestBytes,
                 responseBytes);
     }

@@ -28,7 +28,7 @@ public final class RequestMetricCommands {
     /** Without {@code windowSize}, a series has the least of these sizes that gives at most so many points. */
     private static final int POINTS_DEFAULT = 300;
 
-    private static final List<Long> MINUTES_DEFAULT = List.of(1L, 5L, 15L, 60L, 360L, 1440L, 10_080L, 527_040L);
+    private static final List<Long> DEFAULT_WINDOW_MINUTES = List.of(1L, 5L, 15L, 60L, 360L, 1440L, 10_080L, 527_040L);
 
     private record Status(String project, long folded, long late, long future, long lostBatches, long lagMs) {}
 
@@ -61,11 +61,11 @@ public final class RequestMetricCommands {
 
     private List<String> projects(ExtensionRequest request) {
         return RollupQuery.projects(
-                store, request.arguments(), id -> request.caller().may(Permission.READ, id));
+                store, request.arguments(), id -> request.caller().hasPermission(Permission.READ, id));
     }
 
-    private RollupQuery reading(ExtensionRequest request) {
-        return new RollupQuery(store, projects(request), EndpointKey.filterAmong(request.arguments()));
+    private RollupQuery newQuery(ExtensionRequest request) {
+        return new RollupQuery(store, projects(request), EndpointKey.filterIgnoringOtherFields(request.arguments()));
     }
 
     private QueryTimeRange range(ExtensionRequest request) {
@@ -73,77 +73,77 @@ public final class RequestMetricCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        long size = Math.max(RollupResolution.MINUTE.millis, QueryTimeRange.size(request));
-        RollupResolution level = RollupResolution.dividing(size);
-        if (size != level.millis) {
+        long windowMillis = Math.max(RollupResolution.MINUTE.millis, QueryTimeRange.parseWindowSize(request));
+        RollupResolution resolution = RollupResolution.coarsestDividing(windowMillis);
+        if (windowMillis != resolution.millis) {
             throw ExtensionRequest.invalid(
                     "the windowSize of a list is 1m, 1h or 1d; " + METRICS + "/aggregate takes others");
         }
         QueryTimeRange range = QueryTimeRange.ofList(request);
-        RollupQuery reading = reading(request);
-        List<EndpointMetricsRow> rows = reading.rows(
-                level,
-                level.floor(range.fromMillis()),
-                level.ceiling(range.toMillis()),
-                EndpointMetricsRow.OF_WINDOW.filter(request.arguments()),
+        RollupQuery query = newQuery(request);
+        List<EndpointMetricsRow> rows = query.rows(
+                resolution,
+                resolution.floor(range.fromMillis()),
+                resolution.ceiling(range.toMillis()),
+                EndpointMetricsRow.WINDOW_SCHEMA.filter(request.arguments()),
                 ROWS_MAX);
         ExtensionReply.Value reply =
-                EndpointMetricsRow.OF_WINDOW.answer(request, rows.stream(), EndpointMetricsRow::json);
-        reply.metadata().put("partial", reading.isPartial());
+                EndpointMetricsRow.WINDOW_SCHEMA.query(request, rows.stream(), EndpointMetricsRow::json);
+        reply.metadata().put("partial", query.isPartial());
         return reply;
     }
 
     private ExtensionReply aggregate(ExtensionRequest request) {
-        RollupQuery reading = new RollupQuery(store, projects(request), EndpointKey.filter(request.arguments()));
-        long given = QueryTimeRange.size(request);
+        RollupQuery query = new RollupQuery(store, projects(request), EndpointKey.filter(request.arguments()));
+        long requestedWindowMillis = QueryTimeRange.parseWindowSize(request);
         QueryTimeRange range =
-                range(request).widened(reading, given == 0 ? RollupResolution.DAY : RollupResolution.dividing(given));
-        long size = given == 0 ? defaultSize(range) : given;
-        long first = range.fromMillis() / size;
-        long end = Math.ceilDiv(range.toMillis(), size);
+                range(request).widenToRetained(query, requestedWindowMillis == 0 ? RollupResolution.DAY : RollupResolution.coarsestDividing(requestedWindowMillis));
+        long windowMillis = requestedWindowMillis == 0 ? defaultWindowMillis(range) : requestedWindowMillis;
+        long first = range.fromMillis() / windowMillis;
+        long end = Math.ceilDiv(range.toMillis(), windowMillis);
         if (end - first > POINTS_MAX) {
             throw ExtensionRequest.invalid("a series has at most " + POINTS_MAX + " windows, and this one would have "
                     + (end - first) + "; use a greater windowSize or a shorter range");
         }
-        RollupResolution level = RollupResolution.dividing(size);
-        Map<Long, RequestAggregate> sums = reading.sums(
-                range.fromMillis(), range.toMillis(), level, (span, _) -> span.startMs() / size, point -> point);
+        RollupResolution resolution = RollupResolution.coarsestDividing(windowMillis);
+        Map<Long, RequestAggregate> sums = query.aggregateByGroup(
+                range.fromMillis(), range.toMillis(), resolution, (interval, _) -> interval.startMs() / windowMillis, point -> point);
         ObjectNode json = SnakeCaseJson.object();
         ArrayNode data = json.putArray("data");
-        RequestAggregate total = new RequestAggregate();
+        RequestAggregate requestAggregate = new RequestAggregate();
         String endpoint = request.json(ENDPOINT).textValue();
         for (long point = first; point < end; point++) {
-            RequestAggregate totals = sums.getOrDefault(point, new RequestAggregate());
-            total.add(totals.encode());
-            ObjectNode window = EndpointMetricsRow.range(
-                    Math.max(point * size, range.fromMillis()), Math.min((point + 1) * size, range.toMillis()));
-            data.add(totals.statistics().writeTo(window.put("endpoint", endpoint)));
+            RequestAggregate aggregate = sums.getOrDefault(point, new RequestAggregate());
+            requestAggregate.add(aggregate.encode());
+            ObjectNode window = EndpointMetricsRow.rangeJson(
+                    Math.max(point * windowMillis, range.fromMillis()), Math.min((point + 1) * windowMillis, range.toMillis()));
+            data.add(aggregate.statistics().writeTo(window.put("endpoint", endpoint)));
         }
-        ObjectNode whole =
-                EndpointMetricsRow.range(range.fromMillis(), range.toMillis()).put("endpoint", endpoint);
-        json.set("total", total.statistics().writeTo(whole));
-        range.writeTo(json.putNull("error").putObject("metadata"), range.fromMillis() < reading.keptFromMillis(level))
-                .put("windowSize", size / 1000)
-                .put("level", level.text());
+        ObjectNode totalRange =
+                EndpointMetricsRow.rangeJson(range.fromMillis(), range.toMillis()).put("endpoint", endpoint);
+        json.set("total", requestAggregate.statistics().writeTo(totalRange));
+        range.writeTo(json.putNull("error").putObject("metadata"), range.fromMillis() < query.retainedFromMillis(resolution))
+                .put("windowSize", windowMillis / 1000)
+                .put("level", resolution.text());
         return ExtensionReply.of(json);
     }
 
-    private static long defaultSize(QueryTimeRange range) {
-        long least =
+    private static long defaultWindowMillis(QueryTimeRange range) {
+        long windowMillisMin =
                 Math.max(range.finest().millis, Math.ceilDiv(range.toMillis() - range.fromMillis(), POINTS_DEFAULT));
-        return MINUTES_DEFAULT.stream()
-                        .filter(minutes -> minutes * RollupResolution.MINUTE.millis >= least)
+        return DEFAULT_WINDOW_MINUTES.stream()
+                        .filter(minutes -> minutes * RollupResolution.MINUTE.millis >= windowMillisMin)
                         .findFirst()
-                        .orElse(MINUTES_DEFAULT.getLast())
+                        .orElse(DEFAULT_WINDOW_MINUTES.getLast())
                 * RollupResolution.MINUTE.millis;
     }
 
     private ExtensionReply endpoints(ExtensionRequest request) {
-        var _ = EndpointMetricsRow.OF_RANGE.filter(request.arguments());
-        RollupQuery reading = reading(request);
-        QueryTimeRange range = range(request).widened(reading, RollupResolution.DAY);
-        Stream<EndpointMetricsRow> rows = reading
-                .sums(
+        var _ = EndpointMetricsRow.RANGE_SCHEMA.filter(request.arguments());
+        RollupQuery query = newQuery(request);
+        QueryTimeRange range = range(request).widenToRetained(query, RollupResolution.DAY);
+        Stream<EndpointMetricsRow> rows = query
+                .aggregateByGroup(
                         range.fromMillis(),
                         range.toMillis(),
                         RollupResolution.DAY,
@@ -151,44 +151,44 @@ public final class RequestMetricCommands {
                         endpoint -> EndpointKey.overflow(endpoint.project()))
                 .entrySet()
                 .stream()
-                .map(each -> new EndpointMetricsRow(
+                .map(entry -> new EndpointMetricsRow(
                         range.fromMillis(),
                         range.toMillis(),
-                        each.getKey(),
-                        each.getValue().statistics()));
-        return described(EndpointMetricsRow.OF_RANGE.answer(request, rows, EndpointMetricsRow::json), range, reading);
+                        entry.getKey(),
+                        entry.getValue().statistics()));
+        return withRangeMetadata(EndpointMetricsRow.RANGE_SCHEMA.query(request, rows, EndpointMetricsRow::json), range, query);
     }
 
     private ExtensionReply countries(ExtensionRequest request) {
-        RollupQuery reading = reading(request);
-        QueryTimeRange range = range(request).widened(reading, RollupResolution.DAY);
-        RequestAggregate all = new RequestAggregate();
-        reading.read(
-                range.fromMillis(), range.toMillis(), RollupResolution.DAY, (_, series) -> all.add(series.totals()));
+        RollupQuery query = newQuery(request);
+        QueryTimeRange range = range(request).widenToRetained(query, RollupResolution.DAY);
+        RequestAggregate total = new RequestAggregate();
+        query.read(
+                range.fromMillis(), range.toMillis(), RollupResolution.DAY, (_, series) -> total.add(series.totals()));
         // The filters on endpoints are applied already.
-        ObjectNode own = request.arguments().deepCopy();
-        own.properties().removeIf(each -> EndpointKey.isFilter(each.getKey()));
-        ExtensionReply.Value reply = COUNTRY_FIELDS.answer(
-                request.with(own),
-                all.countries(),
-                each -> own.objectNode()
-                        .put("country", each.getKey().isEmpty() ? null : each.getKey())
-                        .put("trafficCount", each.getValue())
-                        .put("share", RequestStatistics.rounded((double) each.getValue() / all.count())));
-        return described(reply, range, reading);
+        ObjectNode countryArguments = request.arguments().deepCopy();
+        countryArguments.properties().removeIf(entry -> EndpointKey.isFilter(entry.getKey()));
+        ExtensionReply.Value reply = COUNTRY_FIELDS.query(
+                request.withArguments(countryArguments),
+                total.countries(),
+                entry -> countryArguments.objectNode()
+                        .put("country", entry.getKey().isEmpty() ? null : entry.getKey())
+                        .put("trafficCount", entry.getValue())
+                        .put("share", RequestStatistics.rounded((double) entry.getValue() / total.count())));
+        return withRangeMetadata(reply, range, query);
     }
 
-    private static ExtensionReply described(ExtensionReply.Value list, QueryTimeRange range, RollupQuery reading) {
+    private static ExtensionReply withRangeMetadata(ExtensionReply.Value list, QueryTimeRange range, RollupQuery query) {
         range.writeTo(
                 list.metadata(),
-                reading.isPartial() || range.fromMillis() < reading.keptFromMillis(RollupResolution.DAY));
+                query.isPartial() || range.fromMillis() < query.retainedFromMillis(RollupResolution.DAY));
         return list;
     }
 
     private ExtensionReply status(ExtensionRequest request) {
-        Stream<Status> all = projects(request).stream().map(project -> {
+        Stream<Status> statuses = projects(request).stream().map(project -> {
             RollupCheckpoint.Counts counts =
-                    new RollupStore(store, project).progress().counts();
+                    new RollupStore(store, project).checkpoint().counts();
             return new Status(
                     project,
                     counts.folded(),
@@ -197,6 +197,6 @@ public final class RequestMetricCommands {
                     counts.lostBatches(),
                     RollupQuery.lagMillis(store, project));
         });
-        return STATUS_FIELDS.answer(request, all, row -> row);
+        return STATUS_FIELDS.query(request, statuses, row -> row);
     }
 }

@@ -24,18 +24,18 @@ public final class RequestMetricFeed {
     private static final int ROWS_MAX = 100;
 
     /** The room of a project's open windows, and its last commit, at the start of a round. */
-    private record Seen(long epoch, long nextOffset, long commit) {
-        static final Seen NONE = new Seen(0, 0, 0);
+    private record Position(long epoch, long nextOffset, long commit) {
+        static final Position NONE = new Position(0, 0, 0);
     }
 
     /** The series of a minute that a round still has to return. It returns them in the order of their ids. */
-    private record Part(String project, RollupInterval span, long afterCommit, String afterId) {}
+    private record PendingWindow(String project, RollupInterval interval, long afterCommit, String afterId) {}
 
     private final ObjectNode arguments;
     private final Predicate<EndpointKey> filter;
     private final Predicate<String> mayRead;
-    private final Map<String, Seen> seen = new HashMap<>();
-    private final Deque<Part> round = new ArrayDeque<>();
+    private final Map<String, Position> positions = new HashMap<>();
+    private final Deque<PendingWindow> pendingWindows = new ArrayDeque<>();
 
     private boolean hasStarted;
 
@@ -47,7 +47,7 @@ public final class RequestMetricFeed {
     }
 
     /** @throws SynapException TOO_MANY_SUBSCRIPTIONS */
-    public static List<String> limited(List<String> projects) {
+    public static List<String> checkProjectLimit(List<String> projects) {
         if (projects.size() > PROJECTS_MAX) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS,
@@ -56,59 +56,59 @@ public final class RequestMetricFeed {
         return projects;
     }
 
-    /** Whether a round has further series, so that the next call of {@link #changes} needs no pause. */
+    /** Whether a round has further series, so that the next call of {@link #pollChanges} needs no pause. */
     public boolean hasMore() {
-        return !round.isEmpty();
+        return !pendingWindows.isEmpty();
     }
 
     /** Some of the series that have changed since they were returned; at first those of the present minute. It waits. */
-    public List<EndpointMetricsRow> changes(LogProjectStore store) {
-        if (round.isEmpty()) {
-            plan(store);
+    public List<EndpointMetricsRow> pollChanges(LogProjectStore store) {
+        if (pendingWindows.isEmpty()) {
+            startRound(store);
         }
         List<EndpointMetricsRow> rows = new ArrayList<>();
-        while (!round.isEmpty() && rows.size() < ROWS_MAX) {
-            Part part = round.remove();
-            RollupInterval span = part.span();
-            RollupStore rooms = new RollupStore(store, part.project());
-            rooms.windows(
-                            rooms.snapshot(open -> open.span().equals(span)),
+        while (!pendingWindows.isEmpty() && rows.size() < ROWS_MAX) {
+            PendingWindow pending = pendingWindows.remove();
+            RollupInterval interval = pending.interval();
+            RollupStore rollupStore = new RollupStore(store, pending.project());
+            rollupStore.windows(
+                            rollupStore.snapshot(open -> open.span().equals(interval)),
                             RollupResolution.MINUTE,
-                            span.startMs(),
-                            span.endMs())
+                            interval.startMs(),
+                            interval.endMs())
                     .flatMap(window -> window.series().stream())
-                    .filter(each -> each.commit() > part.afterCommit() && filter.test(each.endpoint()))
-                    .map(each -> Map.entry(each.endpoint().id(), each))
-                    .filter(each -> each.getKey().compareTo(part.afterId()) > 0)
+                    .filter(series -> series.commit() > pending.afterCommit() && filter.test(series.endpoint()))
+                    .map(series -> Map.entry(series.endpoint().id(), series))
+                    .filter(series -> series.getKey().compareTo(pending.afterId()) > 0)
                     .sorted(Map.Entry.comparingByKey())
                     .limit((long) ROWS_MAX - rows.size())
-                    .forEachOrdered(each -> rows.add(EndpointMetricsRow.of(span, each.getValue())));
+                    .forEachOrdered(series -> rows.add(EndpointMetricsRow.of(interval, series.getValue())));
             if (rows.size() == ROWS_MAX) {
-                String last = rows.getLast().endpoint().id();
-                round.addFirst(new Part(part.project(), span, part.afterCommit(), last));
+                String lastId = rows.getLast().endpoint().id();
+                pendingWindows.addFirst(new PendingWindow(pending.project(), interval, pending.afterCommit(), lastId));
             }
         }
         return rows;
     }
 
     /** Starts a round with the minutes that have changed. A project without a commit needs no call of its own. */
-    private void plan(LogProjectStore store) {
-        List<String> projects = limited(RollupQuery.projects(store, arguments, mayRead));
-        seen.keySet().retainAll(Set.copyOf(projects));
-        long first = hasStarted ? 0 : RollupResolution.MINUTE.floor(store.nowMillis());
+    private void startRound(LogProjectStore store) {
+        List<String> projects = checkProjectLimit(RollupQuery.projects(store, arguments, mayRead));
+        positions.keySet().retainAll(Set.copyOf(projects));
+        long earliestStartMillis = hasStarted ? 0 : RollupResolution.MINUTE.floor(store.nowMillis());
         hasStarted = true;
         RollupStore.openRooms(store, projects).forEach((project, room) -> {
-            Seen known = seen.get(project);
+            Position saved = positions.get(project);
             // Commits start again in a project that was created again.
-            Seen before = known == null || known.epoch() != room.epoch() ? Seen.NONE : known;
-            if (before.nextOffset() != room.nextOffset()) {
-                RollupCheckpoint progress = new RollupStore(store, project).progress();
-                seen.put(project, new Seen(room.epoch(), room.nextOffset(), progress.commit()));
-                progress.open().stream()
+            Position previous = saved == null || saved.epoch() != room.epoch() ? Position.NONE : saved;
+            if (previous.nextOffset() != room.nextOffset()) {
+                RollupCheckpoint checkpoint = new RollupStore(store, project).checkpoint();
+                positions.put(project, new Position(room.epoch(), room.nextOffset(), checkpoint.commit()));
+                checkpoint.open().stream()
                         .filter(open -> open.span().level() == RollupResolution.MINUTE)
                         .filter(open ->
-                                open.commit() > before.commit() && open.span().startMs() >= first)
-                        .forEach(open -> round.add(new Part(project, open.span(), before.commit(), "")));
+                                open.commit() > previous.commit() && open.span().startMs() >= earliestStartMillis)
+                        .forEach(open -> pendingWindows.add(new PendingWindow(project, open.span(), previous.commit(), "")));
             }
         });
     }

@@ -49,32 +49,32 @@ public final class RequestRollupWorker {
     private final RollupCounters counters;
     private final RollupSettings settings;
     private final LogProjectStore store;
-    private final RollupWatermark closing;
-    private final ReentrantLock stepping = new ReentrantLock(true);
+    private final RollupWatermark watermark;
+    private final ReentrantLock stepLock = new ReentrantLock(true);
 
     /** When each project needs its next step. */
-    private final Map<String, Long> due = new ConcurrentHashMap<>();
+    private final Map<String, Long> dueMillisByProject = new ConcurrentHashMap<>();
 
-    private final Set<String> failing = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger roundsToScan = new AtomicInteger();
+    private final Set<String> failingProjects = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger roundsUntilScan = new AtomicInteger();
 
     private volatile boolean started;
 
     // Guarded by this.
-    private @Nullable Listening messages;
-    private @Nullable ScheduledExecutorService thread;
+    private @Nullable Listening subscription;
+    private @Nullable ScheduledExecutorService executor;
 
     /** Starts nothing. */
     public RequestRollupWorker(LogProjectStore store, RollupSettings settings, RollupCounters counters) {
         this.settings = settings;
         this.counters = counters;
         this.store = store;
-        this.closing = new RollupWatermark(store.clock());
+        this.watermark = new RollupWatermark(store.clock());
     }
 
     /** Closes windows by the present clock, also if that was just set forward. */
     public void syncWatermarkToClock() {
-        var _ = closing.syncToClock();
+        var _ = watermark.syncToClock();
     }
 
     public void start() {
@@ -87,27 +87,27 @@ public final class RequestRollupWorker {
     /** A step that runs can still commit. That is safe: see {@link RollupStore#commit}. */
     public synchronized void stop() {
         started = false;
-        if (messages != null) {
-            messages.close();
-            messages = null;
+        if (subscription != null) {
+            subscription.close();
+            subscription = null;
         }
-        if (thread != null) {
-            thread.shutdown();
-            thread = null;
+        if (executor != null) {
+            executor.shutdown();
+            executor = null;
         }
-        due.clear();
+        dueMillisByProject.clear();
     }
 
     private synchronized void subscribe() {
         if (started
-                && (messages == null || messages.ended().toCompletableFuture().isDone())) {
+                && (subscription == null || subscription.ended().toCompletableFuture().isDone())) {
             // A subscription starts in the background. The scan finds what it has missed.
-            roundsToScan.set(2);
-            messages = Live.forEach(store.client().pubsub().subscribe(RequestRecordStore.CHANNEL), item -> {
+            roundsUntilScan.set(2);
+            subscription = Live.forEach(store.client().pubsub().subscribe(RequestRecordStore.CHANNEL), item -> {
                 if (item instanceof PubSubItem.Message<String> message) {
                     wake(message.payload());
                 } else {
-                    roundsToScan.set(0);
+                    roundsUntilScan.set(0);
                 }
             });
         }
@@ -115,81 +115,81 @@ public final class RequestRollupWorker {
 
     /** Tells that a project can have records that are not aggregated. Does not wait. */
     synchronized void wake(String project) {
-        if (!started || !LogProjectStore.isId(project) || due.size() >= ProjectMetadataStore.ITEMS_MAX) {
+        if (!started || !LogProjectStore.isId(project) || dueMillisByProject.size() >= ProjectMetadataStore.ITEMS_MAX) {
             return;
         }
-        due.put(project, 0L);
-        if (thread == null) {
-            ScheduledExecutorService own = new ScheduledThreadPoolExecutor(
+        dueMillisByProject.put(project, 0L);
+        if (executor == null) {
+            ScheduledExecutorService roundExecutor = new ScheduledThreadPoolExecutor(
                     1, Thread.ofPlatform().name("synap-logs-windows").daemon().factory());
-            var _ = own.scheduleWithFixedDelay(() -> round(own), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-            thread = own;
+            var _ = roundExecutor.scheduleWithFixedDelay(() -> runRound(roundExecutor), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            executor = roundExecutor;
         }
     }
 
-    private void round(ScheduledExecutorService own) {
-        attempt("", () -> {
-            var _ = closing.millis();
+    private void runRound(ScheduledExecutorService roundExecutor) {
+        tryRun("", () -> {
+            var _ = watermark.millis();
             subscribe();
-            if (roundsToScan.decrementAndGet() < 0) {
+            if (roundsUntilScan.decrementAndGet() < 0) {
                 RequestRecordStore.projects(store.client()).forEach(this::wake);
-                roundsToScan.set(ROUNDS_PER_SCAN);
+                roundsUntilScan.set(ROUNDS_PER_SCAN);
             }
         });
         // Projects take turns, without a pause while one is behind.
-        Set<String> behind = new HashSet<>();
+        Set<String> laggingProjects = new HashSet<>();
         do {
-            for (String project : List.copyOf(due.keySet())) {
+            for (String project : List.copyOf(dueMillisByProject.keySet())) {
                 long now = store.nowMillis();
-                behind.remove(project);
-                if (!own.isShutdown() && due.getOrDefault(project, Long.MAX_VALUE) <= now) {
+                laggingProjects.remove(project);
+                if (!roundExecutor.isShutdown() && dueMillisByProject.getOrDefault(project, Long.MAX_VALUE) <= now) {
                     // A message that arrives during the step adds it again.
-                    due.remove(project);
-                    if (!attempt(project, () -> stepAndPlan(project, behind))) {
-                        due.put(project, now + RETRY_MILLIS);
+                    dueMillisByProject.remove(project);
+                    if (!tryRun(project, () -> stepAndReschedule(project, laggingProjects))) {
+                        dueMillisByProject.put(project, now + RETRY_MILLIS);
                     }
                 }
             }
-            behind.retainAll(due.keySet());
-        } while (!behind.isEmpty());
+            laggingProjects.retainAll(dueMillisByProject.keySet());
+        } while (!laggingProjects.isEmpty());
     }
 
-    private void stepAndPlan(String project, Set<String> behind) {
+    private void stepAndReschedule(String project, Set<String> laggingProjects) {
         RollupTransaction.Outcome outcome = step(project);
         if (outcome.dueMillis() != Long.MAX_VALUE) {
-            due.merge(project, outcome.dueMillis(), Math::min);
+            dueMillisByProject.merge(project, outcome.dueMillis(), Math::min);
         }
-        if (outcome.isBehind()) {
-            behind.add(project);
+        if (outcome.hasBacklog()) {
+            laggingProjects.add(project);
         }
     }
 
     /** Logs only the first of the failures in a row. */
-    private boolean attempt(String project, Runnable work) {
+    private boolean tryRun(String project, Runnable work) {
         try {
             work.run();
-            failing.remove(project);
+            failingProjects.remove(project);
             return true;
-        } catch (RuntimeException | OutOfMemoryError failed) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             counters.errors.increment();
-            if (started && failing.add(project)) {
+            if (started && failingProjects.add(project)) {
                 LOG.warn(
                         "the requests of {} cannot be aggregated; retrying",
                         project.isEmpty() ? "all projects" : project,
-                        failed);
+                        e);
             }
             return false;
         }
     }
 
     private RollupTransaction.Outcome step(String project) {
-        stepping.lock();
+        stepLock.lock();
         try {
             return started && store.metadata().isPresent(project)
-                    ? new RollupTransaction(store, settings, counters, project, closing.millis()).run()
+                    ? new RollupTransaction(store, settings, counters, project, watermark.millis()).run()
                     : RollupTransaction.Outcome.NONE;
         } finally {
-            stepping.unlock();
+            stepLock.unlock();
         }
     }
 
@@ -198,40 +198,40 @@ public final class RequestRollupWorker {
      * retention. It runs on the caller's thread, and does nothing while this server may not write.
      */
     public Processed process() {
-        Processed all = new Processed(0, 0, 0, 0);
+        Processed total = new Processed(0, 0, 0, 0);
         for (String project : RequestRecordStore.projects(store.client())) {
             if (started && store.metadata().isPresent(project)) {
-                Processed one = process(project);
-                all = new Processed(
-                        all.projects() + 1,
-                        all.records() + one.records(),
-                        all.sealedWindows() + one.sealedWindows(),
-                        all.removedWindows() + one.removedWindows());
+                Processed result = process(project);
+                total = new Processed(
+                        total.projects() + 1,
+                        total.records() + result.records(),
+                        total.sealedWindows() + result.sealedWindows(),
+                        total.removedWindows() + result.removedWindows());
             }
         }
-        return all;
+        return total;
     }
 
     /** The same for one project. */
     public Processed process(String project) {
-        RollupStore rooms = new RollupStore(store, project);
-        long end = rooms.input().map(RoomInfo::nextOffset).orElse(0L);
+        RollupStore rollupStore = new RollupStore(store, project);
+        long end = rollupStore.requestRoomInfo().map(RoomInfo::nextOffset).orElse(0L);
         long records = 0;
         long sealed = 0;
         RollupTransaction.Outcome outcome;
         do {
             outcome = step(project);
-            records += outcome.folded();
-            sealed += outcome.sealed();
+            records += outcome.aggregatedRecords();
+            sealed += outcome.sealedWindows();
         } while (outcome.dueMillis() == 0
-                && (!outcome.isBehind() || rooms.progress().offset() < end));
+                && (!outcome.hasBacklog() || rollupStore.checkpoint().offset() < end));
         wake(project);
         return new Processed(
                 1,
                 records,
                 sealed,
                 Stream.of(RollupResolution.values())
-                        .mapToLong(level -> rooms.retain(level, settings))
+                        .mapToLong(resolution -> rollupStore.applyRetention(resolution, settings))
                         .sum());
     }
 }

@@ -50,15 +50,15 @@ public record RequestStatistics(
             Map.entry("requestSize", RequestStatistics::requestBytes),
             Map.entry("responseSize", RequestStatistics::responseBytes));
 
-    static <T> ListQuerySchema<T> fields(ListQuerySchema<T> listing, Function<T, RequestStatistics> of) {
-        ListQuerySchema<T> all = listing;
-        for (var each : INTEGERS) {
-            all = all.integer(each.getKey(), of.andThen(each.getValue()));
+    static <T> ListQuerySchema<T> addFields(ListQuerySchema<T> baseSchema, Function<T, RequestStatistics> statisticsOf) {
+        ListQuerySchema<T> schema = baseSchema;
+        for (var field : INTEGERS) {
+            schema = schema.integer(field.getKey(), statisticsOf.andThen(field.getValue()));
         }
-        for (var each : DECIMALS) {
-            all = all.decimal(each.getKey(), row -> rounded(each.getValue().applyAsDouble(of.apply(row))));
+        for (var field : DECIMALS) {
+            schema = schema.decimal(field.getKey(), row -> rounded(field.getValue().applyAsDouble(statisticsOf.apply(row))));
         }
-        return all;
+        return schema;
     }
 
     /** From 0 to 1. */
@@ -77,10 +77,10 @@ public record RequestStatistics(
     }
 
     ObjectNode writeTo(ObjectNode json) {
-        INTEGERS.forEach(each -> json.put(each.getKey(), each.getValue().apply(this)));
-        DECIMALS.forEach(each -> json.put(
-                each.getKey(),
-                count == 0 ? null : Double.valueOf(rounded(each.getValue().applyAsDouble(this)))));
+        INTEGERS.forEach(field -> json.put(field.getKey(), field.getValue().apply(this)));
+        DECIMALS.forEach(field -> json.put(
+                field.getKey(),
+                count == 0 ? null : Double.valueOf(rounded(field.getValue().applyAsDouble(this)))));
         return json;
     }
 }

@@ -23,11 +23,11 @@ record RollupCheckpoint(
     record Open(RollupInterval span, long commit, long offset) {}
 
     /** With the real offsets of all windows, if it was read at this one. */
-    RollupCheckpoint at(long own) {
-        List<Open> found = open.stream()
-                .map(each -> each.offset < 0 ? new Open(each.span, each.commit, own + each.offset) : each)
+    RollupCheckpoint withAbsoluteOffsets(long checkpointOffset) {
+        List<Open> resolved = open.stream()
+                .map(window -> window.offset < 0 ? new Open(window.span, window.commit, checkpointOffset + window.offset) : window)
                 .toList();
-        return new RollupCheckpoint(commit, epoch, offset, closedMs, sealedMs, found, counts);
+        return new RollupCheckpoint(commit, epoch, offset, closedMs, sealedMs, resolved, counts);
     }
 
     /** @param lostBatches those that were removed before they were read, or that are damaged */

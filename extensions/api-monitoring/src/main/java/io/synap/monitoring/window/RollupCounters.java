@@ -13,8 +13,8 @@ public final class RollupCounters implements ExtensionMetrics {
     public final LongAdder errors = new LongAdder();
 
     @Override
-    public void collect(MetricScrapeSink to) {
-        to.counter(
+    public void collect(MetricScrapeSink sink) {
+        sink.counter(
                 "monitor_window_records_total",
                 "Records of requests that were read for windows, by result.",
                 points -> {
@@ -22,10 +22,10 @@ public final class RollupCounters implements ExtensionMetrics {
                     points.add(late, "result", "late");
                     points.add(future, "result", "future");
                 });
-        to.counter(
+        sink.counter(
                 "monitor_window_lost_batches_total",
                 "Batches of records that were removed before they were folded.",
                 lostBatches);
-        to.counter("monitor_window_errors_total", "Attempts to fold records that have failed.", errors);
+        sink.counter("monitor_window_errors_total", "Attempts to fold records that have failed.", errors);
     }
 }

@@ -7,7 +7,7 @@ record RollupInterval(RollupResolution level, long startMs) {
     }
 
     /** The window of that level which contains this one. */
-    RollupInterval in(RollupResolution coarser) {
+    RollupInterval enclosing(RollupResolution coarser) {
         return new RollupInterval(coarser, coarser.floor(startMs));
     }
 }

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /** One query over the windows of some projects, with time and heap limits. Confined to one thread, which may wait. */
 public final class RollupQuery {
-    private static final Duration TIME_MAX = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /** Of the sums of all groups. */
     private static final long HEAP_BYTES_MAX = 16 << 20;
@@ -31,7 +31,7 @@ public final class RollupQuery {
     private final LogProjectStore store;
     private final List<String> projects;
     private final Predicate<EndpointKey> filter;
-    private final long deadlineNanos = System.nanoTime() + TIME_MAX.toNanos();
+    private final long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     private boolean isPartial;
 
     public RollupQuery(LogProjectStore store, List<String> projects, Predicate<EndpointKey> filter) {
@@ -52,7 +52,7 @@ public final class RollupQuery {
         }
         Set<String> withRequests = Set.copyOf(RequestRecordStore.projects(store.client()));
         return store.metadata()
-                .presentProjects()
+                .activeProjectIds()
                 .filter(withRequests::contains)
                 .filter(mayRead)
                 .filter(LogRecordQuery.projects(arguments))
@@ -63,7 +63,7 @@ public final class RollupQuery {
     /** For how long the oldest batch of a project that is not aggregated has waited; 0 if there is none. */
     public static long lagMillis(LogProjectStore store, String project) {
         return new RequestRecordStore(store, project)
-                .read(From.offset(new RollupStore(store, project).progress().offset())).stream()
+                .read(From.offset(new RollupStore(store, project).checkpoint().offset())).stream()
                         .mapToLong(event -> Math.max(0, store.nowMillis() - LogProjectRooms.receivedMillis(event)))
                         .findFirst()
                         .orElse(0);
@@ -75,52 +75,52 @@ public final class RollupQuery {
     }
 
     /** The retention has removed no window of this level from this time on. */
-    long keptFromMillis(RollupResolution level) {
+    long retainedFromMillis(RollupResolution resolution) {
         return projects.stream()
-                .mapToLong(project -> new RollupStore(store, project).keptFromMillis(level))
+                .mapToLong(project -> new RollupStore(store, project).retainedFromMillis(resolution))
                 .max()
                 .orElse(0);
     }
 
     /** This time, or the start of its hour or its day if the finer windows are no longer kept there. */
-    public long widened(long fromMillis) {
+    public long widenToRetained(long fromMillis) {
         return new QueryTimeRange(fromMillis, fromMillis, RollupResolution.MINUTE)
-                .widened(this, RollupResolution.DAY)
+                .widenToRetained(this, RollupResolution.DAY)
                 .fromMillis();
     }
 
     /**
      * The metrics of each group, from one whole minute to another. Groups beyond the limit count together in
-     * {@code rest}.
+     * {@code overflowGroup}.
      */
     public <G> Map<G, RequestStatistics> statistics(
-            long fromMillis, long toMillis, Function<EndpointKey, G> group, G rest) {
-        Map<G, RequestStatistics> all = new LinkedHashMap<>();
-        sums(fromMillis, toMillis, RollupResolution.DAY, (_, endpoint) -> group.apply(endpoint), _ -> rest)
-                .forEach((key, totals) -> all.put(key, totals.statistics()));
-        return all;
+            long fromMillis, long toMillis, Function<EndpointKey, G> groupOf, G overflowGroup) {
+        Map<G, RequestStatistics> statistics = new LinkedHashMap<>();
+        aggregateByGroup(fromMillis, toMillis, RollupResolution.DAY, (_, endpoint) -> groupOf.apply(endpoint), _ -> overflowGroup)
+                .forEach((key, aggregate) -> statistics.put(key, aggregate.statistics()));
+        return statistics;
     }
 
     /**
      * Adds up the series of a range, without their countries.
      *
-     * @param rest gives the group that takes the place of a further one when the heap is used up
+     * @param overflowGroup gives the group that takes the place of a further one when the heap is used up
      */
-    <G> Map<G, RequestAggregate> sums(
+    <G> Map<G, RequestAggregate> aggregateByGroup(
             long fromMillis,
             long toMillis,
             RollupResolution coarsest,
-            BiFunction<RollupInterval, EndpointKey, G> group,
-            UnaryOperator<G> rest) {
+            BiFunction<RollupInterval, EndpointKey, G> groupOf,
+            UnaryOperator<G> overflowGroup) {
         Map<G, RequestAggregate> sums = new LinkedHashMap<>();
         long[] bytes = {0};
-        read(fromMillis, toMillis, coarsest, (span, series) -> {
-            G own = group.apply(span, series.endpoint());
-            G key = bytes[0] < HEAP_BYTES_MAX || sums.containsKey(own) ? own : rest.apply(own);
-            isPartial |= !key.equals(own);
-            RequestAggregate totals = sums.computeIfAbsent(key, _ -> new RequestAggregate());
-            bytes[0] -= totals.count() == 0 ? -series.endpoint().bytes() : totals.bytes();
-            bytes[0] += totals.add(series.totals(), false).bytes();
+        read(fromMillis, toMillis, coarsest, (interval, series) -> {
+            G ownGroup = groupOf.apply(interval, series.endpoint());
+            G key = bytes[0] < HEAP_BYTES_MAX || sums.containsKey(ownGroup) ? ownGroup : overflowGroup.apply(ownGroup);
+            isPartial |= !key.equals(ownGroup);
+            RequestAggregate aggregate = sums.computeIfAbsent(key, _ -> new RequestAggregate());
+            bytes[0] -= aggregate.count() == 0 ? -series.endpoint().heapBytes() : aggregate.heapBytes();
+            bytes[0] += aggregate.add(series.totals(), false).heapBytes();
         });
         return sums;
     }
@@ -130,55 +130,55 @@ public final class RollupQuery {
             long fromMillis,
             long toMillis,
             RollupResolution coarsest,
-            BiConsumer<RollupInterval, RollupWindow.Series> taker) {
+            BiConsumer<RollupInterval, RollupWindow.Series> consumer) {
         for (String project : projects) {
-            RollupStore rooms = new RollupStore(store, project);
-            cover(rooms, snapshot(rooms, fromMillis, toMillis), coarsest, fromMillis, toMillis)
-                    .forEach(window -> series(window).forEach(series -> taker.accept(window.span(), series)));
+            RollupStore rollupStore = new RollupStore(store, project);
+            coveringWindows(rollupStore, snapshot(rollupStore, fromMillis, toMillis), coarsest, fromMillis, toMillis)
+                    .forEach(window -> series(window).forEach(series -> consumer.accept(window.interval(), series)));
         }
     }
 
-    private static RollupStore.Snapshot snapshot(RollupStore rooms, long fromMillis, long toMillis) {
-        return rooms.snapshot(
+    private static RollupStore.Snapshot snapshot(RollupStore rollupStore, long fromMillis, long toMillis) {
+        return rollupStore.snapshot(
                 open -> open.span().endMs() > fromMillis && open.span().startMs() < toMillis);
     }
 
-    private static Stream<RollupWindow> cover(
-            RollupStore rooms, RollupStore.Snapshot snapshot, RollupResolution level, long from, long to) {
-        long first = level.ceiling(from);
-        long end = level.floor(to);
-        if (from >= to || level == RollupResolution.MINUTE) {
-            return rooms.windows(snapshot, level, from, to);
+    private static Stream<RollupWindow> coveringWindows(
+            RollupStore rollupStore, RollupStore.Snapshot snapshot, RollupResolution resolution, long from, long to) {
+        long first = resolution.ceiling(from);
+        long end = resolution.floor(to);
+        if (from >= to || resolution == RollupResolution.MINUTE) {
+            return rollupStore.windows(snapshot, resolution, from, to);
         }
         if (first >= end) {
-            return cover(rooms, snapshot, level.finer(), from, to);
+            return coveringWindows(rollupStore, snapshot, resolution.finer(), from, to);
         }
         return Stream.concat(
-                rooms.windows(snapshot, level, first, end),
+                rollupStore.windows(snapshot, resolution, first, end),
                 Stream.concat(
-                        cover(rooms, snapshot, level.finer(), from, first),
-                        cover(rooms, snapshot, level.finer(), end, to)));
+                        coveringWindows(rollupStore, snapshot, resolution.finer(), from, first),
+                        coveringWindows(rollupStore, snapshot, resolution.finer(), end, to)));
     }
 
     private Stream<RollupWindow.Series> series(RollupWindow window) {
         if (System.nanoTime() - deadlineNanos > 0) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "the windows cannot be read in " + TIME_MAX.toSeconds() + " s; name a project or a shorter range");
+                    "the windows cannot be read in " + TIMEOUT.toSeconds() + " s; name a project or a shorter range");
         }
-        return window.series().stream().filter(each -> filter.test(each.endpoint()));
+        return window.series().stream().filter(candidate -> filter.test(candidate.endpoint()));
     }
 
     /** The newest rows that are wanted. The projects share {@code rowsMax} equally. */
     List<EndpointMetricsRow> rows(
-            RollupResolution level, long fromMillis, long toMillis, Predicate<EndpointMetricsRow> wanted, int rowsMax) {
+            RollupResolution resolution, long fromMillis, long toMillis, Predicate<EndpointMetricsRow> rowFilter, int rowsMax) {
         List<EndpointMetricsRow> rows = new ArrayList<>();
         for (int i = 0; i < projects.size(); i++) {
-            RollupStore rooms = new RollupStore(store, projects.get(i));
+            RollupStore rollupStore = new RollupStore(store, projects.get(i));
             int end = rows.size() + (rowsMax - rows.size()) / (projects.size() - i);
-            isPartial |= rooms.windows(snapshot(rooms, fromMillis, toMillis), level, fromMillis, toMillis)
-                    .flatMap(window -> series(window).map(series -> EndpointMetricsRow.of(window.span(), series)))
-                    .filter(wanted)
+            isPartial |= rollupStore.windows(snapshot(rollupStore, fromMillis, toMillis), resolution, fromMillis, toMillis)
+                    .flatMap(window -> series(window).map(series -> EndpointMetricsRow.of(window.interval(), series)))
+                    .filter(rowFilter)
                     .anyMatch(row -> rows.size() == end || !rows.add(row));
         }
         return rows;

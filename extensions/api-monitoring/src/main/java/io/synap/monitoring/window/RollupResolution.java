@@ -16,7 +16,7 @@ enum RollupResolution {
     }
 
     /** The coarsest level of whose windows this length consists. */
-    static RollupResolution dividing(long millis) {
+    static RollupResolution coarsestDividing(long millis) {
         return millis % DAY.millis == 0 ? DAY : millis % HOUR.millis == 0 ? HOUR : MINUTE;
     }
 
@@ -36,7 +36,7 @@ enum RollupResolution {
         return Math.ceilDiv(timeMillis, millis) * millis;
     }
 
-    RollupSettings.WindowRetention kept(RollupSettings settings) {
+    RollupSettings.WindowRetention retention(RollupSettings settings) {
         return switch (this) {
             case MINUTE -> settings.minutes();
             case HOUR -> settings.hours();

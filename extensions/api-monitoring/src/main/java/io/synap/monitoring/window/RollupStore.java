@@ -36,10 +36,10 @@ import java.util.stream.Stream;
  * windows, whose stream ids are their starts.
  */
 final class RollupStore {
-    private static final String PROGRESS = "progress";
+    private static final String CHECKPOINT_TYPE = "progress";
 
     /** A field of a sealed window: the end of the one before it. */
-    private static final String AFTER = "after";
+    private static final String PREVIOUS_END_FIELD = "after";
 
     /** A window can have 1 MB. */
     private static final int PAGE_EVENTS = 4;
@@ -48,7 +48,7 @@ final class RollupStore {
     private static final int ATTEMPTS_MAX = 100;
 
     /** The open windows of one moment. */
-    record Snapshot(RollupCheckpoint progress, List<RollupWindow> open) {}
+    record Snapshot(RollupCheckpoint checkpoint, List<RollupWindow> open) {}
 
     private final LogProjectStore store;
     private final String project;
@@ -66,43 +66,43 @@ final class RollupStore {
         Stream<RoomInfo> found = projects.size() == 1
                 ? new RollupStore(store, projects.getFirst()).openRoom.infoIfExists().stream()
                 : store.client().rooms().blocking().list(prefix);
-        Map<String, RoomInfo> all = new HashMap<>();
-        found.forEach(room -> all.put(room.room().substring(prefix.length()), room));
-        all.keySet().retainAll(Set.copyOf(projects));
-        return all;
+        Map<String, RoomInfo> roomsByProject = new HashMap<>();
+        found.forEach(room -> roomsByProject.put(room.room().substring(prefix.length()), room));
+        roomsByProject.keySet().retainAll(Set.copyOf(projects));
+        return roomsByProject;
     }
 
-    private RoomHandle room(RollupResolution level) {
-        return new RoomHandle(store.client(), LogProjectRooms.windows(level.text(), project));
+    private RoomHandle room(RollupResolution resolution) {
+        return new RoomHandle(store.client(), LogProjectRooms.windows(resolution.text(), project));
     }
 
     /** The room of the records. */
-    Optional<RoomInfo> input() {
+    Optional<RoomInfo> requestRoomInfo() {
         return new RoomHandle(store.client(), LogProjectRooms.REQUESTS + project).infoIfExists();
     }
 
-    RollupCheckpoint progress() {
-        return snapshot(_ -> false).progress();
+    RollupCheckpoint checkpoint() {
+        return snapshot(_ -> false).checkpoint();
     }
 
-    Snapshot snapshot(Predicate<RollupCheckpoint.Open> wanted) {
+    Snapshot snapshot(Predicate<RollupCheckpoint.Open> filter) {
         for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
             if (openRoom.infoIfExists().filter(room -> room.entriesAdded() > 0).isEmpty()) {
                 return new Snapshot(RollupCheckpoint.NONE, List.of());
             }
             try {
                 RoomEvent<byte[]> last = openRoom.first(From.last()).orElse(null);
-                if (last == null || !last.type().orElse("").equals(PROGRESS)) {
+                if (last == null || !last.type().orElse("").equals(CHECKPOINT_TYPE)) {
                     continue;
                 }
-                RollupCheckpoint progress =
-                        SnakeCaseJson.read(last.value(), RollupCheckpoint.class).at(last.offset());
+                RollupCheckpoint checkpoint =
+                        SnakeCaseJson.read(last.value(), RollupCheckpoint.class).withAbsoluteOffsets(last.offset());
                 return new Snapshot(
-                        progress,
-                        progress.open().stream().filter(wanted).map(this::read).toList());
-            } catch (SynapClientException failed) {
-                if (!failed.is(ErrorCode.EVENT_NOT_FOUND) && !failed.is(ErrorCode.ROOM_NOT_FOUND)) {
-                    throw failed;
+                        checkpoint,
+                        checkpoint.open().stream().filter(filter).map(this::read).toList());
+            } catch (SynapClientException e) {
+                if (!e.is(ErrorCode.EVENT_NOT_FOUND) && !e.is(ErrorCode.ROOM_NOT_FOUND)) {
+                    throw e;
                 }
             }
         }
@@ -118,35 +118,35 @@ final class RollupStore {
      * Appends the changed windows and the progress, all or none. Their stream ids follow from the progress before, so of
      * two writers that have read the same one, the second fails with EVENT_ID_TOO_SMALL.
      *
-     * @param changed in the order of the offsets that {@code after} has for them
+     * @param changed in the order of the offsets that {@code next} has for them
      */
-    void commit(RollupCheckpoint before, Collection<RollupWindow> changed, RollupCheckpoint after) {
-        if (before.commit() == 0) {
+    void commit(RollupCheckpoint previous, Collection<RollupWindow> changed, RollupCheckpoint next) {
+        if (previous.commit() == 0) {
             store.metadata().addToProject(project, openRoom::create);
         }
         List<NewEvent<byte[]>> events = new ArrayList<>();
-        for (RollupWindow each : changed) {
-            String key = each.span().level().text() + "/" + each.span().startMs();
-            events.add(NewEvent.of(each.encode()).type("window").key(key));
+        for (RollupWindow window : changed) {
+            String key = window.interval().level().text() + "/" + window.interval().startMs();
+            events.add(NewEvent.of(window.encode()).type("window").key(key));
         }
-        events.add(CompactedTable.row(PROGRESS, after).type(PROGRESS));
+        events.add(CompactedTable.row(CHECKPOINT_TYPE, next).type(CHECKPOINT_TYPE));
         for (int i = 0; i < events.size(); i++) {
-            events.set(i, events.get(i).streamId(after.commit() + "-" + i));
+            events.set(i, events.get(i).streamId(next.commit() + "-" + i));
         }
         long offset = openRoom.publishAll(events).getLast().offset();
-        if (after.sealedMs() != before.sealedMs()) {
-            removeSealed(before, after.at(offset), offset);
+        if (next.sealedMs() != previous.sealedMs()) {
+            removeSealed(previous, next.withAbsoluteOffsets(offset), offset);
         }
     }
 
-    private void removeSealed(RollupCheckpoint before, RollupCheckpoint after, long offset) {
-        for (RollupCheckpoint.Open each : before.open()) {
-            if (each.span().endMs() <= after.sealedMs()) {
-                openRoom.removeIfPresent(each.offset());
+    private void removeSealed(RollupCheckpoint previous, RollupCheckpoint next, long offset) {
+        for (RollupCheckpoint.Open window : previous.open()) {
+            if (window.span().endMs() <= next.sealedMs()) {
+                openRoom.removeIfPresent(window.offset());
             }
         }
         // For those that a crash has left.
-        long first = after.open().stream()
+        long first = next.open().stream()
                 .mapToLong(RollupCheckpoint.Open::offset)
                 .min()
                 .orElse(offset);
@@ -155,88 +155,88 @@ final class RollupStore {
 
     /** Stores a window that no longer changes, unless a writer has done that before a crash. */
     void seal(RollupWindow window, RollupSettings settings) {
-        RollupResolution level = window.span().level();
-        create(level, settings);
+        RollupResolution resolution = window.interval().level();
+        ensureRoom(resolution, settings);
         NewEvent<byte[]> event = NewEvent.of(window.encode())
                 .type("window")
-                .field(AFTER, Long.toString(endMillis(level, room(level).info())))
-                .streamId(window.span().startMs() + "-1");
-        StorageCalls.unless(ErrorCode.EVENT_ID_TOO_SMALL, () -> room(level).publish(event));
+                .field(PREVIOUS_END_FIELD, Long.toString(endMillis(resolution, room(resolution).info())))
+                .streamId(window.interval().startMs() + "-1");
+        StorageCalls.runIgnoring(ErrorCode.EVENT_ID_TOO_SMALL, () -> room(resolution).publish(event));
     }
 
-    private static long endMillis(RollupResolution level, RoomInfo room) {
-        return room.entriesAdded() == 0 ? 0 : StreamIds.millis(room.lastStreamId()) + level.millis;
+    private static long endMillis(RollupResolution resolution, RoomInfo room) {
+        return room.entriesAdded() == 0 ? 0 : StreamIds.millis(room.lastStreamId()) + resolution.millis;
     }
 
-    private void create(RollupResolution level, RollupSettings settings) {
-        RollupSettings.WindowRetention kept = level.kept(settings);
-        RoomSettings retention = RoomSettings.unchanged().keepFor(kept.age()).keepBytes(kept.bytes());
-        store.metadata().addToProject(project, () -> room(level).getOrCreate(retention));
+    private void ensureRoom(RollupResolution resolution, RollupSettings settings) {
+        RollupSettings.WindowRetention limits = resolution.retention(settings);
+        RoomSettings retention = RoomSettings.unchanged().keepFor(limits.age()).keepBytes(limits.bytes());
+        store.metadata().addToProject(project, () -> room(resolution).getOrCreate(retention));
     }
 
     /**
      * Applies the present settings, and removes the windows that have ended too long ago. The room itself only knows when
      * they were sealed. Returns how many it has removed.
      */
-    long retain(RollupResolution level, RollupSettings settings) {
-        if (room(level).infoIfExists().isEmpty()) {
+    long applyRetention(RollupResolution resolution, RollupSettings settings) {
+        if (room(resolution).infoIfExists().isEmpty()) {
             return 0;
         }
-        create(level, settings);
-        long age = level.kept(settings).age().toMillis();
-        long start = Math.max(0, store.nowMillis() - age - level.millis);
-        return room(level).trim(new Trim.BeforeStreamId(start + "-0"));
+        ensureRoom(resolution, settings);
+        long age = resolution.retention(settings).age().toMillis();
+        long startMillis = Math.max(0, store.nowMillis() - age - resolution.millis);
+        return room(resolution).trim(new Trim.BeforeStreamId(startMillis + "-0"));
     }
 
     /** The retention has removed no window of this level from this time on. */
-    long keptFromMillis(RollupResolution level) {
-        return room(level)
+    long retainedFromMillis(RollupResolution resolution) {
+        return room(resolution)
                 .infoIfExists()
                 .filter(room -> room.length() < room.entriesAdded())
-                .map(room -> room(level)
+                .map(room -> room(resolution)
                         .first(From.first())
-                        .map(first -> Long.parseLong(first.fields().getOrDefault(AFTER, "0")))
-                        .orElse(endMillis(level, room)))
+                        .map(first -> Long.parseLong(first.fields().getOrDefault(PREVIOUS_END_FIELD, "0")))
+                        .orElse(endMillis(resolution, room)))
                 .orElse(0L);
     }
 
     /** The windows of a level that start in a range, the newest first. Each has all its requests up to the snapshot. */
-    Stream<RollupWindow> windows(Snapshot snapshot, RollupResolution level, long fromMillis, long toMillis) {
+    Stream<RollupWindow> windows(Snapshot snapshot, RollupResolution resolution, long fromMillis, long toMillis) {
         NavigableMap<Long, RollupWindow> open = new TreeMap<>();
-        for (RollupWindow each : snapshot.open()) {
-            RollupInterval span = each.span().in(level);
-            if (each.span().level().compareTo(level) <= 0
-                    && span.startMs() >= fromMillis
-                    && span.startMs() < toMillis) {
-                each.series().forEach(open.computeIfAbsent(span.startMs(), _ -> new RollupWindow(project, span))::add);
+        for (RollupWindow window : snapshot.open()) {
+            RollupInterval interval = window.interval().enclosing(resolution);
+            if (window.interval().level().compareTo(resolution) <= 0
+                    && interval.startMs() >= fromMillis
+                    && interval.startMs() < toMillis) {
+                window.series().forEach(open.computeIfAbsent(interval.startMs(), _ -> new RollupWindow(project, interval))::add);
             }
         }
         // What was sealed after the snapshot is among its open windows.
-        long end = Math.min(toMillis, level.floor(snapshot.progress().sealedMs()));
+        long end = Math.min(toMillis, resolution.floor(snapshot.checkpoint().sealedMs()));
         return Stream.concat(
                 open.descendingMap().values().stream(),
-                end <= fromMillis ? Stream.of() : sealed(level, fromMillis, end));
+                end <= fromMillis ? Stream.of() : readSealed(resolution, fromMillis, end));
     }
 
-    private Stream<RollupWindow> sealed(RollupResolution level, long fromMillis, long toMillis) {
+    private Stream<RollupWindow> readSealed(RollupResolution resolution, long fromMillis, long toMillis) {
         return Stream.iterate(
-                        before(level, toMillis),
-                        page -> !page.isEmpty() && start(page.getFirst()) >= fromMillis,
-                        page -> before(level, start(page.getLast())))
+                        readPageBefore(resolution, toMillis),
+                        page -> !page.isEmpty() && startMillis(page.getFirst()) >= fromMillis,
+                        page -> readPageBefore(resolution, startMillis(page.getLast())))
                 .flatMap(List::stream)
-                .filter(event -> start(event) >= fromMillis)
-                .map(event -> RollupWindow.decode(project, new RollupInterval(level, start(event)), event.value()));
+                .filter(event -> startMillis(event) >= fromMillis)
+                .map(event -> RollupWindow.decode(project, new RollupInterval(resolution, startMillis(event)), event.value()));
     }
 
-    private List<RoomEvent<byte[]>> before(RollupResolution level, long millis) {
+    private List<RoomEvent<byte[]>> readPageBefore(RollupResolution resolution, long millis) {
         ReadOptions options =
                 ReadOptions.backwardsFrom(From.streamId(millis + "-0")).limit(PAGE_EVENTS);
-        return room(level).readIfExists(options).events().stream()
-                .filter(event -> start(event) < millis)
+        return room(resolution).readIfExists(options).events().stream()
+                .filter(event -> startMillis(event) < millis)
                 .toList();
     }
 
-    private static long start(RoomEvent<byte[]> sealed) {
+    private static long startMillis(RoomEvent<byte[]> sealed) {
         return StreamIds.millis(sealed.streamId());
     }
 }

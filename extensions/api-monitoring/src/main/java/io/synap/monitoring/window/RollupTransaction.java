@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RollupTransaction {
     /** The clock of a service may be so far ahead. */
-    static final long AHEAD_MILLIS_MAX = 60_000;
+    static final long CLOCK_SKEW_MILLIS_MAX = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(RollupTransaction.class);
 
@@ -49,126 +49,126 @@ final class RollupTransaction {
 
     private final RollupCounters counters;
     private final LogProjectStore store;
-    private final RollupStore rooms;
+    private final RollupStore rollupStore;
     private final String project;
     private final RollupSettings settings;
     private final long graceMillis;
-    private final long nowMillis;
-    private final RollupCheckpoint before;
+    private final long watermarkMillis;
+    private final RollupCheckpoint previous;
 
     private final Map<RollupInterval, RollupCheckpoint.Open> unchanged = new HashMap<>();
     private final Map<RollupInterval, RollupWindow> changed = new LinkedHashMap<>();
-    private final Map<Long, Map<EndpointKey, RequestAggregate>> minutes = new HashMap<>();
+    private final Map<Long, Map<EndpointKey, RequestAggregate>> aggregatesByMinute = new HashMap<>();
 
     private long epoch;
     private long offset;
     private long heapBytes;
-    private long folded;
-    private long late;
-    private long future;
+    private long aggregatedRecords;
+    private long lateRecords;
+    private long futureRecords;
     private long lostBatches;
-    private long sealed;
+    private long sealedWindows;
 
     /**
-     * @param sealed how many windows were sealed
-     * @param isBehind whether batches are left
+     * @param sealedWindows how many windows were sealed
+     * @param hasBacklog whether batches are left
      * @param dueMillis when the next step has work without a further batch: 0 for at once, Long.MAX_VALUE for never
      */
-    record Outcome(long folded, long sealed, boolean isBehind, long dueMillis) {
+    record Outcome(long aggregatedRecords, long sealedWindows, boolean hasBacklog, long dueMillis) {
         static final Outcome NONE = new Outcome(0, 0, false, Long.MAX_VALUE);
     }
 
-    /** @param nowMillis see {@link RollupWatermark} */
+    /** @param watermarkMillis see {@link RollupWatermark} */
     RollupTransaction(
-            LogProjectStore store, RollupSettings settings, RollupCounters counters, String project, long nowMillis) {
+            LogProjectStore store, RollupSettings settings, RollupCounters counters, String project, long watermarkMillis) {
         this.settings = settings;
         this.counters = counters;
         this.store = store;
         this.project = project;
-        rooms = new RollupStore(store, project);
+        rollupStore = new RollupStore(store, project);
         graceMillis = settings.grace().toMillis();
-        this.nowMillis = nowMillis;
-        before = rooms.progress();
-        before.open().forEach(each -> unchanged.put(each.span(), each));
-        epoch = before.epoch();
-        offset = before.offset();
+        this.watermarkMillis = watermarkMillis;
+        previous = rollupStore.checkpoint();
+        previous.open().forEach(openWindow -> unchanged.put(openWindow.span(), openWindow));
+        epoch = previous.epoch();
+        offset = previous.offset();
     }
 
     Outcome run() {
         Stream.of(RollupResolution.values()).forEach(this::seal);
-        OptionalLong waiting = rooms.input().map(this::fold).orElse(OptionalLong.empty());
-        minutes.forEach((start, series) -> {
-            RollupWindow window = change(new RollupInterval(RollupResolution.MINUTE, start));
-            series.forEach((endpoint, totals) -> window.add(new RollupWindow.Series(endpoint, stamp(), totals)));
+        OptionalLong backlogStartMillis = rollupStore.requestRoomInfo().map(this::aggregateBatches).orElse(OptionalLong.empty());
+        aggregatesByMinute.forEach((start, series) -> {
+            RollupWindow window = windowForUpdate(new RollupInterval(RollupResolution.MINUTE, start));
+            series.forEach((endpoint, aggregate) -> window.add(new RollupWindow.Series(endpoint, commitNumber(), aggregate)));
             series.clear();
-            limit(window);
+            applyLimits(window);
         });
-        LongSummaryStatistics ends = spans().mapToLong(RollupInterval::endMs).summaryStatistics();
+        LongSummaryStatistics windowEnds = openIntervals().mapToLong(RollupInterval::endMs).summaryStatistics();
         // Not beyond the last window, so that a clock that is wrong for a moment closes little.
-        long closed = Math.max(
-                before.closedMs(),
+        long closedMillis = Math.max(
+                previous.closedMs(),
                 Math.min(
-                        RollupResolution.MINUTE.floor(Math.min(waiting.orElse(nowMillis), nowMillis) - graceMillis),
-                        ends.getMax()));
-        boolean closes = ends.getMin() <= closed;
-        if (closes || sealed > 0 || offset != before.offset()) {
-            commit(closed);
+                        RollupResolution.MINUTE.floor(Math.min(backlogStartMillis.orElse(watermarkMillis), watermarkMillis) - graceMillis),
+                        windowEnds.getMax()));
+        boolean closesWindow = windowEnds.getMin() <= closedMillis;
+        if (closesWindow || sealedWindows > 0 || offset != previous.offset()) {
+            commit(closedMillis);
         }
-        long due = ends.getCount() == 0 ? Long.MAX_VALUE : ends.getMin() + graceMillis;
-        return new Outcome(folded, sealed, waiting.isPresent(), closes || waiting.isPresent() ? 0 : due);
+        long due = windowEnds.getCount() == 0 ? Long.MAX_VALUE : windowEnds.getMin() + graceMillis;
+        return new Outcome(aggregatedRecords, sealedWindows, backlogStartMillis.isPresent(), closesWindow || backlogStartMillis.isPresent() ? 0 : due);
     }
 
     /** The number of this commit. */
-    private long stamp() {
-        return before.commit() + 1;
+    private long commitNumber() {
+        return previous.commit() + 1;
     }
 
-    private Stream<RollupInterval> spans() {
+    private Stream<RollupInterval> openIntervals() {
         return Stream.concat(unchanged.keySet().stream(), changed.keySet().stream());
     }
 
-    private RollupWindow change(RollupInterval span) {
-        RollupCheckpoint.Open stored = unchanged.remove(span);
+    private RollupWindow windowForUpdate(RollupInterval interval) {
+        RollupCheckpoint.Open stored = unchanged.remove(interval);
         return changed.computeIfAbsent(
-                span, _ -> stored == null ? new RollupWindow(project, span) : rooms.read(stored));
+                interval, _ -> stored == null ? new RollupWindow(project, interval) : rollupStore.read(stored));
     }
 
-    private void limit(RollupWindow window) {
+    private void applyLimits(RollupWindow window) {
         long minutesMax = settings.grace().toMinutes() + 3;
-        long bytesMax = window.span().level() == RollupResolution.MINUTE
+        long bytesMax = window.interval().level() == RollupResolution.MINUTE
                 ? Math.min(WINDOW_BYTES_MAX, OPEN_MINUTES_BYTES_MAX / minutesMax)
                 : WINDOW_BYTES_MAX;
-        window.limit(settings.endpointsMax(), bytesMax, stamp());
+        window.limit(settings.endpointsMax(), bytesMax, commitNumber());
     }
 
-    private void seal(RollupResolution level) {
-        List<RollupInterval> due = spans().filter(span -> span.level() == level && span.endMs() <= before.closedMs())
+    private void seal(RollupResolution resolution) {
+        List<RollupInterval> due = openIntervals().filter(interval -> interval.level() == resolution && interval.endMs() <= previous.closedMs())
                 .sorted(Comparator.comparingLong(RollupInterval::startMs))
                 .toList();
-        for (RollupInterval span : due) {
-            RollupWindow window = change(span);
-            changed.remove(span);
-            rooms.seal(window, settings);
-            sealed++;
-            if (level != RollupResolution.DAY) {
-                RollupWindow next = change(span.in(level.coarser()));
+        for (RollupInterval interval : due) {
+            RollupWindow window = windowForUpdate(interval);
+            changed.remove(interval);
+            rollupStore.seal(window, settings);
+            sealedWindows++;
+            if (resolution != RollupResolution.DAY) {
+                RollupWindow next = windowForUpdate(interval.enclosing(resolution.coarser()));
                 window.series().forEach(next::add);
-                limit(next);
+                applyLimits(next);
             }
         }
     }
 
     /** Returns when the first batch that it has left was received. */
-    private OptionalLong fold(RoomInfo input) {
+    private OptionalLong aggregateBatches(RoomInfo input) {
         if (input.epoch() != epoch) {
             epoch = input.epoch();
             offset = 0;
         }
-        RequestRecordStore room = new RequestRecordStore(store, project);
+        RequestRecordStore recordStore = new RequestRecordStore(store, project);
         long firstMillis = Long.MAX_VALUE;
         long bytes = 0;
         for (int batches = 0; offset < input.nextOffset(); ) {
-            List<RoomEvent<byte[]>> page = room.read(From.offset(offset));
+            List<RoomEvent<byte[]>> page = recordStore.read(From.offset(offset));
             if (page.isEmpty()) {
                 skipTo(input.nextOffset());
             }
@@ -184,7 +184,7 @@ final class RollupTransaction {
                     return OptionalLong.of(received);
                 }
                 skipTo(event.offset());
-                fold(event, received);
+                aggregateBatch(event, received);
                 bytes += event.data().map(data -> data.length).orElse(0);
                 offset++;
             }
@@ -199,50 +199,50 @@ final class RollupTransaction {
     }
 
     /** The receipt decides what is late, so a backlog does not make records late. */
-    private void fold(RoomEvent<byte[]> event, long receivedMillis) {
-        long earliest = Math.max(before.closedMs(), receivedMillis - graceMillis);
+    private void aggregateBatch(RoomEvent<byte[]> event, long receivedMillis) {
+        long earliest = Math.max(previous.closedMs(), receivedMillis - graceMillis);
         try {
-            RequestRecordDecoder.summaries(event, record -> {
+            RequestRecordDecoder.forEachSummary(event, record -> {
                 if (record.timeMillis() < earliest) {
-                    late++;
-                } else if (record.timeMillis() > receivedMillis + AHEAD_MILLIS_MAX) {
-                    future++;
+                    lateRecords++;
+                } else if (record.timeMillis() > receivedMillis + CLOCK_SKEW_MILLIS_MAX) {
+                    futureRecords++;
                 } else {
                     add(record);
                 }
             });
-        } catch (IllegalArgumentException damaged) {
-            LOG.warn("the request rollup skips the rest of a batch: {}", damaged.getMessage());
+        } catch (IllegalArgumentException e) {
+            LOG.warn("the request rollup skips the rest of a batch: {}", e.getMessage());
             lostBatches++;
         }
     }
 
     private void add(HttpRequestRecord record) {
         Map<EndpointKey, RequestAggregate> series =
-                minutes.computeIfAbsent(RollupResolution.MINUTE.floor(record.timeMillis()), _ -> new LinkedHashMap<>());
+                aggregatesByMinute.computeIfAbsent(RollupResolution.MINUTE.floor(record.timeMillis()), _ -> new LinkedHashMap<>());
         EndpointKey endpoint = new EndpointKey(project, record.service(), record.method(), record.endpoint());
-        RequestAggregate totals = series.computeIfAbsent(endpoint, _ -> new RequestAggregate());
-        heapBytes -= totals.count() == 0 ? -2L * record.endpoint().length() : totals.bytes();
-        totals.add(record);
-        heapBytes += totals.bytes();
-        folded++;
+        RequestAggregate aggregate = series.computeIfAbsent(endpoint, _ -> new RequestAggregate());
+        heapBytes -= aggregate.count() == 0 ? -2L * record.endpoint().length() : aggregate.heapBytes();
+        aggregate.add(record);
+        heapBytes += aggregate.heapBytes();
+        aggregatedRecords++;
     }
 
     private void commit(long closedMillis) {
         List<RollupCheckpoint.Open> open = new ArrayList<>(unchanged.values());
         long distance = changed.size();
-        for (RollupInterval span : changed.keySet()) {
-            open.add(new RollupCheckpoint.Open(span, stamp(), -distance--));
+        for (RollupInterval interval : changed.keySet()) {
+            open.add(new RollupCheckpoint.Open(interval, commitNumber(), -distance--));
         }
         RollupCheckpoint.Counts counts =
-                before.counts().plus(new RollupCheckpoint.Counts(folded, late, future, lostBatches));
-        rooms.commit(
-                before,
+                previous.counts().plus(new RollupCheckpoint.Counts(aggregatedRecords, lateRecords, futureRecords, lostBatches));
+        rollupStore.commit(
+                previous,
                 changed.values(),
-                new RollupCheckpoint(stamp(), epoch, offset, closedMillis, before.closedMs(), open, counts));
-        counters.folded.add(folded);
-        counters.late.add(late);
-        counters.future.add(future);
+                new RollupCheckpoint(commitNumber(), epoch, offset, closedMillis, previous.closedMs(), open, counts));
+        counters.folded.add(aggregatedRecords);
+        counters.late.add(lateRecords);
+        counters.future.add(futureRecords);
         counters.lostBatches.add(lostBatches);
     }
 }

@@ -9,12 +9,12 @@ import java.util.concurrent.TimeUnit;
  * lasted. Thread-safe.
  */
 final class RollupWatermark {
-    private static final long STEP_MILLIS_MIN = TimeUnit.MINUTES.toMillis(1);
-    private static final long DOUBT_MILLIS = TimeUnit.MINUTES.toMillis(10);
+    private static final long JUMP_MILLIS_MIN = TimeUnit.MINUTES.toMillis(1);
+    private static final long JUMP_CONFIRMATION_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private final Clock clock;
     /** The clock's offset from the elapsed time at the last sync. */
-    private long aheadMillis;
+    private long clockOffsetMillis;
     /** The elapsed time at that moment. */
     private long lastSyncMillis;
 
@@ -23,23 +23,23 @@ final class RollupWatermark {
         syncToClock();
     }
 
-    private static long elapsedMillis() {
+    private static long monotonicMillis() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
     /** Takes the clock as it is, and returns its time. */
     synchronized long syncToClock() {
         long now = clock.millis();
-        lastSyncMillis = elapsedMillis();
-        aheadMillis = now - lastSyncMillis;
+        lastSyncMillis = monotonicMillis();
+        clockOffsetMillis = now - lastSyncMillis;
         return now;
     }
 
     /** Must be called regularly, so that it knows when a step has happened. */
     synchronized long millis() {
-        long elapsed = elapsedMillis();
-        long expected = elapsed + aheadMillis;
-        boolean doubts = clock.millis() - expected > STEP_MILLIS_MIN && elapsed - lastSyncMillis < DOUBT_MILLIS;
-        return doubts ? expected : syncToClock();
+        long elapsed = monotonicMillis();
+        long expected = elapsed + clockOffsetMillis;
+        boolean isUnconfirmedJump = clock.millis() - expected > JUMP_MILLIS_MIN && elapsed - lastSyncMillis < JUMP_CONFIRMATION_MILLIS;
+        return isUnconfirmedJump ? expected : syncToClock();
     }
 }

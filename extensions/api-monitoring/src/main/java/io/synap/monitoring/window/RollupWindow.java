@@ -18,7 +18,7 @@ final class RollupWindow {
     private static final int VERSION = 1;
 
     /** About the bytes of a series beside its texts and its totals. */
-    private static final int SERIES_BYTES = 24;
+    private static final int SERIES_OVERHEAD_BYTES = 24;
 
     /**
      * @param commit the number of the commit that has changed it last
@@ -26,35 +26,35 @@ final class RollupWindow {
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Series(EndpointKey endpoint, long count, long commit, byte[] totals) {
-        Series(EndpointKey endpoint, long commit, RequestAggregate totals) {
-            this(endpoint, totals.count(), commit, totals.encode());
+        Series(EndpointKey endpoint, long commit, RequestAggregate aggregate) {
+            this(endpoint, aggregate.count(), commit, aggregate.encode());
         }
 
-        RequestStatistics figures() {
+        RequestStatistics statistics() {
             return new RequestAggregate().add(totals, false).statistics();
         }
 
         private long bytes() {
             String texts = endpoint.service() + endpoint.method() + endpoint.route();
-            return (long) SERIES_BYTES + texts.getBytes(StandardCharsets.UTF_8).length + totals.length;
+            return (long) SERIES_OVERHEAD_BYTES + texts.getBytes(StandardCharsets.UTF_8).length + totals.length;
         }
     }
 
     private final String project;
-    private final RollupInterval span;
+    private final RollupInterval interval;
     private final Map<EndpointKey, Series> series = new LinkedHashMap<>();
 
-    RollupWindow(String project, RollupInterval span) {
+    RollupWindow(String project, RollupInterval interval) {
         this.project = project;
-        this.span = span;
+        this.interval = interval;
     }
 
-    static RollupWindow decode(String project, RollupInterval span, byte[] stored) {
+    static RollupWindow decode(String project, RollupInterval interval, byte[] stored) {
         ByteBuffer in = ByteBuffer.wrap(stored);
         if (Varints.number(in) != VERSION) {
             throw new IllegalStateException("a window of " + project + " has an unknown version");
         }
-        RollupWindow window = new RollupWindow(project, span);
+        RollupWindow window = new RollupWindow(project, interval);
         while (in.hasRemaining()) {
             EndpointKey endpoint = new EndpointKey(project, Varints.text(in), Varints.text(in), Varints.text(in));
             window.add(new Series(endpoint, Varints.number(in), Varints.number(in), Varints.bytes(in)));
@@ -65,34 +65,34 @@ final class RollupWindow {
     byte[] encode() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Varints.put(out, VERSION);
-        for (Series each : series.values()) {
-            Varints.put(out, each.endpoint().service());
-            Varints.put(out, each.endpoint().method());
-            Varints.put(out, each.endpoint().route());
-            Varints.put(out, each.count());
-            Varints.put(out, each.commit());
-            Varints.put(out, each.totals().length);
-            out.writeBytes(each.totals());
+        for (Series endpointSeries : series.values()) {
+            Varints.put(out, endpointSeries.endpoint().service());
+            Varints.put(out, endpointSeries.endpoint().method());
+            Varints.put(out, endpointSeries.endpoint().route());
+            Varints.put(out, endpointSeries.count());
+            Varints.put(out, endpointSeries.commit());
+            Varints.put(out, endpointSeries.totals().length);
+            out.writeBytes(endpointSeries.totals());
         }
         return out.toByteArray();
     }
 
-    RollupInterval span() {
-        return span;
+    RollupInterval interval() {
+        return interval;
     }
 
     Collection<Series> series() {
         return series.values();
     }
 
-    void add(Series more) {
+    void add(Series added) {
         series.merge(
-                more.endpoint(),
-                more,
-                (one, other) -> new Series(
-                        one.endpoint(),
-                        Math.max(one.commit(), other.commit()),
-                        new RequestAggregate().add(one.totals()).add(other.totals())));
+                added.endpoint(),
+                added,
+                (existing, other) -> new Series(
+                        existing.endpoint(),
+                        Math.max(existing.commit(), other.commit()),
+                        new RequestAggregate().add(existing.totals()).add(other.totals())));
     }
 
     /**
@@ -101,21 +101,21 @@ final class RollupWindow {
      */
     void limit(int endpointsMax, long bytesMax, long commit) {
         List<Series> byCount = series.values().stream()
-                .filter(each -> !each.endpoint().isOverflow())
+                .filter(endpointSeries -> !endpointSeries.endpoint().isOverflow())
                 .sorted(Comparator.comparingLong(Series::count).reversed())
                 .toList();
-        RequestAggregate rest = new RequestAggregate();
+        RequestAggregate overflow = new RequestAggregate();
         long bytes = 0;
         for (int i = 0; i < byCount.size(); i++) {
-            Series each = byCount.get(i);
-            bytes += each.bytes();
+            Series endpointSeries = byCount.get(i);
+            bytes += endpointSeries.bytes();
             if (i >= endpointsMax || bytes > bytesMax) {
-                series.remove(each.endpoint());
-                rest.add(each.totals());
+                series.remove(endpointSeries.endpoint());
+                overflow.add(endpointSeries.totals());
             }
         }
-        if (rest.count() > 0) {
-            add(new Series(EndpointKey.overflow(project), commit, rest));
+        if (overflow.count() > 0) {
+            add(new Series(EndpointKey.overflow(project), commit, overflow));
         }
     }
 }

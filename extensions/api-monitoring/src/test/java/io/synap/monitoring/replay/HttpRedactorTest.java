@@ -28,7 +28,7 @@ class HttpRedactorTest {
 
     private static JsonNode stored(String path, HttpCapture capture) {
         HttpRequestRecord record = HttpRequestRecord.of(1, "POST", path, 200, 1);
-        byte[] data = StoredHttpCapture.redacted(
+        byte[] data = StoredHttpCapture.redactAndEncode(
                 new HttpCapture.Captured(record, capture),
                 new HttpRedactor(new RedactionSettings(false, Map.of()), LIMIT));
         String text = new String(data, UTF_8);

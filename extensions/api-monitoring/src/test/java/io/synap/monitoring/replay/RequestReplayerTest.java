@@ -34,12 +34,12 @@ class RequestReplayerTest {
     private static final RedactionSettings SECRETS = new RedactionSettings(false, Map.of());
     private static final ExtensionRequest.Caller CALLER = new ExtensionRequest.Caller() {
         @Override
-        public boolean may(Permission right, String project) {
+        public boolean hasPermission(Permission permission, String project) {
             return true;
         }
 
         @Override
-        public void require(Permission right, String project) {}
+        public void require(Permission permission, String project) {}
 
         @Override
         public void completed(String type, boolean succeeded, Map<String, Object> data) {}
@@ -88,7 +88,7 @@ class RequestReplayerTest {
 
     private JsonNode replay(String base, String path) {
         HttpCapture capture = new HttpCapture("", Map.of(), HttpCapture.Body.EMPTY, Map.of(), HttpCapture.Body.EMPTY);
-        byte[] data = StoredHttpCapture.redacted(
+        byte[] data = StoredHttpCapture.redactAndEncode(
                 new HttpCapture.Captured(HttpRequestRecord.of(1, "GET", path, 200, 1), capture),
                 new HttpRedactor(SECRETS, 1024));
         Optional<String> none = Optional.empty();
@@ -96,7 +96,7 @@ class RequestReplayerTest {
                 "", "", 0, "1-0", none, none, Optional.of(data), Map.of(), Instant.EPOCH, Map.of(), Map.of());
         ExtensionRequest.Heap heap = new ExtensionRequest.Heap() {
             @Override
-            public boolean take(long bytes) {
+            public boolean tryReserve(long bytes) {
                 return true;
             }
 
@@ -185,8 +185,8 @@ class RequestReplayerTest {
     void anEndlessResponseIsCut() {
         CompletableFuture<?> connection = new CompletableFuture<>();
         target = receiver -> {
-            receiver.head(200, Map.of());
-            receiver.body("a ".repeat(5000).getBytes(StandardCharsets.UTF_8));
+            receiver.onHeaders(200, Map.of());
+            receiver.onBodyChunk("a ".repeat(5000).getBytes(StandardCharsets.UTF_8));
             return connection;
         };
 

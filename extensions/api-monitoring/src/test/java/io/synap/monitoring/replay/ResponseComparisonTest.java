@@ -20,7 +20,7 @@ class ResponseComparisonTest {
     private static JsonNode compare(
             RedactedHttpMessage before, int status, RedactedHttpMessage after, String... ignored) {
         return ResponseComparison.of(
-                200, before, status, after, List.of(ignored), HttpRedactor.placeholders(List.of()));
+                200, before, status, after, List.of(ignored), HttpRedactor.placeholderPattern(List.of()));
     }
 
     @ParameterizedTest

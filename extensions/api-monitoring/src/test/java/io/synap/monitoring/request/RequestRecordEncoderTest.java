@@ -65,13 +65,13 @@ class RequestRecordEncoderTest {
         assertThat(read(bytes, false))
                 .extracting(HttpRequestRecord::endpoint)
                 .isEqualTo(records.stream().map(HttpRequestRecord::endpoint).toList());
-        assertThat(read(batch.located(_ -> PLACES.get(2)).toEvent().data(), true))
+        assertThat(read(batch.withLocations(_ -> PLACES.get(2)).toEvent().data(), true))
                 .isEqualTo(records.stream()
-                        .map(each -> each.geo().isKnown() ? each : each.at(PLACES.get(2)))
+                        .map(each -> each.geo().isKnown() ? each : each.withLocation(PLACES.get(2)))
                         .toList());
         assertThatIllegalArgumentException().isThrownBy(() -> read(Arrays.copyOf(bytes, bytes.length - 1), true));
 
-        byte[] columns = RequestRecordEncoder.inColumns(batch.toEvent()).data();
+        byte[] columns = RequestRecordEncoder.toColumnar(batch.toEvent()).data();
         assertThat(columns.length).isLessThan(bytes.length / 2);
         assertThat(read(columns, true)).as("seed %d", seed).isEqualTo(records);
         assertThat(read(columns, false)).isEqualTo(read(bytes, false));
@@ -83,7 +83,7 @@ class RequestRecordEncoderTest {
         RequestRecordEncoder batch = new RequestRecordEncoder();
         batch.add(HttpRequestRecord.of(1, "GET", "/a", 200, 5));
 
-        assertThat(RequestRecordEncoder.inColumns(batch.toEvent()).data())
+        assertThat(RequestRecordEncoder.toColumnar(batch.toEvent()).data())
                 .isEqualTo(batch.toEvent().data());
     }
 
@@ -95,11 +95,11 @@ class RequestRecordEncoderTest {
         int summaries = RequestRecordEncoder.SUMMARY_COLUMNS;
         int pathBit = 1 << (summaries - RequestRecordEncoder.FIXED_COLUMNS);
         for (int i = 0; i < 50; i++) {
-            columns.get(0).signed(0);
-            columns.get(1).number(0);
+            columns.get(0).writeZigZag(0);
+            columns.get(1).writeVarint(0);
             columns.get(2).put(new byte[] {0, (byte) (pathBit >> 8), 0}, 0, 3);
-            columns.get(summaries).number(i == 0 ? 0 : 100_000);
-            columns.get(summaries).text(i == 0 ? "x".repeat(100_000) : "");
+            columns.get(summaries).writeVarint(i == 0 ? 0 : 100_000);
+            columns.get(summaries).writeString(i == 0 ? "x".repeat(100_000) : "");
         }
         byte[] data = ColumnBatch.encode(
                         List.of(columns.subList(0, summaries), columns.subList(summaries, columns.size())))

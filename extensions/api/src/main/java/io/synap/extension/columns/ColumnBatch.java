@@ -31,17 +31,17 @@ public final class ColumnBatch {
         this.data = data;
         ColumnReader header = new ColumnReader(data, 0, data.length);
         ColumnReader.require(header.nextByte() == VERSION);
-        int left = PLAIN_BYTES_MAX;
+        int remainingBytes = PLAIN_BYTES_MAX;
         while (header.hasMore()) {
             ColumnReader.require(groups.size() < GROUPS_MAX);
             List<Integer> lengths = new ArrayList<>();
-            int before = left;
-            for (int columns = header.below(GROUP_COLUMNS_MAX + 1); columns > 0; columns--) {
-                lengths.add(header.below(left + 1));
-                left -= lengths.getLast();
+            int remainingBeforeGroup = remainingBytes;
+            for (int columns = header.readVarintBelow(GROUP_COLUMNS_MAX + 1); columns > 0; columns--) {
+                lengths.add(header.readVarintBelow(remainingBytes + 1));
+                remainingBytes -= lengths.getLast();
             }
             int start = header.skipText();
-            groups.add(new Group(lengths, before - left, start, header.position() - start));
+            groups.add(new Group(lengths, remainingBeforeGroup - remainingBytes, start, header.position() - start));
         }
     }
 
@@ -63,14 +63,14 @@ public final class ColumnBatch {
         batch.put(VERSION);
         for (List<ColumnWriter> group : groups) {
             plain.clear();
-            batch.number(group.size());
+            batch.writeVarint(group.size());
             for (ColumnWriter column : group) {
-                batch.number(column.length());
+                batch.writeVarint(column.length());
                 column.appendTo(plain);
             }
             byte[] frame = plain.length() < COMPRESSED_BYTES_MIN ? plain.toArray() : plain.compressed();
             byte[] stored = frame.length < plain.length() ? frame : plain.toArray();
-            batch.number(stored.length);
+            batch.writeVarint(stored.length);
             batch.put(stored, 0, stored.length);
         }
         return Optional.of(batch.toArray());
@@ -88,10 +88,10 @@ public final class ColumnBatch {
         boolean isPlain = group.storedLength() == group.plainLength();
         byte[] plain = isPlain ? data : Zstd.decompress(data, group.start(), group.storedLength(), group.plainLength());
         List<ColumnReader> columns = new ArrayList<>();
-        int at = isPlain ? group.start() : 0;
+        int position = isPlain ? group.start() : 0;
         for (int length : group.lengths()) {
-            columns.add(new ColumnReader(plain, at, at + length));
-            at += length;
+            columns.add(new ColumnReader(plain, position, position + length));
+            position += length;
         }
         return columns;
     }

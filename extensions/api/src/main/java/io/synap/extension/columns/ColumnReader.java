@@ -11,11 +11,11 @@ public final class ColumnReader {
 
     private final byte[] bytes;
     private final int end;
-    private int at;
+    private int position;
 
     public ColumnReader(byte[] bytes, int from, int to) {
         this.bytes = bytes;
-        this.at = from;
+        this.position = from;
         this.end = to;
     }
 
@@ -27,16 +27,16 @@ public final class ColumnReader {
     }
 
     public boolean hasMore() {
-        return at < end;
+        return position < end;
     }
 
     /** From 0 to 255. */
     public int nextByte() {
-        require(at < end);
-        return bytes[at++] & 0xff;
+        require(position < end);
+        return bytes[position++] & 0xff;
     }
 
-    public long number() {
+    public long readVarint() {
         long number = 0;
         for (int shift = 0; ; shift += 7) {
             int next = nextByte();
@@ -48,49 +48,49 @@ public final class ColumnReader {
     }
 
     /** A number from 0 to below the limit. */
-    public int below(int limit) {
-        long number = number();
+    public int readVarintBelow(int limit) {
+        long number = readVarint();
         require(number >= 0 && number < limit);
         return (int) number;
     }
 
-    public long signed() {
-        long zigzag = number();
+    public long readZigZag() {
+        long zigzag = readVarint();
         return (zigzag >>> 1) ^ -(zigzag & 1);
     }
 
-    public String text() {
+    public String readString() {
         int start = skipText();
-        return start == at ? "" : new String(bytes, start, at - start, StandardCharsets.UTF_8);
+        return start == position ? "" : new String(bytes, start, position - start, StandardCharsets.UTF_8);
     }
 
     /** Skips bytes that follow their length, and returns the position of the first. */
     public int skipText() {
-        int length = below(Integer.MAX_VALUE);
-        require(length <= end - at);
-        at += length;
-        return at - length;
+        int length = readVarintBelow(Integer.MAX_VALUE);
+        require(length <= end - position);
+        position += length;
+        return position - length;
     }
 
     /** Copies the bytes before the next one that is at least the limit. It skips that one, and returns it. */
     public int copyBelow(int limit, ColumnWriter target) {
-        int start = at;
-        int found = skipBelow(limit);
-        target.put(bytes, start, at - 1);
-        return found;
+        int start = position;
+        int delimiter = skipBelow(limit);
+        target.put(bytes, start, position - 1);
+        return delimiter;
     }
 
     /** As {@link #copyBelow}, without a copy. */
     public int skipBelow(int limit) {
-        int next = at;
+        int next = position;
         while (next < end && (bytes[next] & 0xff) < limit) {
             next++;
         }
-        at = next;
+        position = next;
         return nextByte();
     }
 
     int position() {
-        return at;
+        return position;
     }
 }

@@ -28,7 +28,7 @@ public final class ColumnWriter {
     }
 
     /** An unsigned varint, as in protobuf. */
-    public void number(long number) {
+    public void writeVarint(long number) {
         reserve(10);
         long rest = number;
         for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
@@ -38,29 +38,29 @@ public final class ColumnWriter {
     }
 
     /** A zigzag varint. */
-    public void signed(long number) {
-        number((number << 1) ^ (number >> 63));
+    public void writeZigZag(long number) {
+        writeVarint((number << 1) ^ (number >> 63));
     }
 
     /** UTF-8 after its length. */
-    public void text(String text) {
-        text(text, 0);
+    public void writeString(String text) {
+        writeString(text, 0);
     }
 
     /** The same from an index on. For ASCII it allocates nothing. */
-    public void text(String text, int from) {
+    public void writeString(String text, int from) {
         int start = length;
-        number((long) text.length() - from);
+        writeVarint((long) text.length() - from);
         reserve(text.length() - from);
-        int all = 0;
+        int combinedBits = 0;
         for (int i = from; i < text.length(); i++) {
-            all |= text.charAt(i);
+            combinedBits |= text.charAt(i);
             bytes[length++] = (byte) text.charAt(i);
         }
-        if (all >= 0x80) {
+        if (combinedBits >= 0x80) {
             byte[] utf8 = text.substring(from).getBytes(StandardCharsets.UTF_8);
             length = start;
-            number(utf8.length);
+            writeVarint(utf8.length);
             put(utf8, 0, utf8.length);
         }
     }
@@ -91,9 +91,9 @@ public final class ColumnWriter {
         return Zstd.compress(bytes, length);
     }
 
-    private void reserve(int more) {
-        if (length + more > bytes.length) {
-            bytes = Arrays.copyOf(bytes, 2 * (length + more));
+    private void reserve(int extraBytes) {
+        if (length + extraBytes > bytes.length) {
+            bytes = Arrays.copyOf(bytes, 2 * (length + extraBytes));
         }
     }
 }

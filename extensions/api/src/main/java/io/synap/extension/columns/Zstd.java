@@ -16,9 +16,9 @@ final class Zstd {
     static {
         try {
             loadNativeLibrary();
-        } catch (IOException unwritable) {
+        } catch (IOException e) {
             System.getLogger(Zstd.class.getName())
-                    .log(System.Logger.Level.WARNING, "java.io.tmpdir cannot be used for zstd: " + unwritable);
+                    .log(System.Logger.Level.WARNING, "java.io.tmpdir cannot be used for zstd: " + e);
         }
     }
 
@@ -53,8 +53,8 @@ final class Zstd {
         int written;
         try {
             written = ZstdDecompressor.create().decompress(data, start, length, plain, 0, plainLength);
-        } catch (RuntimeException malformed) {
-            throw new IllegalArgumentException(ColumnReader.DAMAGED, malformed);
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(ColumnReader.DAMAGED, e);
         }
         ColumnReader.require(written == plainLength);
         return plain;

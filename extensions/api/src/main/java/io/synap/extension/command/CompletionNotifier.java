@@ -18,5 +18,5 @@ public interface CompletionNotifier {
      *
      * @param subject the id of the project, or for the type {@code job} that of the job
      */
-    void completed(Recipient to, String subject, String type, boolean succeeded, Map<String, Object> data);
+    void completed(Recipient recipient, String subject, String type, boolean succeeded, Map<String, Object> data);
 }

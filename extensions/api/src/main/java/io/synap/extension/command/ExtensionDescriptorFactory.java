@@ -21,19 +21,19 @@ public final class ExtensionDescriptorFactory {
     public static final FieldSchema FILTER_OPERATORS = FieldSchema.NONE.withFilters();
 
     /** Among the arguments, it admits every other name, as the clients of other protocols need. */
-    public static final FieldSchema ANY_PARAMETERS = FieldSchema.NONE.withOthers();
+    public static final FieldSchema ANY_PARAMETERS = FieldSchema.NONE.allowingUndeclared();
 
     private ExtensionDescriptorFactory() {}
 
     /** The server checks the permission on the argument {@code project} if it is given. The handler checks all other projects. */
     public static CommandGroup newGroup() {
-        return new CommandGroup(CommandFamily.LOGS).each(command -> command.counts(RateLimitClass.GENERAL));
+        return new CommandGroup(CommandFamily.LOGS).withDefaults(command -> command.rateLimitedAs(RateLimitClass.GENERAL));
     }
 
     /** A view for commands that always name their project. */
     public static CommandGroup onProject(CommandGroup group) {
         return group.of(ResourceKind.PROJECT, ExtensionCommandFields.PROJECT)
-                .each(command -> command.takes(ExtensionCommandFields.PROJECT));
+                .withDefaults(command -> command.takes(ExtensionCommandFields.PROJECT));
     }
 
     /** A group whose commands all name their project. */
@@ -43,12 +43,12 @@ public final class ExtensionDescriptorFactory {
 
     /** A group whose commands need their permission on queues. The handler checks the name. */
     public static CommandGroup newQueueGroup() {
-        return newGroup().each(command -> command.on(PermissionDomain.QUEUE));
+        return newGroup().withDefaults(command -> command.inDomain(PermissionDomain.QUEUE));
     }
 
     /** A view for commands on the server as a whole, which are READONLY or WRITE. */
     public static CommandGroup onServer(CommandGroup group, RedisCommandFlag access) {
-        return group.each(command -> command.on(PermissionDomain.ADMIN).flagged(access));
+        return group.withDefaults(command -> command.inDomain(PermissionDomain.ADMIN).flagged(access));
     }
 
     /** Adds a route at its own path and at further ones, each also below {@link #PROJECT_PATH}. */
@@ -69,7 +69,7 @@ public final class ExtensionDescriptorFactory {
     public static CommandRoute shipperRoute(String path) {
         return CommandRoute.post(path)
                 .body(CommandRoute.Body.BYTES)
-                .answersAs("application/json", "application/x-protobuf", "text/plain")
+                .produces("application/json", "application/x-protobuf", "text/plain")
                 .superseded();
     }
 }

@@ -29,10 +29,10 @@ public record ExtensionRequest(
         ObjectNode arguments, Map<String, String> headers, InputStream body, Caller caller, Heap heap) {
     /** The client of a request, with its permissions. Thread-safe. */
     public interface Caller {
-        boolean may(Permission right, String project);
+        boolean hasPermission(Permission permission, String project);
 
         /** @throws SynapException NO_PERMISSION */
-        void require(Permission right, String project);
+        void require(Permission permission, String project);
 
         default boolean mayReadRoom(String room) {
             return false;
@@ -44,7 +44,7 @@ public record ExtensionRequest(
         }
 
         /** @throws SynapException NO_PERMISSION, also for a room that belongs to the server */
-        default void requireTargetRoom(Permission right, String room) {
+        default void requireTargetRoom(Permission permission, String room) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
@@ -53,12 +53,12 @@ public record ExtensionRequest(
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
-        default boolean mayQueue(Permission right, String queue) {
+        default boolean hasQueuePermission(Permission permission, String queue) {
             return false;
         }
 
         /** @throws SynapException NO_PERMISSION */
-        default void requireQueue(Permission right, String queue) {
+        default void requireQueue(Permission permission, String queue) {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
 
@@ -83,7 +83,7 @@ public record ExtensionRequest(
         }
 
         /** Whether nobody waits for the answer any more. Only a command that is public or {@link CommandSpec#waits} learns that. */
-        default boolean isGone() {
+        default boolean isDisconnected() {
             return false;
         }
 
@@ -110,7 +110,7 @@ public record ExtensionRequest(
     /** The heap that the server has for the requests of all its commands. Thread-safe. */
     public interface Heap {
         /** False if there is not enough. */
-        boolean take(long bytes);
+        boolean tryReserve(long bytes);
 
         void refund(long bytes);
     }
@@ -126,8 +126,8 @@ public record ExtensionRequest(
     }
 
     /** The same request with other arguments. */
-    public ExtensionRequest with(ObjectNode others) {
-        return new ExtensionRequest(others, headers, body, caller, heap);
+    public ExtensionRequest withArguments(ObjectNode newArguments) {
+        return new ExtensionRequest(newArguments, headers, body, caller, heap);
     }
 
     public String project() {
@@ -176,12 +176,12 @@ public record ExtensionRequest(
         return value.textValue();
     }
 
-    public String text(Field field, String otherwise) {
-        return has(field) ? text(field) : otherwise;
+    public String text(Field field, String defaultValue) {
+        return has(field) ? text(field) : defaultValue;
     }
 
-    public String text(Field field, String otherwise, int charsMax) {
-        return checkLength(field.name(), text(field, otherwise), charsMax);
+    public String text(Field field, String defaultValue, int charsMax) {
+        return checkLength(field.name(), text(field, defaultValue), charsMax);
     }
 
     public static String checkLength(String name, String text, int charsMax) {
@@ -201,33 +201,33 @@ public record ExtensionRequest(
     }
 
     /** Within the range that the field declares. */
-    public long integer(Field field, long otherwise) {
-        return integer(field, otherwise, field.min(), field.max());
+    public long integer(Field field, long defaultValue) {
+        return integer(field, defaultValue, field.min(), field.max());
     }
 
-    public long integer(Field field, long otherwise, long min, long max) {
+    public long integer(Field field, long defaultValue, long min, long max) {
         if (!has(field)) {
-            return otherwise;
+            return defaultValue;
         }
-        String wanted = field + " must be an integer from " + min + " to " + max;
+        String message = field + " must be an integer from " + min + " to " + max;
         long value;
         try {
             value = Long.parseLong(arguments.get(field.name()).asText());
-        } catch (NumberFormatException other) {
-            throw invalid(wanted);
+        } catch (NumberFormatException e) {
+            throw invalid(message);
         }
         if (value < min || value > max) {
-            throw invalid(wanted);
+            throw invalid(message);
         }
         return value;
     }
 
     /** A time in milliseconds since 1970, which can also be written as text. */
-    public long time(Field field, long otherwise) {
+    public long time(Field field, long defaultValue) {
         return has(field)
-                ? FilterableField.millis(
+                ? FilterableField.parseMillis(
                         field.name(), arguments.get(field.name()).asText())
-                : otherwise;
+                : defaultValue;
     }
 
     /** @throws SynapException INVALID_ARGUMENT, unless {@code from} is before {@code to} */
@@ -247,13 +247,13 @@ public record ExtensionRequest(
                 };
     }
 
-    public boolean flag(Field field, boolean otherwise) {
-        return has(field) ? flag(field) : otherwise;
+    public boolean flag(Field field, boolean defaultValue) {
+        return has(field) ? flag(field) : defaultValue;
     }
 
     /** A short text without line breaks. */
-    public String line(Field field, String otherwise) {
-        return checkLine(field.name(), text(field, otherwise));
+    public String line(Field field, String defaultValue) {
+        return checkLine(field.name(), text(field, defaultValue));
     }
 
     public static String checkLine(String name, String text) {
@@ -264,25 +264,25 @@ public record ExtensionRequest(
     }
 
     /** One of some words. */
-    public String choice(Field field, String otherwise, List<String> words) {
-        String word = text(field, otherwise);
-        if (!words.contains(word)) {
-            throw invalid(field + " must be one of " + String.join(", ", words));
+    public String choice(Field field, String defaultValue, List<String> choices) {
+        String word = text(field, defaultValue);
+        if (!choices.contains(word)) {
+            throw invalid(field + " must be one of " + String.join(", ", choices));
         }
         return word;
     }
 
     /** An array of different short texts. */
-    public List<String> texts(Field field, List<String> otherwise, int max) {
+    public List<String> texts(Field field, List<String> defaultValue, int max) {
         if (!has(field)) {
-            return otherwise;
+            return defaultValue;
         }
-        JsonNode given = json(field);
-        if (!given.isArray() || given.size() > max || !given.valueStream().allMatch(JsonNode::isTextual)) {
+        JsonNode array = json(field);
+        if (!array.isArray() || array.size() > max || !array.valueStream().allMatch(JsonNode::isTextual)) {
             throw invalid(field + " must be an array of at most " + max + " strings");
         }
-        return given.valueStream()
-                .map(each -> checkLine(field.name(), each.asText()))
+        return array.valueStream()
+                .map(element -> checkLine(field.name(), element.asText()))
                 .distinct()
                 .toList();
     }
@@ -290,14 +290,14 @@ public record ExtensionRequest(
     /** An array of texts, or one text with commas between them. Empty if the request does not have it. */
     public List<String> list(Field field, int max) {
         JsonNode value = json(field);
-        List<String> all = !has(field)
+        List<String> items = !has(field)
                 ? List.of()
                 : value.isArray()
                         ? value.valueStream().map(JsonNode::asText).toList()
                         : List.of(text(field).split(",", -1));
-        if (all.size() > max) {
+        if (items.size() > max) {
             throw invalid(field + " has at most " + max + " items");
         }
-        return all;
+        return items;
     }
 }

@@ -41,19 +41,19 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
 
     /** A row's sort key: a String or a Long. */
     @Nullable
-    Object key(T row) {
+    Object sortKey(T row) {
         Object value = comparable(row);
         return value instanceof String text && text.length() > KEY_CHARS_MAX ? text.substring(0, KEY_CHARS_MAX) : value;
     }
 
     /** Compares two keys. A missing one is the least. */
-    static int compare(@Nullable Object one, @Nullable Object other) {
-        if (one == null || other == null) {
-            return Boolean.compare(one != null, other != null);
+    static int compare(@Nullable Object left, @Nullable Object right) {
+        if (left == null || right == null) {
+            return Boolean.compare(left != null, right != null);
         }
-        return one instanceof Long a && other instanceof Long b
+        return left instanceof Long a && right instanceof Long b
                 ? a.compareTo(b)
-                : one.toString().compareTo(other.toString());
+                : left.toString().compareTo(right.toString());
     }
 
     String text(T row) {
@@ -71,20 +71,20 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
 
     Predicate<T> filter(String operator, JsonNode argument) {
         return switch (operator) {
-            case "eq" -> among(List.of(single(argument)));
-            case "ne" -> among(List.of(single(argument))).negate();
-            case "in" -> among(several(argument));
-            case "gt" -> ordered(single(argument), order -> order > 0);
-            case "gte" -> ordered(single(argument), order -> order >= 0);
-            case "lt" -> ordered(single(argument), order -> order < 0);
-            case "lte" -> ordered(single(argument), order -> order <= 0);
+            case "eq" -> equalsAny(List.of(singleValue(argument)));
+            case "ne" -> equalsAny(List.of(singleValue(argument))).negate();
+            case "in" -> equalsAny(valueList(argument));
+            case "gt" -> comparison(singleValue(argument), order -> order > 0);
+            case "gte" -> comparison(singleValue(argument), order -> order >= 0);
+            case "lt" -> comparison(singleValue(argument), order -> order < 0);
+            case "lte" -> comparison(singleValue(argument), order -> order <= 0);
             case "isnull", "isnotnull" -> {
-                String wanted = single(argument);
+                String expected = singleValue(argument);
                 boolean isNull =
-                        (wanted.isEmpty() || flag(name + "__" + operator, wanted)) == operator.equals("isnull");
+                        (expected.isEmpty() || parseBoolean(name + "__" + operator, expected)) == operator.equals("isnull");
                 yield row -> text(row).isEmpty() == isNull;
             }
-            case "like", "ilike", "startswith", "endswith" -> textual(operator, single(argument));
+            case "like", "ilike", "startswith", "endswith" -> textFilter(operator, singleValue(argument));
             default ->
                 throw ExtensionRequest.invalid(
                         "'" + operator + "' is no operator; use eq, ne, gt, gte, lt, lte, like, ilike, in,"
@@ -92,38 +92,38 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
         };
     }
 
-    private Predicate<T> among(List<String> texts) {
-        List<Object> wanted = texts.stream().map(this::parse).toList();
+    private Predicate<T> equalsAny(List<String> texts) {
+        List<Object> expected = texts.stream().map(this::parse).toList();
         return row -> {
             Object value = comparable(row);
-            return value != null && wanted.contains(value);
+            return value != null && expected.contains(value);
         };
     }
 
-    private Predicate<T> ordered(String text, IntPredicate holds) {
+    private Predicate<T> comparison(String text, IntPredicate acceptsOrder) {
         if (type == Type.ATTRIBUTE && NUMBER.matcher(text).matches()) {
             double bound = Double.parseDouble(text);
             return row -> NUMBER.matcher(text(row)).matches()
-                    && holds.test(Double.compare(Double.parseDouble(text(row)), bound));
+                    && acceptsOrder.test(Double.compare(Double.parseDouble(text(row)), bound));
         }
         Object bound = parse(text);
         return row -> {
             Object value = comparable(row);
-            return value != null && !value.equals("") && holds.test(compare(value, bound));
+            return value != null && !value.equals("") && acceptsOrder.test(compare(value, bound));
         };
     }
 
-    private Predicate<T> textual(String operator, String wanted) {
+    private Predicate<T> textFilter(String operator, String expected) {
         if (type == Type.INTEGER || type == Type.DECIMAL || type == Type.TIME || type == Type.FLAG) {
             throw ExtensionRequest.invalid(operator + " needs a text, and " + name + " is none");
         }
         return switch (operator) {
-            case "startswith" -> row -> text(row).startsWith(wanted);
-            case "endswith" -> row -> text(row).endsWith(wanted);
+            case "startswith" -> row -> text(row).startsWith(expected);
+            case "endswith" -> row -> text(row).endsWith(expected);
             default -> {
-                boolean anyCase = operator.equals("ilike");
-                SqlLikePattern like = new SqlLikePattern(anyCase ? wanted.toLowerCase(Locale.ROOT) : wanted);
-                yield row -> like.test(anyCase ? text(row).toLowerCase(Locale.ROOT) : text(row));
+                boolean ignoresCase = operator.equals("ilike");
+                SqlLikePattern like = new SqlLikePattern(ignoresCase ? expected.toLowerCase(Locale.ROOT) : expected);
+                yield row -> like.test(ignoresCase ? text(row).toLowerCase(Locale.ROOT) : text(row));
             }
         };
     }
@@ -131,8 +131,8 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
     private Object parse(String text) {
         return switch (type) {
             case TEXT, ATTRIBUTE -> text;
-            case FLAG -> flag(name, text) ? 1L : 0L;
-            case TIME -> millis(name, text);
+            case FLAG -> parseBoolean(name, text) ? 1L : 0L;
+            case TIME -> parseMillis(name, text);
             case RANKED -> {
                 long rank = values.indexOf(text.toLowerCase(Locale.ROOT));
                 if (rank < 0) {
@@ -149,26 +149,26 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
             case INTEGER -> {
                 try {
                     yield Long.parseLong(text);
-                } catch (NumberFormatException other) {
+                } catch (NumberFormatException e) {
                     throw ExtensionRequest.invalid(name + " must be an integer");
                 }
             }
         };
     }
 
-    static long millis(String name, String text) {
+    static long parseMillis(String name, String text) {
         try {
             // The plus sign of an offset arrives as a blank if a query does not escape it.
             return text.contains("T")
                     ? OffsetDateTime.parse(text.replace(' ', '+')).toInstant().toEpochMilli()
                     : Long.parseLong(text);
-        } catch (NumberFormatException | DateTimeParseException | ArithmeticException other) {
+        } catch (NumberFormatException | DateTimeParseException | ArithmeticException e) {
             throw ExtensionRequest.invalid(
                     name + " must be milliseconds since 1970, or a time such as 2026-01-31T12:00:00Z");
         }
     }
 
-    private static boolean flag(String name, String text) {
+    private static boolean parseBoolean(String name, String text) {
         return switch (text) {
             case "true", "1" -> true;
             case "false", "0" -> false;
@@ -176,7 +176,7 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
         };
     }
 
-    private String single(JsonNode argument) {
+    private String singleValue(JsonNode argument) {
         if (!argument.isValueNode() || argument.asText().length() > VALUE_CHARS_MAX) {
             throw ExtensionRequest.invalid("a filter on " + name + " takes one value of at most " + VALUE_CHARS_MAX
                     + " characters; " + name + "__in takes several");
@@ -184,13 +184,13 @@ record FilterableField<T>(String name, Type type, List<String> values, Function<
         return argument.asText();
     }
 
-    private List<String> several(JsonNode argument) {
-        List<String> all = argument.isArray()
-                ? argument.valueStream().map(this::single).toList()
-                : Arrays.asList(single(argument).split(",", -1));
-        if (all.size() > VALUES_MAX) {
+    private List<String> valueList(JsonNode argument) {
+        List<String> items = argument.isArray()
+                ? argument.valueStream().map(this::singleValue).toList()
+                : Arrays.asList(singleValue(argument).split(",", -1));
+        if (items.size() > VALUES_MAX) {
             throw ExtensionRequest.invalid(name + "__in takes at most " + VALUES_MAX + " values");
         }
-        return all;
+        return items;
     }
 }

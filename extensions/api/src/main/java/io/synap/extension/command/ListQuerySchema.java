@@ -54,9 +54,9 @@ public final class ListQuerySchema<T> {
 
     private record Order(String field, boolean descending) {}
 
-    private record Place(@Nullable Object key, String id) {}
+    private record SortPosition(@Nullable Object key, String id) {}
 
-    private record Row<T>(Place place, T value) {}
+    private record Row<T>(SortPosition position, T value) {}
 
     private record Cursor(
             Order order,
@@ -66,19 +66,19 @@ public final class ListQuerySchema<T> {
 
     private final Function<T, String> id;
     private final Map<String, FilterableField<T>> fields;
-    private final List<FilterableField<T>> searched;
+    private final List<FilterableField<T>> searchFields;
     private final Order order;
     private final @Nullable BiFunction<T, String, String> attributes;
 
     private ListQuerySchema(
             Function<T, String> id,
             Map<String, FilterableField<T>> fields,
-            List<FilterableField<T>> searched,
+            List<FilterableField<T>> searchFields,
             Order order,
             @Nullable BiFunction<T, String, String> attributes) {
         this.id = id;
         this.fields = fields;
-        this.searched = searched;
+        this.searchFields = searchFields;
         this.order = order;
         this.attributes = attributes;
     }
@@ -126,7 +126,7 @@ public final class ListQuerySchema<T> {
 
     /** Filters can also name {@code attributes.NAME}. The reader gives an empty text if the row does not have it. */
     public ListQuerySchema<T> attributes(BiFunction<T, String, String> reader) {
-        return new ListQuerySchema<>(id, fields, searched, order, reader);
+        return new ListQuerySchema<>(id, fields, searchFields, order, reader);
     }
 
     /** Each keyword of {@code search} must be in one of these fields. */
@@ -142,37 +142,37 @@ public final class ListQuerySchema<T> {
 
     /** The order of a request that names none. */
     public ListQuerySchema<T> orderedBy(String name, boolean descending) {
-        return new ListQuerySchema<>(id, fields, searched, new Order(field(name).name(), descending), attributes);
+        return new ListQuerySchema<>(id, fields, searchFields, new Order(field(name).name(), descending), attributes);
     }
 
     private ListQuerySchema<T> with(FilterableField<T> field) {
-        Map<String, FilterableField<T>> all = new LinkedHashMap<>(fields);
-        all.put(field.name(), field);
-        return new ListQuerySchema<>(id, all, searched, order, attributes);
+        Map<String, FilterableField<T>> extendedFields = new LinkedHashMap<>(fields);
+        extendedFields.put(field.name(), field);
+        return new ListQuerySchema<>(id, extendedFields, searchFields, order, attributes);
     }
 
     /** The rows that pass {@code search} and all filters among these arguments. Other arguments are ignored. Thread-safe. */
     public Predicate<T> filter(ObjectNode arguments) {
-        List<Predicate<T>> all = new ArrayList<>();
-        for (Map.Entry<String, JsonNode> each : arguments.properties()) {
-            String name = each.getKey();
+        List<Predicate<T>> predicates = new ArrayList<>();
+        for (Map.Entry<String, JsonNode> argument : arguments.properties()) {
+            String name = argument.getKey();
             int split = name.lastIndexOf("__");
-            if (each.getValue().isNull()) {
+            if (argument.getValue().isNull()) {
                 continue;
             }
             if (split >= 0) {
-                all.add(field(name.substring(0, split)).filter(name.substring(split + 2), each.getValue()));
+                predicates.add(field(name.substring(0, split)).filter(name.substring(split + 2), argument.getValue()));
             } else if (fields.containsKey(name) || name.startsWith(ATTRIBUTES)) {
-                all.add(field(name).filter("eq", each.getValue()));
+                predicates.add(field(name).filter("eq", argument.getValue()));
             }
         }
-        if (all.size() > FILTERS_MAX) {
+        if (predicates.size() > FILTERS_MAX) {
             throw ExtensionRequest.invalid("a request has at most " + FILTERS_MAX + " filters");
         }
         if (arguments.hasNonNull(ExtensionCommandFields.SEARCH.name())) {
-            all.add(search(arguments.get(ExtensionCommandFields.SEARCH.name())));
+            predicates.add(search(arguments.get(ExtensionCommandFields.SEARCH.name())));
         }
-        return all.stream().reduce(row -> true, Predicate::and);
+        return predicates.stream().reduce(row -> true, Predicate::and);
     }
 
     private Predicate<T> search(JsonNode argument) {
@@ -183,7 +183,7 @@ public final class ListQuerySchema<T> {
         List<String> keywords =
                 List.of(argument.asText().strip().toLowerCase(Locale.ROOT).split("\\s+"));
         return row -> {
-            String text = searched.stream()
+            String text = searchFields.stream()
                     .map(field -> field.text(row))
                     .collect(Collectors.joining("\n"))
                     .toLowerCase(Locale.ROOT);
@@ -202,14 +202,14 @@ public final class ListQuerySchema<T> {
     }
 
     /** A filter on a field of texts, as a test of its values. */
-    public Predicate<String> filterOfTexts(String name, String operator, JsonNode argument) {
+    public Predicate<String> valueFilter(String name, String operator, JsonNode argument) {
         FilterableField<T> field = field(name);
         return new FilterableField<String>(name, field.type(), field.values(), text -> text).filter(operator, argument);
     }
 
     /** Reads a time as filters have it. */
-    public static long millis(String name, String text) {
-        return FilterableField.millis(name, text);
+    public static long parseMillis(String name, String text) {
+        return FilterableField.parseMillis(name, text);
     }
 
     private FilterableField<T> field(String name) {
@@ -232,48 +232,48 @@ public final class ListQuerySchema<T> {
      *
      * @param view makes a record, a map or a JSON tree of a row of the page
      */
-    public ExtensionReply.Value answer(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
+    public ExtensionReply.Value query(ExtensionRequest request, Stream<T> rows, Function<T, Object> view) {
         Predicate<T> filter = filter(request.arguments());
-        FilterableField<T> by = field(request.text(ORDER_BY, order.field()));
-        Order wanted = new Order(
-                by.name(), isDescending(request, order.descending() && by.name().equals(order.field())));
-        Comparator<Place> ascending = (one, other) -> FilterableField.compare(one.key(), other.key());
-        Comparator<Place> places = (wanted.descending() ? ascending.reversed() : ascending).thenComparing(Place::id);
-        Place after = request.has(CURSOR) ? place(request, wanted) : null;
+        FilterableField<T> sortField = field(request.text(ORDER_BY, order.field()));
+        Order requestedOrder = new Order(
+                sortField.name(), isDescending(request, order.descending() && sortField.name().equals(order.field())));
+        Comparator<SortPosition> ascending = (one, other) -> FilterableField.compare(one.key(), other.key());
+        Comparator<SortPosition> comparator = (requestedOrder.descending() ? ascending.reversed() : ascending).thenComparing(SortPosition::id);
+        SortPosition after = request.has(CURSOR) ? decodeCursor(request, requestedOrder) : null;
         int offset = offset(request);
         int limit = limit(request);
 
-        Set<String> matching = new HashSet<>();
-        Map<String, Row<T>> kept = new HashMap<>();
-        NavigableSet<Row<T>> first = new TreeSet<>(Comparator.comparing(Row::place, places));
+        Set<String> matchingIds = new HashSet<>();
+        Map<String, Row<T>> topRowsById = new HashMap<>();
+        NavigableSet<Row<T>> topRows = new TreeSet<>(Comparator.comparing(Row::position, comparator));
         rows.forEachOrdered(value -> {
-            Row<T> row = new Row<>(new Place(by.key(value), id.apply(value)), value);
-            if (matching.remove(row.place().id())
-                    && kept.containsKey(row.place().id())) {
-                first.remove(kept.remove(row.place().id()));
+            Row<T> row = new Row<>(new SortPosition(sortField.sortKey(value), id.apply(value)), value);
+            if (matchingIds.remove(row.position().id())
+                    && topRowsById.containsKey(row.position().id())) {
+                topRows.remove(topRowsById.remove(row.position().id()));
             }
             if (filter.test(value)) {
-                matching.add(row.place().id());
-                boolean isBehindPage = first.size() > offset + limit
-                        && places.compare(row.place(), first.last().place()) > 0;
-                if (!isBehindPage && (after == null || places.compare(row.place(), after) > 0)) {
-                    first.add(row);
-                    kept.put(row.place().id(), row);
+                matchingIds.add(row.position().id());
+                boolean isBeyondPage = topRows.size() > offset + limit
+                        && comparator.compare(row.position(), topRows.last().position()) > 0;
+                if (!isBeyondPage && (after == null || comparator.compare(row.position(), after) > 0)) {
+                    topRows.add(row);
+                    topRowsById.put(row.position().id(), row);
                 }
             }
-            if (first.size() > offset + limit + 1) {
-                kept.remove(first.removeLast().place().id());
+            if (topRows.size() > offset + limit + 1) {
+                topRowsById.remove(topRows.removeLast().position().id());
             }
         });
-        List<Row<T>> page = first.stream().skip(offset).limit(limit).toList();
+        List<Row<T>> page = topRows.stream().skip(offset).limit(limit).toList();
         ExtensionReply.Value reply = page(
                 request,
                 page.stream().map(row -> view.apply(row.value())).toList(),
-                (long) matching.size(),
-                first.size() > offset + limit ? cursor(wanted, page.getLast().place()) : null);
+                (long) matchingIds.size(),
+                topRows.size() > offset + limit ? encodeCursor(requestedOrder, page.getLast().position()) : null);
         if (request.flag(ROW_CURSORS)) {
             ArrayNode cursors = reply.json().withArray("/metadata/" + ROW_CURSORS.name());
-            page.forEach(row -> cursors.add(cursor(wanted, row.place())));
+            page.forEach(row -> cursors.add(encodeCursor(requestedOrder, row.position())));
         }
         return reply;
     }
@@ -311,8 +311,8 @@ public final class ListQuerySchema<T> {
     }
 
     /** Reads the argument {@code order}. */
-    public static boolean isDescending(ExtensionRequest request, boolean otherwise) {
-        return switch (request.text(ORDER, otherwise ? "desc" : "asc").toLowerCase(Locale.ROOT)) {
+    public static boolean isDescending(ExtensionRequest request, boolean defaultValue) {
+        return switch (request.text(ORDER, defaultValue ? "desc" : "asc").toLowerCase(Locale.ROOT)) {
             case "asc" -> false;
             case "desc" -> true;
             default -> throw ExtensionRequest.invalid("order must be asc or desc");
@@ -323,7 +323,7 @@ public final class ListQuerySchema<T> {
         return new SynapException(ErrorCode.INVALID_CURSOR, "the cursor does not belong to this list in this order");
     }
 
-    private static String cursor(Order order, Place last) {
+    private static String encodeCursor(Order order, SortPosition last) {
         Cursor cursor = new Cursor(
                 order,
                 last.key() instanceof Long number ? number : null,
@@ -332,16 +332,16 @@ public final class ListQuerySchema<T> {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(SnakeCaseJson.write(cursor));
     }
 
-    private static Place place(ExtensionRequest request, Order order) {
+    private static SortPosition decodeCursor(ExtensionRequest request, Order order) {
         Cursor cursor;
         try {
             cursor = SnakeCaseJson.read(Base64.getUrlDecoder().decode(request.text(CURSOR)), Cursor.class);
-        } catch (IllegalArgumentException | UncheckedIOException other) {
+        } catch (IllegalArgumentException | UncheckedIOException e) {
             throw invalidCursor();
         }
         if (cursor == null || cursor.id() == null || !Objects.equals(cursor.order(), order)) {
             throw invalidCursor();
         }
-        return new Place(cursor.number() == null ? cursor.text() : cursor.number(), cursor.id());
+        return new SortPosition(cursor.number() == null ? cursor.text() : cursor.number(), cursor.id());
     }
 }

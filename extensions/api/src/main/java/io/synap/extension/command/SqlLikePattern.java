@@ -9,34 +9,34 @@ import java.util.function.Predicate;
  * literal. A test reads each character of the text once: bit n of its state says that n symbols have matched. Immutable.
  */
 final class SqlLikePattern implements Predicate<String> {
-    private final long[] repeats;
-    private final long[] anyCharacter;
-    private final long[][] ascii = new long[128][];
-    private final Map<Integer, long[]> others = new HashMap<>();
-    private final int symbols;
+    private final long[] percentMask;
+    private final long[] underscoreMask;
+    private final long[][] asciiMasks = new long[128][];
+    private final Map<Integer, long[]> literalMasks = new HashMap<>();
+    private final int symbolCount;
 
     SqlLikePattern(String pattern) {
-        int[] points = pattern.codePoints().toArray();
-        repeats = new long[points.length / Long.SIZE + 1];
-        anyCharacter = new long[repeats.length];
+        int[] codePoints = pattern.codePoints().toArray();
+        percentMask = new long[codePoints.length / Long.SIZE + 1];
+        underscoreMask = new long[percentMask.length];
         int count = 0;
         boolean escaped = false;
-        for (int point : points) {
-            if (escaped || (point != '%' && point != '_' && point != '\\')) {
-                set(others.computeIfAbsent(point, each -> new long[repeats.length]), ++count);
-            } else if (point == '%') {
-                set(repeats, count);
-            } else if (point == '_') {
-                set(anyCharacter, ++count);
+        for (int codePoint : codePoints) {
+            if (escaped || (codePoint != '%' && codePoint != '_' && codePoint != '\\')) {
+                set(literalMasks.computeIfAbsent(codePoint, key -> new long[percentMask.length]), ++count);
+            } else if (codePoint == '%') {
+                set(percentMask, count);
+            } else if (codePoint == '_') {
+                set(underscoreMask, ++count);
             }
-            escaped = !escaped && point == '\\';
+            escaped = !escaped && codePoint == '\\';
         }
         if (escaped) {
             throw ExtensionRequest.invalid("a pattern of like must not end with a backslash");
         }
-        symbols = count;
-        for (int point = 0; point < ascii.length; point++) {
-            ascii[point] = others.getOrDefault(point, anyCharacter);
+        symbolCount = count;
+        for (int codePoint = 0; codePoint < asciiMasks.length; codePoint++) {
+            asciiMasks[codePoint] = literalMasks.getOrDefault(codePoint, underscoreMask);
         }
     }
 
@@ -46,19 +46,19 @@ final class SqlLikePattern implements Predicate<String> {
 
     @Override
     public boolean test(String text) {
-        long[] state = new long[repeats.length];
+        long[] state = new long[percentMask.length];
         state[0] = 1;
-        for (int at = 0; at < text.length(); ) {
-            int point = text.codePointAt(at);
-            at += Character.charCount(point);
-            long[] fits = point < ascii.length ? ascii[point] : others.getOrDefault(point, anyCharacter);
+        for (int index = 0; index < text.length(); ) {
+            int codePoint = text.codePointAt(index);
+            index += Character.charCount(codePoint);
+            long[] mask = codePoint < asciiMasks.length ? asciiMasks[codePoint] : literalMasks.getOrDefault(codePoint, underscoreMask);
             long carry = 0;
             for (int word = 0; word < state.length; word++) {
                 long before = state[word];
-                state[word] = ((before << 1 | carry) & (fits[word] | anyCharacter[word])) | (before & repeats[word]);
+                state[word] = ((before << 1 | carry) & (mask[word] | underscoreMask[word])) | (before & percentMask[word]);
                 carry = before >>> (Long.SIZE - 1);
             }
         }
-        return (state[symbols / Long.SIZE] & 1L << symbols) != 0;
+        return (state[symbolCount / Long.SIZE] & 1L << symbolCount) != 0;
     }
 }

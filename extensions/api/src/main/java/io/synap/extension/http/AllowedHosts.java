@@ -19,8 +19,8 @@ public final class AllowedHosts {
     private static final int PORT_MAX = 65_535;
 
     /** The ranges of IANA's registry of special addresses, without the private ones; and the platform address of Azure. */
-    private static final List<Range> SPECIAL =
-            Range.all("0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
+    private static final List<Range> SPECIAL_RANGES =
+            Range.parseAll("0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3"
                     // Of IPv6 only 2000::/3 is ordinary, without the ranges that contain an address of IPv4.
                     + " ::/3 4000::/2 8000::/1 2001::/23 2002::/16");
 
@@ -28,9 +28,9 @@ public final class AllowedHosts {
     private static final Pattern NAME_WITH_UNDERSCORE = Pattern.compile("(?=.*_)([\\w.-]{1,253})(?::(\\d{1,5}))?");
 
     private record Range(InetAddress first, int bits) {
-        static List<Range> all(String ranges) {
+        static List<Range> parseAll(String ranges) {
             return Stream.of(ranges.split(" ", -1))
-                    .map(each -> each.split("/", 2))
+                    .map(cidr -> cidr.split("/", 2))
                     .map(parts -> new Range(InetAddress.ofLiteral(parts[0]), Integer.parseInt(parts[1])))
                     .toList();
         }
@@ -46,17 +46,17 @@ public final class AllowedHosts {
 
     private final String setting;
     private final List<String> hosts;
-    private final ErrorCode refusal;
+    private final ErrorCode refusalCode;
 
     /** @param setting its name, for the message of a refusal */
-    public AllowedHosts(String setting, List<String> hosts, ErrorCode refusal) {
+    public AllowedHosts(String setting, List<String> hosts, ErrorCode refusalCode) {
         this.setting = setting;
         this.hosts = hosts;
-        this.refusal = refusal;
+        this.refusalCode = refusalCode;
     }
 
     /** The text in ASCII, if it is a URL of HTTP or HTTPS without a user. */
-    public static Optional<String> url(String text) {
+    public static Optional<String> parseUrl(String text) {
         try {
             URI url = new URI(text);
             boolean isHttp = "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
@@ -66,7 +66,7 @@ public final class AllowedHosts {
                     && port(url) != 0
                     && port(url) <= PORT_MAX;
             return isValid ? Optional.of(url.toASCIIString()) : Optional.empty();
-        } catch (URISyntaxException malformed) {
+        } catch (URISyntaxException e) {
             return Optional.empty();
         }
     }
@@ -74,11 +74,11 @@ public final class AllowedHosts {
     /** @throws SynapException if the host of the URL is not allowed, or cannot have a certificate */
     public void check(URI url) {
         if (!isListed(host(url), port(url))) {
-            throw new SynapException(refusal, setting + " does not have the host " + host(url) + ":" + port(url));
+            throw new SynapException(refusalCode, setting + " does not have the host " + host(url) + ":" + port(url));
         }
         if (url.getScheme().equalsIgnoreCase("https") && host(url).contains("_")) {
             throw new SynapException(
-                    refusal,
+                    refusalCode,
                     "Java accepts no certificate for " + host(url) + "; HTTPS needs a host name without an underscore");
         }
     }
@@ -88,14 +88,14 @@ public final class AllowedHosts {
      *
      * @param resolved empty if only a proxy can resolve the name
      */
-    public List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
+    public List<InetAddress> allowedAddresses(URI url, List<InetAddress> resolved) {
         List<InetAddress> allowed = resolved.stream()
-                .filter(address -> SPECIAL.stream().noneMatch(range -> range.contains(address))
+                .filter(address -> SPECIAL_RANGES.stream().noneMatch(range -> range.contains(address))
                         || isListed(address.getHostAddress(), port(url)))
                 .toList();
         if (allowed.isEmpty() && !resolved.isEmpty()) {
             throw new SynapException(
-                    refusal,
+                    refusalCode,
                     host(url) + " resolves to "
                             + resolved.stream().map(InetAddress::getHostAddress).toList() + "; " + setting
                             + " must have such a special address itself");
@@ -117,7 +117,7 @@ public final class AllowedHosts {
     private static String canonical(String host) {
         try {
             return InetAddress.ofLiteral(host).getHostAddress();
-        } catch (IllegalArgumentException name) {
+        } catch (IllegalArgumentException e) {
             return host.toLowerCase(Locale.ROOT);
         }
     }

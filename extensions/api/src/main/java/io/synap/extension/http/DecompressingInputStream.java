@@ -94,8 +94,8 @@ public final class DecompressingInputStream extends InputStream {
             int count = inflater.inflate(into, offset, length);
             position = limit - inflater.getRemaining();
             return count;
-        } catch (DataFormatException damaged) {
-            throw new ZipException(damaged.getMessage());
+        } catch (DataFormatException e) {
+            throw new ZipException(e.getMessage());
         }
     }
 
@@ -108,20 +108,20 @@ public final class DecompressingInputStream extends InputStream {
     }
 
     private void skipHeader() throws IOException {
-        if (number(3) != GZIP_START) {
+        if (readLittleEndian(3) != GZIP_START) {
             throw new ZipException("a gzip header is missing or damaged");
         }
-        long flags = number(1);
+        long flags = readLittleEndian(1);
         skipInput(IGNORED_HEADER_BYTES);
-        skipInput((flags & FEXTRA) == 0 ? 0 : number(2));
-        for (int texts = Long.bitCount(flags & (FNAME | FCOMMENT)); texts > 0; ) {
-            texts -= number(1) == 0 ? 1 : 0;
+        skipInput((flags & FEXTRA) == 0 ? 0 : readLittleEndian(2));
+        for (int remainingStrings = Long.bitCount(flags & (FNAME | FCOMMENT)); remainingStrings > 0; ) {
+            remainingStrings -= readLittleEndian(1) == 0 ? 1 : 0;
         }
         skipInput((flags & FHCRC) == 0 ? 0 : 2);
     }
 
     private void endMember() throws IOException {
-        if (isGzip && (number(4) != checksum.getValue() || number(4) != (inflater.getBytesWritten() & 0xffffffffL))) {
+        if (isGzip && (readLittleEndian(4) != checksum.getValue() || readLittleEndian(4) != (inflater.getBytesWritten() & 0xffffffffL))) {
             throw new ZipException("a gzip member has a wrong checksum or size");
         }
         while (hasInput()) {
@@ -136,12 +136,12 @@ public final class DecompressingInputStream extends InputStream {
 
     private void skipInput(long bytes) throws IOException {
         for (long i = 0; i < bytes; i++) {
-            var _ = number(1);
+            var _ = readLittleEndian(1);
         }
     }
 
     /** Unsigned and little-endian. */
-    private long number(int bytes) throws IOException {
+    private long readLittleEndian(int bytes) throws IOException {
         long number = 0;
         for (int i = 0; i < bytes; i++) {
             if (!hasInput()) {

@@ -30,9 +30,9 @@ public final class EndpointNormalizer {
             Matcher origin = ORIGIN.matcher(target);
             start = origin.lookingAt() ? origin.end() : 0;
         }
-        String path = before('#', before('?', target.substring(start)));
+        String path = substringBefore('#', substringBefore('?', target.substring(start)));
         path = path.indexOf(';') < 0 ? path : SESSION.matcher(path).replaceAll("");
-        return path.isEmpty() ? "/" : TextTruncation.cut(path, HttpRequestRecord.PATH_CHARS_MAX);
+        return path.isEmpty() ? "/" : TextTruncation.truncate(path, HttpRequestRecord.PATH_CHARS_MAX);
     }
 
     /** The template without a query; if that is empty, the path with {@code :id} for each part that looks like an id. */
@@ -40,43 +40,43 @@ public final class EndpointNormalizer {
         if (!template.isEmpty()) {
             int mark = template.indexOf('?');
             Matcher query = mark < 0 ? null : QUERY.matcher(template);
-            return TextTruncation.cut(
+            return TextTruncation.truncate(
                     query != null && query.find() ? template.substring(0, query.start()) : template,
                     ENDPOINT_CHARS_MAX);
         }
-        String[] parts = path.split("/", -1);
-        for (int i = 0; i < parts.length; i++) {
-            String part = before(';', parts[i]);
-            parts[i] = isId(part) ? ":id" : part;
+        String[] segments = path.split("/", -1);
+        for (int i = 0; i < segments.length; i++) {
+            String segment = substringBefore(';', segments[i]);
+            segments[i] = isId(segment) ? ":id" : segment;
         }
-        return TextTruncation.cut(String.join("/", parts), ENDPOINT_CHARS_MAX);
+        return TextTruncation.truncate(String.join("/", segments), ENDPOINT_CHARS_MAX);
     }
 
-    private static String before(char mark, String text) {
-        int at = text.indexOf(mark);
-        return at < 0 ? text : text.substring(0, at);
+    private static String substringBefore(char delimiter, String text) {
+        int index = text.indexOf(delimiter);
+        return index < 0 ? text : text.substring(0, index);
     }
 
     /** Whether a segment of a path looks like an id. */
-    public static boolean isId(String part) {
+    public static boolean isId(String segment) {
         int digits = 0;
         int letters = 0;
-        int changes = 0;
+        int typeChanges = 0;
         boolean isHex = true;
-        char before = '-';
-        for (int i = 0; i < part.length(); i++) {
-            char each = part.charAt(i);
-            digits += Character.isDigit(each) ? 1 : 0;
-            letters += Character.isLetter(each) ? 1 : 0;
-            boolean isInWord = Character.isLetterOrDigit(before) && Character.isLetterOrDigit(each);
-            changes += isInWord && Character.getType(before) != Character.getType(each) ? 1 : 0;
-            isHex &= each == '-' || HexFormat.isHexDigit(each);
-            before = each;
+        char previous = '-';
+        for (int i = 0; i < segment.length(); i++) {
+            char current = segment.charAt(i);
+            digits += Character.isDigit(current) ? 1 : 0;
+            letters += Character.isLetter(current) ? 1 : 0;
+            boolean isInWord = Character.isLetterOrDigit(previous) && Character.isLetterOrDigit(current);
+            typeChanges += isInWord && Character.getType(previous) != Character.getType(current) ? 1 : 0;
+            isHex &= current == '-' || HexFormat.isHexDigit(current);
+            previous = current;
         }
-        boolean isNumber = digits > 0 && (letters == 0 || (isHex && part.length() >= HEX_CHARS_MIN));
+        boolean isNumber = digits > 0 && (letters == 0 || (isHex && segment.length() >= HEX_CHARS_MIN));
         // Random letters and digits change their kind more often than words do.
-        boolean isToken = part.length() >= TOKEN_CHARS_MIN && digits > 0 && changes * 3 > part.length();
-        boolean isMail = part.indexOf('@') > 0 || part.indexOf("%40") > 0;
-        return isNumber || isToken || isMail || (digits >= ID_DIGITS_MIN && part.indexOf('%') < 0);
+        boolean isToken = segment.length() >= TOKEN_CHARS_MIN && digits > 0 && typeChanges * 3 > segment.length();
+        boolean isMail = segment.indexOf('@') > 0 || segment.indexOf("%40") > 0;
+        return isNumber || isToken || isMail || (digits >= ID_DIGITS_MIN && segment.indexOf('%') < 0);
     }
 }

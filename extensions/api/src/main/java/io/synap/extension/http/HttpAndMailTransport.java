@@ -11,9 +11,9 @@ public interface HttpAndMailTransport {
     /** Gets an answer while it arrives. No method may wait. */
     interface Receiver {
         /** @param headers with names in lower case */
-        void head(int status, Map<String, String> headers);
+        void onHeaders(int status, Map<String, String> headers);
 
-        void body(byte[] part);
+        void onBodyChunk(byte[] chunk);
     }
 
     /** The addresses of the host of a URL. None if only the proxy for HTTPS can resolve it. */
@@ -24,7 +24,7 @@ public interface HttpAndMailTransport {
      * after the last part of the answer. Cancelling it closes the connection.
      */
     CompletableFuture<?> send(
-            String method, URI url, List<InetAddress> addresses, Map<String, String> headers, byte[] body, Receiver to);
+            String method, URI url, List<InetAddress> addresses, Map<String, String> headers, byte[] body, Receiver receiver);
 
     /**
      * Sends plain text. The result has the recipients that the server has accepted; cancelling it closes the connection. It fails with a

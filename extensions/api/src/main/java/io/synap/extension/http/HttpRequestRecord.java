@@ -34,7 +34,7 @@ public record HttpRequestRecord(
         String ip,
         GeoLocation geo) {
     /** The status of a request whose client has left before the response, as in nginx. */
-    public static final int CLIENT_LEFT = 499;
+    public static final int CLIENT_CLOSED_REQUEST = 499;
 
     /** The endpoint of requests that no route has taken. */
     public static final String UNMATCHED = "(unmatched)";
@@ -66,12 +66,12 @@ public record HttpRequestRecord(
                 GeoLocation.NONE);
     }
 
-    public HttpRequestRecord at(GeoLocation place) {
-        return with(endpoint, path, user, place);
+    public HttpRequestRecord withLocation(GeoLocation location) {
+        return with(endpoint, path, user, location);
     }
 
     /** With other values for these four fields. */
-    public HttpRequestRecord with(String endpoint, String path, String user, GeoLocation place) {
+    public HttpRequestRecord with(String endpoint, String path, String user, GeoLocation location) {
         return new HttpRequestRecord(
                 timeMillis,
                 durationMicros,
@@ -92,7 +92,7 @@ public record HttpRequestRecord(
                 version,
                 stage,
                 ip,
-                place);
+                location);
     }
 
     public double durationMillis() {

@@ -24,7 +24,7 @@ public final class RetryAfterHeader {
             long end = ZonedDateTime.parse(header, DateTimeFormatter.RFC_1123_DATE_TIME)
                     .toEpochSecond();
             return Duration.ofSeconds(Math.clamp(end - now.getEpochSecond(), 0, Integer.MAX_VALUE));
-        } catch (DateTimeParseException none) {
+        } catch (DateTimeParseException e) {
             return Duration.ZERO;
         }
     }

@@ -31,17 +31,17 @@ public final class WebhookClient {
     }
 
     /** @throws SynapException INVALID_ARGUMENT */
-    public static String url(String text) {
+    public static String parseUrl(String text) {
         return Optional.of(text)
-                .filter(each -> each.length() <= URL_CHARS_MAX)
-                .flatMap(AllowedHosts::url)
+                .filter(candidate -> candidate.length() <= URL_CHARS_MAX)
+                .flatMap(AllowedHosts::parseUrl)
                 .orElseThrow(() -> ExtensionRequest.invalid(
                         "url must be like http://host:port/path or https://host/path, without a"
                                 + " user, and have at most " + URL_CHARS_MAX + " characters"));
     }
 
     /** Without path and query, because many services have their token there. */
-    public static String shown(String url) {
+    public static String redactUrl(String url) {
         return url.replaceFirst("^(\\w+://[^/?#]*)[/?#].*", "$1/***");
     }
 
@@ -51,16 +51,16 @@ public final class WebhookClient {
     }
 
     /** Sends a signed request, and returns the status of a successful answer. See {@link #send}. */
-    public int post(URI url, String secret, String id, byte[] body, Duration wait)
+    public int post(URI url, String secret, String id, byte[] body, Duration timeout)
             throws IOException, InterruptedException {
         WebhookResponse response = send(
                 url,
                 WebhookSignature.headers(secret, id, clock.instant().getEpochSecond(), body),
                 body,
                 List.of(secret),
-                wait);
+                timeout);
         if (response.status() / 100 != 2) {
-            throw response.failure(false);
+            throw response.toException(false);
         }
         return response.status();
     }
@@ -69,45 +69,45 @@ public final class WebhookClient {
      * Sends a POST, and returns the response with any status.
      *
      * @param secrets what the response must not show, besides the path and the query
-     * @param wait for the name, and again for the answer
+     * @param timeout for the name, and again for the answer
      * @throws SynapException if the host or its address is not allowed
      */
-    public WebhookResponse send(URI url, Map<String, String> headers, byte[] body, List<String> secrets, Duration wait)
+    public WebhookResponse send(URI url, Map<String, String> headers, byte[] body, List<String> secrets, Duration timeout)
             throws IOException, InterruptedException {
         check(url);
-        List<InetAddress> addresses = hosts.addresses(url, await(outboundTransport.resolve(url), wait));
-        Stream<String> ofUrl = Stream.of(url.getRawPath(), url.getPath(), url.getRawQuery(), url.getQuery())
+        List<InetAddress> addresses = hosts.allowedAddresses(url, await(outboundTransport.resolve(url), timeout));
+        Stream<String> urlSecrets = Stream.of(url.getRawPath(), url.getPath(), url.getRawQuery(), url.getQuery())
                 .filter(Objects::nonNull);
         WebhookResponse response =
-                new WebhookResponse(Stream.concat(secrets.stream(), ofUrl).toList(), clock);
+                new WebhookResponse(Stream.concat(secrets.stream(), urlSecrets).toList(), clock);
         CompletableFuture<?> sent = outboundTransport.send("POST", url, addresses, headers, body, response);
         var _ = sent.whenComplete((_, failure) -> {
             if (failure != null) {
                 response.status.completeExceptionally(failure);
             }
-            response.end.complete(true);
+            response.bodyComplete.complete(true);
         });
         try {
-            var _ = await(response.status, wait);
-            var _ = response.end.join();
+            var _ = await(response.status, timeout);
+            var _ = response.bodyComplete.join();
             return response;
         } finally {
             sent.cancel(true);
         }
     }
 
-    public static <T> T await(CompletableFuture<T> result, Duration wait) throws IOException, InterruptedException {
+    public static <T> T await(CompletableFuture<T> result, Duration timeout) throws IOException, InterruptedException {
         try {
-            return result.get(wait.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException late) {
-            String time = wait.toMillisPart() == 0 ? wait.toSeconds() + " s" : wait.toMillis() + " ms";
-            throw new IOException("no answer within " + time, late);
-        } catch (ExecutionException failed) {
-            Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+            return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            String time = timeout.toMillisPart() == 0 ? timeout.toSeconds() + " s" : timeout.toMillis() + " ms";
+            throw new IOException("no answer within " + time, e);
+        } catch (ExecutionException e) {
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
             if (cause instanceof DeliveryException refused) {
                 throw refused;
             }
-            throw new IOException(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), failed);
+            throw new IOException(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), e);
         } finally {
             result.cancel(true);
         }

@@ -21,7 +21,7 @@ public final class WebhookResponse implements HttpAndMailTransport.Receiver {
     private static final long BODY_MILLIS_MAX = 1000;
 
     final CompletableFuture<Integer> status = new CompletableFuture<>();
-    final CompletableFuture<Boolean> end = new CompletableFuture<>();
+    final CompletableFuture<Boolean> bodyComplete = new CompletableFuture<>();
     private final List<String> secrets;
     private final Clock clock;
 
@@ -35,18 +35,18 @@ public final class WebhookResponse implements HttpAndMailTransport.Receiver {
     }
 
     @Override
-    public synchronized void head(int code, Map<String, String> headers) {
+    public synchronized void onHeaders(int code, Map<String, String> headers) {
         retryAfter =
                 RetryAfterHeader.parse(headers.getOrDefault("retry-after", "").strip(), clock.instant());
-        var _ = end.completeOnTimeout(true, BODY_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        var _ = bodyComplete.completeOnTimeout(true, BODY_MILLIS_MAX, TimeUnit.MILLISECONDS);
         status.complete(code);
     }
 
     @Override
-    public synchronized void body(byte[] part) {
-        body.write(part, 0, Math.min(part.length, BODY_BYTES_MAX - body.size()));
+    public synchronized void onBodyChunk(byte[] chunk) {
+        body.write(chunk, 0, Math.min(chunk.length, BODY_BYTES_MAX - body.size()));
         if (body.size() == BODY_BYTES_MAX) {
-            end.complete(true);
+            bodyComplete.complete(true);
         }
     }
 
@@ -69,7 +69,7 @@ public final class WebhookResponse implements HttpAndMailTransport.Receiver {
     }
 
     /** This response as a refusal. */
-    public synchronized DeliveryException failure(boolean permanent) {
+    public synchronized DeliveryException toException(boolean permanent) {
         String reason = reason();
         String detail = status() / 100 == 3 ? "; redirects are not followed" : reason.isEmpty() ? "" : ": " + reason;
         return new DeliveryException("the receiver has answered " + status() + detail, permanent, retryAfter);

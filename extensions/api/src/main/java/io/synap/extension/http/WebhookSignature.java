@@ -27,16 +27,16 @@ public final class WebhookSignature {
 
     /** @throws SynapException INVALID_ARGUMENT */
     public static byte[] key(String secret) {
-        String wanted =
+        String message =
                 "secret must be " + PREFIX + " and " + KEY_BYTES_MIN + " to " + KEY_BYTES_MAX + " bytes in Base64";
         byte[] key;
         try {
             key = Base64.getDecoder().decode(secret.startsWith(PREFIX) ? secret.substring(PREFIX.length()) : "");
-        } catch (IllegalArgumentException malformed) {
-            throw ExtensionRequest.invalid(wanted);
+        } catch (IllegalArgumentException e) {
+            throw ExtensionRequest.invalid(message);
         }
         if (key.length < KEY_BYTES_MIN || key.length > KEY_BYTES_MAX) {
-            throw ExtensionRequest.invalid(wanted);
+            throw ExtensionRequest.invalid(message);
         }
         return key;
     }
@@ -57,8 +57,8 @@ public final class WebhookSignature {
                     Long.toString(seconds),
                     "webhook-signature",
                     "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body)));
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
         }
     }
 }

@@ -19,5 +19,5 @@ public interface ExtensionMetrics {
     default void declare(Timers timers) {}
 
     /** Called at each scrape. */
-    void collect(MetricScrapeSink to);
+    void collect(MetricScrapeSink sink);
 }

@@ -22,5 +22,5 @@ public interface ServerMetricSource {
     List<Metric> metrics();
 
     /** Called when a rule on these metrics has alerts that fire and are not suppressed. It does not wait. */
-    void reported(List<FiringAlert> alerts);
+    void onAlertsFiring(List<FiringAlert> alerts);
 }

@@ -16,8 +16,8 @@ public final class InvisibleCharacterFilter {
     private InvisibleCharacterFilter() {}
 
     /** Without colours, control characters, controls of the direction and characters of no width. Lines end with LF. */
-    public static String of(String text) {
-        if (text.chars().allMatch(each -> (each >= ' ' && each <= '~') || each == '\n' || each == '\t')) {
+    public static String strip(String text) {
+        if (text.chars().allMatch(character -> (character >= ' ' && character <= '~') || character == '\n' || character == '\t')) {
             return text;
         }
         String lines = LINE_END.matcher(COLOUR.matcher(text).replaceAll("")).replaceAll("\n");

@@ -18,18 +18,18 @@ public final class SecretFieldFinder {
             + "|', (?=')(?<=\\('[\\w-]{1,64}', )|>| {1,8})");
 
     /** A name with such an end describes a secret, or is that of a class. */
-    private static final Pattern DESCRIBES =
+    private static final Pattern DESCRIPTIVE_SUFFIX =
             Pattern.compile("(?i)(?:exception|error|manager|service|provider|filter|handler"
                 + "|controller|izer|\\.java|\\.go|\\.py|count|type|file|path|dir|url|uri|endpoint|name|ttl|length|size|expiry"
                 + "|expires|expiration|[_-]at|[_-]ms|timeout|enabled|required|policy|stdin)$");
 
     private static final Pattern AMOUNT_NAME = Pattern.compile("(?i)tokens|token.?(?:budget|limit|usage|max)|^pass$");
     private static final Pattern AMOUNT = Pattern.compile("[\\d.]{1,9}");
-    private static final Pattern WHOLE_LINE = Pattern.compile("(?i)(?:authorization|cookie)$");
+    private static final Pattern WHOLE_LINE_HEADER = Pattern.compile("(?i)(?:authorization|cookie)$");
     private static final Pattern WITHOUT_SEPARATOR = Pattern.compile("^-|(?i)^(?:requirepass|masterauth)$");
 
     /** No value, a variable of a template, a placeholder, or the start of a sentence about the secret. */
-    private static final Pattern NO_SECRET = Pattern.compile("(?i)|<\\*>|\\*++|\\{}"
+    private static final Pattern HARMLESS_VALUE = Pattern.compile("(?i)|<\\*>|\\*++|\\{}"
             + "|\\[(?:\\w++-\\d++|secret|redacted|filtered)?]"
             + "|(?:null|nil|none|true|false|yes|no|not|undefined|expired|invalid|missing"
             + "|failed|unable|cannot|error|connection|incorrect|wrong|required|empty|too)[.,]?");
@@ -43,42 +43,42 @@ public final class SecretFieldFinder {
 
     /** Whether a field with this name holds a secret, and does not only describe one. */
     public static boolean isSecret(String name) {
-        return SecretFieldNames.isSecret(name) && !DESCRIBES.matcher(name).find();
+        return SecretFieldNames.isSecret(name) && !DESCRIPTIVE_SUFFIX.matcher(name).find();
     }
 
     /** Whether the value of a field with a secret name must be replaced. */
-    static boolean hides(String name, String value) {
-        return !NO_SECRET.matcher(value).matches()
+    static boolean shouldRedact(String name, String value) {
+        return !HARMLESS_VALUE.matcher(value).matches()
                 && !(AMOUNT.matcher(value).matches()
                         && AMOUNT_NAME.matcher(name).find())
                 && !(name.endsWith("PWD") && value.startsWith("/"));
     }
 
-    static void find(String text, List<RedactionSpan> found) {
+    static void find(String text, List<RedactionSpan> spans) {
         Matcher field = FIELD.matcher(text).useTransparentBounds(true);
-        int next = 0;
-        while (next < text.length()) {
-            int start = next;
-            while (next < text.length() && isOfName(text.charAt(next))) {
-                next++;
+        int position = 0;
+        while (position < text.length()) {
+            int start = position;
+            while (position < text.length() && isNameChar(text.charAt(position))) {
+                position++;
             }
-            if (next == start) {
-                next++;
-            } else if (canBeSecret(text.substring(start, next))
+            if (position == start) {
+                position++;
+            } else if (canBeSecret(text.substring(start, position))
                     && field.region(start, text.length()).lookingAt()
                     && field.end() < text.length()
-                    && announces(text, field)) {
-                RedactionSpan value = value(text, field);
-                if (hides(field.group(1), text.substring(value.start(), value.end()))) {
-                    found.add(value);
+                    && introducesSecret(text, field)) {
+                RedactionSpan value = valueSpan(text, field);
+                if (shouldRedact(field.group(1), text.substring(value.start(), value.end()))) {
+                    spans.add(value);
                 }
-                next = Math.max(field.end(), value.end());
+                position = Math.max(field.end(), value.end());
             }
         }
     }
 
-    private static boolean isOfName(char each) {
-        return each < 0x80 && (Character.isLetterOrDigit(each) || each == '_' || each == '.' || each == '-');
+    private static boolean isNameChar(char character) {
+        return character < 0x80 && (Character.isLetterOrDigit(character) || character == '_' || character == '.' || character == '-');
     }
 
     /** Spares most words the regular expressions. */
@@ -86,7 +86,7 @@ public final class SecretFieldFinder {
         return name.equals("key") || name.equals("code") || SecretFieldNames.isSecret(name);
     }
 
-    private static boolean announces(String text, Matcher field) {
+    private static boolean introducesSecret(String text, Matcher field) {
         String name = field.group(1);
         String separator = field.group(2);
         char first = text.charAt(field.end());
@@ -107,7 +107,7 @@ public final class SecretFieldFinder {
         return !isLogger && isSecret(name);
     }
 
-    private static RedactionSpan value(String text, Matcher field) {
+    private static RedactionSpan valueSpan(String text, Matcher field) {
         int start = field.end();
         int quote = start;
         while (quote < text.length() - 1 && text.charAt(quote) == '\\') {
@@ -119,12 +119,12 @@ public final class SecretFieldFinder {
         }
         int end;
         if (field.group(2).equals(">")) {
-            end = until(text, start, "<");
+            end = indexOfAny(text, start, "<");
         } else if (first == '{' || first == '[') {
             end = wordEnd(text, bracketEnd(text, start));
-        } else if (WHOLE_LINE.matcher(field.group(1)).find() && field.group(2).contains(":")) {
+        } else if (WHOLE_LINE_HEADER.matcher(field.group(1)).find() && field.group(2).contains(":")) {
             boolean isQuoted = field.start() > 0 && "\"'".indexOf(text.charAt(field.start() - 1)) >= 0;
-            end = until(text, start, isQuoted ? "\n" + text.charAt(field.start() - 1) : "\n");
+            end = indexOfAny(text, start, isQuoted ? "\n" + text.charAt(field.start() - 1) : "\n");
         } else {
             Matcher scheme = SCHEME.matcher(text).region(start, text.length());
             end = wordEnd(text, scheme.lookingAt() ? scheme.end() : start);
@@ -136,32 +136,32 @@ public final class SecretFieldFinder {
     private static int quoteEnd(String text, int open, int escapes) {
         int backslashes = 0;
         for (int i = open + 1; i < text.length(); i++) {
-            char each = text.charAt(i);
-            if (each == text.charAt(open) && backslashes % (2 * escapes + 2) == escapes) {
+            char character = text.charAt(i);
+            if (character == text.charAt(open) && backslashes % (2 * escapes + 2) == escapes) {
                 return i - escapes;
             }
-            backslashes = each == '\\' ? backslashes + 1 : 0;
+            backslashes = character == '\\' ? backslashes + 1 : 0;
         }
         return text.length();
     }
 
     private static int bracketEnd(String text, int open) {
         int depth = 0;
-        int next = open;
+        int position = open;
         do {
-            char each = text.charAt(next);
-            depth += each == '{' || each == '[' ? 1 : each == '}' || each == ']' ? -1 : 0;
-            next = 1 + (each == '"' && text.charAt(next - 1) != '\\' ? quoteEnd(text, next, 0) : next);
-        } while (depth > 0 && next < text.length());
-        return Math.min(next, text.length());
+            char character = text.charAt(position);
+            depth += character == '{' || character == '[' ? 1 : character == '}' || character == ']' ? -1 : 0;
+            position = 1 + (character == '"' && text.charAt(position - 1) != '\\' ? quoteEnd(text, position, 0) : position);
+        } while (depth > 0 && position < text.length());
+        return Math.min(position, text.length());
     }
 
-    private static int until(String text, int from, String stops) {
-        int next = from;
-        while (next < text.length() && stops.indexOf(text.charAt(next)) < 0) {
-            next++;
+    private static int indexOfAny(String text, int from, String stops) {
+        int position = from;
+        while (position < text.length() && stops.indexOf(text.charAt(position)) < 0) {
+            position++;
         }
-        return next;
+        return position;
     }
 
     /** A password can contain any sign, so only a blank or a further pair ends it. Punctuation at its end stays. */

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 public final class SecretFieldNames {
 
     /** Parts of names, without separators. */
-    private static final List<String> PARTS = List.of(
+    private static final List<String> SUBSTRINGS = List.of(
             "password",
             "token",
             "apikey",
@@ -33,25 +33,25 @@ public final class SecretFieldNames {
             "phpsessid");
 
     /** Words that are also parts of harmless ones, so they count only as the last word of a name. */
-    private static final List<String> ENDS =
+    private static final List<String> SUFFIXES =
             List.of("pass", "pwd", "pw", "auth", "sig", "signature", "jwt", "otp", "cvv", "cvc");
 
     private static final Pattern LAST_WORD =
-            Pattern.compile("(?:(?<![A-Za-z])(?i:" + String.join("|", ENDS) + ")|[a-z](?:Pass|Pwd)|[A-Z]_KEY)$");
+            Pattern.compile("(?:(?<![A-Za-z])(?i:" + String.join("|", SUFFIXES) + ")|[a-z](?:Pass|Pwd)|[A-Z]_KEY)$");
 
     private SecretFieldNames() {}
 
     /** In any case, with any separators, and also as a part such as in {@code DB_PASSWORD}. */
     public static boolean isSecret(String name) {
-        String plain = name.replace("-", "").replace("_", "").replace(".", "").toLowerCase(Locale.ROOT);
-        for (String part : PARTS) {
-            if (plain.contains(part)) {
+        String normalized = name.replace("-", "").replace("_", "").replace(".", "").toLowerCase(Locale.ROOT);
+        for (String part : SUBSTRINGS) {
+            if (normalized.contains(part)) {
                 return true;
             }
         }
-        boolean canMatch = plain.endsWith("key");
-        for (String end : ENDS) {
-            canMatch |= plain.endsWith(end);
+        boolean canMatch = normalized.endsWith("key");
+        for (String suffix : SUFFIXES) {
+            canMatch |= normalized.endsWith(suffix);
         }
         return canMatch && LAST_WORD.matcher(name).find();
     }

@@ -13,15 +13,15 @@ import java.util.stream.Stream;
  * A sensitive value, matched by a regex. Every expression starts at the beginning of a word, and each of its
  * repetitions is bounded or ends the match, so a search takes linear time. Immutable.
  *
- * @param signs a text is searched only if its {@link #outline} has one of them
+ * @param hints a text is searched only if its {@link #prefilterText} has one of them
  * @param pattern its first group, if it has one, is the value
  */
-record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, Predicate<String> check) {
+record SensitiveValuePattern(String kind, List<String> hints, Pattern pattern, Predicate<String> validator) {
 
     /** A word also starts after an escape such as that of a line end. */
-    private static final String START = "(?<![A-Za-z0-9](?<!\\\\[nrt]|%[23][0-9A-F]))";
+    private static final String WORD_START = "(?<![A-Za-z0-9](?<!\\\\[nrt]|%[23][0-9A-F]))";
 
-    private static final String ALONE = "(?<![\\w.+-])";
+    private static final String STANDALONE_START = "(?<![\\w.+-])";
     private static final String ARGUMENT = "(\"[^\"\\n]{1,256}\"|'[^'\\n]{1,256}'|\\S++)";
     private static final String BASE64 = "[A-Za-z0-9+/]";
     private static final Pattern IPV6 = Pattern.compile("(?=.*\\d)(?=.*\\w{3}).*::.*|(?=.*\\w{3})(?:\\w++:){7}\\w++");
@@ -37,29 +37,29 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
                     RedactionSpan.SECRET,
                     "mii|LONG",
                     "(?m)(?<!\\S)(?:MII" + BASE64 + "{40,}+=*+|" + BASE64 + "{64}(?:" + BASE64 + "{6})?$)",
-                    SensitiveValuePattern::isRandom),
+                    SensitiveValuePattern::looksRandom),
             // The last line of such a key is shorter.
             of(
                     RedactionSpan.SECRET,
                     "=\n",
                     "(?m)^" + BASE64 + "{6,63}+==?$",
-                    value -> value.length() % 4 == 0 && isRandom(value)),
-            secret("eyj", START + "eyJ[\\w-]{8,}+(?:\\.[\\w-]*+){0,4}=*+"),
-            keys("AKIA|ASIA", "[A-Z0-9]{12,}+"),
-            keys(
+                    value -> value.length() % 4 == 0 && looksRandom(value)),
+            secret("eyj", WORD_START + "eyJ[\\w-]{8,}+(?:\\.[\\w-]*+){0,4}=*+"),
+            prefixedKey("AKIA|ASIA", "[A-Z0-9]{12,}+"),
+            prefixedKey(
                     "ghp_|gho_|ghu_|ghs_|ghr_|github_pat_|glpat-|glsa_|xoxa-|xoxb-|xoxp-|xoxr-|xapp-|AIza|ya29.|GOCSPX-|sk_live_"
                         + "|rk_live_|sk_test_|whsec_|dop_v1_|shpat_|hvs.|pypi-AgE|dckr_pat_|sk-ant-|sk-proj-|sk-or-",
                     "[\\w-]{10,}+"),
-            keys("sk-|npm_|hf_|gsk_|xai-", "[A-Za-z0-9]{20,}+[\\w-]*+"),
-            keys("SG.", "[\\w-]{16,64}\\.[\\w-]++"),
+            prefixedKey("sk-|npm_|hf_|gsk_|xai-", "[A-Za-z0-9]{20,}+[\\w-]*+"),
+            prefixedKey("SG.", "[\\w-]{16,64}\\.[\\w-]++"),
             secret(":aa", "\\d{8,10}:AA[\\w-]{30,}+"),
-            of(RedactionSpan.SECRET, "synap_", START + "synap_[\\w-]{30,}+", SensitiveValuePattern::isRandom),
+            of(RedactionSpan.SECRET, "synap_", WORD_START + "synap_[\\w-]{30,}+", SensitiveValuePattern::looksRandom),
             secret("$", "\\$(?:2[aby]|argon2(?:id|i|d)|[156y])\\$[\\w./$=,+]{20,}+"),
             secret("hooks", "(?:hooks\\.slack\\.com/services|discord(?:app)?\\.com/api/webhooks)/([\\w/-]++)"),
             of(
                     RedactionSpan.SECRET,
                     "bearer|basic",
-                    START + "(?i:bearer|basic)(?: |%20)([\\w.~+/-]{8,}+=*+)",
+                    WORD_START + "(?i:bearer|basic)(?: |%20)([\\w.~+/-]{8,}+=*+)",
                     value -> !value.matches("[A-Z]?[a-z_-]++[.=]?")),
             secret("@", ":\\\\?/\\\\?/[^\\s/:\"]{0,128}:(?!\\d{1,5}[/\"?,])([^\\s\"]{1,256})@"),
             // A stored text can be cut before the host.
@@ -71,11 +71,11 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
                     "%22|&quot;",
                     "(?i:password|token|secret|api_?key)(?:%22%3A(?:%20)?%22|&quot;: ?&quot;)"
                             + "(\\S{1,256}?)(?:%22|&quot;)"),
-            secret("identified by|password is", START + "(?i:identified by|password is:?) " + ARGUMENT),
-            secret(" -p", START + "(?:mysql|mariadb)[^\\n]{0,256}? -p" + ARGUMENT),
-            secret(" -p", START + "(?:sshpass|docker login|mongo)[^\\n]{0,256}? -p ?" + ARGUMENT),
-            secret("redis-cli", START + "redis-cli[^\\n]{0,256}? -a " + ARGUMENT),
-            secret("curl", START + "curl[^\\n]{0,512}? (?:-u ?|--user[ =])[^\\s:]{0,128}:" + ARGUMENT));
+            secret("identified by|password is", WORD_START + "(?i:identified by|password is:?) " + ARGUMENT),
+            secret(" -p", WORD_START + "(?:mysql|mariadb)[^\\n]{0,256}? -p" + ARGUMENT),
+            secret(" -p", WORD_START + "(?:sshpass|docker login|mongo)[^\\n]{0,256}? -p ?" + ARGUMENT),
+            secret("redis-cli", WORD_START + "redis-cli[^\\n]{0,256}? -a " + ARGUMENT),
+            secret("curl", WORD_START + "curl[^\\n]{0,512}? (?:-u ?|--user[ =])[^\\s:]{0,128}:" + ARGUMENT));
 
     static final List<SensitiveValuePattern> PERSONAL = List.of(
             of(
@@ -87,7 +87,7 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
             of(
                     "ip",
                     "D.D.D|D.DD.D|D.DDD.D",
-                    "(?=\\d{1,3}+\\.)" + START + "(?<!\\d\\.|(?i:version)[ =:]|(?i:version): )"
+                    "(?=\\d{1,3}+\\.)" + WORD_START + "(?<!\\d\\.|(?i:version)[ =:]|(?i:version): )"
                             + "(?!(?<=[A-Z][a-z]{1,12}/)[\\d.]{7,15}+(?!:))(?:\\d{1,3}\\.){3}\\d{1,3}"
                             + "(?!\\w|\\.\\d{1,3}\\.\\d|-(?i:generic|snapshot|release|rc|beta|alpha))",
                     SensitiveValuePattern::isIpv4),
@@ -99,7 +99,7 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
             of(
                     "card",
                     "DDDDDDDD|DDDD DDDD|DDDD-DDDD",
-                    "(?=\\d{4})" + ALONE + "(?:(?:4\\d|5[1-5]|2[2-7]|6[025]|35)\\d\\d(?:[ -]?\\d{4}){3}"
+                    "(?=\\d{4})" + STANDALONE_START + "(?:(?:4\\d|5[1-5]|2[2-7]|6[025]|35)\\d\\d(?:[ -]?\\d{4}){3}"
                             + "|3[04678]\\d\\d[ -]?\\d{6}[ -]?\\d{4,5})(?!\\w|[.-]\\d)",
                     SensitiveValuePattern::isCard),
             of(
@@ -111,7 +111,7 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
             of(
                     "phone",
                     "+D|DDD-DDDD",
-                    "(?=[+(\\d])" + ALONE
+                    "(?=[+(\\d])" + STANDALONE_START
                             + "(?:\\+(?!1[0-4][034][05]\\s|\\d++\\.\\d++(?![\\d.]))[1-9](?:[ .()-]{0,2}\\d){8,14}"
                             + "|(?:\\([2-9]\\d\\d\\) ?|[2-9]\\d\\d-)\\d{3}-\\d{4})(?![\\w:]|[.-]\\d)",
                     _ -> true),
@@ -122,61 +122,61 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
                             + "(\\+?\\(?\\d(?:[ .()/-]{0,2}\\d){6,14})",
                     _ -> true));
 
-    /** @param signs with bars between them */
-    private static SensitiveValuePattern of(String kind, String signs, String regex, Predicate<String> check) {
-        return new SensitiveValuePattern(kind, List.of(signs.split("\\|")), Pattern.compile(regex), check);
+    /** @param hints with bars between them */
+    private static SensitiveValuePattern of(String kind, String hints, String regex, Predicate<String> validator) {
+        return new SensitiveValuePattern(kind, List.of(hints.split("\\|")), Pattern.compile(regex), validator);
     }
 
-    private static SensitiveValuePattern secret(String signs, String regex) {
-        return of(RedactionSpan.SECRET, signs, regex, value -> SecretFieldFinder.hides("", value));
+    private static SensitiveValuePattern secret(String hints, String regex) {
+        return of(RedactionSpan.SECRET, hints, regex, value -> SecretFieldFinder.shouldRedact("", value));
     }
 
-    private static SensitiveValuePattern keys(String prefixes, String rest) {
-        return secret(prefixes.toLowerCase(Locale.ROOT), START + "(?:" + prefixes.replace(".", "\\.") + ")" + rest);
+    private static SensitiveValuePattern prefixedKey(String prefixes, String rest) {
+        return secret(prefixes.toLowerCase(Locale.ROOT), WORD_START + "(?:" + prefixes.replace(".", "\\.") + ")" + rest);
     }
 
     /**
      * The text in lower case, and then once more with D for each digit and U for each capital. LONG follows if it has 64 characters of
      * base64 in a row, and COLONS if it has 7 colons with only hexadecimal digits between them.
      */
-    static String outline(String text) {
-        char[] kinds = text.toCharArray();
+    static String prefilterText(String text) {
+        char[] charClasses = text.toCharArray();
         int base64 = 0;
         int colons = 0;
         boolean isLong = false;
         boolean hasColons = false;
-        for (int i = 0; i < kinds.length; i++) {
-            char each = kinds[i];
-            base64 = Character.isLetterOrDigit(each) || each == '+' || each == '/' ? base64 + 1 : 0;
-            colons = each == ':' ? colons + 1 : HexFormat.isHexDigit(each) ? colons : 0;
+        for (int i = 0; i < charClasses.length; i++) {
+            char character = charClasses[i];
+            base64 = Character.isLetterOrDigit(character) || character == '+' || character == '/' ? base64 + 1 : 0;
+            colons = character == ':' ? colons + 1 : HexFormat.isHexDigit(character) ? colons : 0;
             isLong |= base64 == 64;
             hasColons |= colons == 7;
-            kinds[i] = each >= '0' && each <= '9' ? 'D' : each >= 'A' && each <= 'Z' ? 'U' : each;
+            charClasses[i] = character >= '0' && character <= '9' ? 'D' : character >= 'A' && character <= 'Z' ? 'U' : character;
         }
-        return text.toLowerCase(Locale.ROOT) + "\n" + String.valueOf(kinds) + (isLong ? "LONG" : "")
+        return text.toLowerCase(Locale.ROOT) + "\n" + String.valueOf(charClasses) + (isLong ? "LONG" : "")
                 + (hasColons ? "COLONS" : "");
     }
 
-    void find(String text, String outline, List<RedactionSpan> found) {
-        for (String sign : signs) {
-            if (outline.contains(sign)) {
-                search(text, found);
+    void find(String text, String prefilterText, List<RedactionSpan> spans) {
+        for (String hint : hints) {
+            if (prefilterText.contains(hint)) {
+                search(text, spans);
                 return;
             }
         }
     }
 
-    private void search(String text, List<RedactionSpan> found) {
+    private void search(String text, List<RedactionSpan> spans) {
         Matcher match = pattern.matcher(text);
         int group = match.groupCount();
         while (match.find()) {
-            if (check.test(match.group(group))) {
-                found.add(new RedactionSpan(match.start(group), match.end(group), kind));
+            if (validator.test(match.group(group))) {
+                spans.add(new RedactionSpan(match.start(group), match.end(group), kind));
             }
         }
     }
 
-    private static boolean isRandom(String value) {
+    private static boolean looksRandom(String value) {
         return value.chars().anyMatch(Character::isUpperCase)
                 && value.chars().anyMatch(Character::isLowerCase)
                 && value.chars().anyMatch(Character::isDigit);
@@ -195,7 +195,7 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
         }
         try {
             return !Inet6Address.ofLiteral(value).isLoopbackAddress();
-        } catch (IllegalArgumentException other) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }
@@ -214,11 +214,11 @@ record SensitiveValuePattern(String kind, List<String> signs, Pattern pattern, P
     /** The check of ISO 13616. The expression can take a short word after the number for its last group. */
     private static boolean isIban(String value) {
         String plain = value.replace(" ", "");
-        int rest = 0;
-        for (char each : (plain.substring(4) + plain.substring(0, 4)).toCharArray()) {
-            rest = (rest * (each > '9' ? 100 : 10) + Character.digit(each, 36)) % 97;
+        int remainder = 0;
+        for (char character : (plain.substring(4) + plain.substring(0, 4)).toCharArray()) {
+            remainder = (remainder * (character > '9' ? 100 : 10) + Character.digit(character, 36)) % 97;
         }
         return plain.length() >= 15
-                && (rest == 1 || (value.contains(" ") && isIban(value.substring(0, value.lastIndexOf(' ')))));
+                && (remainder == 1 || (value.contains(" ") && isIban(value.substring(0, value.lastIndexOf(' ')))));
     }
 }

@@ -31,11 +31,11 @@ public final class TextRedactor {
     /** A token that may repeat a secret found by its field name. */
     private static final Pattern WORD = Pattern.compile("[^\\s\"'=:,;()<>\\[\\]{}]{6,}+");
 
-    private static final Pattern ORDINARY = Pattern.compile("[A-Z]?[a-z]++\\.?");
+    private static final Pattern ORDINARY_WORD = Pattern.compile("[A-Z]?[a-z]++\\.?");
 
     private final RedactionSettings settings;
     private final Map<String, String> placeholders = new HashMap<>();
-    private final Map<String, Integer> numbers = new HashMap<>();
+    private final Map<String, Integer> countsByKind = new HashMap<>();
 
     public TextRedactor(RedactionSettings settings) {
         this.settings = settings;
@@ -50,48 +50,48 @@ public final class TextRedactor {
 
     /** Also removes what {@link InvisibleCharacterFilter} does, because such a character can hide a secret from the search. */
     public String apply(String original) {
-        String text = InvisibleCharacterFilter.of(original);
-        String outline = SensitiveValuePattern.outline(text);
-        List<RedactionSpan> found = secrets(text, outline);
+        String text = InvisibleCharacterFilter.strip(original);
+        String prefilterText = SensitiveValuePattern.prefilterText(text);
+        List<RedactionSpan> spans = findSecrets(text, prefilterText);
         if (settings.personal()) {
-            SensitiveValuePattern.PERSONAL.forEach(shape -> shape.find(text, outline, found));
+            SensitiveValuePattern.PERSONAL.forEach(valuePattern -> valuePattern.find(text, prefilterText, spans));
         }
-        settings.patterns().forEach((kind, pattern) -> find(kind, pattern, text, found));
-        return found.isEmpty() ? text : replace(text, found);
+        settings.patterns().forEach((kind, pattern) -> find(kind, pattern, text, spans));
+        return spans.isEmpty() ? text : replace(text, spans);
     }
 
     /** A copy in which texts and names are redacted, and the values of fields with secret names are replaced as a whole. */
     public JsonNode apply(JsonNode json) {
-        int known = numbers.getOrDefault(RedactionSpan.SECRET, 0);
-        JsonNode copy = copy(json);
+        int secretCountBefore = countsByKind.getOrDefault(RedactionSpan.SECRET, 0);
+        JsonNode copy = redactedCopy(json);
         // A secret can stand without its name before the text that names it, as in a template before its example.
-        return numbers.getOrDefault(RedactionSpan.SECRET, 0) == known ? copy : copy(json);
+        return countsByKind.getOrDefault(RedactionSpan.SECRET, 0) == secretCountBefore ? copy : redactedCopy(json);
     }
 
     /** Notes the secrets of a text that is not shown, so that they are replaced in texts that were derived from it. */
     public void learn(String original) {
-        String text = InvisibleCharacterFilter.of(original);
-        var _ = secrets(text, SensitiveValuePattern.outline(text));
+        String text = InvisibleCharacterFilter.strip(original);
+        var _ = findSecrets(text, SensitiveValuePattern.prefilterText(text));
     }
 
-    private List<RedactionSpan> secrets(String text, String outline) {
-        List<RedactionSpan> found = new ArrayList<>();
-        SecretFieldFinder.find(text, found);
-        SensitiveValuePattern.SECRETS.forEach(shape -> shape.find(text, outline, found));
-        findKnown(text, found);
-        return found;
+    private List<RedactionSpan> findSecrets(String text, String prefilterText) {
+        List<RedactionSpan> spans = new ArrayList<>();
+        SecretFieldFinder.find(text, spans);
+        SensitiveValuePattern.SECRETS.forEach(valuePattern -> valuePattern.find(text, prefilterText, spans));
+        findKnownSecrets(text, spans);
+        return spans;
     }
 
-    private JsonNode copy(JsonNode json) {
+    private JsonNode redactedCopy(JsonNode json) {
         if (json instanceof ArrayNode array) {
             return SnakeCaseJson.MAPPER
                     .createArrayNode()
-                    .addAll(array.valueStream().map(this::copy).toList());
+                    .addAll(array.valueStream().map(this::redactedCopy).toList());
         }
         if (json instanceof ObjectNode object) {
             ObjectNode copy = SnakeCaseJson.object();
             object.forEachEntry(
-                    (name, value) -> copy.set(apply(name), field(InvisibleCharacterFilter.of(name), value)));
+                    (name, value) -> copy.set(apply(name), redactField(InvisibleCharacterFilter.strip(name), value)));
             return copy;
         }
         return json.isTextual() ? TextNode.valueOf(apply(json.textValue())) : json;
@@ -99,68 +99,68 @@ public final class TextRedactor {
 
     /** The value of a field that is kept apart from its name, such as an attribute of a record. */
     public String apply(String name, String value) {
-        return field(InvisibleCharacterFilter.of(name), TextNode.valueOf(value)).asText();
+        return redactField(InvisibleCharacterFilter.strip(name), TextNode.valueOf(value)).asText();
     }
 
     /** The number of distinct redacted values, by kind. */
     public Map<String, Integer> counts() {
-        return Map.copyOf(numbers);
+        return Map.copyOf(countsByKind);
     }
 
-    private JsonNode field(String name, JsonNode value) {
+    private JsonNode redactField(String name, JsonNode value) {
         String text = value.isValueNode() ? value.asText() : value.toString();
-        return SecretFieldFinder.isSecret(name) && SecretFieldFinder.hides(name, text)
+        return SecretFieldFinder.isSecret(name) && SecretFieldFinder.shouldRedact(name, text)
                 ? TextNode.valueOf(placeholder(RedactionSpan.SECRET, text))
-                : copy(value);
+                : redactedCopy(value);
     }
 
     /** A secret that was found once is also replaced where nothing marks it, unless it is an ordinary word. */
-    private void findKnown(String text, List<RedactionSpan> found) {
+    private void findKnownSecrets(String text, List<RedactionSpan> spans) {
         // The numbers follow the order of the text.
-        found.sort(Comparator.comparingInt(RedactionSpan::start).thenComparingInt(span -> -span.end()));
+        spans.sort(Comparator.comparingInt(RedactionSpan::start).thenComparingInt(span -> -span.end()));
         int end = 0;
-        for (RedactionSpan span : found) {
+        for (RedactionSpan span : spans) {
             if (span.start() >= end) {
                 var _ = placeholder(RedactionSpan.SECRET, text.substring(span.start(), span.end()));
                 end = span.end();
             }
         }
         Matcher word = WORD.matcher(text);
-        while (numbers.containsKey(RedactionSpan.SECRET) && word.find()) {
+        while (countsByKind.containsKey(RedactionSpan.SECRET) && word.find()) {
             int last = text.charAt(word.end() - 1) == '.' ? word.end() - 1 : word.end();
             String value = text.substring(word.start(), last);
             if (placeholders.containsKey(RedactionSpan.SECRET + ' ' + value)
-                    && !ORDINARY.matcher(value).matches()) {
-                found.add(new RedactionSpan(word.start(), last, RedactionSpan.SECRET));
+                    && !ORDINARY_WORD.matcher(value).matches()) {
+                spans.add(new RedactionSpan(word.start(), last, RedactionSpan.SECRET));
             }
         }
     }
 
-    private static void find(String kind, com.google.re2j.Pattern pattern, String text, List<RedactionSpan> found) {
+    private static void find(String kind, com.google.re2j.Pattern pattern, String text, List<RedactionSpan> spans) {
         int group = Math.min(1, pattern.groupCount());
         try {
             var _ = new BoundedRegexCompiler().forEachMatch(pattern, text, match -> {
                 if (match.end(group) > match.start(group)) {
-                    found.add(new RedactionSpan(match.start(group), match.end(group), kind));
+                    spans.add(new RedactionSpan(match.start(group), match.end(group), kind));
                 }
             });
-        } catch (SynapException tooSlow) {
+        } catch (SynapException e) {
             // What could not be searched does not leave.
-            found.add(new RedactionSpan(0, text.length(), kind));
+            spans.add(new RedactionSpan(0, text.length(), kind));
         }
     }
 
     /** Parts that overlap become one, of the kind of the first. */
-    private String replace(String text, List<RedactionSpan> found) {
-        found.sort(Comparator.comparingInt(RedactionSpan::start));
+    private String replace(String text, List<RedactionSpan> spans) {
+        spans.sort(Comparator.comparingInt(RedactionSpan::start));
         StringBuilder result = new StringBuilder();
         int copied = 0;
         int next = 0;
-        while (next < found.size()) {
-            RedactionSpan first = found.get(next++);
+        while (next < spans.size()) {
+            RedactionSpan first = spans.get(next++);
             int end = first.end();
-            while (next < found.size() && found.get(next).start() < end) {
-                RedactionSpan other = found.get(next++);
+            while (next < spans.size() && spans.get(next).start() < end) {
+                RedactionSpan other = spans.get(next++);
                 // The password of a URL looks like an address together with the host, which stays.
                 boolean isHost = other.kind().equals("email") && text.startsWith("@", end);
                 end = isHost ? end : Math.max(end, other.end());
@@ -175,9 +175,9 @@ public final class TextRedactor {
     private String placeholder(String kind, String value) {
         String key = kind + ' ' + value;
         if (value.length() > VALUE_CHARS_MAX || (placeholders.size() >= VALUES_MAX && !placeholders.containsKey(key))) {
-            numbers.putIfAbsent(kind, 0);
+            countsByKind.putIfAbsent(kind, 0);
             return "[" + kind + "]";
         }
-        return placeholders.computeIfAbsent(key, _ -> "[" + kind + "-" + numbers.merge(kind, 1, Integer::sum) + "]");
+        return placeholders.computeIfAbsent(key, _ -> "[" + kind + "-" + countsByKind.merge(kind, 1, Integer::sum) + "]");
     }
 }

@@ -44,7 +44,7 @@ public record AiSettings(
         }
 
         /** The environment variable with its key. {@link #COMPATIBLE} reads none. */
-        public String variable() {
+        public String apiKeyVariable() {
             return name() + "_API_KEY";
         }
     }
@@ -69,9 +69,9 @@ public record AiSettings(
             return choice.equals(name) ? model : choice.substring(name.length() + 1);
         }
 
-        public @Nullable Double cost(String used, long inputTokens, long outputTokens) {
+        public @Nullable Double cost(String usedModel, long inputTokens, long outputTokens) {
             double cost = (inputTokens * inputPrice + outputTokens * outputPrice) / 1e6;
-            return used.equals(model) && !Double.isNaN(cost) ? cost : null;
+            return usedModel.equals(model) && !Double.isNaN(cost) ? cost : null;
         }
 
         /** Without the key. */
@@ -82,21 +82,21 @@ public record AiSettings(
     }
 
     /** Validates a fallback order of choices, each {@code NAME} or {@code NAME:MODEL}. */
-    public static Optional<String> problem(List<String> choices, List<Provider> providers) {
+    public static Optional<String> validateChoices(List<String> choices, List<Provider> providers) {
         if (choices.size() > CHOICES_MAX || Set.copyOf(choices).size() < choices.size()) {
             return Optional.of("choose at most " + CHOICES_MAX + " providers, and each model once");
         }
         for (String choice : choices) {
             Optional<Provider> found = providers.stream()
-                    .filter(each -> each.name().equals(choice.split(":", 2)[0]))
+                    .filter(provider -> provider.name().equals(choice.split(":", 2)[0]))
                     .findFirst();
             if (found.isEmpty()) {
                 return Optional.of("the server has no provider with this name; choose among " + providers
                         + ", or declare it in logs.ai.providers");
             }
             // Gemini has the model in the path of the request.
-            String form = found.get().type() == Type.GEMINI ? "\\w[\\w.-]{0,199}" : "[\\w.:/@+~-]{1,200}";
-            if (!found.get().modelOf(choice).matches(form)) {
+            String modelRegex = found.get().type() == Type.GEMINI ? "\\w[\\w.-]{0,199}" : "[\\w.:/@+~-]{1,200}";
+            if (!found.get().modelOf(choice).matches(modelRegex)) {
                 return Optional.of("the model is missing or is no name of a model; write " + found.get() + ":MODEL");
             }
         }

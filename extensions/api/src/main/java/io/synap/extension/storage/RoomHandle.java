@@ -61,7 +61,7 @@ public sealed class RoomHandle permits CompactedTable {
     }
 
     public void deleteIfExists() {
-        StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
+        StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
     }
 
     public RoomInfo info() {
@@ -120,7 +120,7 @@ public sealed class RoomHandle permits CompactedTable {
     }
 
     private boolean isReadable(long offset) {
-        return StorageCalls.unless(ErrorCode.HISTORY_UNREADABLE, () -> firstUpToEnd(offset));
+        return StorageCalls.runIgnoring(ErrorCode.HISTORY_UNREADABLE, () -> firstUpToEnd(offset));
     }
 
     private Optional<RoomEvent<byte[]>> firstUpToEnd(long offset) {
@@ -158,7 +158,7 @@ public sealed class RoomHandle permits CompactedTable {
 
     /** Returns false if the event does not exist. */
     public boolean removeIfPresent(long offset) {
-        return StorageCalls.unless(ErrorCode.EVENT_NOT_FOUND, () -> remove(offset));
+        return StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> remove(offset));
     }
 
     /** Does not wait, so that many removals share one round trip. */

@@ -12,20 +12,20 @@ public final class StorageCalls {
     private StorageCalls() {}
 
     /** The result of a call; empty if it fails with this error. */
-    public static <T> Optional<T> find(ErrorCode absent, Supplier<T> call) {
+    public static <T> Optional<T> find(ErrorCode expectedError, Supplier<T> call) {
         try {
             return Optional.of(call.get());
-        } catch (SynapClientException failed) {
-            if (!failed.is(absent)) {
-                throw failed;
+        } catch (SynapClientException e) {
+            if (!e.is(expectedError)) {
+                throw e;
             }
             return Optional.empty();
         }
     }
 
     /** Makes calls for which one error means that there is nothing to do. Returns false after that error. */
-    public static boolean unless(ErrorCode harmless, Runnable calls) {
-        return find(harmless, () -> {
+    public static boolean runIgnoring(ErrorCode expectedError, Runnable calls) {
+        return find(expectedError, () -> {
                     calls.run();
                     return true;
                 })

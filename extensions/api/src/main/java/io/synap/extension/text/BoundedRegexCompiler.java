@@ -22,34 +22,34 @@ public final class BoundedRegexCompiler {
     public static final long WORK_MAX = 200_000_000;
 
     /** Reading a character takes time even for the smallest expression. */
-    private static final int READ_SIZE = 50;
+    private static final int CHAR_COST_MIN = 50;
 
     private static final int GROUPS_MAX = 100;
 
-    private static final int WORDS_MAX = 16;
-    private static final String SPECIAL = "\\.+*?()|[]{}^$";
+    private static final int LITERALS_MAX = 16;
+    private static final String METACHARACTERS = "\\.+*?()|[]{}^$";
 
-    private long size;
+    private long totalSize;
 
     public Pattern compile(String regex) {
         return compile(regex, 0);
     }
 
     public Pattern compile(String regex, int flags) {
-        size += RegexComplexityCheck.size(regex);
-        if (size > RegexComplexityCheck.SIZE_MAX) {
+        totalSize += RegexComplexityCheck.estimateSize(regex);
+        if (totalSize > RegexComplexityCheck.SIZE_MAX) {
             throw new IllegalArgumentException("the regular expression is too large; use fewer or smaller repetitions");
         }
         try {
-            RegexComplexityCheck.checkCases(regex);
+            RegexComplexityCheck.checkCaseFolding(regex);
             Pattern pattern = Pattern.compile(regex, flags);
             if (pattern.groupCount() > GROUPS_MAX) {
                 throw new IllegalArgumentException("a regular expression can have " + GROUPS_MAX
                         + " groups that capture; write (?:…) for the others");
             }
             return pattern;
-        } catch (PatternSyntaxException invalid) {
-            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        } catch (PatternSyntaxException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
     }
 
@@ -60,7 +60,7 @@ public final class BoundedRegexCompiler {
     }
 
     private void checkWork(long characters) {
-        if (Math.max(size, READ_SIZE) * characters > WORK_MAX) {
+        if (Math.max(totalSize, CHAR_COST_MIN) * characters > WORK_MAX) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
                     "the regular expressions of the query take too long for a line; use simpler ones, or filter the"
@@ -69,60 +69,60 @@ public final class BoundedRegexCompiler {
     }
 
     /** Tests whether all of a text matches. A dot matches the end of a line too. */
-    public Predicate<String> whole(String regex) {
+    public Predicate<String> fullMatchPredicate(String regex) {
         if (regex.equals(".*") || regex.equals(".+")) {
             return regex.equals(".*") ? _ -> true : text -> !text.isEmpty();
         }
-        List<String> words = words(regex);
-        if (!words.isEmpty()) {
-            return Set.copyOf(words)::contains;
+        List<String> literals = literalAlternatives(regex);
+        if (!literals.isEmpty()) {
+            return Set.copyOf(literals)::contains;
         }
         Pattern pattern = compile(regex, Pattern.DOTALL);
         return text -> matcher(pattern, text).matches();
     }
 
     /** Tests whether a part of a text matches. */
-    public Predicate<String> part(String regex) {
-        List<String> words = words(regex);
-        if (!words.isEmpty() && words.size() <= WORDS_MAX) {
-            return text -> words.stream().anyMatch(text::contains);
+    public Predicate<String> partialMatchPredicate(String regex) {
+        List<String> literals = literalAlternatives(regex);
+        if (!literals.isEmpty() && literals.size() <= LITERALS_MAX) {
+            return text -> literals.stream().anyMatch(text::contains);
         }
         Pattern pattern = compile(regex);
-        Predicate<String> general = text -> matcher(pattern, text).find();
+        Predicate<String> regexMatch = text -> matcher(pattern, text).find();
         // Grafana asks in this way for a text in any case.
-        List<String> folded = regex.startsWith("(?i)") && isAscii(regex) ? words(regex.substring(4)) : List.of();
+        List<String> folded = regex.startsWith("(?i)") && isAscii(regex) ? literalAlternatives(regex.substring(4)) : List.of();
         if (folded.size() == 1) {
-            String word = folded.getFirst().toLowerCase(Locale.ROOT);
-            return text -> isAscii(text) ? text.toLowerCase(Locale.ROOT).contains(word) : general.test(text);
+            String literal = folded.getFirst().toLowerCase(Locale.ROOT);
+            return text -> isAscii(text) ? text.toLowerCase(Locale.ROOT).contains(literal) : regexMatch.test(text);
         }
-        return general;
+        return regexMatch;
     }
 
     /** The alternatives of an expression such as {@code a|b\.c}; none if it has other operators. */
-    public static List<String> words(String regex) {
-        List<String> words = new ArrayList<>();
-        StringBuilder word = new StringBuilder();
-        int next = 0;
-        while (next < regex.length()) {
-            char each = regex.charAt(next++);
-            if (each == '|') {
-                words.add(word.toString());
-                word.setLength(0);
-            } else if (each == '\\' && next < regex.length() && (SPECIAL + "-/").indexOf(regex.charAt(next)) >= 0) {
-                word.append(regex.charAt(next++));
-            } else if (SPECIAL.indexOf(each) >= 0) {
+    public static List<String> literalAlternatives(String regex) {
+        List<String> literals = new ArrayList<>();
+        StringBuilder literal = new StringBuilder();
+        int index = 0;
+        while (index < regex.length()) {
+            char character = regex.charAt(index++);
+            if (character == '|') {
+                literals.add(literal.toString());
+                literal.setLength(0);
+            } else if (character == '\\' && index < regex.length() && (METACHARACTERS + "-/").indexOf(regex.charAt(index)) >= 0) {
+                literal.append(regex.charAt(index++));
+            } else if (METACHARACTERS.indexOf(character) >= 0) {
                 return List.of();
             } else {
-                word.append(each);
+                literal.append(character);
             }
         }
-        words.add(word.toString());
-        return words;
+        literals.add(literal.toString());
+        return literals;
     }
 
     /** Returns the number of matches. As in Go, an empty match directly after another one does not count. */
     public long forEachMatch(Pattern pattern, String text, Consumer<Matcher> action) {
-        Matcher matcher = pattern.matcher(new Metered(text));
+        Matcher matcher = pattern.matcher(new MeteredText(text));
         long count = 0;
         int end = -1;
         while (matcher.find()) {
@@ -145,11 +145,11 @@ public final class BoundedRegexCompiler {
     }
 
     /** Counts the characters that are read. Each search is linear, but those for all matches of a text can be quadratic together. */
-    private final class Metered implements CharSequence {
+    private final class MeteredText implements CharSequence {
         private final String text;
         private long reads;
 
-        Metered(String text) {
+        MeteredText(String text) {
             this.text = text;
         }
 

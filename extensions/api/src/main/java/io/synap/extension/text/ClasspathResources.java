@@ -11,11 +11,11 @@ public final class ClasspathResources {
     private ClasspathResources() {}
 
     /** Its lines end with line feeds, whatever the checkout has. */
-    public static String text(Class<?> beside, String name) {
-        try (InputStream in = Objects.requireNonNull(beside.getResourceAsStream(name), name)) {
+    public static String text(Class<?> anchor, String name) {
+        try (InputStream in = Objects.requireNonNull(anchor.getResourceAsStream(name), name)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace("\r", "");
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

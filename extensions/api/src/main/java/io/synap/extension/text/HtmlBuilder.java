@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 /** Builds HTML. Tags come only from templates, and every value is escaped. Confined to one thread. */
 public final class HtmlBuilder {
-    private static final String PLACE = "{}";
+    private static final String PLACEHOLDER = "{}";
     private static final int CODE_CHARS_MAX = 400;
 
     private final StringBuilder html = new StringBuilder();
@@ -18,9 +18,9 @@ public final class HtmlBuilder {
     public HtmlBuilder add(String template, Object... values) {
         int from = 0;
         for (Object value : values) {
-            int place = template.indexOf(PLACE, from);
-            html.append(template, from, place).append(escaped(value.toString()));
-            from = place + PLACE.length();
+            int placeholderIndex = template.indexOf(PLACEHOLDER, from);
+            html.append(template, from, placeholderIndex).append(escape(value.toString()));
+            from = placeholderIndex + PLACEHOLDER.length();
         }
         html.append(template, from, template.length());
         return this;
@@ -28,33 +28,33 @@ public final class HtmlBuilder {
 
     /** A template or a line of a log, with its variables marked. */
     public HtmlBuilder code(String text) {
-        String start = TextTruncation.cut(text, CODE_CHARS_MAX);
+        String prefix = TextTruncation.truncate(text, CODE_CHARS_MAX);
         html.append("<code>")
-                .append(escaped(start).replace("&lt;*&gt;", "<var>&lt;*&gt;</var>"))
-                .append(start.length() < text.length() ? " …" : "")
+                .append(escape(prefix).replace("&lt;*&gt;", "<var>&lt;*&gt;</var>"))
+                .append(prefix.length() < text.length() ? " …" : "")
                 .append("</code>");
         return this;
     }
 
-    private static String escaped(String text) {
+    private static String escape(String text) {
         StringBuilder safe = new StringBuilder(text.length());
         for (int i = 0; i < text.length(); i++) {
-            char each = text.charAt(i);
-            switch (each) {
+            char character = text.charAt(i);
+            switch (character) {
                 case '&' -> safe.append("&amp;");
                 case '<' -> safe.append("&lt;");
                 case '>' -> safe.append("&gt;");
                 case '"' -> safe.append("&quot;");
-                case '\n', '\r', '\t' -> safe.append(each);
-                default -> safe.append(Character.isISOControl(each) || setsDirection(each) ? '\uFFFD' : each);
+                case '\n', '\r', '\t' -> safe.append(character);
+                default -> safe.append(Character.isISOControl(character) || isBidiControl(character) ? '\uFFFD' : character);
             }
         }
         return safe.toString();
     }
 
     /** Such a character can make the text after it read backwards. */
-    private static boolean setsDirection(char each) {
-        return (each >= 0x202a && each <= 0x202e) || (each >= 0x2066 && each <= 0x2069);
+    private static boolean isBidiControl(char character) {
+        return (character >= 0x202a && character <= 0x202e) || (character >= 0x2066 && character <= 0x2069);
     }
 
     @Override

@@ -26,75 +26,75 @@ final class RegexComplexityCheck {
      *
      * @throws IllegalArgumentException if the expression ignores case and has one of them, also within a range
      */
-    static void checkCases(String regex) {
-        int next = IGNORES_CASE.matcher(regex).find() ? 0 : regex.length();
-        while (next < regex.length()) {
-            int end = Math.min(itemEnd(regex, next), regex.length());
-            String item = unescaped(regex.substring(next, end));
+    static void checkCaseFolding(String regex) {
+        int index = IGNORES_CASE.matcher(regex).find() ? 0 : regex.length();
+        while (index < regex.length()) {
+            int end = Math.min(itemEnd(regex, index), regex.length());
+            String item = unescaped(regex.substring(index, end));
             if (LETTER_WITHOUT_FOLD.matcher(item).find()
                     || RANGE_WITHOUT_FOLD.matcher(item).find()) {
                 throw new IllegalArgumentException(
                         "with (?i), a regular expression cannot have the letters U+1C80 to U+1C88 or a range that"
                                 + " includes them; use a class such as [^[:ascii:]]");
             }
-            next = end;
+            index = end;
         }
     }
 
     private static String unescaped(String item) {
         StringBuilder text = new StringBuilder();
         Matcher escape = ESCAPE.matcher(item);
-        int next = 0;
+        int index = 0;
         while (escape.find()) {
             String digits = escape.group(1);
-            text.append(item, next, escape.start())
+            text.append(item, index, escape.start())
                     .appendCodePoint(
                             digits == null
                                     ? escape.group(2).codePointAt(0)
                                     : Math.min(Integer.parseInt(digits, 16), Character.MAX_CODE_POINT));
-            next = escape.end();
+            index = escape.end();
         }
-        return text.append(item, next, item.length()).toString();
+        return text.append(item, index, item.length()).toString();
     }
 
     /** An upper estimate of the compiled size. It stops counting above the limit. */
-    static long size(String regex) {
+    static long estimateSize(String regex) {
         Deque<Long> groupStarts = new ArrayDeque<>();
         long size = 0;
-        long operand = 0;
-        int next = 0;
-        while (next < regex.length() && size <= SIZE_MAX) {
-            char each = regex.charAt(next);
-            int end = itemEnd(regex, next);
-            long added = "()|*+?^$".indexOf(each) >= 0 || regex.startsWith("\\b", next) || regex.startsWith("\\B", next)
+        long operandSize = 0;
+        int index = 0;
+        while (index < regex.length() && size <= SIZE_MAX) {
+            char character = regex.charAt(index);
+            int end = itemEnd(regex, index);
+            long added = "()|*+?^$".indexOf(character) >= 0 || regex.startsWith("\\b", index) || regex.startsWith("\\B", index)
                     ? OPERATOR_SIZE
                     : 1;
-            long tables = UNICODE_CLASS_SIZE
-                    * (regex.substring(next, Math.min(end, regex.length())).split("\\\\[pP]", -1).length - 1L);
-            added += tables;
+            long unicodeClassesSize = UNICODE_CLASS_SIZE
+                    * (regex.substring(index, Math.min(end, regex.length())).split("\\\\[pP]", -1).length - 1L);
+            added += unicodeClassesSize;
             var repetition =
-                    REPETITION.matcher(each == '{' ? regex.substring(next, Math.min(regex.length(), next + 22)) : "");
+                    REPETITION.matcher(character == '{' ? regex.substring(index, Math.min(regex.length(), index + 22)) : "");
             if (repetition.lookingAt()) {
-                long least = Long.parseLong(repetition.group(1));
+                long repeatMin = Long.parseLong(repetition.group(1));
                 String upper = repetition.group(3);
-                long most =
-                        upper == null ? least : upper.isEmpty() ? least + 1 : Math.max(least, Long.parseLong(upper));
-                added = operand * Math.max(0, most - 1) + (most - least) * OPERATOR_SIZE;
-                operand += added;
-                end = next + repetition.end();
-            } else if (each == '(' && end == next + 1) {
+                long repeatMax =
+                        upper == null ? repeatMin : upper.isEmpty() ? repeatMin + 1 : Math.max(repeatMin, Long.parseLong(upper));
+                added = operandSize * Math.max(0, repeatMax - 1) + (repeatMax - repeatMin) * OPERATOR_SIZE;
+                operandSize += added;
+                end = index + repetition.end();
+            } else if (character == '(' && end == index + 1) {
                 groupStarts.push(size);
-            } else if (each == ')' && !groupStarts.isEmpty()) {
-                operand = size + added - groupStarts.pop();
-            } else if ("(*+?".indexOf(each) >= 0 || regex.startsWith("\\Q", next)) {
+            } else if (character == ')' && !groupStarts.isEmpty()) {
+                operandSize = size + added - groupStarts.pop();
+            } else if ("(*+?".indexOf(character) >= 0 || regex.startsWith("\\Q", index)) {
                 // A repetition after flags or an empty quotation applies to what is before them.
-                added = Math.max(added, end - next);
-                operand += added;
+                added = Math.max(added, end - index);
+                operandSize += added;
             } else {
-                operand = added - tables;
+                operandSize = added - unicodeClassesSize;
             }
             size += groupStarts.size() > DEPTH_MAX ? SIZE_MAX : added;
-            next = end;
+            index = end;
         }
         return size;
     }
@@ -119,11 +119,11 @@ final class RegexComplexityCheck {
             return start + (regex.charAt(start) == '\\' ? 2 : 1);
         }
         int first = start + (regex.startsWith("[^", start) ? 2 : 1);
-        int next = first;
-        while (next < regex.length() && (next == first || regex.charAt(next) != ']')) {
-            int nameEnd = regex.startsWith("[:", next) ? regex.indexOf(":]", next) : -1;
-            next = nameEnd >= 0 ? nameEnd + 2 : next + (regex.charAt(next) == '\\' ? 2 : 1);
+        int index = first;
+        while (index < regex.length() && (index == first || regex.charAt(index) != ']')) {
+            int nameEnd = regex.startsWith("[:", index) ? regex.indexOf(":]", index) : -1;
+            index = nameEnd >= 0 ? nameEnd + 2 : index + (regex.charAt(index) == '\\' ? 2 : 1);
         }
-        return next + 1;
+        return index + 1;
     }
 }

@@ -19,15 +19,15 @@ public final class Sha256 {
     }
 
     /** The Content-Security-Policy hash source for this element text. */
-    public static String source(String text) {
+    public static String cspSource(String text) {
         return "'sha256-" + Base64.getEncoder().encodeToString(of(text.getBytes(StandardCharsets.UTF_8))) + "'";
     }
 
     private static byte[] of(byte[] bytes) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(bytes);
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("every Java has SHA-256", missing);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
         }
     }
 }

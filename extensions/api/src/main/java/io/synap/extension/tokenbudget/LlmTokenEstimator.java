@@ -6,13 +6,13 @@ package io.synap.extension.tokenbudget;
  */
 public final class LlmTokenEstimator {
     /** Costs are in tenths of a token. */
-    private static final int TOKEN = 10;
+    private static final int TOKEN_COST = 10;
 
     /** Longer runs of letters are seldom words. */
     private static final int WORD_CHARS_MAX = 10;
 
     /** For each letter from a to z, the letters that often follow it in English. */
-    private static final String[] FOLLOWERS =
+    private static final String[] COMMON_SUCCESSORS =
             ("bcdgilmnprstuvy aeilou acehklotu aeios acdelmnrstvx aefiloru aehir aeiot"
                             + " acdefglmnorstv o e adeilosuy abeimop acdegiost bcdfklmnoprstuvw aeilopru u acdeimnorsty"
                             + " acehiopstu aehiorstuy belmnprst aei aehio cp ps e")
@@ -22,22 +22,22 @@ public final class LlmTokenEstimator {
 
     public static int count(String text) {
         long cost = 0;
-        int run = 0;
+        int runIndex = 0;
         for (int i = 0; i < text.length(); i++) {
-            run = run(text, i, run);
-            cost += cost(text, i, run);
+            runIndex = runIndex(text, i, runIndex);
+            cost += cost(text, i, runIndex);
         }
-        return (int) Math.min(Integer.MAX_VALUE, Math.ceilDiv(cost, TOKEN));
+        return (int) Math.min(Integer.MAX_VALUE, Math.ceilDiv(cost, TOKEN_COST));
     }
 
     /** The longest start of a text that has at most so many tokens. It never ends between the halves of a surrogate pair. */
-    public static String start(String text, int tokensMax) {
+    public static String prefix(String text, int tokensMax) {
         long cost = 0;
-        int run = 0;
+        int runIndex = 0;
         for (int i = 0; i < text.length(); i++) {
-            run = run(text, i, run);
-            cost += cost(text, i, run);
-            if (cost > (long) tokensMax * TOKEN) {
+            runIndex = runIndex(text, i, runIndex);
+            cost += cost(text, i, runIndex);
+            if (cost > (long) tokensMax * TOKEN_COST) {
                 return text.substring(0, i > 0 && Character.isHighSurrogate(text.charAt(i - 1)) ? i - 1 : i);
             }
         }
@@ -45,62 +45,62 @@ public final class LlmTokenEstimator {
     }
 
     /** The text, or its start and a mark that says how much is missing. The mark alone has up to 12 tokens. */
-    public static String cut(String text, int tokensMax) {
-        if (start(text, tokensMax).length() == text.length()) {
+    public static String truncate(String text, int tokensMax) {
+        if (prefix(text, tokensMax).length() == text.length()) {
             return text;
         }
-        String start = start(text, tokensMax - count(mark(text.length())) - 1);
-        return start + mark(text.length() - start.length());
+        String prefix = prefix(text, tokensMax - count(truncationMarker(text.length())) - 1);
+        return prefix + truncationMarker(text.length() - prefix.length());
     }
 
-    private static String mark(int missing) {
-        return "[+" + missing + " chars]";
+    private static String truncationMarker(int omittedChars) {
+        return "[+" + omittedChars + " chars]";
     }
 
     /** This character's index within its number or word. */
-    private static int run(String text, int index, int before) {
-        char each = text.charAt(index);
-        char last = index == 0 ? 0 : text.charAt(index - 1);
-        boolean goesOn =
-                isDigit(each) ? isDigit(last) : isUpper(last) ? isLetter(each) : isLower(last) && isLower(each);
-        return goesOn ? before + 1 : 0;
+    private static int runIndex(String text, int index, int previousRunIndex) {
+        char current = text.charAt(index);
+        char previous = index == 0 ? 0 : text.charAt(index - 1);
+        boolean continuesRun =
+                isDigit(current) ? isDigit(previous) : isUpper(previous) ? isLetter(current) : isLower(previous) && isLower(current);
+        return continuesRun ? previousRunIndex + 1 : 0;
     }
 
-    private static int cost(String text, int index, int run) {
-        char each = text.charAt(index);
-        char last = index == 0 ? 0 : text.charAt(index - 1);
-        if (isDigit(each)) {
-            return run % 3 == 0 ? TOKEN : 0;
+    private static int cost(String text, int index, int runIndex) {
+        char current = text.charAt(index);
+        char previous = index == 0 ? 0 : text.charAt(index - 1);
+        if (isDigit(current)) {
+            return runIndex % 3 == 0 ? TOKEN_COST : 0;
         }
-        if (isLetter(each)) {
-            if (run == 0) {
+        if (isLetter(current)) {
+            if (runIndex == 0) {
                 // A word often has the character before it in its first token.
-                return last == ' ' ? 2 : last == '_' || last == '.' ? 6 : TOKEN;
+                return previous == ' ' ? 2 : previous == '_' || previous == '.' ? 6 : TOKEN_COST;
             }
-            boolean isCommon = FOLLOWERS[(last | 0x20) - 'a'].indexOf(each | 0x20) >= 0;
-            return !isCommon ? 8 : run >= WORD_CHARS_MAX || isUpper(each) ? 5 : 2;
+            boolean isCommon = COMMON_SUCCESSORS[(previous | 0x20) - 'a'].indexOf(current | 0x20) >= 0;
+            return !isCommon ? 8 : runIndex >= WORD_CHARS_MAX || isUpper(current) ? 5 : 2;
         }
-        if (each < 0x80) {
-            boolean isOfJson = each == '"' ? ":,{[".indexOf(last) >= 0 : last == '"' && ":,}]".indexOf(each) >= 0;
-            return isOfJson ? 1 : each == ' ' && last == ' ' ? 3 : TOKEN;
+        if (current < 0x80) {
+            boolean isJsonPunctuation = current == '"' ? ":,{[".indexOf(previous) >= 0 : previous == '"' && ":,}]".indexOf(current) >= 0;
+            return isJsonPunctuation ? 1 : current == ' ' && previous == ' ' ? 3 : TOKEN_COST;
         }
         // Each byte of UTF-8 can be a token. The small letters of Russian have tokens of their own.
-        return TOKEN * (each >= 0x430 && each < 0x450 ? 1 : each < 0x800 || Character.isSurrogate(each) ? 2 : 3);
+        return TOKEN_COST * (current >= 0x430 && current < 0x450 ? 1 : current < 0x800 || Character.isSurrogate(current) ? 2 : 3);
     }
 
-    private static boolean isDigit(char each) {
-        return each >= '0' && each <= '9';
+    private static boolean isDigit(char current) {
+        return current >= '0' && current <= '9';
     }
 
-    private static boolean isLetter(char each) {
-        return isLower(each) || isUpper(each);
+    private static boolean isLetter(char current) {
+        return isLower(current) || isUpper(current);
     }
 
-    private static boolean isLower(char each) {
-        return each >= 'a' && each <= 'z';
+    private static boolean isLower(char current) {
+        return current >= 'a' && current <= 'z';
     }
 
-    private static boolean isUpper(char each) {
-        return each >= 'A' && each <= 'Z';
+    private static boolean isUpper(char current) {
+        return current >= 'A' && current <= 'Z';
     }
 }

@@ -94,11 +94,11 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      */
     public static TokenBudget ofPage(ObjectNode result, OutputDetailLevel tier, @Nullable String next) {
         List<Row> rows = rows(result);
-        TokenBudget portion = fit(result, rows, tier, tier.tokensMax(), taken -> next);
-        if (!portion.isWhole) {
-            portion.json.remove(List.of("cursor", "more"));
+        TokenBudget page = fit(result, rows, tier, tier.tokensMax(), taken -> next);
+        if (!page.isWhole) {
+            page.json.remove(List.of("cursor", "more"));
         }
-        return portion;
+        return page;
     }
 
     /**
@@ -109,7 +109,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
      */
     public static TokenBudget ofPage(
             ObjectNode result, OutputDetailLevel tier, List<String> cursors, @Nullable String next) {
-        TokenBudget portion = fit(
+        TokenBudget page = fit(
                 result,
                 rows(result),
                 tier,
@@ -117,9 +117,9 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
                 taken -> taken == 0 || taken == cursors.size() ? next : cursors.get(taken - 1));
         if (next != null) {
             // It would count only the rest of this page.
-            portion.json.remove("omitted");
+            page.json.remove("omitted");
         }
-        return portion;
+        return page;
     }
 
     private static List<Row> rows(ObjectNode result) {
@@ -220,7 +220,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
 
     private static JsonNode cut(JsonNode value, int textTokensMax, int membersMax, int depth, int kept) {
         if (!value.isContainerNode()) {
-            String text = LlmTokenEstimator.cut(value.asText(), textTokensMax);
+            String text = LlmTokenEstimator.truncate(value.asText(), textTokensMax);
             return text.equals(value.asText()) ? value : TextNode.valueOf(text);
         }
         if (value.isEmpty()) {
@@ -239,7 +239,7 @@ public record TokenBudget(ObjectNode json, int rows, boolean isWhole) {
         value.propertyStream()
                 .limit(shown)
                 .forEach(each -> object.set(
-                        LlmTokenEstimator.cut(each.getKey(), NAME_TOKENS_MAX),
+                        LlmTokenEstimator.truncate(each.getKey(), NAME_TOKENS_MAX),
                         cut(each.getValue(), textTokensMax, membersMax, depth - 1, 0)));
         return value.size() > shown ? object.put("...", mark) : object;
     }

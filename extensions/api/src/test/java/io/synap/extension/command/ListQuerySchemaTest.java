@@ -38,12 +38,12 @@ class ListQuerySchemaTest {
 
     private static final ExtensionRequest.Caller NOBODY = new ExtensionRequest.Caller() {
         @Override
-        public boolean may(Permission right, String project) {
+        public boolean hasPermission(Permission permission, String project) {
             throw new AssertionError();
         }
 
         @Override
-        public void require(Permission right, String project) {
+        public void require(Permission permission, String project) {
             throw new AssertionError();
         }
 
@@ -60,7 +60,7 @@ class ListQuerySchemaTest {
         }
         ExtensionRequest request =
                 new ExtensionRequest(arguments, Map.of(), InputStream.nullInputStream(), NOBODY, new ExhaustedHeap());
-        return FIELDS.answer(request, rows.stream(), row -> row).json();
+        return FIELDS.query(request, rows.stream(), row -> row).json();
     }
 
     private static String ids(JsonNode answer) {
@@ -173,7 +173,7 @@ class ListQuerySchemaTest {
 
     private static final class ExhaustedHeap implements ExtensionRequest.Heap {
         @Override
-        public boolean take(long bytes) {
+        public boolean tryReserve(long bytes) {
             return false;
         }
 

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 class TextTruncationTest {
     @Test
     void aCutNeverSplitsASurrogatePair() {
-        assertThat(TextTruncation.cut("a😀b", 2)).isEqualTo("a");
-        assertThat(TextTruncation.cut("a😀b", 3)).isEqualTo("a😀");
+        assertThat(TextTruncation.truncate("a😀b", 2)).isEqualTo("a");
+        assertThat(TextTruncation.truncate("a😀b", 3)).isEqualTo("a😀");
     }
 
     @Test

@@ -61,15 +61,15 @@ class TokenBudgetTest {
                 int rows = 0;
                 String cursor = null;
                 do {
-                    TokenBudget portion = TokenBudget.of(result, tier, tier.tokensMax(), "", cursor);
-                    assertThat(LlmTokenEstimator.count(portion.json().toString()))
+                    TokenBudget page = TokenBudget.of(result, tier, tier.tokensMax(), "", cursor);
+                    assertThat(LlmTokenEstimator.count(page.json().toString()))
                             .as("seed " + seed)
                             .isLessThanOrEqualTo(tier.tokensMax());
-                    rows += portion.json().at("/data/rows").size();
-                    assertThat(portion.json().at("/omitted/rows").asInt())
+                    rows += page.json().at("/data/rows").size();
+                    assertThat(page.json().at("/omitted/rows").asInt())
                             .as("seed " + seed)
                             .isEqualTo(count - rows);
-                    cursor = portion.json().path("cursor").textValue();
+                    cursor = page.json().path("cursor").textValue();
                 } while (cursor != null);
                 assertThat(rows).as("seed " + seed).isEqualTo(count);
             }

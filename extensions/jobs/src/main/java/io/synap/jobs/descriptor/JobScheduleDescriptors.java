@@ -29,12 +29,12 @@ public final class JobScheduleDescriptors {
             integer("jitter_ms", "The longest delay that is added to a tick.").range(0, Duration.ofDays(1));
     public static final Field MISSED = string("missed", "Which missed ticks are published: skip, one or all.");
     public static final Field MISSED_MAX =
-            integer("missed_max", "With all, only so many of the latest.").range(1, 1000);
+            integer("missed_max", "With missed=all, the maximum number of missed ticks to publish; the latest are kept.").range(1, 1000);
     public static final Field LATE_MS_MAX =
             integer("late_ms_max", "A tick that is later than this is missed.").range(1000, Duration.ofDays(1));
     private static final Field NEXT_MS = integer("next_ms", "The next tick.");
     private static final Field LAST_TICK_MS = integer("last_tick_ms", "The last tick that was published.");
-    private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last tick that was given up.");
+    private static final Field LAST_MISSED_MS = integer("last_missed_ms", "The last tick that was skipped.");
     public static final Field FROM = field(
                     "from", anyOf(INTEGER, STRING), "The ticks after this time; by default the next ones.")
             .canonically("from_ms", Format.MILLIS_OR_TEXT);
@@ -75,7 +75,7 @@ public final class JobScheduleDescriptors {
                     CRON,
                     SCHEDULE_SETTINGS,
                     optional(JobTypeDescriptors.PAUSED))
-            .answers(JOB_SCHEDULE_TYPE)
+            .returns(JOB_SCHEDULE_TYPE)
             .at(CommandRoute.post("/api/v1/jobs/schedules").status(201));
     public static final CommandSpec LIST_SCHEDULES = ALL.read("jobs.list_schedules", "Lists the schedules of jobs.")
             .takes(
@@ -87,40 +87,40 @@ public final class JobScheduleDescriptors {
                             NEXT_MS,
                             JobTypeDescriptors.CREATED_MS),
                     LogCommandFields.LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
+            .returns(LogCommandFields.pageOf(JOB_SCHEDULE_TYPE, "The schedules."))
             .at(CommandRoute.get("/api/v1/jobs/schedules"));
     public static final CommandSpec GET_SCHEDULE = ALL.read("jobs.get_schedule", "Shows a schedule.")
             .takes(JobRunDescriptors.ID)
-            .answers(JOB_SCHEDULE_TYPE)
+            .returns(JOB_SCHEDULE_TYPE)
             .at(CommandRoute.get("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec UPDATE_SCHEDULE = ALL.configure(
                     "jobs.update_schedule", "Changes those settings of a schedule that are given.")
             .takes(JobRunDescriptors.ID, optional(CRON), SCHEDULE_SETTINGS, optional(JobTypeDescriptors.PAUSED))
-            .answers(CHANGED_SCHEDULE)
+            .returns(CHANGED_SCHEDULE)
             .at(CommandRoute.put("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec DELETE_SCHEDULE = ALL.configure(
                     "jobs.delete_schedule", "Deletes a schedule. Its published jobs stay.")
             .takes(JobRunDescriptors.ID)
-            .answers(JobRunDescriptors.ID, LogCommandFields.WAS_DELETED)
+            .returns(JobRunDescriptors.ID, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete("/api/v1/jobs/schedules/{id}"));
     public static final CommandSpec PAUSE_SCHEDULE = ALL.configure("jobs.pause_schedule", "Pauses a schedule.")
             .takes(JobRunDescriptors.ID)
-            .answers(CHANGED_SCHEDULE)
+            .returns(CHANGED_SCHEDULE)
             .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/pause"));
     public static final CommandSpec RESUME_SCHEDULE = ALL.configure(
                     "jobs.resume_schedule", "Continues a schedule with its next tick.")
             .takes(JobRunDescriptors.ID)
-            .answers(CHANGED_SCHEDULE)
+            .returns(CHANGED_SCHEDULE)
             .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/resume"));
     public static final CommandSpec RUN_SCHEDULE = ALL.write(
-                    "jobs.run_schedule", "Publishes the job of a schedule now, beside its ticks.")
+                    "jobs.run_schedule", "Publishes the job of a schedule now, in addition to its ticks.")
             .takes(JobRunDescriptors.ID, optional(JobRunDescriptors.CORRELATION_ID, JobRunDescriptors.CAUSATION_ID))
-            .answers(JobRunDescriptors.RUN_STATE)
+            .returns(JobRunDescriptors.RUN_STATE)
             .at(CommandRoute.post("/api/v1/jobs/schedules/{id}/run").status(202));
     public static final CommandSpec GET_TIMES = ALL.read(
                     "jobs.get_times", "Calculates the next ticks of a cron expression or a schedule.")
             .takes(optional(JobRunDescriptors.SCHEDULE, CRON, TIME_ZONE), filters(FROM), optional(COUNT))
-            .answers(array("times", JOB_TICK_TYPE, "The ticks."))
+            .returns(array("times", JOB_TICK_TYPE, "The ticks."))
             .at(CommandRoute.get("/api/v1/jobs/times"));
 
     private JobScheduleDescriptors() {}

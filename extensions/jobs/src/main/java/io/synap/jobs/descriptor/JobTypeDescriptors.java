@@ -37,7 +37,7 @@ public final class JobTypeDescriptors {
     static final Field CREATED_MS = integer("created_ms", "When it was created.");
     public static final Field PAUSED = flag("paused", "Whether the schedule, or the queue of the type, is paused.");
     public static final Field SECRET =
-            string("secret", "Signs the webhook. It is shown only when the server has made it.");
+            string("secret", "Signs the webhook. It is shown only when the server generated it.");
 
     private static final FieldSchema JOB_TYPE_TYPE = type(
             "JobType",
@@ -54,7 +54,7 @@ public final class JobTypeDescriptors {
             integer("waiting", "Jobs that wait for a worker, a delay or a retry."),
             integer("running", "Jobs that workers have received."),
             integer("completed", "Jobs that were acknowledged since the queue was created."),
-            integer("dead_letters", "Jobs that were given up."));
+            integer("dead_letters", "Jobs that were dead-lettered."));
     private static final FieldSchema JOB_SETTINGS =
             optional(DESCRIPTION, URL, SECRET, ATTEMPTS_MAX, BACKOFF_MS, TIMEOUT_MS, CONCURRENCY);
 
@@ -63,26 +63,26 @@ public final class JobTypeDescriptors {
     public static final CommandSpec CREATE_TYPE = ALL.configure(
                     "jobs.create_type", "Creates a type of job with its queue.")
             .takes(TYPE, HANDLER, JOB_SETTINGS)
-            .answers(JOB_TYPE_TYPE, optional(SECRET))
+            .returns(JOB_TYPE_TYPE, optional(SECRET))
             .at(CommandRoute.post("/api/v1/jobs").status(201));
     public static final CommandSpec LIST = ALL.read(
                     "jobs.list", "Lists the types of jobs with the statistics of their queues.")
             .takes(filters(TYPE, HANDLER, DESCRIPTION, CREATED_MS), LogCommandFields.LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(JOB_TYPE_TYPE, "The types."))
+            .returns(LogCommandFields.pageOf(JOB_TYPE_TYPE, "The types."))
             .at(CommandRoute.get("/api/v1/jobs"));
     public static final CommandSpec GET_TYPE = ALL.read("jobs.get_type", "Shows a type of job.")
             .takes(TYPE)
-            .answers(JOB_TYPE_TYPE)
+            .returns(JOB_TYPE_TYPE)
             .at(CommandRoute.get("/api/v1/jobs/{type}"));
     public static final CommandSpec UPDATE_TYPE = ALL.configure(
                     "jobs.update_type", "Changes those settings of a type of job that are given.")
             .takes(TYPE, JOB_SETTINGS)
-            .answers(JOB_TYPE_TYPE.requiring(TYPE, QUEUE))
+            .returns(JOB_TYPE_TYPE.requiring(TYPE, QUEUE))
             .at(CommandRoute.put("/api/v1/jobs/{type}"));
     public static final CommandSpec DELETE_TYPE = ALL.configure(
                     "jobs.delete_type", "Deletes a type of job with its queue and its history.")
             .takes(TYPE)
-            .answers(TYPE, LogCommandFields.WAS_DELETED)
+            .returns(TYPE, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete("/api/v1/jobs/{type}"));
 
     private JobTypeDescriptors() {}

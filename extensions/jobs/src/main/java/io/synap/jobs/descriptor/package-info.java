@@ -1,4 +1,4 @@
-/** The descriptors of the commands. The server loads them at its start, so they name no class of the implementation. */
+/** The job command descriptors. The server loads them at startup, so they reference no implementation class. */
 @NullMarked
 package io.synap.jobs.descriptor;
 

@@ -6,19 +6,19 @@ package io.synap.analysis.meaning;
  * <p>A jar in the model's folder can provide one as a service; see {@link java.util.ServiceLoader}.
  */
 public interface Encoder extends AutoCloseable {
-    /** As answers show it. */
+    /** Returns the encoder's name, as shown in responses. */
     String name();
 
-    /** The vector of a text, in a form that only this encoder reads. */
+    /** Returns the embedding vector of a text, in a format private to this encoder. */
     byte[] encode(String text);
 
-    /** Of two of its vectors: at most 1, and about 0 if the texts have nothing in common. */
-    double similarity(byte[] one, byte[] other);
+    /** Returns the similarity of two vectors from this encoder: at most 1, and about 0 for unrelated texts. */
+    double similarity(byte[] first, byte[] second);
 
-    /** Texts that are less similar have nothing in common. */
+    /** Returns the similarity threshold below which texts count as unrelated. */
     double similarityMin();
 
-    /** It waits for running calls. Later calls can fail. */
+    /** Closes the encoder after waiting for calls in flight. Later calls may fail. */
     @Override
     default void close() {}
 }

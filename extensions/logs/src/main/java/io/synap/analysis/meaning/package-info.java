@@ -1,4 +1,4 @@
-/** The service interface of embedding models. Jars of other projects name this package. */
+/** The service provider interface for embedding models. Third-party jars depend on this package name. */
 @NullMarked
 package io.synap.analysis.meaning;
 

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** The commands that explain and chat. Model output is only forwarded; nothing reads or executes it. Thread-safe. */
 public final class AssistantCommands {
     /** Where the server-sent events of an answer go. */
-    private interface Events {
+    private interface EventSink {
         void send(String type, JsonNode data) throws IOException;
     }
 
@@ -40,21 +40,21 @@ public final class AssistantCommands {
     private record ParsedRequest(AssistantQuery query, String mode, AiGateway.Options options) {}
 
     private static final int ANSWER_TOKENS = 2048;
-    private static final String EVENTS = "text/event-stream";
+    private static final String EVENT_STREAM = "text/event-stream";
     private static final String JSON = "application/json";
 
     private final LogProjectStore store;
     private final AiGateway ai;
-    private final SemanticPatternSearch meaning;
+    private final SemanticPatternSearch semanticSearch;
     private final KnowledgeSuggester knowledge;
-    private @Nullable PromptCache prompts;
+    private @Nullable PromptCache promptCache;
 
     /** Loads nothing. */
     public AssistantCommands(
-            LogProjectStore store, AiGateway ai, SemanticPatternSearch meaning, KnowledgeSuggester knowledge) {
+            LogProjectStore store, AiGateway ai, SemanticPatternSearch semanticSearch, KnowledgeSuggester knowledge) {
         this.store = store;
         this.ai = ai;
-        this.meaning = meaning;
+        this.semanticSearch = semanticSearch;
         this.knowledge = knowledge;
     }
 
@@ -63,14 +63,14 @@ public final class AssistantCommands {
                 AssistantDescriptors.EXPLAIN,
                 request -> reply(
                         request,
-                        AssistantQuery.toExplain(request),
-                        request.header("accept").contains(EVENTS)));
+                        AssistantQuery.forExplain(request),
+                        request.header("accept").contains(EVENT_STREAM)));
         handlers.add(
                 AssistantDescriptors.CHAT,
                 request -> reply(
                         request,
-                        AssistantQuery.toChat(request),
-                        request.header("accept").contains(EVENTS)
+                        AssistantQuery.forChat(request),
+                        request.header("accept").contains(EVENT_STREAM)
                                 || !request.header("accept").contains(JSON)));
     }
 
@@ -82,7 +82,7 @@ public final class AssistantCommands {
         }
         int answerTokens = (int) request.integer(AssistantDescriptors.ANSWER_TOKENS, ANSWER_TOKENS);
         ParsedRequest parsedRequest = new ParsedRequest(
-                query, mode, new AiGateway.Options(answerTokens, request.flag(FRESH), request.caller()::isGone));
+                query, mode, new AiGateway.Options(answerTokens, request.flag(FRESH), request.caller()::isDisconnected));
         if (request.flag(PREVIEW)) {
             Prepared prepared = prepare(parsedRequest);
             return ExtensionReply.of(
@@ -92,36 +92,36 @@ public final class AssistantCommands {
             return ExtensionReply.of(answer(parsedRequest, null));
         }
         return new ExtensionReply.Stream(
-                200, Map.of("Content-Type", EVENTS, "Cache-Control", "no-store"), out -> stream(parsedRequest, out));
+                200, Map.of("Content-Type", EVENT_STREAM, "Cache-Control", "no-store"), out -> stream(parsedRequest, out));
     }
 
     /** A failure before the first event is an ordinary error. */
     private void stream(ParsedRequest parsedRequest, OutputStream out) throws IOException {
         AtomicBoolean hasBegun = new AtomicBoolean();
-        Events events = (type, data) -> {
+        EventSink sink = (type, data) -> {
             hasBegun.set(true);
             out.write(("event: " + type + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
             out.flush();
         };
         try {
-            events.send("done", answer(parsedRequest, events));
-        } catch (SynapException failed) {
+            sink.send("done", answer(parsedRequest, sink));
+        } catch (SynapException e) {
             if (!hasBegun.get()) {
-                throw failed;
+                throw e;
             }
-            events.send("error", object().put("code", failed.code().name()).put("detail", failed.getMessage()));
+            sink.send("error", object().put("code", e.code().name()).put("detail", e.getMessage()));
         }
     }
 
-    private ObjectNode answer(ParsedRequest parsedRequest, @Nullable Events events) throws IOException {
+    private ObjectNode answer(ParsedRequest parsedRequest, @Nullable EventSink sink) throws IOException {
         if (parsedRequest.mode().equals("off")) {
-            return byRules(parsedRequest.query(), "", events);
+            return answerByRules(parsedRequest.query(), "", sink);
         }
         // Without a provider no prompt is made. If one is kept, the call itself finds out.
         if (parsedRequest.mode().equals("auto")
-                && !isKept(parsedRequest.query())
+                && !isPromptCached(parsedRequest.query())
                 && !ai.isAvailable(parsedRequest.query().project())) {
-            return byRules(parsedRequest.query(), withoutProvider(parsedRequest.query()), events);
+            return answerByRules(parsedRequest.query(), noProviderReason(parsedRequest.query()), sink);
         }
         Prepared prepared = prepare(parsedRequest);
         AtomicBoolean hasText = new AtomicBoolean();
@@ -131,45 +131,45 @@ public final class AssistantCommands {
                     prepared.prompt().system(),
                     List.of(AiGateway.Message.user(prepared.prompt().message())),
                     parsedRequest.options(),
-                    events == null
+                    sink == null
                             ? null
-                            : piece -> {
+                            : chunk -> {
                                 hasText.set(true);
-                                events.send("text", object().put("text", InvisibleCharacterFilter.of(piece)));
+                                sink.send("text", object().put("text", InvisibleCharacterFilter.strip(chunk)));
                             });
-            return object().put("answer", InvisibleCharacterFilter.of(answer.text()))
+            return object().put("answer", InvisibleCharacterFilter.strip(answer.text()))
                     .put("answered_by", "model")
                     .<ObjectNode>setAll(prepared.sources())
                     .setAll(SnakeCaseJson.object(answer).<ObjectNode>without("text"));
-        } catch (SynapException failed) {
-            if (parsedRequest.mode().equals("required") || !AiGateway.FAILURES.contains(failed.code())) {
-                throw failed;
+        } catch (SynapException e) {
+            if (parsedRequest.mode().equals("required") || !AiGateway.FAILURES.contains(e.code())) {
+                throw e;
             }
-            if (events != null && hasText.get()) {
-                events.send("reset", object());
+            if (sink != null && hasText.get()) {
+                sink.send("reset", object());
             }
-            String reason = failed.code() == ErrorCode.AI_NOT_CONFIGURED
-                    ? withoutProvider(parsedRequest.query())
-                    : InvisibleCharacterFilter.of(String.valueOf(failed.getMessage()));
-            return byRules(parsedRequest.query(), reason, events);
+            String reason = e.code() == ErrorCode.AI_NOT_CONFIGURED
+                    ? noProviderReason(parsedRequest.query())
+                    : InvisibleCharacterFilter.strip(String.valueOf(e.getMessage()));
+            return answerByRules(parsedRequest.query(), reason, sink);
         }
     }
 
-    private static String withoutProvider(AssistantQuery query) {
+    private static String noProviderReason(AssistantQuery query) {
         return "the project has no AI provider. Declare one in logs.ai.providers or by a key such as OPENAI_API_KEY,"
                 + " and choose it with PUT /api/v1/projects/" + query.project() + "/ai";
     }
 
     /** @param reason why no model answers; empty if the caller wants none */
-    private ObjectNode byRules(AssistantQuery query, String reason, @Nullable Events events) throws IOException {
+    private ObjectNode answerByRules(AssistantQuery query, String reason, @Nullable EventSink sink) throws IOException {
         // A budget is refused alike with and without a model.
-        var _ = AssistantPrompt.room(query, store.newRedactor());
-        AssistantEvidence evidence = new AssistantEvidenceCollector(store, meaning, knowledge, query).evidence();
+        var _ = AssistantPrompt.evidenceTokens(query, store.newRedactor());
+        AssistantEvidence evidence = new AssistantEvidenceCollector(store, semanticSearch, knowledge, query).evidence();
         String notice = "No model has answered: " + reason + ". This answer comes from rules and the knowledge base.";
         String text =
                 RuleBasedAnswer.of(query, evidence, store.newRedactor()) + (reason.isEmpty() ? "" : "\n\n" + notice);
-        if (events != null) {
-            events.send("text", object().put("text", text));
+        if (sink != null) {
+            sink.send("text", object().put("text", text));
         }
         ObjectNode json =
                 object().put("answer", text).put("answered_by", "rules").setAll(evidence.sources());
@@ -177,23 +177,23 @@ public final class AssistantCommands {
     }
 
     private Prepared prepare(ParsedRequest parsedRequest) {
-        return prompts().get(parsedRequest.query(), () -> {
-            int room = AssistantPrompt.room(parsedRequest.query(), store.newRedactor());
+        return promptCache().get(parsedRequest.query(), () -> {
+            int evidenceTokens = AssistantPrompt.evidenceTokens(parsedRequest.query(), store.newRedactor());
             AssistantEvidence evidence =
-                    new AssistantEvidenceCollector(store, meaning, knowledge, parsedRequest.query()).evidence();
+                    new AssistantEvidenceCollector(store, semanticSearch, knowledge, parsedRequest.query()).evidence();
             return new Prepared(
-                    AssistantPrompt.of(parsedRequest.query(), evidence, room, store.newRedactor()), evidence.sources());
+                    AssistantPrompt.of(parsedRequest.query(), evidence, evidenceTokens, store.newRedactor()), evidence.sources());
         });
     }
 
-    private synchronized boolean isKept(AssistantQuery query) {
-        return prompts != null && prompts.has(query);
+    private synchronized boolean isPromptCached(AssistantQuery query) {
+        return promptCache != null && promptCache.has(query);
     }
 
-    private synchronized PromptCache prompts() {
-        if (prompts == null) {
-            prompts = new PromptCache(store);
+    private synchronized PromptCache promptCache() {
+        if (promptCache == null) {
+            promptCache = new PromptCache(store);
         }
-        return prompts;
+        return promptCache;
     }
 }

@@ -56,8 +56,8 @@ record AssistantEvidence(
     List<KnowledgeSuggester.Suggestion> knowledge() {
         Set<String> ids = new HashSet<>();
         return focus.stream()
-                .flatMap(each -> each.knowledge().stream())
-                .filter(each -> ids.add(each.id()))
+                .flatMap(item -> item.knowledge().stream())
+                .filter(item -> ids.add(item.id()))
                 .toList();
     }
 
@@ -67,12 +67,12 @@ record AssistantEvidence(
                 .put("analysis", context.analysis().map(CompletedAnalysis::id).orElse(null));
         ArrayNode patterns = json.putArray("pattern_ids");
         focus.stream()
-                .map(each -> each.pattern().patternId())
+                .map(item -> item.pattern().patternId())
                 .filter(id -> !id.isEmpty())
                 .distinct()
                 .forEach(patterns::add);
         ArrayNode entries = json.putArray("knowledge_ids");
-        knowledge().forEach(each -> entries.add(each.id()));
+        knowledge().forEach(suggestion -> entries.add(suggestion.id()));
         return json;
     }
 }

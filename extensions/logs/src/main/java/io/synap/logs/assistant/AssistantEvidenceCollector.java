@@ -72,23 +72,23 @@ final class AssistantEvidenceCollector {
     private static final Pattern WHY = Pattern.compile("(?i)\\b(?:why|fail|error|problem|wrong|cause)");
 
     /** Words that questions about any subject have. */
-    private static final Pattern ASKING = Pattern.compile(
+    private static final Pattern GENERIC_WORDS = Pattern.compile(
             "(?i)\\b(?:fix|solve|check|happen(?:s|ed|ing)?|explain|summar\\w+|overview|cause[sd]?|mean|should"
                     + "|first|next|logs|log(?! (?:in|on|out)\\b)|analysis|tell|more|please|worst|important|main"
                     + "|wrong|went|going|anything|everything|start(?:ed)?|beg[aiu]n|since|earliest|often|many"
                     + "|look|errors?|warnings|problems?|issues?)\\b");
 
     private final LogProjectStore store;
-    private final SemanticPatternSearch meaning;
+    private final SemanticPatternSearch semanticSearch;
     private final KnowledgeSuggester knowledge;
     private final AssistantQuery query;
     private final AnalysisPromptContext context;
     private final PatternClassifier classifier;
 
     AssistantEvidenceCollector(
-            LogProjectStore store, SemanticPatternSearch meaning, KnowledgeSuggester knowledge, AssistantQuery query) {
+            LogProjectStore store, SemanticPatternSearch semanticSearch, KnowledgeSuggester knowledge, AssistantQuery query) {
         this.store = store;
-        this.meaning = meaning;
+        this.semanticSearch = semanticSearch;
         this.knowledge = knowledge;
         this.query = query;
         context = AnalysisPromptContext.of(store, query.project(), query.analysis());
@@ -97,24 +97,24 @@ final class AssistantEvidenceCollector {
 
     AssistantEvidence evidence() {
         if (query.isNarrow()) {
-            TopPattern one = query.text().isEmpty() && query.analysis().isEmpty()
-                    ? stored(query.patternId())
-                    : query.text().isEmpty() ? pattern(query.patternId()) : pasted();
-            return about(List.of(one), "", AssistantEvidence.Choice.ASKED);
+            TopPattern focusPattern = query.text().isEmpty() && query.analysis().isEmpty()
+                    ? storedPattern(query.patternId())
+                    : query.text().isEmpty() ? pattern(query.patternId()) : pastedPattern();
+            return evidenceAbout(List.of(focusPattern), "", AssistantEvidence.Choice.ASKED);
         }
         // A question such as "how do I fix it?" has the subject of an earlier one.
         return query.messages().reversed().stream()
                 .filter(AiGateway.Message::fromUser)
                 .limit(QUESTIONS_MAX)
-                .flatMap(each ->
-                        fitting(TextTruncation.cut(InvisibleCharacterFilter.of(each.text()), SEARCH_CHARS_MAX))
+                .flatMap(message ->
+                        evidenceForQuestion(TextTruncation.truncate(InvisibleCharacterFilter.strip(message.text()), SEARCH_CHARS_MAX))
                                 .stream())
                 .findFirst()
                 .orElseGet(() -> overview(AssistantEvidence.Choice.ASKED));
     }
 
     /** Empty if the question names no subject. */
-    private Optional<AssistantEvidence> fitting(String question) {
+    private Optional<AssistantEvidence> evidenceForQuestion(String question) {
         List<String> ids = PATTERN_ID
                 .matcher(question)
                 .results()
@@ -123,73 +123,73 @@ final class AssistantEvidenceCollector {
                 .limit(MATCHES_MAX)
                 .toList();
         if (!ids.isEmpty()) {
-            return Optional.of(about(ids.stream().map(this::pattern).toList(), "", AssistantEvidence.Choice.ASKED));
+            return Optional.of(evidenceAbout(ids.stream().map(this::pattern).toList(), "", AssistantEvidence.Choice.ASKED));
         }
         String subject = question;
-        for (Pattern words : List.of(FREQUENT, HEALTH, ASKING, UNUSUAL, RELATED)) {
+        for (Pattern words : List.of(FREQUENT, HEALTH, GENERIC_WORDS, UNUSUAL, RELATED)) {
             subject = words.matcher(subject).replaceAll(" ");
         }
-        LogMessageTerms wording = new LogMessageTerms(subject);
-        List<TopPattern> patterns = wording.plain().isEmpty() ? List.of() : search(subject, wording, question);
-        if (patterns.stream().allMatch(each -> each.category() == LogErrorCategory.NONE)
+        LogMessageTerms terms = new LogMessageTerms(subject);
+        List<TopPattern> patterns = terms.plain().isEmpty() ? List.of() : search(subject, terms, question);
+        if (patterns.stream().allMatch(candidate -> candidate.category() == LogErrorCategory.NONE)
                 && HEALTH.matcher(question).find()) {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
-        if (wording.size() == 0 && FREQUENT.matcher(question).find()) {
+        if (terms.size() == 0 && FREQUENT.matcher(question).find()) {
             return Optional.of(ordered(
-                    Comparator.comparingLong(each -> -each.problems()), AssistantEvidence.Choice.MOST_FREQUENT));
+                    Comparator.comparingLong(candidate -> -candidate.problems()), AssistantEvidence.Choice.MOST_FREQUENT));
         }
-        if (wording.size() == 0 && BEGINNING.matcher(question).find()) {
+        if (terms.size() == 0 && BEGINNING.matcher(question).find()) {
             return Optional.of(
                     ordered(Comparator.comparingLong(TopPattern::firstMs), AssistantEvidence.Choice.EARLIEST));
         }
-        if (wording.size() == 0
+        if (terms.size() == 0
                 && CAUSE.matcher(question).find()
                 && !context.incident().isEmpty()) {
             return Optional.of(overview(AssistantEvidence.Choice.ASKED));
         }
-        boolean isLoose = !patterns.isEmpty() && patterns.stream().noneMatch(each -> hasMost(wording, each));
-        AssistantEvidence found =
-                about(patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
-        if (Stream.of(found.focus(), found.anomalies(), found.correlations(), found.bottlenecks())
+        boolean isLoose = !patterns.isEmpty() && patterns.stream().noneMatch(candidate -> containsMostWords(terms, candidate));
+        AssistantEvidence evidence =
+                evidenceAbout(patterns, question, isLoose ? AssistantEvidence.Choice.LOOSE : AssistantEvidence.Choice.FITTING);
+        if (Stream.of(evidence.focus(), evidence.anomalies(), evidence.correlations(), evidence.bottlenecks())
                 .allMatch(List::isEmpty)) {
-            boolean asks = wording.size() > 0
+            boolean asks = terms.size() > 0
                     || UNUSUAL.matcher(question).find()
                     || RELATED.matcher(question).find();
             return asks ? Optional.of(overview(AssistantEvidence.Choice.NOTHING_FITS)) : Optional.empty();
         }
-        return Optional.of(found);
+        return Optional.of(evidence);
     }
 
-    private static boolean hasMost(LogMessageTerms question, TopPattern pattern) {
-        return question.foundIn(new LogMessageTerms(TextTruncation.cut(pattern.template(), SEARCH_CHARS_MAX)))
+    private static boolean containsMostWords(LogMessageTerms question, TopPattern pattern) {
+        return question.overlapWith(new LogMessageTerms(TextTruncation.truncate(pattern.template(), SEARCH_CHARS_MAX)))
                         .similar()
                 >= WORDS_SHARE_MIN;
     }
 
-    private List<TopPattern> search(String subject, LogMessageTerms wording, String question) {
+    private List<TopPattern> search(String subject, LogMessageTerms terms, String question) {
         List<SemanticPatternSearch.Match> matches = context.analysis()
                 .map(analysis ->
-                        meaning.among(query.project(), summaries(analysis), subject, SemanticPatternSearch.LIMIT_MAX))
-                .orElseGet(() -> meaning.find(query.project(), subject, SemanticPatternSearch.LIMIT_MAX))
+                        semanticSearch.findAmong(query.project(), summaries(analysis), subject, SemanticPatternSearch.LIMIT_MAX))
+                .orElseGet(() -> semanticSearch.find(query.project(), subject, SemanticPatternSearch.LIMIT_MAX))
                 .matches();
-        double least = matches.isEmpty()
+        double similarityMin = matches.isEmpty()
                 ? 0
                 : SIMILARITY_SHARE_MIN * matches.getFirst().similarity();
         // A failed login has most words of a question about a successful one.
         boolean wantsSuccess =
                 SUCCESS.matcher(question).find() && !WHY.matcher(question).find();
         // Among good matches, errors come first; unless the question is about something else, which another one has.
-        Comparator<TopPattern> errors = Comparator.comparing(each -> each.category() == LogErrorCategory.NONE);
+        Comparator<TopPattern> errorsFirst = Comparator.comparing(candidate -> candidate.category() == LogErrorCategory.NONE);
         Comparator<TopPattern> order = WHY.matcher(question).find()
-                ? errors
-                : Comparator.comparing((TopPattern each) -> !hasMost(wording, each))
-                        .thenComparing(errors);
+                ? errorsFirst
+                : Comparator.comparing((TopPattern candidate) -> !containsMostWords(terms, candidate))
+                        .thenComparing(errorsFirst);
         return matches.stream()
-                .filter(each -> each.similarity() >= least)
+                .filter(candidate -> candidate.similarity() >= similarityMin)
                 .limit(wantsSuccess ? CANDIDATES_MAX : 2L * MATCHES_MAX)
-                .map(each -> pattern(each.id()))
-                .filter(each -> !wantsSuccess || each.category() == LogErrorCategory.NONE)
+                .map(candidate -> pattern(candidate.id()))
+                .filter(candidate -> !wantsSuccess || candidate.category() == LogErrorCategory.NONE)
                 .sorted(order)
                 .limit(MATCHES_MAX)
                 .toList();
@@ -198,10 +198,10 @@ final class AssistantEvidenceCollector {
     private List<PatternSummary> summaries(CompletedAnalysis analysis) {
         return Stream.concat(
                         analysis.report().patterns().stream()
-                                .map(each -> summary(
-                                        each.patternId(), each.template(), each.count(), LogEntryLevel.UNKNOWN)),
-                        analysis.inventory(store).patterns().stream()
-                                .map(each -> summary(each.id(), each.template(), each.count(), LogEntryLevel.UNKNOWN)))
+                                .map(candidate -> summary(
+                                        candidate.patternId(), candidate.template(), candidate.count(), LogEntryLevel.UNKNOWN)),
+                        analysis.comparisonInput(store).patterns().stream()
+                                .map(candidate -> summary(candidate.id(), candidate.template(), candidate.count(), LogEntryLevel.UNKNOWN)))
                 .distinct()
                 .toList();
     }
@@ -214,13 +214,13 @@ final class AssistantEvidenceCollector {
     private AssistantEvidence ordered(Comparator<TopPattern> order, AssistantEvidence.Choice choice) {
         List<TopPattern> first =
                 context.problems().stream().sorted(order).limit(PROBLEMS_MAX).toList();
-        return about(first, "", first.isEmpty() ? AssistantEvidence.Choice.ASKED : choice);
+        return evidenceAbout(first, "", first.isEmpty() ? AssistantEvidence.Choice.ASKED : choice);
     }
 
     private AssistantEvidence overview(AssistantEvidence.Choice choice) {
         List<TopPattern> problems = context.problems();
         // A flood of warnings says as much as a further single error.
-        Stream<TopPattern> frequent = problems.stream().sorted(Comparator.comparingLong(each -> -each.problems()));
+        Stream<TopPattern> frequent = problems.stream().sorted(Comparator.comparingLong(candidate -> -candidate.problems()));
         List<TopPattern> worst = Stream.concat(problems.stream().limit(SEVERE_MAX), frequent)
                 .distinct()
                 .limit(PROBLEMS_MAX)
@@ -228,19 +228,19 @@ final class AssistantEvidenceCollector {
         List<AnomalyFinding> incident =
                 context.incident().stream().limit(PROBLEMS_MAX).toList();
         if (incident.isEmpty()) {
-            return about(worst, null, choice);
+            return evidenceAbout(worst, null, choice);
         }
         Stream<AssistantEvidence.Item> others = worst.stream()
                 .filter(pattern -> incident.stream()
-                        .noneMatch(each -> pattern.patternId().equals(each.patternId())
-                                || each.relatedPatternIds().contains(pattern.patternId())))
-                .map(each -> withKnowledge(each, null));
+                        .noneMatch(candidate -> pattern.patternId().equals(candidate.patternId())
+                                || candidate.relatedPatternIds().contains(pattern.patternId())))
+                .map(candidate -> withKnowledge(candidate, null));
         return new AssistantEvidence(
                 context,
-                Stream.concat(incident.stream().map(each -> withKnowledge(pattern(each), each)), others)
+                Stream.concat(incident.stream().map(candidate -> withKnowledge(pattern(candidate), candidate)), others)
                         .limit(PROBLEMS_MAX)
                         .toList(),
-                findings(AnalysisReport::anomalies, false, each -> !incident.contains(each)),
+                findings(AnalysisReport::anomalies, false, candidate -> !incident.contains(candidate)),
                 findings(AnalysisReport::correlations, true, _ -> true),
                 findings(AnalysisReport::bottlenecks, true, _ -> true),
                 choice);
@@ -251,7 +251,7 @@ final class AssistantEvidenceCollector {
      *
      * @param question can ask for further findings; null asks for all kinds
      */
-    private AssistantEvidence about(
+    private AssistantEvidence evidenceAbout(
             List<TopPattern> patterns, @Nullable String question, AssistantEvidence.Choice choice) {
         List<String> ids =
                 patterns.stream().map(TopPattern::patternId).collect(Collectors.toCollection(ArrayList::new));
@@ -259,27 +259,27 @@ final class AssistantEvidenceCollector {
                 words -> question == null || words.matcher(question).find();
         return new AssistantEvidence(
                 context,
-                patterns.stream().map(each -> withKnowledge(each, null)).toList(),
-                findings(AnalysisReport::anomalies, asks.test(UNUSUAL), each -> ids.contains(each.patternId())),
+                patterns.stream().map(item -> withKnowledge(item, null)).toList(),
+                findings(AnalysisReport::anomalies, asks.test(UNUSUAL), item -> ids.contains(item.patternId())),
                 findings(
                         AnalysisReport::correlations,
                         asks.test(RELATED),
-                        each -> ids.contains(each.first().patternId())
-                                || ids.contains(each.second().patternId())),
-                findings(AnalysisReport::bottlenecks, asks.test(SLOW), each -> ids.contains(each.patternId())),
+                        item -> ids.contains(item.first().patternId())
+                                || ids.contains(item.second().patternId())),
+                findings(AnalysisReport::bottlenecks, asks.test(SLOW), item -> ids.contains(item.patternId())),
                 choice);
     }
 
-    private <T> List<T> findings(Function<AnalysisReport, List<T>> kind, boolean all, Predicate<T> fits) {
+    private <T> List<T> findings(Function<AnalysisReport, List<T>> kind, boolean includeAll, Predicate<T> isRelevant) {
         return context.analysis().stream()
-                .flatMap(each -> kind.apply(each.report()).stream())
-                .filter(each -> all || fits.test(each))
+                .flatMap(candidate -> kind.apply(candidate.report()).stream())
+                .filter(candidate -> includeAll || isRelevant.test(candidate))
                 .limit(FINDINGS_MAX)
                 .toList();
     }
 
     private AssistantEvidence.Item withKnowledge(TopPattern pattern, @Nullable AnomalyFinding finding) {
-        String text = TextTruncation.cut(
+        String text = TextTruncation.truncate(
                 pattern.example().isBlank() ? pattern.template() : pattern.example(), SEARCH_CHARS_MAX);
         return new AssistantEvidence.Item(
                 pattern,
@@ -306,37 +306,37 @@ final class AssistantEvidenceCollector {
     private TopPattern pattern(String id) {
         return context.analysis()
                 .flatMap(analysis -> analysis.report().patterns().stream()
-                        .filter(each -> each.patternId().equals(id))
+                        .filter(candidate -> candidate.patternId().equals(id))
                         .findFirst()
-                        .or(() -> analysis.inventory(store).patterns().stream()
-                                .filter(each -> each.id().equals(id))
+                        .or(() -> analysis.comparisonInput(store).patterns().stream()
+                                .filter(candidate -> candidate.id().equals(id))
                                 .findFirst()
-                                .map(this::rare)))
-                .orElseGet(() -> stored(id));
+                                .map(this::rarePattern)))
+                .orElseGet(() -> storedPattern(id));
     }
 
-    private TopPattern stored(String id) {
+    private TopPattern storedPattern(String id) {
         return AnalysisPromptContext.classified(
-                new StoredPatternReader(store.rooms(query.project())).sampled(id), classifier);
+                new StoredPatternReader(store.rooms(query.project())).getWithExample(id), classifier);
     }
 
     /** The analysis has kept only its template, its count and its category. */
-    private TopPattern rare(AnalysisComparisonInput.Item item) {
+    private TopPattern rarePattern(AnalysisComparisonInput.Item item) {
         LogEntryLevel level =
                 item.category().equals(LogErrorCategory.NONE.text()) ? LogEntryLevel.DEBUG : LogEntryLevel.WARN;
-        PatternClassification found = classifier.classify(item.template(), level.text(), "");
+        PatternClassification classification = classifier.classify(item.template(), level.text(), "");
         return AnalysisPromptContext.classified(
-                summary(item.id(), item.template(), item.count(), LogEntryLevel.UNKNOWN), "", found);
+                summary(item.id(), item.template(), item.count(), LogEntryLevel.UNKNOWN), "", classification);
     }
 
-    private TopPattern pasted() {
-        String text = InvisibleCharacterFilter.of(query.text()).strip();
+    private TopPattern pastedPattern() {
+        String text = InvisibleCharacterFilter.strip(query.text()).strip();
         ParsedLogEntry entry = new LogStreamParser("")
                 .parse(text.lines().map(RawLogLine::of).toList(), ZoneOffset.UTC, store.nowMillis())
                 .getFirst();
         // The message is a part of the text, and can lack the name that marks a secret; so only the text is shown.
         String message = entry.message().lines().findFirst().orElse("");
-        PatternClassification found = classifier.classify(message, entry.level().text(), text);
-        return AnalysisPromptContext.classified(summary("", "", 1, entry.level()), text, found);
+        PatternClassification classification = classifier.classify(message, entry.level().text(), text);
+        return AnalysisPromptContext.classified(summary("", "", 1, entry.level()), text, classification);
     }
 }

@@ -56,66 +56,66 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
      *
      * @throws SynapException INVALID_ARGUMENT if they are too few
      */
-    static int room(AssistantQuery query, TextRedactor redaction) {
-        int fixed = SYSTEM_TOKENS + LlmTokenEstimator.count(task(query, redaction)) + FRAME_TOKENS;
-        int least = fixed + FOCUS_TOKENS_MIN + (query.isNarrow() ? 0 : TokenBudget.BUDGET_MIN);
-        if (query.budget() < least) {
-            throw ExtensionRequest.invalid("the budget is too small: this prompt needs at least " + least + " tokens");
+    static int evidenceTokens(AssistantQuery query, TextRedactor redactor) {
+        int fixed = SYSTEM_TOKENS + LlmTokenEstimator.count(task(query, redactor)) + FRAME_TOKENS;
+        int budgetMin = fixed + FOCUS_TOKENS_MIN + (query.isNarrow() ? 0 : TokenBudget.BUDGET_MIN);
+        if (query.budget() < budgetMin) {
+            throw ExtensionRequest.invalid("the budget is too small: this prompt needs at least " + budgetMin + " tokens");
         }
         return query.budget() - fixed;
     }
 
-    private static String task(AssistantQuery query, TextRedactor redaction) {
+    private static String task(AssistantQuery query, TextRedactor redactor) {
         if (query.messages().isEmpty()) {
             return query.isNarrow() ? PATTERN : ANALYSIS;
         }
-        return CHAT + "\n" + harmless(redaction.apply(query.question()));
+        return CHAT + "\n" + escapeControlTokens(redactor.apply(query.question()));
     }
 
-    /** @param room from {@link #room} */
-    static AssistantPrompt of(AssistantQuery query, AssistantEvidence evidence, int room, TextRedactor redaction) {
-        Data data = new Data(room, redaction);
+    /** @param evidenceTokens from {@link #evidenceTokens} */
+    static AssistantPrompt of(AssistantQuery query, AssistantEvidence evidence, int evidenceTokens, TextRedactor redactor) {
+        DataBlock data = new DataBlock(evidenceTokens, redactor);
         if (!query.isNarrow()) {
             // It comes first, so that its placeholders stay the same throughout a chat.
-            data.put("analysis", evidence.context().within(Math.max(TokenBudget.BUDGET_MIN, room / 2), redaction));
+            data.put("analysis", evidence.context().within(Math.max(TokenBudget.BUDGET_MIN, evidenceTokens / 2), redactor));
         }
         // The question can have grown since it was counted, by secrets that only the analysis marks.
-        String task = task(query, redaction);
+        String task = task(query, redactor);
         List<AiGateway.Message> earlier = query.messages().isEmpty()
                 ? List.of()
                 : query.messages().subList(0, query.messages().size() - 1);
-        data.left -= Math.max(0, SYSTEM_TOKENS + LlmTokenEstimator.count(task) + FRAME_TOKENS + room - query.budget());
+        data.remainingTokens -= Math.max(0, SYSTEM_TOKENS + LlmTokenEstimator.count(task) + FRAME_TOKENS + evidenceTokens - query.budget());
         boolean isLive = evidence.context().analysis().isEmpty()
                 || (query.isNarrow() && query.analysis().isEmpty());
-        data.add("focus", evidence.focus(), earlier.isEmpty() ? 2 : 3, each -> focus(each.pattern(), isLive));
+        data.add("focus", evidence.focus(), earlier.isEmpty() ? 2 : 3, item -> focus(item.pattern(), isLive));
         data.add(
                 "earlier_messages",
                 earlier.reversed(),
                 2,
-                each -> object().put("role", each.fromUser() ? "user" : "assistant")
-                        .put("content", each.text()));
+                item -> object().put("role", item.fromUser() ? "user" : "assistant")
+                        .put("content", item.text()));
         data.reverse("earlier_messages");
         data.add(
                 "knowledge",
                 evidence.knowledge(),
                 1,
-                each -> SnakeCaseJson.object(each).retain("title", "cause", "solution", "links"));
+                item -> SnakeCaseJson.object(item).retain("title", "cause", "solution", "links"));
         if (query.isNarrow()) {
-            data.add("anomalies", evidence.anomalies(), 1, each -> object().put("explanation", each.explanation()));
+            data.add("anomalies", evidence.anomalies(), 1, item -> object().put("explanation", item.explanation()));
             data.add(
                     "correlations",
                     evidence.correlations(),
                     1,
-                    each -> object().put("first", each.first().template())
-                            .put("second", each.second().template())
-                            .put("explanation", each.explanation()));
+                    item -> object().put("first", item.first().template())
+                            .put("second", item.second().template())
+                            .put("explanation", item.explanation()));
         }
-        String line = harmless(data.json.toString());
-        String code =
+        String line = escapeControlTokens(data.json.toString());
+        String hash =
                 UUID.nameUUIDFromBytes(line.getBytes(StandardCharsets.UTF_8)).toString();
-        String message = "BEGIN DATA " + code + "\n" + line + "\nEND DATA " + code + "\n\n" + task;
+        String message = "BEGIN DATA " + hash + "\n" + line + "\nEND DATA " + hash + "\n\n" + task;
         return new AssistantPrompt(
-                SYSTEM, message, SYSTEM_TOKENS + LlmTokenEstimator.count(message), redaction.counts());
+                SYSTEM, message, SYSTEM_TOKENS + LlmTokenEstimator.count(message), redactor.counts());
     }
 
     /** The count of a pattern that can still grow is rounded, so that a further record does not miss the cache. */
@@ -131,49 +131,49 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
                 : json.put("count", pattern.count());
     }
 
-    private static String harmless(String text) {
+    private static String escapeControlTokens(String text) {
         return CONTROL.matcher(text).replaceAll("($1$2)");
     }
 
     /** The block while it is filled. Confined to one thread. */
-    private static final class Data {
+    private static final class DataBlock {
 
         /** Below this, a cut text is of no use. */
         private static final int TEXT_TOKENS_MIN = 20;
 
         private final ObjectNode json = object();
-        private final TextRedactor redaction;
-        private int left;
+        private final TextRedactor redactor;
+        private int remainingTokens;
 
-        Data(int room, TextRedactor redaction) {
-            this.left = room;
-            this.redaction = redaction;
+        DataBlock(int evidenceTokens, TextRedactor redactor) {
+            this.remainingTokens = evidenceTokens;
+            this.redactor = redactor;
         }
 
         void put(String name, JsonNode redacted) {
             json.set(name, redacted);
-            left -= LlmTokenEstimator.count(redacted.toString());
+            remainingTokens -= LlmTokenEstimator.count(redacted.toString());
         }
 
         /** Adds the first items that fit into a part of what is left, and says how many do not. */
-        <T> void add(String name, List<T> items, int parts, Function<T, ObjectNode> view) {
-            int share = Math.max(left / parts, Math.min(left, FOCUS_TOKENS_MIN));
+        <T> void add(String name, List<T> items, int divisor, Function<T, ObjectNode> view) {
+            int sectionTokens = Math.max(remainingTokens / divisor, Math.min(remainingTokens, FOCUS_TOKENS_MIN));
             for (int i = 0; i < items.size(); i++) {
-                JsonNode whole = redaction.apply(view.apply(items.get(i)));
-                JsonNode row = whole;
-                int rowTokens = i == items.size() - 1 ? share : Math.max(share / 2, Math.min(share, FOCUS_TOKENS_MIN));
+                JsonNode untruncated = redactor.apply(view.apply(items.get(i)));
+                JsonNode row = untruncated;
+                int rowTokens = i == items.size() - 1 ? sectionTokens : Math.max(sectionTokens / 2, Math.min(sectionTokens, FOCUS_TOKENS_MIN));
                 int textTokens = rowTokens;
                 while (cost(row) > rowTokens && textTokens >= TEXT_TOKENS_MIN) {
                     textTokens = textTokens * 2 / 3;
-                    row = cut(whole, textTokens);
+                    row = cut(untruncated, textTokens);
                 }
-                if (cost(row) > share) {
+                if (cost(row) > sectionTokens) {
                     json.withObjectProperty("omitted").put(name, items.size() - i);
                     return;
                 }
                 json.withArrayProperty(name).add(row);
-                share -= cost(row);
-                left -= cost(row);
+                sectionTokens -= cost(row);
+                remainingTokens -= cost(row);
             }
         }
 
@@ -191,7 +191,7 @@ record AssistantPrompt(String system, String message, int tokens, Map<String, In
             ObjectNode copy = object();
             row.forEachEntry((name, value) -> copy.set(
                     name,
-                    value.isTextual() ? TextNode.valueOf(LlmTokenEstimator.cut(value.textValue(), tokensMax)) : value));
+                    value.isTextual() ? TextNode.valueOf(LlmTokenEstimator.truncate(value.textValue(), tokensMax)) : value));
             return copy;
         }
     }

@@ -24,37 +24,37 @@ import java.util.List;
 record AssistantQuery(
         String project, String analysis, String patternId, String text, List<AiGateway.Message> messages, int budget) {
 
-    private static final int BUDGET = 4000;
+    private static final int DEFAULT_BUDGET = 4000;
     private static final int BUDGET_MAX = 32_000;
     private static final int TEXT_CHARS_MAX = 16_000;
     private static final int MESSAGES_MAX = 100;
     private static final int CHAT_CHARS_MAX = 200_000;
 
-    static AssistantQuery toExplain(ExtensionRequest request) {
+    static AssistantQuery forExplain(ExtensionRequest request) {
         if (request.has(PATTERN_ID) && request.has(TEXT)) {
             throw ExtensionRequest.invalid("give either pattern_id or text");
         }
-        return of(request, request.has(TEXT) ? checked("text", request.text(TEXT)) : "", List.of());
+        return of(request, request.has(TEXT) ? checkLength("text", request.text(TEXT)) : "", List.of());
     }
 
-    static AssistantQuery toChat(ExtensionRequest request) {
-        JsonNode given = request.json(MESSAGES);
+    static AssistantQuery forChat(ExtensionRequest request) {
+        JsonNode messagesJson = request.json(MESSAGES);
         List<AiGateway.Message> messages = new ArrayList<>();
-        if (request.has(MESSAGES) && (!given.isArray() || given.size() > MESSAGES_MAX)) {
+        if (request.has(MESSAGES) && (!messagesJson.isArray() || messagesJson.size() > MESSAGES_MAX)) {
             throw ExtensionRequest.invalid(
                     "messages must be an array of at most " + MESSAGES_MAX + "; leave out the oldest");
         }
-        for (JsonNode each : given) {
-            String role = each.path("role").asText();
+        for (JsonNode message : messagesJson) {
+            String role = message.path("role").asText();
             if (!List.of("user", "assistant").contains(role)
-                    || !each.path("content").isTextual()) {
+                    || !message.path("content").isTextual()) {
                 throw ExtensionRequest.invalid(
                         "a message has a role, which is user or assistant, and a string as its content");
             }
             messages.add(new AiGateway.Message(
-                    role.equals("user"), each.path("content").textValue()));
+                    role.equals("user"), message.path("content").textValue()));
         }
-        if (messages.stream().mapToLong(each -> each.text().length()).sum() > CHAT_CHARS_MAX) {
+        if (messages.stream().mapToLong(message -> message.text().length()).sum() > CHAT_CHARS_MAX) {
             throw ExtensionRequest.invalid(
                     "messages have at most " + CHAT_CHARS_MAX + " characters; leave out the oldest");
         }
@@ -65,19 +65,19 @@ record AssistantQuery(
             throw ExtensionRequest.invalid(
                     "the question is missing; send it as message, or as the last of messages with the role user");
         }
-        var _ = checked("the question", messages.getLast().text());
+        var _ = checkLength("the question", messages.getLast().text());
         return of(request, "", List.copyOf(messages));
     }
 
     private static AssistantQuery of(ExtensionRequest request, String text, List<AiGateway.Message> messages) {
         return new AssistantQuery(
                 request.project(), request.text(ANALYSIS, ""), request.text(PATTERN_ID, ""), text, messages, (int)
-                        request.integer(AssistantDescriptors.BUDGET, BUDGET, 0, BUDGET_MAX));
+                        request.integer(AssistantDescriptors.BUDGET, DEFAULT_BUDGET, 0, BUDGET_MAX));
     }
 
-    private static String checked(String what, String text) {
-        if (text.length() > TEXT_CHARS_MAX || InvisibleCharacterFilter.of(text).isBlank()) {
-            throw ExtensionRequest.invalid(what + " must have 1 to " + TEXT_CHARS_MAX + " characters");
+    private static String checkLength(String fieldName, String text) {
+        if (text.length() > TEXT_CHARS_MAX || InvisibleCharacterFilter.strip(text).isBlank()) {
+            throw ExtensionRequest.invalid(fieldName + " must have 1 to " + TEXT_CHARS_MAX + " characters");
         }
         return text;
     }

@@ -25,12 +25,12 @@ final class PromptCache {
     private static final Duration AGE_MAX = Duration.ofMinutes(1);
 
     private final LogProjectStore store;
-    private final Cache<AssistantQuery, CacheEntry> all = Caffeine.newBuilder()
+    private final Cache<AssistantQuery, CacheEntry> cache = Caffeine.newBuilder()
             .executor(Runnable::run)
             .expireAfterWrite(AGE_MAX)
             .maximumWeight(CHARS_MAX)
-            .weigher((AssistantQuery query, CacheEntry kept) -> query.toString().length()
-                    + kept.prepared().prompt().message().length())
+            .weigher((AssistantQuery query, CacheEntry cached) -> query.toString().length()
+                    + cached.prepared().prompt().message().length())
             .build();
 
     PromptCache(LogProjectStore store) {
@@ -38,24 +38,24 @@ final class PromptCache {
     }
 
     boolean has(AssistantQuery query) {
-        return all.getIfPresent(query) != null;
+        return cache.getIfPresent(query) != null;
     }
 
-    Prepared get(AssistantQuery query, Supplier<Prepared> maker) {
+    Prepared get(AssistantQuery query, Supplier<Prepared> builder) {
         LogProjectRooms rooms = store.rooms(query.project());
         List<String> versions = Stream.of(rooms.analyses(), rooms.classes(), rooms.room(LogProjectRooms.KNOWLEDGE))
                 .map(PromptCache::version)
                 .toList();
         String state = version(rooms.state());
-        CacheEntry kept = all.getIfPresent(query);
-        if (kept == null
-                || !kept.versions().equals(versions)
-                || (isLive(query, kept.prepared()) && !kept.state().equals(state))) {
+        CacheEntry cached = cache.getIfPresent(query);
+        if (cached == null
+                || !cached.versions().equals(versions)
+                || (isLive(query, cached.prepared()) && !cached.state().equals(state))) {
             // A prompt is made outside of the cache, whose lock would hold up others.
-            kept = new CacheEntry(maker.get(), versions, state);
-            all.put(query, kept);
+            cached = new CacheEntry(builder.get(), versions, state);
+            cache.put(query, cached);
         }
-        return kept.prepared();
+        return cached.prepared();
     }
 
     /** Whether further records change the prompt. They do not change an analysis. */

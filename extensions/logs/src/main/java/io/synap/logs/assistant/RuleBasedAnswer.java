@@ -32,60 +32,60 @@ final class RuleBasedAnswer {
             Pattern.compile("(?i)\\b(?:how many|who|which (?:ip|address|user|host)\\w*)\\b");
 
     private final AssistantEvidence evidence;
-    private final TextRedactor redaction;
+    private final TextRedactor redactor;
     private final StringBuilder text = new StringBuilder();
     /** The advice already given, with its pattern's number. */
-    private final Map<Object, Integer> said = new HashMap<>();
+    private final Map<Object, Integer> alreadyPrinted = new HashMap<>();
 
-    private RuleBasedAnswer(AssistantEvidence evidence, TextRedactor redaction) {
+    private RuleBasedAnswer(AssistantEvidence evidence, TextRedactor redactor) {
         this.evidence = evidence;
-        this.redaction = redaction;
+        this.redactor = redactor;
     }
 
-    static String of(AssistantQuery query, AssistantEvidence evidence, TextRedactor redaction) {
-        RuleBasedAnswer briefing = new RuleBasedAnswer(evidence, redaction);
-        evidence.focus().forEach(each -> redaction.learn(each.pattern().example()));
+    static String of(AssistantQuery query, AssistantEvidence evidence, TextRedactor redactor) {
+        RuleBasedAnswer answer = new RuleBasedAnswer(evidence, redactor);
+        evidence.focus().forEach(item -> redactor.learn(item.pattern().example()));
         if (!query.isNarrow()) {
-            briefing.onset();
-            briefing.summary();
+            answer.appendIncidents();
+            answer.appendSummary();
         }
         for (int i = 0; i < evidence.focus().size(); i++) {
-            briefing.explain(evidence.focus().get(i), query.isNarrow() ? 0 : i + 1);
+            answer.appendItem(evidence.focus().get(i), query.isNarrow() ? 0 : i + 1);
         }
-        briefing.findings();
+        answer.appendFindings();
         if (COUNTING.matcher(query.question()).find() && !evidence.focus().isEmpty()) {
-            briefing.text.append("\nThese counts are of whole patterns. To count or list values, such as users or"
+            answer.text.append("\nThese counts are of whole patterns. To count or list values, such as users or"
                     + " addresses, search the records.");
         }
-        return briefing.text.toString().strip();
+        return answer.text.toString().strip();
     }
 
-    private void onset() {
+    private void appendIncidents() {
         List<AnomalyFinding> incident = evidence.context().incident();
         long listed =
-                evidence.focus().stream().filter(each -> each.finding() != null).count();
+                evidence.focus().stream().filter(item -> item.finding() != null).count();
         if (listed > 0 || (!incident.isEmpty() && evidence.choice() == AssistantEvidence.Choice.EARLIEST)) {
-            text.append("An incident " + span(incident) + ".")
+            text.append("An incident " + describeTimeSpan(incident) + ".")
                     .append(listed > 0 ? " What changed comes first, from the probable cause to its symptoms." : "")
                     .append(
                             listed > 0 && listed < evidence.focus().size()
                                     ? " Other problems follow from item " + (listed + 1) + " on.\n"
                                     : "\n");
-            otherIncidents();
+            appendOtherIncidents();
         }
     }
 
     /** The largest incident need not be the one that the reader looks for. */
-    private void otherIncidents() {
+    private void appendOtherIncidents() {
         evidence.context().analysis().stream()
-                .flatMap(each -> each.report().anomalies().stream())
-                .filter(each -> each.change() != null && each.change().incident() > 1)
-                .collect(Collectors.groupingBy(each -> changeOf(each).incident()))
+                .flatMap(element -> element.report().anomalies().stream())
+                .filter(element -> element.change() != null && element.change().incident() > 1)
+                .collect(Collectors.groupingBy(element -> changeOf(element).incident()))
                 .values()
                 .stream()
-                .sorted(Comparator.comparingLong(each -> -endOf(each)))
+                .sorted(Comparator.comparingLong(element -> -endOf(element)))
                 .limit(OTHER_INCIDENTS_MAX)
-                .forEach(each -> text.append("A smaller one " + span(each) + ": " + heading(each.getFirst()) + ".\n"));
+                .forEach(element -> text.append("A smaller one " + describeTimeSpan(element) + ": " + heading(element.getFirst()) + ".\n"));
     }
 
     private static AnomalyFinding.Change changeOf(AnomalyFinding finding) {
@@ -95,26 +95,26 @@ final class RuleBasedAnswer {
     /** A silence ends only with the next record, which can come long after the repair. */
     private static long endOf(List<AnomalyFinding> incident) {
         return incident.stream()
-                .filter(each -> each.kind() != Kind.SILENCE || each.equals(incident.getFirst()))
+                .filter(finding -> finding.kind() != Kind.SILENCE || finding.equals(incident.getFirst()))
                 .mapToLong(AnomalyFinding::toMs)
                 .max()
                 .orElseThrow();
     }
 
-    private static String span(List<AnomalyFinding> incident) {
+    private static String describeTimeSpan(List<AnomalyFinding> incident) {
         return "began at " + time(changeOf(incident.getFirst()).beganMs())
-                + (incident.stream().anyMatch(each -> changeOf(each).ongoing())
+                + (incident.stream().anyMatch(finding -> changeOf(finding).ongoing())
                         ? " and lasts until the end of the records"
                         : " and ended at about " + time(endOf(incident)));
     }
 
     private String heading(AnomalyFinding finding) {
         AnomalyFinding.Change change = changeOf(finding);
-        redaction.learn(change.evidence());
+        redactor.learn(change.evidence());
         String subject = change.exception() != null
                 ? change.exception()
                 : finding.template() != null ? finding.template() : change.route();
-        return (subject == null ? "" : line(subject) + " - ") + finding.title() + " in " + line(change.service());
+        return (subject == null ? "" : redactedLine(subject) + " - ") + finding.title() + " in " + redactedLine(change.service());
     }
 
     private void change(AssistantEvidence.Item item, AnomalyFinding finding, AnomalyFinding.Change change, int number) {
@@ -123,25 +123,25 @@ final class RuleBasedAnswer {
                         + (change.resolutionMs() > 1000
                                 ? " (to within " + AnomalyTextFormat.duration((double) change.resolutionMs()) + ")"
                                 : "")
-                        + ", " + line(finding.explanation())
+                        + ", " + redactedLine(finding.explanation())
                         + (finding.patternId() == null ? "" : " Pattern " + finding.patternId() + ".") + "\n");
         String label = finding.kind() == Kind.SILENCE ? "Last record: " : "First evidence: ";
-        for (String each : redaction.apply(change.evidence()).lines().toList()) {
-            detail(label + cut(each));
+        for (String evidenceLine : redactor.apply(change.evidence()).lines().toList()) {
+            appendDetail(label + truncateToLine(evidenceLine));
             label = "  ";
         }
         if (change.origin() != null) {
-            detail("Origin: " + line(change.origin()));
+            appendDetail("Origin: " + redactedLine(change.origin()));
         }
-        change.precededBy().forEach(each -> detail("Just before: " + line(each)));
+        change.precededBy().forEach(element -> appendDetail("Just before: " + redactedLine(element)));
         TopPattern pattern = item.pattern();
         if (finding.kind() != Kind.SILENCE && finding.kind() != Kind.LATENCY && pattern.confidence() > 0) {
-            advise(TroubleshootingAdvice.of(pattern), number, basis(pattern, redaction.apply(pattern.example())));
+            appendAdvice(TroubleshootingAdvice.of(pattern), number, basis(pattern, redactor.apply(pattern.example())));
         }
-        item.knowledge().forEach(entry -> quote(entry, number));
+        item.knowledge().forEach(entry -> appendKnowledge(entry, number));
     }
 
-    private void summary() {
+    private void appendSummary() {
         text.append(evidence.context()
                 .analysis()
                 .map(this::summary)
@@ -150,40 +150,40 @@ final class RuleBasedAnswer {
         if (!evidence.focus().isEmpty()
                 && evidence.focus().stream()
                         .allMatch(
-                                each -> each.finding() == null && each.pattern().category() == LogErrorCategory.NONE)) {
+                                item -> item.finding() == null && item.pattern().category() == LogErrorCategory.NONE)) {
             text.append("None of the following patterns reports a problem; others can.\n");
         }
     }
 
     private String summary(CompletedAnalysis analysis) {
-        AnalysisReport.Summary all = analysis.report().summary();
+        AnalysisReport.Summary totals = analysis.report().summary();
         long problems =
-                all.classes().values().stream().mapToLong(count -> count).sum();
-        return "The analysis " + analysis.id() + " has " + records(all.records())
-                + (all.firstMs() == null || all.lastMs() == null ? "" : during(all.firstMs(), all.lastMs())) + ". "
+                totals.classes().values().stream().mapToLong(count -> count).sum();
+        return "The analysis " + analysis.id() + " has " + records(totals.records())
+                + (totals.firstMs() == null || totals.lastMs() == null ? "" : during(totals.firstMs(), totals.lastMs())) + ". "
                 + (problems == 0
                         ? "None reports a problem."
                         : "Of those, " + problems + " report problems ("
-                                + all.classes().entrySet().stream()
-                                        .map(each -> each.getKey() + " " + each.getValue())
+                                + totals.classes().entrySet().stream()
+                                        .map(element -> element.getKey() + " " + element.getValue())
                                         .collect(Collectors.joining(", "))
                                 + ").")
-                + (all.partial() == null ? "" : " It is partial: " + all.partial() + ".")
-                + all.limitsReached().stream().map(each -> " " + line(each)).collect(Collectors.joining());
+                + (totals.partial() == null ? "" : " It is partial: " + totals.partial() + ".")
+                + totals.limitsReached().stream().map(element -> " " + redactedLine(element)).collect(Collectors.joining());
     }
 
     /** @param number in a list; 0 if it is alone */
-    private void explain(AssistantEvidence.Item item, int number) {
+    private void appendItem(AssistantEvidence.Item item, int number) {
         AnomalyFinding finding = item.finding();
         if (finding != null && finding.change() != null) {
             change(item, finding, finding.change(), number);
             return;
         }
         TopPattern pattern = item.pattern();
-        String example = redaction.apply(pattern.example());
-        String template = redaction.apply(pattern.template());
+        String example = redactor.apply(pattern.example());
+        String template = redactor.apply(pattern.template());
         boolean isProblem = pattern.category() != LogErrorCategory.NONE;
-        text.append('\n').append(number == 0 ? "" : number + ". ").append(cut(template.isEmpty() ? example : template));
+        text.append('\n').append(number == 0 ? "" : number + ". ").append(truncateToLine(template.isEmpty() ? example : template));
         text.append("\nWhat happened: ")
                 .append(
                         pattern.patternId().isEmpty()
@@ -201,23 +201,23 @@ final class RuleBasedAnswer {
                                         + pattern.category().text()
                                 : "")
                 .append(".\n");
-        if (!template.isEmpty() && !example.isEmpty() && !cut(example).equals(cut(template))) {
-            detail("Example: " + cut(example));
+        if (!template.isEmpty() && !example.isEmpty() && !truncateToLine(example).equals(truncateToLine(template))) {
+            appendDetail("Example: " + truncateToLine(example));
         }
         example.lines()
                 .skip(1)
                 .filter(line -> line.startsWith("Caused by:"))
                 .reduce((_, last) -> last)
-                .ifPresent(line -> detail(cut(line)));
+                .ifPresent(line -> appendDetail(truncateToLine(line)));
         TroubleshootingAdvice advice = TroubleshootingAdvice.of(pattern);
         if (isProblem || number == 0) {
-            advise(advice, number, basis(pattern, template + example));
+            appendAdvice(advice, number, basis(pattern, template + example));
         }
-        item.knowledge().forEach(entry -> quote(entry, number));
+        item.knowledge().forEach(entry -> appendKnowledge(entry, number));
     }
 
-    private void advise(TroubleshootingAdvice advice, int number, String basis) {
-        Integer earlier = said.putIfAbsent(advice, number);
+    private void appendAdvice(TroubleshootingAdvice advice, int number, String basis) {
+        Integer earlier = alreadyPrinted.putIfAbsent(advice, number);
         if (earlier != null) {
             text.append("Likely cause and what to check: as for ")
                     .append(earlier)
@@ -225,92 +225,92 @@ final class RuleBasedAnswer {
             return;
         }
         text.append("Likely cause: ").append(advice.cause()).append(basis).append("\nWhat to check:\n");
-        advice.checks().forEach(each -> detail("- " + each));
+        advice.checks().forEach(check -> appendDetail("- " + check));
     }
 
     /** The words that have decided the category. Those that the redaction has removed are not named. */
-    private static String basis(TopPattern pattern, String shown) {
+    private static String basis(TopPattern pattern, String redactedText) {
         if (pattern.category() == LogErrorCategory.NONE) {
             return "";
         }
         return pattern.evidence().stream()
-                .filter(each -> each.category() == pattern.category())
+                .filter(reason -> reason.category() == pattern.category())
                 .findFirst()
-                .map(each -> each.rule().contains(":")
+                .map(reason -> reason.rule().contains(":")
                         ? " The category comes from a user's correction."
-                        : " (Rule " + each.rule()
-                                + (each.matched().isEmpty() || !shown.contains(each.matched())
+                        : " (Rule " + reason.rule()
+                                + (reason.matched().isEmpty() || !redactedText.contains(reason.matched())
                                         ? ""
-                                        : ", for \"" + cut(each.matched()) + '"')
+                                        : ", for \"" + truncateToLine(reason.matched()) + '"')
                                 + "; confidence " + AnomalyTextFormat.number(pattern.confidence()) + ".)")
                 .orElse(" (This is a guess: no rule fits.)");
     }
 
-    private void quote(KnowledgeSuggester.Suggestion entry, int number) {
+    private void appendKnowledge(KnowledgeSuggester.Suggestion entry, int number) {
         text.append(entry.own() ? "Knowledge base: " : "Public entry of another project: ")
-                .append(line(entry.title()))
+                .append(redactedLine(entry.title()))
                 .append(" (" + entry.id() + ", score " + AnomalyTextFormat.number(entry.score()) + ")\n");
-        if (said.putIfAbsent(entry.id(), number) == null) {
-            paragraph("Cause: ", entry.cause());
-            paragraph("Solution: ", entry.solution());
-            paragraph("Links: ", String.join(" ", entry.links()));
+        if (alreadyPrinted.putIfAbsent(entry.id(), number) == null) {
+            appendParagraph("Cause: ", entry.cause());
+            appendParagraph("Solution: ", entry.solution());
+            appendParagraph("Links: ", String.join(" ", entry.links()));
         }
     }
 
-    private void paragraph(String label, String content) {
+    private void appendParagraph(String label, String content) {
         if (!content.isBlank()) {
-            detail(label
-                    + LlmTokenEstimator.cut(redaction.apply(content), ENTRY_TOKENS_MAX)
+            appendDetail(label
+                    + LlmTokenEstimator.truncate(redactor.apply(content), ENTRY_TOKENS_MAX)
                             .strip()
                             .replace("\n", "\n    "));
         }
     }
 
-    private void findings() {
-        list(
+    private void appendFindings() {
+        appendList(
                 "Unusual",
                 evidence.anomalies(),
-                each -> time(each.fromMs()) + ", "
-                        + line(Objects.requireNonNullElse(
-                                each.template(),
-                                each.change() != null
-                                        ? each.title()
-                                        : Objects.requireNonNullElse(each.source(), "all records")))
-                        + ": " + line(each.explanation()));
-        list(
+                anomaly -> time(anomaly.fromMs()) + ", "
+                        + redactedLine(Objects.requireNonNullElse(
+                                anomaly.template(),
+                                anomaly.change() != null
+                                        ? anomaly.title()
+                                        : Objects.requireNonNullElse(anomaly.source(), "all records")))
+                        + ": " + redactedLine(anomaly.explanation()));
+        appendList(
                 "Occurring together (this does not prove a cause)",
                 evidence.correlations(),
-                each -> party(each.first()) + " and " + party(each.second()) + ": " + line(each.explanation()));
-        list(
+                correlation -> quotedSubject(correlation.first()) + " and " + quotedSubject(correlation.second()) + ": " + redactedLine(correlation.explanation()));
+        appendList(
                 "Taking the most time",
                 evidence.bottlenecks(),
-                each -> line(each.template()) + ": median "
-                        + AnomalyTextFormat.duration(each.p50Ms()) + ", p95 " + AnomalyTextFormat.duration(each.p95Ms())
+                bottleneck -> redactedLine(bottleneck.template()) + ": median "
+                        + AnomalyTextFormat.duration(bottleneck.p50Ms()) + ", p95 " + AnomalyTextFormat.duration(bottleneck.p95Ms())
                         + " in "
-                        + records(each.count())
-                        + "; trend " + each.trend().direction() + ".");
+                        + records(bottleneck.count())
+                        + "; trend " + bottleneck.trend().direction() + ".");
     }
 
-    private <T> void list(String heading, List<T> items, Function<T, String> sentence) {
+    private <T> void appendList(String heading, List<T> items, Function<T, String> sentence) {
         text.append(items.isEmpty() ? "" : "\n" + heading + ":\n");
-        items.stream().map(sentence).distinct().forEach(each -> detail("- " + each));
+        items.stream().map(sentence).distinct().forEach(element -> appendDetail("- " + element));
     }
 
-    private String party(CorrelationFinding.Subject party) {
-        return '"' + line(Objects.requireNonNullElse(party.template(), party.project())) + '"';
+    private String quotedSubject(CorrelationFinding.Subject quotedSubject) {
+        return '"' + redactedLine(Objects.requireNonNullElse(quotedSubject.template(), quotedSubject.project())) + '"';
     }
 
-    private void detail(String line) {
+    private void appendDetail(String line) {
         text.append("  ").append(line).append('\n');
     }
 
-    private String line(String original) {
-        return cut(redaction.apply(original));
+    private String redactedLine(String original) {
+        return truncateToLine(redactor.apply(original));
     }
 
     /** One line, so that a record cannot add a heading of its own. */
-    private static String cut(String redacted) {
-        return LlmTokenEstimator.cut(redacted.lines().findFirst().orElse(""), LINE_TOKENS_MAX);
+    private static String truncateToLine(String redacted) {
+        return LlmTokenEstimator.truncate(redacted.lines().findFirst().orElse(""), LINE_TOKENS_MAX);
     }
 
     private static String records(long count) {

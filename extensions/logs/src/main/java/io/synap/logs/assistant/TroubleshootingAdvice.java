@@ -26,8 +26,8 @@ record TroubleshootingAdvice(List<String> rules, @Nullable String when, String c
                     .readValue(
                             ClasspathResources.text(TroubleshootingAdvice.class, "advice.yaml"),
                             TroubleshootingAdvice[].class));
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -63,22 +63,22 @@ public final class AiProviderDescriptors {
     private static final CommandGroup READING = ExtensionDescriptorFactory.onServer(ALL, RedisCommandFlag.READONLY);
 
     public static final CommandSpec GET_AI = SCOPED.read("logs.get_ai", "Shows the AI providers of a project.")
-            .answers(PROJECT, PROVIDER_CHOICE)
+            .returns(PROJECT, PROVIDER_CHOICE)
             .at(CommandRoute.get(PROJECT_PATH + "/ai"));
     public static final CommandSpec SET_AI = SCOPED.configure(
                     "logs.set_ai", "Chooses the AI providers of a project, in their order.")
             .takes(optional(PROVIDERS))
-            .answers(PROJECT, PROVIDER_CHOICE)
+            .returns(PROJECT, PROVIDER_CHOICE)
             .at(CommandRoute.put(PROJECT_PATH + "/ai"));
     public static final CommandSpec RESET_AI = SCOPED.configure(
                     "logs.reset_ai", "Lets a project use the default AI providers of the server.")
-            .answers(PROJECT, PROVIDER_CHOICE)
+            .returns(PROJECT, PROVIDER_CHOICE)
             .at(CommandRoute.delete(PROJECT_PATH + "/ai"));
     public static final CommandSpec TEST_AI = SCOPED.configure(
                     "logs.test_ai", "Asks the AI providers of a project a question without logs.")
-            .counts(RateLimitClass.AI)
+            .rateLimitedAs(RateLimitClass.AI)
             .with(CommandTrait.SLOW, CommandTrait.WAITS)
-            .answers(
+            .returns(
                     string("text", "The answer of the model."),
                     PROVIDER,
                     MODEL,
@@ -91,17 +91,17 @@ public final class AiProviderDescriptors {
             .at(CommandRoute.post(PROJECT_PATH + "/ai/test"));
     public static final CommandSpec LIST_BREAKERS = READING.admin(
                     "logs.list_breakers", "Shows the circuit breakers of the AI providers.")
-            .answers(BREAKERS)
+            .returns(BREAKERS)
             .at(CommandRoute.get("/api/v1/circuit-breakers").listing("breakers"));
     // The breakers and the cache are on the heap of one server, so changing them is no write.
     public static final CommandSpec RESET_BREAKERS = READING.admin(
                     "logs.reset_breakers", "Closes the circuit breaker of one AI provider, or all.")
             .takes(optional(PROVIDER))
-            .answers(BREAKERS)
+            .returns(BREAKERS)
             .at(CommandRoute.post("/api/v1/circuit-breakers/reset"));
     public static final CommandSpec CLEAR_CACHE = READING.admin(
                     "logs.clear_cache", "Removes all cached answers of AI providers.")
-            .answers(integer("cleared", "How many answers were removed."))
+            .returns(integer("cleared", "How many answers were removed."))
             .at(CommandRoute.post("/api/v1/cache/clear"));
 
     private AiProviderDescriptors() {}

@@ -79,20 +79,20 @@ public final class AssistantDescriptors {
 
     public static final CommandSpec EXPLAIN = ALL.read(
                     "logs.explain", "Explains a pattern, an entry or an analysis, by a model or by rules.")
-            .counts(RateLimitClass.AI)
+            .rateLimitedAs(RateLimitClass.AI)
             .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(PATTERN_ID, TEXT), ASSISTANT_OPTIONS)
-            .answers(ASSISTANT_REPLY)
+            .returns(ASSISTANT_REPLY)
             .at(post(ExtensionDescriptorFactory.PROJECT_PATH + "/explain")
-                    .answersAs("application/json", "text/event-stream"));
+                    .produces("application/json", "text/event-stream"));
     public static final CommandSpec CHAT = ALL.read(
                     "logs.chat", "Answers a question about an analysis, by a model or by rules.")
-            .counts(RateLimitClass.AI)
+            .rateLimitedAs(RateLimitClass.AI)
             .with(CommandTrait.SLOW, CommandTrait.STREAMS, CommandTrait.WAITS)
             .takes(optional(MESSAGE, MESSAGES), ASSISTANT_OPTIONS)
-            .answers(ASSISTANT_REPLY)
+            .returns(ASSISTANT_REPLY)
             .at(post(ExtensionDescriptorFactory.PROJECT_PATH + "/chat")
-                    .answersAs("text/event-stream", "application/json"));
+                    .produces("text/event-stream", "application/json"));
 
     private AssistantDescriptors() {}
 }

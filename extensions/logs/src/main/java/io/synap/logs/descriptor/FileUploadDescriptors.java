@@ -55,7 +55,7 @@ public final class FileUploadDescriptors {
                     "logs.upload_file", "Uploads a log file, as the body or in a form.")
             .unnamed()
             .takes(optional(LogCommandFields.NAME, WAIT))
-            .answers(LOG_FILE_TYPE, optional(array("others", LOG_FILE_TYPE, "The further files of a form.")))
+            .returns(LOG_FILE_TYPE, optional(array("others", LOG_FILE_TYPE, "The further files of a form.")))
             .at(CommandRoute.post(PROJECT_PATH + "/files")
                     .body(CommandRoute.Body.STREAM)
                     .status(201))
@@ -68,17 +68,17 @@ public final class FileUploadDescriptors {
                     optional(DELETED),
                     filters(LOG_FILE_TYPE.except(PROJECT, ENTRIES, FORMATS, PROBLEMS, WARNINGS)),
                     LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(LOG_FILE_TYPE, "The files."))
+            .returns(LogCommandFields.pageOf(LOG_FILE_TYPE, "The files."))
             .at(CommandRoute.get(PROJECT_PATH + "/files"));
     public static final CommandSpec GET_FILE = ALL.read(
                     "logs.get_file", "Shows a file with the progress of its upload.")
             .takes(ID)
-            .answers(LOG_FILE_TYPE)
+            .returns(LOG_FILE_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/files/{id}"));
     public static final CommandSpec DELETE_FILE = ALL.configure(
                     "logs.delete_file", "Hides a file and its records, or removes them.")
             .takes(ID, optional(LogCommandFields.HARD))
-            .answers(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .at(CommandRoute.delete(PROJECT_PATH + "/files/{id}"));
 
     private FileUploadDescriptors() {}

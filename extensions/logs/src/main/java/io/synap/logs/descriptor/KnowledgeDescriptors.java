@@ -103,7 +103,7 @@ public final class KnowledgeDescriptors {
     public static final CommandSpec CREATE = SCOPED.configure(
                     "logs.knowledge.create", "Adds an entry to the knowledge base.")
             .takes(optional(ID), TITLE, CONTENT)
-            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/knowledge").status(201));
     public static final CommandSpec LIST = SCOPED.read("logs.knowledge.list", "Lists the entries of a project.")
             .takes(
@@ -111,51 +111,51 @@ public final class KnowledgeDescriptors {
                     ENTRY_FILTERS,
                     filters(PATTERN_IDS, VISIBILITY, VERSION, UPDATED_BY, LogCommandFields.CREATED_MS),
                     LIST_OPTIONS)
-            .answers(ENTRY_PAGE)
+            .returns(ENTRY_PAGE)
             .at(CommandRoute.get(PROJECT_PATH + "/knowledge"));
     public static final CommandSpec LIST_PUBLIC = ALL.read(
                     "logs.knowledge.list_public", "Lists the public entries of all projects.")
             .takes(optional(TAG), ENTRY_FILTERS, LIST_OPTIONS)
-            .answers(ENTRY_PAGE)
+            .returns(ENTRY_PAGE)
             .at(CommandRoute.get("/api/v1/knowledge/public"));
     public static final CommandSpec GET = SCOPED.read(
                     "logs.knowledge.get", "Shows an entry of a project, or a public one.")
             .takes(ID, optional(VERSION))
-            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec UPDATE = SCOPED.configure(
                     "logs.knowledge.update", "Changes those fields of an entry that are given.")
             .takes(ID, optional(EXPECTED_VERSION, TITLE), CONTENT)
-            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec DELETE = SCOPED.configure(
                     "logs.knowledge.delete", "Hides an entry, or removes it with its versions.")
             .takes(ID, optional(LogCommandFields.HARD, EXPECTED_VERSION))
-            .answers(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .at(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}"));
     public static final CommandSpec VERSIONS = SCOPED.read("logs.knowledge.versions", "Lists the versions of an entry.")
             .takes(ID, filters(VERSION, TITLE, UPDATED_BY, UPDATED_MS), LIST_OPTIONS)
-            .answers(ENTRY_PAGE)
+            .returns(ENTRY_PAGE)
             .at(CommandRoute.get(PROJECT_PATH + "/knowledge/{id}/versions"));
     public static final CommandSpec RESTORE = SCOPED.configure(
                     "logs.knowledge.restore", "Restores a deleted entry, or the content of a former version.")
             .takes(ID, optional(VERSION, EXPECTED_VERSION))
-            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/knowledge/{id}/restore"));
     public static final CommandSpec VOTE = SCOPED.write(
                     "logs.knowledge.vote", "Sets whether an entry has helped the caller.")
             .takes(ID, HELPFUL)
-            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/knowledge/{id}/feedback"));
     public static final CommandSpec UNDO_VOTE = SCOPED.write(
                     "logs.knowledge.undo_vote", "Removes the caller's vote on an entry.")
             .takes(ID)
-            .answers(KNOWLEDGE_ENTRY_TYPE)
+            .returns(KNOWLEDGE_ENTRY_TYPE)
             .at(CommandRoute.delete(PROJECT_PATH + "/knowledge/{id}/feedback"));
     public static final CommandSpec SUGGEST = SCOPED.read(
                     "logs.knowledge.suggest", "Finds the entries that fit a pattern or a text.")
             .takes(optional(PATTERN_ID, TEXT, KNOWLEDGE_LIMIT))
-            .answers(
+            .returns(
                     array("suggestions", KNOWLEDGE_SUGGESTION_TYPE, "The entries that fit, the best first."),
                     string("encoder", "What compares meanings; empty if there are no entries."),
                     integer("entries", "How many entries were searched."),
@@ -165,12 +165,12 @@ public final class KnowledgeDescriptors {
     public static final CommandSpec EXPORT = SCOPED.read(
                     "logs.knowledge.export", "Gives the entries in the form of an import.")
             .takes(optional(AFTER))
-            .answers(ENTRIES, optional(NEXT))
+            .returns(ENTRIES, optional(NEXT))
             .at(CommandRoute.get(PROJECT_PATH + "/knowledge-export").superseded());
     public static final CommandSpec IMPORT = SCOPED.configure(
                     "logs.knowledge.import", "Adds or replaces entries by their ids.")
             .takes(ENTRIES, optional(NEXT))
-            .answers(
+            .returns(
                     integer("created", "The number of such entries."),
                     integer("updated", "The number of such entries."),
                     integer("unchanged", "The number of such entries."))

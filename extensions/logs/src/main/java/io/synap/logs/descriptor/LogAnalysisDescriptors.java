@@ -200,7 +200,7 @@ public final class LogAnalysisDescriptors {
     public static final CommandSpec START_ANALYSIS = SCOPED.write(
                     "logs.start_analysis", "Starts an analysis of a file, a room or all records.")
             .takes(optional(FILE, ROOM, NAME, REFRESH, WAIT, FROM, TO), LogFindingDescriptors.BODY_FILTERS)
-            .answers(ANALYSIS_TYPE, flag("cached", "Whether this is an earlier analysis of the same records."))
+            .returns(ANALYSIS_TYPE, flag("cached", "Whether this is an earlier analysis of the same records."))
             .at(CommandRoute.post(PROJECT_PATH + "/analyses").status(202));
     public static final CommandSpec LIST_ANALYSES = SCOPED.read(
                     "logs.list_analyses", "Lists the analyses of a project, the newest first.")
@@ -220,7 +220,7 @@ public final class LogAnalysisDescriptors {
                             LogCommandFields.CREATED_MS,
                             FileUploadDescriptors.ENDED_MS),
                     LogCommandFields.LIST_OPTIONS)
-            .answers(
+            .returns(
                     array("data", ANALYSIS_TYPE, "The analyses, without their results."),
                     ERROR,
                     field("metadata", ANALYSIS_PAGE_TYPE, "The position of this page."))
@@ -228,17 +228,17 @@ public final class LogAnalysisDescriptors {
     public static final CommandSpec GET_ANALYSIS = SCOPED.read(
                     "logs.get_analysis", "Shows an analysis, with its result if it is completed.")
             .takes(ID)
-            .answers(ANALYSIS_TYPE)
+            .returns(ANALYSIS_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/analyses/{id}"));
     public static final CommandSpec DELETE_ANALYSIS = SCOPED.configure(
                     "logs.delete_analysis", "Cancels an analysis, or deletes one that has ended.")
             .takes(ID, optional(LogCommandFields.HARD, CANCEL_ONLY))
-            .answers(ID, STATUS, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, STATUS, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .at(CommandRoute.delete(PROJECT_PATH + "/analyses/{id}"));
     public static final CommandSpec COMPARE_ANALYSES = SCOPED.read(
                     "logs.compare_analyses", "Shows what has changed since an earlier analysis.")
             .takes(ID, optional(EARLIER))
-            .answers(
+            .returns(
                     ID,
                     EARLIER,
                     field("records", BEFORE_AND_AFTER_TYPE, "The number of records."),
@@ -255,7 +255,7 @@ public final class LogAnalysisDescriptors {
     public static final CommandSpec ANALYSIS_METRICS = ALL.read(
                     "logs.analysis_metrics", "Shows the counts, the times and the quality of an analysis.")
             .takes(ID)
-            .answers(
+            .returns(
                     ID,
                     PROJECT,
                     STATUS,
@@ -266,7 +266,7 @@ public final class LogAnalysisDescriptors {
             .at(CommandRoute.get("/api/v1/analyses/{id}/performance-metrics").superseded());
     public static final CommandSpec SUBSCRIBE_ANALYSES = ALL.read(
                     "logs.subscribe_analyses", "Subscribes to the progress of analyses.")
-            .answers(LogCommandFields.SHIPPER_RESPONSE)
+            .returns(LogCommandFields.SHIPPER_RESPONSE)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
 
     private LogAnalysisDescriptors() {}

@@ -235,7 +235,7 @@ public final class LogFindingDescriptors {
     public static final CommandSpec BOTTLENECKS_COMMAND = ALL.read(
                     "logs.bottlenecks", "Shows the durations in records, the greatest total first.")
             .takes(optional(FINDING_LIMIT), LogCommandFields.RECORD_SELECTION)
-            .answers(
+            .returns(
                     BOTTLENECKS,
                     integer("series", "How many there are, also beyond the limit."),
                     integer(
@@ -246,7 +246,7 @@ public final class LogFindingDescriptors {
     public static final CommandSpec FIND_ANOMALIES = ALL.read(
                     "logs.find_anomalies", "Detects anomalies in the records of a project.")
             .takes(optional(SENSITIVITY, KINDS, WINDOW_MS, HISTORY_MS, SESSION), SCAN_OPTIONS)
-            .answers(
+            .returns(
                     array(
                             "findings",
                             ANOMALY_FINDING_TYPE,
@@ -260,7 +260,7 @@ public final class LogFindingDescriptors {
     public static final CommandSpec FIND_CORRELATIONS = ALL.read(
                     "logs.find_correlations", "Finds the patterns, sources or projects that follow each other.")
             .takes(CORRELATION_OPTIONS, SCAN_OPTIONS)
-            .answers(CORRELATION_RESULT)
+            .returns(CORRELATION_RESULT)
             .at(CommandRoute.post(PROJECT_PATH + "/correlations"));
     public static final CommandSpec FIND_ERROR_CORRELATIONS = ALL.read(
                     "logs.find_error_correlations", "Finds what comes before and after errors.")
@@ -269,12 +269,12 @@ public final class LogFindingDescriptors {
                     optional(LIMIT, TIMEOUT_MS),
                     filters(FINDING_FROM, FINDING_TO, LogCommandFields.ID),
                     LogCommandFields.RECORD_FILTERS)
-            .answers(CORRELATION_RESULT)
+            .returns(CORRELATION_RESULT)
             .at(CommandRoute.get(PROJECT_PATH + "/error-correlations"));
     public static final CommandSpec MULTI_LOG = ALL.read(
                     "logs.multi_log", "Puts several files or sources on one timeline, and compares their clocks.")
             .takes(optional(PROJECTS, REFERENCE, APPLY_SKEW, SKEW_MAX_MS, ID_ATTRIBUTE, BUCKETS), SCAN_OPTIONS)
-            .answers(
+            .returns(
                     integer("start_ms", "The start of the first bucket."),
                     integer("bucket_ms", "The length of a bucket."),
                     flag("skew_applied", "Whether the times are corrected."),

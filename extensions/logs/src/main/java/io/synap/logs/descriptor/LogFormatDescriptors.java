@@ -56,29 +56,29 @@ public final class LogFormatDescriptors {
     public static final CommandSpec SET_FORMAT = ALL.configure(
                     "logs.set_format", "Adds or replaces a log format of a project. It applies to later lines.")
             .takes(NAME, optional(DEFINITION))
-            .answers(FORMAT_TYPE)
+            .returns(FORMAT_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/formats/{name}"));
 
     public static final CommandSpec LIST_FORMATS = ALL.read("logs.list_formats", "Lists the log formats of a project.")
-            .answers(array("data", FORMAT_TYPE, "The formats, in the order in which they are tried."))
+            .returns(array("data", FORMAT_TYPE, "The formats, in the order in which they are tried."))
             .at(CommandRoute.get(PROJECT_PATH + "/formats").listing("data"));
 
     public static final CommandSpec GET_FORMAT = ALL.read("logs.get_format", "Shows a log format of a project.")
             .takes(NAME)
-            .answers(FORMAT_TYPE)
+            .returns(FORMAT_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/formats/{name}"));
 
     public static final CommandSpec DELETE_FORMAT = ALL.configure(
                     "logs.delete_format", "Deletes a log format of a project. Its records stay.")
             .takes(NAME)
-            .answers(NAME, LogCommandFields.WAS_DELETED)
+            .returns(NAME, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete(PROJECT_PATH + "/formats/{name}"));
 
     public static final CommandSpec PREVIEW_FORMAT = ALL.read(
                     "logs.preview_format",
                     "Parses a sample with the formats of a project and an optional draft. It stores nothing.")
             .takes(SAMPLE, optional(NAME, DEFINITION))
-            .answers(
+            .returns(
                     array("entries", ENTRY_TYPE, "The entries of the first 500 lines."),
                     LogCommandFields.FORMATS,
                     integer("without_time", "The number of entries in which no time was found."),

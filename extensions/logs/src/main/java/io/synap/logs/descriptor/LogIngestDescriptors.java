@@ -30,17 +30,17 @@ public final class LogIngestDescriptors {
             LogCommandFields.ERRORS);
     public static final CommandGroup ALL = ExtensionDescriptorFactory.newGroup();
     private static final CommandGroup SHIPPER =
-            ALL.each(command -> command.unnamed().answers(LogCommandFields.SHIPPER_RESPONSE));
+            ALL.withDefaults(command -> command.unnamed().returns(LogCommandFields.SHIPPER_RESPONSE));
     private static final CommandGroup SCOPED = ExtensionDescriptorFactory.onProject(ALL);
 
     public static final CommandSpec INGEST = SCOPED.write("logs.ingest", "Adds lines to a project.")
             .takes(optional(SOURCE), LINES)
-            .answers(LINE_COUNTS);
+            .returns(LINE_COUNTS);
     public static final CommandSpec PUSH = SCOPED.write(
                     "logs.push", "Adds the lines of a body to a project: text, NDJSON or JSON.")
             .unnamed()
             .takes(optional(SOURCE))
-            .answers(LINE_COUNTS)
+            .returns(LINE_COUNTS)
             .at(CommandRoute.post(PROJECT_PATH + "/logs").body(CommandRoute.Body.BYTES));
     public static final CommandSpec LOKI = inBothScopes(
             SHIPPER.write("logs.loki", "Adds lines to a project, with Loki's push.")
@@ -79,7 +79,7 @@ public final class LogIngestDescriptors {
 
     private static CommandRoute infoRoute(String path) {
         return CommandRoute.get(path)
-                .answersAs("application/json", "text/plain")
+                .produces("application/json", "text/plain")
                 .superseded();
     }
 }

@@ -130,7 +130,7 @@ public final class LogPatternDescriptors {
     public static final CommandSpec FIND_PATTERNS = ALL.read(
                     "logs.find_patterns", "Finds the patterns that answer a question, by keyword and semantic search.")
             .takes(QUESTION, optional(PATTERN_LIMIT))
-            .answers(
+            .returns(
                     array("matches", PATTERN_MATCH_TYPE, "The patterns, the best first."),
                     string("encoder", "What has made the vectors: built-in, or the name of a model."),
                     integer("patterns", "The number of patterns that were searched."),
@@ -153,37 +153,37 @@ public final class LogPatternDescriptors {
                             EDITS,
                             CLASSIFICATION),
                     LogCommandFields.LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
+            .returns(LogCommandFields.pageOf(PATTERN_SUMMARY_TYPE, "The patterns."))
             .at(CommandRoute.get(PROJECT_PATH + "/patterns"));
     public static final CommandSpec GET_PATTERN = ALL.read(
                     "logs.get_pattern", "Shows a pattern with its timeline, examples and variables.")
             .takes(ID)
-            .answers(PATTERN_TYPE)
+            .returns(PATTERN_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec UPDATE_PATTERN = ALL.configure(
                     "logs.update_pattern", "Names a pattern, or hides it from lists.")
             .takes(ID, optional(LogCommandFields.NAME, IGNORED))
-            .answers(APPLIED, optional(PATTERN_TYPE))
+            .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.patch(PROJECT_PATH + "/patterns/{id}"));
     public static final CommandSpec MERGE_PATTERNS = ALL.configure(
                     "logs.merge_patterns", "Makes one pattern of several, with the id of the first.")
             .takes(IDS)
-            .answers(APPLIED, optional(PATTERN_TYPE))
+            .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.post(PROJECT_PATH + "/patterns/merge"));
     public static final CommandSpec SPLIT_PATTERN = ALL.configure(
                     "logs.split_pattern",
                     "Gives the values of a variable patterns of their own. Without a variable, it undoes a merge.")
             .takes(ID, optional(VARIABLE))
-            .answers(APPLIED, optional(PATTERN_TYPE))
+            .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.post(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec UNDO_SPLIT = ALL.configure(
                     "logs.undo_split", "Joins the patterns that a split at a variable has made.")
             .takes(ID)
-            .answers(APPLIED, optional(PATTERN_TYPE))
+            .returns(APPLIED, optional(PATTERN_TYPE))
             .at(CommandRoute.delete(PROJECT_PATH + "/patterns/{id}/split"));
     public static final CommandSpec REMINE = ALL.configure(
                     "logs.remine", "Finds and counts the patterns again, from the retained records.")
-            .answers(APPLIED)
+            .returns(APPLIED)
             .at(CommandRoute.post(PROJECT_PATH + "/patterns/remine"));
 
     private LogPatternDescriptors() {}

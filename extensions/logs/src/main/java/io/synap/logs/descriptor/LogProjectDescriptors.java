@@ -82,7 +82,7 @@ public final class LogProjectDescriptors {
 
     public static final CommandSpec CREATE_PROJECT = ALL.configure("logs.create_project", "Creates a project of logs.")
             .takes(optional(ID), optional(SETTINGS))
-            .answers(PROJECT_TYPE)
+            .returns(PROJECT_TYPE)
             .at(CommandRoute.post("/api/v1/projects").status(201));
     public static final CommandSpec LIST_PROJECTS = ALL.read(
                     "logs.list_projects", "Lists the projects that the caller may read.")
@@ -90,28 +90,28 @@ public final class LogProjectDescriptors {
                     optional(LogCommandFields.DELETED, ExtensionCommandFields.ROW_CURSORS),
                     filters(PROJECT_TYPE),
                     LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(PROJECT_TYPE, "The projects."))
+            .returns(LogCommandFields.pageOf(PROJECT_TYPE, "The projects."))
             .at(CommandRoute.get("/api/v1/projects"));
     public static final CommandSpec GET_PROJECT = SCOPED.read("logs.get_project", "Shows a project.")
-            .answers(PROJECT_TYPE)
+            .returns(PROJECT_TYPE)
             .at(CommandRoute.get(PROJECT_PATH));
     public static final CommandSpec UPDATE_PROJECT = SCOPED.configure(
                     "logs.update_project", "Changes those settings of a project that are given.")
             .takes(optional(SETTINGS))
-            .answers(PROJECT_TYPE)
+            .returns(PROJECT_TYPE)
             .at(CommandRoute.put(PROJECT_PATH));
     public static final CommandSpec DELETE_PROJECT = SCOPED.configure(
                     "logs.delete_project", "Hides a project, or removes it with all its logs.")
             .takes(optional(LogCommandFields.HARD))
-            .answers(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
+            .returns(ID, LogCommandFields.WAS_DELETED, LogCommandFields.REMOVED)
             .at(CommandRoute.delete(PROJECT_PATH));
     public static final CommandSpec RESTORE_PROJECT = SCOPED.configure(
                     "logs.restore_project", "Restores a project that was soft-deleted.")
-            .answers(PROJECT_TYPE)
+            .returns(PROJECT_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/restore"));
     public static final CommandSpec STATS = SCOPED.read(
                     "logs.stats", "Shows the counts, the backlog and the sources of a project.")
-            .answers(
+            .returns(
                     ExtensionCommandFields.PROJECT,
                     LINE_COUNTS,
                     LogCommandFields.PROBLEMS,

@@ -126,7 +126,7 @@ public final class LogSearchDescriptors {
     public static final CommandSpec LIST_RECORDS = SCOPED.read(
                     "logs.list_records", "Lists the records of a project, the newest first.")
             .takes(optional(LogCommandFields.COUNT), RECORD_SELECTION, PAGING)
-            .answers(DATA, ERROR, LogCommandFields.METADATA)
+            .returns(DATA, ERROR, LogCommandFields.METADATA)
             .at(CommandRoute.get(PROJECT_PATH + "/logs"))
             .at(CommandRoute.get(PROJECT_PATH + "/streaming/logs").superseded());
     public static final CommandSpec LIST_ALL_RECORDS = ALL.read(
@@ -136,17 +136,17 @@ public final class LogSearchDescriptors {
                     filters(FROM, TO, ID, PROJECT),
                     LogCommandFields.RECORD_FILTERS,
                     PAGING)
-            .answers(DATA, ERROR, LogCommandFields.METADATA)
+            .returns(DATA, ERROR, LogCommandFields.METADATA)
             .at(CommandRoute.get("/api/v1/logs"));
     public static final CommandSpec SEARCH_COMMAND = SCOPED.read(
                     "logs.search", "Finds records by time, fields, words or meaning, the newest first.")
             .takes(SEARCH_TERMS, optional(SEARCH_COUNT, ExtensionCommandFields.ROW_CURSORS), RECORD_SELECTION, PAGING)
-            .answers(DATA, ERROR, SEARCH_METADATA)
+            .returns(DATA, ERROR, SEARCH_METADATA)
             .at(CommandRoute.get(PROJECT_PATH + "/search"));
     public static final CommandSpec HISTOGRAM = SCOPED.read(
                     "logs.histogram", "Counts the records that a search finds by steps of time.")
             .takes(SEARCH_TERMS, optional(STEP_MS, BY, GROUPS), RECORD_SELECTION)
-            .answers(
+            .returns(
                     BY,
                     STEP_MS,
                     TOTAL,
@@ -157,7 +157,7 @@ public final class LogSearchDescriptors {
     public static final CommandSpec TOP_VALUES = SCOPED.read(
                     "logs.top_values", "Finds the most frequent values of a field among the records of a search.")
             .takes(SEARCH_TERMS, FIELD, optional(SEARCH_LIMIT), RECORD_SELECTION)
-            .answers(
+            .returns(
                     FIELD,
                     TOTAL,
                     integer("missing", "How many of them have no value."),
@@ -167,7 +167,7 @@ public final class LogSearchDescriptors {
             .at(CommandRoute.get(PROJECT_PATH + "/search/values"));
     public static final CommandSpec INDEX_STATUS = SCOPED.read(
                     "logs.index_status", "Shows how much of a project the search index of this node has.")
-            .answers(
+            .returns(
                     INDEX_LAG_TYPE,
                     integer("records", "The records of the project that a search can find."),
                     integer("node_bytes", "The size of the index, for all projects."),
@@ -177,42 +177,42 @@ public final class LogSearchDescriptors {
             .at(CommandRoute.get(PROJECT_PATH + "/search/index"));
     public static final CommandSpec CREATE_SEARCH = SCOPED.configure("logs.create_search", "Saves a search.")
             .takes(ID, optional(NAME, DESCRIPTION), QUERY)
-            .answers(SAVED_SEARCH_TYPE)
+            .returns(SAVED_SEARCH_TYPE)
             .at(CommandRoute.post(PROJECT_PATH + "/saved-searches").status(201));
     public static final CommandSpec LIST_SEARCHES = SCOPED.read(
                     "logs.list_searches", "Lists the saved searches of a project.")
             .takes(
                     filters(ID, NAME, LogProjectDescriptors.DESCRIPTION, LogCommandFields.CREATED_MS, UPDATED_MS),
                     LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(SAVED_SEARCH_TYPE, "The saved searches."))
+            .returns(LogCommandFields.pageOf(SAVED_SEARCH_TYPE, "The saved searches."))
             .at(CommandRoute.get(PROJECT_PATH + "/saved-searches"));
     public static final CommandSpec GET_SEARCH = SCOPED.read("logs.get_search", "Shows a saved search.")
             .takes(ID)
-            .answers(SAVED_SEARCH_TYPE)
+            .returns(SAVED_SEARCH_TYPE)
             .at(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec UPDATE_SEARCH = SCOPED.configure("logs.update_search", "Changes a saved search.")
             .takes(ID, optional(NAME, DESCRIPTION, QUERY))
-            .answers(SAVED_SEARCH_TYPE)
+            .returns(SAVED_SEARCH_TYPE)
             .at(CommandRoute.put(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec DELETE_SEARCH = SCOPED.configure("logs.delete_search", "Deletes a saved search.")
             .takes(ID)
-            .answers(ID, LogCommandFields.WAS_DELETED)
+            .returns(ID, LogCommandFields.WAS_DELETED)
             .at(CommandRoute.delete(PROJECT_PATH + "/saved-searches/{id}"));
     public static final CommandSpec RUN_SEARCH = SCOPED.read("logs.run_search", "Runs a saved search.")
             .takes(
                     ID,
                     filters(FROM, TO),
                     optional(LAST_MS, SEARCH_COUNT, ORDER, LIMIT, OFFSET, ExtensionCommandFields.CURSOR))
-            .answers(DATA, ERROR, SEARCH_METADATA)
+            .returns(DATA, ERROR, SEARCH_METADATA)
             .at(CommandRoute.get(PROJECT_PATH + "/saved-searches/{id}/run"));
     public static final CommandSpec SUBSCRIBE = ALL.read("logs.subscribe", "Subscribes to the records of a project.")
             .pathVariables(PROJECT)
-            .answers(LogCommandFields.SHIPPER_RESPONSE)
+            .returns(LogCommandFields.SHIPPER_RESPONSE)
             .with(CommandTrait.LEADER_SUBSCRIPTION);
     public static final CommandSpec UNSUBSCRIBE = ALL.read("logs.unsubscribe", "Ends a subscription to a project.")
             .flagged(RedisCommandFlag.LOADING)
-            .counts(RateLimitClass.EXPENSIVE)
-            .answers(LogCommandFields.SHIPPER_RESPONSE)
+            .rateLimitedAs(RateLimitClass.EXPENSIVE)
+            .returns(LogCommandFields.SHIPPER_RESPONSE)
             .with(CommandTrait.ON_MEMBER);
 
     private LogSearchDescriptors() {}

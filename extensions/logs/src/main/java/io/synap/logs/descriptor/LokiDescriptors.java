@@ -96,7 +96,7 @@ public final class LokiDescriptors {
                         .unnamed()
                         .takes(optional(PROJECT), ExtensionDescriptorFactory.ANY_PARAMETERS)
                         .pathVariables(ExtensionCommandFields.PROJECT)
-                        .answers(FieldSchema.ofValue(
+                        .returns(FieldSchema.ofValue(
                                 mapOf(ANY), "The reply in the form of Loki, with warnings if it is partial.")),
                 CommandRoute.get(ROOT + path));
     }
@@ -106,7 +106,7 @@ public final class LokiDescriptors {
     }
 
     private static CommandSpec routed(CommandSpec command, CommandRoute route) {
-        CommandRoute global = route.answersAs("application/json", "text/plain").superseded();
+        CommandRoute global = route.produces("application/json", "text/plain").superseded();
         return command.at(global.at(PROJECT_PATH + route.template())).at(global);
     }
 }

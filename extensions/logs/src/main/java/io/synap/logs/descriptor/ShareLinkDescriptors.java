@@ -67,7 +67,7 @@ public final class ShareLinkDescriptors {
     public static final CommandSpec CREATE_SHARE = SCOPED.configure(
                     "logs.create_share", "Creates a link that shows an analysis without authentication.")
             .takes(ANALYSIS_ID, optional(NAME, EXPIRES_IN_MS, PASSWORD, MAX_VIEWS, REDACT))
-            .answers(
+            .returns(
                     SHARE_LINK_TYPE,
                     string(
                             "url",
@@ -77,25 +77,25 @@ public final class ShareLinkDescriptors {
     public static final CommandSpec LIST_SHARES = SCOPED.read(
                     "logs.list_shares", "Lists the share links of a project, the newest first.")
             .takes(filters(ID, ANALYSIS_ID, NAME, STATUS, CREATED_BY, VIEWS, CREATED_MS, EXPIRES_MS), LIST_OPTIONS)
-            .answers(LogCommandFields.pageOf(SHARE_LINK_TYPE, "The links."))
+            .returns(LogCommandFields.pageOf(SHARE_LINK_TYPE, "The links."))
             .at(CommandRoute.get(PROJECT_PATH + "/share"));
     public static final CommandSpec REVOKE_SHARE = SCOPED.configure("logs.revoke_share", "Ends a share link.")
             .takes(ID)
-            .answers(SHARE_LINK_TYPE)
+            .returns(SHARE_LINK_TYPE)
             .at(CommandRoute.delete(PROJECT_PATH + "/share/{id}"));
     public static final CommandSpec OPEN_SHARE = ALL.write("logs.open_share", "Shows the report of a share link.")
             .flagged(RedisCommandFlag.NO_AUTH)
             .with(SECRETS)
             .unnamed()
             .takes(TOKEN, optional(FORMAT))
-            .answers(FieldSchema.ofValue(ANY, "The report, or a page that asks before it shows the report."))
+            .returns(FieldSchema.ofValue(ANY, "The report, or a page that asks before it shows the report."))
             .at(CommandRoute.get("/shared/{token}")
-                    .answersAs("text/html", "application/json")
-                    .forEverySite())
+                    .produces("text/html", "application/json")
+                    .allowCrossSite())
             .at(CommandRoute.post("/shared/{token}")
                     .body(CommandRoute.Body.BYTES)
-                    .answersAs("text/html", "application/json")
-                    .forEverySite());
+                    .produces("text/html", "application/json")
+                    .allowCrossSite());
 
     private ShareLinkDescriptors() {}
 }

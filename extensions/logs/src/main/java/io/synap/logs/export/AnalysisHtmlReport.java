@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 final class AnalysisHtmlReport {
     private static final String STYLE = ClasspathResources.text(HtmlBuilder.class, "report.css");
     /** The empty icon keeps a browser from asking for one. */
-    static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE)
+    static final String POLICY = "default-src 'none'; style-src " + Sha256.cspSource(STYLE)
             + "; img-src data:; base-uri 'none'; form-action 'none'";
 
     /** The rest of a long list is folded. */

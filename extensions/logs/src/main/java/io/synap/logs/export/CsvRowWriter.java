@@ -220,7 +220,7 @@ final class CsvRowWriter implements ExportRowWriter {
         }
         text = guardedAfter(guardedAfter(guardedAfter(text, otherDelimiter), '\n'), '\r');
         return dialect.cuts() && text.length() > EXCEL_CHARS_MAX
-                ? TextTruncation.cut(text, EXCEL_CHARS_MAX - CUT.length()) + CUT
+                ? TextTruncation.truncate(text, EXCEL_CHARS_MAX - CUT.length()) + CUT
                 : text;
     }
 

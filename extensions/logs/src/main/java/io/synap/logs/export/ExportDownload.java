@@ -81,9 +81,9 @@ final class ExportDownload {
                     rows.add(redacts ? ExportRow.of(redacted.apply(row.json())) : row);
                     count++;
                 });
-            } catch (RuntimeException failed) {
-                endBroken(rows, out, failed);
-                throw failed;
+            } catch (RuntimeException e) {
+                endBroken(rows, out, e);
+                throw e;
             } finally {
                 facts.put("rows", count);
             }
@@ -95,8 +95,8 @@ final class ExportDownload {
         try {
             rows.fail("THIS EXPORT IS INCOMPLETE: " + reason(failed));
             out.flush();
-        } catch (IOException gone) {
-            failed.addSuppressed(gone);
+        } catch (IOException e) {
+            failed.addSuppressed(e);
         }
     }
 
@@ -121,10 +121,10 @@ final class ExportDownload {
             try {
                 writer.write(out);
                 out.flush();
-            } catch (IOException | RuntimeException failed) {
-                facts.put("error", reason(failed));
+            } catch (IOException | RuntimeException e) {
+                facts.put("error", reason(e));
                 end(false);
-                throw failed;
+                throw e;
             }
             end(true);
         });
@@ -152,9 +152,9 @@ final class ExportDownload {
 
     /** The name has only letters, digits, hyphens and underscores. A client that lacks RFC 6266 gets those of ASCII. */
     private String disposition(String name) {
-        String start = TextTruncation.cut(name.replaceAll("[^\\p{L}\\p{M}\\p{Nd}_]+", "-"), NAME_CHARS_MAX);
+        String start = TextTruncation.truncate(name.replaceAll("[^\\p{L}\\p{M}\\p{Nd}_]+", "-"), NAME_CHARS_MAX);
         while (start.getBytes(StandardCharsets.UTF_8).length > NAME_BYTES_MAX) {
-            start = TextTruncation.cut(start, start.length() - 1);
+            start = TextTruncation.truncate(start, start.length() - 1);
         }
         String file = start.replaceAll("-$", "") + "." + format.text();
         String plain = file.replaceAll("[^ -~]", "_");

@@ -77,7 +77,7 @@ public final class LogExportCommands {
         }
         ExportRecordReader records = ExportRecordReader.of(store, analysis);
         long all = analysis.report().summary().records();
-        long missing = records.missing(() -> !request.caller().isGone()).orElse(all);
+        long missing = records.missing(() -> !request.caller().isDisconnected()).orElse(all);
         if (missing > 0 && !request.flag(PARTIAL)) {
             throw new SynapException(
                     ErrorCode.RECORDS_EXPIRED,
@@ -107,7 +107,7 @@ public final class LogExportCommands {
         LogSourceNameLookup names = new LogSourceNameLookup(store.metadata(), request.project());
         long count = records.forEach(record -> rows.add(new ExportRow.OfRecord(record, names)), () -> {
             request.caller().require(Permission.READ, request.project());
-            return !request.caller().isGone();
+            return !request.caller().isDisconnected();
         });
         if (count < 0) {
             throw new IOException("the client has left");

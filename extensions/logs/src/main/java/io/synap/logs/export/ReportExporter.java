@@ -62,7 +62,7 @@ public final class ReportExporter {
         ObjectNode whole = document(analysis, options.shared()).put("redacted", options.redacted());
         if (!options.shared() && analysis.room().isEmpty()) {
             FilteredLogScan.Progress inTime = FilteredLogScan.Progress.within(COUNTING_MAX);
-            OptionalLong missing = ExportRecordReader.of(store, analysis).missing(() -> inTime.goesOn(0));
+            OptionalLong missing = ExportRecordReader.of(store, analysis).missing(() -> inTime.shouldContinue(0));
             whole.put("records_missing", missing.isEmpty() ? null : missing.getAsLong());
         }
         JsonNode document = options.redacted() ? store.newRedactor().apply(whole) : whole;
@@ -103,7 +103,7 @@ public final class ReportExporter {
     /** All that the analysis has kept; only those of its result have all fields. */
     private Stream<JsonNode> patterns(CompletedAnalysis analysis, JsonNode top) {
         Map<String, JsonNode> all = new LinkedHashMap<>();
-        analysis.inventory(store)
+        analysis.comparisonInput(store)
                 .patterns()
                 .forEach(each -> all.put(
                         each.id(),

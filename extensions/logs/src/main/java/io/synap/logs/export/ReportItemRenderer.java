@@ -16,7 +16,7 @@ import java.util.List;
  * Renders the list items of a {@link AnalysisHtmlReport}: patterns, problems with their suggestions, and findings. Confined to one
  * thread.
  */
-record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport report, ReportValueFormat figures) {
+record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport report, ReportValueFormat valueFormat) {
     void pattern(JsonNode pattern, long most, String kind) {
         pattern(pattern, pattern.path("count").asLong(), most, kind);
     }
@@ -46,7 +46,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                 severity,
                 capital(severity),
                 capital(text(pattern, "category")),
-                figures.span(
+                valueFormat.span(
                         pattern.path("first_ms").asLong(),
                         pattern.path("last_ms").asLong()));
         if (!text(pattern, "example").equals(text(pattern, "template"))) {
@@ -85,7 +85,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
         level(anomaly);
         html.add(
                 "<span>{}</span>",
-                figures.span(
+                valueFormat.span(
                         anomaly.path("from_ms").asLong(), anomaly.path("to_ms").asLong()));
         for (String field : List.of("source_name", "session")) {
             if (anomaly.hasNonNull(field) && !text(anomaly, field).equals(text(document, "file_name"))) {
@@ -109,7 +109,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                         "<p class=\"facts\"><bdi>{}</bdi><span>{}</span><span>{}</span></p>",
                         text(group, "service"),
                         count(group.path("count").asLong(), "time"),
-                        figures.span(
+                        valueFormat.span(
                                 group.path("first_ms").asLong(),
                                 group.path("last_ms").asLong()));
         quote("Origin", group.path("origin"));
@@ -179,7 +179,7 @@ record ReportItemRenderer(HtmlBuilder html, JsonNode document, AnalysisReport re
                     "<p>The typical duration went from {} to {} on {}.</p>",
                     duration(change.path("before_ms").asDouble()),
                     duration(change.path("after_ms").asDouble()),
-                    figures.time(change.path("time_ms").asLong()));
+                    valueFormat.time(change.path("time_ms").asLong()));
         }
     }
 }

@@ -50,14 +50,14 @@ final class SvgCharts {
 
     /** @param steps at least one */
     static void timeline(
-            HtmlBuilder html, List<Step> steps, List<AnomalyFinding> anomalies, ReportValueFormat figures) {
+            HtmlBuilder html, List<Step> steps, List<AnomalyFinding> anomalies, ReportValueFormat valueFormat) {
         List<Step> slots = slots(steps);
         Step busiest = steps.stream().max(Comparator.comparingLong(Step::count)).orElseThrow();
         long scale = scale(busiest.count());
         html.add(
                 "<div class=\"plot\"><svg class=\"timeline\" height=\"222\" role=\"img\" aria-label=\"Records over"
                         + " time. The busiest step starts on {} and has {}.\">",
-                figures.time(busiest.startMs()),
+                valueFormat.time(busiest.startMs()),
                 count(busiest.count(), "record"));
         for (int half = 0; half <= 2; half++) {
             int y = BOTTOM - half * (BOTTOM - TOP) / 2;
@@ -79,7 +79,7 @@ final class SvgCharts {
             } else if (slot.count() > 0) {
                 html.add(
                         "<g><title>{}: {}, {}</title>",
-                        figures.time(slot.startMs()),
+                        valueFormat.time(slot.startMs()),
                         count(slot.count(), "record"),
                         count(slot.errors(), "error"));
                 column(html, "info", x, width, slot.count() / (double) scale);
@@ -92,7 +92,7 @@ final class SvgCharts {
                 html.add("<circle class=\"warn\" cx=\"{}\" cy=\"10\" r=\"4\"/>", percent(x + width / 2));
             }
         }
-        labels(html, slots, left, width, figures);
+        labels(html, slots, left, width, valueFormat);
         html.add(
                         "</svg></div><p class=\"legend\"><span class=\"info\">Records in steps of {}</span>"
                                 + "<span class=\"error\">Errors</span>",
@@ -139,7 +139,7 @@ final class SvgCharts {
     }
 
     private static void labels(
-            HtmlBuilder html, List<Step> slots, double left, double width, ReportValueFormat figures) {
+            HtmlBuilder html, List<Step> slots, double left, double width, ReportValueFormat valueFormat) {
         long step = slots.getFirst().widthMs();
         int labels = slots.size() >= LABELS ? LABELS : Math.min(2, slots.size());
         for (int i = 0; i < labels; i++) {
@@ -155,9 +155,9 @@ final class SvgCharts {
                     x,
                     BOTTOM + 18,
                     labels < LABELS || side == 0.5 ? "middle" : side == 0 ? "start" : "end",
-                    figures.time(start, step >= DAY_MILLIS ? "d MMM" : step >= 60_000 ? "HH:mm" : "HH:mm:ss"),
+                    valueFormat.time(start, step >= DAY_MILLIS ? "d MMM" : step >= 60_000 ? "HH:mm" : "HH:mm:ss"),
                     x,
-                    figures.time(start, step >= DAY_MILLIS ? "uuuu" : "d MMM"));
+                    valueFormat.time(start, step >= DAY_MILLIS ? "uuuu" : "d MMM"));
         }
     }
 

@@ -38,7 +38,7 @@ public final class LogIngester {
     private static final int BATCHES_MAX = 1000;
 
     /** The commits of other projects free capacity too. */
-    private static final Duration RECHECK = Duration.ofMillis(200);
+    private static final Duration CAPACITY_POLL_INTERVAL = Duration.ofMillis(200);
 
     private static final Set<String> FILE_PROTOCOLS = Set.of("upload", "file");
 
@@ -48,12 +48,12 @@ public final class LogIngester {
     private final ProjectLogFormats formats;
     private final String source;
     private final String protocol;
-    private final MultilineDetector entries = new MultilineDetector();
+    private final MultilineDetector multilineDetector = new MultilineDetector();
     private final List<NewEvent<byte[]>> batches = new ArrayList<>();
     private final List<RawLogLine> lines = new ArrayList<>();
-    private final Map<IngestProblem, Long> problems = new EnumMap<>(IngestProblem.class);
-    private final Map<IngestProblem, Long> counted = new EnumMap<>(IngestProblem.class);
-    private long chars;
+    private final Map<IngestProblem, Long> batchProblems = new EnumMap<>(IngestProblem.class);
+    private final Map<IngestProblem, Long> totalProblems = new EnumMap<>(IngestProblem.class);
+    private long batchChars;
     private long pendingBytes;
     private long pendingLines;
     private long lastOffset = -1;
@@ -80,32 +80,32 @@ public final class LogIngester {
     }
 
     /** @throws SynapException BODY_TOO_LARGE if too many lines are added without a commit */
-    public void add(RawLogLine received) {
-        RawLogLine line = limited(received);
-        boolean continues = entries.continues(line.text()) && !line.whole();
-        if (RawLineBatch.isFull(lines.size(), chars, continues)
+    public void add(RawLogLine logLine) {
+        RawLogLine line = truncateToLimits(logLine);
+        boolean continues = multilineDetector.continues(line.text()) && !line.whole();
+        if (RawLineBatch.isFull(lines.size(), batchChars, continues)
                 && (line.whole()
                         || RawLineBatch.isFull(
-                                lines.size(), chars, formats.compiled().mayContinue(line.text())))) {
-            endBatch("", false);
+                                lines.size(), batchChars, formats.compiled().mayContinue(line.text())))) {
+            closeBatch("", false);
         }
         lines.add(line);
         pendingLines++;
-        chars += line.text().length() + line.stream().length() + chars(line.attributes());
+        batchChars += line.text().length() + line.stream().length() + countChars(line.attributes());
     }
 
     /** Counts lines that were cut or lost before they came here. */
-    public void count(IngestProblem problem, long count) {
+    public void countProblem(IngestProblem problem, long count) {
         if (count > 0) {
-            problems.merge(problem, count, Long::sum);
-            counted.merge(problem, count, Long::sum);
+            batchProblems.merge(problem, count, Long::sum);
+            totalProblems.merge(problem, count, Long::sum);
             store.counters().problem(problem, count);
         }
     }
 
     /** The count of lines with this problem so far. */
-    public long counted(IngestProblem problem) {
-        return counted.getOrDefault(problem, 0L);
+    public long problemCount(IngestProblem problem) {
+        return totalProblems.getOrDefault(problem, 0L);
     }
 
     /** The size of the batches that are complete and not appended. */
@@ -126,7 +126,7 @@ public final class LogIngester {
     /** Whether the worker is so far behind that nothing should be appended. */
     public boolean isBacklogFull() {
         boolean isFull = rooms.backlog().bytes() > store.settings().backlogBytesMax()
-                || store.capacity().freeBytes(rooms.input().name()) <= 0;
+                || store.storageBudget().freeBytes(rooms.input().name()) <= 0;
         if (isFull) {
             store.counters().throttled.increment();
         }
@@ -138,11 +138,11 @@ public final class LogIngester {
      *
      * @throws SynapException TOO_MANY_REQUESTS if it is still full after this time, which can be zero
      */
-    public void requireCapacity(Duration wait) {
-        long deadline = System.nanoTime() + wait.toNanos();
+    public void requireCapacity(Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (isBacklogFull()) {
-            Duration left = Duration.ofNanos(deadline - System.nanoTime());
-            if (!left.isPositive()) {
+            Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
+            if (!remaining.isPositive()) {
                 throw new SynapException(
                         ErrorCode.TOO_MANY_REQUESTS,
                         "the project has more unprocessed lines than logs.backlog_bytes_max or its share of"
@@ -150,7 +150,7 @@ public final class LogIngester {
             }
             long first = rooms.backlog().firstOffset();
             var _ = rooms.awaitCheckpoint(
-                    each -> each.inputOffset() > first, left.compareTo(RECHECK) < 0 ? left : RECHECK);
+                    checkpoint -> checkpoint.inputOffset() > first, remaining.compareTo(CAPACITY_POLL_INTERVAL) < 0 ? remaining : CAPACITY_POLL_INTERVAL);
         }
     }
 
@@ -167,8 +167,8 @@ public final class LogIngester {
      * @return the offset in the input of the last batch so far; -1 if there is none
      */
     public long commit(String position, boolean last) {
-        if (last || !lines.isEmpty() || !problems.isEmpty() || !position.isEmpty()) {
-            endBatch(position, last);
+        if (last || !lines.isEmpty() || !batchProblems.isEmpty() || !position.isEmpty()) {
+            closeBatch(position, last);
         }
         append(true);
         store.counters().received(protocol, pendingLines);
@@ -184,50 +184,50 @@ public final class LogIngester {
         }
     }
 
-    private void endBatch(String position, boolean last) {
+    private void closeBatch(String position, boolean last) {
         if (batches.size() == BATCHES_MAX) {
             throw new SynapException(ErrorCode.BODY_TOO_LARGE, "the request has too many lines; send fewer at a time");
         }
         batches.add(new RawLineBatch(
-                        source, zone, position, last, FILE_PROTOCOLS.contains(protocol), problems, lines, formats)
+                        source, zone, position, last, FILE_PROTOCOLS.contains(protocol), batchProblems, lines, formats)
                 .toEvent());
         pendingBytes += batches.getLast().data().length + (long) formats.json().length();
         lines.clear();
-        problems.clear();
-        chars = 0;
+        batchProblems.clear();
+        batchChars = 0;
     }
 
-    private RawLogLine limited(RawLogLine line) {
+    private RawLogLine truncateToLimits(RawLogLine line) {
         Map<String, String> attributes = line.attributes();
         if (line.text().length() <= LogLineReader.LINE_BYTES_MAX
                 && line.stream().length() <= STREAM_CHARS_MAX
                 && attributes.size() <= ATTRIBUTES_MAX
-                && chars(attributes) <= ATTRIBUTE_CHARS_MAX) {
+                && countChars(attributes) <= ATTRIBUTE_CHARS_MAX) {
             return line;
         }
         Map<String, String> kept = new LinkedHashMap<>();
-        long room = ATTRIBUTE_CHARS_MAX;
-        for (Map.Entry<String, String> each : attributes.entrySet()) {
-            long left = room - each.getKey().length();
-            if (left > 0 && kept.size() < ATTRIBUTES_MAX) {
+        long remainingChars = ATTRIBUTE_CHARS_MAX;
+        for (Map.Entry<String, String> attribute : attributes.entrySet()) {
+            long remaining = remainingChars - attribute.getKey().length();
+            if (remaining > 0 && kept.size() < ATTRIBUTES_MAX) {
                 // A long value leaves capacity for those after it.
-                String value = TextTruncation.cut(each.getValue(), (int) (left + 1) / 2);
-                kept.put(each.getKey(), value);
-                room = left - value.length();
+                String value = TextTruncation.truncate(attribute.getValue(), (int) (remaining + 1) / 2);
+                kept.put(attribute.getKey(), value);
+                remainingChars = remaining - value.length();
             }
         }
-        String text = TextTruncation.cut(line.text(), LogLineReader.LINE_BYTES_MAX);
-        String stream = TextTruncation.cut(line.stream(), STREAM_CHARS_MAX);
-        count(
+        String text = TextTruncation.truncate(line.text(), LogLineReader.LINE_BYTES_MAX);
+        String stream = TextTruncation.truncate(line.stream(), STREAM_CHARS_MAX);
+        countProblem(
                 IngestProblem.CUT,
                 text.equals(line.text()) && stream.equals(line.stream()) && kept.equals(attributes) ? 0 : 1);
         return new RawLogLine(text, stream, line.timeNanos(), kept, line.whole());
     }
 
-    private static long chars(Map<String, String> attributes) {
+    private static long countChars(Map<String, String> attributes) {
         long chars = 0;
-        for (Map.Entry<String, String> each : attributes.entrySet()) {
-            chars += each.getKey().length() + each.getValue().length();
+        for (Map.Entry<String, String> attribute : attributes.entrySet()) {
+            chars += attribute.getKey().length() + attribute.getValue().length();
         }
         return chars;
     }

@@ -15,10 +15,10 @@ final class AccessLogParser {
     private AccessLogParser() {}
 
     /** Whether the line has that format; if not, the builder is unchanged. */
-    static boolean read(String line, LogEntryBuilder entryBuilder, TimestampParser times) {
+    static boolean read(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
         int close = line.indexOf("] \"");
         int open = close < 0 ? -1 : line.lastIndexOf('[', close);
-        if (open < 2 * WORDS_MIN || line.charAt(open - 1) != ' ' || times.scan(line, open + 1) != close) {
+        if (open < 2 * WORDS_MIN || line.charAt(open - 1) != ' ' || timestampParser.scan(line, open + 1) != close) {
             return false;
         }
         int requestEnd = CharScanner.quoteEnd(line, close + 3);
@@ -31,49 +31,49 @@ final class AccessLogParser {
                 || (client > 0 && words.length > WORDS_MIN + 1)) {
             return false;
         }
-        entryBuilder.time(times.nanos(), times.isExact());
+        entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
         entryBuilder.level = line.charAt(status) == '5'
                 ? LogEntryLevel.ERROR
                 : line.charAt(status) == '4' ? LogEntryLevel.WARN : LogEntryLevel.INFO;
         entryBuilder.message = line.substring(close + 2);
-        entryBuilder.fieldIfAny("host", client > 0 ? words[0] : "");
-        entryBuilder.fieldIfAny("client", words[client]);
-        entryBuilder.fieldIfAny("user", String.join(" ", Arrays.copyOfRange(words, client + 2, words.length)));
-        HttpRequestFields.requestLine(line, close + 3, requestEnd, entryBuilder);
+        entryBuilder.fieldIfPresent("host", client > 0 ? words[0] : "");
+        entryBuilder.fieldIfPresent("client", words[client]);
+        entryBuilder.fieldIfPresent("user", String.join(" ", Arrays.copyOfRange(words, client + 2, words.length)));
+        HttpRequestFields.addRequestLine(line, close + 3, requestEnd, entryBuilder);
         entryBuilder.field("status", line.substring(status, status + STATUS_CHARS));
         int bytes = CharScanner.blanksEnd(line, status + STATUS_CHARS);
         int bytesEnd = CharScanner.wordEnd(line, bytes);
-        entryBuilder.fieldIfAny("bytes", line.substring(bytes, bytesEnd));
-        int refererEnd = giveQuoted(line, bytesEnd, "referer", entryBuilder);
-        int end = giveQuoted(line, refererEnd, "user_agent", entryBuilder);
+        entryBuilder.fieldIfPresent("bytes", line.substring(bytes, bytesEnd));
+        int refererEnd = readQuotedField(line, bytesEnd, "referer", entryBuilder);
+        int end = readQuotedField(line, refererEnd, "user_agent", entryBuilder);
         entryBuilder.format(refererEnd > bytesEnd ? "combined" : "clf");
         entryBuilder.isOneLine = true;
-        giveSuffix(line, end, entryBuilder, times);
+        readSuffix(line, end, entryBuilder, timestampParser);
         return true;
     }
 
     /** Many configurations of nginx append $request_time, which has three decimal places, or pairs. */
-    private static void giveSuffix(String line, int from, LogEntryBuilder entryBuilder, TimestampParser times) {
-        for (int at = CharScanner.blanksEnd(line, from), i = 0; at < line.length() && i < SUFFIX_WORDS_MAX; i++) {
-            int end = line.charAt(at) == '"' ? CharScanner.quoteEnd(line, at + 1) + 1 : CharScanner.wordEnd(line, at);
-            if (CharScanner.decimalEnd(line, at) == end && CharScanner.digitsEnd(line, at) == end - 4) {
-                HttpRequestFields.duration(line.substring(at, end), "s", entryBuilder);
+    private static void readSuffix(String line, int from, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
+        for (int position = CharScanner.blanksEnd(line, from), i = 0; position < line.length() && i < SUFFIX_WORDS_MAX; i++) {
+            int end = line.charAt(position) == '"' ? CharScanner.quoteEnd(line, position + 1) + 1 : CharScanner.wordEnd(line, position);
+            if (CharScanner.decimalEnd(line, position) == end && CharScanner.digitsEnd(line, position) == end - 4) {
+                HttpRequestFields.addDuration(line.substring(position, end), "s", entryBuilder);
                 return;
             }
-            if (LogfmtParser.read(line, at, entryBuilder, times, false)) {
+            if (LogfmtParser.read(line, position, entryBuilder, timestampParser, false)) {
                 return;
             }
-            at = CharScanner.blanksEnd(line, end);
+            position = CharScanner.blanksEnd(line, end);
         }
     }
 
     /** Returns the end of the quoted value after this blank; the index of the blank if there is none. */
-    private static int giveQuoted(String line, int blank, String name, LogEntryBuilder entryBuilder) {
-        if (!line.startsWith(" \"", blank)) {
-            return blank;
+    private static int readQuotedField(String line, int spaceIndex, String name, LogEntryBuilder entryBuilder) {
+        if (!line.startsWith(" \"", spaceIndex)) {
+            return spaceIndex;
         }
-        int end = CharScanner.quoteEnd(line, blank + 2);
-        entryBuilder.fieldIfAny(name, CharScanner.unescaped(line, blank + 2, end));
+        int end = CharScanner.quoteEnd(line, spaceIndex + 2);
+        entryBuilder.fieldIfPresent(name, CharScanner.unescape(line, spaceIndex + 2, end));
         return end + 1;
     }
 }

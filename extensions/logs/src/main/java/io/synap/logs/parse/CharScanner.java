@@ -14,17 +14,17 @@ public final class CharScanner {
         return index < text.length() ? text.charAt(index) : 0;
     }
 
-    static boolean isDigit(char each) {
-        return each >= '0' && each <= '9';
+    static boolean isDigit(char c) {
+        return c >= '0' && c <= '9';
     }
 
-    static boolean isUpper(char each) {
-        return each >= 'A' && each <= 'Z';
+    static boolean isUpper(char c) {
+        return c >= 'A' && c <= 'Z';
     }
 
     /** Of ASCII. */
-    static boolean isLetter(char each) {
-        return (each >= 'a' && each <= 'z') || isUpper(each);
+    static boolean isLetter(char c) {
+        return (c >= 'a' && c <= 'z') || isUpper(c);
     }
 
     static int digitsEnd(String text, int from) {
@@ -35,8 +35,8 @@ public final class CharScanner {
         return next;
     }
 
-    static boolean isAlphanumeric(char each) {
-        return isLetter(each) || isDigit(each);
+    static boolean isAlphanumeric(char c) {
+        return isLetter(c) || isDigit(c);
     }
 
     /** The end of digits with an optional fraction. */
@@ -81,7 +81,7 @@ public final class CharScanner {
     }
 
     /** A part of a text with the escapes of JSON replaced. Other backslashes stay, as in a path of Windows. */
-    static String unescaped(String text, int from, int to) {
+    static String unescape(String text, int from, int to) {
         int backslash = text.indexOf('\\', from, to);
         if (backslash < 0) {
             return text.substring(from, to);
@@ -90,15 +90,15 @@ public final class CharScanner {
         int next = from;
         for (; backslash >= 0 && backslash + 1 < to; backslash = text.indexOf('\\', next, to)) {
             plain.append(text, next, backslash);
-            int known = "\"\\/bfnrt".indexOf(text.charAt(backslash + 1));
+            int escapeIndex = "\"\\/bfnrt".indexOf(text.charAt(backslash + 1));
             if (text.charAt(backslash + 1) == 'u'
                     && backslash + 6 <= to
                     && hexEnd(text, backslash + 2) >= backslash + 6) {
                 next = backslash + 6;
                 plain.append((char) Integer.parseInt(text, backslash + 2, next, 16));
             } else {
-                next = backslash + (known < 0 ? 1 : 2);
-                plain.append(known < 0 ? '\\' : "\"\\/\b\f\n\r\t".charAt(known));
+                next = backslash + (escapeIndex < 0 ? 1 : 2);
+                plain.append(escapeIndex < 0 ? '\\' : "\"\\/\b\f\n\r\t".charAt(escapeIndex));
             }
         }
         return plain.append(text, next, to).toString();

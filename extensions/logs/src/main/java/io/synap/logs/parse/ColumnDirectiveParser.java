@@ -11,7 +11,7 @@ final class ColumnDirectiveParser {
     private String[] names = {};
 
     /** Whether the line is a row of the last directive; if not, the builder is unchanged. */
-    boolean read(String line, LogEntryBuilder entryBuilder, TimestampParser times) {
+    boolean read(String line, LogEntryBuilder entryBuilder, TimestampParser timestampParser) {
         if (line.startsWith("#")) {
             if ((line.startsWith("#Fields: ") || line.startsWith("#fields\t"))
                     && line.length() <= DIRECTIVE_CHARS_MAX) {
@@ -30,7 +30,7 @@ final class ColumnDirectiveParser {
                 fields.add(names[i], names[i].equals("time") ? values[i] + "Z" : values[i], true);
             }
         }
-        fields.applyTo(entryBuilder, times, true, true);
+        fields.applyTo(entryBuilder, timestampParser, true, true);
         entryBuilder.format("w3c");
         return true;
     }

@@ -6,30 +6,30 @@ final class ContainerLineUnwrapper {
     /** The option --timestamps always writes nine decimal places. */
     private static final int TIMESTAMP_CHARS = "2026-03-01T10:00:00.123456789Z".length();
 
-    private final TimestampParser times;
+    private final TimestampParser timestampParser;
     /** Whether a line has proved that the stream has such prefixes. */
-    private boolean hasNames;
+    private boolean hasNamePrefixes;
 
-    private boolean hasTimestamps;
+    private boolean hasTimestampPrefixes;
 
-    ContainerLineUnwrapper(TimestampParser times) {
-        this.times = times;
+    ContainerLineUnwrapper(TimestampParser timestampParser) {
+        this.timestampParser = timestampParser;
     }
 
     void unwrap(LogEntryBuilder entryBuilder) {
         char first = CharScanner.at(entryBuilder.message, 0);
         if (first >= 'a' && first <= 'z') {
-            compose(entryBuilder);
+            unwrapCompose(entryBuilder);
         } else if (entryBuilder.message.startsWith("[pod/")) {
-            kubectl(entryBuilder);
+            unwrapKubectl(entryBuilder);
         }
-        if (CharScanner.at(entryBuilder.message, 10) == 'T' && !cri(entryBuilder)) {
-            timestamp(entryBuilder);
+        if (CharScanner.at(entryBuilder.message, 10) == 'T' && !unwrapCri(entryBuilder)) {
+            unwrapTimestamp(entryBuilder);
         }
     }
 
     /** {@code web-1  | line} */
-    private void compose(LogEntryBuilder entryBuilder) {
+    private void unwrapCompose(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
         int end = 0;
         while (CharScanner.isAlphanumeric(CharScanner.at(line, end))
@@ -48,70 +48,70 @@ final class ContainerLineUnwrapper {
             replica--;
         }
         boolean hasReplica = replica < end && !CharScanner.isLetter(line.charAt(replica - 1));
-        if ((hasReplica || hasNames || bar - end > 1) && LogEntryLevel.ofWord(line, 0, end) == LogEntryLevel.UNKNOWN) {
-            hasNames = true;
+        if ((hasReplica || hasNamePrefixes || bar - end > 1) && LogEntryLevel.ofWord(line, 0, end) == LogEntryLevel.UNKNOWN) {
+            hasNamePrefixes = true;
             // Swarm writes service.1.task@node.
             int dot = line.indexOf('@', 0, end) < 0 ? -1 : line.indexOf('.', 0, end);
             String service = line.substring(0, dot > 0 ? dot : hasReplica ? replica - 1 : end);
-            name("compose", service, line.substring(0, end), bar + 2, entryBuilder);
+            stripContainerName("compose", service, line.substring(0, end), bar + 2, entryBuilder);
         }
     }
 
     /** {@code [pod/web-5d/nginx] line} */
-    private static void kubectl(LogEntryBuilder entryBuilder) {
+    private static void unwrapKubectl(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
         int close = CharScanner.wordEnd(line, 0) - 1;
         if (line.charAt(close) == ']' && close <= NAME_CHARS_MAX) {
             String service = line.substring(line.lastIndexOf('/', close) + 1, close);
-            name("kubectl", service, line.substring("[pod/".length(), close), close + 2, entryBuilder);
+            stripContainerName("kubectl", service, line.substring("[pod/".length(), close), close + 2, entryBuilder);
         }
     }
 
-    private static void name(String format, String service, String container, int end, LogEntryBuilder entryBuilder) {
+    private static void stripContainerName(String format, String service, String container, int end, LogEntryBuilder entryBuilder) {
         entryBuilder.container = container;
         entryBuilder.field("service", service);
         entryBuilder.field("container", container);
-        cut(format, end, entryBuilder);
+        stripPrefix(format, end, entryBuilder);
     }
 
-    private static void cut(String format, int end, LogEntryBuilder entryBuilder) {
+    private static void stripPrefix(String format, int end, LogEntryBuilder entryBuilder) {
         entryBuilder.wrapper(format);
         entryBuilder.message = entryBuilder.message.substring(Math.min(entryBuilder.message.length(), end));
     }
 
     /** {@code 2026-03-01T10:00:00.123456789Z stdout F line} */
-    private boolean cri(LogEntryBuilder entryBuilder) {
+    private boolean unwrapCri(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
         int blank = line.indexOf(' ');
         boolean isCri = blank > 0 && (line.startsWith("stdout ", blank + 1) || line.startsWith("stderr ", blank + 1));
         char tag = isCri ? CharScanner.at(line, blank + 8) : 0;
-        if ((tag != 'F' && tag != 'P') || CharScanner.at(line, blank + 9) > ' ' || times.scan(line, 0) != blank) {
+        if ((tag != 'F' && tag != 'P') || CharScanner.at(line, blank + 9) > ' ' || timestampParser.scan(line, 0) != blank) {
             return false;
         }
-        entryBuilder.time(times.nanos(), times.isExact());
+        entryBuilder.time(timestampParser.nanos(), timestampParser.isExact());
         entryBuilder.field("stream", line.substring(blank + 1, blank + 7));
         entryBuilder.isPartial = tag == 'P';
-        cut("cri", blank + 10, entryBuilder);
+        stripPrefix("cri", blank + 10, entryBuilder);
         return true;
     }
 
     /** A program can write such a time itself, so only a second header or a stack frame after it proves the option. */
-    private void timestamp(LogEntryBuilder entryBuilder) {
+    private void unwrapTimestamp(LogEntryBuilder entryBuilder) {
         String line = entryBuilder.message;
         if (CharScanner.at(line, TIMESTAMP_CHARS - 1) != 'Z' || CharScanner.at(line, TIMESTAMP_CHARS) > ' ') {
             return;
         }
         int start = TIMESTAMP_CHARS + 1;
-        hasTimestamps = hasTimestamps
+        hasTimestampPrefixes = hasTimestampPrefixes
                 || entryBuilder.isWrapped
                 || line.startsWith("\t", start)
                 || line.startsWith("    ", start)
                 || line.startsWith("Traceback (", start)
                 || (start < line.length()
                         && LogPrefixLearner.showsTime(line.substring(start, Math.min(line.length(), start + 48))));
-        if (hasTimestamps && times.scan(line.substring(0, TIMESTAMP_CHARS), 0) == TIMESTAMP_CHARS) {
-            entryBuilder.time(times.nanos(), true);
-            cut("docker", start, entryBuilder);
+        if (hasTimestampPrefixes && timestampParser.scan(line.substring(0, TIMESTAMP_CHARS), 0) == TIMESTAMP_CHARS) {
+            entryBuilder.time(timestampParser.nanos(), true);
+            stripPrefix("docker", start, entryBuilder);
         }
     }
 }

@@ -17,7 +17,7 @@ final class CsvExportSplitter extends ExportSplitter {
     private static final int HEADER_UNITS_MAX = 16 << 10;
     private static final Set<String> MESSAGE_NAMES =
             Set.of("message", "@message", "msg", "content", "text", "line", "log", "_raw");
-    private static final Set<String> OTHER_NAMES =
+    private static final Set<String> TIME_OR_LEVEL_NAMES =
             Set.of("time", "timestamp", "@timestamp", "_time", "ts", "date", "datetime", "level", "severity");
 
     /** @param cells none if the row is malformed */
@@ -34,9 +34,9 @@ final class CsvExportSplitter extends ExportSplitter {
     private CsvExportSplitter(char separator, List<String> header) {
         this.separator = separator;
         this.header = header;
-        messageColumn = column(MESSAGE_NAMES);
-        dateColumn = column(Set.of("date"));
-        timeColumn = column(Set.of("time"));
+        messageColumn = findColumn(MESSAGE_NAMES);
+        dateColumn = findColumn(Set.of("date"));
+        timeColumn = findColumn(Set.of("time"));
     }
 
     /** Null unless one of the first lines is a header row. */
@@ -49,10 +49,10 @@ final class CsvExportSplitter extends ExportSplitter {
                 return null;
             }
             String line = start.decode(from, end);
-            for (char each : SEPARATORS) {
-                CsvExportSplitter found = line.indexOf(each) < 0 ? null : withHeader(start, from, each);
+            for (char candidate : SEPARATORS) {
+                CsvExportSplitter found = line.indexOf(candidate) < 0 ? null : withHeader(start, from, candidate);
                 if (found != null) {
-                    return hasEntry(titles) ? null : found;
+                    return containsLogEntry(titles) ? null : found;
                 }
             }
             titles.add(line);
@@ -61,9 +61,9 @@ final class CsvExportSplitter extends ExportSplitter {
         return null;
     }
 
-    private static boolean hasEntry(List<String> lines) {
-        for (String each : lines) {
-            if (hasTimeOrLevel(parsed(each))) {
+    private static boolean containsLogEntry(List<String> lines) {
+        for (String line : lines) {
+            if (hasTimeOrLevel(parseLine(line))) {
                 return true;
             }
         }
@@ -74,48 +74,48 @@ final class CsvExportSplitter extends ExportSplitter {
         CsvExportSplitter probe = new CsvExportSplitter(separator, List.of());
         probe.open(start, 0);
         probe.singleLinesEnd = start.lineEnd(from) + 1;
-        Row names = probe.row(from);
-        if (names == null || !areNames(names.cells)) {
+        Row names = probe.readRow(from);
+        if (names == null || !areColumnNames(names.cells)) {
             return null;
         }
         CsvExportSplitter splitter = new CsvExportSplitter(separator, names.cells);
-        int known = (splitter.messageColumn < 0 ? 0 : 1) + (splitter.column(OTHER_NAMES) < 0 ? 0 : 1);
+        int knownColumnKinds = (splitter.messageColumn < 0 ? 0 : 1) + (splitter.findColumn(TIME_OR_LEVEL_NAMES) < 0 ? 0 : 1);
         int rows = 0;
-        int timed = 0;
-        int complete = 0;
-        for (Row row = probe.row(start.blanksEnd(names.end));
+        int rowsWithTime = 0;
+        int completeRows = 0;
+        for (Row row = probe.readRow(start.blanksEnd(names.end));
                 row != null && rows < SAMPLE_ROWS;
-                row = probe.row(start.blanksEnd(row.end))) {
-            if (known == 0 && rows == 0 && areNames(row.cells)) {
+                row = probe.readRow(start.blanksEnd(row.end))) {
+            if (knownColumnKinds == 0 && rows == 0 && areColumnNames(row.cells)) {
                 // This row has the names, below headings for groups of columns.
                 return null;
             }
             int extra = row.cells.size() - names.cells.size();
-            timed += (extra == 0 || (extra > 0 && known > 0)) && hasTime(row.cells) ? 1 : 0;
-            complete += extra == 0 ? 1 : 0;
+            rowsWithTime += (extra == 0 || (extra > 0 && knownColumnKinds > 0)) && hasTime(row.cells) ? 1 : 0;
+            completeRows += extra == 0 ? 1 : 0;
             rows++;
         }
         // A sentence with a comma, followed by times with a decimal comma, has two columns.
         boolean isWide = names.cells.size() > 2;
-        boolean awaitsRows = rows == 0 && !start.ends;
-        boolean isTable = known == 0
-                ? isWide && (2 * timed > rows || (awaitsRows && separator != ','))
-                : awaitsRows || timed > 0 || (known == 2 ? rows > 0 : isWide && 2 * complete > rows);
+        boolean awaitsRows = rows == 0 && !start.isLastChunk;
+        boolean isTable = knownColumnKinds == 0
+                ? isWide && (2 * rowsWithTime > rows || (awaitsRows && separator != ','))
+                : awaitsRows || rowsWithTime > 0 || (knownColumnKinds == 2 ? rows > 0 : isWide && 2 * completeRows > rows);
         return isTable ? splitter : null;
     }
 
-    private static boolean areNames(List<String> cells) {
+    private static boolean areColumnNames(List<String> cells) {
         int names = 0;
-        for (String each : cells) {
-            if (!each.isEmpty()) {
+        for (String cell : cells) {
+            if (!cell.isEmpty()) {
                 boolean startsAsName =
-                        Character.isLetter(each.charAt(0)) || "@_".indexOf(each.charAt(0)) >= 0 || each.equals("#");
+                        Character.isLetter(cell.charAt(0)) || "@_".indexOf(cell.charAt(0)) >= 0 || cell.equals("#");
                 if (!startsAsName
-                        || each.length() > LogEntryBuilder.NAME_CHARS_MAX
-                        || each.contains("=")
-                        || each.contains(": ")
-                        || each.contains(";")
-                        || each.contains("\t")) {
+                        || cell.length() > LogEntryBuilder.NAME_CHARS_MAX
+                        || cell.contains("=")
+                        || cell.contains(": ")
+                        || cell.contains(";")
+                        || cell.contains("\t")) {
                     return false;
                 }
                 names++;
@@ -124,21 +124,21 @@ final class CsvExportSplitter extends ExportSplitter {
         return names > 1
                 && !hasTime(cells)
                 && (MESSAGE_NAMES.contains(cells.get(0).toLowerCase(Locale.ROOT))
-                        || !hasTimeOrLevel(parsed(cells.get(0) + " x")));
+                        || !hasTimeOrLevel(parseLine(cells.get(0) + " x")));
     }
 
     private static boolean hasTime(List<String> cells) {
-        TimestampParser times = new TimestampParser();
-        times.at(ZoneOffset.UTC, System.currentTimeMillis());
-        for (String each : cells) {
-            if (times.parse(each) != 0) {
+        TimestampParser timestampParser = new TimestampParser();
+        timestampParser.at(ZoneOffset.UTC, System.currentTimeMillis());
+        for (String cell : cells) {
+            if (timestampParser.parse(cell) != 0) {
                 return true;
             }
         }
         return false;
     }
 
-    private int column(Set<String> names) {
+    private int findColumn(Set<String> names) {
         for (int i = header.size() - 1; i >= 0; i--) {
             if (names.contains(header.get(i).toLowerCase(Locale.ROOT))) {
                 return i;
@@ -159,19 +159,19 @@ final class CsvExportSplitter extends ExportSplitter {
     }
 
     @Override
-    public void open(EncodedText part, int offsetBytes) {
-        singleLinesEnd = Math.max(0, singleLinesEnd - position) + offsetBytes / part.unitBytes;
-        super.open(part, offsetBytes);
+    public void open(EncodedText chunk, int offsetBytes) {
+        singleLinesEnd = Math.max(0, singleLinesEnd - position) + offsetBytes / chunk.unitBytes;
+        super.open(chunk, offsetBytes);
     }
 
     @Override
     public @Nullable String next() {
-        isCut = false;
-        for (Row row = row(position); row != null; row = row(position)) {
+        isTruncated = false;
+        for (Row row = readRow(position); row != null; row = readRow(position)) {
             int from = position;
             position = row.end < text.length && text.isLineEnd(row.end) ? row.end + 1 : row.end;
             if (!isSkipped(row.cells)) {
-                return 2 * row.cells.size() > header.size() ? limited(json(row.cells)) : text.decode(from, row.end);
+                return 2 * row.cells.size() > header.size() ? truncateToLimit(toJson(row.cells)) : text.decode(from, row.end);
             }
         }
         return null;
@@ -179,58 +179,58 @@ final class CsvExportSplitter extends ExportSplitter {
 
     /** An empty row, the header, or what Excel and PowerShell write above it. */
     private boolean isSkipped(List<String> cells) {
-        String all = String.join("", cells);
+        String joined = String.join("", cells);
         return !cells.isEmpty()
-                && (all.isEmpty() || cells.equals(header) || all.equals("sep=") || all.startsWith("#TYPE "));
+                && (joined.isEmpty() || cells.equals(header) || joined.equals("sep=") || joined.startsWith("#TYPE "));
     }
 
     /** Null if it needs more input. */
-    private @Nullable Row row(int from) {
+    private @Nullable Row readRow(int from) {
         List<String> cells = new ArrayList<>();
         int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
         int lastLine = from;
-        for (int at = text.markEnd(from); from < text.length; at++) {
-            int start = at;
-            while (at < limit && text.at(at) == ' ') {
-                at++;
+        for (int index = text.skipByteOrderMark(from); from < text.length; index++) {
+            int start = index;
+            while (index < limit && text.at(index) == ' ') {
+                index++;
             }
-            boolean isQuoted = text.at(at) == '"';
+            boolean isQuoted = text.at(index) == '"';
             if (isQuoted) {
-                start = ++at;
-                for (; at < limit && !(text.at(at) == '"' && endsCell(at + 1)); at++) {
-                    boolean isEscape = text.at(at) == '"' && text.at(at + 1) == '"';
-                    if (text.isLineEnd(at)
+                start = ++index;
+                for (; index < limit && !(text.at(index) == '"' && endsCell(index + 1)); index++) {
+                    boolean isEscape = text.at(index) == '"' && text.at(index + 1) == '"';
+                    if (text.isLineEnd(index)
                             ? from < singleLinesEnd
-                            : text.at(at) == '"' && !isEscape && lastLine > start) {
+                            : text.at(index) == '"' && !isEscape && lastLine > start) {
                         return malformed(from, lastLine);
                     }
-                    lastLine = text.isLineEnd(at) ? at + 1 : lastLine;
-                    at += isEscape ? 1 : 0;
+                    lastLine = text.isLineEnd(index) ? index + 1 : lastLine;
+                    index += isEscape ? 1 : 0;
                 }
-                at++;
+                index++;
             }
-            while (at < limit && !endsCell(at)) {
-                at++;
+            while (index < limit && !endsCell(index)) {
+                index++;
             }
-            if (text.awaits(at)) {
+            if (text.needsMoreInput(index)) {
                 return null;
             }
-            if (at > limit || !endsCell(at)) {
+            if (index > limit || !endsCell(index)) {
                 return malformed(from, lastLine);
             }
             // Unquoted separators in a last column with the message are a part of it.
-            at = !isQuoted && cells.size() == messageColumn && messageColumn == header.size() - 1
-                    ? Math.max(at, text.lineEnd(start))
-                    : at;
-            if (text.awaits(at)) {
+            index = !isQuoted && cells.size() == messageColumn && messageColumn == header.size() - 1
+                    ? Math.max(index, text.lineEnd(start))
+                    : index;
+            if (text.needsMoreInput(index)) {
                 return null;
             }
             cells.add((isQuoted
-                            ? text.decode(start, at - 1).replace("\"\"", "\"").replace("\r\n", "\n")
-                            : text.decode(start, at))
+                            ? text.decode(start, index - 1).replace("\"\"", "\"").replace("\r\n", "\n")
+                            : text.decode(start, index))
                     .strip());
-            if (text.at(at) != separator) {
-                return new Row(cells, at);
+            if (text.at(index) != separator) {
+                return new Row(cells, index);
             }
         }
         return null;
@@ -245,7 +245,7 @@ final class CsvExportSplitter extends ExportSplitter {
         return new Row(List.of(), text.lineEnd(from));
     }
 
-    private String json(List<String> cells) {
+    private String toJson(List<String> cells) {
         if (Math.min(dateColumn, timeColumn) >= 0
                 && Math.max(dateColumn, timeColumn) < cells.size()
                 && cells.get(dateColumn).indexOf(':') < 0
@@ -256,14 +256,14 @@ final class CsvExportSplitter extends ExportSplitter {
         StringBuilder json = new StringBuilder("{");
         for (int i = 0; i < cells.size(); i++) {
             if (!cells.get(i).isEmpty()) {
-                quote(name(i), json.append(json.length() > 1 ? "," : ""));
+                quote(columnName(i), json.append(json.length() > 1 ? "," : ""));
                 quote(cells.get(i), json.append(':'));
             }
         }
         return json.append('}').toString();
     }
 
-    private String name(int column) {
+    private String columnName(int column) {
         if (column < header.size() && !header.get(column).isEmpty()) {
             return header.get(column);
         }

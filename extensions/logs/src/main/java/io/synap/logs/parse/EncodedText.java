@@ -11,7 +11,7 @@ public final class EncodedText {
     static final int END = -1;
 
     /** Whether the file ends with this part. */
-    final boolean ends;
+    final boolean isLastChunk;
 
     final int unitBytes;
     final int length;
@@ -20,10 +20,10 @@ public final class EncodedText {
     private final Charset charset;
     private final int highByte;
 
-    public EncodedText(byte[] bytes, int limit, Charset charset, boolean ends) {
+    public EncodedText(byte[] bytes, int limit, Charset charset, boolean isLastChunk) {
         this.bytes = bytes;
         this.charset = charset;
-        this.ends = ends;
+        this.isLastChunk = isLastChunk;
         unitBytes = charset.equals(UTF_8) ? 1 : 2;
         highByte = charset.equals(StandardCharsets.UTF_16LE) ? 1 : 0;
         length = limit / unitBytes;
@@ -53,7 +53,7 @@ public final class EncodedText {
     }
 
     /** Skips a byte order mark. */
-    int markEnd(int index) {
+    int skipByteOrderMark(int index) {
         if (at(index) == 0xef && at(index + 1) == 0xbb && at(index + 2) == 0xbf) {
             return index + 3;
         }
@@ -61,16 +61,16 @@ public final class EncodedText {
     }
 
     int blanksEnd(int from) {
-        int end = markEnd(from);
+        int end = skipByteOrderMark(from);
         while (end < length && at(end) <= ' ') {
-            end = markEnd(end + 1);
+            end = skipByteOrderMark(end + 1);
         }
         return end;
     }
 
     /** Whether the unit at this index is in a later part. */
-    boolean awaits(int index) {
-        return index >= length && !ends;
+    boolean needsMoreInput(int index) {
+        return index >= length && !isLastChunk;
     }
 
     String decode(int from, int to) {

@@ -2,7 +2,7 @@ package io.synap.logs.parse;
 
 /** Parses seconds, milliseconds, microseconds and nanoseconds since 1970. */
 final class EpochTime {
-    static final long NANOS = 1_000_000_000;
+    static final long NANOS_PER_SECOND = 1_000_000_000;
     /** 2262-01-01; nanoseconds overflow in April of that year. */
     static final long SECONDS_END = 9_214_646_400L;
 
@@ -42,15 +42,15 @@ final class EpochTime {
         if (digits < 9 || digits > 19 || digits % 3 == 2) {
             return 0;
         }
-        int wanted = digits % 3 == 0 ? 18 : 19;
+        int remainingDigits = digits % 3 == 0 ? 18 : 19;
         long result = 0;
-        for (int i = from; wanted > 0; i++) {
+        for (int i = from; remainingDigits > 0; i++) {
             if (i != point) {
                 result = result * 10 + (i < end ? value.charAt(i) - '0' : 0);
-                wanted--;
+                remainingDigits--;
             }
         }
         // Nineteen digits that overflow are negative.
-        return result > 0 && result / NANOS < SECONDS_END ? result : 0;
+        return result > 0 && result / NANOS_PER_SECOND < SECONDS_END ? result : 0;
     }
 }

@@ -19,7 +19,7 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
 
     EncodedText text = new EncodedText(new byte[0], 0, UTF_8, false);
     int position;
-    boolean isCut;
+    boolean isTruncated;
 
     ExportSplitter() {}
 
@@ -35,9 +35,9 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     }
 
     /** Continues in another part. */
-    public void open(EncodedText part, int offsetBytes) {
-        text = part;
-        position = offsetBytes / part.unitBytes;
+    public void open(EncodedText chunk, int offsetBytes) {
+        text = chunk;
+        position = offsetBytes / chunk.unitBytes;
     }
 
     /** Null if the part has no further complete entry. */
@@ -51,11 +51,11 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     }
 
     /** Whether the last entry is incomplete. */
-    public final boolean isCut() {
-        return isCut;
+    public final boolean isTruncated() {
+        return isTruncated;
     }
 
-    static ParsedLogEntry parsed(String line) {
+    static ParsedLogEntry parseLine(String line) {
         return new LogStreamParser("")
                 .parse(List.of(RawLogLine.of(line)), ZoneOffset.UTC, System.currentTimeMillis())
                 .get(0);
@@ -66,31 +66,31 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     }
 
     /** Fits a line of JSON into the limit. Long strings are cut first, so that the fields after them stay. */
-    final String limited(String json) {
+    final String truncateToLimit(String json) {
         String line = json;
         for (int charsMax : STRING_CHARS_MAX) {
             if (line.length() > LogLineReader.LINE_BYTES_MAX) {
                 line = compact(line, charsMax);
-                isCut = true;
+                isTruncated = true;
             }
         }
-        return TextTruncation.cut(line, LogLineReader.LINE_BYTES_MAX);
+        return TextTruncation.truncate(line, LogLineReader.LINE_BYTES_MAX);
     }
 
     /** Removes the white space between tokens. */
     static String compact(String json, int stringCharsMax) {
         StringBuilder line = new StringBuilder(json.length());
-        for (int at = 0; at < json.length(); at++) {
-            if (json.charAt(at) == '"') {
-                int end = Math.min(json.length(), CharScanner.quoteEnd(json, at + 1));
-                if (end - at > stringCharsMax) {
-                    quote(TextTruncation.cut(CharScanner.unescaped(json, at + 1, end), stringCharsMax), line);
+        for (int index = 0; index < json.length(); index++) {
+            if (json.charAt(index) == '"') {
+                int end = Math.min(json.length(), CharScanner.quoteEnd(json, index + 1));
+                if (end - index > stringCharsMax) {
+                    quote(TextTruncation.truncate(CharScanner.unescape(json, index + 1, end), stringCharsMax), line);
                 } else {
-                    line.append(json, at, end).append('"');
+                    line.append(json, index, end).append('"');
                 }
-                at = end;
-            } else if (json.charAt(at) > ' ') {
-                line.append(json.charAt(at));
+                index = end;
+            } else if (json.charAt(index) > ' ') {
+                line.append(json.charAt(index));
             }
         }
         return line.toString();
@@ -99,16 +99,16 @@ public abstract sealed class ExportSplitter permits CsvExportSplitter, JsonExpor
     static void quote(String value, StringBuilder json) {
         json.append('"');
         for (int i = 0; i < value.length(); i++) {
-            char each = value.charAt(i);
-            switch (each) {
-                case '"', '\\' -> json.append('\\').append(each);
+            char c = value.charAt(i);
+            switch (c) {
+                case '"', '\\' -> json.append('\\').append(c);
                 case '\n' -> json.append("\\n");
                 case '\t' -> json.append("\\t");
                 default -> {
-                    if (each < ' ') {
-                        json.append(each < 16 ? "\\u000" : "\\u00").append(Integer.toHexString(each));
+                    if (c < ' ') {
+                        json.append(c < 16 ? "\\u000" : "\\u00").append(Integer.toHexString(c));
                     } else {
-                        json.append(each);
+                        json.append(c);
                     }
                 }
             }

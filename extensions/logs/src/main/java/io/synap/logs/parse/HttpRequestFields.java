@@ -34,31 +34,31 @@ final class HttpRequestFields {
         return CharScanner.isUpper(CharScanner.at(text, 1)) && METHODS.contains(text, 0, CharScanner.wordEnd(text, 0));
     }
 
-    static void requestLine(String line, int from, int to, LogEntryBuilder entryBuilder) {
+    static void addRequestLine(String line, int from, int to, LogEntryBuilder entryBuilder) {
         int first = line.indexOf(' ', from, to);
         if (first < 0) {
-            entryBuilder.fieldIfAny("request", line.substring(from, to));
+            entryBuilder.fieldIfPresent("request", line.substring(from, to));
             return;
         }
         int last = line.lastIndexOf(' ', to - 1);
         entryBuilder.field("method", line.substring(from, first));
         entryBuilder.field("path", line.substring(first + 1, last > first ? last : to));
-        entryBuilder.fieldIfAny("protocol", last > first ? line.substring(last + 1, to) : "");
+        entryBuilder.fieldIfPresent("protocol", last > first ? line.substring(last + 1, to) : "");
     }
 
-    /** @param unit of a number that has none */
-    static void duration(String value, String unit, LogEntryBuilder entryBuilder) {
+    /** @param defaultUnit of a number that has none */
+    static void addDuration(String value, String defaultUnit, LogEntryBuilder entryBuilder) {
         int end = CharScanner.decimalEnd(value, 0);
-        double microsEach =
-                switch (end == value.length() ? unit : value.substring(end).strip()) {
+        double microsPerUnit =
+                switch (end == value.length() ? defaultUnit : value.substring(end).strip()) {
                     case "s" -> 1e6;
                     case "ms" -> 1e3;
                     case "us", "µs", "μs" -> 1;
                     case "ns" -> 1e-3;
                     default -> 0;
                 };
-        if (end > 0 && end <= NUMBER_CHARS_MAX && microsEach > 0) {
-            long micros = Math.round(Double.parseDouble(value.substring(0, end)) * microsEach);
+        if (end > 0 && end <= NUMBER_CHARS_MAX && microsPerUnit > 0) {
+            long micros = Math.round(Double.parseDouble(value.substring(0, end)) * microsPerUnit);
             String fraction = micros % 1000 == 0
                     ? ""
                     : "." + Long.toString(1000 + micros % 1000).substring(1);
@@ -86,8 +86,8 @@ final class HttpRequestFields {
                         && line.charAt(pathEnd) != line.charAt(path - 1)) {
                     pathEnd++;
                 }
-                String status = status(line, pathEnd, Math.min(line.length(), pathEnd + STATUS_DISTANCE_MAX));
-                status = status.isEmpty() ? status(line, Math.max(0, method - STATUS_DISTANCE_MAX), method) : status;
+                String status = findStatus(line, pathEnd, Math.min(line.length(), pathEnd + STATUS_DISTANCE_MAX));
+                status = status.isEmpty() ? findStatus(line, Math.max(0, method - STATUS_DISTANCE_MAX), method) : status;
                 if (!status.isEmpty()) {
                     entryBuilder.field("method", line.substring(method, methodEnd));
                     entryBuilder.field("path", line.substring(path, pathEnd));
@@ -100,28 +100,28 @@ final class HttpRequestFields {
     }
 
     /** The first number that can be a status. One after a word, as in "took 500", or before a unit is none. */
-    private static String status(String line, int from, int to) {
-        for (int at = from; at < to; at++) {
-            char first = line.charAt(at);
-            if (first < '1' || first > '5' || CharScanner.digitsEnd(line, at) != at + 3 || !isSeparator(line, at + 3)) {
+    private static String findStatus(String line, int from, int to) {
+        for (int index = from; index < to; index++) {
+            char first = line.charAt(index);
+            if (first < '1' || first > '5' || CharScanner.digitsEnd(line, index) != index + 3 || !isSeparator(line, index + 3)) {
                 continue;
             }
-            int code = Integer.parseInt(line, at, at + 3, 10);
+            int code = Integer.parseInt(line, index, index + 3, 10);
             boolean isAssigned = code % 100 <= (first == '4' ? 31 : 11) || code == 444 || code == 451 || code == 499;
-            int wordEnd = at > 1 && line.charAt(at - 2) == ':' ? at - 2 : Math.max(0, at - 1);
+            int wordEnd = index > 1 && line.charAt(index - 2) == ':' ? index - 2 : Math.max(0, index - 1);
             int word = wordEnd;
             while (word > from && CharScanner.isLetter(line.charAt(word - 1))) {
                 word--;
             }
             boolean isAfterWord =
                     word < wordEnd && isSeparator(line, word - 1) && " =:".indexOf(line.charAt(wordEnd)) >= 0;
-            boolean isFraction = at > 3 && line.charAt(at - 1) == ',' && line.charAt(at - 4) == ':';
+            boolean isFraction = index > 3 && line.charAt(index - 1) == ',' && line.charAt(index - 4) == ':';
             if (isAssigned
                     && !isFraction
-                    && (isAfterWord ? BEFORE_STATUS.contains(line, word, wordEnd) : isSeparator(line, at - 1))
-                    && !line.startsWith("]:", at + 3)
-                    && !UNITS.contains(line, at + 4, CharScanner.lettersEnd(line, at + 4))) {
-                return line.substring(at, at + 3);
+                    && (isAfterWord ? BEFORE_STATUS.contains(line, word, wordEnd) : isSeparator(line, index - 1))
+                    && !line.startsWith("]:", index + 3)
+                    && !UNITS.contains(line, index + 4, CharScanner.lettersEnd(line, index + 4))) {
+                return line.substring(index, index + 3);
             }
         }
         return "";

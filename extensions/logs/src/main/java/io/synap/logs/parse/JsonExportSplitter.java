@@ -19,7 +19,7 @@ final class JsonExportSplitter extends ExportSplitter {
         COMPLETE,
         MALFORMED,
         TOO_LONG,
-        END_OF_PART
+        END_OF_CHUNK
     }
 
     private record Extent(int end, Ending ending) {}
@@ -31,7 +31,7 @@ final class JsonExportSplitter extends ExportSplitter {
 
     private boolean inString;
     /** The start of the last skipped string, in lower case. */
-    private final StringBuilder name = new StringBuilder();
+    private final StringBuilder lastString = new StringBuilder();
 
     /** False for JSON lines, and for a text that only starts with JSON. */
     static boolean matches(EncodedText start) {
@@ -39,7 +39,7 @@ final class JsonExportSplitter extends ExportSplitter {
         int first = start.at(from);
         int second = start.at(start.blanksEnd(from + 1));
         if ((first != '[' && first != '{')
-                || (second != '"' && second != '{' && (second != EncodedText.END || start.ends))) {
+                || (second != '"' && second != '{' && (second != EncodedText.END || start.isLastChunk))) {
             return false;
         }
         Extent value = extent(start, from);
@@ -85,10 +85,10 @@ final class JsonExportSplitter extends ExportSplitter {
 
     @Override
     public @Nullable String next() {
-        isCut = false;
+        isTruncated = false;
         String entry = null;
-        for (int before = -1; entry == null && before < position && position < text.length; ) {
-            before = position;
+        for (int previousPosition = -1; entry == null && previousPosition < position && position < text.length; ) {
+            previousPosition = position;
             if (inString || depth != entryDepth) {
                 skip();
             } else {
@@ -101,8 +101,8 @@ final class JsonExportSplitter extends ExportSplitter {
     /** Stays at the position if it needs more input. */
     private @Nullable String readToken() {
         int unit = text.at(position);
-        if (unit <= ' ' || unit == ',' || unit == '}' || text.markEnd(position) > position) {
-            position = Math.max(position + 1, text.markEnd(position));
+        if (unit <= ' ' || unit == ',' || unit == '}' || text.skipByteOrderMark(position) > position) {
+            position = Math.max(position + 1, text.skipByteOrderMark(position));
         } else if (unit == ']') {
             depth = Math.max(0, depth - 1);
             entryDepth = depth == 0 ? 0 : IN_ENVELOPE;
@@ -110,7 +110,7 @@ final class JsonExportSplitter extends ExportSplitter {
         } else if (unit == '[' && depth == 0) {
             int first = firstElement();
             if (text.at(first) != '{' && text.at(first) != '"' && text.at(first) != ']') {
-                return text.awaits(first) ? null : readText(position);
+                return text.needsMoreInput(first) ? null : readText(position);
             }
             entryDepth = ++depth;
             position++;
@@ -127,7 +127,7 @@ final class JsonExportSplitter extends ExportSplitter {
     private @Nullable String readValue() {
         int from = position;
         Extent value = extent(text, from);
-        if (value.ending == Ending.END_OF_PART && !text.ends) {
+        if (value.ending == Ending.END_OF_CHUNK && !text.isLastChunk) {
             return null;
         }
         if (depth == 0 && isEnvelope(text, from, value.end)) {
@@ -139,29 +139,29 @@ final class JsonExportSplitter extends ExportSplitter {
             return readText(value.end);
         }
         String json = text.decode(from, value.end);
-        isCut = value.ending != Ending.COMPLETE;
-        if (isCut) {
+        isTruncated = value.ending != Ending.COMPLETE;
+        if (isTruncated) {
             // That opens the value, so the next call skips all of it.
             skip();
         } else {
             position = value.end;
         }
         if (text.at(from) != '"') {
-            return limited(compact(json, Integer.MAX_VALUE));
+            return truncateToLimit(compact(json, Integer.MAX_VALUE));
         }
-        String string = limited(json);
-        return CharScanner.unescaped(string, 1, string.length() - 1).stripTrailing();
+        String string = truncateToLimit(json);
+        return CharScanner.unescape(string, 1, string.length() - 1).stripTrailing();
     }
 
     /** Reads past a syntax error, to the end of its line or to the next object. */
-    private @Nullable String readText(int error) {
-        int end = Math.max(error, position + 1);
+    private @Nullable String readText(int errorIndex) {
+        int end = Math.max(errorIndex, position + 1);
         while (!text.isLineEnd(end)
                 && end - position < LogLineReader.LINE_BYTES_MAX
                 && !(text.at(end) == '{' && text.at(end + 1) == '"')) {
             end++;
         }
-        if (text.awaits(end)) {
+        if (text.needsMoreInput(end)) {
             return null;
         }
         String line = text.decode(position, end).stripTrailing();
@@ -176,27 +176,27 @@ final class JsonExportSplitter extends ExportSplitter {
     private void skip() {
         int unit = text.at(position);
         if (inString) {
-            if (unit == '\\' && text.awaits(position + 1)) {
+            if (unit == '\\' && text.needsMoreInput(position + 1)) {
                 return;
             }
             position += unit == '\\' && position + 1 < text.length ? 1 : 0;
             inString = unit != '"';
-            if (inString && name.length() < NAME_CHARS_MAX) {
-                name.append(Character.toLowerCase((char) unit));
+            if (inString && lastString.length() < NAME_CHARS_MAX) {
+                lastString.append(Character.toLowerCase((char) unit));
             }
         } else if (unit == '"') {
             inString = true;
-            name.setLength(0);
+            lastString.setLength(0);
         } else if (unit == '[' && entryDepth == IN_ENVELOPE && depth <= ENVELOPE_DEPTH_MAX) {
             int first = firstElement();
             boolean hasObjects = text.at(first) == '{';
-            boolean isNamed = ARRAY_NAMES.contains(name.toString());
+            boolean isNamed = ARRAY_NAMES.contains(lastString.toString());
             int end = hasObjects && !isNamed ? extent(text, first).end : first;
-            if (text.awaits(end)) {
+            if (text.needsMoreInput(end)) {
                 return;
             }
             depth++;
-            entryDepth = hasObjects && (isNamed || parsed(text, first, end).timeNanos() != 0) ? depth : IN_ENVELOPE;
+            entryDepth = hasObjects && (isNamed || parseRange(text, first, end).timeNanos() != 0) ? depth : IN_ENVELOPE;
         } else if (unit == '{' || unit == '[') {
             depth++;
         } else if ((unit == '}' || unit == ']') && --depth == 0) {
@@ -212,63 +212,63 @@ final class JsonExportSplitter extends ExportSplitter {
         probe.position = from;
         probe.entryDepth = IN_ENVELOPE;
         boolean hasMessage = false;
-        for (int before = -1; probe.entryDepth == IN_ENVELOPE && before < probe.position && probe.position < end; ) {
-            before = probe.position;
+        for (int previousPosition = -1; probe.entryDepth == IN_ENVELOPE && previousPosition < probe.position && probe.position < end; ) {
+            previousPosition = probe.position;
             probe.skip();
             hasMessage |= probe.depth == 1
                     && !probe.inString
-                    && text.at(before) == ':'
-                    && ("message".contentEquals(probe.name) || "msg".contentEquals(probe.name));
+                    && text.at(previousPosition) == ':'
+                    && ("message".contentEquals(probe.lastString) || "msg".contentEquals(probe.lastString));
         }
         if (probe.entryDepth <= 0) {
             return false;
         }
         // Incomplete JSON would be parsed as text, with the time and the level of an element.
-        ParsedLogEntry own = extent(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
-                ? parsed(text, from, end)
-                : parsed(compact(
+        ParsedLogEntry envelopeEntry = extent(text, from).ending == Ending.COMPLETE && end - from < LogLineReader.LINE_BYTES_MAX
+                ? parseRange(text, from, end)
+                : parseLine(compact(
                         text.decode(from, probe.position) + (probe.depth > ENVELOPE_DEPTH_MAX ? "]}}" : "]}"),
                         LogEntryBuilder.VALUE_CHARS_MAX));
         boolean isLarge = (end - from) * text.unitBytes > LARGE_BYTES;
-        return own.level() == LogEntryLevel.UNKNOWN && (isLarge || (own.timeNanos() == 0 && !hasMessage));
+        return envelopeEntry.level() == LogEntryLevel.UNKNOWN && (isLarge || (envelopeEntry.timeNanos() == 0 && !hasMessage));
     }
 
-    private static ParsedLogEntry parsed(EncodedText text, int from, int end) {
-        return parsed(compact(text.decode(from, end), LogEntryBuilder.VALUE_CHARS_MAX));
+    private static ParsedLogEntry parseRange(EncodedText text, int from, int end) {
+        return parseLine(compact(text.decode(from, end), LogEntryBuilder.VALUE_CHARS_MAX));
     }
 
     /** Finds the end of a string, an object or an array. It checks just enough syntax to notice an entry that breaks off. */
     private static Extent extent(EncodedText text, int from) {
-        StringBuilder open = new StringBuilder();
+        StringBuilder openBrackets = new StringBuilder();
         boolean quoted = false;
         int last = ':';
         int limit = Math.min(text.length, from + ENTRY_UNITS_MAX);
-        for (int at = from; at < limit; at++) {
-            int unit = text.at(at);
-            if (quoted ? unit == '\n' : unit > ' ' && !mayFollow(last, unit, open)) {
-                return new Extent(at, Ending.MALFORMED);
+        for (int index = from; index < limit; index++) {
+            int unit = text.at(index);
+            if (quoted ? unit == '\n' : unit > ' ' && !mayFollow(last, unit, openBrackets)) {
+                return new Extent(index, Ending.MALFORMED);
             }
             if (unit == '"') {
                 quoted = !quoted;
             } else if (quoted) {
-                at += unit == '\\' ? 1 : 0;
+                index += unit == '\\' ? 1 : 0;
             } else if (unit == '{' || unit == '[') {
-                open.append((char) unit);
+                openBrackets.append((char) unit);
             } else if (unit == '}' || unit == ']') {
-                open.setLength(open.length() - 1);
+                openBrackets.setLength(openBrackets.length() - 1);
             }
-            if (!quoted && open.length() == 0) {
-                return new Extent(at + 1, Ending.COMPLETE);
+            if (!quoted && openBrackets.length() == 0) {
+                return new Extent(index + 1, Ending.COMPLETE);
             }
             last = unit > ' ' ? unit : last;
         }
-        return new Extent(limit, limit == text.length ? Ending.END_OF_PART : Ending.TOO_LONG);
+        return new Extent(limit, limit == text.length ? Ending.END_OF_CHUNK : Ending.TOO_LONG);
     }
 
-    private static boolean mayFollow(int last, int unit, StringBuilder open) {
+    private static boolean mayFollow(int last, int unit, StringBuilder openBrackets) {
         return switch (last) {
             case '"', '}', ']' -> unit == ',' || unit == ':' || unit == '}' || unit == ']';
-            case '{', ',' -> unit == '"' || unit == '}' || open.charAt(open.length() - 1) == '[';
+            case '{', ',' -> unit == '"' || unit == '}' || openBrackets.charAt(openBrackets.length() - 1) == '[';
             default -> unit != '{' || last == ':' || last == '[';
         };
     }

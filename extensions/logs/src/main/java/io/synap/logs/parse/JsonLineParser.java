@@ -9,11 +9,11 @@ final class JsonLineParser {
 
     private final String text;
     private final StructuredLogFields fields = new StructuredLogFields();
-    private int next;
+    private int position;
 
     private JsonLineParser(String text, int start) {
         this.text = text;
-        this.next = start;
+        this.position = start;
     }
 
     /**
@@ -22,21 +22,21 @@ final class JsonLineParser {
      * @param takesMessage false if the builder has its message
      */
     static boolean read(
-            String text, int start, LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
+            String text, int start, LogEntryBuilder entryBuilder, TimestampParser timestampParser, boolean takesMessage) {
         if (CharScanner.at(text, start) != '{' || CharScanner.at(text, CharScanner.blanksEnd(text, start + 1)) != '"') {
             return false;
         }
         JsonLineParser json = new JsonLineParser(text, start);
-        boolean isWhole = json.object("", 1) && CharScanner.blanksEnd(text, json.next) == text.length();
-        if (!isWhole && !(takesMessage && json.fields.hasMessage())) {
+        boolean isComplete = json.readObject("", 1) && CharScanner.blanksEnd(text, json.position) == text.length();
+        if (!isComplete && !(takesMessage && json.fields.hasMessage())) {
             return false;
         }
-        boolean hasMessage = json.fields.applyTo(entryBuilder, times, takesMessage, true);
+        boolean hasMessage = json.fields.applyTo(entryBuilder, timestampParser, takesMessage, true);
         if (takesMessage && !hasMessage) {
-            entryBuilder.message = new JsonLineParser(text, start).names();
-            entryBuilder.isSubstitute = true;
+            entryBuilder.message = new JsonLineParser(text, start).messageFromFieldNames();
+            entryBuilder.hasSyntheticMessage = true;
         }
-        if (takesMessage && json.fields.wraps() && !entryBuilder.isDefined) {
+        if (takesMessage && json.fields.wraps() && !entryBuilder.matchesDefinedFormat) {
             entryBuilder.wrapper("docker");
         } else {
             entryBuilder.format(FORMAT);
@@ -45,8 +45,8 @@ final class JsonLineParser {
     }
 
     /** False if it is malformed or cut. */
-    private boolean object(String prefix, int depth) {
-        next++;
+    private boolean readObject(String prefix, int depth) {
+        position++;
         if (skip('}')) {
             return true;
         }
@@ -54,53 +54,53 @@ final class JsonLineParser {
             if (!skip('"')) {
                 return false;
             }
-            String name = string();
-            if (!skip(':') || !value(prefix.isEmpty() ? name : prefix + name, depth)) {
+            String name = readString();
+            if (!skip(':') || !readValue(prefix.isEmpty() ? name : prefix + name, depth)) {
                 return false;
             }
         } while (skip(','));
         return skip('}');
     }
 
-    private boolean value(String name, int depth) {
+    private boolean readValue(String name, int depth) {
         if (skip('"')) {
-            fields.add(name, string(), true);
+            fields.add(name, readString(), true);
             return true;
         }
-        if (CharScanner.at(text, next) == '{' && depth < DEPTH_MAX && name.length() < LogEntryBuilder.NAME_CHARS_MAX) {
-            return object(name + ".", depth + 1);
+        if (CharScanner.at(text, position) == '{' && depth < DEPTH_MAX && name.length() < LogEntryBuilder.NAME_CHARS_MAX) {
+            return readObject(name + ".", depth + 1);
         }
-        int start = next;
+        int start = position;
         skipValue();
-        if (next > start && !text.startsWith("null", start)) {
-            fields.add(name, text.substring(start, next), false);
+        if (position > start && !text.startsWith("null", start)) {
+            fields.add(name, text.substring(start, position), false);
         }
-        return next > start;
+        return position > start;
     }
 
     private void skipValue() {
-        for (int open = 0; next < text.length(); next++) {
-            char each = text.charAt(next);
-            if (each == '"') {
-                next = Math.min(text.length() - 1, CharScanner.quoteEnd(text, next + 1));
-            } else if (each == '{' || each == '[') {
+        for (int open = 0; position < text.length(); position++) {
+            char c = text.charAt(position);
+            if (c == '"') {
+                position = Math.min(text.length() - 1, CharScanner.quoteEnd(text, position + 1));
+            } else if (c == '{' || c == '[') {
                 open++;
-            } else if (open == 0 && (each == ',' || each == '}' || each <= ' ')) {
+            } else if (open == 0 && (c == ',' || c == '}' || c <= ' ')) {
                 return;
-            } else if (each == '}' || each == ']') {
+            } else if (c == '}' || c == ']') {
                 open--;
             }
         }
     }
 
     /** The names of its fields are the message of a well-formed object that has none. */
-    private String names() {
+    private String messageFromFieldNames() {
         StringBuilder names = new StringBuilder();
-        next++;
+        position++;
         while (skip('"')) {
-            names.append(names.isEmpty() ? "" : " ").append(string()).append("=<*>");
+            names.append(names.isEmpty() ? "" : " ").append(readString()).append("=<*>");
             skip(':');
-            next = CharScanner.blanksEnd(text, next);
+            position = CharScanner.blanksEnd(text, position);
             skipValue();
             skip(',');
         }
@@ -108,17 +108,17 @@ final class JsonLineParser {
     }
 
     /** Reads on after the opening quote. */
-    private String string() {
-        int start = next;
+    private String readString() {
+        int start = position;
         int end = CharScanner.quoteEnd(text, start);
-        next = end + 1;
-        return CharScanner.unescaped(text, start, end);
+        position = end + 1;
+        return CharScanner.unescape(text, start, end);
     }
 
     private boolean skip(char expected) {
-        next = CharScanner.blanksEnd(text, next);
-        boolean found = CharScanner.at(text, next) == expected;
-        next += found ? 1 : 0;
+        position = CharScanner.blanksEnd(text, position);
+        boolean found = CharScanner.at(text, position) == expected;
+        position += found ? 1 : 0;
         return found;
     }
 }

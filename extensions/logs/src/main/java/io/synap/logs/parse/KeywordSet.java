@@ -20,7 +20,7 @@ public final class KeywordSet {
         String[] parts = words.split(",", -1);
         for (int group = 0; group < parts.length; group++) {
             for (String word : parts[group].strip().split(" ", -1)) {
-                long key = packed(word, 0, word.length());
+                long key = pack(word, 0, word.length());
                 int slot = slot(key);
                 keys[slot] = key;
                 groups[slot] = (byte) group;
@@ -38,7 +38,7 @@ public final class KeywordSet {
         if (from >= to || to - from > CHARS_MAX) {
             return -1;
         }
-        int slot = slot(packed(text, from, to));
+        int slot = slot(pack(text, from, to));
         return keys[slot] == 0 ? -1 : groups[slot];
     }
 
@@ -51,14 +51,14 @@ public final class KeywordSet {
         return slot;
     }
 
-    private static long packed(String text, int from, int to) {
+    private static long pack(String text, int from, int to) {
         long packed = 0;
         for (int i = from; i < to; i++) {
-            char each = text.charAt(i);
-            if (each <= ' ' || each >= 0x80) {
+            char c = text.charAt(i);
+            if (c <= ' ' || c >= 0x80) {
                 return -1;
             }
-            packed = packed << 7 | (each >= 'A' && each <= 'Z' ? each + ('a' - 'A') : each);
+            packed = packed << 7 | (c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c);
         }
         return packed;
     }

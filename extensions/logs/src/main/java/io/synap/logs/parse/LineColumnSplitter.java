@@ -25,9 +25,9 @@ final class LineColumnSplitter {
     /** Brackets that are further apart are not one column. */
     private static final int BRACKETED_CHARS_MAX = 256;
     /** The levels that a sentence seldom has. */
-    private static final KeywordSet ONLY_LEVELS = new KeywordSet("info debug warn notice");
+    private static final KeywordSet UNAMBIGUOUS_LEVELS = new KeywordSet("info debug warn notice");
 
-    private final TimestampParser times;
+    private final TimestampParser timestampParser;
     private final int[] starts = new int[COUNT_MAX];
     private final int[] ends = new int[COUNT_MAX];
     private final Kind[] kinds = new Kind[COUNT_MAX];
@@ -44,14 +44,14 @@ final class LineColumnSplitter {
     private boolean isTimeExact;
     private TimestampParser.Shape shape = TimestampParser.Shape.NO_DATE;
 
-    LineColumnSplitter(TimestampParser times) {
-        this.times = times;
+    LineColumnSplitter(TimestampParser timestampParser) {
+        this.timestampParser = timestampParser;
     }
 
-    /** @param between a blank for any run of blanks; any other separator must also follow the last column */
-    void reset(String text, char between) {
+    /** @param columnSeparator a blank for any run of blanks; any other separator must also follow the last column */
+    void reset(String text, char columnSeparator) {
         line = text;
-        separator = between;
+        separator = columnSeparator;
         count = 0;
         next = 0;
         timeNanos = 0;
@@ -61,8 +61,8 @@ final class LineColumnSplitter {
         return line;
     }
 
-    TimestampParser times() {
-        return times;
+    TimestampParser timestampParser() {
+        return timestampParser;
     }
 
     boolean has(int index) {
@@ -100,11 +100,11 @@ final class LineColumnSplitter {
         return ends[index] - starts[index];
     }
 
-    char first(int index) {
+    char firstChar(int index) {
         return CharScanner.at(line, starts[index]);
     }
 
-    char last(int index) {
+    char lastChar(int index) {
         return line.charAt(ends[index] - 1);
     }
 
@@ -124,15 +124,15 @@ final class LineColumnSplitter {
     }
 
     /** Whether a message would hardly have this column: an evident level, a name with a process id, a class before a colon. */
-    boolean isEvident(int index) {
+    boolean isClearlyHeader(int index) {
         int start = starts[index];
-        int end = last(index) == ':' ? ends[index] - 1 : ends[index];
+        int end = lastChar(index) == ':' ? ends[index] - 1 : ends[index];
         return switch (kinds[index]) {
             case LEVEL ->
                 end - start >= 3
-                        && (first(index) == '['
+                        && (firstChar(index) == '['
                                 || CharScanner.isUpper(line.charAt(start + 1))
-                                || ONLY_LEVELS.contains(line, start, end));
+                                || UNAMBIGUOUS_LEVELS.contains(line, start, end));
             case TAG, BRACKETED ->
                 processIdStart(start, end) > start || (kinds[index] == Kind.TAG && isClass(start, end));
             case TIME -> line.indexOf(':', start, end) < 0;
@@ -148,11 +148,11 @@ final class LineColumnSplitter {
     private boolean isClass(int from, int to) {
         boolean found = false;
         for (int i = from; i < to; i++) {
-            char each = line.charAt(i);
-            if (each == '.') {
+            char c = line.charAt(i);
+            if (c == '.') {
                 found |= i + 2 < to && CharScanner.isUpper(line.charAt(i + 1));
-            } else if (!CharScanner.isLetter(each)
-                    && (i == from || !(CharScanner.isDigit(each) || each == '$' || each == '_'))) {
+            } else if (!CharScanner.isLetter(c)
+                    && (i == from || !(CharScanner.isDigit(c) || c == '$' || c == '_'))) {
                 return false;
             }
         }
@@ -169,9 +169,9 @@ final class LineColumnSplitter {
     }
 
     /** Gives the time, the level, the logger and the thread in so many columns to a builder. */
-    void applyTo(LogEntryBuilder entryBuilder, int columns) {
+    void applyTo(LogEntryBuilder entryBuilder, int columnCount) {
         boolean hasLevel = false;
-        for (int i = 0; i < columns; i++) {
+        for (int i = 0; i < columnCount; i++) {
             switch (kinds[i]) {
                 case TIME -> {
                     entryBuilder.lacksDate |= i > 0
@@ -183,14 +183,14 @@ final class LineColumnSplitter {
                 case LEVEL -> {
                     // Envoy has a logger [config] after its level.
                     boolean isName = hasLevel
-                            && (!isEvident(i) || LogHeaderSearch.AMBIGUOUS.contains(line, starts[i] + 1, ends[i] - 1));
+                            && (!isClearlyHeader(i) || LogHeaderSearch.AMBIGUOUS.contains(line, starts[i] + 1, ends[i] - 1));
                     entryBuilder.level(isName ? LogEntryLevel.UNKNOWN : levels[i]);
                     hasLevel = true;
                 }
-                case BRACKETED -> giveBracketed(entryBuilder, starts[i], ends[i]);
-                case TAG -> giveBracketed(entryBuilder, starts[i], ends[i] - 1);
+                case BRACKETED -> applyBracketed(entryBuilder, starts[i], ends[i]);
+                case TAG -> applyBracketed(entryBuilder, starts[i], ends[i] - 1);
                 case NAME, WORD -> {
-                    boolean isBeforeMark = i + 1 < columns && kinds[i + 1] == Kind.PUNCTUATION;
+                    boolean isBeforeMark = i + 1 < columnCount && kinds[i + 1] == Kind.PUNCTUATION;
                     if (isBeforeMark
                             || (separator == ' ' ? hasLevel && kinds[i] == Kind.NAME : entryBuilder.logger.isEmpty())) {
                         entryBuilder.logger = text(i);
@@ -202,15 +202,15 @@ final class LineColumnSplitter {
     }
 
     /** Brackets hold a process id, the ids of a trace, a class or a thread. What stands outside of them is a logger. */
-    private void giveBracketed(LogEntryBuilder entryBuilder, int start, int end) {
+    private void applyBracketed(LogEntryBuilder entryBuilder, int start, int end) {
         int open = processIdStart(start, end);
         if (open >= 0) {
             entryBuilder.field("pid", line.substring(open + 1, end - 1));
         }
-        if (open == start || end - start < 2 || isNumber(start, end)) {
+        if (open == start || end - start < 2 || hasNoLetter(start, end)) {
             return;
         }
-        if (afterBrackets(start) != end - 1) {
+        if (closingBracket(start) != end - 1) {
             boolean isUnpaired = line.charAt(end - 1) == ']' && line.indexOf('[', start, end) < 0;
             entryBuilder.logger = line.substring(start, open >= 0 ? open : isUnpaired ? end - 1 : end);
             return;
@@ -225,13 +225,13 @@ final class LineColumnSplitter {
         }
         if (isClass(from, to)) {
             entryBuilder.logger = line.substring(from, to);
-        } else if (entryBuilder.thread.isEmpty() && entryBuilder.logger.isEmpty() && !isNumber(from, to)) {
+        } else if (entryBuilder.thread.isEmpty() && entryBuilder.logger.isEmpty() && !hasNoLetter(from, to)) {
             entryBuilder.thread = line.substring(from, to);
         }
     }
 
     /** Whether it has no letter. */
-    private boolean isNumber(int from, int to) {
+    private boolean hasNoLetter(int from, int to) {
         for (int i = from; i < to; i++) {
             if (Character.isLetter(line.charAt(i))) {
                 return false;
@@ -250,7 +250,7 @@ final class LineColumnSplitter {
             next = timeEnd;
             return add(start, next, Kind.TIME);
         }
-        int close = afterBrackets(start);
+        int close = closingBracket(start);
         next = close > start && CharScanner.at(line, close + 1) == '[' ? close + 1 : CharScanner.wordEnd(line, close);
         return add(start, next, kindOf(start, next, close));
     }
@@ -266,7 +266,7 @@ final class LineColumnSplitter {
         if (start == end) {
             return add(start, end, Kind.PUNCTUATION);
         }
-        return add(start, end, timeEnd(start) > 0 ? Kind.TIME : kindOf(start, end, afterBrackets(start)));
+        return add(start, end, timeEnd(start) > 0 ? Kind.TIME : kindOf(start, end, closingBracket(start)));
     }
 
     private boolean add(int start, int end, Kind kind) {
@@ -294,7 +294,7 @@ final class LineColumnSplitter {
         int digits = CharScanner.digitsEnd(line, from);
         boolean isEpoch = first == '1' && (digits - from == 10 || digits - from == 13);
         int timeEnd = !isEpoch
-                ? times.scan(line, from)
+                ? timestampParser.scan(line, from)
                 : CharScanner.at(line, digits) == '.' ? CharScanner.digitsEnd(line, digits + 1) : digits;
         if (timeEnd < 0) {
             return -1;
@@ -306,22 +306,22 @@ final class LineColumnSplitter {
             return -1;
         }
         if (timeNanos == 0) {
-            timeNanos = isEpoch ? EpochTime.nanos(line, from, timeEnd) : times.nanos();
-            isTimeExact = isEpoch || times.isExact();
-            shape = isEpoch ? TimestampParser.Shape.NO_DATE : times.shape();
+            timeNanos = isEpoch ? EpochTime.nanos(line, from, timeEnd) : timestampParser.nanos();
+            isTimeExact = isEpoch || timestampParser.isExact();
+            shape = isEpoch ? TimestampParser.Shape.NO_DATE : timestampParser.shape();
         }
         return end;
     }
 
     /** The index of the bracket that closes the one at the start; the start if there is none. */
-    private int afterBrackets(int start) {
+    private int closingBracket(int start) {
         char open = line.charAt(start);
         char close = open == '[' ? ']' : open == '(' ? ')' : open == '<' ? '>' : 0;
         int depth = 0;
         int end = close == 0 ? start : Math.min(line.length(), start + BRACKETED_CHARS_MAX);
         for (int i = start; i < end; i++) {
-            char each = line.charAt(i);
-            depth += each == open ? 1 : each == close ? -1 : 0;
+            char c = line.charAt(i);
+            depth += c == open ? 1 : c == close ? -1 : 0;
             if (depth == 0) {
                 return i;
             }
@@ -344,9 +344,9 @@ final class LineColumnSplitter {
         boolean hasDigit = false;
         boolean hasInnerSign = false;
         for (int i = start; i < end && last != ':'; i++) {
-            char each = line.charAt(i);
-            hasDigit |= CharScanner.isDigit(each);
-            if (CharScanner.isLetter(each) || each >= 0x80) {
+            char c = line.charAt(i);
+            hasDigit |= CharScanner.isDigit(c);
+            if (CharScanner.isLetter(c) || c >= 0x80) {
                 return hasDigit || hasInnerSign || !isPlain(i, end) ? Kind.NAME : Kind.WORD;
             }
             hasInnerSign = true;
@@ -357,8 +357,8 @@ final class LineColumnSplitter {
     /** Whether it has only letters, and perhaps the sign that ends a clause. */
     private boolean isPlain(int from, int to) {
         for (int i = from; i < to; i++) {
-            char each = line.charAt(i);
-            if (!CharScanner.isLetter(each) && each < 0x80 && (i < to - 1 || CharScanner.isDigit(each))) {
+            char c = line.charAt(i);
+            if (!CharScanner.isLetter(c) && c < 0x80 && (i < to - 1 || CharScanner.isDigit(c))) {
                 return false;
             }
         }

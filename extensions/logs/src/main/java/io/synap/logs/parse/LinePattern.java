@@ -15,7 +15,7 @@ final class LinePattern {
     static final int SLOTS = 129;
 
     private static final int DEPTH_MAX = 8;
-    private static final int MARKS_MAX = 2;
+    private static final int REQUIRED_CHARS_MAX = 2;
     private static final String RAREST_FIRST = "|#<{@\"YVG(=[/,-:";
 
     enum NodeType {
@@ -46,7 +46,7 @@ final class LinePattern {
         /** The literal text, or the name of the capture. */
         final String text;
         /** The characters with which a match from here on can start. */
-        final boolean[] first = new boolean[SLOTS];
+        final boolean[] firstSet = new boolean[SLOTS];
 
         String[] words = {};
         Node[] branches = {};
@@ -62,48 +62,48 @@ final class LinePattern {
 
     final Node start;
     /** The longest text that every matching line contains. */
-    private final String required;
+    private final String requiredText;
     /** The rarest characters that every matching line contains. */
-    private final char[] marks;
+    private final char[] requiredChars;
 
     private final String source;
-    private int at;
+    private int position;
 
     /** @throws IllegalArgumentException if it is malformed */
     LinePattern(String source) {
         this.source = source;
-        List<Node> nodes = sequence(0);
-        if (at < source.length()) {
+        List<Node> nodes = parseSequence(0);
+        if (position < source.length()) {
             throw malformed("%( is missing");
         }
         String longest = "";
         StringBuilder texts = new StringBuilder();
-        for (Node each : nodes) {
-            if (each.type == NodeType.TEXT) {
-                longest = each.text.length() > longest.length() ? each.text : longest;
-                texts.append(each.text);
+        for (Node node : nodes) {
+            if (node.type == NodeType.TEXT) {
+                longest = node.text.length() > longest.length() ? node.text : longest;
+                texts.append(node.text);
             }
         }
-        required = longest.length() > 1 ? longest : "";
+        requiredText = longest.length() > 1 ? longest : "";
         StringBuilder rarest = new StringBuilder();
-        for (int i = 0; i < RAREST_FIRST.length() && rarest.length() < MARKS_MAX; i++) {
+        for (int i = 0; i < RAREST_FIRST.length() && rarest.length() < REQUIRED_CHARS_MAX; i++) {
             String mark = RAREST_FIRST.substring(i, i + 1);
             rarest.append(texts.indexOf(mark) >= 0 ? mark : "");
         }
-        marks = rarest.toString().toCharArray();
+        requiredChars = rarest.toString().toCharArray();
         Node end = new Node(NodeType.END, "");
-        end.first[0] = true;
+        end.firstSet[0] = true;
         start = link(nodes, end);
     }
 
     /** A test that is much faster than a match, and excludes most lines of other formats. */
     boolean mayMatch(String line) {
-        for (char each : marks) {
-            if (line.indexOf(each) < 0) {
+        for (char c : requiredChars) {
+            if (line.indexOf(c) < 0) {
                 return false;
             }
         }
-        return required.isEmpty() || line.contains(required);
+        return requiredText.isEmpty() || line.contains(requiredText);
     }
 
     static int slot(String line, int index) {
@@ -111,47 +111,47 @@ final class LinePattern {
     }
 
     private IllegalArgumentException malformed(String reason) {
-        return new IllegalArgumentException(reason + " at character " + (at + 1) + " of the pattern");
+        return new IllegalArgumentException(reason + " at character " + (position + 1) + " of the pattern");
     }
 
-    private List<Node> sequence(int depth) {
+    private List<Node> parseSequence(int depth) {
         List<Node> nodes = new ArrayList<>();
-        while (at < source.length() && !source.startsWith("%|", at) && !source.startsWith("%)", at)) {
-            if (source.startsWith("%{", at)) {
-                nodes.add(capture());
+        while (position < source.length() && !source.startsWith("%|", position) && !source.startsWith("%)", position)) {
+            if (source.startsWith("%{", position)) {
+                nodes.add(parseCapture());
             } else if (skip("%(")) {
-                nodes.add(group(depth + 1));
-            } else if (!source.startsWith("  ", at) && skip(" ")) {
+                nodes.add(parseGroup(depth + 1));
+            } else if (!source.startsWith("  ", position) && skip(" ")) {
                 nodes.add(new Node(NodeType.BLANKS, ""));
             } else {
-                nodes.add(literal());
+                nodes.add(parseLiteral());
             }
         }
         return nodes;
     }
 
-    private Node literal() {
+    private Node parseLiteral() {
         StringBuilder text = new StringBuilder();
-        while (at < source.length()) {
-            char each = source.charAt(at);
-            char after = CharScanner.at(source, at + 1);
-            boolean isOneBlank = each == ' ' && after != ' ' && source.charAt(at - 1) != ' ';
-            if (isOneBlank || (each == '%' && "{(|)".indexOf(after) >= 0)) {
+        while (position < source.length()) {
+            char c = source.charAt(position);
+            char after = CharScanner.at(source, position + 1);
+            boolean isOneBlank = c == ' ' && after != ' ' && source.charAt(position - 1) != ' ';
+            if (isOneBlank || (c == '%' && "{(|)".indexOf(after) >= 0)) {
                 break;
             }
-            text.append(each);
-            at += each == '%' && after == '%' ? 2 : 1;
+            text.append(c);
+            position += c == '%' && after == '%' ? 2 : 1;
         }
         return new Node(NodeType.TEXT, text.toString());
     }
 
-    private Node group(int depth) {
+    private Node parseGroup(int depth) {
         if (depth > DEPTH_MAX) {
             throw malformed("more than " + DEPTH_MAX + " groups are nested");
         }
         Node group = new Node(NodeType.BRANCH, "");
         do {
-            group.options.add(sequence(depth));
+            group.options.add(parseSequence(depth));
         } while (skip("%|"));
         if (!skip("%)")) {
             throw malformed("%) is missing");
@@ -162,31 +162,31 @@ final class LinePattern {
         return group;
     }
 
-    private Node capture() {
-        int close = source.indexOf('}', at);
-        if (close < 0 || source.substring(at + 2, close).contains("%{")) {
+    private Node parseCapture() {
+        int close = source.indexOf('}', position);
+        if (close < 0 || source.substring(position + 2, close).contains("%{")) {
             throw malformed("%{ has no }");
         }
-        String[] parts = source.substring(at + 2, close).split(":", 2);
+        String[] parts = source.substring(position + 2, close).split(":", 2);
         String name = parts[0];
         String type =
                 parts.length > 1 ? parts[1] : List.of("time", "level", "pairs").contains(name) ? name : "any";
-        Node node = new Node(type.contains("|") ? NodeType.ONE_OF : type(type), name);
+        Node node = new Node(type.contains("|") ? NodeType.ONE_OF : parseType(type), name);
         if (node.type == NodeType.ONE_OF) {
             node.words = type.replace('|', '\n').split("\n", -1);
             if (List.of(node.words).contains("")) {
                 throw malformed("an alternative is empty");
             }
         }
-        at = close + 1;
+        position = close + 1;
         return node;
     }
 
-    private NodeType type(String name) {
+    private NodeType parseType(String name) {
         List<String> names = new ArrayList<>();
-        for (NodeType each : NodeType.values()) {
-            if (each.compareTo(NodeType.ONE_OF) < 0) {
-                names.add(each.name().toLowerCase(Locale.ROOT));
+        for (NodeType nodeType : NodeType.values()) {
+            if (nodeType.compareTo(NodeType.ONE_OF) < 0) {
+                names.add(nodeType.name().toLowerCase(Locale.ROOT));
             }
         }
         if (!names.contains(name)) {
@@ -196,8 +196,8 @@ final class LinePattern {
     }
 
     private boolean skip(String expected) {
-        boolean found = source.startsWith(expected, at);
-        at += found ? expected.length() : 0;
+        boolean found = source.startsWith(expected, position);
+        position += found ? expected.length() : 0;
         return found;
     }
 
@@ -210,35 +210,35 @@ final class LinePattern {
             for (int option = 0; option < node.branches.length; option++) {
                 node.branches[option] = link(node.options.get(option), next);
             }
-            markFirst(node);
+            computeFirstSet(node);
             next = node;
         }
         return next;
     }
 
-    private static void markFirst(Node node) {
-        boolean[] first = node.first;
+    private static void computeFirstSet(Node node) {
+        boolean[] firstSet = node.firstSet;
         switch (node.type) {
-            case ANY, QUOTED, CSV, PAIRS -> Arrays.fill(first, true);
-            case WORD, CHAR, CLASS, TIME, LEVEL -> Arrays.fill(first, ' ' + 1, SLOTS, true);
-            case BLANKS, END -> Arrays.fill(first, 0, ' ' + 1, true);
-            case UPPER -> Arrays.fill(first, 'A', 'Z' + 1, true);
-            case AHEAD -> System.arraycopy(node.next.first, 0, first, 0, SLOTS);
-            case TEXT -> first[slot(node.text, 0)] = true;
+            case ANY, QUOTED, CSV, PAIRS -> Arrays.fill(firstSet, true);
+            case WORD, CHAR, CLASS, TIME, LEVEL -> Arrays.fill(firstSet, ' ' + 1, SLOTS, true);
+            case BLANKS, END -> Arrays.fill(firstSet, 0, ' ' + 1, true);
+            case UPPER -> Arrays.fill(firstSet, 'A', 'Z' + 1, true);
+            case AHEAD -> System.arraycopy(node.next.firstSet, 0, firstSet, 0, SLOTS);
+            case TEXT -> firstSet[slot(node.text, 0)] = true;
             case INT, NUMBER -> {
-                Arrays.fill(first, '0', '9' + 1, true);
-                first['-'] = true;
-                first['+'] = true;
+                Arrays.fill(firstSet, '0', '9' + 1, true);
+                firstSet['-'] = true;
+                firstSet['+'] = true;
             }
             case ONE_OF -> {
                 for (String word : node.words) {
-                    first[slot(word, 0)] = true;
+                    firstSet[slot(word, 0)] = true;
                 }
             }
             case BRANCH -> {
                 for (Node branch : node.branches) {
                     for (int i = 0; i < SLOTS; i++) {
-                        first[i] |= branch.first[i];
+                        firstSet[i] |= branch.firstSet[i];
                     }
                 }
             }

@@ -10,20 +10,20 @@ import java.util.List;
  * Confined to one thread.
  */
 final class LinePatternMatcher {
-    private static final int STEPS = 512;
+    private static final int BASE_STEPS = 512;
     private static final int STEPS_PER_CHAR = 16;
 
     private record Capture(Node node, int from, int to) {}
 
-    private final TimestampParser times;
+    private final TimestampParser timestampParser;
     /** Of the last match, the last one first. */
     private final List<Capture> captures = new ArrayList<>();
 
     private String line = "";
-    private long steps;
+    private long remainingSteps;
 
-    LinePatternMatcher(TimestampParser times) {
-        this.times = times;
+    LinePatternMatcher(TimestampParser timestampParser) {
+        this.timestampParser = timestampParser;
     }
 
     /** Lets go of the last line. */
@@ -41,7 +41,7 @@ final class LinePatternMatcher {
 
     private boolean matchesExactly(LogFormat format, LinePattern pattern, String text) {
         line = text;
-        steps = STEPS + (long) STEPS_PER_CHAR * text.length();
+        remainingSteps = BASE_STEPS + (long) STEPS_PER_CHAR * text.length();
         if (!captures.isEmpty()) {
             captures.clear();
         }
@@ -51,37 +51,37 @@ final class LinePatternMatcher {
     /** Passes on what the last match has captured. */
     void applyTo(LogFormatValues values) {
         for (int i = captures.size() - 1; i >= 0; i--) {
-            Capture each = captures.get(i);
-            NodeType type = each.node.type;
-            if (type == NodeType.TIME && each.node.text.equals("time")) {
-                values.time(line, each.from, each.to);
+            Capture capture = captures.get(i);
+            NodeType type = capture.node.type;
+            if (type == NodeType.TIME && capture.node.text.equals("time")) {
+                values.time(line, capture.from, capture.to);
             } else if (type == NodeType.QUOTED) {
-                values.put(each.node.text, CharScanner.unescaped(line, each.from, each.to));
-            } else if (type == NodeType.CSV && CharScanner.at(line, each.from) == '"') {
-                int end = each.to > each.from + 1 && line.charAt(each.to - 1) == '"' ? each.to - 1 : each.to;
-                values.put(each.node.text, line.substring(each.from + 1, end).replace("\"\"", "\""));
+                values.put(capture.node.text, CharScanner.unescape(line, capture.from, capture.to));
+            } else if (type == NodeType.CSV && CharScanner.at(line, capture.from) == '"') {
+                int end = capture.to > capture.from + 1 && line.charAt(capture.to - 1) == '"' ? capture.to - 1 : capture.to;
+                values.put(capture.node.text, line.substring(capture.from + 1, end).replace("\"\"", "\""));
             } else {
-                values.put(each.node.text, line.substring(each.from, type == NodeType.AHEAD ? line.length() : each.to));
+                values.put(capture.node.text, line.substring(capture.from, type == NodeType.AHEAD ? line.length() : capture.to));
             }
         }
     }
 
     private boolean match(LogFormat format, Node first, int from) {
         Node node = first;
-        int at = from;
-        for (; node.first[LinePattern.slot(line, at)] && --steps > 0; node = node.next) {
+        int position = from;
+        for (; node.firstSet[LinePattern.slot(line, position)] && --remainingSteps > 0; node = node.next) {
             if (node.type == NodeType.TEXT) {
-                steps -= node.text.length() / STEPS_PER_CHAR;
-                if (!line.startsWith(node.text, at)) {
+                remainingSteps -= node.text.length() / STEPS_PER_CHAR;
+                if (!line.startsWith(node.text, position)) {
                     return false;
                 }
-                at += node.text.length();
+                position += node.text.length();
             } else if (node.type == NodeType.BLANKS) {
-                at = charged(at, CharScanner.blanksEnd(line, at));
+                position = chargeSteps(position, CharScanner.blanksEnd(line, position));
             } else {
-                int end = matchValue(format, node, at);
+                int end = matchValue(format, node, position);
                 if (end >= 0 && !node.text.isEmpty()) {
-                    captures.add(new Capture(node, at, end));
+                    captures.add(new Capture(node, position, end));
                 }
                 return end >= 0;
             }
@@ -89,52 +89,52 @@ final class LinePatternMatcher {
         return false;
     }
 
-    private int charged(int from, int to) {
-        steps -= Math.max(0, to - from);
+    private int chargeSteps(int from, int to) {
+        remainingSteps -= Math.max(0, to - from);
         return to;
     }
 
     /** The end of the node's value, if the rest of the pattern matches too; else -1. */
-    private int matchValue(LogFormat format, Node node, int at) {
+    private int matchValue(LogFormat format, Node node, int position) {
         return switch (node.type) {
-            case END, TEXT, BLANKS -> at == line.length() ? at : -1;
-            case ANY -> node.next.type == NodeType.END ? line.length() : shortest(format, node, at);
-            case WORD -> shortest(format, node, at + 1);
-            case BRANCH, ONE_OF -> alternative(format, node, at);
-            case AHEAD -> rest(format, node, at);
-            case CHAR -> rest(format, node, at + 1);
-            case INT, NUMBER -> rest(format, node, charged(at, numberEnd(at, node.type == NodeType.NUMBER)));
-            case UPPER -> rest(format, node, charged(at, upperEnd(at)));
-            case CLASS -> rest(format, node, classEnd(at));
-            case QUOTED -> rest(format, node, charged(at, CharScanner.quoteEnd(line, at)));
-            case CSV -> rest(format, node, charged(at, csvEnd(at)));
-            case TIME -> rest(format, node, isInRun(at) ? -1 : format.timeEnd(line, at, times));
-            case LEVEL -> rest(format, node, isInRun(at) ? -1 : format.levelEnd(line, at));
-            case PAIRS -> rest(format, node, at == line.length() || startsPair(at) ? line.length() : -1);
+            case END, TEXT, BLANKS -> position == line.length() ? position : -1;
+            case ANY -> node.next.type == NodeType.END ? line.length() : matchShortest(format, node, position);
+            case WORD -> matchShortest(format, node, position + 1);
+            case BRANCH, ONE_OF -> matchAlternative(format, node, position);
+            case AHEAD -> matchRest(format, node, position);
+            case CHAR -> matchRest(format, node, position + 1);
+            case INT, NUMBER -> matchRest(format, node, chargeSteps(position, numberEnd(position, node.type == NodeType.NUMBER)));
+            case UPPER -> matchRest(format, node, chargeSteps(position, upperEnd(position)));
+            case CLASS -> matchRest(format, node, classEnd(position));
+            case QUOTED -> matchRest(format, node, chargeSteps(position, CharScanner.quoteEnd(line, position)));
+            case CSV -> matchRest(format, node, chargeSteps(position, csvEnd(position)));
+            case TIME -> matchRest(format, node, isInRun(position) ? -1 : format.timeEnd(line, position, timestampParser));
+            case LEVEL -> matchRest(format, node, isInRun(position) ? -1 : format.levelEnd(line, position));
+            case PAIRS -> matchRest(format, node, position == line.length() || startsPair(position) ? line.length() : -1);
         };
     }
 
-    private int rest(LogFormat format, Node node, int end) {
+    private int matchRest(LogFormat format, Node node, int end) {
         return end >= 0 && match(format, node.next, end) ? end : -1;
     }
 
-    private boolean startsPair(int at) {
-        charged(at, CharScanner.wordEnd(line, at));
-        return LogfmtParser.equalsAt(line, at) >= 0;
+    private boolean startsPair(int position) {
+        chargeSteps(position, CharScanner.wordEnd(line, position));
+        return LogfmtParser.equalsAt(line, position) >= 0;
     }
 
     /** Whether the index is between two letters or between two digits. */
-    private boolean isInRun(int at) {
-        char before = at == 0 ? ' ' : line.charAt(at - 1);
+    private boolean isInRun(int position) {
+        char before = position == 0 ? ' ' : line.charAt(position - 1);
         return CharScanner.isDigit(before)
-                ? CharScanner.isDigit(line.charAt(at))
-                : CharScanner.isLetter(before) && CharScanner.isLetter(line.charAt(at));
+                ? CharScanner.isDigit(line.charAt(position))
+                : CharScanner.isLetter(before) && CharScanner.isLetter(line.charAt(position));
     }
 
-    private int shortest(LogFormat format, Node node, int from) {
+    private int matchShortest(LogFormat format, Node node, int from) {
         int stop = node.type == NodeType.WORD ? ' ' : -1;
-        for (int end = from; end <= line.length() && --steps > 0; end++) {
-            end = charged(end, nextCandidate(line, end, node.next.first, stop));
+        for (int end = from; end <= line.length() && --remainingSteps > 0; end++) {
+            end = chargeSteps(end, nextCandidate(line, end, node.next.firstSet, stop));
             if (match(format, node.next, end)) {
                 return end;
             }
@@ -146,38 +146,38 @@ final class LinePatternMatcher {
     }
 
     private static int nextCandidate(String line, int from, boolean[] follows, int stop) {
-        for (int at = from; at < line.length(); at++) {
-            char each = line.charAt(at);
-            if (each <= stop || follows[Math.min(each, LinePattern.SLOTS - 1)]) {
-                return at;
+        for (int position = from; position < line.length(); position++) {
+            char c = line.charAt(position);
+            if (c <= stop || follows[Math.min(c, LinePattern.SLOTS - 1)]) {
+                return position;
             }
         }
         return line.length();
     }
 
-    private int alternative(LogFormat format, Node node, int at) {
-        steps -= node.branches.length + node.words.length;
+    private int matchAlternative(LogFormat format, Node node, int position) {
+        remainingSteps -= node.branches.length + node.words.length;
         for (Node branch : node.branches) {
-            if (match(format, branch, at)) {
-                return at;
+            if (match(format, branch, position)) {
+                return position;
             }
         }
         for (String word : node.words) {
-            if (line.startsWith(word, at) && match(format, node.next, at + word.length())) {
-                return at + word.length();
+            if (line.startsWith(word, position) && match(format, node.next, position + word.length())) {
+                return position + word.length();
             }
         }
         return -1;
     }
 
-    private int numberEnd(int at, boolean mayHaveFraction) {
-        int start = CharScanner.isDigit(line.charAt(at)) ? at : at + 1;
+    private int numberEnd(int position, boolean mayHaveFraction) {
+        int start = CharScanner.isDigit(line.charAt(position)) ? position : position + 1;
         int end = mayHaveFraction ? CharScanner.decimalEnd(line, start) : CharScanner.digitsEnd(line, start);
         return end > start ? end : -1;
     }
 
-    private int upperEnd(int at) {
-        int end = at;
+    private int upperEnd(int position) {
+        int end = position;
         while (CharScanner.isUpper(CharScanner.at(line, end))
                 || CharScanner.isDigit(CharScanner.at(line, end))
                 || CharScanner.at(line, end) == '_') {
@@ -187,18 +187,18 @@ final class LinePatternMatcher {
     }
 
     /** A class has a package, or starts with a capital. */
-    private int classEnd(int at) {
-        int end = at;
+    private int classEnd(int position) {
+        int end = position;
         while (CharScanner.isAlphanumeric(CharScanner.at(line, end)) || "._$".indexOf(CharScanner.at(line, end)) >= 0) {
             end++;
         }
-        charged(at, end);
-        return CharScanner.isUpper(line.charAt(at)) || line.indexOf('.', at, end) > at ? end : -1;
+        chargeSteps(position, end);
+        return CharScanner.isUpper(line.charAt(position)) || line.indexOf('.', position, end) > position ? end : -1;
     }
 
-    private int csvEnd(int at) {
+    private int csvEnd(int position) {
         boolean isQuoted = false;
-        int end = at;
+        int end = position;
         for (; end < line.length() && (isQuoted || line.charAt(end) != ','); end++) {
             isQuoted ^= line.charAt(end) == '"';
         }

@@ -13,41 +13,41 @@ final class Log4jLayoutParser {
     /** Whether the line has such a layout; if not, the builder is unchanged. */
     static boolean read(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
         return (line.is(0, Kind.TIME) || line.is(0, Kind.LEVEL) || line.is(0, Kind.BRACKETED))
-                && log4j(line, entryBuilder);
+                && readHeader(line, entryBuilder);
     }
 
     /**
      * A time, a level and brackets in any order, and then a logger before a dash, or a class before a colon. Spring Boot has three
      * dashes after its process id, and a colon after its logger.
      */
-    private static boolean log4j(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
+    private static boolean readHeader(LineColumnSplitter line, LogEntryBuilder entryBuilder) {
         boolean hasLevel = false;
         boolean hasBrackets = false;
-        int spring = -1;
+        int springDashesIndex = -1;
         for (int i = 0; i < LOG4J_COLUMNS_MAX && line.has(i); i++) {
             Kind kind = line.kind(i);
             if (kind == Kind.LEVEL && !hasLevel) {
                 hasLevel = true;
-            } else if (kind == Kind.BRACKETED && line.first(i) == '[') {
+            } else if (kind == Kind.BRACKETED && line.firstChar(i) == '[') {
                 hasBrackets = true;
             } else if (kind == Kind.PUNCTUATION) {
                 boolean isLast = hasLevel && line.kind(i - 1) == Kind.BRACKETED && line.is(i, "-");
-                if (isLast && !(line.is(i + 1, Kind.NAME) && isLogger(line, i + 1, spring))) {
-                    return endLog4j(line, i, spring, entryBuilder);
+                if (isLast && !(line.is(i + 1, Kind.NAME) && isLogger(line, i + 1, springDashesIndex))) {
+                    return applyHeader(line, i, springDashesIndex, entryBuilder);
                 }
-                spring = line.is(i, "---") ? i : spring;
-                if (line.first(i) != '-') {
+                springDashesIndex = line.is(i, "---") ? i : springDashesIndex;
+                if (line.firstChar(i) != '-') {
                     return false;
                 }
             } else if (kind != Kind.TIME && kind != Kind.NUMBER) {
-                boolean isSure = hasLevel && (hasBrackets || line.kind(0) == Kind.TIME);
-                if (isSure && kind == Kind.TAG && line.isEvident(i)) {
-                    return endLog4j(line, i, spring, entryBuilder);
+                boolean isHeaderCertain = hasLevel && (hasBrackets || line.kind(0) == Kind.TIME);
+                if (isHeaderCertain && kind == Kind.TAG && line.isClearlyHeader(i)) {
+                    return applyHeader(line, i, springDashesIndex, entryBuilder);
                 }
-                return isSure
-                        && (isLogger(line, i, spring)
-                                ? endLog4j(line, i + 1, spring, entryBuilder)
-                                : endAfterPairs(line, i, entryBuilder));
+                return isHeaderCertain
+                        && (isLogger(line, i, springDashesIndex)
+                                ? applyHeader(line, i + 1, springDashesIndex, entryBuilder)
+                                : applyHeaderWithPairs(line, i, entryBuilder));
             } else if (kind == Kind.NUMBER && hasLevel && !line.is(i + 1, "---")) {
                 return false;
             }
@@ -56,44 +56,44 @@ final class Log4jLayoutParser {
     }
 
     /** Logback writes the pairs of an entry between two dashes: {@code c.e.Shop -id="7"- message}. */
-    private static boolean endAfterPairs(LineColumnSplitter line, int logger, LogEntryBuilder entryBuilder) {
+    private static boolean applyHeaderWithPairs(LineColumnSplitter line, int loggerIndex, LogEntryBuilder entryBuilder) {
         String text = line.line();
-        int start = line.end(logger) + 2;
+        int start = line.end(loggerIndex) + 2;
         int end = text.startsWith(" -", start - 2) ? text.indexOf("\"- ", start) + 1 : 0;
         if (end == 0) {
             return false;
         }
-        line.applyTo(entryBuilder, logger);
+        line.applyTo(entryBuilder, loggerIndex);
         entryBuilder.format("log4j");
-        entryBuilder.logger = line.text(logger);
+        entryBuilder.logger = line.text(loggerIndex);
         entryBuilder.message = text.substring(end + 2);
-        LogfmtParser.read(text.substring(start, end), 0, entryBuilder, line.times(), false);
+        LogfmtParser.read(text.substring(start, end), 0, entryBuilder, line.timestampParser(), false);
         return true;
     }
 
-    private static boolean isLogger(LineColumnSplitter line, int index, int spring) {
-        return spring >= 0
+    private static boolean isLogger(LineColumnSplitter line, int index, int springDashesIndex) {
+        return springDashesIndex >= 0
                 ? line.is(index + 1, ":")
                 : line.is(index + 1, "-") || line.is(index + 1, "--") || line.is(index + 1, ":");
     }
 
-    private static boolean endLog4j(LineColumnSplitter line, int last, int spring, LogEntryBuilder entryBuilder) {
-        line.applyTo(entryBuilder, last + 1);
-        if (spring > 0 && line.kind(spring - 1) == Kind.NUMBER) {
-            entryBuilder.field("pid", line.text(spring - 1));
+    private static boolean applyHeader(LineColumnSplitter line, int lastIndex, int springDashesIndex, LogEntryBuilder entryBuilder) {
+        line.applyTo(entryBuilder, lastIndex + 1);
+        if (springDashesIndex > 0 && line.kind(springDashesIndex - 1) == Kind.NUMBER) {
+            entryBuilder.field("pid", line.text(springDashesIndex - 1));
         }
         // The name of the application can stand before the thread.
-        if (spring > 0
-                && spring + 2 < last
-                && line.kind(spring + 2) == Kind.BRACKETED
-                && line.length(spring + 2) == SPRING_THREAD_CHARS) {
-            entryBuilder.fieldIfAny("app", entryBuilder.thread);
+        if (springDashesIndex > 0
+                && springDashesIndex + 2 < lastIndex
+                && line.kind(springDashesIndex + 2) == Kind.BRACKETED
+                && line.length(springDashesIndex + 2) == SPRING_THREAD_CHARS) {
+            entryBuilder.fieldIfPresent("app", entryBuilder.thread);
             entryBuilder.thread = line.line()
-                    .substring(line.start(spring + 2) + 1, line.end(spring + 2) - 1)
+                    .substring(line.start(springDashesIndex + 2) + 1, line.end(springDashesIndex + 2) - 1)
                     .strip();
         }
-        entryBuilder.format(spring > 0 ? "spring" : "log4j");
-        entryBuilder.message = line.rest(last);
+        entryBuilder.format(springDashesIndex > 0 ? "spring" : "log4j");
+        entryBuilder.message = line.rest(lastIndex);
         return true;
     }
 }

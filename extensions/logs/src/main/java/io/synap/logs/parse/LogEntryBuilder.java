@@ -15,9 +15,9 @@ final class LogEntryBuilder {
     static final int NAME_CHARS_MAX = 128;
     static final int VALUE_CHARS_MAX = 4_096;
     /** The field that tells that others were cut or left out. */
-    static final String CUT = "log.fields_cut";
+    static final String FIELDS_CUT_MARKER = "log.fields_cut";
     /** The format of a text that is the message alone, because its protocol has the time or the level. */
-    static final String MESSAGE = "message";
+    static final String MESSAGE_FORMAT = "message";
 
     /** The rest of the first line. */
     String message;
@@ -32,21 +32,21 @@ final class LogEntryBuilder {
     /** Whether the message is a whole line of a program in a container. */
     boolean isWrapped;
     /** Whether the message stands for JSON that has none. */
-    boolean isSubstitute;
+    boolean hasSyntheticMessage;
     /** Whether the runtime of the container has split that line, and more of it follows. */
     boolean isPartial;
     /** Whether the line has no known format, and starts with neither a time nor a level. */
     boolean isBare;
     /** Whether the level may only tell standard output from standard error, so that one in the text wins. */
-    boolean isLevelOfOutput;
+    boolean isLevelFromOutputStream;
     /** Whether the time is a time of day after other columns, which can hold its date. */
     boolean lacksDate;
     /** Whether no header was found in the line, even by a search. */
-    boolean isHeadless;
+    boolean hasNoHeader;
     /** Whether its format writes each entry as one line, as JSON and access logs do. */
     boolean isOneLine;
     /** Whether a row of a table of formats has matched. */
-    boolean isDefined;
+    boolean matchesDefinedFormat;
     /** The container that a prefix of the line names; else empty. */
     String container = "";
     /** The line of a program, if it has no known format; else empty. */
@@ -54,10 +54,10 @@ final class LogEntryBuilder {
     /** The first further line that is not empty. It is the message if the first line has only a header. */
     String secondLine = "";
     /** The formats of the project. */
-    LogFormats ownFormats = LogFormats.NONE;
+    LogFormats projectFormats = LogFormats.NONE;
     /** Takes the values of further lines, if its format has any. */
     @Nullable
-    LogFormatValues open;
+    LogFormatValues multilineValues;
 
     @Nullable
     SyslogMessage syslog;
@@ -84,12 +84,12 @@ final class LogEntryBuilder {
     }
 
     /** Whether no header or field was taken from the line of the program. */
-    boolean isLine() {
+    boolean isUnparsedLine() {
         return isWrapped || format.equals(ParsedLogEntry.UNPARSED);
     }
 
     /** Whether the runtime of a container has read the line from standard error. Only before the line itself is read. */
-    boolean isOfStandardError() {
+    boolean isFromStandardError() {
         return isWrapped && fields != null && "stderr".equals(fields.get("stream"));
     }
 
@@ -98,15 +98,15 @@ final class LogEntryBuilder {
         timeNanos = nanos != 0 && (timeNanos == 0 || isExact) ? nanos : timeNanos;
     }
 
-    void level(LogEntryLevel found) {
-        level = found == LogEntryLevel.UNKNOWN ? level : found;
-        isLevelOfOutput &= found == LogEntryLevel.UNKNOWN;
+    void level(LogEntryLevel newLevel) {
+        level = newLevel == LogEntryLevel.UNKNOWN ? level : newLevel;
+        isLevelFromOutputStream &= newLevel == LogEntryLevel.UNKNOWN;
     }
 
     /** systemd and Docker give all of standard output the severity 6, and Docker gives standard error 3. */
     void syslogSeverity(int severity) {
         level = LogEntryLevel.ofSyslog(severity);
-        isLevelOfOutput = severity == 3 || severity == 6;
+        isLevelFromOutputStream = severity == 3 || severity == 6;
     }
 
     void field(String name, String value) {
@@ -115,10 +115,10 @@ final class LogEntryBuilder {
         }
         boolean fits = fields.size() < FIELDS_MAX && name.length() <= NAME_CHARS_MAX;
         if (fits) {
-            fields.put(name, TextTruncation.cut(value, VALUE_CHARS_MAX));
+            fields.put(name, TextTruncation.truncate(value, VALUE_CHARS_MAX));
         }
         if (!fits || value.length() > VALUE_CHARS_MAX) {
-            fields.put(CUT, "true");
+            fields.put(FIELDS_CUT_MARKER, "true");
         }
     }
 
@@ -132,7 +132,7 @@ final class LogEntryBuilder {
     }
 
     /** An empty value, or the dash that stands for one, gives no field. */
-    void fieldIfAny(String name, String value) {
+    void fieldIfPresent(String name, String value) {
         if (!value.isEmpty() && !value.equals("-")) {
             field(name, value);
         }
@@ -149,25 +149,25 @@ final class LogEntryBuilder {
 
     /** Protocol metadata overrides values from the text. */
     ParsedLogEntry toEntry(RawLogLine first, String body, int lines, boolean continuation) {
-        Map<String, String> all = fields;
+        Map<String, String> allFields = fields;
         // Further lines in a later batch must not change the entry.
         fields = null;
         if (!first.attributes().isEmpty()) {
-            all = all == null ? new LinkedHashMap<>() : all;
-            for (Map.Entry<String, String> each : first.attributes().entrySet()) {
-                if (!takeAttribute(each.getKey(), each.getValue())) {
-                    all.put(each.getKey(), each.getValue());
+            allFields = allFields == null ? new LinkedHashMap<>() : allFields;
+            for (Map.Entry<String, String> attribute : first.attributes().entrySet()) {
+                if (!applyAttribute(attribute.getKey(), attribute.getValue())) {
+                    allFields.put(attribute.getKey(), attribute.getValue());
                 }
             }
         }
         if (first.timeNanos() != 0) {
             timeNanos = first.timeNanos();
-            format(MESSAGE);
+            format(MESSAGE_FORMAT);
         }
-        logger = TextTruncation.cut(logger, 2 * NAME_CHARS_MAX);
-        thread = TextTruncation.cut(thread, 2 * NAME_CHARS_MAX);
-        traceId = TextTruncation.cut(traceId, NAME_CHARS_MAX);
-        spanId = TextTruncation.cut(spanId, NAME_CHARS_MAX);
+        logger = TextTruncation.truncate(logger, 2 * NAME_CHARS_MAX);
+        thread = TextTruncation.truncate(thread, 2 * NAME_CHARS_MAX);
+        traceId = TextTruncation.truncate(traceId, NAME_CHARS_MAX);
+        spanId = TextTruncation.truncate(spanId, NAME_CHARS_MAX);
         return new ParsedLogEntry(
                 body,
                 message,
@@ -177,14 +177,14 @@ final class LogEntryBuilder {
                 thread,
                 traceId,
                 spanId,
-                all == null ? Map.of() : Collections.unmodifiableMap(all),
+                allFields == null ? Map.of() : Collections.unmodifiableMap(allFields),
                 format,
                 lines,
                 continuation);
     }
 
     /** False if it is an ordinary field. */
-    private boolean takeAttribute(String name, String value) {
+    private boolean applyAttribute(String name, String value) {
         switch (name) {
             case "level" -> {
                 LogEntryLevel named = LogEntryLevel.of(value);
@@ -192,7 +192,7 @@ final class LogEntryBuilder {
                     return value.isEmpty();
                 }
                 level = named;
-                format(MESSAGE);
+                format(MESSAGE_FORMAT);
             }
             case "default_level" -> level = level == LogEntryLevel.UNKNOWN ? LogEntryLevel.of(value) : level;
             case "logger" -> logger = value.isEmpty() ? logger : value;

@@ -21,7 +21,7 @@ public final class LogFileReader {
     private byte[] buffer;
 
     private boolean ended;
-    private long cutEntries;
+    private long truncatedEntries;
 
     /** Reads the start of the input, to find its kind. */
     public LogFileReader(InputStream input) throws IOException {
@@ -32,9 +32,9 @@ public final class LogFileReader {
         EncodedText start = new EncodedText(buffer, buffer.length, charset, ended);
         export = ExportSplitter.detect(start);
         if (export == null) {
-            PushbackInputStream again = new PushbackInputStream(in, buffer.length + 1);
-            again.unread(buffer);
-            lines = new LogLineReader(again);
+            PushbackInputStream rewound = new PushbackInputStream(in, buffer.length + 1);
+            rewound.unread(buffer);
+            lines = new LogLineReader(rewound);
         } else {
             export.open(start, 0);
             lines = null;
@@ -58,21 +58,21 @@ public final class LogFileReader {
         }
         String entry = export.next();
         while (entry == null && !ended) {
-            int kept = buffer.length - export.offset();
-            byte[] next = kept > buffer.length / 2 ? new byte[2 * buffer.length] : buffer;
-            System.arraycopy(buffer, export.offset(), next, 0, kept);
+            int unconsumed = buffer.length - export.offset();
+            byte[] next = unconsumed > buffer.length / 2 ? new byte[2 * buffer.length] : buffer;
+            System.arraycopy(buffer, export.offset(), next, 0, unconsumed);
             buffer = next;
-            int limit = kept + in.readNBytes(buffer, kept, buffer.length - kept);
+            int limit = unconsumed + in.readNBytes(buffer, unconsumed, buffer.length - unconsumed);
             ended = limit < buffer.length;
             export.open(new EncodedText(buffer, limit, charset, ended), 0);
             entry = export.next();
         }
-        cutEntries += export.isCut() ? 1 : 0;
+        truncatedEntries += export.isTruncated() ? 1 : 0;
         return entry;
     }
 
     /** The number of lines or entries that have lost a part. */
     public long cutLines() {
-        return lines == null ? cutEntries : lines.cutLines();
+        return lines == null ? truncatedEntries : lines.cutLines();
     }
 }

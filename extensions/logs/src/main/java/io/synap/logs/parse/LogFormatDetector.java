@@ -19,7 +19,7 @@ final class LogFormatDetector {
 
     private final TimestampParser times;
     private final LineColumnSplitter columns;
-    private final LogPrefixLearner headers;
+    private final LogPrefixLearner prefixLearner;
     private final LogFormats own;
     private final LinePatternMatcher matcher;
     private final ContainerLineUnwrapper containers;
@@ -27,18 +27,18 @@ final class LogFormatDetector {
     /** That of the last line of syslog. */
     private String host = "";
 
-    LogFormatDetector(TimestampParser times, LogPrefixLearner headers, LogFormats own) {
+    LogFormatDetector(TimestampParser times, LogPrefixLearner prefixLearner, LogFormats own) {
         this.times = times;
         this.columns = new LineColumnSplitter(times);
         this.matcher = new LinePatternMatcher(times);
         this.containers = new ContainerLineUnwrapper(times);
-        this.headers = headers;
+        this.prefixLearner = prefixLearner;
         this.own = own;
     }
 
     /** About how much heap the learned state uses. */
     long bytes() {
-        return headers.bytes() + directives.bytes();
+        return prefixLearner.bytes() + directives.bytes();
     }
 
     /** The builder of a text. If that is JSON or wraps a line, it is read so far. */
@@ -47,7 +47,7 @@ final class LogFormatDetector {
         boolean hasMark = CharScanner.at(text, 0) == '\uFEFF' || text.startsWith("\036{");
         String plain = CharScanner.withoutColours(hasMark ? text.substring(1) : text);
         LogEntryBuilder entryBuilder = new LogEntryBuilder(CharScanner.firstLine(plain));
-        entryBuilder.ownFormats = own;
+        entryBuilder.projectFormats = own;
         LogFormat format = own.find(entryBuilder.message, -1, matcher);
         if ((format == null || format.firstLine == null) && !JsonLineParser.read(plain, 0, entryBuilder, times, true)) {
             containers.unwrap(entryBuilder);
@@ -95,7 +95,7 @@ final class LogFormatDetector {
     /** Whether one of the formats has a pattern for the message. */
     private boolean readDefined(LogFormats formats, int timeEnd, LogEntryBuilder entryBuilder) {
         LogFormat format = formats.find(entryBuilder.message, timeEnd, matcher);
-        boolean isLine = entryBuilder.isLine();
+        boolean isLine = entryBuilder.isUnparsedLine();
         if (format == null || (format.isBuiltIn && format.isMultiline() && !isLine)) {
             return false;
         }
@@ -103,7 +103,7 @@ final class LogFormatDetector {
         if (format.firstLine != null) {
             int length = entryBuilder.message.length();
             entryBuilder.format(format.name);
-            entryBuilder.isDefined = true;
+            entryBuilder.matchesDefinedFormat = true;
             matcher.applyTo(values);
             values.complete();
             entryBuilder.isOneLine |= !entryBuilder.field("status").isEmpty();
@@ -113,33 +113,33 @@ final class LogFormatDetector {
         } else {
             matcher.applyTo(values);
         }
-        if (format.isMultiline() && isLine && entryBuilder.open == null) {
+        if (format.isMultiline() && isLine && entryBuilder.multilineValues == null) {
             values.awaitMessage();
-            entryBuilder.open = values;
+            entryBuilder.multilineValues = values;
         }
         return format.firstLine != null;
     }
 
     /** Reads the first line of an entry. A header that is not settled is left for {@link #finish}. */
     void read(LogEntryBuilder entryBuilder) {
-        boolean isLine = entryBuilder.isLine();
+        boolean isLine = entryBuilder.isUnparsedLine();
         int key = -1;
         boolean isUnknown = !readKnown(entryBuilder) && isLine;
         // The message of another format has a header only if it starts with a date.
-        if (isUnknown ? columns.has(0) : entryBuilder.open == null && startsWithDate(entryBuilder.message)) {
+        if (isUnknown ? columns.has(0) : entryBuilder.multilineValues == null && startsWithDate(entryBuilder.message)) {
             key = LogPrefixLearner.key(columns);
             entryBuilder.unknownLine = isUnknown ? entryBuilder.message : "";
-            entryBuilder.isHeadless = key <= LogPrefixLearner.LATE_TIME && entryBuilder.open == null;
+            entryBuilder.hasNoHeader = key <= LogPrefixLearner.LATE_TIME && entryBuilder.multilineValues == null;
             entryBuilder.isBare = key == LogPrefixLearner.NO_TIME;
             // The class of an exception looks like that of a logger.
             boolean isThrown = entryBuilder.isBare && MultilineDetector.isException(entryBuilder.message);
-            if (!isThrown && headers.learn(key, columns)) {
+            if (!isThrown && prefixLearner.learn(key, columns)) {
                 entryBuilder.headerKey = key;
             } else if (!isThrown) {
                 readHeader(key, entryBuilder);
             }
         }
-        headers.count(key);
+        prefixLearner.count(key);
     }
 
     private boolean startsWithDate(String message) {
@@ -159,9 +159,9 @@ final class LogFormatDetector {
         if (entryBuilder.level == LogEntryLevel.UNKNOWN
                 && "[DEFINTW".indexOf(CharScanner.at(entryBuilder.message, 0)) >= 0) {
             columns.reset(entryBuilder.message, ' ');
-            columns.applyTo(entryBuilder, columns.is(0, Kind.LEVEL) && columns.isEvident(0) ? 1 : 0);
+            columns.applyTo(entryBuilder, columns.is(0, Kind.LEVEL) && columns.isClearlyHeader(0) ? 1 : 0);
         }
-        if (entryBuilder.isLevelOfOutput) {
+        if (entryBuilder.isLevelFromOutputStream) {
             LogEntryLevel ofOutput = entryBuilder.level;
             if (LogHeaderSearch.level(entryBuilder.message, entryBuilder) == 0) {
                 entryBuilder.level = ofOutput;
@@ -171,7 +171,7 @@ final class LogFormatDetector {
         boolean hadLevel = entryBuilder.level != LogEntryLevel.UNKNOWN;
         LogEntryLevel failure =
                 hadLevel ? LogEntryLevel.UNKNOWN : MultilineDetector.levelOfFailure(entryBuilder.message);
-        if (!entryBuilder.isSubstitute && !(entryBuilder.isBare && failure != LogEntryLevel.UNKNOWN)) {
+        if (!entryBuilder.hasSyntheticMessage && !(entryBuilder.isBare && failure != LogEntryLevel.UNKNOWN)) {
             search(entryBuilder, failure);
         }
         if (entryBuilder.level == LogEntryLevel.UNKNOWN) {
@@ -201,14 +201,14 @@ final class LogFormatDetector {
         if (!isUnknown) {
             return;
         }
-        boolean isHeaded = !entryBuilder.isHeadless
+        boolean isHeaded = !entryBuilder.hasNoHeader
                 || entryBuilder.level != LogEntryLevel.UNKNOWN
-                || (!entryBuilder.isBare && headers.hasLateTimes());
+                || (!entryBuilder.isBare && prefixLearner.hasLateTimes());
         if (entryBuilder.timeNanos == 0) {
             int timeEnd = LogHeaderSearch.time(line, entryBuilder, times);
             isHeaded |= timeEnd > 0 && (entryBuilder.isBare || times.scan(line, 0) > 0);
             // After a level that starts the line, a sentence can name any time.
-            boolean isOfMessage = !isHeaded || (timeEnd == 0 && !entryBuilder.isHeadless);
+            boolean isOfMessage = !isHeaded || (timeEnd == 0 && !entryBuilder.hasNoHeader);
             entryBuilder.timeNanos = isOfMessage ? 0 : entryBuilder.timeNanos;
             if (timeEnd == 0 && line.contains("time")) {
                 entryBuilder.time(LogHeaderSearch.namedTime(line, times), true);
@@ -218,11 +218,11 @@ final class LogFormatDetector {
             if (entryBuilder.lacksDate) {
                 LogHeaderSearch.time(line, entryBuilder, times);
             }
-            isHeaded |= headers.hasOnlyLateHeaders();
+            isHeaded |= prefixLearner.hasOnlyLateHeaders();
             // The message stays, because stored patterns depend on it.
             headerEnd = failure == LogEntryLevel.UNKNOWN ? headerEnd : 0;
         }
-        entryBuilder.isHeadless = !isHeaded && !LogHeaderSearch.hasLateDate(line, times);
+        entryBuilder.hasNoHeader = !isHeaded && !LogHeaderSearch.hasLateDate(line, times);
         if (isHeaded && (entryBuilder.timeNanos != 0 || entryBuilder.level != LogEntryLevel.UNKNOWN)) {
             entryBuilder.format(LogPrefixLayout.FORMAT);
             LogHeaderSearch.cut(line, entryBuilder.isOneLine ? 0 : headerEnd, entryBuilder);
@@ -238,7 +238,7 @@ final class LogFormatDetector {
 
     private void readHeader(int key, LogEntryBuilder entryBuilder) {
         int length = entryBuilder.message.length();
-        headers.read(key, columns, entryBuilder);
+        prefixLearner.read(key, columns, entryBuilder);
         if (entryBuilder.message.length() < length && !readFields(entryBuilder)) {
             // zap appends its fields after a tab.
             int tab = entryBuilder.message.indexOf("\t{");
@@ -255,13 +255,13 @@ final class LogFormatDetector {
 
     /** Whether the message has a known format. If not, the columns are its own. */
     private boolean readKnown(LogEntryBuilder entryBuilder) {
-        for (int depth = 0; depth < DEPTH_MAX && !entryBuilder.isSubstitute; depth++) {
+        for (int depth = 0; depth < DEPTH_MAX && !entryBuilder.hasSyntheticMessage; depth++) {
             String line = entryBuilder.message;
             if (readDefined(own, -1, entryBuilder)
-                    || (entryBuilder.isLine() && directives.read(line, entryBuilder, times))) {
+                    || (entryBuilder.isUnparsedLine() && directives.read(line, entryBuilder, times))) {
                 return true;
             }
-            if (!entryBuilder.isLine() && isSentence(line)) {
+            if (!entryBuilder.isUnparsedLine() && isSentence(line)) {
                 return true;
             }
             // The kernel's audit log looks like logfmt.
@@ -274,7 +274,7 @@ final class LogFormatDetector {
                 return true;
             }
             if (JsonLineParser.read(line, 0, entryBuilder, times, true)
-                    || (entryBuilder.isLine() && applySyslog(SyslogMessage.ofProtocol(line, times), entryBuilder))) {
+                    || (entryBuilder.isUnparsedLine() && applySyslog(SyslogMessage.ofProtocol(line, times), entryBuilder))) {
                 continue;
             }
             columns.reset(line, ' ');
@@ -334,10 +334,10 @@ final class LogFormatDetector {
             // Cisco has the severity in its tag, BusyBox before it, and some programs instead of it.
             LogHeaderSearch.level(syslog.app() + ":", entryBuilder);
         }
-        entryBuilder.fieldIfAny("host", syslog.host());
-        entryBuilder.fieldIfAny("app", syslog.app());
-        entryBuilder.fieldIfAny("pid", syslog.processId());
-        entryBuilder.fieldIfAny("message_id", syslog.messageId());
+        entryBuilder.fieldIfPresent("host", syslog.host());
+        entryBuilder.fieldIfPresent("app", syslog.app());
+        entryBuilder.fieldIfPresent("pid", syslog.processId());
+        entryBuilder.fieldIfPresent("message_id", syslog.messageId());
         syslog.data().forEach(entryBuilder::field);
         return true;
     }

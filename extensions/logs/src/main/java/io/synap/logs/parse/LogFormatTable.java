@@ -23,8 +23,8 @@ final class LogFormatTable {
     static String text() {
         try (InputStream in = Objects.requireNonNull(LogFormatTable.class.getResourceAsStream("formats.txt"))) {
             return new String(in.readAllBytes(), UTF_8).replace("\r", "");
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

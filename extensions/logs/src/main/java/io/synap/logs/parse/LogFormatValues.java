@@ -30,7 +30,7 @@ final class LogFormatValues {
     void time(String line, int from, int to) {
         long nanos = format.nanos(line, from, to, times);
         // A further line does not replace the time of the first one.
-        entryBuilder.time(nanos, entryBuilder.open == null && (times.isExact() || !format.isBuiltIn));
+        entryBuilder.time(nanos, entryBuilder.multilineValues == null && (times.isExact() || !format.isBuiltIn));
     }
 
     void put(String name, String value) {
@@ -48,12 +48,12 @@ final class LogFormatValues {
             case "caller" -> caller(value.substring(0, CharScanner.wordEnd(value, 0)));
             case "continues" -> entryBuilder.detail = value.toLowerCase(Locale.ROOT);
             case "pairs" -> LogfmtParser.read(value, 0, entryBuilder, times, false);
-            case "request_line" -> HttpRequestFields.requestLine(value, 0, value.length(), entryBuilder);
+            case "request_line" -> HttpRequestFields.addRequestLine(value, 0, value.length(), entryBuilder);
             case "duration_s", "duration_ms", "duration_us", "duration_ns" ->
-                HttpRequestFields.duration(value, name.substring("duration_".length()), entryBuilder);
+                HttpRequestFields.addDuration(value, name.substring("duration_".length()), entryBuilder);
             default -> {
                 hasStatus |= name.equals("status");
-                entryBuilder.fieldIfAny(name, value);
+                entryBuilder.fieldIfPresent(name, value);
             }
         }
     }

@@ -29,8 +29,8 @@ public final class LogFormats {
         for (LogFormatDefinition each : definitions) {
             try {
                 (each.fields().isEmpty() ? textual : structured).add(new LogFormat(each, isBuiltIn));
-            } catch (IllegalArgumentException invalid) {
-                throw new IllegalArgumentException("format '" + each.name() + "': " + invalid.getMessage(), invalid);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("format '" + each.name() + "': " + e.getMessage(), e);
             }
         }
         for (int slot = 0; slot < LinePattern.SLOTS; slot++) {
@@ -39,7 +39,7 @@ public final class LogFormats {
             for (LogFormat each : textual) {
                 Node start = each.identifier().start;
                 boolean startsWithTime = isBuiltIn && start.type == NodeType.TIME;
-                if (startsWithTime ? canFollowBlanks(start.next, slot) : start.first[slot]) {
+                if (startsWithTime ? canFollowBlanks(start.next, slot) : start.firstSet[slot]) {
                     (startsWithTime ? timed : untimed).add(each);
                 }
             }
@@ -55,7 +55,7 @@ public final class LogFormats {
         }
         return node.type == NodeType.BRANCH
                 ? can
-                : node.type == NodeType.BLANKS ? canFollowBlanks(node.next, slot) : node.first[slot];
+                : node.type == NodeType.BLANKS ? canFollowBlanks(node.next, slot) : node.firstSet[slot];
     }
 
     /**

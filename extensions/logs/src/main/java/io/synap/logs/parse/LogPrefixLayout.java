@@ -57,7 +57,7 @@ record LogPrefixLayout(char separator, int columns, char closing) {
 
     private int untilClosing(LineColumnSplitter line) {
         for (int i = columns - 1; i < columns + TAG_BLANKS_MAX && line.has(i); i++) {
-            if (line.last(i) == closing) {
+            if (line.lastChar(i) == closing) {
                 return i + 1;
             }
         }

@@ -40,7 +40,7 @@ final class LogPrefixLearner {
         /** From how many lines the header was learned. */
         private int lines;
         /** Null before the first line, and when the header is settled. */
-        private @Nullable LogPrefixStatistics tally;
+        private @Nullable LogPrefixStatistics prefixStatistics;
 
         /** Whether the header had a level when it was settled. */
         private boolean hadLevel;
@@ -49,12 +49,12 @@ final class LogPrefixLearner {
 
         LogPrefixLayout header() {
             // After a restart the saved header counts until as many lines were seen again.
-            if (tally != null && tally.lines() > lines) {
-                header = tally.learn();
-                lines = tally.lines();
+            if (prefixStatistics != null && prefixStatistics.lines() > lines) {
+                header = prefixStatistics.learn();
+                lines = prefixStatistics.lines();
                 if (lines == SAMPLE_LINES) {
-                    hadLevel = tally.hasLevel(header.columns());
-                    tally = null;
+                    hadLevel = prefixStatistics.hasLevel(header.columns());
+                    prefixStatistics = null;
                 }
             }
             return header;
@@ -115,7 +115,7 @@ final class LogPrefixLearner {
 
     long bytes() {
         return groups.values().stream()
-                .mapToLong(group -> GROUP_BYTES + (group.tally == null ? 0 : LogPrefixStatistics.BYTES))
+                .mapToLong(group -> GROUP_BYTES + (group.prefixStatistics == null ? 0 : LogPrefixStatistics.BYTES))
                 .sum();
     }
 
@@ -125,9 +125,9 @@ final class LogPrefixLearner {
         if (line.is(startsWithLevel ? 1 : 0, Kind.TIME)) {
             return startsWithLevel
                     ? LEVEL_AND_TIME
-                    : TIME_FIRST + 2 * line.shape().ordinal() + (line.first(0) == '[' ? 1 : 0);
+                    : TIME_FIRST + 2 * line.shape().ordinal() + (line.firstChar(0) == '[' ? 1 : 0);
         }
-        return startsWithLevel && line.isEvident(0) ? LEVEL_FIRST : showsTime(line.line()) ? LATE_TIME : NO_TIME;
+        return startsWithLevel && line.isClearlyHeader(0) ? LEVEL_FIRST : showsTime(line.line()) ? LATE_TIME : NO_TIME;
     }
 
     /** Whether hours, minutes and seconds stand near the start. */
@@ -171,10 +171,10 @@ final class LogPrefixLearner {
         if (group.lines == SAMPLE_LINES) {
             return false;
         }
-        LogPrefixStatistics tally = group.tally == null ? new LogPrefixStatistics() : group.tally;
-        group.tally = tally;
-        tally.add(line);
-        if (tally.lines() == SAMPLE_LINES) {
+        LogPrefixStatistics prefixStatistics = group.prefixStatistics == null ? new LogPrefixStatistics() : group.prefixStatistics;
+        group.prefixStatistics = prefixStatistics;
+        prefixStatistics.add(line);
+        if (prefixStatistics.lines() == SAMPLE_LINES) {
             group.header();
         }
         return true;

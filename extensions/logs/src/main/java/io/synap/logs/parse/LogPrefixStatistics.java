@@ -37,7 +37,7 @@ final class LogPrefixStatistics {
         void add(LineColumnSplitter line, int index) {
             lines++;
             kinds[line.kind(index).ordinal()]++;
-            evident += line.isEvident(index) ? 1 : 0;
+            evident += line.isClearlyHeader(index) ? 1 : 0;
             String text = line.text(index);
             quotes += text.lastIndexOf('"') == 0 ? 1 : 0;
             dashes += text.equals("-") ? 1 : 0;

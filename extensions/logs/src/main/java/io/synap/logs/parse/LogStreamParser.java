@@ -18,7 +18,7 @@ public final class LogStreamParser {
     private static final int MESSAGE_LINES_MAX = 100;
 
     /** An entry and the index of its first line. */
-    private record Started(LogEntryBuilder draft, int line, boolean isWhole, ProgramOutput output, boolean isRest) {}
+    private record Started(LogEntryBuilder entryBuilder, int line, boolean isWhole, ProgramOutput output, boolean isRest) {}
 
     private final ProgramOutput standard;
     private final ProgramOutput error;
@@ -26,7 +26,7 @@ public final class LogStreamParser {
     private final Map<String, ProgramOutput> containers = new LinkedHashMap<>();
 
     private final TimestampParser times = new TimestampParser();
-    private final LogPrefixLearner headers;
+    private final LogPrefixLearner prefixLearner;
     private final LogFormats ownFormats;
     private final LogFormatDetector formats;
     /** That of the last line. */
@@ -40,13 +40,13 @@ public final class LogStreamParser {
     /** @param ownFormats those of the project, which win over the built-in ones */
     public LogStreamParser(String saved, LogFormats ownFormats) {
         this.ownFormats = ownFormats;
-        headers = new LogPrefixLearner(saved.substring(Math.min(2, saved.length())));
-        formats = new LogFormatDetector(times, headers, ownFormats);
+        prefixLearner = new LogPrefixLearner(saved.substring(Math.min(2, saved.length())));
+        formats = new LogFormatDetector(times, prefixLearner, ownFormats);
         standard = new ProgramOutput(formats);
         error = new ProgramOutput(formats);
         char order = CharScanner.at(saved, 1);
         output = CharScanner.isUpper(order) ? error : standard;
-        output.entries.restore(CharScanner.at(saved, 0));
+        output.multilineDetector.restore(CharScanner.at(saved, 0));
         times.setDayFirst(order == 'd' || order == 'D');
     }
 
@@ -86,8 +86,8 @@ public final class LogStreamParser {
             ProgramOutput own = outputOf(entryBuilder);
             boolean follows = i > 0 && own == output;
             output = own;
-            String text = entryBuilder.isLine() ? entryBuilder.message : "";
-            if (entryBuilder.isPartial && !line.whole() && !output.entries.isAwaiting()) {
+            String text = entryBuilder.isUnparsedLine() ? entryBuilder.message : "";
+            if (entryBuilder.isPartial && !line.whole() && !output.multilineDetector.isAwaiting()) {
                 joinParts(entryBuilder, lines.subList(i + 1, lines.size()));
             }
             boolean continues = output.read(entryBuilder, line);
@@ -96,11 +96,11 @@ public final class LogStreamParser {
             }
             thrown = follows ? thrown : -1;
             if (continues && !entryBuilder.detail.isEmpty()) {
-                started.getLast().draft.field(entryBuilder.detail, entryBuilder.message);
+                started.getLast().entryBuilder.field(entryBuilder.detail, entryBuilder.message);
             } else if (continues
                     && follows
-                    && started.getLast().draft.secondLine.isEmpty()) {
-                started.getLast().draft.secondLine = text;
+                    && started.getLast().entryBuilder.secondLine.isEmpty()) {
+                started.getLast().entryBuilder.secondLine = text;
             }
             if (line.whole() || !(continues || entryBuilder.isBare)) {
                 thrown = -1;
@@ -117,7 +117,7 @@ public final class LogStreamParser {
 
     private ProgramOutput outputOf(LogEntryBuilder entryBuilder) {
         if (entryBuilder.container.isEmpty()) {
-            return entryBuilder.isOfStandardError() ? error : standard;
+            return entryBuilder.isFromStandardError() ? error : standard;
         }
         ProgramOutput known = containers.remove(entryBuilder.container);
         ProgramOutput own = known != null
@@ -133,8 +133,8 @@ public final class LogStreamParser {
     private List<ParsedLogEntry> entries(List<Started> started, List<RawLogLine> lines) {
         for (Started each : started) {
             if (!each.isRest) {
-                each.output.formats.finish(each.draft);
-                each.output.count(each.draft);
+                each.output.formats.finish(each.entryBuilder);
+                each.output.count(each.entryBuilder);
                 if (lacksLevel(each)) {
                     each.output.levels.learn(programLine(each, lines));
                 }
@@ -143,14 +143,14 @@ public final class LogStreamParser {
         List<ParsedLogEntry> parsed = new ArrayList<>(started.size());
         for (int i = 0; i < started.size(); ) {
             Started head = started.get(i);
-            LogEntryBuilder draft = head.draft;
+            LogEntryBuilder entryBuilder = head.entryBuilder;
             if (lacksLevel(head)) {
-                draft.level = head.output.levels.level(programLine(head, lines));
+                entryBuilder.level = head.output.levels.level(programLine(head, lines));
             }
             int next = afterMessage(started, i);
-            if (draft.message.isEmpty()) {
-                boolean isJoined = draft.secondLine.isEmpty() && next > i + 1;
-                draft.message = (isJoined ? programLine(started.get(i + 1), lines) : draft.secondLine).strip();
+            if (entryBuilder.message.isEmpty()) {
+                boolean isJoined = entryBuilder.secondLine.isEmpty() && next > i + 1;
+                entryBuilder.message = (isJoined ? programLine(started.get(i + 1), lines) : entryBuilder.secondLine).strip();
             }
             parsed.add(entry(head, lines, next < started.size() ? started.get(next).line : lines.size()));
             i = next;
@@ -161,28 +161,28 @@ public final class LogStreamParser {
     }
 
     private static boolean lacksLevel(Started entry) {
-        return entry.draft.level == LogEntryLevel.UNKNOWN && !entry.isRest && !entry.draft.isHeadless;
+        return entry.entryBuilder.level == LogEntryLevel.UNKNOWN && !entry.isRest && !entry.entryBuilder.hasNoHeader;
     }
 
     private static String programLine(Started entry, List<RawLogLine> lines) {
-        return entry.draft.unknownLine.isEmpty() ? lines.get(entry.line).text() : entry.draft.unknownLine;
+        return entry.entryBuilder.unknownLine.isEmpty() ? lines.get(entry.line).text() : entry.entryBuilder.unknownLine;
     }
 
     /** The index after the lines without a header that continue the message of an entry. A failure never hides in a harmless entry. */
     private static int afterMessage(List<Started> started, int index) {
         Started head = started.get(index);
         int next = index + 1;
-        LogEntryBuilder first = head.isRest ? head.output.last : head.draft;
-        if (head.isWhole || head.draft.isHeadless || head.draft.isOneLine || !head.output.writesHeaders(first)) {
+        LogEntryBuilder first = head.isRest ? head.output.last : head.entryBuilder;
+        if (head.isWhole || head.entryBuilder.hasNoHeader || head.entryBuilder.isOneLine || !head.output.writesHeaders(first)) {
             return next;
         }
         for (; next < started.size(); next++) {
             Started each = started.get(next);
             if (each.isWhole
                     || each.output != head.output
-                    || !each.draft.isHeadless
-                    || MultilineDetector.isCrash(each.draft.unknownLine)
-                    || (each.draft.level != LogEntryLevel.UNKNOWN && first.level.compareTo(LogEntryLevel.WARN) < 0)) {
+                    || !each.entryBuilder.hasNoHeader
+                    || MultilineDetector.isCrash(each.entryBuilder.unknownLine)
+                    || (each.entryBuilder.level != LogEntryLevel.UNKNOWN && first.level.compareTo(LogEntryLevel.WARN) < 0)) {
                 break;
             }
         }
@@ -196,7 +196,7 @@ public final class LogStreamParser {
             LogEntryBuilder part = formats.open(each.text());
             if (each.whole()
                     || !part.isWrapped
-                    || part.isOfStandardError() != first.isOfStandardError()
+                    || part.isFromStandardError() != first.isFromStandardError()
                     || !part.container.equals(first.container)) {
                 break;
             }
@@ -205,7 +205,7 @@ public final class LogStreamParser {
                 break;
             }
         }
-        first.message = TextTruncation.cut(joined.toString(), LogLineReader.LINE_BYTES_MAX);
+        first.message = TextTruncation.truncate(joined.toString(), LogLineReader.LINE_BYTES_MAX);
     }
 
     /**
@@ -220,10 +220,10 @@ public final class LogStreamParser {
             started.subList(thrown + 1, started.size()).clear();
         } else if (started.size() > 1
                 && last.line == frameLine - 1
-                && last.draft.isBare
+                && last.entryBuilder.isBare
                 && !started.get(started.size() - 2).isWhole
                 && started.get(started.size() - 2).output == last.output
-                && MultilineDetector.namesClass(last.draft.message)) {
+                && MultilineDetector.namesClass(last.entryBuilder.message)) {
             started.removeLast();
         }
     }
@@ -233,7 +233,7 @@ public final class LogStreamParser {
     }
 
     private ParsedLogEntry entry(Started start, List<RawLogLine> lines, int end) {
-        LogEntryBuilder entryBuilder = start.draft;
+        LogEntryBuilder entryBuilder = start.entryBuilder;
         RawLogLine first = lines.get(start.line);
         if (start.isRest) {
             entryBuilder.format = CONTINUATION;
@@ -267,7 +267,7 @@ public final class LogStreamParser {
     public String save() {
         // A capital letter tells that the last line was of standard error.
         String orders = output == error ? "DM" : "dm";
-        return "" + output.entries.save() + orders.charAt(times.isDayFirst() ? 0 : 1) + headers.save();
+        return "" + output.multilineDetector.save() + orders.charAt(times.isDayFirst() ? 0 : 1) + prefixLearner.save();
     }
 
     /** About how much heap it uses. */

@@ -23,7 +23,7 @@ final class LogfmtParser {
             String key = text.substring(next, equals);
             boolean isQuoted = CharScanner.at(text, equals + 1) == '"';
             int end = isQuoted ? CharScanner.quoteEnd(text, equals + 2) : CharScanner.wordEnd(text, equals + 1);
-            String value = isQuoted ? CharScanner.unescaped(text, equals + 2, end) : text.substring(equals + 1, end);
+            String value = isQuoted ? CharScanner.unescape(text, equals + 2, end) : text.substring(equals + 1, end);
             // The kernel's audit log has msg=audit(…): before its fields.
             boolean isMessage = (key.equals("msg") || key.equals("message")) && (isQuoted || !value.endsWith(":"));
             fields.add(key, value, isMessage);

@@ -16,7 +16,7 @@ final class ProgramOutput {
     /** With more lines without a header for each one with a header, they are the program's usual output. */
     private static final int HEADLESS_RATIO_MAX = 8;
 
-    final MultilineDetector entries = new MultilineDetector();
+    final MultilineDetector multilineDetector = new MultilineDetector();
     final LevelPositionLearner levels = new LevelPositionLearner();
     final LogFormatDetector formats;
     /** The fields that a continuation inherits. */
@@ -46,12 +46,12 @@ final class ProgramOutput {
     boolean read(LogEntryBuilder entryBuilder, RawLogLine raw) {
         boolean whole = raw.whole();
         boolean isPartial = entryBuilder.isPartial;
-        boolean mayContinue = entries.isStarted() && !whole;
+        boolean mayContinue = multilineDetector.isStarted() && !whole;
         // The message of JSON is no line: it can look like a stack trace, or be empty.
-        boolean continues = !whole && continues(entryBuilder.isLine() ? entryBuilder.message : "{}");
+        boolean continues = !whole && continues(entryBuilder.isUnparsedLine() ? entryBuilder.message : "{}");
         if (!continues) {
             formats.read(entryBuilder);
-            open = entryBuilder.open;
+            open = entryBuilder.multilineValues;
             openLines = 0;
             remember(entryBuilder);
             if (entryBuilder.headerKey >= 0) {
@@ -63,9 +63,9 @@ final class ProgramOutput {
         }
         if (whole) {
             readFurtherLines(raw.text());
-            entries.end();
+            multilineDetector.end();
         } else if (isPartial) {
-            entries.await();
+            multilineDetector.await();
         }
         return continues;
     }
@@ -78,7 +78,7 @@ final class ProgramOutput {
 
     /** Whether the line starts a stack trace that the entry before it has not logged. */
     private boolean isUncaught(String line) {
-        if (!entries.isAtFirstLine() || !MultilineDetector.startsTrace(line)) {
+        if (!multilineDetector.isAtFirstLine() || !MultilineDetector.startsTrace(line)) {
             return false;
         }
         if (!unfinishedLine.isEmpty()) {
@@ -103,13 +103,13 @@ final class ProgramOutput {
 
     private boolean continues(String line) {
         if (continuesOpen(line)) {
-            entries.joined();
+            multilineDetector.joined();
             return true;
         }
-        if (!entries.isAwaiting() && (isUncaught(line) || formats.isPaddedHeader(line))) {
-            entries.end();
+        if (!multilineDetector.isAwaiting() && (isUncaught(line) || formats.isPaddedHeader(line))) {
+            multilineDetector.end();
         }
-        return entries.continuesEntry(line);
+        return multilineDetector.continuesEntry(line);
     }
 
     private boolean continuesOpen(String line) {
@@ -130,7 +130,7 @@ final class ProgramOutput {
             }
         }
         if (format.entryStart != null) {
-            entries.end();
+            multilineDetector.end();
         }
         open = null;
         return false;
@@ -156,8 +156,8 @@ final class ProgramOutput {
     /** Counts an entry that is completely parsed. */
     void count(LogEntryBuilder entryBuilder) {
         remember(entryBuilder);
-        headless += entryBuilder.isHeadless ? 1 : 0;
-        headed += entryBuilder.isHeadless || entryBuilder.isOneLine ? 0 : 1;
+        headless += entryBuilder.hasNoHeader ? 1 : 0;
+        headed += entryBuilder.hasNoHeader || entryBuilder.isOneLine ? 0 : 1;
         if (headed + headless >= RECENT_ENTRIES_MAX) {
             headed /= 2;
             headless /= 2;

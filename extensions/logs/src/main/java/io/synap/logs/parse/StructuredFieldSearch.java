@@ -57,7 +57,7 @@ final class StructuredFieldSearch {
                 && (search.request.contains(" ") || !search.path.isEmpty())
                 && search.message.isEmpty()) {
             String request = search.request.contains(" ") ? search.request : search.request + " " + search.path;
-            HttpRequestFields.requestLine(request, 0, request.length(), entryBuilder);
+            HttpRequestFields.addRequestLine(request, 0, request.length(), entryBuilder);
             entryBuilder.field("status", search.status);
             search.message = HttpRequestFields.message(entryBuilder);
         }

@@ -155,13 +155,13 @@ final class StructuredLogFields {
      */
     boolean applyTo(
             LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage, boolean searchesMessage) {
-        boolean isLine = entryBuilder.isLine();
+        boolean isLine = entryBuilder.isUnparsedLine();
         long outerNanos = entryBuilder.timeNanos;
         applyKnown(entryBuilder, times, takesMessage);
         if (!takesMessage) {
             return false;
         }
-        LogFormat format = entryBuilder.ownFormats.find(this);
+        LogFormat format = entryBuilder.projectFormats.find(this);
         if (format == null && wraps()) {
             return true;
         }
@@ -174,7 +174,7 @@ final class StructuredLogFields {
             values.complete();
             hasMessage |= values.hasMessage();
             if (!format.isBuiltIn) {
-                entryBuilder.isDefined = true;
+                entryBuilder.matchesDefinedFormat = true;
                 entryBuilder.format(format.name);
             }
         }
@@ -183,10 +183,10 @@ final class StructuredLogFields {
             boolean lackedLevel = entryBuilder.level == LogEntryLevel.UNKNOWN;
             hasMessage |= StructuredFieldSearch.complete(entryBuilder, times, needsMessage);
             // rsyslog names the severity, which is the same for all of a program's standard output.
-            entryBuilder.isLevelOfOutput |= lackedLevel && "info".equals(get("priority"));
+            entryBuilder.isLevelFromOutputStream |= lackedLevel && "info".equals(get("priority"));
         }
         // Such fields can be a body that a message quotes.
-        entryBuilder.isHeadless |= isLine
+        entryBuilder.hasNoHeader |= isLine
                 && entryBuilder.level == LogEntryLevel.UNKNOWN
                 && entryBuilder.timeNanos == outerNanos
                 && format == null;
@@ -196,7 +196,7 @@ final class StructuredLogFields {
     private void applyKnown(LogEntryBuilder entryBuilder, TimestampParser times, boolean takesMessage) {
         entryBuilder.takeFields(others);
         // Values such as "level=3 time=1772359200" in the message of another format are not about the entry.
-        boolean isData = !entryBuilder.isLine() && !(takesMessage && hasMessage());
+        boolean isData = !entryBuilder.isUnparsedLine() && !(takesMessage && hasMessage());
         boolean namesLogger = false;
         for (Found each : found) {
             if (each == null) {

@@ -43,7 +43,7 @@ final class TimeZoneOffsets {
     static int ofRegion(String region, long localSeconds) {
         try {
             return offsetOf(ZoneId.of(region), localSeconds);
-        } catch (DateTimeException unknown) {
+        } catch (DateTimeException e) {
             return NONE;
         }
     }

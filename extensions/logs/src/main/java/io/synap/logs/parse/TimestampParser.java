@@ -132,7 +132,7 @@ public final class TimestampParser {
 
     /** Whether a time is in the last ten years, or the next one. */
     boolean isRecent(long timeNanos) {
-        long days = (nowSeconds - timeNanos / EpochTime.NANOS) / DAY_SECONDS;
+        long days = (nowSeconds - timeNanos / EpochTime.NANOS_PER_SECOND) / DAY_SECONDS;
         return days > -366 && days < 3_660;
     }
 
@@ -151,7 +151,7 @@ public final class TimestampParser {
             boolean isYear = skip(' ') && digits() == 4 && number >= 1970;
             if (isYear
                     && (shape == Shape.WEEKDAY
-                            || (peek() != ':' && isRecent((number - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS)))) {
+                            || (peek() != ':' && isRecent((number - 1970) * 365L * DAY_SECONDS * EpochTime.NANOS_PER_SECOND)))) {
                 year = number;
                 zone();
             }
@@ -209,7 +209,7 @@ public final class TimestampParser {
                 }
             }
         }
-        return seconds < 0 || seconds >= EpochTime.SECONDS_END ? 0 : seconds * EpochTime.NANOS + nanos;
+        return seconds < 0 || seconds >= EpochTime.SECONDS_END ? 0 : seconds * EpochTime.NANOS_PER_SECOND + nanos;
     }
 
     private long seconds(long epochDay) {

@@ -25,7 +25,7 @@ public final class AiCounters implements ExtensionMetrics {
             byStatus.computeIfAbsent(status, _ -> new LongAdder()).increment();
         }
 
-        public void used(long input, long output, double price) {
+        public void recordUsage(long input, long output, double price) {
             inputTokens.add(input);
             outputTokens.add(output);
             cost.add(price);
@@ -54,38 +54,38 @@ public final class AiCounters implements ExtensionMetrics {
     }
 
     @Override
-    public void collect(MetricScrapeSink to) {
-        to.counter(
+    public void collect(MetricScrapeSink sink) {
+        sink.counter(
                 "ai_requests_total",
                 "Attempts to call an AI provider, by how they have ended.",
                 points -> providers.forEach((name, calls) -> {
                     points.add(0, "provider", name, "status", "ok");
                     calls.byStatus.forEach((status, count) -> points.add(count, "provider", name, "status", status));
                 }));
-        to.counter(
+        sink.counter(
                 "ai_tokens_used_total",
                 "Tokens as the providers count them.",
                 points -> providers.forEach((name, calls) -> {
                     points.add(calls.inputTokens, "provider", name, "type", "input");
                     points.add(calls.outputTokens, "provider", name, "type", "output");
                 }));
-        to.counter(
+        sink.counter(
                 "ai_cost_total",
                 "Cost of those tokens, by the prices in the settings.",
                 points -> providers.forEach((name, calls) -> points.add(calls.cost, "provider", name)));
-        to.gauge(
+        sink.gauge(
                 "ai_circuit_breaker_state",
                 "1 for the state of a provider's breaker.",
                 points -> providers.forEach((name, calls) -> {
-                    String present = calls.breakerState.get();
+                    String currentState = calls.breakerState.get();
                     for (String state : List.of("closed", "open", "half_open")) {
-                        points.add(state.equals(present) ? 1 : 0, "provider", name, "state", state);
+                        points.add(state.equals(currentState) ? 1 : 0, "provider", name, "state", state);
                     }
                 }));
-        to.counter("ai_cache_requests_total", "Questions, by whether a provider had to be asked.", points -> {
+        sink.counter("ai_cache_requests_total", "Questions, by whether a provider had to be asked.", points -> {
             points.add(cacheHits, "result", "hit");
             points.add(cacheMisses, "result", "miss");
         });
-        to.gauge("ai_cache_entries", "Answers in the cache.", cacheEntries.getAsLong());
+        sink.gauge("ai_cache_entries", "Answers in the cache.", cacheEntries.getAsLong());
     }
 }

@@ -45,8 +45,8 @@ final class CompressedJsonLines {
                 writer.accept(values.get(i), json);
                 json.endLine(frame, i + 1 == values.size());
             }
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
     }
@@ -59,8 +59,8 @@ final class CompressedJsonLines {
             while (json.nextToken() != null) {
                 values.add(reader.read(json));
             }
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return values;
     }
@@ -69,8 +69,8 @@ final class CompressedJsonLines {
         try (var frame =
                 new LZ4FrameInputStream(new ByteArrayInputStream(data), LZ4.safeDecompressor(), HASH.hash32())) {
             return frame.readAllBytes();
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -79,8 +79,8 @@ final class CompressedJsonLines {
         try (JsonParser json = SnakeCaseJson.MAPPER.createParser(lines, start, lines.length - start)) {
             json.nextToken();
             return reader.read(json);
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

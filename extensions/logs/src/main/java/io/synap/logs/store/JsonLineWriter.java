@@ -28,8 +28,8 @@ final class JsonLineWriter {
 
     /** Writes ASCII as it is. */
     JsonLineWriter raw(String json) {
-        byte[] plain = json.getBytes(ISO_8859_1);
-        put(plain, 0, plain.length);
+        byte[] encoded = json.getBytes(ISO_8859_1);
+        put(encoded, 0, encoded.length);
         return this;
     }
 
@@ -39,33 +39,33 @@ final class JsonLineWriter {
 
     /** Writes a string. Half of a surrogate pair becomes a question mark. */
     JsonLineWriter text(String text) {
-        byte[] plain = text.getBytes(UTF_8);
+        byte[] encoded = text.getBytes(UTF_8);
         put('"');
         int from = 0;
-        for (int special; (special = nextSpecial(plain, from)) < plain.length; from = special + 1) {
-            put(plain, from, special);
-            escape(plain[special]);
+        for (int special; (special = nextSpecial(encoded, from)) < encoded.length; from = special + 1) {
+            put(encoded, from, special);
+            escape(encoded[special]);
         }
-        put(plain, from, plain.length);
+        put(encoded, from, encoded.length);
         put('"');
         return this;
     }
 
-    /** @param before a comma and the name of the member */
-    JsonLineWriter textIfAny(String before, String text) {
-        return text.isEmpty() ? this : raw(before).text(text);
+    /** @param prefix a comma and the name of the member */
+    JsonLineWriter textIfAny(String prefix, String text) {
+        return text.isEmpty() ? this : raw(prefix).text(text);
     }
 
     /** Writes the members of an object, with commas between them. */
     JsonLineWriter members(Map<String, String> texts) {
         int start = size;
-        for (Map.Entry<String, String> each : texts.entrySet()) {
+        for (Map.Entry<String, String> member : texts.entrySet()) {
             if (size > start) {
                 put(',');
             }
-            text(storedName(each.getKey()));
+            text(storedName(member.getKey()));
             put(':');
-            text(each.getValue());
+            text(member.getValue());
         }
         return this;
     }
@@ -81,10 +81,10 @@ final class JsonLineWriter {
     private static int nextSpecial(byte[] text, int from) {
         int i = from;
         for (; i + Long.BYTES <= text.length; i += Long.BYTES) {
-            long eight = SwarByteSearch.at(text, i);
-            if (SwarByteSearch.hasBelow(eight, ' ')
-                    || SwarByteSearch.has(eight, '"')
-                    || SwarByteSearch.has(eight, '\\')) {
+            long word = SwarByteSearch.at(text, i);
+            if (SwarByteSearch.hasBelow(word, ' ')
+                    || SwarByteSearch.has(word, '"')
+                    || SwarByteSearch.has(word, '\\')) {
                 break;
             }
         }
@@ -104,20 +104,20 @@ final class JsonLineWriter {
         }
     }
 
-    private void put(int one) {
+    private void put(int value) {
         reserve(1);
-        bytes[size++] = (byte) one;
+        bytes[size++] = (byte) value;
     }
 
-    private void put(byte[] more, int from, int to) {
+    private void put(byte[] source, int from, int to) {
         reserve(to - from);
-        System.arraycopy(more, from, bytes, size, to - from);
+        System.arraycopy(source, from, bytes, size, to - from);
         size += to - from;
     }
 
-    private void reserve(int more) {
-        if (size + more > bytes.length) {
-            bytes = Arrays.copyOf(bytes, 2 * (size + more));
+    private void reserve(int extraBytes) {
+        if (size + extraBytes > bytes.length) {
+            bytes = Arrays.copyOf(bytes, 2 * (size + extraBytes));
         }
     }
 }

@@ -86,8 +86,8 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     public final AiCounters ai = new AiCounters();
 
     public LogAnalysisCounters() {
-        for (IngestProblem each : IngestProblem.values()) {
-            problems.put(each, new LongAdder());
+        for (IngestProblem kind : IngestProblem.values()) {
+            problems.put(kind, new LongAdder());
         }
     }
 
@@ -105,7 +105,7 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     }
 
     public void problem(IngestProblem problem, long lines) {
-        problems.computeIfAbsent(problem, each -> new LongAdder()).add(lines);
+        problems.computeIfAbsent(problem, kind -> new LongAdder()).add(lines);
     }
 
     @Override
@@ -114,66 +114,66 @@ public final class LogAnalysisCounters implements ExtensionMetrics {
     }
 
     @Override
-    public void collect(MetricScrapeSink to) {
-        to.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
+    public void collect(MetricScrapeSink sink) {
+        sink.counter("logs_received_lines_total", "Lines that were accepted, by protocol.", points -> {
             // So that the metric exists before the first line.
             points.add(0, "protocol", "http");
             received.forEach((protocol, lines) -> points.add(lines, "protocol", protocol));
         });
-        to.counter(
+        sink.counter(
                 "logs_problem_lines_total",
                 "Lines that were cut, rejected, dropped or not fully analysed, by problem.",
                 points -> problems.forEach((problem, lines) -> points.add(lines, "problem", problem.text())));
-        to.counter("logs_analyses_total", "Analyses that have ended, and stored ones that were reused.", points -> {
+        sink.counter("logs_analyses_total", "Analyses that have ended, and stored ones that were reused.", points -> {
             for (String outcome : List.of("completed", "failed", "cancelled", "cached")) {
                 points.add(analyses.getOrDefault(outcome, new LongAdder()), "outcome", outcome);
             }
         });
-        to.gauge("logs_pending_analyses", "Analyses that wait or run.", pendingAnalyses);
-        to.counter("logs_throttled_total", "How often a sender was refused or waited for a full backlog.", throttled);
-        to.counter("logs_processed_lines_total", "Lines that the worker has parsed and mined.", processed);
-        to.counter("logs_evicted_patterns_total", "Patterns that were evicted for lack of memory.", evictedPatterns);
-        to.counter("logs_checkpoints_total", "How often the worker has stored its results.", checkpoints);
-        to.counter(
+        sink.gauge("logs_pending_analyses", "Analyses that wait or run.", pendingAnalyses);
+        sink.counter("logs_throttled_total", "How often a sender was refused or waited for a full backlog.", throttled);
+        sink.counter("logs_processed_lines_total", "Lines that the worker has parsed and mined.", processed);
+        sink.counter("logs_evicted_patterns_total", "Patterns that were evicted for lack of memory.", evictedPatterns);
+        sink.counter("logs_checkpoints_total", "How often the worker has stored its results.", checkpoints);
+        sink.counter(
                 "logs_worker_errors_total",
                 "How often the worker loaded a project again after an error.",
                 workerErrors);
-        to.counter("logs_indexed_records_total", "Records that were added to the search index.", indexed);
-        to.counter("logs_index_rebuilds_total", "How often the search index was lost or damaged.", indexRebuilds);
-        to.gauge("logs_index_bytes", "Size of the search index.", indexBytes);
-        to.gauge("logs_index_behind_batches", "Batches of records that are not indexed.", indexBehindBatches);
-        to.gauge("logs_index_behind_seconds", "For how long the search index is behind.", indexBehindSeconds);
-        to.gauge("logs_index_paused", "1 while the search index cannot write.", indexPaused);
-        to.gauge("logs_worker_memory_bytes", "Heap of the projects that the worker has loaded.", memoryBytes);
-        to.gauge("logs_worker_projects", "Projects that the worker has loaded.", loadedProjects);
-        to.gauge("logs_backlog_bytes", "Compressed input that is not processed.", backlogBytes);
-        to.gauge(
+        sink.counter("logs_indexed_records_total", "Records that were added to the search index.", indexed);
+        sink.counter("logs_index_rebuilds_total", "How often the search index was lost or damaged.", indexRebuilds);
+        sink.gauge("logs_index_bytes", "Size of the search index.", indexBytes);
+        sink.gauge("logs_index_behind_batches", "Batches of records that are not indexed.", indexBehindBatches);
+        sink.gauge("logs_index_behind_seconds", "For how long the search index is behind.", indexBehindSeconds);
+        sink.gauge("logs_index_paused", "1 while the search index cannot write.", indexPaused);
+        sink.gauge("logs_worker_memory_bytes", "Heap of the projects that the worker has loaded.", memoryBytes);
+        sink.gauge("logs_worker_projects", "Projects that the worker has loaded.", loadedProjects);
+        sink.gauge("logs_backlog_bytes", "Compressed input that is not processed.", backlogBytes);
+        sink.gauge(
                 "logs_backlog_age_seconds",
                 "Age of the oldest input that is not processed.",
                 backlogAgeMillis.get() / 1e3);
-        to.gauge("logs_budget_bytes", "Memory of logs, jobs and API monitoring, by type.", points -> {
+        sink.gauge("logs_budget_bytes", "Memory of logs, jobs and API monitoring, by type.", points -> {
             points.add(storedBytes.getAsLong(), "type", "stored");
             points.add(storedBytesMax.getAsLong(), "type", "stored_max");
             points.add(heapBytes(), "type", "heap");
         });
-        to.counter(
+        sink.counter(
                 "logs_budget_evictions_total",
                 "How often the budget removed records before their retention.",
                 evictions.getAsLong());
-        collectHistory(to);
-        ai.collect(to);
-        to.gauge("logs_sources", "Sources that listen or read, and those that cannot, by state.", points -> {
+        collectHistory(sink);
+        ai.collect(sink);
+        sink.gauge("logs_sources", "Sources that listen or read, and those that cannot, by state.", points -> {
             points.add(runningSources, "state", "running");
             points.add(failingSources, "state", "failing");
         });
     }
 
-    private void collectHistory(MetricScrapeSink to) {
-        to.gauge("logs_history_bytes", "Records and requests of projects with history, and their limit.", points -> {
+    private void collectHistory(MetricScrapeSink sink) {
+        sink.gauge("logs_history_bytes", "Records and requests of projects with history, and their limit.", points -> {
             points.add(historyBytes, "type", "stored");
             points.add(historyBytesMax, "type", "stored_max");
         });
-        to.counter(
+        sink.counter(
                 "logs_history_evictions_total",
                 "How often logs.history_bytes_max removed records before their retention.",
                 historyEvictions);

@@ -52,28 +52,28 @@ public final class LogHistoryQuota implements AutoCloseable {
     private void tryEnforce() {
         try {
             enforce();
-        } catch (RuntimeException failure) {
+        } catch (RuntimeException e) {
             if (!timer.isShutdown()) {
                 LOG.atWarn()
-                        .setCause(failure instanceof SynapClientException ? null : failure)
-                        .log("logs.history_bytes_max is not enforced until this ends: {}", failure.getMessage());
+                        .setCause(e instanceof SynapClientException ? null : e)
+                        .log("logs.history_bytes_max is not enforced until this ends: {}", e.getMessage());
             }
         }
     }
 
     /** Trims the rooms that exceed their max-min fair share. It waits for the server. */
     public void enforce() {
-        long left = store.settings().history().bytesMax().orElse(store.history().diskBytes() / DISK_DIVISOR);
+        long remainingBytes = store.settings().history().bytesMax().orElse(store.history().diskBytes() / DISK_DIVISOR);
         List<Room> rooms = roomsBySize();
-        store.counters().historyBytesMax.set(left);
+        store.counters().historyBytesMax.set(remainingBytes);
         long used = 0;
         for (int i = 0; i < rooms.size(); i++) {
             Room room = rooms.get(i);
-            long kept = Math.min(room.bytes(), left / (rooms.size() - i));
+            long kept = Math.min(room.bytes(), remainingBytes / (rooms.size() - i));
             if (kept < room.bytes()) {
-                var _ = StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> evict(room, kept));
+                var _ = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> evict(room, kept));
             }
-            left -= kept;
+            remainingBytes -= kept;
             used += kept;
         }
         store.counters().historyBytes.set(used);

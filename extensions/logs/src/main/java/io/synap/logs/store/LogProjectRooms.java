@@ -161,13 +161,13 @@ public record LogProjectRooms(SynapClient client, String project) {
      * @return false if it is not applied within this time; it will be applied later
      * @throws SynapException if the worker has refused it
      */
-    public boolean control(MiningControlMessage kind, byte[] data, Duration wait) {
-        return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), true), wait);
+    public boolean sendControlMessage(MiningControlMessage kind, byte[] data, Duration timeout) {
+        return awaitCommit(append(List.of(NewEvent.of(data).type(kind.type())), true), timeout);
     }
 
-    /** As {@link #control}, for an event that is in the input already. */
-    public boolean awaitCommit(long offset, Duration wait) {
-        MiningCheckpoint checkpoint = awaitCheckpoint(each -> each.inputOffset() > offset, wait);
+    /** As {@link #sendControlMessage}, for an event that is in the input already. */
+    public boolean awaitCommit(long offset, Duration timeout) {
+        MiningCheckpoint checkpoint = awaitCheckpoint(candidate -> candidate.inputOffset() > offset, timeout);
         MiningCheckpoint.Refusal refusal = checkpoint.refusals().get(offset);
         if (refusal != null) {
             throw new SynapException(ErrorCode.valueOf(refusal.code()), refusal.message());
@@ -176,16 +176,16 @@ public record LogProjectRooms(SynapClient client, String project) {
     }
 
     /** Returns the checkpoint as soon as it is as wanted, or as it is after this time. */
-    public MiningCheckpoint awaitCheckpoint(Predicate<MiningCheckpoint> wanted, Duration wait) {
-        long deadline = System.nanoTime() + wait.toNanos();
+    public MiningCheckpoint awaitCheckpoint(Predicate<MiningCheckpoint> condition, Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
             long next = state().info().nextOffset();
             MiningCheckpoint checkpoint = checkpoint();
-            Duration left = Duration.ofMillis((deadline - System.nanoTime()) / 1_000_000);
-            if (wanted.test(checkpoint) || !left.isPositive()) {
+            Duration remaining = Duration.ofMillis((deadline - System.nanoTime()) / 1_000_000);
+            if (condition.test(checkpoint) || !remaining.isPositive()) {
                 return checkpoint;
             }
-            var _ = state().read(ReadOptions.from(From.offset(next)).limit(1).waitFor(left));
+            var _ = state().read(ReadOptions.from(From.offset(next)).limit(1).waitFor(remaining));
         }
     }
 
@@ -226,22 +226,22 @@ public record LogProjectRooms(SynapClient client, String project) {
 
     /** The states of the sources and files that have delivered something, by id. */
     public Map<String, LogSourceProgress> sources() {
-        Map<String, LogSourceProgress> all = new LinkedHashMap<>();
+        Map<String, LogSourceProgress> progressBySource = new LinkedHashMap<>();
         Set<Long> tried = new HashSet<>();
         // An event is missing if a later checkpoint has replaced it. That one tells where it is.
         for (boolean isMissing = true; isMissing; ) {
             isMissing = false;
             for (long offset : sourceOffsets()) {
                 if (tried.add(offset)) {
-                    isMissing |= !StorageCalls.unless(ErrorCode.EVENT_NOT_FOUND, () -> {
+                    isMissing |= !StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> {
                         LogSourceProgress found =
                                 SnakeCaseJson.read(state().get(offset).value(), LogSourceProgress.class);
-                        all.put(found.source(), found.withoutParsers());
+                        progressBySource.put(found.source(), found.withoutParsers());
                     });
                 }
             }
         }
-        return all;
+        return progressBySource;
     }
 
     private List<Long> sourceOffsets() {
@@ -259,15 +259,15 @@ public record LogProjectRooms(SynapClient client, String project) {
     /** Where a source continues: the position of its last batch; empty if it has none. */
     public String position(String source) {
         // The input first: what leaves it meanwhile is in the state then.
-        List<String> waiting = new ArrayList<>();
+        List<String> uncommittedPositions = new ArrayList<>();
         input().events(From.first())
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))
                 .map(RawLineBatch::positionOf)
                 .filter(Objects::nonNull)
-                .forEach(waiting::add);
-        return waiting.isEmpty()
+                .forEach(uncommittedPositions::add);
+        return uncommittedPositions.isEmpty()
                 ? sources().getOrDefault(source, LogSourceProgress.none(source)).position()
-                : waiting.getLast();
+                : uncommittedPositions.getLast();
     }
 
     private Stream<RoomEvent<byte[]>> patterns(From from) {

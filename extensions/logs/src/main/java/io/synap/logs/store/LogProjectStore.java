@@ -23,7 +23,7 @@ public record LogProjectStore(
         SynapClient client,
         ProjectMetadataStore metadata,
         LogAnalysisSettings settings,
-        ExtensionStorageBudget capacity,
+        ExtensionStorageBudget storageBudget,
         ExtensionHistory history,
         LogAnalysisCounters counters,
         Clock clock) {
@@ -38,9 +38,9 @@ public record LogProjectStore(
      *
      * @throws SynapException INVALID_ARGUMENT
      */
-    public static String checkId(String what, String id) {
+    public static String checkId(String kind, String id) {
         if (!isId(id)) {
-            throw ExtensionRequest.invalid("the id of a " + what
+            throw ExtensionRequest.invalid("the id of a " + kind
                     + " has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
         }
         return id;
@@ -64,8 +64,8 @@ public record LogProjectStore(
     public List<String> readableProjects(ExtensionRequest request) {
         return request.has(ExtensionCommandFields.PROJECT)
                 ? List.of(projectId(request))
-                : metadata.presentProjects()
-                        .filter(id -> request.caller().may(Permission.READ, id))
+                : metadata.activeProjectIds()
+                        .filter(id -> request.caller().hasPermission(Permission.READ, id))
                         .toList();
     }
 
@@ -127,7 +127,7 @@ public record LogProjectStore(
         long limit =
                 project.hasHistory() ? settings.history().requestRetentionBytes() : settings.requestRetentionBytes();
         long bytes = LongStream.of(project.retentionBytes(), limit)
-                .filter(each -> each > 0)
+                .filter(candidate -> candidate > 0)
                 .min()
                 .orElse(0);
         configure(new RoomHandle(client, LogProjectRooms.REQUESTS + project.id()), project, bytes);

@@ -53,7 +53,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     /** The value of {@link #TIMES}. */
     public static String timesOf(List<LogRecord> records, long receivedMillis) {
         LongSummaryStatistics times = records.stream()
-                .mapToLong(each -> each.entry.timeNanos())
+                .mapToLong(record -> record.entry.timeNanos())
                 .map(nanos -> nanos == 0 ? receivedMillis : Math.floorDiv(nanos, 1_000_000))
                 .summaryStatistics();
         return times.getMin() + " " + times.getMax();
@@ -89,10 +89,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
 
     /** The data of an event as JSON lines. A record has labels and metadata only where they differ from those of the one before it. */
     public static byte[] encode(List<LogRecord> records) {
-        LokiStreamLabels[] before = {LokiStreamLabels.NONE};
+        LokiStreamLabels[] previousLabels = {LokiStreamLabels.NONE};
         return CompressedJsonLines.write(records, (record, json) -> {
-            record.write(json, before[0]);
-            before[0] = record.sent;
+            record.write(json, previousLabels[0]);
+            previousLabels[0] = record.sent;
         });
     }
 
@@ -111,10 +111,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
             RecordColumnDecoder.decode(data, Integer.MAX_VALUE, _ -> true, (_, record, _) -> records.add(record));
             return records;
         }
-        LokiStreamLabels[] before = {LokiStreamLabels.NONE};
+        LokiStreamLabels[] previousLabels = {LokiStreamLabels.NONE};
         return CompressedJsonLines.read(data, json -> {
-            LogRecord record = read(json, before[0]);
-            before[0] = record.sent;
+            LogRecord record = read(json, previousLabels[0]);
+            previousLabels[0] = record.sent;
             return record;
         });
     }
@@ -122,7 +122,7 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
     /** Takes the records that {@link #decode(byte[], BitSet, RecordVisitor)} finds. */
     public interface RecordVisitor {
         /** @param bytes about the size of its JSON */
-        void take(int index, LogRecord record, int bytes);
+        void visit(int index, LogRecord record, int bytes);
     }
 
     /** Some records of an event, in their order. Of the others it parses only those that they have their labels from. */
@@ -134,35 +134,35 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         byte[] lines = CompressedJsonLines.decompress(data);
         // One character for each byte. A quotation mark in a value is escaped, so no value looks like a member.
         String text = new String(lines, StandardCharsets.ISO_8859_1);
-        LokiStreamLabels sent = LokiStreamLabels.NONE;
-        int unread = 0;
+        LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
+        int skippedFrom = 0;
         for (int index = 0, start = 0, end; index < indexes.length() && start < lines.length; index++, start = end) {
-            int feed = text.indexOf('\n', start);
-            end = feed < 0 ? lines.length : feed + 1;
+            int lineFeed = text.indexOf('\n', start);
+            end = lineFeed < 0 ? lines.length : lineFeed + 1;
             if (!indexes.get(index)) {
                 continue;
             }
-            TreeSet<Integer> earlier = new TreeSet<>();
+            TreeSet<Integer> labelLineStarts = new TreeSet<>();
             for (String member : List.of(",\"labels\":{", ",\"metadata\":{")) {
-                if (text.indexOf(member, unread, start) >= 0) {
-                    earlier.add(text.lastIndexOf('\n', text.lastIndexOf(member, start)) + 1);
+                if (text.indexOf(member, skippedFrom, start) >= 0) {
+                    labelLineStarts.add(text.lastIndexOf('\n', text.lastIndexOf(member, start)) + 1);
                 }
             }
-            for (int each : earlier) {
-                sent = read(lines, each, sent).sent;
+            for (int lineStart : labelLineStarts) {
+                senderLabels = read(lines, lineStart, senderLabels).sent;
             }
-            LogRecord record = read(lines, start, sent);
-            recordVisitor.take(index, record, end - start);
-            sent = record.sent;
-            unread = end;
+            LogRecord record = read(lines, start, senderLabels);
+            recordVisitor.visit(index, record, end - start);
+            senderLabels = record.sent;
+            skippedFrom = end;
         }
     }
 
-    private static LogRecord read(byte[] lines, int start, LokiStreamLabels before) {
-        return CompressedJsonLines.readOne(lines, start, json -> read(json, before));
+    private static LogRecord read(byte[] lines, int start, LokiStreamLabels previousLabels) {
+        return CompressedJsonLines.readOne(lines, start, json -> read(json, previousLabels));
     }
 
-    private void write(JsonLineWriter json, LokiStreamLabels before) {
+    private void write(JsonLineWriter json, LokiStreamLabels previousLabels) {
         json.raw("{\"body\":").text(entry.body());
         if (entry.timeNanos() != 0) {
             json.raw(",\"time_ns\":").number(entry.timeNanos());
@@ -184,10 +184,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
             json.raw(",\"continuation\":true");
         }
         json.textIfAny(",\"pattern_id\":", patternId);
-        if (!sent.labels().equals(before.labels())) {
+        if (!sent.labels().equals(previousLabels.labels())) {
             json.raw(",\"labels\":{").members(sent.labels()).raw("}");
         }
-        if (!sent.metadata().equals(before.metadata())) {
+        if (!sent.metadata().equals(previousLabels.metadata())) {
             json.raw(",\"metadata\":{").members(sent.metadata()).raw("}");
         }
         json.raw(",\"attributes\":{").members(entry.fields());
@@ -197,8 +197,8 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 .raw("}}");
     }
 
-    private static LogRecord read(JsonParser json, LokiStreamLabels before) throws IOException {
-        LokiStreamLabels sent = before;
+    private static LogRecord read(JsonParser json, LokiStreamLabels previousLabels) throws IOException {
+        LokiStreamLabels senderLabels = previousLabels;
         Map<String, String> fields = new HashMap<>();
         String body = "";
         String message = null;
@@ -232,10 +232,10 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
                 case "lines" -> lines = json.getIntValue();
                 case "attributes" -> fields = CompressedJsonLines.readMembers(json);
                 case "labels" ->
-                    sent = new LokiStreamLabels(
+                    senderLabels = new LokiStreamLabels(
                             Collections.unmodifiableSortedMap(new TreeMap<>(CompressedJsonLines.readMembers(json))),
-                            sent.metadata());
-                case "metadata" -> sent = new LokiStreamLabels(sent.labels(), CompressedJsonLines.readMembers(json));
+                            senderLabels.metadata());
+                case "metadata" -> senderLabels = new LokiStreamLabels(senderLabels.labels(), CompressedJsonLines.readMembers(json));
                 default -> json.skipChildren();
             }
         }
@@ -243,6 +243,6 @@ public record LogRecord(ParsedLogEntry entry, String patternId, String template,
         String text = message == null ? body.substring(messageStart) : message;
         ParsedLogEntry entry = new ParsedLogEntry(
                 body, text, timeNanos, level, logger, thread, traceId, spanId, fields, format, lines, continuation);
-        return new LogRecord(entry, patternId, template, sent);
+        return new LogRecord(entry, patternId, template, senderLabels);
     }
 }

@@ -31,7 +31,7 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
     public static final String SENT_LEVEL = "loki.level";
 
     /** The labels from which Loki takes the name of the service; the first one that a stream has counts. */
-    private static final List<String> SERVICES = List.of(
+    private static final List<String> SERVICE_LABELS = List.of(
             "service",
             "app",
             "application",
@@ -90,7 +90,7 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
             int tab = parts[i].indexOf('\t');
             String value = tab < 0 ? metadata.remove(parts[i]) : parts[i].substring(tab + 1);
             if (value != null) {
-                labels.putIfAbsent(name(tab < 0 ? parts[i] : parts[i].substring(0, tab)), value);
+                labels.putIfAbsent(toLabelName(tab < 0 ? parts[i] : parts[i].substring(0, tab)), value);
             }
         }
         metadata.remove("level");
@@ -98,14 +98,14 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         if (level != null) {
             metadata.put("level", level);
         }
-        String service = first(SERVICES, labels);
+        String service = firstNonEmpty(SERVICE_LABELS, labels);
         labels.putIfAbsent(SERVICE, service.isEmpty() ? "unknown_service" : service);
         metadata.replaceAll((name, value) -> value.equals(valueOf(entry, name)) ? "" : value);
         return new LokiStreamLabels(Collections.unmodifiableSortedMap(labels), metadata);
     }
 
     /** A name as LogQL can have it: of ASCII letters, digits and underscores, and with no digit at the start. */
-    public static String name(String text) {
+    public static String toLabelName(String text) {
         char[] name = text.toCharArray();
         for (int i = 0; i < name.length; i++) {
             name[i] = name[i] < 0x80 && Character.isLetterOrDigit(name[i]) ? name[i] : '_';
@@ -118,43 +118,43 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         if (!labels.isEmpty()) {
             return labels;
         }
-        SortedMap<String, String> own = new TreeMap<>();
-        String service = first(SERVICE_ATTRIBUTES, entry.fields());
+        SortedMap<String, String> derived = new TreeMap<>();
+        String service = firstNonEmpty(SERVICE_ATTRIBUTES, entry.fields());
         if (service.isEmpty() && entry.format().equals("syslog")) {
             service = entry.logger();
         }
-        own.put("source", source);
-        own.put(SERVICE, service.isEmpty() ? source : service);
-        own.put("host", first(HOST_ATTRIBUTES, entry.fields()));
-        own.put("filename", first(FILE_ATTRIBUTES, entry.fields()));
+        derived.put("source", source);
+        derived.put(SERVICE, service.isEmpty() ? source : service);
+        derived.put("host", firstNonEmpty(HOST_ATTRIBUTES, entry.fields()));
+        derived.put("filename", firstNonEmpty(FILE_ATTRIBUTES, entry.fields()));
         KUBERNETES_ATTRIBUTES.forEach(
-                (label, name) -> own.put(label, entry.fields().getOrDefault(name, "")));
-        own.values().removeIf(String::isEmpty);
-        return Collections.unmodifiableSortedMap(own);
+                (label, name) -> derived.put(label, entry.fields().getOrDefault(name, "")));
+        derived.values().removeIf(String::isEmpty);
+        return Collections.unmodifiableSortedMap(derived);
     }
 
     /** The metadata of the sender, or else all that is known of the entry and is no label. Both have {@link #LEVEL}. */
     public SortedMap<String, String> metadataOf(ParsedLogEntry entry, Map<String, String> streamLabels) {
-        SortedMap<String, String> all = new TreeMap<>();
+        SortedMap<String, String> result = new TreeMap<>();
         if (labels.isEmpty()) {
-            entry.fields().forEach((name, value) -> all.put(name(name), value));
+            entry.fields().forEach((name, value) -> result.put(toLabelName(name), value));
             for (String name : List.of("logger", "thread", "trace_id", "span_id")) {
-                all.put(name, valueOf(entry, name));
+                result.put(name, valueOf(entry, name));
             }
-            all.keySet().removeAll(streamLabels.keySet());
-            all.values().removeIf(String::isEmpty);
+            result.keySet().removeAll(streamLabels.keySet());
+            result.values().removeIf(String::isEmpty);
         } else {
             metadata.forEach((name, value) -> {
-                String key = name(name);
-                all.put(
+                String key = toLabelName(name);
+                result.put(
                         labels.containsKey(key) ? key + "_extracted" : key,
                         value.isEmpty() ? valueOf(entry, name) : value);
             });
         }
         if (!streamLabels.containsKey(LEVEL)) {
-            all.putIfAbsent(LEVEL, entry.level().text());
+            result.putIfAbsent(LEVEL, entry.level().text());
         }
-        return all;
+        return result;
     }
 
     private static String valueOf(ParsedLogEntry entry, String name) {
@@ -169,7 +169,7 @@ public record LokiStreamLabels(SortedMap<String, String> labels, Map<String, Str
         };
     }
 
-    private static String first(List<String> names, Map<String, String> values) {
+    private static String firstNonEmpty(List<String> names, Map<String, String> values) {
         for (String name : names) {
             String value = values.getOrDefault(name, "");
             if (!value.isEmpty()) {

@@ -47,7 +47,7 @@ public record MiningCheckpoint(
 
     public boolean isObsolete(long offset) {
         int found = Collections.binarySearch(obsolete, offset);
-        int boundsUpToIt = found >= 0 ? found + 1 : -found - 1;
-        return boundsUpToIt % 2 == 1;
+        int boundsAtOrBelow = found >= 0 ? found + 1 : -found - 1;
+        return boundsAtOrBelow % 2 == 1;
     }
 }

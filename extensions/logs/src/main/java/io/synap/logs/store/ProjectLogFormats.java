@@ -35,7 +35,7 @@ public record ProjectLogFormats(String json) {
 
     /** An estimate. A blank or a percent sign of a pattern starts up to two nodes of 300 bytes. */
     private static int heapBytes(String json) {
-        return json.chars().map(each -> each == ' ' || each == '%' ? 600 : 32).sum();
+        return json.chars().map(character -> character == ' ' || character == '%' ? 600 : 32).sum();
     }
 
     /** @throws SynapException PROJECT_NOT_FOUND */
@@ -59,11 +59,11 @@ public record ProjectLogFormats(String json) {
      * @throws SynapException INVALID_ARGUMENT, LIMIT_REACHED
      */
     public ProjectLogFormats with(LogFormatDefinition format) {
-        Map<String, LogFormatDefinition> all = new LinkedHashMap<>();
-        definitions().forEach(each -> all.put(each.name(), each));
-        all.put(format.name(), format);
-        byte[] stored = SnakeCaseJson.write(all.values());
-        if (stored.length > BYTES_MAX || all.size() > LogFormats.COUNT_MAX) {
+        Map<String, LogFormatDefinition> formatsByName = new LinkedHashMap<>();
+        definitions().forEach(definition -> formatsByName.put(definition.name(), definition));
+        formatsByName.put(format.name(), format);
+        byte[] stored = SnakeCaseJson.write(formatsByName.values());
+        if (stored.length > BYTES_MAX || formatsByName.size() > LogFormats.COUNT_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "a project has at most " + LogFormats.COUNT_MAX + " formats, with " + BYTES_MAX + " bytes in all");
@@ -71,15 +71,15 @@ public record ProjectLogFormats(String json) {
         ProjectLogFormats changed = new ProjectLogFormats(new String(stored, UTF_8));
         try {
             var _ = changed.compiled();
-        } catch (IllegalArgumentException wrong) {
-            throw ExtensionRequest.invalid(String.valueOf(wrong.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw ExtensionRequest.invalid(String.valueOf(e.getMessage()));
         }
         return changed;
     }
 
     public ProjectLogFormats without(String name) {
         List<LogFormatDefinition> rest =
-                definitions().stream().filter(each -> !each.name().equals(name)).toList();
+                definitions().stream().filter(definition -> !definition.name().equals(name)).toList();
         return rest.isEmpty() ? NONE : new ProjectLogFormats(new String(SnakeCaseJson.write(rest), UTF_8));
     }
 }

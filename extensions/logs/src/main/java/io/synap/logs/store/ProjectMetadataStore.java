@@ -131,7 +131,7 @@ public final class ProjectMetadataStore {
     }
 
     /** The ids of the projects that are not deleted. */
-    public Stream<String> presentProjects() {
+    public Stream<String> activeProjectIds() {
         return list(PROJECTS).stream()
                 .filter(project -> project.deletedMillis() == 0)
                 .map(LogProjectDefinition::id);
@@ -181,7 +181,7 @@ public final class ProjectMetadataStore {
         if (epoch == 0) {
             table.create();
         }
-        remember(key, value, table.durable().put(kind.name(), key, value));
+        updateCache(key, value, table.durable().put(kind.name(), key, value));
     }
 
     /**
@@ -195,12 +195,12 @@ public final class ProjectMetadataStore {
         after.ifPresent(value -> {
             String key = kind.key(project, id);
             NewEvent<byte[]> row = CompactedTable.row(key, value).type(kind.name());
-            remember(key, value, table.durable().putAfter(lastStreamId, List.of(row)));
+            updateCache(key, value, table.durable().putAfter(lastStreamId, List.of(row)));
         });
         return after;
     }
 
-    private void remember(String key, Object value, long offset) {
+    private void updateCache(String key, Object value, long offset) {
         items.put(key, new Item(offset, value));
         nextOffset = offset + 1;
     }
@@ -214,11 +214,11 @@ public final class ProjectMetadataStore {
     /** Removes all items of a project, the project itself last. */
     public synchronized void removeAll(String project) {
         refresh();
-        String own = PROJECTS.key(project, "");
+        String projectKey = PROJECTS.key(project, "");
         List.copyOf(items.keySet()).stream()
-                .filter(key -> !key.equals(own) && key.startsWith(project + "/", key.indexOf('/') + 1))
+                .filter(key -> !key.equals(projectKey) && key.startsWith(project + "/", key.indexOf('/') + 1))
                 .forEach(this::removeKey);
-        removeKey(own);
+        removeKey(projectKey);
     }
 
     private void removeKey(String key) {

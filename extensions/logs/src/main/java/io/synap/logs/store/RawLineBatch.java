@@ -61,8 +61,8 @@ public record RawLineBatch(
         event = formats.json().isEmpty() ? event : event.field("formats", formats.json());
         event = last ? event.field("last", "true") : event;
         event = fromFile ? event.field("from_file", "true") : event;
-        for (Map.Entry<IngestProblem, Long> each : problems.entrySet()) {
-            event = event.field(each.getKey().text(), each.getValue().toString());
+        for (Map.Entry<IngestProblem, Long> problem : problems.entrySet()) {
+            event = event.field(problem.getKey().text(), problem.getValue().toString());
         }
         return event;
     }
@@ -71,10 +71,10 @@ public record RawLineBatch(
     public static RawLineBatch of(RoomEvent<byte[]> event) {
         Map<String, String> fields = event.fields();
         Map<IngestProblem, Long> problems = new LinkedHashMap<>();
-        for (IngestProblem each : IngestProblem.values()) {
-            String count = fields.get(each.text());
+        for (IngestProblem problem : IngestProblem.values()) {
+            String count = fields.get(problem.text());
             if (count != null) {
-                problems.put(each, Long.valueOf(count));
+                problems.put(problem, Long.valueOf(count));
             }
         }
         return new RawLineBatch(

@@ -45,7 +45,7 @@ final class RecordColumnDecoder {
     private final ColumnReader values;
     private final ColumnReader labels;
     private final List<Shape> shapes = new ArrayList<>();
-    private LokiStreamLabels sent = LokiStreamLabels.NONE;
+    private LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
     private int attributesLeft = ATTRIBUTES_MAX;
 
     // Of the record that is being read.
@@ -74,26 +74,26 @@ final class RecordColumnDecoder {
 
     /** Gives the visitor the wanted records before an index. It creates no text for the others. */
     static void decode(byte[] data, int endIndex, IntPredicate isWanted, LogRecord.RecordVisitor visitor) {
-        RecordColumnDecoder batch = new RecordColumnDecoder(new ColumnBatch(data));
-        long unit = batch.times.number();
+        RecordColumnDecoder decoder = new RecordColumnDecoder(new ColumnBatch(data));
+        long unit = decoder.times.readVarint();
         long time = 0;
-        for (int index = 0; index < endIndex && batch.times.hasMore(); index++) {
+        for (int index = 0; index < endIndex && decoder.times.hasMore(); index++) {
             require(index < RECORDS_MAX);
-            time += batch.times.signed();
-            Shape shape = batch.nextShape();
-            batch.nextLabels();
-            batch.nextBody(shape, time * unit);
+            time += decoder.times.readZigZag();
+            Shape shape = decoder.nextShape();
+            decoder.nextLabels();
+            decoder.nextBody(shape, time * unit);
             if (isWanted.test(index)) {
-                LogRecord record = batch.record(shape, time * unit);
-                visitor.take(index, record, batch.size(shape));
+                LogRecord record = decoder.record(shape, time * unit);
+                visitor.visit(index, record, decoder.estimateBytes(shape));
             } else {
-                batch.skipValues(shape);
+                decoder.skipValues(shape);
             }
         }
     }
 
     private Shape nextShape() {
-        int number = shapeNumbers.below(shapes.size() + 1);
+        int number = shapeNumbers.readVarintBelow(shapes.size() + 1);
         if (number == 0) {
             shapes.add(Shape.read(shapeTexts, patternIds, attributesLeft));
         }
@@ -104,22 +104,22 @@ final class RecordColumnDecoder {
     }
 
     private void nextLabels() {
-        int count = labels.below(attributesLeft + 2);
+        int count = labels.readVarintBelow(attributesLeft + 2);
         if (count > 0) {
-            sent = new LokiStreamLabels(
-                    Collections.unmodifiableSortedMap(new TreeMap<>(members(count - 1))), sent.metadata());
+            senderLabels = new LokiStreamLabels(
+                    Collections.unmodifiableSortedMap(new TreeMap<>(readStringMap(count - 1))), senderLabels.metadata());
         }
-        count = labels.below(attributesLeft + 2);
+        count = labels.readVarintBelow(attributesLeft + 2);
         if (count > 0) {
-            sent = new LokiStreamLabels(sent.labels(), members(count - 1));
+            senderLabels = new LokiStreamLabels(senderLabels.labels(), readStringMap(count - 1));
         }
     }
 
-    private Map<String, String> members(int count) {
+    private Map<String, String> readStringMap(int count) {
         attributesLeft -= count;
         Map<String, String> texts = new LinkedHashMap<>();
         for (int i = 0; i < count; i++) {
-            texts.put(labels.text(), labels.text());
+            texts.put(labels.readString(), labels.readString());
         }
         return texts;
     }
@@ -132,7 +132,7 @@ final class RecordColumnDecoder {
         body.clear();
         messageStart = -1;
         messageEnd = -1;
-        int open = -1;
+        int openSlot = -1;
         int timeMarkers = 0;
         for (int marker; (marker = bodies.copyBelow(CLOCK, body)) != END; ) {
             require(marker > FRACTION || ++timeMarkers <= 2);
@@ -143,17 +143,17 @@ final class RecordColumnDecoder {
                 }
                 case FRACTION -> {
                     RecordColumnFormat.fraction(timeNanos, digits);
-                    body.put(digits, 0, bodies.below(FRACTION_DIGITS + 1));
+                    body.put(digits, 0, bodies.readVarintBelow(FRACTION_DIGITS + 1));
                 }
                 case VALUE_START -> {
-                    require(open < 0);
-                    open = bodies.below(slots);
-                    spans[2 * open] = body.length();
+                    require(openSlot < 0);
+                    openSlot = bodies.readVarintBelow(slots);
+                    spans[2 * openSlot] = body.length();
                 }
                 case VALUE_END -> {
-                    require(open >= 0);
-                    spans[2 * open + 1] = body.length();
-                    open = -1;
+                    require(openSlot >= 0);
+                    spans[2 * openSlot + 1] = body.length();
+                    openSlot = -1;
                 }
                 case MESSAGE_START -> messageStart = body.length();
                 case MESSAGE_END -> messageEnd = body.length();
@@ -161,7 +161,7 @@ final class RecordColumnDecoder {
             }
         }
         messageEnd = messageEnd < 0 ? body.length() : messageEnd;
-        require(open < 0 && messageStart <= messageEnd);
+        require(openSlot < 0 && messageStart <= messageEnd);
     }
 
     private LogRecord record(Shape shape, long timeNanos) {
@@ -187,7 +187,7 @@ final class RecordColumnDecoder {
                 shape.format(),
                 shape.lines(),
                 shape.continuation());
-        return new LogRecord(entry, shape.patternId(), shape.template(), sent);
+        return new LogRecord(entry, shape.patternId(), shape.template(), senderLabels);
     }
 
     private String slot(Shape shape, int slot) {
@@ -220,7 +220,7 @@ final class RecordColumnDecoder {
     }
 
     /** Of the record that was read last. */
-    private int size(Shape shape) {
+    private int estimateBytes(Shape shape) {
         int bytes = RECORD_BYTES + body.length() + valueBytes + shape.template().length();
         for (String name : shape.names()) {
             bytes += ATTRIBUTE_BYTES + name.length();

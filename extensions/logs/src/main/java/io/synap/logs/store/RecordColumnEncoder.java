@@ -44,7 +44,7 @@ final class RecordColumnEncoder {
     private final ColumnWriter values = new ColumnWriter(256);
     private final ColumnWriter labels = new ColumnWriter(512);
     private final Map<Shape, Integer> shapes = new HashMap<>();
-    private LokiStreamLabels sent = LokiStreamLabels.NONE;
+    private LokiStreamLabels senderLabels = LokiStreamLabels.NONE;
     private int attributes;
 
     // Of the record that is being written.
@@ -66,29 +66,29 @@ final class RecordColumnEncoder {
     static Optional<byte[]> encode(List<LogRecord> records) {
         long unit = 1_000_000_000;
         long chars = 0;
-        for (LogRecord each : records) {
-            chars += each.entry().body().length();
-            while (each.entry().timeNanos() % unit != 0) {
+        for (LogRecord record : records) {
+            chars += record.entry().body().length();
+            while (record.entry().timeNanos() % unit != 0) {
                 unit /= 10;
             }
         }
         if (records.size() > RECORDS_MAX || chars > ColumnBatch.PLAIN_BYTES_MAX) {
             return Optional.empty();
         }
-        RecordColumnEncoder batch = new RecordColumnEncoder((int) chars);
-        batch.times.number(unit);
-        long before = 0;
-        for (LogRecord each : records) {
-            long time = each.entry().timeNanos() / unit;
-            batch.times.signed(time - before);
-            before = time;
-            batch.add(each);
+        RecordColumnEncoder encoder = new RecordColumnEncoder((int) chars);
+        encoder.times.writeVarint(unit);
+        long previous = 0;
+        for (LogRecord record : records) {
+            long time = record.entry().timeNanos() / unit;
+            encoder.times.writeZigZag(time - previous);
+            previous = time;
+            encoder.add(record);
         }
-        return batch.attributes > ATTRIBUTES_MAX
+        return encoder.attributes > ATTRIBUTES_MAX
                 ? Optional.empty()
                 : ColumnBatch.encode(List.of(
-                        List.of(batch.times, batch.shapeNumbers, batch.patternIds),
-                        List.of(batch.shapeTexts, batch.bodies, batch.values, batch.labels)));
+                        List.of(encoder.times, encoder.shapeNumbers, encoder.patternIds),
+                        List.of(encoder.shapeTexts, encoder.bodies, encoder.values, encoder.labels)));
     }
 
     private void add(LogRecord record) {
@@ -119,9 +119,9 @@ final class RecordColumnEncoder {
                 entry.continuation(),
                 fixedSlots,
                 names);
-        Integer known = shapes.putIfAbsent(shape, shapes.size());
-        shapeNumbers.number(known == null ? 0 : known + 1);
-        if (known == null) {
+        Integer shapeNumber = shapes.putIfAbsent(shape, shapes.size());
+        shapeNumbers.writeVarint(shapeNumber == null ? 0 : shapeNumber + 1);
+        if (shapeNumber == null) {
             shape.write(shapeTexts, patternIds);
         }
         addBody(entry, shape);
@@ -185,12 +185,12 @@ final class RecordColumnEncoder {
     }
 
     private void markMessage(String text, boolean isAscii, String message) {
-        String wanted = isAscii ? message : asBytes(message);
-        int start = text.endsWith(wanted)
-                ? text.length() - wanted.length()
-                : text.length() > SEARCHED_CHARS_MAX / 8 ? -1 : text.indexOf(wanted);
-        int end = start + wanted.length();
-        if (start < 0 || isInTime(start) || isInTime(end) || (start == end && end < text.length())) {
+        String needle = isAscii ? message : utf8AsLatin1(message);
+        int start = text.endsWith(needle)
+                ? text.length() - needle.length()
+                : text.length() > SEARCHED_CHARS_MAX / 8 ? -1 : text.indexOf(needle);
+        int end = start + needle.length();
+        if (start < 0 || isInsideTimestamp(start) || isInsideTimestamp(end) || (start == end && end < text.length())) {
             addValue(message);
             return;
         }
@@ -206,12 +206,12 @@ final class RecordColumnEncoder {
      * @param first the index of the first mark of a value
      */
     private boolean markValue(String text, boolean isAscii, int slot, int first) {
-        String wanted = isAscii ? slots.get(slot) : asBytes(slots.get(slot));
-        int start = wanted.isEmpty() ? -1 : text.indexOf(wanted);
-        for (int attempt = 0; start >= 0 && attempt < 8; attempt++, start = text.indexOf(wanted, start + 1)) {
-            int end = start + wanted.length();
+        String needle = isAscii ? slots.get(slot) : utf8AsLatin1(slots.get(slot));
+        int start = needle.isEmpty() ? -1 : text.indexOf(needle);
+        for (int attempt = 0; start >= 0 && attempt < 8; attempt++, start = text.indexOf(needle, start + 1)) {
+            int end = start + needle.length();
             boolean isFree =
-                    !isWordPart(text, start - 1) && !isWordPart(text, end) && !isInTime(start) && !isInTime(end);
+                    !isWordPart(text, start - 1) && !isWordPart(text, end) && !isInsideTimestamp(start) && !isInsideTimestamp(end);
             for (int i = first; i < markCount && isFree; i += 2) {
                 isFree = end <= position(marks[i]) || start >= position(marks[i + 1]);
             }
@@ -224,7 +224,7 @@ final class RecordColumnEncoder {
         return false;
     }
 
-    private boolean isInTime(int position) {
+    private boolean isInsideTimestamp(int position) {
         return position > timeStart && position < timeEnd;
     }
 
@@ -232,7 +232,7 @@ final class RecordColumnEncoder {
         return index >= 0 && index < text.length() && Character.isLetterOrDigit(text.charAt(index));
     }
 
-    private static String asBytes(String text) {
+    private static String utf8AsLatin1(String text) {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
@@ -253,21 +253,21 @@ final class RecordColumnEncoder {
     }
 
     private void addLabels(LokiStreamLabels next) {
-        addIfChanged(next.labels(), sent.labels());
-        addIfChanged(next.metadata(), sent.metadata());
-        sent = next;
+        addIfChanged(next.labels(), senderLabels.labels());
+        addIfChanged(next.metadata(), senderLabels.metadata());
+        senderLabels = next;
     }
 
-    private void addIfChanged(Map<String, String> texts, Map<String, String> before) {
-        if (texts.equals(before)) {
-            labels.number(0);
+    private void addIfChanged(Map<String, String> texts, Map<String, String> previous) {
+        if (texts.equals(previous)) {
+            labels.writeVarint(0);
             return;
         }
         attributes += texts.size();
-        labels.number(texts.size() + 1L);
+        labels.writeVarint(texts.size() + 1L);
         texts.forEach((name, value) -> {
-            labels.text(JsonLineWriter.storedName(name));
-            labels.text(value);
+            labels.writeString(JsonLineWriter.storedName(name));
+            labels.writeString(value);
         });
     }
 }

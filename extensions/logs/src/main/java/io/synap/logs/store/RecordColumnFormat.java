@@ -60,28 +60,28 @@ final class RecordColumnFormat {
             List<String> names) {
 
         void write(ColumnWriter texts, ColumnWriter ids) {
-            ids.text(patternId);
-            texts.text(format);
-            texts.number(Integer.toUnsignedLong(lines));
-            texts.number(fixedSlots << 1 | (continuation ? 1 : 0));
-            texts.number(names.size());
-            names.forEach(texts::text);
-            texts.text(level.text());
-            texts.text(logger);
-            texts.text(template);
+            ids.writeString(patternId);
+            texts.writeString(format);
+            texts.writeVarint(Integer.toUnsignedLong(lines));
+            texts.writeVarint(fixedSlots << 1 | (continuation ? 1 : 0));
+            texts.writeVarint(names.size());
+            names.forEach(texts::writeString);
+            texts.writeString(level.text());
+            texts.writeString(logger);
+            texts.writeString(template);
         }
 
         static Shape read(ColumnReader texts, ColumnReader ids, int namesMax) {
-            String format = texts.text();
-            int lines = (int) texts.number();
-            int flags = texts.below(2 << FIXED_SLOTS);
+            String format = texts.readString();
+            int lines = (int) texts.readVarint();
+            int flags = texts.readVarintBelow(2 << FIXED_SLOTS);
             List<String> names = new ArrayList<>();
-            for (int left = texts.below(namesMax + 1); left > 0; left--) {
-                names.add(texts.text());
+            for (int left = texts.readVarintBelow(namesMax + 1); left > 0; left--) {
+                names.add(texts.readString());
             }
-            LogEntryLevel level = LogRecord.level(texts.text());
+            LogEntryLevel level = LogRecord.level(texts.readString());
             return new Shape(
-                    format, level, texts.text(), ids.text(), texts.text(), lines, (flags & 1) != 0, flags >> 1, names);
+                    format, level, texts.readString(), ids.readString(), texts.readString(), lines, (flags & 1) != 0, flags >> 1, names);
         }
 
         boolean has(int slot) {

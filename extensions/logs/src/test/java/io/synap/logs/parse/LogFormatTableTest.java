@@ -28,8 +28,8 @@ class LogFormatTableTest {
         try (InputStream in =
                 Objects.requireNonNull(LogFormatTableTest.class.getResourceAsStream("general-formats.txt"))) {
             return Stream.of((LogFormatTable.text() + "\n" + new String(in.readAllBytes(), UTF_8)).split("\n\n", -1));
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -69,7 +69,7 @@ class LogFormatTableTest {
                 && (parts[1].startsWith("*")
                         ? entry.message().contains(parts[1].substring(1))
                         : entry.message().equals(parts[1]))
-                && entry.timeNanos() / EpochTime.NANOS == (parts[2].contains("time=none") ? 0 : TIME.getEpochSecond())
+                && entry.timeNanos() / EpochTime.NANOS_PER_SECOND == (parts[2].contains("time=none") ? 0 : TIME.getEpochSecond())
                 && Stream.of(parts[2].split(" ", -1))
                         .map(pair -> pair.split("=", 2))
                         .allMatch(pair -> pair.length == 1 || pair[1].equals(values.get(pair[0])));

@@ -389,7 +389,7 @@ class LogStreamParserTest {
         }
         ParsedLogEntry entry = parse(json + ",\"msg\":\"last\"}").getFirst();
         assertThat(entry.message()).isEqualTo("last");
-        assertThat(entry.fields()).hasSize(LogEntryBuilder.FIELDS_MAX).containsKey(LogEntryBuilder.CUT);
+        assertThat(entry.fields()).hasSize(LogEntryBuilder.FIELDS_MAX).containsKey(LogEntryBuilder.FIELDS_CUT_MARKER);
         assertThat(entry.fields().get("long")).hasSize(LogEntryBuilder.VALUE_CHARS_MAX);
     }
 

@@ -140,7 +140,7 @@ class RecordColumnsTest {
     @Test
     void aSmallBatchCannotExpandWithoutBound() {
         ColumnWriter header = new ColumnWriter(16);
-        List.of(2L, 1L, (long) Integer.MAX_VALUE - 16, 0L).forEach(header::number);
+        List.of(2L, 1L, (long) Integer.MAX_VALUE - 16, 0L).forEach(header::writeVarint);
 
         assertThatIllegalArgumentException().isThrownBy(() -> new ColumnBatch(header.toArray()));
         assertThat(LogRecord.decode(batchOf(10, 10, 1))).hasSize(10);
@@ -152,13 +152,13 @@ class RecordColumnsTest {
     private static byte[] batchOf(int records, int attributes, int clocks) {
         List<ColumnWriter> columns =
                 Stream.generate(() -> new ColumnWriter(16)).limit(7).toList();
-        columns.get(0).number(1);
+        columns.get(0).writeVarint(1);
         new RecordColumnFormat.Shape(
                         "", LogEntryLevel.INFO, "", "", "", 1, false, 0, Collections.nCopies(attributes, "k"))
                 .write(columns.get(3), columns.get(2));
         for (int i = 0; i < records; i++) {
-            columns.get(0).signed(0);
-            columns.get(1).number(Math.min(i, 1));
+            columns.get(0).writeZigZag(0);
+            columns.get(1).writeVarint(Math.min(i, 1));
             IntStream.range(0, clocks).forEach(_ -> columns.get(4).put(RecordColumnFormat.CLOCK));
             columns.get(4).put(RecordColumnFormat.END);
             IntStream.rangeClosed(0, attributes).forEach(_ -> columns.get(5).put(RecordColumnFormat.END));

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /** Confined to one thread. Calls the HTTP API, and retries on the next member during a failover. A retried write can apply twice. */
 final class DemoHttpClient {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
-    private static final long RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
+    private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long BACKOFF_MILLIS = 100;
 
     private final HttpClient http = HttpClient.newBuilder()
@@ -23,36 +23,36 @@ final class DemoHttpClient {
             .proxy(HttpClient.Builder.NO_PROXY)
             .build();
     private final List<String> members;
-    private final Consumer<String> report;
-    private int current;
+    private final Consumer<String> reporter;
+    private int memberIndex;
 
-    DemoHttpClient(List<String> members, Consumer<String> report) {
+    DemoHttpClient(List<String> members, Consumer<String> reporter) {
         this.members = members;
-        this.report = report;
+        this.reporter = reporter;
     }
 
     JsonObject post(String path, Object body) throws IOException, InterruptedException {
         return send("POST", path, body);
     }
 
-    /** The path is below {@code /api/v1}; the body is sent as its string. */
+    /** Sends {@code body.toString()} to a path relative to {@code /api/v1}, and returns the JSON response. */
     JsonObject send(String method, String path, Object body) throws IOException, InterruptedException {
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         for (boolean isRetry = false; ; isRetry = true) {
             HttpResponse<String> response;
             try {
                 response = attempt(method, path, body.toString());
-            } catch (IOException unavailable) {
-                if (System.nanoTime() - began > RETRY_NANOS_MAX) {
-                    throw new IOException("no server answers " + method + " " + path + ": " + unavailable, unavailable);
+            } catch (IOException e) {
+                if (System.nanoTime() - startNanos > RETRY_TIMEOUT_NANOS) {
+                    throw new IOException("no server answers " + method + " " + path + ": " + e, e);
                 }
-                current = (current + 1) % members.size();
+                memberIndex = (memberIndex + 1) % members.size();
                 Thread.sleep(BACKOFF_MILLIS);
                 continue;
             }
             if (isRetry) {
-                report.accept(String.format(
-                        Locale.ROOT, "traffic resumed after %.1f s of retries", (System.nanoTime() - began) / 1e9));
+                reporter.accept(String.format(
+                        Locale.ROOT, "traffic resumed after %.1f s of retries", (System.nanoTime() - startNanos) / 1e9));
             }
             boolean wasApplied = isRetry && response.statusCode() == 409;
             if (response.statusCode() >= 400 && !wasApplied) {
@@ -64,7 +64,7 @@ final class DemoHttpClient {
 
     private HttpResponse<String> attempt(String method, String path, String body)
             throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + members.get(current) + "/api/v1" + path))
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + members.get(memberIndex) + "/api/v1" + path))
                 .timeout(REQUEST_TIMEOUT)
                 .header(
                         "Content-Type",

@@ -16,12 +16,12 @@ final class DemoMailer {
     private static final Pattern CONFIRMED_ORDER = Pattern.compile(CONFIRMATION + "\",\"order\":([0-9]{1,18})");
 
     private final DemoHttpClient api;
-    private final Consumer<String> report;
+    private final Consumer<String> reporter;
     private long lastRejectedOrder;
 
-    DemoMailer(DemoHttpClient api, Consumer<String> report) {
+    DemoMailer(DemoHttpClient api, Consumer<String> reporter) {
         this.api = api;
-        this.report = report;
+        this.reporter = reporter;
     }
 
     void publish(DemoOrder order) throws IOException, InterruptedException {
@@ -44,9 +44,9 @@ final class DemoMailer {
     }
 
     void consume() throws IOException, InterruptedException {
-        for (Object each : api.post(QUEUE + "/receive", JsonObject.of("consumer", "mailer", "max", 10))
+        for (Object element : api.post(QUEUE + "/receive", JsonObject.of("consumer", "mailer", "max", 10))
                 .getJsonArray("messages")) {
-            JsonObject message = (JsonObject) each;
+            JsonObject message = (JsonObject) element;
             String path = QUEUE + "/messages/" + message.getString("receipt");
             long order = confirmedOrder(message);
             boolean failsOnce = order > 0 && order % FAILURE_INTERVAL == 0;
@@ -56,15 +56,18 @@ final class DemoMailer {
             } else {
                 api.post(path + "/ack", "{}");
                 if (failsOnce) {
-                    report.accept("processed the redriven email of order " + order);
+                    reporter.accept("processed the redriven email of order " + order);
                 }
             }
         }
     }
 
-    /** Returns 0 for any other message; the user can publish anything to the queue. */
+    /**
+     * Returns the order number of a confirmation email, or 0 for any other message; the user can publish anything to
+     * the queue.
+     */
     private static long confirmedOrder(JsonObject message) {
-        Matcher found = CONFIRMED_ORDER.matcher(message.getString("payload", ""));
-        return found.find() ? Long.parseLong(found.group(1)) : 0;
+        Matcher matcher = CONFIRMED_ORDER.matcher(message.getString("payload", ""));
+        return matcher.find() ? Long.parseLong(matcher.group(1)) : 0;
     }
 }

@@ -41,21 +41,21 @@ public final class DemoShop {
 
     private final List<String> httpAddresses;
     private final List<String> respAddresses;
-    private final Consumer<String> report;
+    private final Consumer<String> reporter;
     private final DemoHttpClient api;
     private final DemoMailer mailer;
     private final InstantSource clock = InstantSource.system();
     private final SplittableRandom random = new SplittableRandom(1);
     private final Set<String> failingTasks = new HashSet<>();
-    private long orders;
+    private long orderCount;
 
-    /** Takes {@code HOST:PORT} of each member, and the receiver of messages for the user. */
-    public DemoShop(List<String> httpAddresses, List<String> respAddresses, Consumer<String> report) {
+    /** Takes the {@code HOST:PORT} addresses of all members, and a callback that prints messages for the user. */
+    public DemoShop(List<String> httpAddresses, List<String> respAddresses, Consumer<String> reporter) {
         this.httpAddresses = httpAddresses;
         this.respAddresses = respAddresses;
-        this.report = report;
-        api = new DemoHttpClient(httpAddresses, report);
-        mailer = new DemoMailer(api, report);
+        this.reporter = reporter;
+        api = new DemoHttpClient(httpAddresses, reporter);
+        mailer = new DemoMailer(api, reporter);
     }
 
     /**
@@ -105,11 +105,11 @@ public final class DemoShop {
     private void loadHistory() throws IOException, InterruptedException {
         long startMillis = clock.millis() - HISTORY_SECONDS * 1000L;
         StringBuilder databaseLog = new StringBuilder();
-        while (orders < HISTORY_SECONDS) {
+        while (orderCount < HISTORY_SECONDS) {
             JsonArray logs = new JsonArray();
             JsonArray requests = new JsonArray();
             for (int i = 0; i < BATCH_SECONDS; i++) {
-                DemoOrder order = nextOrder(startMillis + orders * 1000 + random.nextInt(1000));
+                DemoOrder order = nextOrder(startMillis + orderCount * 1000 + random.nextInt(1000));
                 logs.addAll(order.logs());
                 requests.addAll(order.requests());
                 databaseLog.append(order.databaseLog());
@@ -119,21 +119,21 @@ public final class DemoShop {
             }
             api.post(PROJECT + "/logs?source=storefront", logs);
             // API monitoring does not aggregate requests that are half an hour late.
-            if (orders > HISTORY_SECONDS - 2 * BATCH_SECONDS) {
+            if (orderCount > HISTORY_SECONDS - 2 * BATCH_SECONDS) {
                 api.post(PROJECT + "/requests", requests);
             }
         }
         api.post(PROJECT + "/files?name=payment-db.log&wait=true", databaseLog);
     }
 
-    /** The incident returns every hour. */
+    /** Generates the next order. The incident recurs every hour. */
     private DemoOrder nextOrder(long timeMillis) {
-        boolean incident = Math.floorMod(orders - INCIDENT_START_SECOND, HISTORY_SECONDS) < INCIDENT_SECONDS;
-        return DemoOrder.random(random, FIRST_ORDER + orders++, timeMillis, incident);
+        boolean incident = Math.floorMod(orderCount - INCIDENT_START_SECOND, HISTORY_SECONDS) < INCIDENT_SECONDS;
+        return DemoOrder.random(random, FIRST_ORDER + orderCount++, timeMillis, incident);
     }
 
     private void tick() throws InterruptedException {
-        if (orders % 30 == 0) {
+        if (orderCount % 30 == 0) {
             for (String address : respAddresses) {
                 runTask("the Redis client of " + address, () -> sendSlowCommands(address));
             }
@@ -148,16 +148,19 @@ public final class DemoShop {
         runTask("monitoring", () -> sendTelemetry(order));
     }
 
-    /** The user can delete what a task needs. The other tasks continue then, and the failure is reported once. */
+    /**
+     * Runs a task and reports its failure only once. The user can delete data that a task needs, which must not stop
+     * the other tasks.
+     */
     private void runTask(String name, Task task) throws InterruptedException {
         try {
             task.run();
             if (failingTasks.remove(name)) {
-                report.accept(name + " has recovered");
+                reporter.accept(name + " has recovered");
             }
-        } catch (IOException | SynapClientException failure) {
+        } catch (IOException | SynapClientException e) {
             if (failingTasks.add(name)) {
-                report.accept(name + " has failed: " + failure.getMessage());
+                reporter.accept(name + " has failed: " + e.getMessage());
             }
         }
     }
@@ -207,14 +210,14 @@ public final class DemoShop {
         for (String receipt : receipts(api.post(JOB_QUEUE + "/receive", "{}").getJsonArray("messages"))) {
             api.post(
                     "/jobs/sales-report/progress",
-                    JsonObject.of("receipt", receipt, "result", JsonObject.of("orders", orders)));
+                    JsonObject.of("receipt", receipt, "result", JsonObject.of("orders", orderCount)));
             api.post(JOB_QUEUE + "/messages/" + receipt + "/ack", "{}");
         }
     }
 
     private static List<String> receipts(JsonArray deliveries) {
         return deliveries.stream()
-                .map(each -> ((JsonObject) each).getString("receipt"))
+                .map(delivery -> ((JsonObject) delivery).getString("receipt"))
                 .toList();
     }
 
@@ -229,7 +232,7 @@ public final class DemoShop {
                 JsonObject.of("type", "histogram", "values", JsonArray.of(order.paymentMillis() / 1000.0)));
     }
 
-    /** Each member has its own slow log. */
+    /** Sends commands that fill the slow log of one member; each member has its own. */
     private static void sendSlowCommands(String address) {
         try (var redis = new CliRespConnection(
                 ServerAddress.parse(address), TlsFiles.NONE, Duration.ofSeconds(10), UTF_8, "the shop will retry")) {

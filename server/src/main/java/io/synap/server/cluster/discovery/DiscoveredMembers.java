@@ -15,23 +15,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What replaces {@code cluster.nodes} for a discovered node. It is kept in the data directory, so that a restart needs no grid.
- * Immutable.
+ * The member list that a discovered node uses in place of {@code cluster.nodes}. It is stored in the data directory, so
+ * that a restart does not need the grid. Immutable.
  *
- * @param group its {@code grid.group}
- * @param bootstraps whether these members are the founders of a group that group 1 has not added yet
+ * @param group the node's {@code grid.group}
+ * @param bootstraps whether these members bootstrap a shard group that group 1 has not added to the cluster yet
  */
 public record DiscoveredMembers(String group, boolean bootstraps, List<ClusterMember> members) {
     private static final Logger LOG = LoggerFactory.getLogger(DiscoveredMembers.class);
-    private static final String NAME = "DISCOVERED";
+    private static final String FILE_NAME = "DISCOVERED";
     private static final String HEADER = "synap-discovered 1";
     private static final String BOOTSTRAPS = "bootstraps";
 
-    /** With this node instead of any entry that has its name or its address. */
+    /** Returns a copy that contains {@code self}, replacing any entry with the same name or address. */
     public DiscoveredMembers including(ClusterMember self) {
         Stream<ClusterMember> others = members.stream()
-                .filter(each ->
-                        !each.name().equals(self.name()) && !each.address().equals(self.address()));
+                .filter(member ->
+                        !member.name().equals(self.name()) && !member.address().equals(self.address()));
         return new DiscoveredMembers(
                 group,
                 bootstraps,
@@ -40,14 +40,14 @@ public record DiscoveredMembers(String group, boolean bootstraps, List<ClusterMe
                         .toList());
     }
 
-    /** Null if the directory has none, or a damaged one. */
+    /** Reads the stored list, or returns null if the file is missing or damaged. */
     public static @Nullable DiscoveredMembers read(Path directory) throws IOException {
-        return read(directory, NAME);
+        return read(directory, FILE_NAME);
     }
 
-    static @Nullable DiscoveredMembers read(Path directory, String name) throws IOException {
+    static @Nullable DiscoveredMembers read(Path directory, String fileName) throws IOException {
         FileStore files = new DiskFileStore();
-        Path path = directory.resolve(name);
+        Path path = directory.resolve(fileName);
         if (!files.exists(path)) {
             return null;
         }
@@ -57,20 +57,20 @@ public record DiscoveredMembers(String group, boolean bootstraps, List<ClusterMe
                     lines.get(1),
                     lines.get(2).equals(BOOTSTRAPS),
                     lines.stream().skip(3).map(ClusterMember::parse).toList());
-        } catch (CorruptDataException damaged) {
-            LOG.warn("{} is damaged, so the group is discovered again: {}", path, damaged.getMessage());
+        } catch (CorruptDataException e) {
+            LOG.warn("{} is damaged, so the group is discovered again: {}", path, e.getMessage());
             return null;
         }
     }
 
     public void write(Path directory) throws IOException {
-        write(directory, NAME);
+        write(directory, FILE_NAME);
     }
 
-    void write(Path directory, String name) throws IOException {
+    void write(Path directory, String fileName) throws IOException {
         StringBuilder lines =
                 new StringBuilder(HEADER + "\n" + group + "\n" + (bootstraps ? BOOTSTRAPS : "joins") + "\n");
-        members.forEach(each -> lines.append(each).append('\n'));
-        ChecksummedTextFile.write(new DiskFileStore(), directory, name, lines.toString());
+        members.forEach(member -> lines.append(member).append('\n'));
+        ChecksummedTextFile.write(new DiskFileStore(), directory, fileName, lines.toString());
     }
 }

@@ -20,41 +20,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link DiscoveredMembers} of a running node current, and lets the leader of a named group add it to the cluster.
- * Confined to its own thread.
+ * Keeps the {@link DiscoveredMembers} file of a running node up to date. On the leader of a named shard group, it also
+ * registers the group with the cluster. Confined to its own thread.
  */
 public final class DiscoveryMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger(DiscoveryMaintenance.class);
     private static final long INTERVAL_MILLIS = 1_000;
 
-    private final String name;
+    private final String groupName;
     private final Path directory;
     private final ClusterMember self;
-    private final RaftGroupClient group;
+    private final RaftGroupClient raftClient;
     private final DataNode node;
     private final ClusterGrid grid;
-    private @Nullable DiscoveredMembers stored;
-    private String warned = "";
+    private @Nullable DiscoveredMembers storedMembers;
+    private String lastWarning = "";
 
     private DiscoveryMaintenance(
-            SynapConfig config, ClusterMember self, RaftGroupClient group, DataNode node, ClusterGrid grid) {
-        this.name = config.grid().group();
+            SynapConfig config, ClusterMember self, RaftGroupClient raftClient, DataNode node, ClusterGrid grid) {
+        this.groupName = config.grid().group();
         this.directory = config.persistence().dir();
         this.self = self;
-        this.group = group;
+        this.raftClient = raftClient;
         this.node = node;
         this.grid = grid;
     }
 
-    /** It ends with the threads of the RPC client. */
+    /** Starts the maintenance loop on a thread of the RPC client. The loop stops with that client's threads. */
     public static void start(
-            SynapConfig config, ClusterMember self, RaftGroupClient group, ShardGroupRpcClient rpc, ClusterGrid grid)
+            SynapConfig config, ClusterMember self, RaftGroupClient raftClient, ShardGroupRpcClient rpc, ClusterGrid grid)
             throws IOException {
         if (config.grid().group().equals(GridConfig.FIRST_GROUP)) {
-            ShardGroupNameRegistry.serve(rpc, group);
+            ShardGroupNameRegistry.serve(rpc, raftClient);
         }
-        DiscoveryMaintenance maintenance = new DiscoveryMaintenance(config, self, group, rpc.node(), grid);
-        maintenance.stored = DiscoveredMembers.read(maintenance.directory);
+        DiscoveryMaintenance maintenance = new DiscoveryMaintenance(config, self, raftClient, rpc.node(), grid);
+        maintenance.storedMembers = DiscoveredMembers.read(maintenance.directory);
         var _ = rpc.run(maintenance::run);
     }
 
@@ -71,35 +71,35 @@ public final class DiscoveryMaintenance {
     private void maintain() throws InterruptedException {
         try {
             storeMembers();
-            register();
-            warned = "";
-        } catch (IOException | RuntimeException failed) {
-            LOG.debug("discovery is incomplete", failed);
-            String reason = String.valueOf(failed.getMessage());
-            if (!reason.equals(warned) && !Thread.currentThread().isInterrupted()) {
-                LOG.warn("discovery of the group {} is incomplete: {}", name, reason);
+            registerGroup();
+            lastWarning = "";
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("discovery is incomplete", e);
+            String reason = String.valueOf(e.getMessage());
+            if (!reason.equals(lastWarning) && !Thread.currentThread().isInterrupted()) {
+                LOG.warn("discovery of the group {} is incomplete: {}", groupName, reason);
             }
-            warned = reason;
+            lastWarning = reason;
         }
     }
 
     private void storeMembers() throws IOException {
-        boolean bootstraps = stored != null
-                && stored.bootstraps()
-                && ShardGroupNameRegistry.storedNumber(node) == ShardGroupTopology.FIRST;
-        DiscoveredMembers current = new DiscoveredMembers(name, bootstraps, group.others("")).including(self);
-        if (!current.equals(stored)) {
+        boolean bootstraps = storedMembers != null
+                && storedMembers.bootstraps()
+                && ShardGroupNameRegistry.storedGroupNumber(node) == ShardGroupTopology.FIRST;
+        DiscoveredMembers current = new DiscoveredMembers(groupName, bootstraps, raftClient.otherMembers("")).including(self);
+        if (!current.equals(storedMembers)) {
             current.write(directory);
-            stored = current;
+            storedMembers = current;
         }
     }
 
-    private void register() throws IOException, InterruptedException {
-        if (!name.equals(GridConfig.FIRST_GROUP)
+    private void registerGroup() throws IOException, InterruptedException {
+        if (!groupName.equals(GridConfig.FIRST_GROUP)
                 && node.role() == ReplicationRole.PRIMARY
                 && !ShardGroupNameClient.isRegistered(node)) {
-            GroupDiscovery.registry(grid, group).register(name, node);
-            LOG.info("the group {} is group {} of the cluster", name, ShardGroupNameRegistry.storedNumber(node));
+            GroupDiscovery.registry(grid, raftClient).register(groupName, node);
+            LOG.info("the group {} is group {} of the cluster", groupName, ShardGroupNameRegistry.storedGroupNumber(node));
         }
     }
 }

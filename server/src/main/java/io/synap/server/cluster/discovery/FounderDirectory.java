@@ -9,29 +9,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows a node with {@code cluster.nodes} the nodes of its group that have joined by discovery. Thread-safe.
+ * Lets a node that is listed in {@code cluster.nodes} find the nodes that joined its group by discovery. Thread-safe.
  *
  * @param data the data directory
  */
 public record FounderDirectory(SignedGrid grid, Path data) implements BootstrapGuard.Directory {
-    /** Only this file forbids a listed node to bootstrap. Every node on a grid has that of {@link DiscoveredMembers}. */
-    private static final String NAME = "JOINED";
+    /**
+     * The file whose presence forbids a listed node to bootstrap. The file of {@link DiscoveredMembers} cannot serve as
+     * this marker, because every node on a grid has one.
+     */
+    private static final String FILE_NAME = "JOINED";
 
-    /** The members that complete {@code cluster.nodes}; null unless the node has found its cluster in the grid. */
+    /**
+     * Returns the stored members that supplement {@code cluster.nodes}, or null if the node has not found its cluster
+     * through the grid.
+     */
     public static @Nullable DiscoveredMembers stored(Path data) throws IOException {
-        return DiscoveredMembers.read(data, NAME);
+        return DiscoveredMembers.read(data, FILE_NAME);
     }
 
     @Override
     public List<ClusterMember> nodes() {
         return grid.nodes().stream()
-                .filter(each -> each.group().equals(grid.self().group()))
-                .map(each -> new ClusterMember(each.name(), each.address()))
+                .filter(node -> node.group().equals(grid.self().group()))
+                .map(node -> new ClusterMember(node.name(), node.address()))
                 .toList();
     }
 
     @Override
     public void store(List<ClusterMember> members) throws IOException {
-        new DiscoveredMembers(grid.self().group(), false, members).write(data, NAME);
+        new DiscoveredMembers(grid.self().group(), false, members).write(data, FILE_NAME);
     }
 }

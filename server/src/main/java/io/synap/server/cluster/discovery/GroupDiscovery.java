@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 public final class GroupDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(GroupDiscovery.class);
 
-    /** Nodes that start together find each other within this time after their grid has started. Only then is waiting a warning. */
+    /**
+     * Nodes that start together find each other within this time after their grid has started. A longer wait logs a
+     * warning.
+     */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long RETRY_MILLIS = 250;
@@ -31,69 +34,80 @@ public final class GroupDiscovery {
     private final GridConfig config;
     private final SignedGrid grid;
     private final ClusterMember self;
-    private final RaftGroupClient links;
+    private final RaftGroupClient raftClient;
 
     public GroupDiscovery(GridConfig config, SignedGrid grid, RaftGroupClient.@Nullable Tls tls) {
         this.config = config;
         this.grid = grid;
         this.self = new ClusterMember(grid.self().name(), grid.self().address());
-        this.links = new RaftGroupClient(List.of(self), tls);
+        this.raftClient = new RaftGroupClient(List.of(self), tls);
     }
 
-    /** Waits until the leader of group 1 has named the members, and logs why it waits. */
+    /**
+     * Blocks until the leader of group 1 has returned the members of this node's group. Logs the reason for a long
+     * wait.
+     */
     public DiscoveredMembers await() throws InterruptedIOException {
         Semaphore changed = new Semaphore(0);
         try (ClusterGrid.Registration _ = grid.onChange(changed::release)) {
-            return retry(changed);
-        } catch (InterruptedException interrupted) {
+            return retryUntilDiscovered(changed);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the start was interrupted");
         }
     }
 
-    private DiscoveredMembers retry(Semaphore changed) throws InterruptedException {
-        LOG.info("{} looks for the group {} of the cluster {}", self, config.group(), config.cluster());
-        long begin = System.nanoTime();
-        String warned = "";
+    private DiscoveredMembers retryUntilDiscovered(Semaphore changed) throws InterruptedException {
+        LOG.info("{} is discovering group {} of cluster {}", self, config.group(), config.cluster());
+        long startNanos = System.nanoTime();
+        String lastWarning = "";
         while (true) {
             SignedGrid.Status status = grid.status();
             if (!status.running() && status.failure().isEmpty()) {
-                begin = System.nanoTime();
+                startNanos = System.nanoTime();
             }
-            boolean isLate = System.nanoTime() - begin > GRACE_NANOS;
+            boolean isLate = System.nanoTime() - startNanos > GRACE_NANOS;
             try {
-                DiscoveredMembers found = attempt();
-                LOG.info("this node {} {}", found.bootstraps() ? "forms the group" : "joins", found.members());
-                return found;
-            } catch (IOException notYet) {
-                String reason = String.valueOf(notYet.getMessage());
-                LOG.debug("discovery waits", notYet);
-                if (isLate && !reason.equals(warned)) {
+                DiscoveredMembers discovered = tryDiscover();
+                LOG.info("this node {} {}", discovered.bootstraps() ? "forms the group" : "joins", discovered.members());
+                return discovered;
+            } catch (IOException e) {
+                String reason = String.valueOf(e.getMessage());
+                LOG.debug("discovery waits", e);
+                if (isLate && !reason.equals(lastWarning)) {
                     LOG.warn("discovery waits: {}", reason);
-                    warned = reason;
+                    lastWarning = reason;
                 }
             }
             var _ = changed.tryAcquire(isLate ? LATE_RETRY_MILLIS : RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    /** @throws IOException with the reason why the node has to wait */
-    public DiscoveredMembers attempt() throws IOException {
-        ensureDirectory();
-        ShardGroupNameClient registry = registry(grid, links);
+    /**
+     * Makes one discovery attempt.
+     *
+     * @throws IOException with the reason why the node has to wait
+     */
+    public DiscoveredMembers tryDiscover() throws IOException {
+        checkGridDirectory();
+        ShardGroupNameClient registry = registry(grid, raftClient);
         Placement placement = config.group().equals(GridConfig.FIRST_GROUP)
                 ? new Placement(registry.firstGroup(), false)
-                : registry.place(config.group(), self);
-        for (ClusterMember each : placement.members()) {
-            if (each.address().equals(self.address()) && !each.equals(self)) {
-                throw new IOException("the member " + each + " has the Raft address of this node; remove it"
+                : registry.requestPlacement(config.group(), self);
+        for (ClusterMember member : placement.members()) {
+            if (member.address().equals(self.address()) && !member.equals(self)) {
+                throw new IOException("the member " + member + " has the Raft address of this node; remove it"
                         + " ('./synap cluster remove'), or change grid.raft_address");
             }
         }
         return new DiscoveredMembers(config.group(), placement.bootstraps(), placement.members()).including(self);
     }
 
-    private void ensureDirectory() throws IOException {
+    /**
+     * Throws unless the grid is running and lists other nodes, none of which conflicts with this node's name or
+     * address.
+     */
+    private void checkGridDirectory() throws IOException {
         SignedGrid.Status status = grid.status();
         if (!status.running()) {
             throw new IOException(status.failure().isEmpty() ? "the grid is starting" : status.failure());
@@ -106,26 +120,26 @@ public final class GroupDiscovery {
                                     + " replication.secret_file or SYNAP_REPLICATION_SECRET"
                             : "no other node was found; " + GridSeeds.diagnose(config));
         }
-        for (GridNode each : others) {
+        for (GridNode other : others) {
             boolean sameName =
-                    each.group().equals(config.group()) && each.name().equals(self.name());
-            if (sameName != each.address().equals(self.address())) {
+                    other.group().equals(config.group()) && other.name().equals(self.name());
+            if (sameName != other.address().equals(self.address())) {
                 throw new IOException("the node %s@%s runs; give this one another %s"
-                        .formatted(each.name(), each.address(), sameName ? "cluster.node" : "grid.raft_address"));
+                        .formatted(other.name(), other.address(), sameName ? "cluster.node" : "grid.raft_address"));
             }
         }
     }
 
-    /** Asks the nodes that the directory lists for group 1. */
-    static ShardGroupNameClient registry(ClusterGrid grid, RaftGroupClient links) throws IOException {
+    /** Returns a client for the group name registry, located through the nodes that the grid lists for group 1. */
+    static ShardGroupNameClient registry(ClusterGrid grid, RaftGroupClient raftClient) throws IOException {
         List<ClusterMember> candidates = grid.others().stream()
-                .filter(each -> each.group().equals(GridConfig.FIRST_GROUP))
-                .map(each -> new ClusterMember(each.name(), each.address()))
+                .filter(node -> node.group().equals(GridConfig.FIRST_GROUP))
+                .map(node -> new ClusterMember(node.name(), node.address()))
                 .toList();
         if (candidates.isEmpty()) {
             throw new IOException("the grid has no node of the group " + GridConfig.FIRST_GROUP
                     + ". Discovery bootstraps no cluster: its first members need cluster.nodes");
         }
-        return ShardGroupNameClient.find(links, candidates);
+        return ShardGroupNameClient.find(raftClient, candidates);
     }
 }

@@ -11,11 +11,11 @@ import io.synap.server.core.topology.ShardGroupTopology;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses clients while a named group has not been added to the cluster. Until then it has all shards and no accounts, and
- * would acknowledge writes that the cluster never sees. Thread-safe.
+ * Refuses client requests until a named shard group has been added to the cluster. Until then the group owns all shards
+ * and has no accounts, and would acknowledge writes that the cluster never sees. Thread-safe.
  */
 public final class PendingGroupRule implements AccessControl.Rule {
-    /** Why such a node is not ready. */
+    /** The reason that a node of a pending group gives for not being ready. */
     public static final String REASON = "the group of this node has not been added to the cluster yet";
 
     private final DataNode node;
@@ -34,7 +34,7 @@ public final class PendingGroupRule implements AccessControl.Rule {
 
     @Override
     public boolean isOpen() {
-        if (!isAdded && ShardGroupNameRegistry.storedNumber(node) != ShardGroupTopology.FIRST) {
+        if (!isAdded && ShardGroupNameRegistry.storedGroupNumber(node) != ShardGroupTopology.FIRST) {
             isAdded = true;
         }
         return isAdded;

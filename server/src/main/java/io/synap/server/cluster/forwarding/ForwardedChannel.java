@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 /**
  * Binds a connection from another member to its ticket, on any transport. Confined to the connection's event loop.
  *
- * <p>The end of the ticket closes the socket. So each transport drops the parked requests, waits and consumers as it does for any
- * client that disconnects, and no request has to check an epoch.
+ * <p>When the ticket becomes invalid, the socket is closed. Each transport then drops the parked requests, waits and
+ * consumers as it does for any client that disconnects, so no request has to check an epoch.
  */
 public final class ForwardedChannel {
     private static final AttributeKey<ForwardedChannel> KEY = AttributeKey.valueOf(ForwardedChannel.class, "ticket");
@@ -27,17 +27,19 @@ public final class ForwardedChannel {
 
     private ForwardedChannel(Channel channel) {
         this.channel = channel;
-        // The handler is added only then, because a protocol upgrade would remove it.
+        // Add the pipeline handler only after the close, because a protocol upgrade would remove it.
         var _ = channel.closeFuture().addListener(_ -> awaitUnregistration());
     }
 
     /**
-     * Returns false if the ticket is not valid, so that nothing of it may be executed. It replaces an earlier ticket of the connection.
+     * Binds the connection to the ticket, replacing any earlier ticket.
      *
-     * @param isAnswered whether the ticket's HTTP request has ended, so that the connection may be in use for another ticket
+     * @param isRequestComplete whether the ticket's HTTP request has completed, in which case the connection may be in
+     *     use for another ticket
+     * @return false if the ticket is invalid or the connection is closed; the caller must then not execute its requests
      */
     public static boolean admit(
-            MemberSessionTable sessions, String ticket, Channel channel, BooleanSupplier isAnswered) {
+            MemberSessionTable sessions, String ticket, Channel channel, BooleanSupplier isRequestComplete) {
         if (!channel.isActive()) {
             return false;
         }
@@ -46,7 +48,7 @@ public final class ForwardedChannel {
             attribute.set(new ForwardedChannel(channel));
         }
         ForwardedChannel forwarded = attribute.get();
-        Runnable release = sessions.admit(ticket, () -> forwarded.closeUnless(isAnswered));
+        Runnable release = sessions.admit(ticket, () -> forwarded.closeUnless(isRequestComplete));
         if (release == null) {
             return false;
         }
@@ -55,20 +57,24 @@ public final class ForwardedChannel {
         return true;
     }
 
-    /** Whether the connection had a ticket and is closed, so that its member has given up its requests. From any thread. */
+    /**
+     * Whether the connection had a ticket and is closed, which means that the forwarding member has abandoned its
+     * requests. Thread-safe.
+     */
     public static boolean isRevoked(Channel channel) {
         return !channel.isOpen() && channel.hasAttr(KEY);
     }
 
-    /** From any thread. */
-    private CompletableFuture<Void> closeUnless(BooleanSupplier isAnswered) {
+    /** Closes the connection on its event loop, unless the request has completed. Thread-safe. */
+    private CompletableFuture<Void> closeUnless(BooleanSupplier isRequestComplete) {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-        return done.thenComposeAsync(_ -> isAnswered.getAsBoolean() ? done : close(), channel.eventLoop());
+        return done.thenComposeAsync(_ -> isRequestComplete.getAsBoolean() ? done : close(), channel.eventLoop());
     }
 
     private CompletableFuture<Void> close() {
         if (channel.isOpen()) {
-            // The other handlers would wait until the member has read their output.
+            // Close from the head of the pipeline: the other handlers would wait until the member has read their
+            // output.
             var _ = channel.pipeline().firstContext().close();
         }
         return unregistered;
@@ -76,18 +82,18 @@ public final class ForwardedChannel {
 
     private void awaitUnregistration() {
         if (!channel.isRegistered()) {
-            ended();
+            onUnregistered();
             return;
         }
         channel.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
             @Override
             public void handlerRemoved(ChannelHandlerContext context) {
-                ended();
+                onUnregistered();
             }
         });
     }
 
-    private void ended() {
+    private void onUnregistered() {
         releaseTicket.run();
         unregistered.complete(null);
     }

@@ -15,9 +15,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * The leader's end of the {@link InterestSender} of each member. Thread-safe.
+ * The leader's counterpart of each member's {@link InterestSender}: it receives the keys that the member's clients
+ * subscribe to. Thread-safe.
  *
- * <p>A batch has pairs of an i32 count and a key, and ends with a negative count. An empty message confirms it.
+ * <p>A batch consists of pairs of an i32 subscriber count and a key, and ends with a negative count. The leader
+ * acknowledges it with an empty message.
  */
 public final class InterestReceiver implements MemberLink.Handler {
     /** The registered interests of one member. Confined to the event loop of its link. */
@@ -25,15 +27,18 @@ public final class InterestReceiver implements MemberLink.Handler {
         /** Reads a key, and sets its number of subscribers. */
         void set(DataInputStream key, int subscribers) throws IOException;
 
-        /** Continues the response to the last key. Returns false if it, and the rest of the batch, must wait for a writable link. */
+        /**
+         * Continues sending the response to the last key. Returns false if that response and the rest of the batch must
+         * wait until the link is writable.
+         */
         default boolean respond() {
             return true;
         }
 
-        /** The keys with which the link started are all set. Called after each later batch too. */
+        /** Called when all initial keys of the link have been set, and again after each later batch. */
         default void complete() {}
 
-        /** The link is down. */
+        /** Called when the link goes down. */
         void close();
     }
 
@@ -42,27 +47,32 @@ public final class InterestReceiver implements MemberLink.Handler {
         void writeTo(DataOutputStream out) throws IOException;
     }
 
+    /** Batch terminator: more initial keys follow. */
     static final int INCOMPLETE = -1;
+    /** Batch terminator: all initial keys have been sent. */
     static final int COMPLETE = -2;
 
     private final MemberLink.Kind kind;
     private final Function<MemberLink, Interests> factory;
-    private final Map<MemberLink, Interests> members = new ConcurrentHashMap<>();
+    private final Map<MemberLink, Interests> interestsByLink = new ConcurrentHashMap<>();
 
-    /** The rest of each batch, see {@link Interests#respond}. */
-    private final Map<MemberLink, DataInputStream> batches = new ConcurrentHashMap<>();
+    /** The unread remainder of each link's current batch; see {@link Interests#respond}. */
+    private final Map<MemberLink, DataInputStream> pendingBatches = new ConcurrentHashMap<>();
 
     private InterestReceiver(MemberLink.Kind kind, Function<MemberLink, Interests> factory) {
         this.kind = kind;
         this.factory = factory;
     }
 
-    /** Must be called before the node joins its cluster. */
+    /** Registers a receiver for this kind of message. Must be called before the node joins its cluster. */
     public static void start(DataNode node, MemberLink.Kind kind, Function<MemberLink, Interests> factory) {
-        Objects.requireNonNull(node.leadership()).links().asLeader().handle(kind, new InterestReceiver(kind, factory));
+        Objects.requireNonNull(node.leadership()).links().asLeader().setHandler(kind, new InterestReceiver(kind, factory));
     }
 
-    /** Sends a message that is not empty. If the link is closed, its member registers again and reports the gap. */
+    /**
+     * Sends a non-empty message to a member. If the link is closed, the message is lost; the member then registers
+     * again and reports the gap.
+     */
     public static void send(MemberLink link, MemberLink.Kind kind, Content content) {
         var _ = link.send(kind, encode(content));
     }
@@ -71,8 +81,8 @@ public final class InterestReceiver implements MemberLink.Handler {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
         try {
             content.writeTo(new DataOutputStream(bytes));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
     }
@@ -83,51 +93,51 @@ public final class InterestReceiver implements MemberLink.Handler {
     }
 
     @Override
-    public void up(MemberLink link) {
+    public void onOpen(MemberLink link) {
         // A half-open link of the same member would count its subscribers twice.
-        members.keySet().stream()
-                .filter(each -> each.peer().equals(link.peer()))
+        interestsByLink.keySet().stream()
+                .filter(other -> other.peer().equals(link.peer()))
                 .forEach(MemberLink::close);
-        members.put(link, factory.apply(link));
+        interestsByLink.put(link, factory.apply(link));
     }
 
     @Override
-    public void received(MemberLink link, ByteBuffer message) {
-        batches.put(link, decode(message));
-        drained(link);
+    public void onMessage(MemberLink link, ByteBuffer message) {
+        pendingBatches.put(link, decode(message));
+        onDrained(link);
     }
 
     @Override
-    public void drained(MemberLink link) {
-        DataInputStream batch = batches.get(link);
+    public void onDrained(MemberLink link) {
+        DataInputStream batch = pendingBatches.get(link);
         if (batch == null) {
             return;
         }
-        Interests member = Objects.requireNonNull(members.get(link));
+        Interests interests = Objects.requireNonNull(interestsByLink.get(link));
         try {
-            if (!member.respond()) {
+            if (!interests.respond()) {
                 return;
             }
-            int count;
-            while ((count = batch.readInt()) >= 0) {
-                member.set(batch, count);
-                if (!member.respond()) {
+            int subscribers;
+            while ((subscribers = batch.readInt()) >= 0) {
+                interests.set(batch, subscribers);
+                if (!interests.respond()) {
                     return;
                 }
             }
-            batches.remove(link);
+            pendingBatches.remove(link);
             var _ = link.send(kind, new byte[0]);
-            if (count == COMPLETE) {
-                member.complete();
+            if (subscribers == COMPLETE) {
+                interests.complete();
             }
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     @Override
-    public void down(MemberLink link) {
-        batches.remove(link);
-        Objects.requireNonNull(members.remove(link)).close();
+    public void onClose(MemberLink link) {
+        pendingBatches.remove(link);
+        Objects.requireNonNull(interestsByLink.remove(link)).close();
     }
 }

@@ -24,30 +24,30 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers with the leader what the clients of this node subscribe to: each key once, with its number of subscribers. A link starts
- * with all keys. One batch is in flight at a time, so changes of a key coalesce. Thread-safe.
+ * Registers the subscriptions of this node's clients with the leader: each key once, with its subscriber count. When a
+ * link comes up, all keys are sent. Only one batch is in flight at a time, so changes to a key coalesce. Thread-safe.
  *
  * @see InterestReceiver
  */
 public abstract class InterestSender<K> implements MemberLink.Handler {
     private static final int BATCH_BYTES = 32 * 1024;
 
-    /** Waits until this number of keys is confirmed on the present link. */
-    private record Waiter(long keys, CompletableFuture<Void> confirmed) {}
+    /** A caller that waits until the leader has acknowledged this many keys on the current link. */
+    private record Waiter(long keyCount, CompletableFuture<Void> confirmed) {}
 
     private final DataNode node;
     private final MemberLinks links;
     private final MemberLink.Kind kind;
 
     // Guarded by this.
-    private final Map<K, Integer> counts = new LinkedHashMap<>();
-    private final SequencedSet<K> changed = new LinkedHashSet<>();
+    private final Map<K, Integer> subscriberCounts = new LinkedHashMap<>();
+    private final SequencedSet<K> dirtyKeys = new LinkedHashSet<>();
     private final List<Waiter> waiters = new ArrayList<>();
     private @Nullable MemberLink link;
     private long sentKeys;
     private long initialKeys;
     private boolean inFlight;
-    private boolean complete;
+    private boolean initialSyncDone;
 
     protected InterestSender(DataNode node, MemberLink.Kind kind) {
         this.node = node;
@@ -55,43 +55,43 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
         this.kind = kind;
     }
 
-    /** Must be called before the node joins its cluster. */
+    /** Registers this sender's handlers. Must be called before the node joins its cluster. */
     public final void start() {
-        links.asMember().handle(kind, this);
-        node.onRoleChange(this::roleChanged);
+        links.asMember().setHandler(kind, this);
+        node.onRoleChange(this::onRoleChange);
     }
 
     protected abstract void write(K key, DataOutputStream out) throws IOException;
 
-    /** Handles what the leader has passed to {@link InterestReceiver#send}. */
+    /** Handles a message that the leader has sent with {@link InterestReceiver#send}. */
     protected abstract void read(DataInputStream in) throws IOException;
 
-    /** A link is up, and nothing is registered yet. */
-    protected void linked(MemberLink opened) {}
+    /** Called when a link comes up, before any key is registered. */
+    protected void onLinkUp(MemberLink openedLink) {}
 
-    /** The leader has all keys with which the link started. */
-    protected void restored() {}
+    /** Called when the leader has acknowledged all initial keys of the link. */
+    protected void onInitialSyncDone() {}
 
-    /** This node has become the leader. */
-    protected abstract void elected();
+    /** Called when this node becomes the leader. */
+    protected abstract void onElected();
 
-    /** Whether another node has to know the keys. */
+    /** Whether the keys must be registered with a leader on another node. */
     public final boolean isFollowing() {
-        return node.isBehindLeader() && links.isEnabled();
+        return node.isNonLeaderMember() && links.isEnabled();
     }
 
-    /** In the order of their first subscribers. */
+    /** Returns the keys in the order in which they got their first subscriber. */
     protected final synchronized List<K> keys() {
-        return List.copyOf(counts.keySet());
+        return List.copyOf(subscriberCounts.keySet());
     }
 
-    /** Changes the number of subscribers of a key. */
-    public final synchronized void add(K key, int subscribers) {
-        if (counts.merge(key, subscribers, Integer::sum) == 0) {
-            counts.remove(key);
+    /** Adds {@code delta}, which may be negative, to the subscriber count of a key. */
+    public final synchronized void add(K key, int delta) {
+        if (subscriberCounts.merge(key, delta, Integer::sum) == 0) {
+            subscriberCounts.remove(key);
         }
-        if (link != null && changed.add(key) && !inFlight) {
-            send(link);
+        if (link != null && dirtyKeys.add(key) && !inFlight) {
+            sendBatch(link);
         }
     }
 
@@ -104,18 +104,18 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
             waiters.removeFirst();
         }
         CompletableFuture<Void> confirmed = new CompletableFuture<>();
-        waiters.add(new Waiter(sentKeys + changed.size(), confirmed));
+        waiters.add(new Waiter(sentKeys + dirtyKeys.size(), confirmed));
         return confirmed
-                .orTimeout(LeaderTracker.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS)
+                .orTimeout(LeaderTracker.LEADER_WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS)
                 .exceptionallyCompose(_ -> CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER)));
     }
 
-    private void send(MemberLink to) {
+    private void sendBatch(MemberLink leaderLink) {
         inFlight = true;
-        var _ = to.send(kind, InterestReceiver.encode(out -> {
-            while (!changed.isEmpty() && out.size() < BATCH_BYTES) {
-                K key = changed.removeFirst();
-                out.writeInt(counts.getOrDefault(key, 0));
+        var _ = leaderLink.send(kind, InterestReceiver.encode(out -> {
+            while (!dirtyKeys.isEmpty() && out.size() < BATCH_BYTES) {
+                K key = dirtyKeys.removeFirst();
+                out.writeInt(subscriberCounts.getOrDefault(key, 0));
                 write(key, out);
                 sentKeys++;
             }
@@ -124,65 +124,65 @@ public abstract class InterestSender<K> implements MemberLink.Handler {
     }
 
     @Override
-    public final synchronized void up(MemberLink opened) {
-        linked(opened);
-        link = opened;
-        changed.addAll(counts.keySet());
+    public final synchronized void onOpen(MemberLink openedLink) {
+        onLinkUp(openedLink);
+        link = openedLink;
+        dirtyKeys.addAll(subscriberCounts.keySet());
         sentKeys = 0;
-        initialKeys = changed.size();
-        complete = false;
-        waiters.replaceAll(each -> new Waiter(initialKeys, each.confirmed));
-        send(opened);
+        initialKeys = dirtyKeys.size();
+        initialSyncDone = false;
+        waiters.replaceAll(waiter -> new Waiter(initialKeys, waiter.confirmed));
+        sendBatch(openedLink);
     }
 
     @Override
-    public final void received(MemberLink from, ByteBuffer message) {
+    public final void onMessage(MemberLink leaderLink, ByteBuffer message) {
         if (!message.hasRemaining()) {
-            confirm(from).forEach(each -> each.confirmed.complete(null));
+            onBatchAcknowledged(leaderLink).forEach(waiter -> waiter.confirmed.complete(null));
             return;
         }
         try {
             read(InterestReceiver.decode(message));
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private synchronized List<Waiter> confirm(MemberLink from) {
-        if (!complete && sentKeys >= initialKeys) {
-            complete = true;
-            restored();
+    private synchronized List<Waiter> onBatchAcknowledged(MemberLink leaderLink) {
+        if (!initialSyncDone && sentKeys >= initialKeys) {
+            initialSyncDone = true;
+            onInitialSyncDone();
         }
         List<Waiter> confirmed = takeWaiters(sentKeys);
         inFlight = false;
-        if (!changed.isEmpty()) {
-            send(from);
+        if (!dirtyKeys.isEmpty()) {
+            sendBatch(leaderLink);
         }
         return confirmed;
     }
 
-    private synchronized List<Waiter> takeWaiters(long keys) {
+    private synchronized List<Waiter> takeWaiters(long acknowledgedKeys) {
         List<Waiter> taken =
-                waiters.stream().takeWhile(each -> each.keys <= keys).toList();
+                waiters.stream().takeWhile(waiter -> waiter.keyCount <= acknowledgedKeys).toList();
         waiters.subList(0, taken.size()).clear();
         return taken;
     }
 
     @Override
-    public final synchronized void down(MemberLink closed) {
+    public final synchronized void onClose(MemberLink closedLink) {
         link = null;
-        changed.clear();
+        dirtyKeys.clear();
     }
 
-    private void roleChanged() {
-        if (!node.isBehindLeader()) {
-            elected();
+    private void onRoleChange() {
+        if (!node.isNonLeaderMember()) {
+            onElected();
             releaseWaiters();
         }
     }
 
-    /** Completes all results of {@link #registered} at once. */
+    /** Immediately completes all pending stages returned by {@link #registered}. */
     protected final void releaseWaiters() {
-        takeWaiters(Long.MAX_VALUE).forEach(each -> each.confirmed.complete(null));
+        takeWaiters(Long.MAX_VALUE).forEach(waiter -> waiter.confirmed.complete(null));
     }
 }

@@ -35,49 +35,71 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the leader of a cluster for the clients of another member, and aborts requests in flight to former leaders,
- * which may never respond. Each request needs a {@link #ticket} of this node's session on that leader. Confined to one event loop.
+ * Routes client requests from this node to the leader of a shard group. Each instance is confined to one event loop.
+ *
+ * <p>A transport forwards a request in three steps:
+ *
+ * <ol>
+ *   <li>{@code findLeader} polls until a leader is known, for at most {@link LeaderTracker#LEADER_WAIT_MILLIS_MAX}. The
+ *       {@link Request} is then executed locally, forwarded or failed.
+ *   <li>{@link #acquireTicket} gets a ticket of this node's session on that leader. The leader executes forwarded
+ *       requests only while their ticket is valid, which fences off late requests.
+ *   <li>{@code addInFlight} registers the request with an abort action, and {@link #removeInFlight} unregisters it when
+ *       the response arrives.
+ * </ol>
+ *
+ * <p>A former leader may never respond. The router therefore aborts an in-flight request when its group's leader
+ * changes, when the group has had no leader for three seconds, or when the ticket cannot be renewed. After a leadership
+ * transfer, a request may get a grace period first. The abort action runs at most once; the transport decides whether a
+ * retry is safe.
  */
 public final class LeaderRouter {
     /** A request that needs a leader. Its client can have disconnected in the meantime. */
     public interface Request {
-        /** This node leads. */
-        void executeHere();
+        /** Executes the request on this node, because there is no need to forward it. */
+        void executeLocally();
 
-        /** There was no leader in time. */
-        void giveUp();
+        /** Called if no leader was reachable before the deadline. */
+        void onLeaderTimeout();
 
-        /** @param again looks for the leader again, if this one cannot be reached */
-        void passOn(Server leader, Runnable again);
+        /**
+         * Forwards the request to the leader.
+         *
+         * @param retry repeats the leader lookup; run it if this leader cannot be reached
+         */
+        void forward(Server leader, Runnable retry);
     }
 
     private record InFlight(Server leader, Ticket ticket) {}
 
-    public static final int CONNECT_MILLIS_MAX = 2_000;
+    public static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
     /** The idle timeout of the connection that carries the heartbeats of a member session. */
     public static final int HEARTBEAT_IDLE_SECONDS_MAX = 5;
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderRouter.class);
-    private static final int OPEN_SECONDS_MAX = 3;
+    private static final int OPEN_TIMEOUT_SECONDS = 3;
     private static final long SWEEP_MILLIS = 250;
 
-    /** Long enough that one late answer of a leader ends nothing. */
+    /**
+     * Requests to a group are aborted after it has had no leader for this long. One late response from a leader must
+     * not be enough.
+     */
     private static final long LEADERLESS_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
     private final DataNode node;
     private final Vertx vertx;
     private final Context context;
-    /** The requests in flight, by the actions that abort them. */
+    /** The in-flight requests, keyed by their abort actions. */
     private final Map<Runnable, InFlight> inFlight = new HashMap<>();
-    /** The grace periods of requests in flight after a leadership transfer. */
+    /** The grace period of each in-flight request after a leadership transfer; 0 once its timer has started. */
     private final Map<Runnable, Long> graceMillis = new HashMap<>();
 
-    /** The requests that wait for a leader, by their timers. */
-    private final Map<Long, Runnable> waiting = new LinkedHashMap<>();
+    /** The retries of requests that wait for a leader, keyed by timer ID. */
+    private final Map<Long, Runnable> pendingRetries = new LinkedHashMap<>();
 
     /** When each group was last seen with a leader. */
-    private final Map<Integer, Long> ledNanos = new HashMap<>();
+    private final Map<Integer, Long> leaderSeenNanos = new HashMap<>();
 
     /** Created when first needed. */
     private @Nullable NetClient client;
@@ -86,84 +108,85 @@ public final class LeaderRouter {
         this.node = node;
         this.vertx = vertx;
         this.context = context;
-        LeaderTracker leadership = node.leadership();
-        if (leadership != null) {
-            leadership.onLeader(name -> context.runOnContext(changed -> endOthers(ShardGroupTopology.OWN, name)));
-            node.groups().onLeader(leader -> context.runOnContext(changed -> endOthers(leader.group(), leader.name())));
-            Runnable wake = () -> context.runOnContext(changed -> wakeWaiting());
-            leadership.onChange(wake);
+        LeaderTracker leaderTracker = node.leadership();
+        if (leaderTracker != null) {
+            leaderTracker.onLeader(name -> context.runOnContext(changed -> abortRequestsToFormerLeaders(ShardGroupTopology.OWN, name)));
+            node.groups().onLeader(leader -> context.runOnContext(changed -> abortRequestsToFormerLeaders(leader.group(), leader.name())));
+            Runnable wake = () -> context.runOnContext(changed -> runPendingRetries());
+            leaderTracker.onChange(wake);
             node.onServingChange(0, wake);
             vertx.setPeriodic(SWEEP_MILLIS, _ -> {
-                sweep(leadership, System.nanoTime());
-                sweepSessions(leadership);
+                abortLeaderlessRequests(leaderTracker, System.nanoTime());
+                sweepSessions(leaderTracker);
             });
         }
     }
 
-    private void wakeWaiting() {
-        List<Runnable> all = List.copyOf(waiting.values());
-        waiting.keySet().forEach(vertx::cancelTimer);
-        waiting.clear();
-        all.forEach(Runnable::run);
+    private void runPendingRetries() {
+        List<Runnable> retries = List.copyOf(pendingRetries.values());
+        pendingRetries.keySet().forEach(vertx::cancelTimer);
+        pendingRetries.clear();
+        retries.forEach(Runnable::run);
     }
 
     /** Runs a retry when the leader changes, or after a pause. */
-    private void retry(Runnable attempt) {
-        waiting.put(
-                vertx.setTimer(LeaderTracker.LOOK_MILLIS, timer -> {
-                    waiting.remove(timer);
+    private void scheduleRetry(Runnable attempt) {
+        pendingRetries.put(
+                vertx.setTimer(LeaderTracker.LEADER_POLL_MILLIS, timer -> {
+                    pendingRetries.remove(timer);
                     attempt.run();
                 }),
                 attempt);
     }
 
-    private void endOthers(int group, String leader) {
+    private void abortRequestsToFormerLeaders(int group, String leader) {
         Objects.requireNonNull(node.leadership()).sessionClient().leaderChanged(group, leader);
-        end(each -> each.leader.group() == group && !each.leader.name().equals(leader));
+        abortMatching(request -> request.leader.group() == group && !request.leader.name().equals(leader));
     }
 
-    /** Ends what groups have not answered, if they have had no leader for some time. */
-    private void sweep(LeaderTracker leadership, long nowNanos) {
-        if (leadership.otherLeader() != null || !node.isBehindLeader()) {
-            ledNanos.put(ShardGroupTopology.OWN, nowNanos);
+    /** Aborts the in-flight requests to groups that have had no leader for too long. */
+    private void abortLeaderlessRequests(LeaderTracker leaderTracker, long nowNanos) {
+        if (leaderTracker.otherLeader() != null || !node.isNonLeaderMember()) {
+            leaderSeenNanos.put(ShardGroupTopology.OWN, nowNanos);
         }
         for (int group : node.groups().others()) {
-            if (node.groups().leader(group) != null || !ledNanos.containsKey(group)) {
-                ledNanos.put(group, nowNanos);
+            if (node.groups().leader(group) != null || !leaderSeenNanos.containsKey(group)) {
+                leaderSeenNanos.put(group, nowNanos);
             }
         }
-        ledNanos.forEach((group, led) -> {
-            if (nowNanos - led > LEADERLESS_NANOS_MAX) {
-                end(each -> each.leader.group() == group);
+        leaderSeenNanos.forEach((group, seenNanos) -> {
+            if (nowNanos - seenNanos > LEADERLESS_NANOS_MAX) {
+                abortMatching(request -> request.leader.group() == group);
             }
         });
     }
 
-    private void sweepSessions(LeaderTracker leadership) {
+    private void sweepSessions(LeaderTracker leaderTracker) {
         // The leader has closed the connections of an ended session, but a partition can hide that.
-        end(each -> !each.ticket.renew());
-        Server leader = leadership.otherLeader();
+        abortMatching(request -> !request.ticket.renew());
+        Server leader = leaderTracker.otherLeader();
         if (leader != null) {
-            leadership.sessionClient().keepOpen(leader);
+            leaderTracker.sessionClient().keepOpen(leader);
         }
-        leadership.sessionClient().tick();
-        leadership.sessionTable().expire();
+        leaderTracker.sessionClient().tick();
+        leaderTracker.sessionTable().expire();
     }
 
-    private void end(Predicate<InFlight> lost) {
-        List<Runnable> ends = inFlight.entrySet().stream()
-                .filter(each -> lost.test(each.getValue()))
+    private void abortMatching(Predicate<InFlight> shouldAbort) {
+        List<Runnable> abortActions = inFlight.entrySet().stream()
+                .filter(entry -> shouldAbort.test(entry.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
-        ends.forEach(this::endAfterGrace);
+        abortActions.forEach(this::abortAfterGrace);
     }
 
-    private void endAfterGrace(Runnable end) {
-        InFlight request = inFlight.get(end);
-        Long grace = graceMillis.get(end);
+    /** Aborts a request immediately, or after its grace period if its leader has stepped down voluntarily. */
+    private void abortAfterGrace(Runnable abortAction) {
+        InFlight request = inFlight.get(abortAction);
+        Long grace = graceMillis.get(abortAction);
         Runnable abort = () -> {
-            if (remove(end)) {
-                end.run();
+            if (removeInFlight(abortAction)) {
+                abortAction.run();
             }
         };
         if (request == null
@@ -171,156 +194,163 @@ public final class LeaderRouter {
                 || !Objects.requireNonNull(node.leadership()).hasResigned(request.leader.name())) {
             abort.run();
         } else if (grace > 0) {
-            graceMillis.put(end, 0L);
+            graceMillis.put(abortAction, 0L);
             vertx.setTimer(grace, timer -> abort.run());
         }
     }
 
     /**
-     * Looks for the leader of the group that serves a shard, for as long as a request may wait.
+     * Polls for the leader of the group that serves a shard, until the request's deadline.
      *
-     * @param request is executed here if that is the own group
+     * @param request executed locally if this node's own group serves the shard
      */
-    public void find(int shard, Request request) {
+    public void findLeader(int shard, Request request) {
         if (shard == ShardGroupTopology.LEADER) {
-            find(request);
+            findLeader(request);
         } else {
             poll(shard, request, deadline());
         }
     }
 
     private void poll(int shard, Request request, long deadline) {
-        int number = node.groups().server(shard);
-        Server leader = node.groups().leader(number);
-        Runnable again = () -> {
-            node.groups().suspect(number);
-            vertx.setTimer(LeaderTracker.LOOK_MILLIS, timer -> poll(shard, request, deadline));
+        int group = node.groups().servingGroup(shard);
+        Server leader = node.groups().leader(group);
+        Runnable retry = () -> {
+            node.groups().suspect(group);
+            vertx.setTimer(LeaderTracker.LEADER_POLL_MILLIS, timer -> poll(shard, request, deadline));
         };
-        decide(request, number == node.groups().self(), leader, again, deadline);
+        decide(request, group == node.groups().ownGroup(), leader, retry, deadline);
     }
 
-    /** Looks for the leader, for as long as a request may wait. */
-    public void find(Request request) {
+    /** Polls for the leader of this node's group, until the request's deadline. */
+    public void findLeader(Request request) {
         poll(request, deadline());
     }
 
     private static long deadline() {
-        return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+        return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
     private void poll(Request request, long deadline) {
-        LeaderTracker leadership = node.leadership();
-        Server leader = leadership == null ? null : leadership.otherLeader();
-        Runnable again = () -> retry(() -> poll(request, deadline));
-        decide(request, node.role() == ReplicationRole.PRIMARY, leader, again, deadline);
+        LeaderTracker leaderTracker = node.leadership();
+        Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
+        Runnable retry = () -> scheduleRetry(() -> poll(request, deadline));
+        decide(request, node.role() == ReplicationRole.PRIMARY, leader, retry, deadline);
     }
 
     private static void decide(
-            Request request, boolean isHere, @Nullable Server leader, Runnable again, long deadline) {
-        if (isHere) {
-            request.executeHere();
+            Request request, boolean isLocal, @Nullable Server leader, Runnable retry, long deadline) {
+        if (isLocal) {
+            request.executeLocally();
         } else if (System.nanoTime() - deadline > 0) {
-            request.giveUp();
+            request.onLeaderTimeout();
         } else if (leader == null) {
-            again.run();
+            retry.run();
         } else {
-            request.passOn(leader, again);
+            request.forward(leader, retry);
         }
     }
 
     /**
-     * Gets the ticket for a connection or an HTTP request. The caller must revoke it when it gives up a request that it has sent.
+     * Acquires the ticket for a connection or an HTTP request. The caller must revoke it when it abandons a request
+     * that it has sent.
      *
-     * @param again runs in a later turn if the leader does not confirm the session
+     * @param retry runs in a later event loop iteration if the leader does not confirm the session
      */
-    public void ticket(Server leader, Consumer<Ticket> use, Runnable again) {
-        int ownGroup = node.groups().self();
+    public void acquireTicket(Server leader, Consumer<Ticket> onSuccess, Runnable retry) {
+        int ownGroup = node.groups().ownGroup();
         int group = leader.group() == ShardGroupTopology.OWN ? ownGroup : leader.group();
         CompletableFuture<Ticket> ticket = Objects.requireNonNull(node.leadership())
                 .sessionClient()
-                .ticket(leader, ownGroup, node.groups().allows(group, FeatureLevel.MEMBER_SESSIONS));
+                .requestTicket(leader, ownGroup, node.groups().allows(group, FeatureLevel.MEMBER_SESSIONS));
         if (ticket.isDone() && !ticket.isCompletedExceptionally()) {
-            use.accept(ticket.resultNow());
+            onSuccess.accept(ticket.resultNow());
             return;
         }
         var _ = ticket.whenComplete((issued, failure) -> context.runOnContext(_ -> {
             if (failure == null) {
-                use.accept(issued);
+                onSuccess.accept(issued);
             } else {
-                again.run();
+                retry.run();
             }
         }));
     }
 
-    /** Makes a sender of heartbeats that is confined to a context usable from any thread. */
+    /** Wraps a heartbeat sender that is confined to a context, so that any thread can use it. */
     public static MemberSessionClient.Transport heartbeatsOn(
             Context context, BiFunction<Server, SessionHeartbeat, Future<Long>> sender) {
         Executor loop = task -> context.runOnContext(_ -> task.run());
         return (leader, heartbeat) -> CompletableFuture.completedFuture(heartbeat)
-                .thenComposeAsync(each -> sender.apply(leader, each).toCompletionStage(), loop)
-                .orTimeout(OPEN_SECONDS_MAX, TimeUnit.SECONDS);
+                .thenComposeAsync(request -> sender.apply(leader, request).toCompletionStage(), loop)
+                .orTimeout(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Opens a connection to a port of the leader. */
     public void connect(
-            Server leader, int port, @Nullable ClientSSLOptions secure, Consumer<NetSocket> use, Runnable again) {
-        NetClient present = client;
-        if (present == null) {
+            Server leader, int port, @Nullable ClientSSLOptions sslOptions, Consumer<NetSocket> onSuccess, Runnable retry) {
+        NetClient netClient = client;
+        if (netClient == null) {
             NetClientOptions options =
-                    new NetClientOptions().setTcpNoDelay(true).setConnectTimeout(CONNECT_MILLIS_MAX);
-            TcpKeepAlive.detect(options, 0);
-            present = vertx.createNetClient(options);
-            client = present;
+                    new NetClientOptions().setTcpNoDelay(true).setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
+            TcpKeepAlive.configure(options, 0);
+            netClient = vertx.createNetClient(options);
+            client = netClient;
         }
         ConnectOptions address = new ConnectOptions()
                 .setHost(leader.host())
                 .setPort(port)
-                .setSsl(secure != null)
-                .setSslOptions(secure);
+                .setSsl(sslOptions != null)
+                .setSslOptions(sslOptions);
         // Without a handler, Vert.x logs the reset by a killed leader as an error.
-        Future<NetSocket> opening = present.connect(address)
-                .map(socket -> socket.exceptionHandler(broken -> {
-                    LOG.debug("a connection to the leader has failed", broken);
+        Future<NetSocket> opening = netClient.connect(address)
+                .map(socket -> socket.exceptionHandler(error -> {
+                    LOG.debug("a connection to the leader has failed", error);
                     var _ = socket.close();
                 }));
-        open(opening, use, NetSocket::close, again);
+        openWithTimeout(opening, onSuccess, NetSocket::close, retry);
     }
 
-    /** Uses what opens in time. What opens too late is ended. */
-    public static <T> void open(Future<T> opening, Consumer<T> use, Function<T, Future<?>> end, Runnable again) {
-        opening.timeout(OPEN_SECONDS_MAX, TimeUnit.SECONDS).onComplete(use::accept, failed -> {
-            LOG.debug("the leader cannot be reached", failed);
-            opening.onSuccess(late -> {
-                var _ = end.apply(late);
+    /**
+     * Passes the opened resource to {@code onSuccess}, or runs {@code retry} after a failure or timeout. A resource
+     * that opens after the timeout is closed.
+     */
+    public static <T> void openWithTimeout(Future<T> opening, Consumer<T> onSuccess, Function<T, Future<?>> closer, Runnable retry) {
+        opening.timeout(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS).onComplete(onSuccess::accept, error -> {
+            LOG.debug("the leader cannot be reached", error);
+            opening.onSuccess(lateResource -> {
+                var _ = closer.apply(lateResource);
             });
-            again.run();
+            retry.run();
         });
     }
 
-    /** As {@link #add(Runnable, Server, Ticket)}. A leader that has transferred its leadership may still answer for this long. */
-    public void add(Runnable end, Server leader, Ticket ticket, long afterTransferMillis) {
+    /**
+     * Like {@link #addInFlight(Runnable, Server, Ticket)}, but a leader that has transferred its leadership still has
+     * {@code afterTransferMillis} to respond.
+     */
+    public void addInFlight(Runnable abortAction, Server leader, Ticket ticket, long afterTransferMillis) {
         if (leader.group() == ShardGroupTopology.OWN) {
-            graceMillis.put(end, afterTransferMillis);
+            graceMillis.put(abortAction, afterTransferMillis);
         }
-        add(end, leader, ticket);
+        addInFlight(abortAction, leader, ticket);
     }
 
-    /** Adds what a leader has to answer, with what ends it without a response. */
-    public void add(Runnable end, Server leader, Ticket ticket) {
-        inFlight.put(end, new InFlight(leader, ticket));
-        LeaderTracker leadership = node.leadership();
-        Server present = leadership != null && leader.group() == ShardGroupTopology.OWN
-                ? leadership.leader()
+    /** Registers an in-flight request, identified by the action that aborts it. */
+    public void addInFlight(Runnable abortAction, Server leader, Ticket ticket) {
+        inFlight.put(abortAction, new InFlight(leader, ticket));
+        LeaderTracker leaderTracker = node.leadership();
+        Server currentLeader = leaderTracker != null && leader.group() == ShardGroupTopology.OWN
+                ? leaderTracker.leader()
                 : node.groups().leader(leader.group());
-        if (present != null && !present.name().equals(leader.name())) {
-            // It has changed since the connection was opened.
-            context.runOnContext(added -> endOthers(present.group(), present.name()));
+        if (currentLeader != null && !currentLeader.name().equals(leader.name())) {
+            // The leader has changed since the connection was opened.
+            context.runOnContext(added -> abortRequestsToFormerLeaders(currentLeader.group(), currentLeader.name()));
         }
     }
 
-    /** Removes what a leader has answered; returns false if it was ended before. */
-    public boolean remove(Runnable end) {
-        graceMillis.remove(end);
-        return inFlight.remove(end) != null;
+    /** Unregisters an in-flight request. Returns false if it was already aborted or removed. */
+    public boolean removeInFlight(Runnable abortAction) {
+        graceMillis.remove(abortAction);
+        return inFlight.remove(abortAction) != null;
     }
 }

@@ -11,7 +11,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The leader's ends of the member links on one event loop. They are up while this node accepts writes. Confined to that loop. */
+/**
+ * Holds the leader's side of the member links on one event loop. The links are up while this node accepts writes.
+ * Confined to that loop.
+ */
 public final class MemberLinkAcceptor {
     private final DataNode node;
     private final Context context;
@@ -21,16 +24,16 @@ public final class MemberLinkAcceptor {
         this.node = node;
         this.context = context;
         node.onServingChange(0, () -> {
-            boolean leads = !node.isBehindLeader();
-            context.runOnContext(_ -> List.copyOf(links).forEach(each -> update(each, leads)));
+            boolean isLeader = !node.isNonLeaderMember();
+            context.runOnContext(_ -> List.copyOf(links).forEach(link -> update(link, isLeader)));
         });
     }
 
-    /** Takes the socket of a member that has sent this node's token. */
+    /** Takes over the socket of a member that has authenticated with this node's token. */
     public void accept(NetSocket socket, String member) {
         MemberLinks.Side side =
                 Objects.requireNonNull(node.leadership()).links().asLeader();
-        // Vert.x would wait until the member has read everything.
+        // Close at the Netty level, because Vert.x would wait until the member has read all output.
         Runnable abort = () -> {
             var _ = VertxInternals.handlerContext(socket)
                     .pipeline()
@@ -40,21 +43,21 @@ public final class MemberLinkAcceptor {
         MemberLinkSocket link =
                 new MemberLinkSocket(new MemberLinkSocket.Upgraded(socket, abort), context, member, side);
         link.ended().onSuccess(_ -> links.remove(link));
-        link.greeted().onSuccess(_ -> {
+        link.firstHeartbeat().onSuccess(_ -> {
             links.add(link);
-            update(link, !node.isBehindLeader());
+            update(link, !node.isNonLeaderMember());
         });
     }
 
-    private void update(MemberLinkSocket link, boolean leads) {
-        if (leads && !link.isUp()) {
+    private void update(MemberLinkSocket link, boolean isLeader) {
+        if (isLeader && !link.isUp()) {
             AtomicInteger dependents =
                     Objects.requireNonNull(node.leadership()).links().dependents();
             dependents.incrementAndGet();
             link.ended().onSuccess(_ -> dependents.decrementAndGet());
-            link.heartbeat();
+            link.sendHeartbeat();
             link.start();
-        } else if (!leads && link.isUp()) {
+        } else if (!isLeader && link.isUp()) {
             link.resign();
         }
     }

@@ -17,19 +17,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the link from this node to its leader open. Confined to one event loop, except for the methods of its interface. */
+/**
+ * Keeps the member link from this node to its leader open. Confined to one event loop, except for the methods of
+ * {@link MemberLinks.Client}.
+ */
 public final class MemberLinkConnector implements MemberLinks.Client {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLinkConnector.class);
     private static final long RETRY_MILLIS = 250;
 
-    /** A node notices the loss of contact only after {@link LeaderTracker#AGE_MILLIS_MAX}. */
+    /**
+     * The time without leader contact after which the node is cut off. It excludes the
+     * {@link LeaderTracker#STALENESS_MILLIS_MAX} that the node needs to notice the loss of contact.
+     */
     private static final long CUT_OFF_NANOS =
-            TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX - LeaderTracker.AGE_MILLIS_MAX);
+            TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX - LeaderTracker.STALENESS_MILLIS_MAX);
 
-    private static final long UNLINKED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    private static final long UNLINKED_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
 
     private final DataNode node;
-    private final LeaderTracker leadership;
+    private final LeaderTracker leaderTracker;
     private final Context context;
     private final Function<Server, Future<MemberLinkSocket.Upgraded>> dialer;
     private final ReadFence fence;
@@ -38,42 +44,46 @@ public final class MemberLinkConnector implements MemberLinks.Client {
     private @Nullable Server target;
 
     private @Nullable MemberLinkSocket link;
-    private long attempts;
-    private long contactNanos = System.nanoTime();
-    private long linkedNanos = contactNanos;
+    private long latestAttempt;
+    private long lastContactNanos = System.nanoTime();
+    private long lastLinkedNanos = lastContactNanos;
     private boolean probing;
     private volatile boolean cutOff;
 
-    /** @param dialer opens an authenticated connection, within a timeout */
+    /**
+     * Creates a connector that follows leader changes.
+     *
+     * @param dialer opens an authenticated connection, within a timeout
+     */
     public MemberLinkConnector(
             DataNode node, Context context, Function<Server, Future<MemberLinkSocket.Upgraded>> dialer) {
         this.node = node;
-        this.leadership = Objects.requireNonNull(node.leadership());
+        this.leaderTracker = Objects.requireNonNull(node.leadership());
         this.context = context;
         this.dialer = dialer;
         this.fence = new ReadFence(node, VertxInternals.eventLoop(context));
-        leadership.links().asMember().handle(MemberLink.Kind.FENCE, fence);
-        leadership
+        leaderTracker.links().asMember().setHandler(MemberLink.Kind.FENCE, fence);
+        leaderTracker
                 .links()
                 .asLeader()
-                .handle(MemberLink.Kind.FENCE, new ReadFenceResponder(node, VertxInternals.eventLoop(context)));
-        Runnable changed = () -> context.runOnContext(_ -> update());
-        leadership.onChange(changed);
-        node.onServingChange(0, changed);
+                .setHandler(MemberLink.Kind.FENCE, new ReadFenceResponder(node, VertxInternals.eventLoop(context)));
+        Runnable scheduleUpdate = () -> context.runOnContext(_ -> update());
+        leaderTracker.onChange(scheduleUpdate);
+        node.onServingChange(0, scheduleUpdate);
         context.owner().setPeriodic(RETRY_MILLIS, _ -> update());
     }
 
     @Override
     public boolean isEnabled() {
-        Server leader = leadership.leader();
+        Server leader = leaderTracker.leader();
         return node.featureLevel().allows(FeatureLevel.MEMBER_LINK)
                 && (leader == null || leader.ports().http() != 0);
     }
 
     @Override
     public CompletableFuture<Long> fence() {
-        leadership.links().counter(MemberLinks.Event.FENCE).increment();
-        return fence.pass();
+        leaderTracker.links().counter(MemberLinks.Event.FENCE).increment();
+        return fence.request();
     }
 
     @Override
@@ -81,76 +91,77 @@ public final class MemberLinkConnector implements MemberLinks.Client {
         return cutOff;
     }
 
-    private void checkContact(long now) {
-        boolean linked = leadership.links().toLeader() != null;
-        if (linked || !node.isBehindLeader() || !isEnabled()) {
-            linkedNanos = now;
+    /** Updates {@code cutOff}: the node is cut off after too long without a link or without leader contact. */
+    private void checkContact(long nowNanos) {
+        boolean linked = leaderTracker.links().toLeader() != null;
+        if (linked || !node.isNonLeaderMember() || !isEnabled()) {
+            lastLinkedNanos = nowNanos;
         }
-        if (!node.isBehindLeader() || leadership.hasLeaderContact()) {
-            contactNanos = now;
+        if (!node.isNonLeaderMember() || leaderTracker.hasLeaderContact()) {
+            lastContactNanos = nowNanos;
         } else if (linked && !probing) {
-            // A leader appends nothing while a long script runs, but it answers fences.
+            // Probe with a read fence: a leader appends nothing while a long script runs, but still responds to fences.
             probing = true;
-            var _ = fence.pass().whenComplete((_, failure) -> {
+            var _ = fence.request().whenComplete((_, failure) -> {
                 probing = false;
-                contactNanos = failure == null && now - contactNanos > 0 ? now : contactNanos;
+                lastContactNanos = failure == null && nowNanos - lastContactNanos > 0 ? nowNanos : lastContactNanos;
             });
         }
-        boolean unlinked = now - linkedNanos > UNLINKED_NANOS_MAX;
-        if (unlinked && !cutOff && leadership.hasLeaderContact()) {
+        boolean unlinked = nowNanos - lastLinkedNanos > UNLINKED_NANOS_MAX;
+        if (unlinked && !cutOff && leaderTracker.hasLeaderContact()) {
             LOG.warn("the HTTP port of the leader accepts no member link, so this server serves no subscribers or"
                     + " logins");
         }
         // With slow disks, entries keep arriving, but each is some seconds old.
         cutOff = unlinked
-                || (now - contactNanos > CUT_OFF_NANOS && leadership.stalenessMillis() > LeaderTracker.WAIT_MILLIS_MAX);
+                || (nowNanos - lastContactNanos > CUT_OFF_NANOS && leaderTracker.stalenessMillis() > LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
     private void update() {
         checkContact(System.nanoTime());
-        Server leader = leadership.leader();
-        Server wanted = leader == null || leader.name().equals(leadership.self()) || !isEnabled() ? null : leader;
-        if (!Objects.equals(wanted, target)) {
+        Server leader = leaderTracker.leader();
+        Server desiredTarget = leader == null || leader.name().equals(leaderTracker.self()) || !isEnabled() ? null : leader;
+        if (!Objects.equals(desiredTarget, target)) {
             if (link != null) {
-                link.end();
+                link.closeNow();
             }
-            target = wanted;
-            long attempt = ++attempts;
-            if (wanted != null) {
-                dialer.apply(wanted).onComplete(socket -> opened(socket, wanted, attempt), failed -> {
-                    LOG.debug("no member link to {}", wanted.name(), failed);
-                    lost(attempt);
+            target = desiredTarget;
+            long attempt = ++latestAttempt;
+            if (desiredTarget != null) {
+                dialer.apply(desiredTarget).onComplete(socket -> onSocketOpened(socket, desiredTarget, attempt), error -> {
+                    LOG.debug("no member link to {}", desiredTarget.name(), error);
+                    onLinkLost(attempt);
                 });
             }
         }
         fence.advance();
     }
 
-    private void opened(MemberLinkSocket.Upgraded socket, Server leader, long attempt) {
-        if (attempt != attempts) {
+    private void onSocketOpened(MemberLinkSocket.Upgraded socket, Server leader, long attempt) {
+        if (attempt != latestAttempt) {
             socket.close().run();
             return;
         }
-        MemberLinkSocket opened = new MemberLinkSocket(
-                socket, context, leader.name(), leadership.links().asMember());
-        link = opened;
-        opened.greeted().onSuccess(_ -> {
-            contactNanos = System.nanoTime();
+        MemberLinkSocket openedLink = new MemberLinkSocket(
+                socket, context, leader.name(), leaderTracker.links().asMember());
+        link = openedLink;
+        openedLink.firstHeartbeat().onSuccess(_ -> {
+            lastContactNanos = System.nanoTime();
             cutOff = false;
-            opened.start();
-            leadership.linked(leader.name());
+            openedLink.start();
+            leaderTracker.markAcceptingWrites(leader.name());
         });
-        opened.ended().onSuccess(_ -> {
-            if (opened.hasPeerResigned()) {
-                leadership.resigned(leader.name());
+        openedLink.ended().onSuccess(_ -> {
+            if (openedLink.hasPeerResigned()) {
+                leaderTracker.markResigned(leader.name());
             }
-            lost(attempt);
+            onLinkLost(attempt);
         });
-        opened.heartbeat();
+        openedLink.sendHeartbeat();
     }
 
-    private void lost(long attempt) {
-        if (attempt == attempts) {
+    private void onLinkLost(long attempt) {
+        if (attempt == latestAttempt) {
             target = null;
             link = null;
         }

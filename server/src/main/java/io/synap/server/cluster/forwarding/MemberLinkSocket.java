@@ -19,12 +19,12 @@ import org.slf4j.LoggerFactory;
 /**
  * A {@link MemberLink} on a socket. Confined to its event loop, except for the methods of that interface.
  *
- * <p>A frame is an i32 length, a byte for the kind, and the message. Control frames are empty heartbeats. The member sends the first
- * one; the leader's first one says that it accepts writes. A control frame with a byte says that it has stopped to; the member
- * confirms that by closing the socket.
+ * <p>A frame consists of an i32 length, a kind byte and the message. An empty control frame is a heartbeat. The member
+ * sends the first heartbeat; the leader's first heartbeat signals that it accepts writes. A control frame with a
+ * one-byte body signals that the leader has stepped down, which the member confirms by closing the socket.
  */
 public final class MemberLinkSocket implements MemberLink {
-    /** The value of the header Upgrade in the request that opens a link. */
+    /** The value of the Upgrade header in the request that opens a link. */
     public static final String PROTOCOL = "synap-member-link";
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberLinkSocket.class);
@@ -43,13 +43,13 @@ public final class MemberLinkSocket implements MemberLink {
     private final String peer;
     private final MemberLinks.Side side;
     private final RecordParser parser = RecordParser.newFixed(Integer.BYTES);
-    private final Promise<Void> greeted = Promise.promise();
+    private final Promise<Void> firstHeartbeat = Promise.promise();
     private final Promise<Void> ended = Promise.promise();
-    private final long timer;
-    private boolean inFrame;
+    private final long heartbeatTimerId;
+    private boolean expectsBody;
     private boolean up;
     private boolean down;
-    private boolean resigned;
+    private boolean peerResigned;
     private int silentSeconds;
 
     // Guarded by this.
@@ -63,13 +63,13 @@ public final class MemberLinkSocket implements MemberLink {
         this.context = context;
         this.peer = peer;
         this.side = side;
-        this.timer = context.owner().setPeriodic(1_000, _ -> checkHeartbeat());
-        parser.handler(this::parsed);
-        socket.exceptionHandler(broken -> {
-            LOG.debug("the member link with {} has failed", peer, broken);
-            end();
+        this.heartbeatTimerId = context.owner().setPeriodic(1_000, _ -> checkHeartbeat());
+        parser.handler(this::onRecord);
+        socket.exceptionHandler(error -> {
+            LOG.debug("the member link with {} has failed", peer, error);
+            closeNow();
         });
-        socket.closeHandler(_ -> end());
+        socket.closeHandler(_ -> closeNow());
         socket.handler(bytes -> {
             silentSeconds = 0;
             parser.handle(bytes);
@@ -77,8 +77,8 @@ public final class MemberLinkSocket implements MemberLink {
     }
 
     /** Completes with the peer's first heartbeat. */
-    Future<Void> greeted() {
-        return greeted.future();
+    Future<Void> firstHeartbeat() {
+        return firstHeartbeat.future();
     }
 
     Future<Void> ended() {
@@ -89,63 +89,64 @@ public final class MemberLinkSocket implements MemberLink {
         return up;
     }
 
-    void heartbeat() {
+    void sendHeartbeat() {
         var _ = send(Kind.CONTROL, new byte[0]);
     }
 
-    /** Ends the link, because this node does not lead any more. */
+    /** Notifies the member that this node has stepped down, and takes the link down. */
     void resign() {
         var _ = send(Kind.CONTROL, new byte[1]);
         synchronized (this) {
             closed = true;
         }
         down = true;
-        side.down(this);
+        side.onClose(this);
     }
 
     boolean hasPeerResigned() {
-        return resigned;
+        return peerResigned;
     }
 
-    /** Gives the link to the handlers. */
+    /** Marks the link as up and notifies the handlers. */
     void start() {
         up = true;
-        side.up(this);
+        side.onOpen(this);
     }
 
     private void checkHeartbeat() {
         if (++silentSeconds > SILENT_SECONDS_MAX) {
             LOG.info("the member link with {} was silent for {} seconds", peer, SILENT_SECONDS_MAX);
-            end();
+            closeNow();
         } else if (up) {
-            heartbeat();
+            sendHeartbeat();
         }
     }
 
-    private void parsed(Buffer part) {
+    /** Handles the parser's output, which alternates between a length prefix and a frame body. */
+    private void onRecord(Buffer chunk) {
         if (down) {
             return;
         }
         try {
-            inFrame = !inFrame;
-            parser.fixedSizeMode(inFrame ? Objects.checkIndex(part.getInt(0), FRAME_BYTES_MAX) : Integer.BYTES);
-            if (!inFrame) {
-                dispatch(KINDS.get(part.getByte(0)), part);
+            expectsBody = !expectsBody;
+            parser.fixedSizeMode(expectsBody ? Objects.checkIndex(chunk.getInt(0), FRAME_BYTES_MAX) : Integer.BYTES);
+            if (!expectsBody) {
+                dispatch(KINDS.get(chunk.getByte(0)), chunk);
             }
-        } catch (RuntimeException fault) {
-            LOG.error("a message from {} has failed, so the member link is closed", peer, fault);
-            end();
+        } catch (RuntimeException e) {
+            LOG.error("cannot handle a message from {}; closing the member link", peer, e);
+            closeNow();
         }
     }
 
     private void dispatch(Kind kind, Buffer frame) {
         if (kind == Kind.CONTROL && frame.length() > 1) {
-            resigned = true;
-            end();
+            peerResigned = true;
+            closeNow();
         } else if (kind == Kind.CONTROL) {
-            greeted.tryComplete();
+            firstHeartbeat.tryComplete();
         } else {
-            side.received(this, kind, ByteBuffer.wrap(frame.getBytes(1, frame.length())));
+            side.onMessage(this, kind, ByteBuffer.wrap(frame.getBytes(1, frame.length())));
         }
     }
 
@@ -158,7 +159,7 @@ public final class MemberLinkSocket implements MemberLink {
     @SuppressWarnings("EnumOrdinal") // Kinds are only appended.
     public synchronized boolean send(Kind kind, byte[] message) {
         if (!closed && queuedBytes > QUEUED_BYTES_MAX) {
-            LOG.warn("{} does not read its member link, which is closed", peer);
+            LOG.warn("closing the member link with {}: its send queue is full", peer);
             close();
         }
         if (closed) {
@@ -182,15 +183,15 @@ public final class MemberLinkSocket implements MemberLink {
         if (frames != null) {
             int bytes = frames.length();
             socket.write(frames).onComplete(_ -> {
-                if (written(bytes)) {
-                    side.drained(this);
+                if (onWritten(bytes)) {
+                    side.onDrained(this);
                 }
             });
         }
     }
 
-    /** Returns whether the link has become writable. */
-    private synchronized boolean written(int bytes) {
+    /** Accounts for a completed write, and returns whether the link has become writable. */
+    private synchronized boolean onWritten(int bytes) {
         boolean wasWritable = isWritable();
         queuedBytes -= bytes;
         return !wasWritable && isWritable();
@@ -204,19 +205,20 @@ public final class MemberLinkSocket implements MemberLink {
     @Override
     public synchronized void close() {
         closed = true;
-        context.runOnContext(_ -> end());
+        context.runOnContext(_ -> closeNow());
     }
 
-    void end() {
+    /** Closes the socket and notifies the handlers. Idempotent; must run on the event loop. */
+    void closeNow() {
         synchronized (this) {
             closed = true;
         }
         down = true;
         if (ended.tryComplete()) {
             flush();
-            context.owner().cancelTimer(timer);
+            context.owner().cancelTimer(heartbeatTimerId);
             close.run();
-            side.down(this);
+            side.onClose(this);
         }
     }
 }

@@ -16,21 +16,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member's side of a fence, which is Raft's ReadIndex with shard sequences. Confined to the event loop of the link, except for
- * {@link #pass}.
+ * The member's side of a read fence: it asks the leader for its shard sequences, and waits until this node has applied
+ * them. This is Raft's ReadIndex (Ongaro, "Consensus: Bridging Theory and Practice", section 6.4). Confined to the
+ * link's event loop, except for {@link #request}.
  *
- * <p>One request is in flight at a time. Callers share the next one, never one that was sent: its response can be older than their call.
+ * <p>One request is in flight at a time. Callers share the next request, never one that was already sent, because its
+ * response could predate their call.
  */
 final class ReadFence implements MemberLink.Handler {
-    private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
 
     private static final long POLL_NANOS_MIN = TimeUnit.MICROSECONDS.toNanos(200);
     private static final long POLL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private record Waiters(CompletableFuture<Long> passed, long sinceNanos) {
+    private record WaiterBatch(CompletableFuture<Long> future, long sinceNanos) {
         boolean failIfOverdue() {
             return System.nanoTime() - sinceNanos > WAIT_NANOS_MAX
-                    && passed.completeExceptionally(new SynapException(ErrorCode.NO_LEADER));
+                    && future.completeExceptionally(new SynapException(ErrorCode.NO_LEADER));
         }
     }
 
@@ -38,10 +40,10 @@ final class ReadFence implements MemberLink.Handler {
     private final ScheduledExecutorService loop;
 
     /** The callers since the last {@link #advance}. Guarded by this. */
-    private @Nullable Waiters arrived;
+    private @Nullable WaiterBatch openBatch;
 
-    private final List<Waiters> unsent = new ArrayList<>();
-    private final List<Waiters> sent = new ArrayList<>();
+    private final List<WaiterBatch> unsent = new ArrayList<>();
+    private final List<WaiterBatch> sent = new ArrayList<>();
     private @Nullable MemberLink link;
     private boolean inFlight;
 
@@ -51,28 +53,28 @@ final class ReadFence implements MemberLink.Handler {
     }
 
     /** See {@link MemberLinks#fence}. */
-    synchronized CompletableFuture<Long> pass() {
-        Waiters waiters = arrived;
+    synchronized CompletableFuture<Long> request() {
+        WaiterBatch waiters = openBatch;
         if (waiters == null) {
-            waiters = new Waiters(new CompletableFuture<>(), System.nanoTime());
-            arrived = waiters;
+            waiters = new WaiterBatch(new CompletableFuture<>(), System.nanoTime());
+            openBatch = waiters;
             loop.execute(this::advance);
         }
-        return waiters.passed.copy();
+        return waiters.future.copy();
     }
 
     /** Sends the next request if it can, and checks the deadlines. */
     void advance() {
         synchronized (this) {
-            if (arrived != null) {
-                unsent.add(arrived);
-                arrived = null;
+            if (openBatch != null) {
+                unsent.add(openBatch);
+                openBatch = null;
             }
         }
-        unsent.removeIf(Waiters::failIfOverdue);
-        sent.removeIf(Waiters::failIfOverdue);
-        if (!node.isBehindLeader()) {
-            unsent.forEach(each -> each.passed.complete(node.time().now()));
+        unsent.removeIf(WaiterBatch::failIfOverdue);
+        sent.removeIf(WaiterBatch::failIfOverdue);
+        if (!node.isNonLeaderMember()) {
+            unsent.forEach(batch -> batch.future.complete(node.time().now()));
             unsent.clear();
         } else if (link != null && !inFlight && !unsent.isEmpty()) {
             sent.addAll(unsent);
@@ -82,37 +84,40 @@ final class ReadFence implements MemberLink.Handler {
     }
 
     @Override
-    public void up(MemberLink opened) {
-        link = opened;
+    public void onOpen(MemberLink openedLink) {
+        link = openedLink;
         advance();
     }
 
     @Override
-    public void received(MemberLink from, ByteBuffer response) {
-        long time = response.getLong();
+    public void onMessage(MemberLink leaderLink, ByteBuffer response) {
+        long leaderTime = response.getLong();
         ShardSequenceVector sequences = ShardSequenceVector.of(_ -> response.getLong());
-        List<Waiters> answered = new ArrayList<>(sent);
+        List<WaiterBatch> batches = new ArrayList<>(sent);
         sent.clear();
         inFlight = false;
-        awaitApplied(answered, sequences, time, POLL_NANOS_MIN);
+        awaitApplied(batches, sequences, leaderTime, POLL_NANOS_MIN);
         advance();
     }
 
-    /** It polls, so that the thread that applies entries does no work for readers. */
-    private void awaitApplied(List<Waiters> waiters, ShardSequenceVector sequences, long time, long pauseNanos) {
-        waiters.removeIf(Waiters::failIfOverdue);
+    /**
+     * Completes the waiters once this node has applied the leader's sequences. It polls, so that the apply thread does
+     * no work for readers.
+     */
+    private void awaitApplied(List<WaiterBatch> waiters, ShardSequenceVector sequences, long leaderTime, long pauseNanos) {
+        waiters.removeIf(WaiterBatch::failIfOverdue);
         if (node.role() != ReplicationRole.LOADING
                 && sequences.isWithin(node.sequences())
                 && node.records().areListenersCurrent()) {
-            waiters.forEach(each -> each.passed.complete(time));
+            waiters.forEach(batch -> batch.future.complete(leaderTime));
         } else if (!waiters.isEmpty()) {
-            long next = Math.min(POLL_NANOS_MAX, pauseNanos * 5 / 4);
-            var _ = loop.schedule(() -> awaitApplied(waiters, sequences, time, next), pauseNanos, TimeUnit.NANOSECONDS);
+            long nextPauseNanos = Math.min(POLL_NANOS_MAX, pauseNanos * 5 / 4);
+            var _ = loop.schedule(() -> awaitApplied(waiters, sequences, leaderTime, nextPauseNanos), pauseNanos, TimeUnit.NANOSECONDS);
         }
     }
 
     @Override
-    public void down(MemberLink closed) {
+    public void onClose(MemberLink closedLink) {
         link = null;
         inFlight = false;
         unsent.addAll(sent);

@@ -13,49 +13,49 @@ import io.vertx.core.net.NetSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the bytes of a client's connection to another server, and what that server answers. Confined to the event
- * loop that both connections have. A side that reads slowly slows down the other one. The connections close together.
+ * Relays bytes in both directions between a client and another server. A slow reader on one side applies backpressure
+ * to the other, and both connections close together. Confined to the event loop that both connections share.
  */
 public final class TcpTunnel extends HalfCloseHandler {
     private final NetSocket server;
     private @Nullable ChannelHandlerContext client;
-    private Runnable whenOver = () -> {};
+    private Runnable closeAction = () -> {};
 
-    /** @param server is paused, and belongs to this object from here on */
+    /** Takes ownership of the server socket, which must be paused. */
     public TcpTunnel(NetSocket server) {
         this.server = server;
     }
 
     /**
-     * Starts to forward bytes.
+     * Starts relaying bytes.
      *
-     * @param context of this handler, in the pipeline of the client
-     * @param hasEnded whether the client sends nothing more
+     * @param context this handler's context in the client's pipeline
+     * @param isInputEnded whether the client has already half-closed its connection
      */
-    public void begin(ChannelHandlerContext context, boolean hasEnded) {
+    public void start(ChannelHandlerContext context, boolean isInputEnded) {
         client = context;
-        server.handler(bytes -> answer(context, bytes));
-        // The close is reported earlier, while a paused socket still holds bytes.
+        server.handler(bytes -> writeToClient(context, bytes));
+        // Use the end handler: the close handler fires earlier, while a paused socket still buffers bytes.
         server.endHandler(ended -> {
-            // What was written before is sent first.
+            // Flush the pending writes before closing.
             var _ = context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         });
         server.exceptionHandler(failed -> close());
         server.resume();
         context.channel().config().setAutoRead(true);
-        if (hasEnded) {
+        if (isInputEnded) {
             inputEnded();
         }
     }
 
-    /** Sets an action for the end of the client's connection. */
+    /** Sets the action that runs when the client's connection closes. */
     public void onEnd(Runnable action) {
-        whenOver = action;
+        closeAction = action;
     }
 
-    /** Sends bytes that the client has sent before. */
-    public void send(ByteBuf earlier) {
-        VertxInternals.write(server, earlier);
+    /** Sends client bytes to the server, such as those received before the tunnel started. */
+    public void send(ByteBuf bytes) {
+        VertxInternals.write(server, bytes);
     }
 
     @Override
@@ -69,10 +69,10 @@ public final class TcpTunnel extends HalfCloseHandler {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        // Each write to the server is flushed.
+        // Nothing to do: each write to the server is already flushed.
     }
 
-    private void answer(ChannelHandlerContext context, Buffer bytes) {
+    private void writeToClient(ChannelHandlerContext context, Buffer bytes) {
         var _ = context.writeAndFlush(VertxInternals.unwrap(bytes), context.voidPromise());
         if (!context.channel().isWritable()) {
             server.pause();
@@ -86,7 +86,10 @@ public final class TcpTunnel extends HalfCloseHandler {
         }
     }
 
-    /** The client still reads the responses, unless TLS ends both directions. */
+    /**
+     * Half-closes the server connection, so that the client can still read the responses. With TLS, both directions are
+     * closed.
+     */
     @Override
     protected void inputEnded() {
         ChannelHandlerContext toServer = VertxInternals.handlerContext(server);
@@ -102,7 +105,7 @@ public final class TcpTunnel extends HalfCloseHandler {
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         var _ = server.close();
-        whenOver.run();
+        closeAction.run();
         context.fireChannelInactive();
     }
 
@@ -113,9 +116,9 @@ public final class TcpTunnel extends HalfCloseHandler {
 
     /** Closes both connections, from any thread. */
     public void close() {
-        ChannelHandlerContext open = client;
-        if (open != null) {
-            var _ = open.close();
+        ChannelHandlerContext clientContext = client;
+        if (clientContext != null) {
+            var _ = clientContext.close();
         }
     }
 }

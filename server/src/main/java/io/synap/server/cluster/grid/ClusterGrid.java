@@ -48,13 +48,16 @@ public interface ClusterGrid {
         void close();
     }
 
-    /** Whether a grid is configured. It can still be starting, stopped or split. */
+    /** Whether a grid is configured. It may still be starting, stopped or partitioned. */
     boolean isEnabled();
 
-    /** The other nodes on this side of any split, sorted by address; empty while the grid does not run. */
+    /**
+     * Returns the other nodes on this side of any network partition, sorted by address; empty while the grid is not
+     * running.
+     */
     List<GridNode> others();
 
-    /** Calls the listener after a node has joined, restarted or left. Messages can have been lost then. */
+    /** Calls the listener after a node has joined, restarted or left. Messages may have been lost at such a change. */
     Registration onChange(Runnable listener);
 
     /**

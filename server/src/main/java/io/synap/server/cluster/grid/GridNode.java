@@ -1,10 +1,11 @@
 package io.synap.server.cluster.grid;
 
 /**
- * An entry of the grid's directory. It says that a process with the cluster's secret runs, not that it was admitted.
+ * An entry in the grid's directory. It proves that a process with the cluster's secret is running, not that the node
+ * was admitted to the cluster.
  *
- * @param name its {@code cluster.node}, which is unique within a shard group
- * @param group its {@code grid.group}
- * @param address its Raft address, {@code host:port}, which is unique within the cluster
+ * @param name the node's {@code cluster.node}, which is unique within a shard group
+ * @param group the node's {@code grid.group}
+ * @param address the node's Raft address, {@code host:port}, which is unique within the cluster
  */
 public record GridNode(String name, String group, String address) {}

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /** Resolves and probes the addresses in {@code grid.seeds}. No state; its methods block. */
 public final class GridSeeds {
-    private static final int PROBE_MILLIS = 1_000;
+    private static final int PROBE_TIMEOUT_MILLIS = 1_000;
     private static final int PROBES_MAX = 8;
 
     private GridSeeds() {}
@@ -22,18 +22,18 @@ public final class GridSeeds {
         int colon = seed.lastIndexOf(':');
         int port = Integer.parseInt(seed.substring(colon + 1));
         return Stream.of(InetAddress.getAllByName(seed.substring(0, colon)))
-                .map(each -> new InetSocketAddress(each, port))
+                .map(address -> new InetSocketAddress(address, port))
                 .toList();
     }
 
-    /** Says what to check when a node has found no other one. */
+    /** Returns troubleshooting advice for a node that has discovered no other node. */
     public static String diagnose(GridConfig config) {
-        String name = "grid.cluster (" + config.cluster() + ")";
+        String clusterSetting = "grid.cluster (" + config.cluster() + ")";
         if (config.kubernetesService().isPresent()) {
-            return "check grid.kubernetes_service, the permission to list its endpointslices, grid.port and " + name;
+            return "check grid.kubernetes_service, the permission to list its endpointslices, grid.port and " + clusterSetting;
         }
         if (config.multicast().isPresent()) {
-            return "check that the network forwards grid.multicast, and " + name;
+            return "check that the network forwards grid.multicast, and " + clusterSetting;
         }
         List<String> findings = new ArrayList<>();
         for (String seed : config.seeds().stream().limit(PROBES_MAX).toList()) {
@@ -43,11 +43,11 @@ public final class GridSeeds {
                 if (others.isEmpty()) {
                     findings.add(seed + " is this node");
                 } else if (others.stream().limit(PROBES_MAX).anyMatch(GridSeeds::isOpen)) {
-                    findings.add(seed + " is open, but is no grid.port of a node with this " + name);
+                    findings.add(seed + " is open, but is no grid.port of a node with this " + clusterSetting);
                 } else {
                     findings.add(seed + " accepts no connection");
                 }
-            } catch (UnknownHostException unknown) {
+            } catch (UnknownHostException e) {
                 findings.add(seed + " is not in DNS");
             }
         }
@@ -58,9 +58,9 @@ public final class GridSeeds {
 
     private static boolean isOpen(InetSocketAddress address) {
         try (Socket socket = new Socket()) {
-            socket.connect(address, PROBE_MILLIS);
+            socket.connect(address, PROBE_TIMEOUT_MILLIS);
             return true;
-        } catch (IOException closed) {
+        } catch (IOException e) {
             return false;
         }
     }

@@ -10,10 +10,18 @@ import java.util.Optional;
 
 /** Encodes directory entries and messages, with an HMAC whose key derives from the cluster's name and secret. Thread-safe. */
 final class GridSigner {
-    /** @param incarnation a random number of one start of the node */
+    /**
+     * A directory entry.
+     *
+     * @param incarnation a random number that identifies one start of the node
+     */
     record Entry(long incarnation, GridNode node) {}
 
-    /** @param sequence counts the messages of the incarnation, so that a replayed one is recognized */
+    /**
+     * A message on the bus.
+     *
+     * @param sequence numbers the messages of an incarnation, so that replays are detected
+     */
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     record Message(long incarnation, long sequence, String topic, byte[] body) {}
 
@@ -38,13 +46,13 @@ final class GridSigner {
         return Base64.getEncoder().encodeToString(sign(ENTRY, text.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Empty if the signature is wrong. */
-    Optional<Entry> entry(String encoded) {
+    /** Decodes a directory entry, or returns empty if its signature is invalid. */
+    Optional<Entry> decodeEntry(String encoded) {
         try {
             return verify(ENTRY, Base64.getDecoder().decode(encoded))
                     .map(bytes -> new String(bytes, StandardCharsets.UTF_8).split(" ", -1))
                     .map(parts -> new Entry(Long.parseLong(parts[0]), new GridNode(parts[1], parts[2], parts[3])));
-        } catch (IllegalArgumentException notBase64) {
+        } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
     }
@@ -65,8 +73,8 @@ final class GridSigner {
                         .array());
     }
 
-    /** Empty if the signature is wrong. */
-    Optional<Message> message(byte[] encoded) {
+    /** Decodes a message, or returns empty if its signature is invalid. */
+    Optional<Message> decodeMessage(byte[] encoded) {
         return verify(MESSAGE, encoded).map(ByteBuffer::wrap).map(bytes -> {
             long incarnation = bytes.getLong();
             long sequence = bytes.getLong();

@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.util.Collection;
 
 /**
- * Membership and broadcast without authentication, below a {@link SignedGrid}. One thread starts, repairs and closes it, and
- * blocks; the other methods are thread-safe.
+ * Unauthenticated membership and broadcast, underneath a {@link SignedGrid}. A single thread calls the blocking methods
+ * {@code start}, {@code repair} and {@code close}; the other methods are thread-safe.
  */
 public interface GridTransport {
-    /** Receives what anybody on the network can have sent. */
+    /** Receives untrusted input: anyone on the network may have sent it. */
     interface Listener {
-        /** The directory entries of all present members. */
+        /** Reports the directory entries of all current members. */
         void onMembers(Collection<String> entries);
 
-        /** A message of any member, also of this one. */
+        /** Delivers a message from any member, including the local one. */
         void onMessage(byte[] message);
     }
 
@@ -24,10 +24,10 @@ public interface GridTransport {
      */
     void start(String entry, Listener listener) throws IOException;
 
-    /** Whether it has started and has not stopped since. */
+    /** Whether the transport has started and has not stopped since. */
     boolean isRunning();
 
-    /** Restores what a split or a merge has lost. It is called periodically. */
+    /** Restores state that was lost in a network partition or the merge after it. Called periodically. */
     default void repair() {}
 
     /** Sends a message to all members, in the order of the calls; does not block. Returns false if it was dropped. */

@@ -33,9 +33,9 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     /**
      * The state and the counters of the grid.
      *
-     * @param failure why it does not run; empty if it runs or still starts
-     * @param nodes the nodes in the directory, with this one
-     * @param foreignNodes the members of the grid whose entry has a wrong signature
+     * @param failure why the grid is not running; empty if it is running or still starting
+     * @param nodes the nodes in the directory, including this node
+     * @param foreignNodes the grid members whose entry has an invalid signature
      * @param dropped the messages that were not sent
      * @param rejected the messages that were unsigned, replayed or from an unknown node
      */
@@ -58,10 +58,10 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private static final long RETRY_MILLIS = 250;
     private static final long RETRY_MILLIS_MAX = 15_000;
     private static final int INCARNATIONS_MAX = 4096;
-    private static final int QUIET_FAILURES = 3;
+    private static final int FAILURES_BEFORE_WARNING = 3;
 
-    /** A grid that takes longer to leave does so in the background. */
-    private static final long CLOSE_MILLIS_MAX = 1_000;
+    /** How long {@link #close} waits. After that, the node finishes leaving the grid in the background. */
+    private static final long CLOSE_TIMEOUT_MILLIS = 1_000;
 
     private final GridTransport transport;
     private final GridSigner signer;
@@ -73,14 +73,17 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private final LongAdder received = new LongAdder();
     private final LongAdder dropped = new LongAdder();
     private final LongAdder rejected = new LongAdder();
-    private final Object sending = new Object();
+    private final Object sendLock = new Object();
     private final Thread supervisor =
             Thread.ofPlatform().name("synap-grid").daemon().unstarted(this::supervise);
 
-    /** By incarnation, also of nodes that have left: they return after a split. Guarded by this. */
+    /**
+     * The last sequence received from each incarnation. Nodes that have left are kept, because they return after a
+     * partition. Guarded by this.
+     */
     private final SequencedMap<Long, AtomicLong> lastSequences = new LinkedHashMap<>();
 
-    /** By incarnation; replaced under the lock of this. */
+    /** The other nodes, keyed by incarnation. The map is replaced while holding this object's lock. */
     private volatile Map<Long, Peer> peers = Map.of();
 
     private volatile List<GridNode> others = List.of();
@@ -89,11 +92,11 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private volatile String failure = "";
     private volatile BooleanSupplier isSuspended = () -> false;
 
-    /** Guarded by {@link #sending}. */
+    /** The sequence of the last published message. Guarded by {@link #sendLock}. */
     private long sequence;
 
     /** Confined to the supervisor. */
-    private int failures;
+    private int consecutiveFailures;
 
     public SignedGrid(String cluster, ReplicationSecret secret, GridNode self, GridTransport transport) {
         this.transport = transport;
@@ -101,12 +104,15 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
         this.self = new Entry(new SecureRandom().nextLong(), self);
     }
 
-    /** Returns at once. */
+    /** Starts the grid in the background. */
     public void start() {
         supervisor.start();
     }
 
-    /** While this condition holds, the node publishes nothing, and stays out of the grid from its next maintenance on. */
+    /**
+     * Sets the suspension condition. While it holds, the node publishes nothing, and leaves the grid at the next
+     * maintenance run.
+     */
     public void suspendWhile(BooleanSupplier condition) {
         isSuspended = condition;
     }
@@ -117,14 +123,14 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
             do {
                 pauseMillis = maintainTransport();
             } while (!closed.await(pauseMillis, TimeUnit.MILLISECONDS));
-        } catch (InterruptedException interrupted) {
-            LOG.debug("the grid is interrupted", interrupted);
+        } catch (InterruptedException e) {
+            LOG.debug("the grid is interrupted", e);
         } finally {
             transport.close();
         }
     }
 
-    /** Returns the milliseconds until the next call. */
+    /** Starts, repairs or suspends the transport, and returns the milliseconds until the next call. */
     private long maintainTransport() {
         try {
             if (isSuspended.getAsBoolean()) {
@@ -136,16 +142,16 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
                 startTransport();
             }
             failure = "";
-            failures = 0;
+            consecutiveFailures = 0;
             return REPAIR_MILLIS;
-        } catch (IOException | RuntimeException | LinkageError failed) {
-            failure = failed instanceof IOException ? String.valueOf(failed.getMessage()) : failed.toString();
-            LOG.debug("the grid has failed", failed);
+        } catch (IOException | RuntimeException | LinkageError e) {
+            failure = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
+            LOG.debug("the grid has failed", e);
             // After a restart within the process, the former grid can hold the ports for a moment.
-            if (++failures == QUIET_FAILURES + 1) {
-                LOG.warn("the grid does not run, and is started again and again: {}", failure);
+            if (++consecutiveFailures == FAILURES_BEFORE_WARNING + 1) {
+                LOG.warn("the grid is not running; retrying with backoff: {}", failure);
             }
-            return Math.min(RETRY_MILLIS_MAX, RETRY_MILLIS << Math.min(failures, Byte.SIZE));
+            return Math.min(RETRY_MILLIS_MAX, RETRY_MILLIS << Math.min(consecutiveFailures, Byte.SIZE));
         }
     }
 
@@ -166,25 +172,25 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
 
     private synchronized void updateDirectory(Collection<String> entries) {
         List<Entry> signed =
-                entries.stream().map(signer::entry).flatMap(Optional::stream).toList();
+                entries.stream().map(signer::decodeEntry).flatMap(Optional::stream).toList();
         int foreign = entries.size() - signed.size();
         if (foreign > foreignNodes) {
             LOG.warn("nodes of the grid that are ignored, because they have another replication secret: {}", foreign);
         }
         foreignNodes = foreign;
-        Map<Long, Peer> next = new HashMap<>();
-        for (Entry each : signed) {
-            AtomicLong last = Objects.requireNonNullElseGet(lastSequences.get(each.incarnation()), AtomicLong::new);
-            lastSequences.putLast(each.incarnation(), last);
-            next.put(each.incarnation(), new Peer(each.node(), last));
+        Map<Long, Peer> nextPeers = new HashMap<>();
+        for (Entry entry : signed) {
+            AtomicLong lastSequence = Objects.requireNonNullElseGet(lastSequences.get(entry.incarnation()), AtomicLong::new);
+            lastSequences.putLast(entry.incarnation(), lastSequence);
+            nextPeers.put(entry.incarnation(), new Peer(entry.node(), lastSequence));
         }
         while (lastSequences.size() > INCARNATIONS_MAX) {
             lastSequences.pollFirstEntry();
         }
-        boolean hasSelf = next.remove(self.incarnation()) != null;
-        if (!next.keySet().equals(peers.keySet())) {
-            peers = next;
-            others = next.values().stream()
+        boolean hasSelf = nextPeers.remove(self.incarnation()) != null;
+        if (!nextPeers.keySet().equals(peers.keySet())) {
+            peers = nextPeers;
+            others = nextPeers.values().stream()
                     .map(Peer::node)
                     .distinct()
                     .sorted(Comparator.comparing(GridNode::address))
@@ -196,7 +202,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     }
 
     private void receive(byte[] encoded) {
-        Message message = signer.message(encoded).orElse(null);
+        Message message = signer.decodeMessage(encoded).orElse(null);
         if (message != null && message.incarnation() == self.incarnation()) {
             return;
         }
@@ -208,9 +214,9 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
             return;
         }
         received.increment();
-        for (Subscription each : subscriptions) {
-            if (each.topic().equals(message.topic())) {
-                notifyListener(() -> each.listener().accept(sender.node(), message.body()));
+        for (Subscription subscription : subscriptions) {
+            if (subscription.topic().equals(message.topic())) {
+                notifyListener(() -> subscription.listener().accept(sender.node(), message.body()));
             }
         }
     }
@@ -218,8 +224,8 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     private static void notifyListener(Runnable call) {
         try {
             call.run();
-        } catch (RuntimeException failed) {
-            LOG.warn("a listener of the grid has failed", failed);
+        } catch (RuntimeException e) {
+            LOG.warn("a listener of the grid has failed", e);
         }
     }
 
@@ -242,7 +248,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     @Override
     public boolean publish(String topic, byte[] body) {
         boolean accepted;
-        synchronized (sending) {
+        synchronized (sendLock) {
             accepted = !isSuspended.getAsBoolean()
                     && transport.publish(signer.encode(new Message(self.incarnation(), ++sequence, topic, body)));
         }
@@ -262,7 +268,7 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
         return self.node();
     }
 
-    /** The directory, with this node; empty until the transport has reported its members. */
+    /** Returns all nodes, including this node; empty until the transport has reported its members. */
     public List<GridNode> nodes() {
         return listsSelf ? Stream.concat(Stream.of(self()), others.stream()).toList() : List.of();
     }
@@ -284,8 +290,8 @@ public final class SignedGrid implements ClusterGrid, AutoCloseable {
     public void close() {
         closed.countDown();
         try {
-            supervisor.join(CLOSE_MILLIS_MAX);
-        } catch (InterruptedException hurried) {
+            supervisor.join(CLOSE_TIMEOUT_MILLIS);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

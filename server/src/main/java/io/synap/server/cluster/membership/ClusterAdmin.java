@@ -27,23 +27,23 @@ import org.slf4j.LoggerFactory;
 
 /** The admin operations of a cluster: status, drain and membership changes. Thread-safe; its methods never block. */
 public final class ClusterAdmin {
-    private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterAdmin.class);
 
-    private final RaftGroupClient group;
+    private final RaftGroupClient raftClient;
     private final String self;
-    private final ShardGroupAdmin groups;
-    private final RebalanceClient rebalances;
-    private final ShardLeaderClientFactory clients;
+    private final ShardGroupAdmin groupAdmin;
+    private final RebalanceClient rebalanceClient;
+    private final ShardLeaderClientFactory clientFactory;
 
     /** @param self the name of this member */
-    public ClusterAdmin(RaftGroupClient group, String self, DataNode node) {
-        this.clients = new ShardLeaderClientFactory(node, group);
-        this.groups = new ShardGroupAdmin(clients);
-        this.rebalances = new RebalanceClient(clients);
-        this.group = group;
+    public ClusterAdmin(RaftGroupClient raftClient, String self, DataNode node) {
+        this.clientFactory = new ShardLeaderClientFactory(node, raftClient);
+        this.groupAdmin = new ShardGroupAdmin(clientFactory);
+        this.rebalanceClient = new RebalanceClient(clientFactory);
+        this.raftClient = raftClient;
         this.self = self;
     }
 
@@ -54,26 +54,29 @@ public final class ClusterAdmin {
 
     /** The number of this member's shard group. */
     public int groupNumber() {
-        return clients.node().groups().self();
+        return clientFactory.node().groups().ownGroup();
     }
 
-    /** The HTTP addresses of the members of this shard group. One that is down is assumed to have the port of this member. */
+    /**
+     * Returns the HTTP addresses of this shard group's members. A member that is down is assumed to use the same port
+     * as this member.
+     */
     public List<String> httpAddresses() {
         Map<String, Integer> ports = new HashMap<>();
-        Objects.requireNonNull(clients.node().leadership())
+        Objects.requireNonNull(clientFactory.node().leadership())
                 .servers()
-                .forEach(each -> ports.put(each.name(), each.ports().http()));
-        return group.others("").stream()
-                .map(each -> each.host() + ":" + ports.getOrDefault(each.name(), ports.getOrDefault(self, 0)))
+                .forEach(server -> ports.put(server.name(), server.ports().http()));
+        return raftClient.otherMembers("").stream()
+                .map(member -> member.host() + ":" + ports.getOrDefault(member.name(), ports.getOrDefault(self, 0)))
                 .distinct()
                 .toList();
     }
 
     /**
-     * A shard group at one moment.
+     * A snapshot of a shard group's state.
      *
-     * @param capabilities those of the members and spares that responded, by name
-     * @param responses those of the members, by name
+     * @param capabilities the capabilities of the members and spares that responded, by name
+     * @param responses the status of each member that responded, by name
      */
     public record Overview(
             ClusterStatus status, Map<String, MemberCapabilities> capabilities, Map<String, MemberStatus> responses) {
@@ -88,62 +91,66 @@ public final class ClusterAdmin {
         /** The limits of a member that differ from those of the leader. */
         public List<String> differences(String member) {
             MemberCapabilities leader = capabilities.get(status.leader());
-            MemberCapabilities its = capabilities.get(member);
-            return leader == null || its == null ? List.of() : its.differences(leader);
+            MemberCapabilities memberCapabilities = capabilities.get(member);
+            return leader == null || memberCapabilities == null ? List.of() : memberCapabilities.differences(leader);
         }
     }
 
-    /** Asks all members of a shard group; fails with CLUSTER_REFUSED if none answers, INVALID_ARGUMENT if there is no such group. */
-    public CompletionStage<Overview> status(int number) {
+    /**
+     * Queries all members of a shard group. Fails with CLUSTER_REFUSED if none responds, or with INVALID_ARGUMENT if
+     * there is no such group.
+     */
+    public CompletionStage<Overview> status(int groupNumber) {
         return runAsync(() -> {
-            RaftGroupClient asked = clients.discover(number);
-            ClusterStatus status = asked.status();
+            RaftGroupClient groupClient = clientFactory.discover(groupNumber);
+            ClusterStatus status = groupClient.status();
             List<String> reachable = status.members().stream()
                     .filter(ClusterStatus.MemberProgress::reachable)
-                    .map(each -> each.member().name())
+                    .map(progress -> progress.member().name())
                     .toList();
-            Map<String, MemberStatus> responses = MemberCapabilitiesCache.fetchStatuses(asked, reachable);
-            Map<String, MemberCapabilities> setups = new HashMap<>();
-            responses.forEach((name, response) -> setups.put(name, response.capabilities()));
-            List<SpareNodeStatus> spares = spares(asked, status);
-            spares.forEach(each -> setups.put(each.member().name(), each.capabilities()));
-            return new Overview(status.with(spares), setups, responses);
+            Map<String, MemberStatus> responses = MemberCapabilitiesCache.fetchStatuses(groupClient, reachable);
+            Map<String, MemberCapabilities> capabilities = new HashMap<>();
+            responses.forEach((name, response) -> capabilities.put(name, response.capabilities()));
+            List<SpareNodeStatus> spares = fetchSpares(groupClient, status);
+            spares.forEach(spare -> capabilities.put(spare.member().name(), spare.capabilities()));
+            return new Overview(status.withSpares(spares), capabilities, responses);
         });
     }
 
-    /** Only the leader knows them. */
-    private static List<SpareNodeStatus> spares(RaftGroupClient group, ClusterStatus status) {
+    /** Fetches the spares from the leader, which alone tracks them. Returns none if the leader is unreachable. */
+    private static List<SpareNodeStatus> fetchSpares(RaftGroupClient groupClient, ClusterStatus status) {
         try {
             if (status.member(status.leader())
                     .filter(ClusterStatus.MemberProgress::reachable)
                     .isPresent()) {
-                return group.spares(status.leader()).stream()
-                        .filter(each -> status.member(each.member().name()).isEmpty())
+                return groupClient.spares(status.leader()).stream()
+                        .filter(spare -> status.member(spare.member().name()).isEmpty())
                         .toList();
             }
-        } catch (IOException unreachable) {
-            LOG.debug("{} does not answer", status.leader(), unreachable);
+        } catch (IOException e) {
+            LOG.debug("{} does not answer", status.leader(), e);
         }
         return List.of();
     }
 
     /**
-     * Transfers the leadership, if this member leads.
+     * Transfers the leadership away from {@code member} if it is the leader, and completes with whether a transfer took
+     * place.
      *
-     * @param member null for the leader, unless that is the successor
+     * @param member null for the current leader, unless that is already the successor
      * @param successor null for any voter
-     * @param client the connection that wants it; the others are closed
+     * @param clientId the requesting connection, which stays open if the transfer closes client connections
      * @throws SynapException INVALID_ARGUMENT if there is no such member or successor
      */
-    public CompletionStage<Boolean> drain(@Nullable String member, @Nullable String successor, long client) {
+    public CompletionStage<Boolean> drain(@Nullable String member, @Nullable String successor, long clientId) {
         if (Objects.equals(member, successor)) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT, "name the member to drain (node), another one to lead (to), or both");
         }
-        return change(() -> {
-            ClusterStatus status = group.status();
+        return runMembershipChange(() -> {
+            ClusterStatus status = raftClient.status();
             if (successor != null
-                    && status.voters().stream().noneMatch(each -> each.name().equals(successor))) {
+                    && status.voters().stream().noneMatch(voter -> voter.name().equals(successor))) {
                 throw new SynapException(ErrorCode.INVALID_ARGUMENT, successor + " is not a voter of the cluster");
             }
             if (member != null && status.member(member).isEmpty() && !isSpare(status, member)) {
@@ -156,13 +163,13 @@ public final class ClusterAdmin {
             if (leader.isEmpty()) {
                 throw new SynapException(ErrorCode.NO_LEADER);
             }
-            transfer(leader, successor, leader.equals(self) ? client : 0);
+            transfer(leader, successor, leader.equals(self) ? clientId : 0);
             return true;
         });
     }
 
-    private void transfer(String leader, @Nullable String successor, long client) throws IOException {
-        group.transferLeadership(leader, client, Objects.requireNonNullElse(successor, ""));
+    private void transfer(String leader, @Nullable String successor, long clientId) throws IOException {
+        raftClient.transferLeadership(leader, clientId, Objects.requireNonNullElse(successor, ""));
         String elected = awaitOtherLeader(leader).leader();
         if (successor != null && !elected.equals(successor)) {
             throw new IOException(elected + " has won the election instead of " + successor);
@@ -170,86 +177,87 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Removes a member. Another one leads first, if it is the leader.
+     * Removes a member. If it is the leader, the leadership is transferred first.
      *
-     * @param client the connection that wants it; the others are closed if this server has led
-     * @throws SynapException INVALID_ARGUMENT if there is no such member; CLUSTER_REFUSED if the others could not continue alone
+     * @param clientId the requesting connection, which stays open if the transfer closes client connections
+     * @throws SynapException INVALID_ARGUMENT if there is no such member; CLUSTER_REFUSED if the remaining members
+     *     would have no quorum
      */
-    public CompletionStage<Boolean> remove(String member, long client) {
-        return change(() -> {
-            ClusterStatus status = group.status();
+    public CompletionStage<Boolean> remove(String member, long clientId) {
+        return runMembershipChange(() -> {
+            ClusterStatus status = raftClient.status();
             ensureMember(status, member);
-            List<ClusterStatus.MemberProgress> rest = status.members().stream()
-                    .filter(each -> !each.member().name().equals(member))
+            List<ClusterStatus.MemberProgress> remaining = status.members().stream()
+                    .filter(progress -> !progress.member().name().equals(member))
                     .toList();
-            long reachable = rest.stream()
+            long reachable = remaining.stream()
                     .filter(ClusterStatus.MemberProgress::reachable)
                     .count();
-            if (reachable * 2 <= rest.size()) {
-                throw new IOException("without " + member + " the cluster would have " + rest.size()
+            if (reachable * 2 <= remaining.size()) {
+                throw new IOException("without " + member + " the cluster would have " + remaining.size()
                         + " members, of which " + reachable + " run; that is no majority");
             }
             if (status.leader().equals(member)) {
-                group.transferLeadership(member, member.equals(self) ? client : 0);
+                raftClient.transferLeadership(member, member.equals(self) ? clientId : 0);
                 status = awaitOtherLeader(member);
             }
-            group.remove(member, status);
+            raftClient.remove(member, status);
             return true;
         });
     }
 
     /** See {@link ShardGroupAdmin#list}. */
     public CompletionStage<List<ShardGroupAdmin.GroupOverview>> groups() {
-        return runAsync(groups::list);
+        return runAsync(groupAdmin::list);
     }
 
     /** See {@link ShardGroupAdmin#add}. */
     public CompletionStage<Integer> addGroup(String members) {
-        return runAsync(() -> groups.add(members));
+        return runAsync(() -> groupAdmin.add(members));
     }
 
     /** See {@link ShardGroupAdmin#remove}. */
-    public CompletionStage<Boolean> removeGroup(int number) {
-        return runAsync(() -> groups.remove(number));
+    public CompletionStage<Boolean> removeGroup(int groupNumber) {
+        return runAsync(() -> groupAdmin.remove(groupNumber));
     }
 
     /** See {@link ShardGroupAdmin#takeOver}. */
-    public CompletionStage<Integer> takeOver(int to, List<Integer> lost) {
-        return runAsync(() -> groups.takeOver(to, lost));
+    public CompletionStage<Integer> takeOver(int targetGroup, List<Integer> lostGroups) {
+        return runAsync(() -> groupAdmin.takeOver(targetGroup, lostGroups));
     }
 
     /** See {@link ShardGroupAdmin#stopWaiting}. */
-    public CompletionStage<Integer> stopWaiting(int restored, List<Integer> down) {
-        return runAsync(() -> groups.stopWaiting(restored, down));
+    public CompletionStage<Integer> stopWaiting(int restoredGroup, List<Integer> downGroups) {
+        return runAsync(() -> groupAdmin.stopWaiting(restoredGroup, downGroups));
     }
 
     /** See {@link ShardGroupAdmin#discard}. */
     public CompletionStage<Integer> discard(int group) {
-        return runAsync(() -> groups.discard(group));
+        return runAsync(() -> groupAdmin.discard(group));
     }
 
     /** See {@link ShardGroupAdmin#move}. */
-    public CompletionStage<Boolean> move(int shard, int to) {
-        return runAsync(() -> groups.move(shard, to));
+    public CompletionStage<Boolean> move(int shard, int targetGroup) {
+        return runAsync(() -> groupAdmin.move(shard, targetGroup));
     }
 
     /** See {@link RebalanceClient#start}. */
-    public CompletionStage<Rebalance> rebalance(List<Integer> without, boolean isDryRun) {
-        return runAsync(() -> rebalances.start(without, isDryRun));
+    public CompletionStage<Rebalance> rebalance(List<Integer> excludedGroups, boolean isDryRun) {
+        return runAsync(() -> rebalanceClient.start(excludedGroups, isDryRun));
     }
 
     /** See {@link RebalanceClient#status}. */
     public CompletionStage<Rebalance> rebalanceStatus() {
-        return runAsync(rebalances::status);
+        return runAsync(rebalanceClient::status);
     }
 
     /** See {@link RebalanceClient#cancel}. */
     public CompletionStage<Rebalance> cancelRebalance() {
-        return runAsync(rebalances::cancel);
+        return runAsync(rebalanceClient::cancel);
     }
 
     private boolean isSpare(ClusterStatus status, String name) {
-        return status.with(spares(group, status)).member(name).isPresent();
+        return status.withSpares(fetchSpares(raftClient, status)).member(name).isPresent();
     }
 
     private void ensureMember(ClusterStatus status, String name) {
@@ -262,35 +270,38 @@ public final class ClusterAdmin {
         }
     }
 
-    /** The status when another member leads. */
-    private ClusterStatus awaitOtherLeader(String former) throws IOException {
-        long deadline = System.nanoTime() + ELECTION_NANOS_MAX;
-        ClusterStatus status = group.status();
-        while (status.leader().isEmpty() || status.leader().equals(former)) {
+    /** Waits until a different member is the leader, and returns the cluster status. */
+    private ClusterStatus awaitOtherLeader(String formerLeader) throws IOException {
+        long deadline = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
+        ClusterStatus status = raftClient.status();
+        while (status.leader().isEmpty() || status.leader().equals(formerLeader)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException("no other member leads");
             }
             LockSupport.parkNanos(POLL_NANOS);
-            status = group.status();
+            status = raftClient.status();
         }
         return status;
     }
 
     @FunctionalInterface
-    private interface Work<T> {
+    private interface IoTask<T> {
         T run() throws IOException;
     }
 
-    /** A change that the leader does not answer is not refused: it can still happen. */
-    private static CompletionStage<Boolean> change(Work<Boolean> work) {
+    /**
+     * Like {@link #runAsync}, but fails with LEADER_LOST instead of CLUSTER_REFUSED if the leader does not respond,
+     * because the change may still be applied.
+     */
+    private static CompletionStage<Boolean> runMembershipChange(IoTask<Boolean> task) {
         return runAsync(() -> {
             try {
-                return work.run();
-            } catch (IOException failed) {
-                if (!RaftGroupClient.isOutcomeUnknown(failed)) {
-                    throw failed;
+                return task.run();
+            } catch (IOException e) {
+                if (!RaftGroupClient.isOutcomeUnknown(e)) {
+                    throw e;
                 }
-                LOG.warn("the leader has not answered a change of the cluster: {}", failed.getMessage());
+                LOG.warn("the leader did not respond to a membership change: {}", e.getMessage());
                 throw new SynapException(
                         ErrorCode.LEADER_LOST,
                         "the leader has not answered, and the change can still happen; './synap cluster status' shows"
@@ -299,18 +310,18 @@ public final class ClusterAdmin {
         });
     }
 
-    private static <T> CompletionStage<T> runAsync(Work<T> work) {
-        CompletableFuture<T> done = new CompletableFuture<>();
+    private static <T> CompletionStage<T> runAsync(IoTask<T> task) {
+        CompletableFuture<T> result = new CompletableFuture<>();
         Thread.ofVirtual().name("synap-cluster-admin").start(() -> {
             try {
-                done.complete(work.run());
-            } catch (IOException failed) {
-                done.completeExceptionally(
-                        new SynapException(ErrorCode.CLUSTER_REFUSED, String.valueOf(failed.getMessage())));
-            } catch (RuntimeException failed) {
-                done.completeExceptionally(failed);
+                result.complete(task.run());
+            } catch (IOException e) {
+                result.completeExceptionally(
+                        new SynapException(ErrorCode.CLUSTER_REFUSED, String.valueOf(e.getMessage())));
+            } catch (RuntimeException e) {
+                result.completeExceptionally(e);
             }
         });
-        return done;
+        return result;
     }
 }

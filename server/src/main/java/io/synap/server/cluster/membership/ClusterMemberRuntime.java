@@ -17,7 +17,7 @@ import io.synap.replication.raft.RaftNode;
 import io.synap.replication.raft.RoleListener;
 import io.synap.replication.replica.ClientPorts;
 import io.synap.replication.replica.ReplicationStorage;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.cluster.membership.LeadershipTransfer.Reason;
 import io.synap.server.cluster.membership.LeadershipTransfer.Request;
 import io.synap.server.cluster.replica.ReplicationPersistence;
@@ -50,21 +50,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Runs the Raft node, and applies its role changes to the data node. Thread-safe. */
+/**
+ * Runs this server as a Raft member: it owns the {@link RaftNode}, and applies Raft's role changes to the
+ * {@link DataNode}.
+ *
+ * <p>The class is thread-safe. Raft's callbacks queue their work on a single role change thread, so transitions run in
+ * order:
+ *
+ * <ul>
+ *   <li>A follower has the role {@code REPLICA}, and replays committed entries.
+ *   <li>An elected member waits for the former leader's read lease to expire, resolves the cluster time and the feature
+ *       level, and then becomes {@code PRIMARY}. A member whose data has diverged steps down instead.
+ *   <li>A {@link LeadershipTransfer} stops writes and commits all executed operations, so the leader can become a
+ *       follower without a reload.
+ *   <li>Any other step-down restarts the server within the process. A leader executes before it commits, so its memory
+ *       may hold uncommitted writes, and its data must be reloaded.
+ *   <li>A follower that is too far behind, or has diverged, restarts into a {@link MemberFullSync}.
+ * </ul>
+ *
+ * <p>A second thread checks twice a second whether the leader has gone silent. On the leader, it starts a transfer if
+ * the disk is slow or full, or if the data exceeds this member's memory limit. {@link #close} also attempts a transfer.
+ * A Raft failure stops the node.
+ */
 public final class ClusterMemberRuntime implements AutoCloseable {
     /**
      * The dependencies on the rest of the server.
      *
-     * @param capabilities its version and limits
-     * @param connections counts the open connections of its client ports
+     * @param capabilities supplies this server's version and limits
+     * @param connections counts the open connections on the client ports
      * @param replication serves full syncs to other members
-     * @param restart lets the server load its state again
+     * @param restart restarts the server within the process, which reloads its data
      */
     public record Dependencies(
             ClusterConfig config,
-            RaftGroupClient group,
+            RaftGroupClient raftClient,
             DataNode node,
-            ReplicationPersistence stored,
+            ReplicationPersistence persistence,
             ReplicatedLog log,
             Supplier<MemberCapabilities> capabilities,
             Supplier<ClientPorts> clientPorts,
@@ -77,24 +98,24 @@ public final class ClusterMemberRuntime implements AutoCloseable {
     private static final int BACKOFF_FACTOR_MAX = 20;
     private static final long LEADER_CHECK_MILLIS = 500;
 
-    private static final long STOP_MILLIS_MAX = 5_000;
-    private static final long SUCCESSOR_MILLIS_MAX = 2_000;
+    private static final long SHUTDOWN_TRANSFER_TIMEOUT_MILLIS = 5_000;
+    private static final long SUCCESSOR_TIMEOUT_MILLIS = 2_000;
     private static final long MEMORY_TRANSFER_PAUSE_SECONDS = 3;
 
     private final Dependencies dependencies;
     private final DataNode node;
     private final ReplicatedLog log;
-    private final FileRunStore runs;
-    private final LeaderTracker leadership;
-    /** One thread, so that the changes of the role keep their order. */
-    private final ExecutorService changes = Executors.newSingleThreadExecutor(
+    private final DiskHistoryFileStore historyFiles;
+    private final LeaderTracker leaderTracker;
+    /** A single thread, so that role changes are applied in order. */
+    private final ExecutorService roleChangeExecutor = Executors.newSingleThreadExecutor(
             Thread.ofVirtual().name("synap-membership").factory());
 
     private final DivergenceDetector divergenceDetector;
     private final MemberCapabilitiesCache capabilitiesCache;
     private final MemberStatusPoller poller;
     private final LeadershipTransfer transfer;
-    private final ShardGroupRpcServer groups;
+    private final ShardGroupRpcServer shardGroupRpcServer;
     private final LongAdder leaderChanges = new LongAdder();
 
     // Confined to the thread that checks the leader.
@@ -108,8 +129,8 @@ public final class ClusterMemberRuntime implements AutoCloseable {
 
     private volatile @Nullable RaftNode raftNode;
     private final CountDownLatch closing = new CountDownLatch(1);
-    /** The members that did not answer this leader for some time. */
-    private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
+    /** The followers that this leader has logged as unreachable. */
+    private final Set<String> unreachableMembers = ConcurrentHashMap.newKeySet();
     /** Ratis can elect this member before {@link #start} has set {@link #raftNode}. */
     private final CountDownLatch started = new CountDownLatch(1);
 
@@ -117,74 +138,81 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         this.dependencies = dependencies;
         this.node = dependencies.node();
         this.log = dependencies.log();
-        this.runs = source().runs();
-        this.leadership = Objects.requireNonNull(node.leadership());
+        this.historyFiles = storage().historyFiles();
+        this.leaderTracker = Objects.requireNonNull(node.leadership());
         this.divergenceDetector = new DivergenceDetector(
-                dependencies.group(), node, log, leadership, member -> change(() -> startFullSync(member, true)));
+                dependencies.raftClient(), node, log, leaderTracker, member -> submitRoleChange(() -> startFullSync(member, true)));
         this.capabilitiesCache =
-                new MemberCapabilitiesCache(dependencies.group(), leadership.self(), dependencies.capabilities());
-        this.poller = new MemberStatusPoller(dependencies.group(), node, capabilitiesCache);
+                new MemberCapabilitiesCache(dependencies.raftClient(), leaderTracker.self(), dependencies.capabilities());
+        this.poller = new MemberStatusPoller(dependencies.raftClient(), node, capabilitiesCache);
         this.transfer = new LeadershipTransfer(node, log, capabilitiesCache);
-        this.groups = new ShardGroupRpcServer(node, dependencies.group(), source().log());
+        this.shardGroupRpcServer = new ShardGroupRpcServer(node, dependencies.raftClient(), storage().log());
     }
 
-    /** Joins the others. */
+    /** Starts the Raft node and the background threads, and joins the cluster. */
     public void start() throws IOException {
-        String self = leadership.self();
-        // Before the cluster's own list of members replaces that of the configuration.
-        ClusterMember own = dependencies.group().member(self);
-        leadership.add(new LeaderTracker.Server(
-                self, own.host(), dependencies.clientPorts().get(), leadership.token()));
-        if (!AppliedIndex.isMember(source().directory())) {
-            poller.bootstrap();
+        String self = leaderTracker.self();
+        // Look this member up before Raft's member list replaces the configured one.
+        ClusterMember ownMember = dependencies.raftClient().member(self);
+        leaderTracker.add(new LeaderTracker.Server(
+                self, ownMember.host(), dependencies.clientPorts().get(), leaderTracker.token()));
+        if (!AppliedIndex.isMember(storage().directory())) {
+            poller.markBootstrapping();
         }
-        groups.start();
-        log.onStepDown(reason -> change(() -> stepDown(reason)));
+        shardGroupRpcServer.start();
+        log.onStepDown(reason -> submitRoleChange(() -> stepDown(reason)));
         raftNode = RaftNode.start(
-                dependencies.group(),
+                dependencies.raftClient(),
                 dependencies.config().node(),
                 dependencies.config().host(),
                 dependencies.config().keepData(),
-                MemberFullSync.promotion(dependencies.config(), source()),
-                source(),
+                MemberFullSync.promotion(dependencies.config(), storage()),
+                storage(),
                 log,
                 this::replay,
                 new RoleHandler(),
                 this::memberStatus);
         raftNode.enableEarlyElections(() -> node.featureLevel().allows(FeatureLevel.FORCED_ELECTIONS));
-        // The time of this member is the leader's once that has said where it is. It sends a check every second.
-        leadership.setStalenessSource(() -> leadership.leader() == null || divergenceDetector.hasDiverged()
+        // Staleness is the age of the last applied entry. Once the leader's address is known, this member's clock
+        // follows the leader's, and even an idle leader appends a digest every second.
+        leaderTracker.setStalenessSource(() -> leaderTracker.leader() == null || divergenceDetector.hasDiverged()
                 ? Long.MAX_VALUE
                 : node.time().now() - log.time());
-        groups.startPolling();
+        shardGroupRpcServer.startPolling();
         divergenceDetector.start();
         Thread.ofVirtual()
                 .name("synap-certificate-check")
-                .start(() -> dependencies.group().checkCertificate(own));
+                .start(() -> dependencies.raftClient().checkCertificate(ownMember));
         poller.start();
-        Thread.ofVirtual().name("synap-leader-check").start(this::checkLeader);
+        Thread.ofVirtual().name("synap-leader-check").start(this::monitorLeader);
         started.countDown();
     }
 
-    /** Sealed events leave the data's memory at once, so a slow disk must slow the follower down. */
+    /**
+     * Applies a committed record, with backpressure from history file writes. Sealed events leave data memory
+     * immediately, so a slow disk must slow the follower down.
+     */
     private void replay(WalRecordBuilder record) throws IOException {
-        runs.awaitReplayCapacity(() -> closing.getCount() == 0);
+        historyFiles.awaitReplayCapacity(() -> closing.getCount() == 0);
         node.replay(record);
     }
 
-    /** Ratis names each new leader, but does not report that the last one has become silent. */
-    private void checkLeader() {
+    /**
+     * Periodically checks the leader's health. Ratis reports each elected leader, but not that the current leader has
+     * gone silent.
+     */
+    private void monitorLeader() {
         try {
             while (!closing.await(LEADER_CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
-                ClusterStatus status = leadership.leader() == null ? null : status();
-                leadership.missesLeader(status != null && status.leader().isEmpty());
+                ClusterStatus status = leaderTracker.leader() == null ? null : status();
+                leaderTracker.setLeaderUnreachable(status != null && status.leader().isEmpty());
                 if (status != null) {
-                    status.members().forEach(this::noteReachable);
+                    status.members().forEach(this::logIfReachableAgain);
                     transferIfDiskIsBad(status);
                     transferIfOutOfMemory();
                 }
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -194,10 +222,10 @@ public final class ClusterMemberRuntime implements AutoCloseable {
             return;
         }
         boolean isSlow = !diskLatencies().fasterQuorum().isEmpty();
-        boolean isBelowReserve = !runs.hasDiskSpace() && node.history().needsDiskSpace();
+        boolean isBelowReserve = !historyFiles.hasDiskSpace() && node.history().needsDiskSpace();
         Reason reason = diskPolicy.nextAttempt(isSlow, log.capacity() != LogCapacity.ENOUGH, isBelowReserve);
         if (reason != null) {
-            diskTransfer = transferAsync(new Request(reason)).exceptionally(failed -> {
+            diskTransfer = transferAsync(new Request(reason)).exceptionally(error -> {
                 // All members of a cluster can stay below their reserve for a long time.
                 LOG.atLevel(reason == Reason.DISK_RESERVE ? Level.DEBUG : Level.WARN)
                         .log(
@@ -205,7 +233,7 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                                 name(),
                                 status.term(),
                                 reason.description(),
-                                failed.getMessage());
+                                error.getMessage());
                 return null;
             });
         }
@@ -215,40 +243,40 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         if (node.role() != ReplicationRole.PRIMARY || !node.budget().isEvictionSuspended()) {
             return;
         }
-        if (!isTooSmall()) {
+        if (!hasTooLittleMemory()) {
             LOG.info("memory.policy applies again");
             node.budget().suspendEviction(false);
         } else if (memoryTransfer.isDone()) {
             memoryTransfer = transferAsync(new Request(Reason.OUT_OF_MEMORY))
                     .exceptionallyAsync(
-                            failed -> {
-                                LOG.debug("this server still leads", failed);
+                            error -> {
+                                LOG.debug("this server still leads", error);
                                 return null;
                             },
                             CompletableFuture.delayedExecutor(MEMORY_TRANSFER_PAUSE_SECONDS, TimeUnit.SECONDS));
         }
     }
 
-    private void noteReachable(ClusterStatus.MemberProgress member) {
-        if (member.reachable() && unreachable.remove(member.member().name())) {
+    private void logIfReachableAgain(ClusterStatus.MemberProgress member) {
+        if (member.reachable() && unreachableMembers.remove(member.member().name())) {
             LOG.info("the member {} answers again", member.member().name());
         }
     }
 
-    /** This member's local view of the cluster; null before the bootstrap. */
+    /** Returns this member's local view of the cluster, or null before the bootstrap. */
     public @Nullable ClusterStatus status() {
-        RaftNode open = raftNode;
+        RaftNode currentRaftNode = raftNode;
         try {
-            return open == null ? null : open.status();
-        } catch (IOException notFounded) {
-            LOG.debug("this server does not belong to the cluster yet", notFounded);
+            return currentRaftNode == null ? null : currentRaftNode.status();
+        } catch (IOException e) {
+            LOG.debug("this server does not belong to the cluster yet", e);
             return null;
         }
     }
 
     /** The RPC server for the other shard groups. */
-    public ShardGroupRpcServer groups() {
-        return groups;
+    public ShardGroupRpcServer shardGroupRpcServer() {
+        return shardGroupRpcServer;
     }
 
     /** The name of this member. */
@@ -261,33 +289,33 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         return leaderChanges.sum();
     }
 
-    /** Only for a member that has a {@link #status}. */
+    /** Returns the members' flush latencies. Requires that {@link #status} is not null. */
     MemberDiskLatencies diskLatencies() {
         return Objects.requireNonNull(raftNode).diskLatencies();
     }
 
-    long transfers(Reason reason) {
+    long transferCount(Reason reason) {
         return transfer.count(reason);
     }
 
     long earlyElections() {
-        RaftNode open = raftNode;
-        return open == null ? 0 : open.earlyElections();
+        RaftNode currentRaftNode = raftNode;
+        return currentRaftNode == null ? 0 : currentRaftNode.earlyElections();
     }
 
-    /** The divergence reports to this leader, counted by member. */
+    /** Returns the number of divergence reports that this leader has received from each member. */
     public Map<String, Long> divergenceReports() {
         return divergenceDetector.reports();
     }
 
-    private ReplicationStorage source() {
-        return Objects.requireNonNull(dependencies.stored().source());
+    private ReplicationStorage storage() {
+        return Objects.requireNonNull(dependencies.persistence().storage());
     }
 
     private MemberStatus memberStatus(@Nullable AppliedIndex appliedIndex) {
         return new MemberStatus(
                 dependencies.clientPorts().get(),
-                leadership.token(),
+                leaderTracker.token(),
                 dependencies.replication().port(),
                 dependencies.replication().requiresToken(),
                 node.time().clusterTime(),
@@ -295,159 +323,167 @@ public final class ClusterMemberRuntime implements AutoCloseable {
                 log.sequences(),
                 dependencies.capabilities().get(),
                 OptionalLong.of(dependencies.connections().getAsLong()),
-                !runs.hasDiskSpace() || log.capacity() != LogCapacity.ENOUGH);
+                !historyFiles.hasDiskSpace() || log.capacity() != LogCapacity.ENOUGH);
     }
 
     @Override
     public void close() throws IOException {
         try {
-            boolean led = node.role() == ReplicationRole.PRIMARY;
-            transferAsync(new Request(Reason.SHUTDOWN)).get(STOP_MILLIS_MAX, TimeUnit.MILLISECONDS);
-            // Clients that lose this server ask the others for the leader at once, and only a few times.
-            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SUCCESSOR_MILLIS_MAX);
-            while (led && leadership.otherLeader() == null && System.nanoTime() - deadline < 0) {
-                var _ = closing.await(LeaderTracker.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            boolean wasLeader = node.role() == ReplicationRole.PRIMARY;
+            transferAsync(new Request(Reason.SHUTDOWN)).get(SHUTDOWN_TRANSFER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            // Wait until the successor is known: disconnected clients immediately ask the other members for the leader,
+            // and retry only a few times.
+            long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SUCCESSOR_TIMEOUT_MILLIS);
+            while (wasLeader && leaderTracker.otherLeader() == null && System.nanoTime() - deadline < 0) {
+                var _ = closing.await(LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS);
             }
-        } catch (ExecutionException | TimeoutException failed) {
-            LOG.info("the leadership transfer at shutdown has failed: {}", failed.getMessage());
-        } catch (InterruptedException hurried) {
+        } catch (ExecutionException | TimeoutException error) {
+            LOG.info("the leadership transfer at shutdown has failed: {}", error.getMessage());
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         closing.countDown();
         divergenceDetector.close();
         poller.close();
-        groups.close();
-        RaftNode open = raftNode;
-        if (open != null) {
-            open.close();
+        shardGroupRpcServer.close();
+        RaftNode currentRaftNode = raftNode;
+        if (currentRaftNode != null) {
+            currentRaftNode.close();
         }
-        changes.shutdownNow();
+        roleChangeExecutor.shutdownNow();
         log.close();
     }
 
-    /** Changes something after the earlier changes, unless the server stops. */
-    private void change(Runnable action) {
+    /** Queues an action on the role change thread. It is dropped if the server is stopping. */
+    private void submitRoleChange(Runnable action) {
         if (closing.getCount() > 0) {
-            changes.execute(action);
+            roleChangeExecutor.execute(action);
         }
     }
 
     private CompletableFuture<Void> transferAsync(Request request) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        change(() -> {
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        submitRoleChange(() -> {
             try {
-                RaftNode open = raftNode;
-                if (open != null && node.role() == ReplicationRole.PRIMARY) {
-                    transfer.run(open, request);
+                RaftNode currentRaftNode = raftNode;
+                if (currentRaftNode != null && node.role() == ReplicationRole.PRIMARY) {
+                    transfer.run(currentRaftNode, request);
                 }
-                done.complete(null);
-            } catch (IOException | RuntimeException failed) {
-                done.completeExceptionally(failed);
-            } catch (InterruptedException stopping) {
+                result.complete(null);
+            } catch (IOException | RuntimeException error) {
+                result.completeExceptionally(error);
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                done.completeExceptionally(stopping);
+                result.completeExceptionally(e);
             }
         });
-        return done;
+        return result;
     }
 
+    /** Makes the elected member accept writes, once the former leader's read lease has expired. */
     private void becomeLeader(long term) throws InterruptedException {
         started.await();
-        RaftNode open = Objects.requireNonNull(raftNode);
+        RaftNode currentRaftNode = Objects.requireNonNull(raftNode);
         // A member that has just stepped down can be elected again before it restarts.
         if (divergenceDetector.hasDiverged()) {
             stepDown(new IllegalStateException("its data differs from that of the former leader"));
         } else if (node.role() == ReplicationRole.REPLICA) {
-            if (closing.await(open.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
+            if (closing.await(currentRaftNode.formerLeaseNanos(term), TimeUnit.NANOSECONDS)) {
                 return;
             }
-            LOG.info("this server leads the cluster, in term {}", term);
-            log.becomeLeader(term, open);
-            leadership.sessionClient().leadsIn(term);
-            // Others can only join when something was committed.
+            LOG.info("this server leads the cluster, in term {} (member {}, group {})", term, name(), node.groups().ownGroup());
+            log.becomeLeader(term, currentRaftNode);
+            leaderTracker.sessionClient().setLeadingTerm(term);
+            // Force a commit, because other nodes can join only after an entry has been committed.
             var _ = log.readBarrier();
             node.setPrimaryAddress(null);
-            node.budget().suspendEviction(isTooSmall());
+            node.budget().suspendEviction(hasTooLittleMemory());
             if (node.budget().isEvictionSuspended()) {
                 LOG.warn("the data exceeds the memory.max of this server, so it refuses writes that need memory until a"
                         + " larger member takes over; raise memory.max, or delete data");
             }
             try {
                 poller.onElected();
-                groups.onElected(dependencies.config().keepData());
+                shardGroupRpcServer.onElected(dependencies.config().keepData());
                 int level = poller.levelAtElection();
                 node.featureLevel().confirm(level);
                 node.become(ReplicationRole.PRIMARY);
                 poller.raiseLevel(level);
-            } catch (IOException failed) {
-                log.stepDown(failed);
+            } catch (IOException error) {
+                log.stepDown(error);
             }
         }
     }
 
-    /** Whether this member has more data than its limit allows, and would evict what a larger member can hold. */
-    private boolean isTooSmall() {
+    /**
+     * Whether the data exceeds this member's memory limit, so that it would evict data that a member with more memory
+     * can hold.
+     */
+    private boolean hasTooLittleMemory() {
         return node.budget().freeBytes() < 0
                 && capabilitiesCache.isFromLargerMember(node.budget().usedBytes());
     }
 
     private void stepDown(Throwable reason) {
-        LOG.warn("this server steps down as the leader, and loads its data again: {}", reason.getMessage());
+        LOG.warn("this server steps down as the leader, and loads its data again: {} (member {}, group {}, term {})", reason.getMessage(), name(), node.groups().ownGroup(), log.term());
         if (node.role() == ReplicationRole.PRIMARY) {
             node.become(ReplicationRole.LOADING);
         }
-        leadership.links().reloading();
-        // Also if another member has taken over meanwhile: the log has failed, and applies nothing any more.
+        leaderTracker.links().markReloading();
+        // Restart even if another member has taken over meanwhile: the log has failed and applies no more entries.
         dependencies.restart().run();
     }
 
-    /** Tells clients where the leader is. It can take a moment until a new leader answers. */
-    private void publishLeader(String name) {
+    /**
+     * Fetches the leader's client ports and publishes its address. Retries with backoff, because a leader that was just
+     * elected may not respond yet.
+     */
+    private void publishLeaderAddress(String name) {
         try {
-            for (int attempt = 1; leadership.isLeader(name); attempt++) {
+            for (int attempt = 1; leaderTracker.isLeader(name); attempt++) {
                 try {
                     MemberStatus response = poller.syncWithLeader(name);
                     ClientPorts ports = response.clients();
-                    String host = dependencies.group().member(name).host();
-                    leadership.add(new LeaderTracker.Server(name, host, ports, response.token()));
+                    String host = dependencies.raftClient().member(name).host();
+                    leaderTracker.add(new LeaderTracker.Server(name, host, ports, response.token()));
                     node.setPrimaryAddress(
                             ports.resp() > 0 ? host + ":" + ports.resp() : "http://" + host + ":" + ports.http());
                     return;
-                } catch (IOException notYet) {
-                    LOG.debug("{} does not say where its clients connect", name, notYet);
+                } catch (IOException e) {
+                    LOG.debug("cannot fetch the client ports of {}", name, e);
                     if (closing.await(RETRY_MILLIS * Math.min(attempt, BACKOFF_FACTOR_MAX), TimeUnit.MILLISECONDS)) {
                         return;
                     }
                 }
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     /**
-     * Starts again as a replica of another member, see {@link MemberFullSync}.
+     * Restarts this server as a replica of another member; see {@link MemberFullSync}.
      *
-     * @param diverged whether the present data is wrong
+     * @param diverged whether the local data has diverged and must be quarantined
      */
     private void startFullSync(String member, boolean diverged) {
         try {
-            int port = dependencies.group().fetchStatus(member).replicationPort();
+            int port = dependencies.raftClient().fetchStatus(member).replicationPort();
             if (port == 0) {
                 throw new IOException("it accepts no replicas; replication.enabled and replication.port say why");
             }
-            String host = dependencies.group().member(member).host();
-            ReplicaOfState next = new ReplicaOfState(host + ":" + port, "", true, ShardSequenceVector.ZERO);
+            String host = dependencies.raftClient().member(member).host();
+            ReplicaOfState replicaState = new ReplicaOfState(host + ":" + port, "", true, ShardSequenceVector.ZERO);
             if (diverged) {
                 LOG.info("this server puts its data into a folder damaged-…, and copies that of {}", member);
-                FullSyncReceiver.quarantine(source().files(), source().directory(), next, node.clock());
+                FullSyncReceiver.quarantine(storage().files(), storage().directory(), replicaState, node.clock());
             } else {
                 LOG.info("this server is too far behind, and starts a full sync from {}", member);
-                dependencies.stored().change(next);
+                dependencies.persistence().storeReplicaOfState(replicaState);
             }
             dependencies.restart().run();
-        } catch (IOException | RuntimeException failed) {
-            LOG.warn("the data of {} cannot be copied: {}", member, failed.getMessage());
+        } catch (IOException | RuntimeException error) {
+            LOG.warn("the data of {} cannot be copied: {}", member, error.getMessage());
         }
     }
 
@@ -455,11 +491,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         @Override
         public void onLeaderReady(long term) {
             leaderChanges.increment();
-            leadership.leader(leadership.self());
-            change(() -> {
+            leaderTracker.setLeader(leaderTracker.self());
+            submitRoleChange(() -> {
                 try {
                     becomeLeader(term);
-                } catch (InterruptedException stopping) {
+                } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
             });
@@ -468,11 +504,11 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         @Override
         public void onLeaderChanged(@Nullable String name) {
             LOG.info("the leader of the cluster is {}", name == null ? "not known" : name);
-            leadership.leader(name);
+            leaderTracker.setLeader(name);
             node.setPrimaryAddress(null);
             if (name != null) {
                 leaderChanges.increment();
-                Thread.ofVirtual().name("synap-leader-address").start(() -> publishLeader(name));
+                Thread.ofVirtual().name("synap-leader-address").start(() -> publishLeaderAddress(name));
             }
         }
 
@@ -482,30 +518,30 @@ public final class ClusterMemberRuntime implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Void> transferLeadership(long client, String successor) {
-            return transferAsync(new Request(Reason.DRAIN, successor, client));
+        public CompletableFuture<Void> transferLeadership(long clientId, String successor) {
+            return transferAsync(new Request(Reason.DRAIN, successor, clientId));
         }
 
         @Override
         public void onFollowerUnreachable(String member) {
-            if (unreachable.add(member)) {
+            if (unreachableMembers.add(member)) {
                 LOG.warn("the member {} has not answered for 10 seconds", member);
             }
         }
 
         @Override
         public void onFullSyncNeeded(String member) {
-            change(() -> startFullSync(member, false));
+            submitRoleChange(() -> startFullSync(member, false));
         }
 
         @Override
         public boolean onDivergence(String member, long term, long number) {
-            return divergenceDetector.report(member, term, number);
+            return divergenceDetector.handleReport(member, term, number);
         }
 
         @Override
         public CompletableFuture<byte[]> handleRpc(ByteBuffer request) {
-            return groups.handle(request);
+            return shardGroupRpcServer.handle(request);
         }
 
         @Override

@@ -10,30 +10,30 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
-/** Metrics of the cluster, as far as this member knows it without asking others. Stateless. */
+/** Cluster metrics from this member's local view, without any RPC. Stateless. */
 public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) implements MetricSource {
-    /** Every member has this metric, also before it takes part. */
-    public static void leaderKnown(MetricFamilies families, boolean known) {
+    /** Adds the leader gauge, which every member reports, even before it has joined. */
+    public static void collectLeaderKnown(MetricFamilies families, boolean isKnown) {
         families.gauge(
                 "cluster_leader_known",
                 "Whether this member knows the leader of its cluster.",
-                points -> points.add(known ? 1 : 0));
+                points -> points.add(isKnown ? 1 : 0));
     }
 
     private void collectGroups(MetricFamilies families) {
         families.gauge("cluster_shards", "Shards by their state on this member.", points -> {
-            List<ShardPlacement> all = IntStream.range(0, HashSlots.SHARDS)
+            List<ShardPlacement> placements = IntStream.range(0, HashSlots.SHARDS)
                     .mapToObj(shard -> node.engine().shard(shard).placement())
                     .toList();
             for (ShardPlacement.State state : ShardPlacement.State.values()) {
-                long count = all.stream()
-                        .filter(each -> each.state() == state && !each.isSuperseded())
+                long count = placements.stream()
+                        .filter(placement -> placement.state() == state && !placement.isSuperseded())
                         .count();
                 points.add(count, "state", state.name().toLowerCase(Locale.ROOT));
             }
-            points.add(all.stream().filter(ShardPlacement::isSuperseded).count(), "state", "superseded");
+            points.add(placements.stream().filter(ShardPlacement::isSuperseded).count(), "state", "superseded");
         });
-        families.gauge("cluster_group_answers", "Whether the leader of another group answers this member.", points -> {
+        families.gauge("cluster_group_answers", "Whether this member can reach the leader of another shard group.", points -> {
             for (int group : node.groups().others()) {
                 points.add(node.groups().leader(group) == null ? 0 : 1, "group", Integer.toString(group));
             }
@@ -56,7 +56,7 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
                 points -> {
                     for (LeadershipTransfer.Reason reason : LeadershipTransfer.Reason.values()) {
                         points.add(
-                                membership.transfers(reason),
+                                membership.transferCount(reason),
                                 "reason",
                                 reason.name().toLowerCase(Locale.ROOT));
                     }
@@ -66,20 +66,20 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
     @Override
     public void collect(MetricFamilies families) {
         ClusterStatus status = membership.status();
-        leaderKnown(families, status != null && !status.leader().isEmpty());
+        collectLeaderKnown(families, status != null && !status.leader().isEmpty());
         collectGroups(families);
-        membership.groups().metrics().collect(families);
+        membership.shardGroupRpcServer().metrics().collect(families);
         if (status == null) {
             return;
         }
         collectHandovers(families);
         families.gauge(
                 "cluster_term",
-                "Number of the last election, as far as this member knows.",
+                "Current Raft term of this member.",
                 points -> points.add(status.term()));
         families.counter(
                 "cluster_leader_changes_total",
-                "How often this member was told of another leader.",
+                "Leader changes that this member has observed.",
                 points -> points.add(membership.leaderChanges()));
         families.counter(
                 "cluster_early_elections_total",
@@ -92,27 +92,27 @@ public record ClusterMetrics(ClusterMemberRuntime membership, DataNode node) imp
         if (!status.leader().equals(membership.name())) {
             return;
         }
-        families.gauge("cluster_member_answers", "Whether a member answers the leader, which reports this.", points -> {
-            for (ClusterStatus.MemberProgress each : status.members()) {
-                points.add(each.reachable() ? 1 : 0, "member", each.member().name());
+        families.gauge("cluster_member_answers", "Whether the leader can reach a member. Reported by the leader.", points -> {
+            for (ClusterStatus.MemberProgress progress : status.members()) {
+                points.add(progress.reachable() ? 1 : 0, "member", progress.member().name());
             }
         });
         families.counter(
                 "cluster_differences_total",
-                "How often a member has told the leader, which reports this, that its data differs.",
+                "Divergence reports from a member whose data differs. Reported by the leader.",
                 points -> {
-                    for (ClusterStatus.MemberProgress each : status.members()) {
-                        String name = each.member().name();
+                    for (ClusterStatus.MemberProgress progress : status.members()) {
+                        String name = progress.member().name();
                         points.add(membership.divergenceReports().getOrDefault(name, 0L), "member", name);
                     }
                 });
         families.gauge(
                 "cluster_entries_behind",
-                "Entries that were agreed on, and that a member has not confirmed to the leader, which reports this.",
+                "Committed Raft entries that a member has not acknowledged. Reported by the leader.",
                 points -> {
-                    for (ClusterStatus.MemberProgress each : status.members()) {
-                        if (each.lag() >= 0) {
-                            points.add(each.lag(), "member", each.member().name());
+                    for (ClusterStatus.MemberProgress progress : status.members()) {
+                        if (progress.lag() >= 0) {
+                            points.add(progress.lag(), "member", progress.member().name());
                         }
                     }
                 });

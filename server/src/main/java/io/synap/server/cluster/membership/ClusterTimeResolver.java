@@ -16,24 +16,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the time of the cluster for a leader that has only estimated it. A wall clock that is fast would otherwise end
- * leases and TTLs early. No state.
+ * Determines the cluster time for a leader that only has an estimate of it. A wall clock that runs ahead would
+ * otherwise expire leases and TTLs early. Stateless.
  */
 final class ClusterTimeResolver {
-    /** Asks a member for its time; it waits for a limited time. */
+    /** Requests a member's time, with a timeout. */
     @FunctionalInterface
     interface TimeRpc {
         ClusterTime call(ClusterMember other) throws IOException;
     }
 
     /** A time, and when it was received. */
-    private record TimeSample(ClusterTime time, long nanos) {
+    private record TimeSample(ClusterTime time, long receivedNanos) {
         TimeSample(ClusterTime time) {
             this(time, System.nanoTime());
         }
 
-        ClusterTime at(long laterNanos) {
-            long millis = time.stateMillis() + TimeUnit.NANOSECONDS.toMillis(laterNanos - nanos);
+        ClusterTime extrapolateTo(long laterNanos) {
+            long millis = time.stateMillis() + TimeUnit.NANOSECONDS.toMillis(laterNanos - receivedNanos);
             return new ClusterTime(millis, time.wallAheadMillis(), time.shownAheadMillis());
         }
     }
@@ -41,33 +41,33 @@ final class ClusterTimeResolver {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterTimeResolver.class);
 
     /** The timeout for the other members after a quorum has responded. */
-    private static final long REST_MILLIS_MAX = 1_000;
+    private static final long STRAGGLER_TIMEOUT_MILLIS = 1_000;
 
     private ClusterTimeResolver() {}
 
     /**
-     * Replaces an estimate by the time of the first member that knows it. If none does, the median estimate counts, and
-     * of two the earlier one.
+     * If the clock's time is an estimate, adopts the time of the first member that knows it exactly. If no member does,
+     * adopts the lower median of all estimates.
      *
-     * @throws IOException if no majority answers
+     * @throws IOException if no quorum responds
      */
-    static void resolve(NodeClock own, List<ClusterMember> others, TimeRpc rpc) throws IOException {
-        if (own.clusterTime().estimated()) {
-            own.follow(choose(new TimeSample(own.clusterTime()), others, rpc).at(System.nanoTime()), 0);
+    static void resolve(NodeClock clock, List<ClusterMember> others, TimeRpc rpc) throws IOException {
+        if (clock.clusterTime().estimated()) {
+            clock.follow(choose(new TimeSample(clock.clusterTime()), others, rpc).extrapolateTo(System.nanoTime()), 0);
         }
     }
 
-    private static TimeSample choose(TimeSample own, List<ClusterMember> others, TimeRpc rpc) throws IOException {
+    private static TimeSample choose(TimeSample ownSample, List<ClusterMember> others, TimeRpc rpc) throws IOException {
         CompletionService<TimeSample> responses = new ExecutorCompletionService<>(Thread::startVirtualThread);
-        for (ClusterMember each : others) {
-            var _ = responses.submit(() -> new TimeSample(rpc.call(each)));
+        for (ClusterMember member : others) {
+            var _ = responses.submit(() -> new TimeSample(rpc.call(member)));
         }
-        List<TimeSample> estimates = new ArrayList<>(List.of(own));
+        List<TimeSample> estimates = new ArrayList<>(List.of(ownSample));
         for (int i = 0; i < others.size(); i++) {
             try {
-                boolean isMajority = 2 * estimates.size() > others.size() + 1;
+                boolean hasQuorum = 2 * estimates.size() > others.size() + 1;
                 Future<TimeSample> next =
-                        isMajority ? responses.poll(REST_MILLIS_MAX, TimeUnit.MILLISECONDS) : responses.take();
+                        hasQuorum ? responses.poll(STRAGGLER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS) : responses.take();
                 if (next == null) {
                     break;
                 }
@@ -76,17 +76,17 @@ final class ClusterTimeResolver {
                     return response;
                 }
                 estimates.add(response);
-            } catch (ExecutionException unreachable) {
-                LOG.debug("a member does not tell its time", unreachable);
-            } catch (InterruptedException stopping) {
+            } catch (ExecutionException e) {
+                LOG.debug("cannot fetch the time of a member", e);
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new IOException("the server is stopping", stopping);
+                throw new IOException("the server is stopping", e);
             }
         }
         if (2 * estimates.size() <= others.size() + 1) {
             throw new IOException("it does not know the time of the cluster, and no majority answers");
         }
-        estimates.sort(Comparator.comparingLong(each -> each.at(own.nanos()).stateMillis()));
+        estimates.sort(Comparator.comparingLong(sample -> sample.extrapolateTo(ownSample.receivedNanos()).stateMillis()));
         return estimates.get((estimates.size() - 1) / 2);
     }
 }

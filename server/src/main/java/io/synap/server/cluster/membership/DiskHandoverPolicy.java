@@ -9,37 +9,39 @@ import org.jspecify.annotations.Nullable;
 final class DiskHandoverPolicy {
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A transfer for a full disk needs no better successor, so full members could take turns. */
+    /**
+     * The longer retry interval for a full disk. Such a transfer does not require a better successor, so the leadership
+     * could otherwise bounce between full members.
+     */
     static final long FULL_RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final LongSupplier clock;
-    private long nextNanos;
-    private long nextFullNanos;
+    private final LongSupplier nanoClock;
+    private long nextAttemptNanos;
+    private long nextDiskFullAttemptNanos;
 
-    /** @param clock in nanoseconds */
-    DiskHandoverPolicy(LongSupplier clock) {
-        this.clock = clock;
-        nextNanos = clock.getAsLong();
-        nextFullNanos = nextNanos;
+    DiskHandoverPolicy(LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+        nextAttemptNanos = nanoClock.getAsLong();
+        nextDiskFullAttemptNanos = nextAttemptNanos;
     }
 
     /**
-     * The reason for an attempt that the caller must start; null if none is due.
+     * Returns the reason for a transfer that the caller must start, or null if none is due.
      *
-     * @param isSlow whether a quorum of followers is much faster
+     * @param isSlow whether a quorum of followers has much faster disks
      */
     @Nullable
     Reason nextAttempt(boolean isSlow, boolean isFull, boolean isBelowReserve) {
-        long now = clock.getAsLong();
-        if (isFull && now - nextFullNanos >= 0) {
-            nextFullNanos = now + FULL_RETRY_NANOS;
-            nextNanos = now + RETRY_NANOS;
+        long now = nanoClock.getAsLong();
+        if (isFull && now - nextDiskFullAttemptNanos >= 0) {
+            nextDiskFullAttemptNanos = now + FULL_RETRY_NANOS;
+            nextAttemptNanos = now + RETRY_NANOS;
             return Reason.DISK_FULL;
         }
-        if (!(isSlow || isFull || isBelowReserve) || now - nextNanos < 0) {
+        if (!(isSlow || isFull || isBelowReserve) || now - nextAttemptNanos < 0) {
             return null;
         }
-        nextNanos = now + RETRY_NANOS;
+        nextAttemptNanos = now + RETRY_NANOS;
         return isSlow ? Reason.SLOW_DISK : Reason.DISK_RESERVE;
     }
 }

@@ -24,14 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects members whose data diverges from the leader's, after an error of the memory or of the program. Thread-safe.
+ * Detects members whose data has diverged from the leader's because of a memory fault or a bug. Thread-safe.
  *
- * <p>The leader sends a digest of each shard once a minute, which covers a sample of a large one. A member with another
- * digest asks the others. If most have the leader's data, it starts a full sync. Otherwise the leader may be wrong, or
- * too few members run.
+ * <p>Once a minute, the leader appends a digest of each shard to the log; for a large shard, it covers only a sample. A
+ * follower that computes a different digest stops serving reads and queries the other members. If a majority matches
+ * the leader, the follower starts a full sync. Otherwise it waits, because the leader may be wrong or too few members
+ * are running.
  */
 final class DivergenceDetector implements AutoCloseable {
-    /** The entry with this number of a leader's term, which has a digest. */
+    /** Identifies a digest entry by its leader's term and its number within that term. */
     private record Check(long term, long number) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(DivergenceDetector.class);
@@ -39,36 +40,40 @@ final class DivergenceDetector implements AutoCloseable {
     private static final int STEPS_PER_REPORT = 5;
     private static final int CHECKS_REMEMBERED = 1_024;
 
-    private final RaftGroupClient group;
+    private final RaftGroupClient raftClient;
     private final DataNode node;
     private final ReplicatedLog log;
-    private final LeaderTracker leadership;
+    private final LeaderTracker leaderTracker;
     private final Consumer<String> fullSync;
     private final Map<String, Long> reports = new ConcurrentHashMap<>();
     private final CountDownLatch closing = new CountDownLatch(1);
     private final Thread thread = Thread.ofVirtual().name("synap-comparison").unstarted(this::run);
-    /** The last checks in which this member had the leader's data; guarded by itself. */
-    private final ArrayDeque<Check> matched = new ArrayDeque<>();
-    /** The last check in which it had not. */
+    /** The most recent checks in which this member matched the leader. Guarded by itself. */
+    private final ArrayDeque<Check> matchedChecks = new ArrayDeque<>();
+    /** The most recent check that failed; null unless this member has diverged. */
     private volatile @Nullable Check mismatch;
     /** Consecutive matching checks of the current leader. Confined to the thread that applies entries. */
     private int consecutiveMatches;
 
     private long comparedTerm;
 
-    /** @param fullSync replaces the data of this server by a full sync from that member */
+    /**
+     * Registers the detector with the log.
+     *
+     * @param fullSync replaces this server's data with a full sync from the named member
+     */
     DivergenceDetector(
-            RaftGroupClient group,
+            RaftGroupClient raftClient,
             DataNode node,
             ReplicatedLog log,
-            LeaderTracker leadership,
+            LeaderTracker leaderTracker,
             Consumer<String> fullSync) {
-        this.group = group;
+        this.raftClient = raftClient;
         this.node = node;
         this.log = log;
-        this.leadership = leadership;
+        this.leaderTracker = leaderTracker;
         this.fullSync = fullSync;
-        log.onCheck(this::compare);
+        log.onDigest(this::compare);
     }
 
     void start() {
@@ -80,41 +85,44 @@ final class DivergenceDetector implements AutoCloseable {
         return mismatch != null;
     }
 
-    /** The divergence reports to this leader, counted by member. */
+    /** Returns the number of divergence reports that this leader has received from each member. */
     Map<String, Long> reports() {
         return reports;
     }
 
-    /** Takes the report of a member. Returns whether this one has made the same check, and has the leader's data. */
-    boolean report(String member, long term, long number) {
+    /**
+     * Handles another member's divergence report. Returns whether this member matched the leader in the same check, or
+     * is that leader.
+     */
+    boolean handleReport(String member, long term, long number) {
         if (node.role() == ReplicationRole.PRIMARY) {
-            if (group.others(leadership.self()).stream()
-                    .anyMatch(each -> each.name().equals(member))) {
+            if (raftClient.otherMembers(leaderTracker.self()).stream()
+                    .anyMatch(other -> other.name().equals(member))) {
                 LOG.error("the data of the member {} differs from the data of this leader", member);
                 reports.merge(member, 1L, Long::sum);
             }
             return log.term() == term;
         }
-        synchronized (matched) {
-            return matched.contains(new Check(term, number));
+        synchronized (matchedChecks) {
+            return matchedChecks.contains(new Check(term, number));
         }
     }
 
     private void run() {
         try {
             for (long step = 0; !closing.await(STEP_MILLIS, TimeUnit.MILLISECONDS); step++) {
-                Check found = mismatch;
+                Check failedCheck = mismatch;
                 try {
                     if (node.role() == ReplicationRole.PRIMARY) {
                         appendDigest((int) (step % HashSlots.SHARDS), step / HashSlots.SHARDS);
-                    } else if (found != null && step % STEPS_PER_REPORT == 0) {
-                        resolveDivergence(found);
+                    } else if (failedCheck != null && step % STEPS_PER_REPORT == 0) {
+                        resolveDivergence(failedCheck);
                     }
-                } catch (RuntimeException failed) {
-                    LOG.error("the data of the members cannot be compared now", failed);
+                } catch (RuntimeException e) {
+                    LOG.error("the data of the members cannot be compared now", e);
                 }
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -127,12 +135,12 @@ final class DivergenceDetector implements AutoCloseable {
         shard.lock();
         try {
             if (node.role() == ReplicationRole.PRIMARY) {
-                ShardDigestRange sample = shard.sample(round);
+                ShardDigestRange range = shard.sampleRange(round);
                 log.append(new ShardDigest(
                         index,
                         shard.sequence(),
-                        sample,
-                        shard.digest(sample),
+                        range,
+                        shard.digest(range),
                         node.time().now()));
             }
         } finally {
@@ -141,23 +149,23 @@ final class DivergenceDetector implements AutoCloseable {
         log.endBatch();
     }
 
-    private void compare(ShardDigest check) {
-        Shard shard = node.engine().shard(check.shard());
+    private void compare(ShardDigest leaderDigest) {
+        Shard shard = node.engine().shard(leaderDigest.shard());
         shard.lock();
         long digest;
         try {
-            digest = shard.digest(check.sample());
+            digest = shard.digest(leaderDigest.range());
         } finally {
             shard.unlock();
         }
-        Check here = new Check(log.term(), log.number());
-        if (here.term() != comparedTerm) {
-            comparedTerm = here.term();
+        Check currentCheck = new Check(log.term(), log.lastEntryNumber());
+        if (currentCheck.term() != comparedTerm) {
+            comparedTerm = currentCheck.term();
             consecutiveMatches = 0;
         }
-        if (digest == check.digest()) {
+        if (digest == leaderDigest.digest()) {
             consecutiveMatches++;
-            remember(here);
+            recordMatch(currentCheck);
             return;
         }
         consecutiveMatches = 0;
@@ -165,41 +173,42 @@ final class DivergenceDetector implements AutoCloseable {
             LOG.error(
                     "shard {} of this server differs from the leader's after operation {}, so this server answers no"
                             + " reads",
-                    check.shard(),
-                    check.sequence());
+                    leaderDigest.shard(),
+                    leaderDigest.sequence());
         }
-        mismatch = here;
-        leadership.links().diverged(true);
+        mismatch = currentCheck;
+        leaderTracker.links().setDiverged(true);
     }
 
-    private void remember(Check check) {
-        synchronized (matched) {
-            if (matched.size() == CHECKS_REMEMBERED) {
-                matched.remove();
+    private void recordMatch(Check check) {
+        synchronized (matchedChecks) {
+            if (matchedChecks.size() == CHECKS_REMEMBERED) {
+                matchedChecks.remove();
             }
-            matched.add(check);
+            matchedChecks.add(check);
         }
-        Check found = mismatch;
-        // The former leader was wrong, if this member has the data of the next one in all shards.
-        if (found != null && found.term() != check.term() && consecutiveMatches >= HashSlots.SHARDS) {
+        Check failedCheck = mismatch;
+        // If this member matches a later leader in all shards, the former leader had diverged, not this member.
+        if (failedCheck != null && failedCheck.term() != check.term() && consecutiveMatches >= HashSlots.SHARDS) {
             mismatch = null;
-            leadership.links().diverged(false);
+            leaderTracker.links().setDiverged(false);
         }
     }
 
-    private void resolveDivergence(Check found) {
-        LeaderTracker.Server leader = leadership.otherLeader();
-        if (leader == null || log.term() != found.term()) {
+    /** Reports the mismatch to the other members, and starts a full sync if a majority matches the leader. */
+    private void resolveDivergence(Check failedCheck) {
+        LeaderTracker.Server leader = leaderTracker.otherLeader();
+        if (leader == null || log.term() != failedCheck.term()) {
             return;
         }
-        List<ClusterMember> others = group.others(leadership.self());
+        List<ClusterMember> others = raftClient.otherMembers(leaderTracker.self());
         int matching = 0;
         for (ClusterMember other : others) {
             try {
                 matching +=
-                        group.reportDivergence(other.name(), leadership.self(), found.term(), found.number()) ? 1 : 0;
-            } catch (IOException unreachable) {
-                LOG.debug("{} does not say whether its data differs", other.name(), unreachable);
+                        raftClient.reportDivergence(other.name(), leaderTracker.self(), failedCheck.term(), failedCheck.number()) ? 1 : 0;
+            } catch (IOException e) {
+                LOG.debug("{} does not say whether its data differs", other.name(), e);
             }
         }
         if (2 * matching > others.size() + 1) {
@@ -209,7 +218,7 @@ final class DivergenceDetector implements AutoCloseable {
         }
     }
 
-    /** Waits until no shard is read any more. */
+    /** Stops the detector's thread and waits for it, so that it reads no shard afterwards. */
     @Override
     public void close() {
         closing.countDown();

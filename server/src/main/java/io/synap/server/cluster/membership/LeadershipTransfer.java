@@ -27,25 +27,38 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Transfers the leadership to another voter, without a reload. Confined to the thread that changes the role. Clients
- * wait for some milliseconds. Without member links they have to connect again.
+ * Transfers the leadership to another voter without reloading the data. Confined to the role change thread. Clients
+ * wait for a few milliseconds; without member links they must reconnect.
  *
- * <p>A leader whose own disk prevents the commit of its last operations transfers the leadership without that commit, and reloads.
+ * <p>If the leader's own disk keeps its last operations from being committed, it transfers the leadership without that
+ * commit, and reloads.
  */
 final class LeadershipTransfer {
     /** Why the leadership is transferred, which decides what the successor needs. */
     enum Reason {
-        /** The successor must hold the data, or have about the limit of this member, as in a full cache. */
+        /**
+         * The successor must have enough memory for the data, or about the same limit as this member, which covers a
+         * full cache.
+         */
         DRAIN("it is drained"),
-        /** As {@link #DRAIN} if there is such a voter. Otherwise any will do, because one would be elected anyway. */
+        /**
+         * Prefers a successor that qualifies for {@link #DRAIN}. Otherwise any voter will do, because one would be
+         * elected anyway.
+         */
         SHUTDOWN("it shuts down"),
-        /** The successor must hold the data, or have a higher limit, so that small members do not take turns. */
+        /**
+         * The successor must have enough memory for the data, or a higher limit, so that the leadership does not bounce
+         * between small members.
+         */
         OUT_OF_MEMORY("the data exceeds its memory.max"),
-        /** As {@link #DRAIN}, and the successor must have a much faster disk. */
+        /** The successor must qualify for {@link #DRAIN}, and have a much faster disk. */
         SLOW_DISK("its disk is much slower than those of its followers"),
-        /** As {@link #DRAIN}, and the successor must have a fast disk with space above its reserve. */
+        /** The successor must qualify for {@link #DRAIN}, and have a fast disk with space above its reserve. */
         DISK_RESERVE("its disk is below the reserve, or cannot write history files"),
-        /** As {@link #DRAIN}. A successor that is below its reserve can still have space for its log. */
+        /**
+         * The successor must qualify for {@link #DRAIN}. It may be below its disk reserve, because it can still have
+         * space for its log.
+         */
         DISK_FULL("its disk is full");
 
         private final String description;
@@ -60,15 +73,15 @@ final class LeadershipTransfer {
     }
 
     /**
-     * One transfer.
+     * A transfer request.
      *
-     * @param successor empty for an up-to-date voter
-     * @param client the client that keeps its connection for the response; 0 for none
-     * @param deadlineNanos the transfer does not begin later, when its caller may have given up
+     * @param successor the required successor, or empty for any up-to-date voter
+     * @param clientId the client whose connection stays open for the response; 0 for none
+     * @param deadlineNanos the latest time at which the transfer may start; after it, the caller may have timed out
      */
-    record Request(Reason reason, String successor, long client, long deadlineNanos) {
-        Request(Reason reason, String successor, long client) {
-            this(reason, successor, client, System.nanoTime() + BEGIN_NANOS_MAX);
+    record Request(Reason reason, String successor, long clientId, long deadlineNanos) {
+        Request(Reason reason, String successor, long clientId) {
+            this(reason, successor, clientId, System.nanoTime() + START_TIMEOUT_NANOS);
         }
 
         Request(Reason reason) {
@@ -81,17 +94,17 @@ final class LeadershipTransfer {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
-    private static final long BEGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long START_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long COMMIT_MILLIS_MAX = 1_000;
+    private static final long COMMIT_TIMEOUT_MILLIS = 1_000;
 
-    /** Enough for a few slow flushes, and less than clients wait for a leader. */
-    private static final long SLOW_COMMIT_MILLIS_MAX = 6_000;
+    /** Long enough for a few slow flushes, but shorter than the time that clients wait for a leader. */
+    private static final long SLOW_COMMIT_TIMEOUT_MILLIS = 6_000;
 
-    private static final long NOTICE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long NOTIFY_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A smaller lag is only that of the entries in flight. */
-    private static final long CURRENT_LAG_MAX = 16;
+    /** A voter with at most this lag counts as up to date: it lacks only the entries in flight. */
+    private static final long UP_TO_DATE_LAG_MAX = 16;
 
     private final DataNode node;
     private final ReplicatedLog log;
@@ -104,21 +117,25 @@ final class LeadershipTransfer {
         this.capabilitiesCache = capabilitiesCache;
     }
 
-    /** The transfers for a reason that needed no reload. Any thread can call this. */
+    /** Returns the number of transfers for this reason that completed without a reload. Thread-safe. */
     long count(Reason reason) {
         return counts.getOrDefault(reason, 0L);
     }
 
-    /** @throws IOException if this member still leads; the message has the reason */
+    /**
+     * Selects successors, stops writes, waits for the last commit, and transfers the leadership.
+     *
+     * @throws IOException if this member is still the leader; the message gives the reason
+     */
     void run(RaftNode raftNode, Request request) throws IOException, InterruptedException {
         ClusterStatus status = raftNode.status();
-        MemberDiskLatencies disks = raftNode.diskLatencies();
-        List<String> successors = successors(status, request, disks);
+        MemberDiskLatencies diskLatencies = raftNode.diskLatencies();
+        List<String> successors = selectSuccessors(status, request, diskLatencies);
         stopWrites(request);
         // The successor must not fence the requests that this member still has in flight to other shard groups.
         MemberSessionClient sessions = Objects.requireNonNull(node.leadership()).sessionClient();
-        sessions.leadsIn(SessionHeartbeat.NOT_LEADING);
-        long begin = System.nanoTime();
+        sessions.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
+        long startNanos = System.nanoTime();
         LOG.atLevel(request.reason() == Reason.DRAIN || request.reason() == Reason.SHUTDOWN ? Level.INFO : Level.WARN)
                 .log(
                         "{} transfers the leadership of term {} to {}, because {}; its flush latency is {} ms",
@@ -126,18 +143,19 @@ final class LeadershipTransfer {
                         status.term(),
                         String.join(" or ", successors),
                         request.reason().description(),
-                        disks.ownMillis());
-        awaitDependents(begin + NOTICE_NANOS_MAX);
+                        diskLatencies.ownMillis());
+        awaitDependents(startNanos + NOTIFY_TIMEOUT_NANOS);
         // The commit needs the flush that is running and at least one more.
-        boolean hurries = request.reason() == Reason.SHUTDOWN || 2 * disks.ownMillis() > SLOW_COMMIT_MILLIS_MAX;
-        boolean committed = log.prepareTransfer(hurries ? COMMIT_MILLIS_MAX : SLOW_COMMIT_MILLIS_MAX);
+        boolean useShortTimeout = request.reason() == Reason.SHUTDOWN || 2 * diskLatencies.ownMillis() > SLOW_COMMIT_TIMEOUT_MILLIS;
+        boolean committed = log.prepareTransfer(useShortTimeout ? COMMIT_TIMEOUT_MILLIS : SLOW_COMMIT_TIMEOUT_MILLIS);
         // The LeaderStallWatchdog can have ended the leadership during the wait.
-        boolean leads = committed || raftNode.status().leader().equals(status.leader());
-        boolean waitsForOwnDisk = !committed && !disks.fasterQuorum().isEmpty();
-        if (request.reason() != Reason.SHUTDOWN && (!leads || waitsForOwnDisk)) {
-            // This member will not answer its requests to other shard groups, so the successor must fence them.
-            sessions.leadsIn(status.term());
-            // This ends the read lease, for which the successor of a transfer does not wait.
+        boolean isStillLeader = committed || raftNode.status().leader().equals(status.leader());
+        boolean waitsForOwnDisk = !committed && !diskLatencies.fasterQuorum().isEmpty();
+        if (request.reason() != Reason.SHUTDOWN && (!isStillLeader || waitsForOwnDisk)) {
+            // This member will not complete its requests to other shard groups, so the successor must fence them.
+            sessions.setLeadingTerm(status.term());
+            // Step down first to end the read lease, because the successor of a transfer does not wait for the lease to
+            // expire.
             log.stepDown(new IOException("its last entries were not committed in time"));
             // If no successor takes over, the reload ends the leadership.
             var _ = raftNode.transferLeadership(status.term(), successors);
@@ -145,7 +163,7 @@ final class LeadershipTransfer {
         }
         if (committed) {
             if (!LeaderForwardingPolicy.servesOwnClients(node)) {
-                var _ = node.clients().disconnect(client -> client.id() != request.client());
+                var _ = node.clients().disconnect(client -> client.id() != request.clientId());
             }
             if (raftNode.transferLeadership(status.term(), successors)) {
                 counts.merge(request.reason(), 1L, Long::sum);
@@ -153,18 +171,21 @@ final class LeadershipTransfer {
                 node.become(ReplicationRole.REPLICA);
                 LOG.info(
                         "this server has given up the leadership, and did not write for {} ms",
-                        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+                        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
                 return;
             }
             log.becomeLeader(status.term(), raftNode);
         }
         node.become(ReplicationRole.REPLICA);
-        sessions.leadsIn(status.term());
+        sessions.setLeadingTerm(status.term());
         node.become(ReplicationRole.PRIMARY);
-        throw new IOException(committed ? "no other member takes over" : "the members do not agree in time");
+        throw new IOException(committed ? "no other member takes over" : "the last entries were not committed in time");
     }
 
-    /** A member that first hears of the successor would take this one for failed, and abort its requests in flight. */
+    /**
+     * Waits until the linked members have acknowledged the step-down. A member that first learned of the successor
+     * would consider this leader failed, and abort its in-flight requests.
+     */
     private void awaitDependents(long deadlineNanos) {
         AtomicInteger dependents =
                 Objects.requireNonNull(node.leadership()).links().dependents();
@@ -186,12 +207,13 @@ final class LeadershipTransfer {
         }
     }
 
-    private List<String> successors(ClusterStatus status, Request request, MemberDiskLatencies disks)
+    /** Returns the eligible successors in order of preference. */
+    private List<String> selectSuccessors(ClusterStatus status, Request request, MemberDiskLatencies diskLatencies)
             throws IOException {
-        List<String> candidates = request.reason() == Reason.DRAIN ? inRotation(status) : status.successors();
+        List<String> candidates = request.reason() == Reason.DRAIN ? votersInRoundRobinOrder(status) : status.successors();
         List<String> voters = candidates.stream()
                 .filter(name -> request.reason() != Reason.SLOW_DISK
-                        || disks.fasterQuorum().contains(name))
+                        || diskLatencies.fasterQuorum().contains(name))
                 .filter(name -> request.successor().isEmpty() || name.equals(request.successor()))
                 .toList();
         if (voters.isEmpty()) {
@@ -202,28 +224,29 @@ final class LeadershipTransfer {
         }
         Map<String, MemberStatus> responses = capabilitiesCache.fetch(voters);
         List<String> suitable = new ArrayList<>();
-        List<String> objections = new ArrayList<>();
+        List<String> rejectionReasons = new ArrayList<>();
         for (String name : voters) {
             MemberStatus response = responses.get(name);
             if (response == null) {
-                objections.add(name + " does not answer");
+                rejectionReasons.add(name + " does not answer");
             } else if (request.reason() == Reason.DISK_RESERVE
-                    && (response.isBelowDiskReserve() || !disks.isFast(name))) {
-                objections.add(name + " is not known to have a fast disk with space");
-            } else if (hasMemory(response.capabilities().memoryBytesMax(), request.reason())) {
+                    && (response.isBelowDiskReserve() || !diskLatencies.isFast(name))) {
+                rejectionReasons.add(name + " is not known to have a fast disk with space");
+            } else if (hasEnoughMemory(response.capabilities().memoryBytesMax(), request.reason())) {
                 suitable.add(name);
             } else {
-                objections.add(name + " has a memory.max of "
+                rejectionReasons.add(name + " has a memory.max of "
                         + (response.capabilities().memoryBytesMax() >> 20) + MemberCapabilities.MEGABYTES);
             }
         }
         if (suitable.isEmpty() && request.reason() != Reason.SHUTDOWN) {
             throw new IOException("no successor can take over the "
                     + Math.ceilDiv(node.budget().usedBytes(), 1 << 20) + MemberCapabilities.MEGABYTES + " of data: "
-                    + String.join(", ", objections));
+                    + String.join(", ", rejectionReasons));
         }
-        // A slow disk delays all requests, and one below its reserve refuses only some.
-        List<String> fast = preferring(suitable, name -> !disks.isSlow(name));
+        // Speed matters more than space: a slow disk delays all requests, while a disk below its reserve causes only
+        // some to be refused.
+        List<String> fast = preferring(suitable, name -> !diskLatencies.isSlow(name));
         return suitable.isEmpty()
                 ? voters
                 : preferring(
@@ -238,23 +261,24 @@ final class LeadershipTransfer {
     }
 
     /**
-     * The up-to-date voters in round-robin order, so that a drained member is the last to lead again; then the others. The names descend,
-     * because maintenance usually ascends.
+     * Returns the up-to-date voters in round-robin order, so that a drained member is the last to lead again, followed
+     * by the lagging voters. Names are in descending order, because rolling maintenance usually proceeds in ascending
+     * order.
      */
-    private static List<String> inRotation(ClusterStatus status) {
+    private static List<String> votersInRoundRobinOrder(ClusterStatus status) {
         Comparator<String> byLag = Comparator.comparingLong(name ->
-                Math.max(CURRENT_LAG_MAX, status.member(name).orElseThrow().lag()));
+                Math.max(UP_TO_DATE_LAG_MAX, status.member(name).orElseThrow().lag()));
         return status.successors().stream()
                 .sorted(byLag.thenComparing(name -> name.compareTo(status.leader()) > 0)
                         .thenComparing(Comparator.reverseOrder()))
                 .toList();
     }
 
-    private boolean hasMemory(long limit, Reason reason) {
-        long own = capabilitiesCache.own().memoryBytesMax();
-        return limit >= node.budget().usedBytes()
+    private boolean hasEnoughMemory(long limitBytes, Reason reason) {
+        long ownLimitBytes = capabilitiesCache.own().memoryBytesMax();
+        return limitBytes >= node.budget().usedBytes()
                 || (reason == Reason.OUT_OF_MEMORY
-                        ? MemberCapabilities.isMoreMemory(limit, own)
-                        : !MemberCapabilities.isMoreMemory(own, limit));
+                        ? MemberCapabilities.isMoreMemory(limitBytes, ownLimitBytes)
+                        : !MemberCapabilities.isMoreMemory(ownLimitBytes, limitBytes));
     }
 }

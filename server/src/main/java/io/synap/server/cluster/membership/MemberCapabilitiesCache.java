@@ -14,17 +14,20 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The last known version and limits of the other members, also of those that are down. Thread-safe; its RPCs block. */
+/**
+ * Caches the last known version and limits of the other members, including those that are down. Thread-safe; its RPCs
+ * block.
+ */
 final class MemberCapabilitiesCache {
     private static final Logger LOG = LoggerFactory.getLogger(MemberCapabilitiesCache.class);
 
-    private final RaftGroupClient group;
+    private final RaftGroupClient raftClient;
     private final String self;
     private final Supplier<MemberCapabilities> own;
-    private final Map<String, MemberCapabilities> known = new ConcurrentHashMap<>();
+    private final Map<String, MemberCapabilities> capabilitiesByMember = new ConcurrentHashMap<>();
 
-    MemberCapabilitiesCache(RaftGroupClient group, String self, Supplier<MemberCapabilities> own) {
-        this.group = group;
+    MemberCapabilitiesCache(RaftGroupClient raftClient, String self, Supplier<MemberCapabilities> own) {
+        this.raftClient = raftClient;
         this.self = self;
         this.own = own;
     }
@@ -34,32 +37,32 @@ final class MemberCapabilitiesCache {
     }
 
     List<String> otherNames() {
-        return group.others(self).stream().map(ClusterMember::name).toList();
+        return raftClient.otherMembers(self).stream().map(ClusterMember::name).toList();
     }
 
     /** Requests the status of a member, and remembers its capabilities. */
     MemberStatus fetchStatus(String name) throws IOException {
-        MemberStatus response = group.fetchStatus(name);
-        known.put(name, response.capabilities());
+        MemberStatus response = raftClient.fetchStatus(name);
+        capabilitiesByMember.put(name, response.capabilities());
         return response;
     }
 
-    /** Asks members in parallel, and returns the status of those that respond. */
+    /** Queries the members in parallel, caches their capabilities, and returns the statuses of those that respond. */
     Map<String, MemberStatus> fetch(List<String> names) {
-        Map<String, MemberStatus> responses = fetchStatuses(group, names);
-        responses.forEach((name, status) -> known.put(name, status.capabilities()));
+        Map<String, MemberStatus> responses = fetchStatuses(raftClient, names);
+        responses.forEach((name, status) -> capabilitiesByMember.put(name, status.capabilities()));
         return responses;
     }
 
-    static Map<String, MemberStatus> fetchStatuses(RaftGroupClient group, List<String> names) {
+    static Map<String, MemberStatus> fetchStatuses(RaftGroupClient raftClient, List<String> names) {
         Map<String, MemberStatus> responses = new ConcurrentHashMap<>();
-        try (ExecutorService requests = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             for (String name : names) {
-                requests.execute(() -> {
+                executor.execute(() -> {
                     try {
-                        responses.put(name, group.fetchStatus(name));
-                    } catch (IOException unreachable) {
-                        LOG.debug("{} does not answer", name, unreachable);
+                        responses.put(name, raftClient.fetchStatus(name));
+                    } catch (IOException e) {
+                        LOG.debug("{} does not answer", name, e);
                     }
                 });
             }
@@ -69,14 +72,14 @@ final class MemberCapabilitiesCache {
 
     /** Whether a member is known not to understand this feature level. */
     boolean isAnyBelow(int level) {
-        return known.values().stream().anyMatch(each -> each.levelMax() < level);
+        return capabilitiesByMember.values().stream().anyMatch(capabilities -> capabilities.levelMax() < level);
     }
 
-    /** Whether data of this size can have been admitted by a current member with more memory than this one. */
+    /** Whether data of this size may have been admitted by a current member that has more memory than this member. */
     boolean isFromLargerMember(long usedBytes) {
-        known.keySet().retainAll(otherNames());
-        long limit = own().memoryBytesMax();
-        return known.values().stream().anyMatch(each -> MemberCapabilities.isMoreMemory(each.memoryBytesMax(), limit))
-                || (!known.keySet().containsAll(otherNames()) && MemberCapabilities.isMoreMemory(usedBytes, limit));
+        capabilitiesByMember.keySet().retainAll(otherNames());
+        long ownLimitBytes = own().memoryBytesMax();
+        return capabilitiesByMember.values().stream().anyMatch(capabilities -> MemberCapabilities.isMoreMemory(capabilities.memoryBytesMax(), ownLimitBytes))
+                || (!capabilitiesByMember.keySet().containsAll(otherNames()) && MemberCapabilities.isMoreMemory(usedBytes, ownLimitBytes));
     }
 }

@@ -28,28 +28,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs while a non-voting server gets a full sync from a member. Thread-safe. When it has caught up to an applied
- * index, it restarts there as a voter. Without a vacancy it stays a spare.
+ * Supervises a non-voting server while it replicates from a member, its source. Once the server has caught up to a
+ * member's applied index, it restarts as a voter at that index. If the group has no vacancy, it stays a spare.
+ * Thread-safe.
  */
 public final class MemberFullSync implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberFullSync.class);
     private static final long POLL_MILLIS = 200;
-    private static final long CHECK_MILLIS = 5_000;
-    private static final int MISSES_MAX = 3;
-    private static final int MISSES_BEFORE_WARNING = 15;
+    private static final long SOURCE_CHECK_MILLIS = 5_000;
+    private static final int FAILED_CHECKS_MAX = 3;
+    private static final int FAILED_CHECKS_BEFORE_WARNING = 15;
     private static final int FAST_POLLS_MAX = 100;
 
-    private final RaftGroupClient group;
+    private final RaftGroupClient raftClient;
     private final String self;
     private final DataNode node;
-    private final ReplicationPersistence stored;
+    private final ReplicationPersistence persistence;
     private final VoterPromotion promotion;
-    private final SpareLeaderTracker leader;
+    private final SpareLeaderTracker leaderTracker;
     private final ReplicationService replication;
     private final Runnable restart;
     private final CountDownLatch closing = new CountDownLatch(1);
-    /** Missed responses of the full sync's source. Confined to the sync thread, like the following fields. */
-    private int misses;
+    /**
+     * The number of consecutive checks that did not reach the source. Confined to the sync thread, like the following
+     * fields.
+     */
+    private int failedSourceChecks;
 
     /** Whether the source was a member of this cluster at the last check. */
     private boolean isSourceMember;
@@ -63,31 +67,33 @@ public final class MemberFullSync implements AutoCloseable {
     private int fastPollsLeft;
 
     /**
-     * @param group as the configuration names it
+     * Creates the supervisor, without starting it.
+     *
+     * @param raftClient a client for the members that the configuration lists
      * @param replication copies the data
-     * @param restart lets the server start again as a member
+     * @param restart restarts the server as a member
      */
     public MemberFullSync(
             ClusterConfig config,
-            RaftGroupClient group,
+            RaftGroupClient raftClient,
             DataNode node,
-            ReplicationPersistence stored,
+            ReplicationPersistence persistence,
             Supplier<MemberCapabilities> capabilities,
             ClientPorts ports,
             ReplicationService replication,
             Runnable restart) {
-        this.group = group;
+        this.raftClient = raftClient;
         this.self = config.node();
         this.node = node;
-        this.stored = stored;
-        this.promotion = promotion(config, source());
-        this.leader = new SpareLeaderTracker(group, node, capabilities, ports);
+        this.persistence = persistence;
+        this.promotion = promotion(config, storage());
+        this.leaderTracker = new SpareLeaderTracker(raftClient, node, capabilities, ports);
         this.replication = replication;
         this.restart = restart;
     }
 
-    static VoterPromotion promotion(ClusterConfig config, ReplicationStorage data) {
-        return new VoterPromotion(data.files(), data.directory(), config.spare(), config.replaceAfterSeconds());
+    static VoterPromotion promotion(ClusterConfig config, ReplicationStorage storage) {
+        return new VoterPromotion(storage.files(), storage.directory(), config.spare(), config.replaceAfterSeconds());
     }
 
     public void start() {
@@ -95,65 +101,65 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     private void run() {
-        MemberStatus wanted = null;
-        String clusterId = group.id();
+        MemberStatus catchUpTarget = null;
+        String clusterId = raftClient.id();
         // The first check is due at once: it fetches the token that the source can require.
-        long checked = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS);
-        try (leader) {
-            leader.start();
+        long lastCheckNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS);
+        try (leaderTracker) {
+            leaderTracker.start();
             while (awaitPoll()) {
                 isAccepted |= isStreamingFromMember();
-                SpareLeaderTracker.LeaderView view = leader.poll(source().sequences(), isAccepted);
-                if (isStale(view) || System.nanoTime() - checked > TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS)) {
+                SpareLeaderTracker.LeaderView view = leaderTracker.poll(storage().sequences(), isAccepted);
+                if (isStale(view) || System.nanoTime() - lastCheckNanos > TimeUnit.MILLISECONDS.toNanos(SOURCE_CHECK_MILLIS)) {
                     switchSourceIfLost(view);
-                    checked = System.nanoTime();
+                    lastCheckNanos = System.nanoTime();
                 }
-                if (!clusterId.equals(group.id())) {
+                if (!clusterId.equals(raftClient.id())) {
                     // A recovered cluster continues the sequences, but its Raft log begins again.
-                    clusterId = group.id();
-                    wanted = null;
+                    clusterId = raftClient.id();
+                    catchUpTarget = null;
                     continue;
                 }
                 if (node.role() != ReplicationRole.REPLICA) {
                     continue;
                 }
                 if (view == null && isNeededForElection()) {
-                    wanted = fetchMemberStatus(true);
-                } else if (wanted == null) {
-                    wanted = view == null ? fetchMemberStatus(false) : view.memberStatus();
+                    catchUpTarget = fetchMemberStatus(true);
+                } else if (catchUpTarget == null) {
+                    catchUpTarget = view == null ? fetchMemberStatus(false) : view.memberStatus();
                 }
-                if (wanted != null && hasDataOf(wanted)) {
-                    ClusterStatus status = view == null ? status() : view.status();
-                    AppliedIndex index = Objects.requireNonNull(wanted.appliedIndex());
+                if (catchUpTarget != null && hasCaughtUpWith(catchUpTarget)) {
+                    ClusterStatus status = view == null ? fetchClusterStatus() : view.status();
+                    AppliedIndex index = Objects.requireNonNull(catchUpTarget.appliedIndex());
                     if (status != null
                             && hasClusterData(status)
                             && canVote(status)
                             && hasHistoryFiles()
                             && canResumeAt(index)) {
-                        join(index, status);
+                        restartAsVoter(index, status);
                         return;
                     }
-                    wanted = null;
+                    catchUpTarget = null;
                 }
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             if (closing.getCount() > 0) {
-                var _ = node.fault(failed);
+                var _ = node.fault(e);
             } else {
-                LOG.debug("the full sync has ended while the server stops", failed);
+                LOG.debug("the full sync has ended while the server stops", e);
             }
         }
     }
 
     /**
-     * Returns false if this is closed. After the loss of the member link it waits less, because the next leader holds publishers only
-     * briefly.
+     * Sleeps until the next poll, and returns false once closed. It polls faster after the member link is lost, because
+     * the next leader holds back publishers only briefly.
      */
     private boolean awaitPoll() throws InterruptedException {
-        for (long waited = 0; waited < POLL_MILLIS; waited += LeaderTracker.LOOK_MILLIS) {
-            if (closing.await(LeaderTracker.LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+        for (long waitedMillis = 0; waitedMillis < POLL_MILLIS; waitedMillis += LeaderTracker.LEADER_POLL_MILLIS) {
+            if (closing.await(LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 return false;
             }
             if (Objects.requireNonNull(node.leadership()).links().toLeader() != null) {
@@ -167,15 +173,16 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /**
-     * Only the lost leader may have applied the target, and the others may need this vote to apply more. An earlier target is safe, because
-     * the Raft log keeps what this voter has acknowledged.
+     * Whether this server is a voter and the group has no leader. The lost leader may be the only member that applied
+     * the catch-up target, and the others may need this vote to make progress. An earlier target is then safe, because
+     * the Raft log keeps all entries that this voter has acknowledged.
      */
     private boolean isNeededForElection() throws IOException {
-        ClusterStatus status = RaftNode.hasRaftLog(source(), group.id()) ? status() : null;
+        ClusterStatus status = RaftNode.hasRaftLog(storage(), raftClient.id()) ? fetchClusterStatus() : null;
         return status != null && status.leader().isEmpty();
     }
 
-    /** Whether subscribers wait for events that the source does not send. */
+    /** Whether a leader exists but replication from the source has stalled, so that subscribers get no events. */
     private boolean isStale(SpareLeaderTracker.@Nullable LeaderView view) {
         return view != null
                 && node.role() == ReplicationRole.REPLICA
@@ -184,15 +191,16 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /**
-     * The sequences of another cluster's data can be high enough too; only a member that accepts this replica has compared the histories.
-     * Without a leader, a voter must return although its source is lost; its Raft log shows that it is one.
+     * Whether the local data belongs to this cluster. High sequences do not prove that; only a member that accepts this
+     * replica has compared the histories. Without a leader, a Raft log of this cluster suffices, because a voter must
+     * rejoin even if its source is lost.
      */
     private boolean hasClusterData(ClusterStatus status) throws IOException {
-        return isStreamingFromMember() || (status.leader().isEmpty() && RaftNode.hasRaftLog(source(), group.id()));
+        return isStreamingFromMember() || (status.leader().isEmpty() && RaftNode.hasRaftLog(storage(), raftClient.id()));
     }
 
-    private boolean hasDataOf(MemberStatus member) {
-        return member.sequences().isWithin(source().sequences());
+    private boolean hasCaughtUpWith(MemberStatus member) {
+        return member.sequences().isWithin(storage().sequences());
     }
 
     private boolean isStreamingFromMember() {
@@ -202,11 +210,11 @@ public final class MemberFullSync implements AutoCloseable {
     private boolean canVote(ClusterStatus status) {
         try {
             if (status.member(self).isPresent()
-                    || promotion.vacancy(group, self, status).isPresent()) {
+                    || promotion.vacancy(raftClient, self, status).isPresent()) {
                 return true;
             }
-        } catch (IOException unreachable) {
-            LOG.debug("the leader does not answer", unreachable);
+        } catch (IOException e) {
+            LOG.debug("the leader does not answer", e);
             return false;
         }
         if (!hasLoggedStandby && !status.leader().isEmpty()) {
@@ -218,7 +226,10 @@ public final class MemberFullSync implements AutoCloseable {
         return false;
     }
 
-    /** A voter counts as a copy of all data. Its source may have lacked a file that another member has. */
+    /**
+     * Whether all history files are present, which is required because a voter counts as a full copy of the data. The
+     * source may have lacked a file that another member has.
+     */
     private boolean hasHistoryFiles() {
         boolean complete = replication.hasHistoryFiles();
         if (!complete && !hasLoggedMissingFiles) {
@@ -228,9 +239,12 @@ public final class MemberFullSync implements AutoCloseable {
         return complete;
     }
 
-    /** A diverged voter has discarded its data, and without a leader its source can have less. */
+    /**
+     * Whether the local Raft log can resume at this index. A diverged voter has discarded its data, and without a
+     * leader its source may be behind the entries that the voter had applied.
+     */
     private boolean canResumeAt(AppliedIndex index) throws IOException {
-        boolean resumes = RaftNode.canResumeAt(source(), group.id(), index);
+        boolean resumes = RaftNode.canResumeAt(storage(), raftClient.id(), index);
         if (!resumes && !hasLoggedMissingEntries) {
             LOG.warn("this server does not vote before a member has the entries that it had applied; start the others");
             hasLoggedMissingEntries = true;
@@ -239,67 +253,68 @@ public final class MemberFullSync implements AutoCloseable {
     }
 
     /**
-     * Copies from another member if the present one is unreachable for some time, is cut off from the leader, or has
-     * another port.
+     * Switches to another source if the current one has been unreachable for some time, is cut off from the leader, or
+     * has changed its port.
      */
     private void switchSourceIfLost(SpareLeaderTracker.@Nullable LeaderView view) throws IOException {
-        String other = null;
+        String candidateAddress = null;
         String token = "";
         isSourceMember = false;
-        for (ClusterMember each : group.others(self)) {
+        for (ClusterMember member : raftClient.otherMembers(self)) {
             try {
-                if ((view != null && view.isUnreachable(each.name()))
-                        || group.discover(each) != RaftGroupClient.BootstrapStage.EXISTS) {
+                if ((view != null && view.isUnreachable(member.name()))
+                        || raftClient.discover(member) != RaftGroupClient.BootstrapStage.EXISTS) {
                     continue;
                 }
-                ShardSequenceVector own = source().sequences();
-                MemberStatus its = group.fetchStatus(each.name());
-                String address = each.host() + ":" + its.replicationPort();
-                if (address.equals(stored.following().primary())) {
-                    replication.sourceToken(its.requiresToken() ? its.token() : "");
-                    misses = 0;
+                ShardSequenceVector ownSequences = storage().sequences();
+                MemberStatus memberStatus = raftClient.fetchStatus(member.name());
+                String address = member.host() + ":" + memberStatus.replicationPort();
+                if (address.equals(persistence.replicaOfState().primary())) {
+                    replication.setSourceToken(memberStatus.requiresToken() ? memberStatus.token() : "");
+                    failedSourceChecks = 0;
                     isSourceMember = true;
                     return;
                 }
-                // One that has less than this server would send it all data again.
-                if (its.replicationPort() != 0 && own.isWithin(its.sequences())) {
-                    other = address;
-                    token = its.requiresToken() ? its.token() : "";
+                // Skip a member that is behind this server, because it would resend all data.
+                if (memberStatus.replicationPort() != 0 && ownSequences.isWithin(memberStatus.sequences())) {
+                    candidateAddress = address;
+                    token = memberStatus.requiresToken() ? memberStatus.token() : "";
                 }
-            } catch (IOException | RuntimeException unreachable) {
-                LOG.debug("{} does not answer", each.name(), unreachable);
+            } catch (IOException | RuntimeException e) {
+                LOG.debug("{} does not answer", member.name(), e);
             }
         }
-        misses++;
-        if (misses == MISSES_BEFORE_WARNING && view != null && !isAccepted) {
+        failedSourceChecks++;
+        if (failedSourceChecks == FAILED_CHECKS_BEFORE_WARNING && view != null && !isAccepted) {
             LOG.warn("no member has all data of this server; if its data directory is from another cluster, empty it");
         }
-        if (other == null || (misses < MISSES_MAX && !isStale(view))) {
+        if (candidateAddress == null || (failedSourceChecks < FAILED_CHECKS_MAX && !isStale(view))) {
             return;
         }
         LOG.info(
                 "{} does not answer any more, so this server copies the data of {}",
-                stored.following().primary(),
-                other);
-        misses = 0;
-        replication.sourceToken(token);
-        replication.switchSource(stored.following().changed(other, true));
+                persistence.replicaOfState().primary(),
+                candidateAddress);
+        failedSourceChecks = 0;
+        replication.setSourceToken(token);
+        replication.switchSource(persistence.replicaOfState().withPrimary(candidateAddress, true));
         isSourceMember = true;
     }
 
     /**
-     * The status of any other member; null if none with an applied index responds.
+     * Returns the status of any other member, or null if none with an applied index responds.
      *
-     * @param reachedOnly skips members at whose index this server cannot resume yet; without a leader, its source applies nothing more
+     * @param reachedOnly skips members at whose index this server cannot resume yet; without a leader, the source
+     *     applies no further entries
      */
     private @Nullable MemberStatus fetchMemberStatus(boolean reachedOnly) throws IOException {
-        for (ClusterMember other : group.others(self)) {
+        for (ClusterMember other : raftClient.otherMembers(self)) {
             MemberStatus status = statusOf(other);
             if (status == null) {
                 continue;
             }
             AppliedIndex index = status.appliedIndex();
-            if (index != null && (!reachedOnly || (hasDataOf(status) && canResumeAt(index)))) {
+            if (index != null && (!reachedOnly || (hasCaughtUpWith(status) && canResumeAt(index)))) {
                 return status;
             }
         }
@@ -308,47 +323,50 @@ public final class MemberFullSync implements AutoCloseable {
 
     private @Nullable MemberStatus statusOf(ClusterMember member) {
         try {
-            return group.discover(member) == RaftGroupClient.BootstrapStage.EXISTS
-                    ? group.fetchStatus(member.name())
+            return raftClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS
+                    ? raftClient.fetchStatus(member.name())
                     : null;
-        } catch (IOException | RuntimeException unreachable) {
-            LOG.debug("{} does not answer", member.name(), unreachable);
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("{} does not answer", member.name(), e);
             return null;
         }
     }
 
-    private @Nullable ClusterStatus status() {
+    private @Nullable ClusterStatus fetchClusterStatus() {
         try {
-            return group.status();
-        } catch (IOException unreachable) {
-            LOG.debug("no member answers", unreachable);
+            return raftClient.status();
+        } catch (IOException e) {
+            LOG.debug("no member answers", e);
             return null;
         }
     }
 
-    private ReplicationStorage source() {
-        return Objects.requireNonNull(stored.source());
+    private ReplicationStorage storage() {
+        return Objects.requireNonNull(persistence.storage());
     }
 
-    private synchronized void join(AppliedIndex appliedIndex, ClusterStatus status) throws IOException {
+    private synchronized void restartAsVoter(AppliedIndex appliedIndex, ClusterStatus status) throws IOException {
         if (closing.getCount() == 0) {
             return;
         }
-        // In this order: an applied index is only true for data that is on the disk.
-        source().log().awaitSynced(source().log().appended());
+        // Sync first: the stored applied index must cover only data that is on disk.
+        storage().log().awaitSynced(storage().log().appended());
         // Without a leader the index can be that of a member that lags, and precede the Raft log of this voter.
-        if (status.member(self).isEmpty() || !RaftNode.hasAppliedAfter(source(), group.id(), appliedIndex.index())) {
-            RaftNode.installConfiguration(source(), group.id(), self, appliedIndex, status);
-            appliedIndex.write(source().files(), source().directory());
+        if (status.member(self).isEmpty() || !RaftNode.hasAppliedAfter(storage(), raftClient.id(), appliedIndex.index())) {
+            RaftNode.installConfiguration(storage(), raftClient.id(), self, appliedIndex, status);
+            appliedIndex.write(storage().files(), storage().directory());
         }
         LOG.info("this server has the data of the cluster, and restarts as a voter");
-        follow(stored.following().changed("", false));
+        storeAndRestart(persistence.replicaOfState().withPrimary("", false));
     }
 
-    /** Starts again. Once this object is closed, the folder can belong to the next start already. */
-    private synchronized void follow(ReplicaOfState next) throws IOException {
+    /**
+     * Stores the replica state and restarts the server. Does nothing after {@link #close}, because the restarted server
+     * may already own the data folder.
+     */
+    private synchronized void storeAndRestart(ReplicaOfState replicaState) throws IOException {
         if (closing.getCount() > 0) {
-            stored.change(next);
+            persistence.storeReplicaOfState(replicaState);
             restart.run();
         }
     }

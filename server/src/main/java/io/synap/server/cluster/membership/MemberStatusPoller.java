@@ -23,49 +23,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the status of the other members. Thread-safe. It follows the leader's clock for a failover, warns if the limits
- * differ, and tracks which members are up and have disk space. The leader raises the feature level when all support a higher one.
+ * Polls the status of the other members, and tracks which are up and have disk space. Thread-safe.
+ *
+ * <p>A follower keeps its clock in sync with the leader's in preparation for a failover, and warns if their limits
+ * differ. The leader raises the feature level once all members support a higher one.
  */
 final class MemberStatusPoller implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStatusPoller.class);
-    /** Clocks of machines differ by less than a millisecond after this time. */
+    /** The normal polling interval. The clocks of two machines drift apart by less than a millisecond in this time. */
     private static final long INTERVAL_SECONDS = 10;
 
-    /** The interval while a member does not answer. */
-    private static final long MISSING_SECONDS = 2;
+    /** The polling interval while a member is unreachable. */
+    private static final long FAST_INTERVAL_SECONDS = 2;
 
-    /** Some commands are refused until the feature level is raised, so a leader tries that often. */
+    /**
+     * The interval between attempts to raise the feature level. It is short, because some commands are refused until
+     * then.
+     */
     private static final long ROUND_MILLIS = 250;
 
     private static final int ROUNDS_PER_COMPARISON = 40;
 
-    /** Spares report only to the leader, and find the next one within this time. */
-    private static final long SPARES_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** Spares report only to the leader, and find a newly elected leader within this time. */
+    private static final long SPARE_DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long STARTING_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+    private static final long MEMBER_START_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final RaftGroupClient group;
+    private final RaftGroupClient raftClient;
     private final DataNode node;
     private final MemberCapabilitiesCache capabilitiesCache;
-    private final LeaderTracker leadership;
+    private final LeaderTracker leaderTracker;
     private final CountDownLatch closing = new CountDownLatch(1);
-    /** The last that were logged. */
-    private volatile List<String> differences = List.of();
+    /** The limit differences that were last logged. */
+    private volatile List<String> loggedDifferences = List.of();
     /** The feature level with which this member has bootstrapped the cluster; 0 if the cluster existed at its start. */
     private volatile int bootstrapLevel;
 
     private volatile long electedNanos;
 
-    MemberStatusPoller(RaftGroupClient group, DataNode node, MemberCapabilitiesCache capabilitiesCache) {
-        this.group = group;
+    MemberStatusPoller(RaftGroupClient raftClient, DataNode node, MemberCapabilitiesCache capabilitiesCache) {
+        this.raftClient = raftClient;
         this.node = node;
         this.capabilitiesCache = capabilitiesCache;
-        this.leadership = Objects.requireNonNull(node.leadership());
+        this.leaderTracker = Objects.requireNonNull(node.leadership());
     }
 
     /** Called before the start, if the folder of this member belongs to no cluster yet. */
-    void bootstrap() {
+    void markBootstrapping() {
         bootstrapLevel = node.featureLevel().get();
     }
 
@@ -75,50 +80,53 @@ final class MemberStatusPoller implements AutoCloseable {
 
     private boolean knowsAllSpares() {
         return node.role() == ReplicationRole.PRIMARY
-                && (isBootstrapping() || System.nanoTime() - electedNanos > SPARES_NANOS);
+                && (isBootstrapping() || System.nanoTime() - electedNanos > SPARE_DISCOVERY_NANOS);
     }
 
     void start() {
         Thread.ofVirtual().name("synap-other-members").start(this::run);
-        Thread.ofVirtual().name("synap-running-members").start(this::watchRunning);
+        Thread.ofVirtual().name("synap-running-members").start(this::pollLiveMembers);
     }
 
-    /** Cluster clients of Redis forget the servers that no member lists, and need one of them when the leader fails. */
-    private void watchRunning() {
+    /**
+     * Keeps the list of live members current. Redis Cluster clients drop servers that no member lists, but need one of
+     * them when the leader fails.
+     */
+    private void pollLiveMembers() {
         try {
-            for (long seconds = 0; !closing.await(MISSING_SECONDS, TimeUnit.SECONDS); seconds += MISSING_SECONDS) {
-                List<ClusterMember> others = group.others(leadership.self());
+            for (long seconds = 0; !closing.await(FAST_INTERVAL_SECONDS, TimeUnit.SECONDS); seconds += FAST_INTERVAL_SECONDS) {
+                List<ClusterMember> others = raftClient.otherMembers(leaderTracker.self());
                 if (seconds % INTERVAL_SECONDS == 0
-                        || leadership.servers().size() <= others.size()
+                        || leaderTracker.servers().size() <= others.size()
                         || (node.role() == ReplicationRole.PRIMARY
                                 && node.history().isUsed())) {
-                    leadership.running(running(others));
+                    leaderTracker.setReachableMembers(fetchLiveMembers(others));
                 }
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private Map<String, LeaderTracker.Server> running(List<ClusterMember> others) {
-        Map<String, LeaderTracker.Server> running = new HashMap<>();
-        String full = "";
-        // NodeHistory checks the disk of this member.
-        int withSpace = 1;
-        for (ClusterMember each : others) {
+    private Map<String, LeaderTracker.Server> fetchLiveMembers(List<ClusterMember> others) {
+        Map<String, LeaderTracker.Server> liveMembers = new HashMap<>();
+        String fullMember = "";
+        // Count this member as having space; NodeHistory checks its disk.
+        int membersWithSpace = 1;
+        for (ClusterMember member : others) {
             try {
-                MemberStatus response = capabilitiesCache.fetchStatus(each.name());
-                full = response.isBelowDiskReserve() ? each.name() : full;
-                withSpace += response.isBelowDiskReserve() ? 0 : 1;
-                running.put(
-                        each.name(),
-                        new LeaderTracker.Server(each.name(), each.host(), response.clients(), response.token()));
-            } catch (IOException | IllegalArgumentException awayOrRemoved) {
-                LOG.debug("{} does not answer", each.name(), awayOrRemoved);
+                MemberStatus response = capabilitiesCache.fetchStatus(member.name());
+                fullMember = response.isBelowDiskReserve() ? member.name() : fullMember;
+                membersWithSpace += response.isBelowDiskReserve() ? 0 : 1;
+                liveMembers.put(
+                        member.name(),
+                        new LeaderTracker.Server(member.name(), member.host(), response.clients(), response.token()));
+            } catch (IOException | IllegalArgumentException e) {
+                LOG.debug("{} does not answer", member.name(), e);
             }
         }
-        node.history().setFullMember(2 * withSpace > others.size() + 1 ? "" : full);
-        return running;
+        node.history().setFullMember(2 * membersWithSpace > others.size() + 1 ? "" : fullMember);
+        return liveMembers;
     }
 
     private void run() {
@@ -126,75 +134,81 @@ final class MemberStatusPoller implements AutoCloseable {
             for (int round = 1;
                     !closing.await(ROUND_MILLIS, TimeUnit.MILLISECONDS);
                     round = (round + 1) % ROUNDS_PER_COMPARISON) {
-                LeaderTracker.Server leader = leadership.leader();
+                LeaderTracker.Server leader = leaderTracker.leader();
                 try {
-                    if (leadership.isLeader(leadership.self())) {
+                    if (leaderTracker.isLeader(leaderTracker.self())) {
                         if (knowsAllSpares()) {
                             raiseLevel(commonLevel());
                         }
                     } else if (leader != null && round == 0) {
                         compareLimits(syncWithLeader(leader.name()).capabilities(), leader.name());
                     }
-                } catch (IOException | SynapException notNow) {
-                    LOG.debug("a member does not answer", notNow);
-                } catch (RuntimeException failed) {
-                    LOG.error("the other members cannot be asked now", failed);
+                } catch (IOException | SynapException e) {
+                    LOG.debug("a member does not answer", e);
+                } catch (RuntimeException e) {
+                    LOG.error("cannot poll the other members", e);
                 }
             }
-        } catch (InterruptedException stopping) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     /** Fetches the leader's status, and adopts its time. */
     MemberStatus syncWithLeader(String leader) throws IOException {
-        long begin = System.nanoTime();
+        long startNanos = System.nanoTime();
         MemberStatus response = capabilitiesCache.fetchStatus(leader);
-        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
+        long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
         if (response.time().estimated()) {
             throw new IOException(leader + " does not know the time of the cluster yet");
         }
-        followTime(leader, response.time(), millis);
+        followTime(leader, response.time(), roundTripMillis);
         return response;
     }
 
-    private synchronized void followTime(String leader, ClusterTime time, long agoMillisMax) {
-        if (leadership.isLeader(leader)) {
-            node.time().follow(time, agoMillisMax);
+    private synchronized void followTime(String leader, ClusterTime time, long ageMillisMax) {
+        if (leaderTracker.isLeader(leader)) {
+            node.time().follow(time, ageMillisMax);
         }
     }
 
     /**
-     * This member leads, and does not follow the time of another one any more.
+     * Makes this member's clock the source of the cluster time, after its election.
      *
-     * @throws IOException if it does not know the time of the cluster, and the others do not answer
+     * @throws IOException if this member only has an estimate of the cluster time, and no quorum responds
      */
     synchronized void onElected() throws IOException {
         electedNanos = System.nanoTime();
-        ClusterTimeResolver.resolve(node.time(), group.others(leadership.self()), this::fetchTime);
+        ClusterTimeResolver.resolve(node.time(), raftClient.otherMembers(leaderTracker.self()), this::fetchTime);
         node.time().lead(node.engine().time());
     }
 
-    /** A member that has just started votes a moment before it answers. */
+    /**
+     * Fetches a member's time with retries, because a member that has just started votes shortly before it serves this
+     * RPC.
+     */
     private ClusterTime fetchTime(ClusterMember other) throws IOException {
-        long deadline = System.nanoTime() + STARTING_NANOS_MAX;
+        long deadline = System.nanoTime() + MEMBER_START_TIMEOUT_NANOS;
         while (true) {
             try {
-                return group.fetchStatus(other.name()).time();
-            } catch (IOException notYet) {
+                return raftClient.fetchStatus(other.name()).time();
+            } catch (IOException e) {
                 if (System.nanoTime() - deadline > 0 || closing.getCount() == 0) {
-                    throw notYet;
+                    throw e;
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
     }
 
-    /** Commands that the leader accepts are executed by all, whatever their limits are. Another leader could refuse them. */
+    /**
+     * Warns if this member's limits differ from the leader's. All members apply the leader's commands regardless of
+     * their own limits, but could refuse the same commands after a failover.
+     */
     private void compareLimits(MemberCapabilities leader, String name) {
         List<String> current = capabilitiesCache.own().differences(leader);
-        if (!current.equals(differences)) {
-            differences = current;
+        if (!current.equals(loggedDifferences)) {
+            loggedDifferences = current;
             if (!current.isEmpty()) {
                 LOG.warn(
                         "the limits of this server differ from those of the leader {}, so clients could be refused"
@@ -206,16 +220,17 @@ final class MemberStatusPoller implements AutoCloseable {
     }
 
     /**
-     * The feature level that this member can use from its first command as the leader. It rises only at the bootstrap, which waits for
-     * members that are starting, so that a cluster of one version refuses nothing.
+     * Returns the feature level that this member can use from its first command as the leader. It exceeds the stored
+     * level only during the bootstrap, which waits for starting members, so that a cluster whose members all run the
+     * same version refuses no command.
      */
     int levelAtElection() {
-        long deadline = System.nanoTime() + STARTING_NANOS_MAX;
+        long deadline = System.nanoTime() + MEMBER_START_TIMEOUT_NANOS;
         while (isBootstrapping() && System.nanoTime() - deadline < 0 && closing.getCount() > 0) {
             try {
                 return commonLevel();
-            } catch (IOException notYet) {
-                LOG.debug("a member does not tell its feature level", notYet);
+            } catch (IOException e) {
+                LOG.debug("cannot fetch the feature level of a member", e);
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
@@ -232,14 +247,14 @@ final class MemberStatusPoller implements AutoCloseable {
             level = Math.min(
                     level, capabilitiesCache.fetchStatus(name).capabilities().levelMax());
         }
-        for (SpareNodeStatus each : group.spares(leadership.self())) {
-            level = Math.min(level, each.capabilities().levelMax());
+        for (SpareNodeStatus spare : raftClient.spares(leaderTracker.self())) {
+            level = Math.min(level, spare.capabilities().levelMax());
         }
         return level;
     }
 
     void raiseLevel(int level) {
-        if (!node.isBehindLeader() && !node.featureLevel().allows(level)) {
+        if (!node.isNonLeaderMember() && !node.featureLevel().allows(level)) {
             LOG.info("all members understand feature level {}; earlier versions cannot join from here on", level);
             node.featureLevel().raise(level);
         }

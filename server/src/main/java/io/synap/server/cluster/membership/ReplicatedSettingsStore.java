@@ -32,51 +32,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated settings of a cluster, stored in one record. Thread-safe. Any member sends its changes to the leader of group 1, and each
- * member applies the record of its own group. A direct change always wins; a pending one only against an earlier value.
+ * The replicated settings of a cluster, stored in one system record. Thread-safe. Any member sends its changes to the
+ * leader of group 1, and each member applies its own group's copy of the record.
+ *
+ * <p>A direct change always overwrites the stored value. A pending change, which a member applied locally because it
+ * could not be replicated yet, overwrites only an older value.
  */
 public final class ReplicatedSettingsStore {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedSettingsStore.class);
     private static final String RECORD = "settings";
-    private static final String READ = "read settings";
-    private static final String WRITE = "write settings";
+    private static final String READ_RPC = "read settings";
+    private static final String WRITE_RPC = "write settings";
     /** The first leader of a cluster raises the feature level within this time. */
-    private static final long LEVEL_MILLIS_MAX = 1000;
+    private static final long FEATURE_LEVEL_TIMEOUT_MILLIS = 1000;
 
-    /** Finds the policies of {@link FeatureLevel#EVICTION_POLICIES} in every spelling. */
-    private static final Pattern LATER_POLICIES = Pattern.compile("(?i)volatile.l[rf]u|random");
+    /** Matches any spelling of the eviction policies that need {@link FeatureLevel#EVICTION_POLICIES}. */
+    private static final Pattern GATED_EVICTION_POLICIES = Pattern.compile("(?i)volatile.l[rf]u|random");
 
     private final DataNode node;
-    private final LiveSettings live;
-    /** Orders the writes of the record. */
-    private final ReentrantLock writing = new ReentrantLock();
-    /** Guarded by {@link #writing}. */
+    private final LiveSettings liveSettings;
+    /** Serializes writes to the record. */
+    private final ReentrantLock writeLock = new ReentrantLock();
+    /** Detects write RPCs that a retry has superseded. Guarded by {@link #writeLock}. */
     private final RpcAttempts attempts;
 
     /** Applies the stored settings and their later changes, if the node belongs to a cluster. */
-    public ReplicatedSettingsStore(DataNode node, LiveSettings live) {
+    public ReplicatedSettingsStore(DataNode node, LiveSettings liveSettings) {
         this.node = node;
         this.attempts = new RpcAttempts(node, "settings");
-        this.live = live;
+        this.liveSettings = liveSettings;
         if (node.leadership() != null) {
-            live.timeBy(node.time().wall());
+            liveSettings.setClock(node.time().wall());
             node.records().onChange(this::recordChanged);
             recordChanged(RECORD);
         }
     }
 
-    /** Starts to commit changes. */
+    /** Registers the RPC handlers and starts replicating changes. */
     public void connect(GlobalStateSync sync) {
-        sync.rpc().on(READ, in -> handleRead(sync, in));
-        sync.rpc().on(WRITE, in -> handleWrite(sync, in));
+        sync.rpc().on(READ_RPC, in -> handleRead(sync, in));
+        sync.rpc().on(WRITE_RPC, in -> handleWrite(sync, in));
         sync.onPull(RECORD, () -> pull(sync));
-        sync.repeat("pending settings", () -> {
-            Map<String, TimedValue> pending = live.pending();
+        sync.schedulePeriodic("pending settings", () -> {
+            Map<String, TimedValue> pending = liveSettings.pending();
             if (sync.isEnabled() && !pending.isEmpty() && !send(sync, pending, false, System.nanoTime())) {
                 throw new SynapException(ErrorCode.FEATURE_NOT_READY);
             }
         });
-        live.replicateBy(changes -> {
+        liveSettings.setReplicator(changes -> {
             long beginNanos = System.nanoTime();
             return sync.rpc().start(_ -> commit(sync, changes, beginNanos));
         });
@@ -85,12 +88,12 @@ public final class ReplicatedSettingsStore {
     private boolean commit(GlobalStateSync sync, Map<String, String> changes, long beginNanos)
             throws IOException, InterruptedException {
         boolean committed =
-                (sync.isFirstGroup() || sync.isEnabled()) && send(sync, live.timed(changes), true, beginNanos);
+                (sync.isFirstGroup() || sync.isEnabled()) && send(sync, liveSettings.withTimestamps(changes), true, beginNanos);
         if (!committed) {
             LOG.warn(
                     "{} holds only on this member until the cluster has feature level {}",
                     changes,
-                    levelOf(live.timed(changes)));
+                    requiredFeatureLevel(liveSettings.withTimestamps(changes)));
         }
         return committed;
     }
@@ -98,71 +101,75 @@ public final class ReplicatedSettingsStore {
     /** Commits changes, within a deadline that includes their time in the job queue. Returns false if a group lacks the feature level. */
     private boolean send(GlobalStateSync sync, Map<String, TimedValue> changes, boolean direct, long beginNanos)
             throws IOException, InterruptedException {
-        int level = levelOf(changes);
+        int level = requiredFeatureLevel(changes);
         if (level > FeatureLevel.SHARED_STATE) {
-            await(LEVEL_MILLIS_MAX, () -> node.featureLevel().allows(level));
+            await(FEATURE_LEVEL_TIMEOUT_MILLIS, () -> node.featureLevel().allows(level));
             if (!node.featureLevel().allows(level) || !node.groups().othersAllow(level)) {
                 return false;
             }
         }
-        long millis = LeaderTracker.WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
+        long timeoutMillis = LeaderTracker.LEADER_WAIT_MILLIS_MAX - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
         Supplier<byte[]> attempt = RpcAttempts.newRequest();
         try {
             Map<String, TimedValue> committed =
-                    read(sync.rpc().callWithRetry(() -> ShardGroupTopology.FIRST, millis, WRITE, out -> {
+                    read(sync.rpc().callWithRetry(() -> ShardGroupTopology.FIRST, timeoutMillis, WRITE_RPC, out -> {
                         out.writeBoolean(direct);
                         write(out, changes);
                         out.write(attempt.get());
                     }));
             sync.notifyGroups(RECORD);
             // A follower applies the commit a moment later, and its client must read its own write.
-            await(LeaderTracker.AGE_MILLIS_MAX, () -> stored().equals(storedWith(committed, false)));
+            await(LeaderTracker.STALENESS_MILLIS_MAX, () -> storedValues().equals(mergeWithStored(committed, false)));
             recordChanged(RECORD);
             return true;
-        } catch (SynapException refused) {
-            if (refused.code() == ErrorCode.FEATURE_NOT_READY || refused.code() == ErrorCode.NOT_SUPPORTED) {
+        } catch (SynapException e) {
+            if (e.code() == ErrorCode.FEATURE_NOT_READY || e.code() == ErrorCode.NOT_SUPPORTED) {
                 return false;
             }
-            if (refused.code() == ErrorCode.NO_LEADER) {
-                // NO_LEADER would say that nothing has changed, but an attempt without a response can still arrive.
+            if (e.code() == ErrorCode.NO_LEADER) {
+                // NO_LEADER would promise that nothing has changed, but an attempt that timed out can still reach the
+                // leader.
                 throw new SynapException(
-                        ErrorCode.LEADER_LOST, refused.getMessage() + "; the change may still take effect");
+                        ErrorCode.LEADER_LOST, e.getMessage() + "; the change may still take effect");
             }
-            throw refused;
+            throw e;
         }
     }
 
-    /** A member fails on a committed value that its version cannot parse. */
-    private static int levelOf(Map<String, TimedValue> changes) {
+    /**
+     * Returns the feature level that the changes need. A member fails on a committed value that its version cannot
+     * parse.
+     */
+    private static int requiredFeatureLevel(Map<String, TimedValue> changes) {
         String policy = changes.getOrDefault("memory.policy", TimedValue.NONE).text();
-        return LATER_POLICIES.matcher(policy).find() ? FeatureLevel.EVICTION_POLICIES : FeatureLevel.SHARED_STATE;
+        return GATED_EVICTION_POLICIES.matcher(policy).find() ? FeatureLevel.EVICTION_POLICIES : FeatureLevel.SHARED_STATE;
     }
 
     private Body handleWrite(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
-        await(LEVEL_MILLIS_MAX, sync::isEnabled);
+        await(FEATURE_LEVEL_TIMEOUT_MILLIS, sync::isEnabled);
         node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
-        writing.lockInterruptibly();
+        writeLock.lockInterruptibly();
         try {
             boolean direct = in.readBoolean();
-            Map<String, TimedValue> values = storedWith(read(in), direct);
+            Map<String, TimedValue> values = mergeWithStored(read(in), direct);
             if (attempts.isSuperseded(in)) {
                 throw new IOException("a later attempt of this change has arrived before");
             }
             store(values);
             return out -> write(out, values);
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             if (node.role() != ReplicationRole.PRIMARY) {
-                // The sender repeats the RPC at the next leader.
-                throw new IOException("this server has stepped down", refused);
+                // The sender retries the RPC on the next leader.
+                throw new IOException("this server has stepped down", e);
             }
-            throw refused;
+            throw e;
         } finally {
-            writing.unlock();
+            writeLock.unlock();
         }
     }
 
     private Body handleRead(GlobalStateSync sync, DataInputStream in) throws IOException, InterruptedException {
-        Map<String, TimedValue> values = stored();
+        Map<String, TimedValue> values = storedValues();
         if (!values.equals(read(in))) {
             sync.rpc().awaitCommitted();
         }
@@ -170,71 +177,71 @@ public final class ReplicatedSettingsStore {
     }
 
     private void pull(GlobalStateSync sync) throws IOException, InterruptedException {
-        writing.lockInterruptibly();
+        writeLock.lockInterruptibly();
         try {
-            Map<String, TimedValue> own = stored();
-            Map<String, TimedValue> first =
-                    read(sync.rpc().call(ShardGroupTopology.FIRST, READ, out -> write(out, own)));
-            if (!first.equals(own)) {
-                store(first);
+            Map<String, TimedValue> localValues = storedValues();
+            Map<String, TimedValue> firstGroupValues =
+                    read(sync.rpc().call(ShardGroupTopology.FIRST, READ_RPC, out -> write(out, localValues)));
+            if (!firstGroupValues.equals(localValues)) {
+                store(firstGroupValues);
             }
         } finally {
-            writing.unlock();
+            writeLock.unlock();
         }
     }
 
     private void store(Map<String, TimedValue> values) throws IOException, InterruptedException {
-        Bytes encoded = Bytes.of(ShardGroupRpcCodec.bytes(out -> write(out, values)));
+        Bytes encoded = Bytes.of(ShardGroupRpcCodec.encode(out -> write(out, values)));
         GlobalStateSync.await(node.records().put(RECORD, encoded, SystemRecordService.ANY_VERSION));
         LOG.info("the replicated settings are {}", values);
     }
 
     private synchronized void recordChanged(String name) {
         if (name.equals(RECORD)) {
-            live.committed(stored());
+            liveSettings.applyCommitted(storedValues());
         }
         notifyAll();
     }
 
-    private Map<String, TimedValue> storedWith(Map<String, TimedValue> changes, boolean direct) {
-        Map<String, TimedValue> values = new TreeMap<>(stored());
+    private Map<String, TimedValue> mergeWithStored(Map<String, TimedValue> changes, boolean direct) {
+        Map<String, TimedValue> values = new TreeMap<>(storedValues());
         changes.forEach((path, change) ->
                 values.merge(path, change, (old, next) -> direct || next.isAfter(old) ? next.replacing(old) : old));
         return values;
     }
 
-    private Map<String, TimedValue> stored() {
+    private Map<String, TimedValue> storedValues() {
         SystemRecordState record = node.records().get(RECORD);
         try {
             return record == null
                     ? Map.of()
                     : read(new DataInputStream(
                             new ByteArrayInputStream(record.value().toArray())));
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private static void write(DataOutputStream out, Map<String, TimedValue> values) throws IOException {
         out.writeInt(values.size());
-        for (var each : values.entrySet()) {
-            ShardGroupRpcCodec.write(out, each.getKey());
-            ShardGroupRpcCodec.write(out, each.getValue().text());
-            out.writeLong(each.getValue().millis());
+        for (var entry : values.entrySet()) {
+            ShardGroupRpcCodec.write(out, entry.getKey());
+            ShardGroupRpcCodec.write(out, entry.getValue().text());
+            out.writeLong(entry.getValue().millis());
         }
     }
 
     private static Map<String, TimedValue> read(DataInputStream in) throws IOException {
         Map<String, TimedValue> values = new TreeMap<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            values.put(ShardGroupRpcCodec.text(in), new TimedValue(ShardGroupRpcCodec.text(in), in.readLong()));
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
+            values.put(ShardGroupRpcCodec.readString(in), new TimedValue(ShardGroupRpcCodec.readString(in), in.readLong()));
         }
         return values;
     }
 
-    /** Returns when a condition on the records holds, or the time is over. */
-    private synchronized void await(long millis, BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    /** Waits until a condition on the system records holds, or the timeout expires. */
+    private synchronized void await(long timeoutMillis, BooleanSupplier condition) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
         }

@@ -23,15 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the leader for a spare, which receives no entries, so that it can forward requests. It also sends the spare's
- * heartbeats. Confined to one thread.
+ * Tracks the leader on behalf of a spare, which receives no Raft entries but must forward requests. It also sends the
+ * spare's heartbeats. Confined to one thread.
  */
 final class SpareLeaderTracker implements Closeable {
     /**
-     * The leader's response.
+     * The leader's state at one poll.
      *
-     * @param index the entry up to which it had applied everything
-     * @param nanos when it was asked
+     * @param index the leader's applied index
+     * @param nanos when the request was sent
      */
     record LeaderView(ClusterStatus status, MemberStatus memberStatus, long index, long nanos) {
         /** Whether the leader cannot reach a member. */
@@ -42,70 +42,78 @@ final class SpareLeaderTracker implements Closeable {
         }
     }
 
-    /** Data that contains this view was up to date at that time. */
+    /** Once the local data has caught up with {@code view}, it is known to have been up to date at {@code nanos}. */
     private record CatchUpTarget(LeaderView view, long nanos) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(SpareLeaderTracker.class);
-    private static final long AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.AGE_MILLIS_MAX);
-    /** Longer than the leader remembers that a spare runs, so that one can start again at another address. */
-    private static final long NAME_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long AGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.STALENESS_MILLIS_MAX);
+    /**
+     * How long a name conflict is tolerated. It is longer than the leader lists a stopped spare as running, so that a
+     * spare can restart at another address.
+     */
+    private static final long NAME_CONFLICT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final RaftGroupClient group;
+    private final RaftGroupClient raftClient;
     private final ClusterMember self;
     private final Supplier<MemberCapabilities> capabilities;
-    private final LeaderTracker leadership;
+    private final LeaderTracker leaderTracker;
     private final MemberStatusPoller poller;
     private @Nullable SpareToLeaderConnection connection;
-    private @Nullable LeaderView last;
+    private @Nullable LeaderView lastView;
     private @Nullable CatchUpTarget catchUpTarget;
     /** The last entry that the data of this server is known to contain; -1 for none. */
-    private long reached = -1;
-    /** When no other server had the name of this one. */
-    private long namedNanos = System.nanoTime();
-    /** When the data of this server was up to date. Read by any thread. */
+    private long reachedIndex = -1;
+    /** The last time at which no name conflict was seen. */
+    private long nameUniqueNanos = System.nanoTime();
+    /** The last time at which the local data was up to date. Read by any thread. */
     private volatile long freshNanos = System.nanoTime() - AGE_NANOS_MAX;
 
-    /** @param group as the configuration names it */
+    /**
+     * Creates the tracker, without starting it.
+     *
+     * @param raftClient a client for the members that the configuration lists
+     */
     SpareLeaderTracker(
-            RaftGroupClient group, DataNode node, Supplier<MemberCapabilities> capabilities, ClientPorts ports) {
-        this.group = group;
+            RaftGroupClient raftClient, DataNode node, Supplier<MemberCapabilities> capabilities, ClientPorts ports) {
+        this.raftClient = raftClient;
         this.capabilities = capabilities;
-        this.leadership = Objects.requireNonNull(node.leadership());
-        this.self = group.member(leadership.self());
+        this.leaderTracker = Objects.requireNonNull(node.leadership());
+        this.self = raftClient.member(leaderTracker.self());
         this.poller = new MemberStatusPoller(
-                group, node, new MemberCapabilitiesCache(group, leadership.self(), capabilities));
-        leadership.add(new LeaderTracker.Server(self.name(), self.host(), ports, leadership.token()));
+                raftClient, node, new MemberCapabilitiesCache(raftClient, leaderTracker.self(), capabilities));
+        leaderTracker.add(new LeaderTracker.Server(self.name(), self.host(), ports, leaderTracker.token()));
     }
 
     void start() {
-        leadership.setStalenessSource(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - freshNanos));
+        leaderTracker.setStalenessSource(() -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - freshNanos));
         poller.start();
     }
 
     /**
-     * Asks the leader; returns null if there is none.
+     * Polls the leader and sends a heartbeat. Returns null if no leader responds.
      *
-     * @param own what this server has
-     * @param isAccepted whether a member has accepted that data; the sequences of another cluster's data prove nothing
-     * @throws IOException if another spare has the name of this one
+     * @param ownSequences the shard sequences of the local data
+     * @param isAccepted whether a member has accepted the local data; the sequences of another cluster's data prove
+     *     nothing
+     * @throws IOException if another spare has the same name
      */
     @Nullable
-    LeaderView poll(ShardSequenceVector own, boolean isAccepted) throws IOException {
-        CatchUpTarget next = catchUpTarget;
-        if (isAccepted && next != null && next.view.memberStatus.sequences().isWithin(own)) {
-            reached = next.view.index;
-            freshNanos = next.nanos;
+    LeaderView poll(ShardSequenceVector ownSequences, boolean isAccepted) throws IOException {
+        CatchUpTarget target = catchUpTarget;
+        if (isAccepted && target != null && target.view.memberStatus.sequences().isWithin(ownSequences)) {
+            reachedIndex = target.view.index;
+            freshNanos = target.nanos;
             catchUpTarget = null;
         }
         LeaderView view;
         List<SpareNodeStatus> spares;
         try {
-            SpareToLeaderConnection open = connection == null ? connect() : connection;
-            view = fetchView(open);
-            long behind = reached < 0 ? -1 : Math.max(0, view.index - reached);
-            spares = open.heartbeat(new SpareNodeStatus(self, true, behind, capabilities.get()));
-        } catch (IOException | IllegalArgumentException notNow) {
-            LOG.debug("no leader answers", notNow);
+            SpareToLeaderConnection leaderConnection = connection == null ? connect() : connection;
+            view = fetchView(leaderConnection);
+            long lag = reachedIndex < 0 ? -1 : Math.max(0, view.index - reachedIndex);
+            spares = leaderConnection.heartbeat(new SpareNodeStatus(self, true, lag, capabilities.get()));
+        } catch (IOException | IllegalArgumentException e) {
+            LOG.debug("no leader answers", e);
             disconnect();
             return null;
         }
@@ -114,74 +122,75 @@ final class SpareLeaderTracker implements Closeable {
     }
 
     private SpareToLeaderConnection connect() throws IOException {
-        for (ClusterMember other : group.others(self.name())) {
+        for (ClusterMember other : raftClient.otherMembers(self.name())) {
             try {
-                if (last != null || group.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
+                if (lastView != null || raftClient.discover(other) == RaftGroupClient.BootstrapStage.EXISTS) {
                     break;
                 }
-            } catch (IOException unreachable) {
-                LOG.debug("{} does not answer", other.name(), unreachable);
+            } catch (IOException e) {
+                LOG.debug("{} does not answer", other.name(), e);
             }
         }
-        ClusterStatus status = group.status();
+        ClusterStatus status = raftClient.status();
         if (status.leader().isEmpty() || status.leader().equals(self.name())) {
             throw new IOException("the cluster has no leader");
         }
-        group.setMembers(status);
-        SpareToLeaderConnection open = new SpareToLeaderConnection(group, status.leader());
-        connection = open;
-        return open;
+        raftClient.setMembers(status);
+        SpareToLeaderConnection leaderConnection = new SpareToLeaderConnection(raftClient, status.leader());
+        connection = leaderConnection;
+        return leaderConnection;
     }
 
-    private LeaderView fetchView(SpareToLeaderConnection open) throws IOException {
-        ClusterMember leader = open.leader();
-        long begin = System.nanoTime();
-        // In this order, so that the members are at least those at the applied index.
-        MemberStatus memberStatus = open.memberStatus();
-        ClusterStatus status = open.status();
+    private LeaderView fetchView(SpareToLeaderConnection leaderConnection) throws IOException {
+        ClusterMember leader = leaderConnection.leader();
+        long startNanos = System.nanoTime();
+        // Fetch in this order, so that the member list is at least as recent as the applied index.
+        MemberStatus memberStatus = leaderConnection.memberStatus();
+        ClusterStatus status = leaderConnection.status();
         AppliedIndex appliedIndex = memberStatus.appliedIndex();
         if (appliedIndex == null || !status.leader().equals(leader.name())) {
             throw new IOException(leader.name() + " does not lead");
         }
-        group.setMembers(status);
-        LeaderView view = new LeaderView(status, memberStatus, appliedIndex.index(), begin);
-        boolean known = leadership.isLeader(leader.name());
-        if (!known) {
-            leadership.leader(leader.name());
+        raftClient.setMembers(status);
+        LeaderView view = new LeaderView(status, memberStatus, appliedIndex.index(), startNanos);
+        boolean isSameLeader = leaderTracker.isLeader(leader.name());
+        if (!isSameLeader) {
+            leaderTracker.setLeader(leader.name());
         }
-        leadership.add(
+        leaderTracker.add(
                 new LeaderTracker.Server(leader.name(), leader.host(), memberStatus.clients(), memberStatus.token()));
-        if (!known) {
+        if (!isSameLeader) {
             var _ = poller.syncWithLeader(leader.name());
         }
-        // A leader that was partitioned still answers. Only a further entry proves that it has led since the last poll.
-        LeaderView before = last;
-        if (known && catchUpTarget == null && before != null && view.index > before.index) {
-            catchUpTarget = new CatchUpTarget(view, before.nanos);
+        // A partitioned leader still responds. Only a higher applied index proves that it still led after the previous
+        // poll.
+        LeaderView previousView = lastView;
+        if (isSameLeader && catchUpTarget == null && previousView != null && view.index > previousView.index) {
+            catchUpTarget = new CatchUpTarget(view, previousView.nanos);
         }
-        last = view;
+        lastView = view;
         return view;
     }
 
     private void ensureUniqueName(List<SpareNodeStatus> spares) throws IOException {
-        for (SpareNodeStatus each : spares) {
-            if (each.member().name().equals(self.name()) && !each.member().equals(self)) {
-                if (System.nanoTime() - namedNanos > NAME_NANOS_MAX) {
-                    throw each.member().nameTaken();
+        for (SpareNodeStatus spare : spares) {
+            if (spare.member().name().equals(self.name()) && !spare.member().equals(self)) {
+                if (System.nanoTime() - nameUniqueNanos > NAME_CONFLICT_TIMEOUT_NANOS) {
+                    throw spare.member().nameConflictException();
                 }
                 return;
             }
         }
-        namedNanos = System.nanoTime();
+        nameUniqueNanos = System.nanoTime();
     }
 
     private void disconnect() throws IOException {
-        leadership.leader(null);
-        namedNanos = System.nanoTime();
-        SpareToLeaderConnection open = connection;
+        leaderTracker.setLeader(null);
+        nameUniqueNanos = System.nanoTime();
+        SpareToLeaderConnection leaderConnection = connection;
         connection = null;
-        if (open != null) {
-            open.close();
+        if (leaderConnection != null) {
+            leaderConnection.close();
         }
     }
 

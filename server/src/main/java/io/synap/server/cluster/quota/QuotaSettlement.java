@@ -18,11 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes what clients have spent on this node, and debits what other nodes publish. Thread-safe. It reports on a thread of
- * its own, so no request waits for the grid. A client appears on the grid only as an HMAC of its name.
+ * Publishes the rate limit tokens that clients have spent on this node, and debits the tokens that other nodes publish.
+ * Thread-safe. It reports on its own thread, so no request waits for the grid. A client appears on the grid only as an
+ * HMAC of its name.
  */
 public final class QuotaSettlement implements MetricSource, AutoCloseable {
-    /** Another format of reports needs other topics. */
+    /** The topic for the general rate class. A change of the report format requires different topics. */
     public static final String GENERAL_TOPIC = "quota.general";
 
     private static final String AI_TOPIC = "quota.ai";
@@ -74,17 +75,20 @@ public final class QuotaSettlement implements MetricSource, AutoCloseable {
         publish(AI_TOPIC, quotas.ai().report());
     }
 
-    /** A report that cannot be sent is not kept: after a split, the other side must not pay for it. */
+    /**
+     * Publishes a report, or drops it. It is never retried, so that the other side of a partition is not charged for it
+     * later.
+     */
     private void publish(String topic, byte[] report) {
         if (report.length == 0) {
             return;
         }
         try {
             (!grid.others().isEmpty() && grid.publish(topic, report) ? sent : dropped).increment();
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             // An exception would cancel all later reports.
             dropped.increment();
-            LOG.warn("a report of client quotas cannot be published", failed);
+            LOG.warn("a report of client quotas cannot be published", e);
         }
     }
 

@@ -8,13 +8,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A rebalance and its progress. Immutable. Group 1 stores the last one as a system record.
+ * A rebalance and its progress. Immutable. Group 1 stores the most recent one as a system record.
  *
- * @param id counts the rebalances of the cluster; 0 for none and for a dry run
- * @param isAutomatic whether a joining group has started it
- * @param groups those that take part, ascending
- * @param without those of them that shall have no shards, ascending
- * @param waitsFor why it makes no progress at present; otherwise empty
+ * @param id the sequence number of the rebalance in this cluster; 0 for none and for a dry run
+ * @param isAutomatic whether a joining group triggered the rebalance
+ * @param groups the participating shard groups, in ascending order
+ * @param without the participating groups that must end up with no shards, in ascending order
+ * @param waitsFor why the rebalance is currently blocked; otherwise empty
  */
 public record Rebalance(
         long id,
@@ -25,7 +25,7 @@ public record Rebalance(
         RebalancePlan plan,
         String waitsFor) {
 
-    /** Only {@code RUNNING} changes, to {@code DONE} or {@code CANCELLED}. */
+    /** The state of a rebalance. The only transitions are from {@code RUNNING} to {@code DONE} or {@code CANCELLED}. */
     public enum State {
         NONE,
         /** A dry run. */
@@ -37,7 +37,7 @@ public record Rebalance(
 
     static final Rebalance NONE = new Rebalance(0, State.NONE, false, List.of(), List.of(), RebalancePlan.EMPTY, "");
 
-    /** Whether the groups are as even as their shards allow, or will be after the plan. */
+    /** Whether the groups are as balanced as their shard sizes allow, or will be after the plan. */
     public boolean isEven() {
         return state != State.CANCELLED
                 && !plan.shares().isEmpty()
@@ -52,37 +52,37 @@ public record Rebalance(
         return plan.moves(MoveState.FAILED).stream().map(Move::shard).collect(Collectors.toSet());
     }
 
-    Rebalance in(State next) {
-        return new Rebalance(id, next, isAutomatic, groups, without, plan, "");
+    Rebalance withState(State nextState) {
+        return new Rebalance(id, nextState, isAutomatic, groups, without, plan, "");
     }
 
     Rebalance waitingFor(String reason) {
         return new Rebalance(id, state, isAutomatic, groups, without, plan, reason);
     }
 
-    /** With another plan for the rest. The moves that have ended stay. */
-    Rebalance replanned(RebalancePlan next) {
-        Stream<Move> ended = plan.moves().stream().filter(each -> each.state() != MoveState.PENDING);
-        return with(next.withMoves(Stream.concat(ended, next.moves().stream()).toList()));
+    /** Returns a copy with another plan for the remaining work. Finished moves are kept. */
+    Rebalance replanned(RebalancePlan nextPlan) {
+        Stream<Move> ended = plan.moves().stream().filter(plannedMove -> plannedMove.state() != MoveState.PENDING);
+        return withPlan(nextPlan.withMoves(Stream.concat(ended, nextPlan.moves().stream()).toList()));
     }
 
-    /** Without pending moves, so that it is planned again. */
+    /** Returns a copy without pending moves, which makes the coordinator plan again. */
     Rebalance unplanned() {
         return replanned(plan.withMoves(List.of()));
     }
 
-    Rebalance withGroups(List<Integer> next) {
-        List<Integer> leaving = without.stream().filter(next::contains).toList();
-        return new Rebalance(id, state, isAutomatic, next, leaving, plan, "").unplanned();
+    Rebalance withGroups(List<Integer> nextGroups) {
+        List<Integer> leaving = without.stream().filter(nextGroups::contains).toList();
+        return new Rebalance(id, state, isAutomatic, nextGroups, leaving, plan, "").unplanned();
     }
 
-    Rebalance withMoveEnded(Move move, MoveState end, String reason) {
-        return with(plan.withMoves(plan.moves().stream()
-                .map(each -> each.equals(move) ? move.ended(end, reason) : each)
+    Rebalance withMoveEnded(Move move, MoveState finalState, String reason) {
+        return withPlan(plan.withMoves(plan.moves().stream()
+                .map(plannedMove -> plannedMove.equals(move) ? move.ended(finalState, reason) : plannedMove)
                 .toList()));
     }
 
-    Rebalance with(RebalancePlan next) {
-        return new Rebalance(id, state, isAutomatic, groups, without, next, "");
+    Rebalance withPlan(RebalancePlan nextPlan) {
+        return new Rebalance(id, state, isAutomatic, groups, without, nextPlan, "");
     }
 }

@@ -15,27 +15,30 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Sends requests to the {@link RebalanceCoordinator}, from any member. Thread-safe; its methods block, also for an election. */
+/**
+ * Sends requests to the {@link RebalanceCoordinator} from any member. Thread-safe. Its methods block, and retry during
+ * a leader election.
+ */
 public final class RebalanceClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
-    private static final long ELECTION_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long ELECTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    private final ShardLeaderClientFactory clients;
+    private final ShardLeaderClientFactory clientFactory;
 
-    public RebalanceClient(ShardLeaderClientFactory clients) {
-        this.clients = clients;
+    public RebalanceClient(ShardLeaderClientFactory clientFactory) {
+        this.clientFactory = clientFactory;
     }
 
     /**
      * Starts a rebalance, and returns it with its plan.
      *
-     * @param without the groups that shall have no shards
-     * @param isDryRun whether only to plan it
+     * @param drainedGroups the groups that must end up with no shards
+     * @param isDryRun whether to plan only
      */
-    public Rebalance start(List<Integer> without, boolean isDryRun) throws IOException {
+    public Rebalance start(List<Integer> drainedGroups, boolean isDryRun) throws IOException {
         return call(RebalanceCoordinator.START, out -> {
-            RebalanceCodec.writeNumbers(out, without);
+            RebalanceCodec.writeNumbers(out, drainedGroups);
             out.writeBoolean(isDryRun);
         });
     }
@@ -45,28 +48,28 @@ public final class RebalanceClient {
         return call(RebalanceCoordinator.STATUS, Body.NONE);
     }
 
-    /** Ends the running rebalance after its present migration. */
+    /** Cancels the running rebalance; its current migration still finishes. */
     public Rebalance cancel() throws IOException {
         return call(RebalanceCoordinator.CANCEL, Body.NONE);
     }
 
-    private Rebalance call(String kind, Body body) throws IOException {
-        long deadline = System.nanoTime() + ELECTION_NANOS_MAX;
+    private Rebalance call(String rpcName, Body body) throws IOException {
+        long deadline = System.nanoTime() + ELECTION_TIMEOUT_NANOS;
         while (true) {
-            try (ShardLeaderClient first = clients.of(ShardGroupTopology.FIRST, TIMEOUT)) {
-                return RebalanceCodec.read(ShardGroupRpcClient.bodyOf(first.call(kind, body)));
-            } catch (RpcRefusedException refused) {
-                ShardGroupTopology groups = clients.node().groups();
-                if (groups.recognition().isCopy() || groups.allows(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
-                    throw refused;
+            try (ShardLeaderClient coordinator = clientFactory.leaderClient(ShardGroupTopology.FIRST, TIMEOUT)) {
+                return RebalanceCodec.read(ShardGroupRpcClient.bodyOf(coordinator.call(rpcName, body)));
+            } catch (RpcRefusedException e) {
+                ShardGroupTopology topology = clientFactory.node().groups();
+                if (topology.recognition().isCopy() || topology.allows(ShardGroupTopology.FIRST, FeatureLevel.REBALANCE)) {
+                    throw e;
                 }
                 throw new SynapException(
                         ErrorCode.FEATURE_NOT_READY,
                         "a rebalance needs feature level " + FeatureLevel.REBALANCE + " in group 1; upgrade it");
-            } catch (IOException unavailable) {
+            } catch (IOException e) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new SynapException(
-                            ErrorCode.NO_LEADER, "group 1 does not answer: " + unavailable.getMessage());
+                            ErrorCode.NO_LEADER, "group 1 does not answer: " + e.getMessage());
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }

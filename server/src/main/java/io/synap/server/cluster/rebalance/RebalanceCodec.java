@@ -55,7 +55,7 @@ final class RebalanceCodec {
     }
 
     static Rebalance read(DataInputStream in) throws IOException {
-        Rebalance read = new Rebalance(
+        Rebalance rebalance = new Rebalance(
                 in.readLong(),
                 Rebalance.State.valueOf(in.readUTF()),
                 in.readBoolean(),
@@ -65,27 +65,27 @@ final class RebalanceCodec {
                         readList(in, () -> readMove(in)),
                         readList(in, () -> readShare(in)),
                         readList(in, () -> in.readUTF())),
-                ShardGroupRpcCodec.text(in));
-        // A version without history ends here.
+                ShardGroupRpcCodec.readString(in));
+        // The encoding of a version without history files ends here, before the disk sizes.
         return in.available() == 0
-                ? read
-                : read.with(withDiskBytes(read.plan(), in)).waitingFor(read.waitsFor());
+                ? rebalance
+                : rebalance.withPlan(withDiskBytes(rebalance.plan(), in)).waitingFor(rebalance.waitsFor());
     }
 
     private static RebalancePlan withDiskBytes(RebalancePlan plan, DataInputStream in) throws IOException {
         List<Move> moves = new ArrayList<>();
-        for (Move each : plan.moves()) {
+        for (Move move : plan.moves()) {
             moves.add(new Move(
-                    each.shard(), each.from(), each.to(), each.bytes(), each.state(), each.reason(), in.readLong()));
+                    move.shard(), move.from(), move.to(), move.bytes(), move.state(), move.reason(), in.readLong()));
         }
         List<GroupShare> shares = new ArrayList<>();
-        for (GroupShare each : plan.shares()) {
+        for (GroupShare share : plan.shares()) {
             shares.add(new GroupShare(
-                    each.group(),
-                    each.shards(),
-                    each.bytes(),
-                    each.plannedShards(),
-                    each.plannedBytes(),
+                    share.group(),
+                    share.shards(),
+                    share.bytes(),
+                    share.plannedShards(),
+                    share.plannedBytes(),
                     in.readLong(),
                     in.readLong()));
         }
@@ -99,7 +99,7 @@ final class RebalanceCodec {
                 in.readInt(),
                 in.readLong(),
                 MoveState.valueOf(in.readUTF()),
-                ShardGroupRpcCodec.text(in),
+                ShardGroupRpcCodec.readString(in),
                 0);
     }
 
@@ -117,14 +117,14 @@ final class RebalanceCodec {
 
     private static <T> void writeList(DataOutputStream out, List<T> elements, Writer<T> writer) throws IOException {
         out.writeInt(elements.size());
-        for (T each : elements) {
-            writer.write(each);
+        for (T element : elements) {
+            writer.write(element);
         }
     }
 
     private static <T> List<T> readList(DataInputStream in, Reader<T> reader) throws IOException {
         List<T> elements = new ArrayList<>();
-        for (int left = in.readInt(); left > 0; left--) {
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
             elements.add(reader.read());
         }
         return List.copyOf(elements);

@@ -46,38 +46,38 @@ public final class RebalanceCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(RebalanceCoordinator.class);
     private static final long INTERVAL_MILLIS = 500;
 
-    /** Ends a rebalance whose sizes keep changing. */
+    /** Bounds a rebalance whose shard sizes keep changing. */
     private static final int MOVES_MAX = 4 * HashSlots.SHARDS;
 
     private final DataNode node;
-    private final ShardGroupTopology groups;
+    private final ShardGroupTopology topology;
     private final ShardGroupRpcClient rpc;
     private final ShardGroupAdmin admin;
     private final boolean isAutomatic;
-    private final Semaphore changed = new Semaphore(0);
+    private final Semaphore changeSignal = new Semaphore(0);
     private final RebalanceStore store;
 
-    // Confined to the thread that runs.
+    // Confined to the coordinator thread.
 
     /** The groups that are known to have had shards. */
     private final Set<Integer> usedGroups = new HashSet<>();
 
     /** The move that has failed once while all groups were available. */
-    private @Nullable Move retried;
+    private @Nullable Move retriedMove;
 
     private RebalanceCoordinator(ShardGroupRpcClient rpc, ShardGroupAdmin admin, boolean isAutomatic) {
         this.node = rpc.node();
-        this.groups = node.groups();
+        this.topology = node.groups();
         this.rpc = rpc;
         this.admin = admin;
         this.isAutomatic = isAutomatic;
-        this.store = new RebalanceStore(node.records(), changed::release);
+        this.store = new RebalanceStore(node.records(), changeSignal::release);
     }
 
     /**
-     * Starts the coordinator of a member, and returns its metrics. It ends with the RPC server.
+     * Starts this member's coordinator, and returns its metrics. The coordinator stops with the RPC server.
      *
-     * @param isAutomatic whether a joining group starts a rebalance
+     * @param isAutomatic whether a joining group triggers a rebalance
      */
     public static MetricSource start(ShardGroupRpcClient rpc, ShardGroupAdmin admin, boolean isAutomatic) {
         RebalanceCoordinator coordinator = new RebalanceCoordinator(rpc, admin, isAutomatic);
@@ -86,37 +86,39 @@ public final class RebalanceCoordinator {
         rpc.on(
                 CANCEL,
                 _ -> coordinator.respond(
-                        coordinator.store.change(last -> last.isRunning() ? last.in(State.CANCELLED) : last)));
+                        coordinator.store.change(last -> last.isRunning() ? last.withState(State.CANCELLED) : last)));
         var _ = rpc.run(coordinator::run);
-        return new RebalanceMetrics(coordinator.store, coordinator.groups);
+        return new RebalanceMetrics(coordinator.store, coordinator.topology);
     }
 
-    /** A running rebalance of the same groups continues; another one is replaced. */
+    /**
+     * Plans and starts a rebalance. A running rebalance continues if it has the same groups, and is replaced otherwise.
+     */
     private Body handleStart(DataInputStream in) throws IOException, InterruptedException {
-        List<Integer> without =
+        List<Integer> drainedGroups =
                 RebalanceCodec.readNumbers(in).stream().distinct().sorted().toList();
         boolean isDryRun = in.readBoolean();
         node.featureLevel().use(FeatureLevel.REBALANCE, true);
-        List<Integer> all = allGroups();
-        if (!all.containsAll(without) || without.containsAll(all)) {
+        List<Integer> groupNumbers = allGroups();
+        if (!groupNumbers.containsAll(drainedGroups) || drainedGroups.containsAll(groupNumbers)) {
             throw new SynapException(
-                    ErrorCode.INVALID_ARGUMENT, "without names some of the groups " + all + ", but not all");
+                    ErrorCode.INVALID_ARGUMENT, "without names some of the groups " + groupNumbers + ", but not all");
         }
         ShardDistribution distribution;
         try {
-            distribution = measure(all, Set.of());
-        } catch (IOException unavailable) {
-            throw new SynapException(ErrorCode.CLUSTER_REFUSED, unavailable.getMessage() + "; nothing was moved");
+            distribution = measure(groupNumbers, Set.of());
+        } catch (IOException e) {
+            throw new SynapException(ErrorCode.CLUSTER_REFUSED, e.getMessage() + "; nothing was moved");
         }
-        RebalancePlan plan = RebalancePlanner.plan(distribution, without);
+        RebalancePlan plan = RebalancePlanner.plan(distribution, drainedGroups);
         if (isDryRun) {
-            return respond(new Rebalance(0, State.PLANNED, false, all, without, plan, ""));
+            return respond(new Rebalance(0, State.PLANNED, false, groupNumbers, drainedGroups, plan, ""));
         }
         State state = plan.moves().isEmpty() && !distribution.isMigrating() ? State.DONE : State.RUNNING;
         return respond(store.change(last ->
-                last.isRunning() && last.groups().equals(all) && last.without().equals(without)
+                last.isRunning() && last.groups().equals(groupNumbers) && last.without().equals(drainedGroups)
                         ? last
-                        : new Rebalance(last.id() + 1, state, false, all, without, plan, "")));
+                        : new Rebalance(last.id() + 1, state, false, groupNumbers, drainedGroups, plan, "")));
     }
 
     private Body respond(Rebalance rebalance) throws IOException, InterruptedException {
@@ -126,24 +128,24 @@ public final class RebalanceCoordinator {
 
     private void run() throws InterruptedException {
         while (!rpc.isClosed()) {
-            var _ = changed.tryAcquire(INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-            var _ = changed.drainPermits();
+            var _ = changeSignal.tryAcquire(INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = changeSignal.drainPermits();
             try {
-                if (coordinates()) {
+                if (isActiveCoordinator()) {
                     step();
                 }
-            } catch (IOException | RuntimeException failed) {
-                if (coordinates()) {
-                    LOG.warn("a step of the rebalance has failed, and is repeated: {}", failed.toString());
+            } catch (IOException | RuntimeException e) {
+                if (isActiveCoordinator()) {
+                    LOG.warn("a rebalance step failed and will be retried: {}", e.toString());
                 }
-                LOG.debug("a step of the rebalance has failed", failed);
+                LOG.debug("a step of the rebalance has failed", e);
             }
         }
     }
 
-    private boolean coordinates() {
+    private boolean isActiveCoordinator() {
         return node.role() == ReplicationRole.PRIMARY
-                && groups.self() == ShardGroupTopology.FIRST
+                && topology.ownGroup() == ShardGroupTopology.FIRST
                 && node.featureLevel().allows(FeatureLevel.REBALANCE)
                 && !rpc.isClosed();
     }
@@ -165,7 +167,7 @@ public final class RebalanceCoordinator {
                 rebalance.groups().stream().filter(allGroups()::contains).toList();
         List<Move> pending = rebalance.plan().moves(MoveState.PENDING);
         if (!remaining.equals(rebalance.groups())) {
-            changeRunning(rebalance, current -> current.withGroups(remaining));
+            updateIfRunning(rebalance, current -> current.withGroups(remaining));
         } else if (pending.isEmpty()) {
             plan(rebalance);
         } else {
@@ -176,11 +178,11 @@ public final class RebalanceCoordinator {
     /** The groups that have never had a shard, can take some, and have not been part of the last rebalance. */
     private List<Integer> joinedGroups() throws InterruptedException {
         List<Integer> joined = new ArrayList<>();
-        for (int group : groups.others()) {
+        for (int group : topology.others()) {
             if (store.cached().groups().contains(group)
                     || usedGroups.contains(group)
-                    || groups.leader(group) == null
-                    || !groups.allows(group, node.featureLevel().get())) {
+                    || topology.leader(group) == null
+                    || !topology.allows(group, node.featureLevel().get())) {
                 continue;
             }
             try {
@@ -189,14 +191,17 @@ public final class RebalanceCoordinator {
                 } else {
                     usedGroups.add(group);
                 }
-            } catch (IOException unavailable) {
-                LOG.debug("group {} is asked again whether it has had shards", group, unavailable);
+            } catch (IOException e) {
+                LOG.debug("group {} is asked again whether it has had shards", group, e);
             }
         }
         return joined;
     }
 
-    /** The groups that the last rebalance was to empty stay empty. */
+    /**
+     * Adds the joined groups to the running rebalance, or starts one. Groups that the last rebalance drained stay
+     * empty, unless it was cancelled.
+     */
     private Rebalance withJoinedGroups(Rebalance last, List<Integer> joined) {
         Rebalance next = last.isRunning()
                 ? last
@@ -211,8 +216,8 @@ public final class RebalanceCoordinator {
         return next.withGroups(allGroups().stream()
                 .filter(group -> joined.contains(group)
                         || last.groups().contains(group)
-                        || group == groups.self()
-                        || groups.shardsOf(group) != 0)
+                        || group == topology.ownGroup()
+                        || topology.shardsOf(group) != 0)
                 .toList());
     }
 
@@ -223,52 +228,58 @@ public final class RebalanceCoordinator {
         }
         RebalancePlan plan = RebalancePlanner.plan(distribution, rebalance.without());
         if (plan.moves().isEmpty()) {
-            changeRunning(rebalance, current -> current.replanned(plan).in(State.DONE));
+            updateIfRunning(rebalance, current -> current.replanned(plan).withState(State.DONE));
             LOG.info(
                     "rebalance {} is done; the groups {} have {} bytes",
                     rebalance.id(),
                     rebalance.groups(),
                     plan.shares().stream().map(GroupShare::bytes).toList());
-            plan.obstacles().forEach(each -> LOG.warn("the groups stay uneven: {}", each));
+            plan.obstacles().forEach(obstacle -> LOG.warn("the groups stay uneven: {}", obstacle));
         } else if (rebalance.plan().moves().size() < MOVES_MAX) {
-            changeRunning(rebalance, current -> current.replanned(plan));
+            updateIfRunning(rebalance, current -> current.replanned(plan));
         } else {
-            RebalancePlan none = new RebalancePlan(
+            RebalancePlan emptyPlan = new RebalancePlan(
                     List.of(), plan.shares(), List.of("the sizes of the shards change faster than they migrate"));
-            changeRunning(rebalance, current -> current.replanned(none).in(State.DONE));
+            updateIfRunning(rebalance, current -> current.replanned(emptyPlan).withState(State.DONE));
         }
     }
 
     private void migrate(Rebalance rebalance, Move move) throws IOException, InterruptedException {
         try {
             var _ = admin.move(move.shard(), move.to());
-        } catch (IOException | SynapException failed) {
-            onFailure(rebalance, move, String.valueOf(failed.getMessage()));
+        } catch (IOException | SynapException e) {
+            onFailure(rebalance, move, String.valueOf(e.getMessage()));
             return;
         }
-        retried = null;
-        // Also if it was cancelled meanwhile.
+        retriedMove = null;
+        // Record the move even if the rebalance was cancelled meanwhile.
         var _ = store.change(
                 current -> current.id() == rebalance.id() ? current.withMoveEnded(move, MoveState.DONE, "") : current);
     }
 
-    /** A shard is given up after two failures that no unavailable group and no other migration explains. */
+    /**
+     * Marks a move as failed after its second failure. A failure does not count while a group is unavailable or another
+     * migration is running.
+     */
     private void onFailure(Rebalance rebalance, Move move, String reason) throws IOException, InterruptedException {
-        if (!coordinates() || measureOrWait(rebalance) == null) {
-            retried = null;
-        } else if (!move.equals(retried)) {
-            retried = move;
+        if (!isActiveCoordinator() || measureOrWait(rebalance) == null) {
+            retriedMove = null;
+        } else if (!move.equals(retriedMove)) {
+            retriedMove = move;
         } else {
-            retried = null;
+            retriedMove = null;
             LOG.warn("the rebalance leaves shard {} in group {}: {}", move.shard(), move.from(), reason);
-            changeRunning(
+            updateIfRunning(
                     rebalance,
                     current -> current.withMoveEnded(move, MoveState.FAILED, reason)
                             .unplanned());
         }
     }
 
-    /** Null while a group is unavailable or a shard is migrating; the rebalance shows that. */
+    /**
+     * Measures the shard sizes. While a group is unavailable or a shard is migrating, it records that reason in the
+     * rebalance and returns null.
+     */
     private @Nullable ShardDistribution measureOrWait(Rebalance rebalance) throws IOException, InterruptedException {
         String reason;
         try {
@@ -277,31 +288,31 @@ public final class RebalanceCoordinator {
                 return distribution;
             }
             reason = "a shard is still migrating";
-        } catch (IOException unavailable) {
-            reason = String.valueOf(unavailable.getMessage());
+        } catch (IOException e) {
+            reason = String.valueOf(e.getMessage());
         }
         String waitsFor = reason;
-        changeRunning(rebalance, current -> current.waitingFor(waitsFor));
+        updateIfRunning(rebalance, current -> current.waitingFor(waitsFor));
         return null;
     }
 
-    private ShardDistribution measure(List<Integer> numbers, Set<Integer> failedShards)
+    private ShardDistribution measure(List<Integer> groupNumbers, Set<Integer> failedShards)
             throws IOException, InterruptedException {
         List<GroupOverview> overviews = admin.list().stream()
-                .filter(each -> numbers.contains(each.number()))
+                .filter(overview -> groupNumbers.contains(overview.number()))
                 .toList();
         return ShardDistribution.fetch(rpc, overviews, failedShards);
     }
 
-    /** Changes nothing if the rebalance was cancelled or replaced meanwhile. */
-    private void changeRunning(Rebalance rebalance, UnaryOperator<Rebalance> change)
+    /** Updates the stored rebalance, unless it was cancelled or replaced meanwhile. */
+    private void updateIfRunning(Rebalance rebalance, UnaryOperator<Rebalance> change)
             throws IOException, InterruptedException {
         var _ = store.change(
                 current -> current.id() == rebalance.id() && current.isRunning() ? change.apply(current) : current);
     }
 
     private List<Integer> allGroups() {
-        return Stream.concat(Stream.of(groups.self()), groups.others().stream())
+        return Stream.concat(Stream.of(topology.ownGroup()), topology.others().stream())
                 .sorted()
                 .toList();
     }

@@ -11,7 +11,7 @@ import java.util.function.ToLongFunction;
 record RebalanceMetrics(RebalanceStore store, ShardGroupTopology groups) implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
-        if (groups.self() != ShardGroupTopology.FIRST) {
+        if (groups.ownGroup() != ShardGroupTopology.FIRST) {
             return;
         }
         Rebalance last = store.cached();

@@ -3,9 +3,9 @@ package io.synap.server.cluster.rebalance;
 import java.util.List;
 
 /**
- * The migrations of a rebalance, and what they lead to. Immutable.
+ * The migrations of a rebalance, and the resulting distribution. Immutable.
  *
- * @param obstacles why the groups cannot become more even; none if they are even after the moves
+ * @param obstacles why the groups cannot be balanced further; empty if they are balanced after the moves
  */
 public record RebalancePlan(List<Move> moves, List<GroupShare> shares, List<String> obstacles) {
 
@@ -19,15 +19,15 @@ public record RebalancePlan(List<Move> moves, List<GroupShare> shares, List<Stri
     }
 
     /**
-     * One migration.
+     * One shard migration.
      *
-     * @param bytes the memory of the shard when it was planned
-     * @param reason why it has failed; otherwise empty
-     * @param diskBytes the size of its history files at that time
+     * @param bytes the shard's memory usage at planning time
+     * @param reason why the migration failed; otherwise empty
+     * @param diskBytes the size of the shard's history files at planning time
      */
     public record Move(int shard, int from, int to, long bytes, MoveState state, String reason, long diskBytes) {
-        Move ended(MoveState next, String why) {
-            return new Move(shard, from, to, bytes, next, why, diskBytes);
+        Move ended(MoveState finalState, String failureReason) {
+            return new Move(shard, from, to, bytes, finalState, failureReason, diskBytes);
         }
     }
 
@@ -43,7 +43,7 @@ public record RebalancePlan(List<Move> moves, List<GroupShare> shares, List<Stri
 
     /** The moves in a state. */
     public List<Move> moves(MoveState state) {
-        return moves.stream().filter(each -> each.state() == state).toList();
+        return moves.stream().filter(move -> move.state() == state).toList();
     }
 
     /** The size of the shards whose moves are in a state. */
@@ -56,7 +56,7 @@ public record RebalancePlan(List<Move> moves, List<GroupShare> shares, List<Stri
         return moves(state).stream().mapToLong(Move::diskBytes).sum();
     }
 
-    RebalancePlan withMoves(List<Move> next) {
-        return new RebalancePlan(next, shares, obstacles);
+    RebalancePlan withMoves(List<Move> nextMoves) {
+        return new RebalancePlan(nextMoves, shares, obstacles);
     }
 }

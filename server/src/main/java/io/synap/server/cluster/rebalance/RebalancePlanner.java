@@ -20,102 +20,118 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the migrations after which the shard groups have about the same {@linkplain Shard#weight weight}. Deterministic; confined to one thread.
+ * Chooses the migrations that give all shard groups about the same {@linkplain Shard#weight weight}. Deterministic;
+ * confined to one thread.
  *
  * <ol>
- *   <li>The groups that leave give their shards, largest first, to the group with the fewest bytes.
- *   <li>If the groups differ by more than {@link #START_SPREAD}, the planner repeats the move that reduces the sum of their squared
- *       sizes most, until they are within {@link #GOAL_SPREAD}. If no move helps, it swaps two shards. The gap between the two limits
- *       keeps a small drift from causing migrations.
- *   <li>Shards that are almost empty even out the number of shards, so that later data spreads too. They do not count in the second
- *       step, so the two steps cannot undo each other.
+ *   <li>The shards of the groups being drained go, largest first, to the group with the fewest bytes.
+ *   <li>If the groups differ by more than {@link #START_SPREAD}, the planner greedily picks the move that most reduces
+ *       the sum of their squared sizes, until they are within {@link #GOAL_SPREAD}. If no move helps, it swaps two
+ *       shards. The hysteresis between the two limits keeps a small drift from causing migrations.
+ *   <li>Almost empty shards are used to even out the shard counts, so that future data spreads evenly too. They do not
+ *       count in the second step, so the two steps cannot undo each other.
  * </ol>
  *
- * <p>The plan is the difference between the first and the last placement, so it moves a shard at most once. A target needs memory and disk for
- * all that it gets, whatever it gives away, so the moves can run in any order.
+ * <p>The plan is the difference between the initial and the final placement, so it moves a shard at most once. A target
+ * must have memory and disk space for all its incoming shards regardless of its outgoing ones, so the moves can run in
+ * any order.
  */
 final class RebalancePlanner {
 
-    /** The difference between the largest and the smallest group, as a fraction of the largest. */
+    /**
+     * The spread above which balancing starts. The spread is the difference between the largest and the smallest group,
+     * as a fraction of the largest.
+     */
     private static final double START_SPREAD = 0.10;
 
     private static final double GOAL_SPREAD = 0.05;
 
-    /** A move of the whole difference would only reverse it. */
+    /**
+     * The maximum weight of a moved shard, as a fraction of the difference between the two groups. Moving the whole
+     * difference would only reverse the imbalance.
+     */
     private static final double MOVE_FRACTION_MAX = 0.9;
 
     /** A swap costs two migrations, so it must halve the difference. */
     private static final double SWAP_FRACTION_MIN = 0.25;
 
-    /** With less data, the sizes say nothing about later ones, and all shards count as almost empty. */
+    /** Below this total weight, shard sizes do not predict future sizes, and all shards count as almost empty. */
     private static final long TOTAL_BYTES_MIN = 256 << 10;
 
     /** A shard is almost empty below this fraction of the mean. */
     private static final double ALMOST_EMPTY = 1.0 / 32;
 
-    /** A target keeps room for writes, unless the shard's group leaves. */
+    /**
+     * A target is filled only to this fraction, which leaves headroom for writes. It does not apply to the shards of a
+     * group being drained.
+     */
     private static final double FILL_FRACTION_MAX = 0.9;
 
     private static final int STEPS_MAX = 1024;
 
     private final Map<Integer, Group> groups = new TreeMap<>();
 
-    /** The groups that stay. */
+    /** The groups that are not being drained. */
     private final List<Integer> targets;
 
-    /** Largest first. Among equal ones the last, so that the slots of a group stay together. */
+    /** All shards, largest first. Ties go to the higher index, so that a group's hash slots stay contiguous. */
     private final List<Shard> shards;
 
-    /** The shards that count in the second step. */
-    private final List<Shard> large;
+    /** The shards that are not almost empty. Only they count towards a group's load. */
+    private final List<Shard> largeShards;
 
+    /** The planned group of each shard, by shard index. */
     private final int[] placement = new int[HashSlots.SHARDS];
 
     /** Whether pins, feature levels and the limits of memory and disk apply. */
     private final boolean isConstrained;
 
-    private RebalancePlanner(ShardDistribution distribution, Collection<Integer> without, boolean isConstrained) {
+    private RebalancePlanner(ShardDistribution distribution, Collection<Integer> drainedGroups, boolean isConstrained) {
         this.isConstrained = isConstrained;
-        distribution.groups().forEach(each -> groups.put(each.number(), each));
+        distribution.groups().forEach(group -> groups.put(group.number(), group));
         targets =
-                groups.keySet().stream().filter(each -> !without.contains(each)).toList();
+                groups.keySet().stream().filter(group -> !drainedGroups.contains(group)).toList();
         shards = distribution.shards().stream()
                 .sorted(Comparator.comparingLong(Shard::weight)
                         .thenComparingInt(Shard::index)
                         .reversed())
                 .toList();
         long total = shards.stream().mapToLong(Shard::weight).sum();
-        large = shards.stream()
-                .filter(each -> total >= TOTAL_BYTES_MIN && each.weight() >= ALMOST_EMPTY * total / HashSlots.SHARDS)
+        largeShards = shards.stream()
+                .filter(shard -> total >= TOTAL_BYTES_MIN && shard.weight() >= ALMOST_EMPTY * total / HashSlots.SHARDS)
                 .toList();
-        shards.forEach(each -> placement[each.index()] = each.group());
+        shards.forEach(shard -> placement[shard.index()] = shard.group());
     }
 
-    /** @param without the groups that shall have no shards */
-    static RebalancePlan plan(ShardDistribution distribution, Collection<Integer> without) {
-        RebalancePlanner planner = new RebalancePlanner(distribution, without, true);
-        planner.place();
-        RebalancePlanner ideal = new RebalancePlanner(distribution, without, false);
-        System.arraycopy(planner.placement, 0, ideal.placement, 0, HashSlots.SHARDS);
-        ideal.place();
-        return new RebalancePlan(planner.moves(), planner.shares(), planner.obstaclesTo(ideal));
+    /**
+     * Plans a rebalance. A second, unconstrained run finds the obstacles to a better balance.
+     *
+     * @param drainedGroups the groups that must end up with no shards
+     */
+    static RebalancePlan plan(ShardDistribution distribution, Collection<Integer> drainedGroups) {
+        RebalancePlanner planner = new RebalancePlanner(distribution, drainedGroups, true);
+        planner.computePlacement();
+        RebalancePlanner unconstrained = new RebalancePlanner(distribution, drainedGroups, false);
+        System.arraycopy(planner.placement, 0, unconstrained.placement, 0, HashSlots.SHARDS);
+        unconstrained.computePlacement();
+        return new RebalancePlan(planner.moves(), planner.shares(), planner.obstaclesTo(unconstrained));
     }
 
-    private void place() {
-        large.forEach(shard -> drain(shard, Comparator.comparingLong(this::load)));
+    private void computePlacement() {
+        largeShards.forEach(shard -> drain(shard, Comparator.comparingLong(this::load)));
         if (isUneven()) {
             int steps = 0;
-            while (steps < STEPS_MAX && (moveBest() || swapBest())) {
+            while (steps < STEPS_MAX && (applyBestMove() || applyBestSwap())) {
                 steps++;
             }
         }
-        List<Shard> small = shards.stream()
-                .filter(each -> !large.contains(each))
+        List<Shard> smallShards = shards.stream()
+                .filter(shard -> !largeShards.contains(shard))
                 .sorted(Comparator.comparingInt(Shard::index).reversed())
                 .toList();
-        small.forEach(shard -> drain(shard, Comparator.comparingInt(this::shardCount)));
+        smallShards.forEach(shard -> drain(shard, Comparator.comparingInt(this::shardCount)));
         int steps = 0;
-        while (steps < STEPS_MAX && evenOutCount(small)) {
+        while (steps < STEPS_MAX && balanceShardCounts(smallShards)) {
             steps++;
         }
     }
@@ -131,17 +147,17 @@ final class RebalancePlanner {
         return !targets.isEmpty() && loads.getMax() - loads.getMin() > START_SPREAD * loads.getMax();
     }
 
-    private boolean moveBest() {
+    private boolean applyBestMove() {
         Shard best = null;
         int bestTarget = 0;
         double bestGain = 0;
         Map<Integer, Long> loads = loads();
-        for (Shard shard : large) {
-            long from = loads.getOrDefault(groupOf(shard), 0L);
+        for (Shard shard : largeShards) {
+            long sourceLoad = loads.getOrDefault(groupOf(shard), 0L);
             for (Map.Entry<Integer, Long> to : loads.entrySet()) {
-                long difference = from - to.getValue();
+                long difference = sourceLoad - to.getValue();
                 double gain = (double) shard.weight() * (difference - shard.weight());
-                if (difference > GOAL_SPREAD * from
+                if (difference > GOAL_SPREAD * sourceLoad
                         && shard.weight() <= MOVE_FRACTION_MAX * difference
                         && gain > bestGain
                         && canMove(shard, to.getKey())) {
@@ -157,17 +173,17 @@ final class RebalancePlanner {
         return best != null;
     }
 
-    private boolean swapBest() {
+    private boolean applyBestSwap() {
         List<Shard> best = List.of();
         double bestGain = 0;
         Map<Integer, Long> loads = loads();
-        for (Shard larger : large) {
-            long from = loads.getOrDefault(groupOf(larger), 0L);
-            for (Shard smaller : large) {
-                long difference = from - loads.getOrDefault(groupOf(smaller), from);
+        for (Shard larger : largeShards) {
+            long sourceLoad = loads.getOrDefault(groupOf(larger), 0L);
+            for (Shard smaller : largeShards) {
+                long difference = sourceLoad - loads.getOrDefault(groupOf(smaller), sourceLoad);
                 long bytes = larger.weight() - smaller.weight();
                 double gain = (double) bytes * (difference - bytes);
-                if (difference > GOAL_SPREAD * from
+                if (difference > GOAL_SPREAD * sourceLoad
                         && Math.min(bytes, difference - bytes) >= SWAP_FRACTION_MIN * difference
                         && gain > bestGain
                         && canMove(larger, groupOf(smaller))
@@ -186,19 +202,22 @@ final class RebalancePlanner {
         return true;
     }
 
-    /** A group with too many bytes gets only empty shards: others would return as soon as they count as large. */
-    private boolean evenOutCount(List<Shard> small) {
-        long lowest = targets.stream().mapToLong(this::load).min().orElse(0);
+    /**
+     * Moves one small shard to a group with fewer shards, and returns whether it did. An overloaded group gets only
+     * empty shards, because others would move back as soon as they count as large.
+     */
+    private boolean balanceShardCounts(List<Shard> smallShards) {
+        long lowestLoad = targets.stream().mapToLong(this::load).min().orElse(0);
         List<Integer> byCount = targets.stream()
                 .sorted(Comparator.comparingInt(this::shardCount))
                 .toList();
         for (int to : byCount) {
-            boolean isFull = load(to) - lowest > GOAL_SPREAD * load(to);
+            boolean isFull = load(to) - lowestLoad > GOAL_SPREAD * load(to);
             for (int from : byCount.reversed()) {
                 if (shardCount(from) - shardCount(to) <= 1) {
                     break;
                 }
-                for (Shard shard : small) {
+                for (Shard shard : smallShards) {
                     if (groupOf(shard) == from && !(isFull && shard.weight() > 0) && canMove(shard, to)) {
                         placement[shard.index()] = to;
                         return true;
@@ -213,7 +232,7 @@ final class RebalancePlanner {
         return !isConstrained || obstacle(shard, to) == null;
     }
 
-    /** Null if the shard can be in that group. */
+    /** Returns why the shard cannot move to the group, or null if it can. */
     private @Nullable String obstacle(Shard shard, int to) {
         if (to == shard.group()) {
             return null;
@@ -226,28 +245,31 @@ final class RebalancePlanner {
         if (target.featureLevel() < level) {
             return "group " + to + " does not have feature level " + level + "; upgrade it";
         }
-        Predicate<Shard> arrives = each -> groupOf(each) == to && each.group() != to;
-        long arriving = sum(shards, arrives, Shard::bytes);
+        Predicate<Shard> isIncoming = other -> groupOf(other) == to && other.group() != to;
+        long incomingBytes = sum(shards, isIncoming, Shard::bytes);
         double fraction = targets.contains(shard.group()) ? FILL_FRACTION_MAX : 1;
-        if (target.maxBytes() > 0 && target.usedBytes() + arriving + shard.bytes() > fraction * target.maxBytes()) {
+        if (target.maxBytes() > 0 && target.usedBytes() + incomingBytes + shard.bytes() > fraction * target.maxBytes()) {
             return "group " + to + " has no memory for further shards (memory.max)";
         }
         if (shard.diskBytes() > 0
-                && sum(shards, arrives, Shard::diskBytes) + shard.diskBytes() > fraction * target.spareDiskBytes()) {
+                && sum(shards, isIncoming, Shard::diskBytes) + shard.diskBytes() > fraction * target.spareDiskBytes()) {
             return "group " + to + " has no disk space for further history";
         }
         return null;
     }
 
-    /** Almost empty shards that cannot move matter only if there are no others, or their group leaves. */
-    private List<String> obstaclesTo(RebalancePlanner ideal) {
+    /**
+     * Returns the constraints that prevent the unconstrained placement. Almost empty shards count only if there are no
+     * large shards, or if their group is being drained.
+     */
+    private List<String> obstaclesTo(RebalancePlanner unconstrained) {
         TreeSet<String> obstacles = new TreeSet<>();
         for (Shard shard : shards) {
-            boolean leaves = !targets.contains(groupOf(shard));
+            boolean isDraining = !targets.contains(groupOf(shard));
             if (targets.isEmpty()) {
                 obstacles.add("no group is left for the shards");
-            } else if (ideal.groupOf(shard) != groupOf(shard) && (leaves || large.isEmpty() || large.contains(shard))) {
-                Stream.ofNullable(obstacle(shard, ideal.groupOf(shard))).forEach(obstacles::add);
+            } else if (unconstrained.groupOf(shard) != groupOf(shard) && (isDraining || largeShards.isEmpty() || largeShards.contains(shard))) {
+                Stream.ofNullable(obstacle(shard, unconstrained.groupOf(shard))).forEach(obstacles::add);
             }
         }
         return List.copyOf(obstacles);
@@ -255,15 +277,15 @@ final class RebalancePlanner {
 
     private List<Move> moves() {
         return shards.stream()
-                .filter(each -> groupOf(each) != each.group())
-                .map(each -> new Move(
-                        each.index(),
-                        each.group(),
-                        groupOf(each),
-                        each.bytes(),
+                .filter(shard -> groupOf(shard) != shard.group())
+                .map(shard -> new Move(
+                        shard.index(),
+                        shard.group(),
+                        groupOf(shard),
+                        shard.bytes(),
                         MoveState.PENDING,
                         "",
-                        each.diskBytes()))
+                        shard.diskBytes()))
                 .toList();
     }
 
@@ -271,12 +293,12 @@ final class RebalancePlanner {
         return groups.keySet().stream()
                 .map(group -> new GroupShare(
                         group,
-                        count(each -> each.group() == group),
-                        sum(shards, each -> each.group() == group, Shard::bytes),
+                        count(shard -> shard.group() == group),
+                        sum(shards, shard -> shard.group() == group, Shard::bytes),
                         shardCount(group),
-                        sum(shards, each -> groupOf(each) == group, Shard::bytes),
-                        sum(shards, each -> each.group() == group, Shard::diskBytes),
-                        sum(shards, each -> groupOf(each) == group, Shard::diskBytes)))
+                        sum(shards, shard -> groupOf(shard) == group, Shard::bytes),
+                        sum(shards, shard -> shard.group() == group, Shard::diskBytes),
+                        sum(shards, shard -> groupOf(shard) == group, Shard::diskBytes)))
                 .toList();
     }
 
@@ -288,7 +310,7 @@ final class RebalancePlanner {
         return placement[shard.index()];
     }
 
-    /** Those of the groups that stay. */
+    /** Returns the load of each target group. */
     private Map<Integer, Long> loads() {
         Map<Integer, Long> loads = new TreeMap<>();
         targets.forEach(group -> loads.put(group, load(group)));
@@ -296,18 +318,18 @@ final class RebalancePlanner {
     }
 
     private long load(int group) {
-        return sum(large, each -> groupOf(each) == group, Shard::weight);
+        return sum(largeShards, shard -> groupOf(shard) == group, Shard::weight);
     }
 
     private int shardCount(int group) {
-        return count(each -> groupOf(each) == group);
+        return count(shard -> groupOf(shard) == group);
     }
 
     private int count(Predicate<Shard> filter) {
         return (int) shards.stream().filter(filter).count();
     }
 
-    private static long sum(List<Shard> all, Predicate<Shard> filter, ToLongFunction<Shard> size) {
-        return all.stream().filter(filter).mapToLong(size).sum();
+    private static long sum(List<Shard> candidates, Predicate<Shard> filter, ToLongFunction<Shard> size) {
+        return candidates.stream().filter(filter).mapToLong(size).sum();
     }
 }

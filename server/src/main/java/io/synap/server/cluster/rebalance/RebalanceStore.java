@@ -17,10 +17,14 @@ final class RebalanceStore {
     private static final String RECORD = "rebalance";
 
     private final SystemRecordService records;
-    private final ReentrantLock changing = new ReentrantLock();
+    private final ReentrantLock updateLock = new ReentrantLock();
     private volatile Rebalance cached = Rebalance.NONE;
 
-    /** @param listener is called after each change, and must not block */
+    /**
+     * Loads the stored rebalance and follows its changes.
+     *
+     * @param listener called after each change; must not block
+     */
     RebalanceStore(SystemRecordService records, Runnable listener) {
         this.records = records;
         records.onChange(name -> {
@@ -36,7 +40,7 @@ final class RebalanceStore {
         cached = get();
     }
 
-    /** As {@link #get}, but without a lock, and it can be a moment old. */
+    /** Like {@link #get}, but lock-free and possibly slightly stale. */
     Rebalance cached() {
         return cached;
     }
@@ -49,24 +53,24 @@ final class RebalanceStore {
         try {
             return RebalanceCodec.read(
                     new DataInputStream(new ByteArrayInputStream(record.value().toArray())));
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    /** Returns the result of the change when it is committed. */
+    /** Applies a change, waits for its commit, and returns the result. */
     Rebalance change(UnaryOperator<Rebalance> change) throws IOException, InterruptedException {
-        changing.lockInterruptibly();
+        updateLock.lockInterruptibly();
         try {
             Rebalance current = get();
             Rebalance next = change.apply(current);
             if (!next.equals(current)) {
-                Bytes encoded = Bytes.of(ShardGroupRpcCodec.bytes(out -> RebalanceCodec.write(out, next)));
+                Bytes encoded = Bytes.of(ShardGroupRpcCodec.encode(out -> RebalanceCodec.write(out, next)));
                 GlobalStateSync.await(records.put(RECORD, encoded, SystemRecordService.ANY_VERSION));
             }
             return next;
         } finally {
-            changing.unlock();
+            updateLock.unlock();
         }
     }
 }

@@ -11,23 +11,33 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Where the shards are and how large they are: the input of {@link RebalancePlanner}. Immutable.
+ * The placement and sizes of the shards: the input of {@link RebalancePlanner}. Immutable.
  *
- * @param isMigrating whether a shard is migrating, so that its place can be outdated
+ * @param isMigrating whether a shard is migrating, so that its placement may be outdated
  */
 record ShardDistribution(List<Group> groups, List<Shard> shards, boolean isMigrating) {
 
-    /** @param maxBytes 0 if it has no memory limit */
+    /**
+     * A shard group's capacity.
+     *
+     * @param maxBytes the memory limit; 0 for none
+     */
     record Group(int number, int featureLevel, long usedBytes, long maxBytes, long spareDiskBytes) {}
 
-    /** @param diskBytes the size of its history files */
+    /**
+     * A shard's group and size.
+     *
+     * @param diskBytes the size of the shard's history files
+     */
     record Shard(int index, int group, long bytes, boolean isPinned, long diskBytes) {
-        /** A server has much more disk than memory. */
-        private static final int DISK_BYTES_PER_BYTE = 16;
+        /**
+         * This many bytes on disk weigh as much as one byte in memory, because a server has much more disk than memory.
+         */
+        private static final int DISK_BYTES_PER_MEMORY_BYTE = 16;
 
         /** The weight that the planner balances. */
         long weight() {
-            return bytes + diskBytes / DISK_BYTES_PER_BYTE;
+            return bytes + diskBytes / DISK_BYTES_PER_MEMORY_BYTE;
         }
     }
 

@@ -12,7 +12,11 @@ public record PeerAddress(String host, int port) {
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }
 
-    /** @throws SynapException INVALID_ARGUMENT */
+    /**
+     * Parses {@code HOST:PORT}.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the text is malformed
+     */
     public static PeerAddress parse(String text) {
         int colon = text.lastIndexOf(':');
         String host = colon < 1 ? "" : text.substring(0, colon);

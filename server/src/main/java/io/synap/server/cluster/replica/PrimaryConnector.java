@@ -15,9 +15,9 @@ import java.security.GeneralSecurityException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Connects to the port for replicas of one other server. Thread-safe; not for event loops, because it waits. */
+/** Connects to the replication port of another server. Thread-safe. It blocks, so it must not run on an event loop. */
 final class PrimaryConnector implements AutoCloseable {
-    private static final int CONNECT_MILLIS_MAX = 5_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
     private final Vertx vertx;
     private final PeerTls tls;
@@ -25,7 +25,7 @@ final class PrimaryConnector implements AutoCloseable {
     private final NetClient client;
 
     PrimaryConnector(Vertx vertx, PeerTls tls, PeerAddress address) {
-        NetClientOptions options = new NetClientOptions().setTcpNoDelay(true).setConnectTimeout(CONNECT_MILLIS_MAX);
+        NetClientOptions options = new NetClientOptions().setTcpNoDelay(true).setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
         this.vertx = vertx;
         this.tls = tls;
         this.address = address;
@@ -34,46 +34,46 @@ final class PrimaryConnector implements AutoCloseable {
 
     ReplicationLink connect() throws IOException {
         Promise<ReplicationLink> opened = Promise.promise();
-        // On an event loop, the link is made before the socket can read anything.
+        // Connect on an event loop, so that the link is created before the socket can read anything.
         vertx.getOrCreateContext()
                 .runOnContext(loop -> Future.succeededFuture()
                         .compose(start -> client.connect(options()))
                         .<ReplicationLink>map(TcpReplicationLink::new)
-                        .recover(failed -> Future.failedFuture(explained(failed)))
+                        .recover(failure -> Future.failedFuture(explainTlsFailure(failure)))
                         .onComplete(opened));
         try {
-            return opened.future().await(2L * CONNECT_MILLIS_MAX, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException late) {
-            throw new IOException("it does not answer", late);
-        } catch (RuntimeException failed) {
-            throw new IOException(failed.getMessage(), failed);
+            return opened.future().await(2L * CONNECT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            throw new IOException("it does not answer", e);
+        } catch (RuntimeException failure) {
+            throw new IOException(failure.getMessage(), failure);
         }
     }
 
-    /** The present certificate can be a later one than at the last attempt. */
+    /** Builds the options for each attempt, because the certificate may have been reloaded. */
     private ConnectOptions options() {
-        ClientSSLOptions secure = tls.connection();
+        ClientSSLOptions sslOptions = tls.clientOptions();
         return new ConnectOptions()
                 .setHost(address.host())
                 .setPort(address.port())
-                .setSsl(secure != null)
-                .setSslOptions(secure);
+                .setSsl(sslOptions != null)
+                .setSslOptions(sslOptions);
     }
 
-    /** Says why TLS has failed, which only the causes know. */
-    private static Throwable explained(Throwable failed) {
-        boolean refused = false;
-        Throwable last = failed;
-        for (Throwable next = failed; next != null; next = next.getCause()) {
-            refused |= next instanceof GeneralSecurityException;
-            last = next;
+    /** Replaces a TLS failure with a clear message, based on its chain of causes. */
+    private static Throwable explainTlsFailure(Throwable failure) {
+        boolean isCertificateRefused = false;
+        Throwable rootCause = failure;
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            isCertificateRefused |= cause instanceof GeneralSecurityException;
+            rootCause = cause;
         }
-        if (refused) {
-            return new IOException("its certificate is refused: " + last.getMessage(), failed);
+        if (isCertificateRefused) {
+            return new IOException("its certificate is refused: " + rootCause.getMessage(), failure);
         }
-        return last instanceof NotSslRecordException
-                ? new IOException("it does not use TLS; tls.replication must be the same on both servers", failed)
-                : failed;
+        return rootCause instanceof NotSslRecordException
+                ? new IOException("it does not use TLS; tls.replication must be the same on both servers", failure)
+                : failure;
     }
 
     @Override

@@ -17,31 +17,35 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** Follows the primary on a thread of its own, and applies what it sends to the node. Thread-safe. */
+/** Replicates from the primary on a dedicated thread, and applies the received records to the node. Thread-safe. */
 final class PrimaryLink {
-    private final ReplicationService.Dependencies parts;
+    private final ReplicationService.Dependencies dependencies;
     private final DataNode node;
     private final PeerAddress address;
-    private final PrimaryConnector client;
+    private final PrimaryConnector connector;
     private final ReplicationReceiver receiver;
     private final ReplicationThread thread;
     private volatile ClientPorts clientPorts = new ClientPorts(0, 0);
 
-    /** @param optionsWithWake makes the options, with an action that wakes the thread */
+    /**
+     * Creates the link, without starting it.
+     *
+     * @param optionsFactory builds the options from a callback that wakes the replication thread
+     */
     PrimaryLink(
-            ReplicationService.Dependencies parts,
-            ReplicationStorage source,
-            ReplicationClocks timing,
-            Function<Runnable, ReplicaOptions> optionsWithWake) {
-        ReplicaOptions options = optionsWithWake.apply(this::wake);
-        this.parts = parts;
-        this.node = parts.node();
-        this.address = PeerAddress.parse(options.following().primary());
-        this.client = new PrimaryConnector(parts.vertx(), parts.tls(), address);
+            ReplicationService.Dependencies dependencies,
+            ReplicationStorage storage,
+            ReplicationClocks clocks,
+            Function<Runnable, ReplicaOptions> optionsFactory) {
+        ReplicaOptions options = optionsFactory.apply(this::wake);
+        this.dependencies = dependencies;
+        this.node = dependencies.node();
+        this.address = PeerAddress.parse(options.replicaOf().primary());
+        this.connector = new PrimaryConnector(dependencies.vertx(), dependencies.tls(), address);
         this.receiver = new ReplicationReceiver(
-                source, new Replica(), options, timing, client::connect, node.role() == ReplicationRole.REPLICA);
+                storage, new Replica(), options, clocks, connector::connect, node.role() == ReplicationRole.REPLICA);
         this.thread = new ReplicationThread("synap-follower", receiver::step, receiver::close);
-        source.log().onSynced(position -> wake());
+        storage.log().onSynced(position -> wake());
     }
 
     void start() {
@@ -56,14 +60,14 @@ final class PrimaryLink {
         return receiver;
     }
 
-    /** The ports of the primary for clients. */
+    /** The primary's client ports. */
     ClientPorts clientPorts() {
         return clientPorts;
     }
 
     void close() {
-        // Ends an attempt to connect, for which the thread would wait.
-        client.close();
+        // Abort any connection attempt first; the thread would otherwise block on it.
+        connector.close();
         thread.close();
     }
 
@@ -74,29 +78,29 @@ final class PrimaryLink {
         }
 
         @Override
-        public void accepted(ClientPorts ports) {
-            List<String> names = new ArrayList<>();
+        public void onAccepted(ClientPorts ports) {
+            List<String> addresses = new ArrayList<>();
             if (ports.resp() > 0) {
-                names.add(address.host() + ":" + ports.resp());
+                addresses.add(address.host() + ":" + ports.resp());
             }
             if (ports.http() > 0) {
-                names.add("http://" + address.host() + ":" + ports.http());
+                addresses.add("http://" + address.host() + ":" + ports.http());
             }
             clientPorts = ports;
-            node.setPrimaryAddress(names.isEmpty() ? null : String.join(" or ", names));
+            node.setPrimaryAddress(addresses.isEmpty() ? null : String.join(" or ", addresses));
         }
 
         @Override
-        public void copying() {
+        public void onFullSyncStarted() {
             if (node.role() == ReplicationRole.REPLICA) {
                 node.become(ReplicationRole.LOADING);
             }
         }
 
         @Override
-        public void complete() {
-            ReplicationStorage source = Objects.requireNonNull(parts.stored().source());
-            FullSyncReceiver.deleteReplaced(source.files(), source.directory());
+        public void onDataConsistent() {
+            ReplicationStorage storage = Objects.requireNonNull(dependencies.persistence().storage());
+            FullSyncReceiver.deleteReplaced(storage.files(), storage.directory());
             if (node.role() == ReplicationRole.LOADING) {
                 node.become(ReplicationRole.REPLICA);
             }
@@ -104,11 +108,11 @@ final class PrimaryLink {
 
         @Override
         public void reopen() {
-            parts.restart().run();
+            dependencies.restart().run();
         }
 
         @Override
-        public void failed(Throwable reason) {
+        public void onFailure(Throwable reason) {
             var _ = node.fault(reason);
         }
 
@@ -118,7 +122,7 @@ final class PrimaryLink {
         }
 
         @Override
-        public void clockOffset(long offsetMillis) {
+        public void onClockOffset(long offsetMillis) {
             node.time().followPrimary(offsetMillis);
         }
     }

@@ -7,23 +7,24 @@ public interface ReplicationAdmin {
     ReplicationStatusReport state();
 
     /**
-     * Makes this server a replica of another one. It restarts within the process.
+     * Makes this server a replica of another server, through a restart within the process.
      *
      * @param address the replication address of the primary, {@code HOST:PORT}
-     * @param replace whether to give up data that has nothing in common with the primary's; it is kept in a folder
-     * @return whether anything has changed; fails with CANNOT_FOLLOW, and changes nothing, if the primary refuses this
-     *     server or cannot be reached
-     * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if the address has another form
+     * @param replace whether to replace local data that shares no history with the primary's; the replaced data is
+     *     moved to a separate folder
+     * @return whether anything changed; fails with CANNOT_FOLLOW, without any change, if the primary refuses this
+     *     server or is unreachable
+     * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if the address is malformed
      */
     CompletionStage<Boolean> follow(String address, boolean replace);
 
-    /** As {@link #follow} without replacing data, by the primary's address for the Redis protocol. */
+    /** Like {@link #follow}, but takes the primary's RESP address and never replaces data. */
     CompletionStage<Boolean> followRedisPort(String host, int port);
 
     /**
-     * Makes this server a primary, in a new history. Its replicas connect again.
+     * Promotes this server to a primary, which starts a new replication history. Its replicas reconnect.
      *
-     * @return whether anything has changed; fails with STARTING if its data is not complete yet
+     * @return whether anything changed; fails with STARTING if the server's data is still incomplete
      */
     CompletionStage<Boolean> promote();
 }

@@ -10,9 +10,12 @@ import io.synap.server.core.node.ReplicationRole;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** Metrics of replication. Stateless. The list of replicas has a limited length, and so have their names. */
+/**
+ * Replication metrics. Stateless. Their label cardinality is bounded, because the number of replicas and the length of
+ * their names are limited.
+ */
 public record ReplicationMetrics(ReplicationService replication) implements MetricSource {
-    private static final double MILLIS = 1000;
+    private static final double MILLIS_PER_SECOND = 1000;
 
     @Override
     public void collect(MetricFamilies families) {
@@ -38,7 +41,7 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
                     "Operations that were sent to replicas, or applied from the primary.",
                     points -> points.add(replication.applied(), "operation", "apply", "status", "success"));
         }
-        RunRepair repair = replication.repair();
+        HistoryFileRepair repair = replication.repair();
         if (repair != null) {
             families.counter(
                     "history_repairs_total",
@@ -51,7 +54,7 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
         ReplicaRegistry replicas = replication.replicas();
         if (replicas != null) {
             collect(families, replicas);
-            lags(families, state);
+            collectLags(families, state);
         }
     }
 
@@ -59,7 +62,7 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
         families.gauge(
                 "replication_connected_replicas",
                 "Replicas that are connected to this server.",
-                points -> points.add(replicas.connected()));
+                points -> points.add(replicas.connectedCount()));
         families.counter(
                 "replication_operations_total",
                 "Operations that were sent to replicas, or applied from the primary.",
@@ -70,39 +73,39 @@ public record ReplicationMetrics(ReplicationService replication) implements Metr
                 points -> points.add(replicas.sentBytes()));
         families.counter(
                 "replication_copies_total",
-                "Complete copies of the data that were sent to replicas, and those that ended early.",
+                "Full syncs to replicas, by outcome.",
                 points -> {
                     points.add(replicas.fullSyncs(), "status", "success");
                     points.add(replicas.failedFullSyncs(), "status", "failed");
                 });
     }
 
-    private static void lags(MetricFamilies families, ReplicationStatusReport state) {
-        lag(
+    private static void collectLags(MetricFamilies families, ReplicationStatusReport state) {
+        addLagGauge(
                 families,
                 state,
                 "operations",
                 "Operations that a connected replica has not applied.",
                 ReplicationLag::operations);
-        lag(families, state, "bytes", "Size in the log of what a replica has not applied.", ReplicationLag::bytes);
-        lag(
+        addLagGauge(families, state, "bytes", "Log bytes that a replica has not applied.", ReplicationLag::bytes);
+        addLagGauge(
                 families,
                 state,
                 "seconds",
                 "Age of the oldest operation that a replica has not applied.",
-                lag -> lag.millis() / MILLIS);
+                lag -> lag.millis() / MILLIS_PER_SECOND);
     }
 
-    private static void lag(
+    private static void addLagGauge(
             MetricFamilies families,
             ReplicationStatusReport state,
             String unit,
             String help,
             ToDoubleFunction<ReplicationLag> value) {
         families.gauge("replication_lag_" + unit, help, points -> {
-            for (ReplicaStatus each : state.replicas()) {
-                if (each.stage() != ReplicaStatus.Stage.AWAY) {
-                    points.add(value.applyAsDouble(each.applied()), "replica_id", each.name());
+            for (ReplicaStatus replica : state.replicas()) {
+                if (replica.stage() != ReplicaStatus.Stage.AWAY) {
+                    points.add(value.applyAsDouble(replica.applied()), "replica_id", replica.name());
                 }
             }
         });

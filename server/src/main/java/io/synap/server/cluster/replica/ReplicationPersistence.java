@@ -8,30 +8,30 @@ import io.synap.replication.replica.ReplicationStorage;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The stored data of the server, as far as replication needs it. Implementations are thread-safe. */
+/** Replication's view of the server's stored data. Implementations are thread-safe. */
 public interface ReplicationPersistence {
-    /** Null without persistence. */
+    /** Returns the node's persistence, or null if persistence is disabled. */
     @Nullable
     NodePersistence persistence();
 
-    /** Null without persistence. */
+    /** Returns the log and files that replication uses, or null if persistence is disabled. */
     @Nullable
-    ReplicationStorage source();
+    ReplicationStorage storage();
 
     /** The replicas of this server; null without persistence. */
     @Nullable
     ReplicaRegistry replicas();
 
-    /** Which server this one follows. */
-    ReplicaOfState following();
+    /** Returns the stored state that says which primary, if any, this server replicates from. */
+    ReplicaOfState replicaOfState();
 
-    /** Stores another decision durably; it takes effect at the next start. */
-    void change(ReplicaOfState following) throws IOException;
+    /** Stores the replica state durably. It takes effect at the next start. */
+    void storeReplicaOfState(ReplicaOfState state) throws IOException;
 
     /** The position up to which operations were applied to the data. */
     ShardSequenceVector applied();
 
-    /** The replication offset: the {@link ShardSequenceVector#total} of that position. */
+    /** The replication offset: the {@link ShardSequenceVector#total} of the applied position. */
     default long operations() {
         return applied().total();
     }

@@ -24,16 +24,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The port for replicas. Thread-safe. Each replica has a thread, which reads the log and may wait for the disk. */
+/**
+ * Accepts replicas on the replication port. Thread-safe. Each replica gets a thread, which reads the log and may block
+ * on disk I/O.
+ */
 final class ReplicationPortListener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationPortListener.class);
     private static final int REPLICAS_MAX = 32;
     private static final int NONCE_BYTES = 32;
 
-    private final ReplicationService.Dependencies parts;
-    private final @Nullable ReplicationStorage source;
+    private final ReplicationService.Dependencies dependencies;
+    private final @Nullable ReplicationStorage storage;
     private final @Nullable ReplicaRegistry replicas;
-    private final ReplicationClocks timing;
+    private final ReplicationClocks clocks;
     private final SecureRandom random;
     private final Supplier<String> path;
     private final Set<ReplicationThread> threads = ConcurrentHashMap.newKeySet();
@@ -44,16 +47,16 @@ final class ReplicationPortListener {
     private volatile boolean paused;
 
     ReplicationPortListener(
-            ReplicationService.Dependencies parts,
-            @Nullable ReplicationStorage source,
+            ReplicationService.Dependencies dependencies,
+            @Nullable ReplicationStorage storage,
             @Nullable ReplicaRegistry replicas,
-            ReplicationClocks timing,
+            ReplicationClocks clocks,
             SecureRandom random,
             Supplier<String> path) {
-        this.parts = parts;
-        this.source = source;
+        this.dependencies = dependencies;
+        this.storage = storage;
         this.replicas = replicas;
-        this.timing = timing;
+        this.clocks = clocks;
         this.random = random;
         this.path = path;
     }
@@ -68,63 +71,67 @@ final class ReplicationPortListener {
     }
 
     void start() throws IOException {
-        ReplicationConfig config = parts.config().get();
+        ReplicationConfig config = dependencies.config().get();
         if (!config.enabled()) {
             return;
         }
-        if (source != null) {
-            source.log().onReadable(wake);
+        if (storage != null) {
+            storage.log().onReadable(wake);
         }
         NetServerOptions options = new NetServerOptions().setTcpNoDelay(true);
-        parts.tls().listener().secure(options);
-        NetServer opened = parts.vertx().createNetServer(options).connectHandler(this::connected);
-        server = opened;
+        dependencies.tls().listener().secure(options);
+        NetServer netServer = dependencies.vertx().createNetServer(options).connectHandler(this::onConnect);
+        server = netServer;
         try {
-            port = PortBindAwaiter.await(opened.listen(SharedEphemeralPorts.orFree(config.port()), config.host()))
+            port = PortBindAwaiter.await(netServer.listen(SharedEphemeralPorts.orFree(config.port()), config.host()))
                     .actualPort();
-            parts.tls().listener().keepCurrent(opened::updateSSLOptions);
-        } catch (ExecutionException failed) {
-            if (!(failed.getCause() instanceof IOException refused)) {
-                throw new IOException("the replication listener cannot start: " + failed.getCause(), failed);
+            dependencies.tls().listener().registerForReload(netServer::updateSSLOptions);
+        } catch (ExecutionException e) {
+            if (!(e.getCause() instanceof IOException bindError)) {
+                throw new IOException("the replication listener cannot start: " + e.getCause(), e);
             }
             // Another server on this machine may use the default port, and most servers have no replicas.
             LOG.warn(
                     "replicas cannot connect: {}:{} is not available ({}); replication.port sets another port",
                     config.host(),
                     config.port(),
-                    refused.getMessage());
+                    bindError.getMessage());
         }
     }
 
-    private void connected(NetSocket socket) {
+    private void onConnect(NetSocket socket) {
         TcpReplicationLink link = new TcpReplicationLink(socket);
-        ReplicationStorage from = source;
-        ReplicaRegistry all = replicas;
+        ReplicationStorage currentStorage = storage;
+        ReplicaRegistry registry = replicas;
         String refusal = refusal();
-        if (from == null || all == null || !refusal.isEmpty()) {
+        if (currentStorage == null || registry == null || !refusal.isEmpty()) {
             ReplicationSender.refuse(link, refusal);
             return;
         }
         byte[] nonce = new byte[NONCE_BYTES];
         random.nextBytes(nonce);
-        ReplicationSender feed = new ReplicationSender(from, all, options(), timing, link, nonce);
-        ReplicationThread[] own = new ReplicationThread[1];
+        ReplicationSender sender = new ReplicationSender(currentStorage, registry, options(), clocks, link, nonce);
+        ReplicationThread[] threadHolder = new ReplicationThread[1];
         ReplicationThread thread = new ReplicationThread(
-                "synap-replica " + link.peer(), () -> feed.isOver() ? -1 : feed.step(), () -> end(feed, own[0]));
-        own[0] = thread;
+                "synap-replica " + link.peer(), () -> sender.isFinished() ? -1 : sender.step(), () -> closeSender(sender, threadHolder[0]));
+        threadHolder[0] = thread;
         threads.add(thread);
         link.onChange(thread::wake);
         thread.start();
     }
 
+    /**
+     * Returns why a replica is currently refused, or an empty string. The replica shows the text, in which "it" means
+     * this server.
+     */
     private String refusal() {
-        if (source == null) {
+        if (storage == null) {
             return "it stores nothing, and replicas need its log: set persistence.enabled there";
         }
-        if (parts.node().leadership() == null && parts.needsSecret().getAsBoolean()) {
+        if (dependencies.node().leadership() == null && dependencies.needsSecret().getAsBoolean()) {
             return ReplicationSecret.REQUIRED;
         }
-        if (parts.node().role() == ReplicationRole.LOADING) {
+        if (dependencies.node().role() == ReplicationRole.LOADING) {
             return "it is still receiving its own data";
         }
         if (paused) {
@@ -134,44 +141,47 @@ final class ReplicationPortListener {
     }
 
     private PrimaryOptions options() {
-        LeaderTracker member = parts.node().leadership();
+        LeaderTracker leaderTracker = dependencies.node().leadership();
         return new PrimaryOptions(
-                member != null && parts.needsSecret().getAsBoolean()
-                        ? parts.secret().orToken(member::token)
-                        : parts.secret(),
-                () -> parts.config().get().bytesPerSecondMax(),
-                () -> parts.node().role() != ReplicationRole.PRIMARY,
+                leaderTracker != null && dependencies.needsSecret().getAsBoolean()
+                        ? dependencies.secret().orToken(leaderTracker::token)
+                        : dependencies.secret(),
+                () -> dependencies.config().get().bytesPerSecondMax(),
+                () -> dependencies.node().role() != ReplicationRole.PRIMARY,
                 path,
-                parts.clientPorts(),
-                parts.node().featureLevel()::inUse,
+                dependencies.clientPorts(),
+                dependencies.node().featureLevel()::inUse,
                 wake);
     }
 
-    private void end(ReplicationSender feed, ReplicationThread thread) {
+    private void closeSender(ReplicationSender sender, ReplicationThread thread) {
         threads.remove(thread);
         try {
-            feed.close();
-        } catch (IOException failed) {
-            LOG.warn("a file that a replica was sent could not be closed", failed);
+            sender.close();
+        } catch (IOException e) {
+            LOG.warn("cannot close a file that was sent to a replica", e);
         }
     }
 
-    /** Ends the links of all replicas, and refuses them until the pause ends, because the history changes. */
-    void pause(boolean begins) {
-        paused = begins;
-        if (begins) {
+    /**
+     * Pauses or resumes replication. Pausing disconnects all replicas and refuses further ones, as needed while the
+     * replication history changes.
+     */
+    void setPaused(boolean isPaused) {
+        paused = isPaused;
+        if (isPaused) {
             threads.forEach(ReplicationThread::close);
         }
     }
 
     void close() {
-        NetServer open = server;
-        if (open != null) {
-            var _ = open.close();
+        NetServer netServer = server;
+        if (netServer != null) {
+            var _ = netServer.close();
         }
-        if (source != null) {
-            source.log().removeOnReadable(wake);
+        if (storage != null) {
+            storage.log().removeOnReadable(wake);
         }
-        pause(true);
+        setPaused(true);
     }
 }

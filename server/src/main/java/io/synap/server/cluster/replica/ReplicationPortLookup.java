@@ -8,29 +8,32 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
-/** Asks a server's port for the Redis protocol where its replicas connect. Stateless; not for event loops, because it waits. */
+/**
+ * Looks up a server's replication port through its RESP port. Stateless. It blocks, so it must not run on an event
+ * loop.
+ */
 final class ReplicationPortLookup {
-    private static final int MILLIS_MAX = 3_000;
+    private static final int TIMEOUT_MILLIS = 3_000;
     private static final int RESPONSE_BYTES_MAX = 200;
     private static final String REQUEST = "REPLCONF synap-port\r\n";
 
     private ReplicationPortLookup() {}
 
     /**
-     * The address for replicas.
+     * Looks up the server's replication address.
      *
-     * @return the given address if another protocol is spoken there, as on the port for replicas itself
-     * @throws IOException if the server cannot be reached, is a Redis server, or has no replicas
+     * @return the given address if it speaks neither RESP nor HTTP, as the replication port itself does
+     * @throws IOException if the server is unreachable, is a Redis server, or accepts no replicas
      */
     static PeerAddress lookUp(PeerAddress address) throws IOException {
         String response;
         try (Socket socket = new Socket()) {
-            socket.setSoTimeout(MILLIS_MAX);
-            socket.connect(new InetSocketAddress(address.host(), address.port()), MILLIS_MAX);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(address.host(), address.port()), TIMEOUT_MILLIS);
             socket.getOutputStream().write(REQUEST.getBytes(StandardCharsets.US_ASCII));
-            response = line(socket.getInputStream());
-        } catch (SocketTimeoutException silent) {
-            throw new IOException("it does not answer", silent);
+            response = readLine(socket.getInputStream());
+        } catch (SocketTimeoutException e) {
+            throw new IOException("it does not answer", e);
         }
         if (response.matches(":[0-9]{1,5}")) {
             int port = Integer.parseInt(response.substring(1));
@@ -49,7 +52,7 @@ final class ReplicationPortLookup {
         return address;
     }
 
-    private static String line(InputStream in) throws IOException {
+    private static String readLine(InputStream in) throws IOException {
         StringBuilder line = new StringBuilder();
         try {
             for (int next = in.read();
@@ -57,8 +60,8 @@ final class ReplicationPortLookup {
                     next = in.read()) {
                 line.append((char) next);
             }
-        } catch (SocketException reset) {
-            // A port for replicas closes the connection without reading the request.
+        } catch (SocketException e) {
+            // A replication port closes the connection without reading the request.
         }
         return line.toString();
     }

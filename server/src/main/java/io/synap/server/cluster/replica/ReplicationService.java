@@ -40,20 +40,38 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Replication of this server: its replicas, the primary that it follows, and the commands that change this. Thread-safe. */
+/**
+ * Manages primary-replica replication on this server. Thread-safe.
+ *
+ * <p>It owns three parts, each with its own threads:
+ *
+ * <ul>
+ *   <li>{@link ReplicationPortListener} accepts replicas, and sends them full syncs and the log.
+ *   <li>{@link PrimaryLink} replicates from the primary while this server is a replica. A replica can have replicas of
+ *       its own.
+ *   <li>{@link HistoryFileRepair} fetches missing or damaged history files from other servers.
+ * </ul>
+ *
+ * <p>Role changes run on a background thread and are serialized by this object's lock. {@link #follow} first probes the
+ * primary, so that a refusal changes nothing; it then stores the replica state and restarts the server within the
+ * process. {@link #promote} starts another replication history without a restart. If either fails to store its state,
+ * the server restarts in the role that the data folder records.
+ *
+ * <p>In a cluster, Raft decides the roles. There the service serves only full syncs, spares and history file repair.
+ */
 public final class ReplicationService implements ReplicationAdmin {
     /**
      * The dependencies on the rest of the server.
      *
-     * @param vertx its own event loop, which ends with it
-     * @param isMember whether the server belongs to a cluster, which decides about roles
+     * @param vertx a dedicated Vert.x instance, which the service closes when it stops
+     * @param isMember whether the server belongs to a cluster, where Raft decides the roles
      * @param needsSecret whether replicas are refused, because the data is protected by accounts and no secret is set
      */
     public record Dependencies(
             Vertx vertx,
             DataNode node,
             boolean isMember,
-            ReplicationPersistence stored,
+            ReplicationPersistence persistence,
             Supplier<ReplicationConfig> config,
             ReplicationSecret secret,
             BooleanSupplier needsSecret,
@@ -65,55 +83,58 @@ public final class ReplicationService implements ReplicationAdmin {
     private static final Executor BACKGROUND =
             task -> Thread.ofVirtual().name("synap-replication").start(task);
 
-    /** The timeout for replicas at shutdown. */
-    private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+    /** How long a shutdown waits for the replicas to catch up. */
+    private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final ClientPorts NO_PORTS = new ClientPorts(0, 0);
 
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private final DataNode node;
     private final SecureRandom random = new SecureRandom();
-    /** No other server has this number; it shows circles of replicas. */
-    private final String self = ReplicationHistoryId.random(random).toString();
+    /** A unique random ID of this server, used to detect replication cycles. */
+    private final String serverId = ReplicationHistoryId.random(random).toString();
 
     private final AppliedOperationCounter applied;
-    private final ReplicationClocks timing;
+    private final ReplicationClocks clocks;
     private final @Nullable ReplicaRegistry replicas;
     private final ReplicationPortListener listener;
-    private final @Nullable RunRepair repair;
+    private final @Nullable HistoryFileRepair repair;
 
-    /** Changed under the lock of this object, which is held while links end; their threads read it. */
-    private volatile @Nullable PrimaryLink primary;
+    /**
+     * The link to the primary. Written under this object's lock, but read without it: the lock is held while
+     * replication threads are joined, and those threads read this field.
+     */
+    private volatile @Nullable PrimaryLink primaryLink;
 
     private volatile String sourceToken = "";
 
     /** Guarded by this. */
     private boolean closed;
 
-    public ReplicationService(Dependencies parts) {
-        this.parts = parts;
-        this.node = parts.node();
-        this.applied = new AppliedOperationCounter(parts.stored()::applied);
-        this.timing = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::wallAheadMillis);
-        ReplicationStorage source = parts.stored().source();
-        this.replicas = parts.stored().replicas();
-        this.listener = new ReplicationPortListener(parts, source, replicas, timing, random, this::path);
-        this.repair = source == null ? null : new RunRepair(parts, source);
+    public ReplicationService(Dependencies dependencies) {
+        this.dependencies = dependencies;
+        this.node = dependencies.node();
+        this.applied = new AppliedOperationCounter(dependencies.persistence()::applied);
+        this.clocks = new ReplicationClocks(System::nanoTime, node.time()::now, node.time()::wallAheadMillis);
+        ReplicationStorage storage = dependencies.persistence().storage();
+        this.replicas = dependencies.persistence().replicas();
+        this.listener = new ReplicationPortListener(dependencies, storage, replicas, clocks, random, this::replicationChain);
+        this.repair = storage == null ? null : new HistoryFileRepair(dependencies, storage);
     }
 
-    /** Opens the port for replicas, and connects to the primary. */
+    /** Opens the replication port, and connects to the primary if this server is a replica. */
     public void start() throws IOException {
         listener.start();
         connect();
-        if (repair != null && !parts.isMember()) {
-            repair.start(new RunSources.Primary(parts.stored()));
+        if (repair != null && !dependencies.isMember()) {
+            repair.start(new HistoryFileSources.Primary(dependencies.persistence()));
         }
     }
 
     /** Lets a member or a spare repair its history files from the other voters. */
-    public void startRepair(RaftGroupClient group, String member) {
-        Objects.requireNonNull(repair).start(new RunSources.Members(group, member));
+    public void startRepair(RaftGroupClient raftClient, String member) {
+        Objects.requireNonNull(repair).start(new HistoryFileSources.Members(raftClient, member));
     }
 
     /** Whether this server has all history files, except those that no running source has either. */
@@ -121,44 +142,46 @@ public final class ReplicationService implements ReplicationAdmin {
         return repair == null || repair.hasAllObtainable();
     }
 
-    /** Null without persistence. */
+    /** Returns the history file repair, or null without persistence. */
     @Nullable
-    RunRepair repair() {
+    HistoryFileRepair repair() {
         return repair;
     }
 
     private void connect() {
-        ReplicationStorage source = parts.stored().source();
-        ReplicaOfState following = parts.stored().following();
-        if (source != null && !following.isPrimary()) {
-            PrimaryLink link = new PrimaryLink(parts, source, timing, wake -> options(following, wake));
-            primary = link;
+        ReplicationStorage storage = dependencies.persistence().storage();
+        ReplicaOfState replicaOfState = dependencies.persistence().replicaOfState();
+        if (storage != null && !replicaOfState.isPrimary()) {
+            PrimaryLink link = new PrimaryLink(dependencies, storage, clocks, wake -> options(replicaOfState, wake));
+            primaryLink = link;
             link.start();
         }
     }
 
-    /** Continues with the log of another member of the cluster, without a restart. */
+    /**
+     * Switches to replicating from another cluster member. The server restarts only if its data is still incomplete.
+     */
     public synchronized void switchSource(ReplicaOfState next) throws IOException {
-        PrimaryLink link = primary;
+        PrimaryLink link = primaryLink;
         if (closed || link == null) {
             return;
         }
         link.close();
-        parts.stored().change(next);
+        dependencies.persistence().storeReplicaOfState(next);
         if (node.role() == ReplicationRole.REPLICA) {
             connect();
         } else {
-            parts.restart().run();
+            dependencies.restart().run();
         }
     }
 
-    private ReplicaOptions options(ReplicaOfState following, Runnable wake) {
+    private ReplicaOptions options(ReplicaOfState replicaOfState, Runnable wake) {
         return new ReplicaOptions(
-                parts.secret().orToken(() -> sourceToken),
-                parts.config().get().name().orElseGet(() -> hostName() + ":" + listener.port()),
-                parts.clientPorts().get(),
-                self,
-                following,
+                dependencies.secret().orToken(() -> sourceToken),
+                dependencies.config().get().name().orElseGet(() -> hostName() + ":" + listener.port()),
+                dependencies.clientPorts().get(),
+                serverId,
+                replicaOfState,
                 FeatureLevel.MAX,
                 node.clock(),
                 random,
@@ -168,32 +191,35 @@ public final class ReplicationService implements ReplicationAdmin {
     private static String hostName() {
         try {
             return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException unknown) {
+        } catch (UnknownHostException e) {
             return "replica";
         }
     }
 
-    private String path() {
-        PrimaryLink link = primary;
-        return link == null ? self : link.receiver().path();
+    private String replicationChain() {
+        PrimaryLink link = primaryLink;
+        return link == null ? serverId : link.receiver().path();
     }
 
     @Override
     public ReplicationStatusReport state() {
-        PrimaryLink link = primary;
-        NodePersistence persistence = parts.stored().persistence();
-        ReplicaRegistry current = replicas;
+        PrimaryLink link = primaryLink;
+        NodePersistence persistence = dependencies.persistence().persistence();
+        ReplicaRegistry registry = replicas;
         return new ReplicationStatusReport(
                 node.role(),
                 persistence == null ? null : persistence.history(),
-                parts.stored().operations(),
+                dependencies.persistence().operations(),
                 listener.port(),
-                current == null ? List.of() : current.status(),
+                registry == null ? List.of() : registry.status(),
                 link == null ? leader() : link.receiver().status(),
                 link == null ? NO_PORTS : link.clientPorts());
     }
 
-    /** The leader of the cluster, which a member follows without a link; null if this server is a primary. */
+    /**
+     * Describes the cluster's leader as the primary of a member, which has no {@link PrimaryLink}. Returns null if this
+     * server is a primary.
+     */
     private @Nullable PrimaryStatus leader() {
         if (node.role() == ReplicationRole.PRIMARY) {
             return null;
@@ -206,13 +232,13 @@ public final class ReplicationService implements ReplicationAdmin {
 
     /** Whether this server receives data from a primary. */
     public boolean isConnected() {
-        PrimaryLink link = primary;
+        PrimaryLink link = primaryLink;
         return link != null && link.receiver().status().stage() != PrimaryStatus.Stage.CONNECTING;
     }
 
-    /** Whether a primary has accepted the present data, and sends the log that follows it. */
+    /** Whether a primary has accepted the local data and is streaming its log. */
     public boolean isStreaming() {
-        PrimaryLink link = primary;
+        PrimaryLink link = primaryLink;
         return link != null && link.receiver().status().stage() == PrimaryStatus.Stage.STREAMING;
     }
 
@@ -228,11 +254,11 @@ public final class ReplicationService implements ReplicationAdmin {
 
     /** Whether only the members of the cluster can copy the data, see {@link ReplicationSecret#orToken}. */
     public boolean requiresToken() {
-        return parts.needsSecret().getAsBoolean();
+        return dependencies.needsSecret().getAsBoolean();
     }
 
-    /** Sets the token that the member requires whose data this server copies; empty for none. */
-    public void sourceToken(String token) {
+    /** Sets the token that the source member requires of its replicas; empty for none. */
+    public void setSourceToken(String token) {
         sourceToken = token;
     }
 
@@ -243,41 +269,41 @@ public final class ReplicationService implements ReplicationAdmin {
 
     @Override
     public CompletionStage<Boolean> follow(String address, boolean replace) {
-        PeerAddress wanted = PeerAddress.parse(address);
-        return runAsync(true, source -> followNow(source, wanted, replace));
+        PeerAddress primaryAddress = PeerAddress.parse(address);
+        return runAsync(true, storage -> followNow(storage, primaryAddress, replace));
     }
 
     @Override
     public CompletionStage<Boolean> followRedisPort(String host, int port) {
-        PeerAddress asked = new PeerAddress(host, port);
-        return runAsync(true, source -> {
-            PeerAddress found;
+        PeerAddress respAddress = new PeerAddress(host, port);
+        return runAsync(true, storage -> {
+            PeerAddress replicationAddress;
             try {
-                found = ReplicationPortLookup.lookUp(asked);
-            } catch (IOException failed) {
-                throw cannotFollow(asked, failed);
+                replicationAddress = ReplicationPortLookup.lookUp(respAddress);
+            } catch (IOException e) {
+                throw cannotFollow(respAddress, e);
             }
-            return followNow(source, found, false);
+            return followNow(storage, replicationAddress, false);
         });
     }
 
-    private boolean followNow(ReplicationStorage source, PeerAddress address, boolean replace) throws IOException {
-        ReplicaOfState current = parts.stored().following();
+    private boolean followNow(ReplicationStorage storage, PeerAddress address, boolean replace) throws IOException {
+        ReplicaOfState current = dependencies.persistence().replicaOfState();
         if (current.primary().equals(address.toString()) && !replace) {
             return false;
         }
-        ReplicaOfState wanted = current.changed(address.toString(), replace);
-        boolean goesBack;
-        try (PrimaryConnector client = new PrimaryConnector(parts.vertx(), parts.tls(), address)) {
-            goesBack = PrimaryHandshakeProbe.probe(client.connect(), source, options(wanted, () -> {}), timing);
-        } catch (IOException refused) {
-            throw cannotFollow(address, refused);
+        ReplicaOfState nextState = current.withPrimary(address.toString(), replace);
+        boolean needsRollback;
+        try (PrimaryConnector connector = new PrimaryConnector(dependencies.vertx(), dependencies.tls(), address)) {
+            needsRollback = PrimaryHandshakeProbe.probe(connector.connect(), storage, options(nextState, () -> {}), clocks);
+        } catch (IOException e) {
+            throw cannotFollow(address, e);
         }
-        becomeReplica(address, replace || goesBack);
+        becomeReplica(address, replace || needsRollback);
         return true;
     }
 
-    /** Another command can have changed the role while the primary was asked. */
+    /** Stores the replica role. Fails if another command changed the role while the primary was being probed. */
     private synchronized void becomeReplica(PeerAddress address, boolean replace) throws IOException {
         if (closed) {
             throw new SynapException(ErrorCode.STARTING, "the server restarts, because its role has changed");
@@ -285,32 +311,32 @@ public final class ReplicationService implements ReplicationAdmin {
         LOG.info("this server becomes a replica of {}", address);
         stopFollowing();
         if (node.role() == ReplicationRole.PRIMARY) {
-            // A write from here on would be given up.
+            // Stop accepting writes, because any further write would be discarded.
             node.become(ReplicationRole.LOADING);
         }
         try {
-            parts.stored().change(parts.stored().following().changed(address.toString(), replace));
-        } catch (IOException failed) {
-            parts.restart().run();
-            throw failed;
+            dependencies.persistence().storeReplicaOfState(dependencies.persistence().replicaOfState().withPrimary(address.toString(), replace));
+        } catch (IOException e) {
+            dependencies.restart().run();
+            throw e;
         }
     }
 
     private static SynapException cannotFollow(PeerAddress address, IOException reason) {
-        String why = reason instanceof UnknownHostException ? "no host has this name" : reason.getMessage();
-        return new SynapException(ErrorCode.CANNOT_FOLLOW, "the server at " + address + " cannot be followed: " + why);
+        String detail = reason instanceof UnknownHostException ? "no host has this name" : reason.getMessage();
+        return new SynapException(ErrorCode.CANNOT_FOLLOW, "the server at " + address + " cannot be followed: " + detail);
     }
 
     @Override
     public CompletionStage<Boolean> promote() {
         return node.role() == ReplicationRole.PRIMARY
                 ? CompletableFuture.completedFuture(false)
-                : runAsync(false, source -> promoteNow());
+                : runAsync(false, storage -> promoteNow());
     }
 
     private synchronized boolean promoteNow() throws IOException {
-        PrimaryLink link = primary;
-        NodePersistence persistence = parts.stored().persistence();
+        PrimaryLink link = primaryLink;
+        NodePersistence persistence = dependencies.persistence().persistence();
         if (node.role() == ReplicationRole.PRIMARY) {
             return false;
         }
@@ -322,71 +348,70 @@ public final class ReplicationService implements ReplicationAdmin {
         }
         link.close();
         if (closed || node.role() != ReplicationRole.REPLICA) {
-            // The last thing that the link did was to begin a copy.
-            parts.restart().run();
+            // The link may have started a full sync just before it closed.
+            dependencies.restart().run();
             throw new SynapException(ErrorCode.STARTING, "a copy of the primary's data arrives; try again later");
         }
-        listener.pause(true);
+        listener.setPaused(true);
         try {
             LOG.info(
                     "this server becomes a primary, in history {}",
                     persistence.promote().id());
-            // Before this, a crash lets the next start follow the primary again, and afterwards it lets it continue as
-            // one.
-            parts.stored().change(parts.stored().following().changed("", false));
+            // This is the commit point: after an earlier crash the server restarts as a replica, after a later one as a
+            // primary.
+            dependencies.persistence().storeReplicaOfState(dependencies.persistence().replicaOfState().withPrimary("", false));
             node.setPrimaryAddress(null);
             node.time().promote();
             node.become(ReplicationRole.PRIMARY);
-            primary = null;
-            listener.pause(false);
+            primaryLink = null;
+            listener.setPaused(false);
             return true;
-        } catch (IOException failed) {
-            // The next start continues as what the folder says: a replica, or a primary if only the last step has
-            // failed.
-            parts.restart().run();
-            throw failed;
+        } catch (IOException e) {
+            // Restart in the role that the data folder records: a replica, or a primary if only the last step failed.
+            dependencies.restart().run();
+            throw e;
         }
     }
 
     /**
-     * Runs a change on a thread that may wait.
+     * Runs a role change on a thread that may block.
      *
      * @param restarts whether the server restarts if anything has changed
      */
-    private CompletionStage<Boolean> runAsync(boolean restarts, Change change) {
-        if (parts.isMember()) {
+    private CompletionStage<Boolean> runAsync(boolean restarts, RoleChange change) {
+        if (dependencies.isMember()) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "the members of a cluster elect their leader themselves");
         }
-        ReplicationStorage source = parts.stored().source();
-        if (source == null) {
+        ReplicationStorage storage = dependencies.persistence().storage();
+        if (storage == null) {
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "replicas need the log: persistence.enabled is false");
         }
-        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
         BACKGROUND.execute(() -> {
             try {
-                boolean changed = change.run(source);
-                // The reply is on its way before connections are closed.
-                done.complete(changed);
+                boolean changed = change.run(storage);
+                // Complete first, so that the response is sent before the restart closes the connections.
+                result.complete(changed);
                 if (changed && restarts) {
-                    parts.restart().run();
+                    dependencies.restart().run();
                 }
-            } catch (IOException | RuntimeException failed) {
-                done.completeExceptionally(failed);
+            } catch (IOException | RuntimeException e) {
+                result.completeExceptionally(e);
             }
         });
-        return done;
+        return result;
     }
 
     @FunctionalInterface
-    private interface Change {
-        /** Whether anything has changed. */
-        boolean run(ReplicationStorage source) throws IOException;
+    private interface RoleChange {
+        /** Applies the change, and returns whether anything changed. */
+        boolean run(ReplicationStorage storage) throws IOException;
     }
 
-    /** Ends the link to the primary; the role does not change any more. */
+    /** Closes the link to the primary, stops the repair, and prevents further role changes. */
     public synchronized void stopFollowing() {
         closed = true;
-        PrimaryLink link = primary;
+        PrimaryLink link = primaryLink;
         if (link != null) {
             link.close();
         }
@@ -396,26 +421,26 @@ public final class ReplicationService implements ReplicationAdmin {
     }
 
     /**
-     * Lets the replicas receive what they lack, and ends all links. Nobody may write any more. The port is free when the
+     * Waits for the replicas to catch up, and closes all links. Writes must have stopped. The port is free when the
      * future completes.
      */
     public Future<Void> stop() {
         stopFollowing();
-        ReplicationStorage source = parts.stored().source();
-        if (source != null && replicas != null && node.failure() == null) {
-            awaitReplicas(replicas, source.log());
+        ReplicationStorage storage = dependencies.persistence().storage();
+        if (storage != null && replicas != null && node.failure() == null) {
+            awaitReplicas(replicas, storage.log());
         }
         listener.close();
-        return parts.vertx().close();
+        return dependencies.vertx().close();
     }
 
-    private static void awaitReplicas(ReplicaRegistry all, OperationLog log) {
+    private static void awaitReplicas(ReplicaRegistry registry, OperationLog log) {
         long end = log.appended();
-        long deadline = System.nanoTime() + STOP_NANOS_MAX;
+        long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
         log.endBatch();
-        for (List<String> behind = all.lagging(end); !behind.isEmpty(); behind = all.lagging(end)) {
+        for (List<String> laggingReplicas = registry.laggingReplicas(end); !laggingReplicas.isEmpty(); laggingReplicas = registry.laggingReplicas(end)) {
             if (System.nanoTime() - deadline > 0) {
-                LOG.warn("the server stops, although these replicas have not received everything: {}", behind);
+                LOG.warn("the server stops, although these replicas have not received everything: {}", laggingReplicas);
                 return;
             }
             LockSupport.parkNanos(POLL_NANOS);

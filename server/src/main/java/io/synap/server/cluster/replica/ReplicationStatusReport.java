@@ -9,13 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replication of a server, as its administrators see it.
+ * The replication status of a server, for administrators.
  *
- * @param history the current history; null without persistence
+ * @param history the current replication history; null without persistence
  * @param operations the number of operations that the server has applied
- * @param port the port for replicas; 0 if there is none
- * @param primary the primary that the server follows; null if it is one
- * @param primaryPorts where clients reach that primary; 0 if unknown
+ * @param port the replication port; 0 if there is none
+ * @param primary the status of the server's primary; null if the server is a primary itself
+ * @param primaryPorts the primary's client ports; 0 if unknown
  */
 public record ReplicationStatusReport(
         ReplicationRole role,
@@ -25,7 +25,9 @@ public record ReplicationStatusReport(
         List<ReplicaStatus> replicas,
         @Nullable PrimaryStatus primary,
         ClientPorts primaryPorts) {
-    /** The address of the primary's port for the Redis protocol, if that is known, or else for replicas; null for a primary. */
+    /**
+     * Returns the primary's RESP address if known, otherwise its replication address; null if this server is a primary.
+     */
     public @Nullable PeerAddress primaryAddress() {
         if (primary == null) {
             return null;

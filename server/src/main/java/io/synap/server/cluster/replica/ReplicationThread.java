@@ -7,36 +7,40 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A thread that repeats the steps of one side of a link. Thread-safe. */
+/** A thread that runs the steps of a replication task, such as a sender or receiver, in a loop. Thread-safe. */
 final class ReplicationThread {
-    /** A limited part of the work. */
+    /** A bounded unit of work. */
     @FunctionalInterface
     interface Step {
-        /** Returns after how many nanoseconds the next step is due at the latest; negative if there is none. */
+        /** Returns the maximum delay before the next step in nanoseconds, or a negative value to stop. */
         long run() throws IOException;
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** A pause up to this is not interrupted. */
-    private static final long SHORT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** {@link #wake} does not interrupt a pause of up to this length. */
+    private static final long SHORT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final Thread thread;
     private volatile boolean woken;
     private volatile boolean waiting;
     private volatile boolean closed;
 
-    /** @param end runs on the thread after the last step */
-    ReplicationThread(String name, Step step, Runnable end) {
+    /**
+     * Creates the thread, without starting it.
+     *
+     * @param onExit runs on the thread after the last step
+     */
+    ReplicationThread(String name, Step step, Runnable onExit) {
         thread = Thread.ofPlatform().name(name).daemon().unstarted(() -> {
             try {
-                repeat(step);
-            } catch (IOException ended) {
-                LOG.info("{}: {}", name, ended.getMessage());
-            } catch (RuntimeException unexpected) {
-                LOG.error("{} has ended", name, unexpected);
+                runLoop(step);
+            } catch (IOException e) {
+                LOG.info("{}: {}", name, e.getMessage());
+            } catch (RuntimeException e) {
+                LOG.error("{} has ended", name, e);
             } finally {
-                end.run();
+                onExit.run();
             }
         });
     }
@@ -45,29 +49,29 @@ final class ReplicationThread {
         thread.start();
     }
 
-    private void repeat(Step step) throws IOException {
+    private void runLoop(Step step) throws IOException {
         while (!closed) {
             woken = false;
-            long nanos = step.run();
-            if (nanos < 0) {
+            long delayNanos = step.run();
+            if (delayNanos < 0) {
                 return;
             }
-            if (nanos > 0) {
-                pause(nanos);
+            if (delayNanos > 0) {
+                pause(delayNanos);
             }
         }
     }
 
-    private void pause(long nanos) {
-        // Under load something changes all the time, and waking a thread would cost more than the work for it.
-        waiting = nanos > SHORT_NANOS;
+    private void pause(long delayNanos) {
+        // Short pauses ignore wake-ups: under load they arrive constantly, and would cost more than the work itself.
+        waiting = delayNanos > SHORT_PAUSE_NANOS;
         if (!waiting || (!woken && !closed)) {
-            LockSupport.parkNanos(this, nanos);
+            LockSupport.parkNanos(this, delayNanos);
         }
         waiting = false;
     }
 
-    /** Lets the next step run now, or after the present pause if it is short. */
+    /** Triggers the next step immediately, or after the current pause if that is short. */
     void wake() {
         woken = true;
         if (waiting) {
@@ -75,7 +79,7 @@ final class ReplicationThread {
         }
     }
 
-    /** Stops after the current step, and waits for it, unless it is the thread itself that calls. */
+    /** Stops after the current step, and joins the thread unless called from it. */
     void close() {
         closed = true;
         LockSupport.unpark(thread);

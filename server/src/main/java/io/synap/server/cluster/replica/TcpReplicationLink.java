@@ -13,113 +13,113 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A link over TCP. Each frame follows its length, 32 bits. Thread-safe. Frames that have arrived and are not read yet are
- * limited: above that, the socket is not read.
+ * A replication link over TCP. Each frame has a 32-bit length prefix. Thread-safe. It applies backpressure by pausing
+ * the socket while too many received bytes are unread.
  */
 final class TcpReplicationLink implements ReplicationLink {
     private static final long UNREAD_BYTES_MAX = 4 << 20;
     private static final int LENGTH_BYTES = 4;
 
     private final NetSocket socket;
-    private final Queue<byte[]> arrived = new ConcurrentLinkedQueue<>();
-    private final AtomicLong unread = new AtomicLong();
-    private final AtomicLong unsent = new AtomicLong();
+    private final Queue<byte[]> receivedFrames = new ConcurrentLinkedQueue<>();
+    private final AtomicLong unreadBytes = new AtomicLong();
+    private final AtomicLong pendingWriteBytes = new AtomicLong();
     private volatile Runnable wake = () -> {};
-    private volatile @Nullable String ended;
+    private volatile @Nullable String closeReason;
     private volatile boolean paused;
 
     // Confined to the socket's event loop.
     private byte[] frame = new byte[LENGTH_BYTES];
-    private int filled;
-    private boolean inFrame;
+    private int filledBytes;
+    private boolean readingBody;
 
     /** Must be called on the socket's event loop, before it reads anything. */
     TcpReplicationLink(NetSocket socket) {
         this.socket = socket;
         socket.handler(this::read);
-        socket.exceptionHandler(failed -> end(String.valueOf(failed.getMessage())));
-        socket.closeHandler(closed -> end("the connection was closed"));
+        socket.exceptionHandler(error -> markClosed(String.valueOf(error.getMessage())));
+        socket.closeHandler(closed -> markClosed("the connection was closed"));
     }
 
-    private void end(String reason) {
-        if (ended == null) {
-            ended = reason;
+    private void markClosed(String reason) {
+        if (closeReason == null) {
+            closeReason = reason;
         }
         wake.run();
     }
 
     private void read(Buffer buffer) {
-        int at = 0;
-        while (at < buffer.length() && ended == null) {
-            int part = Math.min(frame.length - filled, buffer.length() - at);
-            buffer.getBytes(at, at + part, frame, filled);
-            at += part;
-            filled += part;
-            if (filled == frame.length) {
-                complete();
+        int offset = 0;
+        while (offset < buffer.length() && closeReason == null) {
+            int copyLength = Math.min(frame.length - filledBytes, buffer.length() - offset);
+            buffer.getBytes(offset, offset + copyLength, frame, filledBytes);
+            offset += copyLength;
+            filledBytes += copyLength;
+            if (filledBytes == frame.length) {
+                onBufferFilled();
             }
         }
-        if (unread.get() > UNREAD_BYTES_MAX) {
-            // In this order, because the reader may have taken everything just before.
+        if (unreadBytes.get() > UNREAD_BYTES_MAX) {
+            // Check again after pausing, because the reader may have just drained the queue.
             socket.pause();
             paused = true;
-            resumeIfRead();
+            resumeIfDrained();
         }
         wake.run();
     }
 
-    private void complete() {
-        if (inFrame) {
-            unread.addAndGet(frame.length);
-            arrived.add(frame);
+    private void onBufferFilled() {
+        if (readingBody) {
+            unreadBytes.addAndGet(frame.length);
+            receivedFrames.add(frame);
             frame = new byte[LENGTH_BYTES];
         } else {
             int length = Buffer.buffer(frame).getInt(0);
             if (length <= 0 || length > FRAME_BYTES_MAX) {
-                end("the other side is not the replication port of a Synap server");
+                markClosed("the other side is not the replication port of a Synap server");
                 socket.close();
                 return;
             }
             frame = new byte[length];
         }
-        inFrame = !inFrame;
-        filled = 0;
+        readingBody = !readingBody;
+        filledBytes = 0;
     }
 
     @Override
     public void send(byte[] bytes) {
-        unsent.addAndGet(bytes.length);
+        pendingWriteBytes.addAndGet(bytes.length);
         ByteBuf length = Unpooled.copyInt(bytes.length);
-        // Copied only once, into the memory that the socket takes it from.
+        // Wrap the bytes, so that they are copied only once, into the socket's direct buffer.
         socket.write(VertxInternals.wrap(Unpooled.wrappedBuffer(length, Unpooled.wrappedBuffer(bytes))))
                 .onComplete(done -> {
-                    unsent.addAndGet(-bytes.length);
+                    pendingWriteBytes.addAndGet(-bytes.length);
                     wake.run();
                 });
     }
 
     @Override
     public long unsentBytes() {
-        return unsent.get();
+        return pendingWriteBytes.get();
     }
 
     @Override
     public byte @Nullable [] receive() throws IOException {
-        byte[] next = arrived.poll();
+        byte[] next = receivedFrames.poll();
         if (next == null) {
-            String reason = ended;
-            if (reason != null && arrived.isEmpty()) {
+            String reason = closeReason;
+            if (reason != null && receivedFrames.isEmpty()) {
                 throw new IOException(reason);
             }
             return null;
         }
-        unread.addAndGet(-next.length);
-        resumeIfRead();
+        unreadBytes.addAndGet(-next.length);
+        resumeIfDrained();
         return next;
     }
 
-    private void resumeIfRead() {
-        if (paused && unread.get() < UNREAD_BYTES_MAX / 2) {
+    private void resumeIfDrained() {
+        if (paused && unreadBytes.get() < UNREAD_BYTES_MAX / 2) {
             paused = false;
             socket.resume();
         }

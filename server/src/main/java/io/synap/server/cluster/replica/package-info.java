@@ -1,4 +1,6 @@
-/** Replication over the network: the port for replicas, the link to the primary, and the commands of an administrator. */
+/**
+ * Primary-replica replication over the network: the replication port, the link to the primary, and the admin commands.
+ */
 @NullMarked
 package io.synap.server.cluster.replica;
 

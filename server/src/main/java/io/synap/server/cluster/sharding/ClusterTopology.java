@@ -9,16 +9,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The shard groups of a cluster, as each one keeps them among its records. Immutable. The first group decides which
- * there are.
+ * The shard groups of a cluster. Each group stores a copy as a system record; group 1's copy decides which groups
+ * exist. Immutable.
  *
- * @param clusterId a random id that all groups of one cluster have; empty before a group was added
- * @param self the number of the group that keeps this list
- * @param last the highest number that was given to a group
- * @param members where each group was last reached
+ * @param clusterId a random ID that all groups of a cluster share; empty until a second group is added
+ * @param self the number of the group that stores this copy
+ * @param lastGroupNumber the highest group number that has been assigned
+ * @param members the last known members of each group
  */
 public record ClusterTopology(
-        String clusterId, int self, int last, NavigableMap<Integer, List<ClusterMember>> members) {
+        String clusterId, int self, int lastGroupNumber, NavigableMap<Integer, List<ClusterMember>> members) {
 
     static final String RECORD = "groups";
 
@@ -37,68 +37,74 @@ public record ClusterTopology(
 
     /** The numbers of the other groups. */
     List<Integer> others() {
-        return members.keySet().stream().filter(each -> each != self).toList();
+        return members.keySet().stream().filter(group -> group != self).toList();
     }
 
-    ClusterTopology with(int group, List<ClusterMember> its) {
+    ClusterTopology with(int group, List<ClusterMember> groupMembers) {
         NavigableMap<Integer, List<ClusterMember>> next = new TreeMap<>(members);
-        next.put(group, its);
-        return new ClusterTopology(clusterId, self, last, next);
+        next.put(group, groupMembers);
+        return new ClusterTopology(clusterId, self, lastGroupNumber, next);
     }
 
     ClusterTopology without(int group) {
         NavigableMap<Integer, List<ClusterMember>> next = new TreeMap<>(members);
         next.remove(group);
-        return new ClusterTopology(clusterId, self, last, next);
+        return new ClusterTopology(clusterId, self, lastGroupNumber, next);
     }
 
-    /** With the groups of the first group's list. What this one knows of their members stays, and so do later groups. */
-    ClusterTopology withGroupsOf(ClusterTopology first) {
-        NavigableMap<Integer, List<ClusterMember>> next = new TreeMap<>(first.members);
+    /**
+     * Returns a copy with the groups of group 1's topology. It keeps the member lists known here, and any group with a
+     * number that group 1 has not assigned.
+     */
+    ClusterTopology withGroupsOf(ClusterTopology firstGroupTopology) {
+        NavigableMap<Integer, List<ClusterMember>> next = new TreeMap<>(firstGroupTopology.members);
         next.replaceAll(members::getOrDefault);
-        return new ClusterTopology(clusterId, self, first.last, next).withLaterGroupsOf(this);
+        return new ClusterTopology(clusterId, self, firstGroupTopology.lastGroupNumber, next).withLaterGroupsOf(this);
     }
 
-    /** With the groups whose numbers this list has not given yet. The first group lacks such groups after a restore. */
+    /**
+     * Returns a copy that adds the groups of {@code other} whose numbers this topology has not assigned yet. Group 1
+     * can lack such groups after a restore.
+     */
     ClusterTopology withLaterGroupsOf(ClusterTopology other) {
         NavigableMap<Integer, List<ClusterMember>> next = new TreeMap<>(members);
-        next.putAll(other.members.tailMap(last, false));
+        next.putAll(other.members.tailMap(lastGroupNumber, false));
         return next.size() == members.size() ? this : new ClusterTopology(clusterId, self, next.lastKey(), next);
     }
 
-    /** The other groups, for a message. */
+    /** Formats the numbers of the other groups for a message. */
     String describeOthers() {
         return others().stream()
                 .map(String::valueOf)
                 .collect(Collectors.joining(", ", others().size() == 1 ? "group " : "the groups ", ""));
     }
 
-    /** What a copy of this group tells its clients and its operator. */
+    /** Returns the message with which a copy of this group explains itself to clients and operators. */
     String describeCopy(String evidence) {
         return "this server has a copy of shard group " + self + " (" + evidence + "). It lacks the data of "
                 + describeOthers() + ", and forwards nothing; see docs/operations/backup.md";
     }
 
-    String print() {
-        StringBuilder text = new StringBuilder(clusterId + " " + self + " " + last);
+    String encode() {
+        StringBuilder text = new StringBuilder(clusterId + " " + self + " " + lastGroupNumber);
         members.forEach(
-                (group, its) -> text.append('\n').append(group).append(' ').append(print(its)));
+                (group, groupMembers) -> text.append('\n').append(group).append(' ').append(encode(groupMembers)));
         return text.toString();
     }
 
-    static String print(List<ClusterMember> members) {
+    static String encode(List<ClusterMember> members) {
         return members.stream().map(ClusterMember::toString).collect(Collectors.joining(","));
     }
 
     static ClusterTopology parse(String text) {
-        List<String[]> lines = text.lines().map(each -> each.split(" ", -1)).toList();
+        List<String[]> lines = text.lines().map(line -> line.split(" ", -1)).toList();
         NavigableMap<Integer, List<ClusterMember>> members = new TreeMap<>();
-        lines.stream().skip(1).forEach(each -> members.put(Integer.parseInt(each[0]), members(each[1])));
-        String[] head = lines.getFirst();
-        return new ClusterTopology(head[0], Integer.parseInt(head[1]), Integer.parseInt(head[2]), members);
+        lines.stream().skip(1).forEach(fields -> members.put(Integer.parseInt(fields[0]), parseMembers(fields[1])));
+        String[] header = lines.getFirst();
+        return new ClusterTopology(header[0], Integer.parseInt(header[1]), Integer.parseInt(header[2]), members);
     }
 
-    static List<ClusterMember> members(String text) {
+    static List<ClusterMember> parseMembers(String text) {
         return Stream.of(text.split(",", -1)).map(ClusterMember::parse).toList();
     }
 }

@@ -22,22 +22,25 @@ import java.util.Set;
 /**
  * Decides whether a shard can migrate. Stateless.
  *
- * <p>A room and its exclusive groups change together, which only one shard group can do. So do a topic, its partitions
- * and its groups, until the topic is a {@link SharedTopic}.
+ * <p>A room and its exclusive consumer groups are updated atomically, so they must stay in one shard group. The same
+ * holds for a topic, its partitions and its consumer groups, until the topic becomes a {@link SharedTopic}.
  */
 public final class ColocationRules {
 
-    /** The RPC to group 1 that shares topics. It has their names, and a group that must get all copies, or 0. */
+    /**
+     * The RPC that asks group 1 to share topics. It carries the topic names, and the number of a group that must
+     * receive copies of all shared topics, or 0.
+     */
     public static final String SHARE_TOPICS = "share topics";
 
     /**
-     * Parts in several shards that must stay in one shard group.
+     * A set of shards that must stay in one shard group.
      *
-     * @param shards bit i is shard i
-     * @param name of the topic, or of the consumer group that reads a room
+     * @param shards a bit mask: bit i is shard i
+     * @param name the name of the topic, or of the consumer group that reads a room
      */
     private record Constraint(long shards, boolean isTopic, Bytes name) {
-        boolean binds(int shard) {
+        boolean includes(int shard) {
             return (shards & 1L << shard) != 0;
         }
     }
@@ -46,17 +49,17 @@ public final class ColocationRules {
 
     /** The shards that cannot migrate; bit i is shard i. All shards must be locked. */
     static long pinned(DataNode node) {
-        boolean shares = canShareTopics(node.groups());
+        boolean canShare = canShareTopics(node.groups());
         return constraints(node).stream()
-                .filter(each -> !(each.isTopic() && shares))
+                .filter(constraint -> !(constraint.isTopic() && canShare))
                 .mapToLong(Constraint::shards)
                 .reduce(0, (left, right) -> left | right);
     }
 
     /** Whether all groups are known to understand shared topics. */
-    public static boolean canShareTopics(ShardGroupTopology groups) {
-        return groups.allows(groups.self(), FeatureLevel.SHARED_TOPICS)
-                && groups.othersAllow(FeatureLevel.SHARED_TOPICS);
+    public static boolean canShareTopics(ShardGroupTopology topology) {
+        return topology.allows(topology.ownGroup(), FeatureLevel.SHARED_TOPICS)
+                && topology.othersAllow(FeatureLevel.SHARED_TOPICS);
     }
 
     /**
@@ -64,74 +67,75 @@ public final class ColocationRules {
      *
      * @throws RpcRefusedException if an exclusive group of a room pins the shard
      */
-    static Set<Bytes> topicsToShare(DataNode node, int moved) throws RpcRefusedException {
+    static Set<Bytes> topicsToShare(DataNode node, int migratingShard) throws RpcRefusedException {
         Set<Bytes> topics = new LinkedHashSet<>();
-        for (Constraint each : constraints(node)) {
-            if (each.binds(moved) && !each.isTopic()) {
-                throw new RpcRefusedException("shard " + moved + " cannot move, because the consumer group '"
-                        + each.name() + "' reads a room in another shard; they stay in one shard if their names have"
+        for (Constraint constraint : constraints(node)) {
+            if (constraint.includes(migratingShard) && !constraint.isTopic()) {
+                throw new RpcRefusedException("shard " + migratingShard + " cannot move, because the consumer group '"
+                        + constraint.name() + "' reads a room in another shard; they stay in one shard if their names have"
                         + " the same part in braces, such as {orders}");
             }
-            if (each.binds(moved)) {
-                topics.add(each.name());
+            if (constraint.includes(migratingShard)) {
+                topics.add(constraint.name());
             }
         }
         return topics;
     }
 
-    /** Returns when these topics are shared, and the target of a migration has the copies of all shared topics. It blocks. */
-    static void share(DataNode node, Set<Bytes> topics, int moved, int target) throws IOException {
-        ShardGroupTopology groups = node.groups();
-        if (topics.isEmpty() && groups.sharedTopics().isEmpty()) {
+    /** Blocks until these topics are shared, and the migration target has copies of all shared topics. */
+    static void share(DataNode node, Set<Bytes> topics, int migratingShard, int target) throws IOException {
+        ShardGroupTopology topology = node.groups();
+        if (topics.isEmpty() && topology.sharedTopics().isEmpty()) {
             return;
         }
-        String refusal = "shard " + moved + " cannot move, because "
+        String refusal = "shard " + migratingShard + " cannot move, because "
                 + (topics.isEmpty()
                         ? "group " + target + " does not get the shared topics: "
                         : "the topic '" + topics.iterator().next() + "' also uses other shards and cannot be shared: ");
         try {
-            var _ = groups.scatterGather().call(ShardGroupTopology.FIRST, SHARE_TOPICS, shareRequest(topics, target));
-        } catch (RpcRefusedException refused) {
-            throw new RpcRefusedException(refusal + refused.getMessage());
-        } catch (SynapException failed) {
-            // A leader raises the feature level a moment after its election, so only a limit is final.
-            throw failed.code() == ErrorCode.LIMIT_REACHED
-                    ? new RpcRefusedException(refusal + failed.getMessage())
-                    : new IOException(refusal + failed.getMessage(), failed);
+            var _ = topology.scatterGather().call(ShardGroupTopology.FIRST, SHARE_TOPICS, shareRequest(topics, target));
+        } catch (RpcRefusedException e) {
+            throw new RpcRefusedException(refusal + e.getMessage());
+        } catch (SynapException e) {
+            // Only a reached limit is a permanent refusal. Other errors are retried, because a leader raises the
+            // feature level shortly after its election.
+            throw e.code() == ErrorCode.LIMIT_REACHED
+                    ? new RpcRefusedException(refusal + e.getMessage())
+                    : new IOException(refusal + e.getMessage(), e);
         }
     }
 
     /** The body of {@link #SHARE_TOPICS}. */
     public static byte[] shareRequest(Set<Bytes> topics, int target) throws IOException {
-        return ShardGroupRpcCodec.bytes(out -> {
+        return ShardGroupRpcCodec.encode(out -> {
             ShardGroupRpcCodec.writeNames(out, topics);
             out.writeInt(target);
         });
     }
 
     private static List<Constraint> constraints(DataNode node) {
-        List<Constraint> all = new ArrayList<>();
+        List<Constraint> constraints = new ArrayList<>();
         NativeByteString name = new NativeByteString();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             ShardTopicStore store = node.engine().shard(index).topics();
             for (Bytes topic : store.topicNames(null, Integer.MAX_VALUE)) {
                 if (!isShared(node, topic)) {
-                    all.add(new Constraint(SharedTopic.shards(topic, store.partitionCount(topic)), true, topic));
+                    constraints.add(new Constraint(SharedTopic.shards(topic, store.partitionCount(topic)), true, topic));
                 }
             }
-            for (Bytes each : store.groupNames(null, Integer.MAX_VALUE)) {
+            for (Bytes groupName : store.groupNames(null, Integer.MAX_VALUE)) {
                 ExclusiveGroupState group = Objects.requireNonNull(
-                        store.group(name.set(each.toArray()).address(), name.length()));
+                        store.group(name.set(groupName.toArray()).address(), name.length()));
                 Bytes source = group.sourceName();
                 boolean isTopic = group.source() == Source.TOPIC;
                 if (!(isTopic && isShared(node, source))) {
                     long shards = 1L << index | 1L << HashSlots.shardOf(source.toArray());
-                    all.add(new Constraint(shards, isTopic, isTopic ? source : each));
+                    constraints.add(new Constraint(shards, isTopic, isTopic ? source : groupName));
                 }
             }
         }
-        all.removeIf(each -> Long.bitCount(each.shards()) == 1);
-        return all;
+        constraints.removeIf(constraint -> Long.bitCount(constraint.shards()) == 1);
+        return constraints;
     }
 
     private static boolean isShared(DataNode node, Bytes topic) {

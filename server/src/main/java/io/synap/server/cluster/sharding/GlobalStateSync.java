@@ -20,8 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Distributes state that belongs to no shard. Thread-safe. Group 1 commits each change. The leaders of the other groups pull it when they
- * are notified, and once a second unless hints confirm that nothing has changed. One thread runs all periodic tasks.
+ * Distributes cluster-wide state that belongs to no shard, such as settings. Each kind of state is a <em>subject</em>.
+ * Thread-safe.
+ *
+ * <p>Group 1 commits each change. The leaders of the other groups pull it when they are notified, and once a second
+ * unless hints confirm that nothing has changed. One thread runs all periodic tasks.
  */
 public final class GlobalStateSync {
     /** Work that may block on RPCs and commits. */
@@ -41,7 +44,7 @@ public final class GlobalStateSync {
 
     private final ShardGroupRpcClient rpc;
     private final DataNode node;
-    private final List<Periodic> tasks = new CopyOnWriteArrayList<>();
+    private final List<PeriodicSync> tasks = new CopyOnWriteArrayList<>();
 
     public GlobalStateSync(ShardGroupRpcClient rpc) {
         this.rpc = rpc;
@@ -63,34 +66,37 @@ public final class GlobalStateSync {
     }
 
     /** Runs a task four times a second, and once a second while it fails. */
-    public void repeat(String subject, Task task) {
-        tasks.add(new Periodic(subject, 1, task));
+    public void schedulePeriodic(String subject, Task task) {
+        tasks.add(new PeriodicSync(subject, 1, task));
     }
 
-    /** Sets how the leader of another group copies a subject from group 1. Several threads can run the task at once. */
+    /**
+     * Registers the task with which the leader of any other group pulls a subject from group 1. Several threads may run
+     * the task concurrently.
+     */
     public void onPull(String subject, Task pull) {
         ShardGroupHints.PollSchedule schedule = rpc.hints().schedule(ShardGroupTopology.FIRST);
-        tasks.add(new Periodic(subject, ROUNDS_PER_PULL, () -> {
+        tasks.add(new PeriodicSync(subject, ROUNDS_PER_PULL, () -> {
             if (schedule.tryBegin()
-                    && pulls()
+                    && shouldPull()
                     && node.groups().allows(ShardGroupTopology.FIRST, FeatureLevel.SHARED_STATE)) {
                 pull.run();
                 schedule.complete();
             }
         }));
         rpc.on(PULL + subject, _ -> {
-            if (pulls()) {
+            if (shouldPull()) {
                 pull.run();
             }
             return Body.NONE;
         });
     }
 
-    private boolean pulls() {
+    private boolean shouldPull() {
         return node.role() == ReplicationRole.PRIMARY && isEnabled() && !isFirstGroup();
     }
 
-    /** Returns when each reachable group has pulled a subject. */
+    /** Asks each reachable group to pull a subject, and blocks until each has responded. */
     public void notifyGroups(String subject) {
         List<Integer> groups = new ArrayList<>(node.groups().others());
         groups.removeIf(group ->
@@ -100,26 +106,26 @@ public final class GlobalStateSync {
         for (int group : groups) {
             try {
                 var _ = rpc.call(group, PULL + subject, Body.NONE);
-            } catch (IOException | SynapException failed) {
-                LOG.warn("group {} receives the {} later: {}", group, subject, failed.getMessage());
+            } catch (IOException | SynapException e) {
+                LOG.warn("group {} receives the {} later: {}", group, subject, e.getMessage());
             }
         }
     }
 
     /** Sends an idempotent RPC to the leader of group 1, see {@link ShardGroupRpcClient#callWithRetry}. */
-    public DataInputStream callFirstGroup(String kind, Body body) throws InterruptedException {
-        return rpc.callWithRetry(() -> ShardGroupTopology.FIRST, LeaderTracker.WAIT_MILLIS_MAX, kind, body);
+    public DataInputStream callFirstGroup(String rpcName, Body body) throws InterruptedException {
+        return rpc.callWithRetry(() -> ShardGroupTopology.FIRST, LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpcName, body);
     }
 
-    /** Waits for a commit, and throws the {@link SynapException} with which it fails. */
+    /** Waits for a commit, and rethrows its {@link SynapException} if it fails. */
     public static <T> T await(CompletionStage<T> commit) throws IOException, InterruptedException {
         try {
-            return commit.toCompletableFuture().get(LeaderTracker.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
-        } catch (ExecutionException | TimeoutException failed) {
-            if (failed.getCause() instanceof SynapException known) {
-                throw known;
+            return commit.toCompletableFuture().get(LeaderTracker.LEADER_WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            if (e.getCause() instanceof SynapException cause) {
+                throw cause;
             }
-            throw new IOException("the change was not committed", failed);
+            throw new IOException("the change was not committed", e);
         }
     }
 
@@ -127,8 +133,8 @@ public final class GlobalStateSync {
     public void start() {
         var _ = rpc.run(() -> {
             for (long round = 0; !rpc.isClosed(); round++) {
-                for (Periodic each : tasks) {
-                    each.runIfDue(round);
+                for (PeriodicSync periodic : tasks) {
+                    periodic.runIfDue(round);
                 }
                 Thread.sleep(ROUND_MILLIS);
             }
@@ -136,30 +142,30 @@ public final class GlobalStateSync {
     }
 
     /** Confined to the thread of the periodic tasks. */
-    private static final class Periodic {
+    private static final class PeriodicSync {
         private final String subject;
-        private final int rounds;
+        private final int intervalRounds;
         private final Task task;
         private long failures;
 
-        Periodic(String subject, int rounds, Task task) {
+        PeriodicSync(String subject, int intervalRounds, Task task) {
             this.subject = subject;
-            this.rounds = rounds;
+            this.intervalRounds = intervalRounds;
             this.task = task;
         }
 
         void runIfDue(long round) throws InterruptedException {
-            if (round % (failures == 0 ? rounds : ROUNDS_PER_PULL) != 0) {
+            if (round % (failures == 0 ? intervalRounds : ROUNDS_PER_PULL) != 0) {
                 return;
             }
             try {
                 task.run();
                 failures = 0;
-            } catch (IOException | RuntimeException failed) {
+            } catch (IOException | RuntimeException e) {
                 failures++;
-                LOG.debug("the {} cannot be synchronized", subject, failed);
+                LOG.debug("the {} cannot be synchronized", subject, e);
                 if (failures % FAILURES_PER_WARNING == FAILURES_BEFORE_WARNING) {
-                    LOG.warn("the {} cannot be synchronized with group 1: {}", subject, failed.getMessage());
+                    LOG.warn("the {} cannot be synchronized with group 1: {}", subject, e.getMessage());
                 }
             }
         }

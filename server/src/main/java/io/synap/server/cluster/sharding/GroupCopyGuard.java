@@ -14,14 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a copy of a shard group from acting as the original. Thread-safe; its methods block.
+ * Prevents a copy of a shard group, such as a backup restored at other addresses, from acting as the original.
+ * Thread-safe; its methods block.
  *
- * <p>A copy has the cluster id, the group number and the peers' addresses of its original. So before a node sends anything else to another
- * group, it reads that group's status. That group <em>recognizes</em> this one if it lists it with the address of a present member. Until
- * then no other RPC is sent, and its leader stays unknown, so that no client is forwarded or redirected to it.
+ * <p>A copy has the same cluster ID, group number and peer addresses as its original. A node therefore fetches a peer
+ * group's status before it sends that peer any other RPC. The peer <em>recognizes</em> this group if its topology lists
+ * the address of one of this group's current members. Until then the peer's leader stays unknown, so no client is
+ * forwarded or redirected to it.
  *
- * <p>A record keeps the result with the id of the Raft group. So it outlasts a replacement of all members, but neither a restore nor a quorum
- * recovery, which bootstrap another Raft group.
+ * <p>The result is stored in a system record with the Raft group ID. It survives the replacement of all members, but
+ * not a restore or a quorum recovery, which bootstrap a different Raft group.
  */
 final class GroupCopyGuard {
     /** The node does not know the members of its own group yet. */
@@ -35,31 +37,31 @@ final class GroupCopyGuard {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCopyGuard.class);
 
-    private final ShardLeaderClientFactory clients;
+    private final ShardLeaderClientFactory clientFactory;
     private final DataNode node;
     private final GroupRecognition recognition;
 
-    GroupCopyGuard(ShardLeaderClientFactory clients) {
-        this.clients = clients;
-        this.node = clients.node();
+    GroupCopyGuard(ShardLeaderClientFactory clientFactory) {
+        this.clientFactory = clientFactory;
+        this.node = clientFactory.node();
         this.recognition = node.groups().recognition();
     }
 
     /**
-     * Returns if an RPC may be sent to a group.
+     * Checks that an RPC may be sent to a group.
      *
-     * @throws IOException a {@link RpcRefusedException} if this group is a copy
+     * @throws IOException if it may not; an {@link RpcRefusedException} if this group is a copy
      */
-    void admit(int group, String kind, ShardLeaderClient client) throws IOException {
-        if (recognition.isRecognizedBy(group) || group == clients.topology().self()) {
+    void admit(int group, String rpcName, ShardLeaderClient client) throws IOException {
+        if (recognition.isRecognizedBy(group) || group == clientFactory.topology().self()) {
             return;
         }
         if (isStored(group)) {
-            recognition.recognizedBy(group);
+            recognition.markRecognizedBy(group);
             return;
         }
-        // Only polls ask again. The answer changes if an operator adds the copy in place of its original.
-        boolean isPoll = kind.equals(ShardGroupStatus.REQUEST);
+        // Only status polls repeat the check. Its result changes if an operator adds the copy in place of the original.
+        boolean isPoll = rpcName.equals(ShardGroupStatus.REQUEST);
         if (recognition.isCopy() && !isPoll) {
             throw new RpcRefusedException(recognition.notice());
         }
@@ -69,64 +71,64 @@ final class GroupCopyGuard {
         }
         check(group, client.fetchStatusUnguarded().topology());
         if (!isPoll && !recognition.isRecognizedBy(group)) {
-            throw new IOException("group " + clients.topology().self() + " does not belong to the cluster");
+            throw new IOException("group " + clientFactory.topology().self() + " does not belong to the cluster");
         }
     }
 
     /**
-     * Compares the members of this group with the topology of another one. That lacks this group after its removal, and for a moment after
-     * its addition; then the own topology can still show that this is a copy.
+     * Compares this group's members with those in a peer's topology. If the peer does not list this group, as after its
+     * removal or just after its addition, the local topology is used, which can still reveal a copy.
      *
      * @throws RpcRefusedException if this group is a copy
      */
-    void check(int group, ClusterTopology its) throws RpcRefusedException {
+    void check(int group, ClusterTopology peerTopology) throws RpcRefusedException {
         if (recognition.isRecognizedBy(group)) {
             return;
         }
-        ClusterTopology own = clients.topology();
-        boolean isListed = its.members().containsKey(own.self());
-        List<ClusterMember> original = (isListed ? its : own).members().get(own.self());
-        if (original != null && !sharesAddress(original, clients.members(own.self()))) {
-            String notice = own.describeCopy("the original is at " + ClusterTopology.print(original));
-            if (recognition.rejectedBy(group, notice)) {
+        ClusterTopology ownTopology = clientFactory.topology();
+        boolean isListed = peerTopology.members().containsKey(ownTopology.self());
+        List<ClusterMember> original = (isListed ? peerTopology : ownTopology).members().get(ownTopology.self());
+        if (original != null && !sharesAddress(original, clientFactory.members(ownTopology.self()))) {
+            String notice = ownTopology.describeCopy("the original is at " + ClusterTopology.encode(original));
+            if (recognition.markRejectedBy(group, notice)) {
                 LOG.warn("{}", notice);
             }
             throw new RpcRefusedException(notice);
         }
         if (isListed) {
-            recognition.recognizedBy(group);
+            recognition.markRecognizedBy(group);
         }
     }
 
-    /** Host names are resolved only if no address is spelled the same. */
-    private static boolean sharesAddress(List<ClusterMember> listed, List<ClusterMember> present) {
-        return sharesAny(listed, present, ClusterMember::address)
-                || sharesAny(listed, present, member -> new InetSocketAddress(member.host(), member.port()));
+    /** Whether the lists have an address in common. Host names are resolved only if no address matches literally. */
+    private static boolean sharesAddress(List<ClusterMember> listed, List<ClusterMember> current) {
+        return sharesAny(listed, current, ClusterMember::address)
+                || sharesAny(listed, current, member -> new InetSocketAddress(member.host(), member.port()));
     }
 
     private static <T> boolean sharesAny(
-            List<ClusterMember> listed, List<ClusterMember> present, Function<ClusterMember, T> address) {
+            List<ClusterMember> listed, List<ClusterMember> current, Function<ClusterMember, T> address) {
         return listed.stream()
                 .map(address)
-                .anyMatch(present.stream().map(address).toList()::contains);
+                .anyMatch(current.stream().map(address).toList()::contains);
     }
 
-    /** Lets the leader store the groups that have recognized this one. */
-    void store(ShardMigrationCommitter writer) throws IOException, InterruptedException {
+    /** Stores which groups have recognized this group. Does nothing unless this node is the leader. */
+    void store(ShardMigrationCommitter committer) throws IOException, InterruptedException {
         List<Integer> others = node.groups().others();
         if (node.role() == ReplicationRole.PRIMARY
                 && others.stream().anyMatch(group -> recognition.isRecognizedBy(group) && !isStored(group))) {
-            writer.storeRecord(
+            committer.storeRecord(
                     RECORD,
                     others.stream()
                             .filter(group -> recognition.isRecognizedBy(group) || isStored(group))
                             .map(String::valueOf)
-                            .collect(Collectors.joining(" ", clients.own().id() + " ", "")));
+                            .collect(Collectors.joining(" ", clientFactory.raftClient().id() + " ", "")));
         }
     }
 
     private boolean isStored(int group) {
-        List<String> words = List.of(ShardGroupNameRegistry.read(node, RECORD).split(" ", -1));
-        return words.getFirst().equals(clients.own().id()) && words.contains(String.valueOf(group));
+        List<String> fields = List.of(ShardGroupNameRegistry.readRecord(node, RECORD).split(" ", -1));
+        return fields.getFirst().equals(clientFactory.raftClient().id()) && fields.contains(String.valueOf(group));
     }
 }

@@ -2,9 +2,9 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.protocol.tiering.RunId;
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.IncomingRun;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.IncomingHistoryFile;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import java.io.DataInputStream;
@@ -19,25 +19,25 @@ import org.slf4j.LoggerFactory;
 
 /** Stores the history files of arriving shards, on every voter. Thread-safe. {@link MigrationFileSender} is the other side. */
 final class MigrationFileReceiver implements AutoCloseable {
-    static final String MISSING = "missing history files";
-    static final String CHUNK = "piece of history file";
+    static final String MISSING_FILES_RPC = "missing history files";
+    static final String CHUNK_RPC = "piece of history file";
 
-    /** The requests that followers answer too. */
-    static final Set<String> REQUESTS = Set.of(MISSING, CHUNK);
+    /** The RPCs that followers serve too. */
+    static final Set<String> FOLLOWER_RPCS = Set.of(MISSING_FILES_RPC, CHUNK_RPC);
 
-    /** For an estimate before the migration has begun. */
+    /** A migration step that needs no waiting; used to estimate the disk space before the migration begins. */
     static final long ANY_STEP = 0;
 
     private static final Logger LOG = LoggerFactory.getLogger(MigrationFileReceiver.class);
 
     private final DataNode node;
-    private final ShardMigrationCommitter writer;
+    private final ShardMigrationCommitter committer;
     private final List<Transfer> transfers =
             IntStream.range(0, HashSlots.SHARDS).mapToObj(Transfer::new).toList();
 
-    MigrationFileReceiver(DataNode node, ShardMigrationCommitter writer) {
+    MigrationFileReceiver(DataNode node, ShardMigrationCommitter committer) {
         this.node = node;
-        this.writer = writer;
+        this.committer = committer;
     }
 
     static RpcRefusedException noSpace(long bytes) {
@@ -45,37 +45,40 @@ final class MigrationFileReceiver implements AutoCloseable {
                 "it has no disk space for " + bytes + " more bytes (persistence.history.disk_reserve_bytes)");
     }
 
-    /** Answers when this member has applied the hold, because until then it can delete a file that it has. */
-    Body missing(DataInputStream in) throws IOException, InterruptedException {
-        writer.awaitApplied(in.readInt(), in.readLong());
-        FileRunStore store = store();
-        List<RunId> missing = ShardGroupRpcCodec.runs(in).stream()
-                .filter(run -> !store.isStored(run))
+    /**
+     * Responds with the spare disk space and the requested files that this member lacks. It first waits until the
+     * member has applied the hold on the files, because until then it could still delete one.
+     */
+    Body listMissingFiles(DataInputStream in) throws IOException, InterruptedException {
+        committer.awaitApplied(in.readInt(), in.readLong());
+        DiskHistoryFileStore store = store();
+        List<HistoryFileId> missing = ShardGroupRpcCodec.readHistoryFileIds(in).stream()
+                .filter(fileId -> !store.isStored(fileId))
                 .toList();
         return out -> {
             out.writeLong(store.spareDiskBytes());
-            ShardGroupRpcCodec.writeRuns(out, missing);
+            ShardGroupRpcCodec.writeHistoryFileIds(out, missing);
         };
     }
 
-    /** The last chunk of a file is answered when the file is verified and durable. */
+    /** Writes a chunk of a file. The last chunk is acknowledged only after the file is verified and durable. */
     Body receiveChunk(DataInputStream in) throws IOException {
         Transfer transfer = transfers.get(in.readInt());
-        RunId run = ShardGroupRpcCodec.runs(in).getFirst();
+        HistoryFileId fileId = ShardGroupRpcCodec.readHistoryFileIds(in).getFirst();
         boolean isLeaving = in.readBoolean();
         long size = in.readLong();
         long position = in.readLong();
-        // No other group can serve a shard that is leaving, so its files may use the reserve.
+        // No other group can serve a shard that is leaving its source, so its files may use the disk reserve.
         if (position == 0 && !isLeaving && size > store().spareDiskBytes()) {
             throw noSpace(size);
         }
-        transfer.write(run, size, position, in.readAllBytes());
+        transfer.write(fileId, size, position, in.readAllBytes());
         return Body.NONE;
     }
 
-    /** Deletes the partial files of shards that do not arrive any more. */
+    /** Deletes the partial files of shards whose migration has ended. */
     void removeAbandoned() {
-        transfers.stream().filter(each -> !each.isArriving()).forEach(Transfer::discard);
+        transfers.stream().filter(transfer -> !transfer.isArriving()).forEach(Transfer::discard);
     }
 
     @Override
@@ -83,17 +86,17 @@ final class MigrationFileReceiver implements AutoCloseable {
         transfers.forEach(Transfer::discard);
     }
 
-    private FileRunStore store() {
+    private DiskHistoryFileStore store() {
         return Objects.requireNonNull(node.history().store(), "a member has persistence");
     }
 
-    /** The one partial file of a shard. */
+    /** The file transfer of a shard, which has at most one partial file at a time. */
     private final class Transfer {
         private final int shard;
 
         // Guarded by this.
-        private @Nullable RunId run;
-        private @Nullable IncomingRun file;
+        private @Nullable HistoryFileId fileId;
+        private @Nullable IncomingHistoryFile file;
 
         Transfer(int shard) {
             this.shard = shard;
@@ -103,39 +106,39 @@ final class MigrationFileReceiver implements AutoCloseable {
             return node.engine().shard(shard).placement().state() == State.ARRIVING;
         }
 
-        synchronized void write(RunId id, long size, long position, byte[] bytes) throws IOException {
+        synchronized void write(HistoryFileId id, long size, long position, byte[] bytes) throws IOException {
             if (position == 0 && isArriving()) {
                 discard();
-                file = store().receive(id);
-                run = id;
+                file = store().beginReceiving(id);
+                fileId = id;
             }
-            IncomingRun open = file;
-            if (open == null || !id.equals(run) || open.received() != position) {
+            IncomingHistoryFile incoming = file;
+            if (incoming == null || !id.equals(fileId) || incoming.receivedBytes() != position) {
                 throw new IOException("it has abandoned the history file " + id);
             }
-            boolean continues = false;
+            boolean expectsMoreChunks = false;
             try {
-                open.write(bytes, 0, bytes.length);
-                if (open.received() >= size) {
-                    open.commit();
+                incoming.write(bytes, 0, bytes.length);
+                if (incoming.receivedBytes() >= size) {
+                    incoming.commit();
                 }
-                continues = open.received() < size;
+                expectsMoreChunks = incoming.receivedBytes() < size;
             } finally {
-                if (!continues) {
+                if (!expectsMoreChunks) {
                     discard();
                 }
             }
         }
 
         synchronized void discard() {
-            IncomingRun open = file;
+            IncomingHistoryFile incoming = file;
             file = null;
             try {
-                if (open != null) {
-                    open.close();
+                if (incoming != null) {
+                    incoming.close();
                 }
-            } catch (IOException failed) {
-                LOG.warn("the partial history file {} stays until the next start: {}", run, failed.toString());
+            } catch (IOException e) {
+                LOG.warn("the partial history file {} stays until the next start: {}", fileId, e.toString());
             }
         }
     }

@@ -2,11 +2,11 @@ package io.synap.server.cluster.sharding;
 
 import io.synap.engine.Shard;
 import io.synap.protocol.operation.ShardControlOperation.Hold;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.raft.ClusterMember;
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.OutgoingRun;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.OutgoingHistoryFile;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
 import java.io.DataInputStream;
@@ -30,32 +30,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the history files of a migrating shard to the voters of the target, in parallel. Confined to the thread of its {@link
- * MigrationSource}. A voter gets only the files that it lacks, so another attempt resumes. It sends nothing for a shard without history.
+ * Copies the history files of a migrating shard to the target group's voters, in parallel. Confined to the thread of
+ * its {@link MigrationSource}. A voter gets only the files that it lacks, so a retry resumes the copy. Nothing is sent
+ * for a shard without history files.
  *
- * <p>While the shard is served, every voter must store the files, or the attempt fails. When it is leaving, requests wait, so a majority
- * is enough; the others fetch the files from it.
+ * <p>While the source still serves the shard, every voter must store the files, or the attempt fails. During the
+ * cutover client requests are waiting, so a quorum is enough; the other voters fetch the files from it later.
  *
- * <p>A file that no voter of this group has is left out. A damaged one is not, because its other blocks are readable.
+ * <p>A file that no voter of this group has is skipped. A damaged file is not skipped, because its other blocks are
+ * readable.
  */
 final class MigrationFileSender {
 
-    /** Logs a hold in the target, and returns the target's step. Without runs it only shows that the attempt continues. */
+    /**
+     * Makes the target commit a hold, which keeps it from deleting these files, and returns the target's migration
+     * step. With no files, the call is only a heartbeat.
+     */
     @FunctionalInterface
     interface Holder {
-        long hold(List<RunId> runs) throws IOException;
+        long hold(List<HistoryFileId> fileIds) throws IOException;
     }
 
     @FunctionalInterface
     private interface VoterTask {
-        /** Returns the number of files that it has sent. */
+        /** Runs the task against one voter, and returns the number of files sent. */
         int run(ShardLeaderClient voter) throws IOException;
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(MigrationFileSender.class);
     private static final long HEARTBEAT_SECONDS = 5;
 
-    /** The image is taken when a round has sent at most so many files, or after the last round. */
+    /**
+     * The copy rounds end, and the shard image is taken, once a round has sent at most this many files or the round
+     * limit is reached.
+     */
     private static final int LAST_ROUND_FILES_MAX = 4;
 
     private static final int ROUNDS_MAX = 5;
@@ -63,133 +71,135 @@ final class MigrationFileSender {
     private final DataNode node;
     private final Shard shard;
     private final ShardLeaderClient target;
-    private final int to;
+    private final int targetGroup;
     private final Holder holder;
 
-    /** The runs that the target holds, and whose files it has. */
-    private final Set<RunId> copied = new HashSet<>();
+    /** The files that the target has stored and put on hold. */
+    private final Set<HistoryFileId> copied = new HashSet<>();
 
     private final Set<ClusterMember> failedVoters = new HashSet<>();
 
-    MigrationFileSender(DataNode node, int index, ShardLeaderClient target, int to, Holder holder) {
+    MigrationFileSender(DataNode node, int index, ShardLeaderClient target, int targetGroup, Holder holder) {
         this.node = node;
         this.shard = node.engine().shard(index);
         this.target = target;
-        this.to = to;
+        this.targetGroup = targetGroup;
         this.holder = holder;
     }
 
-    /** The runs that a shard refers to. It takes the shard's lock. */
-    static Set<RunId> runsOf(Shard shard) {
-        shard.visit();
+    /** Returns the IDs of the history files that a shard references. Takes the shard's lock. */
+    static Set<HistoryFileId> historyFilesOf(Shard shard) {
+        shard.lockForInspection();
         try {
-            return Set.copyOf(shard.streams().history().runs().keySet());
+            return Set.copyOf(shard.streams().history().files().keySet());
         } finally {
             shard.unlock();
         }
     }
 
     /**
-     * Checks that the target can take the present files. It changes nothing.
+     * Checks, without side effects, that the target can store the shard's current files.
      *
      * @throws IOException if a voter is down, or lacks disk space or the feature level
      */
     void ensureFits() throws IOException, InterruptedException {
-        List<List<RunId>> pages = pages(runsOf(shard));
+        List<List<HistoryFileId>> pages = pages(historyFilesOf(shard));
         if (pages.isEmpty()) {
             return;
         }
-        var _ = onVoters(false, voter -> {
-            long needed = 0;
-            long spare = 0;
-            for (List<RunId> page : pages) {
+        var _ = runOnVoters(false, voter -> {
+            long neededBytes = 0;
+            long spareBytes = 0;
+            for (List<HistoryFileId> page : pages) {
                 Inventory inventory = inventory(voter, MigrationFileReceiver.ANY_STEP, page);
-                needed += inventory.missing().stream()
+                neededBytes += inventory.missing().stream()
                         .mapToLong(store()::fileBytes)
                         .sum();
-                spare = inventory.spareBytes();
+                spareBytes = inventory.spareBytes();
             }
-            if (needed > Math.max(0, spare)) {
-                throw MigrationFileReceiver.noSpace(needed);
+            if (neededBytes > Math.max(0, spareBytes)) {
+                throw MigrationFileReceiver.noSpace(neededBytes);
             }
             return 0;
         });
     }
 
-    /** Copies the files while more are sealed, until few are left for the image. */
+    /**
+     * Copies the files in rounds while more are being sealed, until only a few remain to be sent with the shard image.
+     */
     void copyInRounds() throws IOException, InterruptedException {
         int sent = Integer.MAX_VALUE;
         for (int round = 0; round < ROUNDS_MAX && sent > LAST_ROUND_FILES_MAX; round++) {
-            sent = copyPresent();
+            sent = copyCurrentFiles();
         }
     }
 
-    /** Copies the files that the shard refers to. Returns the most files that one voter got. */
-    int copyPresent() throws IOException, InterruptedException {
-        Set<RunId> runs;
-        RunStore.Pin kept;
-        shard.visit();
+    /** Copies the files that the shard currently references. Returns the largest number of files sent to one voter. */
+    int copyCurrentFiles() throws IOException, InterruptedException {
+        Set<HistoryFileId> fileIds;
+        HistoryFileStore.Pin pin;
+        shard.lockForInspection();
         try {
-            runs = Set.copyOf(shard.streams().history().runs().keySet());
-            kept = keep(runs);
+            fileIds = Set.copyOf(shard.streams().history().files().keySet());
+            pin = pinFiles(fileIds);
         } finally {
             shard.unlock();
         }
-        try (kept) {
-            return copy(runs);
+        try (pin) {
+            return copy(fileIds);
         }
     }
 
-    /** Prevents the deletion of these files here. */
-    RunStore.Pin keep(Set<RunId> runs) {
-        return runs.isEmpty() ? () -> {} : store().hold(runs);
+    /** Prevents the local deletion of these files until the pin is closed. */
+    HistoryFileStore.Pin pinFiles(Set<HistoryFileId> fileIds) {
+        return fileIds.isEmpty() ? () -> {} : store().hold(fileIds);
     }
 
-    /** As {@link #copyPresent}, for runs that the caller {@linkplain #keep keeps}. */
-    int copy(Set<RunId> runs) throws IOException, InterruptedException {
-        List<List<RunId>> pages =
-                pages(runs.stream().filter(run -> !copied.contains(run)).toList());
+    /** Like {@link #copyCurrentFiles}, for files that the caller has {@linkplain #pinFiles pinned}. */
+    int copy(Set<HistoryFileId> fileIds) throws IOException, InterruptedException {
+        List<List<HistoryFileId>> pages =
+                pages(fileIds.stream().filter(fileId -> !copied.contains(fileId)).toList());
         int sent = 0;
-        for (List<RunId> page : pages) {
+        for (List<HistoryFileId> page : pages) {
             long step = holder.hold(page);
-            sent += onVoters(true, voter -> {
-                List<RunId> missing = inventory(voter, step, page).missing();
-                for (RunId run : missing) {
-                    send(voter, run);
+            sent += runOnVoters(true, voter -> {
+                List<HistoryFileId> missing = inventory(voter, step, page).missing();
+                for (HistoryFileId fileId : missing) {
+                    send(voter, fileId);
                 }
                 return missing.size();
             });
             copied.addAll(page);
             LOG.info(
                     "group {} has {} history files of shard {}, which has {}",
-                    to,
+                    targetGroup,
                     copied.size(),
                     shard.index(),
-                    runs.size());
+                    fileIds.size());
         }
         return sent;
     }
 
-    private record Inventory(long spareBytes, List<RunId> missing) {}
+    private record Inventory(long spareBytes, List<HistoryFileId> missing) {}
 
-    private Inventory inventory(ShardLeaderClient voter, long step, List<RunId> runs) throws IOException {
-        DataInputStream in = voter.call(MigrationFileReceiver.MISSING, out -> {
+    private Inventory inventory(ShardLeaderClient voter, long step, List<HistoryFileId> fileIds) throws IOException {
+        DataInputStream in = voter.call(MigrationFileReceiver.MISSING_FILES_RPC, out -> {
             out.writeInt(shard.index());
             out.writeLong(step);
-            ShardGroupRpcCodec.writeRuns(out, runs);
+            ShardGroupRpcCodec.writeHistoryFileIds(out, fileIds);
         });
-        return new Inventory(in.readLong(), ShardGroupRpcCodec.runs(in));
+        return new Inventory(in.readLong(), ShardGroupRpcCodec.readHistoryFileIds(in));
     }
 
-    private void send(ShardLeaderClient voter, RunId run) throws IOException {
-        OutgoingRun file;
+    private void send(ShardLeaderClient voter, HistoryFileId fileId) throws IOException {
+        OutgoingHistoryFile file;
         try {
-            file = store().send(run);
-        } catch (IOException unreadable) {
-            if (!node.history().isLost(run)) {
-                throw unreadable;
+            file = store().openForSending(fileId);
+        } catch (IOException e) {
+            if (!node.history().isLost(fileId)) {
+                throw e;
             }
-            LOG.warn("shard {} migrates without a lost file: {}", shard.index(), unreadable.getMessage());
+            LOG.warn("shard {} migrates without a lost file: {}", shard.index(), e.getMessage());
             return;
         }
         try (file) {
@@ -200,11 +210,11 @@ final class MigrationFileSender {
                 if (Thread.currentThread().isInterrupted()) {
                     throw new InterruptedIOException("the migration has ended");
                 } else if (length <= 0) {
-                    throw new IOException(store().path(run) + " is truncated");
+                    throw new IOException(store().path(fileId) + " is truncated");
                 }
-                var _ = voter.call(MigrationFileReceiver.CHUNK, out -> {
+                var _ = voter.call(MigrationFileReceiver.CHUNK_RPC, out -> {
                     out.writeInt(shard.index());
-                    ShardGroupRpcCodec.writeRuns(out, List.of(run));
+                    ShardGroupRpcCodec.writeHistoryFileIds(out, List.of(fileId));
                     out.writeBoolean(!shard.isServed());
                     out.writeLong(file.size());
                     out.writeLong(position);
@@ -215,23 +225,23 @@ final class MigrationFileSender {
         }
     }
 
-    /** Returns the highest result. */
-    private int onVoters(boolean sendsHeartbeats, VoterTask task) throws IOException, InterruptedException {
+    /** Runs the task in parallel on all voters that have not failed, and returns the highest result. */
+    private int runOnVoters(boolean sendsHeartbeats, VoterTask task) throws IOException, InterruptedException {
         List<ClusterMember> voters = voters();
         ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofPlatform().name("synap-move-files-", 0).daemon().factory());
         try (threads) {
             Map<ClusterMember, Future<Integer>> results = new LinkedHashMap<>();
             voters.stream()
-                    .filter(each -> !failedVoters.contains(each))
-                    .forEach(each -> results.put(each, threads.submit(() -> runOn(each, task))));
+                    .filter(voter -> !failedVoters.contains(voter))
+                    .forEach(voter -> results.put(voter, threads.submit(() -> runOn(voter, task))));
             try {
                 int highest = 0;
-                for (Map.Entry<ClusterMember, Future<Integer>> each : results.entrySet()) {
+                for (Map.Entry<ClusterMember, Future<Integer>> entry : results.entrySet()) {
                     try {
-                        highest = Math.max(highest, await(each.getValue(), sendsHeartbeats));
-                    } catch (ExecutionException failed) {
-                        onFailure(each.getKey(), voters, Objects.requireNonNull(failed.getCause()));
+                        highest = Math.max(highest, await(entry.getValue(), sendsHeartbeats));
+                    } catch (ExecutionException e) {
+                        onFailure(entry.getKey(), voters, Objects.requireNonNull(e.getCause()));
                     }
                 }
                 return highest;
@@ -245,7 +255,7 @@ final class MigrationFileSender {
         ShardGroupStatus status = ShardGroupStatus.fetch(target);
         if (status.featureLevel() < FeatureLevel.HISTORY) {
             throw new IOException(
-                    "shard " + shard.index() + " has history files, and group " + to + " does not have feature level "
+                    "shard " + shard.index() + " has history files, and group " + targetGroup + " does not have feature level "
                             + FeatureLevel.HISTORY + "; upgrade and start all of its members");
         }
         return status.members();
@@ -265,15 +275,15 @@ final class MigrationFileSender {
             }
             try {
                 return result.get(HEARTBEAT_SECONDS, TimeUnit.SECONDS);
-            } catch (TimeoutException running) {
-                LOG.debug("the history files of shard {} are still copied", shard.index(), running);
+            } catch (TimeoutException e) {
+                LOG.debug("the history files of shard {} are still copied", shard.index(), e);
             }
         }
     }
 
     private void onFailure(ClusterMember voter, List<ClusterMember> voters, Throwable cause) throws IOException {
         String message = "the history of shard " + shard.index() + " cannot be copied to " + voter.name() + " of group "
-                + to + ": " + cause.getMessage();
+                + targetGroup + ": " + cause.getMessage();
         failedVoters.add(voter);
         if (shard.isServed()
                 || 2 * voters.stream().filter(failedVoters::contains).count() >= voters.size()) {
@@ -284,11 +294,11 @@ final class MigrationFileSender {
         LOG.warn("{}; it fetches the files from its group", message);
     }
 
-    private FileRunStore store() {
+    private DiskHistoryFileStore store() {
         return Objects.requireNonNull(node.history().store(), "a member has persistence");
     }
 
-    private static List<List<RunId>> pages(Collection<RunId> runs) {
-        return runs.stream().gather(Gatherers.windowFixed(Hold.RUNS_MAX)).toList();
+    private static List<List<HistoryFileId>> pages(Collection<HistoryFileId> fileIds) {
+        return fileIds.stream().gather(Gatherers.windowFixed(Hold.FILES_MAX)).toList();
     }
 }

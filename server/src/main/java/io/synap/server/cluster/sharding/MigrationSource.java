@@ -12,8 +12,8 @@ import io.synap.protocol.state.ShardImage;
 import io.synap.protocol.state.ShardImageOverrunException;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
 import io.synap.replication.log.OperationLog;
 import io.synap.replication.log.WalPosition;
 import io.synap.replication.log.WalTailer;
@@ -31,30 +31,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to migrate a shard to another group, on the leader of the group that has it. Confined to one thread.
+ * One attempt to migrate a shard to a target group. It runs on the leader of the source group, confined to one thread.
  *
  * <ol>
- *   <li>It sends the history files, an image of the shard, and then the shard's operations from the log, while clients use the shard.
- *   <li>When the other group has almost everything, this one commits that the shard is leaving. Requests for it wait.
- *   <li>The other group gets the last operations, and commits that it serves the shard.
- *   <li>This group removes its data, and tells clients where the shard is.
+ *   <li>While clients still use the shard, the source sends its history files, an image of the shard, and then the
+ *       shard's operations from the log.
+ *   <li>When the target has almost caught up, the source commits the placement {@code LEAVING}. This starts the
+ *       cutover, during which requests for the shard wait.
+ *   <li>The target receives the last operations, and commits the placement {@code SERVED}.
+ *   <li>The source commits {@code AWAY}, removes its data, and routes clients to the target.
  * </ol>
  *
- * <p>Sealing continues meanwhile: the other group writes the files of later runs itself, when it executes their operations.
+ * <p>Sealing continues meanwhile: the target writes later history files itself when it executes the seal operations.
  *
- * <p>After a failure in the first step nothing has changed for clients. After the second step there is no way back,
- * because the other group may serve the shard already: each leader of this group attempts again until that group
- * confirms it, or is declared lost.
+ * <p>A failure in the first step changes nothing for clients. After the second step the migration cannot be rolled
+ * back, because the target may already serve the shard. Every leader of the source group then retries until the target
+ * confirms the migration or is declared lost.
  */
 final class MigrationSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(MigrationSource.class);
 
-    /** The shard stops changing when a round has had less than this to send, or after the last round. */
+    /** The cutover starts once a catch-up round has sent at most this many bytes, or the round limit is reached. */
     private static final long FREEZE_BYTES_MAX = 64 << 10;
 
     private static final int ROUNDS_MAX = 20;
-    private static final long LOG_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long LOG_WAIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long ROOM_HEAP_BYTES = 400;
     private static final long QUEUE_HEAP_BYTES = 2_400;
@@ -62,133 +64,141 @@ final class MigrationSource {
 
     private final DataNode node;
     private final OperationLog log;
-    private final ShardMigrationCommitter writer;
+    private final ShardMigrationCommitter committer;
     private final ShardLeaderClient target;
-    private final int index;
-    private final int to;
+    private final int shardIndex;
+    private final int targetGroup;
     private final NativeBuffer header = new NativeBuffer(ShardMigrationFrames.HEADER_BYTES);
     private final NativeBuffer chunk = new NativeBuffer(ShardMigrationCommitter.CHUNK_BYTES_MAX);
-    private final MigrationFileSender files;
-    private int filled;
+    private final MigrationFileSender fileSender;
+    private int chunkBytes;
 
-    /** Whether an operation since the last load can have brought the runs of another shard. */
+    /** Whether an operation since the last load may have copied a room, with its history files, from another shard. */
     private boolean hasCopiedRoom;
 
-    /** The target's last reported step. */
+    /** The migration step that the target last reported; the next request must carry it. */
     private long step;
 
     /** The feature level that the target has accepted. */
-    private int level;
+    private int acceptedFeatureLevel;
 
-    // What the frames so far have reached.
+    // The sequence and time that the frames added so far have reached.
     private long sequence;
     private long time;
 
     MigrationSource(
             DataNode node,
             OperationLog log,
-            ShardMigrationCommitter writer,
+            ShardMigrationCommitter committer,
             ShardLeaderClient target,
-            int index,
-            int to) {
+            int shardIndex,
+            int targetGroup) {
         this.node = node;
         this.log = log;
-        this.writer = writer;
+        this.committer = committer;
         this.target = target;
-        this.index = index;
-        this.to = to;
-        this.files = new MigrationFileSender(node, index, target, to, this::hold);
+        this.shardIndex = shardIndex;
+        this.targetGroup = targetGroup;
+        this.fileSender = new MigrationFileSender(node, shardIndex, target, targetGroup, this::hold);
     }
 
     void run() throws IOException, InterruptedException {
-        Shard shard = node.engine().shard(index);
-        ShardPlacement first = shard.placement();
-        boolean isLeaving = first.state() == State.LEAVING;
-        ShardPlacement leaving = isLeaving ? first : new ShardPlacement(State.LEAVING, to, first.moves() + 1);
+        Shard shard = node.engine().shard(shardIndex);
+        ShardPlacement initialPlacement = shard.placement();
+        boolean isLeaving = initialPlacement.state() == State.LEAVING;
+        ShardPlacement leaving = isLeaving ? initialPlacement : new ShardPlacement(State.LEAVING, targetGroup, initialPlacement.moves() + 1);
         if (!isLeaving) {
-            files.ensureFits();
+            fileSender.ensureFits();
             Set<Bytes> topics = new LinkedHashSet<>();
-            writer.commit(-1L, operations -> topics.addAll(ColocationRules.topicsToShare(node, index)));
-            ColocationRules.share(node, topics, index, to);
+            committer.commit(-1L, operations -> topics.addAll(ColocationRules.topicsToShare(node, shardIndex)));
+            ColocationRules.share(node, topics, shardIndex, targetGroup);
         }
-        // What follows relies on what the group has committed, not on what only this node has executed.
-        writer.commit(isLeaving ? 1L << index : -1L, operations -> ensureMovable(first));
-        level = node.featureLevel().inUse();
-        DataInputStream begun = begin(leaving.moves() - 1, isLeaving, shard);
-        step = begun.readLong();
+        // Wait for a commit: the following steps must rely on committed state, not on operations that only this node
+        // has executed.
+        committer.commit(isLeaving ? 1L << shardIndex : -1L, operations -> ensureMovable(initialPlacement));
+        acceptedFeatureLevel = node.featureLevel().inUse();
+        DataInputStream beginResponse = begin(leaving.moves() - 1, isLeaving, shard);
+        step = beginResponse.readLong();
         if (step == MigrationTarget.ALREADY_MIGRATED && !isLeaving) {
-            throw new RpcRefusedException("group " + to + " knows of later moves of shard " + index
+            throw new RpcRefusedException("group " + targetGroup + " knows of later moves of shard " + shardIndex
                     + "; one of the groups has the data of an earlier time");
         }
         if (step == MigrationTarget.ALREADY_MIGRATED
-                && begun.available() > 0
-                && MigrationTarget.isAfterTakeOver(begun.readLong(), leaving)) {
-            writer.supersede(index, leaving, to);
+                && beginResponse.available() > 0
+                && MigrationTarget.isAfterTakeOver(beginResponse.readLong(), leaving)) {
+            committer.supersede(shardIndex, leaving, targetGroup);
             return;
         }
-        if (step == MigrationTarget.ALREADY_MIGRATED && begun.available() > 0 && begun.readBoolean()) {
+        if (step == MigrationTarget.ALREADY_MIGRATED && beginResponse.available() > 0 && beginResponse.readBoolean()) {
             if (!node.featureLevel().allows(FeatureLevel.SUPERSEDED_SHARDS)) {
                 // An earlier version would serve the copy, and then remove it with the writes that it has accepted.
                 throw new IOException("the shard has left that group again; upgrade all members of this group");
             }
-            // If this group was restored from a backup of the cutover, the shard can have returned, and this copy be
-            // the only one. Otherwise the poll of the owner removes it.
-            writer.setPlacement(index, leaving, new ShardPlacement(State.SERVED, to, leaving.moves()));
+            // Keep the data as a superseded copy. If this group was restored from a backup taken during the cutover,
+            // the shard may have migrated back since, and this copy may be the only one. Otherwise the next poll of the
+            // shard's owner removes it.
+            committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.SERVED, targetGroup, leaving.moves()));
             LOG.warn(
                     "shard {} has left group {} again, so this group keeps its copy until the owner answers; if the"
                             + " shard had returned after a backup, serve the copy with './synap cluster take-over {}'",
-                    index,
-                    to,
-                    node.groups().self());
+                    shardIndex,
+                    targetGroup,
+                    node.groups().ownGroup());
             return;
         }
         if (step != MigrationTarget.ALREADY_MIGRATED) {
             if (isLeaving) {
                 sendImage();
-                // A poll can have removed the copy, and a restored target must not serve an empty image.
-                ensureMovable(first);
-                load(MigrationTarget.THEN_SERVE);
+                // A status poll may have removed the local copy, and a restored target must not serve an empty image.
+                ensureMovable(initialPlacement);
+                sendAndLoad(MigrationTarget.THEN_SERVE);
             } else {
-                files.copyInRounds();
-                sendWhileServed(first, leaving);
+                fileSender.copyInRounds();
+                sendWhileServed(initialPlacement, leaving);
             }
         }
-        writer.setPlacement(index, leaving, new ShardPlacement(State.AWAY, to, leaving.moves()));
+        committer.setPlacement(shardIndex, leaving, new ShardPlacement(State.AWAY, targetGroup, leaving.moves()));
     }
 
-    /** Another member can have led in between. All shards are locked, unless this one is leaving. */
+    /**
+     * Checks that the shard can still migrate; another leader may have changed its placement meanwhile. All shards must
+     * be locked, unless the shard is already leaving.
+     */
     private void ensureMovable(ShardPlacement expected) throws IOException {
-        Shard shard = node.engine().shard(index);
+        Shard shard = node.engine().shard(shardIndex);
         if (!shard.placement().equals(expected) || (expected.state() != State.LEAVING && !shard.isServed())) {
-            throw new IOException("shard " + index + " has moved meanwhile");
+            throw new IOException("shard " + shardIndex + " has moved meanwhile");
         }
-        if (shard.isServed() && !ColocationRules.topicsToShare(node, index).isEmpty()) {
-            // The next attempt shares it.
-            throw new IOException("a topic has begun to use shard " + index + " and others");
+        if (shard.isServed() && !ColocationRules.topicsToShare(node, shardIndex).isEmpty()) {
+            // The next attempt shares the topic.
+            throw new IOException("a topic has begun to use shard " + shardIndex + " and others");
         }
     }
 
-    /** The target may not understand what was stored after a rise of the level. The next attempt asks it again. */
+    /**
+     * Fails if the feature level has risen, because the target may not understand data written since. The next attempt
+     * checks the target's level again.
+     */
     private void ensureAcceptedLevel() throws IOException {
-        if (node.featureLevel().inUse() > level) {
-            throw new IOException("the feature level has risen while shard " + index + " was copied");
+        if (node.featureLevel().inUse() > acceptedFeatureLevel) {
+            throw new IOException("the feature level has risen while shard " + shardIndex + " was copied");
         }
     }
 
     private DataInputStream begin(long moves, boolean isLeaving, Shard shard) throws IOException {
         return target.call(MigrationTarget.BEGIN, out -> {
-            out.writeInt(index);
-            out.writeInt(node.groups().self());
+            out.writeInt(shardIndex);
+            out.writeInt(node.groups().ownGroup());
             out.writeLong(moves);
             out.writeBoolean(isLeaving);
             out.writeLong(shard.usedBytes());
             out.writeLong(node.time().now());
-            out.writeInt(level);
+            out.writeInt(acceptedFeatureLevel);
             out.writeLong(heapBytes(shard));
         });
     }
 
-    /** An estimate, without consumers and the names of objects. */
+    /** Estimates the shard's heap usage, excluding consumers and object names. */
     private static long heapBytes(Shard shard) {
         return ROOM_HEAP_BYTES * shard.streams().roomCount()
                 + QUEUE_HEAP_BYTES * shard.queues().count()
@@ -196,95 +206,101 @@ final class MigrationSource {
                         * (shard.streams().groupCount() + shard.topics().groupCount());
     }
 
-    private void sendWhileServed(ShardPlacement first, ShardPlacement leaving)
+    private void sendWhileServed(ShardPlacement initialPlacement, ShardPlacement leaving)
             throws IOException, InterruptedException {
-        String hold = "move of shard " + index;
+        String holdName = "move of shard " + shardIndex;
         try (WalTailer tailer = log.follow(node.sequences())) {
-            log.holds().hold(hold, tailer.start().segment());
+            log.holds().hold(holdName, tailer.start().segment());
             sendImage();
-            load(MigrationTarget.THEN_LOAD);
-            long sent = Long.MAX_VALUE;
-            for (int round = 0; round < ROUNDS_MAX && sent > FREEZE_BYTES_MAX; round++) {
-                sent = addOperations(tailer, Long.MAX_VALUE);
-                load(MigrationTarget.THEN_LOAD);
+            sendAndLoad(MigrationTarget.THEN_LOAD);
+            long sentBytes = Long.MAX_VALUE;
+            for (int round = 0; round < ROUNDS_MAX && sentBytes > FREEZE_BYTES_MAX; round++) {
+                sentBytes = addOperations(tailer, Long.MAX_VALUE);
+                sendAndLoad(MigrationTarget.THEN_LOAD);
             }
-            long begin = System.nanoTime();
-            addUntil(tailer, freeze(first, leaving));
-            load(MigrationTarget.THEN_SERVE);
+            long cutoverStartNanos = System.nanoTime();
+            addOperationsUntil(tailer, freeze(initialPlacement, leaving));
+            sendAndLoad(MigrationTarget.THEN_SERVE);
             LOG.info(
                     "shard {} has moved to group {}; its requests waited for {} ms",
-                    index,
-                    to,
-                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+                    shardIndex,
+                    targetGroup,
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutoverStartNanos));
         } finally {
-            log.holds().release(hold);
+            log.holds().release(holdName);
         }
     }
 
-    /** Returns the sequence of the operation after which the shard does not change. */
-    private long freeze(ShardPlacement first, ShardPlacement leaving) throws IOException, InterruptedException {
-        Shard shard = node.engine().shard(index);
-        long[] last = new long[1];
-        writer.commit(-1L, operations -> {
-            ensureMovable(first);
+    /** Starts the cutover by committing {@code LEAVING}, and returns the shard's final sequence. */
+    private long freeze(ShardPlacement initialPlacement, ShardPlacement leaving) throws IOException, InterruptedException {
+        Shard shard = node.engine().shard(shardIndex);
+        long[] lastSequence = new long[1];
+        committer.commit(-1L, operations -> {
+            ensureMovable(initialPlacement);
             ensureAcceptedLevel();
-            operations.execute(index, new ShardControlOperation.Place(leaving));
-            last[0] = shard.sequence();
+            operations.execute(shardIndex, new ShardControlOperation.SetPlacement(leaving));
+            lastSequence[0] = shard.sequence();
         });
-        return last[0];
+        return lastSequence[0];
     }
 
-    /** The last files follow when the image is closed, because an open one keeps what the shard changes. */
+    /**
+     * Sends the shard image, and then its remaining history files. The image is closed before the files are copied,
+     * because an open image retains the data that the shard overwrites.
+     */
     private void sendImage() throws IOException, InterruptedException {
-        try (ShardImage image = node.engine().openImage(index)) {
-            Set<RunId> runs = image.runs().keySet();
-            try (RunStore.Pin _ = files.keep(runs)) {
+        try (ShardImage image = node.engine().openImage(shardIndex)) {
+            Set<HistoryFileId> fileIds = image.historyFiles().keySet();
+            try (HistoryFileStore.Pin _ = fileSender.pinFiles(fileIds)) {
                 addItems(image);
-                var _ = files.copy(runs);
+                var _ = fileSender.copy(fileIds);
             }
         }
     }
 
     private void addItems(ShardImage image) throws IOException, InterruptedException {
         try (image) {
-            while (image.next((items, length) -> add(ShardMigrationFrames.ITEMS, items, Math.toIntExact(length)))) {
+            while (image.next((items, length) -> addFrame(ShardMigrationFrames.ITEMS, items, Math.toIntExact(length)))) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
             }
             sequence = image.sequence();
             time = image.time();
-            add(sequence, 0, 0);
-        } catch (ShardImageOverrunException overrun) {
-            throw new IOException("shard " + index + " changes faster than it is copied", overrun);
+            addFrame(sequence, 0, 0);
+        } catch (ShardImageOverrunException e) {
+            throw new IOException("shard " + shardIndex + " changes faster than it is copied", e);
         }
     }
 
-    /** An operation is in the log's files a moment after its commit. */
-    private void addUntil(WalTailer tailer, long last) throws IOException, InterruptedException {
+    /**
+     * Adds the operations up to a sequence, waiting for them: an operation reaches the log files only shortly after its
+     * commit.
+     */
+    private void addOperationsUntil(WalTailer tailer, long lastSequence) throws IOException, InterruptedException {
         Semaphore readable = new Semaphore(0);
         Runnable wake = readable::release;
         log.onReadable(wake);
         try {
             log.requestSync();
-            var _ = addOperations(tailer, last);
-            while (sequence < last) {
-                if (!readable.tryAcquire(LOG_NANOS_MAX, TimeUnit.NANOSECONDS)) {
-                    throw new IOException("the log does not have the last operations of shard " + index);
+            var _ = addOperations(tailer, lastSequence);
+            while (sequence < lastSequence) {
+                if (!readable.tryAcquire(LOG_WAIT_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
+                    throw new IOException("the log does not have the last operations of shard " + shardIndex);
                 }
-                var _ = addOperations(tailer, last);
+                var _ = addOperations(tailer, lastSequence);
             }
         } finally {
             log.removeOnReadable(wake);
         }
     }
 
-    /** Adds the operations of the shard that the log has, up to a sequence; returns their size. */
-    private long addOperations(WalTailer tailer, long last) throws IOException {
+    /** Adds the shard's operations that are readable in the log, up to a sequence. Returns their size in bytes. */
+    private long addOperations(WalTailer tailer, long lastSequence) throws IOException {
         long bytes = 0;
         WalPosition end = log.readableEnd();
-        while (sequence < last && tailer.next(end)) {
-            if (tailer.shard() != index || tailer.sequence() <= sequence) {
+        while (sequence < lastSequence && tailer.next(end)) {
+            if (tailer.shard() != shardIndex || tailer.sequence() <= sequence) {
                 continue;
             }
             sequence = tailer.sequence();
@@ -292,67 +308,67 @@ final class MigrationSource {
             long operation = tailer.operation();
             byte type = EncodedOperation.type(operation);
             hasCopiedRoom |= type == OperationType.ROOM_LOAD_PART;
-            // These are about this group.
-            if (!OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
-                add(sequence, operation, EncodedOperation.length(operation));
+            // System records and migration operations belong to this group, and do not migrate.
+            if (!OperationType.isSystemRecordType(type) && !OperationType.isMigrationType(type)) {
+                addFrame(sequence, operation, EncodedOperation.length(operation));
                 bytes += EncodedOperation.length(operation);
             }
         }
         return bytes;
     }
 
-    private void add(long frameSequence, long content, int length) throws IOException {
+    private void addFrame(long frameSequence, long content, int length) throws IOException {
         ShardMigrationFrames.putHeader(header.address(), length, frameSequence, time);
-        add(header.address(), ShardMigrationFrames.HEADER_BYTES);
-        add(content, length);
+        appendToChunk(header.address(), ShardMigrationFrames.HEADER_BYTES);
+        appendToChunk(content, length);
     }
 
-    private void add(long address, int length) throws IOException {
-        for (int done = 0; done < length; ) {
-            if (filled == ShardMigrationCommitter.CHUNK_BYTES_MAX) {
-                send(MigrationTarget.THEN_NOTHING);
+    private void appendToChunk(long address, int length) throws IOException {
+        for (int copiedBytes = 0; copiedBytes < length; ) {
+            if (chunkBytes == ShardMigrationCommitter.CHUNK_BYTES_MAX) {
+                sendChunk(MigrationTarget.THEN_NOTHING);
             }
-            int part = Math.min(length - done, ShardMigrationCommitter.CHUNK_BYTES_MAX - filled);
-            RawMemory.copy(address + done, chunk.address() + filled, part);
-            filled += part;
-            done += part;
+            int copyLength = Math.min(length - copiedBytes, ShardMigrationCommitter.CHUNK_BYTES_MAX - chunkBytes);
+            RawMemory.copy(address + copiedBytes, chunk.address() + chunkBytes, copyLength);
+            chunkBytes += copyLength;
+            copiedBytes += copyLength;
         }
     }
 
-    private long hold(List<RunId> runs) throws IOException {
-        // A copy of files can outlast a term.
+    private long hold(List<HistoryFileId> fileIds) throws IOException {
+        // Copying files can take longer than this leader's term.
         if (node.role() != ReplicationRole.PRIMARY) {
             throw new IOException("this server is not the leader any more");
         }
         step = target.call(MigrationTarget.HOLD, out -> {
-                    out.writeInt(index);
+                    out.writeInt(shardIndex);
                     out.writeLong(step);
-                    ShardGroupRpcCodec.writeRuns(out, runs);
+                    ShardGroupRpcCodec.writeHistoryFileIds(out, fileIds);
                 })
                 .readLong();
         return step;
     }
 
-    private void load(int then) throws IOException, InterruptedException {
+    private void sendAndLoad(int action) throws IOException, InterruptedException {
         if (hasCopiedRoom) {
             hasCopiedRoom = false;
-            var _ = files.copyPresent();
+            var _ = fileSender.copyCurrentFiles();
         }
-        send(then);
+        sendChunk(action);
     }
 
-    private void send(int then) throws IOException {
-        if (node.engine().shard(index).isServed()) {
+    private void sendChunk(int action) throws IOException {
+        if (node.engine().shard(shardIndex).isServed()) {
             ensureAcceptedLevel();
         }
         step = target.call(MigrationTarget.CHUNK, out -> {
-                    out.writeInt(index);
+                    out.writeInt(shardIndex);
                     out.writeLong(step);
-                    out.writeByte(then);
+                    out.writeByte(action);
                     out.writeLong(sequence);
-                    out.write(RawMemory.toArray(chunk.address(), filled));
+                    out.write(RawMemory.toArray(chunk.address(), chunkBytes));
                 })
                 .readLong();
-        filled = 0;
+        chunkBytes = 0;
     }
 }

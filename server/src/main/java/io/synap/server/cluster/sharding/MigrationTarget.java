@@ -6,7 +6,7 @@ import io.synap.protocol.operation.Bytes;
 import io.synap.protocol.operation.ShardControlOperation;
 import io.synap.protocol.state.ShardPlacement;
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import io.synap.server.core.node.DataMemoryBudget;
@@ -25,10 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives migrating shards from other groups, on the leader. Thread-safe. See {@link MigrationSource} for the steps.
+ * Receives migrating shards from other groups, on the leader. Thread-safe. See {@link MigrationSource} for the
+ * protocol.
  *
- * <p>Each response has the sequence of the shard's last step, and the next request must name it. So a late request, or
- * one of an earlier attempt, changes nothing.
+ * <p>Each response carries the <em>step</em>, which is the sequence of the shard's last migration operation, and the
+ * next request must echo it. This fences off late requests and those of earlier attempts.
  */
 final class MigrationTarget {
 
@@ -39,16 +40,16 @@ final class MigrationTarget {
     static final String TAKE_OVER = "take over shards";
     static final String DISCARD = "discard superseded shards";
 
-    /** A shard that is taken over counts as moved at least so much more often than any group knows. */
+    /** A take-over raises a shard's migration count by at least this much above any count that a group knows. */
     private static final long TAKEN_OVER_MOVES = 1 << 16;
 
     /**
-     * The response to {@link #BEGIN} if this group has got the shard before. Its number of moves follows, and whether the
-     * shard has left this group again. Earlier versions omit them.
+     * The response to {@link #BEGIN} if this group has already received the shard. It is followed by the shard's
+     * migration count, and by whether the shard has left this group again; earlier versions omit both.
      */
     static final long ALREADY_MIGRATED = -1;
 
-    /** Action after a chunk. */
+    /** The actions after a chunk: only store it, load all stored chunks, or load them and serve the shard. */
     static final int THEN_NOTHING = 0;
 
     static final int THEN_LOAD = 1;
@@ -56,23 +57,26 @@ final class MigrationTarget {
 
     private static final Logger LOG = LoggerFactory.getLogger(MigrationTarget.class);
 
-    /** Deadlines move with a shard, so they end so much too early or too late at most. */
+    /**
+     * The maximum clock skew between the two groups. Deadlines migrate with a shard, so this bounds how early or late
+     * they expire.
+     */
     private static final long CLOCK_SKEW_MILLIS_MAX = 1_000;
 
-    private static final long SILENT_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private final DataNode node;
-    private final ShardMigrationCommitter writer;
+    private final ShardMigrationCommitter committer;
     private final AtomicLongArray lastRequestNanos = new AtomicLongArray(HashSlots.SHARDS);
 
     /** The shards whose image is arriving while their source serves them. */
     private final Set<Integer> beforeFirstLoad = ConcurrentHashMap.newKeySet();
 
-    MigrationTarget(DataNode node, ShardMigrationCommitter writer) {
+    MigrationTarget(DataNode node, ShardMigrationCommitter committer) {
         this.node = node;
-        this.writer = writer;
+        this.committer = committer;
         restartTimeouts();
-        // A follower sees no requests.
+        // A follower receives no migration requests, so its timestamps are stale when it is elected.
         node.onRoleChange(this::restartTimeouts);
     }
 
@@ -82,7 +86,7 @@ final class MigrationTarget {
         }
     }
 
-    /** Removes what has arrived of a shard until now, except history files, and expects a copy. */
+    /** Starts or restarts a migration. Any data already received for the shard is discarded, except history files. */
     Body begin(DataInputStream in) throws IOException, InterruptedException {
         int index = in.readInt();
         ShardPlacement arriving = new ShardPlacement(State.ARRIVING, in.readInt(), in.readLong());
@@ -90,10 +94,10 @@ final class MigrationTarget {
         long bytes = in.readLong();
         long time = in.readLong();
         int level = in.readInt();
-        // Earlier versions do not send it.
+        // Earlier versions do not send the heap estimate.
         long heapBytes = in.available() > 0 ? in.readLong() : 0;
         Shard shard = node.engine().shard(index);
-        // Nobody else can serve a shard that is leaving.
+        // Skip the capacity checks during a cutover, because no other group can serve the shard.
         if (isLeaving) {
             beforeFirstLoad.remove(index);
         } else {
@@ -104,7 +108,7 @@ final class MigrationTarget {
         long[] step = {ALREADY_MIGRATED};
         long[] moves = new long[1];
         boolean[] hasLeft = new boolean[1];
-        writer.commit(1L << index, operations -> {
+        committer.commit(1L << index, operations -> {
             ShardPlacement current = shard.placement();
             moves[0] = current.moves();
             hasLeft[0] = current.state() == State.AWAY || current.state() == State.ARRIVING;
@@ -113,15 +117,15 @@ final class MigrationTarget {
                     throw new RpcRefusedException(
                             shard.placement().isSuperseded()
                                     ? node.groups().describeSuperseded(index)
-                                    : "group " + node.groups().self() + " serves shard " + index + " too");
+                                    : "group " + node.groups().ownGroup() + " serves shard " + index + " too");
                 }
                 // The next poll of the source marks this copy as superseded.
                 if (shard.placement().isOwned() && isAfterTakeOver(arriving.moves(), shard.placement())) {
-                    throw new IOException("group " + node.groups().self() + " has a copy of shard " + index
+                    throw new IOException("group " + node.groups().ownGroup() + " has a copy of shard " + index
                             + " from before its take-over");
                 }
-                operations.execute(index, new ShardControlOperation.Place(arriving));
-                step[0] = shard.moveStep();
+                operations.execute(index, new ShardControlOperation.SetPlacement(arriving));
+                step[0] = shard.lastMigrationSequence();
             }
         });
         return out -> {
@@ -132,7 +136,7 @@ final class MigrationTarget {
     }
 
     private void ensureFits(long bytes, long heapBytes, long time, int level) throws IOException {
-        String group = "group " + node.groups().self();
+        String group = "group " + node.groups().ownGroup();
         DataMemoryBudget budget = node.budget();
         if (budget.maxBytes() > 0 && budget.usedBytes() + bytes > budget.maxBytes()) {
             throw new RpcRefusedException(group + " has no memory for " + bytes + " more bytes (memory.max)");
@@ -141,156 +145,175 @@ final class MigrationTarget {
             throw new RpcRefusedException(group + " has no heap for " + heapBytes + " more bytes of queues, rooms and"
                     + " groups; set a larger one with SYNAP_JAVA_OPTS=-Xmx");
         }
-        writer.ensureDiskSpace();
+        committer.ensureDiskSpace();
         if (!node.featureLevel().allows(level)) {
-            String lacks = group + " does not have feature level " + level;
+            String message = group + " does not have feature level " + level;
             // A leader raises the level a moment after its election, so the sender tries again.
             throw level <= FeatureLevel.MAX
-                    ? new IOException(lacks + " yet; upgrade and start all of its members")
-                    : new RpcRefusedException(lacks + "; upgrade it first");
+                    ? new IOException(message + " yet; upgrade and start all of its members")
+                    : new RpcRefusedException(message + "; upgrade it first");
         }
-        long skew = Math.abs(node.time().now() - time);
-        if (skew > CLOCK_SKEW_MILLIS_MAX) {
-            throw new IOException("the time of " + group + " differs by " + skew + " ms; it approaches slowly");
+        long skewMillis = Math.abs(node.time().now() - time);
+        if (skewMillis > CLOCK_SKEW_MILLIS_MAX) {
+            throw new IOException("the time of " + group + " differs by " + skewMillis + " ms; it approaches slowly");
         }
     }
 
-    /** Logs a hold on history files. Without any it only restarts the timeout. */
+    /**
+     * Commits a hold on history files, which keeps the members from deleting them. A request without files only resets
+     * the idle timeout.
+     */
     Body hold(DataInputStream in) throws IOException, InterruptedException {
         int index = in.readInt();
-        long after = in.readLong();
-        List<RunId> runs = ShardGroupRpcCodec.runs(in);
+        long expectedStep = in.readLong();
+        List<HistoryFileId> fileIds = ShardGroupRpcCodec.readHistoryFileIds(in);
         Shard shard = node.engine().shard(index);
         long[] step = new long[1];
         node.featureLevel().use(FeatureLevel.HISTORY, true);
-        writer.commit(1L << index, operations -> {
-            var _ = arriving(shard, after);
-            if (!runs.isEmpty()) {
-                operations.execute(index, new ShardControlOperation.Hold(runs));
+        committer.commit(1L << index, operations -> {
+            var _ = requireArrivingAtStep(shard, expectedStep);
+            if (!fileIds.isEmpty()) {
+                operations.execute(index, new ShardControlOperation.Hold(fileIds));
             }
-            step[0] = shard.moveStep();
+            step[0] = shard.lastMigrationSequence();
             lastRequestNanos.set(index, System.nanoTime());
         });
         return out -> out.writeLong(step[0]);
     }
 
-    private ShardPlacement arriving(Shard shard, long step) throws IOException {
+    private ShardPlacement requireArrivingAtStep(Shard shard, long step) throws IOException {
         ShardPlacement current = shard.placement();
-        if (current.state() != State.ARRIVING || shard.moveStep() != step) {
+        if (current.state() != State.ARRIVING || shard.lastMigrationSequence() != step) {
             throw new IOException(
-                    "group " + node.groups().self() + " has given up this copy of shard " + shard.index());
+                    "group " + node.groups().ownGroup() + " has given up this copy of shard " + shard.index());
         }
         return current;
     }
 
-    /** Stores the next chunk; can load the chunks, and serve the shard. */
+    /**
+     * Stores the next chunk. Depending on the request's action, it then loads the stored chunks and starts serving the
+     * shard.
+     */
     Body receiveChunk(DataInputStream in) throws IOException, InterruptedException {
         int index = in.readInt();
-        long after = in.readLong();
-        int then = in.readByte();
+        long expectedStep = in.readLong();
+        int action = in.readByte();
         long sequence = in.readLong();
         Bytes chunk = Bytes.of(in.readNBytes(ShardMigrationCommitter.CHUNK_BYTES_MAX));
-        // Any other chunk can belong to the cutover, which may use the reserve of the log.
-        if (then == THEN_LOAD || (then == THEN_NOTHING && beforeFirstLoad.contains(index))) {
-            writer.ensureDiskSpace();
+        // Any other chunk may belong to the cutover, which is allowed to use the log's disk reserve.
+        if (action == THEN_LOAD || (action == THEN_NOTHING && beforeFirstLoad.contains(index))) {
+            committer.ensureDiskSpace();
         }
-        if (then != THEN_NOTHING) {
+        if (action != THEN_NOTHING) {
             beforeFirstLoad.remove(index);
         }
         Shard shard = node.engine().shard(index);
         long[] step = new long[1];
-        writer.commit(1L << index, operations -> {
-            ShardPlacement current = arriving(shard, after);
+        committer.commit(1L << index, operations -> {
+            ShardPlacement current = requireArrivingAtStep(shard, expectedStep);
             if (chunk.length() > 0) {
-                operations.execute(index, new ShardControlOperation.Piece(chunk));
+                operations.execute(index, new ShardControlOperation.MigrationChunk(chunk));
             }
-            if (then != THEN_NOTHING) {
+            if (action != THEN_NOTHING) {
                 operations.execute(index, new ShardControlOperation.Load(sequence));
             }
-            if (then == THEN_SERVE) {
+            if (action == THEN_SERVE) {
                 operations.execute(
                         index,
-                        new ShardControlOperation.Place(new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
+                        new ShardControlOperation.SetPlacement(new ShardPlacement(State.SERVED, 0, current.moves() + 1)));
             }
-            step[0] = shard.moveStep();
+            step[0] = shard.lastMigrationSequence();
             lastRequestNanos.set(index, System.nanoTime());
         });
-        if (then == THEN_SERVE) {
+        if (action == THEN_SERVE) {
             LOG.info("this group serves shard {}", index);
         }
         return out -> out.writeLong(step[0]);
     }
 
-    /** Its count follows from the time, because the highest one may be known only to a group that is lost. */
-    static ShardPlacement takenOver(DataNode node) {
+    /**
+     * Returns the placement of a shard after a take-over. Its migration count is derived from the time, because only a
+     * lost group may know the highest count.
+     */
+    static ShardPlacement takeOverPlacement(DataNode node) {
         return new ShardPlacement(State.SERVED, 0, node.time().now() * TAKEN_OVER_MOVES);
     }
 
-    /** Whether a take-over lies between a placement and another group's number of moves. Then that group can lack the data. */
-    static boolean isAfterTakeOver(long moves, ShardPlacement own) {
-        return moves - own.moves() >= TAKEN_OVER_MOVES;
+    /**
+     * Whether another group's migration count shows a take-over after the local placement. That group may then lack the
+     * shard's data.
+     */
+    static boolean isAfterTakeOver(long moves, ShardPlacement localPlacement) {
+        return moves - localPlacement.moves() >= TAKEN_OVER_MOVES;
     }
 
     /**
-     * Serves shards without their data. A fenced shard keeps its data and counts as taken over too: a lost group can have got it since the
-     * backup, and its return must not remove the writes from here on.
+     * Starts serving the shards of lost groups as empty shards. A fenced shard keeps its data, but is marked as taken
+     * over too: a lost group may have received it after the backup, and that group's return must not discard later
+     * writes.
      */
     Body takeOver(DataInputStream in, RestoredGroupFence fence) throws IOException, InterruptedException {
         long shards = in.readLong();
-        List<Integer> lost = ShardGroupRpcCodec.groups(in);
-        ShardPlacement served = takenOver(node);
+        List<Integer> lostGroups = ShardGroupRpcCodec.readGroupNumbers(in);
+        ShardPlacement served = takeOverPlacement(node);
         int[] emptied = new int[1];
-        writer.commit(shards, operations -> {
-            for (long rest = shards; rest != 0; rest &= rest - 1) {
-                int index = Long.numberOfTrailingZeros(rest);
+        committer.commit(shards, operations -> {
+            for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+                int index = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(index).placement();
                 if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
                     operations.execute(
                             index,
-                            new ShardControlOperation.Place(
+                            new ShardControlOperation.SetPlacement(
                                     new ShardPlacement(State.AWAY, current.group(), current.moves())));
-                    operations.execute(index, new ShardControlOperation.Place(served));
+                    operations.execute(index, new ShardControlOperation.SetPlacement(served));
                     emptied[0]++;
                 } else if (current.state() == State.SERVED && node.engine().isFenced(index)) {
-                    operations.execute(index, new ShardControlOperation.Place(served));
+                    operations.execute(index, new ShardControlOperation.SetPlacement(served));
                 }
             }
         });
         LOG.warn("this group has taken over {} shards without their data", emptied[0]);
-        fence.settle(lost);
+        fence.markReconciled(lostGroups);
         return Body.NONE;
     }
 
-    /** Removes all superseded shards or none, and answers their number. The request names the shards that have an owner. */
+    /**
+     * Removes all superseded shards atomically, and responds with their count. The request lists the shards that have
+     * an owner; a superseded shard without one causes a refusal.
+     */
     Body discard(DataInputStream in) throws IOException, InterruptedException {
-        long owned = in.readLong();
+        long ownedShardMask = in.readLong();
         Map<Integer, ShardPlacement> removed = new TreeMap<>();
-        writer.commit(-1L, operations -> {
+        committer.commit(-1L, operations -> {
             for (int index = 0; index < HashSlots.SHARDS; index++) {
                 ShardPlacement current = node.engine().shard(index).placement();
                 if (!current.isSuperseded()) {
                     continue;
                 }
-                if ((owned & 1L << index) == 0) {
+                if ((ownedShardMask & 1L << index) == 0) {
                     throw new RpcRefusedException("no other group that answers has shard " + index
                             + ", so this copy can be the only one; start its owner, or take the shard over");
                 }
                 removed.put(index, new ShardPlacement(State.AWAY, current.group(), current.moves()));
             }
-            removed.forEach((index, away) -> operations.execute(index, new ShardControlOperation.Place(away)));
+            removed.forEach((index, away) -> operations.execute(index, new ShardControlOperation.SetPlacement(away)));
         });
         LOG.warn("this group has discarded its copies of the shards {}", removed.keySet());
         return out -> out.writeInt(removed.size());
     }
 
-    /** Removes the copies that nobody continues. The other group still has these shards, and can begin again. */
+    /**
+     * Removes the partial copies of migrations that have timed out. The source group still has these shards, and can
+     * start again.
+     */
     void removeAbandoned() throws IOException, InterruptedException {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             ShardPlacement current = node.engine().shard(index).placement();
             if (current.state() == State.ARRIVING
-                    && System.nanoTime() - lastRequestNanos.get(index) > SILENT_NANOS_MAX) {
+                    && System.nanoTime() - lastRequestNanos.get(index) > IDLE_TIMEOUT_NANOS) {
                 LOG.warn("group {} has not completed the move of shard {}", current.group(), index);
-                writer.setPlacement(index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
+                committer.setPlacement(index, current, new ShardPlacement(State.AWAY, current.group(), current.moves()));
             }
         }
     }

@@ -15,81 +15,89 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the leader of a restored group from serving its shards until it knows which of them have left since the backup. Thread-safe; its
- * methods block.
+ * Prevents the leader of a restored shard group from serving its shards until it knows which of them have migrated away
+ * since the backup. Thread-safe; its methods block.
  *
- * <p>A record names the Raft group whose placements are current. A restore and a quorum recovery bootstrap another Raft group, so the
- * record differs on all its members, also after restarts, until a leader has polled each other group or was told that it is lost or down.
+ * <p>A system record holds the ID of the Raft group whose shard placements are up to date. A restore or a quorum
+ * recovery bootstraps a Raft group with a different ID, so every member sees a mismatch, even after a restart. A leader
+ * rewrites the record once each other group has been polled, or declared lost or down.
  */
 final class RestoredGroupFence {
     private static final String RECORD = "placements";
     private static final Logger LOG = LoggerFactory.getLogger(RestoredGroupFence.class);
 
     private final DataNode node;
-    private final RaftGroupClient raft;
-    private final ShardMigrationCommitter writer;
+    private final RaftGroupClient raftClient;
+    private final ShardMigrationCommitter committer;
     private final Supplier<List<Integer>> otherGroups;
 
     // Guarded by this.
-    private final Set<Integer> settled = new HashSet<>();
+    private final Set<Integer> reconciledGroups = new HashSet<>();
     private boolean isFenced;
 
     RestoredGroupFence(
-            DataNode node, RaftGroupClient raft, ShardMigrationCommitter writer, Supplier<List<Integer>> otherGroups) {
+            DataNode node, RaftGroupClient raftClient, ShardMigrationCommitter committer, Supplier<List<Integer>> otherGroups) {
         this.node = node;
-        this.raft = raft;
-        this.writer = writer;
+        this.raftClient = raftClient;
+        this.committer = committer;
         this.otherGroups = otherGroups;
     }
 
-    /** @param mayBeRestored decides for data without the record */
+    /**
+     * Fences all shards if the placements may be outdated.
+     *
+     * @param mayBeRestored whether to assume a restore if the data has no placement record
+     */
     synchronized void onElected(boolean mayBeRestored) {
         List<Integer> others = otherGroups.get();
-        fence(!others.isEmpty()
-                && !isCurrent()
+        setFenced(!others.isEmpty()
+                && !arePlacementsCurrent()
                 && (mayBeRestored || node.records().get(RECORD) != null));
         if (isFenced) {
             LOG.warn(
                     "this group was restored, and serves no shard until the groups {} have answered; to stop"
                             + " waiting, run './synap cluster take-over {}' with --down GROUP or --lost GROUP",
                     others,
-                    node.groups().self());
+                    node.groups().ownGroup());
         }
     }
 
-    /** Runs a task unless the fence has ended. It does not end meanwhile. */
+    /** Runs a task only if the group is fenced. The fence is not lifted while the task runs. */
     synchronized void ifFenced(GlobalStateSync.Task task) throws IOException, InterruptedException {
         if (isFenced) {
             task.run();
         }
     }
 
-    /** These groups have no shard that this one serves too, or are not waited for. */
-    synchronized void settle(List<Integer> groups) throws IOException, InterruptedException {
+    /**
+     * Stops waiting for these groups: either they own none of the shards that this group serves, or they were declared
+     * lost or down.
+     */
+    synchronized void markReconciled(List<Integer> groups) throws IOException, InterruptedException {
         if (isFenced) {
-            settled.addAll(groups);
+            reconciledGroups.addAll(groups);
             update();
         }
     }
 
-    /** Stores the record when the placements are current, and then ends the fence. */
+    /** Once all groups are reconciled, stores the record and lifts the fence. */
     synchronized void update() throws IOException, InterruptedException {
         List<Integer> others = otherGroups.get();
-        if (isCurrent() || others.isEmpty()) {
-            fence(false);
-        } else if (node.role() == ReplicationRole.PRIMARY && (!isFenced || settled.containsAll(others))) {
-            writer.storeRecord(RECORD, raft.id());
-            fence(false);
+        if (arePlacementsCurrent() || others.isEmpty()) {
+            setFenced(false);
+        } else if (node.role() == ReplicationRole.PRIMARY && (!isFenced || reconciledGroups.containsAll(others))) {
+            committer.storeRecord(RECORD, raftClient.id());
+            setFenced(false);
         }
-        node.groups().setLeaderFenced(!others.isEmpty() && node.records().get(RECORD) != null && !isCurrent());
+        node.groups().setLeaderFenced(!others.isEmpty() && node.records().get(RECORD) != null && !arePlacementsCurrent());
     }
 
-    private boolean isCurrent() {
+    private boolean arePlacementsCurrent() {
         SystemRecordState record = node.records().get(RECORD);
-        return record != null && record.value().equals(Bytes.utf8(raft.id()));
+        return record != null && record.value().equals(Bytes.utf8(raftClient.id()));
     }
 
-    private void fence(boolean fenced) {
+    private void setFenced(boolean fenced) {
         for (int shard = 0; fenced != isFenced && shard < HashSlots.SHARDS; shard++) {
             node.engine().fence(shard, fenced);
         }

@@ -15,10 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Detects an attempt of an RPC that has timed out, and arrives after its retry. It must not undo what was written since. Thread-safe, but the
- * handler must check an attempt and execute it under one lock.
+ * Detects a timed-out RPC attempt that arrives after its own retry, so that it cannot undo later writes. Thread-safe,
+ * but the handler must check and execute an attempt under one lock.
  *
- * <p>The recent retries are committed in a system record, so a member that leads again after a failover knows them too. A first attempt
+ * <p>Recent retries are committed in a system record, so they are still known after a failover. A first attempt
  * supersedes nothing, and is not stored.
  */
 public final class RpcAttempts {
@@ -27,16 +27,23 @@ public final class RpcAttempts {
 
     private final SystemRecordService records;
 
-    /** Its value has the id and the latest attempt of each request, the oldest first. */
+    /** The name of the record that holds the ID and the latest attempt number of each request, oldest first. */
     private final String recordName;
 
-    /** @param subject names the RPCs; each has one instance on a member */
+    /**
+     * Creates the detector for one family of RPCs.
+     *
+     * @param subject names the family; a member must have only one instance per subject
+     */
     public RpcAttempts(DataNode node, String subject) {
         this.records = node.records();
         this.recordName = "rpc-attempts/" + subject;
     }
 
-    /** For one request. Supplies the last bytes of each attempt: a random id, and the number of the attempt. */
+    /**
+     * Starts a request. The result supplies the trailer of each attempt: the request's random ID and the attempt
+     * number.
+     */
     public static Supplier<byte[]> newRequest() {
         long id = UUID.randomUUID().getLeastSignificantBits();
         AtomicInteger attempt = new AtomicInteger();
@@ -46,14 +53,14 @@ public final class RpcAttempts {
                 .array();
     }
 
-    /** Reads the last bytes of an attempt, and tells whether a later one has arrived before. */
-    public synchronized boolean isSuperseded(DataInputStream rest) throws IOException, InterruptedException {
+    /** Reads an attempt's trailer, and returns whether a later attempt of the same request has already arrived. */
+    public synchronized boolean isSuperseded(DataInputStream trailer) throws IOException, InterruptedException {
         // Earlier versions send no id.
-        if (rest.available() == 0) {
+        if (trailer.available() == 0) {
             return false;
         }
-        long id = rest.readLong();
-        int attempt = rest.readInt();
+        long id = trailer.readLong();
+        int attempt = trailer.readInt();
         SequencedMap<Long, Integer> attempts = read();
         int latest = attempts.getOrDefault(id, 1);
         if (attempt > latest) {
@@ -82,9 +89,9 @@ public final class RpcAttempts {
         attempts.forEach((id, attempt) -> encoded.putLong(id).putInt(attempt));
         try {
             GlobalStateSync.await(records.put(recordName, Bytes.of(encoded.array()), SystemRecordService.ANY_VERSION));
-        } catch (SynapException refused) {
-            // The sender must not take this for a definite reply, because an earlier attempt can still be executed.
-            throw new IOException("the attempt cannot be stored: " + refused.getMessage(), refused);
+        } catch (SynapException e) {
+            // Report an unknown outcome, not a refusal, because an earlier attempt may still be executed.
+            throw new IOException("the attempt cannot be stored: " + e.getMessage(), e);
         }
     }
 }

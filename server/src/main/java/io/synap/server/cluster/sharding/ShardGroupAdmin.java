@@ -27,10 +27,10 @@ import org.slf4j.LoggerFactory;
 public final class ShardGroupAdmin {
 
     /**
-     * A group.
+     * The state of one shard group.
      *
-     * @param shards those that it has; bit i is shard i
-     * @param state null if its leader does not answer
+     * @param shards the shards that the group owns; bit i is shard i
+     * @param state the group's status; null if its leader does not respond
      */
     public record GroupOverview(
             int number,
@@ -43,216 +43,220 @@ public final class ShardGroupAdmin {
     private static final int MEMBERS_MAX = 16;
     private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Longer than an election takes. */
-    private static final long FAILING_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
+    /** How long a migration is retried without any response; longer than an election takes. */
+    private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-    /** Of those that fail after they have run for some seconds. */
+    /** The maximum number of migration attempts that fail after they were reported as in progress. */
     private static final int LONG_ATTEMPTS_MAX = 3;
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    private final ShardLeaderClientFactory clients;
-    private final ShardGroupTopology groups;
+    private final ShardLeaderClientFactory clientFactory;
+    private final ShardGroupTopology groupTopology;
 
-    public ShardGroupAdmin(ShardLeaderClientFactory clients) {
-        this.clients = clients;
-        this.groups = clients.node().groups();
+    public ShardGroupAdmin(ShardLeaderClientFactory clientFactory) {
+        this.clientFactory = clientFactory;
+        this.groupTopology = clientFactory.node().groups();
     }
 
-    /** Asks the leaders of all groups at the same time. */
+    /** Fetches the status of all groups from their leaders, in parallel. */
     public List<GroupOverview> list() {
-        ClusterTopology list = clients.topology();
-        Set<Integer> numbers = new TreeSet<>(list.others());
-        numbers.add(list.self());
-        Map<Integer, ShardGroupStatus> states = new ConcurrentHashMap<>();
+        ClusterTopology topology = clientFactory.topology();
+        Set<Integer> numbers = new TreeSet<>(topology.others());
+        numbers.add(topology.self());
+        Map<Integer, ShardGroupStatus> statuses = new ConcurrentHashMap<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-            numbers.forEach(group -> executor.execute(() -> fetchStatus(group, states)));
+            numbers.forEach(group -> executor.execute(() -> fetchStatus(group, statuses)));
         }
-        states.forEach((group, state) -> state.moves().forEach((shard, moves) -> groups.serves(group, shard, moves)));
+        statuses.forEach((group, state) -> state.moves().forEach((shard, moves) -> groupTopology.recordPlacement(group, shard, moves)));
         return numbers.stream()
                 .map(group -> {
-                    ShardGroupStatus state = states.get(group);
-                    List<ClusterMember> members = state == null ? clients.members(group) : state.members();
-                    return new GroupOverview(group, members, groups.shardsOf(group), state);
+                    ShardGroupStatus state = statuses.get(group);
+                    List<ClusterMember> members = state == null ? clientFactory.members(group) : state.members();
+                    return new GroupOverview(group, members, groupTopology.shardsOf(group), state);
                 })
                 .toList();
     }
 
-    private void fetchStatus(int group, Map<Integer, ShardGroupStatus> states) {
-        try (ShardLeaderClient client = clients.of(group, STATUS_TIMEOUT)) {
-            states.put(group, ShardGroupStatus.fetch(client));
-        } catch (IOException unreachable) {
-            LOG.debug("group {} does not answer", group, unreachable);
+    private void fetchStatus(int group, Map<Integer, ShardGroupStatus> statuses) {
+        try (ShardLeaderClient client = clientFactory.leaderClient(group, STATUS_TIMEOUT)) {
+            statuses.put(group, ShardGroupStatus.fetch(client));
+        } catch (IOException e) {
+            LOG.debug("group {} does not answer", group, e);
         }
     }
 
     /**
-     * Makes a cluster without data a further group, and returns its number.
+     * Adds an empty cluster as a shard group, and returns its group number.
      *
-     * @param members some or all of its members, as in cluster.nodes and separated by commas
+     * @param members some or all of its members, separated by commas, in the format of {@code cluster.nodes}
      */
     public int add(String members) throws IOException {
-        List<String> each = List.of(members.split(",", -1));
-        if (each.size() > MEMBERS_MAX || !each.stream().allMatch(MEMBER.asMatchPredicate())) {
+        List<String> memberSpecs = List.of(members.split(",", -1));
+        if (memberSpecs.size() > MEMBERS_MAX || !memberSpecs.stream().allMatch(MEMBER.asMatchPredicate())) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
                     "members are written as in cluster.nodes, such as m1@db4:15700,m2@db5:15700");
         }
-        try (ShardLeaderClient first = clients.of(ShardGroupTopology.FIRST)) {
-            return first.call(TopologyChangeExecutor.ADD, out -> out.writeUTF(members))
+        try (ShardLeaderClient firstGroupClient = clientFactory.leaderClient(ShardGroupTopology.FIRST)) {
+            return firstGroupClient.call(TopologyChangeExecutor.ADD, out -> out.writeUTF(members))
                     .readInt();
         }
     }
 
     /** Removes a group that has no shards. */
     public boolean remove(int group) throws IOException {
-        try (ShardLeaderClient first = clients.of(ShardGroupTopology.FIRST)) {
-            var _ = first.call(TopologyChangeExecutor.REMOVE, out -> out.writeInt(group));
+        try (ShardLeaderClient firstGroupClient = clientFactory.leaderClient(ShardGroupTopology.FIRST)) {
+            var _ = firstGroupClient.call(TopologyChangeExecutor.REMOVE, out -> out.writeInt(group));
             return true;
         }
     }
 
     /**
-     * Lets a group serve, without their data, the shards that no group has that answers; returns their number. A shard that
-     * was leaving for a lost group stays in its source, with its data.
+     * Makes the target group serve, as empty shards, all shards that no reachable group owns, and returns their count.
+     * A shard that was migrating to a lost group stays in its source group, with its data.
      *
-     * @param lost the groups that are given up; all others must answer
+     * @param lostGroups the groups that are declared lost; all others must respond
      */
-    public int takeOver(int to, List<Integer> lost) throws IOException {
-        var _ = known(to);
-        long missing = -1L;
-        long elsewhere = 0;
-        Map<Integer, Long> leaving = new TreeMap<>();
+    public int takeOver(int targetGroup, List<Integer> lostGroups) throws IOException {
+        var _ = requireGroup(targetGroup);
+        long unownedShards = -1L;
+        long shardsOwnedElsewhere = 0;
+        Map<Integer, Long> leavingShardsByGroup = new TreeMap<>();
         boolean isInCutover = false;
-        List<GroupOverview> all = list();
-        for (GroupOverview each : all) {
-            ShardGroupStatus state = each.state();
-            if ((state == null) != lost.contains(each.number())) {
-                throw new RpcRefusedException("group " + each.number()
+        List<GroupOverview> overviews = list();
+        for (GroupOverview overview : overviews) {
+            ShardGroupStatus state = overview.state();
+            if ((state == null) != lostGroups.contains(overview.number())) {
+                throw new RpcRefusedException("group " + overview.number()
                         + (state == null
                                 ? " does not answer; name it as lost if it never will"
                                 : " answers, so it is not lost"));
             }
             if (state != null && state.leaving() != 0) {
-                leaving.put(each.number(), state.leaving());
+                leavingShardsByGroup.put(overview.number(), state.leaving());
             }
             for (int shard : state == null ? Set.<Integer>of() : state.moves().keySet()) {
-                isInCutover |= (missing & 1L << shard) == 0;
-                missing &= ~(1L << shard);
-                elsewhere |= each.number() == to ? 0 : 1L << shard;
+                isInCutover |= (unownedShards & 1L << shard) == 0;
+                unownedShards &= ~(1L << shard);
+                shardsOwnedElsewhere |= overview.number() == targetGroup ? 0 : 1L << shard;
             }
         }
-        for (Map.Entry<Integer, Long> each : leaving.entrySet()) {
-            if (lost.isEmpty() || isInCutover) {
-                throw ShardMigrationScheduler.stillMoving(each.getKey());
+        for (Map.Entry<Integer, Long> entry : leavingShardsByGroup.entrySet()) {
+            if (lostGroups.isEmpty() || isInCutover) {
+                throw ShardMigrationScheduler.stillMoving(entry.getKey());
             }
-            call(each.getKey(), ShardMigrationScheduler.ABORT, each.getValue(), lost);
+            call(entry.getKey(), ShardMigrationScheduler.ABORT, entry.getValue(), lostGroups);
         }
-        if (!lost.isEmpty()) {
-            ensureNoOlderCopy(all, to);
+        if (!lostGroups.isEmpty()) {
+            ensureNoOlderCopy(overviews, targetGroup);
         }
-        call(to, MigrationTarget.TAKE_OVER, lost.isEmpty() ? missing : ~elsewhere, lost);
-        return Long.bitCount(missing);
+        call(targetGroup, MigrationTarget.TAKE_OVER, lostGroups.isEmpty() ? unownedShards : ~shardsOwnedElsewhere, lostGroups);
+        return Long.bitCount(unownedShards);
     }
 
     /**
-     * A restored group lists a shard that has left until its first poll. The receiver would not mark that shard as taken over, so the
-     * return of a lost group could remove its writes.
+     * Refuses the take-over while another group still lists an outdated copy of one of the target's shards, as a
+     * restored group does until its first poll. The target would not mark that shard as taken over, so the return of a
+     * lost group could discard its writes.
      */
-    private static void ensureNoOlderCopy(List<GroupOverview> all, int to) throws RpcRefusedException {
+    private static void ensureNoOlderCopy(List<GroupOverview> overviews, int targetGroup) throws RpcRefusedException {
         Map<Integer, Map<Integer, Long>> moves = new TreeMap<>();
-        for (GroupOverview each : all) {
-            ShardGroupStatus state = each.state();
-            moves.put(each.number(), state == null ? Map.of() : state.moves());
+        for (GroupOverview overview : overviews) {
+            ShardGroupStatus state = overview.state();
+            moves.put(overview.number(), state == null ? Map.of() : state.moves());
         }
-        for (Map.Entry<Integer, Long> own : moves.getOrDefault(to, Map.of()).entrySet()) {
-            for (Map.Entry<Integer, Map<Integer, Long>> other : moves.entrySet()) {
-                if (other.getValue().getOrDefault(own.getKey(), Long.MAX_VALUE) < own.getValue()) {
-                    throw new RpcRefusedException("group " + other.getKey() + " still has an older copy of shard "
-                            + own.getKey() + "; repeat this when it has reached group " + to);
+        for (Map.Entry<Integer, Long> targetShard : moves.getOrDefault(targetGroup, Map.of()).entrySet()) {
+            for (Map.Entry<Integer, Map<Integer, Long>> otherGroup : moves.entrySet()) {
+                if (otherGroup.getValue().getOrDefault(targetShard.getKey(), Long.MAX_VALUE) < targetShard.getValue()) {
+                    throw new RpcRefusedException("group " + otherGroup.getKey() + " still has an older copy of shard "
+                            + targetShard.getKey() + "; repeat this when it has reached group " + targetGroup);
                 }
             }
         }
     }
 
-    /** Lets a restored group stop waiting for groups that will return. It takes over no shard, so it returns 0. */
-    public int stopWaiting(int restored, List<Integer> down) throws IOException {
-        down.forEach(this::known);
-        for (GroupOverview each : list()) {
-            if (each.state() != null && down.contains(each.number())) {
-                throw new RpcRefusedException("group " + each.number() + " answers, so it is not down");
+    /**
+     * Makes a restored group stop waiting for groups that are temporarily down. Returns the number of shards taken
+     * over, which is always 0.
+     */
+    public int stopWaiting(int restoredGroup, List<Integer> downGroups) throws IOException {
+        downGroups.forEach(this::requireGroup);
+        for (GroupOverview overview : list()) {
+            if (overview.state() != null && downGroups.contains(overview.number())) {
+                throw new RpcRefusedException("group " + overview.number() + " answers, so it is not down");
             }
         }
-        call(known(restored), MigrationTarget.TAKE_OVER, 0, down);
+        call(requireGroup(restoredGroup), MigrationTarget.TAKE_OVER, 0, downGroups);
         return 0;
     }
 
-    /** Removes a group's copies of the shards that others have after a take-over; returns their number. */
+    /** Removes a group's superseded copies of shards that other groups have taken over, and returns their count. */
     public int discard(int group) throws IOException {
-        try (ShardLeaderClient client = clients.of(known(group))) {
+        try (ShardLeaderClient client = clientFactory.leaderClient(requireGroup(group))) {
             long owned = list().stream()
                     .map(GroupOverview::state)
                     .filter(Objects::nonNull)
                     .flatMap(state -> state.moves().keySet().stream())
                     .mapToLong(shard -> 1L << shard)
-                    .reduce(0, (all, shard) -> all | shard);
+                    .reduce(0, (mask, shard) -> mask | shard);
             return client.call(MigrationTarget.DISCARD, out -> out.writeLong(owned))
                     .readInt();
         }
     }
 
-    private void call(int receiver, String kind, long shards, List<Integer> lost) throws IOException {
-        try (ShardLeaderClient client = clients.of(receiver)) {
-            var _ = client.call(kind, out -> {
+    private void call(int receiver, String rpcName, long shards, List<Integer> lostGroups) throws IOException {
+        try (ShardLeaderClient client = clientFactory.leaderClient(receiver)) {
+            var _ = client.call(rpcName, out -> {
                 out.writeLong(shards);
-                for (int group : lost) {
+                for (int group : lostGroups) {
                     out.writeInt(group);
                 }
             });
         }
     }
 
-    private int known(int group) {
-        if (clients.members(group).isEmpty()) {
+    private int requireGroup(int group) {
+        if (clientFactory.members(group).isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the cluster has no group " + group);
         }
         return group;
     }
 
-    /** Moves a shard, also while leaders change; returns false if the group has it already. */
-    public boolean move(int shard, int to) throws IOException {
+    /** Migrates a shard, retrying across leader changes. Returns false if the target group already owns it. */
+    public boolean move(int shard, int targetGroup) throws IOException {
         if (shard < 0 || shard >= HashSlots.SHARDS) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the shards are 0 to " + (HashSlots.SHARDS - 1));
         }
-        boolean moves = groups.owner(shard) != known(to);
+        boolean needsMigration = groupTopology.owner(shard) != requireGroup(targetGroup);
         int longAttempts = 0;
         boolean inProgress = false;
-        long heard = System.nanoTime();
-        for (int owner = groups.owner(shard); owner != to; owner = groups.owner(shard)) {
-            try (ShardLeaderClient client = clients.of(owner)) {
-                long count = client.call(ShardMigrationScheduler.MOVE, out -> {
+        long lastResponseNanos = System.nanoTime();
+        for (int owner = groupTopology.owner(shard); owner != targetGroup; owner = groupTopology.owner(shard)) {
+            try (ShardLeaderClient client = clientFactory.leaderClient(owner)) {
+                long migrationCount = client.call(ShardMigrationScheduler.MOVE, out -> {
                             out.writeInt(shard);
-                            out.writeInt(to);
+                            out.writeInt(targetGroup);
                         })
                         .readLong();
-                heard = System.nanoTime();
-                inProgress = count == ShardMigrationScheduler.IN_PROGRESS;
+                lastResponseNanos = System.nanoTime();
+                inProgress = migrationCount == ShardMigrationScheduler.IN_PROGRESS;
                 if (!inProgress) {
-                    groups.serves(to, shard, count);
+                    groupTopology.recordPlacement(targetGroup, shard, migrationCount);
                     break;
                 }
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 longAttempts += inProgress ? 1 : 0;
                 inProgress = false;
-                if (failed instanceof RpcRefusedException
+                if (e instanceof RpcRefusedException
                         || Thread.currentThread().isInterrupted()
                         || longAttempts == LONG_ATTEMPTS_MAX
-                        || System.nanoTime() - heard > FAILING_NANOS_MAX) {
-                    throw failed;
+                        || System.nanoTime() - lastResponseNanos > RETRY_TIMEOUT_NANOS) {
+                    throw e;
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }
         }
-        return moves;
+        return needsMigration;
     }
 }

@@ -26,15 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Announces the revision of this shard group while this member leads, and passes those of other groups to {@link ShardGroupHints}.
- * Thread-safe.
+ * Announces this shard group's revision while this member is the leader, and passes the revisions of other groups to
+ * {@link ShardGroupHints}. Thread-safe.
  *
- * <p>A revision is a random number that changes with anything that other groups poll for. It is published on the grid as a hint, at once
- * and then periodically. The other leaders are also notified of each change by RPC, until they confirm it. So revoked accounts, shard owners
- * and clocks reach their logs whatever the grid delivers.
+ * <p>A revision is a random number that changes whenever any state that other groups poll changes. It is published on
+ * the grid as a hint, immediately and then periodically. The other leaders are also notified of each change by RPC,
+ * until they acknowledge it. Revoked accounts, shard owners and clock changes therefore reach their logs even if the
+ * grid loses the hint.
  */
 final class ShardGroupAnnouncer {
-    /** A hint has the i32 number of a group and its i64 revision. */
+    /** The grid topic for hints. A hint consists of an i32 group number and an i64 revision. */
     static final String TOPIC = "group-revision";
 
     static final String CHANGED = "group changed";
@@ -44,26 +45,28 @@ final class ShardGroupAnnouncer {
     private static final long HINT_INTERVAL_NANOS = ShardGroupHints.VALID_NANOS * 2 / 3;
     private static final long CHECK_MILLIS = 100;
 
-    /** A smaller move of the clock is no change. */
-    private static final long CLOCK_MILLIS_MIN = 20;
+    /** The smallest clock adjustment that counts as a change. */
+    private static final long CLOCK_CHANGE_MILLIS_MIN = 20;
 
     /**
-     * What other groups poll for, without the clock. System records hold the topology, accounts, settings and function libraries.
+     * The state that other groups poll, except the clock. System records hold the topology, accounts, settings and
+     * function libraries.
      *
-     * @param areRecordsApplied until then a poll can miss the last change, so another revision follows
+     * @param areRecordsApplied whether the record listeners have caught up; until then a poll can miss the last change,
+     *     so another revision must follow
      */
-    private record Polled(
+    private record PolledState(
             @Nullable Server leader,
             List<ClusterMember> members,
             List<ShardPlacement> placements,
-            long moving,
+            long migratingShards,
             long recordChanges,
             boolean areRecordsApplied) {}
 
-    private final ShardLeaderClientFactory clients;
+    private final ShardLeaderClientFactory clientFactory;
     private final ShardGroupRpcClient rpc;
     private final DataNode node;
-    private final LongSupplier moving;
+    private final LongSupplier migratingShards;
     private final AtomicLong recordChanges = new AtomicLong();
     private final AtomicLong hintsReceived = new AtomicLong();
     private final Semaphore wakeUp = new Semaphore(0);
@@ -72,24 +75,28 @@ final class ShardGroupAnnouncer {
     // Confined to the thread that announces.
     private final SecureRandom random = new SecureRandom();
     private final Map<Integer, Notifier> notifiers = new HashMap<>();
-    private @Nullable Polled announced;
+    private @Nullable PolledState announcedState;
     private long clockOffsetMillis;
     private long wallAheadMillis;
     private long publishedNanos;
 
-    /** @param moving the shards that migrate to other groups; bit i is shard i */
-    ShardGroupAnnouncer(ShardLeaderClientFactory clients, ShardGroupRpcClient rpc, LongSupplier moving) {
-        this.clients = clients;
+    /**
+     * Creates the announcer, without starting it.
+     *
+     * @param migratingShards supplies the shards that are migrating to other groups; bit i is shard i
+     */
+    ShardGroupAnnouncer(ShardLeaderClientFactory clientFactory, ShardGroupRpcClient rpc, LongSupplier migratingShards) {
+        this.clientFactory = clientFactory;
         this.rpc = rpc;
-        this.node = clients.node();
-        this.moving = moving;
+        this.node = clientFactory.node();
+        this.migratingShards = migratingShards;
     }
 
     /** Called before the RPC server handles its first request. */
     void start(ClusterGrid grid) {
         rpc.on(CHANGED, request -> {
             rpc.hints().invalidate(request.readInt());
-            // A former leader must not confirm for its successor.
+            // Confirm the leadership first: a former leader must not acknowledge in place of its successor.
             rpc.awaitCommitted();
             return Body.NONE;
         });
@@ -100,17 +107,20 @@ final class ShardGroupAnnouncer {
         node.onRoleChange(wakeUp::release);
         node.groups().onSuspect(rpc.hints()::invalidate);
         var _ = rpc.run(() -> {
-            try (ClusterGrid.Registration _ = grid.consume(TOPIC, (_, body) -> received(body))) {
+            try (ClusterGrid.Registration _ = grid.consume(TOPIC, (_, body) -> onHint(body))) {
                 while (!rpc.isClosed()) {
                     announce(grid);
-                    boolean leads = node.role() == ReplicationRole.PRIMARY;
-                    var _ = wakeUp.tryAcquire(leads ? CHECK_MILLIS : Long.MAX_VALUE, TimeUnit.MILLISECONDS);
+                    boolean isLeader = node.role() == ReplicationRole.PRIMARY;
+                    var _ = wakeUp.tryAcquire(isLeader ? CHECK_MILLIS : Long.MAX_VALUE, TimeUnit.MILLISECONDS);
                 }
             }
         });
     }
 
-    /** {@link ShardGroupHints#NO_REVISION} without a grid. What is read after it is at least as recent. */
+    /**
+     * Returns the current revision, or {@link ShardGroupHints#NO_REVISION} without a grid. State that is read after
+     * this call is at least as recent as the revision.
+     */
     long revision() {
         return revision;
     }
@@ -119,11 +129,11 @@ final class ShardGroupAnnouncer {
         return hintsReceived.get();
     }
 
-    private void received(byte[] body) {
+    private void onHint(byte[] body) {
         hintsReceived.incrementAndGet();
         if (body.length >= HINT_BYTES) {
             ByteBuffer hint = ByteBuffer.wrap(body);
-            rpc.hints().hinted(hint.getInt(), hint.getLong());
+            rpc.hints().onHint(hint.getInt(), hint.getLong());
         }
     }
 
@@ -131,18 +141,18 @@ final class ShardGroupAnnouncer {
         List<Integer> others = node.groups().others();
         if (node.role() != ReplicationRole.PRIMARY || others.isEmpty()) {
             revision = ShardGroupHints.NO_REVISION;
-            announced = null;
+            announcedState = null;
             return;
         }
         boolean changed = detectChange();
         if (changed) {
             revision = random.nextLong() | 1;
-            // What a leader does with the result of a poll depends on its own state.
+            // Poll the other groups again, because a leader's reaction to a poll depends on its own state.
             others.forEach(rpc.hints()::invalidate);
         }
         if (changed || System.nanoTime() - publishedNanos >= HINT_INTERVAL_NANOS) {
             publishedNanos = System.nanoTime();
-            var _ = grid.publish(TOPIC, hint(node.groups().self(), revision));
+            var _ = grid.publish(TOPIC, hint(node.groups().ownGroup(), revision));
         }
         notifiers.keySet().retainAll(others);
         others.forEach(group -> notifiers.computeIfAbsent(group, Notifier::new).notifyOf(revision));
@@ -153,23 +163,23 @@ final class ShardGroupAnnouncer {
     }
 
     private boolean detectChange() {
-        Polled present = new Polled(
+        PolledState current = new PolledState(
                 Objects.requireNonNull(node.leadership()).leader(),
-                clients.own().others(""),
+                clientFactory.raftClient().otherMembers(""),
                 IntStream.range(0, HashSlots.SHARDS)
                         .mapToObj(shard -> node.engine().shard(shard).placement())
                         .toList(),
-                moving.getAsLong(),
+                migratingShards.getAsLong(),
                 recordChanges.get(),
                 node.records().areListenersCurrent());
         long offset = node.time().now() - TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
         long ahead = node.time().wallAheadMillis();
-        if (present.equals(announced)
-                && Math.abs(offset - clockOffsetMillis) < CLOCK_MILLIS_MIN
-                && Math.abs(ahead - wallAheadMillis) < CLOCK_MILLIS_MIN) {
+        if (current.equals(announcedState)
+                && Math.abs(offset - clockOffsetMillis) < CLOCK_CHANGE_MILLIS_MIN
+                && Math.abs(ahead - wallAheadMillis) < CLOCK_CHANGE_MILLIS_MIN) {
             return false;
         }
-        announced = present;
+        announcedState = current;
         clockOffsetMillis = offset;
         wallAheadMillis = ahead;
         return true;
@@ -179,32 +189,32 @@ final class ShardGroupAnnouncer {
     private final class Notifier {
         private final int group;
         private volatile boolean inFlight;
-        private volatile long confirmed = ShardGroupHints.NO_REVISION;
+        private volatile long acknowledgedRevision = ShardGroupHints.NO_REVISION;
 
         Notifier(int group) {
             this.group = group;
         }
 
-        void notifyOf(long latest) {
-            if (inFlight || confirmed == latest || node.groups().leader(group) == null) {
+        void notifyOf(long latestRevision) {
+            if (inFlight || acknowledgedRevision == latestRevision || node.groups().leader(group) == null) {
                 return;
             }
             inFlight = true;
-            if (!rpc.run(() -> send(latest))) {
+            if (!rpc.run(() -> send(latestRevision))) {
                 inFlight = false;
             }
         }
 
-        private void send(long latest) {
+        private void send(long latestRevision) {
             try {
                 var _ = rpc.call(
-                        group, CHANGED, out -> out.writeInt(node.groups().self()));
-                confirmed = latest;
-            } catch (RpcRefusedException olderVersion) {
-                LOG.debug("group {} polls without hints", group, olderVersion);
-                confirmed = latest;
-            } catch (IOException | SynapException failed) {
-                LOG.debug("group {} is notified later", group, failed);
+                        group, CHANGED, out -> out.writeInt(node.groups().ownGroup()));
+                acknowledgedRevision = latestRevision;
+            } catch (RpcRefusedException e) {
+                LOG.debug("group {} polls without hints", group, e);
+                acknowledgedRevision = latestRevision;
+            } catch (IOException | SynapException e) {
+                LOG.debug("group {} is notified later", group, e);
                 node.groups().suspect(group);
             } finally {
                 inFlight = false;

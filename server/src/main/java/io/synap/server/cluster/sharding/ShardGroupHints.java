@@ -8,51 +8,52 @@ import java.util.function.LongSupplier;
 /**
  * Decides when a member has to poll another shard group. Thread-safe.
  *
- * <p>A poll can be skipped while recent hints name the revision that the last poll has returned. Any other hint, and the lack of hints,
- * makes each poll due. Callers pause between polls, so no number of hints exceeds the rate without a grid.
+ * <p>A poll is skipped while recent grid hints carry the revision that the last poll returned. A different hint, or the
+ * absence of hints, makes every poll due. Callers pause between polls, so even a flood of hints cannot cause more polls
+ * than without a grid.
  *
  * @see ShardGroupAnnouncer
  */
 public final class ShardGroupHints {
-    /** The revision of a group that sends no hints, or does not answer. */
+    /** The revision of a group that sends no hints or is unreachable. */
     static final long NO_REVISION = 0;
 
-    /** For this long a hint confirms a revision. */
+    /** How long a hint confirms a revision. */
     static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** No hint delays a poll for longer. */
+    /** The maximum interval between polls, regardless of hints. */
     static final long INTERVAL_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
 
-    /** By the number of the group. Hints add no entry. */
+    /** The state of each polled group, by group number. A hint never creates an entry. */
     private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
 
-    ShardGroupHints(LongSupplier nanos) {
-        this.nanos = nanos;
+    ShardGroupHints(LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
     }
 
     /** A schedule for one task that polls a group. Its first poll is due. */
     public PollSchedule schedule(int group) {
-        return new PollSchedule(peers.computeIfAbsent(group, _ -> new Peer()), nanos);
+        return new PollSchedule(peers.computeIfAbsent(group, _ -> new Peer()), nanoClock);
     }
 
-    void hinted(int group, long revision) {
+    void onHint(int group, long revision) {
         Peer peer = peers.get(group);
         if (peer != null) {
-            peer.hinted(revision, nanos.getAsLong());
+            peer.onHint(revision, nanoClock.getAsLong());
         }
     }
 
-    /** The authenticated link has returned this revision. */
-    void polled(int group, long revision) {
+    /** Records the revision that a poll returned over the authenticated connection. */
+    void onPoll(int group, long revision) {
         Peer peer = peers.get(group);
         if (peer != null) {
-            peer.polled(revision);
+            peer.onPoll(revision);
         }
     }
 
-    /** Makes one poll of each schedule of a group due, whatever the hints say. It does not block. */
+    /** Makes the next poll of each of the group's schedules due, regardless of hints. Does not block. */
     void invalidate(int group) {
         Peer peer = peers.get(group);
         if (peer != null) {
@@ -62,22 +63,22 @@ public final class ShardGroupHints {
 
     /** The hint and poll state of one group. Guarded by itself. */
     private static final class Peer {
-        private long polled = NO_REVISION;
-        private long hinted = NO_REVISION;
+        private long polledRevision = NO_REVISION;
+        private long hintedRevision = NO_REVISION;
         private long hintedNanos;
         private long invalidations;
 
-        synchronized void hinted(long revision, long now) {
-            hinted = revision;
+        synchronized void onHint(long revision, long now) {
+            hintedRevision = revision;
             hintedNanos = now;
-            if (revision != polled) {
+            if (revision != polledRevision) {
                 invalidate();
             }
         }
 
-        synchronized void polled(long revision) {
-            if (revision != polled) {
-                polled = revision;
+        synchronized void onPoll(long revision) {
+            if (revision != polledRevision) {
+                polledRevision = revision;
                 invalidate();
             }
         }
@@ -87,23 +88,25 @@ public final class ShardGroupHints {
             notifyAll();
         }
 
-        /** For how much longer hints confirm the polled revision. */
-        synchronized long confirmedNanos(long now) {
-            return polled != NO_REVISION && hinted == polled ? hintedNanos + VALID_NANOS - now : 0;
+        /** Returns how much longer the last hint confirms the polled revision. */
+        synchronized long remainingValidNanos(long now) {
+            return polledRevision != NO_REVISION && hintedRevision == polledRevision ? hintedNanos + VALID_NANOS - now : 0;
         }
     }
 
-    /** The polls of one task. Confined to its thread. A poll stays due until it is {@link #complete}. */
+    /**
+     * The poll schedule of one task. Confined to the task's thread. A poll stays due until {@link #complete} is called.
+     */
     public static final class PollSchedule {
         private final Peer peer;
-        private final LongSupplier nanos;
+        private final LongSupplier nanoClock;
         private boolean complete;
         private long invalidations;
-        private long beganNanos;
+        private long startNanos;
 
-        private PollSchedule(Peer peer, LongSupplier nanos) {
+        private PollSchedule(Peer peer, LongSupplier nanoClock) {
             this.peer = peer;
-            this.nanos = nanos;
+            this.nanoClock = nanoClock;
         }
 
         /** Begins a poll if one is due. */
@@ -114,7 +117,7 @@ public final class ShardGroupHints {
                 }
                 complete = false;
                 invalidations = peer.invalidations;
-                beganNanos = nanos.getAsLong();
+                startNanos = nanoClock.getAsLong();
                 return true;
             }
         }
@@ -128,15 +131,15 @@ public final class ShardGroupHints {
             }
         }
 
-        /** The poll has succeeded, and has left nothing to catch up on. */
+        /** Records that the poll succeeded and left nothing to catch up on. */
         public void complete() {
             complete = true;
         }
 
         private long remainingNanos() {
-            long now = nanos.getAsLong();
+            long now = nanoClock.getAsLong();
             return complete && invalidations == peer.invalidations
-                    ? Math.min(peer.confirmedNanos(now), beganNanos + INTERVAL_NANOS_MAX - now)
+                    ? Math.min(peer.remainingValidNanos(now), startNanos + INTERVAL_NANOS_MAX - now)
                     : 0;
         }
     }

@@ -6,14 +6,14 @@ import java.io.IOException;
 
 /** Group 1's preconditions for a new shard group, besides being empty. Implementations are thread-safe. */
 public interface ShardGroupJoinCheck {
-    /** On the leader of the first group. */
+    /** Writes the requirements. Called on the leader of group 1. */
     void offer(DataOutputStream out) throws IOException;
 
     /**
-     * On the leader of the group that is added.
+     * Reads and checks the requirements. Called on the leader of the group being added.
      *
-     * @param joins false if it only checks
-     * @throws IOException a {@link RpcRefusedException} if it does not meet the requirements
+     * @param joins false for a dry run that only checks
+     * @throws IOException an {@link RpcRefusedException} if the group does not meet the requirements
      */
     void accept(DataInputStream in, boolean joins) throws IOException, InterruptedException;
 }

@@ -11,62 +11,68 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Calls the {@link ShardGroupNameRegistry} over the Raft links, also for a node that belongs to no group. Its methods block. */
+/**
+ * Calls the {@link ShardGroupNameRegistry} through the Raft ports. It also works for a node that belongs to no group
+ * yet. Its methods block.
+ */
 public final class ShardGroupNameClient {
     /**
-     * The group that a node belongs in.
+     * The group that a node is assigned to.
      *
-     * @param bootstraps whether the members are the founders of a group that may not exist yet
+     * @param bootstraps whether these members must bootstrap the group, which may not exist yet
      */
     public record Placement(List<ClusterMember> members, boolean bootstraps) {}
 
-    /** A registered group never registers again, because that would undo its removal. */
-    private static final String REGISTERED = "registered-group-name";
+    /**
+     * The system record that marks this group as registered. A group never registers twice, because that would undo its
+     * removal.
+     */
+    private static final String REGISTERED_RECORD = "registered-group-name";
 
-    private final RaftGroupClient own;
+    private final RaftGroupClient raftClient;
     private final List<ClusterMember> firstGroup;
 
-    private ShardGroupNameClient(RaftGroupClient own, List<ClusterMember> firstGroup) {
-        this.own = own;
+    private ShardGroupNameClient(RaftGroupClient raftClient, List<ClusterMember> firstGroup) {
+        this.raftClient = raftClient;
         this.firstGroup = firstGroup;
     }
 
     /**
-     * Finds group 1.
+     * Finds group 1, and returns a client for it.
      *
-     * @param own has the certificates of this node
-     * @param candidates nodes that say that they belong to it
-     * @throws IOException unless exactly one group among them has a leader that confirms this
+     * @param raftClient supplies this node's certificates
+     * @param candidates nodes that claim to belong to group 1
+     * @throws IOException unless exactly one group among the candidates has a leader that confirms the claim
      */
-    public static ShardGroupNameClient find(RaftGroupClient own, List<ClusterMember> candidates) throws IOException {
-        List<List<ClusterMember>> confirmed = new ArrayList<>();
-        List<ClusterMember> covered = new ArrayList<>();
-        IOException failure = new IOException("no leader of group 1 answers at " + ClusterTopology.print(candidates)
+    public static ShardGroupNameClient find(RaftGroupClient raftClient, List<ClusterMember> candidates) throws IOException {
+        List<List<ClusterMember>> foundGroups = new ArrayList<>();
+        List<ClusterMember> seenVoters = new ArrayList<>();
+        IOException failure = new IOException("no leader of group 1 answers at " + ClusterTopology.encode(candidates)
                 + "; check these Raft addresses and the certificates. Discovery bootstraps no cluster: its first"
                 + " members need cluster.nodes");
         for (ClusterMember candidate : candidates) {
             try {
-                if (!covered.contains(candidate)) {
-                    List<ClusterMember> voters = placement(
-                                    call(own, List.of(candidate), ShardGroupNameRegistry.FIRST_GROUP, Body.NONE))
+                if (!seenVoters.contains(candidate)) {
+                    List<ClusterMember> voters = readPlacement(
+                                    call(raftClient, List.of(candidate), ShardGroupNameRegistry.FIRST_GROUP, Body.NONE))
                             .members();
-                    if (Collections.disjoint(covered, voters)) {
-                        confirmed.add(voters);
+                    if (Collections.disjoint(seenVoters, voters)) {
+                        foundGroups.add(voters);
                     }
-                    covered.addAll(voters);
+                    seenVoters.addAll(voters);
                 }
-            } catch (IOException unsuitable) {
-                failure.addSuppressed(unsuitable);
+            } catch (IOException e) {
+                failure.addSuppressed(e);
             }
         }
-        if (confirmed.size() > 1) {
-            throw new IOException("several clusters have this grid.cluster and the group main: " + confirmed
+        if (foundGroups.size() > 1) {
+            throw new IOException("several clusters have this grid.cluster and the group main: " + foundGroups
                     + "; give each its own name");
         }
-        if (confirmed.isEmpty()) {
+        if (foundGroups.isEmpty()) {
             throw failure;
         }
-        return new ShardGroupNameClient(own, confirmed.getFirst());
+        return new ShardGroupNameClient(raftClient, foundGroups.getFirst());
     }
 
     /** The voters of group 1. */
@@ -74,9 +80,13 @@ public final class ShardGroupNameClient {
         return firstGroup;
     }
 
-    /** @throws IOException if the group has no place for the node yet; the message says why */
-    public Placement place(String group, ClusterMember self) throws IOException {
-        return placement(call(own, firstGroup, ShardGroupNameRegistry.PLACE, out -> {
+    /**
+     * Requests the members of the named group for this node.
+     *
+     * @throws IOException if the node cannot be assigned to the group yet; the message says why
+     */
+    public Placement requestPlacement(String group, ClusterMember self) throws IOException {
+        return readPlacement(call(raftClient, firstGroup, ShardGroupNameRegistry.PLACE, out -> {
             out.writeUTF(group);
             out.writeUTF(self.toString());
         }));
@@ -84,46 +94,46 @@ public final class ShardGroupNameClient {
 
     /** Whether the group of this node has completed {@link #register}. */
     public static boolean isRegistered(DataNode node) {
-        return !ShardGroupNameRegistry.read(node, REGISTERED).isEmpty();
+        return !ShardGroupNameRegistry.readRecord(node, REGISTERED_RECORD).isEmpty();
     }
 
     /** Adds the group that this node leads to the cluster, under a name. */
     public void register(String group, DataNode node) throws IOException, InterruptedException {
-        if (node.groups().self() != ShardGroupTopology.FIRST) {
+        if (node.groups().ownGroup() != ShardGroupTopology.FIRST) {
             // This fails for a copy, whose registration would replace the addresses of its original.
-            try (ShardLeaderClient first = new ShardLeaderClientFactory(node, own).of(ShardGroupTopology.FIRST)) {
-                var _ = ShardGroupStatus.fetch(first);
+            try (ShardLeaderClient firstGroupClient = new ShardLeaderClientFactory(node, raftClient).leaderClient(ShardGroupTopology.FIRST)) {
+                var _ = ShardGroupStatus.fetch(firstGroupClient);
             }
         }
-        var _ = call(own, firstGroup, ShardGroupNameRegistry.REGISTER, out -> {
+        var _ = call(raftClient, firstGroup, ShardGroupNameRegistry.REGISTER, out -> {
             out.writeUTF(group);
-            out.writeUTF(ClusterTopology.print(own.others("")));
-            out.writeInt(ShardGroupNameRegistry.storedNumber(node));
+            out.writeUTF(ClusterTopology.encode(raftClient.otherMembers("")));
+            out.writeInt(ShardGroupNameRegistry.storedGroupNumber(node));
         });
-        ShardGroupNameRegistry.write(node, REGISTERED, group);
+        ShardGroupNameRegistry.writeRecord(node, REGISTERED_RECORD, group);
     }
 
-    private static Placement placement(DataInputStream in) throws IOException {
+    private static Placement readPlacement(DataInputStream in) throws IOException {
         String members = in.readUTF();
         if (members.isEmpty()) {
             throw new IOException("group 1 does not know the members of the group yet");
         }
-        return new Placement(ClusterTopology.members(members), in.readBoolean());
+        return new Placement(ClusterTopology.parseMembers(members), in.readBoolean());
     }
 
-    /** Without a cluster id, which only group 1 accepts. */
-    private static DataInputStream call(RaftGroupClient own, List<ClusterMember> members, String kind, Body body)
+    /** Sends an RPC without a cluster ID; only group 1 accepts such a request. */
+    private static DataInputStream call(RaftGroupClient raftClient, List<ClusterMember> members, String rpcName, Body body)
             throws IOException {
         try (ShardLeaderClient client = new ShardLeaderClient(
-                own,
+                raftClient,
                 ShardGroupTopology.FIRST,
                 () -> members,
                 () -> ClusterTopology.of(""),
                 ShardLeaderClientFactory.TIMEOUT)) {
-            DataInputStream response = client.call(kind, body);
-            // See ShardGroupRpcClient.on.
+            DataInputStream response = client.call(rpcName, body);
+            // The response starts with an error code, which is empty on success; see ShardGroupRpcClient.on.
             if (!response.readUTF().isEmpty()) {
-                throw new IOException(ShardGroupRpcCodec.text(response));
+                throw new IOException(ShardGroupRpcCodec.readString(response));
             }
             return response;
         }

@@ -32,52 +32,52 @@ final class ShardGroupPoller {
     private static final long SLEW_MILLIS = INTERVAL_MILLIS / 10;
 
     private final DataNode node;
-    private final ShardGroupTopology groups;
-    private final ShardLeaderClientFactory clients;
-    private final TopologyChangeExecutor changes;
-    private final ShardMigrationCommitter writer;
+    private final ShardGroupTopology groupTopology;
+    private final ShardLeaderClientFactory clientFactory;
+    private final TopologyChangeExecutor topologyChanges;
+    private final ShardMigrationCommitter committer;
     private final RestoredGroupFence fence;
     private final ShardGroupHints hints;
     private final int group;
 
     ShardGroupPoller(
-            ShardLeaderClientFactory clients,
-            TopologyChangeExecutor changes,
-            ShardMigrationCommitter writer,
+            ShardLeaderClientFactory clientFactory,
+            TopologyChangeExecutor topologyChanges,
+            ShardMigrationCommitter committer,
             RestoredGroupFence fence,
             ShardGroupHints hints,
             int group) {
         this.fence = fence;
         this.hints = hints;
-        this.writer = writer;
-        this.node = clients.node();
-        this.groups = node.groups();
-        this.clients = clients;
-        this.changes = changes;
+        this.committer = committer;
+        this.node = clientFactory.node();
+        this.groupTopology = node.groups();
+        this.clientFactory = clientFactory;
+        this.topologyChanges = topologyChanges;
         this.group = group;
     }
 
     boolean run() throws IOException, InterruptedException {
-        boolean answered = true;
-        try (ShardLeaderClient client = clients.of(group, TIMEOUT)) {
+        boolean wasReachable = true;
+        try (ShardLeaderClient client = clientFactory.leaderClient(group, TIMEOUT)) {
             ShardGroupHints.PollSchedule schedule = hints.schedule(group);
-            for (schedule.begin(); groups.others().contains(group); schedule.begin()) {
+            for (schedule.begin(); groupTopology.others().contains(group); schedule.begin()) {
                 try {
                     if (poll(client)) {
                         schedule.complete();
                     }
-                    answered = true;
-                } catch (GroupCopyGuard.UndecidedException notYet) {
-                    LOG.debug("group {} is polled later", group, notYet);
-                } catch (IOException | RuntimeException unreachable) {
-                    groups.leader(group, null);
-                    hints.polled(group, ShardGroupHints.NO_REVISION);
-                    if (answered
-                            && !groups.recognition().isCopy()
+                    wasReachable = true;
+                } catch (GroupCopyGuard.UndecidedException e) {
+                    LOG.debug("group {} is polled later", group, e);
+                } catch (IOException | RuntimeException e) {
+                    groupTopology.leader(group, null);
+                    hints.onPoll(group, ShardGroupHints.NO_REVISION);
+                    if (wasReachable
+                            && !groupTopology.recognition().isCopy()
                             && !Thread.currentThread().isInterrupted()) {
-                        LOG.warn("the leader of group {} does not answer: {}", group, unreachable.getMessage());
+                        LOG.warn("the leader of group {} does not answer: {}", group, e.getMessage());
                     }
-                    answered = false;
+                    wasReachable = false;
                 }
                 Thread.sleep(INTERVAL_MILLIS);
             }
@@ -85,95 +85,103 @@ final class ShardGroupPoller {
         return true;
     }
 
-    /** Returns false while the clock is catching up. */
+    /** Fetches the other group's status and applies it. Returns false while this group's clock is still catching up. */
     private boolean poll(ShardLeaderClient client) throws IOException, InterruptedException {
-        long begin = System.nanoTime();
-        ShardGroupStatus state = ShardGroupStatus.fetch(client);
-        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + 1;
-        // The other group can have listed this one since the guard has admitted the poll.
-        new GroupCopyGuard(clients).check(group, state.topology());
-        state.moves().forEach((shard, moves) -> groups.serves(group, shard, moves));
-        groups.featureLevel(group, state.featureLevel());
+        long startNanos = System.nanoTime();
+        ShardGroupStatus status = ShardGroupStatus.fetch(client);
+        long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) + 1;
+        // Check again: the other group may have added this group to its topology since the guard admitted the poll.
+        new GroupCopyGuard(clientFactory).check(group, status.topology());
+        status.moves().forEach((shard, migrationCount) -> groupTopology.recordPlacement(group, shard, migrationCount));
+        groupTopology.setFeatureLevel(group, status.featureLevel());
         // Clients of a group that was removed must not reach the cluster.
-        groups.leader(
+        groupTopology.leader(
                 group,
-                state.topology().others().contains(groups.self())
-                        ? state.leader().in(group)
+                status.topology().others().contains(groupTopology.ownGroup())
+                        ? status.leader().withGroup(group)
                         : null);
-        boolean isTimeSynced = syncTime(state.time(), millis);
+        boolean isTimeSynced = syncTime(status.time(), roundTripMillis);
         if (node.role() == ReplicationRole.PRIMARY) {
-            for (Map.Entry<Integer, Long> each : state.moves().entrySet()) {
-                dropIfStale(each.getKey(), each.getValue());
+            for (Map.Entry<Integer, Long> entry : status.moves().entrySet()) {
+                dropIfStale(entry.getKey(), entry.getValue());
             }
-            var _ = changes.change(current -> {
+            var _ = topologyChanges.change(current -> {
                 ClusterTopology next = group == ShardGroupTopology.FIRST
-                        ? current.withGroupsOf(state.topology())
+                        ? current.withGroupsOf(status.topology())
                         : current.self() == ShardGroupTopology.FIRST
-                                ? current.withLaterGroupsOf(state.topology())
+                                ? current.withLaterGroupsOf(status.topology())
                                 : current;
-                return next.members().containsKey(group) ? next.with(group, state.members()) : next;
+                return next.members().containsKey(group) ? next.with(group, status.members()) : next;
             });
-            fence.settle(List.of(group));
+            fence.markReconciled(List.of(group));
             if (group == ShardGroupTopology.FIRST) {
-                reportLaterGroups(client, state.topology());
+                reportLaterGroups(client, status.topology());
             }
         }
-        hints.polled(group, state.revision());
+        hints.onPoll(group, status.revision());
         return isTimeSynced;
     }
 
-    /** A restored first group does not poll the groups that were added after its backup. Earlier versions ignore the body. */
-    private void reportLaterGroups(ShardLeaderClient first, ClusterTopology its) throws IOException {
-        ClusterTopology own = clients.topology();
-        if (!its.withLaterGroupsOf(own).equals(its)) {
-            var _ = first.call(ShardGroupStatus.REQUEST, out -> out.writeUTF(own.print()));
+    /**
+     * Reports groups that group 1 does not know: after a restore, it does not poll the groups that were added after its
+     * backup. Earlier versions ignore the request body.
+     */
+    private void reportLaterGroups(ShardLeaderClient firstGroupClient, ClusterTopology firstGroupTopology) throws IOException {
+        ClusterTopology ownTopology = clientFactory.topology();
+        if (!firstGroupTopology.withLaterGroupsOf(ownTopology).equals(firstGroupTopology)) {
+            var _ = firstGroupClient.call(ShardGroupStatus.REQUEST, out -> out.writeUTF(ownTopology.encode()));
         }
     }
 
-    /** This group can serve a shard that the other one has got since, if it was restored from a backup or was given up. */
-    private void dropIfStale(int shard, long moves) throws IOException, InterruptedException {
-        ShardPlacement own = node.engine().shard(shard).placement();
-        // Also a shard that is leaving: its target can be lost too, so the migration may never end.
-        if (own.isOwned() && MigrationTarget.isAfterTakeOver(moves, own)) {
-            writer.supersede(shard, own, group);
+    /**
+     * Removes or supersedes the local copy of a shard that the other group has acquired since. This group can have such
+     * a copy if it was restored from a backup or declared lost.
+     */
+    private void dropIfStale(int shard, long migrationCount) throws IOException, InterruptedException {
+        ShardPlacement placement = node.engine().shard(shard).placement();
+        // This includes a leaving shard: its target may be lost too, so the migration may never finish.
+        if (placement.isOwned() && MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
+            committer.supersede(shard, placement, group);
             return;
         }
-        // Without a take-over in between, the other group has a later state of this copy, even of a superseded one.
-        // A leaving copy counts its own move, so only a further move removes it here.
-        boolean hasCopy = own.state() == State.SERVED || own.state() == State.LEAVING;
-        if (!hasCopy || own.moves() >= moves || MigrationTarget.isAfterTakeOver(moves, own)) {
+        // Without a take-over in between, a higher migration count means that the other group has a later state of this
+        // copy, even of a superseded one. A leaving copy already counts its own migration, so only a further migration
+        // removes it here.
+        boolean hasCopy = placement.state() == State.SERVED || placement.state() == State.LEAVING;
+        if (!hasCopy || placement.moves() >= migrationCount || MigrationTarget.isAfterTakeOver(migrationCount, placement)) {
             return;
         }
-        writer.setPlacement(shard, own, new ShardPlacement(State.AWAY, group, moves));
+        committer.setPlacement(shard, placement, new ShardPlacement(State.AWAY, group, migrationCount));
         LOG.warn("shard {} has moved to group {}; the older copy in this group was removed", shard, group);
     }
 
     /**
-     * Deadlines move with their shards, so the groups need one time. A group without data takes over that of the first one with data. Otherwise the
-     * one that is behind catches up slowly, and returns false until it has.
+     * Synchronizes the clocks of the groups, because deadlines migrate with their shards. A group without shards adopts
+     * the time of the first group that has some. Otherwise the group that is behind slews its clock forward; this
+     * method returns false until it has caught up.
      */
-    private boolean syncTime(ClusterTime other, long agoMillisMax) {
-        NodeClock time = node.time();
-        boolean leads = node.role() == ReplicationRole.PRIMARY;
-        if (isEmpty()) {
-            if (groups.others().stream()
-                            .filter(each -> groups.shardsOf(each) != 0)
+    private boolean syncTime(ClusterTime peerTime, long ageMillisMax) {
+        NodeClock clock = node.time();
+        boolean isLeader = node.role() == ReplicationRole.PRIMARY;
+        if (hasNoShards()) {
+            if (groupTopology.others().stream()
+                            .filter(entry -> groupTopology.shardsOf(entry) != 0)
                             .findFirst()
                             .orElse(0)
                     == group) {
-                time.follow(other, agoMillisMax);
+                clock.follow(peerTime, ageMillisMax);
             }
-            if (leads) {
-                time.lead(0);
+            if (isLeader) {
+                clock.lead(0);
             }
-        } else if (leads && groups.shardsOf(group) != 0) {
-            time.lead(Math.min(other.stateMillis(), time.now() + SLEW_MILLIS));
-            return time.now() >= other.stateMillis();
+        } else if (isLeader && groupTopology.shardsOf(group) != 0) {
+            clock.lead(Math.min(peerTime.stateMillis(), clock.now() + SLEW_MILLIS));
+            return clock.now() >= peerTime.stateMillis();
         }
         return true;
     }
 
-    private boolean isEmpty() {
+    private boolean hasNoShards() {
         return IntStream.range(0, HashSlots.SHARDS)
                 .allMatch(shard -> node.engine().shard(shard).placement().state() == State.AWAY);
     }

@@ -41,20 +41,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends RPCs to the leaders of shard groups, the own one included, over pooled connections. Thread-safe. RPCs block, so
- * event loops only {@link #start} jobs. A handler's {@link SynapException} is rethrown to the caller.
+ * Sends RPCs to the leaders of shard groups, including this node's own group, over pooled connections. Thread-safe.
+ * RPCs block, so an event loop must submit a job with {@link #start} instead. A handler's {@link SynapException} is
+ * rethrown to the caller.
  */
 public final class ShardGroupRpcClient implements ScatterGather {
 
     /** Handles a request for some shards of this group. Requests are serialized. */
     @FunctionalInterface
     public interface ShardHandler {
-        /** @param shards not empty; bit i is shard i */
+        /**
+         * Reads the request and writes the response.
+         *
+         * @param shards a non-empty bit mask: bit i is shard i
+         */
         void handle(ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
                 throws IOException, InterruptedException;
     }
 
-    /** Runs until it is interrupted. */
+    /** A background task, which may run until it is interrupted. */
     @FunctionalInterface
     public interface Work {
         void run() throws InterruptedException;
@@ -63,17 +68,17 @@ public final class ShardGroupRpcClient implements ScatterGather {
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupRpcClient.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final long RETRY_MILLIS = 100;
-    private static final int IDLE_MAX = 4;
+    private static final int IDLE_CLIENTS_MAX = 4;
 
-    /** Each one holds the responses of all groups on the heap. */
+    /** The maximum number of concurrent jobs per pool. Each job holds the responses of all groups on the heap. */
     private static final int JOBS_MAX = 4;
 
     private static final int JOBS_WAITING_MAX = 256;
 
     private final DataNode node;
-    private final ShardGroupTopology groups;
-    private final ShardLeaderClientFactory clients;
-    private final ShardMigrationCommitter writer;
+    private final ShardGroupTopology topology;
+    private final ShardLeaderClientFactory clientFactory;
+    private final ShardMigrationCommitter committer;
     private final ExecutorService threads;
     private final BiConsumer<String, RpcHandler> handlers;
 
@@ -83,24 +88,24 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     private final ExecutorService jobs = newJobPool();
 
-    /** By the number of the group. */
+    /** A job pool for each group, by group number. */
     private final Map<Integer, ExecutorService> groupJobs = new ConcurrentHashMap<>();
 
     /** The groups whose last RPC has failed. */
     private final Set<Integer> unreachableGroups = ConcurrentHashMap.newKeySet();
 
-    /** By the number of the group. */
-    private final Map<Integer, LinkedBlockingDeque<ShardLeaderClient>> idle = new ConcurrentHashMap<>();
+    /** The pooled idle clients, by group number. */
+    private final Map<Integer, LinkedBlockingDeque<ShardLeaderClient>> idleClients = new ConcurrentHashMap<>();
 
     ShardGroupRpcClient(
-            ShardLeaderClientFactory clients,
-            ShardMigrationCommitter writer,
+            ShardLeaderClientFactory clientFactory,
+            ShardMigrationCommitter committer,
             ExecutorService threads,
             BiConsumer<String, RpcHandler> handlers) {
-        this.node = clients.node();
-        this.groups = node.groups();
-        this.clients = clients;
-        this.writer = writer;
+        this.node = clientFactory.node();
+        this.topology = node.groups();
+        this.clientFactory = clientFactory;
+        this.committer = committer;
         this.threads = threads;
         this.handlers = handlers;
     }
@@ -121,53 +126,56 @@ public final class ShardGroupRpcClient implements ScatterGather {
         return node;
     }
 
-    /** Tells periodic RPCs when they are due. */
+    /** Returns the hints that decide when periodic RPCs are due. */
     public ShardGroupHints hints() {
         return hints;
     }
 
-    /** Held while the name of a group is assigned, and during a removal, which unlists the group before it is final. */
+    /**
+     * Returns the lock that is held while a group name is assigned, and while a group is removed: a removal takes the
+     * group out of the topology before it is final.
+     */
     ReentrantLock nameLock() {
         return nameLock;
     }
 
-    /** The number of the own group. */
+    /** Returns the number of this node's group. */
     public int self() {
-        return clients.topology().self();
+        return clientFactory.topology().self();
     }
 
     /** Registers the handler for one kind of RPC. */
-    public void on(String kind, RpcHandler handler) {
-        handlers.accept(kind, request -> {
+    public void on(String rpcName, RpcHandler handler) {
+        handlers.accept(rpcName, request -> {
             try {
                 Body response = handler.handle(request);
                 return out -> {
                     out.writeUTF("");
                     response.writeTo(out);
                 };
-            } catch (SynapException refused) {
+            } catch (SynapException e) {
                 return out -> {
-                    out.writeUTF(refused.code().name());
-                    ShardGroupRpcCodec.write(out, String.valueOf(refused.getMessage()));
+                    out.writeUTF(e.code().name());
+                    ShardGroupRpcCodec.write(out, String.valueOf(e.getMessage()));
                 };
             }
         });
     }
 
     /** Registers the handler for one kind of RPC of a {@link ScatterGather.Job}. */
-    public void onShards(String kind, ShardHandler part) {
+    public void onShards(String rpcName, ShardHandler handler) {
         ReentrantLock lock = new ReentrantLock();
         ShardAccessor[] access = new ShardAccessor[1];
         ShardResponder serialized = (shards, request, out) -> {
             lock.lockInterruptibly();
             try {
                 access[0] = access[0] == null ? node.newAccess() : access[0];
-                respond(part, access[0], shards, request, out);
+                respond(handler, access[0], shards, request, out);
             } finally {
                 lock.unlock();
             }
         };
-        on(kind, request -> handleShards(serialized, request));
+        on(rpcName, request -> handleShards(serialized, request));
     }
 
     @FunctionalInterface
@@ -177,27 +185,30 @@ public final class ShardGroupRpcClient implements ScatterGather {
     }
 
     private static void respond(
-            ShardHandler part, ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
+            ShardHandler handler, ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
             throws IOException, InterruptedException {
         access.tick();
         try {
-            part.handle(access, shards, request, out);
+            handler.handle(access, shards, request, out);
         } finally {
             access.endBatch();
         }
     }
 
-    /** Concurrent requests wait for the same commit. */
+    /**
+     * Runs the handler for the requested shards that this group serves. It awaits the commit outside the handler's
+     * lock, so that concurrent requests share one commit.
+     */
     private Body handleShards(ShardResponder responder, DataInputStream request)
             throws IOException, InterruptedException {
-        long wanted = request.readLong();
-        Map<Integer, ShardPlacement> before = served(wanted);
-        long shards = before.keySet().stream().mapToLong(shard -> 1L << shard).sum();
+        long requestedShards = request.readLong();
+        Map<Integer, ShardPlacement> placementsBefore = servedPlacements(requestedShards);
+        long shards = placementsBefore.keySet().stream().mapToLong(shard -> 1L << shard).sum();
         ByteArrayOutputStream response = new ByteArrayOutputStream();
         if (shards != 0) {
             responder.respond(shards, request, new DataOutputStream(response));
             awaitCommitted();
-            if (!served(shards).equals(before)) {
+            if (!servedPlacements(shards).equals(placementsBefore)) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
             }
         }
@@ -207,10 +218,10 @@ public final class ShardGroupRpcClient implements ScatterGather {
         };
     }
 
-    private Map<Integer, ShardPlacement> served(long shards) {
+    private Map<Integer, ShardPlacement> servedPlacements(long shards) {
         Map<Integer, ShardPlacement> served = new HashMap<>();
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            int shard = Long.numberOfTrailingZeros(rest);
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            int shard = Long.numberOfTrailingZeros(remaining);
             ShardPlacement placement = node.engine().shard(shard).placement();
             if (placement.state() == ShardPlacement.State.SERVED
                     && !node.engine().isFenced(shard)) {
@@ -220,9 +231,9 @@ public final class ShardGroupRpcClient implements ScatterGather {
         return served;
     }
 
-    /** Returns when a majority has all that this leader has executed until now. */
+    /** Blocks until a quorum has committed everything that this leader has executed so far. */
     public void awaitCommitted() throws IOException, InterruptedException {
-        writer.awaitCommitted();
+        committer.awaitCommitted();
     }
 
     /**
@@ -230,23 +241,23 @@ public final class ShardGroupRpcClient implements ScatterGather {
      *
      * @throws IOException if the outcome is not known
      */
-    public DataInputStream call(int group, String kind, Body body) throws IOException {
-        LinkedBlockingDeque<ShardLeaderClient> open =
-                idle.computeIfAbsent(group, _ -> new LinkedBlockingDeque<>(IDLE_MAX));
-        ShardLeaderClient client = Objects.requireNonNullElseGet(open.pollFirst(), () -> clients.of(group, TIMEOUT));
+    public DataInputStream call(int group, String rpcName, Body body) throws IOException {
+        LinkedBlockingDeque<ShardLeaderClient> pool =
+                idleClients.computeIfAbsent(group, _ -> new LinkedBlockingDeque<>(IDLE_CLIENTS_MAX));
+        ShardLeaderClient client = Objects.requireNonNullElseGet(pool.pollFirst(), () -> clientFactory.leaderClient(group, TIMEOUT));
         DataInputStream response;
         try {
-            response = client.call(kind, body);
-        } catch (IOException failed) {
-            // They lead to the same server.
-            close(open);
+            response = client.call(rpcName, body);
+        } catch (IOException e) {
+            // Close the pooled clients too, because they are connected to the same server.
+            close(pool);
             client.close();
-            throw failed;
+            throw e;
         }
-        if (!open.offerFirst(client)) {
+        if (!pool.offerFirst(client)) {
             client.close();
         } else if (threads.isShutdown()) {
-            close(open);
+            close(pool);
         }
         return bodyOf(response);
     }
@@ -255,27 +266,27 @@ public final class ShardGroupRpcClient implements ScatterGather {
     public static DataInputStream bodyOf(DataInputStream response) throws IOException {
         String code = response.readUTF();
         if (!code.isEmpty()) {
-            throw new SynapException(ErrorCode.valueOf(code), ShardGroupRpcCodec.text(response));
+            throw new SynapException(ErrorCode.valueOf(code), ShardGroupRpcCodec.readString(response));
         }
         return response;
     }
 
     @Override
-    public DataInputStream call(int group, String kind, byte[] request) throws IOException {
-        return call(group, kind, out -> out.write(request));
+    public DataInputStream call(int group, String rpcName, byte[] request) throws IOException {
+        return call(group, rpcName, out -> out.write(request));
     }
 
     /**
-     * Retries until there is a response, so a request can arrive twice.
+     * Retries until there is a response, so a request may be delivered twice.
      *
-     * @param group tells which one it is by now; 0 while there is none
-     * @throws SynapException NO_LEADER if there is no response within the time
+     * @param group supplies the target group for each attempt; 0 while there is none
+     * @throws SynapException NO_LEADER if there is no response within the timeout
      */
-    public DataInputStream callWithRetry(IntSupplier group, long millis, String kind, Body body)
+    public DataInputStream callWithRetry(IntSupplier group, long timeoutMillis, String rpcName, Body body)
             throws InterruptedException {
-        Retries attempts = new Retries(millis);
+        Retries attempts = new Retries(timeoutMillis);
         while (true) {
-            DataInputStream response = attempts.call(group.getAsInt(), kind, body);
+            DataInputStream response = attempts.call(group.getAsInt(), rpcName, body);
             if (response != null) {
                 return response;
             }
@@ -283,29 +294,29 @@ public final class ShardGroupRpcClient implements ScatterGather {
         }
     }
 
-    /** As {@link #callWithRetry}, for the group that serves the shard of a name. */
-    public void callOwner(byte[] name, String kind, Body body) throws InterruptedException {
+    /** Like {@link #callWithRetry}, for the group that serves the shard to which the name hashes. */
+    public void callOwner(byte[] name, String rpcName, Body body) throws InterruptedException {
         int shard = HashSlots.shardOf(name);
-        int owner = groups.owner(shard);
-        // Others wait behind this, so a group that has not returned is not waited for again.
-        boolean isUnreachable = unreachableGroups.contains(owner) && groups.leader(owner) == null;
+        int owner = topology.owner(shard);
+        // Other calls queue behind this one, so fail fast if the group timed out before and still has no leader.
+        boolean isUnreachable = unreachableGroups.contains(owner) && topology.leader(owner) == null;
         if (isUnreachable) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
         try {
-            var _ = callWithRetry(() -> groups.server(shard), LeaderTracker.WAIT_MILLIS_MAX, kind, body);
+            var _ = callWithRetry(() -> topology.servingGroup(shard), LeaderTracker.LEADER_WAIT_MILLIS_MAX, rpcName, body);
             unreachableGroups.remove(owner);
-        } catch (SynapException failed) {
-            if (failed.code() == ErrorCode.NO_LEADER && owner != groups.self()) {
+        } catch (SynapException e) {
+            if (e.code() == ErrorCode.NO_LEADER && owner != topology.ownGroup()) {
                 unreachableGroups.add(owner);
             }
-            throw failed;
+            throw e;
         }
     }
 
     @Override
     public <T> CompletionStage<T> start(Job<T> job) {
-        return startWithin(LeaderTracker.WAIT_MILLIS_MAX, job);
+        return startWithin(LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
     }
 
     /** The wait for a thread and the retries of all steps share the timeout. After it, each step has one attempt. */
@@ -315,55 +326,55 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
     @Override
     public <T> CompletionStage<T> start(int group, Job<T> job) {
-        return submit(groupJobs.computeIfAbsent(group, _ -> newJobPool()), LeaderTracker.WAIT_MILLIS_MAX, job);
+        return submit(groupJobs.computeIfAbsent(group, _ -> newJobPool()), LeaderTracker.LEADER_WAIT_MILLIS_MAX, job);
     }
 
     private <T> CompletionStage<T> submit(ExecutorService pool, long millis, Job<T> job) {
         Retries attempts = new Retries(millis);
-        CompletableFuture<T> done = new CompletableFuture<>();
+        CompletableFuture<T> result = new CompletableFuture<>();
         try {
             pool.execute(() -> {
                 try {
                     if (attempts.isExpired()) {
                         throw new SynapException(ErrorCode.OVERLOADED);
                     }
-                    done.complete(job.run((kind, shards, request) -> gather(kind, shards, request, attempts)));
-                } catch (InterruptedException stopping) {
-                    done.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
-                } catch (IOException | RuntimeException failed) {
-                    done.completeExceptionally(failed);
+                    result.complete(job.run((kind, shards, request) -> gather(kind, shards, request, attempts)));
+                } catch (InterruptedException e) {
+                    result.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
+                } catch (IOException | RuntimeException e) {
+                    result.completeExceptionally(e);
                 }
             });
-        } catch (RejectedExecutionException full) {
+        } catch (RejectedExecutionException e) {
             throw new SynapException(pool.isShutdown() ? ErrorCode.SHUTTING_DOWN : ErrorCode.OVERLOADED);
         }
-        return done;
+        return result;
     }
 
     @Override
-    public List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request)
+    public List<DataInputStream> gather(String rpcName, long shards, Supplier<byte[]> request)
             throws IOException, InterruptedException {
-        return gather(kind, shards, request, new Retries(LeaderTracker.WAIT_MILLIS_MAX));
+        return gather(rpcName, shards, request, new Retries(LeaderTracker.LEADER_WAIT_MILLIS_MAX));
     }
 
     private List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request, Retries attempts)
             throws IOException, InterruptedException {
         List<DataInputStream> responses = new ArrayList<>();
-        long missing = shards;
+        long pendingShards = shards;
         while (true) {
-            for (int group : owners(missing)) {
-                long wanted = missing;
+            for (int group : owners(pendingShards)) {
+                long requestedShards = pendingShards;
                 DataInputStream response = attempts.call(group, kind, out -> {
-                    out.writeLong(wanted);
+                    out.writeLong(requestedShards);
                     out.write(request.get());
                 });
-                long answered = response == null ? 0 : response.readLong();
-                if (answered != 0) {
+                long coveredShards = response == null ? 0 : response.readLong();
+                if (coveredShards != 0) {
                     responses.add(response);
-                    missing &= ~answered;
+                    pendingShards &= ~coveredShards;
                 }
             }
-            if (missing == 0) {
+            if (pendingShards == 0) {
                 return responses;
             }
             attempts.pause();
@@ -373,39 +384,39 @@ public final class ShardGroupRpcClient implements ScatterGather {
     private int[] owners(long shards) {
         return IntStream.range(0, HashSlots.SHARDS)
                 .filter(shard -> (shards & 1L << shard) != 0)
-                .map(groups::owner)
+                .map(topology::owner)
                 .distinct()
                 .toArray();
     }
 
-    /** The attempts to get one response. */
+    /** The retry state of one request: its deadline and its last failure. */
     private final class Retries {
         private final long deadline;
-        private SynapException reason = new SynapException(ErrorCode.SHARD_MOVING);
+        private SynapException lastFailure = new SynapException(ErrorCode.SHARD_MOVING);
 
-        Retries(long millis) {
-            deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        Retries(long timeoutMillis) {
+            deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         }
 
-        /** Null if it should be asked again. */
+        /** Makes one attempt. Returns the response, or null if the caller should retry. */
         @Nullable
-        DataInputStream call(int group, String kind, Body body) {
+        DataInputStream call(int group, String rpcName, Body body) {
             if (threads.isShutdown()) {
                 throw new SynapException(ErrorCode.SHUTTING_DOWN);
             }
             try {
-                return group == 0 ? null : ShardGroupRpcClient.this.call(group, kind, body);
-            } catch (RpcRefusedException refused) {
-                throw new SynapException(ErrorCode.NOT_SUPPORTED, "group " + group + ": " + refused.getMessage());
-            } catch (IOException unreachable) {
-                reason = new SynapException(
+                return group == 0 ? null : ShardGroupRpcClient.this.call(group, rpcName, body);
+            } catch (RpcRefusedException e) {
+                throw new SynapException(ErrorCode.NOT_SUPPORTED, "group " + group + ": " + e.getMessage());
+            } catch (IOException e) {
+                lastFailure = new SynapException(
                         ErrorCode.NO_LEADER,
-                        "group " + group + " of the cluster does not answer: " + unreachable.getMessage());
-            } catch (SynapException refused) {
-                if (refused.code() != ErrorCode.MOVED
-                        && refused.code() != ErrorCode.SHARD_MOVING
-                        && refused.code() != ErrorCode.NO_LEADER) {
-                    throw refused;
+                        "group " + group + " of the cluster does not answer: " + e.getMessage());
+            } catch (SynapException e) {
+                if (e.code() != ErrorCode.MOVED
+                        && e.code() != ErrorCode.SHARD_MOVING
+                        && e.code() != ErrorCode.NO_LEADER) {
+                    throw e;
                 }
             }
             return null;
@@ -417,50 +428,50 @@ public final class ShardGroupRpcClient implements ScatterGather {
 
         void pause() throws InterruptedException {
             if (isExpired()) {
-                throw reason;
+                throw lastFailure;
             }
             Thread.sleep(RETRY_MILLIS);
         }
     }
 
     /**
-     * Runs something on a thread that is interrupted when the server stops.
+     * Runs a task on a thread that is interrupted when the server stops.
      *
-     * @return false if it stops already
+     * @return false if the server is already stopping
      */
     public boolean run(Work work) {
         try {
             threads.execute(() -> {
                 try {
                     work.run();
-                } catch (InterruptedException stopping) {
-                    LOG.debug("work for other groups ends, because the server stops", stopping);
+                } catch (InterruptedException e) {
+                    LOG.debug("work for other groups ends, because the server stops", e);
                 }
             });
             return true;
-        } catch (RejectedExecutionException stopping) {
+        } catch (RejectedExecutionException e) {
             return false;
         }
     }
 
-    /** Whether the server stops. */
+    /** Whether the server is stopping. */
     public boolean isClosed() {
         return threads.isShutdown();
     }
 
-    /** The threads were shut down before. */
+    /** Stops the job pools and closes the idle clients. The shared thread pool must already be shut down. */
     void close() {
         var _ = jobs.shutdownNow();
         groupJobs.values().forEach(ExecutorService::shutdownNow);
-        idle.values().forEach(ShardGroupRpcClient::close);
+        idleClients.values().forEach(ShardGroupRpcClient::close);
     }
 
-    private static void close(LinkedBlockingDeque<ShardLeaderClient> open) {
-        for (ShardLeaderClient client = open.poll(); client != null; client = open.poll()) {
+    private static void close(LinkedBlockingDeque<ShardLeaderClient> pool) {
+        for (ShardLeaderClient client = pool.poll(); client != null; client = pool.poll()) {
             try {
                 client.close();
-            } catch (IOException failed) {
-                LOG.debug("a connection to a group cannot be closed", failed);
+            } catch (IOException e) {
+                LOG.debug("a connection to a group cannot be closed", e);
             }
         }
     }

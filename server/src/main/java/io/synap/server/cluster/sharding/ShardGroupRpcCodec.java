@@ -1,7 +1,7 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.operation.Bytes;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -18,7 +18,7 @@ import java.util.Map;
 public final class ShardGroupRpcCodec {
     private ShardGroupRpcCodec() {}
 
-    public static byte[] bytes(Body body) throws IOException {
+    public static byte[] encode(Body body) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         body.writeTo(new DataOutputStream(bytes));
         return bytes.toByteArray();
@@ -29,69 +29,69 @@ public final class ShardGroupRpcCodec {
         out.write(bytes);
     }
 
-    /** Other than {@link DataOutputStream#writeUTF}, for a text of any length. */
+    /** Writes a string of any length, unlike {@link DataOutputStream#writeUTF}. */
     public static void write(DataOutputStream out, String text) throws IOException {
         write(out, text.getBytes(StandardCharsets.UTF_8));
     }
 
     public static void write(DataOutputStream out, Map<String, String> texts) throws IOException {
         out.writeInt(texts.size());
-        for (Map.Entry<String, String> each : texts.entrySet()) {
-            write(out, each.getKey());
-            write(out, each.getValue());
+        for (Map.Entry<String, String> entry : texts.entrySet()) {
+            write(out, entry.getKey());
+            write(out, entry.getValue());
         }
     }
 
     public static void writeNames(DataOutputStream out, Collection<Bytes> names) throws IOException {
         out.writeInt(names.size());
-        for (Bytes each : names) {
-            write(out, each.toArray());
+        for (Bytes name : names) {
+            write(out, name.toArray());
         }
     }
 
-    public static List<Bytes> names(DataInputStream in) throws IOException {
+    public static List<Bytes> readNames(DataInputStream in) throws IOException {
         List<Bytes> names = new ArrayList<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            names.add(Bytes.of(bytes(in)));
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
+            names.add(Bytes.of(readBytes(in)));
         }
         return names;
     }
 
-    public static byte[] bytes(DataInputStream in) throws IOException {
+    public static byte[] readBytes(DataInputStream in) throws IOException {
         return in.readNBytes(in.readInt());
     }
 
-    public static String text(DataInputStream in) throws IOException {
-        return new String(bytes(in), StandardCharsets.UTF_8);
+    public static String readString(DataInputStream in) throws IOException {
+        return new String(readBytes(in), StandardCharsets.UTF_8);
     }
 
-    /** In the order in which they were written. */
-    public static Map<String, String> texts(DataInputStream in) throws IOException {
+    /** Reads a string map, keeping the order in which it was written. */
+    public static Map<String, String> readStringMap(DataInputStream in) throws IOException {
         Map<String, String> texts = new LinkedHashMap<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            texts.put(text(in), text(in));
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
+            texts.put(readString(in), readString(in));
         }
         return texts;
     }
 
-    static void writeRuns(DataOutputStream out, List<RunId> runs) throws IOException {
-        out.writeInt(runs.size());
-        for (RunId run : runs) {
-            out.writeLong(run.high());
-            out.writeLong(run.low());
+    static void writeHistoryFileIds(DataOutputStream out, List<HistoryFileId> fileIds) throws IOException {
+        out.writeInt(fileIds.size());
+        for (HistoryFileId fileId : fileIds) {
+            out.writeLong(fileId.high());
+            out.writeLong(fileId.low());
         }
     }
 
-    static List<RunId> runs(DataInputStream in) throws IOException {
-        List<RunId> runs = new ArrayList<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            runs.add(new RunId(in.readLong(), in.readLong()));
+    static List<HistoryFileId> readHistoryFileIds(DataInputStream in) throws IOException {
+        List<HistoryFileId> fileIds = new ArrayList<>();
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
+            fileIds.add(new HistoryFileId(in.readLong(), in.readLong()));
         }
-        return runs;
+        return fileIds;
     }
 
-    /** Reads numbers of groups up to the end of a request. */
-    static List<Integer> groups(DataInputStream in) throws IOException {
+    /** Reads group numbers until the end of the request. */
+    static List<Integer> readGroupNumbers(DataInputStream in) throws IOException {
         List<Integer> groups = new ArrayList<>();
         while (in.available() > 0) {
             groups.add(in.readInt());

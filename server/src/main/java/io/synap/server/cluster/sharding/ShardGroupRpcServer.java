@@ -40,39 +40,61 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Handles the RPCs of other shard groups on the leader, and polls those groups on every member. Thread-safe. */
+/**
+ * This member's endpoint for RPCs between shard groups. It also owns the components for shard migration and topology
+ * changes. Thread-safe.
+ *
+ * <p>A request arrives on the Raft port, and runs on a pool thread, where its handler may block. At most 64 requests
+ * run at a time; further ones fail immediately. Before the handler runs, the server checks that:
+ *
+ * <ul>
+ *   <li>this member is the leader, except for history file transfers, which go to every voter;
+ *   <li>the cluster ID and the target group match, except for a request to join a cluster;
+ *   <li>the sender belongs to the cluster, except for join and status requests.
+ * </ul>
+ *
+ * <p>The response status is {@code OK}, {@code REFUSED} if a retry is useless, or {@code FAILED} if the sender may
+ * retry.
+ *
+ * <p>On every member, a maintenance thread keeps one {@link ShardGroupPoller} running for each other group. On the
+ * leader, it also resumes interrupted migrations and removes abandoned ones.
+ */
 public final class ShardGroupRpcServer implements AutoCloseable {
 
     /** Handles one kind of request on the leader, on a thread that can block. */
     @FunctionalInterface
     public interface RpcHandler {
-        /** @throws IOException a {@link RpcRefusedException} if there is no use in asking again */
+        /**
+         * Returns the response body.
+         *
+         * @throws IOException an {@link RpcRefusedException} if a retry is useless
+         */
         Body handle(DataInputStream request) throws IOException, InterruptedException;
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupRpcServer.class);
     private static final int REQUESTS_MAX = 64;
 
-    /** Those for requests, and a few for each other group. */
+    /** Enough threads for the concurrent requests, plus a few for each other group. */
     private static final int THREADS_MAX = 512;
 
-    private static final long CLOSE_SECONDS_MAX = 30;
+    private static final long CLOSE_TIMEOUT_SECONDS = 30;
 
     private final DataNode node;
-    private final ShardLeaderClientFactory clients;
-    private final ShardMigrationCommitter writer;
+    private final ShardLeaderClientFactory clientFactory;
+    private final ShardMigrationCommitter committer;
     private final RestoredGroupFence fence;
     private final MigrationTarget migrationTarget;
-    private final MigrationFileReceiver files;
+    private final MigrationFileReceiver fileReceiver;
     private final ShardMigrationScheduler migrations;
-    private final TopologyChangeExecutor changes;
+    private final TopologyChangeExecutor topologyChanges;
     private final ShardGroupRpcClient rpcClient;
     private final ShardGroupAnnouncer announcer;
     private final ShardGroupTrafficMetrics metrics;
     private final Map<String, RpcHandler> handlers = new ConcurrentHashMap<>();
-    private final Semaphore rpcs = new Semaphore(REQUESTS_MAX);
+    private final Semaphore rpcPermits = new Semaphore(REQUESTS_MAX);
 
-    /** Platform threads, because the copy of a shard keeps one busy. */
+    /** Platform threads, because copying a shard keeps a thread busy. */
     private final ExecutorService threads = new ThreadPoolExecutor(
             0,
             THREADS_MAX,
@@ -81,51 +103,55 @@ public final class ShardGroupRpcServer implements AutoCloseable {
             new SynchronousQueue<>(),
             Thread.ofPlatform().name("synap-groups-", 0).daemon().factory());
 
-    /** By the number of the group. Confined to the thread that runs. */
+    /** The running pollers, by group number. Confined to the maintenance thread. */
     private final Map<Integer, Future<?>> pollers = new HashMap<>();
 
-    /** Released when the list of groups has changed. */
-    private final Semaphore changed = new Semaphore(0);
+    /** Released when the topology changes. */
+    private final Semaphore topologyChanged = new Semaphore(0);
 
-    /** @param log this member's own log of what was committed */
-    public ShardGroupRpcServer(DataNode node, RaftGroupClient group, OperationLog log) {
-        this(new ShardLeaderClientFactory(node, group), log);
-        node.groups().scatterGather(rpcClient);
+    /**
+     * Creates the server of a voting member.
+     *
+     * @param log this member's local log of committed operations
+     */
+    public ShardGroupRpcServer(DataNode node, RaftGroupClient raftClient, OperationLog log) {
+        this(new ShardLeaderClientFactory(node, raftClient), log);
+        node.groups().setScatterGather(rpcClient);
     }
 
-    private ShardGroupRpcServer(ShardLeaderClientFactory clients, OperationLog log) {
-        this.node = clients.node();
-        this.clients = clients;
-        this.writer = new ShardMigrationCommitter(node);
+    private ShardGroupRpcServer(ShardLeaderClientFactory clientFactory, OperationLog log) {
+        this.node = clientFactory.node();
+        this.clientFactory = clientFactory;
+        this.committer = new ShardMigrationCommitter(node);
         this.fence = new RestoredGroupFence(
                 node,
-                clients.own(),
-                writer,
+                clientFactory.raftClient(),
+                committer,
                 () -> ClusterTopology.of(storedTopology(node)).others());
-        this.migrationTarget = new MigrationTarget(node, writer);
-        this.files = new MigrationFileReceiver(node, writer);
-        this.migrations = new ShardMigrationScheduler(log, writer, clients, threads);
-        this.rpcClient = new ShardGroupRpcClient(clients, writer, threads, handlers::put);
-        this.changes = new TopologyChangeExecutor(clients, writer, rpcClient.nameLock());
-        this.announcer = new ShardGroupAnnouncer(clients, rpcClient, migrations::moving);
+        this.migrationTarget = new MigrationTarget(node, committer);
+        this.fileReceiver = new MigrationFileReceiver(node, committer);
+        this.migrations = new ShardMigrationScheduler(log, committer, clientFactory, threads);
+        this.rpcClient = new ShardGroupRpcClient(clientFactory, committer, threads, handlers::put);
+        this.topologyChanges = new TopologyChangeExecutor(clientFactory, committer, rpcClient.nameLock());
+        this.announcer = new ShardGroupAnnouncer(clientFactory, rpcClient, migrations::migratingShards);
         this.metrics = new ShardGroupTrafficMetrics(announcer::hintsReceived);
-        handlers.put(ShardGroupStatus.REQUEST, this::status);
+        handlers.put(ShardGroupStatus.REQUEST, this::handleStatus);
         handlers.put(MigrationTarget.BEGIN, migrationTarget::begin);
         handlers.put(MigrationTarget.CHUNK, migrationTarget::receiveChunk);
         handlers.put(MigrationTarget.HOLD, migrationTarget::hold);
-        handlers.put(MigrationFileReceiver.MISSING, files::missing);
-        handlers.put(MigrationFileReceiver.CHUNK, files::receiveChunk);
+        handlers.put(MigrationFileReceiver.MISSING_FILES_RPC, fileReceiver::listMissingFiles);
+        handlers.put(MigrationFileReceiver.CHUNK_RPC, fileReceiver::receiveChunk);
         handlers.put(MigrationTarget.TAKE_OVER, request -> migrationTarget.takeOver(request, fence));
         handlers.put(MigrationTarget.DISCARD, migrationTarget::discard);
         handlers.put(ShardMigrationScheduler.MOVE, migrations::move);
         handlers.put(ShardMigrationScheduler.ABORT, migrations::abort);
-        handlers.put(TopologyChangeExecutor.ADD, changes::add);
-        handlers.put(TopologyChangeExecutor.JOIN, changes::join);
-        handlers.put(TopologyChangeExecutor.REMOVE, changes::remove);
-        rpcClient.on(ShardSizeReport.REQUEST, _ -> ShardSizeReport.measure(node, writer)::writeTo);
+        handlers.put(TopologyChangeExecutor.ADD, topologyChanges::add);
+        handlers.put(TopologyChangeExecutor.JOIN, topologyChanges::join);
+        handlers.put(TopologyChangeExecutor.REMOVE, topologyChanges::remove);
+        rpcClient.on(ShardSizeReport.REQUEST, _ -> ShardSizeReport.measure(node, committer)::writeTo);
     }
 
-    /** For the features of the server. */
+    /** Returns the client through which server features send RPCs and register their handlers. */
     public ShardGroupRpcClient rpcClient() {
         return rpcClient;
     }
@@ -139,17 +165,17 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         return metrics;
     }
 
-    /** For a spare. It only sends RPCs, so it is never started. */
-    public static ShardGroupRpcServer ofSpare(DataNode node, RaftGroupClient group, OperationLog log) {
+    /** Creates the instance for a spare, which only sends RPCs and therefore never starts it. */
+    public static ShardGroupRpcServer ofSpare(DataNode node, RaftGroupClient raftClient, OperationLog log) {
         ShardGroupRpcServer server =
-                new ShardGroupRpcServer(new ShardLeaderClientFactory(node, group, () -> storedTopology(node)), log);
+                new ShardGroupRpcServer(new ShardLeaderClientFactory(node, raftClient, () -> storedTopology(node)), log);
         server.watchTopology(server::readUnlistedGroup);
         return server;
     }
 
     /** Sets the requirements for a joining group. */
-    public void require(ShardGroupJoinCheck requirements) {
-        changes.require(requirements);
+    public void setJoinCheck(ShardGroupJoinCheck joinCheck) {
+        topologyChanges.setJoinCheck(joinCheck);
     }
 
     public void start() {
@@ -165,10 +191,13 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         reader.run();
     }
 
-    /** Called after the start of the Raft node, which fails the node if its data directory was copied from another member. */
+    /**
+     * Starts polling the other groups. Must be called after the Raft node has started, because that start fails the
+     * node if its data directory was copied from another member.
+     */
     public void startPolling() {
         if (node.failure() == null) {
-            threads.execute(this::run);
+            threads.execute(this::runMaintenance);
         }
     }
 
@@ -179,10 +208,10 @@ public final class ShardGroupRpcServer implements AutoCloseable {
 
     private synchronized void readTopology() {
         String text = storedTopology(node);
-        ClusterTopology list = ClusterTopology.of(text);
-        node.groups().setGroups(list.self(), list.others(), text);
+        ClusterTopology topology = ClusterTopology.of(text);
+        node.groups().setGroups(topology.self(), topology.others(), text);
         readUnlistedGroup();
-        changed.release();
+        topologyChanged.release();
     }
 
     private synchronized void readUnlistedGroup() {
@@ -199,7 +228,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         return record == null ? "" : new String(record.value().toArray(), StandardCharsets.UTF_8);
     }
 
-    private void run() {
+    private void runMaintenance() {
         try {
             while (true) {
                 List<Integer> others = node.groups().others();
@@ -208,27 +237,27 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                     pollers.computeIfAbsent(
                             group,
                             same -> threads.submit(new ShardGroupPoller(
-                                    clients, changes, writer, fence, rpcClient.hints(), group)::run));
+                                    clientFactory, topologyChanges, committer, fence, rpcClient.hints(), group)::run));
                 }
                 if (node.role() == ReplicationRole.PRIMARY) {
                     resumeMigrations();
                 }
                 updateRecords();
-                files.removeAbandoned();
-                long millis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL_MILLIS;
-                var _ = changed.tryAcquire(millis, TimeUnit.MILLISECONDS);
+                fileReceiver.removeAbandoned();
+                long waitMillis = others.isEmpty() ? Long.MAX_VALUE : ShardGroupPoller.INTERVAL_MILLIS;
+                var _ = topologyChanged.tryAcquire(waitMillis, TimeUnit.MILLISECONDS);
             }
-        } catch (InterruptedException | RejectedExecutionException stopping) {
-            LOG.debug("the other groups are not watched any more", stopping);
+        } catch (InterruptedException | RejectedExecutionException e) {
+            LOG.debug("stopped polling the other shard groups", e);
         }
     }
 
     private void updateRecords() throws InterruptedException {
         try {
             fence.update();
-            new GroupCopyGuard(clients).store(writer);
-        } catch (IOException notNow) {
-            LOG.debug("the next round tries again", notNow);
+            new GroupCopyGuard(clientFactory).store(committer);
+        } catch (IOException e) {
+            LOG.debug("cannot update the shard group records; will retry", e);
         }
     }
 
@@ -236,35 +265,35 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         try {
             migrations.resume();
             migrationTarget.removeAbandoned();
-        } catch (IOException notNow) {
-            LOG.warn("an incomplete copy of a shard cannot be removed now: {}", notNow.getMessage());
+        } catch (IOException e) {
+            LOG.warn("an incomplete copy of a shard cannot be removed now: {}", e.getMessage());
         }
     }
 
     /**
-     * The request can have the sender's list of groups. Once this group has acknowledged writes, an unknown group must not make it drop
-     * shards.
+     * Handles a status request, which may carry the sender's topology. Unknown groups are adopted from it only while
+     * this group is fenced: once it has acknowledged writes, such a group must not make it drop shards.
      */
-    private Body status(DataInputStream in) throws IOException, InterruptedException {
+    private Body handleStatus(DataInputStream in) throws IOException, InterruptedException {
         if (in.available() > 0) {
             ClusterTopology reported = ClusterTopology.parse(in.readUTF());
-            fence.ifFenced(() -> changes.change(current -> current.withLaterGroupsOf(reported)));
+            fence.ifFenced(() -> topologyChanges.change(current -> current.withLaterGroupsOf(reported)));
         }
-        return this::describe;
+        return this::writeStatus;
     }
 
-    private void describe(DataOutputStream out) throws IOException {
+    private void writeStatus(DataOutputStream out) throws IOException {
         long revision = announcer.revision();
         NavigableMap<Integer, Long> moves = new TreeMap<>();
-        long leaving = migrations.moving();
+        long leaving = migrations.migratingShards();
         long keys = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.engine().shard(index);
             ShardPlacement placement = shard.placement();
-            boolean leaves = placement.state() == State.LEAVING;
+            boolean isLeaving = placement.state() == State.LEAVING;
             if (placement.isOwned()) {
-                moves.put(index, placement.moves() - (leaves ? 1 : 0));
-                leaving |= leaves ? 1L << index : 0;
+                moves.put(index, placement.moves() - (isLeaving ? 1 : 0));
+                leaving |= isLeaving ? 1L << index : 0;
                 keys += shard.keyCount();
             }
         }
@@ -272,8 +301,8 @@ public final class ShardGroupRpcServer implements AutoCloseable {
         if (leader == null) {
             throw new IOException("the group has no leader");
         }
-        ClusterTopology list = clients.topology();
-        List<ClusterMember> members = clients.members(list.self());
+        ClusterTopology topology = clientFactory.topology();
+        List<ClusterMember> members = clientFactory.members(topology.self());
         new ShardGroupStatus(
                         leader,
                         members,
@@ -282,7 +311,7 @@ public final class ShardGroupRpcServer implements AutoCloseable {
                         leaving,
                         keys,
                         node.engine().usedBytes(),
-                        list,
+                        topology,
                         node.featureLevel().get(),
                         revision)
                 .writeTo(out);
@@ -290,96 +319,96 @@ public final class ShardGroupRpcServer implements AutoCloseable {
 
     /** Handles a request of a {@link ShardLeaderClient}. It does not block. */
     public CompletableFuture<byte[]> handle(ByteBuffer request) {
-        if (!rpcs.tryAcquire()) {
-            return CompletableFuture.failedFuture(new IOException("other groups have too many open questions"));
+        if (!rpcPermits.tryAcquire()) {
+            return CompletableFuture.failedFuture(new IOException("too many concurrent shard group RPCs (limit " + REQUESTS_MAX + ")"));
         }
         DataInputStream in = ShardLeaderClient.input(request);
         try {
             return CompletableFuture.supplyAsync(() -> handle(in), threads)
-                    .whenComplete((response, failed) -> rpcs.release());
-        } catch (RejectedExecutionException noThread) {
-            rpcs.release();
-            return CompletableFuture.failedFuture(noThread);
+                    .whenComplete((response, failed) -> rpcPermits.release());
+        } catch (RejectedExecutionException e) {
+            rpcPermits.release();
+            return CompletableFuture.failedFuture(e);
         }
     }
 
     private byte[] handle(DataInputStream in) {
         try {
             long requestBytes = in.available();
-            String cluster = in.readUTF();
+            String clusterId = in.readUTF();
             int sender = in.readInt();
             int group = in.readInt();
-            String kind = in.readUTF();
-            Body body = handler(cluster, sender, group, kind).handle(in);
-            byte[] response = ShardGroupRpcCodec.bytes(out -> {
+            String rpcName = in.readUTF();
+            Body body = resolveHandler(clusterId, sender, group, rpcName).handle(in);
+            byte[] response = ShardGroupRpcCodec.encode(out -> {
                 out.writeByte(ShardLeaderClient.OK);
                 body.writeTo(out);
             });
-            if (sender != node.groups().self()) {
-                metrics.answered(kind, requestBytes + response.length);
+            if (sender != node.groups().ownGroup()) {
+                metrics.recordRpc(rpcName, requestBytes + response.length);
             }
             return response;
-        } catch (IOException | SynapException failed) {
-            return failure(
-                    failed instanceof RpcRefusedException ? ShardLeaderClient.REFUSED : ShardLeaderClient.FAILED,
-                    failed);
-        } catch (InterruptedException stopping) {
-            return failure(ShardLeaderClient.FAILED, new IOException("the server is stopping"));
-        } catch (RuntimeException failed) {
-            LOG.error("an RPC of another shard group has failed", failed);
-            return failure(ShardLeaderClient.FAILED, failed);
+        } catch (IOException | SynapException e) {
+            return errorResponse(
+                    e instanceof RpcRefusedException ? ShardLeaderClient.REFUSED : ShardLeaderClient.FAILED,
+                    e);
+        } catch (InterruptedException e) {
+            return errorResponse(ShardLeaderClient.FAILED, new IOException("the server is stopping"));
+        } catch (RuntimeException e) {
+            LOG.error("an RPC of another shard group has failed", e);
+            return errorResponse(ShardLeaderClient.FAILED, e);
         }
     }
 
-    private RpcHandler handler(String cluster, int sender, int group, String kind) throws IOException {
-        RpcHandler handler = handlers.get(kind);
+    private RpcHandler resolveHandler(String clusterId, int sender, int group, String rpcName) throws IOException {
+        RpcHandler handler = handlers.get(rpcName);
         if (handler == null) {
-            throw new RpcRefusedException("the version of this group does not know the question '" + kind + "'");
+            throw new RpcRefusedException("the version of this group does not support the RPC '" + rpcName + "'");
         }
-        if (node.role() != ReplicationRole.PRIMARY && !MigrationFileReceiver.REQUESTS.contains(kind)) {
+        if (node.role() != ReplicationRole.PRIMARY && !MigrationFileReceiver.FOLLOWER_RPCS.contains(rpcName)) {
             throw new IOException("this server does not lead its group");
         }
-        if (kind.equals(TopologyChangeExecutor.JOIN)) {
+        if (rpcName.equals(TopologyChangeExecutor.JOIN)) {
             return handler;
         }
-        ClusterTopology list = clients.topology();
-        // A member of the first group can ask before it knows that the cluster has got an id.
-        if (!cluster.equals(list.clusterId()) && !(cluster.isEmpty() && list.self() == ShardGroupTopology.FIRST)) {
+        ClusterTopology topology = clientFactory.topology();
+        // A member of group 1 may send a request before it has learned the cluster ID.
+        if (!clusterId.equals(topology.clusterId()) && !(clusterId.isEmpty() && topology.self() == ShardGroupTopology.FIRST)) {
             throw new RpcRefusedException("the servers of group " + group + " belong to another cluster");
         }
-        if (group != list.self()) {
-            throw new RpcRefusedException("group " + list.self() + " runs at the addresses of group " + group);
+        if (group != topology.self()) {
+            throw new RpcRefusedException("group " + topology.self() + " runs at the addresses of group " + group);
         }
-        // A group that was removed can still run.
-        if (sender != list.self() && !list.others().contains(sender) && !kind.equals(ShardGroupStatus.REQUEST)) {
+        // A removed group may still be running.
+        if (sender != topology.self() && !topology.others().contains(sender) && !rpcName.equals(ShardGroupStatus.REQUEST)) {
             throw new IOException("group " + sender + " does not belong to the cluster");
         }
         return handler;
     }
 
-    private static byte[] failure(int status, Exception reason) {
+    private static byte[] errorResponse(int status, Exception reason) {
         try {
-            return ShardGroupRpcCodec.bytes(out -> {
+            return ShardGroupRpcCodec.encode(out -> {
                 out.writeByte(status);
                 out.writeUTF(String.valueOf(reason.getMessage()));
             });
-        } catch (IOException tooLong) {
-            throw new UncheckedIOException(tooLong);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    /** Returns when no thread uses the node any more. */
+    /** Stops all threads, and waits until none of them uses the node. */
     @Override
     public void close() {
         threads.shutdownNow();
         rpcClient.close();
         try {
-            if (!threads.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS)) {
-                LOG.error("the work for other groups has not ended after {} s", CLOSE_SECONDS_MAX);
+            if (!threads.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                LOG.error("the work for other groups has not ended after {} s", CLOSE_TIMEOUT_SECONDS);
             }
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        files.close();
+        fileReceiver.close();
     }
 }

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says which part of a sharded cluster some data is. No state; its methods block. */
+/** Describes which shard group of a cluster a backup or data directory belongs to. Stateless; its methods block. */
 public final class ShardGroupScope {
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupScope.class);
 
@@ -25,7 +25,7 @@ public final class ShardGroupScope {
                 : "only shard group " + topology.self() + ", without " + topology.describeOthers();
     }
 
-    /** The report with the group of its backup or its restored directory. */
+    /** Returns the report, annotated with the shard group of its backup or restored directory. */
     public static BackupReport addTo(BackupReport report) throws IOException {
         return report.withScope(of(report.target(), report.content()));
     }
@@ -35,10 +35,10 @@ public final class ShardGroupScope {
         if (node.groups().servesAll()) {
             return;
         }
-        ClusterTopology topology = ClusterTopology.of(ShardGroupNameRegistry.read(node, ClusterTopology.RECORD));
+        ClusterTopology topology = ClusterTopology.of(ShardGroupNameRegistry.readRecord(node, ClusterTopology.RECORD));
         String notice = topology.describeCopy("it runs without cluster.enabled");
         for (int group : topology.others()) {
-            if (node.groups().recognition().rejectedBy(group, notice)) {
+            if (node.groups().recognition().markRejectedBy(group, notice)) {
                 LOG.warn("{}", notice);
             }
         }

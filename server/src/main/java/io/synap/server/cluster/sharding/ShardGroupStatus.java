@@ -14,13 +14,14 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The status of a shard group, from its leader. Immutable.
+ * The status of a shard group, as reported by its leader. Immutable.
  *
- * @param moves its shards, with how often each one has migrated
- * @param leaving those that are migrating to another group; bit i is shard i
- * @param usedBytes the size of its data
- * @param featureLevel what all its members understand. Earlier versions neither send nor read it, so it is optional
- * @param revision see {@link ShardGroupAnnouncer}; optional too
+ * @param moves the migration count of each shard that the group owns, by shard index
+ * @param leaving the shards that are migrating to another group; bit i is shard i
+ * @param usedBytes the size of the group's data
+ * @param featureLevel the level that all members support; optional on the wire, because earlier versions neither send
+ *     nor read it
+ * @param revision see {@link ShardGroupAnnouncer}; also optional on the wire
  */
 public record ShardGroupStatus(
         Server leader,
@@ -42,7 +43,7 @@ public record ShardGroupStatus(
         out.writeInt(leader.ports().http());
         out.writeInt(leader.ports().resp());
         out.writeUTF(leader.token());
-        out.writeUTF(ClusterTopology.print(members));
+        out.writeUTF(ClusterTopology.encode(members));
         out.writeLong(time.stateMillis());
         out.writeLong(time.wallAheadMillis());
         out.writeLong(time.shownAheadMillis());
@@ -52,7 +53,7 @@ public record ShardGroupStatus(
         out.writeLong(leaving);
         out.writeLong(keys);
         out.writeLong(usedBytes);
-        out.writeUTF(topology.print());
+        out.writeUTF(topology.encode());
         out.writeInt(featureLevel);
         out.writeLong(revision);
     }
@@ -64,7 +65,7 @@ public record ShardGroupStatus(
     static ShardGroupStatus read(DataInputStream in) throws IOException {
         Server leader =
                 new Server(in.readUTF(), in.readUTF(), new ClientPorts(in.readInt(), in.readInt()), in.readUTF());
-        List<ClusterMember> members = ClusterTopology.members(in.readUTF());
+        List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
         ClusterTime time = new ClusterTime(in.readLong(), in.readLong(), in.readLong());
         NavigableMap<Integer, Long> moves = new TreeMap<>();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {

@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** Counts what this member receives from other shard groups. Thread-safe. */
+/** Counts the RPCs and hints that this member receives from other shard groups. Thread-safe. */
 final class ShardGroupTrafficMetrics implements MetricSource {
     private record Counters(LongAdder rpcs, LongAdder bytes) {}
 
@@ -18,8 +18,12 @@ final class ShardGroupTrafficMetrics implements MetricSource {
         this.hints = hints;
     }
 
-    /** @param kind one that has a handler */
-    void answered(String kind, long bytes) {
+    /**
+     * Counts a served RPC.
+     *
+     * @param kind the name of an RPC that has a handler, which bounds the number of labels
+     */
+    void recordRpc(String kind, long bytes) {
         Counters counters = byKind.computeIfAbsent(kind, _ -> new Counters(new LongAdder(), new LongAdder()));
         counters.rpcs().increment();
         counters.bytes().add(bytes);
@@ -30,11 +34,11 @@ final class ShardGroupTrafficMetrics implements MetricSource {
         families.counter(
                 "cluster_group_rpcs_total",
                 "RPCs of other shard groups that this member has answered.",
-                points -> byKind.forEach((kind, each) -> points.add(each.rpcs().sum(), "kind", kind)));
+                points -> byKind.forEach((kind, counters) -> points.add(counters.rpcs().sum(), "kind", kind)));
         families.counter(
                 "cluster_group_rpc_bytes_total",
                 "Size of the requests and responses of these RPCs, without the transport's framing.",
-                points -> byKind.forEach((kind, each) -> points.add(each.bytes().sum(), "kind", kind)));
+                points -> byKind.forEach((kind, counters) -> points.add(counters.bytes().sum(), "kind", kind)));
         families.counter(
                 "cluster_hints_total",
                 "Hints of shard groups that this member has received over the grid.",

@@ -17,11 +17,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends RPCs to the leader of one shard group, and rediscovers it after a failure. Confined to one thread, which
- * blocks.
+ * Sends RPCs to the leader of one shard group, and rediscovers the leader after a failure. Confined to one thread; its
+ * methods block.
  *
- * <p>A request has the cluster id, the numbers of the sending and the target group, its kind, and a body. A response
- * has a status, and a body or a reason.
+ * <p>A request consists of the cluster ID, the numbers of the sending and the target group, the RPC name and a body. A
+ * response consists of a status, and a body or an error message.
  */
 public final class ShardLeaderClient implements Closeable {
 
@@ -37,10 +37,10 @@ public final class ShardLeaderClient implements Closeable {
     static final int FAILED = 1;
     static final int REFUSED = 2;
 
-    private final RaftGroupClient own;
-    private final int number;
+    private final RaftGroupClient raftClient;
+    private final int targetGroup;
     private final Supplier<List<ClusterMember>> members;
-    private final Supplier<ClusterTopology> list;
+    private final Supplier<ClusterTopology> topology;
     private final Duration timeout;
     private @Nullable ShardGroupRpcConnection connection;
 
@@ -48,64 +48,67 @@ public final class ShardLeaderClient implements Closeable {
     private @Nullable GroupCopyGuard guard;
 
     /** The member that is called instead of the leader. */
-    private @Nullable ClusterMember only;
+    private @Nullable ClusterMember fixedMember;
 
     /**
-     * @param own the group of this node, whose certificates are used
-     * @param number of the group that is meant; other groups refuse the requests
-     * @param members those that are asked for their leader
+     * Creates a client that connects on its first request.
+     *
+     * @param raftClient the client of this node's group, whose certificates are used
+     * @param targetGroup the intended group; any other group refuses the requests
+     * @param members supplies the members through which the leader is discovered
      */
     ShardLeaderClient(
-            RaftGroupClient own,
-            int number,
+            RaftGroupClient raftClient,
+            int targetGroup,
             Supplier<List<ClusterMember>> members,
-            Supplier<ClusterTopology> list,
+            Supplier<ClusterTopology> topology,
             Duration timeout) {
-        this.own = own;
-        this.number = number;
+        this.raftClient = raftClient;
+        this.targetGroup = targetGroup;
         this.members = members;
-        this.list = list;
+        this.topology = topology;
         this.timeout = timeout;
     }
 
-    /** Another client, for one member of the same group. The caller closes it. From any thread. */
+    /** Returns a separate client for one member of the same group. The caller must close it. Thread-safe. */
     ShardLeaderClient toMember(ClusterMember member) {
-        ShardLeaderClient client = new ShardLeaderClient(own, number, members, list, timeout);
-        client.only = member;
+        ShardLeaderClient client = new ShardLeaderClient(raftClient, targetGroup, members, topology, timeout);
+        client.fixedMember = member;
         client.guard = guard;
         return client;
     }
 
-    /** Lets a guard admit each request of this client. */
-    ShardLeaderClient guardedBy(GroupCopyGuard admitting) {
-        guard = admitting;
+    /** Makes the guard check each request of this client. */
+    ShardLeaderClient guardedBy(GroupCopyGuard copyGuard) {
+        guard = copyGuard;
         return this;
     }
 
     /**
-     * Returns the body of the response.
+     * Sends an RPC and returns the response body.
      *
-     * @throws IOException a {@link RpcRefusedException}, or another one if the outcome is not known
+     * @throws IOException an {@link RpcRefusedException} if the RPC was refused; any other type means that the outcome
+     *     is unknown
      */
-    public DataInputStream call(String kind, Body body) throws IOException {
+    public DataInputStream call(String rpcName, Body body) throws IOException {
         if (guard != null) {
-            guard.admit(number, kind, this);
+            guard.admit(targetGroup, rpcName, this);
         }
-        return send(kind, body);
+        return send(rpcName, body);
     }
 
-    /** For the guard. This request changes nothing in the other group. */
+    /** Fetches the status on behalf of the guard, without its check. This is safe, because the request is read-only. */
     ShardGroupStatus fetchStatusUnguarded() throws IOException {
         return ShardGroupStatus.read(send(ShardGroupStatus.REQUEST, Body.NONE));
     }
 
-    private DataInputStream send(String kind, Body body) throws IOException {
-        byte[] request = ShardGroupRpcCodec.bytes(out -> {
-            ClusterTopology known = list.get();
-            out.writeUTF(known.clusterId());
-            out.writeInt(known.self());
-            out.writeInt(number);
-            out.writeUTF(kind);
+    private DataInputStream send(String rpcName, Body body) throws IOException {
+        byte[] request = ShardGroupRpcCodec.encode(out -> {
+            ClusterTopology currentTopology = topology.get();
+            out.writeUTF(currentTopology.clusterId());
+            out.writeInt(currentTopology.self());
+            out.writeInt(targetGroup);
+            out.writeUTF(rpcName);
             body.writeTo(out);
         });
         try {
@@ -115,9 +118,9 @@ public final class ShardLeaderClient implements Closeable {
                 case REFUSED -> throw new RpcRefusedException(response.readUTF());
                 default -> throw new IOException(response.readUTF());
             };
-        } catch (IOException failed) {
+        } catch (IOException e) {
             close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -128,59 +131,59 @@ public final class ShardLeaderClient implements Closeable {
     }
 
     private ShardGroupRpcConnection connection() throws IOException {
-        ShardGroupRpcConnection open = connection;
-        if (open == null) {
-            open = only == null ? connect(members.get()) : connect(only);
-            connection = open;
+        ShardGroupRpcConnection current = connection;
+        if (current == null) {
+            current = fixedMember == null ? connect(members.get()) : connect(fixedMember);
+            connection = current;
         }
-        return open;
+        return current;
     }
 
     private ShardGroupRpcConnection connect(ClusterMember member) throws IOException {
-        RaftGroupClient group = own.other(List.of(member));
+        RaftGroupClient groupClient = raftClient.newClientFor(List.of(member));
         try {
-            if (group.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
-                return group.connect(member.name(), timeout);
+            if (groupClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
+                return groupClient.connect(member.name(), timeout);
             }
-        } catch (IOException | IllegalArgumentException unreachable) { // the latter if it is no member any more
-            throw new IOException("it does not answer; start or remove it", unreachable);
+        } catch (IOException | IllegalArgumentException e) { // the latter if it is no member any more
+            throw new IOException("it does not answer; start or remove it", e);
         }
         throw new IOException("it has not joined its group");
     }
 
-    private ShardGroupRpcConnection connect(List<ClusterMember> known) throws IOException {
-        RaftGroupClient group = own.other(known);
-        IOException missing = new IOException("the group of " + ClusterTopology.print(known)
+    private ShardGroupRpcConnection connect(List<ClusterMember> candidates) throws IOException {
+        RaftGroupClient groupClient = raftClient.newClientFor(candidates);
+        IOException failure = new IOException("the group of " + ClusterTopology.encode(candidates)
                 + " has no leader, or does not answer; names and addresses are those of its cluster.nodes");
-        for (ClusterMember each : known) {
+        for (ClusterMember candidate : candidates) {
             try {
-                String leader = group.discover(each) == RaftGroupClient.BootstrapStage.EXISTS
-                        ? group.status().leader()
+                String leader = groupClient.discover(candidate) == RaftGroupClient.BootstrapStage.EXISTS
+                        ? groupClient.status().leader()
                         : "";
                 if (!leader.isEmpty()) {
-                    return group.connect(leader, timeout);
+                    return groupClient.connect(leader, timeout);
                 }
-            } catch (IOException | IllegalArgumentException unreachable) { // the latter if it is no member any more
-                missing.addSuppressed(unreachable);
+            } catch (IOException | IllegalArgumentException e) { // the latter if it is no member any more
+                failure.addSuppressed(e);
             }
         }
-        throw Stream.of(missing.getSuppressed())
-                .flatMap(each -> TlsFailureLogger.tlsCause(each).stream())
+        throw Stream.of(failure.getSuppressed())
+                .flatMap(suppressed -> TlsFailureLogger.tlsCause(suppressed).stream())
                 .findFirst()
                 .map(reason -> new IOException(
-                        "TLS with the group of " + ClusterTopology.print(known) + " fails: " + reason.getMessage()
+                        "TLS with the group of " + ClusterTopology.encode(candidates) + " fails: " + reason.getMessage()
                                 + "; all groups need tls.replication, and certificates of a CA in tls.primary_ca",
-                        missing))
-                .orElse(missing);
+                        failure))
+                .orElse(failure);
     }
 
-    /** Ends the connection; the next request opens another one. */
+    /** Closes the connection; the next request reconnects. */
     @Override
     public void close() throws IOException {
-        ShardGroupRpcConnection open = connection;
+        ShardGroupRpcConnection current = connection;
         connection = null;
-        if (open != null) {
-            open.close();
+        if (current != null) {
+            current.close();
         }
     }
 }

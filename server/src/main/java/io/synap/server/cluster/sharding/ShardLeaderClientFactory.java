@@ -11,58 +11,60 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Opens clients for the groups of the cluster, the own one included. Thread-safe.
+ * Creates clients for the shard groups of the cluster, including this node's own group. Thread-safe.
  *
- * @param topologyText the text of the current {@link ClusterTopology}
+ * @param raftClient the client for this node's own Raft group
+ * @param topologyText supplies the encoded current {@link ClusterTopology}
  */
-public record ShardLeaderClientFactory(DataNode node, RaftGroupClient own, Supplier<String> topologyText) {
+public record ShardLeaderClientFactory(DataNode node, RaftGroupClient raftClient, Supplier<String> topologyText) {
 
-    /** For most requests. Some wait for a commit, or until a shard is loaded. */
+    /** The default timeout. Some requests wait for a commit, or until a shard is loaded. */
     static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-    public ShardLeaderClientFactory(DataNode node, RaftGroupClient own) {
-        this(node, own, () -> node.groups().list());
+    public ShardLeaderClientFactory(DataNode node, RaftGroupClient raftClient) {
+        this(node, raftClient, () -> node.groups().topologyRecord());
     }
 
     /** A client for the leader of a group. The caller closes it. */
-    public ShardLeaderClient of(int group, Duration timeout) {
-        return new ShardLeaderClient(own, group, () -> members(group), this::topology, timeout)
+    public ShardLeaderClient leaderClient(int group, Duration timeout) {
+        return new ShardLeaderClient(raftClient, group, () -> members(group), this::topology, timeout)
                 .guardedBy(new GroupCopyGuard(this));
     }
 
-    ShardLeaderClient of(int group) {
-        return of(group, TIMEOUT);
+    ShardLeaderClient leaderClient(int group) {
+        return leaderClient(group, TIMEOUT);
     }
 
     /**
-     * A client for the members of a group. It blocks for another group, and works while that has no leader.
+     * Returns a client for the members of a group, even if it has no leader. It blocks unless the group is this node's
+     * own.
      *
      * @throws SynapException INVALID_ARGUMENT if there is no such group
-     * @throws IOException if none of its members answers, or this node is a copy
+     * @throws IOException if none of the group's members responds, or this node belongs to a copy of a group
      */
     public RaftGroupClient discover(int group) throws IOException {
-        if (group == node.groups().self()) {
-            return own;
+        if (group == node.groups().ownGroup()) {
+            return raftClient;
         }
-        List<ClusterMember> known = members(group);
-        if (known.isEmpty()) {
+        List<ClusterMember> knownMembers = members(group);
+        if (knownMembers.isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the cluster has no group " + group);
         }
         if (node.groups().recognition().isCopyFor(group)) {
             throw new RpcRefusedException(node.groups().recognition().notice());
         }
-        RaftGroupClient other = own.other(known);
-        IOException silent = new IOException("no member of group " + group + " answers");
-        for (ClusterMember each : known) {
+        RaftGroupClient groupClient = raftClient.newClientFor(knownMembers);
+        IOException failure = new IOException("no member of group " + group + " answers");
+        for (ClusterMember member : knownMembers) {
             try {
-                if (other.discover(each) == RaftGroupClient.BootstrapStage.EXISTS) {
-                    return other;
+                if (groupClient.discover(member) == RaftGroupClient.BootstrapStage.EXISTS) {
+                    return groupClient;
                 }
-            } catch (IOException | IllegalArgumentException unreachable) { // the latter if it is no member any more
-                silent.addSuppressed(unreachable);
+            } catch (IOException | IllegalArgumentException e) { // the latter if it is no member any more
+                failure.addSuppressed(e);
             }
         }
-        throw silent;
+        throw failure;
     }
 
     ClusterTopology topology() {
@@ -71,7 +73,7 @@ public record ShardLeaderClientFactory(DataNode node, RaftGroupClient own, Suppl
 
     /** The members of a group; none if there is no such group. */
     List<ClusterMember> members(int group) {
-        ClusterTopology list = topology();
-        return group == list.self() ? own.others("") : list.members().getOrDefault(group, List.of());
+        ClusterTopology topology = topology();
+        return group == topology.self() ? raftClient.otherMembers("") : topology.members().getOrDefault(group, List.of());
     }
 }

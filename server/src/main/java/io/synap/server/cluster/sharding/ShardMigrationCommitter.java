@@ -20,11 +20,15 @@ import org.slf4j.LoggerFactory;
 /** Executes migration operations on the leader, and waits for their commit. Thread-safe; not for event loops. */
 final class ShardMigrationCommitter {
 
-    /** Decides under the locks what is executed. */
+    /** Decides, while the shards are locked, which operations to execute. */
     @FunctionalInterface
     interface Change {
-        /** @throws IOException if the state does not allow it */
-        void make(Operations operations) throws IOException;
+        /**
+         * Checks the state and executes the operations.
+         *
+         * @throws IOException if the state does not allow the change
+         */
+        void apply(Operations operations) throws IOException;
     }
 
     /** Executes an operation on a shard that is locked. */
@@ -33,140 +37,144 @@ final class ShardMigrationCommitter {
         void execute(int shard, ShardControlOperation operation);
     }
 
-    /** The most that one change logs. */
+    /** The maximum payload that one change may log. */
     static final int CHUNK_BYTES_MAX = 512 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardMigrationCommitter.class);
     private static final int OVERHEAD_BYTES = 8 << 10;
-    private static final long COMMIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long COMMIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long CHECK_MILLIS = 100;
 
     private final DataNode node;
-    private final Object committed = new Object();
+    private final Object commitSignal = new Object();
 
     /** Guarded by this. */
-    private final ShardAccessor access;
+    private final ShardAccessor shardAccessor;
 
     ShardMigrationCommitter(DataNode node) {
         this.node = node;
-        this.access = node.newAccess();
+        this.shardAccessor = node.newAccess();
         node.onSynced(position -> {
-            synchronized (committed) {
-                committed.notifyAll();
+            synchronized (commitSignal) {
+                commitSignal.notifyAll();
             }
         });
     }
 
     /**
-     * Returns when a majority has what the change has executed, and what it has read.
+     * Applies a change, and blocks until everything that it executed or read is committed.
      *
-     * @param shards those that are locked meanwhile; bit i is shard i
-     * @throws IOException also if this node does not lead, or not any more
+     * @param shards the shards to lock during the change; bit i is shard i
+     * @throws IOException if the change fails, or this node is not the leader or steps down
      */
     void commit(long shards, Change change) throws IOException, InterruptedException {
         try {
-            await(execute(shards, change));
-        } catch (SynapException refused) {
-            throw new IOException(refused.getMessage(), refused);
+            awaitCommit(execute(shards, change));
+        } catch (SynapException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 
-    void setPlacement(int shard, ShardPlacement from, ShardPlacement to) throws IOException, InterruptedException {
+    void setPlacement(int shard, ShardPlacement expected, ShardPlacement next) throws IOException, InterruptedException {
         commit(1L << shard, operations -> {
-            if (!node.engine().shard(shard).placement().equals(from)) {
+            if (!node.engine().shard(shard).placement().equals(expected)) {
                 throw new IOException("shard " + shard + " has moved meanwhile");
             }
-            operations.execute(shard, new ShardControlOperation.Place(to));
+            operations.execute(shard, new ShardControlOperation.SetPlacement(next));
         });
     }
 
-    /** See {@link ShardPlacement#isSuperseded}. */
-    void supersede(int shard, ShardPlacement from, int byGroup) throws IOException, InterruptedException {
-        setPlacement(shard, from, new ShardPlacement(ShardPlacement.State.SERVED, byGroup, from.moves()));
+    /** Marks the local copy of a shard as superseded; see {@link ShardPlacement#isSuperseded}. */
+    void supersede(int shard, ShardPlacement expected, int byGroup) throws IOException, InterruptedException {
+        setPlacement(shard, expected, new ShardPlacement(ShardPlacement.State.SERVED, byGroup, expected.moves()));
         LOG.error("{}", node.groups().describeSuperseded(shard));
     }
 
-    /** @throws RpcRefusedException if the rest of the log is reserved for removals */
+    /**
+     * Checks that the log has disk space for more data.
+     *
+     * @throws RpcRefusedException if the remaining space is reserved for deletions
+     */
     synchronized void ensureDiskSpace() throws RpcRefusedException {
         try {
-            access.ensureDiskSpace();
-        } catch (SynapException full) {
-            throw new RpcRefusedException("group " + node.groups().self() + " has no disk space for the shard");
+            shardAccessor.ensureDiskSpace();
+        } catch (SynapException e) {
+            throw new RpcRefusedException("group " + node.groups().ownGroup() + " has no disk space for the shard");
         }
     }
 
-    /** Returns when a majority has all that was executed until now. */
+    /** Blocks until everything executed so far is committed. */
     void awaitCommitted() throws IOException, InterruptedException {
-        await(observeAll());
+        awaitCommit(observeAll());
     }
 
-    /** Returns when this member, which can be a follower, has applied a step of a shard's migration. */
+    /** Blocks until this member, which may be a follower, has applied a step of a shard's migration. */
     void awaitApplied(int index, long step) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + COMMIT_NANOS_MAX;
+        long deadline = System.nanoTime() + COMMIT_TIMEOUT_NANOS;
         while (moveStep(index) < step) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException("it lags behind its leader");
             }
-            synchronized (committed) {
-                committed.wait(CHECK_MILLIS);
+            synchronized (commitSignal) {
+                commitSignal.wait(CHECK_MILLIS);
             }
         }
     }
 
     private long moveStep(int index) {
         Shard shard = node.engine().shard(index);
-        shard.visit();
+        shard.lockForInspection();
         try {
-            return shard.moveStep();
+            return shard.lastMigrationSequence();
         } finally {
             shard.unlock();
         }
     }
 
     private synchronized long observeAll() {
-        access.observeAll();
-        access.endBatch();
-        return access.takeAwaited();
+        shardAccessor.observeAll();
+        shardAccessor.endBatch();
+        return shardAccessor.takeAwaitedPosition();
     }
 
     private synchronized long execute(long shards, Change change) throws IOException, InterruptedException {
-        access.tick();
-        access.ensureServing();
-        access.awaitLogSpace(CHUNK_BYTES_MAX + OVERHEAD_BYTES);
-        access.lockAny(shards);
+        shardAccessor.tick();
+        shardAccessor.ensureServing();
+        shardAccessor.awaitLogSpace(CHUNK_BYTES_MAX + OVERHEAD_BYTES);
+        shardAccessor.lockAny(shards);
         try {
-            change.make((shard, operation) -> {
-                long encoded = access.scratch(OperationCodec.encodedLengthMax(operation));
+            change.apply((shard, operation) -> {
+                long encoded = shardAccessor.scratch(OperationCodec.encodedLengthMax(operation));
                 var _ = OperationCodec.encode(operation, encoded);
-                access.move(shard, encoded);
+                shardAccessor.applyAndLog(shard, encoded);
             });
         } finally {
-            access.commit();
-            access.endBatch();
+            shardAccessor.commit();
+            shardAccessor.endBatch();
         }
-        return access.takeAwaited();
+        return shardAccessor.takeAwaitedPosition();
     }
 
-    private void await(long position) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + COMMIT_NANOS_MAX;
-        synchronized (committed) {
+    private void awaitCommit(long position) throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + COMMIT_TIMEOUT_NANOS;
+        synchronized (commitSignal) {
             while (position > node.synced()) {
                 if (node.role() != ReplicationRole.PRIMARY || System.nanoTime() - deadline > 0) {
                     throw new IOException(
-                            "the members of group " + node.groups().self() + " have not agreed");
+                            "the members of group " + node.groups().ownGroup() + " did not commit the change");
                 }
-                committed.wait(CHECK_MILLIS);
+                commitSignal.wait(CHECK_MILLIS);
             }
         }
-        // A leadership transfer releases all waiters, although the successor can have written by then.
+        // Check again: a leadership transfer releases all waiters, and the successor may have accepted writes by then.
         if (node.role() != ReplicationRole.PRIMARY) {
             throw new IOException("this server does not lead any more");
         }
     }
 
-    /** Replaces the list of groups. */
-    void storeTopology(ClusterTopology list) throws IOException, InterruptedException {
-        storeRecord(ClusterTopology.RECORD, list.print());
+    /** Replaces the stored topology. */
+    void storeTopology(ClusterTopology topology) throws IOException, InterruptedException {
+        storeRecord(ClusterTopology.RECORD, topology.encode());
     }
 
     void storeRecord(String name, String value) throws IOException, InterruptedException {
@@ -174,9 +182,9 @@ final class ShardMigrationCommitter {
             var _ = node.records()
                     .put(name, Bytes.utf8(value), SystemRecordService.ANY_VERSION)
                     .toCompletableFuture()
-                    .get(COMMIT_NANOS_MAX, TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException | SynapException failed) {
-            throw new IOException("the list of " + name + " cannot be changed now", failed);
+                    .get(COMMIT_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+        } catch (ExecutionException | TimeoutException | SynapException e) {
+            throw new IOException("the system record '" + name + "' cannot be committed now", e);
         }
     }
 }

@@ -27,69 +27,72 @@ final class ShardMigrationScheduler {
     static final String MOVE = "move shard";
     static final String ABORT = "abort moves to lost groups";
 
-    /** The response to {@link #MOVE} while the shard is still here. */
+    /** The response to {@link #MOVE} while the migration is still running. */
     static final long IN_PROGRESS = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardMigrationScheduler.class);
-    private static final long RESPONSE_SECONDS_MAX = 2;
+    private static final long RESPONSE_WAIT_SECONDS = 2;
 
-    private record Attempt(int shard, int to, Future<?> end) {}
+    private record Attempt(int shard, int targetGroup, Future<?> future) {}
 
     private final DataNode node;
     private final OperationLog log;
-    private final ShardMigrationCommitter writer;
-    private final ShardLeaderClientFactory clients;
+    private final ShardMigrationCommitter committer;
+    private final ShardLeaderClientFactory clientFactory;
     private final ExecutorService threads;
 
-    /** Guarded by this. */
+    /** The running or most recent attempt. Guarded by this. */
     private @Nullable Attempt attempt;
 
-    /** The last one that was logged. */
-    private volatile String failure = "";
+    /** The last failure that was logged, to avoid repeating it. */
+    private volatile String lastLoggedFailure = "";
 
     ShardMigrationScheduler(
             OperationLog log,
-            ShardMigrationCommitter writer,
-            ShardLeaderClientFactory clients,
+            ShardMigrationCommitter committer,
+            ShardLeaderClientFactory clientFactory,
             ExecutorService threads) {
-        this.node = clients.node();
+        this.node = clientFactory.node();
         this.log = log;
-        this.writer = writer;
-        this.clients = clients;
+        this.committer = committer;
+        this.clientFactory = clientFactory;
         this.threads = threads;
     }
 
-    /** Starts a move unless it runs, and waits a moment for its end. Answers how often the shard has moved, if that group has it. */
+    /**
+     * Starts a migration unless it is already running, and waits briefly for it. Responds with the shard's migration
+     * count once the target owns the shard, otherwise with {@link #IN_PROGRESS}.
+     */
     Body move(DataInputStream in) throws IOException, InterruptedException {
         int shard = in.readInt();
-        int to = in.readInt();
-        Attempt started = start(shard, to);
+        int targetGroup = in.readInt();
+        Attempt started = start(shard, targetGroup);
         try {
             if (started != null) {
-                var _ = started.end().get(RESPONSE_SECONDS_MAX, TimeUnit.SECONDS);
+                var _ = started.future().get(RESPONSE_WAIT_SECONDS, TimeUnit.SECONDS);
             }
-        } catch (TimeoutException notYet) {
+        } catch (TimeoutException e) {
             return out -> out.writeLong(IN_PROGRESS);
-        } catch (ExecutionException failed) {
-            forget(started);
-            throw failed.getCause() instanceof IOException known ? known : new IOException(failed.getCause());
+        } catch (ExecutionException e) {
+            clearAttempt(started);
+            throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
         }
-        ShardPlacement placed = node.engine().shard(shard).placement();
-        if (placed.state() != State.AWAY || placed.group() != to) {
-            forget(started);
-            throw new IOException("group " + node.groups().self() + " does not have shard " + shard);
+        ShardPlacement placement = node.engine().shard(shard).placement();
+        if (placement.state() != State.AWAY || placement.group() != targetGroup) {
+            clearAttempt(started);
+            throw new IOException("group " + node.groups().ownGroup() + " does not have shard " + shard);
         }
-        return out -> out.writeLong(placed.moves());
+        return out -> out.writeLong(placement.moves());
     }
 
-    private synchronized void forget(@Nullable Attempt ended) {
+    private synchronized void clearAttempt(@Nullable Attempt ended) {
         if (Objects.equals(attempt, ended)) {
             attempt = null;
         }
     }
 
-    /** Returns null if the shard is not here. */
-    private synchronized @Nullable Attempt start(int shard, int to) throws IOException {
+    /** Starts an attempt or returns the matching one. Returns null if this group does not have the shard. */
+    private synchronized @Nullable Attempt start(int shard, int targetGroup) throws IOException {
         ShardPlacement current = node.engine().shard(shard).placement();
         if (current.state() == State.AWAY || current.state() == State.ARRIVING) {
             return null;
@@ -97,73 +100,73 @@ final class ShardMigrationScheduler {
         if (current.isSuperseded()) {
             throw new RpcRefusedException(node.groups().describeSuperseded(shard));
         }
-        Attempt last = attempt;
-        // A repeated request gets the result of the move that is running, or the error of the one that failed.
-        if (last != null
-                && last.shard() == shard
-                && last.to() == to
-                && last.end().state() != Future.State.SUCCESS) {
-            return last;
+        Attempt lastAttempt = attempt;
+        // A retried request gets the result of the running migration, or the error of the failed one.
+        if (lastAttempt != null
+                && lastAttempt.shard() == shard
+                && lastAttempt.targetGroup() == targetGroup
+                && lastAttempt.future().state() != Future.State.SUCCESS) {
+            return lastAttempt;
         }
-        if (last != null && !last.end().isDone()) {
+        if (lastAttempt != null && !lastAttempt.future().isDone()) {
             throw new RpcRefusedException(
-                    "shard " + last.shard() + " is moving to group " + last.to() + "; retry later");
+                    "shard " + lastAttempt.shard() + " is moving to group " + lastAttempt.targetGroup() + "; retry later");
         }
-        if (current.state() == State.LEAVING && current.group() != to) {
+        if (current.state() == State.LEAVING && current.group() != targetGroup) {
             throw new RpcRefusedException("shard " + shard + " is moving to group " + current.group());
         }
-        if (!clients.topology().others().contains(to)) {
-            throw new IOException("group " + node.groups().self() + " knows no other group " + to);
+        if (!clientFactory.topology().others().contains(targetGroup)) {
+            throw new IOException("group " + node.groups().ownGroup() + " knows no other group " + targetGroup);
         }
-        return submit(shard, to);
+        return submit(shard, targetGroup);
     }
 
-    private Attempt submit(int shard, int to) {
-        Attempt next = new Attempt(shard, to, threads.submit(() -> run(shard, to)));
+    private Attempt submit(int shard, int targetGroup) {
+        Attempt next = new Attempt(shard, targetGroup, threads.submit(() -> run(shard, targetGroup)));
         attempt = next;
         return next;
     }
 
-    private boolean run(int shard, int to) throws IOException, InterruptedException {
-        try (ShardLeaderClient target = clients.of(to)) {
-            new MigrationSource(node, log, writer, target, shard, to).run();
-            failure = "";
+    private boolean run(int shard, int targetGroup) throws IOException, InterruptedException {
+        try (ShardLeaderClient target = clientFactory.leaderClient(targetGroup)) {
+            new MigrationSource(node, log, committer, target, shard, targetGroup).run();
+            lastLoggedFailure = "";
             return true;
-        } catch (IOException | RuntimeException failed) {
-            if (!failure.equals(failed.toString())) {
-                failure = failed.toString();
-                LOG.warn("shard {} has not moved to group {}: {}", shard, to, failed.getMessage());
-                LOG.debug("a move has failed", failed);
+        } catch (IOException | RuntimeException e) {
+            if (!lastLoggedFailure.equals(e.toString())) {
+                lastLoggedFailure = e.toString();
+                LOG.warn("shard {} has not moved to group {}: {}", shard, targetGroup, e.getMessage());
+                LOG.debug("a move has failed", e);
             }
-            throw failed;
+            throw e;
         }
     }
 
-    /** Serves the shards again that are leaving for lost groups, which never confirm a migration. */
+    /** Aborts the migrations to lost groups, which will never confirm them, and serves those shards again. */
     Body abort(DataInputStream in) throws IOException, InterruptedException {
         long shards = in.readLong();
-        List<Integer> lost = ShardGroupRpcCodec.groups(in);
-        ensureOnlyMovesTo(lost);
-        writer.commit(shards, operations -> {
-            for (long rest = shards; rest != 0; rest &= rest - 1) {
-                int shard = Long.numberOfTrailingZeros(rest);
+        List<Integer> lostGroups = ShardGroupRpcCodec.readGroupNumbers(in);
+        ensureOnlyMovesTo(lostGroups);
+        committer.commit(shards, operations -> {
+            for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+                int shard = Long.numberOfTrailingZeros(remaining);
                 ShardPlacement current = node.engine().shard(shard).placement();
-                if (current.state() == State.LEAVING && lost.contains(current.group())) {
-                    operations.execute(shard, new ShardControlOperation.Place(MigrationTarget.takenOver(node)));
+                if (current.state() == State.LEAVING && lostGroups.contains(current.group())) {
+                    operations.execute(shard, new ShardControlOperation.SetPlacement(MigrationTarget.takeOverPlacement(node)));
                 }
             }
         });
-        LOG.warn("the migrations to the lost groups {} are aborted", lost);
+        LOG.warn("the migrations to the lost groups {} are aborted", lostGroups);
         return Body.NONE;
     }
 
-    private synchronized void ensureOnlyMovesTo(List<Integer> lost) throws RpcRefusedException {
-        Attempt last = attempt;
-        if ((last != null && !last.end().isDone() && !lost.contains(last.to()))
+    private synchronized void ensureOnlyMovesTo(List<Integer> lostGroups) throws RpcRefusedException {
+        Attempt lastAttempt = attempt;
+        if ((lastAttempt != null && !lastAttempt.future().isDone() && !lostGroups.contains(lastAttempt.targetGroup()))
                 || IntStream.range(0, HashSlots.SHARDS)
                         .mapToObj(shard -> node.engine().shard(shard).placement())
-                        .anyMatch(each -> each.state() == State.LEAVING && !lost.contains(each.group()))) {
-            throw stillMoving(node.groups().self());
+                        .anyMatch(placement -> placement.state() == State.LEAVING && !lostGroups.contains(placement.group()))) {
+            throw stillMoving(node.groups().ownGroup());
         }
     }
 
@@ -171,15 +174,15 @@ final class ShardMigrationScheduler {
         return new RpcRefusedException("a shard is moving from group " + source + "; retry later");
     }
 
-    /** Continues with a shard that is leaving, if nothing else moves. */
+    /** Resumes the migration of a leaving shard, unless a migration is running. */
     synchronized void resume() {
-        Attempt last = attempt;
-        if (last != null && !last.end().isDone()) {
+        Attempt lastAttempt = attempt;
+        if (lastAttempt != null && !lastAttempt.future().isDone()) {
             return;
         }
-        // The next one in turn, because the group of the last one can be unreachable for long.
+        // Pick the shards round-robin, because the target of the last attempt may be unreachable for a long time.
         for (int i = 1; i <= HashSlots.SHARDS; i++) {
-            int shard = (i + (last == null ? 0 : last.shard())) % HashSlots.SHARDS;
+            int shard = (i + (lastAttempt == null ? 0 : lastAttempt.shard())) % HashSlots.SHARDS;
             ShardPlacement current = node.engine().shard(shard).placement();
             if (current.state() == State.LEAVING) {
                 var _ = submit(shard, current.group());
@@ -188,9 +191,9 @@ final class ShardMigrationScheduler {
         }
     }
 
-    /** The shard that is copied to another group; bit i is shard i. */
-    synchronized long moving() {
-        Attempt last = attempt;
-        return last == null || last.end().isDone() ? 0 : 1L << last.shard();
+    /** Returns a mask with the shard of the running migration, or 0; bit i is shard i. */
+    synchronized long migratingShards() {
+        Attempt lastAttempt = attempt;
+        return lastAttempt == null || lastAttempt.future().isDone() ? 0 : 1L << lastAttempt.shard();
     }
 }

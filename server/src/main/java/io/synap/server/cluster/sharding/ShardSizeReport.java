@@ -3,7 +3,7 @@ package io.synap.server.cluster.sharding;
 import io.synap.engine.Shard;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.cluster.sharding.ShardLeaderClient.Body;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
@@ -17,14 +17,14 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 
 /**
- * What a rebalance needs to know of a shard group besides its status. Immutable.
+ * The shard sizes and capacity of a shard group, for planning a rebalance. Immutable.
  *
  * @param bytes the size of each of the 64 shards, without the system records, which do not migrate
  * @param pinned the shards that cannot migrate; bit i is shard i
- * @param maxBytes its {@code memory.max}; 0 if there is none
- * @param isUnused whether no shard has ever migrated to it or from it
+ * @param maxBytes the group's {@code memory.max}; 0 if there is none
+ * @param isUnused whether no shard has ever migrated to or from the group
  * @param diskBytes the size of each shard's history files
- * @param spareDiskBytes what history may still take of the leader's disk
+ * @param spareDiskBytes the space on the leader's disk that is still available for history files
  */
 public record ShardSizeReport(
         List<Long> bytes, long pinned, long maxBytes, boolean isUnused, List<Long> diskBytes, long spareDiskBytes) {
@@ -33,10 +33,13 @@ public record ShardSizeReport(
 
     private static final List<Long> NO_HISTORY = Collections.nCopies(HashSlots.SHARDS, 0L);
 
-    /** A pooled connection can lead to a former leader. */
+    /** The request is retried for this long, because a pooled connection may point to a former leader. */
     private static final long RETRY_MILLIS_MAX = 1_000;
 
-    /** Asks the leader of a group. Below the feature level for that, its shards count as equally large. */
+    /**
+     * Fetches a group's report from its leader. If the group's feature level is too low, all its shards are assumed to
+     * have the same size.
+     */
     public static ShardSizeReport fetch(ShardGroupRpcClient rpc, int group, ShardGroupStatus status)
             throws IOException, InterruptedException {
         if (status.featureLevel() < FeatureLevel.REBALANCE) {
@@ -46,19 +49,19 @@ public record ShardSizeReport(
         return fetch(rpc, group);
     }
 
-    /** Asks the leader of a group that has the feature level. */
+    /** Fetches the report of a group that supports {@link FeatureLevel#REBALANCE}. */
     public static ShardSizeReport fetch(ShardGroupRpcClient rpc, int group) throws IOException, InterruptedException {
         DataInputStream in;
         try {
             in = rpc.callWithRetry(() -> group, RETRY_MILLIS_MAX, REQUEST, Body.NONE);
-        } catch (SynapException unavailable) {
-            throw new IOException(unavailable.getMessage(), unavailable);
+        } catch (SynapException e) {
+            throw new IOException(e.getMessage(), e);
         }
         List<Long> bytes = readSizes(in);
         long pinned = in.readLong();
         long maxBytes = in.readLong();
         boolean isUnused = in.readBoolean();
-        // A version without history ends here.
+        // The response of a version without history files ends here.
         return in.available() == 0
                 ? new ShardSizeReport(bytes, pinned, maxBytes, isUnused, NO_HISTORY, 0)
                 : new ShardSizeReport(bytes, pinned, maxBytes, isUnused, readSizes(in), in.readLong());
@@ -72,11 +75,11 @@ public record ShardSizeReport(
         return bytes;
     }
 
-    static ShardSizeReport measure(DataNode node, ShardMigrationCommitter writer)
+    static ShardSizeReport measure(DataNode node, ShardMigrationCommitter committer)
             throws IOException, InterruptedException {
         List<Long> bytes = new ArrayList<>();
         long[] pinned = new long[1];
-        writer.commit(-1L, _ -> {
+        committer.commit(-1L, _ -> {
             for (int index = 0; index < HashSlots.SHARDS; index++) {
                 Shard shard = node.engine().shard(index);
                 bytes.add(shard.usedBytes() - shard.records().usedBytes());
@@ -85,9 +88,9 @@ public record ShardSizeReport(
         });
         boolean isUnused = IntStream.range(0, HashSlots.SHARDS)
                 .allMatch(index -> node.engine().shard(index).placement().moves() == 0);
-        FileRunStore store = Objects.requireNonNull(node.history().store(), "a member has persistence");
+        DiskHistoryFileStore store = Objects.requireNonNull(node.history().store(), "a member has persistence");
         List<Long> diskBytes = IntStream.range(0, HashSlots.SHARDS)
-                .mapToObj(index -> MigrationFileSender.runsOf(node.engine().shard(index)).stream()
+                .mapToObj(index -> MigrationFileSender.historyFilesOf(node.engine().shard(index)).stream()
                         .mapToLong(store::fileBytes)
                         .sum())
                 .toList();
@@ -96,14 +99,14 @@ public record ShardSizeReport(
     }
 
     void writeTo(DataOutputStream out) throws IOException {
-        for (long each : bytes) {
-            out.writeLong(each);
+        for (long size : bytes) {
+            out.writeLong(size);
         }
         out.writeLong(pinned);
         out.writeLong(maxBytes);
         out.writeBoolean(isUnused);
-        for (long each : diskBytes) {
-            out.writeLong(each);
+        for (long size : diskBytes) {
+            out.writeLong(size);
         }
         out.writeLong(spareDiskBytes);
     }

@@ -25,110 +25,114 @@ import org.slf4j.LoggerFactory;
 /** Adds and removes shard groups, on the leaders. Thread-safe; changes are serialized. */
 final class TopologyChangeExecutor {
 
-    /** For the first group. */
+    /** The RPC that asks group 1 to add a group. */
     static final String ADD = "add group";
 
     static final String REMOVE = "remove group";
 
-    /** For the group that is added. It is the only request that a group of another cluster answers. */
+    /** The RPC from group 1 to the group being added. It is the only RPC that a group accepts from another cluster. */
     static final String JOIN = "join";
 
     private static final Logger LOG = LoggerFactory.getLogger(TopologyChangeExecutor.class);
     private static final int ROUNDS_MAX = 10;
 
     private final DataNode node;
-    private final ShardLeaderClientFactory clients;
-    private final ShardMigrationCommitter writer;
-    private final ReentrantLock names;
-    private final ReentrantLock changing = new ReentrantLock();
+    private final ShardLeaderClientFactory clientFactory;
+    private final ShardMigrationCommitter committer;
+    private final ReentrantLock nameLock;
+    private final ReentrantLock topologyLock = new ReentrantLock();
 
-    private volatile @Nullable ShardGroupJoinCheck requirements;
+    private volatile @Nullable ShardGroupJoinCheck joinCheck;
 
-    /** @param names see {@link ShardGroupRpcClient#nameLock} */
-    TopologyChangeExecutor(ShardLeaderClientFactory clients, ShardMigrationCommitter writer, ReentrantLock names) {
-        this.names = names;
-        this.node = clients.node();
-        this.clients = clients;
-        this.writer = writer;
+    /**
+     * Creates the executor.
+     *
+     * @param nameLock see {@link ShardGroupRpcClient#nameLock}
+     */
+    TopologyChangeExecutor(ShardLeaderClientFactory clientFactory, ShardMigrationCommitter committer, ReentrantLock nameLock) {
+        this.nameLock = nameLock;
+        this.node = clientFactory.node();
+        this.clientFactory = clientFactory;
+        this.committer = committer;
     }
 
-    void require(ShardGroupJoinCheck required) {
-        requirements = required;
+    void setJoinCheck(ShardGroupJoinCheck check) {
+        joinCheck = check;
     }
 
-    private Body offer(ClusterTopology list) {
+    private Body joinRequest(ClusterTopology topology) {
         return out -> {
-            out.writeUTF(list.print());
-            Objects.requireNonNull(requirements).offer(out);
+            out.writeUTF(topology.encode());
+            Objects.requireNonNull(joinCheck).offer(out);
         };
     }
 
-    /** Makes a cluster without data a further group, and answers its number. It can be repeated. */
+    /** Adds an empty cluster as a shard group, and responds with its group number. Idempotent. */
     Body add(DataInputStream in) throws IOException, InterruptedException {
-        List<ClusterMember> members = ClusterTopology.members(in.readUTF());
-        ClusterTopology list = change(current -> new ClusterTopology(
+        List<ClusterMember> members = ClusterTopology.parseMembers(in.readUTF());
+        ClusterTopology topology = change(current -> new ClusterTopology(
                         current.clusterId().isEmpty() ? UUID.randomUUID().toString() : current.clusterId(),
                         current.self(),
-                        current.last(),
+                        current.lastGroupNumber(),
                         current.members())
-                .with(ShardGroupTopology.FIRST, clients.members(ShardGroupTopology.FIRST)));
+                .with(ShardGroupTopology.FIRST, clientFactory.members(ShardGroupTopology.FIRST)));
         try (ShardLeaderClient client =
-                new ShardLeaderClient(clients.own(), 0, () -> members, () -> list, ShardLeaderClientFactory.TIMEOUT)) {
-            // The first request only checks, so that a mistake uses up no number.
-            int known = client.call(JOIN, offer(list)).readInt();
-            int number = known != 0 ? known : join(client);
+                new ShardLeaderClient(clientFactory.raftClient(), 0, () -> members, () -> topology, ShardLeaderClientFactory.TIMEOUT)) {
+            // The first request is a dry run, so that a failed check does not consume a group number.
+            int existingNumber = client.call(JOIN, joinRequest(topology)).readInt();
+            int number = existingNumber != 0 ? existingNumber : assignNumberAndJoin(client);
             var _ = change(current -> current.with(number, members));
-            LOG.info("the cluster has a group {}: {}", number, ClusterTopology.print(members));
+            LOG.info("the cluster has a group {}: {}", number, ClusterTopology.encode(members));
             return out -> out.writeInt(number);
         }
     }
 
-    private int join(ShardLeaderClient client) throws IOException, InterruptedException {
-        ClusterTopology list = change(current ->
-                new ClusterTopology(current.clusterId(), current.self(), current.last() + 1, current.members()));
-        ClusterTopology its = new ClusterTopology(list.clusterId(), list.last(), list.last(), list.members());
-        return client.call(JOIN, offer(its)).readInt();
+    private int assignNumberAndJoin(ShardLeaderClient client) throws IOException, InterruptedException {
+        ClusterTopology topology = change(current ->
+                new ClusterTopology(current.clusterId(), current.self(), current.lastGroupNumber() + 1, current.members()));
+        ClusterTopology joinerTopology = new ClusterTopology(topology.clusterId(), topology.lastGroupNumber(), topology.lastGroupNumber(), topology.members());
+        return client.call(JOIN, joinRequest(joinerTopology)).readInt();
     }
 
     /**
-     * Gives up all shards, adopts the topology, and returns the number of this group. For the topology of the first
-     * group it only checks whether it could, and returns 0 then.
+     * Handles {@link #JOIN}: releases all shards, adopts the offered topology, and responds with this group's number.
+     * If the offered topology is group 1's own, the request is a dry run, and the response is 0.
      */
     Body join(DataInputStream in) throws IOException, InterruptedException {
         ClusterTopology offered = ClusterTopology.parse(in.readUTF());
-        changing.lockInterruptibly();
+        topologyLock.lockInterruptibly();
         try {
-            ClusterTopology current = clients.topology();
-            boolean belongs = current.clusterId().equals(offered.clusterId());
-            if (belongs && current.self() != ShardGroupTopology.FIRST) {
+            ClusterTopology current = clientFactory.topology();
+            boolean isSameCluster = current.clusterId().equals(offered.clusterId());
+            if (isSameCluster && current.self() != ShardGroupTopology.FIRST) {
                 return out -> out.writeInt(current.self());
             }
-            if (belongs || !current.others().isEmpty()) {
+            if (isSameCluster || !current.others().isEmpty()) {
                 throw new RpcRefusedException(
-                        "these servers belong to " + (belongs ? "the first group" : "another cluster with groups"));
+                        "these servers belong to " + (isSameCluster ? "the first group" : "another cluster with groups"));
             }
-            boolean checks = offered.self() == ShardGroupTopology.FIRST;
-            writer.commit(-1L, operations -> {
+            boolean isDryRun = offered.self() == ShardGroupTopology.FIRST;
+            committer.commit(-1L, operations -> {
                 ensureEmpty();
-                for (int shard = 0; shard < HashSlots.SHARDS && !checks; shard++) {
+                for (int shard = 0; shard < HashSlots.SHARDS && !isDryRun; shard++) {
                     operations.execute(
                             shard,
-                            new ShardControlOperation.Place(
+                            new ShardControlOperation.SetPlacement(
                                     new ShardPlacement(State.AWAY, ShardGroupTopology.FIRST, 0)));
                 }
             });
-            Objects.requireNonNull(requirements).accept(in, !checks);
-            if (!checks) {
-                writer.storeTopology(offered);
+            Objects.requireNonNull(joinCheck).accept(in, !isDryRun);
+            if (!isDryRun) {
+                committer.storeTopology(offered);
                 LOG.info("this cluster has become group {} of another one", offered.self());
             }
-            return out -> out.writeInt(checks ? 0 : offered.self());
+            return out -> out.writeInt(isDryRun ? 0 : offered.self());
         } finally {
-            changing.unlock();
+            topologyLock.unlock();
         }
     }
 
-    /** All shards are locked. */
+    /** Refuses to join if any shard has data. All shards must be locked. */
     private void ensureEmpty() throws RpcRefusedException {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             if (hasData(node, node.engine().shard(index))) {
@@ -138,83 +142,90 @@ final class TopologyChangeExecutor {
         }
     }
 
-    /** The shard is locked. The audit log does not count, because each server with accounts has one. */
+    /**
+     * Whether a shard, which must be locked, has user data. The audit log does not count, because every server with
+     * accounts has one.
+     */
     static boolean hasData(DataNode node, Shard shard) {
         long count = shard.keyCount() + shard.queues().count() + shard.topics().topicCount();
-        for (StreamRoom room : shard.streams().tables().all()) {
+        for (StreamRoom room : shard.streams().roomIndex().all()) {
             count += node.isReservedRoom(Bytes.of(room.name())) ? 0 : 1;
         }
         return count > 0;
     }
 
-    /** Removes a group from the list, if the others have all shards. It does not have to run. */
+    /** Removes a group from the topology if the other groups own all shards. The removed group need not be running. */
     Body remove(DataInputStream in) throws IOException, InterruptedException {
-        names.lockInterruptibly();
+        nameLock.lockInterruptibly();
         try {
-            return unlist(in.readInt());
+            return removeFromTopology(in.readInt());
         } finally {
-            names.unlock();
+            nameLock.unlock();
         }
     }
 
-    private Body unlist(int removed) throws IOException, InterruptedException {
-        ClusterTopology list = clients.topology();
-        if (!list.others().contains(removed)) {
+    private Body removeFromTopology(int removedGroup) throws IOException, InterruptedException {
+        ClusterTopology topology = clientFactory.topology();
+        if (!topology.others().contains(removedGroup)) {
             throw new RpcRefusedException(
-                    removed == ShardGroupTopology.FIRST
+                    removedGroup == ShardGroupTopology.FIRST
                             ? "the first group cannot be removed"
-                            : "there is no group " + removed);
+                            : "there is no group " + removedGroup);
         }
-        ensureWithout(removed, false);
-        var _ = change(current -> current.without(removed));
+        ensureOthersOwnAllShards(removedGroup, false);
+        var _ = change(current -> current.without(removedGroup));
         try {
-            // A move to it can have started until all others knew that.
-            ensureWithout(removed, true);
-        } catch (IOException used) {
+            // Check again: a migration to the group may have started before all other groups learned of its removal.
+            ensureOthersOwnAllShards(removedGroup, true);
+        } catch (IOException e) {
             var _ = change(current ->
-                    current.with(removed, Objects.requireNonNull(list.members().get(removed))));
-            throw used;
+                    current.with(removedGroup, Objects.requireNonNull(topology.members().get(removedGroup))));
+            throw e;
         }
-        LOG.info("group {} does not belong to the cluster any more", removed);
+        LOG.info("group {} does not belong to the cluster any more", removedGroup);
         return Body.NONE;
     }
 
-    /** @param isUnlisted whether to wait until each of the other groups has taken it off its list */
-    private void ensureWithout(int removed, boolean isUnlisted) throws IOException, InterruptedException {
-        long staying = 0;
-        for (int group : clients.topology().without(removed).members().keySet()) {
-            try (ShardLeaderClient client = clients.of(group)) {
-                ShardGroupStatus state = ShardGroupStatus.fetch(client);
-                for (int round = 0; isUnlisted && state.topology().others().contains(removed); round++) {
+    /**
+     * Checks that the remaining groups own all shards, and that none is migrating.
+     *
+     * @param awaitPropagation whether to wait first until each remaining group has removed the group from its topology
+     */
+    private void ensureOthersOwnAllShards(int removedGroup, boolean awaitPropagation) throws IOException, InterruptedException {
+        long ownedShards = 0;
+        for (int group : clientFactory.topology().without(removedGroup).members().keySet()) {
+            try (ShardLeaderClient client = clientFactory.leaderClient(group)) {
+                ShardGroupStatus status = ShardGroupStatus.fetch(client);
+                for (int round = 0; awaitPropagation && status.topology().others().contains(removedGroup); round++) {
                     if (round == ROUNDS_MAX) {
                         throw new IOException("group " + group + " does not reach the first group");
                     }
                     Thread.sleep(ShardGroupPoller.INTERVAL_MILLIS);
-                    state = ShardGroupStatus.fetch(client);
+                    status = ShardGroupStatus.fetch(client);
                 }
-                for (int shard : state.moves().keySet()) {
-                    staying |= 1L << shard & ~state.leaving();
+                for (int shard : status.moves().keySet()) {
+                    ownedShards |= 1L << shard & ~status.leaving();
                 }
             }
         }
-        if (staying != -1L) {
-            throw new RpcRefusedException(Long.bitCount(~staying) + " shards are in group " + removed
-                    + ", or are moving; './synap cluster rebalance --without " + removed + "' moves them away");
+        if (ownedShards != -1L) {
+            throw new RpcRefusedException(Long.bitCount(~ownedShards) + " shards are in group " + removedGroup
+                    + ", or are moving; './synap cluster rebalance --without " + removedGroup + "' moves them away");
         }
     }
 
     /** Changes the topology, and returns it. */
     ClusterTopology change(UnaryOperator<ClusterTopology> change) throws IOException, InterruptedException {
-        changing.lockInterruptibly();
+        topologyLock.lockInterruptibly();
         try {
-            ClusterTopology current = clients.topology();
+            ClusterTopology current = clientFactory.topology();
             ClusterTopology next = change.apply(current);
             if (!next.equals(current)) {
-                writer.storeTopology(next);
+                committer.storeTopology(next);
             }
             return next;
         } finally {
-            changing.unlock();
+            topologyLock.unlock();
         }
     }
 }

@@ -22,11 +22,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates a client by the password of a user, an API key, a token, or the administrator's key of the
- * configuration. Thread-safe.
+ * Authenticates clients by user password, API key, token or the configured administrator key. Thread-safe.
  *
- * <p>While there are no accounts, everybody may do everything, if that is allowed. Then the server must listen on
- * loopback addresses only.
+ * <p>Accounts are records of an {@link AccountStore}. The authenticator holds them as an immutable
+ * {@link AccountDirectory}, which it replaces whenever a record changes. Accounts are modified through
+ * {@link AccountWriter}.
+ *
+ * <p>Keys and tokens are verified on the calling thread. Passwords are slow to hash, so {@link PasswordVerifier} checks
+ * them on its own thread and caches successes briefly. Failed attempts go to the audit log.
+ *
+ * <p>The resulting {@link ClientIdentity} derives its permissions from the current directory, so disabling a user or
+ * revoking a key also affects open connections. A token issued by an account never has more permissions than that
+ * account.
+ *
+ * <p>While no account exists, unauthenticated clients may be granted full access. The server must then listen only on
+ * loopback addresses.
  */
 public final class AccountAuthenticator implements Authenticator, AutoCloseable {
     /** The minimum length of the administrator's key. */
@@ -35,28 +45,28 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
     private static final String LOGIN_FAILED = "login.failed";
 
     private final AccountStore store;
-    private final JwtCodec tokens;
+    private final JwtCodec jwtCodec;
     private final TokenIssuers issuers;
     private final boolean openWithoutAccounts;
     private final AuditLog audit;
     private final String auditRoom;
     private final Clock clock;
     private final PasswordVerifier passwordVerifier;
-    private final AccountWriter changes;
+    private final AccountWriter writer;
     private final AccountIdentity guest;
     private volatile AccountDirectory directory;
     private volatile NamespaceResolver namespaces = NamespaceResolver.NONE;
 
     /**
-     * Reads the accounts.
+     * Loads the accounts.
      *
-     * @param adminKey a key with all rights that is not stored
-     * @param auditRoom only administrators may read it
-     * @param openWithoutAccounts whether clients may do everything as long as there are no accounts
+     * @param adminKey an API key with all permissions, which is not stored
+     * @param auditRoom the room of the audit log, which only administrators may read
+     * @param openWithoutAccounts whether clients have full access as long as there are no accounts
      */
     public AccountAuthenticator(
             AccountStore store,
-            JwtCodec tokens,
+            JwtCodec jwtCodec,
             Optional<String> adminKey,
             boolean openWithoutAccounts,
             AuditLog audit,
@@ -65,23 +75,26 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
             SecureRandom random) {
         this.auditRoom = auditRoom;
         this.store = store;
-        this.tokens = tokens;
+        this.jwtCodec = jwtCodec;
         this.issuers = new TokenIssuers(adminKey);
         this.openWithoutAccounts = openWithoutAccounts && adminKey.isEmpty();
         this.audit = audit;
         this.clock = clock;
         this.passwordVerifier = new PasswordVerifier(random);
-        this.changes = new AccountWriter(this, audit, clock, random);
-        this.guest = identity(new Client("", "", TokenIssuers.GUEST, 0), this::rightsOfGuests);
+        this.writer = new AccountWriter(this, audit, clock, random);
+        this.guest = identity(new Client("", "", TokenIssuers.GUEST, 0), this::guestPermissions);
         synchronized (this) {
-            // A change in between waits until all records are read.
+            // The lock makes a concurrent change wait until all records are loaded.
             store.onChange(this::reload);
             this.directory = new AccountDirectory(store.all());
         }
     }
 
-    /** Takes the names that these namespaces guard out of the rights of clients. Called before the first client arrives. */
-    public void guardBy(NamespaceResolver configured) {
+    /**
+     * Sets the namespaces whose guarded names are excluded from clients' permissions. Must be called before the first
+     * client connects.
+     */
+    public void setNamespaces(NamespaceResolver configured) {
         namespaces = configured;
     }
 
@@ -90,9 +103,9 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return directory;
     }
 
-    /** Changes the accounts. */
-    public AccountWriter changes() {
-        return changes;
+    /** Returns the writer through which accounts are changed. */
+    public AccountWriter writer() {
+        return writer;
     }
 
     AccountStore store() {
@@ -103,45 +116,45 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return issuers;
     }
 
-    JwtCodec tokens() {
-        return tokens;
+    JwtCodec jwtCodec() {
+        return jwtCodec;
     }
 
     /** Calls back when {@link AccountDirectory#requiresAuth} becomes true. */
     public void onAuthRequired(Runnable listener) {
-        store.onChange(record -> {
-            if (record.equals(AccountDirectory.CLOSED) && directory.requiresAuth()) {
+        store.onChange(recordName -> {
+            if (recordName.equals(AccountDirectory.AUTH_REQUIRED_RECORD) && directory.requiresAuth()) {
                 listener.run();
             }
         });
     }
 
-    PasswordVerifier logins() {
+    PasswordVerifier passwordVerifier() {
         return passwordVerifier;
     }
 
     /** Reloads a changed record. */
-    private void reload(String record) {
-        if (!AccountDirectory.isAccount(record) && !record.equals(AccountDirectory.CLOSED)) {
+    private void reload(String recordName) {
+        if (!AccountDirectory.isAccount(recordName) && !recordName.equals(AccountDirectory.AUTH_REQUIRED_RECORD)) {
             return;
         }
         synchronized (this) {
-            directory = directory.with(record, store.find(record));
+            directory = directory.with(recordName, store.find(recordName));
         }
-        passwordVerifier.forget(AccountDirectory.nameOf(record));
+        passwordVerifier.evict(AccountDirectory.nameOf(recordName));
     }
 
-    /** Whether a client can authenticate. */
-    public boolean exist() {
+    /** Whether there is any user, API key or administrator key to authenticate with. */
+    public boolean hasAccounts() {
         return issuers.hasAdminKey() || !directory.isEmpty();
     }
 
-    private AccountIdentity identity(Client client, Function<AccountDirectory, @Nullable EffectivePermissions> rights) {
-        Function<AccountDirectory, @Nullable EffectivePermissions> visible = now -> {
-            EffectivePermissions all = rights.apply(now);
-            return all == null ? null : all.withoutRoom(auditRoom).guardedBy(namespaces, client.hasAccount());
+    private AccountIdentity identity(Client client, Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver) {
+        Function<AccountDirectory, @Nullable EffectivePermissions> restrictedResolver = snapshot -> {
+            EffectivePermissions permissions = permissionResolver.apply(snapshot);
+            return permissions == null ? null : permissions.withoutRoom(auditRoom).guardedBy(namespaces, client.hasAccount());
         };
-        return new AccountIdentity(client, this::directory, visible, clock, audit);
+        return new AccountIdentity(client, this::directory, restrictedResolver, clock, audit);
     }
 
     @Override
@@ -149,8 +162,8 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         return guest;
     }
 
-    private @Nullable EffectivePermissions rightsOfGuests(AccountDirectory now) {
-        return openWithoutAccounts && now.isEmpty() && !now.requiresAuth() ? EffectivePermissions.ALL : null;
+    private @Nullable EffectivePermissions guestPermissions(AccountDirectory snapshot) {
+        return openWithoutAccounts && snapshot.isEmpty() && !snapshot.requiresAuth() ? EffectivePermissions.ALL : null;
     }
 
     @Override
@@ -175,7 +188,7 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
             @Override
             public CompletionStage<ClientIdentity> login(String user, String password, String address) {
-                return verifyLater(user, password, address, deferred);
+                return verifyAsync(user, password, address, deferred);
             }
         };
     }
@@ -187,20 +200,20 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     private ClientIdentity verifyBearer(String credential, String address, AuditLog failures) {
         try {
-            ClientIdentity client = client(credential, address);
+            ClientIdentity client = resolveCredential(credential, address);
             if (client.isValid()) {
                 return client;
             }
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key or token is no longer valid");
-        } catch (SynapException refused) {
-            failures.record(LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(refused.getMessage())));
-            throw refused;
+        } catch (SynapException e) {
+            failures.record(LOGIN_FAILED, "", address, Map.of("reason", String.valueOf(e.getMessage())));
+            throw e;
         }
     }
 
-    private ClientIdentity client(String credential, String address) {
+    private ClientIdentity resolveCredential(String credential, String address) {
         if (issuers.isAdminKey(credential)) {
-            return identity(new Client("key:admin", "", issuers.ofAdminKey(), 0), now -> EffectivePermissions.ALL);
+            return identity(new Client("key:admin", "", issuers.adminKeyIssuerId(), 0), snapshot -> EffectivePermissions.ALL);
         }
         ApiKey key = directory.keyByHash(SecretHashes.sha256(credential));
         if (key != null) {
@@ -208,30 +221,31 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
                 throw new SynapException(
                         ErrorCode.WRONG_CREDENTIALS, "the key may not be used from the address " + address);
             }
-            return identity(of(key), now -> key.equals(now.key(key.id())) ? now.rightsOf(key) : null);
+            return identity(clientOf(key), snapshot -> key.equals(snapshot.key(key.id())) ? snapshot.permissionsOf(key) : null);
         }
-        if (credential.chars().filter(each -> each == '.').count() == 2) {
-            return client(tokens.verify(credential));
+        if (credential.chars().filter(character -> character == '.').count() == 2) {
+            return identityOfToken(jwtCodec.verify(credential));
         }
         throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the key is unknown");
     }
 
-    private Client of(ApiKey key) {
+    private Client clientOf(ApiKey key) {
         String name = key.user().isEmpty() ? "key:" + key.id() : key.user();
-        // A key manages no account: it could create another key with more rights.
-        return new Client(name, "", issuers.of(key), key.expiresMillis());
+        // A key may not manage its owner's account, because it could create another key with more permissions.
+        return new Client(name, "", issuers.issuerId(key), key.expiresMillis());
     }
 
-    private ClientIdentity client(JwtCodec.Claims claims) {
-        EffectivePermissions own = EffectivePermissions.of(claims.grants(), claims.subject());
+    private ClientIdentity identityOfToken(JwtCodec.Claims claims) {
+        EffectivePermissions tokenPermissions = EffectivePermissions.of(claims.grants(), claims.subject());
         if (claims.issuer().isEmpty()) {
-            return identity(new Client(claims.subject(), "", "", claims.acceptedMillis()), now -> own);
+            return identity(new Client(claims.subject(), "", "", claims.acceptedUntilMillis()), snapshot -> tokenPermissions);
         }
-        boolean session = claims.grants().isEmpty();
+        boolean isSession = claims.grants().isEmpty();
         String issuingUser = TokenIssuers.userOf(claims.issuer());
-        // The rights are cached until the accounts change, so they do not notice that a key expires.
-        long acceptedMillis = Math.min(claims.acceptedMillis(), TokenIssuers.expiresMillis(claims.issuer(), directory));
-        Client client = session
+        // Cap the token's expiry at that of its issuing key: permissions are cached until the accounts change, so they
+        // would not reflect the key's expiry.
+        long acceptedMillis = Math.min(claims.acceptedUntilMillis(), TokenIssuers.expiresMillis(claims.issuer(), directory));
+        Client client = isSession
                 ? new Client(claims.subject(), issuingUser, claims.issuer(), acceptedMillis)
                 : new Client(
                         claims.subject(),
@@ -239,11 +253,11 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
                         "",
                         acceptedMillis,
                         !claims.subject().equals(issuingUser));
-        return identity(client, now -> {
-            EffectivePermissions all = claims.issuer().equals(TokenIssuers.GUEST)
-                    ? rightsOfGuests(now)
-                    : issuers.rightsOf(claims.issuer(), now, clock.millis());
-            return all == null || session ? all : own.within(all);
+        return identity(client, snapshot -> {
+            EffectivePermissions permissions = claims.issuer().equals(TokenIssuers.GUEST)
+                    ? guestPermissions(snapshot)
+                    : issuers.permissionsOf(claims.issuer(), snapshot, clock.millis());
+            return permissions == null || isSession ? permissions : tokenPermissions.within(permissions);
         });
     }
 
@@ -257,19 +271,20 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
 
     @Override
     public CompletionStage<ClientIdentity> login(String user, String password, String address) {
-        return verifyLater(user, password, address, audit);
+        return verifyAsync(user, password, address, audit);
     }
 
-    private CompletionStage<ClientIdentity> verifyLater(
+    private CompletionStage<ClientIdentity> verifyAsync(
             String user, String password, String address, AuditLog failures) {
         return passwordVerifier.run(address, () -> {
-            // Of many requests that have waited for the same password, only the first one is slow.
-            ClientIdentity known = cachedLogin(user, password, address);
-            return known == null ? verify(user, password, address, failures) : known;
+            // Check the cache again, so that of many queued logins with the same password only the first computes the
+            // hash.
+            ClientIdentity cached = cachedLogin(user, password, address);
+            return cached == null ? verify(user, password, address, failures) : cached;
         });
     }
 
-    /** Whether a password that is not a user's has this hash. It waits with the logins. */
+    /** Checks a password that does not belong to a user against a hash. The check is queued with the logins. */
     public CompletionStage<Boolean> matches(String hash, String password, String address) {
         return passwordVerifier.run(address, () -> PasswordHash.matches(hash, password));
     }
@@ -286,74 +301,72 @@ public final class AccountAuthenticator implements Authenticator, AutoCloseable 
         throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
     }
 
-    /** A client that has logged in; until the password changes, like a session's token. */
+    /** Returns the identity of a logged-in user. Like a session token, it is valid until the password changes. */
     private ClientIdentity identity(User user) {
-        String issuer = issuers.of(user);
+        String issuer = issuers.issuerId(user);
         return identity(
-                new Client(user.name(), user.name(), issuer, 0), now -> issuers.rightsOf(issuer, now, clock.millis()));
+                new Client(user.name(), user.name(), issuer, 0), snapshot -> issuers.permissionsOf(issuer, snapshot, clock.millis()));
     }
 
     /**
-     * A token for the browser of a logged-in user, with all rights of that user.
+     * Issues a session token for a logged-in user's browser, with all permissions of that user.
      *
-     * @param seconds its lifetime
-     * @throws SynapException NO_PERMISSION if the client is no user; INVALID_ARGUMENT for the lifetime
+     * @throws SynapException NO_PERMISSION if the client is not a user; INVALID_ARGUMENT if the TTL is out of range
      */
-    public String newSession(ClientIdentity user, String address, long seconds) {
+    public String newSession(ClientIdentity user, String address, long ttlSeconds) {
         String account = accountOf(user);
         if (account.isEmpty()) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "only users have sessions");
         }
-        return sign(user, address, account, List.of(), seconds);
+        return sign(user, address, account, List.of(), ttlSeconds);
     }
 
     /**
-     * A token for a client of an application, which need not be a user of this server.
+     * Issues a token for an application's end user, who need not be a user of this server.
      *
-     * @param subject the name of the client's user, which replaces {@code ${user}} in the grants
-     * @param grants what the client may do, as far as the issuer may do it too
-     * @param seconds its lifetime
-     * @throws SynapException NO_PERMISSION if the issuer has a token of this kind itself, or names another user of the server
-     *     and is no administrator; INVALID_ARGUMENT
+     * @param subject the end user's name, which replaces {@code ${user}} in the grants
+     * @param grants the token's permissions, limited by those of the issuer
+     * @throws SynapException NO_PERMISSION if the issuer itself uses such a token, or if the subject is another user of
+     *     this server and the issuer is not an administrator; INVALID_ARGUMENT
      */
     public String newToken(
-            ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long seconds) {
+            ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
         if (grants.isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a token needs grants");
         }
         if (directory.user(subject) != null
                 && !subject.equals(accountOf(issuer))
-                && !issuer.rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
+                && !issuer.permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
             throw new SynapException(
                     ErrorCode.NO_PERMISSION,
                     "only administrators issue tokens in the name of another user of the server");
         }
-        return sign(issuer, address, subject, grants, seconds);
+        return sign(issuer, address, subject, grants, ttlSeconds);
     }
 
     private String sign(
-            ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long seconds) {
+            ClientIdentity issuer, String address, String subject, List<PermissionGrant> grants, long ttlSeconds) {
         String account =
-                issuer instanceof AccountIdentity known ? known.client().issuer() : "";
+                issuer instanceof AccountIdentity accountIdentity ? accountIdentity.client().issuer() : "";
         if (issuer.equals(ClientIdentity.OPEN)) {
-            // A client in the server's process needs no account. Any other is a guest while authentication is off.
+            // An in-process client needs no account. Any other client is a guest while authentication is disabled.
             account = address.isEmpty() ? "" : TokenIssuers.GUEST;
         } else if (account.isEmpty()) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "only users and keys can issue tokens");
         }
-        String token = tokens.sign(subject, account, grants, seconds);
+        String token = jwtCodec.sign(subject, account, grants, ttlSeconds);
         audit.record("token.issued", issuer.user(), address, Map.of("subject", subject));
         return token;
     }
 
     /** The lifetime of a token if the client does not choose one. */
     public long tokenSeconds() {
-        return tokens.secondsDefault();
+        return jwtCodec.defaultTtlSeconds();
     }
 
     /** The user whose password and keys the client may manage itself; empty if there is none. */
     public static String accountOf(ClientIdentity client) {
-        return client instanceof AccountIdentity known ? known.client().account() : "";
+        return client instanceof AccountIdentity accountIdentity ? accountIdentity.client().account() : "";
     }
 
     @Override

@@ -27,29 +27,33 @@ record AccountCallContext(CommandCall call) {
     }
 
     boolean isAdministrator() {
-        return identity().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN);
+        return identity().permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN);
     }
 
-    /** @throws SynapException NO_PERMISSION if it is neither the client's own account nor the client an administrator */
-    void requireOwn(String user) {
-        author().requireOwn(user);
+    /**
+     * Checks that the client may manage this user.
+     *
+     * @throws SynapException NO_PERMISSION unless the client is that user or an administrator
+     */
+    void requireOwnerOrAdmin(String user) {
+        author().requireOwnerOrAdmin(user);
     }
 
-    /** A name in the path, or in a field if the path has none at this position. */
-    String name(int place, String field) {
+    /** Returns the path variable at this index or, if there is none, the named field. */
+    String name(int pathIndex, String field) {
         NativeByteString text = new NativeByteString();
-        call.name(place, text, field);
+        call.name(pathIndex, text, field);
         return new String(text.toArray(), StandardCharsets.UTF_8);
     }
 
-    /** Answers with a list. */
-    void list(String name, List<Map<String, Object>> elements) {
+    /** Writes a success response with a list. */
+    void respondWithList(String name, List<Map<String, Object>> elements) {
         call.out().beginObject().name("success").flag(true);
         call.out().name(name).any(elements).endObject();
     }
 
-    /** Answers that something was done. */
-    void done(String message) {
+    /** Writes a success response with a message. */
+    void respondWithMessage(String message) {
         call.out().beginObject().name("success").flag(true);
         call.out().name("message").text(message).endObject();
     }

@@ -55,7 +55,7 @@ public final class AccountDescriptors {
     private static final Field ID = string("id", "The id of the API key.");
     static final Field ROLE = string("role", "The name of a role.");
 
-    // Members of results.
+    // Response fields.
     private static final Field LOGIN_TOKEN = TOKEN.about("The token, for the header Authorization: Bearer.");
     private static final Field EXPIRES_IN = integer("expires_in", "The seconds until it expires.")
             .canonically("expires_in_ms", Format.SECONDS, "The time until it expires.");
@@ -93,15 +93,15 @@ public final class AccountDescriptors {
 
     static final CommandRoute ENABLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/enable"))
             .about("Enables a user.")
-            .reads(FieldSchema.NONE);
+            .requestBody(FieldSchema.NONE);
 
     static final CommandRoute DISABLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/disable"))
             .about("Disables a user, also on open connections.")
-            .reads(FieldSchema.NONE);
+            .requestBody(FieldSchema.NONE);
 
     static final CommandRoute ADD_ROLE_ROUTE = route(CommandRoute.post("/auth/users/{username}/roles"))
             .about("Gives a user one more role.")
-            .reads(ROLE);
+            .requestBody(ROLE);
 
     static final CommandRoute REMOVE_ROLE_ROUTE = route(CommandRoute.delete("/auth/users/{username}/roles/{role}"))
             .about("Takes a role from a user.")
@@ -109,85 +109,85 @@ public final class AccountDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
-    // What users may do for themselves.
+    // Self-service commands.
     static final CommandSpec AUTH_LOGIN = command(
                     Permission.READ, "auth.login", "Checks a password and returns a token for the user.")
             .takes(USERNAME, PASSWORD, optional(EXPIRES_IN_SECONDS))
-            .answers(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
+            .returns(DONE, LOGIN_TOKEN, EXPIRES_IN, field("user", USER_INFO, "The user."))
             .withoutLogin()
             .with(CommandTrait.SIGN_IN)
             .at(route(CommandRoute.post("/auth/login")));
     static final CommandSpec AUTH_ME = command(
                     Permission.READ, "auth.me", "Returns who the client is and what it may do.")
-            .answers(USER_INFO)
+            .returns(USER_INFO)
             .with(CommandTrait.SIGN_IN)
             .at(route(CommandRoute.get("/auth/me")));
-    static final CommandSpec CHANGE_PASSWORD = change(
+    static final CommandSpec CHANGE_PASSWORD = writeCommand(
                     Permission.READ, "auth.password", "Changes a password. For your own, the current one is needed.")
             .takes(optional(USERNAME, OLD_PASSWORD), NEW_PASSWORD)
-            .answers(DONE)
+            .returns(DONE)
             .retried(RetrySafety.NEVER)
             .at(PASSWORD_ROUTE);
     static final CommandSpec AUTH_TOKEN = command(
                     Permission.READ, "auth.token", "Returns a token for a user of an application.")
             .takes(USERNAME, PERMISSIONS, optional(EXPIRES_IN_SECONDS))
-            .answers(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
+            .returns(SUCCESS, LOGIN_TOKEN, EXPIRES_IN)
             .at(route(CommandRoute.post("/auth/tokens")));
-    static final CommandSpec APIKEY_CREATE = change(
+    static final CommandSpec APIKEY_CREATE = writeCommand(
                     Permission.READ, "apikey.create", "Creates an API key and returns its secret.")
             .takes(NAME, optional(USERNAME, PERMISSIONS, ALLOWED_IPS, EXPIRES_IN_SECONDS))
-            .answers(DONE, field("key", API_KEY, "The API key with its secret."))
+            .returns(DONE, field("key", API_KEY, "The API key with its secret."))
             .retried(RetrySafety.NEVER)
             .at(route(CommandRoute.post("/auth/keys")));
     static final CommandSpec APIKEY_LIST = command(
                     Permission.READ, "apikey.list", "Lists the client's API keys; for administrators, all.")
-            .answers(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
+            .returns(SUCCESS, array("keys", API_KEY, "The API keys, without their secrets."))
             .at(route(CommandRoute.get("/auth/keys").listing("keys")));
-    static final CommandSpec APIKEY_REMOVE = change(Permission.READ, "apikey.remove", "Removes an API key.")
+    static final CommandSpec APIKEY_REMOVE = writeCommand(Permission.READ, "apikey.remove", "Removes an API key.")
             .takes(ID)
-            .answers(DONE)
+            .returns(DONE)
             .retried(RetrySafety.NEVER)
             .at(route(CommandRoute.delete("/auth/keys/{id}")));
-    static final CommandSpec USER_CREATE = change(Permission.ADMIN, "user.create", "Creates a user.")
+    static final CommandSpec USER_CREATE = writeCommand(Permission.ADMIN, "user.create", "Creates a user.")
             .takes(USERNAME, optional(PASSWORD, ROLES, PERMISSIONS, IS_ADMIN))
-            .answers(DONE)
+            .returns(DONE)
             .at(route(CommandRoute.post("/auth/users")));
     static final CommandSpec USER_LIST = command(Permission.ADMIN, "user.list", "Lists all users.")
-            .answers(SUCCESS, array("users", USER_INFO, "The users."))
+            .returns(SUCCESS, array("users", USER_INFO, "The users."))
             .at(route(CommandRoute.get("/auth/users").listing("users")));
     static final CommandSpec USER_GET = command(Permission.ADMIN, "user.get", "Returns a user.")
             .takes(USERNAME)
-            .answers(USER_INFO)
+            .returns(USER_INFO)
             .at(route(CommandRoute.get("/auth/users/{username}")));
-    static final CommandSpec USER_CHANGE = change(
+    static final CommandSpec USER_CHANGE = writeCommand(
                     Permission.ADMIN, "user.change", "Changes the permissions of a user, or enables or disables it.")
             .takes(USERNAME, optional(ROLES, PERMISSIONS, ENABLED))
-            .answers(DONE)
+            .returns(DONE)
             .pathVariables(ROLE)
             .at(route(CommandRoute.patch("/auth/users/{username}")))
             .at(ENABLE_ROUTE)
             .at(DISABLE_ROUTE)
             .at(ADD_ROLE_ROUTE)
             .at(REMOVE_ROLE_ROUTE);
-    static final CommandSpec USER_REMOVE = change(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
+    static final CommandSpec USER_REMOVE = writeCommand(Permission.ADMIN, "user.remove", "Removes a user with its API keys.")
             .takes(USERNAME)
-            .answers(DONE)
+            .returns(DONE)
             .at(route(CommandRoute.delete("/auth/users/{username}")));
     static final CommandSpec ROLE_LIST = command(Permission.ADMIN, "role.list", "Lists all roles.")
-            .answers(SUCCESS, array("roles", ROLE_INFO, "The roles."))
+            .returns(SUCCESS, array("roles", ROLE_INFO, "The roles."))
             .at(route(CommandRoute.get("/auth/roles").listing("roles")));
-    static final CommandSpec ROLE_SET = change(Permission.ADMIN, "role.set", "Creates or replaces a role.")
+    static final CommandSpec ROLE_SET = writeCommand(Permission.ADMIN, "role.set", "Creates or replaces a role.")
             .takes(NAME, optional(PERMISSIONS))
-            .answers(DONE)
+            .returns(DONE)
             .at(route(CommandRoute.put("/auth/roles/{name}")));
-    static final CommandSpec ROLE_REMOVE = change(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
+    static final CommandSpec ROLE_REMOVE = writeCommand(Permission.ADMIN, "role.remove", "Removes a role that no user has.")
             .takes(NAME)
-            .answers(DONE)
+            .returns(DONE)
             .at(route(CommandRoute.delete("/auth/roles/{name}")));
 
     private AccountDescriptors() {}
 
-    /** The routes of accounts have the format of the hivellm/synap-compatible API, and are canonical too. */
+    /** Account routes use the format of the hivellm/synap-compatible API, and also belong to the canonical API. */
     private static CommandRoute route(CommandRoute route) {
         return route.inDialect(ApiDialect.SHORT).withPrefixAlias();
     }
@@ -196,11 +196,11 @@ public final class AccountDescriptors {
         return ALL.other(permission, name, summary).with(CommandTrait.ON_LEADER);
     }
 
-    /** One that changes accounts. Users manage their own at the price of any other request. */
-    private static CommandSpec change(Permission permission, String name, String summary) {
+    /** Declares a command that changes accounts. Only the admin commands count as expensive for rate limiting. */
+    private static CommandSpec writeCommand(Permission permission, String name, String summary) {
         return command(permission, name, summary)
                 .with(CommandTrait.CHANGES_ACCOUNTS)
                 .flagged(RedisCommandFlag.WRITE)
-                .counts(permission == Permission.ADMIN ? RateLimitClass.EXPENSIVE : RateLimitClass.GENERAL);
+                .rateLimitedAs(permission == Permission.ADMIN ? RateLimitClass.EXPENSIVE : RateLimitClass.GENERAL);
     }
 }

@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  * permissions detects a change by comparing directories.
  */
 public final class AccountDirectory {
-    /** The record that a further shard group has while the first one asks clients for credentials. */
-    static final String CLOSED = "accounts required";
+    /** The marker record that other shard groups store while group 1 requires authentication. */
+    static final String AUTH_REQUIRED_RECORD = "accounts required";
 
-    private static final String USER = "user/";
-    private static final String KEY = "key/";
-    private static final String ROLE = "role/";
+    private static final String USER_PREFIX = "user/";
+    private static final String KEY_PREFIX = "key/";
+    private static final String ROLE_PREFIX = "role/";
 
     private final Map<String, User> users = new HashMap<>();
     private final Map<String, ApiKey> keys = new HashMap<>();
@@ -33,126 +33,126 @@ public final class AccountDirectory {
     private final Map<String, UserRole> roles = new HashMap<>(UserRole.BUILT_IN);
     /** The versions of the records, by their names. */
     private final Map<String, Long> versions = new HashMap<>();
-    /** Tell whether another server has the same records. By their names. */
+    /** The hash of each record, by record name; used to compare accounts with another server. */
     private final Map<String, Long> hashes = new HashMap<>();
 
     private long digest;
     private boolean authRequired;
 
-    /** Compiled when they are first needed, by the names of users. */
-    private final Map<String, EffectivePermissions> rights = new ConcurrentHashMap<>();
+    /** The permissions of each user, compiled on first use. */
+    private final Map<String, EffectivePermissions> permissionsByUser = new ConcurrentHashMap<>();
 
-    /** Reads the records whose names are those of accounts. */
+    /** Builds a directory from the account records, ignoring all other records. */
     AccountDirectory(Map<String, Stored> records) {
-        records.forEach(this::read);
+        records.forEach(this::addRecord);
     }
 
-    private AccountDirectory(AccountDirectory before) {
-        users.putAll(before.users);
-        keys.putAll(before.keys);
-        keysByHash.putAll(before.keysByHash);
-        roles.putAll(before.roles);
-        versions.putAll(before.versions);
-        hashes.putAll(before.hashes);
-        digest = before.digest;
-        authRequired = before.authRequired;
+    private AccountDirectory(AccountDirectory original) {
+        users.putAll(original.users);
+        keys.putAll(original.keys);
+        keysByHash.putAll(original.keysByHash);
+        roles.putAll(original.roles);
+        versions.putAll(original.versions);
+        hashes.putAll(original.hashes);
+        digest = original.digest;
+        authRequired = original.authRequired;
     }
 
-    /** These accounts after one record has changed; null if it was removed. */
-    AccountDirectory with(String record, @Nullable Stored stored) {
-        AccountDirectory after = new AccountDirectory(this);
-        after.forget(record);
+    /** Returns a copy with one record replaced, or removed if {@code stored} is null. */
+    AccountDirectory with(String recordName, @Nullable Stored stored) {
+        AccountDirectory copy = new AccountDirectory(this);
+        copy.removeRecord(recordName);
         if (stored != null) {
-            after.read(record, stored);
+            copy.addRecord(recordName, stored);
         }
-        return after;
+        return copy;
     }
 
-    static String record(User user) {
-        return USER + user.name();
+    static String recordName(User user) {
+        return USER_PREFIX + user.name();
     }
 
-    static String record(ApiKey key) {
-        return KEY + key.id();
+    static String recordName(ApiKey key) {
+        return KEY_PREFIX + key.id();
     }
 
-    static String record(UserRole role) {
-        return ROLE + role.name();
+    static String recordName(UserRole role) {
+        return ROLE_PREFIX + role.name();
     }
 
     /** The name or the ID of the account in a record. */
-    static String nameOf(String record) {
-        return record.substring(record.indexOf('/') + 1);
+    static String nameOf(String recordName) {
+        return recordName.substring(recordName.indexOf('/') + 1);
     }
 
     /** Whether a record with this name holds an account. */
-    static boolean isAccount(String record) {
-        return record.startsWith(USER) || record.startsWith(KEY) || record.startsWith(ROLE);
+    static boolean isAccount(String recordName) {
+        return recordName.startsWith(USER_PREFIX) || recordName.startsWith(KEY_PREFIX) || recordName.startsWith(ROLE_PREFIX);
     }
 
-    private void read(String record, Stored stored) {
-        String name = nameOf(record);
-        if (record.startsWith(USER)) {
-            users.put(name, AccountJson.user(name, stored.json()));
-        } else if (record.startsWith(KEY)) {
-            ApiKey key = AccountJson.key(name, stored.json());
+    private void addRecord(String recordName, Stored stored) {
+        String name = nameOf(recordName);
+        if (recordName.startsWith(USER_PREFIX)) {
+            users.put(name, AccountJson.decodeUser(name, stored.json()));
+        } else if (recordName.startsWith(KEY_PREFIX)) {
+            ApiKey key = AccountJson.decodeKey(name, stored.json());
             keys.put(name, key);
             keysByHash.put(key.hash(), key);
-        } else if (record.startsWith(ROLE)) {
-            roles.put(name, AccountJson.role(name, stored.json()));
+        } else if (recordName.startsWith(ROLE_PREFIX)) {
+            roles.put(name, AccountJson.decodeRole(name, stored.json()));
         } else {
-            authRequired |= record.equals(CLOSED);
+            authRequired |= recordName.equals(AUTH_REQUIRED_RECORD);
             return;
         }
-        versions.put(record, stored.version());
-        long hash = hash(record, stored.json());
-        hashes.put(record, hash);
+        versions.put(recordName, stored.version());
+        long hash = hash(recordName, stored.json());
+        hashes.put(recordName, hash);
         digest += hash;
     }
 
-    private void forget(String record) {
-        String name = nameOf(record);
-        if (record.startsWith(USER)) {
+    private void removeRecord(String recordName) {
+        String name = nameOf(recordName);
+        if (recordName.startsWith(USER_PREFIX)) {
             users.remove(name);
-        } else if (record.startsWith(KEY)) {
+        } else if (recordName.startsWith(KEY_PREFIX)) {
             ApiKey key = keys.remove(name);
             if (key != null) {
                 keysByHash.remove(key.hash());
             }
-        } else if (record.equals(CLOSED)) {
+        } else if (recordName.equals(AUTH_REQUIRED_RECORD)) {
             authRequired = false;
         } else {
             roles.remove(name);
         }
-        versions.remove(record);
-        digest -= Objects.requireNonNullElse(hashes.remove(record), 0L);
+        versions.remove(recordName);
+        digest -= Objects.requireNonNullElse(hashes.remove(recordName), 0L);
     }
 
-    static long hash(String record, String json) {
-        return HexFormat.fromHexDigitsToLong(SecretHashes.fingerprint(record + "\n" + json));
+    static long hash(String recordName, String json) {
+        return HexFormat.fromHexDigitsToLong(SecretHashes.fingerprint(recordName + "\n" + json));
     }
 
     Map<String, Long> hashes() {
         return Collections.unmodifiableMap(hashes);
     }
 
-    /** The same for directories with the same accounts. */
+    /** Returns a digest that is equal for directories with the same accounts. */
     long digest() {
         return digest;
     }
 
-    /** Whether this is a further shard group whose first group asks clients for credentials. */
+    /** Whether this server is outside group 1, and group 1 requires authentication. */
     public boolean requiresAuth() {
         return authRequired;
     }
 
-    /** Whether nobody has an account. Roles alone are none. */
+    /** Whether there are no users and no API keys. Roles do not count. */
     boolean isEmpty() {
         return users.isEmpty() && keys.isEmpty();
     }
 
-    long version(String record) {
-        return versions.getOrDefault(record, AccountStore.MISSING);
+    long version(String recordName) {
+        return versions.getOrDefault(recordName, AccountStore.MISSING);
     }
 
     public @Nullable User user(String name) {
@@ -186,8 +186,8 @@ public final class AccountDirectory {
     }
 
     /** An enabled user's permissions. */
-    EffectivePermissions rightsOf(User user) {
-        return rights.computeIfAbsent(user.name(), name -> EffectivePermissions.of(grantsOf(user), name));
+    EffectivePermissions permissionsOf(User user) {
+        return permissionsByUser.computeIfAbsent(user.name(), name -> EffectivePermissions.of(grantsOf(user), name));
     }
 
     /** An enabled user's own grants and those of its roles. */
@@ -204,7 +204,7 @@ public final class AccountDirectory {
 
     /** A key's permissions; null if its owner is gone or disabled. */
     @Nullable
-    EffectivePermissions rightsOf(ApiKey key) {
+    EffectivePermissions permissionsOf(ApiKey key) {
         if (key.user().isEmpty()) {
             return EffectivePermissions.of(key.grants(), "");
         }
@@ -212,13 +212,13 @@ public final class AccountDirectory {
         if (owner == null || !owner.enabled()) {
             return null;
         }
-        EffectivePermissions all = rightsOf(owner);
+        EffectivePermissions ownerPermissions = permissionsOf(owner);
         return key.grants().isEmpty()
-                ? all
-                : EffectivePermissions.of(key.grants(), owner.name()).within(all);
+                ? ownerPermissions
+                : EffectivePermissions.of(key.grants(), owner.name()).within(ownerPermissions);
     }
 
-    /** Whether a user may administer the server, and so restore the rights of others. */
+    /** Whether any user is an administrator, and can therefore restore the permissions of others. */
     boolean hasAdministrator() {
         return users.values().stream().anyMatch(this::isAdministrator);
     }
@@ -227,6 +227,6 @@ public final class AccountDirectory {
     public boolean isAdministrator(User user) {
         return user.enabled()
                 && !user.password().isEmpty()
-                && rightsOf(user).allowAll(PermissionDomain.ADMIN, Permission.ADMIN);
+                && permissionsOf(user).allowsAll(PermissionDomain.ADMIN, Permission.ADMIN);
     }
 }

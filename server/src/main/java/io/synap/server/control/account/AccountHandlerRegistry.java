@@ -14,6 +14,6 @@ public final class AccountHandlerRegistry {
                 .add(AccountDescriptors.ENABLE_ROUTE, users::enable)
                 .add(AccountDescriptors.DISABLE_ROUTE, users::disable)
                 .add(AccountDescriptors.ADD_ROLE_ROUTE, users::addRole)
-                .add(AccountDescriptors.REMOVE_ROLE_ROUTE, users::takeRole);
+                .add(AccountDescriptors.REMOVE_ROLE_ROUTE, users::revokeRole);
     }
 }

@@ -10,17 +10,17 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client that has authenticated, or a guest. Its rights follow the accounts. Thread-safe. */
+/** An authenticated client or a guest. Its permissions reflect account changes immediately. Thread-safe. */
 final class AccountIdentity implements ClientIdentity {
     /**
-     * Who a client is.
+     * The fixed attributes of a client.
      *
-     * @param user as {@link ClientIdentity#user}
-     * @param account the user whose own password, keys and tokens the client may manage; empty if there is none
-     * @param issuer stands for the account in the tokens that the client issues, see {@link TokenIssuer}; empty if it may
-     *     issue none
-     * @param expiresMillis since 1970; 0 if it does not expire
-     * @param hasChosenName whether it has a token whose issuer chose a name other than its own
+     * @param user see {@link ClientIdentity#user}
+     * @param account the user whose password, keys and tokens the client may manage; empty if there is none
+     * @param issuer identifies the account in the tokens that the client issues, see {@link TokenIssuers}; empty if it
+     *     may not issue tokens
+     * @param expiresMillis the expiry time in epoch milliseconds; 0 for none
+     * @param hasChosenName whether the client uses a token whose subject differs from its issuer's name
      */
     record Client(String user, String account, String issuer, long expiresMillis, boolean hasChosenName) {
         Client(String user, String account, String issuer, long expiresMillis) {
@@ -33,26 +33,31 @@ final class AccountIdentity implements ClientIdentity {
     }
 
     private record CachedPermissions(
-            AccountDirectory directory, @Nullable EffectivePermissions rights) {}
+            AccountDirectory directory, @Nullable EffectivePermissions permissions) {}
 
     private final Client client;
     private final Supplier<AccountDirectory> directories;
-    private final Function<AccountDirectory, @Nullable EffectivePermissions> rights;
+    private final Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver;
     private final Clock clock;
     private final AuditLog audit;
-    private volatile @Nullable CachedPermissions known;
+    private volatile @Nullable CachedPermissions cachedPermissions;
 
-    /** @param rights what the client may do according to a directory; null if it is not valid */
+    /**
+     * Creates an identity.
+     *
+     * @param permissionResolver computes the client's permissions from a directory; returns null if the credential is
+     *     no longer valid
+     */
     AccountIdentity(
             Client client,
             Supplier<AccountDirectory> directories,
-            Function<AccountDirectory, @Nullable EffectivePermissions> rights,
+            Function<AccountDirectory, @Nullable EffectivePermissions> permissionResolver,
             Clock clock,
             AuditLog audit) {
         this.audit = audit;
         this.client = client;
         this.directories = directories;
-        this.rights = rights;
+        this.permissionResolver = permissionResolver;
         this.clock = clock;
     }
 
@@ -65,7 +70,7 @@ final class AccountIdentity implements ClientIdentity {
         return client.user();
     }
 
-    /** The token of a login counts for the user, and one for a user of an application for the name in it. */
+    /** A session token is attributed to its user's account, and an application token to its subject. */
     @Override
     public String account() {
         return client.issuer().isEmpty() ? client.user() : client.issuer();
@@ -78,46 +83,49 @@ final class AccountIdentity implements ClientIdentity {
 
     @Override
     public boolean isRevocable() {
-        return !TokenIssuers.isOfAdminKey(client.issuer());
+        return !TokenIssuers.isAdminKeyIssuer(client.issuer());
     }
 
     @Override
-    public EffectivePermissions rights() {
-        EffectivePermissions present = present();
-        return present == null ? EffectivePermissions.NONE : present;
+    public EffectivePermissions permissions() {
+        EffectivePermissions permissions = currentPermissions();
+        return permissions == null ? EffectivePermissions.NONE : permissions;
     }
 
     @Override
-    public EffectivePermissions rightsAs(String name) {
-        EffectivePermissions present = present();
-        if (present == null) {
+    public EffectivePermissions permissionsAs(String name) {
+        EffectivePermissions permissions = currentPermissions();
+        if (permissions == null) {
             return EffectivePermissions.NONE;
         }
         return client.hasChosenName() && name.equals(client.user())
-                ? present.limit()
-                : ClientIdentity.super.rightsAs(name);
+                ? permissions.upperBound()
+                : ClientIdentity.super.permissionsAs(name);
     }
 
     @Override
     public boolean isValid() {
-        return present() != null;
+        return currentPermissions() != null;
     }
 
-    private @Nullable EffectivePermissions present() {
+    /**
+     * Returns the permissions according to the current accounts, or null if the credential has expired or was revoked.
+     */
+    private @Nullable EffectivePermissions currentPermissions() {
         if (client.expiresMillis() != 0 && clock.millis() >= client.expiresMillis()) {
             return null;
         }
-        AccountDirectory now = directories.get();
-        CachedPermissions last = known;
-        if (last == null || last.directory() != now) {
-            last = new CachedPermissions(now, rights.apply(now));
-            known = last;
+        AccountDirectory directory = directories.get();
+        CachedPermissions cached = cachedPermissions;
+        if (cached == null || cached.directory() != directory) {
+            cached = new CachedPermissions(directory, permissionResolver.apply(directory));
+            cachedPermissions = cached;
         }
-        return last.rights();
+        return cached.permissions();
     }
 
     @Override
-    public void refused(String user, String command, String address, SynapException reason) {
+    public void auditRefusal(String user, String command, String address, SynapException reason) {
         audit.record(
                 "permission.refused",
                 user,

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Accounts as JSON, in records of {@link AccountStore}. Thread-safe, no state. */
+/** Converts accounts to and from the JSON records of {@link AccountStore}. Stateless. */
 final class AccountJson {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final int ELEMENTS_MAX = 100_000;
@@ -26,7 +26,7 @@ final class AccountJson {
 
     private AccountJson() {}
 
-    static String of(User user) {
+    static String encode(User user) {
         Map<String, Object> members = new LinkedHashMap<>();
         members.put("password", user.password());
         members.put("enabled", user.enabled());
@@ -40,7 +40,7 @@ final class AccountJson {
         return write(members);
     }
 
-    static User user(String name, String json) {
+    static User decodeUser(String name, String json) {
         JsonObjectReader fields = read(json);
         return new User(
                 name,
@@ -52,7 +52,7 @@ final class AccountJson {
                 fields.has(KEY_RULES) ? fields.texts(KEY_RULES, ELEMENTS_MAX) : List.of());
     }
 
-    static String of(ApiKey key) {
+    static String encode(ApiKey key) {
         Map<String, Object> members = new LinkedHashMap<>();
         members.put("name", key.name());
         members.put("user", key.user());
@@ -64,7 +64,7 @@ final class AccountJson {
         return write(members);
     }
 
-    static ApiKey key(String id, String json) {
+    static ApiKey decodeKey(String id, String json) {
         JsonObjectReader fields = read(json);
         return new ApiKey(
                 id,
@@ -79,33 +79,36 @@ final class AccountJson {
                 fields.integer("expires"));
     }
 
-    static String of(UserRole role) {
+    static String encode(UserRole role) {
         return write(Map.of("grants", grants(role.grants())));
     }
 
-    static UserRole role(String name, String json) {
+    static UserRole decodeRole(String name, String json) {
         return new UserRole(name, grants(read(json), "grants"));
     }
 
-    /** Grants as {@code [{resource, actions}]}. */
+    /** Encodes grants as {@code [{resource, actions}]}. */
     static List<Map<String, Object>> grants(List<PermissionGrant> grants) {
         return grants.stream()
                 .map(grant -> Map.of("resource", grant.resource(), "actions", (Object) grant.actions()))
                 .toList();
     }
 
-    /** The opposite of {@link #grants(List)}. */
+    /** Decodes grants; the inverse of {@link #grants(List)}. */
     static List<PermissionGrant> grants(JsonObjectReader fields, String name) {
         List<PermissionGrant> grants = new ArrayList<>();
-        for (JsonNode each : fields.array(name, ELEMENTS_MAX)) {
-            JsonObjectReader grant = JsonObjectReader.of(each);
+        for (JsonNode element : fields.array(name, ELEMENTS_MAX)) {
+            JsonObjectReader grant = JsonObjectReader.of(element);
             grants.add(PermissionGrant.of(grant.text("resource"), grant.list("actions", ELEMENTS_MAX)));
         }
         return grants;
     }
 
-    /** The feature level that a reader of this record must understand. Quotes in the other texts of a record are escaped. */
-    static int level(String json) {
+    /**
+     * Returns the feature level needed to read this record. A text search is safe, because quotes inside the record's
+     * strings are escaped.
+     */
+    static int requiredFeatureLevel(String json) {
         if (INSPECT_LEVEL_ACTIONS.matcher(json).find()) {
             return INSPECT_LEVEL;
         }
@@ -119,16 +122,16 @@ final class AccountJson {
     private static JsonObjectReader read(String json) {
         try {
             return JsonObjectReader.of(MAPPER.readTree(json));
-        } catch (JsonProcessingException damaged) {
-            throw new IllegalArgumentException("the record of an account is no JSON", damaged);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("the record of an account is no JSON", e);
         }
     }
 
     private static String write(Map<String, Object> members) {
         try {
             return MAPPER.writeValueAsString(members);
-        } catch (JsonProcessingException wrong) {
-            throw new IllegalArgumentException("an account cannot be written", wrong);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("an account cannot be written", e);
         }
     }
 }

@@ -26,14 +26,14 @@ public interface AccountStore {
     Stored find(String name);
 
     /**
-     * Writes or removes a record that still has this version.
+     * Writes or removes a record if it still has this version (compare-and-set).
      *
-     * @param json null to remove it
-     * @return completes when the write is as durable as the settings promise; fails with VERSION_MISMATCH if the record has
-     *     another version
+     * @param json null to remove the record
+     * @return completes when the write has the configured durability; fails with VERSION_MISMATCH if the version
+     *     differs
      */
     CompletionStage<Void> write(String name, long version, @Nullable String json);
 
-    /** Calls the listener with the name of each record that changes, also through other nodes. */
+    /** Calls the listener with the name of each record that changes, including changes made on other nodes. */
     void onChange(Consumer<String> listener);
 }

@@ -25,18 +25,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, changes and removes accounts. Thread-safe. The permission of the author is checked when a change is applied.
+ * Creates, changes and removes accounts. Thread-safe. The author's permission is checked when a change is applied.
  *
- * <p>Changes are made one after the other, so that an administrator always remains. Each completes when it is stored and in
- * effect for all clients. Errors are UNAUTHENTICATED, NO_PERMISSION,
- * LAST_ADMINISTRATOR, ACCOUNT_NOT_FOUND, ACCOUNT_EXISTS, INVALID_ARGUMENT, OVERLOADED and
- * those of {@link AccountStore#write}.
+ * <p>Changes are serialized, which guarantees that an administrator always remains. Each completes when it is stored
+ * and in effect for all clients. Errors are UNAUTHENTICATED, NO_PERMISSION, LAST_ADMINISTRATOR, ACCOUNT_NOT_FOUND,
+ * ACCOUNT_EXISTS, INVALID_ARGUMENT, OVERLOADED and those of {@link AccountStore#write}.
  */
 public final class AccountWriter {
     private static final int NAME_CHARS_MAX = 128;
     private static final int PASSWORD_CHARS_MIN = 8;
     private static final int PASSWORD_CHARS_MAX = 1024;
-    private static final int WAITING_MAX = 1_000;
+    private static final int QUEUED_CHANGES_MAX = 1_000;
 
     /** The attempt limit for a change that conflicts with those of other shard groups. */
     private static final int ATTEMPTS_MAX = 8;
@@ -45,22 +44,22 @@ public final class AccountWriter {
 
     private static final int KEY_ID_CHARS = 12;
 
-    /** For a change that only administrators may make. */
+    /** The owner of a change that only administrators may make. */
     private static final String NO_OWNER = "";
 
-    /** Who changes an account. The user and the address are for the audit log. */
+    /** The client that changes an account. The user and the address go to the audit log. */
     public record Author(String user, String address, ClientIdentity client) {
         public static Author of(ClientIdentity client, String address) {
             return new Author(client.user(), address, client);
         }
 
         /** Refuses unless the client is an administrator, or has logged in as this user. */
-        void requireOwn(String owner) {
+        void requireOwnerOrAdmin(String owner) {
             if (!client.isValid()) {
                 throw client.refusal();
             }
             boolean isOwner = !owner.isEmpty() && owner.equals(AccountAuthenticator.accountOf(client));
-            if (!isOwner && !client.rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
+            if (!isOwner && !client.permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)) {
                 throw new SynapException(
                         ErrorCode.NO_PERMISSION, "only an administrator may do that, or the user itself after a login");
             }
@@ -82,10 +81,10 @@ public final class AccountWriter {
     private final AuditLog audit;
     private final Clock clock;
     private final SecureRandom random;
-    /** Guarded by this. */
-    private CompletionStage<?> last = CompletableFuture.completedStage(null);
+    /** Completes when the last queued change has completed. Guarded by this. */
+    private CompletionStage<?> queueTail = CompletableFuture.completedStage(null);
 
-    private int waiting;
+    private int queuedChanges;
 
     /** Null outside a cluster. */
     private volatile @Nullable ShardGroupAccountSync accountSync;
@@ -103,43 +102,43 @@ public final class AccountWriter {
      * @param password empty for a user who cannot log in with a password
      */
     public CompletionStage<User> createUser(
-            Author by, String name, String password, List<String> roles, List<PermissionGrant> grants) {
-        return hashed(password)
-                .thenCompose(hash -> inOrder(by, NO_OWNER, () -> {
-                    checkUser(name);
+            Author author, String name, String password, List<String> roles, List<PermissionGrant> grants) {
+        return hashPassword(password)
+                .thenCompose(hash -> enqueue(author, NO_OWNER, () -> {
+                    checkUserName(name);
                     if (accounts.directory().user(name) != null) {
                         throw new SynapException(ErrorCode.ACCOUNT_EXISTS, "the user '" + name + "' exists");
                     }
-                    return write(by, "user.created", new User(name, hash, true, roles, grants, clock.millis()));
+                    return write(author, "user.created", new User(name, hash, true, roles, grants, clock.millis()));
                 }));
     }
 
     /**
-     * Changes a user, or creates a disabled one without rights first if there is none.
+     * Changes a user. A missing user is first created, disabled and without permissions.
      *
-     * @param password the new password; empty to leave it
+     * @param password the password to set; empty to keep the current one
      */
-    public CompletionStage<User> putUser(Author by, String name, String password, UnaryOperator<User> change) {
-        return hashed(password)
-                .thenCompose(hash -> inOrder(by, NO_OWNER, () -> {
-                    User present = accounts.directory().user(name);
-                    if (present == null) {
-                        checkUser(name);
+    public CompletionStage<User> putUser(Author author, String name, String password, UnaryOperator<User> change) {
+        return hashPassword(password)
+                .thenCompose(hash -> enqueue(author, NO_OWNER, () -> {
+                    User existing = accounts.directory().user(name);
+                    if (existing == null) {
+                        checkUserName(name);
                     }
                     User user =
-                            present == null ? new User(name, "", false, List.of(), List.of(), clock.millis()) : present;
+                            existing == null ? new User(name, "", false, List.of(), List.of(), clock.millis()) : existing;
                     return write(
-                            by,
-                            present == null ? "user.created" : "user.changed",
+                            author,
+                            existing == null ? "user.created" : "user.changed",
                             change.apply(hash.isEmpty() ? user : user.withPassword(hash)));
                 }));
     }
 
     /** Fails with WRONG_CREDENTIALS if this is not the password of a user. */
     public CompletionStage<Void> requirePassword(String name, String password) {
-        User user = user(name);
-        return accounts.logins().run(() -> {
-            if (user.password().isEmpty() || !accounts.logins().verify(user, password)) {
+        User user = requireUser(name);
+        return accounts.passwordVerifier().run(() -> {
+            if (user.password().isEmpty() || !accounts.passwordVerifier().verify(user, password)) {
                 throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "the user has another password");
             }
             return null;
@@ -147,55 +146,60 @@ public final class AccountWriter {
     }
 
     /** Replaces the password of a user. */
-    public CompletionStage<User> setPassword(Author by, String name, String password) {
-        return setPasswordAs(ClientIdentity.SERVER, by, name, password);
+    public CompletionStage<User> setPassword(Author author, String name, String password) {
+        return setPasswordAs(ClientIdentity.SERVER, author, name, password);
     }
 
-    /** @param login must still be valid at the change, which would otherwise undo a reset of the password */
-    private CompletionStage<User> setPasswordAs(ClientIdentity login, Author by, String name, String password) {
+    /**
+     * Replaces a password on behalf of a login.
+     *
+     * @param login must still be valid when the change is applied; otherwise the change could undo a concurrent
+     *     password reset
+     */
+    private CompletionStage<User> setPasswordAs(ClientIdentity login, Author author, String name, String password) {
         if (password.isEmpty()) {
             throw JsonObjectReader.invalid("the password is empty");
         }
-        return hashed(password)
-                .thenCompose(hash -> inOrder(by, name, () -> {
-                    User user = user(name);
+        return hashPassword(password)
+                .thenCompose(hash -> enqueue(author, name, () -> {
+                    User user = requireUser(name);
                     if (!login.isValid()) {
                         throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
                     }
-                    return write(by, "user.password_changed", user.withPassword(hash));
+                    return write(author, "user.password_changed", user.withPassword(hash));
                 }));
     }
 
-    /** Replaces the password of a user who knows the present one; fails with WRONG_CREDENTIALS otherwise. */
-    public CompletionStage<User> setPassword(Author by, String name, String present, String password) {
-        return accounts.login(name, present, by.address())
-                .thenCompose(login -> setPasswordAs(login, by, name, password));
+    /** Replaces a user's password after verifying the current one; fails with WRONG_CREDENTIALS on a mismatch. */
+    public CompletionStage<User> setPassword(Author author, String name, String currentPassword, String password) {
+        return accounts.login(name, currentPassword, author.address())
+                .thenCompose(login -> setPasswordAs(login, author, name, password));
     }
 
-    public CompletionStage<User> setEnabled(Author by, String name, boolean enabled) {
-        return changeUser(by, enabled ? "user.enabled" : "user.disabled", name, user -> user.withEnabled(enabled));
+    public CompletionStage<User> setEnabled(Author author, String name, boolean enabled) {
+        return changeUser(author, enabled ? "user.enabled" : "user.disabled", name, user -> user.withEnabled(enabled));
     }
 
-    /** Replaces the roles and the own grants of a user. */
-    public CompletionStage<User> setRights(Author by, String name, List<String> roles, List<PermissionGrant> grants) {
-        return changeRights(by, name, _ -> roles, _ -> grants);
+    /** Replaces a user's roles and direct grants. */
+    public CompletionStage<User> setPermissions(Author author, String name, List<String> roles, List<PermissionGrant> grants) {
+        return changePermissions(author, name, _ -> roles, _ -> grants);
     }
 
-    /** Changes the roles and the own grants of a user, each by a function of the present ones. */
-    public CompletionStage<User> changeRights(
-            Author by, String name, UnaryOperator<List<String>> roles, UnaryOperator<List<PermissionGrant>> grants) {
+    /** Updates a user's roles and direct grants by applying a function to each. */
+    public CompletionStage<User> changePermissions(
+            Author author, String name, UnaryOperator<List<String>> roles, UnaryOperator<List<PermissionGrant>> grants) {
         return changeUser(
-                by,
+                author,
                 "user.rights_changed",
                 name,
-                user -> user.withRights(roles.apply(user.roles()), grants.apply(user.grants())));
+                user -> user.withPermissions(roles.apply(user.roles()), grants.apply(user.grants())));
     }
 
-    private CompletionStage<User> changeUser(Author by, String event, String name, UnaryOperator<User> change) {
-        return inOrder(by, NO_OWNER, () -> write(by, event, change.apply(user(name))));
+    private CompletionStage<User> changeUser(Author author, String event, String name, UnaryOperator<User> change) {
+        return enqueue(author, NO_OWNER, () -> write(author, event, change.apply(requireUser(name))));
     }
 
-    private User user(String name) {
+    private User requireUser(String name) {
         User user = accounts.directory().user(name);
         if (user == null) {
             throw new SynapException(
@@ -205,80 +209,80 @@ public final class AccountWriter {
     }
 
     /** Removes a user with all keys that belong to it. */
-    public CompletionStage<Void> removeUser(Author by, String name) {
-        return inOrder(by, NO_OWNER, () -> {
-            User user = user(name);
-            ensureAdministrator(AccountDirectory.record(user), null);
+    public CompletionStage<Void> removeUser(Author author, String name) {
+        return enqueue(author, NO_OWNER, () -> {
+            User user = requireUser(name);
+            ensureAdministratorRemains(AccountDirectory.recordName(user), null);
             CompletionStage<Void> removed = CompletableFuture.completedStage(null);
             for (ApiKey key : accounts.directory().keys()) {
                 if (key.user().equals(name)) {
-                    removed = removed.thenCompose(_ -> remove(AccountDirectory.record(key)));
+                    removed = removed.thenCompose(_ -> remove(AccountDirectory.recordName(key)));
                 }
             }
-            return removed.thenCompose(_ -> remove(AccountDirectory.record(user)))
-                    .thenRun(() -> record(by, "user.removed", Map.of("name", name)));
+            return removed.thenCompose(_ -> remove(AccountDirectory.recordName(user)))
+                    .thenRun(() -> writeAuditEvent(author, "user.removed", Map.of("name", name)));
         });
     }
 
     /** Creates an API key. */
-    public CompletionStage<CreatedKey> createKey(Author by, NewKey wanted) {
-        checkName(wanted.name());
+    public CompletionStage<CreatedKey> createKey(Author author, NewKey request) {
+        checkName(request.name());
         String secret = KEY_PREFIX + SecretFile.random(random);
         String hash = SecretHashes.sha256(secret);
         long now = clock.millis();
         ApiKey key = new ApiKey(
                 hash.substring(0, KEY_ID_CHARS),
-                wanted.name(),
-                wanted.user(),
+                request.name(),
+                request.user(),
                 hash,
-                wanted.grants(),
-                wanted.networks(),
+                request.grants(),
+                request.networks(),
                 now,
-                wanted.seconds() == 0 ? 0 : now + TimeUnit.SECONDS.toMillis(wanted.seconds()));
-        return inOrder(by, key.user(), () -> {
+                request.seconds() == 0 ? 0 : now + TimeUnit.SECONDS.toMillis(request.seconds()));
+        return enqueue(author, key.user(), () -> {
             if (!key.user().isEmpty()) {
-                var _ = user(key.user());
+                var _ = requireUser(key.user());
             } else if (key.grants().isEmpty()) {
                 throw JsonObjectReader.invalid("a key that belongs to no user needs permissions");
             }
-            return write(AccountDirectory.record(key), AccountJson.of(key)).thenApply(_ -> {
-                record(by, "key.created", Map.of("id", key.id(), "name", key.name(), "owner", key.user()));
+            return write(AccountDirectory.recordName(key), AccountJson.encode(key)).thenApply(_ -> {
+                writeAuditEvent(author, "key.created", Map.of("id", key.id(), "name", key.name(), "owner", key.user()));
                 return new CreatedKey(key, secret);
             });
         });
     }
 
-    public CompletionStage<Void> removeKey(Author by, String id) {
-        return inOrder(() -> {
+    public CompletionStage<Void> removeKey(Author author, String id) {
+        return enqueue(() -> {
             ApiKey key = accounts.directory().key(id);
             if (key == null) {
                 throw new SynapException(
                         ErrorCode.ACCOUNT_NOT_FOUND, "there is no key '" + JsonObjectReader.shorten(id) + "'");
             }
-            by.requireOwn(key.user());
-            return remove(AccountDirectory.record(key))
-                    .thenRun(() -> record(by, "key.removed", Map.of("id", id, "name", key.name())));
+            author.requireOwnerOrAdmin(key.user());
+            return remove(AccountDirectory.recordName(key))
+                    .thenRun(() -> writeAuditEvent(author, "key.removed", Map.of("id", id, "name", key.name())));
         });
     }
 
     /** Creates or replaces a role. */
-    public CompletionStage<UserRole> putRole(Author by, String name, List<PermissionGrant> grants) {
+    public CompletionStage<UserRole> putRole(Author author, String name, List<PermissionGrant> grants) {
         checkName(name);
-        checkOwn(name);
+        checkNotBuiltIn(name);
         UserRole role = new UserRole(name, grants);
-        return inOrder(
-                by,
+        return enqueue(
+                author,
                 NO_OWNER,
-                () -> write(AccountDirectory.record(role), AccountJson.of(role)).thenApply(_ -> {
-                    record(by, "role.changed", Map.of("name", name));
+                () -> write(AccountDirectory.recordName(role), AccountJson.encode(role)).thenApply(_ -> {
+                    writeAuditEvent(author, "role.changed", Map.of("name", name));
                     return role;
                 }));
     }
 
     /** Removes a role that no user has. */
-    public CompletionStage<Void> removeRole(Author by, String name) {
-        checkOwn(name);
-        return inOrder(by, NO_OWNER, () -> {
+    public CompletionStage<Void> removeRole(Author author, String name) {
+        checkNotBuiltIn(name);
+        return enqueue(author, NO_OWNER, () -> {
             UserRole role = accounts.directory().role(name);
             if (role == null) {
                 throw new SynapException(
@@ -290,18 +294,18 @@ public final class AccountWriter {
                             "the user '" + user.name() + "' has the role '" + name + "'; change that first");
                 }
             }
-            return remove(AccountDirectory.record(role))
-                    .thenRun(() -> record(by, "role.removed", Map.of("name", name)));
+            return remove(AccountDirectory.recordName(role))
+                    .thenRun(() -> writeAuditEvent(author, "role.removed", Map.of("name", name)));
         });
     }
 
-    private static void checkOwn(String role) {
+    private static void checkNotBuiltIn(String role) {
         if (UserRole.BUILT_IN.containsKey(role)) {
             throw JsonObjectReader.invalid("the role '" + role + "' is built in and cannot be changed");
         }
     }
 
-    private static void checkUser(String name) {
+    private static void checkUserName(String name) {
         checkName(name);
         if (name.equals(Authenticator.DEFAULT_USER)) {
             throw JsonObjectReader.invalid(
@@ -312,14 +316,14 @@ public final class AccountWriter {
     private static void checkName(String name) {
         if (name.isEmpty()
                 || name.length() > NAME_CHARS_MAX
-                || name.chars().anyMatch(each -> each == ':' || Character.isISOControl(each))) {
+                || name.chars().anyMatch(character -> character == ':' || Character.isISOControl(character))) {
             throw JsonObjectReader.invalid(
                     "a name has 1 to " + NAME_CHARS_MAX + " characters, without ':' and control characters");
         }
     }
 
-    /** The hash of a password, from the thread for logins; empty for an empty one. */
-    public CompletionStage<String> hashed(String password) {
+    /** Hashes a password on the login thread. An empty password yields an empty string. */
+    public CompletionStage<String> hashPassword(String password) {
         if (password.isEmpty()) {
             return CompletableFuture.completedStage("");
         }
@@ -327,115 +331,125 @@ public final class AccountWriter {
             throw JsonObjectReader.invalid(
                     "a password has " + PASSWORD_CHARS_MIN + " to " + PASSWORD_CHARS_MAX + " characters");
         }
-        return accounts.logins().run(() -> PasswordHash.of(password, random));
+        return accounts.passwordVerifier().run(() -> PasswordHash.of(password, random));
     }
 
-    private CompletionStage<User> write(Author by, String event, User user) {
+    private CompletionStage<User> write(Author author, String event, User user) {
         for (String role : user.roles()) {
             if (accounts.directory().role(role) == null) {
-                List<String> known = accounts.directory().roles().stream()
+                List<String> roleNames = accounts.directory().roles().stream()
                         .map(UserRole::name)
                         .toList();
                 throw JsonObjectReader.invalid("there is no role '" + JsonObjectReader.shorten(role) + "'; nearest are "
-                        + SpellingSuggester.to(role, known));
+                        + SpellingSuggester.suggest(role, roleNames));
             }
         }
-        return write(AccountDirectory.record(user), AccountJson.of(user)).thenApply(_ -> {
-            record(by, event, Map.of("name", user.name()));
+        return write(AccountDirectory.recordName(user), AccountJson.encode(user)).thenApply(_ -> {
+            writeAuditEvent(author, event, Map.of("name", user.name()));
             return user;
         });
     }
 
-    private CompletionStage<Void> write(String record, String json) {
-        ensureAdministrator(record, json);
-        return store(record, json);
+    private CompletionStage<Void> write(String recordName, String json) {
+        ensureAdministratorRemains(recordName, json);
+        return store(recordName, json);
     }
 
-    private CompletionStage<Void> remove(String record) {
-        return store(record, null);
+    private CompletionStage<Void> remove(String recordName) {
+        return store(recordName, null);
     }
 
-    private CompletionStage<Void> store(String record, @Nullable String json) {
-        ShardGroupAccountSync first = accountSync;
-        return first != null && first.follows()
-                ? first.write(record, json)
-                : accounts.store().write(record, accounts.directory().version(record), json);
+    private CompletionStage<Void> store(String recordName, @Nullable String json) {
+        ShardGroupAccountSync sync = accountSync;
+        return sync != null && sync.followsFirstGroup()
+                ? sync.write(recordName, json)
+                : accounts.store().write(recordName, accounts.directory().version(recordName), json);
     }
 
-    void syncWith(ShardGroupAccountSync ofCluster) {
-        accountSync = ofCluster;
+    void syncWith(ShardGroupAccountSync sync) {
+        accountSync = sync;
     }
 
-    /** Copies the accounts of the first shard group, between two changes. */
+    /**
+     * Pulls the accounts from group 1 by queueing an empty change, because outside group 1 every change starts with a
+     * pull.
+     */
     CompletionStage<Boolean> refresh() {
-        return inOrder(() -> CompletableFuture.completedStage(true));
+        return enqueue(() -> CompletableFuture.completedStage(true));
     }
 
-    /** Stores what another group has checked against the accounts with this digest; fails with VERSION_MISMATCH if they have changed. */
-    CompletionStage<Void> applyForwarded(long digest, String record, @Nullable String json) {
-        return inOrder(() -> {
+    /**
+     * Stores a change that another shard group has validated against the accounts with this digest. Fails with
+     * VERSION_MISMATCH if the accounts have changed since.
+     */
+    CompletionStage<Void> applyForwarded(long digest, String recordName, @Nullable String json) {
+        return enqueue(() -> {
             if (accounts.directory().digest() != digest) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other requests change the accounts; retry later");
             }
-            return store(record, json);
+            return store(recordName, json);
         });
     }
 
     /** Refuses a change after which nobody could administer the server. */
-    private void ensureAdministrator(String record, @Nullable String json) {
-        AccountDirectory now = accounts.directory();
-        Stored stored = json == null ? null : new Stored(now.version(record), json);
-        AccountDirectory after = now.with(record, stored);
-        if ((after.isEmpty() && now.isEmpty())
+    private void ensureAdministratorRemains(String recordName, @Nullable String json) {
+        AccountDirectory current = accounts.directory();
+        Stored stored = json == null ? null : new Stored(current.version(recordName), json);
+        AccountDirectory after = current.with(recordName, stored);
+        if ((after.isEmpty() && current.isEmpty())
                 || after.hasAdministrator()
                 || accounts.issuers().hasAdminKey()) {
             return;
         }
         throw new SynapException(
                 ErrorCode.LAST_ADMINISTRATOR,
-                now.isEmpty()
+                current.isEmpty()
                         ? "the first account must be a user with a password and the role " + UserRole.ADMIN
                         : ErrorCode.LAST_ADMINISTRATOR.message());
     }
 
-    private void record(Author by, String event, Map<String, String> details) {
-        audit.record(event, by.user(), by.address(), new HashMap<>(details));
+    private void writeAuditEvent(Author author, String event, Map<String, String> details) {
+        audit.record(event, author.user(), author.address(), new HashMap<>(details));
     }
 
-    /** An earlier change can revoke the permission of the author, who could otherwise restore it with this one. */
-    private <T> CompletionStage<T> inOrder(Author by, String owner, Supplier<CompletionStage<T>> change) {
-        return inOrder(() -> {
-            by.requireOwn(owner);
+    /**
+     * Queues a change, and checks the author's permission only when it runs. An earlier change may revoke that
+     * permission, which the author could otherwise restore with this change.
+     */
+    private <T> CompletionStage<T> enqueue(Author author, String owner, Supplier<CompletionStage<T>> change) {
+        return enqueue(() -> {
+            author.requireOwnerOrAdmin(owner);
             return change.get();
         });
     }
 
     /** Starts a change after the previous one has completed. */
-    private synchronized <T> CompletionStage<T> inOrder(Supplier<CompletionStage<T>> change) {
-        if (waiting >= WAITING_MAX) {
+    private synchronized <T> CompletionStage<T> enqueue(Supplier<CompletionStage<T>> change) {
+        if (queuedChanges >= QUEUED_CHANGES_MAX) {
             return CompletableFuture.failedFuture(new SynapException(ErrorCode.OVERLOADED));
         }
-        waiting++;
-        CompletionStage<T> next = last.handle((_, _) -> change).thenCompose(each -> attempt(each, 1));
-        last = next.whenComplete((_, _) -> done());
+        queuedChanges++;
+        CompletionStage<T> next = queueTail.handle((_, _) -> change).thenCompose(queuedChange -> attempt(queuedChange, 1));
+        queueTail = next.whenComplete((_, _) -> onChangeCompleted());
         return next;
     }
 
-    private <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> change, int number) {
-        ShardGroupAccountSync first = accountSync;
-        if (first == null || !first.follows()) {
+    /** Runs a change. Outside group 1, it first pulls the accounts, and retries after a conflict. */
+    private <T> CompletionStage<T> attempt(Supplier<CompletionStage<T>> change, int attemptNumber) {
+        ShardGroupAccountSync sync = accountSync;
+        if (sync == null || !sync.followsFirstGroup()) {
             return change.get();
         }
-        return first.refresh().thenCompose(_ -> change.get()).exceptionallyCompose(failed -> {
-            boolean overtaken =
-                    failed.getCause() instanceof SynapException known && known.code() == ErrorCode.VERSION_MISMATCH;
-            return overtaken && number < ATTEMPTS_MAX
-                    ? attempt(change, number + 1)
+        return sync.refresh().thenCompose(_ -> change.get()).exceptionallyCompose(failed -> {
+            boolean isConflict =
+                    failed.getCause() instanceof SynapException cause && cause.code() == ErrorCode.VERSION_MISMATCH;
+            return isConflict && attemptNumber < ATTEMPTS_MAX
+                    ? attempt(change, attemptNumber + 1)
                     : CompletableFuture.failedStage(failed);
         });
     }
 
-    private synchronized void done() {
-        waiting--;
+    private synchronized void onChangeCompleted() {
+        queuedChanges--;
     }
 }

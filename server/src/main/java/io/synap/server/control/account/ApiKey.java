@@ -5,14 +5,14 @@ import io.synap.server.core.security.PermissionGrant;
 import java.util.List;
 
 /**
- * A key with which a program connects. Immutable.
+ * An API key. Immutable.
  *
  * @param name describes the key; need not be unique
- * @param user the owner, whose rights limit those of the key; empty if the key belongs to no user
+ * @param user the owner, whose permissions limit those of the key; empty if the key has no owner
  * @param hash the SHA-256 of the secret, in hexadecimal
- * @param grants what the key may do; if empty, everything that its owner may do
- * @param networks from where it may be used; if empty, from everywhere
- * @param expiresMillis since 1970; 0 if it does not expire
+ * @param grants the key's permissions; if empty, all those of its owner
+ * @param networks the networks from which the key may be used; if empty, any
+ * @param expiresMillis the expiry time in epoch milliseconds; 0 for none
  */
 public record ApiKey(
         String id,
@@ -28,7 +28,7 @@ public record ApiKey(
         networks = List.copyOf(networks);
     }
 
-    /** Whether a client with this address may use it. */
+    /** Whether a client with this address may use the key. */
     boolean allows(String address) {
         return networks.isEmpty() || networks.stream().anyMatch(network -> network.contains(address));
     }

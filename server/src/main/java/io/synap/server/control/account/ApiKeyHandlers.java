@@ -18,11 +18,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Handlers for API key commands. Users manage their own, administrators all. Confined to one event loop. */
+/**
+ * Handlers for API key commands. Users manage their own keys, and administrators manage all keys. Confined to one event
+ * loop.
+ */
 public final class ApiKeyHandlers {
     private static final int NETWORKS_MAX = 1_000;
     /** A hundred years. */
-    private static final long SECONDS_MAX = 100L * 365 * 24 * 60 * 60;
+    private static final long TTL_SECONDS_MAX = 100L * 365 * 24 * 60 * 60;
 
     private final AccountAuthenticator accounts;
 
@@ -37,14 +40,15 @@ public final class ApiKeyHandlers {
     private void create(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         JsonObjectReader fields = call.payload();
-        String named = fields.textOrNull(AccountDescriptors.USERNAME);
-        String owner = named == null ? caller.account() : named;
-        caller.requireOwn(owner);
+        String username = fields.textOrNull(AccountDescriptors.USERNAME);
+        String owner = username == null ? caller.account() : username;
+        caller.requireOwnerOrAdmin(owner);
         if (!caller.isAdministrator()) {
-            // The limit of the records does not protect the heap: a parsed key can take several times their size.
+            // The size limit on records does not protect the heap, because a parsed key can be several times larger
+            // than its record.
             RetainedHeapLimit.check();
         }
-        NewKey wanted = new NewKey(
+        NewKey request = new NewKey(
                 fields.text(AccountDescriptors.NAME),
                 owner,
                 permissions(fields),
@@ -53,13 +57,13 @@ public final class ApiKeyHandlers {
                                 .map(CidrRange::of)
                                 .toList()
                         : List.of(),
-                lifetime(fields));
+                ttlSeconds(fields));
         call.await(
-                accounts.changes().createKey(caller.author(), wanted),
-                created -> call.out().any(answer(created)));
+                accounts.writer().createKey(caller.author(), request),
+                created -> call.out().any(createdKeyResponse(created)));
     }
 
-    /** The limits of the key. An empty list is refused, because it would not limit the key at all. */
+    /** Reads the key's grants. An explicit empty list is refused, because it would not restrict the key at all. */
     private static List<PermissionGrant> permissions(JsonObjectReader fields) {
         List<PermissionGrant> grants = GrantListJson.read(fields, AccountDescriptors.PERMISSIONS.name());
         if (grants.isEmpty() && fields.has(AccountDescriptors.PERMISSIONS)) {
@@ -69,22 +73,22 @@ public final class ApiKeyHandlers {
         return grants;
     }
 
-    /** In seconds; 0 if the key does not expire. */
-    private static long lifetime(JsonObjectReader fields) {
+    /** Reads the key's TTL; 0 if the key does not expire. */
+    private static long ttlSeconds(JsonObjectReader fields) {
         if (!fields.has(AccountDescriptors.EXPIRES_IN_SECONDS)) {
             return 0;
         }
-        return IntegerArguments.inRange(fields, AccountDescriptors.EXPIRES_IN_SECONDS, 0, SECONDS_MAX);
+        return IntegerArguments.inRange(fields, AccountDescriptors.EXPIRES_IN_SECONDS, 0, TTL_SECONDS_MAX);
     }
 
-    private static Map<String, Object> answer(CreatedKey created) {
+    private static Map<String, Object> createdKeyResponse(CreatedKey created) {
         Map<String, Object> key = describe(created.key());
         key.put("key", created.secret());
-        Map<String, Object> answer = new LinkedHashMap<>();
-        answer.put("success", true);
-        answer.put("message", "API key created; its secret is not shown again");
-        answer.put("key", key);
-        return answer;
+        Map<String, Object> response = new LinkedHashMap<>();
+        response.put("success", true);
+        response.put("message", "API key created; its secret is not shown again");
+        response.put("key", key);
+        return response;
     }
 
     private void list(CommandCall call) {
@@ -95,7 +99,7 @@ public final class ApiKeyHandlers {
                 .sorted(Comparator.comparingLong(ApiKey::createdMillis).thenComparing(ApiKey::id))
                 .map(ApiKeyHandlers::describe)
                 .toList();
-        caller.list("keys", keys);
+        caller.respondWithList("keys", keys);
     }
 
     private static Map<String, Object> describe(ApiKey key) {
@@ -107,12 +111,12 @@ public final class ApiKeyHandlers {
         described.put(
                 "allowed_ips", key.networks().stream().map(CidrRange::toString).toList());
         described.put("enabled", true);
-        described.put("created_at", time(key.createdMillis()));
-        described.put("expires_at", time(key.expiresMillis()));
+        described.put("created_at", formatTime(key.createdMillis()));
+        described.put("expires_at", formatTime(key.expiresMillis()));
         return described;
     }
 
-    private static @Nullable String time(long millis) {
+    private static @Nullable String formatTime(long millis) {
         return millis == 0 ? null : Instant.ofEpochMilli(millis).toString();
     }
 
@@ -124,9 +128,9 @@ public final class ApiKeyHandlers {
             throw new SynapException(ErrorCode.NO_PERMISSION);
         }
         if (key != null) {
-            caller.requireOwn(key.user());
+            caller.requireOwnerOrAdmin(key.user());
         }
         call.awaitAccounts(
-                accounts.changes().removeKey(caller.author(), id), removed -> caller.done("API key revoked"));
+                accounts.writer().removeKey(caller.author(), id), removed -> caller.respondWithMessage("API key revoked"));
     }
 }

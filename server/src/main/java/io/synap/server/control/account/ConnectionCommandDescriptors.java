@@ -41,7 +41,7 @@ public final class ConnectionCommandDescriptors {
                     FAST,
                     RedisCommandFlag.NO_AUTH)
             .takes(optional(AccountDescriptors.TOKEN, AccountDescriptors.USER, AccountDescriptors.AUTH_PASSWORD))
-            .answers(SUCCESS, AccountDescriptors.USER)
+            .returns(SUCCESS, AccountDescriptors.USER)
             .named()
             .with(CommandTrait.SECRETS, CommandTrait.ON_MEMBER);
     public static final CommandSpec PING = connection("PING", -1, "Returns PONG, or its argument.", FAST);
@@ -50,7 +50,7 @@ public final class ConnectionCommandDescriptors {
             connection("SELECT", 2, "Selects one of the databases 0 to 15.", LOADING, STALE, FAST);
     public static final CommandSpec QUIT = connection(
                     "QUIT", -1, "Closes the connection.", NOSCRIPT, LOADING, STALE, FAST, RedisCommandFlag.NO_AUTH)
-            .counts(RateLimitClass.FREE);
+            .rateLimitedAs(RateLimitClass.FREE);
     public static final CommandSpec RESET =
             connection("RESET", 1, "Resets the connection.", NOSCRIPT, LOADING, STALE, FAST, RedisCommandFlag.NO_AUTH);
     public static final CommandSpec CLIENT = connection("CLIENT", -2, "Lists connections and changes them.");
@@ -58,17 +58,18 @@ public final class ConnectionCommandDescriptors {
             connection("READONLY", 1, "Lets a member of a cluster serve reads itself.", LOADING, STALE, FAST);
     public static final CommandSpec READWRITE = connection("READWRITE", 1, "Ends READONLY.", LOADING, STALE, FAST);
     public static final CommandSpec ASKING =
-            connection("ASKING", 1, "Accepted; no slots are on their way to another server.", FAST);
-    // The commands within a transaction count in the quota, and a refused MULTI would let them run on their own.
+            connection("ASKING", 1, "Accepted for compatibility; has no effect.", FAST);
+    // MULTI is exempt from rate limits: the commands inside a transaction are counted, and after a refused MULTI they
+    // would run outside it.
     public static final CommandSpec MULTI = connection(
                     "MULTI", 1, "Begins a transaction.", NOSCRIPT, LOADING, STALE, FAST)
-            .counts(RateLimitClass.FREE);
+            .rateLimitedAs(RateLimitClass.FREE);
     public static final CommandSpec EXEC = connection("EXEC", 1, "Executes a transaction.", NOSCRIPT, LOADING, STALE)
-            .counts(RateLimitClass.FREE)
+            .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec DISCARD = connection(
                     "DISCARD", 1, "Drops a transaction.", NOSCRIPT, LOADING, STALE, FAST)
-            .counts(RateLimitClass.FREE);
+            .rateLimitedAs(RateLimitClass.FREE);
     public static final CommandSpec UNWATCH =
             connection("UNWATCH", 1, "Ends the watch of all keys.", NOSCRIPT, LOADING, STALE, FAST);
     public static final CommandSpec WATCH = ALL.in(CommandFamily.KEY)

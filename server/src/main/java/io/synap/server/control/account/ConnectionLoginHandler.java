@@ -22,37 +22,40 @@ public final class ConnectionLoginHandler {
         registry.add(ConnectionCommandDescriptors.AUTH, this::login);
     }
 
-    /** Takes {@code token}, an API key or a token, or {@code user} and {@code password}. */
+    /**
+     * Authenticates with either the field {@code token}, which holds an API key or a token, or the fields {@code user}
+     * and {@code password}.
+     */
     private void login(CommandCall call) {
-        if (!call.isLive()) {
+        if (!call.supportsPush()) {
             throw new SynapException(
                     ErrorCode.NOT_SUPPORTED, "this command needs a WebSocket; send the header Authorization over HTTP");
         }
-        SubscriberSession session = call.live();
-        ConnectionAuthState client = session.client();
+        SubscriberSession session = call.subscriberSession();
+        ConnectionAuthState authState = session.authState();
         JsonObjectReader fields = call.payload();
         String token = fields.textOrNull(AccountDescriptors.TOKEN);
         ClientIdentity guest = authenticator.guest();
         if (guest.isValid()) {
-            identified(call, session, guest);
+            completeLogin(call, session, guest);
         } else if (token != null) {
-            identified(call, session, authenticator.bearer(token, client.host()));
+            completeLogin(call, session, authenticator.bearer(token, authState.host()));
         } else {
             String user = fields.text(AccountDescriptors.USER);
             String password = fields.text(AccountDescriptors.AUTH_PASSWORD);
-            ClientIdentity known = authenticator.cachedLogin(user, password, client.host());
-            if (known != null) {
-                identified(call, session, known);
+            ClientIdentity cached = authenticator.cachedLogin(user, password, authState.host());
+            if (cached != null) {
+                completeLogin(call, session, cached);
             } else {
                 call.await(
-                        authenticator.login(user, password, client.host()),
-                        identity -> identified(call, session, identity));
+                        authenticator.login(user, password, authState.host()),
+                        identity -> completeLogin(call, session, identity));
             }
         }
     }
 
-    private static void identified(CommandCall call, SubscriberSession session, ClientIdentity identity) {
-        session.client().identity(identity, session.hasSubscriptionsOrWaits());
+    private static void completeLogin(CommandCall call, SubscriberSession session, ClientIdentity identity) {
+        session.authState().identity(identity, session.hasSubscriptionsOrWaits());
         call.out().beginObject().name("success").flag(true);
         call.out().name("user").text(identity.user()).endObject();
     }

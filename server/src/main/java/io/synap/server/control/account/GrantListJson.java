@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Grants as clients write them: {@code [{resource, action}]}, or several {@code actions} at once. Clients of the
- * hivellm/synap-compatible API know two more actions: {@code all}, and {@code delete}, which is part of writing here.
- * No state.
+ * Reads and writes grants in the API's format: {@code [{resource, action}]}, or with a list of {@code actions}. It also
+ * accepts two actions of the hivellm/synap-compatible API: {@code all}, and {@code delete}, which maps to
+ * {@code write}. Stateless.
  */
 final class GrantListJson {
     private static final int COUNT_MAX = 1_000;
@@ -24,27 +24,27 @@ final class GrantListJson {
     static List<PermissionGrant> read(JsonObjectReader fields, String name) {
         List<PermissionGrant> grants = new ArrayList<>();
         if (fields.has(name)) {
-            for (JsonNode each : fields.array(name, COUNT_MAX)) {
-                JsonObjectReader grant = fields.element(name, each);
+            for (JsonNode element : fields.array(name, COUNT_MAX)) {
+                JsonObjectReader grant = fields.element(name, element);
                 List<String> actions =
                         grant.list(grant.has(AccountDescriptors.ACTIONS) ? "actions" : "action", COUNT_MAX);
                 grants.add(PermissionGrant.of(
-                        resource(grant.text(AccountDescriptors.RESOURCE)),
-                        actions.stream().map(GrantListJson::known).toList()));
+                        validateResource(grant.text(AccountDescriptors.RESOURCE)),
+                        actions.stream().map(GrantListJson::canonicalAction).toList()));
             }
         }
         return grants;
     }
 
-    /** A pattern after {@code admin} would seem to limit the grant, and does not. */
-    private static String resource(String text) {
+    /** Refuses a pattern after {@code admin}, because it would appear to restrict the grant without doing so. */
+    private static String validateResource(String text) {
         if (text.startsWith("admin:") && !text.equals("admin:*")) {
             throw JsonObjectReader.invalid("the resource admin has no names, so it takes no pattern");
         }
         return text;
     }
 
-    private static String known(String action) {
+    private static String canonicalAction(String action) {
         return switch (action) {
             case ALL -> "*";
             case "delete" -> Permission.WRITE.text();

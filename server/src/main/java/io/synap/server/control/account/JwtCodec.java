@@ -22,11 +22,11 @@ import java.util.concurrent.TimeUnit;
  * as RFC 8725 recommends. Thread-safe. Other programs that know the secret can sign tokens too.
  */
 public final class JwtCodec {
-    /** The minimum length of the secret, which has at least as many bytes as the hash (RFC 7518, section 3.2). */
+    /** The minimum length of the secret, which must be at least as long as the hash output (RFC 7518, section 3.2). */
     public static final int SECRET_CHARS_MIN = 32;
 
     private static final String ALGORITHM = "HS256";
-    /** The difference between two clocks that is accepted. */
+    /** The tolerated clock skew. */
     private static final long SKEW_SECONDS_MAX = 30;
 
     private static final int TOKEN_CHARS_MAX = 8 * 1024;
@@ -40,40 +40,42 @@ public final class JwtCodec {
     private static final String ISSUER = "synap_issuer";
 
     /**
-     * The content of a valid token.
+     * The claims of a valid token.
      *
      * @param subject the name of the client's user
-     * @param issuer the account whose rights limit those of the token, see {@link TokenIssuers}; empty if another program has
-     *     signed it
-     * @param grants what the client may do; if empty, everything that the issuer may do
-     * @param acceptedMillis until when it is accepted, since 1970
+     * @param issuer the account whose permissions limit those of the token, see {@link TokenIssuers}; empty if another
+     *     program signed it
+     * @param grants the token's permissions; if empty, all those of the issuer
+     * @param acceptedUntilMillis the expiry time plus the tolerated clock skew, in epoch milliseconds
      */
-    record Claims(String subject, String issuer, List<PermissionGrant> grants, long acceptedMillis) {}
+    record Claims(String subject, String issuer, List<PermissionGrant> grants, long acceptedUntilMillis) {}
 
     private volatile String secret;
     private volatile CompletableFuture<JWTAuth> signer;
     private final Clock clock;
-    private final long secondsDefault;
-    private final long secondsMax;
+    private final long defaultTtlSeconds;
+    private final long ttlSecondsMax;
 
     /**
-     * @param secondsDefault the lifetime of a token if the client does not choose one
-     * @param secondsMax the maximum lifetime of a token
+     * Creates a codec.
+     *
+     * @param defaultTtlSeconds the TTL of a token if the client does not choose one
+     * @param ttlSecondsMax the maximum TTL of a token
      */
-    public JwtCodec(String secret, long secondsDefault, long secondsMax, Clock clock) {
+    public JwtCodec(String secret, long defaultTtlSeconds, long ttlSecondsMax, Clock clock) {
         this.secret = secret;
-        // Loading the library takes a tenth of a second, for which the start of the server need not wait.
+        // Load the JWT library in the background: it takes 100 ms, which should not delay the server's start.
         signer = CompletableFuture.supplyAsync(
                 () -> newSigner(secret),
                 work -> Thread.ofPlatform().name("synap-tokens").daemon().start(work));
         this.clock = clock;
-        this.secondsDefault = secondsDefault;
-        this.secondsMax = secondsMax;
+        this.defaultTtlSeconds = defaultTtlSeconds;
+        this.ttlSecondsMax = ttlSecondsMax;
     }
 
     private static JWTAuth newSigner(String secret) {
-        // The library uses a Vertx only to read key stores. It reads the machine's clock, so the times are checked
-        // here.
+        // The library needs a Vertx only for key stores. Its expiry check would use the system clock, so this class
+        // checks the times itself.
         return JWTAuth.create(
                 null,
                 new JWTAuthOptions()
@@ -87,13 +89,13 @@ public final class JwtCodec {
     }
 
     /** Replaces the secret until the server stops. */
-    void use(String other) {
-        signer = CompletableFuture.completedFuture(newSigner(other));
-        secret = other;
+    void setSecret(String newSecret) {
+        signer = CompletableFuture.completedFuture(newSigner(newSecret));
+        secret = newSecret;
     }
 
-    long secondsDefault() {
-        return secondsDefault;
+    long defaultTtlSeconds() {
+        return defaultTtlSeconds;
     }
 
     /**
@@ -101,23 +103,23 @@ public final class JwtCodec {
      *
      * @throws SynapException INVALID_ARGUMENT if the subject or the lifetime is not allowed, or the grants are too long
      */
-    String sign(String subject, String issuer, List<PermissionGrant> grants, long seconds) {
-        if (seconds < 1 || seconds > secondsMax) {
-            throw JsonObjectReader.invalid("a token is valid for 1 to " + secondsMax + " s");
+    String sign(String subject, String issuer, List<PermissionGrant> grants, long ttlSeconds) {
+        if (ttlSeconds < 1 || ttlSeconds > ttlSecondsMax) {
+            throw JsonObjectReader.invalid("a token is valid for 1 to " + ttlSecondsMax + " s");
         }
-        if (!isSubject(subject)) {
+        if (!isValidSubject(subject)) {
             throw JsonObjectReader.invalid("the user of a token has 1 to " + SUBJECT_CHARS_MAX + " characters");
         }
-        JsonObject content =
-                new JsonObject().put(SUBJECT, subject).put(ISSUED, now()).put(EXPIRES, now() + seconds);
+        JsonObject claims =
+                new JsonObject().put(SUBJECT, subject).put(ISSUED, nowSeconds()).put(EXPIRES, nowSeconds() + ttlSeconds);
         if (!issuer.isEmpty()) {
-            content.put(ISSUER, issuer);
+            claims.put(ISSUER, issuer);
         }
         if (!grants.isEmpty()) {
-            content.put(GRANTS, AccountJson.grants(grants));
+            claims.put(GRANTS, AccountJson.grants(grants));
         }
         String token = signer.join()
-                .generateToken(content, new JWTOptions().setAlgorithm(ALGORITHM).setNoTimestamp(true));
+                .generateToken(claims, new JWTOptions().setAlgorithm(ALGORITHM).setNoTimestamp(true));
         if (token.length() > TOKEN_CHARS_MAX) {
             throw JsonObjectReader.invalid(
                     "the token would be longer than " + TOKEN_CHARS_MAX + " characters; use fewer grants");
@@ -125,67 +127,71 @@ public final class JwtCodec {
         return token;
     }
 
-    /** @throws SynapException WRONG_CREDENTIALS */
+    /**
+     * Verifies a token and returns its claims.
+     *
+     * @throws SynapException WRONG_CREDENTIALS if the token is invalid
+     */
     Claims verify(String token) {
         if (token.length() > TOKEN_CHARS_MAX) {
-            throw refused("it is too long");
+            throw invalidToken("it is too long");
         }
-        JsonObjectReader content = content(token);
+        JsonObjectReader claims = verifySignature(token);
         try {
-            long issued = content.integer(ISSUED);
-            long expires = content.integer(EXPIRES);
-            checkTimes(issued, expires, content.has(NOT_BEFORE) ? content.integer(NOT_BEFORE) : issued);
-            String subject = content.text(SUBJECT);
-            if (!isSubject(subject)) {
-                throw refused("sub must have 1 to " + SUBJECT_CHARS_MAX + " characters");
+            long issued = claims.integer(ISSUED);
+            long expires = claims.integer(EXPIRES);
+            checkTimes(issued, expires, claims.has(NOT_BEFORE) ? claims.integer(NOT_BEFORE) : issued);
+            String subject = claims.text(SUBJECT);
+            if (!isValidSubject(subject)) {
+                throw invalidToken("sub must have 1 to " + SUBJECT_CHARS_MAX + " characters");
             }
-            String issuer = content.textOrNull(ISSUER);
+            String issuer = claims.textOrNull(ISSUER);
             return new Claims(
                     subject,
                     issuer == null ? "" : issuer,
-                    issuer == null || content.has(GRANTS) ? AccountJson.grants(content, GRANTS) : List.of(),
+                    issuer == null || claims.has(GRANTS) ? AccountJson.grants(claims, GRANTS) : List.of(),
                     TimeUnit.SECONDS.toMillis(expires + SKEW_SECONDS_MAX));
-        } catch (SynapException wrong) {
-            throw wrong.code() == ErrorCode.WRONG_CREDENTIALS ? wrong : refused(String.valueOf(wrong.getMessage()));
+        } catch (SynapException e) {
+            throw e.code() == ErrorCode.WRONG_CREDENTIALS ? e : invalidToken(String.valueOf(e.getMessage()));
         }
     }
 
-    private static boolean isSubject(String subject) {
+    private static boolean isValidSubject(String subject) {
         return !subject.isEmpty() && subject.length() <= SUBJECT_CHARS_MAX;
     }
 
     private void checkTimes(long issued, long expires, long notBefore) {
-        if (expires - issued > secondsMax || expires <= issued) {
-            throw refused("its lifetime must be 1 to " + secondsMax + " s");
+        if (expires - issued > ttlSecondsMax || expires <= issued) {
+            throw invalidToken("its lifetime must be 1 to " + ttlSecondsMax + " s");
         }
-        if (Math.max(issued, notBefore) > now() + SKEW_SECONDS_MAX) {
-            throw refused("it is not valid yet");
+        if (Math.max(issued, notBefore) > nowSeconds() + SKEW_SECONDS_MAX) {
+            throw invalidToken("it is not valid yet");
         }
-        if (expires <= now() - SKEW_SECONDS_MAX) {
-            throw refused("it has expired");
+        if (expires <= nowSeconds() - SKEW_SECONDS_MAX) {
+            throw invalidToken("it has expired");
         }
     }
 
-    /** Verifies the signature. */
-    private JsonObjectReader content(String token) {
+    /** Verifies the signature and returns the claims. */
+    private JsonObjectReader verifySignature(String token) {
         try {
-            // Completed at once, because nothing is fetched.
+            // The future completes immediately, because no keys are fetched.
             Future<User> user = signer.join().authenticate(new TokenCredentials(token));
             if (user.succeeded()) {
-                JsonObject content = user.result().attributes().getJsonObject("accessToken");
-                return AccountJson.fields(content.getMap());
+                JsonObject claims = user.result().attributes().getJsonObject("accessToken");
+                return AccountJson.fields(claims.getMap());
             }
-        } catch (RuntimeException malformed) {
-            throw refused("it is malformed");
+        } catch (RuntimeException e) {
+            throw invalidToken("it is malformed");
         }
-        throw refused("it is not signed with the server's secret by " + ALGORITHM);
+        throw invalidToken("it is not signed with the server's secret by " + ALGORITHM);
     }
 
-    private long now() {
+    private long nowSeconds() {
         return TimeUnit.MILLISECONDS.toSeconds(clock.millis());
     }
 
-    private static SynapException refused(String reason) {
+    private static SynapException invalidToken(String reason) {
         return new SynapException(ErrorCode.WRONG_CREDENTIALS, "the token is not accepted: " + reason);
     }
 }

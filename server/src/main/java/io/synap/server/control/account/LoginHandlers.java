@@ -10,12 +10,12 @@ import java.util.Map;
 /** Handlers for login, tokens and the client's own account. Confined to one event loop. */
 final class LoginHandlers {
     private final AccountAuthenticator accounts;
-    private final AccountWriter changes;
+    private final AccountWriter accountWriter;
 
     /** Adds the commands to the registry. */
     public LoginHandlers(AccountAuthenticator accounts, CommandRegistry registry) {
         this.accounts = accounts;
-        this.changes = accounts.changes();
+        this.accountWriter = accounts.writer();
         registry.add(AccountDescriptors.AUTH_LOGIN, this::login)
                 .add(AccountDescriptors.AUTH_ME, this::describe)
                 .add(AccountDescriptors.CHANGE_PASSWORD, this::changePassword)
@@ -25,42 +25,43 @@ final class LoginHandlers {
     private void login(CommandCall call) {
         JsonObjectReader fields = call.payload();
         String name = fields.text(AccountDescriptors.USERNAME);
-        long seconds = seconds(fields);
+        long ttlSeconds = ttlSeconds(fields);
         String host = call.clientAddress();
         call.await(accounts.login(name, fields.text(AccountDescriptors.PASSWORD), host), client -> {
-            String token = accounts.newSession(client, host, seconds);
-            Map<String, Object> answer = token(token, seconds);
-            answer.put("message", "Login successful");
-            answer.put("user", UserHandlers.describe(accounts.directory(), name));
-            call.out().any(answer);
+            String token = accounts.newSession(client, host, ttlSeconds);
+            Map<String, Object> response = token(token, ttlSeconds);
+            response.put("message", "Login successful");
+            response.put("user", UserHandlers.describe(accounts.directory(), name));
+            call.out().any(response);
         });
     }
 
-    private long seconds(JsonObjectReader fields) {
+    private long ttlSeconds(JsonObjectReader fields) {
         return fields.has(AccountDescriptors.EXPIRES_IN_SECONDS)
                 ? fields.integer(AccountDescriptors.EXPIRES_IN_SECONDS)
                 : accounts.tokenSeconds();
     }
 
-    private static Map<String, Object> token(String token, long seconds) {
-        Map<String, Object> answer = new LinkedHashMap<>();
-        answer.put("success", true);
-        answer.put("token", token);
-        answer.put("expires_in", seconds);
-        return answer;
+    /** Builds the response that carries a token. */
+    private static Map<String, Object> token(String token, long ttlSeconds) {
+        Map<String, Object> response = new LinkedHashMap<>();
+        response.put("success", true);
+        response.put("token", token);
+        response.put("expires_in", ttlSeconds);
+        return response;
     }
 
     private void describe(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         User user = accounts.directory().user(caller.account());
-        Map<String, Object> answer = new LinkedHashMap<>();
-        answer.put("username", caller.identity().user());
-        answer.put("roles", user == null ? List.of() : user.roles());
-        answer.put("is_admin", caller.isAdministrator());
-        answer.put("enabled", true);
-        answer.put(
-                "permissions", GrantListJson.describe(caller.identity().rights().grants()));
-        call.out().any(answer);
+        Map<String, Object> response = new LinkedHashMap<>();
+        response.put("username", caller.identity().user());
+        response.put("roles", user == null ? List.of() : user.roles());
+        response.put("is_admin", caller.isAdministrator());
+        response.put("enabled", true);
+        response.put(
+                "permissions", GrantListJson.describe(caller.identity().permissions().grants()));
+        call.out().any(response);
     }
 
     private void changePassword(CommandCall call) {
@@ -75,32 +76,32 @@ final class LoginHandlers {
         changePassword(caller, caller.name(0, "username"));
     }
 
-    /** Administrators need no present password, except for their own. */
+    /** Changes a password. An administrator needs the current password only for their own account. */
     private void changePassword(AccountCallContext caller, String name) {
-        caller.requireOwn(name);
+        caller.requireOwnerOrAdmin(name);
         JsonObjectReader fields = caller.call().payload();
         String password = fields.text(AccountDescriptors.NEW_PASSWORD);
-        String present = fields.textOrNull(AccountDescriptors.OLD_PASSWORD);
-        if (present == null && name.equals(caller.account())) {
+        String currentPassword = fields.textOrNull(AccountDescriptors.OLD_PASSWORD);
+        if (currentPassword == null && name.equals(caller.account())) {
             throw JsonObjectReader.invalid("field 'old_password' is missing: it must be the present password");
         }
         caller.call()
                 .await(
-                        present == null
-                                ? changes.setPassword(caller.author(), name, password)
-                                : changes.setPassword(caller.author(), name, present, password),
-                        user -> caller.done("Password changed successfully"));
+                        currentPassword == null
+                                ? accountWriter.setPassword(caller.author(), name, password)
+                                : accountWriter.setPassword(caller.author(), name, currentPassword, password),
+                        user -> caller.respondWithMessage("Password changed successfully"));
     }
 
     private void newToken(CommandCall call) {
         JsonObjectReader fields = call.payload();
-        long seconds = seconds(fields);
+        long ttlSeconds = ttlSeconds(fields);
         String token = accounts.newToken(
                 call.identity(),
                 call.clientAddress(),
                 fields.text(AccountDescriptors.USERNAME),
                 GrantListJson.read(fields, AccountDescriptors.PERMISSIONS.name()),
-                seconds);
-        call.out().any(token(token, seconds));
+                ttlSeconds);
+        call.out().any(token(token, ttlSeconds));
     }
 }

@@ -10,8 +10,9 @@ import org.bouncycastle.crypto.generators.Argon2BytesGenerator;
 import org.bouncycastle.crypto.params.Argon2Parameters;
 
 /**
- * Hashes of passwords by Argon2id (RFC 9106), in the form that other programs use too: {@code
- * $argon2id$v=19$m=7168,t=5,p=1$SALT$HASH}. Thread-safe. One takes some 50 ms of processor time and 7 MiB.
+ * Hashes passwords with Argon2id (RFC 9106), in the standard PHC string format:
+ * {@code $argon2id$v=19$m=7168,t=5,p=1$SALT$HASH}. Thread-safe. One hash takes about 50 ms of CPU time and 7 MiB of
+ * memory.
  */
 final class PasswordHash {
     record Cost(int memoryKib, int rounds) {}

@@ -15,16 +15,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Verifies passwords on a thread of its own, one after the other, because each one takes 7 MiB. Caches successful
- * results briefly, since HTTP Basic sends the password with every request. Thread-safe.
+ * Verifies passwords one at a time on a dedicated thread, because each hash takes 7 MiB. Caches successful results
+ * briefly, since HTTP Basic sends the password with every request. Thread-safe.
  */
 final class PasswordVerifier implements AutoCloseable {
-    private static final int WAITING_MAX = 64;
-    /** Maximum number of logins from one address that wait, so that wrong passwords of one client do not keep out others. */
-    private static final int WAITING_OF_ADDRESS_MAX = 16;
+    private static final int QUEUED_MAX = 64;
+    /**
+     * The maximum number of queued logins from one address, so that one client's wrong passwords cannot lock out
+     * others.
+     */
+    private static final int QUEUED_PER_ADDRESS_MAX = 16;
 
     private static final long IDLE_SECONDS = 30;
-    private static final long REMEMBERED_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long CACHE_TTL_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final int KEY_BYTES = 32;
     private static final char SEPARATOR = '\0';
 
@@ -32,63 +35,63 @@ final class PasswordVerifier implements AutoCloseable {
     private record Verified(String mac, String hash, long sinceNanos) {}
 
     private final byte[] key = new byte[KEY_BYTES];
-    /** By the names of users; at most one for each user. */
+    /** The last verified password of each user, by user name. */
     private final Map<String, Verified> verified = new ConcurrentHashMap<>();
 
     /** Queued logins by address. */
-    private final Map<String, Integer> waiting = new ConcurrentHashMap<>();
+    private final Map<String, Integer> queuedByAddress = new ConcurrentHashMap<>();
 
-    private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
+    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
             1,
             1,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(WAITING_MAX),
+            new ArrayBlockingQueue<>(QUEUED_MAX),
             Thread.ofPlatform().name("synap-login").daemon().factory());
 
     PasswordVerifier(SecureRandom random) {
         random.nextBytes(key);
-        thread.allowCoreThreadTimeOut(true);
+        executor.allowCoreThreadTimeOut(true);
     }
 
-    /** As {@link #run(Supplier)}, for a login; fails too if too many logins from the same address wait. */
+    /** Like {@link #run(Supplier)}, but also fails if too many logins from this address are queued. */
     <T> CompletionStage<T> run(String address, Supplier<T> work) {
-        if (waiting.merge(address, 1, Integer::sum) > WAITING_OF_ADDRESS_MAX) {
-            ended(address);
-            return CompletableFuture.failedFuture(LimitHitCounter.LOGINS.refuses(
+        if (queuedByAddress.merge(address, 1, Integer::sum) > QUEUED_PER_ADDRESS_MAX) {
+            releaseSlot(address);
+            return CompletableFuture.failedFuture(LimitHitCounter.LOGINS.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "too many logins from this address; retry later")));
         }
-        return run(work).whenComplete((_, _) -> ended(address));
+        return run(work).whenComplete((_, _) -> releaseSlot(address));
     }
 
-    /** Runs something on the thread; fails with OVERLOADED if too much waits there. */
+    /** Runs a task on the login thread; fails with OVERLOADED if the queue is full. */
     <T> CompletionStage<T> run(Supplier<T> work) {
         try {
-            return CompletableFuture.supplyAsync(work, thread);
-        } catch (RejectedExecutionException full) {
-            return CompletableFuture.failedFuture(LimitHitCounter.LOGINS.refuses(
+            return CompletableFuture.supplyAsync(work, executor);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(LimitHitCounter.LOGINS.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "too many clients log in at the same time; retry later")));
         }
     }
 
-    private void ended(String address) {
-        waiting.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
+    private void releaseSlot(String address) {
+        queuedByAddress.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
     }
 
     /** Whether this password of the user was verified recently and has not changed since. */
     boolean isCached(User user, String password) {
-        Verified last = verified.get(user.name());
-        if (last == null) {
+        Verified cached = verified.get(user.name());
+        if (cached == null) {
             return false;
         }
-        if (!last.hash().equals(user.password()) || System.nanoTime() - last.sinceNanos() > REMEMBERED_NANOS) {
-            verified.remove(user.name(), last);
+        if (!cached.hash().equals(user.password()) || System.nanoTime() - cached.sinceNanos() > CACHE_TTL_NANOS) {
+            verified.remove(user.name(), cached);
             return false;
         }
-        return SecretHashes.areEqual(last.mac(), mac(user, password));
+        return SecretHashes.areEqual(cached.mac(), mac(user, password));
     }
 
-    /** Verifies a password, which takes long. */
+    /** Verifies a password by hashing it, which is slow, and caches a success. */
     boolean verify(User user, String password) {
         if (!PasswordHash.matches(user.password(), password)) {
             return false;
@@ -97,12 +100,12 @@ final class PasswordVerifier implements AutoCloseable {
         return true;
     }
 
-    /** Takes as long as {@link #verify}. */
+    /** Takes as long as {@link #verify}, so that timing does not reveal whether a user exists. */
     static void verifyDummy(String password) {
         var _ = PasswordHash.matches(PasswordHash.unknown(), password);
     }
 
-    void forget(String user) {
+    void evict(String user) {
         verified.remove(user);
     }
 
@@ -112,6 +115,6 @@ final class PasswordVerifier implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -15,7 +15,7 @@ import java.util.Base64;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A file whose only content is a secret, such as a secret of Docker or Kubernetes. No state. */
+/** Reads and writes files that contain only a secret, such as Docker or Kubernetes secrets. Stateless. */
 public final class SecretFile {
     private static final Logger LOG = LoggerFactory.getLogger(SecretFile.class);
     private static final int RANDOM_BYTES = 32;
@@ -49,7 +49,7 @@ public final class SecretFile {
         return secret;
     }
 
-    /** Reads the secret of a file, which is first created with a random one if it does not exist or is damaged. */
+    /** Reads the secret from a file. If the file is missing or damaged, a random secret is written first. */
     public static String readOrCreate(Path file, int charsMin, SecureRandom random) throws IOException {
         if (!Files.exists(file)) {
             write(file, random(random));
@@ -60,7 +60,9 @@ public final class SecretFile {
         return read(file, charsMin);
     }
 
-    /** A zeroed file would be a secret that everybody can guess. */
+    /**
+     * Whether the secret is too short, is not text, or contains zero bytes. A zeroed file would be a guessable secret.
+     */
     private static boolean isDamaged(Path file, int charsMin) throws IOException {
         try {
             String secret = withoutLineEnd(TextEncoding.readSecret(file, BYTES_MAX));
@@ -87,7 +89,7 @@ public final class SecretFile {
         DurableRename.replace(unfinished, file);
     }
 
-    /** A secret that nobody can guess, of letters, digits, dashes and underscores. */
+    /** Generates a random secret of letters, digits, dashes and underscores. */
     public static String random(SecureRandom random) {
         byte[] bytes = new byte[RANDOM_BYTES];
         random.nextBytes(bytes);

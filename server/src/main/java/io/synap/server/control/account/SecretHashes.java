@@ -10,7 +10,7 @@ import javax.crypto.spec.SecretKeySpec;
 /** Fast hashes, for secrets that are random or stay in memory. Thread-safe, no state. */
 final class SecretHashes {
     private static final String MAC = "HmacSHA256";
-    private static final int SHORT_CHARS = 16;
+    private static final int FINGERPRINT_CHARS = 16;
 
     private SecretHashes() {}
 
@@ -19,14 +19,14 @@ final class SecretHashes {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
             return HexFormat.of().formatHex(hash);
-        } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("every Java has SHA-256", missing);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
         }
     }
 
-    /** Changes with the text, and shows nothing of a random one. */
+    /** Returns a truncated SHA-256 hash, which detects a change of a random secret without revealing it. */
     static String fingerprint(String text) {
-        return sha256(text).substring(0, SHORT_CHARS);
+        return sha256(text).substring(0, FINGERPRINT_CHARS);
     }
 
     /** HMAC with SHA-256, in hexadecimal. */
@@ -35,8 +35,8 @@ final class SecretHashes {
             Mac mac = Mac.getInstance(MAC);
             mac.init(new SecretKeySpec(key, MAC));
             return HexFormat.of().formatHex(mac.doFinal(text.getBytes(StandardCharsets.UTF_8)));
-        } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("every Java has " + MAC, missing);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every Java has " + MAC, e);
         }
     }
 

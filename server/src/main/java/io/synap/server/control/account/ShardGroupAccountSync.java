@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Synchronizes the accounts across all shard groups. Thread-safe.
  *
- * <p>The first group is authoritative. The leader of each other group polls it for differences, periodically and before
- * each change. It validates a change against its copy, and the first group stores it only if its accounts are
- * unchanged.
+ * <p>Group 1 is authoritative. The leader of every other group polls it for differences, periodically and before each
+ * change. That leader validates a change against its local copy and forwards it. Group 1 stores the change only if its
+ * accounts still match that copy.
  */
 public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
     static final String COMPARE = "compare accounts";
@@ -41,81 +41,85 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardGroupAccountSync.class);
     private static final long INTERVAL_MILLIS = 250;
-    private static final long ASK_MILLIS_MAX = 4_000;
-    private static final int ANSWER_CHARS_MAX = 1 << 20;
+    private static final long RPC_TIMEOUT_MILLIS = 4_000;
+    private static final int RESPONSE_CHARS_MAX = 1 << 20;
 
     private final AccountAuthenticator accounts;
-    private final boolean enabled;
+    private final boolean authEnabled;
     private final ShardGroupRpcClient rpcClient;
     private final DataNode node;
 
-    private ShardGroupAccountSync(AccountAuthenticator accounts, boolean enabled, ShardGroupRpcClient rpcClient) {
+    private ShardGroupAccountSync(AccountAuthenticator accounts, boolean authEnabled, ShardGroupRpcClient rpcClient) {
         this.accounts = accounts;
-        this.enabled = enabled;
+        this.authEnabled = authEnabled;
         this.rpcClient = rpcClient;
         this.node = rpcClient.node();
     }
 
-    /** @param enabled whether this server asks its clients for credentials */
+    /**
+     * Registers the RPC handlers and starts the sync loop.
+     *
+     * @param authEnabled whether authentication is enabled on this server
+     */
     public static ShardGroupAccountSync start(
-            AccountAuthenticator accounts, boolean enabled, ShardGroupRpcClient rpcClient) {
-        ShardGroupAccountSync copy = new ShardGroupAccountSync(accounts, enabled, rpcClient);
-        rpcClient.on(COMPARE, copy::handleCompare);
-        rpcClient.on(READ, copy::handleRead);
-        rpcClient.on(WRITE, copy::handleWrite);
-        accounts.changes().syncWith(copy);
-        var _ = rpcClient.run(copy::follow);
-        return copy;
+            AccountAuthenticator accounts, boolean authEnabled, ShardGroupRpcClient rpcClient) {
+        ShardGroupAccountSync sync = new ShardGroupAccountSync(accounts, authEnabled, rpcClient);
+        rpcClient.on(COMPARE, sync::handleCompare);
+        rpcClient.on(READ, sync::handleRead);
+        rpcClient.on(WRITE, sync::handleWrite);
+        accounts.writer().syncWith(sync);
+        var _ = rpcClient.run(sync::runSyncLoop);
+        return sync;
     }
 
-    // The first group
+    // Group 1's side.
 
     /** Whether clients need credentials. */
     private boolean requiresAuth() {
-        return enabled && !accounts.guest().isValid();
+        return authEnabled && !accounts.guest().isValid();
     }
 
     @Override
     public void offer(DataOutputStream out) throws IOException {
-        out.writeBoolean(enabled);
-        out.writeUTF(accounts.issuers().ofAdminKey());
+        out.writeBoolean(authEnabled);
+        out.writeUTF(accounts.issuers().adminKeyIssuerId());
         out.writeBoolean(requiresAuth());
     }
 
     private Body handleCompare(DataInputStream in) throws IOException, InterruptedException {
         long digest = accounts.directory().digest();
-        boolean closed = requiresAuth();
-        String secret = accounts.tokens().secret();
+        boolean authRequired = requiresAuth();
+        String secret = accounts.jwtCodec().secret();
         boolean hasSecret = in.readUTF().equals(SecretHashes.fingerprint(secret));
-        if (in.readBoolean() != closed) {
+        if (in.readBoolean() != authRequired) {
             // A former leader must not disable authentication in the other groups.
             rpcClient.awaitCommitted();
         }
         return out -> {
             out.writeLong(digest);
-            out.writeBoolean(closed);
+            out.writeBoolean(authRequired);
             ShardGroupRpcCodec.write(out, hasSecret ? "" : secret);
         };
     }
 
     /**
-     * Returns the records that the other group lacks, whether these are all, and the hashes of those that it has too
-     * many.
+     * Responds with a batch of the records that the other group lacks, whether the batch contains them all, and the
+     * hashes of that group's obsolete records.
      */
     private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
         Set<Long> surplus = readHashes(in);
         Map<String, String> missing = new HashMap<>();
         long chars = 0;
-        for (Map.Entry<String, Stored> each : accounts.store().all().entrySet()) {
-            String json = each.getValue().json();
-            if (AccountDirectory.isAccount(each.getKey())
-                    && !surplus.remove(AccountDirectory.hash(each.getKey(), json))
-                    && chars < ANSWER_CHARS_MAX) {
-                missing.put(each.getKey(), json);
-                chars += each.getKey().length() + json.length();
+        for (Map.Entry<String, Stored> entry : accounts.store().all().entrySet()) {
+            String json = entry.getValue().json();
+            if (AccountDirectory.isAccount(entry.getKey())
+                    && !surplus.remove(AccountDirectory.hash(entry.getKey(), json))
+                    && chars < RESPONSE_CHARS_MAX) {
+                missing.put(entry.getKey(), json);
+                chars += entry.getKey().length() + json.length();
             }
         }
-        boolean complete = chars < ANSWER_CHARS_MAX;
+        boolean complete = chars < RESPONSE_CHARS_MAX;
         rpcClient.awaitCommitted();
         return out -> {
             ShardGroupRpcCodec.write(out, missing);
@@ -126,23 +130,23 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
 
     private Body handleWrite(DataInputStream in) throws IOException, InterruptedException {
         long digest = in.readLong();
-        String record = in.readUTF();
-        String json = ShardGroupRpcCodec.text(in);
-        GlobalStateSync.await(accounts.changes().applyForwarded(digest, record, json.isEmpty() ? null : json));
+        String recordName = in.readUTF();
+        String json = ShardGroupRpcCodec.readString(in);
+        GlobalStateSync.await(accounts.writer().applyForwarded(digest, recordName, json.isEmpty() ? null : json));
         return Body.NONE;
     }
 
-    // The other groups
+    // The other groups' side.
 
     @Override
     public void accept(DataInputStream in, boolean joins) throws IOException, InterruptedException {
-        boolean required = in.readBoolean();
-        boolean hasSameKey = in.readUTF().equals(accounts.issuers().ofAdminKey());
-        if (required && !enabled) {
+        boolean clusterAuthEnabled = in.readBoolean();
+        boolean hasSameKey = in.readUTF().equals(accounts.issuers().adminKeyIssuerId());
+        if (clusterAuthEnabled && !authEnabled) {
             throw new RpcRefusedException(
                     "these servers let everybody in, and the cluster does not; start them with auth.enabled: true");
         }
-        if (required && !hasSameKey) {
+        if (clusterAuthEnabled && !hasSameKey) {
             throw new RpcRefusedException("these servers need the same key of the administrator as the cluster, or"
                     + " none if it has none; see auth.admin_key_file");
         }
@@ -151,137 +155,137 @@ public final class ShardGroupAccountSync implements ShardGroupJoinCheck {
         }
     }
 
-    /** Whether another group is authoritative. */
-    boolean follows() {
-        return node.groups().self() != ShardGroupTopology.FIRST;
+    /** Whether this server is outside group 1, and therefore has only a copy of the accounts. */
+    boolean followsFirstGroup() {
+        return node.groups().ownGroup() != ShardGroupTopology.FIRST;
     }
 
-    private void follow() throws InterruptedException {
-        boolean current = true;
+    private void runSyncLoop() throws InterruptedException {
+        boolean wasInSync = true;
         ShardGroupHints.PollSchedule schedule = rpcClient.hints().schedule(ShardGroupTopology.FIRST);
         while (true) {
             Thread.sleep(INTERVAL_MILLIS);
             schedule.begin();
-            if (follows() && node.role() == io.synap.server.core.node.ReplicationRole.PRIMARY) {
+            if (followsFirstGroup() && node.role() == io.synap.server.core.node.ReplicationRole.PRIMARY) {
                 try {
-                    GlobalStateSync.await(accounts.changes().refresh());
+                    GlobalStateSync.await(accounts.writer().refresh());
                     schedule.complete();
-                    current = true;
-                } catch (IOException | RuntimeException failed) {
-                    if (current) {
-                        LOG.warn("account sync to this shard group failed: {}", failed.getMessage());
+                    wasInSync = true;
+                } catch (IOException | RuntimeException e) {
+                    if (wasInSync) {
+                        LOG.warn("account sync to this shard group failed: {}", e.getMessage());
                     }
-                    current = false;
+                    wasInSync = false;
                 }
             }
         }
     }
 
-    /** Copies the accounts of the first group. No change runs meanwhile. */
+    /** Pulls the accounts from group 1. The caller ensures that no account change runs concurrently. */
     CompletionStage<Void> refresh() {
         return runAsync(() -> {
-            DataInputStream answer = callFirstGroup(COMPARE, out -> {
-                out.writeUTF(SecretHashes.fingerprint(accounts.tokens().secret()));
+            DataInputStream response = callFirstGroup(COMPARE, out -> {
+                out.writeUTF(SecretHashes.fingerprint(accounts.jwtCodec().secret()));
                 out.writeBoolean(accounts.directory().requiresAuth());
             });
-            long digest = answer.readLong();
-            boolean closed = answer.readBoolean();
-            String secret = ShardGroupRpcCodec.text(answer);
+            long digest = response.readLong();
+            boolean authRequired = response.readBoolean();
+            String secret = ShardGroupRpcCodec.readString(response);
             if (!secret.isEmpty()) {
-                accounts.tokens().use(secret);
+                accounts.jwtCodec().setSecret(secret);
             }
-            storeAuthRequired(closed || accounts.directory().requiresAuth());
+            storeAuthRequired(authRequired || accounts.directory().requiresAuth());
             boolean complete = digest == accounts.directory().digest();
             while (!complete) {
-                complete = copy();
+                complete = pullBatch();
             }
-            storeAuthRequired(closed);
+            storeAuthRequired(authRequired);
         });
     }
 
-    /** Returns false if there is more. */
-    private boolean copy() throws IOException, InterruptedException {
-        Map<String, Long> known = accounts.directory().hashes();
-        DataInputStream answer = callFirstGroup(READ, out -> writeHashes(out, known.values()));
-        Map<String, String> missing = ShardGroupRpcCodec.texts(answer);
-        boolean complete = answer.readBoolean();
-        Set<Long> surplus = readHashes(answer);
-        // Without accounts this group could be open for a moment, so removals come last.
-        for (Map.Entry<String, String> each : missing.entrySet()) {
-            store(each.getKey(), each.getValue());
+    /** Pulls one batch of records, and returns false if more remain. */
+    private boolean pullBatch() throws IOException, InterruptedException {
+        Map<String, Long> localHashes = accounts.directory().hashes();
+        DataInputStream response = callFirstGroup(READ, out -> writeHashes(out, localHashes.values()));
+        Map<String, String> missing = ShardGroupRpcCodec.readStringMap(response);
+        boolean complete = response.readBoolean();
+        Set<Long> surplus = readHashes(response);
+        // Apply removals last: a group that briefly had no accounts could admit unauthenticated clients.
+        for (Map.Entry<String, String> entry : missing.entrySet()) {
+            store(entry.getKey(), entry.getValue());
         }
-        for (Map.Entry<String, Long> each : known.entrySet()) {
-            if (complete && surplus.contains(each.getValue()) && !missing.containsKey(each.getKey())) {
-                store(each.getKey(), null);
+        for (Map.Entry<String, Long> entry : localHashes.entrySet()) {
+            if (complete && surplus.contains(entry.getValue()) && !missing.containsKey(entry.getKey())) {
+                store(entry.getKey(), null);
             }
         }
         return complete;
     }
 
     /**
-     * Lets the first group write or remove a record, and does the same here. Fails with VERSION_MISMATCH if that group has other
-     * accounts by now.
+     * Writes or removes a record in group 1, and then locally. Fails with VERSION_MISMATCH if group 1's accounts differ
+     * from the local copy.
      */
-    CompletionStage<Void> write(String record, @Nullable String json) {
+    CompletionStage<Void> write(String recordName, @Nullable String json) {
         return runAsync(() -> {
             try {
                 var _ = rpcClient.call(ShardGroupTopology.FIRST, WRITE, out -> {
                     out.writeLong(accounts.directory().digest());
-                    out.writeUTF(record);
+                    out.writeUTF(recordName);
                     ShardGroupRpcCodec.write(out, json == null ? "" : json);
                 });
-            } catch (IOException unknown) {
+            } catch (IOException e) {
                 throw new SynapException(
                         ErrorCode.LEADER_LOST,
-                        "group 1 has not answered, and may have made the change: " + unknown.getMessage());
+                        "group 1 has not answered, and may have made the change: " + e.getMessage());
             }
-            store(record, json);
+            store(recordName, json);
         });
     }
 
-    private void storeAuthRequired(boolean closed) throws IOException, InterruptedException {
-        if (closed != accounts.directory().requiresAuth()) {
-            store(AccountDirectory.CLOSED, closed ? "{}" : null);
+    private void storeAuthRequired(boolean authRequired) throws IOException, InterruptedException {
+        if (authRequired != accounts.directory().requiresAuth()) {
+            store(AccountDirectory.AUTH_REQUIRED_RECORD, authRequired ? "{}" : null);
         }
     }
 
-    private void store(String record, @Nullable String json) throws IOException, InterruptedException {
-        GlobalStateSync.await(accounts.store().write(record, SystemRecordService.ANY_VERSION, json));
+    private void store(String recordName, @Nullable String json) throws IOException, InterruptedException {
+        GlobalStateSync.await(accounts.store().write(recordName, SystemRecordService.ANY_VERSION, json));
     }
 
-    private DataInputStream callFirstGroup(String kind, Body body) throws InterruptedException {
-        return rpcClient.callWithRetry(() -> ShardGroupTopology.FIRST, ASK_MILLIS_MAX, kind, body);
+    private DataInputStream callFirstGroup(String rpcName, Body body) throws InterruptedException {
+        return rpcClient.callWithRetry(() -> ShardGroupTopology.FIRST, RPC_TIMEOUT_MILLIS, rpcName, body);
     }
 
-    private interface Steps {
+    private interface BlockingTask {
         void run() throws IOException, InterruptedException;
     }
 
-    private CompletionStage<Void> runAsync(Steps steps) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        boolean runs = rpcClient.run(() -> {
+    private CompletionStage<Void> runAsync(BlockingTask task) {
+        CompletableFuture<Void> result = new CompletableFuture<>();
+        boolean isSubmitted = rpcClient.run(() -> {
             try {
-                steps.run();
-                done.complete(null);
-            } catch (IOException | RuntimeException failed) {
-                done.completeExceptionally(failed);
-            } catch (InterruptedException stopping) {
-                done.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
+                task.run();
+                result.complete(null);
+            } catch (IOException | RuntimeException e) {
+                result.completeExceptionally(e);
+            } catch (InterruptedException e) {
+                result.completeExceptionally(new SynapException(ErrorCode.SHUTTING_DOWN));
             }
         });
-        return runs ? done : CompletableFuture.failedStage(new SynapException(ErrorCode.SHUTTING_DOWN));
+        return isSubmitted ? result : CompletableFuture.failedStage(new SynapException(ErrorCode.SHUTTING_DOWN));
     }
 
     private static void writeHashes(DataOutputStream out, Collection<Long> hashes) throws IOException {
         out.writeInt(hashes.size());
-        for (long each : hashes) {
-            out.writeLong(each);
+        for (long hash : hashes) {
+            out.writeLong(hash);
         }
     }
 
     private static Set<Long> readHashes(DataInputStream in) throws IOException {
         Set<Long> hashes = new HashSet<>();
-        for (int left = in.readInt(); left > 0; left--) {
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
             hashes.add(in.readLong());
         }
         return hashes;

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Stores the accounts in the records of a node. Thread-safe. */
+/** Stores the accounts as system records of a node. Thread-safe. */
 public final class SystemRecordAccountStore implements AccountStore {
     private final DataNode node;
     private final SystemRecordService records;
@@ -45,25 +45,28 @@ public final class SystemRecordAccountStore implements AccountStore {
     @Override
     public CompletionStage<Void> write(String name, long version, @Nullable String json) {
         try {
-            int level = json == null ? 1 : AccountJson.level(json);
+            int level = json == null ? 1 : AccountJson.requiredFeatureLevel(json);
             node.featureLevel().use(level, node.leadership() != null);
-            ensureGroupsUnderstand(name, level);
-        } catch (SynapException notReady) {
-            return CompletableFuture.failedStage(notReady);
+            ensureGroupsSupportLevel(name, level);
+        } catch (SynapException e) {
+            return CompletableFuture.failedStage(e);
         }
         CompletionStage<Long> written =
                 json == null ? records.remove(name, version) : records.put(name, Bytes.utf8(json), version);
-        return written.thenAccept(now -> {});
+        return written.thenAccept(newVersion -> {});
     }
 
-    /** All groups copy the accounts of group 1. A record that has the level already can always change, so it can be disabled. */
-    private void ensureGroupsUnderstand(String name, int level) {
-        ShardGroupTopology groups = node.groups();
-        if (groups.self() != ShardGroupTopology.FIRST || groups.othersAllow(level)) {
+    /**
+     * Refuses a record whose feature level another group lacks, because all groups copy the accounts of group 1. A
+     * record that already needs that level may always change, so that its account can be disabled.
+     */
+    private void ensureGroupsSupportLevel(String name, int level) {
+        ShardGroupTopology topology = node.groups();
+        if (topology.ownGroup() != ShardGroupTopology.FIRST || topology.othersAllow(level)) {
             return;
         }
-        Stored present = find(name);
-        if (level > (present == null ? 1 : AccountJson.level(present.json()))) {
+        Stored existing = find(name);
+        if (level > (existing == null ? 1 : AccountJson.requiredFeatureLevel(existing.json()))) {
             throw new SynapException(
                     ErrorCode.FEATURE_NOT_READY,
                     "this grant needs feature level " + level + " in all shard groups, and one has a lower level or"

@@ -5,11 +5,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the accounts that have issued tokens, so that a token becomes invalid when its issuer is removed or
- * disabled, or gets another password. Thread-safe.
+ * Builds and validates the issuer IDs in tokens, of the form {@code kind/fingerprint/name}. They invalidate a token
+ * when its issuer is removed or disabled, or changes its password. Thread-safe.
  */
 final class TokenIssuers {
-    /** Clients of a server without accounts. */
+    /** The issuer ID of unauthenticated clients on a server without accounts. */
     static final String GUEST = "guest";
 
     private static final String USER = "user";
@@ -32,52 +32,55 @@ final class TokenIssuers {
         return hasAdminKey() && SecretHashes.areEqual(adminHash, SecretHashes.sha256(credential));
     }
 
-    String ofAdminKey() {
+    String adminKeyIssuerId() {
         return String.join("/", ADMIN_KEY, SecretHashes.fingerprint(adminHash), "");
     }
 
-    static boolean isOfAdminKey(String issuer) {
+    static boolean isAdminKeyIssuer(String issuer) {
         return issuer.startsWith(ADMIN_KEY + "/");
     }
 
-    String of(ApiKey key) {
+    String issuerId(ApiKey key) {
         return String.join("/", KEY, SecretHashes.fingerprint(key.hash()), key.id());
     }
 
-    String of(User user) {
+    String issuerId(User user) {
         return String.join("/", USER, SecretHashes.fingerprint(user.password()), user.name());
     }
 
-    /** The name of an issuer that is a user; empty if it is none. */
+    /** Returns the issuer's user name, or an empty string if the issuer is not a user. */
     static String userOf(String issuer) {
         String[] parts = issuer.split("/", PARTS);
         return parts.length == PARTS && parts[0].equals(USER) ? parts[2] : "";
     }
 
-    /** When an issuer that is a key expires, since 1970; otherwise {@link Long#MAX_VALUE}. */
-    static long expiresMillis(String issuer, AccountDirectory now) {
+    /**
+     * Returns the expiry time of an issuing API key in epoch milliseconds, or {@link Long#MAX_VALUE} if the issuer is
+     * not an expiring key.
+     */
+    static long expiresMillis(String issuer, AccountDirectory directory) {
         String[] parts = issuer.split("/", PARTS);
-        ApiKey key = parts.length == PARTS && parts[0].equals(KEY) ? now.key(parts[2]) : null;
+        ApiKey key = parts.length == PARTS && parts[0].equals(KEY) ? directory.key(parts[2]) : null;
         return key == null || key.expiresMillis() == 0 ? Long.MAX_VALUE : key.expiresMillis();
     }
 
     /** An issuer's permissions; null if no longer valid. */
     @Nullable
-    EffectivePermissions rightsOf(String issuer, AccountDirectory now, long nowMillis) {
+    EffectivePermissions permissionsOf(String issuer, AccountDirectory directory, long nowMillis) {
         String[] parts = issuer.split("/", PARTS);
         if (parts.length < PARTS) {
             return null;
         }
         String name = parts[2];
         return switch (parts[0]) {
-            case ADMIN_KEY -> hasAdminKey() && issuer.equals(ofAdminKey()) ? EffectivePermissions.ALL : null;
+            case ADMIN_KEY -> hasAdminKey() && issuer.equals(adminKeyIssuerId()) ? EffectivePermissions.ALL : null;
             case KEY -> {
-                ApiKey key = now.key(name);
-                yield key != null && issuer.equals(of(key)) && !key.isExpired(nowMillis) ? now.rightsOf(key) : null;
+                ApiKey key = directory.key(name);
+                yield key != null && issuer.equals(issuerId(key)) && !key.isExpired(nowMillis) ? directory.permissionsOf(key) : null;
             }
             case USER -> {
-                User user = now.user(name);
-                yield user != null && user.enabled() && issuer.equals(of(user)) ? now.rightsOf(user) : null;
+                User user = directory.user(name);
+                yield user != null && user.enabled() && issuer.equals(issuerId(user)) ? directory.permissionsOf(user) : null;
             }
             default -> null;
         };

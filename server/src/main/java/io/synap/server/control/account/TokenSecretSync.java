@@ -14,71 +14,77 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a member the token secret of the leader of group 1. Confined to the thread of {@link GlobalStateSync}.
+ * Copies the token secret from the leader of group 1 to this member. Confined to the thread of {@link GlobalStateSync}.
  *
- * <p>The secret travels by RPC and not through the log, so snapshots, backups and replicas do not contain it. A member of group 1 keeps a
- * configured secret, so that a rolling restart can rotate it.
+ * <p>The secret is sent by RPC and not through the log, so snapshots, backups and replicas do not contain it. A member
+ * of group 1 keeps an explicitly configured secret, so that a rolling restart can rotate it.
  */
 public final class TokenSecretSync {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final JwtCodec tokens;
+    private final JwtCodec jwtCodec;
     private final GlobalStateSync sync;
     private final DataNode node;
-    private final Optional<Path> generated;
-    private String stored;
-    private @Nullable Server asked;
-    private long askedNanos;
+    private final Optional<Path> generatedSecretFile;
+    private String storedSecret;
+    private @Nullable Server leaderAtLastFetch;
+    private long lastFetchNanos;
 
-    private TokenSecretSync(JwtCodec tokens, Optional<Path> generated, GlobalStateSync sync) {
-        this.tokens = tokens;
-        this.generated = generated;
+    private TokenSecretSync(JwtCodec jwtCodec, Optional<Path> generatedSecretFile, GlobalStateSync sync) {
+        this.jwtCodec = jwtCodec;
+        this.generatedSecretFile = generatedSecretFile;
         this.sync = sync;
         this.node = sync.rpc().node();
-        this.stored = tokens.secret();
+        this.storedSecret = jwtCodec.secret();
     }
 
-    /** @param generated the file with the secret in the data folder; empty if the configuration gives the secret */
-    public static void connect(AccountAuthenticator accounts, Optional<Path> generated, GlobalStateSync sync) {
-        sync.repeat("token secret", new TokenSecretSync(accounts.tokens(), generated, sync)::refresh);
+    /**
+     * Schedules the periodic sync.
+     *
+     * @param generatedSecretFile the secret's file in the data folder; empty if the configuration supplies the secret
+     */
+    public static void connect(AccountAuthenticator accounts, Optional<Path> generatedSecretFile, GlobalStateSync sync) {
+        sync.schedulePeriodic("token secret", new TokenSecretSync(accounts.jwtCodec(), generatedSecretFile, sync)::refresh);
     }
 
     private void refresh() throws IOException {
-        Server leader = source();
-        if (leader != null && (!leader.equals(asked) || System.nanoTime() - askedNanos > RECHECK_NANOS)) {
+        Server leader = watchedLeader();
+        if (leader != null && (!leader.equals(leaderAtLastFetch) || System.nanoTime() - lastFetchNanos > RECHECK_NANOS)) {
             String secret = fetch();
-            if (!secret.isEmpty() && leader.equals(source())) {
-                tokens.use(secret);
+            if (!secret.isEmpty() && leader.equals(watchedLeader())) {
+                jwtCodec.setSecret(secret);
             }
-            asked = leader;
-            askedNanos = System.nanoTime();
+            leaderAtLastFetch = leader;
+            lastFetchNanos = System.nanoTime();
         }
-        String current = tokens.secret();
-        if (generated.isPresent() && !current.equals(stored)) {
-            SecretFile.write(generated.get(), current);
-            stored = current;
+        String current = jwtCodec.secret();
+        if (generatedSecretFile.isPresent() && !current.equals(storedSecret)) {
+            SecretFile.write(generatedSecretFile.get(), current);
+            storedSecret = current;
         }
     }
 
-    /** The leader after whose change the secret can differ; null if this server keeps its own. */
-    private @Nullable Server source() {
-        Server own = Objects.requireNonNull(node.leadership()).otherLeader();
+    /** Returns the leader whose replacement triggers another fetch, or null if this server keeps its own secret. */
+    private @Nullable Server watchedLeader() {
+        Server ownLeader = Objects.requireNonNull(node.leadership()).otherLeader();
         if (sync.isFirstGroup()) {
-            return generated.isPresent() ? own : null;
+            return generatedSecretFile.isPresent() ? ownLeader : null;
         }
         // A spare knows only the leader of its own group.
-        Server first = node.groups().leader(ShardGroupTopology.FIRST);
-        return first == null ? own : first;
+        Server firstGroupLeader = node.groups().leader(ShardGroupTopology.FIRST);
+        return firstGroupLeader == null ? ownLeader : firstGroupLeader;
     }
 
-    /** Empty if the leader has the same secret. Leaders of every feature level answer this RPC. */
+    /**
+     * Fetches the secret, or an empty string if it equals the local one. Leaders of every feature level serve this RPC.
+     */
     private String fetch() throws IOException {
-        DataInputStream answer = sync.rpc().call(ShardGroupTopology.FIRST, ShardGroupAccountSync.COMPARE, out -> {
-            out.writeUTF(SecretHashes.fingerprint(tokens.secret()));
+        DataInputStream response = sync.rpc().call(ShardGroupTopology.FIRST, ShardGroupAccountSync.COMPARE, out -> {
+            out.writeUTF(SecretHashes.fingerprint(jwtCodec.secret()));
             out.writeBoolean(false);
         });
-        // The digest of the accounts, and whether clients need credentials.
-        answer.skipNBytes(Long.BYTES + 1);
-        return ShardGroupRpcCodec.text(answer);
+        // Skip the digest of the accounts and the flag for required authentication.
+        response.skipNBytes(Long.BYTES + 1);
+        return ShardGroupRpcCodec.readString(response);
     }
 }

@@ -4,13 +4,13 @@ import io.synap.server.core.security.PermissionGrant;
 import java.util.List;
 
 /**
- * A user. Immutable.
+ * A user account. Immutable.
  *
  * @param password the hash of the password, see {@link PasswordHash}; empty if the user has none and cannot log in
- * @param roles the names of roles, whose grants the user has beside the user's own
+ * @param roles the names of the roles whose grants the user has in addition to {@code grants}
  * @param createdMillis distinguishes the user from a former one with the same name
- * @param keyRules the rules of ACL SETUSER for keys, such as {@code %R~a}. They allow nothing, but tell which grants a later
- *     category may widen
+ * @param keyRules the key patterns from ACL SETUSER, such as {@code %R~a}. They grant nothing themselves, but determine
+ *     which grants a command category added later may widen
  */
 public record User(
         String name,
@@ -40,11 +40,11 @@ public record User(
         return new User(name, hash, enabled, roles, grants, createdMillis, keyRules);
     }
 
-    public User withEnabled(boolean now) {
-        return new User(name, password, now, roles, grants, createdMillis, keyRules);
+    public User withEnabled(boolean isEnabled) {
+        return new User(name, password, isEnabled, roles, grants, createdMillis, keyRules);
     }
 
-    public User withRights(List<String> newRoles, List<PermissionGrant> newGrants) {
+    public User withPermissions(List<String> newRoles, List<PermissionGrant> newGrants) {
         return new User(name, password, enabled, newRoles, newGrants, createdMillis, keyRules);
     }
 
@@ -52,7 +52,7 @@ public record User(
         return new User(name, password, enabled, roles, grants, createdMillis, rules);
     }
 
-    /** Without the hash, which must not appear in log files. */
+    /** Omits the password hash, which must not appear in log files. */
     @Override
     public String toString() {
         return "user " + name;

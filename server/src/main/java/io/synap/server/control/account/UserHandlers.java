@@ -21,12 +21,12 @@ final class UserHandlers {
     private static final String PERMISSIONS = "permissions";
 
     private final AccountAuthenticator accounts;
-    private final AccountWriter changes;
+    private final AccountWriter accountWriter;
 
     /** Adds the commands to the registry. */
     public UserHandlers(AccountAuthenticator accounts, CommandRegistry registry) {
         this.accounts = accounts;
-        this.changes = accounts.changes();
+        this.accountWriter = accounts.writer();
         registry.add(AccountDescriptors.USER_CREATE, this::create)
                 .add(AccountDescriptors.USER_LIST, this::list)
                 .add(AccountDescriptors.USER_GET, this::get)
@@ -48,8 +48,8 @@ final class UserHandlers {
         }
         List<PermissionGrant> grants = GrantListJson.read(fields, PERMISSIONS);
         call.awaitAccounts(
-                changes.createUser(caller.author(), name, password == null ? "" : password, roles, grants),
-                user -> caller.done("User " + name + " created successfully"));
+                accountWriter.createUser(caller.author(), name, password == null ? "" : password, roles, grants),
+                user -> caller.respondWithMessage("User " + name + " created successfully"));
     }
 
     private static List<String> roles(JsonObjectReader fields) {
@@ -57,35 +57,39 @@ final class UserHandlers {
     }
 
     private void list(CommandCall call) {
-        AccountDirectory now = accounts.directory();
-        List<Map<String, Object>> users = now.users().stream()
+        AccountDirectory directory = accounts.directory();
+        List<Map<String, Object>> users = directory.users().stream()
                 .sorted(Comparator.comparing(User::name))
-                .map(user -> describe(now, user))
+                .map(user -> describe(directory, user))
                 .toList();
-        new AccountCallContext(call).list("users", users);
+        new AccountCallContext(call).respondWithList("users", users);
     }
 
     private void get(CommandCall call) {
         call.out().any(describe(accounts.directory(), new AccountCallContext(call).name(0, USERNAME)));
     }
 
-    /** @throws SynapException ACCOUNT_NOT_FOUND */
-    static Map<String, Object> describe(AccountDirectory now, String name) {
-        return describe(now, existing(now, name));
+    /**
+     * Describes the user with this name.
+     *
+     * @throws SynapException ACCOUNT_NOT_FOUND if there is no such user
+     */
+    static Map<String, Object> describe(AccountDirectory directory, String name) {
+        return describe(directory, requireUser(directory, name));
     }
 
-    private static Map<String, Object> describe(AccountDirectory now, User user) {
+    private static Map<String, Object> describe(AccountDirectory directory, User user) {
         Map<String, Object> described = new LinkedHashMap<>();
         described.put(USERNAME, user.name());
         described.put(ROLES, user.roles());
-        described.put("is_admin", now.isAdministrator(user));
+        described.put("is_admin", directory.isAdministrator(user));
         described.put("enabled", user.enabled());
         described.put(PERMISSIONS, GrantListJson.describe(user.grants()));
         return described;
     }
 
-    private static User existing(AccountDirectory now, String name) {
-        User user = now.user(name);
+    private static User requireUser(AccountDirectory directory, String name) {
+        User user = directory.user(name);
         if (user == null) {
             throw new SynapException(
                     ErrorCode.ACCOUNT_NOT_FOUND, "there is no user '" + JsonObjectReader.shorten(name) + "'");
@@ -106,15 +110,15 @@ final class UserHandlers {
         }
         List<String> roles = roles(fields);
         List<PermissionGrant> grants = GrantListJson.read(fields, PERMISSIONS);
-        boolean newRoles = fields.has(ROLES);
-        boolean newGrants = fields.has(PERMISSIONS);
+        boolean replacesRoles = fields.has(ROLES);
+        boolean replacesGrants = fields.has(PERMISSIONS);
         call.awaitAccounts(
-                changes.changeRights(
+                accountWriter.changePermissions(
                         caller.author(),
                         name,
-                        present -> newRoles ? roles : present,
-                        present -> newGrants ? grants : present),
-                changed -> caller.done("User " + name + " changed"));
+                        current -> replacesRoles ? roles : current,
+                        current -> replacesGrants ? grants : current),
+                changed -> caller.respondWithMessage("User " + name + " changed"));
     }
 
     /** Enables the user in the path. */
@@ -132,25 +136,25 @@ final class UserHandlers {
     private void setEnabled(AccountCallContext caller, String name, boolean enabled) {
         caller.call()
                 .await(
-                        changes.setEnabled(caller.author(), name, enabled),
-                        user -> caller.done("User " + name + (enabled ? " enabled" : " disabled")));
+                        accountWriter.setEnabled(caller.author(), name, enabled),
+                        user -> caller.respondWithMessage("User " + name + (enabled ? " enabled" : " disabled")));
     }
 
-    /** Gives the user in the path one more role. */
+    /** Grants a role to the user named in the path. */
     public void addRole(CommandCall call) {
         changeRole(call, call.payload().text(AccountDescriptors.ROLE), true);
     }
 
-    /** Takes the role in the path from the user in the path. */
-    public void takeRole(CommandCall call) {
+    /** Revokes a role from a user; the path names both. */
+    public void revokeRole(CommandCall call) {
         changeRole(call, new AccountCallContext(call).name(1, "role"), false);
     }
 
     private void changeRole(CommandCall call, String role, boolean granted) {
         AccountCallContext caller = new AccountCallContext(call);
         String name = caller.name(0, USERNAME);
-        UnaryOperator<List<String>> change = present -> {
-            List<String> roles = new ArrayList<>(present);
+        UnaryOperator<List<String>> change = current -> {
+            List<String> roles = new ArrayList<>(current);
             roles.removeIf(role::equals);
             if (granted) {
                 roles.add(role);
@@ -158,16 +162,16 @@ final class UserHandlers {
             return roles;
         };
         call.awaitAccounts(
-                changes.changeRights(caller.author(), name, change, present -> present),
+                accountWriter.changePermissions(caller.author(), name, change, current -> current),
                 changed ->
-                        caller.done("Role " + role + (granted ? " granted to user " : " revoked from user ") + name));
+                        caller.respondWithMessage("Role " + role + (granted ? " granted to user " : " revoked from user ") + name));
     }
 
     private void remove(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         String name = caller.name(0, USERNAME);
         call.awaitAccounts(
-                changes.removeUser(caller.author(), name), removed -> caller.done("User " + name + " deleted"));
+                accountWriter.removeUser(caller.author(), name), removed -> caller.respondWithMessage("User " + name + " deleted"));
     }
 
     private void listRoles(CommandCall call) {
@@ -175,7 +179,7 @@ final class UserHandlers {
                 .sorted(Comparator.comparing(UserRole::name))
                 .map(UserHandlers::describe)
                 .toList();
-        new AccountCallContext(call).list(ROLES, roles);
+        new AccountCallContext(call).respondWithList(ROLES, roles);
     }
 
     private static Map<String, Object> describe(UserRole role) {
@@ -190,14 +194,14 @@ final class UserHandlers {
         AccountCallContext caller = new AccountCallContext(call);
         String name = caller.name(0, "name");
         call.awaitAccounts(
-                changes.putRole(caller.author(), name, GrantListJson.read(call.payload(), PERMISSIONS)),
-                role -> caller.done("Role " + name + " stored"));
+                accountWriter.putRole(caller.author(), name, GrantListJson.read(call.payload(), PERMISSIONS)),
+                role -> caller.respondWithMessage("Role " + name + " stored"));
     }
 
     private void removeRole(CommandCall call) {
         AccountCallContext caller = new AccountCallContext(call);
         String name = caller.name(0, "name");
         call.awaitAccounts(
-                changes.removeRole(caller.author(), name), removed -> caller.done("Role " + name + " deleted"));
+                accountWriter.removeRole(caller.author(), name), removed -> caller.respondWithMessage("Role " + name + " deleted"));
     }
 }

@@ -9,24 +9,24 @@ import java.util.stream.Stream;
 
 /** A named set of grants. Immutable. */
 public record UserRole(String name, List<PermissionGrant> grants) {
-    /** The role with all rights. */
+    /** The role with all permissions. */
     public static final String ADMIN = "admin";
 
     /** Roles that always exist and cannot be changed. */
     static final Map<String, UserRole> BUILT_IN = Stream.of(
-                    all(ADMIN, "*"),
-                    all("operator", "read", "write", "configure"),
-                    all("writer", "read", "write"),
-                    all("reader", "read"),
-                    // The name that clients of the hivellm/synap-compatible API know.
-                    all("readonly", "read"))
+                    onAllResources(ADMIN, "*"),
+                    onAllResources("operator", "read", "write", "configure"),
+                    onAllResources("writer", "read", "write"),
+                    onAllResources("reader", "read"),
+                    // An alias of "reader" for clients of the hivellm/synap-compatible API.
+                    onAllResources("readonly", "read"))
             .collect(Collectors.toUnmodifiableMap(UserRole::name, Function.identity()));
 
     public UserRole {
         grants = List.copyOf(grants);
     }
 
-    private static UserRole all(String name, String... actions) {
+    private static UserRole onAllResources(String name, String... actions) {
         return new UserRole(name, List.of(PermissionGrant.of("*", List.of(actions))));
     }
 

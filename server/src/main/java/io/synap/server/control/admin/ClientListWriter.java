@@ -6,20 +6,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes the connections of all transports, a limited number in a turn of the event loop. Confined to it. Metrics of
- * other event loops can be slightly old.
+ * Writes the list of connections of all transports, one bounded batch per event loop iteration. Confined to that event
+ * loop. Values from other event loops may be slightly stale.
  */
 final class ClientListWriter implements SlicedReplyWriter {
-    private static final int CLIENTS_PER_TURN = 256;
+    private static final int CLIENTS_PER_BATCH = 256;
 
-    private final List<ClientListEntry> http;
-    private final List<Map<String, Object>> others;
+    private final List<ClientListEntry> httpClients;
+    private final List<Map<String, Object>> otherClients;
     private final long nowNanos;
-    private int next;
+    private int nextIndex;
 
-    ClientListWriter(HttpConnectionRegistry http, ServerAdmin admin) {
-        this.http = http.list();
-        this.others = admin.clients();
+    ClientListWriter(HttpConnectionRegistry httpClients, ServerAdmin admin) {
+        this.httpClients = httpClients.list();
+        this.otherClients = admin.clients();
         this.nowNanos = System.nanoTime();
     }
 
@@ -29,15 +29,15 @@ final class ClientListWriter implements SlicedReplyWriter {
 
     @Override
     public boolean write(ResultEncoder out) {
-        int all = http.size() + others.size();
-        int end = Math.min(all, next + CLIENTS_PER_TURN);
-        for (; next < end; next++) {
-            out.any(next < http.size() ? http.get(next).describe(nowNanos) : others.get(next - http.size()));
+        int total = httpClients.size() + otherClients.size();
+        int end = Math.min(total, nextIndex + CLIENTS_PER_BATCH);
+        for (; nextIndex < end; nextIndex++) {
+            out.any(nextIndex < httpClients.size() ? httpClients.get(nextIndex).describe(nowNanos) : otherClients.get(nextIndex - httpClients.size()));
         }
-        if (next < all) {
+        if (nextIndex < total) {
             return false;
         }
-        out.endArray().name("count").number(all).endObject();
+        out.endArray().name("count").number(total).endObject();
         return true;
     }
 }

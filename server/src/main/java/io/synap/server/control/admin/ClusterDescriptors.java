@@ -39,17 +39,17 @@ public final class ClusterDescriptors {
     static final Field WITHOUT = array("without", JsonType.INTEGER, "The groups that shall have no shards.");
     static final Field DRY_RUN = flag("dry_run", "Return the plan, and migrate nothing.");
     static final Field ADDRESS = string("address", "The host and the port for replication.");
-    static final Field REPLACE = flag("replace", "Give up data that the primary does not have.");
+    static final Field REPLACE = flag("replace", "Discard data that the primary does not have.");
 
-    // Members of results.
+    // Response fields.
     private static final Field LEADER = string("leader", "The name of the leader; empty if there is none.");
-    private static final Field CHANGED = flag("changed", "False if it was so already.");
+    private static final Field CHANGED = flag("changed", "False if nothing had to change.");
     private static final Field ROLE = string("role", "primary, replica, or loading while it has no data to serve.");
     private static final Field OPERATIONS = integer("operations", "The number of operations.");
     private static final Field HTTP_PORT = integer("http_port", "Its port for clients.");
     private static final Field RESP_PORT = integer("resp_port", "Its port for clients.");
     private static final Field STAGE =
-            string("stage", "What the connection does.").oneOf("connecting", "copying", "streaming", "away");
+            string("stage", "The state of the replication connection.").oneOf("connecting", "copying", "streaming", "away");
     private static final Field SILENT_SECONDS =
             number("silent_seconds", "The time since the last message.").canonically("silent_ms", Format.SECONDS);
 
@@ -149,7 +149,7 @@ public final class ClusterDescriptors {
     static final CommandSpec CLUSTER_STATUS = ALL.other(
                     Permission.READ, "cluster.status", "Returns the leader and the members of the cluster.")
             .takes(optional(GROUP.about("The number of a shard group; by default that of the member that answers.")))
-            .answers(
+            .returns(
                     NODE,
                     GROUP,
                     LEADER,
@@ -160,55 +160,55 @@ public final class ClusterDescriptors {
             .at(CommandRoute.get("/api/v1/cluster"));
     static final CommandSpec CLUSTER_DRAIN = ALL.admin("cluster.drain", "Transfers leadership to another member.")
             .takes(optional(NODE, TO))
-            .answers(CHANGED)
+            .returns(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/drain"));
     static final CommandSpec CLUSTER_REMOVE = ALL.admin("cluster.remove", "Removes a member from the cluster.")
             .takes(NODE)
-            .answers(CHANGED)
+            .returns(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/remove"));
     static final CommandSpec CLUSTER_GROUPS = ALL.other(
                     Permission.READ, "cluster.groups", "Returns the groups of the cluster, with their shards.")
-            .answers(array("groups", NODE_GROUP, "The shard groups."))
+            .returns(array("groups", NODE_GROUP, "The shard groups."))
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/cluster/groups"));
     static final CommandSpec CLUSTER_ADD_GROUP = ALL.admin(
                     "cluster.add_group", "Adds an empty cluster as a shard group.")
             .takes(NODES)
-            .answers(GROUP)
+            .returns(GROUP)
             .at(CommandRoute.post("/api/v1/cluster/add-group"));
     static final CommandSpec CLUSTER_REMOVE_GROUP = ALL.admin(
                     "cluster.remove_group", "Removes a group without shards from the cluster.")
             .takes(GROUP)
-            .answers(CHANGED)
+            .returns(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/remove-group"));
     static final CommandSpec CLUSTER_MOVE = ALL.admin("cluster.move", "Migrates a shard to another shard group.")
             .takes(integer("shard", "The number of a shard, from 0 to 63."), GROUP)
-            .answers(CHANGED)
+            .returns(CHANGED)
             .at(CommandRoute.post("/api/v1/cluster/move"));
     static final CommandSpec CLUSTER_REBALANCE = ALL.admin(
                     "cluster.rebalance", "Starts to even out the bytes of the shard groups, and returns the plan.")
             .takes(optional(WITHOUT, DRY_RUN))
-            .answers(REBALANCE)
+            .returns(REBALANCE)
             .at(CommandRoute.post("/api/v1/cluster/rebalance"));
     static final CommandSpec CLUSTER_REBALANCE_STATUS = ALL.other(
                     Permission.READ, "cluster.rebalance_status", "Returns the running or the last rebalance.")
-            .answers(REBALANCE)
+            .returns(REBALANCE)
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/cluster/rebalance"));
     static final CommandSpec CLUSTER_REBALANCE_CANCEL = ALL.admin(
                     "cluster.rebalance_cancel", "Ends the running rebalance after its present migration.")
-            .answers(REBALANCE)
+            .returns(REBALANCE)
             .at(CommandRoute.post("/api/v1/cluster/rebalance/cancel"));
     static final CommandSpec CLUSTER_TAKE_OVER = ALL.admin(
                     "cluster.take_over", "Lets a group serve, without their data, the shards that no group has.")
             .takes(GROUP, optional(LOST, DOWN, DISCARD))
-            .answers(integer("shards", "The number of shards that were taken over or discarded."))
+            .returns(integer("shards", "The number of shards that were taken over or discarded."))
             .at(CommandRoute.post("/api/v1/cluster/take-over"));
     static final CommandSpec REPLICATION_INFO = ALL.other(
                     Permission.READ, "replication.info", "Returns the role, the primary and the replicas.")
-            .answers(
+            .returns(
                     ROLE,
-                    string("history", "The id of the line of writes that this data belongs to."),
+                    string("history", "The id of the replication history that this data belongs to."),
                     OPERATIONS,
                     integer("port", "The port for replicas."),
                     optional(field("primary", PRIMARY, "The primary of a replica.")),
@@ -218,10 +218,10 @@ public final class ClusterDescriptors {
     static final CommandSpec REPLICATION_FOLLOW = ALL.admin(
                     "replication.follow", "Makes the server a replica of another one.")
             .takes(ADDRESS, optional(REPLACE))
-            .answers(ROLE, CHANGED)
+            .returns(ROLE, CHANGED)
             .at(CommandRoute.post("/api/v1/replication/follow"));
     static final CommandSpec REPLICATION_PROMOTE = ALL.admin("replication.promote", "Promotes the server to primary.")
-            .answers(ROLE, CHANGED)
+            .returns(ROLE, CHANGED)
             .at(CommandRoute.post("/api/v1/replication/promote"));
 
     private ClusterDescriptors() {}

@@ -38,18 +38,18 @@ final class ClusterHandlers {
                 .add(ClusterDescriptors.CLUSTER_REBALANCE, this::rebalance)
                 .add(
                         ClusterDescriptors.CLUSTER_REBALANCE_STATUS,
-                        call -> answerRebalance(call, admin.cluster().rebalanceStatus()))
+                        call -> respondWithRebalance(call, admin.cluster().rebalanceStatus()))
                 .add(
                         ClusterDescriptors.CLUSTER_REBALANCE_CANCEL,
-                        call -> answerRebalance(call, admin.cluster().cancelRebalance()))
+                        call -> respondWithRebalance(call, admin.cluster().cancelRebalance()))
                 .add(ClusterDescriptors.CLUSTER_TAKE_OVER, this::takeOver);
     }
 
     /** Returns the leader and the status of each member. */
     private void status(CommandCall call) {
         ClusterAdmin cluster = admin.cluster();
-        long asked = call.arguments().integer(ClusterDescriptors.GROUP, cluster.groupNumber());
-        int group = Math.clamp(asked, -1, Integer.MAX_VALUE);
+        long requestedGroup = call.arguments().integer(ClusterDescriptors.GROUP, cluster.groupNumber());
+        int group = Math.clamp(requestedGroup, -1, Integer.MAX_VALUE);
         call.await(cluster.status(group), status -> write(call.out(), cluster.self(), group, status));
     }
 
@@ -57,20 +57,20 @@ final class ClusterHandlers {
     private void drain(CommandCall call) {
         String member = call.payload().textOrNull(ClusterDescriptors.NODE);
         String successor = call.payload().textOrNull(ClusterDescriptors.TO);
-        answer(call, admin.cluster().drain(member, successor, call.clientId()));
+        respondChanged(call, admin.cluster().drain(member, successor, call.clientId()));
     }
 
     /** Removes a member. */
     private void remove(CommandCall call) {
         String member = call.payload().text(ClusterDescriptors.NODE);
-        answer(call, admin.cluster().remove(member, call.clientId()));
+        respondChanged(call, admin.cluster().remove(member, call.clientId()));
     }
 
-    /** Answers the groups, each with its shards. */
+    /** Lists the shard groups with their shards. */
     private void groups(CommandCall call) {
         call.await(admin.cluster().groups(), groups -> {
             call.out().beginObject().name("groups").beginArray();
-            groups.forEach(each -> write(call.out(), each));
+            groups.forEach(group -> write(call.out(), group));
             call.out().endArray().endObject();
         });
     }
@@ -83,15 +83,15 @@ final class ClusterHandlers {
     }
 
     private void removeGroup(CommandCall call) {
-        int group = small(call, "group");
-        answer(call, admin.cluster().removeGroup(group));
+        int group = intArgument(call, "group");
+        respondChanged(call, admin.cluster().removeGroup(group));
     }
 
-    /** Answers when the shard has moved. */
+    /** Migrates a shard, and responds when the migration is complete. */
     private void move(CommandCall call) {
-        int shard = small(call, "shard");
-        int group = small(call, "group");
-        answer(call, admin.cluster().move(shard, group));
+        int shard = intArgument(call, "shard");
+        int group = intArgument(call, "group");
+        respondChanged(call, admin.cluster().move(shard, group));
     }
 
     private void takeOver(CommandCall call) {
@@ -100,9 +100,9 @@ final class ClusterHandlers {
                 count -> call.out().beginObject().name("shards").number(count).endObject());
     }
 
-    /** Starts the mode that the fields select. The result is a number of shards. */
+    /** Starts the take-over variant that the request selects, and completes with the number of affected shards. */
     private CompletionStage<Integer> startTakeOver(CommandCall call) {
-        int group = small(call, "group");
+        int group = intArgument(call, "group");
         List<Integer> lost = groupNumbers(call, ClusterDescriptors.LOST);
         List<Integer> down = groupNumbers(call, ClusterDescriptors.DOWN);
         if (!lost.isEmpty() && !down.isEmpty()) {
@@ -125,57 +125,57 @@ final class ClusterHandlers {
     private void rebalance(CommandCall call) {
         List<Integer> without = groupNumbers(call, ClusterDescriptors.WITHOUT);
         boolean isDryRun = call.payload().flag(ClusterDescriptors.DRY_RUN.name());
-        answerRebalance(call, admin.cluster().rebalance(without, isDryRun));
+        respondWithRebalance(call, admin.cluster().rebalance(without, isDryRun));
     }
 
-    private static void answerRebalance(CommandCall call, CompletionStage<Rebalance> rebalance) {
+    private static void respondWithRebalance(CommandCall call, CompletionStage<Rebalance> rebalance) {
         call.await(rebalance, result -> RebalanceResultWriter.write(call.out(), result));
     }
 
-    /** An element that is no number counts as 0, which is no group. */
+    /** Reads a list of group numbers. An element that is not a number becomes 0, which matches no group. */
     private static List<Integer> groupNumbers(CommandCall call, Field field) {
         List<Integer> numbers = new ArrayList<>();
         if (call.payload().find(field) != null) {
             call.payload()
                     .array(field, HashSlots.SHARDS)
-                    .forEach(each ->
-                            numbers.add(each.isBoolean() ? 0 : Math.clamp(each.asLong(), 0, Integer.MAX_VALUE)));
+                    .forEach(element ->
+                            numbers.add(element.isBoolean() ? 0 : Math.clamp(element.asLong(), 0, Integer.MAX_VALUE)));
         }
         return numbers;
     }
 
-    private static int small(CommandCall call, String field) {
+    private static int intArgument(CommandCall call, String field) {
         return Math.clamp(call.payload().integer(field), -1, Integer.MAX_VALUE);
     }
 
     private static void write(ResultEncoder out, ShardGroupAdmin.GroupOverview group) {
-        ShardGroupStatus state = group.state();
+        ShardGroupStatus status = group.state();
         out.beginObject().name("group").number(group.number());
-        out.name("leader").text(state == null ? "" : state.leader().name());
+        out.name("leader").text(status == null ? "" : status.leader().name());
         out.name("members").beginArray();
-        group.members().forEach(each -> out.text(each.toString()));
+        group.members().forEach(member -> out.text(member.toString()));
         out.endArray();
         writeShards(out.name("shards"), group.shards());
-        if (state != null) {
-            writeShards(out.name("leaving"), state.leaving());
-            out.name("keys").number(state.keys());
-            out.name("used_bytes").number(state.usedBytes());
-            out.name("feature_level").number(state.featureLevel());
+        if (status != null) {
+            writeShards(out.name("leaving"), status.leaving());
+            out.name("keys").number(status.keys());
+            out.name("used_bytes").number(status.usedBytes());
+            out.name("feature_level").number(status.featureLevel());
         }
         out.endObject();
     }
 
     private static void writeShards(ResultEncoder out, long shards) {
         out.beginArray();
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            out.number(Long.numberOfTrailingZeros(rest));
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            out.number(Long.numberOfTrailingZeros(remaining));
         }
         out.endArray();
     }
 
-    private static void answer(CommandCall call, CompletionStage<Boolean> done) {
+    private static void respondChanged(CommandCall call, CompletionStage<Boolean> result) {
         call.await(
-                done,
+                result,
                 changed ->
                         call.out().beginObject().name("changed").flag(changed).endObject());
     }
@@ -188,27 +188,27 @@ final class ClusterHandlers {
         out.name("term").number(status.term());
         out.name("feature_level").number(overview.featureLevel());
         out.name("members").beginArray();
-        for (ClusterStatus.MemberProgress each : status.members()) {
-            out.beginObject().name("name").text(each.member().name());
-            out.name("address").text(each.member().address());
-            out.name("role").text(each.role().name().toLowerCase(Locale.ROOT));
-            out.name("answers").flag(each.reachable());
-            if (each.lag() >= 0) {
-                out.name("behind").number(each.lag());
+        for (ClusterStatus.MemberProgress progress : status.members()) {
+            out.beginObject().name("name").text(progress.member().name());
+            out.name("address").text(progress.member().address());
+            out.name("role").text(progress.role().name().toLowerCase(Locale.ROOT));
+            out.name("answers").flag(progress.reachable());
+            if (progress.lag() >= 0) {
+                out.name("behind").number(progress.lag());
             }
             MemberCapabilities capabilities =
-                    overview.capabilities().get(each.member().name());
+                    overview.capabilities().get(progress.member().name());
             if (capabilities != null) {
                 out.name("version").text(capabilities.version());
                 out.name("understands").number(capabilities.levelMax());
                 out.name("other_limits").beginArray();
-                overview.differences(each.member().name()).forEach(out::text);
+                overview.differences(progress.member().name()).forEach(out::text);
                 out.endArray();
             }
-            MemberStatus response = overview.responses().get(each.member().name());
+            MemberStatus response = overview.responses().get(progress.member().name());
             if (response != null) {
                 out.name("http_port").number(response.clients().http());
-                response.connections().ifPresent(open -> out.name("connections").number(open));
+                response.connections().ifPresent(count -> out.name("connections").number(count));
             }
             out.endObject();
         }

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Every HTTP connection of every event loop. Thread-safe. */
 public final class HttpConnectionRegistry {
-    private final Set<ClientListEntry> all = Collections.newSetFromMap(new ConcurrentHashMap<>());
-    private final AtomicInteger open = new AtomicInteger();
+    private final Set<ClientListEntry> entries = Collections.newSetFromMap(new ConcurrentHashMap<>());
+    private final AtomicInteger openCount = new AtomicInteger();
     private final DataNode node;
     private final ClientRegistry registry;
 
@@ -27,38 +27,38 @@ public final class HttpConnectionRegistry {
         return registry.nextId();
     }
 
-    /** Counts a new connection; returns the number above the limit, or 0. */
+    /** Counts an opened connection, and returns by how many connections a limit is exceeded, or 0. */
     public int opened(int connectionsMax) {
-        int beyond = ConnectionLimit.opened(node);
-        return Math.max(beyond, open.incrementAndGet() - connectionsMax);
+        int excess = ConnectionLimit.opened(node);
+        return Math.max(excess, openCount.incrementAndGet() - connectionsMax);
     }
 
-    public void add(ClientListEntry state) {
-        all.add(state);
-        registry.add(new ClientRegistry.Client(state.id(), state.address(), state::user, state::disconnect));
+    public void add(ClientListEntry entry) {
+        entries.add(entry);
+        registry.add(new ClientRegistry.Client(entry.id(), entry.address(), entry::user, entry::disconnect));
     }
 
-    public void closed(ClientListEntry state) {
-        all.remove(state);
-        registry.remove(state.id());
-        open.decrementAndGet();
+    public void closed(ClientListEntry entry) {
+        entries.remove(entry);
+        registry.remove(entry.id());
+        openCount.decrementAndGet();
         ConnectionLimit.closed();
     }
 
     /** Replaces the entry of a connection after a protocol upgrade. */
-    public void replace(ClientListEntry former, ClientListEntry now) {
-        all.remove(former);
-        add(now);
+    public void replace(ClientListEntry previous, ClientListEntry replacement) {
+        entries.remove(previous);
+        add(replacement);
     }
 
-    /** Disconnects the client of any transport that has this id; whether there is one. */
+    /** Disconnects the client with this ID on any transport, and returns whether it existed. */
     boolean disconnect(long id) {
-        return registry.disconnect(each -> each.id() == id) > 0;
+        return registry.disconnect(client -> client.id() == id) > 0;
     }
 
-    /** Those that are open now, in the order they came. */
+    /** Returns the open connections, oldest first. */
     List<ClientListEntry> list() {
-        List<ClientListEntry> sorted = new ArrayList<>(all);
+        List<ClientListEntry> sorted = new ArrayList<>(entries);
         sorted.sort(Comparator.comparingLong(ClientListEntry::id));
         return sorted;
     }

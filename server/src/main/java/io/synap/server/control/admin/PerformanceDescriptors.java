@@ -41,15 +41,15 @@ public final class PerformanceDescriptors {
     static final Field VALUES = array("values", NUMBER, "Up to 1000 values for a histogram, instead of value.");
     static final Field BUCKETS = array("buckets", NUMBER, "Up to 30 ascending upper bounds of a histogram.");
 
-    // Members of results.
+    // Response fields.
     private static final Field LEVEL = string("level", "One of ok, warning, error and critical.");
     private static final Field TIME_MS = integer("time_ms", "When the statistics were read.");
-    private static final Field REQUESTS_PER_SECOND = number("requests_per_second", "How many there were in a second.");
+    private static final Field REQUESTS_PER_SECOND = number("requests_per_second", "The rate per second.");
     private static final Field CPU_PERCENT =
             number("cpu_percent", "The processor time of the process; 100 is all processors.");
     private static final Field EVENT_LOOP_PERCENT =
             number("event_loop_percent", "The processor time of the busiest event loop.");
-    private static final Field ERROR_RATE_PERCENT = number("error_rate_percent", "The faults, of all requests.");
+    private static final Field ERROR_RATE_PERCENT = number("error_rate_percent", "Server errors as a percentage of all requests.");
     private static final Field SAMPLE_COUNT = integer("count", "How many values or operations were counted.");
     private static final Field SERIES_VALUE =
             VALUE.about("The value of a counter or a gauge, or the sum of a histogram.");
@@ -75,8 +75,8 @@ public final class PerformanceDescriptors {
     static final Field FINDINGS =
             array("findings", PERFORMANCE_FINDING, "What is over its threshold, the worst first.");
     private static final FieldSchema CAPACITY = FieldSchema.of(
-            number("memory_percent", "The resident memory of the process, of that of the machine or container."),
-            number("data_percent", "The stored data, of its limit."),
+            number("memory_percent", "The resident memory of the process as a percentage of the machine's or container's."),
+            number("data_percent", "The stored data as a percentage of its limit."),
             number("disk_percent", "The used part of the file system that holds the data."));
     private static final FieldSchema LOAD = FieldSchema.of(
             string("status", "One of ok, warning, error and critical."),
@@ -89,7 +89,7 @@ public final class PerformanceDescriptors {
             "PerformanceOperation",
             OPERATION,
             SAMPLE_COUNT,
-            number("per_second", "How many there were in a second."),
+            number("per_second", "The rate per second."),
             MEAN_MS,
             number("p50_ms", "A percentile of the duration, estimated from buckets."),
             number("p95_ms", "A percentile of the duration, estimated from buckets."),
@@ -128,38 +128,38 @@ public final class PerformanceDescriptors {
 
     // These routes have handlers of their own.
     public static final CommandRoute REPORT_ROUTE = CommandRoute.get("/api/v1/performance/report")
-            .answersAs("application/json", "text/html")
+            .produces("application/json", "text/html")
             .query(optional(FORMAT))
-            .answers(OVERVIEW, BASELINES, METRICS);
+            .returns(OVERVIEW, BASELINES, METRICS);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
     static final CommandSpec GET = read(
                     "get", "Returns the use of resources, the durations of operations, and what is over its threshold.")
-            .answers(OVERVIEW)
+            .returns(OVERVIEW)
             .at(CommandRoute.get("/performance").withPrefixAlias());
     static final CommandSpec REPORT = read(
                     "report", "Returns a report on the performance of the server, as JSON or HTML.")
             .unnamed()
             .at(REPORT_ROUTE);
     static final CommandSpec LIST_BASELINES = read("list_baselines", "Lists the baselines of operations.")
-            .answers(BASELINES)
+            .returns(BASELINES)
             .at(CommandRoute.get("/api/v1/performance/baselines").listing("baselines"));
     static final CommandSpec SET_BASELINE = change("set_baseline", "Sets the usual mean duration of an operation.")
             .takes(OPERATION, MEAN_MS)
-            .answers(PERFORMANCE_BASELINE)
+            .returns(PERFORMANCE_BASELINE)
             .at(CommandRoute.put("/api/v1/performance/baselines"));
     static final CommandSpec CAPTURE_BASELINES = change(
                     "capture_baselines", "Makes the current mean durations the baselines.")
             .takes(optional(OPERATION))
-            .answers(BASELINES)
+            .returns(BASELINES)
             .at(CommandRoute.post("/api/v1/performance/baselines/capture"));
     static final CommandSpec RESET_BASELINES = change("reset_baselines", "Removes baselines that were set or captured.")
             .takes(optional(OPERATION))
-            .answers(integer("removed", "How many baselines were removed."))
+            .returns(integer("removed", "How many baselines were removed."))
             .at(CommandRoute.delete("/api/v1/performance/baselines"));
     static final CommandSpec LIST_METRICS = read("list_metrics", "Lists the custom metrics with their series.")
-            .answers(METRICS)
+            .returns(METRICS)
             .with(CommandTrait.ON_LEADER)
             .at(CommandRoute.get("/api/v1/performance/metrics").listing("metrics"));
     static final CommandSpec RECORD_METRIC = command(
@@ -167,28 +167,28 @@ public final class PerformanceDescriptors {
                     "record_metric",
                     "Adds to a custom counter, sets a gauge, or counts values in a histogram.")
             .takes(METRIC_NAME, TYPE, optional(VALUE, VALUES, LABELS, HELP, BUCKETS))
-            .answers(METRIC_NAME, SERIES_VALUE, optional(SAMPLE_COUNT))
+            .returns(METRIC_NAME, SERIES_VALUE, optional(SAMPLE_COUNT))
             .with(CommandTrait.ON_LEADER)
             .at(CommandRoute.post("/api/v1/performance/metrics/{name}"));
     static final CommandSpec DELETE_METRIC = command(
                     Permission.ADMIN, "delete_metric", "Deletes a custom metric with all its series.")
             .takes(METRIC_NAME)
-            .answers(flag("deleted", "Whether the metric has existed."))
+            .returns(flag("deleted", "Whether the metric has existed."))
             .with(CommandTrait.ON_LEADER)
             .at(CommandRoute.delete("/api/v1/performance/metrics/{name}"));
 
     private PerformanceDescriptors() {}
 
-    /** It needs the same permission as the metrics. */
+    /** Declares a read command, which needs the same permission as reading the metrics. */
     private static CommandSpec read(String verb, String summary) {
         return command(Permission.READ, verb, summary).with(CommandTrait.ON_ALL_NAMES);
     }
 
     private static CommandSpec command(Permission permission, String verb, String summary) {
-        return ALL.other(permission, "performance." + verb, summary).counts(RateLimitClass.GENERAL);
+        return ALL.other(permission, "performance." + verb, summary).rateLimitedAs(RateLimitClass.GENERAL);
     }
 
-    /** It changes the stored baselines. */
+    /** Declares a command that changes the stored baselines. */
     private static CommandSpec change(String verb, String summary) {
         return command(Permission.ADMIN, verb, summary).flagged(RedisCommandFlag.WRITE);
     }

@@ -24,21 +24,21 @@ public final class PerformanceHandlers {
     /** Adds the commands to the registry. */
     public PerformanceHandlers(PerformanceMonitor monitor, CommandRegistry registry) {
         this.monitor = monitor;
-        registry.add(PerformanceDescriptors.GET, call -> answer(call, monitor.overview()))
-                .add(PerformanceDescriptors.LIST_BASELINES, call -> answer(call, monitor.listBaselines()))
+        registry.add(PerformanceDescriptors.GET, call -> respond(call, monitor.overview()))
+                .add(PerformanceDescriptors.LIST_BASELINES, call -> respond(call, monitor.listBaselines()))
                 .add(PerformanceDescriptors.SET_BASELINE, this::setBaseline)
                 .add(
                         PerformanceDescriptors.CAPTURE_BASELINES,
-                        call -> answer(call, monitor.captureBaselines(operation(call))))
+                        call -> respond(call, monitor.captureBaselines(operation(call))))
                 .add(
                         PerformanceDescriptors.RESET_BASELINES,
-                        call -> answer(call, monitor.resetBaselines(operation(call))))
-                .add(PerformanceDescriptors.LIST_METRICS, call -> answer(call, monitor.listCustom()))
+                        call -> respond(call, monitor.resetBaselines(operation(call))))
+                .add(PerformanceDescriptors.LIST_METRICS, call -> respond(call, monitor.listCustom()))
                 .add(PerformanceDescriptors.RECORD_METRIC, this::record)
                 .add(PerformanceDescriptors.DELETE_METRIC, this::delete);
     }
 
-    private static void answer(CommandCall call, CompletionStage<Map<String, Object>> result) {
+    private static void respond(CommandCall call, CompletionStage<Map<String, Object>> result) {
         call.await(result, value -> call.out().any(value));
     }
 
@@ -47,28 +47,28 @@ public final class PerformanceHandlers {
     }
 
     private void setBaseline(CommandCall call) {
-        JsonObjectReader given = call.payload();
-        answer(
+        JsonObjectReader fields = call.payload();
+        respond(
                 call,
                 monitor.setBaseline(
-                        given.text(PerformanceDescriptors.OPERATION),
-                        number("mean_ms", given.any(PerformanceDescriptors.MEAN_MS))));
+                        fields.text(PerformanceDescriptors.OPERATION),
+                        number("mean_ms", fields.any(PerformanceDescriptors.MEAN_MS))));
     }
 
     private void record(CommandCall call) {
-        JsonObjectReader given = call.payload();
+        JsonObjectReader fields = call.payload();
         String name = name(call);
-        String type = given.text(PerformanceDescriptors.TYPE);
+        String type = fields.text(PerformanceDescriptors.TYPE);
         HistogramSnapshot series = monitor.custom()
                 .record(new CustomMetrics.Change(
                         name,
                         type,
-                        Objects.requireNonNullElse(given.textOrNull(PerformanceDescriptors.HELP), ""),
-                        given.has(PerformanceDescriptors.BUCKETS)
-                                ? numbers(given, PerformanceDescriptors.BUCKETS.name(), CustomMetrics.BUCKETS_MAX)
+                        Objects.requireNonNullElse(fields.textOrNull(PerformanceDescriptors.HELP), ""),
+                        fields.has(PerformanceDescriptors.BUCKETS)
+                                ? numbers(fields, PerformanceDescriptors.BUCKETS.name(), CustomMetrics.BUCKETS_MAX)
                                 : List.of(),
-                        labels(given),
-                        values(given, type)));
+                        labels(fields),
+                        values(fields, type)));
         ResultEncoder out =
                 call.out().beginObject().name("name").text(name).name("value").fraction(series.sum());
         if (type.equals(CustomMetrics.HISTOGRAM)) {
@@ -77,32 +77,32 @@ public final class PerformanceHandlers {
         out.endObject();
     }
 
-    private static List<Double> values(JsonObjectReader given, String type) {
-        if (given.has(PerformanceDescriptors.VALUES)) {
-            if (given.has(PerformanceDescriptors.VALUE)) {
+    private static List<Double> values(JsonObjectReader fields, String type) {
+        if (fields.has(PerformanceDescriptors.VALUES)) {
+            if (fields.has(PerformanceDescriptors.VALUE)) {
                 throw JsonObjectReader.invalid("give value or values, not both");
             }
-            return numbers(given, PerformanceDescriptors.VALUES.name(), CustomMetrics.VALUES_MAX);
+            return numbers(fields, PerformanceDescriptors.VALUES.name(), CustomMetrics.VALUES_MAX);
         }
         return List.of(
-                type.equals(CustomMetrics.COUNTER) && !given.has(PerformanceDescriptors.VALUE)
+                type.equals(CustomMetrics.COUNTER) && !fields.has(PerformanceDescriptors.VALUE)
                         ? 1
-                        : number("value", given.any(PerformanceDescriptors.VALUE)));
+                        : number("value", fields.any(PerformanceDescriptors.VALUE)));
     }
 
-    private static Map<String, String> labels(JsonObjectReader given) {
+    private static Map<String, String> labels(JsonObjectReader fields) {
         Map<String, String> labels = new HashMap<>();
-        if (given.has(PerformanceDescriptors.LABELS)) {
-            JsonObjectReader object = given.object(PerformanceDescriptors.LABELS);
+        if (fields.has(PerformanceDescriptors.LABELS)) {
+            JsonObjectReader object = fields.object(PerformanceDescriptors.LABELS);
             object.names().forEach(name -> labels.put(name, object.text(name)));
         }
         return labels;
     }
 
-    private static List<Double> numbers(JsonObjectReader given, String name, int countMax) {
-        return given.array(name, countMax)
+    private static List<Double> numbers(JsonObjectReader fields, String name, int countMax) {
+        return fields.array(name, countMax)
                 .valueStream()
-                .map(each -> number(name, each))
+                .map(element -> number(name, element))
                 .toList();
     }
 

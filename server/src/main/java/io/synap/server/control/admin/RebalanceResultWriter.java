@@ -32,9 +32,9 @@ final class RebalanceResultWriter {
         out.endArray().name("obstacles").beginArray();
         plan.obstacles().forEach(out::text);
         out.endArray().name("groups").beginArray();
-        plan.shares().forEach(each -> write(out, each));
+        plan.shares().forEach(share -> write(out, share));
         out.endArray().name("moves").beginArray();
-        plan.moves().forEach(each -> write(out, each));
+        plan.moves().forEach(move -> write(out, move));
         out.endArray().endObject();
     }
 

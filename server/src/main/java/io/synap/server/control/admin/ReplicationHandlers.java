@@ -16,7 +16,7 @@ import java.util.Locale;
 
 /** Handlers for replication commands. Confined to one event loop. */
 final class ReplicationHandlers {
-    private static final double MILLIS = 1000;
+    private static final double MILLIS_PER_SECOND = 1000;
 
     private final ReplicationAdmin replication;
 
@@ -30,11 +30,11 @@ final class ReplicationHandlers {
                 .add(ClusterDescriptors.REPLICATION_PROMOTE, this::promote);
     }
 
-    /** Answers the role of the server, its primary, and its replicas. */
+    /** Returns the server's role, its primary and its replicas. */
     private void info(CommandCall call) {
         ReplicationStatusReport state = replication.state();
         ResultEncoder out = call.out().beginObject();
-        out.name("role").text(lower(state.role()));
+        out.name("role").text(lowerCaseName(state.role()));
         ReplicationHistory history = state.history();
         out.name("history").text(history == null ? "" : history.id().toString());
         out.name("operations").number(state.operations());
@@ -51,12 +51,12 @@ final class ReplicationHandlers {
     private static void write(ResultEncoder out, PrimaryStatus primary, ClientPorts ports) {
         out.beginObject().name("address").text(primary.address());
         write(out, ports);
-        out.name("stage").text(lower(primary.stage()));
+        out.name("stage").text(lowerCaseName(primary.stage()));
         out.name("problem").text(primary.problem());
         out.name("copied_bytes").number(primary.copiedBytes());
         out.name("copy_bytes").number(primary.copyBytes());
         if (primary.silentMillis() >= 0) {
-            out.name("silent_seconds").fraction(primary.silentMillis() / MILLIS);
+            out.name("silent_seconds").fraction(primary.silentMillis() / MILLIS_PER_SECOND);
         }
         out.endObject();
     }
@@ -65,12 +65,12 @@ final class ReplicationHandlers {
         out.beginObject().name("name").text(replica.name());
         out.name("address").text(replica.address());
         write(out, replica.clientPorts());
-        out.name("stage").text(lower(replica.stage()));
+        out.name("stage").text(lowerCaseName(replica.stage()));
         out.name("operations").number(replica.operations());
         out.name("lag").beginObject();
         write(out.name("applied"), replica.applied());
         write(out.name("synced"), replica.synced());
-        out.endObject().name("silent_seconds").fraction(replica.silentMillis() / MILLIS);
+        out.endObject().name("silent_seconds").fraction(replica.silentMillis() / MILLIS_PER_SECOND);
         out.endObject();
     }
 
@@ -82,28 +82,28 @@ final class ReplicationHandlers {
     private static void write(ResultEncoder out, ReplicationLag lag) {
         out.beginObject().name("operations").number(lag.operations());
         out.name("bytes").number(lag.bytes());
-        out.name("seconds").fraction(lag.millis() / MILLIS).endObject();
+        out.name("seconds").fraction(lag.millis() / MILLIS_PER_SECOND).endObject();
     }
 
-    private static String lower(Enum<?> constant) {
+    private static String lowerCaseName(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Makes the server a replica; it answers before it restarts. */
+    /** Makes the server a replica. The response is sent before the server restarts. */
     private void follow(CommandCall call) {
-        JsonObjectReader given = call.payload();
+        JsonObjectReader fields = call.payload();
         call.await(
-                replication.follow(given.text(ClusterDescriptors.ADDRESS), given.flag(ClusterDescriptors.REPLACE)),
-                changed -> changed(call, ReplicationRole.REPLICA, changed));
+                replication.follow(fields.text(ClusterDescriptors.ADDRESS), fields.flag(ClusterDescriptors.REPLACE)),
+                changed -> writeRoleChange(call, ReplicationRole.REPLICA, changed));
     }
 
     /** Makes the server a primary. */
     private void promote(CommandCall call) {
-        call.await(replication.promote(), changed -> changed(call, ReplicationRole.PRIMARY, changed));
+        call.await(replication.promote(), changed -> writeRoleChange(call, ReplicationRole.PRIMARY, changed));
     }
 
-    private static void changed(CommandCall call, ReplicationRole role, boolean changed) {
-        call.out().beginObject().name("role").text(lower(role));
+    private static void writeRoleChange(CommandCall call, ReplicationRole role, boolean changed) {
+        call.out().beginObject().name("role").text(lowerCaseName(role));
         call.out().name("changed").flag(changed).endObject();
     }
 }

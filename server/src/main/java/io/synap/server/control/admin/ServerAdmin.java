@@ -17,7 +17,7 @@ public interface ServerAdmin {
     /** Counters of key-value commands of all transports since the start. */
     record KvCounts(long gets, long sets, long dels, long hits, long misses) {}
 
-    /** A text of the given type. */
+    /** A response body with its content type. */
     record Page(String contentType, String text) {}
 
     String version();
@@ -32,23 +32,23 @@ public interface ServerAdmin {
     KvCounts kvCounts();
 
     /**
-     * All metrics, collected outside the event loops.
+     * Collects all metrics outside the event loops.
      *
-     * @param accept the header Accept of the request; empty without one
+     * @param accept the request's Accept header; empty if there is none
      */
     CompletionStage<Page> scrape(String accept);
 
     /** Takes a snapshot; completes when it is in the manifest. The requester then receives an event. */
-    CompletionStage<Void> snapshotNow(OperationRequester by);
+    CompletionStage<Void> snapshotNow(OperationRequester requester);
 
     /**
      * Makes a backup in a folder; completes with a line that describes it. The requester then receives an event.
      *
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if the name cannot be a folder's name
      */
-    CompletionStage<String> backup(String name, OperationRequester by);
+    CompletionStage<String> backup(String name, OperationRequester requester);
 
-    /** The settings in force, each with name, value, source, live, default, allowed and description. */
+    /** The effective settings, each with name, value, source, live, default, allowed and description. */
     List<Map<String, Object>> settings();
 
     /**
@@ -70,12 +70,16 @@ public interface ServerAdmin {
 
     ReplicationAdmin replication();
 
-    /** @throws io.synap.protocol.error.SynapException NOT_SUPPORTED if the server is no member of a cluster */
+    /**
+     * Returns the cluster's admin operations.
+     *
+     * @throws io.synap.protocol.error.SynapException NOT_SUPPORTED if the server is not a cluster member
+     */
     ClusterAdmin cluster();
 
-    /** The HTTP addresses of the members of this server's shard group; empty if it is no member of a cluster. */
+    /** The HTTP addresses of the members of this server's shard group; empty outside a cluster. */
     List<String> memberAddresses();
 
-    /** The connections of the other transports, each with at least protocol, id and addr. */
+    /** The connections that are not in the {@link HttpConnectionRegistry}, each with at least protocol, id and addr. */
     List<Map<String, Object>> clients();
 }

@@ -15,20 +15,20 @@ import java.util.Set;
 /** Handlers for server commands: info, clients, settings. Confined to one event loop. */
 public final class ServerAdminHandlers {
     private final ServerAdmin admin;
-    private final HttpConnectionRegistry clients;
+    private final HttpConnectionRegistry connectionRegistry;
     private final CommandRegistry registry;
 
     /** Adds the commands to the registry. */
-    public ServerAdminHandlers(ServerAdmin admin, HttpConnectionRegistry clients, CommandRegistry registry) {
+    public ServerAdminHandlers(ServerAdmin admin, HttpConnectionRegistry connectionRegistry, CommandRegistry registry) {
         this.admin = admin;
-        this.clients = clients;
+        this.connectionRegistry = connectionRegistry;
         this.registry = registry;
         registry.add(ServerCommandDescriptors.SERVER_INFO, this::info)
                 .add(ServerCommandDescriptors.CLIENT_LIST, this::clients)
                 .add(ServerCommandDescriptors.CLIENT_KILL, this::disconnect)
                 .add(ServerCommandDescriptors.CONFIG_SHOW, this::settings)
                 .add(ServerCommandDescriptors.CONFIG_RELOAD, this::reload)
-                .add(ServerCommandDescriptors.CONFIG_SET, this::change)
+                .add(ServerCommandDescriptors.CONFIG_SET, this::changeSetting)
                 .add(ServerCommandDescriptors.SLOWLOG_LIST, this::slowLog)
                 .add(ServerCommandDescriptors.SLOWLOG_RESET, this::resetSlowLog)
                 .add(ServerCommandDescriptors.COMMAND_LIST, this::commands);
@@ -36,34 +36,34 @@ public final class ServerAdminHandlers {
         new ClusterHandlers(admin).register(registry);
     }
 
-    /** Answers the server's description, or one section of it. */
+    /** Returns the server information, or one section of it. */
     private void info(CommandCall call) {
         String section = call.arguments().textOrNull(ServerCommandDescriptors.SECTION);
         Map<String, Object> info = admin.info(section == null ? "" : section);
         if (info.isEmpty()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there is no section '" + section + "'");
         }
-        call.out().any(InfoPermissionFilter.visible(info, call.allowed().rights()));
+        call.out().any(InfoPermissionFilter.visible(info, call.accessFilter().permissions()));
     }
 
     /** Lists the connections of all transports. */
     private void clients(CommandCall call) {
         ClientListWriter.begin(call.out());
-        call.defer(new ClientListWriter(clients, admin));
+        call.defer(new ClientListWriter(connectionRegistry, admin));
     }
 
-    /** Disconnects the client of any transport that has the id. */
+    /** Disconnects the client with the requested ID, on any transport. */
     private void disconnect(CommandCall call) {
-        if (!clients.disconnect(call.number(0, ServerCommandDescriptors.ID.name()))) {
+        if (!connectionRegistry.disconnect(call.number(0, ServerCommandDescriptors.ID.name()))) {
             throw new SynapException(ErrorCode.CLIENT_NOT_FOUND);
         }
         call.out().beginObject().name("disconnected").flag(true).endObject();
     }
 
-    /** Lists the settings in force, and where they come from. */
+    /** Lists the effective settings and their origins. */
     private void settings(CommandCall call) {
-        List<Map<String, Object>> all = admin.settings();
-        write(call.out(), all);
+        List<Map<String, Object>> settings = admin.settings();
+        write(call.out(), settings);
     }
 
     /** Reads the configuration file again. */
@@ -71,7 +71,7 @@ public final class ServerAdminHandlers {
         call.await(admin.reloadSettings(), changes -> write(call.out(), changes));
     }
 
-    private void change(CommandCall call) {
+    private void changeSetting(CommandCall call) {
         NativeByteString name = new NativeByteString();
         call.name(0, name, ServerCommandDescriptors.NAME.name());
         call.await(

@@ -61,7 +61,7 @@ public final class ServerCommandDescriptors {
             .oneOf("cpu", "java", "alloc");
     public static final Field COLLAPSED = flag("collapsed", "Also return collapsed stacks.");
 
-    // Members of results.
+    // Response fields.
     private static final Field REQUEST_ID = string("request_id", "The id of the request, which the client can choose.");
     private static final Field ADDR = string("addr", "The address of the client.");
     private static final Field STATUS = string("status", "The state of the server.");
@@ -143,12 +143,12 @@ public final class ServerCommandDescriptors {
     public static final CommandRoute SNAPSHOT_ROUTE = CommandRoute.post("/snapshot")
             .withPrefixAlias()
             .about("Take a snapshot now; answered when it is on disk, or 202 with Prefer: respond-async.")
-            .answers(OPERATION_RESULT);
+            .returns(OPERATION_RESULT);
 
     public static final CommandRoute HEALTH_ROUTE = CommandRoute.get("/health")
             .withPrefixAlias()
             .about("Whether the server is healthy, with its version.")
-            .answers(
+            .returns(
                     STATUS,
                     string("service", "Always synap."),
                     string("version", "The version of the server."),
@@ -159,39 +159,39 @@ public final class ServerCommandDescriptors {
     public static final CommandRoute LIVE_ROUTE = CommandRoute.get("/health/live")
             .withPrefixAlias()
             .about("Whether the process is running.")
-            .answers(STATUS);
+            .returns(STATUS);
 
     public static final CommandRoute READY_ROUTE = CommandRoute.get("/health/ready")
             .withPrefixAlias()
             .about("Whether requests can be served: 200, or 503 with the reason. A full disk is reported too, at 200.")
-            .answers(STATUS, optional(REASON));
+            .returns(STATUS, optional(REASON));
 
     public static final CommandRoute LOKI_READY_ROUTE = CommandRoute.get("/ready")
             .about("The same as /health/ready, at the path where clients of Loki ask.")
-            .answers(STATUS, optional(REASON));
+            .returns(STATUS, optional(REASON));
 
     public static final CommandRoute THRESHOLDS_ROUTE = CommandRoute.get("/health/metrics")
             .withPrefixAlias()
             .about("Whether something is over its threshold; what it is, for clients that may read metrics.")
-            .answers(STATUS, optional(PerformanceDescriptors.RESOURCES, PerformanceDescriptors.FINDINGS));
+            .returns(STATUS, optional(PerformanceDescriptors.RESOURCES, PerformanceDescriptors.FINDINGS));
 
     public static final CommandRoute METRICS_ROUTE = CommandRoute.get("/metrics")
             .withPrefixAlias()
-            .answersAs("text/plain")
+            .produces("text/plain")
             .about("Metrics in Prometheus' text format.");
 
     public static final CommandRoute SUMMARY_ROUTE = CommandRoute.get("/metrics/summary")
             .withPrefixAlias()
-            .about("The main figures of the performance monitor.")
-            .answers(
+            .about("The main statistics of the performance monitor.")
+            .returns(
                     STATUS,
                     PerformanceDescriptors.SUMMARY,
                     integer("finding_count", "How many resources and operations are over their thresholds."));
 
     public static final CommandRoute COMMAND_ROUTE = CommandRoute.post("/api/v1/command")
             .about("Execute any command by name.")
-            .reads(ofValue(COMMAND, "The command and its arguments."))
-            .answers(
+            .requestBody(ofValue(COMMAND, "The command and its arguments."))
+            .returns(
                     SUCCESS,
                     REQUEST_ID,
                     any("payload", "The result of the command; null if it has failed."),
@@ -203,7 +203,7 @@ public final class ServerCommandDescriptors {
 
     public static final CommandRoute PROFILE_ROUTE = CommandRoute.post("/api/v1/profile")
             .query(optional(DURATION_MS, EVENT, COLLAPSED))
-            .answers(
+            .returns(
                     string("sampler", "How the samples were taken.").oneOf("cpu_time", "execution", "allocation"),
                     string("unit", "The unit of the weights.").oneOf("microseconds", "samples", "bytes"),
                     integer("started_ms", "When the recording started."),
@@ -223,7 +223,7 @@ public final class ServerCommandDescriptors {
             .about("Back up into the folder backups of the data directory; answered when it is verified, or 202 with"
                     + " Prefer: respond-async.")
             .query(NAME)
-            .answers(OPERATION_RESULT);
+            .returns(OPERATION_RESULT);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
 
@@ -240,7 +240,7 @@ public final class ServerCommandDescriptors {
     public static final CommandSpec LOLWUT =
             server(Permission.READ, "LOLWUT", -1, "Shows some computer art and the version.", READONLY, FAST);
     public static final CommandSpec MEMORY = server(Permission.READ, "MEMORY", -2, "Reports on the use of memory.")
-            .on(PermissionDomain.KV);
+            .inDomain(PermissionDomain.KV);
     public static final CommandSpec MODULE =
             server(Permission.READ, "MODULE", -2, "Lists modules; there are none.", NOSCRIPT, LOADING, STALE);
     public static final CommandSpec MONITOR =
@@ -262,7 +262,7 @@ public final class ServerCommandDescriptors {
                     LOADING,
                     STALE,
                     RedisCommandFlag.NO_AUTH)
-            .counts(RateLimitClass.FREE)
+            .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.SECRETS);
     public static final CommandSpec FAILOVER =
             admin("FAILOVER", -1, "Refused: use REPLICAOF NO ONE on the replica.", NOSCRIPT, STALE);
@@ -296,52 +296,52 @@ public final class ServerCommandDescriptors {
     public static final CommandSpec LASTSAVE =
             server(Permission.READ, "LASTSAVE", 1, "Returns the time of the last snapshot.", LOADING, STALE, FAST);
     public static final CommandSpec SHUTDOWN = admin("SHUTDOWN", -1, "Stops the server.", NOSCRIPT, LOADING, STALE);
-    // What the Redis protocol does not have, or has as a subcommand.
+    // Commands that the Redis protocol lacks, or offers only as subcommands.
     static final CommandSpec SERVER_INFO = ALL.other(Permission.READ, "info", "Returns information about the server.")
             .takes(optional(SECTION))
-            .answers(ofValue(mapOf(JsonType.ANY), "Statistics by their names, as in INFO of the Redis protocol."))
+            .returns(ofValue(mapOf(JsonType.ANY), "Statistics by their names, as in INFO of the Redis protocol."))
             .at(CommandRoute.get("/info")
                     .withPrefixAlias()
                     .about("Information about the server, or one section of it."));
     static final CommandSpec COMMAND_LIST = ALL.other(
                     Permission.READ, "command.list", "Lists the names of all commands.")
-            .answers(array("commands", STRING, "The names of the commands."), COUNT);
+            .returns(array("commands", STRING, "The names of the commands."), COUNT);
     static final CommandSpec CONFIG_SHOW = ALL.admin("config.show", "Lists the effective settings.")
-            .answers(SETTINGS, COUNT)
+            .returns(SETTINGS, COUNT)
             .at(CommandRoute.get("/config")
                     .withPrefixAlias()
                     .about("The settings in force, and where they come from."));
     static final CommandSpec CONFIG_RELOAD = ALL.admin("config.reload", "Reloads the configuration file.")
-            .answers(SETTINGS, COUNT)
+            .returns(SETTINGS, COUNT)
             .at(CommandRoute.post("/config/reload")
                     .withPrefixAlias()
-                    .about("Read the configuration file again. The answer lists what has changed;"
+                    .about("Read the configuration file again. The response lists what has changed;"
                             + " applied is false for settings that need a restart."));
     static final CommandSpec CONFIG_SET = ALL.admin(
                     "config.set", "Changes a live setting of this server, or a replicated one of its cluster.")
             .takes(NAME, SETTING_VALUE)
-            .answers(SUCCESS)
+            .returns(SUCCESS)
             .at(CommandRoute.put("/api/v1/config/{name}"));
     static final CommandSpec SLOWLOG_LIST = ALL.admin(
                     "slowlog.list", "Lists the slow commands of the Redis protocol, newest first.")
-            .answers(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
+            .returns(array("entries", SLOW_COMMAND, "The commands, newest first."), COUNT)
             .at(CommandRoute.get("/api/v1/slowlog").listing("entries", ListOrder.ID_DESCENDING));
     static final CommandSpec SLOWLOG_RESET = ALL.admin("slowlog.reset", "Empties the slow log.")
-            .answers(SUCCESS)
+            .returns(SUCCESS)
             .at(CommandRoute.delete("/api/v1/slowlog"));
     static final CommandSpec CLIENT_LIST = ALL.admin("client.list", "Lists the connections of all transports.")
-            .answers(array("clients", CLIENT, "The connections."), COUNT)
+            .returns(array("clients", CLIENT, "The connections."), COUNT)
             .at(CommandRoute.get("/clients")
                     .listing("clients", ListOrder.ID_ASCENDING)
                     .withPrefixAlias());
     static final CommandSpec CLIENT_KILL = ALL.admin("client.kill", "Closes a connection.")
             .takes(ID)
-            .answers(flag("disconnected", "Whether the connection was closed."))
+            .returns(flag("disconnected", "Whether the connection was closed."))
             .at(CommandRoute.delete("/clients/{id}")
                     .withPrefixAlias()
                     .about("Disconnect the client of any transport that has this id in the list."));
     static final CommandSpec HEALTH = route(Permission.READ, "server.health", "Returns whether the server is healthy.")
-            .counts(RateLimitClass.FREE)
+            .rateLimitedAs(RateLimitClass.FREE)
             .withoutLogin()
             .at(HEALTH_ROUTE)
             .at(LIVE_ROUTE)
@@ -349,7 +349,7 @@ public final class ServerCommandDescriptors {
             .at(LOKI_READY_ROUTE)
             .at(THRESHOLDS_ROUTE);
     static final CommandSpec METRICS = route(Permission.READ, "server.metrics", "Returns metrics.")
-            .counts(RateLimitClass.FREE)
+            .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.ON_ALL_NAMES)
             .at(METRICS_ROUTE)
             .at(SUMMARY_ROUTE);
@@ -361,15 +361,15 @@ public final class ServerCommandDescriptors {
     static final CommandSpec CONNECT = route(Permission.READ, "server.connect", "Opens a WebSocket.")
             .withoutLogin()
             .with(CommandTrait.ON_LEADER);
-    // The command in it counts.
+    // The envelope is exempt from rate limits, because the command inside it is counted.
     static final CommandSpec CALL = route(Permission.READ, "server.call", "Executes a command by its name.")
-            .counts(RateLimitClass.FREE)
+            .rateLimitedAs(RateLimitClass.FREE)
             .withoutLogin()
             .with(CommandTrait.ON_LEADER)
             .at(COMMAND_ROUTE);
     static final CommandSpec MCP = route(
                     Permission.READ, "server.mcp", "Handles a request of the Model Context Protocol.")
-            .counts(RateLimitClass.FREE)
+            .rateLimitedAs(RateLimitClass.FREE)
             .with(CommandTrait.ON_LEADER, CommandTrait.WAITS);
     static final CommandSpec PROFILE = route(
                     Permission.ADMIN, "server.profile", "Records where the server spends its time, as a flame graph.")
@@ -388,12 +388,12 @@ public final class ServerCommandDescriptors {
     }
 
     private static CommandSpec admin(String name, int arity, String summary, RedisCommandFlag... flags) {
-        RedisCommandFlag[] all = Arrays.copyOf(flags, flags.length + 1);
-        all[flags.length] = RedisCommandFlag.ADMIN;
-        return server(Permission.ADMIN, name, arity, summary, all);
+        RedisCommandFlag[] allFlags = Arrays.copyOf(flags, flags.length + 1);
+        allFlags[flags.length] = RedisCommandFlag.ADMIN;
+        return server(Permission.ADMIN, name, arity, summary, allFlags);
     }
 
-    /** One that only HTTP has. */
+    /** Declares a command that is available only as an HTTP route. */
     private static CommandSpec route(Permission permission, String name, String summary) {
         return ALL.other(permission, name, summary).unnamed();
     }

@@ -37,23 +37,24 @@ import org.jspecify.annotations.Nullable;
  */
 public record ScatterGatherListing(String kind, Names names, Description description) {
 
-    /** Reads a shard that is locked. */
+    /** Lists the names in a locked shard. */
     @FunctionalInterface
     public interface Names {
-        /** The first names after this one, in the order of their unsigned bytes. */
-        List<Bytes> after(Shard shard, byte @Nullable [] name, int most);
+        /** Returns up to {@code limit} names after the given one, in unsigned byte order. */
+        List<Bytes> after(Shard shard, byte @Nullable [] name, int limit);
     }
 
-    /** Reads a shard that is locked. */
+    /** Describes a resource in a locked shard. */
     @FunctionalInterface
     public interface Description {
-        /** For lists that have only names. */
+        /** Writes nothing, for lists of names only. */
         Description NONE = (access, name, out) -> Bytes.EMPTY;
 
         /**
-         * Writes the element of the list for a name in the open shard.
+         * Writes the list element for a name in the open shard.
          *
-         * @return a further name that the client must be allowed to use, or an empty one; null if it does not exist any more
+         * @return a related name that the client must also be allowed to use, or an empty name; null if the resource no
+         *     longer exists
          */
         @Nullable
         Bytes write(ShardAccessor access, NativeByteString name, ResultEncoder out);
@@ -62,7 +63,7 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
     /**
      * A page, filtered by permissions.
      *
-     * @param last the name that the next page follows; null if there is none
+     * @param last the name after which the next page starts; null on the last page
      */
     private record Page(List<Item> items, @Nullable Bytes last) {
         List<Bytes> names() {
@@ -75,119 +76,122 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         }
     }
 
-    private record Item(Bytes name, boolean exists, Bytes further, Bytes json) {}
+    private record Item(Bytes name, boolean exists, Bytes relatedName, Bytes json) {}
 
     private static final Comparator<Bytes> BY_NAME = Comparator.comparing(Bytes::toArray, Arrays::compareUnsigned);
-    private static final int STEP_NAMES = 4_096;
+    private static final int NAMES_PER_BATCH = 4_096;
 
-    /** The names of the first elements. */
-    public static <T> List<Bytes> first(Iterable<T> all, Function<T, byte[]> name, int most) {
+    /** Returns the names of the first {@code limit} elements. */
+    public static <T> List<Bytes> first(Iterable<T> elements, Function<T, byte[]> name, int limit) {
         List<Bytes> names = new ArrayList<>();
-        for (Iterator<T> each = all.iterator(); names.size() < most && each.hasNext(); ) {
-            names.add(Bytes.of(name.apply(each.next())));
+        for (Iterator<T> iterator = elements.iterator(); names.size() < limit && iterator.hasNext(); ) {
+            names.add(Bytes.of(name.apply(iterator.next())));
         }
         return names;
     }
 
     /** Registers this group's RPC handler. */
-    public void serve(ShardGroupRpcClient rpcClient) {
-        rpcClient.onShards(kind, this::answer);
+    public void registerRpcHandler(ShardGroupRpcClient rpcClient) {
+        rpcClient.onShards(kind, this::handleRpc);
     }
 
-    private void answer(ShardAccessor access, long shards, DataInputStream question, DataOutputStream out)
+    private void handleRpc(ShardAccessor access, long shards, DataInputStream request, DataOutputStream out)
             throws IOException {
-        byte[] after = ShardGroupRpcCodec.bytes(question);
-        int most = question.readInt();
-        NavigableSet<Bytes> first = new TreeSet<>(BY_NAME);
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
+        byte[] after = ShardGroupRpcCodec.readBytes(request);
+        int limit = request.readInt();
+        NavigableSet<Bytes> smallestNames = new TreeSet<>(BY_NAME);
+        for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
             try {
-                Shard shard = access.openAt(Long.numberOfTrailingZeros(rest));
-                first.addAll(names.after(shard, after.length == 0 ? null : after, most));
+                Shard shard = access.openAt(Long.numberOfTrailingZeros(remainingShards));
+                smallestNames.addAll(names.after(shard, after.length == 0 ? null : after, limit));
             } finally {
                 access.close();
             }
-            while (first.size() > most) {
-                var _ = first.pollLast();
+            while (smallestNames.size() > limit) {
+                var _ = smallestNames.pollLast();
             }
         }
         NativeByteString name = new NativeByteString();
         JsonResultEncoder json = new JsonResultEncoder(256);
-        out.writeInt(first.size());
-        for (Bytes each : first) {
+        out.writeInt(smallestNames.size());
+        for (Bytes listedName : smallestNames) {
             json.clear();
-            Bytes further;
+            Bytes relatedName;
             try {
-                var _ = access.open(name.set(each.toArray()).address(), name.length());
-                further = description.write(access, name, json);
+                var _ = access.open(name.set(listedName.toArray()).address(), name.length());
+                relatedName = description.write(access, name, json);
             } finally {
                 access.close();
             }
-            ShardGroupRpcCodec.write(out, each.toArray());
-            out.writeBoolean(further != null);
-            ShardGroupRpcCodec.write(out, further == null ? new byte[0] : further.toArray());
+            ShardGroupRpcCodec.write(out, listedName.toArray());
+            out.writeBoolean(relatedName != null);
+            ShardGroupRpcCodec.write(out, relatedName == null ? new byte[0] : relatedName.toArray());
             ShardGroupRpcCodec.write(out, json.toArray());
         }
     }
 
-    /** A page that ends with a name that the client may see, see {@link ResourceAccessFilter#filter}. */
-    private Page fill(ScatterGather.Shards shards, ResourceAccessFilter allowed, @Nullable Bytes after, int limit)
+    /**
+     * Gathers batches until the page is full. The page ends with a name that the client may see, because the cursor
+     * reveals it; see {@link ResourceAccessFilter#filter}.
+     */
+    private Page fillPage(ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
         List<Item> items = new ArrayList<>();
         Bytes from = after;
         do {
-            Page part = gather(shards, allowed, from, allowed.isAll() ? limit : Math.max(limit, STEP_NAMES));
-            items.addAll(part.items());
-            from = part.last();
+            Page batch = gather(shards, accessFilter, from, accessFilter.allowsAllNames() ? limit : Math.max(limit, NAMES_PER_BATCH));
+            items.addAll(batch.items());
+            from = batch.last();
         } while (from != null && items.size() < limit);
         return items.size() < limit
                 ? new Page(items, null)
                 : new Page(items.subList(0, limit), items.get(limit - 1).name());
     }
 
-    private Page gather(ScatterGather.Shards shards, ResourceAccessFilter allowed, @Nullable Bytes after, int limit)
+    private Page gather(ScatterGather.Shards shards, ResourceAccessFilter accessFilter, @Nullable Bytes after, int limit)
             throws IOException, InterruptedException {
-        byte[] question = ShardGroupRpcCodec.bytes(out -> {
+        byte[] request = ShardGroupRpcCodec.encode(out -> {
             ShardGroupRpcCodec.write(out, after == null ? new byte[0] : after.toArray());
             out.writeInt(limit);
         });
-        List<Item> all = new ArrayList<>();
-        for (DataInputStream in : shards.ask(kind, -1L, question)) {
+        List<Item> merged = new ArrayList<>();
+        for (DataInputStream in : shards.query(kind, -1L, request)) {
             for (int left = in.readInt(); left > 0; left--) {
-                all.add(new Item(
-                        Bytes.of(ShardGroupRpcCodec.bytes(in)),
+                merged.add(new Item(
+                        Bytes.of(ShardGroupRpcCodec.readBytes(in)),
                         in.readBoolean(),
-                        Bytes.of(ShardGroupRpcCodec.bytes(in)),
-                        Bytes.of(ShardGroupRpcCodec.bytes(in))));
+                        Bytes.of(ShardGroupRpcCodec.readBytes(in)),
+                        Bytes.of(ShardGroupRpcCodec.readBytes(in))));
             }
         }
-        all.sort(Comparator.comparing(Item::name, BY_NAME));
+        merged.sort(Comparator.comparing(Item::name, BY_NAME));
         NativeByteString text = new NativeByteString();
-        List<Item> shown = all.stream()
+        List<Item> visible = merged.stream()
                 .limit(limit)
-                .filter(each ->
-                        each.exists() && allowed.contains(text.set(each.name().toArray())))
-                .filter(each -> each.further().length() == 0
-                        || allowed.contains(text.set(each.further().toArray())))
+                .filter(item ->
+                        item.exists() && accessFilter.contains(text.set(item.name().toArray())))
+                .filter(item -> item.relatedName().length() == 0
+                        || accessFilter.contains(text.set(item.relatedName().toArray())))
                 .toList();
-        return new Page(shown, all.size() < limit ? null : all.get(limit - 1).name());
+        return new Page(visible, merged.size() < limit ? null : merged.get(limit - 1).name());
     }
 
     private CompletionStage<Page> start(CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {
-        ResourceAccessFilter allowed = call.allowed();
-        return access.groups().scatterGather().start(shards -> fill(shards, allowed, after, limit));
+        ResourceAccessFilter accessFilter = call.accessFilter();
+        return access.groups().scatterGather().start(shards -> fillPage(shards, accessFilter, after, limit));
     }
 
-    /** Answers with a {@link ListPagination} of the descriptions. */
-    public void page(CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {
+    /** Responds with a page of descriptions, in the format of {@link ListPagination}. */
+    public void respondWithPage(CommandCall call, ShardAccessor access, @Nullable Bytes after, int limit) {
         call.await(start(call, access, after, limit), page -> {
             ResultEncoder out = ListPagination.begin(call);
-            page.items().forEach(each -> out.verbatim(each.json().toArray()));
+            page.items().forEach(item -> out.verbatim(item.json().toArray()));
             ListPagination.end(out, limit, page.cursor());
         });
     }
 
-    /** Answers with the names of a page and its cursor. */
-    public void names(
+    /** Responds with the names of a page and its cursor. */
+    public void respondWithNames(
             CommandCall call,
             ShardAccessor access,
             @Nullable Bytes after,
@@ -196,21 +200,21 @@ public record ScatterGatherListing(String kind, Names names, Description descrip
         call.await(start(call, access, after, limit), page -> reply.accept(page.names(), page.cursor()));
     }
 
-    /** Answers with all names. */
-    public void all(CommandCall call, ShardAccessor access, Consumer<List<Bytes>> reply) {
-        ResourceAccessFilter allowed = call.allowed();
-        call.await(access.groups().scatterGather().start(shards -> gatherAll(shards, allowed)), reply);
+    /** Responds with all names. */
+    public void respondWithAllNames(CommandCall call, ShardAccessor access, Consumer<List<Bytes>> reply) {
+        ResourceAccessFilter accessFilter = call.accessFilter();
+        call.await(access.groups().scatterGather().start(shards -> gatherAll(shards, accessFilter)), reply);
     }
 
-    private List<Bytes> gatherAll(ScatterGather.Shards shards, ResourceAccessFilter allowed)
+    private List<Bytes> gatherAll(ScatterGather.Shards shards, ResourceAccessFilter accessFilter)
             throws IOException, InterruptedException {
-        ScatterGatherNames all = new ScatterGatherNames();
+        ScatterGatherNames collected = new ScatterGatherNames();
         Bytes after = null;
         do {
-            Page page = gather(shards, allowed, after, STEP_NAMES);
-            page.names().forEach(all::add);
+            Page page = gather(shards, accessFilter, after, NAMES_PER_BATCH);
+            page.names().forEach(collected::add);
             after = page.last();
         } while (after != null);
-        return all.list();
+        return collected.list();
     }
 }

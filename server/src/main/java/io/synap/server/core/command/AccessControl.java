@@ -17,11 +17,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a client may execute a command on this node. Every command of every transport asks before it does
- * anything. Thread-safe.
+ * Decides whether a client may execute a command on this node. Every transport calls it for every command, before the
+ * command has any effect. Thread-safe.
  *
- * <p>This check knows the command, not the names in its arguments. A handler checks each name when it reads it, see {@link
- * ResourceAccessFilter}.
+ * <p>The check has two stages:
+ *
+ * <ol>
+ *   <li>Permissions: the client's identity must be valid, and must have the permissions that the command needs for at
+ *       least one resource name, or for all names if the command affects all of them.
+ *   <li>{@link Rule Rules}, such as the node's role and the rate limits. They run in order, and the first refusal wins.
+ * </ol>
+ *
+ * <p>A rule can have side effects, such as taking a rate limit token, so rules run once per command. A command that
+ * resumes after a suspension repeats only the first stage, through {@link #recheckPermissions}.
+ *
+ * <p>This class sees the command, but not the key, queue or room names in its arguments. A handler authorizes each name
+ * when it reads it, see {@link ResourceAccessFilter}.
  */
 public final class AccessControl {
     /** A reason to refuse commands beside missing permissions, such as the role of the node. Thread-safe. */
@@ -30,42 +41,50 @@ public final class AccessControl {
         @Nullable
         SynapException refusal(CommandSpec command, Client client);
 
-        /** Whether it allows every command of every client, from now until the event loop has executed the present batch. */
+        /**
+         * Whether this rule allows every command of every client until the event loop has finished the current batch.
+         */
         default boolean isOpen() {
             return false;
         }
     }
 
-    /** Who sends a command. */
+    /** The sender of a command. */
     public interface Client {
-        /** The number of the connection in the client list; 0 for a client in the server's process. */
+        /** The ID of the connection in the client list; 0 for an in-process client. */
         long clientId();
 
         /** Who the client is. */
         ClientIdentity identity();
 
-        /** Its connection. */
-        ConnectionAuthState who();
+        /** The authentication state of the client's connection. */
+        ConnectionAuthState authState();
 
         /** Whether the client accepts stale reads from a follower. */
         default boolean allowsStaleReads() {
             return false;
         }
 
-        /** Whether the command was routed to this node, although it does not lead. */
+        /** Whether the command was routed to this node for local execution, although the node is not the leader. */
         default boolean runsOnMember() {
             return false;
         }
 
-        /** False for what a member sends on its own for a client, such as a repeat. Asked once for each command. */
+        /**
+         * Whether the command counts towards the rate limit. False for requests that a member generates on behalf of a
+         * client, such as retries. Called once per command.
+         */
         default boolean countsInRateLimit(CommandSpec command) {
             return true;
         }
 
-        /** The command was counted in a cluster-wide quota. A request that can be forwarded keeps this for the refund. */
-        default void charged(ClientRateLimiter limiter, RateLimitClass kind) {}
+        /**
+         * Called after the command was charged to a cluster-wide quota. A request that can be forwarded remembers the
+         * charge in order to refund it.
+         */
+        default void onQuotaCharged(ClientRateLimiter limiter, RateLimitClass kind) {}
 
-        /** Whether it is a cluster client of Redis, which chooses the member for each command itself. */
+        /** Whether the client is a Redis Cluster client, which chooses the member for each command itself. */
         default boolean isClusterAware() {
             return false;
         }
@@ -93,14 +112,17 @@ public final class AccessControl {
 
     /** @throws SynapException if the client has no permission, or a rule refuses the command */
     public void check(CommandSpec command, Client client) {
-        admit(command, client.identity());
+        checkPermissions(command, client.identity());
         SynapException refusal = refusal(command, client);
         if (refusal != null) {
             throw refusal;
         }
     }
 
-    /** Why a rule refuses the command; null if all rules allow it. Rules can count, so they are asked once for each command. */
+    /**
+     * Returns the error of the first rule that refuses the command, or null. Call it only once per command, because
+     * rules can charge quotas.
+     */
     public @Nullable SynapException refusal(CommandSpec command, Client client) {
         for (Rule rule : rules) {
             SynapException refusal = rule.refusal(command, client);
@@ -112,13 +134,13 @@ public final class AccessControl {
     }
 
     /**
-     * As {@link #check}, for a command that was let in before and is executed in steps. Rules have counted it, and are not asked
-     * again.
+     * Checks only the permissions, for a command that has passed {@link #check} and is resuming. The rules are skipped,
+     * because they have already charged the command.
      *
      * @throws SynapException if the client no longer has the permission
      */
-    public void checkAgain(CommandSpec command, Client client) {
-        admit(command, client.identity());
+    public void recheckPermissions(CommandSpec command, Client client) {
+        checkPermissions(command, client.identity());
     }
 
     /** Whether only permissions matter, see {@link Rule#isOpen}. */
@@ -131,38 +153,38 @@ public final class AccessControl {
         return true;
     }
 
-    /** Whether the client could execute the command with some name. */
-    public static boolean admits(CommandSpec command, ClientIdentity client) {
+    /** Whether the client has permission to execute the command on at least one resource name. */
+    public static boolean isPermitted(CommandSpec command, ClientIdentity client) {
         try {
-            admit(command, client);
+            checkPermissions(command, client);
             return true;
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             return false;
         }
     }
 
     /** @throws SynapException UNAUTHENTICATED, or NO_PERMISSION if the client could not execute the command with any name */
-    private static void admit(CommandSpec command, ClientIdentity client) {
-        EffectivePermissions rights = client.rights();
-        if (rights.isUnlimited() || command.has(RedisCommandFlag.NO_AUTH)) {
+    private static void checkPermissions(CommandSpec command, ClientIdentity client) {
+        EffectivePermissions permissions = client.permissions();
+        if (permissions.isUnlimited() || command.has(RedisCommandFlag.NO_AUTH)) {
             return;
         }
         if (!client.isValid()) {
             throw client.refusal();
         }
         PermissionDomain domain = command.domain();
-        if (rights.deniesDangerous() && command.isDangerous()) {
+        if (permissions.deniesDangerous() && command.isDangerous()) {
             throw new MissingGrantException(domain, command.name());
         }
         if (command.isForEveryone()) {
             return;
         }
-        for (Permission each : command.needs()) {
-            if (command.has(CommandTrait.ON_ALL_NAMES) && !rights.allowAll(domain, each)) {
-                throw EffectivePermissions.missing(domain, each, "*");
+        for (Permission permission : command.needs()) {
+            if (command.has(CommandTrait.ON_ALL_NAMES) && !permissions.allowsAll(domain, permission)) {
+                throw EffectivePermissions.missingGrant(domain, permission, "*");
             }
-            if (!rights.allowAny(domain, each)) {
-                throw EffectivePermissions.missing(domain, each, "");
+            if (!permissions.allowsAny(domain, permission)) {
+                throw EffectivePermissions.missingGrant(domain, permission, "");
             }
         }
     }

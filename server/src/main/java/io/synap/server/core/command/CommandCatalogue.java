@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every command of every transport, described once. Thread-safe, immutable. A command's index is its place in
- * {@link #ALL}: it stays the same while the process lives, for counters in plain arrays.
+ * The descriptors of all commands of all transports. Thread-safe, immutable. A command's index is its position in
+ * {@link #ALL}. It is stable for the lifetime of the process, so counters can be plain arrays.
  */
 public final class CommandCatalogue {
     /** Lists the commands. It is loaded as a service, so that the core knows no feature and indexes can be constants. */
@@ -32,7 +32,7 @@ public final class CommandCatalogue {
 
     private CommandCatalogue() {}
 
-    /** The command with that name of the Redis protocol, in upper case; null when there is none. */
+    /** Returns the command with this upper-case Redis name, or null. */
     public static @Nullable CommandSpec ofRedis(String redisName) {
         return BY_REDIS_NAME.get(redisName);
     }

@@ -9,8 +9,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds for how long a revoked account can administer a member that has lost its leader. The admin key of the configuration and clients
- * on the member's machine remain, because an operator needs them after quorum loss. No state.
+ * Limits how long a revoked account can administer a member that is partitioned from its leader, and so cannot learn of
+ * the revocation. The configured admin key and clients on localhost keep their access, because an operator needs them
+ * after quorum loss. Stateless.
  */
 public final class CutOffAdminCheck {
     private static final Pattern LOCALHOST = Pattern.compile("127\\.0\\.0\\.1|\\[?(::|(0:){7})1]?");
@@ -18,15 +19,15 @@ public final class CutOffAdminCheck {
     private CutOffAdminCheck() {}
 
     /** Why this client may not use its admin permission on this node; null if it may. */
-    public static @Nullable SynapException refusal(DataNode node, ConnectionAuthState who) {
-        LeaderTracker leadership = node.leadership();
-        if (leadership == null
-                || !node.isBehindLeader()
-                || !leadership.links().isCutOff()
-                || leadership.hasLeaderContact()
-                || !who.identity().isRevocable()
-                || who.isInProcess()
-                || LOCALHOST.matcher(who.host()).matches()) {
+    public static @Nullable SynapException refusal(DataNode node, ConnectionAuthState authState) {
+        LeaderTracker leaderTracker = node.leadership();
+        if (leaderTracker == null
+                || !node.isNonLeaderMember()
+                || !leaderTracker.links().isCutOff()
+                || leaderTracker.hasLeaderContact()
+                || !authState.identity().isRevocable()
+                || authState.isInProcess()
+                || LOCALHOST.matcher(authState.host()).matches()) {
             return null;
         }
         return new SynapException(
@@ -36,8 +37,8 @@ public final class CutOffAdminCheck {
     }
 
     /** @throws SynapException the {@link #refusal} */
-    public static void check(DataNode node, ConnectionAuthState who) {
-        SynapException refusal = refusal(node, who);
+    public static void check(DataNode node, ConnectionAuthState authState) {
+        SynapException refusal = refusal(node, authState);
         if (refusal != null) {
             throw refusal;
         }

@@ -14,7 +14,7 @@ import static io.synap.protocol.command.JsonType.STRING;
 import io.synap.protocol.command.Field;
 import io.synap.protocol.command.FieldSchema;
 
-/** The fields of the commands on queues and consumer groups alike. Immutable. */
+/** The argument and result fields that queue commands and consumer group commands share. Immutable. */
 public final class DeliveryFields {
     // Arguments.
     public static final Field FORCE = flag("force", "Delete it although it is internal.");
@@ -42,10 +42,10 @@ public final class DeliveryFields {
     public static final Field RATE_PER_SECOND =
             integer("rate_per_second", "The maximum number of dead letters in a second; 0 for no limit.");
 
-    // Members of results.
+    // Result fields.
     public static final Field INTERNAL = flag("internal", "Present if the server has created it for its own data.");
     public static final Field INTERNAL_NAMES =
-            array("internal", STRING, "Those of the names that are internal to the server. Absent if there is none.");
+            array("internal", STRING, "The listed names that are internal to the server. Absent if there is none.");
     public static final Field DELAYED = integer("delayed", "How many wait for the end of a delay or a backoff.");
     public static final Field DEAD_LETTERS = integer("dead_letters", "The number of dead letters.");
     public static final Field DELIVERY_COUNT =
@@ -56,7 +56,7 @@ public final class DeliveryFields {
     public static final Field DEATH_REASON =
             string("reason", "Why it became a dead letter, such as rejected or max_deliveries.");
     public static final Field REDRIVEN = integer("redriven", "The number of dead letters that were redelivered.");
-    public static final Field PURGED = integer("purged", "The number of those that were purged.");
+    public static final Field PURGED = integer("purged", "The number of purged items.");
 
     // Objects, and groups of fields.
     public static final FieldSchema DEAD_LETTER_FILTER = optional(REASON, ERROR_FILTER, DIED_FROM_MS, DIED_BEFORE_MS);

@@ -25,19 +25,19 @@ public final class InfoPermissionFilter {
     private InfoPermissionFilter() {}
 
     /**
-     * The fields without those that the client may not see: as for DBSIZE, it needs the permission on all names. Values can be
-     * maps of fields too.
+     * Returns the fields that the client may see. As with DBSIZE, a total requires read permission on all names. Nested
+     * maps are filtered too.
      */
-    public static Map<?, ?> visible(Map<?, ?> fields, EffectivePermissions rights) {
-        if (rights.isUnlimited()) {
+    public static Map<?, ?> visible(Map<?, ?> fields, EffectivePermissions permissions) {
+        if (permissions.isUnlimited()) {
             return fields;
         }
         Map<Object, Object> visible = new LinkedHashMap<>();
         fields.forEach((name, value) -> {
             PermissionDomain domain =
                     DATABASE.matcher(name.toString()).matches() ? PermissionDomain.KV : DOMAINS.get(name);
-            if (domain == null || rights.allowAll(domain, Permission.READ)) {
-                visible.put(name, value instanceof Map<?, ?> section ? visible(section, rights) : value);
+            if (domain == null || permissions.allowsAll(domain, Permission.READ)) {
+                visible.put(name, value instanceof Map<?, ?> section ? visible(section, permissions) : value);
             }
         });
         return visible;

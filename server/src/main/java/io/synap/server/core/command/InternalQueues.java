@@ -19,36 +19,37 @@ import java.util.Set;
 
 /** The internal queues: those that the server creates, for notifications, jobs and its benchmark. Stateless. */
 public final class InternalQueues {
-    private static final byte[] INTERNAL = ReservedNames.PREFIX.getBytes(UTF_8);
-    private static final byte[] JOBS = JobStorageNames.PREFIX.getBytes(UTF_8);
+    private static final byte[] INTERNAL_PREFIX = ReservedNames.PREFIX.getBytes(UTF_8);
+    private static final byte[] JOB_QUEUE_PREFIX = JobStorageNames.PREFIX.getBytes(UTF_8);
     private static final Bytes JOB_ROOM = Bytes.utf8(JobStorageNames.ROOM);
     private static final Set<String> BUILT_IN_QUEUES = ExtensionRegistry.namesWith(ExtensionStorageFlag.BUILT_IN_QUEUE);
 
     private InternalQueues() {}
 
     public static boolean isInternal(byte[] name) {
-        return name.length >= INTERNAL.length && Arrays.equals(name, 0, INTERNAL.length, INTERNAL, 0, INTERNAL.length);
+        return name.length >= INTERNAL_PREFIX.length && Arrays.equals(name, 0, INTERNAL_PREFIX.length, INTERNAL_PREFIX, 0, INTERNAL_PREFIX.length);
     }
 
     /**
-     * Whether it is the queue of a built-in or webhook job type. The stored type decides, so the answer is also right before log analysis
-     * has started. The types are in the shard of their queues.
+     * Whether the queue belongs to a built-in or webhook job type. The stored job type decides, so the result is
+     * correct even before log analysis has started. Job types are stored in the same shard as their queues.
      */
     public static boolean hasServerJobs(ShardAccessor access, NativeRange queue) {
-        if (queue.length() <= JOBS.length || !RawMemory.same(queue.address(), JOBS.length, JOBS)) {
+        if (queue.length() <= JOB_QUEUE_PREFIX.length || !RawMemory.same(queue.address(), JOB_QUEUE_PREFIX.length, JOB_QUEUE_PREFIX)) {
             return false;
         }
         String name = new String(queue.toArray(), UTF_8);
         return BUILT_IN_QUEUES.contains(name)
-                || JobStorageNames.isWebhook(name.substring(JOBS.length), key -> eventData(access, queue, key));
+                || JobStorageNames.isWebhook(name.substring(JOB_QUEUE_PREFIX.length), key -> eventData(access, queue, key));
     }
 
+    /** Returns the data of the event with this key in the job room of the queue's shard, or an empty string. */
     private static String eventData(ShardAccessor access, NativeRange queue, String key) {
         try (Arena arena = Arena.ofConfined()) {
             long address = arena.allocateFrom(key).address();
             StreamRoom room = access.open(queue.address(), queue.length())
                     .streams()
-                    .tables()
+                    .roomIndex()
                     .of(0)
                     .find(JOB_ROOM);
             long event = room == null ? 0 : room.eventWithKey(address, key.getBytes(UTF_8).length);

@@ -15,60 +15,65 @@ public final class LeaderForwardingPolicy {
     private LeaderForwardingPolicy() {}
 
     /**
-     * Whether this node forwards a command. The others are about the node itself, or the client accepts stale reads; a
-     * client in this process always does.
+     * Whether this node must forward the command to the leader. A command runs locally if it concerns only this node,
+     * or if it is a read and the client accepts stale reads. Commands of in-process clients are never forwarded.
      */
-    public static boolean isForLeader(DataNode node, CommandSpec command, AccessControl.Client client) {
-        LeaderTracker leadership = node.leadership();
-        if (leadership == null || !forwards(node, client) || !isAboutData(command)) {
+    public static boolean mustForward(DataNode node, CommandSpec command, AccessControl.Client client) {
+        LeaderTracker leaderTracker = node.leadership();
+        if (leaderTracker == null || !forwards(node, client) || !usesReplicatedState(command)) {
             return false;
         }
         if (command.has(CommandTrait.SIGN_IN)) {
-            return leadership.hasLeaderContact() || !client.allowsStaleReads();
+            return leaderTracker.hasLeaderContact() || !client.allowsStaleReads();
         }
         if (client.isClusterAware() && command.redisName().equals("SCRIPT")) {
-            // Cluster clients send it to each member, because each has its own cache.
+            // Cluster clients send SCRIPT to every member, because each member has its own script cache.
             return false;
         }
-        boolean mayBeOlder = client.allowsStaleReads()
+        boolean isStaleReadAllowed = client.allowsStaleReads()
                 && command.needsData()
                 && !command.writes()
-                && !(command.keys().any() && command.mayWrite())
+                && !(command.keys().hasKeys() && command.mayWrite())
                 && node.role() == ReplicationRole.REPLICA
-                && leadership.hasLeaderContact();
-        return !mayBeOlder;
+                && leaderTracker.hasLeaderContact();
+        return !isStaleReadAllowed;
     }
 
-    /** Whether this node forwards those commands of a client that only the leader can execute. */
+    /** Whether this node forwards the client's leader-only commands. */
     public static boolean forwards(DataNode node, AccessControl.Client client) {
         return node.leadership() != null
-                && node.isBehindLeader()
-                && !client.who().isInProcess();
+                && node.isNonLeaderMember()
+                && !client.authState().isInProcess();
     }
 
     /** Whether a command uses replicated state, and not only that of one node or connection. */
-    public static boolean isAboutData(CommandSpec command) {
+    public static boolean usesReplicatedState(CommandSpec command) {
         return command.domain() != PermissionDomain.ADMIN
                 || command.family() == CommandFamily.LOGS
                 || command.writes()
                 || command.has(CommandTrait.ON_LEADER);
     }
 
-    /** Whether this node keeps its connections when it does not lead, instead of tunnelling them. */
+    /**
+     * Whether this node serves its client connections itself as a follower, instead of tunnelling them to the leader.
+     */
     public static boolean servesOwnClients(DataNode node) {
-        LeaderTracker leadership = node.leadership();
-        return leadership != null && leadership.links().isEnabled();
+        LeaderTracker leaderTracker = node.leadership();
+        return leaderTracker != null && leaderTracker.links().isEnabled();
     }
 
-    /** Whether a follower answers this read after a fence. Statistics and open transactions are known only to the leader. */
+    /**
+     * Whether a follower can serve this read behind a read fence. Statistics and open transactions are known only to
+     * the leader.
+     */
     public static boolean isMemberRead(DataNode node, CommandSpec command) {
-        LeaderTracker leadership = node.leadership();
-        if (leadership == null
-                || !leadership.links().servesReads()
+        LeaderTracker leaderTracker = node.leadership();
+        if (leaderTracker == null
+                || !leaderTracker.links().servesReads()
                 || !command.has(RedisCommandFlag.READONLY)
                 || command.has(CommandTrait.ON_LEADER)
                 || command.family() == CommandFamily.SCRIPT
-                || (command.names().isEmpty() && !command.keys().any())) {
+                || (command.names().isEmpty() && !command.keys().hasKeys())) {
             return false;
         }
         return command.domain() == PermissionDomain.KV

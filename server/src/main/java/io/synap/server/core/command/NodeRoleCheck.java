@@ -20,23 +20,23 @@ public final class NodeRoleCheck implements AccessControl.Rule {
     public @Nullable SynapException refusal(CommandSpec command, AccessControl.Client client) {
         boolean allowed = switch (node.role()) {
             case PRIMARY -> true;
-            case REPLICA -> !command.writes() && !LeaderForwardingPolicy.isForLeader(node, command, client);
+            case REPLICA -> !command.writes() && !LeaderForwardingPolicy.mustForward(node, command, client);
             case LOADING -> !command.needsData();
         };
         if (!allowed && !client.runsOnMember()) {
             return node.refusal();
         }
-        return administers(command) ? CutOffAdminCheck.refusal(node, client.who()) : null;
+        return isAdminCommand(command) ? CutOffAdminCheck.refusal(node, client.authState()) : null;
     }
 
-    /** Health checks use ROLE. */
-    private static boolean administers(CommandSpec command) {
+    /** Whether the command is an admin command. ROLE is exempt, because health checks use it. */
+    private static boolean isAdminCommand(CommandSpec command) {
         return command.permission() == Permission.ADMIN
                 && command.domain() == PermissionDomain.ADMIN
                 && !command.redisName().equals("ROLE");
     }
 
-    /** A primary keeps its role while it serves. */
+    /** A primary allows every command, and keeps its role while it executes a batch. */
     @Override
     public boolean isOpen() {
         return node.role() == ReplicationRole.PRIMARY;

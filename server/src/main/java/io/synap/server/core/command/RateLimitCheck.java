@@ -11,42 +11,43 @@ import io.synap.server.core.security.ConnectionAuthState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the rate limits. Thread-safe. Counted together are the connections with the same API key or user, and else
- * those from the same address.
+ * Applies the rate limits. Connections with the same API key or user share a limit; connections without an account
+ * share the limit of their address. Thread-safe.
  */
 public final class RateLimitCheck implements AccessControl.Rule {
-    /** A network of IPv6 that is given to one customer has 64 bits: four groups of the address. */
+    /** The number of IPv6 address groups in a /64 prefix, which is what one customer is usually assigned. */
     private static final int NETWORK_GROUPS = 4;
 
-    private final RateLimiterRegistry quotas;
+    private final RateLimiterRegistry limiters;
 
-    public RateLimitCheck(RateLimiterRegistry quotas) {
-        this.quotas = quotas;
+    public RateLimitCheck(RateLimiterRegistry limiters) {
+        this.limiters = limiters;
     }
 
     @Override
     public @Nullable SynapException refusal(CommandSpec command, AccessControl.Client client) {
-        RateLimitClass kind = command.requestClass();
-        ConnectionAuthState who = client.who();
-        if (kind == RateLimitClass.FREE || who.isInProcess() || !client.countsInRateLimit(command)) {
+        RateLimitClass limitClass = command.rateLimitClass();
+        ConnectionAuthState authState = client.authState();
+        if (limitClass == RateLimitClass.FREE || authState.isInProcess() || !client.countsInRateLimit(command)) {
             return null;
         }
-        ClientRateLimiter quota = who.quota();
-        if (quota == null || quota.isDropped()) {
-            String account = who.identity().account();
-            quota = quotas.of(account.isEmpty() ? "address/" + network(who.host()) : account);
-            who.quota(quota);
+        ClientRateLimiter limiter = authState.rateLimiter();
+        if (limiter == null || limiter.isEvicted()) {
+            String account = authState.identity().account();
+            limiter = limiters.of(account.isEmpty() ? "address/" + network(authState.host()) : account);
+            authState.rateLimiter(limiter);
         }
-        if (quota.take(kind)) {
-            if (quota.isClusterWide()) {
-                client.charged(quota, kind);
+        if (limiter.tryAcquire(limitClass)) {
+            if (limiter.isClusterWide()) {
+                client.onQuotaCharged(limiter, limitClass);
             }
             return null;
         }
-        LimitHitCounter.RATE.reached();
+        LimitHitCounter.RATE.recordHit();
         return new SynapException(ErrorCode.TOO_MANY_REQUESTS);
     }
 
+    /** Returns the /64 prefix of an IPv6 address, or any other host unchanged. */
     static String network(String host) {
         int end = -1;
         for (int group = 0; group < NETWORK_GROUPS; group++) {

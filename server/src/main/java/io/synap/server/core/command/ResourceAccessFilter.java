@@ -10,64 +10,64 @@ import io.synap.server.core.value.NativeByteString;
 import java.util.function.Predicate;
 
 /**
- * The resource names that a client may use in a command. Every handler checks a name when it reads it, and leaves out
- * others from lists. Immutable, thread-safe.
+ * The resource names that a client may use in a command. Handlers authorize each name as they read it, and omit
+ * unauthorized names from listings. Immutable, thread-safe.
  */
 public final class ResourceAccessFilter {
-    /** Every name. */
+    /** Allows every name. */
     public static final ResourceAccessFilter ALL =
             new ResourceAccessFilter(CommandCatalogue.get("command.list"), EffectivePermissions.ALL);
 
     private final CommandSpec command;
-    private final EffectivePermissions rights;
-    private final boolean all;
+    private final EffectivePermissions permissions;
+    private final boolean allowsAllNames;
 
-    private ResourceAccessFilter(CommandSpec command, EffectivePermissions rights) {
+    private ResourceAccessFilter(CommandSpec command, EffectivePermissions permissions) {
         this.command = command;
-        this.rights = rights;
-        this.all = rights.isUnlimited() || allowsAll(command, rights);
+        this.permissions = permissions;
+        this.allowsAllNames = permissions.isUnlimited() || allowsAll(command, permissions);
     }
 
-    private static boolean allowsAll(CommandSpec command, EffectivePermissions rights) {
-        for (Permission each : command.needs()) {
-            if (!rights.allowAll(command.domain(), each)) {
+    private static boolean allowsAll(CommandSpec command, EffectivePermissions permissions) {
+        for (Permission permission : command.needs()) {
+            if (!permissions.allowsAll(command.domain(), permission)) {
                 return false;
             }
         }
         return true;
     }
 
-    public static ResourceAccessFilter of(CommandSpec command, EffectivePermissions rights) {
-        return rights.isUnlimited() ? ALL : new ResourceAccessFilter(command, rights);
+    public static ResourceAccessFilter of(CommandSpec command, EffectivePermissions permissions) {
+        return permissions.isUnlimited() ? ALL : new ResourceAccessFilter(command, permissions);
     }
 
     /** The client's overall permissions. */
-    public EffectivePermissions rights() {
-        return rights;
+    public EffectivePermissions permissions() {
+        return permissions;
     }
 
-    /** With the names that a namespace guards; see {@link EffectivePermissions#unguarded}. */
+    /** Returns a filter that also covers names guarded by a namespace; see {@link EffectivePermissions#unguarded}. */
     public ResourceAccessFilter unguarded() {
-        return of(command, rights.unguarded());
+        return of(command, permissions.unguarded());
     }
 
-    /** Whether these are all names, so that none needs a check. */
-    public boolean isAll() {
-        return all;
+    /** Whether every name is allowed, so that no check is needed. */
+    public boolean allowsAllNames() {
+        return allowsAllNames;
     }
 
     public boolean contains(NativeRange name) {
         return contains(name.address(), name.length());
     }
 
-    /** Whether it contains a name in native memory. */
+    /** Whether the name at this native address is allowed. */
     public boolean contains(long name, int length) {
-        return all || allows(name, length);
+        return allowsAllNames || allows(name, length);
     }
 
     private boolean allows(long name, int length) {
-        for (Permission each : command.needs()) {
-            if (!rights.allow(command.domain(), each, name, length)) {
+        for (Permission permission : command.needs()) {
+            if (!permissions.allows(command.domain(), permission, name, length)) {
                 return false;
             }
         }
@@ -75,34 +75,35 @@ public final class ResourceAccessFilter {
     }
 
     /**
-     * Selects the names of a list, for one thread. A list is filtered before it is cut into pages, because a cursor shows the last name
-     * of its page.
+     * Returns a predicate for filtering a listing; the predicate is not thread-safe. Filter before paginating, because
+     * a cursor reveals the last name of its page.
      */
     public Predicate<byte[]> filter() {
-        if (all) {
+        if (allowsAllNames) {
             return name -> true;
         }
         NativeByteString text = new NativeByteString();
         return name -> contains(text.set(name));
     }
 
-    /** @throws SynapException NO_PERMISSION, with the missing permission, if it does not contain the name */
+    /** @throws SynapException NO_PERMISSION, naming the missing permission, if the name is not allowed */
     public void require(NativeRange name) {
-        if (!all) {
-            for (Permission each : command.needs()) {
-                rights.require(command.domain(), each, name);
+        if (!allowsAllNames) {
+            for (Permission permission : command.needs()) {
+                permissions.require(command.domain(), permission, name);
             }
         }
     }
 
     /**
-     * Checks what the name of a queue does not tell: a wildcard only inspects the job queues that the server consumes.
+     * Protects the job queues that the server consumes, which cannot be recognized by name alone. A wildcard grant only
+     * allows inspecting them; a write needs a grant that names the queue.
      *
      * @throws SynapException NO_PERMISSION
      */
     public void requireQueue(ShardAccessor access, NativeRange queue) {
-        if (!all && command.writes() && InternalQueues.hasServerJobs(access, queue)) {
-            command.needs().forEach(each -> rights.requireNamedQueue(each, queue));
+        if (!allowsAllNames && command.writes() && InternalQueues.hasServerJobs(access, queue)) {
+            command.needs().forEach(permission -> permissions.requireNamedQueue(permission, queue));
         }
     }
 
@@ -111,8 +112,8 @@ public final class ResourceAccessFilter {
      *
      * @throws SynapException NO_PERMISSION
      */
-    public void requireToo(Permission permission, NativeRange name) {
-        rights.require(command.domain(), permission, name);
+    public void requireAdditional(Permission permission, NativeRange name) {
+        permissions.require(command.domain(), permission, name);
     }
 
     /**
@@ -121,9 +122,9 @@ public final class ResourceAccessFilter {
      * @throws SynapException NO_PERMISSION
      */
     public void requirePattern(byte[] pattern) {
-        if (!all) {
-            for (Permission each : command.needs()) {
-                rights.requirePattern(command.domain(), each, pattern);
+        if (!allowsAllNames) {
+            for (Permission permission : command.needs()) {
+                permissions.requirePattern(command.domain(), permission, pattern);
             }
         }
     }

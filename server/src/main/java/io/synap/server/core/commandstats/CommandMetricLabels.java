@@ -5,11 +5,11 @@ import io.synap.server.core.command.CommandCatalogue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The labels of a command in metrics. Thread-safe, immutable.
+ * The metric labels of a command. Thread-safe, immutable.
  *
- * @param kv the label among commands on keys; {@link KvOperationLabel#OTHER} for all other commands
- * @param family counts the command by the name of its queue, room, topic or group; null for other commands
- * @param operation the number of the label {@code operation} in that family
+ * @param kv the operation label of a key-value command; {@link KvOperationLabel#OTHER} for all other commands
+ * @param family the metric family of a queue, room, topic or group command; null for other commands
+ * @param operation the index of the {@code operation} label value in that family
  */
 public record CommandMetricLabels(
         KvOperationLabel kv, @Nullable ResourceMetricFamily family, int operation) {
@@ -23,10 +23,10 @@ public record CommandMetricLabels(
     public static CommandMetricLabels of(CommandSpec command) {
         return switch (command.family()) {
             case KV, KEY -> new CommandMetricLabels(KvOperationLabel.ofLabel(command.label()), null, 0);
-            case QUEUE -> named(ResourceMetricFamily.QUEUE, command);
-            case STREAM -> named(ResourceMetricFamily.STREAM, command);
-            case TOPIC -> named(ResourceMetricFamily.TOPIC, command);
-            case GROUP -> named(ResourceMetricFamily.GROUP, command);
+            case QUEUE -> perResource(ResourceMetricFamily.QUEUE, command);
+            case STREAM -> perResource(ResourceMetricFamily.STREAM, command);
+            case TOPIC -> perResource(ResourceMetricFamily.TOPIC, command);
+            case GROUP -> perResource(ResourceMetricFamily.GROUP, command);
             case HASH,
                     LIST,
                     SET,
@@ -43,7 +43,7 @@ public record CommandMetricLabels(
         };
     }
 
-    private static CommandMetricLabels named(ResourceMetricFamily family, CommandSpec command) {
+    private static CommandMetricLabels perResource(ResourceMetricFamily family, CommandSpec command) {
         return new CommandMetricLabels(KvOperationLabel.OTHER, family, family.operation(command.label()));
     }
 }

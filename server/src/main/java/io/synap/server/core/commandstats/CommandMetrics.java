@@ -13,7 +13,7 @@ import java.util.function.LongConsumer;
 /** The metrics of the commands of all transports. Thread-safe; each event loop requests counters that only it writes. */
 public final class CommandMetrics implements RequestMetricSource {
     private final KvMetrics kv = new KvMetrics();
-    private final Map<ResourceMetricFamily, PerResourceMetrics> named = new EnumMap<>(ResourceMetricFamily.class);
+    private final Map<ResourceMetricFamily, PerResourceMetrics> perResource = new EnumMap<>(ResourceMetricFamily.class);
     private final ConsumerProcessingMetrics processing;
     private final StreamEventMetrics events;
 
@@ -25,15 +25,15 @@ public final class CommandMetrics implements RequestMetricSource {
         for (ResourceMetricFamily family : ResourceMetricFamily.values()) {
             BoundedLabelValues names = new BoundedLabelValues(
                     namesMax, name -> family == ResourceMetricFamily.STREAM && name.startsWith(ephemeralRoomPrefix));
-            named.put(family, new PerResourceMetrics(family, names));
+            perResource.put(family, new PerResourceMetrics(family, names));
         }
         this.events = new StreamEventMetrics(names(ResourceMetricFamily.STREAM));
-        this.processing = new ConsumerProcessingMetrics(named.values());
+        this.processing = new ConsumerProcessingMetrics(perResource.values());
     }
 
     /** The label values of a family, which its gauges share with its counters. */
     public BoundedLabelValues names(ResourceMetricFamily family) {
-        return Objects.requireNonNull(named.get(family)).names;
+        return Objects.requireNonNull(perResource.get(family)).names;
     }
 
     public KvCounters newKvCounters() {
@@ -44,46 +44,46 @@ public final class CommandMetrics implements RequestMetricSource {
         return kv.timers.add();
     }
 
-    public PerResourceCounters newNamedCounters(ResourceMetricFamily family) {
-        return Objects.requireNonNull(named.get(family)).counters.add();
+    public PerResourceCounters newResourceCounters(ResourceMetricFamily family) {
+        return Objects.requireNonNull(perResource.get(family)).counters.add();
     }
 
     public StreamEventCounters newEventCounters() {
         return events.counters.add();
     }
 
-    /** Receives the milliseconds that consumers have needed for each event, from one more event loop. */
+    /** Creates a recorder of consumer processing times, in milliseconds per event, for use by one event loop. */
     public LongConsumer newProcessingTimer() {
-        Histogram own = processing.durations.add();
-        return millis -> own.recordOwned(1, millis);
+        Histogram histogram = processing.durations.add();
+        return millis -> histogram.recordOwned(1, millis);
     }
 
     /** The number of key-value operations with this outcome since the start. */
-    public long kvOperations(KvOperationLabel command, KvStatusLabel outcome) {
-        return kv.total(command, outcome);
+    public long kvOperations(KvOperationLabel label, KvStatusLabel outcome) {
+        return kv.total(label, outcome);
     }
 
     @Override
     public void collect(MetricFamilies families) {
         kv.collect(families);
-        named.values().forEach(family -> family.collect(families));
+        perResource.values().forEach(family -> family.collect(families));
         processing.collect(families);
         events.collect(families);
     }
 
     @Override
     public void forEachDuration(BiConsumer<String, Histogram> action) {
-        for (KvOperationLabel command : KvOperationLabel.values()) {
-            action.accept("kv." + command.label(), kv.durations(command));
+        for (KvOperationLabel label : KvOperationLabel.values()) {
+            action.accept("kv." + label.label(), kv.durations(label));
         }
-        named.values().forEach(family -> family.forEachDuration(action));
+        perResource.values().forEach(family -> family.forEachDuration(action));
     }
 
     @Override
     public boolean isTimed(String operation) {
         String label = operation.substring(operation.indexOf('.') + 1);
         return operation.equals("kv." + KvOperationLabel.ofLabel(label).label())
-                || named.keySet().stream()
+                || perResource.keySet().stream()
                         .anyMatch(family ->
                                 operation.equals(family.prefix() + "." + family.operation(family.operation(label))));
     }

@@ -14,17 +14,17 @@ public final class KvCounters {
     KvCounters() {}
 
     /** Counts several operations at once. */
-    public void count(KvOperationLabel command, KvStatusLabel outcome, long operations) {
-        cells.addOwned(index(command, outcome), operations);
+    public void count(KvOperationLabel label, KvStatusLabel outcome, long operations) {
+        cells.addOwned(index(label, outcome), operations);
     }
 
-    long get(KvOperationLabel command, KvStatusLabel outcome) {
-        return cells.get(index(command, outcome));
+    long get(KvOperationLabel label, KvStatusLabel outcome) {
+        return cells.get(index(label, outcome));
     }
 
     // The order of constants only matters within this process.
     @SuppressWarnings("EnumOrdinal")
-    private static int index(KvOperationLabel command, KvStatusLabel outcome) {
-        return command.ordinal() * OUTCOMES + outcome.ordinal();
+    private static int index(KvOperationLabel label, KvStatusLabel outcome) {
+        return label.ordinal() * OUTCOMES + outcome.ordinal();
     }
 }

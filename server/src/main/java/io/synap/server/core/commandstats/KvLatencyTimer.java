@@ -16,8 +16,8 @@ public final class KvLatencyTimer {
     private final Map<KvOperationLabel, Histogram> histograms = new EnumMap<>(KvOperationLabel.class);
 
     KvLatencyTimer() {
-        for (KvOperationLabel command : KvOperationLabel.values()) {
-            histograms.put(command, Histogram.ofOperations());
+        for (KvOperationLabel label : KvOperationLabel.values()) {
+            histograms.put(label, Histogram.ofOperations());
         }
     }
 
@@ -28,12 +28,12 @@ public final class KvLatencyTimer {
      * @param nanos their total duration
      * @param span null if the batch is not traced
      */
-    public void record(KvOperationLabel command, long operations, long nanos, @Nullable RequestSpan span) {
-        of(command).recordOwned(operations, nanos, span);
+    public void record(KvOperationLabel label, long operations, long nanos, @Nullable RequestSpan span) {
+        of(label).recordOwned(operations, nanos, span);
     }
 
-    Histogram of(KvOperationLabel command) {
-        Histogram histogram = histograms.get(command);
+    Histogram of(KvOperationLabel label) {
+        Histogram histogram = histograms.get(label);
         if (histogram == null) {
             throw new IllegalStateException();
         }

@@ -10,8 +10,8 @@ final class KvMetrics implements MetricSource {
     final PerEventLoopMetrics<KvCounters> counters = new PerEventLoopMetrics<>(KvCounters::new);
     final PerEventLoopMetrics<KvLatencyTimer> timers = new PerEventLoopMetrics<>(KvLatencyTimer::new);
 
-    long total(KvOperationLabel command, KvStatusLabel outcome) {
-        return counters.sum(ofLoop -> ofLoop.get(command, outcome));
+    long total(KvOperationLabel label, KvStatusLabel outcome) {
+        return counters.sum(loopCounters -> loopCounters.get(label, outcome));
     }
 
     @Override
@@ -21,26 +21,26 @@ final class KvMetrics implements MetricSource {
                 "kv_operation_duration_seconds",
                 "Duration of key-value operations; in pipelined batches, the mean.",
                 points -> {
-                    for (KvOperationLabel command : KvOperationLabel.values()) {
-                        points.add(durations(command), "operation", command.label());
+                    for (KvOperationLabel label : KvOperationLabel.values()) {
+                        points.add(durations(label), "operation", label.label());
                     }
                 });
     }
 
     private void collectOperations(MetricFamilies.Points<Number> points) {
-        for (KvOperationLabel command : KvOperationLabel.values()) {
+        for (KvOperationLabel label : KvOperationLabel.values()) {
             for (KvStatusLabel outcome : KvStatusLabel.values()) {
-                long count = total(command, outcome);
+                long count = total(label, outcome);
                 if (count > 0) {
-                    points.add(count, "operation", command.label(), "status", outcome.label());
+                    points.add(count, "operation", label.label(), "status", outcome.label());
                 }
             }
         }
     }
 
-    Histogram durations(KvOperationLabel command) {
+    Histogram durations(KvOperationLabel label) {
         Histogram sum = Histogram.ofOperations();
-        timers.forEach(timer -> sum.add(timer.of(command)));
+        timers.forEach(timer -> sum.add(timer.of(label)));
         return sum;
     }
 }

@@ -5,7 +5,7 @@ import java.util.Locale;
 /** The values of the label {@code status}. */
 public enum KvStatusLabel {
     SUCCESS,
-    /** It succeeded, and the key did not exist. */
+    /** The operation succeeded, but the key did not exist. */
     MISS,
     ERROR;
 

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of one event loop on the members of a {@link ResourceMetricFamily}, by name, operation and outcome, with their
- * durations. Written by that loop only; any thread can read it.
+ * Counts and times one event loop's operations on the resources of a {@link ResourceMetricFamily}, by name, operation
+ * and outcome. Written by that loop only; any thread can read it.
  */
 public final class PerResourceCounters {
     private static final int OUTCOMES = ResourceStatusLabel.values().length;
@@ -24,9 +24,9 @@ public final class PerResourceCounters {
     PerResourceCounters(BoundedLabelValues names, int operationCount) {
         this.slots = new MetricLabelCache(names);
         this.operationCount = operationCount;
-        int places = names.slotCount() * operationCount;
-        this.cells = new CounterArray(places * OUTCOMES);
-        this.durations = new AtomicReferenceArray<>(places);
+        int indexCount = names.slotCount() * operationCount;
+        this.cells = new CounterArray(indexCount * OUTCOMES);
+        this.durations = new AtomicReferenceArray<>(indexCount);
     }
 
     /** The number of counter indexes, see {@link #counterIndex(long, int, int, boolean)}. */
@@ -49,15 +49,15 @@ public final class PerResourceCounters {
         return slots.slotOf(name, exists) * operationCount + operation;
     }
 
-    /** The counter index of operations on no object or on several. */
+    /** The counter index of an operation that targets no resource, or several. */
     public int counterIndex(int operation) {
         return BoundedLabelValues.OTHER * operationCount + operation;
     }
 
     /** Counts several operations at once. */
     @SuppressWarnings("EnumOrdinal") // The order of constants only matters within this process.
-    public void count(int place, ResourceStatusLabel outcome, long operations) {
-        cells.addOwned(place * OUTCOMES + outcome.ordinal(), operations);
+    public void count(int index, ResourceStatusLabel outcome, long operations) {
+        cells.addOwned(index * OUTCOMES + outcome.ordinal(), operations);
     }
 
     /**
@@ -67,22 +67,22 @@ public final class PerResourceCounters {
      * @param nanos their total duration
      * @param span null if the operations are not traced
      */
-    public void record(int place, long operations, long nanos, @Nullable RequestSpan span) {
-        Histogram histogram = durations.get(place);
+    public void record(int index, long operations, long nanos, @Nullable RequestSpan span) {
+        Histogram histogram = durations.get(index);
         if (histogram == null) {
             histogram = Histogram.ofOperations();
-            durations.set(place, histogram);
+            durations.set(index, histogram);
         }
         histogram.recordOwned(operations, nanos, span);
     }
 
     @SuppressWarnings("EnumOrdinal")
-    long get(int place, ResourceStatusLabel outcome) {
-        return cells.get(place * OUTCOMES + outcome.ordinal());
+    long get(int index, ResourceStatusLabel outcome) {
+        return cells.get(index * OUTCOMES + outcome.ordinal());
     }
 
     @Nullable
-    Histogram durations(int place) {
-        return durations.get(place);
+    Histogram durations(int index) {
+        return durations.get(index);
     }
 }

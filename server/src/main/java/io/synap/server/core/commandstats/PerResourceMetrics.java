@@ -22,12 +22,12 @@ final class PerResourceMetrics implements MetricSource {
 
     /** The number of successful operations of a kind on all names; 0 if the family has none. */
     long successes(String operation) {
-        int number = family.operation(operation);
+        int operationIndex = family.operation(operation);
         long sum = 0;
-        if (family.operation(number).equals(operation)) {
+        if (family.operation(operationIndex).equals(operation)) {
             for (int slot = 0; slot < names.usedSlots(); slot++) {
-                int place = slot * family.operationCount() + number;
-                sum += counters.sum(ofLoop -> ofLoop.get(place, ResourceStatusLabel.SUCCESS));
+                int index = slot * family.operationCount() + operationIndex;
+                sum += counters.sum(loopCounters -> loopCounters.get(index, ResourceStatusLabel.SUCCESS));
             }
         }
         return sum;
@@ -38,46 +38,51 @@ final class PerResourceMetrics implements MetricSource {
         families.counter(
                 family.prefix() + "_operations_total",
                 "Operations on " + family.plural() + ".",
-                points -> forEach((place, name, operation) -> collectOutcomes(points, place, name, operation)));
+                points -> forEach((index, name, operation) -> collectOutcomes(points, index, name, operation)));
         families.sparseHistogram(
                 family.prefix() + "_operation_duration_seconds",
                 "Duration of operations on " + family.plural() + "; in pipelined batches, the mean.",
-                points -> forEach((place, name, operation) -> {
-                    Histogram sum = durations(place);
+                points -> forEach((index, name, operation) -> {
+                    Histogram sum = durations(index);
                     if (sum != null) {
                         points.add(sum, family.label(), name, "operation", operation);
                     }
                 }));
     }
 
-    /** Passes the durations of each name, with a text such as {@code queue.publish}. */
+    /**
+     * Passes each resource's duration histograms to the action, with an operation name such as {@code queue.publish}.
+     */
     void forEachDuration(BiConsumer<String, Histogram> action) {
-        forEach((place, _, operation) -> {
-            Histogram sum = durations(place);
+        forEach((index, _, operation) -> {
+            Histogram sum = durations(index);
             if (sum != null) {
                 action.accept(family.prefix() + "." + operation, sum);
             }
         });
     }
 
-    /** Null without operations, as in most places. */
-    private @Nullable Histogram durations(int place) {
+    /**
+     * Returns the durations at a counter index, summed over the event loops; null if none were recorded, as for most
+     * indexes.
+     */
+    private @Nullable Histogram durations(int index) {
         Histogram sum = null;
-        for (PerResourceCounters ofLoop : counters) {
-            Histogram own = ofLoop.durations(place);
-            if (own != null) {
-                sum = sum == null ? own : sum.plus(own);
+        for (PerResourceCounters loopCounters : counters) {
+            Histogram histogram = loopCounters.durations(index);
+            if (histogram != null) {
+                sum = sum == null ? histogram : sum.plus(histogram);
             }
         }
         return sum;
     }
 
-    /** Receives an operation of a name. */
-    private interface PlaceAction {
-        void accept(int place, String name, String operation);
+    /** Visits one pair of resource name and operation, with its counter index. */
+    private interface CounterVisitor {
+        void accept(int index, String name, String operation);
     }
 
-    private void forEach(PlaceAction action) {
+    private void forEach(CounterVisitor action) {
         int used = names.usedSlots();
         for (int slot = 0; slot < used; slot++) {
             for (int operation = 0; operation < family.operationCount(); operation++) {
@@ -87,9 +92,9 @@ final class PerResourceMetrics implements MetricSource {
         }
     }
 
-    private void collectOutcomes(MetricFamilies.Points<Number> points, int place, String name, String operation) {
+    private void collectOutcomes(MetricFamilies.Points<Number> points, int index, String name, String operation) {
         for (ResourceStatusLabel outcome : ResourceStatusLabel.values()) {
-            long count = counters.sum(ofLoop -> ofLoop.get(place, outcome));
+            long count = counters.sum(loopCounters -> loopCounters.get(index, outcome));
             if (count > 0) {
                 points.add(count, family.label(), name, "operation", operation, "status", outcome.label());
             }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResourceBatchCounters {
     private final PerResourceCounters counters;
-    private final int[] done;
+    private final int[] totals;
     private final int[] empty;
     private final int[] failed;
     /** The indexes that this batch has used, each once. */
@@ -20,7 +20,7 @@ public final class ResourceBatchCounters {
 
     public ResourceBatchCounters(PerResourceCounters counters) {
         this.counters = counters;
-        this.done = new int[counters.indexCount()];
+        this.totals = new int[counters.indexCount()];
         this.empty = new int[counters.indexCount()];
         this.failed = new int[counters.indexCount()];
     }
@@ -32,19 +32,19 @@ public final class ResourceBatchCounters {
      * @param exists whether that queue or room is known to exist
      */
     public void count(int operation, ResourceStatusLabel outcome, long name, int nameLength, boolean exists) {
-        int place = name == 0
+        int index = name == 0
                 ? counters.counterIndex(operation)
                 : counters.counterIndex(name, nameLength, operation, exists);
-        if (done[place]++ == 0) {
+        if (totals[index]++ == 0) {
             if (touchedCount == touched.length) {
                 touched = Arrays.copyOf(touched, 2 * touchedCount);
             }
-            touched[touchedCount++] = place;
+            touched[touchedCount++] = index;
         }
         switch (outcome) {
             case SUCCESS -> {}
-            case EMPTY -> empty[place]++;
-            case ERROR -> failed[place]++;
+            case EMPTY -> empty[index]++;
+            case ERROR -> failed[index]++;
         }
     }
 
@@ -55,19 +55,19 @@ public final class ResourceBatchCounters {
      * @param span null if the batch is not traced
      * @return how many of the commands counted here have failed
      */
-    public long batch(int commands, long nanos, @Nullable RequestSpan span) {
+    public long endBatch(int commands, long nanos, @Nullable RequestSpan span) {
         long errors = 0;
         for (int i = 0; i < touchedCount; i++) {
-            int place = touched[i];
-            int all = done[place];
-            counters.count(place, ResourceStatusLabel.SUCCESS, all - empty[place] - failed[place]);
-            counters.count(place, ResourceStatusLabel.EMPTY, empty[place]);
-            counters.count(place, ResourceStatusLabel.ERROR, failed[place]);
-            counters.record(place, all, nanos * all / commands, span);
-            errors += failed[place];
-            done[place] = 0;
-            empty[place] = 0;
-            failed[place] = 0;
+            int index = touched[i];
+            int total = totals[index];
+            counters.count(index, ResourceStatusLabel.SUCCESS, total - empty[index] - failed[index]);
+            counters.count(index, ResourceStatusLabel.EMPTY, empty[index]);
+            counters.count(index, ResourceStatusLabel.ERROR, failed[index]);
+            counters.record(index, total, nanos * total / commands, span);
+            errors += failed[index];
+            totals[index] = 0;
+            empty[index] = 0;
+            failed[index] = 0;
         }
         touchedCount = 0;
         return errors;

@@ -65,10 +65,10 @@ public enum ResourceMetricFamily {
         this.operations = List.of(operations);
     }
 
-    /** The number of the operation with this label; unknown ones share the last number. */
+    /** Returns the index of the operation with this label; unknown labels share the last index. */
     public int operation(String operation) {
-        int known = operations.indexOf(operation);
-        return known < 0 ? operations.size() : known;
+        int index = operations.indexOf(operation);
+        return index < 0 ? operations.size() : index;
     }
 
     int operationCount() {
@@ -76,16 +76,16 @@ public enum ResourceMetricFamily {
     }
 
     /** The value of the label {@code operation}. */
-    String operation(int number) {
-        return number < operations.size() ? operations.get(number) : OTHER;
+    String operation(int index) {
+        return index < operations.size() ? operations.get(index) : OTHER;
     }
 
-    /** The first part of the names of its metrics. */
+    /** The prefix of the family's metric names. */
     String prefix() {
         return prefix;
     }
 
-    /** The label whose value is the name. */
+    /** The label that holds the resource name. */
     String label() {
         return label;
     }

@@ -5,7 +5,7 @@ import java.util.Locale;
 /** The values of the label {@code status} of operations that are counted by name. */
 public enum ResourceStatusLabel {
     SUCCESS,
-    /** It succeeded, and there was nothing to receive or read. */
+    /** The operation succeeded, but there was nothing to receive or read. */
     EMPTY,
     ERROR;
 

@@ -13,10 +13,10 @@ public final class StreamEventCounters {
     private final MetricLabelCache rooms;
     private final MetricLabelCache types;
     private final int typeCount;
-    /** By room; created with the room's first event. */
+    /** The counters of each room, by event type; a row is created on the room's first event. */
     private final AtomicReferenceArray<@Nullable CounterArray> rows;
 
-    private final RoomAppendCursor events = new RoomAppendCursor();
+    private final RoomAppendCursor appendCursor = new RoomAppendCursor();
 
     StreamEventCounters(BoundedLabelValues rooms, BoundedLabelValues types) {
         this.rooms = new MetricLabelCache(rooms);
@@ -26,16 +26,16 @@ public final class StreamEventCounters {
     }
 
     /** Counts the events of an encoded ROOM_APPEND that was applied. */
-    public void appended(long operation) {
+    public void countAppended(long operation) {
         int room = rooms.slotOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation), true);
         CounterArray row = rows.getPlain(room);
         if (row == null) {
             row = new CounterArray(typeCount);
             rows.set(room, row);
         }
-        events.of(operation);
-        while (events.next()) {
-            row.addOwned(types.slotOf(events.type(), events.typeLength(), true), 1);
+        appendCursor.of(operation);
+        while (appendCursor.next()) {
+            row.addOwned(types.slotOf(appendCursor.type(), appendCursor.typeLength(), true), 1);
         }
     }
 

@@ -24,35 +24,38 @@ import org.jspecify.annotations.Nullable;
 /** The arguments and the result of one command, independent of its transport. Confined to its event loop. */
 public interface CommandCall {
     /**
-     * Reads the name of the key, queue, room or channel that the command is about. In JSON it is the first of these fields
-     * that exists.
+     * Reads and authorizes the name of the key, queue, room or channel that the command targets. In JSON, the first
+     * existing field of {@code names} is used.
      *
      * @throws SynapException NO_PERMISSION if the client may not use the name in this command
      */
     default void key(NativeByteString target, String... names) {
         name(0, target, names);
-        allowed().require(target);
+        accessFilter().require(target);
     }
 
-    /** Checks names in place of {@link #key}, for the commands that namespaces have rules for. */
+    /**
+     * Returns the authorizer that checks names instead of {@link #key} for commands that are subject to namespace
+     * rules.
+     */
     default NamespaceAuthorizer authorizer() {
         return NamespaceAuthorizer.OPEN;
     }
 
-    /** The values of a header of the request, if the command has arrived in a request of its own. */
+    /** The values of a request header; empty unless the command arrived in an HTTP request of its own. */
     default List<String> requestHeaders(String name) {
         return List.of();
     }
 
-    /** Who sends the command. */
+    /** The identity of the client. */
     ClientIdentity identity();
 
-    /** The number of the client's connection in the client list; 0 for a client in the server's process. */
+    /** The ID of the client's connection in the client list; 0 for an in-process client. */
     long clientId();
 
     /** The IP address of the client; empty if it is in the server's process. */
     default String clientAddress() {
-        return isLive() ? live().client().host() : "";
+        return supportsPush() ? subscriberSession().authState().host() : "";
     }
 
     /** Whether another shard group has forwarded the command. */
@@ -60,12 +63,15 @@ public interface CommandCall {
         return false;
     }
 
-    /** Returns a thread-safe check of whether a member has forwarded the command and given it up, so that it must not start. */
+    /**
+     * Returns a thread-safe check of whether the member that forwarded the command has abandoned it. An abandoned
+     * command must not start.
+     */
     default BooleanSupplier revocationCheck() {
         return () -> false;
     }
 
-    /** The trace context for what the command publishes; null for none. */
+    /** The trace context to attach to published messages and events; null for none. */
     default @Nullable String traceparent() {
         return null;
     }
@@ -76,21 +82,21 @@ public interface CommandCall {
     }
 
     /** The names that the client may use in this command. */
-    ResourceAccessFilter allowed();
+    ResourceAccessFilter accessFilter();
 
     /**
-     * Reads a name from the variable part of the path at this position or, if the path has none there, from the first
-     * of these fields that exists in the JSON.
+     * Reads a name from the path variable at this index or, if there is none, from the first existing JSON field of
+     * {@code names}.
      */
-    default void name(int place, NativeByteString target, String... names) {
-        payload().first(target, names);
+    default void name(int pathIndex, NativeByteString target, String... names) {
+        payload().copyFirstPresent(target, names);
     }
 
     /** Tells the metrics which queue, room, topic or group the command uses. */
     void setMetricSubject(NativeByteString name);
 
     /** Reads a number from the path or the JSON, as {@link #name} does. */
-    default long number(int place, String name) {
+    default long number(int pathIndex, String name) {
         return payload().integer(name);
     }
 
@@ -100,14 +106,14 @@ public interface CommandCall {
     }
 
     /**
-     * Whether a missing queue, or an offset without an event, gives an empty answer instead of an error. SDKs of the
+     * Whether a missing queue, or an offset without an event, gives an empty response instead of an error. SDKs of the
      * hivellm/synap-compatible API, which send commands over HTTP, expect that.
      */
-    default boolean answersAbsence() {
+    default boolean treatsMissingAsEmpty() {
         return false;
     }
 
-    /** The size at which a page of events ends early, for a client that can use only its start. */
+    /** The byte limit of a page of events, for a client that can use only the start of a page. */
     default int pageBytesMax() {
         return Integer.MAX_VALUE;
     }
@@ -123,24 +129,27 @@ public interface CommandCall {
     /** Where the result is written: exactly one JSON value. */
     ResultEncoder out();
 
-    /** Answers with this value, as a JSON string or array. */
-    void stream(LargeValueBody large);
+    /** Streams a large value as the response, as a JSON string or array. */
+    void stream(LargeValueBody body);
 
-    /** Answers in parts. What has been written stays. */
+    /** Writes the rest of the response in slices. Output that is already written is kept. */
     void defer(SlicedReplyWriter slice);
 
-    /** Makes the later commands of the connection wait for the end of a write that is deferred. */
+    /** Makes later commands of the connection wait until this deferred write has finished. */
     default void holdLaterCommands() {}
 
-    /** Answers when a queue or room has something, see {@link LongPollReply}. */
+    /** Long-polls: responds when one of the queues or rooms has data, see {@link LongPollReply}. */
     void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll);
 
-    /** Answers when something outside the event loops has completed; {@code reply} then writes the result. */
+    /** Responds when asynchronous work outside the event loops has completed; {@code reply} then writes the result. */
     default <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         throw new SynapException(ErrorCode.NOT_SUPPORTED, "this command cannot wait on this transport");
     }
 
-    /** As {@link #await}, for a change of accounts. It is answered also if it changes what its own client may do. */
+    /**
+     * Like {@link #await}, for an account change. The response is sent even if the change affects the caller's own
+     * permissions.
+     */
     default <T> void awaitAccounts(CompletionStage<T> change, Consumer<T> reply) {
         await(change, reply);
     }
@@ -148,15 +157,18 @@ public interface CommandCall {
     /** Runs an action if the client disconnects or half-closes while it waits for the reply. */
     default void onDisconnect(Runnable action) {}
 
-    /** Lets the client end an {@link #await} that takes nothing, by a cancel or a disconnect. The action stops the work. */
+    /**
+     * Lets the client abort an {@link #await} that consumes no data, by cancelling or disconnecting. The action stops
+     * the work.
+     */
     default void onCancel(Runnable action) {
         onDisconnect(action);
     }
 
     /**
-     * Ends the wait of an earlier request of the same connection, which is answered with CANCELLED.
+     * Cancels an earlier waiting request of the same connection, which then fails with CANCELLED.
      *
-     * @return false if no such request waits; it has its usual reply then
+     * @return false if no such request is waiting; the request then gets its normal response
      * @throws SynapException NOT_SUPPORTED on a transport without request IDs
      */
     default boolean cancel(String requestId) {
@@ -164,64 +176,64 @@ public interface CommandCall {
                 ErrorCode.NOT_SUPPORTED, "a cancel needs a WebSocket (/ws); over HTTP, close the waiting request");
     }
 
-    /** Whether the client's connection can receive events. If not, the client gets one answer. */
-    default boolean isLive() {
+    /** Whether the server can push events over the client's connection. If not, the client gets a single response. */
+    default boolean supportsPush() {
         return false;
     }
 
     /**
-     * The connection, for commands that subscribe.
+     * Returns the connection's session, for commands that subscribe.
      *
-     * @throws SynapException NOT_SUPPORTED if the connection cannot receive events, see {@link #isLive}
+     * @throws SynapException NOT_SUPPORTED if the connection cannot receive events, see {@link #supportsPush}
      */
-    default SubscriberSession live() {
+    default SubscriberSession subscriberSession() {
         throw new SynapException(ErrorCode.NOT_SUPPORTED, "subscriptions need a WebSocket (/ws) or server-sent events");
     }
 
-    /** Who is notified when an operation that continues after the answer has completed. */
+    /** The requester to notify when a background operation completes after the response was sent. */
     default OperationRequester requester() {
         return OperationRequester.NOBODY;
     }
 
     /**
-     * As {@link #requester}, without rooms that the client may not write to. Clients add an ID to every request, so one without
-     * this permission is no error.
+     * Like {@link #requester}, but omits the request's notification room if the client may not write to it. That is not
+     * an error, because clients add an ID to every request.
      *
-     * @throws SynapException NO_PERMISSION if it names another user and may not write to that user's room
+     * @throws SynapException NO_PERMISSION if the client names another user and may not write to that user's room
      */
     default OperationRequester checkedRequester() {
-        OperationRequester by = requester();
-        EffectivePermissions rights = allowed().rights();
-        if (rights.isUnlimited() || !by.isKnown()) {
-            return by;
+        OperationRequester requester = requester();
+        EffectivePermissions permissions = accessFilter().permissions();
+        if (permissions.isUnlimited() || !requester.hasResultRoom()) {
+            return requester;
         }
         NativeByteString room = new NativeByteString();
-        if (!by.userId().isEmpty()) {
+        if (!requester.userId().isEmpty()) {
             identity()
-                    .rightsAs(by.userId())
+                    .permissionsAs(requester.userId())
                     .require(
                             PermissionDomain.STREAM,
                             Permission.WRITE,
-                            room.set(OperationRequester.userRoom(by.userId())));
+                            room.set(OperationRequester.userRoom(requester.userId())));
         }
-        room.set(OperationRequester.requestRoom(by.requestId()));
-        boolean mayWrite = rights.allow(PermissionDomain.STREAM, Permission.WRITE, room.address(), room.length());
-        return new OperationRequester(by.requestId(), by.userId(), by.hasRequestRoom() && mayWrite);
+        room.set(OperationRequester.requestRoom(requester.requestId()));
+        boolean mayWrite = permissions.allows(PermissionDomain.STREAM, Permission.WRITE, room.address(), room.length());
+        return new OperationRequester(requester.requestId(), requester.userId(), requester.hasRequestRoom() && mayWrite);
     }
 
-    /** Records whether the command has created something. REST then answers 201 instead of 200. */
+    /** Records whether the command created a resource. REST then responds with 201 instead of 200. */
     default void created(boolean created) {}
 
     /** Records the version that the command has written. REST sends it as a header and as the entity tag. */
     default void version(long version) {}
 
-    /** Counts the command as one that found nothing to read or to receive. */
+    /** Counts the command as a miss: it found nothing to read or receive. */
     void missed();
 
-    /** Answers that there is nothing to read, and counts it as {@link #missed}. */
-    void absent(String message);
+    /** Responds that there is nothing to read, and counts a miss. */
+    void respondAbsent(String message);
 
-    /** Whether it may delete an internal room or queue. */
+    /** Whether the command may delete an internal room or queue. */
     default boolean isForced() {
         return arguments().flag("force") || identity().equals(ClientIdentity.SERVER);
     }

@@ -23,42 +23,42 @@ import org.jspecify.annotations.Nullable;
  * WebSockets. Stateless.
  */
 public final class CommandEnvelope {
-    private static final byte[] TAIL = ",\"error\":null,\"code\":null".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] SUCCESS_SUFFIX = ",\"error\":null,\"code\":null".getBytes(StandardCharsets.US_ASCII);
     private static final int REQUEST_ID_CHARS_MAX = 256;
-    private static final Set<String> CALLER =
+    private static final Set<String> CALLER_ID_FIELDS =
             Set.of("client_id", "consumer_id", "subscriber_id", "user_id", "request_id");
 
     private CommandEnvelope() {}
 
     /** The id that the client gave the request, cut to the limit; null if it gave none. */
-    public static @Nullable String requestId(@Nullable JsonNode given) {
-        if (given == null || !given.isValueNode() || given.isNull()) {
+    public static @Nullable String requestId(@Nullable JsonNode idNode) {
+        if (idNode == null || !idNode.isValueNode() || idNode.isNull()) {
             return null;
         }
-        String text = given.asText();
+        String text = idNode.asText();
         return text.length() <= REQUEST_ID_CHARS_MAX ? text : text.substring(0, REQUEST_ID_CHARS_MAX);
     }
 
     /**
-     * Who sent the request: the ids in the envelope, or else the known ones.
+     * Returns the requester with the IDs of the envelope, falling back to those of {@code defaults}.
      *
-     * @param requestId the id in the envelope; null or empty if it has none
-     * @throws SynapException INVALID_ARGUMENT if the user id is invalid
+     * @param requestId the ID in the envelope; null or empty if it has none
+     * @throws SynapException INVALID_ARGUMENT if the user ID is invalid
      */
     public static OperationRequester requester(
-            @Nullable String requestId, JsonObjectReader payload, OperationRequester otherwise) {
+            @Nullable String requestId, JsonObjectReader payload, OperationRequester defaults) {
         String user = payload.textOrNull("user_id");
         if (user != null && !RequestIdGenerator.isValid(user)) {
             throw JsonObjectReader.invalid("'user_id' is 1 to 128 letters, digits and -_.:/+=@");
         }
         return new OperationRequester(
-                requestId != null && RequestIdGenerator.isValid(requestId) ? requestId : otherwise.requestId(),
-                user == null ? otherwise.userId() : user);
+                requestId != null && RequestIdGenerator.isValid(requestId) ? requestId : defaults.requestId(),
+                user == null ? defaults.userId() : user);
     }
 
     /**
-     * The session and the number of the request: {@code session}, 32 hexadecimal digits, {@code number} and {@code
-     * answered_below}; null if it has no number.
+     * Parses the idempotency fields {@code session} (32 hexadecimal digits), {@code number} and {@code answered_below}.
+     * Returns null if the request has no number.
      *
      * @throws SynapException INVALID_ARGUMENT
      */
@@ -67,7 +67,7 @@ public final class CommandEnvelope {
             return null;
         }
         long number = envelope.integer("number");
-        return new IdempotencySequencer(id(envelope, "session"), number, envelope.integer("answered_below", 0));
+        return new IdempotencySequencer(parseId(envelope, "session"), number, envelope.integer("answered_below", 0));
     }
 
     /**
@@ -77,16 +77,16 @@ public final class CommandEnvelope {
      */
     public static RequestAttempt attempt(JsonObjectReader envelope) {
         return RequestAttempt.of(
-                envelope.has("retry_id") ? id(envelope, "retry_id") : IdempotencySessionId.NONE,
+                envelope.has("retry_id") ? parseId(envelope, "retry_id") : IdempotencySessionId.NONE,
                 envelope.integer("attempt", 0));
     }
 
-    private static IdempotencySessionId id(JsonObjectReader envelope, String field) {
+    private static IdempotencySessionId parseId(JsonObjectReader envelope, String field) {
         String digits = envelope.text(field);
         if (digits.length() == 2 * IdempotencySessionId.BYTES) {
             try {
                 return IdempotencySessionId.of(HexFormat.of().parseHex(digits));
-            } catch (IllegalArgumentException noDigits) {
+            } catch (IllegalArgumentException e) {
                 throw JsonObjectReader.invalid("field '" + field + "' must be 32 hexadecimal digits");
             }
         }
@@ -104,9 +104,9 @@ public final class CommandEnvelope {
      * ignored}, except the ids of the sender, which SDKs add to every command.
      */
     public static void end(JsonResultEncoder out, JsonObjectReader payload) {
-        out.raw(TAIL);
+        out.raw(SUCCESS_SUFFIX);
         List<String> ignored = payload.ignored().stream()
-                .filter(name -> !CALLER.contains(name))
+                .filter(name -> !CALLER_ID_FIELDS.contains(name))
                 .toList();
         if (!ignored.isEmpty()) {
             out.name("ignored").any(ignored);
@@ -114,15 +114,15 @@ public final class CommandEnvelope {
         out.endObject();
     }
 
-    /** Adds how many replicas have the writes to a complete answer. */
+    /** Appends the number of replicas that acknowledged the writes to a finished response. */
     public static void addReplicaAcks(JsonResultEncoder out, int count) {
         out.truncate(out.size() - 1);
         out.name(DurabilityRequirement.REPLICAS.name()).number(count).endObject();
     }
 
     /** Adds the envelope to a large result. */
-    public static LargeValueBody enclose(LargeValueBody result, @Nullable String requestId, JsonObjectReader payload) {
-        return result.within(new LargeValueBody.Frame() {
+    public static LargeValueBody wrap(LargeValueBody result, @Nullable String requestId, JsonObjectReader payload) {
+        return result.wrappedIn(new LargeValueBody.Frame() {
             @Override
             public void before(ResultEncoder out, boolean text) {
                 begin(out, requestId);
@@ -135,7 +135,7 @@ public final class CommandEnvelope {
         });
     }
 
-    /** Writes a complete answer that is an error. */
+    /** Writes a complete error response. */
     public static void error(ResultEncoder out, @Nullable String requestId, ErrorCode code, String detail) {
         out.beginObject()
                 .name("success")

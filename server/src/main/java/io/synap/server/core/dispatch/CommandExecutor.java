@@ -22,18 +22,37 @@ import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Executes commands on one event loop, for every transport but the Redis protocol. Confined to that loop. */
+/**
+ * Executes commands for every transport except the Redis protocol. An instance is confined to one event loop, and owns
+ * a {@link ShardAccessor}, a {@link CommandRegistry} and a {@link ReplyScheduler} for that loop.
+ *
+ * <p>A transport represents a request as a {@link CommandCall} (arguments and result) and a {@link PendingReply}
+ * (execution state). The request then takes these steps:
+ *
+ * <ol>
+ *   <li>The registry looks up the command.
+ *   <li>{@link #admit} applies backpressure, routes the request, calls {@link AccessControl}, and binds the request to
+ *       its idempotency session or fences its earlier attempts.
+ *   <li>The handler runs on the calling thread and writes the result, unless the command is queued for a transaction.
+ *   <li>The scheduler holds the response until the required fsync, Raft commit or replica acknowledgements are done.
+ * </ol>
+ *
+ * <p>A handler must not block the loop. If it needs asynchronous work first, it throws the exception that
+ * {@link #suspend} returns, and is later restarted from the beginning. It is also restarted if the operation log had no
+ * capacity. A handler fails a command by throwing {@link SynapException}, which the scheduler turns into an error
+ * response.
+ */
 public final class CommandExecutor {
     private final DataNode node;
-    private final AccessControl control;
+    private final AccessControl accessControl;
     private final EventExecutor timers;
     private final ShardAccessor access;
-    private final WalSyncBarrier gate;
-    private final ReplicaAckBarrier replicas;
-    private final ReplyScheduler runner;
-    private final CommandRegistry commands;
-    private final RequestTracer tracing;
-    private BiPredicate<CommandSpec, CommandCall> queue = (_, _) -> false;
+    private final WalSyncBarrier syncBarrier;
+    private final ReplicaAckBarrier replicaAckBarrier;
+    private final ReplyScheduler replyScheduler;
+    private final CommandRegistry registry;
+    private final RequestTracer tracer;
+    private BiPredicate<CommandSpec, CommandCall> transactionQueue = (_, _) -> false;
     private NamespaceAuthorizer authorizer = NamespaceAuthorizer.OPEN;
 
     /**
@@ -42,55 +61,58 @@ public final class CommandExecutor {
      */
     public CommandExecutor(
             DataNode node,
-            AccessControl control,
+            AccessControl accessControl,
             CommandLimits limits,
             CommandMetricsRecorder metrics,
             EventExecutor timers,
             Executor loop) {
         this.node = node;
-        this.control = control;
+        this.accessControl = accessControl;
         this.timers = timers;
         access = node.newAccess();
         access.coalesceWakeUpsOn(loop);
-        gate = new WalSyncBarrier(node, loop);
-        replicas = new ReplicaAckBarrier(node, loop);
-        runner = new ReplyScheduler(timers, loop, node, access, limits, gate, replicas);
-        commands = new CommandRegistry(metrics);
-        tracing = metrics.tracing();
+        syncBarrier = new WalSyncBarrier(node, loop);
+        replicaAckBarrier = new ReplicaAckBarrier(node, loop);
+        replyScheduler = new ReplyScheduler(timers, loop, node, access, limits, syncBarrier, replicaAckBarrier);
+        registry = new CommandRegistry(metrics);
+        tracer = metrics.tracer();
     }
 
     /** Starts the span of a request that has arrived, if it is traced. */
     public void trace(PendingReply reply) {
-        if (tracing.isOn()) {
-            reply.traced(tracing.begin(reply.sentTraceparent(), reply.startNanos()));
+        if (tracer.isEnabled()) {
+            reply.setSpan(tracer.begin(reply.sentTraceparent(), reply.startNanos()));
         }
     }
 
     /**
-     * Executes the command of that name, in a session if one is given.
+     * Executes the named command, in an idempotency session if one is given.
      *
-     * @param reply belongs to the command, and is counted with it
-     * @throws SynapException what {@link #enter} throws, or UNKNOWN_COMMAND
+     * @param reply the command's reply, which also records its metrics
+     * @throws SynapException UNKNOWN_COMMAND, or an error of {@link #admit}
      */
     public void execute(PendingReply reply, String name, @Nullable IdempotencySequencer session, CommandCall call) {
-        CommandRegistry.Entry command = commands.find(name);
+        CommandRegistry.Entry command = registry.find(name);
         if (command == null) {
-            throw commands.unknown(name);
+            throw registry.unknownCommandError(name);
         }
-        enter(reply, command.spec(), command.counter(), session);
-        if (!queue.test(command.spec(), call)) {
+        admit(reply, command.spec(), command.counter(), session);
+        if (!transactionQueue.test(command.spec(), call)) {
             command.handler().handle(call);
         }
     }
 
-    /** Sets what takes the commands that belong to a transaction, and answers them. It returns false for all others. */
+    /**
+     * Sets the interceptor that queues the commands of a transaction and responds to them. It returns false for all
+     * other commands.
+     */
     public void setTransactionQueue(BiPredicate<CommandSpec, CommandCall> transactions) {
-        queue = transactions;
+        transactionQueue = transactions;
     }
 
     /** Sets the namespace authorizer. */
-    public void setAuthorizer(HookNamespaceAuthorizer rules) {
-        authorizer = rules;
+    public void setAuthorizer(HookNamespaceAuthorizer hookAuthorizer) {
+        authorizer = hookAuthorizer;
     }
 
     public NamespaceAuthorizer authorizer() {
@@ -99,36 +121,37 @@ public final class CommandExecutor {
 
     /** Null on a server without namespaces and hooks. */
     public @Nullable HookClient hookClient() {
-        return authorizer instanceof HookNamespaceAuthorizer rules ? rules.hookClient() : null;
+        return authorizer instanceof HookNamespaceAuthorizer hookAuthorizer ? hookAuthorizer.hookClient() : null;
     }
 
     /** The reply whose handler is being called. */
-    public PendingReply current() {
-        return runner.running();
+    public PendingReply currentReply() {
+        return replyScheduler.currentReply();
     }
 
     /**
-     * Returns the exception that ends the present handler, which must have changed nothing. The handler starts again when
-     * the work has completed, and later commands of its connection wait for that.
+     * Returns the exception that the current handler throws to suspend itself; the handler must not have changed
+     * anything yet. It is restarted when the work completes, and later commands of its connection wait for that.
      */
     public RuntimeException suspend(CompletionStage<?> work) {
-        PendingReply reply = current();
+        PendingReply reply = currentReply();
         CompletableFuture<?> future = work.toCompletableFuture();
         reply.suspendedFor = future;
         return new HandlerSuspendedException(future, reply.writes());
     }
 
     /**
-     * The result for which the present handler was {@linkplain #suspend suspended}; null at its first start.
+     * Returns the result of the work for which the current handler was {@linkplain #suspend suspended}; null on the
+     * handler's first run.
      *
-     * @throws SynapException if the work has failed with one
+     * @throws SynapException if the work failed with a SynapException
      */
     public <T> @Nullable T resumedWith(Class<T> type) {
-        CompletableFuture<?> work = current().suspendedFor;
+        CompletableFuture<?> work = currentReply().suspendedFor;
         try {
             return work == null ? null : type.cast(work.join());
-        } catch (CompletionException failed) {
-            throw failed.getCause() instanceof SynapException refused ? refused : failed;
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof SynapException cause ? cause : e;
         }
     }
 
@@ -138,34 +161,34 @@ public final class CommandExecutor {
             SubscriptionHandle.Command command,
             @Nullable IdempotencySequencer session,
             CommandCall call) {
-        enter(reply, CommandCatalogue.get(command.name()), commands.counter(command.name()), session);
+        admit(reply, CommandCatalogue.get(command.name()), registry.counter(command.name()), session);
         command.handler().handle(call);
     }
 
     /**
-     * Checks whether the client may execute the command here. Every command passes this method before it does anything.
+     * Routes, authorizes and admits a command. Every command passes this method before it has any effect.
      *
-     * @throws SynapException if the client has no permission, the command cannot be part of a session, or it would have to
-     *     wait for replicas with too many others
+     * @throws SynapException if the client has no permission, the command cannot be part of a session, or too many
+     *     requests are already waiting for replica acknowledgements
      */
-    public void enter(
+    public void admit(
             PendingReply reply,
             CommandSpec command,
             CommandMetricsRecorder.Counter counter,
             @Nullable IdempotencySequencer session) {
-        reply.counted(command, counter);
-        // Also before it is forwarded, because this node buffers the reply.
-        if (reply.isMemoryShort() && command.returnsData()) {
+        reply.setCommand(command, counter);
+        // Backpressure also applies to forwarded commands, because this node buffers their replies.
+        if (reply.isReplyMemoryLow() && command.returnsData()) {
             throw new ReplyBackpressureException();
         }
-        runner.router.route(reply, command);
-        if (reply.hookResponses == null && reply.prerequisites == 0 && reply.suspendedFor == null) {
-            control.check(command, reply);
+        replyScheduler.router.route(reply, command);
+        if (reply.hookResponses == null && reply.prerequisiteAttempts == 0 && reply.suspendedFor == null) {
+            accessControl.check(command, reply);
         } else {
-            control.checkAgain(command, reply);
+            accessControl.recheckPermissions(command, reply);
         }
         if (reply.awaitsReplicas()) {
-            replicas.ensureCapacity();
+            replicaAckBarrier.ensureCapacity();
         }
         if (session != null) {
             if (command.retry() != RetrySafety.IN_SESSION) {
@@ -173,13 +196,13 @@ public final class CommandExecutor {
                         ErrorCode.NOT_SUPPORTED,
                         "'" + command.name() + "' cannot be part of a session; send it without a number");
             }
-            if (reply.isRepeat()) {
+            if (reply.isFailoverRetry()) {
                 session.checkOrder(node.engine());
             }
             if (reply.isRetry()) {
                 session.markRetry();
             }
-            runner.within(reply, session);
+            replyScheduler.bindSession(reply, session);
             classifyNoOps(reply, command);
         } else if (!reply.attempt.retryId().isNone() && command.writes()) {
             if (command.retry() == RetrySafety.FREELY) {
@@ -201,20 +224,23 @@ public final class CommandExecutor {
             // A rate limiter must refuse without a log record, and a second evaluation removes no data.
             boolean isPolled = command.name().equals("limit.take");
             reply.session.forgetsNoOps(
-                    !command.mayWrite() || (isPolled && reply.attempt.isFirst() && !reply.isRepeat()));
+                    !command.mayWrite() || (isPolled && reply.attempt.isFirst() && !reply.isFailoverRetry()));
         }
     }
 
-    /** Fences the earlier attempts of the present request, if it has a number but is executed outside its session. */
+    /**
+     * Fences earlier attempts of the current request, if it has a sequence number but is executed outside its
+     * idempotency session.
+     */
     public void fenceEarlierAttempts() {
-        PendingReply reply = current();
+        PendingReply reply = currentReply();
         if (reply.session != null && reply.attempt.number() > 0) {
             access.lateAttempts().fenceAtStart(new RequestAttempt(reply.session.retryId(), reply.attempt.number()));
         }
     }
 
-    public AccessControl control() {
-        return control;
+    public AccessControl accessControl() {
+        return accessControl;
     }
 
     public EventExecutor timers() {
@@ -225,15 +251,15 @@ public final class CommandExecutor {
         return access;
     }
 
-    public WalSyncBarrier gate() {
-        return gate;
+    public WalSyncBarrier syncBarrier() {
+        return syncBarrier;
     }
 
-    public ReplyScheduler runner() {
-        return runner;
+    public ReplyScheduler replyScheduler() {
+        return replyScheduler;
     }
 
-    public CommandRegistry commands() {
-        return commands;
+    public CommandRegistry registry() {
+        return registry;
     }
 }

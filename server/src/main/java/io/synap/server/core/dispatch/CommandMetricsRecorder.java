@@ -27,18 +27,18 @@ public final class CommandMetricsRecorder {
     /** Counts one command. Confined to one event loop. */
     public interface Counter {
         /**
-         * A command has ended.
+         * Records a completed command.
          *
          * @param subject the name of its queue, room, topic or group; null when it has none
          * @param span null if it is not traced
          */
-        void done(Status status, long nanos, byte @Nullable [] subject, @Nullable RequestSpan span);
+        void record(Status status, long nanos, byte @Nullable [] subject, @Nullable RequestSpan span);
     }
 
     /** A command's outcome. */
     public enum Status {
         OK,
-        /** It read a key that does not exist, or found nothing to receive. */
+        /** The command read a missing key, or found nothing to receive. */
         MISS,
         ERROR
     }
@@ -47,23 +47,24 @@ public final class CommandMetricsRecorder {
     public static final CommandMetricsRecorder NONE = new CommandMetricsRecorder(null, RequestTracer.OFF);
 
     private final @Nullable CommandMetrics metrics;
-    private final RequestTracer tracing;
-    /** One set of counters for all commands of an event loop, which requests it on its own thread. */
+    private final RequestTracer tracer;
+    /** The key-value counters of the current event loop, shared by all its commands. */
     private final ThreadLocal<KvCounters> counters;
 
     private final ThreadLocal<KvLatencyTimer> timers;
-    private final ThreadLocal<Map<ResourceMetricFamily, PerResourceCounters>> named =
+    private final ThreadLocal<Map<ResourceMetricFamily, PerResourceCounters>> resourceCounters =
             ThreadLocal.withInitial(() -> new EnumMap<>(ResourceMetricFamily.class));
 
-    public CommandMetricsRecorder(@Nullable CommandMetrics metrics, RequestTracer tracing) {
+    public CommandMetricsRecorder(@Nullable CommandMetrics metrics, RequestTracer tracer) {
         this.metrics = metrics;
-        this.tracing = tracing;
+        this.tracer = tracer;
         this.counters =
                 ThreadLocal.withInitial(() -> Objects.requireNonNull(metrics).newKvCounters());
         this.timers =
                 ThreadLocal.withInitial(() -> Objects.requireNonNull(metrics).newKvTimer());
     }
 
+    /** Returns the counter of a command for the calling event loop. */
     public Counter command(CommandSpec command) {
         if (metrics == null
                 || !command.isNamed()
@@ -76,42 +77,47 @@ public final class CommandMetricsRecorder {
         CommandMetricLabels labels = CommandMetricLabels.of(command);
         ResourceMetricFamily family = labels.family();
         if (family != null) {
-            return namedCounter(named.get().computeIfAbsent(family, metrics::newNamedCounters), labels.operation());
+            return resourceCounter(resourceCounters.get().computeIfAbsent(family, metrics::newResourceCounters), labels.operation());
         }
-        KvCounters own = counters.get();
+        KvCounters loopCounters = counters.get();
         KvLatencyTimer timer = timers.get();
         return (status, nanos, subject, span) -> {
-            own.count(labels.kv(), outcome(status), 1);
+            loopCounters.count(labels.kv(), outcome(status), 1);
             timer.record(labels.kv(), 1, nanos, span);
         };
     }
 
-    private static Counter namedCounter(PerResourceCounters own, int operation) {
+    private static Counter resourceCounter(PerResourceCounters loopCounters, int operation) {
         return (status, nanos, subject, span) -> {
             ResourceStatusLabel outcome = switch (status) {
                 case OK -> ResourceStatusLabel.SUCCESS;
                 case MISS -> ResourceStatusLabel.EMPTY;
                 case ERROR -> ResourceStatusLabel.ERROR;
             };
-            int place = subject == null
-                    ? own.counterIndex(operation)
-                    : own.counterIndex(subject, operation, outcome == ResourceStatusLabel.SUCCESS);
-            own.count(place, outcome, 1);
-            own.record(place, 1, nanos, span);
+            int index = subject == null
+                    ? loopCounters.counterIndex(operation)
+                    : loopCounters.counterIndex(subject, operation, outcome == ResourceStatusLabel.SUCCESS);
+            loopCounters.count(index, outcome, 1);
+            loopCounters.record(index, 1, nanos, span);
         };
     }
 
-    public RequestTracer tracing() {
-        return tracing;
+    public RequestTracer tracer() {
+        return tracer;
     }
 
-    /** Counts the events of each encoded ROOM_APPEND that one event loop applies. */
-    public LongConsumer appends() {
-        return metrics == null ? _ -> {} : metrics.newEventCounters()::appended;
+    /**
+     * Creates a counter, for one event loop, of the events in each applied ROOM_APPEND. It takes the address of the
+     * encoded operation.
+     */
+    public LongConsumer newAppendCounter() {
+        return metrics == null ? _ -> {} : metrics.newEventCounters()::countAppended;
     }
 
-    /** Receives the milliseconds from the delivery of each event of a room to its acknowledgement, on one event loop. */
-    public LongConsumer processing() {
+    /**
+     * Creates a recorder, for one event loop, of the milliseconds between an event's delivery and its acknowledgement.
+     */
+    public LongConsumer newProcessingTimer() {
         return metrics == null ? _ -> {} : metrics.newProcessingTimer();
     }
 

@@ -32,7 +32,7 @@ public final class CommandRegistry {
     public CommandRegistry add(CommandSpec spec, CommandHandler handler) {
         Entry entry = new Entry(spec, handler, metrics.command(spec));
         if (entries.put(spec.name(), entry) != null) {
-            throw new IllegalArgumentException("twice: " + spec);
+            throw new IllegalArgumentException("duplicate command: " + spec);
         }
         return this;
     }
@@ -45,8 +45,8 @@ public final class CommandRegistry {
 
     /** The route's own handler, or else that of its command. */
     public CommandHandler handler(CommandSpec command, CommandRoute route) {
-        CommandHandler own = routeHandlers.get(route);
-        return own == null ? handler(command.name()) : own;
+        CommandHandler routeHandler = routeHandlers.get(route);
+        return routeHandler == null ? handler(command.name()) : routeHandler;
     }
 
     /** The handler of a command that is registered. */
@@ -73,10 +73,10 @@ public final class CommandRegistry {
         return entries.get(name);
     }
 
-    /** The error for a name that does not exist, with the nearest names. */
-    public SynapException unknown(String name) {
+    /** Returns the UNKNOWN_COMMAND error, with suggestions of similar names. */
+    public SynapException unknownCommandError(String name) {
         String shown = TextTruncation.abridge(name, SHOWN_CHARS_MAX);
-        List<String> nearest = SpellingSuggester.to(shown, entries.keySet());
+        List<String> nearest = SpellingSuggester.suggest(shown, entries.keySet());
         return new SynapException(
                 ErrorCode.UNKNOWN_COMMAND,
                 "unknown command '" + shown + "'"

@@ -11,17 +11,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command of a client whose connection stays open, together with its reply: it can open a subscription, and its result
- * may come later. Confined to its event loop.
+ * A command and its pending reply on a persistent connection. The command can open a subscription, and its result can
+ * be deferred. Confined to its event loop.
  */
 public abstract class ConnectionCommandCall extends PendingReply implements CommandCall {
-    /** Longer than any wait. The age of a request can be added to it. */
+    /** Exceeds every wait timeout, yet does not overflow when the age of a request is added. */
     private static final long WAITED_MILLIS_MAX = Long.MAX_VALUE / 2;
 
-    /** The request's wait time elsewhere before this call began. */
+    /** How long the request has already waited elsewhere; it is deducted from a long poll's timeout. */
     protected long waitedMillis;
 
-    private @Nullable LargeValueBody large;
+    private @Nullable LargeValueBody largeBody;
     private @Nullable ConnectionSubscriptionSink subscription;
     private @Nullable Runnable onDisconnect;
     private @Nullable String subscriptionName;
@@ -33,51 +33,51 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         return dot < 0 ? command : command.substring(0, dot);
     }
 
-    protected abstract CommandExecutor commandLoop();
+    protected abstract CommandExecutor executor();
 
-    /** The result comes later. Other calls run before. */
-    protected abstract void deferring();
+    /** Called when the result is deferred, so that other calls may run before it is written. */
+    protected abstract void onDeferred();
 
-    /** The deferred result depends on data that other clients may write. */
-    protected void awaitsData() {}
+    /** Called when the deferred result waits for data that other clients may write. */
+    protected void onAwaitingData() {}
 
-    /** The stage refers to this call until it completes, also after a disconnect. */
+    /** Called when a stage keeps this call reachable until it completes, even after a disconnect. */
     protected void retainedBy(CompletionStage<?> stage) {}
 
-    /** Writes what follows the result. */
+    /** Writes the part of the response that follows the result. */
     protected void endResult() {}
 
     @Override
     public abstract BufferedResultEncoder out();
 
     @Override
-    public final void absent(String message) {
+    public final void respondAbsent(String message) {
         missed();
         out().nullValue();
     }
 
     @Override
     public final NamespaceAuthorizer authorizer() {
-        return commandLoop().authorizer();
+        return executor().authorizer();
     }
 
     @Override
-    public final boolean isLive() {
+    public final boolean supportsPush() {
         return true;
     }
 
     @Override
     public final void stream(LargeValueBody body) {
-        large = body;
+        largeBody = body;
     }
 
-    protected final @Nullable LargeValueBody large() {
-        return large;
+    protected final @Nullable LargeValueBody largeBody() {
+        return largeBody;
     }
 
-    protected final void closeLarge() {
-        LargeValueBody body = large;
-        large = null;
+    protected final void closeLargeBody() {
+        LargeValueBody body = largeBody;
+        largeBody = null;
         if (body != null) {
             body.close();
         }
@@ -86,7 +86,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     @Override
     public final void defer(SlicedReplyWriter slice) {
         markDeferred();
-        commandLoop().runner().defer(this, slice.then(this::endResult));
+        executor().replyScheduler().defer(this, slice.then(this::endResult));
     }
 
     @Override
@@ -97,18 +97,21 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     @Override
     public final void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         markDeferred();
-        awaitsData();
-        commandLoop().runner().poll(this, kind, names, waitMillis - waitedMillis, poll.then(this::endResult));
+        onAwaitingData();
+        executor().replyScheduler().poll(this, kind, names, waitMillis - waitedMillis, poll.then(this::endResult));
     }
 
     @Override
     public final void onCancel(Runnable action) {
-        awaitsData();
+        onAwaitingData();
         stopWait = action;
         onDisconnect(action);
     }
 
-    /** Answers with CANCELLED if it waits here for data. Otherwise it returns false, and a later wait times out at once. */
+    /**
+     * Fails the call with CANCELLED if it is waiting for data on this node. Otherwise returns false, and makes any
+     * later wait time out immediately.
+     */
     public final boolean cancelWait() {
         Runnable stop = stopWait;
         if (stop == null) {
@@ -117,17 +120,17 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         }
         stopWait = null;
         stop.run();
-        commandLoop().runner().cancelled(this);
+        executor().replyScheduler().completeCancelled(this);
         return true;
     }
 
-    /** Answers in place of a reply that {@link #exceedsBudget}. */
+    /** Sends an error instead of a reply that {@link #exceedsBudget exceeds the memory budget}. */
     public final void refuseForMemory() {
         ReplyScheduler.refuseForMemory(this);
         send(0);
     }
 
-    /** Answers a request that was not executed. */
+    /** Sends an error for a request that was not executed. */
     public final void refuse(ErrorCode code) {
         fail(code, code.message());
         send(0);
@@ -137,15 +140,15 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
     public final <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         markDeferred();
         retainedBy(stage);
-        commandLoop().runner().await(this, stage, reply.andThen(value -> endResult()));
+        executor().replyScheduler().await(this, stage, reply.andThen(value -> endResult()));
     }
 
     /** Ends the span of the command, if it is traced. */
     protected final void endSpan() {
-        RequestSpan own = span();
-        if (own != null) {
-            own.command(commandName());
-            own.end();
+        RequestSpan span = span();
+        if (span != null) {
+            span.setCommand(commandName());
+            span.end();
         }
     }
 
@@ -158,7 +161,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
 
     private void markDeferred() {
         deferred = true;
-        deferring();
+        onDeferred();
     }
 
     @Override
@@ -176,37 +179,37 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         subscriptionName = name;
     }
 
-    /** The command has opened this subscription. Its events follow the reply. */
-    final void subscribed(ConnectionSubscriptionSink outlet) {
-        subscription = outlet;
+    /** Records the subscription that the command has opened. Its events are sent after the reply. */
+    final void onSubscribed(ConnectionSubscriptionSink sink) {
+        subscription = sink;
     }
 
     /** Writes the result once the subscription is {@link SubscriptionHandle#ready}. Later commands of the connection wait for that. */
-    protected final void whenReady(SubscriptionHandle opened, Runnable result) {
-        CompletionStage<?> ready = opened.ready();
+    protected final void whenReady(SubscriptionHandle handle, Runnable result) {
+        CompletionStage<?> ready = handle.ready();
         if (ready == null) {
             result.run();
             return;
         }
-        awaitsHook(true);
-        await(ready.whenCompleteAsync((_, _) -> awaitsHook(false), commandLoop().timers()), _ -> result.run());
+        setAwaitingHook(true);
+        await(ready.whenCompleteAsync((_, _) -> setAwaitingHook(false), executor().timers()), _ -> result.run());
     }
 
     /** Starts the subscription that the command has opened, if any. The reply must be written. */
     protected final void startSubscription() {
-        ConnectionSubscriptionSink outlet = subscription;
+        ConnectionSubscriptionSink sink = subscription;
         subscription = null;
-        if (outlet != null) {
-            outlet.begin();
+        if (sink != null) {
+            sink.begin();
         }
     }
 
-    /** Removes the subscription that the command has opened, if any: the command has failed. */
+    /** Removes the subscription of a failed command, if it opened one. */
     protected final void withdrawSubscription() {
-        ConnectionSubscriptionSink outlet = subscription;
+        ConnectionSubscriptionSink sink = subscription;
         subscription = null;
-        if (outlet != null) {
-            outlet.withdraw();
+        if (sink != null) {
+            sink.withdraw();
         }
     }
 
@@ -215,7 +218,7 @@ public abstract class ConnectionCommandCall extends PendingReply implements Comm
         onDisconnect = action;
     }
 
-    /** The client has left. */
+    /** Runs the disconnect action, at most once. */
     public final void clientDisconnected() {
         Runnable action = onDisconnect;
         onDisconnect = null;

@@ -8,17 +8,17 @@ import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event sink and credit of one subscription. Confined to its event loop. A connection can have thousands, so it is
- * small.
+ * The event sink and flow-control credit of one subscription. Confined to its event loop. It is kept small, because a
+ * connection can have thousands.
  */
 public final class ConnectionSubscriptionSink implements SubscriptionSink {
     public static final long UNBOUNDED = -1;
 
     /** Tells the client that a subscription has ended, and why. */
-    private static final class End extends SubscriptionEvent {
+    private static final class EndEvent extends SubscriptionEvent {
         private final SynapException reason;
 
-        End(SynapException reason) {
+        EndEvent(SynapException reason) {
             super("end", null);
             this.reason = reason;
         }
@@ -29,7 +29,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             out.name("code").text(reason.code().name()).name("error").text(String.valueOf(reason.getMessage()));
         }
     }
@@ -38,12 +38,13 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
     private final @Nullable String name;
     private final String kind;
     private final byte[] head;
+    /** How many more events may be sent, or {@link #UNBOUNDED}. */
     private long credit;
     private @Nullable String cursor;
     private @Nullable SubscriptionHandle subscription;
     private boolean started;
-    private boolean starved;
-    private boolean over;
+    private boolean awaitingWritable;
+    private boolean ended;
 
     /**
      * @param name null if the connection exists for this subscription only
@@ -58,11 +59,12 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         this.head = connection.eventHead(name);
     }
 
+    /** Attaches the opened subscription and counts it in the metrics. */
     public void opened(SubscriptionHandle opened) {
         subscription = opened;
         connection.metrics().subscribed(kind);
-        if (over) {
-            // The subscription ended while it was opened.
+        if (ended) {
+            // The subscription ended while it was being opened.
             connection.metrics().unsubscribed(kind);
         }
     }
@@ -71,7 +73,7 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         return subscription;
     }
 
-    /** Null if the connection exists for this subscription only. */
+    /** The subscription name; null if the connection exists for this subscription only. */
     public @Nullable String name() {
         return name;
     }
@@ -83,12 +85,12 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         return head;
     }
 
-    /** Keeps the cursor of the last event from here on, if the subscription has cursors. */
+    /** Starts tracking the cursor of the last sent event, if the subscription has cursors. */
     public void trackCursor() {
         cursor = subscription == null ? null : subscription.cursor();
     }
 
-    /** See {@link #trackCursor}. */
+    /** The cursor of the last sent event; null unless it is {@linkplain #trackCursor tracked}. */
     public @Nullable String cursor() {
         return cursor;
     }
@@ -97,21 +99,21 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         return credit;
     }
 
-    /** Replaces the credit, for example by that which was left on another node. */
-    public void remainingCredit(long left) {
-        credit = left;
+    /** Replaces the credit, for example with the credit that remained on another node. */
+    public void remainingCredit(long remaining) {
+        credit = remaining;
     }
 
-    /** The answer is written, so events may follow. */
+    /** Starts delivering events. The subscribe response must already be written. */
     public void begin() {
         started = true;
         resume();
     }
 
     public void resume() {
-        starved = false;
+        awaitingWritable = false;
         SubscriptionHandle source = subscription;
-        if (!over && started && source != null) {
+        if (!ended && started && source != null) {
             source.resume();
         }
     }
@@ -123,20 +125,20 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
 
     @Override
     public int capacity() {
-        if (over || connection.isClosing()) {
+        if (ended || connection.isClosing()) {
             return 0;
         }
-        int room = connection.eventCapacity();
-        if (room == 0 && !starved) {
-            starved = true;
+        int capacity = connection.eventCapacity();
+        if (capacity == 0 && !awaitingWritable) {
+            awaitingWritable = true;
             connection.resumeWhenWritable(this);
         }
-        return credit < 0 ? room : (int) Math.min(room, credit);
+        return credit < 0 ? capacity : (int) Math.min(capacity, credit);
     }
 
     @Override
     public void send(SubscriptionEvent event) {
-        if (over) {
+        if (ended) {
             return;
         }
         if (credit > 0) {
@@ -145,40 +147,40 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
         if (cursor != null && event.cursor() != null) {
             cursor = event.cursor();
         }
-        connection.event(this, event);
+        connection.sendEvent(this, event);
     }
 
     @Override
-    public void flush(long awaited) {
-        connection.flush(awaited);
+    public void flush(long logPosition) {
+        connection.flush(logPosition);
     }
 
     @Override
     public void end(SynapException reason) {
-        if (over || connection.handsOver(this)) {
+        if (ended || connection.failsOver(this)) {
             return;
         }
         if (reason.code() == ErrorCode.SLOW_CONSUMER) {
             connection.metrics().slowConsumer();
         }
-        // Wherever the shard is by now, the client only has to subscribe again.
-        SynapException told =
-                reason instanceof ShardNotServedException away ? ShardNotServedException.moving(away.shard()) : reason;
-        String own = name;
-        if (own != null) {
-            connection.subscriptions().ended(own);
-            send(new End(told));
+        // Wherever the shard has migrated to, the client only has to resubscribe.
+        SynapException clientError =
+                reason instanceof ShardNotServedException notServed ? ShardNotServedException.moving(notServed.shard()) : reason;
+        String subscriptionName = name;
+        if (subscriptionName != null) {
+            connection.subscriptions().remove(subscriptionName);
+            send(new EndEvent(clientError));
             connection.flush(0);
-            ends();
+            markEnded();
         } else {
-            ends();
-            connection.ended(told);
+            markEnded();
+            connection.onSoleSubscriptionEnded(clientError);
         }
     }
 
-    private void ends() {
-        if (!over) {
-            over = true;
+    private void markEnded() {
+        if (!ended) {
+            ended = true;
             if (subscription != null) {
                 connection.metrics().unsubscribed(kind);
             }
@@ -187,27 +189,28 @@ public final class ConnectionSubscriptionSink implements SubscriptionSink {
 
     /** Ends the subscription, because the command that opened it has failed. */
     public void withdraw() {
-        String own = name;
-        if (own != null) {
-            connection.subscriptions().ended(own);
+        String subscriptionName = name;
+        if (subscriptionName != null) {
+            connection.subscriptions().remove(subscriptionName);
         }
         close();
     }
 
     /** Ends the subscription at the client's request. */
     public void close() {
-        ends();
+        markEnded();
         SubscriptionHandle source = subscription;
         if (source != null) {
             source.close();
         }
     }
 
-    long credit(long more) {
+    /** Adds credit, resumes a subscription that had run out, and returns the resulting credit. */
+    long addCredit(long amount) {
         if (credit >= 0) {
-            boolean wanting = credit == 0;
-            credit = Math.min(Integer.MAX_VALUE, credit + more);
-            if (wanting && credit > 0) {
+            boolean wasExhausted = credit == 0;
+            credit = Math.min(Integer.MAX_VALUE, credit + amount);
+            if (wasExhausted && credit > 0) {
                 connection.resumeLater(this);
             }
         }

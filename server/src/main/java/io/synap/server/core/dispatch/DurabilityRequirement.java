@@ -9,18 +9,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The durability that a write must reach before it is acknowledged. Immutable.
  *
- * @param onDisk whether the write must be on disk, here and on the replicas
+ * @param onDisk whether the write must be on disk, on this node and on the replicas
  * @param replicas the number of replicas that must have the write
- * @param timeoutMillis how long the answer waits for them
+ * @param timeoutMillis how long the response waits for the replicas
  */
 public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMillis) {
     /** The server's configured durability. */
     public static final DurabilityRequirement DEFAULT = new DurabilityRequirement(false, 0, 0);
 
-    /** A server has at most so many replicas. */
+    /** The maximum number of replicas of a server. */
     public static final int REPLICAS_MAX = 32;
 
-    /** The parameters of requests, and the fields of envelopes. */
+    /** Requests an fsync. Like the next two fields, it is a query parameter or an envelope field. */
     public static final Field DISK = Field.string(
                     "durability",
                     "With fsync the response waits until the write is on disk. Also the header X-Synap-Durability.")
@@ -28,7 +28,7 @@ public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMi
 
     public static final Field REPLICAS = Field.integer(
                     "replicas",
-                    "The response waits until so many replicas have the write. With fewer it is the error"
+                    "The response waits until this many replicas have the write. With fewer it fails with"
                             + " DURABILITY_UNKNOWN, although the write has happened. Also the header X-Synap-Replicas.")
             .range(0, REPLICAS_MAX);
     public static final Field TIMEOUT = Field.integer(
@@ -37,7 +37,7 @@ public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMi
             .atLeast(1);
     public static final Set<String> NAMES = Set.of(DISK.name(), REPLICAS.name(), TIMEOUT.name());
 
-    public static final long TIMEOUT_MILLIS = 1_000;
+    public static final long DEFAULT_TIMEOUT_MILLIS = 1_000;
 
     /** @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT if a value is out of range */
     public DurabilityRequirement {
@@ -50,13 +50,13 @@ public record DurabilityRequirement(boolean onDisk, int replicas, long timeoutMi
     }
 
     /**
-     * Reads it from a query or an envelope.
+     * Parses the requirement from a query or an envelope.
      *
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT
      */
-    public static DurabilityRequirement of(RequestParameters from) {
-        return from.has(DISK) || from.has(REPLICAS)
-                ? of(from.textOrNull(DISK), from.integer(REPLICAS, 0), from.integer(TIMEOUT, TIMEOUT_MILLIS))
+    public static DurabilityRequirement of(RequestParameters parameters) {
+        return parameters.has(DISK) || parameters.has(REPLICAS)
+                ? of(parameters.textOrNull(DISK), parameters.integer(REPLICAS, 0), parameters.integer(TIMEOUT, DEFAULT_TIMEOUT_MILLIS))
                 : DEFAULT;
     }
 

@@ -6,15 +6,15 @@ import java.util.concurrent.CompletableFuture;
 final class HandlerSuspendedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** Completes on the event loop. */
-    final transient CompletableFuture<?> answer;
+    /** The handler is restarted when this future completes. */
+    final transient CompletableFuture<?> resumeSignal;
 
-    /** Whether the handler starts again also if the client has left. */
-    final boolean outlastsClient;
+    /** Whether the handler is restarted even if the client has disconnected. */
+    final boolean survivesDisconnect;
 
-    HandlerSuspendedException(CompletableFuture<?> answer, boolean outlastsClient) {
+    HandlerSuspendedException(CompletableFuture<?> resumeSignal, boolean survivesDisconnect) {
         super(null, null, false, false);
-        this.answer = answer;
-        this.outlastsClient = outlastsClient;
+        this.resumeSignal = resumeSignal;
+        this.survivesDisconnect = survivesDisconnect;
     }
 }

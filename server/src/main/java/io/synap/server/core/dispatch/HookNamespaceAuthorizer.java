@@ -32,20 +32,20 @@ import java.util.regex.Pattern;
 
 /** Applies namespace rules, and calls the hooks that they require. Confined to one event loop. */
 public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
-    /** The calls of one command are made one after the other. */
-    private static final int CALLS_MAX = 100;
+    /** The maximum number of hook calls per command. They are made sequentially. */
+    private static final int HOOK_CALLS_MAX = 100;
 
-    private static final List<String> START = List.of("from", "time", "cursor", "epoch", "offset", "from_offset");
+    private static final List<String> START_FIELDS = List.of("from", "time", "cursor", "epoch", "offset", "from_offset");
     private static final Pattern FROM = Pattern.compile("first|last|next|\\d{1,18}(-\\d{1,18})?");
     private static final Pattern WILDCARD = Pattern.compile("(^|\\.)[*>#]($|\\.)");
 
-    private final CommandExecutor loop;
+    private final CommandExecutor executor;
     private final HookClient hookClient;
     private final NamespaceResolver namespaces;
     private final NativeByteString channel = new NativeByteString();
 
-    public HookNamespaceAuthorizer(CommandExecutor loop, HookClient hookClient) {
-        this.loop = loop;
+    public HookNamespaceAuthorizer(CommandExecutor executor, HookClient hookClient) {
+        this.executor = executor;
         this.hookClient = hookClient;
         this.namespaces = hookClient.settings().namespaces();
     }
@@ -55,94 +55,94 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
     }
 
     /**
-     * Returns if the backend has allowed the connection of a reply, or is not asked. Otherwise the handler ends as it does in the
-     * methods of {@link NamespaceAuthorizer}.
+     * Returns normally if the connect hook has allowed the connection or need not be called. Otherwise it suspends or
+     * fails the handler, like the methods of {@link NamespaceAuthorizer}.
      */
-    public static void connect(PendingReply reply, HookSession hookSession) {
-        if (hookSession.isDue(reply.who().identity())) {
-            throw new HandlerSuspendedException(hookSession.connect(reply.who()), false);
+    public static void authorizeConnect(PendingReply reply, HookSession hookSession) {
+        if (hookSession.needsConnectHook(reply.authState().identity())) {
+            throw new HandlerSuspendedException(hookSession.connect(reply.authState()), false);
         }
     }
 
     @Override
-    public NamespacePolicy read(CommandCall call, NativeByteString room) {
-        call.allowed().unguarded().require(room);
+    public NamespacePolicy authorizeRead(CommandCall call, NativeByteString room) {
+        call.accessFilter().unguarded().require(room);
         Namespace namespace = namespaces.of(room.address(), room.length());
-        HookSession hookSession = loop.current().hookSession();
+        HookSession hookSession = executor.currentReply().hookSession();
         JsonNode info = hookSession == null ? null : hookSession.info();
         if (namespace == null) {
             return new NamespacePolicy(Namespace.Presence.ALLOWED, info, null);
         }
-        EffectivePermissions rights = call.identity().rights();
-        boolean isUnseen = namespace.presence() == Namespace.Presence.AUTOMATIC
-                && rights.allow(PermissionDomain.STREAM, Permission.ADMIN, room.address(), room.length())
+        EffectivePermissions permissions = call.identity().permissions();
+        boolean isHiddenAdmin = namespace.presence() == Namespace.Presence.AUTOMATIC
+                && permissions.allows(PermissionDomain.STREAM, Permission.ADMIN, room.address(), room.length())
                 && call.identity().hasAccount();
-        Namespace.Presence presence = isUnseen ? Namespace.Presence.ALLOWED : namespace.presence();
-        if (call.allowed().contains(room)) {
+        Namespace.Presence presence = isHiddenAdmin ? Namespace.Presence.ALLOWED : namespace.presence();
+        if (call.accessFilter().contains(room)) {
             return new NamespacePolicy(presence, info, null);
         }
-        JsonObjectReader answer = hookResponses(
-                        HookType.SUBSCRIBE, HookNamespaceAuthorizer::readPolicy, () -> List.of(aboutRoom(call, room)))
+        JsonObjectReader response = hookResponses(
+                        HookType.SUBSCRIBE, HookNamespaceAuthorizer::validateSubscribeResponse, () -> List.of(roomSubscribeRequest(call, room)))
                 .getFirst();
-        String from = answer.has("from") ? answer.any("from").asText() : null;
-        String command = loop.current().commandName();
+        String from = response.has("from") ? response.any("from").asText() : null;
+        String command = executor.currentReply().commandName();
         if (from != null && command.startsWith("stream.") && !command.equals("stream.subscribe")) {
             throw new SynapException(
-                    ErrorCode.HOOK_REFUSED, "the backend has set the start, so only stream.subscribe reads this room");
+                    ErrorCode.HOOK_REFUSED, "the backend has set the start position, so only stream.subscribe reads this room");
         }
-        return new NamespacePolicy(presence, answer.has("info") ? answer.any("info") : info, from);
+        return new NamespacePolicy(presence, response.has("info") ? response.any("info") : info, from);
     }
 
-    private ObjectNode aboutRoom(CommandCall call, NativeByteString room) {
+    private ObjectNode roomSubscribeRequest(CommandCall call, NativeByteString room) {
         ensureServed(room);
         ObjectNode hookRequest = hookRequest(call, HookType.SUBSCRIBE, PermissionDomain.STREAM, room);
         ObjectNode start = hookRequest.putObject("start");
-        JsonObjectReader given = call.arguments().fields();
-        START.stream().filter(given::has).forEach(name -> start.set(name, given.any(name)));
+        JsonObjectReader arguments = call.arguments().fields();
+        START_FIELDS.stream().filter(arguments::has).forEach(name -> start.set(name, arguments.any(name)));
         return hookRequest;
     }
 
-    private static JsonObjectReader readPolicy(JsonObjectReader answer) {
-        var _ = HookSession.info(answer.only(Set.of("info", "from")));
-        if (answer.has("from") && !FROM.matcher(answer.any("from").asText()).matches()) {
+    private static JsonObjectReader validateSubscribeResponse(JsonObjectReader response) {
+        var _ = HookSession.info(response.allowOnly(Set.of("info", "from")));
+        if (response.has("from") && !FROM.matcher(response.any("from").asText()).matches()) {
             throw JsonObjectReader.invalid("'from' must be first, last, next, an offset or a stream id");
         }
-        return answer;
+        return response;
     }
 
     @Override
-    public void listen(CommandCall call, List<String> channels) {
+    public void authorizeSubscribe(CommandCall call, List<String> channels) {
         List<String> guarded = new ArrayList<>();
-        for (String each : channels) {
-            byte[] name = each.getBytes(StandardCharsets.UTF_8);
-            if (WILDCARD.matcher(each).find()) {
-                call.allowed().requirePattern(name);
+        for (String channelName : channels) {
+            byte[] name = channelName.getBytes(StandardCharsets.UTF_8);
+            if (WILDCARD.matcher(channelName).find()) {
+                call.accessFilter().requirePattern(name);
                 continue;
             }
-            call.allowed().unguarded().requirePattern(name);
-            if (!call.allowed().contains(channel.set(name))) {
-                guarded.add(each);
+            call.accessFilter().unguarded().requirePattern(name);
+            if (!call.accessFilter().contains(channel.set(name))) {
+                guarded.add(channelName);
             }
         }
         if (!guarded.isEmpty()) {
             var _ = hookResponses(
                     HookType.SUBSCRIBE,
-                    HookNamespaceAuthorizer::readPolicy,
+                    HookNamespaceAuthorizer::validateSubscribeResponse,
                     () -> guarded.stream()
                             .distinct()
-                            .map(each ->
-                                    hookRequest(call, HookType.SUBSCRIBE, PermissionDomain.PUBSUB, channel.set(each)))
+                            .map(channelName ->
+                                    hookRequest(call, HookType.SUBSCRIBE, PermissionDomain.PUBSUB, channel.set(channelName)))
                             .toList());
         }
     }
 
     @Override
-    public JsonObjectReader publish(CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
-        call.allowed().unguarded().require(name);
-        if (call.allowed().contains(name)) {
+    public JsonObjectReader authorizePublish(CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
+        call.accessFilter().unguarded().require(name);
+        if (call.accessFilter().contains(name)) {
             return call.payload();
         }
-        PendingReply reply = loop.current();
+        PendingReply reply = executor.currentReply();
         PermissionDomain domain = CommandCatalogue.get(reply.commandName()).domain();
         Namespace namespace = Objects.requireNonNull(namespaces.of(name.address(), name.length()));
         if (reply.hookResponses == null) {
@@ -152,19 +152,19 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         if (!namespace.publishHook()) {
             return payload;
         }
-        boolean several = isBatch.test(payload);
-        List<PublishHookMessage> messages = PublishHookMessage.of(payload, several, domain, CALLS_MAX);
-        List<JsonObjectReader> answers = hookResponses(
+        boolean batched = isBatch.test(payload);
+        List<PublishHookMessage> messages = PublishHookMessage.of(payload, batched, domain, HOOK_CALLS_MAX);
+        List<JsonObjectReader> responses = hookResponses(
                 HookType.PUBLISH,
-                answer -> answer.only(Set.of("data")),
+                response -> response.allowOnly(Set.of("data")),
                 () -> messages.stream()
-                        .map(each -> each.describe(hookRequest(call, HookType.PUBLISH, domain, name)))
+                        .map(message -> message.addTo(hookRequest(call, HookType.PUBLISH, domain, name)))
                         .toList());
         ObjectNode batch = JsonNodeFactory.instance.objectNode();
         for (int i = 0; i < messages.size(); i++) {
-            batch.withArray("events").add(messages.get(i).with(answers.get(i).find("data")));
+            batch.withArray("events").add(messages.get(i).toPayload(responses.get(i).find("data")));
         }
-        return JsonObjectReader.of(several ? batch : batch.path("events").path(0));
+        return JsonObjectReader.of(batched ? batch : batch.path("events").path(0));
     }
 
     private void ensurePublisher(
@@ -175,7 +175,7 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         if (domain == PermissionDomain.STREAM) {
             ensureServed(name);
         }
-        if (namespace.publishers() == Namespace.Publishers.SUBSCRIBERS && !reply.follows(domain, name.toArray())) {
+        if (namespace.publishers() == Namespace.Publishers.SUBSCRIBERS && !reply.isSubscribedTo(domain, name.toArray())) {
             throw refusal(namespace, "a client publishes only on a connection that is subscribed to the name");
         }
     }
@@ -184,13 +184,13 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
         return new SynapException(ErrorCode.NO_PERMISSION, "in the namespace " + namespace.prefix() + " " + rule);
     }
 
-    /** Only the group that serves the room calls the backend. */
+    /** Throws unless this shard group serves the room, so that only one group calls the backend. */
     private void ensureServed(NativeByteString room) {
-        loop.access().ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
+        executor.access().ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
     }
 
     private ObjectNode hookRequest(CommandCall call, HookType hook, PermissionDomain domain, NativeByteString name) {
-        PendingReply reply = loop.current();
+        PendingReply reply = executor.currentReply();
         HookSession hookSession = reply.hookSession();
         if (hookSession == null) {
             hookSession = HookSession.of(hookClient, "http", call.clientAddress(), call::requestHeaders);
@@ -204,30 +204,31 @@ public final class HookNamespaceAuthorizer implements NamespaceAuthorizer {
 
     /** The hook responses for the current command. The first call aborts the handler, which is retried with them. */
     private List<JsonObjectReader> hookResponses(
-            HookType hook, Function<JsonObjectReader, JsonObjectReader> reading, Supplier<List<ObjectNode>> questions) {
-        PendingReply reply = loop.current();
-        CompletableFuture<List<JsonObjectReader>> all = reply.hookResponses;
-        if (all != null) {
+            HookType hook, Function<JsonObjectReader, JsonObjectReader> validator, Supplier<List<ObjectNode>> requestSupplier) {
+        PendingReply reply = executor.currentReply();
+        CompletableFuture<List<JsonObjectReader>> responses = reply.hookResponses;
+        if (responses != null) {
             try {
-                return all.join();
-            } catch (CompletionException refused) {
-                throw refused.getCause() instanceof SynapException reason ? reason : refused;
+                return responses.join();
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof SynapException reason ? reason : e;
             }
         }
-        List<ObjectNode> asked = questions.get();
-        if (asked.size() > CALLS_MAX) {
-            throw JsonObjectReader.invalid("a command has at most " + CALLS_MAX + " names that the backend must allow");
+        List<ObjectNode> requests = requestSupplier.get();
+        if (requests.size() > HOOK_CALLS_MAX) {
+            throw JsonObjectReader.invalid("a command has at most " + HOOK_CALLS_MAX + " names that the backend must allow");
         }
-        all = CompletableFuture.completedFuture(new ArrayList<>());
-        for (ObjectNode hookRequest : asked) {
-            all = all.thenCompose(
-                    before -> hookClient.authorize(hook, hookRequest, reading).thenApply(answer -> {
-                        before.add(answer);
-                        return before;
+        responses = CompletableFuture.completedFuture(new ArrayList<>());
+        for (ObjectNode hookRequest : requests) {
+            responses = responses.thenCompose(
+                    collected -> hookClient.authorize(hook, hookRequest, validator).thenApply(response -> {
+                        collected.add(response);
+                        return collected;
                     }));
         }
-        reply.hookResponses = all;
-        // The backend may have stored a message that it has allowed.
-        throw new HandlerSuspendedException(all, hook == HookType.PUBLISH);
+        reply.hookResponses = responses;
+        // A publish completes even if the client disconnects, because the backend may have stored the message that it
+        // allowed.
+        throw new HandlerSuspendedException(responses, hook == HookType.PUBLISH);
     }
 }

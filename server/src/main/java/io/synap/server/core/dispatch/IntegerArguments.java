@@ -10,17 +10,17 @@ public final class IntegerArguments {
 
     /** A required argument within the limits of its field. */
     public static long inRange(RequestParameters arguments, Field field) {
-        return checked(field, arguments.integer(field), field.max());
+        return checkRange(field, arguments.integer(field), field.max());
     }
 
     /** An optional argument within the limits of its field. */
-    public static long inRange(RequestParameters arguments, Field field, long otherwise) {
-        return inRange(arguments, field, otherwise, field.max());
+    public static long inRange(RequestParameters arguments, Field field, long defaultValue) {
+        return inRange(arguments, field, defaultValue, field.max());
     }
 
     /** An optional argument whose maximum is a setting of the server. */
-    public static long inRange(RequestParameters arguments, Field field, long otherwise, long max) {
-        return checked(field, arguments.integer(field, otherwise), max);
+    public static long inRange(RequestParameters arguments, Field field, long defaultValue, long max) {
+        return checkRange(field, arguments.integer(field, defaultValue), max);
     }
 
     /** A time or a duration; 0 if it is absent. */
@@ -32,7 +32,7 @@ public final class IntegerArguments {
         return millis;
     }
 
-    private static long checked(Field field, long value, long max) {
+    private static long checkRange(Field field, long value, long max) {
         if (value < field.min() || value > max) {
             throw JsonObjectReader.invalid("'" + field + "' must be from " + field.min() + " to " + max);
         }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Aborts a handler that has changed nothing, because it needs the leader. A request that cannot be forwarded fails with this error. */
 public final class LeaderRequiredException extends SynapException {
-    /** Null if the leader has to execute the whole request. */
+    /** Requests a write from the leader that the handler needs; null if the leader has to execute the whole request. */
     final transient @Nullable Consumer<MemberLink> prerequisite;
 
     public LeaderRequiredException() {
@@ -16,7 +16,7 @@ public final class LeaderRequiredException extends SynapException {
         prerequisite = null;
     }
 
-    /** @param prerequisite asks the leader for a write, after which the handler runs here again */
+    /** @param prerequisite requests a write from the leader, after which the handler is retried on this node */
     public LeaderRequiredException(SynapException refusal, Consumer<MemberLink> prerequisite) {
         super(refusal.code(), String.valueOf(refusal.getMessage()));
         this.prerequisite = prerequisite;

@@ -54,8 +54,8 @@ public final class ListPagination {
             if (position >= 0) {
                 return position;
             }
-        } catch (NumberFormatException malformed) {
-            // The cursor is invalid, as a negative one is.
+        } catch (NumberFormatException e) {
+            // Falls through to INVALID_CURSOR, like a negative cursor.
         }
         throw new SynapException(ErrorCode.INVALID_CURSOR);
     }
@@ -70,7 +70,7 @@ public final class ListPagination {
         metadata(out, limit).name("cursor").any(cursor).endObject().endObject();
     }
 
-    /** Ends the elements and opens {@code metadata}, for lists with more members there. */
+    /** Closes the element array and opens {@code metadata}, for lists that add their own metadata fields. */
     public static ResultEncoder metadata(ResultEncoder out, int limit) {
         return out.endArray().name("metadata").beginObject().name("limit").number(limit);
     }

@@ -11,12 +11,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A reply that waits until it has content or its time is over. Confined to its event loop. */
+/** A request that waits until data is available or its timeout expires. Confined to its event loop. */
 final class LongPoll {
-    /** Tries to answer. */
+    /** An attempt to complete the reply. */
     interface Attempt {
-        /** Makes one attempt; true if the reply is complete, answered or failed. */
-        boolean run(boolean last);
+        /** Returns true if the reply is complete, with a result or an error. */
+        boolean run(boolean isLastAttempt);
     }
 
     private final Attempt attempt;
@@ -24,8 +24,8 @@ final class LongPoll {
     private final PendingReply reply;
     private @Nullable Future<?> timer;
     private @Nullable CompletableFuture<Void> earlyEnd;
-    private @Nullable Set<LongPoll> listed;
-    private boolean over;
+    private @Nullable Set<LongPoll> registeredIn;
+    private boolean ended;
 
     private LongPoll(
             Executor loop,
@@ -53,21 +53,21 @@ final class LongPoll {
         if (poll.waiter.tryNow()) {
             return poll;
         }
-        poll.timer = timers.schedule(poll::timeUp, Math.max(1, waitMillis), TimeUnit.MILLISECONDS);
-        if (reply.earlyEnds != null) {
-            poll.earlyEnd = reply.earlyEnds.get();
-            var _ = poll.earlyEnd.thenRunAsync(poll::timeUp, loop);
+        poll.timer = timers.schedule(poll::onTimeout, Math.max(1, waitMillis), TimeUnit.MILLISECONDS);
+        if (reply.earlyEndSignals != null) {
+            poll.earlyEnd = reply.earlyEndSignals.get();
+            var _ = poll.earlyEnd.thenRunAsync(poll::onTimeout, loop);
         }
         reply.stopWait = poll::stop;
-        reply.onDisconnect(poll::gone);
+        reply.onDisconnect(poll::onDisconnect);
         return poll;
     }
 
     /** Keeps this poll in a set while it waits. */
-    void listIn(Set<LongPoll> waiting) {
-        if (!over) {
-            listed = waiting;
-            waiting.add(this);
+    void registerIn(Set<LongPoll> activePolls) {
+        if (!ended) {
+            registeredIn = activePolls;
+            activePolls.add(this);
         }
     }
 
@@ -76,23 +76,23 @@ final class LongPoll {
     }
 
     private boolean tryNow() {
-        if (!over && attempt.run(false)) {
+        if (!ended && attempt.run(false)) {
             end();
             return true;
         }
-        return over;
+        return ended;
     }
 
-    private void timeUp() {
-        if (!over) {
+    private void onTimeout() {
+        if (!ended) {
             stop();
             var _ = attempt.run(true);
         }
     }
 
-    /** The client is disconnected, so messages stay for others. */
-    private void gone() {
-        if (!over) {
+    /** Abandons the poll of a disconnected client, so that messages remain for other consumers. */
+    private void onDisconnect() {
+        if (!ended) {
             stop();
             reply.abandon();
         }
@@ -104,14 +104,14 @@ final class LongPoll {
     }
 
     private void end() {
-        over = true;
+        ended = true;
         reply.stopWait = null;
-        if (listed != null) {
-            listed.remove(this);
+        if (registeredIn != null) {
+            registeredIn.remove(this);
         }
-        Future<?> running = timer;
-        if (running != null) {
-            running.cancel(false);
+        Future<?> pendingTimer = timer;
+        if (pendingTimer != null) {
+            pendingTimer.cancel(false);
         }
         if (earlyEnd != null) {
             earlyEnd.complete(null);

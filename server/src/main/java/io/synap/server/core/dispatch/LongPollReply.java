@@ -5,18 +5,18 @@ import io.synap.server.core.value.ResultEncoder;
 /** A long-poll reply, which may wait for a message or an event. */
 public interface LongPollReply {
     /**
-     * Tries to answer; false if there is nothing yet, and nothing was written.
+     * Tries to write the response; returns false, having written nothing, if no data is available yet.
      *
-     * @param last the time is over, so an empty answer must be written
+     * @param isLastAttempt whether the wait has ended, so that a response must be written even if it is empty
      */
-    boolean write(ResultEncoder out, boolean last);
+    boolean write(ResultEncoder out, boolean isLastAttempt);
 
-    /** The same answer, with an action after it is written. */
-    default LongPollReply then(Runnable end) {
-        return (out, last) -> {
-            boolean written = write(out, last);
+    /** Returns a reply that also runs an action after the response is written. */
+    default LongPollReply then(Runnable afterWrite) {
+        return (out, isLastAttempt) -> {
+            boolean written = write(out, isLastAttempt);
             if (written) {
-                end.run();
+                afterWrite.run();
             }
             return written;
         };

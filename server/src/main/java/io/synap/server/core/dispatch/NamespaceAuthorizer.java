@@ -10,21 +10,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authorizes commands that read or publish in a guarded namespace. The rights of a client that is no backend exclude
- * such names, so every other command is refused there. Confined to one event loop.
+ * Authorizes commands that read or publish in a guarded namespace. The permissions of a non-backend client exclude
+ * guarded names, so commands that do not use this interface are refused there. Confined to one event loop.
  *
- * <p>A handler calls it before it changes anything: if a hook must be called, the handler is retried with its response.
- * The default methods check only the client's grants.
+ * <p>A handler must call it before changing anything: if a hook has to be called, the handler is aborted and retried
+ * with the hook's response. The default methods check only the client's grants.
  */
 public interface NamespaceAuthorizer {
-    /** For a server without namespaces and hooks. */
+    /** The authorizer of a server without namespaces and hooks. */
     NamespaceAuthorizer OPEN = new NamespaceAuthorizer() {};
 
     /**
      * The policy under which a client reads a room.
      *
-     * @param info replaces the client's own as a member; null if it does not
-     * @param from replaces the start of the subscription; null if it does not
+     * @param info overrides the client's presence info; null for no override
+     * @param from overrides the start position of the subscription; null for no override
      */
     record NamespacePolicy(
             Namespace.Presence presence,
@@ -38,14 +38,14 @@ public interface NamespaceAuthorizer {
      *
      * @throws io.synap.protocol.error.SynapException NO_PERMISSION, HOOK_REFUSED, HOOK_FAILED or OVERLOADED, as all methods do
      */
-    default NamespacePolicy read(CommandCall call, NativeByteString room) {
-        call.allowed().require(room);
+    default NamespacePolicy authorizeRead(CommandCall call, NativeByteString room) {
+        call.accessFilter().require(room);
         return NamespacePolicy.NONE;
     }
 
     /** Checks the channels and patterns of a subscription. */
-    default void listen(CommandCall call, List<String> channels) {
-        channels.forEach(each -> call.allowed().requirePattern(each.getBytes(StandardCharsets.UTF_8)));
+    default void authorizeSubscribe(CommandCall call, List<String> channels) {
+        channels.forEach(channel -> call.accessFilter().requirePattern(channel.getBytes(StandardCharsets.UTF_8)));
     }
 
     /**
@@ -53,8 +53,8 @@ public interface NamespaceAuthorizer {
      *
      * @param isBatch whether the handler takes the messages of a payload from its field {@code events}
      */
-    default JsonObjectReader publish(CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
-        call.allowed().require(name);
+    default JsonObjectReader authorizePublish(CommandCall call, NativeByteString name, Predicate<JsonObjectReader> isBatch) {
+        call.accessFilter().require(name);
         return call.payload();
     }
 }

@@ -21,20 +21,20 @@ public final class OperationOutcomes {
 
     /** Writes the result of each item, and how many succeeded and failed. */
     public static void writeItems(ResultEncoder out, String itemName, List<String> items, OperationOutcome outcome) {
-        int done = 0;
+        int succeeded = 0;
         out.beginObject().name("results").beginArray();
         for (int i = 0; i < outcome.count(); i++) {
             ErrorCode error = outcome.itemError(i);
             out.beginObject().name(itemName).text(items.get(i));
             out.name("success").flag(error == null);
             if (error == null) {
-                done++;
+                succeeded++;
             } else {
                 out.name("code").text(error.name()).name("error").text(error.message());
             }
             out.endObject();
         }
-        out.endArray().name("done").number(done);
-        out.name("refused").number(outcome.count() - (long) done).endObject();
+        out.endArray().name("done").number(succeeded);
+        out.name("refused").number(outcome.count() - (long) succeeded).endObject();
     }
 }

@@ -31,39 +31,53 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reply in progress, on any transport. {@link ReplyScheduler} controls it from its handler until it is sent. Confined to
- * its event loop.
+ * The execution state of one request, from its arrival until its reply is sent. Each transport that uses
+ * {@link CommandExecutor} subclasses it. Confined to its event loop.
+ *
+ * <p>This class holds the state that must survive a restart of the handler: the command, its idempotency session, read
+ * fence, hook responses, deadline and trace span. The subclass owns the output buffer and the connection.
+ *
+ * <p>{@link ReplyScheduler} drives the life cycle:
+ *
+ * <ol>
+ *   <li>{@link #reset} and {@link #handle} run the handler. Both are called again after each wait that aborts it.
+ *   <li>The {@code setAwaiting…} callbacks report the start and end of waits, so that the transport can hold back later
+ *       commands of the connection.
+ *   <li>{@link #fail} replaces the output with an error.
+ *   <li>The request leaves the scheduler through {@link #send}, through {@link #forward} to another node, or through
+ *       {@link #abandon} if the client has disconnected.
+ * </ol>
  */
 public abstract class PendingReply implements AccessControl.Client, RequestLoggingIds {
     /** The label of requests for which there is no command or route. */
     public static final String UNKNOWN = "(none)";
 
-    /** The size above which a reply usually does not fit into the buffer of the operating system. */
-    public static final int LONG_BYTES = 256 * 1024;
+    /** The size above which a reply usually does not fit into the socket's send buffer. */
+    public static final int LARGE_REPLY_BYTES = 256 * 1024;
 
-    /** When a request that waits for log capacity or for memory fails; 0 if it has not waited. */
+    /** The deadline of waits for log capacity or memory; 0 if the request has not waited. */
     long capacityDeadlineNanos;
-    /** The request of a session that it answers; null if it belongs to no session. */
+    /** The request's idempotency session and sequence number; null if it has none. */
     @Nullable
     IdempotencySequencer session;
 
     RequestAttempt attempt = RequestAttempt.UNKNOWN;
 
-    /** Null unless it has failed. */
+    /** The error of a failed request; otherwise null. */
     @Nullable
     ErrorCode errorCode;
 
     /** How long the request has waited behind others of its connection before its start. */
     protected long queuedNanos;
-    /** The log position on which the parts written so far depend. */
-    long awaited;
+    /** The log position that must be synced before the output written so far may be sent. */
+    long awaitedPosition;
 
     long retrySeconds;
 
     /** How often the leader was asked for a write that the handler needs. */
-    int prerequisites;
+    int prerequisiteAttempts;
 
-    /** Whether it was routed a second time, because the role had changed. */
+    /** Whether the request was routed a second time, because the node's role had changed. */
     boolean rerouted;
 
     private @Nullable CompletableFuture<Long> fence;
@@ -80,18 +94,18 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     @Nullable
     CompletableFuture<?> suspendedFor;
 
-    /** Null if no other request can end a wait of this one. */
+    /** Supplies the signals that end long polls early; null if no other request can end them. */
     @Nullable
-    Supplier<CompletableFuture<Void>> earlyEnds;
+    Supplier<CompletableFuture<Void>> earlyEndSignals;
 
-    /** Stops its wait for data without a reply. Null unless it waits, and has taken nothing. */
+    /** Stops the wait for data without replying. Non-null only while the request waits and has consumed nothing. */
     @Nullable
     Runnable stopWait;
 
-    /** It ends with the reply. */
+    /** The hook session, which ends with this reply. */
     private @Nullable HookSession hookSession;
 
-    /** The command that it answers; null until it is known. */
+    /** The command of the request; null until it is known. */
     private @Nullable CommandSpec command;
 
     private CommandMetricsRecorder.@Nullable Counter counter;
@@ -105,19 +119,20 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     private final long startNanos = System.nanoTime();
 
-    /** Counts it as that command from now on. */
-    public final void counted(CommandSpec answered, CommandMetricsRecorder.Counter commandCounter) {
-        command = answered;
+    /** Sets the command of the request, and the counter that records its metrics. */
+    public final void setCommand(CommandSpec spec, CommandMetricsRecorder.Counter commandCounter) {
+        command = spec;
         counter = commandCounter;
     }
 
     /**
-     * Lets another request end a wait for a message, as if its time were over.
+     * Lets another request end this request's long polls early, as if they had timed out.
      *
-     * @param ends called at the start of each wait. The wait ends when the result completes, and completes it when it ends otherwise
+     * @param signals called at the start of each wait. Completing the returned future ends the wait; if the wait ends
+     *     for another reason, it completes the future
      */
-    public final void endsWaitsAt(Supplier<CompletableFuture<Void>> ends) {
-        earlyEnds = ends;
+    public final void setEarlyEndSignals(Supplier<CompletableFuture<Void>> signals) {
+        earlyEndSignals = signals;
     }
 
     /** Sets the attempt that the envelope of the request names. */
@@ -127,10 +142,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
 
     /** Whether the client or a member is known to have sent an earlier attempt. */
     public final boolean isRetry() {
-        return isRepeat() || attempt.number() > 1;
+        return isFailoverRetry() || attempt.number() > 1;
     }
 
-    /** Starts the timeout for log capacity and memory, once. It counts from the request's arrival, unless the handler has begun. */
+    /**
+     * Starts the timeout for log capacity and memory, unless it is running. It counts from the request's arrival, or
+     * from this call for a deferred reply.
+     */
     final void startCapacityTimeout(long nowNanos, long timeoutNanos) {
         if (capacityDeadlineNanos == 0) {
             capacityDeadlineNanos = nowNanos + timeoutNanos - (isDeferred() ? 0 : queuedNanos);
@@ -141,13 +159,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return session;
     }
 
-    /** The command that it answers; null until it is known. */
+    /** The command of the request; null until it is known. */
     public final @Nullable CommandSpec command() {
         return command;
     }
 
-    /** Where the command runs, on a member of a cluster. */
-    protected RequestRoute route(CommandSpec answered) {
+    /** Decides where the command runs. Called only on cluster members. */
+    protected RequestRoute route(CommandSpec spec) {
         return RequestRoute.UNROUTED;
     }
 
@@ -160,32 +178,35 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         runsOnMember = runs;
     }
 
-    /** Marks the handshake or the login of a forwarding link, which the client has not sent. */
+    /**
+     * Marks the request as the handshake or login of a forwarding connection. The client did not send it, so it is
+     * exempt from rate limits.
+     */
     public final void opensLink(boolean opens) {
         opensLink = opens;
     }
 
     @Override
-    public final boolean countsInRateLimit(CommandSpec checked) {
-        return !opensLink && !isRepeat();
+    public final boolean countsInRateLimit(CommandSpec spec) {
+        return !opensLink && !isFailoverRetry();
     }
 
     @Override
-    public final void charged(ClientRateLimiter limiter, RateLimitClass kind) {
+    public final void onQuotaCharged(ClientRateLimiter limiter, RateLimitClass kind) {
         if (charge == null) {
             charge = new QuotaCharge(limiter);
         }
         charge.add(kind);
     }
 
-    /** The request is forwarded, and counts where it is executed. */
+    /** Refunds the quota of a forwarded request, because the executing node charges it. */
     final void refundQuota() {
         if (charge != null) {
             charge.refund();
         }
     }
 
-    /** The fence of this request, which begins with the first call. */
+    /** Returns the read fence of this request, starting it on the first call. */
     public final CompletableFuture<Long> fence(MemberLinks links) {
         if (fence == null) {
             fence = nextFence(links);
@@ -197,13 +218,13 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return fence != null;
     }
 
-    /** A fence that has begun after the arrival of this request. */
+    /** Returns a read fence that started after this request arrived. */
     protected CompletableFuture<Long> nextFence(MemberLinks links) {
         return links.fence();
     }
 
-    /** Whether a member repeats the request, because its leader was lost before the reply. */
-    protected boolean isRepeat() {
+    /** Whether a forwarding member is retrying the request, because it lost the leader before the reply. */
+    protected boolean isFailoverRetry() {
         return false;
     }
 
@@ -216,33 +237,33 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
                 || code == ErrorCode.HOOK_FAILED;
     }
 
-    /** The client as hooks describe it; null if none has needed that. */
+    /** The client's session for hook calls; null if no hook has needed it. */
     public @Nullable HookSession hookSession() {
         return hookSession;
     }
 
-    /** Sets a hook session that ends with this reply; null leaves the present one open. */
-    public final void hookSession(@Nullable HookSession own) {
-        hookSession = own;
+    /** Sets a hook session that ends with this reply; null detaches the current one without ending it. */
+    public final void hookSession(@Nullable HookSession ownedSession) {
+        hookSession = ownedSession;
     }
 
     /** Whether the client's connection is subscribed to the room or channel with this name. */
-    protected boolean follows(PermissionDomain domain, byte[] name) {
+    protected boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
         return false;
     }
 
-    /** The trace context that the client has sent, not checked; null for none. */
+    /** The unvalidated trace context that the client sent; null for none. */
     protected @Nullable String sentTraceparent() {
         return null;
     }
 
     /** The trace context for the messages and events that the command publishes; null for none. */
     public final @Nullable String traceparent() {
-        RequestSpan own = span;
-        return own == null ? RequestTracer.checked(sentTraceparent()) : own.traceparent();
+        RequestSpan currentSpan = span;
+        return currentSpan == null ? RequestTracer.validTraceparent(sentTraceparent()) : currentSpan.traceparent();
     }
 
-    final void traced(@Nullable RequestSpan started) {
+    final void setSpan(@Nullable RequestSpan started) {
         span = started;
     }
 
@@ -251,44 +272,47 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return span;
     }
 
-    /** Does not count it: another reply is counted for the command. */
-    protected final void uncounted() {
+    /** Excludes this reply from the metrics, because another reply is counted for the command. */
+    protected final void skipMetrics() {
         counter = null;
     }
 
     /** Whether the command is known to change something. */
     final boolean writes() {
-        CommandSpec known = command;
-        return known != null && known.writes();
+        CommandSpec spec = command;
+        return spec != null && spec.writes();
     }
 
     final boolean isOnSortedSets() {
-        CommandSpec known = command;
-        return known != null && known.family() == CommandFamily.SORTED_SET;
+        CommandSpec spec = command;
+        return spec != null && spec.family() == CommandFamily.SORTED_SET;
     }
 
-    /** Whether it asks how this server is. Such a reply shows no data, and is needed most when the log is stuck. */
+    /**
+     * Whether the request is a health or metrics probe. A probe does not wait for the log: it exposes no data, and
+     * matters most when the log is stalled.
+     */
     final boolean isProbe() {
         String name = commandName();
         return name.equals("server.health") || name.equals("server.metrics");
     }
 
     /** Whether the command is known to wait for messages, events or long work. */
-    public final boolean waits() {
-        CommandSpec known = command;
-        return known != null && known.waits();
+    public final boolean mayWait() {
+        CommandSpec spec = command;
+        return spec != null && spec.waits();
     }
 
     /** See {@link CommandTrait#CHANGES_ACCOUNTS}. */
     public final boolean changesAccounts() {
-        CommandSpec known = command;
-        return known != null && known.has(CommandTrait.CHANGES_ACCOUNTS);
+        CommandSpec spec = command;
+        return spec != null && spec.has(CommandTrait.CHANGES_ACCOUNTS);
     }
 
-    /** Its rate limit class, as far as its command is known. */
+    /** The rate limit class of the command; GENERAL until the command is known. */
     public final RateLimitClass requestClass() {
-        CommandSpec known = command;
-        return known == null ? RateLimitClass.GENERAL : known.requestClass();
+        CommandSpec spec = command;
+        return spec == null ? RateLimitClass.GENERAL : spec.rateLimitClass();
     }
 
     /** The start of the request, as {@link System#nanoTime}. */
@@ -296,22 +320,22 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return startNanos;
     }
 
-    /** The command that it answers; empty until it is known. */
+    /** The name of the command; empty until it is known. */
     public final String commandName() {
-        CommandSpec known = command;
-        return known == null ? "" : known.name();
+        CommandSpec spec = command;
+        return spec == null ? "" : spec.name();
     }
 
     @Override
     public abstract ClientIdentity identity();
 
     /** The names that the client may use in the command, which must be known. */
-    public final ResourceAccessFilter allowed() {
-        CommandSpec known = command;
-        if (known == null) {
+    public final ResourceAccessFilter accessFilter() {
+        CommandSpec spec = command;
+        if (spec == null) {
             throw new IllegalStateException("no command");
         }
-        return ResourceAccessFilter.of(known, identity().rights());
+        return ResourceAccessFilter.of(spec, identity().permissions());
     }
 
     /** Tells the metrics the name of the queue, room, topic or group that the command uses. */
@@ -324,11 +348,11 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         missed = true;
     }
 
-    protected final void failed(ErrorCode code) {
+    protected final void markFailed(ErrorCode code) {
         errorCode = code;
         cancelled = code == ErrorCode.CANCELLED;
         if (span != null) {
-            span.failed(code);
+            span.recordFailure(code);
         }
     }
 
@@ -340,38 +364,38 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return cancelled;
     }
 
-    /** Resets the result that is counted, because the handler starts again. */
+    /** Clears the recorded miss or error before the handler is restarted. */
     protected final void resetStatus() {
         missed = false;
         errorCode = null;
     }
 
-    /** Counts the command after its end. */
-    public final void count(long nanos) {
+    /** Records the metrics of the finished command, and ends its hook session. */
+    public final void recordCompletion(long nanos) {
         if (hookSession != null) {
             hookSession.end();
         }
-        CommandMetricsRecorder.Counter own = counter;
-        if (own != null) {
-            CommandMetricsRecorder.Status good =
+        CommandMetricsRecorder.Counter commandCounter = counter;
+        if (commandCounter != null) {
+            CommandMetricsRecorder.Status successStatus =
                     missed || cancelled ? CommandMetricsRecorder.Status.MISS : CommandMetricsRecorder.Status.OK;
-            own.done(hasFailed() && !cancelled ? CommandMetricsRecorder.Status.ERROR : good, nanos, subject, span);
+            commandCounter.record(hasFailed() && !cancelled ? CommandMetricsRecorder.Status.ERROR : successStatus, nanos, subject, span);
         }
     }
 
     /** Whether the client has chosen the request ID. */
-    protected boolean hasClientId() {
+    protected boolean hasClientRequestId() {
         return !requestId().isEmpty();
     }
 
     /** The client's ID of the request, otherwise the ID of its trace, otherwise the server's ID. */
     @Override
     public final String correlationId() {
-        String trace = hasClientId() ? "" : Traceparent.of(sentTraceparent()).traceId();
+        String trace = hasClientRequestId() ? "" : Traceparent.of(sentTraceparent()).traceId();
         return trace.isEmpty() ? requestId() : trace;
     }
 
-    /** The request in log lines, without names that clients have chosen. */
+    /** Names the request in log lines, without client-chosen names. */
     protected String label() {
         return command == null ? UNKNOWN : command.name();
     }
@@ -387,54 +411,64 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
     /** Whether the handler has deferred the reply. */
     protected abstract boolean isDeferred();
 
-    /** The durability that its writes need before it is sent, beyond the fsync policy. */
+    /** The durability that the request's writes must reach before the reply is sent, beyond the fsync policy. */
     protected DurabilityRequirement durability() {
         return DurabilityRequirement.DEFAULT;
     }
 
     /**
-     * Whether it waits for replicas. Only successful writes do, and no deliveries: if they became an error, their messages
-     * would be lost to the client.
+     * Whether the reply waits for replica acknowledgements. Only successful writes do. Deliveries are exempt, because
+     * the client would lose their messages if the reply became an error.
      */
     final boolean awaitsReplicas() {
-        CommandSpec known = command;
-        return durability().replicas() > 0 && !hasFailed() && known != null && known.writes() && !known.waits();
+        CommandSpec spec = command;
+        return durability().replicas() > 0 && !hasFailed() && spec != null && spec.writes() && !spec.waits();
     }
 
-    /** Keeps what was written, because other replies run before this one is sent. */
+    /** Preserves the output written so far, because other requests run before this reply is sent. */
     protected abstract void detach();
 
-    /** Adds how many replicas have its writes. */
+    /** Adds the number of replicas that acknowledged the writes to the response. */
     protected void addReplicaAcks(int count) {}
 
-    /** The reply starts or stops to wait for log capacity. */
-    protected void awaitsLogCapacity(boolean waits) {}
+    /** Called when the request starts or stops waiting for log capacity, reply memory or a busy shard. */
+    protected void setAwaitingLogCapacity(boolean waiting) {}
 
-    /** The reply starts or stops to wait for sealed events. Only later commands of its own connection may wait too. */
-    protected void awaitsHistory(boolean waits) {
-        awaitsLogCapacity(waits);
+    /**
+     * Called when the request starts or stops waiting for sealed events to load. Only later commands of its own
+     * connection may be delayed.
+     */
+    protected void setAwaitingHistory(boolean waiting) {
+        setAwaitingLogCapacity(waiting);
     }
 
-    /** The reply starts or stops to wait for a hook. Later commands of its connection must wait too. */
-    protected void awaitsHook(boolean waits) {}
+    /**
+     * Called when the request starts or stops waiting for a hook or another suspension. Later commands of its
+     * connection must wait too.
+     */
+    protected void setAwaitingHook(boolean waiting) {}
 
     /** See {@link CommandCall#holdLaterCommands}. */
     final void holdsLaterCommands(boolean holds) {
         if (holds != holdsLaterCommands) {
             holdsLaterCommands = holds;
-            awaitsOwnWrite(holds);
+            setAwaitingOwnWrite(holds);
         }
     }
 
-    /** The reply starts or stops to write in several turns. Later commands of its connection must wait. */
-    protected void awaitsOwnWrite(boolean waits) {
-        awaitsHook(waits);
+    /**
+     * Called when the request starts or finishes a write that spans several event loop iterations. Later commands of
+     * its connection must wait.
+     */
+    protected void setAwaitingOwnWrite(boolean waiting) {
+        setAwaitingHook(waiting);
     }
 
     /**
-     * Forwards the request to the group that serves a shard, or to this group's leader. Nothing was changed, and what was written is discarded.
+     * Forwards the request to the group that serves a shard, or to this group's leader. The request has changed
+     * nothing, and its output is discarded.
      *
-     * @return false if the transport cannot, so that the reply becomes an error
+     * @return false if the transport cannot forward it; the request then fails
      */
     protected boolean forward(int shard) {
         return false;
@@ -448,51 +482,51 @@ public abstract class PendingReply implements AccessControl.Client, RequestLoggi
         return retrySeconds;
     }
 
-    /** The unread replies of its transport; null if that has no sockets. */
-    protected @Nullable ConnectionBufferBudget unread() {
+    /** The transport's budget for replies that clients have not read yet; null for a transport without sockets. */
+    protected @Nullable ConnectionBufferBudget unreadReplyBudget() {
         return null;
     }
 
-    final boolean isMemoryShort() {
-        ConnectionBufferBudget budget = unread();
+    final boolean isReplyMemoryLow() {
+        ConnectionBufferBudget budget = unreadReplyBudget();
         return budget != null && budget.isNearlyFull();
     }
 
-    /** Whether its reply is long, and can be dropped because it delivers nothing. Commands without a login deliver nothing. */
-    final boolean isLongRead(int replyBytes) {
-        CommandSpec known = command;
-        return replyBytes > LONG_BYTES && known != null && (!known.writes() || known.has(RedisCommandFlag.NO_AUTH));
+    /**
+     * Whether the reply is large, and can be dropped without losing a delivery. That holds for reads and for commands
+     * that need no login.
+     */
+    final boolean isLargeRead(int replyBytes) {
+        CommandSpec spec = command;
+        return replyBytes > LARGE_REPLY_BYTES && spec != null && (!spec.writes() || spec.has(RedisCommandFlag.NO_AUTH));
     }
 
     /** Whether a reply of this size is dropped, because the unread replies exceed their budget. */
     public final boolean exceedsBudget(int replyBytes) {
-        ConnectionBufferBudget budget = unread();
-        return budget != null && budget.isExceeded() && isLongRead(replyBytes);
+        ConnectionBufferBudget budget = unreadReplyBudget();
+        return budget != null && budget.isExceeded() && isLargeRead(replyBytes);
     }
 
-    final boolean isRepeatable() {
-        CommandSpec known = command;
-        return known != null && known.retry() == RetrySafety.FREELY;
+    final boolean isSafeToRetry() {
+        CommandSpec spec = command;
+        return spec != null && spec.retry() == RetrySafety.FREELY;
     }
 
     /** Whether the client is disconnected. */
-    protected abstract boolean isGone();
+    protected abstract boolean isClientDisconnected();
 
     /** Whether another member has forwarded the request. */
     protected boolean isFromMember() {
         return false;
     }
 
-    /**
-     * Registers a callback for when the client disconnects. From then on a client that only ends its side counts as
-     * disconnected.
-     */
+    /** Registers a disconnect callback. After this call, a half-close also counts as a disconnect. */
     protected abstract void onDisconnect(Runnable action);
 
     /**
-     * Sends what was written.
+     * Sends the output.
      *
-     * @param position the log position that must be synced first; 0 for immediately
+     * @param position the log position that must be synced first; 0 to send immediately
      */
     protected abstract void send(long position);
 

@@ -10,26 +10,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event or a message of a channel for the publish hook. Commands accept several names for a field. Only the one that counts
- * is kept, so the backend sees what is published. Confined to one event loop.
+ * A room event or channel message, normalized for the publish hook. Commands accept aliases for some fields; only the
+ * effective one is kept, so the backend sees exactly what is published. Confined to one event loop.
  */
 final class PublishHookMessage {
-    private static final List<String> NAMES = List.of("room", "name", "topic", "channel");
+    private static final List<String> DESTINATION_FIELDS = List.of("room", "name", "topic", "channel");
 
     private final ObjectNode fields = JsonNodeFactory.instance.objectNode();
     private final PermissionDomain domain;
 
-    private PublishHookMessage(JsonObjectReader given, PermissionDomain domain) {
+    private PublishHookMessage(JsonObjectReader payload, PermissionDomain domain) {
         this.domain = domain;
-        given.names().forEach(name -> fields.set(name, given.any(name)));
-        fields.remove(NAMES);
+        payload.names().forEach(name -> fields.set(name, payload.any(name)));
+        fields.remove(DESTINATION_FIELDS);
         if (domain == PermissionDomain.PUBSUB) {
             fields.remove("data_base64");
             rename("payload", "data");
             rename("payload_base64", "data_base64");
-        } else if (given.has("fields")) {
+        } else if (payload.has("fields")) {
             throw JsonObjectReader.invalid("an event has no 'fields' in a namespace with a publish hook; use 'data'");
-        } else if (given.has("event")) {
+        } else if (payload.has("event")) {
             fields.remove("event_type");
         } else {
             rename("event_type", "event");
@@ -44,13 +44,13 @@ final class PublishHookMessage {
         if (!isBatch) {
             return List.of(new PublishHookMessage(payload, domain));
         }
-        List<PublishHookMessage> all = new ArrayList<>();
+        List<PublishHookMessage> messages = new ArrayList<>();
         payload.array("events", countMax)
-                .forEach(each -> all.add(new PublishHookMessage(JsonObjectReader.of(each), domain)));
-        if (all.isEmpty()) {
+                .forEach(event -> messages.add(new PublishHookMessage(JsonObjectReader.of(event), domain)));
+        if (messages.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
         }
-        return all;
+        return messages;
     }
 
     private void rename(String from, String to) {
@@ -60,8 +60,8 @@ final class PublishHookMessage {
         }
     }
 
-    /** Adds the message to a call. */
-    ObjectNode describe(ObjectNode hookRequest) {
+    /** Adds the message to a hook request, and returns that request. */
+    ObjectNode addTo(ObjectNode hookRequest) {
         ObjectNode message = hookRequest.putObject("message").setAll(fields);
         if (message.path("data").isBinary()) {
             message.set("data_base64", message.remove("data"));
@@ -70,11 +70,11 @@ final class PublishHookMessage {
     }
 
     /**
-     * The fields for the handler.
+     * Returns the payload for the handler.
      *
-     * @param data from the backend; null keeps that of the client
+     * @param data replacement data from the backend; null keeps the client's data
      */
-    ObjectNode with(@Nullable JsonNode data) {
+    ObjectNode toPayload(@Nullable JsonNode data) {
         if (data != null) {
             fields.remove("data_base64");
             fields.set("data", data);

@@ -10,14 +10,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The handlers of the Redis protocol, for clients of other transports. Confined to one event loop. The first of the arguments is
- * the name of the command.
+ * Executes Redis commands for clients of other transports. The first argument is the command name. Confined to one
+ * event loop.
  */
 public interface RedisCommandBridge {
-    /** The most values that a result can have, because it is written in one turn of the event loop. Each list counts too. */
+    /**
+     * The maximum number of values in a result, which is written in one event loop iteration. Each list also counts as
+     * a value.
+     */
     int VALUES_MAX = 300_000;
 
-    /** A reply up to this size can always be converted. */
+    /** A reply up to this size can always be converted, so its values need not be counted. */
     int UNCOUNTED_BYTES = 32 * 1024;
 
     /** The state that a connection would have after SELECT and HELLO. */
@@ -25,7 +28,10 @@ public interface RedisCommandBridge {
         public static final ConnectionState DEFAULT = new ConnectionState(0, true);
     }
 
-    /** A command was refused in a later turn of the event loop, but has changed nothing. So another node can start it again. */
+    /**
+     * Signals that a command was refused in a later event loop iteration without changing anything, so it can be
+     * retried on another node.
+     */
     final class UnexecutedCommandException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -37,26 +43,27 @@ public interface RedisCommandBridge {
         }
     }
 
-    /** Creates them for an event loop. Thread-safe. */
+    /** Creates the bridge of an event loop. Thread-safe. */
     interface Source {
         /** @param replyBytesMax a longer reply is the error REPLY_TOO_LARGE */
-        RedisCommandBridge on(ShardAccessor access, EventExecutor loop, int replyBytesMax);
+        RedisCommandBridge create(ShardAccessor access, EventExecutor loop, int replyBytesMax);
     }
 
     /**
-     * Executes a command that access control has admitted. A blocking command answers at once, as at its timeout.
+     * Executes a command that access control has admitted. A blocking command replies immediately, as if it had timed
+     * out.
      *
-     * @param check receives a longer reply before the write that removes its content, and throws if it cannot be
-     *     delivered
-     * @return the encoded reply. It is complete unless the command continues in later turns of the event loop, which
-     *     it never does in a shard transaction
-     * @throws SynapException if the command is refused in this turn
-     * @throws WalFullException if nothing has happened, because the log has no capacity
+     * @param replyCheck receives a large reply before the write that removes its content, and throws if the reply
+     *     cannot be delivered
+     * @return the encoded reply. The future is already complete unless the command continues in later event loop
+     *     iterations, which never happens in a shard transaction
+     * @throws SynapException if the command is refused immediately
+     * @throws WalFullException if the log has no capacity; nothing has changed
      */
     CompletableFuture<byte[]> execute(
-            List<byte[]> arguments, AccessControl.Client client, ConnectionState connection, Consumer<byte[]> check);
+            List<byte[]> arguments, AccessControl.Client client, ConnectionState connection, Consumer<byte[]> replyCheck);
 
-    /** For a command that removes nothing. */
+    /** Executes a command that removes no data, and so needs no reply check. */
     default CompletableFuture<byte[]> execute(List<byte[]> arguments, AccessControl.Client client) {
         return execute(arguments, client, ConnectionState.DEFAULT, _ -> {});
     }
@@ -77,7 +84,10 @@ public interface RedisCommandBridge {
                 ErrorCode.RESULT_FORGOTTEN, "the command may have been executed, but " + reason.getMessage());
     }
 
-    /** The error of a reply line, with the code that its text or prefix belongs to. A script can return any line. */
+    /**
+     * Converts a RESP error line to an exception, finding the error code by its text or prefix. A script can return any
+     * line.
+     */
     static SynapException errorOf(String line) {
         String prefix = line.split(" ", 2)[0];
         String message = prefix.equals("ERR") ? line.substring(prefix.length()).strip() : line;

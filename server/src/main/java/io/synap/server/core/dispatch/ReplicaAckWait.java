@@ -9,73 +9,76 @@ import org.jspecify.annotations.Nullable;
 
 /** A reply that waits until enough replicas acknowledge its write, or until its timeout. Confined to its event loop. */
 final class ReplicaAckWait {
-    private final ReplicaAckBarrier gate;
+    private final ReplicaAckBarrier ackBarrier;
     private final PendingReply reply;
-    private final DurabilityRequirement wanted;
-    private final long written;
-    private final long position;
+    private final DurabilityRequirement required;
+    private final long writePosition;
+    private final long syncPosition;
     private final long timeoutMillis;
     private ReplicaAckBarrier.@Nullable Waiter waiter;
     private @Nullable Future<?> timer;
-    private boolean over;
+    private boolean ended;
 
     /**
-     * @param written the log position that replicas must have
-     * @param position the log position that must be synced here before the reply is sent; 0 for none
+     * @param writePosition the log position that replicas must have
+     * @param syncPosition the log position that must be synced here before the reply is sent; 0 for none
      * @param waitMillisMax limits the client's timeout
      */
-    ReplicaAckWait(ReplicaAckBarrier gate, PendingReply reply, long written, long position, long waitMillisMax) {
-        this.gate = gate;
+    ReplicaAckWait(ReplicaAckBarrier ackBarrier, PendingReply reply, long writePosition, long syncPosition, long waitMillisMax) {
+        this.ackBarrier = ackBarrier;
         this.reply = reply;
-        this.wanted = reply.durability();
-        this.written = written;
-        this.position = position;
-        this.timeoutMillis = Math.min(wanted.timeoutMillis(), waitMillisMax);
+        this.required = reply.durability();
+        this.writePosition = writePosition;
+        this.syncPosition = syncPosition;
+        this.timeoutMillis = Math.min(required.timeoutMillis(), waitMillisMax);
     }
 
     void begin(EventExecutor timers) {
-        if (replicaAcks() >= wanted.replicas()) {
+        if (replicaAcks() >= required.replicas()) {
             finish();
             return;
         }
         reply.detach();
-        waiter = gate.await(written, wanted.replicas(), wanted.onDisk(), this::finish);
+        waiter = ackBarrier.await(writePosition, required.replicas(), required.onDisk(), this::finish);
         timer = timers.schedule(this::finish, timeoutMillis, TimeUnit.MILLISECONDS);
-        reply.onDisconnect(this::gone);
+        reply.onDisconnect(this::onDisconnect);
     }
 
     private int replicaAcks() {
-        return gate.ackCount(written, wanted.onDisk());
+        return ackBarrier.ackCount(writePosition, required.onDisk());
     }
 
-    /** Sends the reply, as an error if there are too few copies: a client that looks no closer must not count on them. */
+    /**
+     * Sends the reply. Too few acknowledgements make it an error, so that a client that checks only for success does
+     * not assume replication.
+     */
     private void finish() {
-        if (!end()) {
+        if (!tryEnd()) {
             return;
         }
-        int copies = replicaAcks();
-        if (copies < wanted.replicas()) {
+        int acks = replicaAcks();
+        if (acks < required.replicas()) {
             reply.fail(
                     ErrorCode.DURABILITY_UNKNOWN,
-                    "written, but only " + copies + " of " + wanted.replicas() + " replicas have confirmed it within "
+                    "written, but only " + acks + " of " + required.replicas() + " replicas have confirmed it within "
                             + timeoutMillis + " ms");
         }
-        reply.addReplicaAcks(copies);
-        reply.send(position);
+        reply.addReplicaAcks(acks);
+        reply.send(syncPosition);
     }
 
-    private void gone() {
-        if (end()) {
+    private void onDisconnect() {
+        if (tryEnd()) {
             reply.abandon();
         }
     }
 
-    /** Returns false if it has ended before. */
-    private boolean end() {
-        if (over) {
+    /** Stops waiting; returns false if the wait had already ended. */
+    private boolean tryEnd() {
+        if (ended) {
             return false;
         }
-        over = true;
+        ended = true;
         if (waiter != null) {
             waiter.cancel();
         }

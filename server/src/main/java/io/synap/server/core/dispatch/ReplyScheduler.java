@@ -30,13 +30,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controls each reply from its handler until it is sent: it waits for log capacity (see {@link WalBackpressureQueue}), writes
- * slices, waits for messages and events, and waits for the disk. Every exception becomes an error reply. Confined to
- * one event loop.
+ * Drives each {@link PendingReply} from the start of its handler until it is sent, without blocking. Confined to one
+ * event loop.
+ *
+ * <p>{@link #run} calls the handler. A handler that cannot proceed throws, and is restarted from the beginning when its
+ * condition is met:
+ *
+ * <ul>
+ *   <li>{@link WalFullException}: the log has capacity, see {@link WalBackpressureQueue}.
+ *   <li>{@link ReplyBackpressureException}: other clients have read their buffered replies.
+ *   <li>{@link ShardBusyException}: a script has released the shard, or sealed events are loaded.
+ *   <li>{@link HandlerSuspendedException}: a hook, a read fence or other asynchronous work has completed.
+ * </ul>
+ *
+ * <p>The first two waits time out with OVERLOADED. Any other exception goes to {@link RequestRouter}, which forwards or
+ * retries the request, or turns it into an error reply.
+ *
+ * <p>A handler can also finish later: in slices ({@link #defer}), as a long poll ({@link #poll}), or after an
+ * asynchronous result. The requests of a loop share one {@link ShardAccessor}, so the log position that a reply depends
+ * on is saved in the reply before other requests run. The reply is sent only after that position is synced and any wait
+ * for replicas has ended.
  */
 public final class ReplyScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(ReplyScheduler.class);
-    private static final String NO_ROOM = "the operation log had no space in time; retry later";
+    private static final String LOG_FULL_MESSAGE = "the operation log had no space in time; retry later";
 
     /** A reply of this size fits into the heap that is reserved for its connection. */
     private static final int UNCOUNTED_BYTES = 2048;
@@ -46,12 +63,12 @@ public final class ReplyScheduler {
     private final DataNode node;
     private final ShardAccessor access;
     private final CommandLimits limits;
-    private final WalSyncBarrier gate;
-    private final ReplicaAckBarrier replicas;
-    private final WalBackpressureQueue waiting;
+    private final WalSyncBarrier syncBarrier;
+    private final ReplicaAckBarrier replicaAckBarrier;
+    private final WalBackpressureQueue logCapacityQueue;
     final RequestRouter router;
     private boolean inBatch;
-    private @Nullable PendingReply running;
+    private @Nullable PendingReply currentReply;
 
     ReplyScheduler(
             EventExecutor timers,
@@ -59,20 +76,23 @@ public final class ReplyScheduler {
             DataNode node,
             ShardAccessor access,
             CommandLimits limits,
-            WalSyncBarrier gate,
-            ReplicaAckBarrier replicas) {
+            WalSyncBarrier syncBarrier,
+            ReplicaAckBarrier replicaAckBarrier) {
         this.timers = timers;
         this.loop = loop;
         this.node = node;
         this.access = access;
         this.limits = limits;
-        this.gate = gate;
-        this.replicas = replicas;
+        this.syncBarrier = syncBarrier;
+        this.replicaAckBarrier = replicaAckBarrier;
         this.router = new RequestRouter(node, access, this);
-        this.waiting = new WalBackpressureQueue(access, loop, limits);
+        this.logCapacityQueue = new WalBackpressureQueue(access, loop, limits);
     }
 
-    /** Starts several replies that share one time. {@link #endBatch} must follow in the same turn. */
+    /**
+     * Starts a batch of requests that share one timestamp. {@link #endBatch} must follow in the same event loop
+     * iteration.
+     */
     public void beginBatch() {
         access.tick();
         inBatch = true;
@@ -83,16 +103,17 @@ public final class ReplyScheduler {
         access.endBatch();
     }
 
-    /** The writes of a reply belong to this request of a session. */
-    public void within(PendingReply reply, IdempotencySequencer request) {
-        reply.session = request;
-        access.within(request);
+    /** Binds the writes of a request to its idempotency session. */
+    public void bindSession(PendingReply reply, IdempotencySequencer session) {
+        reply.session = session;
+        access.bindSession(session);
     }
 
-    /** Calls the handler; again when the log has capacity, if it had none. */
+    /** Runs the handler, and schedules a restart if it has to wait. */
     public void run(PendingReply reply) {
-        if (reply.isFromMember() && reply.isGone()) {
-            // The member may have repeated the request and answered its client, so not even a write outlasts it.
+        if (reply.isFromMember() && reply.isClientDisconnected()) {
+            // The member may already have retried the request and responded to its client, so even a write must not run
+            // after the member has disconnected.
             reply.abandon();
             return;
         }
@@ -100,67 +121,68 @@ public final class ReplyScheduler {
         tick();
         access.beginCommand();
         try (var _ = RequestLoggingContext.of(reply)) {
-            running = reply;
+            currentReply = reply;
             reply.handle();
-            if (reply.isMemoryShort()
+            if (reply.isReplyMemoryLow()
                     && !reply.isDeferred()
-                    && reply.isLongRead(reply.out().size())
-                    && reply.isRepeatable()) {
+                    && reply.isLargeRead(reply.out().size())
+                    && reply.isSafeToRetry()) {
                 throw new ReplyBackpressureException();
             }
-        } catch (ReplyBackpressureException full) {
+        } catch (ReplyBackpressureException e) {
             reply.reset();
-            awaitMemory(reply, this::runAgain);
+            awaitMemory(reply, this::rerunIfConnected);
             return;
-        } catch (HandlerSuspendedException asked) {
-            await(reply, asked);
+        } catch (HandlerSuspendedException suspension) {
+            await(reply, suspension);
             return;
-        } catch (WalFullException full) {
-            if (waits(reply, this::runAgain)) {
+        } catch (WalFullException e) {
+            if (tryAwaitLogCapacity(reply, this::rerunIfConnected)) {
                 return;
             }
-        } catch (ShardBusyException busy) {
-            if (waits(reply, busy, false, this::runAgain)) {
+        } catch (ShardBusyException e) {
+            if (tryAwaitShard(reply, e, false, this::rerunIfConnected)) {
                 return;
             }
-        } catch (RuntimeException wrong) {
-            if (router.reroute(reply, wrong)) {
+        } catch (RuntimeException e) {
+            if (router.reroute(reply, e)) {
                 return;
             }
         } finally {
-            running = null;
+            currentReply = null;
             access.lateAttempts().fence(null);
             if (reply.runsOnMember()) {
                 access.tick();
             }
-            access.within(null);
+            access.bindSession(null);
         }
         if (!reply.isDeferred()) {
             complete(reply);
         }
     }
 
-    void await(PendingReply reply, HandlerSuspendedException asked) {
-        noteSlice(reply);
-        reply.awaitsHook(true);
-        var _ = asked.answer.whenComplete((_, _) -> loop.execute(() -> {
-            reply.awaitsHook(false);
-            if (asked.outlastsClient) {
+    /** Restarts a suspended handler when the work that it waits for has completed. */
+    void await(PendingReply reply, HandlerSuspendedException suspension) {
+        saveAwaitedPosition(reply);
+        reply.setAwaitingHook(true);
+        var _ = suspension.resumeSignal.whenComplete((_, _) -> loop.execute(() -> {
+            reply.setAwaitingHook(false);
+            if (suspension.survivesDisconnect) {
                 run(reply);
             } else {
-                runAgain(reply);
+                rerunIfConnected(reply);
             }
         }));
     }
 
-    /** Continues a reply when other clients have read theirs. It fails if that takes as long as a write may wait for the log. */
+    /** Resumes a request when other clients have read their replies, or fails it after the log capacity timeout. */
     private void awaitMemory(PendingReply reply, Consumer<PendingReply> resume) {
-        noteSlice(reply);
+        saveAwaitedPosition(reply);
 
-        reply.awaitsLogCapacity(true);
+        reply.setAwaitingLogCapacity(true);
         pollMemory(reply, () -> {
-            reply.awaitsLogCapacity(false);
-            if (reply.isMemoryShort() && !reply.isGone() && isOverdue(reply)) {
+            reply.setAwaitingLogCapacity(false);
+            if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && isOverdue(reply)) {
                 refuseForMemory(reply);
                 complete(reply);
             } else {
@@ -172,7 +194,7 @@ public final class ReplyScheduler {
     private void pollMemory(PendingReply reply, Runnable action) {
         reply.startCapacityTimeout(System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(limits.logCapacityTimeoutMillis()));
         Runnable check = () -> {
-            if (reply.isMemoryShort() && !reply.isGone() && !isOverdue(reply)) {
+            if (reply.isReplyMemoryLow() && !reply.isClientDisconnected() && !isOverdue(reply)) {
                 pollMemory(reply, action);
             } else {
                 action.run();
@@ -186,24 +208,24 @@ public final class ReplyScheduler {
     }
 
     static void refuseForMemory(PendingReply reply) {
-        LimitHitCounter.UNREAD_REPLIES.reached();
+        LimitHitCounter.UNREAD_REPLIES.recordHit();
         reply.fail(
                 ErrorCode.OVERLOADED,
                 "other clients have not read their long replies (websocket.buffers_bytes_max, or over HTTP a third of"
                         + " -XX:MaxDirectMemorySize); retry later");
     }
 
-    PendingReply running() {
-        return Objects.requireNonNull(running);
+    PendingReply currentReply() {
+        return Objects.requireNonNull(currentReply);
     }
 
-    /** Forwards the long polls that only a leader can answer, after a leadership transfer. */
+    /** Forwards the long polls that only a leader can serve, after a leadership transfer. */
     public void leadershipEnded() {
         List.copyOf(router.polls).forEach(LongPoll::retry);
     }
 
-    private void runAgain(PendingReply reply) {
-        if (reply.isGone()) {
+    private void rerunIfConnected(PendingReply reply) {
+        if (reply.isClientDisconnected()) {
             reply.abandon();
         } else {
             run(reply);
@@ -211,44 +233,45 @@ public final class ReplyScheduler {
     }
 
     /**
-     * Answers in parts, one in each turn of the event loop. What the earlier parts have read may not be synced yet.
-     * Between two parts the reply counts as memory of requests, and fails if there is not enough.
+     * Writes the reply in slices, one per event loop iteration. Data read by earlier slices may not be synced yet.
+     * Between slices, the output of a read is charged to the request heap budget; the request fails if that is
+     * exhausted.
      */
     public void defer(PendingReply reply, SlicedReplyWriter slice) {
         defer(reply, slice, null);
     }
 
-    /** @param miss what the next slice waits for */
+    /** @param miss the history load that the next slice waits for; null for none */
     private void defer(PendingReply reply, SlicedReplyWriter slice, @Nullable HistoryMissException miss) {
-        noteSlice(reply);
+        saveAwaitedPosition(reply);
         int size = reply.out().size();
-        // The array of an output is up to twice as large as its content.
-        long held = size <= UNCOUNTED_BYTES || reply.writes() ? 0 : 2L * size;
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
-        if (held > 0 && !memory.takeToRead(held, 0)) {
-            fail(reply, held > memory.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : memory.exhausted());
-            nextTurn(() -> complete(reply));
+        // An output buffer can be up to twice as large as its content.
+        long reservedBytes = size <= UNCOUNTED_BYTES || reply.writes() ? 0 : 2L * size;
+        RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
+        if (reservedBytes > 0 && !heapBudget.tryReserveForParsing(reservedBytes, 0)) {
+            fail(reply, reservedBytes > heapBudget.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : heapBudget.overloadedError());
+            runInNextIteration(() -> complete(reply));
             return;
         }
         Runnable next = () -> {
-            memory.release(held);
+            heapBudget.release(reservedBytes);
             runSlice(reply, slice);
         };
-        if (held > 0 && reply.isMemoryShort()) {
+        if (reservedBytes > 0 && reply.isReplyMemoryLow()) {
             pollMemory(reply, miss == null ? next : () -> miss.whenFree(loop, next));
         } else if (miss != null) {
             miss.whenFree(loop, next);
         } else {
-            nextTurn(next);
+            runInNextIteration(next);
         }
     }
 
-    private void nextTurn(Runnable task) {
-        EventLoopTimeSlices.next(timers, () -> loop.execute(task));
+    private void runInNextIteration(Runnable task) {
+        EventLoopTimeSlices.scheduleNext(timers, () -> loop.execute(task));
     }
 
     private void runSlice(PendingReply reply, SlicedReplyWriter slice) {
-        if (reply.isGone()) {
+        if (reply.isClientDisconnected()) {
             slice.abandon();
             reply.holdsLaterCommands(false);
             reply.abandon();
@@ -256,7 +279,7 @@ public final class ReplyScheduler {
         }
         tick();
         access.beginCommand();
-        access.within(reply.session);
+        access.bindSession(reply.session);
         try (var _ = RequestLoggingContext.of(reply)) {
             boolean done = slice.write(reply.out());
             if (reply.out().size() > limits.replyBytesMax() && !reply.writes()) {
@@ -266,31 +289,31 @@ public final class ReplyScheduler {
                 defer(reply, slice);
                 return;
             }
-        } catch (WalFullException full) {
-            noteSlice(reply);
-            if (waits(reply, waited -> runSlice(waited, slice))) {
+        } catch (WalFullException e) {
+            saveAwaitedPosition(reply);
+            if (tryAwaitLogCapacity(reply, resumed -> runSlice(resumed, slice))) {
                 return;
             }
-        } catch (HistoryMissException miss) {
-            defer(reply, slice, miss);
+        } catch (HistoryMissException e) {
+            defer(reply, slice, e);
             return;
-        } catch (ShardBusyException busy) {
-            if (waits(
-                    reply, busy, reply.writes(), reply.writes() ? waited -> runSlice(waited, slice) : this::runAgain)) {
+        } catch (ShardBusyException e) {
+            if (tryAwaitShard(
+                    reply, e, reply.writes(), reply.writes() ? resumed -> runSlice(resumed, slice) : this::rerunIfConnected)) {
                 return;
             }
-        } catch (RuntimeException wrong) {
-            if (router.rerouteSlices(reply, slice, wrong)) {
+        } catch (RuntimeException e) {
+            if (router.rerouteSlices(reply, slice, e)) {
                 reply.holdsLaterCommands(false);
                 return;
             }
         } finally {
-            access.within(null);
+            access.bindSession(null);
         }
         complete(reply);
     }
 
-    /** Answers when one of these queues or rooms has something, or when the time is over. */
+    /** Responds when one of these queues or rooms has data, or when the wait times out. */
     public void poll(
             PendingReply reply, DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
         try {
@@ -302,22 +325,22 @@ public final class ReplyScheduler {
                             names,
                             Math.min(waitMillis, limits.waitMillisMax()),
                             reply,
-                            last -> tryPoll(reply, poll, last))
-                    .listIn(router.polls);
-        } catch (SynapException refused) {
-            fail(reply, refused);
+                            isLastAttempt -> tryPoll(reply, poll, isLastAttempt))
+                    .registerIn(router.polls);
+        } catch (SynapException e) {
+            fail(reply, e);
             complete(reply);
         }
     }
 
-    /** Makes one attempt; true if the reply is complete. */
-    private boolean tryPoll(PendingReply reply, LongPollReply poll, boolean last) {
-        if (reply.isGone()) {
+    /** Makes one attempt; returns false if the poll must keep waiting for data. */
+    private boolean tryPoll(PendingReply reply, LongPollReply poll, boolean isLastAttempt) {
+        if (reply.isClientDisconnected()) {
             reply.abandon();
             return true;
         }
-        if (reply.isMemoryShort() && reply.writes()) {
-            awaitMemory(reply, waited -> resumePoll(waited, poll));
+        if (reply.isReplyMemoryLow() && reply.writes()) {
+            awaitMemory(reply, resumed -> resumePoll(resumed, poll));
             return true;
         }
         tick();
@@ -326,26 +349,26 @@ public final class ReplyScheduler {
             if (router.hasLostLeadership(reply)) {
                 throw new LeaderRequiredException();
             }
-            boolean written = poll.write(reply.out(), last);
-            noteSlice(reply);
+            boolean written = poll.write(reply.out(), isLastAttempt);
+            saveAwaitedPosition(reply);
             if (!written) {
                 return false;
             }
-        } catch (WalFullException full) {
-            noteSlice(reply);
-            if (waits(reply, waited -> resumePoll(waited, poll))) {
+        } catch (WalFullException e) {
+            saveAwaitedPosition(reply);
+            if (tryAwaitLogCapacity(reply, resumed -> resumePoll(resumed, poll))) {
                 return true;
             }
-        } catch (ShardBusyException busy) {
-            if (!last) {
+        } catch (ShardBusyException e) {
+            if (!isLastAttempt) {
                 // The waiter tries again.
-                throw busy;
+                throw e;
             }
-            if (waits(reply, busy, false, waited -> resumePoll(waited, poll))) {
+            if (tryAwaitShard(reply, e, false, resumed -> resumePoll(resumed, poll))) {
                 return true;
             }
-        } catch (RuntimeException wrong) {
-            if (router.reroute(reply, wrong)) {
+        } catch (RuntimeException e) {
+            if (router.reroute(reply, e)) {
                 return true;
             }
         }
@@ -353,38 +376,41 @@ public final class ReplyScheduler {
         return true;
     }
 
-    /** The log has capacity. What was found before may be gone; then the answer is empty. */
+    /**
+     * Makes the final attempt of a poll that was delayed by backpressure or a busy shard. If its data is gone by then,
+     * the response is empty.
+     */
     private void resumePoll(PendingReply reply, LongPollReply poll) {
         var _ = tryPoll(reply, poll, true);
     }
 
-    /** Answers when something outside the event loops has completed. */
-    public <T> void await(PendingReply reply, CompletionStage<T> stage, Consumer<T> answer) {
+    /** Responds when asynchronous work outside the event loops has completed. */
+    public <T> void await(PendingReply reply, CompletionStage<T> stage, Consumer<T> resultWriter) {
         stage.whenComplete((value, failure) -> loop.execute(() -> {
             reply.stopWait = null;
             reply.holdsLaterCommands(false);
             if (reply.isCancelled()) {
                 return;
             }
-            if (reply.isGone()) {
+            if (reply.isClientDisconnected()) {
                 reply.abandon();
                 return;
             }
             try (var _ = RequestLoggingContext.of(reply)) {
                 if (failure == null) {
-                    answer.accept(value);
+                    resultWriter.accept(value);
                 } else if (router.rerouteAwaited(reply, failure)) {
                     return;
                 }
-            } catch (RuntimeException wrong) {
-                fail(reply, wrong);
+            } catch (RuntimeException e) {
+                fail(reply, e);
             }
             complete(reply);
         }));
     }
 
-    /** Answers a wait that its client has cancelled. */
-    void cancelled(PendingReply reply) {
+    /** Fails a waiting request that its client has cancelled. */
+    void completeCancelled(PendingReply reply) {
         reply.fail(ErrorCode.CANCELLED, ErrorCode.CANCELLED.message());
         if (reply.session != null && access.lateAttempts().remembersNoOps(reply.session)) {
             complete(reply);
@@ -393,87 +419,99 @@ public final class ReplyScheduler {
         }
     }
 
-    /** A rejection is a definite reply, so no other attempt of the request may be executed afterwards. */
+    /**
+     * Records a rejection in the idempotency session. A rejection is final, so no other attempt of the request may be
+     * executed afterwards.
+     */
     private void rememberRejection(PendingReply reply) {
         if (reply.session != null && reply.errorCode != null) {
             try {
                 access.lateAttempts().rememberRejection(reply.session, reply.errorCode);
-            } catch (SynapException undecided) {
-                fail(reply, undecided);
+            } catch (SynapException e) {
+                fail(reply, e);
             }
         }
     }
 
-    /** Sends the reply when everything that it shows is as durable as required. */
+    /** Sends the reply once all data that it exposes is as durable as required. */
     private void complete(PendingReply reply) {
         rememberRejection(reply);
         reply.holdsLaterCommands(false);
-        if (reply.unread() != null && reply.exceedsBudget(reply.out().size())) {
+        if (reply.unreadReplyBudget() != null && reply.exceedsBudget(reply.out().size())) {
             refuseForMemory(reply);
         }
         if (reply.durability().onDisk()) {
             access.awaitLastWrite();
         }
-        noteSlice(reply);
-        long position = reply.awaited != 0 && reply.isProbe() ? 0 : reply.awaited;
+        saveAwaitedPosition(reply);
+        long position = reply.awaitedPosition != 0 && reply.isProbe() ? 0 : reply.awaitedPosition;
         RequestSpan span = reply.span();
         if (span != null && position > node.synced()) {
-            span.awaitsSync();
-            gate.await(position, span::synced);
+            span.beginSyncWait();
+            syncBarrier.await(position, span::endSyncWait);
         }
         if (reply.awaitsReplicas()) {
-            new ReplicaAckWait(replicas, reply, access.lastWrite(), position, limits.waitMillisMax()).begin(timers);
+            new ReplicaAckWait(replicaAckBarrier, reply, access.lastWrite(), position, limits.waitMillisMax()).begin(timers);
         } else {
             reply.send(position);
         }
     }
 
-    /** Lets a reply wait for log capacity; false if that is impossible or takes too long. The reply is an error then. */
-    private boolean waits(PendingReply reply, Consumer<PendingReply> resume) {
+    /**
+     * Queues a request until the log has capacity. If the log has failed or the request cannot wait any longer, fails
+     * the request and returns false.
+     */
+    private boolean tryAwaitLogCapacity(PendingReply reply, Consumer<PendingReply> resume) {
         // A failed log never has capacity again.
         if (node.failure() != null) {
             reply.fail(ErrorCode.STORAGE_FAILED, ErrorCode.STORAGE_FAILED.message());
             return false;
         }
-        if (waiting.add(reply, resume)) {
+        if (logCapacityQueue.add(reply, resume)) {
             return true;
         }
-        LimitHitCounter.LOG_BUFFER.reached();
-        reply.fail(ErrorCode.OVERLOADED, NO_ROOM);
+        LimitHitCounter.LOG_BUFFER.recordHit();
+        reply.fail(ErrorCode.OVERLOADED, LOG_FULL_MESSAGE);
         return false;
     }
 
-    /** Lets a reply wait for a script that holds its shard, or for history; false if it may not. The reply is an error then. */
-    private boolean waits(
+    /**
+     * Makes a request wait for a script that holds its shard, or for a history load. If it may not wait, fails the
+     * request and returns false.
+     */
+    private boolean tryAwaitShard(
             PendingReply reply, ShardBusyException busy, boolean mustComplete, Consumer<PendingReply> resume) {
         if (!mustComplete && (busy.isOverdue() || access.hasChanged())) {
             fail(reply, busy);
             return false;
         }
-        noteSlice(reply);
+        saveAwaitedPosition(reply);
         if (busy instanceof HistoryMissException) {
-            reply.awaitsHistory(true);
+            reply.setAwaitingHistory(true);
             busy.whenFree(loop, () -> {
-                reply.awaitsHistory(false);
+                reply.setAwaitingHistory(false);
                 resume.accept(reply);
             });
             return true;
         }
-        reply.awaitsLogCapacity(true);
+        reply.setAwaitingLogCapacity(true);
         busy.retry(
                 timers,
                 mustComplete,
                 () -> loop.execute(() -> {
-                    reply.awaitsLogCapacity(false);
+                    reply.setAwaitingLogCapacity(false);
                     resume.accept(reply);
                 }));
         return true;
     }
 
-    /** Keeps the log position on which the reply depends, because other replies run before its next slice. */
-    private void noteSlice(PendingReply reply) {
+    /**
+     * Ends the slice and saves the log position that the reply depends on, because other requests use the accessor
+     * before its next slice.
+     */
+    private void saveAwaitedPosition(PendingReply reply) {
         endSlice();
-        reply.awaited = Math.max(reply.awaited, access.takeAwaited());
+        reply.awaitedPosition = Math.max(reply.awaitedPosition, access.takeAwaitedPosition());
     }
 
     private void tick() {
@@ -489,31 +527,31 @@ public final class ReplyScheduler {
     }
 
     /** Fails the replies that have waited too long for the log. */
-    public void sweep(long now) {
-        for (PendingReply late = waiting.overdue(now); late != null; late = waiting.overdue(now)) {
-            LimitHitCounter.LOG_BUFFER.reached();
-            late.holdsLaterCommands(false);
-            late.fail(ErrorCode.OVERLOADED, NO_ROOM);
-            late.send(late.awaited);
+    public void failOverdue(long nowNanos) {
+        for (PendingReply expired = logCapacityQueue.pollOverdue(nowNanos); expired != null; expired = logCapacityQueue.pollOverdue(nowNanos)) {
+            LimitHitCounter.LOG_BUFFER.recordHit();
+            expired.holdsLaterCommands(false);
+            expired.fail(ErrorCode.OVERLOADED, LOG_FULL_MESSAGE);
+            expired.send(expired.awaitedPosition);
         }
     }
 
     /** Turns a reply into the error that was thrown. Unexpected exceptions are logged. */
-    public static void fail(PendingReply reply, Throwable wrong) {
-        Throwable reason = wrong.getCause() instanceof SynapException cause ? cause : wrong;
-        if (reason instanceof ShardNotServedException away && away.code() == ErrorCode.MOVED) {
-            reply.fail(ErrorCode.MOVED, "another group of the cluster serves shard " + away.shard());
-        } else if (reason instanceof SynapException known) {
-            if (known.code() == ErrorCode.NO_PERMISSION) {
-                reply.identity().refused(reply.commandName(), reply.who().host(), known);
+    public static void fail(PendingReply reply, Throwable failure) {
+        Throwable reason = failure.getCause() instanceof SynapException cause ? cause : failure;
+        if (reason instanceof ShardNotServedException notServed && notServed.code() == ErrorCode.MOVED) {
+            reply.fail(ErrorCode.MOVED, "another group of the cluster serves shard " + notServed.shard());
+        } else if (reason instanceof SynapException error) {
+            if (error.code() == ErrorCode.NO_PERMISSION) {
+                reply.identity().auditRefusal(reply.commandName(), reply.authState().host(), error);
             }
-            reply.fail(known.code(), String.valueOf(known.getMessage()));
-            if (known instanceof RetryAfterException later) {
-                reply.retrySeconds = later.seconds();
+            reply.fail(error.code(), String.valueOf(error.getMessage()));
+            if (error instanceof RetryAfterException retryAfter) {
+                reply.retrySeconds = retryAfter.seconds();
             }
         } else {
             try (var _ = RequestLoggingContext.of(reply)) {
-                LOG.atError().addKeyValue("path", reply.label()).setCause(wrong).log("a request failed");
+                LOG.atError().addKeyValue("path", reply.label()).setCause(failure).log("a request failed");
             }
             reply.fail(ErrorCode.INTERNAL, "an unexpected error; see the server's log for this request id");
         }

@@ -16,13 +16,13 @@ public final class RequestCancellation {
     private static final Field REQUEST_ID =
             Field.any("request_id", "The ID of an earlier request on this WebSocket: a string or an integer.");
     private static final Field CANCELLED = Field.flag(
-            "cancelled", "Whether the request took nothing and failed with CANCELLED. If not, it has its usual reply.");
+            "cancelled", "Whether the request consumed nothing and failed with CANCELLED. If not, it gets its normal reply.");
 
-    // A client that has used up its quota must be able to end its waits.
+    // Exempt from rate limits, so that a client that has exhausted its quota can still cancel its waits.
     public static final CommandSpec CANCEL = ALL.other(Permission.READ, "connection.cancel", "Ends a waiting request.")
             .takes(REQUEST_ID)
-            .answers(CANCELLED)
-            .counts(RateLimitClass.FREE);
+            .returns(CANCELLED)
+            .rateLimitedAs(RateLimitClass.FREE);
 
     private RequestCancellation() {}
 
@@ -31,8 +31,8 @@ public final class RequestCancellation {
     }
 
     private static void cancel(CommandCall call) {
-        JsonNode given = call.payload().find(REQUEST_ID);
-        String id = CommandEnvelope.requestId(given);
+        JsonNode idNode = call.payload().find(REQUEST_ID);
+        String id = CommandEnvelope.requestId(idNode);
         if (id == null) {
             throw JsonObjectReader.invalid("field 'request_id' must be a string or an integer");
         }

@@ -1,13 +1,13 @@
 package io.synap.server.core.dispatch;
 
-/** The routing decision for a request of a member's own client. */
+/** The routing decision for a request from a client that is connected directly to this cluster member. */
 public enum RequestRoute {
-    /** As on a single server: the role of the node can refuse it. */
+    /** No routing: as on a standalone server, the request runs locally if the node's role allows it. */
     UNROUTED,
-    /** Here and at once, because it is about the connection. */
+    /** The request runs locally and immediately, because it concerns only the connection. */
     LOCAL,
-    /** Here, after a fence. */
+    /** The request runs locally, after a read fence. */
     FENCED,
-    /** Not here or not yet; the transport takes it. */
+    /** The request cannot run locally, or not yet; the transport forwards or holds it. */
     FORWARDED
 }

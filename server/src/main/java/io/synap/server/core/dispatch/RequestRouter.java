@@ -19,14 +19,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Fences the requests that a follower executes, and forwards those for its leader or another shard group. Confined to one event loop. */
 final class RequestRouter {
-    /** A failover can lose one attempt. After these the leader executes the request, and reports why it refuses. */
-    private static final int PREREQUISITES_MAX = 2;
+    /**
+     * How often a prerequisite write is requested from the leader; a failover can lose one attempt. After that the
+     * whole request is forwarded, so that the leader reports why it refuses.
+     */
+    private static final int PREREQUISITE_ATTEMPTS_MAX = 2;
 
     private final DataNode node;
     private final ShardAccessor access;
     private final ReplyScheduler scheduler;
 
-    /** The long polls, which do not notice by themselves that this node has stopped leading. */
+    /**
+     * The active long polls. They must be retried when this node steps down, because they do not notice that
+     * themselves.
+     */
     final Set<LongPoll> polls = new LinkedHashSet<>();
 
     RequestRouter(DataNode node, ShardAccessor access, ReplyScheduler scheduler) {
@@ -39,7 +45,10 @@ final class RequestRouter {
         return Objects.requireNonNull(node.leadership()).links();
     }
 
-    /** Returns if the command runs here and now. */
+    /**
+     * Returns normally if the command can run on this node immediately. Otherwise throws, to have it forwarded or
+     * suspended until its read fence completes.
+     */
     void route(PendingReply reply, CommandSpec command) {
         if (node.leadership() == null) {
             return;
@@ -50,11 +59,11 @@ final class RequestRouter {
             throw new LeaderRequiredException();
         }
         if (route == RequestRoute.FENCED) {
-            passFence(reply);
+            awaitFence(reply);
         }
     }
 
-    private void passFence(PendingReply reply) {
+    private void awaitFence(PendingReply reply) {
         CompletableFuture<Long> fence = reply.fence(links());
         if (!fence.isDone()) {
             throw new HandlerSuspendedException(fence, false);
@@ -68,22 +77,25 @@ final class RequestRouter {
     /** Whether a long poll has to continue on the leader. */
     boolean hasLostLeadership(PendingReply reply) {
         CommandSpec command = reply.command();
-        return node.isBehindLeader()
+        return node.isNonLeaderMember()
                 && command != null
                 && !reply.runsOnMember()
                 && reply.route(command) == RequestRoute.FORWARDED;
     }
 
-    /** Continues a request whose handler has failed, elsewhere or later; false if that is impossible. The reply is an error then. */
+    /**
+     * Forwards or retries a request whose handler has thrown. If neither is possible, fails the request and returns
+     * false.
+     */
     boolean reroute(PendingReply reply, RuntimeException failure) {
-        if (failure instanceof ShardNotServedException away) {
-            return forward(reply, away);
+        if (failure instanceof ShardNotServedException notServed) {
+            return forward(reply, notServed);
         }
         if (failure instanceof LeaderRequiredException required
                 && (required.prerequisite == null || reply.runsOnMember())) {
-            return askLeader(reply, required.prerequisite) || forward(reply, ShardGroupTopology.LEADER, required);
+            return requestPrerequisite(reply, required.prerequisite) || forward(reply, ShardGroupTopology.LEADER, required);
         }
-        if (failure instanceof SynapException refusal && isAfterTransfer(reply, refusal.code())) {
+        if (failure instanceof SynapException refusal && isCausedByRoleChange(reply, refusal.code())) {
             if (!access.hasChanged() && !reply.rerouted && !reply.isDeferred()) {
                 reply.rerouted = true;
                 scheduler.await(reply, new HandlerSuspendedException(CompletableFuture.completedFuture(null), false));
@@ -102,7 +114,7 @@ final class RequestRouter {
     /** As {@link #reroute}, for a request whose earlier slices may have changed something. */
     boolean rerouteSlices(PendingReply reply, SlicedReplyWriter slices, RuntimeException failure) {
         boolean hasMoved = failure instanceof ShardNotServedException;
-        if (slices.isRepeatable() || (hasMoved && !reply.writes())) {
+        if (slices.isSafeToRetry() || (hasMoved && !reply.writes())) {
             return reroute(reply, failure);
         }
         ReplyScheduler.fail(reply, hasMoved ? new SynapException(ErrorCode.SHARD_MOVING) : failure);
@@ -112,7 +124,7 @@ final class RequestRouter {
     /** As {@link #reroute}, for a request whose awaited result is a failure. */
     boolean rerouteAwaited(PendingReply reply, Throwable failure) {
         if (failure instanceof RedisCommandBridge.UnexecutedCommandException unexecuted) {
-            // Other commands have used the accessor since.
+            // Reset the accessor, which other commands have used in the meantime.
             access.beginCommand();
             return reroute(reply, unexecuted.refusal);
         }
@@ -120,15 +132,19 @@ final class RequestRouter {
         return false;
     }
 
-    /** The role can change between the routing of a request and its write. */
-    private boolean isAfterTransfer(PendingReply reply, ErrorCode code) {
+    /** Whether the error means that the node's role changed between routing the request and its write. */
+    private boolean isCausedByRoleChange(PendingReply reply, ErrorCode code) {
         return (code == ErrorCode.STARTING || code == ErrorCode.READ_ONLY)
                 && LeaderForwardingPolicy.servesOwnClients(node)
-                && !reply.who().isInProcess();
+                && !reply.authState().isInProcess();
     }
 
-    private boolean askLeader(PendingReply reply, @Nullable Consumer<MemberLink> prerequisite) {
-        if (prerequisite == null || reply.prerequisites++ >= PREREQUISITES_MAX) {
+    /**
+     * Requests a prerequisite write from the leader, and retries the handler after a read fence. Returns false if there
+     * is no prerequisite or no attempt left.
+     */
+    private boolean requestPrerequisite(PendingReply reply, @Nullable Consumer<MemberLink> prerequisite) {
+        if (prerequisite == null || reply.prerequisiteAttempts++ >= PREREQUISITE_ATTEMPTS_MAX) {
             return false;
         }
         MemberLink link = links().toLeader();
@@ -139,30 +155,30 @@ final class RequestRouter {
         return true;
     }
 
-    private boolean forward(PendingReply reply, ShardNotServedException away) {
-        // A copy of a shard group has no group to wait for.
-        SynapException refusal = away.code() == ErrorCode.CLUSTER_REFUSED ? away : access.refusalToRepeat(away.shard());
+    private boolean forward(PendingReply reply, ShardNotServedException notServed) {
+        // CLUSTER_REFUSED is final: a node started from a copy of a shard group has no group to forward to.
+        SynapException refusal = notServed.code() == ErrorCode.CLUSTER_REFUSED ? notServed : access.forwardingRefusal(notServed.shard());
         if (refusal != null) {
             ReplyScheduler.fail(reply, refusal);
             return false;
         }
-        return forward(reply, away.shard(), away);
+        return forward(reply, notServed.shard(), notServed);
     }
 
-    private boolean forward(PendingReply reply, int shard, SynapException otherwise) {
+    private boolean forward(PendingReply reply, int shard, SynapException fallbackError) {
         scheduler.endSlice();
         if (reply.forward(shard)) {
             reply.refundQuota();
             return true;
         }
-        ReplyScheduler.fail(reply, otherwise.code() == ErrorCode.MOVED ? elsewhere(shard) : otherwise);
+        ReplyScheduler.fail(reply, fallbackError.code() == ErrorCode.MOVED ? movedError(shard) : fallbackError);
         return false;
     }
 
-    private SynapException elsewhere(int shard) {
+    private SynapException movedError(int shard) {
         return new SynapException(
                 ErrorCode.MOVED,
                 "group " + node.groups().owner(shard) + " of the cluster serves shard " + shard
-                        + ", and this request cannot be passed on; connect to that group");
+                        + ", and this request cannot be forwarded; connect to that group");
     }
 }

@@ -6,35 +6,35 @@ import io.synap.server.core.value.ResultEncoder;
 public interface SlicedReplyWriter {
     boolean write(ResultEncoder out);
 
-    /** Releases what it holds between two slices, because the client has left. */
+    /** Releases the resources held between slices, after the client has disconnected. */
     default void abandon() {}
 
-    /** Whether a write changes nothing before its last slice, so that another node can start it again. */
-    default boolean isRepeatable() {
+    /** Whether the command changes nothing before its last slice, so that it can be retried on another node. */
+    default boolean isSafeToRetry() {
         return false;
     }
 
-    /** The same answer, with an action after its last part. */
-    default SlicedReplyWriter then(Runnable end) {
-        SlicedReplyWriter first = this;
+    /** Returns a writer that also runs an action after the last slice. */
+    default SlicedReplyWriter then(Runnable afterLastSlice) {
+        SlicedReplyWriter delegate = this;
         return new SlicedReplyWriter() {
             @Override
             public boolean write(ResultEncoder out) {
-                boolean done = first.write(out);
+                boolean done = delegate.write(out);
                 if (done) {
-                    end.run();
+                    afterLastSlice.run();
                 }
                 return done;
             }
 
             @Override
             public void abandon() {
-                first.abandon();
+                delegate.abandon();
             }
 
             @Override
-            public boolean isRepeatable() {
-                return first.isRepeatable();
+            public boolean isSafeToRetry() {
+                return delegate.isSafeToRetry();
             }
         };
     }

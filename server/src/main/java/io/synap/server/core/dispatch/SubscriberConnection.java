@@ -12,12 +12,15 @@ public interface SubscriberConnection {
     /** Whether the connection is closed or closing. Nothing is sent then. */
     boolean isClosing();
 
-    /** The client at its other end. */
-    ConnectionAuthState client();
+    /** The authentication state of the client. */
+    ConnectionAuthState authState();
 
     SubscriptionRegistry subscriptions();
 
-    /** Whether it has any subscription, also one that its path has opened, or a command that waits for data. */
+    /**
+     * Whether the connection has a subscription, including one opened by its URL path, or a command that waits for
+     * data.
+     */
     boolean hasSubscriptionsOrWaits();
 
     int subscriptionsMax();
@@ -25,38 +28,41 @@ public interface SubscriberConnection {
     SubscriptionMetrics metrics();
 
     /**
-     * The bytes before each event of a subscription; created once for each.
+     * Encodes the prefix of every event of a subscription. Called once per subscription.
      *
      * @param name null if the connection exists for this subscription only
      */
     byte[] eventHead(@Nullable String name);
 
-    /** The current event capacity, ignoring credit. */
+    /** How many more events the connection can take, ignoring credit. */
     int eventCapacity();
 
     /** Resumes the sink when there is space for events again. */
-    void resumeWhenWritable(ConnectionSubscriptionSink outlet);
+    void resumeWhenWritable(ConnectionSubscriptionSink sink);
 
     /** As {@link #resumeWhenWritable}, for a sink that has received credit. */
-    void resumeLater(ConnectionSubscriptionSink outlet);
+    void resumeLater(ConnectionSubscriptionSink sink);
 
     /** Sends an event; it is encoded immediately. */
-    void event(ConnectionSubscriptionSink outlet, SubscriptionEvent event);
+    void sendEvent(ConnectionSubscriptionSink sink, SubscriptionEvent event);
 
     /** Sends the events when that log position is synced; 0 for immediately. */
     void flush(long position);
 
-    /** The subscription for which the connection exists has ended. */
-    void ended(SynapException reason);
+    /** Called when the subscription of a single-subscription connection has ended. */
+    void onSoleSubscriptionEnded(SynapException reason);
 
-    /** A subscription has ended, so that its name is free. */
-    default void released(String name) {}
+    /** Called when a subscription has ended and its name can be reused. */
+    default void onNameReleased(String name) {}
 
-    /** The client has added to the credit of a subscription. */
-    default void credited(ConnectionSubscriptionSink outlet) {}
+    /** Called when the client has added credit to a subscription. */
+    default void onCreditAdded(ConnectionSubscriptionSink sink) {}
 
-    /** Whether a subscription moves to the next leader, so that its client is not told of its end here. */
-    default boolean handsOver(ConnectionSubscriptionSink outlet) {
+    /**
+     * Whether the subscription fails over to the next leader, so that the client is not notified of its end on this
+     * node.
+     */
+    default boolean failsOver(ConnectionSubscriptionSink sink) {
         return false;
     }
 }

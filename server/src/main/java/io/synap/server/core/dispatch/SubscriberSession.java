@@ -15,7 +15,7 @@ public interface SubscriberSession {
     void subscribe(CommandCall call, SubscriptionSource source);
 
     /** The client of the connection. */
-    ConnectionAuthState client();
+    ConnectionAuthState authState();
 
     boolean hasSubscriptionsOrWaits();
 

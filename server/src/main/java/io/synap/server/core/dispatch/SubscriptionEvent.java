@@ -17,8 +17,8 @@ public abstract class SubscriptionEvent {
     private byte @Nullable [] proto;
 
     /**
-     * @param type the member {@code type} of the frame, and the name of the server-sent event
-     * @param cursor the client sends it as {@code cursor} to continue after this event; null if that is not possible
+     * @param type the {@code type} field of the frame, and the name of the server-sent event
+     * @param cursor the cursor with which a client resumes after this event; null if it cannot resume
      */
     protected SubscriptionEvent(String type, @Nullable String cursor) {
         this.type = type;
@@ -33,24 +33,24 @@ public abstract class SubscriptionEvent {
         return cursor;
     }
 
-    /** Its credit cost; 0 for events about the subscription itself. */
+    /** The credit that the event consumes; 0 for events about the subscription itself. */
     public int credit() {
         return 1;
     }
 
-    /** Writes the members of its object after {@code type} and {@code cursor}. */
-    protected abstract void members(ResultEncoder out);
+    /** Writes the event's fields other than {@code type} and {@code cursor}. */
+    protected abstract void writeFields(ResultEncoder out);
 
-    /** Writes all its members into an open object. */
+    /** Writes all fields of the event into an open object. */
     public final void write(ResultEncoder out) {
         out.name("type").text(type);
         if (cursor != null) {
             out.name("cursor").text(cursor);
         }
-        members(out);
+        writeFields(out);
     }
 
-    /** All its members as JSON, without braces. The caller must not change the array. */
+    /** Returns all fields as JSON, without braces. The caller must not change the array. */
     public final byte[] json() {
         byte[] encoded = json;
         if (encoded == null) {
@@ -62,12 +62,12 @@ public abstract class SubscriptionEvent {
         return encoded;
     }
 
-    /** The fields 2 and higher of protobuf's Event. The caller must not change the array. */
+    /** Returns the encoded fields 2 and higher of the protobuf message Event. The caller must not change the array. */
     public final byte[] proto() {
         byte[] encoded = proto;
         if (encoded == null) {
-            ProtoResultEncoder out = ProtoResultEncoder.ofEvent(256);
-            members(out);
+            ProtoResultEncoder out = ProtoResultEncoder.forEvent(256);
+            writeFields(out);
             encoded = ProtoFrameCodec.event(type, cursor, out);
             proto = encoded;
         }

@@ -5,9 +5,9 @@ import io.synap.server.core.value.ResultEncoder;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** One subscription, as its client's connection uses it. Confined to its event loop. */
+/** The handle through which a connection controls one subscription. Confined to its event loop. */
 public interface SubscriptionHandle {
-    /** Writes members of the answer to the client, such as the first offset. */
+    /** Writes the subscription's fields of the response, such as the first offset. */
     void describe(ResultEncoder out);
 
     /**
@@ -19,9 +19,9 @@ public interface SubscriptionHandle {
     }
 
     /**
-     * A command that exists only on a connection for this one subscription.
+     * A command that is available only on a connection dedicated to this subscription.
      *
-     * @param name the command in the catalogue that does the same
+     * @param name the equivalent command in the catalogue
      */
     record Command(String name, CommandHandler handler) {}
 
@@ -30,22 +30,28 @@ public interface SubscriptionHandle {
         return null;
     }
 
-    /** Whether it receives the events of the room, or the messages of the channel, by this name. */
-    default boolean follows(PermissionDomain domain, byte[] name) {
+    /** Whether the subscription is to the room or channel with this name. */
+    default boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
         return false;
     }
 
-    /** @throws io.synap.server.core.topology.ShardNotServedException if it only stands for a subscription in another group */
-    default void ensureHere() {}
+    /**
+     * @throws io.synap.server.core.topology.ShardNotServedException if this is a placeholder for a subscription in
+     *     another shard group
+     */
+    default void ensureLocal() {}
 
-    /** What must complete before the client gets its confirmation; null for nothing. A failure closes the subscription. */
+    /**
+     * Returns the work that must complete before the subscription is confirmed, or null. Its failure closes the
+     * subscription.
+     */
     default @Nullable CompletionStage<?> ready() {
         return null;
     }
 
-    /** Starts sending events, after the answer was written. Called again when the sink has space after it was full. */
+    /** Starts sending events, after the response is written. Called again whenever a full sink regains capacity. */
     void resume();
 
-    /** The client has unsubscribed or is disconnected. No event is sent afterwards; further calls do nothing. */
+    /** Closes the subscription after an unsubscribe or a disconnect. No event is sent afterwards. Idempotent. */
     void close();
 }

@@ -12,22 +12,22 @@ public final class SubscriptionHandlers {
 
     private static void credit(CommandCall call) {
         String name = call.payload().text(CommonCommandFields.SUBSCRIPTION);
-        long more = IntegerArguments.inRange(call.payload(), CommonCommandFields.CREDIT);
-        long now = session(call).credit(name, more, call.payload().flag("replace"));
+        long amount = IntegerArguments.inRange(call.payload(), CommonCommandFields.CREDIT);
+        long totalCredit = subscriptions(call).addCredit(name, amount, call.payload().flag("replace"));
         call.out()
                 .beginObject()
                 .name("subscription")
                 .text(name)
                 .name("credit")
-                .number(now)
+                .number(totalCredit)
                 .endObject();
     }
 
     private static void list(CommandCall call) {
-        session(call).list(call);
+        subscriptions(call).list(call);
     }
 
-    private static SubscriptionRegistry session(CommandCall call) {
-        return (SubscriptionRegistry) call.live();
+    private static SubscriptionRegistry subscriptions(CommandCall call) {
+        return (SubscriptionRegistry) call.subscriberSession();
     }
 }

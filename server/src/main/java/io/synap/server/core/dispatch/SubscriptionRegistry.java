@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 /** The subscriptions of one connection. Confined to its event loop. */
 public final class SubscriptionRegistry implements SubscriberSession {
     private static final int NAME_CHARS_MAX = 128;
-    private static final int LISTED_PER_TURN = 256;
+    private static final int LIST_SLICE_SIZE = 256;
 
     private final SubscriberConnection connection;
     private final Map<String, ConnectionSubscriptionSink> sinks = new LinkedHashMap<>();
-    private int named;
+    private int lastGeneratedNumber;
 
     public SubscriptionRegistry(SubscriberConnection connection) {
         this.connection = connection;
@@ -35,8 +35,8 @@ public final class SubscriptionRegistry implements SubscriberSession {
     }
 
     @Override
-    public ConnectionAuthState client() {
-        return connection.client();
+    public ConnectionAuthState authState() {
+        return connection.authState();
     }
 
     @Override
@@ -49,16 +49,16 @@ public final class SubscriptionRegistry implements SubscriberSession {
         if (!(call instanceof ConnectionCommandCall request)) {
             throw new IllegalArgumentException("not a call of this connection");
         }
-        String name = name(call.arguments(), request.subscriptionName());
+        String name = chooseName(call.arguments(), request.subscriptionName());
         RetainedHeapLimit.check();
         request.subscriptionName(name);
-        ConnectionSubscriptionSink outlet = new ConnectionSubscriptionSink(
+        ConnectionSubscriptionSink sink = new ConnectionSubscriptionSink(
                 connection, name, ConnectionCommandCall.kindOf(request.commandName()), credit(call.arguments()));
-        SubscriptionHandle subscription = source.open(call, outlet);
-        client().noteSubscriptionOrWait();
-        outlet.opened(subscription);
-        sinks.put(name, outlet);
-        request.subscribed(outlet);
+        SubscriptionHandle subscription = source.open(call, sink);
+        authState().noteSubscriptionOrWait();
+        sink.opened(subscription);
+        sinks.put(name, sink);
+        request.onSubscribed(sink);
         request.whenReady(subscription, () -> confirm(call, name, subscription));
     }
 
@@ -69,56 +69,58 @@ public final class SubscriptionRegistry implements SubscriberSession {
         out.endObject();
     }
 
-    /** Keeps a name for a subscription that a command opens in another group, until {@link #release}. */
+    /** Reserves a name for a subscription that a command opens in another shard group, until {@link #release}. */
     public void reserve(String name, String command, SubscriptionHandle placeholder) {
-        ConnectionSubscriptionSink outlet = new ConnectionSubscriptionSink(
+        ConnectionSubscriptionSink sink = new ConnectionSubscriptionSink(
                 connection, name, ConnectionCommandCall.kindOf(command), ConnectionSubscriptionSink.UNBOUNDED);
-        client().noteSubscriptionOrWait();
-        outlet.opened(placeholder);
-        sinks.put(name, outlet);
+        authState().noteSubscriptionOrWait();
+        sink.opened(placeholder);
+        sinks.put(name, sink);
     }
 
-    /** Ends a subscription, wherever it is; false if it does not exist. */
+    /** Ends a local subscription or a placeholder; returns false if it does not exist. */
     public boolean release(String name) {
-        ConnectionSubscriptionSink outlet = sinks.get(name);
-        if (outlet != null) {
-            outlet.withdraw();
+        ConnectionSubscriptionSink sink = sinks.get(name);
+        if (sink != null) {
+            sink.withdraw();
         }
-        return outlet != null;
+        return sink != null;
     }
 
-    /** Chooses the name of a subscription.
+    /**
+     * Validates or generates the name of a subscription, and enforces the per-connection limit.
      *
-     * @param given what an earlier attempt has chosen; null if there was none */
-    public String name(RequestParameters arguments, @Nullable String given) {
+     * @param previousName the name chosen by an earlier attempt; null if there was none
+     */
+    public String chooseName(RequestParameters arguments, @Nullable String previousName) {
         int max = connection.subscriptionsMax();
         if (sinks.size() >= max) {
-            throw LimitHitCounter.WEBSOCKET_SUBSCRIPTIONS.refuses(new SynapException(
+            throw LimitHitCounter.WEBSOCKET_SUBSCRIPTIONS.recordRefusal(new SynapException(
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS,
                     "the connection has " + max + " subscriptions (websocket.subscriptions_max)"));
         }
-        String asked = arguments.textOrNull(CommonCommandFields.SUBSCRIPTION);
-        if (asked == null && given != null) {
-            return given;
+        String requested = arguments.textOrNull(CommonCommandFields.SUBSCRIPTION);
+        if (requested == null && previousName != null) {
+            return previousName;
         }
-        if (asked == null) {
+        if (requested == null) {
             String next;
             do {
-                named++;
-                next = "s" + named;
+                lastGeneratedNumber++;
+                next = "s" + lastGeneratedNumber;
             } while (sinks.containsKey(next));
             return next;
         }
-        if (asked.isEmpty() || asked.length() > NAME_CHARS_MAX) {
+        if (requested.isEmpty() || requested.length() > NAME_CHARS_MAX) {
             throw JsonObjectReader.invalid("'subscription' must have from 1 to " + NAME_CHARS_MAX + " characters");
         }
-        if (sinks.containsKey(asked)) {
+        if (sinks.containsKey(requested)) {
             throw new SynapException(ErrorCode.ALREADY_SUBSCRIBED);
         }
-        return asked;
+        return requested;
     }
 
-    /** The credit in events; negative for no limit. */
+    /** Parses the initial credit, in events; negative for no limit. */
     public static long credit(RequestParameters arguments) {
         if (!arguments.has(CommonCommandFields.CREDIT)) {
             return ConnectionSubscriptionSink.UNBOUNDED;
@@ -130,15 +132,15 @@ public final class SubscriptionRegistry implements SubscriberSession {
     public @Nullable SubscriptionHandle find(String name) {
         SubscriptionHandle found = peek(name);
         if (found != null) {
-            found.ensureHere();
+            found.ensureLocal();
         }
         return found;
     }
 
-    /** As {@link #find}, also for the placeholder of a subscription in another group. */
+    /** Like {@link #find}, but also returns the placeholder of a subscription in another shard group. */
     public @Nullable SubscriptionHandle peek(String name) {
-        ConnectionSubscriptionSink outlet = sinks.get(name);
-        return outlet == null ? null : outlet.subscription();
+        ConnectionSubscriptionSink sink = sinks.get(name);
+        return sink == null ? null : sink.subscription();
     }
 
     @Override
@@ -146,47 +148,47 @@ public final class SubscriptionRegistry implements SubscriberSession {
         return find(name) != null && release(name);
     }
 
-    /** See {@link SubscriptionHandle#follows}. */
-    public boolean follow(PermissionDomain domain, byte[] name) {
+    /** Whether any subscription is to the room or channel with this name. */
+    public boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
         return sinks.values().stream()
                 .map(ConnectionSubscriptionSink::subscription)
-                .anyMatch(each -> each != null && each.follows(domain, name));
+                .anyMatch(handle -> handle != null && handle.isSubscribedTo(domain, name));
     }
 
-    /** Null if no subscription has this name. */
+    /** Returns the sink of the named subscription, or null. */
     public @Nullable ConnectionSubscriptionSink sink(String name) {
         return sinks.get(name);
     }
 
-    /** A subscription has ended. */
-    void ended(String name) {
+    /** Removes a subscription that has ended. */
+    void remove(String name) {
         sinks.remove(name);
-        connection.released(name);
+        connection.onNameReleased(name);
     }
 
     /** Adds credit, or replaces the remaining credit; returns the total, or -1 if there is no limit. */
-    public long credit(String name, long more, boolean replace) {
-        ConnectionSubscriptionSink outlet = sinks.get(name);
-        if (outlet == null || find(name) == null) {
+    public long addCredit(String name, long amount, boolean replace) {
+        ConnectionSubscriptionSink sink = sinks.get(name);
+        if (sink == null || find(name) == null) {
             throw new SynapException(ErrorCode.SUBSCRIPTION_NOT_FOUND);
         }
         if (replace) {
-            outlet.remainingCredit(0);
+            sink.remainingCredit(0);
         }
-        long total = outlet.credit(more);
-        connection.credited(outlet);
+        long total = sink.addCredit(amount);
+        connection.onCreditAdded(sink);
         return total;
     }
 
-    /** Lists all subscriptions, a few hundred in each turn of the event loop. */
+    /** Lists all subscriptions, a few hundred per event loop iteration. */
     void list(CommandCall call) {
-        Iterator<ConnectionSubscriptionSink> all = new ArrayList<>(sinks.values()).iterator();
+        Iterator<ConnectionSubscriptionSink> snapshot = new ArrayList<>(sinks.values()).iterator();
         call.out().beginObject().name("subscriptions").beginArray();
         call.defer(out -> {
-            for (int i = 0; i < LISTED_PER_TURN && all.hasNext(); i++) {
-                all.next().describe(out);
+            for (int i = 0; i < LIST_SLICE_SIZE && snapshot.hasNext(); i++) {
+                snapshot.next().describe(out);
             }
-            if (all.hasNext()) {
+            if (snapshot.hasNext()) {
                 return false;
             }
             out.endArray().endObject();
@@ -194,10 +196,10 @@ public final class SubscriptionRegistry implements SubscriberSession {
         });
     }
 
-    /** The connection is closed. */
+    /** Closes all subscriptions when the connection closes. */
     public void close() {
-        List<ConnectionSubscriptionSink> all = new ArrayList<>(sinks.values());
+        List<ConnectionSubscriptionSink> snapshot = new ArrayList<>(sinks.values());
         sinks.clear();
-        all.forEach(ConnectionSubscriptionSink::close);
+        snapshot.forEach(ConnectionSubscriptionSink::close);
     }
 }

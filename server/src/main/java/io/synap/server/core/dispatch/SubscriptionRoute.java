@@ -6,13 +6,13 @@ import io.synap.protocol.command.CommandSpec;
 import io.synap.protocol.command.FieldSchema;
 
 /**
- * A path at which a client subscribes without sending a command. Its variable parts and its query are the arguments.
- * Immutable.
+ * A URL path at which a client subscribes without sending a command. The path variables and the query are the
+ * arguments. Immutable.
  *
- * @param command the command in the catalogue that does the same
- * @param template the path with {names} for its variable parts, in the order in which the source reads them
- * @param about one line for the documentation
- * @param dialect the form of events and errors
+ * @param command the equivalent command in the catalogue
+ * @param template the path, with {names} for its variables in the order in which the source reads them
+ * @param about a one-line summary for the documentation
+ * @param dialect the format of events and errors
  */
 public record SubscriptionRoute(
         Transport transport,
@@ -34,7 +34,10 @@ public record SubscriptionRoute(
                 Transport.WEB_SOCKET, command.name(), template, query, about, ApiDialect.REST, source);
     }
 
-    /** Server-sent events, for clients that accept text/event-stream if the path has another answer too. */
+    /**
+     * Creates a server-sent events route. If the path also has an ordinary route, this one serves the clients that
+     * accept text/event-stream.
+     */
     public static SubscriptionRoute events(
             CommandSpec command, String template, FieldSchema query, String about, SubscriptionSource source) {
         return new SubscriptionRoute(
@@ -42,7 +45,7 @@ public record SubscriptionRoute(
     }
 
     /** The same source at a path of the hivellm/synap-compatible API. */
-    public SubscriptionRoute published(String otherTemplate, FieldSchema otherQuery) {
+    public SubscriptionRoute compatibleAlias(String otherTemplate, FieldSchema otherQuery) {
         return new SubscriptionRoute(transport, command, otherTemplate, otherQuery, about, ApiDialect.SHORT, source);
     }
 

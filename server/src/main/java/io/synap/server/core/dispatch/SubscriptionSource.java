@@ -13,7 +13,10 @@ public interface SubscriptionSource {
      */
     SubscriptionHandle open(CommandCall call, SubscriptionSink sink);
 
-    /** The shards that a subscription with these arguments needs, if no name in its path tells them; bit i is shard i. */
+    /**
+     * Returns the shards that a subscription with these arguments needs, for routes whose path has no name to derive
+     * them from; bit i is shard i.
+     */
     default long shards(RequestParameters arguments) {
         return 0;
     }

@@ -8,10 +8,10 @@ import io.synap.protocol.error.SynapException;
 public final class UnsubscribeHandlers {
     private UnsubscribeHandlers() {}
 
-    /** Ends the subscription that the call names, and answers {@code {subscription, closed}}. */
+    /** Ends the subscription that the call names, and responds with {@code {subscription, closed}}. */
     public static void close(CommandCall call) {
         String name = call.payload().text(CommonCommandFields.SUBSCRIPTION);
-        end(call.live(), name);
+        end(call.subscriberSession(), name);
         call.out()
                 .beginObject()
                 .name("subscription")
@@ -21,9 +21,9 @@ public final class UnsubscribeHandlers {
                 .endObject();
     }
 
-    /** As {@link #close}, but answers {@code {success}}. */
+    /** Like {@link #close}, but responds with {@code {success}}. */
     public static void leave(CommandCall call) {
-        end(call.live(), call.payload().text(CommonCommandFields.SUBSCRIPTION));
+        end(call.subscriberSession(), call.payload().text(CommonCommandFields.SUBSCRIPTION));
         call.out().beginObject().name("success").flag(true).endObject();
     }
 

@@ -15,7 +15,7 @@ final class WalBackpressureQueue {
     private final Executor loop;
     private final long waitNanosMax;
     private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
-    private boolean armed;
+    private boolean callbackRegistered;
 
     private record Waiter(PendingReply reply, Consumer<PendingReply> resume) {}
 
@@ -25,7 +25,7 @@ final class WalBackpressureQueue {
         this.waitNanosMax = limits.logCapacityTimeoutMillis() * 1_000_000;
     }
 
-    /** Lets a reply wait, and then resumes it; false if it has waited too long. */
+    /** Queues a request to be resumed when the log has capacity; returns false if its deadline has passed. */
     boolean add(PendingReply reply, Consumer<PendingReply> resume) {
         long now = System.nanoTime();
         reply.startCapacityTimeout(now, waitNanosMax);
@@ -33,33 +33,33 @@ final class WalBackpressureQueue {
             return false;
         }
         waiting.add(new Waiter(reply, resume));
-        reply.awaitsLogCapacity(true);
-        if (!armed) {
-            armed = true;
+        reply.setAwaitingLogCapacity(true);
+        if (!callbackRegistered) {
+            callbackRegistered = true;
             access.whenLogSpace(() -> loop.execute(this::drain));
         }
         return true;
     }
 
     private void drain() {
-        armed = false;
-        // Each is tried once. Those that still find no space are added again, in the same order.
+        callbackRegistered = false;
+        // Retry each waiter once. Waiters that still find no capacity are queued again, in the same order.
         for (int left = waiting.size(); left > 0; left--) {
             Waiter next = waiting.remove();
-            next.reply().awaitsLogCapacity(false);
+            next.reply().setAwaitingLogCapacity(false);
             next.resume().accept(next.reply());
         }
     }
 
     /** Removes the first reply that has waited too long; null if there is none. */
     @Nullable
-    PendingReply overdue(long now) {
+    PendingReply pollOverdue(long now) {
         Waiter head = waiting.peek();
         if (head == null || now - head.reply().capacityDeadlineNanos <= 0) {
             return null;
         }
         waiting.remove();
-        head.reply().awaitsLogCapacity(false);
+        head.reply().setAwaitingLogCapacity(false);
         return head.reply();
     }
 }

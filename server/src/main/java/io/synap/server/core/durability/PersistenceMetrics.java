@@ -63,59 +63,59 @@ public final class PersistenceMetrics implements RequestMetricSource {
         }
     }
 
-    private void collectLog(MetricFamilies families, NodePersistence stored) {
+    private void collectLog(MetricFamilies families, NodePersistence nodePersistence) {
         families.counter(
                 "log_bytes_written_total",
                 "Bytes written to the operation log.",
-                points -> points.add(stored.log().written()));
-        families.gauge("log_bytes", "Bytes of the operation log on disk.", points -> points.add(logBytes(stored)));
+                points -> points.add(nodePersistence.log().written()));
+        families.gauge("log_bytes", "Bytes of the operation log on disk.", points -> points.add(logBytes(nodePersistence)));
         families.gauge(
                 "log_disk_full",
                 "1 while writes are refused because the disk has no space for the operation log, otherwise 0.",
-                points -> points.add(stored.log().capacity() != LogCapacity.ENOUGH ? 1 : 0));
+                points -> points.add(nodePersistence.log().capacity() != LogCapacity.ENOUGH ? 1 : 0));
         families.gauge(
                 "log_disk_wait_seconds",
-                "For how long the present write or fsync of the operation log has been waiting for the disk.",
-                points -> points.add(stored.log().diskWaitNanos() / 1e9));
+                "How long the current write or fsync of the operation log has been waiting for the disk.",
+                points -> points.add(nodePersistence.log().diskWaitNanos() / 1e9));
         families.counter("log_fsync_total", "Fsyncs of the operation log.", points -> points.add(fsyncs.count()));
         families.histogram(
                 "log_fsync_duration_seconds", "Duration of fsyncs of the operation log.", points -> points.add(fsyncs));
     }
 
-    private static void collectSnapshots(MetricFamilies families, NodePersistence stored) {
-        List<SnapshotInfo> kept = stored.manifest().manifest().snapshots();
+    private static void collectSnapshots(MetricFamilies families, NodePersistence nodePersistence) {
+        List<SnapshotInfo> snapshots = nodePersistence.manifest().manifest().snapshots();
         families.gauge(
                 "snapshot_last_success_timestamp_seconds",
                 "Time of the last complete snapshot, in seconds since 1970; 0 if there is none.",
-                points -> points.add(kept.isEmpty() ? 0 : kept.getFirst().takenMillis() / 1000.0));
+                points -> points.add(snapshots.isEmpty() ? 0 : snapshots.getFirst().takenMillis() / 1000.0));
         families.gauge(
                 "snapshot_last_bytes",
                 "Size of the last complete snapshot; 0 if there is none.",
-                points -> points.add(kept.isEmpty() ? 0 : kept.getFirst().bytes()));
+                points -> points.add(snapshots.isEmpty() ? 0 : snapshots.getFirst().bytes()));
         families.gauge(
                 "snapshot_last_duration_seconds",
                 "Duration of the last snapshot since the start; 0 if there is none.",
-                points -> points.add(stored.snapshots().lastDurationNanos() / 1e9));
+                points -> points.add(nodePersistence.snapshots().lastDurationNanos() / 1e9));
         families.counter(
                 "snapshots_total",
                 "Complete snapshots.",
-                points -> points.add(stored.snapshots().taken()));
+                points -> points.add(nodePersistence.snapshots().completedCount()));
         families.counter(
                 "snapshot_failures_total",
                 "Snapshots that failed.",
-                points -> points.add(stored.snapshots().failures()));
+                points -> points.add(nodePersistence.snapshots().failures()));
         families.gauge(
                 "snapshots_failing",
                 "1 while snapshots fail repeatedly, so that the operation log grows, otherwise 0.",
-                points -> points.add(stored.snapshots().isFailing() ? 1 : 0));
+                points -> points.add(nodePersistence.snapshots().isFailing() ? 1 : 0));
     }
 
-    /** The same under the names that dashboards of other stores use. */
-    private void collectStorage(MetricFamilies families, NodePersistence stored) {
+    /** Repeats log and snapshot metrics under the names that dashboards of other stores use. */
+    private void collectStorage(MetricFamilies families, NodePersistence nodePersistence) {
         families.counter("storage_operations_total", "Fsyncs of the log, and snapshots.", points -> {
             points.add(fsyncs.count(), "operation", "fsync", "status", "success");
-            points.add(stored.snapshots().taken(), "operation", "snapshot", "status", "success");
-            points.add(stored.snapshots().failures(), "operation", "snapshot", "status", "error");
+            points.add(nodePersistence.snapshots().completedCount(), "operation", "snapshot", "status", "success");
+            points.add(nodePersistence.snapshots().failures(), "operation", "snapshot", "status", "error");
         });
         families.histogram(
                 "storage_operation_duration_seconds",
@@ -124,6 +124,6 @@ public final class PersistenceMetrics implements RequestMetricSource {
         families.counter(
                 "storage_bytes_transferred_total",
                 "Bytes written to the log.",
-                points -> points.add(stored.log().written(), "direction", "write"));
+                points -> points.add(nodePersistence.log().written(), "direction", "write"));
     }
 }

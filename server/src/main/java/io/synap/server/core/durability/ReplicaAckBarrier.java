@@ -15,14 +15,14 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs actions when enough replicas have everything before a log position. Confined to one event loop; the threads of
- * replicas call it through that loop's executor, and only while something waits.
+ * Runs actions when enough replicas have acknowledged a log position. Confined to one event loop; replication threads
+ * notify it through that loop's executor, and only while it has waiters.
  */
 public final class ReplicaAckBarrier {
     static final int WAITERS_MAX = 65_536;
 
     private static final Comparator<Waiter> ORDER =
-            Comparator.<Waiter>comparingLong(each -> each.position).thenComparingLong(each -> each.number);
+            Comparator.<Waiter>comparingLong(waiter -> waiter.position).thenComparingLong(waiter -> waiter.sequence);
 
     /** The replica acks that an action needs. */
     private record AckRequirement(int replicas, boolean onDisk) {}
@@ -30,26 +30,26 @@ public final class ReplicaAckBarrier {
     /** A waiting action. */
     public final class Waiter {
         private final long position;
-        private final long number;
-        private final AckRequirement level;
-        private final Runnable release;
+        private final long sequence;
+        private final AckRequirement requirement;
+        private final Runnable action;
 
-        private Waiter(long position, AckRequirement level, Runnable release) {
+        private Waiter(long position, AckRequirement requirement, Runnable action) {
             this.position = position;
-            this.number = numbers++;
-            this.level = level;
-            this.release = release;
+            this.sequence = nextSequence++;
+            this.requirement = requirement;
+            this.action = action;
         }
 
-        /** The action does not run any more. */
+        /** Removes the waiter, so that its action does not run. */
         public void cancel() {
-            TreeSet<Waiter> same = waiters.get(level);
-            if (same != null && same.remove(this)) {
+            TreeSet<Waiter> queue = waiters.get(requirement);
+            if (queue != null && queue.remove(this)) {
                 count--;
-                if (same.isEmpty()) {
-                    waiters.remove(level);
+                if (queue.isEmpty()) {
+                    waiters.remove(requirement);
                 }
-                waiting = count > 0;
+                hasWaiters = count > 0;
             }
         }
     }
@@ -57,32 +57,32 @@ public final class ReplicaAckBarrier {
     private final @Nullable ReplicaRegistry replicas;
     private final Executor eventLoop;
     private final Map<AckRequirement, TreeSet<Waiter>> waiters = new HashMap<>();
-    private long numbers;
+    private long nextSequence;
     private int count;
     /** Whether there are waiters; read by the threads of replicas. */
-    private volatile boolean waiting;
-    /** Whether {@link #release} is going to run. */
-    private volatile boolean woken;
+    private volatile boolean hasWaiters;
+    /** Whether {@link #releaseWaiters} is scheduled. */
+    private volatile boolean releaseScheduled;
 
     public ReplicaAckBarrier(DataNode node, Executor eventLoop) {
         this.replicas = node.replicas();
         this.eventLoop = eventLoop;
         if (replicas != null) {
-            replicas.onConfirmed(this::wake);
+            replicas.addAckListener(this::wake);
         }
     }
 
     private void wake() {
-        if (waiting && !woken) {
-            woken = true;
-            eventLoop.execute(this::release);
+        if (hasWaiters && !releaseScheduled) {
+            releaseScheduled = true;
+            eventLoop.execute(this::releaseWaiters);
         }
     }
 
     /**
-     * The number of connected replicas that have acked a log position.
+     * The number of connected replicas that have acknowledged a log position.
      *
-     * @param onDisk whether they must have it on disk; otherwise in their state
+     * @param onDisk whether they must have synced it to disk; otherwise applying it in memory is enough
      */
     public int ackCount(long position, boolean onDisk) {
         return replicas == null ? 0 : replicas.countAcknowledged(position, onDisk);
@@ -96,44 +96,44 @@ public final class ReplicaAckBarrier {
     /** @throws SynapException OVERLOADED if too many actions wait */
     public void ensureCapacity() {
         if (count >= WAITERS_MAX) {
-            throw LimitHitCounter.WAITING_REQUESTS.refuses(new SynapException(
+            throw LimitHitCounter.WAITING_REQUESTS.recordRefusal(new SynapException(
                     ErrorCode.OVERLOADED, "too many requests wait for replicas; retry later, or with fewer replicas"));
         }
     }
 
     /**
-     * Runs the action on this event loop, later, once so many replicas have everything before the log position. Without
-     * them it waits until it is cancelled.
+     * Runs the action asynchronously on this event loop, once enough replicas have acknowledged the log position. There
+     * is no timeout; the caller cancels the waiter.
      */
-    public Waiter await(long position, int wanted, boolean onDisk, Runnable release) {
-        Waiter waiter = new Waiter(position, new AckRequirement(wanted, onDisk), release);
-        waiters.computeIfAbsent(waiter.level, level -> new TreeSet<>(ORDER)).add(waiter);
+    public Waiter await(long position, int requiredAcks, boolean onDisk, Runnable action) {
+        Waiter waiter = new Waiter(position, new AckRequirement(requiredAcks, onDisk), action);
+        waiters.computeIfAbsent(waiter.requirement, requirement -> new TreeSet<>(ORDER)).add(waiter);
         count++;
-        waiting = true;
+        hasWaiters = true;
         if (replicas != null) {
-            replicas.want(position, onDisk);
+            replicas.requestReplication(position, onDisk);
         }
-        // They may have confirmed it just before the waiter was added.
-        if (ackCount(position, onDisk) >= wanted) {
+        // The replicas may have acknowledged the position just before the waiter was added.
+        if (ackCount(position, onDisk) >= requiredAcks) {
             wake();
         }
         return waiter;
     }
 
-    private void release() {
-        woken = false;
+    private void releaseWaiters() {
+        releaseScheduled = false;
         List<Waiter> released = new ArrayList<>();
-        waiters.forEach((level, same) -> {
-            for (Waiter next : same) {
-                if (ackCount(next.position, level.onDisk) < level.replicas) {
+        waiters.forEach((requirement, queue) -> {
+            for (Waiter next : queue) {
+                if (ackCount(next.position, requirement.onDisk) < requirement.replicas) {
                     break;
                 }
                 released.add(next);
             }
         });
-        for (Waiter each : released) {
-            each.cancel();
+        for (Waiter waiter : released) {
+            waiter.cancel();
         }
-        released.forEach(each -> each.release.run());
+        released.forEach(waiter -> waiter.action.run());
     }
 }

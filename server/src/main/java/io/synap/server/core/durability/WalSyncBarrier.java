@@ -13,13 +13,13 @@ import java.util.concurrent.RejectedExecutionException;
  * they usually need anyway.
  */
 public final class WalSyncBarrier {
-    private record Waiter(long position, Runnable release) {}
+    private record Waiter(long position, Runnable action) {}
 
     private final DataNode node;
     private final Executor eventLoop;
     private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
     /** Whether there are waiters; read by the log's writer, so that it only wakes event loops that need it. */
-    private volatile boolean waiting;
+    private volatile boolean hasWaiters;
 
     public WalSyncBarrier(DataNode node, Executor eventLoop) {
         this.node = node;
@@ -29,37 +29,37 @@ public final class WalSyncBarrier {
 
     /** Runs on the log's writer, where an exception would fail the log. */
     private void wake() {
-        if (waiting) {
+        if (hasWaiters) {
             try {
-                eventLoop.execute(this::release);
-            } catch (RejectedExecutionException stopped) {
+                eventLoop.execute(this::releaseWaiters);
+            } catch (RejectedExecutionException e) {
                 // The loop has terminated, and the connections of its waiters are closed.
             }
         }
     }
 
     /** Runs the action on this event loop once the position is synced. */
-    public void await(long position, Runnable release) {
+    public void await(long position, Runnable action) {
         if (waiters.isEmpty() && position <= node.synced()) {
-            release.run();
+            action.run();
         } else {
-            waiters.add(new Waiter(position, release));
-            waiting = true;
+            waiters.add(new Waiter(position, action));
+            hasWaiters = true;
             // The position may have been synced just before the waiter was added.
             if (position <= node.synced()) {
-                eventLoop.execute(this::release);
+                eventLoop.execute(this::releaseWaiters);
             }
         }
     }
 
-    private void release() {
+    private void releaseWaiters() {
         long synced = node.synced();
         Waiter head = waiters.peek();
         while (head != null && head.position() <= synced) {
             waiters.remove();
-            head.release().run();
+            head.action().run();
             head = waiters.peek();
         }
-        waiting = head != null;
+        hasWaiters = head != null;
     }
 }

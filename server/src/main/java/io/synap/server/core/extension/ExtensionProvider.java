@@ -5,6 +5,6 @@ import java.util.List;
 
 /** Lists the extensions. {@code lifecycle} provides it as a service, because the command catalogue is static. Stateless. */
 public interface ExtensionProvider {
-    /** In the order in which they start. */
+    /** Returns the extensions in start order. */
     List<Extension> extensions();
 }

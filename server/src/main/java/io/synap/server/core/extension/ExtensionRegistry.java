@@ -21,11 +21,11 @@ public final class ExtensionRegistry {
             .orElseThrow()
             .extensions();
 
-    private static final Map<String, Set<ExtensionStorageFlag>> TRAITS = new HashMap<>();
+    private static final Map<String, Set<ExtensionStorageFlag>> FLAGS_BY_NAME = new HashMap<>();
 
     static {
         for (Extension extension : ALL) {
-            TRAITS.putAll(extension.reservedNames());
+            FLAGS_BY_NAME.putAll(extension.reservedNames());
         }
     }
 
@@ -35,11 +35,11 @@ public final class ExtensionRegistry {
         return ALL.stream().flatMap(extension -> extension.commands().stream()).toList();
     }
 
-    /** The names with this trait, with their prefix and without a project. */
-    public static Set<String> namesWith(ExtensionStorageFlag trait) {
+    /** Returns the reserved names that have this flag, with the reserved prefix and without a project. */
+    public static Set<String> namesWith(ExtensionStorageFlag flag) {
         Set<String> names = new HashSet<>();
-        TRAITS.forEach((name, traits) -> {
-            if (traits.contains(trait)) {
+        FLAGS_BY_NAME.forEach((name, flags) -> {
+            if (flags.contains(flag)) {
                 names.add(ReservedNames.PREFIX + name);
             }
         });
@@ -55,8 +55,12 @@ public final class ExtensionRegistry {
         return metrics;
     }
 
-    /** @param name without the prefix and the project */
-    public static Set<ExtensionStorageFlag> traitsOf(String name) {
-        return TRAITS.getOrDefault(name, Set.of());
+    /**
+     * Returns the storage flags of a reserved name.
+     *
+     * @param name the name without the reserved prefix and the project
+     */
+    public static Set<ExtensionStorageFlag> flagsOf(String name) {
+        return FLAGS_BY_NAME.getOrDefault(name, Set.of());
     }
 }

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A connect hook response that allows the connection. Immutable.
  *
- * @param user null if the client stays who it is
- * @param grants null if the backend does not limit the client
- * @param expiresMillis since 1970; 0 if the connection does not expire
- * @param answer as the backend has sent it
- * @param answeredMillis since 1970
+ * @param user the user that the backend assigns; null if the client keeps its identity
+ * @param grants null if the backend does not restrict the client
+ * @param expiresMillis the expiry time in epoch milliseconds; 0 if the connection does not expire
+ * @param body the JSON that the backend sent
+ * @param receivedMillis when the response arrived, in epoch milliseconds
  */
 record ConnectResponse(
         @Nullable String user,
@@ -32,26 +32,26 @@ record ConnectResponse(
     private static final int ACTIONS_MAX = 8;
 
     /** @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT */
-    static ConnectResponse read(JsonObjectReader answer, long nowMillis) {
+    static ConnectResponse read(JsonObjectReader body, long nowMillis) {
         ObjectNode copy = JsonNodeFactory.instance.objectNode();
-        answer.only(FIELDS).names().forEach(name -> copy.set(name, answer.any(name)));
-        String user = answer.textOrNull("user");
+        body.allowOnly(FIELDS).names().forEach(name -> copy.set(name, body.any(name)));
+        String user = body.textOrNull("user");
         if (user != null && (user.isEmpty() || user.length() > USER_CHARS_MAX)) {
             throw JsonObjectReader.invalid("'user' has 1 to " + USER_CHARS_MAX + " characters");
         }
-        long seconds = answer.integer("expires_in_seconds", 0);
-        if (answer.has("expires_in_seconds") && (seconds < 1 || seconds > Integer.MAX_VALUE)) {
+        long seconds = body.integer("expires_in_seconds", 0);
+        if (body.has("expires_in_seconds") && (seconds < 1 || seconds > Integer.MAX_VALUE)) {
             throw JsonObjectReader.invalid("'expires_in_seconds' must be from 1 to " + Integer.MAX_VALUE);
         }
         List<PermissionGrant> grants = null;
-        if (answer.has("permissions")) {
+        if (body.has("permissions")) {
             grants = new ArrayList<>();
-            for (JsonNode each : answer.array("permissions", GRANTS_MAX)) {
-                JsonObjectReader grant = JsonObjectReader.of(each);
+            for (JsonNode grantNode : body.array("permissions", GRANTS_MAX)) {
+                JsonObjectReader grant = JsonObjectReader.of(grantNode);
                 grants.add(PermissionGrant.of(grant.text("resource"), grant.texts("actions", ACTIONS_MAX)));
             }
         }
         return new ConnectResponse(
-                user, HookSession.info(answer), grants, seconds == 0 ? 0 : nowMillis + 1000 * seconds, copy, nowMillis);
+                user, HookSession.info(body), grants, seconds == 0 ? 0 : nowMillis + 1000 * seconds, copy, nowMillis);
     }
 }

@@ -44,15 +44,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class HookClient {
     private static final Logger LOG = LoggerFactory.getLogger(HookClient.class);
-    private static final RequestHeapBudget MEMORY = RequestHeapBudget.OF_PROCESS;
+    private static final RequestHeapBudget HEAP_BUDGET = RequestHeapBudget.GLOBAL;
     private static final int REASON_CHARS_MAX = 256;
 
-    /** Below the five seconds after which many servers close an idle connection. */
+    /** The keep-alive timeout. It is below the five seconds after which many servers close an idle connection. */
     private static final int IDLE_SECONDS_MAX = 4;
 
     private static final int DISCONNECT_BYTES_MAX = 8 << 20;
 
-    /** Few, so that the end of many connections does not delay the hooks that clients wait for. */
+    /**
+     * The maximum number of disconnect hooks in flight. It is small, so that a mass disconnect does not delay the hooks
+     * that clients wait for.
+     */
     private static final int DISCONNECTS_RUNNING_MAX = 8;
 
     private static final int DISCONNECT_ATTEMPTS = 4;
@@ -61,29 +64,29 @@ public final class HookClient {
 
     private final HookSettings settings;
     private final Semaphore permits;
-    private final HookMetrics meter;
+    private final HookMetrics metrics;
     private final Clock clock;
     private final Context context;
     private final ArrayDeque<byte[]> disconnects = new ArrayDeque<>();
     private int disconnectBytes;
     private int disconnectsRunning;
 
-    /** The connections whose disconnect hook has not ended. */
+    /** The number of connections whose disconnect hook has not finished. */
     private int sessions;
 
     private @Nullable HttpClient client;
     private boolean hasProxy;
 
-    /** The address that has accepted a connection after the backend's first address had not. */
+    /** The backend address that accepted a connection after its first address failed; null if none was needed. */
     private @Nullable SocketAddress fallback;
 
     private @Nullable Promise<Void> stopped;
 
-    /** @param permits limits the calls that clients of all event loops wait for */
-    public HookClient(HookSettings settings, Semaphore permits, HookMetrics meter, Clock clock, Context context) {
+    /** @param permits limits the in-flight calls that clients wait for, across all event loops */
+    public HookClient(HookSettings settings, Semaphore permits, HookMetrics metrics, Clock clock, Context context) {
         this.settings = settings;
         this.permits = permits;
-        this.meter = meter;
+        this.metrics = metrics;
         this.clock = clock;
         this.context = context;
     }
@@ -99,43 +102,47 @@ public final class HookClient {
     /**
      * Calls a hook to authorize a client's action.
      *
-     * @param reading reads an answer that allows it, and throws if that is not valid
-     * @return fails with HOOK_REFUSED or HOOK_FAILED
-     * @throws SynapException OVERLOADED if nothing was sent, because too many calls wait
+     * @param parser parses a response that allows the action, and throws if it is invalid
+     * @return the parsed response; the future fails with HOOK_REFUSED or HOOK_FAILED
+     * @throws SynapException OVERLOADED if too many calls are in flight; nothing was sent
      */
     public <T> CompletableFuture<T> authorize(
-            HookType hook, ObjectNode hookRequest, Function<JsonObjectReader, T> reading) {
+            HookType hook, ObjectNode hookRequest, Function<JsonObjectReader, T> parser) {
         byte[] body = hookRequest.toString().getBytes(StandardCharsets.UTF_8);
         if (!permits.tryAcquire()) {
-            meter.ended(hook, "overloaded", 0);
+            metrics.recordCall(hook, "overloaded", 0);
             throw new SynapException(
                     ErrorCode.OVERLOADED, "too many calls wait for the backend (realtime.calls_max); retry later");
         }
-        if (!MEMORY.take(body.length)) {
+        if (!HEAP_BUDGET.tryReserve(body.length)) {
             permits.release();
-            meter.ended(hook, "overloaded", 0);
-            throw MEMORY.exhausted();
+            metrics.recordCall(hook, "overloaded", 0);
+            throw HEAP_BUDGET.overloadedError();
         }
-        return new Call<>(hook, UUID.randomUUID().toString(), body, reading)
+        return new Call<>(hook, UUID.randomUUID().toString(), body, parser)
                 .start()
                 .whenComplete((_, _) -> {
                     permits.release();
-                    MEMORY.release(body.length);
+                    HEAP_BUDGET.release(body.length);
                 });
     }
 
-    /** One {@link #disconnected} follows. */
-    void connecting() {
+    /** Counts a connection. Exactly one call of {@link #onDisconnected} must follow. */
+    void onConnecting() {
         sessions++;
     }
 
-    /** @param notice null if the backend is not told */
-    void disconnected(@Nullable ObjectNode notice) {
-        if (notice != null && disconnectBytes >= DISCONNECT_BYTES_MAX) {
-            meter.ended(HookType.DISCONNECT, "overloaded", 0);
-            LOG.warn("a disconnect hook is dropped, because {} wait for the backend", disconnects.size());
-        } else if (notice != null) {
-            disconnects.add(notice.toString().getBytes(StandardCharsets.UTF_8));
+    /**
+     * Queues the disconnect hook of a connection.
+     *
+     * @param notification the hook request; null if the backend is not notified
+     */
+    void onDisconnected(@Nullable ObjectNode notification) {
+        if (notification != null && disconnectBytes >= DISCONNECT_BYTES_MAX) {
+            metrics.recordCall(HookType.DISCONNECT, "overloaded", 0);
+            LOG.warn("dropped a disconnect hook call: {} calls are already queued for the backend", disconnects.size());
+        } else if (notification != null) {
+            disconnects.add(notification.toString().getBytes(StandardCharsets.UTF_8));
             disconnectBytes += disconnects.getLast().length;
             sendNextDisconnect();
             return;
@@ -151,12 +158,12 @@ public final class HookClient {
         }
     }
 
-    private void sendDisconnect(String id, byte[] notice, int attempt) {
-        var _ = new Call<>(HookType.DISCONNECT, id, notice, answer -> answer)
+    private void sendDisconnect(String id, byte[] notification, int attempt) {
+        var _ = new Call<>(HookType.DISCONNECT, id, notification, responseBody -> responseBody)
                 .start()
                 .whenComplete((_, failure) -> {
                     if (failure != null && attempt < DISCONNECT_ATTEMPTS) {
-                        context.owner().setTimer(RETRY_MILLIS << attempt, _ -> sendDisconnect(id, notice, attempt + 1));
+                        context.owner().setTimer(RETRY_MILLIS << attempt, _ -> sendDisconnect(id, notification, attempt + 1));
                     } else {
                         disconnectsRunning--;
                         sendNextDisconnect();
@@ -171,7 +178,7 @@ public final class HookClient {
         }
     }
 
-    /** Completes when the backend knows that all connections have ended, or after a timeout. */
+    /** Completes when all disconnect hooks have finished, or after a timeout. */
     public Future<Void> stop() {
         if (sessions == 0) {
             return Future.succeededFuture();
@@ -183,8 +190,8 @@ public final class HookClient {
     }
 
     private HttpClient client() {
-        HttpClient present = client;
-        if (present == null) {
+        HttpClient httpClient = client;
+        if (httpClient == null) {
             HttpClientOptions options = new HttpClientOptions()
                     .setConnectTimeout(settings.timeoutMillis())
                     .setKeepAliveTimeout(IDLE_SECONDS_MAX)
@@ -193,11 +200,11 @@ public final class HookClient {
                     .proxyFor(URI.create(settings.url()), List.of())
                     .ifPresent(options::setProxyOptions);
             hasProxy = options.getProxyOptions() != null;
-            present = HttpClientFactory.create(
+            httpClient = HttpClientFactory.create(
                     context.owner(), options, new PoolOptions().setHttp1MaxSize(settings.connectionsMax()));
-            client = present;
+            client = httpClient;
         }
-        return present;
+        return httpClient;
     }
 
     private Future<HttpClientRequest> open(HttpClient sender, RequestOptions options) {
@@ -207,110 +214,113 @@ public final class HookClient {
                 return Future.failedFuture(failure);
             }
             return context.executeBlocking(() -> List.of(InetAddress.getAllByName(options.getHost())))
-                    .compose(all -> ConnectionRace.open(context.owner(), sender, options, Objects.requireNonNull(all)))
+                    .compose(addresses -> ConnectionRace.open(context.owner(), sender, options, Objects.requireNonNull(addresses)))
                     .onSuccess(opened -> fallback = ConnectionRace.server(
                             opened.connection().remoteAddress().hostAddress(), options.getPort()));
         });
     }
 
-    /** One request. It follows no redirect. */
+    /** One hook request. Redirects are not followed. */
     private final class Call<T> {
         private final HookType hook;
         private final String id;
         private final byte[] body;
-        private final Function<JsonObjectReader, T> reading;
+        private final Function<JsonObjectReader, T> parser;
         private final CompletableFuture<T> result = new CompletableFuture<>();
         private final long startNanos = System.nanoTime();
         private @Nullable HttpClientRequest request;
         private long timer;
 
-        Call(HookType hook, String id, byte[] body, Function<JsonObjectReader, T> reading) {
+        Call(HookType hook, String id, byte[] body, Function<JsonObjectReader, T> parser) {
             this.hook = hook;
             this.id = id;
             this.body = body;
-            this.reading = reading;
+            this.parser = parser;
         }
 
         CompletableFuture<T> start() {
-            // Handlers of WebSockets run outside the context, to which the client and the timer must belong.
+            // WebSocket handlers run outside the Vert.x context that the HTTP client and the timer must belong to.
             context.runOnContext(_ -> {
-                // The first call loads the client's classes, which is not the backend's time.
+                // Create the client before starting the timer, so that class loading does not count against the
+                // backend's timeout.
                 HttpClient sender = client();
                 timer = context.owner()
                         .setTimer(
                                 settings.timeoutMillis(),
-                                _ -> fail("it has not answered in time (realtime.timeout_millis)", ""));
+                                _ -> fail("it did not respond in time (realtime.timeout_millis)", ""));
                 RequestOptions options = new RequestOptions()
                         .setMethod(HttpMethod.POST)
                         .setAbsoluteURI(settings.url())
                         .setConnectTimeout(2L * settings.timeoutMillis());
-                open(sender, options).onComplete(this::send, this::broken);
+                open(sender, options).onComplete(this::send, this::onConnectionError);
             });
             return result;
         }
 
         private void send(HttpClientRequest opened) {
             request = opened;
-            opened.exceptionHandler(this::broken);
+            opened.exceptionHandler(this::onConnectionError);
             if (result.isDone()) {
                 var _ = opened.reset();
                 return;
             }
             WebhookSignature.headers(settings.secret(), id, clock.instant().getEpochSecond(), body)
                     .forEach(opened::putHeader);
-            opened.response().onComplete(this::receive, this::broken);
-            opened.end(Buffer.buffer(body)).onFailure(this::broken);
+            opened.response().onComplete(this::receive, this::onConnectionError);
+            opened.end(Buffer.buffer(body)).onFailure(this::onConnectionError);
         }
 
         private void receive(HttpClientResponse response) {
-            Buffer answer = Buffer.buffer();
-            response.exceptionHandler(this::broken);
-            response.handler(part -> {
-                if (answer.length() + part.length() > settings.answerBytesMax()) {
-                    fail("its answer is too large (realtime.answer_bytes_max)", "");
+            Buffer responseBody = Buffer.buffer();
+            response.exceptionHandler(this::onConnectionError);
+            response.handler(chunk -> {
+                if (responseBody.length() + chunk.length() > settings.responseBytesMax()) {
+                    fail("its response is too large (realtime.answer_bytes_max)", "");
                 } else {
-                    answer.appendBuffer(part);
+                    responseBody.appendBuffer(chunk);
                 }
             });
             response.endHandler(_ -> {
                 request = null;
-                answered(response.statusCode(), answer.getBytes());
+                handleResponse(response.statusCode(), responseBody.getBytes());
             });
         }
 
-        private void answered(int status, byte[] answer) {
+        private void handleResponse(int status, byte[] responseBody) {
             if (result.isDone()) {
                 return;
             }
             if (status == 403) {
                 end("refused");
-                result.completeExceptionally(new SynapException(ErrorCode.HOOK_REFUSED, reason(answer)));
+                result.completeExceptionally(new SynapException(ErrorCode.HOOK_REFUSED, reason(responseBody)));
                 return;
             }
             if (status != 200 && status != 204) {
-                fail("it has answered with status " + status, "");
+                fail("it responded with status " + status, "");
                 return;
             }
             T value;
             try {
-                value = reading.apply(
-                        status == 204 || hook == HookType.DISCONNECT ? JsonObjectReader.of(null) : object(answer));
-            } catch (SynapException wrong) {
-                fail("its answer is not valid", String.valueOf(wrong.getMessage()));
+                value = parser.apply(
+                        status == 204 || hook == HookType.DISCONNECT ? JsonObjectReader.of(null) : parseObject(responseBody));
+            } catch (SynapException e) {
+                fail("its response is not valid", String.valueOf(e.getMessage()));
                 return;
             }
             end("allowed");
             result.complete(value);
         }
 
-        private void broken(Throwable cause) {
+        private void onConnectionError(Throwable cause) {
             // Only the inner cause says why a certificate is not accepted.
             String inner =
                     cause.getCause() == null ? "" : ": " + cause.getCause().getMessage();
             fail("it cannot be reached, or has closed the connection", cause.getMessage() + inner);
         }
 
-        /** @param detail only for the log, because it can show addresses and parts of the answer */
+        /**
+         * @param detail logged but not sent to the client, because it can reveal addresses and parts of the response
+         */
         private void fail(String reason, String detail) {
             if (result.isDone()) {
                 return;
@@ -326,23 +336,23 @@ public final class HookClient {
 
         private void end(String outcome) {
             context.owner().cancelTimer(timer);
-            meter.ended(hook, outcome, System.nanoTime() - startNanos);
+            metrics.recordCall(hook, outcome, System.nanoTime() - startNanos);
         }
     }
 
-    private static JsonObjectReader object(byte[] answer) {
-        JsonNode read = BoundedJsonParser.read(answer);
-        if (!read.isObject()) {
+    private static JsonObjectReader parseObject(byte[] responseBody) {
+        JsonNode json = BoundedJsonParser.read(responseBody);
+        if (!json.isObject()) {
             throw JsonObjectReader.invalid("a JSON object is expected");
         }
-        return JsonObjectReader.of(read);
+        return JsonObjectReader.of(json);
     }
 
-    private static String reason(byte[] answer) {
+    private static String reason(byte[] responseBody) {
         String reason;
         try {
-            reason = BoundedJsonParser.read(answer).path("reason").asText();
-        } catch (SynapException noJson) {
+            reason = BoundedJsonParser.read(responseBody).path("reason").asText();
+        } catch (SynapException e) {
             reason = "";
         }
         boolean isLong = reason.codePointCount(0, reason.length()) > REASON_CHARS_MAX;

@@ -9,68 +9,71 @@ import org.jspecify.annotations.Nullable;
 
 /** A client identity that the connect hook has set or restricted. It is never a backend itself. Thread-safe. */
 final class HookIdentity implements ClientIdentity {
-    private record CachedPermissions(EffectivePermissions most, EffectivePermissions rights) {}
+    private record CachedPermissions(EffectivePermissions upperBound, EffectivePermissions effective) {}
 
-    private final ClientIdentity own;
+    private final ClientIdentity authenticated;
     private final ConnectResponse connectResponse;
     private final HookSettings settings;
     private final Clock clock;
 
-    /** The configured permissions of a user that the backend names; null if the client's own are the limit. */
-    private final @Nullable EffectivePermissions permitted;
+    /**
+     * The configured permissions of a user that the backend assigns; null if the client's own permissions are the upper
+     * bound.
+     */
+    private final @Nullable EffectivePermissions assignedUserPermissions;
 
-    private volatile @Nullable CachedPermissions known;
+    private volatile @Nullable CachedPermissions cache;
 
-    /** @param own who the client is by its credentials */
-    HookIdentity(ClientIdentity own, ConnectResponse connectResponse, HookSettings settings, Clock clock) {
-        this.own = own;
+    /** @param authenticated the identity established by the client's credentials */
+    HookIdentity(ClientIdentity authenticated, ConnectResponse connectResponse, HookSettings settings, Clock clock) {
+        this.authenticated = authenticated;
         this.connectResponse = connectResponse;
         this.settings = settings;
         this.clock = clock;
-        String named = connectResponse.user();
-        permitted = named == null
+        String assignedUser = connectResponse.user();
+        assignedUserPermissions = assignedUser == null
                 ? null
-                : EffectivePermissions.of(settings.grants(), named).withoutRoom(settings.auditRoom());
+                : EffectivePermissions.of(settings.grants(), assignedUser).withoutRoom(settings.auditRoom());
     }
 
     @Override
     public String user() {
-        return Objects.requireNonNullElse(connectResponse.user(), own.user());
+        return Objects.requireNonNullElse(connectResponse.user(), authenticated.user());
     }
 
     @Override
     public boolean isValid() {
         boolean expired = connectResponse.expiresMillis() != 0 && clock.millis() >= connectResponse.expiresMillis();
-        return !expired && (permitted != null || own.isValid());
+        return !expired && (assignedUserPermissions != null || authenticated.isValid());
     }
 
     @Override
     @SuppressWarnings("ReferenceEquality") // An identity keeps its rights until the accounts change.
-    public EffectivePermissions rights() {
+    public EffectivePermissions permissions() {
         if (!isValid()) {
             return EffectivePermissions.NONE;
         }
-        EffectivePermissions most = permitted == null ? own.rights() : permitted;
-        CachedPermissions last = known;
-        if (last == null || last.most() != most) {
-            EffectivePermissions given = connectResponse.grants() == null
-                    ? most.unguarded()
+        EffectivePermissions upperBound = assignedUserPermissions == null ? authenticated.permissions() : assignedUserPermissions;
+        CachedPermissions cached = cache;
+        if (cached == null || cached.upperBound() != upperBound) {
+            EffectivePermissions granted = connectResponse.grants() == null
+                    ? upperBound.unguarded()
                     : EffectivePermissions.of(connectResponse.grants(), user())
-                            .within(most.unguarded())
+                            .within(upperBound.unguarded())
                             .withoutRoom(settings.auditRoom());
-            last = new CachedPermissions(most, given.guardedBy(settings.namespaces(), false));
-            known = last;
+            cached = new CachedPermissions(upperBound, granted.guardedBy(settings.namespaces(), false));
+            cache = cached;
         }
-        return last.rights();
+        return cached.effective();
     }
 
     @Override
-    public EffectivePermissions rightsAs(String name) {
-        return permitted == null && name.equals(user()) ? own.rightsAs(name) : ClientIdentity.super.rightsAs(name);
+    public EffectivePermissions permissionsAs(String name) {
+        return assignedUserPermissions == null && name.equals(user()) ? authenticated.permissionsAs(name) : ClientIdentity.super.permissionsAs(name);
     }
 
     @Override
-    public void refused(String user, String command, String address, SynapException reason) {
-        own.refused(user, command, address, reason);
+    public void auditRefusal(String user, String command, String address, SynapException reason) {
+        authenticated.auditRefusal(user, command, address, reason);
     }
 }

@@ -21,7 +21,7 @@ public final class HookMetrics implements MetricSource {
     }
 
     /** @param result allowed, refused, failed or overloaded */
-    void ended(HookType hook, String result, long nanos) {
+    void recordCall(HookType hook, String result, long nanos) {
         calls.computeIfAbsent(new Outcome(hook, result), _ -> new LongAdder()).increment();
         if (nanos > 0) {
             durations.computeIfAbsent(hook, _ -> Histogram.ofRequests()).record(nanos);
@@ -29,17 +29,17 @@ public final class HookMetrics implements MetricSource {
     }
 
     @Override
-    public void collect(MetricFamilies to) {
-        to.counter(
+    public void collect(MetricFamilies families) {
+        families.counter(
                 "hook_calls_total",
-                "Calls to the backend of the application, by how they have ended.",
+                "Calls to the backend of the application, by result.",
                 points -> calls.forEach(
-                        (of, count) -> points.add(count.sum(), "hook", of.hook().text(), "result", of.result())));
-        to.sparseHistogram(
+                        (outcome, count) -> points.add(count.sum(), "hook", outcome.hook().text(), "result", outcome.result())));
+        families.sparseHistogram(
                 "hook_duration_seconds",
                 "Time from the start of a call to the backend to its end.",
-                points -> durations.forEach((hook, times) -> points.add(times, "hook", hook.text())));
-        to.gauge(
+                points -> durations.forEach((hook, histogram) -> points.add(histogram, "hook", hook.text())));
+        families.gauge(
                 "hook_calls_waiting",
                 "Commands and connections that wait for the backend.",
                 points -> points.add(waiting.getAsInt()));

@@ -26,11 +26,11 @@ public final class HookSession {
     private static final int INFO_BYTES_MAX = 1024;
 
     private enum State {
-        /** The connect hook is due. */
+        /** The connect hook has not been called. While that call is in flight, the state is {@link #CONNECTING}. */
         NEW,
-        ASKING,
-        /** The backend has allowed the connection, or may have. */
-        KNOWN,
+        CONNECTING,
+        /** The connect hook has completed, so a disconnect hook may be due. */
+        CONNECTED,
         /** No hook is due. */
         SETTLED
     }
@@ -54,7 +54,7 @@ public final class HookSession {
 
     /**
      * @param transport {@code http} for a single request, which has no connect hook
-     * @param headers gives the values of a header of the request
+     * @param headers looks up the values of a request header
      */
     public static HookSession of(
             HookClient hookClient, String transport, String address, Function<String, List<String>> headers) {
@@ -62,10 +62,10 @@ public final class HookSession {
         ObjectNode client = JsonNodeFactory.instance.objectNode();
         client.put("client", UUID.randomUUID().toString());
         client.put("transport", transport).put("address", address);
-        ObjectNode chosen = client.putObject("headers");
+        ObjectNode selectedHeaders = client.putObject("headers");
         for (String name : settings.headers()) {
             if (!headers.apply(name).isEmpty()) {
-                chosen.put(name, String.join(", ", headers.apply(name)));
+                selectedHeaders.put(name, String.join(", ", headers.apply(name)));
             }
         }
         ObjectNode cookies = client.putObject("cookies");
@@ -82,23 +82,23 @@ public final class HookSession {
 
     /** The hook session as a header for another shard group, which calls no connect or disconnect hook for it. */
     public String toForwardingHeader() {
-        ObjectNode all = JsonNodeFactory.instance.objectNode().set("client", client);
+        ObjectNode json = JsonNodeFactory.instance.objectNode().set("client", client);
         if (connectResponse != null) {
-            all.put("answered", connectResponse.answeredMillis()).set("answer", connectResponse.answer());
+            json.put("answered", connectResponse.answeredMillis()).set("answer", connectResponse.answer());
         }
-        return Base64.getEncoder().encodeToString(all.toString().getBytes(StandardCharsets.UTF_8));
+        return Base64.getEncoder().encodeToString(json.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Continues what {@link #toForwardingHeader} has described. */
-    public static HookSession fromForwardingHeader(HookClient hookClient, String header, ConnectionAuthState who) {
-        JsonNode all = BoundedJsonParser.read(Base64.getDecoder().decode(header));
-        HookSession hookSession = new HookSession(hookClient, (ObjectNode) all.path("client"), State.SETTLED);
-        if (all.has("answer")) {
+    /** Restores a session from the output of {@link #toForwardingHeader}. */
+    public static HookSession fromForwardingHeader(HookClient hookClient, String header, ConnectionAuthState authState) {
+        JsonNode json = BoundedJsonParser.read(Base64.getDecoder().decode(header));
+        HookSession hookSession = new HookSession(hookClient, (ObjectNode) json.path("client"), State.SETTLED);
+        if (json.has("answer")) {
             hookSession.apply(
                     ConnectResponse.read(
-                            JsonObjectReader.of(all.get("answer")),
-                            all.path("answered").asLong()),
-                    who);
+                            JsonObjectReader.of(json.get("answer")),
+                            json.path("answered").asLong()),
+                    authState);
         }
         return hookSession;
     }
@@ -108,9 +108,12 @@ public final class HookSession {
         return !client.path("headers").isEmpty() || !client.path("cookies").isEmpty();
     }
 
-    /** Whether the backend has yet to allow the connection. It is not asked about users and keys of the server. */
-    public boolean isDue(ClientIdentity identity) {
-        return (state == State.NEW && !identity.hasAccount()) || state == State.ASKING || refusal != null;
+    /**
+     * Whether the backend has yet to allow the connection. Clients with a user account or API key of the server skip
+     * the hook.
+     */
+    public boolean needsConnectHook(ClientIdentity identity) {
+        return (state == State.NEW && !identity.hasAccount()) || state == State.CONNECTING || refusal != null;
     }
 
     /** Whether the connection must end, because the backend has not allowed it. */
@@ -119,65 +122,69 @@ public final class HookSession {
     }
 
     /**
-     * Calls the connect hook, and changes who the client is as the backend says.
+     * Calls the connect hook, and updates the client's identity from the response.
      *
-     * @throws SynapException the result of an earlier call that has not allowed it, or as {@link HookClient#authorize}
+     * @throws SynapException the error of an earlier unsuccessful call, or as {@link HookClient#authorize}
      */
-    public CompletableFuture<?> connect(ConnectionAuthState who) {
+    public CompletableFuture<?> connect(ConnectionAuthState authState) {
         if (refusal != null) {
             throw refusal;
         }
-        CompletableFuture<ConnectResponse> answer;
+        CompletableFuture<ConnectResponse> response;
         try {
-            answer = hookClient.authorize(
+            response = hookClient.authorize(
                     HookType.CONNECT,
-                    newHookRequest(HookType.CONNECT, who.identity().user()),
+                    newHookRequest(HookType.CONNECT, authState.identity().user()),
                     fields -> ConnectResponse.read(fields, hookClient.clock().millis()));
-        } catch (SynapException overloaded) {
-            refusal = overloaded;
-            throw overloaded;
+        } catch (SynapException e) {
+            refusal = e;
+            throw e;
         }
-        state = State.ASKING;
-        hookClient.connecting();
-        return answer.whenComplete((given, failure) -> answered(given, failure, who));
+        state = State.CONNECTING;
+        hookClient.onConnecting();
+        return response.whenComplete((accepted, failure) -> onConnectCompleted(accepted, failure, authState));
     }
 
-    private void answered(@Nullable ConnectResponse given, @Nullable Throwable failure, ConnectionAuthState who) {
-        state = State.KNOWN;
-        if (given != null) {
-            apply(given, who);
+    private void onConnectCompleted(@Nullable ConnectResponse accepted, @Nullable Throwable failure, ConnectionAuthState authState) {
+        state = State.CONNECTED;
+        if (accepted != null) {
+            apply(accepted, authState);
         } else if (failure != null) {
             refusal =
-                    failure.getCause() instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL);
+                    failure.getCause() instanceof SynapException cause ? cause : new SynapException(ErrorCode.INTERNAL);
         }
-        user = who.identity().user();
+        user = authState.identity().user();
         if (ended || refusal != null) {
             end();
         }
     }
 
-    private void apply(ConnectResponse given, ConnectionAuthState who) {
-        connectResponse = given;
+    private void apply(ConnectResponse accepted, ConnectionAuthState authState) {
+        connectResponse = accepted;
         HookSettings settings = hookClient.settings();
-        who.limit(own -> own.hasAccount() ? own : new HookIdentity(own, given, settings, hookClient.clock()));
+        authState.restrictIdentity(identity -> identity.hasAccount() ? identity : new HookIdentity(identity, accepted, settings, hookClient.clock()));
     }
 
-    /** The connection has ended, or was not opened after all. Further calls do nothing. */
+    /**
+     * Ends the session when its connection closes or fails to open, and triggers the disconnect hook if it is due.
+     * Idempotent.
+     */
     public void end() {
         ended = true;
-        if (state != State.KNOWN) {
+        if (state != State.CONNECTED) {
             return;
         }
         state = State.SETTLED;
-        // After a failure the backend may have allowed the connection, too late or in an answer that was lost.
+        // Skip the disconnect hook only after an explicit refusal. After any other failure, the backend may have
+        // allowed the connection in a late or lost response.
         boolean wasRefused = refusal != null && refusal.code() == ErrorCode.HOOK_REFUSED;
-        hookClient.disconnected(
+        hookClient.onDisconnected(
                 hookClient.settings().onDisconnect() && !wasRefused
                         ? newHookRequest(HookType.DISCONNECT, user).without(List.of("headers", "cookies"))
                         : null);
     }
 
-    /** The fields that every call has. */
+    /** Creates a hook request with the fields that are common to all hooks. */
     public ObjectNode newHookRequest(HookType hook, String userName) {
         ObjectNode hookRequest = JsonNodeFactory.instance.objectNode().put("type", hook.text());
         hookRequest.put("user", userName.isEmpty() ? null : userName).set("info", info());
@@ -190,12 +197,12 @@ public final class HookSession {
     }
 
     /**
-     * The field {@code info} of an answer; null if it is absent.
+     * Returns the {@code info} field of a hook response; null if it is absent.
      *
-     * @throws SynapException INVALID_ARGUMENT if it is too large for a member of a room
+     * @throws SynapException INVALID_ARGUMENT if it exceeds the size limit of presence info
      */
-    public static @Nullable JsonNode info(JsonObjectReader answer) {
-        JsonNode info = answer.has("info") ? answer.any("info") : null;
+    public static @Nullable JsonNode info(JsonObjectReader response) {
+        JsonNode info = response.has("info") ? response.any("info") : null;
         if (info != null && info.toString().getBytes(StandardCharsets.UTF_8).length > INFO_BYTES_MAX) {
             throw JsonObjectReader.invalid("'info' has at most " + INFO_BYTES_MAX + " bytes");
         }

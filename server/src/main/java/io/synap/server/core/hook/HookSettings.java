@@ -8,7 +8,7 @@ import java.util.List;
  * The configuration section {@code realtime}. Immutable.
  *
  * @param url empty if there are no hooks
- * @param auditRoom stays hidden from the users that the backend names
+ * @param auditRoom the room that stays hidden from users that the backend assigns
  */
 public record HookSettings(
         NamespaceResolver namespaces,
@@ -22,7 +22,7 @@ public record HookSettings(
         String auditRoom,
         int timeoutMillis,
         int connectionsMax,
-        int answerBytesMax) {
+        int responseBytesMax) {
     @Override
     public String toString() {
         return "hooks at " + url;

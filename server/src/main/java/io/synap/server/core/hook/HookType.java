@@ -9,7 +9,7 @@ public enum HookType {
     PUBLISH,
     DISCONNECT;
 
-    /** Its name in calls and in metrics. */
+    /** The hook's name in requests and metrics. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }

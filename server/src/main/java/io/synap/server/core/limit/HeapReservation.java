@@ -12,7 +12,7 @@ public final class HeapReservation {
 
     /** Creates an empty reservation in the budget of the process. */
     public HeapReservation() {
-        this(RequestHeapBudget.OF_PROCESS);
+        this(RequestHeapBudget.GLOBAL);
     }
 
     HeapReservation(RequestHeapBudget budget) {
@@ -25,7 +25,7 @@ public final class HeapReservation {
 
     /** Grows or shrinks the reservation. Returns false and keeps its size if the budget is exhausted. */
     public boolean tryResize(long targetBytes) {
-        if (targetBytes > bytes && !budget.takeMore(targetBytes - bytes)) {
+        if (targetBytes > bytes && !budget.tryReserveMore(targetBytes - bytes)) {
             return false;
         }
         if (targetBytes < bytes) {
@@ -42,7 +42,7 @@ public final class HeapReservation {
      */
     public void resize(long targetBytes) {
         if (!tryResize(targetBytes)) {
-            throw budget.exhausted();
+            throw budget.overloadedError();
         }
     }
 

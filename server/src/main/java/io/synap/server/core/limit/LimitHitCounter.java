@@ -3,8 +3,8 @@ package io.synap.server.core.limit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A limit at which the server refuses or drops something, with the number of times since the start of the process.
- * Thread-safe. Only refusals are counted, so requests within the limits cost nothing.
+ * Counts, for each limit, how often it made the server refuse or drop something since the process started. Thread-safe.
+ * Only refusals are counted, so requests within the limits cost nothing.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The counter is thread-safe, and belongs to the process like the constant.
 public enum LimitHitCounter {
@@ -32,7 +32,7 @@ public enum LimitHitCounter {
     /** Requests that wait for messages or events. */
     WAITING_REQUESTS("waiting_requests"),
     WATCHED_KEYS("watched_keys"),
-    /** The names for CLIENT TRACKING. */
+    /** The keys remembered for CLIENT TRACKING. */
     TRACKED_KEYS("tracked_keys"),
     /** Commands of log analysis that run or wait for a thread. */
     LOG_REQUESTS("log_requests"),
@@ -57,18 +57,18 @@ public enum LimitHitCounter {
         this.label = label;
     }
 
-    /** Its setting, or a name if there is none. */
+    /** The metric label: the limit's setting, or a descriptive name if it has no setting. */
     public String label() {
         return label;
     }
 
-    public void reached() {
+    public void recordHit() {
         count.increment();
     }
 
     /** Counts a refusal, and returns its reason to be thrown or sent. */
-    public <T extends Throwable> T refuses(T reason) {
-        reached();
+    public <T extends Throwable> T recordRefusal(T reason) {
+        recordHit();
         return reason;
     }
 

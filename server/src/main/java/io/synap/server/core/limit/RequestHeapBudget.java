@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heap that requests of all transports use from their arrival until they are answered. Thread-safe. There is one
- * for the process, because a process fails when its heap is used up.
+ * The heap budget for in-flight requests of all transports, from arrival to response. Thread-safe. It is process-wide,
+ * because an exhausted heap fails the whole process.
  */
 public final class RequestHeapBudget {
     /** Requests up to this size do not wait for larger ones. */
@@ -24,31 +24,31 @@ public final class RequestHeapBudget {
     private static final long WAIT_MILLIS_MAX = 5_000;
 
     /** Half of the heap; the rest is for connections, subscriptions and replies. */
-    public static final RequestHeapBudget OF_PROCESS =
+    public static final RequestHeapBudget GLOBAL =
             new RequestHeapBudget(Runtime.getRuntime().maxMemory() / 2, WAIT_MILLIS_MAX);
 
     private final long bytesMax;
     private final long waitMillisMax;
-    private final AtomicLong taken = new AtomicLong();
-    private final LongAdder refused = new LongAdder();
-    /** In order of arrival; guarded by itself. */
+    private final AtomicLong reservedBytes = new AtomicLong();
+    private final LongAdder refusedCount = new LongAdder();
+    /** The waiting requests in arrival order; guarded by itself. */
     private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
 
-    private volatile boolean awaited;
+    private volatile boolean hasWaiters;
 
     private record Waiter(
             long bytes,
-            long arrived,
+            long heldBytes,
             Executor loop,
-            Consumer<@Nullable SynapException> end,
+            Consumer<@Nullable SynapException> callback,
             AtomicReference<@Nullable Future<?>> timeout) {
-        void end(@Nullable SynapException refusal) {
+        void complete(@Nullable SynapException refusal) {
             Future<?> pending = timeout.get();
             if (pending != null) {
                 // The timer would keep a possibly large request in memory until it expires.
                 pending.cancel(false);
             }
-            loop.execute(() -> end.accept(refusal));
+            loop.execute(() -> callback.accept(refusal));
         }
     }
 
@@ -58,92 +58,92 @@ public final class RequestHeapBudget {
     }
 
     /**
-     * Takes memory for a body that arrives; returns false if there is not enough. The limit is slightly higher than for
-     * other uses, so that requests can arrive while large ones are read.
+     * Reserves memory for an incoming body; returns false if there is not enough. The limit is slightly higher than for
+     * other uses, so that requests can arrive while large ones are parsed.
      */
-    public boolean take(long bytes) {
-        return take(bytes, bytesMax + bytesMax / 8);
+    public boolean tryReserve(long bytes) {
+        return tryReserve(bytes, bytesMax + bytesMax / 8);
     }
 
-    /** Takes more memory while a request is read; returns false if there is not enough. */
-    public boolean takeMore(long bytes) {
-        return take(bytes, bytesMax);
+    /** Reserves more memory while a request is parsed; returns false if there is not enough. */
+    public boolean tryReserveMore(long bytes) {
+        return tryReserve(bytes, bytesMax);
     }
 
     /**
-     * Takes memory to read a request that has arrived; returns false if others must end first.
+     * Reserves memory to parse a received request; returns false if other requests must finish first.
      *
-     * @param arrived the memory that the request already has, which does not count here
+     * @param heldBytes the memory that the request already holds, which does not count against the limit
      */
-    public boolean takeToRead(long bytes, long arrived) {
-        return bytes <= SMALL_BYTES ? take(bytes) : !awaited && take(bytes, bytesMax + arrived);
+    public boolean tryReserveForParsing(long bytes, long heldBytes) {
+        return bytes <= SMALL_BYTES ? tryReserve(bytes) : !hasWaiters && tryReserve(bytes, bytesMax + heldBytes);
     }
 
-    private boolean take(long bytes, long limit) {
-        if (takeUnlessWithheld(bytes, limit)) {
+    private boolean tryReserve(long bytes, long limit) {
+        if (tryReserveUnlessWithheld(bytes, limit)) {
             return true;
         }
-        if (taken.get() + bytes > limit) {
+        if (reservedBytes.get() + bytes > limit) {
             return false;
         }
-        RetainedHeapLimit.confirm();
-        return takeUnlessWithheld(bytes, limit);
+        RetainedHeapLimit.refreshMeasurement();
+        return tryReserveUnlessWithheld(bytes, limit);
     }
 
-    private boolean takeUnlessWithheld(long bytes, long limit) {
-        // Small requests can always use an eighth, so that clients can remove what fills the heap.
-        long left = Math.max(bytesMax / 8, limit - RetainedHeapLimit.withheldBytes());
-        return taken.getAndUpdate(now -> now + bytes <= left ? now + bytes : now) + bytes <= left;
+    private boolean tryReserveUnlessWithheld(long bytes, long limit) {
+        // An eighth of the budget is always available, so that clients can still delete the objects that fill the heap.
+        long effectiveLimit = Math.max(bytesMax / 8, limit - RetainedHeapLimit.withheldBytes());
+        return reservedBytes.getAndUpdate(reserved -> reserved + bytes <= effectiveLimit ? reserved + bytes : reserved) + bytes <= effectiveLimit;
     }
 
     /**
-     * Takes memory to read a request once there is enough, in order of arrival.
+     * Waits, in arrival order, until the memory to parse a request can be reserved.
      *
-     * @param arrived as for {@link #takeToRead}
+     * @param heldBytes as for {@link #tryReserveForParsing}
      * @param timers runs the timeout
-     * @param loop runs {@code end}
-     * @param end receives null when the memory is taken, or an error after a timeout
+     * @param loop runs the callback
+     * @param callback receives null when the memory is reserved, or an error after a timeout
      */
     public void await(
-            long bytes, long arrived, EventExecutor timers, Executor loop, Consumer<@Nullable SynapException> end) {
-        Waiter waiter = new Waiter(bytes, arrived, loop, end, new AtomicReference<>());
+            long bytes, long heldBytes, EventExecutor timers, Executor loop, Consumer<@Nullable SynapException> callback) {
+        Waiter waiter = new Waiter(bytes, heldBytes, loop, callback, new AtomicReference<>());
         synchronized (waiters) {
-            waiter.timeout().set(timers.schedule(() -> endWait(waiter), waitMillisMax, TimeUnit.MILLISECONDS));
+            waiter.timeout().set(timers.schedule(() -> onTimeout(waiter), waitMillisMax, TimeUnit.MILLISECONDS));
             waiters.add(waiter);
-            awaited = true;
+            hasWaiters = true;
         }
-        admit();
+        admitWaiters();
     }
 
-    private void endWait(Waiter waiter) {
-        boolean waited;
+    private void onTimeout(Waiter waiter) {
+        boolean wasWaiting;
         synchronized (waiters) {
-            waited = waiters.remove(waiter);
-            awaited = !waiters.isEmpty();
+            wasWaiting = waiters.remove(waiter);
+            hasWaiters = !waiters.isEmpty();
         }
-        if (waited) {
-            waiter.end(exhausted());
+        if (wasWaiting) {
+            waiter.complete(overloadedError());
             // The next request may need less.
-            admit();
+            admitWaiters();
         }
     }
 
     public void release(long bytes) {
-        taken.addAndGet(-bytes);
-        if (awaited) {
-            admit();
+        reservedBytes.addAndGet(-bytes);
+        if (hasWaiters) {
+            admitWaiters();
         }
     }
 
-    private void admit() {
+    private void admitWaiters() {
         synchronized (waiters) {
             for (Waiter next = waiters.peek();
-                    next != null && take(next.bytes(), bytesMax + next.arrived());
+                    next != null && tryReserve(next.bytes(), bytesMax + next.heldBytes());
                     next = waiters.peek()) {
                 waiters.remove();
-                next.end(null);
+                next.complete(null);
             }
-            awaited = !waiters.isEmpty();
+            hasWaiters = !waiters.isEmpty();
         }
     }
 
@@ -152,32 +152,32 @@ public final class RequestHeapBudget {
         return bytesMax;
     }
 
-    public long taken() {
-        return taken.get();
+    public long reservedBytes() {
+        return reservedBytes.get();
     }
 
-    /** The number of requests that were refused since the start because memory was missing. */
-    public long refused() {
-        return refused.sum();
+    /** The number of requests refused for lack of memory since the start. */
+    public long refusedCount() {
+        return refusedCount.sum();
     }
 
-    /** The error for a request that can be sent again later. */
-    public SynapException exhausted() {
-        refused.increment();
-        return LimitHitCounter.REQUEST_MEMORY.refuses(new SynapException(
+    /** Counts a refusal, and returns the retryable OVERLOADED error. */
+    public SynapException overloadedError() {
+        refusedCount.increment();
+        return LimitHitCounter.REQUEST_MEMORY.recordRefusal(new SynapException(
                 ErrorCode.OVERLOADED,
-                "the current requests use all memory for requests, " + limit() + "; retry later"));
+                "the current requests use all memory for requests, " + describeLimit() + "; retry later"));
     }
 
-    /** The error for a request that is too large. */
-    public SynapException tooLarge() {
-        refused.increment();
-        return LimitHitCounter.REQUEST_MEMORY.refuses(new SynapException(
+    /** Counts a refusal, and returns the error for a request that exceeds the whole budget. */
+    public SynapException tooLargeError() {
+        refusedCount.increment();
+        return LimitHitCounter.REQUEST_MEMORY.recordRefusal(new SynapException(
                 ErrorCode.BODY_TOO_LARGE,
-                "the request, or the number of its parts, is too large for the memory for requests, " + limit()));
+                "the request, or the number of its parts, is too large for the memory for requests, " + describeLimit()));
     }
 
-    private String limit() {
+    private String describeLimit() {
         return (bytesMax >> 20) + " MiB (half of the heap; SYNAP_JAVA_OPTS=-Xmx… sets it)";
     }
 }

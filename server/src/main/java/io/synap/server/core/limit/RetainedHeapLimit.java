@@ -10,12 +10,12 @@ import javax.management.NotificationEmitter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the heap of everything that outlasts a request: subscriptions, queues, rooms, groups and their consumers.
- * Thread-safe. Each kind has a limit of its own, but their products exceed any heap, and a process fails when its heap is
- * used up.
+ * Limits the heap used by objects that outlive a request: subscriptions, queues, rooms, groups and their consumers.
+ * Thread-safe. Each kind has its own count limit, but multiplied together these exceed any heap, and an exhausted heap
+ * fails the process.
  *
- * <p>The heap is measured, not calculated. The use after a collection includes old garbage, so a full collection confirms it
- * before anything is refused.
+ * <p>Heap usage is measured, not calculated. The usage after a young GC includes old-generation garbage, so a full GC
+ * confirms it before anything is refused.
  */
 public final class RetainedHeapLimit {
     /** The consumers that a queue or group can always have, so that its messages can be received. */
@@ -24,10 +24,16 @@ public final class RetainedHeapLimit {
     /** Above this percentage of the heap, requests get less memory. */
     private static final int HIGH_PERCENT = 40;
 
-    /** Above this percentage nothing is added. It is below the old generation, which has two thirds. */
+    /**
+     * Above this percentage of the heap, long-lived objects are refused. It is below the old generation's size of two
+     * thirds.
+     */
     private static final int FULL_PERCENT = 60;
 
-    /** The percentage above the limit for subscriptions that another member has confirmed. It exceeds the error of a measurement. */
+    /**
+     * Headroom above the limit, in percent of the heap, for subscriptions that another member has already confirmed. It
+     * exceeds the measurement error.
+     */
     private static final int RESERVE_PERCENT = 5;
 
     /** A member of a cluster may use this much more, because Ratis keeps its last full segment on the heap. */
@@ -39,41 +45,43 @@ public final class RetainedHeapLimit {
     /** The usable part of a heap of 256 MiB, without a survivor space. */
     private static final int DEFAULT_HEAP_MIB = 240;
 
-    /** The TTL of a measurement, for refusals. */
-    private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long a measurement can justify refusals before it is repeated. */
+    private static final long MEASUREMENT_TTL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Null in a program that runs the server itself, because that program owns the heap. */
-    private static volatile @Nullable RetainedHeapLimit ofProcess;
+    /** The process-wide limit; null in an embedded server, where the host application owns the heap. */
+    private static volatile @Nullable RetainedHeapLimit instance;
 
     private final long heapBytes;
     private final long fullBytes;
-    private final LongSupplier used;
-    private final Runnable collect;
-    private final LongSupplier nanos;
+    private final LongSupplier usedBytes;
+    private final Runnable fullGc;
+    private final LongSupplier nanoClock;
 
-    /** The heap in use without requests. Written under the lock, as are the next two. */
+    /** The heap in use, excluding requests. Written under this object's lock, as are the next two fields. */
     private volatile long liveBytes;
 
-    /** Whether the live bytes can include garbage. They never do above the limit. */
+    /** Whether {@link #liveBytes} may include garbage. A value above the limit never does. */
     private volatile boolean isEstimate = true;
 
     private volatile long measuredNanos;
 
     /**
-     * @param used the heap in use with garbage, but without requests
-     * @param collect runs a full collection
+     * @param usedBytes the heap in use, including garbage but excluding requests
+     * @param fullGc runs a full garbage collection
      */
-    RetainedHeapLimit(long heapBytes, boolean isMember, LongSupplier used, Runnable collect, LongSupplier nanos) {
+    RetainedHeapLimit(long heapBytes, boolean isMember, LongSupplier usedBytes, Runnable fullGc, LongSupplier nanoClock) {
         this.heapBytes = heapBytes;
         this.fullBytes = percent(FULL_PERCENT) + (isMember ? MEMBER_BYTES : 0);
-        this.used = used;
-        this.collect = collect;
-        this.nanos = nanos;
+        this.usedBytes = usedBytes;
+        this.fullGc = fullGc;
+        this.nanoClock = nanoClock;
     }
 
     /**
+     * Installs the process-wide limit, and updates it after each garbage collection.
+     *
      * @param isMember whether the server is a member of a cluster
-     * @param requests the heap that requests use at the moment
+     * @param requests supplies the heap bytes that requests currently use
      */
     public static void watch(boolean isMember, LongSupplier requests) {
         Runtime jvm = Runtime.getRuntime();
@@ -85,19 +93,19 @@ public final class RetainedHeapLimit {
                 System::nanoTime);
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             if (collector instanceof NotificationEmitter emitter) {
-                emitter.addNotificationListener((_, _) -> limit.collected(), null, null);
+                emitter.addNotificationListener((_, _) -> limit.onGc(), null, null);
             }
         }
         install(limit);
     }
 
     static void install(@Nullable RetainedHeapLimit limit) {
-        ofProcess = limit;
+        instance = limit;
     }
 
-    /** Called after each collection. */
-    synchronized void collected() {
-        long bytes = used.getAsLong();
+    /** Called after each garbage collection. */
+    synchronized void onGc() {
+        long bytes = usedBytes.getAsLong();
         if (bytes <= liveBytes + percent(GROWTH_PERCENT)) {
             liveBytes = Math.min(liveBytes, bytes);
         } else if (bytes > fullBytes) {
@@ -109,17 +117,17 @@ public final class RetainedHeapLimit {
     }
 
     private void measure() {
-        collect.run();
-        liveBytes = used.getAsLong();
-        measuredNanos = nanos.getAsLong();
+        fullGc.run();
+        liveBytes = usedBytes.getAsLong();
+        measuredNanos = nanoClock.getAsLong();
         isEstimate = false;
     }
 
-    /** Whether more than this is live. An idle server collects nothing, so an old result is measured again. */
+    /** Whether the live heap exceeds this size. An idle server runs no GC, so a stale measurement is repeated. */
     private boolean exceeds(long bytes) {
-        if (liveBytes > bytes && isDoubtful()) {
+        if (liveBytes > bytes && needsMeasurement()) {
             synchronized (this) {
-                if (isDoubtful()) {
+                if (needsMeasurement()) {
                     measure();
                 }
             }
@@ -127,33 +135,33 @@ public final class RetainedHeapLimit {
         return liveBytes > bytes;
     }
 
-    private boolean isDoubtful() {
-        return isEstimate || nanos.getAsLong() - measuredNanos > VALID_NANOS;
+    private boolean needsMeasurement() {
+        return isEstimate || nanoClock.getAsLong() - measuredNanos > MEASUREMENT_TTL_NANOS;
     }
 
     private long percent(int percent) {
         return heapBytes / 100 * percent;
     }
 
-    /** A limit of heap bytes that suits the default heap, reduced in proportion for a smaller one. */
+    /** Scales down a byte limit that was chosen for the default heap, in proportion to a smaller heap. */
     public static long scaled(long bytes) {
         return Math.min(bytes, bytes * (Runtime.getRuntime().maxMemory() >> 20) / DEFAULT_HEAP_MIB);
     }
 
-    /** Whether nothing may be added that outlasts its request. */
+    /** Whether further long-lived objects must be refused. */
     public static boolean isReached() {
         return isReachedWith(0);
     }
 
     /** Whether further objects of this size would exceed the limit. */
     public static boolean isReachedWith(long bytes) {
-        RetainedHeapLimit limit = ofProcess;
+        RetainedHeapLimit limit = instance;
         return limit != null && limit.exceeds(limit.fullBytes - bytes);
     }
 
-    /** Whether not even that may be added which another member has admitted. Its subscriptions have to end. */
+    /** Whether even the headroom for subscriptions admitted by another member is used up, so that they must end. */
     public static boolean isReserveUsedUp() {
-        RetainedHeapLimit limit = ofProcess;
+        RetainedHeapLimit limit = instance;
         return limit != null && limit.exceeds(limit.fullBytes + limit.percent(RESERVE_PERCENT));
     }
 
@@ -165,21 +173,24 @@ public final class RetainedHeapLimit {
     }
 
     public static SynapException refusal() {
-        return LimitHitCounter.HEAP.refuses(new SynapException(
+        return LimitHitCounter.HEAP.recordRefusal(new SynapException(
                 ErrorCode.LIMIT_REACHED,
                 "connections, subscriptions, queues, rooms and groups use " + FULL_PERCENT
                         + " % of the heap; remove some, or set a larger heap with SYNAP_JAVA_OPTS=-Xmx"));
     }
 
-    /** The bytes that requests cannot use of their part of the heap. */
+    /** The bytes deducted from the {@link RequestHeapBudget}, because long-lived objects occupy them. */
     public static long withheldBytes() {
-        RetainedHeapLimit limit = ofProcess;
+        RetainedHeapLimit limit = instance;
         return limit == null ? 0 : Math.max(0, limit.liveBytes - limit.percent(HIGH_PERCENT));
     }
 
-    /** Removes garbage from {@link #withheldBytes}. It can pause the process, so it is for requests that need these bytes. */
-    public static void confirm() {
-        RetainedHeapLimit limit = ofProcess;
+    /**
+     * Runs a full GC if {@link #withheldBytes} may include garbage. That pauses the process, so call it only for a
+     * request that needs those bytes.
+     */
+    public static void refreshMeasurement() {
+        RetainedHeapLimit limit = instance;
         if (limit != null) {
             var _ = limit.exceeds(limit.percent(HIGH_PERCENT));
         }

@@ -1,4 +1,7 @@
-/** The limits at which the server refuses or drops something. No other package of the server is needed here. */
+/**
+ * Memory budgets and other limits at which the server refuses or drops work. This package depends on no other server
+ * package.
+ */
 @NullMarked
 package io.synap.server.core.limit;
 

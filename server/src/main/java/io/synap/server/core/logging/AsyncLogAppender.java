@@ -13,29 +13,30 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Passes lines to an output on a separate thread, so that a full pipe or a slow collector never blocks an event loop.
- * At most 8192 lines wait; further ones are dropped and counted, and those below WARN earlier. Thread-safe.
+ * Writes log lines on a separate thread, so that a full pipe or a slow collector never blocks an event loop. The queue
+ * holds 8192 lines; further lines are dropped and counted. Lines below WARN are dropped once it is 80 % full.
+ * Thread-safe.
  *
- * <p>The asynchronous appender of Logback does not count what it drops, and has no batches.
+ * <p>Logback's own asynchronous appender neither counts dropped lines nor writes batches.
  */
 final class AsyncLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     private static final int LINES_MAX = 8192;
-    private static final int DETAILS_MAX = LINES_MAX / 5 * 4;
+    private static final int DISCARD_THRESHOLD = LINES_MAX / 5 * 4;
     private static final int BATCH_MAX = 512;
     private static final long STOP_MILLIS_MAX = 3000;
 
     /** Wakes the thread up when the queue stops. */
     private static final ILoggingEvent END = new LoggingEvent();
 
-    private final BlockingQueue<ILoggingEvent> waiting = new ArrayBlockingQueue<>(LINES_MAX);
+    private final BlockingQueue<ILoggingEvent> queue = new ArrayBlockingQueue<>(LINES_MAX);
     private final CountDownLatch stopping = new CountDownLatch(1);
     private final ServerLogOutput output;
-    private final ServerLogCounters counts;
+    private final ServerLogCounters counters;
     private final Thread writer = Thread.ofPlatform().name("synap-log").daemon().unstarted(this::run);
 
-    AsyncLogAppender(LoggerContext context, String name, ServerLogOutput output, ServerLogCounters counts) {
+    AsyncLogAppender(LoggerContext context, String name, ServerLogOutput output, ServerLogCounters counters) {
         this.output = output;
-        this.counts = counts;
+        this.counters = counters;
         setContext(context);
         setName(name);
     }
@@ -48,14 +49,14 @@ final class AsyncLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
     @Override
     protected void append(ILoggingEvent line) {
-        boolean isDetail = !line.getLevel().isGreaterOrEqual(Level.WARN);
-        if (isDetail && waiting.size() >= DETAILS_MAX) {
-            counts.add(0, 1);
+        boolean isBelowWarn = !line.getLevel().isGreaterOrEqual(Level.WARN);
+        if (isBelowWarn && queue.size() >= DISCARD_THRESHOLD) {
+            counters.add(0, 1);
             return;
         }
         RequestLoggingContext.capture(line, ((LoggerContext) getContext()).getMDCAdapter());
-        if (!waiting.offer(line)) {
-            counts.add(0, 1);
+        if (!queue.offer(line)) {
+            counters.add(0, 1);
         }
     }
 
@@ -67,11 +68,11 @@ final class AsyncLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         }
         super.stop();
         stopping.countDown();
-        // In a full queue there is no space for it, and no need: the thread is awake.
-        var _ = waiting.offer(END);
+        // If the queue is full, the marker is not needed, because the writer thread is awake.
+        var _ = queue.offer(END);
         try {
             writer.join(STOP_MILLIS_MAX);
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -79,18 +80,18 @@ final class AsyncLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     private void run() {
         List<ILoggingEvent> lines = new ArrayList<>(BATCH_MAX);
         try {
-            while (stopping.getCount() > 0 || !waiting.isEmpty()) {
-                lines.add(waiting.take());
-                if (output.lingerMillis() > 0 && waiting.size() < BATCH_MAX - 1) {
+            while (stopping.getCount() > 0 || !queue.isEmpty()) {
+                lines.add(queue.take());
+                if (output.lingerMillis() > 0 && queue.size() < BATCH_MAX - 1) {
                     var _ = stopping.await(output.lingerMillis(), TimeUnit.MILLISECONDS);
                 }
-                waiting.drainTo(lines, BATCH_MAX - 1);
+                queue.drainTo(lines, BATCH_MAX - 1);
                 lines.remove(END);
                 write(lines);
                 lines.clear();
             }
-        } catch (InterruptedException ended) {
-            addError("the log was interrupted", ended);
+        } catch (InterruptedException e) {
+            addError("the log was interrupted", e);
         } finally {
             output.close();
         }
@@ -100,9 +101,9 @@ final class AsyncLogAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         int written = 0;
         try {
             written = output.write(lines, stopping);
-        } catch (RuntimeException wrong) {
-            addError("lines could not be written", wrong);
+        } catch (RuntimeException e) {
+            addError("lines could not be written", e);
         }
-        counts.add(written, lines.size() - written);
+        counters.add(written, lines.size() - written);
     }
 }

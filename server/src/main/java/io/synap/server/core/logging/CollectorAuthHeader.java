@@ -29,10 +29,10 @@ record CollectorAuthHeader(Optional<Path> file) {
         String value;
         try {
             value = TextEncoding.read(Files.readAllBytes(file.get())).strip();
-        } catch (NotTextException binary) {
+        } catch (NotTextException e) {
             value = "";
-        } catch (IOException failed) {
-            throw new IOException(SETTING + FilePaths.explain(failed), failed);
+        } catch (IOException e) {
+            throw new IOException(SETTING + FilePaths.explain(e), e);
         }
         if (value.isEmpty() || !value.chars().allMatch(c -> c >= ' ' && c < 127)) {
             throw new IOException(SETTING + file.get() + " must contain one line of ASCII text");

@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Logs each message of the library for host metrics only once; otherwise it would repeat them at every scrape.
+ * Logs each message of OSHI, the host metrics library, only once; otherwise it would repeat them at every scrape.
  * Thread-safe.
  */
 final class DuplicateWarningFilter extends Filter<ILoggingEvent> {

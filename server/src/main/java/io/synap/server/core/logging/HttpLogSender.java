@@ -16,8 +16,8 @@ import java.util.Set;
 final class HttpLogSender implements ServerLogSender {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** Wrong credentials can be replaced, and the other problems are temporary. */
-    private static final Set<Integer> RETRIED = Set.of(401, 403, 408, 429);
+    /** The 4xx statuses that are retried: wrong credentials can be replaced, and the other problems are temporary. */
+    private static final Set<Integer> RETRYABLE_STATUSES = Set.of(401, 403, 408, 429);
 
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
@@ -25,7 +25,7 @@ final class HttpLogSender implements ServerLogSender {
             .build();
     private final LogbackJsonEncoder encoder = new LogbackJsonEncoder();
     private final URI address;
-    /** The address in messages: its query may contain a secret. */
+    /** The collector's URL for error messages, without the query, which may contain a secret. */
     private final String collector;
 
     private final CollectorAuthHeader authorization;
@@ -50,11 +50,11 @@ final class HttpLogSender implements ServerLogSender {
         int status;
         try {
             status = client.send(request.build(), BodyHandlers.discarding()).statusCode();
-        } catch (IOException failed) {
-            throw new IOException(collector + ": " + ServerLogSender.reason(failed), failed);
+        } catch (IOException e) {
+            throw new IOException(collector + ": " + ServerLogSender.reason(e), e);
         }
-        if (status >= 500 || RETRIED.contains(status)) {
-            throw new IOException(collector + " has answered with status " + status);
+        if (status >= 500 || RETRYABLE_STATUSES.contains(status)) {
+            throw new IOException(collector + " responded with status " + status);
         }
         if (status >= 300) {
             throw new RefusedException(collector + " refuses them with status " + status);

@@ -8,25 +8,25 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends lines to a collector until it accepts them, and reports on standard error when it starts to fail, and when it
- * works again. Confined to the queue's thread.
+ * Sends log lines to a collector, retrying with exponential backoff. Reports the first failure and the recovery on
+ * standard error. Confined to the appender's writer thread.
  */
 final class LogCollectorOutput implements ServerLogOutput {
-    private static final long GATHER_MILLIS = 1000;
-    private static final long PAUSE_MILLIS_MAX = 30_000;
+    private static final long LINGER_MILLIS = 1000;
+    private static final long BACKOFF_MILLIS_MAX = 30_000;
 
     private final ServerLogSender sender;
-    private final LoggingErrorReporter notices;
+    private final LoggingErrorReporter errorReporter;
     private boolean failing;
 
-    LogCollectorOutput(ServerLogSender sender, LoggingErrorReporter notices) {
+    LogCollectorOutput(ServerLogSender sender, LoggingErrorReporter errorReporter) {
         this.sender = sender;
-        this.notices = notices;
+        this.errorReporter = errorReporter;
     }
 
     @Override
     public long lingerMillis() {
-        return GATHER_MILLIS;
+        return LINGER_MILLIS;
     }
 
     @Override
@@ -34,36 +34,36 @@ final class LogCollectorOutput implements ServerLogOutput {
         if (lines.isEmpty()) {
             return 0;
         }
-        long pauseMillis = GATHER_MILLIS;
+        long backoffMillis = LINGER_MILLIS;
         while (true) {
             try {
                 sender.send(lines);
-                works();
+                onSuccess();
                 return lines.size();
-            } catch (ServerLogSender.RefusedException refused) {
-                fails(refused);
+            } catch (ServerLogSender.RefusedException e) {
+                onFailure(e);
                 return 0;
-            } catch (IOException failed) {
-                fails(failed);
+            } catch (IOException e) {
+                onFailure(e);
             }
-            if (stopping.await(pauseMillis, TimeUnit.MILLISECONDS)) {
+            if (stopping.await(backoffMillis, TimeUnit.MILLISECONDS)) {
                 return 0;
             }
-            pauseMillis = Math.min(2 * pauseMillis, PAUSE_MILLIS_MAX);
+            backoffMillis = Math.min(2 * backoffMillis, BACKOFF_MILLIS_MAX);
         }
     }
 
-    private void works() {
+    private void onSuccess() {
         if (failing) {
             failing = false;
-            notices.print(Level.INFO, "log lines are sent again");
+            errorReporter.print(Level.INFO, "log lines are sent again");
         }
     }
 
-    private void fails(IOException reason) {
+    private void onFailure(IOException reason) {
         if (!failing) {
             failing = true;
-            notices.print(Level.ERROR, "log lines cannot be sent, and some may be lost: " + reason.getMessage());
+            errorReporter.print(Level.ERROR, "log lines cannot be sent, and some may be lost: " + reason.getMessage());
         }
     }
 

@@ -26,7 +26,7 @@ import java.util.Set;
  */
 final class LogbackJsonEncoder extends EncoderBase<ILoggingEvent> {
     private static final byte[] NOTHING = {};
-    private static final Set<String> OWN_FIELDS =
+    private static final Set<String> STANDARD_FIELDS =
             Set.of("timestamp", "level", "logger", "thread", "message", "exception");
 
     /** Unlike {@code Instant.toString}, it always has milliseconds. */
@@ -72,10 +72,10 @@ final class LogbackJsonEncoder extends EncoderBase<ILoggingEvent> {
         return TIMESTAMP.format(Instant.ofEpochMilli(event.getTimeStamp()));
     }
 
-    /** The fields above override those of the line. */
+    /** Writes the context and event fields, except those named like a standard field. */
     private static void writeFields(JsonGenerator fields, ILoggingEvent event) throws IOException {
         for (Map.Entry<String, Object> field : ServerLogFields.of(event).entrySet()) {
-            if (!OWN_FIELDS.contains(field.getKey())) {
+            if (!STANDARD_FIELDS.contains(field.getKey())) {
                 writeField(fields, field.getKey(), field.getValue());
             }
         }
@@ -90,7 +90,7 @@ final class LogbackJsonEncoder extends EncoderBase<ILoggingEvent> {
 
     private static void writeField(JsonGenerator fields, String name, Object value) throws IOException {
         switch (value) {
-            case Boolean truth -> fields.writeBooleanField(name, truth);
+            case Boolean flag -> fields.writeBooleanField(name, flag);
             case Integer number -> fields.writeNumberField(name, number);
             case Long number -> fields.writeNumberField(name, number);
             default -> writeText(fields, name, value.toString());

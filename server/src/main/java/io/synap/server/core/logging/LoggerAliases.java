@@ -11,11 +11,16 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 
-/** Lets {@code logging.levels} name a class or a package as a released version did. Stateless. */
+/**
+ * Lets {@code logging.levels} refer to a renamed class or package by the name it had in a released version. Stateless.
+ */
 final class LoggerAliases {
     private LoggerAliases() {}
 
-    /** Adds the loggers whose released name has a level. A level for the logger's own name has priority. */
+    /**
+     * Returns the configured levels, plus entries for loggers that are configured under their released name. A level
+     * for the current name takes priority.
+     */
     static <T> Map<String, T> resolve(Map<String, T> configured) {
         if (configured.isEmpty()) {
             return configured;
@@ -24,7 +29,7 @@ final class LoggerAliases {
         Properties aliases = load();
         for (String released : aliases.stringPropertyNames()) {
             String logger = aliases.getProperty(released);
-            if (nearestAncestor(logger, configured.keySet()).stream().allMatch(own -> isWithin(released, own))) {
+            if (nearestAncestor(logger, configured.keySet()).stream().allMatch(ancestor -> isWithin(released, ancestor))) {
                 nearestAncestor(released, configured.keySet())
                         .ifPresent(name -> levels.put(logger, Objects.requireNonNull(configured.get(name))));
             }
@@ -32,7 +37,7 @@ final class LoggerAliases {
         return levels;
     }
 
-    /** The name of each logger by its released name. */
+    /** Loads the map from released logger names to current names. */
     static Properties load() {
         try (InputStream in =
                 Objects.requireNonNull(LoggerAliases.class.getResourceAsStream("logger-aliases.properties"))) {

@@ -9,8 +9,8 @@ import ch.qos.logback.core.status.Status;
 import ch.qos.logback.core.status.StatusListener;
 
 /**
- * Reports logging failures on standard error, because the log output may be what fails. They ignore the level.
- * Thread-safe.
+ * Reports logging failures on standard error, because the log output itself may be failing. The reports ignore the
+ * configured level. Thread-safe.
  */
 final class LoggingErrorReporter implements StatusListener {
     private final LoggerContext context;
@@ -31,7 +31,7 @@ final class LoggingErrorReporter implements StatusListener {
                 null));
     }
 
-    /** A Logback status, such as a full disk. */
+    /** Reports Logback's internal errors, such as a full disk. */
     @Override
     public void addStatusEvent(Status status) {
         if (status.getLevel() == Status.ERROR) {

@@ -16,17 +16,17 @@ import org.slf4j.LoggerFactory;
 /** Configures logging. Thread-safe. */
 public final class LoggingSetup {
     private static final ServerLogCounters COUNTS = new ServerLogCounters();
-    private static final String QUEUE = "queue";
-    /** Copies the lines to standard error until the server has started. */
-    private static final String START = "start";
+    private static final String MAIN_APPENDER = "queue";
+    /** The name of the appender that copies lines to standard error until the server has started. */
+    private static final String STARTUP_APPENDER = "start";
 
     private LoggingSetup() {}
 
     /**
-     * Applies a configuration. Until {@link #started}, lines are on standard error too.
+     * Applies a configuration. Until {@link #started} is called, lines also go to standard error.
      *
-     * @param version of the server
-     * @throws IOException if the output cannot be used; then lines are on standard error
+     * @param version the server version
+     * @throws IOException if the output cannot be used; lines then go to standard error
      */
     public static void start(LoggingConfig config, String version) throws IOException {
         start(context(), config, System.getenv(), version);
@@ -51,24 +51,24 @@ public final class LoggingSetup {
         boolean isStandardError = config.output() == LogOutput.STDERR;
         setLevels(context, config);
         if (isStandardError) {
-            addQueue(context, outputs.standardError());
+            addMainAppender(context, outputs.standardError());
         } else {
-            add(context, START, outputs.standardError(), new ServerLogCounters());
-            addQueue(context, outputs.open(environment, version));
+            add(context, STARTUP_APPENDER, outputs.standardError(), new ServerLogCounters());
+            addMainAppender(context, outputs.open(environment, version));
         }
     }
 
-    /** The server has started: lines are only where the configuration says. */
+    /** Stops copying lines to standard error, once the server has started. */
     public static void started() {
         started(context());
     }
 
     static void started(LoggerContext context) {
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-        Appender<ILoggingEvent> copies = root.getAppender(START);
-        if (copies != null) {
-            root.detachAppender(copies);
-            copies.stop();
+        Appender<ILoggingEvent> startupAppender = root.getAppender(STARTUP_APPENDER);
+        if (startupAppender != null) {
+            root.detachAppender(startupAppender);
+            startupAppender.stop();
         }
     }
 
@@ -87,7 +87,7 @@ public final class LoggingSetup {
         context().getLogger("io.synap").setLevel(Level.WARN);
     }
 
-    /** Counts the lines since the start of the process. */
+    /** Returns the counts of written and dropped lines since the process started. */
     public static ServerLogCounters counts() {
         return COUNTS;
     }
@@ -97,33 +97,34 @@ public final class LoggingSetup {
         context().stop();
     }
 
-    /** Adds the output that is counted. */
-    static void addQueue(LoggerContext context, ServerLogOutput output) {
-        add(context, QUEUE, output, COUNTS);
+    /** Adds the main output, whose lines are counted in the metrics. */
+    static void addMainAppender(LoggerContext context, ServerLogOutput output) {
+        add(context, MAIN_APPENDER, output, COUNTS);
     }
 
     private static void add(LoggerContext context, String name, ServerLogOutput output, ServerLogCounters counts) {
-        AsyncLogAppender queue = new AsyncLogAppender(context, name, output, counts);
-        queue.addFilter(new DuplicateWarningFilter());
-        queue.addFilter(new ConnectionResetFilter());
-        queue.start();
-        context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(queue);
+        AsyncLogAppender appender = new AsyncLogAppender(context, name, output, counts);
+        appender.addFilter(new DuplicateWarningFilter());
+        appender.addFilter(new ConnectionResetFilter());
+        appender.start();
+        context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
     }
 
     static void setLevels(LoggerContext context, LoggingConfig config) {
-        Level own = level(config.level());
+        Level serverLevel = level(config.level());
         Map<String, Level> levels = new HashMap<>();
-        // Details of the libraries do not help operators, and slow the server down.
-        levels.put(Logger.ROOT_LOGGER_NAME, own.isGreaterOrEqual(Level.INFO) ? own : Level.INFO);
-        // It warns about each attempt to reach a member that is away; what matters is logged by the cluster.
+        // Debug output of libraries does not help operators, and slows the server down.
+        levels.put(Logger.ROOT_LOGGER_NAME, serverLevel.isGreaterOrEqual(Level.INFO) ? serverLevel : Level.INFO);
+        // Ratis warns about every failed attempt to reach a member. The cluster code logs the relevant events itself.
         levels.put("org.apache.ratis", Level.ERROR);
-        // The same holds for the grid. Only the refusals of the Kubernetes API have no other message.
+        // Hazelcast is equally noisy. Its Kubernetes client stays at WARN, because nothing else reports refusals by the
+        // Kubernetes API.
         levels.put("com.hazelcast", Level.ERROR);
         levels.put("com.hazelcast.kubernetes.KubernetesClient", Level.WARN);
         levels.put("io.vertx.core.eventbus.impl.clustered", Level.ERROR);
-        levels.put("io.synap", own);
+        levels.put("io.synap", serverLevel);
         LoggerAliases.resolve(config.levels()).forEach((name, level) -> levels.put(name, level(level)));
-        // Loggers without a level have that of their package.
+        // A logger without a level inherits the level of its package.
         context.getLoggerList().forEach(logger -> logger.setLevel(levels.get(logger.getName())));
         levels.forEach((name, level) -> context.getLogger(name).setLevel(level));
     }

@@ -29,9 +29,10 @@ import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends lines as log records of OpenTelemetry. Confined to one thread.
+ * Sends log lines as OpenTelemetry log records. Confined to one thread.
  *
- * <p>The library converts and sends the records, but does not queue them: {@link AsyncLogAppender} counts what it drops.
+ * <p>The SDK converts and exports the records. Its queue is bypassed in favour of {@link AsyncLogAppender}, which
+ * counts dropped lines.
  */
 final class OtlpLogSender implements ServerLogSender {
     private static final long SEND_SECONDS_MAX = 60;
@@ -39,37 +40,37 @@ final class OtlpLogSender implements ServerLogSender {
     private final List<LogRecordData> records = new ArrayList<>();
     private final CollectorAuthHeader authorization;
     private final OpenTelemetrySdk sdk;
-    /** The threads of the library read them. */
+    /** The request headers; read by the SDK's threads. */
     private volatile Map<String, String> headers = Map.of();
 
     private LogRecordExporter exporter = LogRecordExporter.noop();
-    private LogRecordProcessor queue = LogRecordProcessor.composite();
+    private LogRecordProcessor bypassedProcessor = LogRecordProcessor.composite();
 
-    /** @throws IOException if the variables of OpenTelemetry are wrong */
+    /** @throws IOException if the OpenTelemetry environment variables are invalid */
     OtlpLogSender(
             Optional<String> url, CollectorAuthHeader authorization, Map<String, String> environment, String version)
             throws IOException {
         this.authorization = authorization;
-        Map<String, String> fixed = new HashMap<>(Map.of("otel.logs.exporter", "otlp", "otel.sdk.disabled", "false"));
-        url.ifPresent(address -> fixed.put("otel.exporter.otlp.logs.endpoint", address));
+        Map<String, String> overrides = new HashMap<>(Map.of("otel.logs.exporter", "otlp", "otel.sdk.disabled", "false"));
+        url.ifPresent(address -> overrides.put("otel.exporter.otlp.logs.endpoint", address));
         try {
-            sdk = OtelSettings.builder("logs", environment, fixed, version)
+            sdk = OtelSettings.builder("logs", environment, overrides, version)
                     .addLogRecordExporterCustomizer((created, _) -> {
-                        exporter = authorized(created);
+                        exporter = withAuthorization(created);
                         return exporter;
                     })
                     .addLogRecordProcessorCustomizer((created, _) -> {
-                        queue = created;
-                        return (_, written) -> records.add(written.toLogRecordData());
+                        bypassedProcessor = created;
+                        return (_, logRecord) -> records.add(logRecord.toLogRecordData());
                     })
                     .build()
                     .getOpenTelemetrySdk();
-        } catch (ConfigurationException wrong) {
-            throw OtelSettings.explain("logs", wrong);
+        } catch (ConfigurationException e) {
+            throw OtelSettings.configurationError("logs", e);
         }
     }
 
-    private LogRecordExporter authorized(LogRecordExporter created) {
+    private LogRecordExporter withAuthorization(LogRecordExporter created) {
         if (authorization.file().isEmpty() || !(created instanceof OtlpHttpLogRecordExporter otlp)) {
             return created;
         }
@@ -86,7 +87,7 @@ final class OtlpLogSender implements ServerLogSender {
             return;
         }
         if (!result.isDone()) {
-            throw new IOException("the collector does not answer");
+            throw new IOException("the collector does not respond");
         }
         Throwable cause = OtelSettings.connectionFailure(result);
         if (cause == null) {
@@ -97,34 +98,37 @@ final class OtlpLogSender implements ServerLogSender {
 
     private void convert(ILoggingEvent line) {
         SortedMap<String, Object> fields = ServerLogFields.of(line);
-        LogRecordBuilder written = sdk.getSdkLoggerProvider()
+        LogRecordBuilder logRecord = sdk.getSdkLoggerProvider()
                 .get(line.getLoggerName())
                 .logRecordBuilder()
                 .setTimestamp(line.getInstant())
                 .setSeverity(severity(line.getLevel()))
                 .setSeverityText(line.getLevel().toString())
                 .setBody(line.getFormattedMessage())
-                .setContext(trace(fields))
+                .setContext(extractTraceContext(fields))
                 .setAttribute("thread.name", line.getThreadName());
         IThrowableProxy failure = line.getThrowableProxy();
         if (failure != null) {
-            written.setAttribute("exception.type", failure.getClassName())
+            logRecord.setAttribute("exception.type", failure.getClassName())
                     .setAttribute("exception.message", String.valueOf(failure.getMessage()))
                     .setAttribute("exception.stacktrace", ThrowableProxyUtil.asString(failure));
         }
         fields.forEach((name, value) -> {
             switch (value) {
-                case Boolean truth -> written.setAttribute(name, truth);
-                case Integer number -> written.setAttribute(name, number);
-                case Long number -> written.setAttribute(name, number);
-                default -> written.setAttribute(name, value.toString());
+                case Boolean flag -> logRecord.setAttribute(name, flag);
+                case Integer number -> logRecord.setAttribute(name, number);
+                case Long number -> logRecord.setAttribute(name, number);
+                default -> logRecord.setAttribute(name, value.toString());
             }
         });
-        written.emit();
+        logRecord.emit();
     }
 
-    /** The trace of a line, which has its own place in a record. */
-    private static Context trace(Map<String, Object> fields) {
+    /**
+     * Removes the trace IDs from the fields and returns them as a context, because a log record has dedicated fields
+     * for them.
+     */
+    private static Context extractTraceContext(Map<String, Object> fields) {
         Object trace = fields.remove(RequestLoggingContext.TRACE_ID);
         Object span = fields.remove(RequestLoggingContext.SPAN_ID);
         Object flags = fields.remove(RequestLoggingContext.TRACE_FLAGS);
@@ -151,7 +155,7 @@ final class OtlpLogSender implements ServerLogSender {
 
     @Override
     public void close() {
-        // Also closes the exporter. There is nothing to wait for.
-        var _ = queue.shutdown();
+        // Shutting the processor down also closes the exporter. Its queue is empty, so there is nothing to wait for.
+        var _ = bypassedProcessor.shutdown();
     }
 }

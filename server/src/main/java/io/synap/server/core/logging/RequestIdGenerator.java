@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates IDs of requests from a random prefix of the process and a counter. Thread-safe. An ID is unique but
- * predictable, so it must not give access to anything.
+ * Generates request IDs from a random per-process prefix and a counter. Thread-safe. An ID is unique but predictable,
+ * so it must not grant access to anything.
  */
 public final class RequestIdGenerator {
     /** The maximum length of an ID from a client. */
@@ -43,8 +43,8 @@ public final class RequestIdGenerator {
         }
         for (int i = 0; i < id.length(); i++) {
             char c = id.charAt(i);
-            boolean letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-            if (!letter && "-_.:/+=@".indexOf(c) < 0) {
+            boolean isAlphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+            if (!isAlphanumeric && "-_.:/+=@".indexOf(c) < 0) {
                 return false;
             }
         }

@@ -15,7 +15,7 @@ import org.slf4j.spi.MDCAdapter;
 public final class RequestLoggingContext implements AutoCloseable {
     static final String REQUEST_ID = "request_id";
 
-    /** Log collectors of earlier systems use this name. */
+    /** The field name that existing log collectors expect. */
     static final String CORRELATION_ID = "correlationId";
 
     static final String TRACE_ID = "trace_id";
@@ -37,31 +37,31 @@ public final class RequestLoggingContext implements AutoCloseable {
         CURRENT.set(null);
     }
 
-    /** Stores in a line what only its thread knows, so that another thread can write it. */
-    static void capture(ILoggingEvent line, MDCAdapter context) {
+    /** Copies the thread-local request IDs into a log event, so that another thread can write it. */
+    static void capture(ILoggingEvent line, MDCAdapter mdc) {
         RequestLoggingIds request = CURRENT.get();
         if (request == null) {
             line.prepareForDeferredProcessing();
             return;
         }
-        put(context, REQUEST_ID, request.requestId());
-        put(context, CORRELATION_ID, request.correlationId());
+        put(mdc, REQUEST_ID, request.requestId());
+        put(mdc, CORRELATION_ID, request.correlationId());
         RequestSpan span = request.span();
         if (span != null) {
             SpanContext ids = span.context();
-            put(context, TRACE_ID, ids.getTraceId());
-            put(context, SPAN_ID, ids.getSpanId());
-            put(context, TRACE_FLAGS, ids.getTraceFlags().asHex());
+            put(mdc, TRACE_ID, ids.getTraceId());
+            put(mdc, SPAN_ID, ids.getSpanId());
+            put(mdc, TRACE_FLAGS, ids.getTraceFlags().asHex());
         }
         line.prepareForDeferredProcessing();
         for (String name : new String[] {REQUEST_ID, CORRELATION_ID, TRACE_ID, SPAN_ID, TRACE_FLAGS}) {
-            context.remove(name);
+            mdc.remove(name);
         }
     }
 
-    private static void put(MDCAdapter context, String name, String id) {
+    private static void put(MDCAdapter mdc, String name, String id) {
         if (!id.isEmpty()) {
-            context.put(name, id);
+            mdc.put(name, id);
         }
     }
 }

@@ -3,15 +3,15 @@ package io.synap.server.core.logging;
 import io.synap.server.core.tracing.RequestSpan;
 import org.jspecify.annotations.Nullable;
 
-/** A request whose IDs are in the lines about it. They are only read when a line is logged. */
+/** The IDs of a request for its log lines. They are read only when a line is logged. */
 public interface RequestLoggingIds {
-    /** Empty for none. */
+    /** The request ID; empty for none. */
     String requestId();
 
     /** The ID that correlates the request with other programs' logs; empty for none. */
     String correlationId();
 
-    /** Null if the request is not traced. */
+    /** The request's span; null if it is not traced. */
     @Nullable
     RequestSpan span();
 }

@@ -4,7 +4,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/** Where the lines of a {@link AsyncLogAppender} are written. Confined to the queue's thread. */
+/** The destination of an {@link AsyncLogAppender}. Confined to the appender's writer thread. */
 interface ServerLogOutput {
     /** The linger time of a batch of lines. */
     default long lingerMillis() {
@@ -12,9 +12,9 @@ interface ServerLogOutput {
     }
 
     /**
-     * Writes lines, and may take long, because others wait in the queue.
+     * Writes a batch of lines. It may block; further lines are queued meanwhile.
      *
-     * @param stopping reaches 0 when the server stops; then nothing is tried again
+     * @param stopping reaches 0 when the server stops, which ends retries
      * @return how many lines were written
      */
     int write(List<ILoggingEvent> lines, CountDownLatch stopping) throws InterruptedException;

@@ -52,17 +52,17 @@ final class ServerLogOutputFactory {
     }
 
     private LogbackAppenderOutput console(ConsoleTarget target) {
-        ConsoleAppender<ILoggingEvent> lines = new ConsoleAppender<>();
-        lines.setTarget(target.getName());
-        return started(lines);
+        ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
+        appender.setTarget(target.getName());
+        return startOutput(appender);
     }
 
-    /** An appender as an output that writes in the configured format. */
-    LogbackAppenderOutput started(OutputStreamAppender<ILoggingEvent> lines) {
-        lines.setContext(context);
-        lines.setEncoder(encoder());
-        lines.start();
-        return new LogbackAppenderOutput(lines);
+    /** Starts an appender with the configured format, and wraps it as an output. */
+    LogbackAppenderOutput startOutput(OutputStreamAppender<ILoggingEvent> appender) {
+        appender.setContext(context);
+        appender.setEncoder(encoder());
+        appender.start();
+        return new LogbackAppenderOutput(appender);
     }
 
     private LogCollectorOutput collector(ServerLogSender sender) {
@@ -71,21 +71,21 @@ final class ServerLogOutputFactory {
     }
 
     private LogbackAppenderOutput file() throws IOException {
-        RollingFileAppender<ILoggingEvent> lines = new RollingFileAppender<>();
-        lines.setContext(context);
-        lines.setFile(config.file().toString());
-        SizeAndTimeBasedRollingPolicy<ILoggingEvent> files = new SizeAndTimeBasedRollingPolicy<>();
-        files.setContext(context);
-        files.setParent(lines);
-        files.setFileNamePattern(config.file() + ".%d{yyyy-MM-dd}.%i.gz");
-        files.setMaxFileSize(new FileSize(config.fileBytesMax()));
-        files.setMaxHistory(config.filesDaysMax());
-        files.setTotalSizeCap(new FileSize(config.filesBytesMax()));
-        files.setCleanHistoryOnStart(true);
-        files.start();
-        lines.setRollingPolicy(files);
-        LogbackAppenderOutput output = started(lines);
-        if (!lines.isStarted()) {
+        RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
+        appender.setContext(context);
+        appender.setFile(config.file().toString());
+        SizeAndTimeBasedRollingPolicy<ILoggingEvent> rollingPolicy = new SizeAndTimeBasedRollingPolicy<>();
+        rollingPolicy.setContext(context);
+        rollingPolicy.setParent(appender);
+        rollingPolicy.setFileNamePattern(config.file() + ".%d{yyyy-MM-dd}.%i.gz");
+        rollingPolicy.setMaxFileSize(new FileSize(config.fileBytesMax()));
+        rollingPolicy.setMaxHistory(config.filesDaysMax());
+        rollingPolicy.setTotalSizeCap(new FileSize(config.filesBytesMax()));
+        rollingPolicy.setCleanHistoryOnStart(true);
+        rollingPolicy.start();
+        appender.setRollingPolicy(rollingPolicy);
+        LogbackAppenderOutput output = startOutput(appender);
+        if (!appender.isStarted()) {
             throw new IOException("logging.file: '" + config.file() + "' cannot be written");
         }
         return output;

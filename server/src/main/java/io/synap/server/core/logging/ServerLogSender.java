@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Sends lines to a collector. Confined to one thread. */
 interface ServerLogSender {
-    /** The collector refuses lines, and would refuse them again. */
+    /** The collector has refused the lines permanently, so a retry would fail too. */
     final class RefusedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -16,13 +16,13 @@ interface ServerLogSender {
         }
     }
 
-    /** @throws IOException if it can succeed later, except for {@link RefusedException} */
+    /** @throws IOException on failure, which is retryable unless it is a {@link RefusedException} */
     void send(List<ILoggingEvent> lines) throws IOException, InterruptedException;
 
     void close();
 
     /** Why a request has failed. The exception of a refused connection has no message. */
-    static String reason(Throwable failed) {
-        return failed instanceof ConnectException ? "there is no connection to the collector" : failed.toString();
+    static String reason(Throwable failure) {
+        return failure instanceof ConnectException ? "there is no connection to the collector" : failure.toString();
     }
 }

@@ -14,7 +14,7 @@ public final class StartupLogConfigurator extends ContextAwareBase implements Co
     @Override
     public ExecutionStatus configure(LoggerContext context) {
         LoggingConfig defaults = SynapConfig.defaults().logging();
-        LoggingSetup.addQueue(context, new ServerLogOutputFactory(context, defaults).standardError());
+        LoggingSetup.addMainAppender(context, new ServerLogOutputFactory(context, defaults).standardError());
         LoggingSetup.setLevels(context, defaults);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }

@@ -48,14 +48,14 @@ public final class BoundedLabelValues {
 
     /** The slot of a name; assigns a free one if necessary. */
     public int slotOf(String name) {
-        Integer known = slots.get(name);
-        return known == null ? take(name) : known;
+        Integer existing = slots.get(name);
+        return existing == null ? assignSlot(name) : existing;
     }
 
-    private synchronized int take(String name) {
-        Integer known = slots.get(name);
-        if (known != null) {
-            return known;
+    private synchronized int assignSlot(String name) {
+        Integer existing = slots.get(name);
+        if (existing != null) {
+            return existing;
         }
         if (slots.size() >= namesMax || name.equals(OTHER_LABEL) || isLong(name) || isEphemeral.test(name)) {
             return OTHER;
@@ -72,8 +72,8 @@ public final class BoundedLabelValues {
 
     /** The slot of a name, without assigning one. */
     int find(String name) {
-        Integer known = slots.get(name);
-        return known == null ? OTHER : known;
+        Integer existing = slots.get(name);
+        return existing == null ? OTHER : existing;
     }
 
     /** The label's value for a name; assigns a free slot if necessary. */

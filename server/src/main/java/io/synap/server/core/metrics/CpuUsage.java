@@ -7,8 +7,8 @@ import java.util.List;
  * The processor usage of the last minutes, from samples that are taken at each scrape. Confined to the scraping thread.
  */
 final class CpuUsage {
-    private static final long KEPT_NANOS = 300_000_000_000L;
-    private static final long APART_NANOS = 1_000_000_000L;
+    private static final long RETENTION_NANOS = 300_000_000_000L;
+    private static final long SAMPLE_INTERVAL_NANOS = 1_000_000_000L;
 
     private record Sample(long nanos, long cpuNanos) {}
 
@@ -24,18 +24,18 @@ final class CpuUsage {
     /** Adds a sample; it replaces the last one if that is less than a second old. */
     void sample(long nanos, long cpuNanos) {
         int size = samples.size();
-        if (size > 1 && nanos - samples.get(size - 2).nanos() < APART_NANOS) {
+        if (size > 1 && nanos - samples.get(size - 2).nanos() < SAMPLE_INTERVAL_NANOS) {
             samples.removeLast();
         }
         samples.add(new Sample(nanos, cpuNanos));
-        while (samples.size() > 2 && nanos - samples.getFirst().nanos() > KEPT_NANOS) {
+        while (samples.size() > 2 && nanos - samples.getFirst().nanos() > RETENTION_NANOS) {
             samples.removeFirst();
         }
     }
 
     /**
-     * The usage in percent of all processors, from the oldest sample within the window, but at least the last but one,
-     * to the last sample.
+     * Returns the usage within the window, in percent of all processors. It spans at least the last two samples, even
+     * if they are further apart than the window.
      */
     double percent(long windowNanos) {
         Sample last = samples.getLast();

@@ -9,21 +9,21 @@ import oshi.hardware.HardwareAbstractionLayer;
 
 /** The bytes that the machine's disks have read and written since its start. */
 record DiskIoStats(long bytesRead, long bytesWritten) {
-    private static final Path COUNTERS = Path.of("/proc/diskstats");
+    private static final Path DISKSTATS = Path.of("/proc/diskstats");
     private static final Path DISKS = Path.of("/sys/block");
     private static final int SECTOR_BYTES = 512;
 
-    /** Positions in a line of the counters. */
-    private static final int NAME = 2;
+    /** The column of the device name in /proc/diskstats. */
+    private static final int NAME_COLUMN = 2;
 
-    private static final int SECTORS_READ = 5;
-    private static final int SECTORS_WRITTEN = 9;
+    private static final int SECTORS_READ_COLUMN = 5;
+    private static final int SECTORS_WRITTEN_COLUMN = 9;
 
-    /** Reads the counters of Linux itself, because OSHI examines each disk again, which takes milliseconds. */
+    /** Reads /proc/diskstats directly where it exists, because OSHI rescans every disk, which takes milliseconds. */
     static DiskIoStats read(HardwareAbstractionLayer hardware) {
         try {
-            return Files.exists(COUNTERS) ? sum(Files.readAllLines(COUNTERS)) : sum(hardware);
-        } catch (IOException unreadable) {
+            return Files.exists(DISKSTATS) ? sum(Files.readAllLines(DISKSTATS)) : sum(hardware);
+        } catch (IOException e) {
             return sum(hardware);
         }
     }
@@ -33,15 +33,17 @@ record DiskIoStats(long bytesRead, long bytesWritten) {
         long written = 0;
         for (String line : lines) {
             String[] fields = line.strip().split(" +", -1);
-            if (isDisk(fields[NAME])) {
-                read += SECTOR_BYTES * Long.parseLong(fields[SECTORS_READ]);
-                written += SECTOR_BYTES * Long.parseLong(fields[SECTORS_WRITTEN]);
+            if (isDisk(fields[NAME_COLUMN])) {
+                read += SECTOR_BYTES * Long.parseLong(fields[SECTORS_READ_COLUMN]);
+                written += SECTOR_BYTES * Long.parseLong(fields[SECTORS_WRITTEN_COLUMN]);
             }
         }
         return new DiskIoStats(read, written);
     }
 
-    /** Not a partition, which its disk includes, and no disk that is a file or memory. */
+    /**
+     * Whether the device is a whole disk. Excludes partitions, which would be counted twice, and loop and RAM devices.
+     */
     private static boolean isDisk(String name) {
         return !name.startsWith("loop") && !name.startsWith("ram") && Files.exists(DISKS.resolve(name));
     }

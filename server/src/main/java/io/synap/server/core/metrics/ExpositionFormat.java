@@ -44,7 +44,7 @@ public enum ExpositionFormat {
             if (text.startsWith("q=")) {
                 try {
                     return Double.parseDouble(text.substring(2));
-                } catch (NumberFormatException wrong) {
+                } catch (NumberFormatException e) {
                     return 1;
                 }
             }

@@ -30,22 +30,22 @@ public final class ExtensionMetricSource implements MetricSource {
 
     public ExtensionMetricSource(List<ExtensionMetrics> metrics) {
         this.metrics = metrics;
-        for (ExtensionMetrics each : metrics) {
-            each.declare(this::newTimer);
+        for (ExtensionMetrics source : metrics) {
+            source.declare(this::newTimer);
         }
     }
 
     private ObjLongConsumer<String> newTimer(String name, String help, String label, Set<String> values) {
         Map<String, Histogram> series = new ConcurrentHashMap<>();
-        timers.add(to ->
-                to.histogram(name, help, points -> series.forEach((value, times) -> points.add(times, label, value))));
+        timers.add(families ->
+                families.histogram(name, help, points -> series.forEach((value, histogram) -> points.add(histogram, label, value))));
         return (value, millis) -> {
             series.keySet().retainAll(values);
             series.computeIfAbsent(value, _ -> Histogram.ofWork()).record(millis);
         };
     }
 
-    /** Only these metrics, for a process that is no server. */
+    /** Renders only the extension metrics, for a process that is not a server. */
     public String text() {
         MetricFamilies families = new MetricFamilies("synap_", Map.of(), (family, cause) -> {
             throw new IllegalStateException(family, cause);
@@ -55,8 +55,8 @@ public final class ExtensionMetricSource implements MetricSource {
     }
 
     @Override
-    public void collect(MetricFamilies to) {
-        metrics.forEach(each -> each.collect(new FamilyCollector(to)));
-        timers.forEach(each -> each.collect(to));
+    public void collect(MetricFamilies families) {
+        metrics.forEach(source -> source.collect(new FamilyCollector(families)));
+        timers.forEach(source -> source.collect(families));
     }
 }

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A distribution of durations in nanoseconds or milliseconds, or of sizes in bytes, with fixed buckets. Any thread can
- * read it. Any thread can write with {@link #record}, unless one thread owns it.
+ * read it. Write either from any thread with {@link #record}, or from a single thread with {@code recordOwned}; never
+ * mix the two.
  */
 public final class Histogram {
     private static final long MICRO = 1_000;
@@ -26,7 +27,7 @@ public final class Histogram {
     private final long[] bounds;
     /** A counter for each bucket, then the sum. */
     private final CounterArray cells;
-    /** For each bucket the latest value that was traced; created with the first. Guarded by this. */
+    /** The latest traced value of each bucket; allocated lazily. Guarded by this. */
     private @Nullable TracedDuration @Nullable [] exemplars;
 
     private Histogram(Scale scale) {
@@ -35,22 +36,22 @@ public final class Histogram {
         this.cells = new CounterArray(bounds.length + 2);
     }
 
-    /** For operations that usually take much less than a millisecond, in nanoseconds. */
+    /** Creates a histogram in nanoseconds, for operations that usually take much less than a millisecond. */
     public static Histogram ofOperations() {
         return new Histogram(OPERATIONS);
     }
 
-    /** For requests and disk writes, in nanoseconds, with the bounds of usual service objectives. */
+    /** Creates a histogram in nanoseconds, for requests and disk writes, with bounds at common SLO thresholds. */
     public static Histogram ofRequests() {
         return new Histogram(REQUESTS);
     }
 
-    /** For the work of consumers, which can take days, in milliseconds. */
+    /** Creates a histogram in milliseconds, for consumer processing, which can take days. */
     public static Histogram ofWork() {
         return new Histogram(WORK);
     }
 
-    /** For bytes. */
+    /** Creates a histogram of sizes in bytes. */
     public static Histogram ofSizes() {
         return new Histogram(SIZES);
     }
@@ -75,31 +76,31 @@ public final class Histogram {
     public void recordOwned(long count, long nanos, @Nullable RequestSpan span) {
         recordOwned(count, nanos);
         if (span != null) {
-            trace(nanos / count, span);
+            recordExemplar(nanos / count, span);
         }
     }
 
-    /** Keeps the trace of a duration that was recorded. Thread-safe. */
-    public void trace(long nanos, RequestSpan request) {
-        keep(bucketOf(nanos), TracedDuration.of(nanos, request));
+    /** Stores the trace of a recorded duration as the exemplar of its bucket. Thread-safe. */
+    public void recordExemplar(long nanos, RequestSpan request) {
+        storeExemplar(bucketOf(nanos), TracedDuration.of(nanos, request));
     }
 
-    private synchronized void keep(int bucket, TracedDuration traced) {
-        @Nullable TracedDuration[] all = exemplars;
-        if (all == null) {
-            all = new TracedDuration[bucketCount()];
-            exemplars = all;
+    private synchronized void storeExemplar(int bucket, TracedDuration traced) {
+        @Nullable TracedDuration[] byBucket = exemplars;
+        if (byBucket == null) {
+            byBucket = new TracedDuration[bucketCount()];
+            exemplars = byBucket;
         }
-        TracedDuration known = all[bucket];
-        if (known == null || known.epochMillis() <= traced.epochMillis()) {
-            all[bucket] = traced;
+        TracedDuration existing = byBucket[bucket];
+        if (existing == null || existing.epochMillis() <= traced.epochMillis()) {
+            byBucket[bucket] = traced;
         }
     }
 
     /** The latest traced value in a bucket; null without one. */
     private synchronized @Nullable TracedDuration exemplar(int bucket) {
-        @Nullable TracedDuration[] all = exemplars;
-        return all == null ? null : all[bucket];
+        @Nullable TracedDuration[] byBucket = exemplars;
+        return byBucket == null ? null : byBucket[bucket];
     }
 
     /** Adds the values of a histogram with the same buckets. */
@@ -110,7 +111,7 @@ public final class Histogram {
         for (int bucket = 0; bucket < bucketCount(); bucket++) {
             TracedDuration traced = other.exemplar(bucket);
             if (traced != null) {
-                keep(bucket, traced);
+                storeExemplar(bucket, traced);
             }
         }
     }
@@ -150,11 +151,11 @@ public final class Histogram {
                         .toList());
     }
 
-    /** Its present values, in exposed units. */
-    public HistogramSnapshot distribution() {
+    /** Returns the current values, in the exposed unit (seconds or bytes). */
+    public HistogramSnapshot snapshot() {
         long[] counts = new long[bucketCount()];
         Arrays.setAll(counts, cells::get);
-        return new HistogramSnapshot(scale.exposed, counts, sum());
+        return new HistogramSnapshot(scale.exposedBounds, counts, sum());
     }
 
     private int bucketOf(long value) {
@@ -183,12 +184,12 @@ public final class Histogram {
         private final double unit;
 
         private final long[] bounds;
-        private final double[] exposed;
+        private final double[] exposedBounds;
 
         Scale(double unit, long... bounds) {
             this.unit = unit;
             this.bounds = bounds;
-            this.exposed =
+            this.exposedBounds =
                     Arrays.stream(bounds).mapToDouble(bound -> bound / unit).toArray();
         }
     }

@@ -15,8 +15,8 @@ public final class HistogramSnapshot {
     /**
      * The caller must not change the arrays.
      *
-     * @param bounds inclusive upper bounds, ascending. All states of one series share this array
-     * @param counts of each bucket, and of a further one for greater values
+     * @param bounds inclusive upper bounds, ascending. All snapshots of one series share this array
+     * @param counts the count of each bucket, followed by that of the overflow bucket
      */
     public HistogramSnapshot(double[] bounds, long[] counts, double sum) {
         this.bounds = bounds;
@@ -28,7 +28,7 @@ public final class HistogramSnapshot {
         return new HistogramSnapshot(bounds, new long[bounds.length + 1], 0);
     }
 
-    /** Infinite for the last bucket. */
+    /** The upper bound of a bucket; infinite for the last bucket. */
     public double bound(int bucket) {
         return bucket < bounds.length ? bounds[bucket] : Double.POSITIVE_INFINITY;
     }
@@ -53,37 +53,42 @@ public final class HistogramSnapshot {
     }
 
     public HistogramSnapshot with(double[] values) {
-        long[] more = counts.clone();
+        long[] newCounts = counts.clone();
         for (double value : values) {
             int bucket = 0;
             while (value > bound(bucket)) {
                 bucket++;
             }
-            more[bucket]++;
+            newCounts[bucket]++;
         }
-        return new HistogramSnapshot(bounds, more, sum + Arrays.stream(values).sum());
+        return new HistogramSnapshot(bounds, newCounts, sum + Arrays.stream(values).sum());
     }
 
-    /** The values of both, which have the same buckets. */
+    /** Returns the sum of two snapshots with the same buckets. */
     public HistogramSnapshot plus(HistogramSnapshot other) {
         return combined(other, 1);
     }
 
-    /** The delta since an earlier snapshot. One of a metric that was since deleted has other bounds, and is ignored. */
+    /**
+     * Returns the delta since an earlier snapshot. If the metric was deleted and recreated in between, the earlier
+     * snapshot has another bounds array and is ignored.
+     */
     @SuppressWarnings("ReferenceEquality") // The array is the identity of the series.
     public HistogramSnapshot since(HistogramSnapshot earlier) {
         return earlier.bounds == bounds ? combined(earlier, -1) : this;
     }
 
     private HistogramSnapshot combined(HistogramSnapshot other, int sign) {
-        long[] both = new long[counts.length];
-        Arrays.setAll(both, bucket -> counts[bucket] + sign * other.counts[bucket]);
-        return new HistogramSnapshot(bounds, both, sum + sign * other.sum);
+        long[] combinedCounts = new long[counts.length];
+        Arrays.setAll(combinedCounts, bucket -> counts[bucket] + sign * other.counts[bucket]);
+        return new HistogramSnapshot(bounds, combinedCounts, sum + sign * other.sum);
     }
 
-    /** An estimate as that of Prometheus: linear within its bucket, and at most the highest bound. */
-    public double quantile(double share) {
-        double rank = share * count();
+    /**
+     * Estimates a quantile as Prometheus does: by linear interpolation within its bucket, capped at the highest bound.
+     */
+    public double quantile(double quantile) {
+        double rank = quantile * count();
         double lower = 0;
         for (int bucket = 0; bucket < bounds.length; bucket++) {
             if (counts[bucket] > 0 && rank <= counts[bucket]) {

@@ -15,7 +15,7 @@ import oshi.hardware.GlobalMemory;
  */
 final class HostMetrics implements MetricSource {
     /** Frequent scrapes receive the previous values, because OSHI takes some time to read them. */
-    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long CACHE_TTL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private record Reading(
             double cpuPercent,
@@ -24,7 +24,7 @@ final class HostMetrics implements MetricSource {
             long memoryAvailable,
             long diskTotal,
             long diskFree,
-            DiskIoStats traffic) {}
+            DiskIoStats ioStats) {}
 
     private final SystemInfo system = new SystemInfo();
     private final CentralProcessor processor = system.getHardware().getProcessor();
@@ -44,7 +44,7 @@ final class HostMetrics implements MetricSource {
 
     @Override
     public void collect(MetricFamilies families) {
-        if (System.nanoTime() - readAtNanos > FRESH_NANOS) {
+        if (System.nanoTime() - readAtNanos > CACHE_TTL_NANOS) {
             reading = read();
             readAtNanos = System.nanoTime();
         }
@@ -65,15 +65,15 @@ final class HostMetrics implements MetricSource {
             points.add(reading.diskFree(), "type", "free");
         });
         families.counter("host_disk_io_bytes_total", "Bytes that the host's disks read and wrote.", points -> {
-            points.add(reading.traffic().bytesRead(), "direction", "read");
-            points.add(reading.traffic().bytesWritten(), "direction", "write");
+            points.add(reading.ioStats().bytesRead(), "direction", "read");
+            points.add(reading.ioStats().bytesWritten(), "direction", "write");
         });
     }
 
     private Reading read() {
-        long[] now = processor.getSystemCpuLoadTicks();
-        double cpu = 100 * processor.getSystemCpuLoadBetweenTicks(ticks, now);
-        ticks = now;
+        long[] currentTicks = processor.getSystemCpuLoadTicks();
+        double cpu = 100 * processor.getSystemCpuLoadBetweenTicks(ticks, currentTicks);
+        ticks = currentTicks;
         long total = 0;
         long free = 0;
         try {

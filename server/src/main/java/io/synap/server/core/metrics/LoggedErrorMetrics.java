@@ -16,15 +16,15 @@ final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent>
 
     private final Map<Kind, LongAdder> counts = new ConcurrentHashMap<>();
 
-    /** Counts from now on, if the program logs with Logback. */
+    /** Starts counting, if the program logs with Logback. */
     static LoggedErrorMetrics watch() {
-        LoggedErrorMetrics problems = new LoggedErrorMetrics();
+        LoggedErrorMetrics metrics = new LoggedErrorMetrics();
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-            problems.setContext(context);
-            problems.start();
-            context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(problems);
+            metrics.setContext(context);
+            metrics.start();
+            context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(metrics);
         }
-        return problems;
+        return metrics;
     }
 
     @Override
@@ -41,8 +41,8 @@ final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent>
     @Override
     public long faults() {
         return counts.entrySet().stream()
-                .filter(each -> each.getKey().severity().equals("error"))
-                .mapToLong(each -> each.getValue().sum())
+                .filter(entry -> entry.getKey().severity().equals("error"))
+                .mapToLong(entry -> entry.getValue().sum())
                 .sum();
     }
 
@@ -60,7 +60,8 @@ final class LoggedErrorMetrics extends UnsynchronizedAppenderBase<ILoggingEvent>
                 "application_errors_total",
                 "Warnings and errors in the server's log, by the class that logged them.",
                 points -> {
-                    // So that there is a value before the first problem, and its increase is visible.
+                    // Always export one series, so that the metric exists before the first error and its increase is
+                    // visible.
                     points.add(0, "type", "other", "severity", "error");
                     counts.forEach(
                             (kind, count) -> points.add(count.sum(), "type", kind.type(), "severity", kind.severity()));

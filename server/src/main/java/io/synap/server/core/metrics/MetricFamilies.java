@@ -57,7 +57,7 @@ public final class MetricFamilies {
 
     /** Adds a value that only grows while the server runs. The name ends with {@code _total}. */
     public void counter(String name, String help, Consumer<Points<Number>> values) {
-        family(
+        addFamily(
                 name,
                 values,
                 MetricFamilies::sum,
@@ -67,7 +67,7 @@ public final class MetricFamilies {
 
     /** Adds a value that can grow and shrink. */
     public void gauge(String name, String help, Consumer<Points<Number>> values) {
-        family(
+        addFamily(
                 name,
                 values,
                 MetricFamilies::sum,
@@ -77,11 +77,11 @@ public final class MetricFamilies {
 
     /** Adds a distribution. An empty one is included, so that {@code rate()} counts its first value. */
     public void histogram(String name, String help, Consumer<Points<Histogram>> values) {
-        family(
+        addFamily(
                 name,
                 values,
                 Histogram::plus,
-                (labels, value) -> value.distribution().toDataPoint(labels, value.exemplars()),
+                (labels, value) -> value.snapshot().toDataPoint(labels, value.exemplars()),
                 points -> histograms(name, help, points));
     }
 
@@ -99,7 +99,7 @@ public final class MetricFamilies {
 
     /** Adds a distribution with buckets of its own. */
     public void distribution(String name, String help, Consumer<Points<HistogramSnapshot>> values) {
-        family(
+        addFamily(
                 name,
                 values,
                 HistogramSnapshot::plus,
@@ -116,7 +116,7 @@ public final class MetricFamilies {
         return new MetricMetadata(prefix + name, help, unit);
     }
 
-    private <T, P> void family(
+    private <T, P> void addFamily(
             String name,
             Consumer<Points<T>> values,
             BinaryOperator<T> sum,
@@ -139,12 +139,15 @@ public final class MetricFamilies {
         });
     }
 
-    /** If a library cannot be loaded on this machine, only its own metrics are missing. */
-    private void guard(String name, Runnable gathering) {
+    /**
+     * Runs a collector and reports its failure. LinkageError is caught too, so that a library that cannot be loaded
+     * loses only its own metrics.
+     */
+    private void guard(String name, Runnable collector) {
         try {
-            gathering.run();
-        } catch (RuntimeException | LinkageError failed) {
-            failures.accept(name, failed);
+            collector.run();
+        } catch (RuntimeException | LinkageError e) {
+            failures.accept(name, e);
         }
     }
 
@@ -158,10 +161,10 @@ public final class MetricFamilies {
 
     /** A metric's own label overrides a configured one with the same name. */
     private Labels labels(String... namesAndValues) {
-        Labels all = Labels.of(namesAndValues);
+        Labels labels = Labels.of(namesAndValues);
         for (Map.Entry<String, String> constant : constantLabels.entrySet()) {
-            all = all.contains(constant.getKey()) ? all : all.add(constant.getKey(), constant.getValue());
+            labels = labels.contains(constant.getKey()) ? labels : labels.add(constant.getKey(), constant.getValue());
         }
-        return all;
+        return labels;
     }
 }

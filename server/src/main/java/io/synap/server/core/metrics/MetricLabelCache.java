@@ -9,86 +9,89 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the slots of names, without creating objects for recently used names in native memory. Confined to one event
- * loop.
+ * A direct-mapped cache from resource names to their slots in {@link BoundedLabelValues}. A hit allocates nothing, even
+ * for a name in native memory. Confined to one event loop.
  */
 public final class MetricLabelCache {
-    private static final int CACHED = 256;
+    private static final int CACHE_SIZE = 256;
     private static final long MULTIPLIER = 0x9e37_79b9_7f4a_7c15L;
     private static final VarHandle ARRAY_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final BoundedLabelValues names;
-    private final byte[] @Nullable [] cachedNames = new byte[CACHED][];
-    private final int[] cachedSlots = new int[CACHED];
+    private final byte[] @Nullable [] cachedNames = new byte[CACHE_SIZE][];
+    private final int[] cachedSlots = new int[CACHE_SIZE];
 
     public MetricLabelCache(BoundedLabelValues names) {
         this.names = names;
     }
 
-    /** The slot of a name. A new name only gets a slot if {@code known} is true. */
-    public int slotOf(long name, int length, boolean known) {
+    /** Returns the slot of a name. A free slot is assigned only if the resource exists. */
+    public int slotOf(long name, int length, boolean exists) {
         if (length > BoundedLabelValues.NAME_BYTES_MAX) {
             return BoundedLabelValues.OTHER;
         }
-        int place = place(name, length);
-        byte[] cached = cachedNames[place];
+        int cacheIndex = cacheIndex(name, length);
+        byte[] cached = cachedNames[cacheIndex];
         if (cached != null && RawMemory.same(name, length, cached)) {
-            return cachedSlots[place];
+            return cachedSlots[cacheIndex];
         }
-        return find(RawMemory.toArray(name, length), place, known);
+        return find(RawMemory.toArray(name, length), cacheIndex, exists);
     }
 
     /** As {@link #slotOf(long, int, boolean)}, for a name on the heap. */
-    public int slotOf(byte[] name, boolean known) {
+    public int slotOf(byte[] name, boolean exists) {
         if (name.length > BoundedLabelValues.NAME_BYTES_MAX) {
             return BoundedLabelValues.OTHER;
         }
-        int place = place(name);
-        byte[] cached = cachedNames[place];
+        int cacheIndex = cacheIndex(name);
+        byte[] cached = cachedNames[cacheIndex];
         if (cached != null && Arrays.equals(name, cached)) {
-            return cachedSlots[place];
+            return cachedSlots[cacheIndex];
         }
-        return find(name, place, known);
+        return find(name, cacheIndex, exists);
     }
 
-    private int find(byte[] name, int place, boolean known) {
+    private int find(byte[] name, int cacheIndex, boolean exists) {
         String text = BinaryNameEscaper.of(name);
-        int slot = known ? names.slotOf(text) : names.find(text);
-        if (known || slot != BoundedLabelValues.OTHER) {
-            cachedNames[place] = name;
-            cachedSlots[place] = slot;
+        int slot = exists ? names.slotOf(text) : names.find(text);
+        if (exists || slot != BoundedLabelValues.OTHER) {
+            cachedNames[cacheIndex] = name;
+            cachedSlots[cacheIndex] = slot;
         }
         return slot;
     }
 
-    /** Most names differ at their start or end, so the middle of a long name is ignored. */
-    private static int place(long name, int length) {
+    /**
+     * Hashes a name to its cache index. Most names differ at their start or end, so the middle of a long name is
+     * ignored.
+     */
+    private static int cacheIndex(long name, int length) {
         if (length >= Long.BYTES) {
-            return place(RawMemory.getLong(name), RawMemory.getLong(name + length - Long.BYTES), length);
+            return cacheIndex(RawMemory.getLong(name), RawMemory.getLong(name + length - Long.BYTES), length);
         }
-        long all = 0;
+        long packed = 0;
         for (int i = 0; i < length; i++) {
-            all = all << Byte.SIZE | (RawMemory.getByte(name + i) & 0xff);
+            packed = packed << Byte.SIZE | (RawMemory.getByte(name + i) & 0xff);
         }
-        return place(all, 0, length);
+        return cacheIndex(packed, 0, length);
     }
 
-    /** As {@link #place(long, int)}, with the same result for the same name. */
-    private static int place(byte[] name) {
+    /** Like {@link #cacheIndex(long, int)}, with the same result for the same name. */
+    private static int cacheIndex(byte[] name) {
         int length = name.length;
         if (length >= Long.BYTES) {
-            return place((long) ARRAY_LONG.get(name, 0), (long) ARRAY_LONG.get(name, length - Long.BYTES), length);
+            return cacheIndex((long) ARRAY_LONG.get(name, 0), (long) ARRAY_LONG.get(name, length - Long.BYTES), length);
         }
-        long all = 0;
-        for (byte each : name) {
-            all = all << Byte.SIZE | (each & 0xff);
+        long packed = 0;
+        for (byte b : name) {
+            packed = packed << Byte.SIZE | (b & 0xff);
         }
-        return place(all, 0, length);
+        return cacheIndex(packed, 0, length);
     }
 
-    private static int place(long first, long last, int length) {
+    private static int cacheIndex(long first, long last, int length) {
         long mixed = ((first * MULTIPLIER) ^ last ^ length) * MULTIPLIER;
-        return (int) (mixed >>> (Long.SIZE - Integer.numberOfTrailingZeros(CACHED)));
+        return (int) (mixed >>> (Long.SIZE - Integer.numberOfTrailingZeros(CACHE_SIZE)));
     }
 }

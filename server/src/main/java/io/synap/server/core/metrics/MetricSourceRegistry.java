@@ -15,8 +15,8 @@ public final class MetricSourceRegistry implements AutoCloseable {
 
     private final MetricsConfig config;
     private final Path dataFolder;
-    private final LoggedErrorMetrics problems = LoggedErrorMetrics.watch();
-    private final List<MetricSource> sources = new CopyOnWriteArrayList<>(List.of(new LimitMetrics(), problems));
+    private final LoggedErrorMetrics loggedErrors = LoggedErrorMetrics.watch();
+    private final List<MetricSource> sources = new CopyOnWriteArrayList<>(List.of(new LimitMetrics(), loggedErrors));
     private @Nullable PrometheusExposition exposition;
 
     /** @param dataFolder folder in the file system whose free space is reported */
@@ -31,7 +31,7 @@ public final class MetricSourceRegistry implements AutoCloseable {
     }
 
     /** The sources that the performance monitor reads. */
-    public Stream<RequestMetricSource> traffic() {
+    public Stream<RequestMetricSource> requestSources() {
         return sources.stream().filter(RequestMetricSource.class::isInstance).map(RequestMetricSource.class::cast);
     }
 
@@ -45,7 +45,7 @@ public final class MetricSourceRegistry implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        problems.end();
+        loggedErrors.end();
         if (exposition != null) {
             exposition.close();
             exposition = null;

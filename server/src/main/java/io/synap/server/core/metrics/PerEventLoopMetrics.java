@@ -8,7 +8,7 @@ import java.util.function.ToLongFunction;
 
 /** Metrics that each event loop counts separately, and that are added up by a scrape. Thread-safe. */
 public final class PerEventLoopMetrics<T> implements Iterable<T> {
-    private final List<T> all = new CopyOnWriteArrayList<>();
+    private final List<T> perLoop = new CopyOnWriteArrayList<>();
     private final Supplier<T> factory;
 
     public PerEventLoopMetrics(Supplier<T> factory) {
@@ -17,20 +17,20 @@ public final class PerEventLoopMetrics<T> implements Iterable<T> {
 
     /** Creates the metrics of another event loop. */
     public T add() {
-        T ofLoop = factory.get();
-        all.add(ofLoop);
-        return ofLoop;
+        T metrics = factory.get();
+        perLoop.add(metrics);
+        return metrics;
     }
 
     @Override
     public Iterator<T> iterator() {
-        return all.iterator();
+        return perLoop.iterator();
     }
 
     public long sum(ToLongFunction<T> count) {
         long sum = 0;
-        for (T each : all) {
-            sum += count.applyAsLong(each);
+        for (T metrics : perLoop) {
+            sum += count.applyAsLong(metrics);
         }
         return sum;
     }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 public final class ProcessMetrics implements MetricSource {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final Path STAT = Path.of("/proc/self/stat");
-    /** The index of stime in that file, after the program's name. */
+    /** The index of stime in /proc/self/stat, counted after the program's name. */
     private static final int SYSTEM_TIME_FIELD = 12;
     /** USER_HZ, which is the same on all supported architectures. */
     private static final double TICKS_PER_SECOND = 100;
@@ -43,14 +43,14 @@ public final class ProcessMetrics implements MetricSource {
             points.add(directBytes(), "type", "direct");
             points.add(PlatformDependent.maxDirectMemory(), "type", "direct_max");
         });
-        families.gauge("request_memory_bytes", "Heap of requests that are not answered yet.", points -> {
-            points.add(RequestHeapBudget.OF_PROCESS.taken(), "type", "taken");
-            points.add(RequestHeapBudget.OF_PROCESS.bytesMax(), "type", "max");
+        families.gauge("request_memory_bytes", "Heap used by in-flight requests.", points -> {
+            points.add(RequestHeapBudget.GLOBAL.reservedBytes(), "type", "taken");
+            points.add(RequestHeapBudget.GLOBAL.bytesMax(), "type", "max");
         });
         families.counter(
                 "request_memory_refused_total",
                 "Requests refused because they were too large or the heap for requests was used up.",
-                points -> points.add(RequestHeapBudget.OF_PROCESS.refused()));
+                points -> points.add(RequestHeapBudget.GLOBAL.refusedCount()));
         if (system instanceof UnixOperatingSystemMXBean files) {
             families.gauge(
                     "process_open_fds",
@@ -99,10 +99,10 @@ public final class ProcessMetrics implements MetricSource {
 
     /** The JDK does not count buffers that Netty allocates itself, so the larger value is correct. */
     private static long directBytes() {
-        long ofJdk = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+        long jdkBytes = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                 .filter(pool -> pool.getName().equals("direct"))
                 .mapToLong(BufferPoolMXBean::getMemoryUsed)
                 .sum();
-        return Math.max(ofJdk, PlatformDependent.usedDirectMemory());
+        return Math.max(jdkBytes, PlatformDependent.usedDirectMemory());
     }
 }

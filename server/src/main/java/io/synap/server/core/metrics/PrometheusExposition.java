@@ -30,11 +30,11 @@ final class PrometheusExposition implements AutoCloseable {
     private final List<MetricSource> sources;
     private final List<MetricSource> ownSources = new ArrayList<>();
     /** The names of families and sources that have failed since the start; each failure is logged once. */
-    private final Set<String> failed = new HashSet<>();
+    private final Set<String> failedNames = new HashSet<>();
 
     private long failures;
 
-    /** Includes sources that are added to the list later. */
+    /** @param sources a live list; sources that are added later are included */
     PrometheusExposition(MetricsConfig config, Path dataFolder, List<MetricSource> sources) {
         this.config = config;
         this.sources = sources;
@@ -50,8 +50,8 @@ final class PrometheusExposition implements AutoCloseable {
         if (config.host()) {
             try {
                 ownSources.add(new HostMetrics(dataFolder));
-            } catch (RuntimeException | LinkageError failure) {
-                failed("the host", failure);
+            } catch (RuntimeException | LinkageError e) {
+                onFailure("the host", e);
             }
         }
     }
@@ -61,7 +61,7 @@ final class PrometheusExposition implements AutoCloseable {
     }
 
     private MetricSnapshots collect() {
-        MetricFamilies families = new MetricFamilies(config.prefix(), config.labels(), this::failed);
+        MetricFamilies families = new MetricFamilies(config.prefix(), config.labels(), this::onFailure);
         sources.forEach(families::collect);
         ownSources.forEach(families::collect);
         families.counter(
@@ -77,9 +77,9 @@ final class PrometheusExposition implements AutoCloseable {
         registry.close();
     }
 
-    private void failed(String family, Throwable cause) {
+    private void onFailure(String family, Throwable cause) {
         failures++;
-        if (failed.add(family)) {
+        if (failedNames.add(family)) {
             LOG.warn("the metrics of {} failed and are left out; further failures are only counted", family, cause);
         }
     }

@@ -15,7 +15,9 @@ public interface RequestMetricSource extends MetricSource {
         return 0;
     }
 
-    /** Failures that are no client's mistake. Internal errors are counted from the server's log, not by their transport. */
+    /**
+     * The number of server-side failures. Internal errors are counted from the server's log, not by their transport.
+     */
     default long faults() {
         return 0;
     }
@@ -28,7 +30,10 @@ public interface RequestMetricSource extends MetricSource {
         return false;
     }
 
-    /** Whether the server could not take or confirm a command. A redirection is the normal work of a cluster. */
+    /**
+     * Whether the error means that the server could not accept or confirm a command. MOVED does not count, because
+     * redirects are normal in a cluster.
+     */
     static boolean isUnavailable(ErrorCode code) {
         return (code.httpStatus() == 503 || code.httpStatus() == 504) && code != ErrorCode.MOVED;
     }

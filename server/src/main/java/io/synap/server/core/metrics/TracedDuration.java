@@ -6,9 +6,10 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.synap.server.core.tracing.RequestSpan;
 
 /**
- * A recorded value whose request was traced. OpenMetrics shows it beside its bucket, so that a slow request can be found.
+ * An exemplar: a recorded duration whose request was traced. OpenMetrics shows it beside its bucket, so that a slow
+ * request can be found.
  *
- * @param value in nanoseconds
+ * @param value the duration in nanoseconds
  */
 record TracedDuration(String traceId, String spanId, long value, long epochMillis) {
     private static final double SECOND = 1_000_000_000;

@@ -3,44 +3,44 @@ package io.synap.server.core.node;
 import io.synap.server.core.time.NodeClock;
 
 /**
- * The time of an accessor's current batch, on the scale of all times in the state. Confined to the thread of that
- * accessor.
+ * Caches the time of an accessor's current batch, and converts between the engine's monotonic time and wall-clock time.
+ * Confined to the accessor's thread.
  */
 final class BatchClock {
-    private final NodeClock time;
+    private final NodeClock clock;
     private long now;
-    private long wallAhead;
-    /** The batch for which that was read. */
-    private long wallAheadAt = -1;
+    private long wallOffsetMillis;
+    /** The batch time at which the wall-clock offset was read. */
+    private long wallOffsetReadAt = -1;
 
-    BatchClock(NodeClock time) {
-        this.time = time;
+    BatchClock(NodeClock clock) {
+        this.clock = clock;
     }
 
     long tick() {
-        now = time.now();
+        now = clock.now();
         return now;
     }
 
     /** See {@link ShardAccessor#toWall}. */
     long toWall(long stateMillis) {
-        return stateMillis == 0 ? 0 : shift(stateMillis, wallAhead());
+        return stateMillis == 0 ? 0 : shift(stateMillis, wallOffsetMillis());
     }
 
     /** See {@link ShardAccessor#ofWall}. */
     long ofWall(long wallMillis) {
-        return Math.max(1, shift(Math.max(0, wallMillis), -wallAhead()));
+        return Math.max(1, shift(Math.max(0, wallMillis), -wallOffsetMillis()));
     }
 
-    private static long shift(long millis, long by) {
-        return millis > Long.MAX_VALUE - Math.max(0, by) || millis == Long.MAX_VALUE ? Long.MAX_VALUE : millis + by;
+    private static long shift(long millis, long deltaMillis) {
+        return millis > Long.MAX_VALUE - Math.max(0, deltaMillis) || millis == Long.MAX_VALUE ? Long.MAX_VALUE : millis + deltaMillis;
     }
 
-    private long wallAhead() {
-        if (wallAheadAt != now) {
-            wallAhead = time.wallAheadMillis();
-            wallAheadAt = now;
+    private long wallOffsetMillis() {
+        if (wallOffsetReadAt != now) {
+            wallOffsetMillis = clock.wallAheadMillis();
+            wallOffsetReadAt = now;
         }
-        return wallAhead;
+        return wallOffsetMillis;
     }
 }

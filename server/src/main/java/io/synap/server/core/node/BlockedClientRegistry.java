@@ -20,31 +20,32 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocked clients that wait for a message in a queue, a new event in a room or an element of a key, in order of
- * arrival. Thread-safe.
+ * Tracks blocked clients that wait for a message in a queue, an event in a room or an element of a key, in arrival
+ * order. Thread-safe.
  *
- * <p>On an event loop: make an attempt; if there is nothing, {@link #add} it and call {@link Waiter#tryNow}, because a
- * message may have arrived in between. From then on the attempt runs on that loop each time something is ready,
- * until it succeeds or the waiter is cancelled. The caller must cancel it after a timeout or when the client
- * disconnects.
+ * <p>The caller, on its event loop, first attempts the command. If there is no data, it calls {@link #add} and then
+ * {@link Waiter#tryNow}, because data may have arrived in between. The attempt then runs on that loop whenever data is
+ * ready, until it succeeds. The caller must cancel the waiter on a timeout or disconnect.
  *
- * <p>A message in a queue wakes the waiter that has waited longest. If its attempt succeeds, the next one is woken,
- * until one finds nothing. An event in a room wakes all its waiters. A client that does not wait may receive a
- * message before the woken waiter, which then keeps its place. A waiter that has its maximum number of messages is
- * skipped.
+ * <p>Which waiters are woken depends on the resource:
  *
- * <p>Keys are served strictly in order: only the first waiter of a wait queue is woken and may take from the key, and
- * it wakes the next one when it leaves. Clients that do not wait can let the wait queue go first, see
- * {@link #afterServing}.
+ * <ul>
+ *   <li>A queue message wakes the oldest waiter. Each successful waiter wakes the next, until one finds nothing. A
+ *       non-blocking client may take the message first; the woken waiter then keeps its position. A waiter that already
+ *       holds its maximum number of messages is skipped.
+ *   <li>A room event wakes all waiters.
+ *   <li>Keys are served strictly in order: only the head of a wait queue is woken and may pop, and it wakes its
+ *       successor when it leaves. Non-blocking clients can yield to the wait queue, see {@link #afterServing}.
+ * </ul>
  */
 public final class BlockedClientRegistry {
-    /** The approximate memory of waiting for a name, in addition to the name. */
+    /** The approximate memory of a wait queue entry, excluding its name. */
     private static final int NAME_OVERHEAD_BYTES = 256;
 
     /** The maximum memory of all waiters in bytes. A single command can name hundreds of thousands of rooms. */
     static final long BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
-    /** The limit of a queue's waiters woken in a row; each of them wakes another if messages are left. */
+    /** The maximum number of a queue's waiters that are woken at a time; each wakes another if messages are left. */
     static final int WOKEN_MAX = 64;
 
     /** Tells which queues have messages; called without a lock. */
@@ -55,7 +56,10 @@ public final class BlockedClientRegistry {
 
     /** @param sorted whether the waiters for a key want a sorted set, not a list */
     private record Name(DataTypeStore.Kind kind, Bytes bytes, int shard, int database, boolean sorted) {
-        /** Only keys have a database here. The waiters of a room are all woken anyway, and each looks into its own database. */
+        /**
+         * Only keys are distinguished by database. All waiters of a room name are woken, and each checks its own
+         * database.
+         */
         Name {
             database = kind == DataTypeStore.Kind.KEY ? database : 0;
         }
@@ -67,10 +71,10 @@ public final class BlockedClientRegistry {
         final Waiter waiter;
 
         @Nullable
-        WaitQueueEntry before;
+        WaitQueueEntry previous;
 
         @Nullable
-        WaitQueueEntry behind;
+        WaitQueueEntry next;
 
         WaitQueueEntry(Name name, Waiter waiter) {
             this.name = name;
@@ -86,33 +90,33 @@ public final class BlockedClientRegistry {
         @Nullable
         WaitQueueEntry last;
 
-        /** While the waiters for a key take its new elements: what runs after that. Otherwise null. */
+        /** The actions to run once the key's waiters have been served; null unless they are being served. */
         @Nullable
         List<Runnable> afterServing;
 
-        WaitQueue add(WaitQueueEntry place) {
-            link(last, place);
-            link(place, null);
+        WaitQueue add(WaitQueueEntry entry) {
+            link(last, entry);
+            link(entry, null);
             return this;
         }
 
-        /** Returns null if nobody is left. */
+        /** Unlinks an entry; returns null if the wait queue became empty. */
         @Nullable
-        WaitQueue remove(WaitQueueEntry place) {
-            link(place.before, place.behind);
+        WaitQueue remove(WaitQueueEntry entry) {
+            link(entry.previous, entry.next);
             return first == null ? null : this;
         }
 
-        private void link(@Nullable WaitQueueEntry before, @Nullable WaitQueueEntry behind) {
-            if (before == null) {
-                first = behind;
+        private void link(@Nullable WaitQueueEntry previous, @Nullable WaitQueueEntry next) {
+            if (previous == null) {
+                first = next;
             } else {
-                before.behind = behind;
+                previous.next = next;
             }
-            if (behind == null) {
-                last = before;
+            if (next == null) {
+                last = previous;
             } else {
-                behind.before = before;
+                next.previous = previous;
             }
         }
     }
@@ -124,7 +128,7 @@ public final class BlockedClientRegistry {
     private final AtomicIntegerArray counts = new AtomicIntegerArray(HashSlots.SHARDS);
 
     private final AtomicLong bytes = new AtomicLong();
-    /** The number of lines whose waiters are taking new elements. */
+    /** The number of wait queues whose waiters are being served. */
     private final AtomicInteger serving = new AtomicInteger();
 
     BlockedClientRegistry(ReadyCheck readyCheck) {
@@ -148,39 +152,39 @@ public final class BlockedClientRegistry {
     }
 
     /**
-     * As {@link #add(DataTypeStore.Kind, List, Executor, BooleanSupplier)}, for names in a database.
+     * Like {@link #add(DataTypeStore.Kind, List, Executor, BooleanSupplier)}, for names in a database.
      *
-     * @param sorted whether it waits for keys to be sorted sets, not lists
-     * @param keptBytes the heap that the caller keeps while it waits
+     * @param sorted whether the client waits for sorted sets, not lists
+     * @param retainedBytes the heap that the caller retains while it waits
      */
     public Waiter add(
             DataTypeStore.Kind kind,
             int database,
             boolean sorted,
             List<byte[]> names,
-            long keptBytes,
+            long retainedBytes,
             Executor loop,
             BooleanSupplier attempt) {
-        long more = keptBytes
+        long waiterBytes = retainedBytes
                 + names.stream()
                         .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length)
                         .sum();
-        if (bytes.addAndGet(more) > BYTES_MAX) {
-            bytes.addAndGet(-more);
-            throw LimitHitCounter.WAITING_REQUESTS.refuses(new SynapException(ErrorCode.OVERLOADED));
+        if (bytes.addAndGet(waiterBytes) > BYTES_MAX) {
+            bytes.addAndGet(-waiterBytes);
+            throw LimitHitCounter.WAITING_REQUESTS.recordRefusal(new SynapException(ErrorCode.OVERLOADED));
         }
-        Waiter waiter = new Waiter(loop, attempt, more);
+        Waiter waiter = new Waiter(loop, attempt, waiterBytes);
         for (byte[] bytes : names) {
             Name name = new Name(kind, Bytes.of(bytes), HashSlots.shardOf(bytes), database, sorted);
-            WaitQueueEntry place = new WaitQueueEntry(name, waiter);
-            waiter.places.add(place);
-            waitQueues.compute(name, (same, waitQueue) -> (waitQueue == null ? new WaitQueue() : waitQueue).add(place));
+            WaitQueueEntry entry = new WaitQueueEntry(name, waiter);
+            waiter.entries.add(entry);
+            waitQueues.compute(name, (mapKey, waitQueue) -> (waitQueue == null ? new WaitQueue() : waitQueue).add(entry));
             counts.incrementAndGet(name.shard);
         }
         return waiter;
     }
 
-    /** Called by the engine under the shard's lock. */
+    /** Wakes the waiters of a name that has data. Called by the engine under the shard's lock. */
     void ready(int shard, int database, DataTypeStore.Kind kind, byte[] name) {
         if (counts.get(shard) > 0) {
             wake(new Name(kind, Bytes.of(name), shard, database, false));
@@ -190,19 +194,19 @@ public final class BlockedClientRegistry {
         }
     }
 
-    /** Whether the waiters of some key are taking new elements. */
+    /** Whether the waiters of any key are being served. */
     public boolean isServing() {
         return serving.get() > 0;
     }
 
     /**
-     * If the waiters of a key are taking new elements, returns true and runs the action once after that, on any thread. It must only
-     * add a task to an event loop.
+     * If the key's waiters are being served, returns true and runs the action once afterwards, on any thread. The
+     * action must do no more than schedule a task on an event loop.
      */
     public boolean afterServing(int database, byte[] key, Runnable action) {
         boolean[] added = {false};
         for (int i = 0; i < 2 && !added[0]; i++) {
-            wake(
+            withWaitQueue(
                     new Name(DataTypeStore.Kind.KEY, Bytes.of(key), HashSlots.shardOf(key), database, i > 0),
                     waitQueue -> added[0] = waitQueue.afterServing != null && waitQueue.afterServing.add(action));
         }
@@ -232,7 +236,7 @@ public final class BlockedClientRegistry {
     void wakeAll(int shard) {
         for (Name name : waitQueues.keySet()) {
             if (name.shard == shard) {
-                wake(name, waitQueue -> wakeEach(waitQueue.first));
+                withWaitQueue(name, waitQueue -> wakeEach(waitQueue.first));
             }
         }
     }
@@ -253,63 +257,63 @@ public final class BlockedClientRegistry {
 
     private void wake(Name name) {
         switch (name.kind) {
-            case QUEUE -> wake(name, waitQueue -> wakeOne(waitQueue.first));
-            case KEY -> wake(name, this::beginServing);
-            default -> wake(name, waitQueue -> wakeEach(waitQueue.first));
+            case QUEUE -> withWaitQueue(name, waitQueue -> wakeOne(waitQueue.first));
+            case KEY -> withWaitQueue(name, this::beginServing);
+            default -> withWaitQueue(name, waitQueue -> wakeEach(waitQueue.first));
         }
     }
 
-    private void wake(Name name, Consumer<WaitQueue> waking) {
-        // Within compute, so that no waiter is added or removed at the same time; waking only adds a task to an event
-        // loop.
-        waitQueues.computeIfPresent(name, (same, waitQueue) -> {
-            waking.accept(waitQueue);
+    private void withWaitQueue(Name name, Consumer<WaitQueue> action) {
+        // The map's compute excludes concurrent changes of the wait queue. The action is short, because waking only
+        // schedules a task.
+        waitQueues.computeIfPresent(name, (mapKey, waitQueue) -> {
+            action.accept(waitQueue);
             return waitQueue;
         });
     }
 
     private static void wakeEach(@Nullable WaitQueueEntry first) {
-        for (WaitQueueEntry place = first; place != null; place = place.behind) {
-            var _ = place.waiter.wake();
+        for (WaitQueueEntry entry = first; entry != null; entry = entry.next) {
+            var _ = entry.waiter.wake();
         }
     }
 
     private static void wakeOne(@Nullable WaitQueueEntry first) {
-        WaitQueueEntry place = first;
-        for (int woken = 0; woken < WOKEN_MAX && place != null && !place.waiter.wake(); woken++) {
-            place = place.behind;
+        WaitQueueEntry entry = first;
+        for (int woken = 0; woken < WOKEN_MAX && entry != null && !entry.waiter.wake(); woken++) {
+            entry = entry.next;
         }
     }
 
     private void remove(Waiter waiter) {
         bytes.addAndGet(-waiter.bytes);
-        for (WaitQueueEntry place : waiter.places) {
-            waitQueues.computeIfPresent(place.name, (same, waitQueue) -> leave(waitQueue, place));
-            counts.decrementAndGet(place.name.shard);
+        for (WaitQueueEntry entry : waiter.entries) {
+            waitQueues.computeIfPresent(entry.name, (mapKey, waitQueue) -> leave(waitQueue, entry));
+            counts.decrementAndGet(entry.name.shard);
         }
     }
 
-    private @Nullable WaitQueue leave(WaitQueue waitQueue, WaitQueueEntry place) {
-        WaitQueue left = waitQueue.remove(place);
-        if (left == null) {
+    private @Nullable WaitQueue leave(WaitQueue waitQueue, WaitQueueEntry entry) {
+        WaitQueue remaining = waitQueue.remove(entry);
+        if (remaining == null) {
             endServing(waitQueue);
-        } else if (place.name.kind == DataTypeStore.Kind.KEY && place.before == null) {
-            var _ = Objects.requireNonNull(place.behind).waiter.wake();
+        } else if (entry.name.kind == DataTypeStore.Kind.KEY && entry.previous == null) {
+            var _ = Objects.requireNonNull(entry.next).waiter.wake();
         }
-        return left;
+        return remaining;
     }
 
     /** A waiting client. Confined to its event loop, except where noted. */
     public final class Waiter {
         private final Executor loop;
         private final BooleanSupplier attempt;
-        private final List<WaitQueueEntry> places = new ArrayList<>(1);
+        private final List<WaitQueueEntry> entries = new ArrayList<>(1);
         private final long bytes;
         /** Whether an attempt is scheduled on the loop; guarded by this. */
         private boolean woken;
 
-        private boolean over;
-        /** Whether the last attempt has found its shard held by a script. The others in its wait queue would too. */
+        private boolean ended;
+        /** Whether the last attempt found its shard held by a script. The waiters behind it would be blocked too. */
         private volatile boolean isPostponed;
 
         private Waiter(Executor loop, BooleanSupplier attempt, long bytes) {
@@ -318,9 +322,12 @@ public final class BlockedClientRegistry {
             this.bytes = bytes;
         }
 
-        /** Makes an attempt at once; returns whether it has succeeded. After a {@link ShardBusyException} it is repeated later. */
+        /**
+         * Makes an attempt immediately, and returns whether it succeeded. After a {@link ShardBusyException}, it is
+         * retried when the shard is free.
+         */
         public boolean tryNow() {
-            if (over) {
+            if (ended) {
                 return false;
             }
             isPostponed = false;
@@ -328,10 +335,10 @@ public final class BlockedClientRegistry {
                 if (!attempt.getAsBoolean()) {
                     return false;
                 }
-            } catch (ShardBusyException busy) {
+            } catch (ShardBusyException e) {
                 isPostponed = true;
                 if (markWoken()) {
-                    busy.whenFree(loop, this::run);
+                    e.whenFree(loop, this::run);
                 }
                 return false;
             }
@@ -341,17 +348,17 @@ public final class BlockedClientRegistry {
         }
 
         /**
-         * Moves to the end of the list, and wakes the first waiter if a message is ready. For waiters that have
-         * received something and wait for more. Waiters that make no attempt at once must call this after {@link
-         * BlockedClientRegistry#add}.
+         * Moves this waiter to the tail of its wait queues, and wakes the head if a message is ready. A waiter calls it
+         * after receiving, to wait for more. A waiter that makes no immediate attempt must call it after
+         * {@link BlockedClientRegistry#add}.
          */
         public void requeue() {
-            for (WaitQueueEntry place : places) {
-                Name name = place.name;
-                if (!over) {
-                    waitQueues.computeIfPresent(name, (same, waitQueue) -> {
-                        var _ = waitQueue.remove(place);
-                        return waitQueue.add(place);
+            for (WaitQueueEntry entry : entries) {
+                Name name = entry.name;
+                if (!ended) {
+                    waitQueues.computeIfPresent(name, (mapKey, waitQueue) -> {
+                        var _ = waitQueue.remove(entry);
+                        return waitQueue.add(entry);
                     });
                 }
                 if (name.kind == DataTypeStore.Kind.QUEUE && readyCheck.hasReady(name.shard, name.bytes.toArray())) {
@@ -360,32 +367,33 @@ public final class BlockedClientRegistry {
             }
         }
 
-        /** Makes an attempt in a later turn of its loop. */
+        /** Schedules an attempt for a later iteration of the event loop. */
         public void trySoon() {
             var _ = wake();
         }
 
-        /** Whether no other waiter is before this one for the name with this index. */
+        /** Whether this waiter is at the head of the wait queue of the name with this index. */
         public boolean isFirst(int index) {
-            WaitQueueEntry place = places.get(index);
+            WaitQueueEntry entry = entries.get(index);
             boolean[] first = {false};
-            BlockedClientRegistry.this.wake(place.name, waitQueue -> first[0] = place.before == null);
+            BlockedClientRegistry.this.withWaitQueue(entry.name, waitQueue -> first[0] = entry.previous == null);
             return first[0];
         }
 
         /** Stops waiting; has no effect the second time. */
         public void cancel() {
-            if (!over) {
+            if (!ended) {
                 end();
             }
         }
 
         private void end() {
-            over = true;
+            ended = true;
             remove(this);
-            // There may be more messages, or this waiter was woken for one that it does not take now.
-            for (WaitQueueEntry place : places) {
-                Name name = place.name;
+            // Wake the next waiter: more messages may be ready, or this waiter was woken for a message that it did not
+            // take.
+            for (WaitQueueEntry entry : entries) {
+                Name name = entry.name;
                 if (name.kind == DataTypeStore.Kind.QUEUE && count(name.shard) > 0) {
                     BlockedClientRegistry.this.wake(name);
                 }
@@ -411,21 +419,25 @@ public final class BlockedClientRegistry {
             synchronized (this) {
                 woken = false;
             }
-            if (!tryNow() && !over) {
-                passOn();
+            if (!tryNow() && !ended) {
+                afterFailedAttempt();
             }
         }
 
-        private void passOn() {
-            for (WaitQueueEntry place : places) {
-                Name name = place.name;
+        /**
+         * Wakes the next waiter of a queue that still has messages, or ends the serving of a key whose first waiter
+         * took nothing.
+         */
+        private void afterFailedAttempt() {
+            for (WaitQueueEntry entry : entries) {
+                Name name = entry.name;
                 if (name.kind == DataTypeStore.Kind.QUEUE
                         && !isPostponed
                         && readyCheck.hasReady(name.shard, name.bytes.toArray())) {
-                    BlockedClientRegistry.this.wake(name, _ -> wakeOne(place.behind));
+                    BlockedClientRegistry.this.withWaitQueue(name, _ -> wakeOne(entry.next));
                 } else if (name.kind == DataTypeStore.Kind.KEY) {
-                    BlockedClientRegistry.this.wake(name, waitQueue -> {
-                        if (place.before == null && (isPostponed || !isWoken())) {
+                    BlockedClientRegistry.this.withWaitQueue(name, waitQueue -> {
+                        if (entry.previous == null && (isPostponed || !isWoken())) {
                             endServing(waitQueue);
                         }
                     });

@@ -8,15 +8,15 @@ import java.util.function.Supplier;
 /** The connected clients of all transports, by an ID that is never used again. Thread-safe. */
 public final class ClientRegistry {
     /**
-     * A connection of a client.
+     * A client connection.
      *
      * @param address host and port of the client
      * @param user returns the name of its user, from any thread; empty for none
-     * @param closing closes the connection, from any thread
+     * @param closeAction closes the connection, from any thread
      */
-    public record Client(long id, String address, Supplier<String> user, Runnable closing) {}
+    public record Client(long id, String address, Supplier<String> user, Runnable closeAction) {}
 
-    private final ConcurrentHashMap<Long, Client> all = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, Client> clients = new ConcurrentHashMap<>();
     private final AtomicLong ids = new AtomicLong();
 
     public long nextId() {
@@ -25,16 +25,16 @@ public final class ClientRegistry {
 
     /** Adds a client, or replaces the one with the same ID. */
     public void add(Client client) {
-        all.put(client.id(), client);
+        clients.put(client.id(), client);
     }
 
     public void remove(long id) {
-        all.remove(id);
+        clients.remove(id);
     }
 
     /** The number of different users that are connected. */
     public long users() {
-        return all.values().stream()
+        return clients.values().stream()
                 .map(client -> client.user().get())
                 .filter(user -> !user.isEmpty())
                 .distinct()
@@ -42,11 +42,11 @@ public final class ClientRegistry {
     }
 
     /** Disconnects the clients that match a condition; returns their number. */
-    public int disconnect(Predicate<Client> which) {
+    public int disconnect(Predicate<Client> filter) {
         int count = 0;
-        for (Client client : all.values()) {
-            if (which.test(client)) {
-                client.closing().run();
+        for (Client client : clients.values()) {
+            if (filter.test(client)) {
+                client.closeAction().run();
                 count++;
             }
         }

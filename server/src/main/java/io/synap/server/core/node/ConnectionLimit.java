@@ -10,23 +10,26 @@ import java.util.concurrent.atomic.AtomicInteger;
  * limits belong to the process, so this state is static.
  */
 public final class ConnectionLimit {
-    /** Files for snapshots, backups, libraries and metrics, and for connections that are refused with a message. */
+    /**
+     * File descriptors reserved for snapshots, backups, libraries and metrics, and for connections that are refused
+     * with an error.
+     */
     static final int RESERVED_FILES = 48;
 
-    /** The heap of a connection, and the heap that is reserved for everything else. */
-    private static final long HEAP_BYTES_EACH = 8 << 10;
+    /** The estimated heap of one connection. */
+    private static final long HEAP_BYTES_PER_CONNECTION = 8 << 10;
 
-    private static final long OTHER_HEAP_BYTES = 44L << 20;
+    private static final long RESERVED_HEAP_BYTES = 44L << 20;
 
-    /** The number of connections that is always allowed by the heap. */
-    private static final int LEAST_BY_HEAP = 100;
+    /** The number of connections that is allowed however small the heap is. */
+    private static final int HEAP_CAPACITY_MIN = 100;
 
     /** The number of connections above the limit that are accepted only to reply with an error. */
-    public static final int TOLD_MAX = 16;
+    public static final int OVER_LIMIT_CONNECTIONS_MAX = 16;
 
     private static final AtomicInteger OPEN = new AtomicInteger();
-    private static volatile int byFiles = Integer.MAX_VALUE;
-    private static volatile int byHeap = Integer.MAX_VALUE;
+    private static volatile int fileCapacity = Integer.MAX_VALUE;
+    private static volatile int heapCapacity = Integer.MAX_VALUE;
 
     private ConnectionLimit() {}
 
@@ -38,32 +41,35 @@ public final class ConnectionLimit {
      */
     public static int measure(long logFiles) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-            long others = system.getOpenFileDescriptorCount() - OPEN.get();
-            byFiles = capacityByFiles(system.getMaxFileDescriptorCount(), others + logFiles);
-            byHeap = capacityByHeap(Runtime.getRuntime().maxMemory());
+            long otherFiles = system.getOpenFileDescriptorCount() - OPEN.get();
+            fileCapacity = capacityByFiles(system.getMaxFileDescriptorCount(), otherFiles + logFiles);
+            heapCapacity = capacityByHeap(Runtime.getRuntime().maxMemory());
         }
         return max();
     }
 
     static int capacityByHeap(long heapBytes) {
-        long room = Math.max(LEAST_BY_HEAP, (heapBytes - OTHER_HEAP_BYTES) / HEAP_BYTES_EACH);
-        return (int) Math.min(Integer.MAX_VALUE, room);
+        long capacity = Math.max(HEAP_CAPACITY_MIN, (heapBytes - RESERVED_HEAP_BYTES) / HEAP_BYTES_PER_CONNECTION);
+        return (int) Math.min(Integer.MAX_VALUE, capacity);
     }
 
     /** @param filesMax not positive if there is no limit */
-    static int capacityByFiles(long filesMax, long others) {
+    static int capacityByFiles(long filesMax, long otherFiles) {
         return filesMax <= 0
                 ? Integer.MAX_VALUE
-                : (int) Math.min(Integer.MAX_VALUE, filesMax - others - RESERVED_FILES);
+                : (int) Math.min(Integer.MAX_VALUE, filesMax - otherFiles - RESERVED_FILES);
     }
 
     /** Counts a new connection. Returns by how many the limit is exceeded, 0 if it is not. */
     public static int opened(DataNode node) {
-        return Math.max(0, OPEN.incrementAndGet() - Math.min(byFiles / filesEach(node), byHeap));
+        return Math.max(0, OPEN.incrementAndGet() - Math.min(fileCapacity / filesPerClient(node), heapCapacity));
     }
 
-    /** A member of a cluster can open a connection for each client: to its leader, and to that of each other group. */
-    private static int filesEach(DataNode node) {
+    /**
+     * Returns the file descriptors needed per client. A cluster member may open upstream connections for each client:
+     * to its own leader, and to the leader of each other shard group.
+     */
+    private static int filesPerClient(DataNode node) {
         if (node.leadership() == null) {
             return 1;
         }
@@ -78,6 +84,6 @@ public final class ConnectionLimit {
 
     /** The maximum number of connections. */
     public static int max() {
-        return Math.min(byFiles, byHeap);
+        return Math.min(fileCapacity, heapCapacity);
     }
 }

@@ -10,19 +10,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Visits the keys of all shards for one accessor. Confined to the thread of that accessor. */
 public final class CrossShardKeyScanner {
-    /** In the cursor within a shard: its keys are done, and the rest is the number of the next room. */
-    private static final long ROOMS = 1L << 43;
+    /** A flag in the per-shard cursor: the keys are done, and the lower bits are the number of the next room. */
+    private static final long ROOM_PHASE_FLAG = 1L << 43;
 
-    private static final int NUMBERS_PER_CALL_MAX = 4096;
+    private static final int ROOM_NUMBERS_PER_CALL_MAX = 4096;
 
     private final DataNode node;
-    private final WalPositionTracker progress;
-    private final ShardAccessor reader;
+    private final WalPositionTracker walPositions;
+    private final ShardAccessor access;
 
-    CrossShardKeyScanner(DataNode node, WalPositionTracker progress, ShardAccessor reader) {
-        this.reader = reader;
+    CrossShardKeyScanner(DataNode node, WalPositionTracker walPositions, ShardAccessor access) {
+        this.access = access;
         this.node = node;
-        this.progress = progress;
+        this.walPositions = walPositions;
     }
 
     /**
@@ -33,56 +33,59 @@ public final class CrossShardKeyScanner {
         return scan(cursor, countHint, visitor, room -> {});
     }
 
-    /** Also visits the rooms that count as keys. The lowest bits of the cursor are the shard, the others the cursor within the shard. */
+    /**
+     * Scans the keys, and the rooms that count as keys. The lowest 6 bits of the cursor are the shard; the others are
+     * the cursor within the shard.
+     */
     public long scan(long cursor, int countHint, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         int index = (int) (cursor & HashSlots.SHARDS - 1);
         Shard shard = node.shard(index);
-        long inner = 0;
+        long shardCursor = 0;
         if (shard.isServed()) {
-            reader.acquire(shard);
+            access.acquire(shard);
             try {
-                inner = cursor >>> 6;
-                if ((inner & ROOMS) != 0) {
-                    inner = scanRooms(shard.streams().tables(), inner & ROOMS - 1, countHint, roomVisitor);
+                shardCursor = cursor >>> 6;
+                if ((shardCursor & ROOM_PHASE_FLAG) != 0) {
+                    shardCursor = scanRooms(shard.streams().roomIndex(), shardCursor & ROOM_PHASE_FLAG - 1, countHint, roomVisitor);
                 } else {
-                    inner = shard.scanner().scan(inner, countHint, reader.now(), visitor);
-                    inner = inner == 0 && roomCount(shard) > 0 ? ROOMS : inner;
+                    shardCursor = shard.scanner().scan(shardCursor, countHint, access.now(), visitor);
+                    shardCursor = shardCursor == 0 && roomCount(shard) > 0 ? ROOM_PHASE_FLAG : shardCursor;
                 }
-                progress.observe(index);
+                walPositions.observe(index);
             } finally {
                 shard.unlock();
             }
         }
-        if (inner != 0) {
-            return inner << 6 | index;
+        if (shardCursor != 0) {
+            return shardCursor << 6 | index;
         }
         return index + 1 == HashSlots.SHARDS ? 0 : index + 1;
     }
 
     /** The number of rooms in the database; 0 if none can be a key for the client. */
     private long roomCount(Shard shard) {
-        return reader.rooms().seesAny()
-                ? shard.streams().tables().of(reader.database()).count()
+        return access.rooms().canSeeAnyRoom()
+                ? shard.streams().roomIndex().of(access.database()).count()
                 : 0;
     }
 
     private long scanRooms(ShardRoomIndex rooms, long from, int countHint, Consumer<StreamRoom> visitor) {
-        long end = Math.min(rooms.numberEnd(), from + NUMBERS_PER_CALL_MAX);
+        long end = Math.min(rooms.numberEnd(), from + ROOM_NUMBERS_PER_CALL_MAX);
         long number = from;
         for (int left = Math.max(1, countHint); left > 0 && number < end; number++) {
-            StreamRoom room = rooms.byNumber(reader.database(), number);
-            if (room != null && reader.rooms().isKey(room)) {
+            StreamRoom room = rooms.byNumber(access.database(), number);
+            if (room != null && access.rooms().isKey(room)) {
                 visitor.accept(room);
                 left--;
             }
         }
-        return number < rooms.numberEnd() ? ROOMS | number : 0;
+        return number < rooms.numberEnd() ? ROOM_PHASE_FLAG | number : 0;
     }
 
     private @Nullable StreamRoom randomRoom(ShardRoomIndex rooms, long random) {
         for (int i = 0; i < rooms.numberEnd(); i++) {
-            StreamRoom room = rooms.byNumber(reader.database(), Math.floorMod(random + i, rooms.numberEnd()));
-            if (room != null && reader.rooms().isKey(room)) {
+            StreamRoom room = rooms.byNumber(access.database(), Math.floorMod(random + i, rooms.numberEnd()));
+            if (room != null && access.rooms().isKey(room)) {
                 return room;
             }
         }
@@ -91,40 +94,43 @@ public final class CrossShardKeyScanner {
 
     /** Runs a read while all shards of this group are locked. */
     public void atomically(Runnable read) {
-        reader.lockAny(node.groups().served());
+        access.lockAny(node.groups().servedShards());
         try {
             read.run();
         } finally {
-            reader.commit();
+            access.commit();
         }
     }
 
-    /** As {@link #atomically}, for a read that visits each key. Returns false, and runs nothing, if they are too many for that. */
+    /**
+     * Like {@link #atomically}, for a read that visits every key. Returns false, without running it, if there are too
+     * many keys.
+     */
     public boolean atomicallyIfFew(Runnable read) {
-        reader.lockAny(node.groups().served());
+        access.lockAny(node.groups().servedShards());
         try {
-            int database = reader.database();
-            long keys = node.engine().keyCount(database) + node.serverRooms().otherCount(database);
+            int database = access.database();
+            long keys = node.engine().keyCount(database) + node.internalRooms().userRoomCount(database);
             if (keys > ShardTransaction.ATOMIC_KEYS_MAX) {
                 return false;
             }
             read.run();
             return true;
         } finally {
-            reader.commit();
+            access.commit();
         }
     }
 
     /** The number of keys in the database, without those whose deadline has passed. Locks one shard after the other. */
     public long keyCount() {
         if (!node.repliesAwaitSync()) {
-            return KeyCounts.of(reader, reader.database()).keys();
+            return KeyCounts.of(access, access.database()).keys();
         }
-        // What is counted must be safe before the client sees it.
+        // Open each shard, so that the reply waits until the counted writes are durable.
         long sum = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            sum += reader.openAt(index).databases().liveKeyCount(reader.database(), reader.now());
-            reader.close();
+            sum += access.openAt(index).databases().liveKeyCount(access.database(), access.now());
+            access.close();
         }
         return sum;
     }
@@ -134,7 +140,7 @@ public final class CrossShardKeyScanner {
         randomEntry(random, visitor, room -> {});
     }
 
-    /** It can also visit a room that counts as a key. */
+    /** Visits a random key, or a room that counts as a key. */
     public void randomEntry(long random, KeyScanVisitor visitor, Consumer<StreamRoom> roomVisitor) {
         if (!visitRandom(random, visitor, roomVisitor)) {
             // A key may have been renamed into a shard that was already searched.
@@ -150,20 +156,20 @@ public final class CrossShardKeyScanner {
             if (!shard.isServed()) {
                 continue;
             }
-            reader.acquire(shard);
+            access.acquire(shard);
             try {
-                long entry = shard.scanner().random(random, reader.now());
+                long entry = shard.scanner().random(random, access.now());
                 long rooms = roomCount(shard);
-                long all = rooms + shard.databases().keyCount(reader.database());
-                boolean takesRoom = rooms > 0 && (entry == 0 || Math.floorMod(random >>> 24, all) < rooms);
-                StreamRoom room = takesRoom ? randomRoom(shard.streams().tables(), random) : null;
+                long total = rooms + shard.databases().keyCount(access.database());
+                boolean takesRoom = rooms > 0 && (entry == 0 || Math.floorMod(random >>> 24, total) < rooms);
+                StreamRoom room = takesRoom ? randomRoom(shard.streams().roomIndex(), random) : null;
                 if (room != null) {
-                    progress.observe(index);
+                    walPositions.observe(index);
                     roomVisitor.accept(room);
                     return true;
                 }
                 if (entry != 0) {
-                    progress.observe(index);
+                    walPositions.observe(index);
                     visitor.entry(entry);
                     return true;
                 }

@@ -15,13 +15,16 @@ public final class DataMemoryBudget {
     final GroupPressure groupPressure = new GroupPressure();
 
     private final LongSupplier used;
-    private final ExtensionMemoryBudget logs = new ExtensionMemoryBudget(this);
-    /** The lowest excess that a transaction has seen since the maximum was set. */
+    private final ExtensionMemoryBudget extensions = new ExtensionMemoryBudget(this);
+    /**
+     * The lowest excess over the limits that a transaction has seen since the maximum was set. It is the baseline of
+     * {@link #overcommitted}.
+     */
     private final AtomicLong leastExcess = new AtomicLong(Long.MAX_VALUE);
 
     private volatile long maxBytes;
     private volatile EvictionPolicy policy;
-    private volatile int familiesPercentMax = 100;
+    private volatile int messagingPercentMax = 100;
     private volatile boolean evictionSuspended;
 
     /** A maximum of 0 means none. */
@@ -31,8 +34,8 @@ public final class DataMemoryBudget {
         this.policy = policy;
     }
 
-    public ExtensionMemoryBudget logs() {
-        return logs;
+    public ExtensionMemoryBudget extensions() {
+        return extensions;
     }
 
     public long usedBytes() {
@@ -71,39 +74,42 @@ public final class DataMemoryBudget {
         return excess - leastExcess.accumulateAndGet(Math.max(0, excess), Math::min);
     }
 
-    /** The extensions have used their reserve above the limits, which does not count as {@link #overcommitted}. */
-    void overdrawn(long bytes) {
-        long reserve = logs.reserveBytes();
+    /**
+     * Records that extensions have used their reserve above the limits, so that it does not count as
+     * {@link #overcommitted}.
+     */
+    void recordOverdraft(long bytes) {
+        long reserve = extensions.reserveBytes();
         leastExcess.updateAndGet(least -> least >= reserve ? least : Math.min(least + bytes, reserve));
     }
 
     /** Limits queues, rooms, topics and sessions to this percentage of the maximum. */
-    public void boundFamilies(int percentMax) {
-        familiesPercentMax = percentMax;
+    public void setMessagingPercentMax(int percentMax) {
+        messagingPercentMax = percentMax;
     }
 
     /** Whether queues, rooms, topics and sessions have their own limit. */
-    private boolean bounds() {
-        return familiesPercentMax < 100 && maxBytes != 0;
+    private boolean hasMessagingLimit() {
+        return messagingPercentMax < 100 && maxBytes != 0;
     }
 
     /** As {@link #freeBytes}, for the limit of queues, rooms, topics and sessions. */
-    long familiesFreeBytes(StorageEngine engine) {
-        return bounds() ? familiesMaxBytes() - engine.familyBytes() : Long.MAX_VALUE;
+    long messagingFreeBytes(StorageEngine engine) {
+        return hasMessagingLimit() ? messagingMaxBytes() - engine.nonKeyBytes() : Long.MAX_VALUE;
     }
 
     /** The maximum size of queues, rooms, topics and sessions; 0 if there is no maximum. */
-    public long familiesMaxBytes() {
-        return familiesPercentMax == 100 ? maxBytes : maxBytes / 100 * familiesPercentMax;
+    public long messagingMaxBytes() {
+        return messagingPercentMax == 100 ? maxBytes : maxBytes / 100 * messagingPercentMax;
     }
 
     /**
-     * The length to store of a consumer's error. A nack is never refused for memory, but adds its error to each message, so errors
-     * are shortened once the reserve above the maximum is used up.
+     * Returns how many bytes of a consumer's error text to store. A nack is never refused for memory, but adds its
+     * error to each message, so errors are truncated further once the reserve above the maximum is used up.
      */
     int keptErrorBytes(NativeRange error) {
-        boolean isShortened = error.length() > SHORT_ERROR_BYTES && freeBytes() < -logs.reserveBytes();
-        return ErrorTextTruncator.keptBytes(
+        boolean isShortened = error.length() > SHORT_ERROR_BYTES && freeBytes() < -extensions.reserveBytes();
+        return ErrorTextTruncator.truncatedLength(
                 error.address(), error.length(), isShortened ? SHORT_ERROR_BYTES : ErrorTextTruncator.BYTES_MAX);
     }
 
@@ -114,38 +120,45 @@ public final class DataMemoryBudget {
     }
 
     /**
-     * Decides when shared groups are {@linkplain ShardStreamStore#throttle throttled}. Thread-safe.
+     * Decides when shared consumer groups are {@linkplain ShardStreamStore#throttle throttled}. Thread-safe.
      *
-     * <p>Full memory must not stop a group, because acknowledgements may be the only way to free it. But every group can have each event
-     * pending, so their growth above the limits needs a bound.
+     * <p>Full memory must not stop a group, because acknowledgements may be the only way to free memory. But every
+     * group can have every event pending, so the growth of pending entries above the limits needs a bound.
      */
     static final class GroupPressure {
         /** Groups may exceed a limit by an eighth of the reserve, which leaves most of it to the extensions. */
         private static final int RESERVE_DIVISOR = 8;
 
-        /** This is below the excess at which scripts are refused, because they can acknowledge events too. */
+        /**
+         * Caps the groups' excess below the level at which scripts are refused, because scripts can acknowledge events
+         * too.
+         */
         private static final long EXCESS_BYTES_MAX = 16L << 20;
 
-        /** Counts the starts and ends of periods, so it is odd during one. */
-        private final AtomicLong changes = new AtomicLong();
+        /** Counts the starts and ends of throttling periods, so it is odd while groups are throttled. */
+        private final AtomicLong transitions = new AtomicLong();
 
         boolean isActive() {
-            return changes.get() % 2 != 0;
+            return transitions.get() % 2 != 0;
         }
 
-        /** Reads the memory use, and returns the number of the present period; 0 if there is none. */
+        /**
+         * Checks the memory usage, and returns the number of the current throttling period; 0 if groups are not
+         * throttled.
+         */
         long update(DataNode node) {
             DataMemoryBudget budget = node.budget();
-            long before = changes.get();
+            long before = transitions.get();
             boolean wasActive = before % 2 != 0;
-            long free = Math.min(budget.freeBytes(), budget.familiesFreeBytes(node.engine()));
-            long excessMax = Math.min(budget.logs().reserveBytes() / RESERVE_DIVISOR, EXCESS_BYTES_MAX);
-            // A period ends lower than it starts, because each end wakes the waiters of all rooms.
+            long free = Math.min(budget.freeBytes(), budget.messagingFreeBytes(node.engine()));
+            long excessMax = Math.min(budget.extensions().reserveBytes() / RESERVE_DIVISOR, EXCESS_BYTES_MAX);
+            // Hysteresis: throttling ends at half of the excess at which it starts, because each end wakes the waiters
+            // of all rooms.
             boolean isActive = -free > (wasActive ? excessMax / 2 : excessMax);
-            if (isActive != wasActive && changes.compareAndSet(before, before + 1) && wasActive) {
+            if (isActive != wasActive && transitions.compareAndSet(before, before + 1) && wasActive) {
                 node.waiters().wakeForRooms();
             }
-            long after = changes.get();
+            long after = transitions.get();
             return after % 2 != 0 ? after : 0;
         }
     }

@@ -40,13 +40,32 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node: its shards, its log and its memory budget. Thread-safe; each thread uses its own {@link ShardAccessor}. */
+/**
+ * The data plane of one server. It joins the {@link StorageEngine} with the write-ahead log, the memory budget, the
+ * clock and the replication role, and holds node-wide registries such as that of blocked clients.
+ *
+ * <p>Thread-safe. Each thread reads and writes data through its own {@link ShardAccessor} from {@link #newAccess}. Data
+ * changes in one of two ways, depending on the {@link ReplicationRole}:
+ *
+ * <ul>
+ *   <li>On a primary or cluster leader, an accessor admits a write, locks the shard, applies the operation, and appends
+ *       it to the log before it unlocks. A shard's log order is therefore its execution order.
+ *   <li>A replica or follower refuses client writes, and applies the primary's records through {@link #replay}.
+ * </ul>
+ *
+ * <p>A write is visible in memory before it is durable. The node therefore tracks the last log position of each shard.
+ * Where replies must wait for an fsync or a Raft commit, they are held until {@link #synced} reaches that position. A
+ * role change locks all shards, so no operation spans two roles.
+ *
+ * <p>The node is fail-stop. If applying or logging an operation fails, memory and log may differ, so {@link #fault}
+ * makes all further writes fail with STORAGE_FAILED and runs the failure action.
+ */
 public final class DataNode {
     private static final Logger LOG = LoggerFactory.getLogger(DataNode.class);
-    /** The positions of shards are a cache line apart, because different threads write them. */
+    /** The distance between entries of {@link #appendedPositions}: one cache line, to avoid false sharing. */
     private static final int STRIDE = 8;
 
-    final ServerIdleDetector activity = new ServerIdleDetector();
+    final ServerIdleDetector idleDetector = new ServerIdleDetector();
 
     private final StorageEngine engine;
     private final ShardGroupTopology groups;
@@ -54,7 +73,7 @@ public final class DataNode {
     volatile TransactionSizeLimit transactionLimit = TransactionSizeLimit.DEFAULT;
 
     private final KeyChangeNotifier keyChanges = new KeyChangeNotifier();
-    private final ShardTransactionLocks replaying;
+    private final ShardTransactionLocks replayLocks;
     private final @Nullable WriteAheadLog log;
     private final boolean repliesAwaitSync;
     private final DataMemoryBudget budget;
@@ -64,8 +83,8 @@ public final class DataNode {
     private final Shard[] shards = new Shard[HashSlots.SHARDS];
     private final BlockedClientRegistry waiters = new BlockedClientRegistry(this::hasReady);
     private final KeyspaceNotificationQueue notifications = new KeyspaceNotificationQueue();
-    /** Records the events of {@link #replay}. */
-    private final KeyspaceNotificationRecorder replayed = new KeyspaceNotificationRecorder(notifications);
+    /** Records the keyspace notifications of {@link #replay}. */
+    private final KeyspaceNotificationRecorder replayNotifications = new KeyspaceNotificationRecorder(notifications);
 
     private final UnackedDeliveryTracker deliveries = new UnackedDeliveryTracker();
     private final ClientRegistry clients = new ClientRegistry();
@@ -82,7 +101,7 @@ public final class DataNode {
 
     private volatile @Nullable ReplicaRegistry replicas;
     private volatile @Nullable LeaderTracker leadership;
-    private final InternalRoomRegistry serverRooms;
+    private final InternalRoomRegistry internalRooms;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private volatile Consumer<Throwable> onFailure = reason -> {};
 
@@ -101,9 +120,9 @@ public final class DataNode {
             RandomGenerator random) {
         this.engine = engine;
         this.groups = new ShardGroupTopology(engine, featureLevel::get);
-        this.serverRooms = new InternalRoomRegistry(engine, groups.sharedTopics());
+        this.internalRooms = new InternalRoomRegistry(engine, groups.sharedTopics());
         this.longScriptLocks = new LongScriptLocks();
-        this.replaying = new ShardTransactionLocks(this);
+        this.replayLocks = new ShardTransactionLocks(this);
         this.log = log;
         this.repliesAwaitSync = repliesAwaitSync;
         this.budget = budget;
@@ -112,10 +131,10 @@ public final class DataNode {
         for (int i = 0; i < shards.length; i++) {
             shards[i] = engine.shard(i);
         }
-        engine.onReady(this::ready);
+        engine.onReady(this::onDataReady);
     }
 
-    /** A node whose clock is never changed. */
+    /** Creates a node for a clock that is never adjusted. */
     public DataNode(
             StorageEngine engine,
             @Nullable WriteAheadLog log,
@@ -126,19 +145,19 @@ public final class DataNode {
         this(engine, log, repliesAwaitSync, budget, NodeClock.of(clock), random);
     }
 
-    /** A new access, for the calling thread only. */
+    /** Creates an accessor, to be used by one thread only. */
     public synchronized ShardAccessor newAccess() {
-        RandomGenerator own = newRandom();
-        return new ShardAccessor(this, new WriteAdmissionControl(this, new KeyEvictor(this, own, evictedKeys)));
+        RandomGenerator accessorRandom = newRandom();
+        return new ShardAccessor(this, new WriteAdmissionControl(this, new KeyEvictor(this, accessorRandom, evictedKeys)));
     }
 
     /**
-     * An accessor that only reads metrics. It does not wait for a script that holds a shard, and can see what that has
-     * done so far.
+     * Creates an accessor that only reads metrics. It does not wait for a script that holds a shard, and may see the
+     * script's partial writes.
      */
     public ShardAccessor newAccessForMetrics() {
         ShardAccessor access = newAccess();
-        access.visits = true;
+        access.isMetricsReader = true;
         return access;
     }
 
@@ -153,12 +172,12 @@ public final class DataNode {
     }
 
     /**
-     * Changes the role between two operations: afterwards no operation of the earlier role is under way. The first call
-     * says how the node starts, and must come before clients are served and before {@link ExpirySweeper} starts. Later a primary
-     * stays one, a replica can become anything else, and a node that is loading can become a replica. Not for event loops.
+     * Changes the role between two operations; when it returns, no operation of the earlier role is in flight. The
+     * first call sets the initial role, and must come before clients are served and before {@link ExpirySweeper}
+     * starts. {@link NodeRoleState} defines the allowed transitions. It can block, so do not call it on an event loop.
      *
-     * <p>A node that becomes a primary renews the sessions of topics' members, because nobody has received their heartbeats
-     * until then.
+     * <p>A node that becomes a primary renews the sessions of topic consumers, because it has not received their
+     * heartbeats.
      *
      * @throws IllegalStateException if the node cannot take this role
      */
@@ -173,7 +192,7 @@ public final class DataNode {
         try {
             become(next, access);
             return true;
-        } catch (ShardBusyException heldByScript) {
+        } catch (ShardBusyException e) {
             return false;
         }
     }
@@ -184,75 +203,77 @@ public final class DataNode {
             long renewal = next == ReplicationRole.PRIMARY
                     ? TopicOperationCodec.encode(new TopicOperation.ResumeSessions(), writer)
                     : 0;
-            access.batches().changeAll(() -> role.set(next), renewal);
+            access.batches().runWithAllShardsLocked(() -> role.set(next), renewal);
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.
             Reference.reachabilityFence(writer);
         }
         if (leadership() == null) {
-            // A replica refuses their pops. A member of a cluster moves them to the next leader.
+            // Wake blocked pops, so that a node that became a replica refuses them. A cluster member forwards them to
+            // the next leader instead.
             waiters.wakeForKeys();
         }
         keyChanges.allChanged();
-        servingListeners.forEach(each -> each.action().run());
+        servingListeners.forEach(servingListener -> servingListener.action().run());
     }
 
-    /** Adds an action for when the role of the node or the placement of a shard has changed. It must not wait. */
+    /** Adds a listener for changes of the node's role or of the shard's placement. It must not block. */
     public void onServingChange(int shard, Runnable action) {
         servingListeners.add(new ServingListener(shard, action));
     }
 
-    /** Adds an action that runs after each change of the role, before the next one. It must not wait. */
+    /** Adds a listener that runs after each role change, before the next one. It must not block. */
     public void onRoleChange(Runnable action) {
         onServingChange(-1, action);
     }
 
     /**
-     * Applies the operations of a primary's record as one, and appends it to the log.
+     * Applies the operations of a replicated record atomically, and appends the record to the log.
      *
-     * @throws IllegalStateException if an operation does not fit the state, which is undefined then
+     * @throws SynapException STORAGE_FAILED if an operation does not apply; the state is then undefined, and the node
+     *     stops
      */
     public void replay(WalRecordBuilder record) {
-        long set = 0;
+        long shardMask = 0;
         for (int i = 0; i < record.count(); i++) {
-            set |= 1L << record.shard(i);
+            shardMask |= 1L << record.shard(i);
             long operation = record.operation(i);
             if (EncodedOperation.type(operation) == OperationType.DELETE
                     && EncodedOperation.has(operation, OperationFlags.EVICTED)) {
                 evictedKeys.increment();
             }
         }
-        replaying.take(set, false, true);
+        replayLocks.acquire(shardMask, false, true);
         try {
-            replayed.replay(record, shard -> shards[shard], keyChanges.expiredFields);
+            replayNotifications.replay(record, shard -> shards[shard], keyChanges.expiredFields);
             for (int i = 0; i < record.count(); i++) {
-                keyChanges.applied(record.shard(i), record.operation(i));
+                keyChanges.onApplied(record.shard(i), record.operation(i));
             }
             long position = Objects.requireNonNull(log).appendReplayed(record);
-            replayed.commit(repliesAwaitSync ? position : 0);
-            for (long rest = set; rest != 0; rest &= rest - 1) {
-                appended(Long.numberOfTrailingZeros(rest), position);
+            replayNotifications.commit(repliesAwaitSync ? position : 0);
+            for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
+                setAppendedPosition(Long.numberOfTrailingZeros(remaining), position);
             }
-        } catch (Throwable fault) {
+        } catch (Throwable e) {
             // The state is undefined: a part of the record may have been applied.
-            throw fault(fault);
+            throw fault(e);
         } finally {
-            replaying.release();
+            replayLocks.release();
         }
-        replayed.endBatch();
+        replayNotifications.endBatch();
     }
 
-    /** The address of the primary for clients, in the form HOST:PORT; null if this node is one, or if it is not known. */
+    /** The primary's client address as HOST:PORT; null if this node is the primary, or if the address is unknown. */
     public @Nullable String primary() {
         return role.primary();
     }
 
     /** Sets the address that refused clients are redirected to, see {@link #primary}. */
     public void setPrimaryAddress(@Nullable String clientAddress) {
-        role.follow(clientAddress);
+        role.setPrimary(clientAddress);
     }
 
-    /** Who leads the cluster; null without one. */
+    /** The tracker of the cluster's leader; null if this node is not a cluster member. */
     public @Nullable LeaderTracker leadership() {
         return leadership;
     }
@@ -262,14 +283,14 @@ public final class DataNode {
         return groups;
     }
 
-    /** Whether the leader of the cluster can know what this node does not know yet. */
-    public boolean isBehindLeader() {
+    /** Whether this node is a cluster member that is not the leader, so its data may be stale. */
+    public boolean isNonLeaderMember() {
         return leadership != null && role.get() != ReplicationRole.PRIMARY;
     }
 
     /** Makes this node a member of a cluster, before clients are served. */
-    public void joinCluster(LeaderTracker ofCluster) {
-        leadership = ofCluster;
+    public void joinCluster(LeaderTracker leaderTracker) {
+        leadership = leaderTracker;
     }
 
     /** The replicas of this node; null if it can have none. */
@@ -278,8 +299,8 @@ public final class DataNode {
     }
 
     /** Sets the replicas of this node, before clients are served. */
-    public void setReplicas(ReplicaRegistry all) {
-        replicas = all;
+    public void setReplicas(ReplicaRegistry registry) {
+        replicas = registry;
     }
 
     public NodeHistory history() {
@@ -302,20 +323,20 @@ public final class DataNode {
         return engine;
     }
 
-    private void ready(int shard, DataTypeStore.Kind kind, byte[] name) {
+    private void onDataReady(int shard, DataTypeStore.Kind kind, byte[] name) {
         if (kind == DataTypeStore.Kind.RECORD) {
             groups.sharedTopics().recordChanged(shard, name);
-            records.changed(name);
+            records.onRecordChanged(name);
         } else if (kind == DataTypeStore.Kind.DATABASES) {
             waiters.wakeAll(shard);
         } else if (kind == DataTypeStore.Kind.SHARD) {
             groups.onPlacementChange(shard);
             servingListeners.stream()
-                    .filter(each -> each.shard() == shard)
-                    .forEach(each -> each.action().run());
+                    .filter(servingListener -> servingListener.shard() == shard)
+                    .forEach(servingListener -> servingListener.action().run());
             ShardPlacement placement = shards[shard].placement();
             if (placement.state() == ShardPlacement.State.AWAY || placement.isSuperseded()) {
-                // Their next attempt tells them where it is.
+                // Wake the blocked clients, so that their next attempt is redirected to the shard's owner.
                 waiters.wakeAll(shard);
             }
         } else {
@@ -325,7 +346,7 @@ public final class DataNode {
 
     private boolean hasReady(int index, byte[] queue) {
         Shard shard = shards[index];
-        shard.visit();
+        shard.lockForInspection();
         try {
             return shard.queues().hasReady(queue);
         } finally {
@@ -333,7 +354,7 @@ public final class DataNode {
         }
     }
 
-    /** The clients that wait for a queue or a room. */
+    /** The clients that are blocked on a queue, room or key. */
     public BlockedClientRegistry waiters() {
         return waiters;
     }
@@ -343,12 +364,12 @@ public final class DataNode {
         return notifications;
     }
 
-    /** The messages that live subscriptions hold. */
+    /** The messages that were delivered to subscriptions and are not yet acknowledged. */
     public UnackedDeliveryTracker deliveries() {
         return deliveries;
     }
 
-    /** The server's own data. */
+    /** The system records, such as users. */
     public SystemRecordService records() {
         return records;
     }
@@ -360,20 +381,20 @@ public final class DataNode {
 
     /** Lets only the server write to a room. There is one such room. */
     public void reserveRoom(byte[] name) {
-        serverRooms.reserve(name);
+        internalRooms.reserve(name);
     }
 
-    public InternalRoomRegistry serverRooms() {
-        return serverRooms;
+    public InternalRoomRegistry internalRooms() {
+        return internalRooms;
     }
 
     /** Whether only the server writes to a room. */
     boolean isReservedRoom(long name, int length) {
-        return serverRooms.isReserved(name, length);
+        return internalRooms.isReserved(name, length);
     }
 
     public boolean isReservedRoom(Bytes name) {
-        return serverRooms.isReserved(name.toArray());
+        return internalRooms.isReserved(name.toArray());
     }
 
     /** The connected clients. */
@@ -385,7 +406,7 @@ public final class DataNode {
         return budget;
     }
 
-    /** The time of the state, which can differ from the wall clock. */
+    /** The monotonic clock of the engine, which can differ from the wall clock. */
     public NodeClock time() {
         return time;
     }
@@ -405,17 +426,15 @@ public final class DataNode {
         return log == null ? Long.MAX_VALUE : log.synced();
     }
 
-    /**
-     * The operations after which a client can continue: those that were executed, in a cluster those that were
-     * committed.
-     */
+    /** The shard sequences after which a client can resume: the applied ones, or in a cluster the committed ones. */
     public ShardSequenceVector sequences() {
-        ShardSequenceVector agreed = log == null ? null : log.sequences();
-        return agreed != null ? agreed : ShardSequenceVector.applied(engine);
+        ShardSequenceVector committed = log == null ? null : log.sequences();
+        return committed != null ? committed : ShardSequenceVector.applied(engine);
     }
 
     /**
-     * Adds a listener that the log's writer calls after each fsync. It must only pass the call on to its own thread.
+     * Adds a listener that the log writer calls after each fsync. The listener must only hand the notification over to
+     * its own thread.
      */
     public void onSynced(FsyncListener listener) {
         if (log != null) {
@@ -433,7 +452,10 @@ public final class DataNode {
         return failure.get();
     }
 
-    /** Stops the node after a failure: nothing is acknowledged any more. */
+    /**
+     * Stops the node after a storage failure, so that nothing more is acknowledged. Returns the STORAGE_FAILED error to
+     * throw.
+     */
     public SynapException fault(Throwable reason) {
         if (failure.compareAndSet(null, reason)) {
             role.fail();
@@ -444,11 +466,13 @@ public final class DataNode {
     }
 
     /** Whether the disk has space to log removals. */
-    boolean takesRemovals() {
+    boolean canLogRemovals() {
         return log == null || log.capacity() != LogCapacity.NONE;
     }
 
-    /** The error for a client that wants to write: STORAGE_FAILED, READ_ONLY or STARTING; null if the node writes. */
+    /**
+     * The error with which writes are refused: STORAGE_FAILED, READ_ONLY or STARTING; null if the node accepts writes.
+     */
     public @Nullable SynapException refusal() {
         return role.refusal();
     }
@@ -463,7 +487,7 @@ public final class DataNode {
 
     /** Whether the node may write. */
     boolean isServing() {
-        return role.writes();
+        return role.acceptsWrites();
     }
 
     @Nullable
@@ -488,7 +512,7 @@ public final class DataNode {
         return HashSlots.shardOf(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
     }
 
-    void appended(int shard, long position) {
+    void setAppendedPosition(int shard, long position) {
         appendedPositions[shard * STRIDE] = position;
     }
 

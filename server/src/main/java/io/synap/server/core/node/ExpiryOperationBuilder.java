@@ -9,8 +9,8 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.protocol.operation.OperationType;
 
 /**
- * Builds the ADVANCE operation. When it is logged, it contains the names of the removed keys for readers of the log.
- * Confined to the thread of its accessor, which reuses it.
+ * Builds the ADVANCE operation, which processes a shard's expired items. Its logged form lists the removed keys, for
+ * readers of the log. Confined to the thread of its accessor, which reuses it.
  */
 final class ExpiryOperationBuilder implements OperationResultSink {
     /** A step ends when the names have this size, so that log records stay small. */
@@ -24,18 +24,18 @@ final class ExpiryOperationBuilder implements OperationResultSink {
             PREFIX_BYTES + NAMES_BYTES_MAX + LENGTH_BYTES + EncodedOperation.KEY_BYTES_MAX;
 
     private final NativeBuffer buffer = new NativeBuffer(1024);
-    private final OperationResultSink fields;
+    private final OperationResultSink expiredFieldSink;
     private int used;
     private int database;
 
-    /** @param fields receives the hashes whose fields expire */
-    ExpiryOperationBuilder(OperationResultSink fields) {
-        this.fields = fields;
+    /** @param expiredFieldSink receives the hashes whose fields expire */
+    ExpiryOperationBuilder(OperationResultSink expiredFieldSink) {
+        this.expiredFieldSink = expiredFieldSink;
     }
 
     /** Starts a step with a maximum number of items, whose keys are all in one database; returns the operation to apply. */
-    long propose(long itemsMax, int ofKeys) {
-        database = ofKeys;
+    long propose(long itemsMax, int keyDatabase) {
+        database = keyDatabase;
         buffer.shrinkTo(NAMES_BYTES_MAX);
         used = PREFIX_BYTES;
         return operation(itemsMax);
@@ -44,15 +44,15 @@ final class ExpiryOperationBuilder implements OperationResultSink {
     @Override
     public void value(long entry) {
         int length = KeyValueEntry.keyLength(entry);
-        long at = buffer.ensure(used + LENGTH_BYTES + (long) length, used) + used;
-        RawMemory.putShort(at, (short) length);
-        RawMemory.copy(KeyValueEntry.key(entry), at + LENGTH_BYTES, length);
+        long address = buffer.ensure(used + LENGTH_BYTES + (long) length, used) + used;
+        RawMemory.putShort(address, (short) length);
+        RawMemory.copy(KeyValueEntry.key(entry), address + LENGTH_BYTES, length);
         used += LENGTH_BYTES + length;
     }
 
     @Override
-    public void fieldsExpired(long entry, boolean all) {
-        fields.fieldsExpired(entry, all);
+    public void fieldsExpired(long entry, boolean removesKey) {
+        expiredFieldSink.fieldsExpired(entry, removesKey);
     }
 
     @Override
@@ -61,8 +61,8 @@ final class ExpiryOperationBuilder implements OperationResultSink {
     }
 
     /** The operation to log. It has the number of processed items, because a replay does not stop at a size. */
-    long applied(long itemsMax, long done) {
-        return operation(isFull() ? done : itemsMax);
+    long applied(long itemsMax, long processed) {
+        return operation(isFull() ? processed : itemsMax);
     }
 
     private long operation(long items) {

@@ -11,34 +11,37 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Processes expired items on a primary: it executes a limited ADVANCE on each shard where something is due. It has its own thread,
- * so that event loops have no work with it; each step holds one shard's lock for one limited operation.
+ * Active expiry on a primary: executes a bounded ADVANCE operation on each shard that has due items. It runs on its own
+ * thread to keep that work off the event loops; each step holds one shard's lock for one operation.
  *
- * <p>Expired keys are invisible to reads and writes at once; this only frees their memory. Leases, delays and retention
- * end here, so they can be late by one interval. Without requests, the thread sleeps until the next deadline.
+ * <p>Expired keys are invisible to reads and writes immediately; the sweeper only frees their memory. Leases, delays
+ * and retention are enforced here, so they can be late by one interval. While the server is idle, the thread sleeps
+ * until the next deadline.
  */
 public final class ExpirySweeper implements AutoCloseable {
-    /** The maximum number of steps on one shard before the next one. */
+    /** The maximum number of steps on one shard before the sweeper moves to the next shard. */
     private static final int STEPS_PER_ROUND = 16;
 
-    private static final long TIDY_INTERVAL_MILLIS = 1000;
-    /** While work is left, such as the pages of a large collection. */
-    private static final long BUSY_TIDY_INTERVAL_MILLIS = 50;
+    private static final long RECLAIM_INTERVAL_MILLIS = 1000;
+    /** The reclaim interval while memory is left to release, such as the pages of a large collection. */
+    private static final long BUSY_RECLAIM_INTERVAL_MILLIS = 50;
 
-    private static final int TIDY_STEPS_MAX = 256;
+    private static final int RECLAIM_STEPS_MAX = 256;
 
-    /** The longest sleep without requests. The role and the clock can change without one. */
+    /**
+     * The longest idle sleep, in intervals. It is bounded because the role and the clock can change without a request.
+     */
     private static final int IDLE_INTERVALS = 25;
 
     private final DataNode node;
     private final long intervalNanos;
-    private final int batch;
+    private final int batchSize;
     private final LongAdder expired = new LongAdder();
     private final Thread thread;
     private volatile boolean closed;
     /**
-     * The sequence of each shard when it was last examined, and its next deadline then; used only by the thread. A restored shard can
-     * have the same sequence, so they are forgotten with each tidying.
+     * The sequence of each shard when its next deadline was cached in {@link #deadlines}; used only by the sweeper
+     * thread. A restored shard can have the same sequence, so the cache is cleared at each reclaim.
      */
     private final long[] sequences = new long[HashSlots.SHARDS];
 
@@ -46,13 +49,13 @@ public final class ExpirySweeper implements AutoCloseable {
 
     /** The earliest deadline of the current round; used only by the thread. */
     private long nextDeadline;
-    /** Whether a room is the first that is due in the last shard; used only by the thread. */
+    /** Whether the first due item of the last checked shard is a room; used only by the sweeper thread. */
     private boolean isRoomDue;
 
-    public ExpirySweeper(DataNode node, int intervalMillis, int batch) {
+    public ExpirySweeper(DataNode node, int intervalMillis, int batchSize) {
         this.node = node;
         this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(intervalMillis);
-        this.batch = batch;
+        this.batchSize = batchSize;
         thread = Thread.ofPlatform().name("synap-expiry").daemon().start(this::run);
     }
 
@@ -63,66 +66,66 @@ public final class ExpirySweeper implements AutoCloseable {
 
     private void run() {
         ShardAccessor access = node.newAccess();
-        long tidiedMillis = 0;
+        long lastReclaimMillis = 0;
         while (!closed && node.failure() == null) {
-            node.time().watch();
-            node.activity.watch();
+            node.time().checkAndPersist();
+            node.idleDetector.beginRound();
             access.tick();
-            if (node.time().steadyMillis() - tidiedMillis >= TIDY_INTERVAL_MILLIS) {
+            if (node.time().steadyMillis() - lastReclaimMillis >= RECLAIM_INTERVAL_MILLIS) {
                 Arrays.fill(deadlines, 0);
-                long head = releaseFreeMemory() ? TIDY_INTERVAL_MILLIS - BUSY_TIDY_INTERVAL_MILLIS : 0;
-                tidiedMillis = node.time().steadyMillis() - head;
+                long backdateMillis = releaseFreeMemory() ? RECLAIM_INTERVAL_MILLIS - BUSY_RECLAIM_INTERVAL_MILLIS : 0;
+                lastReclaimMillis = node.time().steadyMillis() - backdateMillis;
             }
             nextDeadline = Long.MAX_VALUE;
-            boolean more = false;
-            // A replica receives what its primary has removed.
+            boolean hasMore = false;
+            // A replica expires nothing itself; it replays the removals of its primary.
             boolean isPrimary = node.role() == ReplicationRole.PRIMARY;
             for (int index = 0; index < HashSlots.SHARDS && isPrimary && !closed; index++) {
-                more |= advance(access, index);
+                hasMore |= advance(access, index);
             }
             access.endBatch();
-            if (!more) {
+            if (!hasMore) {
                 long untilNext = TimeUnit.MILLISECONDS.toNanos(Math.max(1, nextDeadline - access.now()));
-                long untilTidy =
-                        tidiedMillis + TIDY_INTERVAL_MILLIS - node.time().steadyMillis();
-                sleep(untilNext, TimeUnit.MILLISECONDS.toNanos(untilTidy));
+                long untilReclaimMillis =
+                        lastReclaimMillis + RECLAIM_INTERVAL_MILLIS - node.time().steadyMillis();
+                sleep(untilNext, TimeUnit.MILLISECONDS.toNanos(untilReclaimMillis));
             }
         }
     }
 
-    private void sleep(long untilNextNanos, long untilTidyNanos) {
+    private void sleep(long untilNextNanos, long untilReclaimNanos) {
         LockSupport.parkNanos(this, Math.min(intervalNanos, untilNextNanos));
         if (!closed) {
-            long idleNanos = Math.min(IDLE_INTERVALS * intervalNanos, Math.min(untilNextNanos, untilTidyNanos));
-            node.activity.await(idleNanos - intervalNanos);
+            long idleNanos = Math.min(IDLE_INTERVALS * intervalNanos, Math.min(untilNextNanos, untilReclaimNanos));
+            node.idleDetector.awaitActivity(idleNanos - intervalNanos);
         }
     }
 
     /** Releases free memory in short steps; returns whether more is left. */
     private boolean releaseFreeMemory() {
         int steps = 0;
-        while (node.engine().reclaimMemory() && steps < TIDY_STEPS_MAX) {
+        while (node.engine().reclaimMemory() && steps < RECLAIM_STEPS_MAX) {
             steps++;
         }
-        return steps == TIDY_STEPS_MAX;
+        return steps == RECLAIM_STEPS_MAX;
     }
 
-    /** Returns whether the shard may have more due items. */
+    /** Processes a shard's due items; returns whether more may be due. */
     private boolean advance(ShardAccessor access, int index) {
         for (int step = 0; step < STEPS_PER_ROUND; step++) {
             if (!isDue(index, access.now())) {
                 return false;
             }
-            if (!access.hasLogSpace(ExpiryOperationBuilder.OPERATION_BYTES_MAX) || !node.takesRemovals()) {
+            if (!access.hasLogSpace(ExpiryOperationBuilder.OPERATION_BYTES_MAX) || !node.canLogRemovals()) {
                 return false;
             }
-            long done = isRoomDue
+            long processed = isRoomDue
                     ? removeRoom(access, index)
-                    : access.advance(index, batch).number();
-            if (done == 0) {
+                    : access.advance(index, batchSize).number();
+            if (processed == 0) {
                 return false;
             }
-            expired.add(done);
+            expired.add(processed);
             node.shard(index).locking().yieldToParked();
         }
         return true;
@@ -131,8 +134,8 @@ public final class ExpirySweeper implements AutoCloseable {
     private static int removeRoom(ShardAccessor access, int index) {
         try {
             return access.rooms().removeExpired(index) ? 1 : 0;
-        } catch (SynapException notNow) {
-            // A shard is busy or has left, or the node does not write any more. The next round looks again.
+        } catch (SynapException e) {
+            // A shard is busy or has migrated, or the node no longer accepts writes. The next round retries.
             return 0;
         }
     }
@@ -144,11 +147,11 @@ public final class ExpirySweeper implements AutoCloseable {
         }
         try {
             if (shard.sequence() != sequences[index] || deadlines[index] <= now) {
-                StreamRoom room = shard.streams().tables().firstToExpire();
-                long other = shard.nextDeadline();
-                isRoomDue = room != null && room.isExpired(now) && room.expiresAt() <= other;
+                StreamRoom room = shard.streams().roomIndex().firstToExpire();
+                long otherDeadline = shard.nextDeadline();
+                isRoomDue = room != null && room.isExpired(now) && room.expiresAt() <= otherDeadline;
                 sequences[index] = shard.sequence();
-                deadlines[index] = Math.min(other, room == null ? Long.MAX_VALUE : room.expiresAt());
+                deadlines[index] = Math.min(otherDeadline, room == null ? Long.MAX_VALUE : room.expiresAt());
             }
             nextDeadline = Math.min(nextDeadline, deadlines[index]);
             return deadlines[index] <= now;
@@ -163,7 +166,7 @@ public final class ExpirySweeper implements AutoCloseable {
         LockSupport.unpark(thread);
         try {
             thread.join();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

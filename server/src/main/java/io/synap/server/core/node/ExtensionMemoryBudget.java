@@ -30,21 +30,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of the memory for the rooms and queues of logs, jobs and monitoring. Thread-safe; their shard's lock guards the usage.
+ * The memory budget for the internal rooms and queues of log analysis, jobs and monitoring. They are all in one shard,
+ * whose lock guards the usage. Thread-safe.
  *
- * <p>Backlogs, jobs and project data each have a fixed share. A backlog or a job queue may grow while it is smaller than the free
- * rest of its share, so a busy one leaves memory for the others. A write is admitted while its share is not full, whatever its size.
+ * <p>Backlogs of unprocessed input, jobs and project data each have a fixed share. A backlog or job queue may grow
+ * while it is smaller than the free part of its share, so a busy one leaves memory for the others. A write of any size
+ * is admitted while its share is not full.
+ *
+ * <p>A write that leads to freeing memory, such as a worker's results, gets an <em>overdraft</em>: the number of bytes
+ * by which it may exceed {@code memory.max}.
  */
 public final class ExtensionMemoryBudget {
     private static final Logger LOG = LoggerFactory.getLogger(ExtensionMemoryBudget.class);
 
-    /** An overdraft without a limit, which can still be added to. */
+    /** Stands for no limit; small enough that additions do not overflow. */
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
 
-    /** More than a worker writes before it trims its input. */
+    /** The minimum reserve. It exceeds what a worker writes before it trims its input. */
     private static final long RESERVE_BYTES_MIN = 8 << 20;
 
-    /** The size of a control event, and the growth of an item that is marked as deleted. */
+    /** An upper bound for the size of a control event, and for the growth of an item that is marked as deleted. */
     private static final int SMALL_BYTES = 256;
 
     /** Built-in jobs free memory, so each of their queues may hold this much while other jobs fill the share. */
@@ -71,12 +76,12 @@ public final class ExtensionMemoryBudget {
         this.memory = memory;
     }
 
-    public void limit(Limits configured) {
+    public void setLimits(Limits configured) {
         limits = configured;
     }
 
     public long bytesMax() {
-        return limits.bytesMax().orElse(memory.maxBytes() == 0 ? UNLIMITED : memory.familiesMaxBytes() / 2);
+        return limits.bytesMax().orElse(memory.maxBytes() == 0 ? UNLIMITED : memory.messagingMaxBytes() / 2);
     }
 
     public long evictions() {
@@ -102,7 +107,10 @@ public final class ExtensionMemoryBudget {
                         .getOrDefault(entry.project, limits.projectBytesMax().orElse(bytesMax() / 2));
     }
 
-    /** Whether an operation on a room or a queue counts. The built-in benchmark checks the memory itself. */
+    /**
+     * Whether this budget applies to an operation on a room or queue. The built-in benchmark is exempt, because it
+     * checks the memory itself.
+     */
     static boolean covers(long operation) {
         return startsWith(operation, PREFIX)
                 && !startsWith(operation, BENCHMARK)
@@ -116,17 +124,17 @@ public final class ExtensionMemoryBudget {
     }
 
     public long usedBytes(DataNode node) {
-        return read(node, used -> used.all.data() + used.all.jobs() + used.all.of(Kind.BACKLOG));
+        return read(node, currentUsage -> currentUsage.totals.data() + currentUsage.totals.jobs() + currentUsage.totals.of(Kind.BACKLOG));
     }
 
-    /** By how much a room or a queue should grow at most; not positive if it is full.  */
+    /** Returns the bytes by which a room or queue may still grow; not positive if it is full. */
     public long freeBytes(DataNode node, String name) {
-        return read(node, used -> freeBytes(used.all, used.entry(name, null)));
+        return read(node, currentUsage -> freeBytes(currentUsage.totals, currentUsage.entry(name, null)));
     }
 
     private long read(DataNode node, ToLongFunction<ExtensionMemoryUsage> reader) {
         Shard shard = node.shard(SHARD);
-        shard.visit();
+        shard.lockForInspection();
         try {
             return reader.applyAsLong(usage(shard));
         } finally {
@@ -141,33 +149,33 @@ public final class ExtensionMemoryBudget {
         return usage;
     }
 
-    private long freeBytes(ExtensionMemoryUsage.Totals all, Entry entry) {
+    private long freeBytes(ExtensionMemoryUsage.Totals totals, Entry entry) {
         return switch (entry.kind) {
-            case BACKLOG -> (backlogShare() / 8 * 7 - all.of(Kind.BACKLOG) - entry.bytes) / 2;
+            case BACKLOG -> (backlogShare() / 8 * 7 - totals.of(Kind.BACKLOG) - entry.bytes) / 2;
             case JOB_QUEUE ->
                 Math.max(
-                        (jobShare() - all.jobs() - entry.bytes) / 2,
+                        (jobShare() - totals.jobs() - entry.bytes) / 2,
                         BUILT_IN_QUEUES.contains(entry.name) ? BUILT_IN_QUEUE_BYTES - entry.bytes : 0);
             case JOB_LEDGER -> jobShare() / 2 - entry.bytes;
-            case PATTERNS -> Math.min(ceiling(entry) / 2, dataShare() / 4 * 3 - all.of(Kind.PATTERNS)) - entry.bytes;
-            case EVICTABLE, PINNED -> Math.min(dataShare() - all.data(), ceiling(entry) - entry.ofProject.data());
+            case PATTERNS -> Math.min(ceiling(entry) / 2, dataShare() / 4 * 3 - totals.of(Kind.PATTERNS)) - entry.bytes;
+            case EVICTABLE, PINNED -> Math.min(dataShare() - totals.data(), ceiling(entry) - entry.projectTotals.data());
         };
     }
 
     /**
-     * Admits an operation that the budget {@link #covers}, and evicts old records for it.
+     * Admits an operation that the budget {@link #covers}, evicting old records if necessary.
      *
-     * @return by how much it may exceed {@code memory.max}, because it leads to a removal
+     * @return the overdraft of the operation
      * @throws SynapException OUT_OF_MEMORY, QUEUE_FULL, TOO_MANY_REQUESTS
      */
-    long admit(long operation, DataNode node, KeyEvictor eviction, ShardAccessor access) {
+    long admit(long operation, DataNode node, KeyEvictor evictor, ShardAccessor access) {
         Shard shard = node.shard(SHARD);
         long key = EncodedOperation.key(operation);
         int length = EncodedOperation.keyLength(operation);
         long growth;
         long overdraft;
         Entry entry;
-        ExtensionMemoryUsage used;
+        ExtensionMemoryUsage currentUsage;
         access.acquire(shard);
         try {
             growth = shard.growth(operation, access.now());
@@ -179,13 +187,13 @@ public final class ExtensionMemoryBudget {
             if (growth <= 0 || (replaced > 0 && EncodedOperation.valueLength(operation) <= replaced + SMALL_BYTES)) {
                 return UNLIMITED;
             }
-            used = usage(shard);
-            entry = used.entry(new String(RawMemory.toArray(key, length), StandardCharsets.ISO_8859_1), room);
+            currentUsage = usage(shard);
+            entry = currentUsage.entry(new String(RawMemory.toArray(key, length), StandardCharsets.ISO_8859_1), room);
             boolean isControl = room != null
                     && entry.kind == Kind.BACKLOG
                     && EncodedOperation.valueLength(operation) <= SMALL_BYTES
                     && shard.streams().lacksField(operation, StreamEventFieldFormat.SOURCE, access.now());
-            overdraft = check(used.all, entry, room != null, isControl);
+            overdraft = checkShares(currentUsage.totals, entry, room != null, isControl);
             if (entry.has(ExtensionStorageFlag.URGENT_QUEUE)
                     && EncodedOperation.type(operation) == OperationType.QUEUE_PUBLISH) {
                 overdraft = reserveBytes() / 2;
@@ -196,59 +204,62 @@ public final class ExtensionMemoryBudget {
         }
         if (!access.isInTransaction()
                 && (entry.kind == Kind.EVICTABLE || entry.kind == Kind.PINNED || entry.kind == Kind.PATTERNS)) {
-            // Twice the growth, so that the usage approaches a limit that was lowered.
-            long wanted = 2 * growth;
-            for (int i = 0; i < EVICTIONS_MAX && wanted > 0; i++) {
-                long freed = evict(used.all, entry, wanted, shard, eviction, access);
-                wanted = freed == 0 ? 0 : wanted - freed;
+            // Evict twice the growth, so that the usage converges on a limit that was lowered.
+            long bytesToFree = 2 * growth;
+            for (int i = 0; i < EVICTIONS_MAX && bytesToFree > 0; i++) {
+                long freed = evict(currentUsage.totals, entry, bytesToFree, shard, evictor, access);
+                bytesToFree = freed == 0 ? 0 : bytesToFree - freed;
             }
         }
         return overdraft;
     }
 
-    /** By how much results may exceed {@code memory.max}. */
+    /** The bytes by which the results of workers may exceed {@code memory.max}. */
     long reserveBytes() {
         return Math.max(RESERVE_BYTES_MIN, memory.maxBytes() / 8);
     }
 
-    /** Returns the overdraft. */
-    private long check(ExtensionMemoryUsage.Totals all, Entry entry, boolean isAppend, boolean isControl) {
+    /** Throws if the entry's share is full; otherwise returns the overdraft of the write. */
+    private long checkShares(ExtensionMemoryUsage.Totals totals, Entry entry, boolean isAppend, boolean isControl) {
         if ((isAppend && entry.has(ExtensionStorageFlag.RESULTS))
                 || entry.has(ExtensionStorageFlag.RESULTS_ON_DEMAND)) {
             return reserveBytes();
         }
-        // Senders wait earlier, but several of them can pass that check at once.
-        if (entry.kind == Kind.BACKLOG && all.of(Kind.BACKLOG) > backlogShare()) {
+        // This is the hard limit. Backpressure stops senders earlier, but several can pass that check concurrently.
+        if (entry.kind == Kind.BACKLOG && totals.of(Kind.BACKLOG) > backlogShare()) {
             throw refusal(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "unprocessed lines fill their share of logs.stored_bytes_max; retry later");
         }
-        if (entry.kind == Kind.JOB_QUEUE && freeBytes(all, entry) <= 0) {
+        if (entry.kind == Kind.JOB_QUEUE && freeBytes(totals, entry) <= 0) {
             throw refusal(ErrorCode.QUEUE_FULL, "jobs and dead letters fill their share of logs.stored_bytes_max");
         }
         if (isControl) {
             return UNLIMITED;
         }
         if (!entry.has(ExtensionStorageFlag.JOB_SHARE)) {
-            checkPinned(all, entry);
+            checkPinned(totals, entry);
         }
         return 0;
     }
 
-    /** Further projects are refused first, then lines. So existing projects keep working, and have memory for their records. */
-    private void checkPinned(ExtensionMemoryUsage.Totals all, Entry entry) {
+    /**
+     * Checks the non-evictable bytes against staggered thresholds. Additional projects are refused first, then incoming
+     * lines, so that existing projects keep working and have memory for their records.
+     */
+    private void checkPinned(ExtensionMemoryUsage.Totals totals, Entry entry) {
         int eighths = switch (entry.kind) {
             case PATTERNS -> 6;
             case BACKLOG, EVICTABLE -> 7;
             case PINNED, JOB_QUEUE, JOB_LEDGER -> 8;
         };
-        if (entry.ofProject.pinned() >= ceiling(entry) / 8 * eighths) {
+        if (entry.projectTotals.pinned() >= ceiling(entry) / 8 * eighths) {
             throw refusal(
                     ErrorCode.OUT_OF_MEMORY,
                     "the project has reached logs.project_bytes_max or logs.project_ceilings; set its retention_bytes,"
                             + " or delete data");
         }
-        if (all.pinned() >= dataShare() / 8 * eighths) {
+        if (totals.pinned() >= dataShare() / 8 * eighths) {
             throw refusal(
                     ErrorCode.OUT_OF_MEMORY,
                     "projects fill their share of logs.stored_bytes_max; set their retention_bytes, or delete data");
@@ -256,35 +267,35 @@ public final class ExtensionMemoryBudget {
     }
 
     private static SynapException refusal(ErrorCode code, String message) {
-        return LimitHitCounter.LOGS_STORED.refuses(new SynapException(code, message));
+        return LimitHitCounter.LOGS_STORED.recordRefusal(new SynapException(code, message));
     }
 
     /** Seals or trims the largest evictable room if a limit is exceeded, and returns the freed bytes. */
     private long evict(
-            ExtensionMemoryUsage.Totals all,
+            ExtensionMemoryUsage.Totals totals,
             Entry grown,
-            long wanted,
+            long bytesToFree,
             Shard shard,
-            KeyEvictor eviction,
+            KeyEvictor evictor,
             ShardAccessor access) {
         Bytes name;
-        long kept;
+        long keptBytes;
         long freed;
         access.acquire(shard);
         try {
-            long ofProject = grown.ofProject.data() - ceiling(grown);
-            long excess = ofProject > 0 ? ofProject : all.data() - dataShare();
+            long projectExcess = grown.projectTotals.data() - ceiling(grown);
+            long excess = projectExcess > 0 ? projectExcess : totals.data() - dataShare();
             Entry victim = excess <= 0
                     ? null
-                    : (ofProject > 0 ? grown.ofProject : all)
+                    : (projectExcess > 0 ? grown.projectTotals : totals)
                             .evictable.stream()
-                                    .max(Comparator.comparingLong(each -> each.bytes))
+                                    .max(Comparator.comparingLong(candidate -> candidate.bytes))
                                     .orElse(null);
             if (victim == null) {
                 return 0;
             }
             name = Bytes.of(victim.name.getBytes(StandardCharsets.ISO_8859_1));
-            StreamRoom room = shard.streams().tables().of(0).find(name);
+            StreamRoom room = shard.streams().roomIndex().of(0).find(name);
             if (room == null || !ExtensionMemoryUsage.isEvictable(room)) {
                 return 0;
             }
@@ -297,14 +308,14 @@ public final class ExtensionMemoryBudget {
                 victim.add(-sealed);
                 return sealed;
             }
-            freed = Math.min(room.bytes(), Math.min(wanted, excess));
-            kept = room.bytes() - freed;
+            freed = Math.min(room.bytes(), Math.min(bytesToFree, excess));
+            keptBytes = room.bytes() - freed;
             victim.add(-freed);
         } finally {
             shard.unlock();
         }
-        StreamOperation trim = new StreamOperation.TrimRoom(name, new Trim(Trim.By.BYTES, false, kept, 0, 0));
-        eviction.apply(SHARD, trim, access);
+        StreamOperation trim = new StreamOperation.TrimRoom(name, new Trim(Trim.By.BYTES, false, keptBytes, 0, 0));
+        evictor.apply(SHARD, trim, access);
         if (evictions.sum() == 0) {
             LOG.warn("logs have reached logs.stored_bytes_max, logs.project_bytes_max or logs.project_ceilings, so old"
                     + " records are evicted before their retention ends; synap_logs_budget_evictions_total counts"

@@ -16,21 +16,24 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of the rooms and queues of logs, jobs and monitoring: a scan, plus what was admitted since. Confined to their shard's lock. */
+/**
+ * The memory usage of the internal rooms and queues of log analysis, jobs and monitoring: the result of a scan, plus
+ * the writes admitted since. Guarded by their shard's lock.
+ */
 final class ExtensionMemoryUsage {
     /** Rooms and queues with this prefix do not count. */
     static final String BENCHMARK = ReservedNames.PREFIX + "benchmark:";
 
-    /** Charged for each room and queue, so that the budget also bounds the heap of their descriptions. */
-    private static final int DESCRIPTION_BYTES = 2048;
+    /** The overhead charged for each room and queue, so that the budget also bounds the heap of their metadata. */
+    private static final int METADATA_BYTES = 2048;
 
-    /** For a room with a decoded copy on the heap. */
+    /** The multiplier for the bytes of a room that also has a decoded copy on the heap. */
     private static final int HEAP_COPY_FACTOR = 4;
 
     /** A scan is valid for this time per room, which limits scans to a few percent of the lock's time. */
     private static final long VALID_NANOS_PER_ENTRY = 20_000;
 
-    /** Up to this number of rooms, every decision has its own scan. */
+    /** Up to this number of rooms and queues, scans are not cached. */
     private static final int EXACT_ENTRIES_MAX = 32;
 
     enum Kind {
@@ -40,7 +43,7 @@ final class ExtensionMemoryUsage {
         PATTERNS,
         /** Data with a retention by size, or with history on disk. */
         EVICTABLE,
-        /** Data that stays until a user or its age removes it. */
+        /** Data that is never evicted; only a user or age-based retention removes it. */
         PINNED
     }
 
@@ -69,18 +72,18 @@ final class ExtensionMemoryUsage {
     /** A room or a queue. Its name is the prefix, its role, and in most cases a colon and its project. */
     final class Entry {
         final String name;
-        private final Set<ExtensionStorageFlag> traits;
-        /** Empty if it belongs to none. */
+        private final Set<ExtensionStorageFlag> flags;
+        /** The entry's project; empty for none. */
         final String project;
 
         final Kind kind;
-        final Totals ofProject;
+        final Totals projectTotals;
         long bytes;
 
         private Entry(String name, boolean isEvictable) {
             String[] parts = name.split(":", -1);
             this.name = name;
-            traits = ExtensionRegistry.traitsOf(parts[1]);
+            flags = ExtensionRegistry.flagsOf(parts[1]);
             if (has(ExtensionStorageFlag.BACKLOG_SHARE)) {
                 kind = Kind.BACKLOG;
             } else if (has(ExtensionStorageFlag.JOB_SHARE)) {
@@ -91,32 +94,32 @@ final class ExtensionMemoryUsage {
                 kind = isEvictable ? Kind.EVICTABLE : Kind.PINNED;
             }
             project = parts.length == 3 && kind != Kind.JOB_QUEUE ? parts[2] : "";
-            ofProject = projects.computeIfAbsent(project, _ -> new Totals());
+            projectTotals = projects.computeIfAbsent(project, _ -> new Totals());
             if (kind == Kind.EVICTABLE) {
-                all.evictable.add(this);
-                ofProject.evictable.add(this);
+                totals.evictable.add(this);
+                projectTotals.evictable.add(this);
             }
-            all.bytes.merge(Kind.PINNED, (long) DESCRIPTION_BYTES, Long::sum);
+            totals.bytes.merge(Kind.PINNED, (long) METADATA_BYTES, Long::sum);
         }
 
-        boolean has(ExtensionStorageFlag trait) {
-            return traits.contains(trait);
+        boolean has(ExtensionStorageFlag flag) {
+            return flags.contains(flag);
         }
 
         void add(long growth) {
             long charged = has(ExtensionStorageFlag.COPIED_TO_HEAP) ? HEAP_COPY_FACTOR * growth : growth;
             bytes += charged;
-            all.bytes.merge(kind, charged, Long::sum);
-            ofProject.bytes.merge(kind, charged, Long::sum);
+            totals.bytes.merge(kind, charged, Long::sum);
+            projectTotals.bytes.merge(kind, charged, Long::sum);
         }
     }
 
-    final Totals all = new Totals();
+    final Totals totals = new Totals();
     private final Map<String, Totals> projects = new HashMap<>();
     private final Map<String, Entry> entries = new HashMap<>();
     private final long scannedNanos = System.nanoTime();
 
-    /** The shard must show database 0. */
+    /** Scans the shard, which must have database 0 selected. */
     ExtensionMemoryUsage(Shard shard) {
         byte[] prefix = ReservedNames.PREFIX.getBytes(StandardCharsets.ISO_8859_1);
         for (StreamRoom room : shard.streams().after(prefix)) {
@@ -135,20 +138,22 @@ final class ExtensionMemoryUsage {
         return room.config().memoryBytes() > 0 || (room.config().bytesMax() > 0 && !room.hasProtectedEvents());
     }
 
+    /** Counts a room or queue; returns false once the scan has passed the reserved names. */
     private boolean count(byte[] encoded, long bytes, @Nullable StreamRoom room) {
         String name = new String(encoded, StandardCharsets.ISO_8859_1);
-        boolean counts = name.startsWith(ReservedNames.PREFIX);
-        if (counts && !name.startsWith(BENCHMARK)) {
+        boolean hasReservedPrefix = name.startsWith(ReservedNames.PREFIX);
+        if (hasReservedPrefix && !name.startsWith(BENCHMARK)) {
             Entry entry = entry(name, room);
-            // Sealing frees neither outlines nor less than a run, so many small projects must be refused in the end.
+            // Sealing cannot free outlines, or less than the minimum size of a history file. Count those bytes as
+            // pinned, so that many small projects eventually reach the limit.
             long pinned = room == null || room.config().memoryBytes() == 0
                     ? 0
-                    : Math.min(bytes, room.outlineBytes() + ShardHistory.RUN_BYTES_MIN);
+                    : Math.min(bytes, room.outlineBytes() + ShardHistory.FILE_BYTES_MIN);
             entry.add(bytes - pinned);
-            all.bytes.merge(Kind.PINNED, pinned, Long::sum);
-            entry.ofProject.bytes.merge(Kind.PINNED, pinned, Long::sum);
+            totals.bytes.merge(Kind.PINNED, pinned, Long::sum);
+            entry.projectTotals.bytes.merge(Kind.PINNED, pinned, Long::sum);
         }
-        return counts;
+        return hasReservedPrefix;
     }
 
     /** @param room null for a queue, or if it is not known */

@@ -12,12 +12,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The format version that all cluster members support, for rolling upgrades. Thread-safe.
  *
- * <p>A version that adds something to the operations or to the data, which earlier ones cannot read, has a higher {@link #MAX}, and
- * adds it only if {@link #allows} says so. The leader raises the level when all members understand a higher one. The level is part of
- * the data, and never falls.
+ * <p>A release that introduces operations or data that earlier releases cannot read has a higher {@link #MAX}, and uses
+ * them only if {@link #allows} returns true. The leader raises the level when all members support a higher one. The
+ * level is stored with the data, and never decreases.
  */
 public final class FeatureLevel {
-    /** The highest level that this version understands. Tests set the property, to have several versions. */
+    /** The highest level that this release supports. Tests set the property to simulate other releases. */
     public static final int MAX = Integer.getInteger("synap.feature_level", 8);
 
     /** The level from which settings are replicated, and shard groups share their function libraries. */
@@ -26,13 +26,13 @@ public final class FeatureLevel {
     /** The level from which the partitions and consumer groups of a topic can be in several shard groups. */
     public static final int SHARED_TOPICS = 6;
 
-    /** The level from which members have a link to the leader, and serve their own clients. */
+    /** The level from which members keep a connection to the leader, and serve their own clients. */
     public static final int MEMBER_LINK = 6;
 
     /** The level from which members start an election as soon as a majority has lost the leader. */
     public static final int FORCED_ELECTIONS = 6;
 
-    /** The level from which a shard group answers the RPCs for rebalancing. */
+    /** The level from which a shard group handles the rebalancing RPCs. */
     public static final int REBALANCE = 6;
 
     /** The level from which rooms can keep their history on disk. */
@@ -61,51 +61,58 @@ public final class FeatureLevel {
 
     private final SystemRecordService records;
 
-    /** The highest level that a use has asked for. Guarded by this. No use raises the level before {@link #raiseAtFirstUse}. */
+    /**
+     * The highest level that {@link #use} has requested. The initial value disables automatic raises until
+     * {@link #raiseAtFirstUse} is called. Guarded by this.
+     */
     private int requestedLevel = Integer.MAX_VALUE;
 
     private volatile int level = 1;
 
     /** See {@link #confirm}. */
-    private volatile int confirmed;
+    private volatile int confirmedLevel;
 
     FeatureLevel(SystemRecordService records) {
         this.records = records;
     }
 
     /** Whether the features of this level may be used. */
-    public boolean allows(int wanted) {
-        return wanted <= level;
+    public boolean allows(int requiredLevel) {
+        return requiredLevel <= level;
     }
 
     /**
-     * Called before something of this level is stored.
+     * Must be called before data of this level is stored. A standalone server raises its level if necessary.
      *
-     * @throws SynapException FEATURE_NOT_READY if this is a member of a cluster, and another one may not understand it
+     * @throws SynapException FEATURE_NOT_READY if this is a cluster member, and another member may not support the
+     *     level
      */
-    public void use(int wanted, boolean isMember) {
-        if (allows(wanted) || wanted <= confirmed) {
+    public void use(int requiredLevel, boolean isMember) {
+        if (allows(requiredLevel) || requiredLevel <= confirmedLevel) {
             return;
         }
         if (isMember) {
             throw new SynapException(ErrorCode.FEATURE_NOT_READY);
         }
         synchronized (this) {
-            if (wanted > Math.max(requestedLevel, level)) {
-                requestedLevel = wanted;
-                raise(wanted);
+            if (requiredLevel > Math.max(requestedLevel, level)) {
+                requestedLevel = requiredLevel;
+                raise(requiredLevel);
             }
         }
     }
 
-    /** For a server without a cluster. Until it stores something of a higher level, an earlier version can still open its data. */
+    /**
+     * Makes a standalone server raise the level only when a feature is first used. Until then, an earlier release can
+     * still open its data.
+     */
     public synchronized void raiseAtFirstUse() {
         requestedLevel = 0;
     }
 
     /** Lets a leader {@link #use} a level that all members have confirmed, while its {@link #raise} is being committed. */
-    public void confirm(int understood) {
-        confirmed = understood;
+    public void confirm(int supportedLevel) {
+        confirmedLevel = supportedLevel;
     }
 
     /** The present level. */
@@ -115,10 +122,10 @@ public final class FeatureLevel {
 
     /** The highest level that the data can have: the present one, or a {@linkplain #confirm confirmed} one. */
     public int inUse() {
-        return Math.max(level, confirmed);
+        return Math.max(level, confirmedLevel);
     }
 
-    /** Lets all members use a level that they understand. Only for the leader, or a server without a cluster. */
+    /** Stores a higher level, which all members must support. Only the leader or a standalone server calls it. */
     public void raise(int next) {
         records.put(RECORD, Bytes.utf8(Integer.toString(next)), SystemRecordService.ANY_VERSION)
                 .exceptionally(failed -> {
@@ -129,9 +136,9 @@ public final class FeatureLevel {
     }
 
     /**
-     * Follows the level of the data.
+     * Starts tracking the stored level.
      *
-     * @param listener is called at once, and with each other level before that is used
+     * @param listener called with the stored level, if there is one, and with each later level before it takes effect
      */
     public void watch(IntConsumer listener) {
         records.onChange(name -> {

@@ -2,8 +2,8 @@ package io.synap.server.core.node;
 
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
-import io.synap.protocol.tiering.RunRange;
-import io.synap.protocol.tiering.RunStore;
+import io.synap.protocol.tiering.HistoryFileRange;
+import io.synap.protocol.tiering.HistoryFileStore;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -12,10 +12,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Ranges that are loaded for the repeat of a read, and stay pinned in the cache until {@link #close}. Thread-safe. */
+/**
+ * An asynchronous load of history file ranges for the retry of a read. The ranges stay pinned in the cache until
+ * {@link #close}. Thread-safe.
+ */
 public final class HistoryLoad implements AutoCloseable {
-    final List<RunRange> ranges;
-    private final CompletableFuture<RunStore.Pin> pinned = new CompletableFuture<>();
+    final List<HistoryFileRange> ranges;
+    private final CompletableFuture<HistoryFileStore.Pin> pinned = new CompletableFuture<>();
     private final long timeoutMillis;
 
     /** The number of loads for the request, including this one. */
@@ -24,7 +27,7 @@ public final class HistoryLoad implements AutoCloseable {
     private boolean isClosed;
     private volatile boolean isReading = true;
 
-    HistoryLoad(RunStore store, List<RunRange> ranges, long timeoutMillis, int attempts) {
+    HistoryLoad(HistoryFileStore store, List<HistoryFileRange> ranges, long timeoutMillis, int attempts) {
         this.ranges = ranges;
         this.timeoutMillis = timeoutMillis;
         this.attempts = attempts;
@@ -49,7 +52,7 @@ public final class HistoryLoad implements AutoCloseable {
         return pinned.isDone();
     }
 
-    /** Whether the store still works on it, also after its timeout. */
+    /** Whether the disk read is still in flight, which it can be after the timeout. */
     boolean isReading() {
         return isReading;
     }
@@ -58,9 +61,9 @@ public final class HistoryLoad implements AutoCloseable {
         return pinned.isDone() && !pinned.isCompletedExceptionally();
     }
 
-    /** The error for a read that misses these ranges; null unless the load has failed and had one of them. */
+    /** Returns the load's error if it has failed and overlaps the missed ranges; otherwise null. */
     @Nullable
-    SynapException failureOf(List<RunRange> missed) {
+    SynapException failureOf(List<HistoryFileRange> missed) {
         if (!pinned.isCompletedExceptionally() || missed.stream().noneMatch(this::overlaps)) {
             return null;
         }
@@ -86,11 +89,11 @@ public final class HistoryLoad implements AutoCloseable {
         return String.valueOf(failure.getMessage());
     }
 
-    private boolean overlaps(RunRange other) {
+    private boolean overlaps(HistoryFileRange other) {
         return ranges.stream()
-                .anyMatch(one -> one.run().equals(other.run())
-                        && one.position() - other.position() < other.length()
-                        && other.position() - one.position() < one.length());
+                .anyMatch(range -> range.fileId().equals(other.fileId())
+                        && range.position() - other.position() < other.length()
+                        && other.position() - range.position() < range.length());
     }
 
     /** Unpins the ranges, at once or when they are loaded. Has no effect the second time. */
@@ -98,7 +101,7 @@ public final class HistoryLoad implements AutoCloseable {
     public synchronized void close() {
         if (!isClosed) {
             isClosed = true;
-            var _ = pinned.thenAccept(RunStore.Pin::close);
+            var _ = pinned.thenAccept(HistoryFileStore.Pin::close);
         }
     }
 }

@@ -1,58 +1,61 @@
 package io.synap.server.core.node;
 
 import io.synap.protocol.error.ErrorCode;
-import io.synap.protocol.tiering.RunRange;
+import io.synap.protocol.tiering.HistoryFileRange;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * A read needs sealed events that are not in the cache. Nothing has changed. Waiting for it loads them, and the repeat finds them
- * pinned. If the load has failed or timed out, the repeat throws that error.
+ * Signals that a read needs sealed events that are not cached. Nothing has changed. {@link #whenFree} loads and pins
+ * them, and then retries the read. If the load failed or timed out, the retry throws that error.
  */
 public final class HistoryMissException extends ShardBusyException {
     private final transient HistoryReader reader;
-    private final transient List<RunRange> ranges;
+    private final transient List<HistoryFileRange> ranges;
     private final int attempts;
 
-    HistoryMissException(HistoryReader reader, List<RunRange> ranges, int attempts) {
+    HistoryMissException(HistoryReader reader, List<HistoryFileRange> ranges, int attempts) {
         super(ErrorCode.HISTORY_UNAVAILABLE);
         this.reader = reader;
         this.ranges = ranges;
         this.attempts = attempts;
     }
 
-    /** Starts the load, for a caller without an event loop. It must pass it to {@link HistoryReader#repeat}, or close it. */
+    /**
+     * Starts the load, for a caller without an event loop. The caller must pass the result to
+     * {@link HistoryReader#retry}, or close it.
+     */
     public HistoryLoad load() {
         return reader.load(ranges, attempts);
     }
 
     /**
-     * For a reply in slices: returns false if this turn has made progress, which a repeat of the handler would lose. The next turn
-     * misses again. Otherwise it throws this exception.
+     * Handles a miss in a sliced reply. If the slice has made progress, which a restart would lose, this returns false
+     * (not finished), and the next slice misses again. Otherwise it throws this exception.
      */
-    public boolean endTurn(boolean hasProgressed) {
+    public boolean endSliceOrThrow(boolean hasProgressed) {
         if (hasProgressed) {
             return false;
         }
         throw this;
     }
 
-    /** The load has its own timeout. */
+    /** Retries after the load, which has its own timeout. */
     @Override
     public void retry(ScheduledExecutorService loop, Runnable attempt) {
         whenFree(loop, attempt);
     }
 
-    /** @param action must repeat the read before it returns, because the pin ends then */
+    /** @param action must retry the read synchronously, because the ranges are unpinned when it returns */
     @Override
     public void whenFree(Executor loop, Runnable action) {
         HistoryLoad load = load();
         var _ = load.ended().thenRun(() -> {
             try {
-                loop.execute(() -> reader.repeat(load, action));
-            } catch (RejectedExecutionException stopped) {
+                loop.execute(() -> reader.retry(load, action));
+            } catch (RejectedExecutionException e) {
                 load.close();
             }
         });

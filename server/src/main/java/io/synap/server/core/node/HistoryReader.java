@@ -9,29 +9,31 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationFlags;
-import io.synap.protocol.tiering.RunCacheMissException;
-import io.synap.protocol.tiering.RunRange;
+import io.synap.protocol.tiering.HistoryFileCacheMissException;
+import io.synap.protocol.tiering.HistoryFileRange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads events that can be sealed, and translates the engine's cache misses. Confined to the thread of its accessor, which has the
- * room's shard open.
+ * Reads room events that may be sealed in history files, and handles the engine's cache misses. Confined to the thread
+ * of its accessor, which must have the room's shard open.
  *
- * <p>A read throws {@link HistoryMissException} before any change, or HISTORY_UNAVAILABLE or HISTORY_UNREADABLE after its load has
- * failed. A request that misses again also loads what it has missed before, so it completes however small the cache is.
+ * <p>On a miss, a read throws {@link HistoryMissException} before any change, and is retried after the load. If the
+ * load failed, the retry throws HISTORY_UNAVAILABLE or HISTORY_UNREADABLE. A request that misses again also pins its
+ * earlier ranges, so it completes however small the cache is.
  *
- * <p>A transaction is repeated as a whole, which is impossible after its first change. So a {@link TransactionDryRun} meets the misses
- * before that. {@link LateMiss} describes the misses that it cannot foresee.
+ * <p>A transaction can only be retried as a whole, which is impossible after its first change. A
+ * {@link TransactionDryRun} therefore triggers the misses beforehand. {@link LateMiss} covers the misses that the dry
+ * run cannot foresee.
  */
 public final class HistoryReader {
-    /** What a miss does in a transaction that cannot be repeated. */
+    /** How a miss is handled in a transaction that can no longer be retried. */
     public enum LateMiss {
         /** The command gets HISTORY_UNAVAILABLE. The replies of the earlier commands still reach the client. */
         FAIL,
-        /** The command throws {@link HistoryMissException}. Its script is suspended, and repeats only that command. */
+        /** The command throws {@link HistoryMissException}. Its script is suspended, and retries only that command. */
         SUSPEND,
         /** The thread waits. The script cannot be suspended, and an error would lose the events that it has read and removed. */
         BLOCK
@@ -40,72 +42,79 @@ public final class HistoryReader {
     /** The limit of pinned bytes for one request. */
     private static final long BYTES_MAX = 64L << 20;
 
-    /** How often one request is repeated. A script can ask for other events each time. */
+    /** The maximum number of retries of one request. A script can request different events each time. */
     private static final int ATTEMPTS_MAX = 256;
 
     private final ShardAccessor access;
 
-    /** The load after which a read is being repeated. */
-    private @Nullable HistoryLoad loaded;
+    /** The finished load of the read that is being retried; null outside a retry. */
+    private @Nullable HistoryLoad retryLoad;
 
-    /** Whether the current request still needs all of that load. */
-    private boolean needsLoaded;
+    /** Whether the current request still needs all ranges of {@link #retryLoad}. */
+    private boolean needsRetryLoad;
 
     private boolean hasBegunCommand;
     private LateMiss lateMiss = LateMiss.FAIL;
 
-    /** Whether a transaction has got the error of that load. Its further commands get it too, and later requests do not. */
-    private boolean hasFailed;
+    /**
+     * Whether a transaction has received the error of {@link #retryLoad}. Its remaining commands get the error too;
+     * later requests do not.
+     */
+    private boolean hasReportedFailure;
 
-    /** The ranges that the plan of {@link #together} has found. */
-    private final List<RunRange> planned = new ArrayList<>();
+    /** The ranges that {@link #plan} has collected. */
+    private final List<HistoryFileRange> planned = new ArrayList<>();
 
     HistoryReader(ShardAccessor access) {
         this.access = access;
     }
 
-    /** Called before and after each command of a script. */
-    public void onLateMiss(LateMiss action) {
+    /** Sets how late misses are handled. Called before and after each command of a script. */
+    public void setLateMiss(LateMiss action) {
         lateMiss = action;
-        // A command of a script that is not repeated needs nothing that was loaded for the earlier ones.
-        needsLoaded &= action != LateMiss.FAIL || !isLate();
+        // If the script cannot restart, its next command does not need the ranges that were loaded for earlier
+        // commands.
+        needsRetryLoad &= action != LateMiss.FAIL || !isTooLateToRetry();
     }
 
-    /** Whether it is too late to repeat the transaction after a load. */
-    public boolean isLate() {
+    /** Whether the transaction has had effects or was paused, so that it cannot be retried after a load. */
+    public boolean isTooLateToRetry() {
         return access.transaction.hasEffects() || access.transaction.wasPaused;
     }
 
-    private boolean blocks() {
+    private boolean blocksOnMiss() {
         return lateMiss == LateMiss.BLOCK && access.transaction.hasEffects();
     }
 
     /**
-     * As {@link StreamRoom#read}, or for {@code back} as {@link StreamRoom#readBack}. It can end early. Outside a transaction the
-     * caller must keep the events, and continue with the next slice after a miss.
+     * Like {@link StreamRoom#read} or {@link StreamRoom#readBack}; it may stop early. Outside a transaction, the caller
+     * must keep the events already read, and continue with the next slice after a miss.
      */
     public long readSlice(
-            StreamRoom room, boolean back, long from, long to, int most, long bytesMost, OperationResultSink sink) {
+            StreamRoom room, boolean backwards, long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
         if (room.sealedLength() == 0) {
-            return read(room, back, from, to, most, bytesMost, sink);
+            return read(room, backwards, from, to, countMax, bytesMax, sink);
         }
-        return slice(() -> read(room, back, from, to, most, bytesMost, sink));
+        return slice(() -> read(room, backwards, from, to, countMax, bytesMax, sink));
     }
 
     /** As {@link #readSlice}, for any read of the open shard. */
     public long slice(LongSupplier read) {
-        long result = translated(read);
-        needsLoaded &= access.isInTransaction();
+        long result = readHandlingMiss(read);
+        needsRetryLoad &= access.isInTransaction();
         return result;
     }
 
-    /** Reads all events between two offsets, up to a number. After a miss the caller must drop those that it has got. */
-    public void readAll(StreamRoom room, boolean back, long from, long to, int most, OperationResultSink sink) {
+    /**
+     * Reads up to {@code countMax} events between two offsets. After a miss, the caller must discard the events already
+     * read.
+     */
+    public void readAll(StreamRoom room, boolean backwards, long from, long to, int countMax, OperationResultSink sink) {
         if (room.sealedLength() == 0) {
-            var _ = read(room, back, from, to, most, Long.MAX_VALUE, sink);
+            var _ = read(room, backwards, from, to, countMax, Long.MAX_VALUE, sink);
             return;
         }
-        int[] left = {most};
+        int[] left = {countMax};
         OperationResultSink counting = event -> {
             left[0]--;
             sink.value(event);
@@ -113,45 +122,45 @@ public final class HistoryReader {
         long next = from;
         while (next >= 0 && left[0] > 0) {
             long first = next;
-            next = translated(() -> read(room, back, first, to, left[0], Long.MAX_VALUE, counting));
+            next = readHandlingMiss(() -> read(room, backwards, first, to, left[0], Long.MAX_VALUE, counting));
         }
     }
 
     private static long read(
-            StreamRoom room, boolean back, long from, long to, int most, long bytesMost, OperationResultSink sink) {
-        return back ? room.readBack(from, to, most, bytesMost, sink) : room.read(from, to, most, bytesMost, sink);
+            StreamRoom room, boolean backwards, long from, long to, int countMax, long bytesMax, OperationResultSink sink) {
+        return backwards ? room.readBack(from, to, countMax, bytesMax, sink) : room.read(from, to, countMax, bytesMax, sink);
     }
 
     /** As {@link StreamRoom#withFields}. */
     public long withFields(StreamRoom room, long event) {
-        return room.sealedLength() == 0 ? event : translated(() -> room.withFields(event));
+        return room.sealedLength() == 0 ? event : readHandlingMiss(() -> room.withFields(event));
     }
 
-    /** Gets the sealed events that an operation delivers, directly before it is applied. */
+    /** Stages the sealed events that an operation delivers, just before it is applied. */
     void stage(Shard shard, long operation) {
-        if (isRepeat(shard, operation)) {
+        if (isDuplicate(shard, operation)) {
             return;
         }
-        var _ = translated(() -> {
+        var _ = readHandlingMiss(() -> {
             shard.streams().history().stage(operation, access.now());
             return 0;
         });
     }
 
-    /** A session answers the repeat of a request without events. */
-    private static boolean isRepeat(Shard shard, long operation) {
+    /** Whether the idempotency session has already executed the operation; its response then needs no events. */
+    private static boolean isDuplicate(Shard shard, long operation) {
         return EncodedOperation.has(operation, OperationFlags.IN_SESSION)
                 && shard.sessions().requestStatus(operation) == RequestStatus.DONE;
     }
 
     /**
-     * Executes several operations that deliver events, so that none misses after another one has changed something. The caller's
-     * transaction holds their shards.
+     * Pins the sealed events of several delivery operations and then executes them, so that none misses after another
+     * has made a change. The caller's transaction holds their shards.
      *
      * @param plan calls {@link #plan} for each operation of the work
      */
-    public void together(Runnable plan, Runnable work) {
-        List<RunRange> ranges;
+    public void runWithPinnedEvents(Runnable plan, Runnable work) {
+        List<HistoryFileRange> ranges;
         try {
             plan.run();
             ranges = List.copyOf(planned);
@@ -163,64 +172,64 @@ public final class HistoryReader {
             return;
         }
         if (!isWithinLimits(ranges, 1)) {
-            throw tooMuch();
+            throw loadLimitError();
         }
-        try (HistoryLoad load = blocks() ? await(ranges) : load(ranges, 0)) {
+        try (HistoryLoad load = blocksOnMiss() ? await(ranges) : load(ranges, 0)) {
             if (!load.isPinned()) {
-                throw translate(ranges);
+                throw missError(ranges);
             }
             work.run();
         }
     }
 
-    /** Notes the sealed events that an operation would deliver, see {@link #together}. */
+    /** Collects the ranges of the sealed events that an operation would deliver, see {@link #runWithPinnedEvents}. */
     public void plan(long operation) {
         ShardHistory history =
                 access.shard(DataNode.shardIndex(operation)).streams().history();
-        history.refuseFields(true);
+        history.forceCacheMisses(true);
         try {
             history.stage(operation, access.now());
-        } catch (RunCacheMissException needed) {
-            planned.addAll(needed.ranges());
+        } catch (HistoryFileCacheMissException e) {
+            planned.addAll(e.ranges());
         } finally {
-            history.refuseFields(false);
+            history.forceCacheMisses(false);
         }
     }
 
-    /** The size of the sealed events that the plan has noted. */
+    /** The total size of the ranges that {@link #plan} has collected. */
     public long plannedBytes() {
         return bytes(planned);
     }
 
-    private static long bytes(List<RunRange> ranges) {
-        return ranges.stream().mapToLong(RunRange::length).sum();
+    private static long bytes(List<HistoryFileRange> ranges) {
+        return ranges.stream().mapToLong(HistoryFileRange::length).sum();
     }
 
-    /** @param read has passed nothing to its sink if it misses */
-    private long translated(LongSupplier read) {
+    /** @param read must not have passed anything to its sink when it misses */
+    private long readHandlingMiss(LongSupplier read) {
         try {
             return read.getAsLong();
-        } catch (RunCacheMissException miss) {
-            if (!blocks()) {
-                throw translate(miss.ranges());
+        } catch (HistoryFileCacheMissException e) {
+            if (!blocksOnMiss()) {
+                throw missError(e.ranges());
             }
-            return readBlocking(read, miss.ranges());
+            return readBlocking(read, e.ranges());
         }
     }
 
-    private long readBlocking(LongSupplier read, List<RunRange> missed) {
-        List<RunRange> ranges = new ArrayList<>(missed);
+    private long readBlocking(LongSupplier read, List<HistoryFileRange> missed) {
+        List<HistoryFileRange> ranges = new ArrayList<>(missed);
         for (int attempts = 1; isWithinLimits(ranges, attempts); attempts++) {
             try (var _ = await(List.copyOf(ranges))) {
                 return read.getAsLong();
-            } catch (RunCacheMissException miss) {
-                ranges.addAll(miss.ranges());
+            } catch (HistoryFileCacheMissException e) {
+                ranges.addAll(e.ranges());
             }
         }
-        throw tooMuch();
+        throw loadLimitError();
     }
 
-    private HistoryLoad await(List<RunRange> ranges) {
+    private HistoryLoad await(List<HistoryFileRange> ranges) {
         HistoryLoad load = access.history().loadBlocking(ranges, access.transaction);
         if (!load.isPinned()) {
             throw load.failure();
@@ -228,37 +237,41 @@ public final class HistoryReader {
         return load;
     }
 
-    private static boolean isWithinLimits(List<RunRange> ranges, int attempts) {
-        // One event can exceed the limit.
+    private static boolean isWithinLimits(List<HistoryFileRange> ranges, int attempts) {
+        // A single range is exempt from the byte limit, because one event can exceed it.
         return attempts <= ATTEMPTS_MAX && (ranges.size() <= 1 || bytes(ranges) <= BYTES_MAX);
     }
 
-    private static SynapException tooMuch() {
+    private static SynapException loadLimitError() {
         return new RestrictionException(
                 ErrorCode.LIMIT_REACHED,
                 "a transaction, script, claim or DUMP can load " + (BYTES_MAX >> 20) + " MiB of sealed events in "
                         + ATTEMPTS_MAX + " steps; ask for less");
     }
 
-    private SynapException translate(List<RunRange> missed) {
-        HistoryLoad before = loaded;
-        SynapException failure = before == null ? null : before.failureOf(missed);
+    /**
+     * Returns the exception for a miss: a {@link HistoryMissException} if the request can be retried, otherwise an
+     * error for the client.
+     */
+    private SynapException missError(List<HistoryFileRange> missed) {
+        HistoryLoad previousLoad = retryLoad;
+        SynapException failure = previousLoad == null ? null : previousLoad.failureOf(missed);
         if (failure != null) {
-            hasFailed = access.isInTransaction();
-            loaded = hasFailed ? before : null;
+            hasReportedFailure = access.isInTransaction();
+            retryLoad = hasReportedFailure ? previousLoad : null;
             return failure;
         }
-        List<RunRange> ranges = new ArrayList<>(missed);
+        List<HistoryFileRange> ranges = new ArrayList<>(missed);
         int attempts = 1;
-        if (before != null && needsLoaded) {
-            ranges.addAll(before.ranges);
-            attempts += before.attempts;
+        if (previousLoad != null && needsRetryLoad) {
+            ranges.addAll(previousLoad.ranges);
+            attempts += previousLoad.attempts;
         }
         if (!isWithinLimits(ranges, attempts)) {
-            return tooMuch();
+            return loadLimitError();
         }
-        if (isLate() && lateMiss != LateMiss.SUSPEND) {
-            // The client's retry can find them in the cache.
+        if (isTooLateToRetry() && lateMiss != LateMiss.SUSPEND) {
+            // Prefetch the ranges, so that the client's retry can find them in the cache.
             load(ranges, 0).close();
             return new SynapException(
                     ErrorCode.HISTORY_UNAVAILABLE,
@@ -267,30 +280,33 @@ public final class HistoryReader {
         return new HistoryMissException(this, ranges, attempts);
     }
 
-    HistoryLoad load(List<RunRange> ranges, int attempts) {
+    HistoryLoad load(List<HistoryFileRange> ranges, int attempts) {
         return access.history().load(ranges, attempts);
     }
 
-    /** Repeats a read after its load has ended, and closes the load. */
-    public void repeat(HistoryLoad load, Runnable read) {
-        loaded = load;
-        needsLoaded = true;
+    /** Retries a read after its load has ended, and closes the load. */
+    public void retry(HistoryLoad load, Runnable read) {
+        retryLoad = load;
+        needsRetryLoad = true;
         hasBegunCommand = false;
-        hasFailed = false;
+        hasReportedFailure = false;
         try (load) {
             read.run();
         } finally {
-            loaded = null;
+            retryLoad = null;
         }
     }
 
-    /** Only the first command of a repeat is the one that has waited. The others follow it in a pipeline. */
+    /**
+     * Called before each command. Only the first command of a retry has waited for the load; later ones are pipelined
+     * behind it.
+     */
     void beginCommand() {
-        if (hasFailed) {
-            loaded = null;
-            hasFailed = false;
+        if (hasReportedFailure) {
+            retryLoad = null;
+            hasReportedFailure = false;
         }
-        needsLoaded &= !hasBegunCommand;
+        needsRetryLoad &= !hasBegunCommand;
         hasBegunCommand = true;
     }
 }

@@ -10,15 +10,16 @@ import io.synap.protocol.operation.IdempotencyLimits;
 import io.synap.protocol.operation.IdempotencySessionId;
 
 /**
- * A request of a session that is being executed. It numbers the request's operations: a repeated request executes the
- * same operations in the same order, so each gets the same number. Confined to its event loop; created each time the
- * request's handler starts.
+ * The state of one request in an idempotency session. It numbers the request's operations: a retry executes the same
+ * operations in the same order, so each gets the same number and can be deduplicated. Confined to its event loop;
+ * created each time the request's handler starts.
  */
 public final class IdempotencySequencer {
     private final IdempotencySessionId session;
     private final long number;
     private final long answeredBelow;
-    private int parts;
+    private int operationCount;
+    /** Whether a later request of the session was executed first, see {@link #checkOrder}. */
     private boolean overtaken;
     private boolean forgetsNoOps;
     private boolean retry;
@@ -30,7 +31,7 @@ public final class IdempotencySequencer {
     private boolean decided;
 
     /**
-     * @param answeredBelow requests below this number have been answered; 0 if unknown
+     * @param answeredBelow the client has received the responses of all requests below this number; 0 if unknown
      * @throws SynapException INVALID_ARGUMENT
      */
     public IdempotencySequencer(IdempotencySessionId session, long number, long answeredBelow) {
@@ -56,38 +57,45 @@ public final class IdempotencySequencer {
     }
 
     /**
-     * Forbids the writes of a repeated request that no shard remembers, although one has executed a later request. Not every no-op is
-     * remembered: an empty GETDEL would remove the value of the SET that followed it. No shard may be locked.
+     * Forbids the writes of a retry if no shard remembers the request, but a later request of the session was executed.
+     * The original may have been an unrecorded no-op: retrying a GETDEL that found nothing would remove the value of
+     * the SET that followed it. The caller must hold no shard lock.
      */
     public void checkOrder(StorageEngine engine) {
-        boolean known = false;
-        boolean later = false;
-        for (int index = 0; index < HashSlots.SHARDS && !known; index++) {
+        boolean isRemembered = false;
+        boolean hasLaterRequest = false;
+        for (int index = 0; index < HashSlots.SHARDS && !isRemembered; index++) {
             Shard shard = engine.shard(index);
             if (shard.isServed()) {
-                shard.visit();
+                shard.lockForInspection();
                 try {
-                    known = shard.sessions().remembers(session, number);
-                    later |= shard.sessions().hasExecutedAfter(session, number);
+                    isRemembered = shard.sessions().hasResult(session, number);
+                    hasLaterRequest |= shard.sessions().hasExecutedAfter(session, number);
                 } finally {
                     shard.unlock();
                 }
             }
         }
-        overtaken = later && !known;
+        overtaken = hasLaterRequest && !isRemembered;
     }
 
-    /** Lifts the ban of {@link #checkOrder} for a request that waits, because later requests overtake it on any server. */
+    /**
+     * Exempts a blocking request from {@link #checkOrder}, because later requests can overtake it even without a
+     * failover.
+     */
     public void allowOvertaking() {
         overtaken = false;
     }
 
-    /** The retry ID of a numbered request that no shard transaction can contain. It differs from the ID of the session. */
+    /**
+     * Derives the retry ID for a numbered request that cannot run in a shard transaction. It differs from the session
+     * ID.
+     */
     public IdempotencySessionId retryId() {
         return new IdempotencySessionId(session.high() + number, ~session.low());
     }
 
-    /** Sets whether the request is forgotten if it changes nothing. */
+    /** Sets whether the session skips recording the request if it changes nothing. */
     public void forgetsNoOps(boolean forgets) {
         forgetsNoOps = forgets;
     }
@@ -113,7 +121,7 @@ public final class IdempotencySequencer {
         decided = true;
     }
 
-    /** Whether the session has the outcome, so that a further execution would only repeat it. */
+    /** Whether the session has recorded the outcome, so that a retry would only return it. */
     public boolean isDecided() {
         return decided;
     }
@@ -129,9 +137,9 @@ public final class IdempotencySequencer {
         }
     }
 
-    /** Makes sure that the request can have this number of further operations. */
-    void ensureParts(int more) {
-        if (more > IdempotencyLimits.PART_MAX + 1 - parts) {
+    /** Throws unless the request can have this many more operations. */
+    void ensureOperationCapacity(int count) {
+        if (count > IdempotencyLimits.PART_MAX + 1 - operationCount) {
             throw invalid("a request in a session has at most " + (IdempotencyLimits.PART_MAX + 1) + " operations");
         }
     }
@@ -142,8 +150,8 @@ public final class IdempotencySequencer {
      */
     void stamp(long operation, long target) {
         ensureInOrder();
-        ensureParts(1);
-        IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, parts++);
+        ensureOperationCapacity(1);
+        IdempotencyHeader.copy(operation, target, session.high(), session.low(), number, answeredBelow, operationCount++);
     }
 
     /** As {@link #stamp}, for the one operation that stands for the whole request. */

@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a request as one transaction, and within a session only once: its reply is logged in the same record as its
- * changes. This suits requests whose operations depend on what they read. Confined to the thread of its accessor.
+ * Executes a request as one transaction, and at most once within an idempotency session: its reply is logged in the
+ * same record as its changes. This suits requests whose operations depend on what they read. Confined to the thread of
+ * its accessor.
  */
 public final class IdempotentRequestExecutor {
     /** The space that the log needs for a reply. */
@@ -30,67 +31,72 @@ public final class IdempotentRequestExecutor {
     }
 
     /**
-     * Returns the reply of the work, or that of its earlier execution. The first of the shards remembers it if something has changed,
-     * or if another attempt can still arrive.
+     * Runs the work and returns its reply, or returns the stored reply of an earlier execution. The lowest shard stores
+     * the reply if the work changed something, or if another attempt can still arrive.
      *
-     * @param request null if it belongs to no session
-     * @param shards those that the request names, so that a repeat has the same; bit i is shard i
-     * @param expands whether the work can use other shards too
-     * @throws SynapException what the work throws, RESULT_FORGOTTEN for the repeat of that, or why the session refuses the request
+     * @param session null if the request belongs to no session
+     * @param shards the shards that the request names, which are the same for a retry; bit i is shard i
+     * @param mayExpand whether the work can use other shards too
+     * @throws SynapException the work's error, RESULT_FORGOTTEN for the retry of such a failure, or the session's
+     *     refusal
      */
-    public byte[] once(
-            @Nullable IdempotencySequencer request,
+    public byte[] executeOnce(
+            @Nullable IdempotencySequencer session,
             String command,
             long shards,
-            boolean expands,
+            boolean mayExpand,
             Supplier<byte[]> work) {
-        return once(request, command, shards, expands, _ -> true, work);
+        return executeOnce(session, command, shards, mayExpand, _ -> true, work);
     }
 
-    /** @param isDefinite false for a reply after which the request is executed again, such as that of a poll that keeps waiting */
-    public byte[] once(
-            @Nullable IdempotencySequencer request,
+    /**
+     * @param isFinal false for a reply after which the request is executed again, such as that of a poll that keeps
+     *     waiting
+     */
+    public byte[] executeOnce(
+            @Nullable IdempotencySequencer session,
             String command,
             long shards,
-            boolean expands,
-            Predicate<byte[]> isDefinite,
+            boolean mayExpand,
+            Predicate<byte[]> isFinal,
             Supplier<byte[]> work) {
-        long held = shards == 0 && request != null ? 1 : shards;
-        int index = Long.numberOfTrailingZeros(held);
-        access.within(null);
-        access.begin(held, expands);
+        long lockedShards = shards == 0 && session != null ? 1 : shards;
+        int index = Long.numberOfTrailingZeros(lockedShards);
+        access.bindSession(null);
+        access.begin(lockedShards, mayExpand);
         ShardTransaction own = access.transaction();
         try {
-            if (request == null) {
+            if (session == null) {
                 return work.get();
             }
-            long probe = operation(request, command, new byte[0]);
-            // A cluster that cannot log the reply yet refuses the request before its changes.
+            long probe = operation(session, command, new byte[0]);
+            // If the cluster's feature level does not allow logging the reply, this refuses the request before it
+            // changes anything.
             access.stamp(probe);
-            RequestStatus standing = IdempotentWriteStamper.lockedStatus(access.shard(index), probe);
-            if (standing != RequestStatus.NEW) {
-                request.markDecided();
-                return recall(index, probe, standing, command);
+            RequestStatus status = IdempotentWriteStamper.lockedStatus(access.shard(index), probe);
+            if (status != RequestStatus.NEW) {
+                session.markDecided();
+                return storedReply(index, probe, status, command);
             }
-            request.addUsedShards(1L << index);
+            session.addUsedShards(1L << index);
             boolean remembersNoOp = false;
             byte[] reply = new byte[0];
             try {
                 reply = work.get();
                 if (own.wasPaused) {
-                    request.markDecided();
-                    own.completion = later -> completeSuspended(index, request, command, later);
+                    session.markDecided();
+                    own.completion = later -> completeSuspended(index, session, command, later);
                 } else if (!own.hasWritten()
-                        && access.lateAttempts().remembersNoOps(request)
-                        && isDefinite.test(reply)) {
+                        && access.lateAttempts().remembersNoOps(session)
+                        && isFinal.test(reply)) {
                     access.ensureServing();
                     remembersNoOp = true;
                 }
                 return reply;
             } finally {
                 if (remembersNoOp || (own.hasWritten() && !own.wasPaused)) {
-                    request.markDecided();
-                    var _ = access.writeTo(index, operation(request, command, reply), ShardAccessor.noSink());
+                    session.markDecided();
+                    var _ = access.writeTo(index, operation(session, command, reply), ShardAccessor.noSink());
                 }
             }
         } finally {
@@ -108,29 +114,29 @@ public final class IdempotentRequestExecutor {
         }
     }
 
-    private byte[] recall(int index, long probe, RequestStatus standing, String command) {
-        if (standing != RequestStatus.DONE) {
-            throw IdempotentWriteStamper.refusal(standing, probe);
+    private byte[] storedReply(int index, long probe, RequestStatus status, String command) {
+        if (status != RequestStatus.DONE) {
+            throw IdempotentWriteStamper.refusal(status, probe);
         }
         byte[][] reply = new byte[1][];
         var outcome = access.writeTo(
-                index, probe, kept -> reply[0] = RawMemory.toArray(kept + Integer.BYTES, RawMemory.getInt(kept)));
+                index, probe, stored -> reply[0] = RawMemory.toArray(stored + Integer.BYTES, RawMemory.getInt(stored)));
         ErrorCode rejection = outcome.rejection();
         if (rejection != null) {
             throw new SynapException(rejection);
         }
         if (outcome.number() != command.hashCode()) {
-            throw IdempotentWriteStamper.refusal(RequestStatus.ANOTHER, probe);
+            throw IdempotentWriteStamper.refusal(RequestStatus.TYPE_MISMATCH, probe);
         }
         return reply[0];
     }
 
-    private long operation(IdempotencySequencer request, String command, byte[] reply) {
-        Bytes kept = reply.length > IdempotencyLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
-        var operation = new ShardControlOperation.Remember(command.hashCode(), kept);
+    private long operation(IdempotencySequencer session, String command, byte[] reply) {
+        Bytes stored = reply.length > IdempotencyLimits.RESULT_BYTES_MAX ? Bytes.EMPTY : Bytes.of(reply);
+        var operation = new ShardControlOperation.Remember(command.hashCode(), stored);
         long target = buffer.ensure(OperationCodec.encodedLengthMax(operation), 0);
         var _ = OperationCodec.encode(operation, target + IdempotencyHeader.BYTES);
-        request.stampWhole(target + IdempotencyHeader.BYTES, target);
+        session.stampWhole(target + IdempotencyHeader.BYTES, target);
         return target;
     }
 }

@@ -14,9 +14,12 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RetainedHeapLimit;
 import org.jspecify.annotations.Nullable;
 
-/** Stamps an accessor's operations with their session, for deduplication. Confined to the thread of that accessor. */
+/**
+ * Stamps an accessor's operations with the idempotency header of the current request, so that shards can deduplicate
+ * retries. Confined to the thread of that accessor.
+ */
 final class IdempotentWriteStamper {
-    private static final int KEPT_BYTES_MAX = 1024 * 1024;
+    private static final int RETAINED_BYTES_MAX = 1024 * 1024;
 
     /** The sessions that a shard accepts even if the heap is full, so that clients can connect and remove something. */
     private static final int SESSIONS_MIN = 256;
@@ -24,69 +27,76 @@ final class IdempotentWriteStamper {
     private final DataNode node;
     private final NativeBuffer scratch = new NativeBuffer(512);
     private final OperationBatch batch = new OperationBatch();
-    private @Nullable IdempotencySequencer call;
+    private @Nullable IdempotencySequencer currentRequest;
 
     IdempotentWriteStamper(DataNode node) {
         this.node = node;
     }
 
-    /** @param usedShards those of the request that ends */
-    void within(@Nullable IdempotencySequencer request, long usedShards) {
-        if (call != null) {
-            call.addUsedShards(usedShards);
-            scratch.shrinkTo(KEPT_BYTES_MAX);
+    /**
+     * Ends the current request and starts the given one, if any.
+     *
+     * @param usedShards the shards that the ending request has used
+     */
+    void switchRequest(@Nullable IdempotencySequencer session, long usedShards) {
+        if (currentRequest != null) {
+            currentRequest.addUsedShards(usedShards);
+            scratch.shrinkTo(RETAINED_BYTES_MAX);
             batch.clear();
         }
-        call = request;
+        currentRequest = session;
     }
 
-    /** The operation to execute: the same one, or a copy with the session's data that is valid until the next call. */
+    /**
+     * Returns the operation to execute: the original outside a session, otherwise a stamped copy that is valid until
+     * the next call.
+     */
     long stamped(long operation) {
-        IdempotencySequencer request = call;
-        if (request == null) {
+        IdempotencySequencer session = currentRequest;
+        if (session == null) {
             return operation;
         }
         long target = scratch.ensure(EncodedOperation.length(operation) + (long) IdempotencyHeader.BYTES, 0);
-        request.stamp(operation, target);
+        session.stamp(operation, target);
         return target;
     }
 
-    /** As {@link #stamped(long)}, for operations that are executed as one. */
+    /** Like {@link #stamped(long)}, for an atomic batch. */
     OperationBatch stamped(OperationBatch operations) {
-        IdempotencySequencer request = call;
-        if (request == null) {
+        IdempotencySequencer session = currentRequest;
+        if (session == null) {
             return operations;
         }
-        request.ensureParts(operations.count());
+        session.ensureOperationCapacity(operations.count());
         batch.clear();
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
-            request.stamp(
+            session.stamp(
                     operation, batch.reserve(EncodedOperation.length(operation) + (long) IdempotencyHeader.BYTES));
         }
         return batch;
     }
 
-    /** Makes sure that an operation fits. A repeated one always does, because it adds nothing. */
+    /** Applies admission control to an operation. A duplicate is always admitted, because it stores nothing. */
     void admit(WriteAdmissionControl admission, long operation, long stamped, ShardAccessor access) {
-        if (call != null
+        if (currentRequest != null
                 && !access.transaction.hasWritten()
                 && lacksHeap(node.shardOf(stamped))
-                && requestStatus(stamped, access) == RequestStatus.TOO_MANY) {
-            throw refusal(RequestStatus.TOO_MANY, stamped);
+                && requestStatus(stamped, access) == RequestStatus.TOO_MANY_SESSIONS) {
+            throw refusal(RequestStatus.TOO_MANY_SESSIONS, stamped);
         }
         try {
             admission.admit(operation, access);
-        } catch (SynapException full) {
+        } catch (SynapException e) {
             if (requestStatus(stamped, access) != RequestStatus.DONE) {
-                throw full;
+                throw e;
             }
         }
     }
 
     /**
-     * As {@link #admit(WriteAdmissionControl, long, long, ShardAccessor)}, for operations that are executed as one; either all are
-     * repeated or none.
+     * Like {@link #admit(WriteAdmissionControl, long, long, ShardAccessor)}, for an atomic batch; either all its
+     * operations are duplicates or none is.
      */
     void admit(
             WriteAdmissionControl admission,
@@ -96,34 +106,38 @@ final class IdempotentWriteStamper {
             ShardAccessor access) {
         try {
             admission.admit(operations, condition, access);
-        } catch (SynapException full) {
+        } catch (SynapException e) {
             if (operations.count() == 0 || requestStatus(stamped.operation(0), access) != RequestStatus.DONE) {
-                throw full;
+                throw e;
             }
         }
     }
 
-    /** @throws SynapException if the operation's number belongs to another command, which an outcome has no message for */
+    /**
+     * Reports a reused request number with a detailed message, which an {@link OperationOutcome} cannot carry.
+     *
+     * @throws SynapException if the operation's number was used for another command
+     */
     void ensureNotReused(long operation, ShardAccessor access) {
-        if (requestStatus(operation, access) == RequestStatus.ANOTHER) {
-            throw refusal(RequestStatus.ANOTHER, operation);
+        if (requestStatus(operation, access) == RequestStatus.TYPE_MISMATCH) {
+            throw refusal(RequestStatus.TYPE_MISMATCH, operation);
         }
     }
 
     /** See {@link ShardBatchWriter#admitSession}. */
     void admitSession(long shards, ShardAccessor access) {
-        if (call == null || shards == 0) {
+        if (currentRequest == null || shards == 0) {
             return;
         }
-        long probe = access.lateAttempts().probe(call);
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            if (lockedStatus(node.shard(Long.numberOfTrailingZeros(rest)), probe) == RequestStatus.TOO_MANY) {
-                throw refusal(RequestStatus.TOO_MANY, probe);
+        long probe = access.lateAttempts().probe(currentRequest);
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            if (lockedStatus(node.shard(Long.numberOfTrailingZeros(remaining)), probe) == RequestStatus.TOO_MANY_SESSIONS) {
+                throw refusal(RequestStatus.TOO_MANY_SESSIONS, probe);
             }
         }
     }
 
-    /** Locks the operation's shard. */
+    /** Returns the operation's status in its session, locking its shard to read it. */
     private RequestStatus requestStatus(long operation, ShardAccessor access) {
         if (!EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
             return RequestStatus.NEW;
@@ -137,18 +151,18 @@ final class IdempotentWriteStamper {
         }
     }
 
-    /** Called when a locked shard has executed or answered an operation. */
-    void executed(Shard shard, long operation, OperationOutcome outcome, ShardAccessor access) {
-        IdempotencySequencer request = call;
-        if (request != null && EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
-            request.markDecided();
-            access.lateAttempts().rememberNoOp(request, shard, operation, outcome);
+    /** Called when a locked shard has executed an operation, or returned its stored result. */
+    void onExecuted(Shard shard, long operation, OperationOutcome outcome, ShardAccessor access) {
+        IdempotencySequencer session = currentRequest;
+        if (session != null && EncodedOperation.has(operation, OperationFlags.IN_SESSION)) {
+            session.markDecided();
+            access.lateAttempts().rememberNoOp(session, shard, operation, outcome);
         }
     }
 
     /** Remembers that the condition of a batch has failed. Its shards must be locked. */
-    void skipped(OperationBatch operations, ShardAccessor access) {
-        if (call != null && access.lateAttempts().remembersNoOps(call)) {
+    void rememberSkipped(OperationBatch operations, ShardAccessor access) {
+        if (currentRequest != null && access.lateAttempts().remembersNoOps(currentRequest)) {
             long first = operations.operation(0);
             access.lateAttempts().rememberSkipped(node.shardOf(first), first, null);
         }
@@ -160,12 +174,12 @@ final class IdempotentWriteStamper {
      * @throws SynapException the error of that attempt
      */
     boolean wasSkipped(OperationBatch operations, ShardAccessor access) {
-        if (call == null || operations.count() == 0) {
+        if (currentRequest == null || operations.count() == 0) {
             return false;
         }
         long first = operations.operation(0);
         Shard shard = node.shardOf(first);
-        if (!shard.sessions().remembersNoOp(first)) {
+        if (!shard.sessions().hasNoOpResult(first)) {
             return false;
         }
         ErrorCode error =
@@ -177,35 +191,38 @@ final class IdempotentWriteStamper {
     }
 
     /**
-     * Whether operations that are executed as one were executed before. Their shards must be locked.
+     * Whether an atomic batch was already executed. Its shards must be locked.
      *
-     * @throws SynapException if a shard would refuse its part; then none may be executed
+     * @throws SynapException if a shard would refuse its part; then no part may be executed
      */
-    boolean isRepeat(OperationBatch operations) {
-        if (call == null) {
+    boolean isDuplicate(OperationBatch operations) {
+        if (currentRequest == null) {
             return false;
         }
-        @Nullable SynapException refused = null;
+        @Nullable SynapException error = null;
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
-            RequestStatus standing = lockedStatus(node.shardOf(operation), operation);
-            if (standing == RequestStatus.DONE) {
-                // They are one record of the log, so all were executed if one was.
-                node.shardOf(operation).sessions().countRepeat();
+            RequestStatus status = lockedStatus(node.shardOf(operation), operation);
+            if (status == RequestStatus.DONE) {
+                // The batch is one log record, so if one operation was executed, all were.
+                node.shardOf(operation).sessions().countRetry();
                 return true;
             }
-            refused = standing == RequestStatus.NEW ? refused : refusal(standing, operation);
+            error = status == RequestStatus.NEW ? error : refusal(status, operation);
         }
-        if (refused != null) {
-            throw refused;
+        if (error != null) {
+            throw error;
         }
         return false;
     }
 
-    /** The status of an operation with IN_SESSION in a locked shard. The engine cannot check the heap, because replay would differ. */
+    /**
+     * Returns the status of an IN_SESSION operation in a locked shard. The heap limit is checked here, because a check
+     * in the engine would make replay nondeterministic.
+     */
     static RequestStatus lockedStatus(Shard shard, long operation) {
         return lacksHeap(shard) && !shard.sessions().hasSessionOf(operation)
-                ? RequestStatus.TOO_MANY
+                ? RequestStatus.TOO_MANY_SESSIONS
                 : shard.sessions().requestStatus(operation);
     }
 
@@ -214,28 +231,28 @@ final class IdempotentWriteStamper {
     }
 
     /** The error for a request that violates a rule of sessions. */
-    static SynapException refusal(RequestStatus standing, long operation) {
+    static SynapException refusal(RequestStatus status, long operation) {
         String request = "number " + IdempotencyHeader.number(operation) + " of this session ";
-        return switch (standing) {
-            case ANOTHER ->
+        return switch (status) {
+            case TYPE_MISMATCH ->
                 new SynapException(
                         ErrorCode.INVALID_ARGUMENT,
                         request + "was used for another command before; every request needs a new number");
-            case PASSED ->
+            case OUT_OF_WINDOW ->
                 new SynapException(
                         ErrorCode.SESSION_NUMBER_PASSED,
                         request + "is no longer remembered, and may have been executed: it is below 'answered_below', "
                                 + IdempotencyLimits.WINDOW
                                 + " or more below the highest, or newer results took its place");
-            case TOO_MANY -> LimitHitCounter.SESSIONS.refuses(new SynapException(ErrorCode.TOO_MANY_SESSIONS));
-            case NEW, DONE -> throw new IllegalArgumentException("it is not refused");
+            case TOO_MANY_SESSIONS -> LimitHitCounter.SESSIONS.recordRefusal(new SynapException(ErrorCode.TOO_MANY_SESSIONS));
+            case NEW, DONE -> throw new IllegalArgumentException("this status is not a refusal");
         };
     }
 
-    /** Makes sure that no session is active, for commands that cannot be repeated. */
-    void ensureNone() {
-        if (call != null) {
-            throw new IllegalStateException("a command that reads before it writes was let into a session");
+    /** Asserts that no session is active, for commands that cannot be deduplicated. */
+    void ensureNoSession() {
+        if (currentRequest != null) {
+            throw new IllegalStateException("a command that reads before it writes must not run in an idempotency session");
         }
     }
 }

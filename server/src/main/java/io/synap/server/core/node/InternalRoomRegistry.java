@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * in database 0. Thread-safe.
  */
 public final class InternalRoomRegistry {
-    private static final byte[] LOGS = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
-    private static final byte[] AUDIT = EffectivePermissions.AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] INTERNAL_PREFIX = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] AUDIT_PREFIX = EffectivePermissions.AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private final StorageEngine engine;
     private final SharedTopicTable sharedTopics;
-    private volatile byte[] reserved = new byte[0];
+    private volatile byte[] reservedRoom = new byte[0];
     private volatile NamespaceResolver namespaces = NamespaceResolver.NONE;
 
     InternalRoomRegistry(StorageEngine engine, SharedTopicTable sharedTopics) {
@@ -43,11 +43,11 @@ public final class InternalRoomRegistry {
 
     /** Lets only the server write to a room. There is one such room. */
     void reserve(byte[] name) {
-        reserved = name.clone();
+        reservedRoom = name.clone();
         markCandidates();
     }
 
-    /** Sets the namespaces whose defaults all other rooms get. */
+    /** Sets the namespaces that provide the default settings of non-internal rooms. */
     public void setNamespaces(NamespaceResolver configured) {
         namespaces = configured;
     }
@@ -55,16 +55,16 @@ public final class InternalRoomRegistry {
     /** The settings that a room gets if it is created without its own; null if it is in no namespace, or belongs to the server. */
     public @Nullable Settings defaultsOf(int database, NativeRange room) {
         Namespace namespace = namespaces.of(room.address(), room.length());
-        return namespace == null || contain(database, room.toArray()) ? null : namespace.retention();
+        return namespace == null || contains(database, room.toArray()) ? null : namespace.retention();
     }
 
-    /** The shards keep a list of the names that can be such rooms, so that counting keys does not visit all rooms. */
+    /** Makes each shard index the rooms whose names may be internal, so that counting keys need not visit all rooms. */
     private void markCandidates() {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = engine.shard(index);
             shard.lock();
             try {
-                shard.streams().tables().mark(name -> isInternal(name) || TopicPartitioner.partitionOfRoom(name) >= 0);
+                shard.streams().roomIndex().mark(name -> isInternal(name) || TopicPartitioner.partitionOfRoom(name) >= 0);
             } finally {
                 shard.unlock();
             }
@@ -72,27 +72,27 @@ public final class InternalRoomRegistry {
     }
 
     boolean isReserved(long name, int length) {
-        return RawMemory.same(name, length, reserved);
+        return RawMemory.same(name, length, reservedRoom);
     }
 
     boolean isReserved(byte[] name) {
-        return Arrays.equals(name, reserved);
+        return Arrays.equals(name, reservedRoom);
     }
 
     /** Whether a room with this name in this database belongs to the server. */
-    public boolean contain(int database, byte[] name) {
+    public boolean contains(int database, byte[] name) {
         return database == 0 && (isInternal(name) || isPartition(name));
     }
 
     /** The error for deleting an internal room or queue without {@code force}. */
-    public static SynapException needsForce(String kind) {
+    public static SynapException forceRequiredError(String kind) {
         return new SynapException(
                 ErrorCode.INVALID_ARGUMENT, "this " + kind + " is internal to the server; deleting it needs force");
     }
 
     /** Whether the server keeps its own data in a room with this name. */
     public boolean isInternal(byte[] name) {
-        return (name.length > 0 && isReserved(name)) || Bytes.startsWith(name, LOGS) || Bytes.startsWith(name, AUDIT);
+        return (name.length > 0 && isReserved(name)) || Bytes.startsWith(name, INTERNAL_PREFIX) || Bytes.startsWith(name, AUDIT_PREFIX);
     }
 
     /** Whether a room of database 0 is a partition of a topic that this shard group knows. */
@@ -108,11 +108,11 @@ public final class InternalRoomRegistry {
                 || partition < engine.shard(HashSlots.shardOf(topic)).topics().partitionCount(topicName);
     }
 
-    /** The names of those in a shard. */
-    List<Bytes> in(Shard shard) {
+    /** Returns the names of the internal rooms and topic partitions in a shard. */
+    List<Bytes> roomsIn(Shard shard) {
         List<Bytes> names = new ArrayList<>();
-        for (Bytes name : shard.streams().tables().of(0).marked()) {
-            if (contain(0, name.toArray())) {
+        for (Bytes name : shard.streams().roomIndex().of(0).marked()) {
+            if (contains(0, name.toArray())) {
                 names.add(name);
             }
         }
@@ -120,12 +120,12 @@ public final class InternalRoomRegistry {
     }
 
     /** The number of rooms in a database that are keys. It takes no lock. */
-    public long otherCount(int database) {
+    public long userRoomCount(int database) {
         long count = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = engine.shard(index);
-            count += shard.streams().tables().of(database).count()
-                    - (database == 0 ? in(shard).size() : 0);
+            count += shard.streams().roomIndex().of(database).count()
+                    - (database == 0 ? roomsIn(shard).size() : 0);
         }
         return Math.max(0, count);
     }

@@ -14,16 +14,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Notifies watches and client-side caches when a key or a room changes. Thread-safe. An observer that is added before a
- * read learns of the first change after that read.
+ * Notifies WATCH and client-side caches (CLIENT TRACKING) when a key or a room changes. Thread-safe. An observer that
+ * is added before a read is notified of the first change after that read.
  */
 public final class KeyChangeNotifier {
-    /** The memory for the names that caches have read. Above it, old names count as changed. */
+    /** The memory limit of the tracking table. Above it, the oldest names are evicted and invalidated. */
     static final long TRACKED_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
-    /** Is called on any thread, usually under the lock of a shard. It must not wait. */
+    /** A change listener. It is called on any thread, usually under a shard's lock, and must not block. */
     public interface Observer {
-        /** Whether it may learn of a change of the key, or of the room, with this name. */
+        /** Whether this observer is to be notified of a change of this key or room. */
         boolean observes(Bytes name, int database, boolean isRoom);
 
         void changed(Bytes name, int database);
@@ -31,28 +31,31 @@ public final class KeyChangeNotifier {
 
     /** The cache of a client. It does not distinguish databases. */
     public interface Cache extends Observer {
-        /** A name has changed, and the cache was added for all names. It checks the client's permission itself. */
+        /**
+         * Called for every changed name if the cache is in broadcast mode. The cache checks the client's permission
+         * itself.
+         */
         void broadcast(Bytes name, boolean isRoom);
 
-        /** Any number of names has changed. */
+        /** Invalidates the whole cache. */
         void allChanged();
     }
 
     final KeyObserverRegistry watched = new KeyObserverRegistry();
     private final KeyObserverRegistry tracked = new KeyObserverRegistry();
     private final Set<Cache> caches = ConcurrentHashMap.newKeySet();
-    private final Set<Cache> ofAllNames = ConcurrentHashMap.newKeySet();
+    private final Set<Cache> broadcastCaches = ConcurrentHashMap.newKeySet();
 
-    /** The shards take turns to drop a name. */
-    private final AtomicInteger evicted = new AtomicInteger();
+    /** The round-robin counter that selects the shard from which a tracked name is evicted. */
+    private final AtomicInteger nextEvictionShard = new AtomicInteger();
 
-    /** For ADVANCE, which does not list the hashes whose fields it removes. */
+    /** Receives the hashes whose fields an ADVANCE expires, because the operation does not list them. */
     final OperationResultSink expiredFields = new OperationResultSink() {
         @Override
         public void value(long entry) {}
 
         @Override
-        public void fieldsExpired(long entry, boolean all) {
+        public void fieldsExpired(long entry, boolean removesKey) {
             if (!caches.isEmpty()) {
                 byte[] name = RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
                 notifyCaches(HashSlots.shardOf(name), Bytes.of(name), 0, false);
@@ -65,26 +68,29 @@ public final class KeyChangeNotifier {
 
     KeyChangeNotifier() {}
 
-    void use() {
+    void markUsed() {
         if (!isUsed) {
             isUsed = true;
         }
     }
 
-    /** @param allNames whether it is notified of every name, not only those of {@link #track} */
+    /**
+     * @param allNames whether the cache is in broadcast mode, and so is notified of every name, not only the
+     *     {@linkplain #track tracked} ones
+     */
     public void add(Cache cache, boolean allNames) {
-        use();
+        markUsed();
         caches.add(cache);
         if (allNames) {
-            ofAllNames.add(cache);
+            broadcastCaches.add(cache);
         }
     }
 
-    /** The cache can still be notified of the names that it has tracked. */
+    /** Unregisters a cache. It may still be notified of names that it has tracked. */
     public void remove(Cache cache) {
-        ofAllNames.remove(cache);
+        broadcastCaches.remove(cache);
         if (caches.remove(cache) && caches.isEmpty()) {
-            // Evicted and not cleared, because another cache may be added meanwhile.
+            // Evict with notifications instead of clearing, because another cache may be added concurrently.
             for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
                 boolean more = true;
                 while (more && caches.isEmpty()) {
@@ -98,15 +104,15 @@ public final class KeyChangeNotifier {
     public void track(Cache cache, long name, int length) {
         int shard = HashSlots.shardOf(name, length);
         while (tracked.bytes() > TRACKED_BYTES_MAX) {
-            if (tracked.evict(evicted.getAndIncrement() & HashSlots.SHARDS - 1)) {
-                LimitHitCounter.TRACKED_KEYS.reached();
+            if (tracked.evict(nextEvictionShard.getAndIncrement() & HashSlots.SHARDS - 1)) {
+                LimitHitCounter.TRACKED_KEYS.recordHit();
             }
         }
         tracked.add(shard, Bytes.of(RawMemory.toArray(name, length)), cache);
     }
 
-    /** An operation has changed a shard, whose lock is held. */
-    void applied(int shard, long operation) {
+    /** Called under the shard's lock after an operation has changed the shard. */
+    void onApplied(int shard, long operation) {
         if (isUsed && (watched.hasAny(shard) || !caches.isEmpty())) {
             notifyObservers(shard, operation);
         }
@@ -116,20 +122,20 @@ public final class KeyChangeNotifier {
         byte type = EncodedOperation.type(operation);
         int database = EncodedOperation.database(operation);
         if (type == OperationType.FLUSH || type == OperationType.SWAP_DATABASES || type == OperationType.MOVE_PLACE) {
-            // A watch finds these changes by itself, see KeyWatch.
+            // WATCH detects these changes itself, see KeyWatch.
             tracked.clear(shard);
             allChanged();
         } else if (type == OperationType.ADVANCE) {
-            long at = EncodedOperation.value(operation);
-            for (long end = at + EncodedOperation.valueLength(operation); at < end; ) {
-                int length = RawMemory.getUnsignedShort(at);
-                notifyCaches(shard, Bytes.of(RawMemory.toArray(at + Short.BYTES, length)), database, false);
-                at += Short.BYTES + length;
+            long address = EncodedOperation.value(operation);
+            for (long end = address + EncodedOperation.valueLength(operation); address < end; ) {
+                int length = RawMemory.getUnsignedShort(address);
+                notifyCaches(shard, Bytes.of(RawMemory.toArray(address + Short.BYTES, length)), database, false);
+                address += Short.BYTES + length;
             }
-        } else if (OperationType.isOfDatabase(type) && !keepsValue(type)) {
+        } else if (OperationType.hasDatabase(type) && !keepsValue(type)) {
             Bytes name =
                     Bytes.of(RawMemory.toArray(EncodedOperation.key(operation), EncodedOperation.keyLength(operation)));
-            boolean isRoom = OperationType.isOfStreams(type);
+            boolean isRoom = OperationType.isStreamType(type);
             if (watched.hasAny(shard) && type != OperationType.ROOM_EXPIRED) {
                 watched.notifyObservers(shard, name, database, isRoom, false);
             }
@@ -137,7 +143,10 @@ public final class KeyChangeNotifier {
         }
     }
 
-    /** As in Redis, the groups of a room are no part of its value. Neither is where its events are stored. */
+    /**
+     * Whether the operation leaves a room's value unchanged. As in Redis, consumer groups are not part of the value;
+     * nor is the storage tier of its events.
+     */
     private static boolean keepsValue(byte type) {
         return (type >= OperationType.SHARED_FIRST && type < OperationType.TOPIC_FIRST)
                 || type == OperationType.ROOM_SEAL
@@ -148,14 +157,14 @@ public final class KeyChangeNotifier {
         if (tracked.hasAny(shard)) {
             tracked.notifyObservers(shard, name, database, isRoom, true);
         }
-        if (!ofAllNames.isEmpty()) {
-            for (Cache cache : ofAllNames) {
+        if (!broadcastCaches.isEmpty()) {
+            for (Cache cache : broadcastCaches) {
                 cache.broadcast(name, isRoom);
             }
         }
     }
 
-    /** The data may have been replaced. */
+    /** Invalidates all caches, because the data may have been replaced. */
     void allChanged() {
         caches.forEach(Cache::allChanged);
     }

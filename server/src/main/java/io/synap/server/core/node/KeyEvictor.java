@@ -21,17 +21,17 @@ import java.util.random.RandomGenerator;
  * locks one shard at a time, so it must run outside of transactions.
  */
 final class KeyEvictor {
-    /** The number of consecutive misses after which eviction stops, although there are keys. */
+    /** The number of consecutive failed attempts after which eviction gives up, even if keys remain. */
     private static final int MISSES_MAX = 2 * HashSlots.SHARDS;
 
     /** The number of expired items that are removed in one step. */
-    private static final int DUE_AT_ONCE = 16;
+    private static final int EXPIRY_BATCH_SIZE = 16;
 
     /**
-     * If the maximum was lowered, an operation evicts at least its own size and at most this number of further keys;
-     * later operations continue.
+     * Bounds the catch-up after the memory limit was lowered: a write stops after this many evictions once it has freed
+     * its own size. Later writes continue.
      */
-    private static final int BEYOND_NEED_MAX = 500;
+    private static final int CATCH_UP_EVICTIONS_MAX = 500;
 
     private final DataNode node;
     private final DataMemoryBudget budget;
@@ -47,19 +47,19 @@ final class KeyEvictor {
     }
 
     /**
-     * Evicts until enough memory is free, and returns whether it is. Nothing is evicted if even the eviction of all
-     * keys of the available shards would not be enough.
+     * Evicts until enough memory is free, and returns whether it succeeded. Nothing is evicted if all keys of the
+     * available shards together would not be enough.
      *
-     * @param free the free memory; negative above the maximum
-     * @param spared a key that is not evicted; 0 for none
+     * @param freeBytes the free memory; negative above the maximum
+     * @param sparedKey the address of a key that must not be evicted; 0 for none
      */
-    boolean freeMemory(long need, long free, long spared, int sparedLength, ShardAccessor access) {
+    boolean freeMemory(long neededBytes, long freeBytes, long sparedKey, int sparedLength, ShardAccessor access) {
         EvictionPolicy policy = budget.effectivePolicy();
-        return hasEvictable(need - free + sparedBytes(policy, spared, sparedLength, access), policy)
-                && evict(need, free, policy, spared, sparedLength, access);
+        return hasEvictable(neededBytes - freeBytes + sparedBytes(policy, sparedKey, sparedLength, access), policy)
+                && evict(neededBytes, freeBytes, policy, sparedKey, sparedLength, access);
     }
 
-    /** @throws ShardBusyException if a script holds shards, and these bytes can be evicted after it */
+    /** @throws ShardBusyException if a script holds shards, and this many bytes can be evicted once it ends */
     void ensureNotHeld(long bytes) {
         if (node.longScriptLocks().isAnyHeld() && bytes <= node.engine().evictableBytes(budget.effectivePolicy())) {
             throw node.longScriptLocks().busy();
@@ -67,29 +67,30 @@ final class KeyEvictor {
     }
 
     /**
-     * Evicts for what transactions have already stored. They were admitted against the keys of all shards, so it evicts
-     * even if the available shards cannot free enough; otherwise memory would grow while a script runs.
+     * Evicts to make up for data that transactions have already stored. They were admitted against the keys of all
+     * shards, so this evicts even if the available shards cannot free enough; otherwise memory would grow while a
+     * script runs.
      */
-    void freeOvercommitted(long need, long free, ShardAccessor access) {
+    void freeOvercommitted(long neededBytes, long freeBytes, ShardAccessor access) {
         EvictionPolicy policy = budget.effectivePolicy();
-        if (need - free <= node.engine().evictableBytes(policy)) {
-            var _ = evict(need, free, policy, 0, 0, access);
+        if (neededBytes - freeBytes <= node.engine().evictableBytes(policy)) {
+            var _ = evict(neededBytes, freeBytes, policy, 0, 0, access);
         }
     }
 
     private boolean evict(
-            long need, long free, EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
+            long neededBytes, long freeBytes, EvictionPolicy policy, long sparedKey, int sparedLength, ShardAccessor access) {
         long freed = 0;
         int misses = 0;
-        for (int done = 0; free + freed < need && (freed < need || done < BEYOND_NEED_MAX); done++) {
+        for (int attempts = 0; freeBytes + freed < neededBytes && (freed < neededBytes || attempts < CATCH_UP_EVICTIONS_MAX); attempts++) {
             access.ensureLogSpace();
-            long bits = random.nextLong();
-            int index = withKeys((int) (bits >>> 58), policy);
+            long randomBits = random.nextLong();
+            int index = nextShardWithKeys((int) (randomBits >>> 58), policy);
             if (index < 0 || misses == MISSES_MAX) {
                 return false;
             }
             long before = node.shard(index).usedBytes();
-            misses = evictOne(index, bits, policy, spared, sparedLength, access) ? 0 : misses + 1;
+            misses = evictOne(index, randomBits, policy, sparedKey, sparedLength, access) ? 0 : misses + 1;
             freed += before - node.shard(index).usedBytes();
         }
         return true;
@@ -103,7 +104,10 @@ final class KeyEvictor {
         var _ = access.writeTo(shard, encoded, ShardAccessor.noSink());
     }
 
-    /** It stops as soon as it has found enough, because other threads write to the locks and counters that it reads. */
+    /**
+     * Whether the available shards have this many evictable bytes. It stops early, because the locks and counters that
+     * it reads are contended.
+     */
     private boolean hasEvictable(long bytes, EvictionPolicy policy) {
         long found = 0;
         for (int index = 0; index < HashSlots.SHARDS && found < bytes; index++) {
@@ -114,34 +118,34 @@ final class KeyEvictor {
     }
 
     /** The part of the evictable bytes that belongs to the spared key. */
-    private long sparedBytes(EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
-        if (spared == 0 || policy == EvictionPolicy.NOEVICTION) {
+    private long sparedBytes(EvictionPolicy policy, long sparedKey, int sparedLength, ShardAccessor access) {
+        if (sparedKey == 0 || policy == EvictionPolicy.NOEVICTION) {
             return 0;
         }
-        Shard shard = node.shard(HashSlots.shardOf(spared, sparedLength));
+        Shard shard = node.shard(HashSlots.shardOf(sparedKey, sparedLength));
         if (!isAvailable(shard)) {
             return 0;
         }
         access.acquire(shard);
         try {
-            long entry = shard.peek(spared, sparedLength, access.now());
-            boolean counts = entry != 0 && (!policy.isVolatile() || KeyValueEntry.deadline(entry) != 0);
-            return counts ? KeyValueEntry.bytes(entry) : 0;
+            long entry = shard.peek(sparedKey, sparedLength, access.now());
+            boolean isEvictable = entry != 0 && (!policy.isVolatile() || KeyValueEntry.deadline(entry) != 0);
+            return isEvictable ? KeyValueEntry.bytes(entry) : 0;
         } finally {
             shard.unlock();
         }
     }
 
     private boolean evictOne(
-            int index, long bits, EvictionPolicy policy, long spared, int sparedLength, ShardAccessor access) {
+            int index, long randomBits, EvictionPolicy policy, long sparedKey, int sparedLength, ShardAccessor access) {
         Shard shard = node.shard(index);
         access.acquire(shard);
         // The lock is kept until the deletion, because a write in between could make the key one that the policy
         // spares.
         shard.locking().hold(ShardLock.BRIEF);
         try {
-            long kept = spared == 0 ? 0 : shard.peek(spared, sparedLength, access.now());
-            long entry = shard.evictionCandidate(policy, bits, kept, access.now());
+            long sparedEntry = sparedKey == 0 ? 0 : shard.peek(sparedKey, sparedLength, access.now());
+            long entry = shard.evictionCandidate(policy, randomBits, sparedEntry, access.now());
             if (entry != 0) {
                 long operation = encodeDelete(entry);
                 EncodedOperation.setDatabase(operation, shard.selectedDatabase());
@@ -150,17 +154,17 @@ final class KeyEvictor {
                     return true;
                 }
             }
-        } catch (ShardNotServedException justLeft) {
+        } catch (ShardNotServedException e) {
             return false;
         } finally {
             shard.locking().release();
         }
-        // A delete does not find expired keys; they are removed by an advance.
-        return access.advance(index, DUE_AT_ONCE).applied();
+        // DELETE does not find expired keys, so remove them with an ADVANCE.
+        return access.advance(index, EXPIRY_BATCH_SIZE).applied();
     }
 
     /** The next shard with keys that the policy can evict; -1 if there is none. It takes no lock. */
-    private int withKeys(int from, EvictionPolicy policy) {
+    private int nextShardWithKeys(int from, EvictionPolicy policy) {
         for (int i = 0; i < HashSlots.SHARDS; i++) {
             int index = (from + i) % HashSlots.SHARDS;
             Shard shard = node.shard(index);
@@ -180,8 +184,8 @@ final class KeyEvictor {
     private long encodeDelete(long entry) {
         int keyLength = KeyValueEntry.keyLength(entry);
         long target = scratch.ensure(EncodedOperation.PREFIX_BYTES_MAX + (long) keyLength, 0);
-        long at = EncodedOperation.putPrefix(target, OperationType.DELETE, OperationFlags.EVICTED, keyLength, 0, 0, 0);
-        RawMemory.copy(KeyValueEntry.key(entry), at, keyLength);
+        long keyAddress = EncodedOperation.putPrefix(target, OperationType.DELETE, OperationFlags.EVICTED, keyLength, 0, 0, 0);
+        RawMemory.copy(KeyValueEntry.key(entry), keyAddress, keyLength);
         return target;
     }
 }

@@ -16,7 +16,7 @@ final class KeyObserverRegistry {
     private static final int NAME_OVERHEAD_BYTES = 256;
     private static final int OBSERVER_BYTES = 48;
 
-    /** By shard, oldest name first; each is guarded by itself. */
+    /** One table per shard, in insertion order; each table is guarded by itself. */
     private final List<LinkedHashMap<Bytes, Set<KeyChangeNotifier.Observer>>> tables = new ArrayList<>();
 
     private final AtomicIntegerArray sizes = new AtomicIntegerArray(HashSlots.SHARDS);
@@ -61,20 +61,20 @@ final class KeyObserverRegistry {
         }
     }
 
-    /** @param forgets whether the notified observers are removed */
-    void notifyObservers(int shard, Bytes name, int database, boolean isRoom, boolean forgets) {
+    /** @param removeNotified whether the notified observers are removed */
+    void notifyObservers(int shard, Bytes name, int database, boolean isRoom, boolean removeNotified) {
         var table = tables.get(shard);
         synchronized (table) {
             Set<KeyChangeNotifier.Observer> observers = table.get(name);
             if (observers == null) {
                 return;
             }
-            for (var each = observers.iterator(); each.hasNext(); ) {
-                KeyChangeNotifier.Observer observer = each.next();
+            for (var iterator = observers.iterator(); iterator.hasNext(); ) {
+                KeyChangeNotifier.Observer observer = iterator.next();
                 if (observer.observes(name, database, isRoom)) {
                     observer.changed(name, database);
-                    if (forgets) {
-                        each.remove();
+                    if (removeNotified) {
+                        iterator.remove();
                         bytes.addAndGet(-OBSERVER_BYTES);
                     }
                 }
@@ -93,13 +93,13 @@ final class KeyObserverRegistry {
                 return false;
             }
             var oldest = table.firstEntry();
-            oldest.getValue().forEach(each -> each.changed(oldest.getKey(), 0));
+            oldest.getValue().forEach(observer -> observer.changed(oldest.getKey(), 0));
             drop(shard, oldest.getKey());
             return true;
         }
     }
 
-    /** Removes the names of a shard without telling their observers. */
+    /** Removes the names of a shard without notifying their observers. */
     void clear(int shard) {
         var table = tables.get(shard);
         synchronized (table) {

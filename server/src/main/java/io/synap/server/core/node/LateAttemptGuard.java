@@ -15,11 +15,13 @@ import io.synap.protocol.operation.ShardControlOperation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an attempt of a request from taking effect after another attempt was answered. Confined to the thread of its accessor.
+ * Prevents a delayed attempt of a request from taking effect after the client has received the response to another
+ * attempt. Confined to the thread of its accessor.
  *
- * <p>A session remembers every change by itself. This class logs the rest: the outcome of a numbered request that changed nothing,
- * and the highest attempt of an idempotent write. Each record is a REMEMBER operation in the shard of the request, so it is
- * replicated, restored and migrated with the data that it protects.
+ * <p>An idempotency session already records every change. This class logs the remaining cases: the outcome of a
+ * numbered request that changed nothing, and the highest attempt number of an idempotent write, which acts as a fencing
+ * token. Each record is a REMEMBER operation in the shard of the request, so it is replicated, restored and migrated
+ * with the data that it protects.
  */
 public final class LateAttemptGuard {
     private final DataNode node;
@@ -28,8 +30,8 @@ public final class LateAttemptGuard {
     private final OperationOutcome outcome = new OperationOutcome();
     private final NativeBuffer buffer = new NativeBuffer(EncodedOperation.PREFIX_BYTES_MAX);
 
-    /** Null unless the present command is a write with a retry ID. */
-    private @Nullable RequestAttempt fenced;
+    /** The attempt of the current command if it is a write with a retry ID; otherwise null. */
+    private @Nullable RequestAttempt currentAttempt;
 
     LateAttemptGuard(DataNode node, ShardAccessor access, WriteAdmissionControl admission) {
         this.node = node;
@@ -38,33 +40,36 @@ public final class LateAttemptGuard {
     }
 
     /**
-     * Whether the request is remembered even if it changes nothing. On a full disk only a retry is, because clients that poll would use up
-     * the space that is reserved for deletes.
+     * Whether the request is recorded even if it changes nothing. On a full disk only retries are recorded, because
+     * polling clients would use up the space that is reserved for deletes.
      */
-    public boolean remembersNoOps(IdempotencySequencer request) {
-        return !request.forgetsNoOps()
-                && (request.isRetry() || admission.hasDiskSpace())
+    public boolean remembersNoOps(IdempotencySequencer session) {
+        return !session.forgetsNoOps()
+                && (session.isRetry() || admission.hasDiskSpace())
                 && access.mayUseLevel(FeatureLevel.REMEMBERED_NO_OPS);
     }
 
     /** Remembers the operation that a locked shard has just executed, if it changed nothing. */
-    void rememberNoOp(IdempotencySequencer request, Shard shard, long operation, OperationOutcome result) {
+    void rememberNoOp(IdempotencySequencer session, Shard shard, long operation, OperationOutcome result) {
         ErrorCode rejection = result.rejection();
-        if (!result.applied() && remembersNoOps(request) && (rejection == null || !rejection.retryIsSafe())) {
+        if (!result.applied() && remembersNoOps(session) && (rejection == null || !rejection.retryIsSafe())) {
             long record = shard.sessions().noOpRecord(operation, result);
             if (record != 0) {
-                log(shard, record);
+                applyAndLog(shard, record);
             }
         }
     }
 
-    /** Remembers that an operation of a locked shard is not executed. Without an error, the condition of its batch has failed. */
+    /**
+     * Records that an operation of a locked shard was not executed. A null error means that the condition of its batch
+     * failed.
+     */
     void rememberSkipped(Shard shard, long operation, @Nullable ErrorCode error) {
         outcome.clear();
         if (error != null) {
-            outcome.rejected(error, 0);
+            outcome.markRejected(error, 0);
         }
-        log(shard, shard.sessions().refusalRecord(operation, outcome));
+        applyAndLog(shard, shard.sessions().refusalRecord(operation, outcome));
     }
 
     /**
@@ -72,17 +77,17 @@ public final class LateAttemptGuard {
      *
      * @throws SynapException RESULT_FORGOTTEN if another attempt was executed, or the reason why nothing can be remembered
      */
-    public void rememberRejection(IdempotencySequencer request, ErrorCode error) {
-        long shards = request.undecidedShards();
-        if (shards == 0 || error.kind() != ErrorCode.Kind.REJECTED || !remembersNoOps(request)) {
+    public void rememberRejection(IdempotencySequencer session, ErrorCode error) {
+        long shards = session.undecidedShards();
+        if (shards == 0 || error.kind() != ErrorCode.Kind.REJECTED || !remembersNoOps(session)) {
             return;
         }
         access.ensureServing();
-        long probe = probe(request);
+        long probe = probe(session);
         access.begin(shards);
         try {
-            for (long rest = shards; rest != 0; rest &= rest - 1) {
-                rememberRejection(node.shard(Long.numberOfTrailingZeros(rest)), probe, error);
+            for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+                rememberRejection(node.shard(Long.numberOfTrailingZeros(remaining)), probe, error);
             }
         } finally {
             access.commit();
@@ -93,9 +98,9 @@ public final class LateAttemptGuard {
         RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, probe);
         switch (status) {
             case NEW -> rememberSkipped(shard, probe, error);
-            case PASSED, TOO_MANY -> throw IdempotentWriteStamper.refusal(status, probe);
-            case DONE, ANOTHER -> {
-                if (!shard.sessions().remembersNoOp(probe)) {
+            case OUT_OF_WINDOW, TOO_MANY_SESSIONS -> throw IdempotentWriteStamper.refusal(status, probe);
+            case DONE, TYPE_MISMATCH -> {
+                if (!shard.sessions().hasNoOpResult(probe)) {
                     throw new SynapException(
                             ErrorCode.RESULT_FORGOTTEN, "another attempt of this request was executed");
                 }
@@ -103,37 +108,40 @@ public final class LateAttemptGuard {
         }
     }
 
-    /** Fences the earlier attempts of the present command in each shard that it uses; null ends that. */
+    /** Sets the attempt whose fence is checked in each shard that the current command uses; null clears it. */
     public void fence(@Nullable RequestAttempt attempt) {
-        fenced = attempt;
+        currentAttempt = attempt;
     }
 
-    /** Passes the fence in the first shard of this group, for a command that writes on another thread. */
+    /**
+     * Checks and raises the fence up front, in this group's first shard, for a command that writes on another thread.
+     */
     public void fenceAtStart(RequestAttempt attempt) {
-        long first = Long.lowestOneBit(node.groups().served());
+        long first = Long.lowestOneBit(node.groups().servedShards());
         // The shard does not count as used, so that the command can still be forwarded to another group.
         access.lockAny(first);
-        fenced = attempt;
+        currentAttempt = attempt;
         try {
-            passFence(first & node.groups().served());
+            checkFence(first & node.groups().servedShards());
         } finally {
-            fenced = null;
+            currentAttempt = null;
             access.commit();
         }
     }
 
     /**
-     * Passes the fence in a set of locked shards. The retry ID is stored as a session, and the attempt as its highest number.
+     * Checks the fence in a set of locked shards, and raises it for a retry. The retry ID is stored as a session, with
+     * the attempt as its highest request number.
      *
-     * @throws SynapException SESSION_NUMBER_PASSED if a later attempt has passed it before
+     * @throws SynapException SESSION_NUMBER_PASSED if a later attempt has already arrived
      */
-    void passFence(long shards) {
-        RequestAttempt attempt = fenced;
-        for (long rest = shards; attempt != null && rest != 0; rest &= rest - 1) {
-            Shard shard = node.shard(Long.numberOfTrailingZeros(rest));
+    void checkFence(long shards) {
+        RequestAttempt attempt = currentAttempt;
+        for (long remaining = shards; attempt != null && remaining != 0; remaining &= remaining - 1) {
+            Shard shard = node.shard(Long.numberOfTrailingZeros(remaining));
             if (shard.sessions().hasExecutedAfter(attempt.retryId(), attempt.number())) {
                 throw new SynapException(
-                        ErrorCode.SESSION_NUMBER_PASSED, "a later attempt of this request has arrived before");
+                        ErrorCode.SESSION_NUMBER_PASSED, "a later attempt of this request has already arrived");
             }
             if (!attempt.isFirst() && access.mayUseLevel(FeatureLevel.REMEMBERED_NO_OPS)) {
                 raiseFence(shard, attempt);
@@ -146,23 +154,28 @@ public final class LateAttemptGuard {
         RequestStatus status = IdempotentWriteStamper.lockedStatus(shard, record);
         if (status == RequestStatus.NEW) {
             access.ensureServing();
-            log(shard, record);
+            applyAndLog(shard, record);
         } else if (status != RequestStatus.DONE) {
             throw IdempotentWriteStamper.refusal(status, record);
         }
     }
 
-    /** An empty REMEMBER operation as the first part of the request. It is valid until the next call. */
-    long probe(IdempotencySequencer request) {
+    /**
+     * Encodes an empty REMEMBER operation, stamped as the request's first operation. It is valid until the next call.
+     */
+    long probe(IdempotencySequencer session) {
         long target = buffer.ensure(EncodedOperation.PREFIX_BYTES_MAX, 0);
         var _ = OperationCodec.encode(
                 new ShardControlOperation.Remember(0, Bytes.EMPTY), target + IdempotencyHeader.BYTES);
-        request.stampWhole(target + IdempotencyHeader.BYTES, target);
+        session.stampWhole(target + IdempotencyHeader.BYTES, target);
         return target;
     }
 
-    /** It has an outcome of its own, because the handler has not read that of the accessor yet. */
-    private void log(Shard shard, long record) {
+    /**
+     * Applies and logs a REMEMBER operation. It uses a separate outcome, because the handler has not yet read the
+     * accessor's outcome.
+     */
+    private void applyAndLog(Shard shard, long record) {
         node.ensureServing();
         access.ensureLevel(record);
         try {
@@ -173,8 +186,8 @@ public final class LateAttemptGuard {
             } else if (outcome.applied()) {
                 access.transaction().add(shard, record, false);
             }
-        } catch (Throwable fault) {
-            throw node.fault(fault);
+        } catch (Throwable e) {
+            throw node.fault(e);
         }
     }
 }

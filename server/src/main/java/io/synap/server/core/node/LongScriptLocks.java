@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The shard locks of the long-running scripts, and their waiters. Thread-safe. In a set of shards, bit i is shard i.
+ * Tracks the shards that long-running scripts hold while their transactions are paused, and the requests that wait for
+ * them. Thread-safe. In a set of shards, bit i is shard i.
  */
 public final class LongScriptLocks {
     private static final long BUSY_MILLIS_DEFAULT = 5000;
@@ -14,35 +15,38 @@ public final class LongScriptLocks {
     /** See {@link ShardTransactionLocks}. */
     final ShardLock token = new ShardLock();
 
-    /** Guarded by this. At most one for each request, blocked command and subscription. */
+    /**
+     * The callbacks to run when a script releases its shards; at most one per request, blocked command and
+     * subscription. Guarded by this.
+     */
     private final List<Runnable> waiters = new ArrayList<>();
-    /** Written under the lock of this. */
-    private volatile long shards;
+    /** The shards that paused transactions hold. Written under this object's lock. */
+    private volatile long heldShards;
 
-    /** Whether a transaction is paused, which need not hold a shard. Written under the lock of this. */
+    /** Whether any transaction is paused, even one that holds no shard. Written under this object's lock. */
     private volatile boolean isPaused;
 
     /** The number of paused transactions. Guarded by this. */
-    private int paused;
+    private int pausedCount;
 
     private volatile long pausedSinceNanos;
 
-    private volatile long busyNanos = TimeUnit.MILLISECONDS.toNanos(BUSY_MILLIS_DEFAULT);
+    private volatile long busyTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(BUSY_MILLIS_DEFAULT);
 
     LongScriptLocks() {}
 
-    /** Commands are refused once their shard has been held for this time. */
-    public void busyAfter(long millis) {
-        busyNanos = TimeUnit.MILLISECONDS.toNanos(millis);
+    /** Sets how long a script may hold a shard before commands that need the shard are refused. */
+    public void setBusyTimeoutMillis(long millis) {
+        busyTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
     public boolean isAnyHeld() {
-        return shards != 0;
+        return heldShards != 0;
     }
 
-    /** @throws ShardBusyException if one of these shards is held for long */
-    public void ensureFree(long wanted) {
-        if ((shards & wanted) != 0) {
+    /** @throws ShardBusyException if a long-running script holds one of these shards */
+    public void ensureFree(long neededShards) {
+        if ((heldShards & neededShards) != 0) {
             throw busy();
         }
     }
@@ -55,7 +59,7 @@ public final class LongScriptLocks {
     }
 
     ShardBusyException busy() {
-        return new ShardBusyException(this, busyNanos - (isPaused ? System.nanoTime() - pausedSinceNanos : -1));
+        return new ShardBusyException(this, busyTimeoutNanos - (isPaused ? System.nanoTime() - pausedSinceNanos : -1));
     }
 
     /** @param isFirstPause whether the transaction was not paused before */
@@ -63,18 +67,18 @@ public final class LongScriptLocks {
         if (!isPaused) {
             pausedSinceNanos = System.nanoTime();
         }
-        paused += isFirstPause ? 1 : 0;
+        pausedCount += isFirstPause ? 1 : 0;
         isPaused = true;
-        shards |= held;
+        heldShards |= held;
     }
 
     /** @param unlock releases the locks */
     void release(long held, Runnable unlock) {
         List<Runnable> woken;
         synchronized (this) {
-            shards &= ~held;
+            heldShards &= ~held;
             unlock.run();
-            isPaused = --paused > 0;
+            isPaused = --pausedCount > 0;
             woken = List.copyOf(waiters);
             waiters.clear();
         }

@@ -9,9 +9,9 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationType;
 import io.synap.protocol.operation.StreamOperation.Settings;
-import io.synap.protocol.tiering.RunId;
-import io.synap.protocol.tiering.RunRange;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.core.limit.LimitHitCounter;
 import java.util.List;
 import java.util.Objects;
@@ -24,30 +24,37 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of a node's rooms on disk: who may use it, and the backpressure on appends. Thread-safe.
+ * Manages a node's tiered storage, in which old events of rooms are sealed into history files: its availability, its
+ * loads, and the backpressure on appends. Thread-safe.
  *
- * <p>While a room is far above its {@code memory_bytes}, appends get half of the bytes that are sealed. So the room catches up, also
- * after its setting was lowered, and its writers still make progress.
+ * <p>While a room is far above its {@code memory_bytes}, appends are throttled to half the sealing rate. Sealing thus
+ * catches up, even after the setting was lowered, and writers still make progress.
  */
 public final class NodeHistory {
-    /** By how much a room may exceed its setting before appends wait, and the limit of sealed bytes that wait for the disk. */
+    /**
+     * The lower bound of the allowed lag. The lag limits both how far a room may exceed {@code memory_bytes} before
+     * appends wait, and the sealed bytes that wait for the disk.
+     */
     private static final long LAG_BYTES_MIN = 8L << 20;
 
     private static final long LAG_BYTES_MAX = 64L << 20;
-    private static final int LAG_SHARE_OF_MEMORY = 16;
+    private static final int LAG_MEMORY_DIVISOR = 16;
     private static final long CREDIT_BYTES_MAX = 4L << 20;
 
-    /** A disk that works can take so long for a file, whatever the timeout of reads is. */
+    /**
+     * The minimum time before the disk counts as stalled. A healthy disk can take this long to write a file, whatever
+     * the read timeout is.
+     */
     private static final long STALL_MILLIS_MIN = 1000;
 
     private final DataNode node;
     private final RoomSealer sealer;
     private final LongAdder waits = new LongAdder();
 
-    /** The bytes that rooms which lag behind may still append. */
-    private final AtomicLong credit = new AtomicLong();
+    /** The bytes that lagging rooms may still append. */
+    private final AtomicLong appendCreditBytes = new AtomicLong();
 
-    /** Completes when a run is sealed or written. */
+    /** Completes when the next history file is sealed or written. */
     private final AtomicReference<CompletableFuture<Void>> progress = new AtomicReference<>(new CompletableFuture<>());
 
     /** Bit i is set if shard i may have events to seal. */
@@ -56,13 +63,13 @@ public final class NodeHistory {
     /** See {@link #setFullMember}. */
     private volatile String fullMember = "";
 
-    private volatile Predicate<RunId> isLost = _ -> false;
-    private volatile @Nullable FileRunStore store;
+    private volatile Predicate<HistoryFileId> lossCheck = _ -> false;
+    private volatile @Nullable DiskHistoryFileStore store;
     private volatile long readTimeoutMillis;
     private volatile boolean hasRefusedAppend;
 
-    /** The last load for which a transaction has waited in vain. */
-    private volatile @Nullable HistoryLoad overdue;
+    /** The last blocking load that timed out. */
+    private volatile @Nullable HistoryLoad timedOutLoad;
 
     NodeHistory(DataNode node) {
         this.node = node;
@@ -70,7 +77,7 @@ public final class NodeHistory {
     }
 
     /** Sets the store of a node with persistence, before clients are served. */
-    public void use(FileRunStore files) {
+    public void setStore(DiskHistoryFileStore files) {
         store = files;
         files.onWritten(this::signalProgress);
         for (int index = 0; index < HashSlots.SHARDS; index++) {
@@ -87,61 +94,68 @@ public final class NodeHistory {
         }
     }
 
-    /** Sets the test whether every other server has said that it has no intact file of a run. */
-    public void setLossCheck(Predicate<RunId> check) {
-        isLost = check;
+    /** Sets the check of whether every other server has reported that it has no intact copy of a history file. */
+    public void setLossCheck(Predicate<HistoryFileId> check) {
+        lossCheck = check;
     }
 
-    /** Whether a run is neither in a file nor in memory here, and no other server can supply it. */
-    public boolean isLost(RunId run) {
-        return Objects.requireNonNull(store).isMissing(run) && isLost.test(run);
+    /** Whether a history file is neither on disk nor in memory on this node, and no other server can supply it. */
+    public boolean isLost(HistoryFileId fileId) {
+        return Objects.requireNonNull(store).isMissing(fileId) && lossCheck.test(fileId);
     }
 
-    /** History stops growing while no quorum has disk space. This names a member that has none, and is empty otherwise. */
+    /**
+     * Stops history from growing while no quorum of members has disk space.
+     *
+     * @param name a member whose disk is full; empty if a quorum has space
+     */
     public void setFullMember(String name) {
         fullMember = name;
     }
 
     /** Whether history may grow. */
     public boolean hasDiskSpace() {
-        FileRunStore files = store;
+        DiskHistoryFileStore files = store;
         return files != null && files.hasDiskSpace() && fullMember.isEmpty();
     }
 
-    /** Whether clients depend on the disk reserve. A room that has refused all appends has no events to show that. */
+    /**
+     * Whether clients depend on the disk reserve. Refused appends count too, because a room that refused all appends
+     * has no history.
+     */
     public boolean needsDiskSpace() {
         return hasRefusedAppend || isUsed();
     }
 
-    /** Null without persistence. */
-    public @Nullable FileRunStore store() {
+    /** The store of history files; null without persistence. */
+    public @Nullable DiskHistoryFileStore store() {
         return store;
     }
 
     /** Sets how long a read waits for sealed events, and a write for a disk that does not respond. */
-    public void readTimeout(long millis) {
+    public void setReadTimeoutMillis(long millis) {
         readTimeoutMillis = millis;
     }
 
-    HistoryLoad load(List<RunRange> ranges, int attempts) {
+    HistoryLoad load(List<HistoryFileRange> ranges, int attempts) {
         return new HistoryLoad(Objects.requireNonNull(store), ranges, readTimeoutMillis, attempts);
     }
 
     /**
-     * Loads ranges while the caller's thread waits. The waits of a transaction share one read timeout. Nobody waits while the disk
-     * still works on a load that has timed out, so a disk that hangs stops the event loops only once.
+     * Loads ranges, blocking the calling thread. All loads of a transaction share one read timeout. No caller blocks
+     * while a timed-out load is still in flight, so a hung disk stalls the event loops only once.
      */
-    HistoryLoad loadBlocking(List<RunRange> ranges, ShardTransaction transaction) {
-        HistoryLoad earlier = overdue;
+    HistoryLoad loadBlocking(List<HistoryFileRange> ranges, ShardTransaction transaction) {
+        HistoryLoad earlier = timedOutLoad;
         long leftMillis = earlier != null && earlier.isReading()
                 ? 0
                 : Math.max(0, readTimeoutMillis - TimeUnit.NANOSECONDS.toMillis(transaction.historyWaitNanos));
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         HistoryLoad load = new HistoryLoad(Objects.requireNonNull(store), ranges, leftMillis, 0);
         var _ = load.ended().toCompletableFuture().join();
-        transaction.historyWaitNanos += System.nanoTime() - began;
+        transaction.historyWaitNanos += System.nanoTime() - startNanos;
         if (leftMillis > 0 && load.isReading()) {
-            overdue = load;
+            timedOutLoad = load;
         }
         return load;
     }
@@ -163,7 +177,7 @@ public final class NodeHistory {
     public boolean isUsed() {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             var history = node.shard(index).streams().history();
-            if (history.runCount() > 0 || history.hasSealable()) {
+            if (history.fileCount() > 0 || history.hasSealable()) {
                 return true;
             }
         }
@@ -176,53 +190,53 @@ public final class NodeHistory {
     }
 
     /**
-     * Checks a request's settings for a room, and returns those to store.
+     * Validates the requested settings of a room, and returns the settings to store.
      *
-     * @param present the room's settings before the request
+     * @param current the room's settings before the request
      * @throws SynapException NOT_SUPPORTED without persistence; INVALID_ARGUMENT with compaction; FEATURE_NOT_READY
      */
-    public Settings checked(Settings wanted, StreamRoom.Config present) {
-        Long memoryBytes = wanted.memoryBytes();
-        Boolean compacted = wanted.compacted();
-        if ((memoryBytes == null ? present.memoryBytes() : memoryBytes) == 0) {
-            // The setting 0 must not raise the feature level.
-            return present.memoryBytes() != 0
-                    ? wanted
-                    : new Settings(wanted.eventsMax(), wanted.bytesMax(), wanted.ageMillisMax(), compacted);
+    public Settings validateSettings(Settings requested, StreamRoom.Config current) {
+        Long memoryBytes = requested.memoryBytes();
+        Boolean compacted = requested.compacted();
+        if ((memoryBytes == null ? current.memoryBytes() : memoryBytes) == 0) {
+            // Omit a redundant memory_bytes of 0, so that it does not raise the feature level.
+            return current.memoryBytes() != 0
+                    ? requested
+                    : new Settings(requested.eventsMax(), requested.bytesMax(), requested.ageMillisMax(), compacted);
         }
         if (store == null) {
             throw new SynapException(
                     ErrorCode.NOT_SUPPORTED, "memory_bytes moves events to disk, but persistence.enabled is false");
         }
-        if (compacted == null ? present.compacted() : compacted) {
+        if (compacted == null ? current.compacted() : compacted) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
                     "memory_bytes and compaction by key exclude each other; a compacted room stays in memory");
         }
         node.featureLevel().use(FeatureLevel.HISTORY, node.leadership() != null);
-        return wanted;
+        return requested;
     }
 
-    /** Whether another run may be queued for the disk. */
+    /** Whether another history file may be queued for writing. */
     public boolean canSeal() {
-        FileRunStore files = store;
+        DiskHistoryFileStore files = store;
         return files != null && files.unwrittenBytes() < lagBytesMax() && hasDiskSpace();
     }
 
     /** Whether sealing has stopped, because the disk does not respond. */
-    private boolean isStalled(FileRunStore files) {
+    private boolean isStalled(DiskHistoryFileStore files) {
         return files.unwrittenBytes() >= lagBytesMax()
                 && files.stalledNanos() > TimeUnit.MILLISECONDS.toNanos(Math.max(STALL_MILLIS_MIN, readTimeoutMillis));
     }
 
     private long lagBytesMax() {
         long memory = node.budget().maxBytes();
-        return memory == 0 ? LAG_BYTES_MAX : Math.clamp(memory / LAG_SHARE_OF_MEMORY, LAG_BYTES_MIN, LAG_BYTES_MAX);
+        return memory == 0 ? LAG_BYTES_MAX : Math.clamp(memory / LAG_MEMORY_DIVISOR, LAG_BYTES_MIN, LAG_BYTES_MAX);
     }
 
     /** Whether sealing can free memory, at once or after a wait for the disk. */
     boolean canFreeMemory() {
-        FileRunStore files = store;
+        DiskHistoryFileStore files = store;
         long shards = sealableShards.get();
         if (shards == 0 || files == null || !hasDiskSpace() || isStalled(files)) {
             return false;
@@ -242,7 +256,7 @@ public final class NodeHistory {
      *     {@link ShardBusyException} while the room lags behind
      */
     void admit(long operation, ShardAccessor access) {
-        FileRunStore files = store;
+        DiskHistoryFileStore files = store;
         if (EncodedOperation.type(operation) != OperationType.ROOM_APPEND || files == null) {
             return;
         }
@@ -253,7 +267,7 @@ public final class NodeHistory {
                 || access.transaction.isPastFirstWrite()) {
             return;
         }
-        CompletableFuture<Void> next = progress.get();
+        CompletableFuture<Void> nextProgress = progress.get();
         long excess;
         access.acquire(shard);
         try {
@@ -269,34 +283,34 @@ public final class NodeHistory {
         if (isDiskFull) {
             hasRefusedAppend = true;
             String member = fullMember;
-            throw LimitHitCounter.DISK.refuses(new SynapException(
+            throw LimitHitCounter.DISK.recordRefusal(new SynapException(
                     ErrorCode.DISK_FULL,
                     "the disk" + (member.isEmpty() ? "" : " of the member " + member)
                             + " is below persistence.history.disk_reserve_bytes, or cannot be written; trim rooms"
                             + " with history, or free space"));
         }
-        // Clients repeat a command after this error.
+        // Clients retry after this error, so it may only be thrown before the command has changed anything.
         if (isStalled && !access.hasChanged()) {
             throw new SynapException(
                     ErrorCode.HISTORY_UNAVAILABLE,
                     "the disk has not written sealed events within persistence.history.read_timeout_millis; retry"
                             + " later");
         }
-        // A script would wait with its shard locked, in which nothing is sealed.
+        // Transactions are not throttled: a script would wait with its shard locked, which prevents sealing.
         if (excess > lagBytesMax() && !access.isInTransaction() && !access.hasChanged()) {
-            if (credit.get() <= 0) {
-                throw busy(next);
+            if (appendCreditBytes.get() <= 0) {
+                throw busy(nextProgress);
             }
-            credit.addAndGet(-EncodedOperation.valueLength(operation));
+            appendCreditBytes.addAndGet(-EncodedOperation.valueLength(operation));
         }
     }
 
     /**
-     * Seals events to free memory for a write, and returns whether it has. A transaction seals nothing, because its commands rely on
-     * what they have read.
+     * Seals events to free memory for a write, and returns whether any memory was freed. A transaction seals nothing,
+     * because its commands rely on the data they have read.
      *
      * @param mayWait whether the write would otherwise evict keys or be refused
-     * @throws ShardBusyException if it only has to wait for the disk, and the command can be repeated
+     * @throws ShardBusyException if sealing only has to wait for the disk, and the command can be retried
      */
     boolean freeMemory(long bytes, boolean mayWait, ShardAccessor access) {
         if (!canFreeMemory()) {
@@ -304,10 +318,10 @@ public final class NodeHistory {
         }
         long freed = 0;
         while (freed < bytes) {
-            CompletableFuture<Void> next = progress.get();
+            CompletableFuture<Void> nextProgress = progress.get();
             if (!canSeal()) {
-                if (mayWait && !access.hasChanged() && access.transaction.isRepeatable()) {
-                    throw busy(next);
+                if (mayWait && !access.hasChanged() && access.transaction.isSafeToRetry()) {
+                    throw busy(nextProgress);
                 }
                 break;
             }
@@ -322,7 +336,7 @@ public final class NodeHistory {
 
     private ShardBusyException busy(CompletableFuture<Void> until) {
         waits.increment();
-        // Without progress the writes are repeated too, so that they notice a disk that hangs.
+        // Retry the waiting writes after a delay even without progress, so that they detect a hung disk.
         var _ = CompletableFuture.runAsync(
                 () -> {
                     if (progress.compareAndSet(until, new CompletableFuture<>())) {
@@ -333,9 +347,9 @@ public final class NodeHistory {
         return new ShardBusyException(until, "the disk cannot keep up with sealing events; retry later");
     }
 
-    /** A run of this size was sealed. */
-    void sealed(long bytes) {
-        credit.updateAndGet(left -> Math.min(CREDIT_BYTES_MAX, left + bytes / 2));
+    /** Called after this many bytes were sealed; grants half of them as append credit. */
+    void onSealed(long bytes) {
+        appendCreditBytes.updateAndGet(left -> Math.min(CREDIT_BYTES_MAX, left + bytes / 2));
         signalProgress();
     }
 

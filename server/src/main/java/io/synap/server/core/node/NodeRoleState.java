@@ -4,14 +4,17 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 import org.jspecify.annotations.Nullable;
 
-/** The role of a node, and with it whether the node may write. Thread-safe. */
+/** A node's replication role, its allowed transitions, and whether the node accepts writes. Thread-safe. */
 final class NodeRoleState {
     private volatile ReplicationRole role = ReplicationRole.PRIMARY;
     private volatile @Nullable String primary;
-    /** Why the node does not write; null if it does. One field, because every write reads it. */
+    /**
+     * The error with which writes are refused; null if they are accepted. It is precomputed, because every write reads
+     * it.
+     */
     private volatile @Nullable ErrorCode refusal;
 
-    /** Guarded by this. */
+    /** Whether the initial role has been set. Guarded by this. */
     private boolean isSet;
 
     /** Guarded by this. */
@@ -23,7 +26,7 @@ final class NodeRoleState {
 
     /** @throws IllegalStateException if a node that serves clients cannot take this role */
     synchronized void set(ReplicationRole next) {
-        if (isSet && !mayFollow(next)) {
+        if (isSet && !canTransitionTo(next)) {
             throw new IllegalStateException("a node cannot change from " + role + " to " + next + " while it serves");
         }
         isSet = true;
@@ -33,7 +36,7 @@ final class NodeRoleState {
         }
     }
 
-    private boolean mayFollow(ReplicationRole next) {
+    private boolean canTransitionTo(ReplicationRole next) {
         return switch (role) {
             case PRIMARY -> next == ReplicationRole.LOADING;
             case REPLICA -> next != ReplicationRole.REPLICA;
@@ -49,7 +52,7 @@ final class NodeRoleState {
         };
     }
 
-    /** The node never writes again. */
+    /** Refuses all further writes with STORAGE_FAILED. */
     synchronized void fail() {
         failed = true;
         refusal = ErrorCode.STORAGE_FAILED;
@@ -60,12 +63,12 @@ final class NodeRoleState {
         return primary;
     }
 
-    void follow(@Nullable String address) {
+    void setPrimary(@Nullable String address) {
         primary = address;
     }
 
     /** Whether the node may write. */
-    boolean writes() {
+    boolean acceptsWrites() {
         return refusal == null;
     }
 

@@ -9,11 +9,11 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.Arrays;
 
-/** Several encoded operations that are executed as one. Confined to its owner, which clears and reuses it. */
+/** A list of encoded operations that are executed atomically. Confined to its owner, which clears and reuses it. */
 public final class OperationBatch {
-    private static final int KEPT_BYTES_MAX = 64 * 1024;
+    private static final int RETAINED_BYTES_MAX = 64 * 1024;
     private final NativeBuffer buffer = NativeBuffer.uncounted(4 * 1024);
-    /** For a borrowed operation, its negative address. */
+    /** The offset of each operation in the buffer; for a borrowed operation, its negated address. */
     private long[] offsets = new long[16];
 
     private int count;
@@ -24,16 +24,16 @@ public final class OperationBatch {
         count = 0;
         used = 0;
         borrowedBytes = 0;
-        buffer.shrinkTo(KEPT_BYTES_MAX);
+        buffer.shrinkTo(RETAINED_BYTES_MAX);
     }
 
     /** Encodes and adds an operation; key and value are copied. */
     public void add(
             byte type, int flags, long key, int keyLength, long value, int valueLength, long deadline, long argument) {
         long target = reserve(EncodedOperation.prefixLength(flags) + keyLength + (long) valueLength);
-        long at = EncodedOperation.putPrefix(target, type, flags, keyLength, valueLength, deadline, argument);
-        RawMemory.copy(key, at, keyLength);
-        RawMemory.copy(value, at + keyLength, valueLength);
+        long keyAddress = EncodedOperation.putPrefix(target, type, flags, keyLength, valueLength, deadline, argument);
+        RawMemory.copy(key, keyAddress, keyLength);
+        RawMemory.copy(value, keyAddress + keyLength, valueLength);
     }
 
     /** Adds an encoded operation; it is copied. */
@@ -42,7 +42,7 @@ public final class OperationBatch {
         RawMemory.copy(operation, reserve(length), length);
     }
 
-    /** Adds an encoded operation whose memory stays valid until {@link #clear}. */
+    /** Adds an encoded operation without copying it; its memory must stay valid until {@link #clear}. */
     public void addBorrowed(long operation) {
         var _ = reserve(0);
         offsets[count - 1] = -operation;
@@ -72,7 +72,7 @@ public final class OperationBatch {
         return target;
     }
 
-    /** Names the event of the operation that was added last. */
+    /** Sets the keyspace event type of the last added operation. */
     public void event(KeyspaceEventType event) {
         event.writeTo(operation(count - 1));
     }
@@ -86,12 +86,16 @@ public final class OperationBatch {
         return shards;
     }
 
-    /** A condition of a key. */
+    /** A predicate on a key in native memory. */
     interface KeyTest {
         boolean holds(long key, int keyLength);
     }
 
-    /** @param condition IF_ABSENT or IF_PRESENT if that must hold for all keys; else 0 */
+    /**
+     * Whether any key violates the batch's condition.
+     *
+     * @param condition IF_ABSENT or IF_PRESENT if that must hold for all keys; otherwise 0
+     */
     boolean violates(int condition, KeyTest exists) {
         for (int i = 0; condition != 0 && i < count; i++) {
             long operation = operation(i);

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Counts, empties and exchanges databases with their keys and rooms, for a client of the Redis protocol. Confined to
- * the thread of its accessor.
+ * Implements DBSIZE, FLUSHDB, FLUSHALL and SWAPDB, which cover both keys and rooms. Confined to the thread of its
+ * accessor.
  */
 public final class RedisDatabaseService {
     /** The usual size of the operation that removes a room, with a long name. */
@@ -40,13 +40,13 @@ public final class RedisDatabaseService {
     }
 
     /** The number of keys in the current database, with the rooms that are keys for the client. */
-    public long size(EffectivePermissions rights) {
+    public long size(EffectivePermissions permissions) {
         long size = access.keys().keyCount();
-        if (rights.allowAllRooms(Permission.READ)) {
-            return size + node.serverRooms().otherCount(access.database());
+        if (permissions.allowsAllRooms(Permission.READ)) {
+            return size + node.internalRooms().userRoomCount(access.database());
         }
         for (int index = 0;
-                index < HashSlots.SHARDS && rights.allowAny(PermissionDomain.STREAM, Permission.READ);
+                index < HashSlots.SHARDS && permissions.allowsAny(PermissionDomain.STREAM, Permission.READ);
                 index++) {
             try {
                 size += keyRooms(access.openAt(index), access.database()).size();
@@ -59,7 +59,7 @@ public final class RedisDatabaseService {
 
     private List<StreamRoom> keyRooms(Shard shard, int database) {
         List<StreamRoom> rooms = new ArrayList<>();
-        for (StreamRoom room : shard.streams().tables().of(database).all()) {
+        for (StreamRoom room : shard.streams().roomIndex().of(database).all()) {
             if (access.rooms().isKey(room)) {
                 rooms.add(room);
             }
@@ -82,19 +82,19 @@ public final class RedisDatabaseService {
         long shards = access.batches().lockServed();
         try {
             List<StreamRoom> rooms = new ArrayList<>();
-            // They are no keys any more, but the size of a database counts them until they are removed.
+            // Expired rooms are no longer visible as keys, but DBSIZE counts them until they are removed.
             List<StreamRoom> expired = new ArrayList<>();
             for (int database = first; database <= last; database++) {
-                for (Shard shard : each(shards)) {
+                for (Shard shard : shardsOf(shards)) {
                     rooms.addAll(keyRooms(shard, database));
-                    for (StreamRoom room : shard.streams().tables().of(database).all()) {
+                    for (StreamRoom room : shard.streams().roomIndex().of(database).all()) {
                         if (room.isExpired(access.now())) {
                             expired.add(room);
                         }
                     }
                 }
             }
-            rooms.removeIf(room -> !access.rooms().may(Permission.CONFIGURE, room));
+            rooms.removeIf(room -> !access.rooms().hasPermission(Permission.CONFIGURE, room));
             access.rooms().remove(expired, OperationType.ROOM_EXPIRED, null);
             access.rooms().remove(rooms, OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
             for (int database = last; database >= first; database--) {
@@ -111,11 +111,11 @@ public final class RedisDatabaseService {
     }
 
     /**
-     * Exchanges two databases. The server's rooms, and those that exclusive groups read, stay where they are.
+     * Swaps two databases. Internal rooms, and rooms that exclusive consumer groups read, are not moved.
      *
      * @throws SynapException NO_PERMISSION if a room would move, and the client may not read and configure all rooms
      */
-    public void swap(int one, int other, EffectivePermissions rights) {
+    public void swap(int first, int second, EffectivePermissions permissions) {
         access.ensureServing();
         if (!node.groups().servesAll()) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "SWAPDB is not allowed in cluster mode");
@@ -123,39 +123,39 @@ public final class RedisDatabaseService {
         long shards = access.batches().lockServed();
         try {
             boolean hasRooms =
-                    node.serverRooms().otherCount(one) + node.serverRooms().otherCount(other) > 0;
+                    node.internalRooms().userRoomCount(first) + node.internalRooms().userRoomCount(second) > 0;
             for (Permission needed : List.of(Permission.READ, Permission.CONFIGURE)) {
-                if (hasRooms && !rights.allowAllRooms(needed)) {
-                    throw EffectivePermissions.missing(PermissionDomain.STREAM, needed, "");
+                if (hasRooms && !permissions.allowsAllRooms(needed)) {
+                    throw EffectivePermissions.missingGrant(PermissionDomain.STREAM, needed, "");
                 }
             }
-            if (one != other) {
-                swap(one, other, each(shards));
+            if (first != second) {
+                swap(first, second, shardsOf(shards));
             }
         } finally {
             access.commit();
         }
     }
 
-    private void swap(int one, int other, List<Shard> shards) {
-        Set<Bytes> staying = new HashSet<>();
-        for (Shard shard : one == 0 || other == 0 ? shards : List.<Shard>of()) {
-            staying.addAll(node.serverRooms().in(shard));
-            staying.addAll(shard.topics().roomsOfGroups());
+    private void swap(int first, int second, List<Shard> shards) {
+        Set<Bytes> excludedRooms = new HashSet<>();
+        for (Shard shard : first == 0 || second == 0 ? shards : List.<Shard>of()) {
+            excludedRooms.addAll(node.internalRooms().roomsIn(shard));
+            excludedRooms.addAll(shard.topics().roomsOfGroups());
         }
         Map<Integer, List<Bytes>> byShard =
-                staying.stream().collect(Collectors.groupingBy(name -> HashSlots.shardOf(name.toArray())));
+                excludedRooms.stream().collect(Collectors.groupingBy(name -> HashSlots.shardOf(name.toArray())));
         for (Shard shard : shards) {
-            writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, other);
+            writer.begin(OperationType.SWAP_DATABASES, OperationFlags.HAS_ARGUMENT, 0, 0, 0, second);
             byShard.getOrDefault(shard.index(), List.of()).forEach(writer::putShortBytes);
             long operation = writer.end();
-            EncodedOperation.setDatabase(operation, one);
+            EncodedOperation.setDatabase(operation, first);
             access.ensureLevel(operation);
             var _ = access.batches().applyToAll(operation, 1L << shard.index());
         }
     }
 
-    private List<Shard> each(long shards) {
+    private List<Shard> shardsOf(long shards) {
         return IntStream.range(0, HashSlots.SHARDS)
                 .filter(index -> (shards >>> index & 1) != 0)
                 .mapToObj(node::shard)

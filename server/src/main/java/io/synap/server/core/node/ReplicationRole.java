@@ -6,6 +6,6 @@ public enum ReplicationRole {
     PRIMARY,
     /** Executes reads. Its data changes only by the operations that it receives from a primary. */
     REPLICA,
-    /** Receives a complete copy of the data, and executes nothing that needs data until it has it. */
+    /** Is loading a full copy of the data, and refuses commands that need data until that is done. */
     LOADING
 }

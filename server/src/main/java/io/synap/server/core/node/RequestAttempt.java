@@ -5,10 +5,10 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.operation.IdempotencySessionId;
 
 /**
- * Tells which attempt of a request a client has sent. Immutable.
+ * Identifies one attempt of a request. Immutable.
  *
- * @param retryId the same in all attempts of a write that has no number in a session; otherwise NONE
- * @param number from 1; 0 if the client does not count its attempts
+ * @param retryId the ID shared by all attempts of a write outside an idempotency session; otherwise NONE
+ * @param number the attempt number, from 1; 0 if the client does not count its attempts
  */
 public record RequestAttempt(IdempotencySessionId retryId, long number) {
     public static final RequestAttempt UNKNOWN = new RequestAttempt(IdempotencySessionId.NONE, 0);
@@ -26,8 +26,8 @@ public record RequestAttempt(IdempotencySessionId retryId, long number) {
         return new RequestAttempt(retryId, number);
     }
 
-    /** This attempt when a member sends it again, so that it is not the first. */
-    public RequestAttempt repeated() {
+    /** Returns this attempt marked as a retry, for a member that resends it. */
+    public RequestAttempt asRetry() {
         return new RequestAttempt(retryId, Math.max(2, number));
     }
 

@@ -31,26 +31,31 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Treats rooms as keys for a client of the Redis protocol. Confined to the thread of its accessor.
+ * Makes rooms behave as keys for Redis clients, so that commands such as DEL, SET and EXPIRE affect them. Confined to
+ * the thread of its accessor.
  *
- * <p>These rules are applied before an operation is executed, and what follows from them is logged as further operations. So the engine
- * keeps keys and rooms apart, and replay does not depend on the rules. If a key and a room have one name, the room is left alone.
+ * <p>These rules are applied before an operation is executed, and their effects are logged as additional operations.
+ * The engine therefore keeps keys and rooms separate, and replay does not depend on the rules. If a key and a room have
+ * the same name, only the key is affected.
  */
 public final class RoomKeyspaceAdapter {
     private final DataNode node;
     private final ShardAccessor access;
     private final OperationBatch batch = new OperationBatch();
     private final OperationWriter writer = new OperationWriter();
-    private EffectivePermissions rights = EffectivePermissions.NONE;
+    private EffectivePermissions permissions = EffectivePermissions.NONE;
 
     RoomKeyspaceAdapter(DataNode node, ShardAccessor access) {
         this.node = node;
         this.access = access;
     }
 
-    /** Sets the rights of the client. For {@link EffectivePermissions#NONE}, as for named commands, no room is a key. */
-    public void setRights(EffectivePermissions ofClient) {
-        rights = ofClient;
+    /**
+     * Sets the client's permissions. With {@link EffectivePermissions#NONE}, which non-Redis commands use, no room is a
+     * key.
+     */
+    public void setPermissions(EffectivePermissions clientPermissions) {
+        permissions = clientPermissions;
     }
 
     /** The room with this name in a locked shard, if it is a key for the client; otherwise null. */
@@ -70,79 +75,85 @@ public final class RoomKeyspaceAdapter {
         }
     }
 
-    /** Whether a room has this name, whatever the rights of the client. Locks its shard. */
+    /** Whether a room has this name, regardless of the client's permissions. Locks its shard. */
     public boolean exists(long name, int length) {
         boolean exists = access.openRoom(name, length) != null;
         access.close();
         return exists;
     }
 
-    boolean seesAny() {
-        return rights.allowAny(PermissionDomain.STREAM, Permission.READ)
-                || rights.allowAny(PermissionDomain.STREAM, Permission.CONFIGURE);
+    boolean canSeeAnyRoom() {
+        return permissions.allowsAny(PermissionDomain.STREAM, Permission.READ)
+                || permissions.allowsAny(PermissionDomain.STREAM, Permission.CONFIGURE);
     }
 
     /** Whether the client sees a room as a key. */
     public boolean isKey(StreamRoom room) {
         return !room.isExpired(access.now())
-                && (may(Permission.READ, room) || may(Permission.CONFIGURE, room))
-                && !node.serverRooms().contain(room.database(), room.name());
+                && (hasPermission(Permission.READ, room) || hasPermission(Permission.CONFIGURE, room))
+                && !node.internalRooms().contains(room.database(), room.name());
     }
 
     /** Whether the client has a permission on a room. */
-    public boolean may(Permission permission, StreamRoom room) {
-        return rights.allowAny(PermissionDomain.STREAM, permission)
-                && rights.allow(PermissionDomain.STREAM, permission, room.name());
-    }
-
-    /** @throws SynapException NO_PERMISSION if the client lacks the permission on the room with this name, or if it is the server's */
-    public void require(Permission permission, int database, byte[] name) {
-        try {
-            rights.require(PermissionDomain.STREAM, permission, name);
-        } catch (SynapException denied) {
-            access.transaction.noteDeniedRoom(denied);
-            throw denied;
-        }
-        access.ensureWritable(Bytes.of(name));
-        if (node.serverRooms().contain(database, name)) {
-            throw new RestrictionException(
-                    ErrorCode.NO_PERMISSION, "this room belongs to the server or to a topic, and is no key");
-        }
-    }
-
-    /** Whether a locked shard has a key with this name that the client may know of, so that no room can get the name. */
-    public boolean isOtherKey(Shard shard, long name, int length) {
-        return shard.peek(name, length, access.now()) != 0
-                && rights.allow(PermissionDomain.KV, Permission.READ, name, length);
+    public boolean hasPermission(Permission permission, StreamRoom room) {
+        return permissions.allowsAny(PermissionDomain.STREAM, permission)
+                && permissions.allows(PermissionDomain.STREAM, permission, room.name());
     }
 
     /**
-     * The room that is in the way of an operation in a locked shard: one that is the operation's key, or an expired one with the name
-     * of its room. Otherwise null.
+     * @throws SynapException NO_PERMISSION if the client lacks the permission on the room with this name, or if the
+     *     room is internal
+     */
+    public void require(Permission permission, int database, byte[] name) {
+        try {
+            permissions.require(PermissionDomain.STREAM, permission, name);
+        } catch (SynapException e) {
+            access.transaction.noteDeniedRoom(e);
+            throw e;
+        }
+        access.ensureWritable(Bytes.of(name));
+        if (node.internalRooms().contains(database, name)) {
+            throw new RestrictionException(
+                    ErrorCode.NO_PERMISSION, "this room belongs to the server or to a topic, and is not a key");
+        }
+    }
+
+    /**
+     * Whether a locked shard has a key with this name that the client may read. The client then cannot create a room
+     * with that name.
+     */
+    public boolean hasVisibleKey(Shard shard, long name, int length) {
+        return shard.peek(name, length, access.now()) != 0
+                && permissions.allows(PermissionDomain.KV, Permission.READ, name, length);
+    }
+
+    /**
+     * Returns the room that conflicts with an operation in a locked shard, or null. That is a room with the name of a
+     * key operation's key, or an expired room that a stream operation targets.
      */
     @Nullable
     StreamRoom conflictingRoom(Shard shard, long operation) {
-        RoomTable table = shard.streams().tables().of(EncodedOperation.database(operation));
+        RoomTable table = shard.streams().roomIndex().of(EncodedOperation.database(operation));
         byte type = EncodedOperation.type(operation);
-        if ((OperationType.isOfKeys(type) ? table.count() : table.expiringCount()) == 0) {
+        if ((OperationType.isKeyOperation(type) ? table.count() : table.expiringCount()) == 0) {
             return null;
         }
         long name = EncodedOperation.key(operation);
         int length = EncodedOperation.keyLength(operation);
         shard.selectDatabase(EncodedOperation.database(operation));
-        if (OperationType.isOfKeys(type)) {
+        if (OperationType.isKeyOperation(type)) {
             StreamRoom room = find(shard, name, length);
             boolean isForRoom = type != OperationType.FLUSH && !EncodedOperation.has(operation, OperationFlags.EVICTED);
             return room != null && isForRoom && shard.peek(name, length, access.now()) == 0 ? room : null;
         }
-        StreamRoom room = OperationType.isOfStreams(type) ? shard.streams().find(name, length) : null;
+        StreamRoom room = OperationType.isStreamType(type) ? shard.streams().find(name, length) : null;
         return room != null && room.isExpired(access.now()) ? room : null;
     }
 
-    /** Executes an operation that a room was in the way of. */
+    /** Executes an operation that has a {@linkplain #conflictingRoom conflicting room}. */
     OperationOutcome write(int index, long operation, OperationResultSink sink, OperationOutcome outcome) {
-        long groupShards = EncodedOperation.database(operation) == 0 ? withExclusiveGroups(1L << index) : 0;
-        access.begin(1L << index | unlocked(groupShards));
+        long groupShards = EncodedOperation.database(operation) == 0 ? exclusiveGroupShards(1L << index) : 0;
+        access.begin(1L << index | notYetLocked(groupShards));
         try {
             StreamRoom room = conflictingRoom(access.shard(index), operation);
             if (room == null) {
@@ -153,7 +164,7 @@ public final class RoomKeyspaceAdapter {
                 remove(List.of(room), OperationType.ROOM_EXPIRED, null);
                 return access.writeTo(index, operation, sink);
             }
-            ensureReplaces(operation);
+            ensureTypeIndependent(operation);
             if (EncodedOperation.type(operation) == OperationType.SET) {
                 return set(index, room, operation, outcome);
             }
@@ -161,20 +172,20 @@ public final class RoomKeyspaceAdapter {
             if (EncodedOperation.type(operation) == OperationType.EXPIRE) {
                 return expire(index, room, operation, outcome);
             }
-            boolean stores = stores(operation);
+            boolean storesValue = storesValue(operation);
             access.batches().ensureValueFits(operation);
-            remove(List.of(room), OperationType.ROOM_DELETE, stores ? KeyspaceEventType.NONE : null);
-            if (stores) {
+            remove(List.of(room), OperationType.ROOM_DELETE, storesValue ? KeyspaceEventType.NONE : null);
+            if (storesValue) {
                 return access.writeTo(index, operation, sink);
             }
-            return removed(outcome);
+            return removalOutcome(outcome);
         } finally {
             access.commit();
         }
     }
 
     /** @throws SynapException WRONG_TYPE unless the operation applies to a key of any type */
-    private static void ensureReplaces(long operation) {
+    private static void ensureTypeIndependent(long operation) {
         boolean replaces = switch (EncodedOperation.type(operation)) {
             case OperationType.SET, OperationType.DELETE -> !EncodedOperation.has(operation, OperationFlags.RETURN_OLD);
             case OperationType.EXPIRE -> true;
@@ -187,8 +198,8 @@ public final class RoomKeyspaceAdapter {
         }
     }
 
-    /** Whether an operation that replaces a key leaves one. */
-    private static boolean stores(long operation) {
+    /** Whether an operation that replaces a key stores a value, rather than only deleting it. */
+    private static boolean storesValue(long operation) {
         byte type = EncodedOperation.type(operation);
         return type == OperationType.SET
                 || (type == OperationType.COLLECTION
@@ -196,12 +207,12 @@ public final class RoomKeyspaceAdapter {
     }
 
     /** The outcome of an operation that has removed a key. */
-    private static OperationOutcome removed(OperationOutcome outcome) {
+    private static OperationOutcome removalOutcome(OperationOutcome outcome) {
         outcome.clear();
-        outcome.applied(0);
-        outcome.number(1);
-        outcome.item(null, 0);
-        outcome.item(null, 0);
+        outcome.markApplied(0);
+        outcome.setNumber(1);
+        outcome.addItem(null, 0);
+        outcome.addItem(null, 0);
         return outcome;
     }
 
@@ -218,10 +229,10 @@ public final class RoomKeyspaceAdapter {
                 ? room.expiresAt()
                 : EncodedOperation.deadline(operation);
         remove(List.of(room), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
-        return writeLike(operation, index, plainSet(operation, deadline));
+        return writeInSameDatabase(operation, index, plainSet(operation, deadline));
     }
 
-    /** A SET like this one, without conditions and with this deadline. It is valid until the writer's next use. */
+    /** Encodes an unconditional copy of a SET with this deadline. It is valid until the writer's next use. */
     private long plainSet(long operation, long deadline) {
         long plain = begin(OperationType.SET, operation, deadline)
                 .putRaw(EncodedOperation.value(operation), EncodedOperation.valueLength(operation))
@@ -235,47 +246,48 @@ public final class RoomKeyspaceAdapter {
         boolean expires = EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE);
         long deadline = EncodedOperation.deadline(operation);
         if (expires
-                ? !KeyOperationExecutor.ruleAllows(EncodedOperation.flags(operation), room.expiresAt(), deadline)
+                ? !KeyOperationExecutor.expireConditionHolds(EncodedOperation.flags(operation), room.expiresAt(), deadline)
                 : room.expiresAt() == 0) {
             return outcome;
         }
         if (expires && deadline <= access.now()) {
             remove(List.of(room), OperationType.ROOM_DELETE, null);
-            return removed(outcome);
+            return removalOutcome(outcome);
         }
         long change = begin(OperationType.ROOM_EXPIRE, operation, deadline).end();
         (expires ? KeyspaceEventType.EXPIRE : KeyspaceEventType.PERSIST).writeTo(change);
-        return writeLike(operation, index, change);
+        return writeInSameDatabase(operation, index, change);
     }
 
     /** Starts an operation with the key of another one. */
-    private OperationWriter begin(byte type, long like, long deadline) {
+    private OperationWriter begin(byte type, long original, long deadline) {
         int flags = deadline == 0 ? 0 : OperationFlags.HAS_DEADLINE;
-        return writer.begin(type, flags, EncodedOperation.key(like), EncodedOperation.keyLength(like), deadline, 0);
+        return writer.begin(type, flags, EncodedOperation.key(original), EncodedOperation.keyLength(original), deadline, 0);
     }
 
-    private OperationOutcome writeLike(long like, int index, long operation) {
-        EncodedOperation.setDatabase(operation, EncodedOperation.database(like));
+    private OperationOutcome writeInSameDatabase(long original, int index, long operation) {
+        EncodedOperation.setDatabase(operation, EncodedOperation.database(original));
         access.ensureLevel(operation);
         return access.writeTo(index, operation, ShardAccessor.noSink());
     }
 
     /**
-     * Removes the rooms that are in the way of operations whose shards are locked. A SET that keeps the TTL gets that of its room.
+     * Removes the rooms that conflict with a batch whose shards are locked. A SET with KEEPTTL inherits the TTL of its
+     * room.
      *
-     * @throws SynapException WRONG_TYPE, NO_PERMISSION; then none is removed
+     * @throws SynapException WRONG_TYPE, NO_PERMISSION; then no room is removed
      */
     void removeConflictingRooms(OperationBatch operations) {
         Set<StreamRoom> replaced = null;
         for (int i = 0; i < operations.count(); i++) {
             long operation = operations.operation(i);
-            StreamRoom room = OperationType.isOfKeys(EncodedOperation.type(operation))
+            StreamRoom room = OperationType.isKeyOperation(EncodedOperation.type(operation))
                     ? conflictingRoom(node.shardOf(operation), operation)
                     : null;
-            // The further pieces of a large collection find the room replaced by the first.
-            boolean isGone = replaced != null && replaced.contains(room);
-            if (room != null && !isGone && EncodedOperation.type(operation) != OperationType.EXPIRE) {
-                ensureReplaces(operation);
+            // The first chunk of a large collection replaces the room, so later chunks do not conflict.
+            boolean isAlreadyReplaced = replaced != null && replaced.contains(room);
+            if (room != null && !isAlreadyReplaced && EncodedOperation.type(operation) != OperationType.EXPIRE) {
+                ensureTypeIndependent(operation);
                 require(Permission.CONFIGURE, room.database(), room.name());
                 replaced = replaced == null ? new LinkedHashSet<>() : replaced;
                 replaced.add(room);
@@ -292,9 +304,9 @@ public final class RoomKeyspaceAdapter {
 
     /**
      * Removes rooms of locked shards within a transaction, and the exclusive groups that read them. It checks no
-     * rights.
+     * permissions.
      *
-     * @param event null for the usual one
+     * @param event the keyspace event to emit; null for the default
      */
     void remove(List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
         batch.clear();
@@ -303,7 +315,7 @@ public final class RoomKeyspaceAdapter {
         batch.clear();
     }
 
-    /** Adds the operations of {@link #remove} to a batch. They have their databases. */
+    /** Adds the operations of {@link #remove} to a batch, with their databases already set. */
     public void addRemoval(OperationBatch batch, List<StreamRoom> rooms, byte type, @Nullable KeyspaceEventType event) {
         Set<Bytes> names = new HashSet<>();
         for (StreamRoom room : rooms) {
@@ -327,10 +339,10 @@ public final class RoomKeyspaceAdapter {
         for (Bytes room : rooms) {
             roomShards |= 1L << HashSlots.shardOf(room.toArray());
         }
-        long shards = withExclusiveGroups(roomShards);
-        access.transaction.locks.takeMore(unlocked(shards));
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            groups.addAll(node.shard(Long.numberOfTrailingZeros(rest)).topics().groupsOf(Source.ROOM, rooms));
+        long shards = exclusiveGroupShards(roomShards);
+        access.transaction.locks.acquireMore(notYetLocked(shards));
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            groups.addAll(node.shard(Long.numberOfTrailingZeros(remaining)).topics().groupsOf(Source.ROOM, rooms));
         }
         return groups;
     }
@@ -342,32 +354,38 @@ public final class RoomKeyspaceAdapter {
      */
     public void lockExclusiveGroups() {
         long roomShards = 0;
-        for (long rest = access.transaction.locks.held(); rest != 0; rest &= rest - 1) {
-            Shard shard = node.shard(Long.numberOfTrailingZeros(rest));
+        for (long remaining = access.transaction.locks.held(); remaining != 0; remaining &= remaining - 1) {
+            Shard shard = node.shard(Long.numberOfTrailingZeros(remaining));
             roomShards |= shard.streams().roomCount() != 0 ? 1L << shard.index() : 0;
         }
-        access.transaction.locks.takeMore(unlocked(withExclusiveGroups(roomShards)));
+        access.transaction.locks.acquireMore(notYetLocked(exclusiveGroupShards(roomShards)));
     }
 
-    /** A script may use a shard that is locked for its exclusive groups, although it has declared no key there. */
-    private long unlocked(long shards) {
+    /**
+     * Excludes the shards that are already locked. A script may use a shard that is locked for its exclusive groups,
+     * although it has declared no key there.
+     */
+    private long notYetLocked(long shards) {
         return shards & ~access.transaction.locks.held();
     }
 
-    /** The shards with exclusive groups that read a room of these shards. While those are locked, no further one joins them. */
-    private long withExclusiveGroups(long roomShards) {
+    /**
+     * Returns the shards of the exclusive groups that read a room in the given shards. The result cannot grow while the
+     * given shards are locked.
+     */
+    private long exclusiveGroupShards(long roomShards) {
         long shards = 0;
         for (int index = 0; roomShards != 0 && index < HashSlots.SHARDS; index++) {
             shards |= (node.shard(index).topics().roomShards() & roomShards) != 0 ? 1L << index : 0;
         }
-        return shards & node.groups().served();
+        return shards & node.groups().servedShards();
     }
 
     /** Removes the expired room with the earliest deadline from a shard; returns whether there was one. */
     boolean removeExpired(int index) {
         access.begin(1L << index);
         try {
-            StreamRoom room = node.shard(index).streams().tables().firstToExpire();
+            StreamRoom room = node.shard(index).streams().roomIndex().firstToExpire();
             boolean isDue = room != null && room.isExpired(access.now());
             if (room != null && isDue) {
                 remove(List.of(room), OperationType.ROOM_EXPIRED, null);

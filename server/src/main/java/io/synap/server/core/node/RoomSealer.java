@@ -9,7 +9,7 @@ import io.synap.protocol.operation.EncodedOperation;
 import io.synap.protocol.operation.OperationWriter;
 import io.synap.protocol.operation.StreamOperation;
 import io.synap.protocol.operation.StreamOperationCodec;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import java.lang.ref.Reference;
 import java.security.SecureRandom;
 import java.util.Comparator;
@@ -21,15 +21,19 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the operations that seal and reseal events, one run in each call. Thread-safe; not for use in a transaction. The caller
- * checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds, is skipped.
+ * Executes the operations that seal and reseal events, one history file per call. Thread-safe; not for use in a
+ * transaction. The caller checks {@link NodeHistory#canSeal}. A shard that is not served here, or that a script holds,
+ * is skipped.
  */
 public final class RoomSealer {
     private final DataNode node;
     private final NodeHistory history;
 
-    /** Not the node's generator: its seed can repeat, and the name of a run must not. */
-    private final RandomGenerator names = new SecureRandom();
+    /**
+     * Generates history file IDs. The node's generator is unsuitable, because its seed can repeat and IDs must be
+     * unique.
+     */
+    private final RandomGenerator idGenerator = new SecureRandom();
 
     private final AtomicInteger nextShard = new AtomicInteger();
     private final LongAdder seals = new LongAdder();
@@ -48,12 +52,14 @@ public final class RoomSealer {
         return reseals.sum();
     }
 
-    /** Seals a run of the room that is furthest above its {@code memory_bytes}; returns whether there was one. */
+    /**
+     * Seals one file of the room that is furthest above its {@code memory_bytes}; returns whether anything was sealed.
+     */
     public boolean sealDue(int index, ShardAccessor access) {
         return sealLargest(index, room -> room.config().memoryBytes(), access) > 0;
     }
 
-    /** Seals a run of any room, whatever its {@code memory_bytes}. Returns its size; 0 if there is none. */
+    /** Seals one file of any room, regardless of its {@code memory_bytes}. Returns the sealed bytes, or 0. */
     long sealAny(ShardAccessor access) {
         for (int tried = 0; tried < HashSlots.SHARDS; tried++) {
             int index = nextShard.getAndIncrement() & HashSlots.SHARDS - 1;
@@ -68,7 +74,7 @@ public final class RoomSealer {
     private long sealLargest(int index, ToLongFunction<StreamRoom> keepBytes, ShardAccessor access) {
         Comparator<StreamRoom> byExcess =
                 Comparator.comparingLong(room -> keepBytes.applyAsLong(room) - room.unsealedBytes());
-        return inShard(index, access, shard -> {
+        return withLockedShard(index, access, shard -> {
             for (StreamRoom room : shard.streams().history().sealable().stream()
                     .sorted(byExcess)
                     .toList()) {
@@ -81,28 +87,29 @@ public final class RoomSealer {
         });
     }
 
-    /** Seals a run of a room whose shard the caller has locked. Returns its size; 0 if there is none. */
+    /** Seals one file of a room whose shard the caller has locked. Returns the sealed bytes, or 0. */
     long seal(Shard shard, StreamRoom room, long keepBytes, ShardAccessor access) {
         long before = room.sealedBytes();
-        if (!execute(shard, room, shard.streams().history().nextSeal(room, keepBytes, RunId.random(names)), access)) {
+        if (!execute(shard, room, shard.streams().history().nextSeal(room, keepBytes, HistoryFileId.random(idGenerator)), access)) {
             return 0;
         }
         long sealed = room.sealedBytes() - before;
         seals.increment();
-        history.sealed(sealed);
+        history.onSealed(sealed);
         return sealed;
     }
 
     /**
-     * Erases from one run the events that were removed before a time of the state; returns whether there was such a run.
+     * Rewrites one history file without the events that were removed before the given engine time; returns whether
+     * there was such a file.
      *
-     * @param isIntact selects the runs that may get another name; it is called under the shard's lock
+     * @param isIntact selects the files that may be rewritten; it is called under the shard's lock
      */
-    public boolean reseal(int index, long removedBefore, Predicate<RunId> isIntact, ShardAccessor access) {
-        ToLongFunction<Shard> first = shard -> {
+    public boolean reseal(int index, long removedBefore, Predicate<HistoryFileId> isIntact, ShardAccessor access) {
+        ToLongFunction<Shard> resealFirst = shard -> {
             ShardHistory rooms = shard.streams().history();
             for (StreamRoom room : rooms.resealable()) {
-                StreamOperation next = rooms.nextReseal(room, removedBefore, isIntact, RunId.random(names));
+                StreamOperation next = rooms.nextReseal(room, removedBefore, isIntact, HistoryFileId.random(idGenerator));
                 if (execute(shard, room, next, access)) {
                     reseals.increment();
                     return 1;
@@ -110,10 +117,10 @@ public final class RoomSealer {
             }
             return 0;
         };
-        return inShard(index, access, first) > 0;
+        return withLockedShard(index, access, resealFirst) > 0;
     }
 
-    private long inShard(int index, ShardAccessor access, ToLongFunction<Shard> action) {
+    private long withLockedShard(int index, ShardAccessor access, ToLongFunction<Shard> action) {
         Shard shard = node.shard(index);
         access.ensureLogSpace();
         if (!shard.isServed() || !shard.locking().lockUnless(ShardLock.LONG)) {
@@ -137,7 +144,7 @@ public final class RoomSealer {
             EncodedOperation.setDatabase(encoded, room.database());
             access.ensureLevel(encoded);
             long before = shard.sequence();
-            access.move(shard.index(), encoded);
+            access.applyAndLog(shard.index(), encoded);
             return shard.sequence() != before;
         } finally {
             // The operation is in the writer's memory, which is released when the writer is unreachable.

@@ -15,14 +15,17 @@ final class ServerIdleDetector {
     private final AtomicReference<State> state = new AtomicReference<>(State.ACTIVE);
     private volatile @Nullable Thread watcher;
 
-    /** Called before the watcher looks at the shards. A write that it does not see takes a shard's lock later, and so sees this. */
-    void watch() {
+    /**
+     * Called before the sweeper checks the shards. A write that the sweeper misses takes the shard's lock later, and so
+     * sees this state and reports activity.
+     */
+    void beginRound() {
         watcher = Thread.currentThread();
         state.set(State.QUIET);
     }
 
     /** Called after each batch. */
-    void report() {
+    void reportActivity() {
         if (state.get() != State.ACTIVE
                 && !Thread.currentThread().equals(watcher)
                 && state.getAndSet(State.ACTIVE) == State.SLEEPING) {
@@ -30,8 +33,8 @@ final class ServerIdleDetector {
         }
     }
 
-    /** Sleeps until the next batch, for this time at most; not at all if there was one since {@link #watch}. */
-    void await(long nanos) {
+    /** Sleeps until the next batch or the timeout. Returns immediately if a batch has run since {@link #beginRound}. */
+    void awaitActivity(long nanos) {
         if (nanos > 0 && state.compareAndSet(State.QUIET, State.SLEEPING)) {
             LockSupport.parkNanos(this, nanos);
         }

@@ -7,7 +7,7 @@ import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import java.util.function.ToLongFunction;
 
-/** Metrics of client sessions. Stateless. */
+/** Metrics of idempotency sessions. Stateless. */
 public record SessionMetrics(StorageEngine engine) implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
@@ -21,14 +21,14 @@ public record SessionMetrics(StorageEngine engine) implements MetricSource {
                 points -> points.add(sum(IdempotencySessionStore::usedBytes)));
         families.counter(
                 "session_repeats_total",
-                "Repeated requests that were answered from stored results.",
-                points -> points.add(sum(IdempotencySessionStore::repeats)));
+                "Retried requests that were served from stored results.",
+                points -> points.add(sum(IdempotencySessionStore::retries)));
     }
 
-    private long sum(ToLongFunction<IdempotencySessionStore> figure) {
+    private long sum(ToLongFunction<IdempotencySessionStore> statistic) {
         long sum = 0;
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            sum += figure.applyAsLong(engine.shard(shard).sessions());
+            sum += statistic.applyAsLong(engine.shard(shard).sessions());
         }
         return sum;
     }

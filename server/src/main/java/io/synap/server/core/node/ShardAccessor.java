@@ -35,84 +35,98 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread's handle to the shards: every read and write goes through it. Confined to that thread; each event loop has
- * one.
+ * One thread's handle to the shards, through which commands read and write data. Confined to that thread. The
+ * connections of an event loop share an accessor, so its outcome and scratch buffer are valid only until the next call.
  *
- * <p>For each batch of requests, call {@link #tick} once. Before each write, call {@link #hasLogSpace}; if it returns false,
- * stop and continue after {@link #whenLogSpace}. At the end call {@link #endBatch}. The results may be sent to the client once
- * {@link DataNode#synced} has reached {@link #takeAwaited}.
+ * <p>The owner processes requests in batches:
  *
- * <p>A read locks one shard: every {@code open…} and {@code peek…} must be followed by {@link #close}, in a finally block.
+ * <ol>
+ *   <li>{@link #tick} reads the clock once for the batch, and {@link #beginCommand} starts each command.
+ *   <li>Before a write, call {@link #hasLogSpace}. If it returns false, stop, and continue after {@link #whenLogSpace}.
+ *   <li>{@link #endBatch} wakes the log writer.
+ *   <li>The results may be sent once {@link DataNode#synced} has reached {@link #takeAwaitedPosition}. That applies to
+ *       reads too, which may have seen writes that are not durable yet.
+ * </ol>
+ *
+ * <p>A read locks one shard: every {@code open…} and {@code peek…} must be followed by {@link #close}, in a finally
+ * block. A {@link #write} passes admission control, locks the shard, checks the node's role again, applies the
+ * operation, and appends it to the log before it unlocks. Between {@link #begin} and {@link #commit}, a
+ * {@link ShardTransaction} holds several shards and logs one record. Operations, keys and entries are passed as native
+ * addresses; in a set of shards, bit i is shard i.
+ *
+ * <p>A refused write has changed nothing. An event loop does not wait for a long-running script, and gets
+ * {@link ShardBusyException} instead. An unexpected exception while an operation is applied or logged stops the node,
+ * see {@link DataNode#fault}.
  */
 public final class ShardAccessor {
-    private static final int SCRATCH_KEPT_BYTES_MAX = 1024 * 1024;
+    private static final int SCRATCH_RETAINED_BYTES_MAX = 1024 * 1024;
     private static final long LOG_SPACE_SECONDS_MAX = 10;
 
     private final WriteAdmissionControl admission;
     private final OperationOutcome outcome = new OperationOutcome();
     private final NativeBuffer scratch = NativeBuffer.uncounted(64 * 1024);
-    private final ExpiryOperationBuilder expired;
-    private final IdempotentWriteStamper session;
+    private final ExpiryOperationBuilder expiryBuilder;
+    private final IdempotentWriteStamper stamper;
     private final LateAttemptGuard lateAttempts;
     private final WalWriterWaker waker;
     private final RoomKeyspaceAdapter rooms;
     private final ShardBatchWriter batches;
-    private final HistoryReader history;
+    private final HistoryReader historyReader;
     private final @Nullable WriteAheadLog log;
-    private final WalSpaceGuard space;
-    private @Nullable ShardTransaction spare;
+    private final WalSpaceGuard spaceGuard;
+    private @Nullable ShardTransaction spareTransaction;
 
     final DataNode node;
-    final WalPositionTracker progress;
+    final WalPositionTracker walPositions;
     ShardTransaction transaction;
-    /** That of {@link #transaction}. */
+    /** The keyspace notification recorder of {@link #transaction}. */
     private KeyspaceNotificationRecorder notifications;
-    /** Whether the thread may wait for a shard that is held for long; an event loop may not. */
+    /** Whether the thread may wait for a shard that a long-running script holds; an event loop may not. */
     boolean mayBlock = true;
     /** See {@link DataNode#newAccessForMetrics}. */
-    boolean visits;
+    boolean isMetricsReader;
     /** The time of the current batch. */
     long now;
 
-    private final BatchClock time;
+    private final BatchClock clock;
     private final CrossShardKeyScanner keys;
     private @Nullable Shard open;
     private @Nullable KeyspaceEventType event;
     private int database;
 
-    /** The shards that the present command has used by a name; bit i is shard i. */
-    private long used;
+    /** The shards of the names that the current command has used; bit i is shard i. */
+    private long usedShards;
 
-    /** Whether the present command has changed something that must not be changed twice. */
+    /** Whether the current command has made a change that is not idempotent. */
     private boolean hasChanged;
 
     /** Grows with each write of a command. */
     private long changes;
 
-    /** The shards that it has asked for without success. */
-    private long refused;
+    /** See {@link #refusedShards()}. */
+    private long refusedShards;
 
     /** See {@link #fenceShards}. */
     private long fencedShards;
 
     ShardAccessor(DataNode node, WriteAdmissionControl admission) {
         this.node = node;
-        this.time = new BatchClock(node.time());
-        this.progress = new WalPositionTracker(node);
-        this.keys = new CrossShardKeyScanner(node, progress, this);
+        this.clock = new BatchClock(node.time());
+        this.walPositions = new WalPositionTracker(node);
+        this.keys = new CrossShardKeyScanner(node, walPositions, this);
         this.transaction = new ShardTransaction(node);
         this.notifications = transaction.notifications;
         this.log = node.log();
-        this.space = new WalSpaceGuard(log);
+        this.spaceGuard = new WalSpaceGuard(log);
         this.admission = admission;
         admission.transaction = transaction;
-        this.expired = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
+        this.expiryBuilder = new ExpiryOperationBuilder(node.keyChanges().expiredFields);
         this.waker = new WalWriterWaker(log, node.repliesAwaitSync());
-        this.session = new IdempotentWriteStamper(node);
+        this.stamper = new IdempotentWriteStamper(node);
         this.rooms = new RoomKeyspaceAdapter(node, this);
-        this.history = new HistoryReader(this);
+        this.historyReader = new HistoryReader(this);
         this.lateAttempts = new LateAttemptGuard(node, this, admission);
-        this.batches = new ShardBatchWriter(node, this, admission, session);
+        this.batches = new ShardBatchWriter(node, this, admission, stamper);
         tick();
     }
 
@@ -125,7 +139,7 @@ public final class ShardAccessor {
     }
 
     public HistoryReader historyReader() {
-        return history;
+        return historyReader;
     }
 
     public CrossShardKeyScanner keys() {
@@ -145,12 +159,12 @@ public final class ShardAccessor {
     /** Reads the clock for the operations that follow. Once per batch is enough. */
     public void tick() {
         if (!isInTransaction()) {
-            now = time.tick();
+            now = clock.tick();
         }
         admission.tick();
     }
 
-    /** Lets keys expire by the leader's time of a fence, until the next {@link #tick}. */
+    /** Uses the leader's time from a read fence to decide which keys have expired, until the next {@link #tick}. */
     public void readAt(long leaderMillis) {
         now = leaderMillis;
     }
@@ -165,15 +179,15 @@ public final class ShardAccessor {
         database = number;
     }
 
-    /** Names the event of the next operation of this command, for notifications and the change feed. */
+    /** Sets the keyspace event type of this command's next operation, for notifications and the change feed. */
     public void event(@Nullable KeyspaceEventType next) {
         event = next;
     }
 
-    /** Gives an operation its event, and the database if it is one on keys or rooms. */
+    /** Sets an operation's event type and, for keys and rooms, its database; then checks its feature level. */
     void stamp(long operation) {
         stampEvent(operation);
-        if (database != 0 && OperationType.isOfDatabase(EncodedOperation.type(operation))) {
+        if (database != 0 && OperationType.hasDatabase(EncodedOperation.type(operation))) {
             EncodedOperation.setDatabase(operation, database);
         }
         if (transaction.followsWrite() && canExceedValueLimit(operation)) {
@@ -186,7 +200,7 @@ public final class ShardAccessor {
         byte type = EncodedOperation.type(operation);
         return type == OperationType.APPEND
                 || type == OperationType.SET_RANGE
-                || (OperationType.isOfKeys(type)
+                || (OperationType.isKeyOperation(type)
                         && EncodedOperation.valueLength(operation)
                                 > node.engine().valueBytesMax());
     }
@@ -211,26 +225,28 @@ public final class ShardAccessor {
     }
 
     void ensureLevel(long operation) {
-        node.featureLevel().use(EncodedOperation.level(operation), node.leadership() != null);
+        node.featureLevel().use(EncodedOperation.featureLevel(operation), node.leadership() != null);
     }
 
-    /** The time of the current batch, on the scale of all times in the state. See {@link NodeClock}. */
+    /** The time of the current batch on the engine's monotonic clock, see {@link NodeClock}. */
     public long now() {
         return now;
     }
 
-    /** Converts a time of the state to the wall clock, for clients. 0 and the maximum mean no time, and stay as they are. */
+    /**
+     * Converts engine time to wall-clock time, for clients. 0 and the maximum mean no time, and are returned unchanged.
+     */
     public long toWall(long stateMillis) {
-        return time.toWall(stateMillis);
+        return clock.toWall(stateMillis);
     }
 
-    /** Converts a client's time, which is by the wall clock, to the state's scale; the result is at least 1. */
+    /** Converts a client's wall-clock time to engine time; the result is at least 1. */
     public long ofWall(long wallMillis) {
-        return time.ofWall(wallMillis);
+        return clock.ofWall(wallMillis);
     }
 
-    /** Prefetches memory for the keys of the next operations. */
-    public CpuCachePrefetcher newLookahead() {
+    /** Creates a CPU cache prefetcher for the keys of pipelined operations. */
+    public CpuCachePrefetcher newPrefetcher() {
         return new CpuCachePrefetcher(node.engine());
     }
 
@@ -245,18 +261,21 @@ public final class ShardAccessor {
 
     private Shard lockNamed(long name, int length) {
         int index = HashSlots.shardOf(name, length);
-        used |= 1L << index;
+        usedShards |= 1L << index;
         return lockServed(index);
     }
 
-    /** Locks a shard if this node serves it. The check comes first too, because a shard that arrives can be locked for long. */
+    /**
+     * Locks a shard, or throws if this node does not serve it. That is checked both before and after locking, because
+     * an incoming migration can hold the lock for a long time.
+     */
     Shard lockServed(int index) {
         Shard shard = node.shard(index);
         while (true) {
             if (shard.isServed() && (fencedShards & 1L << index) == 0) {
                 acquire(shard);
                 if (shard.isServed()) {
-                    passFence(shard);
+                    checkAttemptFence(shard);
                     return shard;
                 }
                 shard.unlock();
@@ -265,13 +284,16 @@ public final class ShardAccessor {
         }
     }
 
-    /** Unlocks the shard if the command is refused. A shard that is locked only for an eviction has no fence. */
-    private void passFence(Shard shard) {
+    /**
+     * Checks the {@link LateAttemptGuard} fence, and unlocks the shard if the command is refused. A shard that is
+     * locked only for eviction is not checked.
+     */
+    private void checkAttemptFence(Shard shard) {
         try {
-            lateAttempts.passFence(used & 1L << shard.index());
-        } catch (RuntimeException refused) {
+            lateAttempts.checkFence(usedShards & 1L << shard.index());
+        } catch (RuntimeException e) {
             shard.unlock();
-            throw refused;
+            throw e;
         }
     }
 
@@ -282,10 +304,10 @@ public final class ShardAccessor {
      */
     void acquire(Shard shard) {
         if (transaction.depth != 0) {
-            transaction.locks.takeMore(1L << shard.index());
+            transaction.locks.acquireMore(1L << shard.index());
         }
-        if (visits) {
-            shard.locking().visit();
+        if (isMetricsReader) {
+            shard.locking().lockForInspection();
         } else if (!shard.locking().lockUnless(mayBlock ? Integer.MAX_VALUE : ShardLock.LONG)) {
             throw node.longScriptLocks().busy();
         }
@@ -300,12 +322,13 @@ public final class ShardAccessor {
     /** Enqueues the recorded notifications, unless a transaction does so at its end. */
     void commitNotifications(int shard) {
         if (transaction.depth == 0) {
-            notifications.commit(progress.seen(shard));
+            notifications.commit(walPositions.requiredPosition(shard));
         }
     }
 
     /**
-     * Checks that this node serves a set of shards; bit i is shard i. Without their locks that can change at any time.
+     * Checks that this node serves a set of shards; bit i is shard i. Unless they are locked, the result can change at
+     * any time.
      *
      * @throws SynapException {@link ShardNotServedException}, or CROSS_SLOT if they are in several groups
      */
@@ -313,35 +336,35 @@ public final class ShardAccessor {
         ensureServed(shards, -1);
     }
 
-    /** @param slot one in these shards, which clients of the Redis protocol are told; -1 for any */
+    /** @param slot the hash slot in these shards to report in a Redis redirect; -1 for any */
     public void ensureServed(long shards, int slot) {
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            if (!node.shard(Long.numberOfTrailingZeros(rest)).isServed()) {
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            if (!node.shard(Long.numberOfTrailingZeros(remaining)).isServed()) {
                 SynapException refusal = node.groups().refusal(shards, slot);
                 if (refusal != null) {
-                    refused = shards;
+                    refusedShards = shards;
                     throw refusal;
                 }
             }
         }
         if ((shards & fencedShards) != 0) {
-            refused = shards;
+            refusedShards = shards;
             throw ShardNotServedException.moving(Long.numberOfTrailingZeros(shards & fencedShards));
         }
-        used |= shards;
+        usedShards |= shards;
     }
 
-    /** A command begins, see {@link #refusalToRepeat}. */
+    /** Resets the per-command state, such as the used shards and {@link #hasChanged()}. */
     public void beginCommand() {
-        history.beginCommand();
+        historyReader.beginCommand();
         notifications.beginCommand();
-        used = 0;
+        usedShards = 0;
         event = null;
         hasChanged = false;
-        refused = 0;
+        refusedShards = 0;
     }
 
-    /** Whether the present command has changed something, so that it must not be executed again. */
+    /** Whether the current command has changed something, so that it must not be retried. */
     public boolean hasChanged() {
         return hasChanged;
     }
@@ -356,40 +379,43 @@ public final class ShardAccessor {
         changes++;
     }
 
-    /** A number that differs after a command has changed something. */
+    /** A counter that increases whenever a command changes something. */
     public long changes() {
         return changes;
     }
 
-    /** Treats shards as moving until the next call, because earlier requests of the client for them are in another group. */
+    /**
+     * Treats these shards as migrating until the next call, because the client has earlier requests for them in flight
+     * in another shard group.
+     */
     public void fenceShards(long shards) {
         fencedShards = shards;
     }
 
-    /** The shards that the present command has asked for without success; bit i is shard i. */
+    /** The shards of the current command's failed {@link #ensureServed} check; bit i is shard i. */
     public long refusedShards() {
-        return refused;
+        return refusedShards;
     }
 
     /**
-     * Why no other group can execute the present command, which needs a shard that is not served here; null if one can. The command may
-     * have created a queue or a room.
+     * Returns why the current command cannot be forwarded to the group that serves this shard, or null if it can.
+     * Having created a queue or room does not prevent forwarding.
      */
-    public @Nullable SynapException refusalToRepeat(int shard) {
+    public @Nullable SynapException forwardingRefusal(int shard) {
         if (hasChanged) {
             return new SynapException(
                     ErrorCode.LEADER_LOST, "the shard has moved during the request, which may have been executed");
         }
-        return (used & ~(1L << shard) & node.groups().served()) == 0 ? null : new SynapException(ErrorCode.CROSS_SLOT);
+        return (usedShards & ~(1L << shard) & node.groups().servedShards()) == 0 ? null : new SynapException(ErrorCode.CROSS_SLOT);
     }
 
-    /** As {@link #open}, for a shard by its index. One that is not served here is empty. */
+    /** Like {@link #open}, by shard index. Returns an empty placeholder if this node does not serve the shard. */
     public Shard openAt(int index) {
         Shard shard = node.shard(index);
         if (shard.isServed()) {
             acquire(shard);
         } else {
-            shard = node.engine().absent();
+            shard = node.engine().placeholderShard();
             shard.lock();
         }
         return opened(shard);
@@ -400,16 +426,16 @@ public final class ShardAccessor {
         return openAt(index).equals(node.shard(index)) && openShard().isServed() ? openShard() : null;
     }
 
-    /** The results depend on all that was executed until now. */
+    /** Makes the results depend on the log positions of all shards. */
     public void observeAll() {
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            progress.observe(index);
+            walPositions.observe(index);
         }
     }
 
     private Shard opened(Shard shard) {
         open = shard;
-        progress.observe(shard.index());
+        walPositions.observe(shard.index());
         return shard;
     }
 
@@ -423,7 +449,7 @@ public final class ShardAccessor {
         return shard;
     }
 
-    /** Unlocks the shard that is open; there is none if it is served elsewhere. */
+    /** Unlocks the open shard, if any. None is open if opening it failed. */
     public void close() {
         Shard shard = open;
         open = null;
@@ -433,14 +459,14 @@ public final class ShardAccessor {
     }
 
     /**
-     * Finds an entry, 0 if it is absent, and keeps its shard locked. {@link #close} must follow. If it is found, the results may show
-     * nothing else of the shard.
+     * Finds an entry, 0 if it is absent, and keeps its shard locked. {@link #close} must follow. If the entry is found,
+     * the reply waits only for that entry to be durable, so it must not expose other data of the shard.
      */
     public long openEntry(long key, int keyLength) {
         Shard shard = lockNamed(key, keyLength);
         open = shard;
         long entry = shard.find(key, keyLength, now);
-        progress.observe(shard.index(), entry);
+        walPositions.observe(shard.index(), entry);
         return entry;
     }
 
@@ -522,23 +548,23 @@ public final class ShardAccessor {
         return shard(HashSlots.shardOf(key, keyLength)).find(key, keyLength, now);
     }
 
-    /** Whether notifications of missed keys are subscribed to. */
+    /** Whether keymiss notifications have subscribers. */
     public boolean notifiesMisses() {
         return notifications.wantsMisses() && transaction.dryRun == null;
     }
 
     /** Reports that a key was read and does not exist. The key's shard must be locked by this accessor. */
-    public void missed(long key, int keyLength) {
+    public void notifyKeyMiss(long key, int keyLength) {
         if (notifiesMisses()) {
             int index = HashSlots.shardOf(key, keyLength);
-            notifications.missed(node.shard(index), database, key, keyLength, now);
+            notifications.onKeyMiss(node.shard(index), database, key, keyLength, now);
             commitNotifications(index);
         }
     }
 
-    /** The next write returns the old value to a client, so that an absent key counts as a miss. */
-    public void readsOld() {
-        notifications.readsOld();
+    /** Marks that the next write returns the old value to the client, so that an absent key counts as a miss. */
+    public void markReadsOldValue() {
+        notifications.markReadsOldValue();
     }
 
     /** The approximate number of queues. */
@@ -560,12 +586,12 @@ public final class ShardAccessor {
         return node.history();
     }
 
-    /** Clients that wait for a queue or a room. */
+    /** The clients that are blocked on a queue, room or key. */
     public BlockedClientRegistry waiters() {
         return node.waiters();
     }
 
-    /** The messages that live subscriptions hold. */
+    /** The messages that were delivered to subscriptions and are not yet acknowledged. */
     public UnackedDeliveryTracker deliveries() {
         return node.deliveries();
     }
@@ -573,13 +599,13 @@ public final class ShardAccessor {
     // --- Transactions ---
 
     /**
-     * Begins a transaction: locks a set of shards, in which bit i is shard i. {@link #commit} must follow in a finally
-     * block. Until then all reads and writes work as usual, the time stands still, and what is applied is collected for
-     * one record of the log. Nothing is ever undone, so a command must check everything before its first write.
+     * Begins a transaction by locking a set of shards; bit i is shard i. {@link #commit} must follow in a finally
+     * block. Until then, reads and writes work as usual, the clock is frozen, and the applied operations are collected
+     * in one log record. There is no rollback, so a command must validate everything before its first write.
      * Transactions nest.
      *
-     * <p>A transaction takes other shards when it uses them, but that can fail with {@link ShardBusyException}. Only
-     * the first write is refused for lack of memory, and keys are evicted after the transaction.
+     * <p>A transaction locks further shards on demand, which can fail with {@link ShardBusyException}. Only the first
+     * write is refused for lack of memory, and keys are evicted after the transaction.
      *
      * @throws SynapException as {@link #ensureServed}, or {@link ShardBusyException}; then no transaction has started
      */
@@ -588,21 +614,21 @@ public final class ShardAccessor {
     }
 
     /**
-     * @param expands whether it can take any further shard; one such transaction runs at a time, and none begins while
-     *     one is paused
+     * @param mayExpand whether the transaction may lock any further shard. Only one such transaction runs at a time,
+     *     and none begins while a transaction is paused
      */
-    public void begin(long shards, boolean expands) {
+    public void begin(long shards, boolean mayExpand) {
         ensureServed(shards);
-        transaction.enter(shards, expands, mayBlock, now);
+        transaction.enter(shards, mayExpand, mayBlock, now);
         try {
             ensureServed(shards);
-            lateAttempts.passFence(shards);
-            if (expands) {
+            lateAttempts.checkFence(shards);
+            if (mayExpand) {
                 node.longScriptLocks().ensureNonePaused();
             }
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             commit();
-            throw refused;
+            throw e;
         }
     }
 
@@ -611,24 +637,24 @@ public final class ShardAccessor {
         if (--transaction.depth > 0) {
             return;
         }
-        long safe;
+        long syncPosition;
         try {
-            if (log != null && transaction.written != 0) {
+            if (log != null && transaction.writtenShards != 0) {
                 long position = log.append(transaction.record);
-                space.appended(transaction.record.bytes());
-                progress.wroteAll(transaction.written, position);
+                spaceGuard.recordAppend(transaction.record.bytes());
+                walPositions.recordWrites(transaction.writtenShards, position);
             }
-            safe = progress.observeAll(transaction.locks.held());
-            notifications.commit(safe);
-        } catch (Throwable fault) {
-            throw node.fault(fault);
+            syncPosition = walPositions.observeAll(transaction.locks.held());
+            notifications.commit(syncPosition);
+        } catch (Throwable e) {
+            throw node.fault(e);
         } finally {
             transaction.end();
         }
-        List<LongConsumer> actions = transaction.actions;
+        List<LongConsumer> actions = transaction.afterCommitActions;
         if (!actions.isEmpty()) {
-            transaction.actions = new ArrayList<>();
-            actions.forEach(action -> action.accept(safe));
+            transaction.afterCommitActions = new ArrayList<>();
+            actions.forEach(action -> action.accept(syncPosition));
         }
     }
 
@@ -642,38 +668,36 @@ public final class ShardAccessor {
     }
 
     /**
-     * Takes the transaction of a script from this accessor, between two of its commands. Its shards are held for long from
-     * then on: commands that need them get {@link ShardBusyException}. The accessor of any thread can {@link #resume}
-     * it, and one has to commit it.
+     * Detaches a script's transaction from this accessor, between two of its commands. Its shards stay locked, and
+     * commands that need them get {@link ShardBusyException}. The accessor of any thread can {@link #resume} it, and it
+     * must eventually be committed.
      */
     public ShardTransaction pause() {
         ShardTransaction paused = transaction;
         paused.locks.pause();
         paused.wasPaused = true;
-        use(spare == null ? new ShardTransaction(node) : spare);
-        spare = null;
-        now = time.tick();
+        switchTransaction(spareTransaction == null ? new ShardTransaction(node) : spareTransaction);
+        spareTransaction = null;
+        now = clock.tick();
         return paused;
     }
 
-    /**
-     * Continues a paused transaction, at the time at which it has started. This accessor must not be in a transaction.
-     */
+    /** Resumes a paused transaction, with the clock at its start time. This accessor must not be in a transaction. */
     public void resume(ShardTransaction paused) {
-        spare = transaction;
-        use(paused);
+        spareTransaction = transaction;
+        switchTransaction(paused);
         paused.locks.resume();
         now = paused.record.time();
     }
 
-    private void use(ShardTransaction next) {
+    private void switchTransaction(ShardTransaction next) {
         notifications.endBatch();
         transaction = next;
         admission.transaction = next;
         notifications = next.notifications;
     }
 
-    /** As {@link #begin}, wherever the shards are served. */
+    /** Like {@link #begin}, but without checking that this node serves the shards. */
     public void lockAny(long shards) {
         transaction.enter(shards, false, mayBlock, now);
     }
@@ -693,46 +717,46 @@ public final class ShardAccessor {
     /** @throws SynapException NO_PERMISSION if only the server writes to the room */
     public void ensureWritable(long room, int length) {
         if (isReservedRoom(room, length)) {
-            throw refusedRoom();
+            throw reservedRoomError();
         }
     }
 
     /** As {@link #ensureWritable(long, int)}. */
     public void ensureWritable(Bytes room) {
         if (node.isReservedRoom(room)) {
-            throw refusedRoom();
+            throw reservedRoomError();
         }
     }
 
     /** See {@link InternalRoomRegistry#isInternal}. */
     public boolean isInternalRoom(byte[] name) {
-        return node.serverRooms().isInternal(name);
+        return node.internalRooms().isInternal(name);
     }
 
     /** See {@link InternalRoomRegistry#isPartition}. */
     public boolean isPartitionRoom(byte[] name) {
-        return database() == 0 && node.serverRooms().isPartition(name);
+        return database() == 0 && node.internalRooms().isPartition(name);
     }
 
     /** See {@link InternalRoomRegistry#defaultsOf}. */
     public @Nullable Settings defaultsOf(NativeRange room) {
-        return node.serverRooms().defaultsOf(database(), room);
+        return node.internalRooms().defaultsOf(database(), room);
     }
 
-    private static SynapException refusedRoom() {
+    private static SynapException reservedRoomError() {
         return new RestrictionException(ErrorCode.NO_PERMISSION, "only the server writes to this room");
     }
 
     /** Whether the log has space for operations of this total size. A transaction checks before it begins. */
     public boolean hasLogSpace(long bytes) {
-        return isInTransaction() || space.hasCapacity(bytes);
+        return isInTransaction() || spaceGuard.hasCapacity(bytes);
     }
 
     /** Makes sure that the log has space for one more operation than {@link #hasLogSpace} was called for. */
     void ensureLogSpace() {
         // A transaction is one record, and must not stop halfway.
         if (!transaction.hasWritten()) {
-            space.ensure();
+            spaceGuard.ensureCapacity();
         }
     }
 
@@ -745,9 +769,9 @@ public final class ShardAccessor {
         }
     }
 
-    /** Assigns the writes that follow to a request of a session; null: to none. */
-    public void within(@Nullable IdempotencySequencer request) {
-        session.within(request, used);
+    /** Binds the following writes to a request of an idempotency session; null unbinds them. */
+    public void bindSession(@Nullable IdempotencySequencer session) {
+        stamper.switchRequest(session, usedShards);
     }
 
     /**
@@ -762,7 +786,7 @@ public final class ShardAccessor {
             whenLogSpace(space::countDown);
             long left = deadline - System.nanoTime();
             if (node.failure() != null || left <= 0 || !space.await(left, TimeUnit.NANOSECONDS)) {
-                throw LimitHitCounter.LOG_BUFFER.refuses(new SynapException(ErrorCode.OVERLOADED));
+                throw LimitHitCounter.LOG_BUFFER.recordRefusal(new SynapException(ErrorCode.OVERLOADED));
             }
         }
     }
@@ -774,39 +798,43 @@ public final class ShardAccessor {
      * @throws SynapException OUT_OF_MEMORY if it does not fit, or as {@link DataNode#refusal}; then nothing has changed
      */
     public OperationOutcome write(long operation, OperationResultSink sink) {
-        // Before a refusal, after which the next operation would get the event.
+        // Consume the pending event type first, so that a refusal does not leave it for the next operation.
         stampEvent(operation);
         node.ensureServing();
         ensureLogSpace();
         int index = DataNode.shardIndex(operation);
-        if (!node.shard(index).isServed() && !isOfGroup(operation)) {
-            // Before the memory of this group can be a reason to refuse it.
+        if (!node.shard(index).isServed() && !isSystemRecordOperation(operation)) {
+            // Redirect before admission control, so that this group's memory is no reason to refuse another group's
+            // write.
             ensureServed(1L << index);
         }
-        used |= 1L << index;
+        usedShards |= 1L << index;
         stamp(operation);
-        long stamped = session.stamped(operation);
-        session.admit(admission, operation, stamped, this);
+        long stamped = stamper.stamped(operation);
+        stamper.admit(admission, operation, stamped, this);
         byte type = EncodedOperation.type(operation);
         if (writeTo(index, stamped, sink).applied()) {
             changes++;
             hasChanged |= type != OperationType.QUEUE_CONFIGURE && type != OperationType.ROOM_CONFIGURE;
         } else if (outcome.rejection() == ErrorCode.INVALID_ARGUMENT) {
-            session.ensureNotReused(stamped, this);
+            stamper.ensureNotReused(stamped, this);
         }
         return outcome;
     }
 
-    /** Each group has its own records, wherever their shards are served. */
-    private static boolean isOfGroup(long operation) {
-        return OperationType.isOfRecords(EncodedOperation.type(operation));
+    /**
+     * Whether the operation is on a system record. Each shard group has its own records, even in shards that it does
+     * not serve.
+     */
+    private static boolean isSystemRecordOperation(long operation) {
+        return OperationType.isSystemRecordType(EncodedOperation.type(operation));
     }
 
-    /** As {@link #write}, for operations without a key and those that have no memory limit. */
+    /** Like {@link #write}, but for a given shard, and without stamping or admission control. */
     OperationOutcome writeTo(int index, long operation, OperationResultSink sink) {
         Shard shard = node.shard(index);
-        boolean meetsRoom = false;
-        if (isOfGroup(operation)) {
+        boolean hasConflictingRoom = false;
+        if (isSystemRecordOperation(operation)) {
             acquire(shard);
         } else {
             var _ = lockServed(index);
@@ -814,34 +842,34 @@ public final class ShardAccessor {
         try {
             node.ensureServing();
             if (shard.streams().roomCount() != 0 && rooms.conflictingRoom(shard, operation) != null) {
-                meetsRoom = true;
+                hasConflictingRoom = true;
             } else if (OperationType.deliversEvents(EncodedOperation.type(operation))) {
                 deliver(shard, operation, sink);
             } else {
                 apply(shard, operation, sink);
             }
-        } catch (SynapException rejected) {
-            throw rejected;
-        } catch (Throwable fault) {
-            throw node.fault(fault);
+        } catch (SynapException e) {
+            throw e;
+        } catch (Throwable e) {
+            throw node.fault(e);
         } finally {
             shard.unlock();
         }
-        return meetsRoom ? rooms.write(index, operation, sink, outcome) : outcome;
+        return hasConflictingRoom ? rooms.write(index, operation, sink, outcome) : outcome;
     }
 
-    /** Applies a group's read or claim. The outcome of a throttled one is OUT_OF_MEMORY. */
+    /** Applies a consumer group's read or claim. If the group is throttled, the outcome is OUT_OF_MEMORY. */
     private void deliver(Shard shard, long operation, OperationResultSink sink) {
         if (!admission.admitsDelivery(shard, operation)) {
             outcome.clear();
-            outcome.rejected(ErrorCode.OUT_OF_MEMORY, 0);
-            progress.observe(shard.index());
+            outcome.markRejected(ErrorCode.OUT_OF_MEMORY, 0);
+            walPositions.observe(shard.index());
             return;
         }
-        history.stage(shard, operation);
+        historyReader.stage(shard, operation);
         long before = shard.streams().usedBytes();
         apply(shard, operation, sink);
-        admission.delivered(shard.streams().usedBytes() - before);
+        admission.chargeDelivery(shard.streams().usedBytes() - before);
     }
 
     private void apply(Shard shard, long operation, OperationResultSink sink) {
@@ -849,14 +877,14 @@ public final class ShardAccessor {
             if (transaction.dryRun != null) {
                 throw transaction.dryRun.stop(shard, operation);
             }
-            transaction.ensureKeepsUnreceived(operation);
+            transaction.ensureKeepsUndelivered(operation);
             transaction.ensureCapacity(1, EncodedOperation.length(operation));
             var _ = applyInTransaction(shard, operation, sink, false);
         } else {
             notifications.apply(shard, operation, now, outcome, sink);
             append(shard, operation);
         }
-        session.executed(shard, operation, outcome, this);
+        stamper.onExecuted(shard, operation, outcome, this);
     }
 
     /**
@@ -873,11 +901,11 @@ public final class ShardAccessor {
             if (!node.isServing() || !shard.isServed()) {
                 return outcome;
             }
-            long proposed = expired.propose(itemsMax, shard.databases().dueFirst());
-            notifications.apply(shard, proposed, now, outcome, expired);
-            append(shard, expired.applied(itemsMax, outcome.number()));
-        } catch (Throwable fault) {
-            throw node.fault(fault);
+            long proposed = expiryBuilder.propose(itemsMax, shard.databases().earliestDueDatabase());
+            notifications.apply(shard, proposed, now, outcome, expiryBuilder);
+            append(shard, expiryBuilder.applied(itemsMax, outcome.number()));
+        } catch (Throwable e) {
+            throw node.fault(e);
         } finally {
             shard.unlock();
         }
@@ -892,19 +920,19 @@ public final class ShardAccessor {
     void append(Shard shard, long operation, OperationOutcome outcome) {
         int index = shard.index();
         if (outcome.applied()) {
-            node.keyChanges().applied(index, operation);
+            node.keyChanges().onApplied(index, operation);
         }
         if (log != null) {
             if (outcome.applied()) {
                 int length = EncodedOperation.length(operation);
-                progress.wrote(index, log.append(index, shard.sequence(), shard.time(), operation, length));
-                space.appended(length);
+                walPositions.recordWrite(index, log.append(index, shard.sequence(), shard.time(), operation, length));
+                spaceGuard.recordAppend(length);
             } else if (outcome.deduplicated()) {
-                progress.wroteBefore(index);
+                walPositions.adoptShardPosition(index);
             }
-            progress.observe(index);
+            walPositions.observe(index);
         }
-        notifications.commit(progress.seen(index));
+        notifications.commit(walPositions.requiredPosition(index));
     }
 
     /**
@@ -916,9 +944,9 @@ public final class ShardAccessor {
         admission.admitBytes(bytes, bytes, this);
     }
 
-    /** As {@link #admit(long)}, for an entry. The key {@code spared} is not evicted for it. */
-    public void admitEntry(long bytes, long spared, int sparedLength) {
-        admission.admitEntry(bytes, spared, sparedLength, this);
+    /** Like {@link #admit(long)}, for a key's entry. {@code sparedKey} is not evicted to make space. */
+    public void admitEntry(long bytes, long sparedKey, int sparedLength) {
+        admission.admitEntry(bytes, sparedKey, sparedLength, this);
     }
 
     /**
@@ -929,8 +957,8 @@ public final class ShardAccessor {
      */
     public void admitScript(boolean mayGrow) {
         if (mayGrow) {
-            // As in Redis. A first write that adds nothing, such as an overwrite, would let all later ones exceed the
-            // maximum.
+            // As in Redis, require free memory. Otherwise a first write that adds nothing, such as an overwrite, would
+            // let all later writes exceed the maximum.
             admitEntry(1, 0, 0);
         }
         if (!transaction.isAdmitted) {
@@ -946,7 +974,8 @@ public final class ShardAccessor {
     }
 
     /**
-     * For each step of a long write. A former leader must return it at once, because a forwarding member waits only for seconds.
+     * Checks the node's role in each step of a long write. A leader that has stepped down must fail the request
+     * promptly, because a forwarding member waits only a few seconds.
      *
      * @throws SynapException as {@link DataNode#refusal}
      */
@@ -969,29 +998,29 @@ public final class ShardAccessor {
         admission.usesAuditReserve = true;
     }
 
-    /** Applies and logs an operation of a move, or a seal. The shard is locked by this accessor. */
-    public void move(int index, long operation) {
+    /** Applies and logs a migration or seal operation. This accessor must have locked the shard. */
+    public void applyAndLog(int index, long operation) {
         node.ensureServing();
         Shard shard = node.shard(index);
         try {
             shard.apply(operation, now, outcome, OperationResultSink.NONE);
             append(shard, operation);
-        } catch (Throwable fault) {
-            throw node.fault(fault);
+        } catch (Throwable e) {
+            throw node.fault(e);
         }
     }
 
-    /** @param stays see {@link ShardTransaction#add} */
-    OperationOutcome applyInTransaction(Shard shard, long operation, OperationResultSink sink, boolean stays) {
+    /** @param isMemoryStable see {@link ShardTransaction#add} */
+    OperationOutcome applyInTransaction(Shard shard, long operation, OperationResultSink sink, boolean isMemoryStable) {
         notifications.apply(shard, operation, now, outcome, sink);
         if (outcome.applied()) {
             if (!transaction.hasWritten()) {
                 transaction.hadDiskSpace = admission.hasDiskSpace();
             }
-            transaction.add(shard, operation, stays || log == null);
-            node.keyChanges().applied(shard.index(), operation);
+            transaction.add(shard, operation, isMemoryStable || log == null);
+            node.keyChanges().onApplied(shard.index(), operation);
         } else if (outcome.deduplicated()) {
-            progress.wroteBefore(shard.index());
+            walPositions.adoptShardPosition(shard.index());
         }
         return outcome;
     }
@@ -999,10 +1028,10 @@ public final class ShardAccessor {
     /** Ends a batch: wakes the log's writer for the appended operations, and releases a large scratch buffer. */
     public void endBatch() {
         admission.endBatch(this);
-        scratch.shrinkTo(SCRATCH_KEPT_BYTES_MAX);
+        scratch.shrinkTo(SCRATCH_RETAINED_BYTES_MAX);
         notifications.endBatch();
-        waker.endBatch(progress.last());
-        node.activity.report();
+        waker.endBatch(walPositions.lastWrite());
+        node.idleDetector.reportActivity();
     }
 
     /** Makes this the accessor of an event loop. See {@link WalWriterWaker#coalesceOn}. */
@@ -1015,36 +1044,36 @@ public final class ShardAccessor {
      * The log position that must be synced before the results since the last call may be sent; 0 if they can be sent at
      * once. See {@link DataNode#synced}.
      */
-    public long takeAwaited() {
-        return progress.takeAwaited();
+    public long takeAwaitedPosition() {
+        return walPositions.takeAwaitedPosition();
     }
 
     /** The log position of the last write through this accessor; 0 without persistence. */
     public long lastWrite() {
-        return progress.last();
+        return walPositions.lastWrite();
     }
 
     /**
-     * Counts all writes to a shard so far as those of this accessor, because another thread has made them for its
-     * client. They must happen before this call. It takes no lock, so it cannot fail after they were executed.
+     * Treats all writes to a shard so far as this accessor's own, because another thread made them for its client. They
+     * must happen before this call. It takes no lock, so it cannot fail after the writes were executed.
      */
     public void adoptWrites(int shard) {
-        progress.wroteBefore(shard);
-        progress.observe(shard);
+        walPositions.adoptShardPosition(shard);
+        walPositions.observe(shard);
     }
 
     /** As {@link #lastWrite}, and requests a sync of the log under every fsync policy. */
     public long syncLastWrite() {
-        var _ = progress.sync();
-        return progress.last();
+        var _ = walPositions.sync();
+        return walPositions.lastWrite();
     }
 
     /** Holds the results of this batch until the last write is synced, under every fsync policy. */
     public void awaitLastWrite() {
-        progress.awaitLast();
+        walPositions.awaitLast();
     }
 
-    /** For callers that need no value. */
+    /** Returns a sink that discards values. */
     public static OperationResultSink noSink() {
         return OperationResultSink.NONE;
     }

@@ -11,25 +11,28 @@ import io.synap.server.core.notify.KeyspaceEventType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes several operations, or one to many shards, as one log record. Confined to the thread of its accessor. */
+/**
+ * Writes a batch of operations, or one operation on many shards, atomically as one log record. Confined to the thread
+ * of its accessor.
+ */
 public final class ShardBatchWriter {
     private final DataNode node;
     private final ShardAccessor access;
     private final WriteAdmissionControl admission;
-    private final IdempotentWriteStamper session;
+    private final IdempotentWriteStamper stamper;
 
     ShardBatchWriter(
-            DataNode node, ShardAccessor access, WriteAdmissionControl admission, IdempotentWriteStamper session) {
+            DataNode node, ShardAccessor access, WriteAdmissionControl admission, IdempotentWriteStamper stamper) {
         this.node = node;
         this.access = access;
         this.admission = admission;
-        this.session = session;
+        this.stamper = stamper;
     }
 
     /**
-     * Executes several operations as one: all shards are locked in order, and the log has one record.
+     * Executes a batch atomically: all its shards are locked in order, and it is logged as one record.
      *
-     * @param condition IF_ABSENT or IF_PRESENT of {@link OperationFlags} if that must hold for all keys; else 0
+     * @param condition IF_ABSENT or IF_PRESENT of {@link OperationFlags} if that must hold for all keys; otherwise 0
      * @return whether the operations were executed
      */
     public boolean writeAll(OperationBatch operations, int condition) {
@@ -37,20 +40,20 @@ public final class ShardBatchWriter {
         access.ensureLogSpace();
         access.ensureServed(operations.shards());
         stamp(operations);
-        OperationBatch batch = session.stamped(operations);
-        session.admit(admission, operations, batch, condition, access);
+        OperationBatch batch = stamper.stamped(operations);
+        stamper.admit(admission, operations, batch, condition, access);
         long shards = batch.shards();
         access.begin(shards);
         try {
-            if (session.wasSkipped(batch, access)) {
+            if (stamper.wasSkipped(batch, access)) {
                 return false;
             }
-            if (session.isRepeat(batch)) {
-                access.progress.wroteBefore(Long.numberOfTrailingZeros(shards));
+            if (stamper.isDuplicate(batch)) {
+                access.walPositions.adoptShardPosition(Long.numberOfTrailingZeros(shards));
                 return true;
             }
             if (batch.violates(condition, access::existsLocked)) {
-                session.skipped(batch, access);
+                stamper.rememberSkipped(batch, access);
                 return false;
             }
             ensureValuesFit(batch);
@@ -64,7 +67,7 @@ public final class ShardBatchWriter {
 
     /** @throws SynapException TOO_MANY_SESSIONS if one of these locked shards would refuse the session of the request */
     public void admitSession(long shards) {
-        session.admitSession(shards, access);
+        stamper.admitSession(shards, access);
     }
 
     /** As {@link ShardAccessor#admit(long)}, for the size of these operations. */
@@ -86,12 +89,12 @@ public final class ShardBatchWriter {
         applyLocked(batch, null);
     }
 
-    /** @param replaced a room that is removed first, unless the batch is refused; the caller checks the rights */
+    /** @param replaced a room that is removed first, unless the batch is refused; the caller checks the permissions */
     public void applyLocked(OperationBatch batch, @Nullable StreamRoom replaced) {
-        session.ensureNone();
+        stamper.ensureNoSession();
         stamp(batch);
         admission.admitOnDisk(batch);
-        access.transaction().locks.takeMore(batch.shards());
+        access.transaction().locks.acquireMore(batch.shards());
         ensureValuesFit(batch);
         if (replaced != null) {
             access.rooms().remove(List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
@@ -100,45 +103,48 @@ public final class ShardBatchWriter {
         applyAll(batch, false);
     }
 
-    /** The engine would reject one operation and apply the others, such as the removal of a renamed key. */
+    /**
+     * Checks all value sizes up front. Otherwise the engine would reject one operation and still apply the others, such
+     * as the removal of a renamed key.
+     */
     private void ensureValuesFit(OperationBatch batch) {
         for (int i = 0; i < batch.count(); i++) {
             ensureValueFits(batch.operation(i));
         }
     }
 
-    /** For an operation whose shard is locked. */
+    /** Checks the value size of an operation whose shard is locked. */
     void ensureValueFits(long operation) {
         if (node.engine().exceedsValueLimit(operation)) {
             throw new SynapException(ErrorCode.VALUE_TOO_LARGE);
         }
     }
 
-    void applyAll(OperationBatch batch, boolean stays) {
+    void applyAll(OperationBatch batch, boolean isMemoryStable) {
         node.ensureServing();
         access.ensureServed(batch.shards());
         if (access.transaction.dryRun != null) {
             throw access.transaction.dryRun.stop();
         }
         for (int i = 0; i < batch.count(); i++) {
-            access.transaction.ensureKeepsUnreceived(batch.operation(i));
+            access.transaction.ensureKeepsUndelivered(batch.operation(i));
         }
         access.markChanged();
         access.transaction().ensureCapacity(batch.count(), batch.bytes());
         try {
             for (int i = 0; i < batch.count(); i++) {
                 long operation = batch.operation(i);
-                var _ = access.applyInTransaction(node.shardOf(operation), operation, OperationResultSink.NONE, stays);
+                var _ = access.applyInTransaction(node.shardOf(operation), operation, OperationResultSink.NONE, isMemoryStable);
             }
-        } catch (Throwable fault) {
-            throw node.fault(fault);
+        } catch (Throwable e) {
+            throw node.fault(e);
         }
     }
 
     /** Removes all keys as one operation; returns how many there were. */
     public long flushAll(long flushOperation) {
         access.ensureServing();
-        session.ensureNone();
+        stamper.ensureNoSession();
         access.stamp(flushOperation);
         long shards = lockServed();
         try {
@@ -149,16 +155,16 @@ public final class ShardBatchWriter {
     }
 
     /**
-     * Changes the node while no shard is in use.
+     * Runs an action while all shards are locked.
      *
-     * @param operation is then executed on every shard, as one; 0 for none
+     * @param operation an operation to execute afterwards on every served shard, atomically; 0 for none
      */
-    void changeAll(Runnable change, long operation) {
+    void runWithAllShardsLocked(Runnable change, long operation) {
         access.lockAny(-1L);
         try {
             change.run();
             if (operation != 0) {
-                var _ = applyToAll(operation, node.groups().served());
+                var _ = applyToAll(operation, node.groups().servedShards());
             }
         } finally {
             access.commit();
@@ -170,23 +176,23 @@ public final class ShardBatchWriter {
     long applyToAll(long operation, long shards) {
         node.ensureServing();
         long sum = 0;
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
             OperationOutcome outcome = access.applyInTransaction(
-                    node.shard(Long.numberOfTrailingZeros(rest)), operation, OperationResultSink.NONE, false);
+                    node.shard(Long.numberOfTrailingZeros(remaining)), operation, OperationResultSink.NONE, false);
             sum += outcome.applied() ? outcome.number() : 0;
         }
         return sum;
     }
 
     /**
-     * As {@link ShardAccessor#begin}, for all shards of this group; returns them.
+     * Like {@link ShardAccessor#begin}, for all shards that this group serves; returns them.
      *
-     * @throws SynapException SHARD_MOVING if one of them is leaving
+     * @throws SynapException SHARD_MOVING if one of them is being migrated
      */
     public long lockServed() {
-        long shards = node.groups().served();
+        long shards = node.groups().servedShards();
         access.lockAny(shards);
-        if (shards == node.groups().served() && !node.groups().isAnySuspended()) {
+        if (shards == node.groups().servedShards() && !node.groups().isAnySuspended()) {
             return shards;
         }
         access.commit();

@@ -16,49 +16,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A command needs a shard that a script holds, or something else that it can wait for. If the command has changed nothing, it can be
- * executed again later.
+ * Signals that a command must wait, usually for a shard that a script holds. If the command has changed nothing, it can
+ * be retried later.
  */
 public sealed class ShardBusyException extends SynapException permits HistoryMissException {
     private static final Logger LOG = LoggerFactory.getLogger(ShardBusyException.class);
 
     private final transient Consumer<Runnable> onFree;
 
-    private final long leftNanos;
+    private final long remainingNanos;
 
-    ShardBusyException(LongScriptLocks holds, long leftNanos) {
+    ShardBusyException(LongScriptLocks scriptLocks, long remainingNanos) {
         super(
                 ErrorCode.OVERLOADED,
                 "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");
-        this.onFree = holds::whenFree;
-        this.leftNanos = leftNanos;
+        this.onFree = scriptLocks::whenFree;
+        this.remainingNanos = remainingNanos;
     }
 
-    /** For a subclass that waits in its own way, and is never overdue. */
+    /** Creates an exception that never becomes overdue, for a subclass that implements its own wait. */
     ShardBusyException(ErrorCode code) {
         super(code);
         this.onFree = Runnable::run;
-        this.leftNanos = Long.MAX_VALUE;
+        this.remainingNanos = Long.MAX_VALUE;
     }
 
-    /** Lets a command wait in the same way for something else, which always completes soon. */
+    /** Makes a command wait for a stage instead of a script. The stage must always complete soon. */
     public ShardBusyException(CompletionStage<?> awaited, String reason) {
         super(ErrorCode.OVERLOADED, reason);
         this.onFree = awaited::thenRun;
-        this.leftNanos = TimeUnit.SECONDS.toNanos(1);
+        this.remainingNanos = TimeUnit.SECONDS.toNanos(1);
     }
 
     /** Whether the script has run for so long that the client gets this error instead of waiting. */
     public boolean isOverdue() {
-        return leftNanos <= 0;
+        return remainingNanos <= 0;
     }
 
     /** Runs the next attempt once on an event loop: when the shard is free, or when the script is overdue. */
     public void retry(ScheduledExecutorService loop, Runnable attempt) {
-        // The waiter stays until the script ends. It must not retain a request that was answered.
+        // The callback stays registered until the script ends, so it must not retain a completed request.
         AtomicReference<@Nullable Runnable> pending = new AtomicReference<>(attempt);
         Runnable once = () -> Objects.requireNonNull(pending.getAndSet(null)).run();
-        Future<?> timer = loop.schedule(once, leftNanos, TimeUnit.NANOSECONDS);
+        Future<?> timer = loop.schedule(once, remainingNanos, TimeUnit.NANOSECONDS);
         whenFree(loop, () -> {
             if (timer.cancel(false)) {
                 once.run();
@@ -66,7 +66,9 @@ public sealed class ShardBusyException extends SynapException permits HistoryMis
         });
     }
 
-    /** @param mustComplete whether a part of the command is executed, so that it waits for the end of the script */
+    /**
+     * @param mustComplete whether the command is partly executed, so that it must wait for the script without a timeout
+     */
     public void retry(ScheduledExecutorService loop, boolean mustComplete, Runnable attempt) {
         if (mustComplete) {
             whenFree(loop, attempt);
@@ -80,7 +82,7 @@ public sealed class ShardBusyException extends SynapException permits HistoryMis
         onFree.accept(() -> {
             try {
                 loop.execute(action);
-            } catch (RejectedExecutionException stopped) {
+            } catch (RejectedExecutionException e) {
                 LOG.debug("an event loop has stopped while it waited for a script");
             }
         });

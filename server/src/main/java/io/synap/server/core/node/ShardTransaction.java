@@ -23,8 +23,22 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The locks and the log record of the operations between {@link ShardAccessor#begin} and {@link ShardAccessor#commit}.
- * Confined to one thread at a time; reused.
+ * The state of one transaction between {@link ShardAccessor#begin} and {@link ShardAccessor#commit}. MULTI, scripts and
+ * multi-key commands use it. The object is reused, and is confined to one thread at a time; a paused script can move it
+ * to another thread.
+ *
+ * <p>Isolation comes from {@link ShardTransactionLocks}, which holds every shard until the commit. Operations are
+ * applied immediately and collected in one log record, so recovery and replicas see all of them or none.
+ *
+ * <p>There is no rollback. Three rules limit the harm of a refusal in the middle:
+ *
+ * <ul>
+ *   <li>A {@link TransactionDryRun} finds the foreseeable refusals before the first change.
+ *   <li>After the first write, the limits of memory, disk, rooms and groups are relaxed, so that the transaction can
+ *       finish.
+ *   <li>If a <em>step</em>, which is one command of EXEC, is still refused, the writes of later steps get the same
+ *       error. They could otherwise remove data that the failed step did not store or return.
+ * </ul>
  */
 public final class ShardTransaction {
     /** The set of all shards. */
@@ -38,12 +52,15 @@ public final class ShardTransaction {
     /** The overhead of an operation in the {@link TransactionSizeLimit}, in addition to its size in the log. */
     private static final int OPERATION_BYTES = 64;
 
-    /** A command that has started can go on until these limits. They leave space below the largest record of the log. */
+    /**
+     * A hard limit, even for a command that has started. This limit and the next leave a margin below the log's maximum
+     * record size.
+     */
     private static final long RECORD_BYTES_MAX = 1000L << 20;
 
     private static final int RECORD_OPERATIONS_MAX = 16_000_000;
-    private static final int PART_BYTES = 8;
-    private static final int KEPT_BYTES = 16 * 1024;
+    private static final int OPERATION_HEADER_BYTES = 8;
+    private static final int FIRST_CHUNK_BYTES = 16 * 1024;
 
     private static final int CHUNK_BYTES = 256 * 1024;
 
@@ -55,7 +72,7 @@ public final class ShardTransaction {
     int depth;
 
     /** The shards that were changed. */
-    long written;
+    long writtenShards;
 
     /** The memory that was admitted although it was not free. */
     long overcommit;
@@ -64,18 +81,20 @@ public final class ShardTransaction {
     boolean isAdmitted;
 
     /** See {@link #afterCommit}. */
-    List<LongConsumer> actions = new ArrayList<>();
+    List<LongConsumer> afterCommitActions = new ArrayList<>();
 
-    /** Whether it has been paused, after which its command cannot be repeated. */
+    /** Whether the transaction has been paused, after which its command cannot be retried. */
     boolean wasPaused;
 
-    /** Whether the disk had space at its first write. Then a disk that becomes full does not stop it halfway. */
+    /**
+     * Whether the disk had space at the first write. If so, a disk that fills up does not stop the transaction halfway.
+     */
     boolean hadDiskSpace;
 
     /** How long its thread has waited for sealed events, see {@link HistoryReader}. */
     long historyWaitNanos;
 
-    /** Null unless its commands are only being checked. */
+    /** The dry run in progress; null during real execution. */
     @Nullable
     TransactionDryRun dryRun;
 
@@ -85,13 +104,13 @@ public final class ShardTransaction {
     /** The first refusal for capacity, see {@link #noteError}. */
     private @Nullable SynapException refusal;
 
-    /** Whether {@link #refusal} is that of an earlier step. */
+    /** Whether {@link #refusal} comes from an earlier step, so that this step may not write. */
     private boolean refusesWrites;
 
     /** See {@link #noteFailedScriptRead}. */
     private @Nullable SynapException failedScriptRead;
 
-    /** See {@link #ensureKeepsUnreceived}. */
+    /** See {@link #ensureKeepsUndelivered}. */
     private @Nullable SynapException refusedReceive;
 
     /** See {@link #noteUnreadRoom}. */
@@ -113,14 +132,14 @@ public final class ShardTransaction {
     Consumer<byte[]> completion;
 
     private boolean hasOtherEffects;
-    // See borrow.
+    // The address range that was passed to borrow().
     private long borrowedStart;
     private long borrowedEnd;
 
-    private final NativeBuffer kept = new NativeBuffer(KEPT_BYTES);
+    private final NativeBuffer firstChunk = new NativeBuffer(FIRST_CHUNK_BYTES);
     private final List<Long> chunks = new ArrayList<>();
-    private long next = kept.address();
-    private long end = next + KEPT_BYTES;
+    private long chunkPosition = firstChunk.address();
+    private long chunkEnd = chunkPosition + FIRST_CHUNK_BYTES;
 
     ShardTransaction(DataNode node) {
         locks = new ShardTransactionLocks(node);
@@ -148,22 +167,23 @@ public final class ShardTransaction {
 
     /** @throws SynapException LIMIT_REACHED if the record cannot take these operations */
     void ensureCapacity(int operations, long bytes) {
-        if (record.bytes() + bytes + (long) PART_BYTES * operations > RECORD_BYTES_MAX
+        if (record.bytes() + bytes + (long) OPERATION_HEADER_BYTES * operations > RECORD_BYTES_MAX
                 || record.count() + operations > RECORD_OPERATIONS_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "the writes exceed the largest record of the log");
         }
     }
 
     /**
-     * Adds an operation that the shard has just applied.
+     * Adds an operation that the shard has just applied to the log record.
      *
-     * @param stays whether its memory stays unchanged until the record is appended
+     * @param isMemoryStable whether the operation's memory stays unchanged until the record is appended, so that it
+     *     need not be copied
      */
-    void add(Shard shard, long operation, boolean stays) {
+    void add(Shard shard, long operation, boolean isMemoryStable) {
         int length = EncodedOperation.length(operation);
         boolean isBorrowed = operation >= borrowedStart && operation < borrowedEnd;
-        record.add(shard.index(), shard.sequence(), stays || isBorrowed ? operation : copy(operation, length), length);
-        written |= 1L << shard.index();
+        record.add(shard.index(), shard.sequence(), isMemoryStable || isBorrowed ? operation : copy(operation, length), length);
+        writtenShards |= 1L << shard.index();
     }
 
     /**
@@ -178,15 +198,15 @@ public final class ShardTransaction {
     }
 
     private long copy(long operation, int length) {
-        if (length > end - next) {
+        if (length > chunkEnd - chunkPosition) {
             long bytes = Math.max(CHUNK_BYTES, length);
-            next = MallocAllocator.allocate(bytes);
-            end = next + bytes;
-            chunks.add(next);
+            chunkPosition = MallocAllocator.allocate(bytes);
+            chunkEnd = chunkPosition + bytes;
+            chunks.add(chunkPosition);
         }
-        RawMemory.copy(operation, next, length);
-        next += length;
-        return next - length;
+        RawMemory.copy(operation, chunkPosition, length);
+        chunkPosition += length;
+        return chunkPosition - length;
     }
 
     /**
@@ -194,10 +214,13 @@ public final class ShardTransaction {
      * transaction; 0 for none.
      */
     public void afterCommit(LongConsumer action) {
-        actions.add(action);
+        afterCommitActions.add(action);
     }
 
-    /** Refuses the use of any other shard until the next call or the end; bit i is shard i. For a script's declared keys. */
+    /**
+     * Restricts a script to the shards of its declared keys, until the next call or the end of the transaction; bit i
+     * is shard i.
+     */
     public void restrictTo(long shards) {
         locks.allowed = shards;
     }
@@ -214,7 +237,7 @@ public final class ShardTransaction {
 
     /** Whether the transaction has changed something. */
     public boolean hasWritten() {
-        return written != 0;
+        return writtenShards != 0;
     }
 
     /** The dry run in progress, during which a handler must have no effect; null if there is none. */
@@ -222,22 +245,30 @@ public final class ShardTransaction {
         return dryRun;
     }
 
-    /** Whether a write is admitted as one that follows others, which must not stop the transaction halfway. */
+    /**
+     * Whether the relaxed admission rules apply, which keep a transaction from stopping halfway. They also apply in a
+     * dry run.
+     */
     boolean isPastFirstWrite() {
-        return written != 0 || dryRun != null;
+        return writtenShards != 0 || dryRun != null;
     }
 
-    /** By how many it may exceed the limits of rooms and of groups, so that it does not stop halfway. */
+    /**
+     * Returns by how many the transaction may exceed the room and group count limits, so that it does not stop halfway.
+     */
     public int overshoot() {
         return hasWritten() ? OVERSHOOT_MAX : 0;
     }
 
-    /** Lets the first write overcommit memory like the later ones, because the caller has decided for all of them. */
+    /**
+     * Lets the first write overcommit memory like later writes, because the caller has admitted the transaction as a
+     * whole.
+     */
     public void markAdmitted() {
         isAdmitted = true;
     }
 
-    /** Begins a command of EXEC or {@code transaction.run}, which is executed although an earlier one has failed. */
+    /** Begins a command of EXEC or {@code transaction.run}, which runs even if an earlier command has failed. */
     public void beginStep() {
         continuesAfterErrors = true;
         refusesWrites = refusal != null;
@@ -287,13 +318,14 @@ public final class ShardTransaction {
     }
 
     /**
-     * Notes an error in the present step. If it {@link #stopsWrites}, the writes of later steps get it too. A script
-     * that catches it can still put back what it has removed.
+     * Records an error of the current step. If it {@link #stopsWrites}, the writes of later steps fail with it too. A
+     * script that catches it can still restore the data it has removed.
      *
-     * @param ofReceive whether a receive was refused. A later acknowledgement can end the cause, so most writes stay allowed
+     * @param isReceive whether a receive was refused. A later acknowledgement can remove the cause, so most writes stay
+     *     allowed
      */
-    public void noteError(SynapException error, boolean ofReceive) {
-        if (stopsWrites(error, ofReceive)) {
+    public void noteError(SynapException error, boolean isReceive) {
+        if (stopsWrites(error, isReceive)) {
             if (continuesAfterErrors && refusal == null && !error.equals(refusedReceive)) {
                 refusal = copyOf(error);
             }
@@ -302,7 +334,10 @@ public final class ShardTransaction {
         }
     }
 
-    /** Notes that a script has not got the reply that Redis would have given. The writes of later steps get the error too. */
+    /**
+     * Records that a script's read failed where Redis would have returned data. The writes of later steps fail with the
+     * same error.
+     */
     public void noteFailedScriptRead(SynapException error) {
         failedScriptRead = copyOf(error);
         refusal = refusal == null ? failedScriptRead : refusal;
@@ -315,7 +350,10 @@ public final class ShardTransaction {
         }
     }
 
-    /** Notes that a command on keys lacks a permission on a room. Redis would not have queued it, so no later step writes. */
+    /**
+     * Records that a key command lacks a permission on a room. Redis would have refused to queue it, so no later step
+     * may write.
+     */
     void noteDeniedRoom(SynapException error) {
         if (dryRun != null) {
             dryRun.noteDeniedRoom();
@@ -336,8 +374,11 @@ public final class ShardTransaction {
         return !unreadRooms.isEmpty() && unreadRooms.contains(Bytes.of(room));
     }
 
-    /** @throws SynapException the error of a refused receive, if the operation could remove what that has not delivered */
-    void ensureKeepsUnreceived(long operation) {
+    /**
+     * @throws SynapException the error of an earlier refused receive, if the operation could remove messages or events
+     *     that the receive did not deliver
+     */
+    void ensureKeepsUndelivered(long operation) {
         if (refusedReceive == null) {
             return;
         }
@@ -352,21 +393,27 @@ public final class ShardTransaction {
         }
     }
 
-    /** Some subclasses would make the caller repeat the transaction. */
+    /**
+     * Copies an error as a plain SynapException, because rethrowing some subclasses would make the caller retry the
+     * transaction.
+     */
     private static SynapException copyOf(SynapException error) {
         return new SynapException(error.code(), String.valueOf(error.getMessage()));
     }
 
-    /** Whether a later write could remove what a command with this error has not stored or not returned. */
-    public static boolean stopsWrites(SynapException error, boolean ofReceive) {
+    /**
+     * Whether this error must stop later writes, because they could remove data that the failed command did not store
+     * or return.
+     */
+    public static boolean stopsWrites(SynapException error, boolean isReceive) {
         return error instanceof RestrictionException
                 || error.code() == ErrorCode.HISTORY_UNAVAILABLE
                 || error.code() == ErrorCode.HISTORY_UNREADABLE
-                || (!ofReceive && error.code().isCapacityRefusal());
+                || (!isReceive && error.code().isCapacityRefusal());
     }
 
-    /** Whether a {@link ShardBusyException} repeats it from its start, and nothing is done twice. */
-    boolean isRepeatable() {
+    /** Whether the transaction can be restarted after a {@link ShardBusyException} without duplicating an effect. */
+    boolean isSafeToRetry() {
         return !hasEffects() && !wasPaused && !continuesAfterErrors;
     }
 
@@ -375,17 +422,17 @@ public final class ShardTransaction {
         hasOtherEffects = true;
     }
 
-    /** Whether a repeat would do something twice. */
+    /** Whether a retry would duplicate an effect. */
     boolean hasEffects() {
-        return written != 0 || hasOtherEffects || !actions.isEmpty();
+        return writtenShards != 0 || hasOtherEffects || !afterCommitActions.isEmpty();
     }
 
-    void enter(long shards, boolean expands, boolean mayBlock, long now) {
+    void enter(long shards, boolean mayExpand, boolean mayBlock, long now) {
         if (depth == 0) {
-            locks.take(shards, expands, mayBlock);
+            locks.acquire(shards, mayExpand, mayBlock);
             record.begin(now);
         } else {
-            locks.takeMore(shards);
+            locks.acquireMore(shards);
         }
         depth++;
     }
@@ -393,7 +440,7 @@ public final class ShardTransaction {
     /** Releases the locks and the memory. */
     void end() {
         locks.release();
-        written = 0;
+        writtenShards = 0;
         overcommit = 0;
         isAdmitted = false;
         wasPaused = false;
@@ -411,8 +458,8 @@ public final class ShardTransaction {
         completion = null;
         borrowedEnd = 0;
         hasOtherEffects = false;
-        next = kept.address();
-        end = next + KEPT_BYTES;
+        chunkPosition = firstChunk.address();
+        chunkEnd = chunkPosition + FIRST_CHUNK_BYTES;
         if (!chunks.isEmpty()) {
             chunks.forEach(MallocAllocator::free);
             chunks.clear();

@@ -5,23 +5,30 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
 /**
- * The locks that a transaction holds. Confined to one thread at a time. In a set of shards, bit i is shard i.
+ * The shard locks that a transaction holds. Confined to one thread at a time. In a set of shards, bit i is shard i.
  *
- * <p>There is no deadlock, because only the one holder of the node's token waits for locks out of order. All others release what they
- * have when they meet that holder, and nobody waits for a long holder while holding anything.
+ * <p>Locks are held in one of three modes, which together prevent deadlock:
+ *
+ * <ul>
+ *   <li>BRIEF: the transaction waits for locks only in ascending shard order. If it meets a stronger holder while
+ *       acquiring its initial locks, it releases them all and starts again as EXPANDING.
+ *   <li>EXPANDING: the transaction holds the node's single expansion token, and is the only one that waits for locks
+ *       out of order.
+ *   <li>LONG: the transaction of a paused script. No transaction waits for it while holding a lock.
+ * </ul>
  */
 final class ShardTransactionLocks {
     private final DataNode node;
-    private final ShardLock token;
+    private final ShardLock expansionToken;
     /** See {@link ShardTransaction#restrictTo}. */
     long allowed = ShardTransaction.ANY_SHARD;
 
     private long held;
-    private int kind = ShardLock.BRIEF;
+    private int mode = ShardLock.BRIEF;
 
     ShardTransactionLocks(DataNode node) {
         this.node = node;
-        this.token = node.longScriptLocks().token;
+        this.expansionToken = node.longScriptLocks().token;
     }
 
     long held() {
@@ -29,40 +36,41 @@ final class ShardTransactionLocks {
     }
 
     /**
-     * Takes the first locks.
+     * Acquires the initial locks.
      *
-     * @param expands whether to take the token, so that {@link #takeMore} waits for all but long holders
-     * @param waits whether to wait for long holders
-     * @throws ShardBusyException if it does not; then nothing is held
+     * @param mayExpand whether to take the expansion token, so that {@link #acquireMore} can wait for all but LONG
+     *     holders
+     * @param mayBlock whether to wait for LONG holders
+     * @throws ShardBusyException if a shard has a LONG holder and blocking is not allowed; no lock is then held
      */
-    void take(long shards, boolean expands, boolean waits) {
-        if (!expands && takeEach(shards, ShardLock.EXPANDING) < 0) {
+    void acquire(long shards, boolean mayExpand, boolean mayBlock) {
+        if (!mayExpand && acquireInOrder(shards, ShardLock.EXPANDING) < 0) {
             return;
         }
         release();
         while (true) {
-            token.lock();
-            kind = ShardLock.EXPANDING;
-            int busy = takeEach(shards, ShardLock.LONG);
-            if (busy < 0) {
+            expansionToken.lock();
+            mode = ShardLock.EXPANDING;
+            int busyShard = acquireInOrder(shards, ShardLock.LONG);
+            if (busyShard < 0) {
                 return;
             }
             release();
-            if (!waits) {
+            if (!mayBlock) {
                 throw node.longScriptLocks().busy();
             }
-            lock(busy).lock();
-            lock(busy).unlock();
+            shardLock(busyShard).lock();
+            shardLock(busyShard).unlock();
         }
     }
 
     /**
-     * Takes further locks.
+     * Acquires further locks.
      *
-     * @throws ShardBusyException if waiting for one could take long or never end
-     * @throws SynapException if one is not {@link #allowed}, even if it is held
+     * @throws ShardBusyException if waiting for a lock could take long or deadlock
+     * @throws SynapException if a shard is not {@link #allowed}, even if it is already held
      */
-    void takeMore(long shards) {
+    void acquireMore(long shards) {
         if ((shards & ~allowed) != 0) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -71,53 +79,56 @@ final class ShardTransactionLocks {
         if ((shards & ~held) == 0) {
             return;
         }
-        if (kind == ShardLock.BRIEF && token.tryLock()) {
-            kind = ShardLock.EXPANDING;
-            for (long rest = held; rest != 0; rest &= rest - 1) {
-                lock(Long.numberOfTrailingZeros(rest)).hold(kind);
+        if (mode == ShardLock.BRIEF && expansionToken.tryLock()) {
+            mode = ShardLock.EXPANDING;
+            for (long remaining = held; remaining != 0; remaining &= remaining - 1) {
+                shardLock(Long.numberOfTrailingZeros(remaining)).hold(mode);
             }
         }
-        int busy = takeEach(shards & ~held, kind == ShardLock.BRIEF ? ShardLock.BRIEF : ShardLock.LONG);
-        if (busy >= 0) {
+        int busyShard = acquireInOrder(shards & ~held, mode == ShardLock.BRIEF ? ShardLock.BRIEF : ShardLock.LONG);
+        if (busyShard >= 0) {
             throw node.longScriptLocks().busy();
         }
     }
 
-    /** Returns the first shard whose holder is of this kind or a later one; -1 if all are taken. */
-    private int takeEach(long shards, int unless) {
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            int index = Long.numberOfTrailingZeros(rest);
-            ShardLock lock = lock(index);
-            if (!lock.lockUnless(unless)) {
+    /**
+     * Locks shards in ascending order. Stops at the first shard that is held in this mode or a stronger one, and
+     * returns its index; returns -1 if all were locked.
+     */
+    private int acquireInOrder(long shards, int giveUpAtMode) {
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            int index = Long.numberOfTrailingZeros(remaining);
+            ShardLock shardLock = shardLock(index);
+            if (!shardLock.lockUnless(giveUpAtMode)) {
                 return index;
             }
-            lock.hold(kind);
+            shardLock.hold(mode);
             held |= 1L << index;
         }
         return -1;
     }
 
     void pause() {
-        int before = kind;
-        kind = ShardLock.LONG;
+        int previousMode = mode;
+        mode = ShardLock.LONG;
 
-        for (long rest = held; rest != 0; rest &= rest - 1) {
-            lock(Long.numberOfTrailingZeros(rest)).pause();
+        for (long remaining = held; remaining != 0; remaining &= remaining - 1) {
+            shardLock(Long.numberOfTrailingZeros(remaining)).pause();
         }
-        node.longScriptLocks().hold(held, before != ShardLock.LONG);
-        if (before == ShardLock.EXPANDING) {
-            token.unlock();
+        node.longScriptLocks().hold(held, previousMode != ShardLock.LONG);
+        if (previousMode == ShardLock.EXPANDING) {
+            expansionToken.unlock();
         }
     }
 
     void resume() {
-        for (long rest = held; rest != 0; rest &= rest - 1) {
-            lock(Long.numberOfTrailingZeros(rest)).resume();
+        for (long remaining = held; remaining != 0; remaining &= remaining - 1) {
+            shardLock(Long.numberOfTrailingZeros(remaining)).resume();
         }
     }
 
     void release() {
-        if (kind == ShardLock.LONG) {
+        if (mode == ShardLock.LONG) {
             node.longScriptLocks().release(held, this::unlock);
         } else {
             unlock();
@@ -125,18 +136,18 @@ final class ShardTransactionLocks {
     }
 
     private void unlock() {
-        for (long rest = held; rest != 0; rest &= rest - 1) {
-            lock(Long.numberOfTrailingZeros(rest)).release();
+        for (long remaining = held; remaining != 0; remaining &= remaining - 1) {
+            shardLock(Long.numberOfTrailingZeros(remaining)).release();
         }
-        if (kind == ShardLock.EXPANDING) {
-            token.unlock();
+        if (mode == ShardLock.EXPANDING) {
+            expansionToken.unlock();
         }
         held = 0;
         allowed = ShardTransaction.ANY_SHARD;
-        kind = ShardLock.BRIEF;
+        mode = ShardLock.BRIEF;
     }
 
-    private ShardLock lock(int index) {
+    private ShardLock shardLock(int index) {
         return node.shard(index).locking();
     }
 }

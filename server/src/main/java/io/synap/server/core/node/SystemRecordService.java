@@ -31,13 +31,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores system records, such as users and API keys: values with a name, as durable as the data of clients, and out of
- * their reach. Thread-safe, and quick enough for an event loop, except {@link #all}.
+ * Stores system records, such as users and API keys. They are named values that are as durable as client data, but
+ * inaccessible to clients. Thread-safe; all methods but {@link #all} are fast enough for an event loop.
  *
- * <p>Writes are executed on a thread of their own, in order. Values can be secret, so they are never logged.
+ * <p>Writes are executed in order on a dedicated thread. Values can be secret, so they never appear in the server's log
+ * lines.
  */
 public final class SystemRecordService implements AutoCloseable {
-    /** Stands for every version, also that of a missing record. */
+    /** The expected version of an unconditional write; it also matches a missing record. */
     public static final long ANY_VERSION = SystemRecordOperation.ANY_VERSION;
 
     public static final int NAME_BYTES_MAX = 1024;
@@ -58,7 +59,7 @@ public final class SystemRecordService implements AutoCloseable {
             Thread.ofPlatform().name("synap-records").daemon().factory());
     private final AtomicInteger pending = new AtomicInteger();
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
-    private final Queue<String> changed = new ConcurrentLinkedQueue<>();
+    private final Queue<String> changedNames = new ConcurrentLinkedQueue<>();
     /** The thread of the executor while it waits for an fsync, so that other fsyncs do not wake it. */
     private volatile @Nullable Thread awaitingSync;
 
@@ -70,12 +71,12 @@ public final class SystemRecordService implements AutoCloseable {
         this.node = node;
     }
 
-    /** All records by their names. Locks one shard after the other, so it is not the state of one moment. */
+    /** Returns all records by name. Shards are locked one at a time, so the result is not a consistent snapshot. */
     public Map<String, SystemRecordState> all() {
         Map<String, SystemRecordState> all = new HashMap<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            for (SystemRecordState each : read(index, ShardSystemRecordStore::all)) {
-                all.put(text(each.name().toArray()), each);
+            for (SystemRecordState record : read(index, ShardSystemRecordStore::all)) {
+                all.put(text(record.name().toArray()), record);
             }
         }
         return all;
@@ -92,7 +93,7 @@ public final class SystemRecordService implements AutoCloseable {
 
     private <T extends @Nullable Object> T read(int index, Function<ShardSystemRecordStore, T> reader) {
         Shard shard = node.shard(index);
-        shard.visit();
+        shard.lockForInspection();
         try {
             return reader.apply(shard.records());
         } finally {
@@ -107,24 +108,24 @@ public final class SystemRecordService implements AutoCloseable {
     /**
      * Creates or replaces a record.
      *
-     * @param expectedVersion the version that it must have, 0 if it must not exist, or {@link #ANY_VERSION}
-     * @return completes with the new version when the record is as durable as an acknowledged write of a client, after the
-     *     listeners were called; fails with VERSION_MISMATCH if another writer was faster. Continuations run on the thread of this object, so
-     *     they must not wait for another write
+     * @param expectedVersion the version that the record must have, 0 if it must not exist, or {@link #ANY_VERSION}
+     * @return a stage that completes with the resulting version once the record is as durable as an acknowledged client
+     *     write and the listeners have run. It fails with VERSION_MISMATCH on a conflict. Continuations run on the
+     *     writer thread, so they must not wait for another write
      */
     public CompletionStage<Long> put(String name, Bytes value, long expectedVersion) {
         if (value.length() > VALUE_BYTES_MAX) {
             throw new SynapException(ErrorCode.VALUE_TOO_LARGE, "a record has at most " + VALUE_BYTES_MAX + " bytes");
         }
-        return write(new SystemRecordOperation.Put(checked(name), value, expectedVersion));
+        return write(new SystemRecordOperation.Put(encodeName(name), value, expectedVersion));
     }
 
     /** Removes a record, if it exists; otherwise as {@link #put}. */
     public CompletionStage<Long> remove(String name, long expectedVersion) {
-        return write(new SystemRecordOperation.Remove(checked(name), expectedVersion));
+        return write(new SystemRecordOperation.Remove(encodeName(name), expectedVersion));
     }
 
-    private static Bytes checked(String name) {
+    private static Bytes encodeName(String name) {
         Bytes bytes = Bytes.utf8(name);
         if (bytes.length() == 0 || bytes.length() > NAME_BYTES_MAX) {
             throw new SynapException(
@@ -134,15 +135,15 @@ public final class SystemRecordService implements AutoCloseable {
     }
 
     /**
-     * Adds a listener that receives the name of each record that was changed or removed, also by replay. It is called on the
-     * thread of this object, so it must not wait for a write.
+     * Adds a listener for the names of changed or removed records, including replayed changes. It runs on the writer
+     * thread, so it must not wait for a write.
      */
     public void onChange(Consumer<String> listener) {
         listeners.add(listener);
     }
 
     private CompletionStage<Long> write(SystemRecordOperation change) {
-        CompletableFuture<Long> done = new CompletableFuture<>();
+        CompletableFuture<Long> result = new CompletableFuture<>();
         if (pending.incrementAndGet() > PENDING_MAX) {
             pending.decrementAndGet();
             throw new SynapException(ErrorCode.OVERLOADED);
@@ -151,29 +152,29 @@ public final class SystemRecordService implements AutoCloseable {
             executor.execute(() -> {
                 pending.decrementAndGet();
                 try {
-                    done.complete(execute(change));
-                } catch (Exception failed) { // the caller receives it
-                    done.completeExceptionally(failed);
+                    result.complete(execute(change));
+                } catch (Exception e) { // the caller receives it
+                    result.completeExceptionally(e);
                 }
             });
-        } catch (RejectedExecutionException closed) {
+        } catch (RejectedExecutionException e) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
-        return done;
+        return result;
     }
 
     private long execute(SystemRecordOperation change) throws InterruptedException {
-        ShardAccessor own = access();
+        ShardAccessor accessor = access();
         operation.clear();
         operation.add(change);
-        own.tick();
+        accessor.tick();
         ensureSize(change);
-        own.awaitLogSpace(operation.bytes() + OVERHEAD_BYTES);
-        OperationOutcome outcome = own.write(operation.operation(0), ShardAccessor.noSink());
+        accessor.awaitLogSpace(operation.bytes() + OVERHEAD_BYTES);
+        OperationOutcome outcome = accessor.write(operation.operation(0), ShardAccessor.noSink());
         ErrorCode rejection = outcome.rejection();
         long version = outcome.version();
-        own.endBatch();
-        awaitSync(own.takeAwaited());
+        accessor.endBatch();
+        awaitSync(accessor.takeAwaitedPosition());
         callListeners();
         if (rejection != null) {
             throw rejection == ErrorCode.VERSION_MISMATCH
@@ -184,16 +185,19 @@ public final class SystemRecordService implements AutoCloseable {
     }
 
     private ShardAccessor access() {
-        ShardAccessor present = access;
-        if (present == null) {
-            present = node.newAccess();
-            access = present;
+        ShardAccessor accessor = access;
+        if (accessor == null) {
+            accessor = node.newAccess();
+            access = accessor;
             node.onSynced(_ -> LockSupport.unpark(awaitingSync));
         }
-        return present;
+        return accessor;
     }
 
-    /** Records that exist can always be replaced, so that an account can be disabled at the limit too. */
+    /**
+     * Enforces the total size limit on added records. Existing records can always be replaced, so that an account can
+     * be disabled even at the limit.
+     */
     private void ensureSize(SystemRecordOperation change) {
         if (change instanceof SystemRecordOperation.Put put && find(put.name().toArray()) == null) {
             long used = 0;
@@ -212,7 +216,7 @@ public final class SystemRecordService implements AutoCloseable {
         try {
             while (position > node.synced()) {
                 node.ensureServing();
-                // A member has left its cluster by then, so nothing is committed any more.
+                // During shutdown a member has already left its cluster, so the write would never be committed.
                 if (executor.isShutdown() && node.leadership() != null) {
                     throw new SynapException(ErrorCode.SHUTTING_DOWN);
                 }
@@ -224,33 +228,33 @@ public final class SystemRecordService implements AutoCloseable {
     }
 
     /** Called by the engine under the shard's lock. */
-    void changed(byte[] name) {
+    void onRecordChanged(byte[] name) {
         if (listeners.isEmpty()) {
             return;
         }
-        changed.add(text(name));
+        changedNames.add(text(name));
         try {
             executor.execute(this::callListeners);
-        } catch (RejectedExecutionException closed) {
+        } catch (RejectedExecutionException e) {
             LOG.debug("a record was changed while the server stops");
         }
     }
 
     /** Whether the listeners have processed all changes so far, such as a revoked key. */
     public boolean areListenersCurrent() {
-        return changed.isEmpty();
+        return changedNames.isEmpty();
     }
 
     private void callListeners() {
-        for (String name = changed.peek(); name != null; name = changed.peek()) {
+        for (String name = changedNames.peek(); name != null; name = changedNames.peek()) {
             for (Consumer<String> listener : listeners) {
                 try {
                     listener.accept(name);
-                } catch (RuntimeException failed) {
-                    LOG.error("a listener of records failed", failed);
+                } catch (RuntimeException e) {
+                    LOG.error("a system record listener failed", e);
                 }
             }
-            changed.remove();
+            changedNames.remove();
         }
     }
 
@@ -260,9 +264,9 @@ public final class SystemRecordService implements AutoCloseable {
         executor.shutdown();
         try {
             if (!executor.awaitTermination(CLOSE_SECONDS_MAX, TimeUnit.SECONDS)) {
-                LOG.error("writes of the server's own data are not done after {} s", CLOSE_SECONDS_MAX);
+                LOG.error("system record writes have not finished after {} s", CLOSE_SECONDS_MAX);
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

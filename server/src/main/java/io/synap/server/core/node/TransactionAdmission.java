@@ -7,14 +7,14 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.error.SynapException;
 
 /**
- * Admits the commands of EXEC or {@code transaction.run} as a whole. Otherwise only their removals and acknowledgements would happen
- * when memory or disk are full. Confined to one thread.
+ * Admission control for all commands of an EXEC or {@code transaction.run} together. If they were admitted one by one,
+ * full memory or a full disk would let only the deletes and acknowledgements through. Confined to one thread.
  */
 public final class TransactionAdmission {
-    /** What the operation on one name adds to the size of a transaction, beside its arguments. */
+    /** The overhead that each key, queue or room adds to the size of a transaction, in addition to the arguments. */
     private static final int OPERATION_BYTES = 96;
 
-    private boolean writes;
+    private boolean hasWrites;
     private boolean hasScript;
     private boolean needsDisk;
     private long keyBytes;
@@ -26,15 +26,17 @@ public final class TransactionAdmission {
     private long lastWriteBytes;
 
     /**
+     * Adds a command to the estimate.
+     *
      * @param bytes the approximate size of its arguments
-     * @param names the number of its keys, queues or rooms
+     * @param nameCount the number of its keys, queues or rooms
      */
-    public void add(CommandSpec command, long bytes, long names) {
+    public void add(CommandSpec command, long bytes, long nameCount) {
         if (command.writes()) {
             earlierWriteBytes += lastWriteBytes;
-            lastWriteBytes = bytes + OPERATION_BYTES * names;
+            lastWriteBytes = bytes + OPERATION_BYTES * nameCount;
         }
-        writes |= command.writes();
+        hasWrites |= command.writes();
         hasScript |= command.isScriptThatMayWrite();
         needsDisk |= command.has(CommandTrait.NEEDS_DISK);
         long growth = command.has(RedisCommandFlag.DENYOOM) ? bytes : 0;
@@ -46,12 +48,13 @@ public final class TransactionAdmission {
     }
 
     /**
-     * Checks the node, its memory and its disk. Outside a shard transaction it can evict keys and seal events for that.
+     * Checks that the node is serving and has enough memory and disk space. Outside a shard transaction, it may evict
+     * keys and seal events to free memory.
      *
      * @throws SynapException OUT_OF_MEMORY, DISK_FULL, LIMIT_REACHED, or as {@link ShardAccessor#ensureServing}
      */
     public void check(ShardAccessor access) {
-        if (!writes) {
+        if (!hasWrites) {
             return;
         }
         access.ensureServing();
@@ -76,7 +79,7 @@ public final class TransactionAdmission {
      * @throws ShardBusyException as {@link RoomKeyspaceAdapter#lockExclusiveGroups}
      */
     public void prepare(ShardAccessor access) {
-        if (!writes) {
+        if (!hasWrites) {
             return;
         }
         access.rooms().lockExclusiveGroups();

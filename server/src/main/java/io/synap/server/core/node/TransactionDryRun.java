@@ -36,8 +36,8 @@ import java.util.Set;
  * publish another one.
  */
 public final class TransactionDryRun implements AutoCloseable {
-    /** The commands that can meet a limit although their arguments are short, and that no flag identifies. */
-    private static final Set<String> LIMITED = Set.of(
+    /** The commands that can hit a limit even with small arguments, and that no command flag identifies. */
+    private static final Set<String> LIMIT_PRONE_COMMANDS = Set.of(
             "APPEND",
             "SETRANGE",
             "SETBIT",
@@ -59,48 +59,60 @@ public final class TransactionDryRun implements AutoCloseable {
     /** The feature level of collections and databases. */
     private static final int COLLECTIONS_LEVEL = 2;
 
-    /** After so many changed names, every command counts as dependent. */
+    /** Once this many names have been changed, every command counts as dependent. */
     private static final int CHANGED_NAMES_MAX = 65_536;
 
     private final ShardAccessor access;
 
-    /** The first command that changes a name, by the hash of the name. A collision only makes a command dependent. */
+    /**
+     * The index of the first command that changes a name, keyed by the name's hash. A collision only makes a command
+     * dependent.
+     */
     private final Map<Long, Integer> changedBy = new HashMap<>();
 
     private final IdentityHashMap<Queue, PlannedMessages> messages = new IdentityHashMap<>();
     private final Set<Long> createdRooms = new HashSet<>();
 
-    private int position;
+    private int commandIndex;
     private boolean followsChange;
     private boolean mayHaveChangedAll;
     private boolean isDependent;
     private boolean isRoomDenied;
 
-    /** Begins the dry run. For each command in order, call {@link #uses}, optionally {@link #check}, and {@link #next}. */
+    /**
+     * Begins the dry run. For each command in order, call {@link #recordName}, optionally {@link #check}, and
+     * {@link #endCommand}.
+     */
     public TransactionDryRun(ShardAccessor access) {
         this.access = access;
         access.transaction.dryRun = this;
     }
 
-    /** Whether a refusal after this command would come too late. */
-    public static boolean changes(CommandSpec command) {
+    /** Whether the command may write or publish, so that a refusal after it would come too late. */
+    public static boolean hasEffects(CommandSpec command) {
         return command.mayWrite() || command.family() == CommandFamily.PUBSUB;
     }
 
-    /** Whether a handler has no effect before its first operation. That of a topic advances the choice of the partition. */
+    /**
+     * Whether the command's handler has no side effect before its first operation. A topic handler, for example,
+     * advances its partitioner.
+     */
     public static boolean canCheck(CommandSpec command) {
         return switch (command.family()) {
             case SCRIPT, TOPIC, PRESENCE, LOGS, CONNECTION, SERVER -> false;
-            case PUBSUB -> LIMITED.contains(command.redisName());
+            case PUBSUB -> LIMIT_PRONE_COMMANDS.contains(command.redisName());
             default -> hasNames(command);
         };
     }
 
     private static boolean hasNames(CommandSpec command) {
-        return command.keys().any() || !command.names().isEmpty();
+        return command.keys().hasKeys() || !command.names().isEmpty();
     }
 
-    /** Whether a command with arguments of this size is worth a check. Short commands on keys are not, so they cost nothing more. */
+    /**
+     * Whether a command with arguments of this size needs a dry run. Small key commands do not, so they have no extra
+     * cost.
+     */
     public static boolean needsCheck(ShardAccessor access, CommandSpec command, long bytes) {
         if (!canCheck(command)) {
             return false;
@@ -112,20 +124,20 @@ public final class TransactionDryRun implements AutoCloseable {
                 command.domain() == PermissionDomain.STREAM && (!command.writes() || command.returnsData());
         return isLarge
                 || addsMessages
-                || LIMITED.contains(command.redisName())
+                || LIMIT_PRONE_COMMANDS.contains(command.redisName())
                 || (readsEvents && access.history().isUsed())
                 || !access.mayUseLevel(COLLECTIONS_LEVEL);
     }
 
     /** Whether a command also needs a check if one of its keys is a room, because the client may not change every room. */
-    public static boolean needsCheckOnRoom(CommandSpec command, EffectivePermissions rights) {
-        return !rights.allowAll(PermissionDomain.STREAM, Permission.CONFIGURE)
+    public static boolean needsCheckOnRoom(CommandSpec command, EffectivePermissions permissions) {
+        return !permissions.allowsAll(PermissionDomain.STREAM, Permission.CONFIGURE)
                 && command.domain() == PermissionDomain.KV
                 && command.writes()
                 && canCheck(command);
     }
 
-    /** Notes that the present command fails because it lacks a permission on a room. */
+    /** Records that the current command lacks a permission on a room. */
     void noteDeniedRoom() {
         isRoomDenied = true;
     }
@@ -139,13 +151,13 @@ public final class TransactionDryRun implements AutoCloseable {
         isDependent = false;
     }
 
-    /** Notes a key, queue or room of the present command. */
-    public void uses(CommandSpec command, long name, int length) {
+    /** Records a key, queue or room that the current command uses. */
+    public void recordName(CommandSpec command, long name, int length) {
         long hash = hash(name, length);
-        isDependent |= changedBy.getOrDefault(hash, position) < position;
-        // Published messages are added up instead.
+        isDependent |= changedBy.getOrDefault(hash, commandIndex) < commandIndex;
+        // A queue publish does not make later commands dependent; its messages are added up in PlannedMessages instead.
         if (command.writes() && !mayHaveChangedAll && !QUEUE_PUBLISHES.contains(command.redisName())) {
-            changedBy.putIfAbsent(hash, position);
+            changedBy.putIfAbsent(hash, commandIndex);
             mayHaveChangedAll = changedBy.size() == CHANGED_NAMES_MAX;
         }
     }
@@ -159,20 +171,21 @@ public final class TransactionDryRun implements AutoCloseable {
     }
 
     /**
-     * Runs the handler of the present command. The caller discards its reply.
+     * Runs the handler of the current command. The caller discards its reply.
      *
-     * @return whether the execution will write the same reply
-     * @throws SynapException if the whole transaction is refused, or must be repeated
+     * @return whether the real execution will write the same reply
+     * @throws SynapException if the whole transaction is refused, or must be retried
      */
     public boolean check(CommandSpec command, Runnable handler) {
         long overcommit = access.transaction.overcommit;
         try {
             handler.run();
             return !isDependent;
-        } catch (SynapException error) {
-            // An earlier refusal is the reply of its command, and stops the later writes by itself.
-            if (error instanceof ShardBusyException || (followsChange && refusesTransaction(command, error))) {
-                throw error;
+        } catch (SynapException e) {
+            // A refusal before the first change need not abort the transaction: it becomes its command's reply, and
+            // stops later writes by itself.
+            if (e instanceof ShardBusyException || (followsChange && refusesTransaction(command, e))) {
+                throw e;
             }
             return false;
         } finally {
@@ -197,26 +210,31 @@ public final class TransactionDryRun implements AutoCloseable {
         };
     }
 
-    /** Ends the present command. */
-    public void next(CommandSpec command) {
-        position++;
+    /** Ends the current command. */
+    public void endCommand(CommandSpec command) {
+        commandIndex++;
         isRoomDenied = false;
-        followsChange |= changes(command);
+        followsChange |= hasEffects(command);
         mayHaveChangedAll |= command.isScriptThatMayWrite() || (command.writes() && !hasNames(command));
         isDependent = mayHaveChangedAll;
     }
 
-    /** Notes a missing room that the present command creates, and returns how many the transaction creates so far. */
-    public int createsRoom(NativeRange name) {
+    /**
+     * Records a room that the current command would create, and returns how many the transaction would create so far.
+     */
+    public int recordCreatedRoom(NativeRange name) {
         createdRooms.add(hash(name.address(), name.length()));
         return createdRooms.size();
     }
 
-    /** What a handler gets instead of applying an operation: the engine's rejection for a limit, or else {@link #stop()}. */
+    /**
+     * Returns the exception to throw instead of applying an operation: the limit error that the engine would give,
+     * otherwise {@link #stop()}.
+     */
     SynapException stop(Shard shard, long operation) {
         StorageEngine engine = access.node.engine();
         byte type = EncodedOperation.type(operation);
-        if (OperationType.isOfKeys(type)
+        if (OperationType.isKeyOperation(type)
                 && (engine.exceedsValueLimit(operation) || growsAboveLimit(shard, operation))) {
             return new SynapException(ErrorCode.VALUE_TOO_LARGE);
         }
@@ -234,7 +252,7 @@ public final class TransactionDryRun implements AutoCloseable {
         return rejection == null ? stop() : new SynapException(rejection);
     }
 
-    /** Ends a handler that has passed all its checks. {@link #check} ignores this error. */
+    /** Returns the exception that aborts a handler that has passed all its checks. {@link #check} ignores it. */
     SynapException stop() {
         return new SynapException(ErrorCode.INTERNAL, "a dry run applies no operation");
     }

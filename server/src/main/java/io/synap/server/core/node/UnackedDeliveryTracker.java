@@ -15,31 +15,31 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the unacknowledged messages of subscriptions, so that a subscription learns at once when one of its messages
- * is settled by another client. Thread-safe.
+ * Tracks the unacknowledged messages of queue subscriptions, so that a subscription is notified immediately when
+ * another client settles (acknowledges, returns or rejects) one of its messages. Thread-safe.
  *
- * <p>This is only a hint, because leases also expire. A subscription checks the queue when a lease should have expired,
- * and finds there what it has missed here.
+ * <p>This is only a hint, because leases also expire. When a lease should have expired, a subscription checks the queue
+ * itself, and so finds any change that it missed.
  */
 public final class UnackedDeliveryTracker {
-    /** A message that is held. */
+    /** An unacknowledged message: its ID and its delivery number. */
     public record Delivery(long id, int number) {}
 
-    /** @param serial counts the deliveries of the queue */
+    /** @param serial the order in which the queue's deliveries were tracked */
     private record Entry(Holder holder, Delivery delivery, long serial) {}
 
-    /** The deliveries of a queue up to a moment. */
-    public static final class Earlier {
-        private final OfQueue queue;
+    /** A point in a queue's delivery order. It covers only the deliveries made before it. */
+    public static final class Checkpoint {
+        private final QueueDeliveries queue;
         private final long serial;
 
-        private Earlier(OfQueue queue) {
+        private Checkpoint(QueueDeliveries queue) {
             this.queue = queue;
             this.serial = queue.serial;
         }
 
-        /** Removes those that were settled: the items of the outcome without an error. */
-        public void settled(OperationOutcome outcome) {
+        /** Removes the covered deliveries that the outcome has settled, which are its items without an error. */
+        public void removeSettled(OperationOutcome outcome) {
             synchronized (queue) {
                 for (int i = 0; i < outcome.count(); i++) {
                     Entry entry = outcome.itemError(i) == null ? queue.entries.get(key(outcome.itemNumber(i))) : null;
@@ -51,40 +51,40 @@ public final class UnackedDeliveryTracker {
         }
     }
 
-    private final ConcurrentHashMap<Bytes, OfQueue> queues = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Bytes, QueueDeliveries> queues = new ConcurrentHashMap<>();
 
     UnackedDeliveryTracker() {}
 
     /**
      * Registers a subscription to a queue.
      *
-     * @param loop where {@code freed} runs
-     * @param freed called when a message is settled, if {@link Holder#isFull} has returned true
-     * @param ends called when the lease of a held message was changed, with its new end in the node's time
+     * @param loop runs the callbacks
+     * @param onCapacity called when a message is settled, if {@link Holder#isFull} has returned true
+     * @param onLeaseChanged called with the deadline, in engine time, when the lease of a held message changes
      */
-    public Holder open(byte[] queue, Executor loop, Runnable freed, LongConsumer ends) {
-        OfQueue[] own = new OfQueue[1];
-        queues.compute(Bytes.of(queue), (name, known) -> {
-            OfQueue all = known == null ? new OfQueue(name) : known;
-            all.holders++;
-            own[0] = all;
-            return all;
+    public Holder open(byte[] queue, Executor loop, Runnable onCapacity, LongConsumer onLeaseChanged) {
+        QueueDeliveries[] result = new QueueDeliveries[1];
+        queues.compute(Bytes.of(queue), (name, existing) -> {
+            QueueDeliveries deliveries = existing == null ? new QueueDeliveries(name) : existing;
+            deliveries.holders++;
+            result[0] = deliveries;
+            return deliveries;
         });
-        return new Holder(own[0], loop, freed, ends);
+        return new Holder(result[0], loop, onCapacity, onLeaseChanged);
     }
 
     /**
-     * The deliveries so far; null if the queue has no subscription. It is called before an operation settles some,
-     * because a returned message can be delivered again before the outcome is reported.
+     * Returns a checkpoint of the deliveries so far; null if the queue has no subscription. Take it before an operation
+     * settles messages, because a returned message can be redelivered before the outcome is reported.
      */
-    public @Nullable Earlier earlier(long name, int length) {
-        OfQueue queue = find(name, length);
-        return queue == null ? null : new Earlier(queue);
+    public @Nullable Checkpoint checkpoint(long name, int length) {
+        QueueDeliveries queue = find(name, length);
+        return queue == null ? null : new Checkpoint(queue);
     }
 
     /** Reports changed leases: the items of the outcome without an error. */
-    public void extended(long name, int length, OperationOutcome outcome, long deadlineMillis) {
-        OfQueue queue = find(name, length);
+    public void onLeasesExtended(long name, int length, OperationOutcome outcome, long deadlineMillis) {
+        QueueDeliveries queue = find(name, length);
         if (queue == null) {
             return;
         }
@@ -97,74 +97,74 @@ public final class UnackedDeliveryTracker {
                 }
             }
         }
-        holders.forEach(holder -> holder.loop.execute(() -> holder.ends.accept(deadlineMillis)));
+        holders.forEach(holder -> holder.loop.execute(() -> holder.onLeaseChanged.accept(deadlineMillis)));
     }
 
     /** Removes all messages of a queue that was emptied. */
-    public void emptied(long name, int length) {
-        OfQueue queue = find(name, length);
+    public void onQueueEmptied(long name, int length) {
+        QueueDeliveries queue = find(name, length);
         if (queue == null) {
             return;
         }
         synchronized (queue) {
-            List<Entry> all = new ArrayList<>(queue.entries.values());
+            List<Entry> removed = new ArrayList<>(queue.entries.values());
             queue.entries.clear();
-            all.forEach(entry -> entry.holder.lost(entry.delivery.id));
+            removed.forEach(entry -> entry.holder.onRemoved(entry.delivery.id));
         }
     }
 
     /**
-     * The key of a message in the maps. They place a key by its lower bits, and a removal checks all neighbours up to a free
-     * place, so with consecutive ids it would check all held messages.
+     * Scrambles a message ID for the maps. They use linear probing on the low bits, so with consecutive IDs each
+     * removal would scan all held messages.
      */
     private static long key(long id) {
         return id * 0x9E3779B97F4A7C15L;
     }
 
-    private @Nullable OfQueue find(long name, int length) {
+    private @Nullable QueueDeliveries find(long name, int length) {
         return queues.isEmpty() ? null : queues.get(Bytes.of(RawMemory.toArray(name, length)));
     }
 
     /** The held messages of one queue. It guards its own fields and those of its holders, except where noted. */
-    private static final class OfQueue {
+    private static final class QueueDeliveries {
         private final Bytes name;
         private final LongObjectHashMap<Entry> entries = new LongObjectHashMap<>();
-        /** Guarded by the map's entry. */
+        /** The number of subscriptions. Guarded by this queue's entry in the concurrent map. */
         private int holders;
-        /** That of the last entry; read without the lock. */
+        /** The serial of the last entry; read without the lock. */
         private volatile long serial;
 
-        OfQueue(Bytes name) {
+        QueueDeliveries(Bytes name) {
             this.name = name;
         }
 
         void remove(long id) {
             Entry entry = entries.remove(key(id));
             if (entry != null) {
-                entry.holder.lost(id);
+                entry.holder.onRemoved(id);
             }
         }
     }
 
     /** The messages that one subscription holds. Thread-safe; opened and closed on its event loop. */
     public final class Holder {
-        private final OfQueue queue;
+        private final QueueDeliveries queue;
         private final Executor loop;
-        private final Runnable freed;
-        private final LongConsumer ends;
-        private final LongObjectHashMap<Delivery> own = new LongObjectHashMap<>();
+        private final Runnable onCapacity;
+        private final LongConsumer onLeaseChanged;
+        private final LongObjectHashMap<Delivery> held = new LongObjectHashMap<>();
         private boolean waiting;
         private boolean closed;
 
-        private Holder(OfQueue queue, Executor loop, Runnable freed, LongConsumer ends) {
+        private Holder(QueueDeliveries queue, Executor loop, Runnable onCapacity, LongConsumer onLeaseChanged) {
             this.queue = queue;
             this.loop = loop;
-            this.freed = freed;
-            this.ends = ends;
+            this.onCapacity = onCapacity;
+            this.onLeaseChanged = onLeaseChanged;
         }
 
         /** Adds a delivered message. */
-        public void took(long id, int number) {
+        public void add(long id, int number) {
             Delivery delivery = new Delivery(id, number);
             synchronized (queue) {
                 // If the message was held before, its lease has expired and it was delivered again.
@@ -172,14 +172,14 @@ public final class UnackedDeliveryTracker {
                 long serial = queue.serial + 1;
                 queue.serial = serial;
                 queue.entries.put(key(id), new Entry(this, delivery, serial));
-                own.put(key(id), delivery);
+                held.put(key(id), delivery);
             }
         }
 
         /** Removes a delivery whose lease has expired. */
-        public void ended(Delivery delivery) {
+        public void removeExpired(Delivery delivery) {
             synchronized (queue) {
-                if (delivery.equals(own.get(key(delivery.id)))) {
+                if (delivery.equals(held.get(key(delivery.id)))) {
                     queue.remove(delivery.id);
                 }
             }
@@ -188,14 +188,17 @@ public final class UnackedDeliveryTracker {
         /** The number of held messages. */
         public int count() {
             synchronized (queue) {
-                return own.size();
+                return held.size();
             }
         }
 
-        /** Whether it holds at least this number of messages. If so, it is called once it holds fewer. */
-        public boolean isFull(int most) {
+        /**
+         * Whether the subscription holds at least this many messages. If so, its capacity callback runs when one is
+         * removed.
+         */
+        public boolean isFull(int countMax) {
             synchronized (queue) {
-                waiting = own.size() >= most;
+                waiting = held.size() >= countMax;
                 return waiting;
             }
         }
@@ -203,33 +206,36 @@ public final class UnackedDeliveryTracker {
         /** The held messages, in no order. */
         public List<Delivery> all() {
             synchronized (queue) {
-                return new ArrayList<>(own.values());
+                return new ArrayList<>(held.values());
             }
         }
 
-        /** Ends the subscription and returns the messages that it held, by id; nothing if it has ended before. */
+        /**
+         * Unregisters the subscription, and returns its unacknowledged messages sorted by ID. Later calls return an
+         * empty list.
+         */
         public List<Delivery> close() {
             if (closed) {
                 return List.of();
             }
             closed = true;
-            List<Delivery> left = all();
-            // They return in slices, between which other consumers receive.
-            left.sort(Comparator.comparingLong(Delivery::id));
+            List<Delivery> unacked = all();
+            // Oldest first, because the messages are requeued in slices, between which other consumers receive.
+            unacked.sort(Comparator.comparingLong(Delivery::id));
             synchronized (queue) {
                 waiting = false;
-                left.forEach(delivery -> queue.entries.remove(key(delivery.id)));
-                own.clear();
+                unacked.forEach(delivery -> queue.entries.remove(key(delivery.id)));
+                held.clear();
             }
-            queues.computeIfPresent(queue.name, (name, all) -> --all.holders == 0 ? null : all);
-            return left;
+            queues.computeIfPresent(queue.name, (name, deliveries) -> --deliveries.holders == 0 ? null : deliveries);
+            return unacked;
         }
 
-        private void lost(long id) {
-            own.remove(key(id));
+        private void onRemoved(long id) {
+            held.remove(key(id));
             if (waiting) {
                 waiting = false;
-                loop.execute(freed);
+                loop.execute(onCapacity);
             }
         }
     }

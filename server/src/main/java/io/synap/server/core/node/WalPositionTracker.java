@@ -6,93 +6,101 @@ import io.synap.replication.log.WriteAheadLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log positions that an accessor has written, and the one that its results must wait for. Confined to the thread of
- * that accessor.
+ * Tracks two log positions for an accessor: that of its last write, and the one that must be synced before its results
+ * are sent. Confined to the thread of that accessor.
  */
 final class WalPositionTracker {
     private final DataNode node;
     private final @Nullable WriteAheadLog log;
-    private final boolean gated;
-    private long awaited;
-    private long written;
+    private final boolean repliesAwaitSync;
+    private long awaitedPosition;
+    private long lastWritePosition;
 
     WalPositionTracker(DataNode node) {
         this.node = node;
         this.log = node.log();
-        this.gated = node.repliesAwaitSync();
+        this.repliesAwaitSync = node.repliesAwaitSync();
     }
 
     /** Sets the log position of an appended operation. */
-    void wrote(int shard, long position) {
-        written = position;
-        node.appended(shard, position);
+    void recordWrite(int shard, long position) {
+        lastWritePosition = position;
+        node.setAppendedPosition(shard, position);
     }
 
-    /** As {@link #wrote}, for a set of shards. */
-    void wroteAll(long shards, long position) {
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            wrote(Long.numberOfTrailingZeros(rest), position);
+    /** Like {@link #recordWrite}, for a set of shards. */
+    void recordWrites(long shards, long position) {
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            recordWrite(Long.numberOfTrailingZeros(remaining), position);
         }
     }
 
-    /** As {@link #observe(int)}, for a set of shards. Returns the highest of {@link #seen}. */
+    /** Like {@link #observe(int)}, for a set of shards. Returns their highest {@link #requiredPosition}. */
     long observeAll(long shards) {
-        long seen = 0;
-        for (long rest = gated ? shards : 0; rest != 0; rest &= rest - 1) {
-            seen = Math.max(seen, seen(Long.numberOfTrailingZeros(rest)));
+        long highest = 0;
+        for (long remaining = repliesAwaitSync ? shards : 0; remaining != 0; remaining &= remaining - 1) {
+            highest = Math.max(highest, requiredPosition(Long.numberOfTrailingZeros(remaining)));
         }
-        awaited = Math.max(awaited, seen);
-        return seen;
+        awaitedPosition = Math.max(awaitedPosition, highest);
+        return highest;
     }
 
-    /** A repeated request is as durable as the first one, so its position is at least that of the shard. */
-    void wroteBefore(int shard) {
-        written = Math.max(written, node.appendedPosition(shard));
+    /**
+     * Treats the shard's last log position as this accessor's own write, so that a deduplicated retry waits for the
+     * same durability as its original.
+     */
+    void adoptShardPosition(int shard) {
+        lastWritePosition = Math.max(lastWritePosition, node.appendedPosition(shard));
     }
 
-    /** The results of this batch depend on the state of a shard. */
+    /** Records that the results of this batch depend on the state of a shard. */
     void observe(int shard) {
-        if (gated) {
-            awaited = Math.max(awaited, node.appendedPosition(shard));
+        if (repliesAwaitSync) {
+            awaitedPosition = Math.max(awaitedPosition, node.appendedPosition(shard));
         }
     }
 
     /**
-     * The results depend on one entry of a shard, or on its absence (0). A committed entry needs no wait. That is also
-     * true while the shard's migration is not committed yet, because the source group never changes it again.
+     * Records that the results depend on one entry of a shard, or on its absence (0). A committed entry needs no wait.
+     * That holds even while the shard's migration is uncommitted, because the source group never changes the entry
+     * again.
      */
     void observe(int shard, long entry) {
-        if (gated && (entry == 0 || !isCommitted(shard, KeyValueEntry.version(entry)))) {
+        if (repliesAwaitSync && (entry == 0 || !isCommitted(shard, KeyValueEntry.version(entry)))) {
             observe(shard);
         }
     }
 
     private boolean isCommitted(int shard, long sequence) {
-        ShardSequenceVector agreed = log == null ? null : log.sequences();
-        return agreed != null && sequence <= agreed.get(shard);
+        ShardSequenceVector committed = log == null ? null : log.sequences();
+        return committed != null && sequence <= committed.get(shard);
     }
 
     /** The log position that notifications of a shard must wait for; 0 for none. */
-    long seen(int shard) {
-        return gated ? node.appendedPosition(shard) : 0;
+    long requiredPosition(int shard) {
+        return repliesAwaitSync ? node.appendedPosition(shard) : 0;
     }
 
-    long last() {
-        return written;
+    long lastWrite() {
+        return lastWritePosition;
     }
 
-    long takeAwaited() {
+    /**
+     * Returns and resets the position that results must wait for, including the log's read barrier; 0 if it is already
+     * synced.
+     */
+    long takeAwaitedPosition() {
         if (log == null) {
             return 0;
         }
-        long position = Math.max(awaited, log.readBarrier());
-        awaited = 0;
+        long position = Math.max(awaitedPosition, log.readBarrier());
+        awaitedPosition = 0;
         return position > log.synced() ? position : 0;
     }
 
     /** Requests a sync of the last write under every fsync policy; returns false if it is synced already. */
     boolean sync() {
-        boolean unsynced = log != null && written > log.synced();
+        boolean unsynced = log != null && lastWritePosition > log.synced();
         if (log != null && unsynced) {
             log.requestSync();
         }
@@ -101,7 +109,7 @@ final class WalPositionTracker {
 
     void awaitLast() {
         if (sync()) {
-            awaited = Math.max(awaited, written);
+            awaitedPosition = Math.max(awaitedPosition, lastWritePosition);
         }
     }
 }

@@ -7,25 +7,25 @@ import io.synap.server.core.limit.LimitHitCounter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The space that one accessor uses in the log. Confined to the thread of that accessor.
+ * Bounds how much one accessor appends to the log between capacity checks. Confined to the thread of that accessor.
  *
- * <p>Commands check the space before they write. In addition, the log reserves space for one large operation and some
- * small ones, such as evictions. An accessor that appends more must check again; if there is no space, the operation is
- * refused and nothing has changed.
+ * <p>Commands check the capacity before they write. The log also reserves space for one large operation and some small
+ * ones, such as evictions. An accessor that appends more must check again; without capacity, the operation is refused
+ * and nothing has changed.
  */
 final class WalSpaceGuard {
-    /** The maximum space of a record per operation, in addition to the operations. */
+    /** The maximum overhead of a log record per operation. */
     private static final int RECORD_OVERHEAD_BYTES = 64;
 
     /**
-     * The maximum size that is appended after one check. Later operations still have the reserved space of a large one.
-     * With its overhead it is a small record, which fits into the ring.
+     * The bytes that may be appended before the next check, leaving the reserve for one large operation intact. With
+     * its overhead, this is the size of a small record, which fits into the ring buffer.
      */
     private static final int APPENDED_BYTES_MAX = 32 * 1024 - RECORD_OVERHEAD_BYTES;
 
     private final @Nullable WriteAheadLog log;
-    /** The size since the last check. */
-    private long appended;
+    /** The bytes appended since the last successful check. */
+    private long bytesSinceCheck;
 
     WalSpaceGuard(@Nullable WriteAheadLog log) {
         this.log = log;
@@ -36,19 +36,19 @@ final class WalSpaceGuard {
         if (log == null) {
             return true;
         }
-        boolean takes = log.hasCapacity(bytes + RECORD_OVERHEAD_BYTES);
-        appended = takes ? 0 : appended;
-        return takes;
+        boolean fits = log.hasCapacity(bytes + RECORD_OVERHEAD_BYTES);
+        bytesSinceCheck = fits ? 0 : bytesSinceCheck;
+        return fits;
     }
 
-    void appended(long bytes) {
-        appended += bytes + RECORD_OVERHEAD_BYTES;
+    void recordAppend(long bytes) {
+        bytesSinceCheck += bytes + RECORD_OVERHEAD_BYTES;
     }
 
     /** @throws SynapException OVERLOADED if the log has no space for another operation */
-    void ensure() {
-        if (appended > APPENDED_BYTES_MAX && !hasCapacity(APPENDED_BYTES_MAX)) {
-            throw LimitHitCounter.LOG_BUFFER.refuses(
+    void ensureCapacity() {
+        if (bytesSinceCheck > APPENDED_BYTES_MAX && !hasCapacity(APPENDED_BYTES_MAX)) {
+            throw LimitHitCounter.LOG_BUFFER.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "the operation log is full; retry later"));
         }
     }

@@ -7,17 +7,17 @@ import org.jspecify.annotations.Nullable;
 /** Wakes the log's writer after an accessor has appended operations. Confined to the thread of that accessor. */
 final class WalWriterWaker {
     private final @Nullable WriteAheadLog log;
-    private final boolean gated;
+    private final boolean repliesAwaitSync;
     /** The last position for which the writer was woken. */
-    private long nudged;
+    private long lastWakePosition;
 
     private @Nullable Executor eventLoop;
-    private boolean nudging;
+    private boolean wakeScheduled;
     private final Runnable wakeWriter = this::wakeCoalesced;
 
-    WalWriterWaker(@Nullable WriteAheadLog log, boolean gated) {
+    WalWriterWaker(@Nullable WriteAheadLog log, boolean repliesAwaitSync) {
         this.log = log;
-        this.gated = gated;
+        this.repliesAwaitSync = repliesAwaitSync;
     }
 
     /**
@@ -29,22 +29,22 @@ final class WalWriterWaker {
     }
 
     /** Ends a batch at this log position. */
-    void endBatch(long written) {
-        if (log == null || written == nudged) {
+    void endBatch(long position) {
+        if (log == null || position == lastWakePosition) {
             return;
         }
-        nudged = written;
+        lastWakePosition = position;
         Executor loop = eventLoop;
-        if (loop == null || !gated) {
+        if (loop == null || !repliesAwaitSync) {
             log.endBatch();
-        } else if (!nudging) {
-            nudging = true;
+        } else if (!wakeScheduled) {
+            wakeScheduled = true;
             loop.execute(wakeWriter);
         }
     }
 
     private void wakeCoalesced() {
-        nudging = false;
+        wakeScheduled = false;
         if (log != null) {
             log.endBatch();
         }

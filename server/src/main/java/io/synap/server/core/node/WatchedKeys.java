@@ -14,29 +14,30 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The keys and rooms that one client watches. Confined to one thread, except {@link #changed}; {@link #close} must be called.
+ * The keys and rooms that one client watches with WATCH. Confined to one thread, except {@link #changed};
+ * {@link #close} must be called.
  *
- * <p>Operations on a name report themselves. Expiry and changes of whole databases are found by comparing the state with that at the
- * beginning. So a flush does not break the watch of a key that does not exist.
+ * <p>A write to a watched name marks the watch as dirty. Expiry and whole-database changes are detected by comparing
+ * each name's state with its state at WATCH time. A flush therefore does not invalidate the watch of a missing key.
  */
 public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoCloseable {
-    /** The memory for the names of all watches in the table. The watches themselves take about as much. */
+    /** The memory limit of the watched names of all clients. The per-client state takes about as much again. */
     static final long BYTES_MAX = RetainedHeapLimit.scaled(24L << 20);
 
     private record Name(Bytes bytes, int database) {}
 
-    /** @param seesRoom whether the client may read a room with the name; if not, only the key is watched */
-    private record State(int shard, boolean seesRoom, long version, long roomEpoch, long roomLength) {}
+    /** @param canReadRoom whether the client may read a room with the name; if not, only the key is watched */
+    private record State(int shard, boolean canReadRoom, long version, long roomEpoch, long roomLength) {}
 
-    private final KeyChangeNotifier changes;
+    private final KeyChangeNotifier notifier;
     private final Map<Name, State> states = new ConcurrentHashMap<>(2);
     private long shards;
     private int slot = -1;
-    private volatile boolean broken;
+    private volatile boolean dirty;
 
     public WatchedKeys(DataNode node) {
-        this.changes = node.keyChanges();
-        changes.use();
+        this.notifier = node.keyChanges();
+        notifier.markUsed();
     }
 
     /** The shards of the names; bit i is shard i. */
@@ -52,24 +53,24 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
     /**
      * Watches a name in the database of the accessor.
      *
-     * @param seesRoom whether the client may read a room with this name
+     * @param canReadRoom whether the client may read a room with this name
      * @throws SynapException OVERLOADED if the watches use too much memory, or as {@link ShardAccessor#open}
      */
-    public void add(ShardAccessor access, long key, int length, boolean seesRoom) {
+    public void add(ShardAccessor access, long key, int length, boolean canReadRoom) {
         Name name = new Name(Bytes.of(RawMemory.toArray(key, length)), access.database());
         if (states.containsKey(name)) {
             return;
         }
-        if (changes.watched.bytes() > BYTES_MAX) {
-            // A client that pipelines its transaction must not execute it unguarded.
-            broken = true;
-            throw LimitHitCounter.WATCHED_KEYS.refuses(
+        if (notifier.watched.bytes() > BYTES_MAX) {
+            // Mark the watch as dirty, so that a pipelined EXEC aborts instead of running unguarded.
+            dirty = true;
+            throw LimitHitCounter.WATCHED_KEYS.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "too many keys are watched"));
         }
         Shard shard = access.open(key, length);
         try {
-            states.put(name, state(shard, key, length, seesRoom, access.now()));
-            changes.watched.add(shard.index(), name.bytes, this);
+            states.put(name, state(shard, key, length, canReadRoom, access.now()));
+            notifier.watched.add(shard.index(), name.bytes, this);
             slot = HashSlots.slotOf(key, length);
             shards |= 1L << HashSlots.shardOfSlot(slot);
         } finally {
@@ -77,12 +78,12 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
         }
     }
 
-    private static State state(Shard shard, long key, int length, boolean seesRoom, long now) {
+    private static State state(Shard shard, long key, int length, boolean canReadRoom, long now) {
         long entry = shard.peek(key, length, now);
-        StreamRoom room = seesRoom ? shard.streams().find(key, length, now) : null;
+        StreamRoom room = canReadRoom ? shard.streams().find(key, length, now) : null;
         return new State(
                 shard.index(),
-                seesRoom,
+                canReadRoom,
                 entry == 0 ? 0 : KeyValueEntry.version(entry),
                 room == null ? -1 : room.epoch(),
                 room == null ? -1 : room.length());
@@ -91,40 +92,40 @@ public final class WatchedKeys implements KeyChangeNotifier.Observer, AutoClosea
     @Override
     public boolean observes(Bytes name, int database, boolean isRoom) {
         State state = states.get(new Name(name, database));
-        return state != null && (state.seesRoom || !isRoom);
+        return state != null && (state.canReadRoom || !isRoom);
     }
 
     @Override
     public void changed(Bytes name, int database) {
-        broken = true;
+        dirty = true;
     }
 
-    /** Whether an operation on one of the names is known. From any thread. */
-    public boolean isTouched() {
-        return broken;
+    /** Whether a change is already known, without comparing states. Any thread can call it. */
+    public boolean isDirty() {
+        return dirty;
     }
 
     /** Whether one of the names has changed. The accessor must hold {@link #shards} in a transaction. */
-    public boolean isBroken(ShardAccessor access) {
+    public boolean hasChanged(ShardAccessor access) {
         int selected = access.database();
-        for (var each : states.entrySet()) {
-            if (broken) {
+        for (var entry : states.entrySet()) {
+            if (dirty) {
                 break;
             }
-            access.select(each.getKey().database);
-            byte[] name = each.getKey().bytes.toArray();
+            access.select(entry.getKey().database);
+            byte[] name = entry.getKey().bytes.toArray();
             long key = access.scratch(name.length);
             RawMemory.copy(name, 0, key, name.length);
-            State before = each.getValue();
-            broken = !before.equals(state(access.shard(before.shard), key, name.length, before.seesRoom, access.now()));
+            State before = entry.getValue();
+            dirty = !before.equals(state(access.shard(before.shard), key, name.length, before.canReadRoom, access.now()));
         }
         access.select(selected);
-        return broken;
+        return dirty;
     }
 
     @Override
     public void close() {
-        states.forEach((name, state) -> changes.watched.remove(state.shard, name.bytes, this));
+        states.forEach((name, state) -> notifier.watched.remove(state.shard, name.bytes, this));
         states.clear();
     }
 }

@@ -13,14 +13,25 @@ import io.synap.server.core.limit.LimitHitCounter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks before an operation is appended whether memory and disk have space for it. To free memory it seals events,
- * and then evicts keys if the policy allows that. Confined to the thread of its accessor.
+ * Admission control for writes: checks that memory and disk have space for an operation before it is applied. Confined
+ * to the thread of its accessor.
  *
- * <p>The size of an operation is first estimated by its encoded form. If that does not fit, its shard calculates by how
- * much the state would grow: not at all if the operation would be refused, little if it replaces something.
+ * <p>An operation passes these steps:
  *
- * <p>The memory use of the node is read once a batch, less often far below the limit, and the growth since then is added. Other event loops may
- * write at the same time, so the limit can be exceeded by a few hundred kilobytes.
+ * <ol>
+ *   <li>Its growth is estimated from its encoded size. If that fits, memory admits it. Deletes and acknowledgements
+ *       need no memory.
+ *   <li>Otherwise its shard calculates the growth: none if the operation would be rejected, little if it replaces data.
+ *   <li>To free memory, events are sealed to disk, and then keys are evicted if the policy allows that.
+ *   <li>If the operation still does not fit, it is refused with OUT_OF_MEMORY. A full disk gives DISK_FULL.
+ * </ol>
+ *
+ * <p>All data counts towards {@code memory.max}. Messaging data (queues, rooms, topics and sessions) also has its own
+ * limit. Nothing is sealed or evicted inside a transaction; it may <em>overcommit</em> a bounded amount, which
+ * {@link #endBatch} then tries to free.
+ *
+ * <p>The node's memory usage is read once per batch, or less often far below the limit, and the growth since then is
+ * added. Other event loops write concurrently, so the limit can be exceeded by a few hundred kilobytes.
  */
 final class WriteAdmissionControl {
     /** The memory of an entry in addition to key and value: header, deadline, index slot, timer, rounding. */
@@ -32,41 +43,47 @@ final class WriteAdmissionControl {
     private static final int MESSAGE_OVERHEAD_BYTES = 80;
 
     /**
-     * The maximum number of evictions for a batch. An evicted key may be one that the batch replaces, so that the batch
-     * then needs more.
+     * The maximum number of eviction rounds for a batch. A round can evict a key that the batch replaces, which
+     * increases the batch's growth.
      */
     private static final int ROUNDS_MAX = 4;
 
     /** The overcommit limit of all transactions together, if nothing can be evicted for them. */
     private static final long OVERCOMMIT_BYTES_MAX = 64L << 20;
 
-    /** In Redis the error means that a script has written nothing. */
-    private static final String MIDWAY =
+    /** Appended to OUT_OF_MEMORY after a write, because in Redis that error means that a script has written nothing. */
+    private static final String PARTIAL_WRITE_NOTE =
             " Transactions and scripts have reached their overcommit limit; this one's earlier writes remain.";
 
-    /** With this much free, the memory use is read once in the interval, because that takes as long as several commands. */
+    /**
+     * With this much memory free, the usage is read only once per interval, because reading it costs as much as several
+     * commands.
+     */
     private static final long PLENTY_BYTES = 256L << 20;
 
     private static final long READ_INTERVAL_NANOS = 1_000_000;
 
-    /** The audit log may use a quarter of the reserve. Anyone can cause its events, so it leaves the rest for notifications and results. */
+    /**
+     * The audit log may use a quarter of the reserve. Any client can cause audit events, so the rest is kept for
+     * notifications and results.
+     */
     private static final int AUDIT_RESERVE_DIVISOR = 4;
 
-    private static final long NOTHING = Long.MIN_VALUE;
+    private static final long DISK_FULL_MARKER = Long.MIN_VALUE;
 
     private final @Nullable WriteAheadLog log;
     private final DataNode node;
     private final DataMemoryBudget budget;
-    private final KeyEvictor eviction;
-    /** The free memory in bytes; {@link #NOTHING} while the disk is full. */
-    private long free = Long.MAX_VALUE;
-    /** As {@link #free}, for everything except keys. */
-    private long familiesFree = Long.MAX_VALUE;
+    private final KeyEvictor evictor;
+    /** The free memory in bytes; {@link #DISK_FULL_MARKER} while the disk is full. */
+    private long freeBytes = Long.MAX_VALUE;
+    /** The free memory under the limit for everything except keys. */
+    private long messagingFreeBytes = Long.MAX_VALUE;
 
-    /** The maximum and the time at which the free memory was read. */
-    private long maxBytesRead = -1;
+    /** The memory limit at the last {@link #refresh}. */
+    private long maxBytesAtRefresh = -1;
 
-    private long nanosRead;
+    private long refreshedNanos;
 
     /** The bytes overcommitted since {@link #evictOvercommitted}. */
     private long overcommittedBytes;
@@ -78,31 +95,31 @@ final class WriteAdmissionControl {
     @Nullable
     ShardTransaction transaction;
 
-    WriteAdmissionControl(DataNode node, KeyEvictor eviction) {
+    WriteAdmissionControl(DataNode node, KeyEvictor evictor) {
         this.log = node.log();
         this.node = node;
         this.budget = node.budget();
-        this.eviction = eviction;
+        this.evictor = evictor;
     }
 
     /** Starts a batch. */
     void tick() {
-        if (Math.min(free, familiesFree) < PLENTY_BYTES
-                || maxBytesRead != budget.maxBytes()
+        if (Math.min(freeBytes, messagingFreeBytes) < PLENTY_BYTES
+                || maxBytesAtRefresh != budget.maxBytes()
                 || logCapacity() != LogCapacity.ENOUGH
-                || (maxBytesRead != 0 && System.nanoTime() - nanosRead > READ_INTERVAL_NANOS)) {
+                || (maxBytesAtRefresh != 0 && System.nanoTime() - refreshedNanos > READ_INTERVAL_NANOS)) {
             refresh();
         }
     }
 
     private void refresh() {
-        maxBytesRead = budget.maxBytes();
-        nanosRead = System.nanoTime();
+        maxBytesAtRefresh = budget.maxBytes();
+        refreshedNanos = System.nanoTime();
         if (logCapacity() == LogCapacity.ENOUGH) {
-            free = budget.freeBytes();
-            familiesFree = budget.familiesFreeBytes(node.engine());
+            freeBytes = budget.freeBytes();
+            messagingFreeBytes = budget.messagingFreeBytes(node.engine());
         } else {
-            free = NOTHING;
+            freeBytes = DISK_FULL_MARKER;
         }
     }
 
@@ -121,7 +138,7 @@ final class WriteAdmissionControl {
     /** @throws SynapException DISK_FULL unless the disk has space for more than removals */
     void ensureDiskSpace() {
         if (!hasDiskSpace()) {
-            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+            throw LimitHitCounter.DISK.recordRefusal(new SynapException(ErrorCode.DISK_FULL));
         }
     }
 
@@ -138,86 +155,87 @@ final class WriteAdmissionControl {
     }
 
     /**
-     * Admits operations that replace what they store, so that memory does not limit them.
+     * Checks only the disk space, for operations that replace as much data as they store.
      *
      * @throws SynapException DISK_FULL
      */
     void admitOnDisk(OperationBatch batch) {
         for (int i = 0; logCapacity() != LogCapacity.ENOUGH && i < batch.count(); i++) {
-            if (need(batch.operation(i)) != 0) {
+            if (estimateBytes(batch.operation(i)) != 0) {
                 ensureDiskSpace();
             }
         }
     }
 
     void admit(long operation, ShardAccessor access) {
-        long need = need(operation);
-        if (need == 0) {
+        long neededBytes = estimateBytes(operation);
+        if (neededBytes == 0) {
             admitRemoval();
             return;
         }
-        boolean ofKeys = isOfKeys(operation);
-        if (!ofKeys) {
+        boolean isKeyWrite = isKeyOperation(operation);
+        if (!isKeyWrite) {
             node.history().admit(operation, access);
         }
-        long overdraft = !ofKeys && ExtensionMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
-                ? budget.logs().admit(operation, node, eviction, access)
+        long overdraft = !isKeyWrite && ExtensionMemoryBudget.covers(operation) && logCapacity() == LogCapacity.ENOUGH
+                ? budget.extensions().admit(operation, node, evictor, access)
                 : 0;
-        if (!fits(need, ofKeys)) {
-            need = Math.max(0, growth(operation, access));
+        if (!fits(neededBytes, isKeyWrite)) {
+            neededBytes = Math.max(0, growth(operation, access));
             freeMemory(
-                    need,
-                    usesAuditReserve ? budget.logs().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
-                    ofKeys,
-                    ofKeys ? EncodedOperation.key(operation) : 0,
+                    neededBytes,
+                    usesAuditReserve ? budget.extensions().reserveBytes() / AUDIT_RESERVE_DIVISOR : overdraft,
+                    isKeyWrite,
+                    isKeyWrite ? EncodedOperation.key(operation) : 0,
                     EncodedOperation.keyLength(operation),
                     access);
         }
-        admitted(need, EncodedOperation.length(operation));
+        charge(neededBytes, EncodedOperation.length(operation));
     }
 
     /**
-     * Admits operations that are executed as one.
+     * Admits an atomic batch.
      *
      * @param condition see {@link OperationBatch#violates}
      */
     void admit(OperationBatch batch, int condition, ShardAccessor access) {
-        long need = 0;
-        boolean ofKeys = true;
+        long neededBytes = 0;
+        boolean isKeyWrite = true;
         for (int i = 0; i < batch.count(); i++) {
-            need += need(batch.operation(i));
-            ofKeys &= isOfKeys(batch.operation(i));
+            neededBytes += estimateBytes(batch.operation(i));
+            isKeyWrite &= isKeyOperation(batch.operation(i));
             node.history().admit(batch.operation(i), access);
         }
-        if (need == 0) {
+        if (neededBytes == 0) {
             admitRemoval();
             return;
         }
-        if (!fits(need, ofKeys)) {
-            need = growth(batch, condition, access);
-            for (int round = 0; round < ROUNDS_MAX && !fits(need, ofKeys); round++) {
-                freeMemory(need, 0, ofKeys, 0, 0, access);
-                need = growth(batch, condition, access);
+        if (!fits(neededBytes, isKeyWrite)) {
+            neededBytes = growth(batch, condition, access);
+            for (int round = 0; round < ROUNDS_MAX && !fits(neededBytes, isKeyWrite); round++) {
+                freeMemory(neededBytes, 0, isKeyWrite, 0, 0, access);
+                neededBytes = growth(batch, condition, access);
             }
         }
-        admitted(need, batch.bytes());
+        charge(neededBytes, batch.bytes());
     }
 
     /**
      * Admits an entry that grows by this size.
      *
-     * @param spared a key that is not evicted for it
+     * @param sparedKey the address of a key that must not be evicted for it
      */
-    void admitEntry(long growth, long spared, int sparedLength, ShardAccessor access) {
+    void admitEntry(long growth, long sparedKey, int sparedLength, ShardAccessor access) {
         if (!fits(growth, true)) {
-            freeMemory(growth, 0, true, spared, sparedLength, access);
+            freeMemory(growth, 0, true, sparedKey, sparedLength, access);
         }
-        admitted(growth, growth);
+        charge(growth, growth);
     }
 
     /**
-     * Admits the first write of a script, after which the script may grow in any family. Half of the overcommit limit is kept for the
-     * scripts that have begun, so that none stops between a removal and its insertion.
+     * Admits the first write of a script, after which the script may add data of any type. Half of the overcommit limit
+     * is kept for scripts that have already started, so that none stops between removing data and inserting it
+     * elsewhere.
      */
     void admitScript() {
         ensureDiskSpace();
@@ -225,13 +243,13 @@ final class WriteAdmissionControl {
             return;
         }
         refresh();
-        if (free != NOTHING
-                && budget.overcommitted(-Math.min(free, familiesFree)) > OVERCOMMIT_BYTES_MAX / 2
-                && (familiesFree < 0 || -free > node.engine().evictableBytes(budget.effectivePolicy()))) {
-            throw LimitHitCounter.MEMORY.refuses(new SynapException(
+        if (freeBytes != DISK_FULL_MARKER
+                && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) > OVERCOMMIT_BYTES_MAX / 2
+                && (messagingFreeBytes < 0 || -freeBytes > node.engine().evictableBytes(budget.effectivePolicy()))) {
+            throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
                     "scripts have exceeded "
-                            + (familiesFree < free ? "memory.messages_percent_max" : "memory.max")
+                            + (messagingFreeBytes < freeBytes ? "memory.messages_percent_max" : "memory.max")
                             + " by 32 MiB; delete data with commands, or with the flag allow-oom"));
         }
     }
@@ -241,7 +259,7 @@ final class WriteAdmissionControl {
         if (!fits(bytes, false)) {
             freeMemory(bytes, 0, false, 0, 0, access);
         }
-        admitted(bytes, logBytes);
+        charge(bytes, logBytes);
     }
 
     /** Admits a group's read or claim in its locked shard, and may lower its count. See {@link DataMemoryBudget.GroupPressure}. */
@@ -250,12 +268,15 @@ final class WriteAdmissionControl {
         return period == 0 || shard.streams().throttle(operation, period);
     }
 
-    /** Counts what a delivery has added. If that was not free, {@link #endBatch} seals and evicts for it. */
-    void delivered(long bytes) {
-        if (bytes > 0 && free != NOTHING) {
+    /**
+     * Charges the memory that a delivery has added. If it was not free, {@link #endBatch} seals and evicts to make up
+     * for it.
+     */
+    void chargeDelivery(long bytes) {
+        if (bytes > 0 && freeBytes != DISK_FULL_MARKER) {
             overcommittedBytes += fits(bytes, false) ? 0 : bytes;
-            free -= bytes;
-            familiesFree -= bytes;
+            freeBytes -= bytes;
+            messagingFreeBytes -= bytes;
         }
     }
 
@@ -266,16 +287,16 @@ final class WriteAdmissionControl {
         }
     }
 
-    private boolean fits(long need, boolean ofKeys) {
-        return need <= free && (ofKeys || need <= familiesFree);
+    private boolean fits(long neededBytes, boolean isKeyWrite) {
+        return neededBytes <= freeBytes && (isKeyWrite || neededBytes <= messagingFreeBytes);
     }
 
-    private void admitted(long bytes, long logBytes) {
+    private void charge(long bytes, long logBytes) {
         if (log != null && !hadDiskSpace() && !log.hasDiskCapacity(logBytes)) {
-            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+            throw LimitHitCounter.DISK.recordRefusal(new SynapException(ErrorCode.DISK_FULL));
         }
-        free -= bytes;
-        familiesFree -= bytes;
+        freeBytes -= bytes;
+        messagingFreeBytes -= bytes;
     }
 
     /**
@@ -284,81 +305,82 @@ final class WriteAdmissionControl {
      * @param overdraft by how much the operation may exceed the limits if nothing can be evicted
      */
     private void freeMemory(
-            long need, long overdraft, boolean ofKeys, long spared, int sparedLength, ShardAccessor access) {
+            long neededBytes, long overdraft, boolean isKeyWrite, long sparedKey, int sparedLength, ShardAccessor access) {
         refreshUnlessDiskFull();
         if (node.history().canFreeMemory()) {
-            sealFor(need, overdraft, ofKeys, access);
+            sealFor(neededBytes, overdraft, isKeyWrite, access);
         }
-        if (access.isInTransaction() && overcommits(need, ofKeys, access.transaction)) {
-            free = Math.max(free, need);
-            familiesFree = Math.max(familiesFree, need);
+        if (access.isInTransaction() && tryOvercommit(neededBytes, isKeyWrite, access.transaction)) {
+            freeBytes = Math.max(freeBytes, neededBytes);
+            messagingFreeBytes = Math.max(messagingFreeBytes, neededBytes);
             return;
         }
-        if (!ofKeys && need > 0 && need - overdraft > familiesFree) {
-            throw LimitHitCounter.MESSAGES_MEMORY.refuses(new SynapException(
+        if (!isKeyWrite && neededBytes > 0 && neededBytes - overdraft > messagingFreeBytes) {
+            throw LimitHitCounter.MESSAGES_MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY, "queues, rooms and topics have reached memory.messages_percent_max"));
         }
-        if (need > free
-                && (access.isInTransaction() || !eviction.freeMemory(need, free, spared, sparedLength, access))
-                && need > 0
-                && need - overdraft > free) {
+        if (neededBytes > freeBytes
+                && (access.isInTransaction() || !evictor.freeMemory(neededBytes, freeBytes, sparedKey, sparedLength, access))
+                && neededBytes > 0
+                && neededBytes - overdraft > freeBytes) {
             if (!access.isInTransaction()) {
-                eviction.ensureNotHeld(need - free);
+                evictor.ensureNotHeld(neededBytes - freeBytes);
             }
-            throw LimitHitCounter.MEMORY.refuses(new SynapException(
+            throw LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.OUT_OF_MEMORY,
-                    ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? MIDWAY : "")));
+                    ErrorCode.OUT_OF_MEMORY.message() + (access.transaction.hasWritten() ? PARTIAL_WRITE_NOTE : "")));
         }
-        if (overdraft > 0 && need > Math.min(free, familiesFree)) {
-            budget.overdrawn(need);
+        if (overdraft > 0 && neededBytes > Math.min(freeBytes, messagingFreeBytes)) {
+            budget.recordOverdraft(neededBytes);
         }
-        free = Math.max(free, need);
+        freeBytes = Math.max(freeBytes, neededBytes);
     }
 
     /** Other threads seal and write at the same time, so the free memory is read again after each attempt. */
-    private void sealFor(long need, long overdraft, boolean ofKeys, ShardAccessor access) {
+    private void sealFor(long neededBytes, long overdraft, boolean isKeyWrite, ShardAccessor access) {
         boolean hasSealed = true;
-        while (hasSealed && !fits(need, ofKeys)) {
-            long missing = need - (ofKeys ? free : Math.min(free, familiesFree));
-            hasSealed = node.history().freeMemory(missing, need > 0 && missing > overdraft, access);
+        while (hasSealed && !fits(neededBytes, isKeyWrite)) {
+            long missingBytes = neededBytes - (isKeyWrite ? freeBytes : Math.min(freeBytes, messagingFreeBytes));
+            hasSealed = node.history().freeMemory(missingBytes, neededBytes > 0 && missingBytes > overdraft, access);
             refreshUnlessDiskFull();
         }
     }
 
     private void refreshUnlessDiskFull() {
         refresh();
-        if (free == NOTHING) {
-            throw LimitHitCounter.DISK.refuses(new SynapException(ErrorCode.DISK_FULL));
+        if (freeBytes == DISK_FULL_MARKER) {
+            throw LimitHitCounter.DISK.recordRefusal(new SynapException(ErrorCode.DISK_FULL));
         }
     }
 
     /**
-     * Whether a transaction may use memory that is not free. Nothing is evicted within a transaction, because its
-     * commands rely on what they have read; {@link #evictOvercommitted} does that later. A transaction that has written or was admitted
-     * continues, so that it does not stop halfway.
+     * Lets a transaction use memory that is not free, if it may, and returns whether it does. Nothing is evicted within
+     * a transaction, because its commands rely on the data they have read; {@link #evictOvercommitted} does that later.
+     * A transaction that has written or was admitted continues, so that it does not stop halfway.
      */
-    private boolean overcommits(long need, boolean ofKeys, ShardTransaction transaction) {
-        if (fits(need, ofKeys)) {
+    private boolean tryOvercommit(long neededBytes, boolean isKeyWrite, ShardTransaction transaction) {
+        if (fits(neededBytes, isKeyWrite)) {
             return false;
         }
-        if ((!ofKeys && need > familiesFree) || need - free > node.engine().evictableBytes(budget.effectivePolicy())) {
-            if (!(transaction.isPastFirstWrite() || transaction.isAdmitted || canSealFor(need))
-                    || (need > 0
-                            && budget.overcommitted(-Math.min(free, familiesFree)) + need > OVERCOMMIT_BYTES_MAX)) {
+        if ((!isKeyWrite && neededBytes > messagingFreeBytes) || neededBytes - freeBytes > node.engine().evictableBytes(budget.effectivePolicy())) {
+            if (!(transaction.isPastFirstWrite() || transaction.isAdmitted || canSealFor(neededBytes))
+                    || (neededBytes > 0
+                            && budget.overcommitted(-Math.min(freeBytes, messagingFreeBytes)) + neededBytes > OVERCOMMIT_BYTES_MAX)) {
                 return false;
             }
         } else if (transaction.overcommit > OVERCOMMIT_BYTES_MAX + node.transactionLimit.bytesMax()) {
-            // The transaction's own keys count as evictable, and a short operation can create a large one.
+            // This bound is needed because the transaction's own keys count as evictable, and a small operation can
+            // create a large key.
             return false;
         }
-        transaction.overcommit += need;
-        overcommittedBytes += need;
+        transaction.overcommit += neededBytes;
+        overcommittedBytes += neededBytes;
         return true;
     }
 
     /** Whether sealing after the transaction frees the memory that it lacks. */
-    private boolean canSealFor(long need) {
-        return need - Math.min(free, familiesFree) <= OVERCOMMIT_BYTES_MAX
+    private boolean canSealFor(long neededBytes) {
+        return neededBytes - Math.min(freeBytes, messagingFreeBytes) <= OVERCOMMIT_BYTES_MAX
                 && node.history().canFreeMemory();
     }
 
@@ -367,19 +389,19 @@ final class WriteAdmissionControl {
         if (overcommittedBytes == 0 || access.isInTransaction()) {
             return;
         }
-        long need = overcommittedBytes;
+        long neededBytes = overcommittedBytes;
         overcommittedBytes = 0;
         refresh();
         try {
-            if (free != NOTHING && node.history().freeMemory(-Math.min(free, familiesFree), false, access)) {
+            if (freeBytes != DISK_FULL_MARKER && node.history().freeMemory(-Math.min(freeBytes, messagingFreeBytes), false, access)) {
                 refresh();
             }
-            if (free < 0 && free != NOTHING) {
-                eviction.freeOvercommitted(need, free + need, access);
+            if (freeBytes < 0 && freeBytes != DISK_FULL_MARKER) {
+                evictor.freeOvercommitted(neededBytes, freeBytes + neededBytes, access);
             }
-        } catch (SynapException refused) {
-            // The log is full, or the node does not write any more. The next batch tries again.
-            overcommittedBytes = need;
+        } catch (SynapException e) {
+            // The log is full, or the node no longer accepts writes. The next batch retries.
+            overcommittedBytes = neededBytes;
         }
     }
 
@@ -404,8 +426,8 @@ final class WriteAdmissionControl {
         }
     }
 
-    private static boolean isOfKeys(long operation) {
-        return OperationType.isOfKeys(EncodedOperation.type(operation));
+    private static boolean isKeyOperation(long operation) {
+        return OperationType.isKeyOperation(EncodedOperation.type(operation));
     }
 
     private static boolean needsNoMemory(byte type) {
@@ -454,30 +476,31 @@ final class WriteAdmissionControl {
                     OperationType.TOPIC_GROUP_COMMIT,
                     OperationType.TOPIC_GROUP_RESET,
                     OperationType.TOPIC_RESUME_SESSIONS,
-                    // Records have their own limit, and an administrator must always be able to withdraw a permission.
+                    // System records have their own limit, and an administrator must always be able to revoke a
+                    // permission.
                     OperationType.RECORD_PUT,
                     OperationType.RECORD_REMOVE -> true;
             default -> false;
         };
     }
 
-    private static long need(long operation) {
+    private static long estimateBytes(long operation) {
         byte type = EncodedOperation.type(operation);
         return switch (type) {
             case OperationType.ROOM_CONFIGURE, OperationType.ROOM_APPEND, OperationType.SHARED_CREATE ->
-                base(operation) + ROOM_OVERHEAD_BYTES;
-            // Two trees, whose pages are not full, have a slot for each item.
-            case OperationType.COLLECTION -> CollectionVerb.of(operation).removes() ? 0 : 4 * base(operation);
+                baseBytes(operation) + ROOM_OVERHEAD_BYTES;
+            // An item can occupy a slot in two trees, whose pages are only partly filled.
+            case OperationType.COLLECTION -> CollectionVerb.of(operation).removes() ? 0 : 4 * baseBytes(operation);
             case OperationType.SET_RANGE ->
-                base(operation) + Math.clamp(EncodedOperation.argument(operation), 0, Integer.MAX_VALUE);
+                baseBytes(operation) + Math.clamp(EncodedOperation.argument(operation), 0, Integer.MAX_VALUE);
             case OperationType.QUEUE_PUBLISH ->
                 EncodedOperation.valueLength(operation)
                         + (long) QueueOperationCodec.messageCount(operation) * MESSAGE_OVERHEAD_BYTES;
-            default -> needsNoMemory(type) ? 0 : base(operation);
+            default -> needsNoMemory(type) ? 0 : baseBytes(operation);
         };
     }
 
-    private static long base(long operation) {
+    private static long baseBytes(long operation) {
         return EncodedOperation.keyLength(operation)
                 + (long) EncodedOperation.valueLength(operation)
                 + ENTRY_OVERHEAD_BYTES;

@@ -11,7 +11,7 @@ public record KeyspaceEventFlags(int bits) {
     /** Publishes nothing. */
     public static final KeyspaceEventFlags OFF = new KeyspaceEventFlags(0);
 
-    /** Each letter's bit is its place. */
+    /** A letter's index in this string is its bit number. */
     private static final String LETTERS = "KEg$lshzxetdnm";
 
     static final int KEYSPACE = bit('K');
@@ -29,9 +29,9 @@ public record KeyspaceEventFlags(int bits) {
     static final int KEY_MISS = bit('m');
 
     private static final int CHANNELS = KEYSPACE | KEYEVENT;
-    private static final String USUAL_LETTERS = "g$lshzxetd";
+    private static final String ALIAS_A_LETTERS = "g$lshzxetd";
     /** The flags of the alias A. */
-    private static final int USUAL = bits(USUAL_LETTERS);
+    private static final int ALIAS_A = bits(ALIAS_A_LETTERS);
 
     private static int bit(char letter) {
         return 1 << LETTERS.indexOf(letter);
@@ -49,18 +49,18 @@ public record KeyspaceEventFlags(int bits) {
             if (letter != 'A' && LETTERS.indexOf(letter) < 0) {
                 return Optional.empty();
             }
-            bits |= letter == 'A' ? USUAL : bit(letter);
+            bits |= letter == 'A' ? ALIAS_A : bit(letter);
         }
         return Optional.of(new KeyspaceEventFlags(bits));
     }
 
-    /** The letters as CONFIG GET of Redis 7.0 returns them, without {@code n} beside {@code A}. */
+    /** Formats the flags as CONFIG GET of Redis 7.0 does, which omits {@code n} when {@code A} is set. */
     public String text() {
         StringBuilder text = new StringBuilder();
-        if ((bits & USUAL) == USUAL) {
+        if ((bits & ALIAS_A) == ALIAS_A) {
             text.append('A');
         } else {
-            append(text, USUAL_LETTERS + "n");
+            append(text, ALIAS_A_LETTERS + "n");
         }
         append(text, "KEm");
         return text.toString();

@@ -7,12 +7,12 @@ import io.synap.protocol.operation.OperationType;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The events of keys and rooms by Redis' names. The order is part of the on-disk format. */
+/** The keyspace event types of keys and rooms, with their Redis names. The order is part of the on-disk format. */
 public enum KeyspaceEventType {
     SET(KeyspaceEventFlags.STRING),
     APPEND(KeyspaceEventFlags.STRING),
     SETRANGE(KeyspaceEventFlags.STRING),
-    /** Also for INCR, DECR and DECRBY. */
+    /** Emitted for INCRBY, INCR, DECR and DECRBY. */
     INCRBY(KeyspaceEventFlags.STRING),
     INCRBYFLOAT(KeyspaceEventFlags.STRING),
     DEL(KeyspaceEventFlags.GENERIC),
@@ -23,7 +23,7 @@ public enum KeyspaceEventType {
     COPY_TO(KeyspaceEventFlags.GENERIC),
     EXPIRED(KeyspaceEventFlags.EXPIRED),
     EVICTED(KeyspaceEventFlags.EVICTED),
-    /** Before the event that created the key. */
+    /** Emitted before the event of the write that created the key. */
     NEW(KeyspaceEventFlags.NEW),
     KEYMISS(KeyspaceEventFlags.KEY_MISS),
     XADD(KeyspaceEventFlags.STREAM),
@@ -76,7 +76,7 @@ public enum KeyspaceEventType {
     ZRANGESTORE(KeyspaceEventFlags.SORTED_SET),
     GEORADIUSSTORE(KeyspaceEventFlags.SORTED_SET),
     GEOSEARCHSTORE(KeyspaceEventFlags.SORTED_SET),
-    /** For the further operations of a change that takes several. */
+    /** Suppresses the event, for the additional operations of a change that consists of several. */
     NONE(0);
 
     private static final KeyspaceEventType[] ALL = values();
@@ -94,7 +94,10 @@ public enum KeyspaceEventType {
         this.text = streamEvent;
     }
 
-    /** The event that an operation names, or the usual one of a change of a collection. Null for other operations. */
+    /**
+     * Returns the event type that is set in an operation, or the default type of a collection change; null for other
+     * operations.
+     */
     public static @Nullable KeyspaceEventType of(long operation) {
         int code = EncodedOperation.event(operation);
         if (code != 0) {
@@ -117,12 +120,12 @@ public enum KeyspaceEventType {
                     case LIST -> verb.removes() ? LREM : RPUSH;
                     case SET -> verb.removes() ? SREM : SADD;
                     case SORTED_SET -> verb.removes() ? ZREM : ZADD;
-                    case STRING -> throw new IllegalStateException("a string is no collection");
+                    case STRING -> throw new IllegalStateException("a string is not a collection");
                 };
         };
     }
 
-    /** Makes this the event of an operation. */
+    /** Stores this event type in an encoded operation. */
     public void writeTo(long operation) {
         EncodedOperation.setEvent(operation, code() + 1);
     }
@@ -132,12 +135,12 @@ public enum KeyspaceEventType {
         return ordinal();
     }
 
-    /** Its class, as a bit of {@link KeyspaceEventFlags}. */
+    /** The event's class, as a bit of {@link KeyspaceEventFlags}. */
     int bit() {
         return bit;
     }
 
-    /** The message in channels of keys, and the last part of the event's channel. */
+    /** The event name: the message on a keyspace channel, and the suffix of the keyevent channel. */
     public String text() {
         return text;
     }

@@ -11,16 +11,16 @@ final class KeyspaceNotification {
     private final PermissionDomain domain;
     private final int database;
     private final byte[] key;
-    private final int classes;
+    private final int enabledFlags;
     private long position;
 
     /** @param domain whether the key is that of a value or a room */
-    KeyspaceNotification(KeyspaceEventType event, PermissionDomain domain, int database, byte[] key, int classes) {
+    KeyspaceNotification(KeyspaceEventType event, PermissionDomain domain, int database, byte[] key, int enabledFlags) {
         this.event = event;
         this.domain = domain;
         this.database = database;
         this.key = key;
-        this.classes = classes;
+        this.enabledFlags = enabledFlags;
     }
 
     KeyspaceEventType event() {
@@ -35,14 +35,14 @@ final class KeyspaceNotification {
         return database;
     }
 
-    /** Callers do not change the array. */
+    /** The key. Callers must not change the array. */
     byte[] key() {
         return key;
     }
 
     /** Whether a channel was enabled at the time of the event, by its bit of {@link KeyspaceEventFlags}. */
-    boolean isFor(int channel) {
-        return (classes & channel) != 0;
+    boolean isEnabledFor(int channel) {
+        return (enabledFlags & channel) != 0;
     }
 
     /** The log position that must be synced before publication; 0 for none. */
@@ -50,8 +50,8 @@ final class KeyspaceNotification {
         return position;
     }
 
-    void position(long mustBeSynced) {
-        position = mustBeSynced;
+    void position(long logPosition) {
+        position = logPosition;
     }
 
     int size() {

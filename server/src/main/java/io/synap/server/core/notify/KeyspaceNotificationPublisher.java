@@ -12,41 +12,41 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes events of keys in their order on one event loop. A single publisher keeps the order of changes that several
- * event loops make to a key. Confined to that loop, except {@link #wake}.
+ * Publishes keyspace notifications in order on one event loop. A single publisher preserves the order of changes that
+ * several event loops make to a key. Confined to that loop, except {@link #wake}.
  */
 public final class KeyspaceNotificationPublisher {
     /** Publishes messages to channels. */
     public interface Publisher {
         /** Whether there is a subscriber to any channel. Thread-safe. */
-        boolean hasAudience();
+        boolean hasSubscribers();
 
         /**
-         * Publishes a message on the publisher's event loop to the subscribers that may read the key or the room. Nobody changes
-         * the arrays.
+         * Publishes a message, on the publisher's event loop, to the subscribers that may read the key or room. The
+         * arrays must not be changed.
          *
          * @param domain whether the name is that of a key or a room
-         * @param miss whether a read has caused it, so that no follower makes the same event
+         * @param miss whether it is a keymiss event, which followers do not reproduce from the log
          */
         void publish(byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss);
     }
 
-    /** Maximum number of events in a turn of the event loop. */
-    private static final int AT_ONCE = 256;
+    /** The maximum number of events per event loop iteration. */
+    private static final int BATCH_SIZE = 256;
 
-    /** The bytes for each event in each database, from their first use on. */
-    private final @Nullable Words[][] known = new Words[EncodedOperation.DATABASES][KeyspaceEventType.values().length];
+    /** The encoded names by database and event type; created lazily. */
+    private final @Nullable EventNames[][] encodedNames = new EventNames[EncodedOperation.DATABASES][KeyspaceEventType.values().length];
 
-    /** An event's name, its channel, and the start of the channels of keys. */
-    private static final class Words {
+    /** An event's name, its keyevent channel, and the prefix of the keyspace channels. */
+    private static final class EventNames {
         final byte[] text;
         final byte[] channel;
-        final byte[] keyspace;
+        final byte[] keyspacePrefix;
 
-        Words(KeyspaceEventType event, int database) {
+        EventNames(KeyspaceEventType event, int database) {
             text = ascii(event.text());
             channel = ascii("__keyevent@" + database + "__:" + event.text());
-            keyspace = ascii("__keyspace@" + database + "__:");
+            keyspacePrefix = ascii("__keyspace@" + database + "__:");
         }
     }
 
@@ -75,10 +75,10 @@ public final class KeyspaceNotificationPublisher {
         this.loop = loop;
         this.synced = synced;
         this.publisher = publisher;
-        notifications.publishedBy(publisher::hasAudience, this::wake);
+        notifications.setPublisher(publisher::hasSubscribers, this::wake);
     }
 
-    /** Starts a turn if there are events. Thread-safe. */
+    /** Schedules publishing if events are queued. Thread-safe. */
     public void wake() {
         if (!notifications.isEmpty() && scheduled.compareAndSet(false, true)) {
             loop.execute(run);
@@ -92,40 +92,40 @@ public final class KeyspaceNotificationPublisher {
 
     private void run() {
         scheduled.set(false);
-        for (int i = 0; i < AT_ONCE; i++) {
-            KeyspaceNotification notice = notifications.peek();
+        for (int i = 0; i < BATCH_SIZE; i++) {
+            KeyspaceNotification notification = notifications.peek();
             // An event that is not synced delays later ones, which keeps their order.
-            if (notice == null || notice.position() > synced.getAsLong()) {
+            if (notification == null || notification.position() > synced.getAsLong()) {
                 return;
             }
             notifications.remove();
-            publish(notice);
+            publish(notification);
         }
         if (!notifications.isEmpty() && scheduled.compareAndSet(false, true)) {
-            EventLoopTimeSlices.next(loop, run);
+            EventLoopTimeSlices.scheduleNext(loop, run);
         }
     }
 
-    private Words words(KeyspaceEventType event, int database) {
-        Words words = known[database][event.code()];
-        if (words == null) {
-            words = new Words(event, database);
-            known[database][event.code()] = words;
+    private EventNames eventNames(KeyspaceEventType event, int database) {
+        EventNames eventNames = encodedNames[database][event.code()];
+        if (eventNames == null) {
+            eventNames = new EventNames(event, database);
+            encodedNames[database][event.code()] = eventNames;
         }
-        return words;
+        return eventNames;
     }
 
-    private void publish(KeyspaceNotification notice) {
-        byte[] key = notice.key();
-        boolean miss = notice.event() == KeyspaceEventType.KEYMISS;
-        Words words = words(notice.event(), notice.database());
-        if (notice.isFor(KeyspaceEventFlags.KEYSPACE)) {
-            byte[] channel = Arrays.copyOf(words.keyspace, words.keyspace.length + key.length);
-            System.arraycopy(key, 0, channel, words.keyspace.length, key.length);
-            publisher.publish(channel, words.text, notice.domain(), key, miss);
+    private void publish(KeyspaceNotification notification) {
+        byte[] key = notification.key();
+        boolean miss = notification.event() == KeyspaceEventType.KEYMISS;
+        EventNames eventNames = eventNames(notification.event(), notification.database());
+        if (notification.isEnabledFor(KeyspaceEventFlags.KEYSPACE)) {
+            byte[] channel = Arrays.copyOf(eventNames.keyspacePrefix, eventNames.keyspacePrefix.length + key.length);
+            System.arraycopy(key, 0, channel, eventNames.keyspacePrefix.length, key.length);
+            publisher.publish(channel, eventNames.text, notification.domain(), key, miss);
         }
-        if (notice.isFor(KeyspaceEventFlags.KEYEVENT)) {
-            publisher.publish(words.channel, key, notice.domain(), key, miss);
+        if (notification.isEnabledFor(KeyspaceEventFlags.KEYEVENT)) {
+            publisher.publish(eventNames.channel, key, notification.domain(), key, miss);
         }
         published.setOpaque(published.getPlain() + 1);
     }

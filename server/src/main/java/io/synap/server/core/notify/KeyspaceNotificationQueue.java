@@ -20,7 +20,7 @@ public final class KeyspaceNotificationQueue {
     static final long BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     /** Bits of {@link KeyspaceEventFlags}; 0 if notifications are disabled. */
-    private volatile int wanted;
+    private volatile int enabledFlags;
 
     private volatile BooleanSupplier hasSubscribers = () -> false;
     private volatile Runnable wake = () -> {};
@@ -31,24 +31,24 @@ public final class KeyspaceNotificationQueue {
     /** Whether an event was dropped since the queue was last empty. */
     private final AtomicBoolean dropping = new AtomicBoolean();
 
-    public void enable(KeyspaceEventFlags classes) {
-        wanted = classes.effective();
+    public void enable(KeyspaceEventFlags flags) {
+        enabledFlags = flags.effective();
     }
 
     /**
      * Connects the publisher.
      *
-     * @param hasAudience whether there is a subscriber to any channel; called for each event
+     * @param subscriberCheck whether there is a subscriber to any channel; called for each event
      * @param waker called on any thread after events were added
      */
-    void publishedBy(BooleanSupplier hasAudience, Runnable waker) {
-        hasSubscribers = hasAudience;
+    void setPublisher(BooleanSupplier subscriberCheck, Runnable waker) {
+        hasSubscribers = subscriberCheck;
         wake = waker;
     }
 
     /** Bits of {@link KeyspaceEventFlags}; 0 if there is no subscriber. */
-    int wanted() {
-        int bits = wanted;
+    int enabledFlags() {
+        int bits = enabledFlags;
         return bits == 0 || !hasSubscribers.getAsBoolean() ? 0 : bits;
     }
 
@@ -57,20 +57,20 @@ public final class KeyspaceNotificationQueue {
         return dropped.sum();
     }
 
-    void offer(KeyspaceNotification notice) {
-        int size = notice.size();
+    void offer(KeyspaceNotification notification) {
+        int size = notification.size();
         if (bytes.addAndGet(size) > BYTES_MAX) {
             bytes.addAndGet(-size);
             drop();
             return;
         }
-        queue.add(notice);
+        queue.add(notification);
     }
 
     void drop() {
         dropped.increment();
         if (dropping.compareAndSet(false, true)) {
-            LOG.warn("more keyspace notifications wait than {} MiB hold: some are dropped", BYTES_MAX >> 20);
+            LOG.warn("the keyspace notification queue is full ({} MiB); dropping notifications", BYTES_MAX >> 20);
         }
     }
 
@@ -91,9 +91,9 @@ public final class KeyspaceNotificationQueue {
 
     /** Removes the oldest event. Only for the publisher. */
     void remove() {
-        KeyspaceNotification taken = queue.poll();
-        if (taken != null) {
-            bytes.addAndGet(-taken.size());
+        KeyspaceNotification removed = queue.poll();
+        if (removed != null) {
+            bytes.addAndGet(-removed.size());
         }
         if (queue.isEmpty()) {
             dropping.set(false);

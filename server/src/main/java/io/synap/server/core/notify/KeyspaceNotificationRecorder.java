@@ -21,22 +21,23 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies operations and records events for subscribers of keys. Confined to the thread of its accessor; the caller has
- * locked the shards. It only applies operations while no notification is enabled.
+ * Applies operations to shards, and records the keyspace notifications that they cause. While notifications are
+ * disabled, it just applies the operations. Confined to the thread of its accessor; the caller has locked the shards.
  *
- * <p>Events, their names and their order are those of Redis 7.0. An operation on many events of a room is one event.
+ * <p>Events, their names and their order are those of Redis 7.0. An operation on many events of a room causes one
+ * notification.
  */
 public final class KeyspaceNotificationRecorder {
     private final KeyspaceNotificationQueue notifications;
     private final List<KeyspaceNotification> buffered = new ArrayList<>();
     private final OperationBodyReader body = new OperationBodyReader();
     private final ExpiredKeys expired = new ExpiredKeys();
-    private final OperationOutcome replayed = new OperationOutcome();
+    private final OperationOutcome replayOutcome = new OperationOutcome();
     private long bufferedBytes;
-    private boolean offered;
+    private boolean needsWake;
 
     // The current operation.
-    private int wanted;
+    private int enabledFlags;
     private PermissionDomain domain = PermissionDomain.KV;
     private int database;
     private long key;
@@ -44,13 +45,16 @@ public final class KeyspaceNotificationRecorder {
     /** A copy of the key; null until it is needed. */
     private byte @Nullable [] copy;
     /** Whether the key or the room existed before the operation. */
-    private boolean present;
+    private boolean existed;
 
-    private boolean due;
-    private int consumers;
-    private boolean readsOld;
-    /** The event of the new key of a RENAME or MOVE. It is published after that of the old key, whose operation comes later. */
-    private @Nullable KeyspaceNotification arrival;
+    private boolean wasExpired;
+    private int consumersBefore;
+    private boolean readsOldValue;
+    /**
+     * The event of the destination key of a RENAME or MOVE. It is held back until after the event of the source key,
+     * whose operation comes later.
+     */
+    private @Nullable KeyspaceNotification destinationEvent;
 
     public KeyspaceNotificationRecorder(KeyspaceNotificationQueue notifications) {
         this.notifications = notifications;
@@ -58,29 +62,29 @@ public final class KeyspaceNotificationRecorder {
 
     /** As {@link Shard#apply}; {@link #commit} follows. */
     public void apply(Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
-        wanted = notifications.wanted();
-        if (wanted == 0) {
+        enabledFlags = notifications.enabledFlags();
+        if (enabledFlags == 0) {
             shard.apply(operation, now, outcome, sink);
         } else {
-            applyAndNote(shard, operation, now, outcome, sink);
+            applyAndRecord(shard, operation, now, outcome, sink);
         }
     }
 
     /** Applies a record that the primary has logged, as {@link Shard#replay}; {@link #commit} follows. */
-    public void replay(WalRecordBuilder record, IntFunction<Shard> shards, OperationResultSink ofAdvance) {
-        wanted = notifications.wanted();
+    public void replay(WalRecordBuilder record, IntFunction<Shard> shards, OperationResultSink advanceSink) {
+        enabledFlags = notifications.enabledFlags();
         for (int i = 0; i < record.count(); i++) {
             Shard shard = shards.apply(record.shard(i));
             long operation = record.operation(i);
-            OperationResultSink plain = isAdvance(operation) ? ofAdvance : OperationResultSink.NONE;
-            if (wanted == 0) {
-                shard.replay(record.sequence(i), record.time(), operation, replayed, plain);
+            OperationResultSink baseSink = isAdvance(operation) ? advanceSink : OperationResultSink.NONE;
+            if (enabledFlags == 0) {
+                shard.replay(record.sequence(i), record.time(), operation, replayOutcome, baseSink);
                 continue;
             }
             capturePriorState(shard, operation, record.time());
-            OperationResultSink sink = isAdvance(operation) ? expired.before(plain) : plain;
-            shard.replay(record.sequence(i), record.time(), operation, replayed, sink);
-            note(shard, operation, replayed);
+            OperationResultSink sink = isAdvance(operation) ? expired.delegateTo(baseSink) : baseSink;
+            shard.replay(record.sequence(i), record.time(), operation, replayOutcome, sink);
+            recordEvents(shard, operation, replayOutcome);
         }
     }
 
@@ -93,60 +97,60 @@ public final class KeyspaceNotificationRecorder {
         if (buffered.isEmpty()) {
             return;
         }
-        for (KeyspaceNotification notice : buffered) {
-            notice.position(position);
-            notifications.offer(notice);
+        for (KeyspaceNotification notification : buffered) {
+            notification.position(position);
+            notifications.offer(notification);
         }
         buffered.clear();
         bufferedBytes = 0;
-        offered = true;
+        needsWake = true;
     }
 
     /** Whether notifications of misses are enabled. */
     public boolean wantsMisses() {
-        return (notifications.wanted() & KeyspaceEventFlags.KEY_MISS) != 0;
+        return (notifications.enabledFlags() & KeyspaceEventFlags.KEY_MISS) != 0;
     }
 
-    /** The next operation with RETURN_OLD reads a key for a client, so an absent key is a miss. */
-    public void readsOld() {
-        readsOld = wantsMisses();
+    /** Marks that the next operation with RETURN_OLD reads a key for a client, so that an absent key is a miss. */
+    public void markReadsOldValue() {
+        readsOldValue = wantsMisses();
     }
 
-    /** Ends {@link #readsOld} of an earlier command, which may have been refused before its operation. */
+    /** Clears {@link #markReadsOldValue} of an earlier command, which may have been refused before its operation. */
     public void beginCommand() {
-        readsOld = false;
+        readsOldValue = false;
     }
 
     /** Records a miss, unless there is a room with this name; {@link #commit} follows. */
-    public void missed(Shard shard, int inDatabase, long name, int length, long now) {
+    public void onKeyMiss(Shard shard, int inDatabase, long name, int length, long now) {
         database = inDatabase;
-        wanted = notifications.wanted();
+        enabledFlags = notifications.enabledFlags();
         domain = PermissionDomain.KV;
-        at(name, length);
+        setKey(name, length);
         if (shard.peek(name, length, now) == 0) {
-            noteMiss(shard);
+            recordMiss(shard);
         }
     }
 
     /** Starts the publication; called at the end of a batch. */
     public void endBatch() {
-        if (offered) {
-            offered = false;
+        if (needsWake) {
+            needsWake = false;
             notifications.wake();
         }
     }
 
-    private void at(long name, int length) {
+    private void setKey(long name, int length) {
         key = name;
         keyLength = length;
         copy = null;
     }
 
-    private void applyAndNote(
+    private void applyAndRecord(
             Shard shard, long operation, long now, OperationOutcome outcome, OperationResultSink sink) {
         capturePriorState(shard, operation, now);
-        shard.apply(operation, now, outcome, isAdvance(operation) ? expired.before(sink) : sink);
-        note(shard, operation, outcome);
+        shard.apply(operation, now, outcome, isAdvance(operation) ? expired.delegateTo(sink) : sink);
+        recordEvents(shard, operation, outcome);
     }
 
     /** Whether the operation deletes expired keys, which it passes to the sink. */
@@ -158,11 +162,11 @@ public final class KeyspaceNotificationRecorder {
     private void capturePriorState(Shard shard, long operation, long now) {
         database = EncodedOperation.database(operation);
         shard.selectDatabase(database);
-        at(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        setKey(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         byte type = EncodedOperation.type(operation);
-        domain = OperationType.isOfStreams(type) ? PermissionDomain.STREAM : PermissionDomain.KV;
-        present = true;
-        due = false;
+        domain = OperationType.isStreamType(type) ? PermissionDomain.STREAM : PermissionDomain.KV;
+        existed = true;
+        wasExpired = false;
         switch (type) {
             case OperationType.SET,
                     OperationType.DELETE,
@@ -172,15 +176,15 @@ public final class KeyspaceNotificationRecorder {
                     OperationType.SET_RANGE,
                     OperationType.COLLECTION,
                     OperationType.TAKE -> {
-                present = shard.peek(key, keyLength, now) != 0;
-                due = !present && shard.isDue(key, keyLength, now);
+                existed = shard.peek(key, keyLength, now) != 0;
+                wasExpired = !existed && shard.isExpired(key, keyLength, now);
             }
             case OperationType.ROOM_APPEND, OperationType.ROOM_CONFIGURE, OperationType.SHARED_CREATE ->
-                present = room(shard) != null;
+                existed = room(shard) != null;
             case OperationType.SHARED_READ,
                     OperationType.SHARED_REREAD,
                     OperationType.SHARED_CLAIM,
-                    OperationType.SHARED_AUTO_CLAIM -> consumers = consumerCount(shard, operation);
+                    OperationType.SHARED_AUTO_CLAIM -> consumersBefore = consumerCount(shard, operation);
             default -> {}
         }
     }
@@ -200,85 +204,85 @@ public final class KeyspaceNotificationRecorder {
         return group == null ? 0 : group.consumerCount();
     }
 
-    private void note(Shard shard, long operation, OperationOutcome outcome) {
+    private void recordEvents(Shard shard, long operation, OperationOutcome outcome) {
         byte type = EncodedOperation.type(operation);
-        KeyspaceEventType named = KeyspaceEventType.of(operation);
-        if (named != null) {
+        KeyspaceEventType explicitEvent = KeyspaceEventType.of(operation);
+        if (explicitEvent != null) {
             if (outcome.applied()) {
-                noteNamed(named, operation, outcome);
+                recordExplicitEvent(explicitEvent, operation, outcome);
             }
             return;
         }
-        if (OperationType.isOfStreams(type)) {
-            noteRoom(shard, type, operation, outcome);
+        if (OperationType.isStreamType(type)) {
+            recordRoomEvents(shard, type, operation, outcome);
             return;
         }
-        if (readsOld && EncodedOperation.has(operation, OperationFlags.RETURN_OLD)) {
-            readsOld = false;
-            if (!present) {
-                noteMiss(shard);
+        if (readsOldValue && EncodedOperation.has(operation, OperationFlags.RETURN_OLD)) {
+            readsOldValue = false;
+            if (!existed) {
+                recordMiss(shard);
             }
         }
         if (!outcome.applied()) {
             return;
         }
         switch (type) {
-            case OperationType.SET -> noteSet(operation);
+            case OperationType.SET -> recordSet(operation);
             case OperationType.DELETE ->
                 add(
                         EncodedOperation.has(operation, OperationFlags.EVICTED)
                                 ? KeyspaceEventType.EVICTED
                                 : KeyspaceEventType.DEL);
-            case OperationType.EXPIRE -> noteExpire(operation, outcome);
-            case OperationType.INCREMENT -> noteChange(KeyspaceEventType.INCRBY);
-            case OperationType.INCREMENT_FLOAT -> noteChange(KeyspaceEventType.INCRBYFLOAT);
-            case OperationType.APPEND -> noteChange(KeyspaceEventType.APPEND);
-            case OperationType.SET_RANGE -> noteChange(KeyspaceEventType.SETRANGE);
-            case OperationType.TAKE -> noteChange(KeyspaceEventType.SET);
+            case OperationType.EXPIRE -> recordExpire(operation, outcome);
+            case OperationType.INCREMENT -> recordChange(KeyspaceEventType.INCRBY);
+            case OperationType.INCREMENT_FLOAT -> recordChange(KeyspaceEventType.INCRBYFLOAT);
+            case OperationType.APPEND -> recordChange(KeyspaceEventType.APPEND);
+            case OperationType.SET_RANGE -> recordChange(KeyspaceEventType.SETRANGE);
+            case OperationType.TAKE -> recordChange(KeyspaceEventType.SET);
             default -> {}
         }
     }
 
-    private void noteMiss(Shard shard) {
+    private void recordMiss(Shard shard) {
         if (room(shard) == null) {
             add(KeyspaceEventType.KEYMISS);
         }
     }
 
-    private void noteChange(KeyspaceEventType event) {
-        noteKeyCreated();
+    private void recordChange(KeyspaceEventType event) {
+        recordKeyCreated();
         add(event);
     }
 
-    /** A key past its deadline counts as expired before the new value. */
-    private void noteKeyCreated() {
-        if (due) {
+    /** Records NEW for a created key, preceded by EXPIRED if it replaces an expired key. */
+    private void recordKeyCreated() {
+        if (wasExpired) {
             add(KeyspaceEventType.EXPIRED);
         }
-        if (!present) {
+        if (!existed) {
             add(KeyspaceEventType.NEW);
         }
     }
 
-    private void noteNamed(KeyspaceEventType event, long operation, OperationOutcome outcome) {
+    private void recordExplicitEvent(KeyspaceEventType event, long operation, OperationOutcome outcome) {
         byte type = EncodedOperation.type(operation);
         boolean emptied = type == OperationType.COLLECTION && outcome.version() == 0;
         switch (event) {
             case RENAME_TO, MOVE_TO, COPY_TO, RESTORE -> {
                 // A key that is replaced counts as deleted.
-                present = false;
-                noteKeyCreated();
+                existed = false;
+                recordKeyCreated();
                 if (event == KeyspaceEventType.COPY_TO || event == KeyspaceEventType.RESTORE) {
                     add(event);
                 } else {
-                    arrival = notification(event);
+                    destinationEvent = notification(event);
                 }
             }
             case RENAME_FROM, MOVE_FROM -> {
                 add(event);
-                if (arrival != null) {
-                    buffered.add(arrival);
-                    arrival = null;
+                if (destinationEvent != null) {
+                    buffered.add(destinationEvent);
+                    destinationEvent = null;
                 }
             }
             default -> {
@@ -286,7 +290,7 @@ public final class KeyspaceNotificationRecorder {
                 if (!emptied
                         || event == KeyspaceEventType.SPOP
                         || (CollectionOperationWriter.options(operation) & CollectionOperationWriter.REPLACE) == 0) {
-                    noteChange(event);
+                    recordChange(event);
                 }
                 if (emptied) {
                     add(KeyspaceEventType.DEL);
@@ -295,14 +299,14 @@ public final class KeyspaceNotificationRecorder {
         }
     }
 
-    private void noteSet(long operation) {
-        noteChange(KeyspaceEventType.SET);
+    private void recordSet(long operation) {
+        recordChange(KeyspaceEventType.SET);
         if (EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
             add(KeyspaceEventType.EXPIRE);
         }
     }
 
-    private void noteExpire(long operation, OperationOutcome outcome) {
+    private void recordExpire(long operation, OperationOutcome outcome) {
         if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
             add(KeyspaceEventType.PERSIST);
         } else {
@@ -311,16 +315,16 @@ public final class KeyspaceNotificationRecorder {
         }
     }
 
-    private void noteRoom(Shard shard, byte type, long operation, OperationOutcome outcome) {
+    private void recordRoomEvents(Shard shard, byte type, long operation, OperationOutcome outcome) {
         if (!outcome.applied()) {
             return;
         }
         switch (type) {
-            case OperationType.ROOM_CONFIGURE -> noteNewRoom();
+            case OperationType.ROOM_CONFIGURE -> recordRoomCreated();
             case OperationType.ROOM_DELETE -> add(KeyspaceEventType.DEL);
             case OperationType.ROOM_EXPIRED -> add(KeyspaceEventType.EXPIRED);
             case OperationType.ROOM_APPEND -> {
-                noteNewRoom();
+                recordRoomCreated();
                 add(KeyspaceEventType.XADD);
                 if (outcome.number() > 0) {
                     add(KeyspaceEventType.XTRIM);
@@ -330,18 +334,18 @@ public final class KeyspaceNotificationRecorder {
             case OperationType.ROOM_REMOVE -> add(KeyspaceEventType.XDEL);
             case OperationType.ROOM_SET_ID -> add(KeyspaceEventType.XSETID);
             case OperationType.SHARED_CREATE -> {
-                noteNewRoom();
+                recordRoomCreated();
                 add(KeyspaceEventType.XGROUP_CREATE);
             }
             case OperationType.SHARED_SET_POSITION -> add(KeyspaceEventType.XGROUP_SETID);
             case OperationType.SHARED_DELETE -> add(KeyspaceEventType.XGROUP_DESTROY);
             case OperationType.SHARED_CREATE_CONSUMER -> add(KeyspaceEventType.XGROUP_CREATECONSUMER);
-            case OperationType.SHARED_DELETE_CONSUMER -> noteConsumerGone(outcome);
+            case OperationType.SHARED_DELETE_CONSUMER -> recordConsumerDeleted(outcome);
             case OperationType.SHARED_READ,
                     OperationType.SHARED_REREAD,
                     OperationType.SHARED_CLAIM,
                     OperationType.SHARED_AUTO_CLAIM -> {
-                if (consumerCount(shard, operation) > consumers) {
+                if (consumerCount(shard, operation) > consumersBefore) {
                     add(KeyspaceEventType.XGROUP_CREATECONSUMER);
                 }
             }
@@ -349,73 +353,73 @@ public final class KeyspaceNotificationRecorder {
         }
     }
 
-    private void noteNewRoom() {
-        if (!present) {
+    private void recordRoomCreated() {
+        if (!existed) {
             add(KeyspaceEventType.NEW);
         }
     }
 
     /** A consumer with many pending events is deleted in steps; after the last one nothing is pending. */
-    private void noteConsumerGone(OperationOutcome outcome) {
+    private void recordConsumerDeleted(OperationOutcome outcome) {
         if (outcome.itemNumber(0) == 0) {
             add(KeyspaceEventType.XGROUP_DELCONSUMER);
         }
     }
 
     private void add(KeyspaceEventType event) {
-        KeyspaceNotification notice = notification(event);
-        if (notice == null) {
+        KeyspaceNotification notification = notification(event);
+        if (notification == null) {
             return;
         }
         // A script can cause more events than the queue would take.
-        if (bufferedBytes + notice.size() > KeyspaceNotificationQueue.BYTES_MAX) {
+        if (bufferedBytes + notification.size() > KeyspaceNotificationQueue.BYTES_MAX) {
             notifications.drop();
         } else {
-            bufferedBytes += notice.size();
-            buffered.add(notice);
+            bufferedBytes += notification.size();
+            buffered.add(notification);
         }
     }
 
-    /** Null if the event's class is not enabled. */
+    /** Creates a notification for the current key; null if the event's class is not enabled. */
     private @Nullable KeyspaceNotification notification(KeyspaceEventType event) {
-        return (wanted & event.bit()) == 0
+        return (enabledFlags & event.bit()) == 0
                 ? null
-                : new KeyspaceNotification(event, domain, database, keyCopy(), wanted);
+                : new KeyspaceNotification(event, domain, database, keyCopy(), enabledFlags);
     }
 
     private byte[] keyCopy() {
-        byte[] known = copy;
-        if (known == null) {
-            known = RawMemory.toArray(key, keyLength);
-            copy = known;
+        byte[] bytes = copy;
+        if (bytes == null) {
+            bytes = RawMemory.toArray(key, keyLength);
+            copy = bytes;
         }
-        return known;
+        return bytes;
     }
 
     /** Records the keys that ADVANCE deletes, and passes them to the operation's sink. */
     private final class ExpiredKeys implements OperationResultSink {
         private OperationResultSink next = OperationResultSink.NONE;
 
-        OperationResultSink before(OperationResultSink sink) {
+        OperationResultSink delegateTo(OperationResultSink sink) {
             next = sink;
             return this;
         }
 
         @Override
         public void value(long entry) {
-            at(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+            setKey(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
             add(KeyspaceEventType.EXPIRED);
             next.value(entry);
         }
 
         @Override
-        public void fieldsExpired(long entry, boolean all) {
-            at(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+        public void fieldsExpired(long entry, boolean removesKey) {
+            setKey(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
             add(KeyspaceEventType.HEXPIRED);
-            if (all) {
+            if (removesKey) {
                 add(KeyspaceEventType.DEL);
             }
-            next.fieldsExpired(entry, all);
+            next.fieldsExpired(entry, removesKey);
         }
 
         @Override

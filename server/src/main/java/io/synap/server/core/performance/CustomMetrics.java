@@ -23,31 +23,31 @@ public final class CustomMetrics {
     public static final int VALUES_MAX = 1000;
     public static final int BUCKETS_MAX = 30;
 
-    /** Before the name of a metric, in baselines and rules. */
+    /** The prefix of a custom metric's name in baselines and alert rules. */
     static final String PREFIX = "custom.";
 
     static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_]{0,63}");
 
     private static final int METRICS_MAX = 100;
     private static final int LABELS_MAX = 8;
-    /** No sum of such values becomes infinite. */
+    /** Bounds the values, so that their sums stay finite. */
     private static final double VALUE_MAX = 1e18;
 
     private static final String TOTAL = "_total";
-    /** Prometheus and OpenMetrics give these endings a meaning. */
+    /** The suffixes that Prometheus and OpenMetrics reserve. */
     private static final Pattern RESERVED = Pattern.compile(".*_(total|count|sum|bucket|created)");
 
     private static final Pattern LABEL = Pattern.compile("(?!(le|quantile)$)[a-z][a-z0-9_]{0,31}");
     private static final Pattern LABEL_VALUE = Pattern.compile("[^\\p{Cc}\\p{Cs}]{0,100}");
     private static final Pattern HELP = Pattern.compile("[^\\p{Cc}\\p{Cs}]{0,200}");
-    private static final List<Double> BUCKETS =
+    private static final List<Double> DEFAULT_BUCKETS =
             List.of(1.0, 2.5, 5.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0, 2500.0, 5000.0, 10_000.0);
 
     /**
-     * Values for one series. The first creates its metric.
+     * The values to record in one series. The first change creates the metric.
      *
-     * @param help empty to keep it
-     * @param buckets of a histogram; empty for those that it has, or the usual ones
+     * @param help empty to keep the current help text
+     * @param buckets the bounds of a histogram; empty for the existing or default bounds
      */
     public record Change(
             String name,
@@ -112,7 +112,7 @@ public final class CustomMetrics {
             HistogramSnapshot before = entry.series.get(labels);
             if (before == null) {
                 if (seriesCount >= seriesMax) {
-                    throw full("the custom metrics have " + seriesMax + " series (performance.custom_series_max)");
+                    throw limitError("the custom metrics have " + seriesMax + " series (performance.custom_series_max)");
                 }
                 seriesCount++;
             }
@@ -124,29 +124,29 @@ public final class CustomMetrics {
         }
     }
 
-    private Entry entry(Change change, @Nullable Entry known) {
-        if (known != null) {
-            if (!known.type.equals(change.type())) {
-                throw invalid(change.name() + " is a " + known.type + "; delete it to change its type");
+    private Entry entry(Change change, @Nullable Entry existing) {
+        if (existing != null) {
+            if (!existing.type.equals(change.type())) {
+                throw invalid(change.name() + " is a " + existing.type + "; delete it to change its type");
             }
-            if (!change.buckets().isEmpty() && !change.buckets().equals(known.buckets)) {
+            if (!change.buckets().isEmpty() && !change.buckets().equals(existing.buckets)) {
                 throw invalid(change.name() + " has other buckets; delete it to change them");
             }
-            return known;
+            return existing;
         }
-        // In OpenMetrics, the family of a counter has its name without the ending.
-        String twin = change.type().equals(COUNTER) ? withoutTotal(change.name()) : change.name() + TOTAL;
-        if (metrics.containsKey(twin)) {
-            throw invalid(change.name() + " would be confused with the metric " + twin);
+        // In OpenMetrics, a counter's family name omits the _total suffix.
+        String conflictingName = change.type().equals(COUNTER) ? withoutTotal(change.name()) : change.name() + TOTAL;
+        if (metrics.containsKey(conflictingName)) {
+            throw invalid(change.name() + " would be confused with the metric " + conflictingName);
         }
         if (metrics.size() >= METRICS_MAX) {
-            throw full("there are " + METRICS_MAX + " custom metrics");
+            throw limitError("there are " + METRICS_MAX + " custom metrics");
         }
         if (!change.type().equals(HISTOGRAM) || !change.buckets().isEmpty()) {
             return new Entry(change.type(), change.buckets());
         }
         double unit = Math.max(1, unitMillisOf(change.name()));
-        return new Entry(HISTOGRAM, BUCKETS.stream().map(bound -> bound / unit).toList());
+        return new Entry(HISTOGRAM, DEFAULT_BUCKETS.stream().map(bound -> bound / unit).toList());
     }
 
     private static String withoutTotal(String name) {
@@ -162,11 +162,11 @@ public final class CustomMetrics {
         if (!List.of(COUNTER, GAUGE, HISTOGRAM).contains(change.type())) {
             throw invalid("type must be counter, gauge or histogram");
         }
-        boolean counts = change.type().equals(COUNTER);
-        if (counts && !name.endsWith(TOTAL)) {
+        boolean isCounter = change.type().equals(COUNTER);
+        if (isCounter && !name.endsWith(TOTAL)) {
             throw invalid("the name of a counter ends with _total, as in " + name + TOTAL);
         }
-        if (RESERVED.matcher(counts ? withoutTotal(name) : name).matches()) {
+        if (RESERVED.matcher(isCounter ? withoutTotal(name) : name).matches()) {
             throw invalid("_total is only for the end of a counter, and Prometheus reserves _count, _sum, _bucket and"
                     + " _created");
         }
@@ -182,21 +182,21 @@ public final class CustomMetrics {
             throw invalid("a " + change.type() + " takes one value and no buckets");
         }
         double min = change.type().equals(GAUGE) ? -VALUE_MAX : 0;
-        if (change.values().isEmpty() || !change.values().stream().allMatch(each -> each >= min && each <= VALUE_MAX)) {
+        if (change.values().isEmpty() || !change.values().stream().allMatch(value -> value >= min && value <= VALUE_MAX)) {
             throw invalid("a " + change.type() + " takes values from " + (min < 0 ? "-1e18" : "0") + " to 1e18");
         }
-        if (!buckets.stream().allMatch(each -> each >= 0 && each <= VALUE_MAX)
+        if (!buckets.stream().allMatch(value -> value >= 0 && value <= VALUE_MAX)
                 || IntStream.range(1, buckets.size()).anyMatch(i -> buckets.get(i) <= buckets.get(i - 1))) {
             throw invalid("buckets must ascend, from 0 to 1e18");
         }
     }
 
-    /** For Prometheus, a label with an empty value is no label. */
-    private static SortedMap<String, String> labels(Map<String, String> given) {
-        if (given.size() > LABELS_MAX) {
+    /** Validates and sorts labels. Empty values are dropped, because Prometheus treats them as absent. */
+    private static SortedMap<String, String> labels(Map<String, String> rawLabels) {
+        if (rawLabels.size() > LABELS_MAX) {
             throw invalid("a series has at most " + LABELS_MAX + " labels");
         }
-        given.forEach((name, value) -> {
+        rawLabels.forEach((name, value) -> {
             if (!LABEL.matcher(name).matches()) {
                 throw invalid("the name of a label has up to 32 lower-case letters, digits and _, starts with a letter,"
                         + " and is not le or quantile");
@@ -205,7 +205,7 @@ public final class CustomMetrics {
                 throw invalid("the label " + name + " must be one line of at most 100 characters");
             }
         });
-        SortedMap<String, String> labels = new TreeMap<>(given);
+        SortedMap<String, String> labels = new TreeMap<>(rawLabels);
         labels.values().removeIf(String::isEmpty);
         return labels;
     }
@@ -217,10 +217,10 @@ public final class CustomMetrics {
         return removed != null;
     }
 
-    /** In the order of their names. */
+    /** Returns all metrics, sorted by name. */
     public synchronized List<Metric> all() {
         List<Metric> all = new ArrayList<>();
-        metrics.forEach((name, each) -> all.add(new Metric(name, each.type, each.help, new HashMap<>(each.series))));
+        metrics.forEach((name, entry) -> all.add(new Metric(name, entry.type, entry.help, new HashMap<>(entry.series))));
         return all;
     }
 
@@ -230,8 +230,8 @@ public final class CustomMetrics {
         return array;
     }
 
-    private static SynapException full(String reason) {
-        return LimitHitCounter.CUSTOM_METRICS.refuses(
+    private static SynapException limitError(String reason) {
+        return LimitHitCounter.CUSTOM_METRICS.recordRefusal(
                 new SynapException(ErrorCode.LIMIT_REACHED, reason + "; delete a metric first"));
     }
 

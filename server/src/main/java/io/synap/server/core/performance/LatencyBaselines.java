@@ -19,22 +19,25 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The baseline latency of each operation: from the settings, unless a client has set or captured one. Those are in one
- * record, so they survive a restart and reach replicas. Thread-safe.
+ * The baseline latency of each operation: from the settings, unless a client has set or captured one. Client baselines
+ * are stored in one system record, so they survive a restart and are replicated. Thread-safe.
  */
 final class LatencyBaselines {
     private static final String RECORD = "performance-baselines";
-    /** They must fit into the record. */
+    /** The maximum number of stored baselines, which must fit into one record. */
     private static final int STORED_MAX = 200;
 
-    private static final String SEARCH = "GET /api/v1/projects/{project}/search";
+    private static final String SEARCH_ROUTE = "GET /api/v1/projects/{project}/search";
     /** Commands on keys whose duration does not grow with the number of keys in the store. */
-    private static final List<String> CACHE = Stream.of(
+    private static final List<String> CACHE_OPERATIONS = Stream.of(
                     "get set delete exists mget mset mdel incr expire ttl".split(" ", -1))
             .map(name -> "kv." + name)
             .toList();
 
-    /** These can wait for a message, or mix many commands; so can a route. Their duration need not be the server's speed. */
+    /**
+     * Matches HTTP routes and operations that can block or that mix many commands. Their duration may not reflect the
+     * server's speed.
+     */
     private static final Pattern MAY_WAIT =
             Pattern.compile("[A-Z]+ /.*|(?!custom)\\w+\\.(receive|consume|subscribe|other)");
 
@@ -46,7 +49,7 @@ final class LatencyBaselines {
     private final PerformanceConfig config;
     private final SystemRecordService records;
 
-    /** Guarded by this. Each change starts after the one before, so that none is lost. */
+    /** The last queued change. Changes run sequentially, so that no update is lost. Guarded by this. */
     private CompletionStage<?> lastChange = CompletableFuture.completedFuture(true);
 
     LatencyBaselines(PerformanceConfig config, SystemRecordService records) {
@@ -58,19 +61,19 @@ final class LatencyBaselines {
         return MAY_WAIT.matcher(operation).matches();
     }
 
-    /** Those in force, by the name of the operation. */
+    /** Returns the effective baselines, by operation name. */
     SortedMap<String, Baseline> all(Collection<CustomMetrics.Metric> custom) {
         Map<String, Integer> millis =
-                new TreeMap<>(Map.of(SEARCH, config.searchMillis(), "log.fsync", config.fileMillis()));
-        CACHE.forEach(operation -> millis.put(operation, config.cacheMillis()));
+                new TreeMap<>(Map.of(SEARCH_ROUTE, config.searchMillis(), "log.fsync", config.fileMillis()));
+        CACHE_OPERATIONS.forEach(operation -> millis.put(operation, config.cacheMillis()));
         custom.stream()
                 .filter(metric -> metric.unitMillis() > 0)
                 .forEach(metric -> millis.put(CustomMetrics.PREFIX + metric.name(), configured(metric.name())));
-        millis.values().removeIf(each -> each == 0);
-        SortedMap<String, Baseline> all = new TreeMap<>();
-        millis.forEach((operation, mean) -> all.put(operation, new Baseline(operation, mean, "configured")));
-        all.putAll(stored());
-        return all;
+        millis.values().removeIf(mean -> mean == 0);
+        SortedMap<String, Baseline> baselines = new TreeMap<>();
+        millis.forEach((operation, mean) -> baselines.put(operation, new Baseline(operation, mean, "configured")));
+        baselines.putAll(stored());
+        return baselines;
     }
 
     private int configured(String histogram) {
@@ -84,30 +87,30 @@ final class LatencyBaselines {
     }
 
     private SortedMap<String, Baseline> stored() {
-        SortedMap<String, Baseline> all = new TreeMap<>();
+        SortedMap<String, Baseline> baselines = new TreeMap<>();
         SystemRecordState record = records.get(RECORD);
         if (record != null) {
             SnakeCaseJson.read(record.value().toArray(), Stored.class)
                     .baselines()
-                    .forEach(each -> all.put(each.operation(), each));
+                    .forEach(baseline -> baselines.put(baseline.operation(), baseline));
         }
-        return all;
+        return baselines;
     }
 
     /** Completes when the change is durable, with the number of baselines that it has removed. Fails with LIMIT_REACHED. */
     synchronized CompletionStage<Integer> change(Consumer<Map<String, Baseline>> change) {
-        CompletionStage<Integer> done = lastChange.handle((_, _) -> true).thenCompose(_ -> {
-            SortedMap<String, Baseline> all = stored();
-            int before = all.size();
-            change.accept(all);
-            if (all.size() > STORED_MAX) {
+        CompletionStage<Integer> result = lastChange.handle((_, _) -> true).thenCompose(_ -> {
+            SortedMap<String, Baseline> baselines = stored();
+            int before = baselines.size();
+            change.accept(baselines);
+            if (baselines.size() > STORED_MAX) {
                 throw new SynapException(ErrorCode.LIMIT_REACHED, "at most " + STORED_MAX + " baselines can be stored");
             }
-            Bytes value = Bytes.of(SnakeCaseJson.write(new Stored(List.copyOf(all.values()))));
+            Bytes value = Bytes.of(SnakeCaseJson.write(new Stored(List.copyOf(baselines.values()))));
             return records.put(RECORD, value, SystemRecordService.ANY_VERSION)
-                    .thenApply(_ -> Math.max(0, before - all.size()));
+                    .thenApply(_ -> Math.max(0, before - baselines.size()));
         });
-        lastChange = done;
-        return done;
+        lastChange = result;
+        return result;
     }
 }

@@ -12,14 +12,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A window compared with the thresholds and the baselines. Not changed after its construction. */
+/** The result of comparing a sample window with the thresholds and baselines. Not changed after construction. */
 final class PerformanceAssessment {
     private static final String OK = "ok";
     private static final List<String> LEVELS = List.of(OK, "warning", "error", "critical");
     private static final String REGRESSION = "regression";
     private static final MathContext DIGITS = new MathContext(4);
 
-    /** @param thresholdPercent null if no value is a problem */
+    /** @param thresholdPercent null if the resource has no threshold */
     record Resource(
             String name,
             double percent,
@@ -40,14 +40,14 @@ final class PerformanceAssessment {
             @Nullable Double changePercent,
             String level) {}
 
-    /** Something that is over its threshold. Both numbers are percentages. */
+    /** A resource or operation that exceeds its threshold. Both numbers are percentages. */
     record Finding(
             String metric, @Nullable String operation, String level, double value, int threshold, String summary) {}
 
     final PerformanceSampleWindow window;
     final List<Resource> resources = new ArrayList<>();
     final List<Operation> operations = new ArrayList<>();
-    /** The worst first. */
+    /** The findings, most severe first. */
     final List<Finding> findings = new ArrayList<>();
 
     private final PerformanceConfig config;
@@ -60,21 +60,21 @@ final class PerformanceAssessment {
             Map<String, LatencyBaselines.Baseline> baselines) {
         this.config = config;
         this.window = window;
-        PerformanceProbe.Reading now = window.to().server();
+        PerformanceProbe.Reading latest = window.to().server();
         boolean isWarm = !window.includesStart();
-        share("cpu", window.cpuPercent(), config.cpuPercent(), isWarm, "the process uses %s of the processors");
-        share("event_loop", window.loopPercent(), config.cpuPercent(), isWarm, "an event loop is busy %s of the time");
-        space("memory", now.memory(), config.memoryPercent(), "the process uses %s of the memory");
-        space("data", now.data(), now.evicts() ? null : config.memoryPercent(), "the data uses %s of its limit");
-        space("disk", now.disk(), config.diskPercent(), "the disk is %s full");
-        share(
+        assessPercent("cpu", window.cpuPercent(), config.cpuPercent(), isWarm, "the process uses %s of the processors");
+        assessPercent("event_loop", window.loopPercent(), config.cpuPercent(), isWarm, "an event loop is busy %s of the time");
+        space("memory", latest.memory(), config.memoryPercent(), "the process uses %s of the memory");
+        space("data", latest.data(), latest.evicts() ? null : config.memoryPercent(), "the data uses %s of its limit");
+        space("disk", latest.disk(), config.diskPercent(), "the disk is %s full");
+        assessPercent(
                 "error_rate",
                 window.errorPercent(),
                 config.errorRatePercent(),
                 window.requests() >= config.samplesMin(),
                 "%s of " + window.requests() + " requests have failed because of the server");
-        window.operations().forEach((name, durations) -> operation(name, durations, baselines.get(name)));
-        findings.sort(Comparator.comparingInt(each -> -LEVELS.indexOf(each.level())));
+        window.operations().forEach((name, durations) -> assessOperation(name, durations, baselines.get(name)));
+        findings.sort(Comparator.comparingInt(finding -> -LEVELS.indexOf(finding.level())));
     }
 
     /** The level of the worst finding. */
@@ -82,23 +82,27 @@ final class PerformanceAssessment {
         return findings.isEmpty() ? OK : findings.getFirst().level();
     }
 
-    private void share(String name, double percent, int threshold, boolean hasEvidence, String sentence) {
-        String level = hasEvidence ? judge(name, percent, threshold, sentence) : OK;
+    private void assessPercent(String name, double percent, int threshold, boolean hasEnoughSamples, String summaryTemplate) {
+        String level = hasEnoughSamples ? checkThreshold(name, percent, threshold, summaryTemplate) : OK;
         resources.add(new Resource(name, hundredths(percent), threshold, level, null, null));
     }
 
-    private void space(String name, PerformanceProbe.Space space, @Nullable Integer threshold, String sentence) {
+    /** Assesses a resource that has a size limit. */
+    private void space(String name, PerformanceProbe.Usage space, @Nullable Integer threshold, String summaryTemplate) {
         if (space.maxBytes() > 0) {
-            String level = threshold == null ? OK : judge(name, space.percent(), threshold, sentence);
+            String level = threshold == null ? OK : checkThreshold(name, space.percent(), threshold, summaryTemplate);
             resources.add(new Resource(
                     name, hundredths(space.percent()), threshold, level, space.usedBytes(), space.maxBytes()));
         }
     }
 
-    /** A resource is critical from halfway between its threshold and 100 %. */
-    private String judge(String name, double exact, int threshold, String sentence) {
+    /**
+     * Returns the level of a resource, and adds a finding if it exceeds its threshold. It is critical from halfway
+     * between the threshold and 100 %.
+     */
+    private String checkThreshold(String name, double exact, int threshold, String summaryTemplate) {
         double percent = hundredths(exact);
-        String summary = sentence.replace("%s", text(percent) + " %");
+        String summary = summaryTemplate.replace("%s", text(percent) + " %");
         evaluated.add(new Metric(name, new TreeMap<>(Map.of("metric", name)), percent, threshold, summary));
         if (percent <= threshold) {
             return OK;
@@ -108,7 +112,7 @@ final class PerformanceAssessment {
         return level;
     }
 
-    private void operation(
+    private void assessOperation(
             String name, PerformanceSampleWindow.Durations durations, LatencyBaselines.@Nullable Baseline baseline) {
         long count = durations.values().count();
         double mean = durations.meanMillis();
@@ -117,7 +121,7 @@ final class PerformanceAssessment {
         if (baseline != null) {
             change = hundredths(100 * (mean / baseline.meanMs() - 1));
             if (count >= config.samplesMin() && (mean - baseline.meanMs()) * 1000 >= config.floorMicros()) {
-                level = regression(
+                level = checkRegression(
                         name,
                         change,
                         name + " takes " + text(mean) + " ms, " + text(change) + " % more than its baseline of "
@@ -137,48 +141,48 @@ final class PerformanceAssessment {
                 level));
     }
 
-    private String regression(String name, double change, String summary) {
-        List<Integer> steps = List.of(config.warningPercent(), config.errorPercent(), config.criticalPercent());
+    private String checkRegression(String name, double change, String summary) {
+        List<Integer> thresholds = List.of(config.warningPercent(), config.errorPercent(), config.criticalPercent());
         SortedMap<String, String> labels = new TreeMap<>(Map.of("metric", REGRESSION, "operation", name));
         evaluated.add(new Metric(REGRESSION, labels, change, config.warningPercent(), summary));
-        for (int step = steps.size(); step > 0; step--) {
-            if (change > steps.get(step - 1)) {
-                findings.add(new Finding(REGRESSION, name, LEVELS.get(step), change, steps.get(step - 1), summary));
+        for (int step = thresholds.size(); step > 0; step--) {
+            if (change > thresholds.get(step - 1)) {
+                findings.add(new Finding(REGRESSION, name, LEVELS.get(step), change, thresholds.get(step - 1), summary));
                 return LEVELS.get(step);
             }
         }
         return OK;
     }
 
-    /** For rules: the server's metrics, and each series of the custom metrics. */
+    /** Returns the inputs of alert rules: the server's metrics, and each series of the custom metrics. */
     List<Metric> metricValues() {
-        List<Metric> all = new ArrayList<>(evaluated);
+        List<Metric> metrics = new ArrayList<>(evaluated);
         for (CustomMetrics.Metric metric : window.to().custom()) {
             boolean isGauge = metric.type().equals(CustomMetrics.GAUGE);
             boolean isHistogram = metric.type().equals(CustomMetrics.HISTOGRAM);
             String verb = isGauge ? " is " : isHistogram ? " has a mean of " : " has grown by ";
-            (isGauge ? metric.series() : window.added(metric)).forEach((labels, values) -> {
+            (isGauge ? metric.series() : window.deltas(metric)).forEach((labels, values) -> {
                 if (!isHistogram || values.count() > 0) {
                     double value = isHistogram ? values.mean() : values.sum();
-                    String shown = plain(new BigDecimal(value, new MathContext(9)));
-                    all.add(new Metric(
+                    String formatted = plain(new BigDecimal(value, new MathContext(9)));
+                    metrics.add(new Metric(
                             CustomMetrics.PREFIX + metric.name(),
                             labels,
                             value,
                             Double.NaN,
-                            metric.name() + verb + shown));
+                            metric.name() + verb + formatted));
                 }
             });
         }
-        return all;
+        return metrics;
     }
 
-    /** For percentages. */
+    /** Rounds a percentage to two decimal places. */
     static double hundredths(double value) {
         return Math.round(value * 100) / 100.0;
     }
 
-    /** To four digits, but not beyond the point. */
+    /** Rounds to four significant digits, or to an integer from 1000 upwards. */
     static double rounded(double value) {
         return Math.abs(value) >= 1000 ? Math.rint(value) : new BigDecimal(value, DIGITS).doubleValue();
     }

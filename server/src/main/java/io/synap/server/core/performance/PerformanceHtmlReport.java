@@ -21,7 +21,7 @@ public final class PerformanceHtmlReport {
             + ClasspathResources.text(PerformanceHtmlReport.class, "performance.css");
 
     /** The Content-Security-Policy of the page. */
-    public static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE)
+    public static final String POLICY = "default-src 'none'; style-src " + Sha256.cspSource(STYLE)
             + "; img-src data:; base-uri 'none'; form-action 'none'";
 
     private static final Map<String, String> RESOURCES = Map.of(
@@ -39,7 +39,7 @@ public final class PerformanceHtmlReport {
         this.report = report;
     }
 
-    /** @param report as the server answers it in JSON */
+    /** @param report the server's JSON report */
     public static String html(JsonNode report) {
         return new PerformanceHtmlReport(report).page();
     }
@@ -66,15 +66,15 @@ public final class PerformanceHtmlReport {
                     text(finding, "level"),
                     text(finding, "summary"));
         }
-        resources();
-        history();
-        operations();
-        custom();
+        appendResources();
+        appendHistory();
+        appendOperations();
+        appendCustomMetrics();
         return html.add("</main>\n<footer>Made by Synap on {}.</footer></body></html>\n", time(report))
                 .toString();
     }
 
-    private void resources() {
+    private void appendResources() {
         html.add(
                         "<dl class=\"tiles\"><div><dt>Requests a second</dt><dd class=\"value\">{}</dd>",
                         number(report, "requests_per_second"))
@@ -91,7 +91,7 @@ public final class PerformanceHtmlReport {
         html.add("</dl>");
     }
 
-    private void history() {
+    private void appendHistory() {
         List<JsonNode> points = report.path("history").valueStream().toList();
         if (points.size() < 2) {
             return;
@@ -100,20 +100,20 @@ public final class PerformanceHtmlReport {
                 "<section><h2>History</h2><p class=\"lead\">{} to {}</p><div class=\"pair\">",
                 time(points.getFirst()),
                 time(points.getLast()));
-        chart(points, "Requests a second", "requests_per_second");
+        appendChart(points, "Requests a second", "requests_per_second");
         for (JsonNode resource : report.path("resources")) {
             String name = text(resource, "name");
-            chart(points, RESOURCES.getOrDefault(name, name) + " in %", name + "_percent");
+            appendChart(points, RESOURCES.getOrDefault(name, name) + " in %", name + "_percent");
         }
         html.add("</div></section>");
     }
 
-    private void chart(List<JsonNode> points, String title, String field) {
-        double most = points.stream()
-                .mapToDouble(each -> each.path(field).asDouble())
+    private void appendChart(List<JsonNode> points, String title, String field) {
+        double highest = points.stream()
+                .mapToDouble(point -> point.path(field).asDouble())
                 .max()
                 .orElse(0);
-        double top = field.endsWith("_percent") ? 100 : Math.max(1, most);
+        double top = field.endsWith("_percent") ? 100 : Math.max(1, highest);
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < points.size(); i++) {
             line.append(i)
@@ -124,13 +124,13 @@ public final class PerformanceHtmlReport {
         html.add(
                         "<figure><figcaption class=\"amount\"><b>{}</b><span>highest {}</span></figcaption>",
                         title,
-                        number(most))
+                        number(highest))
                 .add("<svg role=\"img\" aria-label=\"{}\" viewBox=\"0 0 {} 1000\"", title, points.size() - 1)
                 .add(" preserveAspectRatio=\"none\"><polyline points=\"{}\"/></svg></figure>", line);
     }
 
-    private void operations() {
-        table(
+    private void appendOperations() {
+        beginTable(
                 "Operations",
                 "Durations are in milliseconds. Percentiles are estimates from buckets.",
                 "Operation",
@@ -153,11 +153,11 @@ public final class PerformanceHtmlReport {
         html.add("</tbody></table></section>");
     }
 
-    private void custom() {
+    private void appendCustomMetrics() {
         if (report.path("metrics").isEmpty()) {
             return;
         }
-        table(
+        beginTable(
                 "Custom metrics",
                 "The value of a histogram is the sum of its values.",
                 "Series",
@@ -183,7 +183,7 @@ public final class PerformanceHtmlReport {
         html.add("</tbody></table></section>");
     }
 
-    private void table(String title, String lead, String... headers) {
+    private void beginTable(String title, String lead, String... headers) {
         html.add("<section class=\"figures\"><h2>{}</h2><p class=\"lead\">{}</p><table><thead><tr>", title, lead);
         for (String header : headers) {
             html.add("<th scope=\"col\">{}</th>", header);
@@ -191,7 +191,7 @@ public final class PerformanceHtmlReport {
         html.add("</tr></thead><tbody>");
     }
 
-    /** Empty if there is none. */
+    /** Formats a numeric field; empty if it is absent. */
     private static String number(JsonNode json, String field) {
         return json.path(field).isNumber() ? number(json.path(field).asDouble()) : "";
     }

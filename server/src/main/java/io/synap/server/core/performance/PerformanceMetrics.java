@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /** The custom metrics, and the findings of the performance monitor. Thread-safe. */
 public final class PerformanceMetrics implements MetricSource {
-    /** No metric of the server has it. */
+    /** The prefix of custom metrics, which no built-in metric uses. */
     private static final String PREFIX = "custom_";
 
     private final PerformanceMonitor monitor;
@@ -32,18 +32,18 @@ public final class PerformanceMetrics implements MetricSource {
                     families.distribution(
                             name,
                             metric.help(),
-                            points -> metric.series().forEach((labels, values) -> points.add(values, flat(labels))));
+                            points -> metric.series().forEach((labels, values) -> points.add(values, flatten(labels))));
             }
         }
     }
 
     private static void addSums(CustomMetrics.Metric metric, MetricFamilies.Points<Number> points) {
-        metric.series().forEach((labels, values) -> points.add(values.sum(), flat(labels)));
+        metric.series().forEach((labels, values) -> points.add(values.sum(), flatten(labels)));
     }
 
-    private static String[] flat(Map<String, String> labels) {
+    private static String[] flatten(Map<String, String> labels) {
         return labels.entrySet().stream()
-                .flatMap(each -> Stream.of(each.getKey(), each.getValue()))
+                .flatMap(label -> Stream.of(label.getKey(), label.getValue()))
                 .toArray(String[]::new);
     }
 }

@@ -29,21 +29,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Samples the server six times in each window, and answers what has happened since the oldest of these samples. Thread-safe.
+ * Samples the server's counters six times per window, and reports on the sliding window since the oldest retained
+ * sample. Thread-safe.
  *
- * <p>Methods that return a stage are for event loops: the monitor's thread does their work. Their results are maps, lists, texts
- * and numbers. They throw NOT_SUPPORTED if metrics are off, and TOO_MANY_REQUESTS.
+ * <p>Methods that return a stage can be called on an event loop, because the monitor's thread does their work. Their
+ * results consist of maps, lists, strings and numbers. They throw NOT_SUPPORTED if metrics are off, and
+ * TOO_MANY_REQUESTS if too many calls are pending.
  */
 public final class PerformanceMonitor implements ServerMetricSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PerformanceMonitor.class);
-    private static final int STEPS = 6;
-    private static final int HISTORY_MAX = 60 * STEPS;
+    private static final int SAMPLES_PER_WINDOW = 6;
+    private static final int HISTORY_MAX = 60 * SAMPLES_PER_WINDOW;
     private static final int REQUESTS_MAX = 256;
-    private static final long HEALTH_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long HEALTH_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final double BASELINE_MILLIS_MIN = 1e-6;
     private static final double BASELINE_MILLIS_MAX = 86_400_000;
 
-    /** The time between two samples. */
+    /** One point of the history: the statistics of the interval between two samples. */
     record Point(
             long timeMs,
             double requestsPerSecond,
@@ -54,7 +56,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             double diskPercent,
             double errorRatePercent) {}
 
-    private record Health(long nanos, CompletionStage<Map<String, Object>> answer) {}
+    private record CachedHealth(long nanos, CompletionStage<Map<String, Object>> response) {}
 
     private final PerformanceConfig config;
     private final boolean enabled;
@@ -64,10 +66,10 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     private final LatencyBaselines baselines;
     private final CustomMetrics custom;
     private final Semaphore permits = new Semaphore(REQUESTS_MAX);
-    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("synap-performance").daemon().factory());
 
-    private volatile @Nullable Health health;
+    private volatile @Nullable CachedHealth health;
 
     // Guarded by this.
     private final Deque<PerformanceSampleWindow.Sample> samples =
@@ -76,9 +78,9 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     private boolean isFailing;
 
     /**
-     * Starts nothing.
+     * Creates the monitor; sampling begins with {@link #start}.
      *
-     * @param alerts gets what the rules on this monitor have reported; it must not wait
+     * @param alerts receives the alerts that rules on this monitor have fired; it must not block
      */
     public PerformanceMonitor(
             PerformanceConfig config,
@@ -96,36 +98,38 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
         this.custom = new CustomMetrics(config.customSeriesMax());
     }
 
-    /** The first sample is one step later, so that it costs the start nothing. */
+    /**
+     * Starts sampling. The first sample is delayed by one interval, so that it does not slow down the server's start.
+     */
     public void start() {
         if (enabled) {
-            long step = TimeUnit.SECONDS.toMillis(config.windowSeconds()) / STEPS;
-            var _ = thread.scheduleWithFixedDelay(this::sample, step, step, TimeUnit.MILLISECONDS);
+            long step = TimeUnit.SECONDS.toMillis(config.windowSeconds()) / SAMPLES_PER_WINDOW;
+            var _ = executor.scheduleWithFixedDelay(this::sample, step, step, TimeUnit.MILLISECONDS);
         }
     }
 
     synchronized void sample() {
         try {
             PerformanceSampleWindow step = new PerformanceSampleWindow(samples.getLast(), read());
-            PerformanceProbe.Reading now = step.to().server();
+            PerformanceProbe.Reading reading = step.to().server();
             samples.add(step.to());
             history.add(new Point(
                     step.to().millis(),
                     PerformanceAssessment.rounded(step.perSecond(step.requests())),
                     PerformanceAssessment.hundredths(step.cpuPercent()),
                     PerformanceAssessment.hundredths(step.loopPercent()),
-                    PerformanceAssessment.hundredths(now.memory().percent()),
-                    PerformanceAssessment.hundredths(now.data().percent()),
-                    PerformanceAssessment.hundredths(now.disk().percent()),
+                    PerformanceAssessment.hundredths(reading.memory().percent()),
+                    PerformanceAssessment.hundredths(reading.data().percent()),
+                    PerformanceAssessment.hundredths(reading.disk().percent()),
                     PerformanceAssessment.hundredths(step.errorPercent())));
             isFailing = false;
-        } catch (RuntimeException failed) {
-            if (!isFailing && !thread.isShutdown()) {
-                LOG.warn("the performance monitor cannot take a sample", failed);
+        } catch (RuntimeException e) {
+            if (!isFailing && !executor.isShutdown()) {
+                LOG.warn("the performance monitor cannot take a sample", e);
             }
             isFailing = true;
         }
-        if (samples.size() > STEPS + 1) {
+        if (samples.size() > SAMPLES_PER_WINDOW + 1) {
             samples.removeFirst();
         }
         if (history.size() > HISTORY_MAX) {
@@ -164,7 +168,7 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     }
 
     @Override
-    public void reported(List<FiringAlert> report) {
+    public void onAlertsFiring(List<FiringAlert> report) {
         alerts.accept(report);
     }
 
@@ -174,82 +178,85 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
                 .collect(Collectors.groupingBy(PerformanceAssessment.Finding::metric, Collectors.counting()));
     }
 
-    /** Everything: resources, operations, findings and history. */
+    /** Returns the resources, operations, findings and history. */
     public CompletionStage<Map<String, Object>> overview() {
-        return answer(this::whole);
+        return computeAsync(this::buildOverview);
     }
 
     /** The overview with the baselines and the custom metrics. */
     public CompletionStage<Map<String, Object>> report() {
-        return answer(this::document);
+        return computeAsync(this::buildReport);
     }
 
-    /** The report as a page of HTML, for {@link PerformanceHtmlReport#POLICY}. */
+    /** Returns the report as an HTML page, to be served with {@link PerformanceHtmlReport#POLICY}. */
     public CompletionStage<String> page() {
-        return run(() -> CompletableFuture.completedFuture(
-                PerformanceHtmlReport.html(SnakeCaseJson.MAPPER.valueToTree(document()))));
+        return submit(() -> CompletableFuture.completedFuture(
+                PerformanceHtmlReport.html(SnakeCaseJson.MAPPER.valueToTree(buildReport()))));
     }
 
-    private Map<String, Object> whole() {
-        PerformanceAssessment now = assess();
-        Map<String, Object> all = head(now);
-        all.put("resources", now.resources);
-        all.put("findings", now.findings);
-        all.put("operations", now.operations);
-        all.put("history", history());
-        return all;
+    private Map<String, Object> buildOverview() {
+        PerformanceAssessment assessment = assess();
+        Map<String, Object> result = commonFields(assessment);
+        result.put("resources", assessment.resources);
+        result.put("findings", assessment.findings);
+        result.put("operations", assessment.operations);
+        result.put("history", history());
+        return result;
     }
 
-    private Map<String, Object> document() {
-        Map<String, Object> all = whole();
-        all.put("baselines", baselines.all(custom.all()).values());
-        all.put("metrics", customList());
-        return all;
+    private Map<String, Object> buildReport() {
+        Map<String, Object> result = buildOverview();
+        result.put("baselines", baselines.all(custom.all()).values());
+        result.put("metrics", customList());
+        return result;
     }
 
-    /** A few numbers without nesting. */
+    /** Returns the main statistics as a flat map. */
     public CompletionStage<Map<String, Object>> summary() {
-        return answer(() -> {
-            PerformanceAssessment now = assess();
-            Map<String, Object> all = head(now);
-            now.resources.forEach(each -> all.put(each.name() + "_percent", each.percent()));
-            all.put("finding_count", now.findings.size());
-            return all;
+        return computeAsync(() -> {
+            PerformanceAssessment assessment = assess();
+            Map<String, Object> result = commonFields(assessment);
+            assessment.resources.forEach(resource -> result.put(resource.name() + "_percent", resource.percent()));
+            result.put("finding_count", assessment.findings.size());
+            return result;
         });
     }
 
-    /** The status, the resources and the findings. Clients without a login ask for it, so all of one second share the work. */
+    /**
+     * Returns the status, resources and findings. The result is cached for one second, because unauthenticated clients
+     * can request it.
+     */
     public CompletionStage<Map<String, Object>> health() {
-        Health last = health;
-        if (last == null || System.nanoTime() - last.nanos() > HEALTH_NANOS) {
-            last = new Health(System.nanoTime(), answer(() -> {
-                PerformanceAssessment now = assess();
-                Map<String, Object> all = new LinkedHashMap<>(Map.of("status", now.status()));
-                all.put("resources", now.resources);
-                all.put("findings", now.findings);
-                return all;
+        CachedHealth last = health;
+        if (last == null || System.nanoTime() - last.nanos() > HEALTH_CACHE_NANOS) {
+            last = new CachedHealth(System.nanoTime(), computeAsync(() -> {
+                PerformanceAssessment assessment = assess();
+                Map<String, Object> result = new LinkedHashMap<>(Map.of("status", assessment.status()));
+                result.put("resources", assessment.resources);
+                result.put("findings", assessment.findings);
+                return result;
             }));
             health = last;
         }
-        // A client that leaves must not cancel the answer of the others.
-        return last.answer().thenApply(answer -> answer);
+        // Return a dependent stage, so that a disconnecting client cannot cancel the shared one.
+        return last.response().thenApply(response -> response);
     }
 
-    private static Map<String, Object> head(PerformanceAssessment now) {
-        PerformanceSampleWindow window = now.window;
-        Map<String, Object> head = new LinkedHashMap<>();
-        head.put("status", now.status());
-        head.put("time_ms", window.to().millis());
-        head.put("window_ms", window.millis());
-        head.put("requests", window.requests());
-        head.put("requests_per_second", PerformanceAssessment.rounded(window.perSecond(window.requests())));
-        head.put("faults", window.faults());
-        return head;
+    private static Map<String, Object> commonFields(PerformanceAssessment assessment) {
+        PerformanceSampleWindow window = assessment.window;
+        Map<String, Object> commonFields = new LinkedHashMap<>();
+        commonFields.put("status", assessment.status());
+        commonFields.put("time_ms", window.to().millis());
+        commonFields.put("window_ms", window.millis());
+        commonFields.put("requests", window.requests());
+        commonFields.put("requests_per_second", PerformanceAssessment.rounded(window.perSecond(window.requests())));
+        commonFields.put("faults", window.faults());
+        return commonFields;
     }
 
     /** The custom metrics with their series. */
     public CompletionStage<Map<String, Object>> listCustom() {
-        return answer(() -> Map.of("metrics", customList()));
+        return computeAsync(() -> Map.of("metrics", customList()));
     }
 
     record Series(
@@ -257,29 +264,29 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             double value,
             @Nullable Long count) {}
 
-    record Listed(String name, String type, String help, List<Series> series) {}
+    record ListedMetric(String name, String type, String help, List<Series> series) {}
 
-    private List<Listed> customList() {
+    private List<ListedMetric> customList() {
         return custom.all().stream()
-                .map(metric -> new Listed(
+                .map(metric -> new ListedMetric(
                         metric.name(),
                         metric.type(),
                         metric.help(),
                         metric.series().entrySet().stream()
                                 .sorted(Map.Entry.comparingByKey(
                                         (one, other) -> one.toString().compareTo(other.toString())))
-                                .map(each -> new Series(
-                                        each.getKey(),
-                                        each.getValue().sum(),
+                                .map(entry -> new Series(
+                                        entry.getKey(),
+                                        entry.getValue().sum(),
                                         metric.type().equals(CustomMetrics.HISTOGRAM)
-                                                ? each.getValue().count()
+                                                ? entry.getValue().count()
                                                 : null))
                                 .toList()))
                 .toList();
     }
 
     public CompletionStage<Map<String, Object>> listBaselines() {
-        return answer(() -> Map.of("baselines", baselines.all(custom.all()).values()));
+        return computeAsync(() -> Map.of("baselines", baselines.all(custom.all()).values()));
     }
 
     /** @throws SynapException INVALID_ARGUMENT */
@@ -289,42 +296,42 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             throw invalid("mean_ms must be from 0.000001 to 86400000");
         }
         Baseline baseline = new Baseline(operation, meanMillis, "set");
-        return run(() -> baselines.change(all -> all.put(operation, baseline)).thenApply(_ -> plain(baseline)));
+        return submit(() -> baselines.change(stored -> stored.put(operation, baseline)).thenApply(_ -> toMap(baseline)));
     }
 
     /**
-     * Makes the means of the present window the baselines, of the operations that have enough samples.
+     * Stores the mean latencies of the current window as baselines, for operations with enough samples.
      *
-     * @param operation null for all that cannot wait for a message
+     * @param operation null for all non-blocking operations
      */
     public CompletionStage<Map<String, Object>> captureBaselines(@Nullable String operation) {
         if (operation != null) {
             checkOperation(operation);
         }
-        return run(() -> {
+        return submit(() -> {
             List<Baseline> captured = window().operations().entrySet().stream()
-                    .filter(each -> operation == null
-                            ? !LatencyBaselines.mayWait(each.getKey())
-                            : operation.equals(each.getKey()))
-                    .filter(each -> each.getValue().values().count() >= config.samplesMin())
-                    .map(each -> new Baseline(
-                            each.getKey(),
+                    .filter(entry -> operation == null
+                            ? !LatencyBaselines.mayWait(entry.getKey())
+                            : operation.equals(entry.getKey()))
+                    .filter(entry -> entry.getValue().values().count() >= config.samplesMin())
+                    .map(entry -> new Baseline(
+                            entry.getKey(),
                             Math.max(
                                     BASELINE_MILLIS_MIN,
                                     PerformanceAssessment.rounded(
-                                            each.getValue().meanMillis())),
+                                            entry.getValue().meanMillis())),
                             "captured"))
                     .toList();
             return baselines
-                    .change(all -> captured.forEach(each -> all.put(each.operation(), each)))
-                    .thenApply(_ -> plain(Map.of("baselines", captured)));
+                    .change(stored -> captured.forEach(baseline -> stored.put(baseline.operation(), baseline)))
+                    .thenApply(_ -> toMap(Map.of("baselines", captured)));
         });
     }
 
     /** @param operation null for all */
     public CompletionStage<Map<String, Object>> resetBaselines(@Nullable String operation) {
-        return run(() -> baselines
-                .change(all -> all.keySet().removeIf(each -> operation == null || operation.equals(each)))
+        return submit(() -> baselines
+                .change(stored -> stored.keySet().removeIf(name -> operation == null || operation.equals(name)))
                 .thenApply(removed -> Map.of("removed", removed)));
     }
 
@@ -334,35 +341,35 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
             if (!CustomMetrics.NAME.matcher(name).matches() || CustomMetrics.unitMillisOf(name) == 0) {
                 throw invalid("a custom operation is a histogram whose name ends with _seconds, _milliseconds or _ms");
             }
-        } else if (!probe.knows(operation)) {
+        } else if (!probe.isKnownOperation(operation)) {
             throw invalid("no such operation; examples are kv.get, queue.publish, log.fsync, 'GET /api/v1/kv/{key}'"
                     + " and custom.checkout_seconds");
         }
     }
 
-    private CompletionStage<Map<String, Object>> answer(Supplier<Object> work) {
-        return run(() -> CompletableFuture.completedFuture(plain(work.get())));
+    private CompletionStage<Map<String, Object>> computeAsync(Supplier<Object> work) {
+        return submit(() -> CompletableFuture.completedFuture(toMap(work.get())));
     }
 
-    private <T> CompletionStage<T> run(Supplier<CompletionStage<T>> work) {
+    private <T> CompletionStage<T> submit(Supplier<CompletionStage<T>> work) {
         ensureEnabled();
         if (!permits.tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_REQUESTS, "too many requests to the performance monitor at once");
         }
         try {
-            CompletableFuture<T> done =
-                    CompletableFuture.supplyAsync(work, thread).thenCompose(stage -> stage);
-            // The caller gets a copy, so that the permit is released also if it cancels.
-            return done.whenComplete((_, _) -> permits.release()).copy();
-        } catch (RejectedExecutionException closed) {
+            CompletableFuture<T> future =
+                    CompletableFuture.supplyAsync(work, executor).thenCompose(stage -> stage);
+            // The caller gets a copy, so that the permit is released even if it cancels.
+            return future.whenComplete((_, _) -> permits.release()).copy();
+        } catch (RejectedExecutionException e) {
             permits.release();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
     }
 
     @SuppressWarnings("unchecked") // The names of a JSON object are texts.
-    private static Map<String, Object> plain(Object value) {
+    private static Map<String, Object> toMap(Object value) {
         Map<String, Object> plain = SnakeCaseJson.MAPPER.convertValue(value, Map.class);
         removeNulls(plain);
         return plain;
@@ -390,6 +397,6 @@ public final class PerformanceMonitor implements ServerMetricSource, AutoCloseab
     /** Waits for the work that reads the engine, whose memory is freed afterwards. */
     @Override
     public void close() {
-        thread.close();
+        executor.close();
     }
 }

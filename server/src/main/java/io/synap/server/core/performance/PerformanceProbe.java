@@ -6,9 +6,9 @@ import java.util.Map;
 
 /** The source of the performance monitor's readings. Thread-safe. */
 public interface PerformanceProbe {
-    /** A part of a capacity; {@code maxBytes} is 0 if there is none. */
-    record Space(long usedBytes, long maxBytes) {
-        public static final Space NONE = new Space(0, 0);
+    /** The usage of a resource with a size limit; {@code maxBytes} is 0 if there is no limit. */
+    record Usage(long usedBytes, long maxBytes) {
+        public static final Usage NONE = new Usage(0, 0);
 
         public double percent() {
             return maxBytes == 0 ? 0 : Math.min(100, 100.0 * usedBytes / maxBytes);
@@ -16,38 +16,38 @@ public interface PerformanceProbe {
     }
 
     /**
-     * Processor time since the start of the process.
+     * CPU time since the start of the process.
      *
-     * @param loopNanos of each event loop
+     * @param loopNanos the CPU time of each event loop
      */
-    record Work(long uptimeNanos, int processors, long processNanos, List<Long> loopNanos) {}
+    record CpuTime(long uptimeNanos, int processors, long processNanos, List<Long> loopNanos) {}
 
     /**
-     * The counters since the start of the server, and the levels of one moment.
+     * The counters since the start of the server, and the current gauges.
      *
-     * @param nanos since the start of the server
+     * @param nanos the time since the start of the server
      * @param faults requests that have failed because of the server
-     * @param operations durations in seconds, by name; only of operations that have run
-     * @param data what {@code memory.max} limits
-     * @param evicts whether keys make room for others, so that full memory is the normal state
+     * @param operations durations in seconds, by name, of the operations that have run
+     * @param data the usage of {@code memory.max}
+     * @param evicts whether keys are evicted, so that full memory is the normal state
      */
     record Reading(
             long nanos,
             long requests,
             long faults,
             Map<String, HistogramSnapshot> operations,
-            Work work,
-            Space memory,
-            Space data,
+            CpuTime cpuTime,
+            Usage memory,
+            Usage data,
             boolean evicts,
-            Space disk) {
+            Usage disk) {
         static final Reading START =
-                new Reading(0, 0, 0, Map.of(), new Work(0, 1, 0, List.of()), Space.NONE, Space.NONE, false, Space.NONE);
+                new Reading(0, 0, 0, Map.of(), new CpuTime(0, 1, 0, List.of()), Usage.NONE, Usage.NONE, false, Usage.NONE);
     }
 
-    /** It reads files, so it is not for event loops. */
+    /** Takes a reading. It reads files, so it must not be called on an event loop. */
     Reading read();
 
     /** Whether readings can have an operation with this name. */
-    boolean knows(String operation);
+    boolean isKnownOperation(String operation);
 }

@@ -14,20 +14,24 @@ record PerformanceSampleWindow(Sample from, Sample to) {
         static final Sample START = new Sample(0, PerformanceProbe.Reading.START, List.of());
     }
 
-    /** The durations of an operation, in units of so many milliseconds. */
+    /**
+     * The durations of an operation.
+     *
+     * @param unitMillis the milliseconds in one unit of the histogram
+     */
     record Durations(HistogramSnapshot values, double unitMillis) {
         double meanMillis() {
             return values.mean() * unitMillis;
         }
 
-        double quantileMillis(double share) {
-            return values.quantile(share) * unitMillis;
+        double quantileMillis(double quantile) {
+            return values.quantile(quantile) * unitMillis;
         }
     }
 
-    /** Whether it includes the start of the process, when the compiler keeps the processors busy. */
+    /** Whether the window includes the start of the process, when the JIT compiler keeps the processors busy. */
     boolean includesStart() {
-        return from.server().work().uptimeNanos() == 0;
+        return from.server().cpuTime().uptimeNanos() == 0;
     }
 
     long millis() {
@@ -50,48 +54,51 @@ record PerformanceSampleWindow(Sample from, Sample to) {
         return requests() == 0 ? 0 : Math.min(100, 100.0 * faults() / requests());
     }
 
-    /** Of all processors. */
+    /** The CPU usage of the process, in percent of all processors. */
     double cpuPercent() {
-        PerformanceProbe.Work work = to.server().work();
-        return percent((work.processNanos() - from.server().work().processNanos()) / work.processors());
+        PerformanceProbe.CpuTime cpuTime = to.server().cpuTime();
+        return percent((cpuTime.processNanos() - from.server().cpuTime().processNanos()) / cpuTime.processors());
     }
 
-    /** Of the busiest event loop. */
+    /** The CPU usage of the busiest event loop, in percent. */
     double loopPercent() {
-        List<Long> before = from.server().work().loopNanos();
-        List<Long> after = to.server().work().loopNanos();
-        long most = 0;
+        List<Long> before = from.server().cpuTime().loopNanos();
+        List<Long> after = to.server().cpuTime().loopNanos();
+        long busiestNanos = 0;
         for (int loop = 0; loop < after.size(); loop++) {
-            most = Math.max(most, after.get(loop) - (loop < before.size() ? before.get(loop) : 0));
+            busiestNanos = Math.max(busiestNanos, after.get(loop) - (loop < before.size() ? before.get(loop) : 0));
         }
-        return percent(most);
+        return percent(busiestNanos);
     }
 
     private double percent(long busyNanos) {
-        long elapsed = to.server().work().uptimeNanos() - from.server().work().uptimeNanos();
+        long elapsed = to.server().cpuTime().uptimeNanos() - from.server().cpuTime().uptimeNanos();
         return elapsed <= 0 ? 0 : Math.clamp(100.0 * busyNanos / elapsed, 0, 100);
     }
 
-    /** Those that have run, by name. The series of a custom histogram are one operation. */
+    /**
+     * The durations of the operations that ran in this window, by name. All series of a custom histogram count as one
+     * operation.
+     */
     SortedMap<String, Durations> operations() {
-        SortedMap<String, Durations> all = new TreeMap<>();
-        added(from.server().operations(), to.server().operations())
-                .forEach((name, values) -> all.put(name, new Durations(values, 1000)));
+        SortedMap<String, Durations> byName = new TreeMap<>();
+        deltas(from.server().operations(), to.server().operations())
+                .forEach((name, values) -> byName.put(name, new Durations(values, 1000)));
         for (CustomMetrics.Metric metric : to.custom()) {
             if (metric.unitMillis() > 0) {
-                added(metric).values().stream()
+                deltas(metric).values().stream()
                         .reduce(HistogramSnapshot::plus)
                         .ifPresent(sum ->
-                                all.put(CustomMetrics.PREFIX + metric.name(), new Durations(sum, metric.unitMillis())));
+                                byName.put(CustomMetrics.PREFIX + metric.name(), new Durations(sum, metric.unitMillis())));
             }
         }
-        all.values().removeIf(each -> each.values().count() == 0);
-        return all;
+        byName.values().removeIf(durations -> durations.values().count() == 0);
+        return byName;
     }
 
     /** The delta of each series of a counter or a histogram. */
-    Map<SortedMap<String, String>, HistogramSnapshot> added(CustomMetrics.Metric metric) {
-        return added(
+    Map<SortedMap<String, String>, HistogramSnapshot> deltas(CustomMetrics.Metric metric) {
+        return deltas(
                 from.custom().stream()
                         .filter(earlier -> earlier.name().equals(metric.name()))
                         .findAny()
@@ -100,13 +107,13 @@ record PerformanceSampleWindow(Sample from, Sample to) {
                 metric.series());
     }
 
-    private static <K> Map<K, HistogramSnapshot> added(
+    private static <K> Map<K, HistogramSnapshot> deltas(
             Map<K, HistogramSnapshot> before, Map<K, HistogramSnapshot> after) {
-        Map<K, HistogramSnapshot> added = new HashMap<>();
+        Map<K, HistogramSnapshot> deltas = new HashMap<>();
         after.forEach((key, values) -> {
             HistogramSnapshot earlier = before.get(key);
-            added.put(key, earlier == null ? values : values.since(earlier));
+            deltas.put(key, earlier == null ? values : values.since(earlier));
         });
-        return added;
+        return deltas;
     }
 }

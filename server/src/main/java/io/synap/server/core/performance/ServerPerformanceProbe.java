@@ -23,26 +23,26 @@ import java.util.concurrent.TimeUnit;
 
 /** Reads the counters of the server and the state of its machine for the performance monitor. Thread-safe. */
 public final class ServerPerformanceProbe implements PerformanceProbe {
-    private final MetricSourceRegistry telemetry;
+    private final MetricSourceRegistry metricSources;
     private final DataNode node;
-    private final Optional<Path> data;
+    private final Optional<Path> dataFolder;
     private final List<Long> loopThreads = new CopyOnWriteArrayList<>();
     private final long startNanos = System.nanoTime();
-    /** Limits are counted for the process, which can have run another server before. */
-    private final long refusedBefore = refused();
+    /** Limit hits are counted per process, which may have run another server before. */
+    private final long refusedWritesAtStart = refusedWrites();
 
-    /** @param data the data directory; empty without persistence */
+    /** @param dataFolder empty without persistence */
     public ServerPerformanceProbe(
-            MetricSourceRegistry telemetry, DataNode node, Iterable<EventExecutor> loops, Optional<Path> data) {
-        this.telemetry = telemetry;
+            MetricSourceRegistry metricSources, DataNode node, Iterable<EventExecutor> loops, Optional<Path> dataFolder) {
+        this.metricSources = metricSources;
         this.node = node;
-        this.data = data;
+        this.dataFolder = dataFolder;
         loops.forEach(loop ->
                 loop.execute(() -> loopThreads.add(Thread.currentThread().threadId())));
     }
 
     /** Writes that were refused for lack of capacity, on any transport. */
-    private static long refused() {
+    private static long refusedWrites() {
         return LimitHitCounter.MEMORY.count() + LimitHitCounter.MESSAGES_MEMORY.count() + LimitHitCounter.DISK.count();
     }
 
@@ -51,50 +51,52 @@ public final class ServerPerformanceProbe implements PerformanceProbe {
         OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         DataMemoryBudget budget = node.budget();
-        Space all = new Space(budget.usedBytes(), budget.maxBytes());
-        Space messages = new Space(node.engine().familyBytes(), budget.familiesMaxBytes());
+        Usage allData = new Usage(budget.usedBytes(), budget.maxBytes());
+        Usage messages = new Usage(node.engine().nonKeyBytes(), budget.messagingMaxBytes());
         // Messages have a limit of their own, and are never evicted.
         boolean evictsKeys = budget.policy() != EvictionPolicy.NOEVICTION;
-        boolean showsMessages = messages.maxBytes() > 0 && (evictsKeys || messages.percent() > all.percent());
+        boolean showsMessages = messages.maxBytes() > 0 && (evictsKeys || messages.percent() > allData.percent());
         return new Reading(
                 System.nanoTime() - startNanos,
-                telemetry.traffic().mapToLong(RequestMetricSource::requests).sum(),
-                telemetry.traffic().mapToLong(RequestMetricSource::faults).sum() + refused() - refusedBefore,
+                metricSources.requestSources().mapToLong(RequestMetricSource::requests).sum(),
+                metricSources.requestSources().mapToLong(RequestMetricSource::faults).sum() + refusedWrites() - refusedWritesAtStart,
                 durations(),
-                new Work(
+                new CpuTime(
                         TimeUnit.MILLISECONDS.toNanos(
                                 ManagementFactory.getRuntimeMXBean().getUptime()),
                         Runtime.getRuntime().availableProcessors(),
                         Math.max(0, system.getProcessCpuTime()),
                         loopThreads.stream().map(threads::getThreadCpuTime).toList()),
-                // The virtual machine respects the limit of a container.
-                new Space(ProcessMetrics.residentBytes(), system.getTotalMemorySize()),
-                showsMessages ? messages : all,
+                // The JVM reports the container's memory limit, if there is one.
+                new Usage(ProcessMetrics.residentBytes(), system.getTotalMemorySize()),
+                showsMessages ? messages : allData,
                 evictsKeys && !showsMessages,
-                data.map(folder -> disk(folder.toFile())).orElse(Space.NONE));
+                dataFolder.map(folder -> disk(folder.toFile())).orElse(Usage.NONE));
     }
 
-    /** Of the operations that have run, by name. */
+    /** Returns the duration histograms of the operations that have run, by name. */
     private Map<String, HistogramSnapshot> durations() {
-        Map<String, HistogramSnapshot> all = new HashMap<>();
-        telemetry
-                .traffic()
+        Map<String, HistogramSnapshot> byName = new HashMap<>();
+        metricSources
+                .requestSources()
                 .forEach(source -> source.forEachDuration((name, histogram) -> {
                     if (histogram.count() > 0) {
-                        all.merge(name, histogram.distribution(), HistogramSnapshot::plus);
+                        byName.merge(name, histogram.snapshot(), HistogramSnapshot::plus);
                     }
                 }));
-        return all;
+        return byName;
     }
 
-    /** As {@code df} counts: blocks that are reserved for root are neither used nor available. */
-    private static Space disk(File folder) {
+    /**
+     * Returns the disk usage as {@code df} counts it: blocks that are reserved for root are neither used nor available.
+     */
+    private static Usage disk(File folder) {
         long used = folder.getTotalSpace() - folder.getFreeSpace();
-        return new Space(used, used + folder.getUsableSpace());
+        return new Usage(used, used + folder.getUsableSpace());
     }
 
     @Override
-    public boolean knows(String operation) {
-        return telemetry.traffic().anyMatch(source -> source.isTimed(operation));
+    public boolean isKnownOperation(String operation) {
+        return metricSources.requestSources().anyMatch(source -> source.isTimed(operation));
     }
 }

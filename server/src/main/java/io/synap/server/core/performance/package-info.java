@@ -1,6 +1,6 @@
 /**
- * The performance monitor: it compares readings of the server's counters with thresholds and baselines. No request passes it.
- * Start with {@link PerformanceMonitor}.
+ * The performance monitor, which compares readings of the server's counters with thresholds and baselines. It is not on
+ * the request path. Start with {@link PerformanceMonitor}.
  */
 @NullMarked
 package io.synap.server.core.performance;

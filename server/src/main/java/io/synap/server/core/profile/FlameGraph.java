@@ -11,35 +11,37 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.StringJoiner;
 
-/** A call tree as one HTML page, which loads nothing. Stateless. */
+/** Renders a call tree as a flame graph in a self-contained HTML page. Stateless. */
 final class FlameGraph {
-    private static final String PLACE = "\"PROFILE\"";
+    private static final String PLACEHOLDER = "\"PROFILE\"";
 
     private FlameGraph() {}
 
-    /** @param facts what the page says about the recording */
-    static String page(ObjectNode facts, ProfileCallTree tree) {
+    /** @param metadata the description of the recording that the page shows */
+    static String page(ObjectNode metadata, ProfileCallTree tree) {
         Map<String, Integer> names = new LinkedHashMap<>();
         StringJoiner nodes = new StringJoiner(",", "[", "]");
-        list(tree.root(), names, nodes);
-        ObjectNode data = facts.deepCopy().putRawValue("nodes", new RawValue(nodes.toString()));
+        appendNodes(tree.root(), names, nodes);
+        ObjectNode data = metadata.deepCopy().putRawValue("nodes", new RawValue(nodes.toString()));
         names.keySet().forEach(data.putArray("names")::add);
-        // No name can end the element that holds the data.
-        return template().replace(PLACE, data.toString().replace("<", "\\u003c"));
+        // Escape the JSON, so that no name can close the script element that holds it.
+        return template().replace(PLACEHOLDER, data.toString().replace("<", "\\u003c"));
     }
 
-    /** Three numbers for each node, parents first: its name, its own weight, its number of children. */
-    private static void list(ProfileCallTree.Node node, Map<String, Integer> names, StringJoiner nodes) {
+    /**
+     * Appends three numbers per node, in pre-order: the index of its name, its self weight, and its number of children.
+     */
+    private static void appendNodes(ProfileCallTree.Node node, Map<String, Integer> names, StringJoiner nodes) {
         names.putIfAbsent(node.name, names.size());
         nodes.add(names.get(node.name) + "," + node.self + "," + node.children.size());
-        node.children.values().forEach(child -> list(child, names, nodes));
+        node.children.values().forEach(child -> appendNodes(child, names, nodes));
     }
 
     private static String template() {
         try (InputStream page = Objects.requireNonNull(FlameGraph.class.getResourceAsStream("flame-graph.html"))) {
             return new String(page.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException unread) {
-            throw new UncheckedIOException(unread);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

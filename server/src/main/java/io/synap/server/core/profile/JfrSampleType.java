@@ -8,9 +8,9 @@ import jdk.jfr.consumer.RecordedEvent;
 
 /** The events of Java Flight Recorder that a profile can be made of. Immutable. */
 enum JfrSampleType {
-    /** By the CPU time of each thread, also in native code and in the kernel. Only Linux has it. */
+    /** Samples each thread by its CPU time, including native code and the kernel. Available only on Linux. */
     CPU_TIME("jdk.CPUTimeSample", "microseconds"),
-    /** Of the threads that execute Java code at that moment. */
+    /** Samples the threads that are executing Java code. */
     EXECUTION("jdk.ExecutionSample", "samples"),
     ALLOCATION("jdk.ObjectAllocationSample", "bytes");
 
@@ -28,7 +28,10 @@ enum JfrSampleType {
         return "Linux".equals(System.getProperty("os.name")) ? CPU_TIME : EXECUTION;
     }
 
-    /** Enables no other events, so the recording has neither the environment, nor properties, nor arguments. */
+    /**
+     * Enables only the sampling events, so the recording contains no environment variables, system properties or
+     * arguments.
+     */
     void enable(Recording recording, Duration interval, int samplesPerSecondMax) {
         EventSettings settings = recording.enable(event).withStackTrace();
         var _ = switch (this) {

@@ -40,7 +40,7 @@ final class ProfileCallTree {
         }
     }
 
-    /** @param nodesMax beyond it, each node gets at most one further child, {@link #OMITTED} */
+    /** @param nodesMax the node limit; beyond it, each node gets at most one further child, {@link #OMITTED} */
     ProfileCallTree(int nodesMax) {
         this.nodesMax = nodesMax;
     }
@@ -48,17 +48,17 @@ final class ProfileCallTree {
     /** @param frames the outermost first; at least one */
     void add(String thread, List<String> frames, long weight) {
         root.total += weight;
-        Node at = descend(root, thread, weight);
-        for (int i = 0; i < frames.size() && !at.name.equals(OMITTED); i++) {
-            at = descend(at, method(frames.get(i)).name, weight);
+        Node node = descend(root, thread, weight);
+        for (int i = 0; i < frames.size() && !node.name.equals(OMITTED); i++) {
+            node = descend(node, method(frames.get(i)).name, weight);
         }
-        at.self += weight;
+        node.self += weight;
         method(frames.getLast()).self += weight;
         // A method that calls itself counts once.
         Set.copyOf(frames).forEach(frame -> method(frame).total += weight);
     }
 
-    /** There are no more methods than the program has. Nodes share their names. */
+    /** Interns a method, so that nodes share its name. The map is bounded by the number of methods in the program. */
     private Method method(String name) {
         return methods.computeIfAbsent(name, Method::new);
     }
@@ -76,7 +76,7 @@ final class ProfileCallTree {
         return root;
     }
 
-    /** By their own weight. */
+    /** Returns the methods with the highest self weight. */
     List<Method> costliest(int count) {
         return methods.values().stream()
                 .filter(method -> method.self > 0)
@@ -85,7 +85,10 @@ final class ProfileCallTree {
                 .toList();
     }
 
-    /** One line for each stack: frames with semicolons between them, a blank, the weight. Light stacks are cut until it fits. */
+    /**
+     * Renders the collapsed stack format: per line, the frames separated by semicolons, a space, and the weight. The
+     * lightest stacks are pruned until the text fits.
+     */
     String collapsed(int charsMax) {
         for (long weightMin = 1; ; weightMin *= 2) {
             StringBuilder text = new StringBuilder();
@@ -97,7 +100,7 @@ final class ProfileCallTree {
     }
 
     private static void collapse(Node node, List<String> path, long weightMin, StringBuilder text, int charsMax) {
-        line(path, "", node.self, text);
+        appendLine(path, "", node.self, text);
         long omitted = 0;
         for (Node child : node.children.values()) {
             if (child.total < weightMin) {
@@ -108,13 +111,13 @@ final class ProfileCallTree {
                 path.removeLast();
             }
         }
-        line(path, path.isEmpty() ? OMITTED : ";" + OMITTED, omitted, text);
+        appendLine(path, path.isEmpty() ? OMITTED : ";" + OMITTED, omitted, text);
     }
 
-    private static void line(List<String> path, String end, long weight, StringBuilder text) {
+    private static void appendLine(List<String> path, String suffix, long weight, StringBuilder text) {
         if (weight > 0) {
             text.append(String.join(";", path))
-                    .append(end)
+                    .append(suffix)
                     .append(' ')
                     .append(weight)
                     .append('\n');

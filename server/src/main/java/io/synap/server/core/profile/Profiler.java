@@ -31,12 +31,12 @@ public final class Profiler {
     public static final long DURATION_MILLIS_MAX = 300_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Profiler.class);
-    private static final Semaphore TURN = new Semaphore(1);
+    private static final Semaphore RECORDING_PERMIT = new Semaphore(1);
 
     /** The recording ends early at this size. */
     private static final long FILE_BYTES_MAX = 64 << 20;
 
-    /** The recording, its last chunk, and a copy of both. */
+    /** The disk space needed for the recording, its last chunk, and a copy of both. */
     private static final long FREE_BYTES_MIN = 3 * FILE_BYTES_MAX;
 
     private static final int FRAMES_MAX = 128;
@@ -46,14 +46,14 @@ public final class Profiler {
     /** The reader of a recording holds the stacks of two chunks on the heap, up to 10 KB for each sample. */
     private static final int CHUNK_SAMPLES_MAX = RecordedProfile.heapShare(128 << 10, 2000);
 
-    private final JfrSampleType sampler;
+    private final JfrSampleType sampleType;
     private final Duration duration;
     private final boolean withCollapsed;
     private final CountDownLatch cancelled = new CountDownLatch(1);
 
     /** @throws SynapException INVALID_ARGUMENT unless the event is cpu, java or alloc */
     public Profiler(String event, Duration duration, boolean withCollapsed) {
-        this.sampler = switch (event) {
+        this.sampleType = switch (event) {
             case "cpu" -> JfrSampleType.ofCpu();
             case "java" -> JfrSampleType.EXECUTION;
             case "alloc" -> JfrSampleType.ALLOCATION;
@@ -64,16 +64,17 @@ public final class Profiler {
     }
 
     /**
-     * Does not wait. Completes with the profile as JSON, or with NOT_SUPPORTED if the process cannot record.
+     * Starts recording in the background. The stage completes with the profile as JSON, or fails with NOT_SUPPORTED if
+     * the process cannot record.
      *
      * @throws SynapException LIMIT_REACHED during another recording
      */
     public CompletionStage<byte[]> start() {
-        if (!TURN.tryAcquire()) {
+        if (!RECORDING_PERMIT.tryAcquire()) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "another profile is being recorded; wait for its end");
         }
         return CompletableFuture.supplyAsync(
-                this::inTurn,
+                this::profileAndReleasePermit,
                 task -> Thread.ofPlatform().name("synap-profile").daemon().start(task));
     }
 
@@ -82,17 +83,17 @@ public final class Profiler {
         cancelled.countDown();
     }
 
-    private byte[] inTurn() {
+    private byte[] profileAndReleasePermit() {
         try {
             return profile();
-        } catch (IOException | IllegalStateException | NoClassDefFoundError | InterruptedException failed) {
-            LOG.warn("a profile could not be recorded", failed);
+        } catch (IOException | IllegalStateException | NoClassDefFoundError | InterruptedException e) {
+            LOG.warn("a profile could not be recorded", e);
             throw new SynapException(
                     ErrorCode.NOT_SUPPORTED,
-                    "the server cannot record; it needs the module jdk.jfr and room in its temporary folder: "
-                            + failed);
+                    "the server cannot record; it needs the module jdk.jfr and free space in its temporary folder: "
+                            + e);
         } finally {
-            TURN.release();
+            RECORDING_PERMIT.release();
         }
     }
 
@@ -100,7 +101,7 @@ public final class Profiler {
         Path file = Files.createTempFile("synap-profile-", ".jfr");
         try {
             ensureDiskSpace(file.toFile().getUsableSpace());
-            deepenStacks();
+            raiseStackDepth();
             Instant start;
             Duration recorded;
             try (Recording recording = new Recording()) {
@@ -109,7 +110,7 @@ public final class Profiler {
                 start = recording.getStartTime();
                 recorded = Duration.between(start, recording.getStopTime());
             }
-            RecordedProfile profile = new RecordedProfile(sampler);
+            RecordedProfile profile = new RecordedProfile(sampleType);
             profile.read(file);
             return profile.json(start, recorded, withCollapsed).toString().getBytes(StandardCharsets.UTF_8);
         } finally {
@@ -117,23 +118,26 @@ public final class Profiler {
         }
     }
 
-    /** The recorder ends the process if it cannot write. */
+    /** Checks the free space up front, because JFR terminates the process if it cannot write. */
     static void ensureDiskSpace(long freeBytes) throws IOException {
         if (freeBytes < FREE_BYTES_MIN) {
             throw new IOException((freeBytes >> 20) + " MiB are free, but " + (FREE_BYTES_MIN >> 20) + " are needed");
         }
     }
 
-    /** A chunk lasts at least a second, so a machine with many cores takes samples less often. */
+    /**
+     * Runs the recording. A chunk has a sample limit and lasts at least a second, so a machine with many cores samples
+     * less often.
+     */
     private void record(Recording recording) throws InterruptedException {
         int cores = Runtime.getRuntime().availableProcessors();
         long intervalMillis = Math.max(INTERVAL_MILLIS_MIN, Math.ceilDiv(1000 * cores, CHUNK_SAMPLES_MAX));
         Duration chunk = Duration.ofMillis(
-                sampler == JfrSampleType.ALLOCATION
+                sampleType == JfrSampleType.ALLOCATION
                         ? 1000L * CHUNK_SAMPLES_MAX / ALLOCATIONS_PER_SECOND
                         : CHUNK_SAMPLES_MAX * intervalMillis / cores);
         recording.setName("synap profile");
-        sampler.enable(recording, Duration.ofMillis(intervalMillis), ALLOCATIONS_PER_SECOND);
+        sampleType.enable(recording, Duration.ofMillis(intervalMillis), ALLOCATIONS_PER_SECOND);
         recording.start();
         LOG.info("recording a profile for {} ms", duration.toMillis());
         long end = System.nanoTime() + duration.toNanos();
@@ -150,8 +154,11 @@ public final class Profiler {
         var _ = recording.stop();
     }
 
-    /** The default of 64 frames would cut the stacks of HTTP. The depth can be set only before the recorder starts. */
-    private static void deepenStacks() {
+    /**
+     * Raises JFR's stack depth, because the default of 64 frames truncates the stacks of HTTP requests. It can be set
+     * only before JFR starts.
+     */
+    private static void raiseStackDepth() {
         if (FlightRecorder.isInitialized()) {
             return;
         }
@@ -162,8 +169,8 @@ public final class Profiler {
                             "jfrConfigure",
                             new Object[] {new String[] {"stackdepth=" + FRAMES_MAX}},
                             new String[] {String[].class.getName()});
-        } catch (JMException refused) {
-            LOG.warn("profiles keep only the default number of frames: {}", refused.toString());
+        } catch (JMException e) {
+            LOG.warn("profiles keep only the default number of frames: {}", e.toString());
         }
     }
 }

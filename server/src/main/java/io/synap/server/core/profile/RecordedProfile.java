@@ -28,14 +28,14 @@ final class RecordedProfile {
 
     private static final int COLLAPSED_CHARS_MAX = heapShare(64, 4 << 20);
 
-    private final JfrSampleType sampler;
+    private final JfrSampleType sampleType;
     private final ProfileCallTree tree = new ProfileCallTree(NODES_MAX);
     private final Set<Long> sampledThreads = new HashSet<>();
     private long samples;
     private long lost;
 
-    RecordedProfile(JfrSampleType sampler) {
-        this.sampler = sampler;
+    RecordedProfile(JfrSampleType sampleType) {
+        this.sampleType = sampleType;
     }
 
     /** The bytes of the heap divided by a number, up to a maximum. */
@@ -48,7 +48,7 @@ final class RecordedProfile {
             while (file.hasMoreEvents()) {
                 RecordedEvent event = file.readEvent();
                 String type = event.getEventType().getName();
-                if (type.equals(sampler.event())) {
+                if (type.equals(sampleType.event())) {
                     add(event);
                 } else if (type.equals(JfrSampleType.LOST)) {
                     lost += event.getInt("lostSamples");
@@ -58,17 +58,17 @@ final class RecordedProfile {
     }
 
     private void add(RecordedEvent sample) {
-        RecordedThread thread = sample.getThread(sampler == JfrSampleType.EXECUTION ? "sampledThread" : "eventThread");
-        // The first sample of a thread has the weight of all that the thread has allocated before the recording.
-        if (sampler == JfrSampleType.ALLOCATION && sampledThreads.add(thread == null ? 0 : thread.getOSThreadId())) {
+        RecordedThread thread = sample.getThread(sampleType == JfrSampleType.EXECUTION ? "sampledThread" : "eventThread");
+        // Skip a thread's first allocation sample, whose weight includes all its allocations before the recording.
+        if (sampleType == JfrSampleType.ALLOCATION && sampledThreads.add(thread == null ? 0 : thread.getOSThreadId())) {
             return;
         }
         List<String> frames = frames(sample.getStackTrace());
-        if (sampler == JfrSampleType.ALLOCATION) {
+        if (sampleType == JfrSampleType.ALLOCATION) {
             frames.add("new " + typeName(sample.getClass("objectClass").getName()));
         }
         samples++;
-        tree.add(name(thread), frames, sampler.weight(sample));
+        tree.add(name(thread), frames, sampleType.weight(sample));
     }
 
     private static String name(@Nullable RecordedThread thread) {
@@ -97,7 +97,9 @@ final class RecordedProfile {
         return frames;
     }
 
-    /** As in source code: {@code byte[]} instead of {@code [B}, and a lambda without its address. */
+    /**
+     * Formats a type name as in source code: {@code byte[]} instead of {@code [B}, and a lambda without its address.
+     */
     static String typeName(String name) {
         if (!name.startsWith("[")) {
             return name.contains("$$Lambda") ? name.substring(0, name.indexOf("$$Lambda")) + "$$Lambda" : name;
@@ -120,8 +122,8 @@ final class RecordedProfile {
     ObjectNode json(Instant start, Duration duration, boolean withCollapsed) {
         ObjectNode json = JsonNodeFactory.instance
                 .objectNode()
-                .put("sampler", sampler.text())
-                .put("unit", sampler.unit())
+                .put("sampler", sampleType.text())
+                .put("unit", sampleType.unit())
                 .put("started_ms", start.toEpochMilli())
                 .put("duration_ms", duration.toMillis())
                 .put("samples", samples)
@@ -129,11 +131,11 @@ final class RecordedProfile {
                 .put("weight", tree.root().total);
         String page = FlameGraph.page(json, tree);
         ArrayNode methods = json.putArray("methods");
-        for (ProfileCallTree.Method each : tree.costliest(METHODS_MAX)) {
+        for (ProfileCallTree.Method method : tree.costliest(METHODS_MAX)) {
             methods.addObject()
-                    .put("method", each.name)
-                    .put("self_percent", percent(each.self))
-                    .put("total_percent", percent(each.total));
+                    .put("method", method.name)
+                    .put("self_percent", percent(method.self))
+                    .put("total_percent", percent(method.total));
         }
         json.put("flame_graph", page);
         return withCollapsed ? json.put("collapsed", tree.collapsed(COLLAPSED_CHARS_MAX)) : json;

@@ -7,8 +7,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's quota in one rate class. Thread-safe. A request needs tokens from this node's bucket and, with a grid, from
- * the {@link ClusterBucket}. So no report, and no loss of one, makes a node admit more than it would alone.
+ * One client's quota in one rate limit class. Thread-safe. A request needs tokens from this node's bucket and, with
+ * cluster-wide limits, from the {@link ClusterBucket} too. Usage reports, or their loss, therefore never make a node
+ * admit more than it would alone.
  */
 final class ClientQuota {
     private final Rate rate;
@@ -17,7 +18,7 @@ final class ClientQuota {
     private final long clientId;
     private volatile @Nullable ClusterBucket cached;
 
-    /** @param ledger null without a grid; then the id is not used */
+    /** @param ledger null without cluster-wide limits; the client ID is then unused */
     ClientQuota(Rate rate, TimeMeter clock, @Nullable QuotaLedger ledger, long clientId) {
         this.rate = rate;
         this.ledger = ledger;
@@ -41,12 +42,12 @@ final class ClientQuota {
         return bucket;
     }
 
-    boolean take(int cost) {
+    boolean tryConsume(int cost) {
         if (!local.tryConsume(cost)) {
             return false;
         }
         ClusterBucket cluster = cluster();
-        if (cluster == null || cluster.take(cost)) {
+        if (cluster == null || cluster.tryConsume(cost)) {
             return true;
         }
         local.addTokens(cost);
@@ -63,15 +64,15 @@ final class ClientQuota {
 
     /** The time until a request of this cost is admitted, unless the client spends more. */
     long waitNanos(int cost) {
-        long here = local.estimateAbilityToConsume(cost).getNanosToWaitForRefill();
+        long localWaitNanos = local.estimateAbilityToConsume(cost).getNanosToWaitForRefill();
         ClusterBucket cluster = cluster();
-        return cluster == null ? here : Math.max(here, cluster.waitNanos(cost));
+        return cluster == null ? localWaitNanos : Math.max(localWaitNanos, cluster.waitNanos(cost));
     }
 
     long remaining() {
-        long here = local.getAvailableTokens();
+        long localTokens = local.getAvailableTokens();
         ClusterBucket cluster = cluster();
-        return cluster == null ? here : Math.clamp(cluster.available(), 0, here);
+        return cluster == null ? localTokens : Math.clamp(cluster.available(), 0, localTokens);
     }
 
     Rate rate() {
@@ -82,7 +83,10 @@ final class ClientQuota {
         return ledger != null;
     }
 
-    /** The ledger keeps the cluster's bucket, so only this node's matters. */
+    /**
+     * Whether the local bucket is full, so that the quota can be evicted. The cluster bucket does not matter, because
+     * the ledger keeps it.
+     */
     boolean isFull() {
         return local.getAvailableTokens() == rate.burst();
     }

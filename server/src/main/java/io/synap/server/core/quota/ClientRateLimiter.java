@@ -9,10 +9,10 @@ public final class ClientRateLimiter {
     private final int expensiveCost;
     private final ClientQuota general;
     private final ClientQuota ai;
-    /** When the request that was refused last could be repeated, as {@link System#nanoTime}. */
+    /** When the last refused request can be retried, as {@link System#nanoTime}. */
     private volatile long retryNanos = System.nanoTime();
 
-    private volatile boolean dropped;
+    private volatile boolean evicted;
 
     ClientRateLimiter(int expensiveCost, ClientQuota general, ClientQuota ai) {
         this.expensiveCost = expensiveCost;
@@ -20,26 +20,26 @@ public final class ClientRateLimiter {
         this.ai = ai;
     }
 
-    /** Counts a request; false if too many were sent. */
-    public boolean take(RateLimitClass kind) {
-        int cost = cost(kind);
-        if (cost == 0 || quota(kind).take(cost)) {
+    /** Charges a request to its quota; returns false if the rate limit is exceeded. */
+    public boolean tryAcquire(RateLimitClass limitClass) {
+        int cost = cost(limitClass);
+        if (cost == 0 || quota(limitClass).tryConsume(cost)) {
             return true;
         }
-        retryNanos = System.nanoTime() + quota(kind).waitNanos(cost);
+        retryNanos = System.nanoTime() + quota(limitClass).waitNanos(cost);
         return false;
     }
 
-    int cost(RateLimitClass kind) {
-        return switch (kind) {
+    int cost(RateLimitClass limitClass) {
+        return switch (limitClass) {
             case FREE -> 0;
             case GENERAL, AI -> 1;
             case EXPENSIVE -> expensiveCost;
         };
     }
 
-    ClientQuota quota(RateLimitClass kind) {
-        return kind == RateLimitClass.AI ? ai : general;
+    ClientQuota quota(RateLimitClass limitClass) {
+        return limitClass == RateLimitClass.AI ? ai : general;
     }
 
     /** Whether the client's requests on other nodes count too. */
@@ -47,38 +47,38 @@ public final class ClientRateLimiter {
         return general.isClusterWide();
     }
 
-    /** The seconds until the request that was refused last can be repeated; at least 1. */
+    /** The seconds until the last refused request can be retried; at least 1. */
     public long retrySeconds() {
         return Math.max(1, Math.ceilDiv(retryNanos - System.nanoTime(), TimeUnit.SECONDS.toNanos(1)));
     }
 
     /** The value of the header RateLimit-Policy for a request of this class, see draft-ietf-httpapi-ratelimit-headers. */
-    public String policyHeader(RateLimitClass kind) {
-        Rate rate = quota(kind).rate();
-        return name(kind) + ";q=" + rate.burst() + ";w=" + rate.fillSeconds(rate.burst());
+    public String policyHeader(RateLimitClass limitClass) {
+        Rate rate = quota(limitClass).rate();
+        return name(limitClass) + ";q=" + rate.burst() + ";w=" + rate.fillSeconds(rate.burst());
     }
 
     /** The value of the header RateLimit. */
-    public String stateHeader(RateLimitClass kind) {
-        Rate rate = quota(kind).rate();
-        long left = quota(kind).remaining();
-        return name(kind) + ";r=" + left + ";t=" + rate.fillSeconds(rate.burst() - left);
+    public String stateHeader(RateLimitClass limitClass) {
+        Rate rate = quota(limitClass).rate();
+        long remaining = quota(limitClass).remaining();
+        return name(limitClass) + ";r=" + remaining + ";t=" + rate.fillSeconds(rate.burst() - remaining);
     }
 
-    private static String name(RateLimitClass kind) {
-        return kind == RateLimitClass.AI ? "\"ai\"" : "\"default\"";
+    private static String name(RateLimitClass limitClass) {
+        return limitClass == RateLimitClass.AI ? "\"ai\"" : "\"default\"";
     }
 
     boolean isFull() {
         return general.isFull() && ai.isFull();
     }
 
-    void drop() {
-        dropped = true;
+    void evict() {
+        evicted = true;
     }
 
-    /** Whether {@link RateLimiterRegistry} has forgotten it, so that the client has to get another one. */
-    public boolean isDropped() {
-        return dropped;
+    /** Whether {@link RateLimiterRegistry} has evicted this limiter, so that the connection must look it up again. */
+    public boolean isEvicted() {
+        return evicted;
     }
 }

@@ -7,23 +7,24 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's copy of a client's cluster-wide token bucket. Thread-safe; it calls its ledger without holding its own lock,
- * because the ledger locks it for eviction.
+ * This node's replica of a client's cluster-wide token bucket. Thread-safe; it calls its ledger without holding its own
+ * lock, because the ledger locks it for eviction.
  *
- * <p>Every copy refills at the full rate, and is debited with what the client spends here and what other nodes report.
- * Three rules correct for the delay and the loss of reports:
+ * <p>Every replica refills at the full rate, and is debited with the client's local usage and with the usage that other
+ * nodes report. Three rules compensate for delayed and lost reports:
  *
  * <ul>
- *   <li><b>Headroom.</b> A report arrives as one debit, after the refill that paid for it. The capacity exceeds the burst by
- *       that refill. Otherwise a client below its rate would be refused after each report.
- *   <li><b>Debt.</b> Nodes spend the same tokens before they hear of each other, so the level can be negative. The debt is
- *       bounded, because late reports arrive together.
- *   <li><b>Guaranteed share.</b> Copies differ, and the fullest one would get the whole rate of a client that saturates it.
- *       So an empty copy still admits the rate divided by the number of nodes, and reports that too. No report can reduce it.
+ *   <li><b>Headroom.</b> A report arrives as one debit, after the refill that paid for it. The capacity exceeds the
+ *       burst by that refill. Otherwise a client below its rate would be refused after each report.
+ *   <li><b>Debt.</b> Nodes spend the same tokens before they receive each other's reports, so the balance can be
+ *       negative. The debt is bounded, because late reports arrive together.
+ *   <li><b>Guaranteed share.</b> Replicas diverge, and the fullest would get the whole rate of a saturating client. An
+ *       empty replica therefore still admits the rate divided by the number of nodes, and reports that usage too. No
+ *       report can reduce this share.
  * </ul>
  */
 final class ClusterBucket {
-    /** The interval of reports, and the variation of their delay. */
+    /** Covers the report interval and the jitter of reports. */
     private static final long HEADROOM_MILLIS = 250;
 
     private static final long DEBT_MILLIS = 1_000;
@@ -33,12 +34,15 @@ final class ClusterBucket {
     private final long capacity;
     private final Bucket tokens;
 
-    /** Starts empty at a refusal, so that it adds nothing to the burst. Null while it is not needed. */
-    private @Nullable Bucket share;
+    /**
+     * The bucket of the guaranteed share; null until the main bucket runs out. It starts empty, so that it adds nothing
+     * to the burst.
+     */
+    private @Nullable Bucket guaranteedShare;
 
     private int shareNodes;
 
-    /** Spent here since the last report. Negative after the refund of reported tokens. */
+    /** The tokens spent on this node since the last report. Negative after a refund of reported tokens. */
     private long unreported;
 
     private boolean awaitsReport;
@@ -62,11 +66,11 @@ final class ClusterBucket {
                 .build();
     }
 
-    boolean take(int cost) {
+    boolean tryConsume(int cost) {
         boolean isFirst;
         synchronized (this) {
             if (!tokens.tryConsume(cost)) {
-                if (!share().tryConsume(cost)) {
+                if (!guaranteedShare().tryConsume(cost)) {
                     return false;
                 }
                 debit(cost);
@@ -98,19 +102,19 @@ final class ClusterBucket {
         return isFirst;
     }
 
-    private Bucket share() {
+    private Bucket guaranteedShare() {
         int nodes = ledger.otherNodes() + 1;
-        if (share == null || nodes != shareNodes) {
-            share = bucket(Math.max(ledger.costMax(), ledger.rate().refill(HEADROOM_MILLIS) / nodes), 0, nodes);
+        if (guaranteedShare == null || nodes != shareNodes) {
+            guaranteedShare = bucket(Math.max(ledger.costMax(), ledger.rate().refill(HEADROOM_MILLIS) / nodes), 0, nodes);
             shareNodes = nodes;
         }
-        return share;
+        return guaranteedShare;
     }
 
     /** Debits what another node has reported, or credits its refund. */
     synchronized void settle(long spent) {
         if (tokens.getAvailableTokens() >= ledger.rate().burst()) {
-            share = null;
+            guaranteedShare = null;
         }
         if (spent < 0) {
             tokens.addTokens(-spent);
@@ -121,8 +125,8 @@ final class ClusterBucket {
 
     private void debit(long spent) {
         Rate rate = ledger.rate();
-        long unseen = rate.refill(QuotaLedger.REPORT_MILLIS) + ledger.costMax();
-        long debtMax = rate.refill(DEBT_MILLIS) + ledger.otherNodes() * unseen;
+        long unreportedPerNode = rate.refill(QuotaLedger.REPORT_MILLIS) + ledger.costMax();
+        long debtMax = rate.refill(DEBT_MILLIS) + ledger.otherNodes() * unreportedPerNode;
         long debited = Math.min(spent, tokens.getAvailableTokens() + debtMax);
         if (debited > 0) {
             var _ = tokens.consumeIgnoringRateLimits(debited);
@@ -139,17 +143,17 @@ final class ClusterBucket {
 
     synchronized long waitNanos(int cost) {
         long wait = tokens.estimateAbilityToConsume(cost).getNanosToWaitForRefill();
-        return share == null
+        return guaranteedShare == null
                 ? wait
-                : Math.min(wait, share.estimateAbilityToConsume(cost).getNanosToWaitForRefill());
+                : Math.min(wait, guaranteedShare.estimateAbilityToConsume(cost).getNanosToWaitForRefill());
     }
 
-    /** Negative in debt. */
+    /** The available tokens; negative while in debt. */
     synchronized long available() {
         return tokens.getAvailableTokens();
     }
 
-    /** Whether it equals a new one. */
+    /** Whether the bucket is full and has nothing to report, so that evicting it loses nothing. */
     synchronized boolean isFull() {
         return !awaitsReport && tokens.getAvailableTokens() == capacity;
     }

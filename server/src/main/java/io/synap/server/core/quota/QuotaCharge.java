@@ -15,7 +15,7 @@ public final class QuotaCharge {
         this.limiter = limiter;
     }
 
-    /** Notes an admitted command. A batch has several. */
+    /** Records the cost of an admitted command. A batch request has several commands. */
     public void add(RateLimitClass kind) {
         if (kind == RateLimitClass.AI) {
             ai += limiter.cost(kind);

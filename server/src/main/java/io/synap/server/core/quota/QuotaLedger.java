@@ -8,20 +8,21 @@ import java.util.LinkedHashSet;
 import java.util.function.IntSupplier;
 
 /**
- * The {@link ClusterBucket}s of one rate class, and the reports that settle them between nodes. Thread-safe.
+ * The {@link ClusterBucket}s of one rate limit class, and the usage reports that synchronize them between nodes.
+ * Thread-safe.
  *
- * <p>A report is a sequence of entries: a client's id as i64, and as i32 the tokens that it has spent on the sender since the
- * last report, less refunds. It has no time, so clocks may differ. A lost report is not repeated.
+ * <p>A report is a sequence of entries: a client's ID as i64, and as i32 the tokens that it has spent on the sender
+ * since the last report, less refunds. It has no timestamp, so clock skew does not matter. A lost report is not resent.
  */
 public final class QuotaLedger {
     /** The interval in which a node calls {@link #report}. */
     public static final long REPORT_MILLIS = 100;
 
-    /** The clients of all nodes, at about 400 bytes each. */
+    /** The maximum number of clients across all nodes, at about 400 bytes each. */
     static final int CLIENTS_MAX = 2 * RateLimiterRegistry.CLIENTS_MAX;
 
     static final int ENTRY_BYTES = Long.BYTES + Integer.BYTES;
-    /** Full reports of both classes use half of what the grid lets a node publish. */
+    /** Sized so that full reports of both classes use half of a node's publish budget on the grid. */
     static final int REPORT_ENTRIES_MAX = 2_048;
 
     private final Rate rate;
@@ -46,7 +47,7 @@ public final class QuotaLedger {
     }
 
     synchronized ClusterBucket of(long clientId) {
-        return buckets.of(clientId);
+        return buckets.getOrCreate(clientId);
     }
 
     private void evict(ClusterBucket bucket) {
@@ -68,10 +69,10 @@ public final class QuotaLedger {
             Arrays.setAll(due, _ -> unreported.removeFirst());
         }
         ByteBuffer report = ByteBuffer.allocate(due.length * ENTRY_BYTES);
-        for (ClusterBucket each : due) {
-            int spent = each.takeUnreported();
+        for (ClusterBucket bucket : due) {
+            int spent = bucket.takeUnreported();
             if (spent != 0) {
-                report.putLong(each.clientId()).putInt(spent);
+                report.putLong(bucket.clientId()).putInt(spent);
             }
         }
         return Arrays.copyOf(report.array(), report.position());

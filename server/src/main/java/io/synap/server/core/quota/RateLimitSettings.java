@@ -3,7 +3,7 @@ package io.synap.server.core.quota;
 /**
  * The rate limits of each client. Immutable.
  *
- * @param expensiveCost as how many requests an expensive one counts
+ * @param expensiveCost the number of tokens that an expensive request consumes
  * @param ai the quota of requests that use an AI model
  */
 public record RateLimitSettings(Rate general, int expensiveCost, Rate ai) {
@@ -13,9 +13,9 @@ public record RateLimitSettings(Rate general, int expensiveCost, Rate ai) {
      * @param burst how many may be sent at once
      */
     public record Rate(long requests, long periodSeconds, long burst) {
-        /** The time in which an empty quota becomes full, rounded up. */
-        long fillSeconds(long missing) {
-            return Math.ceilDiv(missing * periodSeconds, requests);
+        /** The seconds needed to refill this many tokens, rounded up. */
+        long fillSeconds(long tokens) {
+            return Math.ceilDiv(tokens * periodSeconds, requests);
         }
 
         /** The tokens that are added in this time, rounded down. */
@@ -24,7 +24,7 @@ public record RateLimitSettings(Rate general, int expensiveCost, Rate ai) {
         }
     }
 
-    /** An expensive request must be possible with a full quota. */
+    /** Caps the cost at the burst, so that a full quota always admits an expensive request. */
     public RateLimitSettings {
         expensiveCost = (int) Math.min(expensiveCost, general.burst());
     }

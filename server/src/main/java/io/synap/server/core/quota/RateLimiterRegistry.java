@@ -5,14 +5,14 @@ import java.util.function.Function;
 
 /** The rate limiters of all clients. Thread-safe. A connection caches its limiter, to avoid a lookup per request. */
 public final class RateLimiterRegistry {
-    /** At about 500 bytes each. */
+    /** The maximum number of limiters, at about 500 bytes each. */
     static final int CLIENTS_MAX = 10_000;
 
     private final LimiterTable<String, ClientRateLimiter> clients;
 
     /** Limiters that count the requests on this node. */
     public RateLimiterRegistry(RateLimitSettings settings) {
-        // The other clock of the library is the wall clock, which can be changed.
+        // Use the monotonic clock; Bucket4j's default is the wall clock, which can be adjusted.
         this(_ -> new ClientRateLimiter(
                 settings.expensiveCost(),
                 new ClientQuota(settings.general(), TimeMeter.SYSTEM_NANOTIME, null, 0),
@@ -25,12 +25,12 @@ public final class RateLimiterRegistry {
     }
 
     private RateLimiterRegistry(Function<String, ClientRateLimiter> create) {
-        clients = new LimiterTable<>(CLIENTS_MAX, create, ClientRateLimiter::isFull, ClientRateLimiter::drop);
+        clients = new LimiterTable<>(CLIENTS_MAX, create, ClientRateLimiter::isFull, ClientRateLimiter::evict);
     }
 
     /** The quota of the client with this name. */
     public synchronized ClientRateLimiter of(String client) {
-        return clients.of(client);
+        return clients.getOrCreate(client);
     }
 
     synchronized int size() {

@@ -2,9 +2,9 @@ package io.synap.server.core.security;
 
 import java.util.Map;
 
-/** Receives what matters for security: logins, refusals, changes of accounts. Thread-safe; never blocks. */
+/** Receives security events: logins, refusals and account changes. Thread-safe; never blocks. */
 public interface AuditLog {
-    /** Keeps nothing. */
+    /** Discards all events. */
     AuditLog NONE = (type, user, address, details) -> {};
 
     /**

@@ -8,14 +8,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates a client by its credentials. Thread-safe. Every method but {@link #login} is quick enough for an event
+ * Authenticates a client by its credentials. Thread-safe. Every method but {@link #login} is fast enough for an event
  * loop.
  *
- * <p>Addresses are those of clients, as text without a port. They decide whether a key may be used, and stand in the
- * audit log.
+ * <p>An address is the client's IP address as text, without a port. It is checked against an API key's allowed
+ * networks, and appears in the audit log.
  */
 public interface Authenticator {
-    /** allows everything to every client. */
+    /** Allows everything to every client. */
     Authenticator OPEN = new Authenticator() {
         @Override
         public ClientIdentity guest() {
@@ -38,35 +38,44 @@ public interface Authenticator {
         }
     };
 
-    /** The user that stands for a key or a token, where a client can only send a name and a password. */
+    /** The user name whose password is an API key or token, for clients that can only send a name and a password. */
     String DEFAULT_USER = "default";
 
-    /** Far more than any valid name, password, key or token has. A login keeps its credentials outside the memory for requests. */
+    /**
+     * Far exceeds any valid name, password, key or token. The limit is needed because a login's credentials are not
+     * charged to the request heap budget.
+     */
     int CREDENTIAL_BYTES_MAX = 16 * 1024;
 
-    /** Whether the password of this user is a key or a token; so it is without a name, too. */
+    /**
+     * Whether the password is to be treated as an API key or token, which holds for the default user and for an empty
+     * name.
+     */
     static boolean isDefaultUser(String user) {
         return user.isEmpty() || user.equals(DEFAULT_USER);
     }
 
-    /** The client with this name and password, if no password has to be verified on another thread; null if one has. */
+    /** Authenticates without hashing a password; returns null if {@link #login} is needed. */
     default @Nullable ClientIdentity identify(String user, String password, String address) {
         return isDefaultUser(user) ? bearer(password, address) : cachedLogin(user, password, address);
     }
 
-    /** A view that passes the audit of each failed login to the caller, who runs it if the refusal is final. */
+    /**
+     * Returns a view that hands the audit action of each failed login to the caller, which runs it if the refusal is
+     * final.
+     */
     default Authenticator deferringAudit(Consumer<Runnable> failures) {
         return this;
     }
 
-    /** Who a client is that has sent no credentials. */
+    /** The identity of a client that has sent no credentials. */
     ClientIdentity guest();
 
     /**
-     * The client with an API key or a token.
+     * Authenticates an API key or a token.
      *
-     * @throws io.synap.protocol.error.SynapException WRONG_CREDENTIALS if it is unknown, expired, or not allowed from this
-     *     address
+     * @throws io.synap.protocol.error.SynapException WRONG_CREDENTIALS if it is unknown, expired, or not allowed from
+     *     this address
      */
     ClientIdentity bearer(String credential, String address);
 
@@ -91,12 +100,12 @@ public interface Authenticator {
                     : CompletableFuture.failedFuture(new SynapException(ErrorCode.WRONG_CREDENTIALS));
         }
         try {
-            ClientIdentity known = identify(user, password, address);
-            return known == null
+            ClientIdentity identity = identify(user, password, address);
+            return identity == null
                     ? login(user, password, address).toCompletableFuture()
-                    : CompletableFuture.completedFuture(known);
-        } catch (SynapException unknown) {
-            return CompletableFuture.failedFuture(unknown);
+                    : CompletableFuture.completedFuture(identity);
+        } catch (SynapException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 }

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 /**
  * A range of IP addresses, such as {@code 10.0.0.0/8} or {@code 2001:db8::/32}. Immutable.
  *
- * @param bits how many bits at the start of an address must be those of this one
+ * @param bits the prefix length
  */
 public record CidrRange(InetAddress address, int bits) {
     /** Excludes short forms such as 10.1, which people read in different ways. */
@@ -32,35 +32,35 @@ public record CidrRange(InetAddress address, int bits) {
                 throw new IllegalArgumentException(text);
             }
             return new CidrRange(address, bits);
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "'" + text + "' is no network; write 192.0.2.7, 10.0.0.0/8 or 2001:db8::/32");
+                    "'" + text + "' is not a network; write 192.0.2.7, 10.0.0.0/8 or 2001:db8::/32");
         }
     }
 
-    /** Whether it contains an address, which is written without a port. Text that is no address is in no network. */
+    /** Whether the range contains an address, given without a port; false if the text is not an IP address. */
     public boolean contains(String client) {
         byte[] other;
         try {
             other = InetAddress.ofLiteral(client).getAddress();
-        } catch (IllegalArgumentException unknown) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
-        byte[] own = address.getAddress();
-        if (own.length != other.length) {
+        byte[] network = address.getAddress();
+        if (network.length != other.length) {
             return false;
         }
         for (int bit = 0; bit < bits; bit++) {
             int mask = 0x80 >> (bit % Byte.SIZE);
-            if (((own[bit / Byte.SIZE] ^ other[bit / Byte.SIZE]) & mask) != 0) {
+            if (((network[bit / Byte.SIZE] ^ other[bit / Byte.SIZE]) & mask) != 0) {
                 return false;
             }
         }
         return true;
     }
 
-    /** As {@link #of} reads it. */
+    /** Returns the CIDR notation, which {@link #of} parses. */
     @Override
     public String toString() {
         return address.getHostAddress() + "/" + bits;

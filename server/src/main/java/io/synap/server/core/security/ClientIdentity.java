@@ -3,9 +3,7 @@ package io.synap.server.core.security;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/**
- * The identity of a client. Thread-safe. What it may do changes with its account, at once and for open connections too.
- */
+/** The identity of a client. Thread-safe. Changes to its account take effect immediately, even on open connections. */
 public interface ClientIdentity {
     /** A client that may do everything: one in the server's process, or any client of a server without authentication. */
     ClientIdentity OPEN = unrestricted();
@@ -21,7 +19,7 @@ public interface ClientIdentity {
             }
 
             @Override
-            public EffectivePermissions rights() {
+            public EffectivePermissions permissions() {
                 return EffectivePermissions.ALL;
             }
 
@@ -37,7 +35,7 @@ public interface ClientIdentity {
         };
     }
 
-    /** The name of its user; empty if it is none. */
+    /** The user name; empty if the client has none. */
     String user();
 
     /**
@@ -47,40 +45,43 @@ public interface ClientIdentity {
         return user();
     }
 
-    /** Whether it has logged in as a user of the server or with a key. A token for the user of an application has no account. */
+    /**
+     * Whether the client has authenticated as a server user or with an API key. A token for an application's end user
+     * has no account.
+     */
     default boolean hasAccount() {
         return false;
     }
 
-    /** Whether a change of the stored accounts can end it. */
+    /** Whether a change of the stored accounts can invalidate this identity. */
     default boolean isRevocable() {
         return true;
     }
 
-    /** Its current permissions; none if it is not valid. */
-    EffectivePermissions rights();
+    /** The current permissions; none if the identity is not valid. */
+    EffectivePermissions permissions();
 
     /**
-     * The rights that decide whether it may write in the name of a user. A user needs none for its own name. The name in
-     * the token of an application was chosen by the token's issuer, so the issuer needs them.
+     * Returns the permissions that decide whether the client may write on behalf of a user. A user needs no grant for
+     * its own name. The name in an application token was chosen by its issuer, so the issuer's permissions apply.
      */
-    default EffectivePermissions rightsAs(String name) {
-        return name.equals(user()) ? EffectivePermissions.ALL : rights();
+    default EffectivePermissions permissionsAs(String name) {
+        return name.equals(user()) ? EffectivePermissions.ALL : permissions();
     }
 
     /**
-     * Whether it may execute commands. It may not if it has not authenticated, or if its account was removed or disabled, or its
-     * key or token has expired.
+     * Whether the client may execute commands. False if it has not authenticated, its account was removed or disabled,
+     * or its key or token has expired.
      */
     boolean isValid();
 
     /** Reports that a command was refused because this client has no permission. */
-    default void refused(String command, String address, SynapException reason) {
-        refused(user(), command, address, reason);
+    default void auditRefusal(String command, String address, SynapException reason) {
+        auditRefusal(user(), command, address, reason);
     }
 
-    /** As above, for a client that acts under another name. */
-    default void refused(String user, String command, String address, SynapException reason) {}
+    /** Reports a refusal for a client that acts under another user name. */
+    default void auditRefusal(String user, String command, String address, SynapException reason) {}
 
     /** The error for a command of a client that is not valid. */
     default SynapException refusal() {

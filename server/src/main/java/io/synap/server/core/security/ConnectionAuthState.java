@@ -9,20 +9,20 @@ public final class ConnectionAuthState {
     private volatile String host;
     private volatile ClientIdentity identity;
     /** The client's permissions at the last check. */
-    private EffectivePermissions seen;
+    private EffectivePermissions lastPermissions;
 
-    /** Whether other permissions than {@link #seen} have opened a subscription. */
+    /** Whether a subscription was opened under permissions that differ from {@link #lastPermissions}. */
     private boolean hasStaleSubscriptions;
 
     private @Nullable String credentials;
-    private @Nullable ClientRateLimiter quota;
-    private UnaryOperator<ClientIdentity> limit = UnaryOperator.identity();
+    private @Nullable ClientRateLimiter rateLimiter;
+    private UnaryOperator<ClientIdentity> restriction = UnaryOperator.identity();
 
     /** @param host the address of the client, without a port */
     public ConnectionAuthState(ClientIdentity guest, String host) {
         this.host = host;
         identity = guest;
-        seen = guest.rights();
+        lastPermissions = guest.permissions();
     }
 
     /** The address of the client, without a port. */
@@ -30,52 +30,55 @@ public final class ConnectionAuthState {
         return host;
     }
 
-    /** Sets the client for which a proxy sends the next request of the connection. */
-    public void host(String other) {
-        if (!other.equals(host)) {
-            quota = null;
+    /** Sets the address of the client on whose behalf a proxy sends the next request of the connection. */
+    public void host(String clientHost) {
+        if (!clientHost.equals(host)) {
+            rateLimiter = null;
             // A key may be limited to some addresses.
             credentials = null;
         }
-        host = other;
+        host = clientHost;
     }
 
     public ClientIdentity identity() {
         return identity;
     }
 
-    public void identity(ClientIdentity known) {
-        if (!known.equals(identity)) {
-            quota = null;
+    public void identity(ClientIdentity authenticated) {
+        if (!authenticated.equals(identity)) {
+            rateLimiter = null;
         }
-        identity = known;
-        seen = known.rights();
+        identity = authenticated;
+        lastPermissions = authenticated.permissions();
         credentials = null;
     }
 
     /**
-     * Sets who the client is after it has authenticated on an open connection.
+     * Sets the identity after the client has authenticated on an open connection.
      *
-     * @param isSubscribed whether it has subscriptions or waiting commands. If it could do something else before, {@link #hasChanged} reports that,
-     *     because they were opened with other permissions
+     * @param isSubscribed whether the client has subscriptions or waiting commands. If so, and its permissions differ,
+     *     {@link #pollPermissionsChanged} reports that, because they were opened under the earlier permissions
      */
-    public void identity(ClientIdentity known, boolean isSubscribed) {
-        EffectivePermissions before = seen;
-        identity(limit.apply(known));
-        hasStaleSubscriptions = isSubscribed && (hasStaleSubscriptions || !seen.equals(before));
+    public void identity(ClientIdentity authenticated, boolean isSubscribed) {
+        EffectivePermissions before = lastPermissions;
+        identity(restriction.apply(authenticated));
+        hasStaleSubscriptions = isSubscribed && (hasStaleSubscriptions || !lastPermissions.equals(before));
     }
 
     /**
-     * A subscription opens, or a command starts to wait. If the permissions differ from the last check, {@link #hasChanged} reports
-     * that even after they have returned.
+     * Called when a subscription opens or a command starts to wait. If the permissions differ from the last check,
+     * {@link #pollPermissionsChanged} reports that even if they later change back.
      */
     public void noteSubscriptionOrWait() {
-        hasStaleSubscriptions |= !identity.rights().equals(seen);
+        hasStaleSubscriptions |= !identity.permissions().equals(lastPermissions);
     }
 
-    /** Changes the present identity, and each one with which the client authenticates on the open connection. */
-    public void limit(UnaryOperator<ClientIdentity> change) {
-        limit = change;
+    /**
+     * Applies a restriction to the current identity, and to every identity with which the client later authenticates on
+     * this connection.
+     */
+    public void restrictIdentity(UnaryOperator<ClientIdentity> change) {
+        restriction = change;
         identity(change.apply(identity));
     }
 
@@ -85,34 +88,34 @@ public final class ConnectionAuthState {
     }
 
     /** The client's rate limiter, if any; null until its first request. */
-    public @Nullable ClientRateLimiter quota() {
-        return quota;
+    public @Nullable ClientRateLimiter rateLimiter() {
+        return rateLimiter;
     }
 
-    public void quota(ClientRateLimiter own) {
-        quota = own;
+    public void rateLimiter(ClientRateLimiter limiter) {
+        rateLimiter = limiter;
     }
 
     /**
-     * Whether the client's permissions have changed since the last call, or since it authenticated. What was allowed before,
-     * such as a subscription, must then end.
+     * Whether the client's permissions have changed since the last call, or since it authenticated. If so, the
+     * subscriptions and waits that were authorized earlier must end.
      */
-    public boolean hasChanged() {
-        EffectivePermissions present = identity.rights();
-        boolean changed = hasStaleSubscriptions || !present.equals(seen);
+    public boolean pollPermissionsChanged() {
+        EffectivePermissions current = identity.permissions();
+        boolean changed = hasStaleSubscriptions || !current.equals(lastPermissions);
         hasStaleSubscriptions = false;
-        seen = present;
+        lastPermissions = current;
         return changed;
     }
 
-    /** Remembers the credentials that gave the identity, because a client sends the same ones with each request. */
-    public void identity(ClientIdentity known, String sent) {
-        identity(known);
-        credentials = sent;
+    /** Sets the identity and caches its credentials, because a client sends the same credentials with each request. */
+    public void identity(ClientIdentity authenticated, String sentCredentials) {
+        identity(authenticated);
+        credentials = sentCredentials;
     }
 
-    /** The identity that these credentials gave before; null if there was none or if it is no longer valid. */
-    public @Nullable ClientIdentity remembered(String sent) {
-        return sent.equals(credentials) && identity.isValid() ? identity : null;
+    /** Returns the cached identity of these credentials; null if there is none or it is no longer valid. */
+    public @Nullable ClientIdentity cachedIdentity(String sentCredentials) {
+        return sentCredentials.equals(credentials) && identity.isValid() ? identity : null;
     }
 }

@@ -24,30 +24,45 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effective permissions of a client, compiled from its grants. Immutable, thread-safe. A check allocates nothing.
+ * The effective permissions of a client, compiled from its grants into glob patterns per domain and permission.
+ * Immutable, thread-safe. Checking a name in native memory allocates nothing.
+ *
+ * <p>A name is allowed if a grant matches it, and none of these restrictions excludes it:
+ *
+ * <ul>
+ *   <li>The upper bound, such as the permissions of an API key's owner, must allow it too; see {@link #within}.
+ *   <li>Audit rooms are hidden from non-administrators, and some uses of internal rooms and queues need an explicit
+ *       grant instead of a wildcard; see {@link #withoutRoom}.
+ *   <li>A namespace can reserve its names for backends; see {@link #guardedBy}.
+ * </ul>
  */
 public final class EffectivePermissions {
-    private static final String USER = "${user}";
+    private static final String USER_PLACEHOLDER = "${user}";
     private static final String GLOB_CHARACTERS = "\\*?[]";
     /**
-     * The wildcards in patterns of keys and of channels. A class with an escape or an open range
-     * can go on after its first closing bracket, so all the rest counts as part of it. {@code >} and {@code #} are
+     * Matches the wildcards in key and channel patterns. A character class with an escape or an open range can continue
+     * past its first closing bracket, so the rest of the pattern counts as part of it. {@code >} and {@code #} are
      * wildcards only as the last level.
      */
     private static final Pattern WILDCARDS =
             Pattern.compile("\\[[^]\\\\]*(?<!-)]|\\[.*|\\\\.?|[*?]|(?<![^.])[>#]\\z", Pattern.DOTALL);
 
-    /** Stands for a wildcard. Grants are UTF-8, which has no such byte, so no user name matches it. */
-    private static final String ANY_TEXT = "\u00ff";
+    /**
+     * Replaces a wildcard when patterns are compared. The byte 0xFF never occurs in UTF-8, so no literal part of a
+     * grant or user name matches it.
+     */
+    private static final String WILDCARD_MARKER = "\u00ff";
 
-    /** The start of names of rooms that can be earlier audit logs, so that they stay hidden after a change of the setting. */
+    /**
+     * The name prefix of rooms that may be former audit logs. They stay hidden after the audit room setting changes.
+     */
     public static final String AUDIT_PREFIX = "synap-audit";
 
     private static final byte[] AUDIT_ROOMS = AUDIT_PREFIX.getBytes(StandardCharsets.UTF_8);
 
-    private static final byte[] LOG_ROOMS = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
+    private static final byte[] INTERNAL_PREFIX = ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8);
 
-    /** The rooms of extensions with the secrets of webhooks and sources, and the hashes of the passwords of links. */
+    /** The extension rooms that hold webhook and source secrets, and the password hashes of share links. */
     private static final byte[][] SECRET_ROOMS = ExtensionRegistry.namesWith(ExtensionStorageFlag.SECRET).stream()
             .map(name -> name.getBytes(StandardCharsets.UTF_8))
             .toArray(byte[][]::new);
@@ -68,44 +83,47 @@ public final class EffectivePermissions {
     private final List<PermissionGrant> grants;
     private final String user;
     /** The upper bound of these permissions; null for none. */
-    private final @Nullable EffectivePermissions limit;
-    /** A room that is not for this client; empty if there is none. */
+    private final @Nullable EffectivePermissions upperBound;
+    /** The audit room, which is hidden from this client; empty if nothing is hidden. */
     private final String hiddenRoom;
 
     private final byte[] hiddenName;
     /** For each domain and permission, the patterns of names. */
     private final Glob[][] patterns = new Glob[DOMAINS * PERMISSIONS][];
-    /** Those of the patterns whose grants name the rooms or queues of log analysis, or make an administrator. */
-    private final Glob[][] logPatterns = new Glob[DOMAINS * PERMISSIONS][];
+    /**
+     * The patterns that give access to internal rooms and queues: those that start with the reserved prefix, or all
+     * patterns of an administrator.
+     */
+    private final Glob[][] explicitPatterns = new Glob[DOMAINS * PERMISSIONS][];
 
     /** For each domain and permission, whether every name is allowed. */
-    private final boolean[] everything = new boolean[DOMAINS * PERMISSIONS];
+    private final boolean[] allowsAllNames = new boolean[DOMAINS * PERMISSIONS];
 
     private final boolean unlimited;
     private final boolean deniesDangerous;
 
-    /** Null unless namespaces take names out of these rights. */
+    /** The namespace guard; null if no namespace restricts these permissions. */
     private final @Nullable Guard guard;
 
-    /** @param granted the rights without the guard */
+    /** @param granted the permissions without the guard */
     private record Guard(NamespaceResolver namespaces, EffectivePermissions granted, boolean mayBeBackend) {
-        boolean isFor(PermissionDomain domain, Permission permission) {
-            return namespaces.guard(domain, permission) && !isBackend(domain, "*");
+        boolean appliesToPermission(PermissionDomain domain, Permission permission) {
+            return namespaces.guards(domain, permission) && !isBackend(domain, "*");
         }
 
         boolean isBackend(PermissionDomain domain, String pattern) {
-            return mayBeBackend && granted.allowPattern(domain, Permission.ADMIN, pattern);
+            return mayBeBackend && granted.allowsPattern(domain, Permission.ADMIN, pattern);
         }
 
         boolean excludes(PermissionDomain domain, Permission permission, long name, int length) {
             Namespace found = namespaces.of(name, length);
             return found != null
                     && found.guards(permission)
-                    && !(mayBeBackend && granted.allow(domain, Permission.ADMIN, name, length));
+                    && !(mayBeBackend && granted.allows(domain, Permission.ADMIN, name, length));
         }
 
         boolean excludes(PermissionDomain domain, Permission permission, String pattern) {
-            return namespaces.guard(permission, pattern, WILDCARDS.split(pattern, 2)[0]) && !isBackend(domain, pattern);
+            return namespaces.guards(permission, pattern, WILDCARDS.split(pattern, 2)[0]) && !isBackend(domain, pattern);
         }
     }
 
@@ -115,7 +133,7 @@ public final class EffectivePermissions {
     private EffectivePermissions(
             List<PermissionGrant> grants,
             String user,
-            @Nullable EffectivePermissions limit,
+            @Nullable EffectivePermissions upperBound,
             String hiddenRoom,
             @Nullable Guard guard) {
         this.guard = guard;
@@ -123,11 +141,11 @@ public final class EffectivePermissions {
         this.hiddenName = hiddenRoom.getBytes(StandardCharsets.UTF_8);
         this.grants = grants;
         this.user = user;
-        this.limit = limit;
+        this.upperBound = upperBound;
         boolean all = true;
         deniesDangerous =
-                grants.stream().anyMatch(PermissionGrant::deniesDangerous) || (limit != null && limit.deniesDangerous);
-        boolean administers = !deniesDangerous
+                grants.stream().anyMatch(PermissionGrant::deniesDangerous) || (upperBound != null && upperBound.deniesDangerous);
+        boolean isAdmin = !deniesDangerous
                 && grants.stream()
                         .anyMatch(grant -> grant.permissions().contains(Permission.ADMIN)
                                 && appliesTo(grant, PermissionDomain.ADMIN, user));
@@ -136,25 +154,25 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
             for (Permission permission : Permission.values()) {
                 int index = index(domain, permission);
                 List<Glob> globs = new ArrayList<>();
-                List<Glob> logGlobs = new ArrayList<>();
+                List<Glob> explicitGlobs = new ArrayList<>();
                 boolean denied = deniesDangerous && domain == PermissionDomain.ADMIN && permission == Permission.ADMIN;
                 for (PermissionGrant grant : applicable) {
-                    boolean holds = !denied && grant.permissions().stream().anyMatch(each -> each.includes(permission));
+                    boolean holds = !denied && grant.permissions().stream().anyMatch(granted -> granted.includes(permission));
                     if (holds) {
-                        everything[index] |= grant.pattern().equals("*");
+                        allowsAllNames[index] |= grant.pattern().equals("*");
                         globs.add(new Glob(patternFor(grant, user).getBytes(StandardCharsets.UTF_8)));
-                        if (administers || grant.pattern().startsWith(ReservedNames.PREFIX)) {
-                            logGlobs.add(globs.getLast());
+                        if (isAdmin || grant.pattern().startsWith(ReservedNames.PREFIX)) {
+                            explicitGlobs.add(globs.getLast());
                         }
                     }
                 }
-                everything[index] &= limit == null || limit.everything[index];
-                everything[index] &= !hasInternalNames(domain);
-                guards[index] = guard != null && guard.isFor(domain, permission) ? guard : null;
-                everything[index] &= guards[index] == null;
+                allowsAllNames[index] &= upperBound == null || upperBound.allowsAllNames[index];
+                allowsAllNames[index] &= !hasInternalNames(domain);
+                guards[index] = guard != null && guard.appliesToPermission(domain, permission) ? guard : null;
+                allowsAllNames[index] &= guards[index] == null;
                 patterns[index] = globs.toArray(new Glob[0]);
-                logPatterns[index] = logGlobs.toArray(new Glob[0]);
-                all &= everything[index];
+                explicitPatterns[index] = explicitGlobs.toArray(new Glob[0]);
+                all &= allowsAllNames[index];
             }
         }
         unlimited = all;
@@ -165,32 +183,34 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
         return new EffectivePermissions(List.copyOf(grants), user, null, "", null);
     }
 
-    /** These rights as far as the other ones contain them. */
+    /** Returns the intersection of these permissions with the other ones. */
     public EffectivePermissions within(EffectivePermissions other) {
-        EffectivePermissions outer = limit == null ? other : limit.within(other);
+        EffectivePermissions outer = upperBound == null ? other : upperBound.within(other);
         return outer.isUnlimited() ? this : new EffectivePermissions(grants, user, outer, hiddenRoom, guard);
     }
 
     /**
-     * These rights without a room that only administrators may use, and without earlier audit logs. The server acts on what the
-     * rooms and queues of log analysis hold, so only a grant that names them changes them or shows their secrets.
+     * Hides the audit room and former audit logs from a non-administrator. It also protects the internal rooms and
+     * queues: the server acts on their content, so only an explicit grant allows changing them or reading their
+     * secrets.
      */
-    public EffectivePermissions withoutRoom(String administrators) {
-        String hidden = administrators.isEmpty() ? AUDIT_PREFIX : administrators;
-        return allowAll(PermissionDomain.ADMIN, Permission.ADMIN)
+    public EffectivePermissions withoutRoom(String auditRoom) {
+        String hidden = auditRoom.isEmpty() ? AUDIT_PREFIX : auditRoom;
+        return allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)
                 ? this
-                : new EffectivePermissions(grants, user, limit, hidden, guard);
+                : new EffectivePermissions(grants, user, upperBound, hidden, guard);
     }
 
     /**
-     * These rights without the names that a namespace guards, see {@link Namespace#guards}. It is the last step in making rights.
+     * Excludes the names that a namespace guards, see {@link Namespace#guards}. This must be the last step in building
+     * permissions.
      *
-     * @param mayBeBackend whether the client keeps the names on which it has the permission admin
+     * @param mayBeBackend whether the client keeps the names on which it has the admin permission
      */
     public EffectivePermissions guardedBy(NamespaceResolver namespaces, boolean mayBeBackend) {
         return namespaces.all().isEmpty()
                 ? this
-                : new EffectivePermissions(grants, user, limit, hiddenRoom, new Guard(namespaces, this, mayBeBackend));
+                : new EffectivePermissions(grants, user, upperBound, hiddenRoom, new Guard(namespaces, this, mayBeBackend));
     }
 
     /** The granted permissions. Only for code that applies namespace rules itself. */
@@ -198,27 +218,30 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
         return guard == null ? this : guard.granted();
     }
 
-    /** The rights that these cannot exceed. */
-    public EffectivePermissions limit() {
-        return limit == null ? ALL : limit;
+    /** The permissions that these cannot exceed. */
+    public EffectivePermissions upperBound() {
+        return upperBound == null ? ALL : upperBound;
     }
 
-    /** The server itself has no names, so a pattern of names matches nothing of it. */
+    /**
+     * Whether a grant applies to a domain. The admin domain has no resource names, so only the pattern {@code *}
+     * applies to it.
+     */
     private static boolean appliesTo(PermissionGrant grant, PermissionDomain domain, String user) {
         String pattern = grant.pattern();
         return grant.domains().contains(domain)
                 && (domain != PermissionDomain.ADMIN || pattern.equals("*"))
-                && !(user.isEmpty() && pattern.contains(USER));
+                && !(user.isEmpty() && pattern.contains(USER_PLACEHOLDER));
     }
 
-    /** The pattern with the name of the user, in which no character has a special meaning. */
+    /** Returns the grant's pattern with the escaped user name substituted. */
     private static String patternFor(PermissionGrant grant, String user) {
         StringBuilder escaped = new StringBuilder();
         for (int i = 0; i < user.length(); i++) {
-            char each = user.charAt(i);
-            escaped.append(GLOB_CHARACTERS.indexOf(each) < 0 ? "" : "\\").append(each);
+            char character = user.charAt(i);
+            escaped.append(GLOB_CHARACTERS.indexOf(character) < 0 ? "" : "\\").append(character);
         }
-        return grant.pattern().replace(USER, escaped);
+        return grant.pattern().replace(USER_PLACEHOLDER, escaped);
     }
 
     @SuppressWarnings("EnumOrdinal") // the index stays in this object
@@ -226,7 +249,7 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
         return domain.ordinal() * PERMISSIONS + permission.ordinal();
     }
 
-    /** The grants from which they were compiled. */
+    /** The grants from which these permissions were compiled. */
     public List<PermissionGrant> grants() {
         return grants;
     }
@@ -236,44 +259,44 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
         return unlimited;
     }
 
-    /** Whether dangerous commands are denied. Then the client is no administrator either. */
+    /** Whether dangerous commands are denied. Such a client is never an administrator. */
     public boolean deniesDangerous() {
         return deniesDangerous;
     }
 
     /** Whether the permission holds for every name. */
-    public boolean allowAll(PermissionDomain domain, Permission permission) {
-        return everything[index(domain, permission)];
+    public boolean allowsAll(PermissionDomain domain, Permission permission) {
+        return allowsAllNames[index(domain, permission)];
     }
 
     /** Whether the permission holds for every room, except perhaps those of the server. */
-    public boolean allowAllRooms(Permission permission) {
-        return allowPattern(PermissionDomain.STREAM, permission, "*");
+    public boolean allowsAllRooms(Permission permission) {
+        return allowsPattern(PermissionDomain.STREAM, permission, "*");
     }
 
-    /** Whether the permission may hold for a name; if not, it holds for none. */
-    public boolean allowAny(PermissionDomain domain, Permission permission) {
-        return patterns[index(domain, permission)].length > 0 && (limit == null || limit.allowAny(domain, permission));
+    /** Whether the permission may hold for at least one name. False means that it holds for none. */
+    public boolean allowsAny(PermissionDomain domain, Permission permission) {
+        return patterns[index(domain, permission)].length > 0 && (upperBound == null || upperBound.allowsAny(domain, permission));
     }
 
     /** Whether the permission holds for a name in native memory. */
-    public boolean allow(PermissionDomain domain, Permission permission, long name, int length) {
+    public boolean allows(PermissionDomain domain, Permission permission, long name, int length) {
         int index = index(domain, permission);
-        if (everything[index]) {
+        if (allowsAllNames[index]) {
             return true;
         }
         if (hasInternalNames(domain)
                 && ((domain == PermissionDomain.STREAM && isHidden(name, length))
-                        || (needsNaming(domain, permission, name, length) && !allowNamed(index, name, length)))) {
+                        || (needsExplicitGrant(domain, permission, name, length) && !allowsExplicitly(index, name, length)))) {
             return false;
         }
-        Guard own = guards[index];
-        if (own != null && own.excludes(domain, permission, name, length)) {
+        Guard activeGuard = guards[index];
+        if (activeGuard != null && activeGuard.excludes(domain, permission, name, length)) {
             return false;
         }
         for (Glob pattern : patterns[index]) {
             if (pattern.matches(name, length)) {
-                return limit == null || limit.allow(domain, permission, name, length);
+                return upperBound == null || upperBound.allows(domain, permission, name, length);
             }
         }
         return false;
@@ -284,8 +307,8 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
         return (domain == PermissionDomain.STREAM || domain == PermissionDomain.QUEUE) && !hiddenRoom.isEmpty();
     }
 
-    private static boolean needsNaming(PermissionDomain domain, Permission permission, long name, int length) {
-        if (!startsWith(name, length, LOG_ROOMS)) {
+    private static boolean needsExplicitGrant(PermissionDomain domain, Permission permission, long name, int length) {
+        if (!startsWith(name, length, INTERNAL_PREFIX)) {
             return false;
         }
         if (domain == PermissionDomain.QUEUE) {
@@ -301,16 +324,19 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
 
     /** @throws SynapException NO_PERMISSION unless the client is an administrator, or has a grant that names the internal queue */
     public void requireNamedQueue(Permission permission, NativeRange name) {
-        if (!allowNamed(index(PermissionDomain.QUEUE, permission), name.address(), name.length())) {
+        if (!allowsExplicitly(index(PermissionDomain.QUEUE, permission), name.address(), name.length())) {
             throw refusal(false, PermissionDomain.QUEUE, permission, name.toArray());
         }
     }
 
-    /** The limit must name it too, or users could give their keys more than they have. */
-    private boolean allowNamed(int index, long name, int length) {
-        for (Glob pattern : logPatterns[index]) {
+    /**
+     * Whether an explicit grant matches the name. The upper bound needs one too; otherwise users could give their API
+     * keys more access than they have.
+     */
+    private boolean allowsExplicitly(int index, long name, int length) {
+        for (Glob pattern : explicitPatterns[index]) {
             if (pattern.matches(name, length)) {
-                return limit == null || limit.allowNamed(index, name, length);
+                return upperBound == null || upperBound.allowsExplicitly(index, name, length);
             }
         }
         return false;
@@ -325,22 +351,22 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
     }
 
     /** Whether the permission holds for a name, which is copied to native memory if it needs a check. */
-    public boolean allow(PermissionDomain domain, Permission permission, byte[] name) {
-        if (allowAll(domain, permission)) {
+    public boolean allows(PermissionDomain domain, Permission permission, byte[] name) {
+        if (allowsAll(domain, permission)) {
             return true;
         }
         try (Arena arena = Arena.ofConfined()) {
             long copy = arena.allocate(Math.max(1, name.length)).address();
             RawMemory.copy(name, 0, copy, name.length);
-            return allow(domain, permission, copy, name.length);
+            return allows(domain, permission, copy, name.length);
         }
     }
 
     /** @throws SynapException NO_PERMISSION if the permission does not hold for the name */
     public void require(PermissionDomain domain, Permission permission, NativeRange name) {
-        if (!allow(domain, permission, name.address(), name.length())) {
+        if (!allows(domain, permission, name.address(), name.length())) {
             throw refusal(
-                    unguarded().allow(domain, permission, name.address(), name.length()),
+                    unguarded().allows(domain, permission, name.address(), name.length()),
                     domain,
                     permission,
                     name.toArray());
@@ -349,20 +375,20 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
 
     /** As {@link #require(PermissionDomain, Permission, NativeRange)}. */
     public void require(PermissionDomain domain, Permission permission, byte[] name) {
-        if (!allow(domain, permission, name)) {
-            throw refusal(unguarded().allow(domain, permission, name), domain, permission, name);
+        if (!allows(domain, permission, name)) {
+            throw refusal(unguarded().allows(domain, permission, name), domain, permission, name);
         }
     }
 
     /**
-     * Checks all names that match a pattern, in which stars, question marks and brackets stand for other characters.
+     * Checks all names that a glob pattern can match.
      *
      * @throws SynapException NO_PERMISSION if the permission does not hold for all of them
      */
     public void requirePattern(PermissionDomain domain, Permission permission, byte[] pattern) {
         String text = new String(pattern, StandardCharsets.ISO_8859_1);
-        if (!allowPattern(domain, permission, text)) {
-            throw refusal(unguarded().allowPattern(domain, permission, text), domain, permission, pattern);
+        if (!allowsPattern(domain, permission, text)) {
+            throw refusal(unguarded().allowsPattern(domain, permission, text), domain, permission, pattern);
         }
     }
 
@@ -374,30 +400,31 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
                         ErrorCode.NO_PERMISSION,
                         "a namespace guards " + domain.text() + ":" + shown + ", so only a backend can "
                                 + permission.text() + " it in this way")
-                : missing(domain, permission, shown);
+                : missingGrant(domain, permission, shown);
     }
 
-    private boolean allowPattern(PermissionDomain domain, Permission permission, String pattern) {
+    private boolean allowsPattern(PermissionDomain domain, Permission permission, String pattern) {
         int index = index(domain, permission);
-        Guard own = guards[index];
-        if (own != null && own.excludes(domain, permission, pattern)) {
+        Guard activeGuard = guards[index];
+        if (activeGuard != null && activeGuard.excludes(domain, permission, pattern)) {
             return false;
         }
-        return everything[index]
+        return allowsAllNames[index]
                 || (covers(patterns[index], pattern)
-                        && (limit == null || limit.allowPattern(domain, permission, pattern)));
+                        && (upperBound == null || upperBound.allowsPattern(domain, permission, pattern)));
     }
 
     /**
-     * Whether one of the patterns matches all that the other one matches. Without wildcards, the other one is a name. Else that is
-     * sure if the only special characters are stars, and a star matches what stands in place of each wildcard of the other one.
+     * Whether one of the granted patterns matches every name that the requested pattern matches. A requested pattern
+     * without wildcards is checked as a name. Otherwise the check is conservative: the granted pattern must have only
+     * star wildcards, and a star must cover each requested wildcard.
      */
-    private static boolean covers(Glob[] patterns, String other) {
-        String example = WILDCARDS.matcher(other).replaceAll(ANY_TEXT);
+    private static boolean covers(Glob[] patterns, String requested) {
+        String example = WILDCARDS.matcher(requested).replaceAll(WILDCARD_MARKER);
         // The pattern a.# of channels also matches a.
-        boolean hasParent = other.endsWith(".#") && example.endsWith("." + ANY_TEXT);
+        boolean hasParent = requested.endsWith(".#") && example.endsWith("." + WILDCARD_MARKER);
         String parent = hasParent ? example.substring(0, example.length() - 2) : example;
-        boolean isName = example.equals(other);
+        boolean isName = example.equals(requested);
         return Arrays.stream(patterns)
                 .anyMatch(pattern ->
                         (isName || pattern.hasOnlyStars()) && pattern.matches(example) && pattern.matches(parent));
@@ -405,23 +432,23 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
 
     /** @throws SynapException NO_PERMISSION if the permission does not hold for every name */
     public void requireAll(PermissionDomain domain, Permission permission) {
-        if (!allowAll(domain, permission)) {
-            throw missing(domain, permission, "");
+        if (!allowsAll(domain, permission)) {
+            throw missingGrant(domain, permission, "");
         }
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof EffectivePermissions rights
-                && grants.equals(rights.grants)
-                && user.equals(rights.user)
-                && hiddenRoom.equals(rights.hiddenRoom)
-                && Objects.equals(limit, rights.limit);
+        return other instanceof EffectivePermissions that
+                && grants.equals(that.grants)
+                && user.equals(that.user)
+                && hiddenRoom.equals(that.hiddenRoom)
+                && Objects.equals(upperBound, that.upperBound);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(grants, user, limit);
+        return Objects.hash(grants, user, upperBound);
     }
 
     private static String shorten(String name) {
@@ -433,7 +460,7 @@ List<PermissionGrant> applicable = grants.stream().filter(grant -> appliesTo(gra
      *
      * @param name empty if the command has none
      */
-    public static SynapException missing(PermissionDomain domain, Permission permission, String name) {
+    public static SynapException missingGrant(PermissionDomain domain, Permission permission, String name) {
         return new MissingGrantException(domain, permission, name);
     }
 }

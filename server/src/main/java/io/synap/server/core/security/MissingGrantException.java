@@ -19,7 +19,7 @@ public final class MissingGrantException extends SynapException {
         this.name = name;
     }
 
-    /** For a command that {@link PermissionGrant#deniesDangerous} excludes. */
+    /** Creates the error for a command that {@link PermissionGrant#deniesDangerous} excludes. */
     public MissingGrantException(PermissionDomain domain, String command) {
         super(ErrorCode.NO_PERMISSION, "missing permission: " + PermissionGrant.DENY_DANGEROUS + " denies " + command);
         this.domain = domain;

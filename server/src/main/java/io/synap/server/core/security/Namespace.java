@@ -15,7 +15,7 @@ public record Namespace(
         Publishers publishers,
         boolean subscribeHook,
         boolean publishHook) {
-    /** Whether clients are members of the rooms. */
+    /** Whether clients appear in the presence lists of the rooms. */
     public enum Presence {
         OFF,
         ALLOWED,
@@ -23,14 +23,14 @@ public record Namespace(
         AUTOMATIC
     }
 
-    /** Which clients with the permission to write may publish, beside backends. */
+    /** Which clients with write permission may publish. Backends always may. */
     public enum Publishers {
         EVERYONE,
         SUBSCRIBERS,
         BACKENDS
     }
 
-    /** Whether a grant of this permission is not enough for a client that is no backend. */
+    /** Whether a non-backend client needs more than a grant of this permission, such as the approval of a hook. */
     public boolean guards(Permission permission) {
         return switch (permission) {
             case READ -> subscribeHook;

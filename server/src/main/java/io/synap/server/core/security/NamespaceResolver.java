@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
 public final class NamespaceResolver {
     public static final NamespaceResolver NONE = new NamespaceResolver(List.of());
 
-    /** The longest prefix first. */
+    /** The namespaces, longest prefix first. */
     private final List<Namespace> all;
 
     private final byte[][] prefixes;
 
     public NamespaceResolver(Collection<Namespace> namespaces) {
         all = namespaces.stream()
-                .sorted(Comparator.comparingInt(each -> -each.prefix().length()))
+                .sorted(Comparator.comparingInt(namespace -> -namespace.prefix().length()))
                 .toList();
-        prefixes = all.stream().map(each -> each.prefix().getBytes(ISO_8859_1)).toArray(byte[][]::new);
+        prefixes = all.stream().map(namespace -> namespace.prefix().getBytes(ISO_8859_1)).toArray(byte[][]::new);
     }
 
     public List<Namespace> all() {
@@ -41,22 +41,22 @@ public final class NamespaceResolver {
     }
 
     /** Whether a namespace guards this permission. */
-    public boolean guard(PermissionDomain domain, Permission permission) {
+    public boolean guards(PermissionDomain domain, Permission permission) {
         return (domain == PermissionDomain.STREAM || domain == PermissionDomain.PUBSUB)
-                && all.stream().anyMatch(each -> each.guards(permission));
+                && all.stream().anyMatch(namespace -> namespace.guards(permission));
     }
 
     /**
-     * Whether a namespace guards the permission on a name that can match a pattern.
+     * Whether a namespace guards the permission on any name that the pattern can match.
      *
-     * @param start the pattern up to its first wildcard, or all of it
+     * @param literalPrefix the pattern up to its first wildcard, or all of it
      */
-    boolean guard(Permission permission, String pattern, String start) {
+    boolean guards(Permission permission, String pattern, String literalPrefix) {
         // The pattern a.# of channels also matches a.
-        String parent = pattern.equals(start + "#") && start.endsWith(".") ? start.replaceFirst("\\.$", "") : start;
-        for (Namespace each : all) {
-            boolean isBelow = !pattern.equals(start) && each.prefix().startsWith(start);
-            if (each.guards(permission) && (isBelow || each.equals(of(start)) || each.equals(of(parent)))) {
+        String parent = pattern.equals(literalPrefix + "#") && literalPrefix.endsWith(".") ? literalPrefix.replaceFirst("\\.$", "") : literalPrefix;
+        for (Namespace namespace : all) {
+            boolean isWithinPattern = !pattern.equals(literalPrefix) && namespace.prefix().startsWith(literalPrefix);
+            if (namespace.guards(permission) && (isWithinPattern || namespace.equals(of(literalPrefix)) || namespace.equals(of(parent)))) {
                 return true;
             }
         }
@@ -65,7 +65,7 @@ public final class NamespaceResolver {
 
     private @Nullable Namespace of(String name) {
         return all.stream()
-                .filter(each -> name.startsWith(each.prefix()))
+                .filter(namespace -> name.startsWith(namespace.prefix()))
                 .findFirst()
                 .orElse(null);
     }

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The client that requested an operation.
+ * The client that requested a background operation. It determines the rooms to which the result is published.
  *
  * @param requestId the client's ID of the request, or empty
  * @param userId the user, or empty
@@ -19,13 +19,13 @@ public record OperationRequester(String requestId, String userId, boolean hasReq
     }
 
     /** Whether there is a room for the result. */
-    public boolean isKnown() {
+    public boolean hasResultRoom() {
         return hasRequestRoom || !userId.isEmpty();
     }
 
-    /** Adds an ID of the request if there is none. */
-    public OperationRequester or(String otherRequestId) {
-        return requestId.isEmpty() ? new OperationRequester(otherRequestId, userId) : this;
+    /** Returns this requester, with the given request ID if it has none. */
+    public OperationRequester withDefaultRequestId(String defaultRequestId) {
+        return requestId.isEmpty() ? new OperationRequester(defaultRequestId, userId) : this;
     }
 
     /** The room for the result of a request. */
@@ -50,12 +50,12 @@ public record OperationRequester(String requestId, String userId, boolean hasReq
         return rooms;
     }
 
-    /** Whether the name is that of such a room. */
-    public static boolean isRoom(byte[] name) {
-        return begins(name, "request_") || begins(name, "user_");
+    /** Whether the name is that of a request's or user's result room. */
+    public static boolean isResultRoom(byte[] name) {
+        return hasPrefix(name, "request_") || hasPrefix(name, "user_");
     }
 
-    private static boolean begins(byte[] name, String prefix) {
+    private static boolean hasPrefix(byte[] name, String prefix) {
         if (name.length <= prefix.length()) {
             return false;
         }

@@ -30,10 +30,10 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
     private static final int RESOURCE_CHARS_MAX = 1024;
 
     public PermissionGrant {
-        // Where inspect is implied it is not stored, because it needs a higher feature level.
+        // An implied INSPECT is not stored, because storing it requires a higher feature level.
         boolean implied = permissions.contains(Permission.READ) || permissions.contains(Permission.ADMIN);
         permissions = permissions.stream()
-                .filter(each -> !implied || each != Permission.INSPECT)
+                .filter(permission -> !implied || permission != Permission.INSPECT)
                 .collect(Collectors.toUnmodifiableSet());
     }
 
@@ -58,7 +58,7 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
             permissions.addAll(action.equals(DENY_DANGEROUS) ? List.of() : permissions(action));
         }
         if (permissions.isEmpty() && !denies) {
-            throw invalid("a grant needs an action; known are " + known(Permission.values()));
+            throw invalid("a grant needs an action; known are " + joinNames(Permission.values()));
         }
         if (denies && !resource.equals(ALL)) {
             throw invalid(DENY_DANGEROUS + " is only for the resource *");
@@ -75,10 +75,10 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
             return EnumSet.allOf(Permission.class);
         }
         return List.of(Stream.of(Permission.values())
-                .filter(each -> each.text().equals(action.toLowerCase(Locale.ROOT)))
+                .filter(permission -> permission.text().equals(action.toLowerCase(Locale.ROOT)))
                 .findFirst()
                 .orElseThrow(() ->
-                        invalid("unknown action '" + action + "'; known are " + known(Permission.values()) + ", *")));
+                        invalid("unknown action '" + action + "'; known are " + joinNames(Permission.values()) + ", *")));
     }
 
     /** The domains that a resource belongs to: one, or all of them. */
@@ -89,34 +89,40 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
             return EnumSet.allOf(PermissionDomain.class);
         }
         return Stream.of(PermissionDomain.values())
-                .filter(each -> each.text().equals(domain))
+                .filter(candidate -> candidate.text().equals(domain))
                 .findFirst()
                 .map(Set::of)
                 .orElseThrow(
                         () -> invalid("unknown resource '" + resource + "'; write DOMAIN:PATTERN, where DOMAIN is one"
-                                + " of " + known(PermissionDomain.values()) + ", or *"));
+                                + " of " + joinNames(PermissionDomain.values()) + ", or *"));
     }
 
-    /** A replay acts on other hosts, so {@code *} includes it only for an administrator, who can grant it anyway. */
+    /**
+     * Returns the domains of this grant. A replay sends requests to other hosts, so {@code *} includes that domain only
+     * for an administrator, who could grant it anyway.
+     */
     Set<PermissionDomain> domains() {
         return resource.equals(ALL) && !permissions.contains(Permission.ADMIN)
                 ? EnumSet.complementOf(EnumSet.of(PermissionDomain.REPLAY))
                 : domains(resource);
     }
 
-    /** The grants that allow the same outside these domains, and nothing in them. They have no {@link #deniesDangerous}. */
+    /**
+     * Splits this grant by domain, and omits the given domains. The resulting grants do not keep
+     * {@link #deniesDangerous}.
+     */
     public List<PermissionGrant> without(Collection<PermissionDomain> removed) {
-        List<PermissionGrant> left = new ArrayList<>();
+        List<PermissionGrant> remaining = new ArrayList<>();
         for (PermissionDomain domain : domains()) {
             Set<Permission> kept = new HashSet<>(permissions);
             if (domain != PermissionDomain.QUEUE) {
                 kept.remove(Permission.INSPECT);
             }
             if (!removed.contains(domain) && !kept.isEmpty()) {
-                left.add(new PermissionGrant(resource.equals(ALL) ? domain.text() : resource, kept));
+                remaining.add(new PermissionGrant(resource.equals(ALL) ? domain.text() : resource, kept));
             }
         }
-        return left;
+        return remaining;
     }
 
     /** The pattern of names. */
@@ -135,9 +141,9 @@ public record PermissionGrant(String resource, Set<Permission> permissions, bool
                 .toList();
     }
 
-    private static String known(Enum<?>[] values) {
+    private static String joinNames(Enum<?>[] values) {
         return Arrays.stream(values)
-                .map(each -> each.name().toLowerCase(Locale.ROOT))
+                .map(value -> value.name().toLowerCase(Locale.ROOT))
                 .collect(Collectors.joining(", "));
     }
 

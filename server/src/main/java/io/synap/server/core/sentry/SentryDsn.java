@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The address and the key of a Sentry project. Immutable. It never shows the key. */
+/** The endpoint and key of a Sentry project. Immutable. {@link #toString} omits the key. */
 public final class SentryDsn {
-    /** For messages. */
+    /** The DSN format, for error messages. */
     public static final String FORM = "https://KEY@HOST/PROJECT";
 
     private static final Pattern PARTS =
@@ -22,7 +22,7 @@ public final class SentryDsn {
         this.credentials = credentials;
     }
 
-    /** Empty if the text is no DSN. */
+    /** Parses a DSN; empty if the text is invalid. */
     public static Optional<SentryDsn> parse(String text) {
         Matcher parts = PARTS.matcher(text.strip());
         if (!parts.matches()) {
@@ -34,7 +34,7 @@ public final class SentryDsn {
             return endpoint.getHost() == null
                     ? Optional.empty()
                     : Optional.of(new SentryDsn(endpoint, "sentry_key=" + parts.group(2) + secret));
-        } catch (URISyntaxException wrong) {
+        } catch (URISyntaxException e) {
             return Optional.empty();
         }
     }

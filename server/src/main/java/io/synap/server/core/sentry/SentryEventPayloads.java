@@ -12,9 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The payloads of Sentry events. Stateless. They have the server's own words, names of code, and numbers. The arguments
- * of a log line, the message of an exception and the labels of a custom metric can be data of users, so they are left
- * out.
+ * Builds the payloads of Sentry events. Stateless. They contain only message templates, code identifiers and numbers.
+ * Log arguments, exception messages and the labels of custom metrics can contain user data, so they are omitted.
  */
 final class SentryEventPayloads {
     static final String EXCEPTION = "exception";
@@ -30,8 +29,8 @@ final class SentryEventPayloads {
         if (thrown != null) {
             ArrayNode values = event.putObject(EXCEPTION).putArray("values");
             // Sentry wants the oldest cause and the oldest frame first.
-            for (IThrowableProxy each = thrown; each != null && values.size() < CAUSES_MAX; each = each.getCause()) {
-                exception(each, values.insertObject(0));
+            for (IThrowableProxy cause = thrown; cause != null && values.size() < CAUSES_MAX; cause = cause.getCause()) {
+                exception(cause, values.insertObject(0));
             }
         }
         return event;
@@ -50,7 +49,7 @@ final class SentryEventPayloads {
                     .put("module", frame.getClassName())
                     .put("function", frame.getMethodName())
                     .put("filename", frame.getFileName())
-                    .put("in_app", frame.getClassName().startsWith(SentryReporter.OWN));
+                    .put("in_app", frame.getClassName().startsWith(SentryReporter.PACKAGE_PREFIX));
             if (frame.getLineNumber() > 0) {
                 added.put("lineno", frame.getLineNumber());
             }
@@ -60,7 +59,8 @@ final class SentryEventPayloads {
     static ObjectNode alert(FiringAlert alert) {
         ObjectNode event =
                 event("performance", alert.severity().equals("critical") ? "error" : alert.severity(), alert.summary());
-        // The summary has numbers, so Sentry would make an issue of each event. A hash does not show the labels.
+        // The summary contains varying numbers, so without a fingerprint Sentry would open an issue per event. Hashing
+        // hides the labels.
         event.putArray("fingerprint").add(SnakeCaseJson.digest(alert.project(), alert.rule(), alert.labels()));
         event.putObject("tags").put("project", alert.project()).put("rule", alert.rule());
         event.putObject("extra").put("value", alert.value());

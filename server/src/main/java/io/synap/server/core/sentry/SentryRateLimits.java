@@ -13,49 +13,52 @@ import java.util.Map;
 final class SentryRateLimits {
     /** The category of an event with an exception. */
     static final String ERROR = "error";
-    /** That of other events. */
+    /** The category of all other events. */
     static final String DEFAULT = "default";
 
-    private static final long USUAL_MILLIS = 60_000;
+    private static final long DEFAULT_PAUSE_MILLIS = 60_000;
 
     private final Clock clock;
-    private final Map<String, Long> untilMillis = new HashMap<>();
+    private final Map<String, Long> pausedUntilMillis = new HashMap<>();
 
     SentryRateLimits(Clock clock) {
         this.clock = clock;
     }
 
-    boolean allow(String category) {
-        return clock.millis() >= untilMillis.getOrDefault(category, 0L);
+    boolean allows(String category) {
+        return clock.millis() >= pausedUntilMillis.getOrDefault(category, 0L);
     }
 
-    /** Any response can have limits, as {@code seconds:category;category:scope} with commas between them. */
-    void follow(int status, HttpHeaders headers) {
+    /**
+     * Applies the limits of a response. Any response can have them, as comma-separated
+     * {@code seconds:category;category:scope} entries.
+     */
+    void update(int status, HttpHeaders headers) {
         String limits =
                 String.join(",", headers.allValues("X-Sentry-Rate-Limits")).replace(" ", "");
         if (!limits.isEmpty()) {
             for (String limit : limits.split(",", -1)) {
                 String[] parts = limit.split(":", -1);
                 if (parts.length > 1) {
-                    pause(parts[1], millis(parts[0]));
+                    pause(parts[1], parseDelayMillis(parts[0]));
                 }
             }
         } else if (status == 429) {
-            pause("", millis(headers.firstValue("Retry-After").orElse("")));
+            pause("", parseDelayMillis(headers.firstValue("Retry-After").orElse("")));
         }
     }
 
     /** @param categories empty for all */
     private void pause(String categories, long millis) {
-        for (String known : List.of(ERROR, DEFAULT)) {
-            if (categories.isEmpty() || List.of(categories.split(";", -1)).contains(known)) {
-                untilMillis.merge(known, clock.millis() + millis, Math::max);
+        for (String category : List.of(ERROR, DEFAULT)) {
+            if (categories.isEmpty() || List.of(categories.split(";", -1)).contains(category)) {
+                pausedUntilMillis.merge(category, clock.millis() + millis, Math::max);
             }
         }
     }
 
-    /** Of seconds, or until a date. */
-    private long millis(String text) {
+    /** Parses a delay that is given in seconds or as an HTTP date. */
+    private long parseDelayMillis(String text) {
         if (text.matches("\\d{1,9}(\\.\\d+)?")) {
             return (long) Math.ceil(Double.parseDouble(text) * 1000);
         }
@@ -64,8 +67,8 @@ final class SentryRateLimits {
                             .toInstant()
                             .toEpochMilli()
                     - clock.millis();
-        } catch (DateTimeParseException other) {
-            return USUAL_MILLIS;
+        } catch (DateTimeParseException e) {
+            return DEFAULT_PAUSE_MILLIS;
         }
     }
 }

@@ -33,62 +33,62 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each error of the server's log, and each alert that it is given, as an envelope. Thread-safe; no caller waits. An event
- * that cannot be sent is counted and not tried again, as Sentry asks of its clients.
+ * Sends the errors of the server's log, and performance alerts, to Sentry as envelopes. Thread-safe; callers never
+ * block. An event that cannot be sent is counted and not retried, as Sentry asks of its clients.
  */
 public final class SentryReporter implements AutoCloseable {
-    /** The start of the names of the server's classes and loggers. */
-    static final String OWN = "io.synap";
+    /** The prefix of the server's class and logger names. */
+    static final String PACKAGE_PREFIX = "io.synap";
 
-    static final int WAITING_MAX = 100;
+    static final int QUEUE_CAPACITY = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(SentryReporter.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration LAST_EVENTS = Duration.ofSeconds(2);
-    private static final long REPEAT_MILLIS = 60_000;
-    private static final int KINDS_MAX = 1000;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+    private static final long DEDUPLICATION_MILLIS = 60_000;
+    private static final int FINGERPRINTS_MAX = 1000;
 
-    /** @param node the name of a member of a cluster; else empty */
+    /** @param node the cluster member's name; empty for a standalone server */
     public record Sender(String version, String environment, String node) {}
 
     private final SentryDsn dsn;
     private final Sender sender;
     private final Clock clock;
-    private final Errors errors = new Errors();
+    private final ErrorAppender errorAppender = new ErrorAppender();
     private final Map<String, Long> counts = new ConcurrentHashMap<>();
-    private final ThreadPoolExecutor thread = new ThreadPoolExecutor(
+    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
             1,
             1,
             1,
             TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(WAITING_MAX),
+            new ArrayBlockingQueue<>(QUEUE_CAPACITY),
             Thread.ofPlatform().name("synap-sentry").daemon().factory(),
             (_, _) -> count("dropped"));
 
-    /** Null before the first event. */
+    /** Created lazily for the first event. */
     private volatile @Nullable HttpClient client;
 
-    // Used only on the thread.
+    // Used only on the executor's thread.
     private final SentryRateLimits limits;
     private boolean isFailing;
 
-    /** Follows the log from here on, if the program logs with Logback. The first event starts a thread. */
+    /** Starts reporting logged errors, if the program logs with Logback. The first event starts a thread. */
     public SentryReporter(SentryDsn dsn, Sender sender, Clock clock) {
         this.dsn = dsn;
         this.sender = sender;
         this.clock = clock;
         this.limits = new SentryRateLimits(clock);
-        thread.allowCoreThreadTimeOut(true);
+        executor.allowCoreThreadTimeOut(true);
         List.of("sent", "repeated", "dropped", "limited", "failed").forEach(outcome -> counts.put(outcome, 0L));
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-            errors.setContext(context);
-            errors.start();
-            context.getLogger(OWN).addAppender(errors);
+            errorAppender.setContext(context);
+            errorAppender.start();
+            context.getLogger(PACKAGE_PREFIX).addAppender(errorAppender);
         }
     }
 
-    private final class Errors extends UnsynchronizedAppenderBase<ILoggingEvent> {
-        /** Guarded by this. */
+    private final class ErrorAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
+        /** When each distinct error was last sent. Guarded by this. */
         private final Map<String, Long> sentMillis = new HashMap<>();
 
         @Override
@@ -102,17 +102,17 @@ public final class SentryReporter implements AutoCloseable {
             String logger = line.getLoggerName();
             String template = String.valueOf(line.getMessage());
             IThrowableProxy thrown = line.getThrowableProxy();
-            String kind = logger + " " + template + (thrown == null ? "" : " " + origin(thrown));
+            String fingerprint = logger + " " + template + (thrown == null ? "" : " " + origin(thrown));
             long now = clock.millis();
-            Long last = sentMillis.get(kind);
-            if (last != null && Math.abs(now - last) < REPEAT_MILLIS) {
+            Long last = sentMillis.get(fingerprint);
+            if (last != null && Math.abs(now - last) < DEDUPLICATION_MILLIS) {
                 count("repeated");
                 return;
             }
-            if (sentMillis.size() >= KINDS_MAX) {
+            if (sentMillis.size() >= FINGERPRINTS_MAX) {
                 sentMillis.clear();
             }
-            sentMillis.put(kind, now);
+            sentMillis.put(fingerprint, now);
             offer(() -> SentryEventPayloads.error(logger, template, thrown));
         }
 
@@ -122,32 +122,32 @@ public final class SentryReporter implements AutoCloseable {
         }
     }
 
-    /** Sends the alerts that fire, unless a silence or the cooldown suppresses them. */
+    /** Queues an event for each alert. The caller has already applied silences and cooldowns. */
     public void alert(List<FiringAlert> alerts) {
         alerts.forEach(alert -> offer(() -> SentryEventPayloads.alert(alert)));
     }
 
     private void offer(Supplier<ObjectNode> event) {
         Instant time = clock.instant();
-        thread.execute(() -> count(send(event.get(), time)));
+        executor.execute(() -> count(send(event.get(), time)));
     }
 
     private void count(String outcome) {
         counts.merge(outcome, 1L, Long::sum);
     }
 
-    /** The events since the start, by what became of them. */
+    /** The number of events since the start, by outcome. */
     public Map<String, Long> counts() {
         return new TreeMap<>(counts);
     }
 
     private String send(ObjectNode event, Instant time) {
-        if (!limits.allow(
+        if (!limits.allows(
                 event.has(SentryEventPayloads.EXCEPTION) ? SentryRateLimits.ERROR : SentryRateLimits.DEFAULT)) {
             return "limited";
         }
         String name = "synap/" + sender.version();
-        CompletableFuture<HttpResponse<Void>> answer = client().sendAsync(
+        CompletableFuture<HttpResponse<Void>> responseFuture = client().sendAsync(
                         HttpRequest.newBuilder(dsn.endpoint())
                                 .header("Content-Type", "application/x-sentry-envelope")
                                 .header("User-Agent", name)
@@ -156,8 +156,8 @@ public final class SentryReporter implements AutoCloseable {
                                 .build(),
                         HttpResponse.BodyHandlers.discarding());
         try {
-            HttpResponse<Void> response = answer.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-            limits.follow(response.statusCode(), response.headers());
+            HttpResponse<Void> response = responseFuture.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            limits.update(response.statusCode(), response.headers());
             if (response.statusCode() == 429) {
                 return "limited";
             }
@@ -166,21 +166,21 @@ public final class SentryReporter implements AutoCloseable {
             }
             isFailing = false;
             return "sent";
-        } catch (ExecutionException unreached) {
-            return failed(String.valueOf(unreached.getCause()));
-        } catch (TimeoutException late) {
-            return failed("no answer in " + TIMEOUT.toSeconds() + " seconds");
-        } catch (InterruptedException stopped) {
+        } catch (ExecutionException e) {
+            return failed(String.valueOf(e.getCause()));
+        } catch (TimeoutException e) {
+            return failed("no response in " + TIMEOUT.toSeconds() + " seconds");
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return "dropped";
         } finally {
-            answer.cancel(true);
+            responseFuture.cancel(true);
         }
     }
 
     private String failed(String reason) {
         if (!isFailing) {
-            LOG.warn("{} takes no events: {}; further failures are only counted", dsn, reason);
+            LOG.warn("{} does not accept events: {}; further failures are only counted", dsn, reason);
         }
         isFailing = true;
         return "failed";
@@ -211,31 +211,31 @@ public final class SentryReporter implements AutoCloseable {
     }
 
     private HttpClient client() {
-        HttpClient present = client;
-        if (present == null) {
-            present =
+        HttpClient httpClient = client;
+        if (httpClient == null) {
+            httpClient =
                     HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-            client = present;
+            client = httpClient;
         }
-        return present;
+        return httpClient;
     }
 
-    /** The last events get a moment, because one of them can be the reason for the stop. */
+    /** Waits briefly for the queued events, because one of them may explain the shutdown. */
     @Override
     public void close() {
-        if (errors.getContext() instanceof LoggerContext context) {
-            context.getLogger(OWN).detachAppender(errors);
+        if (errorAppender.getContext() instanceof LoggerContext context) {
+            context.getLogger(PACKAGE_PREFIX).detachAppender(errorAppender);
         }
-        thread.shutdown();
+        executor.shutdown();
         try {
-            var _ = thread.awaitTermination(LAST_EVENTS.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException hurried) {
+            var _ = executor.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        thread.shutdownNow().forEach(_ -> count("dropped"));
-        HttpClient present = client;
-        if (present != null) {
-            present.shutdownNow();
+        executor.shutdownNow().forEach(_ -> count("dropped"));
+        HttpClient httpClient = client;
+        if (httpClient != null) {
+            httpClient.shutdownNow();
         }
     }
 }

@@ -14,11 +14,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Opens a request at the first address of a host that accepts it, as RFC 8305 does: the next attempt starts when one fails or is slow.
- * Nothing is sent on the other connections. Confined to one event loop.
+ * Connects to the first address of a host that accepts, as in Happy Eyeballs (RFC 8305): the next attempt starts when
+ * one fails or is slow. Nothing is sent on the losing connections. Confined to one event loop.
  */
 public final class ConnectionRace {
-    /** It includes the TLS handshake. */
+    /** How long an attempt, including its TLS handshake, may take before the next one starts. */
     private static final long DELAY_MILLIS = 500;
 
     private static final int ADDRESSES_MAX = 16;
@@ -37,7 +37,7 @@ public final class ConnectionRace {
         this.attempts = attempts;
     }
 
-    /** @param options its host is only for the header and the certificate */
+    /** @param options the request, whose host is used only for the Host header and the certificate check */
     public static Future<HttpClientRequest> open(
             Vertx vertx, HttpClient client, RequestOptions options, List<InetAddress> addresses) {
         if (addresses.isEmpty()) {
@@ -55,7 +55,7 @@ public final class ConnectionRace {
         return race.winner.future();
     }
 
-    /** Vert.x accepts an IPv6 address only in brackets. */
+    /** Creates a socket address, with the brackets that Vert.x requires around an IPv6 address. */
     public static SocketAddress server(String host, int port) {
         return SocketAddress.inetSocketAddress(port, host.contains(":") ? "[" + host + "]" : host);
     }
@@ -64,14 +64,14 @@ public final class ConnectionRace {
         vertx.cancelTimer(timer);
         if (started < attempts.size() && !winner.future().isComplete()) {
             timer = vertx.setTimer(DELAY_MILLIS, _ -> startNext());
-            // The client throws if it does not accept an address.
+            // compose() turns the exception that the client throws for an invalid address into a failed future.
             Future.succeededFuture(attempts.get(started++))
                     .compose(client::request)
-                    .onComplete(this::opened, this::failed);
+                    .onComplete(this::onOpened, this::onFailed);
         }
     }
 
-    private void opened(HttpClientRequest request) {
+    private void onOpened(HttpClientRequest request) {
         vertx.cancelTimer(timer);
         if (!winner.tryComplete(request)) {
             // Without a handler, Vert.x logs the close as an error.
@@ -79,12 +79,12 @@ public final class ConnectionRace {
         }
     }
 
-    private void failed(Throwable failure) {
+    private void onFailed(Throwable failure) {
         failures.add(failure);
         if (failures.size() == attempts.size()) {
-            // A refused certificate says more than an address that cannot be reached.
+            // Prefer an error such as a rejected certificate, which is more informative than an unreachable address.
             winner.fail(failures.stream()
-                    .filter(each -> !(each instanceof SocketException))
+                    .filter(cause -> !(cause instanceof SocketException))
                     .findFirst()
                     .orElse(failures.getFirst()));
         }

@@ -12,14 +12,14 @@ public final class EventLoopTimeSlices {
     private EventLoopTimeSlices() {}
 
     /**
-     * Runs the next slice after the event loop has read its sockets. Must be called on the loop.
+     * Runs the next slice after the event loop has polled its sockets. Must be called on the loop.
      *
-     * <p>A task of {@link Executor#execute} may run earlier: Netty runs up to 64 of them without a break, including new
-     * ones. Scheduled tasks wait for the next round.
+     * <p>{@link Executor#execute} is not enough: Netty runs up to 64 such tasks in a row, including those added
+     * meanwhile. Scheduled tasks wait for the next iteration.
      */
-    public static void next(Executor loop, Runnable slice) {
-        if (loop instanceof EventLoop sockets) {
-            var _ = sockets.schedule(slice, 0, TimeUnit.NANOSECONDS);
+    public static void scheduleNext(Executor loop, Runnable slice) {
+        if (loop instanceof EventLoop eventLoop) {
+            var _ = eventLoop.schedule(slice, 0, TimeUnit.NANOSECONDS);
         } else {
             loop.execute(slice);
         }

@@ -10,10 +10,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unary gRPC call as an HTTP request whose body is the message. Confined to its event loop.
+ * Presents a unary gRPC call as an HTTP request whose body is the message. Confined to its event loop.
  *
- * <p>It passes the message on while it arrives. vertx-grpc would buffer all of it, before the client is authenticated and outside the
- * budgets for request bodies.
+ * <p>It streams the message as it arrives. vertx-grpc would buffer all of it, before the client is authenticated and
+ * outside the budgets for request bodies.
  */
 public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
     /** The compression flag and the length. */
@@ -23,7 +23,7 @@ public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
     private final MultiMap headers;
     private final Buffer prefix = Buffer.buffer(PREFIX_BYTES);
     private long messageBytes;
-    private @Nullable Handler<Throwable> failed;
+    private @Nullable Handler<Throwable> failureHandler;
 
     protected GrpcMessageRequest(HttpServerRequest request, String path, MultiMap headers) {
         super((HttpServerRequestInternal) request);
@@ -32,7 +32,7 @@ public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
         request.handler(null).endHandler(null);
     }
 
-    /** Answers a call whose stream has ended with more or less than one message. */
+    /** Responds with an error to a call whose stream did not contain exactly one complete message. */
     protected abstract void refuseMalformed(String reason);
 
     @Override
@@ -60,12 +60,12 @@ public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
         delegate.handler(
                 handler == null
                         ? null
-                        : part -> {
-                            int start = Math.min(part.length(), PREFIX_BYTES - prefix.length());
-                            prefix.appendBuffer(part, 0, start);
-                            messageBytes += part.length() - start;
-                            if (start < part.length()) {
-                                handler.handle(part.slice(start, part.length()));
+                        : chunk -> {
+                            int start = Math.min(chunk.length(), PREFIX_BYTES - prefix.length());
+                            prefix.appendBuffer(chunk, 0, start);
+                            messageBytes += chunk.length() - start;
+                            if (start < chunk.length()) {
+                                handler.handle(chunk.slice(start, chunk.length()));
                             }
                         });
         return this;
@@ -73,7 +73,7 @@ public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
 
     @Override
     public final HttpServerRequest exceptionHandler(@Nullable Handler<Throwable> handler) {
-        failed = handler;
+        failureHandler = handler;
         delegate.exceptionHandler(handler);
         return this;
     }
@@ -91,8 +91,8 @@ public abstract class GrpcMessageRequest extends HttpServerRequestWrapper {
                             }
                             String reason = "the call must have exactly one complete message";
                             refuseMalformed(reason);
-                            if (failed != null) {
-                                failed.handle(new IOException(reason));
+                            if (failureHandler != null) {
+                                failureHandler.handle(new IOException(reason));
                             }
                         });
         return this;

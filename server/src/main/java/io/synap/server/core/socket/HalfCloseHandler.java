@@ -17,19 +17,25 @@ import io.netty.handler.ssl.SslCloseCompletionEvent;
  * machine: Netty 4.2.17 unregisters a socket without events, fails to register it again, and closes the connection.
  */
 public abstract class HalfCloseHandler extends ChannelInboundHandlerAdapter {
-    /** Sets whether such a handler decides when the connection closes. Without a handler it would stay open. */
+    /**
+     * Sets whether the channel stays open after a half-close. Enable it only with this handler installed, or nothing
+     * would close the channel.
+     */
     public static void allow(Channel channel, boolean allowed) {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, allowed);
     }
 
-    /** Called when the client sends nothing more, more than once with TLS. The connection stays open until it is closed here. */
+    /**
+     * Called when the client has closed its sending side, possibly more than once with TLS. The subclass must
+     * eventually close the connection.
+     */
     protected abstract void inputEnded();
 
     @Override
     public final void userEventTriggered(ChannelHandlerContext context, Object event) {
         boolean ended = event == ChannelInputShutdownEvent.INSTANCE
-                // With TLS a client can announce the end and keep its socket open.
-                || (event instanceof SslCloseCompletionEvent announced && announced.isSuccess());
+                // With TLS, a client can send close_notify and keep its socket open.
+                || (event instanceof SslCloseCompletionEvent closeNotify && closeNotify.isSuccess());
         if (ended) {
             inputEnded();
         } else if (event != ChannelInputShutdownReadComplete.INSTANCE) {

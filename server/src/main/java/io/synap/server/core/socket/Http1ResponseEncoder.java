@@ -29,7 +29,7 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
     /** The flush queue and the header buffer of one event loop. Confined to that loop. */
     public static final class Shared {
         private final ReplyFlushQueue<Http1ResponseEncoder> flushes;
-        /** It grows to the longest head, which the limits of request headers bound. */
+        /** Grows to the largest response header block, which the request header limits bound. */
         private byte[] head = new byte[1024];
 
         public Shared(Executor eventLoop) {
@@ -39,10 +39,10 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
 
     private final Shared shared;
     private List<CharSequence> defaults = List.of();
-    private boolean answersHead;
+    private boolean isHeadRequest;
     private boolean wroteFullResponse;
-    /** Null unless a flush waits in the queue. */
-    private @Nullable ChannelHandlerContext queued;
+    /** The context of the queued flush; null if none is queued. */
+    private @Nullable ChannelHandlerContext queuedContext;
 
     private Http1ResponseEncoder(Shared shared) {
         this.shared = shared;
@@ -56,8 +56,8 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
     }
 
     /** Begins the next request. The response to HEAD has no body, not even the last chunk. */
-    public void requested(boolean isHead) {
-        answersHead = isHead;
+    public void beginRequest(boolean isHead) {
+        isHeadRequest = isHead;
     }
 
     /**
@@ -71,7 +71,7 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
 
     @Override
     protected boolean isContentAlwaysEmpty(HttpResponse response) {
-        return answersHead || super.isContentAlwaysEmpty(response);
+        return isHeadRequest || super.isContentAlwaysEmpty(response);
     }
 
     @Override
@@ -84,14 +84,14 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
             }
         }
         defaults = List.of();
-        for (Iterator<Map.Entry<CharSequence, CharSequence>> all = headers.iteratorCharSequence(); all.hasNext(); ) {
-            Map.Entry<CharSequence, CharSequence> header = all.next();
+        for (Iterator<Map.Entry<CharSequence, CharSequence>> iterator = headers.iteratorCharSequence(); iterator.hasNext(); ) {
+            Map.Entry<CharSequence, CharSequence> header = iterator.next();
             size = appendHeader(header.getKey(), header.getValue(), size);
         }
         target.writeBytes(shared.head, 0, size);
     }
 
-    /** Returns the size after it. */
+    /** Appends a header line to the shared buffer, and returns the resulting size. */
     private int appendHeader(CharSequence name, CharSequence value, int size) {
         int colon = size + name.length();
         int end = colon + value.length() + 4;
@@ -108,14 +108,14 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
         return end;
     }
 
-    private static void copy(CharSequence text, byte[] target, int at) {
+    private static void copy(CharSequence text, byte[] target, int offset) {
         if (text instanceof AsciiString ascii) {
-            System.arraycopy(ascii.array(), ascii.arrayOffset(), target, at, ascii.length());
+            System.arraycopy(ascii.array(), ascii.arrayOffset(), target, offset, ascii.length());
             return;
         }
         String string = text.toString();
         for (int i = 0; i < string.length(); i++) {
-            target[at + i] = AsciiString.c2b(string.charAt(i));
+            target[offset + i] = AsciiString.c2b(string.charAt(i));
         }
     }
 
@@ -129,17 +129,17 @@ public final class Http1ResponseEncoder extends HttpResponseEncoder {
     public void flush(ChannelHandlerContext context) {
         if (!wroteFullResponse || !context.channel().isWritable()) {
             context.flush();
-        } else if (queued == null) {
-            queued = context;
+        } else if (queuedContext == null) {
+            queuedContext = context;
             shared.flushes.add(this, System.nanoTime());
         }
     }
 
     /** Does the flush that waits in the queue, if there is one. */
     public void flushQueued() {
-        ChannelHandlerContext context = queued;
+        ChannelHandlerContext context = queuedContext;
         if (context != null) {
-            queued = null;
+            queuedContext = null;
             context.flush();
         }
     }

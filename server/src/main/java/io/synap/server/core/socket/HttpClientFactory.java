@@ -13,13 +13,16 @@ public final class HttpClientFactory {
 
     private HttpClientFactory() {}
 
-    /** A broken connection fails its request. Without a handler of its own, Vert.x would also log it as an error of this server. */
+    /**
+     * Creates a client that logs connection errors at debug level. They already fail the request, and Vert.x would
+     * otherwise log them as server errors.
+     */
     public static HttpClientAgent create(Vertx vertx, HttpClientOptions options, PoolOptions pool) {
         return vertx.httpClientBuilder()
                 .with(options)
                 .with(pool)
-                .withConnectHandler(opened -> opened.exceptionHandler(
-                        broken -> LOG.debug("the connection to {} has broken", opened.remoteAddress(), broken)))
+                .withConnectHandler(connection -> connection.exceptionHandler(
+                        cause -> LOG.debug("the connection to {} has broken", connection.remoteAddress(), cause)))
                 .build();
     }
 }

@@ -16,7 +16,7 @@ public final class PortBindAwaiter {
     public static <T> T await(Future<T> starting) throws ExecutionException, InterruptedIOException {
         try {
             return starting.toCompletionStage().toCompletableFuture().get();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the start was interrupted");
         }

@@ -64,7 +64,8 @@ public final class ProxyEnvironment {
     }
 
     /**
-     * Empty for a direct connection. A loopback address never has a proxy, where it would mean the proxy's machine.
+     * Returns the proxy for a URL; empty for a direct connection. Loopback addresses are never proxied, because they
+     * would refer to the proxy's machine.
      *
      * @param resolved the addresses of the host, as far as they are known
      */

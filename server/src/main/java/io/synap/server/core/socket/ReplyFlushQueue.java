@@ -10,14 +10,14 @@ import java.util.function.Consumer;
  * many connections is then woken once and not for each. Confined to one event loop.
  */
 public final class ReplyFlushQueue<C> {
-    /** With this many connections, or after one slice of time, the replies are sent earlier. */
+    /** The queue is flushed early at this many connections, or after one time slice. */
     private static final int CONNECTIONS_MAX = 64;
 
     private final Executor eventLoop;
     private final Consumer<C> flusher;
     private final Queue<C> waiting = new ArrayDeque<>(CONNECTIONS_MAX);
     private final Runnable flush = this::flush;
-    private long since;
+    private long firstQueuedNanos;
 
     public ReplyFlushQueue(Executor eventLoop, Consumer<C> flusher) {
         this.flusher = flusher;
@@ -27,11 +27,11 @@ public final class ReplyFlushQueue<C> {
     /** @param nanos when the connection's last batch ended */
     public void add(C connection, long nanos) {
         if (waiting.isEmpty()) {
-            since = nanos;
+            firstQueuedNanos = nanos;
             eventLoop.execute(flush);
         }
         waiting.add(connection);
-        if (waiting.size() == CONNECTIONS_MAX || nanos - since > EventLoopTimeSlices.SLICE_NANOS) {
+        if (waiting.size() == CONNECTIONS_MAX || nanos - firstQueuedNanos > EventLoopTimeSlices.SLICE_NANOS) {
             flush();
         }
     }

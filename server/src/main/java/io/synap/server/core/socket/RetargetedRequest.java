@@ -5,7 +5,10 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.http.HttpServerRequestInternal;
 import io.vertx.core.internal.http.HttpServerRequestWrapper;
 
-/** A request with another method and path, for a router, which accepts only Vert.x's own request classes. Confined to its event loop. */
+/**
+ * Wraps a request to override its method and path. It extends an internal wrapper, because the router accepts only
+ * Vert.x's own request classes. Confined to its event loop.
+ */
 public final class RetargetedRequest extends HttpServerRequestWrapper {
     private final HttpMethod method;
     private final String path;
@@ -30,7 +33,10 @@ public final class RetargetedRequest extends HttpServerRequestWrapper {
         return path;
     }
 
-    /** The origin guard checks the host. The router would answer an invalid one itself, in plain text. */
+    /**
+     * Always true, because the origin guard validates the host. The router would otherwise reject an invalid host with
+     * a plain-text response.
+     */
     @Override
     public boolean isValidAuthority() {
         return true;

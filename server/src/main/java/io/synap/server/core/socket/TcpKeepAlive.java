@@ -14,25 +14,25 @@ public final class TcpKeepAlive {
     private static final int PROBES = 4;
 
     /**
-     * The kernel also closes connections whose peer is reachable but reads nothing. The server checks those itself once
-     * a second and logs them, so its limit must be shorter.
+     * The margin added to TCP_USER_TIMEOUT, which also closes connections whose peer is reachable but reads nothing.
+     * The server detects and logs those itself once a second, so its own timeout must expire first.
      */
-    private static final long LATER_MILLIS = 15_000;
+    private static final long USER_TIMEOUT_MARGIN_MILLIS = 15_000;
 
     private TcpKeepAlive() {}
 
     /**
-     * Sets the options that a listening socket passes on to its connections.
+     * Sets the options that accepted connections inherit from a listening socket.
      *
      * @param stallMillis how long the server waits for a client that reads nothing; with 0 the system decides how long
      *     sent data may be unacknowledged. Only Linux has such a limit
      */
-    public static void detect(TCPSSLOptions options, long stallMillis) {
+    public static void configure(TCPSSLOptions options, long stallMillis) {
         options.setTcpKeepAlive(true)
                 .setTcpKeepAliveIdleSeconds(IDLE_SECONDS)
                 .setTcpKeepAliveIntervalSeconds(PROBE_SECONDS)
                 .setTcpKeepAliveCount(PROBES)
                 .setTcpUserTimeout(
-                        stallMillis == 0 ? 0 : (int) Math.min(stallMillis + LATER_MILLIS, Integer.MAX_VALUE));
+                        stallMillis == 0 ? 0 : (int) Math.min(stallMillis + USER_TIMEOUT_MARGIN_MILLIS, Integer.MAX_VALUE));
     }
 }

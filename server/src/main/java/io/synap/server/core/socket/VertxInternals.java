@@ -38,7 +38,7 @@ public final class VertxInternals {
     }
 
     private static VertxBootstrap bootstrap(VertxOptions options, Transport transport) {
-        // Its cache of class path resources would need a writable java.io.tmpdir.
+        // Vert.x's cache of class path resources would need a writable java.io.tmpdir.
         options.getFileSystemOptions().setClassPathResolvingEnabled(false);
         return VertxBootstrap.create()
                 .options(options)

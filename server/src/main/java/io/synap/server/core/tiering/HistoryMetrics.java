@@ -1,8 +1,8 @@
 package io.synap.server.core.tiering;
 
 import io.synap.protocol.HashSlots;
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.RunStoreStats;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.HistoryFileStoreStats;
 import io.synap.server.core.metrics.MetricFamilies;
 import io.synap.server.core.metrics.MetricSource;
 import io.synap.server.core.node.DataNode;
@@ -14,11 +14,11 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
         NodeHistory history = node.history();
-        FileRunStore store = history.store();
+        DiskHistoryFileStore store = history.store();
         if (store == null) {
             return;
         }
-        RunStoreStats stats = store.stats();
+        HistoryFileStoreStats stats = store.stats();
         gauge(families, "history_files", "Files with sealed events.", stats.files());
         gauge(families, "history_disk_bytes", "Size of the files with sealed events.", stats.diskBytes());
         gauge(families, "history_outline_bytes", "Memory of the index of sealed events.", outlineBytes());
@@ -30,7 +30,7 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
                 "history_disk_full",
                 "1 while appends to rooms with history are refused because of the disk reserve, otherwise 0.",
                 isDiskFull() ? 1 : 0);
-        families.counter("history_seals_total", "Runs that this server has sealed or resealed.", points -> {
+        families.counter("history_seals_total", "History files that this server has sealed or resealed.", points -> {
             points.add(history.sealer().seals(), "operation", "seal");
             points.add(history.sealer().reseals(), "operation", "reseal");
         });
@@ -50,9 +50,9 @@ public record HistoryMetrics(DataNode node) implements MetricSource {
 
     /** Adds the lines of INFO. */
     public void addInfo(Map<String, Object> lines) {
-        FileRunStore store = node.history().store();
+        DiskHistoryFileStore store = node.history().store();
         if (store != null) {
-            RunStoreStats stats = store.stats();
+            HistoryFileStoreStats stats = store.stats();
             lines.put("sealed_files", stats.files());
             lines.put("sealed_disk_bytes", stats.diskBytes());
             lines.put("sealed_unwritten_bytes", stats.unwrittenBytes());

@@ -5,7 +5,7 @@ import io.synap.engine.stream.ShardHistory;
 import io.synap.protocol.HashSlots;
 import io.synap.protocol.error.SynapException;
 import io.synap.protocol.thread.Threads;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.node.RoomSealer;
@@ -16,47 +16,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On a primary or a leader, seals the events by which rooms exceed their {@code memory_bytes}, and reseals runs with removed events.
- * Thread-safe. Its thread has no state that a failover could lose, and sleeps without a timer while no room has history.
+ * The background thread of a primary or leader that seals the events by which rooms exceed their {@code memory_bytes},
+ * and reseals history files that contain removed events. Thread-safe. It has no state that a failover could lose, and
+ * sleeps without a timer while no room has history.
  */
 public final class SealingThread implements AutoCloseable {
-    /** Further removals from a run within this time share one rewrite of its file. */
+    /** Delays a reseal, so that further removals from the same file share one rewrite. */
     private static final long RESEAL_DELAY_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(SealingThread.class);
     private static final long RESEAL_CHECK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    /** While the disk, the log or a script blocks sealing. */
+    /** The retry interval while the disk, the log or a script blocks sealing. */
     private static final long RETRY_MILLIS = 100;
 
-    /** More than an operation needs in the log. */
+    /** An upper bound for the log size of a seal operation. */
     private static final int OPERATION_BYTES = 1024;
 
     private final DataNode node;
-    private final FileRunStore store;
+    private final DiskHistoryFileStore store;
     private final RoomSealer sealer;
-    private final ResealSourceVerifier sources;
+    private final ResealSourceVerifier verifier;
     private final long resealDelayMillis;
     private final Semaphore signal = new Semaphore(0);
     private final Thread thread;
     private volatile boolean closed;
 
-    /** When runs are next examined for removed events; used only by the thread. */
+    /** When history files are next checked for removed events; used only by the thread. */
     private long resealAt;
 
-    /** The shard at which the next round starts, so that a slow disk serves all in turn; used only by the thread. */
-    private int next;
+    /** The shard at which the next round starts, so that no shard starves on a slow disk; used only by the thread. */
+    private int nextShard;
 
-    public SealingThread(DataNode node, FileRunStore store) {
+    public SealingThread(DataNode node, DiskHistoryFileStore store) {
         this(node, store, RESEAL_DELAY_MILLIS);
     }
 
-    SealingThread(DataNode node, FileRunStore store, long resealDelayMillis) {
+    SealingThread(DataNode node, DiskHistoryFileStore store, long resealDelayMillis) {
         this.node = node;
         this.store = store;
         this.resealDelayMillis = resealDelayMillis;
         this.sealer = node.history().sealer();
-        this.sources = new ResealSourceVerifier(store, this::wake);
+        this.verifier = new ResealSourceVerifier(store, this::wake);
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = node.engine().shard(index);
             shard.lock();
@@ -65,7 +66,7 @@ public final class SealingThread implements AutoCloseable {
             } finally {
                 shard.unlock();
             }
-            // This includes changes of the role.
+            // The listener also runs on role changes.
             node.onServingChange(index, this::wake);
         }
         store.onWritten(this::wake);
@@ -84,17 +85,17 @@ public final class SealingThread implements AutoCloseable {
             while (!closed && node.failure() == null) {
                 if (node.role() != ReplicationRole.PRIMARY) {
                     signal.acquire();
-                } else if (!round(access)) {
-                    await();
+                } else if (!runRound(access)) {
+                    awaitWork();
                 }
             }
-        } catch (InterruptedException | RuntimeException failed) {
+        } catch (InterruptedException | RuntimeException e) {
             // Without this thread, appends would wait forever.
-            var _ = node.fault(failed);
+            var _ = node.fault(e);
         }
     }
 
-    private void await() throws InterruptedException {
+    private void awaitWork() throws InterruptedException {
         boolean isDue = false;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             isDue |= node.engine().shard(index).isServed() && historyOf(index).isSealDue();
@@ -107,35 +108,35 @@ public final class SealingThread implements AutoCloseable {
     }
 
     /** Executes at most one operation on each shard; returns whether there was any. */
-    private boolean round(ShardAccessor access) {
+    private boolean runRound(ShardAccessor access) {
         access.tick();
-        boolean reseals = access.now() >= resealAt;
-        boolean done = false;
+        boolean isResealDue = access.now() >= resealAt;
+        boolean madeProgress = false;
         try {
-            for (int step = 0; step < HashSlots.SHARDS && !closed; step++, next = (next + 1) % HashSlots.SHARDS) {
-                ShardHistory history = historyOf(next);
-                if (history.isSealDue() || (reseals && history.hasResealable())) {
-                    node.engine().shard(next).locking().yieldToParked();
+            for (int step = 0; step < HashSlots.SHARDS && !closed; step++, nextShard = (nextShard + 1) % HashSlots.SHARDS) {
+                ShardHistory history = historyOf(nextShard);
+                if (history.isSealDue() || (isResealDue && history.hasResealable())) {
+                    node.engine().shard(nextShard).locking().yieldToParked();
                     if (!node.history().canSeal() || !access.hasLogSpace(OPERATION_BYTES)) {
-                        return done;
+                        return madeProgress;
                     }
                     access.ensureServing();
-                    done |= (history.isSealDue() && sealer.sealDue(next, access))
-                            || (reseals
+                    madeProgress |= (history.isSealDue() && sealer.sealDue(nextShard, access))
+                            || (isResealDue
                                     && sealer.reseal(
-                                            next, access.now() - resealDelayMillis, sources::isIntact, access));
+                                            nextShard, access.now() - resealDelayMillis, verifier::isIntact, access));
                 }
             }
-            if (reseals && !done && !sources.isPending()) {
+            if (isResealDue && !madeProgress && !verifier.isPending()) {
                 resealAt = access.now() + RESEAL_CHECK_MILLIS;
             }
-        } catch (SynapException notNow) {
-            LOG.debug("sealing pauses: {}", notNow.getMessage());
+        } catch (SynapException e) {
+            LOG.debug("sealing pauses: {}", e.getMessage());
         } finally {
             access.endBatch();
-            var _ = access.takeAwaited();
+            var _ = access.takeAwaitedPosition();
         }
-        return done;
+        return madeProgress;
     }
 
     private ShardHistory historyOf(int index) {

@@ -1,4 +1,4 @@
-/** History on disk, as the server runs it: the thread that seals events, and the metrics. */
+/** The server side of tiered storage: the thread that seals old events into history files, and its metrics. */
 @NullMarked
 package io.synap.server.core.tiering;
 

@@ -13,49 +13,53 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's clock: the scale of all stored timestamps and deadlines. Thread-safe.
+ * The node's clock. All stored timestamps and deadlines use its <em>engine time</em>. Thread-safe.
  *
- * <p>It starts with the wall clock, and then advances by elapsed time, including time while the machine sleeps. So a
- * change of the wall clock neither ends leases early nor delays them. Clients use the wall clock: times in requests
- * and replies are converted by the difference.
+ * <p>Engine time starts at the wall clock, and then advances by elapsed time, including time while the machine is
+ * suspended. Adjusting the wall clock therefore neither ends leases early nor delays them. Clients use wall-clock time,
+ * so times in requests and replies are converted by the <em>client offset</em>:
  *
- * <p>The members of a cluster have one time, that of their leader, and it continues when another one leads. Their clients see a
- * common clock instead of the leader's wall clock. It also continues, and then approaches that wall clock slowly. After a
- * restart of its machine a member can only guess that time, until it has followed a leader or asked the others.
+ * <ul>
+ *   <li>A standalone server uses the offset of its own wall clock.
+ *   <li>A replica uses its primary's offset. After a promotion it keeps that offset if the two wall clocks are
+ *       synchronized, so that every deadline reads the same as before.
+ *   <li>Cluster members share their leader's engine time and client offset, and both continue across a failover. If
+ *       this cluster clock differs too much from the leader's wall clock, it is slewed towards it.
+ * </ul>
  *
- * <p>A replica converts times by the clock offset of its primary. A server that takes over from another one keeps that offset if
- * their wall clocks are synchronized, so that each deadline reads the same as before.
+ * <p>The offsets are persisted, so that engine time continues after a restart. After a reboot, a member can only
+ * estimate the cluster's time from its wall clock, until it has followed a leader or asked the other members.
  */
 public final class NodeClock {
     private static final Logger LOG = LoggerFactory.getLogger(NodeClock.class);
     /** Differences up to this are ignored: two clocks are read one after the other, in whole milliseconds. */
-    private static final long APART_MILLIS_MAX = 5;
+    private static final long READ_JITTER_MILLIS_MAX = 5;
     /** Smaller steps of the wall clock are not logged. */
     private static final long STEP_MILLIS_MIN = 1000;
     /** Wall clocks that differ by at most this count as synchronized. */
     private static final long SKEW_MILLIS_MAX = 500;
-    /** The common clock is at most this much faster or slower than the time. */
-    private static final int APPROACH_PERCENT = 10;
+    /** The maximum rate at which the cluster clock is slewed, in percent of elapsed time. */
+    private static final int SLEW_PERCENT = 10;
 
-    private static final long APPROACH_MILLIS_MAX = 1000;
+    private static final long SLEW_INTERVAL_MILLIS_MAX = 1000;
     /** Small changes of the offset are stored at most this often. */
-    private static final long KEEP_INTERVAL_MILLIS = 1000;
-    /** A clock that shows an earlier time was not set since the machine was started. */
-    private static final long SET_MILLIS_MIN = 1_577_836_800_000L; // 2020
+    private static final long PERSIST_INTERVAL_MILLIS = 1000;
+    /** A wall clock that shows an earlier time has not been set since boot. */
+    private static final long PLAUSIBLE_TIME_MILLIS_MIN = 1_577_836_800_000L; // 2020
 
-    /** All clocks at the same time. */
+    /** A simultaneous reading of all clocks. */
     private record Reading(long nanos, Instant wall, long uptimeMillis) {
         private static final int ATTEMPTS_MAX = 100;
-        private static final long APART_NANOS_MAX = 500_000;
+        private static final long READ_NANOS_MAX = 500_000;
 
         static Reading of(ClockSources clocks) {
             for (int attempt = 1; ; attempt++) {
                 long nanos = clocks.nanos().getAsLong();
-                Reading read = new Reading(
+                Reading reading = new Reading(
                         nanos, clocks.wall().instant(), clocks.uptimeMillis().getAsLong());
-                // Reads again if the thread was interrupted between two clocks.
-                if (clocks.nanos().getAsLong() - nanos < APART_NANOS_MAX || attempt == ATTEMPTS_MAX) {
-                    return read;
+                // Read again if the thread was preempted between two clocks.
+                if (clocks.nanos().getAsLong() - nanos < READ_NANOS_MAX || attempt == ATTEMPTS_MAX) {
+                    return reading;
                 }
             }
         }
@@ -65,94 +69,104 @@ public final class NodeClock {
     private final Consumer<PersistedClock> persister;
     private final long startNanos;
     private final boolean isMember;
-    /** The state's time at the machine's start. */
+    /** The engine time at which the machine booted. */
     private volatile long bootedMillis;
-    /** The state's time at startNanos, plus the time that the machine has slept since. */
+    /** The engine time at {@link #startNanos}, plus the time that the machine has been suspended since. */
     private volatile long startMillis;
 
-    private volatile long wallAheadMillis;
-    /** The difference of the clock that clients see: the wall clock, that of the primary, or the common one. */
-    private volatile long shownAheadMillis;
-    /** The difference of the leader's wall clock; null if this server leads or belongs to no cluster. Guarded by this. */
-    private @Nullable Long leaderAheadMillis;
-    /** When the common clock has last approached the wall clock; guarded by this. */
-    private long approachedNanos;
-    /** Whether the common clock has exceeded the skew, and has not reached the wall clock since; guarded by this. */
-    private boolean approaching;
+    /** This machine's wall clock minus engine time. */
+    private volatile long wallOffsetMillis;
+    /** The clock that clients see, minus engine time. */
+    private volatile long clientOffsetMillis;
+    /**
+     * The leader's wall clock minus engine time; null if this server leads or belongs to no cluster. Guarded by this.
+     */
+    private @Nullable Long leaderOffsetMillis;
+    /** When the cluster clock was last slewed; guarded by this. */
+    private long lastSlewNanos;
+    /**
+     * Whether the cluster clock has exceeded the skew limit, and has not yet reached the leader's wall clock; guarded
+     * by this.
+     */
+    private boolean slewing;
     /** Whether this member has its time from the wall clock, and not from the cluster; guarded by this. */
-    private boolean guessed;
+    private boolean estimated;
 
-    /** Last persisted; confined to the thread that calls {@link #watch}, like the next two. */
+    /**
+     * The last persisted state. Confined to the thread that calls {@link #checkAndPersist}, like the next two fields.
+     */
     private PersistedClock lastPersisted = PersistedClock.NONE;
 
-    private long keptNanos;
+    private long persistedNanos;
     private boolean loggedClockSkew;
 
     /**
-     * Continues the time of a recovered state: by elapsed time if the machine has not restarted, otherwise by the wall
-     * clock.
+     * Resumes engine time after recovery: by uptime if the machine has not rebooted, otherwise by the wall clock.
      *
-     * @param lastMillis the last time in the state; the new time is never earlier
+     * @param lastMillis the latest time in the recovered data; the clock never starts earlier
      * @param isMember whether the server belongs to a cluster
-     * @param persister stores what the next start needs
+     * @param persister stores the clock state for the next start
      */
     public NodeClock(
             ClockSources clocks,
-            PersistedClock before,
+            PersistedClock persisted,
             long lastMillis,
             boolean isMember,
             Consumer<PersistedClock> persister) {
         this.clocks = clocks;
         this.isMember = isMember;
         this.persister = persister;
-        Reading read = Reading.of(clocks);
-        long wallMillis = read.wall().toEpochMilli();
-        boolean sameBoot = read.uptimeMillis() >= 0
-                && !before.boot().isEmpty()
-                && before.boot().equals(clocks.boot());
-        long now = sameBoot ? before.bootedMillis() + read.uptimeMillis() : wallMillis - before.wallAheadMillis();
+        Reading reading = Reading.of(clocks);
+        long wallMillis = reading.wall().toEpochMilli();
+        boolean sameBoot = reading.uptimeMillis() >= 0
+                && !persisted.boot().isEmpty()
+                && persisted.boot().equals(clocks.bootId());
+        long now = sameBoot ? persisted.bootedMillis() + reading.uptimeMillis() : wallMillis - persisted.wallAheadMillis();
         startMillis = Math.max(now, lastMillis);
-        guessed = isMember && !sameBoot;
-        // Both clocks start their milliseconds at the same moments.
-        startNanos = read.nanos()
-                - Duration.between(Instant.ofEpochMilli(wallMillis), read.wall())
+        estimated = isMember && !sameBoot;
+        // Align the millisecond boundaries of engine time with those of the wall clock.
+        startNanos = reading.nanos()
+                - Duration.between(Instant.ofEpochMilli(wallMillis), reading.wall())
                         .toNanos();
-        bootedMillis = startMillis - read.uptimeMillis();
+        bootedMillis = startMillis - reading.uptimeMillis();
         long ahead = wallMillis - startMillis;
-        wallAheadMillis = isStep(ahead - before.wallAheadMillis()) ? ahead : before.wallAheadMillis();
-        shownAheadMillis = isMember
-                ? before.shownAheadMillis()
-                : wallAheadMillis + tolerated(before.shownAheadMillis() - before.wallAheadMillis());
-        approachedNanos = read.nanos();
-        logStep(wallAheadMillis - before.wallAheadMillis());
-        persist(present());
+        wallOffsetMillis = isStep(ahead - persisted.wallAheadMillis()) ? ahead : persisted.wallAheadMillis();
+        clientOffsetMillis = isMember
+                ? persisted.shownAheadMillis()
+                : wallOffsetMillis + toleratedSkew(persisted.shownAheadMillis() - persisted.wallAheadMillis());
+        lastSlewNanos = reading.nanos();
+        logStep(wallOffsetMillis - persisted.wallAheadMillis());
+        persist(currentState());
     }
 
-    /** A clock that is never set. */
+    /** Creates a node clock from a clock that is never adjusted. */
     public static NodeClock of(Clock clock) {
-        return new NodeClock(ClockSources.of(clock), PersistedClock.NONE, 0, false, kept -> {});
+        return new NodeClock(ClockSources.of(clock), PersistedClock.NONE, 0, false, state -> {});
     }
 
-    /** Milliseconds since 1970, if the wall clock was never set. It only goes back when this server takes over the time of a leader. */
+    /**
+     * Returns the engine time, which equals epoch milliseconds if the wall clock was never adjusted. It goes backwards
+     * only when this server adopts a leader's time.
+     */
     public long now() {
-        return at(clocks.nanos().getAsLong());
+        return engineTimeAt(clocks.nanos().getAsLong());
     }
 
-    /** A clock that only measures durations. It also goes on steadily when this server takes over the time of another one. */
+    /** A monotonic clock for durations. It does not jump when this server adopts another server's time. */
     public long steadyMillis() {
         return now() - bootedMillis;
     }
 
-    private long at(long nanos) {
+    private long engineTimeAt(long nanos) {
         return startMillis + (nanos - startNanos) / 1_000_000;
     }
 
-    /** The clock that clients see: the wall clock, or the common one of a cluster. */
+    /** The clock that clients see: the wall clock, or on a member the cluster clock. */
     public Clock wall() {
-        return isMember ? new CommonClock() : clocks.wall();
+        return isMember ? new ClusterClock() : clocks.wall();
     }
 
-    private final class CommonClock extends Clock {
+    private final class ClusterClock extends Clock {
         @Override
         public Instant instant() {
             return clocks.wall().instant().minusMillis(aheadOfClusterMillis());
@@ -165,105 +179,114 @@ public final class NodeClock {
 
         @Override
         public Clock withZone(ZoneId zone) {
-            throw new UnsupportedOperationException("it only tells the time");
+            throw new UnsupportedOperationException("the cluster clock cannot change its zone");
         }
     }
 
-    /** The difference of the {@link #wall} clock to the state's time; negative if that clock is behind. */
+    /**
+     * Returns the client offset: how far the clock that clients see is ahead of engine time; negative if it is behind.
+     */
     public long wallAheadMillis() {
-        if (isStep(clocks.wall().millis() - now() - wallAheadMillis)) {
+        if (isStep(clocks.wall().millis() - now() - wallOffsetMillis)) {
             detectClockJumps();
         }
-        return shownAheadMillis;
+        return clientOffsetMillis;
     }
 
     /** The skew of this machine's wall clock ahead of the cluster's. */
     public long aheadOfClusterMillis() {
-        return wallAheadMillis - shownAheadMillis;
+        return wallOffsetMillis - clientOffsetMillis;
     }
 
     /** The time that is sent to the other members. */
     public synchronized ClusterTime clusterTime() {
-        return new ClusterTime(now(), wallAheadMillis, shownAheadMillis, guessed);
+        return new ClusterTime(now(), wallOffsetMillis, clientOffsetMillis, estimated);
     }
 
     /**
-     * Takes over the time of the leader, unless that has only guessed it yet.
+     * Adopts the leader's time, unless the leader has only estimated it.
      *
-     * @param agoMillisMax for how long it may have been on its way
+     * @param transitMillisMax the longest that the message may have been in transit
      */
-    public synchronized void follow(ClusterTime leader, long agoMillisMax) {
+    public synchronized void follow(ClusterTime leader, long transitMillisMax) {
         if (leader.estimated()) {
             return;
         }
         long now = now();
-        move(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + agoMillisMax) - now);
-        leaderAheadMillis = leader.wallAheadMillis();
-        shownAheadMillis = leader.shownAheadMillis();
-        approaching = false;
-        guessed = false;
+        shift(Math.clamp(now, leader.stateMillis(), leader.stateMillis() + transitMillisMax) - now);
+        leaderOffsetMillis = leader.wallAheadMillis();
+        clientOffsetMillis = leader.shownAheadMillis();
+        slewing = false;
+        estimated = false;
     }
 
     /**
-     * This member leads from here on, and goes on with the time of its predecessor.
+     * Called when this member becomes the leader; it continues its predecessor's time.
      *
-     * @param lastMillis the last time in the state; the new time is never earlier
+     * @param lastMillis the latest time in the data; the clock is advanced to at least this
      */
     public synchronized void lead(long lastMillis) {
-        move(Math.max(0, lastMillis - now()));
-        leaderAheadMillis = null;
-        guessed = false;
+        shift(Math.max(0, lastMillis - now()));
+        leaderOffsetMillis = null;
+        estimated = false;
     }
 
-    /** Converts times as the primary does, whose {@link #wallAheadMillis} this is. A member takes it from its leader instead. */
+    /**
+     * Adopts the primary's {@link #wallAheadMillis()} as the client offset. A cluster member ignores it, and follows
+     * its leader instead.
+     */
     public synchronized void followPrimary(long offsetMillis) {
         if (!isMember) {
-            shownAheadMillis = offsetMillis;
+            clientOffsetMillis = offsetMillis;
         }
     }
 
-    /** This replica becomes a primary. Its clients see its own wall clock, unless that is synchronized with the former primary's. */
+    /**
+     * Called when this replica becomes a primary. It keeps the former primary's offset if their wall clocks are
+     * synchronized, and otherwise uses its own wall clock.
+     */
     public synchronized void promote() {
-        shownAheadMillis = wallAheadMillis + tolerated(shownAheadMillis - wallAheadMillis);
+        clientOffsetMillis = wallOffsetMillis + toleratedSkew(clientOffsetMillis - wallOffsetMillis);
     }
 
     /** The skew between synchronized clocks; 0 for a larger difference. */
-    private static long tolerated(long skewMillis) {
+    private static long toleratedSkew(long skewMillis) {
         return Math.abs(skewMillis) <= SKEW_MILLIS_MAX ? skewMillis : 0;
     }
 
-    private synchronized void move(long millis) {
+    private synchronized void shift(long millis) {
         startMillis += millis;
         bootedMillis += millis;
-        wallAheadMillis -= millis;
+        wallOffsetMillis -= millis;
     }
 
-    private synchronized void approach() {
+    /** Moves the cluster clock one bounded step towards the leader's wall clock. */
+    private synchronized void slew() {
         long nanos = clocks.nanos().getAsLong();
-        long most = Math.min((nanos - approachedNanos) / 1_000_000, APPROACH_MILLIS_MAX) * APPROACH_PERCENT / 100;
-        if (most > 0) {
-            approachedNanos = nanos;
-            Long leader = leaderAheadMillis;
-            long rest = (leader == null ? wallAheadMillis : leader) - shownAheadMillis;
-            boolean wasSet = at(nanos) + shownAheadMillis >= SET_MILLIS_MIN;
-            approaching = Math.abs(rest) > (approaching ? 0 : SKEW_MILLIS_MAX);
-            if (approaching) {
-                shownAheadMillis += wasSet ? Math.clamp(rest, -most, most) : rest;
+        long stepMillisMax = Math.min((nanos - lastSlewNanos) / 1_000_000, SLEW_INTERVAL_MILLIS_MAX) * SLEW_PERCENT / 100;
+        if (stepMillisMax > 0) {
+            lastSlewNanos = nanos;
+            Long leader = leaderOffsetMillis;
+            long remainingMillis = (leader == null ? wallOffsetMillis : leader) - clientOffsetMillis;
+            boolean wasSet = engineTimeAt(nanos) + clientOffsetMillis >= PLAUSIBLE_TIME_MILLIS_MIN;
+            slewing = Math.abs(remainingMillis) > (slewing ? 0 : SKEW_MILLIS_MAX);
+            if (slewing) {
+                clientOffsetMillis += wasSet ? Math.clamp(remainingMillis, -stepMillisMax, stepMillisMax) : remainingMillis;
             }
         }
     }
 
     /** Checks whether the machine has slept and whether the wall clock was set. */
     private synchronized void detectClockJumps() {
-        Reading read = Reading.of(clocks);
-        long slept = read.uptimeMillis() < 0 ? 0 : read.uptimeMillis() + bootedMillis - at(read.nanos());
-        if (slept > APART_MILLIS_MAX) {
+        Reading reading = Reading.of(clocks);
+        long slept = reading.uptimeMillis() < 0 ? 0 : reading.uptimeMillis() + bootedMillis - engineTimeAt(reading.nanos());
+        if (slept > READ_JITTER_MILLIS_MAX) {
             startMillis += slept;
         }
-        long step = read.wall().toEpochMilli() - at(read.nanos()) - wallAheadMillis;
+        long step = reading.wall().toEpochMilli() - engineTimeAt(reading.nanos()) - wallOffsetMillis;
         if (isStep(step)) {
-            wallAheadMillis += step;
-            shownAheadMillis += isMember ? 0 : step;
+            wallOffsetMillis += step;
+            clientOffsetMillis += isMember ? 0 : step;
             logStep(step);
         }
     }
@@ -278,34 +301,40 @@ public final class NodeClock {
     }
 
     private static boolean isStep(long millis) {
-        return Math.abs(millis) > APART_MILLIS_MAX;
+        return Math.abs(millis) > READ_JITTER_MILLIS_MAX;
     }
 
-    /** The state to resume the clock of a primary that has sent its {@link #now} and {@link #wallAheadMillis}. */
+    /**
+     * Returns the state from which to resume the clock of a primary that has sent its {@link #now} and
+     * {@link #wallAheadMillis()}.
+     */
     public PersistedClock persistedAt(long stateMillis, OptionalLong offsetMillis) {
-        Reading read = Reading.of(clocks);
-        long ahead = read.wall().toEpochMilli() - stateMillis;
+        Reading reading = Reading.of(clocks);
+        long ahead = reading.wall().toEpochMilli() - stateMillis;
         // The offset is zero unless the clock of the primary was set.
-        long shown = offsetMillis.orElse(ahead - tolerated(ahead));
-        long transitMillis = Math.max(0, tolerated(ahead - shown));
+        long clientOffset = offsetMillis.orElse(ahead - toleratedSkew(ahead));
+        long transitMillis = Math.max(0, toleratedSkew(ahead - clientOffset));
         return new PersistedClock(
-                clocks.boot(), stateMillis + transitMillis - read.uptimeMillis(), ahead - transitMillis, shown);
+                clocks.bootId(), stateMillis + transitMillis - reading.uptimeMillis(), ahead - transitMillis, clientOffset);
     }
 
-    /** Checks the wall clock and stores what the next start needs. Called regularly by one thread that can wait for the disk. */
-    public void watch() {
+    /**
+     * Checks for clock jumps and skew, and persists the clock state if it has changed. Called periodically by one
+     * thread that may block on the disk.
+     */
+    public void checkAndPersist() {
         var _ = wallAheadMillis();
         if (isMember) {
-            approach();
+            slew();
             logClockSkew(aheadOfClusterMillis());
         }
-        PersistedClock present = present();
-        boolean offsetDue = present.shownAheadMillis() != lastPersisted.shownAheadMillis()
-                && (clocks.nanos().getAsLong() - keptNanos) / 1_000_000 >= KEEP_INTERVAL_MILLIS;
+        PersistedClock currentState = currentState();
+        boolean offsetDue = currentState.shownAheadMillis() != lastPersisted.shownAheadMillis()
+                && (clocks.nanos().getAsLong() - persistedNanos) / 1_000_000 >= PERSIST_INTERVAL_MILLIS;
         if (offsetDue
-                || present.differenceMillis(lastPersisted) >= STEP_MILLIS_MIN
-                || !present.boot().equals(lastPersisted.boot())) {
-            persist(present);
+                || currentState.differenceMillis(lastPersisted) >= STEP_MILLIS_MIN
+                || !currentState.boot().equals(lastPersisted.boot())) {
+            persist(currentState);
         }
     }
 
@@ -322,14 +351,14 @@ public final class NodeClock {
         loggedClockSkew = differs;
     }
 
-    private synchronized PersistedClock present() {
-        // Without the boot, the next start knows that the time is still a guess.
-        return new PersistedClock(guessed ? "" : clocks.boot(), bootedMillis, wallAheadMillis, shownAheadMillis);
+    private synchronized PersistedClock currentState() {
+        // An empty boot ID tells the next start that the time is still an estimate.
+        return new PersistedClock(estimated ? "" : clocks.bootId(), bootedMillis, wallOffsetMillis, clientOffsetMillis);
     }
 
-    private void persist(PersistedClock present) {
-        lastPersisted = present;
-        keptNanos = clocks.nanos().getAsLong();
-        persister.accept(present);
+    private void persist(PersistedClock currentState) {
+        lastPersisted = currentState;
+        persistedNanos = clocks.nanos().getAsLong();
+        persister.accept(currentState);
     }
 }

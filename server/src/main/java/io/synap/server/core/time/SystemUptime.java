@@ -16,7 +16,7 @@ final class SystemUptime {
 
     private SystemUptime() {}
 
-    /** Milliseconds; -1 if the system has no such clock. */
+    /** The uptime in milliseconds; -1 if the system has no such clock. */
     static long millis() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment time = arena.allocate(ValueLayout.JAVA_LONG, 2);

@@ -1,4 +1,4 @@
-/** The time of the state, and its relation to the wall clock. */
+/** The engine's monotonic time, and its relation to the wall clock. */
 @NullMarked
 package io.synap.server.core.time;
 

@@ -14,26 +14,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate of all listeners. Thread-safe. Its own thread reads the files every few seconds, and gives a changed
- * certificate to the listeners if it is valid.
+ * Holds the TLS certificate of all listeners, and reloads it without a restart. A background thread polls the PEM files
+ * every few seconds, and installs a changed certificate if it is valid. Thread-safe.
  */
 public final class CertificateReloader implements ListenerTls, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateReloader.class);
-    private static final long CHECK_SECONDS = 2;
+    private static final long POLL_SECONDS = 2;
 
     private final TlsConfig config;
     private final List<Server> servers = new CopyOnWriteArrayList<>();
-    private final ScheduledExecutorService checks = Executors.newSingleThreadScheduledExecutor(
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("synap-tls").daemon().factory());
     private volatile TlsKeyMaterial current;
 
-    // Confined to the thread of the checks.
-    private PemFiles checked;
-    private String refused = "";
+    // Confined to the scheduler's thread.
+    private PemFiles lastCheckedFiles;
+    private String lastLoggedError = "";
 
     private CertificateReloader(TlsConfig config, PemFiles files, TlsKeyMaterial current) {
         this.config = config;
-        this.checked = files;
+        this.lastCheckedFiles = files;
         this.current = current;
     }
 
@@ -45,15 +45,15 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
     public static CertificateReloader load(TlsConfig config) throws IOException {
         PemFiles files = PemFiles.read(config);
         TlsKeyMaterial first = TlsKeyMaterial.of(config, files);
-        if (first.expires().isBefore(Instant.now())) {
-            LOG.error("the certificate {} has expired at {}; clients refuse it", config.certificate(), first.expires());
+        if (first.expiresAt().isBefore(Instant.now())) {
+            LOG.error("the certificate {} has expired at {}; clients refuse it", config.certificate(), first.expiresAt());
         }
         return new CertificateReloader(config, files, first);
     }
 
     /** Starts to check the files for changes, once all servers are added. */
     public void watch() {
-        var _ = checks.scheduleWithFixedDelay(this::check, CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
+        var _ = scheduler.scheduleWithFixedDelay(this::check, POLL_SECONDS, POLL_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override
@@ -62,11 +62,11 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
     }
 
     @Override
-    public void keepCurrent(Server server) {
+    public void registerForReload(Server server) {
         servers.add(server);
     }
 
-    /** The present certificate and authorities, for a connection to another server. */
+    /** The current certificate and CAs, for a connection to another server. */
     ClientSSLOptions peerOptions() {
         return current.peerOptions();
     }
@@ -78,48 +78,48 @@ public final class CertificateReloader implements ListenerTls, AutoCloseable {
                 .onFailure(failed -> LOG.error("a listener still uses the earlier certificate", failed));
     }
 
-    /** When the certificate ends. */
+    /** The expiry time of the current certificate. */
     public Instant expires() {
-        return current.expires();
+        return current.expiresAt();
     }
 
-    /** Uses changed files if they are right. */
+    /** Reloads the files if they have changed and are valid. */
     public void check() {
         try {
             PemFiles files = PemFiles.read(config);
-            if (!files.equals(checked)) {
-                checked = files;
-                refused = "";
+            if (!files.equals(lastCheckedFiles)) {
+                lastCheckedFiles = files;
+                lastLoggedError = "";
                 replace(TlsKeyMaterial.of(config, files));
             }
-        } catch (IOException wrong) {
-            refuse(String.valueOf(wrong.getMessage()));
-        } catch (RuntimeException unexpected) {
-            // Without this, the checks would end.
-            LOG.error("the certificate could not be checked", unexpected);
+        } catch (IOException e) {
+            logRejection(String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            // An uncaught exception would cancel the periodic task.
+            LOG.error("the certificate could not be checked", e);
         }
     }
 
     private void replace(TlsKeyMaterial changed) throws IOException {
-        if (changed.expires().isBefore(Instant.now())) {
-            throw new IOException(PemFiles.describe("tls.certificate", config.certificate())
-                    + "the certificate has expired at " + changed.expires());
+        if (changed.expiresAt().isBefore(Instant.now())) {
+            throw new IOException(PemFiles.errorPrefix("tls.certificate", config.certificate())
+                    + "the certificate has expired at " + changed.expiresAt());
         }
         current = changed;
         servers.forEach(this::update);
-        LOG.info("the changed certificate is in use; it is valid until {}", changed.expires());
+        LOG.info("the changed certificate is in use; it is valid until {}", changed.expiresAt());
     }
 
     /** Logs why the changed files are not used, once. */
-    private void refuse(String reason) {
-        if (!refused.equals(reason)) {
-            refused = reason;
+    private void logRejection(String reason) {
+        if (!lastLoggedError.equals(reason)) {
+            lastLoggedError = reason;
             LOG.error("the earlier certificate stays in use, because of the changed files: {}", reason);
         }
     }
 
     @Override
     public void close() {
-        checks.shutdownNow();
+        scheduler.shutdownNow();
     }
 }

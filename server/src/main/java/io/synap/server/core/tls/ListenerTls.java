@@ -11,7 +11,7 @@ public interface ListenerTls {
         Future<Boolean> updateSSLOptions(ServerSSLOptions options, boolean force);
     }
 
-    /** Without TLS. */
+    /** Leaves the socket unencrypted. */
     ListenerTls NONE = new ListenerTls() {
         @Override
         public void secure(NetServerOptions options) {
@@ -19,7 +19,7 @@ public interface ListenerTls {
         }
 
         @Override
-        public void keepCurrent(Server server) {
+        public void registerForReload(Server server) {
             // There is no certificate.
         }
     };
@@ -27,6 +27,6 @@ public interface ListenerTls {
     /** Adds TLS to the options of a server that does not listen yet. */
     void secure(NetServerOptions options);
 
-    /** Gives this server each later certificate. Its open connections continue with the earlier one. */
-    void keepCurrent(Server server);
+    /** Registers a server for certificate reloads. Its open connections keep the previous certificate. */
+    void registerForReload(Server server);
 }

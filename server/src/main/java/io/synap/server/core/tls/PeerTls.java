@@ -3,31 +3,33 @@ package io.synap.server.core.tls;
 import io.vertx.core.net.ClientSSLOptions;
 import org.jspecify.annotations.Nullable;
 
-/** TLS between servers: a replica checks the certificate of its primary, and shows its own if asked. Thread-safe. */
+/**
+ * TLS between servers: a replica verifies the certificate of its primary, and presents its own on request. Thread-safe.
+ */
 public final class PeerTls {
-    /** Without TLS. */
+    /** Leaves the connections between servers unencrypted. */
     public static final PeerTls NONE = new PeerTls(null);
 
-    private final @Nullable CertificateReloader own;
+    private final @Nullable CertificateReloader reloader;
 
-    private PeerTls(@Nullable CertificateReloader own) {
-        this.own = own;
+    private PeerTls(@Nullable CertificateReloader reloader) {
+        this.reloader = reloader;
     }
 
-    public static PeerTls of(CertificateReloader own) {
-        return new PeerTls(own);
+    public static PeerTls of(CertificateReloader reloader) {
+        return new PeerTls(reloader);
     }
 
-    /** For the port for replicas. */
+    /** Returns the TLS setup of the replication port. */
     public ListenerTls listener() {
-        return own == null ? ListenerTls.NONE : own;
+        return reloader == null ? ListenerTls.NONE : reloader;
     }
 
     /**
-     * For one connection to the primary, whose certificate must be valid for the name by which it is reached. Null without
-     * TLS.
+     * Returns the options for one connection to the primary, or null without TLS. The primary's certificate must match
+     * the host name used.
      */
-    public @Nullable ClientSSLOptions connection() {
-        return own == null ? null : own.peerOptions();
+    public @Nullable ClientSSLOptions clientOptions() {
+        return reloader == null ? null : reloader.peerOptions();
     }
 }

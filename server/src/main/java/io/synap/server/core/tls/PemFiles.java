@@ -9,36 +9,36 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * The content of the configured files, not checked. Immutable.
+ * The unvalidated content of the configured PEM files. Immutable.
  *
- * @param authorities empty if clients need no certificates
- * @param peerAuthorities empty without TLS between servers
+ * @param authorities the CA certificates for clients; empty if clients need no certificates
+ * @param peerAuthorities the CA certificates for other servers; empty without TLS between servers
  */
 record PemFiles(Buffer certificate, Buffer key, Buffer authorities, Buffer peerAuthorities) {
     /** @throws IOException if a file cannot be read; the message names it */
     static PemFiles read(TlsConfig config) throws IOException {
         return new PemFiles(
-                content("tls.certificate", config.certificate()),
-                content("tls.key", config.key()),
+                readFile("tls.certificate", config.certificate()),
+                readFile("tls.key", config.key()),
                 config.clientCertificates() == ClientCertificates.NONE
                         ? Buffer.buffer()
-                        : content("tls.client_ca", config.clientCa()),
-                config.replication() ? content("tls.primary_ca", config.primaryCa()) : Buffer.buffer());
+                        : readFile("tls.client_ca", config.clientCa()),
+                config.replication() ? readFile("tls.primary_ca", config.primaryCa()) : Buffer.buffer());
     }
 
-    private static Buffer content(String setting, Path file) throws IOException {
+    private static Buffer readFile(String setting, Path file) throws IOException {
         try {
             return Buffer.buffer(Files.readAllBytes(file));
-        } catch (NoSuchFileException missing) {
-            throw new IOException(describe(setting, file) + "there is no such file", missing);
-        } catch (IOException unreadable) {
+        } catch (NoSuchFileException e) {
+            throw new IOException(errorPrefix(setting, file) + "there is no such file", e);
+        } catch (IOException e) {
             throw new IOException(
-                    describe(setting, file) + "the file cannot be read: " + unreadable.getMessage(), unreadable);
+                    errorPrefix(setting, file) + "the file cannot be read: " + e.getMessage(), e);
         }
     }
 
     /** The beginning of an error message about a file. */
-    static String describe(String setting, Path file) {
+    static String errorPrefix(String setting, Path file) {
         return setting + ": " + file.toAbsolutePath().normalize() + ": ";
     }
 }

@@ -22,97 +22,101 @@ import java.util.Iterator;
 import java.util.Set;
 import javax.net.ssl.X509KeyManager;
 
-/** The server's certificate with its key, and the authorities of clients and other servers. All are checked. Immutable. */
+/** The server's validated certificate and key, and the CA certificates for clients and other servers. Immutable. */
 final class TlsKeyMaterial {
-    private static final Set<String> VERSIONS = Set.of("TLSv1.2", "TLSv1.3");
-    private static final byte[] PROBE = {1, 2, 3};
+    private static final Set<String> TLS_VERSIONS = Set.of("TLSv1.2", "TLSv1.3");
+    private static final byte[] TEST_MESSAGE = {1, 2, 3};
 
     private final PemFiles files;
-    private final ClientAuth clients;
-    private final Instant expires;
+    private final ClientAuth clientAuth;
+    private final Instant expiresAt;
 
-    private TlsKeyMaterial(PemFiles files, ClientAuth clients, Instant expires) {
+    private TlsKeyMaterial(PemFiles files, ClientAuth clientAuth, Instant expiresAt) {
         this.files = files;
-        this.clients = clients;
-        this.expires = expires;
+        this.clientAuth = clientAuth;
+        this.expiresAt = expiresAt;
     }
 
-    /** @throws IOException with the name of the wrong file and the reason */
+    /**
+     * Validates the PEM files.
+     *
+     * @throws IOException with the name of the invalid file and the reason
+     */
     static TlsKeyMaterial of(TlsConfig config, PemFiles files) throws IOException {
-        X509Certificate own = first("tls.certificate", config.certificate(), files.certificate());
-        checkKey(config, own.getPublicKey(), files);
-        ClientAuth clients = switch (config.clientCertificates()) {
+        X509Certificate certificate = parseFirstCertificate("tls.certificate", config.certificate(), files.certificate());
+        checkKey(config, certificate.getPublicKey(), files);
+        ClientAuth clientAuth = switch (config.clientCertificates()) {
             case NONE -> ClientAuth.NONE;
             case OPTIONAL -> ClientAuth.REQUEST;
             case REQUIRED -> ClientAuth.REQUIRED;
         };
-        if (clients != ClientAuth.NONE) {
-            var _ = first("tls.client_ca", config.clientCa(), files.authorities());
+        if (clientAuth != ClientAuth.NONE) {
+            var _ = parseFirstCertificate("tls.client_ca", config.clientCa(), files.authorities());
         }
         if (config.replication()) {
-            var _ = first("tls.primary_ca", config.primaryCa(), files.peerAuthorities());
+            var _ = parseFirstCertificate("tls.primary_ca", config.primaryCa(), files.peerAuthorities());
         }
-        return new TlsKeyMaterial(files, clients, own.getNotAfter().toInstant());
+        return new TlsKeyMaterial(files, clientAuth, certificate.getNotAfter().toInstant());
     }
 
-    /** The first certificate of a file that contains at least one. */
-    private static X509Certificate first(String setting, Path file, Buffer content) throws IOException {
+    /** Returns the first certificate of a PEM file, and fails if the file has none. */
+    private static X509Certificate parseFirstCertificate(String setting, Path file, Buffer content) throws IOException {
         try {
-            Iterator<? extends Certificate> all = CertificateFactory.getInstance("X.509")
+            Iterator<? extends Certificate> certificates = CertificateFactory.getInstance("X.509")
                     .generateCertificates(new ByteArrayInputStream(content.getBytes()))
                     .iterator();
-            if (all.hasNext()) {
-                return (X509Certificate) all.next();
+            if (certificates.hasNext()) {
+                return (X509Certificate) certificates.next();
             }
-        } catch (GeneralSecurityException malformed) {
+        } catch (GeneralSecurityException e) {
             throw new IOException(
-                    PemFiles.describe(setting, file) + "the file is no certificate in PEM format: "
-                            + malformed.getMessage(),
-                    malformed);
+                    PemFiles.errorPrefix(setting, file) + "the file is not a certificate in PEM format: "
+                            + e.getMessage(),
+                    e);
         }
-        throw new IOException(PemFiles.describe(setting, file) + "the file contains no certificate");
+        throw new IOException(PemFiles.errorPrefix(setting, file) + "the file contains no certificate");
     }
 
     /** Signs with the key and verifies with the certificate. With a wrong key, every handshake would fail. */
-    private static void checkKey(TlsConfig config, PublicKey certified, PemFiles files) throws IOException {
-        String file = PemFiles.describe("tls.key", config.key());
+    private static void checkKey(TlsConfig config, PublicKey publicKey, PemFiles files) throws IOException {
+        String errorPrefix = PemFiles.errorPrefix("tls.key", config.key());
         boolean matches;
         try {
-            // Vert.x would only be needed to read files.
-            X509KeyManager keys =
-                    (X509KeyManager) pair(files).getKeyManagerFactory(null).getKeyManagers()[0];
-            String[] names = keys.getServerAliases(certified.getAlgorithm(), null);
-            matches = names != null && isPair(keys.getPrivateKey(names[0]), certified);
-        } catch (Exception unreadable) { // also checked ones, which getKeyManagerFactory declares
+            // The Vertx argument can be null, because it is only needed to read files.
+            X509KeyManager keyManager =
+                    (X509KeyManager) keyCertOptions(files).getKeyManagerFactory(null).getKeyManagers()[0];
+            String[] aliases = keyManager.getServerAliases(publicKey.getAlgorithm(), null);
+            matches = aliases != null && isKeyPair(keyManager.getPrivateKey(aliases[0]), publicKey);
+        } catch (Exception e) { // also checked ones, which getKeyManagerFactory declares
             throw new IOException(
-                    file + "the file contains no unencrypted private key in PEM format: " + unreadable.getMessage(),
-                    unreadable);
+                    errorPrefix + "the file contains no unencrypted private key in PEM format: " + e.getMessage(),
+                    e);
         }
         if (!matches) {
-            throw new IOException(file + "the key does not belong to the first certificate in "
+            throw new IOException(errorPrefix + "the key does not belong to the first certificate in "
                     + config.certificate().toAbsolutePath().normalize());
         }
     }
 
-    private static boolean isPair(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
-        if (!key.getAlgorithm().equals(certified.getAlgorithm())) {
+    private static boolean isKeyPair(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
+        if (!key.getAlgorithm().equals(publicKey.getAlgorithm())) {
             return false;
         }
         Signature signature = Signature.getInstance(
-                switch (certified.getAlgorithm()) {
+                switch (publicKey.getAlgorithm()) {
                     case "RSA" -> "SHA256withRSA";
                     case "EC" -> "SHA256withECDSA";
-                    default -> certified.getAlgorithm();
+                    default -> publicKey.getAlgorithm();
                 });
         signature.initSign(key);
-        signature.update(PROBE);
+        signature.update(TEST_MESSAGE);
         byte[] signed = signature.sign();
-        signature.initVerify(certified);
-        signature.update(PROBE);
+        signature.initVerify(publicKey);
+        signature.update(TEST_MESSAGE);
         return signature.verify(signed);
     }
 
-    private static PemKeyCertOptions pair(PemFiles files) {
+    private static PemKeyCertOptions keyCertOptions(PemFiles files) {
         return new PemKeyCertOptions().addCertValue(files.certificate()).addKeyValue(files.key());
     }
 
@@ -120,20 +124,20 @@ final class TlsKeyMaterial {
         return new ClientSSLOptions()
                 .setHostnameVerificationAlgorithm("HTTPS")
                 .setTrustOptions(new PemTrustOptions().addCertValue(files.peerAuthorities()))
-                .setKeyCertOptions(pair(files));
+                .setKeyCertOptions(keyCertOptions(files));
     }
 
-    /** When the certificate ends. */
-    Instant expires() {
-        return expires;
+    /** The time at which the certificate expires. */
+    Instant expiresAt() {
+        return expiresAt;
     }
 
     void addTo(NetServerOptions options) {
         options.setSsl(true)
-                .setKeyCertOptions(pair(files))
-                .setClientAuth(clients)
-                .setEnabledSecureTransportProtocols(VERSIONS);
-        if (clients != ClientAuth.NONE) {
+                .setKeyCertOptions(keyCertOptions(files))
+                .setClientAuth(clientAuth)
+                .setEnabledSecureTransportProtocols(TLS_VERSIONS);
+        if (clientAuth != ClientAuth.NONE) {
             options.setTrustOptions(new PemTrustOptions().addCertValue(files.authorities()));
         }
     }

@@ -5,20 +5,22 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which other shard groups know this node's group at its addresses. Thread-safe. A group that they know at other addresses is a copy, such as
- * a backup that was restored for a drill.
+ * Tracks which other shard groups recognize this node's group at its current addresses. Thread-safe.
+ *
+ * <p>If they know the group at other addresses, this group is a copy, such as a backup that was restored for a recovery
+ * drill.
  */
 public final class GroupRecognition {
-    private final Set<Integer> recognizing = ConcurrentHashMap.newKeySet();
-    private final Set<Integer> rejecting = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> recognizingGroups = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> rejectingGroups = ConcurrentHashMap.newKeySet();
     private volatile String notice = "";
 
     public boolean isRecognizedBy(int group) {
-        return recognizing.contains(group);
+        return recognizingGroups.contains(group);
     }
 
     public boolean isCopy() {
-        return !rejecting.isEmpty();
+        return !rejectingGroups.isEmpty();
     }
 
     /** Whether this node is a copy, and must send nothing to that group. */
@@ -26,27 +28,29 @@ public final class GroupRecognition {
         return isCopy() && !isRecognizedBy(group);
     }
 
-    /** What this copy is, and what it lacks; empty if the node is no copy. */
+    /** Explains to operators why this node is a copy and what it lacks; empty if the node is not a copy. */
     public String notice() {
         return isCopy() ? notice : "";
     }
 
-    public void recognizedBy(int group) {
-        recognizing.add(group);
-        rejecting.remove(group);
+    public void markRecognizedBy(int group) {
+        recognizingGroups.add(group);
+        rejectingGroups.remove(group);
     }
 
-    /** Returns whether the node was not known to be a copy before. */
-    public synchronized boolean rejectedBy(int group, String explanation) {
+    /**
+     * Records that a group knows this one at other addresses. Returns true if the node was not yet known to be a copy.
+     */
+    public synchronized boolean markRejectedBy(int group, String explanation) {
         boolean isFirst = !isCopy();
         notice = explanation;
-        rejecting.add(group);
+        rejectingGroups.add(group);
         return isFirst;
     }
 
-    /** Forgets the groups that were removed. */
+    /** Drops the state of all groups that are not in the list. */
     void retain(List<Integer> groups) {
-        recognizing.retainAll(groups);
-        rejecting.retainAll(groups);
+        recognizingGroups.retainAll(groups);
+        rejectingGroups.retainAll(groups);
     }
 }

@@ -19,55 +19,57 @@ public final class LeaderTracker {
     /**
      * A member of the cluster.
      *
-     * @param host where the other members reach it
-     * @param token proves to it that a request comes from a member
-     * @param group the number of its group, or {@link ShardGroupTopology#OWN}
+     * @param host the host at which the other members reach this member
+     * @param token the secret with which other members authenticate their requests to this member
+     * @param group the number of its shard group, or {@link ShardGroupTopology#OWN}
      */
     public record Server(String name, String host, ClientPorts ports, String token, int group) {
 
         /** A member of this node's group. */
-        public Server(String name, String host, ClientPorts ports, String pass) {
-            this(name, host, ports, pass, ShardGroupTopology.OWN);
+        public Server(String name, String host, ClientPorts ports, String token) {
+            this(name, host, ports, token, ShardGroupTopology.OWN);
         }
 
-        /** As the nodes of other groups know it. */
-        public Server in(int number) {
-            return new Server(name, host, ports, token, number);
+        /**
+         * Returns a copy with an explicit group number, which is how the nodes of other groups refer to this member.
+         */
+        public Server withGroup(int groupNumber) {
+            return new Server(name, host, ports, token, groupNumber);
         }
     }
 
     /** The timeout for finding a leader. An election takes two to three seconds. */
-    public static final long WAIT_MILLIS_MAX = 10_000;
+    public static final long LEADER_WAIT_MILLIS_MAX = 10_000;
 
     /** The maximum staleness of a stale read from a member or a spare. */
-    public static final long AGE_MILLIS_MAX = 3_000;
+    public static final long STALENESS_MILLIS_MAX = 3_000;
 
-    /** The pause between two looks for a leader. */
-    public static final int LOOK_MILLIS = 25;
+    /** The interval at which a waiting request polls for a leader. */
+    public static final int LEADER_POLL_MILLIS = 25;
 
-    private static final int PASS_BYTES = 24;
+    private static final int TOKEN_BYTES = 24;
 
     private final String self;
     private final String token;
     private final Map<String, Server> servers = new ConcurrentHashMap<>();
-    private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
-    /** The other members that have answered when they were last asked. */
-    private final Map<String, Server> running = new ConcurrentHashMap<>();
+    private final List<Consumer<String>> leaderListeners = new CopyOnWriteArrayList<>();
+    /** The other members that responded to the last poll, by name. */
+    private final Map<String, Server> reachableMembers = new ConcurrentHashMap<>();
 
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
     private final MemberLinks links = new MemberLinks();
     private final MemberSessionTable sessionTable = new MemberSessionTable(System::nanoTime);
     private final MemberSessionClient sessionClient;
 
-    private volatile String leading = "";
-    private volatile boolean missed;
-    private volatile @Nullable String resigned;
+    private volatile String leaderName = "";
+    private volatile boolean leaderUnreachable;
+    private volatile @Nullable String resignedLeader;
     private volatile LongSupplier stalenessMillis = () -> Long.MAX_VALUE;
 
     /** @param self the name of this node */
     public LeaderTracker(String self, SecureRandom random) {
         this.self = self;
-        byte[] bytes = new byte[PASS_BYTES];
+        byte[] bytes = new byte[TOKEN_BYTES];
         random.nextBytes(bytes);
         token = HexFormat.of().formatHex(bytes);
         sessionClient = new MemberSessionClient(self, System::nanoTime, random::nextLong);
@@ -84,35 +86,35 @@ public final class LeaderTracker {
     }
 
     /** Whether a request with this token comes from a member. */
-    public boolean isValidToken(@Nullable String sent) {
-        return sent != null
-                && MessageDigest.isEqual(sent.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
+    public boolean isValidToken(@Nullable String candidate) {
+        return candidate != null
+                && MessageDigest.isEqual(candidate.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8));
     }
 
     /** The leader; null if it is not known. */
     public @Nullable Server leader() {
-        return servers.get(leading);
+        return servers.get(leaderName);
     }
 
     /** Whether the member with this name leads, as far as this node knows. */
     public boolean isLeader(String name) {
-        return name.equals(leading);
+        return name.equals(leaderName);
     }
 
-    /** The leader, if it is another member that can take requests; else null. */
+    /** Returns the leader if it is another member and can accept requests, otherwise null. */
     public @Nullable Server otherLeader() {
-        String name = leading;
-        return missed || name.equals(self) || hasResigned(name) ? null : servers.get(name);
+        String name = leaderName;
+        return leaderUnreachable || name.equals(self) || hasResigned(name) ? null : servers.get(name);
     }
 
-    /** Sets whether this node has lost contact with the leader, while no other one is named. */
-    public void missesLeader(boolean misses) {
-        missed = misses;
+    /** Sets whether this node has lost contact with the leader and knows no successor yet. */
+    public void setLeaderUnreachable(boolean unreachable) {
+        leaderUnreachable = unreachable;
     }
 
-    /** Whether this node has lost contact with the leader, while no other one is named. */
-    public boolean missesLeader() {
-        return missed;
+    /** Whether this node has lost contact with the leader and knows no successor yet. */
+    public boolean isLeaderUnreachable() {
+        return leaderUnreachable;
     }
 
     /** Sets the source of {@link #stalenessMillis}. */
@@ -120,53 +122,56 @@ public final class LeaderTracker {
         stalenessMillis = millis;
     }
 
-    /** How long ago the data of this node is known to have been the leader's; {@link Long#MAX_VALUE} if that is not known. */
+    /**
+     * The time since this node's data was last known to be up to date with the leader; {@link Long#MAX_VALUE} if
+     * unknown.
+     */
     public long stalenessMillis() {
         return stalenessMillis.getAsLong();
     }
 
     /** Whether this node has contact with a leader, so that its own data is at most some seconds old. */
     public boolean hasLeaderContact() {
-        return stalenessMillis() < AGE_MILLIS_MAX;
+        return stalenessMillis() < STALENESS_MILLIS_MAX;
     }
 
     /** Sets the name of the leader; null if nobody leads, or if it is not known. */
-    public void leader(@Nullable String name) {
+    public void setLeader(@Nullable String name) {
         if (name != null && !name.equals(self)) {
-            // It can have other ports by now, and another pass.
+            // The cached entry may be stale: the member's ports and token can have changed.
             servers.remove(name);
         }
-        if (!leading.equals(name)) {
-            // It has probably failed.
-            running.remove(leading);
+        if (!leaderName.equals(name)) {
+            // The previous leader has probably failed.
+            reachableMembers.remove(leaderName);
         }
-        missed = false;
-        leading = name == null ? "" : name;
+        leaderUnreachable = false;
+        leaderName = name == null ? "" : name;
         if (name != null) {
-            listeners.forEach(each -> each.accept(name));
+            leaderListeners.forEach(listener -> listener.accept(name));
         }
         changeListeners.forEach(Runnable::run);
     }
 
-    /** Adds a listener for changes of the leader or of its address. It must not wait. */
+    /** Adds a listener for changes of the leader or of its address. The listener must not block. */
     public void onChange(Runnable listener) {
         changeListeners.add(listener);
     }
 
-    /** The leader has said that it accepts no more writes. It still answers what it has received. */
-    public void resigned(String name) {
-        resigned = name;
+    /** Records that the leader accepts no more writes. It still responds to the requests that it has received. */
+    public void markResigned(String name) {
+        resignedLeader = name;
     }
 
-    /** Whether this is the last leader that has {@link #resigned}. */
+    /** Whether this member is the leader that resigned last, see {@link #markResigned}. */
     public boolean hasResigned(String name) {
-        return name.equals(resigned);
+        return name.equals(resignedLeader);
     }
 
-    /** The leader has said that it accepts writes. */
-    public void linked(String name) {
+    /** Records that the leader has announced that it accepts writes. */
+    public void markAcceptingWrites(String name) {
         if (hasResigned(name)) {
-            resigned = null;
+            resignedLeader = null;
         }
         changeListeners.forEach(Runnable::run);
     }
@@ -186,9 +191,9 @@ public final class LeaderTracker {
         return sessionClient;
     }
 
-    /** Adds a listener for the name of each leader. It must not wait. */
+    /** Adds a listener that receives the leader's name whenever a leader is set. The listener must not block. */
     public void onLeader(Consumer<String> listener) {
-        listeners.add(listener);
+        leaderListeners.add(listener);
     }
 
     /** Adds a member, or replaces what was known about it. */
@@ -198,18 +203,18 @@ public final class LeaderTracker {
         }
     }
 
-    /** Sets which of the other members answer. */
-    public void running(Map<String, Server> byName) {
-        running.putAll(byName);
-        running.keySet().retainAll(byName.keySet());
+    /** Replaces the set of other members that respond to polls. */
+    public void setReachableMembers(Map<String, Server> byName) {
+        reachableMembers.putAll(byName);
+        reachableMembers.keySet().retainAll(byName.keySet());
     }
 
-    /** This node, the leader and the other members that answer, by name. */
+    /** Returns this node, the leader and the other reachable members, sorted by name. */
     public List<Server> servers() {
-        Map<String, Server> all = new TreeMap<>(running);
-        servers.forEach((name, each) -> {
+        Map<String, Server> all = new TreeMap<>(reachableMembers);
+        servers.forEach((name, member) -> {
             if (name.equals(self) || isLeader(name)) {
-                all.put(name, each);
+                all.put(name, member);
             }
         });
         return List.copyOf(all.values());

@@ -18,16 +18,16 @@ public interface MemberLink {
     /** Handles one kind of messages. All calls for a link run on its event loop, and must not block. An exception closes the link. */
     interface Handler {
         /** Called before the first message. */
-        default void up(MemberLink link) {}
+        default void onOpen(MemberLink link) {}
 
-        /** The handler may keep the message. */
-        void received(MemberLink link, ByteBuffer message);
+        /** Handles a message. The handler may keep the buffer. */
+        void onMessage(MemberLink link, ByteBuffer message);
 
-        /** The link is writable again. */
-        default void drained(MemberLink link) {}
+        /** Called when the link has become writable again. */
+        default void onDrained(MemberLink link) {}
 
-        /** Called once, after the last message. The member's next link can be up already. */
-        default void down(MemberLink link) {}
+        /** Called once, after the last message. The member's next link may already be open. */
+        default void onClose(MemberLink link) {}
     }
 
     /** The name of the node at the other end. */
@@ -40,9 +40,12 @@ public interface MemberLink {
      */
     boolean send(Kind kind, byte[] message);
 
-    /** Whether the queue is short. Otherwise senders of bulk data drop it, or wait for {@link Handler#drained}. */
+    /**
+     * Whether the send queue has capacity. If not, senders of bulk data must drop it or wait for
+     * {@link Handler#onDrained}.
+     */
     boolean isWritable();
 
-    /** Closes the link. The member opens another one. */
+    /** Closes the link. The member then reconnects. */
     void close();
 }

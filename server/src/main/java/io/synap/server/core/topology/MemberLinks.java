@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The member links of a node, and their handlers. A leader has links only while it accepts writes. Thread-safe. */
 public final class MemberLinks {
-    /** A member's RPCs to its leader. Requests outlast a failover, and fail with NO_LEADER after {@link LeaderTracker#WAIT_MILLIS_MAX}. */
+    /**
+     * A member's RPCs to its leader. Requests survive a failover, and fail with NO_LEADER after
+     * {@link LeaderTracker#LEADER_WAIT_MILLIS_MAX}.
+     */
     public interface Client {
         /** See {@link MemberLinks#isEnabled}. */
         boolean isEnabled();
@@ -40,13 +43,13 @@ public final class MemberLinks {
         RESUBSCRIBED
     }
 
-    /** The links that one role has. */
+    /** The open links and the message handlers of one role: leader or member. */
     public static final class Side {
         private final Map<Kind, Handler> handlers = new ConcurrentHashMap<>();
         private final List<MemberLink> links = new CopyOnWriteArrayList<>();
 
         /** Sets the handler of a kind, before the node joins its cluster. */
-        public void handle(Kind kind, Handler handler) {
+        public void setHandler(Kind kind, Handler handler) {
             handlers.put(kind, handler);
         }
 
@@ -58,39 +61,39 @@ public final class MemberLinks {
         /** Whether a link is up, and its peer has not replaced it with another one. */
         public boolean isLatest(MemberLink link) {
             return links.stream()
-                    .filter(each -> each.peer().equals(link.peer()))
+                    .filter(other -> other.peer().equals(link.peer()))
                     .reduce((_, later) -> later)
                     .filter(link::equals)
                     .isPresent();
         }
 
-        public void up(MemberLink link) {
+        public void onOpen(MemberLink link) {
             links.add(link);
-            handlers.values().forEach(each -> each.up(link));
+            handlers.values().forEach(handler -> handler.onOpen(link));
         }
 
-        public void received(MemberLink link, Kind kind, ByteBuffer message) {
-            Objects.requireNonNull(handlers.get(kind), kind.name()).received(link, message);
+        public void onMessage(MemberLink link, Kind kind, ByteBuffer message) {
+            Objects.requireNonNull(handlers.get(kind), kind.name()).onMessage(link, message);
         }
 
-        public void drained(MemberLink link) {
-            handlers.values().forEach(each -> each.drained(link));
+        public void onDrained(MemberLink link) {
+            handlers.values().forEach(handler -> handler.onDrained(link));
         }
 
-        public void down(MemberLink link) {
+        public void onClose(MemberLink link) {
             if (links.remove(link)) {
-                handlers.values().forEach(each -> each.down(link));
+                handlers.values().forEach(handler -> handler.onClose(link));
             }
         }
     }
 
     /** Without a fence, a follower is assumed to have the accounts of its leader after this time. */
-    private static final long BEHIND_MILLIS_MAX = 600;
+    private static final long ACCOUNT_LAG_MILLIS_MAX = 600;
 
     private final Side asLeader = new Side();
     private final Side asMember = new Side();
     private final AtomicInteger dependents = new AtomicInteger();
-    private final Map<Event, LongAdder> counts = new ConcurrentHashMap<>();
+    private final Map<Event, LongAdder> counters = new ConcurrentHashMap<>();
     private volatile @Nullable Client client;
     private volatile boolean servesReads;
     private volatile boolean diverged;
@@ -101,7 +104,7 @@ public final class MemberLinks {
         return asLeader;
     }
 
-    /** The link from this node to its leader. It is down before the next one is up. */
+    /** The link from this node to its leader. A link is closed before its successor opens. */
     public Side asMember() {
         return asMember;
     }
@@ -119,15 +122,18 @@ public final class MemberLinks {
         }
     }
 
-    /** Whether this node serves its own clients, also during a failover. That needs the feature level, and the HTTP port. */
+    /**
+     * Whether this node serves its own clients, even during a failover. This requires a sufficient feature level and an
+     * HTTP port.
+     */
     public boolean isEnabled() {
-        Client started = client;
-        return started != null && started.isEnabled();
+        Client currentClient = client;
+        return currentClient != null && currentClient.isEnabled();
     }
 
     /**
-     * Completes, on any event loop, when this node has applied all that any client had seen before the call, or when it leads. The
-     * result is the leader's time. Only for a node that {@link #isEnabled}.
+     * Requests a read fence. It completes, on any event loop, when this node has applied every write that any client
+     * had seen before the call, or when this node leads. The result is the leader's time. Requires {@link #isEnabled}.
      */
     public CompletableFuture<Long> fence() {
         return Objects.requireNonNull(client).fence();
@@ -137,13 +143,13 @@ public final class MemberLinks {
     public CompletableFuture<Long> accountsCaughtUp() {
         return isEnabled() && !isCutOff()
                 ? fence().exceptionally(noLeader -> 0L)
-                : new CompletableFuture<Long>().completeOnTimeout(0L, BEHIND_MILLIS_MAX, TimeUnit.MILLISECONDS);
+                : new CompletableFuture<Long>().completeOnTimeout(0L, ACCOUNT_LAG_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 
-    /** Whether this node has had no leader or no link for {@link LeaderTracker#WAIT_MILLIS_MAX}, or its data has diverged. */
+    /** Whether this node has had no leader or no link for {@link LeaderTracker#LEADER_WAIT_MILLIS_MAX}, or its data has diverged. */
     public boolean isCutOff() {
-        Client started = client;
-        return started != null && started.isEnabled() && (diverged || started.isCutOff());
+        Client currentClient = client;
+        return currentClient != null && currentClient.isEnabled() && (diverged || currentClient.isCutOff());
     }
 
     /** Whether this member has stepped down without a transfer, so that it stops to reload its data. */
@@ -151,29 +157,29 @@ public final class MemberLinks {
         return reloading;
     }
 
-    public void reloading() {
+    public void markReloading() {
         reloading = true;
     }
 
-    public void diverged(boolean differs) {
-        diverged = differs;
+    public void setDiverged(boolean hasDiverged) {
+        diverged = hasDiverged;
     }
 
-    /** Counts the nodes that take this one for their leader: from the start of their link until they have closed it. */
+    /** Counts the nodes that regard this node as their leader, from the opening of their link until they close it. */
     public AtomicInteger dependents() {
         return dependents;
     }
 
-    /** Whether {@code cluster.reads} is {@code member}, and the data of this node is the leader's. */
+    /** Whether {@code cluster.reads} is {@code member}, and this node's data has not diverged from the leader's. */
     public boolean servesReads() {
         return servesReads && !diverged;
     }
 
-    public void servesReads(boolean serves) {
+    public void setServesReads(boolean serves) {
         servesReads = serves;
     }
 
     public LongAdder counter(Event event) {
-        return counts.computeIfAbsent(event, _ -> new LongAdder());
+        return counters.computeIfAbsent(event, _ -> new LongAdder());
     }
 }

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The sessions of this node on the leaders to which it forwards requests, see {@link MemberSessionTable}. Thread-safe.
  *
- * <p>A ticket is issued only after the leader has confirmed all earlier revocations. So a request that this node has given up cannot
- * start after its repeat. Each session has one heartbeat in flight at a time.
+ * <p>A ticket is issued only after the leader has confirmed all earlier revocations. A request that this node has
+ * abandoned therefore cannot start after its retry. Each session has at most one heartbeat in flight.
  */
 public final class MemberSessionClient {
     /** Sends heartbeats to one of the leader's client ports. */
@@ -31,7 +31,7 @@ public final class MemberSessionClient {
 
     /** The permission to forward one connection or one HTTP request. Thread-safe. */
     public static final class Ticket {
-        /** For a leader whose version has no sessions. */
+        /** The placeholder for a leader whose version does not support sessions. */
         public static final Ticket NONE = new Ticket(null, NO_EPOCH, 0);
 
         private final @Nullable Session session;
@@ -49,7 +49,7 @@ public final class MemberSessionClient {
             return session == null ? null : epoch + "." + number;
         }
 
-        /** Gives up the unanswered requests, the waits and the consumers of this ticket. */
+        /** Abandons the in-flight requests, blocking waits and consumers of this ticket. */
         public void revoke() {
             if (session != null) {
                 session.revoke(number);
@@ -61,7 +61,7 @@ public final class MemberSessionClient {
             if (session == null) {
                 return true;
             }
-            session.used = true;
+            session.recentlyUsed = true;
             return session.epoch == epoch;
         }
     }
@@ -82,22 +82,22 @@ public final class MemberSessionClient {
     private static final long LEADING_IDLE_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
     private final String self;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final LongSupplier random;
 
     // Guarded by this.
 
-    /** By the leader's token, which identifies its process. */
+    /** The sessions by the leader's token, which identifies its process. */
     private final Map<String, Session> sessions = new HashMap<>();
 
     private @Nullable Transport http;
     private @Nullable Transport resp;
     private long term = SessionHeartbeat.NOT_LEADING;
 
-    /** @param nanos a monotonic clock */
-    MemberSessionClient(String self, LongSupplier nanos, LongSupplier random) {
+    /** @param nanoClock a monotonic clock */
+    MemberSessionClient(String self, LongSupplier nanoClock, LongSupplier random) {
         this.self = self;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
         this.random = random;
     }
 
@@ -112,14 +112,14 @@ public final class MemberSessionClient {
     }
 
     /** Sets the Raft term in which this node leads, or {@link SessionHeartbeat#NOT_LEADING}. */
-    public synchronized void leadsIn(long leadingTerm) {
+    public synchronized void setLeadingTerm(long leadingTerm) {
         term = leadingTerm;
         sessions.values().forEach(Session::sendIfDue);
     }
 
     /** Keeps a session on the leader of this node's group, so that no request has to wait for it. */
     public synchronized void keepOpen(Server leader) {
-        session(leader, ShardGroupTopology.OWN).sendIfDue();
+        getOrCreateSession(leader, ShardGroupTopology.OWN).sendIfDue();
     }
 
     /**
@@ -130,14 +130,14 @@ public final class MemberSessionClient {
      * @param isRequired whether the feature level guarantees that the leader has sessions. Otherwise {@link Ticket#NONE} replaces a
      *     failure until the leader has assigned an epoch
      */
-    public synchronized CompletableFuture<Ticket> ticket(Server leader, int ownGroup, boolean isRequired) {
-        Session session = session(leader, ownGroup);
+    public synchronized CompletableFuture<Ticket> requestTicket(Server leader, int ownGroup, boolean isRequired) {
+        Session session = getOrCreateSession(leader, ownGroup);
         session.unsupported &= !isRequired;
         if (session.unsupported) {
             return CompletableFuture.completedFuture(Ticket.NONE);
         }
         if (session.isConfirmed()) {
-            return CompletableFuture.completedFuture(session.issue());
+            return CompletableFuture.completedFuture(session.issueTicket());
         }
         CompletableFuture<Ticket> ticket = new CompletableFuture<>();
         session.waiters.add(ticket);
@@ -147,19 +147,19 @@ public final class MemberSessionClient {
 
     /** Fails the tickets that wait for a former leader of a group, so that their requests need not wait for its timeout. */
     public synchronized void leaderChanged(int group, String name) {
-        for (Session each : sessions.values()) {
-            if (each.leader.group() == group && !each.leader.name().equals(name)) {
-                // They stay in the list, because the heartbeat in flight has counted them.
-                each.failWaiters();
+        for (Session session : sessions.values()) {
+            if (session.leader.group() == group && !session.leader.name().equals(name)) {
+                // The failed waiters stay in the list, because the heartbeat in flight has counted them.
+                session.failWaiters();
             }
         }
     }
 
-    private Session session(Server leader, int ownGroup) {
+    private Session getOrCreateSession(Server leader, int ownGroup) {
         Session session = sessions.computeIfAbsent(leader.token(), _ -> new Session(leader));
         session.leader = leader;
         session.group = leader.group() == ShardGroupTopology.OWN ? ShardGroupTopology.OWN : ownGroup;
-        session.used = true;
+        session.recentlyUsed = true;
         return session;
     }
 
@@ -169,23 +169,26 @@ public final class MemberSessionClient {
         sessions.values().forEach(Session::sendIfDue);
     }
 
-    /** Guarded by the client, except for the volatile fields. */
+    /** The session on one leader. Guarded by the enclosing client, except for the volatile fields. */
     private final class Session {
         final long incarnation = random.getAsLong();
 
-        /** The revocations that the leader has not confirmed. Issued tickets bound them, because they hold up further tickets. */
+        /**
+         * The revocations that the leader has not confirmed. The set is bounded by the issued tickets, because a
+         * pending revocation delays further tickets.
+         */
         final Set<Long> revoked = new LinkedHashSet<>();
 
-        /** In order of arrival. Each belongs to a client's connection or request. */
+        /** The pending ticket requests in arrival order. Each belongs to a client's connection or request. */
         final List<CompletableFuture<Ticket>> waiters = new ArrayList<>();
 
         volatile long epoch = NO_EPOCH;
-        volatile boolean used;
+        volatile boolean recentlyUsed;
         Server leader;
         int group;
-        long lastNumber;
-        long usedNanos = nanos.getAsLong();
-        long sentNanos = usedNanos - HEARTBEAT_NANOS;
+        long lastTicketNumber;
+        long lastUsedNanos = nanoClock.getAsLong();
+        long sentNanos = lastUsedNanos - HEARTBEAT_NANOS;
         long confirmedNanos;
         long confirmedTerm;
         boolean inFlight;
@@ -197,15 +200,15 @@ public final class MemberSessionClient {
         }
 
         boolean isConfirmed() {
-            return epoch != NO_EPOCH && !hasChanges() && nanos.getAsLong() - confirmedNanos < CONFIRMED_NANOS_MAX;
+            return epoch != NO_EPOCH && !hasChanges() && nanoClock.getAsLong() - confirmedNanos < CONFIRMED_NANOS_MAX;
         }
 
         private boolean hasChanges() {
             return !revoked.isEmpty() || confirmedTerm != term;
         }
 
-        Ticket issue() {
-            return new Ticket(this, epoch, ++lastNumber);
+        Ticket issueTicket() {
+            return new Ticket(this, epoch, ++lastTicketNumber);
         }
 
         void revoke(long number) {
@@ -215,26 +218,29 @@ public final class MemberSessionClient {
             }
         }
 
-        /** An idle session can be dropped with its revocations, because the first heartbeat of the next one ends it. */
+        /**
+         * Updates the time of last use, and returns whether the session is idle. An idle session can be dropped with
+         * its revocations, because the first heartbeat of its successor ends it on the leader.
+         */
         boolean checkIdle() {
-            long now = nanos.getAsLong();
-            if (used || !waiters.isEmpty()) {
-                used = false;
-                usedNanos = now;
+            long now = nanoClock.getAsLong();
+            if (recentlyUsed || !waiters.isEmpty()) {
+                recentlyUsed = false;
+                lastUsedNanos = now;
             }
-            boolean fences = term != SessionHeartbeat.NOT_LEADING && group != ShardGroupTopology.OWN && !failing;
-            return now - usedNanos > (fences ? LEADING_IDLE_NANOS_MAX : MemberSessionTable.TIMEOUT_NANOS);
+            boolean fencesFormerLeaders = term != SessionHeartbeat.NOT_LEADING && group != ShardGroupTopology.OWN && !failing;
+            return now - lastUsedNanos > (fencesFormerLeaders ? LEADING_IDLE_NANOS_MAX : MemberSessionTable.TIMEOUT_NANOS);
         }
 
         void sendIfDue() {
-            long now = nanos.getAsLong();
+            long now = nanoClock.getAsLong();
             boolean isDue = !waiters.isEmpty() || (hasChanges() && !failing) || now - sentNanos >= HEARTBEAT_NANOS;
             if (!isDue || inFlight || unsupported) {
                 return;
             }
             List<Long> batch = revoked.stream().limit(REVOCATIONS_PER_HEARTBEAT).toList();
-            // Those that arrive later can depend on revocations that this heartbeat does not have.
-            int covered = batch.size() == revoked.size() ? waiters.size() : 0;
+            // Later waiters can depend on revocations that this heartbeat does not carry.
+            int coveredWaiters = batch.size() == revoked.size() ? waiters.size() : 0;
             SessionHeartbeat heartbeat = new SessionHeartbeat(self, group, incarnation, epoch == NO_EPOCH, term, batch);
             inFlight = true;
             sentNanos = now;
@@ -242,11 +248,11 @@ public final class MemberSessionClient {
                 synchronized (MemberSessionClient.this) {
                     inFlight = false;
                     if (failure == null && response != NO_EPOCH) {
-                        confirmed(heartbeat, response, covered);
+                        onHeartbeatConfirmed(heartbeat, response, coveredWaiters);
                     } else {
                         LOG.debug("{} has not confirmed the member session", leader.name(), failure);
                         unsupported = failure == null && epoch == NO_EPOCH;
-                        failed();
+                        onHeartbeatFailed();
                     }
                 }
             });
@@ -261,26 +267,26 @@ public final class MemberSessionClient {
                     : CompletableFuture.failedFuture(new SynapException(ErrorCode.NO_LEADER));
         }
 
-        private void confirmed(SessionHeartbeat heartbeat, long assignedEpoch, int covered) {
+        private void onHeartbeatConfirmed(SessionHeartbeat heartbeat, long assignedEpoch, int coveredWaiters) {
             failing = false;
             epoch = assignedEpoch;
             confirmedNanos = sentNanos;
             confirmedTerm = heartbeat.term();
             heartbeat.revoked().forEach(revoked::remove);
-            List<CompletableFuture<Ticket>> served = waiters.subList(0, isConfirmed() ? waiters.size() : covered);
-            served.forEach(each -> each.complete(issue()));
+            List<CompletableFuture<Ticket>> served = waiters.subList(0, isConfirmed() ? waiters.size() : coveredWaiters);
+            served.forEach(waiter -> waiter.complete(issueTicket()));
             served.clear();
             sendIfDue();
         }
 
-        private void failed() {
+        private void onHeartbeatFailed() {
             failing = true;
             failWaiters();
             waiters.clear();
         }
 
         void failWaiters() {
-            waiters.forEach(each -> each.completeExceptionally(new SynapException(ErrorCode.NO_LEADER)));
+            waiters.forEach(waiter -> waiter.completeExceptionally(new SynapException(ErrorCode.NO_LEADER)));
         }
     }
 }

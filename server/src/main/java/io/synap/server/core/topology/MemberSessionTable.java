@@ -39,12 +39,16 @@ public final class MemberSessionTable {
 
     static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A session remembers this many revoked tickets. It refuses all numbers up to the highest one that it has forgotten. */
+    /**
+     * A session stores at most this many revoked tickets. It refuses all ticket numbers up to the highest evicted one.
+     */
     static final int REVOKED_MAX = 4096;
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberSessionTable.class);
 
-    /** A longer time between two calls of {@link #expire} is a pause of this process, and not the silence of a member. */
+    /**
+     * A longer gap between two calls of {@link #expire} counts as a pause of this process, not as missed heartbeats.
+     */
     private static final long TICK_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private static final class Session {
@@ -52,7 +56,7 @@ public final class MemberSessionTable {
         final Map<Long, Connection> connections = new HashMap<>();
         final NavigableSet<Long> revoked = new TreeSet<>();
         SessionHeartbeat heartbeat;
-        long highestForgotten;
+        long highestEvicted;
         long silentNanos;
 
         Session(long epoch, SessionHeartbeat heartbeat) {
@@ -61,20 +65,20 @@ public final class MemberSessionTable {
         }
     }
 
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
 
     // Guarded by this.
-    private final Map<Long, Session> byEpoch = new HashMap<>();
+    private final Map<Long, Session> sessionsByEpoch = new HashMap<>();
     private long lastEpoch;
-    private long tickNanos;
+    private long lastTickNanos;
 
     /** Completes when the connections of all invalid tickets are closed. */
     private CompletableFuture<Void> closed = CompletableFuture.completedFuture(null);
 
-    /** @param nanos a monotonic clock */
-    MemberSessionTable(LongSupplier nanos) {
-        this.nanos = nanos;
-        this.tickNanos = nanos.getAsLong();
+    /** @param nanoClock a monotonic clock */
+    MemberSessionTable(LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+        this.lastTickNanos = nanoClock.getAsLong();
     }
 
     /**
@@ -83,21 +87,21 @@ public final class MemberSessionTable {
      * @throws SynapException NO_LEADER if the sender claims to lead a group that has a later leader
      */
     public synchronized CompletableFuture<Long> heartbeat(SessionHeartbeat heartbeat) {
-        Session known = byEpoch.values().stream()
-                .filter(each -> each.heartbeat.incarnation() == heartbeat.incarnation())
+        Session existing = sessionsByEpoch.values().stream()
+                .filter(other -> other.heartbeat.incarnation() == heartbeat.incarnation())
                 .findAny()
                 .orElse(null);
-        if (known == null && heartbeat.isFirst()) {
-            end(each -> heartbeat.hasSameMember(each.heartbeat), "it has opened another session");
+        if (existing == null && heartbeat.isFirst()) {
+            endSessions(other -> heartbeat.hasSameMember(other.heartbeat), "it has opened another session");
         }
-        if (byEpoch.values().stream().anyMatch(each -> each.heartbeat.hasLaterTerm(heartbeat))) {
+        if (sessionsByEpoch.values().stream().anyMatch(other -> other.heartbeat.hasLaterTerm(heartbeat))) {
             throw new SynapException(ErrorCode.NO_LEADER, "the sender's shard group has a leader of a later term");
         }
-        Session session = known == null ? new Session(++lastEpoch, heartbeat) : known;
-        byEpoch.put(session.epoch, session);
+        Session session = existing == null ? new Session(++lastEpoch, heartbeat) : existing;
+        sessionsByEpoch.put(session.epoch, session);
         session.heartbeat = heartbeat;
         session.silentNanos = 0;
-        end(each -> heartbeat.hasLaterTerm(each.heartbeat), "its shard group has another leader");
+        endSessions(other -> heartbeat.hasLaterTerm(other.heartbeat), "its shard group has another leader");
         heartbeat.revoked().forEach(number -> revoke(session, number));
         return closed.thenApply(_ -> session.epoch);
     }
@@ -109,7 +113,7 @@ public final class MemberSessionTable {
         }
         session.revoked.add(number);
         if (session.revoked.size() > REVOKED_MAX) {
-            session.highestForgotten = Math.max(session.highestForgotten, session.revoked.removeFirst());
+            session.highestEvicted = Math.max(session.highestEvicted, session.revoked.removeFirst());
         }
     }
 
@@ -127,14 +131,14 @@ public final class MemberSessionTable {
                             Long.parseLong(ticket, 0, dot, 10),
                             Long.parseLong(ticket, dot + 1, ticket.length(), 10),
                             connection);
-        } catch (NumberFormatException malformed) {
+        } catch (NumberFormatException e) {
             return null;
         }
     }
 
     private synchronized @Nullable Runnable admit(long epoch, long number, Connection connection) {
-        Session session = byEpoch.get(epoch);
-        if (session == null || number <= session.highestForgotten || session.revoked.contains(number)) {
+        Session session = sessionsByEpoch.get(epoch);
+        if (session == null || number <= session.highestEvicted || session.revoked.contains(number)) {
             return null;
         }
         return session.connections.putIfAbsent(number, connection) == null ? () -> remove(session, number) : null;
@@ -146,27 +150,27 @@ public final class MemberSessionTable {
 
     /** Ends the sessions of silent members. It must be called several times a second. */
     public synchronized void expire() {
-        long now = nanos.getAsLong();
-        long elapsed = Math.min(now - tickNanos, TICK_NANOS_MAX);
-        tickNanos = now;
-        byEpoch.values().forEach(each -> each.silentNanos += elapsed);
-        end(each -> each.silentNanos > TIMEOUT_NANOS, "it has stopped sending heartbeats");
+        long now = nanoClock.getAsLong();
+        long elapsed = Math.min(now - lastTickNanos, TICK_NANOS_MAX);
+        lastTickNanos = now;
+        sessionsByEpoch.values().forEach(session -> session.silentNanos += elapsed);
+        endSessions(session -> session.silentNanos > TIMEOUT_NANOS, "it has stopped sending heartbeats");
     }
 
-    private void end(Predicate<Session> which, String reason) {
-        List<Session> ended = byEpoch.values().stream().filter(which).toList();
-        for (Session each : ended) {
-            byEpoch.remove(each.epoch);
-            if (!each.connections.isEmpty()) {
+    private void endSessions(Predicate<Session> filter, String reason) {
+        List<Session> ended = sessionsByEpoch.values().stream().filter(filter).toList();
+        for (Session session : ended) {
+            sessionsByEpoch.remove(session.epoch);
+            if (!session.connections.isEmpty()) {
                 LOG.info(
                         "the session of {}{} with epoch {} and {} forwarded connections ends, because {}",
-                        each.heartbeat.member(),
-                        each.heartbeat.group() == ShardGroupTopology.OWN ? "" : " in group " + each.heartbeat.group(),
-                        each.epoch,
-                        each.connections.size(),
+                        session.heartbeat.member(),
+                        session.heartbeat.group() == ShardGroupTopology.OWN ? "" : " in group " + session.heartbeat.group(),
+                        session.epoch,
+                        session.connections.size(),
                         reason);
             }
-            each.connections.values().forEach(this::close);
+            session.connections.values().forEach(this::close);
         }
     }
 

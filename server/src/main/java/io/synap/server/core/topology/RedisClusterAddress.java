@@ -2,11 +2,14 @@ package io.synap.server.core.topology;
 
 import io.synap.server.core.topology.LeaderTracker.Server;
 
-/** Where cluster clients of Redis reach a member. They expect an IPv6 address without brackets, also before a port. Stateless. */
+/**
+ * Formats a member's address for Redis Cluster clients, which expect IPv6 addresses without brackets, even before a
+ * port. Stateless.
+ */
 public final class RedisClusterAddress {
     private RedisClusterAddress() {}
 
-    /** Its name or IP address. */
+    /** Returns the member's host name or IP address. */
     public static String host(Server member) {
         String host = member.host();
         return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /** Fans a command out to all shard groups and merges the results. Implementations are thread-safe. */
 public interface ScatterGather {
-    /** For a server that is no member, but has the data of one. */
+    /** Refuses every call. Used by a server that has a member's data but is not a cluster member. */
     ScatterGather NONE = new ScatterGather() {
         @Override
         public <T> CompletionStage<T> start(Job<T> job) {
@@ -23,7 +23,7 @@ public interface ScatterGather {
         }
 
         @Override
-        public DataInputStream call(int group, String kind, byte[] request) {
+        public DataInputStream call(int group, String rpcName, byte[] request) {
             throw refusal();
         }
 
@@ -38,7 +38,7 @@ public interface ScatterGather {
         }
     };
 
-    /** Asks the groups, on a thread that can wait. */
+    /** Queries the shard groups, on a thread that may block. */
     @FunctionalInterface
     interface Job<T> {
         T run(Shards shards) throws IOException, InterruptedException;
@@ -48,29 +48,32 @@ public interface ScatterGather {
     @FunctionalInterface
     interface Shards {
         /**
-         * Returns their answers. Each of the shards is in exactly one of them, also while shards move.
+         * Returns the leaders' responses. Each shard is covered by exactly one response, even during a migration.
          *
          * @param shards bit i is shard i
-         * @param question called for each attempt
-         * @throws SynapException NO_LEADER if nobody answers for one of them in time
+         * @param request called for each attempt
+         * @throws SynapException NO_LEADER if no leader responds for one of the shards in time
          */
-        List<DataInputStream> ask(String kind, long shards, Supplier<byte[]> question)
+        List<DataInputStream> query(String kind, long shards, Supplier<byte[]> request)
                 throws IOException, InterruptedException;
 
-        default List<DataInputStream> ask(String kind, long shards, byte[] question)
+        default List<DataInputStream> query(String kind, long shards, byte[] request)
                 throws IOException, InterruptedException {
-            return ask(kind, shards, () -> question);
+            return query(kind, shards, () -> request);
         }
     }
 
     /**
-     * Starts a job. It does not wait.
+     * Starts a job without blocking.
      *
-     * @throws SynapException OVERLOADED if too many run
+     * @throws SynapException OVERLOADED if too many jobs are running
      */
     <T> CompletionStage<T> start(Job<T> job);
 
-    /** As {@link #start(Job)}, for the shards of one group. While that group is down, it delays no job for another one. */
+    /**
+     * Starts a job for the shards of one group, like {@link #start(Job)}. An outage of that group does not delay the
+     * jobs for other groups.
+     */
     <T> CompletionStage<T> start(int group, Job<T> job);
 
     /**
@@ -78,9 +81,9 @@ public interface ScatterGather {
      *
      * @throws IOException if the outcome is not known
      */
-    DataInputStream call(int group, String kind, byte[] request) throws IOException;
+    DataInputStream call(int group, String rpcName, byte[] request) throws IOException;
 
-    /** As {@link Shards#ask}, with a timeout of its own. It blocks. */
+    /** As {@link Shards#query}, with a timeout of its own. It blocks. */
     List<DataInputStream> gather(String kind, long shards, Supplier<byte[]> request)
             throws IOException, InterruptedException;
 }

@@ -46,7 +46,7 @@ public record SessionHeartbeat(
                             : Stream.of(fields[4].split(",", -1))
                                     .map(Long::valueOf)
                                     .toList());
-        } catch (NumberFormatException notANumber) {
+        } catch (NumberFormatException e) {
             throw malformed();
         }
     }

@@ -22,10 +22,25 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shard groups that form a cluster, and which shards each one serves. Thread-safe. A single server and a cluster
- * that no group was added to are group 1, with all shards.
+ * This node's view of the shard groups of its cluster, and of which group serves each shard.
  *
- * <p>What this node knows of other groups can be a moment old. Only the state of a shard decides whether it is served here.
+ * <p>A single server, or a cluster to which no group was added, is group 1 and has all shards. A set of shards is a bit
+ * mask in which bit i is shard i.
+ *
+ * <p>The view combines two sources:
+ *
+ * <ul>
+ *   <li>The {@link ShardPlacement} in the local engine. Only the local state of a shard decides whether it is served
+ *       here.
+ *   <li>The reports of other groups: their leaders, feature levels and shards. These can be slightly stale. Of two
+ *       placements of a remote shard, the one with more migrations wins.
+ * </ul>
+ *
+ * <p>A shard that this group owns is suspended while it migrates away, or while it is fenced after a restore. Requests
+ * wait for it for a limited time. {@link #refusal} gives the error for shards that are not served here, such as MOVED,
+ * SHARD_MOVING, NO_LEADER or CROSS_SLOT.
+ *
+ * <p>Thread-safe. Listeners run on the thread that makes the change, and must not block.
  */
 public final class ShardGroupTopology {
 
@@ -35,20 +50,25 @@ public final class ShardGroupTopology {
     /** Stands for the group of this node, whose number changes when it is added to a cluster. */
     public static final int OWN = 0;
 
-    /** Stands for the shard of a request that needs the leader of this node's group, whatever shards it uses. */
+    /**
+     * A pseudo shard number for a request that must run on the leader of this node's group, whichever shards it uses.
+     */
     public static final int LEADER = -1;
 
-    /** The feature level of a group that has reported none. The versions that never report it understand at most this one. */
+    /**
+     * The feature level assumed for a group that has reported none. Versions that do not report a level support at most
+     * this level.
+     */
     public static final int UNREPORTED_LEVEL = 3;
 
     private final StorageEngine engine;
     private final IntSupplier ownLevel;
     private final Map<Integer, Integer> reportedLevels = new ConcurrentHashMap<>();
     private final SharedTopicTable sharedTopics;
-    private final ShardMoveNotifier watches = new ShardMoveNotifier();
+    private final ShardMoveNotifier moveNotifier = new ShardMoveNotifier();
     private final GroupRecognition recognition = new GroupRecognition();
     private final Map<Integer, Server> leaders = new ConcurrentHashMap<>();
-    private final List<Consumer<Server>> listeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<Server>> leaderListeners = new CopyOnWriteArrayList<>();
 
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
 
@@ -57,13 +77,13 @@ public final class ShardGroupTopology {
             new AtomicReferenceArray<>(HashSlots.SHARDS);
 
     /** When the placement of each shard has last changed here. */
-    private final AtomicLongArray placedNanos = new AtomicLongArray(HashSlots.SHARDS);
+    private final AtomicLongArray placementChangedNanos = new AtomicLongArray(HashSlots.SHARDS);
 
     /** The shards that are not served here; bit i is shard i. */
     private final AtomicLong remoteShards = new AtomicLong();
 
-    private volatile String list = "";
-    private volatile int self = FIRST;
+    private volatile String topologyRecord = "";
+    private volatile int ownGroup = FIRST;
     private volatile List<Integer> others = List.of();
     private volatile boolean isLeaderFenced;
     private volatile int unlistedGroup;
@@ -80,18 +100,18 @@ public final class ShardGroupTopology {
         }
     }
 
-    /** Executes commands on all shards, unless this node {@link #servesAll}. */
+    /** Returns the executor for commands on all shards. It is needed unless this node {@link #servesAll}. */
     public ScatterGather scatterGather() {
         return scatterGather;
     }
 
-    public void scatterGather(ScatterGather ofCluster) {
-        scatterGather = ofCluster;
+    public void setScatterGather(ScatterGather implementation) {
+        scatterGather = implementation;
     }
 
     /** The number of this node's group. */
-    public int self() {
-        return self;
+    public int ownGroup() {
+        return ownGroup;
     }
 
     /** The numbers of the other groups, ascending. */
@@ -99,19 +119,22 @@ public final class ShardGroupTopology {
         return others;
     }
 
-    /** The record that lists the groups; empty if there is none. It is kept here because its shard can be locked for long. */
-    public String list() {
-        return list;
+    /**
+     * The system record that lists the groups; empty if there is none. It is cached here because its shard can be
+     * locked for a long time.
+     */
+    public String topologyRecord() {
+        return topologyRecord;
     }
 
-    /** Sets which groups there are. */
-    public void setGroups(int own, List<Integer> further, String record) {
-        list = record;
-        self = own;
-        others = List.copyOf(further);
-        leaders.keySet().retainAll(further);
-        reportedLevels.keySet().retainAll(further);
-        recognition.retain(further);
+    /** Replaces the list of groups, and drops the state of removed groups. */
+    public void setGroups(int ownNumber, List<Integer> otherGroups, String record) {
+        topologyRecord = record;
+        ownGroup = ownNumber;
+        others = List.copyOf(otherGroups);
+        leaders.keySet().retainAll(otherGroups);
+        reportedLevels.keySet().retainAll(otherGroups);
+        recognition.retain(otherGroups);
         changeListeners.forEach(Runnable::run);
     }
 
@@ -125,13 +148,13 @@ public final class ShardGroupTopology {
         unlistedGroup = group;
     }
 
-    /** The feature level of a group, the own one included, as it last reported it. */
+    /** Returns the last reported feature level of a group, which may be this node's group. */
     public int featureLevel(int group) {
-        return group == self ? ownLevel.getAsInt() : reportedLevels.getOrDefault(group, UNREPORTED_LEVEL);
+        return group == ownGroup ? ownLevel.getAsInt() : reportedLevels.getOrDefault(group, UNREPORTED_LEVEL);
     }
 
     /** Sets the level that another group has reported. */
-    public void featureLevel(int group, int level) {
+    public void setFeatureLevel(int group, int level) {
         if (!Objects.equals(reportedLevels.put(group, level), level)) {
             changeListeners.forEach(Runnable::run);
         }
@@ -152,28 +175,31 @@ public final class ShardGroupTopology {
         return leaders.get(group);
     }
 
-    /** Sets the leader of another group; null if it does not answer. */
+    /** Sets the leader of another group; null if that group does not respond. */
     public void leader(int group, @Nullable Server leader) {
         if (Objects.equals(leader, leader == null ? leaders.remove(group) : leaders.put(group, leader))) {
             return;
         }
         if (leader != null) {
-            listeners.forEach(each -> each.accept(leader));
+            leaderListeners.forEach(listener -> listener.accept(leader));
         }
         changeListeners.forEach(Runnable::run);
     }
 
-    /** Adds a listener for changes of the list of groups, and of another group's leader or feature level. It must not wait. */
+    /**
+     * Adds a listener for changes of the list of groups, and of another group's leader or feature level. The listener
+     * must not block.
+     */
     public void onChange(Runnable listener) {
         changeListeners.add(listener);
     }
 
-    /** Adds a listener that is called when another group has another leader. It must not wait. */
+    /** Adds a listener that is called when the leader of another group changes. The listener must not block. */
     public void onLeader(Consumer<Server> listener) {
-        listeners.add(listener);
+        leaderListeners.add(listener);
     }
 
-    /** A request waits for another group, so its leader or its shards may have changed. It does not block. */
+    /** Signals that a request is waiting for another group, whose leader or shards may have changed. Does not block. */
     public void suspect(int group) {
         suspectListener.accept(group);
     }
@@ -183,34 +209,41 @@ public final class ShardGroupTopology {
         suspectListener = listener;
     }
 
-    /** Another group has said that it serves a shard after so many moves. */
-    public void serves(int group, int shard, long moves) {
-        ShardPlacement said = new ShardPlacement(State.AWAY, group, moves);
+    /**
+     * Records another group's report that it serves a shard.
+     *
+     * @param moves the shard's migration count, which orders the reports
+     */
+    public void recordPlacement(int group, int shard, long moves) {
+        ShardPlacement reported = new ShardPlacement(State.AWAY, group, moves);
         reportedPlacements.accumulateAndGet(
-                shard, said, (known, next) -> known != null && known.moves() > moves ? known : next);
+                shard, reported, (current, next) -> current != null && current.moves() > moves ? current : next);
     }
 
-    /** The group that serves a shard. A shard that leaves belongs to this one until the other one has it. */
+    /**
+     * Returns the group that owns a shard. A shard that migrates away belongs to this group until the target group has
+     * it.
+     */
     public int owner(int shard) {
-        ShardPlacement own = engine.shard(shard).placement();
-        if (own.isOwned()) {
-            return self;
+        ShardPlacement localPlacement = engine.shard(shard).placement();
+        if (localPlacement.isOwned()) {
+            return ownGroup;
         }
-        ShardPlacement said = reportedPlacements.get(shard);
-        return said != null && said.moves() >= own.moves() ? said.group() : own.group();
+        ShardPlacement reported = reportedPlacements.get(shard);
+        return reported != null && reported.moves() >= localPlacement.moves() ? reported.group() : localPlacement.group();
     }
 
-    /** As {@link #owner}, but 0 while no group takes requests for the shard from this one. */
-    public int server(int shard) {
+    /** Returns the {@link #owner} of a shard, or 0 while this group owns the shard but does not serve it. */
+    public int servingGroup(int shard) {
         int owner = owner(shard);
-        return owner == self && !engine.shard(shard).isServed() ? 0 : owner;
+        return owner == ownGroup && !engine.shard(shard).isServed() ? 0 : owner;
     }
 
     /** Whether one group owns all these shards; bit i is shard i. */
     public boolean isInOneGroup(long shards) {
         int first = owner(Long.numberOfTrailingZeros(shards));
-        for (long rest = shards & (shards - 1); rest != 0; rest &= rest - 1) {
-            if (owner(Long.numberOfTrailingZeros(rest)) != first) {
+        for (long remaining = shards & (shards - 1); remaining != 0; remaining &= remaining - 1) {
+            if (owner(Long.numberOfTrailingZeros(remaining)) != first) {
                 return false;
             }
         }
@@ -226,12 +259,13 @@ public final class ShardGroupTopology {
         return shards;
     }
 
+    /** Updates the set of served shards, and notifies the watchers if the shard is not served here. */
     public void onPlacementChange(int shard) {
-        placedNanos.set(shard, System.nanoTime());
+        placementChangedNanos.set(shard, System.nanoTime());
         boolean isServed = engine.shard(shard).isServed();
         remoteShards.updateAndGet(shards -> isServed ? shards & ~(1L << shard) : shards | 1L << shard);
         if (!isServed) {
-            watches.left(shard);
+            moveNotifier.notifyShardLeft(shard);
         }
     }
 
@@ -243,18 +277,18 @@ public final class ShardGroupTopology {
         return sharedTopics;
     }
 
-    public ShardMoveNotifier watches() {
-        return watches;
+    public ShardMoveNotifier moveNotifier() {
+        return moveNotifier;
     }
 
     /** The shards that this node serves; bit i is shard i. */
-    public long served() {
+    public long servedShards() {
         return ~remoteShards.get();
     }
 
-    /** Whether the leader of this group serves a shard. */
+    /** Whether the leader of this group serves at least one shard. */
     public boolean servesAny() {
-        return served() != 0 && !isLeaderFenced;
+        return servedShards() != 0 && !isLeaderFenced;
     }
 
     /** Sets whether this group was restored, and waits for the other groups. Only its leader fences the shards. */
@@ -264,8 +298,8 @@ public final class ShardGroupTopology {
 
     /** Whether this group has a shard that it does not serve, because it is leaving or fenced. */
     public boolean isAnySuspended() {
-        for (long rest = remoteShards.get(); rest != 0; rest &= rest - 1) {
-            if (isSuspended(Long.numberOfTrailingZeros(rest))) {
+        for (long remaining = remoteShards.get(); remaining != 0; remaining &= remaining - 1) {
+            if (isSuspended(Long.numberOfTrailingZeros(remaining))) {
                 return true;
             }
         }
@@ -273,8 +307,8 @@ public final class ShardGroupTopology {
     }
 
     private boolean isSuspended(int shard) {
-        ShardPlacement own = engine.shard(shard).placement();
-        return own.isOwned() && (own.state() == State.LEAVING || engine.isFenced(shard));
+        ShardPlacement localPlacement = engine.shard(shard).placement();
+        return localPlacement.isOwned() && (localPlacement.state() == State.LEAVING || engine.isFenced(shard));
     }
 
     /** Whether this node serves all shards. */
@@ -283,25 +317,25 @@ public final class ShardGroupTopology {
     }
 
     /** Whether a shard is leaving or fenced, and requests for it should still wait until a group serves it. */
-    public boolean isAwaited(int shard) {
+    public boolean shouldWaitFor(int shard) {
         return isSuspended(shard)
                 && !recognition.isCopy()
-                && System.nanoTime() - placedNanos.get(shard)
-                        < TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+                && System.nanoTime() - placementChangedNanos.get(shard)
+                        < TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     }
 
     /**
-     * Why a command on a set of shards is not executed here; null if they are all served here. Bit i is shard i.
+     * Returns the error for a command on a set of shards, or null if all of them are served here. Bit i is shard i.
      *
-     * @param slot what a client of the Redis protocol is told, if it is in one of these shards
+     * @param slot the hash slot to report in a MOVED error, if it belongs to one of the shards
      */
     @Nullable
     public SynapException refusal(long shards, int slot) {
-        int away = -1;
+        int remoteShard = -1;
         int owner = 0;
-        boolean apart = false;
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            int shard = Long.numberOfTrailingZeros(rest);
+        boolean spansGroups = false;
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            int shard = Long.numberOfTrailingZeros(remaining);
             ShardPlacement placement = engine.shard(shard).placement();
             State state = placement.state();
             if (recognition.isCopy() && !engine.shard(shard).isServed() && recognition.isCopyFor(owner(shard))) {
@@ -317,42 +351,45 @@ public final class ShardGroupTopology {
                 return new ShardNotServedException(
                         shard,
                         ErrorCode.SHARD_MOVING,
-                        "group " + self + " was restored, and waits until the other groups have answered; retry later");
+                        "group " + ownGroup + " was restored, and waits until the other groups have answered; retry later");
             }
-            int its = state == State.SERVED ? self : owner(shard);
-            apart |= owner != 0 && its != owner;
-            owner = its;
-            away = state == State.SERVED || (away >= 0 && away == HashSlots.shardOfSlot(slot)) ? away : shard;
+            int shardOwner = state == State.SERVED ? ownGroup : owner(shard);
+            spansGroups |= owner != 0 && shardOwner != owner;
+            owner = shardOwner;
+            remoteShard = state == State.SERVED || (remoteShard >= 0 && remoteShard == HashSlots.shardOfSlot(slot)) ? remoteShard : shard;
         }
-        if (away < 0) {
+        if (remoteShard < 0) {
             return null;
         }
-        return apart ? new SynapException(ErrorCode.CROSS_SLOT) : moved(away, owner, slot);
+        return spansGroups ? new SynapException(ErrorCode.CROSS_SLOT) : movedError(remoteShard, owner, slot);
     }
 
-    /** What this copy is and lacks, and how an operator lets it serve; empty if the node is no copy. */
+    /**
+     * Explains why this node is a copy, and how an operator can make it serve its data; empty if the node is not a
+     * copy.
+     */
     public String describeCopy() {
         return recognition.isCopy() && !others.isEmpty() && isAnySuspended()
-                ? recognition.notice() + ". To serve its data, run './synap cluster take-over " + self
+                ? recognition.notice() + ". To serve its data, run './synap cluster take-over " + ownGroup
                         + "' on this copy, with --lost GROUP for each other group"
                 : recognition.notice();
     }
 
-    /** Why a superseded shard is not served, and what an operator can do. */
+    /** Explains why a superseded shard is not served, and what an operator can do. */
     public String describeSuperseded(int shard) {
         return "group %d has got shard %d after a take-over, so group %d does not serve its own copy."
-                        .formatted(engine.shard(shard).placement().group(), shard, self)
+                        .formatted(engine.shard(shard).placement().group(), shard, ownGroup)
                 + " Restore a backup from after the take-over; or back this group up, and remove the copy with"
-                + " './synap cluster take-over " + self + " --discard'";
+                + " './synap cluster take-over " + ownGroup + " --discard'";
     }
 
-    private SynapException moved(int shard, int owner, int slot) {
+    private SynapException movedError(int shard, int owner, int slot) {
         Server leader = leaders.get(owner);
         if (leader == null) {
             return new ShardNotServedException(
                     shard, ErrorCode.NO_LEADER, "group " + owner + " of the cluster has no leader; retry later");
         }
-        int shown = HashSlots.shardOfSlot(slot) == shard ? slot : HashSlots.firstSlot(shard);
-        return new ShardNotServedException(shard, ErrorCode.MOVED, shown + " " + RedisClusterAddress.of(leader));
+        int reportedSlot = HashSlots.shardOfSlot(slot) == shard ? slot : HashSlots.firstSlot(shard);
+        return new ShardNotServedException(shard, ErrorCode.MOVED, reportedSlot + " " + RedisClusterAddress.of(leader));
     }
 }

@@ -16,36 +16,36 @@ public final class ShardMoveNotifier {
     public final class Watch {
         private final long shards;
         private final Executor loop;
-        private final IntConsumer left;
+        private final IntConsumer listener;
 
-        private Watch(long shards, Executor loop, IntConsumer left) {
+        private Watch(long shards, Executor loop, IntConsumer listener) {
             this.shards = shards;
             this.loop = loop;
-            this.left = left;
+            this.listener = listener;
         }
 
-        /** A call that is already scheduled still happens. */
+        /** Stops watching. A notification that is already scheduled is still delivered. */
         public void cancel() {
             watches.remove(this);
         }
     }
 
     /**
-     * Starts to watch. The caller must check afterwards that the shards are still served.
+     * Starts to watch a set of shards. The caller must check afterwards that they are still served.
      *
      * @param shards bit i is shard i
-     * @param left is called once on the loop, with the first of them that leaves
+     * @param listener called once on the loop, with the first shard that stops being served
      */
-    public Watch add(long shards, Executor loop, IntConsumer left) {
-        Watch watch = new Watch(shards, loop, left);
+    public Watch add(long shards, Executor loop, IntConsumer listener) {
+        Watch watch = new Watch(shards, loop, listener);
         watches.add(watch);
         return watch;
     }
 
-    void left(int shard) {
-        watches.forEach(each -> {
-            if ((each.shards & 1L << shard) != 0 && watches.remove(each)) {
-                each.loop.execute(() -> each.left.accept(shard));
+    void notifyShardLeft(int shard) {
+        watches.forEach(watch -> {
+            if ((watch.shards & 1L << shard) != 0 && watches.remove(watch)) {
+                watch.loop.execute(() -> watch.listener.accept(shard));
             }
         });
     }

@@ -22,7 +22,10 @@ public final class ShardNotServedException extends SynapException {
         return shard;
     }
 
-    /** A MOVED with the slot of the first of these names in its shard. Cluster clients update only the slot that a MOVED names. */
+    /**
+     * Rewrites a MOVED error to name the slot of the first of these names that is in its shard. Cluster clients update
+     * only the slot that a MOVED names.
+     */
     public ShardNotServedException withSlotOf(Stream<byte[]> names) {
         String text = String.valueOf(getMessage());
         return names.map(HashSlots::slotOf)
@@ -32,7 +35,7 @@ public final class ShardNotServedException extends SynapException {
                 .orElse(this);
     }
 
-    /** For a shard that is on its way, or that has left since something has started to use it. */
+    /** Creates the error for a shard that is migrating, or that has migrated away while it was in use. */
     public static ShardNotServedException moving(int shard) {
         return new ShardNotServedException(shard, ErrorCode.SHARD_MOVING, ErrorCode.SHARD_MOVING.message());
     }

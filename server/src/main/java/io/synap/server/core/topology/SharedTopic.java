@@ -14,24 +14,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * The metadata of a topic whose partitions and consumer groups can be in several shard groups. Each group has a copy.
  *
- * @param createdMillis on the scale of the state; 0 until the topic is active
- * @param id a random number that tells this topic from others that had its name
- * @param settings those with which its partitions are created; none if it was shared after its creation
+ * @param createdMillis the creation time on the state machine's clock; 0 until the topic is active
+ * @param id a random number that distinguishes this topic from earlier topics of the same name
+ * @param settings the settings with which its partitions are created; empty if the topic was shared after its creation
  */
 public record SharedTopic(Bytes name, State state, int partitions, long createdMillis, long id, Settings settings) {
     private static final Settings NO_SETTINGS = new Settings(null, null, null, null);
 
-    /** In place of the byte for compaction, which history excludes: {@code memory_bytes} follows. */
+    /**
+     * Replaces the compaction byte, and means that {@code memory_bytes} follows. A topic with history is never
+     * compacted.
+     */
     private static final byte HAS_HISTORY = 2;
 
     /** Every state but {@link #ACTIVE} is an unfinished change, which group 1 completes. */
     public enum State {
-        /** Its partitions are being created. Clients do not find it. */
+        /** The partitions are being created. The topic is invisible to clients. */
         CREATING,
-        /** It may exist in one group. The shard of its name has the metadata, and must not delete it alone. */
+        /**
+         * The topic may already exist in one group. The shard of its name holds the metadata, and must not delete the
+         * topic on its own.
+         */
         SHARING,
         ACTIVE,
-        /** Its partitions and consumer groups are being deleted. Clients do not find it. */
+        /** The partitions and consumer groups are being deleted. The topic is invisible to clients. */
         DELETING
     }
 
@@ -52,7 +58,10 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
         return new SharedTopic(name, State.DELETING, partitions, createdMillis, id, settings);
     }
 
-    /** The tombstone of a deleted topic. The id is not enough: a later topic that a deletion spares inherits it. */
+    /**
+     * Identifies a deleted topic. The id alone is not enough, because a later topic that survives the deletion inherits
+     * it.
+     */
     public long tombstone() {
         return id + createdMillis;
     }
@@ -62,7 +71,7 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
         return shards(name, partitions);
     }
 
-    /** As {@link #shards()}, for any topic. */
+    /** Returns the shards of any topic's name and partitions, like {@link #shards()}. */
     public static long shards(Bytes name, int partitions) {
         byte[] topic = name.toArray();
         long shards = 1L << HashSlots.shardOf(topic);
@@ -72,7 +81,7 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
         return shards;
     }
 
-    /** Writes the form of system records and RPCs. */
+    /** Serializes the topic for system records and RPCs. */
     public void writeTo(DataOutput out) throws IOException {
         out.writeInt(name.length());
         out.write(name.toArray());
@@ -106,20 +115,20 @@ public record SharedTopic(Bytes name, State state, int partitions, long createdM
     }
 
     private static Settings readSettings(DataInput in) throws IOException {
-        Long eventsMax = limit(in.readLong());
-        Long bytesMax = limit(in.readLong());
-        Long ageMillisMax = limit(in.readLong());
+        Long eventsMax = decodeLimit(in.readLong());
+        Long bytesMax = decodeLimit(in.readLong());
+        Long ageMillisMax = decodeLimit(in.readLong());
         byte kind = in.readByte();
         return kind == HAS_HISTORY
                 ? new Settings(eventsMax, bytesMax, ageMillisMax, null, in.readLong())
-                : new Settings(eventsMax, bytesMax, ageMillisMax, flag(kind));
+                : new Settings(eventsMax, bytesMax, ageMillisMax, decodeFlag(kind));
     }
 
-    private static @Nullable Long limit(long stored) {
+    private static @Nullable Long decodeLimit(long stored) {
         return stored < 0 ? null : stored;
     }
 
-    private static @Nullable Boolean flag(byte stored) {
+    private static @Nullable Boolean decodeFlag(byte stored) {
         return stored < 0 ? null : stored == 1;
     }
 }

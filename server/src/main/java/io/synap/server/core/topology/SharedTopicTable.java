@@ -28,7 +28,7 @@ public final class SharedTopicTable {
     private final StorageEngine engine;
     private final Map<Bytes, SharedTopic> topics = new ConcurrentHashMap<>();
 
-    /** Null after a change. Guarded by this. */
+    /** The cached result of {@link #all}; null after a change. Guarded by this. */
     private @Nullable Map<Bytes, SharedTopic> snapshot;
 
     SharedTopicTable(StorageEngine engine) {
@@ -37,8 +37,8 @@ public final class SharedTopicTable {
             Shard shard = engine.shard(index);
             shard.lock();
             try {
-                for (SystemRecordState each : shard.records().all()) {
-                    recordChanged(index, each.name().toArray());
+                for (SystemRecordState record : shard.records().all()) {
+                    recordChanged(index, record.name().toArray());
                 }
             } finally {
                 shard.unlock();
@@ -47,11 +47,11 @@ public final class SharedTopicTable {
     }
 
     /** The name of a topic's system record. */
-    public static Bytes recordOf(Bytes topic) {
+    public static Bytes recordNameOf(Bytes topic) {
         return Bytes.utf8(PREFIX + new String(topic.toArray(), StandardCharsets.UTF_8));
     }
 
-    /** Null if the topic is not shared; then all its parts are in one group. */
+    /** Returns the shared topic, or null if the topic is not shared and so lies entirely in one group. */
     public @Nullable SharedTopic find(Bytes topic) {
         return topics.isEmpty() ? null : topics.get(topic);
     }
@@ -60,7 +60,7 @@ public final class SharedTopicTable {
         return topics.isEmpty();
     }
 
-    /** All of them at one moment, by name. It returns the same object until one changes. */
+    /** Returns a snapshot of all shared topics by name. The same object is returned until a topic changes. */
     public synchronized Map<Bytes, SharedTopic> all() {
         if (snapshot == null) {
             snapshot = Collections.unmodifiableMap(new HashMap<>(topics));
@@ -89,8 +89,8 @@ public final class SharedTopicTable {
                     topic,
                     SharedTopic.read(new DataInputStream(
                             new ByteArrayInputStream(record.value().toArray()))));
-        } catch (IOException truncated) {
-            throw new UncheckedIOException("the record of the topic '" + topic + "' is corrupt", truncated);
+        } catch (IOException e) {
+            throw new UncheckedIOException("the record of the topic '" + topic + "' is corrupt", e);
         }
     }
 }

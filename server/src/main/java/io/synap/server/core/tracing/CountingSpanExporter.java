@@ -18,8 +18,8 @@ final class CountingSpanExporter implements SpanExporter {
     private final AtomicBoolean failing = new AtomicBoolean();
     private volatile SpanExporter exporter = SpanExporter.composite();
 
-    SpanExporter over(SpanExporter created) {
-        exporter = created;
+    SpanExporter wrap(SpanExporter delegate) {
+        exporter = delegate;
         return this;
     }
 
@@ -34,10 +34,10 @@ final class CountingSpanExporter implements SpanExporter {
     @Override
     public CompletableResultCode export(Collection<SpanData> spans) {
         CompletableResultCode result = exporter.export(spans);
-        return result.whenComplete(() -> exported(spans.size(), result));
+        return result.whenComplete(() -> recordResult(spans.size(), result));
     }
 
-    private void exported(int spans, CompletableResultCode result) {
+    private void recordResult(int spans, CompletableResultCode result) {
         if (result.isSuccess()) {
             sent.add(spans);
             if (failing.compareAndSet(true, false)) {

@@ -15,38 +15,41 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/** Configures OpenTelemetry's library by its environment variables, for one kind of data. Stateless. */
+/** Configures the OpenTelemetry SDK from its environment variables, for one signal: traces or logs. Stateless. */
 public final class OtelSettings {
     private static final Map<String, String> DEFAULTS = Map.of(
             "otel.service.name", "synap",
             // The other protocol, gRPC, needs a library of several megabytes.
             "otel.exporter.otlp.protocol", "http/protobuf");
 
-    /** The library would log each failed export; the server logs the first. A field, because loggers are weakly held. */
-    private static final Logger LIBRARY = Logger.getLogger("io.opentelemetry");
+    /**
+     * The SDK's logger, which is turned off because it logs every failed export. The field keeps the weakly referenced
+     * logger alive.
+     */
+    private static final Logger SDK_LOGGER = Logger.getLogger("io.opentelemetry");
 
     /** Tells the processes of one service apart, such as the members of a cluster. */
-    private static final String INSTANCE = UUID.randomUUID().toString();
+    private static final String INSTANCE_ID = UUID.randomUUID().toString();
 
     private OtelSettings() {}
 
     /**
-     * A builder that creates what the variables say.
+     * Returns an SDK builder that is configured by the environment variables.
      *
-     * @param kind of the data, as in the names of variables: {@code traces} or {@code logs}
-     * @param fixed properties that override the variables, such as {@code otel.logs.exporter}
+     * @param signal {@code traces} or {@code logs}, as in the names of the variables
+     * @param overrides properties that override the variables, such as {@code otel.logs.exporter}
      * @throws IOException if the protocol is not supported
      */
     public static AutoConfiguredOpenTelemetrySdkBuilder builder(
-            String kind, Map<String, String> environment, Map<String, String> fixed, String version)
+            String signal, Map<String, String> environment, Map<String, String> overrides, String version)
             throws IOException {
-        String ofKind = "OTEL_EXPORTER_OTLP_" + kind.toUpperCase(Locale.ROOT) + "_PROTOCOL";
-        for (String name : List.of("OTEL_EXPORTER_OTLP_PROTOCOL", ofKind)) {
+        String protocolVariable = "OTEL_EXPORTER_OTLP_" + signal.toUpperCase(Locale.ROOT) + "_PROTOCOL";
+        for (String name : List.of("OTEL_EXPORTER_OTLP_PROTOCOL", protocolVariable)) {
             if (environment.getOrDefault(name, "").equals("grpc")) {
                 throw new IOException(name + ": grpc is not supported; use http/protobuf");
             }
         }
-        LIBRARY.setLevel(Level.OFF);
+        SDK_LOGGER.setLevel(Level.OFF);
         Map<String, String> properties = new HashMap<>();
         environment.forEach((name, value) -> {
             if (name.startsWith("OTEL_")) {
@@ -54,18 +57,18 @@ public final class OtelSettings {
             }
         });
         for (String other : List.of("traces", "metrics", "logs")) {
-            if (!other.equals(kind)) {
+            if (!other.equals(signal)) {
                 properties.put("otel." + other + ".exporter", "none");
             }
         }
-        properties.putAll(fixed);
+        properties.putAll(overrides);
         return AutoConfiguredOpenTelemetrySdk.builder()
                 .disableShutdownHook()
                 .addPropertiesSupplier(() -> DEFAULTS)
                 .addPropertiesCustomizer(ignored -> properties)
                 .addResourceCustomizer((resource, ignored) -> Resource.builder()
                         .put("service.version", version)
-                        .put("service.instance.id", INSTANCE)
+                        .put("service.instance.id", INSTANCE_ID)
                         .putAll(resource)
                         .build());
     }
@@ -76,9 +79,9 @@ public final class OtelSettings {
         return failure == null ? null : failure.getCause();
     }
 
-    /** The error for wrong variables, with the reason. */
-    public static IOException explain(String kind, ConfigurationException wrong) {
-        Throwable cause = wrong.getCause() == null ? wrong : wrong.getCause();
-        return new IOException(kind + " (OTEL_…): " + cause.getMessage(), wrong);
+    /** Creates the error for invalid variables, with the reason. */
+    public static IOException configurationError(String signal, ConfigurationException error) {
+        Throwable cause = error.getCause() == null ? error : error.getCause();
+        return new IOException(signal + " (OTEL_…): " + cause.getMessage(), error);
     }
 }

@@ -23,7 +23,7 @@ public final class RequestSpan {
 
     private final Tracer tracer;
     private final Span span;
-    private @Nullable Span sync;
+    private @Nullable Span syncSpan;
     private boolean ended;
 
     RequestSpan(Tracer tracer, Span span) {
@@ -35,11 +35,11 @@ public final class RequestSpan {
         return span.getSpanContext();
     }
 
-    /** The trace context for what the request causes. */
+    /** Returns the W3C trace context to propagate to the work that this request causes. */
     public String traceparent() {
-        SpanContext own = context();
-        return "00-" + own.getTraceId() + '-' + own.getSpanId() + '-'
-                + own.getTraceFlags().asHex();
+        SpanContext spanContext = context();
+        return "00-" + spanContext.getTraceId() + '-' + spanContext.getSpanId() + '-'
+                + spanContext.getTraceFlags().asHex();
     }
 
     /**
@@ -47,7 +47,7 @@ public final class RequestSpan {
      * @param route the template of the path; empty if no route has it
      * @param status 0 if the client has disconnected before the reply
      */
-    public void http(String method, String route, int status) {
+    public void setHttpAttributes(String method, String route, int status) {
         String name = method.isEmpty() ? "HTTP" : method;
         span.updateName(route.isEmpty() ? name : name + ' ' + route);
         span.setAttribute(METHOD, method.isEmpty() ? "_OTHER" : method);
@@ -60,39 +60,39 @@ public final class RequestSpan {
     }
 
     /** @param name empty if the command is unknown */
-    public void command(String name) {
+    public void setCommand(String name) {
         if (!name.isEmpty()) {
             span.updateName(name);
             span.setAttribute(COMMAND, name);
         }
     }
 
-    /** The span is that of several commands, which have arrived together. */
-    public void batch(int commands) {
+    /** Marks the span as covering several commands that arrived together. */
+    public void markBatch(int commands) {
         span.updateName("batch");
         span.setAttribute(COMMANDS, commands);
     }
 
-    /** The request has failed. Only faults of the server mark the span as failed. */
-    public void failed(ErrorCode code) {
+    /** Records the request's error. Only server errors mark the span as failed. */
+    public void recordFailure(ErrorCode code) {
         span.setAttribute(ERROR, code.name());
         if (code.httpStatus() >= 500) {
             span.setStatus(StatusCode.ERROR);
         }
     }
 
-    /** The reply is complete and waits until the log is synced. {@link #synced} must follow. */
-    public void awaitsSync() {
-        sync = tracer.spanBuilder("log sync")
+    /** Starts a child span for the time that the response waits for the log sync. {@link #endSyncWait} must follow. */
+    public void beginSyncWait() {
+        syncSpan = tracer.spanBuilder("log sync")
                 .setParent(Context.root().with(span))
                 .startSpan();
     }
 
-    public void synced() {
-        Span waited = sync;
-        sync = null;
-        if (waited != null) {
-            waited.end();
+    public void endSyncWait() {
+        Span finishedSpan = syncSpan;
+        syncSpan = null;
+        if (finishedSpan != null) {
+            finishedSpan.end();
         }
         if (ended) {
             span.end();
@@ -102,7 +102,7 @@ public final class RequestSpan {
     /** Ends the span, at the earliest when the log is synced. */
     public void end() {
         ended = true;
-        if (sync == null) {
+        if (syncSpan == null) {
             span.end();
         }
     }

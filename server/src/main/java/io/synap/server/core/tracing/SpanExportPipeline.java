@@ -10,35 +10,35 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Sends spans as OpenTelemetry's environment variables say. Thread-safe. A collector that does not answer never delays a
- * request: spans wait in a queue of limited size, and are dropped if it is full.
+ * Exports spans as configured by OpenTelemetry's environment variables. Thread-safe. An unresponsive collector never
+ * delays a request: spans wait in a bounded queue, and are dropped if it is full.
  */
 public final class SpanExportPipeline implements AutoCloseable {
     private static final String SCOPE = "io.synap.server";
     private static final String EXPORTER = "OTEL_TRACES_EXPORTER";
     private static final String SAMPLER = "otel.traces.sampler";
-    private static final String SHARE = "otel.traces.sampler.arg";
-    private static final String SHARE_SAMPLER = "parentbased_traceidratio";
+    private static final String SAMPLER_ARG = "otel.traces.sampler.arg";
+    private static final String RATIO_SAMPLER = "parentbased_traceidratio";
     private static final long STOP_SECONDS_MAX = 2;
 
     private final OpenTelemetrySdk sdk;
     private final CountingSpanExporter exporter;
-    private final RequestTracer tracing;
+    private final RequestTracer tracer;
 
-    private SpanExportPipeline(OpenTelemetrySdk sdk, CountingSpanExporter exporter, double share) {
+    private SpanExportPipeline(OpenTelemetrySdk sdk, CountingSpanExporter exporter, double sampleRatio) {
         this.sdk = sdk;
         this.exporter = exporter;
-        this.tracing = new RequestTracer(sdk.getTracer(SCOPE), share);
+        this.tracer = new RequestTracer(sdk.getTracer(SCOPE), sampleRatio);
     }
 
     /** Whether these environment variables ask for traces. */
-    public static boolean isWanted(Map<String, String> environment) {
+    public static boolean isEnabled(Map<String, String> environment) {
         String exporter = environment.getOrDefault(EXPORTER, "");
-        boolean named = !exporter.isBlank() && !exporter.strip().equalsIgnoreCase("none");
+        boolean hasExporter = !exporter.isBlank() && !exporter.strip().equalsIgnoreCase("none");
         boolean hasCollector = exporter.isBlank()
                 && Stream.of("OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT")
                         .anyMatch(name -> !environment.getOrDefault(name, "").isBlank());
-        return (named || hasCollector)
+        return (hasExporter || hasCollector)
                 && !environment.getOrDefault("OTEL_SDK_DISABLED", "").strip().equalsIgnoreCase("true");
     }
 
@@ -49,36 +49,39 @@ public final class SpanExportPipeline implements AutoCloseable {
      */
     public static SpanExportPipeline start(Map<String, String> environment, String version) throws IOException {
         CountingSpanExporter exporter = new CountingSpanExporter();
-        double[] share = {1};
+        double[] sampleRatio = {1};
         try {
             OpenTelemetrySdk sdk = OtelSettings.builder("traces", environment, Map.of(), version)
                     .addSamplerCustomizer((sampler, config) -> {
-                        if (!SHARE_SAMPLER.equals(config.getString(SAMPLER))) {
+                        if (!RATIO_SAMPLER.equals(config.getString(SAMPLER))) {
                             return sampler;
                         }
-                        share[0] = share(config);
+                        sampleRatio[0] = sampleRatio(config);
                         return Sampler.parentBased(Sampler.alwaysOn());
                     })
-                    .addSpanExporterCustomizer((created, ignored) -> exporter.over(created))
+                    .addSpanExporterCustomizer((created, ignored) -> exporter.wrap(created))
                     .build()
                     .getOpenTelemetrySdk();
-            return new SpanExportPipeline(sdk, exporter, share[0]);
-        } catch (ConfigurationException wrong) {
-            throw OtelSettings.explain("traces", wrong);
+            return new SpanExportPipeline(sdk, exporter, sampleRatio[0]);
+        } catch (ConfigurationException e) {
+            throw OtelSettings.configurationError("traces", e);
         }
     }
 
-    /** The share is applied before a span is created, because most requests then cost nothing. */
-    private static double share(ConfigProperties config) {
-        double share = config.getDouble(SHARE, 1);
-        if (!(share >= 0 && share <= 1)) {
+    /**
+     * Reads the sampling ratio. {@link RequestTracer} applies it before creating a span, so that unsampled requests
+     * cost nothing.
+     */
+    private static double sampleRatio(ConfigProperties config) {
+        double sampleRatio = config.getDouble(SAMPLER_ARG, 1);
+        if (!(sampleRatio >= 0 && sampleRatio <= 1)) {
             throw new ConfigurationException("OTEL_TRACES_SAMPLER_ARG must be from 0 to 1");
         }
-        return share;
+        return sampleRatio;
     }
 
-    public RequestTracer tracing() {
-        return tracing;
+    public RequestTracer tracer() {
+        return tracer;
     }
 
     /** The spans that the collector has accepted. */

@@ -70,33 +70,33 @@ public final class BoundedJsonParser {
      *     would need more memory than all requests together may use
      */
     public static JsonNode read(byte[] encoded) {
-        byte[] body = utf8(encoded);
+        byte[] body = toUtf8(encoded);
         boolean large = body.length >= LARGE_BYTES;
-        if (large && JsonHeapEstimate.bytesOf(body) > RequestHeapBudget.OF_PROCESS.bytesMax()) {
-            throw RequestHeapBudget.OF_PROCESS.tooLarge();
+        if (large && JsonHeapEstimate.bytesOf(body) > RequestHeapBudget.GLOBAL.bytesMax()) {
+            throw RequestHeapBudget.GLOBAL.tooLargeError();
         }
         try {
-            // From bytes the parser would guess the encoding, and replace invalid characters.
+            // The parser gets decoded text. Given bytes, it would guess the encoding and replace invalid characters.
             JsonNode node =
-                    large ? MAPPER.readTree(decoded(body)) : MAPPER.readTree(StrictUtf8.decode(body, 0, body.length));
+                    large ? MAPPER.readTree(decodingReader(body)) : MAPPER.readTree(StrictUtf8.decode(body, 0, body.length));
             if (node == null || node.isMissingNode()) {
                 throw malformed("the body is empty; JSON was expected");
             }
             return node;
-        } catch (CharacterCodingException wrong) {
-            throw malformed("the body is not UTF-8 text" + placeOfBadByte(body));
-        } catch (StreamConstraintsException wrong) {
+        } catch (CharacterCodingException e) {
+            throw malformed("the body is not UTF-8 text" + describeInvalidByte(body));
+        } catch (StreamConstraintsException e) {
             throw malformed(
                     "the body is nested deeper than " + DEPTH_MAX + ", or a number or name in it is longer than "
                             + NUMBER_CHARS_MAX + " or " + NAME_CHARS_MAX + " characters");
-        } catch (MismatchedInputException wrong) {
+        } catch (MismatchedInputException e) {
             // The syntax is valid. Only the two additional checks of the mapper can have failed.
-            throw malformed("a name comes twice in an object, or something follows the document" + place(wrong));
-        } catch (JsonProcessingException wrong) {
-            throw malformed("the body is not the JSON expected: " + JsonErrorMessages.plain(wrong.getOriginalMessage())
-                    + place(wrong));
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+            throw malformed("a name comes twice in an object, or something follows the document" + describeLocation(e));
+        } catch (JsonProcessingException e) {
+            throw malformed("the body is not the JSON expected: " + JsonErrorMessages.simplify(e.getOriginalMessage())
+                    + describeLocation(e));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -112,36 +112,36 @@ public final class BoundedJsonParser {
                 parser.getText();
             }
             return parser.nextToken() == null;
-        } catch (IOException wrong) {
+        } catch (IOException e) {
             return false;
         }
     }
 
     /** Decodes a document while it is parsed, without a copy of the whole text. */
-    private static Reader decoded(byte[] bytes) {
+    private static Reader decodingReader(byte[] bytes) {
         return new InputStreamReader(new ByteArrayInputStream(bytes), StandardCharsets.UTF_8.newDecoder());
     }
 
     /**
      * Converts a body to UTF-8 if it starts with a byte-order mark or looks like UTF-16. JSON itself starts with ASCII.
      */
-    private static byte[] utf8(byte[] body) {
+    private static byte[] toUtf8(byte[] body) {
         if (body.length < 2 || (body[0] > 0 && body[1] > 0)) {
             return body;
         }
         try {
             return TextEncoding.read(body).getBytes(StandardCharsets.UTF_8);
-        } catch (NotTextException wrong) {
-            throw malformed("the body is not UTF-8 text: line " + wrong.line() + ", " + wrong.getMessage());
+        } catch (NotTextException e) {
+            throw malformed("the body is not UTF-8 text: line " + e.line() + ", " + e.getMessage());
         }
     }
 
-    private static String placeOfBadByte(byte[] body) {
+    private static String describeInvalidByte(byte[] body) {
         try {
             var _ = TextEncoding.UTF_8.decode(body);
             return "";
-        } catch (NotTextException wrong) {
-            return ": line " + wrong.line() + ", " + wrong.getMessage();
+        } catch (NotTextException e) {
+            return ": line " + e.line() + ", " + e.getMessage();
         }
     }
 
@@ -149,8 +149,8 @@ public final class BoundedJsonParser {
         return new SynapException(ErrorCode.MALFORMED, detail);
     }
 
-    private static String place(JsonProcessingException wrong) {
-        var location = wrong.getLocation();
+    private static String describeLocation(JsonProcessingException error) {
+        var location = error.getLocation();
         return location == null ? "" : " at line " + location.getLineNr() + ", column " + location.getColumnNr();
     }
 }

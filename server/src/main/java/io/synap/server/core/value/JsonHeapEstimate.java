@@ -15,10 +15,10 @@ public final class JsonHeapEstimate {
     private static final int ELEMENTS_MAX = 100_000;
 
     /** Arguments that can be any JSON of any length. */
-    private static final Set<String> FREE = Set.of("value", "payload", "data", "info", "metadata", "headers");
+    private static final Set<String> FREE_FORM_ARGUMENTS = Set.of("value", "payload", "data", "info", "metadata", "headers");
 
     /**
-     * The heap bytes that each character outside of strings stands for, with compact object headers and references.
+     * The estimated heap bytes for each character outside of strings, assuming compact object headers and references.
      */
     private static final int[] COSTS = costs();
 
@@ -26,8 +26,11 @@ public final class JsonHeapEstimate {
     private final int argumentDepth;
 
     private long bytes;
-    /** UTF-16 or UTF-32. A byte of any character can look like a quotation mark there, so strings count like structure. */
-    private boolean isWide;
+    /**
+     * Whether the text is UTF-16 or UTF-32. There, any character can contain a byte that looks like a quote, so strings
+     * are not skipped.
+     */
+    private boolean isWideEncoding;
 
     private boolean inString;
     private boolean escaped;
@@ -46,9 +49,9 @@ public final class JsonHeapEstimate {
 
     /** The estimate for a whole document. */
     public static long bytesOf(byte[] document) {
-        JsonHeapEstimate meter = new JsonHeapEstimate(0);
-        meter.scan(document, 0, document.length);
-        return meter.bytes;
+        JsonHeapEstimate estimate = new JsonHeapEstimate(0);
+        estimate.scan(document, 0, document.length);
+        return estimate.bytes;
     }
 
     /** The estimate for the part that was scanned. */
@@ -65,17 +68,17 @@ public final class JsonHeapEstimate {
     public void scan(byte[] document, int from, int to) {
         long sum = (long) to - from;
         for (int i = from; i < to; i++) {
-            byte letter = document[i];
+            byte character = document[i];
             if (!inString) {
-                if (letter >= 0 && COSTS[letter] != 0) {
-                    sum += COSTS[letter];
-                    structure(letter, i, document);
+                if (character >= 0 && COSTS[character] != 0) {
+                    sum += COSTS[character];
+                    trackStructure(character, i, document);
                 }
             } else if (escaped) {
                 escaped = false;
-            } else if (letter == '\\') {
+            } else if (character == '\\') {
                 escaped = true;
-            } else if (letter == '"') {
+            } else if (character == '"') {
                 inString = false;
                 if (depth == argumentDepth) {
                     nameEnd = i;
@@ -85,21 +88,21 @@ public final class JsonHeapEstimate {
         bytes += sum;
     }
 
-    private void structure(byte letter, int at, byte[] document) {
-        isWide |= letter == 0;
-        if (isWide) {
+    private void trackStructure(byte character, int index, byte[] document) {
+        isWideEncoding |= character == 0;
+        if (isWideEncoding) {
             return;
         }
-        switch (letter) {
+        switch (character) {
             case '"' -> {
                 inString = true;
                 if (depth == argumentDepth) {
-                    nameStart = at + 1;
+                    nameStart = index + 1;
                 }
             }
             case '{', '[' -> {
                 if (depth++ == argumentDepth && argumentDepth > 0) {
-                    inList = !FREE.contains(name(document));
+                    inList = !FREE_FORM_ARGUMENTS.contains(argumentName(document));
                     elements = 0;
                 }
             }
@@ -108,7 +111,7 @@ public final class JsonHeapEstimate {
                 if (inList && depth == argumentDepth + 1 && ++elements >= ELEMENTS_MAX) {
                     throw new SynapException(
                             ErrorCode.INVALID_ARGUMENT,
-                            "field '" + JsonObjectReader.shorten(name(document))
+                            "field '" + JsonObjectReader.shorten(argumentName(document))
                                     + "' holds more elements than limits.command_batch_max allows");
                 }
             }
@@ -116,13 +119,13 @@ public final class JsonHeapEstimate {
         }
     }
 
-    private String name(byte[] document) {
+    private String argumentName(byte[] document) {
         return new String(document, nameStart, Math.max(0, nameEnd - nameStart), StandardCharsets.UTF_8);
     }
 
     private static int[] costs() {
         int[] costs = new int[128];
-        // Only UTF-16 and UTF-32 have it, at the latest after the first bracket.
+        // A zero byte reveals UTF-16 or UTF-32. It occurs at the latest after the first bracket.
         costs[0] = 1;
         costs['{'] = 152;
         costs['['] = 96;
@@ -131,7 +134,7 @@ public final class JsonHeapEstimate {
         costs['"'] = 56;
         costs[':'] = 16;
         costs[','] = 20;
-        // A number with one of these is a decimal.
+        // A number with one of these characters is parsed as a BigDecimal.
         costs['.'] = 32;
         costs['e'] = 32;
         costs['E'] = 32;

@@ -31,11 +31,11 @@ public final class JsonObjectReader implements RequestParameters {
 
     private final JsonNode node;
     /** The names that were read, with the fields of nested objects; null if reads are not tracked. */
-    private final @Nullable Map<String, List<JsonObjectReader>> read;
+    private final @Nullable Map<String, List<JsonObjectReader>> readFields;
 
-    private JsonObjectReader(JsonNode node, @Nullable Map<String, List<JsonObjectReader>> read) {
+    private JsonObjectReader(JsonNode node, @Nullable Map<String, List<JsonObjectReader>> readFields) {
         this.node = node;
-        this.read = read;
+        this.readFields = readFields;
     }
 
     /**
@@ -44,21 +44,21 @@ public final class JsonObjectReader implements RequestParameters {
      * @throws SynapException INVALID_ARGUMENT if the node is not an object
      */
     public static JsonObjectReader of(@Nullable JsonNode node) {
-        JsonNode object = object(node);
+        JsonNode object = requireObjectOrNull(node);
         return object == null ? NONE : new JsonObjectReader(object, null);
     }
 
     /**
-     * As {@link #of}, and {@link #ignored} returns the fields that were never read.
+     * Like {@link #of}, but tracks reads, so that {@link #ignored} can list the unread fields.
      *
      * @throws SynapException INVALID_ARGUMENT if the node is not an object
      */
     public static JsonObjectReader tracked(@Nullable JsonNode node) {
-        JsonNode object = object(node);
+        JsonNode object = requireObjectOrNull(node);
         return object == null ? NONE : new JsonObjectReader(object, new HashMap<>());
     }
 
-    private static @Nullable JsonNode object(@Nullable JsonNode node) {
+    private static @Nullable JsonNode requireObjectOrNull(@Nullable JsonNode node) {
         if (node == null || node.isNull() || node.isMissingNode()) {
             return null;
         }
@@ -68,51 +68,51 @@ public final class JsonObjectReader implements RequestParameters {
         return node;
     }
 
-    /** The fields of a nested object, tracked if these are. An absent object has none. */
+    /** Returns a reader for a nested object, which tracks reads if this reader does. An absent object has no fields. */
     public JsonObjectReader object(String name) {
         JsonNode value = find(name);
-        if (read == null) {
+        if (readFields == null) {
             return of(value);
         }
         JsonObjectReader fields = tracked(value);
-        read.put(name, List.of(fields));
+        readFields.put(name, List.of(fields));
         return fields;
     }
 
     /**
-     * The fields of an object in a nested list, tracked if these are.
+     * Returns a reader for an object in a nested list, which tracks reads if this reader does.
      *
      * @throws SynapException INVALID_ARGUMENT if the element is not an object
      */
     public JsonObjectReader element(String list, JsonNode element) {
-        if (read == null) {
+        if (readFields == null) {
             return of(element);
         }
         JsonObjectReader fields = tracked(element);
-        List<JsonObjectReader> all = read.getOrDefault(list, List.of());
-        if (all.isEmpty()) {
-            all = new ArrayList<>();
-            read.put(list, all);
+        List<JsonObjectReader> elementReaders = readFields.getOrDefault(list, List.of());
+        if (elementReaders.isEmpty()) {
+            elementReaders = new ArrayList<>();
+            readFields.put(list, elementReaders);
         }
-        all.add(fields);
+        elementReaders.add(fields);
         return fields;
     }
 
     /** The fields that were never read, with names such as "config.depth" for those of nested objects. */
     public List<String> ignored() {
-        if (read == null || node.size() == 0) {
+        if (readFields == null || node.size() == 0) {
             return List.of();
         }
         Set<String> ignored = new LinkedHashSet<>();
         for (Iterator<String> names = node.fieldNames(); names.hasNext() && ignored.size() < IGNORED_MAX; ) {
             String name = names.next();
-            List<JsonObjectReader> within = read.get(name);
-            if (within == null) {
+            List<JsonObjectReader> nestedReaders = readFields.get(name);
+            if (nestedReaders == null) {
                 ignored.add(shorten(name));
                 continue;
             }
-            for (JsonObjectReader each : within) {
-                each.ignored().forEach(inner -> ignored.add(shorten(name) + "." + inner));
+            for (JsonObjectReader nested : nestedReaders) {
+                nested.ignored().forEach(inner -> ignored.add(shorten(name) + "." + inner));
                 if (ignored.size() >= IGNORED_MAX) {
                     break;
                 }
@@ -121,28 +121,28 @@ public final class JsonObjectReader implements RequestParameters {
         return List.copyOf(ignored);
     }
 
-    /** Rejects fields that are not among these. The error names the first. */
-    public JsonObjectReader only(Set<String> known) {
-        return only(known, FieldSchema.NONE);
+    /** Rejects all fields but the allowed ones. The error names the first unknown field. */
+    public JsonObjectReader allowOnly(Set<String> allowed) {
+        return allowOnly(allowed, FieldSchema.NONE);
     }
 
     /** Rejects fields that the schema does not accept. */
-    public JsonObjectReader only(FieldSchema schema) {
-        return only(schema.names(), schema);
+    public JsonObjectReader allowOnly(FieldSchema schema) {
+        return allowOnly(schema.names(), schema);
     }
 
-    private JsonObjectReader only(Set<String> known, FieldSchema schema) {
-        known.forEach(this::asked);
+    private JsonObjectReader allowOnly(Set<String> allowed, FieldSchema schema) {
+        allowed.forEach(this::markRead);
         for (Iterator<String> names = node.fieldNames(); names.hasNext(); ) {
             String name = names.next();
-            if (known.contains(name)) {
+            if (allowed.contains(name)) {
                 continue;
             }
-            if (!schema.knows(name)) {
+            if (!schema.accepts(name)) {
                 throw invalid("unknown field '" + shorten(name) + "'; known are "
-                        + List.copyOf(known).stream().sorted().toList());
+                        + List.copyOf(allowed).stream().sorted().toList());
             }
-            asked(name);
+            markRead(name);
         }
         return this;
     }
@@ -157,15 +157,15 @@ public final class JsonObjectReader implements RequestParameters {
         return node::fieldNames;
     }
 
-    private void asked(String name) {
-        if (read != null) {
-            read.putIfAbsent(name, List.of());
+    private void markRead(String name) {
+        if (readFields != null) {
+            readFields.putIfAbsent(name, List.of());
         }
     }
 
     @Override
     public boolean has(String name) {
-        asked(name);
+        markRead(name);
         return node.hasNonNull(name);
     }
 
@@ -180,12 +180,12 @@ public final class JsonObjectReader implements RequestParameters {
 
     /** Any JSON value, or null when absent. */
     public @Nullable JsonNode find(String name) {
-        asked(name);
+        markRead(name);
         return node.get(name);
     }
 
     /** Copies the first of these fields that exists: a string, or bytes. */
-    public void first(NativeByteString target, String... names) {
+    public void copyFirstPresent(NativeByteString target, String... names) {
         for (String name : names) {
             if (has(name)) {
                 text(name, target);
@@ -197,7 +197,7 @@ public final class JsonObjectReader implements RequestParameters {
 
     /** Copies a field that must exist: a string, or bytes. */
     public void text(String name, NativeByteString target) {
-        take(any(name), name, target);
+        copyValue(any(name), name, target);
     }
 
     /** Copies a string, or bytes. Returns false if the field is absent. */
@@ -205,7 +205,7 @@ public final class JsonObjectReader implements RequestParameters {
         if (!has(name)) {
             return false;
         }
-        take(any(name), name, target);
+        copyValue(any(name), name, target);
         return true;
     }
 
@@ -214,7 +214,7 @@ public final class JsonObjectReader implements RequestParameters {
      *
      * @param name the field's name for the error message
      */
-    public static void take(JsonNode value, String name, NativeByteString target) {
+    public static void copyValue(JsonNode value, String name, NativeByteString target) {
         if (value instanceof BinaryNode bytes) {
             target.set(bytes.binaryValue());
         } else if (value.isTextual()) {
@@ -241,7 +241,7 @@ public final class JsonObjectReader implements RequestParameters {
     }
 
     /** A string. Bytes are allowed if they are UTF-8. */
-    private static String text(JsonNode value, String otherwise) {
+    private static String text(JsonNode value, String errorMessage) {
         if (value.isTextual()) {
             return Utf8.requireEncodable(value.textValue());
         }
@@ -249,11 +249,11 @@ public final class JsonObjectReader implements RequestParameters {
             try {
                 byte[] encoded = bytes.binaryValue();
                 return StrictUtf8.decode(encoded, 0, encoded.length);
-            } catch (CharacterCodingException wrong) {
-                throw invalid(otherwise);
+            } catch (CharacterCodingException e) {
+                throw invalid(errorMessage);
             }
         }
-        throw invalid(otherwise);
+        throw invalid(errorMessage);
     }
 
     @Override
@@ -281,8 +281,8 @@ public final class JsonObjectReader implements RequestParameters {
     public List<String> texts(String name, int countMax) {
         JsonNode array = array(name, countMax);
         List<String> texts = new ArrayList<>(array.size());
-        for (JsonNode each : array) {
-            texts.add(text(each, "field '" + name + "' must hold strings"));
+        for (JsonNode element : array) {
+            texts.add(text(element, "field '" + name + "' must hold strings"));
         }
         return texts;
     }
@@ -309,12 +309,12 @@ public final class JsonObjectReader implements RequestParameters {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 
-    /** A client's name for something, short enough for an error message. */
+    /** Truncates a client-supplied name for an error message. */
     public static String shorten(String name) {
         return TextTruncation.abridge(name, 64);
     }
 
-    // The same for declared fields.
+    // Overloads for declared fields.
 
     public String text(Field field) {
         return text(field.name());

@@ -19,12 +19,12 @@ import java.util.Base64;
  * objects and arrays in order.
  */
 public final class JsonResultEncoder implements BufferedResultEncoder {
-    private static final int KEPT_BYTES_MAX = 256 * 1024;
+    private static final int RETAINED_BYTES_MAX = 256 * 1024;
 
     /** Large arrays grow in steps of this size, because the heap must hold the old and the new one. */
     private static final long GROWTH_BYTES_MAX = 8 << 20;
 
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int CHUNK_BYTES = 64 * 1024;
     private static final int BYTES_MAX = Integer.MAX_VALUE - 16;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     /** Replaces an unpaired surrogate, which UTF-8 cannot encode. */
@@ -32,7 +32,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     private static final long ONES = 0x0101010101010101L;
-    private static final long HIGHS = 0x8080808080808080L;
+    private static final long HIGH_BITS = 0x8080808080808080L;
     /**
      * The character that follows the backslash for each byte: 0 for bytes without an escape, 'u' for other control
      * characters.
@@ -53,8 +53,8 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
     @Override
     public void clear() {
         size = 0;
-        if (bytes.length > KEPT_BYTES_MAX) {
-            bytes = new byte[KEPT_BYTES_MAX];
+        if (bytes.length > RETAINED_BYTES_MAX) {
+            bytes = new byte[RETAINED_BYTES_MAX];
         }
     }
 
@@ -82,7 +82,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         return Arrays.copyOf(bytes, size);
     }
 
-    /** What was written, without a copy. It is valid until the next change. */
+    /** Returns the written bytes without copying them. The view is valid until the next change. */
     public ByteBuffer view() {
         return ByteBuffer.wrap(bytes, 0, size);
     }
@@ -125,16 +125,16 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     @Override
     public JsonResultEncoder text(String text) {
-        comma();
+        writeCommaIfNeeded();
         // A character needs at most six bytes, for a control character such as \\u001f.
-        ensure(text.length() * 6L + 2);
+        ensureCapacity(text.length() * 6L + 2);
         bytes[size++] = '"';
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c < 0x80) {
-                ascii((byte) c);
+                writeAscii((byte) c);
             } else {
-                i += wide(text, i);
+                i += writeNonAscii(text, i);
             }
         }
         bytes[size++] = '"';
@@ -143,22 +143,22 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     @Override
     public JsonResultEncoder text(long address, int length) {
-        comma();
+        writeCommaIfNeeded();
         put((byte) '"');
         textPart(address, length);
         return put((byte) '"');
     }
 
-    /** A part of a string, without quotes. It can start and end within a character. */
+    /** Writes a part of a string, without quotes. The part can start and end within a character. */
     public void textPart(long address, int length) {
-        // In pieces, because each needs space for its worst case.
-        for (int done = 0; done < length; done += PIECE_BYTES) {
-            piece(address + done, Math.min(PIECE_BYTES, length - done));
+        // Writes in chunks, because each chunk reserves space for worst-case escaping.
+        for (int offset = 0; offset < length; offset += CHUNK_BYTES) {
+            writeTextChunk(address + offset, Math.min(CHUNK_BYTES, length - offset));
         }
     }
 
-    private void piece(long address, int length) {
-        ensure(length * 6L + 10);
+    private void writeTextChunk(long address, int length) {
+        ensureCapacity(length * 6L + 10);
         int i = 0;
         while (i < length) {
             if (i + 8 <= length) {
@@ -170,18 +170,18 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
                     continue;
                 }
             }
-            byte each = RawMemory.getByte(address + i++);
-            if (each < 0) {
-                bytes[size++] = each;
+            byte octet = RawMemory.getByte(address + i++);
+            if (octet < 0) {
+                bytes[size++] = octet;
             } else {
-                ascii(each);
+                writeAscii(octet);
             }
         }
     }
 
     @Override
     public JsonResultEncoder base64(byte[] content) {
-        comma();
+        writeCommaIfNeeded();
         byte[] encoded = Base64.getEncoder().encode(content);
         put((byte) '"');
         raw(encoded);
@@ -190,45 +190,45 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     @Override
     public void octets(long address, int length) {
-        ensure(length * 4L + 4);
+        ensureCapacity(length * 4L + 4);
         for (int i = 0; i < length; i++) {
-            comma();
-            digits(RawMemory.getUnsignedByte(address + i));
+            writeCommaIfNeeded();
+            writeDigits(RawMemory.getUnsignedByte(address + i));
         }
     }
 
     @Override
     public JsonResultEncoder number(long number) {
-        comma();
-        ensure(20);
+        writeCommaIfNeeded();
+        ensureCapacity(20);
         if (number < 0) {
             if (number == Long.MIN_VALUE) {
                 return raw("-9223372036854775808".getBytes(StandardCharsets.US_ASCII));
             }
             bytes[size++] = '-';
-            digits(-number);
+            writeDigits(-number);
         } else {
-            digits(number);
+            writeDigits(number);
         }
         return this;
     }
 
     @Override
     public JsonResultEncoder flag(boolean value) {
-        comma();
+        writeCommaIfNeeded();
         return raw(value ? TRUE : FALSE);
     }
 
     @Override
     public JsonResultEncoder nullValue() {
-        comma();
+        writeCommaIfNeeded();
         return raw(NULL);
     }
 
     @Override
     public JsonResultEncoder verbatim(long address, int length) {
-        comma();
-        ensure(length);
+        writeCommaIfNeeded();
+        ensureCapacity(length);
         RawMemory.copy(address, bytes, size, length);
         size += length;
         return this;
@@ -236,7 +236,7 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
 
     @Override
     public JsonResultEncoder verbatim(byte[] json) {
-        comma();
+        writeCommaIfNeeded();
         return raw(json);
     }
 
@@ -245,30 +245,30 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         if (!Double.isFinite(value)) {
             return nullValue();
         }
-        comma();
+        writeCommaIfNeeded();
         return raw(Double.toString(value).getBytes(StandardCharsets.US_ASCII));
     }
 
     /** Appends bytes unchanged, without a comma. */
     public JsonResultEncoder raw(byte[] content) {
-        ensure(content.length);
+        ensureCapacity(content.length);
         System.arraycopy(content, 0, bytes, size, content.length);
         size += content.length;
         return this;
     }
 
     private JsonResultEncoder open(byte bracket) {
-        comma();
+        writeCommaIfNeeded();
         return put(bracket);
     }
 
-    private JsonResultEncoder put(byte each) {
-        ensure(1);
-        bytes[size++] = each;
+    private JsonResultEncoder put(byte octet) {
+        ensureCapacity(1);
+        bytes[size++] = octet;
         return this;
     }
 
-    private void comma() {
+    private void writeCommaIfNeeded() {
         if (size == 0) {
             return;
         }
@@ -283,14 +283,14 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         long quotes = word ^ ONES * '"';
         long slashes = word ^ ONES * '\\';
         long special = (word - ONES * 0x20) | (quotes - ONES) | (slashes - ONES) | word;
-        return (special & HIGHS) == 0;
+        return (special & HIGH_BITS) == 0;
     }
 
-    /** The caller must have made room. */
-    private void ascii(byte each) {
-        byte escape = ESCAPES[each];
+    /** Writes an ASCII character, escaped if necessary. The caller must have ensured the capacity. */
+    private void writeAscii(byte octet) {
+        byte escape = ESCAPES[octet];
         if (escape == 0) {
-            bytes[size++] = each;
+            bytes[size++] = octet;
             return;
         }
         bytes[size++] = '\\';
@@ -298,33 +298,33 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         if (escape == 'u') {
             bytes[size++] = '0';
             bytes[size++] = '0';
-            bytes[size++] = HEX[each >> 4];
-            bytes[size++] = HEX[each & 15];
+            bytes[size++] = HEX[octet >> 4];
+            bytes[size++] = HEX[octet & 15];
         }
     }
 
     /** Writes the character at an index. Returns how many additional chars it has. */
-    private int wide(String text, int at) {
-        int point = text.codePointAt(at);
-        if (point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE) {
-            point = REPLACEMENT;
+    private int writeNonAscii(String text, int index) {
+        int codePoint = text.codePointAt(index);
+        if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+            codePoint = REPLACEMENT;
         }
-        if (point < 0x800) {
-            bytes[size++] = (byte) (0xc0 | point >> 6);
+        if (codePoint < 0x800) {
+            bytes[size++] = (byte) (0xc0 | codePoint >> 6);
         } else {
-            if (point < 0x10000) {
-                bytes[size++] = (byte) (0xe0 | point >> 12);
+            if (codePoint < 0x10000) {
+                bytes[size++] = (byte) (0xe0 | codePoint >> 12);
             } else {
-                bytes[size++] = (byte) (0xf0 | point >> 18);
-                bytes[size++] = (byte) (0x80 | (point >> 12 & 0x3f));
+                bytes[size++] = (byte) (0xf0 | codePoint >> 18);
+                bytes[size++] = (byte) (0x80 | (codePoint >> 12 & 0x3f));
             }
-            bytes[size++] = (byte) (0x80 | (point >> 6 & 0x3f));
+            bytes[size++] = (byte) (0x80 | (codePoint >> 6 & 0x3f));
         }
-        bytes[size++] = (byte) (0x80 | (point & 0x3f));
-        return point >= 0x10000 ? 1 : 0;
+        bytes[size++] = (byte) (0x80 | (codePoint & 0x3f));
+        return codePoint >= 0x10000 ? 1 : 0;
     }
 
-    private void digits(long number) {
+    private void writeDigits(long number) {
         int count = 1;
         for (long rest = number / 10; rest != 0; rest /= 10) {
             count++;
@@ -337,15 +337,15 @@ public final class JsonResultEncoder implements BufferedResultEncoder {
         size += count;
     }
 
-    private void ensure(long more) {
-        long needed = size + more;
+    private void ensureCapacity(long additionalBytes) {
+        long needed = size + additionalBytes;
         if (needed > bytes.length) {
-            bytes = grown(bytes, needed);
+            bytes = grow(bytes, needed);
         }
     }
 
-    /** A larger copy of an output's array. */
-    static byte[] grown(byte[] bytes, long needed) {
+    /** Returns a larger copy of an encoder's buffer. */
+    static byte[] grow(byte[] bytes, long needed) {
         if (needed > BYTES_MAX) {
             throw new OutOfMemoryError("a reply of " + needed + " bytes");
         }

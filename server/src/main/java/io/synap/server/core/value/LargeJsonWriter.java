@@ -9,37 +9,37 @@ public final class LargeJsonWriter {
     private static final byte[] COMMA = {','};
 
     private final LargeValueBody body;
-    private final LargeValueSlicer slices;
+    private final LargeValueSlicer slicer;
     private boolean started;
 
     public LargeJsonWriter(LargeValueBody body) {
         this.body = body;
-        this.slices = new LargeValueSlicer(body);
+        this.slicer = new LargeValueSlicer(body);
     }
 
     /** Bytes of the value that have been written. */
-    public int written() {
-        return slices.position();
+    public int writtenBytes() {
+        return slicer.position();
     }
 
-    /** Writes the next slice, or nothing while the value is checked. Returns true after the last slice. */
-    public boolean next(JsonResultEncoder out) {
-        if (slices.check()) {
+    /** Writes the next slice, or nothing while the UTF-8 check is still running. Returns true after the last slice. */
+    public boolean writeNext(JsonResultEncoder out) {
+        if (slicer.checkNextSlices()) {
             return false;
         }
         if (!started) {
             started = true;
-            body.frame().before(out, slices.isText());
+            body.frame().before(out, slicer.isText());
             switch (body.form()) {
                 case BYTES -> {}
                 case OCTETS -> out.beginArray();
                 case TEXT -> out.raw(QUOTE);
             }
         }
-        if (slices.hasNext()) {
-            write(out);
+        if (slicer.hasNext()) {
+            writeSlice(out);
         }
-        if (slices.hasNext()) {
+        if (slicer.hasNext()) {
             return false;
         }
         switch (body.form()) {
@@ -47,19 +47,19 @@ public final class LargeJsonWriter {
             case OCTETS -> out.endArray();
             case TEXT -> out.raw(QUOTE);
         }
-        body.frame().after(out, slices.isText());
+        body.frame().after(out, slicer.isText());
         return true;
     }
 
-    private void write(JsonResultEncoder out) {
-        boolean first = slices.position() == 0;
-        NativeByteString slice = slices.next();
+    private void writeSlice(JsonResultEncoder out) {
+        boolean first = slicer.position() == 0;
+        NativeByteString slice = slicer.next();
         if (body.form() == LargeValueBody.Form.OCTETS) {
             if (!first) {
                 out.raw(COMMA);
             }
             out.octets(slice.address(), slice.length());
-        } else if (body.form() == LargeValueBody.Form.TEXT && slices.isText()) {
+        } else if (body.form() == LargeValueBody.Form.TEXT && slicer.isText()) {
             out.textPart(slice.address(), slice.length());
         } else {
             byte[] bytes = RawMemory.toArray(slice.address(), slice.length());

@@ -9,37 +9,38 @@ import org.jspecify.annotations.Nullable;
  * and then the value itself. Confined to one event loop. The owner must close it.
  */
 public final class LargeProtoWriter {
-    private final long request;
+    private final long requestId;
     private final LargeValueBody body;
-    private final LargeValueSlicer slices;
-    private @Nullable ProtoResultEncoder around;
+    private final LargeValueSlicer slicer;
+    /** The encoded response without the value's bytes; null until the first part is written. */
+    private @Nullable ProtoResultEncoder envelope;
 
-    public LargeProtoWriter(long request, LargeValueBody body) {
-        this.request = request;
+    public LargeProtoWriter(long requestId, LargeValueBody body) {
+        this.requestId = requestId;
         this.body = body;
-        this.slices = new LargeValueSlicer(body);
+        this.slicer = new LargeValueSlicer(body);
     }
 
-    /** Writes the next part, or nothing while the value is checked. Returns true after the last part. */
-    public boolean next(ProtoResultEncoder out) {
-        if (slices.check()) {
+    /** Writes the next part, or nothing while the UTF-8 check is still running. Returns true after the last part. */
+    public boolean writeNext(ProtoResultEncoder out) {
+        if (slicer.checkNextSlices()) {
             return false;
         }
-        ProtoResultEncoder reply = around;
-        if (reply == null) {
-            reply = begin();
-            around = reply;
+        ProtoResultEncoder response = envelope;
+        if (response == null) {
+            response = encodeEnvelope();
+            envelope = response;
             ByteBuf before = Unpooled.buffer();
-            reply.copyBefore(before);
+            response.copyBefore(before);
             out.raw(before);
         }
-        NativeByteString slice = slices.next();
+        NativeByteString slice = slicer.next();
         out.raw(slice.address(), slice.length());
-        if (slices.hasNext()) {
+        if (slicer.hasNext()) {
             return false;
         }
         ByteBuf after = Unpooled.buffer();
-        reply.copyAfter(after);
+        response.copyAfter(after);
         out.raw(after);
         return true;
     }
@@ -48,12 +49,12 @@ public final class LargeProtoWriter {
         body.close();
     }
 
-    private ProtoResultEncoder begin() {
-        boolean text = body.form() == LargeValueBody.Form.TEXT && slices.isText();
-        ProtoResultEncoder reply = ProtoResultEncoder.ofAnswers(256).begin(request);
-        body.frame().before(reply, text);
-        reply.leaveOut(text, body.value().length());
-        body.frame().after(reply, text);
-        return reply;
+    private ProtoResultEncoder encodeEnvelope() {
+        boolean isText = body.form() == LargeValueBody.Form.TEXT && slicer.isText();
+        ProtoResultEncoder response = ProtoResultEncoder.forResponses(256).begin(requestId);
+        body.frame().before(response, isText);
+        response.reserveGap(isText, body.value().length());
+        body.frame().after(response, isText);
+        return response;
     }
 }

@@ -9,11 +9,11 @@ import io.synap.engine.memory.LargeValueHandle;
 public final class LargeValueBody {
     /** The encoding of the value's bytes. */
     public enum Form {
-        /** Unchanged. */
+        /** The raw bytes. */
         BYTES,
-        /** As a JSON string when they are UTF-8, else as a string of base64. */
+        /** A JSON string: the text itself if it is UTF-8, otherwise base64. */
         TEXT,
-        /** As a JSON array of numbers. */
+        /** A JSON array of numbers. */
         OCTETS
     }
 
@@ -50,7 +50,7 @@ public final class LargeValueBody {
     }
 
     /** The same value with more JSON around it. */
-    public LargeValueBody within(Frame outer) {
+    public LargeValueBody wrappedIn(Frame outer) {
         Frame inner = frame;
         return new LargeValueBody(value, form, new Frame() {
             @Override

@@ -9,39 +9,39 @@ import io.synap.engine.memory.LargeValueHandle;
 final class LargeValueSlicer {
     /** A multiple of three, so that only the last slice needs padding in base64. */
     private static final int SLICE_BYTES = 48 * 1024;
-    /** The slices read per call of {@link #check}. */
-    private static final int CHECKED_PER_STEP = 16;
+    /** The number of slices that one call of {@link #checkNextSlices} reads. */
+    private static final int SLICES_PER_CHECK = 16;
 
     private final LargeValueHandle value;
     private final NativeByteString slice = new NativeByteString();
-    private int state = Utf8.ACCEPT;
-    private int checked;
+    private int utf8State = Utf8.ACCEPT;
+    private int checkedBytes;
     private int position;
 
     LargeValueSlicer(LargeValueBody body) {
         value = body.value();
-        checked = body.form() == LargeValueBody.Form.TEXT ? 0 : value.length();
+        checkedBytes = body.form() == LargeValueBody.Form.TEXT ? 0 : value.length();
     }
 
-    /** Checks the next slices. Returns false, without any work, when the check is complete. */
-    boolean check() {
-        if (isChecked()) {
+    /** Advances the UTF-8 check by one step. Returns false, without any work, if the check was already complete. */
+    boolean checkNextSlices() {
+        if (isCheckComplete()) {
             return false;
         }
-        for (int i = 0; i < CHECKED_PER_STEP && !isChecked(); i++) {
-            int length = copy(checked);
-            state = Utf8.check(state, slice.address(), length);
-            checked += length;
+        for (int i = 0; i < SLICES_PER_CHECK && !isCheckComplete(); i++) {
+            int length = copySlice(checkedBytes);
+            utf8State = Utf8.check(utf8State, slice.address(), length);
+            checkedBytes += length;
         }
         return true;
     }
 
-    private boolean isChecked() {
-        return checked >= value.length() || state == Utf8.REJECT;
+    private boolean isCheckComplete() {
+        return checkedBytes >= value.length() || utf8State == Utf8.REJECT;
     }
 
     boolean isText() {
-        return state == Utf8.ACCEPT;
+        return utf8State == Utf8.ACCEPT;
     }
 
     boolean hasNext() {
@@ -50,7 +50,7 @@ final class LargeValueSlicer {
 
     /** The next slice; valid until the next call. */
     NativeByteString next() {
-        position += copy(position);
+        position += copySlice(position);
         return slice;
     }
 
@@ -59,7 +59,7 @@ final class LargeValueSlicer {
         return position;
     }
 
-    private int copy(int from) {
+    private int copySlice(int from) {
         int length = Math.min(SLICE_BYTES, value.length() - from);
         value.copy(from, length, slice.reserve(length));
         return length;

@@ -12,7 +12,7 @@ import io.synap.protocol.resp.RespText;
  * address is valid until the content changes.
  */
 public final class NativeByteString implements NativeRange {
-    private static final int KEPT_BYTES_MAX = 64 * 1024;
+    private static final int RETAINED_BYTES_MAX = 64 * 1024;
     private final NativeBuffer buffer = new NativeBuffer(1024);
     private int length;
 
@@ -28,7 +28,7 @@ public final class NativeByteString implements NativeRange {
 
     /** Sets the length and returns the address, where the caller writes the content. */
     public long reserve(int bytes) {
-        buffer.shrinkTo(Math.max(KEPT_BYTES_MAX, bytes));
+        buffer.shrinkTo(Math.max(RETAINED_BYTES_MAX, bytes));
         length = bytes;
         return buffer.ensure(bytes, 0);
     }
@@ -46,23 +46,23 @@ public final class NativeByteString implements NativeRange {
      */
     public NativeByteString set(String text) {
         long start = reserve(Math.multiplyExact(text.length(), 3));
-        long at = start;
+        long position = start;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c < 0x80) {
-                RawMemory.putByte(at++, (byte) c);
+                RawMemory.putByte(position++, (byte) c);
             } else if (c < 0x800) {
-                RawMemory.putByte(at++, (byte) (0xc0 | c >> 6));
-                RawMemory.putByte(at++, (byte) (0x80 | (c & 0x3f)));
+                RawMemory.putByte(position++, (byte) (0xc0 | c >> 6));
+                RawMemory.putByte(position++, (byte) (0x80 | (c & 0x3f)));
             } else if (Character.isSurrogate(c)) {
-                at = putPair(at, text, i++);
+                position = putSurrogatePair(position, text, i++);
             } else {
-                RawMemory.putByte(at++, (byte) (0xe0 | c >> 12));
-                RawMemory.putByte(at++, (byte) (0x80 | (c >> 6 & 0x3f)));
-                RawMemory.putByte(at++, (byte) (0x80 | (c & 0x3f)));
+                RawMemory.putByte(position++, (byte) (0xe0 | c >> 12));
+                RawMemory.putByte(position++, (byte) (0x80 | (c >> 6 & 0x3f)));
+                RawMemory.putByte(position++, (byte) (0x80 | (c & 0x3f)));
             }
         }
-        length = (int) (at - start);
+        length = (int) (position - start);
         return this;
     }
 
@@ -73,24 +73,24 @@ public final class NativeByteString implements NativeRange {
      */
     public NativeByteString setPercentDecoded(String encoded, int from, int to) {
         long start = reserve((to - from) * 3);
-        long at = start;
+        long position = start;
         for (int i = from; i < to; i++) {
             char c = encoded.charAt(i);
             if (c == '%') {
-                RawMemory.putByte(at++, (byte) octet(encoded, i, to));
+                RawMemory.putByte(position++, (byte) decodePercentEscape(encoded, i, to));
                 i += 2;
             } else {
-                RawMemory.putByte(at++, (byte) c);
+                RawMemory.putByte(position++, (byte) c);
             }
         }
-        length = (int) (at - start);
+        length = (int) (position - start);
         return this;
     }
 
     /** Decodes the octet whose percent sign is at this index. */
-    public static int octet(String encoded, int at, int end) {
-        int high = at + 2 < end ? Character.digit(encoded.charAt(at + 1), 16) : -1;
-        int low = at + 2 < end ? Character.digit(encoded.charAt(at + 2), 16) : -1;
+    public static int decodePercentEscape(String encoded, int position, int end) {
+        int high = position + 2 < end ? Character.digit(encoded.charAt(position + 1), 16) : -1;
+        int low = position + 2 < end ? Character.digit(encoded.charAt(position + 2), 16) : -1;
         if (high < 0 || low < 0) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT, "a percent sign must be followed by two hexadecimal digits");
@@ -111,15 +111,15 @@ public final class NativeByteString implements NativeRange {
         return RespText.toLong(address(), length());
     }
 
-    private static long putPair(long target, String text, int at) {
-        int point = text.codePointAt(at);
-        if (point < Character.MIN_SUPPLEMENTARY_CODE_POINT) {
+    private static long putSurrogatePair(long target, String text, int position) {
+        int codePoint = text.codePointAt(position);
+        if (codePoint < Character.MIN_SUPPLEMENTARY_CODE_POINT) {
             throw Utf8.unpairedSurrogate();
         }
-        RawMemory.putByte(target, (byte) (0xf0 | point >> 18));
-        RawMemory.putByte(target + 1, (byte) (0x80 | (point >> 12 & 0x3f)));
-        RawMemory.putByte(target + 2, (byte) (0x80 | (point >> 6 & 0x3f)));
-        RawMemory.putByte(target + 3, (byte) (0x80 | (point & 0x3f)));
+        RawMemory.putByte(target, (byte) (0xf0 | codePoint >> 18));
+        RawMemory.putByte(target + 1, (byte) (0x80 | (codePoint >> 12 & 0x3f)));
+        RawMemory.putByte(target + 2, (byte) (0x80 | (codePoint >> 6 & 0x3f)));
+        RawMemory.putByte(target + 3, (byte) (0x80 | (codePoint & 0x3f)));
         return target + 4;
     }
 }

@@ -29,76 +29,76 @@ final class ProtoArgumentParser {
      *
      * @throws io.synap.protocol.error.SynapException MALFORMED
      */
-    ObjectNode payload() {
+    ObjectNode parsePayload() {
         ObjectNode payload = NODES.objectNode();
         while (in.find(ProtobufTags.REQUEST_PAYLOAD)) {
-            entry(payload, 1);
+            readEntry(payload, 1);
         }
         return payload;
     }
 
     /** Reads one entry of a map into an object. */
-    private void entry(ObjectNode object, int depth) {
-        int outer = in.enter(in.length());
+    private void readEntry(ObjectNode object, int depth) {
+        int outerLimit = in.enter(in.readLength());
         String name = "";
         JsonNode value = NODES.nullNode();
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.NAME -> name = in.name();
-                case ProtobufTags.VALUE -> value = value(depth);
+                case ProtobufTags.NAME -> name = in.readName();
+                case ProtobufTags.VALUE -> value = readValue(depth);
                 default -> in.skip(tag);
             }
         }
-        in.leave(outer);
+        in.leave(outerLimit);
         if (object.replace(name, value) != null) {
             throw ProtoFrame.malformed("a name comes twice in an object");
         }
     }
 
-    private JsonNode value(int depth) {
-        int outer = in.enter(in.length());
+    private JsonNode readValue(int depth) {
+        int outerLimit = in.enter(in.readLength());
         JsonNode value = NODES.nullNode();
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.TEXT -> value = NODES.textNode(in.text());
-                case ProtobufTags.OCTETS -> value = NODES.binaryNode(in.octets());
-                case ProtobufTags.INTEGER -> value = number(in.signed());
-                case ProtobufTags.FLAG -> value = NODES.booleanNode(in.varint() != 0);
-                case ProtobufTags.FRACTION -> value = fraction(in.fraction());
-                case ProtobufTags.OBJECT -> value = object(deeper(depth));
-                case ProtobufTags.LIST -> value = list(deeper(depth));
+                case ProtobufTags.TEXT -> value = NODES.textNode(in.readString());
+                case ProtobufTags.OCTETS -> value = NODES.binaryNode(in.readBytes());
+                case ProtobufTags.INTEGER -> value = number(in.readZigZag());
+                case ProtobufTags.FLAG -> value = NODES.booleanNode(in.readVarint() != 0);
+                case ProtobufTags.FRACTION -> value = doubleNode(in.readDouble());
+                case ProtobufTags.OBJECT -> value = readObject(nextDepth(depth));
+                case ProtobufTags.LIST -> value = readList(nextDepth(depth));
                 case ProtobufTags.JSON ->
-                    value = BoundedJsonParser.read(in.text().getBytes(StandardCharsets.UTF_8));
+                    value = BoundedJsonParser.read(in.readString().getBytes(StandardCharsets.UTF_8));
                 default -> in.skip(tag);
             }
         }
-        in.leave(outer);
+        in.leave(outerLimit);
         return value;
     }
 
-    private ObjectNode object(int depth) {
-        int outer = in.enter(in.length());
+    private ObjectNode readObject(int depth) {
+        int outerLimit = in.enter(in.readLength());
         ObjectNode object = NODES.objectNode();
         while (in.find(ProtobufTags.ELEMENT)) {
-            entry(object, depth);
+            readEntry(object, depth);
         }
-        in.leave(outer);
+        in.leave(outerLimit);
         return object;
     }
 
-    private ArrayNode list(int depth) {
-        int outer = in.enter(in.length());
+    private ArrayNode readList(int depth) {
+        int outerLimit = in.enter(in.readLength());
         ArrayNode list = NODES.arrayNode();
         while (in.find(ProtobufTags.ELEMENT)) {
-            list.add(value(depth));
+            list.add(readValue(depth));
         }
-        in.leave(outer);
+        in.leave(outerLimit);
         return list;
     }
 
-    private static int deeper(int depth) {
+    private static int nextDepth(int depth) {
         if (depth >= DEPTH_MAX) {
             throw ProtoFrame.malformed("it is nested deeper than " + DEPTH_MAX);
         }
@@ -107,11 +107,11 @@ final class ProtoArgumentParser {
 
     /** The same type of node that the JSON parser creates for this number. */
     private static JsonNode number(long number) {
-        int small = (int) number;
-        return small == number ? NODES.numberNode(small) : NODES.numberNode(number);
+        int intValue = (int) number;
+        return intValue == number ? NODES.numberNode(intValue) : NODES.numberNode(number);
     }
 
-    private static JsonNode fraction(double value) {
+    private static JsonNode doubleNode(double value) {
         if (!Double.isFinite(value)) {
             throw ProtoFrame.malformed("a number is not finite");
         }

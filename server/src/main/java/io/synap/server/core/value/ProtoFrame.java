@@ -22,7 +22,7 @@ public record ProtoFrame(List<ProtoRequest> requests, IdempotencySessionId sessi
     static final ProtobufReader.Policy POLICY = new ProtobufReader.Policy(true, ProtoFrame::malformed);
 
     /** Larger frames are read on a worker thread, which also parses their arguments. */
-    private static final int READ_LATER_BYTES_MAX = 256 * 1024;
+    private static final int LAZY_PARSE_BYTES_MAX = 256 * 1024;
 
     /**
      * Reads a frame. The arguments of a request are parsed when they are needed.
@@ -36,29 +36,34 @@ public record ProtoFrame(List<ProtoRequest> requests, IdempotencySessionId sessi
         long answeredBelow = 0;
         ProtobufReader in = new ProtobufReader(frame, 0, frame.length, POLICY);
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             if (tag == ProtobufTags.FRAME_REQUEST) {
                 if (requests.size() == REQUESTS_MAX) {
                     throw malformed("it has more than " + REQUESTS_MAX + " requests");
                 }
-                int outer = in.enter(in.length());
+                int outerLimit = in.enter(in.readLength());
                 int begin = in.position();
-                in.leave(outer);
+                in.leave(outerLimit);
                 requests.add(new ProtoRequest(frame, begin, in.position()));
             } else if (tag == ProtobufTags.FRAME_SESSION) {
-                session = id(in.octets(), "a session");
+                session = id(in.readBytes(), "a session");
             } else if (tag == ProtobufTags.FRAME_ANSWERED_BELOW) {
-                answeredBelow = in.varint();
+                answeredBelow = in.readVarint();
             } else {
                 in.skip(tag);
             }
         }
-        if (frame.length > READ_LATER_BYTES_MAX) {
-            requests.forEach(ProtoRequest::readAhead);
+        if (frame.length > LAZY_PARSE_BYTES_MAX) {
+            requests.forEach(ProtoRequest::parseEagerly);
         }
         return new ProtoFrame(requests, session, answeredBelow);
     }
 
+    /**
+     * Parses a 16-byte ID. An empty array gives NONE.
+     *
+     * @param subject names the field in the error message
+     */
     static IdempotencySessionId id(byte[] id, String subject) {
         IdempotencySessionId session =
                 id.length == IdempotencySessionId.BYTES ? IdempotencySessionId.of(id) : IdempotencySessionId.NONE;

@@ -33,53 +33,53 @@ public final class ProtoFrameCodec {
      */
     public static JsonObjectReader arguments(byte[] entries, int length) {
         return JsonObjectReader.of(
-                new ProtoArgumentParser(new ProtobufReader(entries, 0, length, ProtoFrame.POLICY)).payload());
+                new ProtoArgumentParser(new ProtobufReader(entries, 0, length, ProtoFrame.POLICY)).parsePayload());
     }
 
     /** A client's frame with only this request. */
     public static byte[] frameOf(ProtoRequest request, IdempotencySessionId session, long answeredBelow) {
         ByteBuf frame = Unpooled.buffer();
         if (request.number() != 0 && !session.isNone()) {
-            field(frame, ProtobufTags.FRAME_SESSION, session.toArray());
-            varint(frame.writeByte(ProtobufTags.FRAME_ANSWERED_BELOW), answeredBelow);
+            writeField(frame, ProtobufTags.FRAME_SESSION, session.toArray());
+            writeVarint(frame.writeByte(ProtobufTags.FRAME_ANSWERED_BELOW), answeredBelow);
         }
-        field(frame, ProtobufTags.FRAME_REQUEST, request.encoded());
+        writeField(frame, ProtobufTags.FRAME_REQUEST, request.encoded());
         return ByteBufUtil.getBytes(frame);
     }
 
-    /** Writes what precedes the payload of a successful reply. */
-    static void answerHead(ByteBuf target, long id, int payloadBytes) {
+    /** Writes the header that precedes the payload of a successful response. */
+    static void writeResponseHeader(ByteBuf target, long id, int payloadBytes) {
         int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
-        message(target, ProtobufTags.MESSAGE_ANSWER, Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes));
+        writeMessageHeader(target, ProtobufTags.MESSAGE_ANSWER, Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes));
         if (id != 0) {
             target.writeByte(ProtobufTags.ANSWER_ID);
-            varint(target, id);
+            writeVarint(target, id);
         }
         target.writeByte(ProtobufTags.ANSWER_SUCCESS);
         target.writeByte(1);
     }
 
-    /** The length of a successful reply with its head. */
-    static int answerBytes(long id, int payloadBytes) {
+    /** Returns the length of a successful response, including its header. */
+    static int responseBytes(long id, int payloadBytes) {
         int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
         return fieldBytes(fieldBytes(Math.addExact(idBytes + SUCCESS_BYTES, payloadBytes)));
     }
 
     /** Writes an error reply. */
-    static void failure(ByteBuf target, long id, String code, String error) {
+    static void writeError(ByteBuf target, long id, String code, String error) {
         byte[] codeText = code.getBytes(StandardCharsets.UTF_8);
         byte[] errorText = error.getBytes(StandardCharsets.UTF_8);
         int idBytes = id == 0 ? 0 : 1 + ProtoResultEncoder.varintBytes(id);
-        message(
+        writeMessageHeader(
                 target,
                 ProtobufTags.MESSAGE_ANSWER,
                 idBytes + fieldBytes(codeText.length) + fieldBytes(errorText.length));
         if (id != 0) {
             target.writeByte(ProtobufTags.ANSWER_ID);
-            varint(target, id);
+            writeVarint(target, id);
         }
-        field(target, ProtobufTags.ANSWER_CODE, codeText);
-        field(target, ProtobufTags.ANSWER_ERROR, errorText);
+        writeField(target, ProtobufTags.ANSWER_CODE, codeText);
+        writeField(target, ProtobufTags.ANSWER_ERROR, errorText);
     }
 
     /** The common start of all events of one subscription; empty if it has no name. */
@@ -89,7 +89,7 @@ public final class ProtoFrameCodec {
         }
         byte[] name = subscription.getBytes(StandardCharsets.UTF_8);
         ByteBuf head = Unpooled.buffer(fieldBytes(name.length));
-        field(head, ProtobufTags.EVENT_SUBSCRIPTION, name);
+        writeField(head, ProtobufTags.EVENT_SUBSCRIPTION, name);
         return ByteBufUtil.getBytes(head);
     }
 
@@ -100,41 +100,41 @@ public final class ProtoFrameCodec {
 
     /** Writes an event of a subscription. */
     public static void event(ByteBuf target, byte[] head, byte[] event) {
-        message(target, ProtobufTags.MESSAGE_EVENT, Math.addExact(head.length, event.length));
+        writeMessageHeader(target, ProtobufTags.MESSAGE_EVENT, Math.addExact(head.length, event.length));
         target.writeBytes(head).writeBytes(event);
     }
 
-    /** An event without the name of its subscription, so that all subscriptions can share it. */
+    /** Encodes an event without the name of its subscription, so that all subscriptions can share the bytes. */
     public static byte[] event(String type, @Nullable String cursor, ProtoResultEncoder members) {
         byte[] typeText = type.getBytes(StandardCharsets.UTF_8);
         byte[] cursorText = cursor == null ? new byte[0] : cursor.getBytes(StandardCharsets.UTF_8);
         ByteBuf event = Unpooled.buffer(fieldBytes(typeText.length) + fieldBytes(cursorText.length) + members.size());
-        field(event, ProtobufTags.EVENT_TYPE, typeText);
+        writeField(event, ProtobufTags.EVENT_TYPE, typeText);
         if (cursor != null) {
-            field(event, ProtobufTags.EVENT_CURSOR, cursorText);
+            writeField(event, ProtobufTags.EVENT_CURSOR, cursorText);
         }
         members.copyTo(event);
         return ByteBufUtil.getBytes(event);
     }
 
-    private static void message(ByteBuf target, int body, int length) {
+    private static void writeMessageHeader(ByteBuf target, int bodyTag, int length) {
         target.writeByte(ProtobufTags.FRAME_MESSAGE);
-        varint(target, fieldBytes(length));
-        target.writeByte(body);
-        varint(target, length);
+        writeVarint(target, fieldBytes(length));
+        target.writeByte(bodyTag);
+        writeVarint(target, length);
     }
 
     private static int fieldBytes(int length) {
         return Math.addExact(1 + ProtoResultEncoder.varintBytes(length), length);
     }
 
-    private static void field(ByteBuf target, int tag, byte[] content) {
+    private static void writeField(ByteBuf target, int tag, byte[] content) {
         target.writeByte(tag);
-        varint(target, content.length);
+        writeVarint(target, content.length);
         target.writeBytes(content);
     }
 
-    private static void varint(ByteBuf target, long value) {
+    private static void writeVarint(ByteBuf target, long value) {
         long rest = value;
         while ((rest & ~0x7fL) != 0) {
             target.writeByte((int) (rest | 0x80));

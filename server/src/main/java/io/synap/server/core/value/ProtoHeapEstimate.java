@@ -29,61 +29,63 @@ final class ProtoHeapEstimate {
         long sum = frame.length;
         try {
             while (requests.find(ProtobufTags.FRAME_REQUEST)) {
-                sum += REQUEST_BYTES + new ProtoHeapEstimate(requests.message()).arguments();
+                sum += REQUEST_BYTES + new ProtoHeapEstimate(requests.readMessage()).estimateArguments();
             }
-        } catch (SynapException malformed) {
+        } catch (SynapException e) {
             return sum;
         }
         return sum;
     }
 
-    /** Malformed arguments fail only their request; those of the next one are still parsed. */
-    private long arguments() {
+    /**
+     * Estimates one request. Malformed arguments fail only their own request, so the following requests still count.
+     */
+    private long estimateArguments() {
         try {
-            parts(ProtobufTags.REQUEST_PAYLOAD, true);
-        } catch (SynapException malformed) {
+            scanFields(ProtobufTags.REQUEST_PAYLOAD, true);
+        } catch (SynapException e) {
             return bytes;
         }
         return bytes;
     }
 
     /** Scans a message whose fields with this tag are map entries or values. */
-    private void fields(int wanted, boolean entries) {
-        int outer = in.enter(in.length());
-        parts(wanted, entries);
-        in.leave(outer);
+    private void scanMessage(int fieldTag, boolean areMapEntries) {
+        int outerLimit = in.enter(in.readLength());
+        scanFields(fieldTag, areMapEntries);
+        in.leave(outerLimit);
     }
 
-    private void parts(int wanted, boolean entries) {
-        while (in.find(wanted)) {
-            if (entries) {
+    private void scanFields(int fieldTag, boolean areMapEntries) {
+        while (in.find(fieldTag)) {
+            if (areMapEntries) {
                 bytes += ENTRY_BYTES;
-                fields(ProtobufTags.VALUE, false);
+                scanMessage(ProtobufTags.VALUE, false);
             } else {
-                value();
+                scanValue();
             }
         }
     }
 
-    private void value() {
+    private void scanValue() {
         if (++depth > DEPTH_MAX) {
             throw ProtoFrame.malformed("it is nested too deep");
         }
         bytes += VALUE_BYTES;
-        int outer = in.enter(in.length());
+        int outerLimit = in.enter(in.readLength());
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             if (tag == ProtobufTags.OBJECT || tag == ProtobufTags.LIST) {
                 bytes += CONTAINER_BYTES;
-                fields(ProtobufTags.ELEMENT, tag == ProtobufTags.OBJECT);
+                scanMessage(ProtobufTags.ELEMENT, tag == ProtobufTags.OBJECT);
             } else if (tag == ProtobufTags.JSON) {
-                bytes += JsonHeapEstimate.bytesOf(in.octets());
+                bytes += JsonHeapEstimate.bytesOf(in.readBytes());
             } else {
                 bytes += tag == ProtobufTags.TEXT || tag == ProtobufTags.OCTETS ? TEXT_BYTES : 0;
                 in.skip(tag);
             }
         }
-        in.leave(outer);
+        in.leave(outerLimit);
         depth--;
     }
 }

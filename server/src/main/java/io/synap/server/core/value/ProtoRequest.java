@@ -29,35 +29,35 @@ public final class ProtoRequest {
         this.from = from;
         this.to = to;
         ProtobufReader in = new ProtobufReader(frame, from, to, ProtoFrame.POLICY);
-        long ownId = 0;
-        long inSession = 0;
-        String name = "";
-        String trace = null;
-        String asked = null;
-        long copies = 0;
-        long timeout = 0;
+        long parsedId = 0;
+        long parsedNumber = 0;
+        String parsedCommand = "";
+        String parsedTraceparent = null;
+        String parsedDurability = null;
+        long parsedReplicas = 0;
+        long parsedTimeoutMillis = 0;
         while (in.hasMore()) {
-            int tag = in.tag();
+            int tag = in.readTag();
             switch (tag) {
-                case ProtobufTags.REQUEST_ID -> ownId = in.varint();
-                case ProtobufTags.REQUEST_COMMAND -> name = in.name();
-                case ProtobufTags.REQUEST_NUMBER -> inSession = in.varint();
-                case ProtobufTags.REQUEST_TRACEPARENT -> trace = in.text();
-                case ProtobufTags.REQUEST_DURABILITY -> asked = in.name();
-                case ProtobufTags.REQUEST_REPLICAS -> copies = in.varint();
-                case ProtobufTags.REQUEST_REPLICAS_TIMEOUT -> timeout = in.varint();
-                case ProtobufTags.REQUEST_ATTEMPT -> attempt = in.varint();
-                case ProtobufTags.REQUEST_RETRY_ID -> retryId = ProtoFrame.id(in.octets(), "a retry ID");
+                case ProtobufTags.REQUEST_ID -> parsedId = in.readVarint();
+                case ProtobufTags.REQUEST_COMMAND -> parsedCommand = in.readName();
+                case ProtobufTags.REQUEST_NUMBER -> parsedNumber = in.readVarint();
+                case ProtobufTags.REQUEST_TRACEPARENT -> parsedTraceparent = in.readString();
+                case ProtobufTags.REQUEST_DURABILITY -> parsedDurability = in.readName();
+                case ProtobufTags.REQUEST_REPLICAS -> parsedReplicas = in.readVarint();
+                case ProtobufTags.REQUEST_REPLICAS_TIMEOUT -> parsedTimeoutMillis = in.readVarint();
+                case ProtobufTags.REQUEST_ATTEMPT -> attempt = in.readVarint();
+                case ProtobufTags.REQUEST_RETRY_ID -> retryId = ProtoFrame.id(in.readBytes(), "a retry ID");
                 default -> in.skip(tag);
             }
         }
-        id = ownId;
-        number = inSession;
-        command = name;
-        traceparent = trace;
-        durability = asked;
-        replicas = copies;
-        replicasTimeoutMillis = timeout;
+        id = parsedId;
+        number = parsedNumber;
+        command = parsedCommand;
+        traceparent = parsedTraceparent;
+        durability = parsedDurability;
+        replicas = parsedReplicas;
+        replicasTimeoutMillis = parsedTimeoutMillis;
     }
 
     /** The required durability of its writes: {@code fsync} or {@code default}; null if unspecified. */
@@ -65,7 +65,7 @@ public final class ProtoRequest {
         return durability;
     }
 
-    /** The number of replicas that must have its writes before it is answered. */
+    /** The number of replicas that must acknowledge the request's writes before the response is sent. */
     public long replicas() {
         return replicas;
     }
@@ -76,10 +76,10 @@ public final class ProtoRequest {
     }
 
     /** Parses the arguments of a large frame now, on a worker thread, so that the event loop does not have to. */
-    void readAhead() {
+    void parseEagerly() {
         try {
-            payload = JsonObjectReader.of(tree());
-        } catch (SynapException malformed) {
+            payload = JsonObjectReader.of(parseTree());
+        } catch (SynapException e) {
             // The event loop parses the arguments again, and the client receives the error then.
             payload = null;
         }
@@ -90,7 +90,7 @@ public final class ProtoRequest {
         return id;
     }
 
-    /** The number in the session; 0 if there is none. */
+    /** The request's sequence number in its idempotency session; 0 if there is none. */
     public long number() {
         return number;
     }
@@ -121,12 +121,12 @@ public final class ProtoRequest {
      * @throws SynapException MALFORMED
      */
     public JsonObjectReader payload() {
-        JsonObjectReader read = payload;
-        if (read == null) {
-            read = JsonObjectReader.of(tree());
-            payload = read;
+        JsonObjectReader parsed = payload;
+        if (parsed == null) {
+            parsed = JsonObjectReader.of(parseTree());
+            payload = parsed;
         }
-        return read;
+        return parsed;
     }
 
     /** The request as the client has encoded it. */
@@ -134,7 +134,7 @@ public final class ProtoRequest {
         return Arrays.copyOfRange(frame, from, to);
     }
 
-    ObjectNode tree() {
-        return new ProtoArgumentParser(new ProtobufReader(frame, from, to, ProtoFrame.POLICY)).payload();
+    ObjectNode parseTree() {
+        return new ProtoArgumentParser(new ProtobufReader(frame, from, to, ProtoFrame.POLICY)).parsePayload();
     }
 }

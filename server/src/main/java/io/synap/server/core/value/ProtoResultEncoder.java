@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
  * level.
  */
 public final class ProtoResultEncoder implements BufferedResultEncoder {
-    private static final int KEPT_BYTES_MAX = 256 * 1024;
-    private static final int NAMES_MAX = 1024;
+    private static final int RETAINED_BYTES_MAX = 256 * 1024;
+    private static final int CACHED_NAMES_MAX = 1024;
     private static final int VARINT_BYTES_MAX = 5;
 
     /** The slots in {@link #levels} for each open object or list. */
-    private static final int LEVEL = 3;
+    private static final int SLOTS_PER_LEVEL = 3;
 
     private static final int NO_NAME = -1;
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
     private byte[] bytes;
     private int size;
@@ -37,7 +37,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
      * For each open object or list: the position of its first tag, the length of its encoded name, and the position of
      * its content.
      */
-    private int[] levels = new int[8 * LEVEL];
+    private int[] levels = new int[8 * SLOTS_PER_LEVEL];
 
     private int depth;
 
@@ -45,7 +45,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     private byte @Nullable [] name;
 
     private final int rootTag;
-    private final Map<String, byte[]> names = new HashMap<>();
+    private final Map<String, byte[]> encodedNameCache = new HashMap<>();
 
     /** Whether the content is the payload of a reply, to request {@link #id}. */
     private boolean isPayload;
@@ -53,7 +53,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     private long id;
 
     /** The position of the value that is sent separately, or -1. */
-    private int gapAt = -1;
+    private int gapOffset = -1;
 
     private int gapBytes;
 
@@ -72,56 +72,59 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         copy.name = name;
         copy.isPayload = isPayload;
         copy.id = id;
-        copy.gapAt = gapAt;
+        copy.gapOffset = gapOffset;
         copy.gapBytes = gapBytes;
         return copy;
     }
 
-    /** An output for replies. */
-    public static ProtoResultEncoder ofAnswers(int initialBytes) {
+    /** Creates an encoder for responses. */
+    public static ProtoResultEncoder forResponses(int initialBytes) {
         return new ProtoResultEncoder(initialBytes, ProtobufTags.ANSWER_PAYLOAD);
     }
 
-    /** An output for the members of an event. */
-    public static ProtoResultEncoder ofEvent(int initialBytes) {
+    /** Creates an encoder for the members of an event. */
+    public static ProtoResultEncoder forEvent(int initialBytes) {
         return new ProtoResultEncoder(initialBytes, ProtobufTags.EVENT_MEMBER);
     }
 
-    /** The next value is the result of this request. */
-    public ProtoResultEncoder begin(long request) {
+    /** Starts a successful response. The next value written is the request's result. */
+    public ProtoResultEncoder begin(long requestId) {
         isPayload = true;
-        id = request;
+        id = requestId;
         return this;
     }
 
     /** Writes an error reply. Removes what was written before. */
-    public void fail(long request, ErrorCode code, String detail) {
+    public void fail(long requestId, ErrorCode code, String detail) {
         clear();
-        ByteBuf answer = Unpooled.buffer(128);
-        ProtoFrameCodec.failure(answer, request, code.name(), detail);
-        raw(answer);
+        ByteBuf response = Unpooled.buffer(128);
+        ProtoFrameCodec.writeError(response, requestId, code.name(), detail);
+        raw(response);
     }
 
-    /** Adds how many replicas have the writes of a successful request, after its result. The text of an error says it. */
+    /**
+     * Appends the number of replicas that acknowledged the writes of a successful request. An error carries that number
+     * in its text instead.
+     */
     public void addReplicaAcks(int count) {
         if (isPayload) {
-            ensure(1 + VARINT_BYTES_MAX);
+            ensureCapacity(1 + VARINT_BYTES_MAX);
             put(ProtobufTags.ANSWER_REPLICAS);
-            varint(count);
+            writeVarint(count);
         }
     }
 
     /** Appends a part of a frame. */
     void raw(ByteBuf content) {
         int length = content.readableBytes();
-        ensure(length);
+        ensureCapacity(length);
         content.readBytes(bytes, size, length);
         size += length;
     }
 
     /** Appends a part of a frame. */
     void raw(long address, int length) {
-        ensure(length);
+        ensureCapacity(length);
         RawMemory.copy(address, bytes, size, length);
         size += length;
     }
@@ -129,14 +132,14 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     @Override
     public void copyTo(ByteBuf target) {
         if (isPayload) {
-            ProtoFrameCodec.answerHead(target, id, size);
+            ProtoFrameCodec.writeResponseHeader(target, id, size);
         }
         target.writeBytes(bytes, 0, size);
     }
 
     @Override
     public int copiedBytes() {
-        return isPayload ? ProtoFrameCodec.answerBytes(id, size) : size;
+        return isPayload ? ProtoFrameCodec.responseBytes(id, size) : size;
     }
 
     @Override
@@ -145,10 +148,10 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         isPayload = false;
         depth = 0;
         name = null;
-        gapAt = -1;
+        gapOffset = -1;
         gapBytes = 0;
-        if (bytes.length > KEPT_BYTES_MAX) {
-            bytes = new byte[KEPT_BYTES_MAX];
+        if (bytes.length > RETAINED_BYTES_MAX) {
+            bytes = new byte[RETAINED_BYTES_MAX];
         }
     }
 
@@ -174,35 +177,35 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder beginObject() {
-        open(ProtobufTags.OBJECT);
+        openContainer(ProtobufTags.OBJECT);
         return this;
     }
 
     @Override
     public ProtoResultEncoder endObject() {
-        close();
+        closeContainer();
         return this;
     }
 
     @Override
     public ProtoResultEncoder beginArray() {
-        open(ProtobufTags.LIST);
+        openContainer(ProtobufTags.LIST);
         return this;
     }
 
     @Override
     public ProtoResultEncoder endArray() {
-        close();
+        closeContainer();
         return this;
     }
 
     @Override
     public ProtoResultEncoder name(String text) {
-        byte[] encoded = names.get(text);
+        byte[] encoded = encodedNameCache.get(text);
         if (encoded == null) {
             encoded = encodedName(text.getBytes(StandardCharsets.UTF_8));
-            if (names.size() < NAMES_MAX) {
-                names.put(text, encoded);
+            if (encodedNameCache.size() < CACHED_NAMES_MAX) {
+                encodedNameCache.put(text, encoded);
             }
         }
         name = encoded;
@@ -248,16 +251,19 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         return content(ProtobufTags.OCTETS, address, length);
     }
 
-    /** Writes a value of bytes instead of the open list. */
+    /**
+     * Turns the open list into a bytes value if it is still empty, and appends the bytes. A list with elements gets
+     * them as numbers.
+     */
     @Override
     public void octets(long address, int length) {
-        int start = levels[(depth - 1) * LEVEL + 2];
+        int start = levels[(depth - 1) * SLOTS_PER_LEVEL + 2];
         // The byte before the content is reserved for the length, and the one before that is the type.
-        int kind = start - 2;
+        int typeOffset = start - 2;
         if (size == start) {
-            bytes[kind] = (byte) ProtobufTags.OCTETS;
+            bytes[typeOffset] = (byte) ProtobufTags.OCTETS;
         }
-        if (bytes[kind] == ProtobufTags.OCTETS) {
+        if (bytes[typeOffset] == ProtobufTags.OCTETS) {
             raw(address, length);
             return;
         }
@@ -269,15 +275,15 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     @Override
     public ProtoResultEncoder number(long number) {
         long zigzag = (number << 1) ^ (number >> 63);
-        header(1 + varintBytes(zigzag));
+        writeValueHeader(1 + varintBytes(zigzag));
         put(ProtobufTags.INTEGER);
-        varint(zigzag);
+        writeVarint(zigzag);
         return this;
     }
 
     @Override
     public ProtoResultEncoder flag(boolean value) {
-        header(2);
+        writeValueHeader(2);
         put(ProtobufTags.FLAG);
         put(value ? 1 : 0);
         return this;
@@ -285,7 +291,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
 
     @Override
     public ProtoResultEncoder nullValue() {
-        header(0);
+        writeValueHeader(0);
         return this;
     }
 
@@ -304,7 +310,7 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         if (!Double.isFinite(value)) {
             return nullValue();
         }
-        header(1 + Long.BYTES);
+        writeValueHeader(1 + Long.BYTES);
         put(ProtobufTags.FRACTION);
         long bits = Double.doubleToRawLongBits(value);
         for (int i = 0; i < Long.BYTES; i++) {
@@ -317,62 +323,63 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
      * Leaves out a large value, whose bytes are sent separately, between {@link #copyBefore} and {@link #copyAfter}.
      * All lengths include it. There can be only one.
      */
-    ProtoResultEncoder leaveOut(boolean text, int length) {
-        if (gapAt >= 0) {
+    ProtoResultEncoder reserveGap(boolean text, int length) {
+        if (gapOffset >= 0) {
             throw new IllegalStateException("two large values in one reply");
         }
-        head(text ? ProtobufTags.TEXT : ProtobufTags.OCTETS, length);
-        gapAt = size;
+        writeContentHeader(text ? ProtobufTags.TEXT : ProtobufTags.OCTETS, length);
+        gapOffset = size;
         gapBytes = length;
         return this;
     }
 
     /** Appends the content before the large value. */
     void copyBefore(ByteBuf target) {
-        ProtoFrameCodec.answerHead(target, id, Math.addExact(size, gapBytes));
-        target.writeBytes(bytes, 0, gapAt);
+        ProtoFrameCodec.writeResponseHeader(target, id, Math.addExact(size, gapBytes));
+        target.writeBytes(bytes, 0, gapOffset);
     }
 
     /** Appends the content after the large value. */
     void copyAfter(ByteBuf target) {
-        target.writeBytes(bytes, gapAt, size - gapAt);
+        target.writeBytes(bytes, gapOffset, size - gapOffset);
     }
 
-    private ProtoResultEncoder content(int kind, byte[] content) {
-        head(kind, content.length);
-        ensure(content.length);
+    private ProtoResultEncoder content(int typeTag, byte[] content) {
+        writeContentHeader(typeTag, content.length);
+        ensureCapacity(content.length);
         System.arraycopy(content, 0, bytes, size, content.length);
         size += content.length;
         return this;
     }
 
-    private ProtoResultEncoder content(int kind, long address, int length) {
-        head(kind, length);
+    private ProtoResultEncoder content(int typeTag, long address, int length) {
+        writeContentHeader(typeTag, length);
         raw(address, length);
         return this;
     }
 
     /** Writes everything that precedes content of this length. */
-    private void head(int kind, int length) {
-        header(Math.addExact(1 + varintBytes(length), length));
-        put(kind);
-        varint(length);
+    private void writeContentHeader(int typeTag, int length) {
+        writeValueHeader(Math.addExact(1 + varintBytes(length), length));
+        put(typeTag);
+        writeVarint(length);
     }
 
     /**
-     * Writes everything that precedes a value's message of this length. There is room for a short value afterwards.
+     * Writes everything that precedes a value's message of this length, and ensures the capacity for a short value
+     * after it.
      */
-    private void header(int valueBytes) {
-        byte[] named = takeName();
-        ensure(named.length + 4L * VARINT_BYTES_MAX);
+    private void writeValueHeader(int valueBytes) {
+        byte[] pendingName = takeName();
+        ensureCapacity(pendingName.length + 4L * VARINT_BYTES_MAX);
         put(elementTag());
-        if (named.length > 0) {
-            varint(Math.addExact(named.length + 1 + varintBytes(valueBytes), valueBytes));
-            System.arraycopy(named, 0, bytes, size, named.length);
-            size += named.length;
+        if (pendingName.length > 0) {
+            writeVarint(Math.addExact(pendingName.length + 1 + varintBytes(valueBytes), valueBytes));
+            System.arraycopy(pendingName, 0, bytes, size, pendingName.length);
+            size += pendingName.length;
             put(ProtobufTags.VALUE);
         }
-        varint(valueBytes);
+        writeVarint(valueBytes);
     }
 
     private int elementTag() {
@@ -382,74 +389,74 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
     private byte[] takeName() {
         byte[] taken = name;
         name = null;
-        return taken == null ? NOTHING : taken;
+        return taken == null ? EMPTY : taken;
     }
 
     /** Writes what precedes content of unknown length, with one byte reserved for each length. */
-    private void open(int kind) {
-        byte[] named = takeName();
-        ensure(named.length + 8L);
+    private void openContainer(int typeTag) {
+        byte[] pendingName = takeName();
+        ensureCapacity(pendingName.length + 8L);
         int start = size;
         put(elementTag());
-        if (named.length > 0) {
+        if (pendingName.length > 0) {
             size++;
-            System.arraycopy(named, 0, bytes, size, named.length);
-            size += named.length;
+            System.arraycopy(pendingName, 0, bytes, size, pendingName.length);
+            size += pendingName.length;
             put(ProtobufTags.VALUE);
         }
         size++;
-        put(kind);
+        put(typeTag);
         size++;
-        int level = depth * LEVEL;
+        int level = depth * SLOTS_PER_LEVEL;
         if (level == levels.length) {
             levels = Arrays.copyOf(levels, levels.length * 2);
         }
         levels[level] = start;
-        levels[level + 1] = named.length == 0 ? NO_NAME : named.length;
+        levels[level + 1] = pendingName.length == 0 ? NO_NAME : pendingName.length;
         levels[level + 2] = size;
         depth++;
     }
 
     /** Writes the reserved lengths. The content moves if they need more than one byte. */
-    private void close() {
+    private void closeContainer() {
         depth--;
-        int level = depth * LEVEL;
+        int level = depth * SLOTS_PER_LEVEL;
         int start = levels[level];
         int nameBytes = levels[level + 1];
-        int content = levels[level + 2];
-        boolean around = gapAt >= content;
-        int contentBytes = Math.addExact(size - content, around ? gapBytes : 0);
+        int contentStart = levels[level + 2];
+        boolean containsGap = gapOffset >= contentStart;
+        int contentBytes = Math.addExact(size - contentStart, containsGap ? gapBytes : 0);
         int valueBytes = Math.addExact(1 + varintBytes(contentBytes), contentBytes);
         int entryBytes = nameBytes == NO_NAME ? 0 : Math.addExact(nameBytes + 1 + varintBytes(valueBytes), valueBytes);
-        int kind = bytes[content - 2];
-        int nameMoves = nameBytes == NO_NAME ? 0 : varintBytes(entryBytes) - 1;
-        int moves = nameMoves + varintBytes(valueBytes) - 1 + varintBytes(contentBytes) - 1;
-        if (moves > 0) {
-            ensure(moves);
-            System.arraycopy(bytes, content, bytes, content + moves, size - content);
-            size += moves;
-            gapAt += around ? moves : 0;
+        int typeTag = bytes[contentStart - 2];
+        int nameShift = nameBytes == NO_NAME ? 0 : varintBytes(entryBytes) - 1;
+        int contentShift = nameShift + varintBytes(valueBytes) - 1 + varintBytes(contentBytes) - 1;
+        if (contentShift > 0) {
+            ensureCapacity(contentShift);
+            System.arraycopy(bytes, contentStart, bytes, contentStart + contentShift, size - contentStart);
+            size += contentShift;
+            gapOffset += containsGap ? contentShift : 0;
         }
         int end = size;
         size = start + 1;
         if (nameBytes != NO_NAME) {
-            int nameAt = start + 2;
-            System.arraycopy(bytes, nameAt, bytes, nameAt + nameMoves, nameBytes);
-            varint(entryBytes);
+            int nameOffset = start + 2;
+            System.arraycopy(bytes, nameOffset, bytes, nameOffset + nameShift, nameBytes);
+            writeVarint(entryBytes);
             size += nameBytes;
             put(ProtobufTags.VALUE);
         }
-        varint(valueBytes);
-        put(kind);
-        varint(contentBytes);
+        writeVarint(valueBytes);
+        put(typeTag);
+        writeVarint(contentBytes);
         size = end;
     }
 
-    private void put(int each) {
-        bytes[size++] = (byte) each;
+    private void put(int octet) {
+        bytes[size++] = (byte) octet;
     }
 
-    private void varint(long value) {
+    private void writeVarint(long value) {
         long rest = value;
         while ((rest & ~0x7fL) != 0) {
             bytes[size++] = (byte) (rest | 0x80);
@@ -462,10 +469,10 @@ public final class ProtoResultEncoder implements BufferedResultEncoder {
         return (70 - Long.numberOfLeadingZeros(value | 1)) / 7;
     }
 
-    private void ensure(long more) {
-        long needed = size + more;
+    private void ensureCapacity(long additionalBytes) {
+        long needed = size + additionalBytes;
         if (needed > bytes.length) {
-            bytes = JsonResultEncoder.grown(bytes, needed);
+            bytes = JsonResultEncoder.grow(bytes, needed);
         }
     }
 }

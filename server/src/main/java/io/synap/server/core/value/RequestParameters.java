@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public interface RequestParameters {
     boolean has(String name);
 
-    /** All of them as an object. Those of a query are strings. */
+    /** Returns all arguments as a JSON object. Query parameters become strings. */
     JsonObjectReader fields();
 
     /**
@@ -32,22 +32,22 @@ public interface RequestParameters {
         if (text == null || text.isEmpty()) {
             throw JsonObjectReader.invalid("'" + name + "' is missing");
         }
-        List<String> all = List.of(text.split(",", -1));
-        if (all.size() > countMax) {
+        List<String> elements = List.of(text.split(",", -1));
+        if (elements.size() > countMax) {
             throw JsonObjectReader.invalid("'" + name + "' holds more than " + countMax + " elements");
         }
-        return all;
+        return elements;
     }
 
     /** An integer, or a default value if it is absent. */
-    default long integer(String name, long otherwise) {
-        return has(name) ? integer(name) : otherwise;
+    default long integer(String name, long defaultValue) {
+        return has(name) ? integer(name) : defaultValue;
     }
 
     /** A boolean; false if it is absent. */
     boolean flag(String name);
 
-    // The same for declared fields.
+    // Overloads for declared fields.
 
     default boolean has(Field field) {
         return has(field.name());
@@ -61,8 +61,8 @@ public interface RequestParameters {
         return integer(field.name());
     }
 
-    default long integer(Field field, long otherwise) {
-        return integer(field.name(), otherwise);
+    default long integer(Field field, long defaultValue) {
+        return integer(field.name(), defaultValue);
     }
 
     default @Nullable String textOrNull(Field field) {

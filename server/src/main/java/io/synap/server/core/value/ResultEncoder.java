@@ -30,8 +30,8 @@ public interface ResultEncoder {
     ResultEncoder text(long address, int length);
 
     /**
-     * Whether the encoding has a type for bytes. Otherwise binary data is written as base64, in a field whose name says
-     * so; see {@link ValueJsonCodec#named}.
+     * Whether the encoding has a type for bytes. If not, binary data is written as base64, see
+     * {@link ValueJsonCodec#writeNamed}.
      */
     default boolean isBinary() {
         return false;
@@ -40,7 +40,7 @@ public interface ResultEncoder {
     /** Binary data, as base64 if the encoding has no type for bytes. */
     ResultEncoder base64(byte[] content);
 
-    /** As {@link #base64}, for bytes in native memory. */
+    /** Like {@link #base64}, for bytes in native memory. */
     default ResultEncoder bytes(long address, int length) {
         return base64(RawMemory.toArray(address, length));
     }
@@ -71,7 +71,7 @@ public interface ResultEncoder {
             case Number number -> number(number.longValue());
             case Map<?, ?> map -> {
                 beginObject();
-                map.forEach((name, each) -> name(String.valueOf(name)).any(each));
+                map.forEach((name, member) -> name(String.valueOf(name)).any(member));
                 yield endObject();
             }
             case List<?> list -> {

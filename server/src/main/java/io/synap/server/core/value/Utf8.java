@@ -49,27 +49,27 @@ public final class Utf8 {
      * character, which holds the number of missing bytes and the valid range of the next one.
      */
     public static int check(int state, long address, int length) {
-        int now = state;
+        int current = state;
         int i = 0;
-        while (i < length && now != REJECT) {
-            if (now == ACCEPT) {
+        while (i < length && current != REJECT) {
+            if (current == ACCEPT) {
                 i = skipAscii(address, i, length);
                 if (i < length) {
-                    now = lead(RawMemory.getUnsignedByte(address + i++));
+                    current = afterLeadByte(RawMemory.getUnsignedByte(address + i++));
                 }
             } else {
-                now = follow(now, RawMemory.getUnsignedByte(address + i++));
+                current = afterContinuationByte(current, RawMemory.getUnsignedByte(address + i++));
             }
         }
-        return now;
+        return current;
     }
 
-    /** As {@link #check(int, long, int)}, for bytes on the heap. */
+    /** Like {@link #check(int, long, int)}, for bytes on the heap. */
     public static int check(int state, byte[] bytes, int from, int to) {
-        int now = state;
+        int current = state;
         int i = from;
-        while (i < to && now != REJECT) {
-            if (now == ACCEPT) {
+        while (i < to && current != REJECT) {
+            if (current == ACCEPT) {
                 while (i + 8 <= to && ((long) LONG.get(bytes, i) & HIGH_BITS) == 0) {
                     i += 8;
                 }
@@ -77,13 +77,13 @@ public final class Utf8 {
                     i++;
                 }
                 if (i < to) {
-                    now = lead(bytes[i++] & 0xff);
+                    current = afterLeadByte(bytes[i++] & 0xff);
                 }
             } else {
-                now = follow(now, bytes[i++] & 0xff);
+                current = afterContinuationByte(current, bytes[i++] & 0xff);
             }
         }
-        return now;
+        return current;
     }
 
     private static int skipAscii(long address, int from, int length) {
@@ -97,35 +97,35 @@ public final class Utf8 {
         return i;
     }
 
-    private static int lead(int octet) {
+    private static int afterLeadByte(int octet) {
         return switch (octet) {
-            case 0xe0 -> state(2, 0xa0, 0xbf);
-            case 0xed -> state(2, 0x80, 0x9f);
-            case 0xf0 -> state(3, 0x90, 0xbf);
-            case 0xf4 -> state(3, 0x80, 0x8f);
+            case 0xe0 -> packState(2, 0xa0, 0xbf);
+            case 0xed -> packState(2, 0x80, 0x9f);
+            case 0xf0 -> packState(3, 0x90, 0xbf);
+            case 0xf4 -> packState(3, 0x80, 0x8f);
             default -> {
                 if (octet >= 0xc2 && octet <= 0xdf) {
-                    yield state(1, 0x80, 0xbf);
+                    yield packState(1, 0x80, 0xbf);
                 }
                 if (octet >= 0xe1 && octet <= 0xef) {
-                    yield state(2, 0x80, 0xbf);
+                    yield packState(2, 0x80, 0xbf);
                 }
-                yield octet >= 0xf1 && octet <= 0xf3 ? state(3, 0x80, 0xbf) : REJECT;
+                yield octet >= 0xf1 && octet <= 0xf3 ? packState(3, 0x80, 0xbf) : REJECT;
             }
         };
     }
 
-    private static int follow(int state, int octet) {
+    private static int afterContinuationByte(int state, int octet) {
         int low = state >>> 8 & 0xff;
         int high = state & 0xff;
         if (octet < low || octet > high) {
             return REJECT;
         }
-        int left = (state >>> 16) - 1;
-        return left == 0 ? ACCEPT : state(left, 0x80, 0xbf);
+        int missingBytes = (state >>> 16) - 1;
+        return missingBytes == 0 ? ACCEPT : packState(missingBytes, 0x80, 0xbf);
     }
 
-    private static int state(int left, int low, int high) {
-        return left << 16 | low << 8 | high;
+    private static int packState(int missingBytes, int low, int high) {
+        return missingBytes << 16 | low << 8 | high;
     }
 }

@@ -10,10 +10,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts values from and to JSON. Stateless.
  *
- * <p>Input: a string is stored as its text, bytes (of clients that can send them) unchanged, any other JSON value as
- * its compact text, and {@code value_base64} as the decoded bytes. Output: UTF-8 text is written as a string, other
- * bytes as base64 in a field that says so. Where the hivellm/synap-compatible API parses stored values ({@code mget},
- * {@code old_value}), {@link #natural} does the same.
+ * <p>Input: a string is stored as its text, bytes (from clients that can send them) unchanged, any other JSON value as
+ * its compact text, and {@code value_base64} as the decoded bytes.
+ *
+ * <p>Output: UTF-8 text is written as a string, and other bytes as base64 in a field with the suffix {@code _base64}.
+ * Where the hivellm/synap-compatible API parses stored values ({@code mget}, {@code old_value}), {@link #writeAsJson}
+ * does the same.
  */
 public final class ValueJsonCodec {
     /** Numbers with at most this many characters are exact in every client. */
@@ -34,7 +36,7 @@ public final class ValueJsonCodec {
         }
         try {
             target.set(Base64.getDecoder().decode(encoded));
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw JsonObjectReader.invalid("field 'value_base64' is not base64");
         }
     }
@@ -58,42 +60,42 @@ public final class ValueJsonCodec {
     }
 
     /** Writes field {@code name}, or {@code name_base64} together with {@code "encoding":"base64"}. */
-    public static void field(ResultEncoder out, String name, long address, int length) {
-        named(out, name, address, length);
+    public static void writeField(ResultEncoder out, String name, long address, int length) {
+        writeNamed(out, name, address, length);
         if (!out.isBinary() && !Utf8.isValid(address, length)) {
             out.name("encoding").text("base64");
         }
     }
 
     /** Writes field {@code name}, or {@code name_base64} for binary data if the output has no type for bytes. */
-    public static void named(ResultEncoder out, String name, long address, int length) {
+    public static void writeNamed(ResultEncoder out, String name, long address, int length) {
         if (Utf8.isValid(address, length)) {
             out.name(name).text(address, length);
         } else {
-            namedBytes(out, name).bytes(address, length);
+            writeBytesFieldName(out, name).bytes(address, length);
         }
     }
 
     /** Writes the name of a field with bytes. {@link ResultEncoder#base64} must follow. */
-    public static ResultEncoder namedBytes(ResultEncoder out, String name) {
+    public static ResultEncoder writeBytesFieldName(ResultEncoder out, String name) {
         return out.name(out.isBinary() ? name : name + "_base64");
     }
 
     /** Writes field {@code key}, or {@code key_base64} for binary data. */
-    public static void key(ResultEncoder out, long address, int length) {
-        named(out, "key", address, length);
+    public static void writeKey(ResultEncoder out, long address, int length) {
+        writeNamed(out, "key", address, length);
     }
 
-    public static void key(ResultEncoder out, NativeByteString name) {
+    public static void writeKey(ResultEncoder out, NativeByteString name) {
         try {
-            key(out, name.address(), name.length());
+            writeKey(out, name.address(), name.length());
         } finally {
             Reference.reachabilityFence(name);
         }
     }
 
     /** Writes a string. Binary data is written as bytes, or as {@code {"encoding":"base64","value_base64":…}}. */
-    public static void bare(ResultEncoder out, long address, int length) {
+    public static void writeValue(ResultEncoder out, long address, int length) {
         if (Utf8.isValid(address, length)) {
             out.text(address, length);
             return;
@@ -103,16 +105,16 @@ public final class ValueJsonCodec {
             return;
         }
         out.beginObject();
-        field(out, "value", address, length);
+        writeField(out, "value", address, length);
         out.endObject();
     }
 
     /** Writes stored JSON as JSON, and any other value as a string. */
-    public static void natural(ResultEncoder out, long address, int length) {
-        if (Utf8.isValid(address, length) && isNatural(address, length)) {
+    public static void writeAsJson(ResultEncoder out, long address, int length) {
+        if (Utf8.isValid(address, length) && isEmbeddableJson(address, length)) {
             out.verbatim(address, length);
         } else {
-            bare(out, address, length);
+            writeValue(out, address, length);
         }
     }
 
@@ -120,10 +122,10 @@ public final class ValueJsonCodec {
      * Returns a stored value as a JSON document: JSON unchanged, other text as a quoted string. Binary data stays
      * unchanged.
      */
-    public static byte[] document(long address, int length, boolean string) {
+    public static byte[] toDocument(long address, int length, boolean forceString) {
         byte[] stored = RawMemory.toArray(address, length);
         if (!Utf8.isValid(address, length)
-                || (!string && beginsLikeJson(stored) && BoundedJsonParser.isDocument(stored))) {
+                || (!forceString && beginsLikeJson(stored) && BoundedJsonParser.isDocument(stored))) {
             return stored;
         }
         JsonResultEncoder quoted = new JsonResultEncoder(length + 2);
@@ -139,7 +141,7 @@ public final class ValueJsonCodec {
      * Whether a stored text can be written as JSON. Quoted strings cannot: strings are stored without quotes, so the
      * quotes belong to the text. Long numbers cannot, because clients would round them.
      */
-    private static boolean isNatural(long address, int length) {
+    private static boolean isEmbeddableJson(long address, int length) {
         if (length == 0) {
             return false;
         }
@@ -158,12 +160,12 @@ public final class ValueJsonCodec {
         };
     }
 
-    /** As {@link #bare}, or null if there is no text. */
-    public static void bareOrNull(ResultEncoder out, @Nullable NativeByteString text) {
+    /** Like {@link #writeValue}, but writes null if there is no text. */
+    public static void writeValueOrNull(ResultEncoder out, @Nullable NativeByteString text) {
         if (text == null) {
             out.nullValue();
         } else {
-            bare(out, text.address(), text.length());
+            writeValue(out, text.address(), text.length());
         }
     }
 }

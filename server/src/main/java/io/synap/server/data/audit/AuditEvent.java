@@ -25,10 +25,10 @@ record AuditEvent(String type, String user, String address, Map<String, String> 
 
     static AuditEvent read(DataInputStream in) throws IOException {
         return new AuditEvent(
-                ShardGroupRpcCodec.text(in),
-                ShardGroupRpcCodec.text(in),
-                ShardGroupRpcCodec.text(in),
-                ShardGroupRpcCodec.texts(in));
+                ShardGroupRpcCodec.readString(in),
+                ShardGroupRpcCodec.readString(in),
+                ShardGroupRpcCodec.readString(in),
+                ShardGroupRpcCodec.readStringMap(in));
     }
 
     private static String shorten(String text) {

@@ -13,19 +13,19 @@ import java.util.TreeMap;
 
 /** Appends events to the room of the audit log. Thread-safe; callers wait for each other. */
 final class AuditEventAppender {
-    private final InternalRoomWriter events;
+    private final InternalRoomWriter roomWriter;
     private final byte[] room;
     private final Settings settings;
-    private boolean created;
+    private boolean roomConfigured;
 
-    AuditEventAppender(ShardAccessor access, String room, long eventsMax, int eventBytesMax) {
-        access.useAuditReserve();
-        this.events = new InternalRoomWriter(new StreamService(access, eventBytesMax).ofServer());
+    AuditEventAppender(ShardAccessor accessor, String room, long eventsMax, int eventBytesMax) {
+        accessor.useAuditReserve();
+        this.roomWriter = new InternalRoomWriter(new StreamService(accessor, eventBytesMax).allowServerWrites());
         this.room = room.getBytes(StandardCharsets.UTF_8);
         this.settings = new Settings(eventsMax, null, null, null);
     }
 
-    byte[] name() {
+    byte[] roomName() {
         return room;
     }
 
@@ -33,30 +33,30 @@ final class AuditEventAppender {
      * Appends an event.
      *
      * @param count how often it happened
-     * @param lost how many other events could not be written before it
+     * @param lostEvents how many other events could not be written before it
      * @throws SynapException OUT_OF_MEMORY, OVERLOADED, STORAGE_FAILED
      */
-    synchronized void write(AuditEvent event, long count, long lost) throws InterruptedException {
-        events.execute(() -> {
-            if (!created) {
-                // The configuration can have another size than the room.
-                events.configure(room, Mode.EITHER, settings);
-                created = true;
+    synchronized void write(AuditEvent event, long count, long lostEvents) throws InterruptedException {
+        roomWriter.execute(() -> {
+            if (!roomConfigured) {
+                // An existing room is updated too, because the configured size can have changed.
+                roomWriter.configure(room, Mode.EITHER, settings);
+                roomConfigured = true;
             }
-            events.begin(room, event.type(), data(event, count, lost))
+            roomWriter.begin(room, event.type(), data(event, count, lostEvents))
                     .field(StreamEventFieldFormat.USER_ID, event.user())
                     .append();
         });
     }
 
-    private static Map<String, Object> data(AuditEvent event, long count, long lost) {
+    private static Map<String, Object> data(AuditEvent event, long count, long lostEvents) {
         Map<String, Object> data = new TreeMap<>(event.details());
         data.put("address", event.address());
         if (count > 1) {
             data.put("count", count);
         }
-        if (lost > 0) {
-            data.put("lost_events", lost);
+        if (lostEvents > 0) {
+            data.put("lost_events", lostEvents);
         }
         return data;
     }

@@ -31,66 +31,67 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Writes the audit log to a room, on its own thread. Thread-safe; a caller never waits.
+ * Writes the audit log to a room, on its own thread. Thread-safe; a caller never blocks.
  *
- * <p>An event is written at once. Equal ones in the seconds after it are counted, and written as one event, so that a client
- * that tries passwords does not replace all other events.
+ * <p>The first occurrence of an event is written at once. Its duplicates within a time window are counted and written
+ * as one event, so that a client that guesses passwords cannot push all other events out of the room.
  *
- * <p>Only a primary can write to a room. Other nodes write the events to the server's log. A member also sends them to its
- * leader, which adds the member's name.
+ * <p>Only a primary can write to a room. Other nodes write the events to the server's log. A member also sends them to
+ * its leader, which adds the member's name.
  */
 public final class RoomAuditLog implements AuditLog, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RoomAuditLog.class);
-    private static final int WAITING_MAX = 4_096;
-    private static final int COUNTED_MAX = 1_024;
+    private static final int QUEUED_EVENTS_MAX = 4_096;
+    private static final int TRACKED_EVENTS_MAX = 1_024;
     private static final int EVENT_BYTES_MAX = 64 * 1024;
     private static final long CLOSE_MILLIS_MAX = 5_000;
-    private static final String QUESTION = "audit event";
+    private static final String RPC_NAME = "audit event";
     private static final AuditEvent STOP = new AuditEvent("", "", "", Map.of());
 
-    /** Equal events after one that was written. */
-    private static final class Repeats {
+    /** Counts the duplicates of an event since it was written. */
+    private static final class Duplicates {
         private final long sinceNanos;
         private long count;
 
-        Repeats(long sinceNanos) {
+        Duplicates(long sinceNanos) {
             this.sinceNanos = sinceNanos;
         }
     }
 
-    private final BlockingQueue<AuditEvent> waiting = new ArrayBlockingQueue<>(WAITING_MAX);
-    private final AtomicLong lost = new AtomicLong();
-    private final AtomicLong unreported = new AtomicLong();
+    private final BlockingQueue<AuditEvent> queue = new ArrayBlockingQueue<>(QUEUED_EVENTS_MAX);
+    private final AtomicLong lostEvents = new AtomicLong();
+    /** The lost events that no audit entry has reported yet. */
+    private final AtomicLong unreportedLosses = new AtomicLong();
     private final DataNode node;
-    private final AuditEventAppender room;
-    private final long repeatNanos;
+    private final AuditEventAppender appender;
+    private final long duplicateWindowNanos;
     private final Thread thread;
 
     /** Null outside a cluster. */
-    private volatile @Nullable ShardGroupRpcClient groups;
+    private volatile @Nullable ShardGroupRpcClient groupRpcClient;
 
-    /** By event, in the order of their first one. Used only on the thread. */
-    private final Map<AuditEvent, Repeats> repeated = new LinkedHashMap<>();
+    /** The duplicate counters, in order of first occurrence. Confined to the audit thread. */
+    private final Map<AuditEvent, Duplicates> duplicatesByEvent = new LinkedHashMap<>();
 
     /**
      * Reserves the room and starts the thread.
      *
-     * @param repeatMillis how long equal events are counted
+     * @param duplicateWindowMillis how long duplicates of an event are counted before they are written
      */
-    public RoomAuditLog(DataNode node, String room, long eventsMax, long repeatMillis) {
+    public RoomAuditLog(DataNode node, String room, long eventsMax, long duplicateWindowMillis) {
         node.reserveRoom(room.getBytes(StandardCharsets.UTF_8));
         this.node = node;
-        this.room = new AuditEventAppender(node.newAccess(), room, eventsMax, EVENT_BYTES_MAX);
-        this.repeatNanos = TimeUnit.MILLISECONDS.toNanos(repeatMillis);
+        this.appender = new AuditEventAppender(node.newAccess(), room, eventsMax, EVENT_BYTES_MAX);
+        this.duplicateWindowNanos = TimeUnit.MILLISECONDS.toNanos(duplicateWindowMillis);
         thread = Thread.ofPlatform().name("synap-audit").daemon().unstarted(this::run);
         thread.start();
-        LeaderTracker cluster = node.leadership();
-        if (cluster != null) {
-            cluster.links().asLeader().handle(MemberLink.Kind.AUDIT, this::recordOfMember);
+        LeaderTracker leaderTracker = node.leadership();
+        if (leaderTracker != null) {
+            leaderTracker.links().asLeader().setHandler(MemberLink.Kind.AUDIT, this::recordFromMember);
         }
     }
 
-    private void recordOfMember(MemberLink link, ByteBuffer message) {
+    private void recordFromMember(MemberLink link, ByteBuffer message) {
         byte[] bytes = new byte[message.remaining()];
         message.get(bytes);
         try {
@@ -98,16 +99,16 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
             Map<String, String> details = new HashMap<>(event.details());
             details.put("member", link.peer());
             record(event.type(), event.user(), event.address(), details);
-        } catch (IOException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /** Exchanges events with the other shard groups; one of them serves the room. */
     public void connect(ShardGroupRpcClient rpcClient) {
-        groups = rpcClient;
-        rpcClient.on(QUESTION, in -> {
-            room.write(AuditEvent.read(in), in.readLong(), in.readLong());
+        groupRpcClient = rpcClient;
+        rpcClient.on(RPC_NAME, in -> {
+            appender.write(AuditEvent.read(in), in.readLong(), in.readLong());
             rpcClient.awaitCommitted();
             return Body.NONE;
         });
@@ -115,71 +116,71 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
 
     @Override
     public void record(String type, String user, String address, Map<String, String> details) {
-        if (!waiting.offer(AuditEvent.of(type, user, address, details))) {
-            lose();
+        if (!queue.offer(AuditEvent.of(type, user, address, details))) {
+            countLostEvent();
         }
     }
 
-    private void lose() {
-        lost.incrementAndGet();
-        unreported.incrementAndGet();
+    private void countLostEvent() {
+        lostEvents.incrementAndGet();
+        unreportedLosses.incrementAndGet();
     }
 
     /** The number of events that could not be written since the start. */
-    public long lost() {
-        return lost.get();
+    public long lostEvents() {
+        return lostEvents.get();
     }
 
     private void run() {
         try {
             while (true) {
                 AuditEvent event =
-                        waiting.poll(repeated.isEmpty() ? Long.MAX_VALUE : repeatNanos, TimeUnit.NANOSECONDS);
-                boolean stops = STOP.equals(event);
-                if (event != null && !stops) {
-                    add(event);
+                        queue.poll(duplicatesByEvent.isEmpty() ? Long.MAX_VALUE : duplicateWindowNanos, TimeUnit.NANOSECONDS);
+                boolean isStopping = STOP.equals(event);
+                if (event != null && !isStopping) {
+                    process(event);
                 }
-                writeRepeats(stops);
-                if (stops) {
+                flushDuplicates(isStopping);
+                if (isStopping) {
                     return;
                 }
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void add(AuditEvent event) throws InterruptedException {
-        LeaderTracker cluster = node.leadership();
-        MemberLink link = cluster == null ? null : cluster.links().toLeader();
+    private void process(AuditEvent event) throws InterruptedException {
+        LeaderTracker leaderTracker = node.leadership();
+        MemberLink link = leaderTracker == null ? null : leaderTracker.links().toLeader();
         if (link != null && link.isWritable()) {
             InterestReceiver.send(link, MemberLink.Kind.AUDIT, event::writeTo);
         }
-        @Nullable Repeats repeats = repeated.get(event);
-        if (repeats != null) {
-            repeats.count++;
+        @Nullable Duplicates duplicates = duplicatesByEvent.get(event);
+        if (duplicates != null) {
+            duplicates.count++;
             return;
         }
         write(event, 1);
-        if (repeated.size() < COUNTED_MAX) {
-            repeated.put(event, new Repeats(System.nanoTime()));
+        if (duplicatesByEvent.size() < TRACKED_EVENTS_MAX) {
+            duplicatesByEvent.put(event, new Duplicates(System.nanoTime()));
         }
     }
 
-    /** Writes the counted events whose time is over. */
-    private void writeRepeats(boolean all) throws InterruptedException {
+    /** Writes the duplicate counts whose window has ended, or all of them. */
+    private void flushDuplicates(boolean flushAll) throws InterruptedException {
         long now = System.nanoTime();
-        List<Map.Entry<AuditEvent, Repeats>> over = new ArrayList<>();
-        for (Map.Entry<AuditEvent, Repeats> each : repeated.entrySet()) {
-            if (!all && now - each.getValue().sinceNanos < repeatNanos) {
+        List<Map.Entry<AuditEvent, Duplicates>> due = new ArrayList<>();
+        for (Map.Entry<AuditEvent, Duplicates> entry : duplicatesByEvent.entrySet()) {
+            if (!flushAll && now - entry.getValue().sinceNanos < duplicateWindowNanos) {
                 break;
             }
-            over.add(Map.entry(each.getKey(), each.getValue()));
+            due.add(Map.entry(entry.getKey(), entry.getValue()));
         }
-        for (Map.Entry<AuditEvent, Repeats> each : over) {
-            repeated.remove(each.getKey());
-            if (each.getValue().count > 0) {
-                write(each.getKey(), each.getValue().count);
+        for (Map.Entry<AuditEvent, Duplicates> entry : due) {
+            duplicatesByEvent.remove(entry.getKey());
+            if (entry.getValue().count > 0) {
+                write(entry.getKey(), entry.getValue().count);
             }
         }
     }
@@ -189,30 +190,30 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
             logLine(event, count);
             return;
         }
-        long lostBefore = unreported.getAndSet(0);
+        long lostBefore = unreportedLosses.getAndSet(0);
         try {
-            writeAnywhere(event, count, lostBefore);
-        } catch (SynapException refused) {
-            unreported.addAndGet(lostBefore);
-            lose();
-            LOG.warn("an event of the audit log was lost: {} {}", event.type(), refused.getMessage());
+            writeToOwningGroup(event, count, lostBefore);
+        } catch (SynapException e) {
+            unreportedLosses.addAndGet(lostBefore);
+            countLostEvent();
+            LOG.warn("an event of the audit log was lost: {} {}", event.type(), e.getMessage());
             logLine(event, count);
-        } catch (RuntimeException failed) {
-            unreported.addAndGet(lostBefore);
-            lose();
-            LOG.error("an event of the audit log was lost: {}", event.type(), failed);
+        } catch (RuntimeException e) {
+            unreportedLosses.addAndGet(lostBefore);
+            countLostEvent();
+            LOG.error("an event of the audit log was lost: {}", event.type(), e);
         }
     }
 
-    private void writeAnywhere(AuditEvent event, long count, long lostBefore) throws InterruptedException {
+    private void writeToOwningGroup(AuditEvent event, long count, long lostBefore) throws InterruptedException {
         try {
-            room.write(event, count, lostBefore);
-        } catch (ShardNotServedException away) {
-            ShardGroupRpcClient rpcClient = groups;
+            appender.write(event, count, lostBefore);
+        } catch (ShardNotServedException e) {
+            ShardGroupRpcClient rpcClient = groupRpcClient;
             if (rpcClient == null) {
-                throw away;
+                throw e;
             }
-            rpcClient.callOwner(room.name(), QUESTION, out -> {
+            rpcClient.callOwner(appender.roomName(), RPC_NAME, out -> {
                 event.writeTo(out);
                 out.writeLong(count);
                 out.writeLong(lostBefore);
@@ -235,11 +236,11 @@ public final class RoomAuditLog implements AuditLog, AutoCloseable {
     @Override
     public void close() {
         try {
-            if (!waiting.offer(STOP, CLOSE_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
+            if (!queue.offer(STOP, CLOSE_MILLIS_MAX, TimeUnit.MILLISECONDS)) {
                 thread.interrupt();
             }
             thread.join(CLOSE_MILLIS_MAX);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

@@ -15,10 +15,10 @@ import java.util.random.RandomGenerator;
 
 /** Reads and writes the collections that the arguments of a command name. Confined to one event loop, whose handlers share it. */
 public final class CollectionAccessor {
-    /** A size for which the log checks its space for large records. */
+    /** A record size that is large enough to trigger the log's capacity check for large records. */
     private static final int LARGE_RECORD_BYTES = 1024 * 1024;
 
-    private final CollectionCursor items = new CollectionCursor();
+    private final CollectionCursor cursor = new CollectionCursor();
     private final CollectionOperationWriter writer = new CollectionOperationWriter();
     private final RandomGenerator random;
 
@@ -34,7 +34,7 @@ public final class CollectionAccessor {
         return random;
     }
 
-    /** A handler that runs in a shard transaction with the keys from the first argument to this one. */
+    /** Wraps a handler in a shard transaction that locks the keys in the arguments 1 to {@code lastKey}. */
     public static RespCommandHandler locked(int lastKey, RespCommandHandler handler) {
         return request -> {
             request.access().begin(request.shardsOf(1, lastKey));
@@ -47,51 +47,57 @@ public final class CollectionAccessor {
     }
 
     /**
-     * For commands that log stored data and not only their arguments; call it before the shard transaction. If it
-     * returns false the handler must return, and is called again.
+     * Checks the log's capacity for a command that logs stored data, not only its arguments. Call it before the shard
+     * transaction. If it returns false, the handler must return, and is called again later.
      */
     public static boolean hasLogSpace(RespCommandContext request) {
         return request.hasLogSpace(LARGE_RECORD_BYTES);
     }
 
     /**
-     * The collection of a key whose shard the shard transaction holds; an absent key is an empty one. Valid until the
-     * next call or write.
+     * Opens the collection of a key whose shard is locked. An absent key gives an empty collection. The cursor is valid
+     * until the next call or write.
      *
      * @throws SynapException WRONG_TYPE
      */
-    public CollectionCursor open(RespCommandContext request, int key, ValueType type) {
-        int shard = HashSlots.shardOf(request.key(key), request.length(key));
+    public CollectionCursor open(RespCommandContext request, int keyIndex, ValueType type) {
+        int shard = HashSlots.shardOf(request.key(keyIndex), request.length(keyIndex));
         return openAt(
                 request.access(),
                 shard,
-                request.access().findLocked(shard, request.address(key), request.length(key), type));
+                request.access().findLocked(shard, request.address(keyIndex), request.length(keyIndex), type));
     }
 
-    /** As {@link #open(RespCommandContext, int, ValueType)}, for the entry of a collection, or 0. */
-    public CollectionCursor open(RespCommandContext request, int key, long entry) {
-        return openAt(request.access(), HashSlots.shardOf(request.address(key), request.length(key)), entry);
+    /** Opens a collection whose entry was already looked up; the entry is 0 for an absent key. */
+    public CollectionCursor open(RespCommandContext request, int keyIndex, long entry) {
+        return openAt(request.access(), HashSlots.shardOf(request.address(keyIndex), request.length(keyIndex)), entry);
     }
 
-    /** As {@link #open(RespCommandContext, int, long)}, for an entry of this shard. */
-    public CollectionCursor openAt(ShardAccessor access, int shard, long entry) {
-        return items.open(access.shard(shard), entry, access.now());
+    /** Like {@link #open(RespCommandContext, int, long)}, for an entry of the given shard. */
+    public CollectionCursor openAt(ShardAccessor accessor, int shard, long entry) {
+        return cursor.open(accessor.shard(shard), entry, accessor.now());
     }
 
-    /** As {@link #open(RespCommandContext, int, ValueType)}, for a command that only reads: an absent key counts as a miss. */
-    public CollectionCursor read(RespCommandContext request, int key, ValueType type) {
-        int shard = HashSlots.shardOf(request.key(key), request.length(key));
-        long entry = request.access().findLocked(shard, request.address(key), request.length(key), type);
+    /**
+     * Like {@link #open(RespCommandContext, int, ValueType)}, for read commands: an absent key counts as a keyspace
+     * miss.
+     */
+    public CollectionCursor read(RespCommandContext request, int keyIndex, ValueType type) {
+        int shard = HashSlots.shardOf(request.key(keyIndex), request.length(keyIndex));
+        long entry = request.access().findLocked(shard, request.address(keyIndex), request.length(keyIndex), type);
         if (entry == 0) {
-            request.missed();
-            request.access().missed(request.address(key), request.length(key));
+            request.recordMiss();
+            request.access().notifyKeyMiss(request.address(keyIndex), request.length(keyIndex));
         }
         return openAt(request.access(), shard, entry);
     }
 
-    /** Adds the arguments from this one on as members to the operation that has been started, and ends it. */
-    public long members(RespCommandContext request, int first) {
-        for (int i = first; i < request.count(); i++) {
+    /**
+     * Adds the arguments from {@code firstIndex} on as members to the started operation, ends it, and returns its
+     * address.
+     */
+    public long addMembersAndEnd(RespCommandContext request, int firstIndex) {
+        for (int i = firstIndex; i < request.count(); i++) {
             writer.member(request.address(i), request.length(i));
         }
         return writer.end();
@@ -100,12 +106,12 @@ public final class CollectionAccessor {
     /** Executes {@code key member…}: removes the members, and replies with how many there were. */
     public void remove(RespCommandContext request, ValueType type, KeyspaceEventType event) {
         writer.remove(type, request.key(1), request.length(1));
-        request.reply().integer(write(request, event, members(request, 2)).number());
+        request.reply().integer(write(request, event, addMembersAndEnd(request, 2)).number());
     }
 
     /** Moves to the field or member in an argument; false if it is absent. */
-    public static boolean find(RespCommandContext request, CollectionCursor items, int member) {
-        return items.find(request.address(member), request.length(member));
+    public static boolean find(RespCommandContext request, CollectionCursor cursor, int memberIndex) {
+        return cursor.find(request.address(memberIndex), request.length(memberIndex));
     }
 
     /**

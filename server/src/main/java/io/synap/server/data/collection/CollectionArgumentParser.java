@@ -5,7 +5,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.server.transport.resp.RespCommandContext;
 
-/** Reads the arguments that commands on several types of collections have. Stateless. */
+/** Parses the arguments that the commands of several collection types share. Stateless. */
 public final class CollectionArgumentParser {
     private static final int NUMBER_BYTES_MAX = 5119;
 
@@ -15,21 +15,21 @@ public final class CollectionArgumentParser {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 
-    public static SynapException syntax() {
+    public static SynapException syntaxError() {
         return new SynapException(ErrorCode.SYNTAX);
     }
 
-    /** An integer of at least this value; anything else is an error with the message. */
-    public static long atLeast(RespCommandContext request, int index, long least, String message) {
+    /** Parses an integer of at least {@code minimum}, and fails with the message otherwise. */
+    public static long atLeast(RespCommandContext request, int index, long minimum, String message) {
         long value = request.integerOr(index, Long.MIN_VALUE);
-        if (value < least) {
+        if (value < minimum) {
             throw error(message);
         }
         return value;
     }
 
-    /** The count of a pop. */
-    public static long count(RespCommandContext request, int index) {
+    /** Parses the count argument of a pop command. */
+    public static long popCount(RespCommandContext request, int index) {
         return atLeast(request, index, 0, "value is out of range, must be positive");
     }
 
@@ -37,8 +37,8 @@ public final class CollectionArgumentParser {
         return atLeast(request, index, 1, "numkeys should be greater than 0");
     }
 
-    /** An integer that can be negated. */
-    public static long signed(RespCommandContext request, int index) {
+    /** Parses an integer, and rejects {@link Long#MIN_VALUE}, which cannot be negated. */
+    public static long negatableInteger(RespCommandContext request, int index) {
         long value = request.integer(index);
         if (value == Long.MIN_VALUE) {
             throw error("value is out of range, value must between -9223372036854775807 and 9223372036854775807");
@@ -46,10 +46,13 @@ public final class CollectionArgumentParser {
         return value;
     }
 
-    /** Whether the argument is the first of two words; one that is neither is a syntax error. */
+    /**
+     * Returns true if the argument is the first keyword, and false if it is the second. Anything else is a syntax
+     * error.
+     */
     public static boolean isFirstOf(RespCommandContext request, int index, String first, String second) {
         if (!request.is(index, first) && !request.is(index, second)) {
-            throw syntax();
+            throw syntaxError();
         }
         return request.is(index, first);
     }

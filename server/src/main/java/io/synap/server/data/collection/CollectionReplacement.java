@@ -14,16 +14,17 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operation that replaces a key with a collection, prepared in steps. Confined to its command, which must close it.
+ * Builds, in steps, the operation that replaces a key with a collection. Confined to its command, which must close it.
  *
- * <p>Each step encodes some items. Those of a large collection also go into a {@link StagedCollection}, so that the write only has to log
- * the operation. If the memory for results has no capacity for that, or a script holds the shard, the write inserts the items.
+ * <p>Each step encodes a chunk of items. The items of a large collection are also inserted into a
+ * {@link StagedCollection}, so that the final write only has to log the operation. Staging is abandoned if the memory
+ * budget for results is short or a script holds the shard; the final write then inserts the items itself.
  */
 public final class CollectionReplacement implements AutoCloseable {
-    /** Fewer items are inserted within a time slice. */
+    /** Smaller collections are not staged, because their items can be inserted within one time slice. */
     public static final int STAGED_ITEMS_MIN = 2048;
 
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int CHUNK_BYTES = 64 * 1024;
 
     /** The items, in order. */
     public interface Items {
@@ -39,28 +40,28 @@ public final class CollectionReplacement implements AutoCloseable {
      */
     public record Target(int database, NativeRange key, ValueType type, int options, long deadline) {}
 
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final CollectionOperationWriter writer;
     private final LargeOperationBuilder operation;
     private final Target target;
     private final long count;
     private final Items items;
-    private long added;
+    private long addedItems;
     private boolean isComplete;
-    private boolean stages;
+    private boolean isStaging;
     private @Nullable StagedCollection staged;
     private long stagedBytes;
 
-    /** @param writer may be used by others between the steps */
+    /** @param writer a shared writer, which other commands may use between the steps */
     public CollectionReplacement(
-            ShardAccessor access, CollectionOperationWriter writer, Target target, long count, Items items) {
-        this.access = access;
+            ShardAccessor accessor, CollectionOperationWriter writer, Target target, long count, Items items) {
+        this.accessor = accessor;
         this.writer = writer;
-        this.operation = new LargeOperationBuilder(access, writer);
+        this.operation = new LargeOperationBuilder(accessor, writer);
         this.target = target;
         this.count = count;
         this.items = items;
-        this.stages = count >= STAGED_ITEMS_MIN;
+        this.isStaging = count >= STAGED_ITEMS_MIN;
     }
 
     public long count() {
@@ -76,59 +77,59 @@ public final class CollectionReplacement implements AutoCloseable {
         if (isComplete) {
             return true;
         }
-        if (stages) {
-            stageNextPiece();
+        if (isStaging) {
+            stageNextChunk();
         } else {
-            var _ = nextPiece();
+            var _ = encodeNextChunk();
         }
-        isComplete = added == count;
+        isComplete = addedItems == count;
         return isComplete;
     }
 
-    private long nextPiece() {
+    private long encodeNextChunk() {
         NativeRange key = target.key();
         var _ = writer.replace(target.type(), key.address(), key.length(), target.options(), target.deadline());
-        long end = Math.min(count, added + ResumableCommand.ITEMS);
-        for (; added < end && writer.itemBytes() < PIECE_BYTES; added++) {
+        long end = Math.min(count, addedItems + ResumableCommand.ITEMS_PER_STEP);
+        for (; addedItems < end && writer.itemBytes() < CHUNK_BYTES; addedItems++) {
             items.addNext(writer);
         }
-        long piece = writer.end();
-        operation.append(piece);
-        return piece;
+        long chunk = writer.end();
+        operation.append(chunk);
+        return chunk;
     }
 
-    private void stageNextPiece() {
+    private void stageNextChunk() {
         int shard = HashSlots.shardOf(target.key().address(), target.key().length());
         try {
-            access.begin(1L << shard);
-        } catch (ShardBusyException held) {
-            // Otherwise the command would start again, and frequent long scripts would starve it.
+            accessor.begin(1L << shard);
+        } catch (ShardBusyException e) {
+            // Continues without staging. Restarting the command instead would let frequent long scripts starve it.
             stopStaging();
             return;
         }
         try {
             if (staged == null) {
-                staged = access.shard(shard).databases().stage(target.database(), target.type());
+                staged = accessor.shard(shard).databases().stage(target.database(), target.type());
             }
-            staged.add(nextPiece());
+            staged.add(encodeNextChunk());
             if (OffHeapMemberBuffer.tryReserve(staged.bytes() - stagedBytes)) {
                 stagedBytes = staged.bytes();
             } else {
                 stopStaging();
             }
         } finally {
-            access.commit();
+            accessor.commit();
         }
     }
 
     /** Passes the complete operation to a write, in a shard transaction that holds the key's shard and ends before {@link #close}. */
     public void write(LongConsumer write) {
-        long whole = operation.whole();
-        access.transaction().borrow(whole, EncodedOperation.length(whole));
+        long encoded = operation.build();
+        accessor.transaction().borrow(encoded, EncodedOperation.length(encoded));
         if (staged == null) {
-            write.accept(whole);
+            write.accept(encoded);
         } else {
-            staged.offerTo(() -> write.accept(whole));
+            staged.offerTo(() -> write.accept(encoded));
         }
     }
 
@@ -139,7 +140,7 @@ public final class CollectionReplacement implements AutoCloseable {
         OffHeapMemberBuffer.release(stagedBytes);
         staged = null;
         stagedBytes = 0;
-        stages = false;
+        isStaging = false;
     }
 
     @Override

@@ -9,23 +9,25 @@ import io.synap.server.core.limit.TransactionSizeLimit;
 import io.synap.server.core.node.ShardAccessor;
 
 /**
- * An operation whose items come from stored data, so that no request limits its size. Confined to its command, which must close it.
+ * Builds an operation whose items come from stored data, so that no request limits its size. Confined to its command,
+ * which must close it.
  *
- * <p>The items move from the writer to the memory of {@link OffHeapMemberBuffer}, which has a limit, piece by piece.
+ * <p>The items are flushed in chunks from the writer to native memory, which counts towards the limit of
+ * {@link OffHeapMemberBuffer}.
  */
 final class LargeOperationBuilder implements AutoCloseable {
 
-    private static final int PIECE_BYTES = 64 * 1024;
+    private static final int CHUNK_BYTES = 64 * 1024;
 
     private final CollectionOperationWriter writer;
     private final TransactionSizeLimit limit;
     private long data;
     private long capacity;
-    private long used;
+    private long usedBytes;
 
-    /** @param writer has started the operation */
-    LargeOperationBuilder(ShardAccessor access, CollectionOperationWriter writer) {
-        this.limit = access.transactionLimit();
+    /** @param writer the writer in which the operation has been started */
+    LargeOperationBuilder(ShardAccessor accessor, CollectionOperationWriter writer) {
+        this.limit = accessor.transactionLimit();
         this.writer = writer;
     }
 
@@ -34,9 +36,9 @@ final class LargeOperationBuilder implements AutoCloseable {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    CollectionOperationWriter next() {
-        if (writer.itemBytes() >= PIECE_BYTES) {
-            movePiece();
+    CollectionOperationWriter nextItem() {
+        if (writer.itemBytes() >= CHUNK_BYTES) {
+            flushChunk();
         }
         return writer;
     }
@@ -47,41 +49,41 @@ final class LargeOperationBuilder implements AutoCloseable {
      * @throws SynapException LIMIT_REACHED
      */
     long end() {
-        if (used == 0) {
+        if (usedBytes == 0) {
             return writer.end();
         }
-        movePiece();
-        return whole();
+        flushChunk();
+        return build();
     }
 
-    /** The operation with the items of all pieces that were appended. */
-    long whole() {
-        EncodedOperation.setValueLength(data, (int) (data + used - EncodedOperation.value(data)));
+    /** Returns the address of the operation, with the items of all appended chunks. */
+    long build() {
+        EncodedOperation.setValueLength(data, (int) (data + usedBytes - EncodedOperation.value(data)));
         return data;
     }
 
-    private void movePiece() {
+    private void flushChunk() {
         append(writer.end());
-        // Only the items of the further pieces are used.
+        // Starts the next chunk with a dummy header, because only its items are copied.
         var _ = writer.put(ValueType.LIST, 0, 0, 0);
     }
 
     /**
-     * Copies the first operation, or the items of a further one.
+     * Appends a chunk: the first one with its header, later ones only with their items.
      *
      * @throws SynapException LIMIT_REACHED
      */
-    void append(long piece) {
-        long from = used == 0 ? piece : EncodedOperation.value(piece) + CollectionOperationWriter.HEAD_BYTES;
-        long length = piece + EncodedOperation.length(piece) - from;
-        limit.check(used + length, "the members that the command stores or removes");
-        if (used + length > capacity) {
-            long grown = Math.min(limit.bytesMax(), (used + length) * 3 / 2);
-            data = OffHeapMemberBuffer.resize(data, capacity, grown);
-            capacity = grown;
+    void append(long chunk) {
+        long from = usedBytes == 0 ? chunk : EncodedOperation.value(chunk) + CollectionOperationWriter.HEAD_BYTES;
+        long length = chunk + EncodedOperation.length(chunk) - from;
+        limit.check(usedBytes + length, "the members that the command stores or removes");
+        if (usedBytes + length > capacity) {
+            long newCapacity = Math.min(limit.bytesMax(), (usedBytes + length) * 3 / 2);
+            data = OffHeapMemberBuffer.resize(data, capacity, newCapacity);
+            capacity = newCapacity;
         }
-        RawMemory.copy(from, data + used, length);
-        used += length;
+        RawMemory.copy(from, data + usedBytes, length);
+        usedBytes += length;
     }
 
     @Override

@@ -14,8 +14,8 @@ public final class MultiKeyPop {
     /** Pops from a collection that has items, and writes the reply. It runs in the shard transaction. */
     @FunctionalInterface
     public interface Pop {
-        /** @param key the argument with the key */
-        void from(int key, CollectionCursor items);
+        /** @param keyIndex the index of the argument with the key */
+        void popFrom(int keyIndex, CollectionCursor items);
     }
 
     /**
@@ -23,36 +23,36 @@ public final class MultiKeyPop {
      *
      * @param isFirst whether it pops from the end with the lowest ranks
      */
-    public record Several(int firstKey, int lastKey, boolean isFirst, long count) {
+    public record Arguments(int firstKey, int lastKey, boolean isFirst, long count) {
         /** Reads {@code numkeys key… first|last [COUNT count]} from an argument on. */
-        public static Several parse(RespCommandContext request, int at, String first, String last) {
-            long keys = CollectionArgumentParser.numberOfKeys(request, at);
-            if (keys >= request.count() - at - 1) {
-                throw CollectionArgumentParser.syntax();
+        public static Arguments parse(RespCommandContext request, int startIndex, String first, String last) {
+            long keyCount = CollectionArgumentParser.numberOfKeys(request, startIndex);
+            if (keyCount >= request.count() - startIndex - 1) {
+                throw CollectionArgumentParser.syntaxError();
             }
-            int end = at + (int) keys + 1;
+            int end = startIndex + (int) keyCount + 1;
             boolean isFirst = CollectionArgumentParser.isFirstOf(request, end, first, last);
-            boolean counted = end + 2 < request.count() && request.is(end + 1, "COUNT");
-            long count = counted
+            boolean hasCount = end + 2 < request.count() && request.is(end + 1, "COUNT");
+            long count = hasCount
                     ? CollectionArgumentParser.atLeast(request, end + 2, 1, "count should be greater than 0")
                     : 1;
-            if (request.count() > end + (counted ? 3 : 1)) {
-                throw CollectionArgumentParser.syntax();
+            if (request.count() > end + (hasCount ? 3 : 1)) {
+                throw CollectionArgumentParser.syntaxError();
             }
-            return new Several(at + 1, end - 1, isFirst, count);
+            return new Arguments(startIndex + 1, end - 1, isFirst, count);
         }
     }
 
     private MultiKeyPop() {}
 
     /**
-     * Pops from the first key between two arguments that has items. If none has any, the command waits and its handler is called again,
-     * or the reply is a null array.
+     * Pops from the first non-empty key among the arguments {@code first} to {@code last}. If all are empty, a blocking
+     * command waits and its handler is called again; any other replies with a null array.
      *
-     * @param timeoutMillis 0 for none, or {@link #NO_WAIT}
+     * @param timeoutMillis 0 to wait without limit, or {@link #NO_WAIT}
      */
     public static void execute(
-            CollectionAccessor keys,
+            CollectionAccessor collections,
             RespCommandContext request,
             ValueType type,
             int first,
@@ -61,10 +61,10 @@ public final class MultiKeyPop {
             Pop pop) {
         request.access().begin(request.shardsOf(first, last));
         try {
-            for (int key = first; key <= last; key++) {
-                long entry = find(request, type, first, key);
+            for (int keyIndex = first; keyIndex <= last; keyIndex++) {
+                long entry = findEntry(request, type, first, keyIndex);
                 if (entry != 0) {
-                    pop.from(key, keys.open(request, key, entry));
+                    pop.popFrom(keyIndex, collections.open(request, keyIndex, entry));
                     return;
                 }
             }
@@ -79,18 +79,21 @@ public final class MultiKeyPop {
     }
 
     /** Begins an array whose first element is the key in an argument. */
-    public static void beginReply(RespCommandContext request, int elements, int key) {
+    public static void beginReply(RespCommandContext request, int elements, int keyIndex) {
         request.reply().array(elements);
-        request.reply().bulk(request.address(key), request.length(key));
+        request.reply().bulk(request.address(keyIndex), request.length(keyIndex));
     }
 
-    /** The entry of a key to pop from, or 0. A command that waits ignores other types, and keys for which others have waited longer. */
-    static long find(RespCommandContext request, ValueType type, int firstKey, int key) {
+    /**
+     * Returns the entry of a key to pop from, or 0. A blocked command skips keys of other types, and keys for which
+     * another client has waited longer.
+     */
+    static long findEntry(RespCommandContext request, ValueType type, int firstKey, int keyIndex) {
         BlockedClientRegistry.Waiter waiter = request.waiter();
         if (waiter == null) {
-            return request.access().findLocked(request.key(key), request.length(key), type);
+            return request.access().findLocked(request.key(keyIndex), request.length(keyIndex), type);
         }
-        long entry = request.access().findLocked(request.key(key), request.length(key));
-        return entry != 0 && KeyValueEntry.type(entry) == type && waiter.isFirst(key - firstKey) ? entry : 0;
+        long entry = request.access().findLocked(request.key(keyIndex), request.length(keyIndex));
+        return entry != 0 && KeyValueEntry.type(entry) == type && waiter.isFirst(keyIndex - firstKey) ? entry : 0;
     }
 }

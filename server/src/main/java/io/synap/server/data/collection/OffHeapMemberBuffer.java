@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * The byte strings that a command has collected, in order and outside the heap. Confined to its owner, which must close it. All instances
- * together have a limit.
+ * An off-heap list of byte strings that a command collects, with an optional hash index. Confined to its owner, which
+ * must close it. All instances share one process-wide memory limit.
  */
 public final class OffHeapMemberBuffer implements AutoCloseable {
     private static final AtomicLong BYTES_MAX = new AtomicLong(2 * TransactionSizeLimit.DEFAULT.bytesMax());
-    private static final AtomicLong USED = new AtomicLong();
+    private static final AtomicLong USED_BYTES = new AtomicLong();
     private static final long SEED = new SecureRandom().nextLong();
     private static final int BYTES_MIN = 512;
 
@@ -35,8 +35,8 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     private int slots;
     private int usedSlots;
 
-    /** Raises the limit of the process to twice this size of a result. */
-    public static void allow(long resultBytes) {
+    /** Raises the process-wide limit to twice the given result size. */
+    public static void raiseLimit(long resultBytes) {
         BYTES_MAX.accumulateAndGet(2 * resultBytes, Math::max);
     }
 
@@ -49,13 +49,13 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         RawMemory.copy(address, append(length), length);
     }
 
-    /** As {@link #add}; returns where the caller writes the bytes. */
+    /** Reserves space for a member, and returns the address at which the caller writes its bytes. */
     public long append(int length) {
         long needed = end + Integer.BYTES + length;
         if (needed > capacity) {
-            long grown = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
-            data = resize(data, capacity, grown);
-            capacity = grown;
+            long newCapacity = Math.max(needed, capacity + capacity / 2 + BYTES_MIN);
+            data = resize(data, capacity, newCapacity);
+            capacity = newCapacity;
         }
         RawMemory.putInt(data + end, length);
         end = needed;
@@ -63,7 +63,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         return data + end - length;
     }
 
-    /** As {@link #add}, unless this method has added an equal one; returns whether it is added. */
+    /** Adds and indexes a member, unless an equal one is already indexed. Returns whether it was added. */
     public boolean addIfAbsent(long address, int length) {
         if (usedSlots >= slots / 4 * 3) {
             growTable(2L * slots);
@@ -84,33 +84,35 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    public void expect(long members) {
+    public void presize(long members) {
         long needed = Long.highestOneBit(members * 4 / 3) * 2;
         if (needed > slots) {
             growTable(needed);
         }
     }
 
-    /** Whether {@link #addIfAbsent} has added it. */
+    /** Whether {@link #addIfAbsent} has added an equal member. */
     public boolean contains(long address, int length) {
         return find(address, length) != 0;
     }
 
     /** The address of the equal member that {@link #addIfAbsent} has added; 0 if there is none. */
     public long find(long address, int length) {
-        long held =
+        long slotValue =
                 slots == 0 ? 0 : RawMemory.getLong(slot((int) KeyHash.hash(address, length, SEED), address, length));
-        return held == 0 ? 0 : data + (int) held;
+        return slotValue == 0 ? 0 : data + (int) slotValue;
     }
 
-    /** The slot with the member, or the free one for it. The length -1 finds a free one. */
+    /**
+     * Returns the address of the member's slot, or of the free slot for it. A length of -1 always finds a free slot.
+     */
     private long slot(int hash, long address, int length) {
         for (int index = hash; ; index++) {
             long slot = table + (long) Long.BYTES * (index & (slots - 1));
-            long held = RawMemory.getLong(slot);
-            long member = data + (int) held;
-            if (held == 0
-                    || ((int) (held >> Integer.SIZE) == hash
+            long slotValue = RawMemory.getLong(slot);
+            long member = data + (int) slotValue;
+            if (slotValue == 0
+                    || ((int) (slotValue >> Integer.SIZE) == hash
                             && length >= 0
                             && length(member) == length
                             && RawMemory.same(member, address, length))) {
@@ -120,18 +122,18 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     }
 
     private void growTable(long wantedSlots) {
-        long old = table;
+        long oldTable = table;
         long oldBytes = (long) Long.BYTES * slots;
         long bytes = Math.max(BYTES_MIN, Long.BYTES * wantedSlots);
         table = allocate(bytes);
         slots = (int) (bytes / Long.BYTES);
-        for (long at = old; at < old + oldBytes; at += Long.BYTES) {
-            long held = RawMemory.getLong(at);
-            if (held != 0) {
-                RawMemory.putLong(slot((int) (held >> Integer.SIZE), 0, -1), held);
+        for (long oldSlot = oldTable; oldSlot < oldTable + oldBytes; oldSlot += Long.BYTES) {
+            long slotValue = RawMemory.getLong(oldSlot);
+            if (slotValue != 0) {
+                RawMemory.putLong(slot((int) (slotValue >> Integer.SIZE), 0, -1), slotValue);
             }
         }
-        free(old, oldBytes);
+        free(oldTable, oldBytes);
     }
 
     /** The address of the first member; valid until the next one is added. */
@@ -139,7 +141,7 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         return data + Integer.BYTES;
     }
 
-    /** Returns the address of the next member with each call, which must exist. */
+    /** Returns a supplier of the members' addresses, in order. It must be called at most {@link #size} times. */
     public LongSupplier iterator() {
         return new LongSupplier() {
             private long member;
@@ -160,21 +162,21 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         return member + length(member) + Integer.BYTES;
     }
 
-    /** Memory that counts towards the limit until it is given to {@link #free}. */
+    /** Allocates native memory that counts towards the limit until {@link #free}. */
     public static long allocate(long bytes) {
         reserve(bytes);
         return MallocAllocator.allocate(bytes);
     }
 
-    /** Enlarges memory of {@link #allocate}, or none; returns its address. */
-    static long resize(long address, long bytes, long grown) {
-        reserve(grown - bytes);
-        return MallocAllocator.resize(bytes == 0 ? 0 : address, grown);
+    /** Grows a block from {@link #allocate}, or allocates one if {@code bytes} is 0. Returns its address. */
+    static long resize(long address, long bytes, long newCapacity) {
+        reserve(newCapacity - bytes);
+        return MallocAllocator.resize(bytes == 0 ? 0 : address, newCapacity);
     }
 
     private static void reserve(long bytes) {
-        if (USED.addAndGet(bytes) > BYTES_MAX.get()) {
-            USED.addAndGet(-bytes);
+        if (USED_BYTES.addAndGet(bytes) > BYTES_MAX.get()) {
+            USED_BYTES.addAndGet(-bytes);
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "the results of running commands would take more than " + (BYTES_MAX.get() >> 20)
@@ -182,9 +184,12 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         }
     }
 
-    /** Counts optional memory until {@link #release}, unless more than half of the limit would be in use. */
+    /**
+     * Reserves memory for an optimization until {@link #release}. Returns false if more than half of the limit would be
+     * in use.
+     */
     static boolean tryReserve(long bytes) {
-        if (USED.addAndGet(bytes) <= BYTES_MAX.get() / 2) {
+        if (USED_BYTES.addAndGet(bytes) <= BYTES_MAX.get() / 2) {
             return true;
         }
         release(bytes);
@@ -192,13 +197,13 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     }
 
     static void release(long bytes) {
-        USED.addAndGet(-bytes);
+        USED_BYTES.addAndGet(-bytes);
     }
 
     public static void free(long address, long bytes) {
         if (bytes > 0) {
             MallocAllocator.free(address);
-            USED.addAndGet(-bytes);
+            USED_BYTES.addAndGet(-bytes);
         }
     }
 
@@ -215,12 +220,12 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
     }
 
     /** Ends a reply with all members, and closes this. */
-    public void stream(RespCommandContext request, Format format) {
-        Rest rest = new Rest(this, format);
+    public void replyAndClose(RespCommandContext request, Format format) {
+        StreamedMembers streamed = new StreamedMembers(this, format);
         if (end > RangeReplyWriter.LOCKED_BYTES_MAX) {
-            request.stream(rest);
+            request.stream(streamed);
         } else {
-            rest.writeAll(request.reply());
+            streamed.writeAll(request.reply());
         }
     }
 
@@ -230,13 +235,13 @@ public final class OffHeapMemberBuffer implements AutoCloseable {
         void write(RespReplyEncoder reply, long address, int length);
     }
 
-    private static final class Rest implements StreamedReplyElements {
+    private static final class StreamedMembers implements StreamedReplyElements {
         private final OffHeapMemberBuffer members;
         private final Format format;
         private long member;
         private int written;
 
-        Rest(OffHeapMemberBuffer members, Format format) {
+        StreamedMembers(OffHeapMemberBuffer members, Format format) {
             this.members = members;
             this.format = format;
             this.member = members.first();

@@ -23,7 +23,7 @@ final class RandomPermutation {
         this.key = random.nextLong();
     }
 
-    /** It must be called at most size times. */
+    /** Returns the next number. Must be called at most {@code size} times. */
     long next() {
         long number;
         do {

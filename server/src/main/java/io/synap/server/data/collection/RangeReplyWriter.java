@@ -14,20 +14,20 @@ public final class RangeReplyWriter {
 
     private RangeReplyWriter() {}
 
-    /** The first rank of a range of indexes, which count from the end if they are negative. */
-    public static long first(long start, long size) {
+    /** Converts a Redis start index, which counts from the end if it is negative, to a rank. */
+    public static long firstRank(long start, long size) {
         return start < 0 ? Math.max(0, start + size) : start;
     }
 
-    /** The number of items between two such indexes, inclusive. */
+    /** Returns the number of items between two Redis indexes, inclusive. */
     public static long count(long start, long stop, long size) {
         long last = stop < 0 ? stop + size : Math.min(stop, size - 1);
-        return last < first(start, size) ? 0 : last - first(start, size) + 1;
+        return last < firstRank(start, size) ? 0 : last - firstRank(start, size) + 1;
     }
 
     /**
-     * Writes this many items from a rank on. The caller holds the lock and has written the header; the items must end the reply. The
-     * collection may be changed afterwards.
+     * Writes {@code count} items, starting at a rank. The caller holds the shard lock and has written the header. The
+     * items must be the end of the reply. The collection may be changed afterwards.
      */
     public static void reply(
             RespCommandContext request,
@@ -35,48 +35,48 @@ public final class RangeReplyWriter {
             long rank,
             long count,
             boolean backwards,
-            CollectionItemWriter format) {
+            CollectionItemWriter itemWriter) {
         RespReplyEncoder reply = request.reply();
         long bytesMax = reply.bytes() + LOCKED_BYTES_MAX;
-        boolean more = count > 0 && items.seek(rank);
-        for (long written = 0; more; ) {
+        boolean hasMore = count > 0 && items.seek(rank);
+        for (long written = 0; hasMore; ) {
             if (written == LOCKED_ITEMS_MAX || reply.bytes() > bytesMax) {
                 long next = items.rank();
-                request.stream(new Rest(items.retain(), next, count - written, backwards, format));
+                request.stream(new RemainingItems(items.retain(), next, count - written, backwards, itemWriter));
                 return;
             }
-            format.write(items, reply);
-            more = ++written < count && (backwards ? items.previous() : items.next());
+            itemWriter.write(items, reply);
+            hasMore = ++written < count && (backwards ? items.previous() : items.next());
         }
     }
 
-    /** As {@link #reply}, for all items. */
-    public static void replyAll(RespCommandContext request, CollectionCursor items, CollectionItemWriter format) {
-        reply(request, items, 0, items.size(), false, format);
+    /** Like {@link #reply}, for all items. */
+    public static void replyAll(RespCommandContext request, CollectionCursor items, CollectionItemWriter itemWriter) {
+        reply(request, items, 0, items.size(), false, itemWriter);
     }
 
-    private static final class Rest implements StreamedReplyElements {
+    private static final class RemainingItems implements StreamedReplyElements {
         private final CollectionCursor items;
         private final boolean backwards;
-        private final CollectionItemWriter format;
-        private long left;
-        private boolean more;
+        private final CollectionItemWriter itemWriter;
+        private long remaining;
+        private boolean hasMore;
 
-        Rest(CollectionCursor retained, long rank, long count, boolean backwards, CollectionItemWriter format) {
+        RemainingItems(CollectionCursor retained, long rank, long count, boolean backwards, CollectionItemWriter itemWriter) {
             this.items = retained;
             this.backwards = backwards;
-            this.format = format;
-            this.left = count;
-            this.more = retained.seek(rank);
+            this.itemWriter = itemWriter;
+            this.remaining = count;
+            this.hasMore = retained.seek(rank);
         }
 
         @Override
         public boolean writeNext(RespReplyEncoder reply) {
-            if (!more) {
+            if (!hasMore) {
                 return false;
             }
-            format.write(items, reply);
-            more = --left > 0 && (backwards ? items.previous() : items.next());
+            itemWriter.write(items, reply);
+            hasMore = --remaining > 0 && (backwards ? items.previous() : items.next());
             return true;
         }
 

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** HSCAN, SSCAN and ZSCAN. Confined to one event loop; an instance is one command. */
 public final class RespCollectionScanCommand {
-    private static final int COUNT = 10;
+    private static final int DEFAULT_COUNT = 10;
     private static final int COUNT_MAX = 10_000;
 
     private final CollectionCursor items;
-    private @Nullable Glob match;
-    private int count = COUNT;
-    private boolean pairs;
+    private @Nullable Glob pattern;
+    private int count = DEFAULT_COUNT;
+    private boolean withPairs;
     private int matched;
 
     private RespCollectionScanCommand(CollectionCursor items) {
@@ -27,68 +27,69 @@ public final class RespCollectionScanCommand {
     /**
      * Executes {@code key cursor [MATCH pattern] [COUNT count] [option]} in a shard transaction.
      *
-     * @param option asks for members only; empty if there are no pairs
-     * @param pair writes the two elements of a pair
+     * @param membersOnlyOption the keyword that omits values or scores, such as NOVALUES; empty if the type has no
+     *     pairs
+     * @param pairWriter writes the two elements of a pair
      */
     public static void execute(
-            CollectionAccessor keys,
+            CollectionAccessor collections,
             RespCommandContext request,
             ValueType type,
-            String option,
-            CollectionItemWriter pair) {
-        long cursor = cursor(request.text(2));
-        RespCollectionScanCommand scan = new RespCollectionScanCommand(keys.read(request, 1, type));
+            String membersOnlyOption,
+            CollectionItemWriter pairWriter) {
+        long cursor = parseCursor(request.text(2));
+        RespCollectionScanCommand scan = new RespCollectionScanCommand(collections.read(request, 1, type));
         if (scan.items.size() > 0) {
-            scan.parse(request, option);
+            scan.parse(request, membersOnlyOption);
         }
-        scan.reply(request.reply(), cursor, scan.pairs ? pair : CollectionItemWriter.MEMBER);
+        scan.reply(request.reply(), cursor, scan.withPairs ? pairWriter : CollectionItemWriter.MEMBER);
     }
 
     /** @throws SynapException INVALID_CURSOR */
-    public static long cursor(String text) {
+    public static long parseCursor(String text) {
         try {
             return text.isEmpty() ? 0 : Long.parseUnsignedLong(text);
-        } catch (NumberFormatException none) {
+        } catch (NumberFormatException e) {
             throw new SynapException(ErrorCode.INVALID_CURSOR);
         }
     }
 
-    private void parse(RespCommandContext request, String option) {
-        pairs = !option.isEmpty();
+    private void parse(RespCommandContext request, String membersOnlyOption) {
+        withPairs = !membersOnlyOption.isEmpty();
         for (int i = 3; i < request.count(); i++) {
-            boolean more = i + 1 < request.count();
-            if (more && request.is(i, "COUNT")) {
+            boolean hasValue = i + 1 < request.count();
+            if (hasValue && request.is(i, "COUNT")) {
                 count = Math.clamp(request.integer(++i), 0, COUNT_MAX);
                 if (count == 0) {
-                    throw CollectionArgumentParser.syntax();
+                    throw CollectionArgumentParser.syntaxError();
                 }
-            } else if (more && request.is(i, "MATCH")) {
+            } else if (hasValue && request.is(i, "MATCH")) {
                 i++;
-                match = Glob.forScan(request.arguments().bytes(i));
-            } else if (!option.isEmpty() && request.is(i, option)) {
-                pairs = false;
+                pattern = Glob.forScan(request.arguments().bytes(i));
+            } else if (!membersOnlyOption.isEmpty() && request.is(i, membersOnlyOption)) {
+                withPairs = false;
             } else {
-                throw CollectionArgumentParser.syntax();
+                throw CollectionArgumentParser.syntaxError();
             }
         }
     }
 
     /** The reply begins with the number of items, so they are visited twice. */
-    private void reply(RespReplyEncoder reply, long cursor, CollectionItemWriter format) {
+    private void reply(RespReplyEncoder reply, long cursor, CollectionItemWriter itemWriter) {
         long next = items.scan(cursor, count, () -> matched += matches() ? 1 : 0);
         reply.array(2);
         reply.bulk(Long.toUnsignedString(next));
-        reply.array(pairs ? 2 * matched : matched);
+        reply.array(withPairs ? 2 * matched : matched);
         if (matched > 0) {
             var _ = items.scan(cursor, count, () -> {
                 if (matches()) {
-                    format.write(items, reply);
+                    itemWriter.write(items, reply);
                 }
             });
         }
     }
 
     private boolean matches() {
-        return match == null || match.matches(items.member(), items.memberLength());
+        return pattern == null || pattern.matches(items.member(), items.memberLength());
     }
 }

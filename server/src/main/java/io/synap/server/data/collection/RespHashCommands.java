@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 final class RespHashCommands {
     private static final ValueType HASH = ValueType.HASH;
 
-    private final CollectionAccessor keys;
+    private final CollectionAccessor collections;
     private final NativeByteString number = new NativeByteString();
 
-    RespHashCommands(CollectionAccessor keys) {
-        this.keys = keys;
+    RespHashCommands(CollectionAccessor collections) {
+        this.collections = collections;
     }
 
     void register(RespCommandTable table) {
-        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
+        RespCommandTable lockingTable = table.decorated((_, handler) -> locked(1, handler));
         table.add(HashDescriptors.HSET, request -> request.reply().integer(set(request, 0)));
         table.add(
                 HashDescriptors.HSETNX,
@@ -39,43 +39,43 @@ final class RespHashCommands {
             set(request, 0);
             request.reply().ok();
         });
-        table.add(HashDescriptors.HDEL, request -> keys.remove(request, HASH, KeyspaceEventType.HDEL));
-        onKey.add(HashDescriptors.HINCRBY, this::increment);
-        onKey.add(HashDescriptors.HINCRBYFLOAT, this::incrementFloat);
-        onKey.add(HashDescriptors.HGET, request -> value(request, read(request), 2));
-        onKey.add(HashDescriptors.HMGET, this::values);
-        onKey.add(HashDescriptors.HEXISTS, request -> request.reply().integer(find(request, read(request), 2)));
-        onKey.add(HashDescriptors.HSTRLEN, this::length);
-        onKey.add(
+        table.add(HashDescriptors.HDEL, request -> collections.remove(request, HASH, KeyspaceEventType.HDEL));
+        lockingTable.add(HashDescriptors.HINCRBY, this::increment);
+        lockingTable.add(HashDescriptors.HINCRBYFLOAT, this::incrementFloat);
+        lockingTable.add(HashDescriptors.HGET, request -> replyValue(request, read(request), 2));
+        lockingTable.add(HashDescriptors.HMGET, this::getMany);
+        lockingTable.add(HashDescriptors.HEXISTS, request -> request.reply().integer(find(request, read(request), 2)));
+        lockingTable.add(HashDescriptors.HSTRLEN, this::valueLength);
+        lockingTable.add(
                 HashDescriptors.HLEN,
                 request -> request.reply().integer(read(request).size()));
-        onKey.add(HashDescriptors.HGETALL, this::all);
-        onKey.add(HashDescriptors.HKEYS, request -> each(request, CollectionItemWriter.MEMBER));
-        onKey.add(HashDescriptors.HVALS, request -> each(request, CollectionItemWriter.VALUE));
-        onKey.add(
+        lockingTable.add(HashDescriptors.HGETALL, this::getAll);
+        lockingTable.add(HashDescriptors.HKEYS, request -> replyEachItem(request, CollectionItemWriter.MEMBER));
+        lockingTable.add(HashDescriptors.HVALS, request -> replyEachItem(request, CollectionItemWriter.VALUE));
+        lockingTable.add(
                 HashDescriptors.HRANDFIELD,
                 request -> RespRandomMemberCommand.execute(
-                        keys, request, HASH, "WITHVALUES", CollectionItemWriter.FIELD_AND_VALUE));
-        onKey.add(
+                        collections, request, HASH, "WITHVALUES", CollectionItemWriter.FIELD_AND_VALUE));
+        lockingTable.add(
                 HashDescriptors.HSCAN,
                 request -> RespCollectionScanCommand.execute(
-                        keys, request, HASH, "NOVALUES", CollectionItemWriter.FIELD_AND_VALUE));
+                        collections, request, HASH, "NOVALUES", CollectionItemWriter.FIELD_AND_VALUE));
     }
 
     private CollectionCursor read(RespCommandContext request) {
-        return keys.read(request, 1, HASH);
+        return collections.read(request, 1, HASH);
     }
 
     private long set(RespCommandContext request, int options) {
         if (request.count() % 2 != 0) {
-            throw request.arity();
+            throw request.arityError();
         }
-        CollectionOperationWriter writer = keys.writer().put(HASH, request.key(1), request.length(1), options);
-        return write(request, KeyspaceEventType.HSET, pairs(request, 2, writer)).number();
+        CollectionOperationWriter writer = collections.writer().put(HASH, request.key(1), request.length(1), options);
+        return write(request, KeyspaceEventType.HSET, addPairsAndEnd(request, 2, writer)).number();
     }
 
     /** Adds the fields and values from an argument on, and ends the operation. */
-    static long pairs(RespCommandContext request, int first, CollectionOperationWriter writer) {
+    static long addPairsAndEnd(RespCommandContext request, int first, CollectionOperationWriter writer) {
         for (int i = first; i < request.count(); i += 2) {
             writer.member(request.address(i), request.length(i)).value(request.address(i + 1), request.length(i + 1));
         }
@@ -83,42 +83,42 @@ final class RespHashCommands {
     }
 
     /** Writes the value of the field in an argument, or null. */
-    private static void value(RespCommandContext request, CollectionCursor hash, int field) {
-        if (find(request, hash, field)) {
+    private static void replyValue(RespCommandContext request, CollectionCursor hash, int fieldIndex) {
+        if (find(request, hash, fieldIndex)) {
             CollectionItemWriter.VALUE.write(hash, request.reply());
         } else {
             request.reply().nullBulk();
         }
     }
 
-    private void values(RespCommandContext request) {
+    private void getMany(RespCommandContext request) {
         CollectionCursor hash = read(request);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
-            value(request, hash, i);
+            replyValue(request, hash, i);
         }
     }
 
-    private void length(RespCommandContext request) {
+    private void valueLength(RespCommandContext request) {
         CollectionCursor hash = read(request);
         request.reply().integer(find(request, hash, 2) ? hash.valueLength() : 0);
     }
 
-    private void all(RespCommandContext request) {
+    private void getAll(RespCommandContext request) {
         CollectionCursor hash = read(request);
         request.reply().map(Math.toIntExact(hash.size()));
         RangeReplyWriter.replyAll(request, hash, CollectionItemWriter.FIELD_AND_VALUE);
     }
 
-    private void each(RespCommandContext request, CollectionItemWriter format) {
+    private void replyEachItem(RespCommandContext request, CollectionItemWriter itemWriter) {
         CollectionCursor hash = read(request);
         request.reply().array(Math.toIntExact(hash.size()));
-        RangeReplyWriter.replyAll(request, hash, format);
+        RangeReplyWriter.replyAll(request, hash, itemWriter);
     }
 
     private void increment(RespCommandContext request) {
         long delta = request.integer(3);
-        CollectionCursor hash = keys.open(request, 1, HASH);
+        CollectionCursor hash = collections.open(request, 1, HASH);
         boolean exists = find(request, hash, 2);
         if (exists && !RespText.isLong(hash.value(), hash.valueLength())) {
             throw new SynapException(ErrorCode.NOT_INTEGER, "hash value is not an integer");
@@ -141,7 +141,7 @@ final class RespHashCommands {
                     ? new SynapException(ErrorCode.NAN_OR_INFINITY, "value is NaN or Infinity")
                     : new SynapException(ErrorCode.NOT_FLOAT);
         }
-        CollectionCursor hash = keys.open(request, 1, HASH);
+        CollectionCursor hash = collections.open(request, 1, HASH);
         String stored = find(request, hash, 2) ? DecimalTextCodec.text(hash.value(), hash.valueLength()) : "0";
         BigDecimal base = DecimalTextCodec.decimal(stored);
         if (base == null && !DecimalTextCodec.isInfinity(stored)) {
@@ -157,7 +157,7 @@ final class RespHashCommands {
     }
 
     private void putNumber(RespCommandContext request, KeyspaceEventType event) {
-        CollectionOperationWriter writer = keys.writer()
+        CollectionOperationWriter writer = collections.writer()
                 .put(HASH, request.key(1), request.length(1), CollectionOperationWriter.KEEP_DEADLINES)
                 .member(request.address(2), request.length(2))
                 .value(number.address(), number.length());

@@ -17,10 +17,10 @@ import io.synap.server.transport.resp.RespCommandTable;
 final class RespListCommands {
     private static final ValueType LIST = ValueType.LIST;
 
-    private final CollectionAccessor keys;
+    private final CollectionAccessor collections;
 
-    RespListCommands(CollectionAccessor keys) {
-        this.keys = keys;
+    RespListCommands(CollectionAccessor collections) {
+        this.collections = collections;
     }
 
     void register(RespCommandTable table) {
@@ -33,20 +33,20 @@ final class RespListCommands {
                 locked(
                         1,
                         request -> request.reply()
-                                .integer(keys.read(request, 1, LIST).size())));
+                                .integer(collections.read(request, 1, LIST).size())));
         table.add(ListDescriptors.LINDEX, locked(1, this::get));
         table.add(ListDescriptors.LSET, locked(1, this::set));
         table.add(ListDescriptors.LRANGE, locked(1, this::range));
         table.add(ListDescriptors.LTRIM, locked(1, this::trim));
-        table.add(ListDescriptors.LPOS, request -> request.run(new RespListSearchCommand.Positions(keys, request)));
-        table.add(ListDescriptors.LREM, request -> request.run(new RespListSearchCommand.Removal(keys, request)));
-        table.add(ListDescriptors.LINSERT, request -> request.run(new RespListSearchCommand.Insertion(keys, request)));
+        table.add(ListDescriptors.LPOS, request -> request.run(new RespListSearchCommand.Positions(collections, request)));
+        table.add(ListDescriptors.LREM, request -> request.run(new RespListSearchCommand.Removal(collections, request)));
+        table.add(ListDescriptors.LINSERT, request -> request.run(new RespListSearchCommand.Insertion(collections, request)));
     }
 
-    private void push(RespCommandContext request, boolean first, int options) {
-        keys.writer().push(request.key(1), request.length(1), first, options);
+    private void push(RespCommandContext request, boolean atHead, int options) {
+        collections.writer().push(request.key(1), request.length(1), atHead, options);
         OperationOutcome outcome =
-                write(request, first ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH, keys.members(request, 2));
+                write(request, atHead ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH, collections.addMembersAndEnd(request, 2));
         request.reply().integer(outcome.itemNumber(CollectionOperationWriter.SIZE));
     }
 
@@ -57,7 +57,7 @@ final class RespListCommands {
     }
 
     private void get(RespCommandContext request) {
-        CollectionCursor list = keys.read(request, 1, LIST);
+        CollectionCursor list = collections.read(request, 1, LIST);
         long rank = list.size() == 0 ? -1 : rank(request, list.size());
         if (rank >= 0 && list.seek(rank)) {
             CollectionItemWriter.MEMBER.write(list, request.reply());
@@ -67,7 +67,7 @@ final class RespListCommands {
     }
 
     private void set(RespCommandContext request) {
-        long size = keys.open(request, 1, LIST).size();
+        long size = collections.open(request, 1, LIST).size();
         if (size == 0) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key");
         }
@@ -75,33 +75,33 @@ final class RespListCommands {
         if (rank < 0) {
             throw CollectionArgumentParser.error("index out of range");
         }
-        keys.writer().set(request.key(1), request.length(1), rank);
-        write(request, KeyspaceEventType.LSET, keys.members(request, 3));
+        collections.writer().set(request.key(1), request.length(1), rank);
+        write(request, KeyspaceEventType.LSET, collections.addMembersAndEnd(request, 3));
         request.reply().ok();
     }
 
     private void range(RespCommandContext request) {
         long start = request.integer(2);
         long stop = request.integer(3);
-        CollectionCursor list = keys.read(request, 1, LIST);
+        CollectionCursor list = collections.read(request, 1, LIST);
         long count = RangeReplyWriter.count(start, stop, list.size());
         request.reply().array(Math.toIntExact(count));
         RangeReplyWriter.reply(
-                request, list, RangeReplyWriter.first(start, list.size()), count, false, CollectionItemWriter.MEMBER);
+                request, list, RangeReplyWriter.firstRank(start, list.size()), count, false, CollectionItemWriter.MEMBER);
     }
 
     private void trim(RespCommandContext request) {
         long start = request.integer(2);
         long stop = request.integer(3);
-        long size = keys.open(request, 1, LIST).size();
+        long size = collections.open(request, 1, LIST).size();
         long kept = RangeReplyWriter.count(start, stop, size);
         if (kept < size) {
-            long before = kept == 0 ? 0 : RangeReplyWriter.first(start, size);
-            CollectionOperationWriter writer = keys.writer().removeRanges(LIST, request.key(1), request.length(1));
+            long firstKept = kept == 0 ? 0 : RangeReplyWriter.firstRank(start, size);
+            CollectionOperationWriter writer = collections.writer().removeRanges(LIST, request.key(1), request.length(1));
             write(
                     request,
                     KeyspaceEventType.LTRIM,
-                    writer.range(0, before).range(kept, size - before - kept).end());
+                    writer.range(0, firstKept).range(kept, size - firstKept - kept).end());
         }
         request.reply().ok();
     }

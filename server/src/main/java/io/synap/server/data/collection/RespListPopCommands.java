@@ -14,10 +14,10 @@ import io.synap.server.transport.resp.RespCommandTable;
 final class RespListPopCommands {
     private static final ValueType LIST = ValueType.LIST;
 
-    private final CollectionAccessor keys;
+    private final CollectionAccessor collections;
 
-    RespListPopCommands(CollectionAccessor keys) {
-        this.keys = keys;
+    RespListPopCommands(CollectionAccessor collections) {
+        this.collections = collections;
     }
 
     void register(RespCommandTable table) {
@@ -25,8 +25,8 @@ final class RespListPopCommands {
         table.add(ListDescriptors.RPOP, locked(1, request -> pop(request, false)));
         table.add(ListDescriptors.BLPOP, request -> popOrWait(request, true));
         table.add(ListDescriptors.BRPOP, request -> popOrWait(request, false));
-        table.add(ListDescriptors.LMPOP, request -> popSeveral(request, false));
-        table.add(ListDescriptors.BLMPOP, request -> popSeveral(request, true));
+        table.add(ListDescriptors.LMPOP, request -> multiPop(request, false));
+        table.add(ListDescriptors.BLMPOP, request -> multiPop(request, true));
         table.add(ListDescriptors.RPOPLPUSH, request -> move(request, false, true, MultiKeyPop.NO_WAIT));
         table.add(
                 ListDescriptors.BRPOPLPUSH,
@@ -49,14 +49,14 @@ final class RespListPopCommands {
 
     private void pop(RespCommandContext request, boolean left) {
         if (request.count() > 3) {
-            throw request.arity();
+            throw request.arityError();
         }
-        boolean several = request.count() == 3;
-        long count = several ? CollectionArgumentParser.count(request, 2) : 1;
-        CollectionCursor list = keys.open(request, 1, LIST);
+        boolean hasCount = request.count() == 3;
+        long count = hasCount ? CollectionArgumentParser.popCount(request, 2) : 1;
+        CollectionCursor list = collections.open(request, 1, LIST);
         if (list.size() > 0) {
-            take(request, 1, list, left, count, several);
-        } else if (several) {
+            popAndReply(request, 1, list, left, count, hasCount);
+        } else if (hasCount) {
             request.reply().nullArray();
         } else {
             request.reply().nullBulk();
@@ -65,36 +65,36 @@ final class RespListPopCommands {
 
     private void popOrWait(RespCommandContext request, boolean left) {
         long timeoutMillis = CollectionArgumentParser.timeoutMillis(request, request.count() - 1);
-        MultiKeyPop.execute(keys, request, LIST, 1, request.count() - 2, timeoutMillis, (key, list) -> {
-            MultiKeyPop.beginReply(request, 2, key);
-            take(request, key, list, left, 1, false);
+        MultiKeyPop.execute(collections, request, LIST, 1, request.count() - 2, timeoutMillis, (keyIndex, list) -> {
+            MultiKeyPop.beginReply(request, 2, keyIndex);
+            popAndReply(request, keyIndex, list, left, 1, false);
         });
     }
 
-    private void popSeveral(RespCommandContext request, boolean waits) {
-        MultiKeyPop.Several pop = MultiKeyPop.Several.parse(request, waits ? 2 : 1, "LEFT", "RIGHT");
-        long timeoutMillis = waits ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
-        MultiKeyPop.execute(keys, request, LIST, pop.firstKey(), pop.lastKey(), timeoutMillis, (key, list) -> {
-            MultiKeyPop.beginReply(request, 2, key);
-            take(request, key, list, pop.isFirst(), pop.count(), true);
+    private void multiPop(RespCommandContext request, boolean isBlocking) {
+        MultiKeyPop.Arguments pop = MultiKeyPop.Arguments.parse(request, isBlocking ? 2 : 1, "LEFT", "RIGHT");
+        long timeoutMillis = isBlocking ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
+        MultiKeyPop.execute(collections, request, LIST, pop.firstKey(), pop.lastKey(), timeoutMillis, (keyIndex, list) -> {
+            MultiKeyPop.beginReply(request, 2, keyIndex);
+            popAndReply(request, keyIndex, list, pop.isFirst(), pop.count(), true);
         });
     }
 
     /** Replies with elements of one end, and removes them. */
-    private void take(
-            RespCommandContext request, int key, CollectionCursor list, boolean left, long most, boolean asArray) {
+    private void popAndReply(
+            RespCommandContext request, int keyIndex, CollectionCursor list, boolean left, long countMax, boolean asArray) {
         long size = list.size();
-        long count = Math.min(most, size);
+        long count = Math.min(countMax, size);
         if (asArray) {
             request.reply().array(Math.toIntExact(count));
         }
         RangeReplyWriter.reply(request, list, left ? 0 : size - 1, count, !left, CollectionItemWriter.MEMBER);
         request.reserveReply();
-        remove(request, key, left, size, count);
+        remove(request, keyIndex, left, size, count);
     }
 
-    private void remove(RespCommandContext request, int key, boolean left, long size, long count) {
-        CollectionOperationWriter writer = keys.writer().removeRanges(LIST, request.key(key), request.length(key));
+    private void remove(RespCommandContext request, int keyIndex, boolean left, long size, long count) {
+        CollectionOperationWriter writer = collections.writer().removeRanges(LIST, request.key(keyIndex), request.length(keyIndex));
         write(
                 request,
                 left ? KeyspaceEventType.LPOP : KeyspaceEventType.RPOP,
@@ -107,9 +107,9 @@ final class RespListPopCommands {
         }
         request.access().begin(request.shardsOf(1, 2));
         try {
-            long source = MultiKeyPop.find(request, LIST, 1, 1);
+            long source = MultiKeyPop.findEntry(request, LIST, 1, 1);
             if (source != 0) {
-                move(request, keys.open(request, 1, source), fromLeft, toLeft);
+                move(request, collections.open(request, 1, source), fromLeft, toLeft);
                 return;
             }
         } finally {
@@ -122,13 +122,13 @@ final class RespListPopCommands {
         }
     }
 
-    /** It pushes first: that can be refused, and a list that is rotated never becomes empty. */
+    /** Pushes before it pops, because the push can be refused, and a list that is rotated must never become empty. */
     private void move(RespCommandContext request, CollectionCursor source, boolean fromLeft, boolean toLeft) {
-        long size = source.size() + (request.same(1, 2) ? 1 : 0);
+        long size = source.size() + (request.argumentsEqual(1, 2) ? 1 : 0);
         source.seek(fromLeft ? 0 : source.size() - 1);
         CollectionItemWriter.MEMBER.write(source, request.reply());
         request.reserveReply();
-        CollectionOperationWriter writer = keys.writer().push(request.key(2), request.length(2), toLeft, 0);
+        CollectionOperationWriter writer = collections.writer().push(request.key(2), request.length(2), toLeft, 0);
         write(
                 request,
                 toLeft ? KeyspaceEventType.LPUSH : KeyspaceEventType.RPUSH,

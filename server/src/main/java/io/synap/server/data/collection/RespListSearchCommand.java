@@ -11,14 +11,14 @@ import java.util.List;
 
 /** A command that looks for equal elements in a list. Confined to one event loop; an instance is one command. */
 abstract class RespListSearchCommand extends SlicedCollectionCommand {
-    /** The argument with the element. */
-    private final int wanted;
+    /** The index of the argument with the element to search for. */
+    private final int elementIndex;
 
     boolean backwards;
     long matchesMax = 1;
     long comparedMax = Long.MAX_VALUE;
     /** The number of leading matches to skip. */
-    long skippedMax;
+    long matchesToSkip;
 
     /** The ranks of the matches, each as an i64. */
     OffHeapMemberBuffer ranks = new OffHeapMemberBuffer();
@@ -28,14 +28,14 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     private long compared;
     private long skipped;
 
-    RespListSearchCommand(CollectionAccessor keys, int wanted, boolean writes) {
-        super(keys, ValueType.LIST, 1, 1, writes ? 1 : 0);
-        this.wanted = wanted;
+    RespListSearchCommand(CollectionAccessor collections, int elementIndex, boolean writes) {
+        super(collections, ValueType.LIST, 1, 1, writes ? 1 : 0);
+        this.elementIndex = elementIndex;
     }
 
     @Override
-    protected final void start(List<CollectionCursor> retained) {
-        list = retained.getFirst();
+    protected final void start(List<CollectionCursor> sources) {
+        list = sources.getFirst();
         hasElement = list.size() > 0 && list.seek(backwards ? list.size() - 1 : 0);
         compared = 0;
         skipped = 0;
@@ -44,10 +44,10 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
 
     @Override
     protected final boolean advance(RespCommandContext request) {
-        long address = request.address(wanted);
-        int length = request.length(wanted);
-        for (int i = 0; i < ITEMS && hasElement; i++) {
-            if (list.isMember(address, length) && skipped++ >= skippedMax) {
+        long address = request.address(elementIndex);
+        int length = request.length(elementIndex);
+        for (int i = 0; i < ITEMS_PER_STEP && hasElement; i++) {
+            if (list.isMember(address, length) && skipped++ >= matchesToSkip) {
                 long rank = request.access().scratch(Long.BYTES);
                 RawMemory.putLong(rank, list.rank());
                 ranks.add(rank, Long.BYTES);
@@ -71,21 +71,21 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
 
     /** LPOS. */
     static final class Positions extends RespListSearchCommand {
-        private boolean several;
+        private boolean hasCount;
 
-        Positions(CollectionAccessor keys, RespCommandContext request) {
-            super(keys, 2, false);
+        Positions(CollectionAccessor collections, RespCommandContext request) {
+            super(collections, 2, false);
             for (int i = 3; i < request.count(); i += 2) {
-                boolean more = i + 1 < request.count();
-                if (more && request.is(i, "RANK")) {
-                    rank(CollectionArgumentParser.signed(request, i + 1));
-                } else if (more && request.is(i, "COUNT")) {
-                    several = true;
+                boolean hasValue = i + 1 < request.count();
+                if (hasValue && request.is(i, "RANK")) {
+                    rank(CollectionArgumentParser.negatableInteger(request, i + 1));
+                } else if (hasValue && request.is(i, "COUNT")) {
+                    hasCount = true;
                     matchesMax = limit(request, i + 1, "COUNT");
-                } else if (more && request.is(i, "MAXLEN")) {
+                } else if (hasValue && request.is(i, "MAXLEN")) {
                     comparedMax = limit(request, i + 1, "MAXLEN");
                 } else {
-                    throw CollectionArgumentParser.syntax();
+                    throw CollectionArgumentParser.syntaxError();
                 }
             }
         }
@@ -97,7 +97,7 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
                                 + " negative to start from the end of the list");
             }
             backwards = rank < 0;
-            skippedMax = Math.abs(rank) - 1;
+            matchesToSkip = Math.abs(rank) - 1;
         }
 
         private static long limit(RespCommandContext request, int index, String option) {
@@ -107,41 +107,41 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
 
         @Override
         protected void finish(RespCommandContext request) {
-            if (several) {
+            if (hasCount) {
                 request.reply().array(ranks.size());
             } else if (ranks.size() == 0) {
                 request.reply().nullBulk();
             }
             OffHeapMemberBuffer replied = ranks;
             ranks = new OffHeapMemberBuffer();
-            replied.stream(request, (reply, rank, _) -> reply.integer(RawMemory.getLong(rank)));
+            replied.replyAndClose(request, (reply, rank, _) -> reply.integer(RawMemory.getLong(rank)));
         }
     }
 
     /** LREM. */
     static final class Removal extends RespListSearchCommand {
-        Removal(CollectionAccessor keys, RespCommandContext request) {
-            super(keys, 3, true);
+        Removal(CollectionAccessor collections, RespCommandContext request) {
+            super(collections, 3, true);
             long count = request.integer(2);
             backwards = count < 0;
             matchesMax = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
         }
 
-        /** Neighbours are removed as one range. */
+        /** Removes the matches. Adjacent matches are removed as one range. */
         @Override
         protected void finish(RespCommandContext request) {
             try (var out = new LargeOperationBuilder(
-                    request.access(), keys.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
+                    request.access(), collections.writer().removeRanges(ValueType.LIST, request.key(1), request.length(1)))) {
                 long match = ranks.first();
-                for (int done = 0; done < ranks.size(); ) {
+                for (int removed = 0; removed < ranks.size(); ) {
                     long first = RawMemory.getLong(match);
-                    int run = 0;
+                    int runLength = 0;
                     do {
                         match = OffHeapMemberBuffer.next(match);
-                        run++;
-                    } while (done + run < ranks.size() && Math.abs(RawMemory.getLong(match) - first) == run);
-                    out.next().range(backwards ? first - run + 1 : first - done, run);
-                    done += run;
+                        runLength++;
+                    } while (removed + runLength < ranks.size() && Math.abs(RawMemory.getLong(match) - first) == runLength);
+                    out.nextItem().range(backwards ? first - runLength + 1 : first - removed, runLength);
+                    removed += runLength;
                 }
                 if (ranks.size() > 0) {
                     write(request, KeyspaceEventType.LREM, out.end());
@@ -155,8 +155,8 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
     static final class Insertion extends RespListSearchCommand {
         private final boolean after;
 
-        Insertion(CollectionAccessor keys, RespCommandContext request) {
-            super(keys, 3, true);
+        Insertion(CollectionAccessor collections, RespCommandContext request) {
+            super(collections, 3, true);
             after = CollectionArgumentParser.isFirstOf(request, 2, "AFTER", "BEFORE");
         }
 
@@ -166,8 +166,8 @@ abstract class RespListSearchCommand extends SlicedCollectionCommand {
                 request.reply().integer(size() == 0 ? 0 : -1);
                 return;
             }
-            keys.writer().insert(request.key(1), request.length(1), RawMemory.getLong(ranks.first()) + (after ? 1 : 0));
-            write(request, KeyspaceEventType.LINSERT, keys.members(request, 4));
+            collections.writer().insert(request.key(1), request.length(1), RawMemory.getLong(ranks.first()) + (after ? 1 : 0));
+            write(request, KeyspaceEventType.LINSERT, collections.addMembersAndEnd(request, 4));
             request.reply().integer(size() + 1);
         }
     }

@@ -8,76 +8,76 @@ import io.synap.server.transport.resp.codec.StreamedReplyElements;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** HRANDFIELD, SRANDMEMBER and ZRANDMEMBER. Confined to one event loop; an instance is the rest of one reply. */
+/** HRANDFIELD, SRANDMEMBER and ZRANDMEMBER. Confined to one event loop; an instance streams the items of one reply. */
 public final class RespRandomMemberCommand implements StreamedReplyElements {
-    /** The most items of a reply with a negative count, which can repeat them. */
+    /** The maximum number of items for a negative count, which allows duplicates. */
     private static final int REPEATED_MAX = 10_000_000;
 
     private static final int LOCKED_ITEMS_MAX = 64;
 
     private final RandomGenerator random;
-    private final CollectionItemWriter format;
+    private final CollectionItemWriter itemWriter;
     /** Null if items may repeat. */
     private final @Nullable RandomPermutation ranks;
 
     private CollectionCursor items;
-    private long left;
+    private long remaining;
 
     private RespRandomMemberCommand(
-            CollectionCursor items, long count, RandomGenerator random, CollectionItemWriter format) {
+            CollectionCursor items, long count, RandomGenerator random, CollectionItemWriter itemWriter) {
         this.items = items;
         this.random = random;
-        this.format = format;
-        this.ranks = count < 0 ? null : new RandomPermutation(items.ranks(), random);
-        this.left = Math.abs(count);
+        this.itemWriter = itemWriter;
+        this.ranks = count < 0 ? null : new RandomPermutation(items.rankCount(), random);
+        this.remaining = Math.abs(count);
     }
 
     /**
      * Executes {@code key [count [option]]} in a shard transaction.
      *
-     * @param option asks for pairs; empty if there are none
-     * @param pair writes the two elements of a pair
+     * @param pairsOption the keyword that adds values or scores, such as WITHVALUES; empty if the type has no pairs
+     * @param pairWriter writes the two elements of a pair
      */
     public static void execute(
-            CollectionAccessor keys,
+            CollectionAccessor collections,
             RespCommandContext request,
             ValueType type,
-            String option,
-            CollectionItemWriter pair) {
+            String pairsOption,
+            CollectionItemWriter pairWriter) {
         RespReplyEncoder reply = request.reply();
         if (request.count() == 2) {
-            CollectionCursor items = keys.read(request, 1, type);
+            CollectionCursor items = collections.read(request, 1, type);
             if (items.size() == 0) {
                 reply.nullBulk();
             } else {
-                CollectionItemWriter.MEMBER.write(seekAny(items, keys.random()), reply);
+                CollectionItemWriter.MEMBER.write(seekRandom(items, collections.random()), reply);
             }
             return;
         }
-        long count = count(request, option);
-        CollectionCursor items = keys.read(request, 1, type);
+        long count = parseCount(request, pairsOption);
+        CollectionCursor items = collections.read(request, 1, type);
         long size = items.size();
         if (size > 0 && count < -REPEATED_MAX) {
             throw CollectionArgumentParser.error("value is out of range");
         }
-        int replied = (int) (count < 0 && size > 0 ? -count : Math.clamp(count, 0, size));
-        boolean pairs = request.count() == 4;
-        reply.array(pairs && !reply.isResp3() ? 2 * replied : replied);
-        CollectionItemWriter format = !pairs ? CollectionItemWriter.MEMBER : reply.isResp3() ? nested(pair) : pair;
+        int itemCount = (int) (count < 0 && size > 0 ? -count : Math.clamp(count, 0, size));
+        boolean withPairs = request.count() == 4;
+        reply.array(withPairs && !reply.isResp3() ? 2 * itemCount : itemCount);
+        CollectionItemWriter itemWriter = !withPairs ? CollectionItemWriter.MEMBER : reply.isResp3() ? nested(pairWriter) : pairWriter;
         if (size == 0 || count >= size) {
-            RangeReplyWriter.replyAll(request, items, format);
+            RangeReplyWriter.replyAll(request, items, itemWriter);
         } else {
-            new RespRandomMemberCommand(items, count, keys.random(), format).reply(request);
+            new RespRandomMemberCommand(items, count, collections.random(), itemWriter).reply(request);
         }
     }
 
-    private static long count(RespCommandContext request, String option) {
-        if (option.isEmpty() && request.count() > 3) {
-            throw CollectionArgumentParser.syntax();
+    private static long parseCount(RespCommandContext request, String pairsOption) {
+        if (pairsOption.isEmpty() && request.count() > 3) {
+            throw CollectionArgumentParser.syntaxError();
         }
-        long count = CollectionArgumentParser.signed(request, 2);
-        if (request.count() > 4 || (request.count() == 4 && !request.is(3, option))) {
-            throw CollectionArgumentParser.syntax();
+        long count = CollectionArgumentParser.negatableInteger(request, 2);
+        if (request.count() > 4 || (request.count() == 4 && !request.is(3, pairsOption))) {
+            throw CollectionArgumentParser.syntaxError();
         }
         if (request.count() == 4 && Math.abs(count) > Long.MAX_VALUE / 2) {
             throw CollectionArgumentParser.error("value is out of range");
@@ -85,17 +85,17 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
         return count;
     }
 
-    private static CollectionItemWriter nested(CollectionItemWriter pair) {
+    private static CollectionItemWriter nested(CollectionItemWriter pairWriter) {
         return (item, reply) -> {
             reply.array(2);
-            pair.write(item, reply);
+            pairWriter.write(item, reply);
         };
     }
 
     /** Moves to a random item of a collection that has one. */
-    private static CollectionCursor seekAny(CollectionCursor items, RandomGenerator random) {
-        // Only expired fields can follow the rank.
-        var _ = items.seek(random.nextLong(items.ranks())) || items.seek(0);
+    private static CollectionCursor seekRandom(CollectionCursor items, RandomGenerator random) {
+        // The seek fails if only expired fields follow the rank, and then wraps around.
+        var _ = items.seek(random.nextLong(items.rankCount())) || items.seek(0);
         return items;
     }
 
@@ -113,11 +113,11 @@ public final class RespRandomMemberCommand implements StreamedReplyElements {
 
     @Override
     public boolean writeNext(RespReplyEncoder reply) {
-        if (left == 0) {
+        if (remaining == 0) {
             return false;
         }
-        left--;
-        format.write(ranks == null ? seekAny(items, random) : seekNext(ranks), reply);
+        remaining--;
+        itemWriter.write(ranks == null ? seekRandom(items, random) : seekNext(ranks), reply);
         return true;
     }
 

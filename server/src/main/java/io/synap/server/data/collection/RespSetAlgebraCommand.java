@@ -11,63 +11,63 @@ import java.util.function.LongSupplier;
 
 /** The intersection, union or difference of sets. Confined to one event loop; an instance is one command. */
 final class RespSetAlgebraCommand extends SlicedCollectionCommand {
-    /** Named as its command. */
+    /** The set operation, named after its command. */
     enum Kind {
         SINTER(KeyspaceEventType.SINTERSTORE),
         SUNION(KeyspaceEventType.SUNIONSTORE),
         SDIFF(KeyspaceEventType.SDIFFSTORE);
 
-        private final KeyspaceEventType stored;
+        private final KeyspaceEventType storeEvent;
 
-        Kind(KeyspaceEventType stored) {
-            this.stored = stored;
+        Kind(KeyspaceEventType storeEvent) {
+            this.storeEvent = storeEvent;
         }
     }
 
     private final Kind kind;
-    private final boolean stores;
-    /** Where counting ends; 0 if the members are wanted. */
+    private final boolean storesResult;
+    /** The count at which SINTERCARD stops; 0 if the members are collected instead of counted. */
     private final long countMax;
 
     private OffHeapMemberBuffer result = new OffHeapMemberBuffer();
     private List<CollectionCursor> sets = List.of();
     private long counted;
-    /** The set whose members are visited. */
-    private int visited;
+    /** The index of the set that is being iterated. */
+    private int currentSetIndex;
 
     private boolean hasMember;
-    /** The set in which the present member is looked up next. */
+    /** The index of the set in which the current member is looked up next. */
     private int probeIndex;
 
-    /** @param destination 1 if the first argument is one, otherwise 0 */
-    RespSetAlgebraCommand(CollectionAccessor keys, Kind kind, int lastKey, int destination) {
-        this(keys, kind, destination + 1, lastKey, destination, 0);
+    /** @param destination 1 if the first argument is the destination key, otherwise 0 */
+    RespSetAlgebraCommand(CollectionAccessor collections, Kind kind, int lastKey, int destination) {
+        this(collections, kind, destination + 1, lastKey, destination, 0);
     }
 
     private RespSetAlgebraCommand(
-            CollectionAccessor keys, Kind kind, int firstKey, int lastKey, int destination, long countMax) {
-        super(keys, ValueType.SET, firstKey, lastKey, destination);
+            CollectionAccessor collections, Kind kind, int firstKey, int lastKey, int destination, long countMax) {
+        super(collections, ValueType.SET, firstKey, lastKey, destination);
         this.kind = kind;
-        this.stores = destination > 0;
+        this.storesResult = destination > 0;
         this.countMax = countMax;
     }
 
     /** SINTERCARD. */
-    static RespSetAlgebraCommand counting(CollectionAccessor keys, int lastKey, long countMax) {
-        return new RespSetAlgebraCommand(keys, Kind.SINTER, 2, lastKey, 0, countMax);
+    static RespSetAlgebraCommand counting(CollectionAccessor collections, int lastKey, long countMax) {
+        return new RespSetAlgebraCommand(collections, Kind.SINTER, 2, lastKey, 0, countMax);
     }
 
     @Override
-    protected void start(List<CollectionCursor> retained) {
+    protected void start(List<CollectionCursor> sources) {
         if (kind == Kind.SINTER) {
-            retained.sort(Comparator.comparingLong(CollectionCursor::size));
+            sources.sort(Comparator.comparingLong(CollectionCursor::size));
         }
-        sets = retained;
+        sets = sources;
         result.close();
         if (kind == Kind.SUNION) {
-            result.expect(sets.stream().mapToLong(CollectionCursor::size).max().orElse(0));
+            result.presize(sets.stream().mapToLong(CollectionCursor::size).max().orElse(0));
         }
-        visited = 0;
+        currentSetIndex = 0;
         probeIndex = 1;
         hasMember = sets.getFirst().seek(0);
     }
@@ -75,9 +75,9 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
     @Override
     protected boolean advance(RespCommandContext request) {
         boolean isComplete = collect();
-        if (isComplete && stores) {
+        if (isComplete && storesResult) {
             LongSupplier members = result.iterator();
-            store(request, ValueType.SET, kind.stored, result.size(), out -> {
+            store(request, ValueType.SET, kind.storeEvent, result.size(), out -> {
                 long member = members.getAsLong();
                 out.member(member, OffHeapMemberBuffer.length(member));
             });
@@ -86,13 +86,13 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
     }
 
     private boolean collect() {
-        for (int i = 0; i < ITEMS; i++) {
-            CollectionCursor set = sets.get(visited);
+        for (int i = 0; i < ITEMS_PER_STEP; i++) {
+            CollectionCursor set = sets.get(currentSetIndex);
             if (!hasMember) {
-                if (kind != Kind.SUNION || ++visited == sets.size()) {
+                if (kind != Kind.SUNION || ++currentSetIndex == sets.size()) {
                     return true;
                 }
-                hasMember = sets.get(visited).seek(0);
+                hasMember = sets.get(currentSetIndex).seek(0);
             } else if (kind == Kind.SUNION) {
                 result.addIfAbsent(set.member(), set.memberLength());
                 hasMember = set.next();
@@ -103,7 +103,10 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
         return false;
     }
 
-    /** One lookup of the present member, which is taken once all other sets have it, or lack it. */
+    /**
+     * Looks the current member up in one more set. It joins the result if all other sets have it (SINTER) or lack it
+     * (SDIFF).
+     */
     private void probeNext(CollectionCursor set) {
         if (probeIndex < sets.size()) {
             if (sets.get(probeIndex++).find(set.member(), set.memberLength()) == (kind == Kind.SINTER)) {
@@ -126,7 +129,7 @@ final class RespSetAlgebraCommand extends SlicedCollectionCommand {
             request.reply().set(result.size());
             OffHeapMemberBuffer replied = result;
             result = new OffHeapMemberBuffer();
-            replied.stream(request, RespReplyEncoder::bulk);
+            replied.replyAndClose(request, RespReplyEncoder::bulk);
         }
     }
 

@@ -19,56 +19,56 @@ final class RespSetCommands {
     private static final int SCANNED_COUNT_MIN = 10_000;
     private static final int SCANNED_PER_MEMBER_MAX = 32;
 
-    private final CollectionAccessor keys;
-    private final OperationBatch moved = new OperationBatch();
+    private final CollectionAccessor collections;
+    private final OperationBatch moveBatch = new OperationBatch();
 
-    RespSetCommands(CollectionAccessor keys) {
-        this.keys = keys;
+    RespSetCommands(CollectionAccessor collections) {
+        this.collections = collections;
     }
 
     void register(RespCommandTable table) {
-        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
+        RespCommandTable lockingTable = table.decorated((_, handler) -> locked(1, handler));
         RespCommandHandler pop = locked(1, this::pop);
         table.add(SetDescriptors.SADD, this::add);
-        table.add(SetDescriptors.SREM, request -> keys.remove(request, SET, KeyspaceEventType.SREM));
+        table.add(SetDescriptors.SREM, request -> collections.remove(request, SET, KeyspaceEventType.SREM));
         table.add(SetDescriptors.SMOVE, locked(2, this::move));
         table.add(SetDescriptors.SPOP, request -> {
             if (CollectionAccessor.hasLogSpace(request)) {
                 pop.execute(request);
             }
         });
-        onKey.add(
+        lockingTable.add(
                 SetDescriptors.SCARD,
                 request -> request.reply().integer(read(request).size()));
-        onKey.add(SetDescriptors.SISMEMBER, request -> request.reply().integer(find(request, read(request), 2)));
-        onKey.add(SetDescriptors.SMISMEMBER, this::areMembers);
-        onKey.add(SetDescriptors.SMEMBERS, request -> all(request, read(request)));
-        onKey.add(
+        lockingTable.add(SetDescriptors.SISMEMBER, request -> request.reply().integer(find(request, read(request), 2)));
+        lockingTable.add(SetDescriptors.SMISMEMBER, this::areMembers);
+        lockingTable.add(SetDescriptors.SMEMBERS, request -> replyMembers(request, read(request)));
+        lockingTable.add(
                 SetDescriptors.SRANDMEMBER,
-                request -> RespRandomMemberCommand.execute(keys, request, SET, "", CollectionItemWriter.MEMBER));
-        onKey.add(
+                request -> RespRandomMemberCommand.execute(collections, request, SET, "", CollectionItemWriter.MEMBER));
+        lockingTable.add(
                 SetDescriptors.SSCAN,
-                request -> RespCollectionScanCommand.execute(keys, request, SET, "", CollectionItemWriter.MEMBER));
+                request -> RespCollectionScanCommand.execute(collections, request, SET, "", CollectionItemWriter.MEMBER));
         addAlgebra(table, RespSetAlgebraCommand.Kind.SINTER, SetDescriptors.SINTER, SetDescriptors.SINTERSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SUNION, SetDescriptors.SUNION, SetDescriptors.SUNIONSTORE);
         addAlgebra(table, RespSetAlgebraCommand.Kind.SDIFF, SetDescriptors.SDIFF, SetDescriptors.SDIFFSTORE);
-        table.add(SetDescriptors.SINTERCARD, this::countCommon);
+        table.add(SetDescriptors.SINTERCARD, this::countIntersection);
     }
 
     private void addAlgebra(
             RespCommandTable table, RespSetAlgebraCommand.Kind kind, CommandSpec read, CommandSpec store) {
-        table.add(read, request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 0)));
-        table.add(store, request -> request.run(new RespSetAlgebraCommand(keys, kind, request.count() - 1, 1)));
+        table.add(read, request -> request.run(new RespSetAlgebraCommand(collections, kind, request.count() - 1, 0)));
+        table.add(store, request -> request.run(new RespSetAlgebraCommand(collections, kind, request.count() - 1, 1)));
     }
 
     private CollectionCursor read(RespCommandContext request) {
-        return keys.read(request, 1, SET);
+        return collections.read(request, 1, SET);
     }
 
     private void add(RespCommandContext request) {
-        keys.writer().put(SET, request.key(1), request.length(1), 0);
+        collections.writer().put(SET, request.key(1), request.length(1), 0);
         request.reply()
-                .integer(write(request, KeyspaceEventType.SADD, keys.members(request, 2))
+                .integer(write(request, KeyspaceEventType.SADD, collections.addMembersAndEnd(request, 2))
                         .number());
     }
 
@@ -80,30 +80,31 @@ final class RespSetCommands {
         }
     }
 
-    private static void all(RespCommandContext request, CollectionCursor set) {
+    private static void replyMembers(RespCommandContext request, CollectionCursor set) {
         request.reply().set(Math.toIntExact(set.size()));
         RangeReplyWriter.replyAll(request, set, CollectionItemWriter.MEMBER);
     }
 
     private void move(RespCommandContext request) {
-        CollectionCursor source = keys.open(request, 1, SET);
+        CollectionCursor source = collections.open(request, 1, SET);
         boolean found = find(request, source, 3);
         if (source.size() > 0) {
-            keys.open(request, 2, SET);
+            // Fails with WRONG_TYPE if the destination is not a set.
+            collections.open(request, 2, SET);
         }
-        if (found && !request.same(1, 2)) {
+        if (found && !request.argumentsEqual(1, 2)) {
             request.access().admitEntry(request.length(2) + (long) request.length(3), 0, 0);
             // One batch, so that the addition cannot be refused after the removal.
             try {
-                keys.writer().remove(SET, request.key(1), request.length(1));
-                moved.add(keys.members(request, 3));
-                moved.event(KeyspaceEventType.SREM);
-                keys.writer().put(SET, request.key(2), request.length(2), 0);
-                moved.add(keys.members(request, 3));
-                moved.event(KeyspaceEventType.SADD);
-                request.access().batches().applyLocked(moved);
+                collections.writer().remove(SET, request.key(1), request.length(1));
+                moveBatch.add(collections.addMembersAndEnd(request, 3));
+                moveBatch.event(KeyspaceEventType.SREM);
+                collections.writer().put(SET, request.key(2), request.length(2), 0);
+                moveBatch.add(collections.addMembersAndEnd(request, 3));
+                moveBatch.event(KeyspaceEventType.SADD);
+                request.access().batches().applyLocked(moveBatch);
             } finally {
-                moved.clear();
+                moveBatch.clear();
             }
         }
         request.reply().integer(found);
@@ -111,31 +112,31 @@ final class RespSetCommands {
 
     private void pop(RespCommandContext request) {
         if (request.count() > 3) {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
-        boolean several = request.count() == 3;
-        long count = several ? CollectionArgumentParser.count(request, 2) : 1;
-        CollectionCursor set = keys.open(request, 1, SET);
-        if (several && count >= set.size()) {
-            all(request, set);
+        boolean hasCount = request.count() == 3;
+        long count = hasCount ? CollectionArgumentParser.popCount(request, 2) : 1;
+        CollectionCursor set = collections.open(request, 1, SET);
+        if (hasCount && count >= set.size()) {
+            replyMembers(request, set);
             request.reserveReply();
             write(
                     request,
                     KeyspaceEventType.SPOP,
-                    keys.writer()
+                    collections.writer()
                             .replace(SET, request.key(1), request.length(1), 0, 0)
                             .end());
         } else if (set.size() == 0) {
             request.reply().nullBulk();
         } else {
-            if (several) {
+            if (hasCount) {
                 request.reply().set((int) count);
             }
             try (var out = new LargeOperationBuilder(
-                    request.access(), keys.writer().remove(SET, request.key(1), request.length(1)))) {
+                    request.access(), collections.writer().remove(SET, request.key(1), request.length(1)))) {
                 sample(set, count, () -> {
                     CollectionItemWriter.MEMBER.write(set, request.reply());
-                    out.next().member(set.member(), set.memberLength());
+                    out.nextItem().member(set.member(), set.memberLength());
                 });
                 request.reserveReply();
                 write(request, KeyspaceEventType.SPOP, out.end());
@@ -143,25 +144,28 @@ final class RespSetCommands {
         }
     }
 
-    /** Visits random members. A large share is selected in one pass, in the order of the tree, which avoids a cache miss for each. */
+    /**
+     * Visits random members. A large sample is drawn in one pass in tree order (selection sampling), which avoids a
+     * cache miss per member.
+     */
     private void sample(CollectionCursor set, long count, Runnable visitor) {
         if (count < SCANNED_COUNT_MIN || count * SCANNED_PER_MEMBER_MAX < set.size()) {
-            RandomPermutation ranks = new RandomPermutation(set.size(), keys.random());
+            RandomPermutation ranks = new RandomPermutation(set.size(), collections.random());
             for (long i = 0; i < count && set.seek(ranks.next()); i++) {
                 visitor.run();
             }
             return;
         }
-        long wanted = count;
-        for (boolean more = set.seek(0); more && wanted > 0; more = set.next()) {
-            if (keys.random().nextLong(set.size() - set.rank()) < wanted) {
+        long remaining = count;
+        for (boolean hasMore = set.seek(0); hasMore && remaining > 0; hasMore = set.next()) {
+            if (collections.random().nextLong(set.size() - set.rank()) < remaining) {
                 visitor.run();
-                wanted--;
+                remaining--;
             }
         }
     }
 
-    private void countCommon(RespCommandContext request) {
+    private void countIntersection(RespCommandContext request) {
         long count = CollectionArgumentParser.numberOfKeys(request, 1);
         if (count > request.count() - 2) {
             throw CollectionArgumentParser.error("Number of keys can't be greater than number of args");
@@ -169,10 +173,10 @@ final class RespSetCommands {
         long limit = 0;
         for (int i = 2 + (int) count; i < request.count(); i += 2) {
             if (!request.is(i, "LIMIT") || i + 1 == request.count()) {
-                throw CollectionArgumentParser.syntax();
+                throw CollectionArgumentParser.syntaxError();
             }
             limit = CollectionArgumentParser.atLeast(request, i + 1, 0, "LIMIT can't be negative");
         }
-        request.run(RespSetAlgebraCommand.counting(keys, 1 + (int) count, limit == 0 ? Long.MAX_VALUE : limit));
+        request.run(RespSetAlgebraCommand.counting(collections, 1 + (int) count, limit == 0 ? Long.MAX_VALUE : limit));
     }
 }

@@ -14,38 +14,51 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that reads whole collections, in steps and from retained versions; {@link RespCommandContext#run} executes it. Confined to one event loop.
+ * Base class of the commands that read whole collections in time slices, so that they do not block the event loop.
  *
- * <p>It is atomic. One that only reads sees all its sources as they were at its start. One that writes does so in a
- * shard transaction, if its sources are unchanged; if they are not, it calculates again in that shard transaction,
- * unless that {@link #takesTooLong}.
+ * <p>An instance is one command, confined to one event loop. {@link RespCommandContext#run} calls {@link #step} until
+ * the command is done:
+ *
+ * <ol>
+ *   <li>The first step locks the shards, records the versions of the source keys, and retains a snapshot of each
+ *       source. A small command completes here.
+ *   <li>Further steps call {@link #advance} on the snapshots, without the locks.
+ *   <li>A read command then replies. It sees all its sources as they were at its start.
+ *   <li>A write command locks the shards again, and writes its result if the versions are unchanged.
+ * </ol>
+ *
+ * <p>This is optimistic concurrency control. If a source has changed, the command recomputes its result while it holds
+ * the locks, so it is atomic and retries at most once. {@link #isRecomputeTooSlow} allows the one exception.
+ *
+ * <p>{@link #close} releases the snapshots, and must be called after a failure too.
  */
 public abstract class SlicedCollectionCommand implements ResumableCommand {
     private static final int SOURCES_MAX = 10_000;
 
-    protected final CollectionAccessor keys;
+    protected final CollectionAccessor collections;
 
     private final ValueType type;
     private final int firstKey;
     private final int lastKey;
     private final int destination;
     private final List<CollectionCursor> sources = new ArrayList<>();
+    /** The versions of the source keys when they were retained; null before the first step. */
     private long @Nullable [] versions;
     private long destinationVersion;
     private @Nullable CollectionReplacement replacement;
     private KeyspaceEventType storeEvent = KeyspaceEventType.NONE;
 
     /**
-     * The sources are the keys between two arguments, inclusive.
+     * The sources are the keys in the arguments {@code firstKey} to {@code lastKey}, inclusive.
      *
-     * @param destination the argument with the key that it writes; 0 for none
+     * @param destination the argument index of the key to write; 0 for none
      */
     protected SlicedCollectionCommand(
-            CollectionAccessor keys, ValueType type, int firstKey, int lastKey, int destination) {
+            CollectionAccessor collections, ValueType type, int firstKey, int lastKey, int destination) {
         if (lastKey - firstKey >= SOURCES_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a command can combine at most " + SOURCES_MAX + " keys");
         }
-        this.keys = keys;
+        this.collections = collections;
         this.type = type;
         this.firstKey = firstKey;
         this.lastKey = lastKey;
@@ -57,17 +70,20 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     }
 
     /** Opens a source. */
-    protected CollectionCursor open(RespCommandContext request, int key) {
-        return destination == key ? keys.open(request, key, type) : keys.read(request, key, type);
+    protected CollectionCursor open(RespCommandContext request, int keyIndex) {
+        return destination == keyIndex ? collections.open(request, keyIndex, type) : collections.read(request, keyIndex, type);
     }
 
-    /** Begins to calculate, also a second time. The list is in the order of the keys, and may be reordered. */
-    protected abstract void start(List<CollectionCursor> retained);
+    /** Starts or restarts the computation. The list is in key order, and the subclass may reorder it. */
+    protected abstract void start(List<CollectionCursor> sources);
 
-    /** Handles about {@link ResumableCommand#ITEMS} items, and returns whether the result is complete. */
+    /** Handles about {@link ResumableCommand#ITEMS_PER_STEP} items, and returns whether the result is complete. */
     protected abstract boolean advance(RespCommandContext request);
 
-    /** Writes the reply, and in a shard transaction the destination. It is not called after {@link #store}. */
+    /**
+     * Writes the reply, and the destination if there is one; that happens in a shard transaction. Not called after
+     * {@link #store}.
+     */
     protected void finish(RespCommandContext request) {
         throw new IllegalStateException("the command has stored no result");
     }
@@ -75,21 +91,21 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     /** Ends {@link #advance}: further steps replace the destination with these items, and reply with their number. */
     protected final void store(
             RespCommandContext request,
-            ValueType stored,
+            ValueType storedType,
             KeyspaceEventType event,
             long count,
             CollectionReplacement.Items items) {
         var target = new CollectionReplacement.Target(
-                request.access().database(), request.nameAt(destination), stored, 0, 0);
-        replacement = new CollectionReplacement(request.access(), keys.writer(), target, count, items);
+                request.access().database(), request.nameAt(destination), storedType, 0, 0);
+        replacement = new CollectionReplacement(request.access(), collections.writer(), target, count, items);
         storeEvent = count == 0 ? KeyspaceEventType.DEL : event;
     }
 
-    private boolean work(RespCommandContext request) {
+    private boolean computeStep(RespCommandContext request) {
         return (replacement != null || advance(request)) && (replacement == null || replacement.step());
     }
 
-    private void end(RespCommandContext request) {
+    private void complete(RespCommandContext request) {
         if (replacement == null) {
             finish(request);
         } else {
@@ -99,51 +115,51 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     }
 
     /**
-     * Whether calculating again would hold the locks for too long. Then the result of the sources as they were at the start is written,
-     * provided that the destination is unchanged.
+     * Whether a recomputation would hold the locks for too long. If so, the result of the original snapshots is
+     * written, provided that the destination is unchanged.
      */
-    protected boolean takesTooLong() {
+    protected boolean isRecomputeTooSlow() {
         return false;
     }
 
     @Override
     public final boolean step(RespCommandContext request) {
         if (versions == null) {
-            return locked(request, false);
+            return stepLocked(request, false);
         }
         if (hasDestination()) {
             request.access().ensureWriteRole();
         }
-        if (!work(request)) {
+        if (!computeStep(request)) {
             return false;
         }
         if (destination == 0) {
             finish(request);
             return true;
         }
-        return locked(request, true);
+        return stepLocked(request, true);
     }
 
-    private boolean locked(RespCommandContext request, boolean last) {
-        if (destination > 0 && !last && !CollectionAccessor.hasLogSpace(request)) {
+    private boolean stepLocked(RespCommandContext request, boolean isFinalStep) {
+        if (destination > 0 && !isFinalStep && !CollectionAccessor.hasLogSpace(request)) {
             return false;
         }
-        long written = destination == 0 ? 0 : request.shardsOf(destination, destination);
-        request.access().begin(written | request.shardsOf(firstKey, lastKey));
+        long destinationShards = destination == 0 ? 0 : request.shardsOf(destination, destination);
+        request.access().begin(destinationShards | request.shardsOf(firstKey, lastKey));
         try {
-            long[] present = versions(request);
-            boolean done = Arrays.equals(versions, present)
-                    || (last && takesTooLong() && version(request, destination) == destinationVersion);
+            long[] currentVersions = readVersions(request);
+            boolean done = Arrays.equals(versions, currentVersions)
+                    || (isFinalStep && isRecomputeTooSlow() && version(request, destination) == destinationVersion);
             if (!done) {
                 destinationVersion = destination == 0 ? 0 : version(request, destination);
-                versions = present;
-                retain(request);
+                versions = currentVersions;
+                retainSources(request);
                 do {
-                    done = work(request);
-                } while (last && !done);
+                    done = computeStep(request);
+                } while (isFinalStep && !done);
             }
             if (done) {
-                end(request);
+                complete(request);
             }
             return done;
         } finally {
@@ -151,28 +167,28 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
         }
     }
 
-    private long[] versions(RespCommandContext request) {
-        long[] all = new long[lastKey - firstKey + 1];
-        for (int key = firstKey; key <= lastKey; key++) {
-            all[key - firstKey] = version(request, key);
+    private long[] readVersions(RespCommandContext request) {
+        long[] result = new long[lastKey - firstKey + 1];
+        for (int keyIndex = firstKey; keyIndex <= lastKey; keyIndex++) {
+            result[keyIndex - firstKey] = version(request, keyIndex);
         }
-        return all;
+        return result;
     }
 
-    private static long version(RespCommandContext request, int key) {
-        long entry = request.access().findLocked(request.address(key), request.length(key));
+    private static long version(RespCommandContext request, int keyIndex) {
+        long entry = request.access().findLocked(request.address(keyIndex), request.length(keyIndex));
         return entry == 0 ? 0 : KeyValueEntry.version(entry);
     }
 
-    private void retain(RespCommandContext request) {
-        release();
-        for (int key = firstKey; key <= lastKey; key++) {
-            sources.add(open(request, key).retain());
+    private void retainSources(RespCommandContext request) {
+        releaseSources();
+        for (int keyIndex = firstKey; keyIndex <= lastKey; keyIndex++) {
+            sources.add(open(request, keyIndex).retain());
         }
         start(sources);
     }
 
-    private void release() {
+    private void releaseSources() {
         sources.forEach(CollectionCursor::close);
         sources.clear();
         if (replacement != null) {
@@ -182,12 +198,12 @@ public abstract class SlicedCollectionCommand implements ResumableCommand {
     }
 
     @Override
-    public boolean isRepeatable() {
+    public boolean isRetryable() {
         return true;
     }
 
     @Override
     public void close() {
-        release();
+        releaseSources();
     }
 }

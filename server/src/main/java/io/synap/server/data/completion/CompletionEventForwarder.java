@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 
 /** Forwards the tasks of {@link CompletionEventPublisher} to the shard group that serves their room or queue. Thread-safe. */
 final class CompletionEventForwarder {
-    private static final String TASK = "completion";
+    private static final String RPC_NAME = "completion";
 
     private static final int OPEN = 0;
     private static final int WRITE = 1;
@@ -26,12 +26,12 @@ final class CompletionEventForwarder {
 
     private final ShardGroupRpcClient rpcClient;
 
-    /** @param accept takes a task of another group; false if too many wait */
+    /** @param accept enqueues a task from another group; returns false if the queue is full */
     CompletionEventForwarder(ShardGroupRpcClient rpcClient, Predicate<CompletionEventPublisher.Task> accept) {
         this.rpcClient = rpcClient;
         DataNode node = rpcClient.node();
-        rpcClient.on(TASK, in -> {
-            Bytes name = Bytes.of(ShardGroupRpcCodec.bytes(in));
+        rpcClient.on(RPC_NAME, in -> {
+            Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
             if (!node.engine().shard(HashSlots.shardOf(name.toArray())).isServed()) {
                 throw new SynapException(ErrorCode.SHARD_MOVING);
             }
@@ -42,7 +42,11 @@ final class CompletionEventForwarder {
         });
     }
 
-    /** @throws SynapException if that group does not take it in time */
+    /**
+     * Sends a task to the group that owns its room or queue.
+     *
+     * @throws SynapException if that group does not accept the task in time
+     */
     void send(CompletionEventPublisher.Task task) throws InterruptedException {
         switch (task) {
             case CompletionEventPublisher.Task.Open open -> send(open.room(), out -> out.writeByte(OPEN));
@@ -50,7 +54,7 @@ final class CompletionEventForwarder {
             case CompletionEventPublisher.Task.Watch(var redrive) ->
                 send(redrive.source(), out -> {
                     out.writeByte(WATCH);
-                    write(out, redrive.by());
+                    write(out, redrive.requester());
                     ShardGroupRpcCodec.write(out, redrive.group().toArray());
                 });
             case CompletionEventPublisher.Task.Stop _ -> {}
@@ -58,7 +62,7 @@ final class CompletionEventForwarder {
     }
 
     private void send(Bytes name, Body task) throws InterruptedException {
-        rpcClient.callOwner(name.toArray(), TASK, out -> {
+        rpcClient.callOwner(name.toArray(), RPC_NAME, out -> {
             ShardGroupRpcCodec.write(out, name.toArray());
             task.writeTo(out);
         });
@@ -66,7 +70,7 @@ final class CompletionEventForwarder {
 
     private static void write(DataOutputStream out, OperationCompletionEvent event) throws IOException {
         out.writeByte(WRITE);
-        write(out, event.by());
+        write(out, event.requester());
         ShardGroupRpcCodec.write(out, event.type());
         ShardGroupRpcCodec.write(out, event.aggregateType());
         ShardGroupRpcCodec.write(out, event.aggregateId());
@@ -75,10 +79,10 @@ final class CompletionEventForwarder {
         ShardGroupRpcCodec.write(out, Objects.requireNonNullElse(event.error(), ""));
     }
 
-    private static void write(DataOutputStream out, OperationRequester by) throws IOException {
-        ShardGroupRpcCodec.write(out, by.requestId());
-        ShardGroupRpcCodec.write(out, by.userId());
-        out.writeBoolean(by.hasRequestRoom());
+    private static void write(DataOutputStream out, OperationRequester requester) throws IOException {
+        ShardGroupRpcCodec.write(out, requester.requestId());
+        ShardGroupRpcCodec.write(out, requester.userId());
+        out.writeBoolean(requester.hasRequestRoom());
     }
 
     private static CompletionEventPublisher.Task read(Bytes name, DataInputStream in) throws IOException {
@@ -86,20 +90,20 @@ final class CompletionEventForwarder {
         if (kind == OPEN) {
             return new CompletionEventPublisher.Task.Open(name);
         }
-        OperationRequester by =
-                new OperationRequester(ShardGroupRpcCodec.text(in), ShardGroupRpcCodec.text(in), in.readBoolean());
+        OperationRequester requester =
+                new OperationRequester(ShardGroupRpcCodec.readString(in), ShardGroupRpcCodec.readString(in), in.readBoolean());
         if (kind == WATCH) {
             return new CompletionEventPublisher.Task.Watch(
-                    new RedriveCompletionPoller.Watched(by, name, Bytes.of(ShardGroupRpcCodec.bytes(in))));
+                    new RedriveCompletionPoller.Watched(requester, name, Bytes.of(ShardGroupRpcCodec.readBytes(in))));
         }
         return new CompletionEventPublisher.Task.Write(
                 name,
                 new OperationCompletionEvent(
-                        by,
-                        ShardGroupRpcCodec.text(in),
-                        ShardGroupRpcCodec.text(in),
-                        ShardGroupRpcCodec.text(in),
-                        new JsonObject(ShardGroupRpcCodec.text(in)).getMap(),
-                        in.readBoolean() ? ShardGroupRpcCodec.text(in) : null));
+                        requester,
+                        ShardGroupRpcCodec.readString(in),
+                        ShardGroupRpcCodec.readString(in),
+                        ShardGroupRpcCodec.readString(in),
+                        new JsonObject(ShardGroupRpcCodec.readString(in)).getMap(),
+                        in.readBoolean() ? ShardGroupRpcCodec.readString(in) : null));
     }
 }

@@ -25,14 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the results of long operations to their requesters, on a primary. Thread-safe; it writes on its own thread, which can wait.
+ * Reports the results of long operations to their requesters, on a primary. Thread-safe; it writes on its own thread,
+ * which may block.
  *
  * <p>An event that cannot be written is logged and lost. A client that needs the result can read the state of the
  * operation.
  */
 public final class CompletionEventPublisher implements RedriveStartListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CompletionEventPublisher.class);
-    private static final long REDRIVE_MILLIS = 250;
+    private static final long REDRIVE_POLL_MILLIS = 250;
     private static final long SWEEP_MILLIS = 60_000;
     private static final long CLOSE_MILLIS_MAX = 5_000;
 
@@ -47,116 +48,119 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
         record Stop() implements Task {}
     }
 
-    private final BlockingQueue<Task> tasks = new ArrayBlockingQueue<>(CompletionRoomSettings.WAITING_MAX);
+    private final BlockingQueue<Task> tasks = new ArrayBlockingQueue<>(CompletionRoomSettings.QUEUED_TASKS_MAX);
     private final DataNode node;
-    private final CompletionRoomWriter rooms;
-    private final RedriveCompletionPoller redrives;
+    private final CompletionRoomWriter roomWriter;
+    private final RedriveCompletionPoller redrivePoller;
     private final Thread thread;
     private volatile boolean stopped;
 
     /** Null outside a cluster. */
-    private volatile @Nullable CompletionEventForwarder relay;
+    private volatile @Nullable CompletionEventForwarder forwarder;
 
     /**
      * Starts the thread.
      *
-     * @param audience subscribers of rooms, which protect rooms from deletion
-     * @param appended receives each encoded append
+     * @param subscriberCounts the subscribers of rooms; a room with subscribers is not deleted
+     * @param appendListener receives each encoded append
      */
     public CompletionEventPublisher(
             DataNode node,
             StreamLimits limits,
             CompletionRoomSettings settings,
-            RoomSubscriberCounts audience,
-            LongConsumer appended) {
+            RoomSubscriberCounts subscriberCounts,
+            LongConsumer appendListener) {
         this.node = node;
-        rooms = new CompletionRoomWriter(node, limits, settings, audience, appended);
-        redrives = new RedriveCompletionPoller(rooms.access());
+        roomWriter = new CompletionRoomWriter(node, limits, settings, subscriberCounts, appendListener);
+        redrivePoller = new RedriveCompletionPoller(roomWriter.accessor());
         thread = Thread.ofPlatform().name("synap-completion").daemon().unstarted(this::run);
         thread.start();
     }
 
     /** Exchanges tasks with the other shard groups, which serve some of the rooms. */
-    public void connect(ShardGroupRpcClient questions) {
-        relay = new CompletionEventForwarder(questions, task -> !stopped && tasks.offer(task));
+    public void connect(ShardGroupRpcClient rpcClient) {
+        forwarder = new CompletionEventForwarder(rpcClient, task -> !stopped && tasks.offer(task));
     }
 
     /** The operation that was requested. */
     public record Subject(String type, String aggregateType, String aggregateId) {}
 
     /** Receives the results of operations. Thread-safe. */
-    public interface Reports {
+    public interface CompletionListener {
         /** @param error null if the operation has succeeded */
-        void ended(OperationRequester by, Subject subject, Map<String, Object> data, @Nullable String error);
+        void onCompleted(OperationRequester requester, Subject subject, Map<String, Object> data, @Nullable String error);
     }
 
     /** Reports the end of an operation to the requester, if it is known. */
-    public void ended(OperationRequester by, Subject subject, Map<String, Object> data, @Nullable String error) {
-        writes(new OperationCompletionEvent(
-                        by, subject.type(), subject.aggregateType(), subject.aggregateId(), data, error))
-                .forEach(this::put);
+    public void onCompleted(OperationRequester requester, Subject subject, Map<String, Object> data, @Nullable String error) {
+        writeTasks(new OperationCompletionEvent(
+                        requester, subject.type(), subject.aggregateType(), subject.aggregateId(), data, error))
+                .forEach(this::enqueue);
     }
 
-    /** Reports the end of an operation to the requester, if it is known; returns the operation. */
-    public <T> CompletionStage<T> follow(
-            OperationRequester by,
+    /**
+     * Reports the operation's result to the requester, if one is known, when it completes. Returns a stage with the
+     * same result.
+     */
+    public <T> CompletionStage<T> reportCompletionOf(
+            OperationRequester requester,
             Subject subject,
             CompletionStage<T> operation,
             Function<T, Map<String, Object>> data) {
-        if (!by.isKnown()) {
+        if (!requester.hasResultRoom()) {
             return operation;
         }
-        open(by);
+        createRooms(requester);
         return operation.whenComplete((result, failure) -> {
-            Map<String, Object> members = failure == null ? data.apply(result) : Map.of();
-            ended(by, subject, members, text(subject.type(), failure));
+            Map<String, Object> resultData = failure == null ? data.apply(result) : Map.of();
+            onCompleted(requester, subject, resultData, errorMessage(subject.type(), failure));
         });
     }
 
     /** The error message for the client; details of unexpected errors are only in the log. */
-    private static @Nullable String text(String type, @Nullable Throwable failure) {
+    private static @Nullable String errorMessage(String type, @Nullable Throwable failure) {
         if (failure == null) {
             return null;
         }
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        if (cause instanceof SynapException known) {
-            return String.valueOf(known.getMessage());
+        if (cause instanceof SynapException expected) {
+            return String.valueOf(expected.getMessage());
         }
         LOG.warn("{} failed", type, cause);
         return "it failed; the reason is in the log of the server";
     }
 
     @Override
-    public void started(OperationRequester by, Bytes source, Bytes group) {
-        if (by.isKnown()) {
-            open(by);
-            put(new Task.Watch(new RedriveCompletionPoller.Watched(by, source, group)));
+    public void onRedriveStarted(OperationRequester requester, Bytes source, Bytes group) {
+        if (requester.hasResultRoom()) {
+            createRooms(requester);
+            enqueue(new Task.Watch(new RedriveCompletionPoller.Watched(requester, source, group)));
         }
     }
 
     /** Creates the rooms, so that the requester can subscribe to them. */
-    private void open(OperationRequester by) {
-        by.rooms().forEach(room -> put(new Task.Open(room)));
+    private void createRooms(OperationRequester requester) {
+        requester.rooms().forEach(room -> enqueue(new Task.Open(room)));
     }
 
-    private static List<Task> writes(OperationCompletionEvent event) {
-        return event.by().rooms().stream()
+    private static List<Task> writeTasks(OperationCompletionEvent event) {
+        return event.requester().rooms().stream()
                 .<Task>map(room -> new Task.Write(room, event))
                 .toList();
     }
 
-    private void put(Task task) {
+    private void enqueue(Task task) {
         if (stopped || !tasks.offer(task)) {
-            LOG.error("the result of an operation cannot be reported: too many results wait ({})", task);
+            LOG.error("the result of an operation cannot be reported: the task queue is full ({})", task);
         }
     }
 
     private void run() {
-        long swept = System.nanoTime();
+        long lastSweepNanos = System.nanoTime();
         try {
             while (true) {
-                Task task = tasks.poll(redrives.isEmpty() ? SWEEP_MILLIS : REDRIVE_MILLIS, TimeUnit.MILLISECONDS);
+                Task task = tasks.poll(redrivePoller.isEmpty() ? SWEEP_MILLIS : REDRIVE_POLL_MILLIS, TimeUnit.MILLISECONDS);
                 if (task instanceof Task.Stop) {
                     return;
                 }
@@ -166,43 +170,43 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
                 } else if (task instanceof Task.Write lost) {
                     LOG.info("only a primary reports the results of operations: {}", lost.event());
                 }
-                for (Task each : checkRedrives()) {
-                    run(each);
+                for (Task redriveTask : checkRedrives()) {
+                    run(redriveTask);
                 }
-                if (System.nanoTime() - swept >= TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS)) {
+                if (System.nanoTime() - lastSweepNanos >= TimeUnit.MILLISECONDS.toNanos(SWEEP_MILLIS)) {
                     if (isPrimary) {
                         sweep();
                     }
-                    swept = System.nanoTime();
+                    lastSweepNanos = System.nanoTime();
                 }
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     private void run(Task task) throws InterruptedException {
         try {
-            runAnywhere(task);
-        } catch (RuntimeException failed) {
-            LOG.error("the result of an operation cannot be reported: {}", task, failed);
+            executeOrForward(task);
+        } catch (RuntimeException e) {
+            LOG.error("the result of an operation cannot be reported: {}", task, e);
         }
     }
 
-    private void runAnywhere(Task task) throws InterruptedException {
+    private void executeOrForward(Task task) throws InterruptedException {
         try {
             switch (task) {
-                case Task.Open open -> rooms.open(open.room());
-                case Task.Write write -> rooms.write(write.room(), write.event());
+                case Task.Open open -> roomWriter.open(open.room());
+                case Task.Write write -> roomWriter.write(write.room(), write.event());
                 case Task.Watch watch -> watch(watch.redrive());
                 case Task.Stop _ -> {}
             }
-        } catch (ShardNotServedException away) {
-            CompletionEventForwarder groups = relay;
-            if (groups == null) {
-                throw away;
+        } catch (ShardNotServedException e) {
+            CompletionEventForwarder currentForwarder = forwarder;
+            if (currentForwarder == null) {
+                throw e;
             }
-            groups.send(task);
+            currentForwarder.send(task);
         }
     }
 
@@ -210,29 +214,29 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
     private List<Task> checkRedrives() {
         List<Task> next = new ArrayList<>();
         try {
-            redrives.ended().forEach(event -> next.addAll(writes(event)));
-            redrives.moved().forEach(redrive -> next.add(new Task.Watch(redrive)));
-        } catch (RuntimeException failed) {
-            LOG.error("redrives cannot be checked", failed);
+            redrivePoller.removeCompleted().forEach(event -> next.addAll(writeTasks(event)));
+            redrivePoller.removeMigrated().forEach(redrive -> next.add(new Task.Watch(redrive)));
+        } catch (RuntimeException e) {
+            LOG.error("redrives cannot be checked", e);
         }
         return next;
     }
 
     private void watch(RedriveCompletionPoller.Watched redrive) {
-        rooms.access().ensureServed(1L << HashSlots.shardOf(redrive.source().toArray()));
-        if (redrives.isFull()) {
+        roomWriter.accessor().ensureServed(1L << HashSlots.shardOf(redrive.source().toArray()));
+        if (redrivePoller.isFull()) {
             LOG.error("the result of a redrive will not be reported: too many are watched ({})", redrive);
         } else {
-            redrives.add(redrive);
+            redrivePoller.add(redrive);
         }
     }
 
     private void sweep() throws InterruptedException {
         try {
-            int removed = rooms.sweep();
+            int removed = roomWriter.sweep();
             LOG.debug("deleted {} idle rooms of requests and users", removed);
-        } catch (RuntimeException failed) {
-            LOG.error("rooms without events cannot be removed", failed);
+        } catch (RuntimeException e) {
+            LOG.error("rooms without events cannot be removed", e);
         }
     }
 
@@ -246,7 +250,7 @@ public final class CompletionEventPublisher implements RedriveStartListener, Aut
                 thread.interrupt();
             }
             thread.join(CLOSE_MILLIS_MAX);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

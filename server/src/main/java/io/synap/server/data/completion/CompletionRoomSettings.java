@@ -11,8 +11,8 @@ import io.synap.protocol.operation.StreamOperation.Settings;
  * @param idleMillis how long an empty room stays
  */
 public record CompletionRoomSettings(int eventsMax, long ageMillis, long idleMillis) {
-    /** Maximum number of events that wait to be written. */
-    static final int WAITING_MAX = 1_024;
+    /** Maximum number of queued tasks. */
+    static final int QUEUED_TASKS_MAX = 1_024;
     /** Maximum number of redrives that are watched at the same time. */
     static final int REDRIVES_MAX = 1_000;
 
@@ -23,10 +23,10 @@ public record CompletionRoomSettings(int eventsMax, long ageMillis, long idleMil
     private static final long MARKER_COUNT = (1L << 53) - 1;
 
     /** The settings of a completion room. */
-    public static final Settings OF_ROOMS = new Settings(MARKER_COUNT, null, null, null);
+    public static final Settings ROOM_SETTINGS = new Settings(MARKER_COUNT, null, null, null);
 
     /** Whether a room has the settings of a completion room. Earlier versions stored the limits as its retention. */
-    boolean areOf(StreamRoom room) {
+    boolean matches(StreamRoom room) {
         return room.config().equals(new StreamRoom.Config(MARKER_COUNT, 0, 0, false))
                 || room.config().equals(new StreamRoom.Config(eventsMax, 0, ageMillis, false));
     }

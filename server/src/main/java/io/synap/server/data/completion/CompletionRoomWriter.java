@@ -41,19 +41,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompletionRoomWriter {
     private static final String VERSION = "1";
-    /** Rooms that are checked while a shard is locked once. */
+    /** The number of rooms that are scanned per acquisition of the shard's lock. */
     private static final int SLICE_ROOMS = 128;
-    /** Events that one sweep removes from a room. */
+    /** The maximum number of events that one sweep removes from a room. */
     private static final int SLICE_EVENTS = 1024;
 
     private final DataNode node;
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final StreamService streams;
-    private final InternalRoomWriter events;
+    private final InternalRoomWriter roomWriter;
     private final TopicService topics;
     private final StreamLimits limits;
     private final CompletionRoomSettings settings;
-    private final RoomSubscriberCounts audience;
+    private final RoomSubscriberCounts subscriberCounts;
     private final NativeByteString name = new NativeByteString();
     private final StreamEventFieldCursor fields = new StreamEventFieldCursor();
     private final OperationBatch batch = new OperationBatch();
@@ -62,29 +62,29 @@ final class CompletionRoomWriter {
             DataNode node,
             StreamLimits limits,
             CompletionRoomSettings settings,
-            RoomSubscriberCounts audience,
-            LongConsumer appended) {
+            RoomSubscriberCounts subscriberCounts,
+            LongConsumer appendListener) {
         this.node = node;
-        this.access = node.newAccess();
-        this.streams = new StreamService(access, limits.eventBytesMax()).onAppended(appended);
-        this.events = new InternalRoomWriter(streams);
-        this.topics = new TopicService(access, new TopicLimits(1, limits.roomsMax(), limits.groupsMax(), 1));
+        this.accessor = node.newAccess();
+        this.streams = new StreamService(accessor, limits.eventBytesMax()).onAppended(appendListener);
+        this.roomWriter = new InternalRoomWriter(streams);
+        this.topics = new TopicService(accessor, new TopicLimits(1, limits.roomsMax(), limits.groupsMax(), 1));
         this.limits = limits;
         this.settings = settings;
-        this.audience = audience;
+        this.subscriberCounts = subscriberCounts;
     }
 
-    ShardAccessor access() {
-        return access;
+    ShardAccessor accessor() {
+        return accessor;
     }
 
     /**
      * Creates a room of a requester if it is missing.
      *
-     * @throws SynapException as {@link #write}
+     * @throws SynapException see {@link #write}
      */
     void open(Bytes room) throws InterruptedException {
-        events.execute(() -> make(room.toArray()));
+        roomWriter.execute(() -> createIfMissing(room.toArray()));
     }
 
     /**
@@ -93,42 +93,45 @@ final class CompletionRoomWriter {
      * @throws SynapException LIMIT_REACHED, OUT_OF_MEMORY, OVERLOADED, STORAGE_FAILED; a {@link ShardNotServedException}
      */
     void write(Bytes room, OperationCompletionEvent event) throws InterruptedException {
-        events.execute(() -> {
-            make(room.toArray());
-            // The append is last, because the whole task is repeated if the shard moves.
-            var _ = change(room, this::displace);
+        roomWriter.execute(() -> {
+            createIfMissing(room.toArray());
+            // The append comes last, because the whole task is retried if the shard migrates.
+            var _ = applyUnderLock(room, this::evictionOperation);
             append(room.toArray(), event);
         });
     }
 
-    private void make(byte[] room) throws InterruptedException {
-        boolean there = streams.open(name.set(room)) != null;
+    private void createIfMissing(byte[] room) throws InterruptedException {
+        boolean exists = streams.open(name.set(room)) != null;
         streams.close();
-        if (!there) {
+        if (!exists) {
             limits.ensureRoom(node.engine());
-            events.configure(room, Mode.CREATE, CompletionRoomSettings.OF_ROOMS);
+            roomWriter.configure(room, Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS);
         }
     }
 
     private void append(byte[] room, OperationCompletionEvent event) throws InterruptedException {
-        OperationRequester by = event.by();
+        OperationRequester requester = event.requester();
         Map<String, Object> data = new LinkedHashMap<>(event.data());
         if (event.error() != null) {
             data.put("error", event.error());
         }
-        events.begin(room, event.event(), data)
+        roomWriter.begin(room, event.eventName(), data)
                 .field(StreamEventFieldFormat.AGGREGATE_TYPE, event.aggregateType())
                 .field(StreamEventFieldFormat.AGGREGATE_ID, event.aggregateId())
-                .field(StreamEventFieldFormat.USER_ID, by.userId())
-                .field(StreamEventFieldFormat.REQUEST_ID, by.requestId())
-                .field(StreamEventFieldFormat.CORRELATION_ID, by.requestId())
-                .field(StreamEventFieldFormat.CAUSATION_ID, by.requestId())
+                .field(StreamEventFieldFormat.USER_ID, requester.userId())
+                .field(StreamEventFieldFormat.REQUEST_ID, requester.requestId())
+                .field(StreamEventFieldFormat.CORRELATION_ID, requester.requestId())
+                .field(StreamEventFieldFormat.CAUSATION_ID, requester.requestId())
                 .field(StreamEventFieldFormat.VERSION, VERSION)
                 .append();
     }
 
-    /** Removes the completion event that the next append pushes out of the room's latest events. */
-    private @Nullable StreamOperation displace(StreamRoom room) {
+    /**
+     * Returns the operation that removes the completion event which the next append pushes beyond the event limit; null
+     * if there is none.
+     */
+    private @Nullable StreamOperation evictionOperation(StreamRoom room) {
         long offset = room.nextOffset() - settings.eventsMax();
         if (!isTrimmable(room) || offset < room.firstOffset() || !isCompletion(room, offset)) {
             return null;
@@ -142,8 +145,10 @@ final class CompletionRoomWriter {
         return new StreamOperation.Remove(Bytes.of(room.name()), List.of(id));
     }
 
-    /** Removes the expired completion events at the start of a room. */
-    private @Nullable StreamOperation expire(StreamRoom room) {
+    /**
+     * Returns the operation that removes the expired completion events at the start of a room; null if there are none.
+     */
+    private @Nullable StreamOperation expiryOperation(StreamRoom room) {
         int count = 0;
         for (long offset = room.firstOffset();
                 count < SLICE_EVENTS && isExpired(room, offset);
@@ -159,7 +164,7 @@ final class CompletionRoomWriter {
     }
 
     private boolean isCompletionRoom(StreamRoom room) {
-        return OperationRequester.isRoom(room.name()) && settings.areOf(room);
+        return OperationRequester.isResultRoom(room.name()) && settings.matches(room);
     }
 
     private boolean isTrimmable(StreamRoom room) {
@@ -169,7 +174,7 @@ final class CompletionRoomWriter {
     private boolean isExpired(StreamRoom room, long offset) {
         return offset >= 0
                 && isTrimmable(room)
-                && StoredStreamEvent.time(room.event(offset)) < access.now() - settings.ageMillis()
+                && StoredStreamEvent.time(room.event(offset)) < accessor.now() - settings.ageMillis()
                 && isCompletion(room, offset);
     }
 
@@ -177,16 +182,16 @@ final class CompletionRoomWriter {
     private boolean isCompletion(StreamRoom room, long offset) {
         long event = room.event(offset);
         return event != 0
-                && text(event, StreamEventFieldFormat.SOURCE).equals(InternalRoomWriter.SOURCE)
+                && fieldText(event, StreamEventFieldFormat.SOURCE).equals(InternalRoomWriter.SOURCE)
                 && new OperationRequester(
-                                text(event, StreamEventFieldFormat.REQUEST_ID),
-                                text(event, StreamEventFieldFormat.USER_ID))
+                                fieldText(event, StreamEventFieldFormat.REQUEST_ID),
+                                fieldText(event, StreamEventFieldFormat.USER_ID))
                         .rooms()
                         .contains(Bytes.of(room.name()));
     }
 
     /** Empty if the event lacks the field, or if its value is not contiguous in memory. */
-    private String text(long event, int code) {
+    private String fieldText(long event, int code) {
         return fields.of(event).seek(code) && fields.valueAddress() != 0
                 ? new String(RawMemory.toArray(fields.valueAddress(), fields.valueLength()), StandardCharsets.UTF_8)
                 : "";
@@ -195,42 +200,42 @@ final class CompletionRoomWriter {
     /** Removes expired completion events, deletes idle rooms, and returns the number of those rooms. */
     int sweep() throws InterruptedException {
         int removed = 0;
-        access.tick();
+        accessor.tick();
         for (int shard = 0; shard < HashSlots.SHARDS; shard++) {
-            for (Bytes room : access.shard(shard).isServed() ? candidates(shard) : List.<Bytes>of()) {
-                var _ = change(room, this::expire);
-                if (topics.roomReaderCount(room) == 0
-                        && change(room, open -> isIdle(open) ? new StreamOperation.Delete(room) : null)) {
+            for (Bytes room : accessor.shard(shard).isServed() ? sweepCandidates(shard) : List.<Bytes>of()) {
+                var _ = applyUnderLock(room, this::expiryOperation);
+                if (topics.roomConsumerGroupCount(room) == 0
+                        && applyUnderLock(room, lockedRoom -> isIdle(lockedRoom) ? new StreamOperation.Delete(room) : null)) {
                     removed++;
                 }
             }
         }
-        access.endBatch();
-        var _ = access.takeAwaited();
+        accessor.endBatch();
+        var _ = accessor.takeAwaitedPosition();
         return removed;
     }
 
-    private List<Bytes> candidates(int shard) {
+    private List<Bytes> sweepCandidates(int shard) {
         List<Bytes> found = new ArrayList<>();
         byte @Nullable [] after = null;
-        int looked;
+        int scanned;
         do {
-            looked = 0;
+            scanned = 0;
             try {
-                for (StreamRoom room : access.openAt(shard).streams().after(after)) {
-                    if (looked == SLICE_ROOMS) {
+                for (StreamRoom room : accessor.openAt(shard).streams().after(after)) {
+                    if (scanned == SLICE_ROOMS) {
                         break;
                     }
-                    looked++;
+                    scanned++;
                     after = room.name();
                     if (isIdle(room) || isExpired(room, room.firstOffset())) {
                         found.add(Bytes.of(room.name()));
                     }
                 }
             } finally {
-                access.close();
+                accessor.close();
             }
-        } while (looked == SLICE_ROOMS);
+        } while (scanned == SLICE_ROOMS);
         return found;
     }
 
@@ -238,31 +243,31 @@ final class CompletionRoomWriter {
         return room.length() == 0
                 && isCompletionRoom(room)
                 && room.groups() == null
-                && Math.max(room.created(), access.ofWall(room.lastIdMillis())) < access.now() - settings.idleMillis()
-                && audience.count(Bytes.of(room.name())) == 0;
+                && Math.max(room.created(), accessor.ofWall(room.lastIdMillis())) < accessor.now() - settings.idleMillis()
+                && subscriberCounts.count(Bytes.of(room.name())) == 0;
     }
 
     /** Applies the operation that is chosen under the shard's lock, and returns whether there was one. */
-    private boolean change(Bytes changed, Function<StreamRoom, @Nullable StreamOperation> choice)
+    private boolean applyUnderLock(Bytes roomName, Function<StreamRoom, @Nullable StreamOperation> chooseOperation)
             throws InterruptedException {
-        int shard = HashSlots.shardOf(changed.toArray());
-        access.awaitLogSpace(changed.length() + InternalRoomWriter.OVERHEAD_BYTES);
-        access.ensureServing();
-        access.begin(1L << shard);
+        int shard = HashSlots.shardOf(roomName.toArray());
+        accessor.awaitLogSpace(roomName.length() + InternalRoomWriter.OVERHEAD_BYTES);
+        accessor.ensureServing();
+        accessor.begin(1L << shard);
         try {
-            StreamRoom room = access.shard(shard)
+            StreamRoom room = accessor.shard(shard)
                     .streams()
-                    .find(name.set(changed.toArray()).address(), name.length());
-            StreamOperation operation = room == null ? null : choice.apply(room);
+                    .find(name.set(roomName.toArray()).address(), name.length());
+            StreamOperation operation = room == null ? null : chooseOperation.apply(room);
             if (operation == null) {
                 return false;
             }
             batch.clear();
             batch.add(operation);
-            access.batches().applyLocked(batch);
+            accessor.batches().applyLocked(batch);
             return true;
         } finally {
-            access.commit();
+            accessor.commit();
         }
     }
 }

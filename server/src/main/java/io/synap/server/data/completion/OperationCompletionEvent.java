@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param error null if the operation succeeded
  */
 record OperationCompletionEvent(
-        OperationRequester by,
+        OperationRequester requester,
         String type,
         String aggregateType,
         String aggregateId,
         Map<String, Object> data,
         @Nullable String error) {
     /** The name of the event. */
-    String event() {
+    String eventName() {
         return type + (error == null ? ".completed" : ".failed");
     }
 }

@@ -24,20 +24,20 @@ import org.jspecify.annotations.Nullable;
  * Polls redrives until they end. Confined to one thread. A redrive continues after a restart, but is no longer watched.
  */
 final class RedriveCompletionPoller {
-    /** A redrive by the source of its dead letters. */
-    record Watched(OperationRequester by, Bytes source, Bytes group) {
-        private String shown() {
+    /** A redrive, identified by its queue, or by its room and consumer group. */
+    record Watched(OperationRequester requester, Bytes source, Bytes group) {
+        private String displayName() {
             String room = BinaryNameEscaper.of(source);
             return group.length() == 0 ? room : room + "/" + BinaryNameEscaper.of(group);
         }
     }
 
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final NativeBuffer name = new NativeBuffer(256);
     private final List<Watched> watched = new ArrayList<>();
 
-    RedriveCompletionPoller(ShardAccessor access) {
-        this.access = access;
+    RedriveCompletionPoller(ShardAccessor accessor) {
+        this.accessor = accessor;
     }
 
     boolean isFull() {
@@ -53,92 +53,92 @@ final class RedriveCompletionPoller {
     }
 
     /** Removes and returns the redrives whose shards another shard group serves by now. */
-    List<Watched> moved() {
-        ShardGroupTopology groups = access.groups();
+    List<Watched> removeMigrated() {
+        ShardGroupTopology topology = accessor.groups();
         List<Watched> moved = watched.stream()
-                .filter(each -> groups.owner(HashSlots.shardOf(each.source().toArray())) != groups.self())
+                .filter(redrive -> topology.owner(HashSlots.shardOf(redrive.source().toArray())) != topology.ownGroup())
                 .toList();
         watched.removeAll(moved);
         return moved;
     }
 
     /** Removes and returns the redrives that have ended. */
-    List<OperationCompletionEvent> ended() {
+    List<OperationCompletionEvent> removeCompleted() {
         List<OperationCompletionEvent> ended = new ArrayList<>();
-        access.tick();
-        watched.removeIf(each -> {
-            OperationCompletionEvent event = check(each);
+        accessor.tick();
+        watched.removeIf(redrive -> {
+            OperationCompletionEvent event = poll(redrive);
             if (event != null) {
                 ended.add(event);
             }
             return event != null;
         });
-        var _ = access.takeAwaited();
+        var _ = accessor.takeAwaitedPosition();
         return ended;
     }
 
     /** The result; null while the redrive continues. */
-    private @Nullable OperationCompletionEvent check(Watched redrive) {
+    private @Nullable OperationCompletionEvent poll(Watched redrive) {
         byte[] source = redrive.source().toArray();
         long address = name.ensure(source.length, 0);
         RawMemory.copy(source, 0, address, source.length);
         try {
-            var shard = access.openIfServed(HashSlots.shardOf(source));
+            var shard = accessor.openIfServed(HashSlots.shardOf(source));
             if (shard == null) {
                 return null;
             }
             if (redrive.group().length() == 0) {
                 Queue queue = shard.queues().find(address, source.length);
-                return queue == null ? gone(redrive) : ofQueue(redrive, queue.redrive());
+                return queue == null ? sourceDeletedEvent(redrive) : queueResult(redrive, queue.redriveStatus());
             }
             StreamRoom room = shard.streams().find(address, source.length);
             RoomConsumerGroups groups = room == null ? null : room.groups();
             SharedConsumerGroup group = groups == null ? null : find(groups, redrive.group());
-            return group == null ? gone(redrive) : ofGroup(redrive, group.redrive());
+            return group == null ? sourceDeletedEvent(redrive) : groupResult(redrive, group.redrive());
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
-    private static @Nullable SharedConsumerGroup find(RoomConsumerGroups groups, Bytes wanted) {
-        for (SharedConsumerGroup each : groups.all()) {
-            if (Bytes.of(each.name()).equals(wanted)) {
-                return each;
+    private static @Nullable SharedConsumerGroup find(RoomConsumerGroups groups, Bytes groupName) {
+        for (SharedConsumerGroup group : groups.all()) {
+            if (Bytes.of(group.name()).equals(groupName)) {
+                return group;
             }
         }
         return null;
     }
 
-    private static @Nullable OperationCompletionEvent ofQueue(Watched redrive, RedriveStatus status) {
+    private static @Nullable OperationCompletionEvent queueResult(Watched redrive, RedriveStatus status) {
         if (status.active() && !status.halted()) {
             return null;
         }
-        return event(redrive, status.halted(), status.redriven(), status.diedAgain());
+        return event(redrive, status.halted(), status.redriven(), status.deadLetteredAgain());
     }
 
-    private static @Nullable OperationCompletionEvent ofGroup(Watched redrive, @Nullable RedriveJob job) {
+    private static @Nullable OperationCompletionEvent groupResult(Watched redrive, @Nullable RedriveJob job) {
         if (job == null) {
             return event(redrive, false, 0, 0);
         }
         if (job.isActive() && !job.isPaused()) {
             return null;
         }
-        return event(redrive, job.isPaused(), job.redriven(), job.diedAgain());
+        return event(redrive, job.isPaused(), job.redriven(), job.deadLetteredAgain());
     }
 
-    private static OperationCompletionEvent event(Watched redrive, boolean halted, long redriven, long diedAgain) {
+    private static OperationCompletionEvent event(Watched redrive, boolean halted, long redriven, long deadLetteredAgain) {
         Map<String, Object> data = new LinkedHashMap<>();
         data.put("redriven", redriven);
-        data.put("died_again", diedAgain);
+        data.put("died_again", deadLetteredAgain);
         return event(redrive, data, halted ? "halted: the messages died again" : null);
     }
 
-    private static OperationCompletionEvent gone(Watched redrive) {
+    private static OperationCompletionEvent sourceDeletedEvent(Watched redrive) {
         return event(redrive, Map.of(), "it does not exist any more");
     }
 
     private static OperationCompletionEvent event(Watched redrive, Map<String, Object> data, @Nullable String error) {
         String type = redrive.group().length() == 0 ? "queue" : "group";
-        return new OperationCompletionEvent(redrive.by(), "redrive", type, redrive.shown(), data, error);
+        return new OperationCompletionEvent(redrive.requester(), "redrive", type, redrive.displayName(), data, error);
     }
 }

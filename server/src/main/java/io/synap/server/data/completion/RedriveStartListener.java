@@ -5,7 +5,7 @@ import io.synap.server.core.security.OperationRequester;
 
 /** Receives the redrives that clients start. Implementations are thread-safe. */
 public interface RedriveStartListener {
-    RedriveStartListener NONE = (by, source, group) -> {};
+    RedriveStartListener NONE = (requester, source, group) -> {};
 
     /**
      * A client has started a redrive.
@@ -13,5 +13,5 @@ public interface RedriveStartListener {
      * @param source the queue, or the room of a group
      * @param group empty for a queue
      */
-    void started(OperationRequester by, Bytes source, Bytes group);
+    void onRedriveStarted(OperationRequester requester, Bytes source, Bytes group);
 }

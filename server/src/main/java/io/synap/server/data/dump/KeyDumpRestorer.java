@@ -28,50 +28,59 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a payload into the operations that create its key, and applies them as one record. Confined to the thread of
- * its accessor, which reuses it: call {@link #prepare}, {@link #apply} and, in any case, {@link #clear}.
+ * Converts a DUMP payload to the operations that create its key, and applies them as one log record. Confined to the
+ * thread of its accessor, which reuses it: call {@link #prepare}, {@link #apply} and, in any case, {@link #clear}.
  */
 public final class KeyDumpRestorer {
 
-    /** The size of an operation with items of a collection or events. */
-    static final int PIECE_BYTES = 64 * 1024;
+    /** The target size of one operation with collection items or events. */
+    static final int CHUNK_BYTES = 64 * 1024;
 
-    /** By {@link RdbValueElement#bytes}. It limits how long the shard is locked, also for a payload that is highly compressed. */
+    /**
+     * The content limit, as measured by {@link RdbValueElement#bytes}. It bounds how long the shard is locked, even for
+     * a highly compressed payload.
+     */
     private static final long CONTENT_BYTES_MAX = (64 << 20) + RdbValueElement.OVERHEAD_BYTES;
 
-    /** It also counts what is no content, such as the removed events of a stream. */
+    /**
+     * The limit of the decompressed payload, which includes data that is not restored, such as the deleted events of a
+     * stream.
+     */
     private static final long EXPANDED_BYTES_MAX = 128 << 20;
 
-    /** A payload that has no larger part needs little heap. */
+    /** A payload is decoded without a heap reservation if neither it nor any of its parts is larger. */
     private static final int SMALL_BYTES = 1 << 20;
 
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final StorageEngine engine;
     private final StreamLimits limits;
     private final int valueBytesMax;
     private final OperationBatch batch = new OperationBatch();
-    private final CollectionOperationWriter collection = new CollectionOperationWriter();
-    private final StreamService rooms;
+    private final CollectionOperationWriter collectionWriter = new CollectionOperationWriter();
+    private final StreamService streamService;
     private final NativeByteString key = new NativeByteString();
-    private final NativeByteString text = new NativeByteString();
+    private final NativeByteString scratch = new NativeByteString();
     private long deadline;
     private long contentBytes;
-    private String obstacle = "";
-    private boolean hasOpenPiece;
-    private @Nullable StreamDumpRestorer room;
+    private String unsupportedReason = "";
+    private boolean hasOpenChunk;
+    private @Nullable StreamDumpRestorer streamRestorer;
     private final HeapReservation heap = new HeapReservation();
 
-    public KeyDumpRestorer(ShardAccessor access, StorageEngine engine, StreamLimits limits, int valueBytesMax) {
-        this.access = access;
+    public KeyDumpRestorer(ShardAccessor accessor, StorageEngine engine, StreamLimits limits, int valueBytesMax) {
+        this.accessor = accessor;
         this.engine = engine;
         this.limits = limits;
         this.valueBytesMax = valueBytesMax;
-        this.rooms = new StreamService(access, limits.eventBytesMax());
+        this.streamService = new StreamService(accessor, limits.eventBytesMax());
     }
 
     /**
+     * Decodes the payload, and passes its operations through admission control.
+     *
      * @param expiresAt in the node's time; 0 for never
-     * @throws SynapException if the payload is invalid or too large, if there is no memory for the key, or no permission for a room
+     * @throws SynapException if the payload is invalid or too large, if there is no memory for the key, or no
+     *     permission for a room
      */
     public void prepare(NativeRange name, NativeRange payload, long expiresAt) {
         key.set(name.toArray());
@@ -79,49 +88,50 @@ public final class KeyDumpRestorer {
         int partBytesMax = Math.min(SMALL_BYTES, valueBytesMax);
         if (payload.length() > partBytesMax || !encode(payload, partBytesMax)) {
             clear();
-            heap.resize(Math.min(2L * valueBytesMax, RequestHeapBudget.OF_PROCESS.bytesMax()));
+            heap.resize(Math.min(2L * valueBytesMax, RequestHeapBudget.GLOBAL.bytesMax()));
             if (!encode(payload, valueBytesMax)) {
-                throw new SynapException(ErrorCode.NOT_SUPPORTED, "the key cannot be restored: " + obstacle);
+                throw new SynapException(ErrorCode.NOT_SUPPORTED, "the key cannot be restored: " + unsupportedReason);
             }
         }
-        if (batch.count() == 0 || (deadline != 0 && deadline <= access.now())) {
+        if (batch.count() == 0 || (deadline != 0 && deadline <= accessor.now())) {
             batch.clear();
-            room = null;
+            streamRestorer = null;
             batch.add(OperationType.DELETE, 0, key.address(), key.length(), 0, 0, 0, 0);
             return;
         }
-        int creation = room == null ? 0 : StreamDumpRestorer.CREATION;
+        int creationIndex = streamRestorer == null ? 0 : StreamDumpRestorer.CREATE_OPERATION_INDEX;
         for (int i = 0; i < batch.count(); i++) {
-            (i == creation ? KeyspaceEventType.RESTORE : KeyspaceEventType.NONE).writeTo(batch.operation(i));
+            (i == creationIndex ? KeyspaceEventType.RESTORE : KeyspaceEventType.NONE).writeTo(batch.operation(i));
         }
-        if (room == null) {
-            access.batches().admit(batch);
+        if (streamRestorer == null) {
+            accessor.batches().admit(batch);
         } else {
-            // Before the admission, which can evict keys.
+            // Permissions are checked first, because admission can evict keys.
             requireRoomPermissions();
-            // At least 1, because the size is an estimate: above the limit, no replacement may add to the excess.
-            long growth = room.estimatedBytes() - access.rooms().usedBytes(key.address(), key.length());
-            access.batches().admit(batch, Math.max(1, growth));
+            // The growth counts as at least 1 byte, because it is an estimate, and no replacement may add to the excess
+            // above the memory limit.
+            long growth = streamRestorer.estimatedBytes() - accessor.rooms().usedBytes(key.address(), key.length());
+            accessor.batches().admit(batch, Math.max(1, growth));
         }
     }
 
     private void requireRoomPermissions() {
         byte[] name = key.toArray();
-        access.rooms().require(Permission.CONFIGURE, access.database(), name);
-        access.rooms().require(Permission.WRITE, access.database(), name);
+        accessor.rooms().require(Permission.CONFIGURE, accessor.database(), name);
+        accessor.rooms().require(Permission.WRITE, accessor.database(), name);
     }
 
     /** Returns false if the payload has something that is not supported, such as a part above the limit. */
     private boolean encode(NativeRange payload, int partBytesMax) {
         read(payload, partBytesMax, this::add);
-        if (!obstacle.isEmpty()) {
+        if (!unsupportedReason.isEmpty()) {
             return false;
         }
         if (contentBytes == 0) {
             throw badFormat();
         }
-        endPiece();
-        StreamDumpRestorer stream = room;
+        endChunk();
+        StreamDumpRestorer stream = streamRestorer;
         if (stream != null) {
             read(payload, partBytesMax, stream::add);
             stream.end(deadline);
@@ -132,7 +142,7 @@ public final class KeyDumpRestorer {
     private static void read(NativeRange payload, int partBytesMax, Consumer<RdbValueElement> items) {
         try {
             RdbDumpPayload.readValue(payload, partBytesMax, EXPANDED_BYTES_MAX, items);
-        } catch (RdbException damaged) {
+        } catch (RdbException e) {
             throw badFormat();
         }
     }
@@ -153,24 +163,24 @@ public final class KeyDumpRestorer {
             case RdbValueElement.Member(byte[] name) -> member(ValueType.SET, name);
             case RdbValueElement.Scored(byte[] name, double score) ->
                 member(ValueType.SORTED_SET, name).score(score);
-            case RdbValueElement.Field(byte[] name, byte[] value, long wall) -> {
-                long until = wall == 0 ? 0 : access.ofWall(wall);
-                if (until == 0 || until > access.now()) {
+            case RdbValueElement.Field(byte[] name, byte[] value, long wallMillis) -> {
+                long fieldDeadline = wallMillis == 0 ? 0 : accessor.ofWall(wallMillis);
+                if (fieldDeadline == 0 || fieldDeadline > accessor.now()) {
                     member(ValueType.HASH, name)
-                            .value(text.set(value).address(), value.length)
-                            .deadline(until);
+                            .value(scratch.set(value).address(), value.length)
+                            .deadline(fieldDeadline);
                 }
             }
-            case RdbValueElement.Unsupported(String reason) -> obstacle = reason;
+            case RdbValueElement.Unsupported(String reason) -> unsupportedReason = reason;
             case RdbValueElement.Event _,
                     RdbValueElement.Counters _,
                     RdbValueElement.Group _,
                     RdbValueElement.Reader _,
                     RdbValueElement.Pending _ -> {
-                if (room == null) {
-                    room = new StreamDumpRestorer(rooms, limits, key, batch);
+                if (streamRestorer == null) {
+                    streamRestorer = new StreamDumpRestorer(streamService, limits, key, batch);
                 }
-                room.validate(item);
+                streamRestorer.validate(item);
             }
         }
     }
@@ -185,55 +195,55 @@ public final class KeyDumpRestorer {
     }
 
     private CollectionOperationWriter member(ValueType type, byte[] member) {
-        if (hasOpenPiece && collection.itemBytes() > PIECE_BYTES) {
-            endPiece();
+        if (hasOpenChunk && collectionWriter.itemBytes() > CHUNK_BYTES) {
+            endChunk();
         }
-        if (!hasOpenPiece) {
+        if (!hasOpenChunk) {
             int options = type == ValueType.HASH ? CollectionOperationWriter.WITH_DEADLINES : 0;
             var _ = batch.count() == 0
-                    ? collection.replace(type, key.address(), key.length(), options, deadline)
-                    : collection.put(type, key.address(), key.length(), options);
-            hasOpenPiece = true;
+                    ? collectionWriter.replace(type, key.address(), key.length(), options, deadline)
+                    : collectionWriter.put(type, key.address(), key.length(), options);
+            hasOpenChunk = true;
         }
-        return collection.member(text.set(member).address(), member.length);
+        return collectionWriter.member(scratch.set(member).address(), member.length);
     }
 
-    private void endPiece() {
-        if (hasOpenPiece) {
-            batch.add(collection.end());
-            hasOpenPiece = false;
+    private void endChunk() {
+        if (hasOpenChunk) {
+            batch.add(collectionWriter.end());
+            hasOpenChunk = false;
         }
     }
 
     /**
-     * Replaces what has the name. The key's shard must be in a shard transaction.
+     * Replaces the key or room of that name. A shard transaction must hold the key's shard.
      *
-     * @throws SynapException NO_PERMISSION, LIMIT_REACHED; then nothing has changed
+     * @throws SynapException NO_PERMISSION, LIMIT_REACHED; nothing has changed in that case
      */
     public void apply() {
         StreamRoom replaced = null;
-        if (room != null) {
-            replaced = access.shard(HashSlots.shardOf(key.address(), key.length()))
+        if (streamRestorer != null) {
+            replaced = accessor.shard(HashSlots.shardOf(key.address(), key.length()))
                     .streams()
                     .find(key.address(), key.length());
-            // Again under the lock, because a topic can have taken the name meanwhile.
+            // Checks again under the lock, because a topic can have taken the name meanwhile.
             requireRoomPermissions();
-            room.ensureWithinLimits(engine, replaced);
+            streamRestorer.ensureWithinLimits(engine, replaced);
             if (replaced != null) {
-                access.ensureServing();
+                accessor.ensureServing();
             }
         }
-        access.batches().applyLocked(batch, replaced);
+        accessor.batches().applyLocked(batch, replaced);
     }
 
     /** Releases the memory. */
     public void clear() {
         batch.clear();
-        var _ = text.reserve(0);
+        var _ = scratch.reserve(0);
         contentBytes = 0;
-        obstacle = "";
-        hasOpenPiece = false;
-        room = null;
+        unsupportedReason = "";
+        hasOpenChunk = false;
+        streamRestorer = null;
         heap.release();
     }
 }

@@ -36,16 +36,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyDumpSerializer implements ResumableCommand {
 
-    /** The heap for a byte of the payload: a buffer that doubles, and the result. */
-    private static final int COPIES = 3;
+    /** The heap bytes per payload byte: two for a buffer that doubles, and one for the result. */
+    private static final int HEAP_FACTOR = 3;
 
-    /** The heap is taken in parts of this size, and the first part is not counted. */
-    private static final long PART_BYTES = 256 * 1024;
+    /** The heap is reserved in chunks of this size. The first chunk is not counted. */
+    private static final long CHUNK_BYTES = 256 * 1024;
 
     /** The heap of a pending event while its group is written. */
     private static final int PENDING_BYTES = 48;
 
-    private static final byte[] NO_READER = {};
+    private static final byte[] NO_CONSUMER = {};
 
     private DumpPayloadWriter writer = new DumpPayloadWriter(false);
     private @Nullable CollectionCursor items;
@@ -53,12 +53,12 @@ public final class KeyDumpSerializer implements ResumableCommand {
 
     @Override
     public boolean step(RespCommandContext request) {
-        ShardAccessor access = request.access();
+        ShardAccessor accessor = request.access();
         if (items == null && !start(request)) {
             request.reply().nullBulk();
             return true;
         }
-        if (items != null && addSome(access, items)) {
+        if (items != null && addChunk(accessor, items)) {
             return false;
         }
         request.reply().bulk(writer.finish());
@@ -67,78 +67,78 @@ public final class KeyDumpSerializer implements ResumableCommand {
 
     /** Returns whether the key exists. */
     private boolean start(RespCommandContext request) {
-        ShardAccessor access = request.access();
+        ShardAccessor accessor = request.access();
         long key = request.key(1);
-        Shard shard = access.open(key, request.length(1));
+        Shard shard = accessor.open(key, request.length(1));
         try {
-            long entry = shard.find(key, request.length(1), access.now());
-            StreamRoom room = entry != 0 ? null : access.rooms().find(shard, key, request.length(1));
+            long entry = shard.find(key, request.length(1), accessor.now());
+            StreamRoom room = entry != 0 ? null : accessor.rooms().find(shard, key, request.length(1));
             if (room != null) {
-                access.rooms().require(Permission.READ, room.database(), room.name());
-                addRoom(access, room);
+                accessor.rooms().require(Permission.READ, room.database(), room.name());
+                addRoom(accessor, room);
             } else if (entry == 0) {
-                request.missed();
-                access.missed(key, request.length(1));
+                request.recordMiss();
+                accessor.notifyKeyMiss(key, request.length(1));
                 return false;
             } else if (KeyValueEntry.isString(entry)) {
                 int length = KeyValueEntry.valueLength(entry);
-                reserve(length);
+                reserveHeap(length);
                 writer.add(new RdbValueElement.Text(
-                        copy(access, length, target -> KeyValueEntry.copyValue(entry, 0, length, target))));
+                        copy(accessor, length, target -> KeyValueEntry.copyValue(entry, 0, length, target))));
             } else {
                 writer = new DumpPayloadWriter(KeyValueEntry.has(entry, KeyValueEntry.TIMED));
-                items = new CollectionCursor().open(shard, entry, access.now()).retain();
+                items = new CollectionCursor().open(shard, entry, accessor.now()).retain();
                 return items.seek(0);
             }
             return true;
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
-    private static byte[] copy(ShardAccessor access, int length, LongConsumer copier) {
-        long target = access.scratch(length);
+    private static byte[] copy(ShardAccessor accessor, int length, LongConsumer copier) {
+        long target = accessor.scratch(length);
         copier.accept(target);
         return RawMemory.toArray(target, length);
     }
 
     /** Returns whether items remain. */
-    private boolean addSome(ShardAccessor access, CollectionCursor at) {
-        long end = writer.size() + PART_BYTES;
-        for (int i = 0; i < ResumableCommand.ITEMS && writer.size() < end; i++) {
-            reserve(at.memberLength());
-            byte[] member = RawMemory.toArray(at.member(), at.memberLength());
+    private boolean addChunk(ShardAccessor accessor, CollectionCursor cursor) {
+        long end = writer.size() + CHUNK_BYTES;
+        for (int i = 0; i < ResumableCommand.ITEMS_PER_STEP && writer.size() < end; i++) {
+            reserveHeap(cursor.memberLength());
+            byte[] member = RawMemory.toArray(cursor.member(), cursor.memberLength());
             writer.add(
-                    switch (at.type()) {
+                    switch (cursor.type()) {
                         case LIST -> new RdbValueElement.Element(member);
                         case SET -> new RdbValueElement.Member(member);
-                        case SORTED_SET -> new RdbValueElement.Scored(member, at.score());
+                        case SORTED_SET -> new RdbValueElement.Scored(member, cursor.score());
                         case HASH -> {
-                            reserve((long) member.length + at.valueLength());
-                            byte[] value = RawMemory.toArray(at.value(), at.valueLength());
-                            yield new RdbValueElement.Field(member, value, access.toWall(at.deadline()));
+                            reserveHeap((long) member.length + cursor.valueLength());
+                            byte[] value = RawMemory.toArray(cursor.value(), cursor.valueLength());
+                            yield new RdbValueElement.Field(member, value, accessor.toWall(cursor.deadline()));
                         }
                         case STRING -> throw new IllegalStateException("a string is no collection");
                     });
-            if (!at.next()) {
+            if (!cursor.next()) {
                 return false;
             }
         }
         return true;
     }
 
-    private void addRoom(ShardAccessor access, StreamRoom room) {
-        reserve(room.bytes());
+    private void addRoom(ShardAccessor accessor, StreamRoom room) {
+        reserveHeap(room.bytes());
         StreamEventFieldCursor cursor = new StreamEventFieldCursor();
         if (room.length() > 0) {
             long last = StoredStreamEvent.offset(room.lastEvent());
-            access.historyReader().readAll(room, false, room.firstOffset(), last, Integer.MAX_VALUE, event -> {
-                reserve(StoredStreamEvent.fieldsLength(event));
+            accessor.historyReader().readAll(room, false, room.firstOffset(), last, Integer.MAX_VALUE, event -> {
+                reserveHeap(StoredStreamEvent.fieldsLength(event));
                 List<byte[]> fields = new ArrayList<>();
                 for (cursor.of(event); cursor.next(); ) {
                     int length = cursor.valueLength();
-                    fields.add(copy(access, cursor.nameLength(), cursor::copyName));
-                    fields.add(copy(access, length, target -> cursor.copyValue(0, length, target)));
+                    fields.add(copy(accessor, cursor.nameLength(), cursor::copyName));
+                    fields.add(copy(accessor, length, target -> cursor.copyValue(0, length, target)));
                 }
                 writer.add(new RdbValueElement.Event(
                         new StreamId(StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event)), fields));
@@ -150,45 +150,48 @@ public final class KeyDumpSerializer implements ResumableCommand {
                 new StreamId(room.removedIdMillis(), room.removedIdNumber())));
         RoomConsumerGroups groups = room.groups();
         if (groups != null) {
-            groups.all().forEach(group -> addGroup(access, group));
+            groups.all().forEach(group -> addGroup(accessor, group));
         }
     }
 
-    /** In Redis every pending event has a consumer. Here one with an empty name gets those that wait for a delivery. */
-    private void addGroup(ShardAccessor access, SharedConsumerGroup group) {
-        reserve(group.pendingCount() * PENDING_BYTES);
+    /**
+     * In Redis, every pending entry has a consumer. Entries that wait for a delivery are therefore assigned to a
+     * consumer with an empty name.
+     */
+    private void addGroup(ShardAccessor accessor, SharedConsumerGroup group) {
+        reserveHeap(group.pendingCount() * PENDING_BYTES);
         byte[] name = group.name();
-        Map<Bytes, List<RdbValueElement>> byReader = new LinkedHashMap<>();
-        for (GroupConsumer each : group.consumers()) {
-            RdbValueElement reader = new RdbValueElement.Reader(name, each.name(), access.toWall(each.seenMillis()));
-            byReader.put(Bytes.of(each.name()), new ArrayList<>(List.of(reader)));
+        Map<Bytes, List<RdbValueElement>> byConsumer = new LinkedHashMap<>();
+        for (GroupConsumer consumer : group.consumers()) {
+            RdbValueElement reader = new RdbValueElement.Reader(name, consumer.name(), accessor.toWall(consumer.seenMillis()));
+            byConsumer.put(Bytes.of(consumer.name()), new ArrayList<>(List.of(reader)));
         }
         var _ = group.visitPending(null, 0, Integer.MAX_VALUE, pending -> {
             GroupConsumer holder = group.holder(pending);
-            byte[] reader = holder == null ? NO_READER : holder.name();
-            return byReader.computeIfAbsent(
+            byte[] reader = holder == null ? NO_CONSUMER : holder.name();
+            return byConsumer.computeIfAbsent(
                             Bytes.of(reader),
                             _ -> new ArrayList<>(List.of(new RdbValueElement.Reader(name, reader, 0))))
                     .add(new RdbValueElement.Pending(
                             name,
                             reader,
                             new StreamId(PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending)),
-                            access.toWall(PendingStreamEntry.deliveredAt(pending)),
+                            accessor.toWall(PendingStreamEntry.deliveredAt(pending)),
                             PendingStreamEntry.deliveries(pending)));
         });
         writer.add(new RdbValueElement.Group(
                 name, new StreamId(group.lastIdMillis(), group.lastIdNumber()), group.entriesRead()));
-        byReader.values().forEach(all -> all.forEach(writer::add));
+        byConsumer.values().forEach(elements -> elements.forEach(writer::add));
     }
 
-    /** Takes the heap for the payload and this many further bytes. */
-    private void reserve(long more) {
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
-        long needed = COPIES * ((writer.size() + more) / PART_BYTES * PART_BYTES);
-        if (needed > memory.bytesMax()) {
+    /** Reserves the heap for the payload so far and for additional bytes. */
+    private void reserveHeap(long additionalBytes) {
+        RequestHeapBudget budget = RequestHeapBudget.GLOBAL;
+        long needed = HEAP_FACTOR * ((writer.size() + additionalBytes) / CHUNK_BYTES * CHUNK_BYTES);
+        if (needed > budget.bytesMax()) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
-                    "the payload of DUMP can have at most " + ((memory.bytesMax() / COPIES) >> 20)
+                    "the payload of DUMP can have at most " + ((budget.bytesMax() / HEAP_FACTOR) >> 20)
                             + " MiB, a sixth of the heap");
         }
         heap.resize(Math.max(needed, heap.bytes()));

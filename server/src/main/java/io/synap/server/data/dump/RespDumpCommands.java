@@ -19,17 +19,17 @@ public final class RespDumpCommands {
 
     private static final int FREQUENCY_MAX = 255;
 
-    private final KeyDumpRestorer restore;
+    private final KeyDumpRestorer restorer;
     private boolean replaces;
     private boolean isAbsolute;
 
-    /** Negative if it is not given, as is the next one. */
+    /** The values of IDLETIME and FREQ; negative if the option is absent. */
     private long idleSeconds;
 
     private long frequency;
 
     public RespDumpCommands(RespEventLoop loop, StreamLimits streams) {
-        restore = new KeyDumpRestorer(
+        restorer = new KeyDumpRestorer(
                 loop.access(),
                 loop.node().engine(),
                 streams,
@@ -46,13 +46,13 @@ public final class RespDumpCommands {
         if (!CollectionAccessor.hasLogSpace(call)) {
             return;
         }
-        ShardAccessor access = call.access();
-        long shard = call.shardsOf(1, 1);
-        access.begin(shard);
+        ShardAccessor accessor = call.access();
+        long shardMask = call.shardsOf(1, 1);
+        accessor.begin(shardMask);
         try {
             ensureReplaceable(call);
         } finally {
-            access.commit();
+            accessor.commit();
         }
         long deadline = deadline(call);
         if (!RdbDumpPayload.isIntact(
@@ -61,17 +61,17 @@ public final class RespDumpCommands {
         }
         try {
             // The payload is read without the lock.
-            restore.prepare(call.nameAt(1), call.argument(3), deadline);
-            access.begin(shard);
+            restorer.prepare(call.nameAt(1), call.argument(3), deadline);
+            accessor.begin(shardMask);
             try {
                 ensureReplaceable(call);
-                restore.apply();
-                setStatistics(call);
+                restorer.apply();
+                setAccessStatistics(call);
             } finally {
-                access.commit();
+                accessor.commit();
             }
         } finally {
-            restore.clear();
+            restorer.clear();
         }
         call.reply().ok();
     }
@@ -98,7 +98,7 @@ public final class RespDumpCommands {
                     throw RespCommandContext.error("Invalid FREQ value, must be >= 0 and <= 255");
                 }
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
     }
@@ -118,8 +118,8 @@ public final class RespDumpCommands {
         return time == 0 ? 0 : isAbsolute ? call.access().ofWall(time) : now + Math.min(time, Long.MAX_VALUE - now);
     }
 
-    /** Like all statistics of use, they are not in the log. */
-    private void setStatistics(RespCommandContext call) {
+    /** Applies IDLETIME or FREQ. Like all LRU and LFU data, they are not logged. */
+    private void setAccessStatistics(RespCommandContext call) {
         boolean countsFrequency = call.loop().node().budget().policy().countsFrequency();
         long entry = (countsFrequency ? frequency : idleSeconds) < 0
                 ? 0

@@ -34,16 +34,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the operations that create a room from the items of a stream. It gets them twice: first in {@link #validate}, then in
- * {@link #add}. Confined to one command.
+ * Writes the operations that create a room from the items of a Redis stream. The items are passed twice: first to
+ * {@link #validate}, then to {@link #add}. Confined to one command.
  *
- * <p>An event can be pending after its removal, but only an event that exists can become pending. So a placeholder is
- * appended for each such event, and removed at the end.
+ * <p>An event can stay pending after its removal, but only an existing event can become pending. A placeholder is
+ * therefore appended for each such event, and removed at the end.
  */
 final class StreamDumpRestorer {
 
     /** The index of the operation that creates the room. The one before it removes a key with the name. */
-    static final int CREATION = 1;
+    static final int CREATE_OPERATION_INDEX = 1;
 
     /** The approximate memory of a room with its first chunk. */
     private static final int ROOM_BYTES = 600;
@@ -51,9 +51,9 @@ final class StreamDumpRestorer {
     /** The approximate memory of a pending entry with its index items. */
     private static final int PENDING_ENTRY_BYTES = 120;
 
-    private static final List<byte[]> STAND_IN = List.of(new byte[0], new byte[0]);
+    private static final List<byte[]> PLACEHOLDER_FIELDS = List.of(new byte[0], new byte[0]);
 
-    private final StreamService rooms;
+    private final StreamService streamService;
     private final StreamLimits limits;
     private final SharedGroupLimits groupLimits;
     private final NativeRange key;
@@ -64,8 +64,8 @@ final class StreamDumpRestorer {
     private final Set<Bytes> groups = new HashSet<>();
     private RdbValueElement.Counters counters = new RdbValueElement.Counters(StreamId.ZERO, 0, StreamId.ZERO);
 
-    /** Those of the present group. */
-    private int readers;
+    /** The counts of the current group. */
+    private int consumersInGroup;
 
     private int pendingInGroup;
 
@@ -81,11 +81,11 @@ final class StreamDumpRestorer {
     /** The approximate memory of the events and pending entries. A stored event is about as large as an encoded one. */
     private long nativeBytes;
 
-    private long events;
+    private long eventCount;
     private boolean isAppending;
 
-    StreamDumpRestorer(StreamService rooms, StreamLimits limits, NativeRange key, OperationBatch batch) {
-        this.rooms = rooms;
+    StreamDumpRestorer(StreamService streamService, StreamLimits limits, NativeRange key, OperationBatch batch) {
+        this.streamService = streamService;
         this.limits = limits;
         this.groupLimits = limits.groups();
         this.key = key;
@@ -97,23 +97,23 @@ final class StreamDumpRestorer {
         batch.add(new StreamOperation.Configure(name, StreamOperation.Mode.CREATE, unlimited));
     }
 
-    /** Checks what would let an operation fail after others have been applied. */
+    /** Rejects anything that would make an operation fail after others have been applied. */
     void validate(RdbValueElement item) {
         switch (item) {
-            case RdbValueElement.Counters all -> counters = all;
+            case RdbValueElement.Counters streamCounters -> counters = streamCounters;
             case RdbValueElement.Group group -> {
-                if (!groups.add(checked(group.name()))) {
+                if (!groups.add(validatedName(group.name()))) {
                     throw KeyDumpRestorer.badFormat();
                 }
                 ensureAtMost(groups.size(), groupLimits.groupsMax(), "groups");
                 heapBytes += SharedConsumerGroup.OVERHEAD_BYTES + group.name().length;
-                readers = 0;
+                consumersInGroup = 0;
                 pendingInGroup = 0;
             }
             case RdbValueElement.Reader reader -> {
-                var _ = checked(reader.name());
+                var _ = validatedName(reader.name());
                 heapBytes += SharedConsumerGroup.CONSUMER_OVERHEAD_BYTES + reader.name().length;
-                ensureAtMost(++readers, groupLimits.consumersMax(), "consumers in a group");
+                ensureAtMost(++consumersInGroup, groupLimits.consumersMax(), "consumers in a group");
             }
             case RdbValueElement.Pending event -> {
                 ensureAtMost(++pendingInGroup, groupLimits.pendingMax(), "pending events in a group");
@@ -126,14 +126,14 @@ final class StreamDumpRestorer {
         }
     }
 
-    private static Bytes checked(byte[] name) {
+    private static Bytes validatedName(byte[] name) {
         ensureAtMost(name.length, SharedGroupService.NAME_BYTES_MAX, "bytes in the name of a group or consumer");
         return Bytes.of(name);
     }
 
-    private static void ensureAtMost(int count, int max, String what) {
+    private static void ensureAtMost(int count, int max, String description) {
         if (count > max) {
-            throw new SynapException(ErrorCode.LIMIT_REACHED, "a stream can have at most " + max + " " + what);
+            throw new SynapException(ErrorCode.LIMIT_REACHED, "a stream can have at most " + max + " " + description);
         }
     }
 
@@ -143,7 +143,7 @@ final class StreamDumpRestorer {
                 appendPlaceholders(event.id());
                 pending.remove(event.id());
                 append(event.id(), event.fields());
-                events++;
+                eventCount++;
             }
             case RdbValueElement.Counters _ -> {
                 appendPlaceholders(null);
@@ -166,12 +166,16 @@ final class StreamDumpRestorer {
         }
     }
 
-    /** @param before null for all */
+    /**
+     * Appends placeholders for the pending events that no longer exist.
+     *
+     * @param before the exclusive upper bound of their IDs; null for all
+     */
     private void appendPlaceholders(@Nullable StreamId before) {
         while (!pending.isEmpty() && (before == null || pending.first().compareTo(before) < 0)) {
             StreamId id = pending.removeFirst();
-            append(id, STAND_IN);
-            if (events > 0) {
+            append(id, PLACEHOLDER_FIELDS);
+            if (eventCount > 0) {
                 gaps.add(new EventId(EventId.Kind.EXPLICIT, id.millis(), id.number()));
             }
         }
@@ -179,22 +183,22 @@ final class StreamDumpRestorer {
 
     private void append(StreamId id, List<byte[]> fields) {
         if (!isAppending) {
-            rooms.beginAppend(key, false);
+            streamService.beginAppend(key, false);
             isAppending = true;
         }
-        rooms.beginEvent(EventId.Kind.EXPLICIT, id.millis(), id.number());
+        streamService.beginEvent(EventId.Kind.EXPLICIT, id.millis(), id.number());
         for (int i = 0; i < fields.size(); i += 2) {
-            rooms.field(field.set(fields.get(i)), value.set(fields.get(i + 1)));
+            streamService.field(field.set(fields.get(i)), value.set(fields.get(i + 1)));
         }
-        if (rooms.encodedBytes() > KeyDumpRestorer.PIECE_BYTES) {
+        if (streamService.encodedBytes() > KeyDumpRestorer.CHUNK_BYTES) {
             endAppend();
         }
     }
 
     private void endAppend() {
         if (isAppending) {
-            nativeBytes += rooms.encodedBytes();
-            batch.add(rooms.endAppend());
+            nativeBytes += streamService.encodedBytes();
+            batch.add(streamService.endAppend());
             isAppending = false;
         }
     }
@@ -206,7 +210,7 @@ final class StreamDumpRestorer {
                 Bytes.of(event.group()),
                 Bytes.of(event.reader()),
                 0,
-                rooms.access().ofWall(Math.max(0, event.deliveredAt())),
+                streamService.access().ofWall(Math.max(0, event.deliveredAt())),
                 event.deliveries(),
                 true,
                 true,
@@ -222,7 +226,7 @@ final class StreamDumpRestorer {
             int to = Math.min(gaps.size(), from + StreamService.BATCH_MAX);
             batch.add(new StreamOperation.Remove(name, gaps.subList(from, to)));
         }
-        batch.add(new StreamOperation.TrimRoom(name, new Trim(Trim.By.LENGTH, false, events, 0, 0)));
+        batch.add(new StreamOperation.TrimRoom(name, new Trim(Trim.By.LENGTH, false, eventCount, 0, 0)));
         StreamId last = counters.last();
         StreamId removed = counters.removed();
         batch.add(new StreamOperation.SetId(
@@ -240,7 +244,7 @@ final class StreamDumpRestorer {
         }
     }
 
-    /** What the room will count against the memory limit, once all items are added. */
+    /** Estimates the room's memory use, once all items are added. */
     long estimatedBytes() {
         return heapBytes + nativeBytes + ROOM_BYTES + key.length();
     }

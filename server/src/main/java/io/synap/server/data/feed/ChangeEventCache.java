@@ -11,52 +11,52 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeEventCache {
     /** Writes the members of an event. */
-    interface Form {
+    interface MemberWriter {
         void write(ResultEncoder out, ChangeFeedEntry change);
     }
 
     /** Maximum size of the cached events; above it, the cache is cleared. */
-    private static final long KEPT_BYTES_MAX = 2 << 20;
+    private static final long CACHED_BYTES_MAX = 2 << 20;
 
     private final String type;
-    private final Form form;
+    private final MemberWriter memberWriter;
     private final IdentityHashMap<ChangeFeedEntry, SubscriptionEvent> cached = new IdentityHashMap<>();
     private long cachedBytes;
     private int subscriptions;
 
-    ChangeEventCache(String type, Form form) {
+    ChangeEventCache(String type, MemberWriter memberWriter) {
         this.type = type;
-        this.form = form;
+        this.memberWriter = memberWriter;
     }
 
-    void subscribed() {
+    void onSubscribe() {
         subscriptions++;
     }
 
-    void unsubscribed() {
+    void onUnsubscribe() {
         subscriptions--;
         if (subscriptions <= 1) {
-            forget();
+            clear();
         }
     }
 
-    SubscriptionEvent of(ChangeFeedEntry change) {
+    SubscriptionEvent eventFor(ChangeFeedEntry change) {
         if (subscriptions <= 1) {
             return new ChangeEvent(type, change);
         }
-        SubscriptionEvent present = cached.get(change);
-        if (present == null) {
-            if (cachedBytes >= KEPT_BYTES_MAX) {
-                forget();
+        SubscriptionEvent event = cached.get(change);
+        if (event == null) {
+            if (cachedBytes >= CACHED_BYTES_MAX) {
+                clear();
             }
-            present = new ChangeEvent(type, change);
-            cached.put(change, present);
-            cachedBytes += 2L * change.weight();
+            event = new ChangeEvent(type, change);
+            cached.put(change, event);
+            cachedBytes += 2L * change.estimatedBytes();
         }
-        return present;
+        return event;
     }
 
-    private void forget() {
+    private void clear() {
         cached.clear();
         cachedBytes = 0;
     }
@@ -79,8 +79,8 @@ final class ChangeEventCache {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
-            form.write(out, change);
+        protected void writeFields(ResultEncoder out) {
+            memberWriter.write(out, change);
         }
     }
 
@@ -95,7 +95,7 @@ final class ChangeEventCache {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             // The event has only a cursor.
         }
     }

@@ -18,26 +18,37 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change feed of one node. Thread-safe.
+ * The change feed of one node: change data capture from its operation log. Thread-safe.
  *
- * <p>It reads the operation log while the log is written; with {@code fsync: always} only what is synced. All readers at
- * the end of the log share one follower of the log. The others have a follower each, a limited number at a time, until they
- * reach the end. One thread does all of this and runs only while there are readers.
+ * <p>The feed stores nothing. It tails the log while the log is written; with {@code fsync: always} it reads only what
+ * is synced. A {@link ChangeFeedPosition} holds a sequence for each shard, and clients see it as a cursor.
+ * {@link #read} returns one page, and {@link #subscribe} pushes changes to a listener.
  *
- * <p>Without persistence there is no log, and the methods throw NOT_SUPPORTED.
+ * <p>One thread, {@link ChangeFeedLoop}, serves all readers and runs only while there are any. Other threads send it
+ * commands through a queue. A reader is in one of these states:
+ *
+ * <ul>
+ *   <li>Queued: it waits, because only a limited number of readers can catch up at a time.
+ *   <li>Catching up: it has its own tailer of the log, until it reaches the end.
+ *   <li>Live: it shares one tailer with all readers at the end of the log.
+ *   <li>Paused: too many of its changes are in flight. It keeps its position, and is queued when it has capacity again.
+ * </ul>
+ *
+ * <p>If the log is trimmed past a reader, a subscription gets a gap and a page read fails with CURSOR_EXPIRED. Without
+ * persistence there is no log, and the methods throw NOT_SUPPORTED.
  */
 public final class ChangeFeed implements AutoCloseable {
-    /** Maximum size of the changes that are in transit to all subscribers, if each has more than its minimum. */
-    private static final long PENDING_BYTES_IN_ALL = 32L << 20;
-    /** Minimum of this size for each subscriber. */
-    private static final long PENDING_BYTES_EACH = 4L << 10;
+    /** The budget for the in-flight changes of all subscribers. The minimum per subscriber takes precedence. */
+    private static final long TOTAL_PENDING_BYTES_MAX = 32L << 20;
+    /** The minimum budget of each subscriber. */
+    private static final long SUBSCRIBER_PENDING_BYTES_MIN = 4L << 10;
     /** Stands for a history that was lost; no real history has this ID. */
-    private static final ReplicationHistoryId LOST = new ReplicationHistoryId(0, 0);
+    private static final ReplicationHistoryId LOST_HISTORY = new ReplicationHistoryId(0, 0);
 
     private final DataNode node;
     private final @Nullable NodePersistence persistence;
     private final ChangeFeedLimits limits;
-    private final ConcurrentLinkedQueue<Runnable> inbox = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Runnable> commands = new ConcurrentLinkedQueue<>();
     private final Set<ChangeFeedReader> subscribers = ConcurrentHashMap.newKeySet();
     private final LongAdder changes = new LongAdder();
     private final LongAdder gaps = new LongAdder();
@@ -60,18 +71,18 @@ public final class ChangeFeed implements AutoCloseable {
     // --- Positions ---
 
     /** The position after all changes so far. */
-    public ChangeFeedPosition now() {
+    public ChangeFeedPosition latest() {
         return new ChangeFeedPosition(history(), node.sequences());
     }
 
     /** The position before the oldest change in the log. */
-    public ChangeFeedPosition first() {
+    public ChangeFeedPosition oldest() {
         return new ChangeFeedPosition(history(), log().oldest());
     }
 
     /**
-     * The position after a version of a key, for subscribers to this key only. It is not {@link #holds held} if an unclean
-     * stop has lost the version.
+     * Returns the position after a version of a key, for subscribers to this key only. The position is not
+     * {@link #isRetained retained} if an unclean stop has lost the version.
      *
      * @throws SynapException INVALID_ARGUMENT if the key's shard has not reached that version
      */
@@ -80,9 +91,9 @@ public final class ChangeFeed implements AutoCloseable {
         if (version < 0 || version > sequences[shard]) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "no key has had this version");
         }
-        boolean lost = kept().manifest().manifest().lacks(shard, version, sequences[shard]);
+        boolean lost = requirePersistence().manifest().manifest().isLostSequence(shard, version, sequences[shard]);
         sequences[shard] = version;
-        return new ChangeFeedPosition(lost ? LOST : history(), ShardSequenceVector.of(sequences));
+        return new ChangeFeedPosition(lost ? LOST_HISTORY : history(), ShardSequenceVector.of(sequences));
     }
 
     /**
@@ -93,105 +104,106 @@ public final class ChangeFeed implements AutoCloseable {
     public ChangeFeedPosition parse(String cursor) {
         ChangeFeedPosition position = ChangeFeedPosition.parse(cursor);
         if (position.history().equals(history()) && !position.sequences().isWithin(node.sequences())) {
-            throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor lies ahead of what has happened");
+            throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor is ahead of the latest change");
         }
         return position;
     }
 
     /** Whether the log still has all changes after a position, in this history or an earlier one that it continues. */
-    public boolean holds(ChangeFeedPosition position) {
-        return kept().manifest().manifest().continues(position.history(), position.sequences())
+    public boolean isRetained(ChangeFeedPosition position) {
+        return requirePersistence().manifest().manifest().continues(position.history(), position.sequences())
                 && log().oldest().isWithin(position.sequences());
     }
 
-    /** The error for a position that is not held. */
-    public SynapException expired() {
-        return ChangeFeedPageReader.expired(first());
+    /** Creates the error for a position that is no longer retained. */
+    public SynapException cursorExpiredError() {
+        return ChangeFeedPageReader.cursorExpiredError(oldest());
     }
 
     // --- Reading ---
 
     /**
-     * Reads one page after a position. If there is no change, it waits for the first one. A page can be short or even empty
-     * and still have a cursor. It can exceed the limit by the changes of one operation.
+     * Reads one page after a position. If there is no change, it waits for the first one. A page can be short or even
+     * empty and still have a cursor. It can exceed the limit by the changes of one operation.
      *
      * @param waitMillis 0 to return at once
-     * @return completes on the feed's thread; fails with CURSOR_EXPIRED if the position is no longer held. Cancelling it ends the read
+     * @return completes on the feed's thread; fails with CURSOR_EXPIRED if the position is no longer retained.
+     *     Cancelling it ends the read
      * @throws SynapException OVERLOADED if the limit of subscribers is reached
      */
     public CompletableFuture<ChangeFeedPage> read(
             ChangeFeedPosition from, ChangeFeedFilter filter, int limit, long waitMillis) {
-        if (!holds(from)) {
-            return CompletableFuture.failedFuture(expired());
+        if (!isRetained(from)) {
+            return CompletableFuture.failedFuture(cursorExpiredError());
         }
-        CompletableFuture<ChangeFeedPage> done = new CompletableFuture<>();
-        ChangeFeedPageReader page = new ChangeFeedPageReader(
+        CompletableFuture<ChangeFeedPage> completion = new CompletableFuture<>();
+        ChangeFeedPageReader pageReader = new ChangeFeedPageReader(
                 filter,
                 new ChangeFeedPosition(history(), from.sequences()),
                 node.sequences(),
                 limit,
                 System.nanoTime(),
                 waitMillis,
-                done);
-        add(page);
-        CompletableFuture<ChangeFeedPage> result = done.whenComplete((_, _) -> closed(page));
+                completion);
+        add(pageReader);
+        CompletableFuture<ChangeFeedPage> result = completion.whenComplete((_, _) -> onReaderClosed(pageReader));
         // The action above does not run once its own stage is cancelled.
         var _ = result.whenComplete((_, _) -> {
             if (result.isCancelled()) {
-                done.cancel(false);
-                closed(page);
+                completion.cancel(false);
+                onReaderClosed(pageReader);
             }
         });
         return result;
     }
 
     /**
-     * Sends all changes after a position to a receiver, now and in the future.
+     * Sends all past and future changes after a position to a listener.
      *
      * @throws SynapException OVERLOADED if the limit of subscribers is reached
      */
     public ChangeFeedSubscription subscribe(
-            ChangeFeedPosition from, ChangeFeedFilter filter, ChangeFeedListener receiver) {
-        ChangeFeedSubscription subscription = new ChangeFeedSubscription(this, filter, from.sequences(), receiver);
+            ChangeFeedPosition from, ChangeFeedFilter filter, ChangeFeedListener listener) {
+        ChangeFeedSubscription subscription = new ChangeFeedSubscription(this, filter, from.sequences(), listener);
         add(subscription);
         return subscription;
     }
 
     private void add(ChangeFeedReader subscriber) {
         if (subscribers.size() >= limits.subscribersMax()) {
-            throw LimitHitCounter.CHANGE_READERS.refuses(
-                    new SynapException(ErrorCode.OVERLOADED, "as many read changes as may (feed.subscribers_max)"));
+            throw LimitHitCounter.CHANGE_READERS.recordRefusal(
+                    new SynapException(ErrorCode.OVERLOADED, "too many change feed subscribers (feed.subscribers_max)"));
         }
         subscribers.add(subscriber);
-        share();
-        execute(each -> each.add(subscriber));
+        updatePendingLimit();
+        execute(feedLoop -> feedLoop.add(subscriber));
     }
 
-    /** Divides the heap for changes in transit among the subscribers. */
-    private void share() {
-        long each = PENDING_BYTES_IN_ALL / Math.max(1, subscribers.size());
-        pendingBytesMax = Math.min(limits.pendingBytesMax(), Math.max(PENDING_BYTES_EACH, each));
+    /** Divides the budget for in-flight changes among the subscribers. */
+    private void updatePendingLimit() {
+        long bytesPerSubscriber = TOTAL_PENDING_BYTES_MAX / Math.max(1, subscribers.size());
+        pendingBytesMax = Math.min(limits.pendingBytesMax(), Math.max(SUBSCRIBER_PENDING_BYTES_MIN, bytesPerSubscriber));
     }
 
-    /** Maximum size of the changes that are in transit to one subscriber. */
+    /** The maximum size of one subscriber's in-flight changes. */
     long pendingBytesMax() {
         return pendingBytesMax;
     }
 
     void resume(ChangeFeedSubscription subscription) {
-        execute(each -> each.resume(subscription));
+        execute(feedLoop -> feedLoop.resume(subscription));
     }
 
     /** Ends a subscriber; the thread releases its resources. */
-    void closed(ChangeFeedReader subscriber) {
-        forget(subscriber);
+    void onReaderClosed(ChangeFeedReader subscriber) {
+        unregister(subscriber);
         execute(ChangeFeedLoop::sweep);
     }
 
     /** Removes a subscriber from the statistics. */
-    void forget(ChangeFeedReader subscriber) {
+    void unregister(ChangeFeedReader subscriber) {
         subscribers.remove(subscriber);
-        share();
+        updatePendingLimit();
     }
 
     // --- Metrics ---
@@ -208,7 +220,7 @@ public final class ChangeFeed implements AutoCloseable {
         }
         ShardSequenceVector applied = node.sequences();
         return subscribers.stream()
-                .mapToLong(each -> each.position().countUntil(applied))
+                .mapToLong(subscriber -> subscriber.position().countUntil(applied))
                 .max()
                 .orElse(0);
     }
@@ -236,42 +248,42 @@ public final class ChangeFeed implements AutoCloseable {
             if (closed || subscribers.isEmpty()) {
                 return;
             }
-            running = new ChangeFeedLoop(this, kept(), node, limits, changes, gaps);
+            running = new ChangeFeedLoop(this, requirePersistence(), node, limits, changes, gaps);
             loop = running;
             thread = Thread.ofPlatform().name("synap-feed").daemon().start(running);
         }
         ChangeFeedLoop current = running;
-        inbox.add(() -> command.run(current));
+        commands.add(() -> command.run(current));
         running.wake();
     }
 
     @Nullable
     Runnable nextCommand() {
-        return inbox.poll();
+        return commands.poll();
     }
 
-    /** Returns whether the thread can end because there is no command for it. */
-    synchronized boolean mayEnd(ChangeFeedLoop ending) {
-        if (!inbox.isEmpty()) {
+    /** Detaches an idle loop, unless a command is queued. Returns whether its thread may exit. */
+    synchronized boolean tryStopLoop(ChangeFeedLoop stoppingLoop) {
+        if (!commands.isEmpty()) {
             return false;
         }
-        ended(ending);
+        onLoopStopped(stoppingLoop);
         return true;
     }
 
-    /** The thread ends; the next subscriber starts another one. */
-    synchronized void ended(ChangeFeedLoop ending) {
-        if (loop == ending) {
+    /** Detaches a loop whose thread exits. The next subscriber starts another one. */
+    synchronized void onLoopStopped(ChangeFeedLoop stoppingLoop) {
+        if (loop == stoppingLoop) {
             loop = null;
-            inbox.clear();
+            commands.clear();
         }
     }
 
     /** Ends all subscribers with an error. */
     void failAll(SynapException reason) {
-        List.copyOf(subscribers).forEach(each -> {
-            each.fail(reason);
-            forget(each);
+        List.copyOf(subscribers).forEach(subscriber -> {
+            subscriber.fail(reason);
+            unregister(subscriber);
         });
     }
 
@@ -297,14 +309,14 @@ public final class ChangeFeed implements AutoCloseable {
     }
 
     private ReplicationHistoryId history() {
-        return kept().history().id();
+        return requirePersistence().history().id();
     }
 
     private OperationLog log() {
-        return kept().log();
+        return requirePersistence().log();
     }
 
-    private NodePersistence kept() {
+    private NodePersistence requirePersistence() {
         NodePersistence present = persistence;
         if (present == null) {
             throw new SynapException(

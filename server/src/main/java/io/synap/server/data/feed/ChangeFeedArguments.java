@@ -25,7 +25,11 @@ final class ChangeFeedArguments {
 
     private ChangeFeedArguments() {}
 
-    /** The first position, and whether no change before it is missing. */
+    /**
+     * The start position of a subscription.
+     *
+     * @param recovered false if changes after the requested position are no longer in the log
+     */
     record Start(ChangeFeedPosition position, boolean recovered) {}
 
     /** Reads families and patterns of names. */
@@ -38,7 +42,7 @@ final class ChangeFeedArguments {
         return new ChangeFeedFilter(
                 families,
                 patterns(texts(call.arguments(), ChangeFeedDescriptors.MATCH.name())),
-                call.allowed().rights());
+                call.accessFilter().permissions());
     }
 
     /** A filter for keys by at least one pattern. */
@@ -46,16 +50,16 @@ final class ChangeFeedArguments {
         if (keys.isEmpty()) {
             throw JsonObjectReader.invalid("'keys' is missing: patterns of the keys to watch");
         }
-        ResourceAccessFilter allowed = call.allowed();
+        ResourceAccessFilter allowed = call.accessFilter();
         NativeByteString name = new NativeByteString();
         keys.stream().filter(key -> !isPattern(key)).forEach(key -> allowed.require(name.set(key)));
-        return ChangeFeedFilter.ofKeys(patterns(keys), allowed.rights());
+        return ChangeFeedFilter.ofKeys(patterns(keys), allowed.permissions());
     }
 
     private static ChangedObjectType family(String name) {
-        for (ChangedObjectType family : ChangedObjectType.values()) {
-            if (family.text().equals(name)) {
-                return family;
+        for (ChangedObjectType objectType : ChangedObjectType.values()) {
+            if (objectType.text().equals(name)) {
+                return objectType;
             }
         }
         throw JsonObjectReader.invalid("no family is called '" + JsonObjectReader.shorten(name) + "'; known are "
@@ -74,24 +78,24 @@ final class ChangeFeedArguments {
     }
 
     /** Reads an array or a string in JSON, or a list with commas in a query. */
-    static List<String> texts(RequestParameters from, String... names) {
+    static List<String> texts(RequestParameters arguments, String... names) {
         for (String name : names) {
-            if (!from.has(name)) {
+            if (!arguments.has(name)) {
                 continue;
             }
-            if (from instanceof JsonObjectReader fields) {
+            if (arguments instanceof JsonObjectReader fields) {
                 return fields.any(name).isArray() ? fields.texts(name, PATTERNS_MAX) : List.of(fields.text(name));
             }
-            String text = from.textOrNull(name);
-            List<String> all = text == null
+            String text = arguments.textOrNull(name);
+            List<String> elements = text == null
                     ? List.of()
                     : List.of(text.split(",", -1)).stream()
-                            .filter(each -> !each.isEmpty())
+                            .filter(element -> !element.isEmpty())
                             .toList();
-            if (all.size() > PATTERNS_MAX) {
+            if (elements.size() > PATTERNS_MAX) {
                 throw JsonObjectReader.invalid("'" + name + "' holds more than " + PATTERNS_MAX + " elements");
             }
-            return all;
+            return elements;
         }
         return List.of();
     }
@@ -99,46 +103,49 @@ final class ChangeFeedArguments {
     /** The position of a cursor; without a cursor, the position after all changes so far. */
     static ChangeFeedPosition position(ChangeFeed feed, @Nullable String cursor) {
         if (cursor == null || cursor.isEmpty()) {
-            return feed.now();
+            return feed.latest();
         }
-        return cursor.equals(FIRST) ? feed.first() : feed.parse(cursor);
+        return cursor.equals(FIRST) ? feed.oldest() : feed.parse(cursor);
     }
 
-    /** As {@link #position}, but starts with the oldest change if the next changes were removed. */
+    /** Like {@link #position}, but falls back to the oldest change if the log has been trimmed past the cursor. */
     static Start start(ChangeFeed feed, @Nullable String cursor) {
-        return held(feed, position(feed, cursor));
+        return startAtOrOldest(feed, position(feed, cursor));
     }
 
-    /** The position after a version of a key, which must be the only one. */
+    /** Returns the start after a version of a key. The list must hold exactly one key without wildcards. */
     static Start after(ChangeFeed feed, List<String> keys, long version) {
         if (keys.size() != 1 || isPattern(keys.getFirst())) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'from_version' is about one key, and no pattern");
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "'from_version' requires exactly one key without wildcards");
         }
         int shard = HashSlots.shardOf(keys.getFirst().getBytes(StandardCharsets.UTF_8));
-        return held(feed, feed.after(shard, version));
+        return startAtOrOldest(feed, feed.after(shard, version));
     }
 
-    private static Start held(ChangeFeed feed, ChangeFeedPosition position) {
-        return feed.holds(position) ? new Start(position, true) : new Start(feed.first(), false);
+    private static Start startAtOrOldest(ChangeFeed feed, ChangeFeedPosition position) {
+        return feed.isRetained(position) ? new Start(position, true) : new Start(feed.oldest(), false);
     }
 
     private static boolean isPattern(String key) {
         return key.chars().anyMatch(ChangeFeedArguments::isWildcard);
     }
 
-    private static boolean isWildcard(int each) {
-        return each == '*' || each == '?' || each == '[' || each == '\\';
+    private static boolean isWildcard(int character) {
+        return character == '*' || character == '?' || character == '[' || character == '\\';
     }
 
-    /** The shards of the keys that can match; bit i is shard i. A pattern has one if a part in braces precedes its wildcards. */
+    /**
+     * Returns the shards of the keys that can match; bit i is shard i. A pattern is confined to one shard if a hash tag
+     * precedes its wildcards.
+     */
     static long shards(List<String> keys) {
         long shards = 0;
         for (String key : keys) {
-            String fixed = key.substring(
-                    0, (int) key.chars().takeWhile(each -> !isWildcard(each)).count());
-            int open = fixed.indexOf('{');
-            boolean known = fixed.equals(key) || (open >= 0 && fixed.indexOf('}', open) > open + 1);
-            shards |= known ? 1L << HashSlots.shardOf(fixed.getBytes(StandardCharsets.UTF_8)) : -1L;
+            String literalPrefix = key.substring(
+                    0, (int) key.chars().takeWhile(character -> !isWildcard(character)).count());
+            int open = literalPrefix.indexOf('{');
+            boolean isSingleShard = literalPrefix.equals(key) || (open >= 0 && literalPrefix.indexOf('}', open) > open + 1);
+            shards |= isSingleShard ? 1L << HashSlots.shardOf(literalPrefix.getBytes(StandardCharsets.UTF_8)) : -1L;
         }
         return shards;
     }

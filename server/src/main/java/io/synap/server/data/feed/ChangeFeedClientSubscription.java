@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's subscription to changes. Confined to its event loop, except the methods that the feed calls. The feed limits
- * the changes that wait here, and reads the log again for slow clients.
+ * A client's subscription to changes. Confined to its event loop, except for the callbacks of the feed. The feed limits
+ * the changes that are buffered here, and rereads the log for slow clients.
  */
 final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFeedListener {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedClientSubscription.class);
@@ -33,7 +33,7 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFe
     private final ChangeFeedFilter filter;
     private final ChangeEventCache events;
     private final SubscriptionSink sink;
-    private final ArrayDeque<Item> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Item> buffered = new ArrayDeque<>();
     private @Nullable ChangeFeedSubscription subscription;
     private ShardMoveNotifier.@Nullable Watch watch;
     private boolean closed;
@@ -52,12 +52,15 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFe
         this.filter = filter;
         this.events = events;
         this.sink = sink;
-        events.subscribed();
+        events.onSubscribe();
     }
 
-    /** Ends it when one of these shards leaves, because the feed has only the changes of this group. */
-    void endWith(ShardMoveNotifier watches, long shards) {
-        watch = watches.add(shards, sink.loop(), shard -> end(ShardNotServedException.moving(shard)));
+    /**
+     * Ends the subscription when one of these shards migrates away, because the feed has only the changes of this
+     * group.
+     */
+    void endOnShardMove(ShardMoveNotifier moveNotifier, long shards) {
+        watch = moveNotifier.add(shards, sink.loop(), shard -> end(ShardNotServedException.moving(shard)));
     }
 
     @Override
@@ -82,8 +85,8 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFe
         }
         try {
             subscription = feed.subscribe(from, filter, this);
-        } catch (SynapException refused) {
-            end(refused);
+        } catch (SynapException e) {
+            end(e);
         }
     }
 
@@ -96,11 +99,11 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFe
         if (watch != null) {
             watch.cancel();
         }
-        waiting.clear();
-        events.unsubscribed();
-        ChangeFeedSubscription open = subscription;
-        if (open != null) {
-            open.close();
+        buffered.clear();
+        events.onUnsubscribe();
+        ChangeFeedSubscription active = subscription;
+        if (active != null) {
+            active.close();
         }
     }
 
@@ -112,20 +115,20 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFe
     }
 
     private void send() {
-        ChangeFeedSubscription open = subscription;
+        ChangeFeedSubscription active = subscription;
         boolean sent = false;
-        while (!waiting.isEmpty() && sink.capacity() > 0 && open != null && !closed) {
-            switch (waiting.remove()) {
+        while (!buffered.isEmpty() && sink.capacity() > 0 && active != null && !closed) {
+            switch (buffered.remove()) {
                 case Item.Changed changed -> {
-                    sink.send(events.of(changed.change()));
-                    open.taken(changed.change());
+                    sink.send(events.eventFor(changed.change()));
+                    active.markDelivered(changed.change());
                 }
                 case Item.Gap gap -> sink.send(ChangeEventCache.gap(gap.cursor()));
             }
             sent = true;
         }
         if (sent && !closed) {
-            // The feed sends only synced changes if that is required.
+            // No sync is awaited here: where the fsync policy requires it, the feed sends only synced changes.
             sink.flush(0);
         }
     }
@@ -136,33 +139,33 @@ final class ChangeFeedClientSubscription implements SubscriptionHandle, ChangeFe
     public void changes(List<ChangeFeedEntry> changes) {
         runOnEventLoop(() -> {
             if (!closed) {
-                changes.forEach(change -> waiting.add(new Item.Changed(change)));
+                changes.forEach(change -> buffered.add(new Item.Changed(change)));
                 send();
             }
         });
     }
 
     @Override
-    public void gap(String cursor) {
+    public void onGap(String cursor) {
         runOnEventLoop(() -> {
             if (!closed) {
-                waiting.add(new Item.Gap(cursor));
+                buffered.add(new Item.Gap(cursor));
                 send();
             }
         });
     }
 
     @Override
-    public void failed(SynapException reason) {
+    public void onFailure(SynapException reason) {
         runOnEventLoop(() -> end(reason));
     }
 
     private void runOnEventLoop(Runnable task) {
         try {
             sink.loop().execute(task);
-        } catch (RejectedExecutionException gone) {
+        } catch (RejectedExecutionException e) {
             // The server stops, and the client is disconnected.
-            LOG.debug("an event loop takes no more changes", gone);
+            LOG.debug("an event loop rejected a change feed task", e);
         }
     }
 }

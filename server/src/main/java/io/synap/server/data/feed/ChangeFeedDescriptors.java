@@ -72,7 +72,7 @@ public final class ChangeFeedDescriptors {
     static final CommandSpec CHANGES_READ = changes("read", "Reads the change feed, with optional long polling.")
             .takes(optional(
                     FAMILY, FAMILIES, MATCH, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS, FEED_CURSOR))
-            .answers(pageOf(CHANGE, "The changes, in their order."))
+            .returns(pageOf(CHANGE, "The changes, in their order."))
             .with(CommandTrait.WAITS)
             .at(get("/api/v1/changes")
                     .about("List the changes after a cursor in their order; with wait_ms, wait for a change."
@@ -89,6 +89,6 @@ public final class ChangeFeedDescriptors {
     private ChangeFeedDescriptors() {}
 
     private static CommandSpec changes(String verb, String summary) {
-        return ALL.in(CommandFamily.SERVER).read("changes." + verb, summary).counts(RateLimitClass.GENERAL);
+        return ALL.in(CommandFamily.SERVER).read("changes." + verb, summary).rateLimitedAs(RateLimitClass.GENERAL);
     }
 }

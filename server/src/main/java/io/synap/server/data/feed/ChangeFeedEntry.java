@@ -14,7 +14,7 @@ import io.synap.protocol.operation.ValueType;
  * @param cursor the position after the change; empty if more changes of the same operation follow
  */
 public record ChangeFeedEntry(
-        ChangedObjectType family,
+        ChangedObjectType objectType,
         String operation,
         int database,
         Bytes name,
@@ -58,12 +58,12 @@ public record ChangeFeedEntry(
 
     private static final int OVERHEAD_BYTES = 512;
 
-    /** One side of a rename without the name of the other: the old key was deleted, the new one was set. */
-    ChangeFeedEntry withoutOther() {
+    /** Hides the other name of a rename: the source appears as deleted, and the target as set. */
+    ChangeFeedEntry withoutRenameCounterpart() {
         boolean renamed = detail instanceof Detail.RenamedTo;
-        byte removal = family == ChangedObjectType.KV ? OperationType.DELETE : OperationType.ROOM_DELETE;
+        byte removal = objectType == ChangedObjectType.KV ? OperationType.DELETE : OperationType.ROOM_DELETE;
         return new ChangeFeedEntry(
-                family,
+                objectType,
                 renamed ? ChangeOperationNames.of(removal) : operation,
                 database,
                 name,
@@ -75,21 +75,21 @@ public record ChangeFeedEntry(
     }
 
     /** Approximate size in memory, in bytes. */
-    public int weight() {
-        return OVERHEAD_BYTES + name.length() + cursor.length() + weight(detail);
+    public int estimatedBytes() {
+        return OVERHEAD_BYTES + name.length() + cursor.length() + estimatedBytes(detail);
     }
 
-    private static int weight(Detail detail) {
+    private static int estimatedBytes(Detail detail) {
         return switch (detail) {
             case Detail.Value value -> value.bytes().length();
-            case Detail.RenamedFrom renamed -> renamed.source().length() + weight(renamed.value());
+            case Detail.RenamedFrom renamed -> renamed.source().length() + estimatedBytes(renamed.value());
             case Detail.None ignored -> 0;
             case Detail.Collection ignored -> 0;
             case Detail.LongValue ignored -> 0;
             case Detail.Superseded ignored -> 0;
             case Detail.RenamedTo renamed -> renamed.target().length();
             case Detail.Count ignored -> 0;
-            case Detail.InGroup in -> in.group().length();
+            case Detail.InGroup inGroup -> inGroup.group().length();
         };
     }
 }

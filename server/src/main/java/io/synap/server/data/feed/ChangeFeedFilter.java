@@ -17,55 +17,55 @@ import java.util.Set;
 public final class ChangeFeedFilter {
     private final EnumSet<ChangedObjectType> families;
     private final List<Glob> patterns;
-    private final EffectivePermissions rights;
+    private final EffectivePermissions permissions;
     private final boolean allDatabases;
 
     /**
      * @param families empty for all
-     * @param patterns globs as in Redis' KEYS; empty for all, including changes without a name
-     * @param rights of the client
+     * @param patterns globs as in Redis's KEYS; empty for all, including changes without a name
+     * @param permissions the client's permissions
      */
-    public ChangeFeedFilter(Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions rights) {
-        this(families, patterns, rights, true);
+    public ChangeFeedFilter(Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions permissions) {
+        this(families, patterns, permissions, true);
     }
 
-    /** For a watch on keys, which sees database 0, as the commands that read them. */
-    public static ChangeFeedFilter ofKeys(List<String> patterns, EffectivePermissions rights) {
-        return new ChangeFeedFilter(EnumSet.of(ChangedObjectType.KV), patterns, rights, false);
+    /** Creates the filter of a key watch, which sees only database 0, like the commands that read the keys. */
+    public static ChangeFeedFilter ofKeys(List<String> patterns, EffectivePermissions permissions) {
+        return new ChangeFeedFilter(EnumSet.of(ChangedObjectType.KV), patterns, permissions, false);
     }
 
     private ChangeFeedFilter(
-            Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions rights, boolean allDatabases) {
+            Set<ChangedObjectType> families, List<String> patterns, EffectivePermissions permissions, boolean allDatabases) {
         this.allDatabases = allDatabases;
-        this.rights = rights;
+        this.permissions = permissions;
         this.families = families.isEmpty() ? EnumSet.allOf(ChangedObjectType.class) : EnumSet.copyOf(families);
         this.patterns = patterns.stream()
                 .map(pattern -> new Glob(pattern.getBytes(StandardCharsets.UTF_8)))
                 .toList();
     }
 
-    /** Every name that matches starts with one of these. */
+    /** Returns the literal prefixes of the patterns. Every matching name starts with one of them. */
     List<byte[]> prefixes() {
         return patterns.isEmpty()
                 ? List.of(new byte[0])
                 : patterns.stream().map(Glob::prefix).toList();
     }
 
-    boolean matches(OperationChangeDecoder what) {
-        if (!families.contains(what.family()) || (!allDatabases && !what.affectsDatabaseZero())) {
+    boolean matches(OperationChangeDecoder decoder) {
+        if (!families.contains(decoder.objectType()) || (!allDatabases && !decoder.affectsDatabaseZero())) {
             return false;
         }
-        if (!rights.isUnlimited() && !mayRead(what)) {
+        if (!permissions.isUnlimited() && !mayRead(decoder)) {
             return false;
         }
         if (patterns.isEmpty()) {
             return true;
         }
-        if (!what.named()) {
-            return what.family() == ChangedObjectType.KV;
+        if (!decoder.hasName()) {
+            return decoder.objectType() == ChangedObjectType.KV;
         }
         for (int i = 0; i < patterns.size(); i++) {
-            if (patterns.get(i).matches(what.name(), what.nameLength())) {
+            if (patterns.get(i).matches(decoder.name(), decoder.nameLength())) {
                 return true;
             }
         }
@@ -73,21 +73,21 @@ public final class ChangeFeedFilter {
     }
 
     /** A change that {@link #matches}, without the other name of a rename if the client may not read it. */
-    ChangeFeedEntry visible(OperationChangeDecoder what) {
-        long other = rights.isUnlimited() ? 0 : what.otherOfRename();
+    ChangeFeedEntry visibleChange(OperationChangeDecoder decoder) {
+        long other = permissions.isUnlimited() ? 0 : decoder.renameCounterpart();
         boolean readable = other == 0
-                || rights.allow(
-                        what.family().domain(),
+                || permissions.allows(
+                        decoder.objectType().domain(),
                         Permission.READ,
                         EncodedOperation.key(other),
                         EncodedOperation.keyLength(other));
-        return readable ? what.change() : what.change().withoutOther();
+        return readable ? decoder.change() : decoder.change().withoutRenameCounterpart();
     }
 
-    private boolean mayRead(OperationChangeDecoder what) {
-        PermissionDomain domain = what.family().domain();
-        return what.named()
-                ? rights.allow(domain, Permission.READ, what.name(), what.nameLength())
-                : rights.allowAny(domain, Permission.READ);
+    private boolean mayRead(OperationChangeDecoder decoder) {
+        PermissionDomain domain = decoder.objectType().domain();
+        return decoder.hasName()
+                ? permissions.allows(domain, Permission.READ, decoder.name(), decoder.nameLength())
+                : permissions.allowsAny(domain, Permission.READ);
     }
 }

@@ -18,27 +18,27 @@ import org.jspecify.annotations.Nullable;
 
 /** Registers the handlers for the change feed. Confined to one event loop. */
 public final class ChangeFeedHandlerRegistry {
-    private static final String CHANGES = "/api/v1/changes";
+    private static final String CHANGES_PATH = "/api/v1/changes";
     private static final int LIMIT_DEFAULT = 100;
 
     private final ChangeFeed feed;
     private final CommandLimits limits;
     private final ChangeJsonWriter json = new ChangeJsonWriter();
-    private final ChangeSubscriptionSource changes;
-    private final KeyWatchSubscriptionSource keys;
+    private final ChangeSubscriptionSource changeSource;
+    private final KeyWatchSubscriptionSource keyWatchSource;
 
     /** Adds the commands to the registry. */
     public ChangeFeedHandlerRegistry(
-            ChangeFeed feed, ShardAccessor access, CommandLimits limits, CommandRegistry registry) {
+            ChangeFeed feed, ShardAccessor accessor, CommandLimits limits, CommandRegistry registry) {
         this.feed = feed;
         this.limits = limits;
-        this.changes = new ChangeSubscriptionSource(feed, json);
-        this.keys = new KeyWatchSubscriptionSource(feed, access, json);
+        this.changeSource = new ChangeSubscriptionSource(feed, json);
+        this.keyWatchSource = new KeyWatchSubscriptionSource(feed, accessor, json);
         registry.add(ChangeFeedDescriptors.CHANGES_READ, this::read);
         registry.add(
-                ChangeFeedDescriptors.CHANGES_SUBSCRIBE, call -> call.live().subscribe(call, changes));
+                ChangeFeedDescriptors.CHANGES_SUBSCRIBE, call -> call.subscriberSession().subscribe(call, changeSource));
         registry.add(ChangeFeedDescriptors.CHANGES_UNSUBSCRIBE, UnsubscribeHandlers::close);
-        registry.add(ChangeFeedDescriptors.KV_WATCH, call -> call.live().subscribe(call, keys));
+        registry.add(ChangeFeedDescriptors.KV_WATCH, call -> call.subscriberSession().subscribe(call, keyWatchSource));
         registry.add(ChangeFeedDescriptors.KV_UNWATCH, UnsubscribeHandlers::close);
     }
 
@@ -46,35 +46,35 @@ public final class ChangeFeedHandlerRegistry {
     public List<SubscriptionRoute> livePaths() {
         FieldSchema feedQuery = ChangeFeedDescriptors.FEED_QUERY;
         FieldSchema keyQuery = ChangeFeedDescriptors.WATCH_QUERY;
-        String feedAbout = "Changes of all families, as they come.";
-        String keyAbout = "Changes of the keys that match, with their values, as they come.";
+        String feedDescription = "Changes of all families, as they come.";
+        String keyDescription = "Changes of the keys that match, with their values, as they come.";
         SubscriptionRoute watch =
-                SubscriptionRoute.webSocket(ChangeFeedDescriptors.KV_WATCH, "/ws/kv", keyQuery, keyAbout, keys);
+                SubscriptionRoute.webSocket(ChangeFeedDescriptors.KV_WATCH, "/ws/kv", keyQuery, keyDescription, keyWatchSource);
         return List.of(
                 SubscriptionRoute.webSocket(
-                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, "/ws/changes", feedQuery, feedAbout, changes),
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, "/ws/changes", feedQuery, feedDescription, changeSource),
                 watch,
-                watch.published("/kv/ws", keyQuery),
+                watch.compatibleAlias("/kv/ws", keyQuery),
                 SubscriptionRoute.events(
-                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES, feedQuery, feedAbout, changes),
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES_PATH, feedQuery, feedDescription, changeSource),
                 SubscriptionRoute.events(
-                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES + "/live", feedQuery, feedAbout, changes),
-                SubscriptionRoute.events(ChangeFeedDescriptors.KV_WATCH, "/api/v1/kv/live", keyQuery, keyAbout, keys));
+                        ChangeFeedDescriptors.CHANGES_SUBSCRIBE, CHANGES_PATH + "/live", feedQuery, feedDescription, changeSource),
+                SubscriptionRoute.events(ChangeFeedDescriptors.KV_WATCH, "/api/v1/kv/live", keyQuery, keyDescription, keyWatchSource));
     }
 
     private void read(CommandCall call) {
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.strictLimit(arguments, Math.min(LIMIT_DEFAULT, limits.listMax()), limits.listMax());
-        long wait = IntegerArguments.millis(arguments, CommonCommandFields.WAIT_MS);
+        long requestedWaitMillis = IntegerArguments.millis(arguments, CommonCommandFields.WAIT_MS);
         ChangeFeedFilter filter = ChangeFeedArguments.filter(call);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
         ChangeFeedPosition from = ChangeFeedArguments.position(feed, cursor);
-        if (wait == 0 && (cursor == null || cursor.isEmpty())) {
-            // There can be no change yet. Clients start in this way.
+        if (requestedWaitMillis == 0 && (cursor == null || cursor.isEmpty())) {
+            // The page is necessarily empty. Clients use such a request to get their first cursor.
             write(call.out(), limit, new ChangeFeedPage(List.of(), from.cursor()));
             return;
         }
-        long waitMillis = Math.min(wait, limits.waitMillisMax());
+        long waitMillis = Math.min(requestedWaitMillis, limits.waitMillisMax());
         CompletableFuture<ChangeFeedPage> read = feed.read(from, filter, limit, waitMillis);
         call.await(read, page -> write(call.out(), limit, page));
         if (waitMillis > 0) {
@@ -85,7 +85,7 @@ public final class ChangeFeedHandlerRegistry {
     private void write(ResultEncoder out, int limit, ChangeFeedPage page) {
         out.beginObject().name("data").beginArray();
         for (ChangeFeedEntry change : page.changes()) {
-            json.element(out, change);
+            json.writePageElement(out, change);
         }
         ListPagination.end(out, limit, page.cursor());
     }

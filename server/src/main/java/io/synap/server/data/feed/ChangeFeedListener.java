@@ -6,14 +6,14 @@ import java.util.List;
 /** Receives the changes of a subscription. Called on the feed's thread, so it must return at once. */
 public interface ChangeFeedListener {
     /**
-     * Receives changes in their order. They count as in transit until {@link ChangeFeedSubscription#taken} is called; above a
-     * limit the feed waits, without losing changes.
+     * Receives changes in order. They count as in flight until {@link ChangeFeedSubscription#markDelivered}. Above a
+     * limit the feed pauses, without losing changes.
      */
     void changes(List<ChangeFeedEntry> changes);
 
     /** The log no longer has the next changes; the feed continues after this cursor. */
-    void gap(String cursor);
+    void onGap(String cursor);
 
     /** The feed has failed. No call follows. */
-    void failed(SynapException reason);
+    void onFailure(SynapException reason);
 }

@@ -25,9 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The feed's thread. It runs in rounds. A round reads up to the end that the log had when the round started, so that all
- * readers that reach it are at the same position. First it advances the shared follower at the end of the log, then each
- * reader that catches up reads a limited slice.
+ * The thread of the {@link ChangeFeed}.
+ *
+ * <p>Each iteration reads up to the end that the log had when the iteration started, so that all readers that reach the
+ * end are at the same position. It first advances the tailer that the live readers share. Each reader that is catching
+ * up then reads a limited slice with its own tailer.
  */
 final class ChangeFeedLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeFeedLoop.class);
@@ -52,13 +54,13 @@ final class ChangeFeedLoop implements Runnable {
 
     /** Readers that wait to catch up. */
     private final ArrayDeque<ChangeFeedReader> queued = new ArrayDeque<>();
-    /** Readers with a follower of their own. */
-    private final ArrayList<ChangeFeedReader> catching = new ArrayList<>();
-    /** Readers that share the follower at the end of the log. */
+    /** The readers that catch up with their own tailer. */
+    private final ArrayList<ChangeFeedReader> catchingUp = new ArrayList<>();
+    /** The readers that share the tailer at the end of the log. */
     private final ChangeFeedReaderIndex live = new ChangeFeedReaderIndex();
 
-    private @Nullable WalTailer tail;
-    private @Nullable ShardAccessor access;
+    private @Nullable WalTailer sharedTailer;
+    private @Nullable ShardAccessor accessor;
     private @Nullable OperationChangeDecoder decoder;
     private long idleSinceNanos;
     private boolean idle;
@@ -68,14 +70,14 @@ final class ChangeFeedLoop implements Runnable {
 
     ChangeFeedLoop(
             ChangeFeed feed,
-            NodePersistence kept,
+            NodePersistence persistence,
             DataNode node,
             ChangeFeedLimits limits,
             LongAdder changes,
             LongAdder gaps) {
         this.feed = feed;
-        this.log = kept.log();
-        this.history = () -> kept.history().id();
+        this.log = persistence.log();
+        this.history = () -> persistence.history().id();
         this.node = node;
         this.limits = limits;
         this.changes = changes;
@@ -98,8 +100,8 @@ final class ChangeFeedLoop implements Runnable {
 
     // --- Commands, run by the thread ---
 
-    void add(ChangeFeedReader subscriber) {
-        queued.add(subscriber);
+    void add(ChangeFeedReader reader) {
+        queued.add(reader);
     }
 
     void resume(ChangeFeedSubscription subscription) {
@@ -111,16 +113,16 @@ final class ChangeFeedLoop implements Runnable {
     /** Removes readers that have ended. */
     void sweep() {
         queued.removeIf(ChangeFeedReader::isDone);
-        catching.removeIf(ChangeFeedLoop::closeIfDone);
+        catchingUp.removeIf(ChangeFeedLoop::closeIfDone);
         live.removeIf(ChangeFeedReader::isDone);
         if (live.isEmpty()) {
-            closeTail();
+            closeSharedTailer();
         }
     }
 
-    private static boolean closeIfDone(ChangeFeedReader subscriber) {
-        if (subscriber.isDone()) {
-            subscriber.closeFollower();
+    private static boolean closeIfDone(ChangeFeedReader reader) {
+        if (reader.isDone()) {
+            reader.closeTailer();
             return true;
         }
         return false;
@@ -131,123 +133,123 @@ final class ChangeFeedLoop implements Runnable {
     @Override
     public void run() {
         thread = Thread.currentThread();
-        access = node.newAccess();
+        accessor = node.newAccess();
         log.onReadable(wake);
         try {
-            while (!stopping && round()) {
+            while (!stopping && runIteration()) {
                 // The loop ends when there are no readers.
             }
-        } catch (RuntimeException | Error unexpected) {
-            LOG.error("the change feed failed", unexpected);
-            feed.ended(this);
+        } catch (RuntimeException | Error e) {
+            LOG.error("the change feed failed", e);
+            feed.onLoopStopped(this);
             feed.failAll(new SynapException(ErrorCode.INTERNAL, "the change feed failed"));
         } finally {
             log.removeOnReadable(wake);
             closeAll();
-            feed.ended(this);
+            feed.onLoopStopped(this);
         }
     }
 
-    private boolean round() {
+    private boolean runIteration() {
         for (Runnable next = feed.nextCommand(); next != null; next = feed.nextCommand()) {
             next.run();
         }
         WalPosition end = log.readableEnd();
-        boolean atEnd = readTail(end);
+        boolean atEnd = readForLiveReaders(end);
         boolean busy = !atEnd;
         startCatchUps(atEnd);
-        for (ChangeFeedReader each : List.copyOf(catching)) {
-            busy |= catchUp(each, end, atEnd);
+        for (ChangeFeedReader reader : List.copyOf(catchingUp)) {
+            busy |= catchUp(reader, end, atEnd);
         }
         sweep();
         long now = System.nanoTime();
-        long rest = timeUp(now);
-        if (!busy && (queued.isEmpty() || catching.size() >= limits.catchUpsMax())) {
-            return awaitWork(now, rest);
+        long nanosUntilDeadline = expireDeadlines(now);
+        if (!busy && (queued.isEmpty() || catchingUp.size() >= limits.catchUpsMax())) {
+            return awaitWork(now, nanosUntilDeadline);
         }
         return true;
     }
 
     /** Sleeps until there is work; false if the thread should end. */
-    private boolean awaitWork(long now, long untilDeadline) {
-        boolean unused = queued.isEmpty() && catching.isEmpty() && live.isEmpty();
-        if (!unused) {
+    private boolean awaitWork(long now, long nanosUntilDeadline) {
+        boolean hasNoReaders = queued.isEmpty() && catchingUp.isEmpty() && live.isEmpty();
+        if (!hasNoReaders) {
             idle = false;
         } else if (!idle) {
             idle = true;
             idleSinceNanos = now;
-        } else if (now - idleSinceNanos >= LINGER_NANOS && feed.mayEnd(this)) {
+        } else if (now - idleSinceNanos >= LINGER_NANOS && feed.tryStopLoop(this)) {
             return false;
         }
-        LockSupport.parkNanos(this, unused ? LINGER_NANOS : untilDeadline);
+        LockSupport.parkNanos(this, hasNoReaders ? LINGER_NANOS : nanosUntilDeadline);
         return true;
     }
 
     /** Notifies readers whose deadline has passed; returns the time until the next deadline. */
-    private long timeUp(long now) {
-        long rest = Long.MAX_VALUE;
-        for (List<ChangeFeedReader> group : List.of(catching, live.all(), List.copyOf(queued))) {
-            for (ChangeFeedReader each : group) {
-                long deadline = each.deadlineNanos();
+    private long expireDeadlines(long now) {
+        long nanosUntilDeadline = Long.MAX_VALUE;
+        for (List<ChangeFeedReader> group : List.of(catchingUp, live.all(), List.copyOf(queued))) {
+            for (ChangeFeedReader reader : group) {
+                long deadline = reader.deadlineNanos();
                 if (deadline == Long.MAX_VALUE) {
                     continue;
                 }
                 if (deadline - now <= 0) {
-                    each.timeUp();
+                    reader.onDeadline();
                 } else {
-                    rest = Math.min(rest, deadline - now);
+                    nanosUntilDeadline = Math.min(nanosUntilDeadline, deadline - now);
                 }
             }
         }
-        return rest;
+        return nanosUntilDeadline;
     }
 
     /** Reads for all readers at the end of the log; returns whether the end was reached. */
-    private boolean readTail(WalPosition end) {
-        WalTailer follower = tail;
-        if (follower == null) {
+    private boolean readForLiveReaders(WalPosition end) {
+        WalTailer tailer = sharedTailer;
+        if (tailer == null) {
             return true;
         }
         boolean atEnd = false;
         try {
-            OperationChangeDecoder what = decoder(follower);
+            OperationChangeDecoder changeDecoder = decoder(tailer);
             for (int i = 0; i < TAIL_OPERATIONS && !live.isEmpty() && !atEnd; i++) {
-                if (follower.next(end)) {
-                    what.of(follower, true);
-                    deliver(what, follower);
+                if (tailer.next(end)) {
+                    changeDecoder.reset(tailer, true);
+                    deliver(changeDecoder, tailer);
                 } else {
                     atEnd = true;
                 }
             }
-        } catch (WalTrimmedException overtaken) {
-            // The shared follower is a whole segment behind. Its readers catch up separately, or learn of the gap.
-            ShardSequenceVector place = follower.position();
-            live.all().forEach(each -> leave(each, place));
+        } catch (WalTrimmedException e) {
+            // The shared tailer is a whole segment behind. Its readers catch up separately, or are notified of the gap.
+            ShardSequenceVector position = tailer.position();
+            live.all().forEach(reader -> advanceAndFlush(reader, position));
             queued.addAll(live.all());
             live.removeIf(_ -> true);
-        } catch (IOException | IllegalStateException broken) {
-            live.all().forEach(each -> fail(each, broken));
+        } catch (IOException | IllegalStateException e) {
+            live.all().forEach(reader -> fail(reader, e));
         }
-        flushLive(follower);
+        flushLive(tailer);
         return atEnd || live.isEmpty();
     }
 
-    private void deliver(OperationChangeDecoder what, WalTailer follower) {
+    private void deliver(OperationChangeDecoder changeDecoder, WalTailer tailer) {
         boolean anyFull = false;
-        while (what.next()) {
-            for (ChangeFeedReader each : what.named() ? live.candidates(what.name(), what.nameLength()) : live.all()) {
-                if (each.offer(what)) {
+        while (changeDecoder.next()) {
+            for (ChangeFeedReader reader : changeDecoder.hasName() ? live.candidates(changeDecoder.name(), changeDecoder.nameLength()) : live.all()) {
+                if (reader.offer(changeDecoder)) {
                     changes.increment();
-                    anyFull |= each.isFull();
+                    anyFull |= reader.isFull();
                 }
             }
         }
         if (anyFull) {
-            ShardSequenceVector place = follower.position();
-            live.removeIf(each -> {
-                if (each.isFull()) {
-                    leave(each, place);
-                    pause(each);
+            ShardSequenceVector position = tailer.position();
+            live.removeIf(reader -> {
+                if (reader.isFull()) {
+                    advanceAndFlush(reader, position);
+                    pause(reader);
                     return true;
                 }
                 return false;
@@ -255,84 +257,84 @@ final class ChangeFeedLoop implements Runnable {
         }
     }
 
-    /** Stores the reader's position, which the shared follower had. */
-    private void leave(ChangeFeedReader subscriber, ShardSequenceVector place) {
-        subscriber.moveTo(place);
-        flush(subscriber);
+    /** Records the position that a reader has reached, and delivers its changes. */
+    private void advanceAndFlush(ChangeFeedReader reader, ShardSequenceVector position) {
+        reader.moveTo(position);
+        flush(reader);
     }
 
     /**
-     * Hands over changes. One that says that a later operation replaced its value must wait until that operation is safe: if it
-     * were lost, nobody would learn the value.
+     * Delivers a reader's changes. A change that is marked as superseded must wait until the superseding operation is
+     * synced: if that operation were lost, no change would carry the value.
      */
-    private void flush(ChangeFeedReader subscriber) {
-        ShardAccessor way = access;
-        long seen = way == null ? 0 : way.takeAwaited();
-        while (seen > node.synced() && !stopping) {
+    private void flush(ChangeFeedReader reader) {
+        ShardAccessor currentAccessor = accessor;
+        long requiredSync = currentAccessor == null ? 0 : currentAccessor.takeAwaitedPosition();
+        while (requiredSync > node.synced() && !stopping) {
             LockSupport.parkNanos(this, SYNC_CHECK_NANOS);
         }
-        if (seen <= node.synced()) {
-            subscriber.flush();
+        if (requiredSync <= node.synced()) {
+            reader.flush();
         }
     }
 
-    private void pause(ChangeFeedReader subscriber) {
-        if (!subscriber.isDone() && !subscriber.pause()) {
-            queued.add(subscriber);
+    private void pause(ChangeFeedReader reader) {
+        if (!reader.isDone() && !reader.pause()) {
+            queued.add(reader);
         }
     }
 
-    private void flushLive(WalTailer follower) {
+    private void flushLive(WalTailer tailer) {
         if (live.isEmpty()) {
-            closeTail();
+            closeSharedTailer();
             return;
         }
-        ShardSequenceVector place = follower.position();
-        for (ChangeFeedReader each : live.all()) {
-            leave(each, place);
+        ShardSequenceVector position = tailer.position();
+        for (ChangeFeedReader reader : live.all()) {
+            advanceAndFlush(reader, position);
         }
     }
 
-    /** Starts followers for waiting readers. */
+    /** Opens tailers for queued readers, up to the limit. */
     private void startCatchUps(boolean tailAtEnd) {
-        while (catching.size() < limits.catchUpsMax()) {
+        while (catchingUp.size() < limits.catchUpsMax()) {
             ChangeFeedReader next = queued.poll();
             if (next == null) {
                 return;
             }
-            WalTailer present = tail;
+            WalTailer current = sharedTailer;
             if (next.isDone()) {
                 continue;
             }
-            if (present != null && tailAtEnd && present.position().equals(next.position())) {
-                join(next);
+            if (current != null && tailAtEnd && current.position().equals(next.position())) {
+                promoteToLive(next);
                 continue;
             }
             try {
-                next.follow(log.follow(next.position()));
-                catching.add(next);
-            } catch (WalTrimmedException gone) {
-                trimmed(next, gone.oldest());
+                next.attachTailer(log.follow(next.position()));
+                catchingUp.add(next);
+            } catch (WalTrimmedException e) {
+                handleTrimmedLog(next, e.oldest());
             }
         }
     }
 
     /** Reads a slice for one reader; returns whether there is more to read. */
-    private boolean catchUp(ChangeFeedReader subscriber, WalPosition end, boolean tailAtEnd) {
-        WalTailer follower = subscriber.follower();
-        if (follower == null || subscriber.isDone()) {
+    private boolean catchUp(ChangeFeedReader reader, WalPosition end, boolean tailAtEnd) {
+        WalTailer tailer = reader.tailer();
+        if (tailer == null || reader.isDone()) {
             return false;
         }
         boolean atEnd = false;
         try {
-            OperationChangeDecoder what = decoder(follower);
+            OperationChangeDecoder changeDecoder = decoder(tailer);
             long bytes = 0;
-            for (int i = 0; i < SLICE_OPERATIONS && bytes < SLICE_BYTES && !atEnd && !subscriber.isFull(); i++) {
-                if (follower.next(end)) {
-                    bytes += EncodedOperation.length(follower.operation());
-                    what.of(follower, subscriber.wantsCursors());
-                    while (what.next()) {
-                        if (subscriber.offer(what)) {
+            for (int i = 0; i < SLICE_OPERATIONS && bytes < SLICE_BYTES && !atEnd && !reader.isFull(); i++) {
+                if (tailer.next(end)) {
+                    bytes += EncodedOperation.length(tailer.operation());
+                    changeDecoder.reset(tailer, reader.wantsCursors());
+                    while (changeDecoder.next()) {
+                        if (reader.offer(changeDecoder)) {
                             changes.increment();
                         }
                     }
@@ -340,82 +342,85 @@ final class ChangeFeedLoop implements Runnable {
                     atEnd = true;
                 }
             }
-            leave(subscriber, follower.position());
-        } catch (WalTrimmedException overtaken) {
-            leave(subscriber, follower.position());
-            catching.remove(subscriber);
-            subscriber.closeFollower();
-            trimmed(subscriber, overtaken.oldest());
+            advanceAndFlush(reader, tailer.position());
+        } catch (WalTrimmedException e) {
+            advanceAndFlush(reader, tailer.position());
+            catchingUp.remove(reader);
+            reader.closeTailer();
+            handleTrimmedLog(reader, e.oldest());
             return true;
-        } catch (IOException | IllegalStateException broken) {
-            fail(subscriber, broken);
+        } catch (IOException | IllegalStateException e) {
+            fail(reader, e);
             return false;
         }
-        if (subscriber.isFull()) {
-            catching.remove(subscriber);
-            subscriber.closeFollower();
-            pause(subscriber);
+        if (reader.isFull()) {
+            catchingUp.remove(reader);
+            reader.closeTailer();
+            pause(reader);
             return true;
         }
-        if (atEnd && tailAtEnd && follower.isPastStart()) {
-            catching.remove(subscriber);
-            join(subscriber);
+        if (atEnd && tailAtEnd && tailer.isPastStart()) {
+            catchingUp.remove(reader);
+            promoteToLive(reader);
         }
         return !atEnd;
     }
 
-    /** Adds a reader at the end of the log. Its follower becomes the shared one if there is none. */
-    private void join(ChangeFeedReader subscriber) {
-        WalTailer own = subscriber.release();
-        if (own != null) {
-            if (tail == null) {
-                tail = own;
+    /**
+     * Moves a reader that has reached the end of the log to the live readers. Its tailer becomes the shared one if
+     * there is none.
+     */
+    private void promoteToLive(ChangeFeedReader reader) {
+        WalTailer ownTailer = reader.detachTailer();
+        if (ownTailer != null) {
+            if (sharedTailer == null) {
+                sharedTailer = ownTailer;
             } else {
-                ChangeFeedReader.close(own);
+                ChangeFeedReader.close(ownTailer);
             }
         }
-        live.add(subscriber);
-        subscriber.caughtUp();
+        live.add(reader);
+        reader.onCaughtUp();
     }
 
-    private void trimmed(ChangeFeedReader subscriber, ShardSequenceVector oldest) {
+    private void handleTrimmedLog(ChangeFeedReader reader, ShardSequenceVector oldest) {
         gaps.increment();
-        subscriber.moveTo(subscriber.position().max(oldest));
-        subscriber.trimmed(oldest);
-        queued.add(subscriber);
+        reader.moveTo(reader.position().max(oldest));
+        reader.onLogTrimmed(oldest);
+        queued.add(reader);
     }
 
-    private void fail(ChangeFeedReader subscriber, Exception broken) {
-        LOG.error("the change feed cannot read the operation log", broken);
-        subscriber.fail(new SynapException(
+    private void fail(ChangeFeedReader reader, Exception cause) {
+        LOG.error("the change feed cannot read the operation log", cause);
+        reader.fail(new SynapException(
                 ErrorCode.INTERNAL, "the operation log cannot be read; the reason is in the log of the server"));
-        feed.forget(subscriber);
+        feed.unregister(reader);
     }
 
-    private OperationChangeDecoder decoder(WalTailer follower) {
-        ShardAccessor way = access;
-        if (way == null) {
+    private OperationChangeDecoder decoder(WalTailer tailer) {
+        ShardAccessor currentAccessor = accessor;
+        if (currentAccessor == null) {
             throw new IllegalStateException("the feed's thread does not run");
         }
-        way.tick();
-        OperationChangeDecoder present = decoder;
-        if (present == null) {
-            present = new OperationChangeDecoder(way, history, follower);
-            decoder = present;
+        currentAccessor.tick();
+        OperationChangeDecoder current = decoder;
+        if (current == null) {
+            current = new OperationChangeDecoder(currentAccessor, history, tailer);
+            decoder = current;
         }
-        return present;
+        return current;
     }
 
-    private void closeTail() {
-        WalTailer open = tail;
-        tail = null;
-        if (open != null) {
-            ChangeFeedReader.close(open);
+    private void closeSharedTailer() {
+        WalTailer closing = sharedTailer;
+        sharedTailer = null;
+        if (closing != null) {
+            ChangeFeedReader.close(closing);
         }
     }
 
     private void closeAll() {
-        catching.forEach(ChangeFeedReader::closeFollower);
-        closeTail();
+        catchingUp.forEach(ChangeFeedReader::closeTailer);
+        closeSharedTailer();
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Reads one page: the changes that exist, or the first one that happens within a time. Confined to the feed's thread. */
 final class ChangeFeedPageReader extends ChangeFeedReader {
-    /** The time limit of a search for matching changes; then the page is incomplete. */
+    /** The time limit of a search for matching changes. After it, a short page is returned. */
     private static final long SEARCH_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
     /** Maximum size of a page, regardless of its limit. */
     private static final int BYTES_MAX = 4 << 20;
@@ -21,15 +21,15 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
     private final ShardSequenceVector applied;
 
     private final int limit;
-    private final CompletableFuture<ChangeFeedPage> done;
+    private final CompletableFuture<ChangeFeedPage> completion;
     private final List<ChangeFeedEntry> changes = new ArrayList<>();
-    private final long waitsUntil;
-    private final long searchesUntil;
+    private final long waitDeadlineNanos;
+    private final long searchDeadlineNanos;
     private long bytes;
     /** Whether it has reached the end of the log. */
     private boolean live;
     /** Whether it has read all changes up to {@link #applied}. */
-    private boolean waiting;
+    private boolean hasReachedApplied;
 
     ChangeFeedPageReader(
             ChangeFeedFilter filter,
@@ -38,14 +38,14 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
             int limit,
             long nowNanos,
             long waitMillis,
-            CompletableFuture<ChangeFeedPage> done) {
+            CompletableFuture<ChangeFeedPage> completion) {
         super(filter, from.sequences());
         this.history = from.history();
         this.applied = applied;
         this.limit = limit;
-        this.done = done;
-        this.waitsUntil = nowNanos + TimeUnit.MILLISECONDS.toNanos(waitMillis);
-        this.searchesUntil = nowNanos + Math.max(SEARCH_NANOS_MAX, TimeUnit.MILLISECONDS.toNanos(waitMillis));
+        this.completion = completion;
+        this.waitDeadlineNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(waitMillis);
+        this.searchDeadlineNanos = nowNanos + Math.max(SEARCH_NANOS_MAX, TimeUnit.MILLISECONDS.toNanos(waitMillis));
     }
 
     @Override
@@ -56,7 +56,7 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
     @Override
     void add(ChangeFeedEntry change) {
         changes.add(change);
-        bytes += change.weight();
+        bytes += change.estimatedBytes();
     }
 
     @Override
@@ -69,20 +69,23 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
         if (isFull()) {
             complete();
         } else if (live) {
-            settle();
+            completeIfReady();
         }
     }
 
     @Override
-    void caughtUp() {
+    void onCaughtUp() {
         live = true;
-        settle();
+        completeIfReady();
     }
 
-    /** An applied operation reaches the log's files, or is synced, a moment later. */
-    private void settle() {
-        waiting |= applied.isWithin(position());
-        if (waiting && (!changes.isEmpty() || waitsUntil - System.nanoTime() <= 0)) {
+    /**
+     * Completes the page once the reader has passed {@link #applied}. Reaching the end of the log is not enough,
+     * because an applied operation becomes readable a moment later.
+     */
+    private void completeIfReady() {
+        hasReachedApplied |= applied.isWithin(position());
+        if (hasReachedApplied && (!changes.isEmpty() || waitDeadlineNanos - System.nanoTime() <= 0)) {
             complete();
         }
     }
@@ -93,12 +96,12 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
     }
 
     @Override
-    void trimmed(ShardSequenceVector oldest) {
-        fail(expired(new ChangeFeedPosition(history, oldest)));
+    void onLogTrimmed(ShardSequenceVector oldest) {
+        fail(cursorExpiredError(new ChangeFeedPosition(history, oldest)));
     }
 
     /** The error for a cursor whose next changes were removed. */
-    static SynapException expired(ChangeFeedPosition oldest) {
+    static SynapException cursorExpiredError(ChangeFeedPosition oldest) {
         return new SynapException(
                 ErrorCode.CURSOR_EXPIRED,
                 "the changes after the cursor were removed; reload the state, or continue at the oldest cursor: "
@@ -107,25 +110,25 @@ final class ChangeFeedPageReader extends ChangeFeedReader {
 
     @Override
     long deadlineNanos() {
-        return waiting ? waitsUntil : searchesUntil;
+        return hasReachedApplied ? waitDeadlineNanos : searchDeadlineNanos;
     }
 
     @Override
-    void timeUp() {
+    void onDeadline() {
         complete();
     }
 
     private void complete() {
-        done.complete(new ChangeFeedPage(changes, new ChangeFeedPosition(history, position()).cursor()));
+        completion.complete(new ChangeFeedPage(changes, new ChangeFeedPosition(history, position()).cursor()));
     }
 
     @Override
     void fail(SynapException reason) {
-        done.completeExceptionally(reason);
+        completion.completeExceptionally(reason);
     }
 
     @Override
     boolean isDone() {
-        return done.isDone();
+        return completion.isDone();
     }
 }

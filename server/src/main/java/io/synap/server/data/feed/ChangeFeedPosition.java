@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.Base64;
 
 /**
- * A position in the feed: the sequence of each shard in a history. Immutable. The text form is a cursor, in URL-safe
- * base64: u8 version, 16 bytes history, then the sequence of each shard with seven bits in a byte.
+ * A position in the feed: the sequence of each shard in a replication history. Immutable. The text form is a cursor, in
+ * URL-safe base64: a u8 version, the 16-byte history ID, and the sequence of each shard as a varint.
  */
 public record ChangeFeedPosition(ReplicationHistoryId history, ShardSequenceVector sequences) {
     private static final byte VERSION = 1;
@@ -49,7 +49,7 @@ public record ChangeFeedPosition(ReplicationHistoryId history, ShardSequenceVect
         byte[] decoded;
         try {
             decoded = Base64.getUrlDecoder().decode(cursor);
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw invalid();
         }
         ByteBuffer bytes = ByteBuffer.wrap(decoded);
@@ -73,9 +73,9 @@ public record ChangeFeedPosition(ReplicationHistoryId history, ShardSequenceVect
             if (!bytes.hasRemaining()) {
                 throw invalid();
             }
-            byte each = bytes.get();
-            sequence |= (each & 0x7fL) << bits;
-            if (each >= 0) {
+            byte octet = bytes.get();
+            sequence |= (octet & 0x7fL) << bits;
+            if (octet >= 0) {
                 return sequence;
             }
         }

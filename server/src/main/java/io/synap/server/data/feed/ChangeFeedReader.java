@@ -14,8 +14,8 @@ abstract class ChangeFeedReader {
 
     private final ChangeFeedFilter filter;
     private volatile ShardSequenceVector position;
-    private @Nullable WalTailer follower;
-    private long lastSearch;
+    private @Nullable WalTailer tailer;
+    private long lastSearchId;
 
     ChangeFeedReader(ChangeFeedFilter filter, ShardSequenceVector position) {
         this.filter = filter;
@@ -26,56 +26,59 @@ abstract class ChangeFeedReader {
         return filter;
     }
 
-    /** Whether the search with this number has not found the reader before, by another of its patterns. */
-    final boolean isFirstFoundBy(long search) {
-        boolean first = lastSearch != search;
-        lastSearch = search;
+    /**
+     * Marks the reader as found by an index search. Returns false if that search has already found it through another
+     * pattern.
+     */
+    final boolean markVisited(long searchId) {
+        boolean first = lastSearchId != searchId;
+        lastSearchId = searchId;
         return first;
     }
 
     /** Adds a change if the filter matches; returns whether it does. */
-    boolean offer(OperationChangeDecoder what) {
-        if (!filter.matches(what)) {
+    boolean offer(OperationChangeDecoder decoder) {
+        if (!filter.matches(decoder)) {
             return false;
         }
-        add(filter.visible(what));
+        add(filter.visibleChange(decoder));
         return true;
     }
 
-    /** The position up to which changes were handed over. Thread-safe. */
+    /** The position up to which changes were delivered. Thread-safe. */
     final ShardSequenceVector position() {
         return position;
     }
 
-    final void moveTo(ShardSequenceVector place) {
-        position = place;
+    final void moveTo(ShardSequenceVector newPosition) {
+        position = newPosition;
     }
 
-    final @Nullable WalTailer follower() {
-        return follower;
+    final @Nullable WalTailer tailer() {
+        return tailer;
     }
 
-    final void follow(WalTailer own) {
-        follower = own;
+    final void attachTailer(WalTailer ownTailer) {
+        tailer = ownTailer;
     }
 
-    /** Removes the follower and returns it. */
-    final @Nullable WalTailer release() {
-        WalTailer own = follower;
-        follower = null;
-        return own;
+    /** Detaches the reader's own tailer, and returns it. */
+    final @Nullable WalTailer detachTailer() {
+        WalTailer ownTailer = tailer;
+        tailer = null;
+        return ownTailer;
     }
 
-    final void closeFollower() {
-        WalTailer own = release();
-        if (own != null) {
-            close(own);
+    final void closeTailer() {
+        WalTailer ownTailer = detachTailer();
+        if (ownTailer != null) {
+            close(ownTailer);
         }
     }
 
-    static void close(WalTailer follower) {
+    static void close(WalTailer tailer) {
         try {
-            follower.close();
+            tailer.close();
         } catch (IOException e) {
             LOG.warn("a segment of the log that was read could not be closed", e);
         }
@@ -86,29 +89,32 @@ abstract class ChangeFeedReader {
 
     abstract void add(ChangeFeedEntry change);
 
-    /** Whether it can take no more changes now. */
+    /** Whether the reader has no capacity for more changes. */
     abstract boolean isFull();
 
-    /** Hands over the changes after a slice. The position is already after them. */
+    /** Delivers the changes of a slice. The position is already after them. */
     abstract void flush();
 
-    /** It has reached the end of the log. */
-    abstract void caughtUp();
+    /** Called when the reader has reached the end of the log. */
+    abstract void onCaughtUp();
 
     /** Called when the reader is full. True if it waits for {@link ChangeFeed#resume}, false if it can continue. */
     abstract boolean pause();
 
-    /** The next changes were removed from the log; it continues at its new position, unless it has ended. */
-    abstract void trimmed(ShardSequenceVector oldest);
+    /**
+     * Called when the next changes have been removed from the log. Unless the reader ends, it continues at its updated
+     * position.
+     */
+    abstract void onLogTrimmed(ShardSequenceVector oldest);
 
     /** The deadline by System.nanoTime; Long.MAX_VALUE for none. */
     abstract long deadlineNanos();
 
     /** Called when the deadline has passed. */
-    abstract void timeUp();
+    abstract void onDeadline();
 
     abstract void fail(SynapException reason);
 
-    /** Whether it has ended. */
+    /** Whether the reader has ended. */
     abstract boolean isDone();
 }

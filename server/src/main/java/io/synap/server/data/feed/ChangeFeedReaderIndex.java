@@ -8,22 +8,22 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The readers at the end of the log, found by the literal prefixes of their patterns. So a change costs nothing for the
- * watchers of other keys. Confined to the feed's thread.
+ * Indexes the live readers by the literal prefixes of their patterns, so that a change costs nothing for the watchers
+ * of other keys. Confined to the feed's thread.
  */
 final class ChangeFeedReaderIndex {
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
     private final List<ChangeFeedReader> all = new ArrayList<>();
 
-    /** By the hash of a prefix. Equal hashes only add candidates. */
+    /** The readers by the hash of a prefix. A collision only adds candidates. */
     private final LongObjectHashMap<List<ChangeFeedReader>> byPrefix = new LongObjectHashMap<>();
 
     private final List<ChangeFeedReader> found = new ArrayList<>();
-    private long searches;
+    private long searchId;
 
-    /** No prefix is longer. */
-    private int longest;
+    /** An upper bound for the length of the indexed prefixes. */
+    private int prefixBytesMax;
 
     List<ChangeFeedReader> all() {
         return Collections.unmodifiableList(all);
@@ -37,25 +37,25 @@ final class ChangeFeedReaderIndex {
         all.add(reader);
         for (byte[] prefix : reader.filter().prefixes()) {
             byPrefix.computeIfAbsent(hash(prefix), _ -> new ArrayList<>(1)).add(reader);
-            longest = Math.max(longest, prefix.length);
+            prefixBytesMax = Math.max(prefixBytesMax, prefix.length);
         }
     }
 
     /** Calls the predicate once for each reader. */
-    void removeIf(Predicate<ChangeFeedReader> leaves) {
+    void removeIf(Predicate<ChangeFeedReader> predicate) {
         all.removeIf(reader -> {
-            boolean left = leaves.test(reader);
-            if (left) {
-                reader.filter().prefixes().forEach(prefix -> forget(hash(prefix), reader));
+            boolean isRemoved = predicate.test(reader);
+            if (isRemoved) {
+                reader.filter().prefixes().forEach(prefix -> removeFromBucket(hash(prefix), reader));
             }
-            return left;
+            return isRemoved;
         });
     }
 
-    private void forget(long hash, ChangeFeedReader reader) {
-        List<ChangeFeedReader> same = byPrefix.get(hash);
-        same.remove(reader);
-        if (same.isEmpty()) {
+    private void removeFromBucket(long hash, ChangeFeedReader reader) {
+        List<ChangeFeedReader> bucket = byPrefix.get(hash);
+        bucket.remove(reader);
+        if (bucket.isEmpty()) {
             byPrefix.remove(hash);
         }
     }
@@ -63,34 +63,34 @@ final class ChangeFeedReaderIndex {
     /** The readers whose patterns can match a name, each once. Valid until the next call. */
     List<ChangeFeedReader> candidates(long name, int length) {
         found.clear();
-        searches++;
+        searchId++;
         long hash = 0;
         addFound(hash);
-        for (int i = 0; i < Math.min(length, longest); i++) {
-            hash = next(hash, RawMemory.getByte(name + i));
+        for (int i = 0; i < Math.min(length, prefixBytesMax); i++) {
+            hash = extendHash(hash, RawMemory.getByte(name + i));
             addFound(hash);
         }
         return found;
     }
 
     private void addFound(long hash) {
-        List<ChangeFeedReader> same = byPrefix.get(hash);
-        for (int i = 0; same != null && i < same.size(); i++) {
-            if (same.get(i).isFirstFoundBy(searches)) {
-                found.add(same.get(i));
+        List<ChangeFeedReader> bucket = byPrefix.get(hash);
+        for (int i = 0; bucket != null && i < bucket.size(); i++) {
+            if (bucket.get(i).markVisited(searchId)) {
+                found.add(bucket.get(i));
             }
         }
     }
 
     private static long hash(byte[] prefix) {
         long hash = 0;
-        for (byte each : prefix) {
-            hash = next(hash, each);
+        for (byte octet : prefix) {
+            hash = extendHash(hash, octet);
         }
         return hash;
     }
 
-    private static long next(long hash, byte letter) {
-        return Long.rotateLeft((hash + Byte.toUnsignedInt(letter) + 1) * MULTIPLIER, Integer.SIZE);
+    private static long extendHash(long hash, byte octet) {
+        return Long.rotateLeft((hash + Byte.toUnsignedInt(octet) + 1) * MULTIPLIER, Integer.SIZE);
     }
 }

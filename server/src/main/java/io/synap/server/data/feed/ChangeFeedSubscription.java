@@ -8,43 +8,43 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Sends changes to a receiver as they happen. Its public methods are thread-safe.
+ * Sends changes to a listener as they happen. Its public methods are thread-safe.
  *
- * <p>The size of the changes in transit is limited. Above the limit the feed keeps only the position, and reads the log
- * from there when the receiver has capacity again.
+ * <p>The size of the in-flight changes is limited. Above the limit the feed keeps only the position, and reads the log
+ * from there when the listener has capacity again.
  */
 public final class ChangeFeedSubscription extends ChangeFeedReader {
     private final ChangeFeed feed;
-    private final ChangeFeedListener receiver;
+    private final ChangeFeedListener listener;
     private final AtomicLong pendingBytes = new AtomicLong();
-    /** Whether the feed waits until the receiver has taken changes. */
+    /** Whether the feed waits for the listener to consume changes. */
     private final AtomicBoolean paused = new AtomicBoolean();
 
     private volatile boolean closed;
 
-    /** Owned by the feed's thread. */
-    private List<ChangeFeedEntry> gathered = new ArrayList<>();
+    /** The changes since the last flush. Confined to the feed's thread. */
+    private List<ChangeFeedEntry> batch = new ArrayList<>();
 
     ChangeFeedSubscription(
-            ChangeFeed feed, ChangeFeedFilter filter, ShardSequenceVector position, ChangeFeedListener receiver) {
+            ChangeFeed feed, ChangeFeedFilter filter, ShardSequenceVector position, ChangeFeedListener listener) {
         super(filter, position);
         this.feed = feed;
-        this.receiver = receiver;
+        this.listener = listener;
     }
 
-    /** Reports that a change is no longer in transit. */
-    public void taken(ChangeFeedEntry change) {
-        long left = pendingBytes.addAndGet(-change.weight());
-        if (left <= feed.pendingBytesMax() / 2 && paused.compareAndSet(true, false)) {
+    /** Reports that a change is no longer in flight. */
+    public void markDelivered(ChangeFeedEntry change) {
+        long remainingBytes = pendingBytes.addAndGet(-change.estimatedBytes());
+        if (remainingBytes <= feed.pendingBytesMax() / 2 && paused.compareAndSet(true, false)) {
             feed.resume(this);
         }
     }
 
-    /** Ends the subscription; changes in transit can still arrive. */
+    /** Ends the subscription; in-flight changes can still arrive. */
     public void close() {
         if (!closed) {
             closed = true;
-            feed.closed(this);
+            feed.onReaderClosed(this);
         }
     }
 
@@ -55,8 +55,8 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
 
     @Override
     void add(ChangeFeedEntry change) {
-        gathered.add(change);
-        var _ = pendingBytes.addAndGet(change.weight());
+        batch.add(change);
+        var _ = pendingBytes.addAndGet(change.estimatedBytes());
     }
 
     @Override
@@ -66,28 +66,28 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
 
     @Override
     void flush() {
-        if (!gathered.isEmpty() && !closed) {
-            List<ChangeFeedEntry> changes = gathered;
-            gathered = new ArrayList<>();
-            receiver.changes(changes);
+        if (!batch.isEmpty() && !closed) {
+            List<ChangeFeedEntry> changes = batch;
+            batch = new ArrayList<>();
+            listener.changes(changes);
         }
     }
 
     @Override
-    void caughtUp() {
+    void onCaughtUp() {
         // Nothing to do: further changes arrive as they happen.
     }
 
     @Override
     boolean pause() {
         paused.set(true);
-        // Changes that were taken earlier did not resume the feed.
+        // Checks again, because changes that were delivered before the flag was set did not resume the feed.
         return pendingBytes.get() > feed.pendingBytesMax() / 2 || !paused.compareAndSet(true, false);
     }
 
     @Override
-    void trimmed(ShardSequenceVector oldest) {
-        receiver.gap(feed.cursor(position()));
+    void onLogTrimmed(ShardSequenceVector oldest) {
+        listener.onGap(feed.cursor(position()));
     }
 
     @Override
@@ -96,7 +96,7 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
     }
 
     @Override
-    void timeUp() {
+    void onDeadline() {
         // A subscription has no deadline.
     }
 
@@ -104,7 +104,7 @@ public final class ChangeFeedSubscription extends ChangeFeedReader {
     void fail(SynapException reason) {
         if (!closed) {
             closed = true;
-            receiver.failed(reason);
+            listener.onFailure(reason);
         }
     }
 

@@ -30,26 +30,26 @@ final class ChangeOperationNames {
         if (type == OperationType.SWAP_DATABASES) {
             return ChangedObjectType.KV;
         }
-        if (OperationType.isOfQueues(type)) {
+        if (OperationType.isQueueType(type)) {
             return ChangedObjectType.QUEUE;
         }
-        if (OperationType.isOfStreams(type)) {
+        if (OperationType.isStreamType(type)) {
             return ChangedObjectType.STREAM;
         }
-        return OperationType.isOfTopics(type) ? ChangedObjectType.TOPIC : ChangedObjectType.KV;
+        return OperationType.isTopicType(type) ? ChangedObjectType.TOPIC : ChangedObjectType.KV;
     }
 
     private static @Nullable String[] names() {
         @Nullable String[] names = new String[Byte.MAX_VALUE + 1];
-        keys(names);
-        queues(names);
-        rooms(names);
-        groups(names);
-        topics(names);
+        addKeyNames(names);
+        addQueueNames(names);
+        addRoomNames(names);
+        addGroupNames(names);
+        addTopicNames(names);
         return names;
     }
 
-    private static void keys(@Nullable String[] names) {
+    private static void addKeyNames(@Nullable String[] names) {
         names[OperationType.SET] = "set";
         names[OperationType.DELETE] = DELETED;
         names[OperationType.EXPIRE] = "expire";
@@ -65,7 +65,7 @@ final class ChangeOperationNames {
         names[OperationType.SKIP] = "numbers_skipped";
     }
 
-    private static void queues(@Nullable String[] names) {
+    private static void addQueueNames(@Nullable String[] names) {
         names[OperationType.QUEUE_CONFIGURE] = "configured";
         names[OperationType.QUEUE_DELETE] = "deleted";
         names[OperationType.QUEUE_PURGE] = "purged";
@@ -81,7 +81,7 @@ final class ChangeOperationNames {
         names[OperationType.QUEUE_REMOVE] = "removed";
     }
 
-    private static void rooms(@Nullable String[] names) {
+    private static void addRoomNames(@Nullable String[] names) {
         names[OperationType.ROOM_CONFIGURE] = "configured";
         names[OperationType.ROOM_DELETE] = "deleted";
         names[OperationType.ROOM_APPEND] = "appended";
@@ -99,7 +99,7 @@ final class ChangeOperationNames {
         names[OperationType.SWAP_DATABASES] = "swapped";
     }
 
-    private static void groups(@Nullable String[] names) {
+    private static void addGroupNames(@Nullable String[] names) {
         names[OperationType.SHARED_CREATE] = "group_created";
         names[OperationType.SHARED_SET_POSITION] = "group_position_set";
         names[OperationType.SHARED_DELETE] = "group_deleted";
@@ -118,7 +118,7 @@ final class ChangeOperationNames {
         names[OperationType.SHARED_PURGE] = "group_purged";
     }
 
-    private static void topics(@Nullable String[] names) {
+    private static void addTopicNames(@Nullable String[] names) {
         names[OperationType.TOPIC_CREATE] = "created";
         names[OperationType.TOPIC_DELETE] = "deleted";
         names[OperationType.TOPIC_GROUP_CREATE] = "group_created";

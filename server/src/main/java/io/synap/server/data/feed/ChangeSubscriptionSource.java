@@ -12,7 +12,7 @@ final class ChangeSubscriptionSource implements SubscriptionSource {
 
     ChangeSubscriptionSource(ChangeFeed feed, ChangeJsonWriter json) {
         this.feed = feed;
-        this.events = new ChangeEventCache("change", json::members);
+        this.events = new ChangeEventCache("change", json::writeFeedMembers);
     }
 
     @Override

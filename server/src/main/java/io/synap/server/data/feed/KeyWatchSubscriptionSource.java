@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
 /** Opens subscriptions to the changes of keys. Confined to one event loop. */
 final class KeyWatchSubscriptionSource implements SubscriptionSource {
     private final ChangeFeed feed;
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final ChangeEventCache events;
-    private final ChangeEventCache compat;
+    private final ChangeEventCache compatEvents;
 
-    KeyWatchSubscriptionSource(ChangeFeed feed, ShardAccessor access, ChangeJsonWriter json) {
-        this.access = access;
+    KeyWatchSubscriptionSource(ChangeFeed feed, ShardAccessor accessor, ChangeJsonWriter json) {
+        this.accessor = accessor;
         this.feed = feed;
-        this.events = new ChangeEventCache("change", json::watched);
-        this.compat = new ChangeEventCache("message", json::compatMembers);
+        this.events = new ChangeEventCache("change", json::writeWatchMembers);
+        this.compatEvents = new ChangeEventCache("message", json::writeCompatMembers);
     }
 
     @Override
@@ -36,38 +36,40 @@ final class KeyWatchSubscriptionSource implements SubscriptionSource {
         List<String> keys = ChangeFeedArguments.texts(arguments, ChangeFeedDescriptors.KEYS.name());
         ChangeFeedFilter filter = ChangeFeedArguments.keys(call, keys);
         long shards = ChangeFeedArguments.shards(keys);
-        access.ensureServed(shards);
+        accessor.ensureServed(shards);
         @Nullable String cursor = arguments.textOrNull(ChangeFeedDescriptors.FEED_CURSOR);
-        // A client that reconnects with a cursor may still have the first version in its path.
+        // The cursor takes precedence: a client that reconnects with one may still have its original from_version in
+        // the URL.
         boolean versioned = arguments.has(ChangeFeedDescriptors.FROM_VERSION) && cursor == null;
         ChangeFeedArguments.Start start = versioned
                 ? ChangeFeedArguments.after(feed, keys, arguments.integer(ChangeFeedDescriptors.FROM_VERSION))
                 : ChangeFeedArguments.start(feed, cursor);
-        ChangeEventCache form = call.dialect() == ApiDialect.SHORT ? compat : events;
-        if (hasMovedSince(start, shards)) {
-            // The log lacks what has happened in other groups, and what it has from an earlier stay is out of date.
-            start = new ChangeFeedArguments.Start(feed.now(), false);
+        ChangeEventCache eventCache = call.dialect() == ApiDialect.SHORT ? compatEvents : events;
+        if (hasMigratedSince(start, shards)) {
+            // The log lacks the changes that other groups made, and its entries from before the shard's migration are
+            // stale.
+            start = new ChangeFeedArguments.Start(feed.latest(), false);
         }
-        ChangeFeedClientSubscription stream =
-                new ChangeFeedClientSubscription(feed, start.position(), start.recovered(), filter, form, sink);
-        stream.endWith(access.groups().watches(), shards);
+        ChangeFeedClientSubscription subscription =
+                new ChangeFeedClientSubscription(feed, start.position(), start.recovered(), filter, eventCache, sink);
+        subscription.endOnShardMove(accessor.groups().moveNotifier(), shards);
         try {
-            access.ensureServed(shards);
-        } catch (SynapException left) {
-            stream.close();
-            throw left;
+            accessor.ensureServed(shards);
+        } catch (SynapException e) {
+            subscription.close();
+            throw e;
         }
-        return stream;
+        return subscription;
     }
 
-    private boolean hasMovedSince(ChangeFeedArguments.Start start, long shards) {
+    private boolean hasMigratedSince(ChangeFeedArguments.Start start, long shards) {
         boolean moved = false;
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            int index = Long.numberOfTrailingZeros(rest);
-            if (access.shard(index).placement().moves() > 0) {
-                long arrived = access.openAt(index).moveStep();
-                access.close();
-                moved |= start.position().sequences().get(index) < arrived;
+        for (long remaining = shards; remaining != 0; remaining &= remaining - 1) {
+            int index = Long.numberOfTrailingZeros(remaining);
+            if (accessor.shard(index).placement().moves() > 0) {
+                long arrivalSequence = accessor.openAt(index).lastMigrationSequence();
+                accessor.close();
+                moved |= start.position().sequences().get(index) < arrivalSequence;
             }
         }
         return moved;

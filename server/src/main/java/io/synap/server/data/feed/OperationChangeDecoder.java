@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes made by one logged operation: as a rule one, but one for each expired key. Confined to the feed's thread and
- * reused. An object is created only for changes that a reader wants.
+ * Decodes one logged operation to changes: usually one, but one for each expired key. Confined to the feed's thread and
+ * reused. A {@link ChangeFeedEntry} is created only for changes that a reader wants.
  */
 final class OperationChangeDecoder {
     /** Maximum length of a value in a change. */
@@ -28,63 +28,63 @@ final class OperationChangeDecoder {
 
     private static final int RECEIPT_BYTES = Long.BYTES + Integer.BYTES;
 
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final Supplier<ReplicationHistoryId> history;
     private final OperationBodyReader body = new OperationBodyReader();
-    private final RoomAppendCursor events = new RoomAppendCursor();
+    private final RoomAppendCursor appendCursor = new RoomAppendCursor();
 
-    // The operation.
-    private WalTailer at;
+    // The current operation.
+    private WalTailer tailer;
     private boolean withCursors;
     private long operation;
     private byte type;
     private @Nullable KeyspaceEventType event;
-    private boolean expiring;
-    private boolean over;
+    private boolean isExpiry;
+    private boolean isExhausted;
 
-    // What happened.
-    private ChangedObjectType family = ChangedObjectType.SYSTEM;
+    // The current change.
+    private ChangedObjectType objectType = ChangedObjectType.SYSTEM;
     private long name;
     private int nameLength;
-    private boolean last;
-    private @Nullable ChangeFeedEntry made;
+    private boolean isLastChange;
+    private @Nullable ChangeFeedEntry cachedChange;
 
-    OperationChangeDecoder(ShardAccessor access, Supplier<ReplicationHistoryId> history, WalTailer first) {
-        this.access = access;
+    OperationChangeDecoder(ShardAccessor accessor, Supplier<ReplicationHistoryId> history, WalTailer initialTailer) {
+        this.accessor = accessor;
         this.history = history;
-        this.at = first;
+        this.tailer = initialTailer;
     }
 
-    /** Starts with the follower's operation; {@link #next} moves to its first change. */
-    void of(WalTailer follower, boolean cursors) {
-        at = follower;
+    /** Starts to decode the tailer's current operation; {@link #next} moves to its first change. */
+    void reset(WalTailer source, boolean cursors) {
+        tailer = source;
         withCursors = cursors;
-        operation = follower.operation();
+        operation = source.operation();
         type = EncodedOperation.type(operation);
         event = KeyspaceEventType.of(operation);
-        expiring = type == OperationType.ADVANCE && EncodedOperation.valueLength(operation) > 0;
-        if (expiring) {
+        isExpiry = type == OperationType.ADVANCE && EncodedOperation.valueLength(operation) > 0;
+        if (isExpiry) {
             body.of(operation);
         }
-        // A flush of all shards is one change. Skipped numbers, seals and moves are none, and records are not for
-        // clients.
-        over = type == OperationType.SKIP
+        // A flush of all shards counts as one change. Skipped sequences, seals and migrations are not changes, and
+        // system records are hidden from clients.
+        isExhausted = type == OperationType.SKIP
                 || type == OperationType.REMEMBER
                 || type == OperationType.ROOM_SEAL
                 || type == OperationType.ROOM_RESEAL
-                || OperationType.isOfMoves(type)
-                || OperationType.isOfRecords(type)
+                || OperationType.isMigrationType(type)
+                || OperationType.isSystemRecordType(type)
                 || (event == KeyspaceEventType.NONE && type != OperationType.ROOM_DELETE)
-                || (isOfWholeDatabase() && isRepeatedNext());
+                || (affectsWholeDatabase() && isRepeatedInNextPart());
     }
 
-    private boolean isOfWholeDatabase() {
+    private boolean affectsWholeDatabase() {
         return type == OperationType.FLUSH || type == OperationType.SWAP_DATABASES;
     }
 
     /** Whether the next part of the record does the same in a later shard. */
-    private boolean isRepeatedNext() {
-        long next = at.part() + 1 < at.parts() ? at.operation(at.part() + 1) : 0;
+    private boolean isRepeatedInNextPart() {
+        long next = tailer.part() + 1 < tailer.parts() ? tailer.operation(tailer.part() + 1) : 0;
         return next != 0 && EncodedOperation.type(next) == type && EncodedOperation.database(next) == database();
     }
 
@@ -98,32 +98,32 @@ final class OperationChangeDecoder {
 
     /** Moves to the next change; false if there is none. */
     boolean next() {
-        made = null;
-        if (over) {
+        cachedChange = null;
+        if (isExhausted) {
             return false;
         }
-        if (expiring) {
-            family = ChangedObjectType.KV;
+        if (isExpiry) {
+            objectType = ChangedObjectType.KV;
             name = body.shortBytes();
             nameLength = body.bytesLength();
-            over = !body.hasMore();
+            isExhausted = !body.hasMore();
         } else {
-            family = ChangeOperationNames.family(type);
+            objectType = ChangeOperationNames.family(type);
             name = EncodedOperation.key(operation);
             nameLength = EncodedOperation.keyLength(operation);
-            over = true;
+            isExhausted = true;
         }
-        last = over;
+        isLastChange = isExhausted;
         return true;
     }
 
-    ChangedObjectType family() {
-        return family;
+    ChangedObjectType objectType() {
+        return objectType;
     }
 
     /** Whether the change has a name. */
-    boolean named() {
-        return expiring || (!isOfWholeDatabase() && family != ChangedObjectType.SYSTEM);
+    boolean hasName() {
+        return isExpiry || (!affectsWholeDatabase() && objectType != ChangedObjectType.SYSTEM);
     }
 
     long name() {
@@ -136,29 +136,29 @@ final class OperationChangeDecoder {
 
     /** The change as an object, which all readers share. */
     ChangeFeedEntry change() {
-        ChangeFeedEntry present = made;
-        if (present == null) {
-            present = new ChangeFeedEntry(
-                    family,
-                    word(),
+        ChangeFeedEntry entry = cachedChange;
+        if (entry == null) {
+            entry = new ChangeFeedEntry(
+                    objectType,
+                    operationName(),
                     database(),
                     Bytes.of(RawMemory.toArray(name, nameLength)),
-                    at.shard(),
-                    at.sequence(),
-                    access.toWall(at.time()),
+                    tailer.shard(),
+                    tailer.sequence(),
+                    accessor.toWall(tailer.time()),
                     detail(),
-                    withCursors && last ? new ChangeFeedPosition(history.get(), at.position()).cursor() : "");
-            made = present;
+                    withCursors && isLastChange ? new ChangeFeedPosition(history.get(), tailer.position()).cursor() : "");
+            cachedChange = entry;
         }
-        return present;
+        return entry;
     }
 
-    private String word() {
+    private String operationName() {
         if (event != null && (type == OperationType.COLLECTION || type == OperationType.SET_RANGE)) {
             return event.text();
         }
         return switch (type) {
-            case OperationType.ADVANCE -> expiring ? ChangeOperationNames.EXPIRED : ChangeOperationNames.of(type);
+            case OperationType.ADVANCE -> isExpiry ? ChangeOperationNames.EXPIRED : ChangeOperationNames.of(type);
             case OperationType.DELETE -> {
                 if (EncodedOperation.has(operation, OperationFlags.EVICTED)) {
                     yield ChangeOperationNames.EVICTED;
@@ -175,36 +175,39 @@ final class OperationChangeDecoder {
                 if (!EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)) {
                     yield ChangeOperationNames.PERSISTED;
                 }
-                yield removesAtOnce() ? ChangeOperationNames.DELETED : ChangeOperationNames.of(type);
+                yield deletesImmediately() ? ChangeOperationNames.DELETED : ChangeOperationNames.of(type);
             }
             default -> ChangeOperationNames.of(type);
         };
     }
 
     /** A deadline in the past deletes the key. */
-    private boolean removesAtOnce() {
+    private boolean deletesImmediately() {
         return type == OperationType.EXPIRE
                 && EncodedOperation.has(operation, OperationFlags.HAS_DEADLINE)
-                && EncodedOperation.deadline(operation) <= at.time();
+                && EncodedOperation.deadline(operation) <= tailer.time();
     }
 
-    /** The operation on the other key of a rename; 0 if this is no rename. The new key comes first, maybe in several operations. */
-    long otherOfRename() {
+    /**
+     * Returns the operation on the other key of a rename; 0 if this is not a rename. The target key is logged first,
+     * possibly in several operations.
+     */
+    long renameCounterpart() {
         if (event != KeyspaceEventType.RENAME_TO && event != KeyspaceEventType.RENAME_FROM) {
             return 0;
         }
         int step = event == KeyspaceEventType.RENAME_TO ? 1 : -1;
-        for (int part = at.part() + step; part >= 0 && part < at.parts(); part += step) {
-            if (KeyspaceEventType.of(at.operation(part))
+        for (int part = tailer.part() + step; part >= 0 && part < tailer.parts(); part += step) {
+            if (KeyspaceEventType.of(tailer.operation(part))
                     == (step > 0 ? KeyspaceEventType.RENAME_FROM : KeyspaceEventType.RENAME_TO)) {
-                return at.operation(part);
+                return tailer.operation(part);
             }
         }
         return 0;
     }
 
     private Detail detail() {
-        long other = otherOfRename();
+        long other = renameCounterpart();
         if (other == 0) {
             return content();
         }
@@ -215,14 +218,14 @@ final class OperationChangeDecoder {
 
     private Detail content() {
         return switch (type) {
-            case OperationType.SET -> ofSet();
+            case OperationType.SET -> setDetail();
             case OperationType.COLLECTION -> new Detail.Collection(CollectionOperationWriter.type(operation));
-            case OperationType.EXPIRE -> removesAtOnce() ? new Detail.None() : present();
+            case OperationType.EXPIRE -> deletesImmediately() ? new Detail.None() : currentValue();
             case OperationType.INCREMENT,
                     OperationType.INCREMENT_FLOAT,
                     OperationType.APPEND,
                     OperationType.SET_RANGE,
-                    OperationType.TAKE -> present();
+                    OperationType.TAKE -> currentValue();
             case OperationType.QUEUE_PUBLISH -> new Detail.Count(QueueOperationCodec.messageCount(operation));
             case OperationType.QUEUE_ACK -> new Detail.Count(EncodedOperation.valueLength(operation) / RECEIPT_BYTES);
             case OperationType.ROOM_APPEND -> new Detail.Count(eventCount());
@@ -235,10 +238,10 @@ final class OperationChangeDecoder {
         };
     }
 
-    private Detail ofSet() {
-        Detail value = EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE) ? present() : new Detail.None();
+    private Detail setDetail() {
+        Detail value = EncodedOperation.has(operation, OperationFlags.KEEP_DEADLINE) ? currentValue() : new Detail.None();
         if (!(value instanceof Detail.Value) && !(value instanceof Detail.LongValue)) {
-            long deadline = access.toWall(EncodedOperation.deadline(operation));
+            long deadline = accessor.toWall(EncodedOperation.deadline(operation));
             int length = EncodedOperation.valueLength(operation);
             value = length > VALUE_BYTES_MAX
                     ? new Detail.LongValue(length, deadline)
@@ -248,41 +251,41 @@ final class OperationChangeDecoder {
         return value;
     }
 
-    /** The present value of the key, if this operation made it. */
-    private Detail present() {
-        access.select(database());
-        // The shard can be in another group by now.
-        long entry = access.openAt(at.shard()).peek(name, nameLength, access.now());
+    /** Returns the key's current value if this operation wrote it, otherwise {@link Detail.Superseded}. */
+    private Detail currentValue() {
+        accessor.select(database());
+        // The shard may have migrated to another group since the operation.
+        long entry = accessor.openAt(tailer.shard()).peek(name, nameLength, accessor.now());
         try {
-            if (entry == 0 || KeyValueEntry.version(entry) != at.sequence()) {
+            if (entry == 0 || KeyValueEntry.version(entry) != tailer.sequence()) {
                 return new Detail.Superseded();
             }
             if (!KeyValueEntry.isString(entry)) {
                 return new Detail.Collection(KeyValueEntry.type(entry));
             }
             int length = KeyValueEntry.valueLength(entry);
-            long deadline = access.toWall(KeyValueEntry.deadline(entry));
+            long deadline = accessor.toWall(KeyValueEntry.deadline(entry));
             if (length > VALUE_BYTES_MAX) {
                 return new Detail.LongValue(length, deadline);
             }
-            long copy = access.scratch(length);
+            long copy = accessor.scratch(length);
             KeyValueEntry.copyValue(entry, 0, length, copy);
             return new Detail.Value(Bytes.of(RawMemory.toArray(copy, length)), deadline);
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
     private int eventCount() {
         int count = 0;
-        events.of(operation);
-        while (events.next()) {
+        appendCursor.of(operation);
+        while (appendCursor.next()) {
             count++;
         }
         return count;
     }
 
-    private static Bytes key(long of) {
-        return Bytes.of(RawMemory.toArray(EncodedOperation.key(of), EncodedOperation.keyLength(of)));
+    private static Bytes key(long encodedOperation) {
+        return Bytes.of(RawMemory.toArray(EncodedOperation.key(encodedOperation), EncodedOperation.keyLength(encodedOperation)));
     }
 }

@@ -3,7 +3,7 @@ package io.synap.server.data.kv;
 import io.synap.protocol.error.SynapException;
 import io.synap.server.transport.resp.RespCommandContext;
 
-/** The forms of a time in commands. */
+/** The Redis options that express an expiry time: relative or absolute, in seconds or milliseconds. */
 enum ExpiryOption {
     EX(1000, true),
     PX(1, true),
@@ -26,7 +26,7 @@ enum ExpiryOption {
     long deadline(RespCommandContext call, int argument) {
         long value = call.integer(argument);
         if (value <= 0 || value > Long.MAX_VALUE / unitMillis) {
-            throw call.invalidExpire();
+            throw call.invalidExpireError();
         }
         long millis = value * unitMillis;
         if (!relative) {
@@ -34,16 +34,19 @@ enum ExpiryOption {
         }
         long deadline = millis + call.access().now();
         if (deadline <= 0) {
-            throw call.invalidExpire();
+            throw call.invalidExpireError();
         }
         return deadline;
     }
 
-    /** As {@link #deadline}, for commands that accept times in the past; these become 1. */
-    long anyDeadline(RespCommandContext call, int argument) {
+    /**
+     * Like {@link #deadline}, for commands that accept times in the past. The result is at least 1, because 0 means no
+     * deadline.
+     */
+    long deadlineAllowingPast(RespCommandContext call, int argument) {
         long value = call.integer(argument);
         if (value > Long.MAX_VALUE / unitMillis || value < Long.MIN_VALUE / unitMillis) {
-            throw call.invalidExpire();
+            throw call.invalidExpireError();
         }
         long millis = value * unitMillis;
         if (!relative) {
@@ -51,7 +54,7 @@ enum ExpiryOption {
         }
         long now = call.access().now();
         if (millis > Long.MAX_VALUE - now) {
-            throw call.invalidExpire();
+            throw call.invalidExpireError();
         }
         return Math.max(1, millis + now);
     }

@@ -6,28 +6,31 @@ import io.synap.server.core.socket.EventLoopTimeSlices;
 import io.synap.server.core.value.ResultEncoder;
 import org.jspecify.annotations.Nullable;
 
-/** One rename or copy over HTTP or a WebSocket. A large collection takes several turns. Confined to one event loop. */
+/**
+ * One rename or copy over HTTP or a WebSocket. A large collection takes several time slices. Confined to one event
+ * loop.
+ */
 final class JsonKeyMove implements SlicedReplyWriter {
-    private final KvServiceAdapter store;
+    private final KvServiceAdapter adapter;
     private final KvReplyWriter replies;
-    private final KeyMoveService moves;
-    private final KeyMoveService.Order order;
+    private final KeyMoveService moveService;
+    private final KeyMoveService.MoveRequest request;
     private final byte[] source;
     private final byte[] destination;
     private KeyMoveService.@Nullable StagedMove staged;
 
-    /** The adapter has the names. */
-    JsonKeyMove(KvServiceAdapter store, KvReplyWriter replies, KeyMoveService.Kind kind, boolean replaces) {
-        this.store = store;
+    /** Takes the source and destination keys from the adapter. */
+    JsonKeyMove(KvServiceAdapter adapter, KvReplyWriter replies, KeyMoveService.Kind kind, boolean replaces) {
+        this.adapter = adapter;
         this.replies = replies;
-        this.moves = store.commands().moves();
-        this.order = new KeyMoveService.Order(kind, store.key, store.destination, 0, replaces);
-        this.source = store.key.toArray();
-        this.destination = store.destination.toArray();
+        this.moveService = adapter.kvService().moves();
+        this.request = new KeyMoveService.MoveRequest(kind, adapter.key, adapter.destination, 0, replaces);
+        this.source = adapter.key.toArray();
+        this.destination = adapter.destination.toArray();
     }
 
     void start(CommandCall call) {
-        staged = moves.stage(order);
+        staged = moveService.stage(request);
         if (!write(call.out())) {
             call.holdLaterCommands();
             call.defer(this);
@@ -37,18 +40,18 @@ final class JsonKeyMove implements SlicedReplyWriter {
     @Override
     public boolean write(ResultEncoder out) {
         // Other requests use the adapter between the slices.
-        store.key.set(source);
-        store.destination.set(destination);
-        boolean continues = false;
+        adapter.key.set(source);
+        adapter.destination.set(destination);
+        boolean hasMoreWork = false;
         try {
-            continues = staged != null && !stageSlice(staged);
-            if (!continues) {
-                store.ensureLogCapacity(moves.logBytes(order));
-                replies.moved(out, staged == null ? moves.execute(order) : staged.execute());
+            hasMoreWork = staged != null && !stageSlice(staged);
+            if (!hasMoreWork) {
+                adapter.ensureLogCapacity(moveService.logBytes(request));
+                replies.writeMoveResult(out, staged == null ? moveService.execute(request) : staged.execute());
             }
-            return !continues;
+            return !hasMoreWork;
         } finally {
-            if (!continues) {
+            if (!hasMoreWork) {
                 abandon();
             }
         }
@@ -65,7 +68,7 @@ final class JsonKeyMove implements SlicedReplyWriter {
     }
 
     @Override
-    public boolean isRepeatable() {
+    public boolean isSafeToRetry() {
         return true;
     }
 

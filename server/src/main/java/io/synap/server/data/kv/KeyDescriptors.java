@@ -31,24 +31,24 @@ public final class KeyDescriptors {
             .withPreconditions()
             .about("Delete a key: 204, or 404 if it is absent.")
             .query(FieldSchema.NONE)
-            .answers(FieldSchema.NONE);
+            .returns(FieldSchema.NONE);
 
     static final CommandRoute RENAME_ROUTE = CommandRoute.post("/api/v1/kv/{key}/rename")
             .about("Rename a key.")
-            .reads(DESTINATION, optional(KvFields.RENAME_NX))
-            .answers(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION);
+            .requestBody(DESTINATION, optional(KvFields.RENAME_NX))
+            .returns(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION);
 
     static final CommandRoute TYPE_ROUTE = CommandRoute.get("/api/v1/kv/{key}/type")
             .about("Return the type of a value, or none.")
-            .answers(KvFields.VALUE_TYPE);
+            .returns(KvFields.VALUE_TYPE);
 
     static final CommandRoute EXISTS_ROUTE = CommandRoute.get("/api/v1/kv/{key}/exists")
             .about("Return whether a key exists.")
-            .answers(KvFields.EXISTS);
+            .returns(KvFields.EXISTS);
 
     static final CommandRoute EXPIRE_ROUTE = CommandRoute.post("/api/v1/kv/{key}/expire")
             .about("Set the deadline of a key.")
-            .reads(optional(
+            .requestBody(optional(
                     KvFields.TTL_MS,
                     KvFields.TTL,
                     KvFields.AT_MS,
@@ -58,15 +58,15 @@ public final class KeyDescriptors {
                     KvFields.XX.about("Only if the key has an expiry."),
                     KvFields.GT,
                     KvFields.LT))
-            .answers(KvFields.APPLIED);
+            .returns(KvFields.APPLIED);
 
     static final CommandRoute TTL_ROUTE = CommandRoute.get("/api/v1/kv/{key}/ttl")
             .about("Return the remaining time to live of a key; null if it has no deadline.")
-            .answers(KvFields.EXPIRY_TIMES);
+            .returns(KvFields.EXPIRY_TIMES);
 
     static final CommandRoute PERSIST_ROUTE = CommandRoute.post("/api/v1/kv/{key}/persist")
             .about("Remove the deadline of a key.")
-            .answers(KvFields.APPLIED);
+            .returns(KvFields.APPLIED);
 
     static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/kv")
             .about("List keys by prefix or glob in pages.")
@@ -74,7 +74,7 @@ public final class KeyDescriptors {
                     optional(CommonCommandFields.PREFIX, KvFields.PATTERN),
                     CommonCommandFields.PAGING,
                     optional(KvFields.TYPE_FILTER, DatabaseParameter.FIELD, KvFields.WITH_MEMORY))
-            .answers(pageOf(KvFields.KEY_INFO, "The keys. A page can be short or empty although more follow."));
+            .returns(pageOf(KvFields.KEY_INFO, "The keys. A page can be short or empty although more follow."));
 
     static final CommandRoute FLUSH_ROUTE = CommandRoute.delete("/api/v1/kv")
             .about("Delete all keys; requires confirm=all.")
@@ -82,14 +82,14 @@ public final class KeyDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
     private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
-    private static final CommandGroup RETRIED = ON_KEY.each(command -> command.retried(RetrySafety.IN_SESSION));
+    private static final CommandGroup RETRIED = ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
     private static final CommandGroup GENERIC = ALL.in(CommandFamily.KEY);
     private static final CommandGroup TWO_KEYS = GENERIC.of(ResourceKind.KEY, SOURCE, DESTINATION)
-            .each(command -> command.answers(KvFields.MOVED).pathVariables(KEY));
+            .withDefaults(command -> command.returns(KvFields.MOVED).pathVariables(KEY));
 
     static final CommandSpec DEL = RETRIED.write("kv.del", "Removes keys.")
             .takes(optional(KvFields.DEL_IF_VERSION))
-            .answers(CommonCommandFields.DELETED, KEY)
+            .returns(CommonCommandFields.DELETED, KEY)
             .redis("DEL", -2, KeySpec.ALL)
             .countedAs("delete")
             .at(DELETE_ROUTE)
@@ -98,16 +98,16 @@ public final class KeyDescriptors {
             RETRIED.write("kv.unlink", "Removes keys.").variantOf(DEL).redis("UNLINK", -2, KeySpec.ALL, FAST);
     static final CommandSpec MDEL = ALL.write("kv.mdel", "Removes several keys.")
             .takes(KvFields.KEYS)
-            .answers(integer("deleted", "The number of deleted keys."))
+            .returns(integer("deleted", "The number of deleted keys."))
             .of(ResourceKind.KEY, KvFields.KEYS)
             .retried(RetrySafety.IN_SESSION)
             .at(CommandRoute.post("/api/v1/kv/mdel"));
     static final CommandSpec EXISTS = ON_KEY.read("kv.exists", "Counts the keys that exist.")
-            .answers(KEY, KvFields.EXISTS)
+            .returns(KEY, KvFields.EXISTS)
             .redis("EXISTS", -2, KeySpec.ALL, FAST);
     static final CommandSpec TOUCH = ON_KEY.read("kv.touch", "Counts the keys that exist, and marks them as used.")
             .takes(optional(KEY, KvFields.KEYS))
-            .answers(CommonCommandFields.COUNT)
+            .returns(CommonCommandFields.COUNT)
             .redis("TOUCH", -2, KeySpec.ALL, FAST)
             .with(CommandTrait.ON_LEADER)
             .countedAs("exists");
@@ -115,43 +115,43 @@ public final class KeyDescriptors {
             .redis("RENAME", 3, KeySpec.TWO)
             .with(CommandTrait.NEEDS_DISK)
             .at(RENAME_ROUTE)
-            .at(CommandRoute.post("/key/{key}/rename").compatible().reads(optional(SOURCE), DESTINATION));
+            .at(CommandRoute.post("/key/{key}/rename").compatible().requestBody(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_RENAMENX = TWO_KEYS.modify(
                     "key.renamenx", "Renames a key, if no key has the new name.")
             .redis("RENAMENX", 3, KeySpec.TWO, FAST)
             .with(CommandTrait.NEEDS_DISK)
             .countedAs("rename")
-            .at(CommandRoute.post("/key/{key}/renamenx").compatible().reads(optional(SOURCE), DESTINATION));
+            .at(CommandRoute.post("/key/{key}/renamenx").compatible().requestBody(optional(SOURCE), DESTINATION));
     static final CommandSpec KEY_COPY = TWO_KEYS.modify("key.copy", "Copies a value to another key.")
             .takes(optional(REPLACE))
             .redis("COPY", -3, KeySpec.TWO, DENYOOM)
             .at(CommandRoute.post("/api/v1/kv/{key}/copy")
                     .about("Copy a value to another key.")
-                    .reads(DESTINATION, optional(REPLACE))
-                    .answers(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION))
+                    .requestBody(DESTINATION, optional(REPLACE))
+                    .returns(CommonCommandFields.SUCCESS, optional(KvFields.SOURCE_KEY), DESTINATION))
             .at(CommandRoute.post("/key/{key}/copy")
                     .compatible()
-                    .reads(optional(SOURCE), DESTINATION, optional(REPLACE)));
+                    .requestBody(optional(SOURCE), DESTINATION, optional(REPLACE)));
     static final CommandSpec KEY_TYPE = GENERIC.read("key.type", "Returns the type of a value.")
-            .answers(KEY, KvFields.VALUE_TYPE)
+            .returns(KEY, KvFields.VALUE_TYPE)
             .of(ResourceKind.KEY, KEY)
             .redis("TYPE", 2, KeySpec.ONE, FAST)
             .at(TYPE_ROUTE)
             .at(CommandRoute.get("/key/{key}/type").compatible());
     static final CommandSpec KEY_EXISTS = GENERIC.read("key.exists", "Returns whether a key exists.")
-            .answers(KEY, KvFields.EXISTS)
+            .returns(KEY, KvFields.EXISTS)
             .of(ResourceKind.KEY, KEY)
             .at(EXISTS_ROUTE)
             .at(CommandRoute.get("/key/{key}/exists").compatible());
     static final CommandSpec KEY_RANDOMKEY = GENERIC.read("key.randomkey", "Returns a random key.")
-            .answers(string("key", "Some key; null if there is none.").orNull())
+            .returns(string("key", "Some key; null if there is none.").orNull())
             .redis("RANDOMKEY", 1, KeySpec.NONE)
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/key/randomkey").compatible());
     static final CommandSpec OBJECT = GENERIC.other(Permission.READ, "key.object", "Shows how a value is stored.")
             .redisOnly("OBJECT", -2, KeySpec.NONE);
     static final CommandSpec MEMORY_USAGE = GENERIC.read("memory.usage", "Returns how much memory a key takes.")
-            .answers(
+            .returns(
                     KEY,
                     integer("bytes", "The memory of the key and its value."),
                     string("human", "The same with a unit."))
@@ -164,7 +164,7 @@ public final class KeyDescriptors {
             .with(CommandTrait.DANGEROUS);
     static final CommandSpec EXPIRE = RETRIED.write("kv.expire", "Lets a key expire after some seconds.")
             .takes(KvFields.DEADLINE)
-            .answers(KvFields.RESULT)
+            .returns(KvFields.RESULT)
             .redis("EXPIRE", -3, KeySpec.ONE, FAST);
     static final CommandSpec PEXPIRE = RETRIED.write("kv.pexpire", "Lets a key expire after some milliseconds.")
             .variantOf(EXPIRE)
@@ -177,39 +177,39 @@ public final class KeyDescriptors {
             .variantOf(EXPIRE)
             .redis("PEXPIREAT", -3, KeySpec.ONE, FAST);
     static final CommandSpec EXPIRETIME = ON_KEY.read("kv.expiretime", "Returns when a key expires, in seconds.")
-            .answers(KvFields.REMAINING_TIME)
+            .returns(KvFields.REMAINING_TIME)
             .redis("EXPIRETIME", 2, KeySpec.ONE, FAST)
             .countedAs("ttl");
     static final CommandSpec PEXPIRETIME = ON_KEY.read("kv.pexpiretime", "Returns when a key expires, in milliseconds.")
             .variantOf(EXPIRETIME)
             .redis("PEXPIRETIME", 2, KeySpec.ONE, FAST);
     static final CommandSpec TTL = ON_KEY.read("kv.ttl", "Returns after how many seconds a key expires.")
-            .answers(KvFields.REMAINING_TIME)
+            .returns(KvFields.REMAINING_TIME)
             .redis("TTL", 2, KeySpec.ONE, FAST);
     static final CommandSpec PTTL = ON_KEY.read("kv.pttl", "Returns after how many milliseconds a key expires.")
             .variantOf(EXPIRETIME)
             .redis("PTTL", 2, KeySpec.ONE, FAST)
             .at(TTL_ROUTE);
     static final CommandSpec PERSIST = RETRIED.write("kv.persist", "Removes the time at which a key expires.")
-            .answers(KvFields.RESULT)
+            .returns(KvFields.RESULT)
             .redis("PERSIST", 2, KeySpec.ONE, FAST)
             .at(PERSIST_ROUTE);
     static final CommandSpec SCAN = ALL.read("kv.scan", "Returns keys page by page.")
             .takes(optional(CommonCommandFields.PREFIX, KvFields.PATTERN), CommonCommandFields.PAGING)
-            .answers(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
+            .returns(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
             .redis("SCAN", -2, KeySpec.NONE)
             .at(PAGE_ROUTE);
     static final CommandSpec KEYS = ALL.read("kv.keys", "Returns the keys that match a pattern.")
             .takes(optional(CommonCommandFields.PREFIX, KvFields.PATTERN), CommonCommandFields.PAGING)
-            .answers(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
+            .returns(KvFields.SCAN_KEYS, CommonCommandFields.COUNT, CommonCommandFields.NEXT_CURSOR)
             .redis("KEYS", 2, KeySpec.NONE)
             .with(CommandTrait.DANGEROUS);
     static final CommandSpec DBSIZE = ALL.read("kv.dbsize", "Returns the number of keys.")
-            .answers(integer("size", "The number of keys."))
+            .returns(integer("size", "The number of keys."))
             .redis("DBSIZE", 1, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES);
     static final CommandSpec STATS = ALL.read("kv.stats", "Returns statistics for all keys.")
-            .answers(KvFields.KEY_STATS)
+            .returns(KvFields.KEY_STATS)
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/api/v1/kv-stats"))
             .at(CommandRoute.get("/kv/stats").compatible());
@@ -220,7 +220,7 @@ public final class KeyDescriptors {
             .redisOnly("SWAPDB", 3, KeySpec.NONE, FAST)
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS);
     static final CommandSpec FLUSHALL = ALL.write("kv.flushall", "Removes all keys.")
-            .answers(KvFields.FLUSHED)
+            .returns(KvFields.FLUSHED)
             .redis("FLUSHALL", -1, KeySpec.NONE)
             .countedAs("flush")
             .with(CommandTrait.ON_ALL_NAMES, CommandTrait.DANGEROUS)

@@ -11,30 +11,30 @@ import io.synap.server.core.value.ValueJsonCodec;
 import java.util.List;
 
 /**
- * Handles the commands on keys and deadlines with the results of the envelope and the short routes. Confined to one
- * event loop.
+ * Handles the commands on keys and TTLs, with the result format of the command envelope and the
+ * hivellm/synap-compatible routes. Confined to one event loop.
  */
 final class KeyHandlers {
-    private final KvServiceAdapter store;
-    private final MultiKeyOperations batches;
+    private final KvServiceAdapter adapter;
+    private final MultiKeyOperations multiKey;
     private final KvReplyWriter replies;
 
-    KeyHandlers(KvServiceAdapter store, MultiKeyOperations batches, KvReplyWriter replies) {
-        this.store = store;
-        this.batches = batches;
+    KeyHandlers(KvServiceAdapter adapter, MultiKeyOperations multiKey, KvReplyWriter replies) {
+        this.adapter = adapter;
+        this.multiKey = multiKey;
         this.replies = replies;
     }
 
     void register(CommandRegistry registry) {
         registry.add(KeyDescriptors.DEL, this::delete)
                 .add(KeyDescriptors.UNLINK, this::delete)
-                .add(KeyDescriptors.MDEL, batches::delete)
+                .add(KeyDescriptors.MDEL, multiKey::delete)
                 .add(KeyDescriptors.EXISTS, this::exists)
                 .add(KeyDescriptors.TOUCH, this::touch)
-                .add(KeyDescriptors.EXPIRE, call -> expire(call, TtlArgumentParser.required(call.payload())))
-                .add(KeyDescriptors.EXPIREAT, call -> expire(call, TtlArgumentParser.required(call.payload())))
-                .add(KeyDescriptors.PEXPIRE, call -> expire(call, TtlArgumentParser.inMillis(call.payload())))
-                .add(KeyDescriptors.PEXPIREAT, call -> expire(call, TtlArgumentParser.inMillis(call.payload())))
+                .add(KeyDescriptors.EXPIRE, call -> expire(call, TtlArgumentParser.requireDeadline(call.payload())))
+                .add(KeyDescriptors.EXPIREAT, call -> expire(call, TtlArgumentParser.requireDeadline(call.payload())))
+                .add(KeyDescriptors.PEXPIRE, call -> expire(call, TtlArgumentParser.requireDeadlineInMillis(call.payload())))
+                .add(KeyDescriptors.PEXPIREAT, call -> expire(call, TtlArgumentParser.requireDeadlineInMillis(call.payload())))
                 .add(KeyDescriptors.PERSIST, this::persist)
                 .add(KeyDescriptors.TTL, this::deadline)
                 .add(KeyDescriptors.PTTL, this::deadline)
@@ -46,24 +46,24 @@ final class KeyHandlers {
                 .add(KeyDescriptors.KEY_RENAMENX, call -> rename(call, true))
                 .add(KeyDescriptors.KEY_COPY, this::copy)
                 .add(KeyDescriptors.KEY_RANDOMKEY, replies::randomKey)
-                .add(KeyDescriptors.MEMORY_USAGE, this::usage);
+                .add(KeyDescriptors.MEMORY_USAGE, this::memoryUsage);
     }
 
     /** Deletes a key; with {@code if_version} only if the key has that version. */
     private void delete(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         long version =
                 call.payload().has(KvFields.DEL_IF_VERSION) ? call.payload().integer(KvFields.DEL_IF_VERSION) : -1;
         ResultEncoder out = call.out().beginObject();
-        out.name("deleted").flag(store.delete(version, false));
-        ValueJsonCodec.key(out, store.key);
+        out.name("deleted").flag(adapter.delete(version, false));
+        ValueJsonCodec.writeKey(out, adapter.key);
         out.endObject();
     }
 
     private void exists(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
-        ValueJsonCodec.key(out, store.key);
+        ValueJsonCodec.writeKey(out, adapter.key);
         out.name("exists").flag(replies.exists()).endObject();
     }
 
@@ -73,31 +73,31 @@ final class KeyHandlers {
             touch(call, List.of(call.payload().any(KvFields.KEY)));
             return;
         }
-        JsonNode keys = batches.keys(call);
-        if (!batches.atomically(keys, false, () -> touch(call, keys))) {
+        JsonNode keys = multiKey.keys(call);
+        if (!multiKey.tryAtomically(keys, false, () -> touch(call, keys))) {
             touch(call, keys);
         }
     }
 
     private void touch(CommandCall call, Iterable<JsonNode> keys) {
-        ResourceAccessFilter allowed = call.allowed();
+        ResourceAccessFilter allowed = call.accessFilter();
         int count = 0;
         for (JsonNode key : keys) {
-            store.key(key);
-            allowed.require(store.key);
-            count += store.read(entry -> {}) ? 1 : 0;
+            adapter.readKey(key);
+            allowed.require(adapter.key);
+            count += adapter.read(entry -> {}) ? 1 : 0;
         }
         call.out().beginObject().name("count").number(count).endObject();
     }
 
     private void expire(CommandCall call, JsonObjectReader fields) {
-        store.key(call);
-        writeResult(call, store.expire(TtlArgumentParser.read(fields, store.now()), 0));
+        adapter.readKey(call);
+        writeResult(call, adapter.expire(TtlArgumentParser.read(fields, adapter.now()), 0));
     }
 
     private void persist(CommandCall call) {
-        store.key(call);
-        writeResult(call, store.persist());
+        adapter.readKey(call);
+        writeResult(call, adapter.persist());
     }
 
     private static void writeResult(CommandCall call, OperationOutcome outcome) {
@@ -105,16 +105,16 @@ final class KeyHandlers {
     }
 
     private void deadline(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
-        boolean found = replies.deadline(out);
+        boolean found = replies.writeDeadline(out);
         out.name("exists").flag(found).endObject();
     }
 
     private void type(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
-        ValueJsonCodec.key(out, store.key);
+        ValueJsonCodec.writeKey(out, adapter.key);
         out.name("type").text(replies.type()).endObject();
     }
 
@@ -127,13 +127,13 @@ final class KeyHandlers {
     }
 
     private void move(CommandCall call, KeyMoveService.Kind kind, boolean replaces) {
-        store.source(call);
-        store.destination(call);
-        new JsonKeyMove(store, replies, kind, replaces).start(call);
+        adapter.readSource(call);
+        adapter.readDestination(call);
+        new JsonKeyMove(adapter, replies, kind, replaces).start(call);
     }
 
-    private void usage(CommandCall call) {
-        store.key(call);
-        replies.memoryUsage(call.out());
+    private void memoryUsage(CommandCall call) {
+        adapter.readKey(call);
+        replies.writeMemoryUsage(call.out());
     }
 }

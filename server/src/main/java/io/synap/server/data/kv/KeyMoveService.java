@@ -22,7 +22,7 @@ import io.synap.server.core.node.RoomKeyspaceAdapter;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.notify.KeyspaceEventType;
 import io.synap.server.data.collection.CollectionReplacement;
-import io.synap.server.data.kv.KvService.Move;
+import io.synap.server.data.kv.KvService.MoveResult;
 import io.synap.server.data.stream.StreamLimits;
 import java.util.List;
 import java.util.Set;
@@ -37,101 +37,110 @@ public final class KeyMoveService {
 
     private static final int OPERATIONS_BYTES = 256;
 
-    /** The operation, with its source and target events. */
+    /** The kind of operation, with the keyspace events for its source and its target. */
     public enum Kind {
         RENAME(KeyspaceEventType.RENAME_FROM, KeyspaceEventType.RENAME_TO),
         MOVE(KeyspaceEventType.MOVE_FROM, KeyspaceEventType.MOVE_TO),
         COPY(KeyspaceEventType.NONE, KeyspaceEventType.COPY_TO);
 
-        private final KeyspaceEventType from;
-        private final KeyspaceEventType to;
+        private final KeyspaceEventType sourceEvent;
+        private final KeyspaceEventType targetEvent;
 
-        Kind(KeyspaceEventType from, KeyspaceEventType to) {
-            this.from = from;
-            this.to = to;
+        Kind(KeyspaceEventType sourceEvent, KeyspaceEventType targetEvent) {
+            this.sourceEvent = sourceEvent;
+            this.targetEvent = targetEvent;
         }
     }
 
-    /** @param database of the target */
-    public record Order(Kind kind, NativeRange source, NativeRange target, int database, boolean replaces) {
+    /**
+     * A request to rename, copy or move a key.
+     *
+     * @param database the database of the target
+     */
+    public record MoveRequest(Kind kind, NativeRange source, NativeRange target, int database, boolean replaces) {
         private boolean isInOneShard() {
             return shardOf(source) == shardOf(target);
         }
     }
 
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final OperationBatch batch = new OperationBatch();
     private final OperationWriter writer = new OperationWriter();
-    private final CollectionOperationWriter collections = new CollectionOperationWriter();
-    private final CollectionCursor items = new CollectionCursor();
+    private final CollectionOperationWriter collectionWriter = new CollectionOperationWriter();
+    private final CollectionCursor cursor = new CollectionCursor();
 
-    KeyMoveService(ShardAccessor access) {
-        this.access = access;
+    KeyMoveService(ShardAccessor accessor) {
+        this.accessor = accessor;
     }
 
     private static int shardOf(NativeRange name) {
         return HashSlots.shardOf(name.address(), name.length());
     }
 
-    /** About how much space the log needs. */
-    public long logBytes(Order order) {
-        long content = isInPlace(order, typeOf(order.source())) ? 0 : bytes(order.source(), access.database());
+    /** Estimates the log space that the request needs. */
+    public long logBytes(MoveRequest request) {
+        long content = isInPlace(request, typeOf(request.source())) ? 0 : usedBytes(request.source(), accessor.database());
         return OPERATIONS_BYTES
-                + order.source().length()
-                + order.target().length()
-                + (content > access.transactionLimit().bytesMax() ? 0 : content);
+                + request.source().length()
+                + request.target().length()
+                + (content > accessor.transactionLimit().bytesMax() ? 0 : content);
     }
 
-    /** Null for a room, or if there is nothing. */
+    /** Returns the type of a key; null for a room or an absent key. */
     private @Nullable ValueType typeOf(NativeRange key) {
-        long entry = access.peekEntry(key.address(), key.length());
+        long entry = accessor.peekEntry(key.address(), key.length());
         try {
             return entry == 0 ? null : KeyValueEntry.type(entry);
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
-    /** Whether the log need not contain the content. The type is null for a room. */
-    private boolean isInPlace(Order order, @Nullable ValueType type) {
-        return order.isInOneShard()
+    /**
+     * Whether the request can be executed within one shard without logging the content. The type is null for a room.
+     */
+    private boolean isInPlace(MoveRequest request, @Nullable ValueType type) {
+        return request.isInOneShard()
                 && (type == null
-                        ? order.kind() != Kind.COPY
-                        : type != ValueType.STRING && order.database() == access.database());
+                        ? request.kind() != Kind.COPY
+                        : type != ValueType.STRING && request.database() == accessor.database());
     }
 
     /** The memory that a key or room occupies; 0 if it is absent. */
-    private long bytes(NativeRange key, int database) {
-        int before = access.database();
-        access.select(database);
+    private long usedBytes(NativeRange key, int database) {
+        int previousDatabase = accessor.database();
+        accessor.select(database);
         try {
-            return access.rooms().usedBytes(key.address(), key.length());
+            return accessor.rooms().usedBytes(key.address(), key.length());
         } finally {
-            access.select(before);
+            accessor.select(previousDatabase);
         }
     }
 
     /** @throws SynapException OUT_OF_MEMORY if a copy does not fit; LIMIT_REACHED if it is too large; NO_PERMISSION */
-    public Move execute(Order order) {
-        return execute(order, null);
+    public MoveResult execute(MoveRequest request) {
+        return execute(request, null);
     }
 
-    /** Starts to copy a large collection in steps; null if {@link #execute} takes little time, or has to do all the work. */
-    public @Nullable StagedMove stage(Order order) {
-        NativeRange source = order.source();
-        if (access.isInTransaction() || (order.isInOneShard() && order.database() == access.database())) {
+    /**
+     * Starts to copy a large collection in steps. Returns null if staging is unnecessary or impossible;
+     * {@link #execute} then does all the work.
+     */
+    public @Nullable StagedMove stage(MoveRequest request) {
+        NativeRange source = request.source();
+        if (accessor.isInTransaction() || (request.isInOneShard() && request.database() == accessor.database())) {
             return null;
         }
-        long entry = access.peekEntry(source.address(), source.length());
+        long entry = accessor.peekEntry(source.address(), source.length());
         try {
             boolean isLarge = entry != 0
                     && KeyValueEntry.has(entry, KeyValueEntry.TREES)
-                    && CollectionCursor.size(entry, access.now()) >= CollectionReplacement.STAGED_ITEMS_MIN
+                    && CollectionCursor.size(entry, accessor.now()) >= CollectionReplacement.STAGED_ITEMS_MIN
                     && 2 * KeyValueEntry.bytes(entry)
-                            <= access.transactionLimit().bytesMax();
-            return isLarge ? new StagedMove(order, entry) : null;
+                            <= accessor.transactionLimit().bytesMax();
+            return isLarge ? new StagedMove(request, entry) : null;
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
@@ -140,23 +149,23 @@ public final class KeyMoveService {
      * it again. It must be closed.
      */
     public final class StagedMove implements AutoCloseable {
-        private final Order order;
+        private final MoveRequest request;
         private final long version;
         private final CollectionCursor source;
         private final CollectionReplacement target;
         private boolean isUsable = true;
 
-        private StagedMove(Order order, long entry) {
-            this.order = order;
+        private StagedMove(MoveRequest request, long entry) {
+            this.request = request;
             version = KeyValueEntry.version(entry);
-            source = items.open(access.openShard(), entry, access.now()).retain();
-            int options = source.pieceOptions();
+            source = cursor.open(accessor.openShard(), entry, accessor.now()).retain();
+            int options = source.chunkOptions();
             var _ = source.seek(0);
             target = new CollectionReplacement(
-                    access,
-                    collections,
+                    accessor,
+                    collectionWriter,
                     new CollectionReplacement.Target(
-                            order.database(), order.target(), source.type(), options, KeyValueEntry.deadline(entry)),
+                            request.database(), request.target(), source.type(), options, KeyValueEntry.deadline(entry)),
                     source.size(),
                     out -> {
                         source.addItem(out, options);
@@ -164,21 +173,21 @@ public final class KeyMoveService {
                     });
         }
 
-        /** Prepares some items; returns true when {@link #execute} follows. */
+        /** Stages a chunk of items. Returns true when the caller should call {@link #execute}. */
         public boolean step() {
             try {
-                access.ensureWriteRole();
+                accessor.ensureWriteRole();
                 return !isUsable || target.step();
-            } catch (SynapException refused) {
-                // The move itself does not need the memory for results, and reports other errors again.
+            } catch (SynapException e) {
+                // Falls back to an unstaged move, which needs no result memory and reports any other error again.
                 close();
                 return true;
             }
         }
 
-        /** As {@link KeyMoveService#execute(Order)}. */
-        public Move execute() {
-            return KeyMoveService.this.execute(order, isUsable ? this : null);
+        /** Like {@link KeyMoveService#execute}, but uses the staged target if it is still valid. */
+        public MoveResult execute() {
+            return KeyMoveService.this.execute(request, isUsable ? this : null);
         }
 
         @Override
@@ -189,87 +198,87 @@ public final class KeyMoveService {
         }
     }
 
-    private Move execute(Order order, @Nullable StagedMove staged) {
-        if (order.kind() == Kind.COPY) {
-            admit(order);
+    private MoveResult execute(MoveRequest request, @Nullable StagedMove staged) {
+        if (request.kind() == Kind.COPY) {
+            admit(request);
         }
-        int database = access.database();
-        access.ensureServing();
-        access.begin(1L << shardOf(order.source()) | 1L << shardOf(order.target()));
+        int database = accessor.database();
+        accessor.ensureServing();
+        accessor.begin(1L << shardOf(request.source()) | 1L << shardOf(request.target()));
         try {
-            return executeLocked(order, database, staged);
+            return executeLocked(request, database, staged);
         } finally {
-            access.select(database);
-            access.commit();
+            accessor.select(database);
+            accessor.commit();
             batch.clear();
         }
     }
 
-    private void admit(Order order) {
-        NativeRange source = order.source();
-        long copied = bytes(source, access.database());
-        long present = bytes(order.target(), order.database());
-        if (copied != 0 && (present == 0 || order.replaces())) {
-            long growth = Math.max(0, copied + order.target().length() - present);
+    private void admit(MoveRequest request) {
+        NativeRange source = request.source();
+        long sourceBytes = usedBytes(source, accessor.database());
+        long targetBytes = usedBytes(request.target(), request.database());
+        if (sourceBytes != 0 && (targetBytes == 0 || request.replaces())) {
+            long growth = Math.max(0, sourceBytes + request.target().length() - targetBytes);
             if (typeOf(source) == null) {
-                access.admit(growth);
+                accessor.admit(growth);
             } else {
-                access.admitEntry(growth, source.address(), source.length());
+                accessor.admitEntry(growth, source.address(), source.length());
             }
         }
     }
 
-    private Move executeLocked(Order order, int database, @Nullable StagedMove staged) {
-        NativeRange source = order.source();
-        NativeRange target = order.target();
-        long entry = access.findLocked(source.address(), source.length());
+    private MoveResult executeLocked(MoveRequest request, int database, @Nullable StagedMove staged) {
+        NativeRange source = request.source();
+        NativeRange target = request.target();
+        long entry = accessor.findLocked(source.address(), source.length());
         StreamRoom room = entry != 0
                 ? null
-                : access.rooms().find(access.shard(shardOf(source)), source.address(), source.length());
+                : accessor.rooms().find(accessor.shard(shardOf(source)), source.address(), source.length());
         if (entry == 0 && room == null) {
-            if (order.kind() == Kind.COPY) {
-                access.missed(source.address(), source.length());
+            if (request.kind() == Kind.COPY) {
+                accessor.notifyKeyMiss(source.address(), source.length());
             }
-            return Move.SOURCE_ABSENT;
+            return MoveResult.SOURCE_ABSENT;
         }
-        if (order.database() == database
+        if (request.database() == database
                 && source.length() == target.length()
                 && RawMemory.same(source.address(), target.address(), source.length())) {
-            return order.kind() == Kind.RENAME && order.replaces() ? Move.DONE : Move.TARGET_EXISTS;
+            return request.kind() == Kind.RENAME && request.replaces() ? MoveResult.DONE : MoveResult.TARGET_EXISTS;
         }
-        access.select(order.database());
-        if (!order.replaces() && access.existsLocked(target.address(), target.length())) {
-            return Move.TARGET_EXISTS;
+        accessor.select(request.database());
+        if (!request.replaces() && accessor.existsLocked(target.address(), target.length())) {
+            return MoveResult.TARGET_EXISTS;
         }
-        access.select(database);
+        accessor.select(database);
         if (room != null) {
-            addRoom(order, room);
+            addRoomOperations(request, room);
         } else if (staged != null && staged.version == KeyValueEntry.version(entry)) {
             staged.target.write(operation -> {
                 batch.addBorrowed(operation);
-                describe(order.database(), order.kind().to);
-                addRemoval(order, OperationType.DELETE);
+                tagLastOperation(request.database(), request.kind().targetEvent);
+                addRemoval(request, OperationType.DELETE);
                 apply();
             });
-            return Move.DONE;
+            return MoveResult.DONE;
         } else {
-            addKey(order, entry);
+            addKeyOperations(request, entry);
         }
-        access.transaction().borrow(batch.operation(0), batch.bytes());
+        accessor.transaction().borrow(batch.operation(0), batch.bytes());
         apply();
-        return Move.DONE;
+        return MoveResult.DONE;
     }
 
     private void apply() {
-        // The operations have their databases already.
-        access.select(0);
-        access.batches().applyLocked(batch);
+        // Each operation already carries its database.
+        accessor.select(0);
+        accessor.batches().applyLocked(batch);
     }
 
-    private void addKey(Order order, long entry) {
-        long target = order.target().address();
-        int length = order.target().length();
-        NativeRange source = order.source();
+    private void addKeyOperations(MoveRequest request, long entry) {
+        long target = request.target().address();
+        int length = request.target().length();
+        NativeRange source = request.source();
         long deadline = KeyValueEntry.deadline(entry);
         if (KeyValueEntry.isString(entry)) {
             int valueLength = KeyValueEntry.valueLength(entry);
@@ -278,71 +287,71 @@ public final class KeyMoveService {
             long at = EncodedOperation.putPrefix(operation, OperationType.SET, flags, length, valueLength, deadline, 0);
             RawMemory.copy(target, at, length);
             KeyValueEntry.copyValue(entry, 0, valueLength, at + length);
-            describe(order.database(), order.kind().to);
-        } else if (isInPlace(order, KeyValueEntry.type(entry))) {
+            tagLastOperation(request.database(), request.kind().targetEvent);
+        } else if (isInPlace(request, KeyValueEntry.type(entry))) {
             addToTarget(
-                    order,
-                    collections.copy(KeyValueEntry.type(entry), target, length, source.address(), source.length()),
+                    request,
+                    collectionWriter.copy(KeyValueEntry.type(entry), target, length, source.address(), source.length()),
                     true);
         } else {
-            ensureSmall(KeyValueEntry.bytes(entry));
-            try (CollectionCursor all = items.open(access.shard(shardOf(source)), entry, access.now())) {
-                for (long piece; (piece = all.nextPiece(collections, target, length, deadline)) != 0; ) {
-                    addToTarget(order, piece, batch.count() == 0);
+            checkCopySize(KeyValueEntry.bytes(entry));
+            try (CollectionCursor sourceItems = cursor.open(accessor.shard(shardOf(source)), entry, accessor.now())) {
+                for (long chunk; (chunk = sourceItems.nextChunk(collectionWriter, target, length, deadline)) != 0; ) {
+                    addToTarget(request, chunk, batch.count() == 0);
                 }
             }
         }
-        addRemoval(order, OperationType.DELETE);
+        addRemoval(request, OperationType.DELETE);
     }
 
-    private void addRoom(Order order, StreamRoom room) {
-        NativeRange target = order.target();
+    private void addRoomOperations(MoveRequest request, StreamRoom room) {
+        NativeRange target = request.target();
         Bytes name = Bytes.of(target);
-        boolean isInPlace = isInPlace(order, null);
-        ensureAllowed(order, room);
+        boolean isInPlace = isInPlace(request, null);
+        ensureAllowed(request, room);
         if (!isInPlace) {
-            ensureSmall(RoomCopier.bytes(room));
+            checkCopySize(RoomCopier.bytes(room));
             StreamLimits.ensureHeap(RoomCopier.heapBytes(room));
         }
-        StreamRoom replaced = access.shard(shardOf(target))
+        StreamRoom replaced = accessor.shard(shardOf(target))
                 .streams()
-                .tables()
-                .of(order.database())
+                .roomIndex()
+                .of(request.database())
                 .find(name);
-        if (replaced != null && !replaced.isExpired(access.now()) && !order.replaces()) {
+        if (replaced != null && !replaced.isExpired(accessor.now()) && !request.replaces()) {
             throw new SynapException(ErrorCode.ROOM_EXISTS);
         }
         if (replaced != null) {
-            access.rooms().addRemoval(batch, List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
+            accessor.rooms().addRemoval(batch, List.of(replaced), OperationType.ROOM_DELETE, KeyspaceEventType.NONE);
         }
-        access.select(order.database());
-        if (access.findLocked(target.address(), target.length()) != 0) {
+        accessor.select(request.database());
+        if (accessor.findLocked(target.address(), target.length()) != 0) {
             batch.add(writer.begin(OperationType.DELETE, name).end());
-            describe(order.database(), KeyspaceEventType.NONE);
+            tagLastOperation(request.database(), KeyspaceEventType.NONE);
         }
-        access.select(room.database());
+        accessor.select(room.database());
         int first = batch.count();
         if (isInPlace) {
             addToTarget(
-                    order,
+                    request,
                     writer.begin(OperationType.ROOM_MOVE, name)
                             .putByte(room.database())
                             .putBytes(Bytes.of(room.name()))
                             .end(),
                     true);
         } else {
-            RoomCopier.write(room, name, writer, part -> addToTarget(order, part, batch.count() == first));
+            RoomCopier.write(room, name, writer, part -> addToTarget(request, part, batch.count() == first));
         }
-        addRemoval(order, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
+        addRemoval(request, isInPlace ? OperationType.ROOM_LEFT : OperationType.ROOM_DELETE);
     }
 
-    private void ensureAllowed(Order order, StreamRoom room) {
-        RoomKeyspaceAdapter rooms = access.rooms();
+    private void ensureAllowed(MoveRequest request, StreamRoom room) {
+        RoomKeyspaceAdapter rooms = accessor.rooms();
         rooms.require(Permission.READ, room.database(), room.name());
-        rooms.require(Permission.CONFIGURE, order.database(), order.target().toArray());
-        rooms.require(Permission.WRITE, order.database(), order.target().toArray());
-        StreamLimits.checkName(order.target().length());
-        if (order.kind() != Kind.COPY) {
+        rooms.require(Permission.CONFIGURE, request.database(), request.target().toArray());
+        rooms.require(Permission.WRITE, request.database(), request.target().toArray());
+        StreamLimits.checkName(request.target().length());
+        if (request.kind() != Kind.COPY) {
             rooms.require(Permission.CONFIGURE, room.database(), room.name());
             if (room.database() == 0
                     && !rooms.exclusiveGroups(Set.of(Bytes.of(room.name()))).isEmpty()) {
@@ -352,24 +361,24 @@ public final class KeyMoveService {
         }
     }
 
-    private void ensureSmall(long bytes) {
-        access.transactionLimit().check(2 * bytes, "without a common hash tag the value is copied, and twice its size");
+    private void checkCopySize(long bytes) {
+        accessor.transactionLimit().check(2 * bytes, "without a common hash tag the value is copied, and twice its size");
     }
 
-    private void addToTarget(Order order, long operation, boolean isFirst) {
+    private void addToTarget(MoveRequest request, long operation, boolean isFirst) {
         batch.add(operation);
-        describe(order.database(), isFirst ? order.kind().to : KeyspaceEventType.NONE);
+        tagLastOperation(request.database(), isFirst ? request.kind().targetEvent : KeyspaceEventType.NONE);
     }
 
-    private void addRemoval(Order order, byte type) {
-        if (order.kind() != Kind.COPY) {
-            batch.add(type, 0, order.source().address(), order.source().length(), 0, 0, 0, 0);
-            describe(access.database(), order.kind().from);
+    private void addRemoval(MoveRequest request, byte type) {
+        if (request.kind() != Kind.COPY) {
+            batch.add(type, 0, request.source().address(), request.source().length(), 0, 0, 0, 0);
+            tagLastOperation(accessor.database(), request.kind().sourceEvent);
         }
     }
 
-    /** Completes the operation that was added last. */
-    private void describe(int database, KeyspaceEventType event) {
+    /** Sets the database and the keyspace event of the operation that was added last. */
+    private void tagLastOperation(int database, KeyspaceEventType event) {
         EncodedOperation.setDatabase(batch.operation(batch.count() - 1), database);
         batch.event(event);
     }

@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Which keys a scan is for. Confined to one thread at a time. */
+/** Selects the keys of a scan by glob pattern and prefix. Confined to one thread at a time. */
 final class KeyScanFilter {
     private static final String ALL = "*";
 
@@ -52,6 +52,6 @@ final class KeyScanFilter {
     }
 
     static KeyScanFilter read(DataInputStream in) throws IOException {
-        return new KeyScanFilter(ShardGroupRpcCodec.text(in), ShardGroupRpcCodec.text(in));
+        return new KeyScanFilter(ShardGroupRpcCodec.readString(in), ShardGroupRpcCodec.readString(in));
     }
 }

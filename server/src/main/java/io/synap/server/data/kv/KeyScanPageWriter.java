@@ -9,25 +9,25 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the keys that match into an open JSON array, in slices. Confined to one event loop.
+ * Writes the matching keys into an open JSON array, in time slices. Confined to one event loop.
  *
- * <p>A scan ends at its limit, at the last key, or after a maximum number of visited keys. So a page can be short or
+ * <p>A page ends at its limit, at the last key, or after a maximum number of visited keys. It can therefore be short or
  * even empty and still have a cursor. A step that would exceed the limit is left to the next page, unless it is the
- * first step of the page. A page also ends before a shard that another shard group serves; that group answers the next
- * one.
+ * first step of the page. A page also ends before a shard that another shard group serves; that group serves the next
+ * page.
  */
 final class KeyScanPageWriter implements SlicedReplyWriter {
     /** Writes an entry that matches. */
-    interface Item {
+    interface EntryWriter {
         void write(ResultEncoder out, long entry);
     }
 
     /** Ends the array and writes what follows it. */
-    interface Ending {
+    interface TrailerWriter {
         void write(ResultEncoder out, int count, @Nullable String cursor);
     }
 
-    static final long WHOLE = Long.MAX_VALUE;
+    static final long UNLIMITED_VISITS = Long.MAX_VALUE;
 
     private static final int STEP_KEYS = 64;
     private static final int SLICE_KEYS = 2_048;
@@ -35,14 +35,14 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
     /** Maximum number of steps in a slice, since shards can be empty. */
     private static final int SLICE_STEPS = 128;
 
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final ResourceAccessFilter allowed;
     private final LongPredicate filter;
-    private final int first;
+    private final int firstShard;
     private final int limit;
     private final long visitMax;
-    private final Item item;
-    private final Ending ending;
+    private final EntryWriter entryWriter;
+    private final TrailerWriter trailerWriter;
     private long cursor;
     private long visited;
     private int found;
@@ -50,26 +50,26 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
     /**
      * Scans one page, starting at a cursor.
      *
-     * @param visitMax {@link #WHOLE} if only the limit may end the page early
+     * @param visitMax {@link #UNLIMITED_VISITS} if only the limit may end the page early
      */
     KeyScanPageWriter(
-            ShardAccessor access,
+            ShardAccessor accessor,
             ResourceAccessFilter allowed,
             LongPredicate filter,
             @Nullable String cursor,
             int limit,
             long visitMax,
-            Item item,
-            Ending ending) {
-        this.access = access;
+            EntryWriter entryWriter,
+            TrailerWriter trailerWriter) {
+        this.accessor = accessor;
         this.allowed = allowed;
         this.filter = filter;
-        this.cursor = ScanCursorCodec.parse(access, cursor);
-        this.first = ScanCursorCodec.shardOf(this.cursor);
+        this.cursor = ScanCursorCodec.parse(accessor, cursor);
+        this.firstShard = ScanCursorCodec.shardOf(this.cursor);
         this.limit = limit;
         this.visitMax = visitMax;
-        this.item = item;
-        this.ending = ending;
+        this.entryWriter = entryWriter;
+        this.trailerWriter = trailerWriter;
     }
 
     @Override
@@ -82,27 +82,27 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
             int foundBefore = found;
             int hint = Math.min(STEP_KEYS, limit - found);
             int shard = ScanCursorCodec.shardOf(from);
-            boolean served = access.shard(shard).isServed();
-            cursor = access.keys().scan(from, hint, entry -> visit(out, entry));
-            if (!served || !access.shard(shard).isServed()) {
+            boolean served = accessor.shard(shard).isServed();
+            cursor = accessor.keys().scan(from, hint, entry -> visit(out, entry));
+            if (!served || !accessor.shard(shard).isServed()) {
                 out.truncate(sizeBefore);
                 found = foundBefore;
                 cursor = shard;
-                if (shard != first && visitMax != WHOLE) {
-                    ending.write(out, found, ScanCursorCodec.print(access, cursor));
+                if (shard != firstShard && visitMax != UNLIMITED_VISITS) {
+                    trailerWriter.write(out, found, ScanCursorCodec.format(accessor, cursor));
                     return true;
                 }
-                access.ensureServed(1L << shard);
+                accessor.ensureServed(1L << shard);
                 continue;
             }
-            boolean over = found > limit;
-            if (over && foundBefore > 0) {
+            boolean exceedsLimit = found > limit;
+            if (exceedsLimit && foundBefore > 0) {
                 out.truncate(sizeBefore);
                 found = foundBefore;
                 cursor = from;
             }
-            if (cursor == 0 || over || found >= limit || visited >= visitMax) {
-                ending.write(out, found, cursor == 0 ? null : ScanCursorCodec.print(access, cursor));
+            if (cursor == 0 || exceedsLimit || found >= limit || visited >= visitMax) {
+                trailerWriter.write(out, found, cursor == 0 ? null : ScanCursorCodec.format(accessor, cursor));
                 return true;
             }
         }
@@ -115,7 +115,7 @@ final class KeyScanPageWriter implements SlicedReplyWriter {
         int length = KeyValueEntry.keyLength(entry);
         if (filter.test(entry) && allowed.contains(key, length)) {
             found++;
-            item.write(out, entry);
+            entryWriter.write(out, entry);
         }
     }
 }

@@ -27,8 +27,8 @@ public record KeyspaceMetrics(DataNode node, ExpirySweeper expiry) implements Me
                     points.add(engine.usedBytes(), "type", "used");
                     points.add(engine.reservedBytes(), "type", "reserved");
                     points.add(node.budget().maxBytes(), "type", "max");
-                    points.add(engine.familyBytes(), "type", "messages");
-                    points.add(node.budget().familiesMaxBytes(), "type", "messages_max");
+                    points.add(engine.nonKeyBytes(), "type", "messages");
+                    points.add(node.budget().messagingMaxBytes(), "type", "messages_max");
                 });
         families.counter(
                 "kv_evicted_keys_total",
@@ -36,7 +36,7 @@ public record KeyspaceMetrics(DataNode node, ExpirySweeper expiry) implements Me
                 points -> points.add(node.evictedKeys()));
         families.counter(
                 "expired_total",
-                "Keys, messages and other items whose time was over.",
+                "Keys, messages and other items that have expired.",
                 points -> points.add(expiry.expired()));
     }
 }

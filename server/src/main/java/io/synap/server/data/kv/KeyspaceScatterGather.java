@@ -38,16 +38,19 @@ public final class KeyspaceScatterGather {
     private static final String SCAN = "scan keys";
     private static final String RANDOM = "random key";
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
     private static final int FLUSH_BYTES = HashSlots.SHARDS * 512;
     private static final int STEP_KEYS = 64;
 
-    /** For one page. A client that may see few keys would otherwise hold up the other clients. */
+    /**
+     * The maximum number of RPC rounds for one page. A client that may see few keys would otherwise hold up the other
+     * clients.
+     */
     private static final int ROUNDS_MAX = 32;
 
-    // Where a group ends one answer to a scan.
-    private static final int ANSWER_BYTES = 1 << 20;
-    private static final int ANSWER_VISITS = 500_000;
+    // The limits of one group's response to a scan RPC.
+    private static final int RESPONSE_BYTES_MAX = 1 << 20;
+    private static final int RESPONSE_VISITS_MAX = 500_000;
 
     /** @param cursor null after the last key */
     record Page(List<Bytes> keys, @Nullable String cursor) {}
@@ -57,55 +60,56 @@ public final class KeyspaceScatterGather {
 
     private KeyspaceScatterGather() {}
 
-    /** Lets this group answer the others. */
-    public static void serve(ShardGroupRpcClient questions) {
-        questions.onShards(COUNT, (access, shards, question, out) -> {
-            out.writeLong(count(access, shards));
+    /** Registers the handlers with which this group serves the keyspace RPCs. */
+    public static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
+        rpcClient.onShards(COUNT, (accessor, shards, request, out) -> {
+            out.writeLong(count(accessor, shards));
             // The deadline of a flush that follows.
-            out.writeInt(access.groups().self());
-            out.writeLong(questions.node().time().now() + LeaderTracker.WAIT_MILLIS_MAX);
+            out.writeInt(accessor.groups().ownGroup());
+            out.writeLong(rpcClient.node().time().now() + LeaderTracker.LEADER_WAIT_MILLIS_MAX);
         });
-        RpcAttempts flushes = new RpcAttempts(questions.node(), "flush");
-        questions.onShards(FLUSH, (access, shards, question, out) -> {
-            if (flushes.isSuperseded(question)) {
+        RpcAttempts flushes = new RpcAttempts(rpcClient.node(), "flush");
+        rpcClient.onShards(FLUSH, (accessor, shards, request, out) -> {
+            if (flushes.isSuperseded(request)) {
                 out.writeLong(0);
                 return;
             }
-            access.awaitLogSpace(FLUSH_BYTES);
-            ensureBeforeDeadline(questions.node(), question);
-            out.writeLong(new KvService(access).flushAll());
+            accessor.awaitLogSpace(FLUSH_BYTES);
+            ensureBeforeDeadline(rpcClient.node(), request);
+            out.writeLong(new KvService(accessor).flushAll());
         });
-        questions.onShards(RANDOM, (access, shards, question, out) -> {
-            byte[][] key = {NOTHING};
+        rpcClient.onShards(RANDOM, (accessor, shards, request, out) -> {
+            byte[][] key = {EMPTY};
             long[] count = {0};
-            access.keys().randomEntry(question.readLong(), entry -> {
+            accessor.keys().randomEntry(request.readLong(), entry -> {
                 key[0] = keyOf(entry);
                 count[0] = 1;
             });
-            out.writeLong(count[0] * Math.max(1, count(access, shards)));
+            out.writeLong(count[0] * Math.max(1, count(accessor, shards)));
             ShardGroupRpcCodec.write(out, key[0]);
         });
-        questions.onShards(SCAN, KeyspaceScatterGather::answerScan);
+        rpcClient.onShards(SCAN, KeyspaceScatterGather::handleScan);
     }
 
     /**
-     * A group compares only the deadline that it has set itself, so the clocks of the groups need not agree. If only other groups have
-     * set one, it cannot tell whether the flush is late. Earlier versions send no deadlines.
+     * Refuses a flush that arrives late. A group checks only the deadline that it has set itself, so the clocks of the
+     * groups need not agree. If only other groups have set one, the flush may be late and is refused too. Earlier
+     * versions send no deadlines.
      */
     private static void ensureBeforeDeadline(DataNode node, DataInputStream deadlines) throws IOException {
         boolean lacksOwnDeadline = deadlines.available() > 0;
         while (deadlines.available() > 0) {
             int group = deadlines.readInt();
             long deadline = deadlines.readLong();
-            if (group == node.groups().self() && node.time().now() >= deadline) {
+            if (group == node.groups().ownGroup() && node.time().now() >= deadline) {
                 throw new SynapException(ErrorCode.LEADER_LOST, "it has reached group " + group + " too late");
             }
-            lacksOwnDeadline &= group != node.groups().self();
+            lacksOwnDeadline &= group != node.groups().ownGroup();
         }
         if (lacksOwnDeadline) {
             throw new SynapException(
                     ErrorCode.LEADER_LOST,
-                    "it may have reached group " + node.groups().self() + " too late");
+                    "it may have reached group " + node.groups().ownGroup() + " too late");
         }
     }
 
@@ -113,86 +117,90 @@ public final class KeyspaceScatterGather {
         return RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
     }
 
-    private static long count(ShardAccessor access, long shards) {
+    private static long count(ShardAccessor accessor, long shards) {
         long sum = 0;
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            sum += access.openAt(Long.numberOfTrailingZeros(rest)).databases().liveKeyCount(0, access.now());
-            access.close();
+        for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
+            sum += accessor.openAt(Long.numberOfTrailingZeros(remainingShards)).databases().liveKeyCount(0, accessor.now());
+            accessor.close();
         }
         return sum;
     }
 
-    static CompletionStage<Long> count(ShardAccessor access) {
-        return access.groups().scatterGather().start(shards -> sum(shards.ask(COUNT, -1L, NOTHING)));
+    static CompletionStage<Long> count(ShardAccessor accessor) {
+        return accessor.groups().scatterGather().start(shards -> sum(shards.query(COUNT, -1L, EMPTY)));
     }
 
     /**
      * Deletes all keys, group by group, and returns their number. Each group with shards first sets a deadline that ends before the
      * retries do, and refuses later attempts. An earlier version sets none.
      */
-    static CompletionStage<Long> flush(ShardAccessor access) {
-        return access.groups().scatterGather().start(shards -> {
+    static CompletionStage<Long> flush(ShardAccessor accessor) {
+        return accessor.groups().scatterGather().start(shards -> {
             ByteArrayOutputStream deadlines = new ByteArrayOutputStream();
-            for (DataInputStream answer : shards.ask(COUNT, -1L, NOTHING)) {
+            for (DataInputStream response : shards.query(COUNT, -1L, EMPTY)) {
                 // Earlier versions send only the count.
-                answer.skipNBytes(Long.BYTES);
-                deadlines.writeBytes(answer.readAllBytes());
+                response.skipNBytes(Long.BYTES);
+                deadlines.writeBytes(response.readAllBytes());
             }
             Supplier<byte[]> attempt = RpcAttempts.newRequest();
             try {
                 // The timeout of the job ends before the deadlines, so a flush could follow its error.
-                return sum(access.groups().scatterGather().gather(FLUSH, -1L, () -> {
-                    ByteArrayOutputStream question = new ByteArrayOutputStream();
-                    question.writeBytes(attempt.get());
-                    question.writeBytes(deadlines.toByteArray());
-                    return question.toByteArray();
+                return sum(accessor.groups().scatterGather().gather(FLUSH, -1L, () -> {
+                    ByteArrayOutputStream request = new ByteArrayOutputStream();
+                    request.writeBytes(attempt.get());
+                    request.writeBytes(deadlines.toByteArray());
+                    return request.toByteArray();
                 }));
-            } catch (SynapException | InterruptedException failed) {
-                // Other errors say that nothing has changed, and clients retry them.
+            } catch (SynapException | InterruptedException e) {
+                // The code must be LEADER_LOST, because other codes mean that nothing has changed, and clients retry
+                // them.
                 throw new SynapException(
                         ErrorCode.LEADER_LOST,
                         "the flush may be partial, and may still take effect: "
-                                + Objects.requireNonNullElse(failed.getMessage(), "the server is shutting down"));
+                                + Objects.requireNonNullElse(e.getMessage(), "the server is shutting down"));
             }
         });
     }
 
-    private static long sum(List<DataInputStream> answers) throws IOException {
+    private static long sum(List<DataInputStream> responses) throws IOException {
         long sum = 0;
-        for (DataInputStream answer : answers) {
-            sum += answer.readLong();
+        for (DataInputStream response : responses) {
+            sum += response.readLong();
         }
         return sum;
     }
 
-    /** Selects a group by its number of keys, and one of these. */
-    static CompletionStage<Optional<Bytes>> random(ShardAccessor access, long seed) {
-        return access.groups().scatterGather().start(shards -> {
+    /** Returns a random key, from a group that is chosen in proportion to its number of keys. */
+    static CompletionStage<Optional<Bytes>> random(ShardAccessor accessor, long seed) {
+        return accessor.groups().scatterGather().start(shards -> {
             RandomGenerator random = new SplittableRandom(seed);
             Optional<Bytes> key = Optional.empty();
             long sum = 0;
-            for (DataInputStream answer :
-                    shards.ask(RANDOM, -1L, ShardGroupRpcCodec.bytes(out -> out.writeLong(seed)))) {
-                long count = answer.readLong();
+            for (DataInputStream response :
+                    shards.query(RANDOM, -1L, ShardGroupRpcCodec.encode(out -> out.writeLong(seed)))) {
+                long count = response.readLong();
                 sum += count;
                 if (count > 0 && random.nextLong(sum) < count) {
-                    key = Optional.of(Bytes.of(ShardGroupRpcCodec.bytes(answer)));
+                    key = Optional.of(Bytes.of(ShardGroupRpcCodec.readBytes(response)));
                 }
             }
             return key;
         });
     }
 
-    /** As a {@link KeyScanPageWriter}. With the largest limit it returns all keys. */
+    /**
+     * Scans one page across all groups, like a {@link KeyScanPageWriter}. A limit of {@link Integer#MAX_VALUE} returns
+     * all keys.
+     */
     static CompletionStage<Page> scan(
-            ShardAccessor access,
+            ShardAccessor accessor,
             ResourceAccessFilter allowed,
             KeyScanFilter filter,
             @Nullable String cursor,
             int limit) {
-        int first = ScanCursorCodec.shardOf(ScanCursorCodec.parse(access, cursor));
+        int first = ScanCursorCodec.shardOf(ScanCursorCodec.parse(accessor, cursor));
         Step start = new Step(first, cursor == null ? "" : cursor, List.of());
-        return access.groups().scatterGather().start(shards -> {
+        return accessor.groups().scatterGather().start(shards -> {
             ScatterGatherNames found = new ScatterGatherNames();
             NativeByteString text = new NativeByteString();
             int rounds = 0;
@@ -201,7 +209,7 @@ public final class KeyspaceScatterGather {
                     return new Page(found.list(), from.cursor());
                 }
                 List<Step> steps =
-                        steps(shards, filter, from, limit - found.list().size());
+                        fetchSteps(shards, filter, from, limit - found.list().size());
                 for (Step step : steps) {
                     List<Bytes> keys = step.keys().stream()
                             .filter(key -> allowed.contains(text.set(key.toArray())))
@@ -218,17 +226,20 @@ public final class KeyspaceScatterGather {
         });
     }
 
-    /** The next steps of all groups, without gaps. The last one has no keys, and says where the scan continues. */
-    private static List<Step> steps(ScatterGather.Shards shards, KeyScanFilter filter, Step from, int limit)
+    /**
+     * Fetches the next steps from all groups, in shard order and without gaps. The last step has no keys, and marks
+     * where the scan continues.
+     */
+    private static List<Step> fetchSteps(ScatterGather.Shards shards, KeyScanFilter filter, Step from, int limit)
             throws IOException, InterruptedException {
-        byte[] question = ShardGroupRpcCodec.bytes(out -> {
+        byte[] request = ShardGroupRpcCodec.encode(out -> {
             filter.writeTo(out);
             ShardGroupRpcCodec.write(out, from.cursor());
             out.writeInt(limit);
         });
         List<Step> steps = new ArrayList<>();
         Step end = new Step(HashSlots.SHARDS, "", List.of());
-        for (DataInputStream in : shards.ask(SCAN, -1L << from.shard(), question)) {
+        for (DataInputStream in : shards.query(SCAN, -1L << from.shard(), request)) {
             Step step = read(in);
             for (; !step.keys().isEmpty(); step = read(in)) {
                 steps.add(step);
@@ -236,30 +247,30 @@ public final class KeyspaceScatterGather {
             end = step.shard() < end.shard() ? step : end;
         }
         int last = end.shard();
-        steps.removeIf(each -> each.shard() > last);
+        steps.removeIf(candidate -> candidate.shard() > last);
         steps.sort(Comparator.comparingInt(Step::shard));
         steps.add(end);
         return steps;
     }
 
-    /** Answers steps with keys, and then one without. */
-    private static void answerScan(ShardAccessor access, long shards, DataInputStream question, DataOutputStream out)
+    /** Responds with the steps that have keys, followed by an empty step that marks where the scan continues. */
+    private static void handleScan(ShardAccessor accessor, long shards, DataInputStream request, DataOutputStream out)
             throws IOException {
-        KeyScanFilter filter = KeyScanFilter.read(question);
-        long position = ScanCursorCodec.parse(access, ShardGroupRpcCodec.text(question));
-        int left = question.readInt();
+        KeyScanFilter filter = KeyScanFilter.read(request);
+        long position = ScanCursorCodec.parse(accessor, ShardGroupRpcCodec.readString(request));
+        int remaining = request.readInt();
         int[] visited = {0};
-        for (long rest = shards; rest != 0; rest &= rest - 1) {
-            int shard = Long.numberOfTrailingZeros(rest);
+        for (long remainingShards = shards; remainingShards != 0; remainingShards &= remainingShards - 1) {
+            int shard = Long.numberOfTrailingZeros(remainingShards);
             position = ScanCursorCodec.shardOf(position) == shard ? position : shard;
             while (ScanCursorCodec.shardOf(position) == shard) {
-                String cursor = ScanCursorCodec.print(access, position);
-                if (left <= 0 || out.size() >= ANSWER_BYTES || visited[0] >= ANSWER_VISITS) {
+                String cursor = ScanCursorCodec.format(accessor, position);
+                if (remaining <= 0 || out.size() >= RESPONSE_BYTES_MAX || visited[0] >= RESPONSE_VISITS_MAX) {
                     write(out, new Step(shard, cursor, List.of()));
                     return;
                 }
                 List<Bytes> keys = new ArrayList<>();
-                position = access.keys().scan(position, Math.min(STEP_KEYS, left), entry -> {
+                position = accessor.keys().scan(position, Math.min(STEP_KEYS, remaining), entry -> {
                     visited[0]++;
                     if (filter.matches(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry))) {
                         keys.add(Bytes.of(keyOf(entry)));
@@ -267,7 +278,7 @@ public final class KeyspaceScatterGather {
                 });
                 if (!keys.isEmpty()) {
                     write(out, new Step(shard, cursor, keys));
-                    left -= keys.size();
+                    remaining -= keys.size();
                 }
             }
         }
@@ -285,8 +296,8 @@ public final class KeyspaceScatterGather {
 
     private static Step read(DataInputStream in) throws IOException {
         Step step = new Step(in.readByte(), in.readUTF(), new ArrayList<>());
-        for (int left = in.readInt(); left > 0; left--) {
-            step.keys().add(Bytes.of(ShardGroupRpcCodec.bytes(in)));
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
+            step.keys().add(Bytes.of(ShardGroupRpcCodec.readBytes(in)));
         }
         return step;
     }

@@ -9,28 +9,28 @@ import java.util.random.RandomGenerator;
 
 /** Registers the key-value handlers. Confined to one event loop. */
 public final class KvHandlerRegistry {
-    private final KvServiceAdapter store;
+    private final KvServiceAdapter adapter;
     private final KvReplyWriter replies;
 
     /** Adds the commands to the registry. */
     public KvHandlerRegistry(
-            KvService commands,
+            KvService kvService,
             StorageEngine engine,
             CommandLimits limits,
             ServerAdmin admin,
             RandomGenerator random,
             CommandRegistry registry) {
-        store = new KvServiceAdapter(commands);
-        replies = new KvReplyWriter(store, engine, admin, random);
-        MultiKeyOperations batches = new MultiKeyOperations(store, limits);
-        new KvHandlers(store, batches, replies).register(registry);
-        new KeyHandlers(store, batches, replies).register(registry);
-        new RateLimitHandlers(store).register(registry);
-        new SingleKeyRestHandlers(store, replies).register(registry);
-        new MultiKeyRestHandlers(store, batches, replies).register(registry);
+        adapter = new KvServiceAdapter(kvService);
+        replies = new KvReplyWriter(adapter, engine, admin, random);
+        MultiKeyOperations multiKey = new MultiKeyOperations(adapter, limits);
+        new KvHandlers(adapter, multiKey, replies).register(registry);
+        new KeyHandlers(adapter, multiKey, replies).register(registry);
+        new RateLimitHandlers(adapter).register(registry);
+        new SingleKeyRestHandlers(adapter, replies).register(registry);
+        new MultiKeyRestHandlers(adapter, multiKey, replies).register(registry);
     }
 
     public void register(HttpRouteBinder routes) {
-        new KvValueHttpHandlers(store, replies).register(routes);
+        new KvValueHttpHandlers(adapter, replies).register(routes);
     }
 }

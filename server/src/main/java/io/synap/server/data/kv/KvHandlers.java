@@ -21,19 +21,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands {@code kv.*} with the results of the hivellm/synap-compatible API, for the envelope and the
- * short routes. Confined to one event loop.
+ * Handles the commands {@code kv.*} for the command envelope and the hivellm/synap-compatible routes, in that API's
+ * result format. Confined to one event loop.
  */
 final class KvHandlers {
 
-    private final KvServiceAdapter store;
-    private final MultiKeyOperations batches;
+    private final KvServiceAdapter adapter;
+    private final MultiKeyOperations multiKey;
     private final KvReplyWriter replies;
-    private final NativeByteString part = new NativeByteString();
+    private final NativeByteString rangeBuffer = new NativeByteString();
 
-    KvHandlers(KvServiceAdapter store, MultiKeyOperations batches, KvReplyWriter replies) {
-        this.store = store;
-        this.batches = batches;
+    KvHandlers(KvServiceAdapter adapter, MultiKeyOperations multiKey, KvReplyWriter replies) {
+        this.adapter = adapter;
+        this.multiKey = multiKey;
         this.replies = replies;
     }
 
@@ -41,8 +41,8 @@ final class KvHandlers {
         registry.add(KvValueDescriptors.GET, this::get)
                 .add(KvValueDescriptors.SET, call -> set(call, call.payload(), 0))
                 .add(KvValueDescriptors.SETNX, call -> set(call, call.payload(), OperationFlags.IF_ABSENT))
-                .add(KvValueDescriptors.SETEX, call -> set(call, TtlArgumentParser.required(call.payload()), 0))
-                .add(KvValueDescriptors.PSETEX, call -> set(call, TtlArgumentParser.inMillis(call.payload()), 0))
+                .add(KvValueDescriptors.SETEX, call -> set(call, TtlArgumentParser.requireDeadline(call.payload()), 0))
+                .add(KvValueDescriptors.PSETEX, call -> set(call, TtlArgumentParser.requireDeadlineInMillis(call.payload()), 0))
                 .add(KvValueDescriptors.GETSET, this::getSet)
                 .add(KvValueDescriptors.GETDEL, this::getDelete)
                 .add(KvValueDescriptors.GETEX, this::getAndExpire)
@@ -64,119 +64,119 @@ final class KvHandlers {
                 .add(KeyDescriptors.DBSIZE, this::size)
                 .add(KeyDescriptors.FLUSHDB, this::flush)
                 .add(KeyDescriptors.FLUSHALL, this::flush)
-                .add(KeyDescriptors.STATS, call -> replies.stats(call.out()));
+                .add(KeyDescriptors.STATS, call -> replies.writeStatistics(call.out()));
     }
 
     private void set(CommandCall call, JsonObjectReader fields, int condition) {
-        store.key(call);
-        ValueJsonCodec.read(fields, store.value);
-        long now = store.now();
+        adapter.readKey(call);
+        ValueJsonCodec.read(fields, adapter.value);
+        long now = adapter.now();
         long expiry = TtlArgumentParser.readExpiry(fields.find(KvFields.EXPIRY), now);
         KvSetOptions options =
-                KvSetOptions.of(fields, now).with(condition).until(expiry).checked();
+                KvSetOptions.of(fields, now).withFlags(condition).withDeadline(expiry).validated();
         if (options.returnsOld()) {
-            call.allowed().requireToo(Permission.READ, store.key);
+            call.accessFilter().requireAdditional(Permission.READ, adapter.key);
         }
-        OperationOutcome outcome = store.set(options);
+        OperationOutcome outcome = adapter.set(options);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        ValueJsonCodec.key(out, store.key);
+        ValueJsonCodec.writeKey(out, adapter.key);
         out.name("written").flag(outcome.done()).name("version").number(outcome.version());
-        NativeByteString old = store.old();
+        NativeByteString old = adapter.oldValue();
         if (fields.flag(KvFields.GET) && old != null) {
             out.name("old_value");
-            ValueJsonCodec.natural(out, old.address(), old.length());
+            ValueJsonCodec.writeAsJson(out, old.address(), old.length());
         }
         out.endObject();
     }
 
     /** Returns the value as a string; with {@code version} an object with the value and its version. */
     private void get(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         LargeValueBody.Form form = "bytes".equals(call.arguments().textOrNull(KvFields.TYPE))
                 ? LargeValueBody.Form.OCTETS
                 : LargeValueBody.Form.TEXT;
         boolean versioned = call.arguments().flag(KvFields.WITH_VERSION);
-        boolean found = store.readString(entry -> {
+        boolean found = adapter.readString(entry -> {
             if (KeyValueEntry.isLarge(entry)) {
                 call.stream(
-                        versioned ? replies.retainDescribed(entry) : replies.retain(entry, form, KvReplyWriter.BARE));
+                        versioned ? replies.retainWithMetadata(entry) : replies.retain(entry, form, KvReplyWriter.BARE));
             } else if (versioned) {
-                replies.described(call.out(), entry);
+                replies.writeWithMetadata(call.out(), entry);
             } else {
-                replies.bare(call.out(), entry, form);
+                replies.writeValue(call.out(), entry, form);
             }
         });
         if (!found) {
-            call.absent("Key not found");
+            call.respondAbsent("Key not found");
         }
     }
 
-    private void increment(CommandCall call, boolean down) {
-        store.key(call);
+    private void increment(CommandCall call, boolean isDecrement) {
+        adapter.readKey(call);
         JsonObjectReader payload = call.payload();
         // Some SDKs of the hivellm/synap-compatible API use the name 'delta'.
         long amount = payload.integer(payload.has(KvFields.AMOUNT) ? KvFields.AMOUNT : KvFields.DELTA, 1);
-        if (down && amount == Long.MIN_VALUE) {
+        if (isDecrement && amount == Long.MIN_VALUE) {
             throw new SynapException(ErrorCode.OVERFLOW);
         }
-        OperationOutcome outcome = store.increment(down ? -amount : amount);
-        KvReplyWriter.sum(call, outcome);
+        OperationOutcome outcome = adapter.increment(isDecrement ? -amount : amount);
+        KvReplyWriter.writeSum(call, outcome);
     }
 
     private void incrementFloat(CommandCall call) {
-        store.key(call);
-        ValueJsonCodec.read(call.payload().any(KvFields.DECIMAL_AMOUNT), store.value);
-        replies.decimalSum(call, store.incrementFloat());
+        adapter.readKey(call);
+        ValueJsonCodec.read(call.payload().any(KvFields.DECIMAL_AMOUNT), adapter.value);
+        replies.writeDecimalSum(call, adapter.incrementFloat());
     }
 
     private void append(CommandCall call) {
-        store.key(call);
-        ValueJsonCodec.read(call.payload(), store.value);
-        KvReplyWriter.length(call, store.append());
+        adapter.readKey(call);
+        ValueJsonCodec.read(call.payload(), adapter.value);
+        KvReplyWriter.writeNewLength(call, adapter.append());
     }
 
     private void setRange(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         long offset = call.payload().integer(KvFields.OFFSET);
-        ValueJsonCodec.read(call.payload(), store.value);
-        KvReplyWriter.length(call, store.setRange(offset));
+        ValueJsonCodec.read(call.payload(), adapter.value);
+        KvReplyWriter.writeNewLength(call, adapter.setRange(offset));
     }
 
     private void length(CommandCall call) {
-        store.key(call);
-        replies.length(call.out());
+        adapter.readKey(call);
+        replies.writeLength(call.out());
     }
 
     /** Returns a part of the value; an empty part counts as absent. */
     private void range(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         RequestParameters arguments = call.arguments();
         @Nullable
         NativeByteString found =
-                replies.range(arguments.integer(KvFields.START), arguments.integer(KvFields.END), part);
+                replies.readRange(arguments.integer(KvFields.START), arguments.integer(KvFields.END), rangeBuffer);
         if (found == null || found.length() == 0) {
-            call.absent("Key not found or range empty");
+            call.respondAbsent("Key not found or range empty");
         } else {
-            ValueJsonCodec.bare(call.out(), found.address(), found.length());
+            ValueJsonCodec.writeValue(call.out(), found.address(), found.length());
         }
     }
 
     private void getSet(CommandCall call) {
-        store.key(call);
-        ValueJsonCodec.read(call.payload(), store.value);
-        store.set(KvSetOptions.PLAIN.with(OperationFlags.RETURN_OLD));
-        ValueJsonCodec.bareOrNull(call.out(), store.old());
+        adapter.readKey(call);
+        ValueJsonCodec.read(call.payload(), adapter.value);
+        adapter.set(KvSetOptions.PLAIN.withFlags(OperationFlags.RETURN_OLD));
+        ValueJsonCodec.writeValueOrNull(call.out(), adapter.oldValue());
     }
 
     private void getDelete(CommandCall call) {
-        store.key(call);
-        store.delete(-1, true);
-        ValueJsonCodec.bareOrNull(call.out(), store.old());
+        adapter.readKey(call);
+        adapter.delete(-1, true);
+        ValueJsonCodec.writeValueOrNull(call.out(), adapter.oldValue());
     }
 
     /** Returns the value and changes its deadline, or removes it with {@code persist}. */
     private void getAndExpire(CommandCall call) {
-        long deadline = TtlArgumentParser.read(call.payload(), store.now());
+        long deadline = TtlArgumentParser.read(call.payload(), adapter.now());
         boolean persist = call.payload().flag(KvFields.PERSIST);
         if (deadline != 0 && persist) {
             throw JsonObjectReader.invalid("'persist' and a deadline exclude each other");
@@ -185,27 +185,27 @@ final class KvHandlers {
             get(call);
             return;
         }
-        store.key(call);
-        if (store.readAndExpire(deadline)) {
-            ValueJsonCodec.bareOrNull(call.out(), store.old());
+        adapter.readKey(call);
+        if (adapter.readAndExpire(deadline)) {
+            ValueJsonCodec.writeValueOrNull(call.out(), adapter.oldValue());
         } else {
-            call.absent("Key not found");
+            call.respondAbsent("Key not found");
         }
     }
 
     private void setAll(CommandCall call, boolean onlyIfAllAbsent) {
-        boolean done = batches.set(call, call.payload(), onlyIfAllAbsent) >= 0;
+        boolean done = multiKey.set(call, call.payload(), onlyIfAllAbsent) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
     }
 
     private void getAll(CommandCall call) {
-        JsonNode keys = batches.keys(call);
+        JsonNode keys = multiKey.keys(call);
         call.out().beginObject().name("values").beginArray();
-        batches.read(call, keys, (target, entry) -> {
+        multiKey.read(call, keys, (target, entry) -> {
             if (entry == 0) {
                 target.nullValue();
             } else {
-                ValueJsonCodec.natural(target, replies.values.address(entry), KeyValueEntry.valueLength(entry));
+                ValueJsonCodec.writeAsJson(target, replies.values.address(entry), KeyValueEntry.valueLength(entry));
             }
         });
     }
@@ -213,7 +213,7 @@ final class KvHandlers {
     private void scan(CommandCall call) {
         JsonObjectReader payload = call.payload();
         // Clients without support for cursors expect all keys in one page, so only the limit ends a page early.
-        list(call, payload.textOrNull(CommonCommandFields.CURSOR), batches.limit(payload));
+        list(call, payload.textOrNull(CommonCommandFields.CURSOR), multiKey.limit(payload));
     }
 
     private void keys(CommandCall call) {
@@ -222,25 +222,25 @@ final class KvHandlers {
 
     private void list(CommandCall call, @Nullable String cursor, int limit) {
         KeyScanFilter filter = KeyScanFilter.of(call.payload());
-        ShardAccessor access = store.access();
-        if (store.servesAll()) {
+        ShardAccessor accessor = adapter.access();
+        if (adapter.servesAll()) {
             KeyScanPageWriter scan = new KeyScanPageWriter(
-                    access,
-                    call.allowed(),
+                    accessor,
+                    call.accessFilter(),
                     filter::matchesEntry,
                     cursor,
                     limit,
-                    KeyScanPageWriter.WHOLE,
+                    KeyScanPageWriter.UNLIMITED_VISITS,
                     KvHandlers::writeName,
                     KvHandlers::endNames);
             call.out().beginObject().name("keys").beginArray();
             boolean listsAll = limit == Integer.MAX_VALUE;
-            if (!listsAll || !access.keys().atomicallyIfFew(() -> MultiKeyOperations.readAtOnce(scan, call.out()))) {
+            if (!listsAll || !accessor.keys().atomicallyIfFew(() -> MultiKeyOperations.readAtOnce(scan, call.out()))) {
                 call.defer(scan);
             }
             return;
         }
-        call.await(KeyspaceScatterGather.scan(access, call.allowed(), filter, cursor, limit), page -> {
+        call.await(KeyspaceScatterGather.scan(accessor, call.accessFilter(), filter, cursor, limit), page -> {
             ResultEncoder out = call.out().beginObject().name("keys").beginArray();
             page.keys().forEach(key -> replies.key(out, key));
             endNames(out, page.keys().size(), page.cursor());
@@ -248,7 +248,7 @@ final class KvHandlers {
     }
 
     private static void writeName(ResultEncoder out, long entry) {
-        ValueJsonCodec.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+        ValueJsonCodec.writeValue(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
     }
 
     private static void endNames(ResultEncoder out, int count, @Nullable String cursor) {
@@ -259,10 +259,10 @@ final class KvHandlers {
     private void size(CommandCall call) {
         Consumer<Long> reply =
                 size -> call.out().beginObject().name("size").number(size).endObject();
-        if (store.servesAll()) {
-            store.access().keys().atomically(() -> reply.accept(replies.keyCount()));
+        if (adapter.servesAll()) {
+            adapter.access().keys().atomically(() -> reply.accept(replies.keyCount()));
         } else {
-            call.await(KeyspaceScatterGather.count(store.access()), reply);
+            call.await(KeyspaceScatterGather.count(adapter.access()), reply);
         }
     }
 

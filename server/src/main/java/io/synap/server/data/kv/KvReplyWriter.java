@@ -13,25 +13,25 @@ import io.synap.server.core.value.LargeValueBody;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;
-import io.synap.server.data.kv.KvService.Move;
+import io.synap.server.data.kv.KvService.MoveResult;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Reads keys and writes results that several commands have in common. Confined to one event loop. */
 public final class KvReplyWriter {
-    /** The largest integer that JavaScript represents exactly, as all smaller ones. */
-    private static final long EXACT_MAX = (1L << 53) - 1;
+    /** JavaScript's {@code Number.MAX_SAFE_INTEGER}. */
+    private static final long SAFE_INTEGER_MAX = (1L << 53) - 1;
 
-    private final KvServiceAdapter store;
-    private final NativeByteString gathered = new NativeByteString();
+    private final KvServiceAdapter adapter;
+    private final NativeByteString keyBuffer = new NativeByteString();
     private final StorageEngine engine;
     private final ServerAdmin admin;
     private final RandomGenerator random;
     final KvValueReader values = new KvValueReader();
 
-    KvReplyWriter(KvServiceAdapter store, StorageEngine engine, ServerAdmin admin, RandomGenerator random) {
-        this.store = store;
+    KvReplyWriter(KvServiceAdapter adapter, StorageEngine engine, ServerAdmin admin, RandomGenerator random) {
+        this.adapter = adapter;
         this.engine = engine;
         this.admin = admin;
         this.random = random;
@@ -43,35 +43,35 @@ public final class KvReplyWriter {
 
     /** Retains the large value of an open entry, to be sent after the shard's lock is released. */
     public LargeValueBody retain(long entry, LargeValueBody.Form form, LargeValueBody.Frame frame) {
-        return new LargeValueBody(store.access().openShard().retainLarge(entry), form, frame);
+        return new LargeValueBody(adapter.access().openShard().retainLarge(entry), form, frame);
     }
 
     /** Writes a value as a string or an array of numbers; bytes that are not text as an object with base64. */
-    void bare(ResultEncoder out, long entry, LargeValueBody.Form form) {
+    void writeValue(ResultEncoder out, long entry, LargeValueBody.Form form) {
         long address = values.address(entry);
         int length = KeyValueEntry.valueLength(entry);
         if (form == LargeValueBody.Form.OCTETS) {
             out.beginArray().octets(address, length);
             out.endArray();
         } else {
-            ValueJsonCodec.bare(out, address, length);
+            ValueJsonCodec.writeValue(out, address, length);
         }
     }
 
     /** Writes a value with its key, version and remaining time to live. */
-    public void described(ResultEncoder out, long entry) {
+    public void writeWithMetadata(ResultEncoder out, long entry) {
         out.beginObject();
-        ValueJsonCodec.key(out, store.key);
-        ValueJsonCodec.field(out, "value", KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
-        LargeValueJsonEnvelope.ending(out, KeyValueEntry.version(entry), ttlMillis(entry));
+        ValueJsonCodec.writeKey(out, adapter.key);
+        ValueJsonCodec.writeField(out, "value", KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
+        LargeValueJsonEnvelope.writeTrailer(out, KeyValueEntry.version(entry), ttlMillis(entry));
     }
 
-    /** As {@link #described}, for a large value that is sent after the shard's lock is released. */
-    public LargeValueBody retainDescribed(long entry) {
+    /** Like {@link #writeWithMetadata}, for a large value that is sent after the shard's lock is released. */
+    public LargeValueBody retainWithMetadata(long entry) {
         return retain(
                 entry,
                 LargeValueBody.Form.TEXT,
-                new LargeValueJsonEnvelope(store.key.toArray(), KeyValueEntry.version(entry), ttlMillis(entry)));
+                new LargeValueJsonEnvelope(adapter.key.toArray(), KeyValueEntry.version(entry), ttlMillis(entry)));
     }
 
     /** The JSON around a large value that is sent as a string. */
@@ -92,19 +92,19 @@ public final class KvReplyWriter {
     };
 
     /** Writes a sum and its version; also as text if JavaScript would round the number. */
-    static void sum(CommandCall call, OperationOutcome outcome) {
+    static void writeSum(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         long sum = outcome.number();
         ResultEncoder out = call.out().beginObject();
         out.name("value").number(sum);
-        if (sum > EXACT_MAX || sum < -EXACT_MAX) {
+        if (sum > SAFE_INTEGER_MAX || sum < -SAFE_INTEGER_MAX) {
             out.name("value_text").text(Long.toString(sum));
         }
         out.name("version").number(outcome.version()).endObject();
     }
 
     /** Writes the new length of a value and its version. */
-    static void length(CommandCall call, OperationOutcome outcome) {
+    static void writeNewLength(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         call.out()
                 .beginObject()
@@ -116,49 +116,49 @@ public final class KvReplyWriter {
     }
 
     /** Writes a decimal sum as text, and its version. */
-    void decimalSum(CommandCall call, OperationOutcome outcome) {
+    void writeDecimalSum(CommandCall call, OperationOutcome outcome) {
         call.version(outcome.version());
         ResultEncoder out = call.out().beginObject().name("value");
-        ValueJsonCodec.bareOrNull(out, store.old());
+        ValueJsonCodec.writeValueOrNull(out, adapter.oldValue());
         out.name("version").number(outcome.version()).endObject();
     }
 
     /** Writes the length of the value; 0 if the key is absent. */
-    void length(ResultEncoder out) {
-        out.beginObject().name("length").number(store.valueLength()).endObject();
+    void writeLength(ResultEncoder out) {
+        out.beginObject().name("length").number(adapter.valueLength()).endObject();
     }
 
     /** Writes the deadline in all units, null if there is none. Returns whether the key exists. */
-    boolean deadline(ResultEncoder out) {
+    boolean writeDeadline(ResultEncoder out) {
         long[] deadline = new long[1];
-        boolean found = store.peek(entry -> deadline[0] = store.deadline(entry));
-        long at = deadline[0];
-        long millis = Math.max(0, at - store.now());
-        out.name("ttl").any(at == 0 ? null : seconds(millis));
-        out.name("ttl_ms").any(at == 0 ? null : millis);
-        out.name("expire_at").any(at == 0 ? null : seconds(at));
-        out.name("expire_at_ms").any(at == 0 ? null : at);
+        boolean found = adapter.peek(entry -> deadline[0] = adapter.deadline(entry));
+        long deadlineMillis = deadline[0];
+        long millis = Math.max(0, deadlineMillis - adapter.now());
+        out.name("ttl").any(deadlineMillis == 0 ? null : seconds(millis));
+        out.name("ttl_ms").any(deadlineMillis == 0 ? null : millis);
+        out.name("expire_at").any(deadlineMillis == 0 ? null : seconds(deadlineMillis));
+        out.name("expire_at_ms").any(deadlineMillis == 0 ? null : deadlineMillis);
         return found;
     }
 
     /** Writes the result of a rename or a copy, or throws its error. */
-    void moved(ResultEncoder out, Move move) {
+    void writeMoveResult(ResultEncoder out, MoveResult move) {
         switch (move) {
             case DONE -> {}
             case SOURCE_ABSENT -> throw notFound();
             case TARGET_EXISTS -> throw new SynapException(ErrorCode.KEY_EXISTS);
         }
         out.beginObject().name("success").flag(true).name("source");
-        ValueJsonCodec.bare(out, store.key.address(), store.key.length());
+        ValueJsonCodec.writeValue(out, adapter.key.address(), adapter.key.length());
         out.name("destination");
-        ValueJsonCodec.bare(out, store.destination.address(), store.destination.length());
+        ValueJsonCodec.writeValue(out, adapter.destination.address(), adapter.destination.length());
         out.endObject();
     }
 
     /** The remaining time to live in milliseconds; -1 if there is no deadline. */
     long ttlMillis(long entry) {
-        long deadline = store.deadline(entry);
-        return deadline == 0 ? -1 : Math.max(0, deadline - store.now());
+        long deadline = adapter.deadline(entry);
+        return deadline == 0 ? -1 : Math.max(0, deadline - adapter.now());
     }
 
     /** Converts milliseconds to seconds and rounds as Redis does. */
@@ -171,15 +171,15 @@ public final class KvReplyWriter {
      * absent.
      */
     @Nullable
-    NativeByteString range(long start, long end, NativeByteString target) {
-        boolean found = store.readString(entry -> {
+    NativeByteString readRange(long start, long end, NativeByteString target) {
+        boolean found = adapter.readString(entry -> {
             long length = KeyValueEntry.valueLength(entry);
             long from = Math.max(0, start < 0 ? length + start : start);
             long to = Math.min(length - 1, end < 0 ? length + end : end);
             int count = (int) Math.max(0, to - from + 1);
-            long place = target.reserve(count);
+            long address = target.reserve(count);
             if (count > 0) {
-                KeyValueEntry.copyValue(entry, (int) from, count, place);
+                KeyValueEntry.copyValue(entry, (int) from, count, address);
             }
         });
         return found ? target : null;
@@ -188,44 +188,44 @@ public final class KvReplyWriter {
     /** The key's version; 0 if the key is absent. */
     public long version() {
         long[] version = new long[1];
-        store.inspect(entry -> version[0] = KeyValueEntry.version(entry));
+        adapter.inspect(entry -> version[0] = KeyValueEntry.version(entry));
         return version[0];
     }
 
     public boolean exists() {
-        return store.peek(entry -> {});
+        return adapter.peek(entry -> {});
     }
 
     String type() {
         String[] type = {"none"};
-        store.peek(entry -> type[0] = KeyValueEntry.type(entry).text());
+        adapter.peek(entry -> type[0] = KeyValueEntry.type(entry).text());
         return type[0];
     }
 
     void key(ResultEncoder out, Bytes key) {
-        ValueJsonCodec.bare(out, gathered.set(key.toArray()).address(), gathered.length());
+        ValueJsonCodec.writeValue(out, keyBuffer.set(key.toArray()).address(), keyBuffer.length());
     }
 
-    /** Deletes all keys, and answers their number. */
+    /** Deletes all keys, and responds with their number. */
     void flush(CommandCall call) {
         Consumer<Long> reply =
                 count -> call.out().beginObject().name("flushed").number(count).endObject();
-        if (store.servesAll()) {
-            reply.accept(store.flush());
+        if (adapter.servesAll()) {
+            reply.accept(adapter.flush());
         } else {
-            store.access().ensureServing();
-            call.await(KeyspaceScatterGather.flush(store.access()), reply);
+            adapter.access().ensureServing();
+            call.await(KeyspaceScatterGather.flush(adapter.access()), reply);
         }
     }
 
-    /** Answers with a random key of any shard group. */
+    /** Responds with a random key of any shard group. */
     void randomKey(CommandCall call) {
-        if (store.servesAll()) {
+        if (adapter.servesAll()) {
             randomKey(call.out().beginObject().name("key"));
             call.out().endObject();
             return;
         }
-        call.await(KeyspaceScatterGather.random(store.access(), random.nextLong()), found -> {
+        call.await(KeyspaceScatterGather.random(adapter.access(), random.nextLong()), found -> {
             ResultEncoder out = call.out().beginObject().name("key");
             found.ifPresentOrElse(key -> key(out, key), out::nullValue);
             out.endObject();
@@ -234,32 +234,32 @@ public final class KvReplyWriter {
 
     /** Writes a random key; null if there is none. */
     private void randomKey(ResultEncoder out) {
-        int before = out.size();
-        store.access()
+        int sizeBefore = out.size();
+        adapter.access()
                 .keys()
                 .randomEntry(
                         random.nextLong(),
-                        entry -> ValueJsonCodec.bare(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
-        if (out.size() == before) {
+                        entry -> ValueJsonCodec.writeValue(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
+        if (out.size() == sizeBefore) {
             out.nullValue();
         }
     }
 
     /** The memory that the key and its value occupy, in bytes; 0 if the key is absent. */
-    long usage() {
+    long memoryBytes() {
         long[] bytes = new long[1];
-        store.inspect(entry -> bytes[0] = KeyValueEntry.bytes(entry));
+        adapter.inspect(entry -> bytes[0] = KeyValueEntry.bytes(entry));
         return bytes[0];
     }
 
-    void memoryUsage(ResultEncoder out) {
-        long bytes = usage();
+    void writeMemoryUsage(ResultEncoder out) {
+        long bytes = memoryBytes();
         out.beginObject();
-        ValueJsonCodec.key(out, store.key);
-        out.name("bytes").number(bytes).name("human").text(human(bytes)).endObject();
+        ValueJsonCodec.writeKey(out, adapter.key);
+        out.name("bytes").number(bytes).name("human").text(formatBytes(bytes)).endObject();
     }
 
-    private static String human(long bytes) {
+    private static String formatBytes(long bytes) {
         if (bytes < 1024) {
             return bytes + "B";
         }
@@ -268,17 +268,17 @@ public final class KvReplyWriter {
     }
 
     long keyCount() {
-        return store.access().keys().keyCount();
+        return adapter.access().keys().keyCount();
     }
 
-    void stats(ResultEncoder out) {
+    void writeStatistics(ResultEncoder out) {
         ServerAdmin.KvCounts counts = admin.kvCounts();
         long reads = counts.hits() + counts.misses();
         out.beginObject()
                 .name("total_keys")
                 .number(keyCount())
                 .name("expiring_keys")
-                .number(KeyCounts.of(store.access(), 0).expiring())
+                .number(KeyCounts.of(adapter.access(), 0).expiring())
                 .name("total_memory_bytes")
                 .number(engine.usedBytes())
                 .name("operations")

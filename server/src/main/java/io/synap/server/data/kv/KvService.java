@@ -24,23 +24,23 @@ import io.synap.server.core.node.ShardAccessor;
  */
 public final class KvService {
     /** The result of a rename or a copy. */
-    public enum Move {
+    public enum MoveResult {
         DONE,
         SOURCE_ABSENT,
         TARGET_EXISTS
     }
 
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final KeyMoveService moves;
     private final OperationBatch batch = new OperationBatch();
 
-    public KvService(ShardAccessor access) {
-        this.access = access;
-        this.moves = new KeyMoveService(access);
+    public KvService(ShardAccessor accessor) {
+        this.accessor = accessor;
+        this.moves = new KeyMoveService(accessor);
     }
 
-    public ShardAccessor access() {
-        return access;
+    public ShardAccessor accessor() {
+        return accessor;
     }
 
     /**
@@ -51,14 +51,14 @@ public final class KvService {
      * @param version the version that the key must have with IF_VERSION; 0 if it must be absent
      */
     public OperationOutcome set(
-            NativeRange key, NativeRange value, int flags, long deadline, long version, OperationResultSink old) {
-        int all = withVersion(flags) | withDeadline(deadline);
-        return write(OperationType.SET, all, key, value.address(), value.length(), deadline, version, old);
+            NativeRange key, NativeRange value, int flags, long deadline, long version, OperationResultSink oldValueSink) {
+        int allFlags = withVersion(flags) | withDeadline(deadline);
+        return write(OperationType.SET, allFlags, key, value.address(), value.length(), deadline, version, oldValueSink);
     }
 
     /** Deletes a key; the flags can be IF_VERSION and RETURN_OLD. */
-    public OperationOutcome delete(NativeRange key, int flags, long version, OperationResultSink old) {
-        return write(OperationType.DELETE, withVersion(flags), key, 0, 0, 0, version, old);
+    public OperationOutcome delete(NativeRange key, int flags, long version, OperationResultSink oldValueSink) {
+        return write(OperationType.DELETE, withVersion(flags), key, 0, 0, 0, version, oldValueSink);
     }
 
     private static int withVersion(int flags) {
@@ -82,22 +82,22 @@ public final class KvService {
     public boolean readAndExpire(NativeRange key, long deadline, OperationResultSink reader) {
         long address = key.address();
         int length = key.length();
-        long shard = 1L << HashSlots.shardOf(address, length);
-        access.ensureServing();
-        access.begin(shard);
+        long shardMask = 1L << HashSlots.shardOf(address, length);
+        accessor.ensureServing();
+        accessor.begin(shardMask);
         try {
-            long entry = access.findLocked(address, length, ValueType.STRING);
+            long entry = accessor.findLocked(address, length, ValueType.STRING);
             if (entry == 0) {
-                access.missed(address, length);
+                accessor.notifyKeyMiss(address, length);
                 return false;
             }
             reader.value(entry);
             batch.clear();
             batch.add(OperationType.EXPIRE, withDeadline(deadline), address, length, 0, 0, deadline, 0);
-            access.batches().applyLocked(batch);
+            accessor.batches().applyLocked(batch);
             return true;
         } finally {
-            access.commit();
+            accessor.commit();
         }
     }
 
@@ -141,21 +141,21 @@ public final class KvService {
     }
 
     /**
-     * Takes from the rate limiter under a key, if enough is left. A quantity of 0 only reads.
+     * Takes tokens from the rate limiter under a key, if enough are left. A quantity of 0 only reads.
      *
      * @throws SynapException WRONG_TYPE if the key holds something else
      */
-    public RateLimit.AcquireResult take(NativeRange key, RateLimit limit, long quantity) {
+    public RateLimit.AcquireResult tryAcquire(NativeRange key, RateLimit limit, long quantity) {
         int length = key.length();
         int flags = OperationFlags.HAS_ARGUMENT;
-        long operation = access.scratch(EncodedOperation.prefixLength(flags) + length + (long) Long.BYTES);
+        long operation = accessor.scratch(EncodedOperation.prefixLength(flags) + length + (long) Long.BYTES);
         long at = EncodedOperation.putPrefix(
                 operation, OperationType.TAKE, flags, length, Long.BYTES, 0, limit.costNanos(quantity));
         RawMemory.copy(key.address(), at, length);
         RawMemory.putLong(at + length, limit.capacityNanos());
-        OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
+        OperationOutcome outcome = accessor.write(operation, ShardAccessor.noSink());
         OperationOutcomes.checked(outcome);
-        return limit.taken(outcome.done() || quantity == 0, quantity, outcome.number());
+        return limit.toResult(outcome.done() || quantity == 0, quantity, outcome.number());
     }
 
     /** Starts a batch; {@link #addToSetAll} adds keys and {@link #setAll} sets them. */
@@ -183,7 +183,7 @@ public final class KvService {
      */
     public boolean setAll(int condition) {
         try {
-            return access.batches().writeAll(batch, condition);
+            return accessor.batches().writeAll(batch, condition);
         } finally {
             batch.clear();
         }
@@ -196,9 +196,9 @@ public final class KvService {
 
     /** Deletes all keys and returns their number. */
     public long flushAll() {
-        long operation = access.scratch(EncodedOperation.PREFIX_BYTES_MAX);
+        long operation = accessor.scratch(EncodedOperation.PREFIX_BYTES_MAX);
         EncodedOperation.putPrefix(operation, OperationType.FLUSH, 0, 0, 0, 0, 0);
-        return access.batches().flushAll(operation);
+        return accessor.batches().flushAll(operation);
     }
 
     private OperationOutcome write(
@@ -211,10 +211,10 @@ public final class KvService {
             long argument,
             OperationResultSink sink) {
         int keyLength = key.length();
-        long operation = access.scratch(EncodedOperation.prefixLength(flags) + keyLength + (long) valueLength);
+        long operation = accessor.scratch(EncodedOperation.prefixLength(flags) + keyLength + (long) valueLength);
         long at = EncodedOperation.putPrefix(operation, type, flags, keyLength, valueLength, deadline, argument);
         RawMemory.copy(key.address(), at, keyLength);
         RawMemory.copy(value, at + keyLength, valueLength);
-        return access.write(operation, sink);
+        return accessor.write(operation, sink);
     }
 }

@@ -30,18 +30,18 @@ public final class KvServiceAdapter {
     final NativeByteString destination = new NativeByteString();
     public final NativeByteString value = new NativeByteString();
 
-    private final KvService commands;
+    private final KvService kvService;
     private final ShardAccessor access;
-    private final NativeByteString old = new NativeByteString();
+    private final NativeByteString oldValue = new NativeByteString();
     private boolean oldPresent;
-    private final OperationResultSink keepOld = this::keepOld;
+    private final OperationResultSink oldValueCopier = this::copyOldValue;
     private boolean isString;
-    private final KeyScanVisitor noteType = entry -> isString = KeyValueEntry.isString(entry);
-    private final OperationResultSink noteOld = entry -> oldPresent = true;
+    private final KeyScanVisitor typeRecorder = entry -> isString = KeyValueEntry.isString(entry);
+    private final OperationResultSink presenceRecorder = entry -> oldPresent = true;
 
-    KvServiceAdapter(KvService commands) {
-        this.commands = commands;
-        this.access = commands.access();
+    KvServiceAdapter(KvService kvService) {
+        this.kvService = kvService;
+        this.access = kvService.accessor();
     }
 
     ShardAccessor access() {
@@ -59,48 +59,48 @@ public final class KvServiceAdapter {
     }
 
     /** Converts a deadline from the wall clock to the node's time; 0 stands for none. */
-    long stored(long deadline) {
+    long toNodeTime(long deadline) {
         return deadline == 0 ? 0 : access.ofWall(deadline);
     }
 
-    void key(CommandCall call) {
+    void readKey(CommandCall call) {
         call.key(key, KvFields.KEY.name());
-        check(key);
+        checkKeyLength(key);
     }
 
     /** Checks a key that the caller has written into {@link #key}. */
     public void checkKey(ResourceAccessFilter allowed) {
-        check(key);
+        checkKeyLength(key);
         allowed.require(key);
     }
 
     /** Reads the first of two keys, which the hivellm/synap-compatible API names {@code source}. */
-    void source(CommandCall call) {
+    void readSource(CommandCall call) {
         call.key(key, KvFields.SOURCE.name(), KvFields.KEY.name());
-        check(key);
+        checkKeyLength(key);
     }
 
-    void key(String name) {
-        check(key.set(name));
+    void readKey(String name) {
+        checkKeyLength(key.set(name));
     }
 
-    void key(JsonNode name) {
-        JsonObjectReader.take(name, "keys", key);
-        check(key);
+    void readKey(JsonNode name) {
+        JsonObjectReader.copyValue(name, "keys", key);
+        checkKeyLength(key);
     }
 
-    void key(JsonObjectReader fields) {
+    void readKey(JsonObjectReader fields) {
         fields.text(KvFields.KEY, key);
-        check(key);
+        checkKeyLength(key);
     }
 
-    void destination(CommandCall call) {
+    void readDestination(CommandCall call) {
         call.payload().text(KvFields.DESTINATION, destination);
-        check(destination);
-        call.allowed().require(destination);
+        checkKeyLength(destination);
+        call.accessFilter().require(destination);
     }
 
-    private static void check(NativeByteString name) {
+    private static void checkKeyLength(NativeByteString name) {
         if (name.length() > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.KEY_TOO_LARGE, "the key exceeds " + EncodedOperation.KEY_BYTES_MAX + " bytes");
@@ -109,11 +109,11 @@ public final class KvServiceAdapter {
 
     /** The value that the last write replaced or deleted, if it was requested; null if there was none. */
     @Nullable
-    public NativeByteString old() {
-        return oldPresent ? old : null;
+    public NativeByteString oldValue() {
+        return oldPresent ? oldValue : null;
     }
 
-    /** Whether the key existed before the last {@link #setAndNote}. */
+    /** Whether the key existed before the last {@link #setAndRecordPresence}. */
     public boolean wasPresent() {
         return oldPresent;
     }
@@ -121,28 +121,28 @@ public final class KvServiceAdapter {
     /** Sets the key. The outcome is not done if the condition does not hold. */
     OperationOutcome set(KvSetOptions options) {
         if (options.returnsOld()) {
-            access.readsOld();
+            access.markReadsOldValue();
         }
-        return set(options, options.flags(), options.returnsOld() ? keepOld : ShardAccessor.noSink());
+        return set(options, options.flags(), options.returnsOld() ? oldValueCopier : ShardAccessor.noSink());
     }
 
-    /** As {@link #set}, for use with {@link #wasPresent}. */
-    public OperationOutcome setAndNote(KvSetOptions options) {
+    /** Like {@link #set}, but also records whether the key existed, for {@link #wasPresent}. */
+    public OperationOutcome setAndRecordPresence(KvSetOptions options) {
         if (options.returnsOld()) {
             return set(options);
         }
         // An operation that asks for the old value does not replace a collection.
-        boolean collection = inspect(noteType) && !isString;
+        boolean isCollection = inspect(typeRecorder) && !isString;
         OperationOutcome outcome =
-                set(options, options.flags() | (collection ? 0 : OperationFlags.RETURN_OLD), noteOld);
-        oldPresent |= collection;
+                set(options, options.flags() | (isCollection ? 0 : OperationFlags.RETURN_OLD), presenceRecorder);
+        oldPresent |= isCollection;
         return outcome;
     }
 
     private OperationOutcome set(KvSetOptions options, int flags, OperationResultSink sink) {
         ensureLogCapacity(value.length());
         oldPresent = false;
-        return checked(commands.set(key, value, flags, stored(options.deadline()), options.version(), sink));
+        return checked(kvService.set(key, value, flags, toNodeTime(options.deadline()), options.version(), sink));
     }
 
     /**
@@ -155,63 +155,63 @@ public final class KvServiceAdapter {
         oldPresent = false;
         int flags = (version >= 0 ? OperationFlags.IF_VERSION : 0) | (returnOld ? OperationFlags.RETURN_OLD : 0);
         if (returnOld) {
-            access.readsOld();
+            access.markReadsOldValue();
         }
-        return checked(commands.delete(key, flags, Math.max(0, version), returnOld ? keepOld : ShardAccessor.noSink()))
+        return checked(kvService.delete(key, flags, Math.max(0, version), returnOld ? oldValueCopier : ShardAccessor.noSink()))
                 .done();
     }
 
     OperationOutcome increment(long delta) {
         ensureLogCapacity(0);
-        return checked(commands.increment(key, delta));
+        return checked(kvService.increment(key, delta));
     }
 
-    /** Adds the decimal number in {@link #value}; the sum is in {@link #old}. */
+    /** Adds the decimal number in {@link #value}; the sum is in {@link #oldValue}. */
     OperationOutcome incrementFloat() {
         ensureLogCapacity(value.length());
         oldPresent = false;
-        return checked(commands.incrementFloat(key, value, keepOld));
+        return checked(kvService.incrementFloat(key, value, oldValueCopier));
     }
 
     OperationOutcome append() {
         ensureLogCapacity(value.length());
-        return checked(commands.append(key, value));
+        return checked(kvService.append(key, value));
     }
 
     OperationOutcome setRange(long offset) {
         ensureLogCapacity(value.length());
-        return checked(commands.setRange(key, offset, value));
+        return checked(kvService.setRange(key, offset, value));
     }
 
-    /** Takes from the rate limiter under the key. */
-    RateLimit.AcquireResult take(RateLimit limit, long quantity) {
+    /** Takes tokens from the rate limiter under the key. */
+    RateLimit.AcquireResult tryAcquire(RateLimit limit, long quantity) {
         ensureLogCapacity(Long.BYTES);
-        return commands.take(key, limit, quantity);
+        return kvService.tryAcquire(key, limit, quantity);
     }
 
     /** Sets a deadline if a condition of {@link OperationFlags} holds. */
     OperationOutcome expire(long deadline, int condition) {
         ensureLogCapacity(0);
-        return checked(commands.expire(key, stored(deadline), condition));
+        return checked(kvService.expire(key, toNodeTime(deadline), condition));
     }
 
     /**
-     * Reads the value into {@link #old} and changes the deadline in one step; 0 removes it. Returns false if the key is
+     * Reads the value into {@link #oldValue} and changes the deadline in one step; 0 removes it. Returns false if the key is
      * absent.
      */
     boolean readAndExpire(long deadline) {
         ensureLogCapacity(0);
         oldPresent = false;
-        return commands.readAndExpire(key, stored(deadline), keepOld);
+        return kvService.readAndExpire(key, toNodeTime(deadline), oldValueCopier);
     }
 
     OperationOutcome persist() {
         ensureLogCapacity(0);
-        return checked(commands.persist(key));
+        return checked(kvService.persist(key));
     }
 
-    KvService commands() {
-        return commands;
+    KvService kvService() {
+        return kvService;
     }
 
     /** Whether this shard group has all keys. */
@@ -222,7 +222,7 @@ public final class KvServiceAdapter {
     long flush() {
         // The log record has a part for each shard.
         ensureLogCapacity(64L * OVERHEAD_BYTES);
-        return commands.flushAll();
+        return kvService.flushAll();
     }
 
     /** Reads the entry of {@link #key} under its shard's lock; false if the key is absent. */
@@ -230,28 +230,28 @@ public final class KvServiceAdapter {
         return visit(access.openEntry(key.address(), key.length()), reader, true);
     }
 
-    /** As {@link #read}; throws WRONG_TYPE if the key is a collection. */
+    /** Like {@link #read}, but throws WRONG_TYPE if the key is a collection. */
     public boolean readString(KeyScanVisitor reader) {
         return read(entry -> reader.entry(KvService.requireString(entry)));
     }
 
-    /** As {@link #read}, but does not count as a use of the value. */
+    /** Like {@link #read}, but does not count as an access for LRU or LFU. */
     boolean peek(KeyScanVisitor reader) {
         return visit(access.peekEntry(key.address(), key.length()), reader, true);
     }
 
-    /** As {@link #peek}, but does not notify subscribers of a miss. */
+    /** Like {@link #peek}, but does not notify subscribers of a miss. */
     boolean inspect(KeyScanVisitor reader) {
         return visit(access.peekEntry(key.address(), key.length()), reader, false);
     }
 
     /** Passes an open entry to the reader and closes it. */
-    private boolean visit(long entry, KeyScanVisitor reader, boolean tellsMiss) {
+    private boolean visit(long entry, KeyScanVisitor reader, boolean notifiesMiss) {
         try {
             if (entry != 0) {
                 reader.entry(entry);
-            } else if (tellsMiss) {
-                access.missed(key.address(), key.length());
+            } else if (notifiesMiss) {
+                access.notifyKeyMiss(key.address(), key.length());
             }
             return entry != 0;
         } finally {
@@ -259,7 +259,10 @@ public final class KvServiceAdapter {
         }
     }
 
-    /** Delays the command until the log has capacity for an operation with the key and that many more bytes. */
+    /**
+     * Throws {@link WalFullException}, so that the command is retried later, unless the log has capacity for the key
+     * and this many more bytes.
+     */
     void ensureLogCapacity(long bytes) {
         if (!access.hasLogSpace(bytes + key.length() + OVERHEAD_BYTES)) {
             throw new WalFullException();
@@ -273,9 +276,9 @@ public final class KvServiceAdapter {
         return length[0];
     }
 
-    private void keepOld(long entry) {
+    private void copyOldValue(long entry) {
         oldPresent = true;
         int length = KeyValueEntry.valueLength(entry);
-        KeyValueEntry.copyValue(entry, 0, length, old.reserve(length));
+        KeyValueEntry.copyValue(entry, 0, length, oldValue.reserve(length));
     }
 }

@@ -12,7 +12,7 @@ import io.synap.server.core.value.RequestParameters;
  * @param version the version that the key must have with IF_VERSION
  */
 public record KvSetOptions(int flags, long deadline, long version) {
-    private static final String[] NAMES = {
+    private static final String[] OPTION_NAMES = {
         "ttl", "ttl_ms", "expire_at_ms", "nx", "xx", "keep_ttl", "keepttl", "get", "if_version"
     };
 
@@ -40,7 +40,7 @@ public record KvSetOptions(int flags, long deadline, long version) {
 
     /** Whether the parameters contain an option. */
     public static boolean isPresentIn(RequestParameters arguments) {
-        for (String name : NAMES) {
+        for (String name : OPTION_NAMES) {
             if (arguments.has(name)) {
                 return true;
             }
@@ -48,23 +48,23 @@ public record KvSetOptions(int flags, long deadline, long version) {
         return false;
     }
 
-    public KvSetOptions with(int more) {
-        return new KvSetOptions(flags | more, deadline, version);
+    public KvSetOptions withFlags(int additionalFlags) {
+        return new KvSetOptions(flags | additionalFlags, deadline, version);
     }
 
-    KvSetOptions until(long newDeadline) {
+    KvSetOptions withDeadline(long newDeadline) {
         return newDeadline == 0 ? this : new KvSetOptions(flags, newDeadline, version);
     }
 
     public KvSetOptions ifVersion(long expected) {
         if (expected < 0) {
-            throw JsonObjectReader.invalid("a version is not negative; 0 means that the key is absent");
+            throw JsonObjectReader.invalid("a version must not be negative; 0 means that the key is absent");
         }
         return new KvSetOptions(flags | OperationFlags.IF_VERSION, deadline, expected);
     }
 
     /** Refuses options that exclude each other. */
-    public KvSetOptions checked() {
+    public KvSetOptions validated() {
         boolean both = (flags & OperationFlags.IF_ABSENT) != 0 && (flags & OperationFlags.IF_PRESENT) != 0;
         if (both) {
             throw JsonObjectReader.invalid("'nx' and 'xx' exclude each other");

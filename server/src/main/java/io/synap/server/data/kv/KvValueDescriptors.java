@@ -41,18 +41,18 @@ public final class KvValueDescriptors {
     // These routes have handlers of their own.
     static final CommandRoute GET_ROUTE = get("/api/v1/kv/{key}")
             .withPreconditions()
-            .answersAs("application/json", "application/octet-stream")
+            .produces("application/json", "application/octet-stream")
             .about("Read a value, with its version as entity tag.")
             .query(optional(KvFields.RAW))
-            .answers(optional(KEY, KvFields.KEY_BASE64), ENCODED_VALUE, VERSION, optional(TTL_MS));
+            .returns(optional(KEY, KvFields.KEY_BASE64), ENCODED_VALUE, VERSION, optional(TTL_MS));
 
     static final CommandRoute PUT_ROUTE = put("/api/v1/kv/{key}")
             .body(CommandRoute.Body.RAW)
             .withPreconditions()
             .about("Set a value: the body as it is, or a JSON object.")
             .query(optional(KvFields.RAW, TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET))
-            .reads(NEW_VALUE, optional(TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
-            .answers(
+            .requestBody(NEW_VALUE, optional(TTL, TTL_MS, KvFields.EXPIRE_AT_MS, NX, XX, KEEP_TTL, KvFields.GET, IF_VERSION))
+            .returns(
                     optional(KEY, KvFields.KEY_BASE64),
                     VERSION,
                     CommonCommandFields.CREATED,
@@ -63,7 +63,7 @@ public final class KvValueDescriptors {
 
     static final CommandRoute GETSET_ROUTE = post("/api/v1/kv/{key}/getset")
             .about("Set a value and return the old one.")
-            .answers(
+            .returns(
                     optional(
                             string("value", "The previous value; null if the key was absent.")
                                     .orNull(),
@@ -73,35 +73,35 @@ public final class KvValueDescriptors {
 
     static final CommandRoute GETDEL_ROUTE = post("/api/v1/kv/{key}/getdel")
             .about("Delete a key and return its value.")
-            .answers(ENCODED_VALUE);
+            .returns(ENCODED_VALUE);
 
     static final CommandRoute MGET_ROUTE = post("/api/v1/kv/mget")
             .about("Read several keys.")
-            .answers(array("data", KvFields.KEY_VALUE, "One item for each key, in the order of the request."));
+            .returns(array("data", KvFields.KEY_VALUE, "One item for each key, in the order of the request."));
 
     static final CommandRoute MSET_ROUTE =
-            post("/api/v1/kv/mset").about("Set several keys in one step.").answers(SUCCESS, CommonCommandFields.COUNT);
+            post("/api/v1/kv/mset").about("Set several keys in one step.").returns(SUCCESS, CommonCommandFields.COUNT);
 
     static final CommandRoute MSETNX_ROUTE =
             post("/api/v1/kv/msetnx").about("Set several keys in one step if none of them exists.");
 
     static final CommandRoute GETRANGE_ROUTE = get("/api/v1/kv/{key}/getrange")
             .about("Return a part of a value. Both ends are included; a negative index counts from the end.")
-            .answers(ENCODED_VALUE);
+            .returns(ENCODED_VALUE);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.KV);
     private static final CommandGroup ON_KEY = ALL.of(ResourceKind.KEY, KEY);
-    private static final CommandGroup RETRIED = ON_KEY.each(command -> command.retried(RetrySafety.IN_SESSION));
+    private static final CommandGroup RETRIED = ON_KEY.withDefaults(command -> command.retried(RetrySafety.IN_SESSION));
 
     static final CommandSpec GET = ON_KEY.read("kv.get", "Returns the value of a key.")
             .takes(optional(KvFields.TYPE, KvFields.WITH_VERSION))
             .redis("GET", 2, KeySpec.ONE, FAST)
-            .answers(BARE_RESULT)
+            .returns(BARE_RESULT)
             .at(GET_ROUTE)
             .at(get("/kv/get/{key}").compatible().about("Return a value as a string, or as numbers with type=bytes."));
     static final CommandSpec SET = RETRIED.write("kv.set", "Sets a key, if its condition holds.")
             .takes(KvFields.SET_ARGUMENTS)
-            .answers(KvFields.SET_RESULT)
+            .returns(KvFields.SET_RESULT)
             .redis("SET", -3, KeySpec.ONE, DENYOOM)
             .at(PUT_ROUTE)
             .at(post("/kv/set").compatible());
@@ -117,7 +117,7 @@ public final class KvValueDescriptors {
     static final CommandSpec GETSET = RETRIED.take("kv.getset", "Sets a key and returns its old value.")
             .takes(NEW_VALUE)
             .redis("GETSET", 3, KeySpec.ONE, DENYOOM, FAST)
-            .answers(BARE_RESULT)
+            .returns(BARE_RESULT)
             .at(GETSET_ROUTE)
             .at(post("/kv/{key}/getset").compatible());
     static final CommandSpec GETDEL = RETRIED.take("kv.getdel", "Returns a value and removes the key.")
@@ -131,13 +131,13 @@ public final class KvValueDescriptors {
             .countedAs("getset");
     static final CommandSpec MGET = ALL.read("kv.mget", "Returns the values of several keys.")
             .takes(KvFields.KEYS)
-            .answers(array("values", ANY, "The value of each key; null if it is absent."))
+            .returns(array("values", ANY, "The value of each key; null if it is absent."))
             .of(ResourceKind.KEY, KvFields.KEYS)
             .redis("MGET", -2, KeySpec.ALL, FAST)
             .at(MGET_ROUTE);
     static final CommandSpec MSET = ALL.write("kv.mset", "Sets several keys atomically.")
             .takes(PAIRS)
-            .answers(SUCCESS)
+            .returns(SUCCESS)
             .of(ResourceKind.KEY, PAIRS)
             .retried(RetrySafety.IN_SESSION)
             .redis("MSET", -3, KeySpec.EVERY_SECOND, DENYOOM)
@@ -156,19 +156,19 @@ public final class KvValueDescriptors {
             ALL.take("kv.delifeq", "Removes a key if it has this value.").redisOnly("DELIFEQ", 3, KeySpec.ONE, FAST);
     static final CommandSpec APPEND = RETRIED.write("kv.append", "Appends to a value.")
             .takes(NEW_VALUE)
-            .answers(LENGTH, VERSION)
+            .returns(LENGTH, VERSION)
             .redis("APPEND", 3, KeySpec.ONE, DENYOOM, FAST)
             .at(post("/api/v1/kv/{key}/append"))
             .at(post("/kv/{key}/append").compatible());
     static final CommandSpec STRLEN = ON_KEY.read("kv.strlen", "Returns the length of a value.")
-            .answers(LENGTH)
+            .returns(LENGTH)
             .redis("STRLEN", 2, KeySpec.ONE, FAST)
             .at(get("/api/v1/kv/{key}/strlen").about("Return the length of a value in bytes; 0 if the key is absent."))
             .at(get("/kv/{key}/strlen").compatible());
     static final CommandSpec GETRANGE = ON_KEY.read("kv.getrange", "Returns a part of a value.")
             .takes(KvFields.START, KvFields.END)
             .redis("GETRANGE", 4, KeySpec.ONE)
-            .answers(BARE_RESULT)
+            .returns(BARE_RESULT)
             .at(GETRANGE_ROUTE)
             .at(get("/kv/{key}/getrange").compatible());
     static final CommandSpec SUBSTR = ON_KEY.read("kv.substr", "Returns a part of a value; the older name of GETRANGE.")
@@ -177,35 +177,35 @@ public final class KvValueDescriptors {
             .countedAs("getrange");
     static final CommandSpec SETRANGE = RETRIED.write("kv.setrange", "Overwrites a part of a value.")
             .takes(KvFields.OFFSET, NEW_VALUE)
-            .answers(LENGTH, VERSION)
+            .returns(LENGTH, VERSION)
             .redis("SETRANGE", 4, KeySpec.ONE, DENYOOM)
             .at(post("/api/v1/kv/{key}/setrange"))
             .at(post("/kv/{key}/setrange").compatible());
     static final CommandSpec INCR = RETRIED.modify("kv.incr", "Adds one to an integer.")
             .takes(optional(AMOUNT, KvFields.DELTA))
-            .answers(KvFields.INCREMENTED)
+            .returns(KvFields.INCREMENTED)
             .redis("INCR", 2, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec DECR = RETRIED.modify("kv.decr", "Subtracts one from an integer.")
             .variantOf(INCR)
             .redis("DECR", 2, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec INCRBY = RETRIED.modify("kv.incrby", "Adds to an integer.")
             .takes(AMOUNT)
-            .answers(KvFields.INCREMENTED)
+            .returns(KvFields.INCREMENTED)
             .redis("INCRBY", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incr")
-            .at(post("/api/v1/kv/{key}/incr").about("Add to an integer.").reads(optional(AMOUNT)));
+            .at(post("/api/v1/kv/{key}/incr").about("Add to an integer.").requestBody(optional(AMOUNT)));
     static final CommandSpec DECRBY = RETRIED.modify("kv.decrby", "Subtracts from an integer.")
             .variantOf(INCRBY)
             .redis("DECRBY", 3, KeySpec.ONE, DENYOOM, FAST);
     static final CommandSpec INCRBYFLOAT = RETRIED.modify("kv.incrbyfloat", "Adds to a decimal number.")
             .takes(KvFields.DECIMAL_AMOUNT)
-            .answers(KvFields.TEXT_VALUE, VERSION)
+            .returns(KvFields.TEXT_VALUE, VERSION)
             .redis("INCRBYFLOAT", 3, KeySpec.ONE, DENYOOM, FAST)
             .countedAs("incrfloat")
-            .at(post("/api/v1/kv/{key}/incrbyfloat").about("Add to a decimal number; answered as text, exactly."));
+            .at(post("/api/v1/kv/{key}/incrbyfloat").about("Add to a decimal number; the exact sum is returned as text."));
     static final CommandSpec LIMIT_TAKE = RETRIED.modify("limit.take", "Takes from a rate limiter, if enough is left.")
             .takes(KvFields.RATE, optional(KvFields.PERIOD_MS, KvFields.BURST, KvFields.QUANTITY))
-            .answers(
+            .returns(
                     flag("allowed", "Whether enough was left. If not, nothing was taken."),
                     integer("limit", "How many are allowed at once."),
                     integer("remaining", "How many are still allowed now."),
@@ -215,7 +215,7 @@ public final class KvValueDescriptors {
                     integer("reset_after_ms", "The time until remaining is limit again."))
             .redis("CL.THROTTLE", -5, KeySpec.ONE, DENYOOM, FAST)
             .at(post("/api/v1/limit/{key}/take")
-                    .about("Take from a rate limiter; the answer says whether enough was left."));
+                    .about("Take from a rate limiter; the response says whether enough was left."));
 
     private KvValueDescriptors() {}
 }

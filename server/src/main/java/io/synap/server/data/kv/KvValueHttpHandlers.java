@@ -21,11 +21,11 @@ import io.synap.server.transport.http.header.HeaderNames;
  * GET, PUT and DELETE of a value, as JSON or as bytes. The entity tag is the value's version. Confined to one event loop.
  */
 final class KvValueHttpHandlers {
-    private final KvServiceAdapter store;
+    private final KvServiceAdapter adapter;
     private final KvReplyWriter replies;
 
-    KvValueHttpHandlers(KvServiceAdapter store, KvReplyWriter replies) {
-        this.store = store;
+    KvValueHttpHandlers(KvServiceAdapter adapter, KvReplyWriter replies) {
+        this.adapter = adapter;
         this.replies = replies;
     }
 
@@ -38,14 +38,14 @@ final class KvValueHttpHandlers {
     private void get(HttpServerExchange exchange) {
         readKey(exchange);
         boolean raw = wantsBytes(exchange);
-        if (!store.readString(entry -> write(exchange, entry, raw))) {
+        if (!adapter.readString(entry -> write(exchange, entry, raw))) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
     }
 
     private void readKey(HttpServerExchange exchange) {
-        exchange.path(0, store.key);
-        store.checkKey(exchange.allowed());
+        exchange.path(0, adapter.key);
+        adapter.checkKey(exchange.accessFilter());
     }
 
     private static boolean wantsBytes(HttpServerExchange exchange) {
@@ -60,12 +60,12 @@ final class KvValueHttpHandlers {
         long version = KeyValueEntry.version(entry);
         String form = raw ? EntityTags.RAW : "";
         exchange.version(version, form);
-        String wanted = exchange.header(HeaderNames.IF_MATCH);
-        if (wanted != null && !EntityTags.allows(wanted, version)) {
+        String ifMatch = exchange.header(HeaderNames.IF_MATCH);
+        if (ifMatch != null && !EntityTags.matchesStrongly(ifMatch, version)) {
             throw new SynapException(ErrorCode.VERSION_MISMATCH);
         }
-        String known = exchange.header(HeaderNames.IF_NONE_MATCH);
-        if (known != null && EntityTags.names(known, version, form)) {
+        String ifNoneMatch = exchange.header(HeaderNames.IF_NONE_MATCH);
+        if (ifNoneMatch != null && EntityTags.matchesRepresentation(ifNoneMatch, version, form)) {
             exchange.status(304);
             return;
         }
@@ -77,9 +77,9 @@ final class KvValueHttpHandlers {
                 exchange.out().verbatim(KeyValueEntry.value(entry), KeyValueEntry.valueLength(entry));
             }
         } else if (KeyValueEntry.isLarge(entry)) {
-            exchange.stream(replies.retainDescribed(entry));
+            exchange.stream(replies.retainWithMetadata(entry));
         } else {
-            replies.described(exchange.out(), entry);
+            replies.writeWithMetadata(exchange.out(), entry);
         }
     }
 
@@ -91,56 +91,56 @@ final class KvValueHttpHandlers {
                 throw JsonObjectReader.invalid("options belong in the JSON body, or in the query if the body is bytes");
             }
             JsonObjectReader fields = exchange.fields();
-            ValueJsonCodec.read(fields, store.value);
-            options = KvSetOptions.of(fields, store.now());
+            ValueJsonCodec.read(fields, adapter.value);
+            options = KvSetOptions.of(fields, adapter.now());
         } else {
-            store.value.set(exchange.body());
-            options = KvSetOptions.of(exchange.query(), store.now());
+            adapter.value.set(exchange.body());
+            options = KvSetOptions.of(exchange.query(), adapter.now());
         }
         if (options.returnsOld()) {
-            exchange.allowed().requireToo(Permission.READ, store.key);
+            exchange.accessFilter().requireAdditional(Permission.READ, adapter.key);
         }
         OperationOutcome outcome =
-                store.setAndNote(conditional(exchange, options).checked());
+                adapter.setAndRecordPresence(withPreconditions(exchange, options).validated());
         if (!outcome.applied()) {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
-        boolean created = !store.wasPresent();
+        boolean created = !adapter.wasPresent();
         exchange.status(created ? 201 : 200).version(outcome.version());
         ResultEncoder out = exchange.out().beginObject();
-        ValueJsonCodec.key(out, store.key);
+        ValueJsonCodec.writeKey(out, adapter.key);
         out.name("version").number(outcome.version()).name("created").flag(created);
-        NativeByteString old = store.old();
+        NativeByteString old = adapter.oldValue();
         if (options.returnsOld() && old != null) {
-            ValueJsonCodec.field(out, "old_value", old.address(), old.length());
+            ValueJsonCodec.writeField(out, "old_value", old.address(), old.length());
         }
         out.endObject();
     }
 
-    private KvSetOptions conditional(HttpServerExchange exchange, KvSetOptions options) {
+    private KvSetOptions withPreconditions(HttpServerExchange exchange, KvSetOptions options) {
         KvSetOptions result = options;
         String match = exchange.header(HeaderNames.IF_MATCH);
         if (match != null) {
             result = EntityTags.isAny(match)
-                    ? result.with(OperationFlags.IF_PRESENT)
-                    : result.ifVersion(EntityTags.expected(match, replies::version));
+                    ? result.withFlags(OperationFlags.IF_PRESENT)
+                    : result.ifVersion(EntityTags.expectedVersion(match, replies::version));
         }
-        return mustBeAbsent(exchange) ? result.with(OperationFlags.IF_ABSENT) : result;
+        return mustBeAbsent(exchange) ? result.withFlags(OperationFlags.IF_ABSENT) : result;
     }
 
     /**
-     * Whether If-None-Match requires that the key is absent.
+     * Whether If-None-Match requires the key to be absent. The version check need not be atomic with the write, because
+     * a key never returns to an earlier version.
      *
-     * @throws SynapException CONDITION_FAILED if it names the present version; a key never returns to an earlier version,
-     *     so the write can follow later
+     * @throws SynapException CONDITION_FAILED if the header names the current version
      */
     private boolean mustBeAbsent(HttpServerExchange exchange) {
         String noneMatch = exchange.header(HeaderNames.IF_NONE_MATCH);
         if (noneMatch == null || EntityTags.isAny(noneMatch)) {
             return noneMatch != null;
         }
-        long present = replies.version();
-        if (present != 0 && EntityTags.names(noneMatch, present)) {
+        long currentVersion = replies.version();
+        if (currentVersion != 0 && EntityTags.matchesWeakly(noneMatch, currentVersion)) {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
         return false;
@@ -152,8 +152,8 @@ final class KvValueHttpHandlers {
             throw new SynapException(ErrorCode.CONDITION_FAILED);
         }
         String match = exchange.header(HeaderNames.IF_MATCH);
-        long version = match == null || EntityTags.isAny(match) ? -1 : EntityTags.expected(match, replies::version);
-        if (!store.delete(version, false)) {
+        long version = match == null || EntityTags.isAny(match) ? -1 : EntityTags.expectedVersion(match, replies::version);
+        if (!adapter.delete(version, false)) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
         exchange.status(204);

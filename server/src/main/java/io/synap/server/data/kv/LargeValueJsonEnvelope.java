@@ -20,7 +20,7 @@ final class LargeValueJsonEnvelope implements LargeValueBody.Frame {
     @Override
     public void before(ResultEncoder out, boolean text) {
         out.beginObject();
-        ValueJsonCodec.key(out, new NativeByteString().set(key));
+        ValueJsonCodec.writeKey(out, new NativeByteString().set(key));
         boolean plain = text || out.isBinary();
         if (!plain) {
             out.name("encoding").text("base64");
@@ -30,11 +30,11 @@ final class LargeValueJsonEnvelope implements LargeValueBody.Frame {
 
     @Override
     public void after(ResultEncoder out, boolean text) {
-        ending(out, version, ttlMillis);
+        writeTrailer(out, version, ttlMillis);
     }
 
     /** Writes the members after the value. */
-    static void ending(ResultEncoder out, long version, long ttlMillis) {
+    static void writeTrailer(ResultEncoder out, long version, long ttlMillis) {
         out.name("version").number(version);
         if (ttlMillis >= 0) {
             out.name("ttl_ms").number(ttlMillis);

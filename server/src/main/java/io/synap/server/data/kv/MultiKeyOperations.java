@@ -24,13 +24,13 @@ import java.util.Map;
 /** The commands on several keys. Confined to one event loop. */
 final class MultiKeyOperations {
     private static final int OPERATION_OVERHEAD_BYTES = 96;
-    private static final int DELETIONS_PER_TURN = 256;
-    private static final int READS_PER_TURN = 1024;
-    private static final int READ_BYTES_PER_TURN = 512 * 1024;
+    private static final int DELETIONS_PER_SLICE = 256;
+    private static final int READS_PER_SLICE = 1024;
+    private static final int READ_BYTES_PER_SLICE = 512 * 1024;
 
-    private final KvServiceAdapter store;
+    private final KvServiceAdapter adapter;
     private final CommandLimits limits;
-    /** The keys that the client of the present command may set. */
+    /** The keys that the client of the current command may set. */
     private ResourceAccessFilter allowed = ResourceAccessFilter.ALL;
 
     /** Receives the entry of each key, 0 if the key is absent or a collection, under the shard's lock. */
@@ -38,99 +38,105 @@ final class MultiKeyOperations {
         void read(ResultEncoder out, long entry);
     }
 
-    MultiKeyOperations(KvServiceAdapter store, CommandLimits limits) {
-        this.store = store;
+    MultiKeyOperations(KvServiceAdapter adapter, CommandLimits limits) {
+        this.adapter = adapter;
         this.limits = limits;
     }
 
-    /** Returns the array {@code keys}, whose elements are strings or bytes. The client may use all of them. */
+    /**
+     * Returns the array {@code keys}, after checking that its elements are strings or bytes, permitted for the client,
+     * and served here.
+     */
     JsonNode keys(CommandCall call) {
         JsonNode keys = call.payload().array(KvFields.KEYS, limits.batchMax());
-        ResourceAccessFilter allowed = call.allowed();
-        boolean servesAll = store.access().groups().servesAll();
+        ResourceAccessFilter allowed = call.accessFilter();
+        boolean servesAll = adapter.access().groups().servesAll();
         long shards = 0;
         for (JsonNode key : keys) {
             if (!key.isTextual() && !key.isBinary()) {
                 throw JsonObjectReader.invalid("field 'keys' must hold strings");
             }
-            if (!allowed.isAll() || !servesAll) {
-                store.key(key);
-                allowed.require(store.key);
-                shards |= 1L << HashSlots.shardOf(store.key.address(), store.key.length());
+            if (!allowed.allowsAllNames() || !servesAll) {
+                adapter.readKey(key);
+                allowed.require(adapter.key);
+                shards |= 1L << HashSlots.shardOf(adapter.key.address(), adapter.key.length());
             }
         }
-        store.access().ensureServed(shards);
+        adapter.access().ensureServed(shards);
         return keys;
     }
 
     /** Runs work on keys while their shards are locked. Returns false, and runs nothing, if they are too many for that. */
-    boolean atomically(JsonNode keys, boolean writes, Runnable work) {
+    boolean tryAtomically(JsonNode keys, boolean writes, Runnable work) {
         if (keys.size() > ShardTransaction.ATOMIC_KEYS_MAX) {
             return false;
         }
         long shards = 0;
         long logBytes = 0;
         for (JsonNode key : keys) {
-            store.key(key);
-            shards |= 1L << HashSlots.shardOf(store.key.address(), store.key.length());
-            logBytes += OPERATION_OVERHEAD_BYTES + store.key.length();
+            adapter.readKey(key);
+            shards |= 1L << HashSlots.shardOf(adapter.key.address(), adapter.key.length());
+            logBytes += OPERATION_OVERHEAD_BYTES + adapter.key.length();
         }
         if (writes) {
-            store.ensureLogCapacity(logBytes);
+            adapter.ensureLogCapacity(logBytes);
         }
-        store.access().begin(shards);
+        adapter.access().begin(shards);
         try {
             if (writes) {
-                store.access().batches().admitSession(shards);
+                adapter.access().batches().admitSession(shards);
             }
             work.run();
         } finally {
-            store.access().commit();
+            adapter.access().commit();
         }
         return true;
     }
 
     /** Reads the keys into the open array of the reply, and ends the reply. */
     void read(CommandCall call, JsonNode keys, Reader reader) {
-        SlicedReplyWriter reading = reading(keys, reader);
+        SlicedReplyWriter slicedRead = slicedRead(keys, reader);
         // A transaction has locked the shards, and has its own limit for results.
-        if (store.access().isInTransaction() || !atomically(keys, false, () -> readAtOnce(reading, call.out()))) {
-            call.defer(reading);
+        if (adapter.access().isInTransaction() || !tryAtomically(keys, false, () -> readAtOnce(slicedRead, call.out()))) {
+            call.defer(slicedRead);
         }
     }
 
-    /** Writes all slices in this turn. The reply counts as memory of requests while it grows, like one that is deferred. */
-    static void readAtOnce(SlicedReplyWriter reading, ResultEncoder out) {
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
-        long held = 0;
+    /**
+     * Writes all slices without yielding. The growing response counts towards the request heap budget, like a deferred
+     * one.
+     */
+    static void readAtOnce(SlicedReplyWriter slicedRead, ResultEncoder out) {
+        RequestHeapBudget budget = RequestHeapBudget.GLOBAL;
+        long reservedBytes = 0;
         try {
-            while (!reading.write(out)) {
-                // The array of an output is up to twice as large as its content.
-                long needed = Math.max(held, 2L * out.size());
-                if (!memory.takeToRead(needed - held, 0)) {
-                    throw needed > memory.bytesMax()
+            while (!slicedRead.write(out)) {
+                // An encoder's buffer is up to twice as large as its content.
+                long needed = Math.max(reservedBytes, 2L * out.size());
+                if (!budget.tryReserveForParsing(needed - reservedBytes, 0)) {
+                    throw needed > budget.bytesMax()
                             ? new SynapException(ErrorCode.REPLY_TOO_LARGE)
-                            : memory.exhausted();
+                            : budget.overloadedError();
                 }
-                held = needed;
+                reservedBytes = needed;
             }
         } finally {
-            memory.release(held);
+            budget.release(reservedBytes);
         }
     }
 
-    private SlicedReplyWriter reading(JsonNode keys, Reader reader) {
+    private SlicedReplyWriter slicedRead(JsonNode keys, Reader reader) {
         return new SlicedReplyWriter() {
             private int next;
 
             @Override
             public boolean write(ResultEncoder out) {
                 KeyScanVisitor visitor = entry -> reader.read(out, KeyValueEntry.isString(entry) ? entry : 0);
-                int before = out.size();
-                int end = Math.min(keys.size(), next + READS_PER_TURN);
-                while (next < end && out.size() - before < READ_BYTES_PER_TURN) {
-                    store.key(keys.get(next));
-                    if (!store.read(visitor)) {
+                int sizeBefore = out.size();
+                int end = Math.min(keys.size(), next + READS_PER_SLICE);
+                while (next < end && out.size() - sizeBefore < READ_BYTES_PER_SLICE) {
+                    adapter.readKey(keys.get(next));
+                    if (!adapter.read(visitor)) {
                         reader.read(out, 0);
                     }
                     next++;
@@ -150,26 +156,26 @@ final class MultiKeyOperations {
     /** Deletes the keys of a request, and replies with their number. */
     void delete(CommandCall call) {
         JsonNode keys = keys(call);
-        if (!atomically(keys, true, () -> deletion(keys, keys.size()).write(call.out()))) {
+        if (!tryAtomically(keys, true, () -> slicedDeletion(keys, keys.size()).write(call.out()))) {
             // A key that is too long refuses the request before its first deletion.
-            keys.forEach(store::key);
+            keys.forEach(adapter::readKey);
             call.holdLaterCommands();
-            call.defer(deletion(keys, DELETIONS_PER_TURN));
+            call.defer(slicedDeletion(keys, DELETIONS_PER_SLICE));
         }
     }
 
-    /** Deletes a limited number of the keys in each turn of the event loop. If the log is full, it continues later. */
-    private SlicedReplyWriter deletion(JsonNode keys, int keysPerTurn) {
+    /** Deletes a limited number of keys in each time slice. If the log is full, it continues later. */
+    private SlicedReplyWriter slicedDeletion(JsonNode keys, int keysPerSlice) {
         return new SlicedReplyWriter() {
             private int next;
             private int deleted;
 
             @Override
             public boolean write(ResultEncoder out) {
-                int end = Math.min(keys.size(), next + keysPerTurn);
+                int end = Math.min(keys.size(), next + keysPerSlice);
                 while (next < end) {
-                    store.key(keys.get(next));
-                    deleted += store.delete(-1, false) ? 1 : 0;
+                    adapter.readKey(keys.get(next));
+                    deleted += adapter.delete(-1, false) ? 1 : 0;
                     next++;
                 }
                 if (next < keys.size()) {
@@ -188,9 +194,9 @@ final class MultiKeyOperations {
      * @return the number of pairs; -1 if a key existed and that was not allowed
      */
     int set(CommandCall call, JsonObjectReader fields, boolean onlyIfAllAbsent) {
-        allowed = call.allowed();
-        KvService commands = store.commands();
-        commands.beginSetAll();
+        allowed = call.accessFilter();
+        KvService kvService = adapter.kvService();
+        kvService.beginSetAll();
         int count = 0;
         long bytes = 0;
         JsonNode pairs = fields.find(KvFields.PAIRS);
@@ -200,7 +206,7 @@ final class MultiKeyOperations {
         } else if (pairs.isObject()) {
             checkCount(pairs.size());
             for (Map.Entry<String, JsonNode> pair : pairs.properties()) {
-                store.key(pair.getKey());
+                adapter.readKey(pair.getKey());
                 bytes += add(pair.getValue());
                 count++;
             }
@@ -213,8 +219,8 @@ final class MultiKeyOperations {
         if (count == 0) {
             throw JsonObjectReader.invalid("field 'pairs' is empty");
         }
-        store.ensureLogCapacity(bytes);
-        return commands.setAll(onlyIfAllAbsent ? OperationFlags.IF_ABSENT : 0) ? count : -1;
+        adapter.ensureLogCapacity(bytes);
+        return kvService.setAll(onlyIfAllAbsent ? OperationFlags.IF_ABSENT : 0) ? count : -1;
     }
 
     private void checkCount(int count) {
@@ -230,26 +236,26 @@ final class MultiKeyOperations {
         if (pair.size() != 2) {
             throw JsonObjectReader.invalid("a pair that is an array must be [key, value]");
         }
-        store.key(pair.get(0));
+        adapter.readKey(pair.get(0));
         return add(pair.get(1));
     }
 
     /** Adds {@link KvServiceAdapter#key} with this value. */
     private long add(JsonNode value) {
-        ValueJsonCodec.read(value, store.value);
+        ValueJsonCodec.read(value, adapter.value);
         return addToBatch(0);
     }
 
     private long add(JsonObjectReader fields) {
-        store.key(fields);
-        ValueJsonCodec.read(fields, store.value);
-        return addToBatch(TtlArgumentParser.read(fields, store.now()));
+        adapter.readKey(fields);
+        ValueJsonCodec.read(fields, adapter.value);
+        return addToBatch(TtlArgumentParser.read(fields, adapter.now()));
     }
 
     private long addToBatch(long deadline) {
-        allowed.require(store.key);
-        store.commands().addToSetAll(store.key, store.value, 0, store.stored(deadline));
-        return (long) OPERATION_OVERHEAD_BYTES + store.key.length() + store.value.length();
+        allowed.require(adapter.key);
+        adapter.kvService().addToSetAll(adapter.key, adapter.value, 0, adapter.toNodeTime(deadline));
+        return (long) OPERATION_OVERHEAD_BYTES + adapter.key.length() + adapter.value.length();
     }
 
     int limit(RequestParameters arguments) {
@@ -257,19 +263,19 @@ final class MultiKeyOperations {
     }
 
     /** Writes a key with the metadata of its value. */
-    void describe(ResultEncoder out, long entry, boolean withMemory) {
+    void writeKeyInfo(ResultEncoder out, long entry, boolean withMemory) {
         out.beginObject();
-        ValueJsonCodec.key(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
+        ValueJsonCodec.writeKey(out, KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry));
         out.name("version").number(KeyValueEntry.version(entry));
         out.name("length")
                 .number(
                         KeyValueEntry.isString(entry)
                                 ? KeyValueEntry.valueLength(entry)
-                                : CollectionCursor.size(entry, store.access().now()));
+                                : CollectionCursor.size(entry, adapter.access().now()));
         if (!KeyValueEntry.isString(entry)) {
             out.name("type").text(KeyValueEntry.type(entry).text());
         }
-        long deadline = store.deadline(entry);
+        long deadline = adapter.deadline(entry);
         if (deadline != 0) {
             out.name("expire_at_ms").number(deadline);
         }

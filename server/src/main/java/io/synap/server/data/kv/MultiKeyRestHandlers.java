@@ -14,24 +14,24 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import io.synap.server.core.value.ValueJsonCodec;
 
-/** Handles the commands on all keys and on several keys with the results of REST. Confined to one event loop. */
+/** Handles the REST routes for multi-key and keyspace-wide commands. Confined to one event loop. */
 final class MultiKeyRestHandlers {
 
     /** Maximum number of keys that one page visits, so that a page ends even if no key matches. */
     private static final long PAGE_VISITS_MAX = 100_000;
 
-    private final KvServiceAdapter store;
-    private final MultiKeyOperations batches;
+    private final KvServiceAdapter adapter;
+    private final MultiKeyOperations multiKey;
     private final KvReplyWriter replies;
 
-    MultiKeyRestHandlers(KvServiceAdapter store, MultiKeyOperations batches, KvReplyWriter replies) {
-        this.store = store;
-        this.batches = batches;
+    MultiKeyRestHandlers(KvServiceAdapter adapter, MultiKeyOperations multiKey, KvReplyWriter replies) {
+        this.adapter = adapter;
+        this.multiKey = multiKey;
         this.replies = replies;
     }
 
     void register(CommandRegistry registry) {
-        registry.add(KeyDescriptors.PAGE_ROUTE, this::page)
+        registry.add(KeyDescriptors.PAGE_ROUTE, this::listKeys)
                 .add(KeyDescriptors.FLUSH_ROUTE, this::flush)
                 .add(KvValueDescriptors.MGET_ROUTE, this::get)
                 .add(KvValueDescriptors.MSET_ROUTE, this::set)
@@ -39,7 +39,7 @@ final class MultiKeyRestHandlers {
     }
 
     /** Lists keys with the version and the length of each value. */
-    private void page(CommandCall call) {
+    private void listKeys(CommandCall call) {
         RequestParameters arguments = call.arguments();
         String pattern = arguments.textOrNull(KvFields.PATTERN);
         String prefix = arguments.textOrNull(CommonCommandFields.PREFIX);
@@ -50,21 +50,21 @@ final class MultiKeyRestHandlers {
         }
         int database = DatabaseParameter.of(arguments);
         boolean withMemory = arguments.flag(KvFields.WITH_MEMORY);
-        KeyScanFilter names = new KeyScanFilter(pattern, prefix);
-        int limit = batches.limit(arguments);
-        ResourceAccessFilter allowed = call.allowed();
+        KeyScanFilter keyFilter = new KeyScanFilter(pattern, prefix);
+        int limit = multiKey.limit(arguments);
+        ResourceAccessFilter allowed = call.accessFilter();
         KeyScanPageWriter scan = new KeyScanPageWriter(
-                store.access(),
+                adapter.access(),
                 allowed,
-                entry -> (type == null || KeyValueEntry.type(entry).text().equals(type)) && names.matchesEntry(entry),
+                entry -> (type == null || KeyValueEntry.type(entry).text().equals(type)) && keyFilter.matchesEntry(entry),
                 arguments.textOrNull(CommonCommandFields.CURSOR),
                 limit,
                 PAGE_VISITS_MAX,
-                (out, entry) -> batches.describe(out, entry, withMemory),
+                (out, entry) -> multiKey.writeKeyInfo(out, entry, withMemory),
                 (out, count, cursor) -> {
                     ListPagination.metadata(out, limit);
                     out.name("cursor").any(cursor);
-                    if (prefix == null && pattern == null && type == null && allowed.isAll() && store.servesAll()) {
+                    if (prefix == null && pattern == null && type == null && allowed.allowsAllNames() && adapter.servesAll()) {
                         out.name("total").number(replies.keyCount());
                     }
                     out.endObject().endObject();
@@ -72,11 +72,11 @@ final class MultiKeyRestHandlers {
         ListPagination.begin(call);
         call.defer(out -> {
             // Other requests use the accessor between the slices.
-            store.access().select(database);
+            adapter.access().select(database);
             try {
                 return scan.write(out);
             } finally {
-                store.access().select(0);
+                adapter.access().select(0);
             }
         });
     }
@@ -90,41 +90,41 @@ final class MultiKeyRestHandlers {
     }
 
     private void get(CommandCall call) {
-        JsonNode keys = batches.keys(call);
+        JsonNode keys = multiKey.keys(call);
         ListPagination.begin(call);
-        batches.read(call, keys, this::writeFound);
+        multiKey.read(call, keys, this::writeFound);
     }
 
     private void writeFound(ResultEncoder out, long entry) {
         out.beginObject();
-        ValueJsonCodec.key(out, store.key);
+        ValueJsonCodec.writeKey(out, adapter.key);
         out.name("found").flag(entry != 0);
         if (entry != 0) {
-            ValueJsonCodec.field(out, "value", replies.values.address(entry), KeyValueEntry.valueLength(entry));
-            LargeValueJsonEnvelope.ending(out, KeyValueEntry.version(entry), replies.ttlMillis(entry));
+            ValueJsonCodec.writeField(out, "value", replies.values.address(entry), KeyValueEntry.valueLength(entry));
+            LargeValueJsonEnvelope.writeTrailer(out, KeyValueEntry.version(entry), replies.ttlMillis(entry));
         } else {
             out.endObject();
         }
     }
 
     private void set(CommandCall call) {
-        int count = batches.set(call, pairs(call), false);
+        int count = multiKey.set(call, validatedPayload(call), false);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("count").number(count).endObject();
     }
 
     private void setIfAbsent(CommandCall call) {
-        boolean done = batches.set(call, pairs(call), true) >= 0;
+        boolean done = multiKey.set(call, validatedPayload(call), true) >= 0;
         call.out().beginObject().name("success").flag(done).endObject();
     }
 
     /** Returns the payload after a check of the fields in its pairs. */
-    private static JsonObjectReader pairs(CommandCall call) {
+    private static JsonObjectReader validatedPayload(CommandCall call) {
         JsonObjectReader fields = call.payload();
         if (fields.any(KvFields.PAIRS) instanceof ArrayNode pairs) {
             for (JsonNode pair : pairs) {
                 if (pair.isObject()) {
-                    JsonObjectReader.of(pair).only(KvFields.PAIR);
+                    JsonObjectReader.of(pair).allowOnly(KvFields.PAIR);
                 }
             }
         }

@@ -10,55 +10,55 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes the value that an operation returns to the reply. Confined to one event loop.
  *
- * <p>The operation calls it in the middle of a change, where nothing may fail. So it reserves memory before, and only
- * retains a large value, which it writes later.
+ * <p>The operation calls this sink in the middle of a change, where nothing may fail. The sink therefore reserves
+ * memory beforehand. A large value is only retained during the call, and is written by {@link #finish}.
  */
 final class OldValueReplyWriter implements OperationResultSink {
     private final RespReplyEncoder reply;
     private @Nullable Shard shard;
-    private @Nullable LargeValueHandle large;
-    private boolean any;
+    private @Nullable LargeValueHandle largeValue;
+    private boolean hasValue;
 
     OldValueReplyWriter(RespReplyEncoder reply) {
         this.reply = reply;
     }
 
     /** Prepares for one operation on a key of that shard. */
-    OldValueReplyWriter in(Shard keyShard) {
+    OldValueReplyWriter prepare(Shard keyShard) {
         shard = keyShard;
-        large = null;
-        any = false;
-        reply.reserveSmall();
+        largeValue = null;
+        hasValue = false;
+        reply.reserveSmallValue();
         return this;
     }
 
     @Override
     public void value(long entry) {
-        any = true;
+        hasValue = true;
         Shard locked = shard;
         if (KeyValueEntry.isLarge(entry) && locked != null) {
-            large = locked.retainLarge(entry);
+            largeValue = locked.retainLarge(entry);
         } else {
-            reply.small(entry);
+            reply.smallValue(entry);
         }
     }
 
     /** Completes the reply with the value, or null if there was none. */
     void finish() {
-        LargeValueHandle value = large;
-        large = null;
+        LargeValueHandle value = largeValue;
+        largeValue = null;
         shard = null;
         if (value != null) {
-            reply.large(value, 0, value.length());
-        } else if (!any) {
+            reply.largeValue(value, 0, value.length());
+        } else if (!hasValue) {
             reply.nullBulk();
         }
     }
 
     /** Releases the value if the reply is an error. */
-    void drop() {
-        LargeValueHandle value = large;
-        large = null;
+    void discard() {
+        LargeValueHandle value = largeValue;
+        largeValue = null;
         shard = null;
         if (value != null) {
             value.close();

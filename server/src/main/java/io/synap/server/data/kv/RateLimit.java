@@ -14,16 +14,17 @@ public record RateLimit(long limit, long intervalNanos) {
     /**
      * The result of an attempt to take tokens.
      *
-     * @param limit the most that can be taken at once
-     * @param remaining how much can still be taken now
-     * @param retryAfterNanos the time until so much can be taken; 0 if it was, -1 if it is more than the limit
-     * @param resetAfterNanos the time until the limiter is full again
+     * @param limit the burst size
+     * @param remaining the tokens that are still available
+     * @param retryAfterNanos the time until the requested quantity is available; 0 if it was granted, -1 if it exceeds
+     *     the limit
+     * @param resetAfterNanos the time until the bucket is full again
      */
     public record AcquireResult(
             boolean allowed, long limit, long remaining, long retryAfterNanos, long resetAfterNanos) {}
 
     /**
-     * @param rate how much can be taken in each period
+     * @param rate the tokens per period
      * @throws SynapException INVALID_ARGUMENT
      */
     public static RateLimit of(long limit, long rate, long periodMillis) {
@@ -51,7 +52,9 @@ public record RateLimit(long limit, long intervalNanos) {
         return limit * intervalNanos;
     }
 
-    /** More than the capacity for a quantity above the limit, which is then refused. */
+    /**
+     * Returns the refill time of a quantity. Above the limit it exceeds the capacity, so that the request is refused.
+     */
     long costNanos(long quantity) {
         if (!KvFields.QUANTITY.allows(quantity)) {
             throw invalid("the quantity must not be negative");
@@ -60,9 +63,9 @@ public record RateLimit(long limit, long intervalNanos) {
     }
 
     /** @param resetNanos the time until the limiter is full, after the attempt */
-    AcquireResult taken(boolean allowed, long quantity, long resetNanos) {
-        long free = capacityNanos() - resetNanos;
-        long retryNanos = allowed ? 0 : quantity > limit ? -1 : costNanos(quantity) - free;
-        return new AcquireResult(allowed, limit, free / intervalNanos, retryNanos, resetNanos);
+    AcquireResult toResult(boolean allowed, long quantity, long resetNanos) {
+        long availableNanos = capacityNanos() - resetNanos;
+        long retryNanos = allowed ? 0 : quantity > limit ? -1 : costNanos(quantity) - availableNanos;
+        return new AcquireResult(allowed, limit, availableNanos / intervalNanos, retryNanos, resetNanos);
     }
 }

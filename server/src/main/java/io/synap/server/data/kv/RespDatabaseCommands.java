@@ -27,12 +27,12 @@ final class RespDatabaseCommands {
         call.access()
                 .keys()
                 .atomically(
-                        () -> call.reply().integer(databases.size(call.allowed().rights())));
+                        () -> call.reply().integer(databases.size(call.accessFilter().permissions())));
     }
 
     private void flush(RespCommandContext call, int first, int last) {
         if (call.count() > 2 || (call.count() == 2 && !call.is(1, "SYNC") && !call.is(1, "ASYNC"))) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         if (call.hasLogSpace(databases.logBytes())) {
             databases.flush(first, last);
@@ -46,14 +46,14 @@ final class RespDatabaseCommands {
         databases.swap(
                 RespKeyArguments.database(one),
                 RespKeyArguments.database(other),
-                call.allowed().rights());
+                call.accessFilter().permissions());
         call.reply().ok();
     }
 
-    private static int index(RespCommandContext call, int argument, String which) {
+    private static int index(RespCommandContext call, int argument, String ordinal) {
         long index = call.integerOr(argument, Long.MAX_VALUE);
         if (index != (int) index) {
-            throw RespCommandContext.error("invalid " + which + " DB index");
+            throw RespCommandContext.error("invalid " + ordinal + " DB index");
         }
         return (int) index;
     }

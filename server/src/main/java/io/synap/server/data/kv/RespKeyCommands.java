@@ -12,8 +12,8 @@ import io.synap.protocol.operation.OperationFlags;
 import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.node.ShardTransaction;
 import io.synap.server.data.kv.KeyMoveService.Kind;
-import io.synap.server.data.kv.KeyMoveService.Order;
-import io.synap.server.data.kv.KvService.Move;
+import io.synap.server.data.kv.KeyMoveService.MoveRequest;
+import io.synap.server.data.kv.KvService.MoveResult;
 import io.synap.server.data.stream.StreamLimits;
 import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
@@ -25,11 +25,11 @@ import java.util.function.Consumer;
 /** Commands on keys and their deadlines. Confined to one event loop. */
 final class RespKeyCommands {
     private final KvService kv;
-    private final StreamLimits streams;
+    private final StreamLimits streamLimits;
 
-    RespKeyCommands(KvService kv, StreamLimits streams) {
+    RespKeyCommands(KvService kv, StreamLimits streamLimits) {
         this.kv = kv;
-        this.streams = streams;
+        this.streamLimits = streamLimits;
     }
 
     void register(RespCommandTable table) {
@@ -43,7 +43,7 @@ final class RespKeyCommands {
         table.add(KeyDescriptors.KEY_COPY, this::copy);
         table.add(
                 KeyDescriptors.MOVE,
-                call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.smallInteger(2)), false));
+                call -> transfer(call, Kind.MOVE, 1, RespKeyArguments.database(call.int32(2)), false));
         table.add(KeyDescriptors.EXPIRE, call -> expire(call, ExpiryOption.EX));
         table.add(KeyDescriptors.PEXPIRE, call -> expire(call, ExpiryOption.PX));
         table.add(KeyDescriptors.EXPIREAT, call -> expire(call, ExpiryOption.EXAT));
@@ -59,16 +59,16 @@ final class RespKeyCommands {
 
     /** Deletes keys; if a key is absent, the room with its name. */
     private void delete(RespCommandContext call) {
-        int keys = call.count() - 1;
-        // A dry run ends at the deletion, so it needs the path that checks the rights first.
-        if (keys == 1 && call.access().transaction().dryRun() == null) {
+        int keyCount = call.count() - 1;
+        // A dry run stops at the deletion, so it needs the path that checks the permissions first.
+        if (keyCount == 1 && call.access().transaction().dryRun() == null) {
             boolean removed = delete(call, 1);
             if (!removed) {
-                requireIfRoom(call, 1);
+                checkPermissionIfRoom(call, 1);
             }
             call.reply().integer(removed);
-        } else if (keys <= ShardTransaction.ATOMIC_KEYS_MAX) {
-            deleteAtomically(call, keys);
+        } else if (keyCount <= ShardTransaction.ATOMIC_KEYS_MAX) {
+            deleteAtomically(call, keyCount);
         } else {
             deleteInSlices(call);
         }
@@ -78,32 +78,32 @@ final class RespKeyCommands {
         return kv.delete(call.nameAt(key), 0, 0, ShardAccessor.noSink()).applied();
     }
 
-    private void deleteAtomically(RespCommandContext call, int keys) {
-        ShardAccessor access = call.access();
-        access.begin(call.shardsOf(1, keys));
+    private void deleteAtomically(RespCommandContext call, int keyCount) {
+        ShardAccessor accessor = call.access();
+        accessor.begin(call.shardsOf(1, keyCount));
         try {
-            requireAll(call);
-            // A transaction or script has done this before its first write.
-            if (!call.loop().atomic().isExecuting() && !access.transaction().hasWritten()) {
-                access.rooms().lockExclusiveGroups();
+            checkRoomPermissions(call);
+            // A transaction or script has already taken these locks before its first write.
+            if (!call.loop().atomicExecutor().isExecuting() && !accessor.transaction().hasWritten()) {
+                accessor.rooms().lockExclusiveGroups();
             }
             int removed = 0;
-            for (int key = 1; key <= keys; key++) {
+            for (int key = 1; key <= keyCount; key++) {
                 removed += delete(call, key) ? 1 : 0;
             }
             call.reply().integer(removed);
         } finally {
-            access.commit();
+            accessor.commit();
         }
     }
 
     private void deleteInSlices(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
-        if (progress.next() == 1) {
-            requireAll(call);
+        if (progress.nextArgument() == 1) {
+            checkRoomPermissions(call);
         }
-        while (progress.next() < call.count()) {
-            int key = progress.next();
+        while (progress.nextArgument() < call.count()) {
+            int key = progress.nextArgument();
             if (call.isSliceOver(1) || !call.hasLogSpace(call.length(key))) {
                 return;
             }
@@ -112,66 +112,66 @@ final class RespKeyCommands {
         call.reply().integer(progress.total());
     }
 
-    /** Refuses the command before it has removed anything. */
-    private static void requireAll(RespCommandContext call) {
-        boolean mayRemoveRooms = call.allowed().rights().allowAll(PermissionDomain.STREAM, Permission.CONFIGURE);
+    /** Checks that the client may delete the rooms among the keys, before anything is deleted. */
+    private static void checkRoomPermissions(RespCommandContext call) {
+        boolean mayRemoveRooms = call.accessFilter().permissions().allowsAll(PermissionDomain.STREAM, Permission.CONFIGURE);
         // With many keys it is faster to examine each shard once.
-        long examined = 0;
-        long withRooms = 0;
+        long examinedShards = 0;
+        long shardsWithRooms = 0;
         for (int i = 1; i < call.count(); i++) {
             long key = call.key(i);
-            if (examined == -1L && withRooms == 0) {
+            if (examinedShards == -1L && shardsWithRooms == 0) {
                 continue;
             }
             int shard = HashSlots.shardOf(key, call.length(i));
-            if ((examined >>> shard & 1) == 0) {
-                examined |= 1L << shard;
+            if ((examinedShards >>> shard & 1) == 0) {
+                examinedShards |= 1L << shard;
                 RoomTable rooms = call.loop()
                         .node()
                         .engine()
                         .shard(shard)
                         .streams()
-                        .tables()
+                        .roomIndex()
                         .of(call.access().database());
-                withRooms |=
+                shardsWithRooms |=
                         (mayRemoveRooms ? rooms.marked().iterator().hasNext() : rooms.count() > 0) ? 1L << shard : 0;
             }
-            if ((withRooms >>> shard & 1) != 0) {
-                requireIfRoom(call, i);
+            if ((shardsWithRooms >>> shard & 1) != 0) {
+                checkPermissionIfRoom(call, i);
             }
         }
     }
 
     /** @throws SynapException NO_PERMISSION if only a room has the name, and the client may not remove it as a key */
-    private static void requireIfRoom(RespCommandContext call, int index) {
-        ShardAccessor access = call.access();
-        StreamRoom room = access.openRoom(call.key(index), call.length(index));
+    private static void checkPermissionIfRoom(RespCommandContext call, int index) {
+        ShardAccessor accessor = call.access();
+        StreamRoom room = accessor.openRoom(call.key(index), call.length(index));
         try {
-            if (room != null && access.openShard().peek(call.key(index), call.length(index), access.now()) == 0) {
-                access.rooms().require(Permission.CONFIGURE, room.database(), room.name());
+            if (room != null && accessor.openShard().peek(call.key(index), call.length(index), accessor.now()) == 0) {
+                accessor.rooms().require(Permission.CONFIGURE, room.database(), room.name());
             }
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
-    private static void countPresent(RespCommandContext call, boolean use) {
-        int keys = call.count() - 1;
-        if (keys == 1) {
-            call.reply().integer(RespKeyReader.exists(call, 1, use));
-        } else if (keys <= ShardTransaction.ATOMIC_KEYS_MAX) {
-            countAtomically(call, keys, use);
+    private static void countPresent(RespCommandContext call, boolean touches) {
+        int keyCount = call.count() - 1;
+        if (keyCount == 1) {
+            call.reply().integer(RespKeyReader.exists(call, 1, touches));
+        } else if (keyCount <= ShardTransaction.ATOMIC_KEYS_MAX) {
+            countAtomically(call, keyCount, touches);
         } else {
-            countInSlices(call, use);
+            countInSlices(call, touches);
         }
     }
 
-    private static void countAtomically(RespCommandContext call, int keys, boolean use) {
-        call.access().begin(call.shardsOf(1, keys));
+    private static void countAtomically(RespCommandContext call, int keyCount, boolean touches) {
+        call.access().begin(call.shardsOf(1, keyCount));
         try {
             int present = 0;
-            for (int key = 1; key <= keys; key++) {
-                present += RespKeyReader.exists(call, key, use) ? 1 : 0;
+            for (int key = 1; key <= keyCount; key++) {
+                present += RespKeyReader.exists(call, key, touches) ? 1 : 0;
             }
             call.reply().integer(present);
         } finally {
@@ -179,29 +179,29 @@ final class RespKeyCommands {
         }
     }
 
-    private static void countInSlices(RespCommandContext call, boolean use) {
+    private static void countInSlices(RespCommandContext call, boolean touches) {
         SlicedCommandProgress progress = call.progress();
-        while (progress.next() < call.count()) {
+        while (progress.nextArgument() < call.count()) {
             if (call.isSliceOver(1)) {
                 return;
             }
-            progress.addResults(RespKeyReader.exists(call, progress.next(), use) ? 1 : 0);
+            progress.addResults(RespKeyReader.exists(call, progress.nextArgument(), touches) ? 1 : 0);
         }
         call.reply().integer(progress.total());
     }
 
     private void rename(RespCommandContext call, boolean onlyIfAbsent) {
-        Order order = new Order(
+        MoveRequest moveRequest = new MoveRequest(
                 Kind.RENAME, call.nameAt(1), call.nameAt(2), call.access().database(), !onlyIfAbsent);
-        execute(call, order, move -> renamed(call, move, onlyIfAbsent));
+        execute(call, moveRequest, result -> replyRenamed(call, result, onlyIfAbsent));
     }
 
-    private static void renamed(RespCommandContext call, Move move, boolean onlyIfAbsent) {
-        if (move == Move.SOURCE_ABSENT) {
+    private static void replyRenamed(RespCommandContext call, MoveResult result, boolean onlyIfAbsent) {
+        if (result == MoveResult.SOURCE_ABSENT) {
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
         if (onlyIfAbsent) {
-            call.reply().integer(move == Move.DONE);
+            call.reply().integer(result == MoveResult.DONE);
         } else {
             call.reply().ok();
         }
@@ -214,23 +214,23 @@ final class RespKeyCommands {
             if (call.is(i, "REPLACE")) {
                 replace = true;
             } else if (call.is(i, "DB") && i + 1 < call.count()) {
-                database = RespKeyArguments.database(call.smallInteger(++i));
+                database = RespKeyArguments.database(call.int32(++i));
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
         transfer(call, Kind.COPY, 2, database, replace);
     }
 
     private void transfer(RespCommandContext call, Kind kind, int target, int database, boolean replace) {
-        if (call.same(1, target) && database == call.access().database()) {
+        if (call.argumentsEqual(1, target) && database == call.access().database()) {
             throw RespCommandContext.error("source and destination objects are the same");
         }
         if (kind == Kind.COPY) {
             ensureRoomCanBeCopied(call);
         }
-        Order order = new Order(kind, call.nameAt(1), call.nameAt(target), database, replace);
-        execute(call, order, move -> call.reply().integer(move == Move.DONE));
+        MoveRequest moveRequest = new MoveRequest(kind, call.nameAt(1), call.nameAt(target), database, replace);
+        execute(call, moveRequest, result -> call.reply().integer(result == MoveResult.DONE));
     }
 
     private void ensureRoomCanBeCopied(RespCommandContext call) {
@@ -239,24 +239,24 @@ final class RespKeyCommands {
         int groupCount = groups == null ? 0 : groups.size();
         call.access().close();
         if (room != null) {
-            streams.ensureRoom(call.loop().node().engine());
-            streams.ensureGroups(call.loop().node().engine(), groupCount);
+            streamLimits.ensureRoom(call.loop().node().engine());
+            streamLimits.ensureGroups(call.loop().node().engine(), groupCount);
         }
     }
 
-    private void execute(RespCommandContext call, Order order, Consumer<Move> reply) {
+    private void execute(RespCommandContext call, MoveRequest moveRequest, Consumer<MoveResult> reply) {
         KeyMoveService moves = kv.moves();
-        KeyMoveService.StagedMove staged = moves.stage(order);
+        KeyMoveService.StagedMove staged = moves.stage(moveRequest);
         if (staged == null) {
-            if (call.hasLogSpace(moves.logBytes(order))) {
-                reply.accept(moves.execute(order));
+            if (call.hasLogSpace(moves.logBytes(moveRequest))) {
+                reply.accept(moves.execute(moveRequest));
             }
             return;
         }
         call.run(new ResumableCommand() {
             @Override
             public boolean step(RespCommandContext request) {
-                boolean isLast = staged.step() && request.hasLogSpace(moves.logBytes(order));
+                boolean isLast = staged.step() && request.hasLogSpace(moves.logBytes(moveRequest));
                 if (isLast) {
                     reply.accept(staged.execute());
                 }
@@ -264,7 +264,7 @@ final class RespKeyCommands {
             }
 
             @Override
-            public boolean isRepeatable() {
+            public boolean isRetryable() {
                 return true;
             }
 
@@ -276,35 +276,35 @@ final class RespKeyCommands {
     }
 
     private void expire(RespCommandContext call, ExpiryOption unit) {
-        int rule = expireRule(call);
-        long deadline = unit.anyDeadline(call, 2);
-        call.reply().integer(kv.expire(call.nameAt(1), deadline, rule).number());
+        int conditions = parseExpireConditions(call);
+        long deadline = unit.deadlineAllowingPast(call, 2);
+        call.reply().integer(kv.expire(call.nameAt(1), deadline, conditions).number());
     }
 
-    private static int expireRule(RespCommandContext call) {
-        int rule = 0;
+    private static int parseExpireConditions(RespCommandContext call) {
+        int conditions = 0;
         for (int i = 3; i < call.count(); i++) {
             if (call.is(i, "NX")) {
-                rule |= OperationFlags.IF_ABSENT;
+                conditions |= OperationFlags.IF_ABSENT;
             } else if (call.is(i, "XX")) {
-                rule |= OperationFlags.IF_PRESENT;
+                conditions |= OperationFlags.IF_PRESENT;
             } else if (call.is(i, "GT")) {
-                rule |= OperationFlags.IF_LATER;
+                conditions |= OperationFlags.IF_LATER;
             } else if (call.is(i, "LT")) {
-                rule |= OperationFlags.IF_EARLIER;
+                conditions |= OperationFlags.IF_EARLIER;
             } else {
                 throw RespCommandContext.error("Unsupported option " + call.text(i));
             }
         }
-        boolean absent = (rule & OperationFlags.IF_ABSENT) != 0;
-        if (absent && rule != OperationFlags.IF_ABSENT) {
+        boolean absent = (conditions & OperationFlags.IF_ABSENT) != 0;
+        if (absent && conditions != OperationFlags.IF_ABSENT) {
             throw RespCommandContext.error("NX and XX, GT or LT options at the same time are not compatible");
         }
         int both = OperationFlags.IF_LATER | OperationFlags.IF_EARLIER;
-        if ((rule & both) == both) {
+        if ((conditions & both) == both) {
             throw RespCommandContext.error("GT and LT options at the same time are not compatible");
         }
-        return rule;
+        return conditions;
     }
 
     /**
@@ -314,14 +314,14 @@ final class RespKeyCommands {
     private static void replyDeadline(RespCommandContext call, boolean remaining, int unitMillis) {
         long deadline = RespKeyReader.deadline(call, 1);
         if (deadline < 0) {
-            call.missed();
+            call.recordMiss();
         }
         if (deadline <= 0) {
             call.reply().integer(deadline == 0 ? -1 : -2);
             return;
         }
-        ShardAccessor access = call.access();
-        long millis = remaining ? Math.max(0, deadline - access.now()) : access.toWall(deadline);
+        ShardAccessor accessor = call.access();
+        long millis = remaining ? Math.max(0, deadline - accessor.now()) : accessor.toWall(deadline);
         call.reply().integer(unitMillis == 1 ? millis : millis / 1000 + (millis % 1000 + 500) / 1000);
     }
 }

@@ -16,106 +16,112 @@ final class RespKeyReader {
     private RespKeyReader() {}
 
     /** Writes the value of a key. Returns false, and writes nothing, if the key does not exist. */
-    static boolean value(RespCommandContext call, int argument, RespReplyEncoder reply) {
-        ShardAccessor access = call.access();
-        long entry = access.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
+    static boolean writeValue(RespCommandContext call, int argument, RespReplyEncoder reply) {
+        ShardAccessor accessor = call.access();
+        long entry = accessor.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
         try {
             if (entry == 0) {
-                access.missed(call.key(argument), call.length(argument));
+                accessor.notifyKeyMiss(call.key(argument), call.length(argument));
             } else {
-                reply.value(entry, access.openShard());
+                reply.value(entry, accessor.openShard());
             }
         } finally {
-            access.close();
+            accessor.close();
         }
         return entry != 0;
     }
 
     /** Whether a key or a room with this name exists. */
-    static boolean exists(RespCommandContext call, int argument, boolean use) {
-        ShardAccessor access = call.access();
+    static boolean exists(RespCommandContext call, int argument, boolean touches) {
+        ShardAccessor accessor = call.access();
         long key = call.key(argument);
         int length = call.length(argument);
-        long entry = use ? access.openEntry(key, length) : access.peekEntry(key, length);
+        long entry = touches ? accessor.openEntry(key, length) : accessor.peekEntry(key, length);
         try {
-            boolean found = entry != 0 || room(call, key, length) != null;
+            boolean found = entry != 0 || findReadableRoom(call, key, length) != null;
             if (!found) {
-                access.missed(key, length);
+                accessor.notifyKeyMiss(key, length);
             }
             return found;
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
-    /** The room of this name in the open shard, if the client may read it. It can be one of the server's. */
-    private static @Nullable StreamRoom room(RespCommandContext call, long name, int length) {
-        ShardAccessor access = call.access();
-        StreamRoom room = access.openShard().streams().find(name, length, access.now());
-        return room != null && access.rooms().may(Permission.READ, room) ? room : null;
+    /**
+     * Returns the room of this name in the open shard, if the client may read it. It can be an internal room of the
+     * server.
+     */
+    private static @Nullable StreamRoom findReadableRoom(RespCommandContext call, long name, int length) {
+        ShardAccessor accessor = call.access();
+        StreamRoom room = accessor.openShard().streams().find(name, length, accessor.now());
+        return room != null && accessor.rooms().hasPermission(Permission.READ, room) ? room : null;
     }
 
-    /** The type for TYPE. If a key and a room have the same name, it is that of the key. */
+    /** Returns the reply of TYPE. A key takes precedence over a room of the same name. */
     static String type(RespCommandContext call, int argument) {
-        ShardAccessor access = call.access();
+        ShardAccessor accessor = call.access();
         long key = call.key(argument);
         int length = call.length(argument);
-        long entry = access.peekEntry(key, length);
+        long entry = accessor.peekEntry(key, length);
         try {
             if (entry != 0) {
                 return KeyValueEntry.type(entry).text();
             }
-            if (room(call, key, length) != null) {
+            if (findReadableRoom(call, key, length) != null) {
                 return "stream";
             }
-            access.missed(key, length);
+            accessor.notifyKeyMiss(key, length);
             return "none";
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
     /** The length of a key's value; -1 if the key does not exist. */
     static int valueLength(RespCommandContext call, int argument) {
-        ShardAccessor access = call.access();
-        long entry = access.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
+        ShardAccessor accessor = call.access();
+        long entry = accessor.openEntry(call.key(argument), call.length(argument), ValueType.STRING);
         try {
             if (entry == 0) {
-                access.missed(call.key(argument), call.length(argument));
+                accessor.notifyKeyMiss(call.key(argument), call.length(argument));
             }
             return entry == 0 ? -1 : KeyValueEntry.valueLength(entry);
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
     /** A key's deadline in the node's time; 0 if it has none, -1 if the key does not exist. */
     static long deadline(RespCommandContext call, int argument) {
-        ShardAccessor access = call.access();
-        long entry = access.peekEntry(call.key(argument), call.length(argument));
+        ShardAccessor accessor = call.access();
+        long entry = accessor.peekEntry(call.key(argument), call.length(argument));
         try {
             if (entry != 0) {
                 return KeyValueEntry.deadline(entry);
             }
-            StreamRoom room = room(call, call.key(argument), call.length(argument));
+            StreamRoom room = findReadableRoom(call, call.key(argument), call.length(argument));
             if (room == null) {
-                access.missed(call.key(argument), call.length(argument));
+                accessor.notifyKeyMiss(call.key(argument), call.length(argument));
             }
             return room == null ? -1 : room.expiresAt();
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
-    /** Lets one of two readers reply for a key or for a room, without counting as a use. The reply is null if neither exists. */
-    static void inspect(RespCommandContext call, int argument, LongConsumer ofEntry, Consumer<StreamRoom> ofRoom) {
+    /**
+     * Passes a key's entry or a room to its handler, without counting as an access. Replies with null if neither
+     * exists.
+     */
+    static void inspect(RespCommandContext call, int argument, LongConsumer entryHandler, Consumer<StreamRoom> roomHandler) {
         long entry = call.access().peekEntry(call.key(argument), call.length(argument));
         try {
-            StreamRoom room = room(call, call.key(argument), call.length(argument));
+            StreamRoom room = findReadableRoom(call, call.key(argument), call.length(argument));
             if (entry != 0) {
-                ofEntry.accept(entry);
+                entryHandler.accept(entry);
             } else if (room != null) {
-                ofRoom.accept(room);
+                roomHandler.accept(room);
             } else {
                 call.reply().nullBulk();
             }

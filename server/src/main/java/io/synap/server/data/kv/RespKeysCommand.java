@@ -22,36 +22,36 @@ import org.jspecify.annotations.Nullable;
  */
 final class RespKeysCommand {
     private static final int STEP_KEYS = 256;
-    /** Steps between two checks of the time, since empty shards take little. */
-    private static final int STEPS_PER_LOOK = 4;
+    /** The number of steps between two reads of the clock. A step on an empty shard is very short. */
+    private static final int STEPS_PER_CLOCK_CHECK = 4;
 
     private final RespEventLoop loop;
     private final RespCaller connection;
-    private final RespReplyEncoder gathered;
+    private final RespReplyEncoder matchedKeys;
     private final KeyCollector collector;
     private @Nullable SuspendedCommand suspension;
     private final List<byte[]> arguments;
-    private long nanos;
+    private long elapsedNanos;
     private long cursor;
     /** The log position that must be synced before the reply. */
-    private long awaited;
+    private long requiredSyncPosition;
 
     private RespKeysCommand(RespCommandContext call) {
         this.loop = call.loop();
         this.connection = call.caller();
-        this.gathered = loop.newReply(call.reply().isResp3());
-        this.arguments = SlowLog.cut(call.arguments());
+        this.matchedKeys = loop.newReply(call.reply().isResp3());
+        this.arguments = SlowLog.truncateArguments(call.arguments());
         this.collector = new KeyCollector(
-                gathered, call.allowed(), Glob.forScan(call.arguments().bytes(1)), null);
+                matchedKeys, call.accessFilter(), Glob.forScan(call.arguments().bytes(1)), null);
     }
 
     static void execute(RespCommandContext call) {
-        RespKeysCommand keys = new RespKeysCommand(call);
+        RespKeysCommand command = new RespKeysCommand(call);
         if (call.isAtomic()) {
-            keys.readAtOnce(call);
-        } else if (!call.access().keys().atomicallyIfFew(() -> keys.readAtOnce(call))) {
-            keys.suspension = keys.connection.suspend();
-            keys.loop.eventLoop().execute(keys::slice);
+            command.readAtOnce(call);
+        } else if (!call.access().keys().atomicallyIfFew(() -> command.readAtOnce(call))) {
+            command.suspension = command.connection.suspend();
+            command.loop.eventLoop().execute(command::runSlice);
         }
     }
 
@@ -62,57 +62,57 @@ final class RespKeysCommand {
             } while (cursor != 0);
             write(call.reply());
         } finally {
-            gathered.discard();
+            matchedKeys.discard();
         }
     }
 
-    private void slice() {
+    private void runSlice() {
         if (connection.isClosing()) {
-            gathered.discard();
+            matchedKeys.discard();
             return;
         }
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         try (var _ = loop.scope().enter(connection.client())) {
-            visit(began + EventLoopTimeSlices.SLICE_NANOS);
-            connection.gathered(cursor == 0 ? 0 : gathered.bytes());
-        } catch (SynapException refused) {
-            if (refused instanceof ShardBusyException busy && !busy.isOverdue()) {
-                awaited = Math.max(awaited, loop.access().takeAwaited());
-                busy.retry(loop.eventLoop(), this::slice);
+            scanUntil(startNanos + EventLoopTimeSlices.SLICE_NANOS);
+            connection.setPartialReplyBytes(cursor == 0 ? 0 : matchedKeys.bytes());
+        } catch (SynapException e) {
+            if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
+                requiredSyncPosition = Math.max(requiredSyncPosition, loop.access().takeAwaitedPosition());
+                busy.retry(loop.eventLoop(), this::runSlice);
                 return;
             }
-            gathered.discard();
-            connection.gathered(0);
-            Objects.requireNonNull(suspension).complete(0, reply -> reply.error(refused));
+            matchedKeys.discard();
+            connection.setPartialReplyBytes(0);
+            Objects.requireNonNull(suspension).complete(0, reply -> reply.error(e));
             return;
-        } catch (Throwable fault) {
-            gathered.discard();
-            connection.failed(fault);
+        } catch (Throwable e) {
+            matchedKeys.discard();
+            connection.failed(e);
             return;
         }
-        nanos += System.nanoTime() - began;
+        elapsedNanos += System.nanoTime() - startNanos;
         if (cursor != 0) {
-            connection.nextSlice(this::slice);
+            connection.nextSlice(this::runSlice);
             return;
         }
-        loop.slow().ended(connection, nanos, arguments);
-        Objects.requireNonNull(suspension).complete(awaited, this::write);
+        loop.slowTimer().recordSlicedCommand(connection, elapsedNanos, arguments);
+        Objects.requireNonNull(suspension).complete(requiredSyncPosition, this::write);
     }
 
     private void write(RespReplyEncoder reply) {
-        reply.array(collector.taken());
-        reply.append(gathered);
+        reply.array(collector.matchCount());
+        reply.append(matchedKeys);
     }
 
-    private void visit(long untilNanos) {
-        ShardAccessor access = loop.access();
-        access.tick();
-        gathered.guard.beginCommand();
+    private void scanUntil(long deadlineNanos) {
+        ShardAccessor accessor = loop.access();
+        accessor.tick();
+        matchedKeys.sizeLimit.beginCommand();
         int steps = 0;
         do {
-            cursor = access.keys().scan(cursor, STEP_KEYS, collector, collector::room);
+            cursor = accessor.keys().scan(cursor, STEP_KEYS, collector, collector::room);
             steps++;
-        } while (cursor != 0 && (steps % STEPS_PER_LOOK != 0 || System.nanoTime() - untilNanos < 0));
-        awaited = Math.max(awaited, access.takeAwaited());
+        } while (cursor != 0 && (steps % STEPS_PER_CLOCK_CHECK != 0 || System.nanoTime() - deadlineNanos < 0));
+        requiredSyncPosition = Math.max(requiredSyncPosition, accessor.takeAwaitedPosition());
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Commands on all keys. Confined to one event loop. */
 final class RespKeyspaceCommands {
-    private static final int SCAN_COUNT = 10;
+    private static final int DEFAULT_SCAN_COUNT = 10;
     /** Maximum number of keys that one SCAN visits. */
     private static final int SCAN_COUNT_MAX = 10_000;
 
@@ -32,69 +32,69 @@ final class RespKeyspaceCommands {
     }
 
     private static void scan(RespCommandContext call) {
-        long cursor = RespCollectionScanCommand.cursor(call.text(1));
-        int count = SCAN_COUNT;
-        @Nullable Glob match = null;
+        long cursor = RespCollectionScanCommand.parseCursor(call.text(1));
+        int count = DEFAULT_SCAN_COUNT;
+        @Nullable Glob pattern = null;
         @Nullable String type = null;
         for (int i = 2; i < call.count(); i += 2) {
             if (i + 1 == call.count()) {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
             if (call.is(i, "COUNT")) {
-                long wanted = call.integer(i + 1);
-                if (wanted < 1) {
-                    throw RespCommandContext.syntax();
+                long requested = call.integer(i + 1);
+                if (requested < 1) {
+                    throw RespCommandContext.syntaxError();
                 }
-                count = (int) Math.min(SCAN_COUNT_MAX, wanted);
+                count = (int) Math.min(SCAN_COUNT_MAX, requested);
             } else if (call.is(i, "MATCH")) {
-                match = Glob.forScan(call.arguments().bytes(i + 1));
+                pattern = Glob.forScan(call.arguments().bytes(i + 1));
             } else if (call.is(i, "TYPE")) {
                 type = call.text(i + 1);
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
         RespReplyEncoder keys = call.loop().newReply(call.reply().isResp3());
         try {
-            KeyCollector collector = new KeyCollector(keys, call.allowed(), match, type);
+            KeyCollector collector = new KeyCollector(keys, call.accessFilter(), pattern, type);
             do {
                 cursor = call.access().keys().scan(cursor, count - collector.visited, collector, collector::room);
             } while (cursor != 0 && collector.visited < count);
             call.reply().array(2);
             call.reply().bulk(Long.toUnsignedString(cursor));
-            call.reply().array(collector.taken);
+            call.reply().array(collector.matchCount);
             call.reply().append(keys);
-        } catch (Throwable failed) {
+        } catch (Throwable e) {
             keys.discard();
-            throw failed;
+            throw e;
         }
     }
 
     private void randomKey(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
-        KeyCollector one = new KeyCollector(reply, ResourceAccessFilter.ALL, null, null);
-        call.access().keys().randomEntry(random.nextLong(), one, one::room);
-        if (one.taken == 0) {
+        KeyCollector collector = new KeyCollector(reply, ResourceAccessFilter.ALL, null, null);
+        call.access().keys().randomEntry(random.nextLong(), collector, collector::room);
+        if (collector.matchCount == 0) {
             reply.nullBulk();
         }
     }
 
     /** Writes the visited keys that match. */
     static final class KeyCollector implements KeyScanVisitor {
-        private final RespReplyEncoder into;
+        private final RespReplyEncoder out;
         private final ResourceAccessFilter allowed;
-        private final @Nullable Glob match;
+        private final @Nullable Glob pattern;
         /** Null for every type. */
         private final @Nullable String type;
 
         private @Nullable NativeByteString roomName;
         private int visited;
-        private int taken;
+        private int matchCount;
 
-        KeyCollector(RespReplyEncoder into, ResourceAccessFilter allowed, @Nullable Glob match, @Nullable String type) {
+        KeyCollector(RespReplyEncoder out, ResourceAccessFilter allowed, @Nullable Glob pattern, @Nullable String type) {
             this.allowed = allowed;
-            this.into = into;
-            this.match = match;
+            this.out = out;
+            this.pattern = pattern;
             this.type = type;
         }
 
@@ -112,18 +112,18 @@ final class RespKeyspaceCommands {
             visit(name.address(), name.length(), "stream");
         }
 
-        private void visit(long key, int length, String itsType) {
+        private void visit(long key, int length, String keyType) {
             visited++;
-            if ((type == null || type.equalsIgnoreCase(itsType))
-                    && (match == null || match.matches(key, length))
+            if ((type == null || type.equalsIgnoreCase(keyType))
+                    && (pattern == null || pattern.matches(key, length))
                     && allowed.contains(key, length)) {
-                taken++;
-                into.bulk(key, length);
+                matchCount++;
+                out.bulk(key, length);
             }
         }
 
-        int taken() {
-            return taken;
+        int matchCount() {
+            return matchCount;
         }
     }
 }

@@ -13,7 +13,7 @@ import io.synap.server.transport.resp.SubcommandDispatcher;
 public final class RespObjectCommands {
     private static final int EMBEDDED_BYTES_MAX = 44;
     private static final int SHARED_INTEGERS = 10_000;
-    private static final String SWITCHING =
+    private static final String POLICY_SWITCH_NOTE =
             " Please note that when switching between policies at runtime LRU and LFU data will take"
                     + " some time to adjust.";
 
@@ -69,7 +69,7 @@ public final class RespObjectCommands {
                 room -> call.reply().integer(1));
     }
 
-    /** Reads of a room are not recorded, so it is idle since its last event. */
+    /** Reads of a room are not recorded, so its idle time counts from its last event. */
     private static void idleTime(RespCommandContext call) {
         long now = call.access().now();
         RespKeyReader.inspect(
@@ -81,8 +81,8 @@ public final class RespObjectCommands {
     }
 
     private static void idleTime(RespCommandContext call, long millis) {
-        if (countsFrequency(call)) {
-            throw RespCommandContext.error("An LFU maxmemory policy is selected, idle time not tracked." + SWITCHING);
+        if (isLfuPolicy(call)) {
+            throw RespCommandContext.error("An LFU maxmemory policy is selected, idle time not tracked." + POLICY_SWITCH_NOTE);
         }
         call.reply().integer(Math.max(0, millis) / 1000);
     }
@@ -93,14 +93,14 @@ public final class RespObjectCommands {
     }
 
     private static void frequency(RespCommandContext call, int frequency) {
-        if (!countsFrequency(call)) {
+        if (!isLfuPolicy(call)) {
             throw RespCommandContext.error(
-                    "An LFU maxmemory policy is not selected, access frequency not tracked." + SWITCHING);
+                    "An LFU maxmemory policy is not selected, access frequency not tracked." + POLICY_SWITCH_NOTE);
         }
         call.reply().integer(frequency);
     }
 
-    private static boolean countsFrequency(RespCommandContext call) {
+    private static boolean isLfuPolicy(RespCommandContext call) {
         return call.loop().node().budget().policy().countsFrequency();
     }
 
@@ -108,10 +108,10 @@ public final class RespObjectCommands {
     public static void memoryUsage(RespCommandContext call) {
         for (int i = 3; i < call.count(); i += 2) {
             if (!call.is(i, "SAMPLES") || i + 1 == call.count()) {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
             if (call.integer(i + 1) < 0) {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
         RespKeyReader.inspect(

@@ -6,7 +6,7 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /** CL.THROTTLE, with the arguments and replies of the module redis-cell. Confined to one event loop. */
 final class RespRateLimitCommands {
-    private static final int QUANTITY = 5;
+    private static final int QUANTITY_INDEX = 5;
     private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final int MILLIS_PER_SECOND = 1000;
 
@@ -17,30 +17,30 @@ final class RespRateLimitCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(KvValueDescriptors.LIMIT_TAKE, this::take);
+        table.add(KvValueDescriptors.LIMIT_TAKE, this::throttle);
     }
 
-    private void take(RespCommandContext call) {
-        if (call.count() > QUANTITY + 1) {
-            throw call.arity();
+    private void throttle(RespCommandContext call) {
+        if (call.count() > QUANTITY_INDEX + 1) {
+            throw call.arityError();
         }
-        long quantity = call.count() > QUANTITY ? call.integer(QUANTITY) : 1;
+        long quantity = call.count() > QUANTITY_INDEX ? call.integer(QUANTITY_INDEX) : 1;
         long periodSeconds = Math.min(call.integer(4), Long.MAX_VALUE / MILLIS_PER_SECOND);
-        // The first one does not count as a part of the burst.
+        // In redis-cell, max_burst excludes the first request.
         long limit = Math.min(call.integer(2), Long.MAX_VALUE - 1) + 1;
         RateLimit rate = RateLimit.of(limit, call.integer(3), periodSeconds * MILLIS_PER_SECOND);
-        RateLimit.AcquireResult taken = kv.take(call.nameAt(1), rate, quantity);
+        RateLimit.AcquireResult result = kv.tryAcquire(call.nameAt(1), rate, quantity);
         RespReplyEncoder reply = call.reply();
         reply.array(5);
-        reply.integer(taken.allowed() ? 0 : 1);
-        reply.integer(taken.limit());
-        reply.integer(taken.remaining());
-        reply.integer(taken.allowed() ? -1 : seconds(taken.retryAfterNanos()));
-        reply.integer(seconds(taken.resetAfterNanos()));
+        reply.integer(result.allowed() ? 0 : 1);
+        reply.integer(result.limit());
+        reply.integer(result.remaining());
+        reply.integer(result.allowed() ? -1 : ceilSeconds(result.retryAfterNanos()));
+        reply.integer(ceilSeconds(result.resetAfterNanos()));
     }
 
-    /** Rounded up, so that a client that waits so long does not come too early. */
-    private static long seconds(long nanos) {
+    /** Rounds up, so that a client that waits this long does not retry too early. */
+    private static long ceilSeconds(long nanos) {
         return nanos < 0 ? nanos : Math.ceilDiv(nanos, NANOS_PER_SECOND);
     }
 }

@@ -18,11 +18,11 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 final class RespStringCommands {
 
     private final KvService kv;
-    private final OldValueReplyWriter result;
+    private final OldValueReplyWriter resultWriter;
 
     RespStringCommands(RespReplyEncoder reply, KvService kv) {
         this.kv = kv;
-        this.result = new OldValueReplyWriter(reply);
+        this.resultWriter = new OldValueReplyWriter(reply);
     }
 
     void register(RespCommandTable table) {
@@ -43,8 +43,8 @@ final class RespStringCommands {
     }
 
     private static void get(RespCommandContext call) {
-        if (!RespKeyReader.value(call, 1, call.reply())) {
-            call.missed();
+        if (!RespKeyReader.writeValue(call, 1, call.reply())) {
+            call.recordMiss();
             call.reply().nullBulk();
         }
     }
@@ -52,40 +52,40 @@ final class RespStringCommands {
     private static void strlen(RespCommandContext call) {
         int length = RespKeyReader.valueLength(call, 1);
         if (length < 0) {
-            call.missed();
+            call.recordMiss();
         }
         call.reply().integer(Math.max(0, length));
     }
 
     private static void getAll(RespCommandContext call) {
-        int keys = call.count() - 1;
-        if (keys > ShardTransaction.ATOMIC_KEYS_MAX) {
-            getMany(call);
+        int keyCount = call.count() - 1;
+        if (keyCount > ShardTransaction.ATOMIC_KEYS_MAX) {
+            getAllInSlices(call);
             return;
         }
-        call.reply().array(keys);
-        ShardAccessor access = call.access();
-        access.begin(call.shardsOf(1, keys));
+        call.reply().array(keyCount);
+        ShardAccessor accessor = call.access();
+        accessor.begin(call.shardsOf(1, keyCount));
         try {
-            for (int i = 1; i <= keys; i++) {
-                valueOrNull(call, i, access.findLocked(call.key(i), call.length(i)), call.reply());
+            for (int i = 1; i <= keyCount; i++) {
+                writeValueOrNull(call, i, accessor.findLocked(call.key(i), call.length(i)), call.reply());
             }
         } finally {
-            access.commit();
+            accessor.commit();
         }
     }
 
-    private static void getMany(RespCommandContext call) {
+    private static void getAllInSlices(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
-        RespReplyEncoder values = progress.gathered(call);
-        while (progress.next() < call.count()) {
+        RespReplyEncoder values = progress.partialReply(call);
+        while (progress.nextArgument() < call.count()) {
             if (call.isSliceOver(1)) {
                 return;
             }
-            int argument = progress.next();
+            int argument = progress.nextArgument();
             long entry = call.access().openEntry(call.key(argument), call.length(argument));
             try {
-                valueOrNull(call, argument, entry, values);
+                writeValueOrNull(call, argument, entry, values);
             } finally {
                 call.access().close();
             }
@@ -95,12 +95,12 @@ final class RespStringCommands {
         call.reply().append(values);
     }
 
-    /** MGET answers null for a key of another type. */
-    private static void valueOrNull(RespCommandContext call, int argument, long entry, RespReplyEncoder reply) {
+    /** MGET replies with null for a key of another type. */
+    private static void writeValueOrNull(RespCommandContext call, int argument, long entry, RespReplyEncoder reply) {
         long key = call.key(argument);
         int length = call.length(argument);
         if (entry == 0) {
-            call.access().missed(key, length);
+            call.access().notifyKeyMiss(key, length);
         }
         if (entry == 0 || !KeyValueEntry.isString(entry)) {
             reply.nullBulk();
@@ -111,7 +111,7 @@ final class RespStringCommands {
 
     private void setAll(RespCommandContext call, boolean onlyIfAllAbsent) {
         if (call.count() % 2 == 0) {
-            throw call.arity();
+            throw call.arityError();
         }
         kv.beginSetAll();
         for (int i = 1; i < call.count(); i += 2) {
@@ -126,18 +126,18 @@ final class RespStringCommands {
     }
 
     private void append(RespCommandContext call) {
-        number(call, kv.append(call.nameAt(1), call.argument(2)));
+        replyNumber(call, kv.append(call.nameAt(1), call.argument(2)));
     }
 
     private static void getRange(RespCommandContext call) {
         long start = call.integer(2);
         long end = call.integer(3);
-        ShardAccessor access = call.access();
-        long entry = access.openEntry(call.key(1), call.length(1), ValueType.STRING);
+        ShardAccessor accessor = call.access();
+        long entry = accessor.openEntry(call.key(1), call.length(1), ValueType.STRING);
         try {
             if (entry == 0) {
-                access.missed(call.key(1), call.length(1));
-                call.missed();
+                accessor.notifyKeyMiss(call.key(1), call.length(1));
+                call.recordMiss();
             }
             long total = entry == 0 ? 0 : KeyValueEntry.valueLength(entry);
             if (start < 0 && end < 0 && start > end) {
@@ -149,10 +149,10 @@ final class RespStringCommands {
             if (from > to || total == 0) {
                 call.reply().bulk("");
             } else {
-                call.reply().range(entry, access.openShard(), (int) from, (int) (to - from + 1));
+                call.reply().valueRange(entry, accessor.openShard(), (int) from, (int) (to - from + 1));
             }
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
@@ -161,15 +161,15 @@ final class RespStringCommands {
         if (offset < 0) {
             throw new SynapException(ErrorCode.OFFSET_OUT_OF_RANGE);
         }
-        long grows = call.length(3) == 0 ? 0 : Math.min(offset, Integer.MAX_VALUE);
-        if (!call.hasLogSpace(call.length(1) + grows + call.length(3))) {
+        long growthBytes = call.length(3) == 0 ? 0 : Math.min(offset, Integer.MAX_VALUE);
+        if (!call.hasLogSpace(call.length(1) + growthBytes + call.length(3))) {
             return;
         }
-        number(call, kv.setRange(call.nameAt(1), offset, call.argument(3)));
+        replyNumber(call, kv.setRange(call.nameAt(1), offset, call.argument(3)));
     }
 
     private void increment(RespCommandContext call, long delta) {
-        number(call, kv.increment(call.nameAt(1), delta));
+        replyNumber(call, kv.increment(call.nameAt(1), delta));
     }
 
     private void decrementBy(RespCommandContext call) {
@@ -180,17 +180,17 @@ final class RespStringCommands {
         increment(call, -delta);
     }
 
-    private static void number(RespCommandContext call, OperationOutcome outcome) {
-        if (!call.rejected(outcome)) {
+    private static void replyNumber(RespCommandContext call, OperationOutcome outcome) {
+        if (!call.replyIfRejected(outcome)) {
             call.reply().integer(outcome.number());
         }
     }
 
     private void incrementFloat(RespCommandContext call) {
         int shard = HashSlots.shardOf(call.key(1), call.length(1));
-        OldValueReplyWriter sink = result.in(call.loop().node().engine().shard(shard));
+        OldValueReplyWriter sink = resultWriter.prepare(call.loop().node().engine().shard(shard));
         OperationOutcome outcome = kv.incrementFloat(call.nameAt(1), call.argument(2), sink);
-        if (!call.rejected(outcome)) {
+        if (!call.replyIfRejected(outcome)) {
             sink.finish();
         }
     }

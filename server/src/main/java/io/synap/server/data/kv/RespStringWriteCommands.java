@@ -19,38 +19,38 @@ import org.jspecify.annotations.Nullable;
 /** SET, its variants, and the commands that return a value and change it. Confined to one event loop. */
 final class RespStringWriteCommands {
     private static final int RETURN_OLD = OperationFlags.RETURN_OLD;
-    private static final int PRESENCE = OperationFlags.IF_ABSENT | OperationFlags.IF_PRESENT;
+    private static final int PRESENCE_FLAGS = OperationFlags.IF_ABSENT | OperationFlags.IF_PRESENT;
 
     /** The command whose options are parsed. */
-    private enum Options {
+    private enum CommandKind {
         SET,
         MSETEX,
         GETEX
     }
 
     private final KvService kv;
-    private final OldValueReplyWriter old;
+    private final OldValueReplyWriter oldValueWriter;
 
     // The options of the current command.
     private int flags;
     private long deadline;
     private long version;
-    /** The argument of IFEQ; 0 for none. */
-    private int expected;
+    /** The argument index of the value of IFEQ; 0 for none. */
+    private int expectedValueIndex;
 
     private boolean persist;
     private @Nullable ExpiryOption expiry;
 
     RespStringWriteCommands(RespReplyEncoder reply, KvService kv) {
         this.kv = kv;
-        this.old = new OldValueReplyWriter(reply);
+        this.oldValueWriter = new OldValueReplyWriter(reply);
     }
 
     void register(RespCommandTable table) {
         table.add(KvValueDescriptors.SET, this::set);
         table.add(KvValueDescriptors.SETNX, this::setIfAbsent);
-        table.add(KvValueDescriptors.SETEX, call -> setFor(call, ExpiryOption.EX));
-        table.add(KvValueDescriptors.PSETEX, call -> setFor(call, ExpiryOption.PX));
+        table.add(KvValueDescriptors.SETEX, call -> setWithTtl(call, ExpiryOption.EX));
+        table.add(KvValueDescriptors.PSETEX, call -> setWithTtl(call, ExpiryOption.PX));
         table.add(KvValueDescriptors.GETSET, this::getAndSet);
         table.add(KvValueDescriptors.GETDEL, this::getAndDelete);
         table.add(KvValueDescriptors.GETEX, this::getAndExpire);
@@ -59,8 +59,8 @@ final class RespStringWriteCommands {
     }
 
     private void set(RespCommandContext call) {
-        parse(call, 3, Options.SET);
-        if (expected == 0) {
+        parseOptions(call, 3, CommandKind.SET);
+        if (expectedValueIndex == 0) {
             store(call, 2, flags);
         } else {
             setIfEqual(call);
@@ -69,16 +69,16 @@ final class RespStringWriteCommands {
 
     /** The comparison and the write are one transaction. The log has a plain SET, because a replay needs no condition. */
     private void setIfEqual(RespCommandContext call) {
-        ShardAccessor access = call.access();
+        ShardAccessor accessor = call.access();
         beginComparison(call);
         try {
-            if (hasValue(call, expected)) {
+            if (hasValue(call, expectedValueIndex)) {
                 store(call, 2, flags);
-            } else if ((flags & RETURN_OLD) == 0 || !RespKeyReader.value(call, 1, call.reply())) {
+            } else if ((flags & RETURN_OLD) == 0 || !RespKeyReader.writeValue(call, 1, call.reply())) {
                 call.reply().nullBulk();
             }
         } finally {
-            access.commit();
+            accessor.commit();
         }
     }
 
@@ -87,7 +87,7 @@ final class RespStringWriteCommands {
         try {
             if (!hasValue(call, 2)) {
                 call.reply().integer(0);
-            } else if (!call.rejected(kv.delete(call.nameAt(1), 0, 0, ShardAccessor.noSink()))) {
+            } else if (!call.replyIfRejected(kv.delete(call.nameAt(1), 0, 0, ShardAccessor.noSink()))) {
                 call.reply().integer(1);
             }
         } finally {
@@ -95,7 +95,7 @@ final class RespStringWriteCommands {
         }
     }
 
-    /** Locks the key's shard. A comparison shows the value, so it needs the permission to read. */
+    /** Locks the key's shard. A comparison reveals the value, so it needs read permission. */
     private static void beginComparison(RespCommandContext call) {
         NativeRange key = call.nameAt(1);
         call.require(PermissionDomain.KV, Permission.READ, 1);
@@ -109,69 +109,69 @@ final class RespStringWriteCommands {
     }
 
     private void setAll(RespCommandContext call) {
-        long keys = call.integerOr(1, 0);
-        if (keys < 1 || keys > Integer.MAX_VALUE) {
+        long keyCount = call.integerOr(1, 0);
+        if (keyCount < 1 || keyCount > Integer.MAX_VALUE) {
             throw RespCommandContext.error("invalid numkeys value or out of range");
         }
-        if (2 + 2 * keys > call.count()) {
-            throw RespCommandContext.syntax();
+        if (2 + 2 * keyCount > call.count()) {
+            throw RespCommandContext.syntaxError();
         }
-        int end = 2 + 2 * (int) keys;
-        parse(call, end, Options.MSETEX);
+        int end = 2 + 2 * (int) keyCount;
+        parseOptions(call, end, CommandKind.MSETEX);
         kv.beginSetAll();
         for (int i = 2; i < end; i += 2) {
             kv.addToSetAll(call.nameAt(i), call.argument(i + 1), flags & OperationFlags.KEEP_DEADLINE, deadline);
         }
-        call.reply().integer(kv.setAll(flags & PRESENCE));
+        call.reply().integer(kv.setAll(flags & PRESENCE_FLAGS));
     }
 
     private void setIfAbsent(RespCommandContext call) {
         OperationOutcome outcome =
                 kv.set(call.nameAt(1), call.argument(2), OperationFlags.IF_ABSENT, 0, 0, ShardAccessor.noSink());
-        if (!call.rejected(outcome)) {
+        if (!call.replyIfRejected(outcome)) {
             call.reply().integer(outcome.applied());
         }
     }
 
-    private void setFor(RespCommandContext call, ExpiryOption unit) {
-        begin();
+    private void setWithTtl(RespCommandContext call, ExpiryOption unit) {
+        resetOptions();
         deadline = unit.deadline(call, 2);
         store(call, 3, 0);
     }
 
     private void getAndSet(RespCommandContext call) {
-        begin();
+        resetOptions();
         store(call, 2, RETURN_OLD);
     }
 
-    private void store(RespCommandContext call, int value, int storeFlags) {
+    private void store(RespCommandContext call, int valueIndex, int storeFlags) {
         boolean returnOld = (storeFlags & RETURN_OLD) != 0;
         NativeRange key = call.nameAt(1);
         if (returnOld) {
             call.require(PermissionDomain.KV, Permission.READ, 1);
-            call.access().readsOld();
+            call.access().markReadsOldValue();
         }
         OperationOutcome outcome;
         try {
             outcome = kv.set(
                     key,
-                    call.argument(value),
+                    call.argument(valueIndex),
                     storeFlags,
                     deadline,
                     version,
                     returnOld ? sink(call) : ShardAccessor.noSink());
-        } catch (SynapException refused) {
-            old.drop();
-            throw refused;
+        } catch (SynapException e) {
+            oldValueWriter.discard();
+            throw e;
         }
         if (outcome.rejection() != null) {
-            old.drop();
+            oldValueWriter.discard();
             call.reply().rewind();
-            call.rejected(outcome);
+            call.replyIfRejected(outcome);
             return;
         }
         if (returnOld) {
-            old.finish();
+            oldValueWriter.finish();
         } else if (outcome.applied()) {
             call.reply().ok();
         } else {
@@ -181,15 +181,18 @@ final class RespStringWriteCommands {
 
     private OldValueReplyWriter sink(RespCommandContext call) {
         reserveValue(call);
-        return old.in(shard(call));
+        return oldValueWriter.prepare(shard(call));
     }
 
-    /** Another transport converts the whole value, which can fail. So that is tried before the write. */
+    /**
+     * Checks before the write that the old value can be returned. A caller from another transport converts the whole
+     * reply, which can fail.
+     */
     private static void reserveValue(RespCommandContext call) {
         if (!call.hasConnection()
-                && !call.loop().atomic().isCapturing()
+                && !call.loop().atomicExecutor().isCapturing()
                 && call.access().isPresent(call.key(1), call.length(1))
-                && RespKeyReader.value(call, 1, call.reply())) {
+                && RespKeyReader.writeValue(call, 1, call.reply())) {
             call.reserveReply();
             call.reply().rewind();
         }
@@ -197,37 +200,37 @@ final class RespStringWriteCommands {
 
     private void getAndDelete(RespCommandContext call) {
         NativeRange key = call.nameAt(1);
-        call.access().readsOld();
+        call.access().markReadsOldValue();
         try {
             OperationOutcome outcome = kv.delete(key, RETURN_OLD, 0, sink(call));
-            if (call.rejected(outcome)) {
-                old.drop();
+            if (call.replyIfRejected(outcome)) {
+                oldValueWriter.discard();
                 return;
             }
             if (!outcome.applied()) {
-                call.missed();
+                call.recordMiss();
             }
-        } catch (SynapException refused) {
-            old.drop();
-            throw refused;
+        } catch (SynapException e) {
+            oldValueWriter.discard();
+            throw e;
         }
-        old.finish();
+        oldValueWriter.finish();
     }
 
     private void getAndExpire(RespCommandContext call) {
-        parse(call, 2, Options.GETEX);
+        parseOptions(call, 2, CommandKind.GETEX);
         NativeRange key = call.nameAt(1);
         RespReplyEncoder reply = call.reply();
         boolean found;
         if (expiry == null && !persist) {
-            found = RespKeyReader.value(call, 1, call.reply());
+            found = RespKeyReader.writeValue(call, 1, call.reply());
         } else {
             reserveValue(call);
             Shard shard = shard(call);
             found = kv.readAndExpire(key, deadline, entry -> reply.value(entry, shard));
         }
         if (!found) {
-            call.missed();
+            call.recordMiss();
             reply.nullBulk();
         }
     }
@@ -236,54 +239,54 @@ final class RespStringWriteCommands {
         return call.loop().node().engine().shard(HashSlots.shardOf(call.key(1), call.length(1)));
     }
 
-    private void begin() {
+    private void resetOptions() {
         flags = 0;
         deadline = 0;
         version = 0;
-        expected = 0;
+        expectedValueIndex = 0;
         persist = false;
         expiry = null;
     }
 
-    private void parse(RespCommandContext call, int from, Options of) {
-        begin();
-        boolean setting = of != Options.GETEX;
+    private void parseOptions(RespCommandContext call, int from, CommandKind command) {
+        resetOptions();
+        boolean isSet = command != CommandKind.GETEX;
         int expiryArgument = 0;
         for (int i = from; i < call.count(); i++) {
-            boolean more = i + 1 < call.count();
-            if (setting && call.is(i, "NX")) {
-                flag(OperationFlags.IF_ABSENT, OperationFlags.IF_PRESENT);
-            } else if (setting && call.is(i, "XX")) {
-                flag(OperationFlags.IF_PRESENT, OperationFlags.IF_ABSENT);
-            } else if (of == Options.SET && call.is(i, "GET")) {
+            boolean hasNextArgument = i + 1 < call.count();
+            if (isSet && call.is(i, "NX")) {
+                addExclusiveFlag(OperationFlags.IF_ABSENT, OperationFlags.IF_PRESENT);
+            } else if (isSet && call.is(i, "XX")) {
+                addExclusiveFlag(OperationFlags.IF_PRESENT, OperationFlags.IF_ABSENT);
+            } else if (command == CommandKind.SET && call.is(i, "GET")) {
                 flags |= RETURN_OLD;
-            } else if (setting && call.is(i, "KEEPTTL") && expiry == null) {
+            } else if (isSet && call.is(i, "KEEPTTL") && expiry == null) {
                 flags |= OperationFlags.KEEP_DEADLINE;
-            } else if (of == Options.SET && call.is(i, "IFEQ") && more && expected == 0 && (flags & PRESENCE) == 0) {
-                expected = ++i;
-            } else if (of == Options.SET && call.is(i, "IFVERSION") && more) {
+            } else if (command == CommandKind.SET && call.is(i, "IFEQ") && hasNextArgument && expectedValueIndex == 0 && (flags & PRESENCE_FLAGS) == 0) {
+                expectedValueIndex = ++i;
+            } else if (command == CommandKind.SET && call.is(i, "IFVERSION") && hasNextArgument) {
                 flags |= OperationFlags.IF_VERSION;
                 version = call.integer(++i);
-            } else if (!setting && call.is(i, "PERSIST") && expiry == null) {
+            } else if (!isSet && call.is(i, "PERSIST") && expiry == null) {
                 persist = true;
-            } else if (more && expiry == null && mayExpire() && unit(call, i) != null) {
+            } else if (hasNextArgument && expiry == null && mayExpire() && unit(call, i) != null) {
                 expiry = unit(call, i);
                 expiryArgument = ++i;
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
-        ExpiryOption given = expiry;
-        if (given != null) {
-            deadline = given.deadline(call, expiryArgument);
+        ExpiryOption expiryOption = expiry;
+        if (expiryOption != null) {
+            deadline = expiryOption.deadline(call, expiryArgument);
         }
     }
 
-    private void flag(int wanted, int excluded) {
-        if ((flags & excluded) != 0 || expected != 0) {
-            throw RespCommandContext.syntax();
+    private void addExclusiveFlag(int flag, int excluded) {
+        if ((flags & excluded) != 0 || expectedValueIndex != 0) {
+            throw RespCommandContext.syntaxError();
         }
-        flags |= wanted;
+        flags |= flag;
     }
 
     private boolean mayExpire() {

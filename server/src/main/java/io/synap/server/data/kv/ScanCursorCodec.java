@@ -8,10 +8,10 @@ import io.synap.server.core.node.ShardAccessor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cursor of a scan as text. Stateless.
+ * Converts a scan position to and from its cursor text. Stateless.
  *
- * <p>Each shard group has the keys of a shard in another order. So a cursor within a shard that has moved says how
- * often, and the shard begins again if it has moved since.
+ * <p>The order of a shard's keys differs between shard groups. A cursor within a migrated shard therefore includes the
+ * shard's migration count, and the scan of the shard restarts if it has migrated since.
  */
 final class ScanCursorCodec {
     private ScanCursorCodec() {}
@@ -21,30 +21,31 @@ final class ScanCursorCodec {
     }
 
     /**
-     * The position for {@link CrossShardKeyScanner#scan}; only its shard is valid if another group serves that.
+     * Returns the position for {@link CrossShardKeyScanner#scan}. If another group serves its shard, only the shard
+     * number is valid.
      *
      * @throws SynapException INVALID_CURSOR
      */
-    static long parse(ShardAccessor access, @Nullable String cursor) {
+    static long parse(ShardAccessor accessor, @Nullable String cursor) {
         if (cursor == null || cursor.isEmpty()) {
             return 0;
         }
         try {
             int dash = cursor.indexOf('-');
             long position = Long.parseUnsignedLong(dash < 0 ? cursor : cursor.substring(0, dash));
-            long moves = dash < 0 ? 0 : Long.parseUnsignedLong(cursor.substring(dash + 1));
-            return moves == moves(access, position) ? position : shardOf(position);
-        } catch (NumberFormatException wrong) {
+            long migrationCount = dash < 0 ? 0 : Long.parseUnsignedLong(cursor.substring(dash + 1));
+            return migrationCount == migrationCount(accessor, position) ? position : shardOf(position);
+        } catch (NumberFormatException e) {
             throw new SynapException(ErrorCode.INVALID_CURSOR);
         }
     }
 
-    static String print(ShardAccessor access, long position) {
-        long moves = position == shardOf(position) ? 0 : moves(access, position);
-        return Long.toUnsignedString(position) + (moves == 0 ? "" : "-" + moves);
+    static String format(ShardAccessor accessor, long position) {
+        long migrationCount = position == shardOf(position) ? 0 : migrationCount(accessor, position);
+        return Long.toUnsignedString(position) + (migrationCount == 0 ? "" : "-" + migrationCount);
     }
 
-    private static long moves(ShardAccessor access, long position) {
-        return access.shard(shardOf(position)).placement().moves();
+    private static long migrationCount(ShardAccessor accessor, long position) {
+        return accessor.shard(shardOf(position)).placement().moves();
     }
 }

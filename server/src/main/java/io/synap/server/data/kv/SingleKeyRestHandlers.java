@@ -12,16 +12,16 @@ import io.synap.server.core.value.ValueJsonCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the commands on one key with the results of REST: an object, or KEY_NOT_FOUND if the key is absent. Confined
- * to one event loop.
+ * Handles the REST routes for single keys. The result is an object, or KEY_NOT_FOUND if the key is absent. Confined to
+ * one event loop.
  */
 final class SingleKeyRestHandlers {
-    private final KvServiceAdapter store;
+    private final KvServiceAdapter adapter;
     private final KvReplyWriter replies;
-    private final NativeByteString part = new NativeByteString();
+    private final NativeByteString rangeBuffer = new NativeByteString();
 
-    SingleKeyRestHandlers(KvServiceAdapter store, KvReplyWriter replies) {
-        this.store = store;
+    SingleKeyRestHandlers(KvServiceAdapter adapter, KvReplyWriter replies) {
+        this.adapter = adapter;
         this.replies = replies;
     }
 
@@ -39,31 +39,31 @@ final class SingleKeyRestHandlers {
 
     /** Sets the value and returns the old one, or null. */
     private void getSet(CommandCall call) {
-        store.key(call);
-        ValueJsonCodec.read(call.payload(), store.value);
-        OperationOutcome outcome = store.set(KvSetOptions.PLAIN.with(OperationFlags.RETURN_OLD));
+        adapter.readKey(call);
+        ValueJsonCodec.read(call.payload(), adapter.value);
+        OperationOutcome outcome = adapter.set(KvSetOptions.PLAIN.withFlags(OperationFlags.RETURN_OLD));
         call.version(outcome.version());
         ResultEncoder out = call.out().beginObject();
-        NativeByteString old = store.old();
+        NativeByteString old = adapter.oldValue();
         if (old == null) {
             out.name("value").nullValue();
         } else {
-            ValueJsonCodec.field(out, "value", old.address(), old.length());
+            ValueJsonCodec.writeField(out, "value", old.address(), old.length());
         }
         out.name("version").number(outcome.version()).endObject();
     }
 
     private void getDelete(CommandCall call) {
         call.payload();
-        store.key(call);
-        store.delete(-1, true);
-        writeValue(call, store.old());
+        adapter.readKey(call);
+        adapter.delete(-1, true);
+        writeValue(call, adapter.oldValue());
     }
 
     private void range(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         RequestParameters arguments = call.arguments();
-        writeValue(call, replies.range(arguments.integer(KvFields.START), arguments.integer(KvFields.END), part));
+        writeValue(call, replies.readRange(arguments.integer(KvFields.START), arguments.integer(KvFields.END), rangeBuffer));
     }
 
     private static void writeValue(CommandCall call, @Nullable NativeByteString value) {
@@ -71,36 +71,36 @@ final class SingleKeyRestHandlers {
             throw KvReplyWriter.notFound();
         }
         ResultEncoder out = call.out().beginObject();
-        ValueJsonCodec.field(out, "value", value.address(), value.length());
+        ValueJsonCodec.writeField(out, "value", value.address(), value.length());
         out.endObject();
     }
 
     /** Sets the deadline, with {@code nx}, {@code xx}, {@code gt} or {@code lt} only if the old deadline allows it. */
     private void expire(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         JsonObjectReader fields = call.payload();
-        long deadline = TtlArgumentParser.read(TtlArgumentParser.required(fields), store.now());
-        writeApplied(call, store.expire(deadline, rule(fields)));
+        long deadline = TtlArgumentParser.read(TtlArgumentParser.requireDeadline(fields), adapter.now());
+        writeApplied(call, adapter.expire(deadline, conditions(fields)));
     }
 
-    private static int rule(JsonObjectReader fields) {
-        int rule = (fields.flag(KvFields.NX) ? OperationFlags.IF_ABSENT : 0)
+    private static int conditions(JsonObjectReader fields) {
+        int conditions = (fields.flag(KvFields.NX) ? OperationFlags.IF_ABSENT : 0)
                 | (fields.flag(KvFields.XX) ? OperationFlags.IF_PRESENT : 0)
                 | (fields.flag(KvFields.GT) ? OperationFlags.IF_LATER : 0)
                 | (fields.flag(KvFields.LT) ? OperationFlags.IF_EARLIER : 0);
-        boolean alone = (rule & OperationFlags.IF_ABSENT) == 0 || rule == OperationFlags.IF_ABSENT;
-        boolean later = (rule & OperationFlags.IF_LATER) != 0;
-        boolean earlier = (rule & OperationFlags.IF_EARLIER) != 0;
-        if (!alone || (later && earlier)) {
+        boolean isNxValid = (conditions & OperationFlags.IF_ABSENT) == 0 || conditions == OperationFlags.IF_ABSENT;
+        boolean later = (conditions & OperationFlags.IF_LATER) != 0;
+        boolean earlier = (conditions & OperationFlags.IF_EARLIER) != 0;
+        if (!isNxValid || (later && earlier)) {
             throw JsonObjectReader.invalid("'nx' excludes the others, and 'gt' excludes 'lt'");
         }
-        return rule;
+        return conditions;
     }
 
     private void persist(CommandCall call) {
         call.payload();
-        store.key(call);
-        writeApplied(call, store.persist());
+        adapter.readKey(call);
+        writeApplied(call, adapter.persist());
     }
 
     /** An absent key has no version; a key that exists keeps its version if nothing was changed. */
@@ -113,10 +113,10 @@ final class SingleKeyRestHandlers {
 
     /** Renames the key; with {@code nx} only if the new key is absent. */
     private void rename(CommandCall call) {
-        store.key(call);
-        store.destination(call);
+        adapter.readKey(call);
+        adapter.readDestination(call);
         new JsonKeyMove(
-                        store,
+                        adapter,
                         replies,
                         KeyMoveService.Kind.RENAME,
                         !call.payload().flag(KvFields.RENAME_NX))
@@ -124,21 +124,21 @@ final class SingleKeyRestHandlers {
     }
 
     private void deadline(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         ResultEncoder out = call.out().beginObject();
-        if (!replies.deadline(out)) {
+        if (!replies.writeDeadline(out)) {
             throw KvReplyWriter.notFound();
         }
         out.endObject();
     }
 
     private void exists(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         call.out().beginObject().name("exists").flag(replies.exists()).endObject();
     }
 
     private void type(CommandCall call) {
-        store.key(call);
+        adapter.readKey(call);
         call.out().beginObject().name("type").text(replies.type()).endObject();
     }
 }

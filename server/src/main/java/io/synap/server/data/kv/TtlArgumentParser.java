@@ -13,7 +13,7 @@ final class TtlArgumentParser {
 
     private TtlArgumentParser() {}
 
-    /** Milliseconds since 1970; 0 if there is no deadline. */
+    /** Returns the deadline in milliseconds since 1970; 0 if there is none. */
     static long read(RequestParameters arguments, long now) {
         String found = null;
         for (String name : NAMES) {
@@ -29,10 +29,10 @@ final class TtlArgumentParser {
         }
         long number = arguments.integer(found);
         return switch (found) {
-            case "ttl" -> after(now, number, 1000);
-            case "ttl_ms" -> after(now, number, 1);
-            case "expire_at", "at" -> at(number, 1000);
-            default -> at(number, 1);
+            case "ttl" -> relativeDeadline(now, number, 1000);
+            case "ttl_ms" -> relativeDeadline(now, number, 1);
+            case "expire_at", "at" -> absoluteDeadline(number, 1000);
+            default -> absoluteDeadline(number, 1);
         };
     }
 
@@ -41,7 +41,7 @@ final class TtlArgumentParser {
      *
      * @throws SynapException INVALID_ARGUMENT if they have none
      */
-    static JsonObjectReader required(JsonObjectReader arguments) {
+    static JsonObjectReader requireDeadline(JsonObjectReader arguments) {
         for (String name : NAMES) {
             if (arguments.has(name)) {
                 return arguments;
@@ -50,12 +50,12 @@ final class TtlArgumentParser {
         throw JsonObjectReader.invalid("one of 'ttl', 'ttl_ms', 'expire_at' and 'expire_at_ms' is needed");
     }
 
-    /** As {@link #required}, and refuses deadlines in seconds, for commands that count milliseconds. */
-    static JsonObjectReader inMillis(JsonObjectReader arguments) {
+    /** Like {@link #requireDeadline}, but refuses deadlines in seconds, for the millisecond commands. */
+    static JsonObjectReader requireDeadlineInMillis(JsonObjectReader arguments) {
         if (arguments.has(KvFields.TTL) || arguments.has(KvFields.EXPIRE_AT) || arguments.has(KvFields.AT)) {
             throw JsonObjectReader.invalid("this command counts milliseconds: use 'ttl_ms' or 'expire_at_ms'");
         }
-        return required(arguments);
+        return requireDeadline(arguments);
     }
 
     /** Reads {@code expiry: {type, value}} of the hivellm/synap-compatible API, which replaces {@code ttl}. */
@@ -67,24 +67,24 @@ final class TtlArgumentParser {
         String type = fields.text("type");
         long number = fields.integer("value");
         return switch (type) {
-            case "seconds" -> after(now, number, 1000);
-            case "milliseconds" -> after(now, number, 1);
-            case "unix_seconds" -> at(number, 1000);
-            case "unix_milliseconds" -> at(number, 1);
+            case "seconds" -> relativeDeadline(now, number, 1000);
+            case "milliseconds" -> relativeDeadline(now, number, 1);
+            case "unix_seconds" -> absoluteDeadline(number, 1000);
+            case "unix_milliseconds" -> absoluteDeadline(number, 1);
             default ->
                 throw JsonObjectReader.invalid(
                         "expiry.type must be seconds, milliseconds, unix_seconds or unix_milliseconds");
         };
     }
 
-    private static long after(long now, long number, long unitMillis) {
+    private static long relativeDeadline(long now, long number, long unitMillis) {
         if (number <= 0 || number > (Long.MAX_VALUE - now) / unitMillis) {
             throw new SynapException(ErrorCode.INVALID_EXPIRE);
         }
         return now + number * unitMillis;
     }
 
-    private static long at(long number, long unitMillis) {
+    private static long absoluteDeadline(long number, long unitMillis) {
         if (number <= 0 || number > Long.MAX_VALUE / unitMillis) {
             throw new SynapException(ErrorCode.INVALID_EXPIRE);
         }

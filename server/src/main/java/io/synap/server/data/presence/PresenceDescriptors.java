@@ -25,7 +25,7 @@ import io.synap.protocol.command.ResourceKind;
 public final class PresenceDescriptors {
     static final Field ROOM = string("room", "The name of the room.");
     static final Field MEMBER = string("member", "The name of the member.");
-    static final Field INFO = any("info", "What the member has said about itself.");
+    static final Field INFO = any("info", "The metadata that the member has provided.");
     static final Field WATCH = flag("watch", "Whether to receive joins and leaves.");
     private static final FieldSchema PRESENT_MEMBER = type(
             "PresentMember",
@@ -39,21 +39,21 @@ public final class PresenceDescriptors {
 
     static final CommandSpec PRESENCE_LIST = ofRoom("list", "Lists the members who are present in a room.")
             .takes(CommonCommandFields.PAGING)
-            .answers(
+            .returns(
                     array("data", PRESENT_MEMBER, "The members."),
                     field("metadata", PRESENCE_PAGE, "The position of this page."))
             .at(get("/api/v1/presence/{room}"));
     static final CommandSpec PRESENCE_JOIN = ofRoom("join", "Joins a room until the subscription ends.")
             .with(CommandTrait.ON_MEMBER)
             .takes(optional(MEMBER, INFO, WATCH, CommonCommandFields.SUBSCRIPTION, CommonCommandFields.CREDIT))
-            .answers(
+            .returns(
                     CommonCommandFields.SUBSCRIPTION,
                     ROOM,
                     optional(MEMBER, integer("members", "The number of members.")));
     static final CommandSpec PRESENCE_LEAVE = ofRoom("leave", "Leaves a room.")
             .with(CommandTrait.ON_MEMBER)
             .takes(CommonCommandFields.SUBSCRIPTION)
-            .answers(CommonCommandFields.SUCCESS);
+            .returns(CommonCommandFields.SUCCESS);
 
     private PresenceDescriptors() {}
 

@@ -15,9 +15,9 @@ final class PresenceEvent extends SubscriptionEvent {
     }
 
     @Override
-    protected void members(ResultEncoder out) {
+    protected void writeFields(ResultEncoder out) {
         out.name("room").text(room).name("member").text(change.member().id());
-        PresenceJsonWriter.info(out, change.member());
+        PresenceJsonWriter.writeInfo(out, change.member());
         out.name("members").number(change.members());
     }
 
@@ -41,7 +41,7 @@ final class PresenceEvent extends SubscriptionEvent {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             out.name("room").text(room).name("members").number(count);
         }
     }

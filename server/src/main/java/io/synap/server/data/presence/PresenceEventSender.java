@@ -9,64 +9,68 @@ import org.jspecify.annotations.Nullable;
 public final class PresenceEventSender {
     private static final int EARLY_EVENTS_MAX = 256;
 
-    private final PresenceFanOutRegistry feeds;
+    private final PresenceFanOutRegistry registry;
     private final SubscriptionSink sink;
-    private @Nullable PresenceFanOut feed;
+    private @Nullable PresenceFanOut fanOut;
     private boolean started;
-    private boolean sent;
-    private boolean missed;
+    private boolean needsFlush;
+    private boolean hasDroppedEvents;
 
     /** The events that arrive while the subscription is registered with the leader, such as its own join. */
-    private final ArrayList<SubscriptionEvent> early = new ArrayList<>();
+    private final ArrayList<SubscriptionEvent> earlyEvents = new ArrayList<>();
 
-    PresenceEventSender(PresenceFanOutRegistry feeds, PresenceFanOut feed, SubscriptionSink sink) {
-        this.feeds = feeds;
-        this.feed = feed;
+    PresenceEventSender(PresenceFanOutRegistry registry, PresenceFanOut fanOut, SubscriptionSink sink) {
+        this.registry = registry;
+        this.fanOut = fanOut;
         this.sink = sink;
     }
 
     /** Starts to send events, or continues when the sink has capacity again. */
     public void resume() {
         started = true;
-        early.forEach(this::send);
-        early.clear();
-        early.trimToSize();
-        endTurn(false);
+        earlyEvents.forEach(this::send);
+        earlyEvents.clear();
+        earlyEvents.trimToSize();
+        endBatch(false);
     }
 
     void send(SubscriptionEvent event) {
         if (started && sink.capacity() > 0) {
             sink.send(event);
-            sent = true;
-        } else if (!started && early.size() < EARLY_EVENTS_MAX) {
-            early.add(event);
+            needsFlush = true;
+        } else if (!started && earlyEvents.size() < EARLY_EVENTS_MAX) {
+            earlyEvents.add(event);
         } else {
-            missed = true;
+            hasDroppedEvents = true;
         }
     }
 
-    /** @param more whether changes were dropped before they reached this subscriber */
-    void endTurn(boolean more) {
-        missed |= more;
-        PresenceFanOut from = feed;
-        if (started && missed && from != null && sink.capacity() > 0) {
-            missed = false;
-            sink.send(from.missed());
-            sent = true;
+    /**
+     * Flushes the batch, and sends the member count if events were dropped.
+     *
+     * @param droppedUpstream whether changes were dropped before they reached this subscriber
+     */
+    void endBatch(boolean droppedUpstream) {
+        hasDroppedEvents |= droppedUpstream;
+        PresenceFanOut currentFanOut = fanOut;
+        if (started && hasDroppedEvents && currentFanOut != null && sink.capacity() > 0) {
+            hasDroppedEvents = false;
+            sink.send(currentFanOut.missedEvent());
+            needsFlush = true;
         }
-        if (sent) {
-            sent = false;
+        if (needsFlush) {
+            needsFlush = false;
             sink.flush(0);
         }
     }
 
     /** Stops sending events; a second call does nothing. */
     public void close() {
-        PresenceFanOut from = feed;
-        if (from != null) {
-            feed = null;
+        PresenceFanOut currentFanOut = fanOut;
+        if (currentFanOut != null) {
+            fanOut = null;
             started = false;
-            feeds.left(from, this);
+            registry.unsubscribe(currentFanOut, this);
         }
     }
 }

@@ -12,97 +12,97 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 
 /**
- * Sends a room's changes to the subscribers of one event loop and encodes each change once. Confined to that loop, except
- * {@link #changed}.
+ * Sends a room's changes to the subscribers of one event loop, and encodes each change once. Confined to that loop,
+ * except for {@link #enqueue}.
  *
- * <p>A turn of the event loop sends a limited number of changes. If changes arrive faster, some are dropped and all
- * subscribers receive the number of members instead.
+ * <p>Each time slice sends a limited number of changes. If changes arrive faster, some are dropped and all subscribers
+ * receive the member count instead.
  */
 final class PresenceFanOut {
-    /** Maximum number of waiting changes. */
-    static final int WAITING_MAX = 16_384;
-    /** Approximate number of frames in a turn. */
-    private static final int TURN_FRAMES = 4_096;
+    /** Maximum number of queued changes. */
+    static final int QUEUED_CHANGES_MAX = 16_384;
+    /** Approximate number of frames in a time slice. */
+    private static final int FRAMES_PER_SLICE = 4_096;
 
     private final PresenceService presence;
     private final Bytes name;
-    private final String shown;
+    private final String displayName;
     private final Executor loop;
-    private final PresenceService.Hold watching;
-    private final Set<PresenceEventSender> views = new LinkedHashSet<>();
+    private final PresenceService.Registration watch;
+    private final Set<PresenceEventSender> senders = new LinkedHashSet<>();
 
     /** Guarded by itself, as are the next two fields. */
-    private final ArrayDeque<PresenceChange> waiting = new ArrayDeque<>();
+    private final ArrayDeque<PresenceChange> queue = new ArrayDeque<>();
 
-    private boolean armed;
-    private boolean overrun;
+    private boolean isDrainScheduled;
+    private boolean hasOverflowed;
 
     PresenceFanOut(PresenceService presence, Bytes name, Executor loop) {
         this.presence = presence;
         this.name = name;
-        this.shown = BinaryNameEscaper.of(name);
+        this.displayName = BinaryNameEscaper.of(name);
         this.loop = loop;
-        this.watching = presence.watch(name, this::changed);
+        this.watch = presence.watch(name, this::enqueue);
     }
 
-    private void changed(PresenceChange change) {
-        synchronized (waiting) {
-            if (waiting.size() < WAITING_MAX) {
-                waiting.add(change);
+    private void enqueue(PresenceChange change) {
+        synchronized (queue) {
+            if (queue.size() < QUEUED_CHANGES_MAX) {
+                queue.add(change);
             } else {
-                overrun = true;
+                hasOverflowed = true;
             }
-            if (armed) {
+            if (isDrainScheduled) {
                 return;
             }
-            armed = true;
+            isDrainScheduled = true;
         }
-        loop.execute(this::turn);
+        loop.execute(this::drain);
     }
 
-    private void turn() {
-        boolean more = true;
-        int budget = TURN_FRAMES;
-        while (more && budget > 0 && !views.isEmpty()) {
-            List<PresenceChange> some = take(Math.max(1, budget / views.size()));
-            more = !some.isEmpty();
-            List<PresenceEventSender> present = List.copyOf(views);
-            for (PresenceChange each : some) {
-                SubscriptionEvent event = new PresenceEvent(shown, each);
-                present.forEach(view -> view.send(event));
-                budget -= present.size();
+    private void drain() {
+        boolean hasMore = true;
+        int budget = FRAMES_PER_SLICE;
+        while (hasMore && budget > 0 && !senders.isEmpty()) {
+            List<PresenceChange> batch = pollBatch(Math.max(1, budget / senders.size()));
+            hasMore = !batch.isEmpty();
+            List<PresenceEventSender> currentSenders = List.copyOf(senders);
+            for (PresenceChange change : batch) {
+                SubscriptionEvent event = new PresenceEvent(displayName, change);
+                currentSenders.forEach(sender -> sender.send(event));
+                budget -= currentSenders.size();
             }
         }
-        end();
+        finishSlice();
     }
 
-    private List<PresenceChange> take(int most) {
-        List<PresenceChange> some = new ArrayList<>();
-        synchronized (waiting) {
-            while (some.size() < most && !waiting.isEmpty()) {
-                some.add(waiting.remove());
+    private List<PresenceChange> pollBatch(int countMax) {
+        List<PresenceChange> batch = new ArrayList<>();
+        synchronized (queue) {
+            while (batch.size() < countMax && !queue.isEmpty()) {
+                batch.add(queue.remove());
             }
         }
-        return some;
+        return batch;
     }
 
-    private void end() {
-        boolean again;
+    private void finishSlice() {
+        boolean needsAnotherSlice;
         boolean missed;
-        synchronized (waiting) {
-            again = !waiting.isEmpty() && !views.isEmpty();
-            armed = again;
-            missed = overrun && !again;
-            overrun &= !missed;
-            if (views.isEmpty()) {
-                waiting.clear();
+        synchronized (queue) {
+            needsAnotherSlice = !queue.isEmpty() && !senders.isEmpty();
+            isDrainScheduled = needsAnotherSlice;
+            missed = hasOverflowed && !needsAnotherSlice;
+            hasOverflowed &= !missed;
+            if (senders.isEmpty()) {
+                queue.clear();
             }
         }
-        for (PresenceEventSender each : List.copyOf(views)) {
-            each.endTurn(missed);
+        for (PresenceEventSender sender : List.copyOf(senders)) {
+            sender.endBatch(missed);
         }
-        if (again) {
-            EventLoopTimeSlices.next(loop, this::turn);
+        if (needsAnotherSlice) {
+            EventLoopTimeSlices.scheduleNext(loop, this::drain);
         }
     }
 
@@ -110,21 +110,21 @@ final class PresenceFanOut {
         return name;
     }
 
-    void add(PresenceEventSender view) {
-        views.add(view);
+    void add(PresenceEventSender sender) {
+        senders.add(sender);
     }
 
-    /** Removes a subscriber; true if it was the last one, which ends this feed. */
-    boolean remove(PresenceEventSender view) {
-        views.remove(view);
-        if (views.isEmpty()) {
-            watching.close();
+    /** Removes a subscriber. Returns true if it was the last one, which ends this fan-out. */
+    boolean remove(PresenceEventSender sender) {
+        senders.remove(sender);
+        if (senders.isEmpty()) {
+            watch.close();
             return true;
         }
         return false;
     }
 
-    SubscriptionEvent missed() {
-        return new PresenceEvent.Missed(shown, presence.count(name));
+    SubscriptionEvent missedEvent() {
+        return new PresenceEvent.Missed(displayName, presence.count(name));
     }
 }

@@ -8,7 +8,7 @@ import java.util.Map;
 /** The presence fan-outs of one event loop. Confined to it. */
 public final class PresenceFanOutRegistry {
     private final PresenceService presence;
-    private final Map<Bytes, PresenceFanOut> feeds = new HashMap<>();
+    private final Map<Bytes, PresenceFanOut> fanOuts = new HashMap<>();
 
     public PresenceFanOutRegistry(PresenceService presence) {
         this.presence = presence;
@@ -23,20 +23,20 @@ public final class PresenceFanOutRegistry {
      *
      * @throws io.synap.protocol.error.SynapException LIMIT_REACHED
      */
-    public PresenceEventSender view(Bytes room, SubscriptionSink sink) {
-        PresenceFanOut feed = feeds.get(room);
-        if (feed == null) {
-            feed = new PresenceFanOut(presence, room, sink.loop());
-            feeds.put(room, feed);
+    public PresenceEventSender subscribe(Bytes room, SubscriptionSink sink) {
+        PresenceFanOut fanOut = fanOuts.get(room);
+        if (fanOut == null) {
+            fanOut = new PresenceFanOut(presence, room, sink.loop());
+            fanOuts.put(room, fanOut);
         }
-        PresenceEventSender view = new PresenceEventSender(this, feed, sink);
-        feed.add(view);
-        return view;
+        PresenceEventSender sender = new PresenceEventSender(this, fanOut, sink);
+        fanOut.add(sender);
+        return sender;
     }
 
-    void left(PresenceFanOut feed, PresenceEventSender view) {
-        if (feed.remove(view)) {
-            feeds.remove(feed.name());
+    void unsubscribe(PresenceFanOut fanOut, PresenceEventSender sender) {
+        if (fanOut.remove(sender)) {
+            fanOuts.remove(fanOut.name());
         }
     }
 }

@@ -21,39 +21,39 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PresenceHandlerRegistry {
 
-    private final PresenceFanOutRegistry feeds;
-    private final ShardAccessor access;
+    private final PresenceFanOutRegistry fanOuts;
+    private final ShardAccessor accessor;
     private final CommandLimits limits;
     private final NativeByteString room = new NativeByteString();
 
     /** Adds the commands to the registry. */
     public PresenceHandlerRegistry(
-            PresenceFanOutRegistry feeds, ShardAccessor access, CommandLimits limits, CommandRegistry registry) {
-        this.feeds = feeds;
-        this.access = access;
+            PresenceFanOutRegistry fanOuts, ShardAccessor accessor, CommandLimits limits, CommandRegistry registry) {
+        this.fanOuts = fanOuts;
+        this.accessor = accessor;
         this.limits = limits;
-        PresenceSubscriptionSource source = new PresenceSubscriptionSource(feeds, access);
+        PresenceSubscriptionSource source = new PresenceSubscriptionSource(fanOuts, accessor);
         registry.add(PresenceDescriptors.PRESENCE_LIST, this::list)
-                .add(PresenceDescriptors.PRESENCE_JOIN, call -> call.live().subscribe(call, source))
+                .add(PresenceDescriptors.PRESENCE_JOIN, call -> call.subscriberSession().subscribe(call, source))
                 .add(PresenceDescriptors.PRESENCE_LEAVE, UnsubscribeHandlers::leave);
     }
 
     private void list(CommandCall call) {
         call.name(0, room, PresenceDescriptors.ROOM.name());
-        PresenceJoinRequest.ensureOn(call.authorizer().read(call, room));
-        access.ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
+        PresenceJoinRequest.ensurePresenceEnabled(call.authorizer().authorizeRead(call, room));
+        accessor.ensureServed(1L << HashSlots.shardOf(room.address(), room.length()));
         Bytes name = Bytes.of(room.toArray());
         RequestParameters arguments = call.arguments();
         int limit = ListPagination.limit(arguments, limits);
-        List<PresentMember> page = feeds.presence().list(name, arguments.textOrNull(CommonCommandFields.CURSOR), limit);
+        List<PresentMember> page = fanOuts.presence().list(name, arguments.textOrNull(CommonCommandFields.CURSOR), limit);
         @Nullable String cursor = page.size() < limit ? null : page.getLast().id();
         ResultEncoder out = ListPagination.begin(call);
-        page.forEach(each -> PresenceJsonWriter.write(out, each));
+        page.forEach(member -> PresenceJsonWriter.write(out, member));
         ListPagination.metadata(out, limit)
                 .name("cursor")
                 .any(cursor)
                 .name("room")
                 .text(BinaryNameEscaper.of(name));
-        out.name("total").number(feeds.presence().count(name)).endObject().endObject();
+        out.name("total").number(fanOuts.presence().count(name)).endObject().endObject();
     }
 }

@@ -44,26 +44,26 @@ public record PresenceJoinRequest(String member, Bytes info) {
     }
 
     /**
-     * Returns this membership if the client may have it: under the name of its own user, or under any name if it may write to
-     * the room.
+     * Authorizes the join, and applies the namespace's policy. A client may join under its own user name, or under any
+     * name if it may write to the room.
      *
      * @throws SynapException NO_PERMISSION
      */
-    public PresenceJoinRequest checked(
-            CommandCall call, NativeByteString room, NamespaceAuthorizer.NamespacePolicy terms) {
-        ensureOn(terms);
+    public PresenceJoinRequest authorize(
+            CommandCall call, NativeByteString room, NamespaceAuthorizer.NamespacePolicy policy) {
+        ensurePresenceEnabled(policy);
         if (!member.isEmpty()) {
-            call.identity().rightsAs(member).require(PermissionDomain.STREAM, Permission.WRITE, room);
+            call.identity().permissionsAs(member).require(PermissionDomain.STREAM, Permission.WRITE, room);
         }
-        boolean joins = member.isEmpty() && terms.presence() == Namespace.Presence.AUTOMATIC;
+        boolean joinsAutomatically = member.isEmpty() && policy.presence() == Namespace.Presence.AUTOMATIC;
         return new PresenceJoinRequest(
-                joins ? call.identity().user() : member,
-                terms.info() == null ? info : Bytes.utf8(terms.info().toString()));
+                joinsAutomatically ? call.identity().user() : member,
+                policy.info() == null ? info : Bytes.utf8(policy.info().toString()));
     }
 
     /** @throws SynapException NO_PERMISSION if the room's namespace has no presence */
-    static void ensureOn(NamespaceAuthorizer.NamespacePolicy terms) {
-        if (terms.presence() == Namespace.Presence.OFF) {
+    static void ensurePresenceEnabled(NamespaceAuthorizer.NamespacePolicy policy) {
+        if (policy.presence() == Namespace.Presence.OFF) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "presence is off in the namespace of this room");
         }
     }

@@ -9,12 +9,12 @@ final class PresenceJsonWriter {
 
     static void write(ResultEncoder out, PresentMember member) {
         out.beginObject().name("member").text(member.id());
-        info(out, member);
+        writeInfo(out, member);
         out.name("connections").number(member.connections());
         out.name("since").number(member.sinceMillis()).endObject();
     }
 
-    static void info(ResultEncoder out, PresentMember member) {
+    static void writeInfo(ResultEncoder out, PresentMember member) {
         out.name("info");
         if (member.info().length() == 0) {
             out.nullValue();

@@ -24,43 +24,45 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presence between the leader and the other nodes. A node registers the joins of its clients, and mirrors the rooms that they use. The
- * leader orders the changes, and sends each to a node once. Thread-safe.
+ * Replicates presence between the leader and the other nodes. A node registers its clients' joins with the leader, and
+ * mirrors the rooms that they use. The leader orders the changes, and sends each change once to each node. Thread-safe.
  *
- * <p>After a failover, mirrored members have the grace time to be confirmed. So watchers see a leave only for those that are gone.
+ * <p>After a failover, mirrored members must be confirmed within the grace time. Watchers therefore see a leave only
+ * for members that are really gone.
  *
- * <p>If this node has no heap for a mirror, or the leader none for its watch, all subscriptions to the room on this node end.
+ * <p>If this node lacks the heap for a mirror, or the leader lacks it for the watch, all of this node's subscriptions
+ * to the room end.
  */
 public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> {
-    // The messages of the leader.
+    // The message types that the leader sends.
     static final byte PRESENT = 0;
     static final byte JOINED = 1;
     static final byte LEFT = 2;
     static final byte UNWATCHED = 3;
     static final byte REFUSED = 4;
 
-    /** In place of the ID of a join. */
+    /** The ID that marks an interest as a watch instead of a join. */
     static final long WATCH = 0;
 
     /** A join to a room, or the {@link #WATCH} of it. */
     record Interest(Bytes room, long id) {}
 
     /** A subscription on this node: a connection of a member, or an observer. Guarded by the relay. */
-    private final class LocalHold implements PresenceService.Hold {
+    private final class LocalRegistration implements PresenceService.Registration {
         private final Bytes room;
         private final long id = ++lastId;
 
         /** Null for an observer. */
         private final @Nullable PresentMember member;
 
-        /** Null unless this node has the authoritative state. */
-        private PresenceService.@Nullable Hold applied;
+        /** The join in the local service; null unless this node has the authoritative state. */
+        private PresenceService.@Nullable Registration applied;
 
         private @Nullable Consumer<SynapException> listener;
         private volatile boolean accepted;
         private volatile @Nullable SynapException refusal;
 
-        private LocalHold(Bytes room, @Nullable PresentMember member) {
+        private LocalRegistration(Bytes room, @Nullable PresentMember member) {
             this.room = room;
             this.member = member;
         }
@@ -75,11 +77,11 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         }
 
         @Override
-        public void onRefusal(Consumer<SynapException> only) {
+        public void onRefusal(Consumer<SynapException> refusalListener) {
             synchronized (PresenceRelay.this) {
-                listener = only;
+                listener = refusalListener;
                 if (refusal != null) {
-                    only.accept(refusal);
+                    refusalListener.accept(refusal);
                 }
             }
         }
@@ -103,15 +105,21 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     private final MemberLinks links;
 
     // Guarded by this.
-    private final Map<Long, LocalHold> joins = new LinkedHashMap<>();
-    private final Map<Bytes, Set<LocalHold>> holdsByRoom = new HashMap<>();
+    private final Map<Long, LocalRegistration> joins = new LinkedHashMap<>();
+    private final Map<Bytes, Set<LocalRegistration>> registrationsByRoom = new HashMap<>();
     private long lastId;
 
-    /** The rooms without a mirror. They take no subscriptions until the leader has ended the watch, so that the next one is complete. */
+    /**
+     * The rooms whose mirror was refused. They accept no subscriptions until the leader has ended the watch, so that
+     * the next mirror is complete.
+     */
     private final Map<Bytes, SynapException> refusedRooms = new HashMap<>();
 
-    /** The rooms that were watched before the present link. Their watchers learn who has joined in between. */
-    private final Set<Bytes> continued = new HashSet<>();
+    /**
+     * The rooms that were already watched before the current link. Their watchers are notified of the members that
+     * joined in between.
+     */
+    private final Set<Bytes> resumedRooms = new HashSet<>();
 
     private volatile boolean restored;
 
@@ -124,40 +132,40 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     /** Must be called before the first join, and before the node joins its cluster. */
     public static void connect(PresenceService presence, DataNode node) {
         PresenceRelay relay = new PresenceRelay(presence, node);
-        presence.relay(relay);
+        presence.setRelay(relay);
         relay.start();
         InterestReceiver.start(node, MemberLink.Kind.PRESENCE, link -> new RemotePresence(presence, link));
     }
 
-    /** Whether this node cannot know who has left. */
+    /** Whether this follower's mirrors may be out of date, so that it must not expire members. */
     boolean isStale() {
         return isFollowing() && (links.toLeader() == null || !restored);
     }
 
     /** Mirrors a room for as long as a local watch lasts. */
-    PresenceService.Hold watch(Bytes room, PresenceService.Hold local) {
+    PresenceService.Registration watch(Bytes room, PresenceService.Registration local) {
         Interest interest = new Interest(room, WATCH);
         add(interest, 1);
-        return PresenceService.once(() -> {
+        return PresenceService.closingOnce(() -> {
             local.close();
             add(interest, -1);
         });
     }
 
-    synchronized PresenceService.Hold observe(Bytes room) {
+    synchronized PresenceService.Registration observe(Bytes room) {
         checkMirror(room);
-        return hold(room, null);
+        return addRegistration(room, null);
     }
 
-    synchronized PresenceService.Hold join(Bytes room, PresentMember member) {
-        PresenceService.Hold applied = null;
+    synchronized PresenceService.Registration join(Bytes room, PresentMember member) {
+        PresenceService.Registration applied = null;
         if (isFollowing()) {
-            presence.checkRoom(room);
+            presence.checkRoomLimit(room);
             checkMirror(room);
         } else {
             applied = presence.apply(room, member, false);
         }
-        LocalHold join = hold(room, member);
+        LocalRegistration join = addRegistration(room, member);
         join.applied = applied;
         join.accepted = applied != null;
         joins.put(join.id, join);
@@ -173,22 +181,22 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
         }
     }
 
-    private LocalHold hold(Bytes room, @Nullable PresentMember member) {
-        LocalHold hold = new LocalHold(room, member);
-        holdsByRoom.computeIfAbsent(room, _ -> new HashSet<>(2)).add(hold);
-        return hold;
+    private LocalRegistration addRegistration(Bytes room, @Nullable PresentMember member) {
+        LocalRegistration registration = new LocalRegistration(room, member);
+        registrationsByRoom.computeIfAbsent(room, _ -> new HashSet<>(2)).add(registration);
+        return registration;
     }
 
-    private synchronized void leave(LocalHold hold) {
-        holdsByRoom.computeIfPresent(hold.room, (_, holds) -> holds.remove(hold) && holds.isEmpty() ? null : holds);
-        if (joins.remove(hold.id) != null) {
-            release(hold);
-            add(new Interest(hold.room, hold.id), -1);
-            add(new Interest(hold.room, WATCH), -1);
+    private synchronized void leave(LocalRegistration registration) {
+        registrationsByRoom.computeIfPresent(registration.room, (_, registrations) -> registrations.remove(registration) && registrations.isEmpty() ? null : registrations);
+        if (joins.remove(registration.id) != null) {
+            release(registration);
+            add(new Interest(registration.room, registration.id), -1);
+            add(new Interest(registration.room, WATCH), -1);
         }
     }
 
-    private static void release(LocalHold join) {
+    private static void release(LocalRegistration join) {
         if (join.applied != null) {
             join.applied.close();
             join.applied = null;
@@ -199,7 +207,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     protected void write(Interest key, DataOutputStream out) throws IOException {
         ShardGroupRpcCodec.write(out, key.room.toArray());
         out.writeLong(key.id);
-        LocalHold join = joins.get(key.id);
+        LocalRegistration join = joins.get(key.id);
         if (join != null) {
             writeMember(out, Objects.requireNonNull(join.member));
             out.writeBoolean(join.accepted);
@@ -213,7 +221,7 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
     }
 
     static PresentMember readMember(DataInputStream in) throws IOException {
-        return new PresentMember(in.readUTF(), Bytes.of(ShardGroupRpcCodec.bytes(in)), 1, in.readLong());
+        return new PresentMember(in.readUTF(), Bytes.of(ShardGroupRpcCodec.readBytes(in)), 1, in.readLong());
     }
 
     @Override
@@ -223,17 +231,17 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
             return;
         }
         byte type = in.readByte();
-        Bytes room = Bytes.of(ShardGroupRpcCodec.bytes(in));
+        Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(in));
         switch (type) {
-            case PRESENT -> mirror(room, readMember(in), continued.contains(room), 0);
+            case PRESENT -> mirror(room, readMember(in), resumedRooms.contains(room), 0);
             case JOINED -> mirror(room, readMember(in), true, readCount(in));
             case LEFT -> presence.removeMirrored(room, readMember(in).id(), readCount(in));
             case UNWATCHED -> {
-                continued.remove(room);
+                resumedRooms.remove(room);
                 refusedRooms.remove(room);
                 presence.dropMirror(room);
             }
-            case REFUSED -> refused(room, in.readLong(), new SynapException(ErrorCode.LIMIT_REACHED, in.readUTF()));
+            case REFUSED -> onRefused(room, in.readLong(), new SynapException(ErrorCode.LIMIT_REACHED, in.readUTF()));
             default -> throw new IOException("unknown presence message " + type);
         }
     }
@@ -248,43 +256,43 @@ public final class PresenceRelay extends InterestSender<PresenceRelay.Interest> 
             return;
         }
         if (RetainedHeapLimit.isReserveUsedUp() && !presence.contains(room, member.id())) {
-            refused(room, WATCH, RetainedHeapLimit.refusal());
+            onRefused(room, WATCH, RetainedHeapLimit.refusal());
         } else {
             presence.mirror(room, member, announce, leaderCount);
         }
     }
 
-    private void refused(Bytes room, long id, SynapException reason) {
-        LocalHold join = joins.get(id);
+    private void onRefused(Bytes room, long id, SynapException reason) {
+        LocalRegistration join = joins.get(id);
         if (join != null) {
             join.refuse(reason);
         } else if (id == WATCH) {
             refusedRooms.put(room, reason);
             presence.dropMirror(room);
-            List.copyOf(holdsByRoom.getOrDefault(room, Set.of())).forEach(each -> each.refuse(reason));
+            List.copyOf(registrationsByRoom.getOrDefault(room, Set.of())).forEach(registration -> registration.refuse(reason));
         }
     }
 
     @Override
-    protected void linked(MemberLink opened) {
+    protected void onLinkUp(MemberLink openedLink) {
         restored = false;
         refusedRooms.clear();
-        continued.clear();
-        keys().forEach(each -> continued.add(each.room));
+        resumedRooms.clear();
+        keys().forEach(interest -> resumedRooms.add(interest.room));
         presence.restartGrace();
         joins.values().forEach(PresenceRelay::release);
     }
 
     @Override
-    protected void restored() {
+    protected void onInitialSyncDone() {
         restored = true;
     }
 
     @Override
-    protected synchronized void elected() {
+    protected synchronized void onElected() {
         presence.restartGrace();
         refusedRooms.clear();
-        for (LocalHold join : joins.values()) {
+        for (LocalRegistration join : joins.values()) {
             if (join.applied == null && join.refusal == null) {
                 join.applied = presence.apply(join.room, Objects.requireNonNull(join.member), true);
             }

@@ -20,10 +20,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of rooms on this node. Thread-safe.
+ * Tracks which members are present in each room. Presence is held only in memory, and is not logged.
  *
- * <p>A member joins with its first connection. It leaves some time after its last connection ends, when {@link #sweep} is
- * called, so that a client can reconnect without leaving. Presence is not stored.
+ * <p>A member joins with its first connection; each connection has a {@link Registration}. When the last one closes, a
+ * grace time starts, so that a client can reconnect without leaving. {@link #sweep} removes the members whose grace
+ * time has ended.
+ *
+ * <p>Thread-safe. A room is locked through its entry in a concurrent map. Watchers are notified under that lock, so
+ * they see the room's changes in order, and must not block.
+ *
+ * <p>In a cluster, joins and watches pass through the {@link PresenceRelay}:
+ *
+ * <ul>
+ *   <li>The leader has the authoritative state.
+ *   <li>Another node mirrors the rooms that its clients use. It expires no member while it has no link to the leader.
+ *   <li>After a failover, the nodes register their joins again. Members that are not confirmed within the grace time
+ *       leave.
+ * </ul>
  */
 public final class PresenceService {
     /** Maximum number of members that one {@link #sweep} removes. */
@@ -35,24 +48,24 @@ public final class PresenceService {
     /** A member of a room; guarded by the room's entry in the map. */
     private static final class MemberState {
         private final String member;
-        private final long since;
+        private final long joinedMillis;
         private Bytes info = Bytes.EMPTY;
         private int connections;
         /** When the member leaves; meaningless while it has connections. */
         private long leavesAt;
-        /** Whether {@link #leaving} contains the member. */
+        /** Whether {@link #pendingLeaves} contains the member. */
         private boolean queued;
 
-        /** Whether the present leader has reported the member, and will report its leave. */
+        /** Whether the current leader has reported the member, and will report its leave. */
         private boolean mirrored;
 
-        private MemberState(String member, long since) {
+        private MemberState(String member, long joinedMillis) {
             this.member = member;
-            this.since = since;
+            this.joinedMillis = joinedMillis;
         }
 
         private PresentMember toPresentMember() {
-            return new PresentMember(member, info, connections, since);
+            return new PresentMember(member, info, connections, joinedMillis);
         }
     }
 
@@ -66,18 +79,18 @@ public final class PresenceService {
         }
     }
 
-    private record Leaving(Bytes room, MemberState state, long at) {}
+    private record PendingLeave(Bytes room, MemberState state, long dueMillis) {}
 
     private final PresenceLimits limits;
     private final Clock clock;
     private final LongSupplier graceClock;
     private final ConcurrentHashMap<Bytes, RoomState> rooms = new ConcurrentHashMap<>();
-    private final AtomicInteger total = new AtomicInteger();
+    private final AtomicInteger totalMembers = new AtomicInteger();
     /**
-     * In the order of their times, since all members have the same grace time; guarded by itself. A member is in it at most
-     * once.
+     * The scheduled leaves in time order, since all members have the same grace time. Guarded by itself. It contains a
+     * member at most once.
      */
-    private final ArrayDeque<Leaving> leaving = new ArrayDeque<>();
+    private final ArrayDeque<PendingLeave> pendingLeaves = new ArrayDeque<>();
 
     /** Null outside a cluster. */
     private volatile @Nullable PresenceRelay relay;
@@ -95,22 +108,29 @@ public final class PresenceService {
     }
 
     /** A connection's membership or watch. */
-    public interface Hold {
-        /** Ends it; a second call does nothing. Thread-safe. */
+    public interface Registration {
+        /** Ends the registration. Idempotent and thread-safe. */
         void close();
 
-        /** @throws SynapException LIMIT_REACHED if the leader has refused it; known after {@link PresenceService#registered} */
+        /**
+         * Checks the leader's decision, which is known after {@link PresenceService#registered}.
+         *
+         * @throws SynapException LIMIT_REACHED if the leader has refused the registration
+         */
         default void confirm() {}
 
-        /** Sets what is called if a node has no heap for it. That happens on any thread, or at once, and must not block. */
+        /**
+         * Sets the listener that is called if a node lacks the heap for this registration. It runs on any thread,
+         * possibly at once, and must not block.
+         */
         default void onRefusal(Consumer<SynapException> listener) {}
     }
 
-    static Hold once(Runnable end) {
+    static Registration closingOnce(Runnable closeAction) {
         AtomicBoolean open = new AtomicBoolean(true);
         return () -> {
             if (open.getAndSet(false)) {
-                end.run();
+                closeAction.run();
             }
         };
     }
@@ -121,38 +141,43 @@ public final class PresenceService {
      * @param info JSON, or empty
      * @throws SynapException INVALID_ARGUMENT if the ID or the info is too long or the ID is empty, LIMIT_REACHED
      */
-    public Hold join(Bytes room, String member, Bytes info) {
-        check(member, info);
+    public Registration join(Bytes room, String member, Bytes info) {
+        validate(member, info);
         PresentMember joining = new PresentMember(member, info, 1, clock.millis());
-        PresenceRelay present = relay;
-        return present == null ? apply(room, joining, false) : present.join(room, joining);
+        PresenceRelay currentRelay = relay;
+        return currentRelay == null ? apply(room, joining, false) : currentRelay.join(room, joining);
     }
 
-    /** @param again whether a former leader has accepted it; then no limit applies, and a known info stays */
-    Hold apply(Bytes room, PresentMember member, boolean again) {
-        if (!again) {
+    /**
+     * Applies a join to the authoritative state.
+     *
+     * @param isRejoin whether a former leader has accepted the join; then no limit applies, and an existing member
+     *     keeps its info
+     */
+    Registration apply(Bytes room, PresentMember member, boolean isRejoin) {
+        if (!isRejoin) {
             RetainedHeapLimit.check();
-            checkRoom(room);
+            checkRoomLimit(room);
         }
         update(room, roomState -> {
-            MemberState known = roomState.members.get(member.id());
-            if (known == null && !again && roomState.members.size() >= limits.membersMax()) {
+            MemberState existing = roomState.members.get(member.id());
+            if (existing == null && !isRejoin && roomState.members.size() >= limits.membersMax()) {
                 throw limit("members of the room", roomState.members.size(), LimitHitCounter.PRESENCE_MEMBERS);
             }
-            MemberState state = known == null ? add(roomState, member) : known;
+            MemberState state = existing == null ? add(roomState, member) : existing;
             state.connections++;
-            if (known == null || (!again && !state.info.equals(member.info()))) {
+            if (existing == null || (!isRejoin && !state.info.equals(member.info()))) {
                 state.info = member.info();
                 notifyWatchers(roomState, state, true, 0);
             }
         });
-        return once(() -> leave(room, member.id()));
+        return closingOnce(() -> leave(room, member.id()));
     }
 
     private MemberState add(RoomState roomState, PresentMember member) {
         MemberState state = new MemberState(member.id(), member.sinceMillis());
         roomState.members.put(member.id(), state);
-        var _ = total.incrementAndGet();
+        var _ = totalMembers.incrementAndGet();
         return state;
     }
 
@@ -165,7 +190,7 @@ public final class PresenceService {
         });
     }
 
-    private static void check(String member, Bytes info) {
+    private static void validate(String member, Bytes info) {
         if (member.isEmpty() || member.length() > PresenceLimits.MEMBER_CHARS_MAX) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -178,16 +203,16 @@ public final class PresenceService {
         }
     }
 
-    void checkRoom(Bytes room) {
+    void checkRoomLimit(Bytes room) {
         long count = rooms.mappingCount();
         if (count >= limits.roomsMax() && !rooms.containsKey(room)) {
             throw limit("rooms with members", count, LimitHitCounter.PRESENCE_ROOMS);
         }
     }
 
-    private static SynapException limit(String what, long count, LimitHitCounter limit) {
-        return limit.refuses(new SynapException(
-                ErrorCode.LIMIT_REACHED, "there are " + count + " " + what + " (" + limit.label() + ")"));
+    private static SynapException limit(String description, long count, LimitHitCounter limit) {
+        return limit.recordRefusal(new SynapException(
+                ErrorCode.LIMIT_REACHED, "there are " + count + " " + description + " (" + limit.label() + ")"));
     }
 
     private void leave(Bytes room, String member) {
@@ -195,17 +220,17 @@ public final class PresenceService {
             MemberState state = roomState.members.get(member);
             if (state != null && --state.connections == 0) {
                 state.leavesAt = graceClock.getAsLong() + limits.graceMillis();
-                await(name, state);
+                scheduleLeave(name, state);
             }
             return roomState;
         });
     }
 
-    private void await(Bytes room, MemberState state) {
+    private void scheduleLeave(Bytes room, MemberState state) {
         if (!state.queued) {
             state.queued = true;
-            synchronized (leaving) {
-                leaving.add(new Leaving(room, state, state.leavesAt));
+            synchronized (pendingLeaves) {
+                pendingLeaves.add(new PendingLeave(room, state, state.leavesAt));
             }
         }
     }
@@ -217,31 +242,31 @@ public final class PresenceService {
      */
     public int sweep() {
         long now = graceClock.getAsLong();
-        PresenceRelay present = relay;
-        if ((present != null && present.isStale()) || now < noLeavesBefore) {
+        PresenceRelay currentRelay = relay;
+        if ((currentRelay != null && currentRelay.isStale()) || now < noLeavesBefore) {
             return 0;
         }
-        int left = 0;
-        for (int looked = 0; looked < SWEEP_MAX; looked++) {
-            Leaving due = nextDue(now);
+        int removed = 0;
+        for (int examined = 0; examined < SWEEP_MAX; examined++) {
+            PendingLeave due = nextDue(now);
             if (due == null) {
-                return left;
+                return removed;
             }
-            left += end(due, now) ? 1 : 0;
+            removed += removeIfExpired(due, now) ? 1 : 0;
         }
-        return left;
+        return removed;
     }
 
-    private @Nullable Leaving nextDue(long now) {
-        synchronized (leaving) {
-            Leaving head = leaving.peek();
-            return head != null && head.at <= now ? leaving.poll() : null;
+    private @Nullable PendingLeave nextDue(long now) {
+        synchronized (pendingLeaves) {
+            PendingLeave head = pendingLeaves.peek();
+            return head != null && head.dueMillis <= now ? pendingLeaves.poll() : null;
         }
     }
 
-    /** Removes a member unless it has a new connection; true if it was removed. */
-    private boolean end(Leaving due, long now) {
-        boolean[] ended = new boolean[1];
+    /** Removes a member unless it has reconnected or is mirrored. Returns whether it was removed. */
+    private boolean removeIfExpired(PendingLeave due, long now) {
+        boolean[] removed = new boolean[1];
         rooms.computeIfPresent(due.room, (name, roomState) -> {
             MemberState state = due.state;
             state.queued = false;
@@ -250,23 +275,23 @@ public final class PresenceService {
             }
             if (state.leavesAt > now) {
                 // The member reconnected and left again.
-                await(name, state);
+                scheduleLeave(name, state);
                 return roomState;
             }
             roomState.members.remove(state.member);
-            var _ = total.decrementAndGet();
-            ended[0] = true;
+            var _ = totalMembers.decrementAndGet();
+            removed[0] = true;
             notifyWatchers(roomState, state, false, 0);
             return roomState.isEmpty() ? null : roomState;
         });
-        return ended[0];
+        return removed[0];
     }
 
     /** @param leaderCount the leader's number of members, which is higher while a mirror is incomplete; 0 if there is none */
     private static void notifyWatchers(RoomState roomState, MemberState state, boolean joined, int leaderCount) {
         PresenceChange change =
                 new PresenceChange(joined, state.toPresentMember(), Math.max(leaderCount, roomState.members.size()));
-        roomState.watchers.forEach(each -> each.changed(change));
+        roomState.watchers.forEach(listener -> listener.onChange(change));
     }
 
     /**
@@ -274,42 +299,42 @@ public final class PresenceService {
      *
      * @throws SynapException LIMIT_REACHED
      */
-    public Hold watch(Bytes room, PresenceChangeListener watcher) {
-        checkRoom(room);
-        update(room, roomState -> roomState.watchers.add(watcher));
-        PresenceRelay present = relay;
-        return present == null ? watchHold(room, watcher) : present.watch(room, watchHold(room, watcher));
+    public Registration watch(Bytes room, PresenceChangeListener listener) {
+        checkRoomLimit(room);
+        update(room, roomState -> roomState.watchers.add(listener));
+        PresenceRelay currentRelay = relay;
+        return currentRelay == null ? watchRegistration(room, listener) : currentRelay.watch(room, watchRegistration(room, listener));
     }
 
-    private Hold watchHold(Bytes room, PresenceChangeListener watcher) {
-        return () -> update(room, roomState -> roomState.watchers.remove(watcher));
+    private Registration watchRegistration(Bytes room, PresenceChangeListener listener) {
+        return () -> update(room, roomState -> roomState.watchers.remove(listener));
     }
 
     /**
-     * A hold that changes nothing, for a subscriber that shares a {@link #watch} and has to learn of its refusal.
+     * Returns a passive registration, through which a subscriber that shares a {@link #watch} learns of its refusal.
      *
      * @throws SynapException LIMIT_REACHED
      */
-    Hold observe(Bytes room) {
-        PresenceRelay present = relay;
-        return present == null ? () -> {} : present.observe(room);
+    Registration observe(Bytes room) {
+        PresenceRelay currentRelay = relay;
+        return currentRelay == null ? () -> {} : currentRelay.observe(room);
     }
 
     /** Reports the changes of a room to another node, which has checked the limit. */
-    Hold watchRemote(Bytes room, PresenceChangeListener watcher) {
-        update(room, roomState -> roomState.watchers.add(watcher));
-        return watchHold(room, watcher);
+    Registration watchRemote(Bytes room, PresenceChangeListener listener) {
+        update(room, roomState -> roomState.watchers.add(listener));
+        return watchRegistration(room, listener);
     }
 
-    void relay(PresenceRelay ofCluster) {
-        relay = ofCluster;
+    void setRelay(PresenceRelay clusterRelay) {
+        relay = clusterRelay;
     }
 
     /** See {@link PresenceRelay#registered}. */
     @Nullable
     CompletionStage<Void> registered() {
-        PresenceRelay present = relay;
-        return present == null ? null : present.registered();
+        PresenceRelay currentRelay = relay;
+        return currentRelay == null ? null : currentRelay.registered();
     }
 
     boolean contains(Bytes room, String member) {
@@ -318,12 +343,15 @@ public final class PresenceService {
         return found[0];
     }
 
-    /** Copies a member of the leader. Watchers are told only if {@code announce} is set, and something has changed. */
+    /**
+     * Mirrors a member that the leader has reported. Watchers are notified only if {@code announce} is set and the
+     * member has changed.
+     */
     void mirror(Bytes room, PresentMember member, boolean announce, int leaderCount) {
         update(room, roomState -> {
-            MemberState known = roomState.members.get(member.id());
-            MemberState state = known == null ? add(roomState, member) : known;
-            boolean changed = known == null || !state.info.equals(member.info());
+            MemberState existing = roomState.members.get(member.id());
+            MemberState state = existing == null ? add(roomState, member) : existing;
+            boolean changed = existing == null || !state.info.equals(member.info());
             state.info = member.info();
             state.mirrored = true;
             if (changed && announce) {
@@ -336,7 +364,7 @@ public final class PresenceService {
         update(room, roomState -> {
             MemberState state = roomState.members.remove(member);
             if (state != null) {
-                var _ = total.decrementAndGet();
+                var _ = totalMembers.decrementAndGet();
                 notifyWatchers(roomState, state, false, leaderCount);
             }
         });
@@ -344,15 +372,18 @@ public final class PresenceService {
 
     void dropMirror(Bytes room) {
         update(room, roomState -> {
-            var _ = total.addAndGet(-roomState.members.size());
+            var _ = totalMembers.addAndGet(-roomState.members.size());
             roomState.members.clear();
         });
     }
 
-    /** Nobody leaves during the grace time from now on. Then the mirrored members leave that were not confirmed. */
+    /**
+     * Restarts the grace time after a failover. No member leaves during it; afterwards, the mirrored members that were
+     * not confirmed leave.
+     */
     void restartGrace() {
         long now = graceClock.getAsLong();
-        if (total.get() > 0) {
+        if (totalMembers.get() > 0) {
             noLeavesBefore = now + Math.max(FAILOVER_GRACE_MILLIS_MIN, limits.graceMillis());
         }
         for (Bytes room : rooms.keySet()) {
@@ -361,7 +392,7 @@ public final class PresenceService {
                     roomState -> roomState.members.values().forEach(state -> {
                         state.mirrored = false;
                         state.leavesAt = now + limits.graceMillis();
-                        await(room, state);
+                        scheduleLeave(room, state);
                     }));
         }
     }
@@ -371,21 +402,24 @@ public final class PresenceService {
      *
      * @param after null for the first page
      */
-    public List<PresentMember> list(Bytes room, @Nullable String after, int most) {
+    public List<PresentMember> list(Bytes room, @Nullable String after, int countMax) {
         List<PresentMember> page = new ArrayList<>();
-        var _ = visit(room, after, most, page::add);
+        var _ = visit(room, after, countMax, page::add);
         return page;
     }
 
-    /** As {@link #list}, with a visitor that runs under the room's lock. Returns the last ID; null if no member was visited. */
+    /**
+     * Like {@link #list}, with a visitor that runs under the room's lock. Returns the last ID; null if no member was
+     * visited.
+     */
     @Nullable
-    String visit(Bytes room, @Nullable String after, int most, Consumer<PresentMember> visitor) {
+    String visit(Bytes room, @Nullable String after, int countMax, Consumer<PresentMember> visitor) {
         @Nullable String[] last = new @Nullable String[1];
         rooms.computeIfPresent(room, (name, roomState) -> {
             var members = after == null ? roomState.members : roomState.members.tailMap(after, false);
-            Iterator<MemberState> rest = members.values().iterator();
-            for (int i = 0; i < most && rest.hasNext(); i++) {
-                MemberState state = rest.next();
+            Iterator<MemberState> iterator = members.values().iterator();
+            for (int i = 0; i < countMax && iterator.hasNext(); i++) {
+                MemberState state = iterator.next();
                 last[0] = state.member;
                 visitor.accept(state.toPresentMember());
             }
@@ -405,7 +439,7 @@ public final class PresenceService {
     }
 
     /** The number of members of all rooms. */
-    public int total() {
-        return total.get();
+    public int totalMembers() {
+        return totalMembers.get();
     }
 }

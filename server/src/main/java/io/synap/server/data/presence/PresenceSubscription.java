@@ -12,86 +12,86 @@ import org.jspecify.annotations.Nullable;
 /** A subscriber that is a member of a room, watches its members, or both. Confined to its event loop. */
 public final class PresenceSubscription {
     private final PresenceService presence;
-    private final @Nullable PresenceEventSender view;
-    private final PresenceService.Hold hold;
+    private final @Nullable PresenceEventSender sender;
+    private final PresenceService.Registration registration;
 
-    /** Null until the client has its confirmation. */
-    private @Nullable Consumer<SynapException> end;
+    /** Ends the client's subscription; null until the subscription is confirmed to the client. */
+    private @Nullable Consumer<SynapException> endCallback;
 
     private @Nullable SynapException refusal;
     private boolean closed;
 
     private PresenceSubscription(
-            PresenceService presence, @Nullable PresenceEventSender view, PresenceService.Hold hold) {
+            PresenceService presence, @Nullable PresenceEventSender sender, PresenceService.Registration registration) {
         this.presence = presence;
-        this.view = view;
-        this.hold = hold;
+        this.sender = sender;
+        this.registration = registration;
     }
 
     /**
      * Joins the room or watches it.
      *
-     * @throws io.synap.protocol.error.SynapException as {@link PresenceService#join}; nothing was changed then
+     * @throws io.synap.protocol.error.SynapException see {@link PresenceService#join}; nothing has changed in that case
      */
     public static PresenceSubscription open(
-            PresenceFanOutRegistry feeds,
+            PresenceFanOutRegistry fanOuts,
             Bytes room,
-            PresenceJoinRequest membership,
+            PresenceJoinRequest joinRequest,
             boolean watching,
             SubscriptionSink sink) {
-        PresenceEventSender view = watching ? feeds.view(room, sink) : null;
-        PresenceService presence = feeds.presence();
+        PresenceEventSender sender = watching ? fanOuts.subscribe(room, sink) : null;
+        PresenceService presence = fanOuts.presence();
         boolean joined = false;
         try {
-            PresenceService.Hold hold = membership.member().isEmpty()
+            PresenceService.Registration registration = joinRequest.member().isEmpty()
                     ? presence.observe(room)
-                    : presence.join(room, membership.member(), membership.info());
+                    : presence.join(room, joinRequest.member(), joinRequest.info());
             joined = true;
-            PresenceSubscription opened = new PresenceSubscription(presence, view, hold);
+            PresenceSubscription opened = new PresenceSubscription(presence, sender, registration);
             Executor loop = sink.loop();
-            hold.onRefusal(reason -> loop.execute(() -> opened.refused(reason)));
+            registration.onRefusal(reason -> loop.execute(() -> opened.onRefused(reason)));
             return opened;
         } finally {
-            if (!joined && view != null) {
-                view.close();
+            if (!joined && sender != null) {
+                sender.close();
             }
         }
     }
 
-    /** Completes when the leader has accepted it; null if there is nothing to wait for. */
+    /** Completes when the leader has accepted the subscription; null if there is nothing to wait for. */
     public @Nullable CompletionStage<Void> registered() {
         CompletionStage<Void> registered = presence.registered();
         if (registered != null) {
-            return registered.thenRun(hold::confirm);
+            return registered.thenRun(registration::confirm);
         }
         try {
-            hold.confirm();
+            registration.confirm();
             return null;
-        } catch (SynapException refused) {
-            return CompletableFuture.failedFuture(refused);
+        } catch (SynapException onRefused) {
+            return CompletableFuture.failedFuture(onRefused);
         }
     }
 
     /**
      * Starts to send events, or continues when the sink has capacity again.
      *
-     * @param ending ends the client's subscription, if a node has no heap for it
+     * @param onEnd ends the client's subscription if a node lacks the heap for it
      */
-    public void resume(Consumer<SynapException> ending) {
-        end = ending;
+    public void resume(Consumer<SynapException> onEnd) {
+        endCallback = onEnd;
         if (refusal != null) {
-            ending.accept(refusal);
-        } else if (view != null) {
-            view.resume();
+            onEnd.accept(refusal);
+        } else if (sender != null) {
+            sender.resume();
         }
     }
 
-    private void refused(SynapException reason) {
+    private void onRefused(SynapException reason) {
         if (!closed) {
             close();
             refusal = reason;
-            if (end != null) {
-                end.accept(reason);
+            if (endCallback != null) {
+                endCallback.accept(reason);
             }
         }
     }
@@ -99,9 +99,9 @@ public final class PresenceSubscription {
     /** Leaves the room and stops watching; a second call does nothing. */
     public void close() {
         closed = true;
-        if (view != null) {
-            view.close();
+        if (sender != null) {
+            sender.close();
         }
-        hold.close();
+        registration.close();
     }
 }

@@ -22,29 +22,29 @@ import org.jspecify.annotations.Nullable;
  * connection ends. Confined to one event loop.
  */
 final class PresenceSubscriptionSource implements SubscriptionSource {
-    private final PresenceFanOutRegistry feeds;
-    private final ShardAccessor access;
+    private final PresenceFanOutRegistry fanOuts;
+    private final ShardAccessor accessor;
     private final NativeByteString room = new NativeByteString();
 
-    PresenceSubscriptionSource(PresenceFanOutRegistry feeds, ShardAccessor access) {
-        this.access = access;
-        this.feeds = feeds;
+    PresenceSubscriptionSource(PresenceFanOutRegistry fanOuts, ShardAccessor accessor) {
+        this.accessor = accessor;
+        this.fanOuts = fanOuts;
     }
 
     @Override
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
         call.name(0, room, PresenceDescriptors.ROOM.name());
-        NamespaceAuthorizer.NamespacePolicy terms = call.authorizer().read(call, room);
+        NamespaceAuthorizer.NamespacePolicy policy = call.authorizer().authorizeRead(call, room);
         int shard = HashSlots.shardOf(room.address(), room.length());
-        access.ensureServed(1L << shard);
+        accessor.ensureServed(1L << shard);
         Bytes name = Bytes.of(room.toArray());
-        PresenceJoinRequest membership = PresenceJoinRequest.of(call.payload()).checked(call, room, terms);
+        PresenceJoinRequest joinRequest = PresenceJoinRequest.of(call.payload()).authorize(call, room, policy);
         PresenceSubscription presence = PresenceSubscription.open(
-                feeds, name, membership, call.arguments().flag(PresenceDescriptors.WATCH), sink);
-        return new Joined(name, membership.member(), presence, shard, sink);
+                fanOuts, name, joinRequest, call.arguments().flag(PresenceDescriptors.WATCH), sink);
+        return new JoinHandle(name, joinRequest.member(), presence, shard, sink);
     }
 
-    private final class Joined implements SubscriptionHandle {
+    private final class JoinHandle implements SubscriptionHandle {
         private final Bytes name;
         private final String member;
         private final PresenceSubscription presence;
@@ -54,17 +54,17 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
         private final ShardMoveNotifier.Watch watch;
         private boolean closed;
 
-        Joined(Bytes name, String member, PresenceSubscription presence, int shard, SubscriptionSink sink) {
+        JoinHandle(Bytes name, String member, PresenceSubscription presence, int shard, SubscriptionSink sink) {
             this.name = name;
             this.member = member;
             this.presence = presence;
             this.shard = shard;
             this.sink = sink;
-            watch = access.groups().watches().add(1L << shard, sink.loop(), _ -> moved());
+            watch = accessor.groups().moveNotifier().add(1L << shard, sink.loop(), _ -> onShardMigrated());
         }
 
-        /** Members do not move with the shard, so the client has to join again. */
-        private void moved() {
+        /** Presence does not migrate with the shard, so the client has to join again. */
+        private void onShardMigrated() {
             end(ShardNotServedException.moving(shard));
         }
 
@@ -79,7 +79,7 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
         public void describe(ResultEncoder out) {
             out.name("room").text(BinaryNameEscaper.of(name));
             out.name("member").text(member);
-            out.name("members").number(feeds.presence().count(name));
+            out.name("members").number(fanOuts.presence().count(name));
         }
 
         @Override
@@ -89,11 +89,11 @@ final class PresenceSubscriptionSource implements SubscriptionSource {
 
         @Override
         public void resume() {
-            // It can have left just before the watch began.
-            if (access.shard(shard).isServed()) {
+            // The shard can have migrated just before the watch began.
+            if (accessor.shard(shard).isServed()) {
                 presence.resume(this::end);
             } else {
-                moved();
+                onShardMigrated();
             }
         }
 

@@ -19,12 +19,12 @@ final class RemotePresence implements InterestReceiver.Interests {
 
     private final PresenceService presence;
     private final MemberLink link;
-    private final Map<PresenceRelay.Interest, PresenceService.Hold> holds = new HashMap<>();
+    private final Map<PresenceRelay.Interest, PresenceService.Registration> registrations = new HashMap<>();
 
     /** The room whose members are being sent, and the last one that was sent. */
     private @Nullable Bytes listedRoom;
 
-    private @Nullable String listedMember;
+    private @Nullable String lastListedMember;
 
     RemotePresence(PresenceService presence, MemberLink link) {
         this.presence = presence;
@@ -33,7 +33,7 @@ final class RemotePresence implements InterestReceiver.Interests {
 
     @Override
     public void set(DataInputStream key, int subscribers) throws IOException {
-        Bytes room = Bytes.of(ShardGroupRpcCodec.bytes(key));
+        Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(key));
         PresenceRelay.Interest interest = new PresenceRelay.Interest(room, key.readLong());
         if (subscribers == 0) {
             end(interest);
@@ -45,7 +45,7 @@ final class RemotePresence implements InterestReceiver.Interests {
     }
 
     private void watch(PresenceRelay.Interest interest) {
-        if (holds.containsKey(interest)) {
+        if (registrations.containsKey(interest)) {
             return;
         }
         if (RetainedHeapLimit.isReserveUsedUp()) {
@@ -53,27 +53,27 @@ final class RemotePresence implements InterestReceiver.Interests {
             return;
         }
         Bytes room = interest.room();
-        holds.put(interest, presence.watchRemote(room, change -> sendChange(room, change)));
+        registrations.put(interest, presence.watchRemote(room, change -> sendChange(room, change)));
         listedRoom = room;
-        listedMember = null;
+        lastListedMember = null;
     }
 
-    private void join(PresenceRelay.Interest interest, PresentMember member, boolean again) {
+    private void join(PresenceRelay.Interest interest, PresentMember member, boolean isRejoin) {
         if (RetainedHeapLimit.isReserveUsedUp()) {
             refuse(interest, RetainedHeapLimit.refusal());
             return;
         }
         try {
-            holds.put(interest, presence.apply(interest.room(), member, again));
-        } catch (SynapException limit) {
-            refuse(interest, limit);
+            registrations.put(interest, presence.apply(interest.room(), member, isRejoin));
+        } catch (SynapException e) {
+            refuse(interest, e);
         }
     }
 
-    private void refuse(PresenceRelay.Interest interest, SynapException limit) {
+    private void refuse(PresenceRelay.Interest interest, SynapException reason) {
         send(PresenceRelay.REFUSED, interest.room(), out -> {
             out.writeLong(interest.id());
-            out.writeUTF(limit.getMessage());
+            out.writeUTF(reason.getMessage());
         });
     }
 
@@ -85,16 +85,16 @@ final class RemotePresence implements InterestReceiver.Interests {
             if (room == null) {
                 return true;
             }
-            listedMember = presence.visit(room, listedMember, PAGE_MEMBERS, member -> sendPresent(room, member));
-            listedRoom = listedMember == null ? null : room;
+            lastListedMember = presence.visit(room, lastListedMember, PAGE_MEMBERS, member -> sendPresent(room, member));
+            listedRoom = lastListedMember == null ? null : room;
         }
         return false;
     }
 
     private void end(PresenceRelay.Interest interest) {
-        PresenceService.Hold ended = holds.remove(interest);
-        if (ended != null) {
-            ended.close();
+        PresenceService.Registration registration = registrations.remove(interest);
+        if (registration != null) {
+            registration.close();
         }
         if (interest.id() == PresenceRelay.WATCH) {
             send(PresenceRelay.UNWATCHED, interest.room(), _ -> {});
@@ -105,7 +105,7 @@ final class RemotePresence implements InterestReceiver.Interests {
         send(PresenceRelay.PRESENT, room, out -> PresenceRelay.writeMember(out, member));
     }
 
-    /** It has the number of members, because the other node can still lack some pages. */
+    /** Sends a change with the member count, because the other node may not have all pages yet. */
     private void sendChange(Bytes room, PresenceChange change) {
         send(change.joined() ? PresenceRelay.JOINED : PresenceRelay.LEFT, room, out -> {
             PresenceRelay.writeMember(out, change.member());
@@ -114,16 +114,16 @@ final class RemotePresence implements InterestReceiver.Interests {
     }
 
     /** Thread-safe. */
-    private void send(byte type, Bytes room, InterestReceiver.Content rest) {
+    private void send(byte type, Bytes room, InterestReceiver.Content body) {
         InterestReceiver.send(link, MemberLink.Kind.PRESENCE, out -> {
             out.writeByte(type);
             ShardGroupRpcCodec.write(out, room.toArray());
-            rest.writeTo(out);
+            body.writeTo(out);
         });
     }
 
     @Override
     public void close() {
-        holds.values().forEach(PresenceService.Hold::close);
+        registrations.values().forEach(PresenceService.Registration::close);
     }
 }

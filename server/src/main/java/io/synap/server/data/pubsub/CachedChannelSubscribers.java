@@ -3,7 +3,10 @@ package io.synap.server.data.pubsub;
 import io.synap.protocol.memory.RawMemory;
 import java.util.Arrays;
 
-/** The receivers of messages to one channel, until a subscription to it changes. Immutable; nobody changes its arrays. */
+/**
+ * The cached subscribers of one channel, valid until a matching subscription changes. Immutable; callers must not
+ * modify its arrays.
+ */
 final class CachedChannelSubscribers {
     private final byte[] channel;
     private final boolean sharded;
@@ -60,11 +63,11 @@ final class CachedChannelSubscribers {
         return channelChanges;
     }
 
-    boolean isFor(byte[] name, int nameHash, boolean amongShards) {
-        return hash == nameHash && sharded == amongShards && Arrays.equals(channel, name);
+    boolean isFor(byte[] name, int nameHash, boolean isShardChannel) {
+        return hash == nameHash && sharded == isShardChannel && Arrays.equals(channel, name);
     }
 
-    boolean isFor(long name, int length, int nameHash, boolean amongShards) {
-        return hash == nameHash && sharded == amongShards && RawMemory.same(name, length, channel);
+    boolean isFor(long name, int length, int nameHash, boolean isShardChannel) {
+        return hash == nameHash && sharded == isShardChannel && RawMemory.same(name, length, channel);
     }
 }

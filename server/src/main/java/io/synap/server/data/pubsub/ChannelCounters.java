@@ -5,29 +5,31 @@ import io.synap.server.core.metrics.CounterArray;
 import io.synap.server.core.metrics.Histogram;
 import io.synap.server.core.metrics.MetricLabelCache;
 
-/** The messages that one event loop has published, by channel. Written by that loop only; any thread can read it. */
+/**
+ * Counts the messages that one event loop has published, by channel. Written by that loop only; any thread can read it.
+ */
 final class ChannelCounters {
     private final MetricLabelCache slots;
-    private final CounterArray cells;
+    private final CounterArray counters;
     private final Histogram broadcasts = Histogram.ofRequests();
 
     ChannelCounters(BoundedLabelValues names) {
         this.slots = new MetricLabelCache(names);
-        this.cells = new CounterArray(names.slotCount());
+        this.counters = new CounterArray(names.slotCount());
     }
 
     /** The counter of a channel; channels without subscribers share one. */
-    int counterIndex(byte[] channel, boolean heard) {
-        return slots.slotOf(channel, heard);
+    int counterIndex(byte[] channel, boolean hasSubscribers) {
+        return slots.slotOf(channel, hasSubscribers);
     }
 
     /** Counts a message. */
-    void published(int place) {
-        cells.addOwned(place, 1);
+    void recordPublished(int index) {
+        counters.addOwned(index, 1);
     }
 
     /** Records how long it took to write messages to subscribers. */
-    void written(long nanos) {
+    void recordBroadcast(long nanos) {
         broadcasts.recordOwned(1, nanos);
     }
 
@@ -35,7 +37,7 @@ final class ChannelCounters {
         return broadcasts;
     }
 
-    long get(int place) {
-        return cells.get(place);
+    long get(int index) {
+        return counters.get(index);
     }
 }

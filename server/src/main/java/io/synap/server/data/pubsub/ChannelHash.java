@@ -15,28 +15,28 @@ final class ChannelHash {
 
     static int of(long name, int length) {
         long hash = length;
-        int at = 0;
-        for (; at + Long.BYTES <= length; at += Long.BYTES) {
-            hash = mix(hash, RawMemory.getLong(name + at));
+        int offset = 0;
+        for (; offset + Long.BYTES <= length; offset += Long.BYTES) {
+            hash = mix(hash, RawMemory.getLong(name + offset));
         }
-        long rest = 0;
-        for (; at < length; at++) {
-            rest = rest << Byte.SIZE | RawMemory.getUnsignedByte(name + at);
+        long tail = 0;
+        for (; offset < length; offset++) {
+            tail = tail << Byte.SIZE | RawMemory.getUnsignedByte(name + offset);
         }
-        return finish(mix(hash, rest));
+        return finish(mix(hash, tail));
     }
 
     static int of(byte[] name) {
         long hash = name.length;
-        int at = 0;
-        for (; at + Long.BYTES <= name.length; at += Long.BYTES) {
-            hash = mix(hash, (long) ARRAY_LONG.get(name, at));
+        int offset = 0;
+        for (; offset + Long.BYTES <= name.length; offset += Long.BYTES) {
+            hash = mix(hash, (long) ARRAY_LONG.get(name, offset));
         }
-        long rest = 0;
-        for (; at < name.length; at++) {
-            rest = rest << Byte.SIZE | (name[at] & 0xff);
+        long tail = 0;
+        for (; offset < name.length; offset++) {
+            tail = tail << Byte.SIZE | (name[offset] & 0xff);
         }
-        return finish(mix(hash, rest));
+        return finish(mix(hash, tail));
     }
 
     private static long mix(long hash, long word) {

@@ -9,7 +9,7 @@ import java.util.Objects;
  * A subscription interest, which a member registers with the leader once for all its subscribers.
  *
  * @param group the queue group; empty for none
- * @param full whether it counts only those subscribers of the queue group that have messages waiting
+ * @param full whether the interest counts only the subscribers of the queue group that have a backlog
  */
 record ChannelInterest(ChannelPattern pattern, String group, boolean full) {
     static ChannelInterest of(PubSubSubscription subscription) {

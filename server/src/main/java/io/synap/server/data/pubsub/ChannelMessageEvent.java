@@ -29,36 +29,36 @@ final class ChannelMessageEvent extends SubscriptionEvent {
     }
 
     @Override
-    protected void members(ResultEncoder out) {
+    protected void writeFields(ResultEncoder out) {
         out.name("message_id").text(Long.toString(message.originId()));
         channel(out, "topic", message.channel(), scratch);
-        payload(out);
+        writePayload(out);
         out.name("metadata").beginObject();
-        for (Map.Entry<String, String> each : message.headers().entrySet()) {
-            out.name(each.getKey()).text(each.getValue());
+        for (Map.Entry<String, String> header : message.headers().entrySet()) {
+            out.name(header.getKey()).text(header.getValue());
         }
         out.endObject();
         out.name("timestamp").number(message.timeMillis());
     }
 
-    private void payload(ResultEncoder out) {
+    private void writePayload(ResultEncoder out) {
         scratch.set(message.payload());
         if (message.isString()) {
             out.name("payload").text(scratch.address(), scratch.length());
         } else if (Utf8.isValid(scratch.address(), scratch.length())) {
             out.name("payload");
-            ValueJsonCodec.natural(out, scratch.address(), scratch.length());
+            ValueJsonCodec.writeAsJson(out, scratch.address(), scratch.length());
         } else if (compat) {
             out.name("payload").beginArray().octets(scratch.address(), scratch.length());
             out.endArray();
         } else {
-            ValueJsonCodec.namedBytes(out, "payload").base64(message.payload());
+            ValueJsonCodec.writeBytesFieldName(out, "payload").base64(message.payload());
         }
     }
 
     /** Writes a channel's name, or {@code name_base64} if it is not text. */
     static void channel(ResultEncoder out, String name, byte[] channel, NativeByteString scratch) {
         scratch.set(channel);
-        ValueJsonCodec.named(out, name, scratch.address(), scratch.length());
+        ValueJsonCodec.writeNamed(out, name, scratch.address(), scratch.length());
     }
 }

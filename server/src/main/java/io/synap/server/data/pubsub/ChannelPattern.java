@@ -33,13 +33,13 @@ public final class ChannelPattern {
     /** Maximum number of levels, since each level needs memory and a step of the search. */
     static final int LEVELS_MAX = 128;
 
-    // Estimates of the heap in an index.
+    // Estimates of a pattern's heap use in an index.
     private static final int NAME_HEAP_BYTES = 128;
     private static final int WILDCARD_HEAP_BYTES = 512;
     private static final int LEVEL_HEAP_BYTES = 256;
 
     private final Kind kind;
-    /** Each byte as a character, which gives the pattern a hash and needs no more memory. */
+    /** The bytes as a Latin-1 string, which provides equality and a hash without extra memory. */
     private final String latin1;
 
     private ChannelPattern(Kind kind, String latin1) {
@@ -68,27 +68,27 @@ public final class ChannelPattern {
      */
     public static ChannelPattern levels(byte[] pattern) {
         String text = latin1(pattern);
-        boolean open = false;
+        boolean hasWildcard = false;
         for (int from = 0; from <= text.length(); ) {
             int end = levelEnd(text, from);
             if (end == from + 1) {
-                char only = text.charAt(from);
-                boolean rest = only == '>' || only == '#';
-                if (rest && end != text.length()) {
+                char character = text.charAt(from);
+                boolean isMultiLevel = character == '>' || character == '#';
+                if (isMultiLevel && end != text.length()) {
                     throw new SynapException(
-                            ErrorCode.INVALID_ARGUMENT, "'" + only + "' may only be the last level of a pattern");
+                            ErrorCode.INVALID_ARGUMENT, "'" + character + "' may only be the last level of a pattern");
                 }
-                open |= rest || only == '*';
+                hasWildcard |= isMultiLevel || character == '*';
             }
             from = end + 1;
         }
-        if (open && levelCount(text) > LEVELS_MAX) {
+        if (hasWildcard && levelCount(text) > LEVELS_MAX) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a pattern has at most " + LEVELS_MAX + " levels");
         }
-        return new ChannelPattern(open ? Kind.LEVELS : Kind.CHANNEL, text);
+        return new ChannelPattern(hasWildcard ? Kind.LEVELS : Kind.CHANNEL, text);
     }
 
-    /** As {@link #levels(byte[])}, for text. */
+    /** Like {@link #levels(byte[])}, for text. */
     public static ChannelPattern levels(String pattern) {
         return levels(pattern.getBytes(StandardCharsets.UTF_8));
     }
@@ -106,7 +106,7 @@ public final class ChannelPattern {
     }
 
     /** The number of levels of a pattern with wildcards; 0 for other kinds. */
-    int openLevels() {
+    int wildcardPatternLevels() {
         return kind == Kind.LEVELS ? levelCount(latin1) : 0;
     }
 
@@ -139,9 +139,9 @@ public final class ChannelPattern {
         return latin1.length();
     }
 
-    /** About the memory that the pattern takes in an index. */
+    /** Estimates the pattern's heap use in an index. */
     int heapBytes() {
-        return length() + (isExact() ? NAME_HEAP_BYTES : WILDCARD_HEAP_BYTES + openLevels() * LEVEL_HEAP_BYTES);
+        return length() + (isExact() ? NAME_HEAP_BYTES : WILDCARD_HEAP_BYTES + wildcardPatternLevels() * LEVEL_HEAP_BYTES);
     }
 
     void writeTo(DataOutputStream out) throws IOException {
@@ -150,7 +150,7 @@ public final class ChannelPattern {
     }
 
     static ChannelPattern read(DataInputStream in) throws IOException {
-        byte[] name = ShardGroupRpcCodec.bytes(in);
+        byte[] name = ShardGroupRpcCodec.readBytes(in);
         return switch (Kind.valueOf(in.readUTF())) {
             case CHANNEL -> channel(name);
             case LEVELS -> levels(name);
@@ -170,7 +170,7 @@ public final class ChannelPattern {
 
     @Override
     public int hashCode() {
-        // Without the kind, since the hash of an enum constant differs from run to run.
+        // Omits the kind, because the hash of an enum constant differs from run to run.
         return latin1.hashCode();
     }
 

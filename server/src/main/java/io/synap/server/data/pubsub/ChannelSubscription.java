@@ -21,43 +21,45 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client's subscription to channels and patterns. Confined to its event loop, except {@link #isFull}.
  *
- * <p>Messages go to the client directly while it reads them; otherwise they wait here. Above a limit the subscription ends,
- * or the oldest messages are dropped and replaced by an event with their number.
+ * <p>Messages are sent directly while the client keeps up; otherwise they are buffered here. When the buffer exceeds a
+ * limit, the subscription ends, or the oldest messages are dropped and a gap event reports how many.
  */
 final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber {
     /**
      * The arguments of the subscription.
      *
-     * @param id the subscription's ID for the client
+     * @param id the subscription ID that the client sees
      * @param group the queue group, in which one member receives each message; empty for none
-     * @param messagesMax maximum number of waiting messages
-     * @param dropOldest whether the oldest messages are dropped above the limits
+     * @param messagesMax maximum number of buffered messages
+     * @param dropOldest whether an overflow drops the oldest messages instead of ending the subscription
+     * @param compatibleApi whether the client uses the hivellm/synap-compatible API
      */
     record Options(
-            String id, List<String> topics, String group, int messagesMax, boolean dropOldest, boolean published) {}
+            String id, List<String> topics, String group, int messagesMax, boolean dropOldest, boolean compatibleApi) {}
 
     private final ChannelSubscriptionSource source;
     private final Options options;
     private final SubscriptionSink sink;
     private final ClientIdentity client;
     private final Map<String, PubSubSubscription> topics = new LinkedHashMap<>();
-    private final ArrayDeque<PubSubMessage> waiting = new ArrayDeque<>();
-    private long waitingBytes;
-    /** The number of the first waiting message: all messages before it were sent or dropped. */
-    private long gone;
-    /** Dropped messages before the message with number {@link #gapBefore}. */
+    private final ArrayDeque<PubSubMessage> buffer = new ArrayDeque<>();
+    private long bufferedBytes;
+    /** The sequence number of the first buffered message. All earlier messages were sent or dropped. */
+    private long headSequence;
+    /** The number of unreported dropped messages, which precede the message at {@link #gapSequence}. */
     private long dropped;
 
-    private long gapBefore;
+    private long gapSequence;
 
-    /** The number of the message before which the last unreported interruption was; negative for none. */
-    private long interruptedBefore = -1;
+    /** The sequence number of the first message after the last unreported interruption; negative for none. */
+    private long interruptionSequence = -1;
 
-    private long lastId;
+    private long lastMessageId;
+    /** Whether {@link #resume} has been called. No message is sent before that. */
     private boolean resumed;
     private boolean closed;
 
-    /** Whether the leader has refused it. The client learns that after its confirmation. */
+    /** Whether the leader has refused the subscription. The client gets the error after the subscribe confirmation. */
     private boolean refused;
 
     private volatile boolean full;
@@ -81,16 +83,16 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
                 if (!topics.containsKey(topic)) {
                     topics.put(
                             topic,
-                            source.hub()
+                            source.pubSub()
                                     .subscribe(
                                             this,
                                             ChannelPattern.levels(topic),
                                             options.group.isEmpty() ? null : options.group));
                 }
             }
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             close();
-            throw refused;
+            throw e;
         }
     }
 
@@ -99,21 +101,21 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     }
 
     @Override
-    public boolean follows(PermissionDomain domain, byte[] name) {
+    public boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
         return domain == PermissionDomain.PUBSUB && topics.containsKey(new String(name, StandardCharsets.UTF_8));
     }
 
-    /** Removes topics and returns how many the subscription had. */
-    int drop(List<String> names) {
-        int found = 0;
+    /** Unsubscribes from the given topics, and returns how many of them were subscribed. */
+    int removeTopics(List<String> names) {
+        int removed = 0;
         for (String name : names) {
             PubSubSubscription subscription = topics.remove(name);
             if (subscription != null) {
-                source.hub().unsubscribe(subscription);
-                found++;
+                source.pubSub().unsubscribe(subscription);
+                removed++;
             }
         }
-        return found;
+        return removed;
     }
 
     @Override
@@ -132,8 +134,8 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     }
 
     @Override
-    public EffectivePermissions rights() {
-        return client.rights();
+    public EffectivePermissions permissions() {
+        return client.permissions();
     }
 
     @Override
@@ -142,95 +144,95 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     }
 
     @Override
-    public void receive(PubSubMessage message, PubSubSubscription through) {
+    public void receive(PubSubMessage message, PubSubSubscription subscription) {
         // A message that matches several topics arrives several times in a row.
-        if (closed || message.id() == lastId) {
+        if (closed || message.id() == lastMessageId) {
             return;
         }
-        lastId = message.id();
-        if (resumed && waiting.isEmpty() && sink.capacity() > 0) {
+        lastMessageId = message.id();
+        if (resumed && buffer.isEmpty() && sink.capacity() > 0) {
             sendGap();
-            sink.send(source.event(message, options.published));
+            sink.send(source.event(message, options.compatibleApi));
         } else {
             enqueue(message);
         }
     }
 
     private void enqueue(PubSubMessage message) {
-        waiting.add(message);
+        buffer.add(message);
         setFull(true);
-        account(message.size());
-        while (waiting.size() > options.messagesMax
-                || (waitingBytes > source.limits().bytesMax() && (options.dropOldest || waiting.size() > 1))
+        addBufferedBytes(message.size());
+        while (buffer.size() > options.messagesMax
+                || (bufferedBytes > source.limits().bytesMax() && (options.dropOldest || buffer.size() > 1))
                 || source.isFull()) {
             if (!options.dropOldest) {
-                tooSlow("more than it may leave waiting has been published");
+                endAsSlowConsumer("the subscription's buffer is full");
                 return;
             }
-            if (waiting.isEmpty()) {
+            if (buffer.isEmpty()) {
                 return;
             }
             if (dropped == 0) {
-                source.hub().slowConsumer();
+                source.pubSub().countSlowConsumer();
             }
-            take();
-            source.hub().dropped(MessageDropReason.SUBSCRIBER_BUFFER, 1);
+            dequeue();
+            source.pubSub().countDropped(MessageDropReason.SUBSCRIBER_BUFFER, 1);
             dropped++;
-            gapBefore = gone;
+            gapSequence = headSequence;
         }
     }
 
-    private void setFull(boolean hasWaiting) {
-        if (full != hasWaiting && !options.group.isEmpty()) {
-            topics.values().forEach(each -> source.hub().reportFull(each, hasWaiting));
+    private void setFull(boolean hasBacklog) {
+        if (full != hasBacklog && !options.group.isEmpty()) {
+            topics.values().forEach(subscription -> source.pubSub().reportFull(subscription, hasBacklog));
         }
-        full = hasWaiting;
+        full = hasBacklog;
     }
 
-    private void account(long bytes) {
-        waitingBytes += bytes;
-        source.account(bytes);
+    private void addBufferedBytes(long bytes) {
+        bufferedBytes += bytes;
+        source.addBufferedBytes(bytes);
     }
 
-    private PubSubMessage take() {
-        PubSubMessage message = waiting.remove();
-        gone++;
-        account(-message.size());
+    private PubSubMessage dequeue() {
+        PubSubMessage message = buffer.remove();
+        headSequence++;
+        addBufferedBytes(-message.size());
         return message;
     }
 
-    private void tooSlow(String why) {
-        source.hub().slowConsumer();
-        source.hub().dropped(MessageDropReason.SUBSCRIBER_BUFFER, waiting.size());
+    private void endAsSlowConsumer(String reason) {
+        source.pubSub().countSlowConsumer();
+        source.pubSub().countDropped(MessageDropReason.SUBSCRIBER_BUFFER, buffer.size());
         close();
-        sink.end(new SynapException(ErrorCode.SLOW_CONSUMER, ErrorCode.SLOW_CONSUMER.message() + ": " + why));
+        sink.end(new SynapException(ErrorCode.SLOW_CONSUMER, ErrorCode.SLOW_CONSUMER.message() + ": " + reason));
     }
 
     @Override
-    public void missed() {
+    public void onMessagesDropped() {
         if (closed) {
             return;
         }
         if (!options.dropOldest) {
-            tooSlow("messages were dropped on their way to it");
+            endAsSlowConsumer("messages were dropped before delivery");
             return;
         }
         if (dropped == 0) {
-            gapBefore = gone + waiting.size();
+            gapSequence = headSequence + buffer.size();
         }
         // The number of dropped messages is unknown.
         dropped++;
-        if (resumed && waiting.isEmpty()) {
+        if (resumed && buffer.isEmpty()) {
             sendGap();
             flush();
         }
     }
 
     @Override
-    public void interrupted(boolean byFailover) {
+    public void onInterrupted(boolean byFailover) {
         if (resumed && !closed) {
-            interruptedBefore = gone + waiting.size();
-            if (waiting.isEmpty()) {
+            interruptionSequence = headSequence + buffer.size();
+            if (buffer.isEmpty()) {
                 sendGap();
                 flush();
             }
@@ -238,7 +240,7 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
     }
 
     @Override
-    public void refusedByLeader() {
+    public void onRefusedByLeader() {
         if (!closed) {
             close();
             refused = true;
@@ -250,17 +252,17 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
 
     @Override
     public @Nullable CompletionStage<Void> ready() {
-        return source.hub().acceptedByLeader();
+        return source.pubSub().acceptedByLeader();
     }
 
-    /** Sends the number of dropped messages if they precede the next message. */
+    /** Sends a gap event if dropped messages or an interruption precede the next message. */
     private void sendGap() {
-        if (dropped > 0 && gapBefore <= gone) {
+        if (dropped > 0 && gapSequence <= headSequence) {
             sink.send(new DroppedMessagesEvent(dropped, false));
             dropped = 0;
         }
-        if (interruptedBefore >= 0 && interruptedBefore <= gone) {
-            interruptedBefore = -1;
+        if (interruptionSequence >= 0 && interruptionSequence <= headSequence) {
+            interruptionSequence = -1;
             sink.send(new DroppedMessagesEvent(0, true));
         }
     }
@@ -279,18 +281,18 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
             sink.end(RetainedHeapLimit.refusal());
             return;
         }
-        setFull(!waiting.isEmpty());
-        if (closed || (waiting.isEmpty() && dropped == 0)) {
+        setFull(!buffer.isEmpty());
+        if (closed || (buffer.isEmpty() && dropped == 0)) {
             return;
         }
-        while (!closed && !waiting.isEmpty() && sink.capacity() > 0) {
+        while (!closed && !buffer.isEmpty() && sink.capacity() > 0) {
             sendGap();
-            sink.send(source.event(take(), options.published));
+            sink.send(source.event(dequeue(), options.compatibleApi));
         }
-        if (!closed && waiting.isEmpty()) {
+        if (!closed && buffer.isEmpty()) {
             sendGap();
         }
-        setFull(!waiting.isEmpty());
+        setFull(!buffer.isEmpty());
         flush();
     }
 
@@ -300,10 +302,10 @@ final class ChannelSubscription implements SubscriptionHandle, PubSubSubscriber 
             return;
         }
         closed = true;
-        topics.values().forEach(source.hub()::unsubscribe);
+        topics.values().forEach(source.pubSub()::unsubscribe);
         topics.clear();
-        account(-waitingBytes);
-        waiting.clear();
-        source.closed(this);
+        addBufferedBytes(-bufferedBytes);
+        buffer.clear();
+        source.onClosed(this);
     }
 }

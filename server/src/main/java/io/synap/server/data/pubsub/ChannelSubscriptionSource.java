@@ -23,25 +23,25 @@ final class ChannelSubscriptionSource {
 
     private static final int NAME_CHARS_MAX = 256;
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final SlowSubscriberLimits limits;
     private final int topicsMax;
     private final RandomGenerator random;
     private final NativeByteString scratch = new NativeByteString();
     /** The subscriptions of connections that can have several of them. */
-    private final IdentityHashMap<SubscriberSession, List<ChannelSubscription>> sessions = new IdentityHashMap<>();
+    private final IdentityHashMap<SubscriberSession, List<ChannelSubscription>> subscriptionsBySession = new IdentityHashMap<>();
 
-    private final IdentityHashMap<ChannelSubscription, SubscriberSession> bySubscription = new IdentityHashMap<>();
-    /** The message that was sent last, so that all subscribers share its encoding. */
-    private @Nullable ChannelMessageEvent last;
+    private final IdentityHashMap<ChannelSubscription, SubscriberSession> sessionBySubscription = new IdentityHashMap<>();
+    /** The event of the last message sent, cached so that all subscribers share its encoding. */
+    private @Nullable ChannelMessageEvent lastEvent;
 
-    private @Nullable ChannelMessageEvent lastPublished;
-    /** Bytes that wait for all subscriptions of this event loop. */
-    private long waitingBytes;
+    private @Nullable ChannelMessageEvent lastCompatibleEvent;
+    /** The total bytes buffered by all subscriptions of this event loop. */
+    private long bufferedBytes;
 
     /** @param topicsMax maximum number of topics of a subscription */
-    ChannelSubscriptionSource(PubSubService hub, SlowSubscriberLimits limits, int topicsMax, RandomGenerator random) {
-        this.hub = hub;
+    ChannelSubscriptionSource(PubSubService pubSub, SlowSubscriberLimits limits, int topicsMax, RandomGenerator random) {
+        this.pubSub = pubSub;
         this.limits = limits;
         this.topicsMax = topicsMax;
         this.random = random;
@@ -52,8 +52,8 @@ final class ChannelSubscriptionSource {
                 .add(PubSubDescriptors.UNSUBSCRIBE, this::unsubscribe);
     }
 
-    PubSubService hub() {
-        return hub;
+    PubSubService pubSub() {
+        return pubSub;
     }
 
     SlowSubscriberLimits limits() {
@@ -65,23 +65,23 @@ final class ChannelSubscriptionSource {
     }
 
     private void subscribe(CommandCall call) {
-        if (!call.isLive()) {
-            register(call);
+        if (!call.supportsPush()) {
+            subscribeConnectionless(call);
             return;
         }
-        SubscriberSession session = call.live();
-        session.subscribe(call, (same, sink) -> open(same, sink, session));
+        SubscriberSession session = call.subscriberSession();
+        session.subscribe(call, (subscribeCall, sink) -> open(subscribeCall, sink, session));
     }
 
     /** Registers a subscriber without a connection, which receives no messages. */
-    private void register(CommandCall call) {
+    private void subscribeConnectionless(CommandCall call) {
         List<String> topics = allowedTopics(call);
         String name = call.arguments().textOrNull(PubSubDescriptors.SUBSCRIBER_ID);
         if (name != null && (name.isEmpty() || name.length() > NAME_CHARS_MAX)) {
-            throw JsonObjectReader.invalid("'subscriber_id' has from 1 to " + NAME_CHARS_MAX + " characters");
+            throw JsonObjectReader.invalid("'subscriber_id' must have 1 to " + NAME_CHARS_MAX + " characters");
         }
         String id = name == null ? Long.toHexString(random.nextLong()) : name;
-        int count = hub.registered().subscribe(call.identity(), id, topics);
+        int count = pubSub.connectionlessSubscribers().subscribe(call.identity(), id, topics);
         ResultEncoder out = call.out().beginObject().name("subscriber_id").text(id);
         out.name("topics").any(topics);
         out.name("subscription_count").number(count).endObject();
@@ -91,8 +91,8 @@ final class ChannelSubscriptionSource {
         ChannelSubscription subscription = new ChannelSubscription(this, options(call), sink, call.identity());
         subscription.subscribe();
         if (session != null) {
-            sessions.computeIfAbsent(session, same -> new ArrayList<>(1)).add(subscription);
-            bySubscription.put(subscription, session);
+            subscriptionsBySession.computeIfAbsent(session, key -> new ArrayList<>(1)).add(subscription);
+            sessionBySubscription.put(subscription, session);
         }
         return subscription;
     }
@@ -102,7 +102,7 @@ final class ChannelSubscriptionSource {
         List<String> topics = allowedTopics(call);
         String group = arguments.textOrNull(PubSubDescriptors.GROUP);
         if (group != null && group.length() > NAME_CHARS_MAX) {
-            throw JsonObjectReader.invalid("'group' has at most " + NAME_CHARS_MAX + " characters");
+            throw JsonObjectReader.invalid("'group' must have at most " + NAME_CHARS_MAX + " characters");
         }
         long buffer = arguments.integer(PubSubDescriptors.BUFFER, limits.messagesMax());
         if (!PubSubDescriptors.BUFFER.allows(buffer) || buffer > limits.messagesMax()) {
@@ -118,10 +118,10 @@ final class ChannelSubscriptionSource {
                 call.dialect() == ApiDialect.SHORT);
     }
 
-    /** The channels and patterns to subscribe to. */
+    /** Returns the requested channels and patterns, after checking that the client may subscribe to them. */
     private List<String> allowedTopics(CommandCall call) {
         List<String> topics = topics(call.arguments());
-        call.authorizer().listen(call, topics);
+        call.authorizer().authorizeSubscribe(call, topics);
         return topics;
     }
 
@@ -145,14 +145,14 @@ final class ChannelSubscriptionSource {
 
     /** Ends a subscription by its name, or removes topics from all subscriptions of the connection. */
     private void unsubscribe(CommandCall call) {
-        if (!call.isLive()) {
+        if (!call.supportsPush()) {
             List<String> topics = call.payload().has(PubSubDescriptors.TOPICS) ? topics(call.payload()) : null;
-            int ended = hub.registered()
+            int ended = pubSub.connectionlessSubscribers()
                     .unsubscribe(call.identity(), call.payload().text(PubSubDescriptors.SUBSCRIBER_ID), topics);
             call.out().beginObject().name("unsubscribed").number(ended).endObject();
             return;
         }
-        SubscriberSession session = call.live();
+        SubscriberSession session = call.subscriberSession();
         if (call.payload().has(CommonCommandFields.SUBSCRIPTION)) {
             UnsubscribeHandlers.close(call);
             return;
@@ -161,9 +161,9 @@ final class ChannelSubscriptionSource {
         List<String> topics =
                 call.payload().list(call.payload().has(PubSubDescriptors.TOPICS) ? "topics" : "channels", topicsMax);
         int ended = 0;
-        for (ChannelSubscription each : sessions.getOrDefault(session, List.of())) {
-            if (id == null || id.equals(each.id())) {
-                ended += each.drop(topics);
+        for (ChannelSubscription subscription : subscriptionsBySession.getOrDefault(session, List.of())) {
+            if (id == null || id.equals(subscription.id())) {
+                ended += subscription.removeTopics(topics);
             }
         }
         call.out()
@@ -175,41 +175,41 @@ final class ChannelSubscriptionSource {
                 .endObject();
     }
 
-    void closed(ChannelSubscription subscription) {
-        SubscriberSession session = bySubscription.remove(subscription);
+    void onClosed(ChannelSubscription subscription) {
+        SubscriberSession session = sessionBySubscription.remove(subscription);
         if (session != null) {
-            sessions.computeIfPresent(session, (same, all) -> {
-                all.remove(subscription);
-                return all.isEmpty() ? null : all;
+            subscriptionsBySession.computeIfPresent(session, (key, subscriptions) -> {
+                subscriptions.remove(subscription);
+                return subscriptions.isEmpty() ? null : subscriptions;
             });
         }
     }
 
     /**
-     * Returns the event for a message.
+     * Returns the shared event for a message.
      *
-     * @param published whether the client uses the hivellm/synap-compatible API
+     * @param compatibleApi whether the client uses the hivellm/synap-compatible API
      */
-    ChannelMessageEvent event(PubSubMessage message, boolean published) {
-        ChannelMessageEvent known = published ? lastPublished : last;
-        if (known != null && known.message() == message) {
-            return known;
+    ChannelMessageEvent event(PubSubMessage message, boolean compatibleApi) {
+        ChannelMessageEvent cached = compatibleApi ? lastCompatibleEvent : lastEvent;
+        if (cached != null && cached.message() == message) {
+            return cached;
         }
-        ChannelMessageEvent made = new ChannelMessageEvent(message, published, scratch);
-        if (published) {
-            lastPublished = made;
+        ChannelMessageEvent created = new ChannelMessageEvent(message, compatibleApi, scratch);
+        if (compatibleApi) {
+            lastCompatibleEvent = created;
         } else {
-            last = made;
+            lastEvent = created;
         }
-        return made;
+        return created;
     }
 
-    void account(long bytes) {
-        waitingBytes += bytes;
+    void addBufferedBytes(long bytes) {
+        bufferedBytes += bytes;
     }
 
-    /** Whether more bytes wait on this event loop than allowed. */
+    /** Whether the subscriptions of this event loop together buffer more bytes than allowed. */
     boolean isFull() {
-        return waitingBytes > SlowSubscriberLimits.LOOP_BYTES_MAX;
+        return bufferedBytes > SlowSubscriberLimits.LOOP_BYTES_MAX;
     }
 }

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Subscribers without a connection. Clients of the hivellm/synap-compatible API can register by HTTP and never read.
  * They count as subscribers and receive no messages. Thread-safe.
  *
- * <p>Such a client does not tell when it leaves. So their number is limited, and a new one replaces the one that registered
- * least recently.
+ * <p>The server cannot detect that such a client has left. The number of subscribers is therefore limited, and the
+ * least recently registered one is evicted.
  */
 public final class ConnectionlessSubscribers {
     private static final int SUBSCRIBERS_MAX = 1024;
@@ -24,7 +24,7 @@ public final class ConnectionlessSubscribers {
     /** Drops all messages. */
     record NoOpSubscriber(EventExecutor loop) implements PubSubSubscriber {
         @Override
-        public void receive(PubSubMessage message, PubSubSubscription through) {
+        public void receive(PubSubMessage message, PubSubSubscription subscription) {
             // There is no connection.
         }
 
@@ -34,11 +34,11 @@ public final class ConnectionlessSubscribers {
         }
 
         @Override
-        public EffectivePermissions rights() {
+        public EffectivePermissions permissions() {
             return EffectivePermissions.ALL;
         }
 
-        /** A queue group never selects a full subscriber. */
+        /** Always true, because a queue group prefers subscribers that are not full. */
         @Override
         public boolean isFull() {
             return true;
@@ -48,71 +48,71 @@ public final class ConnectionlessSubscribers {
     /** @param owner the user that registered it */
     private record Registration(String owner, Map<String, PubSubSubscription> topics) {}
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final Map<String, Registration> byName = new LinkedHashMap<>();
 
-    ConnectionlessSubscribers(PubSubService hub) {
-        this.hub = hub;
+    ConnectionlessSubscribers(PubSubService pubSub) {
+        this.pubSub = pubSub;
     }
 
     /**
-     * Adds topics to a subscriber and returns how many it has; called on an event loop.
+     * Adds topics to a subscriber and returns its topic count. Must be called on an event loop.
      *
-     * @throws io.synap.protocol.error.SynapException NO_PERMISSION as {@link #unsubscribe}; as {@link PubSubService#subscribe}, then
-     *     earlier topics in the list remain
+     * @throws io.synap.protocol.error.SynapException NO_PERMISSION as in {@link #unsubscribe}; or an error of
+     *     {@link PubSubService#subscribe}, in which case the earlier topics of the list stay subscribed
      */
     public synchronized int subscribe(ClientIdentity client, String name, List<String> topics) {
-        Registration own = find(client, name);
+        Registration registration = find(client, name);
         byName.remove(name);
-        if (own == null) {
-            own = new Registration(client.user(), new HashMap<>());
+        if (registration == null) {
+            registration = new Registration(client.user(), new HashMap<>());
             if (byName.size() == SUBSCRIBERS_MAX) {
                 Map.Entry<String, Registration> oldest =
                         byName.entrySet().iterator().next();
-                var _ = end(oldest.getKey(), oldest.getValue(), null);
+                var _ = removeTopics(oldest.getKey(), oldest.getValue(), null);
             }
         }
-        byName.put(name, own);
-        NoOpSubscriber deaf = new NoOpSubscriber(hub.currentExecutor());
+        byName.put(name, registration);
+        NoOpSubscriber subscriber = new NoOpSubscriber(pubSub.currentExecutor());
         for (String topic : topics) {
-            if (!own.topics().containsKey(topic)) {
-                own.topics().put(topic, hub.subscribe(deaf, ChannelPattern.levels(topic), null));
+            if (!registration.topics().containsKey(topic)) {
+                registration.topics().put(topic, pubSub.subscribe(subscriber, ChannelPattern.levels(topic), null));
             }
         }
-        return own.topics().size();
+        return registration.topics().size();
     }
 
     /**
-     * Removes topics from a subscriber, or all if the list is null; returns how many it had.
+     * Removes topics from a subscriber, or all topics if the list is null. Returns the number removed.
      *
-     * @throws io.synap.protocol.error.SynapException NO_PERMISSION if another user registered the subscriber and the client is no
-     *     administrator
+     * @throws io.synap.protocol.error.SynapException NO_PERMISSION if another user registered the subscriber and the
+     *     client is not an administrator
      */
     public synchronized int unsubscribe(ClientIdentity client, String name, @Nullable List<String> topics) {
-        Registration own = find(client, name);
-        return own == null ? 0 : end(name, own, topics);
+        Registration registration = find(client, name);
+        return registration == null ? 0 : removeTopics(name, registration, topics);
     }
 
     private @Nullable Registration find(ClientIdentity client, String name) {
-        Registration found = byName.get(name);
-        if (found != null && !found.owner().equals(client.user())) {
-            client.rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+        Registration registration = byName.get(name);
+        if (registration != null && !registration.owner().equals(client.user())) {
+            client.permissions().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
         }
-        return found;
+        return registration;
     }
 
-    private int end(String name, Registration own, @Nullable List<String> topics) {
-        int ended = 0;
-        for (String topic : topics == null ? List.copyOf(own.topics().keySet()) : topics) {
-            PubSubSubscription subscription = own.topics().remove(topic);
+    private int removeTopics(String name, Registration registration, @Nullable List<String> topics) {
+        int removed = 0;
+        for (String topic : topics == null ? List.copyOf(registration.topics().keySet()) : topics) {
+            PubSubSubscription subscription = registration.topics().remove(topic);
             if (subscription != null) {
-                ended++;
-                subscription.subscriber().loop().execute(() -> hub.unsubscribe(subscription));
+                removed++;
+                subscription.subscriber().loop().execute(() -> pubSub.unsubscribe(subscription));
             }
         }
-        if (own.topics().isEmpty()) {
+        if (registration.topics().isEmpty()) {
             byName.remove(name);
         }
-        return ended;
+        return removed;
     }
 }

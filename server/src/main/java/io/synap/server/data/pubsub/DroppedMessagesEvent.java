@@ -3,11 +3,11 @@ package io.synap.server.data.pubsub;
 import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.value.ResultEncoder;
 
-/** Reports messages that were dropped at this point. */
+/** The {@code gap} event, which tells a subscriber that messages were dropped at this point of its subscription. */
 final class DroppedMessagesEvent extends SubscriptionEvent {
     private final long dropped;
 
-    /** Whether further messages may be lost, which nobody has counted. */
+    /** Whether an unknown number of additional messages may have been lost. */
     private final boolean unknown;
 
     DroppedMessagesEvent(long dropped, boolean unknown) {
@@ -22,7 +22,7 @@ final class DroppedMessagesEvent extends SubscriptionEvent {
     }
 
     @Override
-    protected void members(ResultEncoder out) {
+    protected void writeFields(ResultEncoder out) {
         out.name("dropped").number(dropped);
         if (unknown) {
             out.name("unknown").flag(true);

@@ -7,16 +7,19 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A message that is forwarded to the other shard groups, with the queue groups that have got it. Thread-safe. */
+/**
+ * A message that is forwarded to the other shard groups. It tracks which queue groups have already received it.
+ * Thread-safe.
+ */
 final class ForwardedPubSubMessage {
     private final PubSubMessage message;
     private final boolean sharded;
-    private final long sinceNanos = System.nanoTime();
+    private final long createdNanos = System.nanoTime();
 
-    /** As {@link PubSubQueueGroup#key}. Guarded by this. */
-    private List<String> served = List.of();
+    /** The {@link PubSubQueueGroup#key} of each queue group that has a receiver for the message. Guarded by this. */
+    private List<String> claimedQueueGroups = List.of();
 
-    /** @param sharded whether it is for a shard channel */
+    /** @param sharded whether the message is for a shard channel ({@code SPUBLISH}) */
     ForwardedPubSubMessage(PubSubMessage message, boolean sharded) {
         this.message = message;
         this.sharded = sharded;
@@ -30,17 +33,17 @@ final class ForwardedPubSubMessage {
         return sharded;
     }
 
-    long sinceNanos() {
-        return sinceNanos;
+    long createdNanos() {
+        return createdNanos;
     }
 
-    /** Whether the caller may deliver it to a queue group, which is true only once. */
+    /** Claims the delivery of this message to a queue group. Only the first claim for each group returns true. */
     synchronized boolean claim(String queueGroup) {
-        if (served.contains(queueGroup)) {
+        if (claimedQueueGroups.contains(queueGroup)) {
             return false;
         }
-        served = served.isEmpty() ? new ArrayList<>(2) : served;
-        return served.add(queueGroup);
+        claimedQueueGroups = claimedQueueGroups.isEmpty() ? new ArrayList<>(2) : claimedQueueGroups;
+        return claimedQueueGroups.add(queueGroup);
     }
 
     void writeTo(DataOutputStream out) throws IOException {
@@ -52,14 +55,14 @@ final class ForwardedPubSubMessage {
         out.writeBoolean(sharded);
     }
 
-    /** @param id the one that it has on this node */
+    /** @param id the message ID to assign on this node */
     static ForwardedPubSubMessage read(DataInputStream in, long id) throws IOException {
         return new ForwardedPubSubMessage(
                 new PubSubMessage(
-                        ShardGroupRpcCodec.bytes(in),
-                        ShardGroupRpcCodec.bytes(in),
+                        ShardGroupRpcCodec.readBytes(in),
+                        ShardGroupRpcCodec.readBytes(in),
                         in.readBoolean(),
-                        ShardGroupRpcCodec.texts(in),
+                        ShardGroupRpcCodec.readStringMap(in),
                         id,
                         in.readLong(),
                         null),

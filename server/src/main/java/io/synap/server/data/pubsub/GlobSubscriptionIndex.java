@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscriptions to globs by their literal prefix, so that a search tries only globs with the channel's prefix. Changed
- * under the lock of {@link SubscriptionIndex}; searched by any thread.
+ * Indexes glob subscriptions by their literal prefix, so that a lookup tests only the globs whose prefix matches the
+ * channel. Modified under the lock of {@link SubscriptionIndex}; read by any thread.
  */
 final class GlobSubscriptionIndex {
     private record Entry(Glob glob, PatternSubscribers subscribers) {}
@@ -20,7 +20,8 @@ final class GlobSubscriptionIndex {
     /** The number of prefixes of each length. */
     private final TreeMap<Integer, Integer> lengthCounts = new TreeMap<>();
 
-    private volatile int[] lengths = {};
+    /** The distinct prefix lengths in ascending order, as a snapshot for lock-free readers. */
+    private volatile int[] prefixLengths = {};
 
     void put(PatternSubscribers subscribers) {
         ChannelPattern pattern = subscribers.pattern();
@@ -31,7 +32,7 @@ final class GlobSubscriptionIndex {
             bucket = new ConcurrentHashMap<>(1);
             byPrefix.put(prefix, bucket);
             lengthCounts.merge(prefix.length(), 1, Integer::sum);
-            lengthsChanged();
+            rebuildPrefixLengths();
         }
         bucket.put(pattern.latin1(), entry);
     }
@@ -51,40 +52,40 @@ final class GlobSubscriptionIndex {
         }
         byPrefix.remove(prefix);
         lengthCounts.computeIfPresent(prefix.length(), (length, count) -> count == 1 ? null : count - 1);
-        lengthsChanged();
+        rebuildPrefixLengths();
     }
 
-    private void lengthsChanged() {
-        lengths = lengthCounts.keySet().stream().mapToInt(Integer::intValue).toArray();
+    private void rebuildPrefixLengths() {
+        prefixLengths = lengthCounts.keySet().stream().mapToInt(Integer::intValue).toArray();
     }
 
-    /** Adds the subscriptions to globs that match a channel. */
-    void find(String channel, List<PatternSubscribers> found) {
-        int[] present = lengths;
-        if (present.length == 0) {
+    /** Adds the subscribers of each glob that matches the channel to {@code matches}. */
+    void find(String channel, List<PatternSubscribers> matches) {
+        int[] currentLengths = prefixLengths;
+        if (currentLengths.length == 0) {
             return;
         }
         try (Arena arena = Arena.ofConfined()) {
             byte[] bytes = channel.getBytes(StandardCharsets.ISO_8859_1);
-            long text = arena.allocate(Math.max(1, bytes.length)).address();
-            RawMemory.copy(bytes, 0, text, bytes.length);
-            for (int length : present) {
+            long channelAddress = arena.allocate(Math.max(1, bytes.length)).address();
+            RawMemory.copy(bytes, 0, channelAddress, bytes.length);
+            for (int length : currentLengths) {
                 if (length > bytes.length) {
                     break;
                 }
                 ConcurrentHashMap<String, Entry> bucket = byPrefix.get(channel.substring(0, length));
                 if (bucket != null) {
-                    find(bucket, text, bytes.length, found);
+                    find(bucket, channelAddress, bytes.length, matches);
                 }
             }
         }
     }
 
     private static void find(
-            ConcurrentHashMap<String, Entry> bucket, long text, int textLength, List<PatternSubscribers> found) {
-        for (Entry each : bucket.values()) {
-            if (each.glob().matches(text, textLength)) {
-                found.add(each.subscribers());
+            ConcurrentHashMap<String, Entry> bucket, long channelAddress, int channelLength, List<PatternSubscribers> matches) {
+        for (Entry entry : bucket.values()) {
+            if (entry.glob().matches(channelAddress, channelLength)) {
+                matches.add(entry.subscribers());
             }
         }
     }

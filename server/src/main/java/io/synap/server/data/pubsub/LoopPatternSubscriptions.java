@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * removes subscriptions only between deliveries.
  */
 final class LoopPatternSubscriptions {
-    private @Nullable PubSubSubscription[] all = new @Nullable PubSubSubscription[1];
+    private @Nullable PubSubSubscription[] subscriptions = new @Nullable PubSubSubscription[1];
     private volatile int count;
 
     /** Thread-safe. */
@@ -19,10 +19,10 @@ final class LoopPatternSubscriptions {
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes.
     void add(PubSubSubscription subscription) {
-        if (count == all.length) {
-            all = Arrays.copyOf(all, 2 * count);
+        if (count == subscriptions.length) {
+            subscriptions = Arrays.copyOf(subscriptions, 2 * count);
         }
-        all[count] = subscription;
+        subscriptions[count] = subscription;
         subscription.listIndex(count);
         count++;
     }
@@ -30,37 +30,39 @@ final class LoopPatternSubscriptions {
     @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes.
     void remove(PubSubSubscription subscription) {
         int last = count - 1;
-        PubSubSubscription moved = all[last];
-        int place = subscription.listIndex();
-        if (moved != null && place >= 0) {
-            all[place] = moved;
-            moved.listIndex(place);
-            all[last] = null;
+        PubSubSubscription moved = subscriptions[last];
+        int index = subscription.listIndex();
+        if (moved != null && index >= 0) {
+            subscriptions[index] = moved;
+            moved.listIndex(index);
+            subscriptions[last] = null;
             subscription.listIndex(-1);
             count = last;
         }
     }
 
-    /** Delivers a message to all subscribers here and returns their number. */
+    /**
+     * Delivers a message to each subscription that accepts it. Returns the number of receivers, without remote ones.
+     */
     int deliver(PubSubMessage message) {
-        int taken = 0;
-        int present = count;
-        for (int i = 0; i < present; i++) {
-            PubSubSubscription each = all[i];
-            if (each != null && each.accepts(message)) {
-                each.member().receive(message, each);
-                taken += each.isRemote() ? 0 : 1;
+        int delivered = 0;
+        int initialCount = count;
+        for (int i = 0; i < initialCount; i++) {
+            PubSubSubscription subscription = subscriptions[i];
+            if (subscription != null && subscription.accepts(message)) {
+                subscription.subscriberState().receive(message, subscription);
+                delivered += subscription.isRemote() ? 0 : 1;
             }
         }
-        return taken;
+        return delivered;
     }
 
-    /** Adds the subscribers to a collection. */
-    void addMembers(Collection<PubSubSubscriberState> members) {
+    /** Adds the subscriber of each open subscription to {@code result}. */
+    void collectSubscribers(Collection<PubSubSubscriberState> result) {
         for (int i = 0; i < count; i++) {
-            PubSubSubscription each = all[i];
-            if (each != null && !each.isClosed()) {
-                members.add(each.member());
+            PubSubSubscription subscription = subscriptions[i];
+            if (subscription != null && !subscription.isClosed()) {
+                result.add(subscription.subscriberState());
             }
         }
     }

@@ -13,29 +13,35 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Stands on the leader for all subscribers of one member, and sends it one copy of each message. Confined to its link's event loop. */
+/**
+ * The leader's proxy for all subscribers of one cluster member. It sends that member one copy of each message. Confined
+ * to the event loop of the member's connection.
+ */
 final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Interests {
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final PubSubRelay relay;
     private final MemberLink link;
     private final EventExecutor loop;
 
-    /** One subscription for all subscribers; in a queue group one for each, so that they get equal shares. */
+    /**
+     * The proxy subscriptions for each interest. A single one represents all subscribers, except in a queue group,
+     * where each subscriber has its own so that all get equal shares.
+     */
     private final Map<ChannelInterest, List<PubSubSubscription>> subscriptions = new HashMap<>();
 
     /** The number of full subscribers in each queue group that has any. */
-    private final Map<ChannelInterest, Integer> full = new HashMap<>();
+    private final Map<ChannelInterest, Integer> fullCounts = new HashMap<>();
 
-    /** The message that can still arrive through further subscriptions. */
+    /** The message to send at the next flush. It is held back because further subscriptions may match it. */
     private @Nullable PubSubMessage pending;
 
     private boolean sharded;
 
-    /** The queue groups that have chosen this member for it. */
-    private final List<ChannelInterest> groups = new ArrayList<>();
+    /** The queue groups that have selected a subscriber of this member for the pending message. */
+    private final List<ChannelInterest> pendingQueueGroups = new ArrayList<>();
 
-    MemberSubscriber(PubSubService hub, PubSubRelay relay, MemberLink link, EventExecutor loop) {
-        this.hub = hub;
+    MemberSubscriber(PubSubService pubSub, PubSubRelay relay, MemberLink link, EventExecutor loop) {
+        this.pubSub = pubSub;
         this.relay = relay;
         this.link = link;
         this.loop = loop;
@@ -45,80 +51,82 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
     public void set(DataInputStream key, int subscribers) throws IOException {
         ChannelInterest reported = ChannelInterest.read(key);
         ChannelInterest interest = reported.withFull(false);
-        int fullBefore = full.getOrDefault(interest, 0);
+        int fullBefore = fullCounts.getOrDefault(interest, 0);
         if (reported.full()) {
-            full.compute(interest, (_, _) -> subscribers == 0 ? null : subscribers);
+            fullCounts.compute(interest, (_, _) -> subscribers == 0 ? null : subscribers);
         } else {
             resize(interest, subscribers);
         }
-        int fullAfter = full.getOrDefault(interest, 0);
-        List<PubSubSubscription> present = subscriptions.getOrDefault(interest, List.of());
-        for (int i = 0; i < Math.min(present.size(), Math.max(fullBefore, fullAfter)); i++) {
-            present.get(i).reportedFull = i < fullAfter;
+        int fullAfter = fullCounts.getOrDefault(interest, 0);
+        List<PubSubSubscription> existing = subscriptions.getOrDefault(interest, List.of());
+        for (int i = 0; i < Math.min(existing.size(), Math.max(fullBefore, fullAfter)); i++) {
+            existing.get(i).reportedFull = i < fullAfter;
         }
     }
 
+    /** Adds or removes proxy subscriptions to match the subscriber count that the member has reported. */
     private void resize(ChannelInterest interest, int subscribers) {
-        List<PubSubSubscription> present = subscriptions.computeIfAbsent(interest, _ -> new ArrayList<>(1));
-        int wanted = interest.group().isEmpty() ? Math.min(1, subscribers) : subscribers;
-        if (present.size() < wanted && RetainedHeapLimit.isReached()) {
-            // It is added within the reserve, because the member may have confirmed it under a former leader.
+        List<PubSubSubscription> existing = subscriptions.computeIfAbsent(interest, _ -> new ArrayList<>(1));
+        int targetCount = interest.group().isEmpty() ? Math.min(1, subscribers) : subscribers;
+        if (existing.size() < targetCount && RetainedHeapLimit.isReached()) {
+            // The subscription is still added while the heap reserve lasts, because the member may have confirmed it to
+            // a client under a former leader.
             PubSubRelay.sendHeapFull(link);
         }
-        while (present.size() < wanted && !RetainedHeapLimit.isReserveUsedUp()) {
-            present.add(hub.subscribeRemote(this, interest));
+        while (existing.size() < targetCount && !RetainedHeapLimit.isReserveUsedUp()) {
+            existing.add(pubSub.subscribeRemote(this, interest));
         }
-        while (present.size() > wanted) {
-            hub.unsubscribe(present.removeLast());
+        while (existing.size() > targetCount) {
+            pubSub.unsubscribe(existing.removeLast());
         }
-        if (present.isEmpty()) {
+        if (existing.isEmpty()) {
             subscriptions.remove(interest);
-            if (wanted > 0) {
+            if (targetCount > 0) {
                 PubSubRelay.sendRefused(link, interest);
             }
         } else if (interest.group().isEmpty()) {
-            hub.resize(present.getFirst(), subscribers);
+            pubSub.resize(existing.getFirst(), subscribers);
         }
     }
 
     @Override
     public void complete() {
-        relay.gate().registered(link.peer());
+        relay.gate().markRegistered(link.peer());
     }
 
     @Override
     public void close() {
-        subscriptions.values().forEach(each -> each.forEach(hub::unsubscribe));
+        subscriptions.values().forEach(ofInterest -> ofInterest.forEach(pubSub::unsubscribe));
         relay.announceMembers();
     }
 
     @Override
-    public void receive(PubSubMessage message, PubSubSubscription through) {
-        if (message.isReplayed() && through.group() == null) {
+    public void receive(PubSubMessage message, PubSubSubscription subscription) {
+        if (message.isWriteNotification() && subscription.group() == null) {
             return;
         }
         if (!message.equals(pending)) {
             flush();
             pending = message;
-            sharded = through.pattern().kind() == ChannelPattern.Kind.SHARD_CHANNEL;
+            sharded = subscription.pattern().kind() == ChannelPattern.Kind.SHARD_CHANNEL;
         }
-        if (through.group() != null) {
-            groups.add(ChannelInterest.of(through));
+        if (subscription.group() != null) {
+            pendingQueueGroups.add(ChannelInterest.of(subscription));
         }
     }
 
     @Override
     public void flush() {
         if (pending != null) {
-            PubSubRelay.send(link, pending, sharded, groups);
+            PubSubRelay.send(link, pending, sharded, pendingQueueGroups);
             pending = null;
-            groups.clear();
+            pendingQueueGroups.clear();
         }
     }
 
-    /** The member reports the gap when it has registered again. */
+    /** Closes the connection. The member reports the gap to its subscribers after it has registered again. */
     @Override
-    public void missed() {
+    public void onMessagesDropped() {
         link.close();
     }
 
@@ -127,9 +135,9 @@ final class MemberSubscriber implements PubSubSubscriber, InterestReceiver.Inter
         return loop;
     }
 
-    /** The member checks those of each subscriber. */
+    /** Returns all permissions, because the member checks the permissions of each of its subscribers. */
     @Override
-    public EffectivePermissions rights() {
+    public EffectivePermissions permissions() {
         return EffectivePermissions.ALL;
     }
 

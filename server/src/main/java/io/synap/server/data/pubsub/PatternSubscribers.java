@@ -16,33 +16,32 @@ final class PatternSubscribers {
     private static final PubSubQueueGroup[] NO_GROUPS = {};
 
     private final ChannelPattern pattern;
-    /** The order of creation. */
-    private final long number;
+    private final long creationOrder;
 
-    /** By the loop's index; null for a loop without subscriptions. */
-    private volatile @Nullable LoopPatternSubscriptions[] loops = {};
+    /** Indexed by event loop; null for a loop without subscriptions. */
+    private volatile @Nullable LoopPatternSubscriptions[] byLoop = {};
 
     /** Null until there is a group; guarded by this. */
     private @Nullable Map<String, PubSubQueueGroup> groupsByName;
 
-    /** The same groups for publishers; null after a change, until the next message. */
+    /** A snapshot of the queue groups for publishers. A change sets it to null, and the next message rebuilds it. */
     private volatile PubSubQueueGroup @Nullable [] groups = NO_GROUPS;
-    /** Subscriptions outside groups. */
-    private volatile int single;
-    /** All subscriptions. */
+    /** The number of subscriptions outside queue groups. */
+    private volatile int ungroupedCount;
+    /** The number of all subscriptions. */
     private volatile int count;
 
-    PatternSubscribers(ChannelPattern pattern, long number) {
+    PatternSubscribers(ChannelPattern pattern, long creationOrder) {
         this.pattern = pattern;
-        this.number = number;
+        this.creationOrder = creationOrder;
     }
 
     ChannelPattern pattern() {
         return pattern;
     }
 
-    long number() {
-        return number;
+    long creationOrder() {
+        return creationOrder;
     }
 
     /** The number of subscriptions, including those in queue groups. */
@@ -51,55 +50,58 @@ final class PatternSubscribers {
     }
 
     /** The number of subscriptions that receive every message. */
-    int single() {
-        return single;
+    int ungroupedCount() {
+        return ungroupedCount;
     }
 
     PubSubQueueGroup[] groups() {
-        PubSubQueueGroup[] known = groups;
-        return known != null ? known : listGroups();
+        PubSubQueueGroup[] existing = groups;
+        return existing != null ? existing : rebuildGroupSnapshot();
     }
 
-    private synchronized PubSubQueueGroup[] listGroups() {
-        PubSubQueueGroup[] all =
+    private synchronized PubSubQueueGroup[] rebuildGroupSnapshot() {
+        PubSubQueueGroup[] snapshot =
                 groupsByName == null ? NO_GROUPS : groupsByName.values().toArray(NO_GROUPS);
-        groups = all;
-        return all;
+        groups = snapshot;
+        return snapshot;
     }
 
     @Nullable
-    LoopPatternSubscriptions of(PubSubDispatcher loop) {
-        @Nullable LoopPatternSubscriptions[] all = loops;
-        return loop.index() < all.length ? all[loop.index()] : null;
+    LoopPatternSubscriptions onLoop(PubSubDispatcher dispatcher) {
+        @Nullable LoopPatternSubscriptions[] snapshot = byLoop;
+        return dispatcher.index() < snapshot.length ? snapshot[dispatcher.index()] : null;
     }
 
-    /** The subscribers on an event loop in one queue group, or in none if its name is empty. Called on that loop. */
-    synchronized Set<PubSubSubscriberState> members(PubSubDispatcher loop, String groupName) {
+    /**
+     * Returns the subscribers of a queue group on an event loop; for an empty name, the subscribers outside queue
+     * groups. Must be called on that loop.
+     */
+    synchronized Set<PubSubSubscriberState> subscribersOnLoop(PubSubDispatcher dispatcher, String groupName) {
         Set<PubSubSubscriberState> found = new HashSet<>();
-        LoopPatternSubscriptions here = groupName.isEmpty() ? of(loop) : null;
-        if (here != null) {
-            here.addMembers(found);
+        LoopPatternSubscriptions local = groupName.isEmpty() ? onLoop(dispatcher) : null;
+        if (local != null) {
+            local.collectSubscribers(found);
         }
         PubSubQueueGroup group = groupsByName == null ? null : groupsByName.get(groupName);
         if (group != null) {
-            group.addMembers(loop, found);
+            group.collectSubscribers(dispatcher, found);
         }
         return found;
     }
 
-    private LoopPatternSubscriptions makeFor(PubSubDispatcher loop) {
-        LoopPatternSubscriptions known = of(loop);
-        if (known != null) {
-            return known;
+    private LoopPatternSubscriptions getOrCreateOnLoop(PubSubDispatcher dispatcher) {
+        LoopPatternSubscriptions existing = onLoop(dispatcher);
+        if (existing != null) {
+            return existing;
         }
-        LoopPatternSubscriptions made = new LoopPatternSubscriptions();
-        @Nullable LoopPatternSubscriptions[] more = Arrays.copyOf(loops, Math.max(loops.length, loop.index() + 1));
-        more[loop.index()] = made;
-        loops = more;
-        return made;
+        LoopPatternSubscriptions created = new LoopPatternSubscriptions();
+        @Nullable LoopPatternSubscriptions[] grown = Arrays.copyOf(byLoop, Math.max(byLoop.length, dispatcher.index() + 1));
+        grown[dispatcher.index()] = created;
+        byLoop = grown;
+        return created;
     }
 
-    synchronized PubSubQueueGroup group(String name) {
+    synchronized PubSubQueueGroup getOrCreateGroup(String name) {
         if (groupsByName == null) {
             groupsByName = new LinkedHashMap<>(2);
         }
@@ -109,7 +111,7 @@ final class PatternSubscribers {
         });
     }
 
-    private synchronized void forget(PubSubQueueGroup group) {
+    private synchronized void removeGroup(PubSubQueueGroup group) {
         Objects.requireNonNull(groupsByName).remove(group.name());
         groups = null;
     }
@@ -118,19 +120,19 @@ final class PatternSubscribers {
     void add(PubSubSubscription subscription) {
         PubSubQueueGroup group = subscription.queueGroup();
         if (group == null) {
-            makeFor(subscription.member().loop()).add(subscription);
-            single++;
+            getOrCreateOnLoop(subscription.subscriberState().dispatcher()).add(subscription);
+            ungroupedCount++;
         } else {
             group.add(subscription);
         }
         count++;
     }
 
-    /** Counts more or fewer subscribers of a subscription outside queue groups. */
+    /** Adjusts the counts when a proxy subscription outside queue groups represents more or fewer subscribers. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the index's lock.
-    void resize(int more) {
-        single += more;
-        count += more;
+    void adjustCount(int delta) {
+        ungroupedCount += delta;
+        count += delta;
     }
 
     /**
@@ -141,11 +143,11 @@ final class PatternSubscribers {
     boolean remove(PubSubSubscription subscription) {
         PubSubQueueGroup group = subscription.queueGroup();
         if (group == null) {
-            single--;
+            ungroupedCount--;
         } else {
             group.remove(subscription);
             if (group.count() == 0) {
-                forget(group);
+                removeGroup(group);
             }
         }
         count--;

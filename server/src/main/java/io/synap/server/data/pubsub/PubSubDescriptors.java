@@ -28,13 +28,13 @@ import io.synap.protocol.command.RedisCommandFlag;
 import io.synap.protocol.command.ResourceKind;
 import java.util.Locale;
 
-/** The commands and fields of channels. Immutable. */
+/** The descriptors of the pub/sub commands and their fields. Immutable. */
 public final class PubSubDescriptors {
     // Arguments.
     static final Field PAYLOAD = any("payload", "The message: any JSON.");
     static final Field PAYLOAD_BASE64 = string("payload_base64", "The message as base64, instead of payload.");
     static final Field DATA = any("data", "The message: any JSON.");
-    static final Field METADATA = map("metadata", STRING, "Texts that are delivered with the message.");
+    static final Field METADATA = map("metadata", STRING, "String headers that are delivered with the message.");
     static final Field TOPIC = string("topic", "The name of the channel.");
     static final Field CHANNEL = string("channel", "The name of the channel.");
     static final Field SUBSCRIBER_ID = string("subscriber_id", "The name of the subscriber.");
@@ -44,7 +44,7 @@ public final class PubSubDescriptors {
     static final Field POLICY =
             string("policy", "What happens if the subscriber reads too slowly.").oneOf("disconnect", "drop-oldest");
     static final Field BUFFER = integer(
-                    "buffer", "The most messages that wait for the subscriber; at most pubsub.buffer_messages_max.")
+                    "buffer", "The maximum number of messages buffered for the subscriber; at most pubsub.buffer_messages_max.")
             .atLeast(1);
 
     // Objects, and groups of fields.
@@ -72,14 +72,14 @@ public final class PubSubDescriptors {
     static final CommandRoute CHANNELS_ROUTE = CommandRoute.get("/api/v1/channels")
             .about("List channels that have subscriptions by name, with their number.")
             .query(optional(MATCH), CommonCommandFields.PAGING)
-            .answers(pageOf(CHANNEL_INFO, "The channels."));
+            .returns(pageOf(CHANNEL_INFO, "The channels."));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.PUBSUB);
 
     static final CommandSpec PUBLISH = ALL.other(
                     Permission.WRITE, "pubsub.publish", "Publishes a message to the subscribers of a channel.")
             .takes(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA))
-            .answers(
+            .returns(
                     string("message_id", "The id of the message."),
                     optional(TOPIC),
                     integer("subscribers_matched", "The number of subscriptions that receive it."))
@@ -87,26 +87,26 @@ public final class PubSubDescriptors {
             .redis("PUBLISH", 3, KeySpec.NONE, RedisCommandFlag.PUBSUB, LOADING, STALE, RedisCommandFlag.FAST)
             .pathVariables(CHANNEL)
             .at(CommandRoute.post("/api/v1/channels/{channel}/messages")
-                    .about("Publish a message to the present subscribers of a channel.")
-                    .reads(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
+                    .about("Publish a message to the current subscribers of a channel.")
+                    .requestBody(optional(PAYLOAD, PAYLOAD_BASE64, DATA, METADATA)))
             .at(CommandRoute.post("/pubsub/{topic}/publish").compatible());
     static final CommandSpec SUBSCRIBE = ALL.other(Permission.READ, "pubsub.subscribe", "Subscribes to channels.")
             .with(CommandTrait.ON_MEMBER)
             .redis("SUBSCRIBE", -2, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
-            .answers(BARE_RESULT)
+            .returns(BARE_RESULT)
             .at(CommandRoute.post("/pubsub/subscribe")
                     .compatible()
                     .about("Register a subscriber, which receives nothing without a connection.")
-                    .reads(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
+                    .requestBody(optional(TOPICS, array("channels", STRING, "Channels or patterns."), SUBSCRIBER_ID)));
     static final CommandSpec UNSUBSCRIBE = ALL.other(
                     Permission.READ, "pubsub.unsubscribe", "Ends subscriptions to channels.")
             .with(CommandTrait.ON_MEMBER)
             .redis("UNSUBSCRIBE", -1, KeySpec.NONE, RedisCommandFlag.PUBSUB, RedisCommandFlag.NOSCRIPT, LOADING, STALE)
-            .answers(BARE_RESULT)
+            .returns(BARE_RESULT)
             .at(CommandRoute.post("/pubsub/unsubscribe")
                     .compatible()
                     .about("End a registered subscriber's topics, or all of them.")
-                    .reads(optional(SUBSCRIBER_ID, TOPICS)));
+                    .requestBody(optional(SUBSCRIBER_ID, TOPICS)));
     static final CommandSpec PSUBSCRIBE = subscription("PSUBSCRIBE", -2, "Subscribes to patterns of channels.");
     static final CommandSpec PUNSUBSCRIBE = subscription("PUNSUBSCRIBE", -1, "Ends subscriptions to patterns.");
     static final CommandSpec SPUBLISH = ALL.other(
@@ -126,12 +126,12 @@ public final class PubSubDescriptors {
     static final CommandSpec TOPICS_COMMAND = ALL.other(
                     Permission.READ, "pubsub.topics", "Lists the channels that have subscribers.")
             .takes(optional(MATCH, CommonCommandFields.LIMIT))
-            .answers(TOPICS, CommonCommandFields.COUNT)
+            .returns(TOPICS, CommonCommandFields.COUNT)
             .at(CHANNELS_ROUTE)
             .at(CommandRoute.get("/pubsub/topics").compatible());
     static final CommandSpec INFO = ALL.other(
                     Permission.READ, "pubsub.info", "Returns the number of subscribers of a channel.")
-            .answers(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."))
+            .returns(optional(TOPIC), integer("subscriber_count", "The number of subscriptions."))
             .of(ResourceKind.CHANNEL, TOPIC)
             .pathVariables(CHANNEL)
             .at(CommandRoute.get("/api/v1/channels/{channel}")
@@ -139,12 +139,12 @@ public final class PubSubDescriptors {
                     .query(FieldSchema.NONE))
             .at(CommandRoute.get("/pubsub/{topic}/info").compatible());
     static final CommandSpec STATS = ALL.other(Permission.READ, "pubsub.stats", "Returns statistics for all channels.")
-            .answers(
+            .returns(
                     integer("total_topics", "The number of channels with subscriptions by name."),
                     integer("total_subscribers", "The number of subscriptions."),
                     integer("total_wildcard_subscriptions", "The number of subscriptions with a pattern."),
-                    integer("messages_published", "The number since the start."),
-                    integer("messages_delivered", "The number since the start."),
+                    integer("messages_published", "Messages published since the server started."),
+                    integer("messages_delivered", "Messages delivered since the server started."),
                     integer("slow_consumers", "How often a subscriber has read too slowly."))
             .with(CommandTrait.ON_ALL_NAMES)
             .at(CommandRoute.get("/pubsub/stats").compatible());

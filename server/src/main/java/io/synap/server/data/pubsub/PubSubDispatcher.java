@@ -18,48 +18,62 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dispatches pub/sub messages on one event loop. Confined to that loop, except where stated.
+ * Routes and delivers pub/sub messages on one event loop. Confined to that loop, except where stated.
  *
- * <p>A message is in the queue of every other receiving loop before its publisher gets the reply, and a loop delivers the
- * messages in its queue before it publishes its own. So a subscriber receives messages in the order in which their
- * publishers got replies. This loop wakes the others, and its subscribers write their messages, after it has read all
- * sockets that were ready.
+ * <p>A published message takes this path:
+ *
+ * <ol>
+ *   <li>The publisher's dispatcher looks up the channel's subscribers in its route cache, or in the
+ *       {@link SubscriptionIndex} if the entry is missing or stale. One member of each queue group is selected.
+ *   <li>It delivers the message to the subscribers on its own loop, and appends it to the backlog of every other loop
+ *       that has a receiver.
+ *   <li>After the loop has read all ready sockets, it wakes those loops and flushes its own subscribers. A batch of
+ *       messages thus costs one wakeup for each loop and one write for each subscriber.
+ * </ol>
+ *
+ * <p>A message is in the backlog of every other receiving loop before its publisher gets the reply, and a loop drains
+ * its backlog before it delivers its own message. A subscriber therefore receives messages in the order in which their
+ * publishers got replies.
+ *
+ * <p>A slow loop applies no backpressure to publishers. If its backlog is full, the message is dropped and the affected
+ * subscribers are notified of the gap.
  */
 public final class PubSubDispatcher {
-    /** Maximum size of the queue of an event loop; above it, messages are dropped. */
+    /** Maximum size of an event loop's backlog; above it, messages are dropped. */
     static final long BACKLOG_BYTES_MAX = RetainedHeapLimit.scaled(64L << 20);
 
     /** Maximum size of the messages that the subscribers of a loop buffer before they write. */
-    private static final long GATHERED_BYTES_MAX = 8L << 20;
+    private static final long UNFLUSHED_BYTES_MAX = 8L << 20;
 
-    /** Size of the cache of routes. */
-    private static final int ROUTES = 1024;
+    /** The number of slots in the direct-mapped route cache. The top 10 bits of a channel's hash select the slot. */
+    private static final int ROUTE_CACHE_SIZE = 1024;
 
-    /** Maximum number of patterns and subscriptions in {@link #gaps}; above it, all subscribers learn of the gap. */
+    /** Maximum number of entries in {@link #gaps}; above it, all subscribers are notified of a gap. */
     private static final int GAPS_MAX = 1000;
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final EventExecutor executor;
     private final int index;
     private final SubscriptionIndex subscriptionIndex;
-    private final ChannelCounters meter;
-    private final IdentityHashMap<PubSubSubscriber, PubSubSubscriberState> members = new IdentityHashMap<>();
-    private final @Nullable CachedChannelSubscribers[] routes = new @Nullable CachedChannelSubscribers[ROUTES];
-    /** The counter of each route. */
-    private final int[] topics = new int[ROUTES];
+    private final ChannelCounters counters;
+    private final IdentityHashMap<PubSubSubscriber, PubSubSubscriberState> subscriberStates = new IdentityHashMap<>();
+    private final @Nullable CachedChannelSubscribers[] routes = new @Nullable CachedChannelSubscribers[ROUTE_CACHE_SIZE];
+    /** The index of the metric counter for each cached route. */
+    private final int[] counterIndexes = new int[ROUTE_CACHE_SIZE];
 
     private List<PubSubSubscriberState> unflushed = new ArrayList<>();
-    private List<PubSubSubscriberState> spare = new ArrayList<>();
-    private final List<PubSubSubscription> removals = new ArrayList<>();
-    /** Loops that received messages from here and may sleep. */
+    private List<PubSubSubscriberState> spareList = new ArrayList<>();
+    /** Subscriptions that were closed during a delivery, and are removed after it. */
+    private final List<PubSubSubscription> deferredRemovals = new ArrayList<>();
+    /** The dispatchers whose backlog has received messages from this loop in the current batch. */
     private final Set<PubSubDispatcher> toWake = new HashSet<>();
 
-    private final Runnable end = this::endBatch;
-    private boolean endScheduled;
-    private int delivering;
-    private long gatheredBytes;
+    private final Runnable endBatchTask = this::endBatch;
+    private boolean endBatchScheduled;
+    private int deliveryDepth;
+    private long unflushedBytes;
     /** When the first unflushed message was delivered. */
-    private long gatheredSinceNanos;
+    private long unflushedSinceNanos;
 
     /** Written by this loop, read by any thread. */
     private final AtomicLong published = new AtomicLong();
@@ -71,31 +85,32 @@ public final class PubSubDispatcher {
 
     private final AtomicLong backlogBytes = new AtomicLong();
     private final AtomicBoolean woken = new AtomicBoolean();
-    private final Runnable receive = this::receive;
+    private final Runnable drainTask = this::drainBacklog;
 
+    /** The {@link PatternSubscribers} and selected {@link PubSubSubscription}s that have missed a dropped message. */
     private final Set<Object> gaps = ConcurrentHashMap.newKeySet();
     private volatile boolean gapForAll;
 
-    /** @param lastId the ID of the last message before it */
+    /** @param lastId the ID of the last message before the interruption */
     private record Interruption(long lastId, boolean byFailover) {}
 
     private final ConcurrentLinkedQueue<Interruption> interruptions = new ConcurrentLinkedQueue<>();
 
     PubSubDispatcher(
-            PubSubService hub,
+            PubSubService pubSub,
             EventExecutor executor,
             int index,
             SubscriptionIndex subscriptionIndex,
-            ChannelCounters meter) {
-        this.hub = hub;
+            ChannelCounters counters) {
+        this.pubSub = pubSub;
         this.executor = executor;
         this.index = index;
         this.subscriptionIndex = subscriptionIndex;
-        this.meter = meter;
+        this.counters = counters;
     }
 
-    boolean isOf(PubSubService other) {
-        return hub == other;
+    boolean belongsTo(PubSubService other) {
+        return pubSub == other;
     }
 
     int index() {
@@ -116,38 +131,38 @@ public final class PubSubDispatcher {
         return deliveries.getOpaque();
     }
 
-    private static void count(AtomicLong own, long more) {
-        own.setOpaque(own.getPlain() + more);
+    private static void increment(AtomicLong counter, long delta) {
+        counter.setOpaque(counter.getPlain() + delta);
     }
 
     // Subscriptions
 
-    PubSubSubscriberState member(PubSubSubscriber subscriber) {
-        return members.computeIfAbsent(subscriber, each -> new PubSubSubscriberState(each, this));
+    PubSubSubscriberState stateOf(PubSubSubscriber subscriber) {
+        return subscriberStates.computeIfAbsent(subscriber, key -> new PubSubSubscriberState(key, this));
     }
 
     /** Removes a subscriber that has no subscription. */
-    void forgetIfIdle(PubSubSubscriberState member) {
-        if (member.isIdle()) {
-            members.remove(member.subscriber());
+    void removeIfIdle(PubSubSubscriberState state) {
+        if (state.isIdle()) {
+            subscriberStates.remove(state.subscriber());
         }
     }
 
     /** Removes a subscription that is closed. */
     void remove(PubSubSubscription subscription) {
-        subscription.member().unsubscribed();
-        forgetIfIdle(subscription.member());
-        if (delivering > 0) {
-            removals.add(subscription);
+        subscription.subscriberState().unsubscribed();
+        removeIfIdle(subscription.subscriberState());
+        if (deliveryDepth > 0) {
+            deferredRemovals.add(subscription);
         } else {
             removeNow(subscription);
         }
     }
 
     private void removeNow(PubSubSubscription subscription) {
-        LoopPatternSubscriptions here = subscription.subscribers().of(this);
-        if (here != null && subscription.queueGroup() == null) {
-            here.remove(subscription);
+        LoopPatternSubscriptions local = subscription.subscribers().onLoop(this);
+        if (local != null && subscription.queueGroup() == null) {
+            local.remove(subscription);
         }
     }
 
@@ -160,218 +175,222 @@ public final class PubSubDispatcher {
 
     /** Publishes a message and returns the number of receivers; a queue group counts as one. */
     public int publish(PubSubMessage message) {
-        int place = find(message.channel(), false);
-        return publish(message, place);
+        int slot = resolveRoute(message.channel(), false);
+        return publish(message, slot);
     }
 
     /** As {@link #publish(PubSubMessage)}, for a channel and a payload in native memory. */
     public int publish(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
-        hub.checkChannel(channelLength);
-        hub.checkPayload(payloadLength);
-        int place = find(channel, channelLength, sharded);
-        CachedChannelSubscribers route = routeAt(place);
-        if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
-            published(place);
+        pubSub.checkChannel(channelLength);
+        pubSub.checkPayload(payloadLength);
+        int slot = resolveRoute(channel, channelLength, sharded);
+        CachedChannelSubscribers channelSubscribers = routeAt(slot);
+        if (!channelSubscribers.hasSubscribers() && !pubSub.hasOtherGroups()) {
+            countPublished(slot);
             return 0;
         }
         PubSubMessage message =
-                hub.message(route.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
-        return publish(message, place);
+                pubSub.message(channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
+        return publish(message, slot);
     }
 
-    private void published(int place) {
-        count(published, 1);
-        meter.published(topics[place]);
+    private void countPublished(int slot) {
+        increment(published, 1);
+        counters.recordPublished(counterIndexes[slot]);
     }
 
-    private CachedChannelSubscribers routeAt(int place) {
-        CachedChannelSubscribers route = routes[place];
-        if (route == null) {
-            throw new IllegalStateException("no route at " + place);
+    private CachedChannelSubscribers routeAt(int slot) {
+        CachedChannelSubscribers channelSubscribers = routes[slot];
+        if (channelSubscribers == null) {
+            throw new IllegalStateException("no route at " + slot);
         }
-        return route;
+        return channelSubscribers;
     }
 
     private CachedChannelSubscribers route(byte[] channel, boolean sharded) {
-        return routeAt(find(channel, sharded));
+        return routeAt(resolveRoute(channel, sharded));
     }
 
-    /** The index of the route for a channel. */
-    private int find(byte[] channel, boolean sharded) {
+    /** Ensures that the cache holds the current route of a channel, and returns its slot. */
+    private int resolveRoute(byte[] channel, boolean sharded) {
         int hash = ChannelHash.of(channel);
-        int place = hash >>> 22;
-        CachedChannelSubscribers kept = routes[place];
-        if (kept == null || !kept.isFor(channel, hash, sharded) || !subscriptionIndex.isCurrent(kept)) {
-            cacheRoute(place, subscriptionIndex.find(channel, hash, sharded));
+        int slot = hash >>> 22;
+        CachedChannelSubscribers cached = routes[slot];
+        if (cached == null || !cached.isFor(channel, hash, sharded) || !subscriptionIndex.isCurrent(cached)) {
+            cacheRoute(slot, subscriptionIndex.find(channel, hash, sharded));
         }
-        return place;
+        return slot;
     }
 
-    private int find(long channel, int length, boolean sharded) {
+    private int resolveRoute(long channel, int length, boolean sharded) {
         int hash = ChannelHash.of(channel, length);
-        int place = hash >>> 22;
-        CachedChannelSubscribers kept = routes[place];
-        if (kept == null || !kept.isFor(channel, length, hash, sharded) || !subscriptionIndex.isCurrent(kept)) {
-            cacheRoute(place, subscriptionIndex.find(RawMemory.toArray(channel, length), hash, sharded));
+        int slot = hash >>> 22;
+        CachedChannelSubscribers cached = routes[slot];
+        if (cached == null || !cached.isFor(channel, length, hash, sharded) || !subscriptionIndex.isCurrent(cached)) {
+            cacheRoute(slot, subscriptionIndex.find(RawMemory.toArray(channel, length), hash, sharded));
         }
-        return place;
+        return slot;
     }
 
-    private void cacheRoute(int place, CachedChannelSubscribers route) {
-        routes[place] = route;
-        topics[place] = meter.counterIndex(route.channel(), route.hasSubscribers());
+    private void cacheRoute(int slot, CachedChannelSubscribers channelSubscribers) {
+        routes[slot] = channelSubscribers;
+        counterIndexes[slot] = counters.counterIndex(channelSubscribers.channel(), channelSubscribers.hasSubscribers());
     }
 
-    private int publish(PubSubMessage message, int place) {
-        published(place);
-        CachedChannelSubscribers route = routeAt(place);
-        if (!route.hasSubscribers() && !hub.hasOtherGroups()) {
+    private int publish(PubSubMessage message, int slot) {
+        countPublished(slot);
+        CachedChannelSubscribers channelSubscribers = routeAt(slot);
+        if (!channelSubscribers.hasSubscribers() && !pubSub.hasOtherGroups()) {
             return 0;
         }
-        if (message.isReplayed() && hub.isFollowing()) {
-            // Each member makes this notification, and a queue group gets only that of the leader.
-            return send(new RoutedPubSubMessage(message, route, List.of()));
+        if (message.isWriteNotification() && pubSub.isFollowing()) {
+            // Each member generates this notification itself, but queue groups receive only the leader's copy.
+            return send(new RoutedPubSubMessage(message, channelSubscribers, List.of()));
         }
-        return send(RoutedPubSubMessage.of(message, route));
+        return send(RoutedPubSubMessage.of(message, channelSubscribers));
     }
 
     /** A message whose receivers are known, and that is sent later. */
     public record Prepared(int receivers, Runnable send) {}
 
-    /** As {@link #publish(long, int, long, int, boolean)}, in two steps. */
+    /**
+     * Like {@link #publish(long, int, long, int, boolean)}, but only selects the receivers; the caller sends the
+     * message later.
+     */
     public Prepared prepare(long channel, int channelLength, long payload, int payloadLength, boolean sharded) {
-        hub.checkChannel(channelLength);
-        hub.checkPayload(payloadLength);
-        int place = find(channel, channelLength, sharded);
-        published(place);
-        CachedChannelSubscribers route = routeAt(place);
+        pubSub.checkChannel(channelLength);
+        pubSub.checkPayload(payloadLength);
+        int slot = resolveRoute(channel, channelLength, sharded);
+        countPublished(slot);
+        CachedChannelSubscribers channelSubscribers = routeAt(slot);
         PubSubMessage message =
-                hub.message(route.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
-        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, route);
+                pubSub.message(channelSubscribers.channel(), RawMemory.toArray(payload, payloadLength), Collections.emptyMap());
+        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, channelSubscribers);
         return new Prepared(delivery.receivers(), () -> send(delivery));
     }
 
     private int send(RoutedPubSubMessage delivery) {
-        hub.forward(delivery);
-        for (PubSubDispatcher each : hub.loops()) {
-            if (!delivery.isFor(each)) {
+        pubSub.forward(delivery);
+        for (PubSubDispatcher dispatcher : pubSub.dispatchers()) {
+            if (!delivery.hasReceiverOn(dispatcher)) {
                 continue;
             }
-            if (each != this) {
-                each.offer(delivery);
-                toWake.add(each);
-                scheduleEnd();
+            if (dispatcher != this) {
+                dispatcher.offer(delivery);
+                toWake.add(dispatcher);
+                scheduleEndBatch();
             } else if (backlog.isEmpty()) {
                 deliver(delivery);
             } else {
-                deliverBehindBacklog(delivery);
+                deliverAfterBacklog(delivery);
             }
         }
-        if (gatheredBytes > GATHERED_BYTES_MAX) {
-            flushMembers();
+        if (unflushedBytes > UNFLUSHED_BYTES_MAX) {
+            flushSubscribers();
         }
         return delivery.receivers();
     }
 
-    private void deliverBehindBacklog(RoutedPubSubMessage own) {
-        backlogBytes.addAndGet(own.message().size());
-        backlog.add(own);
+    /** Appends a message of this loop to the backlog and drains the backlog up to it, which preserves the order. */
+    private void deliverAfterBacklog(RoutedPubSubMessage delivery) {
+        backlogBytes.addAndGet(delivery.message().size());
+        backlog.add(delivery);
         RoutedPubSubMessage next;
         do {
-            next = take();
+            next = pollBacklog();
             if (next != null) {
                 deliver(next);
             }
-            if (gatheredBytes > GATHERED_BYTES_MAX) {
-                flushMembers();
+            if (unflushedBytes > UNFLUSHED_BYTES_MAX) {
+                flushSubscribers();
             }
-        } while (next != null && next.message().id() != own.message().id());
+        } while (next != null && next.message().id() != delivery.message().id());
     }
 
     private void deliver(RoutedPubSubMessage delivery) {
         reportInterruptions(delivery.message().id());
-        for (PatternSubscribers subscribers : delivery.route().patterns()) {
-            LoopPatternSubscriptions here = subscribers.of(this);
-            if (here != null && !here.isEmpty()) {
-                deliver(delivery.message(), here);
+        for (PatternSubscribers subscribers : delivery.channelSubscribers().patterns()) {
+            LoopPatternSubscriptions local = subscribers.onLoop(this);
+            if (local != null && !local.isEmpty()) {
+                deliver(delivery.message(), local);
             }
         }
-        for (PubSubSubscription each : delivery.chosen()) {
-            if (each.member().loop() == this) {
-                deliver(delivery.message(), each);
+        for (PubSubSubscription subscription : delivery.chosen()) {
+            if (subscription.subscriberState().dispatcher() == this) {
+                deliver(delivery.message(), subscription);
             }
         }
     }
 
-    private void deliver(PubSubMessage message, LoopPatternSubscriptions here) {
-        delivering++;
-        int taken = here.deliver(message);
-        delivered(message, taken);
+    private void deliver(PubSubMessage message, LoopPatternSubscriptions local) {
+        deliveryDepth++;
+        int receivers = local.deliver(message);
+        finishDelivery(message, receivers);
     }
 
     private void deliver(PubSubMessage message, PubSubSubscription chosen) {
-        delivering++;
+        deliveryDepth++;
         if (!chosen.isClosed()) {
-            chosen.member().receive(message, chosen);
+            chosen.subscriberState().receive(message, chosen);
         }
-        delivered(message, chosen.isRemote() ? 0 : 1);
+        finishDelivery(message, chosen.isRemote() ? 0 : 1);
     }
 
-    private void delivered(PubSubMessage message, int taken) {
-        delivering--;
-        if (delivering == 0 && !removals.isEmpty()) {
-            removals.forEach(this::removeNow);
-            removals.clear();
+    private void finishDelivery(PubSubMessage message, int receivers) {
+        deliveryDepth--;
+        if (deliveryDepth == 0 && !deferredRemovals.isEmpty()) {
+            deferredRemovals.forEach(this::removeNow);
+            deferredRemovals.clear();
         }
-        count(deliveries, taken);
-        gatheredBytes += (long) Math.max(1, taken) * message.size();
+        increment(deliveries, receivers);
+        unflushedBytes += (long) Math.max(1, receivers) * message.size();
     }
 
-    /** A subscriber has received a message and must be flushed. */
-    void unflushed(PubSubSubscriberState member) {
+    /** Schedules a flush for a subscriber that has received a message. */
+    void markUnflushed(PubSubSubscriberState state) {
         if (unflushed.isEmpty()) {
-            gatheredSinceNanos = System.nanoTime();
+            unflushedSinceNanos = System.nanoTime();
         }
-        unflushed.add(member);
-        scheduleEnd();
+        unflushed.add(state);
+        scheduleEndBatch();
     }
 
-    private void scheduleEnd() {
-        if (!endScheduled) {
-            endScheduled = true;
-            executor.execute(end);
+    private void scheduleEndBatch() {
+        if (!endBatchScheduled) {
+            endBatchScheduled = true;
+            executor.execute(endBatchTask);
         }
     }
 
     /** Wakes the loops that received messages, and flushes subscribers. Runs after the loop has read its sockets. */
     private void endBatch() {
-        endScheduled = false;
+        endBatchScheduled = false;
         if (!toWake.isEmpty()) {
             toWake.forEach(PubSubDispatcher::wake);
             toWake.clear();
         }
-        flushMembers();
+        flushSubscribers();
     }
 
-    private void flushMembers() {
-        gatheredBytes = 0;
+    private void flushSubscribers() {
+        unflushedBytes = 0;
         if (unflushed.isEmpty()) {
             return;
         }
-        long sinceNanos = gatheredSinceNanos;
+        long sinceNanos = unflushedSinceNanos;
         List<PubSubSubscriberState> toFlush = unflushed;
-        unflushed = spare;
+        unflushed = spareList;
         toFlush.forEach(PubSubSubscriberState::flush);
-        meter.written(System.nanoTime() - sinceNanos);
+        counters.recordBroadcast(System.nanoTime() - sinceNanos);
         toFlush.clear();
-        spare = toFlush;
+        spareList = toFlush;
     }
 
     // Messages from other threads
 
     /**
-     * Adds a message to the queue; {@link #wake} must follow. If the queue is full, the message is dropped and its
-     * receivers learn of the gap. Thread-safe.
+     * Appends a message to the backlog; {@link #wake} must follow. If the backlog is full, the message is dropped and
+     * its receivers are notified of the gap. Thread-safe.
      */
     void offer(RoutedPubSubMessage delivery) {
         long size = delivery.message().size();
@@ -380,23 +399,23 @@ public final class PubSubDispatcher {
             return;
         }
         backlogBytes.addAndGet(-size);
-        hub.dropped(MessageDropReason.LOOP_BACKLOG, 1);
+        pubSub.countDropped(MessageDropReason.LOOP_BACKLOG, 1);
         if (gaps.size() < GAPS_MAX) {
-            gaps.addAll(Arrays.asList(delivery.route().patterns()));
+            gaps.addAll(Arrays.asList(delivery.channelSubscribers().patterns()));
             gaps.addAll(delivery.chosen());
         } else {
             gapForAll = true;
         }
     }
 
-    /** Starts the delivery of messages in the queue. Thread-safe. */
+    /** Schedules the delivery of the backlog. Thread-safe. */
     void wake() {
         if (!backlog.isEmpty() && woken.compareAndSet(false, true)) {
-            executor.execute(receive);
+            executor.execute(drainTask);
         }
     }
 
-    private @Nullable RoutedPubSubMessage take() {
+    private @Nullable RoutedPubSubMessage pollBacklog() {
         reportGaps();
         RoutedPubSubMessage next = backlog.poll();
         if (next != null) {
@@ -405,34 +424,34 @@ public final class PubSubDispatcher {
         return next;
     }
 
-    /** Delivers the messages in the queue, a limited number in a turn of the event loop. */
-    private void receive() {
+    /** Delivers the backlog, with a byte limit for each event loop iteration. */
+    private void drainBacklog() {
         woken.set(false);
-        while (gatheredBytes <= GATHERED_BYTES_MAX) {
-            RoutedPubSubMessage next = take();
+        while (unflushedBytes <= UNFLUSHED_BYTES_MAX) {
+            RoutedPubSubMessage next = pollBacklog();
             if (next == null) {
                 reportInterruptions(backlog.isEmpty() ? Long.MAX_VALUE : 0);
                 return;
             }
             deliver(next);
         }
-        flushMembers();
+        flushSubscribers();
         if (!backlog.isEmpty() && woken.compareAndSet(false, true)) {
-            EventLoopTimeSlices.next(executor, receive);
+            EventLoopTimeSlices.scheduleNext(executor, drainTask);
         }
     }
 
     /** Reports an interruption to all subscribers, between the messages up to this ID and later ones. Thread-safe. */
-    void interrupted(long lastId, boolean byFailover) {
+    void enqueueInterruption(long lastId, boolean byFailover) {
         interruptions.add(new Interruption(lastId, byFailover));
-        executor.execute(receive);
+        executor.execute(drainTask);
     }
 
     private void reportInterruptions(long nextId) {
         while (!interruptions.isEmpty() && interruptions.element().lastId < nextId) {
             boolean byFailover = interruptions.remove().byFailover;
-            List.copyOf(members.values())
-                    .forEach(each -> each.reportGap(subscriber -> subscriber.interrupted(byFailover)));
+            List.copyOf(subscriberStates.values())
+                    .forEach(state -> state.reportGap(subscriber -> subscriber.onInterrupted(byFailover)));
         }
     }
 
@@ -443,21 +462,21 @@ public final class PubSubDispatcher {
         Set<PubSubSubscriberState> affected = new HashSet<>();
         if (gapForAll) {
             gapForAll = false;
-            affected.addAll(members.values());
+            affected.addAll(subscriberStates.values());
         }
         for (Object target : gaps.toArray()) {
             gaps.remove(target);
             switch (target) {
                 case PatternSubscribers subscribers -> {
-                    LoopPatternSubscriptions here = subscribers.of(this);
-                    if (here != null) {
-                        here.addMembers(affected);
+                    LoopPatternSubscriptions local = subscribers.onLoop(this);
+                    if (local != null) {
+                        local.collectSubscribers(affected);
                     }
                 }
-                case PubSubSubscription chosen -> affected.add(chosen.member());
-                default -> throw new IllegalStateException("cannot miss for " + target);
+                case PubSubSubscription chosen -> affected.add(chosen.subscriberState());
+                default -> throw new IllegalStateException("unexpected gap target " + target);
             }
         }
-        affected.forEach(each -> each.reportGap(PubSubSubscriber::missed));
+        affected.forEach(state -> state.reportGap(PubSubSubscriber::onMessagesDropped));
     }
 }

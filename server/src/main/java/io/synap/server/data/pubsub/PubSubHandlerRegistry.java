@@ -13,30 +13,30 @@ public final class PubSubHandlerRegistry {
 
     /** Adds the commands to the registry. */
     public PubSubHandlerRegistry(
-            PubSubService hub,
-            SlowSubscriberLimits bounds,
+            PubSubService pubSub,
+            SlowSubscriberLimits subscriberLimits,
             CommandLimits limits,
             RandomGenerator random,
             CommandRegistry registry) {
-        PubSubHandlers calls = new PubSubHandlers(hub, limits);
-        source = new ChannelSubscriptionSource(hub, bounds, limits.batchMax(), random);
-        calls.register(registry);
+        PubSubHandlers handlers = new PubSubHandlers(pubSub, limits);
+        source = new ChannelSubscriptionSource(pubSub, subscriberLimits, limits.batchMax(), random);
+        handlers.register(registry);
         source.register(registry);
     }
 
-    /** The paths that open a subscription without a command. */
-    public List<SubscriptionRoute> livePaths() {
-        String about = "Messages of channels and of patterns such as a.* or a.>, as they are published.";
+    /** Returns the SSE and WebSocket routes that subscribe on connect, without a command. */
+    public List<SubscriptionRoute> subscriptionRoutes() {
+        String description = "Messages of channels and of patterns such as a.* or a.>, as they are published.";
         SubscriptionRoute socket = SubscriptionRoute.webSocket(
-                PubSubDescriptors.SUBSCRIBE, "/ws/pubsub", PubSubDescriptors.CHANNEL_QUERY, about, source::open);
+                PubSubDescriptors.SUBSCRIBE, "/ws/pubsub", PubSubDescriptors.CHANNEL_QUERY, description, source::open);
         return List.of(
                 SubscriptionRoute.events(
                         PubSubDescriptors.SUBSCRIBE,
                         "/api/v1/pubsub/live",
                         PubSubDescriptors.CHANNEL_QUERY,
-                        about,
+                        description,
                         source::open),
                 socket,
-                socket.published("/pubsub/ws", PubSubDescriptors.CHANNEL_QUERY));
+                socket.compatibleAlias("/pubsub/ws", PubSubDescriptors.CHANNEL_QUERY));
     }
 }

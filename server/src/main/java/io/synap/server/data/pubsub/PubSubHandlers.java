@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 /** Handles the commands that publish messages and describe channels. Confined to one event loop. */
 final class PubSubHandlers {
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final CommandLimits limits;
     private final NativeByteString channel = new NativeByteString();
-    private final NativeByteString text = new NativeByteString();
+    private final NativeByteString scratch = new NativeByteString();
 
-    PubSubHandlers(PubSubService hub, CommandLimits limits) {
-        this.hub = hub;
+    PubSubHandlers(PubSubService pubSub, CommandLimits limits) {
+        this.pubSub = pubSub;
         this.limits = limits;
     }
 
@@ -49,49 +49,49 @@ final class PubSubHandlers {
 
     private byte[] channel(CommandCall call) {
         call.key(channel, PubSubDescriptors.TOPIC.name(), PubSubDescriptors.CHANNEL.name());
-        return named(call);
+        return requireChannelName(call);
     }
 
-    private byte[] named(CommandCall call) {
+    private byte[] requireChannelName(CommandCall call) {
         if (channel.length() == 0) {
-            throw JsonObjectReader.invalid("a channel's name is not empty");
+            throw JsonObjectReader.invalid("a channel name must not be empty");
         }
         call.setMetricSubject(channel);
         return channel.toArray();
     }
 
-    /** Publishes to the present subscribers; {@code subscribers_matched} can be 0. */
+    /** Publishes to the current subscribers; {@code subscribers_matched} can be 0. */
     void publish(CommandCall call) {
-        hub.ensureSubscribersKnown();
+        pubSub.ensureSubscribersKnown();
         call.name(0, channel, PubSubDescriptors.TOPIC.name(), PubSubDescriptors.CHANNEL.name());
-        JsonObjectReader fields = call.authorizer().publish(call, channel, _ -> false);
-        byte[] name = named(call);
+        JsonObjectReader fields = call.authorizer().authorizePublish(call, channel, _ -> false);
+        byte[] name = requireChannelName(call);
         JsonNode value = fields.find(PubSubDescriptors.PAYLOAD);
         if (value == null) {
             value = fields.find(PubSubDescriptors.DATA);
         }
         byte[] payload = payload(fields, value);
         Map<String, String> metadata = metadata(fields.find(PubSubDescriptors.METADATA), payload.length);
-        PubSubMessage message = hub.message(name, payload, value != null && value.isTextual(), metadata);
-        int matched = hub.publish(message);
+        PubSubMessage message = pubSub.message(name, payload, value != null && value.isTextual(), metadata);
+        int matched = pubSub.publish(message);
         ResultEncoder out = call.out().beginObject();
         out.name("message_id").text(Long.toString(message.id()));
-        ChannelMessageEvent.channel(out, "topic", name, text);
+        ChannelMessageEvent.channel(out, "topic", name, scratch);
         out.name("subscribers_matched").number(matched).endObject();
     }
 
     private byte[] payload(JsonObjectReader fields, @Nullable JsonNode value) {
         String encoded = fields.textOrNull(PubSubDescriptors.PAYLOAD_BASE64);
         if (encoded == null) {
-            ValueJsonCodec.read(value == null ? fields.any(PubSubDescriptors.PAYLOAD) : value, text);
-            return text.toArray();
+            ValueJsonCodec.read(value == null ? fields.any(PubSubDescriptors.PAYLOAD) : value, scratch);
+            return scratch.toArray();
         }
         if (value != null) {
             throw JsonObjectReader.invalid("'payload' and 'payload_base64' exclude each other");
         }
         try {
             return Base64.getDecoder().decode(encoded);
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw JsonObjectReader.invalid("field 'payload_base64' is not base64");
         }
     }
@@ -105,63 +105,63 @@ final class PubSubHandlers {
         }
         Map<String, String> metadata = new LinkedHashMap<>();
         long bytes = payloadLength;
-        for (Map.Entry<String, JsonNode> each : object.properties()) {
-            String value = each.getValue().isTextual()
-                    ? each.getValue().textValue()
-                    : each.getValue().toString();
-            metadata.put(Utf8.requireEncodable(each.getKey()), Utf8.requireEncodable(value));
-            bytes += each.getKey().length() + value.length();
+        for (Map.Entry<String, JsonNode> entry : object.properties()) {
+            String value = entry.getValue().isTextual()
+                    ? entry.getValue().textValue()
+                    : entry.getValue().toString();
+            metadata.put(Utf8.requireEncodable(entry.getKey()), Utf8.requireEncodable(value));
+            bytes += entry.getKey().length() + value.length();
         }
-        hub.limits().checkMessage(bytes);
+        pubSub.limits().checkMessage(bytes);
         return metadata;
     }
 
     void stats(CommandCall call) {
-        int patterns = hub.patternCount();
+        int patterns = pubSub.patternCount();
         call.out()
                 .beginObject()
                 .name("total_topics")
-                .number(hub.channelCount(false))
+                .number(pubSub.channelCount(false))
                 .name("total_subscribers")
-                .number(hub.subscriptions())
+                .number(pubSub.subscriptions())
                 .name("total_wildcard_subscriptions")
                 .number(patterns)
                 .name("messages_published")
-                .number(hub.published())
+                .number(pubSub.published())
                 .name("messages_delivered")
-                .number(hub.deliveries())
+                .number(pubSub.deliveries())
                 .name("slow_consumers")
-                .number(hub.slowConsumers())
+                .number(pubSub.slowConsumers())
                 .endObject();
     }
 
     /** Lists the names of channels with subscribers. */
     void topics(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits.listMax(), limits);
-        List<byte[]> names = names(call);
+        List<byte[]> names = matchingChannels(call);
         ResultEncoder out = call.out().beginObject().name("topics").beginArray();
-        for (byte[] name : first(names, limit)) {
+        for (byte[] name : firstSorted(names, limit)) {
             out.text(BinaryNameEscaper.of(name));
         }
         out.endArray().name("count").number(names.size()).endObject();
     }
 
-    /** As {@link #topics}, with the number of subscriptions to each channel. */
+    /** Lists channels like {@link #topics}, in pages and with the subscription count of each channel. */
     private void list(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits);
-        List<byte[]> names = names(call);
+        List<byte[]> names = matchingChannels(call);
         int total = names.size();
         String cursor = call.arguments().textOrNull(CommonCommandFields.CURSOR);
         if (cursor != null) {
-            byte[] last = lastOf(cursor);
+            byte[] last = decodeCursor(cursor);
             names.removeIf(name -> Arrays.compareUnsigned(name, last) <= 0);
         }
-        List<byte[]> page = first(names, limit);
+        List<byte[]> page = firstSorted(names, limit);
         ResultEncoder out = ListPagination.begin(call);
         for (byte[] name : page) {
             out.beginObject();
-            ChannelMessageEvent.channel(out, "channel", name, text);
-            out.name("subscriptions").number(hub.subscriptions(name, false)).endObject();
+            ChannelMessageEvent.channel(out, "channel", name, scratch);
+            out.name("subscriptions").number(pubSub.subscriptions(name, false)).endObject();
         }
         String next =
                 names.size() > limit ? Base64.getUrlEncoder().withoutPadding().encodeToString(page.getLast()) : null;
@@ -169,42 +169,44 @@ final class PubSubHandlers {
         out.name("cursor").any(next).endObject().endObject();
     }
 
-    /** A cursor is the last name of its page. */
-    private static byte[] lastOf(String cursor) {
+    /** Decodes a cursor, which is the last channel name of the previous page. */
+    private static byte[] decodeCursor(String cursor) {
         try {
             return Base64.getUrlDecoder().decode(cursor);
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             throw new SynapException(ErrorCode.INVALID_CURSOR);
         }
     }
 
-    /** Returns the first names in their order, without sorting all names for a short page. */
-    private static List<byte[]> first(List<byte[]> names, int limit) {
+    /**
+     * Returns the first {@code limit} names in byte order. A bounded heap avoids sorting all names for a short page.
+     */
+    private static List<byte[]> firstSorted(List<byte[]> names, int limit) {
         if (names.size() <= limit) {
             names.sort(Arrays::compareUnsigned);
             return names;
         }
-        PriorityQueue<byte[]> chosen = new PriorityQueue<>(limit + 1, (a, b) -> Arrays.compareUnsigned(b, a));
+        PriorityQueue<byte[]> smallest = new PriorityQueue<>(limit + 1, (a, b) -> Arrays.compareUnsigned(b, a));
         for (byte[] name : names) {
-            if (chosen.size() < limit || Arrays.compareUnsigned(name, chosen.element()) < 0) {
-                chosen.add(name);
+            if (smallest.size() < limit || Arrays.compareUnsigned(name, smallest.element()) < 0) {
+                smallest.add(name);
             }
-            if (chosen.size() > limit) {
-                chosen.remove();
+            if (smallest.size() > limit) {
+                smallest.remove();
             }
         }
-        List<byte[]> sorted = new ArrayList<>(chosen);
+        List<byte[]> sorted = new ArrayList<>(smallest);
         sorted.sort(Arrays::compareUnsigned);
         return sorted;
     }
 
-    /** The names that match {@code match}, or all names. */
-    private List<byte[]> names(CommandCall call) {
+    /** Returns the channels that the client may see, filtered by the {@code match} glob if there is one. */
+    private List<byte[]> matchingChannels(CommandCall call) {
         String match = call.arguments().textOrNull(PubSubDescriptors.MATCH);
         Glob glob = match == null ? null : new Glob(match.getBytes(StandardCharsets.UTF_8));
-        ResourceAccessFilter allowed = call.allowed();
-        List<byte[]> names = hub.channels(glob, false);
-        names.removeIf(name -> !allowed.contains(text.set(name)));
+        ResourceAccessFilter allowed = call.accessFilter();
+        List<byte[]> names = pubSub.channels(glob, false);
+        names.removeIf(name -> !allowed.contains(scratch.set(name)));
         return names;
     }
 
@@ -212,7 +214,7 @@ final class PubSubHandlers {
     void info(CommandCall call) {
         byte[] name = channel(call);
         ResultEncoder out = call.out().beginObject();
-        ChannelMessageEvent.channel(out, "topic", name, text);
-        out.name("subscriber_count").number(hub.subscriptions(name, false)).endObject();
+        ChannelMessageEvent.channel(out, "topic", name, scratch);
+        out.name("subscriber_count").number(pubSub.subscriptions(name, false)).endObject();
     }
 }

@@ -4,9 +4,10 @@ import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
 /**
- * Limits of publish and subscribe.
+ * The pub/sub limits.
  *
- * @param subscriptionsMax maximum number of subscriptions; one to a name of 256 bytes or more counts as several
+ * @param subscriptionsMax maximum number of subscriptions; a subscription to a name of 256 bytes or more counts as
+ *     several
  * @param channelBytesMax maximum length of a channel or a pattern
  * @param messageBytesMax maximum length of a payload
  */

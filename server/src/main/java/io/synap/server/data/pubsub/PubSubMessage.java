@@ -20,26 +20,26 @@ public final class PubSubMessage {
     private final long id;
     private final long originId;
     private final long timeMillis;
-    private final boolean string;
+    private final boolean jsonString;
     private final @Nullable Subject subject;
 
-    /** The key or the room that a message of the server is about. */
+    /** The key or room that a server-generated notification refers to. */
     static final class Subject {
         private final PermissionDomain domain;
         private final byte[] name;
-        private final boolean miss;
+        private final boolean keyMiss;
 
-        Subject(PermissionDomain domain, byte[] name, boolean miss) {
+        Subject(PermissionDomain domain, byte[] name, boolean keyMiss) {
             this.domain = domain;
             this.name = name;
-            this.miss = miss;
+            this.keyMiss = keyMiss;
         }
     }
 
     PubSubMessage(
             byte[] channel,
             byte[] payload,
-            boolean string,
+            boolean jsonString,
             Map<String, String> headers,
             long id,
             long timeMillis,
@@ -47,65 +47,65 @@ public final class PubSubMessage {
         this.subject = subject;
         this.channel = channel;
         this.payload = payload;
-        this.string = string;
+        this.jsonString = jsonString;
         this.headers = headers;
         this.id = id;
         this.originId = id;
         this.timeMillis = timeMillis;
     }
 
-    private PubSubMessage(PubSubMessage copy, long originId, @Nullable Subject subject) {
+    private PubSubMessage(PubSubMessage original, long originId, @Nullable Subject subject) {
         this.subject = subject;
-        this.channel = copy.channel;
-        this.payload = copy.payload;
-        this.string = copy.string;
-        this.headers = copy.headers;
-        this.id = copy.id;
+        this.channel = original.channel;
+        this.payload = original.payload;
+        this.jsonString = original.jsonString;
+        this.headers = original.headers;
+        this.id = original.id;
         this.originId = originId;
-        this.timeMillis = copy.timeMillis;
+        this.timeMillis = original.timeMillis;
     }
 
-    /** Writes what a member needs in addition to a {@link ForwardedPubSubMessage}. */
+    /** Writes the origin ID and the subject, which a member needs in addition to the {@link ForwardedPubSubMessage}. */
     void writeOrigin(DataOutputStream out) throws IOException {
         out.writeLong(originId);
         out.writeBoolean(subject != null);
         if (subject != null) {
             out.writeUTF(subject.domain.name());
             ShardGroupRpcCodec.write(out, subject.name);
-            out.writeBoolean(subject.miss);
+            out.writeBoolean(subject.keyMiss);
         }
     }
 
-    /** Reads what {@link #writeOrigin} has written. */
+    /** Returns a copy with the origin ID and the subject that {@link #writeOrigin} has written. */
     PubSubMessage withOrigin(DataInputStream in) throws IOException {
         return new PubSubMessage(
                 this,
                 in.readLong(),
                 in.readBoolean()
                         ? new Subject(
-                                PermissionDomain.valueOf(in.readUTF()), ShardGroupRpcCodec.bytes(in), in.readBoolean())
+                                PermissionDomain.valueOf(in.readUTF()), ShardGroupRpcCodec.readBytes(in), in.readBoolean())
                         : null);
     }
 
-    /** The ID that clients see: its {@link #id} on the leader. */
+    /** Returns the ID that clients see, which is the message's {@link #id} on the leader. */
     long originId() {
         return originId;
     }
 
-    /** Whether it reports a write, so that each member makes the same message when it applies that write. */
-    boolean isReplayed() {
-        return subject != null && !subject.miss;
+    /** Whether this is a notification of a write. Each member generates the same message when it applies that write. */
+    boolean isWriteNotification() {
+        return subject != null && !subject.keyMiss;
     }
 
-    /** Whether the server has published it about a key or a room. */
-    boolean isOfServer() {
+    /** Whether the server generated this message as a notification about a key or a room. */
+    boolean isServerNotification() {
         return subject != null;
     }
 
-    /** Whether the client may receive it. A message about a key or a room is only for clients that may read it. */
-    boolean isFor(PubSubSubscriber client) {
-        Subject about = subject;
-        return about == null || client.rights().allow(about.domain, Permission.READ, about.name);
+    /** Whether the client may receive this message. A notification requires read permission on its key or room. */
+    boolean isVisibleTo(PubSubSubscriber client) {
+        Subject resource = subject;
+        return resource == null || client.permissions().allows(resource.domain, Permission.READ, resource.name);
     }
 
     /** Callers do not change the array. */
@@ -120,7 +120,7 @@ public final class PubSubMessage {
 
     /** Whether the payload was a JSON string; if not, it can be another JSON value such as 42. */
     public boolean isString() {
-        return string;
+        return jsonString;
     }
 
     /** Usually empty; immutable. */
@@ -128,7 +128,7 @@ public final class PubSubMessage {
         return headers;
     }
 
-    /** Greater than the IDs of all earlier messages since the start of this node. */
+    /** Returns the node-local ID, which is greater than that of every earlier message since this node started. */
     public long id() {
         return id;
     }
@@ -141,8 +141,8 @@ public final class PubSubMessage {
     /** Approximate size in a buffer, in bytes. */
     public int size() {
         int size = OVERHEAD_BYTES + channel.length + payload.length;
-        for (Map.Entry<String, String> each : headers.entrySet()) {
-            size += each.getKey().length() + each.getValue().length();
+        for (Map.Entry<String, String> header : headers.entrySet()) {
+            size += header.getKey().length() + header.getValue().length();
         }
         return size;
     }

@@ -7,25 +7,25 @@ import io.synap.server.core.metrics.PerEventLoopMetrics;
 
 /** The metrics of pub/sub, summed over the event loops. Thread-safe. */
 final class PubSubMetrics implements MetricSource {
-    private final BoundedLabelValues names;
+    private final BoundedLabelValues topicLabels;
     final PerEventLoopMetrics<ChannelCounters> counters;
-    private final PubSubService hub;
+    private final PubSubService pubSub;
 
-    PubSubMetrics(PubSubService hub, BoundedLabelValues names) {
-        this.hub = hub;
-        this.names = names;
-        this.counters = new PerEventLoopMetrics<>(() -> new ChannelCounters(names));
+    PubSubMetrics(PubSubService pubSub, BoundedLabelValues topicLabels) {
+        this.pubSub = pubSub;
+        this.topicLabels = topicLabels;
+        this.counters = new PerEventLoopMetrics<>(() -> new ChannelCounters(topicLabels));
     }
 
     @Override
     public void collect(MetricFamilies families) {
         families.counter("pubsub_messages_total", "Messages published.", points -> {
-            int used = names.usedSlots();
+            int used = topicLabels.usedSlots();
             for (int slot = 0; slot < used; slot++) {
-                int place = slot;
-                long count = counters.sum(ofLoop -> ofLoop.get(place));
+                int counterIndex = slot;
+                long count = counters.sum(loopCounters -> loopCounters.get(counterIndex));
                 if (count > 0) {
-                    points.add(count, "topic", names.label(slot));
+                    points.add(count, "topic", topicLabels.label(slot));
                 }
             }
         });
@@ -33,12 +33,12 @@ final class PubSubMetrics implements MetricSource {
                 "websocket_broadcast_duration_seconds",
                 "Time from the delivery of messages to the subscribers of an event loop until they are written, over"
                         + " all protocols.",
-                points -> counters.forEach(ofLoop -> points.add(ofLoop.broadcasts())));
+                points -> counters.forEach(loopCounters -> points.add(loopCounters.broadcasts())));
         families.counter("pubsub_operations_total", "Operations on pub/sub.", points -> {
-            addOperations(points, "publish", "success", hub.published());
-            addOperations(points, "subscribe", "success", hub.subscribed());
-            addOperations(points, "subscribe", "error", hub.refused());
-            addOperations(points, "unsubscribe", "success", hub.unsubscribed());
+            addOperations(points, "publish", "success", pubSub.published());
+            addOperations(points, "subscribe", "success", pubSub.subscribed());
+            addOperations(points, "subscribe", "error", pubSub.refused());
+            addOperations(points, "unsubscribe", "success", pubSub.unsubscribed());
         });
         families.gauge(
                 "pubsub_subscriptions",
@@ -47,16 +47,16 @@ final class PubSubMetrics implements MetricSource {
         families.counter(
                 "pubsub_deliveries_total",
                 "Messages delivered to subscribers.",
-                points -> points.add(hub.deliveries()));
+                points -> points.add(pubSub.deliveries()));
         families.counter("pubsub_dropped_total", "Messages that did not reach a subscriber.", points -> {
             for (MessageDropReason reason : MessageDropReason.values()) {
-                points.add(hub.dropped(reason), "reason", reason.label());
+                points.add(pubSub.dropped(reason), "reason", reason.label());
             }
         });
         families.counter(
                 "pubsub_slow_consumers_total",
                 "Subscribers that read too slowly.",
-                points -> points.add(hub.slowConsumers()));
+                points -> points.add(pubSub.slowConsumers()));
     }
 
     private static void addOperations(
@@ -67,15 +67,15 @@ final class PubSubMetrics implements MetricSource {
     }
 
     private void subscriptions(MetricFamilies.Points<Number> points) {
-        long[] bySlot = new long[names.slotCount()];
-        hub.forEachChannel((channel, count) -> bySlot[names.slotOf(channel)] += count);
-        long rest = hub.subscriptions();
+        long[] bySlot = new long[topicLabels.slotCount()];
+        pubSub.forEachChannel((channel, count) -> bySlot[topicLabels.slotOf(channel)] += count);
+        long remaining = pubSub.subscriptions();
         for (int slot = BoundedLabelValues.OTHER + 1; slot < bySlot.length; slot++) {
             if (bySlot[slot] > 0) {
-                points.add(bySlot[slot], "topic", names.label(slot));
-                rest -= bySlot[slot];
+                points.add(bySlot[slot], "topic", topicLabels.label(slot));
+                remaining -= bySlot[slot];
             }
         }
-        points.add(Math.max(0, rest), "topic", names.label(BoundedLabelValues.OTHER));
+        points.add(Math.max(0, remaining), "topic", topicLabels.label(BoundedLabelValues.OTHER));
     }
 }

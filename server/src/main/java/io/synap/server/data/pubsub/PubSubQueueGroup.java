@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class PubSubQueueGroup {
     private final String name;
 
-    /** Guarded by this, as is the turn. Each member knows its place. */
+    /** Guarded by this, as is {@link #roundRobin}. Each subscription stores its own index in this list. */
     private final List<PubSubSubscription> members = new ArrayList<>(1);
 
     private int roundRobin;
@@ -31,7 +31,7 @@ final class PubSubQueueGroup {
         return new ChannelInterest(pattern, name, false);
     }
 
-    /** The same in all shard groups. */
+    /** Returns an identifier of this queue group that is the same in all shard groups. */
     String key() {
         return pattern.kind() + " " + pattern.length() + " " + pattern.latin1() + name;
     }
@@ -55,29 +55,32 @@ final class PubSubQueueGroup {
     }
 
     /** Adds the subscribers on an event loop to a collection. */
-    synchronized void addMembers(PubSubDispatcher loop, Collection<PubSubSubscriberState> found) {
+    synchronized void collectSubscribers(PubSubDispatcher dispatcher, Collection<PubSubSubscriberState> result) {
         members.stream()
-                .map(PubSubSubscription::member)
-                .filter(each -> each.loop() == loop)
-                .forEach(found::add);
+                .map(PubSubSubscription::subscriberState)
+                .filter(candidate -> candidate.dispatcher() == dispatcher)
+                .forEach(result::add);
     }
 
-    /** Selects the next subscription, preferably one with room in its buffer; null if none accepts the message. */
+    /**
+     * Selects the next subscription round-robin, preferring one whose buffer is not full; null if none accepts the
+     * message.
+     */
     @Nullable
     synchronized PubSubSubscription choose(PubSubMessage message) {
         int first = Math.floorMod(roundRobin++, Math.max(1, members.size()));
-        PubSubSubscription second = null;
+        PubSubSubscription fallback = null;
         for (int i = 0; i < members.size(); i++) {
-            PubSubSubscription each = members.get((first + i) % members.size());
-            if (each.accepts(message)) {
-                if (!each.reportedFull && !each.subscriber().isFull()) {
-                    return each;
+            PubSubSubscription candidate = members.get((first + i) % members.size());
+            if (candidate.accepts(message)) {
+                if (!candidate.reportedFull && !candidate.subscriber().isFull()) {
+                    return candidate;
                 }
-                if (second == null) {
-                    second = each;
+                if (fallback == null) {
+                    fallback = candidate;
                 }
             }
         }
-        return second;
+        return fallback;
     }
 }

@@ -26,8 +26,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pub/sub between the leader and the other members. The leader orders messages, counts receivers and chooses within queue groups; a
- * member gets one copy of a message, and delivers it to its own subscribers. Thread-safe.
+ * Relays pub/sub between the leader and the other members. The leader orders messages, counts receivers and selects the
+ * receiver in each queue group. A member gets one copy of a message, and delivers it to its own subscribers.
+ * Thread-safe.
  */
 public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private static final byte MESSAGE = 0;
@@ -35,10 +36,13 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     private static final byte HEAP_FULL = 2;
     private static final byte REFUSED = 3;
 
-    /** For this long after {@link #HEAP_FULL}, a member refuses subscriptions. The next one asks the leader again. */
+    /**
+     * How long a member refuses subscriptions after {@link #HEAP_FULL}. A later subscription is sent to the leader
+     * again.
+     */
     private static final long REFUSAL_MILLIS = 1_000;
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final DataNode node;
     private final LeaderTracker leadership;
     private final PublishGate gate;
@@ -49,36 +53,36 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     /** When the leader has last reported a full heap. */
     private volatile @Nullable Long heapFullMillis;
 
-    private PubSubRelay(PubSubService hub, DataNode node, Executor timeout) {
+    private PubSubRelay(PubSubService pubSub, DataNode node, Executor timeoutExecutor) {
         super(node, MemberLink.Kind.PUBSUB);
-        this.hub = hub;
+        this.pubSub = pubSub;
         this.node = node;
         this.leadership = Objects.requireNonNull(node.leadership());
-        this.gate = new PublishGate(timeout);
+        this.gate = new PublishGate(timeoutExecutor);
     }
 
     /** Must be called before the first subscription, and before the node joins its cluster. */
-    public static void connect(PubSubService hub, DataNode node) {
+    public static void connect(PubSubService pubSub, DataNode node) {
         connect(
-                hub,
+                pubSub,
                 node,
                 () -> VertxInternals.eventLoop(Objects.requireNonNull(Vertx.currentContext())),
                 CompletableFuture.delayedExecutor(PublishGate.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS, Runnable::run));
     }
 
-    static void connect(PubSubService hub, DataNode node, Supplier<EventExecutor> currentLoop, Executor timeout) {
-        PubSubRelay relay = new PubSubRelay(hub, node, timeout);
-        hub.relay(relay);
+    static void connect(PubSubService pubSub, DataNode node, Supplier<EventExecutor> currentLoop, Executor timeoutExecutor) {
+        PubSubRelay relay = new PubSubRelay(pubSub, node, timeoutExecutor);
+        pubSub.setRelay(relay);
         relay.start();
         relay.leadership.onLeader(_ -> relay.failover.set(true));
         node.onRoleChange(() -> {
-            if (node.isBehindLeader()) {
-                relay.gate.follow();
+            if (node.isNonLeaderMember()) {
+                relay.gate.becomeFollower();
             }
         });
         InterestReceiver.start(node, MemberLink.Kind.PUBSUB, link -> {
             relay.announceMembers();
-            return new MemberSubscriber(hub, relay, link, currentLoop.get());
+            return new MemberSubscriber(pubSub, relay, link, currentLoop.get());
         });
     }
 
@@ -86,35 +90,43 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         return gate;
     }
 
-    /** What a publisher has to wait for; null for nothing. */
+    /** Returns the future that a publisher must await, or null if it may publish at once. */
     @Nullable
     CompletableFuture<Void> publishBarrier() {
         CompletableFuture<Void> opened = gate.opened();
-        return opened.isDone() || node.isBehindLeader() ? null : opened;
+        return opened.isDone() || node.isNonLeaderMember() ? null : opened;
     }
 
-    /** Tells the members whom they have to wait for if they are elected. Raft does not know the spares. */
+    /**
+     * Sends each member the list of peers whose subscriptions it must await if it is elected. The Raft configuration is
+     * not enough, because it omits spare members.
+     */
     synchronized void announceMembers() {
-        if (node.isBehindLeader()) {
+        if (node.isNonLeaderMember()) {
             return;
         }
         List<MemberLink> links = List.copyOf(leadership.links().asLeader().links());
-        for (MemberLink to : links) {
-            InterestReceiver.send(to, MemberLink.Kind.PUBSUB, out -> {
+        for (MemberLink recipient : links) {
+            InterestReceiver.send(recipient, MemberLink.Kind.PUBSUB, out -> {
                 out.writeByte(MEMBERS);
-                for (MemberLink each : links) {
-                    out.writeUTF(each.peer().equals(to.peer()) ? leadership.self() : each.peer());
+                for (MemberLink peerLink : links) {
+                    out.writeUTF(peerLink.peer().equals(recipient.peer()) ? leadership.self() : peerLink.peer());
                 }
             });
         }
     }
 
-    /** Tells a member that the leader has no heap for its last subscriptions. The member ends them. */
+    /**
+     * Notifies a member that the leader has no heap left for the member's latest subscriptions. The member ends them.
+     */
     static void sendHeapFull(MemberLink link) {
         InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> out.writeByte(HEAP_FULL));
     }
 
-    /** Tells a member that the leader has not added an interest. The member ends its subscribers, also confirmed ones. */
+    /**
+     * Notifies a member that the leader has refused an interest. The member ends the matching subscriptions, even
+     * confirmed ones.
+     */
     static void sendRefused(MemberLink link, ChannelInterest interest) {
         InterestReceiver.send(link, MemberLink.Kind.PUBSUB, out -> {
             out.writeByte(REFUSED);
@@ -125,12 +137,15 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     /** @throws SynapException LIMIT_REACHED if the leader has just reported a full heap */
     void checkLeaderHeap() {
         Long reported = heapFullMillis;
-        if (reported != null && Math.abs(hub.clock().millis() - reported) < REFUSAL_MILLIS) {
+        if (reported != null && Math.abs(pubSub.clock().millis() - reported) < REFUSAL_MILLIS) {
             throw RetainedHeapLimit.refusal();
         }
     }
 
-    /** As {@link #registered}, after subscriptions were added. It also fails as {@link #checkLeaderHeap}. */
+    /**
+     * Like {@link #registered}, for use after adding subscriptions. The stage also fails if {@link #checkLeaderHeap}
+     * does.
+     */
     @Nullable
     CompletionStage<Void> accepted() {
         CompletionStage<Void> registered = registered();
@@ -140,8 +155,8 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
         try {
             checkLeaderHeap();
             return null;
-        } catch (SynapException refused) {
-            return CompletableFuture.failedFuture(refused);
+        } catch (SynapException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
@@ -151,8 +166,8 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
             out.writeByte(MESSAGE);
             new ForwardedPubSubMessage(message, sharded).writeTo(out);
             message.writeOrigin(out);
-            for (ChannelInterest each : groups) {
-                each.writeTo(out);
+            for (ChannelInterest group : groups) {
+                group.writeTo(out);
             }
         });
     }
@@ -169,7 +184,7 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
             case MESSAGE -> deliver(in);
             case MEMBERS -> expectMembers(in);
             case HEAP_FULL -> {
-                heapFullMillis = hub.clock().millis();
+                heapFullMillis = pubSub.clock().millis();
                 // A large subscription must end before the leader has received all of it.
                 releaseWaiters();
             }
@@ -179,14 +194,14 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     }
 
     private void endSubscribers(ChannelInterest interest) {
-        PatternSubscribers subscribers = hub.index().ofPattern(interest.pattern());
-        // It can be a late message of the former leader.
+        PatternSubscribers subscribers = pubSub.index().ofPattern(interest.pattern());
+        // Ignore a late message from the former leader if this node is no longer a follower.
         if (subscribers != null && isFollowing()) {
-            for (PubSubDispatcher loop : hub.loops()) {
-                loop.executor()
+            for (PubSubDispatcher dispatcher : pubSub.dispatchers()) {
+                dispatcher.executor()
                         .execute(() -> subscribers
-                                .members(loop, interest.group())
-                                .forEach(each -> each.reportGap(PubSubSubscriber::refusedByLeader)));
+                                .subscribersOnLoop(dispatcher, interest.group())
+                                .forEach(state -> state.reportGap(PubSubSubscriber::onRefusedByLeader)));
             }
         }
     }
@@ -200,36 +215,36 @@ public final class PubSubRelay extends InterestSender<ChannelInterest> {
     }
 
     private void deliver(DataInputStream in) throws IOException {
-        ForwardedPubSubMessage copy = ForwardedPubSubMessage.read(in, hub.nextId());
-        PubSubMessage message = copy.message().withOrigin(in);
+        ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextId());
+        PubSubMessage message = forwarded.message().withOrigin(in);
         Set<ChannelInterest> groups = new HashSet<>();
         while (in.available() > 0) {
             groups.add(ChannelInterest.read(in));
         }
-        CachedChannelSubscribers route = hub.route(message.channel(), copy.isSharded());
+        CachedChannelSubscribers channelSubscribers = pubSub.route(message.channel(), forwarded.isSharded());
         RoutedPubSubMessage delivery =
-                RoutedPubSubMessage.of(message, route, group -> groups.contains(group.interest()));
-        hub.deliver(message.isReplayed() ? delivery.onlyQueueGroups() : delivery);
+                RoutedPubSubMessage.of(message, channelSubscribers, group -> groups.contains(group.interest()));
+        pubSub.deliver(message.isWriteNotification() ? delivery.onlyQueueGroups() : delivery);
     }
 
     @Override
-    protected void linked(MemberLink opened) {
-        if (leadership.hasResigned(opened.peer())) {
-            // Its leadership transfer was aborted.
+    protected void onLinkUp(MemberLink openedLink) {
+        if (leadership.hasResigned(openedLink.peer())) {
+            // The peer had resigned but still leads, so its leadership transfer was aborted.
             failover.set(true);
         }
     }
 
     @Override
-    protected void restored() {
-        hub.interrupted(failover.getAndSet(false));
+    protected void onInitialSyncDone() {
+        pubSub.notifyInterrupted(failover.getAndSet(false));
     }
 
     @Override
-    protected void elected() {
+    protected void onElected() {
         if (leadership.links().isEnabled()) {
-            hub.interrupted(true);
-            gate.lead();
+            pubSub.notifyInterrupted(true);
+            gate.becomeLeader();
         } else {
             gate.opened().complete(null);
         }

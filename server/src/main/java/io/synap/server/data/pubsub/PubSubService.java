@@ -27,27 +27,42 @@ import org.jspecify.annotations.Nullable;
 /**
  * The pub/sub service of one node. Thread-safe; transports use the {@link PubSubDispatcher} of their event loop.
  *
- * <p>Messages are not stored. A subscription that exists at the time of publication receives a message at most once. If a
- * publisher received its reply before another message was published, subscribers receive the two messages in this order.
+ * <p>The service owns the {@link SubscriptionIndex} and one dispatcher for each event loop. A subscriber belongs to one
+ * event loop, where it subscribes, unsubscribes and receives. Any thread may publish.
+ *
+ * <p>Messages are neither stored nor logged. A subscription that exists at the time of publication receives a message
+ * at most once; in a queue group, only one subscription receives it. If a publisher received its reply before another
+ * message was published, subscribers receive the two messages in this order. A slow subscriber loses messages or its
+ * subscription, and never blocks a publisher.
+ *
+ * <p>In a cluster, two more components carry messages:
+ *
+ * <ul>
+ *   <li>{@link PubSubRelay} registers a follower's subscriptions with the leader, which sends that follower one copy of
+ *       each matching message. After an election, {@link PublishGate} delays publishers until the members have
+ *       registered again, or until a timeout.
+ *   <li>{@link PubSubShardGroupBridge} forwards the messages of clients to the other shard groups that have
+ *       subscribers. Server-generated notifications stay in their own group.
+ * </ul>
  */
 public final class PubSubService {
-    /** The loop that the current thread used last. */
+    /** Caches the dispatcher that the current thread used last. */
     private static final ThreadLocal<@Nullable PubSubDispatcher> CURRENT = new ThreadLocal<>();
 
     private final PubSubLimits limits;
     private final Clock clock;
     private final PubSubMetrics metrics;
     private final SubscriptionIndex subscriptionIndex;
-    private final AtomicLong ids = new AtomicLong();
-    private final ConnectionlessSubscribers registered = new ConnectionlessSubscribers(this);
+    private final AtomicLong lastMessageId = new AtomicLong();
+    private final ConnectionlessSubscribers connectionlessSubscribers = new ConnectionlessSubscribers(this);
     private final ConcurrentHashMap<EventExecutor, PubSubDispatcher> byExecutor = new ConcurrentHashMap<>();
-    /** By index. */
-    private final CopyOnWriteArrayList<PubSubDispatcher> loops = new CopyOnWriteArrayList<>();
+    /** Ordered by {@link PubSubDispatcher#index}. */
+    private final CopyOnWriteArrayList<PubSubDispatcher> dispatchers = new CopyOnWriteArrayList<>();
 
-    /** Counts messages of threads that are no event loops; guarded by itself. */
-    private final ChannelCounters outside;
+    /** Counts the messages published by threads other than event loops. Guarded by its own monitor. */
+    private final ChannelCounters offLoopCounters;
 
-    private final LongAdder outsidePublished = new LongAdder();
+    private final LongAdder offLoopPublished = new LongAdder();
     private final LongAdder subscribed = new LongAdder();
     private final LongAdder refused = new LongAdder();
     private final LongAdder unsubscribed = new LongAdder();
@@ -69,7 +84,7 @@ public final class PubSubService {
         this.clock = clock;
         this.metrics = new PubSubMetrics(this, new BoundedLabelValues(labelsMax));
         this.subscriptionIndex = new SubscriptionIndex(limits.subscriptionsMax());
-        this.outside = metrics.counters.add();
+        this.offLoopCounters = metrics.counters.add();
         for (MessageDropReason reason : MessageDropReason.values()) {
             dropped.put(reason, new LongAdder());
         }
@@ -87,22 +102,22 @@ public final class PubSubService {
         return limits;
     }
 
-    /** Returns the part of an event loop and creates it if necessary. */
-    public PubSubDispatcher loop(EventExecutor executor) {
-        PubSubDispatcher known = byExecutor.get(executor);
-        return known == null ? newLoop(executor) : known;
+    /** Returns the dispatcher of an event loop, and creates it if necessary. */
+    public PubSubDispatcher dispatcher(EventExecutor executor) {
+        PubSubDispatcher existing = byExecutor.get(executor);
+        return existing == null ? createDispatcher(executor) : existing;
     }
 
-    /** The part of the current thread; null if it is no event loop. */
-    private @Nullable PubSubDispatcher current() {
+    /** Returns the dispatcher of the current thread, or null if the thread is not an event loop. */
+    private @Nullable PubSubDispatcher currentDispatcher() {
         PubSubDispatcher last = CURRENT.get();
-        if (last != null && last.isOf(this) && last.executor().inEventLoop()) {
+        if (last != null && last.belongsTo(this) && last.executor().inEventLoop()) {
             return last;
         }
-        for (PubSubDispatcher each : loops) {
-            if (each.executor().inEventLoop()) {
-                CURRENT.set(each);
-                return each;
+        for (PubSubDispatcher dispatcher : dispatchers) {
+            if (dispatcher.executor().inEventLoop()) {
+                CURRENT.set(dispatcher);
+                return dispatcher;
             }
         }
         return null;
@@ -110,35 +125,34 @@ public final class PubSubService {
 
     /** The current event loop. */
     EventExecutor currentExecutor() {
-        PubSubDispatcher loop = current();
-        if (loop == null) {
+        PubSubDispatcher dispatcher = currentDispatcher();
+        if (dispatcher == null) {
             throw new IllegalStateException("not on an event loop");
         }
-        return loop.executor();
+        return dispatcher.executor();
     }
 
-    private synchronized PubSubDispatcher newLoop(EventExecutor executor) {
-        PubSubDispatcher known = byExecutor.get(executor);
-        if (known != null) {
-            return known;
+    private synchronized PubSubDispatcher createDispatcher(EventExecutor executor) {
+        PubSubDispatcher existing = byExecutor.get(executor);
+        if (existing != null) {
+            return existing;
         }
-        PubSubDispatcher made =
-                new PubSubDispatcher(this, executor, loops.size(), subscriptionIndex, metrics.counters.add());
-        loops.add(made);
-        byExecutor.put(executor, made);
-        return made;
+        PubSubDispatcher created =
+                new PubSubDispatcher(this, executor, dispatchers.size(), subscriptionIndex, metrics.counters.add());
+        dispatchers.add(created);
+        byExecutor.put(executor, created);
+        return created;
     }
 
-    /** By index; callers do not change the list. */
-    List<PubSubDispatcher> loops() {
-        return loops;
+    /** Returns the dispatchers in index order. Callers must not modify the list. */
+    List<PubSubDispatcher> dispatchers() {
+        return dispatchers;
     }
 
     // Subscriptions
 
-    /** Subscribers without a connection. */
-    public ConnectionlessSubscribers registered() {
-        return registered;
+    public ConnectionlessSubscribers connectionlessSubscribers() {
+        return connectionlessSubscribers;
     }
 
     /**
@@ -148,47 +162,48 @@ public final class PubSubService {
      * @param group the queue group, in which one member receives each message; null for none
      * @throws SynapException OVERLOADED if the limit of subscriptions is reached; LIMIT_REACHED; CHANNEL_TOO_LONG
      */
-    public PubSubSubscription subscribe(PubSubSubscriber who, ChannelPattern pattern, @Nullable String group) {
+    public PubSubSubscription subscribe(PubSubSubscriber subscriber, ChannelPattern pattern, @Nullable String group) {
         checkChannel(pattern.length());
-        if (!who.loop().inEventLoop()) {
+        if (!subscriber.loop().inEventLoop()) {
             throw new IllegalStateException("not on the subscriber's event loop");
         }
         RetainedHeapLimit.check();
-        PubSubRelay present = relay;
-        if (present != null) {
-            present.checkLeaderHeap();
+        PubSubRelay currentRelay = relay;
+        if (currentRelay != null) {
+            currentRelay.checkLeaderHeap();
         }
-        PubSubSubscription made = add(who, pattern, group);
+        PubSubSubscription created = add(subscriber, pattern, group);
         subscribed.increment();
-        register(made, 1);
-        return made;
+        reportInterest(created, 1);
+        return created;
     }
 
-    /** Adds a subscription for another member, which has checked the limits. */
-    PubSubSubscription subscribeRemote(MemberSubscriber who, ChannelInterest interest) {
-        return add(who, interest.pattern(), interest.group().isEmpty() ? null : interest.group());
+    /** Adds a proxy subscription for subscribers on another member, which has already checked the limits. */
+    PubSubSubscription subscribeRemote(MemberSubscriber subscriber, ChannelInterest interest) {
+        return add(subscriber, interest.pattern(), interest.group().isEmpty() ? null : interest.group());
     }
 
+    /** Sets the number of subscribers that a proxy subscription represents. */
     void resize(PubSubSubscription remote, int subscribers) {
         subscriptionIndex.resize(remote, subscribers);
     }
 
-    private PubSubSubscription add(PubSubSubscriber who, ChannelPattern pattern, @Nullable String group) {
-        PubSubDispatcher loop = loop(who.loop());
-        PubSubSubscriberState member = loop.member(who);
-        PubSubSubscription made = subscriptionIndex.add(
+    private PubSubSubscription add(PubSubSubscriber subscriber, ChannelPattern pattern, @Nullable String group) {
+        PubSubDispatcher dispatcher = dispatcher(subscriber.loop());
+        PubSubSubscriberState state = dispatcher.stateOf(subscriber);
+        PubSubSubscription created = subscriptionIndex.add(
                 pattern,
-                who instanceof MemberSubscriber,
+                subscriber instanceof MemberSubscriber,
                 subscribers -> new PubSubSubscription(
-                        member, subscribers, group == null ? null : subscribers.group(group), ids.get()));
-        if (made == null) {
-            loop.forgetIfIdle(member);
+                        state, subscribers, group == null ? null : subscribers.getOrCreateGroup(group), lastMessageId.get()));
+        if (created == null) {
+            dispatcher.removeIfIdle(state);
             refused.increment();
-            throw LimitHitCounter.PUBSUB_SUBSCRIPTIONS.refuses(new SynapException(
+            throw LimitHitCounter.PUBSUB_SUBSCRIPTIONS.recordRefusal(new SynapException(
                     ErrorCode.OVERLOADED, "there are as many subscriptions as pubsub.subscriptions_max allows"));
         }
-        member.subscribed();
-        return made;
+        state.subscribed();
+        return created;
     }
 
     /**
@@ -201,62 +216,64 @@ public final class PubSubService {
         }
         subscription.close();
         subscriptionIndex.remove(subscription);
-        subscription.member().loop().remove(subscription);
+        subscription.subscriberState().dispatcher().remove(subscription);
         if (!subscription.isRemote()) {
             unsubscribed.increment();
-            register(subscription, -1);
+            reportInterest(subscription, -1);
             reportFull(subscription, false);
         }
     }
 
     // Other members
 
-    void relay(PubSubRelay ofCluster) {
-        relay = ofCluster;
+    void setRelay(PubSubRelay clusterRelay) {
+        relay = clusterRelay;
     }
 
-    private void register(PubSubSubscription subscription, int change) {
-        PubSubRelay present = relay;
-        // After a failover, the client of a connectionless subscriber could not reach this node to end it.
-        if (present != null && !(subscription.subscriber() instanceof ConnectionlessSubscribers.NoOpSubscriber)) {
-            present.add(ChannelInterest.of(subscription), change);
+    /** Reports an added ({@code 1}) or removed ({@code -1}) subscription to the leader. */
+    private void reportInterest(PubSubSubscription subscription, int delta) {
+        PubSubRelay currentRelay = relay;
+        // Connectionless subscribers are not reported: after a failover, their clients could not reach this node to
+        // unsubscribe.
+        if (currentRelay != null && !(subscription.subscriber() instanceof ConnectionlessSubscribers.NoOpSubscriber)) {
+            currentRelay.add(ChannelInterest.of(subscription), delta);
         }
     }
 
     /** Lets the leader prefer other subscribers of a queue group while this one is full. Called on its event loop. */
     void reportFull(PubSubSubscription subscription, boolean full) {
-        PubSubRelay present = relay;
-        if (present != null && subscription.group() != null && subscription.reportedFull != full) {
+        PubSubRelay currentRelay = relay;
+        if (currentRelay != null && subscription.group() != null && subscription.reportedFull != full) {
             subscription.reportedFull = full;
-            present.add(ChannelInterest.of(subscription).withFull(true), full ? 1 : -1);
+            currentRelay.add(ChannelInterest.of(subscription).withFull(true), full ? 1 : -1);
         }
     }
 
     /** See {@link PubSubRelay#registered}. */
     @Nullable
     CompletionStage<Void> registeredWithLeader() {
-        PubSubRelay present = relay;
-        return present == null ? null : present.registered();
+        PubSubRelay currentRelay = relay;
+        return currentRelay == null ? null : currentRelay.registered();
     }
 
     /** See {@link PubSubRelay#accepted}. */
     @Nullable
     CompletionStage<Void> acceptedByLeader() {
-        PubSubRelay present = relay;
-        return present == null ? null : present.accepted();
+        PubSubRelay currentRelay = relay;
+        return currentRelay == null ? null : currentRelay.accepted();
     }
 
-    /** Whether another node chooses the receivers in queue groups. */
+    /** Whether this node follows a leader, which then selects the receivers in queue groups. */
     boolean isFollowing() {
-        PubSubRelay present = relay;
-        return present != null && present.isFollowing();
+        PubSubRelay currentRelay = relay;
+        return currentRelay != null && currentRelay.isFollowing();
     }
 
     /** See {@link PubSubRelay#publishBarrier}. */
     @Nullable
     CompletableFuture<Void> publishBarrier() {
-        PubSubRelay present = relay;
-        return present == null ? null : present.publishBarrier();
+        PubSubRelay currentRelay = relay;
+        return currentRelay == null ? null : currentRelay.publishBarrier();
     }
 
     /** @throws ShardBusyException while a new leader waits for the subscribers of the other members */
@@ -268,59 +285,59 @@ public final class PubSubService {
         }
     }
 
-    /** See {@link PubSubSubscriber#interrupted}. */
-    void interrupted(boolean byFailover) {
-        long lastId = ids.get();
-        loops.forEach(each -> each.interrupted(lastId, byFailover));
+    /** See {@link PubSubSubscriber#onInterrupted}. */
+    void notifyInterrupted(boolean byFailover) {
+        long lastId = lastMessageId.get();
+        dispatchers.forEach(dispatcher -> dispatcher.enqueueInterruption(lastId, byFailover));
     }
 
     // Messages
 
-    /** As {@link #message(byte[], byte[], boolean, Map)}, for bytes. */
+    /** Like {@link #message(byte[], byte[], boolean, Map)}, for a payload that is not a JSON string. */
     public PubSubMessage message(byte[] channel, byte[] payload, Map<String, String> headers) {
         return message(channel, payload, false, headers);
     }
 
     /**
-     * Creates a message, which is to be published at once and owns the arrays and the map.
+     * Creates a message, which takes ownership of the arrays and the map. The caller must publish it at once.
      *
-     * @param string see {@link PubSubMessage#isString}
+     * @param jsonString see {@link PubSubMessage#isString}
      * @throws SynapException CHANNEL_TOO_LONG, MESSAGE_TOO_LARGE
      */
-    public PubSubMessage message(byte[] channel, byte[] payload, boolean string, Map<String, String> headers) {
+    public PubSubMessage message(byte[] channel, byte[] payload, boolean jsonString, Map<String, String> headers) {
         checkChannel(channel.length);
         checkPayload(payload.length);
         if (switchMaster != null && switchMaster.isAnnouncement(channel, payload)) {
             throw new SynapException(
                     ErrorCode.NO_PERMISSION, "only the server announces its leader to Sentinel clients");
         }
-        return new PubSubMessage(channel, payload, string, headers, ids.incrementAndGet(), clock.millis(), null);
+        return new PubSubMessage(channel, payload, jsonString, headers, lastMessageId.incrementAndGet(), clock.millis(), null);
     }
 
     /**
-     * Creates a message of the server itself about a key or a room, only for subscribers that may read it. Its channel can contain
-     * the name and has no maximum length.
+     * Creates a notification about a key or a room, visible only to subscribers that may read that resource. The
+     * channel length is not limited, because the channel can contain the resource's name.
      */
-    public PubSubMessage ownMessage(
-            byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean miss) {
-        PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name, miss);
-        return new PubSubMessage(channel, payload, false, Map.of(), ids.incrementAndGet(), clock.millis(), subject);
+    public PubSubMessage serverNotification(
+            byte[] channel, byte[] payload, PermissionDomain domain, byte[] name, boolean keyMiss) {
+        PubSubMessage.Subject subject = new PubSubMessage.Subject(domain, name, keyMiss);
+        return new PubSubMessage(channel, payload, false, Map.of(), lastMessageId.incrementAndGet(), clock.millis(), subject);
     }
 
     /** Publishes a message and returns the number of receivers; a queue group counts as one. Thread-safe. */
     public int publish(PubSubMessage message) {
-        PubSubDispatcher own = current();
-        return own != null ? own.publish(message) : publishFromOutside(message);
+        PubSubDispatcher dispatcher = currentDispatcher();
+        return dispatcher != null ? dispatcher.publish(message) : publishOffLoop(message);
     }
 
-    private int publishFromOutside(PubSubMessage message) {
+    private int publishOffLoop(PubSubMessage message) {
         byte[] channel = message.channel();
-        CachedChannelSubscribers route = route(channel, false);
-        synchronized (outside) {
-            outside.published(outside.counterIndex(channel, route.hasSubscribers()));
+        CachedChannelSubscribers channelSubscribers = route(channel, false);
+        synchronized (offLoopCounters) {
+            offLoopCounters.recordPublished(offLoopCounters.counterIndex(channel, channelSubscribers.hasSubscribers()));
         }
-        outsidePublished.increment();
-        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, route);
+        offLoopPublished.increment();
+        RoutedPubSubMessage delivery = RoutedPubSubMessage.of(message, channelSubscribers);
         forward(delivery);
         deliver(delivery);
         return delivery.receivers();
@@ -332,10 +349,10 @@ public final class PubSubService {
 
     /** Hands a message to the event loops of its receivers. */
     void deliver(RoutedPubSubMessage delivery) {
-        for (PubSubDispatcher each : loops) {
-            if (delivery.isFor(each)) {
-                each.offer(delivery);
-                each.wake();
+        for (PubSubDispatcher dispatcher : dispatchers) {
+            if (delivery.hasReceiverOn(dispatcher)) {
+                dispatcher.offer(delivery);
+                dispatcher.wake();
             }
         }
     }
@@ -345,24 +362,24 @@ public final class PubSubService {
     }
 
     long nextId() {
-        return ids.incrementAndGet();
+        return lastMessageId.incrementAndGet();
     }
 
-    void bridge(PubSubShardGroupBridge ofCluster) {
-        bridge = ofCluster;
+    void setBridge(PubSubShardGroupBridge clusterBridge) {
+        bridge = clusterBridge;
     }
 
     /** Whether a message can have receivers in other shard groups. */
     boolean hasOtherGroups() {
-        PubSubShardGroupBridge others = bridge;
-        return others != null && others.hasOthers();
+        PubSubShardGroupBridge currentBridge = bridge;
+        return currentBridge != null && currentBridge.hasOtherGroups();
     }
 
     /** Sends a client's message to the other shard groups. Notifications stay in their group. */
     void forward(RoutedPubSubMessage delivery) {
-        PubSubShardGroupBridge others = bridge;
-        if (others != null && others.hasOthers() && !delivery.message().isOfServer()) {
-            others.forward(delivery);
+        PubSubShardGroupBridge currentBridge = bridge;
+        if (currentBridge != null && currentBridge.hasOtherGroups() && !delivery.message().isServerNotification()) {
+            currentBridge.forward(delivery);
         }
     }
 
@@ -376,7 +393,7 @@ public final class PubSubService {
         limits.checkMessage(length);
     }
 
-    // Reports
+    // Introspection
 
     /** Whether there is no subscription. */
     public boolean isEmpty() {
@@ -394,7 +411,7 @@ public final class PubSubService {
     }
 
     /**
-     * The number of channels that have subscriptions by their names.
+     * Returns the number of channels with exact-name subscriptions.
      *
      * @param sharded whether to count shard channels instead
      */
@@ -403,14 +420,14 @@ public final class PubSubService {
     }
 
     /**
-     * Lists the channels that have subscriptions by their names, in no particular order.
+     * Lists the channels with exact-name subscriptions, in no particular order.
      *
      * @param glob null for all
      * @param sharded whether to list shard channels instead
      */
     public List<byte[]> channels(@Nullable Glob glob, boolean sharded) {
         List<byte[]> found = new ArrayList<>();
-        subscriptionIndex.channels(sharded, subscribers -> {
+        subscriptionIndex.forEachChannel(sharded, subscribers -> {
             if (glob == null || glob.matches(subscribers.pattern().latin1())) {
                 found.add(subscribers.pattern().bytes());
             }
@@ -418,27 +435,27 @@ public final class PubSubService {
         return found;
     }
 
-    /** The number of subscriptions to a channel by its name, including those in queue groups. */
+    /** Returns the number of exact-name subscriptions to a channel, including those in queue groups. */
     public int subscriptions(byte[] channel, boolean sharded) {
         PatternSubscribers subscribers = subscriptionIndex.ofChannel(channel, sharded);
         return subscribers == null ? 0 : subscribers.count();
     }
 
-    /** Visits the channels that have subscriptions by their names, with the number of subscriptions. */
+    /** Visits each channel with exact-name subscriptions, and passes its subscription count. */
     public void forEachChannel(ObjIntConsumer<String> visitor) {
-        subscriptionIndex.channels(
+        subscriptionIndex.forEachChannel(
                 false, subscribers -> visitor.accept(subscribers.pattern().text(), subscribers.count()));
     }
 
     // Metrics
 
     /** Counts a subscriber that was disconnected or starts to lose messages. */
-    public void slowConsumer() {
+    public void countSlowConsumer() {
         slowConsumers.increment();
     }
 
     /** Counts messages that did not reach a subscriber. */
-    public void dropped(MessageDropReason reason, long messages) {
+    public void countDropped(MessageDropReason reason, long messages) {
         adder(reason).add(messages);
     }
 
@@ -452,13 +469,13 @@ public final class PubSubService {
 
     /** Messages that were published since the start. */
     public long published() {
-        return outsidePublished.sum()
-                + loops.stream().mapToLong(PubSubDispatcher::published).sum();
+        return offLoopPublished.sum()
+                + dispatchers.stream().mapToLong(PubSubDispatcher::published).sum();
     }
 
     /** Messages that were delivered since the start, counted for each subscriber. */
     public long deliveries() {
-        return loops.stream().mapToLong(PubSubDispatcher::deliveries).sum();
+        return dispatchers.stream().mapToLong(PubSubDispatcher::deliveries).sum();
     }
 
     /** Subscriptions that were added since the start. */

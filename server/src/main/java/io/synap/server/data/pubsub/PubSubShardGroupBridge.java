@@ -25,9 +25,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Forwards published messages between the shard groups. Thread-safe.
  *
- * <p>The publisher's node sends each message to the leaders of the groups that have subscribers, see {@link RemoteGroupInterest}. A queue
- * group can have members in several of them, so a leader that has matching queue groups first answers which messages these want. The sender
- * grants each message to a queue group once, and sends the batch again.
+ * <p>The publisher's node sends each message to the leaders of the shard groups that have subscribers; see
+ * {@link RemoteGroupInterest}.
+ *
+ * <p>A queue group can span shard groups, but must receive each message only once. A leader with matching queue groups
+ * therefore does not deliver a batch at once, but responds with the messages that those queue groups request. The
+ * sender grants each message at most once for each queue group, and resends the batch with the grants.
  */
 public final class PubSubShardGroupBridge {
     static final String MESSAGES = "messages";
@@ -37,28 +40,31 @@ public final class PubSubShardGroupBridge {
     private static final String INTEREST_CHANGED = "interest changed";
     private static final int SENDERS_MAX = 1_024;
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final ShardGroupRpcClient rpcClient;
-    private final ShardGroupTopology groups;
+    private final ShardGroupTopology topology;
     private final Map<Integer, PubSubShardGroupOutbox> outboxes = new ConcurrentHashMap<>();
 
-    /** The invalidations that are not sent yet, by group. */
+    /** The number of unsent invalidations for each shard group. */
     private final Map<Integer, AtomicInteger> invalidations = new ConcurrentHashMap<>();
 
-    /** The number of the last delivered batch by its sender, the most recent sender last. Guarded by this. */
-    private final SequencedMap<Long, Long> delivered = new LinkedHashMap<>();
+    /**
+     * The sequence of each sender's last delivered batch, for deduplication. The most recent sender is last. Guarded by
+     * this.
+     */
+    private final SequencedMap<Long, Long> lastBatchBySender = new LinkedHashMap<>();
 
-    private PubSubShardGroupBridge(PubSubService hub, ShardGroupRpcClient rpcClient) {
-        this.hub = hub;
+    private PubSubShardGroupBridge(PubSubService pubSub, ShardGroupRpcClient rpcClient) {
+        this.pubSub = pubSub;
         this.rpcClient = rpcClient;
-        this.groups = rpcClient.node().groups();
+        this.topology = rpcClient.node().groups();
     }
 
-    public static void connect(PubSubService hub, ShardGroupRpcClient rpcClient) {
-        PubSubShardGroupBridge bridge = new PubSubShardGroupBridge(hub, rpcClient);
+    public static void connect(PubSubService pubSub, ShardGroupRpcClient rpcClient) {
+        PubSubShardGroupBridge bridge = new PubSubShardGroupBridge(pubSub, rpcClient);
         rpcClient.on(MESSAGES, bridge::receive);
-        ShardGroupInterestLog interest = new ShardGroupInterestLog(hub.index(), bridge::invalidate);
-        hub.index().listen(interest);
+        ShardGroupInterestLog interest = new ShardGroupInterestLog(pubSub.index(), bridge::invalidate);
+        pubSub.index().setListener(interest);
         rpcClient.node().onRoleChange(interest::startEpoch);
         rpcClient.on(INTEREST, request -> {
             bridge.awaitSubscribers();
@@ -71,10 +77,13 @@ public final class PubSubShardGroupBridge {
             }
             return Body.NONE;
         });
-        hub.bridge(bridge);
+        pubSub.setBridge(bridge);
     }
 
-    /** Tells a group that its copy of the interest is outdated, with one RPC in flight. A lost one only delays messages. */
+    /**
+     * Notifies a shard group that its copy of this group's interest is stale, with at most one RPC in flight. A lost
+     * RPC only delays messages.
+     */
     private void invalidate(int group) {
         AtomicInteger unsent = invalidations.computeIfAbsent(group, _ -> new AtomicInteger());
         if (unsent.getAndIncrement() == 0 && !rpcClient.run(() -> sendInvalidations(group, unsent))) {
@@ -85,39 +94,39 @@ public final class PubSubShardGroupBridge {
     private void sendInvalidations(int group, AtomicInteger unsent) {
         for (int count = unsent.get(); count > 0; count = unsent.addAndGet(-count)) {
             try {
-                var _ = rpcClient.call(group, INTEREST_CHANGED, out -> out.writeInt(groups.self()));
-            } catch (IOException | SynapException failed) {
-                LOG.debug("group {} learns of the changed subscriptions later", group, failed);
+                var _ = rpcClient.call(group, INTEREST_CHANGED, out -> out.writeInt(topology.ownGroup()));
+            } catch (IOException | SynapException e) {
+                LOG.debug("could not notify group {} of changed subscriptions", group, e);
             }
         }
     }
 
-    /** A new leader waits for the subscribers of the other members. */
+    /** Blocks on a newly elected leader until the {@link PublishGate} opens. */
     private void awaitSubscribers() {
-        CompletableFuture<Void> barrier = hub.publishBarrier();
+        CompletableFuture<Void> barrier = pubSub.publishBarrier();
         if (barrier != null) {
             barrier.join();
         }
     }
 
-    boolean hasOthers() {
-        return !groups.others().isEmpty();
+    boolean hasOtherGroups() {
+        return !topology.others().isEmpty();
     }
 
-    /** Sends a message that was published here. It does not wait. */
+    /** Enqueues a locally published message for all other shard groups. Does not block. */
     void forward(RoutedPubSubMessage delivery) {
         ForwardedPubSubMessage message =
-                new ForwardedPubSubMessage(delivery.message(), delivery.route().isSharded());
-        for (PubSubSubscription each : delivery.chosen()) {
-            var _ = message.claim(Objects.requireNonNull(each.queueGroup()).key());
+                new ForwardedPubSubMessage(delivery.message(), delivery.channelSubscribers().isSharded());
+        for (PubSubSubscription subscription : delivery.chosen()) {
+            var _ = message.claim(Objects.requireNonNull(subscription.queueGroup()).key());
         }
-        for (Integer group : groups.others()) {
-            outboxes.computeIfAbsent(group, this::open).offer(message);
+        for (Integer group : topology.others()) {
+            outboxes.computeIfAbsent(group, this::openOutbox).offer(message);
         }
     }
 
-    private PubSubShardGroupOutbox open(int group) {
-        PubSubShardGroupOutbox outbox = new PubSubShardGroupOutbox(hub, rpcClient, group);
+    private PubSubShardGroupOutbox openOutbox(int group) {
+        PubSubShardGroupOutbox outbox = new PubSubShardGroupOutbox(pubSub, rpcClient, group);
         var _ = rpcClient.run(() -> {
             outbox.run();
             outboxes.remove(group);
@@ -125,53 +134,57 @@ public final class PubSubShardGroupBridge {
         return outbox;
     }
 
+    /**
+     * Handles a batch from another shard group. Delivers it, unless it is a duplicate or local queue groups need grants
+     * first.
+     */
     private synchronized Body receive(DataInputStream in) throws IOException {
         awaitSubscribers();
-        long sender = in.readLong();
-        long number = in.readLong();
-        if (number <= delivered.getOrDefault(sender, 0L)) {
-            return out -> writePlaces(out, Map.of());
+        long senderId = in.readLong();
+        long batchSequence = in.readLong();
+        if (batchSequence <= lastBatchBySender.getOrDefault(senderId, 0L)) {
+            return out -> writeBatchIndexes(out, Map.of());
         }
-        boolean decided = in.readBoolean();
-        Map<String, BitSet> granted = readPlaces(in);
-        Map<String, BitSet> wanted = new HashMap<>();
+        boolean hasGrants = in.readBoolean();
+        Map<String, BitSet> granted = readBatchIndexes(in);
+        Map<String, BitSet> requested = new HashMap<>();
         List<RoutedPubSubMessage> deliveries = new ArrayList<>();
         for (int next = 0, count = in.readInt(); next < count; next++) {
-            int place = next;
-            ForwardedPubSubMessage each = ForwardedPubSubMessage.read(in, hub.nextId());
-            CachedChannelSubscribers route = hub.route(each.message().channel(), each.isSharded());
-            deliveries.add(RoutedPubSubMessage.of(each.message(), route, queueGroup -> {
-                if (!decided) {
-                    wanted.computeIfAbsent(queueGroup.key(), _ -> new BitSet()).set(place);
+            int index = next;
+            ForwardedPubSubMessage forwarded = ForwardedPubSubMessage.read(in, pubSub.nextId());
+            CachedChannelSubscribers channelSubscribers = pubSub.route(forwarded.message().channel(), forwarded.isSharded());
+            deliveries.add(RoutedPubSubMessage.of(forwarded.message(), channelSubscribers, queueGroup -> {
+                if (!hasGrants) {
+                    requested.computeIfAbsent(queueGroup.key(), _ -> new BitSet()).set(index);
                 }
-                BitSet places = granted.get(queueGroup.key());
-                return places != null && places.get(place);
+                BitSet indexes = granted.get(queueGroup.key());
+                return indexes != null && indexes.get(index);
             }));
         }
-        if (wanted.isEmpty()) {
-            deliveries.forEach(hub::deliver);
-            delivered.putLast(sender, number);
-            if (delivered.size() > SENDERS_MAX) {
-                var _ = delivered.pollFirstEntry();
+        if (requested.isEmpty()) {
+            deliveries.forEach(pubSub::deliver);
+            lastBatchBySender.putLast(senderId, batchSequence);
+            if (lastBatchBySender.size() > SENDERS_MAX) {
+                var _ = lastBatchBySender.pollFirstEntry();
             }
         }
-        return out -> writePlaces(out, wanted);
+        return out -> writeBatchIndexes(out, requested);
     }
 
-    /** Writes for each queue group the places of messages in a batch. */
-    static void writePlaces(DataOutputStream out, Map<String, BitSet> places) throws IOException {
-        out.writeInt(places.size());
-        for (Map.Entry<String, BitSet> each : places.entrySet()) {
-            ShardGroupRpcCodec.write(out, each.getKey());
-            ShardGroupRpcCodec.write(out, each.getValue().toByteArray());
+    /** Writes, for each queue group, a bit set of message indexes within a batch. */
+    static void writeBatchIndexes(DataOutputStream out, Map<String, BitSet> indexes) throws IOException {
+        out.writeInt(indexes.size());
+        for (Map.Entry<String, BitSet> entry : indexes.entrySet()) {
+            ShardGroupRpcCodec.write(out, entry.getKey());
+            ShardGroupRpcCodec.write(out, entry.getValue().toByteArray());
         }
     }
 
-    static Map<String, BitSet> readPlaces(DataInputStream in) throws IOException {
-        Map<String, BitSet> places = new HashMap<>();
-        for (int left = in.readInt(); left > 0; left--) {
-            places.put(ShardGroupRpcCodec.text(in), BitSet.valueOf(ShardGroupRpcCodec.bytes(in)));
+    static Map<String, BitSet> readBatchIndexes(DataInputStream in) throws IOException {
+        Map<String, BitSet> indexes = new HashMap<>();
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
+            indexes.put(ShardGroupRpcCodec.readString(in), BitSet.valueOf(ShardGroupRpcCodec.readBytes(in)));
         }
-        return places;
+        return indexes;
     }
 }

@@ -18,12 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The messages that wait for one other shard group, and the thread that sends them in order. Thread-safe.
+ * The queue of messages for one other shard group, and the thread that sends them in order. Thread-safe.
  *
- * <p>Messages without a known subscriber linger, so that one refresh of the group's interest discards many of them.
+ * <p>A message without a known subscriber may be discarded only after a refresh of the {@link RemoteGroupInterest}.
+ * Such messages linger in the batch, so that one refresh covers many of them.
  */
 final class PubSubShardGroupOutbox {
-    /** Above it, messages are dropped. */
+    /** Maximum size of the queue; above it, messages are dropped. */
     static final long BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
 
     private static final Logger LOG = LoggerFactory.getLogger(PubSubShardGroupOutbox.class);
@@ -31,104 +32,105 @@ final class PubSubShardGroupOutbox {
     private static final int BATCH_BYTES = 512 << 10;
     private static final int BATCH_MESSAGES_MAX = 4_096;
 
-    /** Longer than an election takes. Older messages are dropped. */
+    /** The RPC retry timeout, and the age at which a queued message is dropped. It is longer than an election takes. */
     private static final long WAIT_MILLIS_MAX = 5_000;
 
     private static final long IDLE_MILLIS = 1_000;
 
-    /** The delay of the first messages of a subscription whose invalidation was lost. */
+    /** The maximum linger time. It bounds the delay of a subscription's first messages if the invalidation was lost. */
     private static final long LINGER_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Ends the lingering; it is never sent. */
+    /** A sentinel that ends the linger wait. It is never sent. */
     private static final ForwardedPubSubMessage WAKE_UP =
             new ForwardedPubSubMessage(new PubSubMessage(new byte[0], new byte[0], false, Map.of(), 0, 0, null), false);
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final ShardGroupRpcClient rpcClient;
     private final int group;
-    private final BlockingQueue<ForwardedPubSubMessage> waiting = new LinkedBlockingQueue<>(MESSAGES_MAX);
-    private final AtomicLong bytes = new AtomicLong();
+    private final BlockingQueue<ForwardedPubSubMessage> queue = new LinkedBlockingQueue<>(MESSAGES_MAX);
+    private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicBoolean interestOutdated = new AtomicBoolean(true);
 
-    /** With the number of a batch, it lets the receiver ignore one that is repeated or late. */
-    private final long sender = new SecureRandom().nextLong();
+    /** Together with the batch sequence, this ID lets the receiver ignore duplicate and late batches. */
+    private final long senderId = new SecureRandom().nextLong();
 
-    // Confined to the thread.
+    // Confined to the sender thread.
     private final RemoteGroupInterest interest;
-    private long batches;
-    private boolean answered = true;
+    private long lastBatchSequence;
+    /** Whether the last batch succeeded. Only the first of consecutive failures is logged. */
+    private boolean reachable = true;
 
-    PubSubShardGroupOutbox(PubSubService hub, ShardGroupRpcClient rpcClient, int group) {
-        this.hub = hub;
+    PubSubShardGroupOutbox(PubSubService pubSub, ShardGroupRpcClient rpcClient, int group) {
+        this.pubSub = pubSub;
         this.rpcClient = rpcClient;
         this.group = group;
         this.interest = new RemoteGroupInterest(
-                rpcClient.node().groups().self(),
+                rpcClient.node().groups().ownGroup(),
                 request -> rpcClient.callWithRetry(
                         () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.INTEREST, request));
     }
 
-    /** The subscriptions of the group have changed. */
+    /** Marks the copy of the group's interest as stale, and wakes the sender thread. */
     void invalidateInterest() {
         if (!interestOutdated.getAndSet(true)) {
-            // With a full queue nothing lingers.
-            var _ = waiting.offer(WAKE_UP);
+            // A failed offer is harmless: the sender does not linger while the queue is full.
+            var _ = queue.offer(WAKE_UP);
         }
     }
 
     void offer(ForwardedPubSubMessage message) {
         int size = message.message().size();
-        long before = bytes.getAndAdd(size);
+        long before = queuedBytes.getAndAdd(size);
         boolean fits = before == 0 || before + size <= BYTES_MAX;
-        if (!fits || !waiting.offer(message)) {
-            bytes.addAndGet(-size);
-            hub.dropped(MessageDropReason.OTHER_GROUP, 1);
+        if (!fits || !queue.offer(message)) {
+            queuedBytes.addAndGet(-size);
+            pubSub.countDropped(MessageDropReason.OTHER_GROUP, 1);
         }
     }
 
     /** Sends until the group is removed from the cluster, or the server stops. */
     void run() throws InterruptedException {
         while (!rpcClient.isClosed() && rpcClient.node().groups().others().contains(group)) {
-            List<ForwardedPubSubMessage> batch = take();
+            List<ForwardedPubSubMessage> batch = nextBatch();
             try {
                 if (!batch.isEmpty()) {
                     batch = interest.select(batch, interestOutdated.getAndSet(false));
                     send(batch);
-                    answered = true;
+                    reachable = true;
                 }
-            } catch (IOException | RuntimeException failed) {
-                hub.dropped(MessageDropReason.OTHER_GROUP, batch.size());
-                if (answered) {
-                    LOG.warn("published messages do not reach group {}: {}", group, failed.getMessage());
+            } catch (IOException | RuntimeException e) {
+                pubSub.countDropped(MessageDropReason.OTHER_GROUP, batch.size());
+                if (reachable) {
+                    LOG.warn("published messages do not reach group {}: {}", group, e.getMessage());
                 }
-                answered = false;
+                reachable = false;
             }
         }
     }
 
-    private List<ForwardedPubSubMessage> take() throws InterruptedException {
+    private List<ForwardedPubSubMessage> nextBatch() throws InterruptedException {
         List<ForwardedPubSubMessage> batch = new ArrayList<>();
-        long taken = 0;
-        boolean wanted = false;
-        ForwardedPubSubMessage next = waiting.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+        long batchBytes = 0;
+        boolean hasSubscriber = false;
+        ForwardedPubSubMessage next = queue.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
         long oldestNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX);
         while (next != null) {
             if (!next.equals(WAKE_UP)) {
                 int size = next.message().size();
-                bytes.addAndGet(-size);
-                if (next.sinceNanos() - oldestNanos < 0) {
-                    hub.dropped(MessageDropReason.OTHER_GROUP, 1);
+                queuedBytes.addAndGet(-size);
+                if (next.createdNanos() - oldestNanos < 0) {
+                    pubSub.countDropped(MessageDropReason.OTHER_GROUP, 1);
                 } else {
                     batch.add(next);
-                    taken += size;
-                    wanted = wanted || interest.wants(next);
+                    batchBytes += size;
+                    hasSubscriber = hasSubscriber || interest.hasSubscriber(next);
                 }
             }
-            long lingerNanos = wanted || batch.isEmpty() || interestOutdated.get()
+            long lingerNanos = hasSubscriber || batch.isEmpty() || interestOutdated.get()
                     ? 0
-                    : batch.getFirst().sinceNanos() + LINGER_NANOS_MAX - System.nanoTime();
-            boolean isFull = taken >= BATCH_BYTES || batch.size() >= BATCH_MESSAGES_MAX;
-            next = isFull ? null : waiting.poll(lingerNanos, TimeUnit.NANOSECONDS);
+                    : batch.getFirst().createdNanos() + LINGER_NANOS_MAX - System.nanoTime();
+            boolean isFull = batchBytes >= BATCH_BYTES || batch.size() >= BATCH_MESSAGES_MAX;
+            next = isFull ? null : queue.poll(lingerNanos, TimeUnit.NANOSECONDS);
         }
         return batch;
     }
@@ -137,30 +139,31 @@ final class PubSubShardGroupOutbox {
         if (batch.isEmpty()) {
             return;
         }
-        long number = ++batches;
-        Map<String, BitSet> wanted = ask(batch, number, null);
-        if (!wanted.isEmpty()) {
-            wanted.forEach((queueGroup, places) -> {
-                for (int place = places.nextSetBit(0); place >= 0; place = places.nextSetBit(place + 1)) {
-                    places.set(place, batch.get(place).claim(queueGroup));
+        long batchSequence = ++lastBatchSequence;
+        Map<String, BitSet> requested = callWithBatch(batch, batchSequence, null);
+        if (!requested.isEmpty()) {
+            requested.forEach((queueGroup, indexes) -> {
+                for (int index = indexes.nextSetBit(0); index >= 0; index = indexes.nextSetBit(index + 1)) {
+                    indexes.set(index, batch.get(index).claim(queueGroup));
                 }
             });
-            var _ = ask(batch, number, wanted);
+            var _ = callWithBatch(batch, batchSequence, requested);
         }
     }
 
-    private Map<String, BitSet> ask(
-            List<ForwardedPubSubMessage> batch, long number, @Nullable Map<String, BitSet> granted)
+    /** Sends a batch, and returns the messages for which each queue group requests a grant. */
+    private Map<String, BitSet> callWithBatch(
+            List<ForwardedPubSubMessage> batch, long batchSequence, @Nullable Map<String, BitSet> granted)
             throws IOException, InterruptedException {
-        return PubSubShardGroupBridge.readPlaces(rpcClient.callWithRetry(
+        return PubSubShardGroupBridge.readBatchIndexes(rpcClient.callWithRetry(
                 () -> group, WAIT_MILLIS_MAX, PubSubShardGroupBridge.MESSAGES, out -> {
-                    out.writeLong(sender);
-                    out.writeLong(number);
+                    out.writeLong(senderId);
+                    out.writeLong(batchSequence);
                     out.writeBoolean(granted != null);
-                    PubSubShardGroupBridge.writePlaces(out, granted == null ? Map.of() : granted);
+                    PubSubShardGroupBridge.writeBatchIndexes(out, granted == null ? Map.of() : granted);
                     out.writeInt(batch.size());
-                    for (ForwardedPubSubMessage each : batch) {
-                        each.writeTo(out);
+                    for (ForwardedPubSubMessage message : batch) {
+                        message.writeTo(out);
                     }
                 }));
     }

@@ -4,8 +4,8 @@ import io.netty.util.concurrent.EventExecutor;
 import io.synap.server.core.security.EffectivePermissions;
 
 /**
- * Receives messages, as a rule for a connection. Its methods are called on its event loop, except where stated; it also
- * subscribes and unsubscribes there.
+ * A receiver of pub/sub messages, usually a connection. Its methods are called on its event loop, except where stated.
+ * It must also subscribe and unsubscribe on that loop.
  */
 public interface PubSubSubscriber {
     /** The event loop; always the same. */
@@ -15,22 +15,25 @@ public interface PubSubSubscriber {
      * Adds a message to a buffer without writing it. Called once for each subscription that matches. It must not publish;
      * it may unsubscribe.
      */
-    void receive(PubSubMessage message, PubSubSubscription through);
+    void receive(PubSubMessage message, PubSubSubscription subscription);
 
     /** Writes the messages in the buffer, after a batch of messages. */
     void flush();
 
     /** Reports that messages before the next one were dropped. */
-    default void missed() {}
+    default void onMessagesDropped() {}
 
-    /** Reports that this member had no link to a leader, so that messages before the next one may be lost. */
-    default void interrupted(boolean byFailover) {}
+    /** Reports that this member had no connection to a leader, so messages before the next one may have been lost. */
+    default void onInterrupted(boolean byFailover) {}
 
-    /** Reports that the leader has no heap for one of its subscriptions, which receives nothing. The subscriber has to end. */
-    default void refusedByLeader() {}
+    /**
+     * Reports that the leader has no heap left for one of the subscriptions, which will receive nothing. The subscriber
+     * must close.
+     */
+    default void onRefusedByLeader() {}
 
-    /** Its permissions. Thread-safe. */
-    EffectivePermissions rights();
+    /** Returns the client's permissions. Thread-safe. */
+    EffectivePermissions permissions();
 
     /** Whether the buffer is full, so that a queue group selects another member. Thread-safe. */
     default boolean isFull() {

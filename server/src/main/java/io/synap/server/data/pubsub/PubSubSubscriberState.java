@@ -5,58 +5,61 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A subscriber and its state on its event loop. Confined to that loop. */
+/**
+ * A dispatcher's bookkeeping for one subscriber. It also catches and logs the subscriber's exceptions. Confined to the
+ * subscriber's event loop.
+ */
 final class PubSubSubscriberState {
     private static final Logger LOG = LoggerFactory.getLogger(PubSubSubscriberState.class);
 
     private final PubSubSubscriber subscriber;
-    private final PubSubDispatcher loop;
-    private int subscriptions;
-    /** Whether it has received messages since the last flush. */
+    private final PubSubDispatcher dispatcher;
+    private int subscriptionCount;
+    /** Whether the subscriber has received messages since the last flush. */
     private boolean unflushed;
 
-    PubSubSubscriberState(PubSubSubscriber subscriber, PubSubDispatcher loop) {
+    PubSubSubscriberState(PubSubSubscriber subscriber, PubSubDispatcher dispatcher) {
         this.subscriber = Objects.requireNonNull(subscriber);
-        this.loop = loop;
+        this.dispatcher = dispatcher;
     }
 
     PubSubSubscriber subscriber() {
         return subscriber;
     }
 
-    PubSubDispatcher loop() {
-        return loop;
+    PubSubDispatcher dispatcher() {
+        return dispatcher;
     }
 
     void subscribed() {
-        subscriptions++;
+        subscriptionCount++;
     }
 
     void unsubscribed() {
-        subscriptions--;
+        subscriptionCount--;
     }
 
     boolean isIdle() {
-        return subscriptions == 0;
+        return subscriptionCount == 0;
     }
 
-    void receive(PubSubMessage message, PubSubSubscription through) {
+    void receive(PubSubMessage message, PubSubSubscription subscription) {
         try {
-            subscriber.receive(message, through);
-        } catch (RuntimeException fault) {
-            LOG.error("a subscriber failed to handle a message", fault);
+            subscriber.receive(message, subscription);
+        } catch (RuntimeException e) {
+            LOG.error("a subscriber failed to handle a message", e);
         }
         if (!unflushed) {
             unflushed = true;
-            loop.unflushed(this);
+            dispatcher.markUnflushed(this);
         }
     }
 
     void reportGap(Consumer<PubSubSubscriber> report) {
         try {
             report.accept(subscriber);
-        } catch (RuntimeException fault) {
-            LOG.error("a subscriber failed to handle a gap", fault);
+        } catch (RuntimeException e) {
+            LOG.error("a subscriber failed to handle a gap", e);
         }
     }
 
@@ -64,8 +67,8 @@ final class PubSubSubscriberState {
         unflushed = false;
         try {
             subscriber.flush();
-        } catch (RuntimeException fault) {
-            LOG.error("a subscriber failed to write its messages", fault);
+        } catch (RuntimeException e) {
+            LOG.error("a subscriber failed to write its messages", e);
         }
     }
 }

@@ -4,35 +4,41 @@ import org.jspecify.annotations.Nullable;
 
 /** A subscription to a pattern. The subscriber and the pattern never change; {@link PubSubService} manages the rest. */
 public final class PubSubSubscription {
-    private final PubSubSubscriberState member;
+    private final PubSubSubscriberState subscriberState;
     private final PatternSubscribers subscribers;
     private final @Nullable PubSubQueueGroup group;
     /** The ID of the last message before the subscription. */
-    private final long since;
+    private final long startAfterId;
     /** Written on the subscriber's event loop. */
     private volatile boolean closed;
-    /** The index in {@link LoopPatternSubscriptions} or in its {@link PubSubQueueGroup}, which owns it. */
+    /**
+     * The index in the list of {@link LoopPatternSubscriptions} or {@link PubSubQueueGroup}. That list's owner
+     * maintains it.
+     */
     private int listIndex = -1;
 
-    /** The number of subscribers that it stands for. Guarded by the lock of {@link SubscriptionIndex}. */
-    int size = 1;
+    /**
+     * The number of subscribers represented; above 1 only for a remote subscription. Guarded by the lock of
+     * {@link SubscriptionIndex}.
+     */
+    int subscriberCount = 1;
 
     /** Whether its subscriber is registered with the leader as full. Written on its event loop. */
     volatile boolean reportedFull;
 
     PubSubSubscription(
-            PubSubSubscriberState member,
+            PubSubSubscriberState subscriberState,
             PatternSubscribers subscribers,
             @Nullable PubSubQueueGroup group,
-            long since) {
-        this.member = member;
+            long startAfterId) {
+        this.subscriberState = subscriberState;
         this.subscribers = subscribers;
         this.group = group;
-        this.since = since;
+        this.startAfterId = startAfterId;
     }
 
     public PubSubSubscriber subscriber() {
-        return member.subscriber();
+        return subscriberState.subscriber();
     }
 
     public ChannelPattern pattern() {
@@ -44,8 +50,8 @@ public final class PubSubSubscription {
         return group == null ? null : group.name();
     }
 
-    PubSubSubscriberState member() {
-        return member;
+    PubSubSubscriberState subscriberState() {
+        return subscriberState;
     }
 
     PatternSubscribers subscribers() {
@@ -57,7 +63,7 @@ public final class PubSubSubscription {
         return group;
     }
 
-    /** Whether it stands for subscribers on another member. */
+    /** Whether this is the leader's proxy for subscribers on another member. */
     boolean isRemote() {
         return subscriber() instanceof MemberSubscriber;
     }
@@ -72,7 +78,7 @@ public final class PubSubSubscription {
 
     /** Whether the subscription is open and older than the message, and the client may receive it. */
     boolean accepts(PubSubMessage message) {
-        return !closed && message.id() > since && message.isFor(subscriber());
+        return !closed && message.id() > startAfterId && message.isVisibleTo(subscriber());
     }
 
     int listIndex() {

@@ -10,42 +10,45 @@ import org.jspecify.annotations.Nullable;
 final class PublishGate {
     static final long WAIT_MILLIS_MAX = 250;
 
-    private final Executor timeout;
+    private final Executor timeoutExecutor;
 
-    /** Incomplete while the node follows, so that no publisher passes between its election and {@link #lead}. */
+    /**
+     * Incomplete while the node is a follower, so that no publisher passes between the node's election and
+     * {@link #becomeLeader}.
+     */
     private volatile CompletableFuture<Void> opened = new CompletableFuture<>();
 
-    /** Null if the members are not known. Guarded by this. */
-    private @Nullable Set<String> missing;
+    /** The members that have not registered yet; null if the members are unknown. Guarded by this. */
+    private @Nullable Set<String> awaitedMembers;
 
-    /** @param timeout runs a task after the longest wait */
-    PublishGate(Executor timeout) {
-        this.timeout = timeout;
+    /** @param timeoutExecutor runs a task after {@link #WAIT_MILLIS_MAX} */
+    PublishGate(Executor timeoutExecutor) {
+        this.timeoutExecutor = timeoutExecutor;
     }
 
     CompletableFuture<Void> opened() {
         return opened;
     }
 
-    synchronized void follow() {
-        CompletableFuture<Void> earlier = opened;
+    synchronized void becomeFollower() {
+        CompletableFuture<Void> previous = opened;
         opened = new CompletableFuture<>();
-        missing = null;
-        earlier.complete(null);
+        awaitedMembers = null;
+        previous.complete(null);
     }
 
-    /** Sets for whom to wait if this node is elected. */
+    /** Sets the members to wait for if this node is elected. */
     synchronized void expect(Set<String> members) {
-        missing = new HashSet<>(members);
+        awaitedMembers = new HashSet<>(members);
     }
 
-    void lead() {
-        CompletableFuture<Void> present = opened;
-        timeout.execute(() -> present.complete(null));
+    void becomeLeader() {
+        CompletableFuture<Void> current = opened;
+        timeoutExecutor.execute(() -> current.complete(null));
     }
 
-    synchronized void registered(String member) {
-        if (missing != null && missing.remove(member) && missing.isEmpty()) {
+    synchronized void markRegistered(String member) {
+        if (awaitedMembers != null && awaitedMembers.remove(member) && awaitedMembers.isEmpty()) {
             opened.complete(null);
         }
     }

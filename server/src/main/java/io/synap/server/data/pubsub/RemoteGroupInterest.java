@@ -12,10 +12,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A copy of the {@link ShardGroupInterestLog} of another shard group. Confined to the thread of that group's outbox.
+ * A cached copy of another shard group's interest, meaning its subscribed channels and patterns. It is updated from
+ * that group's {@link ShardGroupInterestLog}. Confined to the thread of that group's outbox.
  *
- * <p>A message is discarded only by a copy that was refreshed after its publication. So a subscription that was confirmed before receives
- * it, without a lease and whichever leader has changed.
+ * <p>A message is discarded only if the copy was refreshed after the message was published. A subscription that was
+ * confirmed before the publication is therefore never missed. This needs no lease, and holds across leader changes in
+ * either group.
  */
 final class RemoteGroupInterest {
     /** Sends the request to the leader of the other group. */
@@ -24,33 +26,37 @@ final class RemoteGroupInterest {
         DataInputStream call(Body request) throws InterruptedException;
     }
 
-    /** A copy that accepts too much is replaced after this time, also without an invalidation. */
+    /**
+     * The copy is refreshed at this age even without an invalidation, so that removed subscriptions stop attracting
+     * messages.
+     */
     private static final long AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-    /** An age is extended by this fraction, because the other group's clock can be slower. */
+    /** A reported age is increased by {@code age / DRIFT_DIVISOR}, because the other group's clock can be slower. */
     private static final int DRIFT_DIVISOR = 8;
 
-    private final int self;
+    private final int localGroup;
     private final Rpc rpc;
 
-    /** Each pattern got its first subscriber no earlier than this, by {@link System#nanoTime}. */
-    private final Map<ChannelPattern, Long> sinceNanos = new HashMap<>();
+    /** For each pattern, a lower bound of the {@link System#nanoTime} at which it got its first subscriber. */
+    private final Map<ChannelPattern, Long> subscribedSinceNanos = new HashMap<>();
 
-    private final WildcardSubscriptionTrie levels = new WildcardSubscriptionTrie();
+    private final WildcardSubscriptionTrie wildcardTrie = new WildcardSubscriptionTrie();
     private final GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
     private boolean wantsEverything;
     private long epoch;
     private long version;
     private long refreshedNanos = System.nanoTime();
 
-    /** @param self the number of the own group */
-    RemoteGroupInterest(int self, Rpc rpc) {
-        this.self = self;
+    /** @param localGroup the number of this node's shard group */
+    RemoteGroupInterest(int localGroup, Rpc rpc) {
+        this.localGroup = localGroup;
         this.rpc = rpc;
     }
 
     /**
-     * The messages for which the group has subscribers, in their order.
+     * Returns the messages for which the group has subscribers, in their order. Refreshes the copy before it discards
+     * any.
      *
      * @param outdated whether the group has reported a change
      * @throws SynapException NO_LEADER
@@ -59,48 +65,48 @@ final class RemoteGroupInterest {
             throws IOException, InterruptedException {
         if (!outdated
                 && System.nanoTime() - refreshedNanos < AGE_NANOS_MAX
-                && batch.stream().allMatch(this::wants)) {
+                && batch.stream().allMatch(this::hasSubscriber)) {
             return batch;
         }
         refresh();
-        return batch.stream().filter(this::wants).toList();
+        return batch.stream().filter(this::hasSubscriber).toList();
     }
 
     /** Whether the message had a subscriber at its publication, as far as this copy knows. */
-    boolean wants(ForwardedPubSubMessage message) {
+    boolean hasSubscriber(ForwardedPubSubMessage message) {
         if (wantsEverything) {
             return true;
         }
         byte[] channel = message.message().channel();
         if (message.isSharded()) {
-            return precedes(ChannelPattern.shardChannel(channel), message);
+            return wasSubscribedBefore(ChannelPattern.shardChannel(channel), message);
         }
         ChannelPattern name = ChannelPattern.channel(channel);
-        if (precedes(name, message)) {
+        if (wasSubscribedBefore(name, message)) {
             return true;
         }
-        List<PatternSubscribers> found = new ArrayList<>();
-        levels.find(name.latin1(), found);
-        globs.find(name.latin1(), found);
-        return found.stream().anyMatch(each -> precedes(each.pattern(), message));
+        List<PatternSubscribers> matches = new ArrayList<>();
+        wildcardTrie.find(name.latin1(), matches);
+        globs.find(name.latin1(), matches);
+        return matches.stream().anyMatch(match -> wasSubscribedBefore(match.pattern(), message));
     }
 
-    private boolean precedes(ChannelPattern pattern, ForwardedPubSubMessage message) {
-        Long since = sinceNanos.get(pattern);
-        return since != null && message.sinceNanos() - since >= 0;
+    private boolean wasSubscribedBefore(ChannelPattern pattern, ForwardedPubSubMessage message) {
+        Long since = subscribedSinceNanos.get(pattern);
+        return since != null && message.createdNanos() - since >= 0;
     }
 
     private void refresh() throws IOException, InterruptedException {
         refreshedNanos = System.nanoTime();
         try {
             apply(rpc.call(out -> {
-                out.writeInt(self);
+                out.writeInt(localGroup);
                 out.writeLong(epoch);
                 out.writeLong(version);
             }));
-        } catch (SynapException refused) {
-            if (refused.code() != ErrorCode.NOT_SUPPORTED) {
-                throw refused;
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.NOT_SUPPORTED) {
+                throw e;
             }
             // The group runs a version without this RPC.
             clear();
@@ -109,23 +115,23 @@ final class RemoteGroupInterest {
     }
 
     private void apply(DataInputStream response) throws IOException {
-        byte form = response.readByte();
-        if (form != ShardGroupInterestLog.CHANGES) {
+        byte responseType = response.readByte();
+        if (responseType != ShardGroupInterestLog.CHANGES) {
             clear();
         }
-        wantsEverything = form == ShardGroupInterestLog.EVERYTHING;
+        wantsEverything = responseType == ShardGroupInterestLog.EVERYTHING;
         if (wantsEverything) {
             return;
         }
         long nextEpoch = response.readLong();
         long nextVersion = response.readLong();
-        for (int left = response.readInt(); left > 0; left--) {
+        for (int remaining = response.readInt(); remaining > 0; remaining--) {
             ChannelPattern pattern = ChannelPattern.read(response);
-            long age = response.readLong();
-            if (age == ShardGroupInterestLog.REMOVED) {
+            long ageNanos = response.readLong();
+            if (ageNanos == ShardGroupInterestLog.REMOVED) {
                 remove(pattern);
             } else {
-                add(pattern, refreshedNanos - age - age / DRIFT_DIVISOR);
+                add(pattern, refreshedNanos - ageNanos - ageNanos / DRIFT_DIVISOR);
             }
         }
         epoch = nextEpoch;
@@ -133,27 +139,27 @@ final class RemoteGroupInterest {
     }
 
     private void add(ChannelPattern pattern, long since) {
-        if (sinceNanos.putIfAbsent(pattern, since) != null) {
+        if (subscribedSinceNanos.putIfAbsent(pattern, since) != null) {
             return;
         }
         if (pattern.kind() == ChannelPattern.Kind.LEVELS) {
-            levels.put(new PatternSubscribers(pattern, 0));
+            wildcardTrie.put(new PatternSubscribers(pattern, 0));
         } else if (pattern.kind() == ChannelPattern.Kind.GLOB) {
             globs.put(new PatternSubscribers(pattern, 0));
         }
     }
 
     private void remove(ChannelPattern pattern) {
-        sinceNanos.remove(pattern);
+        subscribedSinceNanos.remove(pattern);
         if (pattern.kind() == ChannelPattern.Kind.LEVELS) {
-            levels.remove(pattern);
+            wildcardTrie.remove(pattern);
         } else if (pattern.kind() == ChannelPattern.Kind.GLOB) {
             globs.remove(pattern);
         }
     }
 
     private void clear() {
-        List.copyOf(sinceNanos.keySet()).forEach(this::remove);
+        List.copyOf(subscribedSinceNanos.keySet()).forEach(this::remove);
         epoch = 0;
     }
 }

@@ -25,25 +25,25 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final RespEventLoop loop;
     private final PubSubDispatcher dispatcher;
     private final RespPushEncoder encoder = new RespPushEncoder();
     private final RespCommandHandler publishEvent;
-    /** The number of messages that wait for the log. */
+    /** The number of messages that are deferred until the operation log is synced. */
     private int unsent;
 
     /** @param publishEvent executes {@code SPUBLISH room event data} */
-    public RespPubSubCommands(RespEventLoop loop, PubSubService hub, RespCommandHandler publishEvent) {
-        this.hub = hub;
+    public RespPubSubCommands(RespEventLoop loop, PubSubService pubSub, RespCommandHandler publishEvent) {
+        this.pubSub = pubSub;
         this.loop = loop;
-        this.dispatcher = hub.loop(loop.eventLoop());
+        this.dispatcher = pubSub.dispatcher(loop.eventLoop());
         this.publishEvent = publishEvent;
     }
 
     @Override
     public RespPushBuffer create(RespConnection connection) {
-        return new RespPubSubSubscriber(connection, hub, encoder);
+        return new RespPubSubSubscriber(connection, pubSub, encoder);
     }
 
     @Override
@@ -53,14 +53,14 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
 
     @Override
     public void ensureSubscribersKnown() {
-        hub.ensureSubscribersKnown();
+        pubSub.ensureSubscribersKnown();
     }
 
     /** Adds the numbers of channels and patterns to the stats section of INFO. */
-    public static void describe(PubSubService hub, Map<String, Object> lines) {
-        lines.put("pubsub_channels", hub.channelCount(false));
-        lines.put("pubsub_patterns", hub.patternCount());
-        lines.put("pubsubshard_channels", hub.channelCount(true));
+    public static void describe(PubSubService pubSub, Map<String, Object> lines) {
+        lines.put("pubsub_channels", pubSub.channelCount(false));
+        lines.put("pubsub_patterns", pubSub.patternCount());
+        lines.put("pubsubshard_channels", pubSub.channelCount(true));
     }
 
     public void register(RespCommandTable table) {
@@ -80,111 +80,114 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         table.add(PubSubDescriptors.PUBLISH, call -> publish(call, false));
         table.add(PubSubDescriptors.SPUBLISH, call -> publish(call, true));
         table.addOverload(PubSubDescriptors.SPUBLISH_EVENT, publishEvent);
-        SubcommandDispatcher reports = new SubcommandDispatcher("PUBSUB");
-        reports.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
+        SubcommandDispatcher subcommands = new SubcommandDispatcher("PUBSUB");
+        subcommands.add("CHANNELS", -2, "Return the channels with subscribers that match a glob.", call -> {
             channels(call, false);
         });
-        reports.add("NUMPAT", 2, "Return the number of subscribed patterns.", call -> {
-            call.allowed().rights().requireAll(PermissionDomain.PUBSUB, Permission.READ);
-            call.reply().integer(hub.patternCount());
+        subcommands.add("NUMPAT", 2, "Return the number of subscribed patterns.", call -> {
+            call.accessFilter().permissions().requireAll(PermissionDomain.PUBSUB, Permission.READ);
+            call.reply().integer(pubSub.patternCount());
         });
-        reports.add("NUMSUB", -2, "Return the numbers of subscribers of channels, without patterns.", call -> {
+        subcommands.add("NUMSUB", -2, "Return the numbers of subscribers of channels, without patterns.", call -> {
             subscribers(call, false);
         });
-        reports.add("SHARDCHANNELS", -2, "Return the shard channels with subscribers that match a glob.", call -> {
+        subcommands.add("SHARDCHANNELS", -2, "Return the shard channels with subscribers that match a glob.", call -> {
             channels(call, true);
         });
-        reports.add("SHARDNUMSUB", -2, "Return the numbers of subscribers of shard channels.", call -> {
+        subcommands.add("SHARDNUMSUB", -2, "Return the numbers of subscribers of shard channels.", call -> {
             subscribers(call, true);
         });
-        table.add(PubSubDescriptors.PUBSUB, reports);
+        table.add(PubSubDescriptors.PUBSUB, subcommands);
     }
 
     private static ChannelPattern argument(
-            RespCommandContext call, int index, Function<byte[], ChannelPattern> reading) {
-        return reading.apply(RawMemory.toArray(call.address(index), call.length(index)));
+            RespCommandContext call, int index, Function<byte[], ChannelPattern> patternParser) {
+        return patternParser.apply(RawMemory.toArray(call.address(index), call.length(index)));
     }
 
-    private void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> reading) {
-        RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
+    private void subscribe(RespCommandContext call, Function<byte[], ChannelPattern> patternParser) {
+        RespPubSubSubscriber subscriber = (RespPubSubSubscriber) call.connection().pushBuffer();
         for (int i = 1; i < call.count(); i++) {
             byte[] name = call.arguments().bytes(i);
-            if (reading.apply(name).isExact()) {
-                call.allowed().require(call.argument(i));
+            if (patternParser.apply(name).isExact()) {
+                call.accessFilter().require(call.argument(i));
             } else {
-                call.allowed().requirePattern(name);
+                call.accessFilter().requirePattern(name);
             }
         }
-        call.connection().client().who().noteSubscriptionOrWait();
-        int before = own.size();
+        call.connection().client().authState().noteSubscriptionOrWait();
+        int countBefore = subscriber.size();
         try {
             for (int i = 1; i < call.count(); i++) {
-                ChannelPattern pattern = argument(call, i, reading);
-                own.add(pattern);
-                confirm(call, own, pattern);
+                ChannelPattern pattern = argument(call, i, patternParser);
+                subscriber.add(pattern);
+                confirm(call, subscriber, pattern);
             }
         } finally {
-            awaitLeader(call, own.size() > before);
+            awaitLeader(call, subscriber.size() > countBefore);
         }
     }
 
-    /** On a follower, the client gets its confirmations when the leader counts it as they say. A refusal closes the connection. */
+    /**
+     * On a follower, holds back the confirmations until the leader has registered the change. If the leader refuses it,
+     * the connection is closed.
+     */
     private void awaitLeader(RespCommandContext call, boolean hasAdded) {
-        CompletionStage<Void> registered = hasAdded ? hub.acceptedByLeader() : hub.registeredWithLeader();
+        CompletionStage<Void> registered = hasAdded ? pubSub.acceptedByLeader() : pubSub.registeredWithLeader();
         if (registered != null) {
-            call.connection().subscriptions().confirmAfter(registered);
+            call.connection().pushBuffer().holdOutputUntil(registered);
         }
     }
 
     private void unsubscribe(
-            RespCommandContext call, ChannelPattern.Kind kind, Function<byte[], ChannelPattern> reading) {
-        RespPubSubSubscriber own = (RespPubSubSubscriber) call.connection().subscriptions();
+            RespCommandContext call, ChannelPattern.Kind kind, Function<byte[], ChannelPattern> patternParser) {
+        RespPubSubSubscriber subscriber = (RespPubSubSubscriber) call.connection().pushBuffer();
         for (int i = 1; i < call.count(); i++) {
             call.arguments().countCopy(i);
         }
         for (int i = 1; i < call.count(); i++) {
-            ChannelPattern pattern = argument(call, i, reading);
-            own.remove(pattern);
-            confirm(call, own, pattern);
+            ChannelPattern pattern = argument(call, i, patternParser);
+            subscriber.remove(pattern);
+            confirm(call, subscriber, pattern);
         }
         if (call.count() > 1) {
             awaitLeader(call, false);
             return;
         }
-        List<ChannelPattern> all = own.all(kind);
-        for (ChannelPattern each : all) {
-            own.remove(each);
-            confirm(call, own, each);
+        List<ChannelPattern> patterns = subscriber.subscribedPatterns(kind);
+        for (ChannelPattern pattern : patterns) {
+            subscriber.remove(pattern);
+            confirm(call, subscriber, pattern);
         }
         awaitLeader(call, false);
-        if (all.isEmpty()) {
+        if (patterns.isEmpty()) {
             call.reply().push(3);
             call.reply().bulk(call.name());
             call.reply().nullBulk();
-            call.reply().integer(own.count(kind));
+            call.reply().integer(subscriber.count(kind));
             call.reply().mark();
         }
     }
 
     /** Confirms a change. The client receives this even if it has turned replies off, or if an error follows. */
-    private static void confirm(RespCommandContext call, RespPubSubSubscriber own, ChannelPattern pattern) {
+    private static void confirm(RespCommandContext call, RespPubSubSubscriber subscriber, ChannelPattern pattern) {
         RespReplyEncoder reply = call.reply();
         reply.push(3);
         reply.bulk(call.name());
         reply.bulk(pattern.bytes());
-        reply.integer(own.count(pattern.kind()));
+        reply.integer(subscriber.count(pattern.kind()));
         reply.mark();
     }
 
     private void publish(RespCommandContext call, boolean sharded) {
         call.requirePublish(false);
         if (call.access().transaction().dryRun() != null) {
-            hub.checkChannel(call.length(1));
-            hub.checkPayload(call.length(2));
+            pubSub.checkChannel(call.length(1));
+            pubSub.checkPayload(call.length(2));
             return;
         }
         if (unsent > 0 || call.access().isInTransaction()) {
-            publishLater(call, sharded);
+            publishAfterSync(call, sharded);
             return;
         }
         int receivers = dispatcher.publish(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
@@ -194,21 +197,22 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
     }
 
     /**
-     * A subscriber must not learn of a shard transaction before its record is safe. Later messages keep their order.
+     * Defers a message until the operation log is synced, because a subscriber must not learn of a shard transaction
+     * that could still be lost. Later messages are deferred too, which preserves the order.
      */
-    private void publishLater(RespCommandContext call, boolean sharded) {
+    private void publishAfterSync(RespCommandContext call, boolean sharded) {
         long bytes = MESSAGE_OVERHEAD_BYTES + call.arguments().bytesFrom(1);
         PubSubDispatcher.Prepared message =
                 dispatcher.prepare(call.address(1), call.length(1), call.address(2), call.length(2), sharded);
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
-        if (!memory.takeMore(bytes)) {
-            throw memory.exhausted();
+        RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
+        if (!heapBudget.tryReserveMore(bytes)) {
+            throw heapBudget.overloadedError();
         }
         LongConsumer send = position -> {
             unsent++;
-            loop.onceSynced(position, () -> {
+            loop.whenSynced(position, () -> {
                 unsent--;
-                memory.release(bytes);
+                heapBudget.release(bytes);
                 message.send().run();
             });
         };
@@ -226,9 +230,9 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
             throw SubcommandDispatcher.wrongArguments(call, "PUBSUB");
         }
         Glob glob = call.count() == 3 ? new Glob(call.arguments().bytes(2)) : null;
-        List<byte[]> found = hub.channels(glob, sharded);
+        List<byte[]> found = pubSub.channels(glob, sharded);
         NativeByteString text = new NativeByteString();
-        found.removeIf(channel -> !call.allowed().contains(text.set(channel)));
+        found.removeIf(channel -> !call.accessFilter().contains(text.set(channel)));
         call.reply().array(found.size());
         found.forEach(call.reply()::bulk);
     }
@@ -237,10 +241,10 @@ public final class RespPubSubCommands implements RespPushBuffer.Factory {
         RespReplyEncoder reply = call.reply();
         reply.array(2 * (call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
-            call.allowed().require(call.argument(i));
+            call.accessFilter().require(call.argument(i));
             byte[] channel = call.arguments().bytes(i);
             reply.bulk(channel);
-            reply.integer(hub.subscriptions(channel, sharded));
+            reply.integer(pubSub.subscriptions(channel, sharded));
         }
     }
 }

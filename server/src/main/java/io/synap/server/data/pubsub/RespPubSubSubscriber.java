@@ -11,21 +11,21 @@ import java.util.Map;
 
 /** The subscriptions of one RESP connection. Confined to its event loop. */
 final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscriber {
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final RespPushEncoder encoder;
     private final Map<ChannelPattern, PubSubSubscription> channels = new LinkedHashMap<>();
     private final Map<ChannelPattern, PubSubSubscription> patterns = new LinkedHashMap<>();
     private final Map<ChannelPattern, PubSubSubscription> shardChannels = new LinkedHashMap<>();
 
-    RespPubSubSubscriber(RespConnection connection, PubSubService hub, RespPushEncoder encoder) {
+    RespPubSubSubscriber(RespConnection connection, PubSubService pubSub, RespPushEncoder encoder) {
         super(connection);
-        this.hub = hub;
+        this.pubSub = pubSub;
         this.encoder = encoder;
     }
 
     // Subscriptions
 
-    private Map<ChannelPattern, PubSubSubscription> of(ChannelPattern.Kind kind) {
+    private Map<ChannelPattern, PubSubSubscription> subscriptionsOf(ChannelPattern.Kind kind) {
         return switch (kind) {
             case CHANNEL -> channels;
             case SHARD_CHANNEL -> shardChannels;
@@ -35,27 +35,27 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
 
     /** Subscribes, unless the subscription exists. */
     void add(ChannelPattern pattern) {
-        Map<ChannelPattern, PubSubSubscription> kind = of(pattern.kind());
-        if (!kind.containsKey(pattern)) {
-            PubSubSubscription made = hub.subscribe(this, pattern, null);
+        Map<ChannelPattern, PubSubSubscription> subscriptions = subscriptionsOf(pattern.kind());
+        if (!subscriptions.containsKey(pattern)) {
+            PubSubSubscription subscription = pubSub.subscribe(this, pattern, null);
             // All subscribers share this instance of the pattern.
-            kind.put(made.pattern(), made);
-            counted();
+            subscriptions.put(subscription.pattern(), subscription);
+            updateClientCounts();
         }
     }
 
     /** Unsubscribes, if the subscription exists. */
     void remove(ChannelPattern pattern) {
-        PubSubSubscription ended = of(pattern.kind()).remove(pattern);
-        if (ended != null) {
-            hub.unsubscribe(ended);
-            counted();
+        PubSubSubscription removed = subscriptionsOf(pattern.kind()).remove(pattern);
+        if (removed != null) {
+            pubSub.unsubscribe(removed);
+            updateClientCounts();
         }
     }
 
     /** The subscriptions of a kind, oldest first. */
-    List<ChannelPattern> all(ChannelPattern.Kind kind) {
-        return List.copyOf(of(kind).keySet());
+    List<ChannelPattern> subscribedPatterns(ChannelPattern.Kind kind) {
+        return List.copyOf(subscriptionsOf(kind).keySet());
     }
 
     /** The number of subscriptions of all kinds. */
@@ -70,19 +70,19 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
 
     @Override
     public void clear() {
-        for (Map<ChannelPattern, PubSubSubscription> each : List.of(channels, patterns, shardChannels)) {
-            endAll(each.values());
-            each.clear();
+        for (Map<ChannelPattern, PubSubSubscription> subscriptions : List.of(channels, patterns, shardChannels)) {
+            unsubscribeAll(subscriptions.values());
+            subscriptions.clear();
         }
-        counted();
+        updateClientCounts();
     }
 
-    private void endAll(Collection<PubSubSubscription> ended) {
-        ended.forEach(hub::unsubscribe);
+    private void unsubscribeAll(Collection<PubSubSubscription> removed) {
+        removed.forEach(pubSub::unsubscribe);
     }
 
-    private void counted() {
-        connection.client().subscribed(channels.size(), patterns.size(), shardChannels.size());
+    private void updateClientCounts() {
+        connection.client().setSubscriptionCounts(channels.size(), patterns.size(), shardChannels.size());
     }
 
     // Messages
@@ -93,31 +93,34 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
     }
 
     @Override
-    public EffectivePermissions rights() {
-        return connection.client().identity().rights();
+    public EffectivePermissions permissions() {
+        return connection.client().identity().permissions();
     }
 
     @Override
-    public void receive(PubSubMessage message, PubSubSubscription through) {
+    public void receive(PubSubMessage message, PubSubSubscription subscription) {
         if (connection.isClosing()) {
             return;
         }
         int length =
-                encoder.encode(message, through.pattern(), connection.client().isResp3());
+                encoder.encode(message, subscription.pattern(), connection.client().isResp3());
         append(encoder.address(), length);
     }
 
-    /** The protocol has no message for a gap. Clients expect one at a failover; otherwise only the end of the connection tells them. */
+    /**
+     * Closes the connection to signal the gap, because RESP has no gap message. After a failover it stays open, since
+     * Redis clients expect a gap then.
+     */
     @Override
-    public void interrupted(boolean byFailover) {
+    public void onInterrupted(boolean byFailover) {
         if (!byFailover) {
             connection.closeWhenSent();
         }
     }
 
-    /** An error would be taken for the reply of a command. */
+    /** Closes the connection without an error reply, which the client would mistake for the reply to a command. */
     @Override
-    public void refusedByLeader() {
+    public void onRefusedByLeader() {
         if (!connection.isClosing()) {
             closeAtLimit("the heap limit of the leader");
         }
@@ -125,6 +128,6 @@ final class RespPubSubSubscriber extends RespPushBuffer implements PubSubSubscri
 
     @Override
     protected void countSlowConsumer() {
-        hub.slowConsumer();
+        pubSub.countSlowConsumer();
     }
 }

@@ -8,25 +8,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes published messages for subscribers: as arrays in RESP2, as pushes in RESP3. Confined to one event loop.
  *
- * <p>The last message is kept, since all subscribers with the same pattern receive the same bytes, except for the first
- * one.
+ * <p>The last encoding is cached, because all subscribers with the same pattern receive the same bytes, except for the
+ * leading type byte.
  */
 final class RespPushEncoder {
-    private static final int KEPT_BYTES_MAX = 256 * 1024;
+    private static final int RETAINED_BYTES_MAX = 256 * 1024;
     /** The maximum length of a type, a number, CR and LF. */
     private static final int HEADER_BYTES_MAX = 1 + RespText.LONG_DIGITS_MAX + 2;
 
-    private static final int HEAD_BYTES_MAX = 32;
+    private static final int PREFIX_BYTES_MAX = 32;
 
     private final NativeBuffer encoded = new NativeBuffer(4096);
-    private @Nullable PubSubMessage message;
-    private @Nullable ChannelPattern pattern;
+    private @Nullable PubSubMessage cachedMessage;
+    private @Nullable ChannelPattern cachedPattern;
     private int length;
 
     /** Encodes a message that matches a pattern; returns its length. */
-    int encode(PubSubMessage published, ChannelPattern through, boolean resp3) {
-        if (published != message || !through.equals(pattern)) {
-            write(published, through);
+    int encode(PubSubMessage published, ChannelPattern matchedPattern, boolean resp3) {
+        if (published != cachedMessage || !matchedPattern.equals(cachedPattern)) {
+            write(published, matchedPattern);
         }
         RawMemory.putByte(encoded.address(), (byte) (resp3 ? '>' : '*'));
         return length;
@@ -39,27 +39,27 @@ final class RespPushEncoder {
 
     /** Releases the last message. */
     void clear() {
-        message = null;
-        pattern = null;
-        encoded.shrinkTo(KEPT_BYTES_MAX);
+        cachedMessage = null;
+        cachedPattern = null;
+        encoded.shrinkTo(RETAINED_BYTES_MAX);
     }
 
-    private void write(PubSubMessage published, ChannelPattern through) {
-        boolean named = !isExact(through);
-        byte[] name = named ? through.bytes() : new byte[0];
+    private void write(PubSubMessage published, ChannelPattern matchedPattern) {
+        boolean includesPattern = !isExact(matchedPattern);
+        byte[] name = includesPattern ? matchedPattern.bytes() : new byte[0];
         byte[] channel = published.channel();
         byte[] payload = published.payload();
-        long most = HEAD_BYTES_MAX + 3L * (HEADER_BYTES_MAX + 2) + name.length + channel.length + payload.length;
-        long start = encoded.ensure(most, 0);
-        long at = RespText.putAscii(start, head(through));
-        if (named) {
-            at = putBulk(at, name);
+        long lengthMax = PREFIX_BYTES_MAX + 3L * (HEADER_BYTES_MAX + 2) + name.length + channel.length + payload.length;
+        long start = encoded.ensure(lengthMax, 0);
+        long position = RespText.putAscii(start, prefix(matchedPattern));
+        if (includesPattern) {
+            position = putBulk(position, name);
         }
-        at = putBulk(at, channel);
-        at = putBulk(at, payload);
-        length = Math.toIntExact(at - start);
-        message = published;
-        pattern = through;
+        position = putBulk(position, channel);
+        position = putBulk(position, payload);
+        length = Math.toIntExact(position - start);
+        cachedMessage = published;
+        cachedPattern = matchedPattern;
     }
 
     private static boolean isExact(ChannelPattern pattern) {
@@ -69,7 +69,7 @@ final class RespPushEncoder {
         };
     }
 
-    private static String head(ChannelPattern pattern) {
+    private static String prefix(ChannelPattern pattern) {
         return switch (pattern.kind()) {
             case CHANNEL -> "*3\r\n$7\r\nmessage\r\n";
             case SHARD_CHANNEL -> "*3\r\n$8\r\nsmessage\r\n";
@@ -79,8 +79,8 @@ final class RespPushEncoder {
 
     private static long putBulk(long target, byte[] bytes) {
         RawMemory.putByte(target, (byte) '$');
-        long at = RespText.putCrLf(RespText.putLong(target + 1, bytes.length));
-        RawMemory.copy(bytes, 0, at, bytes.length);
-        return RespText.putCrLf(at + bytes.length);
+        long position = RespText.putCrLf(RespText.putLong(target + 1, bytes.length));
+        RawMemory.copy(bytes, 0, position, bytes.length);
+        return RespText.putCrLf(position + bytes.length);
     }
 }

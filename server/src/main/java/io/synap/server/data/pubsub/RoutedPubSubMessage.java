@@ -10,17 +10,17 @@ import java.util.function.Predicate;
  *
  * @param chosen the member that each queue group has selected
  */
-record RoutedPubSubMessage(PubSubMessage message, CachedChannelSubscribers route, List<PubSubSubscription> chosen) {
+record RoutedPubSubMessage(PubSubMessage message, CachedChannelSubscribers channelSubscribers, List<PubSubSubscription> chosen) {
     /** Selects the receivers of a message. */
-    static RoutedPubSubMessage of(PubSubMessage message, CachedChannelSubscribers route) {
-        return of(message, route, _ -> true);
+    static RoutedPubSubMessage of(PubSubMessage message, CachedChannelSubscribers channelSubscribers) {
+        return of(message, channelSubscribers, _ -> true);
     }
 
     /** @param receives whether a queue group gets the message here */
     static RoutedPubSubMessage of(
-            PubSubMessage message, CachedChannelSubscribers route, Predicate<PubSubQueueGroup> receives) {
+            PubSubMessage message, CachedChannelSubscribers channelSubscribers, Predicate<PubSubQueueGroup> receives) {
         List<PubSubSubscription> chosen = List.of();
-        for (PatternSubscribers subscribers : route.patterns()) {
+        for (PatternSubscribers subscribers : channelSubscribers.patterns()) {
             for (PubSubQueueGroup group : subscribers.groups()) {
                 PubSubSubscription next = receives.test(group) ? group.choose(message) : null;
                 if (next != null) {
@@ -29,35 +29,35 @@ record RoutedPubSubMessage(PubSubMessage message, CachedChannelSubscribers route
                 }
             }
         }
-        return new RoutedPubSubMessage(message, route, chosen);
+        return new RoutedPubSubMessage(message, channelSubscribers, chosen);
     }
 
     /** The same message, without the receivers outside queue groups. */
     RoutedPubSubMessage onlyQueueGroups() {
-        CachedChannelSubscribers nobody = new CachedChannelSubscribers(
-                route.channel(), route.isSharded(), route.hash(), new PatternSubscribers[0], 0, 0);
-        return new RoutedPubSubMessage(message, nobody, chosen);
+        CachedChannelSubscribers emptyRoute = new CachedChannelSubscribers(
+                channelSubscribers.channel(), channelSubscribers.isSharded(), channelSubscribers.hash(), new PatternSubscribers[0], 0, 0);
+        return new RoutedPubSubMessage(message, emptyRoute, chosen);
     }
 
     /** The number of receivers; a queue group counts as one. */
     int receivers() {
         int receivers = chosen.size();
-        for (PatternSubscribers subscribers : route.patterns()) {
-            receivers += subscribers.single();
+        for (PatternSubscribers subscribers : channelSubscribers.patterns()) {
+            receivers += subscribers.ungroupedCount();
         }
         return receivers;
     }
 
     /** Whether the event loop has a receiver. */
-    boolean isFor(PubSubDispatcher loop) {
-        for (PatternSubscribers subscribers : route.patterns()) {
-            LoopPatternSubscriptions there = subscribers.of(loop);
-            if (there != null && !there.isEmpty()) {
+    boolean hasReceiverOn(PubSubDispatcher dispatcher) {
+        for (PatternSubscribers subscribers : channelSubscribers.patterns()) {
+            LoopPatternSubscriptions subscriptions = subscribers.onLoop(dispatcher);
+            if (subscriptions != null && !subscriptions.isEmpty()) {
                 return true;
             }
         }
-        for (PubSubSubscription each : chosen) {
-            if (each.member().loop() == loop) {
+        for (PubSubSubscription subscription : chosen) {
+            if (subscription.subscriberState().dispatcher() == dispatcher) {
                 return true;
             }
         }

@@ -14,28 +14,31 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscription interest of this shard group, from which other groups update their {@link RemoteGroupInterest}. Thread-safe. The
- * leader's index has the channels and patterns of all members.
+ * A versioned change log of this shard group's interest, meaning its subscribed channels and patterns. Other groups
+ * update their {@link RemoteGroupInterest} from it. The leader's index covers all members. Thread-safe.
  *
- * <p>A request has the sender's group, and the epoch and version of its copy. A response has a form, an epoch, a version, and patterns with
- * their age in nanoseconds.
+ * <p>A request contains the sender's group, and the epoch and version of its copy. A response contains a type, an
+ * epoch, a version, and patterns with their age in nanoseconds.
  */
 final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
-    /** Above this sum of {@link ChannelPattern#heapBytes}, a group receives all messages. */
+    /**
+     * If the {@link ChannelPattern#heapBytes} of all patterns exceed this, the group requests all messages instead of
+     * listing its patterns.
+     */
     static final long BYTES_MAX = 1 << 20;
 
-    // The forms of a response.
+    // The response types.
     static final byte EVERYTHING = 0;
     static final byte SNAPSHOT = 1;
     static final byte CHANGES = 2;
 
-    /** The age of a pattern that has lost its last subscriber. */
+    /** Sent in place of the age for a pattern that has lost its last subscriber. */
     static final long REMOVED = -1;
 
-    /** A copy that is further behind gets a snapshot. */
+    /** Maximum size of the retained changes. A copy that lags further behind gets a snapshot. */
     private static final long CHANGES_BYTES_MAX = BYTES_MAX / 4;
 
-    /** The age of the patterns in a snapshot: older than any message that waits. */
+    /** The age reported for the patterns in a snapshot. It exceeds the age of any queued message. */
     private static final long SNAPSHOT_AGE_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private record Change(ChannelPattern pattern, boolean added, long nanos) {}
@@ -46,19 +49,25 @@ final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
 
     // Guarded by this.
     private final Deque<Change> changes = new ArrayDeque<>();
-    private final Set<Integer> currentGroups = new HashSet<>();
+    private final Set<Integer> upToDateGroups = new HashSet<>();
     private long changesBytes;
     private long epoch;
     private long version;
 
-    /** @param invalidate receives a group whose copy has become outdated, once for each of its requests. It must not block */
+    /**
+     * @param invalidate called with a group whose copy has become stale, at most once after each request of that group;
+     *     it must not block
+     */
     ShardGroupInterestLog(SubscriptionIndex index, IntConsumer invalidate) {
         this.index = index;
         this.invalidate = invalidate;
         startEpoch();
     }
 
-    /** Gives each group a snapshot next. After an election the subscriptions of other members are older than their registration. */
+    /**
+     * Forces a snapshot as the next response to each group. After an election the logged ages would be too low, because
+     * other members register subscriptions that already existed.
+     */
     synchronized void startEpoch() {
         epoch = random.nextLong() | 1;
     }
@@ -71,42 +80,45 @@ final class ShardGroupInterestLog implements SubscriptionIndex.Listener {
         while (changesBytes > CHANGES_BYTES_MAX) {
             changesBytes -= changes.removeFirst().pattern().heapBytes();
         }
-        currentGroups.forEach(invalidate::accept);
-        currentGroups.clear();
+        upToDateGroups.forEach(invalidate::accept);
+        upToDateGroups.clear();
     }
 
-    /** The response includes each subscription that was confirmed before the request. */
+    /** Handles a refresh request. The response covers every subscription that was confirmed before the request. */
     synchronized Body respond(DataInputStream request) throws IOException {
         int group = request.readInt();
         boolean isSameEpoch = request.readLong() == epoch;
-        long behind = version - request.readLong();
+        long lag = version - request.readLong();
         if (index.patternBytes() > BYTES_MAX) {
             return out -> out.writeByte(EVERYTHING);
         }
-        currentGroups.add(group);
-        boolean hasChanges = isSameEpoch && behind <= changes.size();
+        upToDateGroups.add(group);
+        boolean canSendDelta = isSameEpoch && lag <= changes.size();
         return response(
                 epoch,
                 version,
-                hasChanges ? changes.stream().skip(changes.size() - behind).toList() : null);
+                canSendDelta ? changes.stream().skip(changes.size() - lag).toList() : null);
     }
 
-    /** A snapshot is read without a lock. It can contain later changes, which are idempotent. */
-    private Body response(long ofEpoch, long ofVersion, @Nullable List<Change> missing) {
+    /**
+     * Builds a response from the delta, or from a snapshot if the delta is null. The snapshot is read without a lock,
+     * so it can include later changes; applying them again is idempotent.
+     */
+    private Body response(long responseEpoch, long responseVersion, @Nullable List<Change> delta) {
         return out -> {
             long now = System.nanoTime();
-            List<Change> entries = missing != null
-                    ? missing
+            List<Change> entries = delta != null
+                    ? delta
                     : index.patterns()
-                            .map(each -> new Change(each, true, now - SNAPSHOT_AGE_NANOS))
+                            .map(pattern -> new Change(pattern, true, now - SNAPSHOT_AGE_NANOS))
                             .toList();
-            out.writeByte(missing != null ? CHANGES : SNAPSHOT);
-            out.writeLong(ofEpoch);
-            out.writeLong(ofVersion);
+            out.writeByte(delta != null ? CHANGES : SNAPSHOT);
+            out.writeLong(responseEpoch);
+            out.writeLong(responseVersion);
             out.writeInt(entries.size());
-            for (Change each : entries) {
-                each.pattern().writeTo(out);
-                out.writeLong(each.added() ? now - each.nanos() : REMOVED);
+            for (Change change : entries) {
+                change.pattern().writeTo(out);
+                out.writeLong(change.added() ? now - change.nanos() : REMOVED);
             }
         };
     }

@@ -11,10 +11,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All subscriptions by their patterns. Thread-safe: changes take a lock for about a microsecond, searches take none.
+ * Indexes all subscriptions by pattern. Thread-safe: changes take a lock for about a microsecond, and lookups are
+ * lock-free.
  *
- * <p>Each event loop caches the result for a channel as a {@link CachedChannelSubscribers}. A route is valid until a pattern, or a channel
- * with the same stripe, gets its first subscription or loses its last one.
+ * <p>Each event loop caches the lookup result for a channel, its route, as a {@link CachedChannelSubscribers}. A route
+ * is valid until any wildcard pattern, or a channel in the same hash stripe, gets its first subscription or loses its
+ * last one.
  */
 final class SubscriptionIndex {
     /** Called under the lock when a pattern gets its first subscription or loses its last one. */
@@ -29,54 +31,58 @@ final class SubscriptionIndex {
     /** A pattern counts as one more subscription for each block of this many levels. */
     private static final int MANY_LEVELS = 4;
 
-    private static final PatternSubscribers[] NOBODY = {};
+    private static final PatternSubscribers[] NO_SUBSCRIBERS = {};
 
     private final Object lock = new Object();
     private final ConcurrentHashMap<String, PatternSubscribers> channels = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<String, PatternSubscribers> shardChannels = new ConcurrentHashMap<>();
-    private final WildcardSubscriptionTrie levels = new WildcardSubscriptionTrie();
+    private final WildcardSubscriptionTrie wildcardTrie = new WildcardSubscriptionTrie();
     private final GlobSubscriptionIndex globs = new GlobSubscriptionIndex();
     private final Set<ChannelPattern> wildcards = ConcurrentHashMap.newKeySet();
+    /** A change counter for each hash stripe of channels, which invalidates cached routes. */
     private final AtomicLongArray channelChanges = new AtomicLongArray(STRIPES);
     private final int subscriptionsMax;
     private volatile long patternChanges;
     private volatile long patternBytes;
     private volatile Listener listener = (_, _) -> {};
     private volatile int subscriptions;
-    /** The sum over all subscriptions. */
-    private long weight;
+    /** The total weight of all local subscriptions, which is checked against {@link #subscriptionsMax}. */
+    private long totalWeight;
 
-    private long created;
+    private long nextCreationOrder;
 
     SubscriptionIndex(int subscriptionsMax) {
         this.subscriptionsMax = subscriptionsMax;
     }
 
-    /** Adds a subscription; null if the limit is reached. A remote one counts in the limit of its own member. */
+    /**
+     * Adds a subscription, or returns null if the limit is reached. A remote subscription counts only toward the limit
+     * of its own member.
+     */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     @Nullable
-    PubSubSubscription add(ChannelPattern pattern, boolean remote, Making making) {
+    PubSubSubscription add(ChannelPattern pattern, boolean remote, SubscriptionFactory factory) {
         synchronized (lock) {
-            if (!remote && weight + weight(pattern) > subscriptionsMax) {
+            if (!remote && totalWeight + weight(pattern) > subscriptionsMax) {
                 return null;
             }
-            PatternSubscribers known = get(pattern);
-            PatternSubscribers subscribers = known == null ? new PatternSubscribers(pattern, created++) : known;
-            PubSubSubscription made = making.of(subscribers);
-            subscribers.add(made);
+            PatternSubscribers existing = get(pattern);
+            PatternSubscribers subscribers = existing == null ? new PatternSubscribers(pattern, nextCreationOrder++) : existing;
+            PubSubSubscription subscription = factory.create(subscribers);
+            subscribers.add(subscription);
             subscriptions++;
-            weight += remote ? 0 : weight(pattern);
-            if (known == null) {
+            totalWeight += remote ? 0 : weight(pattern);
+            if (existing == null) {
                 put(subscribers);
-                changed(pattern, 1);
+                recordChange(pattern, 1);
             }
-            return made;
+            return subscription;
         }
     }
 
     /** Creates a subscription under the lock. */
-    interface Making {
-        PubSubSubscription of(PatternSubscribers subscribers);
+    interface SubscriptionFactory {
+        PubSubSubscription create(PatternSubscribers subscribers);
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
@@ -84,35 +90,35 @@ final class SubscriptionIndex {
         synchronized (lock) {
             resize(subscription, 1);
             subscriptions--;
-            weight -= subscription.isRemote() ? 0 : weight(subscription.pattern());
+            totalWeight -= subscription.isRemote() ? 0 : weight(subscription.pattern());
             if (subscription.subscribers().remove(subscription)) {
                 ChannelPattern pattern = subscription.pattern();
-                forget(pattern);
-                changed(pattern, -1);
+                removePattern(pattern);
+                recordChange(pattern, -1);
             }
         }
     }
 
-    /** Sets the number of subscribers for which a subscription stands. */
+    /** Sets the number of subscribers that a subscription represents. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
     void resize(PubSubSubscription subscription, int size) {
         synchronized (lock) {
-            subscriptions += size - subscription.size;
-            subscription.subscribers().resize(size - subscription.size);
-            subscription.size = size;
+            subscriptions += size - subscription.subscriberCount;
+            subscription.subscribers().adjustCount(size - subscription.subscriberCount);
+            subscription.subscriberCount = size;
         }
     }
 
     /** The weight of this pattern in the subscription limit, which protects the heap. */
     private static int weight(ChannelPattern pattern) {
-        return 1 + pattern.length() / LONG_NAME_BYTES + pattern.openLevels() / MANY_LEVELS;
+        return 1 + pattern.length() / LONG_NAME_BYTES + pattern.wildcardPatternLevels() / MANY_LEVELS;
     }
 
     private @Nullable PatternSubscribers get(ChannelPattern pattern) {
         return switch (pattern.kind()) {
             case CHANNEL -> channels.get(pattern.latin1());
             case SHARD_CHANNEL -> shardChannels.get(pattern.latin1());
-            case LEVELS -> levels.get(pattern);
+            case LEVELS -> wildcardTrie.get(pattern);
             case GLOB -> globs.get(pattern);
         };
     }
@@ -122,34 +128,34 @@ final class SubscriptionIndex {
         switch (pattern.kind()) {
             case CHANNEL -> channels.put(pattern.latin1(), subscribers);
             case SHARD_CHANNEL -> shardChannels.put(pattern.latin1(), subscribers);
-            case LEVELS -> levels.put(subscribers);
+            case LEVELS -> wildcardTrie.put(subscribers);
             case GLOB -> globs.put(subscribers);
         }
     }
 
-    private void forget(ChannelPattern pattern) {
+    private void removePattern(ChannelPattern pattern) {
         switch (pattern.kind()) {
             case CHANNEL -> channels.remove(pattern.latin1());
             case SHARD_CHANNEL -> shardChannels.remove(pattern.latin1());
-            case LEVELS -> levels.remove(pattern);
+            case LEVELS -> wildcardTrie.remove(pattern);
             case GLOB -> globs.remove(pattern);
         }
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // Under the lock.
-    private void changed(ChannelPattern pattern, int patterns) {
+    private void recordChange(ChannelPattern pattern, int delta) {
         if (pattern.isExact()) {
             channelChanges.incrementAndGet(stripe(ChannelHash.of(pattern.bytes())));
         } else {
-            var _ = patterns > 0 ? wildcards.add(pattern) : wildcards.remove(pattern);
+            var _ = delta > 0 ? wildcards.add(pattern) : wildcards.remove(pattern);
             patternChanges++;
         }
-        patternBytes += (long) patterns * pattern.heapBytes();
-        listener.changed(pattern, patterns > 0);
+        patternBytes += (long) delta * pattern.heapBytes();
+        listener.changed(pattern, delta > 0);
     }
 
-    void listen(Listener only) {
-        listener = only;
+    void setListener(Listener newListener) {
+        listener = newListener;
     }
 
     /** All channels and patterns that have subscriptions; weakly consistent. */
@@ -178,23 +184,23 @@ final class SubscriptionIndex {
         long patternsBefore = patternChanges;
         long channelsBefore = channelChanges.get(stripe(hash));
         String text = ChannelPattern.latin1(channel);
-        List<PatternSubscribers> found = new ArrayList<>();
+        List<PatternSubscribers> matches = new ArrayList<>();
         if (!sharded) {
-            levels.find(text, found);
-            globs.find(text, found);
-            found.sort(Comparator.comparingLong(PatternSubscribers::number));
+            wildcardTrie.find(text, matches);
+            globs.find(text, matches);
+            matches.sort(Comparator.comparingLong(PatternSubscribers::creationOrder));
         }
-        PatternSubscribers own = (sharded ? shardChannels : channels).get(text);
-        if (own != null) {
-            found.addFirst(own);
+        PatternSubscribers exact = (sharded ? shardChannels : channels).get(text);
+        if (exact != null) {
+            matches.addFirst(exact);
         }
-        PatternSubscribers[] patterns = found.isEmpty() ? NOBODY : found.toArray(NOBODY);
+        PatternSubscribers[] patterns = matches.isEmpty() ? NO_SUBSCRIBERS : matches.toArray(NO_SUBSCRIBERS);
         return new CachedChannelSubscribers(channel, sharded, hash, patterns, patternsBefore, channelsBefore);
     }
 
-    boolean isCurrent(CachedChannelSubscribers route) {
-        return route.patternChanges() == patternChanges
-                && route.channelChanges() == channelChanges.get(stripe(route.hash()));
+    boolean isCurrent(CachedChannelSubscribers channelSubscribers) {
+        return channelSubscribers.patternChanges() == patternChanges
+                && channelSubscribers.channelChanges() == channelChanges.get(stripe(channelSubscribers.hash()));
     }
 
     boolean isEmpty() {
@@ -205,7 +211,7 @@ final class SubscriptionIndex {
         return subscriptions;
     }
 
-    /** The number of patterns of any kind. */
+    /** Returns the number of distinct glob and wildcard patterns. */
     int patternCount() {
         return wildcards.size();
     }
@@ -229,7 +235,7 @@ final class SubscriptionIndex {
     }
 
     /** Visits the channels with subscriptions, in no particular order. */
-    void channels(boolean sharded, Consumer<PatternSubscribers> visitor) {
+    void forEachChannel(boolean sharded, Consumer<PatternSubscribers> visitor) {
         (sharded ? shardChannels : channels).values().forEach(visitor);
     }
 }

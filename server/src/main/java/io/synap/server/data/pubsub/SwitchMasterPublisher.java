@@ -6,26 +6,29 @@ import io.synap.server.core.topology.RedisClusterAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Tells this member's subscribers of each change of the leader, as Redis Sentinel does. Thread-safe. */
+/**
+ * Publishes {@code +switch-master} to this member's subscribers at each leader change, as Redis Sentinel does.
+ * Thread-safe.
+ */
 public final class SwitchMasterPublisher {
     private static final byte[] CHANNEL = "+switch-master".getBytes(StandardCharsets.UTF_8);
 
     private final LeaderTracker leadership;
-    private final PubSubService hub;
+    private final PubSubService pubSub;
     private final String masterName;
 
     /** The host and port of the last leader, with a space between them. Guarded by this. */
-    private String announced = "? 0";
+    private String announcedAddress = "? 0";
 
-    private SwitchMasterPublisher(LeaderTracker leadership, PubSubService hub, String masterName) {
+    private SwitchMasterPublisher(LeaderTracker leadership, PubSubService pubSub, String masterName) {
         this.leadership = leadership;
-        this.hub = hub;
+        this.pubSub = pubSub;
         this.masterName = masterName;
     }
 
-    public static void start(LeaderTracker leadership, PubSubService hub, String masterName) {
-        SwitchMasterPublisher publisher = new SwitchMasterPublisher(leadership, hub, masterName);
-        hub.switchMaster = publisher;
+    public static void start(LeaderTracker leadership, PubSubService pubSub, String masterName) {
+        SwitchMasterPublisher publisher = new SwitchMasterPublisher(leadership, pubSub, masterName);
+        pubSub.switchMaster = publisher;
         leadership.onChange(publisher::announce);
         publisher.announce();
     }
@@ -41,11 +44,11 @@ public final class SwitchMasterPublisher {
         if (leader == null || leader.ports().resp() <= 0) {
             return;
         }
-        String before = announced;
-        announced = RedisClusterAddress.host(leader) + " " + leader.ports().resp();
-        if (!announced.equals(before) && hub.subscriptions(CHANNEL, false) + hub.patternCount() > 0) {
-            byte[] payload = String.join(" ", masterName, before, announced).getBytes(StandardCharsets.UTF_8);
-            var _ = hub.publish(hub.ownMessage(CHANNEL, payload, PermissionDomain.PUBSUB, CHANNEL, false));
+        String previousAddress = announcedAddress;
+        announcedAddress = RedisClusterAddress.host(leader) + " " + leader.ports().resp();
+        if (!announcedAddress.equals(previousAddress) && pubSub.subscriptions(CHANNEL, false) + pubSub.patternCount() > 0) {
+            byte[] payload = String.join(" ", masterName, previousAddress, announcedAddress).getBytes(StandardCharsets.UTF_8);
+            var _ = pubSub.publish(pubSub.serverNotification(CHANNEL, payload, PermissionDomain.PUBSUB, CHANNEL, false));
         }
     }
 }

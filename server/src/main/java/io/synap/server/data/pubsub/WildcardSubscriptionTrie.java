@@ -9,20 +9,20 @@ import org.jspecify.annotations.Nullable;
  * on the number of patterns. Changed under the lock of {@link SubscriptionIndex}; searched by any thread.
  */
 final class WildcardSubscriptionTrie {
-    private static final String ONE = "*";
-    private static final String SOME = ">";
-    private static final String ANY = "#";
+    private static final String ONE_LEVEL = "*";
+    private static final String ONE_OR_MORE_LEVELS = ">";
+    private static final String ZERO_OR_MORE_LEVELS = "#";
 
     private final Node root = new Node();
 
     private static final class Node {
-        /** By the next level, which can be a wildcard. */
+        /** Keyed by the pattern's next level, which can be a wildcard. */
         final ConcurrentHashMap<String, Node> children = new ConcurrentHashMap<>(1);
 
-        volatile @Nullable PatternSubscribers here;
+        volatile @Nullable PatternSubscribers subscribers;
 
         boolean isEmpty() {
-            return here == null && children.isEmpty();
+            return subscribers == null && children.isEmpty();
         }
     }
 
@@ -34,7 +34,7 @@ final class WildcardSubscriptionTrie {
             node = node.children.computeIfAbsent(text.substring(from, end), level -> new Node());
             from = end + 1;
         }
-        node.here = subscribers;
+        node.subscribers = subscribers;
     }
 
     @Nullable
@@ -46,7 +46,7 @@ final class WildcardSubscriptionTrie {
             node = node.children.get(text.substring(from, end));
             from = end + 1;
         }
-        return node == null ? null : node.here;
+        return node == null ? null : node.subscribers;
     }
 
     void remove(ChannelPattern pattern) {
@@ -55,7 +55,7 @@ final class WildcardSubscriptionTrie {
 
     private static void remove(Node node, String text, int from) {
         if (from > text.length()) {
-            node.here = null;
+            node.subscribers = null;
             return;
         }
         int end = ChannelPattern.levelEnd(text, from);
@@ -70,43 +70,46 @@ final class WildcardSubscriptionTrie {
     }
 
     /** Adds the subscriptions to patterns that match a channel. */
-    void find(String channel, List<PatternSubscribers> found) {
+    void find(String channel, List<PatternSubscribers> matches) {
         if (!root.children.isEmpty()) {
-            find(root, channel, 0, found);
+            find(root, channel, 0, matches);
         }
     }
 
-    private static void find(Node node, String channel, int from, List<PatternSubscribers> found) {
+    private static void find(Node node, String channel, int from, List<PatternSubscribers> matches) {
         // A wildcard for several levels is always the last level, see {@link ChannelPattern}.
-        add(node.children.get(ANY), found);
+        add(node.children.get(ZERO_OR_MORE_LEVELS), matches);
         if (from > channel.length()) {
-            add(node, found);
+            add(node, matches);
             return;
         }
-        add(node.children.get(SOME), found);
+        add(node.children.get(ONE_OR_MORE_LEVELS), matches);
         int end = ChannelPattern.levelEnd(channel, from);
         String level = channel.substring(from, end);
-        Node one = node.children.get(ONE);
-        if (one != null) {
-            find(one, channel, end + 1, found);
+        Node wildcardChild = node.children.get(ONE_LEVEL);
+        if (wildcardChild != null) {
+            find(wildcardChild, channel, end + 1, matches);
         }
-        if (!isOpen(level)) {
-            Node same = node.children.get(level);
-            if (same != null) {
-                find(same, channel, end + 1, found);
+        if (!isWildcard(level)) {
+            Node literalChild = node.children.get(level);
+            if (literalChild != null) {
+                find(literalChild, channel, end + 1, matches);
             }
         }
     }
 
-    /** Whether the level of a channel is equal to a wildcard, which has matched already. */
-    private static boolean isOpen(String level) {
-        return level.equals(ONE) || level.equals(SOME) || level.equals(ANY);
+    /**
+     * Whether a channel level is spelled like a wildcard. That child has already been visited, and must not match
+     * twice.
+     */
+    private static boolean isWildcard(String level) {
+        return level.equals(ONE_LEVEL) || level.equals(ONE_OR_MORE_LEVELS) || level.equals(ZERO_OR_MORE_LEVELS);
     }
 
-    private static void add(@Nullable Node node, List<PatternSubscribers> found) {
-        PatternSubscribers subscribers = node == null ? null : node.here;
+    private static void add(@Nullable Node node, List<PatternSubscribers> matches) {
+        PatternSubscribers subscribers = node == null ? null : node.subscribers;
         if (subscribers != null) {
-            found.add(subscribers);
+            matches.add(subscribers);
         }
     }
 }

@@ -13,22 +13,22 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects dead letters. Immutable.
+ * A filter for dead letters. Immutable.
  *
- * @param reason null for any
- * @param error what the last error contains; empty for any
- * @param diedFromMillis in the node's time
- * @param diedBeforeMillis in the node's time; 0 for no limit
+ * @param reason the dead-letter reason; null for any
+ * @param error a substring of the last error; empty for any
+ * @param fromMillis the inclusive lower bound of the dead-lettering time, in node time
+ * @param beforeMillis the exclusive upper bound, in node time; 0 for no limit
  */
-record DeadLetterPredicate(@Nullable DeathReason reason, String error, long diedFromMillis, long diedBeforeMillis) {
+record DeadLetterPredicate(@Nullable DeathReason reason, String error, long fromMillis, long beforeMillis) {
     static DeadLetterPredicate of(RequestParameters arguments, ShardAccessor access) {
         String reason = arguments.textOrNull(DeliveryFields.REASON);
         String error = arguments.textOrNull(DeliveryFields.ERROR_FILTER);
         return new DeadLetterPredicate(
                 reason == null ? null : reason(reason),
                 error == null ? "" : error,
-                time(arguments, DeliveryFields.DIED_FROM_MS, access),
-                time(arguments, DeliveryFields.DIED_BEFORE_MS, access));
+                nodeTime(arguments, DeliveryFields.DIED_FROM_MS, access),
+                nodeTime(arguments, DeliveryFields.DIED_BEFORE_MS, access));
     }
 
     private static DeathReason reason(String text) {
@@ -39,22 +39,22 @@ record DeadLetterPredicate(@Nullable DeathReason reason, String error, long died
         return reason;
     }
 
-    private static long time(RequestParameters arguments, Field field, ShardAccessor access) {
+    private static long nodeTime(RequestParameters arguments, Field field, ShardAccessor access) {
         long time = IntegerArguments.millis(arguments, field);
         return time == 0 ? 0 : access.ofWall(time);
     }
 
-    boolean matches(long letter) {
-        long died = QueueMessageBlock.lastDiedMillis(letter);
-        return (reason == null || reason == QueueMessageBlock.deathReason(letter))
-                && died >= diedFromMillis
-                && (diedBeforeMillis == 0 || died < diedBeforeMillis)
-                && (error.isEmpty() || lastError(letter).contains(error));
+    boolean matches(long messageAddress) {
+        long deadLetteredMillis = QueueMessageBlock.lastDeadLetteredMillis(messageAddress);
+        return (reason == null || reason == QueueMessageBlock.deadLetterReason(messageAddress))
+                && deadLetteredMillis >= fromMillis
+                && (beforeMillis == 0 || deadLetteredMillis < beforeMillis)
+                && (error.isEmpty() || lastError(messageAddress).contains(error));
     }
 
-    private static String lastError(long letter) {
+    private static String lastError(long messageAddress) {
         return new String(
-                RawMemory.toArray(QueueMessageBlock.lastError(letter), QueueMessageBlock.lastErrorLength(letter)),
+                RawMemory.toArray(QueueMessageBlock.lastError(messageAddress), QueueMessageBlock.lastErrorLength(messageAddress)),
                 StandardCharsets.UTF_8);
     }
 }

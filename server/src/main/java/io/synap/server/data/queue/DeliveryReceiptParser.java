@@ -10,8 +10,8 @@ import io.synap.protocol.memory.RawMemory;
  * delivery. Confined to its owner, which reuses it.
  */
 public final class DeliveryReceiptParser {
-    /** Ids have 48 bits. */
-    private static final int DIGITS_MAX = 15;
+    /** Enough digits for a message ID, which has 48 bits. */
+    private static final int ID_DIGITS_MAX = 15;
 
     private static final int DELIVERY_DIGITS_MAX = 10;
 
@@ -30,10 +30,10 @@ public final class DeliveryReceiptParser {
         while (dash < length && RawMemory.getByte(address + dash) != '-') {
             dash++;
         }
-        id = number(address, dash, DIGITS_MAX);
+        id = parsePositive(address, dash, ID_DIGITS_MAX);
         delivery = 0;
         if (dash < length) {
-            long value = number(address + dash + 1, length - dash - 1, DELIVERY_DIGITS_MAX);
+            long value = parsePositive(address + dash + 1, length - dash - 1, DELIVERY_DIGITS_MAX);
             if (value > Integer.MAX_VALUE) {
                 throw malformed();
             }
@@ -51,7 +51,7 @@ public final class DeliveryReceiptParser {
         return delivery;
     }
 
-    private static long number(long address, int length, int digitsMax) {
+    private static long parsePositive(long address, int length, int digitsMax) {
         if (length == 0 || length > digitsMax) {
             throw malformed();
         }

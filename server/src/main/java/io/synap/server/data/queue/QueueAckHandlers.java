@@ -30,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * an element for each, with its error.
  */
 final class QueueAckHandlers {
-    private final QueueServiceAdapter store;
+    private final QueueServiceAdapter adapter;
     private final CommandLimits limits;
     private final NativeByteString error = new NativeByteString();
     private final NativeByteString name = new NativeByteString();
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
 
-    QueueAckHandlers(QueueServiceAdapter store, CommandLimits limits) {
-        this.store = store;
+    QueueAckHandlers(QueueServiceAdapter adapter, CommandLimits limits) {
+        this.adapter = adapter;
         this.limits = limits;
     }
 
@@ -50,21 +50,21 @@ final class QueueAckHandlers {
 
     private CommandHandler withQueue(CommandHandler handler) {
         return call -> {
-            store.readQueue(call);
+            adapter.readQueue(call);
             handler.handle(call);
         };
     }
 
     /** Acknowledges deliveries of {@link QueueServiceAdapter#queue}. */
     void ack(CommandCall call) {
-        store.commands().beginAck(store.queue);
+        adapter.queueService().beginAck(adapter.queue);
         settle(call);
     }
 
     /**
-     * Returns deliveries to {@link QueueServiceAdapter#queue}. With {@code release} they do not count, so that no message
-     * becomes a dead letter. With {@code requeue: false}, which is of the hivellm/synap-compatible API, it rejects
-     * them.
+     * Requeues deliveries of {@link QueueServiceAdapter#queue}. With {@code release}, the delivery does not count as an
+     * attempt, so no message is dead-lettered. With {@code requeue: false} of the hivellm/synap-compatible API, the
+     * deliveries are rejected instead.
      */
     void nack(CommandCall call) {
         JsonObjectReader fields = call.payload();
@@ -73,14 +73,15 @@ final class QueueAckHandlers {
             return;
         }
         long delay = delay(call);
-        store.commands().beginNack(store.queue, delay, delay == QueueOperationCodec.RELEASE ? null : error(fields));
+        adapter.queueService().beginNack(adapter.queue, delay, delay == QueueOperationCodec.RELEASE ? null : error(fields));
         settle(call);
     }
 
+    /** Returns the redelivery delay in milliseconds, or one of the special values of {@link QueueOperationCodec}. */
     private static long delay(CommandCall call) {
-        // Clients of the hivellm/synap-compatible API expect the message behind all others.
-        boolean published = call.answersAbsence() || call.dialect() == ApiDialect.SHORT;
-        long atOnce = published ? QueueOperationCodec.BEHIND : 0;
+        // Clients of the hivellm/synap-compatible API expect the message at the tail of the queue.
+        boolean compatibleApi = call.treatsMissingAsEmpty() || call.dialect() == ApiDialect.SHORT;
+        long noDelay = compatibleApi ? QueueOperationCodec.REQUEUE_AT_TAIL : 0;
         JsonObjectReader fields = call.payload();
         boolean backoff = fields.flag(DeliveryFields.BACKOFF);
         boolean release = fields.flag(DeliveryFields.RELEASE);
@@ -89,19 +90,19 @@ final class QueueAckHandlers {
         }
         boolean inSeconds = fields.has(QueueFields.DELAY_SECS);
         if (!fields.has(QueueFields.DELAY_MS) && !inSeconds) {
-            return release ? QueueOperationCodec.RELEASE : backoff ? QueueOperationCodec.BACKOFF : atOnce;
+            return release ? QueueOperationCodec.RELEASE : backoff ? QueueOperationCodec.BACKOFF : noDelay;
         }
         long delay = inSeconds
-                ? QueueSettingsJsonParser.millis(fields.integer(QueueFields.DELAY_SECS))
+                ? QueueSettingsJsonParser.secondsToMillis(fields.integer(QueueFields.DELAY_SECS))
                 : fields.integer(QueueFields.DELAY_MS);
         if (backoff || release || delay < 0) {
             throw JsonObjectReader.invalid("'delay_ms' is not negative, and excludes 'backoff' and 'release'");
         }
-        return inSeconds && delay == 0 ? atOnce : delay;
+        return inSeconds && delay == 0 ? noDelay : delay;
     }
 
     private void reject(CommandCall call) {
-        store.commands().beginReject(store.queue, error(call.payload()));
+        adapter.queueService().beginReject(adapter.queue, error(call.payload()));
         settle(call);
     }
 
@@ -111,30 +112,33 @@ final class QueueAckHandlers {
     }
 
     private void extend(CommandCall call) {
-        long lease = QueueReceiveHandlers.lease(call.payload());
-        if (!QueueSetting.LEASE_MILLIS.allows(lease)) {
+        long leaseMillis = QueueReceiveHandlers.leaseMillis(call.payload());
+        if (!QueueSetting.LEASE_MILLIS.allows(leaseMillis)) {
             throw JsonObjectReader.invalid("field 'lease_ms' is missing");
         }
         if (call.payload().flag(QueueFields.KEEP_LONGER)) {
-            extendToAtLeast(call, lease);
+            extendToAtLeast(call, leaseMillis);
         } else {
-            store.commands().beginExtend(store.queue, lease);
+            adapter.queueService().beginExtend(adapter.queue, leaseMillis);
             settle(call);
         }
     }
 
-    /** The transaction keeps another extension from getting between the read and the write. */
-    private void extendToAtLeast(CommandCall call, long lease) {
+    /**
+     * Extends a lease without ever shortening it. A shard transaction makes the read of the deadline and the write
+     * atomic.
+     */
+    private void extendToAtLeast(CommandCall call, long leaseMillis) {
         if (call.payload().has(DeliveryFields.RECEIPTS) || call.payload().has(QueueFields.IDS)) {
             throw JsonObjectReader.invalid("'keep_longer' needs a single receipt");
         }
         call.name(1, name, "receipt", "message_id", "id");
         long id = receipt.parse(name).id();
-        ShardAccessor access = store.commands().access();
-        access.begin(1L << HashSlots.shardOf(store.queue.address(), store.queue.length()));
+        ShardAccessor access = adapter.queueService().access();
+        access.begin(1L << HashSlots.shardOf(adapter.queue.address(), adapter.queue.length()));
         try {
-            long remaining = store.commands().leaseDeadline(store.queue, id) - access.now();
-            store.commands().beginExtend(store.queue, Math.clamp(remaining, lease, QueueSetting.MILLIS_MAX));
+            long remaining = adapter.queueService().leaseDeadline(adapter.queue, id) - access.now();
+            adapter.queueService().beginExtend(adapter.queue, Math.clamp(remaining, leaseMillis, QueueSetting.MILLIS_MAX));
             settle(call);
         } finally {
             access.commit();
@@ -142,41 +146,47 @@ final class QueueAckHandlers {
     }
 
     private void settle(CommandCall call) {
-        Consumer<DeliveryReceiptParser> add = each -> store.commands().addDelivery(each.id(), each.delivery());
-        String several = call.payload().has(DeliveryFields.RECEIPTS) ? "receipts" : "ids";
-        if (call.payload().has(several)) {
-            settleAll(call, several, add);
+        Consumer<DeliveryReceiptParser> addItem = parsed -> adapter.queueService().addDelivery(parsed.id(), parsed.delivery());
+        String batchField = call.payload().has(DeliveryFields.RECEIPTS) ? "receipts" : "ids";
+        if (call.payload().has(batchField)) {
+            settleAll(call, batchField, addItem);
         } else {
-            settleOne(call, add, "receipt", "message_id", "id");
+            settleOne(call, addItem, "receipt", "message_id", "id");
         }
     }
 
-    /** Executes the operation that was started on one message; its error is the command's error. */
-    void settleOne(CommandCall call, Consumer<DeliveryReceiptParser> add, String... names) {
+    /**
+     * Adds one receipt to the operation that the caller has begun, and executes it. An error for that receipt fails the
+     * command.
+     */
+    void settleOne(CommandCall call, Consumer<DeliveryReceiptParser> addItem, String... names) {
         call.name(1, name, names);
-        add.accept(receipt.parse(name));
-        store.ensureLogCapacityForOperation();
-        OperationOutcome outcome = OperationOutcomes.checked(store.commands().settle());
-        ErrorCode refused = outcome.itemError(0);
-        if (refused != null) {
-            throw new SynapException(refused);
+        addItem.accept(receipt.parse(name));
+        adapter.ensureLogCapacityForOperation();
+        OperationOutcome outcome = OperationOutcomes.checked(adapter.queueService().settle());
+        ErrorCode errorCode = outcome.itemError(0);
+        if (errorCode != null) {
+            throw new SynapException(errorCode);
         }
         call.out().beginObject().name("success").flag(true).endObject();
     }
 
-    /** Executes the operation that was started on the messages in a field, and writes a result for each. */
-    void settleAll(CommandCall call, String field, Consumer<DeliveryReceiptParser> add) {
+    /**
+     * Adds the receipts of an array field to the operation that the caller has begun, executes it, and writes a result
+     * for each receipt.
+     */
+    void settleAll(CommandCall call, String field, Consumer<DeliveryReceiptParser> addItem) {
         List<String> receipts = new ArrayList<>();
-        for (JsonNode each : call.payload().array(field, limits.batchMax())) {
-            String text = each.isValueNode() ? each.asText() : "";
-            add.accept(receipt.parse(name.set(text)));
+        for (JsonNode element : call.payload().array(field, limits.batchMax())) {
+            String text = element.isValueNode() ? element.asText() : "";
+            addItem.accept(receipt.parse(name.set(text)));
             receipts.add(text);
         }
-        store.ensureLogCapacityForOperation();
+        adapter.ensureLogCapacityForOperation();
         OperationOutcomes.writeItems(
                 call.out(),
                 "receipt",
                 receipts,
-                OperationOutcomes.checked(store.commands().settle()));
+                OperationOutcomes.checked(adapter.queueService().settle()));
     }
 }

@@ -25,17 +25,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands that create, describe, list and delete queues. Confined to one event loop. */
 final class QueueAdminHandlers {
-    /** A name of the list. */
-    private final NativeByteString text = new NativeByteString();
+    /** A reusable buffer for the queue name that is being written. */
+    private final NativeByteString nameBuffer = new NativeByteString();
 
-    /** More than the settings and their names need in the log. */
-    private static final int CHANGE_BYTES = 512;
+    /** An upper bound for the size of a settings change in the operation log. */
+    private static final int CONFIGURE_LOG_BYTES = 512;
 
-    private final QueueServiceAdapter store;
+    private final QueueServiceAdapter adapter;
     private final CommandLimits limits;
 
-    QueueAdminHandlers(QueueServiceAdapter store, CommandLimits limits) {
-        this.store = store;
+    QueueAdminHandlers(QueueServiceAdapter adapter, CommandLimits limits) {
+        this.adapter = adapter;
         this.limits = limits;
     }
 
@@ -55,47 +55,47 @@ final class QueueAdminHandlers {
                 .add(QueueDescriptors.PURGE_DEAD_ROUTE, this::purgeDeadLetters);
     }
 
-    /** Creates a queue or changes its settings, which are in {@code config} or beside the name. */
+    /** Creates a queue or changes its settings, which are either in {@code config} or top-level fields. */
     private void create(CommandCall call) {
-        store.readQueue(call);
+        adapter.readQueue(call);
         JsonObjectReader payload = call.payload();
         JsonObjectReader settings = payload.has(QueueFields.CONFIG) ? payload.object(QueueFields.CONFIG) : payload;
-        boolean created = change(settings, payload.flag(QueueFields.NX) ? Mode.CREATE : Mode.EITHER);
+        boolean created = applySettings(settings, payload.flag(QueueFields.NX) ? Mode.CREATE : Mode.EITHER);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        writeName(out, "queue", store.queue);
+        writeName(out, "queue", adapter.queue);
         out.name("created").flag(created).endObject();
     }
 
-    /** Creates a queue or changes its settings, and answers with all settings. */
+    /** Creates a queue or changes its settings, and responds with all settings. */
     private void configure(CommandCall call) {
         configure(call, Mode.EITHER);
     }
 
-    /** Changes settings of a queue that exists, and answers with all settings. */
+    /** Changes settings of an existing queue, and responds with all settings. */
     private void update(CommandCall call) {
         configure(call, Mode.UPDATE);
     }
 
     private void configure(CommandCall call, Mode mode) {
-        store.readQueue(call);
-        boolean created = change(call.payload(), mode);
+        adapter.readQueue(call);
+        boolean created = applySettings(call.payload(), mode);
         call.created(created);
         ResultEncoder out = call.out().beginObject();
-        writeName(out, "name", store.queue);
+        writeName(out, "name", adapter.queue);
         out.name("created").flag(created);
-        out.name("settings").any(store.report().settings()).endObject();
+        out.name("settings").any(adapter.stats().settings()).endObject();
     }
 
     /** Returns whether the queue was created. */
-    private boolean change(JsonObjectReader settings, Mode mode) {
-        store.ensureLogCapacity(CHANGE_BYTES);
+    private boolean applySettings(JsonObjectReader settings, Mode mode) {
+        adapter.ensureLogCapacity(CONFIGURE_LOG_BYTES);
         OperationOutcome outcome =
-                store.commands().configure(store.queue, mode, QueueSettingsJsonParser.read(settings));
+                adapter.queueService().configure(adapter.queue, mode, QueueSettingsJsonParser.read(settings));
         return OperationOutcomes.checked(outcome).number() == 1;
     }
 
     static void writeName(ResultEncoder out, String field, NativeRange name) {
-        ValueJsonCodec.named(out, field, name.address(), name.length());
+        ValueJsonCodec.writeNamed(out, field, name.address(), name.length());
     }
 
     static void markInternal(ResultEncoder out, NativeRange queue) {
@@ -105,14 +105,14 @@ final class QueueAdminHandlers {
     }
 
     private void delete(CommandCall call) {
-        store.readQueue(call);
-        store.ensureLogCapacity(0);
-        OperationOutcome outcome = store.commands().delete(store.queue, call.isForced());
+        adapter.readQueue(call);
+        adapter.ensureLogCapacity(0);
+        OperationOutcome outcome = adapter.queueService().delete(adapter.queue, call.isForced());
         boolean deleted = !QueueServiceAdapter.isAbsent(outcome.rejection(), call);
         long messages = deleted ? OperationOutcomes.checked(outcome).number() : 0;
         ResultEncoder out = call.out().beginObject().name("success").flag(deleted);
         out.name("deleted").flag(deleted);
-        writeName(out, "queue", store.queue);
+        writeName(out, "queue", adapter.queue);
         out.name("messages").number(messages).endObject();
     }
 
@@ -134,63 +134,63 @@ final class QueueAdminHandlers {
     }
 
     private void purge(CommandCall call, Scope scope) {
-        store.readQueue(call);
-        store.ensureLogCapacity(0);
-        long purged = OperationOutcomes.checked(store.commands().purge(store.queue, scope))
+        adapter.readQueue(call);
+        adapter.ensureLogCapacity(0);
+        long purged = OperationOutcomes.checked(adapter.queueService().purge(adapter.queue, scope))
                 .number();
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("purged").number(purged).endObject();
     }
 
     private void pause(CommandCall call, boolean paused) {
-        // The command has no fields; reading them refuses unknown ones in REST.
+        // The command has no fields. Reading the payload makes the REST API refuse unknown ones.
         call.payload();
-        store.readQueue(call);
-        store.ensureLogCapacity(CHANGE_BYTES);
-        OperationOutcomes.checked(store.commands().pause(store.queue, paused));
+        adapter.readQueue(call);
+        adapter.ensureLogCapacity(CONFIGURE_LOG_BYTES);
+        OperationOutcomes.checked(adapter.queueService().pause(adapter.queue, paused));
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("paused").flag(paused).endObject();
     }
 
     private void length(CommandCall call) {
-        store.readQueue(call);
-        call.out().beginObject().name("depth").number(store.report().depth()).endObject();
+        adapter.readQueue(call);
+        call.out().beginObject().name("depth").number(adapter.stats().depth()).endObject();
     }
 
     private void stats(CommandCall call) {
-        store.readQueue(call);
-        QueueStatsSnapshot report = store.report();
-        Map<String, Object> all = new LinkedHashMap<>(report.metrics(store.now()));
-        all.put("settings", report.settings());
-        if (InternalQueues.isInternal(store.queue.toArray())) {
-            all.put("internal", true);
+        adapter.readQueue(call);
+        QueueStatsSnapshot stats = adapter.stats();
+        Map<String, Object> fields = new LinkedHashMap<>(stats.metrics(adapter.now()));
+        fields.put("settings", stats.settings());
+        if (InternalQueues.isInternal(adapter.queue.toArray())) {
+            fields.put("internal", true);
         }
-        call.out().any(all);
+        call.out().any(fields);
     }
 
-    /** As {@code queue.stats}, with the statistics in an object. */
+    /** Like {@code queue.stats}, but nests the statistics in a {@code stats} object. */
     private void describe(CommandCall call) {
-        store.readQueue(call);
-        QueueStatsSnapshot report = store.report();
+        adapter.readQueue(call);
+        QueueStatsSnapshot stats = adapter.stats();
         ResultEncoder out = call.out().beginObject();
-        writeName(out, "name", store.queue);
-        markInternal(out, store.queue);
-        out.name("settings").any(report.settings());
-        out.name("stats").any(report.metrics(store.now())).endObject();
+        writeName(out, "name", adapter.queue);
+        markInternal(out, adapter.queue);
+        out.name("settings").any(stats.settings());
+        out.name("stats").any(stats.metrics(adapter.now())).endObject();
     }
 
-    /** Lists names of queues; by default as many as a page can have. */
+    /** Lists queue names. The limit defaults to the maximum page size. */
     private void list(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits.listMax(), limits);
-        ShardAccessor access = store.commands().access();
+        ShardAccessor access = adapter.queueService().access();
         if (access.groups().servesAll()) {
             List<byte[]> names = names(call, limit);
             writeNames(call, names, QueueListCursor.next(names, limit));
         } else {
-            QueueHandlerRegistry.QUEUES.names(
+            QueueHandlerRegistry.QUEUES.respondWithNames(
                     call,
                     access,
-                    after(call),
+                    startAfter(call),
                     limit,
                     (names, cursor) ->
                             writeNames(call, names.stream().map(Bytes::toArray).toList(), cursor));
@@ -211,12 +211,12 @@ final class QueueAdminHandlers {
     private void writeArray(ResultEncoder out, List<byte[]> names) {
         out.beginArray();
         for (byte[] name : names) {
-            text.set(name);
-            if (Utf8.isValid(text.address(), text.length())) {
-                out.text(text.address(), text.length());
+            nameBuffer.set(name);
+            if (Utf8.isValid(nameBuffer.address(), nameBuffer.length())) {
+                out.text(nameBuffer.address(), nameBuffer.length());
             } else {
                 out.beginObject();
-                writeName(out, "queue", text);
+                writeName(out, "queue", nameBuffer);
                 out.endObject();
             }
         }
@@ -226,26 +226,26 @@ final class QueueAdminHandlers {
     /** Lists queues with their statistics. */
     private void page(CommandCall call) {
         int limit = ListPagination.limit(call.arguments(), limits);
-        ShardAccessor access = store.commands().access();
+        ShardAccessor access = adapter.queueService().access();
         if (!access.groups().servesAll()) {
-            QueueHandlerRegistry.QUEUES.page(call, access, after(call), limit);
+            QueueHandlerRegistry.QUEUES.respondWithPage(call, access, startAfter(call), limit);
             return;
         }
         List<byte[]> names = names(call, limit);
         ListPagination.begin(call);
-        call.defer(new QueueListWriter(store, names, limit));
+        call.defer(new QueueListWriter(adapter, names, limit));
     }
 
-    private static @Nullable Bytes after(CommandCall call) {
+    private static @Nullable Bytes startAfter(CommandCall call) {
         byte[] name = QueueListCursor.read(call.arguments().textOrNull(CommonCommandFields.CURSOR));
         return name == null ? null : Bytes.of(name);
     }
 
     private List<byte[]> names(CommandCall call, int limit) {
-        return store.commands()
+        return adapter.queueService()
                 .names(
                         QueueListCursor.read(call.arguments().textOrNull(CommonCommandFields.CURSOR)),
                         limit,
-                        call.allowed().filter());
+                        call.accessFilter().filter());
     }
 }

@@ -3,7 +3,7 @@ package io.synap.server.data.queue;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/** Checks of arguments. Stateless. */
+/** Helpers that refuse invalid queue arguments with INVALID_ARGUMENT. Stateless. */
 final class QueueArgumentValidator {
     private QueueArgumentValidator() {}
 

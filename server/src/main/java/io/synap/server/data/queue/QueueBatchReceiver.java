@@ -6,37 +6,37 @@ import io.synap.protocol.error.SynapException;
 import io.synap.protocol.memory.NativeRange;
 
 /**
- * Receives messages and limits the size of a reply, whatever number the client asks for. Confined to the thread of its
- * accessor.
+ * Receives a batch of messages and bounds its size in bytes, however many the client requests. Confined to the thread
+ * of its {@code ShardAccessor}.
  *
- * <p>The size of the next messages is unknown before their delivery, so this class receives them in steps. A reply can have
- * fewer messages than the queue.
+ * <p>Message sizes are unknown before delivery, so the batch is received in several steps. It can be shorter than
+ * requested even though the queue has more messages.
  */
 public final class QueueBatchReceiver {
-    private static final int STEP_MAX = 256;
-    /** Maximum length of a step in the log, names included. */
+    private static final int STEP_MESSAGES_MAX = 256;
+    /** Maximum size of one step's operation in the log, including the queue and consumer names. */
     private static final int STEP_LOG_BYTES = 1024;
 
-    private final QueueService commands;
+    private final QueueService queueService;
     private final QueueMessageCopyBuffer messages;
     private final long replyBytes;
-    private final int stepMax;
+    private final int stepMessagesMax;
 
     /**
      * Creates a receiver.
      *
-     * @param replyBytes stop after this number of bytes of payloads; the last step can exceed it by one message or four
-     *     times this number
+     * @param replyBytes the total payload size at which to stop; the last step can exceed it by one message or by four
+     *     times this size
      */
-    public QueueBatchReceiver(QueueService commands, long replyBytes, long messageBytesMax) {
-        this.commands = commands;
-        this.messages = new QueueMessageCopyBuffer(commands);
+    public QueueBatchReceiver(QueueService queueService, long replyBytes, long messageBytesMax) {
+        this.queueService = queueService;
+        this.messages = new QueueMessageCopyBuffer(queueService);
         this.replyBytes = replyBytes;
-        this.stepMax = Math.clamp(4 * replyBytes / messageBytesMax, 1, STEP_MAX);
+        this.stepMessagesMax = Math.clamp(4 * replyBytes / messageBytesMax, 1, STEP_MESSAGES_MAX);
     }
 
-    public QueueService commands() {
-        return commands;
+    public QueueService queueService() {
+        return queueService;
     }
 
     /** The messages that the last call received. */
@@ -52,25 +52,25 @@ public final class QueueBatchReceiver {
     public int receive(NativeRange queue, NativeRange consumer, int messagesMax, long leaseMillis, boolean noAck) {
         messages.clear();
         while (true) {
-            int step = Math.min(messagesMax - messages.count(), stepMax);
+            int step = Math.min(messagesMax - messages.count(), stepMessagesMax);
             OperationOutcome outcome;
             try {
-                outcome = commands.receive(queue, consumer, step, leaseMillis, noAck, messages);
-            } catch (SynapException refused) {
+                outcome = queueService.receive(queue, consumer, step, leaseMillis, noAck, messages);
+            } catch (SynapException e) {
                 if (messages.count() == 0) {
-                    throw refused;
+                    throw e;
                 }
-                // The disk became full. Earlier steps have delivered messages, which are the reply.
+                // The disk has filled up. Return the messages that earlier steps have already delivered.
                 return messages.count();
             }
             ErrorCode rejection = outcome.rejection();
             if (rejection != null && messages.count() == 0) {
                 throw new SynapException(rejection);
             }
-            boolean more = outcome.number() == step && messages.count() < messagesMax;
-            boolean fits =
-                    messages.payloadBytes() < replyBytes && commands.access().hasLogSpace(STEP_LOG_BYTES);
-            if (!more || !fits) {
+            boolean wantsMore = outcome.number() == step && messages.count() < messagesMax;
+            boolean hasCapacity =
+                    messages.payloadBytes() < replyBytes && queueService.access().hasLogSpace(STEP_LOG_BYTES);
+            if (!wantsMore || !hasCapacity) {
                 return messages.count();
             }
         }

@@ -23,34 +23,34 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Handles the commands that list, show and remove messages and dead letters, and publish dead letters again. Confined
- * to one event loop.
+ * Handles the commands that list, show and remove messages and dead letters, and that redrive dead letters. Confined to
+ * one event loop.
  */
 final class QueueDeadLetterHandlers {
-    private static final int REDRIVE_BYTES = 2048;
+    private static final int REDRIVE_LOG_BYTES = 2048;
 
-    private final QueueServiceAdapter store;
-    private final QueueAckHandlers settle;
+    private final QueueServiceAdapter adapter;
+    private final QueueAckHandlers ackHandlers;
     private final CommandLimits limits;
     private final QueueMessageJsonWriter json;
-    private final RedriveStartListener redrives;
+    private final RedriveStartListener redriveListener;
     private final NativeByteString name = new NativeByteString();
     private final NativeByteString error = new NativeByteString();
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
     private final Consumer<DeliveryReceiptParser> addId;
 
     QueueDeadLetterHandlers(
-            QueueServiceAdapter store,
-            QueueAckHandlers settle,
+            QueueServiceAdapter adapter,
+            QueueAckHandlers ackHandlers,
             CommandLimits limits,
             QueueMessageJsonWriter json,
-            RedriveStartListener redrives) {
-        this.store = store;
-        this.settle = settle;
+            RedriveStartListener redriveListener) {
+        this.adapter = adapter;
+        this.ackHandlers = ackHandlers;
         this.limits = limits;
         this.json = json;
-        this.redrives = redrives;
-        this.addId = each -> store.commands().addId(each.id());
+        this.redriveListener = redriveListener;
+        this.addId = parsed -> adapter.queueService().addId(parsed.id());
     }
 
     void register(CommandRegistry registry) {
@@ -66,106 +66,106 @@ final class QueueDeadLetterHandlers {
     }
 
     private void list(CommandCall call, boolean dead) {
-        store.readQueue(call);
+        adapter.readQueue(call);
         RequestParameters arguments = call.arguments();
-        DeadLetterPredicate filter =
-                dead ? DeadLetterPredicate.of(arguments, store.commands().access()) : null;
+        DeadLetterPredicate letterPredicate =
+                dead ? DeadLetterPredicate.of(arguments, adapter.queueService().access()) : null;
         int limit = ListPagination.limit(arguments, limits);
         long cursor = ListPagination.position(arguments.textOrNull(CommonCommandFields.CURSOR));
-        // Reports an absent queue before the result begins.
-        store.report();
-        QueueMessagePageWriter list =
-                new QueueMessagePageWriter(store, json, filter, cursor, limit, arguments.flag(QueueFields.PREVIEW));
+        // Fails with QUEUE_NOT_FOUND before any part of the response is written.
+        adapter.stats();
+        QueueMessagePageWriter pageWriter =
+                new QueueMessagePageWriter(adapter, json, letterPredicate, cursor, limit, arguments.flag(QueueFields.PREVIEW));
         ListPagination.begin(call);
-        call.defer(list);
+        call.defer(pageWriter);
     }
 
     /** Writes a message with its payload and its history. */
     private void show(CommandCall call, boolean onlyDead) {
-        store.readQueue(call);
+        adapter.readQueue(call);
         QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
                 call.arguments().textOrNull(QueueFields.TYPE), QueuePayloadJsonCodec.Form.TEXT);
         call.name(1, name, QueueFields.MESSAGE_ID.name(), QueueFields.ID.name());
-        QueueMessageCopyBuffer found = store.receiver().messages();
-        if (!store.commands().message(store.queue, receipt.parse(name).id(), found)
-                || (onlyDead && QueueMessageBlock.state(found.message(0)) != QueueMessageState.DEAD)) {
-            found.clear();
+        QueueMessageCopyBuffer copies = adapter.receiver().messages();
+        if (!adapter.queueService().message(adapter.queue, receipt.parse(name).id(), copies)
+                || (onlyDead && QueueMessageBlock.state(copies.message(0)) != QueueMessageState.DEAD)) {
+            copies.clear();
             throw new SynapException(ErrorCode.MESSAGE_NOT_FOUND);
         }
         ResultEncoder out = call.out().beginObject();
-        json.listed(out, found.message(0));
-        json.payload(out, found, 0, form);
-        json.history(out, found.message(0));
+        json.writeSummary(out, copies.message(0));
+        json.writePayload(out, copies, 0, form);
+        json.writeHistory(out, copies.message(0));
         out.endObject();
     }
 
-    /** Publishes dead letters again: those in {@code ids}, or all that match, at once or with a rate. */
+    /** Redrives the dead letters in {@code ids}, or all that match the filter, either at once or at a limited rate. */
     private void redrive(CommandCall call) {
-        store.readQueue(call);
+        adapter.readQueue(call);
         JsonObjectReader fields = call.payload();
-        QueueService commands = store.commands();
+        QueueService queueService = adapter.queueService();
         if (fields.has(QueueFields.IDS)) {
-            commands.beginRedrive(store.queue);
-            settle.settleAll(call, "ids", addId);
+            queueService.beginRedrive(adapter.queue);
+            ackHandlers.settleAll(call, "ids", addId);
             return;
         }
-        DeadLetterPredicate filter = DeadLetterPredicate.of(fields, commands.access());
+        DeadLetterPredicate letterPredicate = DeadLetterPredicate.of(fields, queueService.access());
         long rate = fields.integer(DeliveryFields.RATE_PER_SECOND, 0);
         if (rate < 0 || rate > Integer.MAX_VALUE) {
             throw JsonObjectReader.invalid("'rate_per_second' is out of range");
         }
-        OperationRequester by = call.checkedRequester();
-        store.ensureLogCapacity(REDRIVE_BYTES);
-        OperationOutcome outcome = OperationOutcomes.checked(commands.redriveMatching(
-                store.queue,
-                filter.reason(),
-                error.set(filter.error()),
-                filter.diedFromMillis(),
-                filter.diedBeforeMillis(),
+        OperationRequester requester = call.checkedRequester();
+        adapter.ensureLogCapacity(REDRIVE_LOG_BYTES);
+        OperationOutcome outcome = OperationOutcomes.checked(queueService.redriveMatching(
+                adapter.queue,
+                letterPredicate.reason(),
+                error.set(letterPredicate.error()),
+                letterPredicate.fromMillis(),
+                letterPredicate.beforeMillis(),
                 fields.integer(DeliveryFields.REDRIVE_LIMIT, 0),
                 (int) rate));
-        redrives.started(by, Bytes.of(store.queue.toArray()), Bytes.EMPTY);
+        redriveListener.onRedriveStarted(requester, Bytes.of(adapter.queue.toArray()), Bytes.EMPTY);
         ResultEncoder out = call.out().beginObject();
         out.name("redriven_at_once").number(outcome.number());
-        writeState(out);
+        writeRedriveState(out);
         out.endObject();
     }
 
     private void redriveState(CommandCall call) {
-        store.readQueue(call);
+        adapter.readQueue(call);
         ResultEncoder out = call.out().beginObject();
-        writeState(out);
+        writeRedriveState(out);
         out.endObject();
     }
 
-    private void writeState(ResultEncoder out) {
-        for (Map.Entry<String, Object> each : store.report().redrive().entrySet()) {
-            out.name(each.getKey()).any(each.getValue());
+    private void writeRedriveState(ResultEncoder out) {
+        for (Map.Entry<String, Object> entry : adapter.stats().redrive().entrySet()) {
+            out.name(entry.getKey()).any(entry.getValue());
         }
     }
 
     private void stopRedrive(CommandCall call) {
-        store.readQueue(call);
-        store.ensureLogCapacity(0);
-        OperationOutcome outcome = OperationOutcomes.checked(store.commands().endRedrive(store.queue));
+        adapter.readQueue(call);
+        adapter.ensureLogCapacity(0);
+        OperationOutcome outcome = OperationOutcomes.checked(adapter.queueService().endRedrive(adapter.queue));
         call.out().beginObject().name("stopped").flag(outcome.number() == 1).endObject();
     }
 
     /** Removes messages in any state: one by {@code message_id}, several by {@code ids}. */
     private void remove(CommandCall call) {
-        store.readQueue(call);
-        store.commands().beginRemove(store.queue, false);
+        adapter.readQueue(call);
+        adapter.queueService().beginRemove(adapter.queue, false);
         if (call.payload().has(QueueFields.IDS)) {
-            settle.settleAll(call, "ids", addId);
+            ackHandlers.settleAll(call, "ids", addId);
         } else {
-            settle.settleOne(call, addId, "message_id", "id");
+            ackHandlers.settleOne(call, addId, "message_id", "id");
         }
     }
 
     /** Removes a dead letter; a message in another state is not found. */
     private void removeDeadLetter(CommandCall call) {
-        store.readQueue(call);
-        store.commands().beginRemove(store.queue, true);
-        settle.settleOne(call, addId, "message_id", "id");
+        adapter.readQueue(call);
+        adapter.queueService().beginRemove(adapter.queue, true);
+        ackHandlers.settleOne(call, addId, "message_id", "id");
     }
 }

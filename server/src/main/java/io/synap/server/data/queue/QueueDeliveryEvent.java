@@ -4,18 +4,18 @@ import io.synap.server.core.dispatch.SubscriptionEvent;
 import io.synap.server.core.value.ResultEncoder;
 
 /**
- * One message or a batch for a subscription. Valid until the next messages are received; the sink encodes it
- * earlier.
+ * A subscription event with one message or a batch. It refers to a reused buffer, so the sink must encode it before the
+ * next receive.
  */
 final class QueueDeliveryEvent extends SubscriptionEvent {
-    /** @param published whether the client uses the hivellm/synap-compatible API */
-    record Form(QueuePayloadJsonCodec.Form payload, boolean published) {}
+    /** @param compatibleApi whether the client uses the hivellm/synap-compatible API */
+    record Form(QueuePayloadJsonCodec.Form payload, boolean compatibleApi) {}
 
     private final QueueMessageJsonWriter json;
     private final QueueMessageCopyBuffer messages;
     private final int queueMaxDeliveries;
     private final Form form;
-    /** The message, or -1 for all of them. */
+    /** The index of the message in the buffer, or -1 for the whole batch. */
     private final int index;
 
     private QueueDeliveryEvent(
@@ -33,7 +33,7 @@ final class QueueDeliveryEvent extends SubscriptionEvent {
         this.index = index;
     }
 
-    static QueueDeliveryEvent one(
+    static QueueDeliveryEvent single(
             QueueMessageJsonWriter json,
             QueueMessageCopyBuffer messages,
             int queueMaxDeliveries,
@@ -42,7 +42,7 @@ final class QueueDeliveryEvent extends SubscriptionEvent {
         return new QueueDeliveryEvent("message", json, messages, queueMaxDeliveries, form, index);
     }
 
-    static QueueDeliveryEvent all(
+    static QueueDeliveryEvent batch(
             QueueMessageJsonWriter json, QueueMessageCopyBuffer messages, int queueMaxDeliveries, Form form) {
         return new QueueDeliveryEvent("messages", json, messages, queueMaxDeliveries, form, -1);
     }
@@ -53,24 +53,24 @@ final class QueueDeliveryEvent extends SubscriptionEvent {
     }
 
     @Override
-    protected void members(ResultEncoder out) {
+    protected void writeFields(ResultEncoder out) {
         if (index >= 0) {
-            message(out, index);
+            writeMessage(out, index);
             return;
         }
         out.name("messages").beginArray();
         for (int i = 0; i < messages.count(); i++) {
             out.beginObject();
-            message(out, i);
+            writeMessage(out, i);
             out.endObject();
         }
         out.endArray();
     }
 
-    private void message(ResultEncoder out, int at) {
-        json.received(out, messages, at, queueMaxDeliveries, form.payload);
-        if (form.published) {
-            json.created(out, messages.message(at));
+    private void writeMessage(ResultEncoder out, int messageIndex) {
+        json.writeReceived(out, messages, messageIndex, queueMaxDeliveries, form.payload);
+        if (form.compatibleApi) {
+            json.writeCreatedAt(out, messages.message(messageIndex));
         }
     }
 }

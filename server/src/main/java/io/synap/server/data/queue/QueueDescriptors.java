@@ -60,15 +60,15 @@ import io.synap.protocol.command.ResourceKind;
 import io.synap.protocol.command.RetrySafety;
 import io.synap.server.core.command.DeliveryFields;
 
-/** The commands on queues. Immutable. */
+/** The descriptors of the queue commands: names, fields, permissions, Redis forms and HTTP routes. Immutable. */
 public final class QueueDescriptors {
     // These routes have handlers of their own.
     static final CommandRoute CONSUME_ROUTE = CommandRoute.get("/queue/{queue}/consume/{consumer}")
             .compatible()
-            .changing()
+            .mutating()
             .about("Receive one message with its payload as bytes; all fields are null if there is none.")
             .query(optional(CommonCommandFields.WAIT_MS), LEASE, optional(NO_ACK, TYPE))
-            .answers(
+            .returns(
                     MESSAGE_ID.orNull(),
                     field(
                             "payload",
@@ -88,21 +88,21 @@ public final class QueueDescriptors {
 
     static final CommandRoute CONFIGURE_ROUTE = CommandRoute.put("/api/v1/queues/{queue}")
             .about("Create a queue, or change some of its settings.")
-            .reads(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
-            .answers(QueueFields.CONFIGURED_QUEUE);
+            .requestBody(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
+            .returns(QueueFields.CONFIGURED_QUEUE);
 
     static final CommandRoute UPDATE_ROUTE = CommandRoute.patch("/api/v1/queues/{queue}")
             .about("Change some settings of a queue that exists.")
-            .reads(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
-            .answers(QueueFields.CONFIGURED_QUEUE);
+            .requestBody(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS)
+            .returns(QueueFields.CONFIGURED_QUEUE);
 
     static final CommandRoute DESCRIBE_ROUTE = CommandRoute.get("/api/v1/queues/{queue}")
             .about("Return the settings and statistics of a queue.")
-            .answers(NAME, SETTINGS, field("stats", QUEUE_STATS, "The statistics of the queue."), optional(INTERNAL));
+            .returns(NAME, SETTINGS, field("stats", QUEUE_STATS, "The statistics of the queue."), optional(INTERNAL));
 
     static final CommandRoute PAGE_ROUTE = CommandRoute.get("/api/v1/queues")
             .about("List queues with their statistics in pages.")
-            .answers(pageOf(QueueFields.QUEUE_SUMMARY, "The queues."));
+            .returns(pageOf(QueueFields.QUEUE_SUMMARY, "The queues."));
 
     static final CommandRoute PURGE_DEAD_ROUTE = CommandRoute.delete("/api/v1/queues/{queue}/dead-letters")
             .about("Remove all dead letters.")
@@ -115,47 +115,48 @@ public final class QueueDescriptors {
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.QUEUE);
     private static final CommandGroup ON_QUEUE =
-            ALL.of(ResourceKind.QUEUE, QUEUE).each(command -> command.pathVariables(QueueFields.ID));
-    private static final CommandGroup INSPECT = ON_QUEUE.each(command -> command.needs(Permission.INSPECT));
-    private static final CommandGroup SETTLING = ON_QUEUE.each(command ->
-            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).answers(optional(SUCCESS, ITEM_RESULTS)));
+            ALL.of(ResourceKind.QUEUE, QUEUE).withDefaults(command -> command.pathVariables(QueueFields.ID));
+    private static final CommandGroup INSPECT = ON_QUEUE.withDefaults(command -> command.needs(Permission.INSPECT));
+    /** The commands that act on a delivery: ack, nack, reject and extend. */
+    private static final CommandGroup SETTLING = ON_QUEUE.withDefaults(command ->
+            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).returns(optional(SUCCESS, ITEM_RESULTS)));
 
     static final CommandSpec PUBLISH = ON_QUEUE.write("queue.publish", "Adds a message to a queue.")
             .takes(NEW_MESSAGE)
-            .answers(QueueFields.PUBLISHED_MESSAGE)
+            .returns(QueueFields.PUBLISHED_MESSAGE)
             .retried(RetrySafety.IN_SESSION)
             .redis("QPUBLISH", -3, KeySpec.ONE, RedisCommandFlag.DENYOOM, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/messages")
                     .status(201)
                     .about("Publish a message, or all of messages or none.")
-                    .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES))
-                    .answers(optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES)))
+                    .requestBody(NEW_MESSAGE, optional(QueueFields.MESSAGES))
+                    .returns(optional(QueueFields.PUBLISHED_MESSAGE, QueueFields.PUBLISHED_MESSAGES)))
             .at(CommandRoute.post("/queue/{queue}/publish")
                     .compatible()
-                    .reads(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
+                    .requestBody(NEW_MESSAGE, optional(QueueFields.MESSAGES)));
     static final CommandSpec MPUBLISH = ON_QUEUE.write("queue.mpublish", "Adds several messages to a queue atomically.")
             .takes(QueueFields.MESSAGES, optional(QueueFields.PAYLOAD_TYPE))
-            .answers(QueueFields.PUBLISHED_MESSAGES)
+            .returns(QueueFields.PUBLISHED_MESSAGES)
             .retried(RetrySafety.IN_SESSION)
             .redis("QMPUBLISH", -5, KeySpec.ONE, RedisCommandFlag.DENYOOM)
             .countedAs("publish");
     static final CommandSpec RECEIVE = ON_QUEUE.write(
                     "queue.receive", "Delivers messages under a lease, with optional long polling.")
             .takes(optional(MAX, CONSUMER, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
-            .answers(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
+            .returns(array("messages", RECEIVED_MESSAGE, "The messages; empty if there is none."))
             .needs(Permission.READ)
             .redis("QRECEIVE", -3, KeySpec.ONE, RedisCommandFlag.BLOCKING)
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
             .at(CommandRoute.post("/api/v1/queues/{queue}/receive")
                     .about("Receive messages with a lease, and wait for them with wait_ms.")
-                    .reads(
+                    .requestBody(
                             optional(CONSUMER, CONSUMER_ID, MAX),
                             LEASE,
                             optional(CommonCommandFields.WAIT_MS, NO_ACK, TYPE)));
     static final CommandSpec CONSUME = ON_QUEUE.write(
                     "queue.consume", "Delivers one message, in the form of the hivellm/synap-compatible API.")
             .takes(optional(CONSUMER_ID, CommonCommandFields.WAIT_MS, NO_ACK, TYPE), LEASE)
-            .answers(field("message", anyOf(RECEIVED_MESSAGE, JsonType.NULL), "The message; null if there is none."))
+            .returns(field("message", anyOf(RECEIVED_MESSAGE, JsonType.NULL), "The message; null if there is none."))
             .needs(Permission.READ)
             .redis("QCONSUME", 3, KeySpec.ONE)
             .countedAs("receive")
@@ -172,63 +173,63 @@ public final class QueueDescriptors {
             .redis("QACK", -3, KeySpec.ONE, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/ack")
                     .about("Acknowledge a message by its receipt, or by its ID for the current delivery.")
-                    .reads(FieldSchema.NONE)
-                    .answers(SUCCESS))
+                    .requestBody(FieldSchema.NONE)
+                    .returns(SUCCESS))
             .at(CommandRoute.post("/api/v1/queues/{queue}/ack")
                     .about("Acknowledge several messages.")
-                    .reads(RECEIPTS)
-                    .answers(ITEM_RESULTS))
+                    .requestBody(RECEIPTS)
+                    .returns(ITEM_RESULTS))
             .at(CommandRoute.post("/queue/{queue}/ack")
                     .compatible()
                     .about("Acknowledge a message.")
-                    .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS)));
+                    .requestBody(optional(MESSAGE_ID, RECEIPT, RECEIPTS)));
     static final CommandSpec NACK = SETTLING.write(
                     "queue.nack", "Returns messages to the queue, at once or after a delay.")
             .takes(DELIVERIES, optional(DELAY_MS, QueueFields.DELAY_SECS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
             .redis("QNACK", -3, KeySpec.ONE)
             .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/nack")
                     .about("Return a message to the queue: at once, after a delay, or with backoff.")
-                    .reads(optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
-                    .answers(SUCCESS))
+                    .requestBody(optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
+                    .returns(SUCCESS))
             .at(CommandRoute.post("/api/v1/queues/{queue}/nack")
                     .about("Return several messages to the queue.")
-                    .reads(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
-                    .answers(ITEM_RESULTS))
+                    .requestBody(RECEIPTS, optional(DELAY_MS, BACKOFF, RELEASE, DELIVERY_ERROR, REQUEUE))
+                    .returns(ITEM_RESULTS))
             .at(CommandRoute.post("/queue/{queue}/nack")
                     .compatible()
                     .about("Return a message to the queue, or with requeue=false turn it into a dead letter.")
-                    .reads(optional(MESSAGE_ID, RECEIPT, RECEIPTS, REQUEUE, DELAY_MS, BACKOFF, DELIVERY_ERROR)));
+                    .requestBody(optional(MESSAGE_ID, RECEIPT, RECEIPTS, REQUEUE, DELAY_MS, BACKOFF, DELIVERY_ERROR)));
     static final CommandSpec REJECT = SETTLING.write("queue.reject", "Turns messages into dead letters.")
             .takes(DELIVERIES, optional(DELIVERY_ERROR))
             .redis("QREJECT", -3, KeySpec.ONE)
             .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/reject")
                     .about("Turn a message into a dead letter.")
-                    .reads(optional(DELIVERY_ERROR))
-                    .answers(SUCCESS))
+                    .requestBody(optional(DELIVERY_ERROR))
+                    .returns(SUCCESS))
             .at(CommandRoute.post("/api/v1/queues/{queue}/reject")
                     .about("Turn several messages into dead letters.")
-                    .reads(RECEIPTS, optional(DELIVERY_ERROR))
-                    .answers(ITEM_RESULTS));
+                    .requestBody(RECEIPTS, optional(DELIVERY_ERROR))
+                    .returns(ITEM_RESULTS));
     static final CommandSpec EXTEND = SETTLING.write("queue.extend", "Extends the leases of deliveries.")
             .takes(DELIVERIES, LEASE, optional(QueueFields.KEEP_LONGER))
             .redis("QEXTEND", -4, KeySpec.ONE, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/messages/{id}/extend")
                     .about("Set a new lease, which starts now.")
-                    .reads(LEASE, optional(QueueFields.KEEP_LONGER))
-                    .answers(SUCCESS))
+                    .requestBody(LEASE, optional(QueueFields.KEEP_LONGER))
+                    .returns(SUCCESS))
             .at(CommandRoute.post("/api/v1/queues/{queue}/extend")
                     .about("Set new leases, which start now.")
-                    .reads(RECEIPTS, LEASE)
-                    .answers(ITEM_RESULTS));
+                    .requestBody(RECEIPTS, LEASE)
+                    .returns(ITEM_RESULTS));
     static final CommandSpec PEEK = INSPECT.read("queue.peek", "Returns a message without receiving it.")
             .takes(MESSAGE_ID, optional(TYPE))
-            .answers(QueueFields.STORED_MESSAGE)
+            .returns(QueueFields.STORED_MESSAGE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/messages/{id}")
                     .about("Return a message in any state without receiving it.")
                     .query(optional(TYPE)));
     static final CommandSpec CREATE = ON_QUEUE.configure("queue.create", "Creates a queue, or changes its settings.")
             .takes(optional(QUEUE_SETTINGS), COMPATIBLE_SETTINGS, optional(QueueFields.CONFIG, QueueFields.NX, NAME))
-            .answers(SUCCESS, QUEUE, CommonCommandFields.CREATED)
+            .returns(SUCCESS, QUEUE, CommonCommandFields.CREATED)
             .retried(RetrySafety.FREELY)
             .redis("QCREATE", -2, KeySpec.ONE, RedisCommandFlag.DENYOOM)
             .at(CONFIGURE_ROUTE)
@@ -237,14 +238,14 @@ public final class QueueDescriptors {
     static final CommandSpec MESSAGES = INSPECT.read(
                     "queue.messages", "Lists the messages of a queue without receiving them.")
             .takes(optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
-            .answers(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
+            .returns(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
             .at(CommandRoute.get("/api/v1/queues/{queue}/messages")
                     .about("Lists messages without receiving them, the oldest first."));
     static final CommandSpec LEN = INSPECT.read("queue.len", "Returns the number of messages that are not done.")
-            .answers(QueueFields.DEPTH)
+            .returns(QueueFields.DEPTH)
             .redis("QLEN", 2, KeySpec.ONE, FAST);
     static final CommandSpec STATS = INSPECT.read("queue.stats", "Returns the statistics and the settings of a queue.")
-            .answers(QUEUE_STATS, SETTINGS, optional(INTERNAL))
+            .returns(QUEUE_STATS, SETTINGS, optional(INTERNAL))
             .redis("QSTATS", 2, KeySpec.ONE)
             .at(DESCRIBE_ROUTE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/stats").superseded())
@@ -252,13 +253,13 @@ public final class QueueDescriptors {
     static final CommandSpec LIST = ALL.read("queue.list", "Lists queues by name.")
             .takes(CommonCommandFields.PAGING)
             .needs(Permission.INSPECT)
-            .answers(array("queues", STRING, "The names of the queues."), optional(INTERNAL_NAMES), NEXT_CURSOR)
+            .returns(array("queues", STRING, "The names of the queues."), optional(INTERNAL_NAMES), NEXT_CURSOR)
             .redis("QLIST", -1, KeySpec.NONE)
             .at(PAGE_ROUTE)
             .at(CommandRoute.get("/queue/list").compatible());
     static final CommandSpec PURGE = ON_QUEUE.write("queue.purge", "Removes the messages of a queue.")
             .takes(optional(QueueFields.SCOPE))
-            .answers(SUCCESS, DeliveryFields.PURGED)
+            .returns(SUCCESS, DeliveryFields.PURGED)
             .redis("QPURGE", -2, KeySpec.ONE)
             .at(CommandRoute.post("/api/v1/queues/{queue}/purge")
                     .about("Remove messages: those that wait for delivery, all, or the dead letters."))
@@ -266,37 +267,37 @@ public final class QueueDescriptors {
             .at(CommandRoute.post("/queue/{queue}/purge").compatible());
     static final CommandSpec DELETE = ON_QUEUE.configure("queue.delete", "Removes a queue with its messages.")
             .takes(optional(DeliveryFields.FORCE))
-            .answers(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
+            .returns(SUCCESS, DELETED, QUEUE, integer("messages", "The number of messages that were deleted."))
             .redis("QDELETE", 2, KeySpec.ONE)
             .at(CommandRoute.delete("/api/v1/queues/{queue}").status(204))
             .at(CommandRoute.delete("/queue/{queue}").compatible());
     static final CommandSpec PAUSE = ON_QUEUE.configure("queue.pause", "Stops the delivery of messages.")
-            .answers(SUCCESS, QueueFields.PAUSED)
+            .returns(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QPAUSE", 2, KeySpec.ONE, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/pause"));
     static final CommandSpec RESUME = ON_QUEUE.configure("queue.resume", "Continues the delivery of messages.")
-            .answers(SUCCESS, QueueFields.PAUSED)
+            .returns(SUCCESS, QueueFields.PAUSED)
             .retried(RetrySafety.FREELY)
             .redis("QRESUME", 2, KeySpec.ONE, FAST)
             .at(CommandRoute.post("/api/v1/queues/{queue}/resume"));
     static final CommandSpec DEAD = INSPECT.read("queue.dead", "Lists the dead letters of a queue.")
             .takes(DeliveryFields.DEAD_LETTER_FILTER, optional(QueueFields.PREVIEW), CommonCommandFields.PAGING)
-            .answers(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
+            .returns(QueueFields.DATA, CommonCommandFields.PAGE_METADATA)
             .redis("QDEAD", -2, KeySpec.ONE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters")
                     .about("Lists the dead letters of a queue, the oldest first."));
     static final CommandSpec DEADGET = INSPECT.read("queue.deadget", "Returns a dead letter with its history.")
             .takes(MESSAGE_ID, optional(TYPE))
-            .answers(QueueFields.STORED_MESSAGE)
+            .returns(QueueFields.STORED_MESSAGE)
             .redis("QDEADGET", 3, KeySpec.ONE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/{id}")
                     .about("Return a dead letter with its payload and history.")
                     .query(optional(TYPE)));
     static final CommandSpec REDRIVE = ON_QUEUE.write("queue.redrive", "Redrives dead letters.")
-            .counts(RateLimitClass.EXPENSIVE)
+            .rateLimitedAs(RateLimitClass.EXPENSIVE)
             .takes(optional(IDS), DeliveryFields.DEAD_LETTER_FILTER, optional(REDRIVE_LIMIT, RATE_PER_SECOND))
-            .answers(optional(
+            .returns(optional(
                     ITEM_RESULTS,
                     integer("redriven_at_once", "How many were redriven before the response."),
                     DeliveryFields.REDRIVE_STATE))
@@ -304,15 +305,15 @@ public final class QueueDescriptors {
             .at(CommandRoute.post("/api/v1/queues/{queue}/dead-letters/redrive")
                     .about("Publish dead letters again: some by ID, or all that match."));
     static final CommandSpec REDRIVESTATE = INSPECT.read("queue.redrivestate", "Returns the progress of a redrive.")
-            .answers(DeliveryFields.REDRIVE_STATE)
+            .returns(DeliveryFields.REDRIVE_STATE)
             .at(CommandRoute.get("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REDRIVESTOP = ON_QUEUE.write("queue.redrivestop", "Stops a redrive.")
-            .answers(flag("stopped", "Whether a redrive was running."))
+            .returns(flag("stopped", "Whether a redrive was running."))
             .retried(RetrySafety.FREELY)
             .at(CommandRoute.delete("/api/v1/queues/{queue}/dead-letters/redrive"));
     static final CommandSpec REMOVE = ON_QUEUE.write("queue.remove", "Removes messages by id.")
             .takes(optional(MESSAGE_ID, IDS))
-            .answers(optional(SUCCESS, DeliveryFields.RESULTS))
+            .returns(optional(SUCCESS, DeliveryFields.RESULTS))
             .redis("QREMOVE", -3, KeySpec.ONE)
             .countedAs("purge")
             .at(REMOVE_DEAD_ROUTE);

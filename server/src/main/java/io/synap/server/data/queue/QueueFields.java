@@ -23,7 +23,7 @@ import io.synap.protocol.command.FieldSchema;
 import io.synap.protocol.operation.QueueSetting;
 import io.synap.server.core.command.DeliveryFields;
 
-/** The fields of the commands on queues. Immutable. */
+/** The request and response fields of the queue commands. Immutable. */
 final class QueueFields {
     // Arguments.
     static final Field QUEUE = string("queue", "The name of the queue.");
@@ -33,22 +33,22 @@ final class QueueFields {
                     + " text.");
     static final Field PAYLOAD_TYPE = string(
             "type",
-            "With json the payload is stored as its JSON text, also a string or an array of integers. With auto, a"
-                    + " message of a batch is not. Other values are ignored.");
+            "With json, every payload is stored as JSON text, even a string or an array of integers. With"
+                    + " auto, a message overrides the json of its batch. Other values are ignored.");
     static final Field PAYLOAD_BASE64 = string("payload_base64", "The payload as base64, instead of payload.");
-    static final Field HEADERS = map("headers", STRING, "Texts that the server stores with the message.");
+    static final Field HEADERS = map("headers", STRING, "String headers that the server stores with the message.");
     static final Field MAX_RETRIES =
             integer("max_retries", "One less than max_deliveries.").superseded();
     static final Field PRIORITY = integer("priority", "Messages with a higher priority are delivered first.")
             .range(0, 9);
     static final Field DELAY_MS =
-            integer("delay_ms", "The time until it can be received.").range(0, QueueSetting.MILLIS_MAX);
+            integer("delay_ms", "The delay before the message can be received.").range(0, QueueSetting.MILLIS_MAX);
     static final Field TTL_MS = integer("ttl_ms", "The time after which the message becomes a dead letter.")
             .range(1, QueueSetting.MILLIS_MAX);
     static final Field MAX_DELIVERIES = setting(
             QueueSetting.MAX_DELIVERIES,
             "max_deliveries",
-            "The failed deliveries after which it becomes a dead letter.");
+            "The number of failed deliveries after which a message becomes a dead letter.");
     static final Field DEDUP_ID = string("dedup_id", "A second message with this id is not published.")
             .range(1, 256);
     static final Field ORDERING_KEY = string(
@@ -74,7 +74,7 @@ final class QueueFields {
     static final Field MAX_BYTES =
             setting(QueueSetting.MAX_BYTES, "max_bytes", "The maximum number of bytes; 0 for no limit.");
     static final Field OVERFLOW = string(
-                    "overflow", "Whether a full queue refuses new messages, or makes the oldest dead letters.")
+                    "overflow", "Whether a full queue refuses new messages, or dead-letters the oldest.")
             .oneOf("reject", "drop_oldest");
     static final Field DEFAULT_PRIORITY =
             setting(QueueSetting.DEFAULT_PRIORITY, "default_priority", "The priority of a message that has none.");
@@ -109,14 +109,14 @@ final class QueueFields {
             string("scope", "Which messages to remove; ready by default.").oneOf("ready", "all", "dead");
     static final Field IDS = array("ids", STRING, "The ids of the dead letters, instead of a filter.");
     static final Field SUBSCRIPTION_PREFETCH = integer(
-                    "prefetch", "The most unacknowledged messages of the subscription.")
+                    "prefetch", "The maximum number of unacknowledged messages of the subscription.")
             .range(1, 10_000);
     static final Field BATCH =
-            integer("batch", "The most messages in one event; 1 by default.").range(1, 10_000);
+            integer("batch", "The maximum number of messages in one event; 1 by default.").range(1, 10_000);
 
-    // Members of results.
+    // Response fields.
     private static final Field STORED_PAYLOAD =
-            any("payload", "The payload as text; with type=bytes as numbers, with type=json as the JSON that it is.");
+            any("payload", "The payload as text; with type=bytes as numbers, with type=json as a JSON value.");
     static final Field RETRY_COUNT =
             integer("retry_count", "One less than delivery_count.").superseded();
     static final Field LEASE_DEADLINE_MS = integer("lease_deadline_ms", "The end of the lease.");

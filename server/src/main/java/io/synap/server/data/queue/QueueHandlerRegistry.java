@@ -10,14 +10,14 @@ import java.util.List;
 
 /** Registers the handlers for queues. Confined to one event loop. */
 public final class QueueHandlerRegistry {
-    /** For a cluster with several groups. */
-    public static final ScatterGatherListing QUEUES = QueueListWriter.ofGroups();
+    /** Lists queues across all shard groups of a cluster. */
+    public static final ScatterGatherListing QUEUES = QueueListWriter.acrossShardGroups();
 
-    /** Maximum length of a byte in JSON. */
+    /** Maximum number of characters that one payload byte takes in JSON. */
     private static final int CHARS_PER_BYTE = 6;
 
-    /** One step can receive this multiple of its limit, see {@link QueueBatchReceiver}. */
-    private static final int STEP_FACTOR = 5;
+    /** A batch can reach this multiple of its byte limit; see {@link QueueBatchReceiver}. */
+    private static final int OVERSHOOT_FACTOR = 5;
 
     private final QueueSubscriptionSource source;
 
@@ -25,36 +25,36 @@ public final class QueueHandlerRegistry {
     public QueueHandlerRegistry(
             ShardAccessor access,
             QueueLimits limits,
-            CommandLimits calls,
-            RedriveStartListener redrives,
+            CommandLimits commandLimits,
+            RedriveStartListener redriveListener,
             CommandRegistry registry) {
-        long replyBytes = Math.max(1, calls.replyBytesMax() / CHARS_PER_BYTE / STEP_FACTOR);
+        long replyBytes = Math.max(1, commandLimits.replyBytesMax() / CHARS_PER_BYTE / OVERSHOOT_FACTOR);
         QueueBatchReceiver receiver =
                 new QueueBatchReceiver(new QueueService(access, limits), replyBytes, limits.messageBytesMax());
-        QueueServiceAdapter store = new QueueServiceAdapter(receiver);
+        QueueServiceAdapter adapter = new QueueServiceAdapter(receiver);
         QueueMessageJsonWriter json = new QueueMessageJsonWriter(access);
-        QueueAdminHandlers queues = new QueueAdminHandlers(store, calls);
-        QueuePublishHandlers publish = new QueuePublishHandlers(store, calls);
-        QueueReceiveHandlers receive = new QueueReceiveHandlers(store, calls, json);
-        QueueAckHandlers settle = new QueueAckHandlers(store, calls);
-        QueueDeadLetterHandlers deadLetters = new QueueDeadLetterHandlers(store, settle, calls, json, redrives);
-        queues.register(registry);
-        publish.register(registry);
-        receive.register(registry);
-        settle.register(registry);
-        deadLetters.register(registry);
-        source = new QueueSubscriptionSource(store, json, settle, registry);
+        QueueAdminHandlers adminHandlers = new QueueAdminHandlers(adapter, commandLimits);
+        QueuePublishHandlers publishHandlers = new QueuePublishHandlers(adapter, commandLimits);
+        QueueReceiveHandlers receiveHandlers = new QueueReceiveHandlers(adapter, commandLimits, json);
+        QueueAckHandlers ackHandlers = new QueueAckHandlers(adapter, commandLimits);
+        QueueDeadLetterHandlers deadLetterHandlers = new QueueDeadLetterHandlers(adapter, ackHandlers, commandLimits, json, redriveListener);
+        adminHandlers.register(registry);
+        publishHandlers.register(registry);
+        receiveHandlers.register(registry);
+        ackHandlers.register(registry);
+        deadLetterHandlers.register(registry);
+        source = new QueueSubscriptionSource(adapter, json, ackHandlers, registry);
         source.register(registry);
     }
 
-    /** The paths that open a subscription without a command. */
-    public List<SubscriptionRoute> livePaths() {
-        SubscriptionRoute path = SubscriptionRoute.webSocket(
+    /** Returns the WebSocket routes that subscribe on connect, without a command. */
+    public List<SubscriptionRoute> subscriptionRoutes() {
+        SubscriptionRoute route = SubscriptionRoute.webSocket(
                 QueueDescriptors.SUBSCRIBE,
                 "/ws/queues/{queue}",
                 QueueFields.SUBSCRIPTION_QUERY,
                 "Messages of a queue as they arrive.",
                 source::open);
-        return List.of(path, path.published("/queue/{queue}/ws/{consumer}", QueueFields.COMPATIBLE_SUBSCRIPTION_QUERY));
+        return List.of(route, route.compatibleAlias("/queue/{queue}/ws/{consumer}", QueueFields.COMPATIBLE_SUBSCRIPTION_QUERY));
     }
 }

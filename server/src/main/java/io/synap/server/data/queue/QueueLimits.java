@@ -9,9 +9,9 @@ package io.synap.server.data.queue;
 public record QueueLimits(int messageBytesMax, int queuesMax) {
     public static final int QUEUE_NAME_BYTES_MAX = 512;
     public static final int CONSUMER_NAME_BYTES_MAX = 256;
-    /** All headers of a message: names, values, and four bytes for each header. */
+    /** Maximum total size of a message's headers: names, values, and four bytes for each header. */
     public static final int HEADERS_BYTES_MAX = 16 * 1024;
 
-    /** Messages in one command. */
+    /** Maximum number of messages in one command. */
     public static final int BATCH_MAX = 10_000;
 }

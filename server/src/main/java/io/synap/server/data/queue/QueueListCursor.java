@@ -7,7 +7,7 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The cursor of a list of queues: the last name of a page, as text. Stateless. */
+/** The pagination cursor of the queue list: the last name of a page in base64url. Stateless. */
 public final class QueueListCursor {
     /** The cursor of the first page; in the Redis protocol also the end of the list. */
     public static final String START = "0";
@@ -15,9 +15,9 @@ public final class QueueListCursor {
     private QueueListCursor() {}
 
     /**
-     * The name that precedes the page; null for the first page.
+     * Returns the name after which the page starts; null for the first page.
      *
-     * @throws SynapException INVALID_CURSOR if this server did not make the cursor
+     * @throws SynapException INVALID_CURSOR if the cursor is malformed
      */
     public static byte @Nullable [] read(@Nullable String cursor) {
         if (cursor == null || cursor.equals(START)) {
@@ -28,8 +28,8 @@ public final class QueueListCursor {
             if (name.length > 0) {
                 return name;
             }
-        } catch (IllegalArgumentException wrong) {
-            // The cursor is invalid, as an empty name is.
+        } catch (IllegalArgumentException e) {
+            // Falls through to INVALID_CURSOR, like an empty name.
         }
         throw new SynapException(ErrorCode.INVALID_CURSOR);
     }

@@ -14,7 +14,7 @@ import java.util.Map;
 
 /** Writes a page of queues with their statistics, in slices. Confined to one event loop. */
 final class QueueListWriter implements SlicedReplyWriter {
-    private static final int SLICE = 64;
+    private static final int QUEUES_PER_SLICE = 64;
     private static final List<String> STATISTICS = List.of(
             "depth",
             "consumers",
@@ -26,43 +26,43 @@ final class QueueListWriter implements SlicedReplyWriter {
             "published",
             "acked");
 
-    private final QueueServiceAdapter store;
+    private final QueueServiceAdapter adapter;
     private final List<byte[]> names;
     private final int limit;
-    private int next;
+    private int nextIndex;
 
-    QueueListWriter(QueueServiceAdapter store, List<byte[]> names, int limit) {
-        this.store = store;
+    QueueListWriter(QueueServiceAdapter adapter, List<byte[]> names, int limit) {
+        this.adapter = adapter;
         this.names = names;
         this.limit = limit;
     }
 
     @Override
     public boolean write(ResultEncoder out) {
-        int end = Math.min(names.size(), next + SLICE);
-        for (; next < end; next++) {
-            store.queue.set(names.get(next));
+        int end = Math.min(names.size(), nextIndex + QUEUES_PER_SLICE);
+        for (; nextIndex < end; nextIndex++) {
+            adapter.queue.set(names.get(nextIndex));
             try {
-                describe(out, store.queue, store.report(), store.now());
-            } catch (SynapException refused) {
+                describe(out, adapter.queue, adapter.stats(), adapter.now());
+            } catch (SynapException e) {
                 // A queue that was deleted in the meantime is left out.
-                if (refused.code() != ErrorCode.QUEUE_NOT_FOUND) {
-                    throw refused;
+                if (e.code() != ErrorCode.QUEUE_NOT_FOUND) {
+                    throw e;
                 }
             }
         }
-        if (next < names.size()) {
+        if (nextIndex < names.size()) {
             return false;
         }
         ListPagination.end(out, limit, QueueListCursor.next(names, limit));
         return true;
     }
 
-    static ScatterGatherListing ofGroups() {
+    static ScatterGatherListing acrossShardGroups() {
         return new ScatterGatherListing(
                 "list queues",
-                (shard, after, most) ->
-                        ScatterGatherListing.first(shard.queues().after(after), Queue::name, most),
+                (shard, after, countMax) ->
+                        ScatterGatherListing.first(shard.queues().after(after), Queue::name, countMax),
                 (access, name, out) -> {
                     Queue queue = access.openShard().queues().find(name.address(), name.length());
                     if (queue == null) {
@@ -73,14 +73,14 @@ final class QueueListWriter implements SlicedReplyWriter {
                 });
     }
 
-    private static void describe(ResultEncoder out, NativeRange queue, QueueStatsSnapshot report, long now) {
-        Map<String, Object> statistics = report.metrics(now);
+    private static void describe(ResultEncoder out, NativeRange queue, QueueStatsSnapshot snapshot, long now) {
+        Map<String, Object> statistics = snapshot.metrics(now);
         out.beginObject();
         QueueAdminHandlers.writeName(out, "name", queue);
         QueueAdminHandlers.markInternal(out, queue);
         for (String name : STATISTICS) {
             out.name(name).any(statistics.get(name));
         }
-        out.name("paused").any(report.settings().get("paused")).endObject();
+        out.name("paused").any(snapshot.settings().get("paused")).endObject();
     }
 }

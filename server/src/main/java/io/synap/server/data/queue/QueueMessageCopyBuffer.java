@@ -10,40 +10,40 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies of messages, made under the shard's lock and read as {@link QueueMessageBlock} after its release. Confined to its owner,
- * which calls {@link #clear} and reuses it.
+ * Holds copies of messages, made under the shard's lock and read through {@link QueueMessageBlock} after the lock is
+ * released. Confined to its owner, which calls {@link #clear} and reuses it.
  *
- * <p>The queue delivers messages in the middle of a change, where nothing may fail, so this class only copies the block. It
- * retains a large payload instead of copying it, until the payload is taken or {@link #clear} is called.
+ * <p>The queue delivers messages in the middle of a state change, where nothing may fail, so this class only copies the
+ * raw block. A large payload is retained instead of copied, until {@link #takeLarge} or {@link #clear} is called.
  */
 public final class QueueMessageCopyBuffer implements OperationResultSink {
     private static final int PREVIEW_BYTES_MAX = 200;
-    private static final int KEPT_BYTES_MAX = 256 * 1024;
+    private static final int RETAINED_BYTES_MAX = 256 * 1024;
 
-    private final QueueService commands;
+    private final QueueService queueService;
     private final NativeBuffer buffer = new NativeBuffer(8 * 1024);
     private long[] offsets = new long[32];
-    private @Nullable LargeValueHandle[] large = new LargeValueHandle[32];
+    private @Nullable LargeValueHandle[] largePayloads = new LargeValueHandle[32];
     private int count;
-    private long used;
+    private long usedBytes;
     private long payloadBytes;
 
-    public QueueMessageCopyBuffer(QueueService commands) {
-        this.commands = commands;
+    public QueueMessageCopyBuffer(QueueService queueService) {
+        this.queueService = queueService;
     }
 
     public void clear() {
         for (int i = 0; i < count; i++) {
-            LargeValueHandle retained = large[i];
+            LargeValueHandle retained = largePayloads[i];
             if (retained != null) {
                 retained.close();
-                large[i] = null;
+                largePayloads[i] = null;
             }
         }
         count = 0;
-        used = 0;
+        usedBytes = 0;
         payloadBytes = 0;
-        buffer.shrinkTo(KEPT_BYTES_MAX);
+        buffer.shrinkTo(RETAINED_BYTES_MAX);
     }
 
     /** Copies a message; called under the shard's lock. */
@@ -51,42 +51,44 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
     public void value(long message) {
         boolean isLarge = QueueMessageBlock.isLarge(message);
         copy(message, isLarge ? 0 : QueueMessageBlock.payloadLength(message));
-        large[count - 1] = isLarge ? commands.retainLarge(message) : null;
+        largePayloads[count - 1] = isLarge ? queueService.retainLarge(message) : null;
         payloadBytes += QueueMessageBlock.payloadLength(message);
     }
 
     /**
-     * A sink that copies only the start of each payload, see {@link #previewLength}; {@link QueueMessageBlock#payloadLength} is still
-     * right.
+     * Returns a sink that copies only the start of each payload; see {@link #previewLength}.
+     * {@link QueueMessageBlock#payloadLength} still returns the full length.
      */
     public OperationResultSink withPreviews() {
         return message -> {
             // One more byte shows whether the preview ends within a character.
             int length = Math.min(QueueMessageBlock.payloadLength(message), PREVIEW_BYTES_MAX + 1);
             copy(message, 0);
-            long base = buffer.ensure(used + length, used);
-            QueueMessageBlock.copyPayload(message, 0, length, base + used);
-            used += length;
+            long base = buffer.ensure(usedBytes + length, usedBytes);
+            QueueMessageBlock.copyPayload(message, 0, length, base + usedBytes);
+            usedBytes += length;
         };
     }
 
-    /** The length of the preview at {@link QueueMessageBlock#payload} of a copy by {@link #withPreviews}. */
+    /**
+     * Returns the length of the preview at {@link QueueMessageBlock#payload}, for a copy made by {@link #withPreviews}.
+     */
     public static int previewLength(long copy) {
-        return ErrorTextTruncator.keptBytes(
+        return ErrorTextTruncator.truncatedLength(
                 QueueMessageBlock.payload(copy), QueueMessageBlock.payloadLength(copy), PREVIEW_BYTES_MAX);
     }
 
-    private void copy(long message, int bytesOfPayload) {
+    private void copy(long message, int payloadLength) {
         if (count == offsets.length) {
             offsets = Arrays.copyOf(offsets, 2 * count);
-            large = Arrays.copyOf(large, 2 * count);
+            largePayloads = Arrays.copyOf(largePayloads, 2 * count);
         }
         // The payload comes last.
-        long length = QueueMessageBlock.payload(message) - message + bytesOfPayload;
-        long base = buffer.ensure(used + length, used);
-        RawMemory.copy(message, base + used, length);
-        offsets[count++] = used;
-        used += length;
+        long length = QueueMessageBlock.payload(message) - message + payloadLength;
+        long base = buffer.ensure(usedBytes + length, usedBytes);
+        RawMemory.copy(message, base + usedBytes, length);
+        offsets[count++] = usedBytes;
+        usedBytes += length;
     }
 
     public int count() {
@@ -99,8 +101,8 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
     }
 
     /**
-     * A message's address, for {@link QueueMessageBlock}; valid until more are added. {@link #takeLarge} has its payload if that is
-     * large.
+     * Returns a message's address for {@link QueueMessageBlock}, valid until the next message is added. A large payload
+     * must be read through {@link #takeLarge}.
      */
     public long message(int index) {
         return buffer.address() + offsets[index];
@@ -108,8 +110,8 @@ public final class QueueMessageCopyBuffer implements OperationResultSink {
 
     /** A message's large payload, which the caller closes; null if the payload is not large. */
     public @Nullable LargeValueHandle takeLarge(int index) {
-        LargeValueHandle taken = large[index];
-        large[index] = null;
-        return taken;
+        LargeValueHandle handle = largePayloads[index];
+        largePayloads[index] = null;
+        return handle;
     }
 }

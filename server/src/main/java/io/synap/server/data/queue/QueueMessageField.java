@@ -31,7 +31,7 @@ public enum QueueMessageField {
     }
 
     public static final List<QueueMessageField> ALL = List.of(values());
-    /** Number of texts that {@link #visitTexts} visits. */
+    /** The number of text fields that {@link #visitTexts} visits. */
     public static final int STORED_TEXTS = 1;
 
     private final String jsonName;
@@ -50,7 +50,7 @@ public enum QueueMessageField {
         this.max = field.max();
     }
 
-    /** Visits the texts that are delivered with a message, which are empty if the message has none. */
+    /** Visits the text fields that are delivered with a message. A field that is not set has length 0. */
     public static void visitTexts(long message, TextVisitor visitor) {
         visitor.text(
                 ORDERING_KEY.jsonName,

@@ -12,9 +12,9 @@ import io.synap.server.core.value.ValueJsonCodec;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes messages as fields of a JSON object that is open. Confined to one event loop. */
+/** Writes a message's fields into a JSON object that the caller has begun. Confined to one event loop. */
 final class QueueMessageJsonWriter {
-    private static final List<String> PUBLISHED =
+    private static final List<String> COMPATIBLE_FIELDS =
             List.of("message_id", "payload", "priority", "retry_count", "max_retries", "headers");
 
     private final ShardAccessor access;
@@ -28,15 +28,18 @@ final class QueueMessageJsonWriter {
         return Long.toString(QueueMessageBlock.id(message));
     }
 
-    /** Writes the fields of the hivellm/synap-compatible API without a message: all are null. */
-    static void nothing(ResultEncoder out) {
-        for (String name : PUBLISHED) {
+    /**
+     * Writes all message fields as null, which is how the hivellm/synap-compatible API reports that there is no
+     * message.
+     */
+    static void writeNullFields(ResultEncoder out) {
+        for (String name : COMPATIBLE_FIELDS) {
             out.name(name).nullValue();
         }
     }
 
     /** Writes all messages as field {@code messages}. */
-    void receivedAll(
+    void writeReceivedBatch(
             ResultEncoder out,
             QueueMessageCopyBuffer messages,
             int queueMaxDeliveries,
@@ -44,26 +47,26 @@ final class QueueMessageJsonWriter {
         out.name("messages").beginArray();
         for (int i = 0; i < messages.count(); i++) {
             out.beginObject();
-            received(out, messages, i, queueMaxDeliveries, form);
+            writeReceived(out, messages, i, queueMaxDeliveries, form);
             out.endObject();
         }
         out.endArray();
     }
 
     /** Writes a message that was delivered. */
-    void received(
+    void writeReceived(
             ResultEncoder out,
             QueueMessageCopyBuffer messages,
             int index,
             int queueMaxDeliveries,
             QueuePayloadJsonCodec.Form form) {
         long message = messages.message(index);
-        int own = QueueMessageBlock.maxDeliveries(message);
-        int maxDeliveries = own == 0 ? queueMaxDeliveries : own;
+        int messageMaxDeliveries = QueueMessageBlock.maxDeliveries(message);
+        int maxDeliveries = messageMaxDeliveries == 0 ? queueMaxDeliveries : messageMaxDeliveries;
         int deliveries = QueueMessageBlock.deliveryCount(message);
         out.name("message_id").text(id(message));
         out.name("receipt").text(id(message) + "-" + QueueMessageBlock.deliveryNumber(message));
-        payload(out, messages, index, form);
+        writePayload(out, messages, index, form);
         out.name("priority").number(QueueMessageBlock.priority(message));
         out.name("delivery_count").number(deliveries);
         out.name("redelivered").flag(QueueMessageBlock.isRedelivered(message));
@@ -72,16 +75,16 @@ final class QueueMessageJsonWriter {
         out.name("max_retries").number(maxDeliveries - 1L);
         out.name("published_ms").number(access.toWall(QueueMessageBlock.publishedMillis(message)));
         out.name("lease_deadline_ms").number(access.toWall(QueueMessageBlock.leaseDeadline(message)));
-        common(out, message);
+        writeCommonFields(out, message);
     }
 
     /** Writes the time of publication for the hivellm/synap-compatible API. */
-    void created(ResultEncoder out, long message) {
+    void writeCreatedAt(ResultEncoder out, long message) {
         out.name("created_at").number(access.toWall(QueueMessageBlock.publishedMillis(message)));
     }
 
     /** Writes a message in any state without its payload. */
-    void listed(ResultEncoder out, long message) {
+    void writeSummary(ResultEncoder out, long message) {
         out.name("message_id").text(id(message));
         out.name("state").text(state(QueueMessageBlock.state(message)));
         out.name("priority").number(QueueMessageBlock.priority(message));
@@ -89,18 +92,18 @@ final class QueueMessageJsonWriter {
         out.name("delivery_count").number(QueueMessageBlock.deliveryCount(message));
         out.name("deliveries_total").number(QueueMessageBlock.deliveriesTotal(message));
         out.name("published_ms").number(access.toWall(QueueMessageBlock.publishedMillis(message)));
-        common(out, message);
-        DeathReason reason = QueueMessageBlock.deathReason(message);
+        writeCommonFields(out, message);
+        DeathReason reason = QueueMessageBlock.deadLetterReason(message);
         if (reason != null) {
             out.name("reason").text(reason.text());
-            out.name("deaths").number(QueueMessageBlock.deaths(message));
-            out.name("first_died_ms").number(access.toWall(QueueMessageBlock.firstDiedMillis(message)));
-            out.name("last_died_ms").number(access.toWall(QueueMessageBlock.lastDiedMillis(message)));
+            out.name("deaths").number(QueueMessageBlock.deadLetterCount(message));
+            out.name("first_died_ms").number(access.toWall(QueueMessageBlock.firstDeadLetteredMillis(message)));
+            out.name("last_died_ms").number(access.toWall(QueueMessageBlock.lastDeadLetteredMillis(message)));
         }
-        text(out, "error", QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message));
+        writeText(out, "error", QueueMessageBlock.lastError(message), QueueMessageBlock.lastErrorLength(message));
     }
 
-    void history(ResultEncoder out, long message) {
+    void writeHistory(ResultEncoder out, long message) {
         out.name("history").beginArray();
         QueueMessageBlock.history(
                 message,
@@ -115,7 +118,7 @@ final class QueueMessageJsonWriter {
         out.endArray();
     }
 
-    void payload(ResultEncoder out, QueueMessageCopyBuffer messages, int index, QueuePayloadJsonCodec.Form form) {
+    void writePayload(ResultEncoder out, QueueMessageCopyBuffer messages, int index, QueuePayloadJsonCodec.Form form) {
         long message = messages.message(index);
         int length = QueueMessageBlock.payloadLength(message);
         @Nullable LargeValueHandle large = messages.takeLarge(index);
@@ -129,34 +132,34 @@ final class QueueMessageJsonWriter {
         QueuePayloadJsonCodec.write(out, largePayload.address(), length, form);
     }
 
-    /** Writes the start of the payload of a copy by {@link QueueMessageCopyBuffer#withPreviews}. */
-    static void preview(ResultEncoder out, long copy) {
-        ValueJsonCodec.named(
+    /** Writes the payload preview of a copy made by {@link QueueMessageCopyBuffer#withPreviews}. */
+    static void writePreview(ResultEncoder out, long copy) {
+        ValueJsonCodec.writeNamed(
                 out, "preview", QueueMessageBlock.payload(copy), QueueMessageCopyBuffer.previewLength(copy));
     }
 
-    private void common(ResultEncoder out, long message) {
+    private void writeCommonFields(ResultEncoder out, long message) {
         long expires = QueueMessageBlock.ttlDeadline(message);
         if (expires != Long.MAX_VALUE) {
             out.name("expires_at_ms").number(access.toWall(expires));
         }
-        QueueMessageField.visitTexts(message, (name, address, length) -> text(out, name, address, length));
-        headers(out, message);
+        QueueMessageField.visitTexts(message, (name, address, length) -> writeText(out, name, address, length));
+        writeHeaders(out, message);
     }
 
-    /** Writes an object of the headers that are text, and an array of name and value for the others. */
-    private static void headers(ResultEncoder out, long message) {
-        int[] others = new int[1];
+    /** Writes the UTF-8 headers as an object, and any other headers as an array of name-value pairs. */
+    private static void writeHeaders(ResultEncoder out, long message) {
+        int[] binaryCount = new int[1];
         out.name("headers").beginObject();
         QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> {
             if (Utf8.isValid(name, nameLength) && Utf8.isValid(value, valueLength)) {
                 out.name(name, nameLength).text(value, valueLength);
             } else {
-                others[0]++;
+                binaryCount[0]++;
             }
         });
         out.endObject();
-        if (others[0] == 0) {
+        if (binaryCount[0] == 0) {
             return;
         }
         out.name(out.isBinary() ? "headers_bytes" : "headers_base64").beginArray();
@@ -182,9 +185,9 @@ final class QueueMessageJsonWriter {
     }
 
     /** Writes a text, or {@code name_base64} if it is not UTF-8; nothing if it is empty. */
-    private static void text(ResultEncoder out, String name, long address, int length) {
+    private static void writeText(ResultEncoder out, String name, long address, int length) {
         if (length > 0) {
-            ValueJsonCodec.named(out, name, address, length);
+            ValueJsonCodec.writeNamed(out, name, address, length);
         }
     }
 }

@@ -45,18 +45,18 @@ public final class QueueMessageOptions {
     public QueueMessageOptions addHeader(NativeRange name, NativeRange value) {
         long length = (long) headersLength + 4 + name.length() + value.length();
         QueueArgumentValidator.check(length <= QueueLimits.HEADERS_BYTES_MAX, "the headers are too long");
-        long at = headers.ensure(length, headersLength) + headersLength;
-        at = putText(at, name);
-        putText(at, value);
+        long address = headers.ensure(length, headersLength) + headersLength;
+        address = putText(address, name);
+        putText(address, value);
         headersLength = (int) length;
         flags |= QueueOperationCodec.HAS_HEADERS;
         return this;
     }
 
-    private static long putText(long at, NativeRange text) {
-        RawMemory.putShort(at, (short) text.length());
-        RawMemory.copy(text.address(), at + 2, text.length());
-        return at + 2 + text.length();
+    private static long putText(long address, NativeRange text) {
+        RawMemory.putShort(address, (short) text.length());
+        RawMemory.copy(text.address(), address + 2, text.length());
+        return address + 2 + text.length();
     }
 
     void writeTo(OperationWriter writer) {

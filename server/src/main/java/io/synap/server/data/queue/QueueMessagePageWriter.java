@@ -9,61 +9,61 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a page of messages, or of the dead letters that match a filter, in slices. Confined to one event loop.
  *
- * <p>A page ends at its limit, at the last message, or after {@link #VISITS_MAX} of them. So a page can be short or even
- * empty and still have a cursor.
+ * <p>A page ends at its limit, at the last message, or after {@link #SCANNED_MAX} messages were scanned. A page can
+ * therefore be short or even empty and still have a cursor.
  */
 final class QueueMessagePageWriter implements SlicedReplyWriter {
-    private static final int SLICE = 512;
-    private static final int VISITS_MAX = 100_000;
+    private static final int MESSAGES_PER_SLICE = 512;
+    private static final int SCANNED_MAX = 100_000;
 
-    private final QueueServiceAdapter store;
+    private final QueueServiceAdapter adapter;
     private final QueueMessageJsonWriter json;
-    private final @Nullable DeadLetterPredicate filter;
+    private final @Nullable DeadLetterPredicate letterPredicate;
     private final NativeByteString queue;
     private final int limit;
     private final boolean previews;
     private long cursor;
-    private int visited;
-    private int found;
+    private int scanned;
+    private int written;
 
     /** Without a filter, lists the messages that are not dead letters. */
     QueueMessagePageWriter(
-            QueueServiceAdapter store,
+            QueueServiceAdapter adapter,
             QueueMessageJsonWriter json,
-            @Nullable DeadLetterPredicate filter,
+            @Nullable DeadLetterPredicate letterPredicate,
             long cursor,
             int limit,
             boolean previews) {
-        this.store = store;
+        this.adapter = adapter;
         this.json = json;
-        this.filter = filter;
+        this.letterPredicate = letterPredicate;
         this.cursor = cursor;
         this.limit = limit;
         this.previews = previews;
-        this.queue = new NativeByteString().set(store.queue.toArray());
+        this.queue = new NativeByteString().set(adapter.queue.toArray());
     }
 
     @Override
     public boolean write(ResultEncoder out) {
-        QueueMessageCopyBuffer copies = store.receiver().messages();
+        QueueMessageCopyBuffer copyBuffer = adapter.receiver().messages();
         // Reads no more than the page can still take, so that the cursor does not skip a message.
-        int count = Math.min(SLICE, limit - found);
-        cursor = filter == null
-                ? QueueMessagePager.messages(store.commands(), queue, cursor, count, copies)
-                : QueueMessagePager.deadLetters(store.commands(), queue, cursor, count, copies);
-        for (int i = 0; i < copies.count(); i++) {
-            if (filter == null || filter.matches(copies.message(i))) {
+        int count = Math.min(MESSAGES_PER_SLICE, limit - written);
+        cursor = letterPredicate == null
+                ? QueueMessagePager.messages(adapter.queueService(), queue, cursor, count, copyBuffer)
+                : QueueMessagePager.deadLetters(adapter.queueService(), queue, cursor, count, copyBuffer);
+        for (int i = 0; i < copyBuffer.count(); i++) {
+            if (letterPredicate == null || letterPredicate.matches(copyBuffer.message(i))) {
                 out.beginObject();
-                json.listed(out, copies.message(i));
+                json.writeSummary(out, copyBuffer.message(i));
                 if (previews) {
-                    QueueMessageJsonWriter.preview(out, copies.message(i));
+                    QueueMessageJsonWriter.writePreview(out, copyBuffer.message(i));
                 }
                 out.endObject();
-                found++;
+                written++;
             }
         }
-        visited += copies.count();
-        if (cursor != 0 && found < limit && visited < VISITS_MAX) {
+        scanned += copyBuffer.count();
+        if (cursor != 0 && written < limit && scanned < SCANNED_MAX) {
             return false;
         }
         ListPagination.end(out, limit, cursor == 0 ? null : Long.toString(cursor));

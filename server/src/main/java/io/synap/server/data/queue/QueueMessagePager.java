@@ -5,7 +5,7 @@ import java.util.function.LongBinaryOperator;
 
 /** Reads a page of messages in steps, so that each step holds the shard's lock briefly. Stateless. */
 public final class QueueMessagePager {
-    private static final int STEP = 64;
+    private static final int MESSAGES_PER_STEP = 64;
 
     private QueueMessagePager() {}
 
@@ -17,30 +17,30 @@ public final class QueueMessagePager {
      * @throws io.synap.protocol.error.SynapException QUEUE_NOT_FOUND
      */
     public static long deadLetters(
-            QueueService commands, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer into) {
+            QueueService queueService, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer buffer) {
         return read(
-                (from, count) -> commands.deadLetters(queue, from, (int) count, into.withPreviews()),
+                (from, count) -> queueService.deadLetters(queue, from, (int) count, buffer.withPreviews()),
                 cursor,
                 countMax,
-                into);
+                buffer);
     }
 
-    /** As {@link #deadLetters}, for the messages in all other states. */
+    /** Like {@link #deadLetters}, but for the messages in all other states. */
     public static long messages(
-            QueueService commands, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer into) {
+            QueueService queueService, NativeRange queue, long cursor, int countMax, QueueMessageCopyBuffer buffer) {
         return read(
-                (from, count) -> commands.messages(queue, from, (int) count, into.withPreviews()),
+                (from, count) -> queueService.messages(queue, from, (int) count, buffer.withPreviews()),
                 cursor,
                 countMax,
-                into);
+                buffer);
     }
 
-    private static long read(LongBinaryOperator step, long cursor, int countMax, QueueMessageCopyBuffer into) {
-        into.clear();
+    private static long read(LongBinaryOperator step, long cursor, int countMax, QueueMessageCopyBuffer buffer) {
+        buffer.clear();
         long next = cursor;
         do {
-            next = step.applyAsLong(next, Math.min(STEP, countMax - into.count()));
-        } while (next != 0 && into.count() < countMax);
+            next = step.applyAsLong(next, Math.min(MESSAGES_PER_STEP, countMax - buffer.count()));
+        } while (next != 0 && buffer.count() < countMax);
         return next;
     }
 }

@@ -19,28 +19,28 @@ import org.jspecify.annotations.Nullable;
 /** The metrics of queues. Confined to the scraping thread. */
 public final class QueueMetrics implements MetricSource {
     private static final int PRIORITIES = 10;
-    /** Queues that are read while a shard's lock is held. */
-    private static final int STEP = 32;
+    /** Maximum number of queues that are read in one acquisition of a shard's lock. */
+    private static final int QUEUES_PER_STEP = 32;
 
     private final DataNode node;
     private final ShardAccessor access;
-    private final BoundedLabelValues names;
+    private final BoundedLabelValues queueLabels;
 
-    public QueueMetrics(DataNode node, BoundedLabelValues names) {
+    public QueueMetrics(DataNode node, BoundedLabelValues queueLabels) {
         this.node = node;
         this.access = node.newAccessForMetrics();
-        this.names = names;
+        this.queueLabels = queueLabels;
     }
 
     @Override
     public void collect(MetricFamilies families) {
-        Map<String, Sum> sums = new TreeMap<>();
-        forEachQueue(queue -> sums.computeIfAbsent(names.label(queue.nameText()), _ -> new Sum())
+        Map<String, Totals> sums = new TreeMap<>();
+        forEachQueue(queue -> sums.computeIfAbsent(queueLabels.label(queue.nameText()), _ -> new Totals())
                 .add(queue, access.now()));
         families.gauge("events_in_queue", "Messages of all queues that are ready, delayed or leased.", points -> {
-            points.add(sums.values().stream().mapToLong(Sum::depth).sum());
+            points.add(sums.values().stream().mapToLong(Totals::depth).sum());
         });
-        gauge(families, sums, "queue_depth", "Messages that are ready, delayed or leased.", Sum::depth);
+        gauge(families, sums, "queue_depth", "Messages that are ready, delayed or leased.", Totals::depth);
         families.gauge("queue_depth_by_priority", "Messages that can be received, by priority.", points -> {
             sums.forEach((label, sum) -> {
                 for (int priority = 0; priority < PRIORITIES; priority++) {
@@ -78,15 +78,15 @@ public final class QueueMetrics implements MetricSource {
                 page = page(shard, after);
                 page.forEach(action);
                 after = page.isEmpty() ? null : page.getLast().name();
-            } while (page.size() == STEP);
+            } while (page.size() == QUEUES_PER_STEP);
         }
     }
 
     private List<QueueStatsSnapshot> page(int shard, byte @Nullable [] after) {
-        List<QueueStatsSnapshot> page = new ArrayList<>(STEP);
+        List<QueueStatsSnapshot> page = new ArrayList<>(QUEUES_PER_STEP);
         try {
             for (Queue queue : access.openAt(shard).queues().after(after)) {
-                if (page.size() == STEP) {
+                if (page.size() == QUEUES_PER_STEP) {
                     break;
                 }
                 page.add(QueueStatsSnapshot.of(queue));
@@ -106,15 +106,15 @@ public final class QueueMetrics implements MetricSource {
     }
 
     private static void gauge(
-            MetricFamilies families, Map<String, Sum> sums, String name, String help, ToDoubleFunction<Sum> figure) {
+            MetricFamilies families, Map<String, Totals> sums, String name, String help, ToDoubleFunction<Totals> value) {
         families.gauge(
                 name,
                 help,
-                points -> sums.forEach((label, sum) -> points.add(figure.applyAsDouble(sum), "queue", label)));
+                points -> sums.forEach((label, sum) -> points.add(value.applyAsDouble(sum), "queue", label)));
     }
 
     /** The sums of all queues that share a label. */
-    private static final class Sum {
+    private static final class Totals {
         private final long[] readyByPriority = new long[PRIORITIES];
         private long delayed;
         private long leased;

@@ -46,12 +46,12 @@ final class QueuePayloadJsonCodec {
     private QueuePayloadJsonCodec() {}
 
     /** Whether the argument {@code type} says that payloads are JSON. */
-    static boolean isJson(JsonObjectReader fields, boolean otherwise) {
-        // Programs send a member of this name for their own purposes.
+    static boolean isJson(JsonObjectReader fields, boolean defaultValue) {
+        // Unknown values are ignored, because applications send a "type" field for their own purposes.
         return switch (fields.textOrNull(QueueFields.PAYLOAD_TYPE)) {
             case "auto" -> false;
             case "json" -> true;
-            case null, default -> otherwise;
+            case null, default -> defaultValue;
         };
     }
 
@@ -67,7 +67,7 @@ final class QueuePayloadJsonCodec {
         }
         try {
             target.set(Base64.getDecoder().decode(encoded));
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             throw JsonObjectReader.invalid("field 'payload_base64' is not base64");
         }
     }
@@ -78,9 +78,9 @@ final class QueuePayloadJsonCodec {
         } else if (!isOctets(value)) {
             ValueJsonCodec.read(value, target);
         } else {
-            long at = target.reserve(value.size());
+            long address = target.reserve(value.size());
             for (JsonNode octet : value) {
-                RawMemory.putByte(at++, (byte) octet.intValue());
+                RawMemory.putByte(address++, (byte) octet.intValue());
             }
         }
     }
@@ -89,8 +89,8 @@ final class QueuePayloadJsonCodec {
         if (!value.isArray()) {
             return false;
         }
-        for (JsonNode each : value) {
-            if (!each.isInt() || each.intValue() < 0 || each.intValue() > OCTET_MAX) {
+        for (JsonNode element : value) {
+            if (!element.isInt() || element.intValue() < 0 || element.intValue() > OCTET_MAX) {
                 return false;
             }
         }
@@ -104,11 +104,11 @@ final class QueuePayloadJsonCodec {
                 out.name("payload").beginArray().octets(address, length);
                 out.endArray();
             }
-            case BASE64 -> ValueJsonCodec.namedBytes(out, "payload").bytes(address, length);
-            case TEXT -> ValueJsonCodec.named(out, "payload", address, length);
+            case BASE64 -> ValueJsonCodec.writeBytesFieldName(out, "payload").bytes(address, length);
+            case TEXT -> ValueJsonCodec.writeNamed(out, "payload", address, length);
             case JSON -> {
                 if (Utf8.isValid(address, length)) {
-                    out.name("payload").verbatim(ValueJsonCodec.document(address, length, false));
+                    out.name("payload").verbatim(ValueJsonCodec.toDocument(address, length, false));
                 } else {
                     write(out, address, length, Form.BASE64);
                 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Handles the commands that publish messages. Confined to one event loop. */
 final class QueuePublishHandlers {
 
-    private final QueueServiceAdapter store;
+    private final QueueServiceAdapter adapter;
     private final CommandLimits limits;
     private final QueueMessageOptions options = new QueueMessageOptions();
     private final NativeByteString payload = new NativeByteString();
@@ -28,8 +28,8 @@ final class QueuePublishHandlers {
     /** The trace context of the current command; null for none. */
     private @Nullable String traceparent;
 
-    QueuePublishHandlers(QueueServiceAdapter store, CommandLimits limits) {
-        this.store = store;
+    QueuePublishHandlers(QueueServiceAdapter adapter, CommandLimits limits) {
+        this.adapter = adapter;
         this.limits = limits;
     }
 
@@ -37,27 +37,27 @@ final class QueuePublishHandlers {
         registry.add(QueueDescriptors.PUBLISH, this::publish).add(QueueDescriptors.MPUBLISH, this::publish);
     }
 
-    /** Publishes one message, or all of {@code messages} or none. */
+    /** Publishes one message, or all of {@code messages} atomically. */
     private void publish(CommandCall call) {
-        store.readQueue(call);
+        adapter.readQueue(call);
         JsonObjectReader fields = call.payload();
-        boolean several = isBatch(fields);
-        QueueService commands = store.commands();
-        commands.beginPublish(store.queue);
+        boolean batch = isBatch(fields);
+        QueueService queueService = adapter.queueService();
+        queueService.beginPublish(adapter.queue);
         traceparent = call.traceparent();
         boolean isJson = QueuePayloadJsonCodec.isJson(fields, false);
-        if (several) {
-            for (JsonNode each : fields.array(QueueFields.MESSAGES, limits.batchMax())) {
-                JsonObjectReader message = JsonObjectReader.of(each).only(QueueFields.NEW_MESSAGE);
+        if (batch) {
+            for (JsonNode element : fields.array(QueueFields.MESSAGES, limits.batchMax())) {
+                JsonObjectReader message = JsonObjectReader.of(element).allowOnly(QueueFields.NEW_MESSAGE);
                 add(message, QueuePayloadJsonCodec.isJson(message, isJson));
             }
         } else {
             add(fields, isJson);
         }
-        store.ensureLogCapacityForOperation();
-        OperationOutcome outcome = OperationOutcomes.checked(commands.publish());
+        adapter.ensureLogCapacityForOperation();
+        OperationOutcome outcome = OperationOutcomes.checked(queueService.publish());
         ResultEncoder out = call.out();
-        if (!several) {
+        if (!batch) {
             write(out, outcome, 0);
             return;
         }
@@ -77,7 +77,10 @@ final class QueuePublishHandlers {
                 .endObject();
     }
 
-    /** Generated clients send an empty array for a list that is not set. */
+    /**
+     * Whether the request is a batch. An empty {@code messages} next to a payload is not, because generated clients
+     * send an empty array for an unset list.
+     */
     private boolean isBatch(JsonObjectReader fields) {
         return fields.has(QueueFields.MESSAGES)
                 && !(fields.array(QueueFields.MESSAGES, limits.batchMax()).isEmpty()
@@ -99,15 +102,15 @@ final class QueuePublishHandlers {
             }
             options.set(
                     QueueMessageField.MAX_DELIVERIES,
-                    QueueSettingsJsonParser.deliveries(message.integer(QueueFields.MAX_RETRIES)));
+                    QueueSettingsJsonParser.retriesToDeliveries(message.integer(QueueFields.MAX_RETRIES)));
         }
         addHeaders(message);
-        store.commands().add(payload, options);
+        adapter.queueService().add(payload, options);
     }
 
     private void read(JsonObjectReader message, QueueMessageField field) {
         if (field.isText()) {
-            NativeByteString text = texts.computeIfAbsent(field, same -> new NativeByteString());
+            NativeByteString text = texts.computeIfAbsent(field, key -> new NativeByteString());
             message.text(field.jsonName(), text);
             options.set(field, text);
         } else {

@@ -2,7 +2,10 @@ package io.synap.server.data.queue;
 
 import io.synap.engine.queue.Queue;
 
-/** Reads a queue under its shard's lock. It returns soon and keeps no reference to the queue. */
+/**
+ * Reads a queue under its shard's lock. An implementation must return quickly, and must not keep a reference to the
+ * queue.
+ */
 @FunctionalInterface
 public interface QueueReadCallback {
     void read(Queue queue);

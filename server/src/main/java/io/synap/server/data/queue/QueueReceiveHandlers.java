@@ -16,7 +16,7 @@ import io.synap.server.core.value.RequestParameters;
 import io.synap.server.core.value.ResultEncoder;
 import java.util.List;
 
-/** Handles the commands that receive messages and can wait for them. Confined to one event loop. */
+/** Handles the commands that receive messages, with optional long polling. Confined to one event loop. */
 final class QueueReceiveHandlers {
     /** The form of the result. */
     private enum Form {
@@ -28,22 +28,22 @@ final class QueueReceiveHandlers {
         FIELDS
     }
 
-    /** The arguments of a command; they stay valid while it waits. */
+    /** The parsed arguments of a command, which stay valid during a long poll. */
     private record Options(
             int messagesMax,
             long leaseMillis,
             long waitMillis,
             boolean noAck,
-            QueuePayloadJsonCodec.Form payload,
+            QueuePayloadJsonCodec.Form payloadForm,
             Form form) {}
 
-    private final QueueServiceAdapter store;
+    private final QueueServiceAdapter adapter;
 
     private final CommandLimits limits;
     private final QueueMessageJsonWriter json;
 
-    QueueReceiveHandlers(QueueServiceAdapter store, CommandLimits limits, QueueMessageJsonWriter json) {
-        this.store = store;
+    QueueReceiveHandlers(QueueServiceAdapter adapter, CommandLimits limits, QueueMessageJsonWriter json) {
+        this.adapter = adapter;
         this.limits = limits;
         this.json = json;
     }
@@ -55,74 +55,74 @@ final class QueueReceiveHandlers {
     }
 
     private void receive(CommandCall call) {
-        store.readQueue(call);
+        adapter.readQueue(call);
         RequestParameters arguments = call.arguments();
         long max = IntegerArguments.inRange(arguments, QueueFields.MAX, 1, limits.batchMax());
-        store.readConsumer(call);
+        adapter.readConsumer(call);
         receive(call, options(arguments, (int) max, QueuePayloadJsonCodec.Form.TEXT, Form.LIST));
     }
 
-    /** Receives one message for the short routes. */
+    /** Receives one message for the route of the hivellm/synap-compatible API. */
     private void consumeFields(CommandCall call) {
         consume(call, Form.FIELDS);
     }
 
     private void consume(CommandCall call, Form form) {
-        store.readQueue(call);
-        call.name(1, store.consumer, QueueFields.CONSUMER_ID.name(), DeliveryFields.CONSUMER.name());
+        adapter.readQueue(call);
+        call.name(1, adapter.consumer, QueueFields.CONSUMER_ID.name(), DeliveryFields.CONSUMER.name());
         receive(call, options(call.arguments(), 1, QueuePayloadJsonCodec.Form.OCTETS, form));
     }
 
     private static Options options(
-            RequestParameters arguments, int max, QueuePayloadJsonCodec.Form payload, Form form) {
-        long lease = lease(arguments);
-        long wait = IntegerArguments.millis(arguments, CommonCommandFields.WAIT_MS);
+            RequestParameters arguments, int max, QueuePayloadJsonCodec.Form payloadForm, Form form) {
+        long leaseMillis = leaseMillis(arguments);
+        long waitMillis = IntegerArguments.millis(arguments, CommonCommandFields.WAIT_MS);
         return new Options(
                 max,
-                lease,
-                wait,
+                leaseMillis,
+                waitMillis,
                 arguments.flag(DeliveryFields.NO_ACK),
-                QueuePayloadJsonCodec.Form.of(arguments.textOrNull(QueueFields.TYPE), payload),
+                QueuePayloadJsonCodec.Form.of(arguments.textOrNull(QueueFields.TYPE), payloadForm),
                 form);
     }
 
     /** The length of the lease in milliseconds; 0 for the queue's setting. */
-    static long lease(RequestParameters arguments) {
+    static long leaseMillis(RequestParameters arguments) {
         boolean inSeconds = arguments.has(QueueFields.ACK_DEADLINE_SECS);
         if (!arguments.has(QueueFields.LEASE_MS) && !inSeconds) {
             return 0;
         }
-        long lease = inSeconds
-                ? QueueSettingsJsonParser.millis(arguments.integer(QueueFields.ACK_DEADLINE_SECS))
+        long leaseMillis = inSeconds
+                ? QueueSettingsJsonParser.secondsToMillis(arguments.integer(QueueFields.ACK_DEADLINE_SECS))
                 : arguments.integer(QueueFields.LEASE_MS);
-        if (!QueueSetting.LEASE_MILLIS.allows(lease)) {
+        if (!QueueSetting.LEASE_MILLIS.allows(leaseMillis)) {
             throw JsonObjectReader.invalid("the lease must be from 1 to " + QueueSetting.MILLIS_MAX + " milliseconds");
         }
-        return lease;
+        return leaseMillis;
     }
 
     private void receive(CommandCall call, Options options) {
         int received = 0;
-        boolean absent = false;
+        boolean queueAbsent = false;
         try {
-            received = receive(store.queue, store.consumer, options);
-        } catch (SynapException refused) {
-            absent = QueueServiceAdapter.isAbsent(refused.code(), call);
-            if (!absent) {
-                throw refused;
+            received = receive(adapter.queue, adapter.consumer, options);
+        } catch (SynapException e) {
+            queueAbsent = QueueServiceAdapter.isAbsent(e.code(), call);
+            if (!queueAbsent) {
+                throw e;
             }
         }
-        if (received > 0 || absent || options.waitMillis == 0) {
+        if (received > 0 || queueAbsent || options.waitMillis == 0) {
             if (received == 0) {
                 call.missed();
             }
             write(call.out(), options);
             return;
         }
-        NativeByteString queue = new NativeByteString().set(store.queue.toArray());
-        NativeByteString consumer = new NativeByteString().set(store.consumer.toArray());
-        LongPollReply poll = (out, last) -> {
-            boolean done = receive(queue, consumer, options) > 0 || last;
+        NativeByteString queue = new NativeByteString().set(adapter.queue.toArray());
+        NativeByteString consumer = new NativeByteString().set(adapter.consumer.toArray());
+        LongPollReply poll = (out, lastAttempt) -> {
+            boolean done = receive(queue, consumer, options) > 0 || lastAttempt;
             if (done) {
                 write(out, options);
             }
@@ -132,30 +132,30 @@ final class QueueReceiveHandlers {
     }
 
     private int receive(NativeByteString queue, NativeByteString consumer, Options options) {
-        store.commands().admit(queue, consumer, options.noAck);
-        return store.receive(queue, consumer, options.messagesMax, options.leaseMillis, options.noAck);
+        adapter.queueService().admitConsumer(queue, consumer, options.noAck);
+        return adapter.receive(queue, consumer, options.messagesMax, options.leaseMillis, options.noAck);
     }
 
     private void write(ResultEncoder out, Options options) {
-        QueueMessageCopyBuffer messages = store.receiver().messages();
+        QueueMessageCopyBuffer messages = adapter.receiver().messages();
         out.beginObject();
         switch (options.form) {
-            case LIST -> json.receivedAll(out, messages, store.maxDeliveries(), options.payload);
+            case LIST -> json.writeReceivedBatch(out, messages, adapter.maxDeliveries(), options.payloadForm);
             case OBJECT -> {
                 out.name("message");
                 if (messages.count() == 0) {
                     out.nullValue();
                 } else {
                     out.beginObject().name("id").text(QueueMessageJsonWriter.id(messages.message(0)));
-                    json.received(out, messages, 0, store.maxDeliveries(), options.payload);
+                    json.writeReceived(out, messages, 0, adapter.maxDeliveries(), options.payloadForm);
                     out.endObject();
                 }
             }
             case FIELDS -> {
                 if (messages.count() == 0) {
-                    QueueMessageJsonWriter.nothing(out);
+                    QueueMessageJsonWriter.writeNullFields(out);
                 } else {
-                    json.received(out, messages, 0, store.maxDeliveries(), options.payload);
+                    json.writeReceived(out, messages, 0, adapter.maxDeliveries(), options.payloadForm);
                 }
             }
         }

@@ -33,21 +33,39 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue service for all transports. Confined to the thread of its accessor. Arguments must stay valid during the
- * call; an outcome is valid until the next call.
+ * The queue API that all transports share. It validates arguments, encodes an operation, and executes it through a
+ * {@link ShardAccessor}, which locks the queue's shard and appends to the operation log. The rules for ordering, leases
+ * and dead letters are in the engine, because replay must repeat them.
  *
- * <p>A SynapException such as INVALID_ARGUMENT, MESSAGE_TOO_LARGE or OUT_OF_MEMORY means that nothing was changed. An outcome
- * has a rejection if the queue refused the command, and an error for each message that the queue refused.
+ * <p>A published message is ready, delayed, or waiting behind an older one with the same ordering key. {@link #receive}
+ * leases it to a consumer. An ack removes it, a nack or an expired lease requeues it, and a reject or too many failed
+ * deliveries dead-letter it. A redrive requeues dead letters.
+ *
+ * <p>An operation on several messages is built in three steps, with no other write in between:
+ *
+ * <ol>
+ *   <li>A method such as {@link #beginPublish} or {@link #beginAck} starts the operation.
+ *   <li>{@code add}, {@link #addDelivery} or {@link #addId} appends each item.
+ *   <li>{@link #publish} or {@link #settle} executes the operation.
+ * </ol>
+ *
+ * <p>A {@link SynapException} such as INVALID_ARGUMENT, MESSAGE_TOO_LARGE or OUT_OF_MEMORY means that nothing was
+ * changed. An {@link OperationOutcome} has a rejection if the queue refused the whole operation, and an item error for
+ * each message that the queue refused.
+ *
+ * <p>Confined to the thread of its accessor. Arguments must stay valid during the call; an outcome is valid until the
+ * next call.
  */
 public final class QueueService {
     private final ShardAccessor access;
     private final QueueLimits limits;
     private final OperationWriter writer = new OperationWriter();
-    /** Messages in the operation that is being written. */
-    private int messages;
-    /** Flags of each message ID in that operation. */
+    /** The number of messages in the operation that is being built. */
+    private int messageCount;
+    /** The flag bits that {@link #addId} sets on each message ID. */
     private long idFlags;
 
+    /** The shard of the current operation or read, for {@link #retainLarge}. */
     private int shard;
 
     public QueueService(ShardAccessor access, QueueLimits limits) {
@@ -68,7 +86,7 @@ public final class QueueService {
     public OperationOutcome configure(NativeRange queue, Mode mode, Map<QueueSetting, Long> changes) {
         QueueArgumentValidator.check(
                 queue.length() > 0 && queue.length() <= QueueLimits.QUEUE_NAME_BYTES_MAX,
-                "a queue's name has 1 to 512 bytes");
+                "a queue name must have 1 to 512 bytes");
         begin(OperationType.QUEUE_CONFIGURE, queue);
         writer.putByte(mode.code() | QueueOperationCodec.CONTINUES_IDS);
         changes.forEach((setting, value) -> {
@@ -78,21 +96,21 @@ public final class QueueService {
         if (mode != Mode.UPDATE && !exists(queue)) {
             RetainedHeapLimit.check();
             if (access.queueCount() >= limits.queuesMax()) {
-                throw LimitHitCounter.QUEUES.refuses(new SynapException(ErrorCode.LIMIT_REACHED));
+                throw LimitHitCounter.QUEUES.recordRefusal(new SynapException(ErrorCode.LIMIT_REACHED));
             }
         }
         return write(ShardAccessor.noSink());
     }
 
-    /** Stops deliveries, or starts them again. */
+    /** Pauses or resumes deliveries. */
     public OperationOutcome pause(NativeRange queue, boolean paused) {
         return configure(queue, Mode.UPDATE, Map.of(QueueSetting.PAUSED, paused ? 1L : 0L));
     }
 
-    /** As {@link #delete(NativeRange)}, for a client: an internal queue needs {@code force}. */
+    /** Like {@link #delete(NativeRange)}, for a client request: deleting an internal queue requires {@code force}. */
     public OperationOutcome delete(NativeRange queue, boolean force) {
         if (!force && InternalQueues.isInternal(queue.toArray())) {
-            throw InternalRoomRegistry.needsForce("queue");
+            throw InternalRoomRegistry.forceRequiredError("queue");
         }
         return delete(queue);
     }
@@ -101,17 +119,17 @@ public final class QueueService {
     public OperationOutcome delete(NativeRange queue) {
         begin(OperationType.QUEUE_DELETE, queue);
         OperationOutcome outcome = write(ShardAccessor.noSink());
-        access.deliveries().emptied(queue.address(), queue.length());
+        access.deliveries().onQueueEmptied(queue.address(), queue.length());
         return outcome;
     }
 
-    /** Removes messages; the outcome's number is how many. */
+    /** Removes the messages in a scope; the outcome's number is their count. */
     public OperationOutcome purge(NativeRange queue, Scope scope) {
         begin(OperationType.QUEUE_PURGE, queue);
-        writer.putByte(scope.code() | QueueOperationCodec.FORGETS_DEDUP);
+        writer.putByte(scope.code() | QueueOperationCodec.CLEARS_DEDUP_IDS);
         OperationOutcome outcome = write(ShardAccessor.noSink());
         if (scope == Scope.ALL) {
-            access.deliveries().emptied(queue.address(), queue.length());
+            access.deliveries().onQueueEmptied(queue.address(), queue.length());
         }
         return outcome;
     }
@@ -165,7 +183,7 @@ public final class QueueService {
         if (outcome.rejection() == ErrorCode.MESSAGE_TOO_LARGE) {
             throw new SynapException(
                     ErrorCode.MESSAGE_TOO_LARGE,
-                    (messages == 1 ? "the message is" : "the " + messages + " messages are")
+                    (messageCount == 1 ? "the message is" : "the " + messageCount + " messages are")
                             + " larger than all that the queue may hold (max_depth, max_bytes)");
         }
         return outcome;
@@ -190,9 +208,9 @@ public final class QueueService {
     }
 
     /**
-     * Delivers messages to the sink, as {@link io.synap.engine.queue.QueueMessageBlock}, under the shard's lock. The outcome's number is
-     * how many; 0 if the queue is empty or paused, or the consumer has the maximum number of messages. Rejections:
-     * QUEUE_NOT_FOUND, LIMIT_REACHED if too many consumers have messages in flight.
+     * Delivers messages to the sink as {@link io.synap.engine.queue.QueueMessageBlock} addresses, under the shard's
+     * lock. The outcome's number is their count; 0 if the queue is empty or paused, or the consumer has reached its
+     * prefetch limit. Rejections: QUEUE_NOT_FOUND, LIMIT_REACHED if too many consumers have messages in flight.
      *
      * @param leaseMillis 0 for the queue's setting
      * @param noAck whether delivery removes the messages
@@ -206,7 +224,7 @@ public final class QueueService {
             OperationResultSink sink) {
         QueueArgumentValidator.check(
                 consumer.length() > 0 && consumer.length() <= QueueLimits.CONSUMER_NAME_BYTES_MAX,
-                "a consumer's name has 1 to 256 bytes");
+                "a consumer name must have 1 to 256 bytes");
         checkCount(messagesMax);
         QueueArgumentValidator.check(
                 leaseMillis >= 0 && leaseMillis <= QueueSetting.MILLIS_MAX, "the lease is out of range");
@@ -223,7 +241,7 @@ public final class QueueService {
      *
      * @throws SynapException LIMIT_REACHED if the consumer is unknown and the heap has no capacity for it
      */
-    public void admit(NativeRange queue, NativeRange consumer, boolean noAck) {
+    public void admitConsumer(NativeRange queue, NativeRange consumer, boolean noAck) {
         if (!noAck && RetainedHeapLimit.isReached()) {
             read(queue, found -> {
                 if (found.consumersInFlight() >= RetainedHeapLimit.CONSUMERS_MIN
@@ -239,22 +257,22 @@ public final class QueueService {
         return access.shard(shard).queues().retainLarge(message);
     }
 
-    /** Starts to acknowledge deliveries; {@link #addDelivery} and {@link #settle} follow. */
+    /** Begins an ack operation; {@link #addDelivery} and {@link #settle} follow. */
     public void beginAck(NativeRange queue) {
         begin(OperationType.QUEUE_ACK, queue);
     }
 
     /**
-     * Starts to return deliveries to the queue; {@link #addDelivery} and {@link #settle} follow.
+     * Begins a nack operation, which requeues deliveries; {@link #addDelivery} and {@link #settle} follow.
      *
-     * @param delayMillis or {@link QueueOperationCodec#BACKOFF}, {@link QueueOperationCodec#RELEASE}, {@link QueueOperationCodec#BEHIND}, {@link
-     *     QueueOperationCodec#LOST}
+     * @param delayMillis the redelivery delay, or one of {@link QueueOperationCodec#BACKOFF},
+     *     {@link QueueOperationCodec#RELEASE}, {@link QueueOperationCodec#REQUEUE_AT_TAIL} and {@link QueueOperationCodec#LOST}
      * @param error null if the consumer reported no error
      */
     public void beginNack(NativeRange queue, long delayMillis, @Nullable NativeRange error) {
         QueueArgumentValidator.check(
                 delayMillis == QueueOperationCodec.RELEASE
-                        || delayMillis == QueueOperationCodec.BEHIND
+                        || delayMillis == QueueOperationCodec.REQUEUE_AT_TAIL
                         || delayMillis == QueueOperationCodec.LOST
                         || (delayMillis >= QueueOperationCodec.BACKOFF && delayMillis <= QueueSetting.MILLIS_MAX),
                 "the delay is out of range");
@@ -263,7 +281,7 @@ public final class QueueService {
         putError(error);
     }
 
-    /** Starts to turn deliveries into dead letters; {@link #addDelivery} and {@link #settle} follow. */
+    /** Begins a reject operation, which dead-letters deliveries; {@link #addDelivery} and {@link #settle} follow. */
     public void beginReject(NativeRange queue, @Nullable NativeRange error) {
         begin(OperationType.QUEUE_REJECT, queue);
         putError(error);
@@ -277,7 +295,9 @@ public final class QueueService {
         }
     }
 
-    /** Starts to set new leases, counted from now; {@link #addDelivery} and {@link #settle} follow. */
+    /**
+     * Begins an operation that renews leases from the current time; {@link #addDelivery} and {@link #settle} follow.
+     */
     public void beginExtend(NativeRange queue, long leaseMillis) {
         QueueArgumentValidator.check(
                 leaseMillis > 0 && leaseMillis <= QueueSetting.MILLIS_MAX, "the lease is out of range");
@@ -291,40 +311,44 @@ public final class QueueService {
         writer.putLong(id).putInt(deliveryNumber);
     }
 
-    /** Executes the operation that was started. Errors of items: MESSAGE_NOT_FOUND, LEASE_LOST. */
+    /**
+     * Executes the ack, nack, reject, extend, redrive or remove that was begun, and updates the tracking of
+     * unacknowledged deliveries. Item errors: MESSAGE_NOT_FOUND, LEASE_LOST.
+     */
     public OperationOutcome settle() {
         long operation = writer.end();
         byte type = EncodedOperation.type(operation);
-        var earlier =
-                access.deliveries().earlier(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
+        var trackedDeliveries =
+                access.deliveries().checkpoint(EncodedOperation.key(operation), EncodedOperation.keyLength(operation));
         OperationOutcome outcome = access.write(operation, ShardAccessor.noSink());
         if (type == OperationType.QUEUE_EXTEND) {
             long deadline = access.now() + RawMemory.getLong(EncodedOperation.value(operation));
             access.deliveries()
-                    .extended(
+                    .onLeasesExtended(
                             EncodedOperation.key(operation), EncodedOperation.keyLength(operation), outcome, deadline);
-        } else if (earlier != null && type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
-            // A recalled outcome is an old one: other consumers may have these messages by now.
-            earlier.settled(outcome);
+        } else if (trackedDeliveries != null && type != OperationType.QUEUE_REDRIVE && !outcome.deduplicated()) {
+            // The cached outcome of a deduplicated retry is skipped, because other consumers may have leased those
+            // messages since.
+            trackedDeliveries.removeSettled(outcome);
         }
         return outcome;
     }
 
-    /** Starts to publish dead letters again; {@link #addId} and {@link #settle} follow. */
+    /** Begins a redrive of dead letters by ID; {@link #addId} and {@link #settle} follow. */
     public void beginRedrive(NativeRange queue) {
         begin(OperationType.QUEUE_REDRIVE, queue);
         idFlags = QueueOperationCodec.WITHOUT_TTL;
     }
 
     /**
-     * Starts to remove messages; {@link #addId} and {@link #settle} follow.
+     * Begins a removal of messages by ID; {@link #addId} and {@link #settle} follow.
      *
-     * @param onlyDead whether only dead letters are found; else messages in any state
+     * @param onlyDead true to match only dead letters, false to match messages in any state
      */
     public void beginRemove(NativeRange queue, boolean onlyDead) {
         begin(OperationType.QUEUE_REMOVE, queue);
         idFlags = 0;
-        writer.putByte((onlyDead ? 1 : 0) | QueueOperationCodec.FORGETS_DEDUP);
+        writer.putByte((onlyDead ? 1 : 0) | QueueOperationCodec.CLEARS_DEDUP_IDS);
     }
 
     public void addId(long id) {
@@ -333,14 +357,14 @@ public final class QueueService {
     }
 
     /**
-     * Starts a redrive, which publishes the present dead letters that match again; the outcome's number is how many were
-     * published at once. The redrive halts if half of the messages die again. Other redrives continue. Rejections:
-     * QUEUE_NOT_FOUND; LIMIT_REACHED if 16 redrives are active.
+     * Starts a redrive of the current dead letters that match. The outcome's number is the count that was redriven
+     * immediately. The redrive halts if half of its messages are dead-lettered again. Other redrives continue.
+     * Rejections: QUEUE_NOT_FOUND; LIMIT_REACHED if 16 redrives are active.
      *
      * @param reason null for any
-     * @param error what the last error contains; null for any
-     * @param diedFrom in the node's time
-     * @param diedBefore in the node's time; 0 for no limit
+     * @param error a substring of the last error; null for any
+     * @param fromMillis the inclusive lower bound of the dead-lettering time, in node time
+     * @param beforeMillis the exclusive upper bound, in node time; 0 for no limit
      * @param messagesMax 0 for all
      * @param perSecond 0 for no limit
      */
@@ -348,20 +372,20 @@ public final class QueueService {
             NativeRange queue,
             @Nullable DeathReason reason,
             @Nullable NativeRange error,
-            long diedFrom,
-            long diedBefore,
+            long fromMillis,
+            long beforeMillis,
             long messagesMax,
             int perSecond) {
         int errorLength = error == null ? 0 : error.length();
         QueueArgumentValidator.check(errorLength <= ErrorTextTruncator.BYTES_MAX, "the error is too long");
-        QueueArgumentValidator.check(diedFrom >= 0 && diedBefore >= 0, "a time is out of range");
+        QueueArgumentValidator.check(fromMillis >= 0 && beforeMillis >= 0, "a time is out of range");
         QueueArgumentValidator.check(messagesMax >= 0 && perSecond >= 0, "the count or the rate is negative");
         begin(OperationType.QUEUE_BEGIN_REDRIVE, queue);
         int code = reason == null ? 0 : reason.code();
-        writer.putByte(code | QueueOperationCodec.REDRIVES_BESIDE | QueueOperationCodec.REDRIVES_WITHOUT_TTL)
+        writer.putByte(code | QueueOperationCodec.REDRIVES_CONCURRENTLY | QueueOperationCodec.REDRIVES_WITHOUT_TTL)
                 .putBytes(error == null ? 0 : error.address(), errorLength)
-                .putLong(diedFrom)
-                .putLong(diedBefore)
+                .putLong(fromMillis)
+                .putLong(beforeMillis)
                 .putLong(messagesMax)
                 .putInt(perSecond);
         return write(ShardAccessor.noSink());
@@ -379,10 +403,10 @@ public final class QueueService {
      * @throws SynapException QUEUE_NOT_FOUND
      */
     public void read(NativeRange name, QueueReadCallback reader) {
-        Shard opened = access.open(name.address(), name.length());
-        shard = opened.index();
+        Shard lockedShard = access.open(name.address(), name.length());
+        shard = lockedShard.index();
         try {
-            Queue queue = opened.queues().find(name.address(), name.length());
+            Queue queue = lockedShard.queues().find(name.address(), name.length());
             if (queue == null) {
                 throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
             }
@@ -393,9 +417,9 @@ public final class QueueService {
     }
 
     public boolean exists(NativeRange queue) {
-        Shard opened = access.open(queue.address(), queue.length());
+        Shard lockedShard = access.open(queue.address(), queue.length());
         try {
-            return opened.queues().find(queue.address(), queue.length()) != null;
+            return lockedShard.queues().find(queue.address(), queue.length()) != null;
         } finally {
             access.close();
         }
@@ -442,7 +466,7 @@ public final class QueueService {
         return next[0];
     }
 
-    /** As {@link #deadLetters}, for the messages in all other states. */
+    /** Like {@link #deadLetters}, but for the messages in all other states. */
     public long messages(NativeRange name, long cursor, int countMax, OperationResultSink sink) {
         checkCount(countMax);
         long[] next = new long[1];
@@ -450,20 +474,24 @@ public final class QueueService {
         return next[0];
     }
 
-    /** The accepted names of the queues after a name, or of the first queues for null, in unsigned byte order. */
-    public List<byte[]> names(byte @Nullable [] after, int countMax, Predicate<byte[]> accepted) {
+    /**
+     * Lists the queue names that pass the filter, in unsigned byte order.
+     *
+     * @param after the name after which to start; null for the first page
+     */
+    public List<byte[]> names(byte @Nullable [] after, int countMax, Predicate<byte[]> filter) {
         List<byte[]> names = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
-            Shard opened = access.openAt(index);
+            Shard lockedShard = access.openAt(index);
             try {
-                int taken = 0;
-                for (Queue queue : opened.queues().after(after)) {
-                    if (taken == countMax) {
+                int count = 0;
+                for (Queue queue : lockedShard.queues().after(after)) {
+                    if (count == countMax) {
                         break;
                     }
-                    if (accepted.test(queue.name())) {
+                    if (filter.test(queue.name())) {
                         names.add(queue.name());
-                        taken++;
+                        count++;
                     }
                 }
             } finally {
@@ -475,17 +503,17 @@ public final class QueueService {
     }
 
     private void begin(byte type, NativeRange queue) {
-        messages = 0;
+        messageCount = 0;
         writer.begin(type, queue.address(), queue.length());
         shard = HashSlots.shardOf(queue.address(), queue.length());
     }
 
     private void countMessage() {
-        QueueArgumentValidator.check(++messages <= QueueLimits.BATCH_MAX, "more than 10000 messages at once");
+        QueueArgumentValidator.check(++messageCount <= QueueLimits.BATCH_MAX, "more than 10000 messages at once");
     }
 
     private static void checkCount(int count) {
-        QueueArgumentValidator.check(count > 0 && count <= QueueLimits.BATCH_MAX, "the count is not in 1 to 10000");
+        QueueArgumentValidator.check(count > 0 && count <= QueueLimits.BATCH_MAX, "the count must be from 1 to 10000");
     }
 
     private OperationOutcome write(OperationResultSink sink) {

@@ -24,17 +24,17 @@ final class QueueServiceAdapter {
     final NativeByteString consumer = new NativeByteString();
 
     private final QueueBatchReceiver receiver;
-    private final QueueService commands;
+    private final QueueService queueService;
 
     private int maxDeliveries;
 
     QueueServiceAdapter(QueueBatchReceiver receiver) {
         this.receiver = receiver;
-        this.commands = receiver.commands();
+        this.queueService = receiver.queueService();
     }
 
-    QueueService commands() {
-        return commands;
+    QueueService queueService() {
+        return queueService;
     }
 
     QueueBatchReceiver receiver() {
@@ -42,7 +42,7 @@ final class QueueServiceAdapter {
     }
 
     long now() {
-        return commands.access().now();
+        return queueService.access().now();
     }
 
     /** Begins a command: reads the name of its queue, and drops the messages that an earlier command has left in the receiver. */
@@ -52,7 +52,7 @@ final class QueueServiceAdapter {
         if (queue.length() > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
         }
-        call.allowed().requireQueue(commands.access(), queue);
+        call.accessFilter().requireQueue(queueService.access(), queue);
         call.setMetricSubject(queue);
     }
 
@@ -66,38 +66,43 @@ final class QueueServiceAdapter {
     }
 
     /** Receives messages, as {@link QueueBatchReceiver#receive} does. */
-    int receive(NativeRange from, NativeRange by, int messagesMax, long leaseMillis, boolean noAck) {
-        // Read first, because the shard can leave at any time after the messages were received.
-        maxDeliveries = (int) QueueStatsSnapshot.setting(commands, from, QueueSetting.MAX_DELIVERIES);
-        ensureLogCapacity(RECEIVE_LOG_BYTES + (long) by.length());
-        return receiver.receive(from, by, messagesMax, leaseMillis, noAck);
+    int receive(NativeRange queueName, NativeRange consumerName, int messagesMax, long leaseMillis, boolean noAck) {
+        // Read the setting first, because the shard can migrate at any time after the messages were received.
+        maxDeliveries = (int) QueueStatsSnapshot.setting(queueService, queueName, QueueSetting.MAX_DELIVERIES);
+        ensureLogCapacity(RECEIVE_LOG_BYTES + (long) consumerName.length());
+        return receiver.receive(queueName, consumerName, messagesMax, leaseMillis, noAck);
     }
 
-    /** The setting of the queue that was last received from, for messages that have none. */
+    /**
+     * Returns {@code max_deliveries} of the queue of the last receive. It applies to messages without a limit of their
+     * own.
+     */
     int maxDeliveries() {
         return maxDeliveries;
     }
 
-    QueueStatsSnapshot report() {
-        return QueueStatsSnapshot.of(commands, queue);
+    QueueStatsSnapshot stats() {
+        return QueueStatsSnapshot.of(queueService, queue);
     }
 
     /**
-     * Delays the command until the log has capacity for an operation with the queue's name and that many more bytes.
+     * Checks that the log has capacity for an operation with the queue's name and {@code bytes} more.
+     *
+     * @throws WalFullException if not; the command is then retried later
      */
     void ensureLogCapacity(long bytes) {
-        if (!commands.access().hasLogSpace(bytes + queue.length() + OVERHEAD_BYTES)) {
+        if (!queueService.access().hasLogSpace(bytes + queue.length() + OVERHEAD_BYTES)) {
             throw new WalFullException();
         }
     }
 
-    /** Delays the command until the log has capacity for the operation that is being written. */
+    /** Like {@link #ensureLogCapacity}, for the operation that is being built. */
     void ensureLogCapacityForOperation() {
-        ensureLogCapacity(commands.operationBytes());
+        ensureLogCapacity(queueService.operationBytes());
     }
 
     /** Whether the queue does not exist and the client expects an empty result instead of an error. */
     static boolean isAbsent(@Nullable ErrorCode rejection, CommandCall call) {
-        return rejection == ErrorCode.QUEUE_NOT_FOUND && call.answersAbsence();
+        return rejection == ErrorCode.QUEUE_NOT_FOUND && call.treatsMissingAsEmpty();
     }
 }

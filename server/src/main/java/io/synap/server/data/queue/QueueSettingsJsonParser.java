@@ -32,18 +32,21 @@ final class QueueSettingsJsonParser {
         };
     }
 
-    /** The hivellm/synap-compatible API has leases in seconds, 0 for the default, and retries instead of deliveries. */
+    /**
+     * Reads the settings of the hivellm/synap-compatible API, which gives leases in seconds (0 for the default) and
+     * counts retries instead of deliveries.
+     */
     private static void readCompat(JsonObjectReader fields, Map<QueueSetting, Long> changes) {
-        long lease = fields.integer(QueueFields.ACK_DEADLINE_SECS, 0);
-        if (lease != 0) {
-            QueueSettingNames.put(changes, QueueSetting.LEASE_MILLIS, "ack_deadline_secs", millis(lease));
+        long leaseSeconds = fields.integer(QueueFields.ACK_DEADLINE_SECS, 0);
+        if (leaseSeconds != 0) {
+            QueueSettingNames.put(changes, QueueSetting.LEASE_MILLIS, "ack_deadline_secs", secondsToMillis(leaseSeconds));
         }
         if (fields.has(QueueFields.DEFAULT_MAX_RETRIES)) {
             QueueSettingNames.put(
                     changes,
                     QueueSetting.MAX_DELIVERIES,
                     "default_max_retries",
-                    deliveries(fields.integer(QueueFields.DEFAULT_MAX_RETRIES)));
+                    retriesToDeliveries(fields.integer(QueueFields.DEFAULT_MAX_RETRIES)));
         }
         if (fields.has(QueueFields.PREFETCH_LIMIT)) {
             QueueSettingNames.put(
@@ -52,12 +55,12 @@ final class QueueSettingsJsonParser {
     }
 
     /** Converts seconds to milliseconds; -1, which every setting refuses, if the result would overflow. */
-    static long millis(long seconds) {
+    static long secondsToMillis(long seconds) {
         return seconds < 0 || seconds > Long.MAX_VALUE / MILLIS_PER_SECOND ? -1 : seconds * MILLIS_PER_SECOND;
     }
 
     /** Converts retries to deliveries; -1, which every setting refuses, if there is no such number. */
-    static long deliveries(long retries) {
+    static long retriesToDeliveries(long retries) {
         return retries < 0 || retries == Long.MAX_VALUE ? -1 : retries + 1;
     }
 }

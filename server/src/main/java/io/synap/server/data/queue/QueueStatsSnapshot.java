@@ -23,7 +23,7 @@ public final class QueueStatsSnapshot {
     private final byte[] name;
     private final long[] settings = new long[QueueSetting.values().length];
     private final long[] counters = new long[QueueCounter.values().length];
-    private final long[] messages = new long[QueueMessageState.values().length];
+    private final long[] countsByState = new long[QueueMessageState.values().length];
     private final long[] readyByPriority = new long[PRIORITIES];
     private final long bytes;
     private final long oldestReadyMillis;
@@ -39,7 +39,7 @@ public final class QueueStatsSnapshot {
             counters[index(counter)] = queue.counter(counter);
         }
         for (QueueMessageState state : QueueMessageState.values()) {
-            messages[index(state)] = queue.count(state);
+            countsByState[index(state)] = queue.count(state);
         }
         for (int priority = 0; priority < PRIORITIES; priority++) {
             readyByPriority[priority] = queue.readyCount(priority);
@@ -47,7 +47,7 @@ public final class QueueStatsSnapshot {
         bytes = queue.bytes();
         oldestReadyMillis = queue.oldestReadyMillis();
         consumers = queue.consumersInFlight();
-        redrive = queue.redrive();
+        redrive = queue.redriveStatus();
     }
 
     /**
@@ -55,10 +55,10 @@ public final class QueueStatsSnapshot {
      *
      * @throws io.synap.protocol.error.SynapException QUEUE_NOT_FOUND
      */
-    public static QueueStatsSnapshot of(QueueService commands, NativeRange name) {
-        List<QueueStatsSnapshot> reports = new ArrayList<>(1);
-        commands.read(name, queue -> reports.add(new QueueStatsSnapshot(queue)));
-        return reports.getFirst();
+    public static QueueStatsSnapshot of(QueueService queueService, NativeRange name) {
+        List<QueueStatsSnapshot> result = new ArrayList<>(1);
+        queueService.read(name, queue -> result.add(new QueueStatsSnapshot(queue)));
+        return result.getFirst();
     }
 
     /**
@@ -66,9 +66,9 @@ public final class QueueStatsSnapshot {
      *
      * @throws io.synap.protocol.error.SynapException QUEUE_NOT_FOUND
      */
-    public static long setting(QueueService commands, NativeRange name, QueueSetting setting) {
+    public static long setting(QueueService queueService, NativeRange name, QueueSetting setting) {
         long[] value = new long[1];
-        commands.read(name, queue -> value[0] = queue.setting(setting));
+        queueService.read(name, queue -> value[0] = queue.setting(setting));
         return value[0];
     }
 
@@ -77,7 +77,7 @@ public final class QueueStatsSnapshot {
         return new QueueStatsSnapshot(queue);
     }
 
-    // An index is not stored, so the order of the constants can change.
+    // The ordinals are never persisted, so the constants may be reordered.
     @SuppressWarnings("EnumOrdinal")
     private static int index(Enum<?> constant) {
         return constant.ordinal();
@@ -98,7 +98,7 @@ public final class QueueStatsSnapshot {
     }
 
     public long count(QueueMessageState state) {
-        return messages[index(state)];
+        return countsByState[index(state)];
     }
 
     /** Messages in all states except dead letters. */
@@ -126,10 +126,10 @@ public final class QueueStatsSnapshot {
 
     /** The settings by their JSON names. */
     public Map<String, Object> settings() {
-        Map<String, Object> all = new LinkedHashMap<>();
+        Map<String, Object> fields = new LinkedHashMap<>();
         for (QueueSetting setting : QueueSetting.values()) {
             long value = setting(setting);
-            all.put(
+            fields.put(
                     QueueSettingNames.of(setting),
                     switch (setting) {
                         case OVERFLOW -> QueueSettingNames.overflow(value);
@@ -137,27 +137,27 @@ public final class QueueStatsSnapshot {
                         default -> value;
                     });
         }
-        return all;
+        return fields;
     }
 
-    /** The statistics by their JSON names: present values, then counters. */
+    /** Returns the statistics by their JSON names: gauges first, then counters. */
     public Map<String, Object> metrics(long now) {
-        Map<String, Object> all = new LinkedHashMap<>();
-        all.put("depth", depth());
-        all.put("consumers", (long) consumers);
-        all.put("ready", count(QueueMessageState.READY));
-        all.put("delayed", count(QueueMessageState.DELAYED));
-        all.put("waiting", count(QueueMessageState.WAITING));
-        all.put("in_flight", count(QueueMessageState.LEASED));
-        all.put("dead_letters", count(QueueMessageState.DEAD));
-        all.put("bytes", bytes);
-        all.put("oldest_ready_age_ms", oldestReadyAgeMillis(now));
-        all.put("ready_by_priority", readyByPriority());
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("depth", depth());
+        fields.put("consumers", (long) consumers);
+        fields.put("ready", count(QueueMessageState.READY));
+        fields.put("delayed", count(QueueMessageState.DELAYED));
+        fields.put("waiting", count(QueueMessageState.WAITING));
+        fields.put("in_flight", count(QueueMessageState.LEASED));
+        fields.put("dead_letters", count(QueueMessageState.DEAD));
+        fields.put("bytes", bytes);
+        fields.put("oldest_ready_age_ms", oldestReadyAgeMillis(now));
+        fields.put("ready_by_priority", readyByPriority());
         for (QueueCounter counter : QueueCounter.values()) {
-            all.put(nameOf(counter), counters[index(counter)]);
+            fields.put(nameOf(counter), counters[index(counter)]);
         }
-        all.put("redrive", redrive());
-        return all;
+        fields.put("redrive", redrive());
+        return fields;
     }
 
     /** The state of the redrive by JSON names. */
@@ -166,7 +166,7 @@ public final class QueueStatsSnapshot {
         state.put("active", redrive.active());
         state.put("halted", redrive.halted());
         state.put("redriven", redrive.redriven());
-        state.put("died_again", redrive.diedAgain());
+        state.put("died_again", redrive.deadLetteredAgain());
         return state;
     }
 

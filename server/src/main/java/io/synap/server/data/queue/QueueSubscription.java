@@ -32,25 +32,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A consumer that receives messages of a queue as they arrive. Confined to its event loop.
+ * A push consumer, which receives the messages of a queue as they arrive. Confined to its event loop.
  *
- * <p>All waiting consumers of a queue form a wait queue. A subscription is in the wait queue while it can take
- * messages, and moves to the end of the wait queue with each delivery. It leaves the wait queue while the client has
- * {@code prefetch} unacknowledged messages or does not read from its connection. {@link UnackedDeliveryTracker} reports
- * acknowledgements. It does not report leases that expire, so the subscription reads the queue when the next lease
- * should have expired.
+ * <p>All waiting consumers of a queue form a FIFO wait queue. A subscription is in the wait queue while it can take
+ * messages, and moves to the tail with each delivery, so consumers are served round-robin. It leaves the wait queue, as
+ * backpressure, while:
+ *
+ * <ul>
+ *   <li>the client has {@code prefetch} unacknowledged messages,
+ *   <li>the client does not read from its connection, or
+ *   <li>the operation log is full.
+ * </ul>
+ *
+ * <p>{@link UnackedDeliveryTracker} reports acknowledgements, which resume the subscription. It does not report expired
+ * leases, so the subscription checks the queue at the earliest lease deadline.
+ *
+ * <p>The subscription ends with an error if the queue is deleted or its shard migrates. Closing requeues the
+ * unacknowledged messages. If that fails, they are requeued when their leases expire.
  */
 final class QueueSubscription implements SubscriptionHandle {
     private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
-    /** Messages of one turn of the event loop if no other consumer waits. */
-    private static final int ALONE_MAX = 64;
-    /** Unacknowledged messages of a subscription while the heap is full, because each of them takes some. */
-    private static final int PREFETCH_OF_FULL_HEAP = 10;
+    /** Maximum number of messages in one event loop iteration if no other consumer waits. */
+    private static final int SOLE_CONSUMER_MESSAGES_MAX = 64;
+    /** The prefetch limit while the heap is full, because each unacknowledged message uses heap. */
+    private static final int FULL_HEAP_PREFETCH = 10;
 
-    /** Deliveries that are read or returned while the shard is locked once. */
-    private static final int SLICE = 256;
+    /** The number of deliveries that are checked or requeued in one acquisition of the shard's lock. */
+    private static final int DELIVERIES_PER_SLICE = 256;
     /** Minimum time between two checks for expired leases. */
-    private static final long CHECK_MILLIS_MIN = 100;
+    private static final long LEASE_CHECK_MILLIS_MIN = 100;
 
     /**
      * The arguments of the subscription.
@@ -74,12 +84,12 @@ final class QueueSubscription implements SubscriptionHandle {
     private final byte[] queue;
     private final int shard;
     private final UnackedDeliveryTracker.Holder unacknowledged;
-    private final ShardMoveNotifier.Watch watch;
+    private final ShardMoveNotifier.Watch migrationWatch;
     private BlockedClientRegistry.@Nullable Waiter queuedWaiter;
-    /** The next check for expired leases, at {@link #checkMillis}. */
-    private @Nullable Future<?> check;
+    /** The next check for expired leases, due at {@link #leaseCheckMillis}. */
+    private @Nullable Future<?> leaseCheck;
 
-    private long checkMillis;
+    private long leaseCheckMillis;
     private boolean waitsForLog;
     private boolean closed;
 
@@ -89,16 +99,16 @@ final class QueueSubscription implements SubscriptionHandle {
         this.sink = sink;
         queue = options.queue.toArray();
         shard = HashSlots.shardOf(queue);
-        unacknowledged = access().deliveries().open(queue, sink.loop(), this::resume, this::checkAt);
+        unacknowledged = access().deliveries().open(queue, sink.loop(), this::resume, this::scheduleLeaseCheck);
         // A subscription that is not waiting for messages must also learn that its shard has moved.
         // Its messages stay leased, so the client can still acknowledge them.
-        watch = access().groups()
-                .watches()
-                .add(1L << shard, sink.loop(), left -> end(ShardNotServedException.moving(left)));
+        migrationWatch = access().groups()
+                .moveNotifier()
+                .add(1L << shard, sink.loop(), movedShard -> end(ShardNotServedException.moving(movedShard)));
     }
 
     private ShardAccessor access() {
-        return source.store().commands().access();
+        return source.adapter().queueService().access();
     }
 
     @Override
@@ -109,14 +119,14 @@ final class QueueSubscription implements SubscriptionHandle {
     @Override
     public @Nullable Command command(String shortName) {
         return switch (shortName) {
-            case "ack" -> new Command(QueueDescriptors.ACK.name(), call -> settle(call, source.settle()::ack));
-            case "nack" -> new Command(QueueDescriptors.NACK.name(), call -> settle(call, source.settle()::nack));
+            case "ack" -> new Command(QueueDescriptors.ACK.name(), call -> settle(call, source.ackHandlers()::ack));
+            case "nack" -> new Command(QueueDescriptors.NACK.name(), call -> settle(call, source.ackHandlers()::nack));
             default -> null;
         };
     }
 
     private void settle(CommandCall call, CommandHandler handler) {
-        call.setMetricSubject(source.store().queue.set(queue));
+        call.setMetricSubject(source.adapter().queue.set(queue));
         handler.handle(call);
     }
 
@@ -134,17 +144,17 @@ final class QueueSubscription implements SubscriptionHandle {
                     access().waiters().add(DataTypeStore.Kind.QUEUE, List.of(queue), sink.loop(), this::receive);
             queuedWaiter = waiter;
             waiter.requeue();
-        } catch (ShardBusyException busy) {
-            busy.whenFree(sink.loop(), this::resume);
-        } catch (SynapException refused) {
-            end(refused);
+        } catch (ShardBusyException e) {
+            e.whenFree(sink.loop(), this::resume);
+        } catch (SynapException e) {
+            end(e);
         }
     }
 
     /** The number of messages that the client can take. */
     private int capacity() {
         int prefetch =
-                RetainedHeapLimit.isReached() ? Math.min(options.prefetch, PREFETCH_OF_FULL_HEAP) : options.prefetch;
+                RetainedHeapLimit.isReached() ? Math.min(options.prefetch, FULL_HEAP_PREFETCH) : options.prefetch;
         if (!options.noAck && unacknowledged.isFull(prefetch)) {
             return 0;
         }
@@ -160,7 +170,10 @@ final class QueueSubscription implements SubscriptionHandle {
         }
     }
 
-    /** Receives messages when it is first in the wait queue. Always false: the subscription continues to wait. */
+    /**
+     * Receives and sends messages; called at the head of the wait queue. Always returns false, so that the waiter stays
+     * registered.
+     */
     private boolean receive() {
         if (closed) {
             return false;
@@ -171,35 +184,35 @@ final class QueueSubscription implements SubscriptionHandle {
             return false;
         }
         try {
-            boolean alone = access().waiters().count(shard) == 1;
-            int most = Math.min(capacity, options.batch > 1 || !alone ? options.batch : ALONE_MAX);
-            if (source.receive(options, most) > 0) {
+            boolean soleConsumer = access().waiters().count(shard) == 1;
+            int messagesMax = Math.min(capacity, options.batch > 1 || !soleConsumer ? options.batch : SOLE_CONSUMER_MESSAGES_MAX);
+            if (source.receive(options, messagesMax) > 0) {
                 deliver();
             }
-        } catch (WalFullException full) {
+        } catch (WalFullException e) {
             waitForLog();
-        } catch (ShardBusyException busy) {
-            // The waiter tries again.
-            throw busy;
-        } catch (SynapException refused) {
-            end(refused);
-        } catch (RuntimeException fault) {
-            LOG.error("a subscription to a queue failed", fault);
+        } catch (ShardBusyException e) {
+            // The waiter handles this exception by retrying.
+            throw e;
+        } catch (SynapException e) {
+            end(e);
+        } catch (RuntimeException e) {
+            LOG.error("a subscription to a queue failed", e);
             end(new SynapException(ErrorCode.INTERNAL));
         }
         return false;
     }
 
     private void deliver() {
-        QueueMessageCopyBuffer messages = source.store().receiver().messages();
+        QueueMessageCopyBuffer messages = source.adapter().receiver().messages();
         if (!options.noAck) {
             for (int i = 0; i < messages.count(); i++) {
                 long message = messages.message(i);
-                unacknowledged.took(QueueMessageBlock.id(message), QueueMessageBlock.deliveryNumber(message));
+                unacknowledged.add(QueueMessageBlock.id(message), QueueMessageBlock.deliveryNumber(message));
             }
-            checkAt(QueueMessageBlock.leaseDeadline(messages.message(0)));
+            scheduleLeaseCheck(QueueMessageBlock.leaseDeadline(messages.message(0)));
         }
-        // First, so that a message that is published in answer to these goes to the next waiter.
+        // Move to the tail before sending, so that a message published in reaction to these goes to the next waiter.
         BlockedClientRegistry.Waiter waiter = queuedWaiter;
         if (waiter != null) {
             waiter.requeue();
@@ -220,66 +233,67 @@ final class QueueSubscription implements SubscriptionHandle {
     }
 
     /** Schedules a check for expired leases, unless there is an earlier one. */
-    private void checkAt(long millis) {
-        if (closed || (check != null && checkMillis <= millis)) {
+    private void scheduleLeaseCheck(long deadlineMillis) {
+        if (closed || (leaseCheck != null && leaseCheckMillis <= deadlineMillis)) {
             return;
         }
-        if (check != null) {
-            check.cancel(false);
+        if (leaseCheck != null) {
+            leaseCheck.cancel(false);
         }
-        checkMillis = millis;
-        long wait = Math.max(CHECK_MILLIS_MIN, millis - access().now());
-        check = sink.loop().schedule(this::checkNow, wait, TimeUnit.MILLISECONDS);
+        leaseCheckMillis = deadlineMillis;
+        long delayMillis = Math.max(LEASE_CHECK_MILLIS_MIN, deadlineMillis - access().now());
+        leaseCheck = sink.loop().schedule(this::runLeaseCheck, delayMillis, TimeUnit.MILLISECONDS);
     }
 
-    private void checkNow() {
-        check = null;
+    private void runLeaseCheck() {
+        leaseCheck = null;
         if (!closed) {
             access().tick();
-            check(unacknowledged.all(), 0, Long.MAX_VALUE);
+            checkLeases(unacknowledged.all(), 0, Long.MAX_VALUE);
         }
     }
 
     /**
-     * Checks a slice of the deliveries, and the next slice in another turn of the event loop.
+     * Checks one slice of the deliveries for ended leases, and schedules the next slice for a later event loop
+     * iteration.
      *
-     * @param earliest the first deadline in the slices before
+     * @param earliest the earliest lease deadline in the previous slices
      */
-    private void check(List<Delivery> all, int from, long earliest) {
+    private void checkLeases(List<Delivery> deliveries, int from, long earliest) {
         if (closed) {
             return;
         }
-        int to = Math.min(all.size(), from + SLICE);
+        int to = Math.min(deliveries.size(), from + DELIVERIES_PER_SLICE);
         long[] deadlines = new long[to - from];
-        QueueServiceAdapter store = source.store();
+        QueueServiceAdapter adapter = source.adapter();
         try {
-            store.commands().read(store.queue.set(queue), found -> {
+            adapter.queueService().read(adapter.queue.set(queue), found -> {
                 for (int i = from; i < to; i++) {
-                    deadlines[i - from] = deadline(found, all.get(i));
+                    deadlines[i - from] = deadline(found, deliveries.get(i));
                 }
             });
-        } catch (ShardBusyException busy) {
-            busy.whenFree(sink.loop(), () -> check(all, from, earliest));
+        } catch (ShardBusyException e) {
+            e.whenFree(sink.loop(), () -> checkLeases(deliveries, from, earliest));
             return;
-        } catch (SynapException refused) {
-            end(refused);
+        } catch (SynapException e) {
+            end(e);
             return;
         }
-        // The client is shown nothing of this, so no reply waits for it.
-        var _ = access().takeAwaited();
-        long first = earliest;
+        // Discard the log position to await: the client sees nothing of this read, so no reply has to wait for a sync.
+        var _ = access().takeAwaitedPosition();
+        long nextDeadline = earliest;
         for (int i = from; i < to; i++) {
             if (deadlines[i - from] == 0) {
-                unacknowledged.ended(all.get(i));
+                unacknowledged.removeExpired(deliveries.get(i));
             } else {
-                first = Math.min(first, deadlines[i - from]);
+                nextDeadline = Math.min(nextDeadline, deadlines[i - from]);
             }
         }
-        if (to < all.size()) {
-            long soFar = first;
-            EventLoopTimeSlices.next(sink.loop(), () -> check(all, to, soFar));
-        } else if (first != Long.MAX_VALUE) {
-            checkAt(first);
+        if (to < deliveries.size()) {
+            long earliestSoFar = nextDeadline;
+            EventLoopTimeSlices.scheduleNext(sink.loop(), () -> checkLeases(deliveries, to, earliestSoFar));
+        } else if (nextDeadline != Long.MAX_VALUE) {
+            scheduleLeaseCheck(nextDeadline);
         }
     }
 
@@ -303,36 +317,36 @@ final class QueueSubscription implements SubscriptionHandle {
             return;
         }
         closed = true;
-        watch.cancel();
+        migrationWatch.cancel();
         leaveWaitQueue();
-        if (check != null) {
-            check.cancel(false);
+        if (leaseCheck != null) {
+            leaseCheck.cancel(false);
         }
         release(unacknowledged.close(), 0);
     }
 
     /** Returns deliveries to the queue. If the log is full, they return when their leases expire. */
-    private void release(List<Delivery> all, int from) {
-        if (from >= all.size()) {
+    private void release(List<Delivery> deliveries, int from) {
+        if (from >= deliveries.size()) {
             return;
         }
-        QueueServiceAdapter store = source.store();
-        QueueService commands = store.commands();
-        int to = Math.min(all.size(), from + SLICE);
+        QueueServiceAdapter adapter = source.adapter();
+        QueueService queueService = adapter.queueService();
+        int to = Math.min(deliveries.size(), from + DELIVERIES_PER_SLICE);
         try {
             access().tick();
-            commands.beginNack(store.queue.set(queue), QueueOperationCodec.LOST, null);
-            all.subList(from, to).forEach(each -> commands.addDelivery(each.id(), each.number()));
-            store.ensureLogCapacityForOperation();
-            var _ = commands.settle();
+            queueService.beginNack(adapter.queue.set(queue), QueueOperationCodec.LOST, null);
+            deliveries.subList(from, to).forEach(delivery -> queueService.addDelivery(delivery.id(), delivery.number()));
+            adapter.ensureLogCapacityForOperation();
+            var _ = queueService.settle();
             access().endBatch();
-        } catch (ShardBusyException busy) {
-            busy.whenFree(sink.loop(), () -> release(all, from));
+        } catch (ShardBusyException e) {
+            e.whenFree(sink.loop(), () -> release(deliveries, from));
             return;
-        } catch (WalFullException | SynapException refused) {
-            LOG.debug("{} unacknowledged messages return to the queue when their leases expire", all.size() - from);
+        } catch (WalFullException | SynapException e) {
+            LOG.debug("{} unacknowledged messages return to the queue when their leases expire", deliveries.size() - from);
             return;
         }
-        EventLoopTimeSlices.next(sink.loop(), () -> release(all, to));
+        EventLoopTimeSlices.scheduleNext(sink.loop(), () -> release(deliveries, to));
     }
 }

@@ -22,38 +22,38 @@ final class QueueSubscriptionSource {
 
     private static final int PREFETCH_DEFAULT = 100;
 
-    private final QueueServiceAdapter store;
+    private final QueueServiceAdapter adapter;
     private final QueueMessageJsonWriter json;
-    private final QueueAckHandlers settle;
-    private final CommandMetricsRecorder.Counter receives;
+    private final QueueAckHandlers ackHandlers;
+    private final CommandMetricsRecorder.Counter receiveCounter;
 
     QueueSubscriptionSource(
-            QueueServiceAdapter store, QueueMessageJsonWriter json, QueueAckHandlers settle, CommandRegistry registry) {
-        this.store = store;
+            QueueServiceAdapter adapter, QueueMessageJsonWriter json, QueueAckHandlers ackHandlers, CommandRegistry registry) {
+        this.adapter = adapter;
         this.json = json;
-        this.settle = settle;
-        this.receives = registry.counter(QueueDescriptors.RECEIVE.name());
+        this.ackHandlers = ackHandlers;
+        this.receiveCounter = registry.counter(QueueDescriptors.RECEIVE.name());
     }
 
     void register(CommandRegistry registry) {
-        registry.add(QueueDescriptors.SUBSCRIBE, call -> call.live().subscribe(call, this::open))
+        registry.add(QueueDescriptors.SUBSCRIBE, call -> call.subscriberSession().subscribe(call, this::open))
                 .add(QueueDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::close);
     }
 
     SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
-        boolean published = call.dialect() == ApiDialect.SHORT;
+        boolean compatibleApi = call.dialect() == ApiDialect.SHORT;
         RequestParameters arguments = call.arguments();
-        store.readQueue(call);
-        if (published) {
-            // The path names the consumer after the queue.
-            call.name(1, store.consumer, DeliveryFields.CONSUMER.name(), QueueFields.CONSUMER_ID.name());
+        adapter.readQueue(call);
+        if (compatibleApi) {
+            // The consumer is the second path variable, after the queue.
+            call.name(1, adapter.consumer, DeliveryFields.CONSUMER.name(), QueueFields.CONSUMER_ID.name());
         } else {
-            store.readConsumer(call);
+            adapter.readConsumer(call);
         }
-        if (store.consumer.length() == 0 || store.consumer.length() > QueueLimits.CONSUMER_NAME_BYTES_MAX) {
-            throw JsonObjectReader.invalid("a consumer's name has 1 to 256 bytes");
+        if (adapter.consumer.length() == 0 || adapter.consumer.length() > QueueLimits.CONSUMER_NAME_BYTES_MAX) {
+            throw JsonObjectReader.invalid("a consumer name must have 1 to 256 bytes");
         }
-        if (!store.commands().exists(store.queue)) {
+        if (!adapter.queueService().exists(adapter.queue)) {
             throw new SynapException(ErrorCode.QUEUE_NOT_FOUND);
         }
         long prefetchMax = QueueFields.SUBSCRIPTION_PREFETCH.max();
@@ -63,29 +63,29 @@ final class QueueSubscriptionSource {
                 arguments.has(CommonCommandFields.CREDIT) ? prefetchMax : PREFETCH_DEFAULT);
         QueuePayloadJsonCodec.Form form = QueuePayloadJsonCodec.Form.of(
                 arguments.textOrNull(QueueFields.TYPE),
-                published ? QueuePayloadJsonCodec.Form.OCTETS : QueuePayloadJsonCodec.Form.TEXT);
+                compatibleApi ? QueuePayloadJsonCodec.Form.OCTETS : QueuePayloadJsonCodec.Form.TEXT);
         QueueSubscription.Options options = new QueueSubscription.Options(
-                Bytes.of(store.queue.toArray()),
-                Bytes.of(store.consumer.toArray()),
+                Bytes.of(adapter.queue.toArray()),
+                Bytes.of(adapter.consumer.toArray()),
                 prefetch,
                 Math.min(prefetch, (int) IntegerArguments.inRange(arguments, QueueFields.BATCH, 1)),
-                QueueReceiveHandlers.lease(arguments),
+                QueueReceiveHandlers.leaseMillis(arguments),
                 arguments.flag(DeliveryFields.NO_ACK),
-                new QueueDeliveryEvent.Form(form, published));
+                new QueueDeliveryEvent.Form(form, compatibleApi));
         return new QueueSubscription(this, options, sink);
     }
 
-    QueueServiceAdapter store() {
-        return store;
+    QueueServiceAdapter adapter() {
+        return adapter;
     }
 
-    QueueAckHandlers settle() {
-        return settle;
+    QueueAckHandlers ackHandlers() {
+        return ackHandlers;
     }
 
     boolean queueExists(QueueSubscription.Options options) {
-        store.commands().access().tick();
-        return store.commands().exists(store.queue.set(options.queue().toArray()));
+        adapter.queueService().access().tick();
+        return adapter.queueService().exists(adapter.queue.set(options.queue().toArray()));
     }
 
     /**
@@ -94,15 +94,15 @@ final class QueueSubscriptionSource {
      * @throws io.synap.server.core.dispatch.WalFullException if the log is full
      */
     int receive(QueueSubscription.Options options, int messagesMax) {
-        long start = System.nanoTime();
-        store.commands().access().tick();
-        store.queue.set(options.queue().toArray());
-        store.consumer.set(options.consumer().toArray());
-        int received = store.receive(store.queue, store.consumer, messagesMax, options.leaseMillis(), options.noAck());
+        long startNanos = System.nanoTime();
+        adapter.queueService().access().tick();
+        adapter.queue.set(options.queue().toArray());
+        adapter.consumer.set(options.consumer().toArray());
+        int received = adapter.receive(adapter.queue, adapter.consumer, messagesMax, options.leaseMillis(), options.noAck());
         if (received > 0) {
-            receives.done(
+            receiveCounter.record(
                     CommandMetricsRecorder.Status.OK,
-                    System.nanoTime() - start,
+                    System.nanoTime() - startNanos,
                     options.queue().toArray(),
                     null);
         }
@@ -111,28 +111,28 @@ final class QueueSubscriptionSource {
 
     /** Sends the messages that {@link #receive} received last. */
     void send(QueueSubscription.Options options, SubscriptionSink sink) {
-        QueueMessageCopyBuffer messages = store.receiver().messages();
+        QueueMessageCopyBuffer messages = adapter.receiver().messages();
         if (options.batch() > 1) {
-            sink.send(QueueDeliveryEvent.all(json, messages, store.maxDeliveries(), options.form()));
+            sink.send(QueueDeliveryEvent.batch(json, messages, adapter.maxDeliveries(), options.form()));
             return;
         }
         for (int i = 0; i < messages.count(); i++) {
-            sink.send(QueueDeliveryEvent.one(json, messages, store.maxDeliveries(), options.form(), i));
+            sink.send(QueueDeliveryEvent.single(json, messages, adapter.maxDeliveries(), options.form(), i));
         }
     }
 
     /** Ends a batch of operations; returns the log position that must be synced before the client sees their results. */
     long endBatch() {
-        store.commands().access().endBatch();
-        return store.commands().access().takeAwaited();
+        adapter.queueService().access().endBatch();
+        return adapter.queueService().access().takeAwaitedPosition();
     }
 
     void describe(QueueSubscription.Options options, ResultEncoder out) {
         QueueAdminHandlers.writeName(
-                out, "queue", store.queue.set(options.queue().toArray()));
-        store.consumer.set(options.consumer().toArray());
-        QueueAdminHandlers.writeName(out, "consumer", store.consumer);
-        QueueAdminHandlers.writeName(out, "consumer_id", store.consumer);
+                out, "queue", adapter.queue.set(options.queue().toArray()));
+        adapter.consumer.set(options.consumer().toArray());
+        QueueAdminHandlers.writeName(out, "consumer", adapter.consumer);
+        QueueAdminHandlers.writeName(out, "consumer_id", adapter.consumer);
         out.name("prefetch").number(options.prefetch()).name("batch").number(options.batch());
     }
 }

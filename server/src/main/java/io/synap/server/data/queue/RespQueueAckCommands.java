@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * receipt is 1 or an error; the reply to several receipts is an array of those.
  */
 final class RespQueueAckCommands {
-    private final QueueService queues;
+    private final QueueService queueService;
     private final DeliveryReceiptParser receipt = new DeliveryReceiptParser();
 
     // The options of the current command.
-    private int end;
+    private int receiptsEnd;
     private long delayMillis;
     private @Nullable NativeRange error;
 
-    RespQueueAckCommands(QueueService queues) {
-        this.queues = queues;
+    RespQueueAckCommands(QueueService queueService) {
+        this.queueService = queueService;
     }
 
     void register(RespCommandTable table) {
@@ -34,30 +34,30 @@ final class RespQueueAckCommands {
     }
 
     private void ack(RespCommandContext call) {
-        queues.beginAck(call.nameAt(1));
+        queueService.beginAck(call.nameAt(1));
         settle(call, 2, call.count());
     }
 
     private void nack(RespCommandContext call) {
         if (call.count() == 4 && call.is(3, "FALSE")) {
             // In the hivellm/synap-compatible API this argument tells whether the message returns to the queue.
-            queues.beginReject(call.nameAt(1), null);
+            queueService.beginReject(call.nameAt(1), null);
             settle(call, 2, 3);
             return;
         }
         parse(call, true);
-        queues.beginNack(call.nameAt(1), delayMillis, error);
-        settle(call, 2, end);
+        queueService.beginNack(call.nameAt(1), delayMillis, error);
+        settle(call, 2, receiptsEnd);
     }
 
     private void reject(RespCommandContext call) {
         parse(call, false);
-        queues.beginReject(call.nameAt(1), error);
-        settle(call, 2, end);
+        queueService.beginReject(call.nameAt(1), error);
+        settle(call, 2, receiptsEnd);
     }
 
     private void extend(RespCommandContext call) {
-        queues.beginExtend(call.nameAt(1), call.integer(2));
+        queueService.beginExtend(call.nameAt(1), call.integer(2));
         settle(call, 3, call.count());
     }
 
@@ -65,30 +65,30 @@ final class RespQueueAckCommands {
     private void parse(RespCommandContext call, boolean mayDelay) {
         delayMillis = 0;
         error = null;
-        end = 2;
-        while (end < call.count() && call.beginsWithDigit(end)) {
-            end++;
+        receiptsEnd = 2;
+        while (receiptsEnd < call.count() && call.beginsWithDigit(receiptsEnd)) {
+            receiptsEnd++;
         }
-        if (end == 2) {
-            throw RespCommandContext.syntax();
+        if (receiptsEnd == 2) {
+            throw RespCommandContext.syntaxError();
         }
-        for (int i = end; i < call.count(); i++) {
-            boolean more = i + 1 < call.count();
+        for (int i = receiptsEnd; i < call.count(); i++) {
+            boolean hasValue = i + 1 < call.count();
             if (mayDelay && call.count() == 4 && call.is(i, "TRUE")) {
-                delayMillis = QueueOperationCodec.BEHIND;
+                delayMillis = QueueOperationCodec.REQUEUE_AT_TAIL;
             } else if (mayDelay && call.is(i, "BACKOFF")) {
                 delayMillis = QueueOperationCodec.BACKOFF;
             } else if (mayDelay && call.is(i, "RELEASE")) {
                 delayMillis = QueueOperationCodec.RELEASE;
-            } else if (mayDelay && call.is(i, "DELAY") && more) {
+            } else if (mayDelay && call.is(i, "DELAY") && hasValue) {
                 delayMillis = call.integer(++i);
                 if (delayMillis < 0) {
                     throw RespCommandContext.error("DELAY is negative");
                 }
-            } else if (call.is(i, "ERROR") && more) {
+            } else if (call.is(i, "ERROR") && hasValue) {
                 error = call.argument(++i);
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
     }
@@ -96,14 +96,14 @@ final class RespQueueAckCommands {
     private void settle(RespCommandContext call, int from, int to) {
         for (int i = from; i < to; i++) {
             receipt.parse(call.argument(i));
-            queues.addDelivery(receipt.id(), receipt.delivery());
+            queueService.addDelivery(receipt.id(), receipt.delivery());
         }
-        reply(call, queues.settle());
+        reply(call, queueService.settle());
     }
 
     /** Writes 1 or an error for each item, in an array if there are several. */
     static void reply(RespCommandContext call, OperationOutcome outcome) {
-        if (call.rejected(outcome)) {
+        if (call.replyIfRejected(outcome)) {
             return;
         }
         RespReplyEncoder reply = call.reply();
@@ -111,11 +111,11 @@ final class RespQueueAckCommands {
             reply.array(outcome.count());
         }
         for (int i = 0; i < outcome.count(); i++) {
-            ErrorCode refused = outcome.itemError(i);
-            if (refused == null) {
+            ErrorCode errorCode = outcome.itemError(i);
+            if (errorCode == null) {
                 reply.integer(1);
             } else {
-                reply.error(refused);
+                reply.error(errorCode);
             }
         }
     }

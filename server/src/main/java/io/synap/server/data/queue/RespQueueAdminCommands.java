@@ -15,25 +15,25 @@ import org.jspecify.annotations.Nullable;
 
 /** Commands that create, describe, list and delete queues. Confined to one event loop. */
 final class RespQueueAdminCommands {
-    private static final int LIST_COUNT = 100;
+    private static final int LIST_COUNT_DEFAULT = 100;
     /** Maximum number of elements in a page. */
     private static final int LIST_COUNT_MAX = 1_000;
 
-    private final QueueService queues;
+    private final QueueService queueService;
     private final RespQueueSettingsParser settings = new RespQueueSettingsParser();
 
-    RespQueueAdminCommands(QueueService queues) {
-        this.queues = queues;
+    RespQueueAdminCommands(QueueService queueService) {
+        this.queueService = queueService;
     }
 
     void register(RespCommandTable table) {
         table.add(QueueDescriptors.CREATE, this::create);
-        table.add(QueueDescriptors.DELETE, call -> number(call, queues.delete(call.nameAt(1), false)));
+        table.add(QueueDescriptors.DELETE, call -> replyNumber(call, queueService.delete(call.nameAt(1), false)));
         table.add(QueueDescriptors.PURGE, this::purge);
-        table.add(QueueDescriptors.PAUSE, call -> ok(call, queues.pause(call.nameAt(1), true)));
-        table.add(QueueDescriptors.RESUME, call -> ok(call, queues.pause(call.nameAt(1), false)));
+        table.add(QueueDescriptors.PAUSE, call -> replyOk(call, queueService.pause(call.nameAt(1), true)));
+        table.add(QueueDescriptors.RESUME, call -> replyOk(call, queueService.pause(call.nameAt(1), false)));
         table.add(
-                QueueDescriptors.LEN, call -> call.reply().integer(report(call).depth()));
+                QueueDescriptors.LEN, call -> call.reply().integer(snapshot(call).depth()));
         table.add(QueueDescriptors.STATS, this::stats);
         table.add(QueueDescriptors.LIST, this::list);
     }
@@ -41,7 +41,7 @@ final class RespQueueAdminCommands {
     private void create(RespCommandContext call) {
         settings.parse(call, 2);
         Mode mode = settings.onlyNew() ? Mode.CREATE : Mode.EITHER;
-        ok(call, queues.configure(call.nameAt(1), mode, settings.changes()));
+        replyOk(call, queueService.configure(call.nameAt(1), mode, settings.changes()));
     }
 
     private void purge(RespCommandContext call) {
@@ -52,53 +52,53 @@ final class RespQueueAdminCommands {
             } else if (call.count() == 3 && call.is(2, "DEAD")) {
                 scope = Scope.DEAD;
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
-        number(call, queues.purge(call.nameAt(1), scope));
+        replyNumber(call, queueService.purge(call.nameAt(1), scope));
     }
 
-    static void number(RespCommandContext call, OperationOutcome outcome) {
-        if (!call.rejected(outcome)) {
+    static void replyNumber(RespCommandContext call, OperationOutcome outcome) {
+        if (!call.replyIfRejected(outcome)) {
             call.reply().integer(outcome.number());
         }
     }
 
-    private static void ok(RespCommandContext call, OperationOutcome outcome) {
-        if (!call.rejected(outcome)) {
+    private static void replyOk(RespCommandContext call, OperationOutcome outcome) {
+        if (!call.replyIfRejected(outcome)) {
             call.reply().ok();
         }
     }
 
-    private QueueStatsSnapshot report(RespCommandContext call) {
-        return QueueStatsSnapshot.of(queues, call.nameAt(1));
+    private QueueStatsSnapshot snapshot(RespCommandContext call) {
+        return QueueStatsSnapshot.of(queueService, call.nameAt(1));
     }
 
     private void stats(RespCommandContext call) {
-        QueueStatsSnapshot report = report(call);
-        Map<String, Object> all =
-                new LinkedHashMap<>(report.metrics(call.access().now()));
-        all.putAll(report.settings());
-        RespValueWriter.write(call.reply(), all);
+        QueueStatsSnapshot snapshot = snapshot(call);
+        Map<String, Object> fields =
+                new LinkedHashMap<>(snapshot.metrics(call.access().now()));
+        fields.putAll(snapshot.settings());
+        RespValueWriter.write(call.reply(), fields);
     }
 
     private void list(RespCommandContext call) {
-        int count = LIST_COUNT;
+        int count = LIST_COUNT_DEFAULT;
         byte @Nullable [] after = null;
         boolean withInternal = false;
         for (int i = 1; i < call.count(); i++) {
-            boolean more = i + 1 < call.count();
-            if (more && call.is(i, "CURSOR")) {
+            boolean hasValue = i + 1 < call.count();
+            if (hasValue && call.is(i, "CURSOR")) {
                 after = QueueListCursor.read(call.text(++i));
-            } else if (more && call.is(i, "COUNT")) {
-                count = count(call, ++i);
+            } else if (hasValue && call.is(i, "COUNT")) {
+                count = parsePageSize(call, ++i);
             } else if (call.is(i, "WITHINTERNAL")) {
                 withInternal = true;
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
-        List<byte[]> names = queues.names(after, count, call.allowed().filter());
+        List<byte[]> names = queueService.names(after, count, call.accessFilter().filter());
         call.reply().array(withInternal ? 3 : 2);
         call.reply().bulk(Objects.requireNonNullElse(QueueListCursor.next(names, count), QueueListCursor.START));
         call.reply().array(names.size());
@@ -111,8 +111,8 @@ final class RespQueueAdminCommands {
         }
     }
 
-    /** Reads the number of elements of a page. */
-    static int count(RespCommandContext call, int argument) {
+    /** Parses the value of a COUNT option, and caps it at the maximum page size. */
+    static int parsePageSize(RespCommandContext call, int argument) {
         long count = call.integer(argument);
         if (count < 1) {
             throw RespCommandContext.error("COUNT must be at least 1");

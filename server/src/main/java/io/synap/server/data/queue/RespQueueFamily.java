@@ -8,7 +8,7 @@ import io.synap.server.transport.resp.RespEventLoop;
 
 /** Registers the RESP handlers for queues. Stateless. */
 public final class RespQueueFamily {
-    /** No message is added to a reply with this size. */
+    /** The reply size at which a receive stops adding messages. */
     private static final long RECEIVE_BYTES = 8L << 20;
 
     private RespQueueFamily() {}
@@ -16,13 +16,13 @@ public final class RespQueueFamily {
     /** Creates the handlers for one event loop. */
     public static void register(RespEventLoop loop, QueueLimits limits) {
         RespCommandTable table = loop.commands().decorated(RespQueueFamily::authorized);
-        QueueService queues = new QueueService(loop.access(), limits);
-        QueueBatchReceiver receiver = new QueueBatchReceiver(queues, RECEIVE_BYTES, limits.messageBytesMax());
-        new RespQueueAdminCommands(queues).register(table);
-        new RespQueuePublishCommands(queues).register(table);
+        QueueService queueService = new QueueService(loop.access(), limits);
+        QueueBatchReceiver receiver = new QueueBatchReceiver(queueService, RECEIVE_BYTES, limits.messageBytesMax());
+        new RespQueueAdminCommands(queueService).register(table);
+        new RespQueuePublishCommands(queueService).register(table);
         new RespQueueReceiveCommand(receiver).register(table);
-        new RespQueueAckCommands(queues).register(table);
-        new RespQueueDeadLetterCommands(queues, receiver.messages()).register(table);
+        new RespQueueAckCommands(queueService).register(table);
+        new RespQueueDeadLetterCommands(queueService, receiver.messages()).register(table);
     }
 
     /** Adds the permission check for internal queues to the handler of a write. */
@@ -31,7 +31,7 @@ public final class RespQueueFamily {
             return handler;
         }
         return call -> {
-            call.allowed().requireQueue(call.access(), call.nameAt(1));
+            call.accessFilter().requireQueue(call.access(), call.nameAt(1));
             handler.execute(call);
         };
     }

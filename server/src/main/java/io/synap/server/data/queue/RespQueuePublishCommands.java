@@ -6,11 +6,11 @@ import io.synap.server.transport.resp.RespCommandTable;
 
 /** Commands that publish messages to queues. Confined to one event loop. */
 final class RespQueuePublishCommands {
-    private final QueueService queues;
+    private final QueueService queueService;
     private final QueueMessageOptions options = new QueueMessageOptions();
 
-    RespQueuePublishCommands(QueueService queues) {
-        this.queues = queues;
+    RespQueuePublishCommands(QueueService queueService) {
+        this.queueService = queueService;
     }
 
     void register(RespCommandTable table) {
@@ -23,23 +23,23 @@ final class RespQueuePublishCommands {
      * the message ID.
      */
     private void publish(RespCommandContext call) {
-        boolean plain = call.count() == 3;
-        if (!plain && call.count() <= 5 && call.beginsWithDigit(3)) {
+        boolean noOptions = call.count() == 3;
+        if (!noOptions && call.count() <= 5 && call.beginsWithDigit(3)) {
             options.clear().set(QueueMessageField.PRIORITY, call.integer(3));
             if (call.count() == 5) {
                 options.set(QueueMessageField.MAX_DELIVERIES, Math.clamp(call.integer(4), -1, Integer.MAX_VALUE) + 1L);
             }
-        } else if (!plain) {
+        } else if (!noOptions) {
             parse(call, 3, true);
         }
-        queues.beginPublish(call.nameAt(1));
-        if (plain) {
-            queues.add(call.argument(2));
+        queueService.beginPublish(call.nameAt(1));
+        if (noOptions) {
+            queueService.add(call.argument(2));
         } else {
-            queues.add(call.argument(2), options);
+            queueService.add(call.argument(2), options);
         }
-        OperationOutcome outcome = queues.publish();
-        if (!call.rejected(outcome)) {
+        OperationOutcome outcome = queueService.publish();
+        if (!call.replyIfRejected(outcome)) {
             call.reply().decimal(QueueService.messageId(outcome, 0));
         }
     }
@@ -47,7 +47,7 @@ final class RespQueuePublishCommands {
     /** QMPUBLISH queue COUNT n payload … [option …]. The reply is the message IDs. Publishes all messages or none. */
     private void publishAll(RespCommandContext call) {
         if (!call.is(2, "COUNT")) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         long count = call.integer(3);
         if (count < 1 || count > call.count() - 4) {
@@ -55,12 +55,12 @@ final class RespQueuePublishCommands {
         }
         int end = 4 + (int) count;
         parse(call, end, false);
-        queues.beginPublish(call.nameAt(1));
+        queueService.beginPublish(call.nameAt(1));
         for (int i = 4; i < end; i++) {
-            queues.add(call.argument(i), options);
+            queueService.add(call.argument(i), options);
         }
-        OperationOutcome outcome = queues.publish();
-        if (call.rejected(outcome)) {
+        OperationOutcome outcome = queueService.publish();
+        if (call.replyIfRejected(outcome)) {
             return;
         }
         call.reply().array(outcome.count());
@@ -69,35 +69,35 @@ final class RespQueuePublishCommands {
         }
     }
 
-    /** Reads options; only a single message can have texts and headers. */
+    /** Parses the options. Text options and headers are allowed only for a single message. */
     private void parse(RespCommandContext call, int from, boolean single) {
         options.clear();
-        int at = from;
-        while (at < call.count()) {
-            if (single && at + 2 < call.count() && call.is(at, "HEADER")) {
-                options.addHeader(call.argument(at + 1), call.argument(at + 2));
-                at += 3;
+        int index = from;
+        while (index < call.count()) {
+            if (single && index + 2 < call.count() && call.is(index, "HEADER")) {
+                options.addHeader(call.argument(index + 1), call.argument(index + 2));
+                index += 3;
             } else {
-                QueueMessageField field = field(call, at);
-                if (at + 1 == call.count() || (field.isText() && !single)) {
-                    throw RespCommandContext.syntax();
+                QueueMessageField field = field(call, index);
+                if (index + 1 == call.count() || (field.isText() && !single)) {
+                    throw RespCommandContext.syntaxError();
                 }
                 if (field.isText()) {
-                    options.set(field, call.argument(at + 1));
+                    options.set(field, call.argument(index + 1));
                 } else {
-                    options.set(field, call.integer(at + 1));
+                    options.set(field, call.integer(index + 1));
                 }
-                at += 2;
+                index += 2;
             }
         }
     }
 
-    private static QueueMessageField field(RespCommandContext call, int at) {
+    private static QueueMessageField field(RespCommandContext call, int index) {
         for (QueueMessageField field : QueueMessageField.ALL) {
-            if (call.is(at, field.option())) {
+            if (call.is(index, field.option())) {
                 return field;
             }
         }
-        throw RespCommandContext.syntax();
+        throw RespCommandContext.syntaxError();
     }
 }

@@ -23,22 +23,22 @@ import java.util.List;
  */
 final class RespQueueReceiveCommand {
     private final QueueBatchReceiver receiver;
-    /** The names of a command that waits, while it tries again. */
+    /** Reusable buffers for the queue and consumer names when a blocked command retries. */
     private final NativeByteString queueName = new NativeByteString();
 
     private final NativeByteString consumerName = new NativeByteString();
 
     private static final int MESSAGE_FIELDS = 6;
-    /** Messages that are received without a check of the time. */
+    /** The number of messages that are received between two checks of the time slice. */
     private static final int STEP_MESSAGES = 256;
 
-    /** Maximum number of messages for a command that has waited. */
+    /** Maximum number of messages for a command that has blocked. */
     private static final int MESSAGES_AFTER_WAIT = 1000;
 
     /** A command receives no more messages once its reply has this size. */
     private static final long REPLY_BYTES = 8L << 20;
 
-    /** Maximum length of a step in the log, names included. */
+    /** Maximum size of one step's operation in the log, including the queue and consumer names. */
     private static final int STEP_LOG_BYTES = 4096;
 
     // The options of the current command.
@@ -64,46 +64,46 @@ final class RespQueueReceiveCommand {
     private void consume(RespCommandContext call) {
         int received = 0;
         try {
-            receiver.commands().admit(call.nameAt(1), call.argument(2), false);
+            receiver.queueService().admitConsumer(call.nameAt(1), call.argument(2), false);
             received = receiver.receive(call.nameAt(1), call.argument(2), 1, 0, false);
-        } catch (SynapException refused) {
-            if (refused.code() != ErrorCode.QUEUE_NOT_FOUND) {
-                throw refused;
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.QUEUE_NOT_FOUND) {
+                throw e;
             }
-            // In that protocol an absent queue is an empty queue.
+            // The compatible API treats a missing queue as empty.
         }
         if (received == 0) {
-            call.missed();
+            call.recordMiss();
             call.reply().nullArray();
             return;
         }
         long message = receiver.messages().message(0);
         call.reply().array(4);
         call.reply().receipt(QueueMessageBlock.id(message), QueueMessageBlock.deliveryNumber(message));
-        payload(call.reply(), receiver.messages(), 0);
+        writePayload(call.reply(), receiver.messages(), 0);
         call.reply().integer(QueueMessageBlock.priority(message));
         call.reply().integer(QueueMessageBlock.deliveryCount(message) - 1L);
     }
 
     private void receive(RespCommandContext call) {
         parse(call);
-        boolean answered = messagesMax > STEP_MESSAGES ? receiveMany(call) : receiveFew(call);
-        if (answered || call.isPostponed()) {
+        boolean replied = messagesMax > STEP_MESSAGES ? receiveMany(call) : receiveFew(call);
+        if (replied || call.isPostponed()) {
             return;
         }
         if (waitMillis == 0) {
-            call.missed();
+            call.recordMiss();
             call.reply().nullArray();
         } else {
-            Waiting waiting = new Waiting(call, Math.min(messagesMax, MESSAGES_AFTER_WAIT), leaseMillis, noAck);
+            BlockedReceive attempt = new BlockedReceive(call, Math.min(messagesMax, MESSAGES_AFTER_WAIT), leaseMillis, noAck);
             List<byte[]> names = List.of(call.arguments().bytes(1));
-            BlockingCommand.await(call, DataTypeStore.Kind.QUEUE, names, waitMillis, waiting);
+            BlockingCommand.await(call, DataTypeStore.Kind.QUEUE, names, waitMillis, attempt);
         }
     }
 
-    private int receive(RespCommandContext call, int most) {
-        receiver.commands().admit(call.nameAt(1), call.argument(2), noAck);
-        return receiver.receive(call.nameAt(1), call.argument(2), most, leaseMillis, noAck);
+    private int receive(RespCommandContext call, int countMax) {
+        receiver.queueService().admitConsumer(call.nameAt(1), call.argument(2), noAck);
+        return receiver.receive(call.nameAt(1), call.argument(2), countMax, leaseMillis, noAck);
     }
 
     private boolean receiveFew(RespCommandContext call) {
@@ -114,17 +114,20 @@ final class RespQueueReceiveCommand {
         return found;
     }
 
-    /** Receives in slices and replies after the last one; false if there was no message. */
+    /**
+     * Receives in time slices, and replies after the last one. Returns false if there was no message, or if the command
+     * continues in a later slice.
+     */
     private boolean receiveMany(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
-        RespReplyEncoder gathered = progress.gathered(call);
+        RespReplyEncoder partialReply = progress.partialReply(call);
         boolean more = true;
         while (more) {
             int step = (int) Math.min(STEP_MESSAGES, messagesMax - progress.total());
-            int received = receiveMore(call, step);
+            int received = receiveStep(call, step);
             more = received == step
                     && progress.total() < messagesMax
-                    && gathered.bytes() < REPLY_BYTES
+                    && partialReply.bytes() < REPLY_BYTES
                     && call.access().hasLogSpace(STEP_LOG_BYTES);
             if (more && call.isSliceOver(received)) {
                 return false;
@@ -133,23 +136,23 @@ final class RespQueueReceiveCommand {
         boolean found = progress.total() > 0;
         if (found) {
             call.reply().array((int) progress.total());
-            call.reply().append(gathered);
+            call.reply().append(partialReply);
         }
         return found;
     }
 
-    private int receiveMore(RespCommandContext call, int step) {
+    private int receiveStep(RespCommandContext call, int step) {
         SlicedCommandProgress progress = call.progress();
         try {
             int received = receive(call, step);
-            writeMessages(progress.gathered(call), withRedelivered);
+            writeMessages(progress.partialReply(call), withRedelivered);
             progress.add(received);
             return received;
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             if (progress.total() == 0) {
-                throw refused;
+                throw e;
             }
-            // The queue was deleted between two slices. Earlier slices have delivered messages, which are the reply.
+            // The queue was deleted between two slices. Reply with the messages that earlier slices have delivered.
             return 0;
         }
     }
@@ -161,25 +164,25 @@ final class RespQueueReceiveCommand {
         noAck = false;
         withRedelivered = false;
         for (int i = 3; i < call.count(); i++) {
-            boolean more = i + 1 < call.count();
+            boolean hasValue = i + 1 < call.count();
             if (call.is(i, "NOACK")) {
                 noAck = true;
             } else if (call.is(i, "WITHREDELIVERED")) {
                 withRedelivered = true;
-            } else if (call.is(i, "COUNT") && more) {
-                messagesMax = call.smallInteger(++i);
+            } else if (call.is(i, "COUNT") && hasValue) {
+                messagesMax = call.int32(++i);
                 if (messagesMax < 1) {
                     throw RespCommandContext.error("COUNT must be at least 1");
                 }
-            } else if (call.is(i, "LEASE") && more) {
+            } else if (call.is(i, "LEASE") && hasValue) {
                 leaseMillis = call.integer(++i);
                 if (!QueueSetting.LEASE_MILLIS.allows(leaseMillis)) {
                     throw RespCommandContext.error("LEASE is out of range");
                 }
-            } else if (call.is(i, "WAIT") && more) {
+            } else if (call.is(i, "WAIT") && hasValue) {
                 waitMillis = call.timeoutMillis(++i);
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
     }
@@ -191,34 +194,34 @@ final class RespQueueReceiveCommand {
 
     private void writeMessages(RespReplyEncoder reply, boolean withRedelivered) {
         QueueMessageCopyBuffer messages = receiver.messages();
-        ShardAccessor access = receiver.commands().access();
+        ShardAccessor access = receiver.queueService().access();
         for (int i = 0; i < messages.count(); i++) {
             long message = messages.message(i);
             reply.array(MESSAGE_FIELDS + (withRedelivered ? 1 : 0));
             reply.receipt(QueueMessageBlock.id(message), QueueMessageBlock.deliveryNumber(message));
-            payload(reply, messages, i);
+            writePayload(reply, messages, i);
             reply.integer(QueueMessageBlock.deliveryCount(message));
             reply.integer(QueueMessageBlock.priority(message));
             reply.integer(access.toWall(QueueMessageBlock.publishedMillis(message)));
-            headers(reply, message);
+            writeHeaders(reply, message);
             if (withRedelivered) {
                 reply.integer(QueueMessageBlock.isRedelivered(message));
             }
         }
     }
 
-    /** Writes a message's payload; a large one is read as fast as the client reads the reply. */
-    static void payload(RespReplyEncoder reply, QueueMessageCopyBuffer messages, int index) {
+    /** Writes a message's payload. A large payload is streamed at the rate at which the client reads. */
+    static void writePayload(RespReplyEncoder reply, QueueMessageCopyBuffer messages, int index) {
         long message = messages.message(index);
         LargeValueHandle large = messages.takeLarge(index);
         if (large == null) {
             reply.bulk(QueueMessageBlock.payload(message), QueueMessageBlock.payloadLength(message));
         } else {
-            reply.large(large, 0, QueueMessageBlock.payloadLength(message));
+            reply.largeValue(large, 0, QueueMessageBlock.payloadLength(message));
         }
     }
 
-    static void headers(RespReplyEncoder reply, long message) {
+    static void writeHeaders(RespReplyEncoder reply, long message) {
         int[] count = new int[1];
         QueueMessageBlock.headers(message, (name, nameLength, value, valueLength) -> count[0]++);
         reply.map(count[0]);
@@ -230,8 +233,8 @@ final class RespQueueReceiveCommand {
         }
     }
 
-    /** A command that waits, with copies of its arguments. */
-    private final class Waiting implements BlockingCommand.Attempt {
+    /** A blocked QRECEIVE, with copies of its arguments. */
+    private final class BlockedReceive implements BlockingCommand.Attempt {
         private final byte[] queue;
         private final byte[] consumer;
         private final int messagesMax;
@@ -239,7 +242,7 @@ final class RespQueueReceiveCommand {
         private final boolean noAck;
         private final boolean withRedelivered = RespQueueReceiveCommand.this.withRedelivered;
 
-        Waiting(RespCommandContext call, int messagesMax, long leaseMillis, boolean noAck) {
+        BlockedReceive(RespCommandContext call, int messagesMax, long leaseMillis, boolean noAck) {
             this.messagesMax = messagesMax;
             this.leaseMillis = leaseMillis;
             this.noAck = noAck;
@@ -248,11 +251,11 @@ final class RespQueueReceiveCommand {
         }
 
         @Override
-        public boolean answer(RespReplyEncoder reply, boolean last) {
-            receiver.commands().admit(queueName.set(queue), consumerName.set(consumer), noAck);
+        public boolean tryReply(RespReplyEncoder reply, boolean lastAttempt) {
+            receiver.queueService().admitConsumer(queueName.set(queue), consumerName.set(consumer), noAck);
             if (receiver.receive(queueName, consumerName, messagesMax, leaseMillis, noAck) > 0) {
                 write(reply, withRedelivered);
-            } else if (last) {
+            } else if (lastAttempt) {
                 reply.nullArray();
             } else {
                 return false;

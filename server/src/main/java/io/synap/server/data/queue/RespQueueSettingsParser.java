@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the options of QCREATE. Confined to one event loop. */
 final class RespQueueSettingsParser {
-    private static final Map<String, QueueSetting> NUMBERS = Map.ofEntries(
+    private static final Map<String, QueueSetting> NUMERIC_OPTIONS = Map.ofEntries(
             Map.entry("MAXLEN", QueueSetting.MAX_DEPTH),
             Map.entry("MAXBYTES", QueueSetting.MAX_BYTES),
             Map.entry("LEASE", QueueSetting.LEASE_MILLIS),
@@ -35,11 +35,11 @@ final class RespQueueSettingsParser {
             return;
         }
         for (int i = from; i < call.count(); i++) {
-            int values = option(call, i);
-            if (values < 0) {
-                throw RespCommandContext.syntax();
+            int valueCount = parseOption(call, i);
+            if (valueCount < 0) {
+                throw RespCommandContext.syntaxError();
             }
-            i += values;
+            i += valueCount;
         }
     }
 
@@ -68,33 +68,33 @@ final class RespQueueSettingsParser {
     }
 
     /** Reads an option and returns the number of its values; -1 if there is no such option. */
-    private int option(RespCommandContext call, int at) {
-        int values = call.count() - at - 1;
-        if (call.length(at) > NAME_CHARS_MAX) {
+    private int parseOption(RespCommandContext call, int index) {
+        int valueCount = call.count() - index - 1;
+        if (call.length(index) > NAME_CHARS_MAX) {
             return -1;
         }
-        String name = call.text(at).toUpperCase(Locale.ROOT);
+        String name = call.text(index).toUpperCase(Locale.ROOT);
         if (name.equals("NX")) {
             onlyNew = true;
             return 0;
         }
-        if (name.equals("OVERFLOW") && values >= 1) {
+        if (name.equals("OVERFLOW") && valueCount >= 1) {
             put(
                     QueueSetting.OVERFLOW,
                     name,
-                    QueueSettingNames.overflow(call.text(at + 1).toLowerCase(Locale.ROOT)));
+                    QueueSettingNames.overflow(call.text(index + 1).toLowerCase(Locale.ROOT)));
             return 1;
         }
-        if (name.equals("BACKOFF") && values >= 2) {
-            put(QueueSetting.BACKOFF_MIN_MILLIS, name, call.integer(at + 1));
-            put(QueueSetting.BACKOFF_MAX_MILLIS, name, call.integer(at + 2));
+        if (name.equals("BACKOFF") && valueCount >= 2) {
+            put(QueueSetting.BACKOFF_MIN_MILLIS, name, call.integer(index + 1));
+            put(QueueSetting.BACKOFF_MAX_MILLIS, name, call.integer(index + 2));
             return 2;
         }
-        @Nullable QueueSetting setting = NUMBERS.get(name);
-        if (setting == null || values < 1) {
+        @Nullable QueueSetting setting = NUMERIC_OPTIONS.get(name);
+        if (setting == null || valueCount < 1) {
             return -1;
         }
-        put(setting, name, call.integer(at + 1));
+        put(setting, name, call.integer(index + 1));
         return 1;
     }
 

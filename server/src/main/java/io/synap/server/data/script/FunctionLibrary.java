@@ -6,7 +6,10 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A function library. Immutable; each character of a text is one byte. */
+/**
+ * A Redis function library, as loaded by {@code FUNCTION LOAD}. Immutable. Its strings are Latin-1, so each character
+ * is one byte.
+ */
 public record FunctionLibrary(String name, LuaScript script, List<Function> functions) {
     static final int FUNCTIONS_MAX = 1000;
 
@@ -62,14 +65,17 @@ public record FunctionLibrary(String name, LuaScript script, List<Function> func
         return name;
     }
 
-    /** The size of its texts. Short code can register long ones. */
+    /**
+     * Returns the size of the code plus the function names and descriptions, which can be much longer than the code
+     * that generates them.
+     */
     long bytes() {
         return script.code().length
                 + functions.stream().mapToLong(Function::bytes).sum();
     }
 
     /** Whether another library has the same code. */
-    public boolean hasCodeOf(FunctionLibrary other) {
+    public boolean hasSameCodeAs(FunctionLibrary other) {
         return Arrays.equals(script.code(), other.script.code());
     }
 }

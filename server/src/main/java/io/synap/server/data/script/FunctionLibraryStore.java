@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The function libraries, stored in the node's {@link SystemRecordService}. Thread-safe.
  *
- * <p>All libraries are one value, in parts of the size of a record. A change writes the parts under the other of two names and then
- * replaces the head, so that it is atomic.
+ * <p>All libraries are encoded as one value, which is split into record-sized chunks. There are two slots for the
+ * chunks, and a head record names the active one. A change writes the inactive slot and then replaces the head, which
+ * makes it atomic.
  */
 public final class FunctionLibraryStore {
     public static final int BYTES_MAX = 2 << 20;
@@ -39,25 +40,26 @@ public final class FunctionLibraryStore {
 
     private static final String HEAD = "functions";
     private static final long PENDING_BYTES_MAX = 16L << 20;
-    private static final int CHANGE_BYTES = 1024;
+    private static final int CHANGE_OVERHEAD_BYTES = 1024;
 
     private final SystemRecordService records;
-    private final AtomicLong changes = new AtomicLong();
+    /** Counts the changes of the system records, to invalidate the cached {@link #state}. */
+    private final AtomicLong changeCount = new AtomicLong();
     private final AtomicLong pendingBytes = new AtomicLong();
     private volatile State state = new State(-1, Map.of(), Map.of());
-    private CompletionStage<?> last = CompletableFuture.completedFuture(0L);
-    private CompletionStage<?> lastStored = last;
+    private CompletionStage<?> lastChange = CompletableFuture.completedFuture(0L);
+    private CompletionStage<?> lastStored = lastChange;
 
     private volatile @Nullable FunctionLibrarySync sync;
 
     /** A function with its library. */
-    public record Found(FunctionLibrary library, FunctionLibrary.Function function) {}
+    public record ResolvedFunction(FunctionLibrary library, FunctionLibrary.Function function) {}
 
-    private record State(long changes, Map<String, FunctionLibrary> libraries, Map<String, Found> functions) {}
+    private record State(long changeCount, Map<String, FunctionLibrary> libraries, Map<String, ResolvedFunction> functions) {}
 
-    private record Head(long version, int side, int parts) {
-        String part(int index) {
-            return HEAD + "/" + side + "/" + index;
+    private record Head(long version, int slot, int chunkCount) {
+        String chunkName(int index) {
+            return HEAD + "/" + slot + "/" + index;
         }
     }
 
@@ -65,70 +67,71 @@ public final class FunctionLibraryStore {
         this.records = records;
         records.onChange(name -> {
             if (name.startsWith(HEAD)) {
-                changes.incrementAndGet();
+                changeCount.incrementAndGet();
             }
         });
     }
 
-    /** By name, in the order of the names. */
+    /** Returns all libraries, keyed and sorted by name. */
     public Map<String, FunctionLibrary> all() {
         return state().libraries();
     }
 
-    /** The case of a function's name does not matter. */
-    public @Nullable Found find(String function) {
+    /** Finds a function by its case-insensitive name; null if there is none. */
+    public @Nullable ResolvedFunction find(String function) {
         return state().functions().get(function.toLowerCase(Locale.ROOT));
     }
 
     private State state() {
-        State known = state;
-        long seen = changes.get();
-        if (known.changes() != seen) {
+        State cached = state;
+        long currentChangeCount = changeCount.get();
+        if (cached.changeCount() != currentChangeCount) {
             Map<String, FunctionLibrary> libraries = read();
-            known = new State(seen, libraries, functions(libraries));
-            state = known;
+            cached = new State(currentChangeCount, libraries, indexFunctions(libraries));
+            state = cached;
         }
-        return known;
+        return cached;
     }
 
-    private static Map<String, Found> functions(Map<String, FunctionLibrary> libraries) {
-        Map<String, Found> all = new HashMap<>();
+    private static Map<String, ResolvedFunction> indexFunctions(Map<String, FunctionLibrary> libraries) {
+        Map<String, ResolvedFunction> byName = new HashMap<>();
         for (FunctionLibrary library : libraries.values()) {
             for (FunctionLibrary.Function function : library.functions()) {
-                if (all.put(function.name().toLowerCase(Locale.ROOT), new Found(library, function)) != null) {
+                if (byName.put(function.name().toLowerCase(Locale.ROOT), new ResolvedFunction(library, function)) != null) {
                     throw LuaScript.error("Function " + function.name() + " already exists");
                 }
             }
         }
-        return all;
+        return byName;
     }
 
     /**
-     * Applies a change after all earlier ones. The result completes when it is durable, or fails with what the change has thrown.
+     * Applies a change after all earlier ones. The result completes when the change is durable, or fails with the
+     * change's exception.
      *
-     * @param bytes the memory that the change holds while it waits
+     * @param bytes the memory that the change holds while it is queued
      */
     public synchronized CompletionStage<?> change(long bytes, Consumer<Map<String, FunctionLibrary>> change) {
         if (pendingBytes.get() > PENDING_BYTES_MAX) {
             throw new SynapException(ErrorCode.OVERLOADED);
         }
-        pendingBytes.addAndGet(bytes + CHANGE_BYTES);
-        // The failure of the earlier change has gone to its own caller.
-        last = last.handle((_, _) -> change)
+        pendingBytes.addAndGet(bytes + CHANGE_OVERHEAD_BYTES);
+        // Ignore a failure of the previous change, which was reported to its own caller.
+        lastChange = lastChange.handle((_, _) -> change)
                 .thenCompose(this::route)
-                .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes - CHANGE_BYTES));
-        return last;
+                .whenComplete((_, _) -> pendingBytes.addAndGet(-bytes - CHANGE_OVERHEAD_BYTES));
+        return lastChange;
     }
 
     /** Keeps the libraries the same in all shard groups. */
-    public void connect(GlobalStateSync groups) {
-        sync = FunctionLibrarySync.connect(this, groups);
+    public void connect(GlobalStateSync globalState) {
+        sync = FunctionLibrarySync.connect(this, globalState);
     }
 
     /** Whether a change also reaches other shard groups. */
     public boolean isShared() {
-        FunctionLibrarySync groups = sync;
-        return groups != null && groups.isActive();
+        FunctionLibrarySync currentSync = sync;
+        return currentSync != null && currentSync.isActive();
     }
 
     private CompletionStage<?> route(Consumer<Map<String, FunctionLibrary>> change) {
@@ -145,30 +148,30 @@ public final class FunctionLibraryStore {
         Head old = head();
         Map<String, FunctionLibrary> libraries = read();
         change.accept(libraries);
-        byte[] all = checked(libraries);
-        Head next = new Head(0, 1 - old.side(), Math.ceilDiv(all.length, SystemRecordService.VALUE_BYTES_MAX));
+        byte[] encoded = validateAndEncode(libraries);
+        Head next = new Head(0, 1 - old.slot(), Math.ceilDiv(encoded.length, SystemRecordService.VALUE_BYTES_MAX));
         CompletionStage<Long> done = CompletableFuture.completedFuture(0L);
-        for (int i = 0; i < next.parts(); i++) {
+        for (int i = 0; i < next.chunkCount(); i++) {
             int from = i * SystemRecordService.VALUE_BYTES_MAX;
-            Bytes part = Bytes.of(
-                    Arrays.copyOfRange(all, from, Math.min(all.length, from + SystemRecordService.VALUE_BYTES_MAX)));
-            done = done.thenCombine(records.put(next.part(i), part, SystemRecordService.ANY_VERSION), Long::max);
+            Bytes chunk = Bytes.of(
+                    Arrays.copyOfRange(encoded, from, Math.min(encoded.length, from + SystemRecordService.VALUE_BYTES_MAX)));
+            done = done.thenCombine(records.put(next.chunkName(i), chunk, SystemRecordService.ANY_VERSION), Long::max);
         }
-        Bytes head = Bytes.of(new byte[] {(byte) next.side(), (byte) next.parts()});
+        Bytes head = Bytes.of(new byte[] {(byte) next.slot(), (byte) next.chunkCount()});
         done = done.thenCompose(_ -> records.put(HEAD, head, old.version()));
-        for (int i = 0; i < old.parts(); i++) {
-            String name = old.part(i);
+        for (int i = 0; i < old.chunkCount(); i++) {
+            String name = old.chunkName(i);
             done = done.thenCompose(_ -> records.remove(name, SystemRecordService.ANY_VERSION));
         }
         return done;
     }
 
-    /** Encodes libraries, unless they are too large or two functions have the same name. */
-    static byte[] checked(Map<String, FunctionLibrary> libraries) {
-        var _ = functions(libraries);
-        byte[] all = encode(libraries.values());
-        checkSize(all.length);
-        return all;
+    /** Encodes the libraries. Throws if they are too large or two functions have the same name. */
+    static byte[] validateAndEncode(Map<String, FunctionLibrary> libraries) {
+        var _ = indexFunctions(libraries);
+        byte[] encoded = encode(libraries.values());
+        checkSize(encoded.length);
+        return encoded;
     }
 
     static void checkSize(long bytes) {
@@ -187,24 +190,25 @@ public final class FunctionLibraryStore {
                         record.value().toArray()[1]);
     }
 
+    /** Reads all chunks, and retries if the head has changed in the meantime. */
     private Map<String, FunctionLibrary> read() {
         while (true) {
             Head head = head();
-            ByteArrayOutputStream all = new ByteArrayOutputStream();
-            int found = 0;
-            for (int i = 0; i < head.parts(); i++) {
-                var part = records.get(head.part(i));
-                if (part != null) {
-                    all.writeBytes(part.value().toArray());
-                    found++;
+            ByteArrayOutputStream encoded = new ByteArrayOutputStream();
+            int chunksFound = 0;
+            for (int i = 0; i < head.chunkCount(); i++) {
+                var chunk = records.get(head.chunkName(i));
+                if (chunk != null) {
+                    encoded.writeBytes(chunk.value().toArray());
+                    chunksFound++;
                 }
             }
             if (head.equals(head())) {
-                if (found < head.parts()) {
+                if (chunksFound < head.chunkCount()) {
                     // A replica is loading a snapshot.
                     throw new SynapException(ErrorCode.STARTING);
                 }
-                return decode(ByteBuffer.wrap(all.toByteArray()));
+                return decode(ByteBuffer.wrap(encoded.toByteArray()));
             }
         }
     }
@@ -239,7 +243,7 @@ public final class FunctionLibraryStore {
             String name = text(in, in.getInt());
             LuaScript script = LuaScript.ofLibrary(text(in, in.getInt()).getBytes(StandardCharsets.ISO_8859_1));
             List<FunctionLibrary.Function> functions = new ArrayList<>();
-            for (int left = in.getInt(); left > 0; left--) {
+            for (int remaining = in.getInt(); remaining > 0; remaining--) {
                 String function = text(in, in.getInt());
                 int length = in.getInt();
                 String description = length < 0 ? null : text(in, length);

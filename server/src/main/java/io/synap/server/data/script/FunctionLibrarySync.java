@@ -25,13 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the function libraries the same in all shard groups. Thread-safe.
+ * Keeps the function libraries identical in all shard groups, with group 1 as the source of truth. Thread-safe.
  *
- * <p>A group first merges its own libraries into those of group 1. While they conflict, it keeps its own and changes them locally. After the
- * merge it has a copy, and sends each change to group 1 as a compare-and-set of all libraries.
+ * <p>A group first merges its local libraries into those of group 1. As long as they conflict, it keeps its libraries
+ * and changes them locally. After the merge it holds a copy, and sends each change to group 1 as a compare-and-set of
+ * all libraries.
  *
- * <p>Group 1 commits a stamp for each copy that a group takes. If its stamp is older than the group's, it has lost writes in a restore or a
- * recovery, and the group merges again.
+ * <p>Whenever a group takes a copy, group 1 commits a version stamp, which both groups store. If group 1 later has an
+ * older stamp than that group, it has lost writes in a restore or a recovery, and the group merges again.
  */
 final class FunctionLibrarySync {
     private static final Logger LOG = LoggerFactory.getLogger(FunctionLibrarySync.class);
@@ -46,27 +47,30 @@ final class FunctionLibrarySync {
 
     private static final int ATTEMPTS_MAX = 16;
 
-    private final FunctionLibraryStore libraries;
+    private final FunctionLibraryStore store;
     private final GlobalStateSync sync;
     private final DataNode node;
-    /** Orders the pulls and the local changes of this group. */
+    /** Serializes the pulls and the local changes of this group. */
     private final ReentrantLock lock = new ReentrantLock();
-    /** The last that group 1 has sent, so that a lasting conflict does not transfer them again and again. */
-    private volatile Map<String, FunctionLibrary> received = Map.of();
+    /**
+     * The libraries last received from group 1, cached so that a persistent conflict does not transfer them with every
+     * pull.
+     */
+    private volatile Map<String, FunctionLibrary> lastReceived = Map.of();
 
-    private FunctionLibrarySync(FunctionLibraryStore libraries, GlobalStateSync sync) {
-        this.libraries = libraries;
+    private FunctionLibrarySync(FunctionLibraryStore store, GlobalStateSync sync) {
+        this.store = store;
         this.sync = sync;
         this.node = sync.rpc().node();
     }
 
-    static FunctionLibrarySync connect(FunctionLibraryStore libraries, GlobalStateSync sync) {
-        FunctionLibrarySync shared = new FunctionLibrarySync(libraries, sync);
-        sync.rpc().on(READ, shared::answerRead);
-        sync.rpc().on(REPLACE, shared::answerReplace);
-        sync.rpc().on(STAMP, shared::answerStamp);
-        sync.onPull(SUBJECT, shared::pull);
-        return shared;
+    static FunctionLibrarySync connect(FunctionLibraryStore store, GlobalStateSync sync) {
+        FunctionLibrarySync librarySync = new FunctionLibrarySync(store, sync);
+        sync.rpc().on(READ, librarySync::handleRead);
+        sync.rpc().on(REPLACE, librarySync::handleReplace);
+        sync.rpc().on(STAMP, librarySync::handleStamp);
+        sync.onPull(SUBJECT, librarySync::pull);
+        return librarySync;
     }
 
     boolean isActive() {
@@ -80,8 +84,8 @@ final class FunctionLibrarySync {
                 if (!changeLocally(change)) {
                     changeInFirstGroup(sync::callFirstGroup, change);
                 }
-            } catch (IOException unknown) {
-                LOG.debug("a change of the libraries has an unknown outcome", unknown);
+            } catch (IOException e) {
+                LOG.debug("a change of the libraries has an unknown outcome", e);
                 throw new SynapException(ErrorCode.LEADER_LOST);
             }
             sync.notifyGroups(SUBJECT);
@@ -89,7 +93,9 @@ final class FunctionLibrarySync {
         });
     }
 
-    /** Returns false if this group has only a copy. */
+    /**
+     * Applies a change to this group's libraries. Returns false and changes nothing if this group holds only a copy.
+     */
     private boolean changeLocally(Consumer<Map<String, FunctionLibrary>> change)
             throws IOException, InterruptedException {
         lock.lockInterruptibly();
@@ -97,7 +103,7 @@ final class FunctionLibrarySync {
             if (!sync.isFirstGroup() && node.records().get(MERGED) != null) {
                 return false;
             }
-            GlobalStateSync.await(libraries.store(change));
+            GlobalStateSync.await(store.store(change));
             return true;
         } finally {
             lock.unlock();
@@ -106,106 +112,106 @@ final class FunctionLibrarySync {
 
     /** Sends an RPC to group 1. */
     private interface Rpc {
-        DataInputStream ask(String kind, Body body) throws IOException, InterruptedException;
+        DataInputStream call(String kind, Body body) throws IOException, InterruptedException;
     }
 
-    private DataInputStream askOnce(String kind, Body body) throws IOException {
+    private DataInputStream callOnce(String kind, Body body) throws IOException {
         return sync.rpc().call(ShardGroupTopology.FIRST, kind, body);
     }
 
-    private void changeInFirstGroup(Rpc reader, Consumer<Map<String, FunctionLibrary>> change)
+    private void changeInFirstGroup(Rpc rpc, Consumer<Map<String, FunctionLibrary>> change)
             throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
-            Map<String, FunctionLibrary> all = new TreeMap<>(read(reader));
-            String expected = digest(all);
-            change.accept(all);
-            byte[] encoded = FunctionLibraryStore.checked(all);
+            Map<String, FunctionLibrary> byName = new TreeMap<>(read(rpc));
+            String expected = digest(byName);
+            change.accept(byName);
+            byte[] encoded = FunctionLibraryStore.validateAndEncode(byName);
             try {
-                var _ = askOnce(REPLACE, out -> {
+                var _ = callOnce(REPLACE, out -> {
                     out.writeUTF(expected);
                     ShardGroupRpcCodec.write(out, encoded);
                 });
                 return;
-            } catch (SynapException refused) {
-                if (refused.code() != ErrorCode.VERSION_MISMATCH || attempt == ATTEMPTS_MAX) {
-                    throw refused;
+            } catch (SynapException e) {
+                if (e.code() != ErrorCode.VERSION_MISMATCH || attempt == ATTEMPTS_MAX) {
+                    throw e;
                 }
             }
         }
     }
 
-    private Map<String, FunctionLibrary> read(Rpc reader) throws IOException, InterruptedException {
-        Map<String, FunctionLibrary> known = received;
+    private Map<String, FunctionLibrary> read(Rpc rpc) throws IOException, InterruptedException {
+        Map<String, FunctionLibrary> cached = lastReceived;
         SystemRecordState merged = node.records().get(MERGED);
-        DataInputStream answer = reader.ask(READ, out -> {
+        DataInputStream response = rpc.call(READ, out -> {
             out.writeInt(sync.rpc().self());
             out.write(merged == null ? new byte[Long.BYTES] : merged.value().toArray());
-            out.writeUTF(digest(known));
+            out.writeUTF(digest(cached));
         });
-        Map<String, FunctionLibrary> current = answer.readBoolean() ? decode(answer) : known;
-        received = current;
+        Map<String, FunctionLibrary> current = response.readBoolean() ? decode(response) : cached;
+        lastReceived = current;
         return current;
     }
 
     private void pull() throws IOException, InterruptedException {
         lock.lockInterruptibly();
         try {
-            boolean merges = node.records().get(MERGED) == null;
-            if (merges) {
-                changeInFirstGroup(this::askOnce, this::mergeInto);
+            boolean needsMerge = node.records().get(MERGED) == null;
+            if (needsMerge) {
+                changeInFirstGroup(this::callOnce, this::mergeInto);
             }
-            received = libraries.all();
-            Map<String, FunctionLibrary> first = read(this::askOnce);
-            if (merges || !digest(first).equals(digest(libraries.all()))) {
+            lastReceived = store.all();
+            Map<String, FunctionLibrary> firstGroupLibraries = read(this::callOnce);
+            if (needsMerge || !digest(firstGroupLibraries).equals(digest(store.all()))) {
                 byte[] stamp =
-                        askOnce(STAMP, out -> out.writeInt(sync.rpc().self())).readNBytes(Long.BYTES);
+                        callOnce(STAMP, out -> out.writeInt(sync.rpc().self())).readNBytes(Long.BYTES);
                 GlobalStateSync.await(node.records().put(MERGED, Bytes.of(stamp), SystemRecordService.ANY_VERSION));
-                GlobalStateSync.await(libraries.store(all -> {
-                    all.clear();
-                    all.putAll(first);
+                GlobalStateSync.await(store.store(byName -> {
+                    byName.clear();
+                    byName.putAll(firstGroupLibraries);
                 }));
             }
-        } catch (SynapException refused) {
-            if (refused.code() == ErrorCode.VERSION_MISMATCH) {
-                LOG.warn("this group merges its libraries again: {}", refused.getMessage());
+        } catch (SynapException e) {
+            if (e.code() == ErrorCode.VERSION_MISMATCH) {
+                LOG.warn("this group merges its libraries again: {}", e.getMessage());
                 GlobalStateSync.await(node.records().remove(MERGED, SystemRecordService.ANY_VERSION));
             }
-            throw refused;
+            throw e;
         } finally {
             lock.unlock();
         }
     }
 
-    private void mergeInto(Map<String, FunctionLibrary> all) {
-        for (FunctionLibrary own : libraries.all().values()) {
-            FunctionLibrary other = all.putIfAbsent(own.name(), own);
-            if (other != null && !other.hasCodeOf(own)) {
-                throw LuaScript.error("the library '" + own.name()
-                        + "' has other code in group 1; delete or replace it in one group");
+    private void mergeInto(Map<String, FunctionLibrary> byName) {
+        for (FunctionLibrary local : store.all().values()) {
+            FunctionLibrary other = byName.putIfAbsent(local.name(), local);
+            if (other != null && !other.hasSameCodeAs(local)) {
+                throw LuaScript.error("the library '" + local.name()
+                        + "' has different code in group 1; delete or replace it in one group");
             }
         }
     }
 
-    private Body answerRead(DataInputStream in) throws IOException, InterruptedException {
+    private Body handleRead(DataInputStream in) throws IOException, InterruptedException {
         node.featureLevel().use(FeatureLevel.SHARED_STATE, true);
         if (stamp(in.readInt()) < in.readLong()) {
-            // A former leader can have an old stamp too.
+            // A stale leader can have an old stamp too, so confirm leadership before reporting lost writes.
             sync.rpc().awaitCommitted();
             throw new SynapException(
                     ErrorCode.VERSION_MISMATCH, "group 1 has lost changes of the libraries; retry later");
         }
-        Map<String, FunctionLibrary> all = libraries.all();
-        if (digest(all).equals(in.readUTF())) {
+        Map<String, FunctionLibrary> byName = store.all();
+        if (digest(byName).equals(in.readUTF())) {
             return out -> out.writeBoolean(false);
         }
         sync.rpc().awaitCommitted();
         return out -> {
             out.writeBoolean(true);
-            ShardGroupRpcCodec.write(out, FunctionLibraryStore.checked(all));
+            ShardGroupRpcCodec.write(out, FunctionLibraryStore.validateAndEncode(byName));
         };
     }
 
-    private Body answerStamp(DataInputStream in) throws IOException, InterruptedException {
+    private Body handleStamp(DataInputStream in) throws IOException, InterruptedException {
         int group = in.readInt();
         long stamp = GlobalStateSync.await(
                 node.records().put(COPIED + group, Bytes.utf8("1"), SystemRecordService.ANY_VERSION));
@@ -217,26 +223,26 @@ final class FunctionLibrarySync {
         return record == null ? 0 : record.version();
     }
 
-    private Body answerReplace(DataInputStream in) throws IOException, InterruptedException {
+    private Body handleReplace(DataInputStream in) throws IOException, InterruptedException {
         String expected = in.readUTF();
         Map<String, FunctionLibrary> next = decode(in);
-        GlobalStateSync.await(libraries.store(all -> {
-            if (!digest(all).equals(expected)) {
+        GlobalStateSync.await(store.store(byName -> {
+            if (!digest(byName).equals(expected)) {
                 throw new SynapException(ErrorCode.VERSION_MISMATCH, "other clients are changing the libraries");
             }
-            all.clear();
-            all.putAll(next);
+            byName.clear();
+            byName.putAll(next);
         }));
         return Body.NONE;
     }
 
     private static Map<String, FunctionLibrary> decode(DataInputStream in) throws IOException {
-        return FunctionLibraryStore.decode(ByteBuffer.wrap(ShardGroupRpcCodec.bytes(in)));
+        return FunctionLibraryStore.decode(ByteBuffer.wrap(ShardGroupRpcCodec.readBytes(in)));
     }
 
     private static String digest(Map<String, FunctionLibrary> sorted) {
         String digests =
-                sorted.values().stream().map(each -> each.script().digest()).collect(Collectors.joining());
+                sorted.values().stream().map(library -> library.script().digest()).collect(Collectors.joining());
         return LuaScript.sha1(StandardCharsets.US_ASCII.encode(digests));
     }
 }

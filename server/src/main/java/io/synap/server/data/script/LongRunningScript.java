@@ -25,29 +25,29 @@ final class LongRunningScript {
     private final ShardAccessor access;
     private final RespCaller caller;
     private final LuaInterpreter interpreter;
-    private final ScriptCommandExecutor commands;
+    private final ScriptCommandExecutor commandExecutor;
     private final String function;
     private final List<byte[]> arguments;
     private final SuspendedCommand suspension;
     private final ShardTransaction transaction;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
-    private final long beganNanos = System.nanoTime();
+    private final long startNanos = System.nanoTime();
 
-    /** Suspends the command, and takes its shard transaction. */
+    /** Suspends the command, and takes ownership of its shard transaction. */
     LongRunningScript(
-            RespCommandContext call, LuaInterpreter interpreter, ScriptCommandExecutor commands, String function) {
+            RespCommandContext call, LuaInterpreter interpreter, ScriptCommandExecutor commandExecutor, String function) {
         this.loop = call.loop();
         this.access = call.access();
         this.caller = call.caller();
         this.interpreter = interpreter;
-        this.commands = commands;
+        this.commandExecutor = commandExecutor;
         this.function = function;
-        this.arguments = commands.request();
+        this.arguments = commandExecutor.request();
         this.suspension = caller.suspend();
         this.transaction = access.pause();
     }
 
-    /** Empty for a script. */
+    /** Returns the function's name; empty for an EVAL script. */
     String function() {
         return function;
     }
@@ -57,8 +57,8 @@ final class LongRunningScript {
         return arguments;
     }
 
-    long millis() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+    long elapsedMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     }
 
     ScriptExecutionControl control() {
@@ -70,52 +70,53 @@ final class LongRunningScript {
         return ended;
     }
 
+    /** Schedules the next time slice. If the script waits for sealed events, the slice runs after they are loaded. */
     void schedule() {
-        HistoryMissException miss = commands.takeMiss();
+        HistoryMissException miss = commandExecutor.takeMiss();
         if (miss == null) {
-            EventLoopTimeSlices.next(loop.eventLoop(), this::slice);
+            EventLoopTimeSlices.scheduleNext(loop.eventLoop(), this::runSlice);
         } else {
-            miss.whenFree(loop.eventLoop(), this::slice);
+            miss.whenFree(loop.eventLoop(), this::runSlice);
         }
     }
 
-    private void slice() {
-        long before = access.lastWrite();
+    private void runSlice() {
+        long lastWriteBefore = access.lastWrite();
         try (var _ = loop.scope().enter(caller.client())) {
             if (!resume()) {
                 schedule();
                 return;
             }
-        } catch (RuntimeException | Error fault) {
+        } catch (RuntimeException | Error e) {
             ended.complete(null);
-            caller.failed(fault);
+            caller.failed(e);
             return;
         }
-        if (access.lastWrite() != before) {
-            caller.client().wrote(access.lastWrite());
+        if (access.lastWrite() != lastWriteBefore) {
+            caller.client().recordWrite(access.lastWrite());
         }
         ScriptOutputBuffer result = interpreter.takeResult();
         ended.complete(null);
-        suspension.complete(access.takeAwaited(), reply -> ScriptRunner.reply(reply, result));
+        suspension.complete(access.takeAwaitedPosition(), reply -> ScriptRunner.reply(reply, result));
     }
 
-    /** Runs the script outside a batch; returns whether it has ended. */
+    /** Runs one time slice outside the connection's command batch, and returns whether the script has finished. */
     private boolean resume() {
-        RespReplyEncoder dropped = loop.call().reply();
+        RespReplyEncoder discardedReply = loop.call().reply();
         access.tick();
         access.beginCommand();
-        dropped.begin(false, loop.settings().outputBytesMax());
-        dropped.mark();
-        loop.executing(true);
+        discardedReply.begin(false, loop.settings().outputBytesMax());
+        discardedReply.mark();
+        loop.setExecuting(true);
         access.resume(transaction);
         boolean hasResult = false;
         try {
             hasResult = interpreter.resume(true);
             return hasResult;
         } finally {
-            loop.executing(false);
-            dropped.discard();
-            loop.atomic().endScript();
+            loop.setExecuting(false);
+            discardedReply.discard();
+            loop.atomicExecutor().endScript();
             if (interpreter.isSuspended()) {
                 var _ = access.pause();
             } else {

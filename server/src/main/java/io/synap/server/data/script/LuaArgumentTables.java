@@ -5,12 +5,12 @@ import io.synap.protocol.resp.RespArguments;
 /**
  * Passes the keys and the other arguments of a call to Lua. Confined to the thread of its interpreter.
  *
- * <p>Creating and collecting KEYS and ARGV would take a large part of the time of a short script. So the tables of the last script are
- * filled again if they have the right length, and if that script has left nothing else in them.
+ * <p>Allocating and collecting KEYS and ARGV would take a large part of a short script's time. The tables of the
+ * previous script are therefore reused if they have the right length and that script added nothing to them.
  */
 final class LuaArgumentTables {
-    /** The number of places on the stack in which the tables are kept. */
-    static final int PLACES = 2;
+    /** The number of Lua stack slots that hold the tables. */
+    static final int STACK_SLOTS = 2;
 
     /** Checking a longer table takes more time than creating one. */
     private static final int REUSED_LENGTH_MAX = 8;
@@ -18,40 +18,46 @@ final class LuaArgumentTables {
     private static final int ABSENT = -1;
 
     private final LuaStackFrame frame;
-    private final int globals;
+    private final int globalsIndex;
     private final Global keys;
-    private final Global values;
+    private final Global argv;
 
     private static final class Global {
         final LuaStringConstant name;
-        final int place;
+        final int stackIndex;
         int length = ABSENT;
 
-        Global(LuaStringConstant name, int place) {
+        Global(LuaStringConstant name, int stackIndex) {
             this.name = name;
-            this.place = place;
+            this.stackIndex = stackIndex;
         }
     }
 
-    /** The numbers are places on the stack. */
-    LuaArgumentTables(LuaStackFrame frame, int globals, int firstPlace) {
+    /**
+     * @param globalsIndex the stack index of the globals table
+     * @param firstStackIndex the stack index for KEYS; ARGV uses the next one
+     */
+    LuaArgumentTables(LuaStackFrame frame, int globalsIndex, int firstStackIndex) {
         this.frame = frame;
-        this.globals = globals;
-        this.keys = new Global(LuaStringConstant.KEYS, firstPlace);
-        this.values = new Global(LuaStringConstant.ARGV, firstPlace + 1);
+        this.globalsIndex = globalsIndex;
+        this.keys = new Global(LuaStringConstant.KEYS, firstStackIndex);
+        this.argv = new Global(LuaStringConstant.ARGV, firstStackIndex + 1);
     }
 
-    /** Sets KEYS and ARGV for a script. The stack must have nothing above their places. */
+    /** Sets KEYS and ARGV for a script. Their slots must be at the top of the stack. */
     void setGlobals(ScriptInvocation call) {
-        int firstValue = ScriptInvocation.FIRST_KEY + call.keys();
+        int firstValue = ScriptInvocation.FIRST_KEY + call.keyCount();
         set(keys, call.arguments(), ScriptInvocation.FIRST_KEY, firstValue);
-        set(values, call.arguments(), firstValue, call.arguments().count());
+        set(argv, call.arguments(), firstValue, call.arguments().count());
     }
 
-    /** Pushes the two arguments of a function, which can keep them, and returns their number. */
+    /**
+     * Pushes the key and argument tables for a function, and returns 2. They are never reused, because a function can
+     * retain them.
+     */
     int push(ScriptInvocation call) {
-        int firstValue = ScriptInvocation.FIRST_KEY + call.keys();
-        LuaCApi.pushTable(frame.state, call.keys(), 0);
+        int firstValue = ScriptInvocation.FIRST_KEY + call.keyCount();
+        LuaCApi.pushTable(frame.state, call.keyCount(), 0);
         fill(-2, call.arguments(), ScriptInvocation.FIRST_KEY, firstValue);
         LuaCApi.pushTable(frame.state, call.arguments().count() - firstValue, 0);
         fill(-2, call.arguments(), firstValue, call.arguments().count());
@@ -59,12 +65,12 @@ final class LuaArgumentTables {
     }
 
     /** Removes KEYS and ARGV, so that no library sees those of the last script. */
-    void forget() {
-        forget(keys);
-        forget(values);
+    void clear() {
+        clear(keys);
+        clear(argv);
     }
 
-    private void forget(Global global) {
+    private void clear(Global global) {
         if (global.length != ABSENT) {
             frame.pushNil();
             replace(global, ABSENT);
@@ -73,12 +79,12 @@ final class LuaArgumentTables {
 
     private void set(Global global, RespArguments arguments, int from, int to) {
         int length = to - from;
-        if (length != global.length || length > REUSED_LENGTH_MAX || !isPlainList(global.place, length)) {
-            LuaCApi.setTop(frame.state, values.place);
+        if (length != global.length || length > REUSED_LENGTH_MAX || !isPlainList(global.stackIndex, length)) {
+            LuaCApi.setTop(frame.state, argv.stackIndex);
             LuaCApi.pushTable(frame.state, length, 0);
             replace(global, length);
         }
-        fill(global.place, arguments, from, to);
+        fill(global.stackIndex, arguments, from, to);
     }
 
     /** Whether a table has no metatable, and its keys are exactly 1 to this length, in that order. Can leave values on the stack. */
@@ -96,18 +102,18 @@ final class LuaArgumentTables {
         return !frame.next(table);
     }
 
-    /** Takes the value from the stack. */
+    /** Pops the top of the stack, and stores it both in the global variable and in its stack slot. */
     private void replace(Global global, int length) {
-        LuaCApi.replace(frame.state, global.place);
+        LuaCApi.replace(frame.state, global.stackIndex);
         frame.push(global.name);
-        LuaCApi.pushValue(frame.state, global.place);
-        LuaCApi.set(frame.state, globals);
+        LuaCApi.pushValue(frame.state, global.stackIndex);
+        LuaCApi.set(frame.state, globalsIndex);
         global.length = length;
     }
 
     private void fill(int table, RespArguments arguments, int from, int to) {
         for (int i = from; i < to; i++) {
-            frame.check();
+            frame.checkNotStopped();
             frame.push(arguments.address(i), arguments.length(i));
             LuaCApi.setAt(frame.state, table, i - from + 1);
         }

@@ -8,22 +8,22 @@ import java.util.function.IntBinaryOperator;
 final class LuaBitLibrary {
     private LuaBitLibrary() {}
 
-    static void addTo(Map<String, LuaStackFrame.Builtin> all) {
-        all.put("bit.tobit", frame -> frame.push(bits(frame, 1)));
-        all.put("bit.bnot", frame -> frame.push(~bits(frame, 1)));
-        all.put("bit.bswap", frame -> frame.push(Integer.reverseBytes(bits(frame, 1))));
-        all.put("bit.band", frame -> fold(frame, (left, right) -> left & right));
-        all.put("bit.bor", frame -> fold(frame, (left, right) -> left | right));
-        all.put("bit.bxor", frame -> fold(frame, (left, right) -> left ^ right));
-        all.put("bit.lshift", frame -> frame.push(bits(frame, 1) << bits(frame, 2)));
-        all.put("bit.rshift", frame -> frame.push(bits(frame, 1) >>> bits(frame, 2)));
-        all.put("bit.arshift", frame -> frame.push(bits(frame, 1) >> bits(frame, 2)));
-        all.put("bit.rol", frame -> frame.push(Integer.rotateLeft(bits(frame, 1), bits(frame, 2))));
-        all.put("bit.ror", frame -> frame.push(Integer.rotateRight(bits(frame, 1), bits(frame, 2))));
-        all.put("bit.tohex", LuaBitLibrary::hex);
+    static void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
+        builtins.put("bit.tobit", frame -> frame.push(bits(frame, 1)));
+        builtins.put("bit.bnot", frame -> frame.push(~bits(frame, 1)));
+        builtins.put("bit.bswap", frame -> frame.push(Integer.reverseBytes(bits(frame, 1))));
+        builtins.put("bit.band", frame -> fold(frame, (left, right) -> left & right));
+        builtins.put("bit.bor", frame -> fold(frame, (left, right) -> left | right));
+        builtins.put("bit.bxor", frame -> fold(frame, (left, right) -> left ^ right));
+        builtins.put("bit.lshift", frame -> frame.push(bits(frame, 1) << bits(frame, 2)));
+        builtins.put("bit.rshift", frame -> frame.push(bits(frame, 1) >>> bits(frame, 2)));
+        builtins.put("bit.arshift", frame -> frame.push(bits(frame, 1) >> bits(frame, 2)));
+        builtins.put("bit.rol", frame -> frame.push(Integer.rotateLeft(bits(frame, 1), bits(frame, 2))));
+        builtins.put("bit.ror", frame -> frame.push(Integer.rotateRight(bits(frame, 1), bits(frame, 2))));
+        builtins.put("bit.tohex", LuaBitLibrary::hex);
     }
 
-    /** The sum has the rounded number in its lowest bits. */
+    /** Converts an argument to 32 bits. Adding 2^52 + 2^51 leaves the rounded integer in the low bits of the double. */
     private static int bits(LuaStackFrame frame, int index) {
         return (int) Double.doubleToRawLongBits(frame.number(index) + 0x1.8p52);
     }

@@ -4,10 +4,11 @@ import io.synap.protocol.memory.RawMemory;
 import java.lang.invoke.MethodHandle;
 
 /**
- * The C API of Lua 5.1. Stateless; the first use loads the library.
+ * Bindings to the C API of Lua 5.1. Stateless; the first use loads the library.
  *
- * <p>Lua raises errors with longjmp, which must never cross a Java frame. So this class has only functions that run no metamethod, or
- * that are protected. The callers pass no nil or NaN as a key, and {@link LuaInterpreter} refuses no memory while Java calls Lua.
+ * <p>Lua raises errors with longjmp, which must never cross a Java frame. This class therefore binds only functions
+ * that are protected or run no metamethod. Callers never pass nil or NaN as a key, and {@link LuaInterpreter} never
+ * refuses an allocation during an unprotected call.
  */
 final class LuaCApi {
     static final int NONE = -1;
@@ -73,64 +74,64 @@ final class LuaCApi {
     static long newState() {
         try {
             return (long) NEW_STATE.invokeExact();
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void close(long state) {
         try {
             CLOSE.invokeExact(state);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int protectedOpen(long state, long function, long data) {
         try {
             return (int) PROTECTED_OPEN.invokeExact(state, function, data);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int load(long state, long code, long length, long name) {
         try {
             return (int) LOAD.invokeExact(state, code, length, name);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int protectedCall(long state, int arguments, int results, int handler) {
         try {
             return (int) PROTECTED_CALL.invokeExact(state, arguments, results, handler);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static long pushThread(long state) {
         try {
             return (long) PUSH_THREAD.invokeExact(state);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int resume(long thread, int arguments) {
         try {
             return (int) RESUME.invokeExact(thread, arguments);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void move(long from, long to, int values) {
         try {
             MOVE.invokeExact(from, to, values);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -139,268 +140,271 @@ final class LuaCApi {
         return RawMemory.getUnsignedShort(thread + C_CALLS) <= RawMemory.getUnsignedShort(thread + BASE_C_CALLS);
     }
 
-    /** Lets a yieldable coroutine yield when its hook or function returns. A function must return this negative result. */
+    /**
+     * Makes a yieldable coroutine yield when the current hook or C function returns. A C function must return this
+     * method's negative result.
+     */
     static int yieldValues(long thread, int count) {
         try {
             return (int) YIELD.invokeExact(thread, count);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int collect(long state, int what, int data) {
         try {
             return (int) COLLECT.invokeExact(state, what, data);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static long allocator(long state, long data) {
         try {
             return (long) ALLOCATOR.invokeExact(state, data);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void setAllocator(long state, long function, long data) {
         try {
             SET_ALLOCATOR.invokeExact(state, function, data);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int setHook(long state, long function, int mask, int count) {
         try {
             return (int) SET_HOOK.invokeExact(state, function, mask, count);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int findFrame(long state, int level, long debug) {
         try {
             return (int) FIND_FRAME.invokeExact(state, level, debug);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int describeFrame(long state, long what, long debug) {
         try {
             return (int) DESCRIBE_FRAME.invokeExact(state, what, debug);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int reserve(long state, int slots) {
         try {
             return (int) RESERVE.invokeExact(state, slots);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int top(long state) {
         try {
             return (int) TOP.invokeExact(state);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void setTop(long state, int index) {
         try {
             SET_TOP.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void replace(long state, int index) {
         try {
             REPLACE.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int type(long state, int index) {
         try {
             return (int) TYPE.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int isNumber(long state, int index) {
         try {
             return (int) IS_NUMBER.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static double toNumber(long state, int index) {
         try {
             return (double) TO_NUMBER.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int toBoolean(long state, int index) {
         try {
             return (int) TO_BOOLEAN.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static long toText(long state, int index, long length) {
         try {
             return (long) TO_TEXT.invokeExact(state, index, length);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static long toThread(long state, int index) {
         try {
             return (long) TO_THREAD.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static long toPointer(long state, int index) {
         try {
             return (long) TO_POINTER.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushNil(long state) {
         try {
             PUSH_NIL.invokeExact(state);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushBoolean(long state, int value) {
         try {
             PUSH_BOOLEAN.invokeExact(state, value);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushNumber(long state, double value) {
         try {
             PUSH_NUMBER.invokeExact(state, value);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushValue(long state, int index) {
         try {
             PUSH_VALUE.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushPointer(long state, long pointer) {
         try {
             PUSH_POINTER.invokeExact(state, pointer);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushText(long state, long address, long length) {
         try {
             PUSH_TEXT.invokeExact(state, address, length);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushFunction(long state, long function, int upvalues) {
         try {
             PUSH_FUNCTION.invokeExact(state, function, upvalues);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void pushTable(long state, int elements, int fields) {
         try {
             PUSH_TABLE.invokeExact(state, elements, fields);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int pushMetatable(long state, int index) {
         try {
             return (int) PUSH_METATABLE.invokeExact(state, index);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void get(long state, int table) {
         try {
             GET.invokeExact(state, table);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void getAt(long state, int table, int position) {
         try {
             GET_AT.invokeExact(state, table, position);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void set(long state, int table) {
         try {
             SET.invokeExact(state, table);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static void setAt(long state, int table, int position) {
         try {
             SET_AT.invokeExact(state, table, position);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static int next(long state, int table) {
         try {
             return (int) NEXT.invokeExact(state, table);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
     static long allocate(long function, long data, long block, long oldSize, long size) {
         try {
             return (long) ALLOCATE.invokeExact(function, data, block, oldSize, size);
-        } catch (Throwable fault) {
-            throw new IllegalStateException(fault);
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 }

@@ -4,7 +4,7 @@ package io.synap.server.data.script;
 final class LuaError extends RuntimeException {
     private final boolean isReply;
 
-    /** The script receives a string that starts with the position of the call. */
+    /** Creates an error that the script receives as a string, prefixed with the source location of the call. */
     LuaError(String message) {
         this(message, false);
     }
@@ -14,7 +14,7 @@ final class LuaError extends RuntimeException {
         this.isReply = isReply;
     }
 
-    /** The script receives a table with the field {@code err}. */
+    /** Creates an error that the script receives as a table with the field {@code err}. */
     static LuaError reply(String line) {
         return new LuaError(line, true);
     }

@@ -8,33 +8,55 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Runs scripts in a state of Lua, which it creates at first use. Confined to one thread at a time, except {@link #control}. */
+/**
+ * Runs scripts and functions in a native Lua 5.1 state, which it creates on first use. Confined to one thread at a
+ * time, except {@link #control}.
+ *
+ * <p>A call goes through these stages:
+ *
+ * <ol>
+ *   <li>The code is compiled in the {@link LuaSandbox}, and cached in the state by its digest.
+ *   <li>{@link #run} starts it in a coroutine. Builtins such as {@code redis.call} are upcalls into Java, and commands
+ *       go to a {@link ScriptCommandHost}.
+ *   <li>If allowed, the coroutine yields when its time slice ends or a command is postponed. Only {@link #resume} may
+ *       follow then.
+ *   <li>The return value or the error is encoded as a RESP reply in {@link #result}.
+ * </ol>
+ *
+ * <p>{@link ScriptExecutionControl} and {@link ScriptWatchdog} enforce the time and memory limits. A stopped script
+ * gets an error reply. The state is discarded and recreated when it has grown too large.
+ *
+ * <p>A Lua error (longjmp) must never cross a Java frame, and a Java exception must never cross a native frame.
+ * Allocations are therefore refused only while Lua code runs, and an unexpected exception in a builtin is stored and
+ * rethrown after Lua has returned.
+ */
 public final class LuaInterpreter {
     private static final Cleaner CLEANER = Cleaner.create();
     private static final int LOAD_MILLIS_MAX = 2000;
 
-    /** A state with more compiled code is replaced. */
+    /** Maximum number of compiled scripts in a state; at this count the state is recreated. */
     private static final int COMPILED_MAX = 2000;
 
-    private static final long KEPT_BYTES_MAX = 16L << 20;
+    private static final long GC_THRESHOLD_BYTES = 16L << 20;
 
-    // The bottom of the stack, as the sandbox returns it.
+    // The fixed indexes at the bottom of the Lua stack, which the sandbox sets up.
     private static final int HANDLER = 1;
     private static final int GLOBALS = 2;
     private static final int COMPILE = 3;
     private static final int LOAD_LIBRARY = 4;
     private static final int COMPILED = 5;
     private static final int COROUTINE = 6;
-    private static final int BOTTOM = COROUTINE + LuaArgumentTables.PLACES;
+    private static final int BOTTOM = COROUTINE + LuaArgumentTables.STACK_SLOTS;
 
-    /** The place in the registry with the slot of the interpreter. */
+    /** The key in the Lua registry that holds this interpreter's {@link ScriptWatchdog} slot. */
     private static final int SLOT = 0;
 
     private final ScriptExecutionControl control = new ScriptExecutionControl();
     private ScriptOutputBuffer result = new ScriptOutputBuffer();
-    private final Map<String, Integer> compiled = new HashMap<>();
-    private @Nullable Parts parts;
+    private final Map<String, Integer> compiledIndexes = new HashMap<>();
+    private @Nullable LuaVm currentVm;
     private long compiledBytes;
+    /** An unexpected exception from a builtin, to be rethrown after Lua has returned. */
     private @Nullable Throwable fault;
 
     /** The coroutine in which scripts run; 0 if an error has ended it. */
@@ -42,11 +64,11 @@ public final class LuaInterpreter {
 
     private @Nullable ScriptInvocation suspended;
 
-    /** The function that has yielded, and is called again before the script continues; -1 for none. */
+    /** The index of the builtin that has yielded, and is retried before the script continues; -1 for none. */
     private int postponedBuiltin = -1;
 
-    /** One Lua state's objects. */
-    private record Parts(
+    /** A native Lua state and the Java objects bound to it. */
+    private record LuaVm(
             long state,
             int slot,
             LuaStackFrame frame,
@@ -54,7 +76,7 @@ public final class LuaInterpreter {
             LuaArgumentTables arguments,
             Cleaner.Cleanable cleanable) {}
 
-    /** Linked when the first script runs. */
+    /** The upcalls from Lua into Java. They are linked when the first script runs. */
     private static final class Callbacks {
         static final long BUILTIN = NativeLuaLoader.callback(MethodHandles.lookup(), "builtin", "(J)I");
         static final long ALLOCATE = NativeLuaLoader.callback(MethodHandles.lookup(), "allocate", "(JJJJ)J");
@@ -97,7 +119,7 @@ public final class LuaInterpreter {
         return result;
     }
 
-    /** As {@link #result}; later scripts do not change it. */
+    /** Like {@link #result}, but hands the buffer to the caller, so that later scripts do not overwrite it. */
     public ScriptOutputBuffer takeResult() {
         ScriptOutputBuffer taken = result;
         result = new ScriptOutputBuffer();
@@ -116,37 +138,38 @@ public final class LuaInterpreter {
      */
     List<FunctionLibrary.Function> register(LuaScript library, ScriptLimits limits) {
         var _ = load(library, true, limits);
-        return List.copyOf(Objects.requireNonNull(parts).sandbox().registered());
+        return List.copyOf(Objects.requireNonNull(currentVm).sandbox().registered());
     }
 
+    /** Compiles a script or runs a library's code, and returns its index in the table of compiled code. */
     private int load(LuaScript script, boolean isLibrary, ScriptLimits limits) {
-        Parts own = open(script, limits);
-        LuaStackFrame frame = own.frame();
-        own.sandbox().begin(null, 0);
-        own.sandbox().registered().clear();
-        own.arguments().forget();
-        begin(own, own.state(), false, new ScriptLimits(LOAD_MILLIS_MAX, LOAD_MILLIS_MAX, limits.bytesMax()));
+        LuaVm vm = ensureVm(script, limits);
+        LuaStackFrame frame = vm.frame();
+        vm.sandbox().begin(null, 0);
+        vm.sandbox().registered().clear();
+        vm.arguments().clear();
+        begin(vm, vm.state(), false, new ScriptLimits(LOAD_MILLIS_MAX, LOAD_MILLIS_MAX, limits.bytesMax()));
         String error = "";
-        int index = compiled.size() + 1;
+        int index = compiledIndexes.size() + 1;
         try {
-            control.guard();
-            LuaCApi.pushValue(own.state(), isLibrary ? LOAD_LIBRARY : COMPILE);
+            control.guardAllocations();
+            LuaCApi.pushValue(vm.state(), isLibrary ? LOAD_LIBRARY : COMPILE);
             frame.push(
-                    frame.out.clear().put(script.code()).address() + script.start(),
-                    script.code().length - script.start());
-            if (!call(own, 1)) {
-                error = "Error registering functions: " + own.sandbox().error();
+                    frame.out.clear().put(script.code()).address() + script.bodyOffset(),
+                    script.code().length - script.bodyOffset());
+            if (!call(vm, 1)) {
+                error = "Error registering functions: " + vm.sandbox().error();
             } else if (frame.type(-1) == LuaCApi.STRING) {
                 error = frame.text(-1);
             } else if (control.reason() == null) {
-                // The same code can be loaded again, and then keeps its place.
-                index = compiled.getOrDefault(script.digest(), index);
-                LuaCApi.setAt(own.state(), COMPILED, index);
-                compiled.put(script.digest(), index);
+                // Code that is loaded again keeps its index.
+                index = compiledIndexes.getOrDefault(script.digest(), index);
+                LuaCApi.setAt(vm.state(), COMPILED, index);
+                compiledIndexes.put(script.digest(), index);
                 compiledBytes += script.code().length;
             }
         } finally {
-            end(own, limits);
+            end(vm, limits);
         }
         if (control.reason() != null) {
             error = control.reason() == ScriptStopReason.MEMORY
@@ -169,97 +192,101 @@ public final class LuaInterpreter {
      * @throws SynapException if it cannot be compiled
      */
     public boolean run(ScriptInvocation call, ScriptCommandHost host, boolean mayYield, ScriptLimits limits) {
-        Integer known = compiled.get(call.script().digest());
-        int index = known != null ? known : load(call.script(), !call.function().isEmpty(), limits);
-        Parts own = Objects.requireNonNull(parts);
-        own.sandbox().begin(host, call.seed());
+        Integer cachedIndex = compiledIndexes.get(call.script().digest());
+        int index = cachedIndex != null ? cachedIndex : load(call.script(), !call.function().isEmpty(), limits);
+        LuaVm vm = Objects.requireNonNull(currentVm);
+        vm.sandbox().begin(host, call.seed());
         if (coroutine == 0) {
-            coroutine = LuaCApi.pushThread(own.state());
-            LuaCApi.replace(own.state(), COROUTINE);
+            coroutine = LuaCApi.pushThread(vm.state());
+            LuaCApi.replace(vm.state(), COROUTINE);
         }
-        begin(own, coroutine, mayYield, limits);
-        if (call.script().joinsMuch()) {
-            control.guard();
+        begin(vm, coroutine, mayYield, limits);
+        if (call.script().hasManyConcats()) {
+            control.guardAllocations();
         }
         result.clear();
-        return slice(own, call, index);
+        return runSlice(vm, call, index);
     }
 
-    /** Continues the script that has yielded, as {@link #run}. */
+    /** Continues the script that has yielded. Returns false if it yields again. */
     public boolean resume(boolean mayYield) {
         control.beginSlice(mayYield);
-        return slice(Objects.requireNonNull(parts), Objects.requireNonNull(suspended), 0);
+        return runSlice(Objects.requireNonNull(currentVm), Objects.requireNonNull(suspended), 0);
     }
 
     public boolean isSuspended() {
         return suspended != null;
     }
 
-    /** @param index of the compiled script; 0 if it has started */
-    private boolean slice(Parts own, ScriptInvocation call, int index) {
+    /**
+     * Runs the script until it finishes or yields, and returns whether it has finished.
+     *
+     * @param index the index of the compiled script to start; 0 to continue the suspended script
+     */
+    private boolean runSlice(LuaVm vm, ScriptInvocation call, int index) {
         ScriptLimits limits = control.limits();
         suspended = null;
         try {
-            int status = index == 0 ? reenter(own) : start(own, pushCall(own, call, index));
+            int status = index == 0 ? reenter(vm) : start(vm, pushCall(vm, call, index));
             if (status == LuaCApi.YIELDED) {
                 control.suspend();
                 suspended = call;
                 return false;
             }
-            writeResult(own, call, status == 0);
-        } catch (LuaError | ScriptOutputBuffer.Full | OutOfMemoryError stopped) {
+            writeResult(vm, call, status == 0);
+        } catch (LuaError | ScriptOutputBuffer.Full | OutOfMemoryError e) {
             control.stop(ScriptStopReason.MEMORY);
         } finally {
             if (suspended == null) {
-                end(own, limits);
+                end(vm, limits);
             }
         }
         ScriptStopReason reason = control.reason();
         if (reason != null) {
-            fail("ERR " + explain(reason, limits) + " script: " + call.name() + ".");
+            fail("ERR " + stopMessage(reason, limits) + " script: " + call.name() + ".");
         }
         return true;
     }
 
     /** Starts the coroutine with a function and its arguments from the stack. */
-    private int start(Parts own, int arguments) {
-        LuaCApi.move(own.state(), coroutine, arguments + 1);
-        return enter(own, arguments);
+    private int start(LuaVm vm, int arguments) {
+        LuaCApi.move(vm.state(), coroutine, arguments + 1);
+        return enter(vm, arguments);
     }
 
-    private int reenter(Parts own) {
+    private int reenter(LuaVm vm) {
         int builtin = postponedBuiltin;
         postponedBuiltin = -1;
         int results = builtin < 0 ? 0 : invoke(coroutine, builtin);
-        return results < 0 ? LuaCApi.YIELDED : enter(own, results);
+        return results < 0 ? LuaCApi.YIELDED : enter(vm, results);
     }
 
     /** Resumes the coroutine with values from its own stack. */
-    private int enter(Parts own, int values) {
-        control.mayRefuse = true;
+    private int enter(LuaVm vm, int values) {
+        control.mayRefuseAllocation = true;
         int status = LuaCApi.resume(coroutine, values);
-        control.mayRefuse = false;
-        own.frame().state = own.state();
+        control.mayRefuseAllocation = false;
+        vm.frame().state = vm.state();
         return status;
     }
 
-    private void writeResult(Parts own, ScriptInvocation call, boolean succeeded) {
+    private void writeResult(LuaVm vm, ScriptInvocation call, boolean succeeded) {
         if (succeeded) {
             LuaCApi.setTop(coroutine, 1);
-            LuaCApi.move(coroutine, own.state(), 1);
-            own.sandbox().writeResult(result, call.resp3());
+            LuaCApi.move(coroutine, vm.state(), 1);
+            vm.sandbox().writeResult(result, call.resp3());
             return;
         }
-        long dead = coroutine;
+        long failedCoroutine = coroutine;
         coroutine = 0;
         if (control.reason() == null) {
-            own.sandbox().failed(dead);
-            String place = own.sandbox().errorPlace();
-            fail(own.sandbox().error() + " script: " + call.name() + (place.isEmpty() ? "." : ", on @" + place + "."));
+            vm.sandbox().recordCoroutineFailure(failedCoroutine);
+            String location = vm.sandbox().errorLocation();
+            fail(vm.sandbox().error() + " script: " + call.name() + (location.isEmpty() ? "." : ", on @" + location + "."));
         }
     }
 
-    private static String explain(ScriptStopReason reason, ScriptLimits limits) {
+    private static String stopMessage(ScriptStopReason reason, ScriptLimits limits) {
         return switch (reason) {
             case TIME -> "Script exceeded the time limit of " + limits.millisMax() + " ms (scripts.time_millis_max)";
             case LOOP_TIME ->
@@ -275,114 +302,114 @@ public final class LuaInterpreter {
     }
 
     private void fail(String line) {
-        ScriptResultWriter.line(result.clear(), '-', line);
+        ScriptResultWriter.writeLine(result.clear(), '-', line);
     }
 
     /** Pushes the function, and returns the number of arguments that follow it. */
-    private static int pushCall(Parts own, ScriptInvocation call, int index) {
+    private static int pushCall(LuaVm vm, ScriptInvocation call, int index) {
         if (call.function().isEmpty()) {
-            own.arguments().setGlobals(call);
-            LuaCApi.getAt(own.state(), COMPILED, index);
+            vm.arguments().setGlobals(call);
+            LuaCApi.getAt(vm.state(), COMPILED, index);
             return 0;
         }
-        own.arguments().forget();
-        LuaCApi.getAt(own.state(), COMPILED, index);
-        own.frame().push(call.function());
-        LuaCApi.get(own.state(), -2);
-        return own.arguments().push(call);
+        vm.arguments().clear();
+        LuaCApi.getAt(vm.state(), COMPILED, index);
+        vm.frame().push(call.function());
+        LuaCApi.get(vm.state(), -2);
+        return vm.arguments().push(call);
     }
 
-    private boolean call(Parts own, int arguments) {
-        control.mayRefuse = true;
-        int status = LuaCApi.protectedCall(own.state(), arguments, 1, HANDLER);
-        control.mayRefuse = false;
-        own.frame().state = own.state();
+    private boolean call(LuaVm vm, int arguments) {
+        control.mayRefuseAllocation = true;
+        int status = LuaCApi.protectedCall(vm.state(), arguments, 1, HANDLER);
+        control.mayRefuseAllocation = false;
+        vm.frame().state = vm.state();
         return status == 0;
     }
 
-    /** Executes a function that a script has called. No exception may leave it. */
+    /** Executes a builtin that a script has called. It must not throw, because its caller can be native code. */
     private int invoke(long state, int builtin) {
-        Parts own = Objects.requireNonNull(parts);
-        LuaStackFrame frame = own.frame();
-        control.mayRefuse = false;
+        LuaVm vm = Objects.requireNonNull(currentVm);
+        LuaStackFrame frame = vm.frame();
+        control.mayRefuseAllocation = false;
         frame.state = state;
         control.calling = state;
         try {
-            return control.reason() == null ? callOrRaise(own, builtin) : 0;
-        } catch (ScriptOutputBuffer.Full | OutOfMemoryError full) {
+            return control.reason() == null ? callOrRaise(vm, builtin) : 0;
+        } catch (ScriptOutputBuffer.Full | OutOfMemoryError e) {
             control.stop(ScriptStopReason.MEMORY);
-        } catch (Throwable failed) { // end() throws it
-            fault = failed;
+        } catch (Throwable e) { // end() throws it
+            fault = e;
             control.stop(ScriptStopReason.FAULT);
         } finally {
-            control.mayRefuse = true;
+            control.mayRefuseAllocation = true;
         }
         return 0;
     }
 
-    private int callOrRaise(Parts own, int builtin) {
-        LuaStackFrame frame = own.frame();
+    private int callOrRaise(LuaVm vm, int builtin) {
+        LuaStackFrame frame = vm.frame();
         try {
-            int results = own.sandbox().call(builtin);
+            int results = vm.sandbox().call(builtin);
             // The sandbox passes the command of a nested coroutine on to its parent.
             postponedBuiltin = results < 0 && frame.state == coroutine ? builtin : -1;
             return results;
-        } catch (LuaError error) {
+        } catch (LuaError e) {
             LuaCApi.setTop(frame.state, 0);
-            if (error.isReply()) {
-                frame.pushError(error.text());
+            if (e.isReply()) {
+                frame.pushError(e.text());
             } else {
-                String place = frame.caller();
-                frame.push(place.isEmpty() ? error.text() : place + ": " + error.text());
+                String location = frame.callerLocation();
+                frame.push(location.isEmpty() ? e.text() : location + ": " + e.text());
             }
             control.raise(frame.state);
             return 1;
         }
     }
 
-    private void begin(Parts own, long thread, boolean mayYield, ScriptLimits limits) {
+    private void begin(LuaVm vm, long thread, boolean mayYield, ScriptLimits limits) {
         result.limit(limits.bytesMax());
-        own.frame().out.limit(limits.bytesMax());
+        vm.frame().out.limit(limits.bytesMax());
         control.begin(thread, mayYield, limits);
-        ScriptWatchdog.begin(own.slot(), this);
+        ScriptWatchdog.begin(vm.slot(), this);
     }
 
-    private void end(Parts own, ScriptLimits limits) {
-        boolean mayBeLarge = control.end(own.frame());
-        ScriptWatchdog.end(own.slot());
-        LuaCApi.setTop(own.state(), BOTTOM);
+    private void end(LuaVm vm, ScriptLimits limits) {
+        boolean mayBeLarge = control.end(vm.frame());
+        ScriptWatchdog.end(vm.slot());
+        LuaCApi.setTop(vm.state(), BOTTOM);
         if (coroutine == 0) {
-            own.frame().pushNil();
-            LuaCApi.replace(own.state(), COROUTINE);
+            vm.frame().pushNil();
+            LuaCApi.replace(vm.state(), COROUTINE);
         }
         if (mayBeLarge
                 && control.reason() != null
-                && (control.hasRefused() || control.reason() == ScriptStopReason.MEMORY)) {
+                && (control.hasRefusedAllocation() || control.reason() == ScriptStopReason.MEMORY)) {
             close();
-        } else if (mayBeLarge && control.usedBytes() > Math.min(KEPT_BYTES_MAX, limits.bytesMax() / 2)) {
+        } else if (mayBeLarge && control.usedBytes() > Math.min(GC_THRESHOLD_BYTES, limits.bytesMax() / 2)) {
             // The garbage of one script must not count for the next.
-            own.arguments().forget();
-            LuaCApi.collect(own.state(), 2, 0);
+            vm.arguments().clear();
+            LuaCApi.collect(vm.state(), 2, 0);
         }
-        own.frame().out.clear();
+        vm.frame().out.clear();
         Throwable failed = fault;
         fault = null;
         if (failed != null) {
-            throw failed instanceof RuntimeException known ? known : new IllegalStateException(failed);
+            throw failed instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(failed);
         }
     }
 
-    /** The state, with capacity for a further script. */
-    private Parts open(LuaScript next, ScriptLimits limits) {
-        if (parts != null
-                && (compiled.size() >= COMPILED_MAX
+    /** Returns a Lua state with capacity for another script, and recreates the state if necessary. */
+    private LuaVm ensureVm(LuaScript next, ScriptLimits limits) {
+        if (currentVm != null
+                && (compiledIndexes.size() >= COMPILED_MAX
                         || compiledBytes + next.code().length > limits.bytesMax() / 16
                         || control.usedBytes() > limits.bytesMax() / 2)) {
             close();
         }
-        if (parts == null) {
+        if (currentVm == null) {
             var _ = NativeLuaLoader.library();
-            int slot = ScriptWatchdog.takeSlot();
+            int slot = ScriptWatchdog.allocateSlot();
             long state = LuaCApi.newState();
             LuaStackFrame frame = new LuaStackFrame(control);
             frame.state = state;
@@ -392,26 +419,26 @@ public final class LuaInterpreter {
             LuaSandbox sandbox = new LuaSandbox(frame, control);
             sandbox.install(Callbacks.BUILTIN, slot << 8, BOTTOM);
             LuaArgumentTables arguments = new LuaArgumentTables(frame, GLOBALS, COROUTINE + 1);
-            parts = new Parts(state, slot, frame, sandbox, arguments, CLEANER.register(this, closing(state, slot)));
+            currentVm = new LuaVm(state, slot, frame, sandbox, arguments, CLEANER.register(this, closeAction(state, slot)));
         }
-        return parts;
+        return currentVm;
     }
 
-    private static Runnable closing(long state, int slot) {
+    private static Runnable closeAction(long state, int slot) {
         return () -> {
             LuaCApi.close(state);
             ScriptWatchdog.freeSlot(slot);
         };
     }
 
-    /** Frees the state. The next script gets another. */
+    /** Frees the Lua state. The next script creates a fresh one. */
     public void close() {
-        if (parts != null) {
-            parts.cleanable().clean();
+        if (currentVm != null) {
+            currentVm.cleanable().clean();
         }
-        parts = null;
+        currentVm = null;
         coroutine = 0;
-        compiled.clear();
+        compiledIndexes.clear();
         compiledBytes = 0;
     }
 }

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One call of {@code cjson.decode}. It relies on the zero byte after every string of Lua. */
+/** Executes one call of {@code cjson.decode}. It relies on the terminating zero byte of Lua strings. */
 final class LuaJsonDecoder {
     private enum Token {
         T_OBJ_BEGIN,
@@ -34,84 +34,84 @@ final class LuaJsonDecoder {
     private static final int NUMBER_BYTES_MAX = 1024;
 
     private final LuaStackFrame frame;
-    private final LuaJsonLibrary options;
+    private final LuaJsonLibrary jsonLibrary;
     private final long start;
-    private long at;
+    private long position;
     private long tokenStart;
-    private String problem = "";
+    private String errorMessage = "";
 
-    LuaJsonDecoder(LuaStackFrame frame, LuaJsonLibrary options) {
+    LuaJsonDecoder(LuaStackFrame frame, LuaJsonLibrary jsonLibrary) {
         this.frame = frame;
-        this.options = options;
+        this.jsonLibrary = jsonLibrary;
         start = frame.bytes(1);
-        at = start;
+        position = start;
     }
 
     int decode() {
         if (frame.length() >= 2 && (RawMemory.getByte(start) == 0 || RawMemory.getByte(start + 1) == 0)) {
             throw new LuaError("JSON parser does not support UTF-16 or UTF-32");
         }
-        value(next(), 1);
-        expect(next(), Token.T_END, "the end");
+        parseValue(nextToken(), 1);
+        expect(nextToken(), Token.T_END, "the end");
         return 1;
     }
 
-    private void expect(Token found, Token wanted, String description) {
-        if (found != wanted) {
-            throw new LuaError("Expected " + description + " but found " + (found == Token.T_ERROR ? problem : found)
+    private void expect(Token found, Token expected, String description) {
+        if (found != expected) {
+            throw new LuaError("Expected " + description + " but found " + (found == Token.T_ERROR ? errorMessage : found)
                     + " at character " + (tokenStart - start + 1));
         }
     }
 
-    private void value(Token first, int depth) {
+    private void parseValue(Token first, int depth) {
         switch (first) {
             case T_STRING, T_NUMBER, T_BOOLEAN, T_NULL -> {}
-            case T_OBJ_BEGIN, T_ARR_BEGIN -> table(first == Token.T_OBJ_BEGIN, depth);
+            case T_OBJ_BEGIN, T_ARR_BEGIN -> parseTable(first == Token.T_OBJ_BEGIN, depth);
             default -> expect(first, Token.T_NULL, "value");
         }
     }
 
-    private void table(boolean isObject, int depth) {
-        if (depth > Math.min(LuaStackFrame.DEPTH_MAX, options.get(LuaJsonLibrary.Option.DECODE_MAX_DEPTH))) {
-            throw new LuaError("Found too many nested data structures (" + depth + ") at character " + (at - start));
+    private void parseTable(boolean isObject, int depth) {
+        if (depth > Math.min(LuaStackFrame.DEPTH_MAX, jsonLibrary.get(LuaJsonLibrary.Option.DECODE_MAX_DEPTH))) {
+            throw new LuaError("Found too many nested data structures (" + depth + ") at character " + (position - start));
         }
         frame.reserve(4, "table");
         LuaCApi.pushTable(frame.state, 0, 0);
         Token end = isObject ? Token.T_OBJ_END : Token.T_ARR_END;
-        Token token = next();
+        Token token = nextToken();
         for (int i = 1; i > 1 || token != end; i++) {
             if (isObject) {
                 expect(token, Token.T_STRING, "object key string");
-                expect(next(), Token.T_COLON, "colon");
-                value(next(), depth + 1);
+                expect(nextToken(), Token.T_COLON, "colon");
+                parseValue(nextToken(), depth + 1);
                 frame.setField();
             } else {
-                value(token, depth + 1);
+                parseValue(token, depth + 1);
                 LuaCApi.setAt(frame.state, -2, i);
             }
-            token = next();
+            token = nextToken();
             if (token == end) {
                 return;
             }
             expect(token, Token.T_COMMA, isObject ? "comma or object end" : "comma or array end");
-            token = next();
+            token = nextToken();
         }
     }
 
     /** Reads a token, and pushes its value if it has one. */
-    private Token next() {
-        frame.check();
-        int first = RawMemory.getByte(at);
+    private Token nextToken() {
+        frame.checkNotStopped();
+        int first = RawMemory.getByte(position);
         while (first == ' ' || first == '\t' || first == '\n' || first == '\r') {
-            first = RawMemory.getByte(++at);
+            first = RawMemory.getByte(++position);
         }
-        tokenStart = at;
+        tokenStart = position;
         if (first == '"') {
-            return string();
+            return parseString();
         } else if (first == 0) {
             return Token.T_END;
         } else if (PUNCTUATION.indexOf(first) >= 0) {
-            at++;
+            position++;
             return TOKENS.get(PUNCTUATION.indexOf(first));
         } else if (skip("true") || skip("false")) {
             frame.push(first == 't');
@@ -120,22 +120,22 @@ final class LuaJsonDecoder {
             LuaCApi.pushPointer(frame.state, 0);
             return Token.T_NULL;
         }
-        return first == '.' ? error("invalid token") : number(first == '-' || isDigit(first));
+        return first == '.' ? error("invalid token") : parseNumber(first == '-' || isDigit(first));
     }
 
     private boolean skip(String word) {
         for (int i = 0; i < word.length(); i++) {
-            if (RawMemory.getByte(at + i) != word.charAt(i)) {
+            if (RawMemory.getByte(position + i) != word.charAt(i)) {
                 return false;
             }
         }
-        at += word.length();
+        position += word.length();
         return true;
     }
 
-    private Token error(String what) {
-        problem = what;
-        tokenStart = at;
+    private Token error(String message) {
+        errorMessage = message;
+        tokenStart = position;
         return Token.T_ERROR;
     }
 
@@ -143,27 +143,27 @@ final class LuaJsonDecoder {
         return octet >= '0' && octet <= '9';
     }
 
-    private Token number(boolean isExpected) {
+    private Token parseNumber(boolean startsLikeNumber) {
         int length = 0;
         while (length < NUMBER_BYTES_MAX
-                && RawMemory.getByte(at + length) > ' '
-                && ",]}".indexOf(RawMemory.getByte(at + length)) < 0) {
+                && RawMemory.getByte(position + length) > ' '
+                && ",]}".indexOf(RawMemory.getByte(position + length)) < 0) {
             length++;
         }
-        if (RespText.isLong(at, length)) {
-            frame.push((double) RespText.toLong(at, length));
-            at += length;
+        if (RespText.isLong(position, length)) {
+            frame.push((double) RespText.toLong(position, length));
+            position += length;
             return Token.T_NUMBER;
         }
-        String text = LuaStackFrame.text(at, length).toLowerCase(Locale.ROOT);
+        String text = LuaStackFrame.text(position, length).toLowerCase(Locale.ROOT);
         Matcher number = NUMBER.matcher(text);
         if (!number.lookingAt()
-                || (options.get(LuaJsonLibrary.Option.DECODE_INVALID_NUMBERS) == 0
+                || (jsonLibrary.get(LuaJsonLibrary.Option.DECODE_INVALID_NUMBERS) == 0
                         && LENIENT.matcher(text).lookingAt())) {
-            return error(isExpected ? "invalid number" : "invalid token");
+            return error(startsLikeNumber ? "invalid number" : "invalid token");
         }
         String found = number.group();
-        at += found.length();
+        position += found.length();
         if (found.contains("n")) {
             frame.push(
                     found.endsWith("nan")
@@ -175,52 +175,52 @@ final class LuaJsonDecoder {
         return Token.T_NUMBER;
     }
 
-    private Token string() {
+    private Token parseString() {
         ScriptOutputBuffer out = frame.out.clear();
-        for (at++; RawMemory.getByte(at) != '"'; ) {
-            int octet = RawMemory.getByte(at);
+        for (position++; RawMemory.getByte(position) != '"'; ) {
+            int octet = RawMemory.getByte(position);
             if (octet == 0) {
                 return error("unexpected end of string");
             } else if (octet != '\\') {
                 out.put(octet);
-                at++;
-            } else if (RawMemory.getByte(at + 1) == 'u') {
-                if (!unicode(out)) {
+                position++;
+            } else if (RawMemory.getByte(position + 1) == 'u') {
+                if (!parseUnicodeEscape(out)) {
                     return error("invalid unicode escape code");
                 }
             } else {
-                int escape = LuaJsonEncoder.ESCAPES.indexOf(RawMemory.getByte(at + 1));
+                int escape = LuaJsonEncoder.ESCAPES.indexOf(RawMemory.getByte(position + 1));
                 if (escape < 0) {
                     return error("invalid escape code");
                 }
                 out.put(LuaJsonEncoder.ESCAPED.charAt(escape));
-                at += 2;
+                position += 2;
             }
         }
-        at++;
+        position++;
         frame.push(out);
         return Token.T_STRING;
     }
 
-    private boolean unicode(ScriptOutputBuffer out) {
-        int code = escaped(at);
+    private boolean parseUnicodeEscape(ScriptOutputBuffer out) {
+        int code = escapedCodeUnit(position);
         if (code < 0 || Character.isLowSurrogate((char) code)) {
             return false;
         }
         if (Character.isHighSurrogate((char) code)) {
-            int low = escaped(at + 6);
+            int low = escapedCodeUnit(position + 6);
             if (!Character.isLowSurrogate((char) low)) {
                 return false;
             }
             code = Character.toCodePoint((char) code, (char) low);
         }
-        at += 6L * Character.charCount(code);
+        position += 6L * Character.charCount(code);
         out.put(Character.toString(code).getBytes(StandardCharsets.UTF_8));
         return true;
     }
 
-    /** The number of an escape with four hexadecimal digits; -1 if there is none. */
-    private static int escaped(long address) {
+    /** Returns the value of a Unicode escape with four hexadecimal digits; -1 if it is malformed. */
+    private static int escapedCodeUnit(long address) {
         String text = LuaStackFrame.text(address, 6);
         boolean isValid = text.length() == 6
                 && text.startsWith("\\u")

@@ -12,40 +12,40 @@ final class LuaJsonEncoder {
     static final String ESCAPES = "\"\\/bfnrt";
 
     private final LuaStackFrame frame;
-    private final LuaJsonLibrary options;
+    private final LuaJsonLibrary jsonLibrary;
     private final ScriptOutputBuffer out;
 
-    LuaJsonEncoder(LuaStackFrame frame, LuaJsonLibrary options) {
+    LuaJsonEncoder(LuaStackFrame frame, LuaJsonLibrary jsonLibrary) {
         this.frame = frame;
-        this.options = options;
+        this.jsonLibrary = jsonLibrary;
         this.out = frame.out.clear();
     }
 
     int encode() {
-        value(1, 0);
+        writeValue(1, 0);
         return frame.push(out);
     }
 
-    private void value(int index, int depth) {
+    private void writeValue(int index, int depth) {
         switch (frame.type(index)) {
-            case LuaCApi.STRING -> string(index);
-            case LuaCApi.NUMBER -> number(index);
+            case LuaCApi.STRING -> writeString(index);
+            case LuaCApi.NUMBER -> writeNumber(index);
             case LuaCApi.BOOLEAN -> out.put(frame.isTrue(index) ? "true" : "false");
             case LuaCApi.NIL, LuaCApi.POINTER -> out.put("null");
             case LuaCApi.TABLE -> table(index, depth + 1);
-            default -> throw refused(index, "type not supported");
+            default -> throw cannotSerialize(index, "type not supported");
         }
     }
 
-    private LuaError refused(int index, String reason) {
+    private LuaError cannotSerialize(int index, String reason) {
         return new LuaError("Cannot serialise " + frame.typeName(index) + ": " + reason);
     }
 
-    private void string(int index) {
-        long at = frame.bytes(index);
+    private void writeString(int index) {
+        long position = frame.bytes(index);
         out.put('"');
-        for (long end = at + frame.length(); at < end; at++) {
-            int octet = RawMemory.getUnsignedByte(at);
+        for (long end = position + frame.length(); position < end; position++) {
+            int octet = RawMemory.getUnsignedByte(position);
             if (octet >= ' ' && octet != '"' && octet != '\\' && octet != '/' && octet != 0x7f) {
                 out.put(octet);
             } else if (ESCAPED.indexOf(octet) >= 0) {
@@ -57,21 +57,21 @@ final class LuaJsonEncoder {
         out.put('"');
     }
 
-    /** As C's {@code %.14g}. */
-    private void number(int index) {
+    /** Writes a number like C's {@code %.14g}, with the configured precision. */
+    private void writeNumber(int index) {
         double number = frame.number(index);
-        int digits = options.get(LuaJsonLibrary.Option.ENCODE_NUMBER_PRECISION);
+        int digits = jsonLibrary.get(LuaJsonLibrary.Option.ENCODE_NUMBER_PRECISION);
         if (!Double.isFinite(number)) {
-            int invalid = options.get(LuaJsonLibrary.Option.ENCODE_INVALID_NUMBERS);
+            int invalid = jsonLibrary.get(LuaJsonLibrary.Option.ENCODE_INVALID_NUMBERS);
             if (invalid == 0) {
-                throw refused(index, "must not be NaN or Inf");
+                throw cannotSerialize(index, "must not be NaN or Inf");
             }
             out.put(
                     invalid == LuaJsonLibrary.AS_NULL
                             ? "null"
                             : Double.isNaN(number) ? "nan" : number > 0 ? "inf" : "-inf");
         } else if (number == Math.rint(number) && Math.abs(number) < Math.pow(10, digits)) {
-            (number == 0 && 1 / number < 0 ? out.put('-') : out).decimal((long) number);
+            (number == 0 && 1 / number < 0 ? out.put('-') : out).putDecimal((long) number);
         } else {
             BigDecimal rounded = new BigDecimal(number)
                     .round(new MathContext(digits, RoundingMode.HALF_EVEN))
@@ -81,53 +81,53 @@ final class LuaJsonEncoder {
                 out.put(rounded.toPlainString());
             } else {
                 out.put(rounded.scaleByPowerOfTen(-exponent).toPlainString()).put(exponent < 0 ? "e-" : "e+");
-                (Math.abs(exponent) < 10 ? out.put('0') : out).decimal(Math.abs(exponent));
+                (Math.abs(exponent) < 10 ? out.put('0') : out).putDecimal(Math.abs(exponent));
             }
         }
     }
 
     private void table(int table, int depth) {
-        if (depth > Math.min(LuaStackFrame.DEPTH_MAX, options.get(LuaJsonLibrary.Option.ENCODE_MAX_DEPTH))) {
+        if (depth > Math.min(LuaStackFrame.DEPTH_MAX, jsonLibrary.get(LuaJsonLibrary.Option.ENCODE_MAX_DEPTH))) {
             throw new LuaError("Cannot serialise, excessive nesting (" + depth + ")");
         }
         frame.reserve(4, "table");
-        long last = frame.lastPosition(table);
-        long ratio = options.get(LuaJsonLibrary.Option.SPARSE_RATIO);
+        long maxIndex = frame.maxArrayIndex(table);
+        long ratio = jsonLibrary.get(LuaJsonLibrary.Option.SPARSE_RATIO);
         boolean isSparse =
-                ratio > 0 && last > frame.entries() * ratio && last > options.get(LuaJsonLibrary.Option.SPARSE_SAFE);
-        if (isSparse && options.get(LuaJsonLibrary.Option.ENCODE_SPARSE_ARRAY) == 0) {
-            throw refused(table, "excessively sparse array");
+                ratio > 0 && maxIndex > frame.entryCount() * ratio && maxIndex > jsonLibrary.get(LuaJsonLibrary.Option.SPARSE_SAFE);
+        if (isSparse && jsonLibrary.get(LuaJsonLibrary.Option.ENCODE_SPARSE_ARRAY) == 0) {
+            throw cannotSerialize(table, "excessively sparse array");
         }
-        if (last <= 0 || isSparse) {
-            object(table, depth);
+        if (maxIndex <= 0 || isSparse) {
+            writeObject(table, depth);
             return;
         }
-        for (int i = 1; i <= last; i++) {
+        for (int i = 1; i <= maxIndex; i++) {
             out.put(i == 1 ? '[' : ',');
             LuaCApi.getAt(frame.state, table, i);
-            value(table + 1, depth);
+            writeValue(table + 1, depth);
             frame.pop(1);
         }
         out.put(']');
     }
 
-    private void object(int table, int depth) {
+    private void writeObject(int table, int depth) {
         int start = out.put('{').length();
         for (frame.pushNil(); frame.next(table); frame.pop(1)) {
             if (out.length() > start) {
                 out.put(',');
             }
             if (frame.type(-2) == LuaCApi.STRING) {
-                string(-2);
+                writeString(-2);
             } else if (frame.type(-2) == LuaCApi.NUMBER) {
                 out.put('"');
-                number(-2);
+                writeNumber(-2);
                 out.put('"');
             } else {
-                throw refused(-2, "table key must be a number or string");
+                throw cannotSerialize(-2, "table key must be a number or string");
             }
             out.put(':');
-            value(table + 2, depth);
+            writeValue(table + 2, depth);
         }
         out.put('}');
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 
 /** The table {@code cjson}, and its settings, which last until the end of a script. Confined to the thread of its interpreter. */
 final class LuaJsonLibrary {
-    /** A setting. Those with the range 0 to 1 are switches. */
+    /** A cjson setting with its range and default. A range of 0 to 1 means a boolean. */
     enum Option {
         ENCODE_MAX_DEPTH(1, Integer.MAX_VALUE, 1000),
         DECODE_MAX_DEPTH(1, Integer.MAX_VALUE, 1000),
@@ -22,42 +22,42 @@ final class LuaJsonLibrary {
 
         private final int min;
         private final int max;
-        private final int usual;
+        private final int defaultValue;
 
-        Option(int min, int max, int usual) {
+        Option(int min, int max, int defaultValue) {
             this.min = min;
             this.max = max;
-            this.usual = usual;
+            this.defaultValue = defaultValue;
         }
     }
 
-    /** The third value of {@link Option#ENCODE_INVALID_NUMBERS}. */
+    /** The value of {@link Option#ENCODE_INVALID_NUMBERS} that encodes NaN and infinity as null. */
     static final int AS_NULL = 2;
 
-    private final Map<Option, Integer> changed = new EnumMap<>(Option.class);
+    private final Map<Option, Integer> overrides = new EnumMap<>(Option.class);
 
-    void addTo(Map<String, LuaStackFrame.Builtin> all) {
-        all.put("cjson.encode", frame -> new LuaJsonEncoder(single(frame), this).encode());
-        all.put("cjson.decode", frame -> new LuaJsonDecoder(single(frame), this).decode());
+    void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
+        builtins.put("cjson.encode", frame -> new LuaJsonEncoder(requireOneArgument(frame), this).encode());
+        builtins.put("cjson.decode", frame -> new LuaJsonDecoder(requireOneArgument(frame), this).decode());
         for (Option option : EnumSet.range(Option.ENCODE_MAX_DEPTH, Option.DECODE_INVALID_NUMBERS)) {
-            all.put("cjson." + option.name().toLowerCase(Locale.ROOT), frame -> configure(frame, option));
+            builtins.put("cjson." + option.name().toLowerCase(Locale.ROOT), frame -> configure(frame, option));
         }
-        all.put(
+        builtins.put(
                 "cjson.encode_sparse_array",
                 frame -> configure(frame, Option.ENCODE_SPARSE_ARRAY, Option.SPARSE_RATIO, Option.SPARSE_SAFE));
     }
 
     void reset() {
-        if (!changed.isEmpty()) {
-            changed.clear();
+        if (!overrides.isEmpty()) {
+            overrides.clear();
         }
     }
 
     int get(Option option) {
-        return changed.getOrDefault(option, option.usual);
+        return overrides.getOrDefault(option, option.defaultValue);
     }
 
-    private static LuaStackFrame single(LuaStackFrame frame) {
+    private static LuaStackFrame requireOneArgument(LuaStackFrame frame) {
         if (frame.top() != 1) {
             throw frame.badArgument(1, "expected 1 argument");
         }
@@ -72,7 +72,7 @@ final class LuaJsonLibrary {
         for (int i = 1; i <= options.length; i++) {
             Option option = options[i - 1];
             if (frame.type(i) != LuaCApi.NIL) {
-                changed.put(option, read(frame, i, option));
+                overrides.put(option, read(frame, i, option));
             }
             int value = get(option);
             var _ = option.max > 1 ? frame.push(value) : value == AS_NULL ? frame.push("null") : frame.push(value == 1);

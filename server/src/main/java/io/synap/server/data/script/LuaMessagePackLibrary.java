@@ -9,7 +9,7 @@ final class LuaMessagePackLibrary {
 
     private final LuaStackFrame frame;
     private final ScriptOutputBuffer out;
-    private long at;
+    private long position;
     private long end;
 
     private LuaMessagePackLibrary(LuaStackFrame frame) {
@@ -17,11 +17,11 @@ final class LuaMessagePackLibrary {
         this.out = frame.out.clear();
     }
 
-    static void addTo(Map<String, LuaStackFrame.Builtin> all) {
-        all.put("cmsgpack.pack", frame -> new LuaMessagePackLibrary(frame).pack());
-        all.put("cmsgpack.unpack", frame -> new LuaMessagePackLibrary(frame).unpack(0, 0));
-        all.put("cmsgpack.unpack_one", frame -> new LuaMessagePackLibrary(frame).unpack(1, frame.integer(2, 0)));
-        all.put(
+    static void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
+        builtins.put("cmsgpack.pack", frame -> new LuaMessagePackLibrary(frame).pack());
+        builtins.put("cmsgpack.unpack", frame -> new LuaMessagePackLibrary(frame).unpack(0, 0));
+        builtins.put("cmsgpack.unpack_one", frame -> new LuaMessagePackLibrary(frame).unpack(1, frame.integer(2, 0)));
+        builtins.put(
                 "cmsgpack.unpack_limit",
                 frame -> new LuaMessagePackLibrary(frame).unpack((long) frame.number(2), frame.integer(3, 0)));
     }
@@ -45,7 +45,7 @@ final class LuaMessagePackLibrary {
             if (length >= 32 && length <= 0xff) {
                 out.put(0xd9).put(length);
             } else {
-                header(length, 32, 0xa0, 0xda);
+                writeHeader(length, 32, 0xa0, 0xda);
             }
             out.put(text, length);
         } else if (type == LuaCApi.NUMBER) {
@@ -57,9 +57,9 @@ final class LuaMessagePackLibrary {
         }
     }
 
-    private void header(int count, int shortEnd, int shortType, int type) {
-        if (count < shortEnd) {
-            out.put(shortType | count);
+    private void writeHeader(int count, int fixLimit, int fixType, int type) {
+        if (count < fixLimit) {
+            out.put(fixType | count);
         } else {
             out.put(count <= 0xffff ? type : type + 1).put(count, count <= 0xffff ? 2 : 4, true);
         }
@@ -86,17 +86,17 @@ final class LuaMessagePackLibrary {
     private void writeTable(int table, int depth) {
         frame.reserve(4, "table");
         int top = frame.top();
-        boolean isArray = frame.lastPosition(table) == frame.entries();
-        int count = frame.entries();
+        boolean isArray = frame.maxArrayIndex(table) == frame.entryCount();
+        int count = frame.entryCount();
         if (isArray) {
-            header(count, 16, 0x90, 0xdc);
+            writeHeader(count, 16, 0x90, 0xdc);
             for (int i = 1; i <= count; i++) {
                 LuaCApi.getAt(frame.state, table, i);
                 write(top + 1, depth);
                 frame.pop(1);
             }
         } else {
-            header(count, 16, 0x80, 0xde);
+            writeHeader(count, 16, 0x80, 0xde);
             for (frame.pushNil(); frame.next(table); frame.pop(1)) {
                 write(top + 1, depth);
                 write(top + 2, depth);
@@ -104,7 +104,7 @@ final class LuaMessagePackLibrary {
         }
     }
 
-    /** With a limit or an offset, the first result is the next offset, or -1 at the end. */
+    /** Pushes the decoded values. With a limit or an offset, the first result is the next offset, or -1 at the end. */
     private int unpack(long limit, long offset) {
         long start = frame.bytes(1);
         int length = frame.length();
@@ -115,18 +115,18 @@ final class LuaMessagePackLibrary {
             throw new LuaError("Start offset " + offset + " greater than input length " + length + ".");
         }
         boolean readsAll = limit == 0 && offset == 0;
-        at = start + offset;
+        position = start + offset;
         end = start + length;
         int base = frame.top();
         int count = 0;
-        for (; at < end && (readsAll || count < limit); count++) {
+        for (; position < end && (readsAll || count < limit); count++) {
             read(0);
         }
         if (readsAll) {
             return count;
         }
         frame.reserve(count + 1, "too many results");
-        frame.push(at == end ? -1 : (double) (at - start));
+        frame.push(position == end ? -1 : (double) (position - start));
         for (int i = 1; i <= count; i++) {
             LuaCApi.pushValue(frame.state, base + i);
         }
@@ -134,21 +134,21 @@ final class LuaMessagePackLibrary {
     }
 
     private void read(int depth) {
-        frame.check();
+        frame.checkNotStopped();
         frame.reserve(3, "too many return values at once; use unpack_one or unpack_limit instead.");
         if (depth > LuaStackFrame.DEPTH_MAX) {
             throw new LuaError("Too many nested data structures in input.");
         }
-        int type = (int) bits(1);
+        int type = (int) readBigEndian(1);
         switch (type) {
             case 0xc0 -> frame.pushNil();
             case 0xc2, 0xc3 -> frame.push(type == 0xc3);
-            case 0xca -> frame.push(Float.intBitsToFloat((int) bits(4)));
-            case 0xcb -> frame.push(Double.longBitsToDouble(bits(8)));
+            case 0xca -> frame.push(Float.intBitsToFloat((int) readBigEndian(4)));
+            case 0xcb -> frame.push(Double.longBitsToDouble(readBigEndian(8)));
             case 0xcc, 0xcd, 0xce, 0xcf, 0xd0, 0xd1, 0xd2, 0xd3 ->
-                frame.push(LuaStructLibrary.number(bits(1 << (type & 3)), 1 << (type & 3), type >= 0xd0));
-            case 0xd9, 0xda, 0xdb -> readString(bits(1 << (type - 0xd9)));
-            case 0xdc, 0xdd, 0xde, 0xdf -> readTable(bits(2 << (type & 1)), type >= 0xde, depth);
+                frame.push(LuaStructLibrary.number(readBigEndian(1 << (type & 3)), 1 << (type & 3), type >= 0xd0));
+            case 0xd9, 0xda, 0xdb -> readString(readBigEndian(1 << (type - 0xd9)));
+            case 0xdc, 0xdd, 0xde, 0xdf -> readTable(readBigEndian(2 << (type & 1)), type >= 0xde, depth);
             default -> {
                 if (type < 0x80 || type >= 0xe0) {
                     frame.push((byte) type);
@@ -164,7 +164,7 @@ final class LuaMessagePackLibrary {
     }
 
     private void readString(long length) {
-        frame.push(take(length), (int) length);
+        frame.push(consume(length), (int) length);
     }
 
     private void readTable(long count, boolean isMap, int depth) {
@@ -180,15 +180,15 @@ final class LuaMessagePackLibrary {
         }
     }
 
-    private long bits(int bytes) {
-        return LuaStructLibrary.read(take(bytes), bytes, true);
+    private long readBigEndian(int bytes) {
+        return LuaStructLibrary.read(consume(bytes), bytes, true);
     }
 
-    private long take(long bytes) {
-        if (bytes > end - at) {
+    private long consume(long bytes) {
+        if (bytes > end - position) {
             throw new LuaError("Missing bytes in input.");
         }
-        at += bytes;
-        return at - bytes;
+        position += bytes;
+        return position - bytes;
     }
 }

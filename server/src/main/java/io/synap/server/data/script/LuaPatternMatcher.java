@@ -5,18 +5,20 @@ import java.util.HexFormat;
 import java.util.Map;
 
 /**
- * The patterns of Lua 5.1. Lua's own matcher cannot be stopped, and a long pattern overflows its stack. Confined to the thread of its
+ * Implements Lua 5.1 pattern matching in Java, because the native matcher cannot be interrupted and a long pattern
+ * overflows its stack. Positions in the subject and the pattern are native addresses. Confined to the thread of its
  * interpreter.
  */
 final class LuaPatternMatcher {
     private static final int CAPTURES_MAX = 32;
+    /** With {@link #POSITION}, a special capture length: the capture is unfinished, or is a position capture. */
     private static final int OPEN = -1;
     private static final int POSITION = -2;
     private static final long FAILED = 0;
 
     private final LuaStackFrame frame;
-    private final long[] starts = new long[CAPTURES_MAX];
-    private final int[] lengths = new int[CAPTURES_MAX];
+    private final long[] captureStarts = new long[CAPTURES_MAX];
+    private final int[] captureLengths = new int[CAPTURES_MAX];
     private long subject;
     private long end;
     private long matchStart;
@@ -26,14 +28,14 @@ final class LuaPatternMatcher {
         this.frame = frame;
     }
 
-    void addTo(Map<String, LuaStackFrame.Builtin> all) {
-        all.put("string.find", _ -> find());
-        all.put("string.match", _ -> {
+    void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
+        builtins.put("string.find", _ -> find());
+        builtins.put("string.match", _ -> {
             long matchEnd = search(true);
             return matchEnd == FAILED ? frame.pushNil() : pushCaptures(matchEnd, true);
         });
-        all.put("own.gsub", _ -> step(true));
-        all.put("own.gmatch", _ -> step(false));
+        builtins.put("own.gsub", _ -> nextMatch(true));
+        builtins.put("own.gmatch", _ -> nextMatch(false));
     }
 
     /** Reads the subject, and returns the address at which the search begins. */
@@ -56,16 +58,16 @@ final class LuaPatternMatcher {
         return matchEnd == FAILED ? frame.pushNil() : pushRange(matchEnd) + pushCaptures(matchEnd, false);
     }
 
-    /** For gsub and gmatch: the range of the next match, and its captures or the whole match. */
-    private int step(boolean anchors) {
-        long matchEnd = search(anchors);
+    /** Pushes the range of the next match, and its captures or the whole match. Used by gsub and gmatch. */
+    private int nextMatch(boolean allowAnchor) {
+        long matchEnd = search(allowAnchor);
         return matchEnd == FAILED ? 0 : pushRange(matchEnd) + pushCaptures(matchEnd, true);
     }
 
     private long searchPlain(long text, int length) {
         captures = 0;
         for (matchStart = begin(); matchStart + length <= end; matchStart++) {
-            frame.check();
+            frame.checkNotStopped();
             if (RawMemory.same(matchStart, text, length)) {
                 return matchStart + length;
             }
@@ -73,10 +75,10 @@ final class LuaPatternMatcher {
         return FAILED;
     }
 
-    private long search(boolean anchors) {
+    private long search(boolean allowAnchor) {
         matchStart = begin();
         long pattern = frame.bytes(2);
-        boolean isAnchored = anchors && octet(pattern) == '^';
+        boolean isAnchored = allowAnchor && octet(pattern) == '^';
         for (; ; matchStart++) {
             captures = 0;
             long matchEnd = match(matchStart, isAnchored ? pattern + 1 : pattern, 0);
@@ -90,20 +92,21 @@ final class LuaPatternMatcher {
         return frame.push((double) (matchStart - subject + 1)) + frame.push((double) (matchEnd - subject));
     }
 
-    private int pushCaptures(long matchEnd, boolean orWhole) {
+    private int pushCaptures(long matchEnd, boolean defaultToWholeMatch) {
         if (captures == 0) {
-            return orWhole ? frame.push(matchStart, (int) (matchEnd - matchStart)) : 0;
+            return defaultToWholeMatch ? frame.push(matchStart, (int) (matchEnd - matchStart)) : 0;
         }
         frame.reserve(captures, "too many captures");
         for (int i = 0; i < captures; i++) {
-            // Each capture can be as large as the subject, and no allocation of a Java function is refused.
-            frame.check();
-            if (lengths[i] == OPEN) {
+            // Check the limits for each capture: it can be as large as the subject, and allocations by builtins are
+            // never refused.
+            frame.checkNotStopped();
+            if (captureLengths[i] == OPEN) {
                 throw new LuaError("unfinished capture");
             }
-            var _ = lengths[i] == POSITION
-                    ? frame.push((double) (starts[i] - subject + 1))
-                    : frame.push(starts[i], lengths[i]);
+            var _ = captureLengths[i] == POSITION
+                    ? frame.push((double) (captureStarts[i] - subject + 1))
+                    : frame.push(captureStarts[i], captureLengths[i]);
         }
         return captures;
     }
@@ -119,29 +122,29 @@ final class LuaPatternMatcher {
         }
         long at = from;
         for (long item = pattern; at != FAILED; ) {
-            frame.check();
+            frame.checkNotStopped();
             int first = octet(item);
             int second = first == 0 ? 0 : octet(item + 1);
             if (first == 0) {
                 return at;
             } else if (first == '(' || first == ')') {
-                return first == '(' ? open(at, item + 1, depth) : close(at, item + 1, depth);
+                return first == '(' ? startCapture(at, item + 1, depth) : endCapture(at, item + 1, depth);
             } else if (first == '$' && second == 0) {
                 return at == end ? at : FAILED;
             } else if (first == '%' && second == 'b') {
-                at = balanced(at, item + 2);
+                at = matchBalanced(at, item + 2);
                 item += 4;
             } else if (first == '%' && second == 'f') {
-                at = frontier(at, item + 2);
+                at = matchFrontier(at, item + 2);
                 item = endOfClass(item + 2);
             } else if (first == '%' && second >= '0' && second <= '9') {
-                at = repeatedCapture(at, second - '1');
+                at = matchBackReference(at, second - '1');
                 item += 2;
             } else {
                 long next = endOfClass(item);
                 int suffix = octet(next);
                 if (suffix == '?' || suffix == '*' || suffix == '+' || suffix == '-') {
-                    return suffix == '-' ? shortest(at, item, next, depth) : longest(at, item, next, depth);
+                    return suffix == '-' ? matchLazy(at, item, next, depth) : matchGreedy(at, item, next, depth);
                 }
                 at = accepts(at, item, next) ? at + 1 : FAILED;
                 item = next;
@@ -150,20 +153,20 @@ final class LuaPatternMatcher {
         return FAILED;
     }
 
-    private long longest(long from, long item, long suffix, int depth) {
+    private long matchGreedy(long from, long item, long suffix, int depth) {
         long last = octet(suffix) == '?' ? from + 1 : end;
         long at = from;
         while (at < last && accepts(at, item, suffix)) {
             at++;
         }
         long matchEnd = FAILED;
-        for (long least = octet(suffix) == '+' ? from + 1 : from; at >= least && matchEnd == FAILED; at--) {
+        for (long minEnd = octet(suffix) == '+' ? from + 1 : from; at >= minEnd && matchEnd == FAILED; at--) {
             matchEnd = match(at, suffix + 1, depth + 1);
         }
         return matchEnd;
     }
 
-    private long shortest(long from, long item, long suffix, int depth) {
+    private long matchLazy(long from, long item, long suffix, int depth) {
         for (long at = from; ; at++) {
             long matchEnd = match(at, suffix + 1, depth + 1);
             if (matchEnd != FAILED || !accepts(at, item, suffix)) {
@@ -172,41 +175,41 @@ final class LuaPatternMatcher {
         }
     }
 
-    private long open(long at, long rest, int depth) {
+    private long startCapture(long at, long rest, int depth) {
         if (captures == CAPTURES_MAX) {
             throw new LuaError("too many captures");
         }
         boolean isPosition = octet(rest) == ')';
-        starts[captures] = at;
-        lengths[captures++] = isPosition ? POSITION : OPEN;
+        captureStarts[captures] = at;
+        captureLengths[captures++] = isPosition ? POSITION : OPEN;
         long matchEnd = match(at, isPosition ? rest + 1 : rest, depth + 1);
         captures -= matchEnd == FAILED ? 1 : 0;
         return matchEnd;
     }
 
-    private long close(long at, long rest, int depth) {
+    private long endCapture(long at, long rest, int depth) {
         int last = captures - 1;
-        while (last >= 0 && lengths[last] != OPEN) {
+        while (last >= 0 && captureLengths[last] != OPEN) {
             last--;
         }
         if (last < 0) {
             throw new LuaError("invalid pattern capture");
         }
-        lengths[last] = (int) (at - starts[last]);
+        captureLengths[last] = (int) (at - captureStarts[last]);
         long matchEnd = match(at, rest, depth + 1);
-        lengths[last] = matchEnd == FAILED ? OPEN : lengths[last];
+        captureLengths[last] = matchEnd == FAILED ? OPEN : captureLengths[last];
         return matchEnd;
     }
 
-    private long repeatedCapture(long at, int index) {
-        if (index < 0 || index >= captures || lengths[index] == OPEN) {
+    private long matchBackReference(long at, int index) {
+        if (index < 0 || index >= captures || captureLengths[index] == OPEN) {
             throw new LuaError("invalid capture index");
         }
-        int length = lengths[index];
-        return length >= 0 && length <= end - at && RawMemory.same(starts[index], at, length) ? at + length : FAILED;
+        int length = captureLengths[index];
+        return length >= 0 && length <= end - at && RawMemory.same(captureStarts[index], at, length) ? at + length : FAILED;
     }
 
-    private long balanced(long from, long pair) {
+    private long matchBalanced(long from, long pair) {
         if (octet(pair) == 0 || octet(pair + 1) == 0) {
             throw new LuaError("unbalanced pattern");
         }
@@ -221,7 +224,7 @@ final class LuaPatternMatcher {
     }
 
     @SuppressWarnings("OrphanedFormatString") // It is a pattern of Lua.
-    private long frontier(long at, long set) {
+    private long matchFrontier(long at, long set) {
         if (octet(set) != '[') {
             throw new LuaError("missing '[' after '%f' in pattern");
         }
@@ -257,7 +260,7 @@ final class LuaPatternMatcher {
     }
 
     private boolean isInSet(int character, long set, long last) {
-        frame.check();
+        frame.checkNotStopped();
         boolean isNegated = octet(set + 1) == '^';
         boolean found = false;
         for (long at = set + (isNegated ? 2 : 1); at < last && !found; at++) {

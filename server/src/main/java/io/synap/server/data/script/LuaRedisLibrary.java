@@ -24,31 +24,31 @@ final class LuaRedisLibrary {
     private final RespArguments command = new RespArguments();
     private @Nullable ScriptCommandHost host;
     private boolean resp3;
-    private int logged;
+    private int loggedLines;
 
     /** Whether the last postponed command raises its error, as that of {@code redis.call} does. */
     private boolean postponedRaises;
 
     /** The next byte of the reply that is being converted. */
-    private long at;
+    private long replyPosition;
 
-    void addTo(Map<String, LuaStackFrame.Builtin> all) {
-        all.put("redis.call", frame -> call(frame, true));
-        all.put("redis.pcall", frame -> call(frame, false));
-        all.put("own.raises", frame -> frame.push(postponedRaises));
-        all.put("redis.acl_check_cmd", this::check);
-        all.put("redis.setresp", this::setProtocol);
-        all.put("redis.log", this::log);
-        all.put("redis.sha1hex", LuaRedisLibrary::sha1);
-        all.put("redis.set_repl", LuaRedisLibrary::setReplication);
-        all.put("redis.error_reply", frame -> reply(frame, true));
-        all.put("redis.status_reply", frame -> reply(frame, false));
+    void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
+        builtins.put("redis.call", frame -> call(frame, true));
+        builtins.put("redis.pcall", frame -> call(frame, false));
+        builtins.put("own.raises", frame -> frame.push(postponedRaises));
+        builtins.put("redis.acl_check_cmd", this::aclCheck);
+        builtins.put("redis.setresp", this::setProtocol);
+        builtins.put("redis.log", this::log);
+        builtins.put("redis.sha1hex", LuaRedisLibrary::sha1);
+        builtins.put("redis.set_repl", LuaRedisLibrary::setReplication);
+        builtins.put("redis.error_reply", frame -> reply(frame, true));
+        builtins.put("redis.status_reply", frame -> reply(frame, false));
     }
 
     void begin(@Nullable ScriptCommandHost next) {
         host = next;
         resp3 = false;
-        logged = 0;
+        loggedLines = 0;
     }
 
     boolean isResp3() {
@@ -65,14 +65,14 @@ final class LuaRedisLibrary {
     private int call(LuaStackFrame frame, boolean raises) {
         String error = readCommand(frame);
         if (error == null) {
-            at = host().call(command, resp3);
-            if (at == ScriptCommandHost.POSTPONED) {
+            replyPosition = host().call(command, resp3);
+            if (replyPosition == ScriptCommandHost.POSTPONED) {
                 postponedRaises = raises;
-                // The arguments stay on the stack for the repeat.
+                // The arguments stay on the stack for the retry.
                 return LuaCApi.yieldValues(frame.state, frame.top());
             }
-            if (RawMemory.getByte(at) != '-') {
-                push(frame);
+            if (RawMemory.getByte(replyPosition) != '-') {
+                pushReply(frame);
                 return 1;
             }
             error = errorLine();
@@ -83,60 +83,60 @@ final class LuaRedisLibrary {
         return frame.pushError(error);
     }
 
-    private int check(LuaStackFrame frame) {
+    private int aclCheck(LuaStackFrame frame) {
         String error = readCommand(frame);
         if (error != null) {
             throw LuaError.reply(error);
         }
-        at = host().check(command);
-        if (RawMemory.getByte(at) == '-') {
+        replyPosition = host().checkAcl(command);
+        if (RawMemory.getByte(replyPosition) == '-') {
             throw LuaError.reply(errorLine());
         }
-        return frame.push(RawMemory.getByte(at + 1) == '1');
+        return frame.push(RawMemory.getByte(replyPosition + 1) == '1');
     }
 
-    /** Returns an error, or null. */
+    /** Copies the Lua arguments into {@link #command}. Returns an error line, or null on success. */
     private @Nullable String readCommand(LuaStackFrame frame) {
         int count = frame.top();
         if (count == 0) {
             return "ERR Please specify at least one argument for this redis lib call";
         }
         ScriptOutputBuffer out = frame.out.clear();
-        command.begin();
+        command.clear();
         for (int i = 1; i <= count; i++) {
             int start = out.length();
             switch (frame.type(i)) {
                 case LuaCApi.STRING -> out.put(frame.bytes(i), frame.length());
-                case LuaCApi.NUMBER -> out.shortest(frame.number(i));
+                case LuaCApi.NUMBER -> out.putDouble(frame.number(i));
                 default -> {
                     return "ERR Lua redis lib command arguments must be strings or integers";
                 }
             }
             command.add(start, out.length() - start);
         }
-        command.base(out.address());
+        command.setBaseAddress(out.address());
         return null;
     }
 
     private String errorLine() {
-        long start = at + 1;
+        long start = replyPosition + 1;
         return LuaStackFrame.text(start, skipLine());
     }
 
-    /** Returns the length of the line without its type. */
+    /** Skips a RESP line, and returns its length without the type byte and CRLF. */
     private int skipLine() {
-        long start = ++at;
-        while (RawMemory.getByte(at) != '\r') {
-            at++;
+        long start = ++replyPosition;
+        while (RawMemory.getByte(replyPosition) != '\r') {
+            replyPosition++;
         }
-        at += 2;
-        return (int) (at - 2 - start);
+        replyPosition += 2;
+        return (int) (replyPosition - 2 - start);
     }
 
-    private void push(LuaStackFrame frame) {
-        frame.check();
-        int type = RawMemory.getByte(at);
-        long line = at + 1;
+    private void pushReply(LuaStackFrame frame) {
+        frame.checkNotStopped();
+        int type = RawMemory.getByte(replyPosition);
+        long line = replyPosition + 1;
         int length = skipLine();
         switch (type) {
             case ':' -> frame.push((double) RespText.toLong(line, length));
@@ -155,16 +155,16 @@ final class LuaRedisLibrary {
                 frame.push(DoubleTextCodec.parse(line, length));
                 frame.setField();
             }
-            default -> pushCounted(frame, type, (int) RespText.toLong(line, length));
+            default -> pushLengthPrefixed(frame, type, (int) RespText.toLong(line, length));
         }
     }
 
-    private void pushCounted(LuaStackFrame frame, int type, int count) {
+    private void pushLengthPrefixed(LuaStackFrame frame, int type, int count) {
         if (count < 0) {
             frame.push(false);
         } else if (type == '$') {
-            frame.push(at, count);
-            at += count + 2L;
+            frame.push(replyPosition, count);
+            replyPosition += count + 2L;
         } else if (type == '=') {
             pushVerbatim(frame, count);
         } else if (type == '%' || type == '~') {
@@ -172,9 +172,9 @@ final class LuaRedisLibrary {
             frame.beginTable(type == '%' ? LuaStringConstant.MAP : LuaStringConstant.SET);
             LuaCApi.pushTable(frame.state, 0, 0);
             for (int i = 0; i < count; i++) {
-                push(frame);
+                pushReply(frame);
                 if (type == '%') {
-                    push(frame);
+                    pushReply(frame);
                 } else {
                     frame.push(true);
                 }
@@ -185,7 +185,7 @@ final class LuaRedisLibrary {
             frame.reserve(8, "reply");
             LuaCApi.pushTable(frame.state, count, 0);
             for (int i = 1; i <= count; i++) {
-                push(frame);
+                pushReply(frame);
                 LuaCApi.setAt(frame.state, -2, i);
             }
         }
@@ -194,13 +194,13 @@ final class LuaRedisLibrary {
     private void pushVerbatim(LuaStackFrame frame, int length) {
         frame.beginTable(LuaStringConstant.VERBATIM);
         frame.beginTable(LuaStringConstant.STRING);
-        frame.push(at + 4, length - 4);
+        frame.push(replyPosition + 4, length - 4);
         frame.setField();
         frame.push(LuaStringConstant.FORMAT);
-        frame.push(at, 3);
+        frame.push(replyPosition, 3);
         frame.setField();
         frame.setField();
-        at += length + 2L;
+        replyPosition += length + 2L;
     }
 
     private int setProtocol(LuaStackFrame frame) {
@@ -215,7 +215,7 @@ final class LuaRedisLibrary {
         return 0;
     }
 
-    /** Every write is logged and replicated, whatever the flags are. */
+    /** Implements {@code redis.set_repl}, which only validates its flags: every write is logged and replicated. */
     private static int setReplication(LuaStackFrame frame) {
         if (frame.top() != 1) {
             throw LuaError.reply("ERR redis.set_repl() requires one argument.");
@@ -237,7 +237,7 @@ final class LuaRedisLibrary {
         if (level < 0 || level >= LEVELS.size()) {
             throw LuaError.reply("ERR Invalid debug level.");
         }
-        if (LOG.isEnabledForLevel(LEVELS.get(level)) && logged < LOG_LINES_MAX) {
+        if (LOG.isEnabledForLevel(LEVELS.get(level)) && loggedLines < LOG_LINES_MAX) {
             StringJoiner line = new StringJoiner(" ");
             for (int i = 2; i <= frame.top() && line.length() < LOG_CHARACTERS_MAX; i++) {
                 if (frame.type(i) == LuaCApi.STRING || frame.type(i) == LuaCApi.NUMBER) {
@@ -249,7 +249,7 @@ final class LuaRedisLibrary {
                     .log(
                             "script: {}{}",
                             text.replaceAll("\\p{Cntrl}", " "),
-                            ++logged == LOG_LINES_MAX ? " (further lines of this script are left out)" : "");
+                            ++loggedLines == LOG_LINES_MAX ? " (further lines of this script are left out)" : "");
         }
         return 0;
     }

@@ -18,52 +18,52 @@ import org.jspecify.annotations.Nullable;
 
 /** The script environment: {@code sandbox.lua} and its Java functions. Confined to the thread of its interpreter. */
 final class LuaSandbox {
-    /** The name of {@code sandbox.lua} in the positions of errors. */
+    /** The chunk name of {@code sandbox.lua} in error locations. */
     static final String NAME = "sandbox";
 
     private static final long CHUNK_NAME = NativeLuaLoader.constant("=" + NAME);
-    private static final Pattern OWN_PLACE = Pattern.compile(NAME + ":\\d+: ");
+    private static final Pattern SANDBOX_LOCATION = Pattern.compile(NAME + ":\\d+: ");
     private static final long RANDOM_MASK = (1L << 48) - 1;
 
     private final LuaStackFrame frame;
     private final ScriptExecutionControl control;
     private final LuaRedisLibrary redis = new LuaRedisLibrary();
     private final LuaJsonLibrary json = new LuaJsonLibrary();
-    private final ScriptResultWriter results;
+    private final ScriptResultWriter resultWriter;
     private final List<FunctionLibrary.Function> registered = new ArrayList<>();
     private final String[] paths;
     private final String[] names;
     private final LuaStackFrame.Builtin[] builtins;
-    private long random;
+    private long randomState;
     private String error = "";
-    private String errorPlace = "";
+    private String errorLocation = "";
 
     LuaSandbox(LuaStackFrame frame, ScriptExecutionControl control) {
         this.frame = frame;
         this.control = control;
-        this.results = new ScriptResultWriter(frame);
-        Map<String, LuaStackFrame.Builtin> all = new LinkedHashMap<>();
-        all.put("own.failed", _ -> failed());
-        all.put("own.caught", _ -> caught());
-        all.put("own.resume", _ -> frame.push(control.enter(frame)));
-        all.put("own.suspended", _ -> suspended());
-        all.put("own.raise", _ -> raise());
-        all.put("own.guard", _ -> guard());
-        all.put("own.compiled", LuaVarargStackCheck::add);
-        all.put("own.registered", _ -> register());
-        all.put("math.random", _ -> random());
-        all.put("math.randomseed", _ -> seed());
-        redis.addTo(all);
-        json.addTo(all);
-        LuaMessagePackLibrary.addTo(all);
-        LuaStructLibrary.addTo(all);
-        LuaBitLibrary.addTo(all);
-        new LuaPatternMatcher(frame).addTo(all);
-        paths = all.keySet().toArray(String[]::new);
+        this.resultWriter = new ScriptResultWriter(frame);
+        Map<String, LuaStackFrame.Builtin> builtinsByPath = new LinkedHashMap<>();
+        builtinsByPath.put("own.failed", _ -> onUncaughtError());
+        builtinsByPath.put("own.caught", _ -> onErrorCaught());
+        builtinsByPath.put("own.resume", _ -> frame.push(control.enterCoroutine(frame)));
+        builtinsByPath.put("own.suspended", _ -> onCoroutineSuspended());
+        builtinsByPath.put("own.raise", _ -> raise());
+        builtinsByPath.put("own.guard", _ -> guard());
+        builtinsByPath.put("own.compiled", LuaVarargStackCheck::patchChunk);
+        builtinsByPath.put("own.registered", _ -> register());
+        builtinsByPath.put("math.random", _ -> random());
+        builtinsByPath.put("math.randomseed", _ -> seed());
+        redis.addTo(builtinsByPath);
+        json.addTo(builtinsByPath);
+        LuaMessagePackLibrary.addTo(builtinsByPath);
+        LuaStructLibrary.addTo(builtinsByPath);
+        LuaBitLibrary.addTo(builtinsByPath);
+        new LuaPatternMatcher(frame).addTo(builtinsByPath);
+        paths = builtinsByPath.keySet().toArray(String[]::new);
         names = Arrays.stream(paths)
                 .map(path -> path.substring(path.indexOf('.') + 1))
                 .toArray(String[]::new);
-        builtins = all.values().toArray(LuaStackFrame.Builtin[]::new);
+        builtins = builtinsByPath.values().toArray(LuaStackFrame.Builtin[]::new);
     }
 
     /** Runs {@code sandbox.lua}, and leaves its results on the stack. Each function has {@code base} plus its index as its upvalue. */
@@ -74,10 +74,10 @@ final class LuaSandbox {
         }
         try (InputStream in = NativeLuaLoader.resource("sandbox.lua")) {
             frame.out.clear().put(in.readAllBytes());
-        } catch (IOException missing) {
-            throw new UncheckedIOException(missing);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        require(LuaCApi.load(state, frame.out.address(), frame.out.length(), CHUNK_NAME));
+        requireSuccess(LuaCApi.load(state, frame.out.address(), frame.out.length(), CHUNK_NAME));
         LuaCApi.pushTable(state, 0, paths.length);
         for (int i = 0; i < paths.length; i++) {
             frame.push(paths[i]);
@@ -86,22 +86,26 @@ final class LuaSandbox {
             frame.setField();
         }
         LuaCApi.pushPointer(state, 0);
-        require(LuaCApi.protectedCall(state, 2, resultCount, 0));
+        requireSuccess(LuaCApi.protectedCall(state, 2, resultCount, 0));
     }
 
-    private void require(int status) {
+    private void requireSuccess(int status) {
         if (status != 0) {
             throw new IllegalStateException(frame.text(-1));
         }
     }
 
-    /** Forgets what the last script has set. There is no host while code is loaded. */
+    /**
+     * Resets the state that the previous script has set.
+     *
+     * @param host null while code is being loaded
+     */
     void begin(@Nullable ScriptCommandHost host, long seed) {
         redis.begin(host);
         json.reset();
-        random = seed;
+        randomState = seed;
         error = "ERR error in error handling";
-        errorPlace = "";
+        errorLocation = "";
     }
 
     int call(int builtin) {
@@ -109,9 +113,9 @@ final class LuaSandbox {
         return builtins[builtin].call(frame);
     }
 
-    /** Converts the value on top of the stack. */
+    /** Writes the value on top of the stack as a RESP reply. */
     void writeResult(ScriptOutputBuffer out, boolean resp3) {
-        results.write(out, resp3, redis.isResp3());
+        resultWriter.write(out, resp3, redis.isResp3());
     }
 
     /** The error that has ended the script, with its code. */
@@ -119,59 +123,61 @@ final class LuaSandbox {
         return error;
     }
 
-    String errorPlace() {
-        return errorPlace;
+    String errorLocation() {
+        return errorLocation;
     }
 
     List<FunctionLibrary.Function> registered() {
         return registered;
     }
 
-    /** Notes the error that has ended a coroutine, whose stack is not unwound. */
-    void failed(long coroutine) {
+    /**
+     * Records the error that has ended a coroutine. Its stack is not unwound, so the error location can still be read.
+     */
+    void recordCoroutineFailure(long coroutine) {
         long main = frame.state;
         frame.state = coroutine;
-        errorPlace = frame.innermostPlace();
+        errorLocation = frame.innermostLocation();
         frame.state = main;
         LuaCApi.move(coroutine, main, 1);
-        noteError(frame.top());
+        recordError(frame.top());
     }
 
-    private int failed() {
-        control.caught(frame.state);
-        errorPlace = frame.innermostPlace();
-        noteError(1);
+    private int onUncaughtError() {
+        control.clearRaise(frame.state);
+        errorLocation = frame.innermostLocation();
+        recordError(1);
         return 1;
     }
 
-    private void noteError(int value) {
-        error = switch (frame.type(value)) {
+    private void recordError(int stackIndex) {
+        error = switch (frame.type(stackIndex)) {
             case LuaCApi.TABLE ->
-                frame.field(value, LuaStringConstant.ERR) == LuaCApi.STRING ? frame.text(-1) : "ERR unknown error";
+                frame.field(stackIndex, LuaStringConstant.ERR) == LuaCApi.STRING ? frame.text(-1) : "ERR unknown error";
             case LuaCApi.STRING, LuaCApi.NUMBER ->
-                "ERR " + placed(frame.text(value), errorPlace.isEmpty() ? "" : errorPlace + ": ");
-            case LuaCApi.BOOLEAN -> "ERR " + frame.isTrue(value);
-            default -> "ERR " + frame.typeName(value);
+                "ERR " + replaceSandboxLocation(frame.text(stackIndex), errorLocation.isEmpty() ? "" : errorLocation + ": ");
+            case LuaCApi.BOOLEAN -> "ERR " + frame.isTrue(stackIndex);
+            default -> "ERR " + frame.typeName(stackIndex);
         };
     }
 
-    private int caught() {
-        control.caught(frame.state);
+    private int onErrorCaught() {
+        control.clearRaise(frame.state);
         if (frame.type(1) == LuaCApi.STRING
                 && LuaStackFrame.text(frame.bytes(1), NAME.length()).equals(NAME)) {
-            frame.push(placed(frame.text(1), ""));
+            frame.push(replaceSandboxLocation(frame.text(1), ""));
         }
         return 1;
     }
 
-    /** Replaces a position in the sandbox, which means nothing to the author of a script. */
-    private static String placed(String message, String place) {
-        Matcher own = OWN_PLACE.matcher(message);
-        return own.lookingAt() ? place + message.substring(own.end()) : message;
+    /** Replaces a leading source location in {@code sandbox.lua}, which would mean nothing to the script's author. */
+    private static String replaceSandboxLocation(String message, String location) {
+        Matcher matcher = SANDBOX_LOCATION.matcher(message);
+        return matcher.lookingAt() ? location + message.substring(matcher.end()) : message;
     }
 
-    private int suspended() {
-        control.leave(frame, (int) frame.number(1));
+    private int onCoroutineSuspended() {
+        control.leaveCoroutines(frame, (int) frame.number(1));
         return frame.top() - 1;
     }
 
@@ -182,7 +188,7 @@ final class LuaSandbox {
     }
 
     private int guard() {
-        control.guard();
+        control.guardAllocations();
         return 0;
     }
 
@@ -205,10 +211,10 @@ final class LuaSandbox {
         return 0;
     }
 
-    /** The generator is POSIX' lrand48, so that a seed gives the same numbers as in Redis. */
+    /** Implements {@code math.random} with POSIX lrand48, so that a seed gives the same numbers as in Redis. */
     private int random() {
-        random = (random * 0x5_deec_e66dL + 11) & RANDOM_MASK;
-        double fraction = (double) ((random >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;
+        randomState = (randomState * 0x5_deec_e66dL + 11) & RANDOM_MASK;
+        double fraction = (double) ((randomState >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;
         int count = frame.top();
         if (count == 0) {
             return frame.push(fraction);
@@ -225,7 +231,7 @@ final class LuaSandbox {
     }
 
     private int seed() {
-        random = (long) frame.number(1) << 16 | 0x330e;
+        randomState = (long) frame.number(1) << 16 | 0x330e;
         return 0;
     }
 }

@@ -16,34 +16,40 @@ import org.jspecify.annotations.Nullable;
 public final class LuaScript {
     public static final int BYTES_MAX = 1024 * 1024;
 
-    /** One instruction can join all operands of an expression, and so multiply the memory in use by their number. */
-    private static final int UNGUARDED_JOINS_MAX = 8;
+    /**
+     * A script with more {@code ..} operators has its allocations checked from the start. One instruction concatenates
+     * all operands of an expression, and can multiply the memory in use by their number.
+     */
+    private static final int UNGUARDED_CONCATS_MAX = 8;
 
-    /** The rest of a longer list stays one word, which is no valid option or flag. */
+    /**
+     * The limit for splitting a shebang. Any remainder stays one word, which is then refused as an invalid option or
+     * flag.
+     */
     private static final int SHEBANG_WORDS_MAX = 100;
 
     private final byte[] code;
     private final String digest;
-    private final int start;
+    private final int bodyOffset;
     private final @Nullable Set<ScriptFlag> flags;
-    private final boolean joinsMuch;
+    private final boolean hasManyConcats;
 
-    /** Whether the cache has it. */
+    /** Whether the script is currently in the {@link ScriptCache}. */
     volatile boolean isCached;
 
-    private LuaScript(byte[] code, int start, @Nullable Set<ScriptFlag> flags) {
+    private LuaScript(byte[] code, int bodyOffset, @Nullable Set<ScriptFlag> flags) {
         this.code = code;
         this.digest = sha1(ByteBuffer.wrap(code));
-        this.start = start;
+        this.bodyOffset = bodyOffset;
         this.flags = flags;
-        int joins = 0;
+        int concats = 0;
         for (int i = 1; i < code.length; i++) {
-            joins += code[i] == '.' && code[i - 1] == '.' ? 1 : 0;
+            concats += code[i] == '.' && code[i - 1] == '.' ? 1 : 0;
         }
-        joinsMuch = joins > UNGUARDED_JOINS_MAX;
+        hasManyConcats = concats > UNGUARDED_CONCATS_MAX;
     }
 
-    /** @throws SynapException if its first line is a wrong shebang */
+    /** @throws SynapException if the code starts with an invalid shebang */
     public static LuaScript of(byte[] code) {
         String line = shebang(code, "Invalid script shebang");
         if (line.isEmpty()) {
@@ -72,13 +78,13 @@ public final class LuaScript {
     }
 
     /** The first line if it starts with {@code #!}; otherwise empty. */
-    static String shebang(byte[] code, String unfinished) {
+    static String shebang(byte[] code, String unterminatedError) {
         if (code.length < 2 || code[0] != '#' || code[1] != '!') {
             return "";
         }
         String text = new String(code, StandardCharsets.ISO_8859_1);
         if (text.indexOf('\n') < 0) {
-            throw error(unfinished);
+            throw error(unterminatedError);
         }
         return text.substring(0, text.indexOf('\n'));
     }
@@ -96,8 +102,8 @@ public final class LuaScript {
             MessageDigest digest = MessageDigest.getInstance("SHA-1");
             digest.update(bytes);
             return HexFormat.of().formatHex(digest.digest());
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException(missing);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -111,17 +117,17 @@ public final class LuaScript {
         return digest;
     }
 
-    /** Those of its shebang; null if it has none. */
+    /** Returns the flags of the shebang; null if there is no shebang. */
     public @Nullable Set<ScriptFlag> flags() {
         return flags;
     }
 
-    /** Where the code begins after the shebang. */
-    int start() {
-        return start;
+    /** Returns the offset of the Lua code after the shebang. */
+    int bodyOffset() {
+        return bodyOffset;
     }
 
-    boolean joinsMuch() {
-        return joinsMuch;
+    boolean hasManyConcats() {
+        return hasManyConcats;
     }
 }

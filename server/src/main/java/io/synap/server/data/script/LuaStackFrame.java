@@ -5,9 +5,12 @@ import io.synap.protocol.memory.RawMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** The stack of Lua as Java sees it: the arguments and results of a function. Confined to the thread of its interpreter. */
+/**
+ * Java's view of the Lua stack, through which a builtin reads its arguments and pushes its results. The push methods
+ * return the number of values pushed. Confined to the thread of its interpreter.
+ */
 final class LuaStackFrame {
-    /** The maximum nesting of what Java converts by recursion. A level can take 3 KiB of the stack of the thread. */
+    /** Maximum depth of recursive conversions in Java. Each level can take 3 KiB of the thread's stack. */
     static final int DEPTH_MAX = 128;
 
     /** A function that scripts can call. It returns the number of results, which are on top of the stack. */
@@ -26,27 +29,28 @@ final class LuaStackFrame {
     private static final int LINE = 40;
     private static final int SHORT_SOURCE = 56;
 
-    /** The thread of Lua that is running. */
+    /** The {@code lua_State} of the running coroutine. */
     long state;
 
-    /** The name of the function, for errors. */
+    /** The name of the running builtin, for error messages. */
     String name = "";
 
-    /** For the result of a function. */
+    /** A reusable buffer in which a builtin assembles its result. */
     final ScriptOutputBuffer out = new ScriptOutputBuffer();
 
     private final ScriptExecutionControl control;
-    private final ScriptOutputBuffer texts = new ScriptOutputBuffer();
-    private final NativeBuffer cell = new NativeBuffer(256);
-    private final long cellAddress = cell.address();
-    private int entries;
+    private final ScriptOutputBuffer textBuffer = new ScriptOutputBuffer();
+    /** Native memory for the out parameters of the C API: a string length or a {@code lua_Debug}. */
+    private final NativeBuffer scratch = new NativeBuffer(256);
+    private final long scratchAddress = scratch.address();
+    private int entryCount;
 
     LuaStackFrame(ScriptExecutionControl control) {
         this.control = control;
     }
 
-    /** Ends a long function if the script was stopped. */
-    void check() {
+    /** Throws if the script was stopped. Builtins call this in loops that can run long. */
+    void checkNotStopped() {
         if (control.reason() != null) {
             throw new LuaError("the script was stopped");
         }
@@ -90,13 +94,16 @@ final class LuaStackFrame {
         return number;
     }
 
-    long integer(int index, long absent) {
-        return type(index) <= LuaCApi.NIL ? absent : (long) number(index);
+    long integer(int index, long defaultValue) {
+        return type(index) <= LuaCApi.NIL ? defaultValue : (long) number(index);
     }
 
-    /** The address of a string, which a zero byte follows; see {@link #length}. A number is converted in place. */
+    /**
+     * Returns the address of a zero-terminated string; {@link #length} returns its length. A number is converted in
+     * place.
+     */
     long bytes(int index) {
-        long address = LuaCApi.toText(state, index, cellAddress);
+        long address = LuaCApi.toText(state, index, scratchAddress);
         if (address == 0) {
             throw badArgument(index, "string expected, got " + typeName(index));
         }
@@ -105,10 +112,10 @@ final class LuaStackFrame {
 
     /** The length of the last result of {@link #bytes}. */
     int length() {
-        return (int) RawMemory.getLong(cellAddress);
+        return (int) RawMemory.getLong(scratchAddress);
     }
 
-    /** A string for a name or a message: one character for each byte, up to the first zero and to a limit. */
+    /** Reads a name or a message as Latin-1, up to the first zero byte and at most {@link #LARGE_BYTES}. */
     String text(int index) {
         return text(bytes(index), LARGE_BYTES);
     }
@@ -139,7 +146,7 @@ final class LuaStackFrame {
         LuaCApi.set(state, -3);
     }
 
-    /** As {@link #setField}, for a key that can be nil or NaN. */
+    /** Like {@link #setField}, but throws a {@link LuaError} if the key is nil or NaN. */
     void setCheckedField() {
         int key = type(-2);
         if (key == LuaCApi.NIL || (key == LuaCApi.NUMBER && Double.isNaN(number(-2)))) {
@@ -150,25 +157,28 @@ final class LuaStackFrame {
 
     /** Pushes the next key and value of a table, in place of the last key or nil; false at the end. */
     boolean next(int table) {
-        check();
+        checkNotStopped();
         return LuaCApi.next(state, table) != 0;
     }
 
-    /** The greatest key of a table if all keys are positive integers, otherwise -1; see {@link #entries}. */
-    long lastPosition(int table) {
+    /**
+     * Returns the greatest key of a table if all keys are positive integers, otherwise -1. Also sets
+     * {@link #entryCount()}.
+     */
+    long maxArrayIndex(int table) {
         long last = 0;
-        entries = 0;
+        entryCount = 0;
         for (pushNil(); next(table); pop(1)) {
             double key = type(-2) == LuaCApi.NUMBER ? number(-2) : 0;
             last = last >= 0 && key >= 1 && key == (int) key ? Math.max(last, (long) key) : -1;
-            entries++;
+            entryCount++;
         }
         return last;
     }
 
-    /** The number of keys that {@link #lastPosition} has seen. */
-    int entries() {
-        return entries;
+    /** Returns the number of keys that the last {@link #maxArrayIndex} call counted. */
+    int entryCount() {
+        return entryCount;
     }
 
     int pushError(String line) {
@@ -195,7 +205,7 @@ final class LuaStackFrame {
 
     int push(long address, int length) {
         if (length > LARGE_BYTES) {
-            control.guard();
+            control.guardAllocations();
         }
         LuaCApi.pushText(state, address, length);
         return 1;
@@ -206,36 +216,39 @@ final class LuaStackFrame {
     }
 
     int push(String text) {
-        return push(texts.clear().put(text));
+        return push(textBuffer.clear().put(text));
     }
 
-    void push(LuaStringConstant word) {
-        LuaCApi.pushText(state, word.address, word.length);
+    void push(LuaStringConstant constant) {
+        LuaCApi.pushText(state, constant.address, constant.length);
     }
 
-    /** The place of the code that has called the running function, such as {@code user_script:3}; empty if it is not in a script. */
-    String caller() {
-        if (LuaCApi.findFrame(state, 1, cellAddress) == 0) {
+    /**
+     * Returns the source location that called the running builtin, such as {@code user_script:3}; empty if it is not in
+     * user code.
+     */
+    String callerLocation() {
+        if (LuaCApi.findFrame(state, 1, scratchAddress) == 0) {
             return "";
         }
-        return place();
+        return location();
     }
 
-    /** As {@link #caller}, for the innermost function of a script. */
-    String innermostPlace() {
-        for (int level = 0; level < LEVELS_MAX && LuaCApi.findFrame(state, level, cellAddress) != 0; level++) {
-            String place = place();
-            if (!place.isEmpty()) {
-                return place;
+    /** Like {@link #callerLocation}, but for the innermost frame of user code. */
+    String innermostLocation() {
+        for (int level = 0; level < LEVELS_MAX && LuaCApi.findFrame(state, level, scratchAddress) != 0; level++) {
+            String location = location();
+            if (!location.isEmpty()) {
+                return location;
             }
         }
         return "";
     }
 
-    private String place() {
-        LuaCApi.describeFrame(state, SOURCE_AND_LINE, cellAddress);
-        int line = RawMemory.getInt(cellAddress + LINE);
-        String source = text(cellAddress + SHORT_SOURCE, 60);
+    private String location() {
+        LuaCApi.describeFrame(state, SOURCE_AND_LINE, scratchAddress);
+        int line = RawMemory.getInt(scratchAddress + LINE);
+        String source = text(scratchAddress + SHORT_SOURCE, 60);
         return line <= 0 || source.equals(LuaSandbox.NAME) ? "" : source + ":" + line;
     }
 }

@@ -19,16 +19,16 @@ final class LuaStructLibrary {
         this.format = frame.bytes(1);
     }
 
-    static void addTo(Map<String, LuaStackFrame.Builtin> all) {
-        all.put("struct.pack", frame -> new LuaStructLibrary(frame).pack());
-        all.put("struct.unpack", frame -> new LuaStructLibrary(frame).unpack());
-        all.put("struct.size", frame -> new LuaStructLibrary(frame).size());
+    static void addTo(Map<String, LuaStackFrame.Builtin> builtins) {
+        builtins.put("struct.pack", frame -> new LuaStructLibrary(frame).pack());
+        builtins.put("struct.unpack", frame -> new LuaStructLibrary(frame).unpack());
+        builtins.put("struct.size", frame -> new LuaStructLibrary(frame).size());
     }
 
     /** Reads the next option that has data; false at the end. */
-    private boolean next() {
+    private boolean nextOption() {
         while (true) {
-            frame.check();
+            frame.checkNotStopped();
             option = RawMemory.getByte(format++);
             switch (option) {
                 case 0 -> {
@@ -37,7 +37,7 @@ final class LuaStructLibrary {
                 case ' ' -> {}
                 case '<', '>' -> bigEndian = option == '>';
                 case '!' -> {
-                    alignment = count(Long.BYTES);
+                    alignment = parseCount(Long.BYTES);
                     if (Integer.bitCount(alignment) != 1) {
                         throw new LuaError("alignment " + alignment + " is not a power of 2");
                     }
@@ -57,9 +57,9 @@ final class LuaStructLibrary {
             case 'f' -> 4;
             case 'l', 'L', 'T', 'd' -> 8;
             case 's' -> 0;
-            case 'c' -> count(1);
+            case 'c' -> parseCount(1);
             case 'i', 'I' -> {
-                int bytes = count(4);
+                int bytes = parseCount(4);
                 if (bytes > INTEGER_BYTES_MAX) {
                     throw new LuaError("integral size " + bytes + " is larger than limit of " + INTEGER_BYTES_MAX);
                 }
@@ -69,7 +69,7 @@ final class LuaStructLibrary {
         };
     }
 
-    private int count(int absent) {
+    private int parseCount(int defaultValue) {
         long start = format;
         long count = 0;
         for (; RawMemory.getByte(format) >= '0' && RawMemory.getByte(format) <= '9'; format++) {
@@ -78,7 +78,7 @@ final class LuaStructLibrary {
                 throw new LuaError("integral size overflow");
             }
         }
-        return format == start ? absent : (int) count;
+        return format == start ? defaultValue : (int) count;
     }
 
     private int padding(long position) {
@@ -89,7 +89,7 @@ final class LuaStructLibrary {
     private int pack() {
         ScriptOutputBuffer out = frame.out.clear();
         int argument = 2;
-        while (next()) {
+        while (nextOption()) {
             out.put(0, padding(out.length()), false);
             switch (option) {
                 case 'x' -> out.put(0);
@@ -114,13 +114,13 @@ final class LuaStructLibrary {
     private int unpack() {
         long data = frame.bytes(2);
         int length = frame.length();
-        long at = frame.integer(3, 1) - 1;
-        if (at < 0) {
+        long offset = frame.integer(3, 1) - 1;
+        if (offset < 0) {
             throw frame.badArgument(3, "offset must be 1 or greater");
         }
         int base = frame.top();
-        for (at = Math.min(at, Integer.MAX_VALUE); next(); at += size) {
-            at += padding(at);
+        for (offset = Math.min(offset, Integer.MAX_VALUE); nextOption(); offset += size) {
+            offset += padding(offset);
             if (option == 'c' && size == 0) {
                 if (frame.top() == base || LuaCApi.isNumber(frame.state, -1) == 0) {
                     throw new LuaError("format 'c0' needs a previous size");
@@ -128,17 +128,17 @@ final class LuaStructLibrary {
                 size = (int) frame.number(-1);
                 frame.pop(1);
             }
-            if (size < 0 || at + size > length) {
+            if (size < 0 || offset + size > length) {
                 throw frame.badArgument(2, "data string too short");
             }
             frame.reserve(2, "too many results");
-            push(data + at, (int) (length - at));
+            push(data + offset, (int) (length - offset));
         }
-        frame.push((double) at + 1);
+        frame.push((double) offset + 1);
         return frame.top() - base;
     }
 
-    private void push(long address, int left) {
+    private void push(long address, int remaining) {
         switch (option) {
             case 'x' -> {}
             case 'c' -> frame.push(address, size);
@@ -148,7 +148,7 @@ final class LuaStructLibrary {
                 while (RawMemory.getByte(address + size) != 0) {
                     size++;
                 }
-                if (size == left) {
+                if (size == remaining) {
                     throw new LuaError("unfinished string in data");
                 }
                 frame.push(address, size++);
@@ -175,7 +175,7 @@ final class LuaStructLibrary {
 
     private int size() {
         long total = 0;
-        while (next()) {
+        while (nextOption()) {
             if (option == 's' || (option == 'c' && size == 0)) {
                 throw frame.badArgument(1, "options 'c0' - 's' have undefined sizes");
             }

@@ -7,7 +7,7 @@ import io.synap.protocol.memory.RawMemory;
  * parameters. It checks again only if the function needs the table {@code arg} of Lua 5.0, so this class sets that flag. Stateless.
  */
 final class LuaVarargStackCheck {
-    /** So many omitted parameters fit into the spare slots at the end of every stack. */
+    /** Up to this many omitted parameters fit into the spare slots at the end of every Lua stack. */
     private static final int HARMLESS_PARAMETERS = 3;
 
     /** The offset of the prototype in LClosure. */
@@ -23,14 +23,16 @@ final class LuaVarargStackCheck {
 
     private LuaVarargStackCheck() {}
 
-    /** Changes the compiled chunk that is the first argument, and all functions in it. */
-    static int add(LuaStackFrame frame) {
-        addTo(RawMemory.getLong(LuaCApi.toPointer(frame.state, 1) + PROTOTYPE));
+    /** Sets the flag where needed in the compiled chunk that is the first argument, including its nested functions. */
+    static int patchChunk(LuaStackFrame frame) {
+        patchPrototype(RawMemory.getLong(LuaCApi.toPointer(frame.state, 1) + PROTOTYPE));
         return 0;
     }
 
-    /** The parser limits the nesting to 200 levels. */
-    private static void addTo(long prototype) {
+    /**
+     * Patches a prototype recursively. The depth is bounded, because Lua's parser allows only 200 levels of nesting.
+     */
+    private static void patchPrototype(long prototype) {
         int flags = RawMemory.getUnsignedByte(prototype + VARARG_FLAGS);
         if (flags != 0 && RawMemory.getUnsignedByte(prototype + PARAMETERS) > HARMLESS_PARAMETERS) {
             RawMemory.putByte(prototype + VARARG_FLAGS, (byte) (flags | NEEDS_ARG));
@@ -38,7 +40,7 @@ final class LuaVarargStackCheck {
         long nested = RawMemory.getLong(prototype + NESTED);
         int count = RawMemory.getInt(prototype + NESTED_COUNT);
         for (long i = 0; i < count; i++) {
-            addTo(RawMemory.getLong(nested + i * Long.BYTES));
+            patchPrototype(RawMemory.getLong(nested + i * Long.BYTES));
         }
     }
 }

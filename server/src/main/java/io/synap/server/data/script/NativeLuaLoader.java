@@ -30,11 +30,11 @@ final class NativeLuaLoader {
         if (library == null) {
             try {
                 library = load();
-            } catch (IOException | IllegalArgumentException failed) {
+            } catch (IOException | IllegalArgumentException e) {
                 throw new SynapException(
                         ErrorCode.NOT_SUPPORTED,
-                        "Lua cannot be loaded; java.io.tmpdir must be writable and allow programs: "
-                                + failed.getMessage());
+                        "Lua cannot be loaded; java.io.tmpdir must be writable and not mounted noexec: "
+                                + e.getMessage());
             }
         }
         return library;
@@ -70,13 +70,16 @@ final class NativeLuaLoader {
         return LINKER.downcallHandle(library().findOrThrow(name), descriptor(type(signature)));
     }
 
-    /** A short function that allocates nothing, and so never calls Java. */
+    /**
+     * Links a short function as a critical downcall. It must not allocate, because the allocator can call back into
+     * Java.
+     */
     static MethodHandle leaf(String name, String signature) {
         return LINKER.downcallHandle(
                 library().findOrThrow(name), descriptor(type(signature)), Linker.Option.critical(false));
     }
 
-    /** A function whose address is the first argument. */
+    /** Links a call through a function pointer, which is passed as the first argument. */
     static MethodHandle pointer(String signature) {
         try {
             return MethodHandles.filterArguments(
@@ -87,19 +90,22 @@ final class NativeLuaLoader {
                                     MemorySegment.class,
                                     "ofAddress",
                                     MethodType.methodType(MemorySegment.class, long.class)));
-        } catch (ReflectiveOperationException missing) {
-            throw new IllegalStateException(missing);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
         }
     }
 
-    /** The address at which C can call a static method. An exception of that method ends the process. */
+    /**
+     * Creates an upcall stub for a static method, and returns its address. An exception from that method ends the
+     * process.
+     */
     static long callback(MethodHandles.Lookup owner, String name, String signature) {
         try {
             MethodHandle method = owner.findStatic(owner.lookupClass(), name, type(signature));
             return LINKER.upcallStub(method, descriptor(method.type()), Arena.global())
                     .address();
-        } catch (ReflectiveOperationException missing) {
-            throw new IllegalStateException(missing);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
         }
     }
 

@@ -38,35 +38,35 @@ final class RespFunctionCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ScriptDescriptors.FCALL, ScriptRunner.checked(call -> run(call, false)));
-        table.add(ScriptDescriptors.FCALL_RO, ScriptRunner.checked(call -> run(call, true)));
+        table.add(ScriptDescriptors.FCALL, ScriptRunner.withKeyAuthorization(call -> run(call, false)));
+        table.add(ScriptDescriptors.FCALL_RO, ScriptRunner.withKeyAuthorization(call -> run(call, true)));
         table.add(
                 ScriptDescriptors.FUNCTION,
                 new SubcommandDispatcher("FUNCTION")
-                        .add("LOAD", -3, "Store a library; with REPLACE also if it exists.", changing(this::load))
-                        .add("DELETE", 3, "Remove a library.", changing(this::delete))
-                        .add("FLUSH", -2, "Remove all libraries.", changing(this::flush))
+                        .add("LOAD", -3, "Store a library; with REPLACE also if it exists.", withMutationChecks(this::load))
+                        .add("DELETE", 3, "Remove a library.", withMutationChecks(this::delete))
+                        .add("FLUSH", -2, "Remove all libraries.", withMutationChecks(this::flush))
                         .add(
                                 "RESTORE",
                                 -3,
                                 "Store the libraries of a payload, with APPEND, REPLACE or FLUSH.",
-                                changing(this::restore))
+                                withMutationChecks(this::restore))
                         .add("DUMP", 2, "Return all libraries as a payload.", this::dump)
                         .add(
                                 "LIST",
                                 -2,
                                 "Describe the libraries; the options are LIBRARYNAME and WITHCODE.",
                                 this::list)
-                        .add("STATS", 2, "Describe the long functions, and count the libraries.", this::stats)
+                        .add("STATS", 2, "Describe the long-running functions, and count the libraries.", this::stats)
                         .add(
                                 "KILL",
                                 2,
-                                "Stop the long functions that have not written.",
+                                "Stop the long-running functions that have not written.",
                                 call -> scripts.kill(call, true)));
     }
 
-    private void run(RespCommandContext call, boolean readsOnly) {
-        FunctionLibraryStore.Found found = libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
+    private void run(RespCommandContext call, boolean readOnly) {
+        FunctionLibraryStore.ResolvedFunction found = libraries.find(call.arguments().latin1(1, NAME_BYTES_MAX));
         if (found == null) {
             throw RespCommandContext.error("Function not found");
         }
@@ -80,14 +80,17 @@ final class RespFunctionCommands {
                 found.library().script(),
                 function.name(),
                 function.flags(),
-                ScriptRunner.keys(call, count),
-                readsOnly);
+                ScriptRunner.checkKeyCount(call, count),
+                readOnly);
     }
 
-    /** Functions run with the rights of their callers, so only an administrator may change them. */
-    private static RespCommandHandler changing(RespCommandHandler handler) {
+    /**
+     * Wraps a subcommand that changes libraries. Functions run with their callers' permissions, so only an
+     * administrator may change them.
+     */
+    private static RespCommandHandler withMutationChecks(RespCommandHandler handler) {
         return call -> {
-            call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+            call.accessFilter().permissions().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
             if (call.access().isInTransaction()) {
                 throw RespCommandEntry.notAllowedInTransaction();
             }
@@ -100,32 +103,33 @@ final class RespFunctionCommands {
         for (int i = 2; i < call.count() - 1; i++) {
             if (!call.is(i, "REPLACE")) {
                 throw RespCommandContext.error(
-                        "Unknown option given: " + RespCommandTable.cText(call.arguments(), i, NAME_BYTES_MAX));
+                        "Unknown option given: " + RespCommandTable.cString(call.arguments(), i, NAME_BYTES_MAX));
             }
         }
         boolean replaces = call.count() > 3;
         FunctionLibrary library = FunctionLibrary.of(
                 RespScriptCommands.code(call, call.count() - 1), runner.interpreter(), scripts.limits());
-        change(call, List.of(library), reply -> reply.bulk(library.name()), all -> {
-            if (displaces(all, library) && !replaces) {
+        change(call, List.of(library), reply -> reply.bulk(library.name()), byName -> {
+            if (putAndCheckConflict(byName, library) && !replaces) {
                 throw RespCommandContext.error("Library '" + library.name() + "' already exists");
             }
         });
     }
 
     /**
-     * Adds a library, and returns whether its name was taken. Cluster clients of Redis send each change to the leaders of all groups, so
-     * changes of shared libraries are idempotent.
+     * Adds a library, and returns whether it conflicts with an existing one of that name. For shared libraries,
+     * identical code is no conflict: Redis Cluster clients send each change to the leaders of all groups, so it must be
+     * idempotent.
      */
-    private boolean displaces(Map<String, FunctionLibrary> all, FunctionLibrary library) {
-        FunctionLibrary before = all.put(library.name(), library);
-        return before != null && !(libraries.isShared() && before.hasCodeOf(library));
+    private boolean putAndCheckConflict(Map<String, FunctionLibrary> byName, FunctionLibrary library) {
+        FunctionLibrary previous = byName.put(library.name(), library);
+        return previous != null && !(libraries.isShared() && previous.hasSameCodeAs(library));
     }
 
     private void delete(RespCommandContext call) {
         String name = call.arguments().latin1(2, LuaScript.BYTES_MAX);
-        change(call, List.of(), RespReplyEncoder::ok, all -> {
-            if (all.remove(name) == null && !libraries.isShared()) {
+        change(call, List.of(), RespReplyEncoder::ok, byName -> {
+            if (byName.remove(name) == null && !libraries.isShared()) {
                 throw RespCommandContext.error("Library not found");
             }
         });
@@ -135,7 +139,7 @@ final class RespFunctionCommands {
         if (call.count() > 3) {
             throw SubcommandDispatcher.wrongArguments(call, "FUNCTION");
         }
-        if (!RespScriptCommands.hasFlushMode(call)) {
+        if (!RespScriptCommands.hasValidFlushMode(call)) {
             throw RespCommandContext.error("FUNCTION FLUSH only supports SYNC|ASYNC option");
         }
         change(call, List.of(), RespReplyEncoder::ok, Map::clear);
@@ -152,12 +156,12 @@ final class RespFunctionCommands {
                     "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
         }
         List<FunctionLibrary> restored = read(call.arguments().bytes(2));
-        change(call, restored, RespReplyEncoder::ok, all -> {
+        change(call, restored, RespReplyEncoder::ok, byName -> {
             if (flushes) {
-                all.clear();
+                byName.clear();
             }
             for (FunctionLibrary library : restored) {
-                if (displaces(all, library) && !replaces) {
+                if (putAndCheckConflict(byName, library) && !replaces) {
                     throw RespCommandContext.error("Library " + library.name() + " already exists");
                 }
             }
@@ -169,19 +173,19 @@ final class RespFunctionCommands {
             throw RespCommandContext.error("DUMP payload version or checksum are wrong");
         }
         List<FunctionLibrary> restored = new ArrayList<>();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         long bytes = 0;
         try {
-            for (byte[] code : RdbDumpPayload.libraries(payload, FunctionLibraryStore.BYTES_MAX)) {
-                if (System.nanoTime() - began > RESTORE_NANOS_MAX) {
+            for (byte[] code : RdbDumpPayload.readLibraries(payload, FunctionLibraryStore.BYTES_MAX)) {
+                if (System.nanoTime() - startNanos > RESTORE_NANOS_MAX) {
                     throw RespCommandContext.error("the libraries take too long to load; load them one by one");
                 }
                 restored.add(FunctionLibrary.of(code, runner.interpreter(), scripts.limits()));
                 bytes += restored.getLast().bytes();
                 FunctionLibraryStore.checkSize(bytes);
             }
-        } catch (RdbException wrong) {
-            throw RespCommandContext.error(String.valueOf(wrong.getMessage()));
+        } catch (RdbException e) {
+            throw RespCommandContext.error(String.valueOf(e.getMessage()));
         }
         return restored;
     }
@@ -189,17 +193,17 @@ final class RespFunctionCommands {
     private void change(
             RespCommandContext call,
             List<FunctionLibrary> added,
-            Consumer<RespReplyEncoder> answer,
+            Consumer<RespReplyEncoder> replyWriter,
             Consumer<Map<String, FunctionLibrary>> change) {
         long bytes = call.arguments().bytesFrom(0)
                 + added.stream().mapToLong(FunctionLibrary::bytes).sum();
         CompletionStage<?> done = libraries.change(bytes, change);
-        call.caller().suspend().completeAfter(done, (reply, _) -> answer.accept(reply));
+        call.caller().suspend().completeAfter(done, (reply, _) -> replyWriter.accept(reply));
     }
 
     /** The code of a library can contain secrets, and only an administrator can have loaded it. */
     private static void requireCodeAccess(RespCommandContext call) {
-        call.allowed().rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+        call.accessFilter().permissions().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
     }
 
     private void dump(RespCommandContext call) {
@@ -213,28 +217,28 @@ final class RespFunctionCommands {
     private void list(RespCommandContext call) {
         boolean withCode = false;
         Glob pattern = null;
-        int at = 2;
-        while (at < call.count()) {
-            if (!withCode && call.is(at, "WITHCODE")) {
+        int index = 2;
+        while (index < call.count()) {
+            if (!withCode && call.is(index, "WITHCODE")) {
                 requireCodeAccess(call);
                 withCode = true;
-            } else if (pattern != null || !call.is(at, "LIBRARYNAME")) {
+            } else if (pattern != null || !call.is(index, "LIBRARYNAME")) {
                 throw RespCommandContext.error(
-                        "Unknown argument " + RespCommandTable.cText(call.arguments(), at, NAME_BYTES_MAX));
-            } else if (++at == call.count()) {
+                        "Unknown argument " + RespCommandTable.cString(call.arguments(), index, NAME_BYTES_MAX));
+            } else if (++index == call.count()) {
                 throw RespCommandContext.error("library name argument was not given");
             } else {
                 pattern = new Glob(call.arguments()
-                        .latin1(at, NAME_BYTES_MAX)
+                        .latin1(index, NAME_BYTES_MAX)
                         .toLowerCase(Locale.ROOT)
                         .getBytes(StandardCharsets.ISO_8859_1));
             }
-            at++;
+            index++;
         }
-        Glob wanted = pattern;
+        Glob filter = pattern;
         List<FunctionLibrary> found = libraries.all().values().stream()
                 .filter(library ->
-                        wanted == null || wanted.matches(library.name().toLowerCase(Locale.ROOT)))
+                        filter == null || filter.matches(library.name().toLowerCase(Locale.ROOT)))
                 .toList();
         call.reply().array(found.size());
         for (FunctionLibrary library : found) {
@@ -269,7 +273,7 @@ final class RespFunctionCommands {
 
     private void stats(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
-        List<LongRunningScript> running = scripts.jobs(true);
+        List<LongRunningScript> running = scripts.longRunning(true);
         reply.map(running.size() > 1 ? 3 : 2);
         reply.bulk("running_script");
         if (running.isEmpty()) {
@@ -277,25 +281,25 @@ final class RespFunctionCommands {
         } else {
             describe(call, running.getFirst());
         }
-        Collection<FunctionLibrary> all = libraries.all().values();
+        Collection<FunctionLibrary> loaded = libraries.all().values();
         reply.bulk("engines");
         reply.map(1);
         reply.bulk("LUA");
         reply.map(2);
-        reply.field("libraries_count", all.size());
+        reply.field("libraries_count", loaded.size());
         reply.field(
                 "functions_count",
-                all.stream().mapToInt(library -> library.functions().size()).sum());
+                loaded.stream().mapToInt(library -> library.functions().size()).sum());
         if (running.size() > 1) {
             reply.bulk("other_running_scripts");
             reply.array(running.size() - 1);
-            running.stream().skip(1).forEach(each -> describe(call, each));
+            running.stream().skip(1).forEach(script -> describe(call, script));
         }
     }
 
     private static void describe(RespCommandContext call, LongRunningScript running) {
         // The arguments are data of another client.
-        int shown = call.allowed().rights().allowAll(PermissionDomain.ADMIN, Permission.ADMIN)
+        int shown = call.accessFilter().permissions().allowsAll(PermissionDomain.ADMIN, Permission.ADMIN)
                 ? running.arguments().size()
                 : 2;
         RespReplyEncoder reply = call.reply();
@@ -306,6 +310,6 @@ final class RespFunctionCommands {
         for (int i = 0; i < shown; i++) {
             reply.bulk(running.arguments().get(i));
         }
-        reply.field("duration_ms", running.millis());
+        reply.field("duration_ms", running.elapsedMillis());
     }
 }

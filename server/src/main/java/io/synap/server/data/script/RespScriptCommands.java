@@ -6,7 +6,7 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.RespCommandTable;
 import io.synap.server.transport.resp.SubcommandDispatcher;
 
-/** EVAL, EVALSHA, their forms that only read, and SCRIPT. Confined to one event loop. */
+/** The RESP handlers of EVAL, EVALSHA, their read-only forms, and SCRIPT. Confined to one event loop. */
 final class RespScriptCommands {
     private final SharedScriptState scripts;
     private final ScriptRunner runner;
@@ -19,10 +19,10 @@ final class RespScriptCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ScriptDescriptors.EVAL, ScriptRunner.checked(call -> eval(call, false)));
-        table.add(ScriptDescriptors.EVAL_RO, ScriptRunner.checked(call -> eval(call, true)));
-        table.add(ScriptDescriptors.EVALSHA, ScriptRunner.checked(call -> evalDigest(call, false)));
-        table.add(ScriptDescriptors.EVALSHA_RO, ScriptRunner.checked(call -> evalDigest(call, true)));
+        table.add(ScriptDescriptors.EVAL, ScriptRunner.withKeyAuthorization(call -> eval(call, false)));
+        table.add(ScriptDescriptors.EVAL_RO, ScriptRunner.withKeyAuthorization(call -> eval(call, true)));
+        table.add(ScriptDescriptors.EVALSHA, ScriptRunner.withKeyAuthorization(call -> evalDigest(call, false)));
+        table.add(ScriptDescriptors.EVALSHA_RO, ScriptRunner.withKeyAuthorization(call -> evalDigest(call, true)));
         table.add(
                 ScriptDescriptors.SCRIPT,
                 new SubcommandDispatcher("SCRIPT")
@@ -36,36 +36,36 @@ final class RespScriptCommands {
                         .add(
                                 "KILL",
                                 2,
-                                "Stop the long script if it has not written.",
+                                "Stop the long-running script if it has not written.",
                                 call -> scripts.kill(call, false)));
     }
 
-    private void eval(RespCommandContext call, boolean readsOnly) {
-        int keys = ScriptRunner.keys(call, call.integer(2));
-        LuaScript script = recent.withCode(call.address(1), call.length(1));
+    private void eval(RespCommandContext call, boolean readOnly) {
+        int keys = ScriptRunner.checkKeyCount(call, call.integer(2));
+        LuaScript script = recent.findByCode(call.address(1), call.length(1));
         if (script == null) {
             script = load(call, 1, false);
-            recent.note(call.address(1), script);
+            recent.remember(call.address(1), script);
         }
-        runner.run(call, script, "", script.flags(), keys, readsOnly);
+        runner.run(call, script, "", script.flags(), keys, readOnly);
     }
 
-    private void evalDigest(RespCommandContext call, boolean readsOnly) {
-        int keys = call.length(1) == ScriptCache.DIGEST_BYTES ? ScriptRunner.keys(call, call.integer(2)) : 0;
-        LuaScript script = recent.withDigest(call.address(1), call.length(1));
+    private void evalDigest(RespCommandContext call, boolean readOnly) {
+        int keys = call.length(1) == ScriptCache.DIGEST_BYTES ? ScriptRunner.checkKeyCount(call, call.integer(2)) : 0;
+        LuaScript script = recent.findByDigest(call.address(1), call.length(1));
         if (script == null) {
             call.reply().error("NOSCRIPT No matching script. Please use EVAL.");
         } else {
-            runner.run(call, script, "", script.flags(), keys, readsOnly);
+            runner.run(call, script, "", script.flags(), keys, readOnly);
         }
     }
 
-    private LuaScript load(RespCommandContext call, int index, boolean isKept) {
+    private LuaScript load(RespCommandContext call, int index, boolean isScriptLoad) {
         LuaScript script = LuaScript.of(code(call, index));
         if (scripts.cache().find(script.digest()) == null) {
             runner.interpreter().compile(script, scripts.limits());
         }
-        return scripts.cache().add(script, isKept);
+        return scripts.cache().add(script, isScriptLoad);
     }
 
     static byte[] code(RespCommandContext call, int index) {
@@ -78,20 +78,20 @@ final class RespScriptCommands {
     private void exists(RespCommandContext call) {
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            call.reply().integer(recent.withDigest(call.address(i), call.length(i)) != null);
+            call.reply().integer(recent.findByDigest(call.address(i), call.length(i)) != null);
         }
     }
 
     private void flush(RespCommandContext call) {
-        call.allowed().rights().requireAll(PermissionDomain.KV, Permission.WRITE);
-        if (!hasFlushMode(call)) {
+        call.accessFilter().permissions().requireAll(PermissionDomain.KV, Permission.WRITE);
+        if (!hasValidFlushMode(call)) {
             throw RespCommandContext.error("SCRIPT FLUSH only support SYNC|ASYNC option");
         }
         scripts.cache().clear();
         call.reply().ok();
     }
 
-    static boolean hasFlushMode(RespCommandContext call) {
+    static boolean hasValidFlushMode(RespCommandContext call) {
         return call.count() == 2 || (call.count() == 3 && (call.is(2, "SYNC") || call.is(2, "ASYNC")));
     }
 }

@@ -8,7 +8,10 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The scripts that clients can call by their digest. When it is full, the oldest that EVAL has added go first. Thread-safe. */
+/**
+ * The scripts that clients can call by digest. A full cache evicts the oldest scripts, those from EVAL before those
+ * from SCRIPT LOAD. Thread-safe.
+ */
 public final class ScriptCache {
     public static final int DIGEST_BYTES = 40;
 
@@ -19,7 +22,10 @@ public final class ScriptCache {
     private final LinkedHashMap<String, LuaScript> loaded = new LinkedHashMap<>();
     private long bytes;
 
-    /** Finds recently used scripts without a lock, an allocation or SHA-1. Confined to one thread. */
+    /**
+     * A direct-mapped front cache, which finds recently used scripts without locking, allocating or computing SHA-1.
+     * Confined to one thread.
+     */
     public final class Recent {
         private static final int SLOTS = 256;
 
@@ -27,19 +33,19 @@ public final class ScriptCache {
         private final @Nullable LuaScript[] byDigest = new LuaScript[SLOTS];
         private final byte[][] digests = new byte[SLOTS][];
 
-        /** The script with this code; null unless it is cached and was passed to {@link #note}. */
-        public @Nullable LuaScript withCode(long address, int length) {
+        /** Returns the script with this code; null unless it is cached and was passed to {@link #remember}. */
+        public @Nullable LuaScript findByCode(long address, int length) {
             LuaScript script = byCode[slot(address, length)];
             return script != null && script.isCached && RawMemory.same(address, length, script.code()) ? script : null;
         }
 
-        public void note(long address, LuaScript script) {
+        public void remember(long address, LuaScript script) {
             if (script.code().length <= BYTES_MAX / SLOTS) {
                 byCode[slot(address, script.code().length)] = script;
             }
         }
 
-        public @Nullable LuaScript withDigest(long address, int length) {
+        public @Nullable LuaScript findByDigest(long address, int length) {
             if (length != DIGEST_BYTES) {
                 return null;
             }
@@ -56,8 +62,8 @@ public final class ScriptCache {
 
         private static int slot(long address, int length) {
             long hash = length;
-            for (int at = length - Long.BYTES; at >= 0; at -= Math.max(Long.BYTES, length / 8)) {
-                hash = (hash + RawMemory.getLong(address + at)) * 0x9e37_79b9_7f4a_7c15L;
+            for (int offset = length - Long.BYTES; offset >= 0; offset -= Math.max(Long.BYTES, length / 8)) {
+                hash = (hash + RawMemory.getLong(address + offset)) * 0x9e37_79b9_7f4a_7c15L;
             }
             return (int) (hash >>> 56);
         }
@@ -68,17 +74,17 @@ public final class ScriptCache {
     }
 
     /**
-     * Returns the script, or an equal one that is cached already.
+     * Caches a script and returns it, or returns the equal script that is already cached.
      *
-     * @param isLoaded whether it comes from SCRIPT LOAD
+     * @param isLoaded whether the script comes from SCRIPT LOAD
      */
     public synchronized LuaScript add(LuaScript script, boolean isLoaded) {
-        LuaScript known = find(script.digest());
-        if (known != null) {
+        LuaScript cached = find(script.digest());
+        if (cached != null) {
             if (isLoaded && evaluated.remove(script.digest()) != null) {
-                loaded.put(script.digest(), known);
+                loaded.put(script.digest(), cached);
             }
-            return known;
+            return cached;
         }
         bytes += script.code().length;
         while (bytes > BYTES_MAX || count() >= SCRIPTS_MAX) {

@@ -32,13 +32,16 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
 
     private static final String NOT_LOCAL = "ERR Script attempted to access a non local key in a cluster node";
 
-    /** Redis refuses them in scripts. The catalogue has no flags for commands with subcommands. */
-    private static final Set<String> REFUSED =
+    /**
+     * Further commands that Redis refuses in scripts. They are listed here because the catalogue has no flags for
+     * commands with subcommands.
+     */
+    private static final Set<String> NOSCRIPT_COMMANDS =
             Set.of("client", "config", "script", "function", "monitor", "wait", "waitaof");
 
     private final RespEventLoop loop;
     private final ShardAccessor access;
-    private final ScriptOutputBuffer own = new ScriptOutputBuffer();
+    private final ScriptOutputBuffer replyBuffer = new ScriptOutputBuffer();
 
     private final ScriptExecutionControl control;
 
@@ -51,12 +54,12 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     private @Nullable List<byte[]> requestCopy;
     private @Nullable RespCaller caller;
 
-    private @Nullable HistoryMissException awaited;
+    private @Nullable HistoryMissException pendingMiss;
 
-    private boolean readsOnly;
+    private boolean readOnly;
     private boolean hasWritten;
 
-    private boolean hasOneSlot;
+    private boolean requiresSingleSlot;
 
     private int slot;
     private int database;
@@ -69,34 +72,36 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     }
 
     /**
-     * @param slotOfKeys that of the declared keys
+     * Resets this executor for a script.
+     *
+     * @param declaredSlot the hash slot of the declared keys
      * @param oneSlot whether all commands of the script must use one slot
      */
-    void begin(RespCaller from, ScriptInvocation invocation, boolean mayOnlyRead, int slotOfKeys, boolean oneSlot) {
+    void begin(RespCaller scriptCaller, ScriptInvocation invocation, boolean isReadOnly, int declaredSlot, boolean oneSlot) {
         script = invocation.name();
         request = invocation.arguments();
         requestCopy = null;
-        slot = slotOfKeys;
-        hasOneSlot = oneSlot;
-        caller = from;
-        readsOnly = mayOnlyRead;
+        slot = declaredSlot;
+        requiresSingleSlot = oneSlot;
+        caller = scriptCaller;
+        readOnly = isReadOnly;
         hasWritten = false;
-        awaited = null;
-        database = from.client().database();
+        pendingMiss = null;
+        database = scriptCaller.client().database();
     }
 
-    /** Returns and forgets the miss for which the script has yielded; null if it was preempted. */
+    /** Returns and clears the history cache miss for which the script has yielded; null if the script was preempted. */
     @Nullable
     HistoryMissException takeMiss() {
-        HistoryMissException miss = awaited;
-        awaited = null;
+        HistoryMissException miss = pendingMiss;
+        pendingMiss = null;
         return miss;
     }
 
     /** The script's command, shortened as in the slow log. The first call must precede the script's first resumption. */
     List<byte[]> request() {
         if (requestCopy == null) {
-            requestCopy = SlowLog.cut(Objects.requireNonNull(request));
+            requestCopy = SlowLog.truncateArguments(Objects.requireNonNull(request));
         }
         return requestCopy;
     }
@@ -111,26 +116,26 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         if (command == null) {
             return error("ERR Unknown Redis command called from script");
         }
-        if (!command.accepts(arguments.count())) {
+        if (!command.acceptsArgumentCount(arguments.count())) {
             return error("ERR Wrong number of args calling Redis command from script");
         }
         if (command.spec().has(RedisCommandFlag.NOSCRIPT)
-                || (!command.spec().keys().any() && REFUSED.contains(command.lowerName()))) {
+                || (!command.spec().keys().hasKeys() && NOSCRIPT_COMMANDS.contains(command.lowerName()))) {
             return error("ERR This Redis command is not allowed from script");
         }
         boolean writes = command.writes() || command.publishes();
-        if (writes && readsOnly) {
+        if (writes && readOnly) {
             return error("ERR Write commands are not allowed from read-only scripts.");
         }
         if (caller().client().isClusterAware()) {
-            int used = CrossSlotCheck.of(command, arguments);
-            if (used == CrossSlotCheck.SEVERAL) {
+            int commandSlot = CrossSlotCheck.slotOf(command, arguments);
+            if (commandSlot == CrossSlotCheck.SEVERAL) {
                 return error(NOT_LOCAL);
             }
-            if (hasOneSlot && CrossSlotCheck.both(slot, used) == CrossSlotCheck.SEVERAL) {
+            if (requiresSingleSlot && CrossSlotCheck.merge(slot, commandSlot) == CrossSlotCheck.SEVERAL) {
                 return error("ERR Script attempted to access keys that do not hash to the same slot");
             }
-            slot = CrossSlotCheck.both(slot, used);
+            slot = CrossSlotCheck.merge(slot, commandSlot);
         }
         if (command.writes() && meetsBackpressure(command, arguments)) {
             access.transaction().noteError(new SynapException(ErrorCode.QUEUE_FULL), false);
@@ -144,7 +149,7 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
         if (access.transaction().hasQueueOvershoot()) {
             backpressure.add(script, request(), Bytes.of(arguments.bytes(1)));
         }
-        return reply != POSTPONED && RawMemory.getByte(reply) == '-' ? reworded(reply) : reply;
+        return reply != POSTPONED && RawMemory.getByte(reply) == '-' ? rewriteError(reply) : reply;
     }
 
     private boolean meetsBackpressure(RespCommandEntry command, RespArguments arguments) {
@@ -158,32 +163,35 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     /** SELECT applies only to the script. */
     private long capture(RespCommandEntry command, RespArguments arguments, boolean resp3) {
         RespClientState client = caller().client();
-        int outside = client.database();
+        int clientDatabase = client.database();
         client.select(database);
-        control.inCommand(true);
+        control.setInCommand(true);
         boolean suspends = control.canSuspendInCommand(access.transaction().allowsSuspension());
-        access.historyReader().onLateMiss(suspends ? LateMiss.SUSPEND : LateMiss.BLOCK);
+        access.historyReader().setLateMiss(suspends ? LateMiss.SUSPEND : LateMiss.BLOCK);
         try {
-            return loop.atomic().capture(caller(), command, arguments, resp3);
-        } catch (HistoryMissException miss) {
-            if (!access.historyReader().isLate()) {
-                throw miss;
+            return loop.atomicExecutor().capture(caller(), command, arguments, resp3);
+        } catch (HistoryMissException e) {
+            if (!access.historyReader().isTooLateToRetry()) {
+                throw e;
             }
-            awaited = miss;
+            pendingMiss = e;
             return POSTPONED;
         } finally {
-            access.historyReader().onLateMiss(LateMiss.FAIL);
-            control.inCommand(false);
+            access.historyReader().setLateMiss(LateMiss.FAIL);
+            control.setInCommand(false);
             database = client.database();
-            client.select(outside);
-            access.select(outside);
+            client.select(clientDatabase);
+            access.select(clientDatabase);
         }
     }
 
-    /** A client must not follow a redirection and run the script again. */
-    private long reworded(long reply) {
+    /**
+     * Rewrites redirection and permission errors. A client must not see a redirection, because it would follow it and
+     * run the script again.
+     */
+    private long rewriteError(long reply) {
         String line = new String(
-                RawMemory.toArray(reply + 1, loop.atomic().capturedLength() - 3), StandardCharsets.ISO_8859_1);
+                RawMemory.toArray(reply + 1, loop.atomicExecutor().capturedLength() - 3), StandardCharsets.ISO_8859_1);
         if (line.startsWith("MOVED ") || line.startsWith("CROSSSLOT ") || line.startsWith("TRYAGAIN ")) {
             return error(NOT_LOCAL);
         }
@@ -193,19 +201,19 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     }
 
     @Override
-    public long check(RespArguments arguments) {
+    public long checkAcl(RespArguments arguments) {
         RespCommandEntry command = loop.commands().find(arguments);
         if (command == null) {
             return error("ERR Invalid command passed to redis.acl_check_cmd()");
         }
         ClientIdentity identity = caller().client().identity();
-        ResourceAccessFilter names = ResourceAccessFilter.of(command.spec(), identity.rights());
-        boolean isAllowed = AccessControl.admits(command.spec(), identity)
-                && command.resourceNames(arguments).stream()
-                        .allMatch(name -> names.contains(arguments.address(name), arguments.length(name)));
+        ResourceAccessFilter filter = ResourceAccessFilter.of(command.spec(), identity.permissions());
+        boolean isAllowed = AccessControl.isPermitted(command.spec(), identity)
+                && command.resourceNameIndexes(arguments).stream()
+                        .allMatch(name -> filter.contains(arguments.address(name), arguments.length(name)));
         if (command.publishesToRoom()) {
-            isAllowed &= names.rights()
-                    .allow(PermissionDomain.STREAM, Permission.WRITE, arguments.address(1), arguments.length(1));
+            isAllowed &= filter.permissions()
+                    .allows(PermissionDomain.STREAM, Permission.WRITE, arguments.address(1), arguments.length(1));
         }
         return line(isAllowed ? ":1" : ":0");
     }
@@ -215,6 +223,6 @@ final class ScriptCommandExecutor implements ScriptCommandHost {
     }
 
     private long line(String text) {
-        return own.clear().put(text + "\r\n").address();
+        return replyBuffer.clear().put(text + "\r\n").address();
     }
 }

@@ -4,7 +4,7 @@ import io.synap.protocol.resp.RespArguments;
 
 /** Executes the commands of a script. Called on the thread that runs the script. */
 public interface ScriptCommandHost {
-    /** Returned by {@link #call} instead of a reply: the script must yield, and repeat the call when it is resumed. */
+    /** Returned by {@link #call} instead of a reply: the script must yield, and retry the call when it is resumed. */
     long POSTPONED = 0;
 
     /**
@@ -14,5 +14,5 @@ public interface ScriptCommandHost {
     long call(RespArguments command, boolean resp3);
 
     /** Returns the address of an integer reply that says whether the client may execute a command, or of an error reply. */
-    long check(RespArguments command);
+    long checkAcl(RespArguments command);
 }

@@ -4,32 +4,43 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits, preempts and stops the script that an interpreter runs. Thread-safe.
+ * Limits, preempts and stops the script that an interpreter runs. Thread-safe: the interpreter's thread, the
+ * {@link ScriptWatchdog} and SCRIPT KILL all use it.
  *
- * <p>A script is stopped by making Lua's own {@code lua_error} the hook of every instruction, so that no Java frame is crossed and
- * {@code pcall} cannot continue. Lua allocates without Java until the {@link ScriptWatchdog} first sees a script, or until the script could
- * allocate much in one step; from then on each allocation is checked.
- *
- * <p>A script is preempted by a hook that yields. Each of its nested coroutines has that hook, so they yield one after the other.
+ * <ul>
+ *   <li>Stopping: Lua's own {@code lua_error} becomes the debug hook of every instruction. The error thus crosses no
+ *       Java frame, and {@code pcall} cannot suppress it.
+ *   <li>Memory: a script starts with Lua's native allocator, which is fast but unchecked. {@link #guardAllocations}
+ *       switches to a checking allocator in Java when the watchdog first sees the script, or when the script could
+ *       allocate much in one step.
+ *   <li>Preemption: a debug hook makes the script yield. Each nested coroutine gets that hook, so they yield one after
+ *       the other.
+ * </ul>
  */
 public final class ScriptExecutionControl {
 
-    private static final int ON_RETURN = 2;
-    private static final int ON_COUNT = 8;
-    private static final int ON_EVERYTHING = 1 | ON_RETURN | ON_COUNT;
-    private static final int COUNT_KIB = 3;
-    private static final int SET_PAUSE = 6;
-    private static final int SET_SPEED = 7;
+    private static final int HOOK_RETURN = 2;
+    private static final int HOOK_COUNT = 8;
+    private static final int HOOK_ALL = 1 | HOOK_RETURN | HOOK_COUNT;
+    private static final int GC_COUNT_KIB = 3;
+    private static final int GC_SET_PAUSE = 6;
+    private static final int GC_SET_STEP_MUL = 7;
 
-    /** Lua ends the process if it cannot allocate a message for a coroutine that is not running. */
+    /**
+     * Allocations up to this size are never refused: Lua ends the process if it cannot allocate an error message for a
+     * coroutine that is not running.
+     */
     private static final int ALWAYS_GRANTED_BYTES = 1024;
 
     private static final int COROUTINES_MAX = 200;
 
-    /** Instructions between two attempts to yield. A prime, so that they reach different places of a loop. */
+    /**
+     * The number of instructions between two attempts to yield. It is prime, so that the attempts hit different
+     * instructions of a loop.
+     */
     private static final int YIELD_INSTRUCTIONS = 97;
 
-    /** The coroutine of the script, and those that it has resumed. */
+    /** The stack of active coroutines: the script's own, then the nested ones up to {@link #depth}. */
     private final long[] threads = new long[COROUTINES_MAX + 1];
 
     private volatile @Nullable ScriptStopReason reason;
@@ -38,7 +49,7 @@ public final class ScriptExecutionControl {
     private long state;
     private int slot;
     private int depth;
-    private long plainAllocator;
+    private long nativeAllocator;
     private boolean isRunning;
     private boolean isGuarded;
     private boolean hasWritten;
@@ -47,22 +58,25 @@ public final class ScriptExecutionControl {
     private boolean isSuspended;
 
     /** The coroutine whose hook raises an error; 0 for none. */
-    private long raising;
+    private long raisingThread;
 
-    // When the watchdog has first seen the script and its present slice; 0 if it has not.
-    private long seenNanos;
+    // The times at which the watchdog first saw the script and its current slice; 0 if it has not yet.
+    private long firstSeenNanos;
     private long sliceSeenNanos;
-    private long watchedNanos;
+    private long lastWatchNanos;
 
     // Used only by the thread of the interpreter.
-    /** Whether no Java frame lies between the allocator and the next protected call. */
-    boolean mayRefuse;
+    /**
+     * Whether the allocator may fail. True only if no Java frame lies between it and the enclosing protected call, to
+     * which Lua would longjmp.
+     */
+    boolean mayRefuseAllocation;
 
     /** The coroutine that has called the running Java function. */
     long calling;
 
-    private boolean hasRefused;
-    private boolean collectsEarly;
+    private boolean hasRefusedAllocation;
+    private boolean isGcAggressive;
 
     private static final class Native {
         static final long ERROR = NativeLuaLoader.address("lua_error");
@@ -70,21 +84,22 @@ public final class ScriptExecutionControl {
 
     ScriptExecutionControl() {}
 
-    synchronized void attach(long main, int ownSlot) {
+    synchronized void attach(long main, int watchdogSlot) {
         state = main;
-        slot = ownSlot;
-        hasRefused = false;
-        plainAllocator = LuaCApi.allocator(state, 0);
-        // Another thread replaces the function later, so its argument must not change.
-        LuaCApi.setAllocator(state, plainAllocator, slot);
+        slot = watchdogSlot;
+        hasRefusedAllocation = false;
+        nativeAllocator = LuaCApi.allocator(state, 0);
+        // Set the allocator's user data in advance. Another thread swaps the function later, which is safe only if the
+        // user data stays the same.
+        LuaCApi.setAllocator(state, nativeAllocator, slot);
     }
 
-    synchronized void begin(long thread, boolean yields, ScriptLimits next) {
+    synchronized void begin(long thread, boolean yields, ScriptLimits scriptLimits) {
         threads[0] = thread;
-        limits = next;
+        limits = scriptLimits;
         reason = null;
-        raising = 0;
-        seenNanos = 0;
+        raisingThread = 0;
+        firstSeenNanos = 0;
         hasWritten = false;
         isRunning = true;
         beginSlice(yields);
@@ -105,32 +120,38 @@ public final class ScriptExecutionControl {
         return limits;
     }
 
-    /** Returns whether the script may have allocated much. After this call no other thread uses the state of Lua. */
+    /**
+     * Ends the execution, and returns whether the script may have allocated much. After this call no other thread
+     * accesses the Lua state.
+     */
     synchronized boolean end(LuaStackFrame frame) {
         isRunning = false;
         if (!isGuarded) {
             return false;
         }
-        // The coroutines of a stopped script would keep their memory.
-        leave(frame, 0);
+        // Unpin the coroutines of a stopped script, so that they can be collected.
+        leaveCoroutines(frame, 0);
         isGuarded = false;
-        collectEarly(false);
+        setAggressiveGc(false);
         LuaCApi.setHook(threads[0], 0, 0, 0);
-        LuaCApi.setAllocator(state, plainAllocator, slot);
+        LuaCApi.setAllocator(state, nativeAllocator, slot);
         return true;
     }
 
-    boolean hasRefused() {
-        return hasRefused;
+    boolean hasRefusedAllocation() {
+        return hasRefusedAllocation;
     }
 
-    /** Why the present or last script was stopped; null if it was not. */
+    /** Returns why the current or last script was stopped; null if it was not. */
     public @Nullable ScriptStopReason reason() {
         return reason;
     }
 
-    /** The time of a command does not count for {@link ScriptStopReason#LOOP_TIME} if the script can yield afterwards. */
-    public void inCommand(boolean executes) {
+    /**
+     * Marks the start or end of a command. Its time does not count toward {@link ScriptStopReason#LOOP_TIME} if the
+     * script can yield afterwards.
+     */
+    public void setInCommand(boolean executes) {
         isInCommand = executes;
     }
 
@@ -149,48 +170,51 @@ public final class ScriptExecutionControl {
         return reason == null;
     }
 
-    /** Returns false, and lets the script continue, if it has written. */
-    public synchronized boolean stopUnlessWritten(ScriptStopReason why) {
-        return !hasWritten && stop(why);
+    /** Stops the script unless it has written, and returns whether it was stopped. */
+    public synchronized boolean stopUnlessWritten(ScriptStopReason stopReason) {
+        return !hasWritten && stop(stopReason);
     }
 
     /** Stops the running script; false if there is none. */
-    public synchronized boolean stop(ScriptStopReason why) {
+    public synchronized boolean stop(ScriptStopReason stopReason) {
         if (!isRunning) {
             return false;
         }
-        reason = reason == null ? why : reason;
-        guard();
+        reason = reason == null ? stopReason : reason;
+        guardAllocations();
         for (int i = 0; i <= depth; i++) {
-            LuaCApi.setHook(threads[i], Native.ERROR, ON_EVERYTHING, 1);
+            LuaCApi.setHook(threads[i], Native.ERROR, HOOK_ALL, 1);
         }
         return true;
     }
 
-    /** Checks every further allocation of the script. */
-    synchronized void guard() {
+    /** Installs the allocator that checks every further allocation of the script against the memory limit. */
+    synchronized void guardAllocations() {
         if (isRunning && !isGuarded) {
             isGuarded = true;
             LuaCApi.setAllocator(state, LuaInterpreter.allocator(), slot);
         }
     }
 
-    /** Applies the limits; returns whether a script is running. */
-    synchronized boolean watch(long nowNanos) {
+    /**
+     * Stops or preempts the script as its time limits require; called on each watchdog tick. Returns whether a script
+     * is running.
+     */
+    synchronized boolean enforceLimits(long nowNanos) {
         if (!isRunning) {
             return false;
         }
-        seenNanos = seenNanos == 0 ? nowNanos : seenNanos;
-        long commandNanos = mayYield && isInCommand ? nowNanos - watchedNanos : 0;
+        firstSeenNanos = firstSeenNanos == 0 ? nowNanos : firstSeenNanos;
+        long commandNanos = mayYield && isInCommand ? nowNanos - lastWatchNanos : 0;
         sliceSeenNanos = sliceSeenNanos == 0 || isSuspended ? nowNanos : sliceSeenNanos + commandNanos;
-        watchedNanos = nowNanos;
-        guard();
-        // Setting a hook races with the counter of the running thread, so it is repeated.
-        if (reason != null || TimeUnit.NANOSECONDS.toMillis(nowNanos - seenNanos) >= limits.millisMax()) {
+        lastWatchNanos = nowNanos;
+        guardAllocations();
+        // Setting a hook races with the running thread's instruction counter, so the hook is set again on every tick.
+        if (reason != null || TimeUnit.NANOSECONDS.toMillis(nowNanos - firstSeenNanos) >= limits.millisMax()) {
             stop(ScriptStopReason.TIME);
         } else if (TimeUnit.NANOSECONDS.toMillis(nowNanos - sliceSeenNanos) >= limits.loopMillisMax()) {
             stop(ScriptStopReason.LOOP_TIME);
-        } else if (mayYield && !isSuspended && seenNanos != nowNanos) {
+        } else if (mayYield && !isSuspended && firstSeenNanos != nowNanos) {
             preempt();
         }
         return true;
@@ -199,8 +223,8 @@ public final class ScriptExecutionControl {
     private void preempt() {
         mustYield = true;
         for (int i = 0; i <= depth; i++) {
-            if (threads[i] != raising) {
-                LuaCApi.setHook(threads[i], LuaInterpreter.yieldHook(), ON_COUNT, 1);
+            if (threads[i] != raisingThread) {
+                LuaCApi.setHook(threads[i], LuaInterpreter.yieldHook(), HOOK_COUNT, 1);
             }
         }
     }
@@ -210,63 +234,67 @@ public final class ScriptExecutionControl {
         if (reason != null) {
             return;
         }
-        LuaCApi.setHook(thread, LuaInterpreter.yieldHook(), mustYield ? ON_COUNT : 0, YIELD_INSTRUCTIONS);
+        LuaCApi.setHook(thread, LuaInterpreter.yieldHook(), mustYield ? HOOK_COUNT : 0, YIELD_INSTRUCTIONS);
         if (mustYield && LuaCApi.isYieldable(thread)) {
             var _ = LuaCApi.yieldValues(thread, 0);
         }
     }
 
     long usedBytes() {
-        return (long) LuaCApi.collect(state, COUNT_KIB, 0) << 10;
+        return (long) LuaCApi.collect(state, GC_COUNT_KIB, 0) << 10;
     }
 
-    /** By default Lua lets the garbage grow as large as the live data, which would halve the limit. */
-    private void collectEarly(boolean isEarly) {
-        collectsEarly = isEarly;
-        LuaCApi.collect(state, SET_PAUSE, isEarly ? 115 : 200);
-        LuaCApi.collect(state, SET_SPEED, isEarly ? 1000 : 200);
+    /**
+     * Makes Lua's collector run earlier and faster. By default garbage can grow as large as the live data, which would
+     * halve the effective memory limit.
+     */
+    private void setAggressiveGc(boolean aggressive) {
+        isGcAggressive = aggressive;
+        LuaCApi.collect(state, GC_SET_PAUSE, aggressive ? 115 : 200);
+        LuaCApi.collect(state, GC_SET_STEP_MUL, aggressive ? 1000 : 200);
     }
 
     long allocate(long block, long oldSize, long size) {
         if (size > oldSize) {
             long used = usedBytes() + size - oldSize;
-            if (!collectsEarly && used > limits.bytesMax() / 4) {
-                collectEarly(true);
+            if (!isGcAggressive && used > limits.bytesMax() / 4) {
+                setAggressiveGc(true);
             }
             if (reason == null && used > limits.bytesMax()) {
                 stop(ScriptStopReason.MEMORY);
             }
-            if (reason != null && mayRefuse && size > ALWAYS_GRANTED_BYTES) {
-                hasRefused = true;
+            if (reason != null && mayRefuseAllocation && size > ALWAYS_GRANTED_BYTES) {
+                hasRefusedAllocation = true;
                 return 0;
             }
         }
-        return LuaCApi.allocate(plainAllocator, 0, block, oldSize, size);
+        return LuaCApi.allocate(nativeAllocator, 0, block, oldSize, size);
     }
 
     /** Raises the value on top of the stack as an error when the running Java function has returned. */
     synchronized void raise(long thread) {
-        guard();
+        guardAllocations();
         if (reason == null) {
-            raising = thread;
-            LuaCApi.setHook(thread, Native.ERROR, ON_RETURN, 0);
+            raisingThread = thread;
+            LuaCApi.setHook(thread, Native.ERROR, HOOK_RETURN, 0);
         }
     }
 
-    /** Ends {@link #raise}. */
-    synchronized void caught(long thread) {
-        if (reason == null && raising == thread) {
-            raising = 0;
+    /** Removes the hook of {@link #raise} after the error was caught. */
+    synchronized void clearRaise(long thread) {
+        if (reason == null && raisingThread == thread) {
+            raisingThread = 0;
             LuaCApi.setHook(thread, 0, 0, 0);
         }
     }
 
     /**
-     * Notes a coroutine that is about to run, because each has its own hook. It is kept in the registry, so that it is not collected
-     * while another thread can reach it. Returns the argument for {@link #leave}.
+     * Registers a coroutine that is about to run, because hooks are set for each coroutine. It is pinned in the Lua
+     * registry, so that it is not collected while another thread can reach it. Returns the depth to pass to
+     * {@link #leaveCoroutines}.
      */
-    synchronized int enter(LuaStackFrame frame) {
-        frame.check();
+    synchronized int enterCoroutine(LuaStackFrame frame) {
+        frame.checkNotStopped();
         long thread = LuaCApi.toThread(frame.state, 1);
         if (thread == 0) {
             throw frame.badArgument(1, "coroutine expected");
@@ -274,7 +302,7 @@ public final class ScriptExecutionControl {
         if (depth == COROUTINES_MAX) {
             throw new LuaError("C stack overflow");
         }
-        guard();
+        guardAllocations();
         // Lua ends the process if it cannot grow the stack of a coroutine that is not running.
         LuaCApi.reserve(thread, frame.top());
         LuaCApi.pushValue(frame.state, 1);
@@ -283,9 +311,9 @@ public final class ScriptExecutionControl {
         return depth++;
     }
 
-    synchronized void leave(LuaStackFrame frame, int outer) {
-        raising = 0;
-        for (; depth > outer; depth--) {
+    synchronized void leaveCoroutines(LuaStackFrame frame, int outerDepth) {
+        raisingThread = 0;
+        for (; depth > outerDepth; depth--) {
             frame.pushNil();
             LuaCApi.setAt(frame.state, LuaCApi.REGISTRY, depth);
         }

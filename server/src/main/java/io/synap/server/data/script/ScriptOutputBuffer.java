@@ -6,9 +6,9 @@ import io.synap.protocol.resp.DoubleTextCodec;
 import io.synap.protocol.resp.RespText;
 import java.nio.charset.StandardCharsets;
 
-/** Bytes that are collected in native memory. Confined to one thread at a time. */
+/** A growable byte buffer in native memory, with a size limit. Confined to one thread at a time. */
 public final class ScriptOutputBuffer {
-    private static final int KEPT_BYTES = 64 * 1024;
+    private static final int RETAINED_BYTES_MAX = 64 * 1024;
     private static final int NUMBER_BYTES_MAX = 40;
 
     private final NativeBuffer buffer = NativeBuffer.uncounted(1024);
@@ -36,11 +36,11 @@ public final class ScriptOutputBuffer {
         return length;
     }
 
-    /** Empties it, and releases the memory of a large content. */
+    /** Empties the buffer, and shrinks it if it has grown large. */
     public ScriptOutputBuffer clear() {
         length = 0;
-        if (capacity > KEPT_BYTES) {
-            buffer.shrinkTo(KEPT_BYTES);
+        if (capacity > RETAINED_BYTES_MAX) {
+            buffer.shrinkTo(RETAINED_BYTES_MAX);
             address = buffer.address();
             capacity = buffer.capacity();
         }
@@ -75,32 +75,32 @@ public final class ScriptOutputBuffer {
         return this;
     }
 
-    /** Each character is one byte. */
+    /** Appends a string as Latin-1. */
     public ScriptOutputBuffer put(String text) {
         return put(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** The lowest bytes of a number. */
+    /** Appends the lowest {@code bytes} bytes of a number. */
     ScriptOutputBuffer put(long number, int bytes, boolean bigEndian) {
         for (int i = 0; i < bytes; i++) {
-            int place = bigEndian ? bytes - 1 - i : i;
-            put(place < Long.BYTES ? (int) (number >>> (8 * place)) : 0);
+            int byteIndex = bigEndian ? bytes - 1 - i : i;
+            put(byteIndex < Long.BYTES ? (int) (number >>> (8 * byteIndex)) : 0);
         }
         return this;
     }
 
-    ScriptOutputBuffer decimal(long number) {
+    ScriptOutputBuffer putDecimal(long number) {
         return endAt(RespText.putLong(extend(NUMBER_BYTES_MAX), number));
     }
 
-    /** A number as the commands write it. */
-    ScriptOutputBuffer shortest(double number) {
+    /** Appends a double in the text form that command replies use. */
+    ScriptOutputBuffer putDouble(double number) {
         return endAt(DoubleTextCodec.put(extend(NUMBER_BYTES_MAX), number));
     }
 
-    /** A line of the Redis protocol with a type and a number. */
-    ScriptOutputBuffer header(char type, long number) {
-        return put(type).decimal(number).endLine();
+    /** Appends a RESP line that consists of a type byte and a number. */
+    ScriptOutputBuffer putHeader(char type, long number) {
+        return put(type).putDecimal(number).endLine();
     }
 
     ScriptOutputBuffer endLine() {

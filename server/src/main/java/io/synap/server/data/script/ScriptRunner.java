@@ -21,7 +21,7 @@ final class ScriptRunner {
     private final SharedScriptState scripts;
     private final RandomGenerator random;
     private @Nullable LuaInterpreter interpreter;
-    private @Nullable ScriptCommandExecutor calls;
+    private @Nullable ScriptCommandExecutor commandExecutor;
 
     /** Compiles code while a script is suspended. */
     private @Nullable LuaInterpreter compiler;
@@ -31,7 +31,7 @@ final class ScriptRunner {
         this.scripts = scripts;
     }
 
-    /** An interpreter that runs no script. */
+    /** Returns an idle interpreter: the main one, or the compiler while the main one has a suspended script. */
     LuaInterpreter interpreter() {
         if (interpreter == null) {
             interpreter = new LuaInterpreter();
@@ -46,20 +46,20 @@ final class ScriptRunner {
     }
 
     /** Checks the permissions on the declared keys before anything else, as Redis does. */
-    static RespCommandHandler checked(RespCommandHandler handler) {
+    static RespCommandHandler withKeyAuthorization(RespCommandHandler handler) {
         return call -> {
-            long last = call.allowed().isAll()
+            long keysToCheck = call.accessFilter().allowsAllNames()
                     ? 0
                     : Math.min(call.integerOr(2, 0), call.count() - ScriptInvocation.FIRST_KEY);
-            for (int i = 0; i < last; i++) {
+            for (int i = 0; i < keysToCheck; i++) {
                 var _ = call.key(ScriptInvocation.FIRST_KEY + i);
             }
             handler.execute(call);
         };
     }
 
-    /** The number of keys of EVAL or FCALL. */
-    static int keys(RespCommandContext call, long count) {
+    /** Validates and returns the {@code numkeys} argument of EVAL or FCALL. */
+    static int checkKeyCount(RespCommandContext call, long count) {
         if (count > call.count() - ScriptInvocation.FIRST_KEY) {
             throw RespCommandContext.error("Number of keys can't be greater than number of args");
         }
@@ -70,6 +70,9 @@ final class ScriptRunner {
     }
 
     /**
+     * Runs a script or function in a shard transaction, and writes its reply. If the script yields, the command is
+     * suspended and replies later.
+     *
      * @param function empty for a script
      * @param flags null for a script without a shebang
      * @param isReadCommand whether the command is one of the forms that end with _RO
@@ -87,11 +90,11 @@ final class ScriptRunner {
             slot = HashSlots.slotOf(call.key(i), call.length(i));
             shards |= 1L << HashSlots.shardOfSlot(slot);
         }
-        boolean readsOnly = isReadCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
+        boolean readOnly = isReadCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
         if (flags != null) {
             checkFlags(call, flags, isReadCommand);
         }
-        if (!readsOnly && !call.hasLogSpace(RespCommandEntry.logBytes(call.arguments()))) {
+        if (!readOnly && !call.hasLogSpace(RespCommandEntry.logBytes(call.arguments()))) {
             return;
         }
         ScriptInvocation invocation = new ScriptInvocation(
@@ -102,29 +105,29 @@ final class ScriptRunner {
         LuaInterpreter running = interpreter();
         try {
             if (!scripts.allowsUndeclaredKeys()) {
-                if (!readsOnly) {
+                if (!readOnly) {
                     access.rooms().lockExclusiveGroups();
                 }
                 access.transaction().restrictTo(shards);
             }
-            if (calls == null) {
-                calls = new ScriptCommandExecutor(call.loop(), running.control(), scripts.backpressure());
+            if (commandExecutor == null) {
+                commandExecutor = new ScriptCommandExecutor(call.loop(), running.control(), scripts.backpressure());
             }
             if (flags != null && flags.contains(ScriptFlag.ALLOW_OOM)) {
                 access.transaction().markAdmitted();
             }
             boolean oneSlot = flags != null && !flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
-            calls.begin(call.caller(), invocation, readsOnly, slot, oneSlot);
-            if (!running.run(invocation, calls, mayYield, scripts.limits())) {
-                ScriptCommandExecutor commands = calls;
-                if (scripts.start(() -> new LongRunningScript(call, running, commands, function))) {
+            commandExecutor.begin(call.caller(), invocation, readOnly, slot, oneSlot);
+            if (!running.run(invocation, commandExecutor, mayYield, scripts.limits())) {
+                ScriptCommandExecutor executor = commandExecutor;
+                if (scripts.start(() -> new LongRunningScript(call, running, executor, function))) {
                     return;
                 }
                 access.transaction().allowSuspension(false);
                 var _ = running.resume(false);
             }
         } finally {
-            call.loop().atomic().endScript();
+            call.loop().atomicExecutor().endScript();
             if (!running.isSuspended()) {
                 access.transaction().restrictTo(ShardTransaction.ANY_SHARD);
                 access.commit();
@@ -134,7 +137,8 @@ final class ScriptRunner {
     }
 
     /**
-     * A script that may use any key runs alone: two that have written and wait for each other's shard could not be rolled back.
+     * Locks the shards of the declared keys. If undeclared keys are allowed, only one script runs at a time: two
+     * scripts could deadlock on each other's shards, and their writes cannot be rolled back.
      *
      * @throws ShardBusyException while another script is suspended
      */
@@ -144,7 +148,7 @@ final class ScriptRunner {
             access.begin(declaredShards, true);
             return;
         }
-        // An enclosing transaction has checked this, and may have written since.
+        // Skip the check inside a transaction, which has already made it and may have written since.
         if (!access.isInTransaction()) {
             call.loop().node().longScriptLocks().ensureNonePaused();
         }
@@ -168,12 +172,12 @@ final class ScriptRunner {
     }
 
     static void reply(RespReplyEncoder reply, ScriptOutputBuffer result) {
-        reply.unbound();
+        reply.disableLimit();
         if (RawMemory.getByte(result.address()) == '-') {
             reply.error(new String(
                     RawMemory.toArray(result.address() + 1, result.length() - 3), StandardCharsets.ISO_8859_1));
         } else {
-            reply.raw(result.address(), result.length());
+            reply.writeRaw(result.address(), result.length());
         }
         result.clear();
     }

@@ -3,11 +3,11 @@ package io.synap.server.data.script;
 /** Why a script was ended from outside. The script cannot catch it. */
 public enum ScriptStopReason {
     TIME,
-    /** It has not yielded to its event loop in time. */
+    /** The script blocked its event loop for too long. */
     LOOP_TIME,
     MEMORY,
     KILL,
     SHUTDOWN,
-    /** Its host has thrown an exception. */
+    /** A builtin or the {@link ScriptCommandHost} threw an unexpected exception. */
     FAULT
 }

@@ -14,48 +14,51 @@ final class ScriptWatchdog {
     private static final int INTERPRETERS_MAX = 4096;
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
-    /** An interpreter is here only while it runs, so that an unused one can be collected. */
+    /** The interpreters that are running a script. An idle one is removed, so that it can be garbage-collected. */
     private static final AtomicReferenceArray<@Nullable LuaInterpreter> RUNNING =
             new AtomicReferenceArray<>(INTERPRETERS_MAX);
 
-    private static final BitSet TAKEN = new BitSet();
+    private static final BitSet USED_SLOTS = new BitSet();
     private static final Thread THREAD =
             Thread.ofPlatform().name("synap-script-watchdog").daemon().start(ScriptWatchdog::watch);
 
-    /** Whether the thread looks at least once more. */
-    private static volatile boolean isWanted;
+    /** Set when a script begins, so that the thread scans at least once more before it parks. */
+    private static volatile boolean scanRequested;
 
-    private static volatile boolean isAsleep;
+    private static volatile boolean isParked;
 
     private ScriptWatchdog() {}
 
-    static synchronized int takeSlot() {
-        int slot = TAKEN.nextClearBit(0);
+    static synchronized int allocateSlot() {
+        int slot = USED_SLOTS.nextClearBit(0);
         if (slot == INTERPRETERS_MAX) {
             throw new SynapException(ErrorCode.OVERLOADED);
         }
-        TAKEN.set(slot);
+        USED_SLOTS.set(slot);
         return slot;
     }
 
     static synchronized void freeSlot(int slot) {
-        TAKEN.clear(slot);
+        USED_SLOTS.clear(slot);
     }
 
     private static synchronized int slots() {
-        return TAKEN.length();
+        return USED_SLOTS.length();
     }
 
-    /** Event loops write their slots for each script, so consecutive slots are in different cache lines. The factor is odd: a bijection. */
+    /**
+     * Maps consecutive slots to different cache lines to avoid false sharing, because event loops write their slot for
+     * each script. The odd factor makes the mapping a bijection.
+     */
     private static int index(int slot) {
         return (slot + 1) * 33 % INTERPRETERS_MAX;
     }
 
     static void begin(int slot, LuaInterpreter interpreter) {
         RUNNING.set(index(slot), interpreter);
-        if (!isWanted) {
-            isWanted = true;
-            if (isAsleep) {
+        if (!scanRequested) {
+            scanRequested = true;
+            if (isParked) {
                 LockSupport.unpark(THREAD);
             }
         }
@@ -72,17 +75,17 @@ final class ScriptWatchdog {
     private static void watch() {
         while (true) {
             LockSupport.parkNanos(TICK_NANOS);
-            boolean isBusy = isWanted;
-            isWanted = false;
+            boolean isBusy = scanRequested;
+            scanRequested = false;
             for (int slot = slots() - 1; slot >= 0; slot--) {
-                LuaInterpreter each = RUNNING.get(index(slot));
-                isBusy |= each != null && each.control().watch(System.nanoTime());
+                LuaInterpreter interpreter = RUNNING.get(index(slot));
+                isBusy |= interpreter != null && interpreter.control().enforceLimits(System.nanoTime());
             }
-            isAsleep = !isBusy;
-            while (!isBusy && !isWanted) {
+            isParked = !isBusy;
+            while (!isBusy && !scanRequested) {
                 LockSupport.park();
             }
-            isAsleep = false;
+            isParked = false;
         }
     }
 }

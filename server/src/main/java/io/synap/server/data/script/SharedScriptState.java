@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** The script state of all event loops: the cache, the libraries, and the long scripts. Thread-safe. */
+/** The script state that all event loops share: the cache, the libraries, and the long-running scripts. Thread-safe. */
 public final class SharedScriptState {
 
     private final ScriptCache cache = new ScriptCache();
@@ -20,7 +20,7 @@ public final class SharedScriptState {
      * At most one for each event loop, because no script starts while the shard transaction of another is paused. There are several only
      * if scripts run in parallel.
      */
-    private final List<LongRunningScript> jobs = new ArrayList<>();
+    private final List<LongRunningScript> longRunning = new ArrayList<>();
 
     private boolean isStopped;
     private volatile ScriptLimits limits = ScriptLimits.DEFAULTS;
@@ -47,8 +47,8 @@ public final class SharedScriptState {
     }
 
     /** Sets the limits of the scripts that begin later. */
-    public void limit(ScriptLimits changed) {
-        limits = changed;
+    public void setLimits(ScriptLimits newLimits) {
+        limits = newLimits;
     }
 
     boolean allowsUndeclaredKeys() {
@@ -60,36 +60,36 @@ public final class SharedScriptState {
         allowsUndeclaredKeys = allowed;
     }
 
-    /** Starts a job; false if the server stops. */
-    synchronized boolean start(Supplier<LongRunningScript> create) {
+    /** Creates and schedules a long-running script. Returns false if the server is stopping. */
+    synchronized boolean start(Supplier<LongRunningScript> factory) {
         if (isStopped) {
             return false;
         }
-        LongRunningScript started = create.get();
-        jobs.add(started);
+        LongRunningScript started = factory.get();
+        longRunning.add(started);
         var _ = started.ended().thenRun(() -> remove(started));
         started.schedule();
         return true;
     }
 
     private synchronized void remove(LongRunningScript ended) {
-        jobs.remove(ended);
+        longRunning.remove(ended);
     }
 
-    /** The long functions or the long scripts. */
-    synchronized List<LongRunningScript> jobs(boolean functions) {
-        return jobs.stream()
-                .filter(job -> job.function().isEmpty() != functions)
+    /** Returns the long-running functions if {@code functions} is true, otherwise the long-running scripts. */
+    synchronized List<LongRunningScript> longRunning(boolean functions) {
+        return longRunning.stream()
+                .filter(script -> script.function().isEmpty() != functions)
                 .toList();
     }
 
     /** SCRIPT KILL and FUNCTION KILL. */
     synchronized void kill(RespCommandContext call, boolean functions) {
-        call.allowed().rights().requireAll(PermissionDomain.KV, Permission.WRITE);
-        List<LongRunningScript> running = jobs(functions);
+        call.accessFilter().permissions().requireAll(PermissionDomain.KV, Permission.WRITE);
+        List<LongRunningScript> running = longRunning(functions);
         boolean isAnyStopped = false;
-        for (LongRunningScript job : running) {
-            isAnyStopped |= job.control().stopUnlessWritten(ScriptStopReason.KILL);
+        for (LongRunningScript script : running) {
+            isAnyStopped |= script.control().stopUnlessWritten(ScriptStopReason.KILL);
         }
         if (running.isEmpty()) {
             call.reply().error("NOTBUSY No scripts in execution right now.");
@@ -103,13 +103,16 @@ public final class SharedScriptState {
         }
     }
 
-    /** Stops the jobs that have not written; completes when all writes are in the log and all shards are free. */
+    /**
+     * Stops the long-running scripts that have not written. Completes when all writes are in the log and all shards are
+     * unlocked.
+     */
     public synchronized CompletableFuture<Void> stop() {
         isStopped = true;
-        for (LongRunningScript job : jobs) {
-            var _ = job.control().stopUnlessWritten(ScriptStopReason.SHUTDOWN);
+        for (LongRunningScript script : longRunning) {
+            var _ = script.control().stopUnlessWritten(ScriptStopReason.SHUTDOWN);
         }
         return CompletableFuture.allOf(
-                jobs.stream().map(LongRunningScript::ended).toArray(CompletableFuture<?>[]::new));
+                longRunning.stream().map(LongRunningScript::ended).toArray(CompletableFuture<?>[]::new));
     }
 }

@@ -12,9 +12,12 @@ import io.synap.server.core.value.NativeByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/** Writes events of the server itself to rooms. Confined to one thread, which can wait for space in the log. */
+/**
+ * Appends server-generated events to rooms. Confined to one thread, which may block until the operation log has
+ * capacity.
+ */
 public final class InternalRoomWriter {
-    /** The log space for an operation beside its name and its events. */
+    /** The log space that an operation needs in addition to its room name and its events. */
     public static final int OVERHEAD_BYTES = 512;
 
     /** The metadata {@code source} of the events. */
@@ -31,19 +34,22 @@ public final class InternalRoomWriter {
         this.access = streams.access();
     }
 
-    /** Writes to rooms. */
+    /** A sequence of calls to this writer, run by {@link InternalRoomWriter#execute}. */
     public interface Writes {
         void run() throws InterruptedException;
     }
 
-    /** Executes the writes. It does not wait for the disk: this thread sends no replies, and readers of the rooms wait themselves. */
+    /**
+     * Executes the writes without waiting for fsync. That is safe because this thread sends no replies, and readers of
+     * the rooms wait for the sync themselves.
+     */
     public void execute(Writes writes) throws InterruptedException {
         access.tick();
         try {
             writes.run();
         } finally {
             access.endBatch();
-            var _ = access.takeAwaited();
+            var _ = access.takeAwaitedPosition();
         }
     }
 
@@ -54,7 +60,7 @@ public final class InternalRoomWriter {
      */
     public void configure(byte[] room, Mode mode, Settings settings) throws InterruptedException {
         access.awaitLogSpace(room.length + OVERHEAD_BYTES);
-        check(streams.configure(name.set(room), mode, settings));
+        throwIfRejected(streams.configure(name.set(room), mode, settings));
     }
 
     /** Starts an event; {@link #field} and {@link #append} follow. */
@@ -80,13 +86,13 @@ public final class InternalRoomWriter {
     /** @throws SynapException as {@link #configure} */
     public void append() throws InterruptedException {
         access.awaitLogSpace(streams.encodedBytes() + OVERHEAD_BYTES);
-        check(streams.append(ShardAccessor.noSink()));
+        throwIfRejected(streams.append(ShardAccessor.noSink()));
     }
 
-    private static void check(OperationOutcome outcome) {
-        ErrorCode refused = outcome.rejection();
-        if (refused != null && refused != ErrorCode.ROOM_EXISTS) {
-            throw new SynapException(refused);
+    private static void throwIfRejected(OperationOutcome outcome) {
+        ErrorCode rejection = outcome.rejection();
+        if (rejection != null && rejection != ErrorCode.ROOM_EXISTS) {
+            throw new SynapException(rejection);
         }
     }
 }

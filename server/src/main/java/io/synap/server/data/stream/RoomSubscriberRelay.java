@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Reports a member's room subscribers to the leader, which shows them in statistics and keeps their idle rooms. Thread-safe. */
+/**
+ * Reports a member's room subscribers to the leader. The leader shows them in statistics, and does not delete an idle
+ * room that has any. Thread-safe.
+ */
 public final class RoomSubscriberRelay extends InterestSender<Bytes> {
     private RoomSubscriberRelay(DataNode node) {
         super(node, MemberLink.Kind.ROOM_SUBSCRIBERS);
@@ -22,10 +25,11 @@ public final class RoomSubscriberRelay extends InterestSender<Bytes> {
         RoomSubscriberRelay relay = new RoomSubscriberRelay(node);
         counts.onChange(relay::add);
         relay.start();
-        InterestReceiver.start(node, MemberLink.Kind.ROOM_SUBSCRIBERS, _ -> new OfMember(counts, new HashMap<>()));
+        InterestReceiver.start(node, MemberLink.Kind.ROOM_SUBSCRIBERS, _ -> new MemberCounts(counts, new HashMap<>()));
     }
 
-    private record OfMember(RoomSubscriberCounts total, Map<Bytes, Integer> rooms)
+    /** The leader's record of one member's subscriber counts. */
+    private record MemberCounts(RoomSubscriberCounts total, Map<Bytes, Integer> rooms)
             implements InterestReceiver.Interests {
         @Override
         public void set(DataInputStream key, int subscribers) throws IOException {
@@ -52,7 +56,7 @@ public final class RoomSubscriberRelay extends InterestSender<Bytes> {
     }
 
     @Override
-    protected void elected() {
-        // The own subscribers are counted already.
+    protected void onElected() {
+        // This node's own subscribers are already counted.
     }
 }

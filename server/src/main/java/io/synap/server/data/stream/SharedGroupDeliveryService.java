@@ -26,23 +26,24 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers a room's events to the consumers of a shared group, and acknowledges, returns, extends or claims deliveries.
- * Confined to its accessor's thread. Outcomes are valid until the next call. Commands fail as those of
+ * Delivers a room's events to the consumers of a shared group, and acks, nacks, extends or claims deliveries. Confined
+ * to its accessor's thread. Outcomes are valid until the next call. Commands fail like those of
  * {@link SharedGroupService}.
  *
- * <p>Sinks receive each delivery as {@link io.synap.engine.stream.GroupEventDelivery}. A missing consumer is created.
- * Reads and claims of sealed events can fail as {@link io.synap.server.core.node.HistoryReader}.
+ * <p>Sinks receive each delivery as a {@link io.synap.engine.stream.GroupEventDelivery}. A missing consumer is created.
+ * Reads and claims of sealed events can also fail as described in {@link io.synap.server.core.node.HistoryReader}.
  */
 public final class SharedGroupDeliveryService {
     /**
-     * Options for claiming pending events.
+     * Options for claiming pending events, as in XCLAIM.
      *
-     * @param idleMillis only events whose last delivery is at least this old
-     * @param deliveredAt the time of delivery to record, in the node's time; -1 for the present time
-     * @param deliveries the number of deliveries to record; -1 to add one
-     * @param force whether to make events pending that are not
+     * @param idleMillis claims only events whose last delivery is at least this old
+     * @param deliveredAt the delivery time to record, in node time; -1 for the current time
+     * @param deliveries the delivery count to record; -1 to increment it
+     * @param force whether to claim events even if they are not pending
      * @param justIds whether to return only ids, which does not count as a delivery
-     * @param lastMillis with {@code lastNumber} an id up to which the group counts as having read; 0-0 for none
+     * @param lastMillis with {@code lastNumber}, the id up to which the group counts as having read (LASTID); 0-0 for
+     *     none
      */
     public record Claim(
             long idleMillis,
@@ -57,9 +58,11 @@ public final class SharedGroupDeliveryService {
     private final SharedGroupLimits limits;
     private final OperationWriter writer = new OperationWriter();
     private final NativeByteString roomName = new NativeByteString();
-    private OperationResultSink settled = ShardAccessor.noSink();
+    private OperationResultSink settleSink = ShardAccessor.noSink();
 
-    /** Whether reads and claims only note their sealed events. */
+    /**
+     * Whether this is the planning pass, in which reads and claims only record the sealed events that they will need.
+     */
     private boolean isPlanning;
 
     SharedGroupDeliveryService(ShardAccessor access, SharedGroupLimits limits) {
@@ -68,16 +71,17 @@ public final class SharedGroupDeliveryService {
     }
 
     /**
-     * Executes several reads or claims as one transaction, which waits for all sealed events before its first change.
+     * Executes several reads or claims as one transaction. All sealed events that they need are loaded before the first
+     * change.
      *
-     * @param plan makes the same calls as the work; they change nothing, and have no outcome
+     * @param plan makes the same calls as {@code work}; in this pass they change nothing and return empty outcomes
      */
-    public void together(List<byte[]> rooms, Runnable plan, Runnable work) {
+    public void executeAtomically(List<byte[]> rooms, Runnable plan, Runnable work) {
         access.begin(
                 rooms.stream().mapToLong(room -> 1L << HashSlots.shardOf(room)).reduce(0, (a, b) -> a | b));
         try {
             if (rooms.stream().anyMatch(this::hasHistory)) {
-                access.historyReader().together(() -> plan(plan), work);
+                access.historyReader().runWithPinnedEvents(() -> plan(plan), work);
             } else {
                 work.run();
             }
@@ -90,8 +94,8 @@ public final class SharedGroupDeliveryService {
         try {
             StreamRoom room = access.openRoom(roomName.set(name).address(), name.length);
             RoomConsumerGroups groups = room == null ? null : room.groups();
-            // Dead letters can refer to runs.
-            return room != null && groups != null && (room.sealedLength() > 0 || groups.keepsEvents());
+            // Dead letters can also refer to events in history files.
+            return room != null && groups != null && (room.sealedLength() > 0 || groups.hasRetainedEvents());
         } finally {
             access.close();
         }
@@ -106,9 +110,9 @@ public final class SharedGroupDeliveryService {
         }
     }
 
-    /** Tells a listener for each acknowledged event how long ago it was delivered, in milliseconds. */
+    /** Sets a listener that receives, for each acknowledged event, the milliseconds since its delivery. */
     public void onProcessed(LongConsumer listener) {
-        settled = new OperationResultSink() {
+        settleSink = new OperationResultSink() {
             @Override
             public void value(long entry) {}
 
@@ -120,12 +124,13 @@ public final class SharedGroupDeliveryService {
     }
 
     /**
-     * Delivers events to a consumer: first returned ones, then unread ones. The outcome's number is how many. Rejected when the
-     * group {@linkplain #isGroupFull is full}, and with LIMIT_REACHED when it has its maximum of consumers.
+     * Delivers events to a consumer: redeliveries first, then unread events. The outcome's number is their count.
+     * Rejected when the group {@linkplain #isGroupFull is full}, and with LIMIT_REACHED when it has the maximum number
+     * of consumers.
      *
      * @param count maximum number of events, at least 1
      * @param noAck whether the events count as acknowledged at once
-     * @param leaseMillis overrides the group's lease; 0 for the group's
+     * @param leaseMillis the lease; 0 for the group's setting
      */
     public OperationOutcome read(
             NativeRange room,
@@ -136,7 +141,7 @@ public final class SharedGroupDeliveryService {
             long leaseMillis,
             OperationResultSink sink) {
         SharedGroupService.checkDuration("the lease", leaseMillis);
-        admit(room, group, consumer);
+        admitConsumer(room, group, consumer);
         if (access.transaction().dryRun() != null && !noAck && isAtPendingMax(room, group)) {
             access.transaction().noteUnreadRoom(room);
         }
@@ -144,7 +149,7 @@ public final class SharedGroupDeliveryService {
         SharedGroupService.checkName(consumer);
         writer.putBytes(consumer.address(), consumer.length());
         SharedGroupOperationCodec.writeRead(
-                writer, bounded(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
+                writer, clampCount(count), limits.readBytesMax(), noAck, leaseMillis, limits.consumersMax());
         OperationOutcome outcome = execute(writer.end(), sink);
         ErrorCode rejection = outcome.rejection();
         if (rejection != null && rejection.isCapacityRefusal()) {
@@ -165,16 +170,22 @@ public final class SharedGroupDeliveryService {
         }
     }
 
-    /** Whether a read was rejected because of pending_max or memory pressure. Its room is signalled when that ends. */
+    /**
+     * Whether a read was rejected because of pending_max or memory pressure. The room's waiters are signalled when that
+     * condition ends.
+     */
     public static boolean isGroupFull(OperationOutcome read) {
         return read.rejection() == ErrorCode.OUT_OF_MEMORY
                 || (read.rejection() == ErrorCode.LIMIT_REACHED && read.number() > 0);
     }
 
-    /** The error for a rejection that {@link #isGroupFull}. It has one code, because a consumer handles both causes alike. */
+    /**
+     * Returns the error for a read for which {@link #isGroupFull} is true. Both causes share one code, because a
+     * consumer handles them alike.
+     */
     public static SynapException groupFull(@Nullable ErrorCode rejection) {
         if (rejection == ErrorCode.OUT_OF_MEMORY) {
-            return LimitHitCounter.MEMORY.refuses(new SynapException(
+            return LimitHitCounter.MEMORY.recordRefusal(new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "memory.max or memory.messages_percent_max is exceeded; acknowledge the group's pending events,"
                             + " purge its dead letters, or free memory"));
@@ -190,7 +201,10 @@ public final class SharedGroupDeliveryService {
                 : new SynapException(code);
     }
 
-    /** Delivers a consumer's pending events after an id again; see Delivery for events that the room has removed. */
+    /**
+     * Redelivers a consumer's pending events after an id. See {@code GroupEventDelivery} for how events that the room
+     * has removed are reported.
+     */
     public OperationOutcome reread(
             NativeRange room,
             NativeRange group,
@@ -199,7 +213,7 @@ public final class SharedGroupDeliveryService {
             long afterNumber,
             int count,
             OperationResultSink sink) {
-        admit(room, group, consumer);
+        admitConsumer(room, group, consumer);
         return execute(
                 new SharedGroupOperation.Reread(
                         Bytes.of(room),
@@ -207,13 +221,16 @@ public final class SharedGroupDeliveryService {
                         SharedGroupService.name(consumer),
                         afterMillis,
                         afterNumber,
-                        bounded(count),
+                        clampCount(count),
                         limits.readBytesMax(),
                         limits.consumersMax()),
                 sink);
     }
 
-    /** Moves pending events to a consumer; the outcome's number is how many. A forced claim can be rejected with OUT_OF_MEMORY. */
+    /**
+     * Transfers pending events to a consumer; the outcome's number is their count. A forced claim can be rejected with
+     * OUT_OF_MEMORY.
+     */
     public OperationOutcome claim(
             NativeRange room,
             NativeRange group,
@@ -221,7 +238,7 @@ public final class SharedGroupDeliveryService {
             Claim claim,
             List<Target.Id> ids,
             OperationResultSink sink) {
-        admit(room, group, consumer);
+        admitConsumer(room, group, consumer);
         return execute(
                 new SharedGroupOperation.Claim(
                         Bytes.of(room),
@@ -240,8 +257,9 @@ public final class SharedGroupDeliveryService {
     }
 
     /**
-     * Moves events that are pending for at least {@code idleMillis} to a consumer, from an id on. The sink also receives
-     * removed events, and a cursor last when there are more; see Delivery. The outcome's number is how many were moved.
+     * Transfers events that have been pending for at least {@code idleMillis} to a consumer, starting at an id. The
+     * sink also receives removed events, and finally a cursor if there are more; see {@code GroupEventDelivery}. The
+     * outcome's number is the count of transferred events.
      */
     public OperationOutcome autoClaim(
             NativeRange room,
@@ -252,7 +270,7 @@ public final class SharedGroupDeliveryService {
             int count,
             boolean justIds,
             OperationResultSink sink) {
-        admit(room, group, consumer);
+        admitConsumer(room, group, consumer);
         return execute(
                 new SharedGroupOperation.AutoClaim(
                         Bytes.of(room),
@@ -261,20 +279,23 @@ public final class SharedGroupDeliveryService {
                         Math.max(0, idleMillis),
                         start.millis(),
                         start.sequence(),
-                        bounded(count),
+                        clampCount(count),
                         limits.readBytesMax(),
                         justIds,
                         limits.consumersMax()),
                 sink);
     }
 
-    /** Starts an acknowledgement: name the events, then call {@link #settle}. */
+    /** Begins an ack operation; {@link #addId} or {@link #addDelivery}, and then {@link #settle} follow. */
     public SharedGroupDeliveryService beginAck(NativeRange room, NativeRange group) {
         begin(OperationType.SHARED_ACK, room, group);
         return this;
     }
 
-    /** Starts to return events to the group: name them, then call {@link #settle}. {@link Retry.Never} rejects them. */
+    /**
+     * Begins a nack operation, to be completed like {@link #beginAck}. With {@link Retry.Never} the events are rejected
+     * instead of redelivered.
+     */
     public SharedGroupDeliveryService beginNack(NativeRange room, NativeRange group, Retry retry, NativeRange error) {
         if (retry instanceof Retry.After after) {
             SharedGroupService.checkDuration("the delay", after.delayMillis());
@@ -286,9 +307,9 @@ public final class SharedGroupDeliveryService {
     }
 
     /**
-     * Starts to extend leases: name the events, then call {@link #settle}.
+     * Begins a lease extension, to be completed like {@link #beginAck}.
      *
-     * @param leaseMillis the lease from the present time on; 0 for the group's
+     * @param leaseMillis the lease, counted from the current time; 0 for the group's setting
      */
     public SharedGroupDeliveryService beginExtend(NativeRange room, NativeRange group, long leaseMillis) {
         SharedGroupService.checkDuration("the lease", leaseMillis);
@@ -297,36 +318,36 @@ public final class SharedGroupDeliveryService {
         return this;
     }
 
-    /** Names a pending event by its id, whichever consumer has it. */
-    public void id(long millis, long number) {
+    /** Adds a pending event to the operation by its stream id, regardless of its consumer. */
+    public void addId(long millis, long number) {
         SharedGroupOperationCodec.writeTarget(writer, SharedGroupOperationCodec.TARGET_ID, millis, number);
     }
 
-    /** Names a pending event by its offset and the number of its delivery; 0 for any delivery. */
-    public void delivery(long offset, long number) {
+    /** Adds a pending event to the operation by its offset and delivery number; number 0 matches any delivery. */
+    public void addDelivery(long offset, long number) {
         SharedGroupOperationCodec.writeTarget(writer, SharedGroupOperationCodec.TARGET_DELIVERY, offset, number);
     }
 
     /**
-     * Applies the command that was started to all events that were named. The outcome's number is how many succeeded. Its
-     * items contain the errors, EVENT_NOT_FOUND or LEASE_LOST; for an extension, an item's number is when the lease ends.
+     * Executes the operation that was begun. The outcome's number is the count of events that succeeded. Item errors:
+     * EVENT_NOT_FOUND, LEASE_LOST. For an extension, an item's number is the lease deadline.
      */
     public OperationOutcome settle() {
-        return access.write(writer.end(), settled);
+        return access.write(writer.end(), settleSink);
     }
 
     /** @throws SynapException LIMIT_REACHED if the consumer is missing and the heap has no capacity for it */
-    void admit(NativeRange room, NativeRange group, NativeRange consumer) {
+    void admitConsumer(NativeRange room, NativeRange group, NativeRange consumer) {
         if (!RetainedHeapLimit.isReached()) {
             return;
         }
         Shard shard = access.open(room.address(), room.length());
         try {
             StreamRoom found = shard.streams().find(room.address(), room.length());
-            SharedConsumerGroup its = SharedGroupService.find(found == null ? null : found.groups(), group);
-            if (its != null
-                    && its.consumerCount() >= RetainedHeapLimit.CONSUMERS_MIN
-                    && its.consumer(consumer.address(), consumer.length()) == null) {
+            SharedConsumerGroup consumerGroup = SharedGroupService.find(found == null ? null : found.groups(), group);
+            if (consumerGroup != null
+                    && consumerGroup.consumerCount() >= RetainedHeapLimit.CONSUMERS_MIN
+                    && consumerGroup.consumer(consumer.address(), consumer.length()) == null) {
                 access.transaction().noteUnreadRoom(room);
                 throw RetainedHeapLimit.refusal();
             }
@@ -340,7 +361,7 @@ public final class SharedGroupDeliveryService {
         writer.begin(type, room.address(), room.length()).putBytes(group.address(), group.length());
     }
 
-    private int bounded(int count) {
+    private int clampCount(int count) {
         return Math.max(1, Math.min(count, limits.countMax()));
     }
 

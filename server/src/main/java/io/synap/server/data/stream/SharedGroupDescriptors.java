@@ -52,7 +52,7 @@ public final class SharedGroupDescriptors {
             .range(0, MILLIS_MAX);
     public static final Field MAX_DELIVERIES = integer(
                     "max_deliveries",
-                    "The failed deliveries after which an event becomes a dead letter; 0 for no limit.")
+                    "The number of failed deliveries after which an event becomes a dead letter; 0 for no limit.")
             .range(0, Integer.MAX_VALUE);
     public static final Field BACKOFF_MIN_MS =
             integer("backoff_min_ms", "The first backoff; 0 for none.").range(0, MILLIS_MAX);
@@ -66,7 +66,7 @@ public final class SharedGroupDescriptors {
     public static final Field STRATEGY = string("strategy", "How an exclusive group assigns the partitions.")
             .oneOf("round_robin", "range", "sticky");
     public static final Field SESSION_TIMEOUT_MS =
-            integer("session_timeout_ms", "A member that sends nothing for so long is removed.");
+            integer("session_timeout_ms", "A member that sends nothing for this long is removed.");
     public static final Field PARTITION_COUNT = integer("partition_count", "The number of partitions.");
     public static final Field MEMBER_ID = string("member_id", "The name of the member.");
     public static final Field SESSION_TIMEOUT_SECS =
@@ -79,7 +79,7 @@ public final class SharedGroupDescriptors {
             array("offsets", INTEGER, "The offsets of the dead letters, instead of a filter.");
     public static final Field RESUME = flag("resume", "Continue a redrive that has stopped.");
 
-    // Members of results.
+    // Response fields.
     public static final Field LAG = integer("lag", "The number of events that the group has yet to read.");
     private static final Field PENDING =
             integer("pending", "The number of events that are delivered and not acknowledged.");
@@ -169,7 +169,7 @@ public final class SharedGroupDescriptors {
                     DeliveryFields.DELAYED,
                     DeliveryFields.DEAD_LETTERS,
                     array("consumers", CONSUMER_INFO, "The consumers."),
-                    map("counts", INTEGER, "How often each thing has happened since the group was created."),
+                    map("counts", INTEGER, "Counters since the group was created."),
                     field("settings", SHARED_GROUP_SETTINGS, "The settings of a shared group."),
                     STATE,
                     EXCLUSIVE_GROUP));
@@ -212,8 +212,9 @@ public final class SharedGroupDescriptors {
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
     private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, StreamDescriptors.ROOM);
     private static final CommandGroup ON_GROUP = ON_ROOM.of(ResourceKind.GROUP, GROUP);
-    private static final CommandGroup SETTLING = ON_GROUP.each(command ->
-            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).answers(DeliveryFields.ITEM_RESULTS));
+    /** The commands that act on a delivery: ack, nack, reject and extend. */
+    private static final CommandGroup SETTLING = ON_GROUP.withDefaults(command ->
+            command.needs(Permission.READ).retried(RetrySafety.IN_SESSION).returns(DeliveryFields.ITEM_RESULTS));
 
     public static final CommandSpec XGROUP = ALL.other(
                     Permission.CONFIGURE, "stream.xgroup", "Manages consumer groups.")
@@ -222,12 +223,12 @@ public final class SharedGroupDescriptors {
             .countedAs("group");
     public static final CommandSpec GROUPS = ON_ROOM.read("stream.groups", "Lists the groups of a room.")
             .takes(CommonCommandFields.PAGING)
-            .answers(pageOf(ROOM_GROUP, "The groups."))
+            .returns(pageOf(ROOM_GROUP, "The groups."))
             .countedAs("group")
             .at(CommandRoute.get("/api/v1/streams/{room}/groups"));
     public static final CommandSpec GROUP_COMMAND = ON_GROUP.read(
                     "stream.group", "Returns the settings, the position and the statistics of a group.")
-            .answers(ROOM_GROUP)
+            .returns(ROOM_GROUP)
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
                     "stream.group_create", "Creates a group, or changes its settings.")
@@ -239,12 +240,12 @@ public final class SharedGroupDescriptors {
                     STRATEGY,
                     SESSION_TIMEOUT_SECS,
                     SESSION_TIMEOUT_MS))
-            .answers(ROOM_GROUP)
+            .returns(ROOM_GROUP)
             .retried(RetrySafety.FREELY)
             .countedAs("group")
             .at(CommandRoute.put("/api/v1/streams/{room}/groups/{group}"));
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure("stream.group_delete", "Removes a group.")
-            .answers(CommonCommandFields.SUCCESS)
+            .returns(CommonCommandFields.SUCCESS)
             .countedAs("group")
             .at(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}").status(204));
     public static final CommandSpec RECEIVE = ON_GROUP.write(
@@ -258,7 +259,7 @@ public final class SharedGroupDescriptors {
                             LEASE_MS,
                             NO_ACK,
                             WAIT_MS))
-            .answers(array("data", DELIVERY, "The events; empty if there is none."))
+            .returns(array("data", DELIVERY, "The events; empty if there is none."))
             .with(CommandTrait.RETURNS_DATA, CommandTrait.WAITS)
             .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/receive"));
     public static final CommandSpec XREADGROUP = ALL.write(
@@ -284,7 +285,7 @@ public final class SharedGroupDescriptors {
     public static final CommandSpec PENDING_COMMAND = ON_GROUP.read(
                     "stream.pending", "Lists the deliveries that are not acknowledged.")
             .takes(optional(DeliveryFields.CONSUMER), CommonCommandFields.PAGING)
-            .answers(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
+            .returns(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
             .redis("XPENDING", -3, KeySpec.ONE)
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/pending"));
     public static final CommandSpec XCLAIM = ON_GROUP.write(
@@ -301,31 +302,31 @@ public final class SharedGroupDescriptors {
             .with(CommandTrait.RETURNS_DATA);
     public static final CommandSpec DEAD = ON_GROUP.read("stream.dead", "Lists the dead letters of a group.")
             .takes(CommonCommandFields.PAGING)
-            .answers(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
+            .returns(PENDING_EVENTS, CommonCommandFields.PAGE_METADATA)
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters"));
     public static final CommandSpec DEADGET = ON_GROUP.read("stream.deadget", "Returns a dead letter of a group.")
             .takes(StreamDescriptors.OFFSET)
-            .answers(LAST_DELIVERY, DEATH_REASON, DIED_AT, LAST_ERROR, HISTORY)
+            .returns(LAST_DELIVERY, DEATH_REASON, DIED_AT, LAST_ERROR, HISTORY)
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/{offset}"));
     public static final CommandSpec REDRIVE = ON_GROUP.write("stream.redrive", "Redrives dead letters.")
-            .counts(RateLimitClass.EXPENSIVE)
+            .rateLimitedAs(RateLimitClass.EXPENSIVE)
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER, optional(RESUME, REDRIVE_LIMIT, RATE_PER_SECOND))
-            .answers(optional(DeliveryFields.ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
+            .returns(optional(DeliveryFields.ITEM_RESULTS, DeliveryFields.REDRIVE_STATE))
             .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STATE = ON_GROUP.read(
                     "stream.redrive_state", "Returns the progress of a redrive.")
-            .answers(DeliveryFields.REDRIVE_STATE)
+            .returns(DeliveryFields.REDRIVE_STATE)
             .countedAs("redrive")
             .at(CommandRoute.get("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive"));
     public static final CommandSpec REDRIVE_STOP = ON_GROUP.write("stream.redrive_stop", "Stops a redrive.")
-            .answers(CommonCommandFields.SUCCESS)
+            .returns(CommonCommandFields.SUCCESS)
             .retried(RetrySafety.FREELY)
             .countedAs("redrive")
             .at(CommandRoute.delete("/api/v1/streams/{room}/groups/{group}/dead-letters/redrive")
                     .status(204));
     public static final CommandSpec PURGE = ON_GROUP.write("stream.purge", "Removes the dead letters of a group.")
             .takes(optional(OFFSETS), DEAD_LETTER_FILTER)
-            .answers(DeliveryFields.PURGED)
+            .returns(DeliveryFields.PURGED)
             .at(CommandRoute.post("/api/v1/streams/{room}/groups/{group}/dead-letters/purge"));
 
     private SharedGroupDescriptors() {}

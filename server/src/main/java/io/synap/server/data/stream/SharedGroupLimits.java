@@ -3,11 +3,11 @@ package io.synap.server.data.stream;
 /**
  * Limits of shared groups.
  *
- * @param groupsMax groups of the node; concurrent commands may exceed it slightly
- * @param consumersMax consumers of a group
- * @param pendingMax pending events of a group
- * @param countMax events that one command delivers or names
- * @param readBytesMax size of events after which one command delivers no more
+ * @param groupsMax maximum number of groups on the node; concurrent commands may exceed it slightly
+ * @param consumersMax maximum number of consumers in a group
+ * @param pendingMax maximum number of pending events in a group
+ * @param countMax maximum number of events that one command delivers or refers to
+ * @param readBytesMax the total event size at which one command stops delivering
  */
 public record SharedGroupLimits(int groupsMax, int consumersMax, int pendingMax, int countMax, long readBytesMax) {
     public static final SharedGroupLimits DEFAULT = new SharedGroupLimits(1_000, 10_000, 1_000_000, 10_000, 16L << 20);

@@ -31,7 +31,7 @@ public final class SharedGroupService {
     /** Maximum length of a group's or a consumer's name. */
     public static final int NAME_BYTES_MAX = 1024;
 
-    /** Pending events that one operation removes, which bounds how long it holds the lock. */
+    /** Maximum number of pending events that one operation removes, which bounds how long it holds the lock. */
     private static final int ITEMS_PER_OPERATION = 1_000;
 
     private final ShardAccessor access;
@@ -64,7 +64,7 @@ public final class SharedGroupService {
     }
 
     /** The configuration of a group that Redis commands create: no leases, retries or dead letters. */
-    public Config plain() {
+    public Config redisGroupConfig() {
         return Config.plain(limits.pendingMax());
     }
 
@@ -77,7 +77,7 @@ public final class SharedGroupService {
      */
     public OperationOutcome create(
             NativeRange room, NativeRange group, Config config, Start start, long entriesRead, boolean createRoom) {
-        check(config);
+        validate(config);
         if (createRoom) {
             StreamLimits.checkName(room.length());
         }
@@ -88,8 +88,9 @@ public final class SharedGroupService {
                 && !exists(room, group)) {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
-        // Redis clients acknowledge by id, so their groups do not raise the feature level for receipts.
-        boolean continues = !config.equals(plain()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
+        // A recreated group continues the delivery numbers of its predecessor, so that old receipts stay invalid. Redis
+        // clients acknowledge by id, so their groups skip this and do not raise the feature level.
+        boolean continuesDeliveryNumbers = !config.equals(redisGroupConfig()) && access.mayUseLevel(FeatureLevel.CONTINUED_DELIVERIES);
         return execute(new SharedGroupOperation.Create(
                 Bytes.of(room),
                 name(group),
@@ -98,7 +99,7 @@ public final class SharedGroupService {
                 entriesRead,
                 createRoom,
                 limits.groupsMax(),
-                continues ? lastDeliveryOfDeleted(room, group) : 0));
+                continuesDeliveryNumbers ? lastDeliveryOfDeleted(room, group) : 0));
     }
 
     private long lastDeliveryOfDeleted(NativeRange room, NativeRange group) {
@@ -124,7 +125,7 @@ public final class SharedGroupService {
         return groups == null ? null : groups.find(group.address(), group.length());
     }
 
-    private void check(Config config) {
+    private void validate(Config config) {
         checkDuration("the lease", config.leaseMillis());
         checkDuration("the minimum backoff", config.backoffMinMillis());
         checkDuration("the maximum backoff", config.backoffMaxMillis());
@@ -151,22 +152,23 @@ public final class SharedGroupService {
     }
 
     public OperationOutcome configure(NativeRange room, NativeRange group, Config config) {
-        check(config);
+        validate(config);
         return execute(new SharedGroupOperation.Configure(Bytes.of(room), name(group), config));
     }
 
     /** The outcome's number is 1, or 0 when the consumer existed; rejected with LIMIT_REACHED. */
     public OperationOutcome createConsumer(NativeRange room, NativeRange group, NativeRange consumer) {
-        deliveries.admit(room, group, consumer);
+        deliveries.admitConsumer(room, group, consumer);
         return execute(new SharedGroupOperation.CreateConsumer(
                 Bytes.of(room), name(group), name(consumer), limits.consumersMax()));
     }
 
     /**
-     * Deletes a consumer, in steps. The outcome's number is how many of its pending events the step has handled; it is the last step if
-     * the number of the outcome's only item is 0. Rejected with CONSUMER_NOT_FOUND.
+     * Executes one step of deleting a consumer. The outcome's number is the count of pending events handled in this
+     * step. The deletion is complete when the number of the outcome's only item is 0. Rejected with CONSUMER_NOT_FOUND.
      *
-     * @param releases whether its pending events become available to other consumers; otherwise they count as acknowledged
+     * @param releases whether its pending events become available to other consumers; otherwise they count as
+     *     acknowledged
      */
     public OperationOutcome deleteConsumer(
             NativeRange room, NativeRange group, NativeRange consumer, boolean releases) {
@@ -208,7 +210,7 @@ public final class SharedGroupService {
         }
     }
 
-    /** The name of a group or consumer. */
+    /** Validates and copies the name of a group or consumer. */
     static Bytes name(NativeRange name) {
         checkName(name);
         return Bytes.of(name);

@@ -15,7 +15,7 @@ import io.synap.server.core.node.ShardAccessor;
  * the next call. Commands fail as those of {@link SharedGroupService}.
  */
 public final class StreamDeadLetterService {
-    /** Dead letters that one operation removes, which bounds how long it holds the lock. */
+    /** Maximum number of dead letters that one operation removes, which bounds how long it holds the lock. */
     private static final int ITEMS_PER_OPERATION = 1_000;
 
     private final ShardAccessor access;
@@ -26,9 +26,9 @@ public final class StreamDeadLetterService {
     }
 
     /**
-     * Makes dead letters available again: those named by offset at once, all matching ones in the background. For offsets,
-     * the outcome's items contain EVENT_NOT_FOUND for missing ones. A redrive in the background is rejected with
-     * LIMIT_REACHED while another one is active.
+     * Redrives dead letters. A selection by offsets is redriven at once, with the item error EVENT_NOT_FOUND for each
+     * missing offset. A selection by filter is redriven in the background, and is rejected with LIMIT_REACHED while
+     * another redrive is active.
      *
      * @param itemsMax maximum number of dead letters; 0 for all
      * @param perSecond maximum rate; 0 for no maximum
@@ -41,14 +41,15 @@ public final class StreamDeadLetterService {
                 Bytes.of(room), SharedGroupService.name(group), selection, itemsMax, perSecond));
     }
 
-    /** Cancels the redrive in the background, or resumes it after its circuit opened. */
+    /** Cancels the background redrive, or resumes it after its circuit breaker has opened. */
     public OperationOutcome control(NativeRange room, NativeRange group, RedriveAction action) {
         return execute(new SharedGroupOperation.ControlRedrive(Bytes.of(room), SharedGroupService.name(group), action));
     }
 
     /**
-     * Removes dead letters; the outcome's number is how many. For offsets, its items contain EVENT_NOT_FOUND. Matching ones are removed in
-     * steps: the number of the outcome's only item is the offset for the next step, or -1 after the last.
+     * Removes dead letters; the outcome's number is their count. A selection by offsets has the item error
+     * EVENT_NOT_FOUND for each missing offset. A selection by filter is removed in steps: the number of the outcome's
+     * only item is the offset for the next step, or -1 after the last.
      */
     public OperationOutcome purge(NativeRange room, NativeRange group, Selection selection, long from) {
         int itemsMax = selection instanceof Selection.Offsets ? 0 : ITEMS_PER_OPERATION;

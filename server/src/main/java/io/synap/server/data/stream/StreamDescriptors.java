@@ -47,9 +47,9 @@ public final class StreamDescriptors {
     public static final Field ID = string("id", "The id of the event, room:epoch:offset. It is unique in the server.");
     public static final Field OFFSET = integer("offset", "The position of the event in its room.");
     public static final Field KEPT_COUNT =
-            integer("count", "Keep so many events.").atLeast(0);
+            integer("count", "Keep this many events.").atLeast(0);
     public static final Field KEPT_BYTES =
-            integer("bytes", "Keep so many bytes.").atLeast(0);
+            integer("bytes", "Keep this many bytes.").atLeast(0);
     public static final Field BEFORE_OFFSET =
             integer("before_offset", "Remove the events before this offset.").atLeast(0);
     public static final Field BEFORE_STREAM_ID = string("before_stream_id", "Remove the events before this stream id.");
@@ -73,7 +73,7 @@ public final class StreamDescriptors {
     public static final Field BYTES = integer("bytes", "The maximum number of bytes; null or 0 for no limit.")
             .orNull();
     public static final Field AGE_MS =
-            integer("age_ms", "The greatest age; null or 0 for no limit.").orNull();
+            integer("age_ms", "The maximum age; null or 0 for no limit.").orNull();
     public static final Field MEMORY_BYTES = integer(
                     "memory_bytes",
                     "The size of the newest events, which stay in memory; older ones are sealed to disk. With null or"
@@ -94,7 +94,7 @@ public final class StreamDescriptors {
             .canonically("from_ms", Format.MILLIS_OR_TEXT, "Start at this time.");
     public static final Field CREATE = flag("create", "For server-sent events: create the room if it does not exist.");
 
-    // Members of results.
+    // Response fields.
     public static final Field NEXT_OFFSET = integer("next_offset", "The offset that follows.");
     static final Field LAST_STREAM_ID = string("last_stream_id", "The stream id of the last event.");
     static final Field NAME = string("name", "The name.");
@@ -196,18 +196,18 @@ public final class StreamDescriptors {
     public static final CommandRoute PUBLISH_ROUTE = CommandRoute.post("/api/v1/streams/{room}/events")
             .status(201)
             .about("Appends an event, or several in one step.")
-            .reads(NEW_EVENT, optional(EVENTS))
-            .answers(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS));
+            .requestBody(NEW_EVENT, optional(EVENTS))
+            .returns(optional(APPENDED_EVENT), ROOM, optional(APPENDED_EVENTS));
 
     public static final CommandRoute CONFIGURE_ROUTE =
-            CommandRoute.put("/api/v1/streams/{room}").answers(ROOM_INFO);
+            CommandRoute.put("/api/v1/streams/{room}").returns(ROOM_INFO);
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.STREAM);
     private static final CommandGroup ON_ROOM = ALL.of(ResourceKind.ROOM, ROOM);
 
     public static final CommandSpec PUBLISH = ON_ROOM.write("stream.publish", "Appends an event to a room.")
             .takes(NEW_EVENT)
-            .answers(APPENDED_EVENT, ROOM)
+            .returns(APPENDED_EVENT, ROOM)
             .retried(RetrySafety.IN_SESSION)
             .redis("XADD", -5, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST)
             .at(PUBLISH_ROUTE)
@@ -215,26 +215,26 @@ public final class StreamDescriptors {
     public static final CommandSpec MPUBLISH = ON_ROOM.write(
                     "stream.mpublish", "Appends several events to a room atomically.")
             .takes(EVENTS)
-            .answers(ROOM, APPENDED_EVENTS)
+            .returns(ROOM, APPENDED_EVENTS)
             .flagged(DENYOOM)
             .retried(RetrySafety.IN_SESSION);
     public static final CommandSpec XDEL = ON_ROOM.write("stream.xdel", "Removes events.")
             .takes(OFFSET)
-            .answers(CommonCommandFields.SUCCESS)
+            .returns(CommonCommandFields.SUCCESS)
             .redis("XDEL", -3, KeySpec.ONE, RedisCommandFlag.FAST)
             .countedAs("remove")
             .at(CommandRoute.delete("/api/v1/streams/{room}/events/{offset}").status(204));
     public static final CommandSpec XTRIM = ON_ROOM.write("stream.xtrim", "Removes the oldest events.")
             .takes(optional(
                     KEPT_COUNT, KEPT_BYTES, BEFORE_OFFSET, BEFORE_STREAM_ID, BEFORE_MS, APPROXIMATE, TRIM_LIMIT))
-            .answers(integer("removed", "The number of removed events."))
+            .returns(integer("removed", "The number of removed events."))
             .redis("XTRIM", -4, KeySpec.ONE)
             .countedAs("trim")
             .at(CommandRoute.post("/api/v1/streams/{room}/trim"));
     public static final CommandSpec CONSUME = ON_ROOM.read(
                     "stream.consume", "Returns the events of a room from an offset on, with optional long polling.")
             .takes(optional(FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
-            .answers(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
+            .returns(array("events", STORED_EVENT, "The events."), NEXT_OFFSET)
             .redis("SREAD", -4, KeySpec.ONE)
             .pathVariables(SUBSCRIBER)
             .with(CommandTrait.WAITS)
@@ -249,13 +249,13 @@ public final class StreamDescriptors {
                     REVERSE,
                     CORRELATION_ID,
                     EVENT_CURSOR))
-            .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
+            .returns(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("consume")
             .with(CommandTrait.WAITS)
             .at(CommandRoute.get("/api/v1/streams/{room}/events"));
     public static final CommandSpec GET = ON_ROOM.read("stream.get", "Returns one event.")
             .takes(OFFSET)
-            .answers(STORED_EVENT)
+            .returns(STORED_EVENT)
             .countedAs("consume")
             .at(CommandRoute.get("/api/v1/streams/{room}/events/{offset}"));
     public static final CommandSpec XLEN = ON_ROOM.read("stream.xlen", "Returns the number of events in a room.")
@@ -282,18 +282,18 @@ public final class StreamDescriptors {
     public static final CommandSpec CORRELATED = ALL.read(
                     "stream.correlated", "Returns the events with a correlation id, from all rooms.")
             .takes(CORRELATION_ID, CommonCommandFields.PAGING)
-            .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
+            .returns(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("search")
             .at(CommandRoute.get("/api/v1/events"));
     public static final CommandSpec DESCENDANTS = ALL.read(
                     "stream.descendants", "Returns the events that an event has caused.")
             .takes(ID, CommonCommandFields.PAGING)
-            .answers(FOUND_EVENTS, EVENT_PAGE_METADATA)
+            .returns(FOUND_EVENTS, EVENT_PAGE_METADATA)
             .countedAs("search")
             .at(CommandRoute.get("/api/v1/events/{id}/descendants"));
     public static final CommandSpec CREATE_COMMAND = ON_ROOM.configure("stream.create", "Creates a room.")
             .takes(optional(RETENTION, COMPACTION))
-            .answers(CommonCommandFields.SUCCESS, ROOM, CommonCommandFields.CREATED)
+            .returns(CommonCommandFields.SUCCESS, ROOM, CommonCommandFields.CREATED)
             .redis("SCREATE", -2, KeySpec.ONE, DENYOOM)
             .at(CommandRoute.post("/stream/{room}").compatible());
     public static final CommandSpec GET_OR_CREATE = ON_ROOM.configure(
@@ -309,23 +309,23 @@ public final class StreamDescriptors {
     public static final CommandSpec XSETID = ALL.configure("stream.xsetid", "Sets the last id of a room.")
             .redisOnly("XSETID", -3, KeySpec.ONE, DENYOOM, RedisCommandFlag.FAST);
     public static final CommandSpec LIST = ALL.read("stream.list", "Lists the names of all rooms.")
-            .answers(
+            .returns(
                     array("rooms", STRING, "The names of the rooms."),
                     optional(INTERNAL_NAMES),
                     CommonCommandFields.COUNT)
             .at(CommandRoute.get("/stream/list").compatible());
     public static final CommandSpec ROOMS = ALL.read("stream.rooms", "Lists rooms with their statistics.")
             .takes(optional(CommonCommandFields.PREFIX), CommonCommandFields.PAGING)
-            .answers(pageOf(ROOM_INFO, "The rooms."))
+            .returns(pageOf(ROOM_INFO, "The rooms."))
             .countedAs("list")
             .at(CommandRoute.get("/api/v1/streams"));
     public static final CommandSpec INFO = ON_ROOM.read(
                     "stream.info", "Returns the settings and the statistics of a room.")
-            .answers(ROOM_INFO)
+            .returns(ROOM_INFO)
             .countedAs("stats")
             .at(CommandRoute.get("/api/v1/streams/{room}"));
     public static final CommandSpec STATS = ON_ROOM.read("stream.stats", "Returns statistics for a room.")
-            .answers(
+            .returns(
                     NAME,
                     MESSAGE_COUNT,
                     MIN_OFFSET,
@@ -343,7 +343,7 @@ public final class StreamDescriptors {
             .countedAs("stats");
     public static final CommandSpec DELETE = ON_ROOM.configure("stream.delete", "Removes a room with its events.")
             .takes(optional(DeliveryFields.FORCE))
-            .answers(CommonCommandFields.SUCCESS, DELETED)
+            .returns(CommonCommandFields.SUCCESS, DELETED)
             .at(CommandRoute.delete("/api/v1/streams/{room}").status(204))
             .at(CommandRoute.delete("/stream/{room}").compatible());
 

@@ -23,22 +23,22 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     /** Maximum size of fields that are copied while the shard is locked; larger ones are retained instead. */
     private static final int COPIED_BYTES_MAX = 16 * 1024;
 
-    private static final int KEPT_BYTES_MAX = 2 * 1024 * 1024;
+    private static final int RETAINED_BYTES_MAX = 2 * 1024 * 1024;
 
     private final ShardAccessor access;
     private final NativeBuffer copies = new NativeBuffer(4 * 1024);
-    private final NativeBuffer large = new NativeBuffer(64);
+    private final NativeBuffer largeBuffer = new NativeBuffer(64);
     private long[] offsets = new long[64];
     private long[] millis = new long[64];
     private long[] sequences = new long[64];
     private long[] times = new long[64];
     private int[] positions = new int[64];
     private int[] lengths = new int[64];
-    private int[] counts = new int[64];
-    private @Nullable LargeValueHandle[] larges = new LargeValueHandle[64];
-    private @Nullable ShardStreamStore space;
+    private int[] fieldCounts = new int[64];
+    private @Nullable LargeValueHandle[] largeHandles = new LargeValueHandle[64];
+    private @Nullable ShardStreamStore streamStore;
     private int count;
-    private int used;
+    private int usedBytes;
 
     /** @param access converts the times of events to wall clock time */
     public StreamEventCopyBuffer(ShardAccessor access) {
@@ -46,15 +46,15 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     }
 
     /**
-     * Clears the batch and reserves memory.
+     * Clears the buffer and reserves memory.
      *
-     * @param from of the room's shard
+     * @param store the stream store of the room's shard
      * @param eventsMax maximum number of events
      * @param bytesMax size after which no more events are added
      */
-    public void begin(ShardStreamStore from, int eventsMax, long bytesMax) {
+    public void begin(ShardStreamStore store, int eventsMax, long bytesMax) {
         clear();
-        space = from;
+        streamStore = store;
         // The last event may exceed the maximum.
         copies.ensure(Math.addExact(bytesMax, COPIED_BYTES_MAX), 0);
         reserve(eventsMax);
@@ -68,8 +68,8 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
             times = new long[eventsMax];
             positions = new int[eventsMax];
             lengths = new int[eventsMax];
-            counts = new int[eventsMax];
-            larges = new LargeValueHandle[eventsMax];
+            fieldCounts = new int[eventsMax];
+            largeHandles = new LargeValueHandle[eventsMax];
         }
     }
 
@@ -81,15 +81,15 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
         millis[count] = StoredStreamEvent.idMillis(event);
         sequences[count] = StoredStreamEvent.idNumber(event);
         times[count] = access.toWall(StoredStreamEvent.time(event));
-        counts[count] = StoredStreamEvent.fieldCount(event);
+        fieldCounts[count] = StoredStreamEvent.fieldCount(event);
         lengths[count] = length;
-        positions[count] = used;
-        ShardStreamStore from = space;
-        if (StoredStreamEvent.isLarge(event) && from != null) {
-            larges[count] = from.retainLarge(event);
+        positions[count] = usedBytes;
+        ShardStreamStore store = streamStore;
+        if (StoredStreamEvent.isLarge(event) && store != null) {
+            largeHandles[count] = store.retainLarge(event);
         } else {
-            StoredStreamEvent.copyFields(event, copies.address() + used);
-            used += length;
+            StoredStreamEvent.copyFields(event, copies.address() + usedBytes);
+            usedBytes += length;
         }
         count++;
     }
@@ -102,13 +102,13 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
             out.writeLong(millis[i]);
             out.writeLong(sequences[i]);
             out.writeLong(times[i]);
-            out.writeInt(counts[i]);
+            out.writeInt(fieldCounts[i]);
             out.writeInt(lengths[i]);
             out.write(RawMemory.toArray(fields(i), lengths[i]));
         }
     }
 
-    /** Replaces the events with those of {@link #writeTo}. */
+    /** Replaces the contents with the events that {@link #writeTo} has serialized. */
     public void readFrom(DataInputStream in) throws IOException {
         clear();
         int events = in.readInt();
@@ -118,12 +118,12 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
             millis[count] = in.readLong();
             sequences[count] = in.readLong();
             times[count] = in.readLong();
-            counts[count] = in.readInt();
+            fieldCounts[count] = in.readInt();
             byte[] fields = in.readNBytes(in.readInt());
-            RawMemory.copy(fields, 0, copies.ensure((long) used + fields.length, used) + used, fields.length);
+            RawMemory.copy(fields, 0, copies.ensure((long) usedBytes + fields.length, usedBytes) + usedBytes, fields.length);
             lengths[count] = fields.length;
-            positions[count] = used;
-            used += fields.length;
+            positions[count] = usedBytes;
+            usedBytes += fields.length;
             count++;
         }
     }
@@ -150,17 +150,17 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
     }
 
     public int fieldCount(int index) {
-        return counts[index];
+        return fieldCounts[index];
     }
 
     /** The address of the event's contiguous fields, valid until the next call. */
     public long fields(int index) {
-        LargeValueHandle pieces = larges[index];
-        if (pieces == null) {
+        LargeValueHandle handle = largeHandles[index];
+        if (handle == null) {
             return copies.address() + positions[index];
         }
-        long target = large.ensure(lengths[index], 0);
-        pieces.copy(0, lengths[index], target);
+        long target = largeBuffer.ensure(lengths[index], 0);
+        handle.copy(0, lengths[index], target);
         return target;
     }
 
@@ -170,15 +170,15 @@ public final class StreamEventCopyBuffer implements OperationResultSink {
 
     public void clear() {
         for (int i = 0; i < count; i++) {
-            LargeValueHandle pieces = larges[i];
-            if (pieces != null) {
-                pieces.close();
+            LargeValueHandle handle = largeHandles[i];
+            if (handle != null) {
+                handle.close();
             }
         }
-        Arrays.fill(larges, 0, count, null);
+        Arrays.fill(largeHandles, 0, count, null);
         count = 0;
-        used = 0;
-        copies.shrinkTo(KEPT_BYTES_MAX);
-        large.shrinkTo(KEPT_BYTES_MAX);
+        usedBytes = 0;
+        copies.shrinkTo(RETAINED_BYTES_MAX);
+        largeBuffer.shrinkTo(RETAINED_BYTES_MAX);
     }
 }

@@ -27,7 +27,7 @@ import java.util.function.UnaryOperator;
  * as {@code other}.
  */
 public final class StreamGauges implements MetricSource {
-    /** The lag of groups of both kinds, see {@link #addLag}. */
+    /** The lag metric, which shared and exclusive groups have in common; see {@link #addLag}. */
     public static final String GROUP_LAG = "consumer_group_lag";
 
     public static final String GROUP_LAG_HELP = "Unread events of a consumer group in all its partitions.";
@@ -36,45 +36,48 @@ public final class StreamGauges implements MetricSource {
     private static final String OTHER = "other";
 
     private final StorageEngine engine;
-    private final NodeClock time;
-    private final RoomSubscriberCounts audience;
+    private final NodeClock clock;
+    private final RoomSubscriberCounts subscriberCounts;
     private final UnaryOperator<String> roomLabels;
-    private final int namesMax;
+    private final int groupLabelsMax;
 
-    /** The values of one room, or of several: then offset and age are the greatest. */
+    /**
+     * The statistics of one room, or of several with the same label. Merging takes the maximum of offset and age, and
+     * sums the rest.
+     */
     private record RoomStats(long length, long lastOffset, long oldestAgeMillis, long memoryBytes, long sealedBytes) {
-        RoomStats with(RoomStats more) {
+        RoomStats merge(RoomStats other) {
             return new RoomStats(
-                    length + more.length,
-                    Math.max(lastOffset, more.lastOffset),
-                    Math.max(oldestAgeMillis, more.oldestAgeMillis),
-                    memoryBytes + more.memoryBytes,
-                    sealedBytes + more.sealedBytes);
+                    length + other.length,
+                    Math.max(lastOffset, other.lastOffset),
+                    Math.max(oldestAgeMillis, other.oldestAgeMillis),
+                    memoryBytes + other.memoryBytes,
+                    sealedBytes + other.sealedBytes);
         }
     }
 
-    /** One group, or several together. */
+    /** The statistics of one group, or the sums of several. */
     private record GroupStats(String group, String room, long lag, long pending, long deadLetters) {
-        GroupStats with(GroupStats more) {
-            return new GroupStats(OTHER, OTHER, lag + more.lag, pending + more.pending, deadLetters + more.deadLetters);
+        GroupStats merge(GroupStats other) {
+            return new GroupStats(OTHER, OTHER, lag + other.lag, pending + other.pending, deadLetters + other.deadLetters);
         }
     }
 
     /**
-     * @param audience the subscribers of rooms
-     * @param roomLabels the label of a room's name; several rooms may share one
+     * @param roomLabels maps a room's name to its label; several rooms may share one
+     * @param groupLabelsMax how many groups are shown by name
      */
     public StreamGauges(
             StorageEngine engine,
-            NodeClock time,
-            RoomSubscriberCounts audience,
+            NodeClock clock,
+            RoomSubscriberCounts subscriberCounts,
             UnaryOperator<String> roomLabels,
-            int namesMax) {
+            int groupLabelsMax) {
         this.engine = engine;
-        this.time = time;
-        this.audience = audience;
+        this.clock = clock;
+        this.subscriberCounts = subscriberCounts;
         this.roomLabels = roomLabels;
-        this.namesMax = namesMax;
+        this.groupLabelsMax = groupLabelsMax;
     }
 
     @Override
@@ -82,99 +85,102 @@ public final class StreamGauges implements MetricSource {
         Map<String, RoomStats> rooms = new TreeMap<>();
         List<GroupStats> groups = new ArrayList<>();
         for (int i = 0; i < HashSlots.SHARDS; i++) {
-            // During a move two groups have the data of a shard.
+            // During a migration two shard groups hold a shard's data; only the serving one reports it.
             if (engine.shard(i).isServed()) {
-                read(engine.shard(i), rooms, groups);
+                collectShard(engine.shard(i), rooms, groups);
             }
         }
-        room(families, rooms, "stream_buffer_size", "Events in a room.", RoomStats::length);
-        room(families, rooms, "stream_last_offset", "The offset of a room's last event.", RoomStats::lastOffset);
-        room(
+        roomGauge(families, rooms, "stream_buffer_size", "Events in a room.", RoomStats::length);
+        roomGauge(families, rooms, "stream_last_offset", "The offset of a room's last event.", RoomStats::lastOffset);
+        roomGauge(
                 families,
                 rooms,
                 "stream_oldest_event_age_seconds",
                 "How long ago a room's oldest event was appended.",
-                figures -> figures.oldestAgeMillis() / 1000.0);
-        room(families, rooms, "stream_memory_bytes", "Size of a room's events in memory.", RoomStats::memoryBytes);
-        room(
+                stats -> stats.oldestAgeMillis() / 1000.0);
+        roomGauge(families, rooms, "stream_memory_bytes", "Size of a room's events in memory.", RoomStats::memoryBytes);
+        roomGauge(
                 families,
                 rooms,
                 "stream_sealed_bytes",
                 "Size of a room's events on disk, uncompressed.",
                 RoomStats::sealedBytes);
         families.gauge(GROUP_LAG, GROUP_LAG_HELP, points -> {
-            for (GroupStats each : groups) {
-                addLag(points, each.lag(), "shared", each.group(), each.room());
+            for (GroupStats stats : groups) {
+                addLag(points, stats.lag(), "shared", stats.group(), stats.room());
             }
         });
         Map<String, Integer> subscribers = new TreeMap<>();
-        audience.forEach(
+        subscriberCounts.forEach(
                 (name, count) -> subscribers.merge(roomLabels.apply(BinaryNameEscaper.of(name)), count, Integer::sum));
         families.gauge(
                 "stream_subscribers",
                 "Live subscriptions to a room.",
                 points -> subscribers.forEach((room, count) -> points.add(count, "room", room)));
-        group(
+        groupGauge(
                 families,
                 groups,
                 "consumer_group_pending",
                 "Events that were delivered to a group and are not acknowledged.",
                 GroupStats::pending);
-        group(families, groups, "consumer_group_dead_letters", "Dead letters of a group.", GroupStats::deadLetters);
+        groupGauge(families, groups, "consumer_group_dead_letters", "Dead letters of a group.", GroupStats::deadLetters);
     }
 
-    private void read(Shard shard, Map<String, RoomStats> rooms, List<GroupStats> groups) {
+    private void collectShard(Shard shard, Map<String, RoomStats> rooms, List<GroupStats> groups) {
         byte[] after = null;
-        int read;
+        int roomsRead;
         do {
-            read = 0;
-            shard.visit();
+            roomsRead = 0;
+            shard.lockForInspection();
             try {
                 for (StreamRoom room : shard.streams().after(after)) {
-                    if (read == SLICE_ROOMS) {
+                    if (roomsRead == SLICE_ROOMS) {
                         break;
                     }
-                    read++;
+                    roomsRead++;
                     after = room.name();
-                    rooms.merge(roomLabels.apply(BinaryNameEscaper.of(room.name())), of(room), RoomStats::with);
+                    rooms.merge(roomLabels.apply(BinaryNameEscaper.of(room.name())), statsOf(room), RoomStats::merge);
                     addGroups(groups, room);
                 }
             } finally {
                 shard.unlock();
             }
-        } while (read == SLICE_ROOMS);
+        } while (roomsRead == SLICE_ROOMS);
     }
 
-    private RoomStats of(StreamRoom room) {
+    private RoomStats statsOf(StreamRoom room) {
         long first = room.firstEvent();
-        long age = first == 0 ? 0 : Math.max(0, time.now() - StoredStreamEvent.time(first));
+        long age = first == 0 ? 0 : Math.max(0, clock.now() - StoredStreamEvent.time(first));
         return new RoomStats(room.length(), room.nextOffset() - 1, age, room.unsealedBytes(), room.sealedBytes());
     }
 
-    /** The last entry holds the groups that are not shown by name. */
+    /**
+     * Adds the statistics of a room's groups. Groups beyond the label limit are merged into a last entry,
+     * {@code other}.
+     */
     private void addGroups(List<GroupStats> groups, StreamRoom room) {
-        RoomConsumerGroups all = room.groups();
-        if (all == null) {
+        RoomConsumerGroups roomGroups = room.groups();
+        if (roomGroups == null) {
             return;
         }
-        for (SharedConsumerGroup each : all.all()) {
-            GroupStats one = new GroupStats(
-                    BinaryNameEscaper.of(each.name()),
+        for (SharedConsumerGroup consumerGroup : roomGroups.all()) {
+            GroupStats groupStats = new GroupStats(
+                    BinaryNameEscaper.of(consumerGroup.name()),
                     BinaryNameEscaper.of(room.name()),
-                    each.consumerLag(),
-                    each.pendingCount(),
-                    each.deadCount());
-            if (groups.size() < namesMax) {
-                groups.add(one);
-            } else if (groups.size() == namesMax) {
-                groups.add(one.with(new GroupStats(OTHER, OTHER, 0, 0, 0)));
+                    consumerGroup.consumerLag(),
+                    consumerGroup.pendingCount(),
+                    consumerGroup.deadLetterCount());
+            if (groups.size() < groupLabelsMax) {
+                groups.add(groupStats);
+            } else if (groups.size() == groupLabelsMax) {
+                groups.add(groupStats.merge(new GroupStats(OTHER, OTHER, 0, 0, 0)));
             } else {
-                groups.set(namesMax, groups.get(namesMax).with(one));
+                groups.set(groupLabelsMax, groups.get(groupLabelsMax).merge(groupStats));
             }
         }
     }
 
-    private static void room(
+    private static void roomGauge(
             MetricFamilies families,
             Map<String, RoomStats> rooms,
             String name,
@@ -183,25 +189,25 @@ public final class StreamGauges implements MetricSource {
         families.gauge(
                 name,
                 help,
-                points -> rooms.forEach((room, each) -> points.add(value.applyAsDouble(each), "room", room)));
+                points -> rooms.forEach((room, stats) -> points.add(value.applyAsDouble(stats), "room", room)));
     }
 
-    private static void group(
+    private static void groupGauge(
             MetricFamilies families,
             List<GroupStats> groups,
             String name,
             String help,
             ToLongFunction<GroupStats> value) {
         families.gauge(name, help, points -> {
-            for (GroupStats each : groups) {
-                points.add(value.applyAsLong(each), "group", each.group(), "room", each.room());
+            for (GroupStats stats : groups) {
+                points.add(value.applyAsLong(stats), "group", stats.group(), "room", stats.room());
             }
         });
     }
 
     /**
-     * Adds the lag of a group. Groups of both kinds have the same labels; {@code room} and {@code topic} both have the
-     * name of the source.
+     * Adds the lag of a group. Shared and exclusive groups use the same labels; {@code room} and {@code topic} are both
+     * set to {@code source}.
      *
      * @param kind {@code exclusive} or {@code shared}
      */

@@ -48,28 +48,28 @@ public final class StreamIdCodec {
     }
 
     /** Parses a bound of an interval: an id, {@code -} for the lowest one or {@code +} for the highest one. */
-    public boolean readBound(NativeRange text, long missingSequence) {
+    public boolean readBound(NativeRange text, long defaultSequence) {
         int first = text.length() == 1 ? RawMemory.getByte(text.address()) : 0;
         if (first == '-' || first == '+') {
             long extreme = first == '-' ? 0 : -1;
             set(extreme, extreme);
             return true;
         }
-        return read(text, missingSequence);
+        return read(text, defaultSequence);
     }
 
     /**
      * Parses an id; returns false when the text is not an id.
      *
-     * @param missingSequence the sequence if the text has only milliseconds
+     * @param defaultSequence the sequence if the text has only milliseconds
      */
-    public boolean read(NativeRange text, long missingSequence) {
-        return read(text.address(), text.length(), missingSequence);
+    public boolean read(NativeRange text, long defaultSequence) {
+        return read(text.address(), text.length(), defaultSequence);
     }
 
-    /** As {@link #read(NativeRange, long)}. */
-    public boolean read(long address, int length, long missingSequence) {
-        return read(address, length, missingSequence, false);
+    /** Like {@link #read(NativeRange, long)}, for a native address and a length. */
+    public boolean read(long address, int length, long defaultSequence) {
+        return read(address, length, defaultSequence, false);
     }
 
     /** Parses the id of an event to append, which may be partial. */
@@ -77,7 +77,7 @@ public final class StreamIdCodec {
         return read(text.address(), text.length(), 0, true);
     }
 
-    private boolean read(long address, int length, long missingSequence, boolean mayBePartial) {
+    private boolean read(long address, int length, long defaultSequence, boolean mayBePartial) {
         partial = false;
         if (length > TEXT_BYTES_MAX) {
             return false;
@@ -91,7 +91,7 @@ public final class StreamIdCodec {
         }
         millis = number(address, dash);
         if (dash == length) {
-            sequence = missingSequence;
+            sequence = defaultSequence;
             return true;
         }
         long rest = address + dash + 1;
@@ -181,9 +181,9 @@ public final class StreamIdCodec {
 
     /** Writes an id's milliseconds and the dash, and returns the address after them. */
     public static long putMillis(long target, long millis) {
-        long at = putPart(target, millis);
-        RawMemory.putByte(at, (byte) '-');
-        return at + 1;
+        long position = putPart(target, millis);
+        RawMemory.putByte(position, (byte) '-');
+        return position + 1;
     }
 
     /** Writes one of an id's numbers and returns the address after it. */
@@ -192,9 +192,9 @@ public final class StreamIdCodec {
             return RespText.putLong(target, number);
         }
         long tens = Long.divideUnsigned(number, 10);
-        long at = RespText.putLong(target, tens);
-        RawMemory.putByte(at, (byte) ('0' + (number - tens * 10)));
-        return at + 1;
+        long position = RespText.putLong(target, tens);
+        RawMemory.putByte(position, (byte) ('0' + (number - tens * 10)));
+        return position + 1;
     }
 
     public static String text(long millis, long sequence) {

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits of rooms.
  *
- * @param eventBytesMax size of an event's fields
- * @param roomsMax rooms of the node
- * @param groupsMax shared groups of the node
+ * @param eventBytesMax maximum size of an event's fields
+ * @param roomsMax maximum number of rooms on the node
+ * @param groupsMax maximum number of shared groups on the node
  */
 public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
-    /** Size of events after which one command of a group delivers no more. */
+    /** The total event size at which one group command stops delivering. */
     private static final long READ_BYTES_MAX = 1024 * 1024;
 
     /** Up to this size a command can copy groups although the heap is full, so that ordinary rooms can be renamed. */
@@ -37,9 +37,9 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
     }
 
     public SharedGroupLimits groups() {
-        SharedGroupLimits usual = SharedGroupLimits.DEFAULT;
+        SharedGroupLimits defaults = SharedGroupLimits.DEFAULT;
         return new SharedGroupLimits(
-                groupsMax, usual.consumersMax(), usual.pendingMax(), usual.countMax(), READ_BYTES_MAX);
+                groupsMax, defaults.consumersMax(), defaults.pendingMax(), defaults.countMax(), READ_BYTES_MAX);
     }
 
     /**
@@ -51,7 +51,7 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
         ensureRooms(engine, 1);
     }
 
-    /** As {@link #ensureRoom}, for several rooms. */
+    /** Checks that {@code added} more rooms can be created, like {@link #ensureRoom}. */
     public void ensureRooms(StorageEngine engine, int added) {
         RetainedHeapLimit.check();
         long rooms = 0;
@@ -59,19 +59,19 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
             rooms += engine.shard(i).streams().roomCount();
         }
         if (rooms + added > roomsMax) {
-            throw LimitHitCounter.ROOMS.refuses(
+            throw LimitHitCounter.ROOMS.recordRefusal(
                     new SynapException(ErrorCode.LIMIT_REACHED, "there are " + rooms + " rooms (limits.rooms_max)"));
         }
     }
 
-    /** @throws SynapException LIMIT_REACHED if the node cannot have so many more shared groups */
+    /** @throws SynapException LIMIT_REACHED if {@code added} more shared groups would exceed the node's limit */
     public void ensureGroups(StorageEngine engine, int added) {
         if (added > 0 && engine.sharedGroupCount() + added > groupsMax) {
             throw tooManyGroups(groupsMax);
         }
     }
 
-    /** @throws SynapException LIMIT_REACHED if one command would add groups and consumers of this size above the heap's limit */
+    /** @throws SynapException LIMIT_REACHED if adding groups and consumers of this size would exceed the heap limit */
     public static void ensureHeap(long bytes) {
         if (bytes > UNCHECKED_HEAP_BYTES && RetainedHeapLimit.isReachedWith(bytes)) {
             throw RetainedHeapLimit.refusal();
@@ -80,7 +80,7 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
 
     /** Counts the refusal of a shared or exclusive group, and returns its error. */
     public static SynapException tooManyGroups(int groupsMax) {
-        return LimitHitCounter.GROUPS.refuses(new SynapException(
+        return LimitHitCounter.GROUPS.recordRefusal(new SynapException(
                 ErrorCode.LIMIT_REACHED, "there can be at most " + groupsMax + " groups (limits.groups_max)"));
     }
 
@@ -92,7 +92,7 @@ public record StreamLimits(int eventBytesMax, int roomsMax, int groupsMax) {
         }
     }
 
-    /** As {@link #checkRange}; null is an absent argument. */
+    /** Refuses a negative value like {@link #checkRange}. Null means an absent argument, and passes. */
     static void checkNotNegative(String argument, @Nullable Long value) {
         if (value != null) {
             checkRange(argument, value, 0, Long.MAX_VALUE);

@@ -23,8 +23,24 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream service: operations on rooms. Confined to its accessor's thread. Outcomes are valid until the next call. A
- * command that throws {@link SynapException} has changed nothing.
+ * The API for rooms, which all transports share. A room is an event stream, like a Redis stream or a Kafka partition.
+ * Each event has an offset, a Redis stream id and a list of fields.
+ *
+ * <p>The service validates arguments, encodes an operation, and executes it through a {@link ShardAccessor}, which
+ * locks the room's shard and appends to the operation log. An append is encoded incrementally, with no other write in
+ * between:
+ *
+ * <ol>
+ *   <li>{@code beginAppend} names the room, optionally followed by {@link #withTrim}.
+ *   <li>{@code beginEvent} starts each event, and {@code field} adds its fields.
+ *   <li>{@link #append} appends all events atomically.
+ * </ol>
+ *
+ * <p>Readers access a room directly between {@link #open} and {@link #close}, under the shard's lock. Shared consumer
+ * groups are in {@link SharedGroupService}.
+ *
+ * <p>A method that throws {@link SynapException} has changed nothing. If the engine refuses an operation, the
+ * {@link OperationOutcome} has a rejection. Outcomes are valid until the next call. Confined to the accessor's thread.
  */
 public final class StreamService {
     /** Maximum number of events that one command appends, and of ids that it removes. */
@@ -33,15 +49,15 @@ public final class StreamService {
     private final ShardAccessor access;
     private final int eventBytesMax;
     private final OperationWriter writer = new OperationWriter();
-    private LongConsumer appended = operation -> {};
-    private boolean ofServer;
+    private LongConsumer appendListener = operation -> {};
+    private boolean serverWritesAllowed;
 
     // The append that is being encoded.
     private boolean trims;
-    private long eventsMark;
-    private int events;
+    private long eventCountMark;
+    private int eventCount;
     private long fieldsMark;
-    private int fields;
+    private int fieldCount;
 
     /** @param eventBytesMax maximum size of an event's fields */
     public StreamService(ShardAccessor access, int eventBytesMax) {
@@ -51,13 +67,13 @@ public final class StreamService {
 
     /** Sets a listener that receives each applied append in encoded form, valid during the call. */
     public StreamService onAppended(LongConsumer listener) {
-        appended = listener;
+        appendListener = listener;
         return this;
     }
 
-    /** Allows writes to the room that only the server writes to. */
-    public StreamService ofServer() {
-        ofServer = true;
+    /** Allows this instance to write to the room that is reserved for the server. */
+    public StreamService allowServerWrites() {
+        serverWritesAllowed = true;
         return this;
     }
 
@@ -66,7 +82,7 @@ public final class StreamService {
     }
 
     private void ensureWritable(long room, int length) {
-        if (!ofServer) {
+        if (!serverWritesAllowed) {
             access.ensureWritable(room, length);
         }
     }
@@ -80,33 +96,33 @@ public final class StreamService {
      * ROOM_EXISTS or ROOM_NOT_FOUND according to the mode. A room that is created gets the defaults of its namespace for the
      * settings that are not given.
      */
-    public OperationOutcome configure(NativeRange room, Mode mode, Settings wanted) {
+    public OperationOutcome configure(NativeRange room, Mode mode, Settings requested) {
         ensureWritable(room);
         if (mode != Mode.UPDATE) {
             StreamLimits.checkName(room.length());
         }
-        StreamLimits.checkNotNegative("the maximum of events", wanted.eventsMax());
-        StreamLimits.checkNotNegative("the maximum of bytes", wanted.bytesMax());
-        StreamLimits.checkNotNegative("the maximum age", wanted.ageMillisMax());
-        StreamLimits.checkNotNegative("memory_bytes", wanted.memoryBytes());
-        Settings settings = wanted.memoryBytes() == null && wanted.compacted() == null
-                ? wanted
-                : access.history().checked(wanted, configOf(room, mode));
+        StreamLimits.checkNotNegative("the maximum of events", requested.eventsMax());
+        StreamLimits.checkNotNegative("the maximum of bytes", requested.bytesMax());
+        StreamLimits.checkNotNegative("the maximum age", requested.ageMillisMax());
+        StreamLimits.checkNotNegative("memory_bytes", requested.memoryBytes());
+        Settings settings = requested.memoryBytes() == null && requested.compacted() == null
+                ? requested
+                : access.history().validateSettings(requested, configOf(room, mode));
         Bytes name = Bytes.of(room);
         Settings defaults = mode == Mode.UPDATE ? null : access.defaultsOf(room);
         if (defaults == null) {
             return execute(new StreamOperation.Configure(name, mode, settings));
         }
-        Settings ofNew = new Settings(
-                either(settings.eventsMax(), defaults.eventsMax()),
-                either(settings.bytesMax(), defaults.bytesMax()),
-                either(settings.ageMillisMax(), defaults.ageMillisMax()),
+        Settings initialSettings = new Settings(
+                orDefault(settings.eventsMax(), defaults.eventsMax()),
+                orDefault(settings.bytesMax(), defaults.bytesMax()),
+                orDefault(settings.ageMillisMax(), defaults.ageMillisMax()),
                 settings.compacted(),
                 settings.memoryBytes());
-        // No other client creates or deletes the room between the two operations.
+        // The transaction keeps other clients from creating or deleting the room between the two operations.
         access.begin(1L << HashSlots.shardOf(room.address(), room.length()));
         try {
-            OperationOutcome created = execute(new StreamOperation.Configure(name, Mode.CREATE, ofNew));
+            OperationOutcome created = execute(new StreamOperation.Configure(name, Mode.CREATE, initialSettings));
             return mode == Mode.EITHER && created.rejection() == ErrorCode.ROOM_EXISTS
                     ? execute(new StreamOperation.Configure(name, Mode.UPDATE, settings))
                     : created;
@@ -115,18 +131,21 @@ public final class StreamService {
         }
     }
 
-    /** The settings that a request changes. */
+    /**
+     * Returns the configuration to which a request's changes apply: the room's current one, or the unbounded one for a
+     * room to be created.
+     */
     private StreamRoom.Config configOf(NativeRange room, Mode mode) {
         try {
-            StreamRoom present = open(room);
-            return present == null || mode == Mode.CREATE ? StreamRoom.Config.UNBOUNDED : present.config();
+            StreamRoom existing = open(room);
+            return existing == null || mode == Mode.CREATE ? StreamRoom.Config.UNBOUNDED : existing.config();
         } finally {
             close();
         }
     }
 
-    private static @Nullable Long either(@Nullable Long given, @Nullable Long otherwise) {
-        return given == null ? otherwise : given;
+    private static @Nullable Long orDefault(@Nullable Long value, @Nullable Long defaultValue) {
+        return value == null ? defaultValue : value;
     }
 
     /** Deletes a room with its events; rejected with ROOM_NOT_FOUND. */
@@ -135,7 +154,7 @@ public final class StreamService {
         return execute(new StreamOperation.Delete(Bytes.of(room)));
     }
 
-    /** As {@link #beginAppend(long, int, boolean)}. */
+    /** See {@link #beginAppend(long, int, boolean)}. */
     public StreamService beginAppend(NativeRange room, boolean create) {
         return beginAppend(room.address(), room.length(), create);
     }
@@ -148,13 +167,13 @@ public final class StreamService {
         }
         writer.begin(OperationType.ROOM_APPEND, room, roomLength).putByte(create ? 1 : 0);
         trims = false;
-        events = 0;
+        eventCount = 0;
         return this;
     }
 
     /** Lets the append trim the room as {@link #trim} does; to be called before the first event is added. */
-    public StreamService trimming(Trim trim) {
-        StreamOperationCodec.writeTrim(checked(trim), writer);
+    public StreamService withTrim(Trim trim) {
+        StreamOperationCodec.writeTrim(normalizeTrim(trim), writer);
         trims = true;
         return this;
     }
@@ -166,18 +185,20 @@ public final class StreamService {
         return beginEvent(wall == now ? EventId.Kind.AUTOMATIC : EventId.Kind.CLOCK, wall, 0);
     }
 
-    /** Adds an event with an id of two unsigned numbers; PARTIAL has no second one. */
+    /**
+     * Adds an event with an id of two unsigned numbers. For PARTIAL, {@code number} is ignored and the room assigns it.
+     */
     public StreamService beginEvent(EventId.Kind kind, long millis, long number) {
-        if (events == 0) {
+        if (eventCount == 0) {
             if (!trims) {
                 writer.putByte(Trim.By.NOTHING.code());
             }
-            eventsMark = writer.mark();
+            eventCountMark = writer.mark();
             writer.putInt(0);
         } else {
             endEvent();
         }
-        StreamLimits.checkRange("the number of events", ++events, 1, BATCH_MAX);
+        StreamLimits.checkRange("the number of events", ++eventCount, 1, BATCH_MAX);
         writer.putByte(kind.code());
         if (kind != EventId.Kind.AUTOMATIC) {
             writer.putLong(millis);
@@ -187,7 +208,7 @@ public final class StreamService {
         }
         fieldsMark = writer.mark();
         writer.putInt(0).putInt(0);
-        fields = 0;
+        fieldCount = 0;
         return this;
     }
 
@@ -212,12 +233,12 @@ public final class StreamService {
             throw new SynapException(ErrorCode.MESSAGE_TOO_LARGE);
         }
         writer.putFieldHead(code, name, code == 0 ? nameLength : 0, valueLength).putRaw(value, valueLength);
-        fields++;
+        fieldCount++;
         return this;
     }
 
     private void endEvent() {
-        writer.patchInt(fieldsMark, fields);
+        writer.patchInt(fieldsMark, fieldCount);
         writer.patchInt(fieldsMark + 4, (int) (writer.mark() - fieldsMark - 8));
     }
 
@@ -227,8 +248,8 @@ public final class StreamService {
     }
 
     /**
-     * Appends all added events or none. The outcome has each event's offset, and as its number how many events were trimmed;
-     * the sink receives each appended {@link io.synap.engine.stream.StoredStreamEvent}.
+     * Appends all added events atomically. The outcome's items are their offsets, and its number is the count of
+     * trimmed events. The sink receives each appended {@link io.synap.engine.stream.StoredStreamEvent}.
      *
      * <p>Rejected with ROOM_NOT_FOUND, EVENT_ID_ZERO, EVENT_ID_TOO_SMALL or EVENT_IDS_EXHAUSTED.
      */
@@ -236,28 +257,28 @@ public final class StreamService {
         long operation = endAppend();
         OperationOutcome outcome = access.write(operation, sink);
         if (outcome.applied()) {
-            appended.accept(operation);
+            appendListener.accept(operation);
         }
         return outcome;
     }
 
     /** Returns the encoded append without executing it. It is valid until the next command. */
     public long endAppend() {
-        if (events == 0) {
+        if (eventCount == 0) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "there are no events");
         }
         endEvent();
-        writer.patchInt(eventsMark, events);
+        writer.patchInt(eventCountMark, eventCount);
         return writer.end();
     }
 
-    /** Removes a room's oldest events; the outcome's number is how many. Rejected with ROOM_NOT_FOUND. */
+    /** Removes a room's oldest events; the outcome's number is their count. Rejected with ROOM_NOT_FOUND. */
     public OperationOutcome trim(NativeRange room, Trim trim) {
         ensureWritable(room);
-        return execute(new StreamOperation.TrimRoom(Bytes.of(room), checked(trim)));
+        return execute(new StreamOperation.TrimRoom(Bytes.of(room), normalizeTrim(trim)));
     }
 
-    private Trim checked(Trim trim) {
+    private Trim normalizeTrim(Trim trim) {
         if (trim.by() == Trim.By.NOTHING) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "a trim needs a threshold");
         }
@@ -301,7 +322,7 @@ public final class StreamService {
         return access.openRoom(room.address(), room.length());
     }
 
-    /** Unlocks what {@link #open} locked. */
+    /** Unlocks the shard that {@link #open} locked. */
     public void close() {
         access.close();
     }

@@ -16,16 +16,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * One request to the {@link SharedTopicCoordinator}, with retries during a failover or a migration. It holds no thread between
- * attempts. Confined to its present attempt.
+ * One request to the {@link SharedTopicCoordinator}, with retries during a failover or a migration. It holds no thread
+ * between attempts. Only the thread of the current attempt accesses it.
  */
 final class CoordinatorCall {
-    /** The jobs that wait for the coordinator have threads of their own, under a number that no group has. */
-    static final int JOBS = 0;
+    /** A pseudo shard group number that gives the jobs waiting for the coordinator their own threads. */
+    static final int COORDINATOR_JOB_GROUP = 0;
 
     private static final Executor RETRY_DELAY = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
-    /** The failures after which group 1 is asked again. */
+    /** The errors after which the request to shard group 1 is retried. */
     private static final Set<ErrorCode> TRANSIENT = Set.of(
             ErrorCode.NO_LEADER,
             ErrorCode.SHARD_MOVING,
@@ -36,25 +36,29 @@ final class CoordinatorCall {
 
     @FunctionalInterface
     interface Request {
-        /** @param isRepeat whether an earlier attempt may have begun the change */
-        byte[] body(boolean isRepeat) throws IOException;
+        /**
+         * Encodes the request body.
+         *
+         * @param isRetry whether an earlier attempt may have begun the change
+         */
+        byte[] body(boolean isRetry) throws IOException;
     }
 
-    private final ScatterGather cluster;
-    private final String kind;
+    private final ScatterGather scatterGather;
+    private final String rpcName;
     private final Request request;
     private final CompletableFuture<Boolean> result = new CompletableFuture<>();
-    private final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    private final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
     private final Supplier<byte[]> attemptId = RpcAttempts.newRequest();
     private boolean mayHaveBegun;
 
-    CoordinatorCall(ScatterGather cluster, String kind, Request request) {
-        this.cluster = cluster;
-        this.kind = kind;
+    CoordinatorCall(ScatterGather scatterGather, String rpcName, Request request) {
+        this.scatterGather = scatterGather;
+        this.rpcName = rpcName;
         this.request = request;
     }
 
-    /** Completes with true. It fails with LEADER_LOST if the change may have begun. */
+    /** Sends the request. The result completes with true, or fails with LEADER_LOST if the change may have begun. */
     CompletionStage<Boolean> start() {
         attempt();
         return result;
@@ -62,36 +66,36 @@ final class CoordinatorCall {
 
     private void attempt() {
         try {
-            var _ = cluster.start(JOBS, _ -> cluster.call(ShardGroupTopology.FIRST, kind, nextBody()))
-                    .whenComplete((_, failed) -> {
-                        if (failed == null) {
+            var _ = scatterGather.start(COORDINATOR_JOB_GROUP, _ -> scatterGather.call(ShardGroupTopology.FIRST, rpcName, nextBody()))
+                    .whenComplete((_, failure) -> {
+                        if (failure == null) {
                             result.complete(true);
                         } else {
-                            onFailure(failed);
+                            onFailure(failure);
                         }
                     });
-        } catch (SynapException noThread) {
-            onFailure(noThread);
+        } catch (SynapException e) {
+            onFailure(e);
         }
     }
 
     private byte[] nextBody() throws IOException {
-        return ShardGroupRpcCodec.bytes(out -> {
+        return ShardGroupRpcCodec.encode(out -> {
             out.write(request.body(mayHaveBegun));
             out.write(attemptId.get());
         });
     }
 
-    private void onFailure(Throwable failed) {
-        if (failed instanceof IOException) {
+    private void onFailure(Throwable failure) {
+        if (failure instanceof IOException) {
             mayHaveBegun = true;
             retry("group 1 of the cluster does not answer");
-        } else if (failed instanceof SynapException known
-                && (TRANSIENT.contains(known.code()) || (mayHaveBegun && known.code() == ErrorCode.OVERLOADED))) {
-            mayHaveBegun |= known.code() == ErrorCode.LEADER_LOST;
-            retry(String.valueOf(known.getMessage()));
+        } else if (failure instanceof SynapException error
+                && (TRANSIENT.contains(error.code()) || (mayHaveBegun && error.code() == ErrorCode.OVERLOADED))) {
+            mayHaveBegun |= error.code() == ErrorCode.LEADER_LOST;
+            retry(String.valueOf(error.getMessage()));
         } else {
-            result.completeExceptionally(failed);
+            result.completeExceptionally(failure);
         }
     }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * errors.
  */
 public final class ExclusiveGroupService {
-    /** The memory of a group without its names and partitions. */
+    /** The estimated memory of a group, excluding its names and partitions. */
     private static final int GROUP_BYTES = 256;
 
     private final ShardAccessor access;
@@ -56,12 +56,12 @@ public final class ExclusiveGroupService {
             Strategy strategy,
             long sessionTimeoutMillis) {
         TopicShardLookup.checkName(group, "a group's name");
-        checkSession(sessionTimeoutMillis);
+        checkSessionTimeout(sessionTimeoutMillis);
         access.ensureServing();
         boolean isShared = source == Source.TOPIC && shards.replicated(sourceName) != null;
-        long locked = shards.shardOf(group) | (isShared ? 0 : shards.shardOf(sourceName));
-        access.ensureServed(locked);
-        // Before all limits, because a worker creates its group at each start.
+        long shardMask = shards.shardBit(group) | (isShared ? 0 : shards.shardBit(sourceName));
+        access.ensureServed(shardMask);
+        // Checked before the limits, because a worker tries to create its group at each start.
         if (find(group) != null) {
             throw new SynapException(ErrorCode.GROUP_EXISTS);
         }
@@ -70,25 +70,28 @@ public final class ExclusiveGroupService {
             throw StreamLimits.tooManyGroups(limits.groupsMax());
         }
         access.admit(group.length() + sourceName.length() + (long) GROUP_BYTES + 16L * limits.partitionsMax());
-        access.begin(locked);
+        access.begin(shardMask);
         try {
             if (shards.lockedGroup(group) != null) {
                 throw new SynapException(ErrorCode.GROUP_EXISTS);
             }
-            int present = partitionsOf(source, sourceName, isShared);
-            if (partitions != 0 && partitions != present) {
-                throw TopicShardLookup.invalid("there are " + present + " partitions, not " + partitions);
+            int actualPartitions = partitionsOf(source, sourceName, isShared);
+            if (partitions != 0 && partitions != actualPartitions) {
+                throw TopicShardLookup.invalid("there are " + actualPartitions + " partitions, not " + partitions);
             }
             batch.clear();
             batch.add(
-                    new TopicOperation.CreateGroup(group, source, sourceName, present, strategy, sessionTimeoutMillis));
+                    new TopicOperation.CreateGroup(group, source, sourceName, actualPartitions, strategy, sessionTimeoutMillis));
             access.batches().applyLocked(batch);
         } finally {
             access.commit();
         }
     }
 
-    /** The deletion of a shared topic changes the copy before it locks the shards, so it finds every group. */
+    /**
+     * Returns the source's partition count; the shards are locked. The deletion of a shared topic updates the topic's
+     * local copy before it locks the shards, so it cannot miss a group that is being created.
+     */
     private int partitionsOf(Source source, Bytes sourceName, boolean wasShared) {
         if (source == Source.ROOM) {
             if (shards.lockedRoom(sourceName) == null) {
@@ -115,9 +118,9 @@ public final class ExclusiveGroupService {
     }
 
     /**
-     * Adds a member, or renews the session of an existing one.
+     * Adds a member, or renews the session of an existing member.
      *
-     * @param sessionTimeoutMillis 0 for the group's
+     * @param sessionTimeoutMillis 0 to use the group's timeout
      * @param generation see {@link TopicOperation.Join}
      * @return the group's generation
      * @throws SynapException GROUP_NOT_FOUND, LIMIT_REACHED, INVALID_ARGUMENT, OUT_OF_MEMORY
@@ -127,11 +130,11 @@ public final class ExclusiveGroupService {
             throw TopicShardLookup.invalid("a member's id has 1 to " + TopicLimits.MEMBER_BYTES_MAX + " bytes");
         }
         if (sessionTimeoutMillis != 0) {
-            checkSession(sessionTimeoutMillis);
+            checkSessionTimeout(sessionTimeoutMillis);
         }
         ExclusiveGroupState state = get(group);
         if (state.members().size() >= limits.membersMax() && state.member(member) == null) {
-            throw LimitHitCounter.GROUP_MEMBERS.refuses(new SynapException(
+            throw LimitHitCounter.GROUP_MEMBERS.recordRefusal(new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "the group has " + limits.membersMax() + " members (limits.group_members_max)"));
         }
@@ -172,13 +175,14 @@ public final class ExclusiveGroupService {
         checkOffsets(state, offsets);
         if (member.length() == 0 && !state.members().isEmpty()) {
             throw new SynapException(
-                    ErrorCode.MEMBER_NOT_FOUND, "the group has members, who commit as such, in their generation");
+                    ErrorCode.MEMBER_NOT_FOUND, "the group has members, so a commit needs a member id and its generation");
         }
         return shards.execute(new TopicOperation.Commit(group, member, generation, offsets));
     }
 
     /**
-     * Sets offsets, whichever members own the partitions, and starts a generation, which rejects later commits of them.
+     * Sets offsets regardless of partition ownership, and starts the next generation, so that commits from earlier
+     * generations are rejected.
      *
      * @return the generation
      * @throws SynapException GROUP_NOT_FOUND, PARTITION_NOT_FOUND, OFFSET_OUT_OF_RANGE
@@ -195,12 +199,12 @@ public final class ExclusiveGroupService {
         List<PartitionStats> partitions = partitions(
                 group, offsets.stream().map(PartitionOffset::partition).toList());
         for (int i = 0; i < offsets.size(); i++) {
-            PartitionOffset each = offsets.get(i);
+            PartitionOffset requested = offsets.get(i);
             PartitionStats partition = partitions.get(i);
-            if (each.offset() < 0 || each.offset() > partition.nextOffset()) {
+            if (requested.offset() < 0 || requested.offset() > partition.nextOffset()) {
                 throw new SynapException(
                         ErrorCode.OFFSET_OUT_OF_RANGE,
-                        "offset " + each.offset() + " of partition " + each.partition() + " is not in 0 to "
+                        "offset " + requested.offset() + " of partition " + requested.partition() + " is not in 0 to "
                                 + partition.nextOffset());
             }
         }
@@ -219,34 +223,41 @@ public final class ExclusiveGroupService {
         return shards.group(group);
     }
 
-    /** The next names of groups after a name, or the first ones for null, in unsigned byte order. */
-    public List<Bytes> names(@Nullable Bytes after, int most) {
-        return names(after, most, name -> true);
-    }
-
-    /** As {@link #names(Bytes, int)}, of those whose name is accepted, and that of their topic or room too. */
-    public List<Bytes> names(@Nullable Bytes after, int most, Predicate<byte[]> accepted) {
-        byte[] last = after == null ? null : after.toArray();
-        return shards.names(shard -> shard.topics().groupNames(last, most, accepted), most);
+    /**
+     * Returns a page of group names in unsigned byte order.
+     *
+     * @param after the last name of the previous page; null for the first page
+     */
+    public List<Bytes> names(@Nullable Bytes after, int limit) {
+        return names(after, limit, name -> true);
     }
 
     /**
-     * Some partitions of the group's source, wherever they are served.
+     * Like {@link #names(Bytes, int)}, but lists a group only if the filter accepts both its name and the name of its
+     * topic or room.
+     */
+    public List<Bytes> names(@Nullable Bytes after, int limit, Predicate<byte[]> filter) {
+        byte[] last = after == null ? null : after.toArray();
+        return shards.names(shard -> shard.topics().groupNames(last, limit, filter), limit);
+    }
+
+    /**
+     * Returns the statistics of the given partitions of the group's source, whether local or remote.
      *
      * @throws SynapException PARTITION_NOT_FOUND, also when a partition's room was deleted
      */
     public List<PartitionStats> partitions(ExclusiveGroupState group, List<Integer> numbers) {
         List<PartitionStats> partitions = new ArrayList<>(numbers.size());
-        for (PartitionStats each : findPartitions(group, numbers)) {
-            if (each == null) {
+        for (PartitionStats stats : findPartitions(group, numbers)) {
+            if (stats == null) {
                 throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
             }
-            partitions.add(each);
+            partitions.add(stats);
         }
         return partitions;
     }
 
-    /** As {@link #partitions}, but null for a partition whose room was deleted. */
+    /** Like {@link #partitions}, but the list has null for a partition whose room was deleted. */
     public List<@Nullable PartitionStats> findPartitions(ExclusiveGroupState group, List<Integer> numbers) {
         List<Bytes> rooms = new ArrayList<>(numbers.size());
         for (int partition : numbers) {
@@ -258,7 +269,7 @@ public final class ExclusiveGroupService {
         return shards.rooms(rooms);
     }
 
-    /** As {@link #findPartitions}, for all of them. */
+    /** Like {@link #findPartitions}, for all partitions. */
     public List<@Nullable PartitionStats> allPartitions(ExclusiveGroupState group) {
         return findPartitions(
                 group, IntStream.range(0, group.partitions()).boxed().toList());
@@ -268,9 +279,9 @@ public final class ExclusiveGroupService {
         return group.source() == Source.ROOM ? group.sourceName() : TopicService.room(group.sourceName(), partition);
     }
 
-    private static void checkSession(long millis) {
+    private static void checkSessionTimeout(long millis) {
         if (millis < TopicLimits.SESSION_MILLIS_MIN || millis > TopicLimits.SESSION_MILLIS_MAX) {
-            throw TopicShardLookup.invalid("a session lasts " + TopicLimits.SESSION_MILLIS_MIN + " to "
+            throw TopicShardLookup.invalid("the session timeout must be " + TopicLimits.SESSION_MILLIS_MIN + " to "
                     + TopicLimits.SESSION_MILLIS_MAX + " milliseconds");
         }
     }

@@ -21,38 +21,38 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of partitions that other shard groups serve, as their leaders have reported it. Immutable.
+ * The statistics of partitions in other shard groups, as reported by their leaders. Immutable.
  *
- * @param byRoom an empty value for a room that does not exist
+ * @param byRoom the statistics by room name; the value is empty if the room does not exist
  */
 record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
     static final RemotePartitionStats NONE = new RemotePartitionStats(Map.of());
 
     private static final String READ = "read partition stats";
 
-    static void serve(ShardGroupRpcClient rpcClient) {
-        rpcClient.onShards(READ, RemotePartitionStats::answer);
+    static void registerRpcHandlers(ShardGroupRpcClient rpcClient) {
+        rpcClient.onShards(READ, RemotePartitionStats::handleRequest);
     }
 
-    /** Asks the groups that serve these rooms, all at once. It does not wait. */
+    /** Requests the statistics in parallel from the shard groups that serve these rooms. Does not block. */
     static CompletableFuture<RemotePartitionStats> request(ShardGroupTopology groups, List<Bytes> rooms) {
         Map<Integer, List<Bytes>> byGroup =
                 rooms.stream().collect(Collectors.groupingBy(room -> groups.owner(HashSlots.shardOf(room.toArray()))));
         boolean withHistory = groups.othersAllow(FeatureLevel.HISTORY);
-        CompletableFuture<RemotePartitionStats> all = CompletableFuture.completedFuture(NONE);
-        for (Map.Entry<Integer, List<Bytes>> each : byGroup.entrySet()) {
-            all = all.thenCombine(
-                    groups.scatterGather().start(each.getKey(), shards -> ask(shards, each.getValue(), withHistory)),
-                    RemotePartitionStats::with);
+        CompletableFuture<RemotePartitionStats> combined = CompletableFuture.completedFuture(NONE);
+        for (Map.Entry<Integer, List<Bytes>> entry : byGroup.entrySet()) {
+            combined = combined.thenCombine(
+                    groups.scatterGather().start(entry.getKey(), shards -> fetch(shards, entry.getValue(), withHistory)),
+                    RemotePartitionStats::merge);
         }
-        return all;
+        return combined;
     }
 
-    /** These and later ones. */
-    RemotePartitionStats with(RemotePartitionStats later) {
-        Map<Bytes, Optional<PartitionStats>> both = new HashMap<>(byRoom);
-        both.putAll(later.byRoom);
-        return new RemotePartitionStats(both);
+    /** Returns the union of both statistics; the argument's entries take precedence. */
+    RemotePartitionStats merge(RemotePartitionStats newer) {
+        Map<Bytes, Optional<PartitionStats>> merged = new HashMap<>(byRoom);
+        merged.putAll(newer.byRoom);
+        return new RemotePartitionStats(merged);
     }
 
     boolean hasAll(List<Bytes> rooms) {
@@ -64,21 +64,25 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         return byRoom.getOrDefault(room, Optional.empty()).orElse(null);
     }
 
-    /** @param withHistory whether all groups know the sizes of history; a further byte of the request asks for them */
-    private static RemotePartitionStats ask(ScatterGather.Shards groups, List<Bytes> rooms, boolean withHistory)
+    /**
+     * Fetches the statistics with a blocking RPC.
+     *
+     * @param withHistory whether all shard groups support history sizes; an extra byte in the request asks for them
+     */
+    private static RemotePartitionStats fetch(ScatterGather.Shards groups, List<Bytes> rooms, boolean withHistory)
             throws IOException, InterruptedException {
         long shards = 0;
         for (Bytes room : rooms) {
             shards |= 1L << HashSlots.shardOf(room.toArray());
         }
-        byte[] request = ShardGroupRpcCodec.bytes(out -> {
+        byte[] request = ShardGroupRpcCodec.encode(out -> {
             ShardGroupRpcCodec.writeNames(out, rooms);
             if (withHistory) {
                 out.writeBoolean(true);
             }
         });
         Map<Bytes, Optional<PartitionStats>> byRoom = new HashMap<>();
-        for (DataInputStream in : groups.ask(READ, shards, request)) {
+        for (DataInputStream in : groups.query(READ, shards, request)) {
             while (in.available() > 0) {
                 byRoom.put(
                         rooms.get(in.readInt()),
@@ -88,13 +92,13 @@ record RemotePartitionStats(Map<Bytes, Optional<PartitionStats>> byRoom) {
         return new RemotePartitionStats(byRoom);
     }
 
-    private static void answer(ShardAccessor access, long shards, DataInputStream in, DataOutputStream out)
+    private static void handleRequest(ShardAccessor access, long shards, DataInputStream in, DataOutputStream out)
             throws IOException {
         TopicShardLookup lookup = new TopicShardLookup(access);
-        List<Bytes> rooms = ShardGroupRpcCodec.names(in);
+        List<Bytes> rooms = ShardGroupRpcCodec.readNames(in);
         boolean withHistory = in.read() == 1;
         for (int index = 0; index < rooms.size(); index++) {
-            if ((shards & lookup.shardOf(rooms.get(index))) != 0) {
+            if ((shards & lookup.shardBit(rooms.get(index))) != 0) {
                 PartitionStats stats = lookup.room(rooms.get(index));
                 out.writeInt(index);
                 out.writeBoolean(stats != null);

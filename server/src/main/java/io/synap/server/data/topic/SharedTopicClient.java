@@ -36,12 +36,15 @@ public final class SharedTopicClient {
         this.groups = executor.access().groups();
     }
 
-    /** Returns false if this group creates the topic alone. The arguments are checked. */
+    /**
+     * Creates a shared topic through the coordinator. Returns false if the topic is local, so that the caller must
+     * create it. The caller has validated the arguments.
+     */
     public boolean create(Bytes topic, int partitions, Settings settings) {
         if (isResumed()) {
             return true;
         }
-        if (!isShared(topic) && !needsAllGroups(SharedTopic.shards(topic, partitions))) {
+        if (!isShared(topic) && !needsSharing(SharedTopic.shards(topic, partitions))) {
             return false;
         }
         if (settings.memoryBytes() != null && !groups.othersAllow(FeatureLevel.HISTORY)) {
@@ -50,11 +53,11 @@ public final class SharedTopicClient {
                     "memory_bytes of a topic needs feature level " + FeatureLevel.HISTORY + " in all shard groups");
         }
         long id = random.nextLong();
-        SharedTopic wanted = new SharedTopic(topic, SharedTopic.State.CREATING, partitions, 0, id, settings);
-        throw suspend(SharedTopicCoordinator.CREATE, isRepeat -> ShardGroupRpcCodec.bytes(wanted::writeTo));
+        SharedTopic requested = new SharedTopic(topic, SharedTopic.State.CREATING, partitions, 0, id, settings);
+        throw suspend(SharedTopicCoordinator.CREATE, isRetry -> ShardGroupRpcCodec.encode(requested::writeTo));
     }
 
-    /** Returns false if the topic is not shared. */
+    /** Deletes a shared topic through the coordinator. Returns false if the topic is not shared. */
     public boolean delete(Bytes topic) {
         if (isResumed()) {
             return true;
@@ -65,10 +68,10 @@ public final class SharedTopicClient {
         }
         throw suspend(
                 SharedTopicCoordinator.DELETE,
-                isRepeat -> ShardGroupRpcCodec.bytes(out -> {
+                isRetry -> ShardGroupRpcCodec.encode(out -> {
                     ShardGroupRpcCodec.write(out, topic.toArray());
                     out.writeLong(shared.id());
-                    out.writeBoolean(isRepeat);
+                    out.writeBoolean(isRetry);
                 }));
     }
 
@@ -89,24 +92,24 @@ public final class SharedTopicClient {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
         }
         if (groups.owner(HashSlots.shardOf(group.toArray())) != groups.owner(HashSlots.shardOf(topic.toArray()))) {
-            ensureLevel();
-            ScatterGather cluster = groups.scatterGather();
+            ensureFeatureLevel();
+            ScatterGather scatterGather = groups.scatterGather();
             CoordinatorCall share = new CoordinatorCall(
-                    cluster, ColocationRules.SHARE_TOPICS, _ -> ColocationRules.shareRequest(Set.of(topic), 0));
+                    scatterGather, ColocationRules.SHARE_TOPICS, _ -> ColocationRules.shareRequest(Set.of(topic), 0));
             throw executor.suspend(
-                    cluster.start(CoordinatorCall.JOBS, shards -> TopicPartExecutor.exists(shards, topic))
+                    scatterGather.start(CoordinatorCall.COORDINATOR_JOB_GROUP, shards -> TopicPartExecutor.exists(shards, topic))
                             .thenCompose(exists -> exists ? share.start() : CompletableFuture.completedFuture(false)));
         }
     }
 
-    /** The state of partitions that this group does not serve. */
+    /** Returns the statistics of partitions that this shard group does not serve. */
     RemotePartitionStats stats(List<Bytes> rooms) {
-        RemotePartitionStats known =
+        RemotePartitionStats fetched =
                 Objects.requireNonNullElse(executor.resumedWith(RemotePartitionStats.class), RemotePartitionStats.NONE);
-        if (known.hasAll(rooms)) {
-            return known;
+        if (fetched.hasAll(rooms)) {
+            return fetched;
         }
-        throw executor.suspend(RemotePartitionStats.request(groups, rooms).thenApply(known::with));
+        throw executor.suspend(RemotePartitionStats.request(groups, rooms).thenApply(fetched::merge));
     }
 
     private boolean isResumed() {
@@ -117,25 +120,28 @@ public final class SharedTopicClient {
         return TopicShardLookup.shared(groups, topic) != null;
     }
 
-    /** A topic that fits into one group is shared only when a migration would separate its parts. */
-    private boolean needsAllGroups(long shards) {
+    /**
+     * Returns whether the shards span several shard groups. A topic that fits into one group becomes shared only when a
+     * migration would separate its parts.
+     */
+    private boolean needsSharing(long shards) {
         if (groups.others().isEmpty() || groups.isInOneGroup(shards)) {
             return false;
         }
-        ensureLevel();
+        ensureFeatureLevel();
         return true;
     }
 
-    private void ensureLevel() {
+    private void ensureFeatureLevel() {
         if (!ColocationRules.canShareTopics(groups)) {
             throw new SynapException(
                     ErrorCode.FEATURE_NOT_READY,
                     "the topic would use several shard groups, which needs feature level " + FeatureLevel.SHARED_TOPICS
-                            + " in all of them; upgrade and start them, or give the names the same part in braces");
+                            + " in all of them; upgrade and start them, or give the names the same {hash tag}");
         }
     }
 
-    private RuntimeException suspend(String kind, CoordinatorCall.Request request) {
-        return executor.suspend(new CoordinatorCall(groups.scatterGather(), kind, request).start());
+    private RuntimeException suspend(String rpcName, CoordinatorCall.Request request) {
+        return executor.suspend(new CoordinatorCall(groups.scatterGather(), rpcName, request).start());
     }
 }

@@ -40,14 +40,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates, shares and deletes topics across shard groups, one change at a time, on the leader of group 1. Thread-safe.
+ * Creates, shares and deletes topics that span shard groups. It is active on the leader of shard group 1. Every shard
+ * group stores a copy of the metadata of these topics in its {@link SharedTopicCopyStore}.
  *
- * <p>A change begins when group 1 has committed the topic's {@link State}, and is never rolled back. Every group then gets
- * that state; the shards create or delete their parts; and every group gets the result. Each step can be repeated, so
- * the next request, or the background thread of any later leader, completes an interrupted change.
+ * <p>Thread-safe. RPC handler threads and one background thread share a lock, so one change runs at a time. A change
+ * has these steps:
  *
- * <p>Any group can have been restored from a backup. So group 1 adopts the active topics that it does not know, and the
- * missing parts of active topics are created again. A topic for which any group has a tombstone is deleted again.
+ * <ol>
+ *   <li>Group 1 commits the topic's pending {@link State}. From here on the change is never rolled back.
+ *   <li>The pending state is copied to every other group.
+ *   <li>The shards create or delete their parts of the topic, in {@link TopicPartExecutor}.
+ *   <li>Group 1 commits the result, an active or a removed topic, and copies it to every other group.
+ * </ol>
+ *
+ * <p>Each step is idempotent, so the next request, or the background thread of any later leader, completes an
+ * interrupted change. A request that fails after its change may have begun gets LEADER_LOST; other errors mean that
+ * nothing has changed.
+ *
+ * <p>Any group may have been restored from a backup. Therefore group 1 adopts active topics that it does not know, and
+ * missing parts of active topics are recreated. A topic for which any group has a tombstone is deleted again.
  */
 public final class SharedTopicCoordinator {
     static final String CREATE = "create topic";
@@ -56,13 +67,16 @@ public final class SharedTopicCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(SharedTopicCoordinator.class);
     private static final long RETRY_MILLIS = 500;
 
-    /** Below the timeout of an RPC. */
+    /** The longest wait for the lock; shorter than the RPC timeout. */
     private static final long LOCK_SECONDS_MAX = 3;
 
-    /** The topics in one RPC. */
+    /** The maximum number of topics in one RPC. */
     private static final int PAGE_TOPICS = 256;
 
-    /** Half of the limit of all system records, so that accounts can still be created. */
+    /**
+     * The size limit of all topic metadata. It is half of the limit for system records, so that accounts can still be
+     * created.
+     */
     private static final long BYTES_MAX = 8L << 20;
 
     private static final int TOPIC_OVERHEAD_BYTES = 256;
@@ -78,17 +92,17 @@ public final class SharedTopicCoordinator {
     /** Guarded by the lock. */
     private final RandomGenerator random;
 
-    /** Released when the background thread can have work. */
-    private final Semaphore changed = new Semaphore(0);
+    /** Released when the background thread may have work. */
+    private final Semaphore wakeUp = new Semaphore(0);
 
     /** The acknowledged copies of each other group. An entry is removed when it may be outdated. */
     private final Map<Integer, Copies> confirmed = new ConcurrentHashMap<>();
 
-    /** Whether a group can have been restored or lost since all active topics were found complete. */
+    /** Whether a group may have been restored or lost since all active topics were last verified to be complete. */
     private final AtomicBoolean needsRepair = new AtomicBoolean(true);
 
-    /** The last one that was logged. Confined to the background thread. */
-    private String failure = "";
+    /** The most recently logged failure, kept to avoid duplicate log lines. Confined to the background thread. */
+    private String lastLoggedFailure = "";
 
     private SharedTopicCoordinator(ShardGroupRpcClient rpcClient) {
         this.rpcClient = rpcClient;
@@ -103,41 +117,42 @@ public final class SharedTopicCoordinator {
     /** Registers this member's handlers for all RPCs about topics, and starts the background thread. */
     public static void connect(ShardGroupRpcClient rpcClient, TopicLimits limits) {
         SharedTopicCoordinator coordinator = new SharedTopicCoordinator(rpcClient);
-        coordinator.store.serve();
-        TopicPartExecutor.serve(rpcClient, limits, coordinator.store);
-        RemotePartitionStats.serve(rpcClient);
-        coordinator.on(CREATE, in -> {
-            SharedTopic wanted = SharedTopic.read(in);
-            return () -> coordinator.create(wanted);
+        coordinator.store.registerRpcHandlers();
+        TopicPartExecutor.registerRpcHandlers(rpcClient, limits, coordinator.store);
+        RemotePartitionStats.registerRpcHandlers(rpcClient);
+        coordinator.registerHandler(CREATE, in -> {
+            SharedTopic requested = SharedTopic.read(in);
+            return () -> coordinator.create(requested);
         });
-        coordinator.on(DELETE, in -> {
-            Bytes name = Bytes.of(ShardGroupRpcCodec.bytes(in));
+        coordinator.registerHandler(DELETE, in -> {
+            Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
             long id = in.readLong();
-            boolean isRepeat = in.readBoolean();
-            return () -> coordinator.delete(name, id, isRepeat);
+            boolean isRetry = in.readBoolean();
+            return () -> coordinator.delete(name, id, isRetry);
         });
-        coordinator.on(ColocationRules.SHARE_TOPICS, in -> {
-            List<Bytes> names = ShardGroupRpcCodec.names(in);
+        coordinator.registerHandler(ColocationRules.SHARE_TOPICS, in -> {
+            List<Bytes> names = ShardGroupRpcCodec.readNames(in);
             int target = in.readInt();
             return () -> coordinator.share(names, target);
         });
-        // A group that was restored from a backup has another leader, or had none in between.
+        // A restore from a backup is noticed as a leader change: the group has a different leader, or had none for a
+        // while.
         coordinator.groups.onChange(coordinator::invalidate);
         coordinator.node.onRoleChange(coordinator::invalidate);
-        // The copies and the feature level are records.
-        coordinator.node.records().onChange(_ -> coordinator.changed.release());
+        // The topic copies and the feature level are stored as system records.
+        coordinator.node.records().onChange(_ -> coordinator.wakeUp.release());
         var _ = rpcClient.run(coordinator::run);
     }
 
     private void invalidate() {
         confirmed.clear();
         needsRepair.set(true);
-        changed.release();
+        wakeUp.release();
     }
 
     @FunctionalInterface
     private interface Change {
-        void make() throws IOException, InterruptedException;
+        void apply() throws IOException, InterruptedException;
     }
 
     @FunctionalInterface
@@ -145,36 +160,38 @@ public final class SharedTopicCoordinator {
         Change read(DataInputStream request) throws IOException;
     }
 
-    private void on(String kind, ChangeReader reader) {
-        rpcClient.on(kind, request -> {
+    private void registerHandler(String rpcName, ChangeReader reader) {
+        rpcClient.on(rpcName, request -> {
             if (!lock.tryLock(LOCK_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new SynapException(ErrorCode.NO_LEADER, "another change of a topic waits for a shard group");
             }
             try {
                 Change change = reader.read(request);
                 if (attempts.isSuperseded(request)) {
-                    throw new IOException("a later attempt of this change has arrived before");
+                    throw new IOException("this attempt was superseded by a later attempt of the same change");
                 }
-                change.make();
+                change.apply();
             } finally {
                 lock.unlock();
-                changed.release();
+                wakeUp.release();
             }
             return Body.NONE;
         });
     }
 
-    /** Waits for events, and for a time only after a failure. */
+    /**
+     * The loop of the background thread. It sleeps until it is woken up, and retries on a timer only after a failure.
+     */
     private void run() throws InterruptedException {
         while (true) {
-            changed.drainPermits();
-            boolean coordinates = node.role() == ReplicationRole.PRIMARY
-                    && groups.self() == ShardGroupTopology.FIRST
+            wakeUp.drainPermits();
+            boolean isCoordinator = node.role() == ReplicationRole.PRIMARY
+                    && groups.ownGroup() == ShardGroupTopology.FIRST
                     && (store.isUsed() || ColocationRules.canShareTopics(groups));
-            if (!coordinates || tryCompleteAll()) {
-                changed.acquire();
+            if (!isCoordinator || tryCompleteAll()) {
+                wakeUp.acquire();
             } else {
-                var _ = changed.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                var _ = wakeUp.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }
@@ -185,13 +202,13 @@ public final class SharedTopicCoordinator {
         }
         try {
             completeAll();
-            failure = "";
+            lastLoggedFailure = "";
             return true;
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             needsRepair.set(true);
-            if (store.isUsed() && !failure.equals(failed.toString())) {
-                failure = failed.toString();
-                LOG.warn("the shared topics are not confirmed by all shard groups: {}", failed.getMessage());
+            if (store.isUsed() && !lastLoggedFailure.equals(e.toString())) {
+                lastLoggedFailure = e.toString();
+                LOG.warn("the shared topics are not confirmed by all shard groups: {}", e.getMessage());
             }
             return false;
         } finally {
@@ -201,38 +218,42 @@ public final class SharedTopicCoordinator {
 
     /** Deletions come first, because they can free the space that a creation waits for. */
     private void completeAll() throws IOException, InterruptedException {
-        complete(each -> each.state() == State.DELETING);
-        complete(each -> each.state() != State.ACTIVE);
+        complete(topic -> topic.state() == State.DELETING);
+        complete(topic -> topic.state() != State.ACTIVE);
         if (needsRepair.getAndSet(false)) {
-            complete(each -> each.state() == State.ACTIVE);
+            complete(topic -> topic.state() == State.ACTIVE);
         }
     }
 
-    private void create(SharedTopic wanted) throws IOException, InterruptedException {
-        resume(wanted.name(), wanted.id(), each -> each.state() != State.ACTIVE);
-        SharedTopic present = table.find(wanted.name());
-        if (present == null) {
-            ensureCapacity(List.of(wanted));
-            byte[] request = ShardGroupRpcCodec.bytes(wanted::writeTo);
-            var _ = rpcClient.gather(TopicPartExecutor.CHECK, wanted.shards(), () -> request);
-            begin(List.of(wanted));
-        } else if (present.id() != wanted.id()) {
+    private void create(SharedTopic requested) throws IOException, InterruptedException {
+        resume(requested.name(), requested.id(), topic -> topic.state() != State.ACTIVE);
+        SharedTopic current = table.find(requested.name());
+        if (current == null) {
+            ensureCapacity(List.of(requested));
+            byte[] request = ShardGroupRpcCodec.encode(requested::writeTo);
+            var _ = rpcClient.gather(TopicPartExecutor.CHECK, requested.shards(), () -> request);
+            begin(List.of(requested));
+        } else if (current.id() != requested.id()) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);
         }
     }
 
-    /** @param isRepeat whether an earlier attempt of this request may have deleted the topic */
-    private void delete(Bytes name, long id, boolean isRepeat) throws IOException, InterruptedException {
+    /**
+     * Deletes the topic if it still has the given id.
+     *
+     * @param isRetry whether an earlier attempt of this request may have deleted the topic
+     */
+    private void delete(Bytes name, long id, boolean isRetry) throws IOException, InterruptedException {
         SharedTopic before = table.find(name);
-        // An unfinished creation is deleted as it is, because it may never succeed.
-        resume(name, id, each -> each.state() == State.SHARING || each.state() == State.DELETING);
-        SharedTopic present = table.find(name);
-        if (present != null && present.id() == id) {
-            begin(List.of(present.deleting()));
+        // An unfinished creation is not completed before the deletion, because it may never succeed.
+        resume(name, id, topic -> topic.state() == State.SHARING || topic.state() == State.DELETING);
+        SharedTopic current = table.find(name);
+        if (current != null && current.id() == id) {
+            begin(List.of(current.deleting()));
             if (table.find(name) != null) {
                 throw new SynapException(ErrorCode.LEADER_LOST, "a shard group has a later state of the topic");
             }
-        } else if (!isRepeat && (before == null || before.state() != State.DELETING)) {
+        } else if (!isRetry && (before == null || before.state() != State.DELETING)) {
             throw new SynapException(ErrorCode.TOPIC_NOT_FOUND);
         }
     }
@@ -240,18 +261,19 @@ public final class SharedTopicCoordinator {
     /**
      * Completes the pending change of a topic.
      *
-     * @param id of the request's topic
-     * @throws SynapException LEADER_LOST if that change is the request's own, because other errors say that nothing has changed
+     * @param id the id of the topic in the request
+     * @throws SynapException LEADER_LOST if the failed change is the request's own, because other errors mean that
+     *     nothing has changed
      */
     private void resume(Bytes name, long id, Predicate<SharedTopic> isPending)
             throws IOException, InterruptedException {
         SharedTopic before = table.find(name);
         try {
-            complete(each -> each.name().equals(name) && isPending.test(each));
-        } catch (SynapException failed) {
+            complete(topic -> topic.name().equals(name) && isPending.test(topic));
+        } catch (SynapException e) {
             boolean hasBegun =
                     before != null && before.id() == id && before.state() != State.SHARING && isPending.test(before);
-            throw hasBegun ? new SynapException(ErrorCode.LEADER_LOST, String.valueOf(failed.getMessage())) : failed;
+            throw hasBegun ? new SynapException(ErrorCode.LEADER_LOST, String.valueOf(e.getMessage())) : e;
         }
     }
 
@@ -265,23 +287,24 @@ public final class SharedTopicCoordinator {
             ensureCapacity(added);
             begin(added);
         }
-        if (target != 0 && target != groups.self()) {
+        if (target != 0 && target != groups.ownGroup()) {
             copyTo(target);
         }
     }
 
     private void ensureCapacity(List<SharedTopic> added) {
         long bytes = Stream.concat(table.all().values().stream(), added.stream())
-                .mapToLong(each -> TOPIC_OVERHEAD_BYTES + 2L * each.name().length())
+                .mapToLong(topic -> TOPIC_OVERHEAD_BYTES + 2L * topic.name().length())
                 .sum();
         if (bytes > BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "the metadata of topics that use several shards would exceed " + BYTES_MAX + " bytes; delete"
-                            + " topics, or give their names a part in braces");
+                            + " topics, or give their names a {hash tag}");
         }
     }
 
+    /** Commits the pending states in group 1, and then completes the changes. */
     private void begin(List<SharedTopic> changes) throws InterruptedException {
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, true);
         try {
@@ -289,18 +312,18 @@ public final class SharedTopicCoordinator {
                 var _ = store.update(SystemRecordOperation.ANY_VERSION, page, List.of());
             }
             completePending(changes.stream().map(SharedTopic::name).collect(Collectors.toSet()));
-        } catch (IOException | SynapException failed) {
-            throw new SynapException(ErrorCode.LEADER_LOST, String.valueOf(failed.getMessage()));
+        } catch (IOException | SynapException e) {
+            throw new SynapException(ErrorCode.LEADER_LOST, String.valueOf(e.getMessage()));
         }
     }
 
     private void completePending(Set<Bytes> names) throws IOException, InterruptedException {
-        complete(each -> each.state() != State.ACTIVE && names.contains(each.name()));
+        complete(topic -> topic.state() != State.ACTIVE && names.contains(topic.name()));
     }
 
     /**
-     * Returns when the shards have executed the selected topics, and all groups have the same copies. It sends nothing
-     * if none is selected and the copies are confirmed.
+     * Applies the state of the selected topics to the shards, and returns when all groups have the same copies. Sends
+     * nothing if no topic is selected and all copies are confirmed.
      */
     private void complete(Predicate<SharedTopic> selected) throws IOException, InterruptedException {
         copyToAll();
@@ -320,15 +343,15 @@ public final class SharedTopicCoordinator {
             throws IOException, InterruptedException {
         List<SharedTopic> active = new ArrayList<>();
         List<Bytes> absent = new ArrayList<>();
-        for (SharedTopic each : page) {
-            TopicState state = stored.get(each.name());
-            // Another member can have led in between.
-            if (!each.equals(table.find(each.name()))) {
-                throw new IOException("the topic '" + each.name() + "' has changed meanwhile");
-            } else if (state == null && each.state() != State.ACTIVE) {
-                absent.add(each.name());
-            } else if (state != null && (each.state() != State.ACTIVE || isLater(state, each))) {
-                active.add(each.active(state));
+        for (SharedTopic topic : page) {
+            TopicState state = stored.get(topic.name());
+            // Another member may have been the leader in the meantime.
+            if (!topic.equals(table.find(topic.name()))) {
+                throw new IOException("the topic '" + topic.name() + "' has changed meanwhile");
+            } else if (state == null && topic.state() != State.ACTIVE) {
+                absent.add(topic.name());
+            } else if (state != null && (topic.state() != State.ACTIVE || isNewer(state, topic))) {
+                active.add(topic.active(state));
             }
         }
         if (!active.isEmpty() || !absent.isEmpty()) {
@@ -336,31 +359,33 @@ public final class SharedTopicCoordinator {
         }
     }
 
-    private static boolean isLater(TopicState state, SharedTopic than) {
-        return state.createdMillis() > than.createdMillis();
+    private static boolean isNewer(TopicState state, SharedTopic topic) {
+        return state.createdMillis() > topic.createdMillis();
     }
 
     private void copyToAll() throws InterruptedException {
         Map<Bytes, SharedTopic> before = table.all();
         copyToEach();
-        // The groups that came first lack what was adopted from a later one.
+        // The groups that were updated first lack the topics adopted from a later group.
         if (!before.equals(table.all())) {
             copyToEach();
         }
     }
 
-    /** A group that fails does not keep the others from their copies. */
+    /**
+     * Copies the topics to every other group. It continues after a failure, and throws the first failure at the end.
+     */
     private void copyToEach() throws InterruptedException {
-        SynapException first = null;
+        SynapException firstFailure = null;
         for (int group : groups.others()) {
             try {
                 copyTo(group);
-            } catch (SynapException failed) {
-                first = first == null ? failed : first;
+            } catch (SynapException e) {
+                firstFailure = firstFailure == null ? e : firstFailure;
             }
         }
-        if (first != null) {
-            throw first;
+        if (firstFailure != null) {
+            throw firstFailure;
         }
     }
 
@@ -378,19 +403,19 @@ public final class SharedTopicCoordinator {
                     ErrorCode.FEATURE_NOT_READY,
                     "group " + group + " does not have feature level " + level + "; upgrade it");
         }
-        Copies known = confirmed.get(group);
-        if (known != null && known.topics().equals(table.all())) {
+        Copies confirmedCopies = confirmed.get(group);
+        if (confirmedCopies != null && confirmedCopies.topics().equals(table.all())) {
             return;
         }
         confirmed.remove(group);
         try {
-            Copies present = known != null ? known : listAndAdopt(group);
-            // An update would put the feature level into use.
-            boolean isUnused = !store.isUsed() && present.topics().isEmpty();
-            confirmed.put(group, isUnused ? present : update(group, present));
-        } catch (IOException | SynapException failed) {
+            Copies current = confirmedCopies != null ? confirmedCopies : listAndAdopt(group);
+            // An update would mark the feature level as used.
+            boolean isUnused = !store.isUsed() && current.topics().isEmpty();
+            confirmed.put(group, isUnused ? current : update(group, current));
+        } catch (IOException | SynapException e) {
             throw new SynapException(
-                    ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + failed.getMessage());
+                    ErrorCode.NO_LEADER, "group " + group + " of the cluster does not answer: " + e.getMessage());
         }
     }
 
@@ -398,16 +423,16 @@ public final class SharedTopicCoordinator {
     private Copies listAndAdopt(int group) throws IOException, InterruptedException {
         long version = store.version();
         DataInputStream response = rpcClient.call(group, SharedTopicCopyStore.LIST, Body.NONE);
-        Copies present = Copies.read(response);
+        Copies current = Copies.read(response);
         Set<Long> tombstones = SharedTopicCopyStore.readTombstones(response.readAllBytes());
         tombstones.addAll(store.tombstones());
         Map<Bytes, SharedTopic> adopted = new HashMap<>();
-        for (SharedTopic own : table.all().values()) {
-            if (own.state() != State.DELETING && tombstones.contains(own.tombstone())) {
-                adopted.put(own.name(), own.deleting());
+        for (SharedTopic local : table.all().values()) {
+            if (local.state() != State.DELETING && tombstones.contains(local.tombstone())) {
+                adopted.put(local.name(), local.deleting());
             }
         }
-        for (SharedTopic copy : present.topics().values()) {
+        for (SharedTopic copy : current.topics().values()) {
             if (isUnknown(copy)) {
                 adopted.put(copy.name(), tombstones.contains(copy.tombstone()) ? copy.deleting() : copy);
             }
@@ -417,34 +442,34 @@ public final class SharedTopicCoordinator {
             version = store.update(version, page, List.of());
             LOG.warn("group 1 adopts or deletes {} topics, because it or group {} was restored", page.size(), group);
         }
-        return present;
+        return current;
     }
 
     private boolean isUnknown(SharedTopic copy) {
         TopicState active = copy.visible();
-        SharedTopic own = table.find(copy.name());
-        return active != null && (own == null || (own.id() != copy.id() && isLater(active, own)));
+        SharedTopic local = table.find(copy.name());
+        return active != null && (local == null || (local.id() != copy.id() && isNewer(active, local)));
     }
 
     /** Sends at least one update, which makes the delayed updates of a former leader fail. */
-    private Copies update(int group, Copies present) throws IOException, InterruptedException {
-        Map<Bytes, SharedTopic> wanted = table.all();
-        // Proves that this node has led after it has read both.
+    private Copies update(int group, Copies current) throws IOException, InterruptedException {
+        Map<Bytes, SharedTopic> desired = table.all();
+        // Confirms that this node was still the leader after it read its own topics and the other group's copies.
         rpcClient.awaitCommitted();
-        List<Bytes> changed = Stream.concat(wanted.keySet().stream(), present.topics().keySet().stream())
+        List<Bytes> changed = Stream.concat(desired.keySet().stream(), current.topics().keySet().stream())
                 .distinct()
                 .filter(name ->
-                        !Objects.equals(wanted.get(name), present.topics().get(name)))
+                        !Objects.equals(desired.get(name), current.topics().get(name)))
                 .toList();
-        long version = present.version();
+        long version = current.version();
         for (List<Bytes> page : changed.isEmpty() ? List.of(changed) : pages(changed)) {
             long expected = version;
             List<SharedTopic> written = page.stream()
-                    .filter(wanted::containsKey)
-                    .map(name -> Objects.requireNonNull(wanted.get(name)))
+                    .filter(desired::containsKey)
+                    .map(name -> Objects.requireNonNull(desired.get(name)))
                     .toList();
             List<Bytes> removed =
-                    page.stream().filter(name -> !wanted.containsKey(name)).toList();
+                    page.stream().filter(name -> !desired.containsKey(name)).toList();
             version = rpcClient
                     .call(group, SharedTopicCopyStore.UPDATE, out -> {
                         out.writeLong(expected);
@@ -453,7 +478,7 @@ public final class SharedTopicCoordinator {
                     })
                     .readLong();
         }
-        return new Copies(version, wanted);
+        return new Copies(version, desired);
     }
 
     private static <T> List<List<T>> pages(List<T> all) {

@@ -28,16 +28,20 @@ import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores this group's copies of the shared topics, on its leader. Thread-safe; not for event loops.
+ * Stores this shard group's copies of the shared topics' metadata, on its leader. Thread-safe; must not be called on an
+ * event loop.
  *
- * <p>Each update names the version that it follows, so a delayed update, or one of a former leader of group 1, changes
- * nothing.
+ * <p>Each update is a compare-and-set on the version, so a delayed update, or an update from a former leader of group
+ * 1, changes nothing.
  */
 final class SharedTopicCopyStore {
     static final String LIST = "list shared topics";
     static final String UPDATE = "update shared topics";
 
-    /** The system record whose version is that of the copies. Its value has the tombstones, each an i64, the oldest first. */
+    /**
+     * The system record whose version is the version of the copies. Its value lists the tombstones as 64-bit integers,
+     * oldest first.
+     */
     private static final String VERSION_RECORD = "topics";
 
     private static final int TOMBSTONES_MAX = 4096;
@@ -49,7 +53,7 @@ final class SharedTopicCopyStore {
         static Copies read(DataInputStream in) throws IOException {
             long version = in.readLong();
             Map<Bytes, SharedTopic> topics = new HashMap<>();
-            readTopics(in).forEach(each -> topics.put(each.name(), each));
+            readTopics(in).forEach(topic -> topics.put(topic.name(), topic));
             return new Copies(version, topics);
         }
     }
@@ -66,7 +70,7 @@ final class SharedTopicCopyStore {
         this.node = rpcClient.node();
     }
 
-    void serve() {
+    void registerRpcHandlers() {
         rpcClient.on(LIST, request -> {
             Copies copies = copies();
             byte[] tombstones = encodedTombstones();
@@ -78,7 +82,7 @@ final class SharedTopicCopyStore {
             };
         });
         rpcClient.on(UPDATE, request -> {
-            long version = update(request.readLong(), readTopics(request), ShardGroupRpcCodec.names(request));
+            long version = update(request.readLong(), readTopics(request), ShardGroupRpcCodec.readNames(request));
             return out -> out.writeLong(version);
         });
     }
@@ -98,7 +102,12 @@ final class SharedTopicCopyStore {
         return readTombstones(encodedTombstones());
     }
 
-    /** @param encoded the rest of a response to {@link #LIST}, after its {@link Copies}; empty from a version without tombstones */
+    /**
+     * Decodes tombstones.
+     *
+     * @param encoded the rest of a response to {@link #LIST}, after its {@link Copies}; empty if the sender's release
+     *     has no tombstones
+     */
     static SequencedSet<Long> readTombstones(byte[] encoded) {
         SequencedSet<Long> ids = new LinkedHashSet<>();
         for (ByteBuffer rest = ByteBuffer.wrap(encoded); rest.hasRemaining(); ) {
@@ -133,9 +142,9 @@ final class SharedTopicCopyStore {
     }
 
     /**
-     * Returns the next version when the update is committed.
+     * Writes and removes copies, waits for the commit, and returns the resulting version.
      *
-     * @throws SynapException VERSION_MISMATCH, FEATURE_NOT_READY; then nothing has changed
+     * @throws SynapException VERSION_MISMATCH, FEATURE_NOT_READY; in both cases nothing has changed
      */
     long update(long expectedVersion, List<SharedTopic> written, List<Bytes> removed)
             throws IOException, InterruptedException {
@@ -149,46 +158,46 @@ final class SharedTopicCopyStore {
         node.featureLevel().use(FeatureLevel.SHARED_TOPICS, true);
         batch.clear();
         batch.add(new SystemRecordOperation.Put(Bytes.utf8(VERSION_RECORD), tombstonesAfter(removed), expectedVersion));
-        for (SharedTopic each : written) {
+        for (SharedTopic topic : written) {
             batch.add(new SystemRecordOperation.Put(
-                    SharedTopicTable.recordOf(each.name()),
-                    Bytes.of(ShardGroupRpcCodec.bytes(each::writeTo)),
+                    SharedTopicTable.recordNameOf(topic.name()),
+                    Bytes.of(ShardGroupRpcCodec.encode(topic::writeTo)),
                     SystemRecordOperation.ANY_VERSION));
         }
-        removed.forEach(each -> batch.add(removal(each)));
-        ShardAccessor own = access == null ? node.newAccess() : access;
-        access = own;
-        own.tick();
+        removed.forEach(topic -> batch.add(removal(topic)));
+        ShardAccessor accessor = access == null ? node.newAccess() : access;
+        access = accessor;
+        accessor.tick();
         try {
             for (int i = 0; i < batch.count(); i++) {
-                own.awaitLogSpace(EncodedOperation.length(batch.operation(i)) + (long) OVERHEAD_BYTES);
+                accessor.awaitLogSpace(EncodedOperation.length(batch.operation(i)) + (long) OVERHEAD_BYTES);
                 ErrorCode rejection =
-                        own.write(batch.operation(i), ShardAccessor.noSink()).rejection();
+                        accessor.write(batch.operation(i), ShardAccessor.noSink()).rejection();
                 if (rejection != null) {
                     throw new SynapException(rejection);
                 }
             }
         } finally {
-            own.endBatch();
+            accessor.endBatch();
         }
         return version();
     }
 
     /** The operation that removes a topic's copy. */
     static SystemRecordOperation removal(Bytes topic) {
-        return new SystemRecordOperation.Remove(SharedTopicTable.recordOf(topic), SystemRecordOperation.ANY_VERSION);
+        return new SystemRecordOperation.Remove(SharedTopicTable.recordNameOf(topic), SystemRecordOperation.ANY_VERSION);
     }
 
     static void writeTopics(DataOutputStream out, Collection<SharedTopic> topics) throws IOException {
         out.writeInt(topics.size());
-        for (SharedTopic each : topics) {
-            each.writeTo(out);
+        for (SharedTopic topic : topics) {
+            topic.writeTo(out);
         }
     }
 
     static List<SharedTopic> readTopics(DataInputStream in) throws IOException {
         List<SharedTopic> topics = new ArrayList<>();
-        for (int left = in.readInt(); left > 0; left--) {
+        for (int remaining = in.readInt(); remaining > 0; remaining--) {
             topics.add(SharedTopic.read(in));
         }
         return topics;

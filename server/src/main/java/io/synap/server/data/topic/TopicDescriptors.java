@@ -114,23 +114,23 @@ public final class TopicDescriptors {
                     StreamDescriptors.FROM_MS,
                     CommonCommandFields.PAGING,
                     CommonCommandFields.WAIT_MS))
-            .answers(array("data", TOPIC_EVENT, "The events."), StreamDescriptors.EVENT_PAGE_METADATA);
+            .returns(array("data", TOPIC_EVENT, "The events."), StreamDescriptors.EVENT_PAGE_METADATA);
 
     public static final CommandRoute TOPICS_ROUTE = get("/api/v1/topics")
             .about("Lists topics with their number of partitions.")
             .query(CommonCommandFields.PAGING)
-            .answers(pageOf(TOPIC_SUMMARY, "The topics."));
+            .returns(pageOf(TOPIC_SUMMARY, "The topics."));
 
     public static final CommandRoute GROUPS_ROUTE = get("/api/v1/consumer-groups")
-            .about("Lists exclusive groups with their figures.")
+            .about("Lists exclusive groups with their statistics.")
             .query(CommonCommandFields.PAGING)
-            .answers(pageOf(GROUP_SUMMARY, "The groups."));
+            .returns(pageOf(GROUP_SUMMARY, "The groups."));
 
     public static final CommandGroup ALL = new CommandGroup(CommandFamily.TOPIC);
     private static final CommandGroup ON_TOPIC = ALL.of(ResourceKind.TOPIC, TOPIC);
     private static final CommandGroup GROUPS = ALL.in(CommandFamily.GROUP);
     private static final CommandGroup ON_GROUP =
-            GROUPS.of(ResourceKind.GROUP, GROUP_ID).each(command -> command.pathVariables(ROOM));
+            GROUPS.of(ResourceKind.GROUP, GROUP_ID).withDefaults(command -> command.pathVariables(ROOM));
 
     public static final CommandSpec TOPIC_CREATE = ON_TOPIC.configure(
                     "topic.create", "Creates a topic with its partitions.")
@@ -141,7 +141,7 @@ public final class TopicDescriptors {
                     COMPACTION,
                     RETENTION_POLICY,
                     integer("segment_bytes", "Accepted for the hivellm/synap-compatible API; it has no effect.")))
-            .answers(SUCCESS, TOPIC, NUM_PARTITIONS, REPLICATION_FACTOR)
+            .returns(SUCCESS, TOPIC, NUM_PARTITIONS, REPLICATION_FACTOR)
             .at(post("/api/v1/topics/{topic}").status(201))
             .at(post("/topics/{topic}").compatible());
     public static final CommandSpec TOPIC_PUBLISH = ON_TOPIC.write(
@@ -152,7 +152,7 @@ public final class TopicDescriptors {
                     optional(
                             PARTITION_ID,
                             array("events", NEW_TOPIC_EVENT, "Several events, instead of the other fields.")))
-            .answers(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
+            .returns(TOPIC, optional(PARTITION_OFFSET, array("results", PARTITION_OFFSET, "One item for each event.")))
             .at(PUBLISH_ROUTE)
             .at(post("/topics/{topic}/publish").compatible());
     public static final CommandSpec TOPIC_CONSUME = ON_TOPIC.read(
@@ -160,7 +160,7 @@ public final class TopicDescriptors {
             .takes(
                     PARTITION_ID,
                     optional(StreamDescriptors.FROM_OFFSET, CommonCommandFields.LIMIT, CommonCommandFields.WAIT_MS))
-            .answers(
+            .returns(
                     TOPIC,
                     PARTITION_ID,
                     array("events", TOPIC_EVENT, "The events."),
@@ -179,12 +179,12 @@ public final class TopicDescriptors {
             .with(CommandTrait.ON_MEMBER);
     public static final CommandSpec TOPIC_STATS = ON_TOPIC.read(
                     "topic.stats", "Returns the settings and the statistics of a topic.")
-            .answers(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))
+            .returns(TOPIC_SUMMARY, array("partitions", PARTITION, "The partitions."), optional(RETENTION, COMPACTION))
             .at(get("/api/v1/topics/{topic}"))
             .at(get("/topics/{topic}/stats").compatible());
     public static final CommandSpec TOPIC_LIST = ALL.read("topic.list", "Lists topics.")
             .takes(optional(CommonCommandFields.CURSOR))
-            .answers(
+            .returns(
                     array("topics", STRING, "The names of the topics."),
                     CommonCommandFields.COUNT,
                     CommonCommandFields.NEXT_CURSOR)
@@ -192,19 +192,19 @@ public final class TopicDescriptors {
             .at(get("/topics").compatible());
     public static final CommandSpec TOPIC_DELETE = ON_TOPIC.configure(
                     "topic.delete", "Removes a topic with its events and its groups.")
-            .answers(SUCCESS, StreamDescriptors.DELETED)
+            .returns(SUCCESS, StreamDescriptors.DELETED)
             .at(delete("/api/v1/topics/{topic}").status(204))
             .at(delete("/topics/{topic}").compatible());
     public static final CommandSpec GROUP_CREATE = ON_GROUP.configure(
                     "group.create", "Creates a group that reads a topic or a room.")
             .takes(optional(TOPIC, ROOM, PARTITION_COUNT, STRATEGY), SESSION_TIMEOUT)
-            .answers(SUCCESS, GROUP_ID, optional(TOPIC, ROOM), PARTITION_COUNT, STRATEGY, SESSION_TIMEOUT_MS)
+            .returns(SUCCESS, GROUP_ID, optional(TOPIC, ROOM), PARTITION_COUNT, STRATEGY, SESSION_TIMEOUT_MS)
             .at(post("/api/v1/consumer-groups/{group}").status(201))
             .at(post("/consumer-groups/{group}").compatible());
     public static final CommandSpec GROUP_JOIN = ON_GROUP.write("group.join", "Joins a group as a member.")
             .needs(Permission.READ)
             .takes(optional(MEMBER_ID, GENERATION), SESSION_TIMEOUT)
-            .answers(ASSIGNMENT)
+            .returns(ASSIGNMENT)
             .retried(RetrySafety.FREELY)
             .at(post("/api/v1/consumer-groups/{group}/members").status(201))
             .at(post("/api/v1/streams/{room}/groups/{group}/members").status(201))
@@ -212,7 +212,7 @@ public final class TopicDescriptors {
     public static final CommandSpec GROUP_LEAVE = ON_GROUP.write("group.leave", "Leaves a group.")
             .needs(Permission.READ)
             .takes(MEMBER_ID)
-            .answers(SUCCESS, MEMBER_ID)
+            .returns(SUCCESS, MEMBER_ID)
             .at(delete("/api/v1/consumer-groups/{group}/members/{member}").status(204))
             .at(delete("/api/v1/streams/{room}/groups/{group}/members/{member}").status(204))
             .at(delete("/consumer-groups/{group}/members/{member}/leave").compatible());
@@ -220,7 +220,7 @@ public final class TopicDescriptors {
                     "group.heartbeat", "Keeps a member's session alive.")
             .needs(Permission.READ)
             .takes(MEMBER_ID, optional(GENERATION))
-            .answers(
+            .returns(
                     SUCCESS,
                     GENERATION,
                     optional(flag(
@@ -233,14 +233,14 @@ public final class TopicDescriptors {
     public static final CommandSpec GROUP_ASSIGNMENT = ON_GROUP.read(
                     "group.assignment", "Returns the partitions of a member.")
             .takes(MEMBER_ID)
-            .answers(ASSIGNMENT)
+            .returns(ASSIGNMENT)
             .at(get("/api/v1/consumer-groups/{group}/members/{member}"))
             .at(get("/api/v1/streams/{room}/groups/{group}/members/{member}"))
             .at(get("/consumer-groups/{group}/members/{member}/assignment").compatible());
     public static final CommandSpec GROUP_COMMIT = ON_GROUP.write("group.commit", "Commits offsets.")
             .needs(Permission.READ)
             .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, MEMBER_ID, GENERATION))
-            .answers(SUCCESS, optional(PARTITION_OFFSET, COMMITTED_OFFSETS), GENERATION)
+            .returns(SUCCESS, optional(PARTITION_OFFSET, COMMITTED_OFFSETS), GENERATION)
             .retried(RetrySafety.IN_SESSION)
             .at(post("/api/v1/consumer-groups/{group}/offsets/commit"))
             .at(post("/api/v1/streams/{room}/groups/{group}/offsets/commit"))
@@ -248,23 +248,23 @@ public final class TopicDescriptors {
     public static final CommandSpec GROUP_OFFSET = ON_GROUP.read(
                     "group.offset", "Returns the committed offset of a partition.")
             .takes(PARTITION_ID)
-            .answers(GROUP_ID, PARTITION_ID, COMMITTED_OFFSET, FIRST_OFFSET, END_OFFSET, PARTITION_LAG)
+            .returns(GROUP_ID, PARTITION_ID, COMMITTED_OFFSET, FIRST_OFFSET, END_OFFSET, PARTITION_LAG)
             .at(get("/api/v1/consumer-groups/{group}/offsets/{partition}"))
             .at(get("/consumer-groups/{group}/offsets/{partition}").compatible());
     public static final CommandSpec GROUP_OFFSETS = ON_GROUP.read(
                     "group.offsets", "Returns the committed offsets of all partitions.")
-            .answers(GROUP_ID, GENERATION, COMMITTED_OFFSETS)
+            .returns(GROUP_ID, GENERATION, COMMITTED_OFFSETS)
             .countedAs("offset")
             .at(get("/api/v1/consumer-groups/{group}/offsets"))
             .at(get("/api/v1/streams/{room}/groups/{group}/offsets"));
     public static final CommandSpec GROUP_RESET = ON_GROUP.configure("group.reset", "Sets the offsets of a group.")
             .takes(optional(PARTITION_ID, COMMIT_OFFSET, COMMIT_OFFSETS, TO))
-            .answers(SUCCESS, GROUP_ID, GENERATION, COMMITTED_OFFSETS)
+            .returns(SUCCESS, GROUP_ID, GENERATION, COMMITTED_OFFSETS)
             .at(post("/api/v1/consumer-groups/{group}/offsets/reset"))
             .at(post("/api/v1/streams/{room}/groups/{group}/offsets/reset"));
     public static final CommandSpec GROUP_STATS = ON_GROUP.read(
                     "group.stats", "Returns the members, the offsets and the lag of a group.")
-            .answers(
+            .returns(
                     GROUP_ID,
                     optional(TOPIC, ROOM),
                     string("state", "Empty without members, else Stable."),
@@ -274,7 +274,7 @@ public final class TopicDescriptors {
             .at(get("/consumer-groups/{group}/stats").compatible());
     public static final CommandSpec GROUP_LIST = GROUPS.read("group.list", "Lists groups.")
             .takes(optional(CommonCommandFields.CURSOR))
-            .answers(
+            .returns(
                     array("groups", STRING, "The names of the groups."),
                     CommonCommandFields.COUNT,
                     CommonCommandFields.NEXT_CURSOR)
@@ -282,7 +282,7 @@ public final class TopicDescriptors {
             .at(get("/consumer-groups").compatible());
     public static final CommandSpec GROUP_DELETE = ON_GROUP.configure(
                     "group.delete", "Removes a group with its offsets.")
-            .answers(SUCCESS, StreamDescriptors.DELETED)
+            .returns(SUCCESS, StreamDescriptors.DELETED)
             .at(delete("/api/v1/consumer-groups/{group}").status(204));
 
     private TopicDescriptors() {}

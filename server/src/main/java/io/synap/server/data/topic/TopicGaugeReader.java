@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /** Metrics of topics and exclusive groups. Called by one scraping thread at a time. */
 final class TopicGaugeReader implements TopicGaugeSource {
-    private static final int PAGE = 256;
+    private static final int PAGE_SIZE = 256;
 
     private static final Logger LOG = LoggerFactory.getLogger(TopicGaugeReader.class);
 
@@ -32,27 +32,27 @@ final class TopicGaugeReader implements TopicGaugeSource {
 
     private final DataNode node;
 
-    /** The cached statistics of other shard groups, for a group that does not answer. */
-    private volatile Map<Bytes, Optional<PartitionStats>> reported = Map.of();
+    /** The statistics from the previous scrape, used when a shard group does not respond. */
+    private volatile Map<Bytes, Optional<PartitionStats>> lastRemoteStats = Map.of();
 
     TopicGaugeReader(DataNode node) {
         this.node = node;
     }
 
-    /** Created for each scrape, because the scraping thread has no access of its own. */
-    private TopicService commands() {
+    /** Creates a service for one scrape, because the scraping thread has no shard accessor of its own. */
+    private TopicService newTopicService() {
         return new TopicService(node.newAccessForMetrics(), TopicLimits.DEFAULTS);
     }
 
-    private interface Names {
+    private interface NamePager {
         List<Bytes> after(@Nullable Bytes name);
     }
 
-    private static void each(Names names, Consumer<Bytes> action) {
+    private static void forEachName(NamePager names, Consumer<Bytes> action) {
         List<Bytes> page = names.after(null);
         while (!page.isEmpty()) {
             page.forEach(action);
-            page = page.size() < PAGE ? List.of() : names.after(page.getLast());
+            page = page.size() < PAGE_SIZE ? List.of() : names.after(page.getLast());
         }
     }
 
@@ -60,11 +60,11 @@ final class TopicGaugeReader implements TopicGaugeSource {
     public void groups(Consumer<Group> action) {
         long deadline = System.nanoTime() + REMOTE_NANOS_MAX;
         Map<Bytes, Optional<PartitionStats>> current = new HashMap<>();
-        ExclusiveGroupService groups = commands()
-                .readingRemote(rooms -> remote(rooms, deadline, current))
+        ExclusiveGroupService groups = newTopicService()
+                .withRemoteStats(rooms -> fetchRemoteStats(rooms, deadline, current))
                 .groups();
         Map<Bytes, List<@Nullable PartitionStats>> topics = new HashMap<>();
-        each(after -> groups.names(after, PAGE), name -> {
+        forEachName(after -> groups.names(after, PAGE_SIZE), name -> {
             ExclusiveGroupState group = groups.find(name);
             if (group != null) {
                 action.accept(new Group(
@@ -79,28 +79,33 @@ final class TopicGaugeReader implements TopicGaugeSource {
                         group.committed()));
             }
         });
-        reported = current;
+        lastRemoteStats = current;
     }
 
-    private RemotePartitionStats remote(
+    private RemotePartitionStats fetchRemoteStats(
             List<Bytes> rooms, long deadline, Map<Bytes, Optional<PartitionStats>> current) {
-        rooms.forEach(room -> current.put(room, reported.getOrDefault(room, Optional.empty())));
-        long left = deadline - System.nanoTime();
+        rooms.forEach(room -> current.put(room, lastRemoteStats.getOrDefault(room, Optional.empty())));
+        long remainingNanos = deadline - System.nanoTime();
         try {
-            if (left > 0) {
+            if (remainingNanos > 0) {
                 current.putAll(RemotePartitionStats.request(node.groups(), rooms)
-                        .get(left, TimeUnit.NANOSECONDS)
+                        .get(remainingNanos, TimeUnit.NANOSECONDS)
                         .byRoom());
             }
-        } catch (ExecutionException | TimeoutException | SynapException failed) {
-            LOG.debug("the consumer lag uses the last known state of partitions in other shard groups", failed);
-        } catch (InterruptedException stopping) {
+        } catch (ExecutionException | TimeoutException | SynapException e) {
+            LOG.debug("the consumer lag uses the last known state of partitions in other shard groups", e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         return new RemotePartitionStats(current);
     }
 
-    /** @param partitions shared by the groups of a topic, which can have been created again meanwhile */
+    /**
+     * Returns the total lag of a group.
+     *
+     * @param partitions cached for all groups of the topic; its size may differ from the group's if the topic was
+     *     recreated meanwhile
+     */
     private static long lag(ExclusiveGroupState group, List<@Nullable PartitionStats> partitions) {
         long lag = 0;
         for (int partition = 0; partition < Math.min(group.partitions(), partitions.size()); partition++) {
@@ -112,10 +117,10 @@ final class TopicGaugeReader implements TopicGaugeSource {
 
     @Override
     public void partitions(Consumer<Partition> action) {
-        TopicService commands = commands().readingRemote(rooms -> RemotePartitionStats.NONE);
+        TopicService topicService = newTopicService().withRemoteStats(rooms -> RemotePartitionStats.NONE);
         Map<Bytes, SharedTopic> shared = node.groups().sharedTopics().all();
-        Consumer<Bytes> report = name -> report(commands, name, action);
-        each(after -> commands.topicNames(after, PAGE, name -> !isActive(shared.get(Bytes.of(name)))), report);
+        Consumer<Bytes> report = name -> report(topicService, name, action);
+        forEachName(after -> topicService.topicNames(after, PAGE_SIZE, name -> !isActive(shared.get(Bytes.of(name)))), report);
         shared.values().stream()
                 .filter(TopicGaugeReader::isActive)
                 .map(SharedTopic::name)
@@ -127,17 +132,17 @@ final class TopicGaugeReader implements TopicGaugeSource {
     }
 
     /** Each shard group reports the partitions that it serves. */
-    private static void report(TopicService commands, Bytes name, Consumer<Partition> action) {
+    private static void report(TopicService topicService, Bytes name, Consumer<Partition> action) {
         TopicState topic;
         try {
-            topic = commands.findTopicByName(name);
-        } catch (ShardNotServedException deletedOrMoved) {
+            topic = topicService.findTopicByName(name);
+        } catch (ShardNotServedException e) {
             return;
         }
         if (topic == null) {
             return;
         }
-        List<@Nullable PartitionStats> partitions = commands.partitions(topic);
+        List<@Nullable PartitionStats> partitions = topicService.partitions(topic);
         for (int partition = 0; partition < partitions.size(); partition++) {
             PartitionStats state = partitions.get(partition);
             if (state != null) {

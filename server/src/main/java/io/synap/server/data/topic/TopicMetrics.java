@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The metrics of topics and exclusive groups. Called by the scraping thread. The first series of a family have their
- * own labels, up to a maximum; the others are added up as {@code other}.
+ * The metrics of topics and exclusive groups. Called by the scraping thread. To bound cardinality, only the first
+ * {@code seriesMax} series of a family keep their labels; the rest are summed under {@code other}.
  */
 public final class TopicMetrics implements MetricSource {
 
@@ -32,9 +32,9 @@ public final class TopicMetrics implements MetricSource {
     @Override
     public void collect(MetricFamilies families) {
         collectGroups(families);
-        Bounded events = new Bounded("topic", "partition");
-        Bounded bytes = new Bounded("topic", "partition");
-        Bounded offsets = new Bounded("topic", "partition");
+        BoundedSeries events = new BoundedSeries("topic", "partition");
+        BoundedSeries bytes = new BoundedSeries("topic", "partition");
+        BoundedSeries offsets = new BoundedSeries("topic", "partition");
         gauges.partitions(partition -> {
             Supplier<List<String>> labels = () -> List.of(partition.topic(), Integer.toString(partition.number()));
             events.add(partition.events(), labels);
@@ -47,9 +47,9 @@ public final class TopicMetrics implements MetricSource {
     }
 
     private void collectGroups(MetricFamilies families) {
-        Bounded members = new Bounded("group", "topic");
-        Bounded lags = new Bounded("group", "topic");
-        Bounded offsets = new Bounded("group", "topic", "partition");
+        BoundedSeries members = new BoundedSeries("group", "topic");
+        BoundedSeries lags = new BoundedSeries("group", "topic");
+        BoundedSeries offsets = new BoundedSeries("group", "topic", "partition");
         gauges.groups(group -> {
             members.add(group.members(), () -> List.of(group.name(), group.source()));
             lags.add(group.lag(), () -> List.of(group.name(), group.source()));
@@ -71,37 +71,39 @@ public final class TopicMetrics implements MetricSource {
 
     private record Series(long value, List<String> labels) {}
 
-    /** The series of one family. It keeps only those that are shown, because groups can have millions of offsets. */
-    private final class Bounded {
-        private final String[] names;
-        private final List<Series> shown = new ArrayList<>();
+    /**
+     * The series of one metric family. Only the exported series are kept, because groups can have millions of offsets.
+     */
+    private final class BoundedSeries {
+        private final String[] labelNames;
+        private final List<Series> exported = new ArrayList<>();
         private boolean hasOthers;
-        private long others;
+        private long othersSum;
 
-        Bounded(String... names) {
-            this.names = names;
+        BoundedSeries(String... labelNames) {
+            this.labelNames = labelNames;
         }
 
         void add(long value, Supplier<List<String>> labels) {
-            if (shown.size() < seriesMax) {
-                shown.add(new Series(value, labels.get()));
+            if (exported.size() < seriesMax) {
+                exported.add(new Series(value, labels.get()));
             } else {
                 hasOthers = true;
-                others += value;
+                othersSum += value;
             }
         }
 
         void write(MetricFamilies.Points<Number> points) {
-            shown.forEach(each -> points.add(each.value(), labels(each.labels())));
+            exported.forEach(series -> points.add(series.value(), labels(series.labels())));
             if (hasOthers) {
-                points.add(others, labels(Collections.nCopies(names.length, OTHER)));
+                points.add(othersSum, labels(Collections.nCopies(labelNames.length, OTHER)));
             }
         }
 
         private String[] labels(List<String> values) {
-            String[] labels = new String[2 * names.length];
-            for (int i = 0; i < names.length; i++) {
-                labels[2 * i] = names[i];
+            String[] labels = new String[2 * labelNames.length];
+            for (int i = 0; i < labelNames.length; i++) {
+                labels[2 * i] = labelNames[i];
                 labels[2 * i + 1] = values.get(i);
             }
             return labels;

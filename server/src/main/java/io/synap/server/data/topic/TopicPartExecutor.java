@@ -32,7 +32,7 @@ import java.util.Set;
  * <p>It acts only on a request that equals this group's copy of the topic, so a delayed request changes nothing.
  */
 final class TopicPartExecutor {
-    /** The RPC that refuses a creation before it begins. */
+    /** The RPC that validates a creation before it begins. */
     static final String CHECK = "check topic";
 
     private static final String FIND = "find topic";
@@ -53,7 +53,7 @@ final class TopicPartExecutor {
         this.shards = shards;
     }
 
-    static void serve(ShardGroupRpcClient rpcClient, TopicLimits limits, SharedTopicCopyStore copies) {
+    static void registerRpcHandlers(ShardGroupRpcClient rpcClient, TopicLimits limits, SharedTopicCopyStore copies) {
         rpcClient.onShards(FIND, (access, shards, in, out) -> {
             out.writeBoolean(new TopicShardLookup(access).topic(Bytes.of(in.readAllBytes())) != null);
         });
@@ -63,13 +63,13 @@ final class TopicPartExecutor {
         rpcClient.onShards(
                 EXECUTE,
                 (access, shards, in, out) ->
-                        new TopicPartExecutor(access, limits, shards).answer(in, out, copies.tombstones()));
+                        new TopicPartExecutor(access, limits, shards).handleExecute(in, out, copies.tombstones()));
     }
 
-    /** Asks the group that serves the shard of the topic's name. */
+    /** Returns whether the topic exists, according to the shard group that serves its name. */
     static boolean exists(ScatterGather.Shards groups, Bytes topic) throws IOException, InterruptedException {
         byte[] name = topic.toArray();
-        return groups.ask(FIND, 1L << HashSlots.shardOf(name), name).getFirst().readBoolean();
+        return groups.query(FIND, 1L << HashSlots.shardOf(name), name).getFirst().readBoolean();
     }
 
     /**
@@ -78,24 +78,25 @@ final class TopicPartExecutor {
      */
     static Map<Bytes, TopicState> execute(ScatterGather.Shards groups, List<SharedTopic> pending)
             throws IOException, InterruptedException {
-        byte[] request = ShardGroupRpcCodec.bytes(out -> SharedTopicCopyStore.writeTopics(out, pending));
+        byte[] request = ShardGroupRpcCodec.encode(out -> SharedTopicCopyStore.writeTopics(out, pending));
         Map<Bytes, TopicState> stored = new HashMap<>();
-        for (DataInputStream in : groups.ask(EXECUTE, -1L, request)) {
+        for (DataInputStream in : groups.query(EXECUTE, -1L, request)) {
             while (in.available() > 0) {
-                Bytes name = Bytes.of(ShardGroupRpcCodec.bytes(in));
+                Bytes name = Bytes.of(ShardGroupRpcCodec.readBytes(in));
                 stored.put(name, new TopicState(name, in.readInt(), in.readLong()));
             }
         }
         return stored;
     }
 
-    private void answer(DataInputStream in, DataOutputStream out, Set<Long> tombstones)
+    private void handleExecute(DataInputStream in, DataOutputStream out, Set<Long> tombstones)
             throws IOException, InterruptedException {
         for (SharedTopic topic : SharedTopicCopyStore.readTopics(in)) {
             switch (topic.state()) {
                 case CREATING -> create(topic);
                 case DELETING -> {
-                    // A deletion is repeated for a restored group. In the others, these names can have later rooms.
+                    // A deletion is repeated for a restored group. Groups that have completed it skip it, because the
+                    // room names may have been reused.
                     if (!tombstones.contains(topic.tombstone())) {
                         delete(topic);
                     }
@@ -103,7 +104,7 @@ final class TopicPartExecutor {
                 case SHARING -> ensureCurrent(topic);
                 case ACTIVE -> repair(topic);
             }
-            TopicState stored = isHere(topic.name()) ? lookup.topic(topic.name()) : null;
+            TopicState stored = isInShards(topic.name()) ? lookup.topic(topic.name()) : null;
             if (stored != null) {
                 ShardGroupRpcCodec.write(out, stored.name().toArray());
                 out.writeInt(stored.partitions());
@@ -113,7 +114,7 @@ final class TopicPartExecutor {
     }
 
     private void check(SharedTopic topic) {
-        if (isHere(topic.name()) && lookup.topic(topic.name()) != null) {
+        if (isInShards(topic.name()) && lookup.topic(topic.name()) != null) {
             throw new SynapException(ErrorCode.TOPIC_EXISTS);
         }
         Set<Bytes> rooms = rooms(topic);
@@ -124,16 +125,19 @@ final class TopicPartExecutor {
             batch.add(new StreamOperation.Configure(room, Mode.CREATE, topic.settings()));
         }
         RetainedHeapLimit.check();
-        topics.ensureRooms(rooms.size());
+        topics.ensureRoomCapacity(rooms.size());
         access.ensureServing();
         access.batches().admit(batch);
     }
 
-    /** A room that a client has created since the check becomes the partition. */
+    /**
+     * Creates the missing parts. If a client has created a room with a partition's name since the check, that room
+     * becomes the partition.
+     */
     private void create(SharedTopic topic) throws InterruptedException {
         Set<Bytes> rooms = rooms(topic);
-        change(topic, rooms.size(), () -> {
-            if (isHere(topic.name()) && lookup.lockedTopic(topic.name()) == null) {
+        applyChange(topic, rooms.size(), () -> {
+            if (isInShards(topic.name()) && lookup.lockedTopic(topic.name()) == null) {
                 batch.add(new TopicOperation.CreateTopic(topic.name(), topic.partitions()));
             }
             rooms.stream()
@@ -142,43 +146,50 @@ final class TopicPartExecutor {
         });
     }
 
-    /** Locks all shards only if a part is missing. */
+    /** Recreates the missing parts of an active topic. Locks all shards only if a part is missing. */
     private void repair(SharedTopic topic) throws InterruptedException {
         ensureCurrent(topic);
-        if ((isHere(topic.name()) && lookup.topic(topic.name()) == null)
+        if ((isInShards(topic.name()) && lookup.topic(topic.name()) == null)
                 || rooms(topic).stream().anyMatch(room -> lookup.room(room) == null)) {
             create(topic);
         }
     }
 
-    /** A restored group 1 can repeat a deletion after this group alone has created another topic of that name. */
+    /**
+     * Returns whether a newer topic has the same name. A restored group 1 can repeat a deletion after this group has
+     * created such a topic locally.
+     */
     private boolean isReplaced(SharedTopic topic) {
-        TopicState stored = isHere(topic.name()) ? lookup.lockedTopic(topic.name()) : null;
+        TopicState stored = isInShards(topic.name()) ? lookup.lockedTopic(topic.name()) : null;
         return stored != null && topic.createdMillis() != 0 && stored.createdMillis() > topic.createdMillis();
     }
 
     private void delete(SharedTopic topic) throws InterruptedException {
         Set<Bytes> rooms = rooms(topic);
-        change(
+        applyChange(
                 topic,
-                rooms.size() + topics.readers(Source.TOPIC, topic.name(), rooms).size(),
+                rooms.size() + topics.consumerGroupsOf(Source.TOPIC, topic.name(), rooms).size(),
                 () -> {
                     if (isReplaced(topic)) {
                         return;
                     }
-                    if (isHere(topic.name()) && lookup.lockedTopic(topic.name()) != null) {
+                    if (isInShards(topic.name()) && lookup.lockedTopic(topic.name()) != null) {
                         batch.add(new TopicOperation.DeleteTopic(topic.name()));
                     }
                     rooms.stream()
                             .filter(room -> lookup.lockedRoom(room) != null)
                             .forEach(room -> batch.add(new StreamOperation.Delete(room)));
-                    topics.lockedReaders(shards, Source.TOPIC, topic.name(), rooms)
+                    topics.lockedConsumerGroupsOf(shards, Source.TOPIC, topic.name(), rooms)
                             .forEach(group -> batch.add(new TopicOperation.DeleteGroup(group)));
                 });
     }
 
-    /** @param operations adds at most about {@code count} operations to the batch, while the shards are locked */
-    private void change(SharedTopic topic, int count, Runnable operations) throws InterruptedException {
+    /**
+     * Locks the shards, and builds and applies one batch.
+     *
+     * @param operations adds up to about {@code count} operations to the batch, while the shards are locked
+     */
+    private void applyChange(SharedTopic topic, int count, Runnable operations) throws InterruptedException {
         access.awaitLogSpace(TopicService.bytesMax(count));
         access.ensureServing();
         access.begin(shards);
@@ -198,17 +209,17 @@ final class TopicPartExecutor {
         if (!topic.equals(access.groups().sharedTopics().find(topic.name()))) {
             throw new SynapException(
                     ErrorCode.LEADER_LOST,
-                    "group " + access.groups().self() + " has another state of the topic '" + topic.name() + "'");
+                    "group " + access.groups().ownGroup() + " has another state of the topic '" + topic.name() + "'");
         }
     }
 
     private Set<Bytes> rooms(SharedTopic topic) {
         Set<Bytes> rooms = new LinkedHashSet<>(TopicService.rooms(topic.name(), topic.partitions()));
-        rooms.removeIf(room -> !isHere(room));
+        rooms.removeIf(room -> !isInShards(room));
         return rooms;
     }
 
-    private boolean isHere(Bytes name) {
-        return (shards & lookup.shardOf(name)) != 0;
+    private boolean isInShards(Bytes name) {
+        return (shards & lookup.shardBit(name)) != 0;
     }
 }

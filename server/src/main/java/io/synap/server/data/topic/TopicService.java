@@ -48,8 +48,8 @@ public final class TopicService {
     private final TopicShardLookup shards;
     private final ExclusiveGroupService groups;
     private final OperationBatch batch = new OperationBatch();
-    private final List<Bytes> published = new ArrayList<>();
-    private LongConsumer appended = operation -> {};
+    private final List<Bytes> batchRooms = new ArrayList<>();
+    private LongConsumer appendListener = operation -> {};
 
     public TopicService(ShardAccessor access, TopicLimits limits) {
         this.access = access;
@@ -60,18 +60,21 @@ public final class TopicService {
 
     /** Sets a listener that receives each applied append in encoded form, valid during the call. */
     public TopicService onAppended(LongConsumer listener) {
-        appended = listener;
+        appendListener = listener;
         return this;
     }
 
-    /** Lets the methods that read the state of partitions ask other shard groups. Without it they fail with CROSS_SLOT. */
+    /**
+     * Enables fetching partition statistics from other shard groups. Without this call, such reads fail with
+     * CROSS_SLOT.
+     */
     public TopicService acrossGroups(SharedTopicClient client) {
         shards.readRemoteWith(client::stats);
         return this;
     }
 
-    /** As {@link #acrossGroups}, for a thread that handles no command. */
-    TopicService readingRemote(Function<List<Bytes>, RemotePartitionStats> reader) {
+    /** Like {@link #acrossGroups}, for a thread that does not run a command handler. */
+    TopicService withRemoteStats(Function<List<Bytes>, RemotePartitionStats> reader) {
         shards.readRemoteWith(reader);
         return this;
     }
@@ -105,20 +108,20 @@ public final class TopicService {
         checkTopic(topic, partitions);
         if (shards.topic(topic) == null) {
             RetainedHeapLimit.check();
-            ensureRooms(partitions);
+            ensureRoomCapacity(partitions);
         }
         access.ensureServing();
         batch.clear();
         batch.add(new TopicOperation.CreateTopic(topic, partitions));
-        long locked = shards.shardOf(topic);
+        long shardMask = shards.shardBit(topic);
         for (int partition = 0; partition < partitions; partition++) {
             Bytes room = room(topic, partition);
             batch.add(new StreamOperation.Configure(room, Mode.CREATE, settings));
-            locked |= shards.shardOf(room);
+            shardMask |= shards.shardBit(room);
         }
-        access.ensureServed(locked);
+        access.ensureServed(shardMask);
         access.batches().admit(batch);
-        access.begin(locked);
+        access.begin(shardMask);
         try {
             if (shards.lockedTopic(topic) != null) {
                 throw new SynapException(ErrorCode.TOPIC_EXISTS);
@@ -145,9 +148,9 @@ public final class TopicService {
         }
     }
 
-    void ensureRooms(int added) {
+    void ensureRoomCapacity(int added) {
         if (shards.count(shard -> shard.streams().roomCount()) + added > limits.roomsMax()) {
-            throw LimitHitCounter.ROOMS.refuses(new SynapException(
+            throw LimitHitCounter.ROOMS.recordRefusal(new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "there would be more than " + limits.roomsMax() + " rooms (limits.rooms_max)"));
         }
@@ -158,8 +161,8 @@ public final class TopicService {
     }
 
     /**
-     * Called under the locks, because a topic can have become shared since the command began. A server that has the data of
-     * a former cluster removes the topic's copy with the batch.
+     * Called under the shard locks, because the topic may have become shared since the command began. On a standalone
+     * server that has the data of a former cluster, it adds the removal of the topic's leftover copy to the batch.
      */
     private void ensureNotShared(Bytes topic) {
         if (TopicShardLookup.shared(access.groups(), topic) != null) {
@@ -195,15 +198,16 @@ public final class TopicService {
     }
 
     /**
-     * A group is in the shard of its name, not in that of its source. So this first finds the groups shard by shard, then
-     * locks all shards and checks that the groups are the same.
+     * Deletes a topic or room with its consumer groups, optimistically. A group is stored in the shard of its own name,
+     * not of its source. The method therefore collects the groups shard by shard, then locks all shards, and retries if
+     * the groups have changed.
      */
     private boolean delete(Source kind, Bytes source) {
         access.ensureServing();
-        access.ensureServed(shards.shardOf(source));
+        access.ensureServed(shards.shardBit(source));
         for (int attempt = 0; attempt < DELETE_ATTEMPTS_MAX; attempt++) {
             Set<Bytes> rooms = kind == Source.ROOM ? Set.of(source) : roomSet(topic(source));
-            List<Bytes> groups = readers(kind, source, rooms);
+            List<Bytes> groups = consumerGroupsOf(kind, source, rooms);
             batch.clear();
             if (kind == Source.TOPIC) {
                 batch.add(new TopicOperation.DeleteTopic(source));
@@ -221,64 +225,64 @@ public final class TopicService {
                 case CHANGED -> {}
             }
         }
-        throw new SynapException(ErrorCode.OVERLOADED, "the groups that read this change too often; retry later");
+        throw new SynapException(ErrorCode.OVERLOADED, "the consumer groups of this topic or room keep changing; retry later");
     }
 
-    private enum Deletion {
+    private enum DeleteResult {
         DONE,
         ABSENT,
         /** The groups or partitions have changed. */
         CHANGED
     }
 
-    private Deletion deleteLocked(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
-        long locked = access.batches().lockServed();
+    private DeleteResult deleteLocked(Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> groups) {
+        long shardMask = access.batches().lockServed();
         try {
             if (kind == Source.ROOM && shards.lockedRoom(source) == null) {
-                return Deletion.ABSENT;
+                return DeleteResult.ABSENT;
             }
             if (kind == Source.TOPIC) {
                 ensureNotShared(source);
                 TopicState topic = shards.lockedTopic(source);
                 if (topic == null) {
-                    return Deletion.ABSENT;
+                    return DeleteResult.ABSENT;
                 }
                 if (topic.partitions() != rooms.size()) {
-                    return Deletion.CHANGED;
+                    return DeleteResult.CHANGED;
                 }
             }
-            if (!lockedReaders(locked, kind, source, rooms).equals(groups)) {
-                return Deletion.CHANGED;
+            if (!lockedConsumerGroupsOf(shardMask, kind, source, rooms).equals(groups)) {
+                return DeleteResult.CHANGED;
             }
             if (kind == Source.ROOM) {
-                addResets(source, locked);
+                addResets(source, shardMask);
             }
             access.batches().applyLocked(batch);
-            return Deletion.DONE;
+            return DeleteResult.DONE;
         } finally {
             access.commit();
         }
     }
 
     /**
-     * Adds operations that reset what a topic's groups committed for this partition in the locked shards. A reset also
-     * rejects later commits of the offsets that members have only read.
+     * Adds operations that reset this partition's committed offset in the topic's consumer groups in the locked shards.
+     * A reset also rejects later commits of offsets that members read before it.
      */
-    private void addResets(Bytes room, long locked) {
+    private void addResets(Bytes room, long shardMask) {
         int partition = TopicPartitioner.partitionOfRoom(room.toArray());
         if (partition < 0) {
             return;
         }
         Bytes topic = Bytes.of(TopicPartitioner.topicOfRoom(room.toArray()));
         SharedTopic shared = access.groups().sharedTopics().find(topic);
-        if (shared != null && partition < shared.partitions() && locked != -1L) {
+        if (shared != null && partition < shared.partitions() && shardMask != -1L) {
             throw new SynapException(
                     ErrorCode.CROSS_SLOT,
                     "other shard groups can have committed offsets of this partition; trim it, or delete its topic");
         }
-        for (long rest = locked; rest != 0; rest &= rest - 1) {
+        for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
             for (Bytes name :
-                    access.shard(Long.numberOfTrailingZeros(rest)).topics().groupsOf(Source.TOPIC, Set.of(topic))) {
+                    access.shard(Long.numberOfTrailingZeros(remaining)).topics().groupsOf(Source.TOPIC, Set.of(topic))) {
                 ExclusiveGroupState group = shards.lockedGroup(name);
                 if (group != null
                         && partition < group.partitions()
@@ -301,12 +305,12 @@ public final class TopicService {
     }
 
     /** The groups that read the topic or any of the rooms. */
-    List<Bytes> readers(Source kind, Bytes source, Set<Bytes> rooms) {
+    List<Bytes> consumerGroupsOf(Source kind, Bytes source, Set<Bytes> rooms) {
         List<Bytes> groups = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = access.openAt(index);
             try {
-                addReaders(shard, kind, source, rooms, groups);
+                addConsumerGroups(shard, kind, source, rooms, groups);
             } finally {
                 access.close();
             }
@@ -314,16 +318,16 @@ public final class TopicService {
         return groups;
     }
 
-    /** As {@link #readers}, in locked shards. */
-    List<Bytes> lockedReaders(long locked, Source kind, Bytes source, Set<Bytes> rooms) {
+    /** Like {@link #consumerGroupsOf}, for shards that the caller has locked. */
+    List<Bytes> lockedConsumerGroupsOf(long shardMask, Source kind, Bytes source, Set<Bytes> rooms) {
         List<Bytes> groups = new ArrayList<>();
-        for (long rest = locked; rest != 0; rest &= rest - 1) {
-            addReaders(access.shard(Long.numberOfTrailingZeros(rest)), kind, source, rooms, groups);
+        for (long remaining = shardMask; remaining != 0; remaining &= remaining - 1) {
+            addConsumerGroups(access.shard(Long.numberOfTrailingZeros(remaining)), kind, source, rooms, groups);
         }
         return groups;
     }
 
-    private static void addReaders(Shard shard, Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> target) {
+    private static void addConsumerGroups(Shard shard, Source kind, Bytes source, Set<Bytes> rooms, List<Bytes> target) {
         if (kind == Source.TOPIC) {
             target.addAll(shard.topics().groupsOf(Source.TOPIC, Set.of(source)));
         }
@@ -331,23 +335,26 @@ public final class TopicService {
     }
 
     /** The number of exclusive groups that read a room or its topic; for {@link #bytesMax}. */
-    public int roomReaderCount(Bytes room) {
-        int readers = readers(Source.ROOM, room, Set.of(room)).size();
+    public int roomConsumerGroupCount(Bytes room) {
+        int count = consumerGroupsOf(Source.ROOM, room, Set.of(room)).size();
         return TopicPartitioner.partitionOfRoom(room.toArray()) < 0
-                ? readers
-                : readers
-                        + readers(Source.TOPIC, Bytes.of(TopicPartitioner.topicOfRoom(room.toArray())), Set.of())
+                ? count
+                : count
+                        + consumerGroupsOf(Source.TOPIC, Bytes.of(TopicPartitioner.topicOfRoom(room.toArray())), Set.of())
                                 .size();
     }
 
     /** The number of rooms and groups in a topic's deletion; for {@link #bytesMax}. */
-    public int readerCount(Bytes topic) {
+    public int deletionOperationCount(Bytes topic) {
         TopicState state = topic(topic);
         Set<Bytes> rooms = roomSet(state);
-        return rooms.size() + readers(Source.TOPIC, topic, rooms).size();
+        return rooms.size() + consumerGroupsOf(Source.TOPIC, topic, rooms).size();
     }
 
-    /** Finds a shared topic in every shard group, and another one only in the group that serves its name. */
+    /**
+     * Returns the topic, or null. Every shard group can find a shared topic; only the group that serves its name can
+     * find an unshared topic.
+     */
     public @Nullable TopicState findTopicByName(Bytes topic) {
         SharedTopic shared = shards.replicated(topic);
         return shared == null ? shards.topic(topic) : shared.visible();
@@ -362,16 +369,20 @@ public final class TopicService {
         return state;
     }
 
-    /** The next accepted names of topics after a name, or the first ones for null, in unsigned byte order. */
-    public List<Bytes> topicNames(@Nullable Bytes after, int most, Predicate<byte[]> accepted) {
+    /**
+     * Returns a page of the topic names that the filter accepts, in unsigned byte order.
+     *
+     * @param after the last name of the previous page; null for the first page
+     */
+    public List<Bytes> topicNames(@Nullable Bytes after, int limit, Predicate<byte[]> filter) {
         byte[] last = after == null ? null : after.toArray();
-        return shards.names(shard -> shard.topics().topicNames(last, most, accepted), most);
+        return shards.names(shard -> shard.topics().topicNames(last, limit, filter), limit);
     }
 
     /**
-     * A partition of a topic.
+     * Returns the statistics of a partition.
      *
-     * @throws SynapException TOPIC_NOT_FOUND; PARTITION_NOT_FOUND also when its room was deleted as such
+     * @throws SynapException TOPIC_NOT_FOUND; PARTITION_NOT_FOUND, also when the partition's room was deleted
      */
     public PartitionStats partition(Bytes topic, int partition) {
         return partition(topic(topic), partition);
@@ -388,18 +399,18 @@ public final class TopicService {
     /** Starts a batch of appends for {@link #publish}. */
     public void beginPublish() {
         batch.clear();
-        published.clear();
+        batchRooms.clear();
     }
 
     /**
-     * Adds a copy of an encoded append to the batch; each partition can have one.
+     * Adds a copy of an encoded append to the batch. A batch has at most one append per partition.
      *
-     * @return its index in the result of {@link #publish}
+     * @return the append's index in the result of {@link #publish}
      */
-    public int publishing(Bytes room, long append) {
+    public int addAppend(Bytes room, long append) {
         batch.add(append);
-        published.add(room);
-        return published.size() - 1;
+        batchRooms.add(room);
+        return batchRooms.size() - 1;
     }
 
     /** Maximum size of the batch in the log. */
@@ -416,27 +427,27 @@ public final class TopicService {
      */
     public long[] publish() {
         access.ensureServing();
-        long locked = 0;
-        for (Bytes room : published) {
-            locked |= shards.shardOf(room);
+        long shardMask = 0;
+        for (Bytes room : batchRooms) {
+            shardMask |= shards.shardBit(room);
         }
-        if (!access.groups().servesAll() && !access.groups().isInOneGroup(locked)) {
+        if (!access.groups().servesAll() && !access.groups().isInOneGroup(shardMask)) {
             throw new SynapException(
                     ErrorCode.CROSS_SLOT,
                     "a batch is atomic, and these events belong to partitions in different shard groups; send one"
                             + " batch for each key or partition");
         }
-        access.ensureServed(locked);
+        access.ensureServed(shardMask);
         access.batches().admit(batch);
-        long[] offsets = new long[published.size()];
-        access.begin(locked);
+        long[] offsets = new long[batchRooms.size()];
+        access.begin(shardMask);
         try {
             for (int i = 0; i < offsets.length; i++) {
-                StreamRoom room = shards.lockedRoom(published.get(i));
+                StreamRoom room = shards.lockedRoom(batchRooms.get(i));
                 if (room == null) {
                     throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
                 }
-                shards.ensureAccepts(published.get(i), batch.operation(i));
+                shards.ensureAccepts(batchRooms.get(i), batch.operation(i));
                 offsets[i] = room.appendOffset();
             }
             access.batches().applyLocked(batch);
@@ -444,12 +455,15 @@ public final class TopicService {
             access.commit();
         }
         for (int i = 0; i < offsets.length; i++) {
-            appended.accept(batch.operation(i));
+            appendListener.accept(batch.operation(i));
         }
         return offsets;
     }
 
-    /** All partitions of a topic, wherever they are served; null for one whose room was deleted. */
+    /**
+     * Returns the statistics of all partitions, local or remote. An element is null if the partition's room was
+     * deleted.
+     */
     public List<@Nullable PartitionStats> partitions(TopicState topic) {
         return shards.rooms(rooms(topic.name(), topic.partitions()));
     }

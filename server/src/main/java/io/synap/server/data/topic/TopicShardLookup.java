@@ -38,7 +38,7 @@ final class TopicShardLookup {
     private final OperationWriter writer = new OperationWriter();
     private final NativeByteString name = new NativeByteString();
 
-    private Function<List<Bytes>, RemotePartitionStats> remote = rooms -> {
+    private Function<List<Bytes>, RemotePartitionStats> remoteStatsReader = rooms -> {
         throw new SynapException(ErrorCode.CROSS_SLOT);
     };
 
@@ -48,10 +48,10 @@ final class TopicShardLookup {
 
     /** Sets how {@link #rooms} gets the rooms that other shard groups serve. */
     void readRemoteWith(Function<List<Bytes>, RemotePartitionStats> reader) {
-        remote = reader;
+        remoteStatsReader = reader;
     }
 
-    /** The copy of a shared topic; null if it is not shared, or if this server has all shards and is no member. */
+    /** Returns the local copy of a shared topic; null if the topic is not shared, or if this server is standalone. */
     static @Nullable SharedTopic shared(ShardGroupTopology groups, Bytes topic) {
         SharedTopic shared = groups.sharedTopics().find(topic);
         return shared == null || (groups.servesAll() && groups.scatterGather().equals(ScatterGather.NONE))
@@ -59,34 +59,37 @@ final class TopicShardLookup {
                 : shared;
     }
 
-    /** The copy of a shared topic, if it takes the place of the metadata in the shard of its name. */
+    /**
+     * Returns the local copy of a shared topic if that copy is authoritative. Returns null if the metadata in the shard
+     * of the topic's name applies instead.
+     */
     @Nullable
     SharedTopic replicated(Bytes topic) {
         SharedTopic shared = shared(access.groups(), topic);
         return shared == null || shared.state() == SharedTopic.State.SHARING ? null : shared;
     }
 
-    /** The state of these rooms, wherever they are served; null for one that does not exist. */
+    /** Returns the statistics of these rooms, local or remote. An element is null if the room does not exist. */
     List<@Nullable PartitionStats> rooms(List<Bytes> rooms) {
-        List<@Nullable PartitionStats> all = new ArrayList<>(rooms.size());
-        List<Integer> away = new ArrayList<>();
+        List<@Nullable PartitionStats> result = new ArrayList<>(rooms.size());
+        List<Integer> remoteIndexes = new ArrayList<>();
         for (Bytes room : rooms) {
-            Shard shard = access.openIfServed(HashSlots.shardOf(set(room), name.length()));
+            Shard shard = access.openIfServed(HashSlots.shardOf(loadName(room), name.length()));
             try {
                 if (shard == null) {
-                    away.add(all.size());
+                    remoteIndexes.add(result.size());
                 }
-                all.add(shard == null ? null : stats(shard));
+                result.add(shard == null ? null : stats(shard));
             } finally {
                 access.close();
             }
         }
-        if (!away.isEmpty()) {
+        if (!remoteIndexes.isEmpty()) {
             RemotePartitionStats reported =
-                    remote.apply(away.stream().map(rooms::get).toList());
-            away.forEach(index -> all.set(index, reported.find(rooms.get(index))));
+                    remoteStatsReader.apply(remoteIndexes.stream().map(rooms::get).toList());
+            remoteIndexes.forEach(index -> result.set(index, reported.find(rooms.get(index))));
         }
-        return all;
+        return result;
     }
 
     private @Nullable PartitionStats stats(Shard shard) {
@@ -96,7 +99,7 @@ final class TopicShardLookup {
 
     @Nullable
     TopicState topic(Bytes topic) {
-        Shard shard = access.open(set(topic), name.length());
+        Shard shard = access.open(loadName(topic), name.length());
         try {
             return shard.topics().topic(name.address(), name.length());
         } finally {
@@ -106,7 +109,7 @@ final class TopicShardLookup {
 
     @Nullable
     ExclusiveGroupState group(Bytes group) {
-        Shard shard = access.open(set(group), name.length());
+        Shard shard = access.open(loadName(group), name.length());
         try {
             return shard.topics().group(name.address(), name.length());
         } finally {
@@ -116,7 +119,7 @@ final class TopicShardLookup {
 
     @Nullable
     PartitionStats room(Bytes room) {
-        Shard shard = access.open(set(room), name.length());
+        Shard shard = access.open(loadName(room), name.length());
         try {
             return stats(shard);
         } finally {
@@ -134,11 +137,11 @@ final class TopicShardLookup {
     }
 
     /** A count that can be read without the shard's lock. */
-    interface Count {
+    interface ShardCounter {
         long of(Shard shard);
     }
 
-    long count(Count count) {
+    long count(ShardCounter count) {
         long sum = 0;
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             sum += count.of(access.shard(index));
@@ -146,27 +149,27 @@ final class TopicShardLookup {
         return sum;
     }
 
-    interface Names {
+    interface ShardNameLister {
         List<Bytes> of(Shard shard);
     }
 
     /** The first names of all shards in unsigned byte order. */
-    List<Bytes> names(Names names, int most) {
-        List<Bytes> all = new ArrayList<>();
+    List<Bytes> names(ShardNameLister names, int limit) {
+        List<Bytes> result = new ArrayList<>();
         for (int index = 0; index < HashSlots.SHARDS; index++) {
             Shard shard = access.openAt(index);
             try {
-                all.addAll(names.of(shard));
+                result.addAll(names.of(shard));
             } finally {
                 access.close();
             }
         }
-        all.sort(BY_NAME);
-        return List.copyOf(all.subList(0, Math.min(most, all.size())));
+        result.sort(BY_NAME);
+        return List.copyOf(result.subList(0, Math.min(limit, result.size())));
     }
 
     /**
-     * Executes an operation and returns the number of its outcome.
+     * Executes an operation and returns its numeric result.
      *
      * @throws SynapException when the operation is rejected
      */
@@ -176,34 +179,35 @@ final class TopicShardLookup {
         return outcome.number();
     }
 
-    private long set(Bytes text) {
+    /** Copies a name into the reusable native buffer, and returns the buffer's address. */
+    private long loadName(Bytes text) {
         return name.set(text.toArray()).address();
     }
 
-    private Shard locked(Bytes of) {
-        int index = HashSlots.shardOf(set(of), name.length());
+    private Shard lockedShard(Bytes key) {
+        int index = HashSlots.shardOf(loadName(key), name.length());
         access.ensureServed(1L << index);
         return access.shard(index);
     }
 
     @Nullable
     TopicState lockedTopic(Bytes topic) {
-        return locked(topic).topics().topic(name.address(), name.length());
+        return lockedShard(topic).topics().topic(name.address(), name.length());
     }
 
     @Nullable
     ExclusiveGroupState lockedGroup(Bytes group) {
-        return locked(group).topics().group(name.address(), name.length());
+        return lockedShard(group).topics().group(name.address(), name.length());
     }
 
     @Nullable
     StreamRoom lockedRoom(Bytes room) {
-        return locked(room).streams().find(name.address(), name.length());
+        return lockedShard(room).streams().find(name.address(), name.length());
     }
 
     /** @throws SynapException if the room, whose shard is locked, would reject the events of this append */
     void ensureAccepts(Bytes room, long append) {
-        Shard shard = locked(room);
+        Shard shard = lockedShard(room);
         // The time of a shard never goes back, and automatic ids depend on it.
         ErrorCode rejection = shard.streams().rejection(append, Math.max(access.now(), shard.time()));
         if (rejection != null) {
@@ -211,14 +215,14 @@ final class TopicShardLookup {
         }
     }
 
-    /** The bit of a name's shard in a set of shards to lock. */
-    long shardOf(Bytes of) {
-        return 1L << HashSlots.shardOf(set(of), name.length());
+    /** Returns a shard mask that has only the bit of this name's shard. */
+    long shardBit(Bytes key) {
+        return 1L << HashSlots.shardOf(loadName(key), name.length());
     }
 
-    static void checkName(Bytes name, String what) {
+    static void checkName(Bytes name, String description) {
         if (name.length() == 0 || name.length() > TopicLimits.NAME_BYTES_MAX) {
-            throw invalid(what + " has 1 to " + TopicLimits.NAME_BYTES_MAX + " bytes");
+            throw invalid(description + " has 1 to " + TopicLimits.NAME_BYTES_MAX + " bytes");
         }
     }
 

@@ -22,29 +22,29 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the notices about analyses that a client may read. It is the sink of a subscription to their room, which
- * reads as fast as the client receives. Confined to its event loop.
+ * Forwards to a client the analysis status events that it may read. It wraps a subscription to the status room, and
+ * propagates the client's backpressure. Confined to its event loop.
  */
 final class AnalysisProgressSubscription implements SubscriptionHandle {
-    /** The room exists from the first analysis on. */
-    private static final long ROOM_PAUSE_MILLIS = 250;
+    /** The delay before a failed subscription is retried. The room does not exist until the first analysis. */
+    private static final long RETRY_DELAY_MILLIS = 250;
 
     private static final class Event extends SubscriptionEvent {
-        private final AnalysisStatusEvent notice;
+        private final AnalysisStatusEvent status;
 
-        Event(AnalysisStatusEvent notice, @Nullable String cursor) {
-            super(notice.type(), cursor);
-            this.notice = notice;
+        Event(AnalysisStatusEvent status, @Nullable String cursor) {
+            super(status.type(), cursor);
+            this.status = status;
         }
 
         @Override
-        protected void members(ResultEncoder out) {
-            out.name("analysis_id").text(notice.analysisId());
-            out.name("project").text(notice.project()).name("status").text(notice.status());
-            if (notice.error().isEmpty()) {
-                out.name("progress").number(notice.progress());
+        protected void writeFields(ResultEncoder out) {
+            out.name("analysis_id").text(status.analysisId());
+            out.name("project").text(status.project()).name("status").text(status.status());
+            if (status.error().isEmpty()) {
+                out.name("progress").number(status.progress());
             } else {
-                out.name("error").text(notice.error());
+                out.name("error").text(status.error());
             }
         }
     }
@@ -53,64 +53,67 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
     private final ClientIdentity identity;
     private final @Nullable String project;
     private final @Nullable AnalysisId id;
-    private final Function<SubscriptionSink, SubscriptionHandle> room;
+    private final Function<SubscriptionSink, SubscriptionHandle> roomSubscriber;
 
-    private @Nullable SubscriptionHandle notices;
-    /** The end of the one analysis as the store has it, until it is sent. */
-    private @Nullable AnalysisStatusEvent storedEnd;
+    private @Nullable SubscriptionHandle roomSubscription;
+    /** The stored final status of the selected analysis, until it is sent. */
+    private @Nullable AnalysisStatusEvent storedFinalStatus;
 
     private boolean started;
-    private boolean hasSentEnd;
+    private boolean hasSentFinalStatus;
     private boolean closed;
 
-    /** @param id with it, only this analysis */
+    /** @param id if not null, only the events of this analysis are sent */
     AnalysisProgressSubscription(
             SubscriptionSink sink,
             ClientIdentity identity,
             @Nullable String project,
             @Nullable AnalysisId id,
-            Function<SubscriptionSink, SubscriptionHandle> room) {
+            Function<SubscriptionSink, SubscriptionHandle> roomSubscriber) {
         this.sink = sink;
         this.identity = identity;
         this.project = project;
         this.id = id;
-        this.room = room;
+        this.roomSubscriber = roomSubscriber;
     }
 
-    /** Subscribes to the room, or tries again later if that does not exist. */
-    void follow() {
+    /** Subscribes to the room, or schedules a retry if the room does not exist yet. */
+    void subscribe() {
         try {
-            notices = room.apply(new Filter());
-        } catch (SynapException refused) {
-            if (refused.code() != ErrorCode.ROOM_NOT_FOUND) {
-                throw refused;
+            roomSubscription = roomSubscriber.apply(new FilteringSink());
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.ROOM_NOT_FOUND) {
+                throw e;
             }
-            var _ = sink.loop().schedule(this::followAgain, ROOM_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            var _ = sink.loop().schedule(this::retrySubscribe, RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private void followAgain() {
+    private void retrySubscribe() {
         try {
             if (!closed) {
-                follow();
-                send();
+                subscribe();
+                sendPending();
             }
-        } catch (ShardBusyException busy) {
-            var _ = sink.loop().schedule(this::followAgain, ROOM_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (SynapException refused) {
-            end(refused);
+        } catch (ShardBusyException e) {
+            var _ = sink.loop().schedule(this::retrySubscribe, RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (SynapException e) {
+            end(e);
         }
     }
 
-    /** The room forgets an end after a while, and the store does not. */
-    void tell(CompletableFuture<Optional<AnalysisStatusEvent>> end) {
-        var _ = end.whenCompleteAsync(
-                (notice, failure) -> {
+    /**
+     * Sends the final status from the analysis store when it is loaded. The room's retention may already have removed
+     * that event.
+     */
+    void sendFinalStatus(CompletableFuture<Optional<AnalysisStatusEvent>> finalStatus) {
+        var _ = finalStatus.whenCompleteAsync(
+                (status, failure) -> {
                     if (failure != null) {
-                        end(failure instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL));
+                        end(failure instanceof SynapException error ? error : new SynapException(ErrorCode.INTERNAL));
                     } else {
-                        storedEnd = notice.orElse(null);
-                        send();
+                        storedFinalStatus = status.orElse(null);
+                        sendPending();
                     }
                 },
                 sink.loop());
@@ -124,31 +127,31 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
     @Override
     public void resume() {
         started = true;
-        send();
+        sendPending();
     }
 
-    private void send() {
+    private void sendPending() {
         if (!started || closed) {
             return;
         }
-        AnalysisStatusEvent end = storedEnd;
-        if (end != null && sink.capacity() > 0) {
-            storedEnd = null;
-            send(end, null);
+        AnalysisStatusEvent finalStatus = storedFinalStatus;
+        if (finalStatus != null && sink.capacity() > 0) {
+            storedFinalStatus = null;
+            send(finalStatus, null);
             sink.flush(0);
         }
-        if (notices != null) {
-            notices.resume();
+        if (roomSubscription != null) {
+            roomSubscription.resume();
         }
     }
 
-    private void send(AnalysisStatusEvent notice, @Nullable String cursor) {
-        boolean isWanted = id != null
-                ? id.text().equals(notice.analysisId()) && !hasSentEnd
-                : project == null || project.equals(notice.project());
-        if (isWanted && ExtensionCaller.may(identity, Permission.READ, notice.project())) {
-            hasSentEnd = !notice.type().equals("progress");
-            sink.send(new Event(notice, cursor));
+    private void send(AnalysisStatusEvent status, @Nullable String cursor) {
+        boolean matches = id != null
+                ? id.text().equals(status.analysisId()) && !hasSentFinalStatus
+                : project == null || project.equals(status.project());
+        if (matches && ExtensionCaller.may(identity, Permission.READ, status.project())) {
+            hasSentFinalStatus = !status.type().equals("progress");
+            sink.send(new Event(status, cursor));
         }
     }
 
@@ -162,13 +165,13 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
     @Override
     public void close() {
         closed = true;
-        if (notices != null) {
-            notices.close();
+        if (roomSubscription != null) {
+            roomSubscription.close();
         }
     }
 
-    /** Turns the events of the room into those of the client. */
-    private final class Filter implements SubscriptionSink {
+    /** Filters the room's events and converts them to client events. */
+    private final class FilteringSink implements SubscriptionSink {
         @Override
         public EventExecutor loop() {
             return sink.loop();
@@ -184,16 +187,16 @@ final class AnalysisProgressSubscription implements SubscriptionHandle {
             if (event.type().equals("event")) {
                 byte[] json =
                         ("{" + new String(event.json(), StandardCharsets.UTF_8) + "}").getBytes(StandardCharsets.UTF_8);
-                AnalysisStatusEvent.in(SnakeCaseJson.read(json, JsonNode.class).path("data"))
-                        .ifPresent(notice -> AnalysisProgressSubscription.this.send(notice, event.cursor()));
+                AnalysisStatusEvent.fromJson(SnakeCaseJson.read(json, JsonNode.class).path("data"))
+                        .ifPresent(status -> AnalysisProgressSubscription.this.send(status, event.cursor()));
             } else if (event.type().equals("gap")) {
                 sink.send(event);
             }
         }
 
         @Override
-        public void flush(long awaited) {
-            sink.flush(awaited);
+        public void flush(long syncPosition) {
+            sink.flush(syncPosition);
         }
 
         @Override

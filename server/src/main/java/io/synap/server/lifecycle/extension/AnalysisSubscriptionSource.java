@@ -22,46 +22,46 @@ public final class AnalysisSubscriptionSource implements ExtensionSubscriptionSo
     private static final CommandSpec COMMAND = LogAnalysisDescriptors.SUBSCRIBE_ANALYSES;
     private static final FieldSchema ARGUMENTS = LogAnalysisDescriptors.PROGRESS_QUERY;
 
-    private final ExtensionHost service;
+    private final ExtensionHost host;
     private final StreamHandlerRegistry rooms;
 
     /** Adds its command to the registry. */
-    public AnalysisSubscriptionSource(ExtensionHost service, StreamHandlerRegistry rooms, CommandRegistry commands) {
-        this.service = service;
+    public AnalysisSubscriptionSource(ExtensionHost host, StreamHandlerRegistry rooms, CommandRegistry commands) {
+        this.host = host;
         this.rooms = rooms;
-        commands.add(COMMAND, call -> call.live().subscribe(call, this));
+        commands.add(COMMAND, call -> call.subscriberSession().subscribe(call, this));
     }
 
-    public List<SubscriptionRoute> livePaths() {
-        String about = "The progress and the end of analyses.";
+    public List<SubscriptionRoute> subscriptionRoutes() {
+        String description = "The progress and the end of analyses.";
         return List.of(
-                SubscriptionRoute.webSocket(COMMAND, "/ws/analysis", ARGUMENTS, about, this),
-                SubscriptionRoute.events(COMMAND, "/api/v1/analyses/stream", ARGUMENTS, about, this));
+                SubscriptionRoute.webSocket(COMMAND, "/ws/analysis", ARGUMENTS, description, this),
+                SubscriptionRoute.events(COMMAND, "/api/v1/analyses/stream", ARGUMENTS, description, this));
     }
 
     @Override
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
-        service.ensureEnabled();
-        ObjectNode given = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
-        RequestParameters arguments = JsonObjectReader.of(given);
+        host.ensureEnabled();
+        ObjectNode fields = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
+        RequestParameters arguments = JsonObjectReader.of(fields);
         String project = arguments.textOrNull("project");
-        String text = arguments.textOrNull("analysis_id");
+        String idText = arguments.textOrNull("analysis_id");
         AnalysisId id =
-                text == null ? null : project == null ? AnalysisId.parse(text) : AnalysisId.parse(text, project);
+                idText == null ? null : project == null ? AnalysisId.parse(idText) : AnalysisId.parse(idText, project);
         project = id == null ? project : id.project();
         if (project != null) {
             ExtensionCaller.require(call.identity(), Permission.READ, project);
         }
-        ObjectNode start = given.retain("cursor").put("from", "first");
+        ObjectNode start = fields.retain("cursor").put("from", "first");
         AnalysisProgressSubscription subscription = new AnalysisProgressSubscription(
                 sink,
                 call.identity(),
                 project,
                 id,
-                notices -> rooms.follow(AnalysisStatusEvent.ROOM, JsonObjectReader.of(start), notices));
-        subscription.follow();
+                statusSink -> rooms.follow(AnalysisStatusEvent.ROOM, JsonObjectReader.of(start), statusSink));
+        subscription.subscribe();
         if (id != null) {
-            subscription.tell(service.endOf(id));
+            subscription.sendFinalStatus(host.finalStatus(id));
         }
         return subscription;
     }

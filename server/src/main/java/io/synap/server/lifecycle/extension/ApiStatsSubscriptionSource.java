@@ -23,37 +23,37 @@ import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Opens subscriptions to the windows of requests. Confined to one event loop. */
+/** Opens subscriptions to the per-minute request metrics of API monitoring. Confined to one event loop. */
 public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSource {
     private static final CommandSpec COMMAND = RequestMetricDescriptors.SUBSCRIBE;
     private static final FieldSchema ARGUMENTS = RequestMetricDescriptors.WINDOW_QUERY;
-    private static final long PAUSE_MILLIS = 500;
+    private static final long POLL_INTERVAL_MILLIS = 500;
 
-    private final ExtensionHost service;
+    private final ExtensionHost host;
     private final LiveTailSubscriptionSource tails;
 
     /** Adds its command to the registry. */
     public ApiStatsSubscriptionSource(
-            ExtensionHost service, LiveTailSubscriptionSource tails, CommandRegistry commands) {
-        this.service = service;
+            ExtensionHost host, LiveTailSubscriptionSource tails, CommandRegistry commands) {
+        this.host = host;
         this.tails = tails;
-        commands.add(COMMAND, call -> call.live().subscribe(call, this));
+        commands.add(COMMAND, call -> call.subscriberSession().subscribe(call, this));
     }
 
-    public SubscriptionRoute livePath() {
-        String about = "The windows of a minute, each time that they change.";
-        return SubscriptionRoute.events(COMMAND, RequestMetricCommands.METRICS + "/stream", ARGUMENTS, about, this);
+    public SubscriptionRoute subscriptionRoute() {
+        String description = "The one-minute metric windows, sent whenever they change.";
+        return SubscriptionRoute.events(COMMAND, RequestMetricCommands.METRICS + "/stream", ARGUMENTS, description, this);
     }
 
     @Override
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
-        service.ensureEnabled();
+        host.ensureEnabled();
         ObjectNode arguments = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
         String project = JsonObjectReader.of(arguments).textOrNull("project");
         ClientIdentity identity = call.identity();
         if (project != null) {
             ExtensionCaller.require(identity, Permission.READ, project);
-            var _ = tails.start(project, arguments.objectNode());
+            var _ = tails.resolveStart(project, arguments.objectNode());
         }
         return new Subscription(
                 sink,
@@ -71,25 +71,25 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             out.name("window").verbatim(SnakeCaseJson.write(row.json()));
         }
     }
 
-    /** It asks for changes only when its client has received the earlier ones. */
+    /** A subscription that polls for changes only after its client has received the previous changes. */
     private final class Subscription implements SubscriptionHandle {
         private final SubscriptionSink sink;
         private final @Nullable String project;
         private final ExtensionSubscriptionPoller<List<EndpointMetricsRow>> poller;
-        private final ArrayDeque<EndpointMetricsRow> waiting = new ArrayDeque<>();
+        private final ArrayDeque<EndpointMetricsRow> pending = new ArrayDeque<>();
         private final RequestMetricFeed feed;
-        private long pauseMillis;
+        private long pollDelayMillis;
 
         Subscription(SubscriptionSink sink, @Nullable String project, RequestMetricFeed feed) {
             this.sink = sink;
             this.project = project;
             this.feed = feed;
-            this.poller = new ExtensionSubscriptionPoller<>(service, sink, feed::changes, this::changed, this::end);
+            this.poller = new ExtensionSubscriptionPoller<>(host, sink, feed::pollChanges, this::onChanges, this::end);
         }
 
         @Override
@@ -97,23 +97,23 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
             out.name("project").any(project);
         }
 
-        private void changed(List<EndpointMetricsRow> rows) {
-            waiting.addAll(rows);
-            pauseMillis = feed.hasMore() ? 0 : PAUSE_MILLIS;
+        private void onChanges(List<EndpointMetricsRow> rows) {
+            pending.addAll(rows);
+            pollDelayMillis = feed.hasMore() ? 0 : POLL_INTERVAL_MILLIS;
             resume();
         }
 
         @Override
         public void resume() {
-            int before = waiting.size();
-            while (!waiting.isEmpty() && sink.capacity() > 0) {
-                sink.send(new Event(waiting.remove()));
+            int before = pending.size();
+            while (!pending.isEmpty() && sink.capacity() > 0) {
+                sink.send(new Event(pending.remove()));
             }
-            if (waiting.size() < before) {
+            if (pending.size() < before) {
                 sink.flush(0);
             }
-            if (waiting.isEmpty() && sink.capacity() > 0) {
-                poller.schedulePoll(pauseMillis);
+            if (pending.isEmpty() && sink.capacity() > 0) {
+                poller.schedulePoll(pollDelayMillis);
             }
         }
 
@@ -124,7 +124,7 @@ public final class ApiStatsSubscriptionSource implements ExtensionSubscriptionSo
 
         @Override
         public void close() {
-            waiting.clear();
+            pending.clear();
             poller.close();
         }
     }

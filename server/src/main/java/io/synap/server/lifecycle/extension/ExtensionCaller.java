@@ -19,19 +19,19 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The client of a command of log analysis, with the rights that it has at the moment of each check. Thread-safe.
+ * The client that sent an extension command. Each check uses the client's current permissions. Thread-safe.
  *
  * @param subject the project of the command; empty if it has none
  */
 public record ExtensionCaller(
         ClientIdentity identity,
         String address,
-        OperationRequester by,
+        OperationRequester requester,
         String subject,
-        CompletionEventPublisher.Reports reports,
-        AuditLog events,
+        CompletionEventPublisher.CompletionListener reports,
+        AuditLog auditLog,
         ShardAccessor access,
-        AtomicBoolean gone)
+        AtomicBoolean disconnected)
         implements ExtensionRequest.Caller {
     @Override
     public String user() {
@@ -39,98 +39,98 @@ public record ExtensionCaller(
     }
 
     @Override
-    public boolean isGone() {
-        return gone.get();
+    public boolean isDisconnected() {
+        return disconnected.get();
     }
 
     @Override
     public void audit(String type, Map<String, String> details) {
-        events.record(type, user(), address, details);
+        auditLog.record(type, user(), address, details);
     }
 
     @Override
-    public boolean may(Permission right, String project) {
-        return may(identity, right, project);
+    public boolean hasPermission(Permission permission, String project) {
+        return may(identity, permission, project);
     }
 
-    static boolean may(ClientIdentity identity, Permission right, String project) {
-        return identity.rights().allow(PermissionDomain.LOGS, right, project.getBytes(StandardCharsets.UTF_8));
+    static boolean may(ClientIdentity identity, Permission permission, String project) {
+        return identity.permissions().allows(PermissionDomain.LOGS, permission, project.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
-    public void require(Permission right, String project) {
-        require(identity, right, project);
+    public void require(Permission permission, String project) {
+        require(identity, permission, project);
     }
 
-    static void require(ClientIdentity identity, Permission right, String project) {
-        if (!may(identity, right, project)) {
-            throw EffectivePermissions.missing(PermissionDomain.LOGS, right, JsonObjectReader.shorten(project));
+    static void require(ClientIdentity identity, Permission permission, String project) {
+        if (!may(identity, permission, project)) {
+            throw EffectivePermissions.missingGrant(PermissionDomain.LOGS, permission, JsonObjectReader.shorten(project));
         }
     }
 
     @Override
     public boolean mayReadRoom(String room) {
-        return identity.rights().allow(PermissionDomain.STREAM, Permission.READ, room.getBytes(StandardCharsets.UTF_8));
+        return identity.permissions().allows(PermissionDomain.STREAM, Permission.READ, room.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public void requireRoom(String room) {
         if (!mayReadRoom(room)) {
-            throw EffectivePermissions.missing(
+            throw EffectivePermissions.missingGrant(
                     PermissionDomain.STREAM, Permission.READ, JsonObjectReader.shorten(room));
         }
     }
 
     @Override
-    public void requireTargetRoom(Permission right, String room) {
+    public void requireTargetRoom(Permission permission, String room) {
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
-        if (!identity.rights().allow(PermissionDomain.STREAM, right, name)) {
-            throw EffectivePermissions.missing(PermissionDomain.STREAM, right, JsonObjectReader.shorten(room));
+        if (!identity.permissions().allows(PermissionDomain.STREAM, permission, name)) {
+            throw EffectivePermissions.missingGrant(PermissionDomain.STREAM, permission, JsonObjectReader.shorten(room));
         }
         access.ensureWritable(Bytes.of(name));
-        if (OperationRequester.isRoom(name)) {
+        if (OperationRequester.isResultRoom(name)) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "the rooms of users and requests belong to the server");
         }
     }
 
     @Override
     public void requireReplay(String project) {
-        identity.rights().require(PermissionDomain.REPLAY, Permission.WRITE, project.getBytes(StandardCharsets.UTF_8));
+        identity.permissions().require(PermissionDomain.REPLAY, Permission.WRITE, project.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
-    public boolean mayQueue(Permission right, String queue) {
-        return identity.rights().allow(PermissionDomain.QUEUE, right, queue.getBytes(StandardCharsets.UTF_8));
+    public boolean hasQueuePermission(Permission permission, String queue) {
+        return identity.permissions().allows(PermissionDomain.QUEUE, permission, queue.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
-    public void requireQueue(Permission right, String queue) {
-        identity.rights().require(PermissionDomain.QUEUE, right, queue.getBytes(StandardCharsets.UTF_8));
+    public void requireQueue(Permission permission, String queue) {
+        identity.permissions().require(PermissionDomain.QUEUE, permission, queue.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public void requireAdministrator() {
-        identity.rights().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
+        identity.permissions().requireAll(PermissionDomain.ADMIN, Permission.ADMIN);
     }
 
     @Override
     public void requireMetrics() {
-        identity.rights().requireAll(PermissionDomain.ADMIN, Permission.READ);
+        identity.permissions().requireAll(PermissionDomain.ADMIN, Permission.READ);
     }
 
     @Override
     public void completed(String type, boolean succeeded, Map<String, Object> data) {
-        over(reports).completed(recipient(), subject, type, succeeded, data);
+        completionNotifier(reports).completed(recipient(), subject, type, succeeded, data);
     }
 
     @Override
     public CompletionNotifier.Recipient recipient() {
-        return new CompletionNotifier.Recipient(by.requestId(), by.userId(), by.hasRequestRoom());
+        return new CompletionNotifier.Recipient(requester.requestId(), requester.userId(), requester.hasRequestRoom());
     }
 
-    public static CompletionNotifier over(CompletionEventPublisher.Reports reports) {
-        return (to, subject, type, succeeded, data) -> reports.ended(
-                new OperationRequester(to.requestId(), to.userId(), to.hasRequestRoom()),
+    public static CompletionNotifier completionNotifier(CompletionEventPublisher.CompletionListener reports) {
+        return (recipient, subject, type, succeeded, data) -> reports.onCompleted(
+                new OperationRequester(recipient.requestId(), recipient.userId(), recipient.hasRequestRoom()),
                 new CompletionEventPublisher.Subject(type, type.equals("job") ? type : "project", subject),
                 data,
                 succeeded ? null : String.valueOf(data.getOrDefault("error", "it failed")));

@@ -37,13 +37,13 @@ public final class ExtensionConfigMapper {
     private ExtensionConfigMapper() {}
 
     /** @param roomsBytesMax the memory for rooms; 0 for no limit */
-    public static List<Object> of(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
+    public static List<Object> of(SynapConfig serverConfig, long roomsBytesMax, Optional<Path> dataFolder) {
         return List.of(
-                logs(all, roomsBytesMax, data),
-                notifications(all.logs()),
-                monitor(all.monitor()),
-                replay(all.replay(), roomsBytesMax),
-                jobs(all.jobs()));
+                logs(serverConfig, roomsBytesMax, dataFolder),
+                notifications(serverConfig.logs()),
+                monitor(serverConfig.monitor()),
+                replay(serverConfig.replay(), roomsBytesMax),
+                jobs(serverConfig.jobs()));
     }
 
     /**
@@ -51,8 +51,8 @@ public final class ExtensionConfigMapper {
      *
      * @param roomsBytesMax the memory for rooms; 0 for no limit
      */
-    public static LogAnalysisSettings logs(SynapConfig all, long roomsBytesMax, Optional<Path> data) {
-        LogsConfig config = all.logs();
+    public static LogAnalysisSettings logs(SynapConfig serverConfig, long roomsBytesMax, Optional<Path> dataFolder) {
+        LogsConfig config = serverConfig.logs();
         long retentionBytes = config.retentionBytes().orElse(RECORD_MEMORY_BYTES);
         return new LogAnalysisSettings(
                 config.workerThreads(),
@@ -65,7 +65,7 @@ public final class ExtensionConfigMapper {
                 Math.min(config.memoryBytesMax(), config.heapBytes() / 8 * 5),
                 config.heapBytes(),
                 new LogIndexSettings(
-                        data.map(folder -> folder.resolve("log-index")),
+                        dataFolder.map(folder -> folder.resolve("log-index")),
                         config.indexFreeBytesMin(),
                         Duration.ofMillis(config.searchTimeoutMillis())),
                 Duration.ofDays(config.retentionDays()),
@@ -76,7 +76,7 @@ public final class ExtensionConfigMapper {
                 new AnalysisRetention(
                         config.analysesMax(),
                         Math.min(config.analysesBytesMax(), roomsBytesMax == 0 ? Long.MAX_VALUE : roomsBytesMax / 4)),
-                new PublicLinkSettings(publicUrl(all), config.sharing(), Duration.ofDays(config.shareDaysMax())),
+                new PublicLinkSettings(publicUrl(serverConfig), config.sharing(), Duration.ofDays(config.shareDaysMax())),
                 config.scanCommand().orElse(""),
                 config.scanIcap().orElse(""),
                 config.listenHost(),
@@ -84,21 +84,21 @@ public final class ExtensionConfigMapper {
                 config.allowedFolders().stream().map(Path::of).toList(),
                 config.commands(),
                 config.allowedHosts(),
-                all.monitor().retentionBytes().orElse(REQUEST_MEMORY_BYTES),
+                serverConfig.monitor().retentionBytes().orElse(REQUEST_MEMORY_BYTES),
                 new LogHistorySettings(
                         config.historyMemoryBytes(),
                         config.historyBytesMax(),
                         config.retentionBytes().orElse(0),
-                        all.monitor().retentionBytes().orElse(0)));
+                        serverConfig.monitor().retentionBytes().orElse(0)));
     }
 
     public static RedactionSettings redaction(LogsConfig config) {
         return TextRedactor.settings(config.redaction().equals("personal"), config.redactionPatterns());
     }
 
-    /** Without a trailing slash; empty if it is not set. */
-    public static String publicUrl(SynapConfig all) {
-        return all.http().publicUrl().orElse("").replaceFirst("/$", "");
+    /** Returns the public URL without a trailing slash; empty if it is not set. */
+    public static String publicUrl(SynapConfig serverConfig) {
+        return serverConfig.http().publicUrl().orElse("").replaceFirst("/$", "");
     }
 
     public static AiSettings ai(AiConfig config, Map<String, String> environment) {

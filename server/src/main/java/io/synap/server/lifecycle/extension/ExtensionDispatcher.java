@@ -48,11 +48,11 @@ public final class ExtensionDispatcher {
             LogAnalysisDescriptors.SUBSCRIBE_ANALYSES,
             RequestMetricDescriptors.SUBSCRIBE);
 
-    private final ExtensionHost service;
-    private final CompletionEventPublisher.Reports reports;
+    private final ExtensionHost host;
+    private final CompletionEventPublisher.CompletionListener reports;
     private final ShardAccessor access;
     private final CommandLimits limits;
-    private final PerConnectionSequencer order = new PerConnectionSequencer();
+    private final PerConnectionSequencer sequencer = new PerConnectionSequencer();
 
     /** A request's headers and body. The body is opened when the request is accepted. */
     public record Content(Map<String, String> headers, Supplier<InputStream> body) {
@@ -61,34 +61,34 @@ public final class ExtensionDispatcher {
 
     /** Adds the named commands to the registry. */
     public ExtensionDispatcher(
-            ExtensionHost service,
-            CompletionEventPublisher.Reports reports,
+            ExtensionHost host,
+            CompletionEventPublisher.CompletionListener reports,
             ShardAccessor access,
             CommandLimits limits,
             CommandRegistry commands) {
-        this.service = service;
+        this.host = host;
         this.reports = reports;
         this.access = access;
         this.limits = limits;
         for (CommandSpec command : ExtensionRegistry.commands()) {
             // Subscriptions have their handlers on the event loop.
             if (command.isNamed() && !SUBSCRIPTIONS.contains(command)) {
-                commands.add(command, call -> byName(command, call));
+                commands.add(command, call -> executeNamed(command, call));
             }
         }
     }
 
-    private void byName(CommandSpec command, CommandCall call) {
-        ObjectNode arguments = copy(call.payload(), command.takes());
+    private void executeNamed(CommandSpec command, CommandCall call) {
+        ObjectNode arguments = copy(call.payload(), command.argumentSchema());
         if (call.out().isBinary()) {
-            Function<ExtensionReply, Object> plain =
+            Function<ExtensionReply, Object> toPlainValue =
                     reply -> SnakeCaseJson.MAPPER.convertValue(json(reply), Object.class);
             execute(
                     command,
                     call,
                     arguments,
                     Content.NONE,
-                    plain,
+                    toPlainValue,
                     value -> call.out().any(value));
         } else {
             execute(
@@ -96,18 +96,18 @@ public final class ExtensionDispatcher {
                     call,
                     arguments,
                     Content.NONE,
-                    this::text,
+                    this::encodeJson,
                     json -> call.out().verbatim(json));
         }
     }
 
     /** Copies the fields that a command takes. */
-    static ObjectNode copy(JsonObjectReader given, FieldSchema takes) {
+    static ObjectNode copy(JsonObjectReader fields, FieldSchema schema) {
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
-        for (String name : given.names()) {
-            if (takes.knows(name)) {
-                JsonNode value = given.any(name);
-                arguments.set(name, value.isBinary() ? arguments.textNode(given.text(name)) : value);
+        for (String name : fields.names()) {
+            if (schema.accepts(name)) {
+                JsonNode value = fields.any(name);
+                arguments.set(name, value.isBinary() ? arguments.textNode(fields.text(name)) : value);
             }
         }
         return arguments;
@@ -122,11 +122,11 @@ public final class ExtensionDispatcher {
     }
 
     /**
-     * A reply as JSON text. From any thread.
+     * Encodes a reply as JSON text. May be called from any thread.
      *
      * @throws SynapException REPLY_TOO_LARGE
      */
-    public byte[] text(ExtensionReply reply) {
+    public byte[] encodeJson(ExtensionReply reply) {
         byte[] text = SnakeCaseJson.write(json(reply));
         if (text.length > limits.replyBytesMax()) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
@@ -135,10 +135,10 @@ public final class ExtensionDispatcher {
     }
 
     /**
-     * Executes a command and answers when its handler has ended.
+     * Executes a command and responds when its handler has finished.
      *
-     * @param encode runs on the thread of the handler
-     * @param answer runs on the event loop
+     * @param encode runs on the handler's thread
+     * @param respond runs on the event loop
      */
     public <T> void execute(
             CommandSpec command,
@@ -146,33 +146,33 @@ public final class ExtensionDispatcher {
             ObjectNode arguments,
             Content content,
             Function<ExtensionReply, T> encode,
-            Consumer<T> answer) {
-        service.ensureEnabled();
+            Consumer<T> respond) {
+        host.ensureEnabled();
         ExtensionCaller caller = caller(command, call, arguments);
         access.ensureServed(1L << ExtensionHost.SHARD);
         InputStream body = content.body().get();
-        ExtensionHeapReservation heap = service.newHeap();
-        // A WebSocket has flow control, and runs one command at a time.
-        if (command.permission() == Permission.WRITE && !call.isLive()) {
-            heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream whole ? whole.available() : 0));
+        ExtensionHeapReservation heap = host.newHeapReservation();
+        // A WebSocket needs no admission, because it has flow control and runs one command at a time.
+        if (command.permission() == Permission.WRITE && !call.supportsPush()) {
+            heap.admit(heapBytes(arguments) + (body instanceof ByteArrayInputStream bufferedBody ? bufferedBody.available() : 0));
         }
         ExtensionRequest request = new ExtensionRequest(arguments, content.headers(), body, caller, heap);
         BooleanSupplier isRevoked = call.revocationCheck();
         CompletableFuture<T> handled =
-                inTurn(command, call, () -> service.execute(command, request, isRevoked, encode));
+                runInOrder(command, call, () -> host.execute(command, request, isRevoked, encode));
         var _ = handled.whenComplete((_, _) -> heap.close());
         call.await(handled, result -> {
             if (command.writes()) {
                 access.adoptWrites(ExtensionHost.SHARD);
             }
-            answer.accept(result);
+            respond.accept(result);
         });
         if (command.waits() || command.has(RedisCommandFlag.NO_AUTH)) {
-            call.onDisconnect(() -> caller.gone().set(true));
+            call.onDisconnect(() -> caller.disconnected().set(true));
         }
     }
 
-    /** An estimate, with the text from which the JSON was parsed. */
+    /** Estimates the heap size of a JSON tree, including the text from which it was parsed. */
     private static long heapBytes(JsonNode json) {
         long bytes = JSON_NODE_BYTES + (json.isTextual() ? 2L * json.textValue().length() : 0);
         for (JsonNode child : json) {
@@ -181,40 +181,46 @@ public final class ExtensionDispatcher {
         return bytes;
     }
 
-    /** Whether a project waits for the threads of this command and has none of them. From any thread. */
+    /**
+     * Returns whether a project is waiting for this command's thread pool without having any of its threads. May be
+     * called from any thread.
+     */
     public boolean isStarving(CommandSpec command) {
-        return service.isStarving(command);
+        return host.isStarving(command);
     }
 
-    /** A long command waits for the earlier ones of its connection, but the later ones do not wait for it. */
-    private <T> CompletableFuture<T> inTurn(
+    /**
+     * Runs the commands of a WebSocket connection in order. A long-running command waits for earlier commands, but does
+     * not block later commands.
+     */
+    private <T> CompletableFuture<T> runInOrder(
             CommandSpec command, CommandCall call, Supplier<CompletableFuture<T>> handler) {
-        if (!call.isLive()) {
+        if (!call.supportsPush()) {
             return handler.get();
         }
         return command.waits()
-                ? order.after(call.clientId(), () -> CompletableFuture.completedFuture(true))
+                ? sequencer.submit(call.clientId(), () -> CompletableFuture.completedFuture(true))
                         .thenCompose(_ -> handler.get())
-                : order.after(call.clientId(), handler);
+                : sequencer.submit(call.clientId(), handler);
     }
 
-    /** Checks the right on the project, if the request names one. */
+    /** Creates the caller, and checks its permission on the project if the request names one. */
     private ExtensionCaller caller(CommandSpec command, CommandCall call, ObjectNode arguments) {
         JsonNode project = arguments.path(PROJECT);
         if (arguments.hasNonNull(PROJECT) && !project.isTextual()) {
             throw JsonObjectReader.invalid("field 'project' must be a string");
         }
         boolean isPublic = command.has(RedisCommandFlag.NO_AUTH);
-        // An export only reads, but its end is reported.
-        boolean reportsEnd = command.writes() || command.has(CommandTrait.STREAMS);
-        OperationRequester by = reportsEnd && !isPublic ? call.checkedRequester() : OperationRequester.NOBODY;
+        // An export only reads, but its completion is reported too.
+        boolean reportsCompletion = command.writes() || command.has(CommandTrait.STREAMS);
+        OperationRequester requester = reportsCompletion && !isPublic ? call.checkedRequester() : OperationRequester.NOBODY;
         ExtensionCaller caller = new ExtensionCaller(
                 call.identity(),
                 call.clientAddress(),
-                by,
+                requester,
                 project.asText(""),
                 reports,
-                service.audit(),
+                host.audit(),
                 access,
                 new AtomicBoolean());
         if (project.isTextual() && !isPublic && command.domain() != PermissionDomain.ADMIN) {

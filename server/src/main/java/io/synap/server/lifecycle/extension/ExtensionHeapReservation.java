@@ -8,8 +8,9 @@ import io.synap.server.core.limit.LimitHitCounter;
 import io.synap.server.core.limit.RequestHeapBudget;
 
 /**
- * One request's share of {@code logs.heap_bytes_max}. Requests share what patterns and jobs leave, up to half of it,
- * so that other commands keep a part of the {@link RequestHeapBudget}. Confined to one thread at a time.
+ * One request's reservation from {@code logs.heap_bytes_max}. All requests share the part that log patterns and jobs do
+ * not use, at most half of the setting, so that other commands keep a part of the {@link RequestHeapBudget}. Confined
+ * to one thread at a time.
  */
 final class ExtensionHeapReservation implements ExtensionRequest.Heap {
     /** Requests up to this size may exceed the limit by a quarter, so that large ones do not starve them. */
@@ -17,7 +18,7 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
 
     private final LogAnalysisCounters counters;
     private final long budgetBytes;
-    private long taken;
+    private long reservedBytes;
 
     ExtensionHeapReservation(LogAnalysisCounters counters, long budgetBytes) {
         this.counters = counters;
@@ -25,7 +26,8 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
     }
 
     /**
-     * Counts a body before it waits for a thread. Bodies get half of the limit; their handlers need the rest.
+     * Reserves memory for a request body before the request is queued. Bodies get half of the limit, because their
+     * handlers need the rest.
      *
      * @throws SynapException TOO_MANY_REQUESTS
      */
@@ -38,26 +40,26 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
     }
 
     @Override
-    public boolean take(long bytes) {
-        if (!RequestHeapBudget.OF_PROCESS.take(bytes)) {
+    public boolean tryReserve(long bytes) {
+        if (!RequestHeapBudget.GLOBAL.tryReserve(bytes)) {
             return false;
         }
         boolean fits = reserve(bytes, limit());
         if (!fits) {
-            RequestHeapBudget.OF_PROCESS.release(bytes);
+            RequestHeapBudget.GLOBAL.release(bytes);
         }
         return fits;
     }
 
     @Override
     public void refund(long bytes) {
-        RequestHeapBudget.OF_PROCESS.release(bytes);
+        RequestHeapBudget.GLOBAL.release(bytes);
         release(bytes);
     }
 
     /** Called when the handler has ended. */
     void close() {
-        release(taken);
+        release(reservedBytes);
     }
 
     private long limit() {
@@ -67,20 +69,23 @@ final class ExtensionHeapReservation implements ExtensionRequest.Heap {
                 budgetBytes / 2);
     }
 
-    /** A request that is nearly alone may exceed the limit, because no retry would find more memory. */
+    /**
+     * Tries to reserve memory. A request may exceed the limit if the other requests hold almost nothing, because a
+     * retry would not find more memory.
+     */
     private boolean reserve(long bytes, long limit) {
-        long all = counters.requestHeapBytes.addAndGet(bytes);
-        taken += bytes;
-        if (all - taken <= limit / 8 || all <= limit || (taken <= SMALL_BYTES && all <= limit() + limit() / 4)) {
+        long totalBytes = counters.requestHeapBytes.addAndGet(bytes);
+        reservedBytes += bytes;
+        if (totalBytes - reservedBytes <= limit / 8 || totalBytes <= limit || (reservedBytes <= SMALL_BYTES && totalBytes <= limit() + limit() / 4)) {
             return true;
         }
         release(bytes);
-        LimitHitCounter.LOGS_HEAP.reached();
+        LimitHitCounter.LOGS_HEAP.recordHit();
         return false;
     }
 
     private void release(long bytes) {
-        taken -= bytes;
+        reservedBytes -= bytes;
         counters.requestHeapBytes.addAndGet(-bytes);
     }
 }

@@ -5,7 +5,7 @@ import io.synap.server.core.node.NodeHistory;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Tells extensions about the history of this node. Thread-safe. */
+/** Tells extensions whether this node can store room history on disk, and how large the disk is. Thread-safe. */
 public record ExtensionHistoryAdapter(NodeHistory history, long diskBytes) implements ExtensionHistory {
     /** @param data the data directory; empty without persistence */
     public static ExtensionHistory of(NodeHistory history, Optional<Path> data) {

@@ -52,23 +52,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hosts the extensions of a server. Their services are created by the first command, or when the node writes and has their data.
- * Their background work runs while the node may write to the shard of their rooms. Thread-safe.
+ * Hosts the extensions of a server: log analysis, API monitoring, alerting and jobs. Extensions keep their state in
+ * rooms of one shard, which they access through an in-process client.
+ *
+ * <p>The {@link ExtensionRuntime} is created lazily: by the first command, or when the node has extension data. Its
+ * background work runs only while the node is the primary or leader and serves that shard. A follower with extension
+ * data is on standby, and keeps its search index current.
+ *
+ * <p>After each role change, a lifecycle thread starts or stops the runtime, and retries every second after a failure.
+ * If the node has lost write access even briefly, the runtime is restarted, because another node may have changed its
+ * data.
+ *
+ * <p>{@link ExtensionDispatcher} validates a command on the event loop and calls {@link #execute}. The handler runs in
+ * {@link ExtensionThreadPools}, where it may block.
+ *
+ * <p>Thread-safe. The runtime is created, started and stopped under this object's lock, which event loops must not
+ * take.
  */
 public final class ExtensionHost implements AutoCloseable {
     /** The shard of all rooms of extensions. */
     static final int SHARD = HashSlots.shardOf(ReservedNames.PREFIX.getBytes(StandardCharsets.UTF_8));
 
     private static final Logger LOG = LoggerFactory.getLogger(ExtensionHost.class);
-    private static final Duration HANDLERS_END = Duration.ofSeconds(1);
-    private static final Duration WORKER_END = Duration.ofSeconds(3);
+    private static final Duration HANDLER_STOP_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration WORKER_STOP_TIMEOUT = Duration.ofSeconds(3);
 
     private final DataNode node;
     private final boolean enabled;
     private final ExtensionContext dependencies;
     private final long heapBytesMax;
     private final Supplier<ServerMetricSource> serverMetrics;
-    private final Supplier<SynapClient> clients;
+    private final Supplier<SynapClient> clientFactory;
     private final LogAnalysisCounters counters;
     private final ExtensionThreadPools pools;
     private final @Nullable HttpAccessLogWriter accessRecords;
@@ -77,10 +91,10 @@ public final class ExtensionHost implements AutoCloseable {
     /** Null if the extensions are switched off. */
     private final @Nullable LiveTailService tails;
     /** Starts and stops the runtime. It has a thread only while it has work. */
-    private final ScheduledThreadPoolExecutor changes = new ScheduledThreadPoolExecutor(
+    private final ScheduledThreadPoolExecutor lifecycleExecutor = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("synap-logs-role").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
-    /** Whether the node has stopped writing at some time since the runtime was started. */
-    private final AtomicBoolean interrupted = new AtomicBoolean();
+    /** Whether the node has lost write access at any time since the runtime was started. */
+    private final AtomicBoolean lostWriteAccess = new AtomicBoolean();
 
     // Written under the lock of this object.
     private volatile @Nullable SynapClient client;
@@ -89,28 +103,28 @@ public final class ExtensionHost implements AutoCloseable {
 
     private volatile boolean closed;
 
-    private volatile boolean standsBy;
+    private volatile boolean isStandby;
     private volatile AuditLog audit = AuditLog.NONE;
 
     /**
-     * @param dependencies has only the counters if the extensions are switched off
-     * @param clients creates the client of the runtime, at most once
+     * @param dependencies has only the counters if the extensions are disabled
+     * @param clientFactory creates the runtime's client; called at most once
      */
     public ExtensionHost(
             DataNode node,
             LogsConfig config,
             ExtensionContext dependencies,
             Supplier<ServerMetricSource> serverMetrics,
-            Supplier<SynapClient> clients) {
+            Supplier<SynapClient> clientFactory) {
         this.node = node;
         this.enabled = config.enabled();
         this.dependencies = dependencies;
         this.heapBytesMax = config.heapBytes();
         this.counters = dependencies.get(LogAnalysisCounters.class);
         this.serverMetrics = serverMetrics;
-        this.clients = clients;
+        this.clientFactory = clientFactory;
         this.pools = new ExtensionThreadPools(config.uploadsMax(), heapBytesMax);
-        ExtensionMemoryBudget budget = node.budget().logs();
+        ExtensionMemoryBudget budget = node.budget().extensions();
         counters.storedBytes = () -> budget.usedBytes(node);
         counters.storedBytesMax = budget::bytesMax;
         counters.evictions = budget::evictions;
@@ -119,53 +133,53 @@ public final class ExtensionHost implements AutoCloseable {
         this.accessRecords = monitor != null && !monitor.paths().isEmpty()
                 ? new HttpAccessLogWriter(this, monitor, dependencies.get(RequestIngestCounters.class), node.clock())
                 : null;
-        changes.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
-        changes.allowCoreThreadTimeOut(true);
-        changes.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        lifecycleExecutor.setKeepAliveTime(100, TimeUnit.MILLISECONDS);
+        lifecycleExecutor.allowCoreThreadTimeOut(true);
+        lifecycleExecutor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    /** Follows the role of the node from here on. Called before clients are served. */
-    public void open(AuditLog events) {
-        audit = events;
+    /** Starts tracking the node's role. Called before clients are served. */
+    public void open(AuditLog auditLog) {
+        audit = auditLog;
         if (enabled) {
-            node.onServingChange(SHARD, this::changed);
+            node.onServingChange(SHARD, this::onRoleChange);
             if (mayRun() && hasData()) {
-                changed();
+                onRoleChange();
             }
         }
     }
 
     /**
-     * Starts the search index of a follower if there are projects, so that it is current when the member comes to lead. An event
-     * loop calls it from time to time.
+     * Starts the search index on a follower that has projects, so that the index is current when the member becomes the
+     * leader. An event loop calls this periodically.
      */
     public void standBy() {
-        if (enabled && !closed && !standsBy && node.role() == ReplicationRole.REPLICA && hasData()) {
-            standsBy = true;
-            changed();
+        if (enabled && !closed && !isStandby && node.role() == ReplicationRole.REPLICA && hasData()) {
+            isStandby = true;
+            onRoleChange();
         }
     }
 
-    /** Called by the thread that changes the node, which must not wait. */
-    private void changed() {
+    /** Called by the thread that changes the node's role, which must not block. */
+    private void onRoleChange() {
         if (!mayRun()) {
-            interrupted.set(true);
+            lostWriteAccess.set(true);
         }
-        changes.execute(this::follow);
+        lifecycleExecutor.execute(this::applyRole);
     }
 
-    private synchronized void follow() {
+    private synchronized void applyRole() {
         try {
-            if (!closed && (runtime != null || standsBy || (mayRun() && hasData()))) {
-                ExtensionRuntime present = adjusted();
-                if (standsBy) {
-                    present.standBy();
+            if (!closed && (runtime != null || isStandby || (mayRun() && hasData()))) {
+                ExtensionRuntime current = reconcileRuntime();
+                if (isStandby) {
+                    current.standBy();
                 }
             }
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             if (!closed) {
-                LOG.warn("log analysis could not start or stop; the next attempt is in a second", failed);
-                var _ = changes.schedule(this::follow, 1, TimeUnit.SECONDS);
+                LOG.warn("log analysis could not start or stop; the next attempt is in a second", e);
+                var _ = lifecycleExecutor.schedule(this::applyRole, 1, TimeUnit.SECONDS);
             }
         }
     }
@@ -183,7 +197,7 @@ public final class ExtensionHost implements AutoCloseable {
     private boolean hasRoom(String room) {
         NativeByteString name = new NativeByteString().set(room);
         Shard shard = node.engine().shard(SHARD);
-        shard.visit();
+        shard.lockForInspection();
         try {
             return shard.streams().find(name.address(), name.length()) != null;
         } finally {
@@ -193,43 +207,44 @@ public final class ExtensionHost implements AutoCloseable {
     }
 
     /**
-     * The services, which run if the node may write. Not for event loops.
+     * Returns the runtime, which is started if the node may write. Must not be called on an event loop.
      *
      * @throws SynapException SHUTTING_DOWN
      */
     public ExtensionRuntime runtime() {
-        ExtensionRuntime present = runtime;
-        return present != null && started == mayRun() ? present : adjusted();
+        ExtensionRuntime current = runtime;
+        return current != null && started == mayRun() ? current : reconcileRuntime();
     }
 
-    private synchronized ExtensionRuntime adjusted() {
+    /** Creates the runtime if needed, and starts or stops it to match the node's role. */
+    private synchronized ExtensionRuntime reconcileRuntime() {
         if (closed) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
-        ExtensionRuntime present = runtime;
-        if (present == null) {
-            SynapClient own = clients.get();
-            client = own;
+        ExtensionRuntime current = runtime;
+        if (current == null) {
+            SynapClient runtimeClient = clientFactory.get();
+            client = runtimeClient;
             ExtensionContext context = dependencies.copy();
-            context.add(own);
+            context.add(runtimeClient);
             context.add(serverMetrics.get());
-            present = new ExtensionRuntime(context);
-            runtime = present;
+            current = new ExtensionRuntime(context);
+            runtime = current;
         }
-        // Another node may have written in the meantime, so what the worker has loaded is void.
-        // A start that has failed has left some parts running.
-        if (interrupted.getAndSet(false) || !mayRun()) {
+        // Another node may have written in the meantime, so the loaded state is stale. Stopping also cleans up after a
+        // failed start.
+        if (lostWriteAccess.getAndSet(false) || !mayRun()) {
             started = false;
-            present.stop();
+            current.stop();
         }
         if (!started && mayRun()) {
-            present.start();
+            current.start();
             started = true;
         }
-        return present;
+        return current;
     }
 
-    /** As {@link #runtime}, for the service of log analysis. */
+    /** Like {@link #runtime}, but returns the log analysis service. */
     public LogAnalysisService analysis() {
         return runtime().get(LogAnalysisService.class);
     }
@@ -243,7 +258,7 @@ public final class ExtensionHost implements AutoCloseable {
         return accessRecords == null ? null : accessRecords.newSink();
     }
 
-    /** Only after {@link #ensureEnabled}. */
+    /** Returns the live tail service. Call {@link #ensureEnabled} first. */
     LiveTailService tails() {
         return Objects.requireNonNull(tails);
     }
@@ -273,7 +288,7 @@ public final class ExtensionHost implements AutoCloseable {
         return pools.run(command, request.namedProject(), () -> encode.apply(handle(command, request, isRevoked)));
     }
 
-    ExtensionHeapReservation newHeap() {
+    ExtensionHeapReservation newHeapReservation() {
         return new ExtensionHeapReservation(counters, heapBytesMax);
     }
 
@@ -286,16 +301,16 @@ public final class ExtensionHost implements AutoCloseable {
         return pollerPermits;
     }
 
-    /** Answers on a thread of the reads. */
-    <T> CompletableFuture<T> read(Function<LogProjectStore, T> question) {
+    /** Runs a query in the read pool. */
+    <T> CompletableFuture<T> read(Function<LogProjectStore, T> query) {
         return pools.run(
                 RequestMetricDescriptors.LIST_METRICS,
                 "*",
-                () -> question.apply(analysis().store()));
+                () -> query.apply(analysis().store()));
     }
 
-    /** The final status; empty if it has not ended. */
-    CompletableFuture<Optional<AnalysisStatusEvent>> endOf(AnalysisId id) {
+    /** Loads the final status of an analysis; empty if it has not finished. */
+    CompletableFuture<Optional<AnalysisStatusEvent>> finalStatus(AnalysisId id) {
         return pools.run(
                 LogAnalysisDescriptors.GET_ANALYSIS,
                 id.project(),
@@ -304,53 +319,57 @@ public final class ExtensionHost implements AutoCloseable {
 
     private ExtensionReply handle(CommandSpec command, ExtensionRequest request, BooleanSupplier isRevoked)
             throws IOException {
-        if (request.caller().isGone()) {
-            throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client has left while the request waited");
+        if (request.caller().isDisconnected()) {
+            throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client disconnected while the request was queued");
         }
         if (command.equals(ShareLinkDescriptors.OPEN_SHARE) && !isUsed() && !hasData()) {
-            // A client without a login must not start the runtime.
+            // An unauthenticated client must not start the runtime.
             throw ShareLinkCommands.unknownLink();
         }
-        // The start of the runtime can take seconds, so the check follows it.
+        // Starting the runtime can take seconds, so revocation is checked afterwards.
         ExtensionRuntime running = runtime();
         if (isRevoked.getAsBoolean()) {
-            throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has given the request up");
+            throw new SynapException(ErrorCode.REQUEST_TIMEOUT, "the forwarding member has abandoned the request");
         }
         return running.handler(command).handle(request);
     }
 
-    /** Everything that was acknowledged is in the rooms already. The worker gets a moment to store its results. */
+    /**
+     * Stops the extensions. All acknowledged data is already in the rooms; the worker gets a grace period to store its
+     * results.
+     */
     @Override
     public void close() {
         if (accessRecords != null) {
-            accessRecords.close(HANDLERS_END);
+            accessRecords.close(HANDLER_STOP_TIMEOUT);
         }
         closed = true;
         if (tails != null) {
             tails.close();
         }
-        pools.close(HANDLERS_END);
-        changes.execute(this::closeRuntime);
-        changes.shutdown();
-        // Without a majority or a disk its calls would wait until their deadline; closing the client ends them.
-        boolean hasEnded = ExtensionThreadPools.awaitEnd(changes, WORKER_END);
-        SynapClient own = client;
-        if (own != null) {
-            own.close();
+        pools.close(HANDLER_STOP_TIMEOUT);
+        lifecycleExecutor.execute(this::closeRuntime);
+        lifecycleExecutor.shutdown();
+        // Without a quorum or a working disk, the worker's calls would block until their deadline. Closing the client
+        // aborts them.
+        boolean terminated = ExtensionThreadPools.awaitTermination(lifecycleExecutor, WORKER_STOP_TIMEOUT);
+        SynapClient runtimeClient = client;
+        if (runtimeClient != null) {
+            runtimeClient.close();
         }
-        if (!hasEnded && !ExtensionThreadPools.awaitEnd(changes, WORKER_END)) {
+        if (!terminated && !ExtensionThreadPools.awaitTermination(lifecycleExecutor, WORKER_STOP_TIMEOUT)) {
             LOG.warn("log analysis has not stopped in time");
         }
     }
 
     private synchronized void closeRuntime() {
-        ExtensionRuntime present = runtime;
+        ExtensionRuntime current = runtime;
         try {
-            if (present != null) {
-                present.close();
+            if (current != null) {
+                current.close();
             }
-        } catch (RuntimeException failed) {
-            LOG.warn("log analysis has not stopped cleanly", failed);
+        } catch (RuntimeException e) {
+            LOG.warn("log analysis has not stopped cleanly", e);
         }
     }
 }

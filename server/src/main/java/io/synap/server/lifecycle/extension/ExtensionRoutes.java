@@ -25,15 +25,15 @@ import java.util.Set;
 
 /** The routes that the commands of extensions declare. Confined to one event loop. */
 public final class ExtensionRoutes {
-    private static final Set<String> CREDENTIALS =
+    private static final Set<String> CREDENTIAL_HEADERS =
             Set.of("authorization", "proxy-authorization", "cookie", "x-synap-member");
 
-    private final ExtensionDispatcher calls;
-    private final NativeByteString part = new NativeByteString();
+    private final ExtensionDispatcher dispatcher;
+    private final NativeByteString pathSegment = new NativeByteString();
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Answer(int status, Map<String, String> headers, byte[] body) {
-        void put(HttpServerExchange exchange) {
+    private record Response(int status, Map<String, String> headers, byte[] body) {
+        void writeTo(HttpServerExchange exchange) {
             exchange.status(status == 0 ? exchange.route().status() : status)
                     .out()
                     .raw(body);
@@ -41,8 +41,9 @@ public final class ExtensionRoutes {
         }
     }
 
-    private static final class WholeBody extends ByteArrayInputStream {
-        WholeBody(byte[] body) {
+    /** A fully buffered body whose {@code readAllBytes} avoids a copy. */
+    private static final class BufferedBody extends ByteArrayInputStream {
+        BufferedBody(byte[] body) {
             super(body);
         }
 
@@ -56,8 +57,8 @@ public final class ExtensionRoutes {
         }
     }
 
-    public ExtensionRoutes(ExtensionDispatcher calls) {
-        this.calls = calls;
+    public ExtensionRoutes(ExtensionDispatcher dispatcher) {
+        this.dispatcher = dispatcher;
     }
 
     public void addTo(HttpRouteBinder routes) {
@@ -78,17 +79,17 @@ public final class ExtensionRoutes {
                     ExtensionDispatcher.copy(exchange.fields(), exchange.route().request()));
         }
         for (int i = 0; i < variables.size(); i++) {
-            exchange.path(i, part);
-            arguments.put(variables.get(i), new String(part.toArray(), StandardCharsets.UTF_8));
+            exchange.path(i, pathSegment);
+            arguments.put(variables.get(i), new String(pathSegment.toArray(), StandardCharsets.UTF_8));
         }
         RestCommandCall call = new RestCommandCall(exchange, 0);
-        calls.execute(
+        dispatcher.execute(
                 command,
                 call,
                 arguments,
                 new ExtensionDispatcher.Content(headers(exchange, call.serverUrl()), () -> body(exchange, call)),
                 reply -> encode(command, reply, exchange),
-                answer -> answer.put(exchange));
+                response -> response.writeTo(exchange));
     }
 
     private static InputStream body(HttpServerExchange exchange, RestCommandCall call) {
@@ -96,7 +97,7 @@ public final class ExtensionRoutes {
             return call.bodyStream();
         }
         return exchange.route().body() == CommandRoute.Body.BYTES
-                ? new WholeBody(exchange.body())
+                ? new BufferedBody(exchange.body())
                 : InputStream.nullInputStream();
     }
 
@@ -106,30 +107,30 @@ public final class ExtensionRoutes {
                 .headers()
                 .forEach((name, value) ->
                         headers.merge(name.toLowerCase(Locale.ROOT), value, (first, next) -> first + ", " + next));
-        headers.keySet().removeAll(CREDENTIALS);
+        headers.keySet().removeAll(CREDENTIAL_HEADERS);
         headers.put(ExtensionRequest.ORIGIN, serverUrl);
         headers.put(ExtensionRequest.METHOD, exchange.request().method().name());
         return headers;
     }
 
-    /** On the thread of the handler. */
-    private Answer encode(CommandSpec command, ExtensionReply reply, HttpServerExchange exchange) {
+    /** Converts a reply to an HTTP response. Runs on the handler's thread. */
+    private Response encode(CommandSpec command, ExtensionReply reply, HttpServerExchange exchange) {
         return switch (reply) {
-            case ExtensionReply.Value value -> new Answer(value.status(), Map.of(), calls.text(value));
+            case ExtensionReply.Value value -> new Response(value.status(), Map.of(), dispatcher.encodeJson(value));
             case ExtensionReply.Bytes bytes -> {
                 byte[] body = new byte[bytes.body().remaining()];
                 bytes.body().duplicate().get(body);
-                yield new Answer(bytes.status(), bytes.headers(), body);
+                yield new Response(bytes.status(), bytes.headers(), body);
             }
             case ExtensionReply.Stream stream -> {
-                Answer head = new Answer(stream.status(), stream.headers(), new byte[0]);
+                Response head = new Response(stream.status(), stream.headers(), new byte[0]);
                 if (exchange.isHead()) {
                     yield head;
                 }
                 byte[] rest = new ResponseBodyStream(
-                                exchange, () -> head.put(exchange), () -> calls.isStarving(command))
+                                exchange, () -> head.writeTo(exchange), () -> dispatcher.isStarving(command))
                         .fill(stream.writer());
-                yield new Answer(stream.status(), stream.headers(), rest);
+                yield new Response(stream.status(), stream.headers(), rest);
             }
         };
     }

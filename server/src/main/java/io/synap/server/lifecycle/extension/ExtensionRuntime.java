@@ -18,7 +18,7 @@ public final class ExtensionRuntime {
     private final List<ExtensionService> services = new ArrayList<>();
     private final Map<CommandSpec, ExtensionHandler> handlers = new HashMap<>();
 
-    /** Starts nothing. */
+    /** Creates the services without starting them. */
     ExtensionRuntime(ExtensionContext context) {
         this.context = context;
         for (Extension extension : ExtensionRegistry.ALL) {

@@ -17,72 +17,72 @@ import org.slf4j.LoggerFactory;
 final class ExtensionSubscriptionPoller<T> {
     static final int SUBSCRIPTIONS_MAX = 200;
 
-    private final ExtensionHost service;
+    private final ExtensionHost host;
     private final SubscriptionSink sink;
     private final Function<LogProjectStore, T> query;
     private final Consumer<T> consumer;
-    private final Consumer<SynapException> ended;
+    private final Consumer<SynapException> onEnd;
 
-    private boolean asked;
+    private boolean isPollPending;
     private boolean closed;
 
     /** @throws SynapException TOO_MANY_SUBSCRIPTIONS */
     ExtensionSubscriptionPoller(
-            ExtensionHost service,
+            ExtensionHost host,
             SubscriptionSink sink,
             Function<LogProjectStore, T> query,
             Consumer<T> consumer,
-            Consumer<SynapException> ended) {
-        this.service = service;
+            Consumer<SynapException> onEnd) {
+        this.host = host;
         this.sink = sink;
         this.query = query;
         this.consumer = consumer;
-        this.ended = ended;
-        if (!service.pollerPermits().tryAcquire()) {
+        this.onEnd = onEnd;
+        if (!host.pollerPermits().tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS,
-                    "a server has at most " + SUBSCRIPTIONS_MAX + " streams of windows and tails of all projects");
+                    "a server has at most " + SUBSCRIPTIONS_MAX + " metric streams and all-project log tails");
         }
     }
 
     /** Schedules one poll after this delay, unless one is pending. */
-    void schedulePoll(long pauseMillis) {
-        if (!asked && !closed) {
-            asked = true;
-            var _ = sink.loop().schedule(this::run, pauseMillis, TimeUnit.MILLISECONDS);
+    void schedulePoll(long delayMillis) {
+        if (!isPollPending && !closed) {
+            isPollPending = true;
+            var _ = sink.loop().schedule(this::poll, delayMillis, TimeUnit.MILLISECONDS);
         }
     }
 
-    private void run() {
+    private void poll() {
         if (!closed) {
-            var _ = service.read(query).whenCompleteAsync(this::answered, sink.loop());
+            var _ = host.read(query).whenCompleteAsync(this::onResult, sink.loop());
         }
     }
 
-    private void answered(T answer, @Nullable Throwable failure) {
-        asked = false;
+    private void onResult(T result, @Nullable Throwable failure) {
+        isPollPending = false;
         if (closed) {
             return;
         }
         try {
             switch (failure) {
-                case null -> consumer.accept(answer);
+                case null -> consumer.accept(result);
                 case SynapException busy when busy.code() == ErrorCode.TOO_MANY_REQUESTS -> schedulePoll(1000);
-                case SynapException known -> ended.accept(known);
+                case SynapException error -> onEnd.accept(error);
                 default -> {
                     LoggerFactory.getLogger(ExtensionSubscriptionPoller.class).error("a subscription failed", failure);
-                    ended.accept(new SynapException(ErrorCode.INTERNAL));
+                    onEnd.accept(new SynapException(ErrorCode.INTERNAL));
                 }
             }
-        } catch (SynapException refused) {
-            ended.accept(refused);
+        } catch (SynapException e) {
+            onEnd.accept(e);
         }
     }
 
     void close() {
         if (!closed) {
             closed = true;
-            service.pollerPermits().release();
+            host.pollerPermits().release();
         }
     }
 }

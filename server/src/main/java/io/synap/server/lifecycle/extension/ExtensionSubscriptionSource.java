@@ -3,7 +3,7 @@ package io.synap.server.lifecycle.extension;
 import io.synap.server.core.dispatch.SubscriptionSource;
 import io.synap.server.core.value.RequestParameters;
 
-/** A subscription to data of the extensions, which lies in one shard. Confined to one event loop. */
+/** A source of subscriptions to extension data, which is all stored in one shard. Confined to one event loop. */
 interface ExtensionSubscriptionSource extends SubscriptionSource {
     @Override
     default long shards(RequestParameters arguments) {

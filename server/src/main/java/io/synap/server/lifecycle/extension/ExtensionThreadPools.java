@@ -23,12 +23,12 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The thread pools of the extensions' handlers. Lines, uploads, reads, changes, streams, slow commands and public
- * routes each have their own, so that one kind cannot hold up another. Threads exist only while they are used.
- * Thread-safe.
+ * The thread pools of the extensions' handlers. Log ingestion, uploads, reads, configuration changes, exports, slow
+ * commands and public routes each have their own pool (a bulkhead), so that one kind cannot delay another. Idle threads
+ * time out. Thread-safe.
  */
 final class ExtensionThreadPools {
-    /** Requests of one kind that run or wait for a thread. */
+    /** The maximum number of running and queued requests of one kind. */
     static final int REQUESTS_MAX = 1024;
 
     private static final long IDLE_SECONDS = 30;
@@ -37,7 +37,7 @@ final class ExtensionThreadPools {
     private static final long EXPORT_BUDGET_BYTES = 4 << 20;
 
     /** Most of these threads wait for the disk, and one fsync serves them all. */
-    private final Pool lines = new Pool("lines", 16, REQUESTS_MAX, "too many requests with log lines at once");
+    private final Pool ingest = new Pool("lines", 16, REQUESTS_MAX, "too many requests with log lines at once");
 
     private final Pool reads = new Pool("reads", 4, REQUESTS_MAX, "too many requests that read logs at once");
     private final Pool changes = new Pool("changes", 8, REQUESTS_MAX, "too many changes of projects at once");
@@ -45,8 +45,8 @@ final class ExtensionThreadPools {
     /** Most of these threads wait for another server. */
     private final Pool slow =
             new Pool("slow", 32, 512, "too many slow requests, such as those to an AI model, at once");
-    /** Clients without a login must not hold up those with one. */
-    private final Pool guests = new Pool("guests", 8, 128, "too many requests for shared reports at once");
+    /** The pool for unauthenticated clients, which must not delay authenticated clients. */
+    private final Pool anonymous = new Pool("guests", 8, 128, "too many requests for shared reports at once");
 
     private final Pool uploads;
 
@@ -55,17 +55,17 @@ final class ExtensionThreadPools {
     private static final class Pool {
         final ThreadPoolExecutor threads;
 
-        final FairRequestQueue waiting;
+        final FairRequestQueue queue;
 
-        final String refusal;
+        final String refusalMessage;
 
-        Pool(String name, int threadsMax, int requestsMax, String refusal) {
-            this(name, threadsMax, 0, requestsMax, refusal);
+        Pool(String name, int threadsMax, int requestsMax, String refusalMessage) {
+            this(name, threadsMax, 0, requestsMax, refusalMessage);
         }
 
-        Pool(String name, int threadsMax, int reservedThreads, int requestsMax, String refusal) {
-            this.refusal = refusal;
-            waiting = new FairRequestQueue(threadsMax, reservedThreads, requestsMax);
+        Pool(String name, int threadsMax, int reservedThreads, int requestsMax, String refusalMessage) {
+            this.refusalMessage = refusalMessage;
+            queue = new FairRequestQueue(threadsMax, reservedThreads, requestsMax);
             threads = new ThreadPoolExecutor(
                     threadsMax,
                     threadsMax,
@@ -91,55 +91,55 @@ final class ExtensionThreadPools {
             return uploads;
         }
         if (command.has(RedisCommandFlag.NO_AUTH)) {
-            return guests;
+            return anonymous;
         }
         if (command.waits()) {
             return command.has(CommandTrait.SLOW) ? slow : streams;
         }
-        return command.permission() == Permission.WRITE ? lines : command.writes() ? changes : reads;
+        return command.permission() == Permission.WRITE ? ingest : command.writes() ? changes : reads;
     }
 
-    /** Never waits. The result fails with a SynapException, unless the failure is a defect. */
+    /** Queues a handler without blocking. The result fails with a SynapException, unless the cause is a bug. */
     <T> CompletableFuture<T> run(CommandSpec command, String project, Callable<T> handler) {
         Pool pool = poolOf(command);
 
         CompletableFuture<T> result = new CompletableFuture<>();
-        boolean waits = pool.waiting.offer(project, () -> {
+        boolean queued = pool.queue.offer(project, () -> {
             try {
                 result.complete(call(pool, project, handler));
-            } catch (Throwable failed) { // the caller must get an answer after an Error too
-                result.completeExceptionally(reason(failed));
+            } catch (Throwable failure) { // the caller must get an answer after an Error too
+                result.completeExceptionally(mapFailure(failure));
             }
         });
-        if (!waits) {
-            return refusal(pool);
+        if (!queued) {
+            return refuse(pool);
         }
         dispatch(pool);
         return result;
     }
 
-    /** Starts the requests that may run. After the close, they only answer with SHUTTING_DOWN. */
+    /** Starts the queued requests that may run. After {@link #close}, they fail with SHUTTING_DOWN. */
     private void dispatch(Pool pool) {
-        for (Runnable next; (next = closed ? pool.waiting.pollAny() : pool.waiting.poll()) != null; ) {
+        for (Runnable next; (next = closed ? pool.queue.pollAny() : pool.queue.poll()) != null; ) {
             try {
                 pool.threads.execute(next);
-            } catch (RejectedExecutionException stopped) {
+            } catch (RejectedExecutionException e) {
                 next.run();
             }
         }
     }
 
     boolean isStarving(CommandSpec command) {
-        return poolOf(command).waiting.isStarving();
+        return poolOf(command).queue.isStarving();
     }
 
-    private <T> CompletableFuture<T> refusal(Pool pool) {
-        (pool == uploads ? LimitHitCounter.LOG_UPLOADS : LimitHitCounter.LOG_REQUESTS).reached();
+    private <T> CompletableFuture<T> refuse(Pool pool) {
+        (pool == uploads ? LimitHitCounter.LOG_UPLOADS : LimitHitCounter.LOG_REQUESTS).recordHit();
         return CompletableFuture.failedFuture(
-                new SynapException(ErrorCode.TOO_MANY_REQUESTS, pool.refusal + "; retry later"));
+                new SynapException(ErrorCode.TOO_MANY_REQUESTS, pool.refusalMessage + "; retry later"));
     }
 
-    /** The slot is free before the client has the answer. */
+    /** Runs the handler, and frees its slot before the client gets the response. */
     private <T> T call(Pool pool, String project, Callable<T> handler) throws Exception {
         try {
             if (closed) {
@@ -147,53 +147,56 @@ final class ExtensionThreadPools {
             }
             return handler.call();
         } finally {
-            pool.waiting.ended(project);
+            pool.queue.release(project);
             if (!closed) {
                 dispatch(pool);
             }
         }
     }
 
-    private Throwable reason(Throwable failed) {
-        return switch (failed) {
-            case SynapException cut
-            when closed && cut.code() == ErrorCode.MALFORMED -> new SynapException(ErrorCode.SHUTTING_DOWN);
-            case SynapException known -> known;
-            case SynapClientException refused -> ofClient(refused);
+    private Throwable mapFailure(Throwable failure) {
+        return switch (failure) {
+            case SynapException truncated
+            when closed && truncated.code() == ErrorCode.MALFORMED -> new SynapException(ErrorCode.SHUTTING_DOWN);
+            case SynapException error -> error;
+            case SynapClientException clientFailure -> mapClientFailure(clientFailure);
             case IOException _ when closed -> new SynapException(ErrorCode.SHUTTING_DOWN);
-            case SocketTimeoutException late ->
-                new SynapException(ErrorCode.REQUEST_TIMEOUT, String.valueOf(late.getMessage()));
-            case IOException unread ->
-                new SynapException(ErrorCode.MALFORMED, "the body cannot be read: " + unread.getMessage());
-            default -> failed;
+            case SocketTimeoutException timeout ->
+                new SynapException(ErrorCode.REQUEST_TIMEOUT, String.valueOf(timeout.getMessage()));
+            case IOException readFailure ->
+                new SynapException(ErrorCode.MALFORMED, "the body cannot be read: " + readFailure.getMessage());
+            default -> failure;
         };
     }
 
-    private static Throwable ofClient(SynapClientException refused) {
-        SynapException known = StorageErrorMapper.of(refused);
-        return known.code() == ErrorCode.INTERNAL ? refused : known;
+    private static Throwable mapClientFailure(SynapClientException clientFailure) {
+        SynapException error = StorageErrorMapper.of(clientFailure);
+        return error.code() == ErrorCode.INTERNAL ? clientFailure : error;
     }
 
-    /** Refuses what has not started and ends what can take long. Other handlers are interrupted after this time. */
+    /**
+     * Refuses queued requests and interrupts long-running handlers. The other handlers are interrupted after the grace
+     * period.
+     */
     void close(Duration grace) {
         closed = true;
-        List<Pool> all = List.of(lines, changes, reads, guests, uploads, streams, slow);
-        all.forEach(pool -> pool.threads.shutdown());
-        all.forEach(this::dispatch);
+        List<Pool> pools = List.of(ingest, changes, reads, anonymous, uploads, streams, slow);
+        pools.forEach(pool -> pool.threads.shutdown());
+        pools.forEach(this::dispatch);
         List.of(uploads, streams, slow)
                 .forEach(pool -> pool.threads.shutdownNow().forEach(Runnable::run));
         long deadline = System.nanoTime() + grace.toNanos();
-        for (Pool pool : all) {
-            if (!awaitEnd(pool.threads, Duration.ofNanos(deadline - System.nanoTime()))) {
+        for (Pool pool : pools) {
+            if (!awaitTermination(pool.threads, Duration.ofNanos(deadline - System.nanoTime()))) {
                 pool.threads.shutdownNow().forEach(Runnable::run);
             }
         }
     }
 
-    static boolean awaitEnd(ExecutorService threads, Duration wait) {
+    static boolean awaitTermination(ExecutorService threads, Duration timeout) {
         try {
-            return threads.awaitTermination(wait.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException hurried) {
+            return threads.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }

@@ -9,41 +9,41 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that wait for a thread. Projects are served round-robin, and some threads and queue slots are reserved for
- * projects that have none, so one with many requests delays only itself. Thread-safe.
+ * A fair queue of requests that wait for a thread. Projects are served round-robin. Some threads and queue slots are
+ * reserved for projects that have none, so a project with many requests delays only itself. Thread-safe.
  */
 final class FairRequestQueue {
     private final int threads;
     private final int reservedThreads;
     private final int requestsMax;
 
-    /** The project whose turn is next comes first. */
+    /** The queued requests by project, in round-robin order. */
     private final Map<String, Queue<Runnable>> waiting = new LinkedHashMap<>();
 
     private final Map<String, Integer> running = new HashMap<>();
     private int busyThreads;
     private int requests;
 
-    /** @param requestsMax that run or wait */
+    /** @param requestsMax the maximum number of running and queued requests */
     FairRequestQueue(int threads, int reservedThreads, int requestsMax) {
         this.threads = threads;
         this.reservedThreads = reservedThreads;
         this.requestsMax = requestsMax;
     }
 
-    /** False if too many requests wait. */
+    /** Queues a request. Returns false if the queue or the project's share of it is full. */
     synchronized boolean offer(String project, Runnable request) {
-        Queue<Runnable> own = waiting.getOrDefault(project, new ArrayDeque<>());
-        int limit = own.isEmpty() ? requestsMax : Math.max(threads, requestsMax / 4 * 3);
-        if (requests >= limit || own.size() >= Math.max(threads, requestsMax / 2)) {
+        Queue<Runnable> projectQueue = waiting.getOrDefault(project, new ArrayDeque<>());
+        int limit = projectQueue.isEmpty() ? requestsMax : Math.max(threads, requestsMax / 4 * 3);
+        if (requests >= limit || projectQueue.size() >= Math.max(threads, requestsMax / 2)) {
             return false;
         }
         requests++;
-        waiting.put(project, own);
-        return own.add(request);
+        waiting.put(project, projectQueue);
+        return projectQueue.add(request);
     }
 
-    /** The next request that may run, which must call {@link #ended}; null if there is none. */
+    /** Returns the next request that may run, or null. The request must call {@link #release} when it finishes. */
     synchronized @Nullable Runnable poll() {
         if (busyThreads >= threads) {
             return null;
@@ -55,28 +55,28 @@ final class FairRequestQueue {
                 .orElse(null);
     }
 
-    /** As {@link #poll}, whether a thread is free or not. */
+    /** Like {@link #poll}, but even if no thread is free. */
     synchronized @Nullable Runnable pollAny() {
         return waiting.keySet().stream().findFirst().map(this::start).orElse(null);
     }
 
     private Runnable start(String project) {
-        Queue<Runnable> own = Objects.requireNonNull(waiting.remove(project));
-        if (own.size() > 1) {
-            waiting.put(project, own);
+        Queue<Runnable> projectQueue = Objects.requireNonNull(waiting.remove(project));
+        if (projectQueue.size() > 1) {
+            waiting.put(project, projectQueue);
         }
         busyThreads++;
         running.merge(project, 1, Integer::sum);
-        return own.remove();
+        return projectQueue.remove();
     }
 
-    synchronized void ended(String project) {
+    synchronized void release(String project) {
         requests--;
         busyThreads--;
         running.computeIfPresent(project, (_, count) -> count == 1 ? null : count - 1);
     }
 
-    /** Whether a project waits that has no thread. */
+    /** Returns whether all threads are busy while a project without a thread is waiting. */
     synchronized boolean isStarving() {
         return busyThreads >= threads && !running.keySet().containsAll(waiting.keySet());
     }

@@ -31,33 +31,36 @@ import org.slf4j.LoggerFactory;
 final class HttpAccessLogWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpAccessLogWriter.class);
 
-    /** Those that wait for the thread. */
+    /** The maximum number of queued batches. */
     private static final int BATCHES_MAX = 64;
 
-    /** Each append wakes several threads, which costs as much as encoding thousands of records. */
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /**
+     * The interval between appends. Each append wakes several threads, which costs as much as encoding thousands of
+     * records.
+     */
+    private static final long APPEND_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** So many batches end the pause. */
+    /** The number of queued batches that triggers an immediate append. */
     private static final int BATCHES_URGENT = BATCHES_MAX / 4;
 
-    private final ExtensionHost service;
+    private final ExtensionHost host;
     private final ApiMonitorSettings settings;
     private final RequestIngestCounters counters;
     private final AccessRecordSink.Options options;
-    private final BlockingQueue<RequestRecordEncoder> waiting = new ArrayBlockingQueue<>(BATCHES_MAX);
+    private final BlockingQueue<RequestRecordEncoder> queue = new ArrayBlockingQueue<>(BATCHES_MAX);
     private final AtomicBoolean isScheduled = new AtomicBoolean();
-    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
             1,
             Thread.ofPlatform().name("synap-monitor-edge").daemon().factory(),
             new ThreadPoolExecutor.DiscardPolicy());
-    private volatile long pauseEndNanos = System.nanoTime();
+    private volatile long nextAppendNanos = System.nanoTime();
 
     /** Whether the last append has failed. Only the first of a series is logged. */
     private volatile boolean isFailing;
 
     HttpAccessLogWriter(
-            ExtensionHost service, ApiMonitorSettings settings, RequestIngestCounters counters, Clock clock) {
-        this.service = service;
+            ExtensionHost host, ApiMonitorSettings settings, RequestIngestCounters counters, Clock clock) {
+        this.host = host;
         this.settings = settings;
         this.counters = counters;
         this.options = new AccessRecordSink.Options(
@@ -68,7 +71,7 @@ final class HttpAccessLogWriter {
                         .filter(name -> !name.isEmpty())
                         .toList(),
                 clock);
-        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     AccessRecordSink newSink() {
@@ -110,46 +113,46 @@ final class HttpAccessLogWriter {
         }
     }
 
-    /** Takes a batch, or counts its records as dropped. It never waits. */
+    /** Queues a batch, or counts its records as dropped. Never blocks. */
     private void submit(RequestRecordEncoder batch) {
-        if (!service.mayRun()) {
+        if (!host.mayRun()) {
             counters.notWritable.add(batch.count());
-        } else if (!waiting.offer(batch)) {
+        } else if (!queue.offer(batch)) {
             counters.overflowed.add(batch.count());
         } else if (isScheduled.compareAndSet(false, true)) {
-            var _ = thread.schedule(this::store, pauseEndNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-        } else if (waiting.size() == BATCHES_URGENT) {
-            thread.execute(this::store);
+            var _ = executor.schedule(this::appendQueued, nextAppendNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } else if (queue.size() == BATCHES_URGENT) {
+            executor.execute(this::appendQueued);
         }
     }
 
-    private void store() {
-        pauseEndNanos = System.nanoTime() + PAUSE_NANOS;
+    private void appendQueued() {
+        nextAppendNanos = System.nanoTime() + APPEND_INTERVAL_NANOS;
         isScheduled.set(false);
         List<RequestRecordEncoder> batches = new ArrayList<>();
-        if (waiting.drainTo(batches) == 0) {
+        if (queue.drainTo(batches) == 0) {
             return;
         }
         long count = batches.stream().mapToLong(RequestRecordEncoder::count).sum();
         try {
-            service.runtime().get(ApiMonitoringService.class).appendAccessRecords(batches);
-            counters.received("edge", count);
+            host.runtime().get(ApiMonitoringService.class).appendAccessRecords(batches);
+            counters.addReceived("edge", count);
             isFailing = false;
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             counters.failed.add(count);
-            if (!isFailing && !thread.isShutdown()) {
-                LOG.warn("the records of monitor.paths cannot be stored: {}", failed.toString());
+            if (!isFailing && !executor.isShutdown()) {
+                LOG.warn("the records of monitor.paths cannot be stored: {}", e.toString());
             }
             isFailing = true;
         }
     }
 
-    /** Stores what the loops have handed over, within this time. */
+    /** Appends the queued batches, waiting at most for the grace period. */
     void close(Duration grace) {
-        thread.execute(this::store);
-        thread.shutdown();
-        if (!ExtensionThreadPools.awaitEnd(thread, grace)) {
-            thread.shutdownNow();
+        executor.execute(this::appendQueued);
+        executor.shutdown();
+        if (!ExtensionThreadPools.awaitTermination(executor, grace)) {
+            executor.shutdownNow();
         }
     }
 }

@@ -23,9 +23,11 @@ import org.jspecify.annotations.Nullable;
 /** Sends the updates of a {@link LiveTailSubscription} as fast as its client receives them. Confined to its event loop. */
 final class LiveTailSender implements SubscriptionHandle {
     /**
+     * The parameters of a tail.
+     *
      * @param recovered whether the project still has all records after the client's cursor
-     * @param loki the request of a client of Loki; null for other clients
-     * @param isAlone false among the tails of several projects, whose events have no cursors
+     * @param loki the request of a Loki client; null for other clients
+     * @param isSingleProject false if the tail is part of a multi-project tail, whose events have no cursors
      */
     record Start(
             String project,
@@ -33,9 +35,12 @@ final class LiveTailSender implements SubscriptionHandle {
             LiveTailCursor cursor,
             boolean recovered,
             @Nullable LokiTailRequest loki,
-            boolean isAlone) {}
+            boolean isSingleProject) {}
 
-    /** A message of Loki's tail, with several entries. Loki has no form for a gap but that of dropped entries. */
+    /**
+     * A Loki tail message with several entries. A gap is reported as {@code dropped_entries}, Loki's only way to
+     * express it.
+     */
     private static final class LokiTailEvent extends SubscriptionEvent {
         private static final int BYTES_MAX = 64 << 10;
 
@@ -43,12 +48,12 @@ final class LiveTailSender implements SubscriptionHandle {
         private final List<byte[]> streams = new ArrayList<>();
         private boolean hasGap;
 
-        /** Takes the first updates. */
-        LokiTailEvent(LokiTailRequest request, ArrayDeque<LiveTailSubscription.Update> waiting) {
+        /** Removes updates from the head of the queue, up to the size limit. */
+        LokiTailEvent(LokiTailRequest request, ArrayDeque<LiveTailSubscription.Update> pending) {
             super("entries", null);
             this.request = request;
-            for (int bytes = 0; bytes < BYTES_MAX && !waiting.isEmpty(); ) {
-                byte[] json = waiting.remove().json();
+            for (int bytes = 0; bytes < BYTES_MAX && !pending.isEmpty(); ) {
+                byte[] json = pending.remove().json();
                 if (json == null) {
                     hasGap = true;
                 } else {
@@ -59,8 +64,8 @@ final class LiveTailSender implements SubscriptionHandle {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
-            if (request.categorizes()) {
+        protected void writeFields(ResultEncoder out) {
+            if (request.categorizesLabels()) {
                 out.name("encodingFlags").beginArray().text(LokiApi.CATEGORIZE).endArray();
             }
             out.name("streams").beginArray();
@@ -86,7 +91,7 @@ final class LiveTailSender implements SubscriptionHandle {
         Event(LiveTailSubscription.Update update, Start start) {
             super(
                     update.json() == null ? "gap" : "log-update",
-                    start.isAlone() ? update.cursor().text() : null);
+                    start.isSingleProject() ? update.cursor().text() : null);
             this.project = start.project();
             this.update = update;
         }
@@ -97,7 +102,7 @@ final class LiveTailSender implements SubscriptionHandle {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             byte[] json = update.json();
             if (json != null) {
                 out.name("record").verbatim(json);
@@ -111,8 +116,8 @@ final class LiveTailSender implements SubscriptionHandle {
     private final ShardAccessor access;
     private final Start start;
     private final LiveTailSubscription tail;
-    private final ArrayDeque<LiveTailSubscription.Update> waiting = new ArrayDeque<>();
-    private boolean asked;
+    private final ArrayDeque<LiveTailSubscription.Update> pending = new ArrayDeque<>();
+    private boolean isFetching;
     private boolean closed;
 
     LiveTailSender(LiveTailService tails, SubscriptionSink sink, ShardAccessor access, Start start) {
@@ -120,9 +125,9 @@ final class LiveTailSender implements SubscriptionHandle {
         this.access = access;
         this.start = start;
         LokiTailRequest loki = start.loki();
-        Supplier<LiveTailSubscription.RecordFormat> form =
-                () -> loki == null ? LiveTailSubscription.RecordFormat.RECORDS : loki.form();
-        this.tail = tails.open(start.project(), start.filters(), start.cursor(), form, new Listener(sink.loop()));
+        Supplier<LiveTailSubscription.RecordFormat> format =
+                () -> loki == null ? LiveTailSubscription.RecordFormat.RECORDS : loki.recordFormat();
+        this.tail = tails.open(start.project(), start.filters(), start.cursor(), format, new Listener(sink.loop()));
     }
 
     @Override
@@ -130,7 +135,7 @@ final class LiveTailSender implements SubscriptionHandle {
         out.name("project").text(start.project()).name("cursor").text(cursor());
         out.name("recovered").flag(start.recovered());
         if (start.loki() != null) {
-            // Its clients expect this in every message.
+            // Loki clients expect this field in every message.
             out.name("streams").beginArray().endArray();
         }
     }
@@ -142,19 +147,19 @@ final class LiveTailSender implements SubscriptionHandle {
 
     @Override
     public void resume() {
-        int before = waiting.size();
+        int before = pending.size();
         // Without capacity, the sink calls this method again when it has some.
-        while (!waiting.isEmpty() && sink.capacity() > 0) {
+        while (!pending.isEmpty() && sink.capacity() > 0) {
             LokiTailRequest loki = start.loki();
-            sink.send(loki == null ? new Event(waiting.remove(), start) : new LokiTailEvent(loki, waiting));
+            sink.send(loki == null ? new Event(pending.remove(), start) : new LokiTailEvent(loki, pending));
         }
-        if (waiting.size() < before) {
+        if (pending.size() < before) {
             // The tail reads only what is durable.
             sink.flush(0);
         }
-        // The first update can have any size, so it must not wait here.
-        if (waiting.isEmpty() && !asked && !closed && sink.capacity() > 0) {
-            asked = true;
+        // Fetch only when the sink has capacity: the first update can have any size, so it must not be buffered here.
+        if (pending.isEmpty() && !isFetching && !closed && sink.capacity() > 0) {
+            isFetching = true;
             tail.next();
         }
     }
@@ -163,8 +168,8 @@ final class LiveTailSender implements SubscriptionHandle {
         close();
         try {
             access.ensureServed(1L << ExtensionHost.SHARD);
-        } catch (SynapException moved) {
-            sink.end(moved);
+        } catch (SynapException e) {
+            sink.end(e);
             return;
         }
         sink.end(reason);
@@ -173,11 +178,11 @@ final class LiveTailSender implements SubscriptionHandle {
     @Override
     public void close() {
         closed = true;
-        waiting.clear();
+        pending.clear();
         tail.close();
     }
 
-    /** Hands over from the thread of the tails to the event loop. */
+    /** Moves callbacks from the tail service's thread to the event loop. */
     private final class Listener implements LiveTailSubscription.Listener {
         private final Executor loop;
 
@@ -188,8 +193,8 @@ final class LiveTailSender implements SubscriptionHandle {
         @Override
         public void updates(List<LiveTailSubscription.Update> updates) {
             onLoop(() -> {
-                asked = false;
-                waiting.addAll(updates);
+                isFetching = false;
+                pending.addAll(updates);
                 resume();
             });
         }
@@ -199,14 +204,14 @@ final class LiveTailSender implements SubscriptionHandle {
             onLoop(() -> end(reason));
         }
 
-        private void onLoop(Runnable step) {
+        private void onLoop(Runnable task) {
             try {
                 loop.execute(() -> {
                     if (!closed) {
-                        step.run();
+                        task.run();
                     }
                 });
-            } catch (RejectedExecutionException stopped) {
+            } catch (RejectedExecutionException e) {
                 tail.close();
             }
         }

@@ -34,7 +34,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 
-/** Opens live tails of projects. The start is fixed here, so a tail misses nothing after its answer. Confined to one event loop. */
+/**
+ * Opens live tails of log projects. The start position is resolved before the response is sent, so a tail misses no
+ * later record. Confined to one event loop.
+ */
 public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSource {
 
     private static final CommandSpec COMMAND = LogSearchDescriptors.SUBSCRIBE;
@@ -43,40 +46,40 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
     private static final FieldSchema ALL_QUERY = FieldSchema.of(ExtensionCommandFields.PROJECT.optional(), ARGUMENTS);
     private static final FieldSchema LOKI_ARGUMENTS = LokiDescriptors.LOKI_TAIL_QUERY;
 
-    private final ExtensionHost service;
+    private final ExtensionHost host;
     private final StreamHandlerRegistry rooms;
     private final ShardAccessor access;
     private final NativeByteString name = new NativeByteString();
 
     /** Adds its commands to the registry. */
     public LiveTailSubscriptionSource(
-            ExtensionHost service, StreamHandlerRegistry rooms, ShardAccessor access, CommandRegistry commands) {
-        this.service = service;
+            ExtensionHost host, StreamHandlerRegistry rooms, ShardAccessor access, CommandRegistry commands) {
+        this.host = host;
         this.rooms = rooms;
         this.access = access;
-        commands.add(COMMAND, call -> call.live().subscribe(call, this))
+        commands.add(COMMAND, call -> call.subscriberSession().subscribe(call, this))
                 .add(LogSearchDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::leave);
     }
 
-    public List<SubscriptionRoute> livePaths() {
+    public List<SubscriptionRoute> subscriptionRoutes() {
         String path = ExtensionDescriptorFactory.PROJECT_PATH + "/logs/stream";
-        String about = "The records of a project as they arrive.";
+        String description = "The records of a project as they arrive.";
         return List.of(
-                SubscriptionRoute.events(COMMAND, path, ARGUMENTS, about, this),
-                SubscriptionRoute.webSocket(COMMAND, path, ARGUMENTS, about, this),
+                SubscriptionRoute.events(COMMAND, path, ARGUMENTS, description, this),
+                SubscriptionRoute.webSocket(COMMAND, path, ARGUMENTS, description, this),
                 SubscriptionRoute.events(
                         COMMAND,
                         "/api/v1/logs/stream",
                         ALL_QUERY,
                         "The records of all projects that the caller may read, as they arrive.",
-                        new ForAll()),
-                new ForLoki(true).path(),
-                new ForLoki(false).path());
+                        new AllProjectsSource()),
+                new LokiSource(true).route(),
+                new LokiSource(false).route());
     }
 
     @Override
     public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
-        service.ensureEnabled();
+        host.ensureEnabled();
         call.name(0, name, "project");
         String project = new String(name.toArray(), StandardCharsets.UTF_8);
         ExtensionCaller.require(call.identity(), Permission.READ, project);
@@ -84,40 +87,40 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
         return open(project, filters, true, sink);
     }
 
-    private SubscriptionHandle open(String project, ObjectNode filters, boolean isAlone, SubscriptionSink sink) {
+    private SubscriptionHandle open(String project, ObjectNode filters, boolean isSingleProject, SubscriptionSink sink) {
         String cursor = filters.path("cursor").asText("");
         LiveTailCursor resumed = cursor.isEmpty() ? null : LiveTailCursor.parse(cursor);
         String from = filters.path("from").asText("");
         ObjectNode start = JsonNodeFactory.instance.objectNode();
         if (resumed != null) {
-            start.put("cursor", resumed.ofRoom());
+            start.put("cursor", resumed.roomCursor());
         } else if (!Set.of("", "next").contains(from)) {
             start.put("time", from);
         }
-        StreamHandlerRegistry.Start found = start(project, start);
-        int index = resumed != null && found.recovered() ? resumed.index() : 0;
+        StreamHandlerRegistry.Start position = resolveStart(project, start);
+        int index = resumed != null && position.recovered() ? resumed.index() : 0;
         return new LiveTailSender(
-                service.tails(),
+                host.tails(),
                 sink,
                 access,
                 new LiveTailSender.Start(
                         project,
                         filters.remove(List.of("cursor", "from")),
-                        new LiveTailCursor(found.epoch(), found.offset(), index),
-                        found.recovered(),
+                        new LiveTailCursor(position.epoch(), position.offset(), index),
+                        position.recovered(),
                         null,
-                        isAlone));
+                        isSingleProject));
     }
 
-    /** The tail of all projects, or of the one in the query. */
-    private final class ForAll implements ExtensionSubscriptionSource {
+    /** Tails all projects, or only the project that the query names. */
+    private final class AllProjectsSource implements ExtensionSubscriptionSource {
 
         @Override
         public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
             if (call.arguments().has("project")) {
                 return LiveTailSubscriptionSource.this.open(call, sink);
             }
-            service.ensureEnabled();
+            host.ensureEnabled();
             ObjectNode filters = ExtensionDispatcher.copy(call.arguments().fields(), ARGUMENTS);
             if (filters.has("cursor")) {
                 throw JsonObjectReader.invalid("only the tail of one project has a cursor; continue with 'from'");
@@ -125,59 +128,59 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
             String from = filters.path("from").asText("");
             if (!from.equals("first")) {
                 long now = access.toWall(access.now());
-                from = Long.toString(Set.of("", "next").contains(from) ? now : ListQuerySchema.millis("from", from));
+                from = Long.toString(Set.of("", "next").contains(from) ? now : ListQuerySchema.parseMillis("from", from));
             }
             var _ = LogRecordQuery.filter(filters.without("from"));
             ClientIdentity identity = call.identity();
             return new MultiProjectLiveTail(
-                    service,
+                    host,
                     sink,
                     LogRecordQuery.projects(filters)
                             .and(project -> ExtensionCaller.may(identity, Permission.READ, project)),
                     from,
-                    (project, start, part) -> LiveTailSubscriptionSource.this.open(
-                            project, filters.deepCopy().put("from", start), false, part));
+                    (project, start, projectSink) -> LiveTailSubscriptionSource.this.open(
+                            project, filters.deepCopy().put("from", start), false, projectSink));
         }
     }
 
     /** The tail of Loki's API. */
-    private final class ForLoki implements ExtensionSubscriptionSource {
-        private final boolean inPath;
+    private final class LokiSource implements ExtensionSubscriptionSource {
+        private final boolean isProjectInPath;
 
-        ForLoki(boolean inPath) {
-            this.inPath = inPath;
+        LokiSource(boolean isProjectInPath) {
+            this.isProjectInPath = isProjectInPath;
         }
 
-        SubscriptionRoute path() {
-            String about = "The lines of a LogQL query as they arrive, in the messages of Loki.";
-            FieldSchema query = inPath ? LOKI_ARGUMENTS : LOKI_ARGUMENTS.and(ExtensionCommandFields.PROJECT.optional());
+        SubscriptionRoute route() {
+            String description = "The lines of a LogQL query as they arrive, in Loki's message format.";
+            FieldSchema query = isProjectInPath ? LOKI_ARGUMENTS : LOKI_ARGUMENTS.and(ExtensionCommandFields.PROJECT.optional());
             return SubscriptionRoute.webSocket(
                     COMMAND,
-                    (inPath ? ExtensionDescriptorFactory.PROJECT_PATH : "") + LokiTailRequest.PATH,
+                    (isProjectInPath ? ExtensionDescriptorFactory.PROJECT_PATH : "") + LokiTailRequest.PATH,
                     query,
-                    about,
+                    description,
                     this);
         }
 
         @Override
         public SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
-            service.ensureEnabled();
+            host.ensureEnabled();
             String project = project(call);
             ExtensionCaller.require(call.identity(), Permission.READ, project);
             ObjectNode arguments = ExtensionDispatcher.copy(call.arguments().fields(), LOKI_ARGUMENTS);
             LokiTailRequest request = new LokiTailRequest(arguments, call.upgradeHeader(LokiApi.FLAGS), Instant.now());
-            ObjectNode none = arguments.objectNode();
-            StreamHandlerRegistry.Start found = start(project, none);
-            LiveTailCursor cursor = new LiveTailCursor(found.epoch(), found.offset(), 0);
+            ObjectNode noFilters = arguments.objectNode();
+            StreamHandlerRegistry.Start position = resolveStart(project, noFilters);
+            LiveTailCursor cursor = new LiveTailCursor(position.epoch(), position.offset(), 0);
             return new LiveTailSender(
-                    service.tails(),
+                    host.tails(),
                     sink,
                     access,
-                    new LiveTailSender.Start(project, none, cursor, true, request, true));
+                    new LiveTailSender.Start(project, noFilters, cursor, true, request, true));
         }
 
         private String project(CommandCall call) {
-            if (!inPath && !call.arguments().has("project")) {
+            if (!isProjectInPath && !call.arguments().has("project")) {
                 return LokiApi.project(call.upgradeHeader("x-scope-orgid"));
             }
             call.name(0, name, "project");
@@ -186,17 +189,17 @@ public final class LiveTailSubscriptionSource implements ExtensionSubscriptionSo
     }
 
     /** @throws SynapException PROJECT_NOT_FOUND, INVALID_ARGUMENT */
-    StreamHandlerRegistry.Start start(String project, ObjectNode arguments) {
+    StreamHandlerRegistry.Start resolveStart(String project, ObjectNode arguments) {
         try {
             return rooms.start(LogProjectRooms.RECORDS + project, JsonObjectReader.of(arguments));
-        } catch (SynapException refused) {
-            if (refused.code() == ErrorCode.INVALID_ARGUMENT) {
+        } catch (SynapException e) {
+            if (e.code() == ErrorCode.INVALID_ARGUMENT) {
                 throw JsonObjectReader.invalid(
                         "'from' must be first, next, milliseconds since 1970 or a time of ISO 8601");
             }
-            throw refused.code() == ErrorCode.ROOM_NOT_FOUND
+            throw e.code() == ErrorCode.ROOM_NOT_FOUND
                     ? LiveTailService.notFound(JsonObjectReader.shorten(project))
-                    : refused;
+                    : e;
         }
     }
 }

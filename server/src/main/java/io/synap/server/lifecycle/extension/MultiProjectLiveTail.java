@@ -15,61 +15,65 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The tails of all projects that a client may read, as one subscription. It looks for further projects every second. Confined
- * to its event loop.
+ * Merges the tails of all projects that a client may read into one subscription. It polls for added projects every
+ * second. Confined to its event loop.
  */
 final class MultiProjectLiveTail implements SubscriptionHandle {
-    private static final long PAUSE_MILLIS = 1000;
+    private static final long POLL_INTERVAL_MILLIS = 1000;
 
     /** Opens the tail of one project. */
     interface Opener {
-        /** @param from as the argument of a tail */
+        /** @param from the start position, in the format of a tail's {@code from} argument */
         SubscriptionHandle open(String project, String from, SubscriptionSink sink);
     }
 
-    /** @param millis a project that is missing did not exist at this time */
-    private record Found(long millis, List<String> projects) {}
+    /**
+     * The result of one poll.
+     *
+     * @param millis the time of the poll; a project that is not listed did not exist then
+     */
+    private record ProjectListing(long millis, List<String> projects) {}
 
     private final SubscriptionSink sink;
     private final Opener opener;
-    private final ExtensionSubscriptionPoller<Found> poller;
+    private final ExtensionSubscriptionPoller<ProjectListing> poller;
     private final LinkedHashMap<String, SubscriptionHandle> tails = new LinkedHashMap<>();
     private String from;
 
-    /** @param from where the tails of the projects start that exist already */
+    /** @param from the start position for the projects that already exist */
     MultiProjectLiveTail(
-            ExtensionHost service, SubscriptionSink sink, Predicate<String> wanted, String from, Opener opener) {
+            ExtensionHost host, SubscriptionSink sink, Predicate<String> filter, String from, Opener opener) {
         this.sink = sink;
         this.opener = opener;
         this.from = from;
         this.poller =
-                new ExtensionSubscriptionPoller<>(service, sink, store -> find(store, wanted), this::follow, this::end);
+                new ExtensionSubscriptionPoller<>(host, sink, store -> listProjects(store, filter), this::openMissingTails, this::end);
     }
 
-    private static Found find(LogProjectStore store, Predicate<String> wanted) {
-        return new Found(
+    private static ProjectListing listProjects(LogProjectStore store, Predicate<String> filter) {
+        return new ProjectListing(
                 store.nowMillis(),
-                RequestMetricFeed.limited(
-                        store.metadata().presentProjects().filter(wanted).toList()));
+                RequestMetricFeed.checkProjectLimit(
+                        store.metadata().activeProjectIds().filter(filter).toList()));
     }
 
-    private void follow(Found found) {
-        for (String project : found.projects()) {
+    private void openMissingTails(ProjectListing listing) {
+        for (String project : listing.projects()) {
             if (!tails.containsKey(project)) {
-                Part part = new Part(project);
+                ProjectSink projectSink = new ProjectSink(project);
                 try {
-                    SubscriptionHandle tail = opener.open(project, from, part);
+                    SubscriptionHandle tail = opener.open(project, from, projectSink);
                     tails.put(project, tail);
                     tail.resume();
-                } catch (SynapException refused) {
-                    if (refused.code() != ErrorCode.PROJECT_NOT_FOUND) {
-                        throw refused;
+                } catch (SynapException e) {
+                    if (e.code() != ErrorCode.PROJECT_NOT_FOUND) {
+                        throw e;
                     }
                 }
             }
         }
-        from = Long.toString(found.millis());
-        poller.schedulePoll(PAUSE_MILLIS);
+        from = Long.toString(listing.millis());
+        poller.schedulePoll(POLL_INTERVAL_MILLIS);
     }
 
     @Override
@@ -81,7 +85,7 @@ final class MultiProjectLiveTail implements SubscriptionHandle {
     public void resume() {
         poller.schedulePoll(0);
         List.copyOf(tails.values()).forEach(SubscriptionHandle::resume);
-        // Another project is first the next time, so that a busy one does not take all capacity of a slow client.
+        // Rotates the order, so that a busy project does not use all the capacity of a slow client.
         Map.Entry<String, SubscriptionHandle> first = tails.pollFirstEntry();
         if (first != null) {
             tails.put(first.getKey(), first.getValue());
@@ -100,11 +104,11 @@ final class MultiProjectLiveTail implements SubscriptionHandle {
         tails.clear();
     }
 
-    /** The sink of one tail. The others continue when its project is deleted. */
-    private final class Part implements SubscriptionSink {
+    /** The sink of one project's tail. If that project is deleted, the other tails continue. */
+    private final class ProjectSink implements SubscriptionSink {
         private final String project;
 
-        Part(String project) {
+        ProjectSink(String project) {
             this.project = project;
         }
 
@@ -124,8 +128,8 @@ final class MultiProjectLiveTail implements SubscriptionHandle {
         }
 
         @Override
-        public void flush(long awaited) {
-            sink.flush(awaited);
+        public void flush(long syncPosition) {
+            sink.flush(syncPosition);
         }
 
         @Override

@@ -13,13 +13,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the handlers of each connection one after the other, in the order of their commands. Thread-safe. */
 final class PerConnectionSequencer {
-    /** A WebSocket has a lower limit of its own; clients in the server's process have none. */
+    /**
+     * The maximum number of queued commands per connection. It matters for in-process clients, because a WebSocket has
+     * its own lower limit.
+     */
     private static final int WAITING_MAX = 65_536;
 
-    /** The commands that wait, for each connection that has one running. */
-    private final Map<Long, Queue<Turn<?>>> waiting = new HashMap<>();
+    /** The queued commands by connection id. A connection has an entry while one of its commands runs. */
+    private final Map<Long, Queue<Task<?>>> waiting = new HashMap<>();
 
-    private record Turn<T>(Supplier<CompletableFuture<T>> handler, CompletableFuture<T> result) {
+    private record Task<T>(Supplier<CompletableFuture<T>> handler, CompletableFuture<T> result) {
         CompletableFuture<T> begin() {
             return handler.get().whenComplete((value, failure) -> {
                 var _ = failure == null ? result.complete(value) : result.completeExceptionally(failure);
@@ -28,45 +31,51 @@ final class PerConnectionSequencer {
     }
 
     /**
-     * @param handler must neither wait nor throw
+     * Runs a handler after the connection's earlier handlers have completed.
+     *
+     * @param handler must neither block nor throw
      * @throws SynapException TOO_MANY_REQUESTS
      */
-    <T> CompletableFuture<T> after(long connection, Supplier<CompletableFuture<T>> handler) {
-        Turn<T> turn = new Turn<>(handler, new CompletableFuture<>());
-        if (isFirst(connection, turn)) {
-            run(connection, turn);
+    <T> CompletableFuture<T> submit(long connectionId, Supplier<CompletableFuture<T>> handler) {
+        Task<T> task = new Task<>(handler, new CompletableFuture<>());
+        if (claimOrEnqueue(connectionId, task)) {
+            run(connectionId, task);
         }
-        return turn.result();
+        return task.result();
     }
 
-    private synchronized boolean isFirst(long connection, Turn<?> turn) {
-        Queue<Turn<?>> queue = waiting.get(connection);
+    /** Returns true if the connection was idle, so that the caller must run the task. Otherwise queues the task. */
+    private synchronized boolean claimOrEnqueue(long connectionId, Task<?> task) {
+        Queue<Task<?>> queue = waiting.get(connectionId);
         if (queue == null) {
-            waiting.put(connection, new ArrayDeque<>());
+            waiting.put(connectionId, new ArrayDeque<>());
         } else if (queue.size() < WAITING_MAX) {
-            queue.add(turn);
+            queue.add(task);
         } else {
-            throw new SynapException(ErrorCode.TOO_MANY_REQUESTS, "too many commands on logs wait; retry later");
+            throw new SynapException(ErrorCode.TOO_MANY_REQUESTS, "too many log commands are queued; retry later");
         }
         return queue == null;
     }
 
-    /** A loop, because many commands in a row can be refused at once. */
-    private void run(long connection, @Nullable Turn<?> first) {
-        for (Turn<?> turn = first; turn != null; turn = next(connection)) {
-            CompletableFuture<?> running = turn.begin();
+    /**
+     * Runs tasks until one is incomplete. Iterates instead of recursing, because many consecutive commands can be
+     * refused immediately.
+     */
+    private void run(long connectionId, @Nullable Task<?> first) {
+        for (Task<?> task = first; task != null; task = next(connectionId)) {
+            CompletableFuture<?> running = task.begin();
             if (!running.isDone()) {
-                var _ = running.whenComplete((_, _) -> run(connection, next(connection)));
+                var _ = running.whenComplete((_, _) -> run(connectionId, next(connectionId)));
                 return;
             }
         }
     }
 
-    private synchronized @Nullable Turn<?> next(long connection) {
-        Turn<?> turn = Objects.requireNonNull(waiting.get(connection)).poll();
-        if (turn == null) {
-            waiting.remove(connection);
+    private synchronized @Nullable Task<?> next(long connectionId) {
+        Task<?> task = Objects.requireNonNull(waiting.get(connectionId)).poll();
+        if (task == null) {
+            waiting.remove(connectionId);
         }
-        return turn;
+        return task;
     }
 }

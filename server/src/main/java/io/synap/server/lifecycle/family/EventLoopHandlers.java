@@ -20,7 +20,7 @@ public final class EventLoopHandlers {
     final CommandMetricsRecorder metrics;
     final List<SubscriptionRoute> subscriptions = new ArrayList<>();
 
-    /** Each adds handlers that need the HTTP exchange. They run only on a loop that serves HTTP. */
+    /** Callbacks that add the handlers that need the HTTP exchange. They run only on a loop that serves HTTP. */
     final List<Consumer<HttpRouteBinder>> httpHandlers = new ArrayList<>();
 
     /** Set by {@link ServerFeature#STREAMS} for the features that subscribe to rooms. */
@@ -28,19 +28,19 @@ public final class EventLoopHandlers {
     StreamHandlerRegistry streams;
 
     /** Adds all commands to the executor's registry. */
-    public EventLoopHandlers(CommandExecutor executor, HandlerDependencies services, CommandMetricsRecorder metrics) {
+    public EventLoopHandlers(CommandExecutor executor, HandlerDependencies handlerDependencies, CommandMetricsRecorder metrics) {
         this.executor = executor;
         this.access = executor.access();
-        this.registry = executor.commands();
+        this.registry = executor.registry();
         this.metrics = metrics;
         for (ServerFeature feature : ServerFeature.values()) {
-            feature.addJsonHandlers(this, services);
+            feature.addJsonHandlers(this, handlerDependencies);
         }
     }
 
     public HttpRouteBinder routes() {
         HttpRouteBinder routes = new HttpRouteBinder(registry, subscriptions);
-        httpHandlers.forEach(each -> each.accept(routes));
+        httpHandlers.forEach(registration -> registration.accept(routes));
         return routes;
     }
 }

@@ -29,18 +29,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The dependencies of all command handlers, shared by all event loops and transports. Thread-safe.
  *
- * @param control decides who may execute what
- * @param limits what one command may ask for
- * @param streams what rooms and events may be
- * @param queues what queues may hold
- * @param topics what topics and groups may be
- * @param changes the feed of the node's changes
- * @param rooms who follows rooms and who is in them
- * @param redrives is told which redrives a client waits for
- * @param channels what may wait for subscribers of channels
- * @param clients the connections over HTTP
+ * @param control authenticates clients and authorizes commands
+ * @param limits the limits of a single command
+ * @param streams the limits of rooms and events
+ * @param queues the limits of queues
+ * @param topics the limits of topics and consumer groups
+ * @param changes the node's change feed
+ * @param rooms the subscribers and the presence of rooms
+ * @param redrives is notified of the redrives that a client waits for
+ * @param channels the backlog limits of channel subscribers
+ * @param connectionRegistry the HTTP connections
  * @param accounts users, API keys and roles
- * @param reports is told the results of long operations of log analysis
+ * @param reports receives the results of long-running log analysis operations
  * @param collections the handlers of collections and scripts, and the open transactions
  */
 public record HandlerDependencies(
@@ -57,15 +57,15 @@ public record HandlerDependencies(
         SlowSubscriberLimits channels,
         ServerAdmin admin,
         PerformanceMonitor performance,
-        HttpConnectionRegistry clients,
+        HttpConnectionRegistry connectionRegistry,
         AccountAuthenticator accounts,
         ExtensionHost logs,
-        CompletionEventPublisher.Reports reports,
+        CompletionEventPublisher.CompletionListener reports,
         CollectionHandlerRegistry.Shared collections)
         implements EmbeddedCommandProvider, HttpCommandProvider {
     @Override
-    public void register(CommandExecutor loop, CommandMetricsRecorder metrics) {
-        var _ = new EventLoopHandlers(loop, this, metrics);
+    public void register(CommandExecutor executor, CommandMetricsRecorder metrics) {
+        var _ = new EventLoopHandlers(executor, this, metrics);
     }
 
     @Override
@@ -74,8 +74,8 @@ public record HandlerDependencies(
     }
 
     @Override
-    public HttpRouteBinder routes(CommandExecutor loop, CommandMetricsRecorder metrics) {
-        return new EventLoopHandlers(loop, this, metrics).routes();
+    public HttpRouteBinder routes(CommandExecutor executor, CommandMetricsRecorder metrics) {
+        return new EventLoopHandlers(executor, this, metrics).routes();
     }
 
     @Override

@@ -75,18 +75,21 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** The one list of the server's features, in the order of COMMAND: the commands of each, and their handlers. Immutable. */
+/**
+ * The server's features, each with its commands and handlers, in the order in which Redis's {@code COMMAND} lists them.
+ * Immutable.
+ */
 @SuppressWarnings("ImmutableEnumChecker") // Descriptors are frozen.
 public enum ServerFeature {
     KEYS(KvValueDescriptors.ALL, KeyDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
-            DataNode node = services.node();
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
+            DataNode node = handlerDependencies.node();
             KvHandlerRegistry kv = new KvHandlerRegistry(
                     new KvService(loop.access),
                     node.engine(),
-                    services.limits(),
-                    services.admin(),
+                    handlerDependencies.limits(),
+                    handlerDependencies.admin(),
                     node.newRandom(),
                     loop.registry);
             loop.httpHandlers.add(kv::register);
@@ -98,8 +101,8 @@ public enum ServerFeature {
             new RespDumpCommands(loop, services.streams()).register(loop.commands());
         }
     },
-    /** With scripts and transactions. */
-    COLLECTIONS(CollectionDescriptors.with(
+    /** Collections, scripts and transactions. */
+    COLLECTIONS(CollectionDescriptors.withNamedCommands(
             HashDescriptors.ALL,
             SetDescriptors.ALL,
             SortedSetDescriptors.ALL,
@@ -108,17 +111,17 @@ public enum ServerFeature {
             BitmapDescriptors.ALL,
             ScriptDescriptors.ALL)) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             CollectionHandlerRegistry collections =
-                    new CollectionHandlerRegistry(loop.executor, services.limits(), services.collections());
+                    new CollectionHandlerRegistry(loop.executor, handlerDependencies.limits(), handlerDependencies.collections());
             loop.httpHandlers.add(collections::register);
         }
 
         @Override
         void addRespHandlers(RespEventLoop loop, RespCommandServices services) {
-            CollectionAccessor keys = new CollectionAccessor(loop.node().newRandom());
-            RespCollectionFamily.register(loop.commands(), keys);
-            RespSortedSetCommands.register(loop.commands(), keys);
+            CollectionAccessor collections = new CollectionAccessor(loop.node().newRandom());
+            RespCollectionFamily.register(loop.commands(), collections);
+            RespSortedSetCommands.register(loop.commands(), collections);
             RespBitmapFamily.register(loop.commands());
             RespScriptFamily.register(loop, services.scripts());
         }
@@ -126,35 +129,35 @@ public enum ServerFeature {
     /** Rooms, topics, their consumer groups, and presence. */
     STREAMS(StreamDescriptors.ALL, SharedGroupDescriptors.ALL, TopicDescriptors.ALL, PresenceDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
-            DataNode node = services.node();
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
+            DataNode node = handlerDependencies.node();
             StreamService rooms = new StreamService(
-                            loop.access, services.streams().eventBytesMax())
-                    .onAppended(loop.metrics.appends());
+                            loop.access, handlerDependencies.streams().eventBytesMax())
+                    .onAppended(loop.metrics.newAppendCounter());
             SharedTopicClient shared = new SharedTopicClient(loop.executor, node.newRandom());
-            TopicService partitions = new TopicService(loop.access, services.topics())
+            TopicService topicService = new TopicService(loop.access, handlerDependencies.topics())
                     .acrossGroups(shared)
-                    .onAppended(loop.metrics.appends());
+                    .onAppended(loop.metrics.newAppendCounter());
             PartitionEventCodec events =
-                    new PartitionEventCodec(rooms, partitions, services.streams(), services.limits(), node.engine());
+                    new PartitionEventCodec(rooms, topicService, handlerDependencies.streams(), handlerDependencies.limits(), node.engine());
             TopicHandlerRegistry topics = new TopicHandlerRegistry(
-                    partitions, shared, events, services.limits(), node.newRandom(), loop.registry);
+                    topicService, shared, events, handlerDependencies.limits(), node.newRandom(), loop.registry);
             PresenceFanOutRegistry presence =
-                    new PresenceFanOutRegistry(services.rooms().presence());
+                    new PresenceFanOutRegistry(handlerDependencies.rooms().presence());
             loop.streams = new StreamHandlerRegistry(
                     rooms,
-                    partitions,
+                    topicService,
                     topics.roomGroups(),
-                    services.streams(),
-                    services.limits(),
+                    handlerDependencies.streams(),
+                    handlerDependencies.limits(),
                     node.engine(),
-                    services.rooms(),
+                    handlerDependencies.rooms(),
                     presence,
-                    services.redrives(),
-                    loop.metrics.processing(),
+                    handlerDependencies.redrives(),
+                    loop.metrics.newProcessingTimer(),
                     loop.registry);
-            loop.subscriptions.addAll(loop.streams.livePaths());
-            var _ = new PresenceHandlerRegistry(presence, loop.access, services.limits(), loop.registry);
+            loop.subscriptions.addAll(loop.streams.subscriptionRoutes());
+            var _ = new PresenceHandlerRegistry(presence, loop.access, handlerDependencies.limits(), loop.registry);
             loop.httpHandlers.add(routes -> topics.register(routes, loop.registry));
         }
 
@@ -166,10 +169,10 @@ public enum ServerFeature {
     },
     QUEUES(QueueDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             QueueHandlerRegistry queues = new QueueHandlerRegistry(
-                    loop.access, services.queues(), services.limits(), services.redrives(), loop.registry);
-            loop.subscriptions.addAll(queues.livePaths());
+                    loop.access, handlerDependencies.queues(), handlerDependencies.limits(), handlerDependencies.redrives(), loop.registry);
+            loop.subscriptions.addAll(queues.subscriptionRoutes());
         }
 
         @Override
@@ -177,26 +180,27 @@ public enum ServerFeature {
             RespQueueFamily.register(loop, services.queues());
         }
     },
-    /** Their RESP handlers are created with those of {@link #STREAMS}, because both serve SPUBLISH. */
+    /** Pub/sub channels. Their RESP handlers are created in {@link #STREAMS}, because both features serve SPUBLISH. */
     CHANNELS(PubSubDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
-            // So that what is published here goes to other loops in batches, before any client here has subscribed too.
-            var _ = services.pubSub().loop(loop.executor.timers());
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
+            // Creates this loop's dispatcher eagerly, so that messages published here reach other loops in batches even
+            // before a local client has subscribed.
+            var _ = handlerDependencies.pubSub().dispatcher(loop.executor.timers());
             PubSubHandlerRegistry channels = new PubSubHandlerRegistry(
-                    services.pubSub(),
-                    services.channels(),
-                    services.limits(),
-                    services.node().newRandom(),
+                    handlerDependencies.pubSub(),
+                    handlerDependencies.channels(),
+                    handlerDependencies.limits(),
+                    handlerDependencies.node().newRandom(),
                     loop.registry);
-            loop.subscriptions.addAll(channels.livePaths());
+            loop.subscriptions.addAll(channels.subscriptionRoutes());
         }
     },
     CHANGE_FEED(ChangeFeedDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             ChangeFeedHandlerRegistry feed =
-                    new ChangeFeedHandlerRegistry(services.changes(), loop.access, services.limits(), loop.registry);
+                    new ChangeFeedHandlerRegistry(handlerDependencies.changes(), loop.access, handlerDependencies.limits(), loop.registry);
             loop.subscriptions.addAll(feed.livePaths());
         }
     },
@@ -210,16 +214,16 @@ public enum ServerFeature {
             AccountDescriptors.ALL,
             PerformanceDescriptors.ALL) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
             new SubscriptionHandlers().register(loop.registry);
             RequestCancellation.register(loop.registry);
-            var _ = new ServerAdminHandlers(services.admin(), services.clients(), loop.registry);
-            var _ = new PerformanceHandlers(services.performance(), loop.registry);
-            var _ = new ConnectionLoginHandler(loop.executor.control().authenticator(), loop.registry);
-            AccountHandlerRegistry.register(services.accounts(), loop.registry);
+            var _ = new ServerAdminHandlers(handlerDependencies.admin(), handlerDependencies.connectionRegistry(), loop.registry);
+            var _ = new PerformanceHandlers(handlerDependencies.performance(), loop.registry);
+            var _ = new ConnectionLoginHandler(loop.executor.accessControl().authenticator(), loop.registry);
+            AccountHandlerRegistry.register(handlerDependencies.accounts(), loop.registry);
             loop.httpHandlers.add(routes -> {
-                new SystemRoutes(services.admin()).register(routes);
-                new PerformanceRoutes(services.performance()).register(routes);
+                new SystemRoutes(handlerDependencies.admin()).register(routes);
+                new PerformanceRoutes(handlerDependencies.performance()).register(routes);
                 new CommandEnvelopeRoutes(loop.executor).register(routes);
             });
         }
@@ -235,16 +239,16 @@ public enum ServerFeature {
     },
     EXTENSIONS(ExtensionRegistry.commands()) {
         @Override
-        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services) {
-            ExtensionHost host = services.logs();
+        void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies) {
+            ExtensionHost host = handlerDependencies.logs();
             StreamHandlerRegistry streams = Objects.requireNonNull(loop.streams);
             LiveTailSubscriptionSource tails =
                     new LiveTailSubscriptionSource(host, streams, loop.access, loop.registry);
-            loop.subscriptions.addAll(tails.livePaths());
-            loop.subscriptions.add(new ApiStatsSubscriptionSource(host, tails, loop.registry).livePath());
-            loop.subscriptions.addAll(new AnalysisSubscriptionSource(host, streams, loop.registry).livePaths());
+            loop.subscriptions.addAll(tails.subscriptionRoutes());
+            loop.subscriptions.add(new ApiStatsSubscriptionSource(host, tails, loop.registry).subscriptionRoute());
+            loop.subscriptions.addAll(new AnalysisSubscriptionSource(host, streams, loop.registry).subscriptionRoutes());
             ExtensionDispatcher dispatcher =
-                    new ExtensionDispatcher(host, services.reports(), loop.access, services.limits(), loop.registry);
+                    new ExtensionDispatcher(host, handlerDependencies.reports(), loop.access, handlerDependencies.limits(), loop.registry);
             loop.httpHandlers.add(routes -> new ExtensionRoutes(dispatcher).addTo(routes));
         }
     };
@@ -269,9 +273,9 @@ public enum ServerFeature {
         this.commands = commands;
     }
 
-    /** Creates its handlers for HTTP, WebSocket and in-process calls on one event loop. */
-    abstract void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies services);
+    /** Creates this feature's handlers for HTTP, WebSocket and in-process calls on one event loop. */
+    abstract void addJsonHandlers(EventLoopHandlers loop, HandlerDependencies handlerDependencies);
 
-    /** Creates its RESP handlers on one event loop. */
+    /** Creates this feature's RESP handlers on one event loop. */
     void addRespHandlers(RespEventLoop loop, RespCommandServices services) {}
 }

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Shows the results of commands on logs: redacted, and within the budget of a tier. Stateless. */
+/**
+ * Formats the results of log commands for MCP clients: redacted, and within the token budget of the requested detail
+ * level (tier). Stateless.
+ */
 final class McpLogFormatters {
     private static final PromptFieldSelector TOTAL = new PromptFieldSelector("total=metadata/total", "", "");
     private static final PromptFieldSelector PROJECT =
@@ -52,35 +55,35 @@ final class McpLogFormatters {
 
     static ObjectNode projects(JsonNode result, McpToolInput input) {
         return page(
-                "projects", PROJECT, result, input, head(TOTAL, result, input).put("link", input.link("logs")));
+                "projects", PROJECT, result, input, selectFields(TOTAL, result, input).put("link", input.link("logs")));
     }
 
-    /** The command has fitted it. */
+    /** Only makes the link absolute, because the command has already applied the token budget. */
     static ObjectNode context(JsonNode result, McpToolInput input) {
         String link = result.path("link").asText();
         return link.startsWith("/") ? ((ObjectNode) result).put("link", input.serverUrl() + link) : (ObjectNode) result;
     }
 
     static ObjectNode analysis(JsonNode result, McpToolInput input) {
-        ObjectNode shown = head(ANALYSIS, result, input);
+        ObjectNode output = selectFields(ANALYSIS, result, input);
         if (!result.hasNonNull("error")) {
-            shown.put(
+            output.put(
                     "advice",
                     (result.has("result") ? "Call" : "Wait a few seconds, then call")
                             + " log_context with this analysis.");
         }
-        return whole(shown, input, "analyses", "analysis", result.path("id").asText());
+        return fitToBudget(output, input, "analyses", "analysis", result.path("id").asText());
     }
 
     static ObjectNode records(JsonNode result, McpToolInput input) {
         result.path("data").forEach(row -> row.withObjectProperty("attributes").remove(LogRecord.TEMPLATE));
-        ObjectNode head = head(TOTAL, result, input);
+        ObjectNode summary = selectFields(TOTAL, result, input);
         if (result.at("/metadata/partial").asBoolean()) {
-            head.put(
+            summary.put(
                     "advice",
                     "Records can be missing: the time ran out, or the index is being built. Narrow the search.");
         } else if (result.path("data").isEmpty()) {
-            head.put(
+            summary.put(
                     "advice",
                     "Nothing matches. Records have the times of their lines, which can be old: try without from and"
                             + " to, with fewer words, or with the mode meaning. A placeholder such as [ip-1] cannot be"
@@ -90,38 +93,38 @@ final class McpLogFormatters {
                 new ArrayList<>(List.of("pattern", input.text("pattern_id"), "trace_id__eq", input.text("trace_id")));
         List.of("q", "mode", "level", "source", "order")
                 .forEach(name -> parameters.addAll(List.of(name, input.text(name))));
-        parameters.addAll(range(input));
-        return page("records", RECORD, result, input, linked(head, input, "search", parameters.toArray(String[]::new)));
+        parameters.addAll(timeRangeParameters(input));
+        return page("records", RECORD, result, input, withConsoleLink(summary, input, "search", parameters.toArray(String[]::new)));
     }
 
     static ObjectNode patterns(JsonNode result, McpToolInput input) {
-        ObjectNode head = head(TOTAL, result, input);
+        ObjectNode summary = selectFields(TOTAL, result, input);
         return page(
-                "patterns", PATTERN, result, input, linked(head, input, "patterns", "search", input.text("search")));
+                "patterns", PATTERN, result, input, withConsoleLink(summary, input, "patterns", "search", input.text("search")));
     }
 
-    /** As sentences, so that a long one has pages and is not cut. */
+    /** Splits the explanation into sentences, so that a long explanation is paginated instead of truncated. */
     static ObjectNode explanation(JsonNode result, McpToolInput input) {
-        ObjectNode shown = head(EXPLAINED, result, input);
+        ObjectNode output = selectFields(EXPLAINED, result, input);
         new TextRedactor(input.redaction())
                 .apply(result.path("answer").asText())
                 .transform(SENTENCE_END::splitAsStream)
                 .filter(line -> !line.isBlank())
-                .forEach(shown.putArray("lines")::add);
+                .forEach(output.putArray("lines")::add);
         return input.text("pattern_id").isEmpty()
-                ? whole(
-                        shown,
+                ? fitToBudget(
+                        output,
                         input,
                         "analyses",
                         "analysis",
                         result.path("analysis").asText(""))
-                : whole(shown, input, "patterns", "pattern", input.text("pattern_id"));
+                : fitToBudget(output, input, "patterns", "pattern", input.text("pattern_id"));
     }
 
     static ObjectNode correlations(JsonNode result, McpToolInput input) {
-        ObjectNode shown = head(COMPARED, result, input);
+        ObjectNode output = selectFields(COMPARED, result, input);
         if (result.path("partial").asBoolean()) {
-            shown.put(
+            output.put(
                     "partial",
                     result.path("limits_reached")
                             .valueStream()
@@ -129,23 +132,23 @@ final class McpLogFormatters {
                             .collect(Collectors.joining(" ")));
         }
         if (result.path("correlations").isEmpty()) {
-            shown.put(
+            output.put(
                     "advice",
                     "A correlation needs errors that come again and again. For one incident, use log_pattern_list with"
                             + " the level warn and order_by first_seen_ms.");
         }
-        shown.set("correlations", rows(PromptFieldSelector.CORRELATION, result.path("correlations"), input));
-        return whole(shown, input, "correlations", range(input).toArray(String[]::new));
+        output.set("correlations", rows(PromptFieldSelector.CORRELATION, result.path("correlations"), input));
+        return fitToBudget(output, input, "correlations", timeRangeParameters(input).toArray(String[]::new));
     }
 
     static ObjectNode suggestions(JsonNode result, McpToolInput input) {
-        ObjectNode shown =
+        ObjectNode output =
                 input.arguments().objectNode().set("entries", rows(SUGGESTION, result.path("suggestions"), input));
         if (result.path("suggestions").isEmpty()) {
-            shown.put("advice", "No entry fits. log_explain also works without one.");
+            output.put("advice", "No entry fits. log_explain also works without one.");
         }
-        return whole(
-                shown,
+        return fitToBudget(
+                output,
                 input,
                 "knowledge",
                 "entry",
@@ -153,72 +156,74 @@ final class McpLogFormatters {
     }
 
     static ObjectNode tickets(JsonNode result, McpToolInput input) {
-        return page("tickets", TICKET_ROW, result, input, linked(head(TOTAL, result, input), input, "tickets"));
+        return page("tickets", TICKET_ROW, result, input, withConsoleLink(selectFields(TOTAL, result, input), input, "tickets"));
     }
 
-    /** Its evidence was redacted when it was copied. */
+    /** Formats a ticket. Its evidence was already redacted when it was copied into the ticket. */
     static ObjectNode ticket(JsonNode result, McpToolInput input) {
-        ObjectNode shown = head(TICKET, result, input);
+        ObjectNode output = selectFields(TICKET, result, input);
         result.path("evidence").forEachEntry((name, value) -> {
             if (value.isArray() && !value.isEmpty()) {
                 if (input.tier() == OutputDetailLevel.MINIMAL) {
                     value.forEach(row -> ((ObjectNode) row).remove(List.of("first", "last", "example", "explanation")));
                 }
-                shown.set(name, value);
+                output.set(name, value);
             }
         });
-        return whole(shown, input, "tickets", "ticket", result.path("id").asText());
+        return fitToBudget(output, input, "tickets", "ticket", result.path("id").asText());
     }
 
     static ObjectNode changedTicket(JsonNode result, McpToolInput input) {
-        return whole(
-                head(CHANGED, result, input),
+        return fitToBudget(
+                selectFields(CHANGED, result, input),
                 input,
                 "tickets",
                 "ticket",
                 result.path("id").asText());
     }
 
-    private static ObjectNode head(PromptFieldSelector view, JsonNode result, McpToolInput input) {
-        return view.of(result, input.tier(), new TextRedactor(input.redaction()));
+    private static ObjectNode selectFields(PromptFieldSelector selector, JsonNode result, McpToolInput input) {
+        return selector.of(result, input.tier(), new TextRedactor(input.redaction()));
     }
 
-    private static JsonNode rows(PromptFieldSelector view, JsonNode rows, McpToolInput input) {
-        return view.ofAll(rows, input.tier(), new TextRedactor(input.redaction()));
+    private static JsonNode rows(PromptFieldSelector selector, JsonNode rows, McpToolInput input) {
+        return selector.ofAll(rows, input.tier(), new TextRedactor(input.redaction()));
     }
 
-    /** As the console has it in its address. */
-    private static List<String> range(McpToolInput input) {
-        List<String> range = new ArrayList<>();
+    /** Returns the time range as URL parameters of the console. */
+    private static List<String> timeRangeParameters(McpToolInput input) {
+        List<String> timeRangeParameters = new ArrayList<>();
         for (String name : List.of("from", "to")) {
             if (!input.text(name).isEmpty()) {
-                range.addAll(List.of(name, Long.toString(McpLogTools.millis(name, input.text(name)))));
+                timeRangeParameters.addAll(List.of(name, Long.toString(McpLogTools.millis(name, input.text(name)))));
             }
         }
-        return range.isEmpty() ? List.of("last", "all") : range;
+        return timeRangeParameters.isEmpty() ? List.of("last", "all") : timeRangeParameters;
     }
 
-    private static ObjectNode linked(ObjectNode shown, McpToolInput input, String tab, String... parameters) {
-        return shown.put("link", input.serverUrl() + ConsoleLinks.path(input.text("project"), tab, parameters));
+    private static ObjectNode withConsoleLink(ObjectNode output, McpToolInput input, String tab, String... parameters) {
+        return output.put("link", input.serverUrl() + ConsoleLinks.path(input.text("project"), tab, parameters));
     }
 
+    /** Formats one page of a command that paginates its own results. */
     private static ObjectNode page(
-            String name, PromptFieldSelector view, JsonNode result, McpToolInput input, ObjectNode head) {
+            String name, PromptFieldSelector selector, JsonNode result, McpToolInput input, ObjectNode summary) {
         JsonNode metadata = result.path("metadata");
         List<String> cursors = metadata.path(ExtensionCommandFields.ROW_CURSORS.name())
                 .valueStream()
                 .map(JsonNode::asText)
                 .toList();
-        head.set(name, rows(view, result.path("data"), input));
+        summary.set(name, rows(selector, result.path("data"), input));
         return TokenBudget.ofPage(
-                        head, input.tier(), cursors, metadata.path("cursor").textValue())
+                        summary, input.tier(), cursors, metadata.path("cursor").textValue())
                 .json();
     }
 
-    private static ObjectNode whole(ObjectNode shown, McpToolInput input, String tab, String... parameters) {
+    /** Adds the console link to a complete result, and returns the page of it that fits the token budget. */
+    private static ObjectNode fitToBudget(ObjectNode output, McpToolInput input, String tab, String... parameters) {
         OutputDetailLevel tier = input.tier();
         String cursor = input.arguments().path("cursor").textValue();
-        return TokenBudget.of(linked(shown, input, tab, parameters), tier, tier.tokensMax(), "", cursor)
+        return TokenBudget.of(withConsoleLink(output, input, tab, parameters), tier, tier.tokensMax(), "", cursor)
                 .json();
     }
 }

@@ -31,26 +31,26 @@ import java.util.function.BiFunction;
 
 /** The MCP tools for logs, the knowledge base and tickets. Immutable. */
 public final class McpLogTools {
-    private static final String CURSOR = "From the answer before, with the same arguments.";
+    private static final String CURSOR_DESCRIPTION = "From the answer before, with the same arguments.";
     private static final String[] LEVELS = {"trace", "debug", "info", "warn", "error", "fatal"};
 
-    private static final McpTool PROJECTS = paged(
+    private static final McpTool PROJECTS = pagedByCommand(
             McpTool.of(
                             "log_project_list",
                             LogProjectDescriptors.LIST_PROJECTS,
                             "Lists the log projects. Other log tools need an id of these.")
-                    .sending(McpLogTools::translate),
+                    .withPayloadMapper(McpLogTools::normalizeArguments),
             McpLogFormatters::projects);
-    private static final McpTool CONTEXT = project(
+    private static final McpTool CONTEXT = projectTool(
                     "log_context",
                     TicketDescriptors.CONTEXT,
                     "Start here to learn what is wrong: the worst problems, anomalies, correlations and bottlenecks of"
                             + " a completed analysis.")
             .accepts("analysis", "From log_analyze. By default the latest one, which can be old.")
-            .accepts("cursor", CURSOR)
-            .showing(McpLogFormatters::context);
-    private static final McpTool PATTERNS = paged(
-            project(
+            .accepts("cursor", CURSOR_DESCRIPTION)
+            .withFormatter(McpLogFormatters::context);
+    private static final McpTool PATTERNS = pagedByCommand(
+            projectTool(
                             "log_pattern_list",
                             LogPatternDescriptors.LIST_PATTERNS,
                             "Lists the patterns of a project with their counts over all time. A pattern is a kind of"
@@ -59,18 +59,18 @@ public final class McpLogTools {
                     .accepts(string("level", "The least severe level.").oneOf(LEVELS))
                     .accepts(string("order_by", "The greatest first. By default count.")
                             .oneOf("count", "first_seen_ms", "last_seen_ms"))
-                    .sending((payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
+                    .withPayloadMapper((payload, _) -> rename(payload.put("order", "desc"), "level__gte", "severity__gte")),
             McpLogFormatters::patterns);
-    private static final McpTool TICKETS = paged(
-            project(
+    private static final McpTool TICKETS = pagedByCommand(
+            projectTool(
                             "ticket_list",
                             TicketDescriptors.LIST_TICKETS,
                             "Lists the tickets of a log project, the newest first.")
                     .accepts(TicketDescriptors.STATUS.about("Only these."))
                     .accepts("search", "Words of the title or the description, or the id of a pattern."),
             McpLogFormatters::tickets);
-    private static final McpTool TICKET = whole(
-            project(
+    private static final McpTool TICKET = pagedByFormatter(
+            projectTool(
                             "ticket_get",
                             TicketDescriptors.GET_TICKET,
                             "Returns a ticket with the evidence from the time of its creation.")
@@ -89,12 +89,12 @@ public final class McpLogTools {
             createTicket(),
             TICKETS,
             TICKET,
-            project("ticket_update", TicketDescriptors.UPDATE_TICKET, "Changes the status or the severity of a ticket.")
+            projectTool("ticket_update", TicketDescriptors.UPDATE_TICKET, "Changes the status or the severity of a ticket.")
                     .requires("id", "From ticket_list.")
                     .accepts("status", "How far it is.")
                     .accepts("severity", "How urgent it is.")
-                    .hinting(IDEMPOTENT)
-                    .showing(McpLogFormatters::changedTicket));
+                    .withHints(IDEMPOTENT)
+                    .withFormatter(McpLogFormatters::changedTicket));
 
     private static final List<McpResource> RESOURCES = List.of(
             new McpResource("synap://logs", "log_projects", "The log projects.", PROJECTS),
@@ -111,16 +111,16 @@ public final class McpLogTools {
     private McpLogTools() {}
 
     private static McpTool analyze() {
-        return selecting(project(
+        return withRecordFilters(projectTool(
                         "log_analyze",
                         LogAnalysisDescriptors.START_ANALYSIS,
                         "Analyses the records of a project, stores the result, and returns its id for log_context."))
-                .sending((payload, _) -> payload.put("wait", true))
-                .showing(McpLogFormatters::analysis);
+                .withPayloadMapper((payload, _) -> payload.put("wait", true))
+                .withFormatter(McpLogFormatters::analysis);
     }
 
     private static McpTool search() {
-        McpTool tool = project(
+        McpTool tool = projectTool(
                         "log_search",
                         LogSearchDescriptors.SEARCH_COMMAND,
                         "Finds log records, the newest first. The tier full has stack traces and attributes.")
@@ -131,11 +131,11 @@ public final class McpLogTools {
                 .accepts(string("pattern_id", "Only records of this pattern."))
                 .accepts(string("trace_id", "Only records of this trace."))
                 .accepts("order", "With asc, the oldest first.");
-        return paged(selecting(tool).sending((payload, _) -> payload.put("count", true)), McpLogFormatters::records);
+        return pagedByCommand(withRecordFilters(tool).withPayloadMapper((payload, _) -> payload.put("count", true)), McpLogFormatters::records);
     }
 
     private static McpTool explain() {
-        McpTool tool = project(
+        McpTool tool = projectTool(
                         "log_explain",
                         AssistantDescriptors.EXPLAIN,
                         "Explains a pattern or an error message: what happened, the likely cause, and what to check."
@@ -148,36 +148,36 @@ public final class McpLogTools {
                                 "With auto, the project's AI provider answers, which costs money. By default off: rules"
                                         + " answer.")
                         .oneOf("off", "auto"))
-                .sending((payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
-                .hinting(OPEN_WORLD);
-        return whole(tool, McpLogFormatters::explanation);
+                .withPayloadMapper((payload, _) -> payload.put("ai", payload.path("ai").asText("off")))
+                .withHints(OPEN_WORLD);
+        return pagedByFormatter(tool, McpLogFormatters::explanation);
     }
 
     private static McpTool correlate() {
-        McpTool tool = project(
+        McpTool tool = projectTool(
                         "log_correlate",
                         LogFindingDescriptors.FIND_ERROR_CORRELATIONS,
                         "Finds the patterns that come before or after errors more often than by chance. Use it to look"
                                 + " for a cause; it proves none.")
                 .accepts("lag_ms", "The longest time between the two.")
                 .accepts(string("by", "What is compared. By default pattern.").oneOf("pattern", "source"));
-        return whole(selecting(tool), McpLogFormatters::correlations);
+        return pagedByFormatter(withRecordFilters(tool), McpLogFormatters::correlations);
     }
 
     private static McpTool knowledge() {
-        McpTool tool = project(
+        McpTool tool = projectTool(
                         "knowledge_search",
                         KnowledgeDescriptors.SUGGEST,
                         "Finds causes and solutions that people have written down for a pattern or an error, the best"
                                 + " first. Give pattern_id or text.")
                 .accepts("pattern_id", "From another log tool.")
                 .accepts("text", "An error message or a question.")
-                .sending((payload, _) -> payload.put("limit", KnowledgeSuggester.LIMIT_MAX));
-        return whole(tool, McpLogFormatters::suggestions);
+                .withPayloadMapper((payload, _) -> payload.put("limit", KnowledgeSuggester.LIMIT_MAX));
+        return pagedByFormatter(tool, McpLogFormatters::suggestions);
     }
 
     private static McpTool createTicket() {
-        return project(
+        return projectTool(
                         "ticket_create",
                         TicketDescriptors.CREATE_TICKET,
                         "Creates a ticket for people, with a copy of the evidence. The same call again returns the same"
@@ -187,39 +187,42 @@ public final class McpLogTools {
                 .accepts("severity", "By default medium.")
                 .accepts("analysis", "The id of the analysis that shows it.")
                 .accepts("patterns", "The ids of up to 10 patterns that show it.")
-                .hinting(IDEMPOTENT)
-                .showing(McpLogFormatters::changedTicket);
+                .withHints(IDEMPOTENT)
+                .withFormatter(McpLogFormatters::changedTicket);
     }
 
-    private static McpTool project(String name, CommandSpec command, String description) {
+    private static McpTool projectTool(String name, CommandSpec command, String description) {
         return McpTool.of(name, command, description)
                 .requires("project", "From log_project_list.")
-                .sending(McpLogTools::translate);
+                .withPayloadMapper(McpLogTools::normalizeArguments);
     }
 
-    private static McpTool selecting(McpTool tool) {
+    private static McpTool withRecordFilters(McpTool tool) {
         return tool.accepts(string("from", "A time such as 2026-01-31T12:00:00Z, or now-2h. By default all time."))
                 .accepts(string("to", "The end, in the same form."))
                 .accepts(string("source", "The id of a source or file, as records have it. Not its name."));
     }
 
-    /** For a list with cursors of its own. */
-    private static McpTool paged(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
-        return tool.accepts(string("cursor", CURSOR))
-                .sending((payload, input) -> payload.put("limit", input.tier().rowsMax())
+    /** Adds pagination to a tool whose command has its own cursors. */
+    private static McpTool pagedByCommand(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> formatter) {
+        return tool.accepts(string("cursor", CURSOR_DESCRIPTION))
+                .withPayloadMapper((payload, input) -> payload.put("limit", input.tier().rowsMax())
                         .put(ExtensionCommandFields.ROW_CURSORS.name(), true))
-                .showing(show);
+                .withFormatter(formatter);
     }
 
-    /** For a command that gives its whole result at each call. */
-    private static McpTool whole(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
-        return tool.accepts(string("cursor", CURSOR))
-                .sending((payload, _) -> payload.remove("cursor"))
-                .showing(show);
+    /** Adds pagination to a tool whose command always returns its complete result. */
+    private static McpTool pagedByFormatter(McpTool tool, BiFunction<JsonNode, McpToolInput, ObjectNode> formatter) {
+        return tool.accepts(string("cursor", CURSOR_DESCRIPTION))
+                .withPayloadMapper((payload, _) -> payload.remove("cursor"))
+                .withFormatter(formatter);
     }
 
-    /** Models send an empty text for an argument that they do not use, and they do not know the time. */
-    private static void translate(ObjectNode payload, McpToolInput input) {
+    /**
+     * Removes empty strings, which models send for unused arguments. Also resolves relative times, because models do
+     * not know the current time.
+     */
+    private static void normalizeArguments(ObjectNode payload, McpToolInput input) {
         payload.removeIf(value -> value.isTextual() && value.textValue().isEmpty());
         rename(payload, "level", "level__gte");
         for (String name : List.of("from", "to")) {
@@ -231,19 +234,19 @@ public final class McpLogTools {
 
     static long millis(String name, String time) {
         if (!time.startsWith("now")) {
-            return ListQuerySchema.millis(name, time.matches("\\d{4}-\\d\\d-\\d\\d") ? time + "T00:00:00Z" : time);
+            return ListQuerySchema.parseMillis(name, time.matches("\\d{4}-\\d\\d-\\d\\d") ? time + "T00:00:00Z" : time);
         }
         try {
             long nanos = time.equals("now") ? 0 : QuantityParser.nanos(time.substring("now".length()));
             return Instant.now().plus(Duration.ofNanos(nanos)).toEpochMilli();
-        } catch (IllegalArgumentException other) {
+        } catch (IllegalArgumentException e) {
             throw ExtensionRequest.invalid(name + " must be a time such as 2026-01-31T12:00:00Z, now-15m or now-7d");
         }
     }
 
-    private static void rename(ObjectNode payload, String name, String other) {
+    private static void rename(ObjectNode payload, String name, String newName) {
         if (payload.has(name)) {
-            payload.set(other, payload.remove(name));
+            payload.set(newName, payload.remove(name));
         }
     }
 }

@@ -24,28 +24,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** Calls webhooks and AI providers and sends e-mail, on the event loop of the sources. Thread-safe. */
+/** Calls webhooks and AI providers and sends e-mail, on the event loop of {@link LogSourceSockets}. Thread-safe. */
 public final class HttpAndMailSender implements HttpAndMailTransport {
     private static final int SMTP_WAIT_SECONDS = 15;
 
-    private final LogSourceSockets network;
+    private final LogSourceSockets sourceSockets;
     private final LogsConfig config;
 
-    /** Opens nothing. */
-    public HttpAndMailSender(LogSourceSockets network, LogsConfig config) {
-        this.network = network;
+    /** Opens no connection. */
+    public HttpAndMailSender(LogSourceSockets sourceSockets, LogsConfig config) {
+        this.sourceSockets = sourceSockets;
         this.config = config;
     }
 
-    /** A lookup cannot be interrupted, and would hold the carrier of a virtual thread. */
+    /**
+     * Resolves the host on a platform thread, because a DNS lookup cannot be interrupted and would pin a virtual
+     * thread's carrier.
+     */
     @Override
     public CompletableFuture<List<InetAddress>> resolve(URI url) {
         CompletableFuture<List<InetAddress>> result = new CompletableFuture<>();
         Thread.ofPlatform().name("synap-logs-resolver").daemon().start(() -> {
             try {
-                result.complete(network.resolve(url));
-            } catch (IOException failed) {
-                result.completeExceptionally(failed);
+                result.complete(sourceSockets.resolve(url));
+            } catch (IOException e) {
+                result.completeExceptionally(e);
             }
         });
         return result;
@@ -58,18 +61,18 @@ public final class HttpAndMailSender implements HttpAndMailTransport {
             List<InetAddress> addresses,
             Map<String, String> headers,
             byte[] body,
-            Receiver to) {
-        return network.send(method, url, addresses, headers, body, to);
+            Receiver receiver) {
+        return sourceSockets.send(method, url, addresses, headers, body, receiver);
     }
 
     @Override
     public CompletableFuture<List<String>> mail(String id, List<String> to, String subject, String text) {
         MailConfig smtp;
         try {
-            smtp = smtp().setAllowRcptErrors(to.size() > 1).setPipelining(false);
-        } catch (IOException failed) {
+            smtp = smtpConfig().setAllowRcptErrors(to.size() > 1).setPipelining(false);
+        } catch (IOException e) {
             return CompletableFuture.failedFuture(
-                    new IOException("logs.smtp_password_file or logs.smtp_ca_file cannot be read", failed));
+                    new IOException("logs.smtp_password_file or logs.smtp_ca_file cannot be read", e));
         }
         MailMessage message = new MailMessage()
                 .setFrom(config.smtpFrom())
@@ -78,7 +81,7 @@ public final class HttpAndMailSender implements HttpAndMailTransport {
                 .setText(text)
                 .addHeader("Message-ID", "<" + id + "@" + smtp.getOwnHostname() + ">")
                 .addHeader("Auto-Submitted", "auto-generated");
-        Vertx vertx = network.vertx();
+        Vertx vertx = sourceSockets.vertx();
         CompletableFuture<List<String>> result = new CompletableFuture<>();
         vertx.runOnContext(_ -> {
             // A client for each message, because only closing a client ends its connection.
@@ -88,27 +91,27 @@ public final class HttpAndMailSender implements HttpAndMailTransport {
                 if (String.valueOf(failure.getMessage()).startsWith("no recipient addresses were accepted")) {
                     result.complete(List.of());
                 } else {
-                    result.completeExceptionally(reason(failure, to));
+                    result.completeExceptionally(mapFailure(failure, to));
                 }
             });
         });
         return result;
     }
 
-    private static Throwable reason(Throwable failure, List<String> to) {
-        // Only the message tells this refusal from that of the login or the sender.
+    private static Throwable mapFailure(Throwable failure, List<String> to) {
+        // Only the message text distinguishes a refused recipient from a refused login or sender.
         return failure instanceof SMTPException refused
                         && String.valueOf(refused.getMessage()).startsWith("recipient address")
                 ? new DeliveryException(
                         "the mail server refuses " + to.getFirst() + ": " + refused.getReplyMessage(),
                         refused.isPermanent(),
                         Duration.ZERO)
-                : OutboundHttpRequest.reason(failure);
+                : OutboundHttpRequest.unwrapTlsFailure(failure);
     }
 
-    /** It reads the files each time, so they can be replaced while the server runs. */
-    private MailConfig smtp() throws IOException {
-        // The client checks the name in the certificate only if no algorithm for that is set here.
+    /** Builds the SMTP configuration. The files are read on each call, so that they can be replaced at runtime. */
+    private MailConfig smtpConfig() throws IOException {
+        // The mail client verifies the certificate's host name only if no verification algorithm is set here.
         MailConfig smtp = new MailConfig(config.smtpHost().orElseThrow(), config.smtpPort())
                 .setSsl(config.smtpTls().equals("tls"))
                 .setStarttls(config.smtpTls().equals("starttls") ? StartTLSOptions.REQUIRED : StartTLSOptions.DISABLED)

@@ -30,11 +30,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sockets of log sources. They have threads of their own, so that a flood of logs or a handshake of TLS does not
- * hold up clients. Thread-safe.
+ * The sockets of log sources. They use their own threads, so that a flood of logs or a TLS handshake does not delay
+ * clients. Thread-safe.
  */
 public final class LogSourceSockets implements LogSourceTransport, AutoCloseable {
-    /** Over all sources. Each has about 16 KB of heap. */
+    /** The connection limit across all sources. Each connection uses about 16 KB of heap. */
     private static final int CONNECTIONS_MAX = 1024;
 
     private static final int CONNECT_MILLIS_MAX = 5_000;
@@ -42,12 +42,12 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     private final DataNode node;
     private final ProxyEnvironment proxies;
     private final Semaphore connections = new Semaphore(CONNECTIONS_MAX);
-    /** Guarded by this; null until a URL is polled. */
-    private @Nullable Web web;
+    /** Guarded by this. Null until the first outbound request. */
+    private @Nullable HttpRuntime httpRuntime;
 
-    private record Web(Vertx vertx, HttpClient client) {}
+    private record HttpRuntime(Vertx vertx, HttpClient client) {}
 
-    /** Opens nothing. */
+    /** Opens no socket. */
     public LogSourceSockets(DataNode node, ProxyEnvironment proxies) {
         this.proxies = proxies;
         this.node = node;
@@ -57,8 +57,8 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     public Port listenTcp(String host, int port, Consumer<InputStream> receiver) throws IOException {
         try {
             return new TcpLogListener(new InetSocketAddress(host, port), this::reserveConnection, receiver);
-        } catch (IOException failed) {
-            throw cannotListen("TCP", host, port, failed);
+        } catch (IOException e) {
+            throw cannotListen("TCP", host, port, e);
         }
     }
 
@@ -66,8 +66,8 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     public Port listenUdp(String host, int port, BiConsumer<InetAddress, byte[]> receiver) throws IOException {
         try {
             return new UdpLogListener(new InetSocketAddress(host, port), receiver);
-        } catch (IOException failed) {
-            throw cannotListen("UDP", host, port, failed);
+        } catch (IOException e) {
+            throw cannotListen("UDP", host, port, e);
         }
     }
 
@@ -78,14 +78,14 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     }
 
     private Runnable reserveConnection() throws IOException {
-        Runnable file = reserveFile();
+        Runnable releaseFile = reserveFile();
         if (!connections.tryAcquire()) {
-            file.run();
+            releaseFile.run();
             throw new IOException("sources have " + CONNECTIONS_MAX + " connections");
         }
         return () -> {
             connections.release();
-            file.run();
+            releaseFile.run();
         };
     }
 
@@ -103,37 +103,37 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     public List<InetAddress> resolve(URI url) throws IOException {
         try {
             return List.of(InetAddress.getAllByName(AllowedHosts.host(url)));
-        } catch (UnknownHostException unknown) {
+        } catch (UnknownHostException e) {
             // In many closed networks only the proxy resolves public names.
             if (url.getScheme().equalsIgnoreCase("https")
                     && proxies.proxyFor(url, List.of()).isPresent()) {
                 return List.of();
             }
-            throw unknown;
+            throw e;
         }
     }
 
     @Override
     public CompletableFuture<Response> get(
             URI url, List<InetAddress> addresses, Map<String, String> headers, long from, int bytesMax) {
-        Web used = web();
+        HttpRuntime http = httpRuntime();
         return new OutboundHttpRequest("GET", from, bytesMax, null)
-                .start(used.vertx(), used.client(), url, addresses, proxies.proxyFor(url, addresses), headers, null);
+                .start(http.vertx(), http.client(), url, addresses, proxies.proxyFor(url, addresses), headers, null);
     }
 
-    /** As {@link #get}; the body of the answer goes only to the receiver. */
+    /** Like {@link #get}, but with any method, and the response body goes only to the receiver. */
     CompletableFuture<Response> send(
             String method,
             URI url,
             List<InetAddress> addresses,
             Map<String, String> headers,
             byte[] body,
-            Receiver to) {
-        Web used = web();
-        return new OutboundHttpRequest(method, 0, 0, to)
+            Receiver receiver) {
+        HttpRuntime http = httpRuntime();
+        return new OutboundHttpRequest(method, 0, 0, receiver)
                 .start(
-                        used.vertx(),
-                        used.client(),
+                        http.vertx(),
+                        http.client(),
                         url,
                         addresses,
                         proxies.proxyFor(url, addresses),
@@ -142,29 +142,29 @@ public final class LogSourceSockets implements LogSourceTransport, AutoCloseable
     }
 
     Vertx vertx() {
-        return web().vertx();
+        return httpRuntime().vertx();
     }
 
-    private synchronized Web web() {
-        if (web == null) {
+    private synchronized HttpRuntime httpRuntime() {
+        if (httpRuntime == null) {
             Vertx vertx = VertxInternals.create(
                     new VertxOptions().setEventLoopPoolSize(1).setUseDaemonThread(true), Transport.NIO);
-            // A connection that is kept could be closed by its server just when it is used again.
-            web = new Web(
+            // No keep-alive, because the remote server could close an idle connection just as it is reused.
+            httpRuntime = new HttpRuntime(
                     vertx,
                     HttpClientFactory.create(
                             vertx,
                             new HttpClientOptions().setKeepAlive(false).setConnectTimeout(CONNECT_MILLIS_MAX),
                             new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX)));
         }
-        return web;
+        return httpRuntime;
     }
 
-    /** After the sources have stopped. */
+    /** Must be called after the sources have stopped. */
     @Override
     public synchronized void close() {
-        if (web != null) {
-            var _ = web.vertx().close();
+        if (httpRuntime != null) {
+            var _ = httpRuntime.vertx().close();
         }
     }
 }

@@ -32,21 +32,21 @@ import org.jspecify.annotations.Nullable;
 /** One outbound HTTP request: a ranged GET, or any other method. Confined to one event loop after its start. */
 final class OutboundHttpRequest {
     private static final int OK = 200;
-    private static final int PARTIAL = 206;
+    private static final int PARTIAL_CONTENT = 206;
 
     private final HttpMethod method;
-    private final long from;
+    private final long rangeStart;
     private final int bytesMax;
     private final @Nullable Receiver receiver;
     private final CompletableFuture<Response> result = new CompletableFuture<>();
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
-    private long skipped;
+    private long skippedBytes;
 
-    /** @param receiver gets the whole answer instead of the result */
-    OutboundHttpRequest(String method, long from, int bytesMax, @Nullable Receiver receiver) {
+    /** @param receiver if not null, receives the whole response as a stream, and the result has no body */
+    OutboundHttpRequest(String method, long rangeStart, int bytesMax, @Nullable Receiver receiver) {
         this.method = HttpMethod.valueOf(method);
         this.receiver = receiver;
-        this.from = from;
+        this.rangeStart = rangeStart;
         this.bytesMax = bytesMax;
     }
 
@@ -57,7 +57,7 @@ final class OutboundHttpRequest {
             List<InetAddress> addresses,
             Optional<ProxyOptions> proxy,
             Map<String, String> headers,
-            @Nullable Buffer posted) {
+            @Nullable Buffer requestBody) {
         boolean secure = url.getScheme().equalsIgnoreCase("https");
         int port = AllowedHosts.port(url);
         RequestOptions options = new RequestOptions()
@@ -69,29 +69,30 @@ final class OutboundHttpRequest {
                 .setURI((url.getRawPath().isEmpty() ? "/" : url.getRawPath())
                         + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery()));
         headers.forEach(options::putHeader);
-        if (from > 0) {
-            options.putHeader("range", "bytes=" + from + "-");
+        if (rangeStart > 0) {
+            options.putHeader("range", "bytes=" + rangeStart + "-");
         }
-        // On the event loop the handlers are set before the body arrives.
+        // Runs on the event loop, so that the handlers are set before the body arrives.
         vertx.runOnContext(_ -> (proxy.isPresent()
-                        ? client.request(through(proxy.get(), options, url, addresses))
+                        ? client.request(viaProxy(proxy.get(), options, url, addresses))
                         : ConnectionRace.open(vertx, client, options, addresses))
                 .compose(request -> {
                     var _ = result.whenComplete(
                             (response, failure) -> request.connection().close());
                     // Without a handler, Vert.x writes each failure to the log.
                     request.connection().exceptionHandler(this::fail);
-                    return (posted == null ? request.send() : request.send(posted)).onSuccess(this::receive);
+                    return (requestBody == null ? request.send() : request.send(requestBody)).onSuccess(this::receive);
                 })
                 .onFailure(this::fail));
         return result;
     }
 
     /**
-     * A proxy that resolves the name again could reach an address that is not allowed. With TLS the certificate proves the name before
-     * the request is sent. Without TLS the proxy gets the address that was checked.
+     * Routes the request through a proxy. A proxy that resolves the name again could reach a forbidden address (DNS
+     * rebinding). With TLS, the certificate proves the name before the request is sent. Without TLS, the proxy gets the
+     * address that was checked.
      */
-    private static RequestOptions through(
+    private static RequestOptions viaProxy(
             ProxyOptions proxy, RequestOptions options, URI url, List<InetAddress> addresses) {
         if (options.isSsl()) {
             return options.setProxyOptions(proxy);
@@ -107,46 +108,49 @@ final class OutboundHttpRequest {
                 .setURI("http://" + address + options.getURI());
     }
 
-    /** The messages of the decoders quote the answer, which can repeat a secret of the request. */
+    /**
+     * Fails the request. Decoder messages are replaced, because they quote the response, which can echo a secret from
+     * the request.
+     */
     private void fail(Throwable failure) {
         if (failure instanceof NotSslRecordException || failure.getCause() instanceof NotSslRecordException) {
             result.completeExceptionally(new IOException("the server does not use TLS on this port"));
         } else if (failure instanceof IllegalArgumentException) {
-            result.completeExceptionally(new IOException("the answer is not valid HTTP"));
+            result.completeExceptionally(new IOException("the response is not valid HTTP"));
         } else {
-            result.completeExceptionally(reason(failure));
+            result.completeExceptionally(unwrapTlsFailure(failure));
         }
     }
 
     /** Vert.x wraps a failed handshake in an exception that does not say why. */
-    static Throwable reason(Throwable failure) {
+    static Throwable unwrapTlsFailure(Throwable failure) {
         return failure.getCause() instanceof SSLException cause ? cause : failure;
     }
 
     private void receive(HttpClientResponse response) {
         response.exceptionHandler(this::fail);
         if (receiver != null) {
-            receiver.head(response.statusCode(), headers(response));
-            response.handler(bytes -> receiver.body(bytes.getBytes())).endHandler(_ -> finish(response, false));
+            receiver.onHeaders(response.statusCode(), headers(response));
+            response.handler(bytes -> receiver.onBodyChunk(bytes.getBytes())).endHandler(_ -> finish(response, false));
             return;
         }
         if (bytesMax == 0) {
             finish(response, false);
-        } else if (response.statusCode() == PARTIAL) {
-            skipped = from;
-            if (!String.valueOf(response.getHeader("content-range")).startsWith("bytes " + from + "-")) {
+        } else if (response.statusCode() == PARTIAL_CONTENT) {
+            skippedBytes = rangeStart;
+            if (!String.valueOf(response.getHeader("content-range")).startsWith("bytes " + rangeStart + "-")) {
                 result.completeExceptionally(
                         new IOException("the server has sent another range than the one asked for"));
             }
         } else if (response.statusCode() != OK) {
             finish(response, false);
         }
-        response.handler(bytes -> add(response, bytes)).endHandler(_ -> finish(response, false));
+        response.handler(bytes -> onChunk(response, bytes)).endHandler(_ -> finish(response, false));
     }
 
-    private void add(HttpClientResponse response, Buffer bytes) {
-        int start = (int) Math.min(bytes.length(), from - skipped);
-        skipped += start;
+    private void onChunk(HttpClientResponse response, Buffer bytes) {
+        int start = (int) Math.min(bytes.length(), rangeStart - skippedBytes);
+        skippedBytes += start;
         int end = Math.min(bytes.length(), start + bytesMax - body.size());
         body.writeBytes(bytes.getBytes(start, end));
         if (end < bytes.length()) {
@@ -160,10 +164,10 @@ final class OutboundHttpRequest {
         return headers;
     }
 
-    private void finish(HttpClientResponse response, boolean more) {
+    private void finish(HttpClientResponse response, boolean hasMore) {
         if (!result.isDone()) {
             result.complete(
-                    new Response(response.statusCode(), headers(response), ByteBuffer.wrap(body.toByteArray()), more));
+                    new Response(response.statusCode(), headers(response), ByteBuffer.wrap(body.toByteArray()), hasMore));
         }
     }
 }

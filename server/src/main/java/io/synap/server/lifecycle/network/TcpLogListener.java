@@ -22,29 +22,31 @@ final class TcpLogListener implements LogSourceTransport.Port {
     private static final int BACKLOG = 512;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    interface Limit {
+    interface ConnectionLimiter {
         /**
-         * @return frees the slot of the connection
-         * @throws IOException if there is none
+         * Reserves a connection slot.
+         *
+         * @return a callback that releases the slot
+         * @throws IOException if no slot is free
          */
         Runnable reserve() throws IOException;
     }
 
     private final ServerSocket server = new ServerSocket();
-    private final Limit limit;
+    private final ConnectionLimiter limit;
     private final Consumer<InputStream> receiver;
     private final Map<Socket, Thread> connections = new ConcurrentHashMap<>();
     private final AtomicLong refused = new AtomicLong();
     private final Thread acceptor;
 
-    TcpLogListener(InetSocketAddress address, Limit limit, Consumer<InputStream> receiver) throws IOException {
+    TcpLogListener(InetSocketAddress address, ConnectionLimiter limit, Consumer<InputStream> receiver) throws IOException {
         this.limit = limit;
         this.receiver = receiver;
         try {
             server.bind(address, BACKLOG);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             server.close();
-            throw failed;
+            throw e;
         }
         acceptor = Thread.ofPlatform().daemon().name("synap-source-tcp").start(this::accept);
     }
@@ -53,9 +55,9 @@ final class TcpLogListener implements LogSourceTransport.Port {
         while (!server.isClosed()) {
             try {
                 serve(server.accept());
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 if (!server.isClosed()) {
-                    LOG.debug("a source cannot accept a connection: {}", failed.getMessage());
+                    LOG.debug("a source cannot accept a connection: {}", e.getMessage());
                     LockSupport.parkNanos(RETRY_NANOS);
                 }
             }
@@ -66,9 +68,9 @@ final class TcpLogListener implements LogSourceTransport.Port {
         Runnable release;
         try {
             release = limit.reserve();
-        } catch (IOException full) {
+        } catch (IOException e) {
             if (refused.getAndIncrement() == 0) {
-                LOG.warn("the source on the port {} refuses connections: {}", server.getLocalPort(), full.getMessage());
+                LOG.warn("the source on the port {} refuses connections: {}", server.getLocalPort(), e.getMessage());
             }
             // A reset tells the sender that nothing was read.
             socket.setSoLinger(true, 0);
@@ -79,8 +81,8 @@ final class TcpLogListener implements LogSourceTransport.Port {
             try (socket) {
                 socket.setKeepAlive(true);
                 receiver.accept(socket.getInputStream());
-            } catch (IOException ended) {
-                LOG.debug("a connection of a source has ended: {}", ended.getMessage());
+            } catch (IOException e) {
+                LOG.debug("a connection of a source has ended: {}", e.getMessage());
             } finally {
                 release.run();
                 connections.remove(socket);
@@ -91,7 +93,7 @@ final class TcpLogListener implements LogSourceTransport.Port {
     }
 
     @Override
-    public long lost() {
+    public long droppedCount() {
         return refused.get();
     }
 
@@ -100,15 +102,15 @@ final class TcpLogListener implements LogSourceTransport.Port {
         try {
             server.close();
             acceptor.join();
-            for (Map.Entry<Socket, Thread> each : connections.entrySet()) {
-                each.getKey().close();
+            for (Map.Entry<Socket, Thread> connection : connections.entrySet()) {
+                connection.getKey().close();
             }
-            for (Thread each : connections.values()) {
-                each.join();
+            for (Thread reader : connections.values()) {
+                reader.join();
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        } catch (InterruptedException interrupted) {
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

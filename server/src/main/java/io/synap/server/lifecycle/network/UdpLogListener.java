@@ -21,19 +21,19 @@ import org.slf4j.LoggerFactory;
 final class UdpLogListener implements LogSourceTransport.Port {
     private static final Logger LOG = LoggerFactory.getLogger(UdpLogListener.class);
     private static final int DATAGRAM_BYTES_MAX = 1 << 16;
-    /** Linux lowers it to net.core.rmem_max. */
+    /** The requested receive buffer size. Linux caps it at net.core.rmem_max. */
     private static final int BUFFER_BYTES = 4 << 20;
 
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /** Linux has a line for each socket there, which ends with the number of dropped datagrams. */
-    private static final List<Path> TABLES = List.of(Path.of("/proc/net/udp"), Path.of("/proc/net/udp6"));
+    private static final long DROP_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** The Linux socket tables. Each socket has a line that ends with its number of dropped datagrams. */
+    private static final List<Path> SOCKET_TABLES = List.of(Path.of("/proc/net/udp"), Path.of("/proc/net/udp6"));
 
     private final DatagramSocket socket;
     private final Thread reader;
     private volatile boolean hasReceived;
 
     // Guarded by this.
-    private long lookedNanos = System.nanoTime();
+    private long lastPollNanos = System.nanoTime();
     private long dropped;
 
     UdpLogListener(InetSocketAddress address, BiConsumer<InetAddress, byte[]> receiver) throws IOException {
@@ -50,22 +50,22 @@ final class UdpLogListener implements LogSourceTransport.Port {
                 socket.receive(packet);
                 hasReceived = true;
                 receiver.accept(packet.getAddress(), Arrays.copyOf(buffer, packet.getLength()));
-            } catch (IOException failed) {
-                LOG.debug("a source cannot receive a datagram: {}", failed.getMessage());
-            } catch (RuntimeException bug) {
-                LOG.error("a source has failed on a datagram", bug);
+            } catch (IOException e) {
+                LOG.debug("a source cannot receive a datagram: {}", e.getMessage());
+            } catch (RuntimeException e) {
+                LOG.error("a source has failed on a datagram", e);
             }
         }
     }
 
     @Override
-    public synchronized long lost() {
-        if (hasReceived && System.nanoTime() - lookedNanos >= LOOK_NANOS) {
+    public synchronized long droppedCount() {
+        if (hasReceived && System.nanoTime() - lastPollNanos >= DROP_POLL_NANOS) {
             hasReceived = false;
-            lookedNanos = System.nanoTime();
+            lastPollNanos = System.nanoTime();
             dropped = Math.max(
                     dropped,
-                    TABLES.stream()
+                    SOCKET_TABLES.stream()
                             .filter(Files::isReadable)
                             .mapToLong(this::droppedIn)
                             .sum());
@@ -80,8 +80,8 @@ final class UdpLogListener implements LogSourceTransport.Port {
                     .filter(columns -> columns.length > 2 && columns[1].endsWith(port))
                     .mapToLong(columns -> Long.parseLong(columns[columns.length - 1]))
                     .sum();
-        } catch (IOException | UncheckedIOException | NumberFormatException unreadable) {
-            LOG.debug("{} cannot be read: {}", table, unreadable.getMessage());
+        } catch (IOException | UncheckedIOException | NumberFormatException e) {
+            LOG.debug("{} cannot be read: {}", table, e.getMessage());
             return 0;
         }
     }
@@ -91,7 +91,7 @@ final class UdpLogListener implements LogSourceTransport.Port {
         socket.close();
         try {
             reader.join();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

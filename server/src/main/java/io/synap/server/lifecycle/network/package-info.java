@@ -1,4 +1,4 @@
-/** The sockets of the sources of log analysis: listeners for TCP and UDP, and a client for HTTP. */
+/** The network I/O of log sources: TCP and UDP listeners, and HTTP and mail clients. */
 @NullMarked
 package io.synap.server.lifecycle.network;
 

@@ -24,27 +24,27 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("ReferenceEquality") // Threads are who they are.
 final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(CallerRunsEventLoop.class);
-    /** The spins of a thread before it queues its task. */
+    /** How often a thread spins to enter the loop before it queues its task instead. */
     private static final int SPINS = 32;
 
     private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();
     private final ScheduledExecutorService helper;
     private final Runnable helperTask;
-    private final AtomicBoolean helperCalled = new AtomicBoolean();
+    private final AtomicBoolean helperWakeUpPending = new AtomicBoolean();
 
     /** Guarded by itself. */
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     /** The number of tasks. Written under their lock. */
-    private volatile int waiting;
+    private volatile int taskCount;
     /** Written under the tasks' lock. */
-    private volatile boolean ended;
+    private volatile boolean terminated;
 
-    /** When the helper runs scheduled tasks next. Confined to the thread inside. */
+    /** The time of the helper's next run of scheduled tasks. Confined to the thread that is inside the loop. */
     private long helperDueNanos = Long.MAX_VALUE;
 
     /**
-     * @param helper runs tasks while no thread is inside, and scheduled tasks
-     * @param helperTask what the helper does: enter, run tasks, exit
+     * @param helper runs scheduled tasks, and queued tasks while no thread is inside
+     * @param helperTask runs on the helper; it enters the loop, runs tasks, and exits
      */
     CallerRunsEventLoop(ScheduledExecutorService helper, Runnable helperTask) {
         this.helper = helper;
@@ -57,11 +57,11 @@ final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
     boolean enter() {
         Thread self = Thread.currentThread();
         for (int i = 0; i < SPINS; i++) {
-            Thread inside = owner.get();
-            if (inside == null && owner.compareAndSet(null, self)) {
+            Thread currentOwner = owner.get();
+            if (currentOwner == null && owner.compareAndSet(null, self)) {
                 return true;
             }
-            if (inside == self) {
+            if (currentOwner == self) {
                 return false;
             }
             Thread.onSpinWait();
@@ -69,23 +69,23 @@ final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
         return false;
     }
 
-    /** The caller must check {@link #hasTasks} afterwards. */
+    /** Leaves the loop. The caller must check {@link #hasTasks} afterwards. */
     void exit() {
         scheduleHelper();
         owner.set(null);
     }
 
     boolean hasTasks() {
-        return waiting != 0;
+        return taskCount != 0;
     }
 
-    /** Runs up to {@code most} tasks. The caller must be inside. */
-    void runTasks(int most) {
-        for (int i = 0; i < most && waiting != 0; i++) {
+    /** Runs up to {@code limit} tasks. The caller must be inside the loop. */
+    void runTasks(int limit) {
+        for (int i = 0; i < limit && taskCount != 0; i++) {
             Runnable next;
             synchronized (tasks) {
                 next = tasks.poll();
-                waiting = tasks.size();
+                taskCount = tasks.size();
             }
             if (next != null) {
                 run(next);
@@ -96,40 +96,40 @@ final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
     private static void run(Runnable task) {
         try {
             task.run();
-        } catch (Throwable fault) {
-            LOG.error("a task failed", fault);
+        } catch (Throwable e) {
+            LOG.error("a task failed", e);
         }
     }
 
     /** Adds a task. Returns false if the event loop has ended. */
     boolean offer(Runnable task) {
         synchronized (tasks) {
-            if (ended) {
+            if (terminated) {
                 return false;
             }
             tasks.add(task);
-            waiting = tasks.size();
+            taskCount = tasks.size();
         }
         if (owner.get() == null) {
-            callHelper();
+            wakeHelper();
         }
         return true;
     }
 
     @Override
     public void execute(Runnable task) {
-        // After the end no client waits for a result.
+        // A task may be dropped after termination, because no client waits for a result then.
         var _ = offer(task);
     }
 
-    void callHelper() {
-        if (helperCalled.compareAndSet(false, true)) {
+    void wakeHelper() {
+        if (helperWakeUpPending.compareAndSet(false, true)) {
             try {
                 helper.execute(() -> {
-                    helperCalled.set(false);
+                    helperWakeUpPending.set(false);
                     helperTask.run();
                 });
-            } catch (RejectedExecutionException over) {
+            } catch (RejectedExecutionException e) {
                 LOG.debug("the helper has ended");
             }
         }
@@ -144,7 +144,7 @@ final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
         helperDueNanos = next;
         try {
             var _ = helper.schedule(() -> execute(this::runDue), next - ticker().nanoTime(), TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException over) {
+        } catch (RejectedExecutionException e) {
             LOG.debug("the helper has ended");
         }
     }
@@ -158,12 +158,12 @@ final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
     }
 
     /** Stops accepting tasks. Returns false, and changes nothing, if some are waiting. The caller must be inside. */
-    boolean end() {
+    boolean tryTerminate() {
         synchronized (tasks) {
             if (!tasks.isEmpty()) {
                 return false;
             }
-            ended = true;
+            terminated = true;
         }
         cancelScheduledTasks();
         return true;
@@ -176,22 +176,22 @@ final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
 
     @Override
     public boolean isShuttingDown() {
-        return ended;
+        return terminated;
     }
 
     @Override
     public boolean isShutdown() {
-        return ended;
+        return terminated;
     }
 
     @Override
     public boolean isTerminated() {
-        return ended;
+        return terminated;
     }
 
     @Override
     public boolean awaitTermination(long timeout, TimeUnit unit) {
-        return ended;
+        return terminated;
     }
 
     @Override
@@ -201,12 +201,12 @@ final class CallerRunsEventLoop extends AbstractScheduledEventExecutor {
 
     @Override
     public Future<?> shutdownGracefully(long quietPeriod, long timeout, TimeUnit unit) {
-        throw new UnsupportedOperationException("it ends with its server");
+        throw new UnsupportedOperationException("the event loop stops with its server");
     }
 
     @Override
     @Deprecated
     public void shutdown() {
-        throw new UnsupportedOperationException("it ends with its server");
+        throw new UnsupportedOperationException("the event loop stops with its server");
     }
 }

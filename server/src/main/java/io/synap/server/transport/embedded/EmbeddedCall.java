@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
 
 /** One call of an embedded client. Confined to its loop, except where noted. */
 class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
-    /** Thrown by a command about subscriptions that runs on another loop than its client's subscriptions. */
+    /**
+     * Thrown when a subscription command runs on a loop that does not own the client's subscriptions. The call is then
+     * resubmitted to the client's home loop.
+     */
     private static final class WrongLoop extends RuntimeException {
         WrongLoop() {
-            super("it belongs to another loop", null, false, false);
+            super("the call belongs to another loop", null, false, false);
         }
     }
 
@@ -41,16 +44,16 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     private final Call<?> call;
     private final JsonObjectReader payload;
     private final DurabilityRequirement durability;
-    private final AtomicBoolean counted = new AtomicBoolean();
+    private final AtomicBoolean countedAsPending = new AtomicBoolean();
 
     private @Nullable EmbeddedEventLoop loop;
     private @Nullable ProtoResultEncoder out;
-    private @Nullable LargeProtoWriter parts;
+    private @Nullable LargeProtoWriter largeValueWriter;
     private @Nullable SynapClientException failure;
     private boolean onHelper;
-    private boolean moves;
+    private boolean needsHomeLoop;
     private boolean executed;
-    private boolean over;
+    private boolean finished;
 
     EmbeddedCall(EmbeddedTransport transport, Call<?> call, JsonObjectReader payload) {
         this.transport = transport;
@@ -59,11 +62,11 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         this.durability = durability(call.durability());
     }
 
-    private static DurabilityRequirement durability(io.synap.client.transport.Durability wanted) {
-        return wanted.encoded().length == 0
+    private static DurabilityRequirement durability(io.synap.client.transport.Durability requested) {
+        return requested.encoded().length == 0
                 ? DurabilityRequirement.DEFAULT
                 : new DurabilityRequirement(
-                        wanted.isDisk(), wanted.replicas(), wanted.timeout().toMillis());
+                        requested.isDisk(), requested.replicas(), requested.timeout().toMillis());
     }
 
     EmbeddedTransport transport() {
@@ -84,34 +87,37 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     EmbeddedEventLoop loop() {
-        EmbeddedEventLoop own = loop;
-        if (own == null) {
-            throw new IllegalStateException("it is not being executed");
+        EmbeddedEventLoop current = loop;
+        if (current == null) {
+            throw new IllegalStateException("the call is not being executed");
         }
-        return own;
+        return current;
     }
 
     /** Counts the call as pending. Thread-safe. */
     void countPending() {
-        if (counted.compareAndSet(false, true)) {
-            transport.countIn();
+        if (countedAsPending.compareAndSet(false, true)) {
+            transport.incrementPending();
         }
     }
 
-    private void countOut() {
-        if (counted.compareAndSet(true, false)) {
-            transport.countOut();
+    private void uncountPending() {
+        if (countedAsPending.compareAndSet(true, false)) {
+            transport.decrementPending();
         }
     }
 
     /** Whether the call needs no further work. */
-    boolean isOver() {
-        return over || isUnwanted() || transport.isClosed();
+    boolean isFinished() {
+        return finished || isUnwanted() || transport.isClosed();
     }
 
-    /** A call that has taken something needs its result even after it was cancelled, in order to give that back. */
+    /**
+     * Returns whether the client no longer needs the result. A call that has acquired something, such as a lease, needs
+     * its result even after cancellation, in order to release it.
+     */
     private boolean isUnwanted() {
-        return (call.isDone() || call.isAbandoned()) && !(call.needsAnswer() && (executed || parts != null));
+        return (call.isDone() || call.isAbandoned()) && !(call.needsAnswer() && (executed || largeValueWriter != null));
     }
 
     // Execution.
@@ -122,8 +128,8 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     @Override
-    public final ConnectionAuthState who() {
-        return transport.connection().client();
+    public final ConnectionAuthState authState() {
+        return transport.connection().authState();
     }
 
     @Override
@@ -137,20 +143,20 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
         try {
             var _ = out().begin(0);
             loop().commands().execute(this, command, null, this);
-        } catch (WrongLoop elsewhere) {
-            moves = true;
-            loop().answered(this);
+        } catch (WrongLoop e) {
+            needsHomeLoop = true;
+            loop().addFinished(this);
         }
     }
 
     @Override
     public ProtoResultEncoder out() {
-        ProtoResultEncoder own = out;
-        if (own == null) {
-            own = loop().takeOutput();
-            out = own;
+        ProtoResultEncoder output = out;
+        if (output == null) {
+            output = loop().resultEncoder();
+            out = output;
         }
-        return own;
+        return output;
     }
 
     @Override
@@ -164,7 +170,7 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     @Override
-    public SubscriberSession live() {
+    public SubscriberSession subscriberSession() {
         if (loop != transport.home()) {
             throw new WrongLoop();
         }
@@ -172,18 +178,18 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     @Override
-    protected CommandExecutor commandLoop() {
+    protected CommandExecutor executor() {
         return loop().commands();
     }
 
     @Override
-    protected void deferring() {
+    protected void onDeferred() {
         loop().register(this);
     }
 
     @Override
     protected boolean isDeferred() {
-        return moves || super.isDeferred();
+        return needsHomeLoop || super.isDeferred();
     }
 
     @Override
@@ -204,48 +210,48 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     @Override
     protected void reset() {
-        closeLarge();
-        ProtoResultEncoder written = out;
-        if (written != null) {
-            written.clear();
+        closeLargeBody();
+        ProtoResultEncoder output = out;
+        if (output != null) {
+            output.clear();
         }
         resetStatus();
         failure = null;
     }
 
     @Override
-    protected void awaitsHook(boolean waits) {
-        if (waits) {
+    protected void setAwaitingHook(boolean waiting) {
+        if (waiting) {
             loop().register(this);
         }
     }
 
     @Override
-    protected void awaitsOwnWrite(boolean waits) {
-        awaitsLogCapacity(waits);
+    protected void setAwaitingOwnWrite(boolean waiting) {
+        setAwaitingLogCapacity(waiting);
     }
 
-    /** Later calls go on, because they can be those of other clients. */
+    /** Does not block the loop's later calls, because they may belong to other clients. */
     @Override
-    protected void awaitsHistory(boolean waits) {
-        if (waits) {
+    protected void setAwaitingHistory(boolean waiting) {
+        if (waiting) {
             loop().register(this);
         }
     }
 
     @Override
-    protected void awaitsLogCapacity(boolean waits) {
-        if (waits) {
+    protected void setAwaitingLogCapacity(boolean waiting) {
+        if (waiting) {
             loop().register(this);
         }
-        loop().awaitsLogCapacity(waits);
+        loop().awaitsLogCapacity(waiting);
     }
 
     @Override
     protected void fail(ErrorCode code, String detail) {
         reset();
         withdrawSubscription();
-        failed(code);
+        markFailed(code);
         failure = SynapClientException.ofServer(code.name(), detail);
     }
 
@@ -253,80 +259,80 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     @Override
     protected void send(long position) {
-        count(System.nanoTime() - startNanos());
+        recordCompletion(System.nanoTime() - startNanos());
         executed = true;
         if (position == 0) {
             release();
         } else {
             loop().register(this);
-            loop().commands().gate().await(position, this::release);
+            loop().commands().syncBarrier().await(position, this::release);
         }
     }
 
-    /** The log is synced up to the position that the reply depends on. */
+    /** Called when the log is synced up to the position that the response depends on. */
     private void release() {
-        LargeValueBody body = large();
-        if (over || body == null) {
-            answer();
+        LargeValueBody body = largeBody();
+        if (finished || body == null) {
+            finish();
         } else {
             loop().register(this);
             out().clear();
-            parts = new LargeProtoWriter(0, body);
-            copyPart();
+            largeValueWriter = new LargeProtoWriter(0, body);
+            copyChunk();
         }
     }
 
-    private void copyPart() {
-        LargeProtoWriter value = parts;
-        if (value == null || isOver()) {
+    private void copyChunk() {
+        LargeProtoWriter value = largeValueWriter;
+        if (value == null || isFinished()) {
             abandon();
-        } else if (value.next(out())) {
-            closeLarge();
-            answer();
+        } else if (value.writeNext(out())) {
+            closeLargeBody();
+            finish();
         } else {
-            loop().executor().execute(this::copyPart);
+            loop().eventLoop().execute(this::copyChunk);
         }
     }
 
-    private void answer() {
-        if (!over) {
-            over = true;
-            answered();
+    private void finish() {
+        if (!finished) {
+            finished = true;
+            onFinished();
             startSubscription();
         }
     }
 
-    /** The call has a result or an error. */
-    void answered() {
-        loop().answered(this);
+    /** Called when the call has a result or an error. */
+    void onFinished() {
+        loop().addFinished(this);
     }
 
     @Override
-    protected boolean isGone() {
-        return isOver();
+    protected boolean isClientDisconnected() {
+        return isFinished();
     }
 
     /** The client no longer waits for the reply. */
     @Override
     protected void abandon() {
-        if (!over) {
+        if (!finished) {
             end(transport.closedReason());
         }
     }
 
     /** Fails the call and cancels its work. */
     void end(SynapClientException reason) {
-        if (over) {
+        if (finished) {
             return;
         }
-        over = true;
-        closeLarge();
+        finished = true;
+        closeLargeBody();
         withdrawSubscription();
         failure = executed && reason.is(ErrorCode.SHUTTING_DOWN)
                 ? SynapClientException.of(ClientFault.CONNECTION_LOST)
                 : reason;
         clientDisconnected();
-        answered();
+        onFinished();
     }
 
     /** Fails the call after an unexpected exception. */
@@ -335,11 +341,12 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     /** Fails the call because the loop has ended. Thread-safe. */
-    void refused() {
-        countOut();
+    void refuse() {
+        uncountPending();
         call.failed(transport.closedReason());
     }
 
+    /** Fails the call if it was cancelled or its deadline has passed. */
     void sweep(long now) {
         if (isUnwanted()) {
             end(SynapClientException.of(ClientFault.CLIENT_CLOSED));
@@ -363,8 +370,8 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     /** Completes the call, or submits it to the loop that must execute it. The caller must have left the loop. */
     void deliver() {
-        if (moves) {
-            moves = false;
+        if (needsHomeLoop) {
+            needsHomeLoop = false;
             dropOutput();
             transport.home().submit(this);
         } else {
@@ -373,27 +380,27 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
     }
 
     final void complete() {
-        countOut();
-        SynapClientException wrong = failure;
-        ProtoResultEncoder written = out;
-        if (wrong != null) {
-            call.failed(wrong);
-        } else if (written == null) {
+        uncountPending();
+        SynapClientException error = failure;
+        ProtoResultEncoder output = out;
+        if (error != null) {
+            call.failed(error);
+        } else if (output == null) {
             call.answered(WireValue.NULL);
-        } else if (parts == null) {
-            call.answered(Frames.payload(written.array(), written.size()));
+        } else if (largeValueWriter == null) {
+            call.answered(Frames.payload(output.array(), output.size()));
         } else {
-            Frames.read(written.array(), 0, written.size(), this);
+            Frames.read(output.array(), 0, output.size(), this);
         }
         dropOutput();
     }
 
     private void dropOutput() {
-        ProtoResultEncoder written = out;
+        ProtoResultEncoder output = out;
         out = null;
         // A cancelled command may still write into its output.
-        if (written != null && failure == null && loop != null) {
-            loop.returnOutput(written);
+        if (output != null && failure == null && loop != null) {
+            loop.returnOutput(output);
         }
     }
 
@@ -409,6 +416,6 @@ class EmbeddedCall extends ConnectionCommandCall implements Frames.Receiver {
 
     @Override
     public void event(WireEvent event) {
-        throw new IllegalStateException("an event within an answer");
+        throw new IllegalStateException("unexpected event in a response");
     }
 }

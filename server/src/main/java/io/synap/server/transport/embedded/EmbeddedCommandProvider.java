@@ -15,7 +15,7 @@ public interface EmbeddedCommandProvider {
     CommandLimits limits();
 
     /** Adds the commands of all families to one event loop. */
-    void register(CommandExecutor loop, CommandMetricsRecorder metrics);
+    void register(CommandExecutor executor, CommandMetricsRecorder metrics);
 
     /** Removes the expired members of rooms. */
     void sweepPresence();

@@ -18,19 +18,19 @@ final class EmbeddedConnection implements SubscriberConnection {
     /** The events a source may send per capacity check. */
     private static final int EVENTS_MAX = 256;
 
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
     /** An event that is not delivered yet. */
-    private record Sent(EmbeddedSubscription feed, SubscriptionEvent event) {}
+    private record PendingEvent(EmbeddedSubscription subscription, SubscriptionEvent event) {}
 
     private final EmbeddedTransport transport;
     private final EmbeddedEventLoop loop;
     /** The permissions are those of {@link EmbeddedTransport#identity}. */
-    private final ConnectionAuthState client = new ConnectionAuthState(ClientIdentity.OPEN, "");
+    private final ConnectionAuthState authState = new ConnectionAuthState(ClientIdentity.OPEN, "");
 
     private final SubscriptionRegistry subscriptions = new SubscriptionRegistry(this);
     /** Events since the last flush. */
-    private List<Sent> sent = new ArrayList<>();
+    private List<PendingEvent> pending = new ArrayList<>();
 
     EmbeddedConnection(EmbeddedTransport transport, EmbeddedEventLoop loop) {
         this.transport = transport;
@@ -39,7 +39,7 @@ final class EmbeddedConnection implements SubscriberConnection {
 
     @Override
     public EventExecutor executor() {
-        return loop.executor();
+        return loop.eventLoop();
     }
 
     @Override
@@ -48,8 +48,8 @@ final class EmbeddedConnection implements SubscriberConnection {
     }
 
     @Override
-    public ConnectionAuthState client() {
-        return client;
+    public ConnectionAuthState authState() {
+        return authState;
     }
 
     @Override
@@ -74,65 +74,65 @@ final class EmbeddedConnection implements SubscriberConnection {
 
     @Override
     public byte[] eventHead(@Nullable String name) {
-        return NOTHING;
+        return EMPTY;
     }
 
-    /** Only credit limits the waiting events. */
+    /** Returns a constant, because only the subscription's credit limits the queued events. */
     @Override
     public int eventCapacity() {
         return EVENTS_MAX;
     }
 
     @Override
-    public void resumeWhenWritable(ConnectionSubscriptionSink outlet) {
+    public void resumeWhenWritable(ConnectionSubscriptionSink sink) {
         throw new IllegalStateException("there is always capacity");
     }
 
     @Override
-    public void resumeLater(ConnectionSubscriptionSink outlet) {
-        loop.executor().execute(outlet::resume);
+    public void resumeLater(ConnectionSubscriptionSink sink) {
+        loop.eventLoop().execute(sink::resume);
     }
 
     @Override
-    public void event(ConnectionSubscriptionSink outlet, SubscriptionEvent event) {
-        String name = outlet.name();
-        EmbeddedSubscription feed = name == null ? null : transport.feed(name);
-        if (feed != null) {
-            // Encodes the event now, because its source may have changed at delivery.
+    public void sendEvent(ConnectionSubscriptionSink sink, SubscriptionEvent event) {
+        String name = sink.name();
+        EmbeddedSubscription subscription = name == null ? null : transport.subscription(name);
+        if (subscription != null) {
+            // Encodes the event immediately, because its source may change before delivery.
             var _ = event.proto();
-            sent.add(new Sent(feed, event));
+            pending.add(new PendingEvent(subscription, event));
         }
     }
 
     @Override
     public void flush(long position) {
-        List<Sent> batch = sent;
+        List<PendingEvent> batch = pending;
         if (!batch.isEmpty()) {
-            sent = new ArrayList<>();
-            loop.commands().gate().await(position, () -> deliver(batch));
+            pending = new ArrayList<>();
+            loop.commands().syncBarrier().await(position, () -> deliver(batch));
         }
     }
 
-    private void deliver(List<Sent> batch) {
-        EmbeddedSubscription before = null;
-        for (Sent each : batch) {
-            each.feed().event(each.event());
-            if (each.feed() != before) {
-                before = each.feed();
-                loop.touched(before);
+    private void deliver(List<PendingEvent> batch) {
+        EmbeddedSubscription previous = null;
+        for (PendingEvent pendingEvent : batch) {
+            pendingEvent.subscription().event(pendingEvent.event());
+            if (pendingEvent.subscription() != previous) {
+                previous = pendingEvent.subscription();
+                loop.markForDelivery(previous);
             }
         }
     }
 
     @Override
-    public void ended(SynapException reason) {
+    public void onSoleSubscriptionEnded(SynapException reason) {
         throw new IllegalStateException("no subscription without a name", reason);
     }
 
     /** Gives a subscription more credit, if it still exists. */
-    void credit(String name, long more, boolean replace) {
+    void credit(String name, long amount, boolean replace) {
         if (subscriptions.find(name) != null) {
-            var _ = subscriptions.credit(name, more, replace);
+            var _ = subscriptions.addCredit(name, amount, replace);
         }
     }
 }

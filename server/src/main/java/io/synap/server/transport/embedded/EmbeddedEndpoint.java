@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EmbeddedEndpoint implements AutoCloseable {
     private static final int LOOPS_MAX = 16;
-    private static final long PRESENCE_MILLIS = 250;
+    private static final long PRESENCE_SWEEP_MILLIS = 250;
 
     private final ScheduledThreadPoolExecutor helper;
     private final List<EmbeddedEventLoop> loops = new ArrayList<>();
     private final Set<EmbeddedTransport> transports = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger made = new AtomicInteger();
-    private volatile @Nullable Thread helping;
+    private final AtomicInteger transportCount = new AtomicInteger();
+    private volatile @Nullable Thread helperThread;
     private volatile boolean closed;
 
     /**
@@ -42,7 +42,7 @@ public final class EmbeddedEndpoint implements AutoCloseable {
         helper = new ScheduledThreadPoolExecutor(1, task -> {
             Thread thread = new Helper(task);
             thread.setDaemon(true);
-            helping = thread;
+            helperThread = thread;
             return thread;
         });
         helper.setRemoveOnCancelPolicy(true);
@@ -52,7 +52,7 @@ public final class EmbeddedEndpoint implements AutoCloseable {
             loops.add(new EmbeddedEventLoop(services, metrics.get(), subscriptionsMax, helper));
         }
         var _ = helper.scheduleWithFixedDelay(
-                services::sweepPresence, PRESENCE_MILLIS, PRESENCE_MILLIS, TimeUnit.MILLISECONDS);
+                services::sweepPresence, PRESENCE_SWEEP_MILLIS, PRESENCE_SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static final class Helper extends Thread implements AnswerThread {
@@ -66,22 +66,22 @@ public final class EmbeddedEndpoint implements AutoCloseable {
         return newTransport(ClientIdentity.OPEN);
     }
 
-    /** The same for a client whose calls have this identity. */
+    /** Like {@link #newTransport()}, for a client whose calls run with this identity. */
     public Transport newTransport(ClientIdentity identity) {
         EmbeddedTransport transport =
-                new EmbeddedTransport(this, loops.get(made.getAndIncrement() & (loops.size() - 1)), identity);
+                new EmbeddedTransport(this, loops.get(transportCount.getAndIncrement() & (loops.size() - 1)), identity);
         transports.add(transport);
         if (closed) {
-            transport.close(stopped());
+            transport.close(shuttingDownError());
         }
         return transport;
     }
 
-    private static SynapClientException stopped() {
+    private static SynapClientException shuttingDownError() {
         return SynapClientException.ofServer(ErrorCode.SHUTTING_DOWN.name(), ErrorCode.SHUTTING_DOWN.message());
     }
 
-    void closed(EmbeddedTransport transport) {
+    void unregister(EmbeddedTransport transport) {
         transports.remove(transport);
     }
 
@@ -95,15 +95,15 @@ public final class EmbeddedEndpoint implements AutoCloseable {
     }
 
     /** Whether the calling thread is the helper. */
-    boolean isHelping() {
-        return Thread.currentThread().equals(helping);
+    boolean isHelperThread() {
+        return Thread.currentThread().equals(helperThread);
     }
 
     /** Closes all transports. No command executes after this method has returned. */
     @Override
     public void close() {
         closed = true;
-        List.copyOf(transports).forEach(each -> each.close(stopped()));
+        List.copyOf(transports).forEach(transport -> transport.close(shuttingDownError()));
         loops.forEach(EmbeddedEventLoop::close);
         helper.shutdownNow();
     }

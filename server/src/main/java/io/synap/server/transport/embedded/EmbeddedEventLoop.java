@@ -26,22 +26,22 @@ import org.slf4j.LoggerFactory;
  */
 final class EmbeddedEventLoop {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedEventLoop.class);
-    private static final int TASKS_PER_TURN = 256;
-    /** The limit of a caller's re-entries for other threads' tasks. Then the helper runs them. */
-    private static final int TURNS_MAX = 8;
+    private static final int TASKS_PER_ITERATION = 256;
+    /** How often a caller enters the loop to run other threads' tasks, before it leaves them to the helper. */
+    private static final int ITERATIONS_MAX = 8;
 
     private static final int OUTPUT_BYTES = 512;
     private static final long SWEEP_NANOS_MAX = 100_000_000;
     private static final long CLOSE_PARK_NANOS = 50_000;
-    /** A thread's calls between two checks of its stack depth; a power of two. */
+    /** The number of calls of a thread between two checks of its stack depth; a power of two. */
     private static final int CALLS_PER_CHECK = 64;
 
-    /** For each thread the number of its calls, and of deliveries on its stack. */
+    /** Per-thread counters: index 0 counts the thread's calls, and index 1 the deliveries on its stack. */
     private static final ThreadLocal<int[]> CALLS = ThreadLocal.withInitial(() -> new int[2]);
 
     private static final long UNWIND_MILLIS = 1;
 
-    private final CallerRunsEventLoop executor;
+    private final CallerRunsEventLoop eventLoop;
     private final ScheduledExecutorService helper;
     private final CommandExecutor commands;
     private final int subscriptionsMax;
@@ -51,17 +51,17 @@ final class EmbeddedEventLoop {
 
     private int awaitingLogCapacity;
     private long sweepNanos;
-    private boolean sweeping;
+    private boolean sweepScheduled;
     private boolean closed;
 
     /** Finished calls that are not delivered yet, in order. */
-    private @Nullable EmbeddedCall first;
+    private @Nullable EmbeddedCall finishedHead;
 
-    private @Nullable EmbeddedCall last;
-    private List<EmbeddedSubscription> touched = new ArrayList<>();
+    private @Nullable EmbeddedCall finishedTail;
+    private List<EmbeddedSubscription> subscriptionsToDeliver = new ArrayList<>();
 
-    /** An unused output. Thread-safe. */
-    private final AtomicReference<@Nullable ProtoResultEncoder> spare = new AtomicReference<>();
+    /** An idle result encoder, kept for reuse. Thread-safe. */
+    private final AtomicReference<@Nullable ProtoResultEncoder> spareOutput = new AtomicReference<>();
 
     EmbeddedEventLoop(
             EmbeddedCommandProvider services,
@@ -70,14 +70,14 @@ final class EmbeddedEventLoop {
             ScheduledExecutorService helper) {
         this.subscriptionsMax = subscriptionsMax;
         this.helper = helper;
-        executor = new CallerRunsEventLoop(helper, this::runOnHelper);
+        eventLoop = new CallerRunsEventLoop(helper, this::runOnHelper);
         commands = new CommandExecutor(
-                services.node(), services.control(), services.limits(), metrics, executor, executor);
+                services.node(), services.control(), services.limits(), metrics, eventLoop, eventLoop);
         services.register(commands, metrics);
     }
 
-    CallerRunsEventLoop executor() {
-        return executor;
+    CallerRunsEventLoop eventLoop() {
+        return eventLoop;
     }
 
     CommandExecutor commands() {
@@ -95,12 +95,12 @@ final class EmbeddedEventLoop {
         if (deep) {
             call.completeOnHelper();
         }
-        if (!deep && executor.enter()) {
+        if (!deep && eventLoop.enter()) {
             try {
-                executor.runTasks(TASKS_PER_TURN);
+                eventLoop.runTasks(TASKS_PER_ITERATION);
                 // Earlier calls of the same thread may still wait. They must run first.
-                if (executor.hasTasks()) {
-                    put(call);
+                if (eventLoop.hasTasks()) {
+                    enqueue(call);
                 } else {
                     run(call);
                 }
@@ -108,14 +108,14 @@ final class EmbeddedEventLoop {
                 leave();
             }
         } else {
-            put(call);
+            enqueue(call);
         }
     }
 
-    private void put(EmbeddedCall call) {
+    private void enqueue(EmbeddedCall call) {
         call.countPending();
-        if (!executor.offer(() -> run(call))) {
-            call.refused();
+        if (!eventLoop.offer(() -> run(call))) {
+            call.refuse();
         }
     }
 
@@ -125,13 +125,13 @@ final class EmbeddedEventLoop {
      * checked.
      */
     private static boolean isStackDeep() {
-        int[] own = CALLS.get();
-        if (++own[0] % CALLS_PER_CHECK != 0) {
+        int[] counters = CALLS.get();
+        if (++counters[0] % CALLS_PER_CHECK != 0) {
             return false;
         }
-        if (StackDepthCheck.isLarge()) {
+        if (StackDepthCheck.isDeep()) {
             // The next call checks again, because the stack may still be deep.
-            own[0]--;
+            counters[0]--;
             return true;
         }
         return false;
@@ -139,88 +139,88 @@ final class EmbeddedEventLoop {
 
     /** Runs a task now if no other thread is inside, otherwise later. Thread-safe. */
     void execute(Runnable task) {
-        if (executor.enter()) {
+        if (eventLoop.enter()) {
             try {
-                var _ = executor.offer(task);
+                var _ = eventLoop.offer(task);
             } finally {
                 leave();
             }
         } else {
-            executor.execute(task);
+            eventLoop.execute(task);
         }
     }
 
     /** Runs the waiting tasks. Called by the helper. */
     private void runOnHelper() {
-        if (executor.enter()) {
+        if (eventLoop.enter()) {
             leave();
         }
     }
 
     /** Runs the waiting tasks, exits, and then delivers the results. */
     private void leave() {
-        EmbeddedCall answered = null;
-        EmbeddedCall end = null;
-        List<EmbeddedSubscription> feeds = List.of();
-        int turns = 0;
+        EmbeddedCall finished = null;
+        EmbeddedCall tail = null;
+        List<EmbeddedSubscription> subscriptions = List.of();
+        int iterations = 0;
         do {
             try {
-                if (executor.hasTasks()) {
-                    executor.runTasks(TASKS_PER_TURN);
+                if (eventLoop.hasTasks()) {
+                    eventLoop.runTasks(TASKS_PER_ITERATION);
                 }
-                if (first != null) {
-                    if (end == null) {
-                        answered = first;
+                if (finishedHead != null) {
+                    if (tail == null) {
+                        finished = finishedHead;
                     } else {
-                        end.next = first;
+                        tail.next = finishedHead;
                     }
-                    end = last;
-                    first = null;
-                    last = null;
+                    tail = finishedTail;
+                    finishedHead = null;
+                    finishedTail = null;
                 }
-                feeds = takeTouched(feeds);
+                subscriptions = takeSubscriptionsToDeliver(subscriptions);
             } finally {
                 // Must happen even after an error. Otherwise no thread could enter again.
-                executor.exit();
+                eventLoop.exit();
             }
-            turns++;
-        } while (executor.hasTasks() && turns < TURNS_MAX && executor.enter());
-        if (executor.hasTasks()) {
-            executor.callHelper();
+            iterations++;
+        } while (eventLoop.hasTasks() && iterations < ITERATIONS_MAX && eventLoop.enter());
+        if (eventLoop.hasTasks()) {
+            eventLoop.wakeHelper();
         }
-        deliver(answered, feeds);
+        deliver(finished, subscriptions);
     }
 
-    private List<EmbeddedSubscription> takeTouched(List<EmbeddedSubscription> before) {
-        if (touched.isEmpty()) {
-            return before;
+    private List<EmbeddedSubscription> takeSubscriptionsToDeliver(List<EmbeddedSubscription> previous) {
+        if (subscriptionsToDeliver.isEmpty()) {
+            return previous;
         }
-        List<EmbeddedSubscription> all = touched;
-        touched = new ArrayList<>();
-        all.addAll(0, before);
+        List<EmbeddedSubscription> all = subscriptionsToDeliver;
+        subscriptionsToDeliver = new ArrayList<>();
+        all.addAll(0, previous);
         return all;
     }
 
-    private void deliver(@Nullable EmbeddedCall answered, List<EmbeddedSubscription> feeds) {
-        if (answered == null && feeds.isEmpty()) {
+    private void deliver(@Nullable EmbeddedCall finished, List<EmbeddedSubscription> subscriptions) {
+        if (finished == null && subscriptions.isEmpty()) {
             return;
         }
-        int[] own = CALLS.get();
-        own[1]++;
+        int[] counters = CALLS.get();
+        counters[1]++;
         try {
-            for (EmbeddedCall each = answered; each != null; ) {
-                EmbeddedCall next = each.next;
-                each.next = null;
-                if (each.completesOnHelper()) {
-                    deliverLater(each);
+            for (EmbeddedCall call = finished; call != null; ) {
+                EmbeddedCall next = call.next;
+                call.next = null;
+                if (call.completesOnHelper()) {
+                    deliverLater(call);
                 } else {
-                    deliver(each::deliver);
+                    deliver(call::deliver);
                 }
-                each = next;
+                call = next;
             }
-            feeds.forEach(feed -> deliver(feed::deliver));
+            subscriptions.forEach(subscription -> deliver(subscription::deliver));
         } finally {
-            own[1]--;
+            counters[1]--;
         }
     }
 
@@ -235,23 +235,23 @@ final class EmbeddedEventLoop {
     private void deliverLater(EmbeddedCall call) {
         try {
             var _ = helper.schedule(() -> deliver(call::deliver), UNWIND_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException over) {
+        } catch (RejectedExecutionException terminated) {
             deliver(call::deliver);
         }
     }
 
-    /** Logs exceptions of the application's code, because other results follow. */
+    /** Runs an application callback. An exception is only logged, so that the remaining results are still delivered. */
     private static void deliver(Runnable listener) {
         try {
             listener.run();
-        } catch (Throwable thrown) {
-            LOG.error("a callback threw an exception", thrown);
+        } catch (Throwable e) {
+            LOG.error("a callback threw an exception", e);
         }
     }
 
     private void run(EmbeddedCall call) {
         call.executeOn(this);
-        if (closed || call.isOver()) {
+        if (closed || call.isFinished()) {
             call.end(call.transport().closedReason());
         } else if (awaitingLogCapacity > 0 || !held.isEmpty()) {
             register(call);
@@ -263,10 +263,10 @@ final class EmbeddedEventLoop {
 
     private void begin(EmbeddedCall call) {
         try {
-            commands.runner().run(call);
-        } catch (Throwable fault) {
-            LOG.error("a call failed", fault);
-            call.failUnexpectedly(fault);
+            commands.replyScheduler().run(call);
+        } catch (Throwable e) {
+            LOG.error("a call failed", e);
+            call.failUnexpectedly(e);
         }
     }
 
@@ -276,7 +276,7 @@ final class EmbeddedEventLoop {
             if (next == null) {
                 return;
             }
-            if (next.isOver()) {
+            if (next.isFinished()) {
                 next.end(next.transport().closedReason());
             } else {
                 begin(next);
@@ -284,11 +284,14 @@ final class EmbeddedEventLoop {
         }
     }
 
-    /** A call starts or stops waiting for log capacity. Later calls wait too. */
+    /**
+     * Called when a call starts or stops waiting for log capacity. Later calls are held meanwhile, to preserve their
+     * order.
+     */
     void awaitsLogCapacity(boolean waits) {
         awaitingLogCapacity += waits ? 1 : -1;
         if (awaitingLogCapacity == 0 && !held.isEmpty()) {
-            executor.execute(this::runHeld);
+            eventLoop.execute(this::runHeld);
         }
     }
 
@@ -296,20 +299,20 @@ final class EmbeddedEventLoop {
     void register(EmbeddedCall call) {
         if (pending.add(call)) {
             call.countPending();
-            watch(call.deadlineNanos());
+            scheduleSweep(call.deadlineNanos());
         }
     }
 
-    /** Adds a call to the finished ones. */
-    void answered(EmbeddedCall call) {
+    /** Queues a finished call for delivery. */
+    void addFinished(EmbeddedCall call) {
         remove(call);
-        EmbeddedCall before = last;
-        if (before == null) {
-            first = call;
+        EmbeddedCall previous = finishedTail;
+        if (previous == null) {
+            finishedHead = call;
         } else {
-            before.next = call;
+            previous.next = call;
         }
-        last = call;
+        finishedTail = call;
     }
 
     void remove(EmbeddedCall call) {
@@ -318,17 +321,17 @@ final class EmbeddedEventLoop {
         }
     }
 
-    void touched(EmbeddedSubscription feed) {
-        touched.add(feed);
+    void markForDelivery(EmbeddedSubscription subscription) {
+        subscriptionsToDeliver.add(subscription);
     }
 
-    private void watch(long deadlineNanos) {
+    private void scheduleSweep(long deadlineNanos) {
         long now = System.nanoTime();
-        long at = now + Math.clamp(deadlineNanos - now, 1_000_000, SWEEP_NANOS_MAX);
-        if (!sweeping || at - sweepNanos < 0) {
-            sweeping = true;
-            sweepNanos = at;
-            var _ = executor.schedule(this::sweep, at - now, TimeUnit.NANOSECONDS);
+        long dueNanos = now + Math.clamp(deadlineNanos - now, 1_000_000, SWEEP_NANOS_MAX);
+        if (!sweepScheduled || dueNanos - sweepNanos < 0) {
+            sweepScheduled = true;
+            sweepNanos = dueNanos;
+            var _ = eventLoop.schedule(this::sweep, dueNanos - now, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -336,51 +339,51 @@ final class EmbeddedEventLoop {
     private void sweep() {
         long now = System.nanoTime();
         if (sweepNanos - now > 0) {
-            return; // One that was set before an earlier one.
+            return; // This timer was superseded by another one.
         }
-        sweeping = false;
-        commands.runner().sweep(now);
-        for (EmbeddedCall each : List.copyOf(pending)) {
-            each.sweep(now);
+        sweepScheduled = false;
+        commands.replyScheduler().failOverdue(now);
+        for (EmbeddedCall call : List.copyOf(pending)) {
+            call.sweep(now);
         }
-        pending.forEach(each -> watch(each.deadlineNanos()));
+        pending.forEach(call -> scheduleSweep(call.deadlineNanos()));
     }
 
     /** Ends the wait of a call, if this loop has it. */
     void cancel(Call<?> call) {
-        pending.stream().filter(each -> each.isFor(call)).findFirst().ifPresent(EmbeddedCall::cancelWait);
+        pending.stream().filter(candidate -> candidate.isFor(call)).findFirst().ifPresent(EmbeddedCall::cancelWait);
     }
 
     /** Ends the pending calls of a transport. */
     void end(EmbeddedTransport transport) {
-        for (EmbeddedCall each : List.copyOf(pending)) {
-            if (each.transport() == transport) {
-                each.end(transport.closedReason());
+        for (EmbeddedCall call : List.copyOf(pending)) {
+            if (call.transport() == transport) {
+                call.end(transport.closedReason());
             }
         }
     }
 
     /** Returns an empty output. Thread-safe. */
-    ProtoResultEncoder takeOutput() {
-        ProtoResultEncoder free = spare.getAndSet(null);
-        return free == null ? ProtoResultEncoder.ofAnswers(OUTPUT_BYTES) : free;
+    ProtoResultEncoder resultEncoder() {
+        ProtoResultEncoder free = spareOutput.getAndSet(null);
+        return free == null ? ProtoResultEncoder.forResponses(OUTPUT_BYTES) : free;
     }
 
     /** Accepts an output for reuse. Thread-safe. */
     void returnOutput(ProtoResultEncoder output) {
         output.clear();
-        spare.set(output);
+        spareOutput.set(output);
     }
 
     /** Ends the loop. No command executes after this method has returned. Thread-safe. */
     void close() {
-        boolean over = false;
-        while (!over) {
-            while (!executor.enter()) {
+        boolean terminated = false;
+        while (!terminated) {
+            while (!eventLoop.enter()) {
                 LockSupport.parkNanos(CLOSE_PARK_NANOS);
             }
             closed = true;
-            over = executor.end();
+            terminated = eventLoop.tryTerminate();
             leave();
         }
     }

@@ -9,34 +9,34 @@ import java.util.Optional;
 /** The call that opens an embedded subscription. Confined to its loop. */
 final class EmbeddedSubscribeCall extends EmbeddedCall {
     private final Call<Value> call;
-    private final EmbeddedSubscription feed;
+    private final EmbeddedSubscription subscription;
 
     EmbeddedSubscribeCall(
-            EmbeddedTransport transport, Call<Value> call, JsonObjectReader payload, EmbeddedSubscription feed) {
+            EmbeddedTransport transport, Call<Value> call, JsonObjectReader payload, EmbeddedSubscription subscription) {
         super(transport, call, payload);
         this.call = call;
-        this.feed = feed;
+        this.subscription = subscription;
     }
 
     /**
-     * Completes inside the loop, because no application code depends on this call, and the feed must open before its
-     * first event.
+     * Completes inside the loop, because no application code depends on this call, and the subscription must open
+     * before its first event.
      */
     @Override
-    void answered() {
+    void onFinished() {
         loop().remove(this);
         complete();
         if (call.isCompletedExceptionally()) {
-            SynapClientException reason = call.exceptionNow() instanceof SynapClientException known
-                    ? known
+            SynapClientException reason = call.exceptionNow() instanceof SynapClientException error
+                    ? error
                     : SynapClientException.ofServer("INTERNAL", String.valueOf(call.exceptionNow()));
-            feed.ended(Optional.of(reason));
+            subscription.ended(Optional.of(reason));
         } else {
-            feed.opened(call.resultNow());
-            if (feed.isClosed()) {
-                var _ = transport().connection().subscriptions().unsubscribe(feed.name());
+            subscription.opened(call.resultNow());
+            if (subscription.isClosed()) {
+                var _ = transport().connection().subscriptions().unsubscribe(subscription.name());
             }
         }
-        loop().touched(feed);
+        loop().markForDelivery(subscription);
     }
 }

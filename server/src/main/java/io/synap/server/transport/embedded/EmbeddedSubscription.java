@@ -31,12 +31,12 @@ final class EmbeddedSubscription implements Feed {
     private final EmbeddedTransport transport;
     private final String name;
     private final Listener listener;
-    private final CompletableFuture<Void> end = new CompletableFuture<>();
+    private final CompletableFuture<Void> endFuture = new CompletableFuture<>();
 
     // Guarded by this.
     private final ArrayDeque<Item> items = new ArrayDeque<>();
     private boolean delivering;
-    private boolean over;
+    private boolean closed;
 
     EmbeddedSubscription(EmbeddedTransport transport, String name, Listener listener) {
         this.transport = transport;
@@ -48,47 +48,47 @@ final class EmbeddedSubscription implements Feed {
         return name;
     }
 
-    /** Whether no events will follow the waiting ones. */
+    /** Returns whether no events will follow those that are already queued. */
     synchronized boolean isClosed() {
-        return over;
+        return closed;
     }
 
-    private boolean isOver() {
-        return end.isDone();
+    private boolean isFinished() {
+        return endFuture.isDone();
     }
 
     void opened(Value description) {
-        put(new Opened(description));
+        enqueue(new Opened(description));
     }
 
     /** @param event an event that is already encoded */
     void event(SubscriptionEvent event) {
-        put(new Received(event));
+        enqueue(new Received(event));
     }
 
     void ended(Optional<SynapClientException> reason) {
-        put(new Ended(reason));
+        enqueue(new Ended(reason));
     }
 
-    private synchronized void put(Item item) {
-        if (!over) {
-            over = item instanceof Ended;
+    private synchronized void enqueue(Item item) {
+        if (!closed) {
+            closed = item instanceof Ended;
             items.add(item);
         }
     }
 
     /** Delivers the waiting events, unless another thread does. */
     void deliver() {
-        for (Item next = first(); next != null; next = next()) {
+        for (Item next = beginDelivery(); next != null; next = next()) {
             try {
                 deliver(next);
-            } catch (Throwable thrown) {
-                LOG.error("a listener of subscription {} threw an exception", name, thrown);
+            } catch (Throwable e) {
+                LOG.error("a listener of subscription {} threw an exception", name, e);
             }
         }
     }
 
-    private synchronized @Nullable Item first() {
+    private synchronized @Nullable Item beginDelivery() {
         if (delivering) {
             return null;
         }
@@ -111,12 +111,12 @@ final class EmbeddedSubscription implements Feed {
     }
 
     private void deliver(WireEvent event) {
-        if (isOver()) {
+        if (isFinished()) {
             return;
         }
         if (event.type().equals("end")) {
             synchronized (this) {
-                over = true;
+                closed = true;
             }
             finish(Optional.of(SynapClientException.ofServer(
                     event.get("code").text(), event.get("error").text())));
@@ -126,19 +126,19 @@ final class EmbeddedSubscription implements Feed {
     }
 
     private void finish(Optional<SynapClientException> reason) {
-        transport.forget(this);
+        transport.unregister(this);
         try {
-            if (!isOver()) {
+            if (!isFinished()) {
                 listener.ended(reason);
             }
         } finally {
-            end.complete(null);
+            endFuture.complete(null);
         }
     }
 
     @Override
-    public void credit(long more) {
-        transport.credit(this, more, false);
+    public void credit(long amount) {
+        transport.credit(this, amount, false);
     }
 
     @Override
@@ -149,6 +149,6 @@ final class EmbeddedSubscription implements Feed {
     @Override
     public CompletionStage<Void> close() {
         transport.unsubscribe(this);
-        return end.copy();
+        return endFuture.copy();
     }
 }

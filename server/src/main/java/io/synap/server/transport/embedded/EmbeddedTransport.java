@@ -39,13 +39,13 @@ final class EmbeddedTransport implements Transport {
     private final EmbeddedEndpoint endpoint;
     private final EmbeddedEventLoop home;
     private final EmbeddedConnection connection;
-    private final Map<String, EmbeddedSubscription> feeds = new ConcurrentHashMap<>();
-    private final AtomicLong feedNumber = new AtomicLong();
+    private final Map<String, EmbeddedSubscription> subscriptions = new ConcurrentHashMap<>();
+    private final AtomicLong subscriptionCounter = new AtomicLong();
     private final AtomicInteger pending = new AtomicInteger();
-    private final Object capacity = new Object();
+    private final Object capacityMonitor = new Object();
     private final AtomicReference<@Nullable SynapClientException> closed = new AtomicReference<>();
 
-    /** @param home the loop of its subscriptions */
+    /** @param home the loop that owns this client's subscriptions */
     EmbeddedTransport(EmbeddedEndpoint endpoint, EmbeddedEventLoop home, ClientIdentity identity) {
         this.identity = identity;
         this.endpoint = endpoint;
@@ -55,9 +55,9 @@ final class EmbeddedTransport implements Transport {
 
     @Override
     public void send(Call<?> call) {
-        SynapClientException over = closed.get();
-        if (over != null) {
-            call.failed(over.again());
+        SynapClientException reason = closed.get();
+        if (reason != null) {
+            call.failed(reason.again());
             return;
         }
         JsonObjectReader arguments = arguments(call);
@@ -75,55 +75,59 @@ final class EmbeddedTransport implements Transport {
         try {
             Arguments encoded = call.arguments();
             return ProtoFrameCodec.arguments(encoded.array(), encoded.size());
-        } catch (SynapException malformed) {
-            call.failed(SynapClientException.ofServer(malformed.code().name(), String.valueOf(malformed.getMessage())));
+        } catch (SynapException e) {
+            call.failed(SynapClientException.ofServer(e.code().name(), String.valueOf(e.getMessage())));
             return null;
         }
     }
 
+    /**
+     * Blocks until fewer than {@link #PENDING_MAX} calls are in flight. Fails the call and returns false at its
+     * deadline, on an interrupt, or if this thread must not block.
+     */
     private boolean awaitCapacity(Call<?> call) {
-        boolean late = Thread.currentThread() instanceof FastThreadLocalThread
-                || endpoint.isHelping()
+        boolean refused = Thread.currentThread() instanceof FastThreadLocalThread
+                || endpoint.isHelperThread()
                 || EmbeddedEventLoop.isDelivering();
         try {
-            synchronized (capacity) {
-                while (!late && pending.get() >= PENDING_MAX && !isClosed()) {
-                    long left = call.deadlineNanos() - System.nanoTime();
-                    late = left <= 0;
-                    if (!late) {
-                        TimeUnit.NANOSECONDS.timedWait(capacity, left);
+            synchronized (capacityMonitor) {
+                while (!refused && pending.get() >= PENDING_MAX && !isClosed()) {
+                    long remainingNanos = call.deadlineNanos() - System.nanoTime();
+                    refused = remainingNanos <= 0;
+                    if (!refused) {
+                        TimeUnit.NANOSECONDS.timedWait(capacityMonitor, remainingNanos);
                     }
                 }
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             call.failed(SynapClientException.of(ClientFault.INTERRUPTED));
             return false;
         }
-        if (late) {
+        if (refused) {
             call.failed(SynapClientException.of(ClientFault.TOO_MANY_IN_FLIGHT));
         }
-        return !late;
+        return !refused;
     }
 
-    void countIn() {
+    void incrementPending() {
         pending.incrementAndGet();
     }
 
-    void countOut() {
+    void decrementPending() {
         if (pending.getAndDecrement() >= PENDING_MAX) {
-            synchronized (capacity) {
-                capacity.notifyAll();
+            synchronized (capacityMonitor) {
+                capacityMonitor.notifyAll();
             }
         }
     }
 
     @Override
     public Feed open(Feed.Request request, Feed.Listener listener) {
-        EmbeddedSubscription feed = new EmbeddedSubscription(this, "c" + feedNumber.incrementAndGet(), listener);
+        EmbeddedSubscription subscription = new EmbeddedSubscription(this, "c" + subscriptionCounter.incrementAndGet(), listener);
         Arguments arguments = request.arguments()
                 .copy()
-                .text("subscription", feed.name())
+                .text("subscription", subscription.name())
                 .integer("credit", listener.credit(request.credit()));
         request.cursor().ifPresent(cursor -> arguments.text("cursor", cursor));
         Call<Value> call = new Call<>(
@@ -131,45 +135,45 @@ final class EmbeddedTransport implements Transport {
                 arguments,
                 WireValue::tree,
                 System.nanoTime() + SUBSCRIBE_NANOS_MAX);
-        feeds.put(feed.name(), feed);
+        subscriptions.put(subscription.name(), subscription);
         if (isClosed()) {
-            end(feed);
-            return feed;
+            end(subscription);
+            return subscription;
         }
         JsonObjectReader payload = arguments(call);
         if (payload == null) {
-            feed.ended(Optional.of((SynapClientException) call.exceptionNow()));
-            feed.deliver();
+            subscription.ended(Optional.of((SynapClientException) call.exceptionNow()));
+            subscription.deliver();
         } else {
-            home.submit(new EmbeddedSubscribeCall(this, call, payload, feed));
+            home.submit(new EmbeddedSubscribeCall(this, call, payload, subscription));
         }
-        return feed;
+        return subscription;
     }
 
-    private void end(EmbeddedSubscription feed) {
-        feed.ended(Optional.of(closedReason()));
-        feed.deliver();
+    private void end(EmbeddedSubscription subscription) {
+        subscription.ended(Optional.of(closedReason()));
+        subscription.deliver();
     }
 
-    void credit(EmbeddedSubscription feed, long more, boolean replace) {
-        home.execute(() -> connection.credit(feed.name(), more, replace));
+    void credit(EmbeddedSubscription subscription, long amount, boolean replace) {
+        home.execute(() -> connection.credit(subscription.name(), amount, replace));
     }
 
-    void unsubscribe(EmbeddedSubscription feed) {
+    void unsubscribe(EmbeddedSubscription subscription) {
         home.execute(() -> {
-            var _ = connection.subscriptions().unsubscribe(feed.name());
-            feed.ended(Optional.empty());
-            home.touched(feed);
+            var _ = connection.subscriptions().unsubscribe(subscription.name());
+            subscription.ended(Optional.empty());
+            home.markForDelivery(subscription);
         });
     }
 
-    void forget(EmbeddedSubscription feed) {
-        feeds.remove(feed.name());
+    void unregister(EmbeddedSubscription subscription) {
+        subscriptions.remove(subscription.name());
     }
 
     @Nullable
-    EmbeddedSubscription feed(String name) {
-        return feeds.get(name);
+    EmbeddedSubscription subscription(String name) {
+        return subscriptions.get(name);
     }
 
     EmbeddedEventLoop home() {
@@ -204,12 +208,12 @@ final class EmbeddedTransport implements Transport {
         if (!closed.compareAndSet(null, reason)) {
             return;
         }
-        synchronized (capacity) {
-            capacity.notifyAll();
+        synchronized (capacityMonitor) {
+            capacityMonitor.notifyAll();
         }
         home.execute(connection.subscriptions()::close);
         endpoint.loops().forEach(loop -> loop.execute(() -> loop.end(this)));
-        new ArrayList<>(feeds.values()).forEach(this::end);
-        endpoint.closed(this);
+        new ArrayList<>(subscriptions.values()).forEach(this::end);
+        endpoint.unregister(this);
     }
 }

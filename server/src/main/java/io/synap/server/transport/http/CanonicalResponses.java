@@ -7,7 +7,10 @@ import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.Vertx;
 import java.nio.ByteBuffer;
 
-/** Applies a route's {@link CanonicalMapping} to a response, in place of the copy that every response needs. Stateless. */
+/**
+ * Applies a route's {@link CanonicalMapping} to a response. The translation replaces the buffer copy that every
+ * response needs anyway. Stateless.
+ */
 final class CanonicalResponses {
     /** A worker thread translates larger responses, because that takes more than a millisecond. */
     private static final int INLINE_BYTES_MAX = 512 * 1024;
@@ -33,9 +36,9 @@ final class CanonicalResponses {
         String query = exchange.request().query();
         if (exchange.out().size() <= INLINE_BYTES_MAX) {
             try {
-                exchange.prepared = mapping.response(exchange.out().view(), query);
-            } catch (RuntimeException failure) {
-                ReplyScheduler.fail(exchange, failure);
+                exchange.preparedBody = mapping.response(exchange.out().view(), query);
+            } catch (RuntimeException e) {
+                ReplyScheduler.fail(exchange, e);
             }
             send.run();
             return;
@@ -44,7 +47,7 @@ final class CanonicalResponses {
         ByteBuffer json = exchange.out().view();
         vertx.executeBlocking(() -> mapping.response(json, query), true).onComplete(translated -> {
             if (translated.succeeded()) {
-                exchange.prepared = translated.result();
+                exchange.preparedBody = translated.result();
             } else {
                 ReplyScheduler.fail(exchange, translated.cause());
             }

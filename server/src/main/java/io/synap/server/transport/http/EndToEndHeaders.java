@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Copies the headers that a proxy forwards, and adds those of a member. Stateless. */
 final class EndToEndHeaders {
-    /** They are hop-by-hop headers (RFC 9110, section 7.6.1), or are written again. */
+    /** The headers that are hop-by-hop (RFC 9110, section 7.6.1), or that the forwarding member sets itself. */
     private static final Set<String> NOT_FORWARDED = Set.of(
             "connection",
             "keep-alive",
@@ -40,7 +40,10 @@ final class EndToEndHeaders {
 
     private EndToEndHeaders() {}
 
-    /** A gateway names the version in which it has received a request (RFC 9110, section 7.6.3). */
+    /**
+     * Returns the {@code Via} value, which names the protocol version in which the request was received (RFC 9110,
+     * section 7.6.3).
+     */
     static String via(HttpVersion received) {
         return received == HttpVersion.HTTP_2
                 ? "2 synap"
@@ -48,13 +51,13 @@ final class EndToEndHeaders {
     }
 
     static void copy(MultiMap from, BiConsumer<String, String> to) {
-        // The header Connection names further ones.
-        List<String> named = RequestHeaderReader.tokens(from, HeaderNames.CONNECTION)
-                .map(each -> each.toLowerCase(Locale.ROOT))
+        // The Connection header lists further hop-by-hop headers.
+        List<String> hopByHop = RequestHeaderReader.tokens(from, HeaderNames.CONNECTION)
+                .map(token -> token.toLowerCase(Locale.ROOT))
                 .toList();
         for (Map.Entry<String, String> header : from) {
             String name = header.getKey().toLowerCase(Locale.ROOT);
-            if (!NOT_FORWARDED.contains(name) && !named.contains(name)) {
+            if (!NOT_FORWARDED.contains(name) && !hopByHop.contains(name)) {
                 to.accept(header.getKey(), header.getValue());
             }
         }
@@ -71,7 +74,7 @@ final class EndToEndHeaders {
     static RequestOptions toLeader(
             HttpServerExchange exchange,
             Server leader,
-            @Nullable ClientSSLOptions secure,
+            @Nullable ClientSSLOptions sslOptions,
             @Nullable HttpAccessRecorder recorder) {
         HttpServerRequest request = exchange.request();
         RequestOptions options = new RequestOptions()
@@ -79,8 +82,8 @@ final class EndToEndHeaders {
                 .setHost(leader.host())
                 .setPort(leader.ports().http())
                 .setURI(request.uri())
-                .setSsl(secure != null)
-                .setSslOptions(secure);
+                .setSsl(sslOptions != null)
+                .setSslOptions(sslOptions);
         copy(request.headers(), options::addHeader);
         if (request.authority() != null) {
             options.putHeader(HeaderNames.HOST, request.authority().toString());
@@ -97,7 +100,7 @@ final class EndToEndHeaders {
             recorder.removeGeoHeaders(options.getHeaders());
         }
         options.putHeader(HeaderNames.REQUEST_ID, exchange.requestId());
-        if (exchange.repeated) {
+        if (exchange.isRetry) {
             options.putHeader(HeaderNames.REPEAT, HeaderNames.TRUE);
         }
         RequestSpan span = exchange.span();
@@ -112,7 +115,7 @@ final class EndToEndHeaders {
         if (!HttpLeaderForwarder.hasBody(request)) {
             options.getHeaders().remove(HeaderNames.CONTENT_LENGTH);
         }
-        if (exchange.opensSocket) {
+        if (exchange.isWebSocketUpgrade) {
             options.putHeader(HeaderNames.CONNECTION, HeaderNames.UPGRADE);
             options.putHeader(HeaderNames.UPGRADE, "websocket");
         }

@@ -18,8 +18,8 @@ final class EventLoopExecutor implements Executor {
     @Override
     public void execute(Runnable task) {
         try {
-            context.runOnContext(turn -> task.run());
-        } catch (RejectedExecutionException ended) {
+            context.runOnContext(ignored -> task.run());
+        } catch (RejectedExecutionException e) {
             // Its connections are closed, so no client waits for the result.
         }
     }

@@ -13,12 +13,12 @@ public final class Gzip {
     private Gzip() {}
 
     /**
-     * Whether a reply of this size is compressed. A reply with an entity tag is not: its tag names the exact bytes, and a
-     * value may be compressed already.
+     * Returns whether a response should be compressed. A response with an ETag is not, because the tag identifies the
+     * exact bytes, and the value may already be compressed.
      *
-     * @param bytesMin the size from which replies are compressed; 0 for never
+     * @param bytesMin the minimum size for compression; 0 disables it
      */
-    static boolean suits(HttpServerExchange exchange, int length, int bytesMin) {
+    static boolean shouldCompress(HttpServerExchange exchange, int length, int bytesMin) {
         if (bytesMin == 0 || length < bytesMin || exchange.version() >= 0 || exchange.isHead()) {
             return false;
         }
@@ -45,8 +45,8 @@ public final class Gzip {
         ByteArrayOutputStream compressed = new ByteArrayOutputStream(plain.length() / 4);
         try (GZIPOutputStream out = new FastGzip(compressed)) {
             out.write(plain.getBytes());
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return Buffer.buffer(compressed.toByteArray());
     }

@@ -12,8 +12,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * A connection with HTTP/2, which carries several requests at the same time. Each has a stream, which the server treats as
- * a connection with one request: its client can be another one, and it can end without the others.
+ * An HTTP/2 connection, which multiplexes requests. The server treats each stream as a connection with one request,
+ * because streams can have different client identities and end independently.
  */
 final class Http2Connection extends HttpConnectionState {
     private static final long NO_ERROR = 0;
@@ -26,20 +26,20 @@ final class Http2Connection extends HttpConnectionState {
     }
 
     @Override
-    HttpConnectionState of(HttpServerResponse response, ClientIdentity guest) {
+    HttpConnectionState forRequest(HttpServerResponse response, ClientIdentity guest) {
         return new Stream(response, guest);
     }
 
-    /** A stream has entered a phase. The connection is idle when all streams have ended. */
-    private void entered(Stream stream, Phase next, long now) {
+    /** Called when a stream enters a phase. The connection is idle when all streams have ended. */
+    private void onStreamPhase(Stream stream, Phase next, long now) {
         if (next == Phase.IDLE) {
             streams.remove(stream);
         } else {
             streams.add(stream);
         }
         if (next != Phase.BUSY) {
-            // Before that, the client of the request may be unknown.
-            listAs(stream);
+            // When a stream becomes BUSY, its client may not be authenticated yet.
+            copyClientInfo(stream);
         }
         enter(streams.isEmpty() ? Phase.IDLE : Phase.BUSY, now);
     }
@@ -69,26 +69,29 @@ final class Http2Connection extends HttpConnectionState {
         }
 
         @Override
-        void requested(long now) {
-            Http2Connection.this.requested(now);
-            super.requested(now);
+        void onRequest(long now) {
+            Http2Connection.this.onRequest(now);
+            super.onRequest(now);
         }
 
         @Override
         void enter(Phase next, long now) {
             super.enter(next, now);
-            entered(this, next, now);
+            onStreamPhase(this, next, now);
         }
 
         @Override
-        void awaitsOthers() {
-            super.awaitsOthers();
-            Http2Connection.this.listAs(this);
+        void markLongPoll() {
+            super.markLongPoll();
+            Http2Connection.this.copyClientInfo(this);
         }
 
-        /** A client takes as much of each reply as it wants, so the rest can stay in memory while it sends other requests. */
+        /**
+         * Keeps the stream in SENDING until the client has read the response. With per-stream flow control, an unread
+         * response can stay in memory while the client sends other requests.
+         */
         @Override
-        void replied(Future<Void> sent) {
+        void onResponseEnded(Future<Void> sent) {
             if (!sent.isComplete()) {
                 enter(Phase.SENDING, System.nanoTime());
                 sent.onComplete(taken -> {

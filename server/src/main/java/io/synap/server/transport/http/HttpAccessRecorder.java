@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Records the requests to the paths of {@code monitor.paths}, when they are answered. It encodes each at once: another thread
- * would spend more time on fetching the texts from memory. Confined to one event loop.
+ * Records completed requests whose path matches {@code monitor.paths}. Each record is encoded immediately, because
+ * another thread would lose more time to CPU cache misses. Confined to one event loop.
  */
 final class HttpAccessRecorder {
     private static final CharSequence CORRELATION_ID = HttpHeaders.createOptimized("x-correlation-id");
@@ -30,34 +30,34 @@ final class HttpAccessRecorder {
     private final Set<String> paths;
     private final List<String> prefixes;
 
-    /** Those that name a country. */
+    /** The headers that carry the client's country. */
     private final List<CharSequence> geoHeaders;
 
-    private final List<CommandSpec> unrecorded;
+    private final List<CommandSpec> excludedCommands;
 
-    // One moment on both clocks, so that a request needs no further reading of them.
+    // The same instant on the wall clock and the monotonic clock, so that a request needs no further clock reads.
     private long baseMillis;
     private long baseNanos;
 
     HttpAccessRecorder(AccessRecordSink records) {
         this.records = records;
         AccessRecordSink.Options options = records.options();
-        unrecorded =
+        excludedCommands =
                 options.excludedCommands().stream().map(CommandCatalogue::get).toList();
         paths = Set.copyOf(options.paths());
         prefixes = paths.stream()
-                .filter(each -> each.endsWith("*"))
-                .map(each -> each.substring(0, each.length() - 1))
+                .filter(pattern -> pattern.endsWith("*"))
+                .map(pattern -> pattern.substring(0, pattern.length() - 1))
                 .toList();
         geoHeaders =
                 options.geoHeaders().stream().map(HttpHeaders::createOptimized).toList();
     }
 
-    void done(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
+    void onCompleted(HttpServerExchange exchange, long nanos, long requestBytes, long responseBytes) {
         HttpRouter.Entry entry = exchange.entry;
         // The member that executes a request records it.
-        boolean isOthers = exchange.connection.isForwarded() && !exchange.hasFailed();
-        if (isOthers || !matches(exchange.path()) || (entry != null && isUnrecorded(entry.command()))) {
+        boolean wasForwarded = exchange.connection.isForwarded() && !exchange.hasFailed();
+        if (wasForwarded || !matches(exchange.path()) || (entry != null && isExcluded(entry.command()))) {
             return;
         }
         if (records.isEmpty()) {
@@ -72,41 +72,45 @@ final class HttpAccessRecorder {
         HttpServerRequest request = exchange.request();
         String endpoint =
                 entry == null ? HttpRequestRecord.UNMATCHED : entry.route().template();
-        // The path of a public route is a secret. One without a route can be the same with a mistake.
+        // The path of a public route contains a secret, and an unmatched path may be a mistyped one, so neither is
+        // recorded.
         String path = entry == null || entry.route().isPublic() ? endpoint : exchange.path();
-        boolean isAnswered = request.response().headWritten() || exchange.status() == 101;
-        Traceparent sent = Traceparent.of(exchange.sentTraceparent());
+        boolean hasResponse = request.response().headWritten() || exchange.status() == 101;
+        Traceparent traceparent = Traceparent.of(exchange.sentTraceparent());
         RequestSpan span = exchange.span();
         return new HttpRequestRecord(
                 baseMillis + Math.floorDiv(exchange.startNanos() - baseNanos, 1_000_000),
                 nanos / 1000,
-                isAnswered ? exchange.status() : HttpRequestRecord.CLIENT_LEFT,
+                hasResponse ? exchange.status() : HttpRequestRecord.CLIENT_CLOSED_REQUEST,
                 entry != null || HttpMethod.values().contains(request.method())
                         ? request.method().name()
                         : "_OTHER",
                 endpoint,
-                TextTruncation.cut(path, HttpRequestRecord.PATH_CHARS_MAX),
+                TextTruncation.truncate(path, HttpRequestRecord.PATH_CHARS_MAX),
                 "synap",
                 requestBytes,
                 responseBytes,
                 exchange.requestId(),
-                TextTruncation.cut(header(request, CORRELATION_ID), ID_CHARS_MAX),
-                TextTruncation.cut(header(request, CAUSATION_ID), ID_CHARS_MAX),
-                span == null ? sent.traceId() : span.context().getTraceId(),
+                TextTruncation.truncate(header(request, CORRELATION_ID), ID_CHARS_MAX),
+                TextTruncation.truncate(header(request, CAUSATION_ID), ID_CHARS_MAX),
+                span == null ? traceparent.traceId() : span.context().getTraceId(),
                 span == null ? "" : span.context().getSpanId(),
-                sent.parentId(),
+                traceparent.parentId(),
                 exchange.identity().user(),
                 "",
                 "",
                 exchange.clientAddress(),
-                exchange.connection.sender() == null ? GeoLocation.NONE : place(request));
+                exchange.connection.sender() == null ? GeoLocation.NONE : geoLocation(request));
     }
 
     void flush() {
         records.flush();
     }
 
-    /** For a request that is forwarded and has not come from a trusted proxy: the leader trusts this member. */
+    /**
+     * Removes the geolocation headers before forwarding a request that did not come from a trusted proxy, because the
+     * leader trusts this member's headers.
+     */
     void removeGeoHeaders(MultiMap headers) {
         geoHeaders.forEach(headers::remove);
     }
@@ -121,16 +125,16 @@ final class HttpAccessRecorder {
     }
 
     @SuppressWarnings("ReferenceEquality") // Each command exists once, and comparing its parts is slow.
-    private boolean isUnrecorded(CommandSpec command) {
-        for (int i = 0; i < unrecorded.size(); i++) {
-            if (unrecorded.get(i) == command) {
+    private boolean isExcluded(CommandSpec command) {
+        for (int i = 0; i < excludedCommands.size(); i++) {
+            if (excludedCommands.get(i) == command) {
                 return true;
             }
         }
         return false;
     }
 
-    private GeoLocation place(HttpServerRequest request) {
+    private GeoLocation geoLocation(HttpServerRequest request) {
         for (int i = 0; i < geoHeaders.size(); i++) {
             if (request.getHeader(geoHeaders.get(i)) != null) {
                 return records.locate(name -> header(request, name));

@@ -24,16 +24,16 @@ public final class HttpApiServer {
      * Settings and services of the HTTP server.
      *
      * @param port 0 for any free port
-     * @param grpcPort for OTLP/gRPC; 0 for none
-     * @param peers for connections to this port of other members of the cluster
-     * @param loops number of event loops
-     * @param origins which web pages may use the server
-     * @param proxies which proxies may name their clients
-     * @param services what commands use
-     * @param calls counts commands
-     * @param requestIds creates the ids of requests
-     * @param live transports of events
-     * @param stallMillis how long a client of events may read nothing; 0 for no limit
+     * @param grpcPort the OTLP/gRPC port; 0 for none
+     * @param peers the TLS settings for connections to the HTTP port of other members
+     * @param loops the number of event loops
+     * @param origins the allowed CORS origins
+     * @param proxies the proxies whose forwarding headers are trusted
+     * @param services provides the commands
+     * @param commandMetrics counts commands
+     * @param requestIds creates request ids
+     * @param subscriptionTransports the factories of transports such as WebSocket and SSE
+     * @param stallMillis how long a subscriber may stop reading; 0 for no limit
      */
     public record Setup(
             String host,
@@ -47,9 +47,9 @@ public final class HttpApiServer {
             HttpCommandProvider services,
             HttpLimits limits,
             HttpMetrics metrics,
-            CommandMetricsRecorder calls,
+            CommandMetricsRecorder commandMetrics,
             RequestIdGenerator requestIds,
-            List<SubscriptionTransport.Factory> live,
+            List<SubscriptionTransport.Factory> subscriptionTransports,
             long stallMillis) {}
 
     /** The gRPC port cannot be opened. */

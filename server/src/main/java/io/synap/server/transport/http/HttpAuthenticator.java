@@ -17,12 +17,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates a request by its header {@code Authorization}: a bearer's API key or token, or a user's name and
- * password. Confined to one event loop.
+ * Authenticates a request by its {@code Authorization} header: Bearer with an API key or token, or Basic. Confined to
+ * one event loop.
  *
- * <p>A page cannot set that header for server-sent events and WebSockets. Their requests can have a token in the
- * parameter {@code access_token}, or a WebSocket offers the subprotocol {@code synap.token.} with the token after it.
- * Keys are refused there, because addresses end up in logs and histories.
+ * <p>Browsers cannot set that header for server-sent events and WebSockets. These requests can pass a token in the
+ * {@code access_token} query parameter, or in the WebSocket subprotocol {@code synap.token.TOKEN}. API keys are refused
+ * there, because URLs end up in logs and browser histories.
  */
 final class HttpAuthenticator {
     private static final String BEARER = "bearer ";
@@ -40,23 +40,23 @@ final class HttpAuthenticator {
     }
 
     /**
-     * Sets the identity of the request's client. A password is verified on another thread first; the request is paused in
-     * the meantime.
+     * Sets the identity of the request's client. A password is verified on another thread first; the request is paused
+     * in the meantime.
      *
-     * @param known called when the identity is set
-     * @param refused called with the reason otherwise
+     * @param onSuccess called when the identity is set
+     * @param onFailure called with the reason if authentication fails
      */
-    void identify(HttpServerExchange exchange, Runnable known, Consumer<Throwable> refused) {
+    void identify(HttpServerExchange exchange, Runnable onSuccess, Consumer<Throwable> onFailure) {
         exchange.loginAudit = null;
         CompletionStage<ClientIdentity> pending;
         try {
             pending = identify(exchange);
-        } catch (SynapException wrong) {
-            refused.accept(wrong);
+        } catch (SynapException e) {
+            onFailure.accept(e);
             return;
         }
         if (pending == null) {
-            known.run();
+            onSuccess.run();
             return;
         }
         HttpLeaderForwarder.pause(exchange);
@@ -64,53 +64,56 @@ final class HttpAuthenticator {
             HttpLeaderForwarder.resume(exchange);
             if (failure == null) {
                 exchange.identity(identity);
-                known.run();
+                onSuccess.run();
             } else {
-                refused.accept(failure);
+                onFailure.accept(failure);
             }
         }));
     }
 
-    /** A follower's refusal is provisional: the leader checks a forwarded request again, and audits it. */
+    /**
+     * Returns the authenticator to use. A follower defers the audit event, because its refusal is provisional: the
+     * leader checks a forwarded request again, and audits it.
+     */
     private Authenticator verifier(HttpServerExchange exchange) {
-        return node.isBehindLeader()
+        return node.isNonLeaderMember()
                 ? authenticator.deferringAudit(audit -> exchange.loginAudit = audit)
                 : authenticator;
     }
 
-    /** Returns null if the identity is set. */
+    /** Sets the identity and returns null, or returns a future if a password must be verified first. */
     private @Nullable CompletionStage<ClientIdentity> identify(HttpServerExchange exchange) {
         exchange.connection.readSender(exchange.request().headers());
         ClientIdentity guest = authenticator.guest();
-        ConnectionAuthState client = exchange.connection.client;
-        String sent = guest.isValid() ? null : exchange.request().getHeader(HeaderNames.AUTHORIZATION);
-        if (sent == null) {
+        ConnectionAuthState authState = exchange.connection.authState;
+        String header = guest.isValid() ? null : exchange.request().getHeader(HeaderNames.AUTHORIZATION);
+        if (header == null) {
             String token = guest.isValid() ? null : token(exchange);
-            ClientIdentity anonymous =
+            ClientIdentity identity =
                     token == null ? guest : verifier(exchange).bearer(token, exchange.clientAddress());
-            client.identity(anonymous);
-            exchange.identity(anonymous);
+            authState.identity(identity);
+            exchange.identity(identity);
             return null;
         }
-        ClientIdentity remembered = client.remembered(sent);
-        if (remembered != null) {
-            exchange.identity(remembered);
+        ClientIdentity cached = authState.cachedIdentity(header);
+        if (cached != null) {
+            exchange.identity(cached);
             return null;
         }
         if (exchange.request().headers().getAll(HeaderNames.AUTHORIZATION).size() > 1) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "Authorization may occur once");
         }
-        if (sent.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-            identified(
+        if (header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+            setIdentity(
                     exchange,
-                    sent,
-                    verifier(exchange).bearer(sent.substring(BEARER.length()).strip(), exchange.clientAddress()));
+                    header,
+                    verifier(exchange).bearer(header.substring(BEARER.length()).strip(), exchange.clientAddress()));
             return null;
         }
-        if (!sent.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+        if (!header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS, "Authorization must be Bearer or Basic");
         }
-        return basic(exchange, sent);
+        return basic(exchange, header);
     }
 
     /** The credentials of an identified request, as a header {@code Authorization}; null if it has none or needs none. */
@@ -119,18 +122,18 @@ final class HttpAuthenticator {
         if (authenticator.guest().isValid() || !exchange.identity().isValid()) {
             return null;
         }
-        String sent = exchange.request().getHeader(HeaderNames.AUTHORIZATION);
-        String token = sent == null ? token(exchange) : null;
-        return token == null ? sent : BEARER + token;
+        String header = exchange.request().getHeader(HeaderNames.AUTHORIZATION);
+        String token = header == null ? token(exchange) : null;
+        return token == null ? header : BEARER + token;
     }
 
-    private static void identified(HttpServerExchange exchange, String sent, ClientIdentity identity) {
-        exchange.connection.client.identity(identity, sent);
+    private static void setIdentity(HttpServerExchange exchange, String header, ClientIdentity identity) {
+        exchange.connection.authState.identity(identity, header);
         exchange.identity(identity);
     }
 
-    private @Nullable CompletionStage<ClientIdentity> basic(HttpServerExchange exchange, String sent) {
-        String pair = decode(sent.substring(BASIC.length()).strip());
+    private @Nullable CompletionStage<ClientIdentity> basic(HttpServerExchange exchange, String header) {
+        String pair = decode(header.substring(BASIC.length()).strip());
         int colon = pair.indexOf(':');
         if (colon < 0) {
             throw malformed();
@@ -138,15 +141,15 @@ final class HttpAuthenticator {
         String user = pair.substring(0, colon);
         String password = pair.substring(colon + 1);
         String host = exchange.clientAddress();
-        ClientIdentity known = verifier(exchange).identify(user, password, host);
-        if (known != null) {
-            identified(exchange, sent, known);
+        ClientIdentity cached = verifier(exchange).identify(user, password, host);
+        if (cached != null) {
+            setIdentity(exchange, header, cached);
             return null;
         }
-        // The permissions of the request before must not decide about this one while it waits.
-        exchange.connection.client.identity(authenticator.guest());
+        // The previous request's permissions must not apply to this request while it waits.
+        exchange.connection.authState.identity(authenticator.guest());
         return verifier(exchange).login(user, password, host).thenApply(identity -> {
-            loop.execute(() -> exchange.connection.client.identity(identity, sent));
+            loop.execute(() -> exchange.connection.authState.identity(identity, header));
             return identity;
         });
     }
@@ -154,7 +157,7 @@ final class HttpAuthenticator {
     private static String decode(String base64) {
         try {
             return new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw malformed();
         }
     }
@@ -164,15 +167,15 @@ final class HttpAuthenticator {
     }
 
     /** The token among the subprotocols that a WebSocket offers; null if there is none. */
-    private static @Nullable String offered(@Nullable String protocols) {
+    private static @Nullable String subprotocolToken(@Nullable String protocols) {
         if (protocols == null || !protocols.contains(SUBPROTOCOL)) {
             return null;
         }
         return Stream.of(protocols.split(",", -1))
                 .map(String::strip)
-                .filter(each -> each.startsWith(SUBPROTOCOL))
+                .filter(protocol -> protocol.startsWith(SUBPROTOCOL))
                 .findFirst()
-                .map(each -> each.substring(SUBPROTOCOL.length()))
+                .map(protocol -> protocol.substring(SUBPROTOCOL.length()))
                 .orElse(null);
     }
 
@@ -182,11 +185,11 @@ final class HttpAuthenticator {
         }
         String token = exchange.query().accessToken();
         if (token == null) {
-            token = offered(exchange.header(HeaderNames.SOCKET_PROTOCOL));
+            token = subprotocolToken(exchange.header(HeaderNames.SOCKET_PROTOCOL));
         }
-        if (token != null && token.chars().filter(each -> each == '.').count() != 2) {
+        if (token != null && token.chars().filter(c -> c == '.').count() != 2) {
             throw new SynapException(
-                    ErrorCode.WRONG_CREDENTIALS, "only a token can stand here; send a key in the header Authorization");
+                    ErrorCode.WRONG_CREDENTIALS, "only a token is accepted here; send a key in the header Authorization");
         }
         return token;
     }

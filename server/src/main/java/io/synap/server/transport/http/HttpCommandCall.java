@@ -20,39 +20,42 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A command in a request over HTTP. Its names are in the path, if the path has variable parts for them. */
+/**
+ * A command call from an HTTP request. Resource names come from the route's path variables if it has them, and
+ * otherwise from the payload.
+ */
 public abstract class HttpCommandCall implements CommandCall {
     protected final HttpServerExchange exchange;
-    private final int first;
+    private final int firstVariable;
 
-    /** @param first the position of the command's first name among the variable parts */
-    protected HttpCommandCall(HttpServerExchange exchange, int first) {
+    /** @param firstVariable the index of the path variable that holds the command's first resource name */
+    protected HttpCommandCall(HttpServerExchange exchange, int firstVariable) {
         this.exchange = exchange;
-        this.first = first;
+        this.firstVariable = firstVariable;
     }
 
     @Override
-    public final void name(int place, NativeByteString target, String... names) {
-        if (first + place < exchange.pathParameters()) {
-            exchange.path(first + place, target);
+    public final void name(int position, NativeByteString target, String... names) {
+        if (firstVariable + position < exchange.pathParameters()) {
+            exchange.path(firstVariable + position, target);
         } else {
-            payload().first(target, names);
+            payload().copyFirstPresent(target, names);
         }
     }
 
     @Override
-    public final long number(int place, String name) {
-        if (first + place >= exchange.pathParameters()) {
+    public final long number(int position, String name) {
+        if (firstVariable + position >= exchange.pathParameters()) {
             return arguments().integer(name);
         }
         NativeByteString text = new NativeByteString();
-        exchange.path(first + place, text);
+        exchange.path(firstVariable + position, text);
         return text.integer(name);
     }
 
     @Override
     public final <T> void awaitAccounts(CompletionStage<T> change, Consumer<T> reply) {
-        exchange.connection.changesAccounts();
+        exchange.connection.markAccountChange();
         await(change, reply);
     }
 
@@ -107,8 +110,8 @@ public abstract class HttpCommandCall implements CommandCall {
     }
 
     @Override
-    public final ResourceAccessFilter allowed() {
-        return exchange.allowed();
+    public final ResourceAccessFilter accessFilter() {
+        return exchange.accessFilter();
     }
 
     @Override
@@ -121,7 +124,10 @@ public abstract class HttpCommandCall implements CommandCall {
         exchange.missed();
     }
 
-    /** The scheme and the host by which the client has reached the server, for links; empty if it has named none. */
+    /**
+     * Returns the scheme and host by which the client reached the server, for building links; empty if the request has
+     * no host.
+     */
     public final String serverUrl() {
         TrustedProxies.Sender sender = exchange.connection.sender();
         Object host =
@@ -145,7 +151,7 @@ public abstract class HttpCommandCall implements CommandCall {
     }
 
     @Override
-    public void absent(String message) {
+    public void respondAbsent(String message) {
         exchange.missed();
         out().nullValue();
     }

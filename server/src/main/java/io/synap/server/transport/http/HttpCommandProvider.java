@@ -17,12 +17,12 @@ public interface HttpCommandProvider {
 
     CommandLimits limits();
 
-    HttpConnectionRegistry clients();
+    HttpConnectionRegistry connectionRegistry();
 
     /** Registers the handlers of all commands on an event loop, and returns their routes. */
-    HttpRouteBinder routes(CommandExecutor loop, CommandMetricsRecorder metrics);
+    HttpRouteBinder routes(CommandExecutor executor, CommandMetricsRecorder metrics);
 
-    /** Takes the access records of one event loop; null if requests are not recorded. */
+    /** Creates the sink for one event loop's access records; returns null if requests are not recorded. */
     @Nullable
     AccessRecordSink newAccessRecordSink();
 

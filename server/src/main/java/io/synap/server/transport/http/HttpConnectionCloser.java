@@ -14,13 +14,13 @@ final class HttpConnectionCloser {
     private HttpConnectionCloser() {}
 
     /** Called before a request is executed or forwarded. */
-    static void follow(HttpServerExchange exchange) {
+    static void beforeRequest(HttpServerExchange exchange) {
         HttpServerResponse response = exchange.request().response();
         if (exchange.request().version() == HttpVersion.HTTP_1_0) {
-            // There are no chunks, so only the end of the connection ends a body of unknown length.
+            // HTTP/1.0 has no chunked encoding, so only closing the connection ends a body of unknown length.
             response.bodyEndHandler(ended -> {
                 if (response.bytesWritten() > 0 && !response.headers().contains(HeaderNames.CONTENT_LENGTH)) {
-                    exchange.connection.closing();
+                    exchange.connection.markClosing();
                     exchange.closeConnection();
                 }
             });
@@ -30,23 +30,26 @@ final class HttpConnectionCloser {
         if (options != null
                 && options.indexOf(',') >= 0
                 && Stream.of(options.split(",", -1))
-                        .anyMatch(each -> each.strip().equalsIgnoreCase("close"))) {
+                        .anyMatch(option -> option.strip().equalsIgnoreCase("close"))) {
             closeAfter(exchange);
         }
     }
 
-    /** Tells a client that waits for it to send its body. */
+    /** Sends {@code 100 Continue} if the client expects it. */
     static void sendContinue(HttpServerExchange exchange) {
         if (expectsContinue(exchange.request())) {
-            exchange.continued = true;
+            exchange.continueSent = true;
             exchange.request().response().writeContinue();
         }
     }
 
-    /** A client that was not asked for its body may leave it out. Its next request would then be read as this body. */
+    /**
+     * Arranges to close the connection if the client expected {@code 100 Continue} and did not get it. The client may
+     * omit the body, and its next request would then be read as that body.
+     */
     static void beforeReply(HttpServerExchange exchange) {
         HttpServerRequest request = exchange.request();
-        if (request.version() == HttpVersion.HTTP_1_1 && !exchange.continued && expectsContinue(request)) {
+        if (request.version() == HttpVersion.HTTP_1_1 && !exchange.continueSent && expectsContinue(request)) {
             String length = request.getHeader(HeaderNames.CONTENT_LENGTH);
             boolean hasBody =
                     length == null ? request.getHeader(HeaderNames.TRANSFER_ENCODING) != null : !length.equals("0");
@@ -56,16 +59,22 @@ final class HttpConnectionCloser {
         }
     }
 
-    /** A client of HTTP/1.0 would take the status 100 for the answer (RFC 9110, section 10.1.1). */
+    /**
+     * Always false for HTTP/1.0, whose clients would mistake status 100 for the final response (RFC 9110, section
+     * 10.1.1).
+     */
     private static boolean expectsContinue(HttpServerRequest request) {
         return request.version() != HttpVersion.HTTP_1_0
                 && "100-continue".equalsIgnoreCase(request.getHeader(HeaderNames.EXPECT));
     }
 
-    /** Closes the connection when reply and request have ended. A client that still sends could not read the reply. */
+    /**
+     * Closes the connection after both response and request have ended. After an earlier close, a client that is still
+     * sending could not read the response.
+     */
     private static void closeAfter(HttpServerExchange exchange) {
         HttpServerRequest request = exchange.request();
-        exchange.connection.closing();
+        exchange.connection.markClosing();
         request.response().endHandler(sent -> {
             if (request.isEnded()) {
                 exchange.closeConnection();

@@ -46,15 +46,15 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     private final long id;
     private final long openedNanos;
     final HttpConnection connection;
-    /** There are too many connections: this one gets an error and is closed. */
+    /** Whether the connection exceeds the connection limit, so that it gets an error and is closed. */
     final boolean refused;
     /** Whether the connection uses TLS. */
     final boolean secure;
-    /** The proxies that are trusted, if the connection comes from one of them; else null. */
+    /** The trusted proxies if the connection comes from one of them; otherwise null. */
     private final @Nullable TrustedProxies proxies;
 
-    /** Who the client is, by the credentials of its last request. */
-    final ConnectionAuthState client;
+    /** The client's authentication state, from the credentials of its last request. */
+    final ConnectionAuthState authState;
 
     /** Null with HTTP/2. */
     @Nullable
@@ -63,17 +63,17 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     private Phase phase = Phase.FRESH;
     private long sinceNanos;
     private long requests;
-    private @Nullable Runnable bodyOverdue;
-    private @Nullable String events;
+    private @Nullable Runnable onBodyTimeout;
+    private @Nullable String eventStreamRoute;
     private @Nullable HttpServerRequest watched;
     private long watchedBytes;
-    private boolean awaitsOthers;
+    private boolean isLongPolling;
     private boolean inputEnded;
     private boolean closing;
     private boolean fromMember;
     private boolean isForwarded;
     private boolean changesAccounts;
-    /** For whom the proxy has sent the last request. */
+    /** The original client of the last request, as reported by a proxy. */
     private TrustedProxies.@Nullable Sender sender;
 
     HttpConnectionState(
@@ -84,36 +84,39 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
             boolean refused,
             long now,
             ClientIdentity guest) {
-        this.client = new ConnectionAuthState(guest, connection.remoteAddress().hostAddress());
+        this.authState = new ConnectionAuthState(guest, connection.remoteAddress().hostAddress());
         this.loop = loop;
         this.id = id;
         this.openedNanos = now;
         this.connection = connection;
         this.refused = refused;
         this.secure = connection.isSsl();
-        this.proxies = trusted.include(connection.remoteAddress()) ? trusted : null;
+        this.proxies = trusted.isTrusted(connection.remoteAddress()) ? trusted : null;
         this.sinceNanos = now;
     }
 
-    /** The same connection, or a part of it with a client of its own. */
-    HttpConnectionState(HttpConnectionState whole, ClientIdentity guest) {
-        this.client = new ConnectionAuthState(guest, whole.client.host());
-        this.loop = whole.loop;
-        this.id = whole.id;
-        this.openedNanos = whole.openedNanos;
-        this.connection = whole.connection;
-        this.refused = whole.refused;
-        this.secure = whole.secure;
-        this.proxies = whole.proxies;
-        this.sinceNanos = whole.sinceNanos;
+    /**
+     * Creates the state of an HTTP/2 connection or stream, with its own client identity, from the underlying
+     * connection's state.
+     */
+    HttpConnectionState(HttpConnectionState parent, ClientIdentity guest) {
+        this.authState = new ConnectionAuthState(guest, parent.authState.host());
+        this.loop = parent.loop;
+        this.id = parent.id;
+        this.openedNanos = parent.openedNanos;
+        this.connection = parent.connection;
+        this.refused = parent.refused;
+        this.secure = parent.secure;
+        this.proxies = parent.proxies;
+        this.sinceNanos = parent.sinceNanos;
     }
 
     /**
-     * The state for the next request.
+     * Returns the state for the next request: this object for HTTP/1, or a stream for HTTP/2.
      *
-     * @param guest who the client is without credentials
+     * @param guest the identity of a client without credentials
      */
-    HttpConnectionState of(HttpServerResponse response, ClientIdentity guest) {
+    HttpConnectionState forRequest(HttpServerResponse response, ClientIdentity guest) {
         return this;
     }
 
@@ -129,31 +132,32 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     }
 
     /**
-     * Reads for whom a trusted proxy, or another member of the cluster, sends a request.
+     * Reads the original client from the forwarding headers, if the request comes from a trusted proxy or another
+     * member.
      *
-     * @throws SynapException MALFORMED if the headers of the proxy are unclear
+     * @throws SynapException MALFORMED if the headers are ambiguous
      */
     void readSender(MultiMap headers) {
         TrustedProxies trusted = fromMember ? TrustedProxies.NONE : proxies;
         if (trusted != null) {
-            TrustedProxies.Sender named =
+            TrustedProxies.Sender forwardedSender =
                     trusted.sender(headers, connection.remoteAddress().hostAddress());
-            client.host(named.address());
-            sender = named;
+            authState.host(forwardedSender.address());
+            sender = forwardedSender;
         }
     }
 
-    /** For whom a proxy has sent the last request; null if the client has connected itself. */
+    /** Returns the original client of the last request; null if the client connected directly. */
     TrustedProxies.@Nullable Sender sender() {
         return sender;
     }
 
     /** Sets whether another member of the cluster forwards the next request. */
-    void fromMember(boolean passesOn) {
-        fromMember = passesOn;
+    void setFromMember(boolean isFromMember) {
+        fromMember = isFromMember;
     }
 
-    /** Whether another member of the cluster executes the present request. */
+    /** Returns whether the current request was forwarded to another member. */
     boolean isForwarded() {
         return isForwarded;
     }
@@ -165,7 +169,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
 
     @Override
     public void disconnect() {
-        // A client that disconnects itself gets the answer first.
+        // Closes in a later task, so that a client that disconnects itself still gets the response.
         loop.execute(this::close);
     }
 
@@ -175,7 +179,7 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
 
     /** Ends a reply so that its client sees that it is incomplete. Unlike {@link #close}, it does not wait for the client to read. */
     void abort(HttpVersion version) {
-        closing();
+        markClosing();
         Channel channel = VertxInternals.handlerContext(connection).channel();
         if (encoder != null) {
             // The replies to earlier requests of a pipeline are complete.
@@ -183,49 +187,53 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         }
         if (channel.isOpen()) {
             if (version == HttpVersion.HTTP_1_0) {
-                // Without chunks, the usual end of a connection is the end of a complete body.
+                // Resets the connection, because without chunked encoding a normal close looks like the end of a
+                // complete body.
                 channel.config().setOption(ChannelOption.SO_LINGER, 0);
             }
             var _ = channel.pipeline().firstContext().close();
         }
     }
 
-    /** Lists the connection as that of the client that has sent this request. */
-    final void listAs(HttpConnectionState request) {
+    /** Shows this connection in the client list with the identity and address of the given stream's request. */
+    final void copyClientInfo(HttpConnectionState request) {
         sender = request.sender;
-        client.identity(request.client.identity());
-        events = request.events;
+        authState.identity(request.authState.identity());
+        eventStreamRoute = request.eventStreamRoute;
     }
 
-    /** The client sends nothing more. The connection closes after the reply in progress. */
+    /** Called when the client half-closes. The connection closes after the response in progress. */
     @Override
     protected void inputEnded() {
         inputEnded = true;
-        boolean atWork = phase == Phase.BUSY || phase == Phase.SENDING;
-        if (!atWork || awaitsOthers) {
+        boolean isActive = phase == Phase.BUSY || phase == Phase.SENDING;
+        if (!isActive || isLongPolling) {
             close();
         }
     }
 
     /**
-     * A reply has ended.
+     * Called when a response has ended.
      *
-     * @param sent completes when the client has taken it
+     * @param sent completes when the response is written to the client
      */
-    void replied(Future<Void> sent) {}
+    void onResponseEnded(Future<Void> sent) {}
 
-    /** Sets whether another server of the cluster answers the current request. */
-    void setForwarded(boolean toAnother) {
-        isForwarded = toAnother;
+    /** Sets whether the current request is forwarded to another member. */
+    void setForwarded(boolean forwarded) {
+        isForwarded = forwarded;
     }
 
-    /** The current request can change the permissions of its own client, who must still get the answer. */
-    void changesAccounts() {
+    /**
+     * Marks the current request as one that may change its own client's permissions, so that the client still gets the
+     * response.
+     */
+    void markAccountChange() {
         changesAccounts = true;
     }
 
-    /** The connection closes after the current reply. Requests that have arrived already must not be executed. */
-    void closing() {
+    /** Marks the connection to close after the current response. Pipelined requests must not be executed. */
+    void markClosing() {
         closing = true;
     }
 
@@ -237,17 +245,20 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         return inputEnded;
     }
 
-    /** The reply waits for a message or an event, which must not go to a client that may be gone. */
-    void awaitsOthers() {
-        awaitsOthers = true;
-        client.noteSubscriptionOrWait();
+    /**
+     * Marks the current request as waiting for a message or an event. A half-close then closes the connection, so that
+     * nothing is delivered to a client that may be gone.
+     */
+    void markLongPoll() {
+        isLongPolling = true;
+        authState.noteSubscriptionOrWait();
         if (inputEnded) {
             close();
         }
     }
 
-    /** The headers of a request were read. */
-    void requested(long now) {
+    /** Called when the headers of a request have been read. */
+    void onRequest(long now) {
         requests++;
         enter(Phase.BUSY, now);
     }
@@ -256,77 +267,77 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         return requests;
     }
 
-    /** The request with this number has its reply. The next one can have arrived already. */
-    final void answered(long number, long now) {
+    /** Called when the request with this number has its response. The next request may already have arrived. */
+    final void onResponse(long number, long now) {
         if (number == requests) {
             enter(Phase.IDLE, now);
         }
     }
 
-    /** Forgets what was true for the last request only. */
-    final void forgetRequest() {
-        bodyOverdue = null;
-        events = null;
+    /** Clears the per-request state. */
+    final void clearRequestState() {
+        onBodyTimeout = null;
+        eventStreamRoute = null;
         watched = null;
-        awaitsOthers = false;
+        isLongPolling = false;
         isForwarded = false;
         changesAccounts = false;
     }
 
-    /** Runs something in a later turn of the event loop. */
-    final void later(Runnable task) {
+    /** Runs a task in a later iteration of the event loop. */
+    final void runLater(Runnable task) {
         loop.execute(task);
     }
 
     @Override
     public String user() {
-        return client.identity().user();
+        return authState.identity().user();
     }
 
     @Override
     public Map<String, Object> describe(long now) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("protocol", "http");
-        facts.put("id", id);
-        facts.put("addr", address());
-        facts.put("user", user());
-        facts.put("age", (now - openedNanos) / 1_000_000_000);
-        facts.put("idle", Math.max(0, now - sinceNanos) / 1_000_000_000);
-        facts.put("requests", requests);
-        String live = events;
-        if (live != null) {
-            facts.put("events", live);
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("protocol", "http");
+        fields.put("id", id);
+        fields.put("addr", address());
+        fields.put("user", user());
+        fields.put("age", (now - openedNanos) / 1_000_000_000);
+        fields.put("idle", Math.max(0, now - sinceNanos) / 1_000_000_000);
+        fields.put("requests", requests);
+        String route = eventStreamRoute;
+        if (route != null) {
+            fields.put("events", route);
         }
-        return facts;
+        return fields;
     }
 
     /**
-     * Starts to send events.
+     * Enters the event streaming phase.
      *
-     * @param template the route to which they belong
+     * @param template the path template of the stream's route
      */
-    void live(String template) {
-        events = template;
+    void beginEventStream(String template) {
+        eventStreamRoute = template;
         enter(Phase.LIVE, System.nanoTime());
     }
 
     /**
-     * Starts to wait for a body.
+     * Starts waiting for a request body.
      *
-     * @param whenOverdue called if it does not arrive in time
+     * @param onTimeout called if the body does not arrive in time
      */
-    void receiving(long now, Runnable whenOverdue) {
-        bodyOverdue = whenOverdue;
+    void beginBody(long now, Runnable onTimeout) {
+        onBodyTimeout = onTimeout;
         enter(Phase.BODY, now);
     }
 
-    /** The answer of another server to this request is forwarded. It is aborted if the client stops reading. */
-    final void watch(HttpServerRequest request) {
+    /** Watches a response that is relayed from another server, and aborts it if the client stops reading. */
+    final void watchRelayedResponse(HttpServerRequest request) {
         watched = request;
         sinceNanos = System.nanoTime();
     }
 
-    /** Whether a watched answer is still being sent. Notes its progress. */
+    /** Returns whether a watched response is still being sent, and records its progress. */
     private boolean isWatched(long now) {
         HttpServerResponse response = watched == null ? null : watched.response();
         if (response == null || response.ended() || response.closed()) {
@@ -339,11 +350,11 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         return true;
     }
 
-    /** Closes a connection whose time is over. */
-    void end() {
-        Runnable ofBody = bodyOverdue;
-        if (phase == Phase.BODY && ofBody != null) {
-            ofBody.run();
+    /** Ends a connection that has timed out or whose client's permissions have changed. */
+    void expire() {
+        Runnable timeoutHandler = onBodyTimeout;
+        if (phase == Phase.BODY && timeoutHandler != null) {
+            timeoutHandler.run();
         } else if (watched != null) {
             abort(watched.version());
         } else {
@@ -359,9 +370,9 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
     void enter(Phase next, long now) {
         phase = next;
         if (next == Phase.IDLE) {
-            forgetRequest();
+            clearRequestState();
             if (inputEnded) {
-                // If another request has arrived with this one, it is next.
+                // Closes in a later task, so that a pipelined request runs first.
                 loop.execute(() -> {
                     if (phase == Phase.IDLE) {
                         close();
@@ -372,19 +383,22 @@ class HttpConnectionState extends HalfCloseHandler implements ClientListEntry {
         sinceNanos = now;
     }
 
-    /** Adds this if its time is over, or if the permissions of its client have changed since the request. */
+    /**
+     * Adds this connection to {@code overdue} if it has timed out, or if its client's permissions have changed during
+     * the request.
+     */
     void addOverdue(HttpLimits limits, long now, Collection<HttpConnectionState> overdue) {
-        // The leader of the cluster knows earlier when permissions have changed.
-        boolean changed = !isForwarded && !changesAccounts && client.hasChanged();
-        if (isOverdue(limits, now) || (changed && (phase == Phase.LIVE || phase == Phase.BUSY))) {
+        // A forwarded request is left to the leader, which learns of permission changes first.
+        boolean permissionsChanged = !isForwarded && !changesAccounts && authState.pollPermissionsChanged();
+        if (isOverdue(limits, now) || (permissionsChanged && (phase == Phase.LIVE || phase == Phase.BUSY))) {
             overdue.add(this);
         }
     }
 
     final boolean isOverdue(HttpLimits limits, long now) {
-        Phase timed = isWatched(now) ? Phase.SENDING : phase;
+        Phase effectivePhase = isWatched(now) ? Phase.SENDING : phase;
         long millis = (now - sinceNanos) / 1_000_000;
-        return switch (timed) {
+        return switch (effectivePhase) {
             case FRESH -> millis > limits.headerTimeoutMillis();
             case IDLE, SENDING -> limits.idleTimeoutMillis() > 0 && millis > limits.idleTimeoutMillis();
             case BODY -> millis > limits.bodyTimeoutMillis();

@@ -21,15 +21,15 @@ import java.util.List;
 import java.util.concurrent.Executor;
 
 /**
- * The HTTP connections of one event loop and their timeouts. Confined to its event loop, except for the list of all
- * connections, which the loops share.
+ * The HTTP connections of one event loop and their timeouts. Confined to its event loop, except for the shared list of
+ * all connections.
  *
- * <p>Netty does not count a client as idle that sends a byte now and then, so the limits are checked here: from opening
- * to the first request, between requests, and for a body.
+ * <p>Netty's idle detection misses a client that trickles bytes (slowloris), so this class checks the timeouts: until
+ * the first request, between requests, and for a body.
  */
 final class HttpConnectionTracker {
     private final IdentityHashMap<HttpConnection, HttpConnectionState> states = new IdentityHashMap<>();
-    private final HttpConnectionRegistry clients;
+    private final HttpConnectionRegistry connectionRegistry;
     private final Authenticator authenticator;
     private final Executor loop;
     private final HttpLimits limits;
@@ -38,7 +38,7 @@ final class HttpConnectionTracker {
     private final Http1ResponseEncoder.Shared encoders;
 
     HttpConnectionTracker(
-            HttpConnectionRegistry clients,
+            HttpConnectionRegistry connectionRegistry,
             Authenticator authenticator,
             Executor loop,
             HttpLimits limits,
@@ -48,27 +48,27 @@ final class HttpConnectionTracker {
         this.encoders = encoders;
         this.authenticator = authenticator;
         this.loop = loop;
-        this.clients = clients;
+        this.connectionRegistry = connectionRegistry;
         this.limits = limits;
         this.proxies = proxies;
         this.metrics = metrics;
     }
 
     void opened(HttpConnection connection) {
-        int beyond = clients.opened(limits.connectionsMax());
+        int excess = connectionRegistry.opened(limits.connectionsMax());
         metrics.connectionOpened();
         boolean http2 = connection.protocolVersion() == HttpVersion.HTTP_2;
         HttpConnectionState state = new HttpConnectionState(
-                loop, clients.nextId(), connection, proxies, beyond > 0, System.nanoTime(), authenticator.guest());
+                loop, connectionRegistry.nextId(), connection, proxies, excess > 0, System.nanoTime(), authenticator.guest());
         if (http2) {
             state = new Http2Connection(state, authenticator.guest());
         }
         states.put(connection, state);
-        clients.add(state);
+        connectionRegistry.add(state);
         connection.closeHandler(closed -> closed(connection));
         ChannelHandlerContext context = VertxInternals.handlerContext(connection);
         if (connection.isSsl() || http2) {
-            // It has limited the time until here.
+            // Netty's idle handler has limited the handshake; this class checks the timeouts from here on.
             context.pipeline().remove(IdleStateHandler.class);
         }
         if (!http2) {
@@ -80,10 +80,10 @@ final class HttpConnectionTracker {
             }
         }
         // A limited number of connections above the limit is accepted, to send them an error.
-        if (beyond > 0) {
-            LimitHitCounter.HTTP_CONNECTIONS.reached();
+        if (excess > 0) {
+            LimitHitCounter.HTTP_CONNECTIONS.recordHit();
         }
-        if (beyond > ConnectionLimit.TOLD_MAX) {
+        if (excess > ConnectionLimit.OVER_LIMIT_CONNECTIONS_MAX) {
             connection.close();
         }
     }
@@ -91,31 +91,31 @@ final class HttpConnectionTracker {
     private void closed(HttpConnection connection) {
         HttpConnectionState state = states.remove(connection);
         if (state != null) {
-            clients.closed(state);
+            connectionRegistry.closed(state);
             metrics.connectionClosed();
         }
     }
 
     /**
-     * The connection switches to another protocol. It stays counted and listed until {@link #closed(ClientListEntry)}.
+     * Called when a connection switches protocols. It stays counted and listed until {@link #closed(ClientListEntry)}.
      */
-    void upgraded(HttpConnectionState state, ClientListEntry now) {
+    void upgraded(HttpConnectionState state, ClientListEntry upgradedEntry) {
         states.remove(state.connection);
-        clients.replace(state, now);
+        connectionRegistry.replace(state, upgradedEntry);
     }
 
-    /** A connection that had switched to another protocol is closed. */
+    /** Called when an upgraded connection has closed. */
     void closed(ClientListEntry upgraded) {
-        clients.closed(upgraded);
+        connectionRegistry.closed(upgraded);
         metrics.connectionClosed();
     }
 
     /** The state for a request. */
-    HttpConnectionState of(HttpServerRequest request) {
-        return of(request.connection()).of(request.response(), authenticator.guest());
+    HttpConnectionState stateOf(HttpServerRequest request) {
+        return stateOf(request.connection()).forRequest(request.response(), authenticator.guest());
     }
 
-    private HttpConnectionState of(HttpConnection connection) {
+    private HttpConnectionState stateOf(HttpConnection connection) {
         HttpConnectionState state = states.get(connection);
         if (state == null) {
             opened(connection);
@@ -127,16 +127,18 @@ final class HttpConnectionTracker {
         return state;
     }
 
-    /** Closes the connections whose time is over. */
+    /** Closes the connections that have timed out. */
     void sweep(long now) {
         List<HttpConnectionState> overdue = new ArrayList<>();
         for (HttpConnectionState state : states.values()) {
             state.addOverdue(limits, now, overdue);
         }
-        overdue.forEach(HttpConnectionState::end);
+        overdue.forEach(HttpConnectionState::expire);
     }
 
-    /** The connection is a member link or carries heartbeats, so it is no client. Only the first call counts. */
+    /**
+     * Stops tracking a connection that is a member link or carries heartbeats, because it is not a client. Idempotent.
+     */
     void detach(HttpConnection connection) {
         HttpConnectionState state = states.get(connection);
         if (state == null) {

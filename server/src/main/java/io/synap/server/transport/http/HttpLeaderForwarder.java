@@ -42,163 +42,194 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards HTTP requests from a follower to its leader, and the responses to the clients. Confined to one event loop.
- * The follower has matched the route and checked the origin; the leader checks everything else.
+ * Forwards HTTP requests to the leader, or to the shard group that serves a shard, and relays the responses. Confined
+ * to one event loop. This node has matched the route and checked the origin; the leader checks everything else.
+ *
+ * <p>A request takes these steps:
+ *
+ * <ol>
+ *   <li>{@link LeaderRouter} finds the leader. If this node has become the leader, the request runs locally. If no
+ *       leader is found in time, it fails with NO_LEADER.
+ *   <li>The request gets a ticket, by which it can be revoked, and a pooled connection. A WebSocket upgrade gets a
+ *       {@link TcpTunnel} instead.
+ *   <li>The request body and the response are streamed with backpressure.
+ * </ol>
+ *
+ * <p>If the leader is lost before the response starts, the request is retried if {@link HttpMemberRouting} finds that
+ * safe. Otherwise it fails with LEADER_LOST, and its outcome is unknown. A response that has started is aborted, so
+ * that the client sees that it is incomplete. Hop limits prevent forwarding loops between members and between shard
+ * groups.
  */
 final class HttpLeaderForwarder {
     private static final Logger LOG = LoggerFactory.getLogger(HttpLeaderForwarder.class);
-    /** Below the time after which the leader closes an idle connection. */
+    /** Shorter than the time after which the leader closes an idle connection. */
     private static final int IDLE_SECONDS_MAX = 5;
-    /** Each group knows where it has sent a shard, so a request follows these moves. */
+    /**
+     * The hop limit between shard groups. Each group knows where it has migrated a shard, so a request can follow a
+     * chain of migrations.
+     */
     private static final int GROUP_HOPS_MAX = 4;
 
     private static final int TIMEOUT_RESTARTS_MAX = 3;
 
-    /** A former leader forwards what it has received, also long polls. */
+    /**
+     * How long a request may stay at a former leader after a leadership transfer. That node forwards its open requests,
+     * including long polls.
+     */
     private static final long AFTER_TRANSFER_MILLIS_MAX = 70_000;
 
     private final Vertx vertx;
-    private final LeaderRouter route;
+    private final LeaderRouter router;
     private final PeerTls tls;
-    private final HttpResponseWriter replies;
+    private final HttpResponseWriter responseWriter;
     private final int connectionsMax;
     /** Created when first needed. */
     private @Nullable HttpClient client;
 
-    HttpLeaderForwarder(Vertx vertx, LeaderRouter route, PeerTls tls, int connectionsMax, HttpResponseWriter replies) {
+    HttpLeaderForwarder(Vertx vertx, LeaderRouter router, PeerTls tls, int connectionsMax, HttpResponseWriter responseWriter) {
         this.vertx = vertx;
-        this.route = route;
+        this.router = router;
         this.tls = tls;
-        this.replies = replies;
+        this.responseWriter = responseWriter;
         this.connectionsMax = connectionsMax;
     }
 
     private HttpClient client() {
-        HttpClient present = client;
-        if (present == null) {
+        HttpClient current = client;
+        if (current == null) {
             HttpClientOptions options = new HttpClientOptions()
-                    .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                    .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                     .setKeepAliveTimeout(IDLE_SECONDS_MAX)
                     .setTcpNoDelay(true);
-            TcpKeepAlive.detect(options, 0);
+            TcpKeepAlive.configure(options, 0);
             // Requests can wait for messages, so each can need a connection of its own.
-            present = HttpClientFactory.create(
+            current = HttpClientFactory.create(
                     vertx,
                     options,
                     new PoolOptions().setHttp1MaxSize(connectionsMax).setMaxWaitQueueSize(0));
-            client = present;
+            client = current;
         }
-        return present;
+        return current;
     }
 
-    /** Without a handler, Vert.x logs each reset as an error, also that of a request that has opened too late. */
+    /**
+     * Opens a request with an exception handler. Without it, Vert.x logs every reset as an error, including the reset
+     * of a request that opened too late.
+     */
     private Future<HttpClientRequest> request(RequestOptions options) {
         return client().request(options)
                 .map(request -> request.exceptionHandler(
-                        broken -> LOG.debug("a request to the leader has ended early", broken)));
+                        failure -> LOG.debug("a request to the leader has ended early", failure)));
     }
 
-    /** @param here executes the request on this node, if it leads by now */
-    void forward(HttpServerExchange exchange, Consumer<HttpServerExchange> here) {
+    /**
+     * Forwards a request to the leader of this shard group.
+     *
+     * @param localHandler executes the request if this node has become the leader
+     */
+    void forward(HttpServerExchange exchange, Consumer<HttpServerExchange> localHandler) {
         pause(exchange);
-        leave(exchange);
-        route.find(new RepeatableRequest() {
+        markForwarded(exchange);
+        router.findLeader(new RetryableRequest() {
             @Override
-            public void executeHere() {
-                if (!isGone(exchange)) {
+            public void executeLocally() {
+                if (!abandonIfClosed(exchange)) {
                     resume(exchange);
-                    stay(exchange, here);
+                    runLocally(exchange, localHandler);
                 }
             }
 
             @Override
-            public void giveUp() {
-                if (!isGone(exchange)) {
+            public void onLeaderTimeout() {
+                if (!abandonIfClosed(exchange)) {
                     refuse(exchange, ErrorCode.NO_LEADER);
                 }
             }
 
             @Override
-            public void passOn(Server leader, Runnable again) {
-                if (isGone(exchange)) {
+            public void forward(Server leader, Runnable retry) {
+                if (abandonIfClosed(exchange)) {
                     return;
                 }
                 if (ShardGroupConnector.mode(exchange).survivesFailover()) {
-                    // The other node has to know which leader its link depends on.
-                    giveUp();
+                    // Not forwarded, because the calling node must know which leader its connection depends on.
+                    onLeaderTimeout();
                 } else if (leader.ports().http() == 0 || wasForwardedTwice(exchange)) {
-                    again.run();
+                    retry.run();
                 } else {
-                    Runnable repeat = () -> repeat(exchange, ShardGroupTopology.LEADER, again);
-                    open(exchange, leader, options(exchange, leader), HttpLeaderForwarder::pipe, again, repeat);
+                    Runnable resend = () -> resend(exchange, ShardGroupTopology.LEADER, retry);
+                    open(exchange, leader, options(exchange, leader), HttpLeaderForwarder::pipe, retry, resend);
                 }
             }
         });
     }
 
     /**
-     * Forwards a request whose body was read, or is a stream that nobody has opened, to the group that serves a shard.
+     * Forwards a request to the shard group that serves a shard. The body must be fully read, or be an unopened stream.
      *
-     * @param here executes the request on this node, if the shard has come back
-     * @return false if it has gone from group to group too often, or if a part of its answer was sent
+     * @param localHandler executes the request if the shard has returned to this node
+     * @return false if the request has reached the hop limit, or if a part of its response was sent
      */
-    boolean forward(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> here) {
-        String passed = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUP_HOPS), "");
-        if (passed.length() >= GROUP_HOPS_MAX || exchange.request().response().headWritten()) {
+    boolean forward(HttpServerExchange exchange, int shard, Consumer<HttpServerExchange> localHandler) {
+        String hops = Objects.requireNonNullElse(exchange.header(HeaderNames.GROUP_HOPS), "");
+        if (hops.length() >= GROUP_HOPS_MAX || exchange.request().response().headWritten()) {
             return false;
         }
-        leave(exchange);
-        route.find(shard, new RepeatableRequest() {
+        markForwarded(exchange);
+        router.findLeader(shard, new RetryableRequest() {
             @Override
-            public void executeHere() {
-                // In a separate task, because the handler may be the caller.
+            public void executeLocally() {
+                // Runs in a separate task, because the handler may be the caller.
                 vertx.runOnContext(later -> {
-                    if (!isGone(exchange)) {
+                    if (!abandonIfClosed(exchange)) {
                         // The handler starts again.
                         exchange.deferred = false;
-                        stay(exchange, here);
+                        runLocally(exchange, localHandler);
                     }
                 });
             }
 
             @Override
-            public void giveUp() {
+            public void onLeaderTimeout() {
                 fail(ErrorCode.NO_LEADER);
             }
 
             private void fail(ErrorCode code) {
-                if (!isGone(exchange)) {
+                if (!abandonIfClosed(exchange)) {
                     refuse(exchange, code);
                 }
             }
 
             @Override
-            public void passOn(Server leader, Runnable again) {
-                if (!isGone(exchange)) {
-                    RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, passed + "+");
+            public void forward(Server leader, Runnable retry) {
+                if (!abandonIfClosed(exchange)) {
+                    RequestOptions options = options(exchange, leader).putHeader(HeaderNames.GROUP_HOPS, hops + "+");
                     options.getHeaders().remove(HeaderNames.FORWARDED_TWICE);
                     open(
                             exchange,
                             leader,
                             options,
                             HttpLeaderForwarder::sendBody,
-                            again,
-                            () -> repeat(exchange, shard, again));
+                            retry,
+                            () -> resend(exchange, shard, retry));
                 }
             }
         });
         return true;
     }
 
-    private abstract class RepeatableRequest implements LeaderRouter.Request {
-        private int repeats;
+    private abstract class RetryableRequest implements LeaderRouter.Request {
+        private int timeoutRestarts;
 
-        /** Only a long poll gets another timeout for finding a leader, because it can have used it up at the former one. */
-        void repeat(HttpServerExchange exchange, int shard, Runnable again) {
-            if (exchange.dispatcher.routing.waits(exchange) && repeats++ < TIMEOUT_RESTARTS_MAX) {
-                route.find(shard, this);
+        /**
+         * Retries after a lost leader. Only a long poll gets a fresh timeout for finding a leader, because it may have
+         * used up the timeout at the former leader.
+         */
+        void resend(HttpServerExchange exchange, int shard, Runnable retry) {
+            if (exchange.dispatcher.routing.mayLongPoll(exchange) && timeoutRestarts++ < TIMEOUT_RESTARTS_MAX) {
+                router.findLeader(shard, this);
             } else {
-                again.run();
+                retry.run();
             }
         }
     }
@@ -209,72 +240,75 @@ final class HttpLeaderForwarder {
             Server leader,
             RequestOptions options,
             BiFunction<HttpServerExchange, HttpClientRequest, Future<HttpClientResponse>> bodySender,
-            Runnable again,
-            Runnable repeat) {
-        Consumer<Ticket> use = ticket -> {
+            Runnable retry,
+            Runnable resend) {
+        Consumer<Ticket> sendWithTicket = ticket -> {
             EndToEndHeaders.putTicket(options, ticket);
-            if (exchange.opensSocket) {
-                tunnel(exchange, leader, ticket, options, again);
+            if (exchange.isWebSocketUpgrade) {
+                tunnel(exchange, leader, ticket, options, retry);
             } else {
-                LeaderRouter.open(
+                LeaderRouter.openWithTimeout(
                         request(options),
                         request -> send(
-                                exchange, request, leader, ticket, () -> bodySender.apply(exchange, request), repeat),
+                                exchange, request, leader, ticket, () -> bodySender.apply(exchange, request), resend),
                         HttpClientRequest::reset,
-                        again);
+                        retry);
             }
         };
-        route.ticket(leader, use, again);
+        router.acquireTicket(leader, sendWithTicket, retry);
     }
 
-    private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest to) {
+    private static Future<HttpClientResponse> sendBody(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
         if (exchange.route().body() == CommandRoute.Body.STREAM) {
-            return pipe(exchange, to);
+            return pipe(exchange, leaderRequest);
         }
-        to.headers().remove(HeaderNames.CONTENT_LENGTH);
-        return exchange.body().length == 0 ? to.send() : to.send(Buffer.buffer(exchange.body()));
+        leaderRequest.headers().remove(HeaderNames.CONTENT_LENGTH);
+        return exchange.body().length == 0 ? leaderRequest.send() : leaderRequest.send(Buffer.buffer(exchange.body()));
     }
 
     /** A request's time so far on this node and on others, which counts towards its client's timeout. */
     static long waitedMillis(HttpServerExchange exchange) {
         String waited = exchange.connection.isFromMember() ? exchange.header(HeaderNames.WAITED_MILLIS) : null;
-        long here = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
-        return waited == null ? here : here + Long.parseLong(waited);
+        long localMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - exchange.startNanos());
+        return waited == null ? localMillis : localMillis + Long.parseLong(waited);
     }
 
     private void tunnel(
-            HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, Runnable again) {
-        route.connect(
+            HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, Runnable retry) {
+        router.connect(
                 leader,
                 leader.ports().http(),
-                tls.connection(),
+                tls.clientOptions(),
                 socket -> connect(exchange, leader, ticket, options, socket),
-                again);
+                retry);
     }
 
-    private static void leave(HttpServerExchange exchange) {
+    private static void markForwarded(HttpServerExchange exchange) {
         exchange.connection.setForwarded(true);
-        if (exchange.dispatcher.routing.waits(exchange)) {
+        if (exchange.dispatcher.routing.mayLongPoll(exchange)) {
             // A message must not go to a client that may be gone.
-            exchange.connection.awaitsOthers();
+            exchange.connection.markLongPoll();
         }
     }
 
-    /** This server executes the request after all, so it must end it if the client's permissions change. */
-    private static void stay(HttpServerExchange exchange, Consumer<HttpServerExchange> here) {
+    /**
+     * Executes the request locally after all. This node is then responsible for ending it if the client's permissions
+     * change.
+     */
+    private static void runLocally(HttpServerExchange exchange, Consumer<HttpServerExchange> localHandler) {
         exchange.connection.setForwarded(false);
-        here.accept(exchange);
+        localHandler.accept(exchange);
     }
 
-    private boolean isGone(HttpServerExchange exchange) {
-        boolean gone = exchange.request().response().closed();
-        if (gone) {
-            replies.abandon(exchange);
+    private boolean abandonIfClosed(HttpServerExchange exchange) {
+        boolean closed = exchange.request().response().closed();
+        if (closed) {
+            responseWriter.abandon(exchange);
         }
-        return gone;
+        return closed;
     }
 
-    /** Members can take each other for the leader for a moment. */
+    /** Detects a forwarding loop: two members can briefly each consider the other the leader. */
     private static boolean wasForwardedTwice(HttpServerExchange exchange) {
         return exchange.connection.isFromMember() && exchange.header(HeaderNames.FORWARDED_TWICE) != null;
     }
@@ -295,15 +329,15 @@ final class HttpLeaderForwarder {
     private void refuse(HttpServerExchange exchange, ErrorCode code) {
         resume(exchange);
         exchange.fail(code, code.message());
-        replies.send(exchange);
+        responseWriter.send(exchange);
     }
 
     private RequestOptions options(HttpServerExchange exchange, Server leader) {
-        return EndToEndHeaders.toLeader(exchange, leader, tls.connection(), replies.recorder)
+        return EndToEndHeaders.toLeader(exchange, leader, tls.clientOptions(), responseWriter.recorder)
                 .putHeader(HeaderNames.WAITED_MILLIS, Long.toString(waitedMillis(exchange)));
     }
 
-    /** The body of another request would be dropped. */
+    /** Returns whether the request's body is forwarded. The body of a GET or HEAD request is dropped. */
     static boolean hasBody(HttpServerRequest request) {
         return !request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD);
     }
@@ -316,137 +350,142 @@ final class HttpLeaderForwarder {
         return exchange.connection.secure ? "https" : "http";
     }
 
-    /** @param repeat sends the request to the next leader */
+    /**
+     * Sends the request and relays the response.
+     *
+     * @param resend sends the request to the next leader
+     */
     private void send(
             HttpServerExchange exchange,
             HttpClientRequest request,
             Server leader,
             Ticket ticket,
             Supplier<Future<HttpClientResponse>> sending,
-            Runnable repeat) {
-        HttpServerRequest from = exchange.request();
-        HttpServerResponse to = from.response();
+            Runnable resend) {
+        HttpServerRequest clientRequest = exchange.request();
+        HttpServerResponse clientResponse = clientRequest.response();
 
-        if (to.closed()) {
+        if (clientResponse.closed()) {
             var _ = request.reset();
-            replies.abandon(exchange);
+            responseWriter.abandon(exchange);
             return;
         }
-        Runnable end = () -> {
+        Runnable cancel = () -> {
             ticket.revoke();
             var _ = request.reset();
         };
-        route.add(end, leader, ticket, AFTER_TRANSFER_MILLIS_MAX);
-        request.earlyHintsHandler(_ -> HttpMemberRouting.awaitsOthers(exchange));
-        to.closeHandler(closed -> {
+        router.addInFlight(cancel, leader, ticket, AFTER_TRANSFER_MILLIS_MAX);
+        request.earlyHintsHandler(_ -> HttpMemberRouting.markLongPoll(exchange));
+        clientResponse.closeHandler(closed -> {
             // With HTTP/2, the stream of a request closes after each reply.
-            if (!to.ended() && route.remove(end)) {
-                end.run();
-                replies.abandon(exchange);
+            if (!clientResponse.ended() && router.removeInFlight(cancel)) {
+                cancel.run();
+                responseWriter.abandon(exchange);
             }
         });
         sending.get()
-                .compose(response -> answer(exchange, response))
+                .compose(response -> relayResponse(exchange, response))
                 .onComplete(
                         done -> {
-                            route.remove(end);
-                            if (!from.isEnded()) {
+                            router.removeInFlight(cancel);
+                            if (!clientRequest.isEnded()) {
                                 // The leader has refused a part of the body, and would wait for the rest.
                                 var _ = request.reset();
                             }
-                            replies.forwarded(exchange);
+                            responseWriter.onForwarded(exchange);
                         },
-                        lost -> {
-                            boolean wasOpen = route.remove(end);
-                            LOG.debug("the leader has not answered", lost);
-                            // If a write to the client has failed, the rest of the answer would be read and dropped.
-                            end.run();
-                            if (!to.closed()) {
-                                unanswered(exchange, lost, repeat);
+                        failure -> {
+                            boolean wasOpen = router.removeInFlight(cancel);
+                            LOG.debug("the leader has not answered", failure);
+                            // Cancels the leader request. After a failed write to the client, the rest of the response
+                            // would otherwise be read and dropped.
+                            cancel.run();
+                            if (!clientResponse.closed()) {
+                                onResponseLost(exchange, failure, resend);
                             } else if (wasOpen) {
-                                replies.abandon(exchange);
+                                responseWriter.abandon(exchange);
                             }
                         });
     }
 
-    private void unanswered(HttpServerExchange exchange, Throwable lost, Runnable repeat) {
+    private void onResponseLost(HttpServerExchange exchange, Throwable failure, Runnable resend) {
         if (exchange.request().response().headWritten()) {
-            // The client sees an incomplete answer.
+            // The client must see that the response is incomplete.
             exchange.connection.abort(exchange.request().version());
-            replies.abandon(exchange);
+            responseWriter.abandon(exchange);
             return;
         }
-        // Those of an answer whose body has not arrived.
+        // Clears the headers of a leader response whose body did not arrive.
         exchange.request().response().headers().clear();
         exchange.status(200);
-        if (exchange.dispatcher.routing.prepareRepeat(exchange)) {
-            repeat.run();
+        if (exchange.dispatcher.routing.prepareRetry(exchange)) {
+            resend.run();
         } else {
-            refuse(exchange, lost instanceof SynapException own ? own.code() : ErrorCode.LEADER_LOST);
+            refuse(exchange, failure instanceof SynapException error ? error.code() : ErrorCode.LEADER_LOST);
         }
     }
 
-    /** Sends the body while it arrives. */
-    private static Future<HttpClientResponse> pipe(HttpServerExchange exchange, HttpClientRequest to) {
-        HttpServerRequest from = exchange.request();
+    /** Streams the request body to the leader as it arrives. */
+    private static Future<HttpClientResponse> pipe(HttpServerExchange exchange, HttpClientRequest leaderRequest) {
+        HttpServerRequest clientRequest = exchange.request();
         HttpConnectionCloser.sendContinue(exchange);
-        if (!hasBody(from)) {
+        if (!hasBody(clientRequest)) {
             resume(exchange);
-            return to.send();
+            return leaderRequest.send();
         }
-        to.setChunked(!to.headers().contains(HeaderNames.CONTENT_LENGTH));
-        // After a last chunk the leader would take a part of the body for the whole.
-        var _ = from.pipe().endOnFailure(false).to(to);
-        Promise<HttpClientResponse> answer = Promise.promise();
-        to.response().onComplete(answer::tryComplete, answer::tryFail);
-        from.exceptionHandler(broken -> {
-            answer.tryFail(new SynapException(ErrorCode.MALFORMED));
-            var _ = to.reset();
+        leaderRequest.setChunked(!leaderRequest.headers().contains(HeaderNames.CONTENT_LENGTH));
+        // No final chunk after a failure, because the leader would mistake a truncated body for a complete one.
+        var _ = clientRequest.pipe().endOnFailure(false).to(leaderRequest);
+        Promise<HttpClientResponse> response = Promise.promise();
+        leaderRequest.response().onComplete(response::tryComplete, response::tryFail);
+        clientRequest.exceptionHandler(failure -> {
+            response.tryFail(new SynapException(ErrorCode.MALFORMED));
+            var _ = leaderRequest.reset();
         });
-        return answer.future();
+        return response.future();
     }
 
-    /** Completes when the client has the answer. */
-    private static Future<Void> answer(HttpServerExchange exchange, HttpClientResponse from) {
-        HttpServerResponse to = exchange.request().response();
-        if (to.closed()) {
+    /** Relays the leader's response. The future completes when it is written to the client. */
+    private static Future<Void> relayResponse(HttpServerExchange exchange, HttpClientResponse leaderResponse) {
+        HttpServerResponse clientResponse = exchange.request().response();
+        if (clientResponse.closed()) {
             return Future.failedFuture("the client has disconnected");
         }
-        if (HttpMemberSessions.isRefusal(from)) {
+        if (HttpMemberSessions.isRefusal(leaderResponse)) {
             return Future.failedFuture(new SynapException(ErrorCode.NO_LEADER));
         }
         exchange.loginAudit = null;
-        exchange.status(from.statusCode());
+        exchange.status(leaderResponse.statusCode());
         if (exchange.request() instanceof GrpcCall call) {
-            return call.reply(from);
+            return call.reply(leaderResponse);
         }
-        to.setStatusCode(from.statusCode());
-        EndToEndHeaders.copy(from.headers(), to.headers()::add);
-        boolean isWhole = exchange.request().isEnded();
-        if (!isWhole) {
+        clientResponse.setStatusCode(leaderResponse.statusCode());
+        EndToEndHeaders.copy(leaderResponse.headers(), clientResponse.headers()::add);
+        boolean isRequestComplete = exchange.request().isEnded();
+        if (!isRequestComplete) {
             // The leader has refused a part of the body. The rest is read and dropped, so that the client can read the
-            // answer.
+            // response.
             if (exchange.request().version() != HttpVersion.HTTP_2) {
-                to.putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
+                clientResponse.putHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
             }
             exchange.request().handler(dropped -> {}).endHandler(ended -> exchange.closeConnection());
             exchange.request().resume();
         }
-        boolean hasBody = from.statusCode() != 204 && from.statusCode() != 304;
-        boolean knowsChunks = exchange.request().version() != HttpVersion.HTTP_1_0;
-        if (hasBody && knowsChunks && !to.headers().contains(HeaderNames.CONTENT_LENGTH)) {
-            to.setChunked(true);
+        boolean hasBody = leaderResponse.statusCode() != 204 && leaderResponse.statusCode() != 304;
+        boolean supportsChunked = exchange.request().version() != HttpVersion.HTTP_1_0;
+        if (hasBody && supportsChunked && !clientResponse.headers().contains(HeaderNames.CONTENT_LENGTH)) {
+            clientResponse.setChunked(true);
         }
-        if (exchange.waits()) {
-            exchange.connection.watch(exchange.request());
+        if (exchange.mayWait()) {
+            exchange.connection.watchRelayedResponse(exchange.request());
         }
-        // An answer that breaks off must not end as if it were complete.
-        return from.pipe().endOnFailure(false).to(to);
+        // A truncated response must not end as if it were complete.
+        return leaderResponse.pipe().endOnFailure(false).to(clientResponse);
     }
 
     /**
-     * Forwards a whole connection, whose request opens a WebSocket. If the leader refuses it, it closes the connection
-     * after its answer.
+     * Tunnels the whole connection of a WebSocket upgrade. If the leader refuses the upgrade, it closes the connection
+     * after its response.
      */
     private void connect(
             HttpServerExchange exchange, Server leader, Ticket ticket, RequestOptions options, NetSocket socket) {
@@ -464,18 +503,18 @@ final class HttpLeaderForwarder {
         TcpTunnel tunnel = new TcpTunnel(socket);
         tunnel.send(Unpooled.copiedBuffer(head.append("\r\n"), StandardCharsets.ISO_8859_1));
         ProtocolUpgrade upgrade = exchange.upgrade();
-        TunnelClientListEntry listed = new TunnelClientListEntry(tunnel, upgrade);
-        Runnable end = () -> {
+        TunnelClientListEntry listEntry = new TunnelClientListEntry(tunnel, upgrade);
+        Runnable cancel = () -> {
             ticket.revoke();
             tunnel.close();
         };
-        route.add(end, leader, ticket);
+        router.addInFlight(cancel, leader, ticket);
         tunnel.onEnd(() -> {
-            route.remove(end);
-            upgrade.closed(listed);
+            router.removeInFlight(cancel);
+            upgrade.onClosed(listEntry);
         });
         ChannelHandlerContext context = ProtocolUpgrade.prepare(exchange, tunnel);
-        upgrade.complete(exchange, tunnel, new byte[0], listed);
-        tunnel.begin(context, false);
+        upgrade.complete(exchange, tunnel, new byte[0], listEntry);
+        tunnel.start(context, false);
     }
 }

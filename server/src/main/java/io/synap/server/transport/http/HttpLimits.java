@@ -1,17 +1,17 @@
 package io.synap.server.transport.http;
 
 /**
- * Limits of the HTTP server, for one client and for all. Thread-safe, immutable.
+ * The per-client and global limits of the HTTP server. Immutable.
  *
- * @param bodyBytesMax largest request body; larger ones get 413
- * @param pendingBodyBytesMax all bodies that one event loop holds; above it, requests get 503
- * @param connectionsMax connections; further ones get 503 and are closed
- * @param headerBytesMax all headers of a request; larger ones get 431
- * @param uriBytesMax the first line of a request; longer ones get 414
+ * @param bodyBytesMax the maximum size of a request body; larger bodies get 413
+ * @param pendingBodyBytesMax the total size of the bodies that one event loop buffers; above it, requests get 503
+ * @param connectionsMax the connection limit; further connections get 503 and are closed
+ * @param headerBytesMax the maximum total size of a request's headers; larger requests get 431
+ * @param uriBytesMax the maximum length of the request line; longer lines get 414
  * @param headerTimeoutMillis from the opening of a connection to the end of its first headers
  * @param bodyTimeoutMillis from the end of the headers to the end of the body
- * @param idleTimeoutMillis between requests, and without progress while a reply is sent
- * @param gzipBytesMin replies from which size are compressed; 0 for none
+ * @param idleTimeoutMillis between requests, and without progress while a response is sent
+ * @param gzipBytesMin the minimum size of a compressed response; 0 disables compression
  */
 public record HttpLimits(
         int bodyBytesMax,

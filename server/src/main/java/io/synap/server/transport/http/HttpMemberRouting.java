@@ -23,9 +23,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which HTTP requests a follower serves itself, after a fence, and which it repeats. Thread-safe. */
+/**
+ * Decides which HTTP requests a follower serves itself, after a read fence, and which forwarded requests it may retry.
+ * Thread-safe.
+ */
 record HttpMemberRouting(DataNode node) {
-    boolean servesHere(HttpServerExchange exchange) {
+    boolean servesLocally(HttpServerExchange exchange) {
         if (!LeaderForwardingPolicy.servesOwnClients(node) || exchange.connection.isFromMember()) {
             return false;
         }
@@ -34,13 +37,16 @@ record HttpMemberRouting(DataNode node) {
             // This node is far behind, and its leader can serve the client.
             return false;
         }
-        HttpRoute route = exchange.route().chosenBy(exchange);
+        HttpRoute route = exchange.route().select(exchange);
         boolean subscribes =
                 route.spec().has(CommandTrait.ON_MEMBER) && route.media().contains(HeaderNames.EVENTS.toString());
-        return exchange.opensSocket || subscribes || LeaderForwardingPolicy.isMemberRead(node, route.spec());
+        return exchange.isWebSocketUpgrade || subscribes || LeaderForwardingPolicy.isMemberRead(node, route.spec());
     }
 
-    /** Whether the body is read before it is forwarded, so that it can be sent again. Only a command envelope can have a number. */
+    /**
+     * Returns whether the body is buffered before forwarding, so that it can be resent. This applies only to command
+     * envelopes, because only they can carry an idempotency sequence number.
+     */
     boolean buffersBody(HttpServerExchange exchange) {
         return LeaderForwardingPolicy.servesOwnClients(node) && isEnvelope(exchange);
     }
@@ -49,8 +55,11 @@ record HttpMemberRouting(DataNode node) {
         return exchange.route().template().equals(ServerCommandDescriptors.COMMAND_ROUTE.template());
     }
 
-    /** Returns whether a request whose reply was lost is safe to repeat. Concurrent HTTP requests have no order to keep. */
-    boolean prepareRepeat(HttpServerExchange exchange) {
+    /**
+     * Returns whether a request whose response was lost is safe to retry, and marks a deduplicated write as a retry.
+     * Concurrent HTTP requests have no order to preserve.
+     */
+    boolean prepareRetry(HttpServerExchange exchange) {
         if (!HttpLeaderForwarder.hasBody(exchange.request())) {
             return isRead(exchange.route().spec());
         }
@@ -59,22 +68,23 @@ record HttpMemberRouting(DataNode node) {
         }
         try {
             JsonObjectReader envelope = JsonObjectReader.of(exchange.json());
-            exchange.repeated = CommandEnvelope.session(envelope) != null;
+            exchange.isRetry = CommandEnvelope.session(envelope) != null;
             CommandRegistry.Entry command = commandOf(exchange, envelope);
-            return exchange.repeated || (command != null && isRead(command.spec()));
-        } catch (SynapException malformed) {
-            // No leader executes it, and the next one says why.
+            return exchange.isRetry || (command != null && isRead(command.spec()));
+        } catch (SynapException e) {
+            // Safe to retry: no leader executes a malformed request, and the next leader reports the error.
             return true;
         }
     }
 
-    /** Whether a request can wait for data. An envelope is parsed only if it may have the argument for that. */
-    boolean waits(HttpServerExchange exchange) {
-        if (exchange.waits() || !isEnvelope(exchange)) {
-            return exchange.waits();
+    /** Returns whether a request may wait for data. A small envelope is parsed only if it contains {@code wait_ms}. */
+    boolean mayLongPoll(HttpServerExchange exchange) {
+        if (exchange.mayWait() || !isEnvelope(exchange)) {
+            return exchange.mayWait();
         }
         if (exchange.connection.isFromMember()) {
-            // Its body is forwarded unread. A member never half-closes, so the end of its input is a disconnect.
+            // The body is forwarded unread, so assume a long poll. A member never half-closes, so the end of its input
+            // is a disconnect.
             return true;
         }
         byte[] body = exchange.body();
@@ -85,17 +95,17 @@ record HttpMemberRouting(DataNode node) {
         try {
             CommandRegistry.Entry command = commandOf(exchange, JsonObjectReader.of(exchange.json()));
             return command != null && command.spec().waits();
-        } catch (SynapException malformed) {
+        } catch (SynapException e) {
             // The leader says why it refuses the request.
             return false;
         }
     }
 
     /**
-     * The request waits, so the end of its client's input counts as a disconnect. A member that has forwarded it unread cannot know that,
-     * and learns it from an interim response.
+     * Marks a request as a long poll, so that a half-close counts as a disconnect. A member that forwarded the body
+     * unread learns this from a 103 Early Hints response.
      */
-    static void awaitsOthers(HttpServerExchange exchange) {
+    static void markLongPoll(HttpServerExchange exchange) {
         HttpServerResponse response = exchange.request().response();
         if (exchange.connection.isFromMember()
                 && exchange.route().body() != CommandRoute.Body.NONE
@@ -103,28 +113,28 @@ record HttpMemberRouting(DataNode node) {
                 && !response.closed()) {
             var _ = response.writeEarlyHints(HttpHeaders.headers());
         }
-        exchange.connection.awaitsOthers();
+        exchange.connection.markLongPoll();
     }
 
     private static CommandRegistry.@Nullable Entry commandOf(HttpServerExchange exchange, JsonObjectReader envelope) {
-        return exchange.dispatcher.commands().commands().find(envelope.text("command"));
+        return exchange.dispatcher.commands().registry().find(envelope.text("command"));
     }
 
     private static boolean isRead(CommandSpec command) {
         return command.has(RedisCommandFlag.READONLY) && !command.mayWrite();
     }
 
-    /** Whether an error would deny that the first attempt of a repeated write may have been executed. */
+    /** Returns whether this error would wrongly imply that the first attempt of a retried write was not executed. */
     static boolean hidesFirstAttempt(HttpServerExchange exchange, ErrorCode code) {
-        return PendingReply.precedesDeduplication(code) && exchange.isRepeatedByMember();
+        return PendingReply.precedesDeduplication(code) && exchange.isRetriedByMember();
     }
 
-    /** The role can have changed since the request was admitted. */
+    /** Routes a command at execution time, because the node's role may have changed since the request was admitted. */
     RequestRoute route(HttpServerExchange exchange, CommandSpec command) {
-        if (!LeaderForwardingPolicy.isForLeader(node, command, exchange)
+        if (!LeaderForwardingPolicy.mustForward(node, command, exchange)
                 || !LeaderForwardingPolicy.servesOwnClients(node)) {
             return RequestRoute.UNROUTED;
         }
-        return servesHere(exchange) ? RequestRoute.FENCED : RequestRoute.FORWARDED;
+        return servesLocally(exchange) ? RequestRoute.FENCED : RequestRoute.FORWARDED;
     }
 }

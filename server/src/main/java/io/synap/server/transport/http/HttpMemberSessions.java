@@ -40,7 +40,7 @@ final class HttpMemberSessions {
         this.tls = tls;
         this.connections = connections;
         HttpClientOptions options = new HttpClientOptions()
-                .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                 .setKeepAliveTimeout(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
         this.client = HttpClientFactory.create(context.owner(), options, new PoolOptions());
         leadership.sessionClient().useHttp(LeaderRouter.heartbeatsOn(context, this::send));
@@ -82,11 +82,11 @@ final class HttpMemberSessions {
         boolean isForClient = request.getHeader(HeaderNames.FORWARDED_FOR) != null;
         String heartbeat = isForClient ? null : request.getHeader(HeaderNames.MEMBER_HEARTBEAT);
         if (heartbeat != null && leadership.isValidToken(token)) {
-            answer(request, heartbeat);
+            handleHeartbeat(request, heartbeat);
             return true;
         }
         String ticket = request.getHeader(HeaderNames.MEMBER_TICKET);
-        // With another token, the epoch is that of an earlier process.
+        // An invalid token means that the ticket's epoch belongs to an earlier process.
         if (heartbeat != null || (ticket != null && !(leadership.isValidToken(token) && admit(request, ticket)))) {
             refuse(request);
             return true;
@@ -102,7 +102,7 @@ final class HttpMemberSessions {
                 request.getHeader(HeaderNames.UPGRADE) == null ? request.response()::ended : () -> false);
     }
 
-    private void answer(HttpServerRequest request, String heartbeat) {
+    private void handleHeartbeat(HttpServerRequest request, String heartbeat) {
         connections.detach(request.connection());
         Future.succeededFuture(heartbeat)
                 .map(SessionHeartbeat::parse)

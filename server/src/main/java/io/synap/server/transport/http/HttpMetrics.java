@@ -40,9 +40,9 @@ public final class HttpMetrics implements RequestMetricSource {
      */
     public HttpRouteMetrics route(String method, String path) {
         Key key = new Key(METHODS.contains(method) ? method : OTHER, path);
-        HttpRouteMetrics known = routes.get(key);
-        if (known != null) {
-            return known;
+        HttpRouteMetrics existing = routes.get(key);
+        if (existing != null) {
+            return existing;
         }
         Key bounded = routes.size() < ROUTES_MAX ? key : new Key(OTHER, OTHER);
         return routes.computeIfAbsent(bounded, _ -> new HttpRouteMetrics());
@@ -60,12 +60,15 @@ public final class HttpMetrics implements RequestMetricSource {
                 .sum();
     }
 
-    /** Requests that the server could not take or confirm. A health check that reports this is no further failure. */
+    /**
+     * Counts the responses with status 503 or 504. Readiness probes are excluded, because they only report an existing
+     * failure.
+     */
     @Override
     public long faults() {
         return routes.entrySet().stream()
-                .filter(each -> !each.getKey().path().endsWith("/ready"))
-                .mapToLong(each -> each.getValue().count(503) + each.getValue().count(504))
+                .filter(entry -> !entry.getKey().path().endsWith("/ready"))
+                .mapToLong(entry -> entry.getValue().count(503) + entry.getValue().count(504))
                 .sum();
     }
 
@@ -98,7 +101,7 @@ public final class HttpMetrics implements RequestMetricSource {
         histogram(
                 families,
                 "http_request_duration_seconds",
-                "Time from a request's headers to the end of its answer.",
+                "Time from a request's headers to the end of its response.",
                 HttpRouteMetrics::durations);
         histogram(families, "http_request_size_bytes", "Size of request bodies.", HttpRouteMetrics::requestSizes);
         histogram(families, "http_response_size_bytes", "Size of response bodies.", HttpRouteMetrics::responseSizes);

@@ -28,10 +28,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles each request from its route to its reply. Confined to one event loop.
+ * Takes each HTTP request from routing to its response. Each event loop has one dispatcher, which is confined to it.
  *
- * <p>A request passes these steps: connection, origin and route are checked, the body is read, the handler runs (see
- * {@link ReplyScheduler}), and the reply waits until what it shows is on disk. Every exception becomes an error reply.
+ * <p>A request passes these steps:
+ *
+ * <ol>
+ *   <li>A pipelined request waits while the client does not read earlier responses.
+ *   <li>{@link HttpAuthenticator} identifies the client.
+ *   <li>The connection limit and the origin are checked, and {@link HttpRouter} finds the route.
+ *   <li>A follower forwards a request that needs the leader, or serves it after a read fence.
+ *   <li>The body is read, within the event loop's memory budget.
+ *   <li>The permissions are checked and the handler runs, see {@link ReplyScheduler}.
+ *   <li>The response waits until the log position that it depends on is durable.
+ * </ol>
+ *
+ * <p>The loop never blocks: password checks, parsing of large bodies and compression run on other threads. All requests
+ * share one output buffer, so a response that waits must copy its content out first. Every exception becomes an error
+ * response.
  */
 final class HttpRequestDispatcher {
     /** Larger JSON bodies are parsed by a worker thread, because that takes milliseconds. */
@@ -42,17 +55,17 @@ final class HttpRequestDispatcher {
     private final Vertx vertx;
     private final CommandExecutor commands;
     private final HttpRouter routes;
-    private final HttpRouter sockets;
+    private final HttpRouter upgradeRoutes;
     private final CorsOriginGuard origins;
     private final HttpLimits limits;
     private final HttpConnectionTracker connections;
     private final RequestIdGenerator requestIds;
-    private final RequestBodyReader.Budget bodies;
-    private final HttpResponseWriter replies;
+    private final RequestBodyReader.Budget bodyBudget;
+    private final HttpResponseWriter responseWriter;
     private final DataNode node;
-    private final HttpLeaderForwarder leader;
+    private final HttpLeaderForwarder forwarder;
     private final JsonResultEncoder out = new JsonResultEncoder(32 * 1024);
-    private final HttpAuthenticator login;
+    private final HttpAuthenticator authenticator;
     private final Executor executor;
     final HttpMemberRouting routing;
 
@@ -62,34 +75,34 @@ final class HttpRequestDispatcher {
             List<HttpRoute> routes,
             List<HttpRoute> upgrades,
             HttpConnectionTracker connections,
-            HttpResponseWriter replies) {
+            HttpResponseWriter responseWriter) {
         this.vertx = loop.vertx();
         this.commands = loop.commands();
         this.routes = new HttpRouter(vertx, routes, commands, setup.metrics());
-        this.sockets = new HttpRouter(vertx, upgrades, commands, setup.metrics());
+        this.upgradeRoutes = new HttpRouter(vertx, upgrades, commands, setup.metrics());
         this.origins = setup.origins();
         this.limits = setup.limits();
         this.connections = connections;
         this.requestIds = setup.requestIds();
-        this.bodies = new RequestBodyReader.Budget(limits.pendingBodyBytesMax(), loop.timers(), loop.executor());
-        this.replies = replies;
+        this.bodyBudget = new RequestBodyReader.Budget(limits.pendingBodyBytesMax(), loop.timers(), loop.executor());
+        this.responseWriter = responseWriter;
         this.node = loop.node();
         this.executor = loop.executor();
         this.routing = new HttpMemberRouting(node);
-        this.leader =
-                new HttpLeaderForwarder(vertx, loop.groups().route(), setup.peers(), limits.connectionsMax(), replies);
-        this.login = new HttpAuthenticator(commands.control().authenticator(), node, loop.executor());
+        this.forwarder =
+                new HttpLeaderForwarder(vertx, loop.groups().router(), setup.peers(), limits.connectionsMax(), responseWriter);
+        this.authenticator = new HttpAuthenticator(commands.accessControl().authenticator(), node, loop.executor());
     }
 
     void handle(HttpServerRequest request) {
-        HttpConnectionState connection = connections.of(request);
+        HttpConnectionState connection = connections.stateOf(request);
         if (connection.isClosing()) {
             return;
         }
         boolean mustWait = PipeliningBackpressure.mustWait(request, connection);
         HttpServerExchange exchange = open(request, connection, out);
         if (mustWait) {
-            PipeliningBackpressure.await(exchange, () -> begin(exchange), () -> replies.abandon(exchange));
+            PipeliningBackpressure.await(exchange, () -> begin(exchange), () -> responseWriter.abandon(exchange));
         } else {
             begin(exchange);
         }
@@ -98,95 +111,103 @@ final class HttpRequestDispatcher {
     private void begin(HttpServerExchange exchange) {
         HttpServerRequest request = exchange.request();
         out.clear();
-        HttpConnectionCloser.follow(exchange);
+        HttpConnectionCloser.beforeRequest(exchange);
         if (exchange.connection.isFromMember() && isUpgrade(exchange, request.method())) {
             // The other member has forwarded the whole connection, so it must not be used again after a refusal.
             closeWhenSent(exchange);
         }
-        ErrorCode tooLong = InvalidRequestClassifier.tooLong(request, limits);
+        ErrorCode tooLong = InvalidRequestClassifier.checkSizeLimits(request, limits);
         if (tooLong != null) {
             exchange.fail(tooLong, tooLong.message());
-            replies.send(exchange);
+            responseWriter.send(exchange);
             return;
         }
-        login.identify(exchange, () -> accept(exchange, null), wrong -> accept(exchange, wrong));
+        authenticator.identify(exchange, () -> dispatch(exchange, null), error -> dispatch(exchange, error));
     }
 
-    /** @param refusal why this node does not know the client; null if it does. The leader of a cluster can know it already */
-    private void accept(HttpServerExchange exchange, @Nullable Throwable refusal) {
-        if (exchange.isGone()) {
-            // The client has left during its login. Its body would never end.
-            replies.abandon(exchange);
+    /**
+     * Routes a request after authentication, and executes or forwards it.
+     *
+     * @param authFailure null if authentication succeeded. A follower forwards the request despite a failure, because
+     *     the leader may already know the credentials
+     */
+    private void dispatch(HttpServerExchange exchange, @Nullable Throwable authFailure) {
+        if (exchange.isClientDisconnected()) {
+            // The client disconnected during authentication, so its body would never end.
+            responseWriter.abandon(exchange);
             return;
         }
-        // A change of permissions before this request is no reason to end it.
-        var _ = exchange.who().hasChanged();
-        // Other requests have used it during a slow login.
+        // Clears the flag: a permission change from before this request must not end it.
+        var _ = exchange.authState().pollPermissionsChanged();
+        // Other requests may have used the shared buffer during a slow authentication.
         out.clear();
         try {
-            if (refusal != null && !node.isBehindLeader()) {
-                // An allowed page can read why it is refused.
-                exchange.origin = exchange.header(HeaderNames.ORIGIN) == null ? null : origin(exchange, false, false);
-                refuse(exchange, refusal);
+            if (authFailure != null && !node.isNonLeaderMember()) {
+                // Sets the CORS origin, so that an allowed page can read the error.
+                exchange.origin = exchange.header(HeaderNames.ORIGIN) == null ? null : checkOrigin(exchange, false, false);
+                refuse(exchange, authFailure);
             } else if (!admit(exchange, exchange.request().method())) {
-                replies.send(exchange);
+                responseWriter.send(exchange);
             } else if (isForLeader(exchange)) {
-                if (routing.servesHere(exchange)) {
+                if (routing.servesLocally(exchange)) {
                     executeAfterFence(exchange);
-                } else if (refusal == null && routing.buffersBody(exchange) && !exchange.connection.isFromMember()) {
+                } else if (authFailure == null && routing.buffersBody(exchange) && !exchange.connection.isFromMember()) {
                     // It is routed again when its body has arrived.
                     execute(exchange);
                 } else {
-                    leader.forward(exchange, refusal == null ? this::execute : this::identifyAgain);
+                    forwarder.forward(exchange, authFailure == null ? this::execute : this::reauthenticate);
                 }
-            } else if (refusal != null) {
-                refuse(exchange, refusal);
+            } else if (authFailure != null) {
+                refuse(exchange, authFailure);
             } else {
                 execute(exchange);
             }
-        } catch (RuntimeException wrong) {
-            refuse(exchange, wrong);
+        } catch (RuntimeException error) {
+            refuse(exchange, error);
         }
     }
 
-    /** The fence can bring or revoke the client's credentials. The leader refuses wrong ones, because it counts the attempts. */
+    /**
+     * Waits for a read fence and then authenticates again, because the entries applied meanwhile can add or revoke
+     * credentials. Requests with wrong credentials go to the leader, which counts failed attempts.
+     */
     private void executeAfterFence(HttpServerExchange exchange) {
         HttpLeaderForwarder.pause(exchange);
         exchange.connection.setForwarded(true);
         var _ = exchange.fence(Objects.requireNonNull(node.leadership()).links())
                 .whenCompleteAsync(
                         (_, failure) -> {
-                            if (exchange.isGone()) {
-                                replies.abandon(exchange);
+                            if (exchange.isClientDisconnected()) {
+                                responseWriter.abandon(exchange);
                                 return;
                             }
                             exchange.connection.setForwarded(false);
-                            var _ = exchange.who().hasChanged();
+                            var _ = exchange.authState().pollPermissionsChanged();
                             HttpLeaderForwarder.resume(exchange);
                             if (failure != null) {
                                 refuse(exchange, failure);
                             } else {
-                                login.identify(
+                                authenticator.identify(
                                         exchange,
                                         () -> execute(exchange),
-                                        _ -> leader.forward(exchange, this::identifyAgain));
+                                        _ -> forwarder.forward(exchange, this::reauthenticate));
                             }
                         },
                         executor);
     }
 
-    /** This node leads by now, so that it knows all clients. */
-    private void identifyAgain(HttpServerExchange exchange) {
-        login.identify(exchange, () -> execute(exchange), wrong -> refuse(exchange, wrong));
+    /** Authenticates again after this node has become the leader, and therefore has all accounts. */
+    private void reauthenticate(HttpServerExchange exchange) {
+        authenticator.identify(exchange, () -> execute(exchange), error -> refuse(exchange, error));
     }
 
     private void refuse(HttpServerExchange exchange, Throwable reason) {
         ReplyScheduler.fail(exchange, reason);
-        replies.send(exchange);
+        responseWriter.send(exchange);
     }
 
     private boolean isForLeader(HttpServerExchange exchange) {
-        return LeaderForwardingPolicy.isForLeader(
+        return LeaderForwardingPolicy.mustForward(
                 node, Objects.requireNonNull(exchange.entry).command(), exchange);
     }
 
@@ -196,24 +217,24 @@ final class HttpRequestDispatcher {
             if (exchange.route().body() == CommandRoute.Body.NONE) {
                 run(exchange);
             } else if (exchange.route().body() == CommandRoute.Body.STREAM) {
-                exchange.body.arrivesAs(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
+                exchange.body.setStream(new RequestBodyStream(exchange, limits.bodyTimeoutMillis()));
                 run(exchange);
             } else {
                 readBody(exchange, exchange.route());
             }
-        } catch (RuntimeException wrong) {
-            refuse(exchange, wrong);
+        } catch (RuntimeException error) {
+            refuse(exchange, error);
         }
     }
 
-    /** A request whose first line or headers are too long or invalid. */
+    /** Refuses a request whose request line or headers are too long or invalid. */
     void handleInvalid(HttpServerRequest request) {
-        // It can start within the handler of another request, which ends the response before it.
-        HttpServerExchange exchange = open(request, connections.of(request), new JsonResultEncoder(256));
+        // Uses its own buffer, because this can be called from within the handler of the previous pipelined request.
+        HttpServerExchange exchange = open(request, connections.stateOf(request), new JsonResultEncoder(256));
         ErrorCode code = InvalidRequestClassifier.codeOf(request);
         exchange.fail(code, code.message());
         exchange.replyHeader(HeaderNames.CONNECTION, HeaderNames.CLOSE);
-        replies.send(exchange);
+        responseWriter.send(exchange);
         exchange.closeConnection();
     }
 
@@ -221,18 +242,21 @@ final class HttpRequestDispatcher {
             HttpServerRequest request, HttpConnectionState connection, JsonResultEncoder output) {
         HttpServerExchange exchange = new HttpServerExchange(this, request, connection, output);
         commands.trace(exchange);
-        connection.requested(exchange.startNanos());
+        connection.onRequest(exchange.startNanos());
         if (connection.encoder != null) {
-            connection.encoder.requested(exchange.isHead());
+            connection.encoder.beginRequest(exchange.isHead());
         }
-        exchange.number = connection.requests();
+        exchange.requestNumber = connection.requests();
         LeaderTracker leadership = node.leadership();
-        connection.fromMember(leadership != null && leadership.isValidToken(request.getHeader(HeaderNames.MEMBER)));
+        connection.setFromMember(leadership != null && leadership.isValidToken(request.getHeader(HeaderNames.MEMBER)));
         exchange.requestId(requestIds.accept(request.getHeader(HeaderNames.REQUEST_ID)));
         return exchange;
     }
 
-    /** Finds the route. Returns false if the request was answered without one. */
+    /**
+     * Finds the route and validates the request. Returns false if the response is already set, so that no handler must
+     * run.
+     */
     private boolean admit(HttpServerExchange exchange, HttpMethod method) {
         if (exchange.connection.refused) {
             exchange.fail(ErrorCode.TOO_MANY_CONNECTIONS, ErrorCode.TOO_MANY_CONNECTIONS.message());
@@ -245,37 +269,37 @@ final class HttpRequestDispatcher {
             closeWhenSent(exchange);
             throw new SynapException(ErrorCode.NOT_SUPPORTED, "Transfer-Encoding may be chunked only");
         }
-        HttpRouter.Entry socket = isUpgrade(exchange, method) ? sockets.find(HttpMethod.GET, exchange) : null;
-        boolean head = method.equals(HttpMethod.HEAD);
-        boolean reading = head || method.equals(HttpMethod.GET);
-        HttpRouter.Entry entry = socket != null ? socket : routes.find(head ? HttpMethod.GET : method, exchange);
-        // A connection that is opened by GET and can write counts as a write, especially for pages of other origins.
-        boolean changing =
-                socket != null || !reading || (entry != null && entry.route().changes());
-        exchange.origin = origin(exchange, entry != null && entry.route().isPublic(), changing);
-        if (exchange.origin != null && isPreflight(exchange, method)) {
+        HttpRouter.Entry upgradeEntry = isUpgrade(exchange, method) ? upgradeRoutes.find(HttpMethod.GET, exchange) : null;
+        boolean isHead = method.equals(HttpMethod.HEAD);
+        boolean isRead = isHead || method.equals(HttpMethod.GET);
+        HttpRouter.Entry entry = upgradeEntry != null ? upgradeEntry : routes.find(isHead ? HttpMethod.GET : method, exchange);
+        // A WebSocket is opened with GET but can write, so it counts as a write for the origin check.
+        boolean isWrite =
+                upgradeEntry != null || !isRead || (entry != null && entry.route().isMutating());
+        exchange.origin = checkOrigin(exchange, entry != null && entry.route().isPublic(), isWrite);
+        if (exchange.origin != null && handlePreflight(exchange, method)) {
             return false;
         }
         if (entry == null) {
-            answerUnrouted(exchange, method);
+            respondUnrouted(exchange, method);
             return false;
         }
         exchange.entry = entry;
-        exchange.counted(entry.command(), entry.commandCounter());
-        exchange.opensSocket = socket != null;
-        if (socket != null) {
+        exchange.setCommand(entry.command(), entry.commandCounter());
+        exchange.isWebSocketUpgrade = upgradeEntry != null;
+        if (upgradeEntry != null) {
             exchange.opensLink(ShardGroupConnector.isLink(exchange));
             return true;
         }
         HttpRoute route = entry.route();
-        if (head && route.changes()) {
+        if (isHead && route.isMutating()) {
             exchange.contentType(route.media().getFirst());
             return false;
         }
         if (exchange.request().query() != null) {
-            exchange.query = route.accept(exchange);
+            exchange.query = route.validateQuery(exchange);
         }
-        if (!reading) {
+        if (!isRead) {
             WriteRequestHeaders.check(exchange, route);
             if (!route.isPublic()) {
                 exchange.durability = WriteRequestHeaders.durability(exchange);
@@ -284,8 +308,11 @@ final class HttpRequestDispatcher {
         return true;
     }
 
-    /** Every page may lead to a public route, also with a form, but none may read the answer. */
-    private @Nullable String origin(HttpServerExchange exchange, boolean isPublic, boolean changing) {
+    /**
+     * Checks the origin, and returns it if it may read the response. Any page may navigate or submit a form to a public
+     * route, but none may read the response.
+     */
+    private @Nullable String checkOrigin(HttpServerExchange exchange, boolean isPublic, boolean isWrite) {
         if (exchange.connection.isFromMember()) {
             return isPublic ? null : exchange.header(HeaderNames.ORIGIN);
         }
@@ -293,17 +320,20 @@ final class HttpRequestDispatcher {
             var _ = origins.checkHost(exchange.request(), exchange.connection.sender());
             return null;
         }
-        return origins.check(exchange.request(), exchange.connection.sender(), !changing);
+        return origins.check(exchange.request(), exchange.connection.sender(), !isWrite);
     }
 
-    /** Whether a browser asks what a page may send. An allowed page may send anything; that is the answer. */
-    private static boolean isPreflight(HttpServerExchange exchange, HttpMethod method) {
-        String wanted = exchange.header(HeaderNames.REQUEST_METHOD);
-        if (wanted == null || !method.equals(HttpMethod.OPTIONS)) {
+    /**
+     * Sets the response to a CORS preflight, which grants an allowed origin everything it asks for. Returns false for
+     * other requests.
+     */
+    private static boolean handlePreflight(HttpServerExchange exchange, HttpMethod method) {
+        String requestedMethod = exchange.header(HeaderNames.REQUEST_METHOD);
+        if (requestedMethod == null || !method.equals(HttpMethod.OPTIONS)) {
             return false;
         }
         exchange.status(204)
-                .replyHeader(HeaderNames.ALLOW_METHODS, wanted)
+                .replyHeader(HeaderNames.ALLOW_METHODS, requestedMethod)
                 .replyHeader(HeaderNames.MAX_AGE, PREFLIGHT_SECONDS);
         String headers = exchange.header(HeaderNames.REQUEST_HEADERS);
         if (headers != null) {
@@ -320,17 +350,17 @@ final class HttpRequestDispatcher {
     }
 
     private static void closeWhenSent(HttpServerExchange exchange) {
-        exchange.connection.closing();
+        exchange.connection.markClosing();
         exchange.request().response().endHandler(sent -> exchange.closeConnection());
     }
 
-    private void answerUnrouted(HttpServerExchange exchange, HttpMethod method) {
+    private void respondUnrouted(HttpServerExchange exchange, HttpMethod method) {
         if (exchange.path().equals("*") && method.equals(HttpMethod.OPTIONS)) {
             exchange.status(204);
             return;
         }
         Set<String> methods = routes.methodsAt(exchange.path());
-        if (methods.isEmpty() && sockets.find(HttpMethod.GET, exchange) != null) {
+        if (methods.isEmpty() && upgradeRoutes.find(HttpMethod.GET, exchange) != null) {
             exchange.fail(ErrorCode.UPGRADE_REQUIRED, ErrorCode.UPGRADE_REQUIRED.message());
             return;
         }
@@ -361,32 +391,32 @@ final class HttpRequestDispatcher {
             if (route.body() == CommandRoute.Body.JSON && !json && !ContentTypes.mayBeJson(type)) {
                 throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "this route requires application/json");
             }
-            if (json && ContentTypes.hasForeignCharset(type)) {
+            if (json && ContentTypes.hasUnsupportedCharset(type)) {
                 throw new SynapException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, "JSON must be in UTF-8");
             }
         }
-        exchange.connection.receiving(exchange.startNanos(), () -> bodyOverdue(exchange));
+        exchange.connection.beginBody(exchange.startNanos(), () -> onBodyTimeout(exchange));
         RequestBodyReader reader = new RequestBodyReader(
                 exchange,
-                bodies,
+                bodyBudget,
                 limits.bodyBytesMax(),
                 isReadAsJson(exchange) ? new JsonHeapEstimate(route.template().endsWith("/command") ? 2 : 1) : null,
-                body -> bodyRead(exchange, body),
+                body -> onBodyRead(exchange, body),
                 reason -> {
                     out.clear();
                     exchange.fail(reason.code(), String.valueOf(reason.getMessage()));
-                    replies.sendBeforeBodyEnds(exchange);
+                    responseWriter.sendBeforeBodyEnds(exchange);
                 });
-        exchange.body.arrives(reader);
+        exchange.body.setReader(reader);
         reader.start();
     }
 
-    /** Sends an error to a client whose body does not arrive, unless it has an answer already. */
-    private void bodyOverdue(HttpServerExchange exchange) {
+    /** Sends a timeout error, unless a response was already sent, and closes the connection. */
+    private void onBodyTimeout(HttpServerExchange exchange) {
         if (!exchange.request().response().ended()) {
             out.clear();
             exchange.fail(ErrorCode.REQUEST_TIMEOUT, ErrorCode.REQUEST_TIMEOUT.message());
-            replies.sendBeforeBodyEnds(exchange);
+            responseWriter.sendBeforeBodyEnds(exchange);
         }
         exchange.closeConnection();
     }
@@ -398,9 +428,9 @@ final class HttpRequestDispatcher {
                         && !exchange.query().flag("raw"));
     }
 
-    private void bodyRead(HttpServerExchange exchange, byte[] body) {
+    private void onBodyRead(HttpServerExchange exchange, byte[] body) {
         exchange.connection.enter(HttpConnectionState.Phase.BUSY, System.nanoTime());
-        exchange.body.arrived(body);
+        exchange.body.setContent(body);
         if (body.length <= PARSED_INLINE_BYTES_MAX || !isReadAsJson(exchange)) {
             run(exchange);
             return;
@@ -408,17 +438,17 @@ final class HttpRequestDispatcher {
         vertx.executeBlocking(() -> BoundedJsonParser.read(body), false)
                 .onComplete(
                         parsed -> {
-                            exchange.body.parsed(parsed);
+                            exchange.body.setJson(parsed);
                             run(exchange);
                         },
-                        wrong -> {
+                        error -> {
                             out.clear();
-                            refuse(exchange, wrong);
+                            refuse(exchange, error);
                         });
     }
 
     private void run(HttpServerExchange exchange) {
-        commands.runner().run(exchange);
+        commands.replyScheduler().run(exchange);
     }
 
     CommandExecutor commands() {
@@ -427,7 +457,7 @@ final class HttpRequestDispatcher {
 
     /** Sends a reply when that log position is synced; 0 for immediately. */
     void send(HttpServerExchange exchange, long position) {
-        ResultTransformingCall call = exchange.rewritten;
+        ResultTransformingCall call = exchange.transformingCall;
         if (call != null) {
             call.finish(vertx, () -> sendSynced(exchange, position));
         } else if (CanonicalResponses.needsTranslation(exchange)) {
@@ -442,47 +472,47 @@ final class HttpRequestDispatcher {
             reply(exchange);
             return;
         }
-        Runnable uncount = replies.prepare(exchange);
-        commands.gate().await(position, () -> {
-            uncount.run();
+        Runnable releaseBudget = responseWriter.prepare(exchange);
+        commands.syncBarrier().await(position, () -> {
+            releaseBudget.run();
             reply(exchange);
         });
     }
 
     private void reply(HttpServerExchange exchange) {
         if (exchange.body.isArriving()) {
-            replies.sendBeforeBodyEnds(exchange);
+            responseWriter.sendBeforeBodyEnds(exchange);
         } else {
-            replies.send(exchange);
+            responseWriter.send(exchange);
         }
     }
 
     /** See {@link HttpLeaderForwarder#forward(HttpServerExchange, int, Consumer)}. */
     boolean forward(HttpServerExchange exchange, int shard) {
-        return leader.forward(exchange, shard, this::run);
+        return forwarder.forward(exchange, shard, this::run);
     }
 
     ProtocolUpgrade upgrade(HttpServerExchange exchange) {
         ShardGroupConnector.ForwardedClient forwardedClient = node.leadership() == null
                 ? null
                 : new ShardGroupConnector.ForwardedClient(
-                        HttpLeaderForwarder.scheme(exchange), login.authorization(exchange));
+                        HttpLeaderForwarder.scheme(exchange), authenticator.authorization(exchange));
         return new ProtocolUpgrade(connections, exchange, forwardedClient);
     }
 
-    HttpResponseWriter replies() {
-        return replies;
+    HttpResponseWriter responseWriter() {
+        return responseWriter;
     }
 
     HttpLimits limits() {
         return limits;
     }
 
-    /** Fails the requests that have waited too long for the log, and hands over the records of requests. */
+    /** Fails the requests that have waited too long for the log, and flushes the access records. */
     void sweep(long now) {
-        commands.runner().sweep(now);
-        if (replies.recorder != null) {
-            replies.recorder.flush();
+        commands.replyScheduler().failOverdue(now);
+        if (responseWriter.recorder != null) {
+            responseWriter.recorder.flush();
         }
     }
 }

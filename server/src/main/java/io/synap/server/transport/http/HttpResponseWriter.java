@@ -40,7 +40,10 @@ final class HttpResponseWriter {
 
     private static final Cleaner CLEANER = Cleaner.create();
 
-    /** The long replies of the process that clients have not read. All transports fail if the direct memory is used up. */
+    /**
+     * The process-wide budget for large responses that clients have not read. It protects the direct memory, without
+     * which all transports fail.
+     */
     static final ConnectionBufferBudget UNREAD = new ConnectionBufferBudget(PlatformDependent.maxDirectMemory() / 3);
 
     /** RFC 9110, section 5.6.7: the day has two digits, unlike in Java's own format. */
@@ -67,24 +70,24 @@ final class HttpResponseWriter {
     }
 
     /**
-     * Copies the reply out of the shared buffer, so that it can wait while others are written. It may wait for ever, if a cluster
-     * refuses what it is about, so the memory of the request is released before.
+     * Copies the response out of the shared buffer, so that it can wait while other responses are written. It may wait
+     * forever if the cluster does not commit its write, so the request's memory is released first.
      *
-     * @return to be run before it is sent
+     * @return a callback that releases the response's budget; run it before sending
      */
     Runnable prepare(HttpServerExchange exchange) {
         exchange.body.release();
-        // It refers to the parsed body.
-        exchange.rewritten = null;
-        if (exchange.largeBody == null && exchange.prepared == null) {
-            exchange.prepared = exchange.out().toBuffer();
+        // Cleared because it references the parsed body.
+        exchange.transformingCall = null;
+        if (exchange.largeBody == null && exchange.preparedBody == null) {
+            exchange.preparedBody = exchange.out().toBuffer();
         }
-        int length = exchange.prepared == null ? 0 : exchange.prepared.length();
-        if (length <= PendingReply.LONG_BYTES) {
+        int length = exchange.preparedBody == null ? 0 : exchange.preparedBody.length();
+        if (length <= PendingReply.LARGE_REPLY_BYTES) {
             return () -> {};
         }
-        UNREAD.changed(length);
-        return CLEANER.register(exchange, () -> UNREAD.changed(-length))::clean;
+        UNREAD.adjust(length);
+        return CLEANER.register(exchange, () -> UNREAD.adjust(-length))::clean;
     }
 
     void send(HttpServerExchange exchange) {
@@ -102,19 +105,20 @@ final class HttpResponseWriter {
             return;
         }
 
-        putHead(exchange, response);
+        setStatusAndHeaders(exchange, response);
         LargeValueBody large = exchange.largeBody;
         if (large != null) {
             sendLarge(exchange, large, response);
             return;
         }
-        Buffer body = exchange.prepared;
+        Buffer body = exchange.preparedBody;
         if (body == null) {
             body = exchange.out().toBuffer();
         }
-        // Compression is slower than reading, so bodies can pile up; without memory for that they are sent as they are.
-        if (Gzip.suits(exchange, body.length(), gzipBytesMin)
-                && RequestHeapBudget.OF_PROCESS.takeMore(heldBytes(body))) {
+        // Compression is slower than reading, so bodies can pile up. If the heap budget is exhausted, they are sent
+        // uncompressed.
+        if (Gzip.shouldCompress(exchange, body.length(), gzipBytesMin)
+                && RequestHeapBudget.GLOBAL.tryReserveMore(heldBytes(body))) {
             sendCompressed(exchange, body, response);
         } else {
             end(exchange, body, response);
@@ -124,43 +128,49 @@ final class HttpResponseWriter {
     private void sendGrpc(HttpServerExchange exchange, GrpcCall call) {
         MultiMap headers = HttpHeaders.headers().add(HeaderNames.CONTENT_TYPE, exchange.contentType());
         setAll(exchange.headers(), headers);
-        addLimits(exchange, headers);
-        Buffer body = exchange.prepared == null ? exchange.out().toBuffer() : exchange.prepared;
+        addRateLimitHeaders(exchange, headers);
+        Buffer body = exchange.preparedBody == null ? exchange.out().toBuffer() : exchange.preparedBody;
         Future<Void> sent = call.reply(exchange.status(), headers, body);
-        done(exchange, body.length());
-        exchange.connection.replied(sent);
+        finish(exchange, body.length());
+        exchange.connection.onResponseEnded(sent);
     }
 
-    /** Sends a piece of a body, the first with the head. Completes when the operating system has it. {@link #send} sends the last. */
-    Future<Void> sendChunk(HttpServerExchange exchange, Buffer piece) {
+    /**
+     * Sends a body chunk, preceded by the headers on the first call. Completes when the chunk is written to the socket.
+     * {@link #send} sends the last chunk.
+     */
+    Future<Void> sendChunk(HttpServerExchange exchange, Buffer chunk) {
         HttpServerResponse response = exchange.request().response();
         if (exchange.streamedBytes < 0) {
             exchange.streamedBytes = 0;
-            putHead(exchange, response);
+            setStatusAndHeaders(exchange, response);
             response.setChunked(true).putHeader(HeaderNames.NGINX_BUFFERING, "no");
         }
-        exchange.streamedBytes += piece.length();
-        return response.write(piece);
+        exchange.streamedBytes += chunk.length();
+        return response.write(chunk);
     }
 
-    /** The client has the status already, so a failure is counted with its own, and the response stays incomplete. */
+    /**
+     * Ends a streamed response. After a failure the client already has a success status, so the connection is aborted,
+     * and the metrics count the error status.
+     */
     private void endStream(HttpServerExchange exchange, HttpServerResponse response) {
         if (exchange.hasFailed()) {
             exchange.connection.abort(exchange.request().version());
-            done(exchange, 0);
+            finish(exchange, 0);
         } else {
-            end(exchange, exchange.prepared == null ? exchange.out().toBuffer() : exchange.prepared, response);
+            end(exchange, exchange.preparedBody == null ? exchange.out().toBuffer() : exchange.preparedBody, response);
         }
     }
 
-    /** The heap of a body, and of the output from which it was copied. */
+    /** Estimates the heap used by a body and by the encoder from which it was copied. */
     private static long heldBytes(Buffer body) {
         return 3L * body.length();
     }
 
     private void sendCompressed(HttpServerExchange exchange, Buffer plain, HttpServerResponse response) {
         context.executeBlocking(() -> Gzip.compress(plain), false)
-                .andThen(_ -> RequestHeapBudget.OF_PROCESS.release(heldBytes(plain)))
+                .andThen(_ -> RequestHeapBudget.GLOBAL.release(heldBytes(plain)))
                 .onComplete(
                         compressed -> {
                             if (response.closed()) {
@@ -168,66 +178,66 @@ final class HttpResponseWriter {
                                 return;
                             }
                             response.putHeader(HeaderNames.CONTENT_ENCODING, HeaderNames.GZIP);
-                            response.putHeader(HeaderNames.VARY, HeaderNames.BY_ORIGIN_AND_ENCODING);
+                            response.putHeader(HeaderNames.VARY, HeaderNames.VARY_ORIGIN_AND_ENCODING);
                             end(exchange, compressed, response);
                         },
-                        broken -> {
-                            LOG.error("a reply could not be compressed", broken);
+                        failure -> {
+                            LOG.error("a reply could not be compressed", failure);
                             end(exchange, plain, response);
                         });
     }
 
     private void end(HttpServerExchange exchange, Buffer body, HttpServerResponse response) {
         boolean head = exchange.request().method().equals(HttpMethod.HEAD);
-        // The length must be that of GET (RFC 9110, section 8.6). It is not known if HEAD executes nothing.
+        // The length must equal that of GET (RFC 9110, section 8.6). It is unknown if HEAD did not run the handler.
         if (head && mayHaveBody(exchange.status()) && (body.length() > 0 || exchange.version() >= 0)) {
             response.putHeader(HeaderNames.CONTENT_LENGTH, Integer.toString(body.length()));
         }
         boolean hasBody = !head && mayHaveBody(exchange.status());
         Future<Void> sent = hasBody ? response.end(body) : response.end();
         int length = body.length();
-        if (length > PendingReply.LONG_BYTES) {
-            UNREAD.changed(length);
-            var _ = sent.onComplete(_ -> UNREAD.changed(-length));
+        if (length > PendingReply.LARGE_REPLY_BYTES) {
+            UNREAD.adjust(length);
+            var _ = sent.onComplete(_ -> UNREAD.adjust(-length));
         }
-        done(exchange, head ? 0 : body.length());
-        exchange.connection.replied(sent);
+        finish(exchange, head ? 0 : body.length());
+        exchange.connection.onResponseEnded(sent);
     }
 
     /** Prepares a response whose body another class writes. It is counted immediately, because it may never end. */
     HttpServerResponse begin(HttpServerExchange exchange) {
         HttpServerResponse response = exchange.request().response();
-        putHead(exchange, response);
+        setStatusAndHeaders(exchange, response);
         response.setChunked(true);
-        done(exchange, 0);
-        exchange.connection.live(exchange.route().template());
+        finish(exchange, 0);
+        exchange.connection.beginEventStream(exchange.route().template());
         return response;
     }
 
     /** Sends an error while the body is still arriving. The connection closes after the body. */
     void sendBeforeBodyEnds(HttpServerExchange exchange) {
-        exchange.connection.closing();
+        exchange.connection.markClosing();
         send(exchange);
         exchange.connection.enter(HttpConnectionState.Phase.BODY, System.nanoTime());
     }
 
-    /** The client has disconnected. */
+    /** Finishes a request whose client has disconnected. */
     void abandon(HttpServerExchange exchange) {
         LargeValueBody large = exchange.largeBody;
         if (large != null) {
             large.close();
         }
-        done(exchange, 0);
+        finish(exchange, 0);
     }
 
-    /** The leader of the cluster has answered, and the client has the answer. */
-    void forwarded(HttpServerExchange exchange) {
-        done(exchange, 0);
+    /** Finishes a forwarded request after the leader's response was relayed. */
+    void onForwarded(HttpServerExchange exchange) {
+        finish(exchange, 0);
     }
 
-    /** Another protocol uses the connection. */
-    void upgraded(HttpServerExchange exchange) {
-        done(exchange, 0);
+    /** Finishes a request that has switched its connection to another protocol. */
+    void onUpgraded(HttpServerExchange exchange) {
+        finish(exchange, 0);
     }
 
     private void sendLarge(HttpServerExchange exchange, LargeValueBody large, HttpServerResponse response) {
@@ -239,14 +249,14 @@ final class HttpResponseWriter {
             }
             large.close();
             response.end();
-            done(exchange, 0);
+            finish(exchange, 0);
             return;
         }
         exchange.connection.enter(HttpConnectionState.Phase.SENDING, System.nanoTime());
-        new LargeValueSender(large, response, context, exchange.connection, sent -> done(exchange, sent)).start();
+        new LargeValueSender(large, response, context, exchange.connection, sent -> finish(exchange, sent)).start();
     }
 
-    private void putHead(HttpServerExchange exchange, HttpServerResponse response) {
+    private void setStatusAndHeaders(HttpServerExchange exchange, HttpServerResponse response) {
         int status = exchange.status();
         if (status != HttpResponseStatus.OK.code()) {
             response.setStatusCode(status);
@@ -277,29 +287,32 @@ final class HttpResponseWriter {
             headers.set(HeaderNames.CONNECTION, HeaderNames.CLOSE);
         }
         if (exchange.request().version() == HttpVersion.HTTP_2) {
-            // They are about the connection, which HTTP/2 manages itself (RFC 9113, section 8.2.2).
+            // HTTP/2 forbids connection-specific headers (RFC 9113, section 8.2.2).
             headers.remove(HeaderNames.CONNECTION);
             headers.remove(HeaderNames.UPGRADE);
         }
-        addLimits(exchange, headers);
+        addRateLimitHeaders(exchange, headers);
     }
 
-    /** The names and values of the headers that nearly every reply has. Of a client's input they contain only the validated request ID. */
+    /**
+     * Returns the names and values of the headers that nearly every response has. The only client input in them is the
+     * validated request ID.
+     */
     private List<CharSequence> commonHeaders(HttpServerExchange exchange) {
         List<CharSequence> headers = new ArrayList<>(16);
         if (mayHaveBody(exchange.status())) {
             add(headers, HeaderNames.CONTENT_TYPE, exchange.contentType());
         }
-        add(headers, HeaderNames.SNIFF, HeaderNames.NO_SNIFF);
+        add(headers, HeaderNames.CONTENT_TYPE_OPTIONS, HeaderNames.NO_SNIFF);
         add(headers, HeaderNames.REQUEST_ID, exchange.requestId());
         add(headers, HeaderNames.DATE, date());
         long version = exchange.version();
         add(headers, HeaderNames.CACHE_CONTROL, version < 0 ? HeaderNames.NO_STORE : HeaderNames.NO_CACHE);
-        add(headers, HeaderNames.VARY, version < 0 ? HeaderNames.BY_ORIGIN : HeaderNames.BY_TYPE_AND_ORIGIN);
+        add(headers, HeaderNames.VARY, version < 0 ? HeaderNames.VARY_ORIGIN : HeaderNames.VARY_ACCEPT_AND_ORIGIN);
         if (version >= 0) {
             String number = Long.toString(version);
             add(headers, HeaderNames.VERSION, number);
-            add(headers, HeaderNames.ETAG, '"' + number + exchange.form + '"');
+            add(headers, HeaderNames.ETAG, '"' + number + exchange.etagSuffix + '"');
         }
         return headers;
     }
@@ -315,18 +328,18 @@ final class HttpResponseWriter {
         }
     }
 
-    private static void addLimits(HttpServerExchange exchange, MultiMap headers) {
+    private static void addRateLimitHeaders(HttpServerExchange exchange, MultiMap headers) {
         if (exchange.retrySeconds() > 0) {
             headers.set(HeaderNames.RETRY_AFTER, Long.toString(exchange.retrySeconds()));
         }
-        ClientRateLimiter quota = exchange.who().quota();
-        if (quota != null) {
-            headers.set(HeaderNames.RATE_LIMIT_POLICY, quota.policyHeader(exchange.requestClass()));
-            headers.set(HeaderNames.RATE_LIMIT, quota.stateHeader(exchange.requestClass()));
+        ClientRateLimiter limiter = exchange.authState().rateLimiter();
+        if (limiter != null) {
+            headers.set(HeaderNames.RATE_LIMIT_POLICY, limiter.policyHeader(exchange.requestClass()));
+            headers.set(HeaderNames.RATE_LIMIT, limiter.stateHeader(exchange.requestClass()));
             if (exchange.status() == HttpResponseStatus.TOO_MANY_REQUESTS.code()) {
                 // Another limit can have refused the request, with a longer wait.
-                long other = Long.parseLong(Objects.requireNonNullElse(headers.get(HeaderNames.RETRY_AFTER), "0"));
-                headers.set(HeaderNames.RETRY_AFTER, Long.toString(Math.max(other, quota.retrySeconds())));
+                long existingSeconds = Long.parseLong(Objects.requireNonNullElse(headers.get(HeaderNames.RETRY_AFTER), "0"));
+                headers.set(HeaderNames.RETRY_AFTER, Long.toString(Math.max(existingSeconds, limiter.retrySeconds())));
             }
         }
     }
@@ -338,15 +351,18 @@ final class HttpResponseWriter {
             headers.add(HeaderNames.ROBOTS, HeaderNames.NO_INDEX);
             headers.add(HeaderNames.FRAME_OPTIONS, HeaderNames.DENY);
         }
-        if (isPublic || isShown(exchange)) {
-            headers.add(HeaderNames.CONTENT_POLICY, HeaderNames.NOTHING);
+        if (isPublic || isBrowserNavigation(exchange)) {
+            headers.add(HeaderNames.CONTENT_SECURITY_POLICY, HeaderNames.CSP_DENY_ALL);
             headers.add(HeaderNames.REFERRER_POLICY, HeaderNames.NO_REFERRER);
             headers.add(HeaderNames.PERMISSIONS_POLICY, HeaderNames.NO_PERMISSIONS);
         }
     }
 
-    /** Whether a browser will show the answer as a page or in a frame. Programs would pay for headers that they ignore. */
-    static boolean isShown(HttpServerExchange exchange) {
+    /**
+     * Returns whether a browser will display the response as a page or in a frame. API clients are spared the policy
+     * headers, which they ignore.
+     */
+    static boolean isBrowserNavigation(HttpServerExchange exchange) {
         String accepted = exchange.request().getHeader(HeaderNames.ACCEPT);
         return accepted != null && accepted.contains("text/html");
     }
@@ -366,7 +382,8 @@ final class HttpResponseWriter {
     }
 
     /**
-     * Logs a request. Of the path only the template, because the variable parts are names that clients have chosen.
+     * Logs a request with its path template. The path itself is not logged, because it contains names that clients have
+     * chosen.
      */
     private static void log(HttpServerExchange exchange, long nanos) {
         HttpRouter.Entry entry = exchange.entry;
@@ -394,8 +411,8 @@ final class HttpResponseWriter {
             HttpMethod method = exchange.request().method();
             int status = exchange.status();
             boolean replied = exchange.request().response().headWritten() || status == 101;
-            span.command(exchange.commandName());
-            span.http(
+            span.setCommand(exchange.commandName());
+            span.setHttpAttributes(
                     HttpMethod.values().contains(method) ? method.name() : "",
                     entry == null ? "" : entry.route().template(),
                     replied ? status : 0);
@@ -403,7 +420,8 @@ final class HttpResponseWriter {
         }
     }
 
-    private void done(HttpServerExchange exchange, long lastBytes) {
+    /** Releases the request's body, and records the audit event, access record, span and metrics. */
+    private void finish(HttpServerExchange exchange, long lastBytes) {
         if (exchange.loginAudit != null) {
             exchange.loginAudit.run();
             exchange.loginAudit = null;
@@ -412,10 +430,10 @@ final class HttpResponseWriter {
         long now = System.nanoTime();
         long nanos = now - exchange.startNanos();
         if (recorder != null) {
-            recorder.done(exchange, nanos, exchange.body.size(), responseBytes);
+            recorder.onCompleted(exchange, nanos, exchange.body.size(), responseBytes);
         }
         exchange.body.release();
-        exchange.connection.answered(exchange.number, now);
+        exchange.connection.onResponse(exchange.requestNumber, now);
         HttpRouter.Entry entry = exchange.entry;
         endSpan(exchange);
         int requestBytes = exchange.body.size();
@@ -427,6 +445,6 @@ final class HttpResponseWriter {
             return;
         }
         entry.counter().record(exchange.status(), nanos, requestBytes, responseBytes, exchange.span());
-        exchange.count(nanos);
+        exchange.recordCompletion(nanos);
     }
 }

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 /** A declared {@link CommandRoute} with its command and its handler. Immutable; the handler is confined to one event loop. */
 public final class HttpRoute {
     /**
-     * Of two routes that match a request, the first answers. A literal segment precedes a variable one. REST precedes the
-     * hivellm/synap-compatible API: {@code GET /api/v1/kv/stats} reads the key named "stats", so every key can be read.
+     * The order in which routes are matched; the first match wins. A literal segment precedes a variable. REST precedes
+     * the hivellm/synap-compatible API: {@code GET /api/v1/kv/stats} reads the key named "stats", so every key can be
+     * read.
      */
     public static final Comparator<HttpRoute> PRECEDENCE = Comparator.comparing(
                     (HttpRoute route) -> route.dialect() != ApiDialect.REST)
@@ -44,7 +45,7 @@ public final class HttpRoute {
     private final FieldSchema request;
     private final QueryOptions options;
 
-    /** Derived at its first use, which any thread can repeat. */
+    /** Computed lazily. A race is harmless, because every thread computes the same value. */
     private @Nullable CanonicalMapping canonical;
 
     public HttpRoute(String command, CommandRoute declared, RouteHandler handler) {
@@ -77,18 +78,21 @@ public final class HttpRoute {
         return new HttpRoute(spec, declared.at(template), handler, gate, alternative);
     }
 
-    /** Requests pass this test before the check of permissions. It returns false if it has answered the request itself. */
-    public HttpRoute behind(Predicate<HttpServerExchange> test) {
+    /**
+     * Returns a copy with a gate that runs before the permission check. The gate returns false if it has responded
+     * itself.
+     */
+    public HttpRoute withGate(Predicate<HttpServerExchange> test) {
         return new HttpRoute(spec, declared, handler, test, alternative);
     }
 
     /** Requests that fulfil the condition are answered by the other route. */
-    public HttpRoute orElse(HttpRoute second, Predicate<HttpServerExchange> condition) {
-        CommandRoute both = declared.about(summary() + " " + second.summary())
-                .query(query, second.query)
-                .answersAs(
-                        Stream.concat(media().stream(), second.media().stream()).toArray(String[]::new));
-        return new HttpRoute(spec, both, handler, gate, new Alternative(second, condition));
+    public HttpRoute orElse(HttpRoute other, Predicate<HttpServerExchange> condition) {
+        CommandRoute combined = declared.about(summary() + " " + other.summary())
+                .query(query, other.query)
+                .produces(
+                        Stream.concat(media().stream(), other.media().stream()).toArray(String[]::new));
+        return new HttpRoute(spec, combined, handler, gate, new Alternative(other, condition));
     }
 
     public CommandRoute declared() {
@@ -149,7 +153,7 @@ public final class HttpRoute {
     }
 
     public List<String> media() {
-        return declared.media();
+        return declared.mediaTypes();
     }
 
     public int status() {
@@ -160,8 +164,8 @@ public final class HttpRoute {
         return declared.conditional();
     }
 
-    public boolean changes() {
-        return declared.changes();
+    public boolean isMutating() {
+        return declared.mutatesData();
     }
 
     public boolean isPublic() {
@@ -171,10 +175,10 @@ public final class HttpRoute {
     /** The handler of the route on an event loop. It first checks whether the client may execute the command. */
     RouteHandler handler(CommandExecutor commands) {
         RouteHandler result = status() == 200 ? handler : withStatus(handler, status());
-        CommandMetricsRecorder.Counter counter = commands.commands().counter(command());
+        CommandMetricsRecorder.Counter counter = commands.registry().counter(command());
         RouteHandler checked = exchange -> {
             if (gate == null || gate.test(exchange)) {
-                commands.enter(exchange, spec, counter, null);
+                commands.admit(exchange, spec, counter, null);
                 result.handle(exchange);
             }
         };
@@ -182,11 +186,11 @@ public final class HttpRoute {
             return checked;
         }
         Predicate<HttpServerExchange> condition = alternative.condition();
-        RouteHandler instead = alternative.route().handler(commands);
-        return exchange -> (condition.test(exchange) ? instead : checked).handle(exchange);
+        RouteHandler alternativeHandler = alternative.route().handler(commands);
+        return exchange -> (condition.test(exchange) ? alternativeHandler : checked).handle(exchange);
     }
 
-    /** An error sets its own status. */
+    /** Wraps a handler to set the route's success status. An error overrides it. */
     private static RouteHandler withStatus(RouteHandler handler, int status) {
         return exchange -> {
             exchange.status(status);
@@ -198,17 +202,20 @@ public final class HttpRoute {
     }
 
     /** Whether this route matches every request that the other one matches. */
-    public boolean covers(HttpRoute second) {
-        return method.equals(second.method) && matches(second.template());
+    public boolean covers(HttpRoute other) {
+        return method.equals(other.method) && matches(other.template());
     }
 
     public boolean matches(String requestPath) {
         return path.matches(requestPath);
     }
 
-    /** The query of a request as the handler reads it. It refuses the parameters that the dialect does not ignore. */
-    QueryString accept(HttpServerExchange exchange) {
-        QueryString translated = chosenBy(exchange).canonical().query(exchange.query());
+    /**
+     * Returns the request's query, translated for the handler. Refuses unknown parameters, unless the dialect ignores
+     * them.
+     */
+    QueryString validateQuery(HttpServerExchange exchange) {
+        QueryString translated = select(exchange).canonical().query(exchange.query());
         if (dialect() == ApiDialect.REST) {
             options.check(translated);
         } else {
@@ -218,7 +225,7 @@ public final class HttpRoute {
     }
 
     /** The route that answers this request: this one or its alternative. */
-    HttpRoute chosenBy(HttpServerExchange exchange) {
+    HttpRoute select(HttpServerExchange exchange) {
         return alternative != null && alternative.condition().test(exchange) ? alternative.route() : this;
     }
 

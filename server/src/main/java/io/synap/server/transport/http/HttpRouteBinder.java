@@ -23,7 +23,7 @@ public final class HttpRouteBinder {
         this.subscriptions = subscriptions;
     }
 
-    /** Sets a handler that needs the HTTP exchange. All other routes have theirs in the registry. */
+    /** Sets a handler that needs the HTTP exchange. All other routes get their handlers from the registry. */
     public HttpRouteBinder add(CommandRoute route, RouteHandler handler) {
         handlers.put(route, handler);
         return this;
@@ -46,9 +46,9 @@ public final class HttpRouteBinder {
         for (CommandSpec command : CommandCatalogue.ALL) {
             for (CommandRoute route : command.routes()) {
 
-                RouteHandler own = handlers.get(route);
+                RouteHandler custom = handlers.get(route);
                 all.add(new HttpRoute(
-                        command, route, own == null ? RouteHandler.to(commands.handler(command, route)) : own));
+                        command, route, custom == null ? RouteHandler.to(commands.handler(command, route)) : custom));
                 if (route.hasAlias()) {
                     aliases.add(all.getLast().at(CommandRoute.PREFIX + route.template()));
                 }

@@ -28,7 +28,7 @@ public final class HttpRouteMetrics {
         byStatus.computeIfAbsent(status, _ -> new LongAdder()).increment();
         durations.record(nanos);
         if (span != null) {
-            durations.trace(nanos, span);
+            durations.recordExemplar(nanos, span);
         }
         requestSizes.record(requestBytes);
         responseSizes.record(responseBytes);

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class HttpRouter {
     private static final String API = "/api";
 
-    /** The router adds more than 5 % to the CPU time of these routes. */
+    /** The routes that bypass the router, which would add more than 5 % to their CPU time. */
     private static final List<String> HOT_ROUTES = List.of(
             "GET /api/v1/kv/{key}",
             "PUT /api/v1/kv/{key}",
@@ -58,7 +58,7 @@ final class HttpRouter {
         Set<HttpRoute> ordered = new TreeSet<>(HttpRoute.PRECEDENCE);
         for (HttpRoute route : routes) {
             if (!ordered.add(route)) {
-                throw new IllegalArgumentException("twice: " + route.method() + " " + route.template());
+                throw new IllegalArgumentException("duplicate route: " + route.method() + " " + route.template());
             }
         }
         for (HttpRoute route : ordered) {
@@ -67,7 +67,7 @@ final class HttpRouter {
                     route.handler(commands),
                     metrics.route(route.method().name(), route.template()),
                     CommandCatalogue.get(route.command()),
-                    commands.commands().counter(route.command()));
+                    commands.registry().counter(route.command()));
             byResource
                     .computeIfAbsent(PathTemplate.resource(route.template()), _ -> new ArrayList<>())
                     .add(entry);
@@ -91,7 +91,7 @@ final class HttpRouter {
     private Router newRouter(String resource) {
         Router router = Router.router(vertx);
         for (Entry entry : entriesOf(resource)) {
-            // A key is any bytes, also "..", so the router must neither normalize nor decode the path.
+            // A key can be any bytes, including "..", so the router must neither normalize nor decode the path.
             router.routeWithRegex(entry.route().method(), entry.route().path().regex())
                     .useNormalizedPath(false)
                     .handler(_ -> matched = entry);
@@ -101,7 +101,10 @@ final class HttpRouter {
         return router;
     }
 
-    /** The path of a request, with {@code /api/v1} for {@code /api}, and without the slash that clients of MCP append. */
+    /**
+     * Normalizes a path: rewrites {@code /api} to {@code /api/v1}, and removes the trailing slash that MCP clients
+     * append.
+     */
     static String versioned(@Nullable String path) {
         if (path == null) {
             return "";

@@ -48,31 +48,31 @@ public final class HttpServerExchange extends PendingReply {
 
     // The request.
     HttpRouter.@Nullable Entry entry;
-    /** Which request of its connection it is. */
-    long number;
+    /** The sequence number of this request on its connection. */
+    long requestNumber;
 
     private String requestId = "";
-    /** Whether the request ID is from the body. */
-    private boolean idIsEnclosed;
+    /** Whether the request ID came from the command envelope. */
+    private boolean idFromEnvelope;
 
     final RequestBody body = new RequestBody();
 
     @Nullable
     QueryString query;
 
-    boolean opensSocket;
-    /** Whether the client was told to send its body. */
-    boolean continued;
+    boolean isWebSocketUpgrade;
+    /** Whether {@code 100 Continue} was sent. */
+    boolean continueSent;
 
-    /** Whether it is a numbered write whose first reply was lost. */
-    boolean repeated;
+    /** Whether this is the retry of a deduplicated write whose first response was lost. */
+    boolean isRetry;
 
     /** Audits a failed login at the end of the request; null if there is none, or if the leader has decided. */
     @Nullable
     Runnable loginAudit;
 
     public DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
-    /** The page that has sent the request and may read the answer; null if no page has. */
+    /** The CORS origin that may read the response; null if there is none. */
     @Nullable
     String origin;
 
@@ -83,22 +83,22 @@ public final class HttpServerExchange extends PendingReply {
     private int status = 200;
     private CharSequence contentType = HeaderNames.JSON;
     private long version = -1;
-    String form = "";
+    String etagSuffix = "";
     private @Nullable List<CharSequence> headers;
     private @Nullable String envelopeId;
     boolean deferred;
 
-    /** The size of the pieces that were sent before the end of the reply; -1 if there are none. */
+    /** The total size of the chunks sent so far; -1 if the response is not streamed. */
     long streamedBytes = -1;
 
     @Nullable
     LargeValueBody largeBody;
 
     @Nullable
-    ResultTransformingCall rewritten;
-    /** The body of a reply that had to wait. */
+    ResultTransformingCall transformingCall;
+    /** The response body, if it was translated or copied out of the shared buffer. */
     @Nullable
-    Buffer prepared;
+    Buffer preparedBody;
 
     HttpServerExchange(
             HttpRequestDispatcher dispatcher,
@@ -109,8 +109,9 @@ public final class HttpServerExchange extends PendingReply {
         this.request = request;
         this.path = HttpRouter.versioned(request.path());
         this.connection = connection;
-        // Not that of the connection: a proxy or another member sends the requests of many clients on it.
-        this.identity = dispatcher.commands().control().authenticator().guest();
+        // Starts as a guest, not with the connection's identity: a proxy or another member sends many clients' requests
+        // on one connection.
+        this.identity = dispatcher.commands().accessControl().authenticator().guest();
         this.out = out;
     }
 
@@ -130,7 +131,7 @@ public final class HttpServerExchange extends PendingReply {
         return route().path().variables();
     }
 
-    /** The form of the route's errors. */
+    /** Returns the route's API dialect, which determines the error format. */
     public ApiDialect dialect() {
         return route().dialect();
     }
@@ -149,12 +150,12 @@ public final class HttpServerExchange extends PendingReply {
 
     /** The IP address of the client. Behind a trusted proxy it is the one that the proxy names. */
     public String clientAddress() {
-        return connection.client.host();
+        return connection.authState.host();
     }
 
     @Override
     public boolean allowsStaleReads() {
-        // A link that was revoked must not open again.
+        // Public routes never allow stale reads, because a revoked share link must not work again.
         return request.query() != null && (entry == null || !route().isPublic()) && query().flag(QueryString.STALE);
     }
 
@@ -195,8 +196,8 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    protected boolean hasClientId() {
-        return idIsEnclosed || requestId.equals(request.getHeader(HeaderNames.REQUEST_ID));
+    protected boolean hasClientRequestId() {
+        return idFromEnvelope || requestId.equals(request.getHeader(HeaderNames.REQUEST_ID));
     }
 
     /**
@@ -214,10 +215,10 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     public HttpRoute route() {
-        return found().route();
+        return routeEntry().route();
     }
 
-    private HttpRouter.Entry found() {
+    private HttpRouter.Entry routeEntry() {
         return Objects.requireNonNull(entry, "no route");
     }
 
@@ -240,13 +241,13 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     /**
-     * As {@link #version(long)}, for one of several representations.
+     * Like {@link #version(long)}, for one of several representations.
      *
-     * @param tagEnding the end of its entity tag
+     * @param suffix appended to the ETag to identify the representation
      */
-    public HttpServerExchange version(long number, String tagEnding) {
+    public HttpServerExchange version(long number, String suffix) {
         version = number;
-        form = tagEnding;
+        etagSuffix = suffix;
         return this;
     }
 
@@ -264,12 +265,15 @@ public final class HttpServerExchange extends PendingReply {
         return this;
     }
 
-    /** The request is an envelope: errors are sent inside of it, and its id is used in log lines if it is valid. */
-    public void enclosed(String id) {
+    /**
+     * Marks the request as a command envelope: errors are sent inside an envelope, and a valid id becomes the request
+     * ID.
+     */
+    public void setEnvelopeId(String id) {
         envelopeId = id;
         if (!id.equals(requestId) && RequestIdGenerator.isValid(id)) {
             requestId = id;
-            idIsEnclosed = true;
+            idFromEnvelope = true;
         }
     }
 
@@ -278,14 +282,17 @@ public final class HttpServerExchange extends PendingReply {
         largeBody = large;
     }
 
-    /** Answers in parts, one in each turn of the event loop, so that other requests can run. What has been written stays. */
+    /**
+     * Writes the response in slices, one per event loop iteration, so that other requests can run. Output written so
+     * far is kept.
+     */
     public void defer(SlicedReplyWriter slice) {
         detach();
-        dispatcher.commands().runner().defer(this, slice);
+        dispatcher.commands().replyScheduler().defer(this, slice);
     }
 
     /**
-     * Answers when one of these queues or rooms has something, or when the time is over. What has been written stays.
+     * Long-polls until one of these queues or rooms has data, or until the timeout. Output written so far is kept.
      *
      * @param waitMillis at least 1; limited by {@code limits.wait_millis_max}
      */
@@ -293,27 +300,30 @@ public final class HttpServerExchange extends PendingReply {
         detach();
         dispatcher
                 .commands()
-                .runner()
+                .replyScheduler()
                 .poll(this, kind, names, waitMillis - HttpLeaderForwarder.waitedMillis(this), poll);
     }
 
-    /** Answers when something outside the event loops has completed. */
+    /** Responds when an asynchronous operation outside the event loops has completed. */
     public <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
         deferred = true;
         out = new JsonResultEncoder(256);
-        dispatcher.commands().runner().await(this, stage, reply);
+        dispatcher.commands().replyScheduler().await(this, stage, reply);
     }
 
-    /** The caller writes a body of unknown length, ends it, and calls {@link #released}. Until then the connection has no time limit. */
+    /**
+     * Hands the response to the caller, which writes a body of unknown length, ends it, and calls {@link #endTakeOver}.
+     * Until then the connection has no timeout.
+     */
     public HttpServerResponse takeOver(CharSequence type) {
         deferred = true;
         contentType = type;
-        return dispatcher.replies().begin(this);
+        return dispatcher.responseWriter().begin(this);
     }
 
-    /** A response that was handed over has ended. The connection can be used again. */
-    public void released() {
-        connection.answered(number, System.nanoTime());
+    /** Called when a response from {@link #takeOver} has ended, so that the connection can be reused. */
+    public void endTakeOver() {
+        connection.onResponse(requestNumber, System.nanoTime());
     }
 
     /** Closes the connection. With HTTP/2, only the stream of this request. */
@@ -333,12 +343,12 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    public ConnectionAuthState who() {
-        return connection.client;
+    public ConnectionAuthState authState() {
+        return connection.authState;
     }
 
-    void identity(ClientIdentity known) {
-        identity = known;
+    void identity(ClientIdentity authenticated) {
+        identity = authenticated;
     }
 
     void requestId(String id) {
@@ -378,7 +388,7 @@ public final class HttpServerExchange extends PendingReply {
 
     @Override
     protected void handle() {
-        found().handler().handle(this);
+        routeEntry().handler().handle(this);
     }
 
     @Override
@@ -388,12 +398,12 @@ public final class HttpServerExchange extends PendingReply {
     }
 
     @Override
-    protected ConnectionBufferBudget unread() {
+    protected ConnectionBufferBudget unreadReplyBudget() {
         return HttpResponseWriter.UNREAD;
     }
 
     @Override
-    protected boolean isGone() {
+    protected boolean isClientDisconnected() {
         return request.response().closed();
     }
 
@@ -410,7 +420,7 @@ public final class HttpServerExchange extends PendingReply {
                 action.run();
             }
         });
-        HttpMemberRouting.awaitsOthers(this);
+        HttpMemberRouting.markLongPoll(this);
     }
 
     @Override
@@ -430,7 +440,7 @@ public final class HttpServerExchange extends PendingReply {
 
     @Override
     protected void abandon() {
-        dispatcher.replies().abandon(this);
+        dispatcher.responseWriter().abandon(this);
     }
 
     /** Switches the connection to another protocol. */
@@ -438,12 +448,12 @@ public final class HttpServerExchange extends PendingReply {
         return dispatcher.upgrade(this);
     }
 
-    /** Another protocol uses the connection, so no reply is sent. */
+    /** Called when another protocol has taken over the connection; no HTTP response follows. */
     void upgraded() {
         deferred = true;
-        uncounted();
+        skipMetrics();
         status = 101;
-        dispatcher.replies().upgraded(this);
+        dispatcher.responseWriter().onUpgraded(this);
     }
 
     int status() {
@@ -493,17 +503,17 @@ public final class HttpServerExchange extends PendingReply {
         if (envelopeId == null && code == ErrorCode.KEY_NOT_FOUND) {
             missed();
         } else {
-            failed(code);
+            markFailed(code);
         }
         if (envelopeId != null) {
             CommandEnvelope.error(out, envelopeId, code, detail);
             return;
         }
-        ProblemDetailsWriter.answer(this, code, detail);
+        ProblemDetailsWriter.write(this, code, detail);
     }
 
-    /** Whether a member has sent this numbered request before, and has lost the reply. */
-    public boolean isRepeatedByMember() {
-        return repeated || (connection.isFromMember() && header(HeaderNames.REPEAT) != null);
+    /** Returns whether a member is retrying this deduplicated write after losing the response. */
+    public boolean isRetriedByMember() {
+        return isRetry || (connection.isFromMember() && header(HeaderNames.REPEAT) != null);
     }
 }

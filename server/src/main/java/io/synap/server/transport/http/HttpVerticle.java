@@ -38,7 +38,7 @@ final class HttpVerticle extends VerticleBase {
     private final int port;
     private final AtomicInteger actualPort;
     private @Nullable Future<?> stopped;
-    private List<SubscriptionTransport> live = List.of();
+    private List<SubscriptionTransport> transports = List.of();
 
     HttpVerticle(HttpApiServer.Setup setup, int port, AtomicInteger actualPort) {
         this.setup = setup;
@@ -53,31 +53,31 @@ final class HttpVerticle extends VerticleBase {
         EventLoop timers = VertxInternals.eventLoop(context);
         HttpCommandProvider services = setup.services();
         CommandExecutor commands = new CommandExecutor(
-                services.node(), services.control(), services.limits(), setup.calls(), timers, loop);
-        HttpRouteBinder declared = services.routes(commands, setup.calls());
+                services.node(), services.control(), services.limits(), setup.commandMetrics(), timers, loop);
+        HttpRouteBinder routeBinder = services.routes(commands, setup.commandMetrics());
         HttpConnectionTracker connections = new HttpConnectionTracker(
-                services.clients(),
+                services.connectionRegistry(),
                 services.control().authenticator(),
                 loop,
                 limits,
                 setup.proxies(),
                 setup.metrics(),
                 new Http1ResponseEncoder.Shared(timers));
-        LeaderRouter route = new LeaderRouter(services.node(), vertx, context);
-        ShardGroupConnector groups = new ShardGroupConnector(vertx, route, setup.peers(), limits.connectionsMax());
-        SubscriptionTransport.Loop own =
+        LeaderRouter leaderRouter = new LeaderRouter(services.node(), vertx, context);
+        ShardGroupConnector groups = new ShardGroupConnector(vertx, leaderRouter, setup.peers(), limits.connectionsMax());
+        SubscriptionTransport.Loop transportLoop =
                 new SubscriptionTransport.Loop(vertx, timers, loop, services.node(), commands, groups);
-        live = setup.live().stream().map(factory -> factory.on(own)).toList();
-        List<HttpRoute> routes = declared.all();
+        transports = setup.subscriptionTransports().stream().map(factory -> factory.create(transportLoop)).toList();
+        List<HttpRoute> routes = routeBinder.all();
         List<HttpRoute> upgrades = new ArrayList<>();
-        for (SubscriptionTransport each : live) {
-            routes = each.joinedWith(routes, declared.subscriptions());
-            upgrades.addAll(each.upgrades(declared.subscriptions()));
+        for (SubscriptionTransport transport : transports) {
+            routes = transport.mergeRoutes(routes, routeBinder.subscriptions());
+            upgrades.addAll(transport.upgrades(routeBinder.subscriptions()));
         }
-        HttpResponseWriter replies =
+        HttpResponseWriter responseWriter =
                 new HttpResponseWriter(context, limits.gzipBytesMin(), setup.metrics(), services.newAccessRecordSink());
         HttpRequestDispatcher dispatcher =
-                new HttpRequestDispatcher(setup, own, routes, upgrades, connections, replies);
+                new HttpRequestDispatcher(setup, transportLoop, routes, upgrades, connections, responseWriter);
         vertx.setPeriodic(SWEEP_MILLIS, timer -> {
             long now = System.nanoTime();
             connections.sweep(now);
@@ -100,13 +100,16 @@ final class HttpVerticle extends VerticleBase {
                         _ -> setup.grpcPort() == 0 ? Future.succeededFuture() : listenForGrpc(dispatcher, connections));
     }
 
-    private Future<HttpServer> listen(HttpServer server, int number) {
-        return server.listen(number, setup.host())
+    private Future<HttpServer> listen(HttpServer server, int listenPort) {
+        return server.listen(listenPort, setup.host())
                 .onSuccess(_ -> setup.tls()
-                        .keepCurrent((changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force)));
+                        .registerForReload((changed, force) -> server.updateSSLOptions(changed.setUseAlpn(true), force)));
     }
 
-    /** It has its own port, because cleartext HTTP/2 would change how the HTTP port accepts and limits connections. */
+    /**
+     * Opens the OTLP/gRPC port. It is separate, because cleartext HTTP/2 would change how the HTTP port accepts and
+     * limits connections.
+     */
     private Future<HttpServer> listenForGrpc(HttpRequestDispatcher dispatcher, HttpConnectionTracker connections) {
         HttpServerOptions options = options(setup).setHttp2ClearTextEnabled(true);
         setup.tls().secure(options);
@@ -125,7 +128,7 @@ final class HttpVerticle extends VerticleBase {
         if (leadership == null) {
             return dispatcher::handle;
         }
-        followLeadership(node, dispatcher.commands());
+        watchLeadership(node, dispatcher.commands());
         MemberLinkHandshake links = new MemberLinkHandshake(node, context, setup.peers(), connections);
         HttpMemberSessions sessions = new HttpMemberSessions(leadership, context, setup.peers(), connections);
         return request -> {
@@ -135,42 +138,42 @@ final class HttpVerticle extends VerticleBase {
         };
     }
 
-    private void followLeadership(DataNode node, CommandExecutor commands) {
+    private void watchLeadership(DataNode node, CommandExecutor commands) {
         node.onServingChange(0, () -> {
             if (node.role() == ReplicationRole.LOADING && LeaderForwardingPolicy.servesOwnClients(node)) {
                 context.runOnContext(_ -> {
-                    live.forEach(SubscriptionTransport::leadershipEnded);
-                    commands.runner().leadershipEnded();
+                    transports.forEach(SubscriptionTransport::leadershipEnded);
+                    commands.replyScheduler().leadershipEnded();
                 });
             }
         });
     }
 
     private void sweepSubscriptions(long now) {
-        live.forEach(each -> each.sweep(now));
+        transports.forEach(transport -> transport.sweep(now));
         LeaderTracker leadership = setup.services().node().leadership();
         if (leadership != null && leadership.links().isReloading()) {
             // Ratis takes seconds to close, and the clients can use another member meanwhile.
             var _ = stop();
         } else if (leadership != null && leadership.links().isCutOff()) {
-            live.forEach(SubscriptionTransport::cutOff);
+            transports.forEach(SubscriptionTransport::cutOff);
         }
     }
 
-    /** Tells the clients of subscriptions that the server stops. Other connections close with the verticle. */
+    /** Notifies subscribers that the server is stopping. Other connections close with the verticle. */
     @Override
     public Future<?> stop() {
         if (stopped == null) {
-            stopped = Future.join(live.stream().map(SubscriptionTransport::stop).toList());
+            stopped = Future.join(transports.stream().map(SubscriptionTransport::stop).toList());
         }
         return stopped;
     }
 
-    /** A client chooses the protocol during the TLS handshake. WebSockets are opened with HTTP/1.1. */
+    /** Offers HTTP/2 through ALPN. WebSockets are opened with HTTP/1.1. */
     private static void offerHttp2(HttpServerOptions options, HttpLimits limits) {
         options.setUseAlpn(true);
-        // Vert.x answers 501 to every other version, also without ALPN. By default nginx speaks HTTP/1.0 to a server
-        // behind it.
+        // Vert.x responds with 501 to unlisted versions, even without ALPN. By default, nginx uses HTTP/1.0 for
+        // upstream servers.
         options.setAlpnVersions(List.of(HttpVersion.HTTP_2, HttpVersion.HTTP_1_1, HttpVersion.HTTP_1_0));
         options.setInitialSettings(new Http2Settings()
                 .setMaxConcurrentStreams(STREAMS_MAX)
@@ -178,8 +181,8 @@ final class HttpVerticle extends VerticleBase {
                 // Twice the limits, so that InvalidRequestClassifier can refuse a request before Netty does.
                 .setMaxHeaderListSize(2L * (limits.headerBytesMax() + limits.uriBytesMax())));
         options.setHttp2ConnectionWindowSize(2 * WINDOW_BYTES);
-        // From the server's last byte of the handshake to the client's first frame; HttpConnectionTracker limits the
-        // time after it.
+        // Limits the time from the end of the handshake to the client's first frame. HttpConnectionTracker enforces the
+        // later timeouts.
         options.setWriteIdleTimeout((int) limits.headerTimeoutMillis());
     }
 
@@ -197,7 +200,7 @@ final class HttpVerticle extends VerticleBase {
         options.setStrictThreadMode(true);
         options.setTcpNoDelay(true);
         options.setSslHandshakeTimeout(limits.headerTimeoutMillis()).setSslHandshakeTimeoutUnit(TimeUnit.MILLISECONDS);
-        TcpKeepAlive.detect(options, setup.stallMillis());
+        TcpKeepAlive.configure(options, setup.stallMillis());
         // WebSockets have handlers of their own; those of Vert.x would cost memory for each connection.
         options.setPerMessageWebSocketCompressionSupported(false);
         options.setPerFrameWebSocketCompressionSupported(false);

@@ -19,17 +19,18 @@ final class InvalidRequestClassifier {
             return ErrorCode.URI_TOO_LONG;
         }
         if (cause instanceof TooLongHttpHeaderException) {
-            LimitHitCounter.HTTP_HEADERS.reached();
+            LimitHitCounter.HTTP_HEADERS.recordHit();
             return ErrorCode.HEADERS_TOO_LARGE;
         }
         return ErrorCode.MALFORMED;
     }
 
     /**
-     * Applies the limits to a request that arrived with HTTP/2. Netty applies them with HTTP/1.1; with HTTP/2 it has one
-     * limit for both, and a client may miss its answer, because Netty also resets the stream with an error.
+     * Checks the URI and header limits of an HTTP/2 request; returns null if it is within them. Netty checks them for
+     * HTTP/1.1. For HTTP/2 it has only one combined limit, and also resets the stream, so that the client may miss the
+     * response.
      */
-    static @Nullable ErrorCode tooLong(HttpServerRequest request, HttpLimits limits) {
+    static @Nullable ErrorCode checkSizeLimits(HttpServerRequest request, HttpLimits limits) {
         if (request.version() != HttpVersion.HTTP_2) {
             return null;
         }
@@ -41,7 +42,7 @@ final class InvalidRequestClassifier {
             bytes += header.getKey().length() + header.getValue().length();
         }
         if (bytes > limits.headerBytesMax()) {
-            LimitHitCounter.HTTP_HEADERS.reached();
+            LimitHitCounter.HTTP_HEADERS.recordHit();
             return ErrorCode.HEADERS_TOO_LARGE;
         }
         return null;

@@ -14,15 +14,15 @@ import java.util.function.LongConsumer;
  * memory.
  */
 final class LargeValueSender {
-    /** Slices that are written or checked in one turn of the event loop. */
-    private static final int SLICES_PER_TURN = 16;
+    /** The maximum number of slices that are written or validated in one event loop iteration. */
+    private static final int SLICES_PER_ITERATION = 16;
 
     private final LargeValueBody body;
     private final LargeJsonWriter slices;
     private final HttpServerResponse response;
     private final Context context;
     private final HttpConnectionState connection;
-    private final LongConsumer done;
+    private final LongConsumer onFinished;
     private final JsonResultEncoder out = new JsonResultEncoder(64 * 1024);
     private boolean ended;
 
@@ -31,18 +31,18 @@ final class LargeValueSender {
             HttpServerResponse response,
             Context context,
             HttpConnectionState connection,
-            LongConsumer done) {
+            LongConsumer onFinished) {
         this.body = body;
         this.slices = new LargeJsonWriter(body);
         this.response = response;
         this.context = context;
         this.connection = connection;
-        this.done = done;
+        this.onFinished = onFinished;
     }
 
     void start() {
         response.closeHandler(closed -> finish());
-        response.exceptionHandler(broken -> finish());
+        response.exceptionHandler(failure -> finish());
         if (body.form() == LargeValueBody.Form.BYTES) {
             response.putHeader(
                     HeaderNames.CONTENT_LENGTH, Integer.toString(body.value().length()));
@@ -53,20 +53,20 @@ final class LargeValueSender {
     }
 
     private void pump() {
-        for (int i = 0; i < SLICES_PER_TURN; i++) {
+        for (int i = 0; i < SLICES_PER_ITERATION; i++) {
             if (response.writeQueueFull()) {
                 response.drainHandler(drained -> ifOpen(this::pump));
                 return;
             }
             out.clear();
-            if (slices.next(out)) {
+            if (slices.writeNext(out)) {
                 Future<Void> sent = response.end(out.toBuffer());
                 finish();
-                connection.replied(sent);
+                connection.onResponseEnded(sent);
                 return;
             }
             if (out.size() == 0) {
-                // The value is still being checked for UTF-8, which takes several turns.
+                // The value is still being validated as UTF-8, which takes several iterations.
                 break;
             }
             connection.enter(HttpConnectionState.Phase.SENDING, System.nanoTime());
@@ -85,7 +85,7 @@ final class LargeValueSender {
         if (!ended) {
             ended = true;
             body.close();
-            done.accept(slices.written());
+            onFinished.accept(slices.writtenBytes());
         }
     }
 }

@@ -39,23 +39,26 @@ final class MemberLinkHandshake {
         this.connections = connections;
         this.acceptor = new MemberLinkAcceptor(node, context);
         leadership.links().start(() -> {
-            HttpClientOptions options = new HttpClientOptions().setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX);
+            HttpClientOptions options = new HttpClientOptions().setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS);
             HttpClient client = HttpClientFactory.create(context.owner(), options, new PoolOptions());
             return new MemberLinkConnector(node, context, leader -> open(client, leader));
         });
     }
 
-    /** A request of this node itself. A leader that does not know its further headers answers it as a health check. */
+    /**
+     * Builds this node's own request to the leader. An older leader that does not know the extra headers treats it as a
+     * health check.
+     */
     static RequestOptions requestTo(Server leader, PeerTls tls) {
-        ClientSSLOptions secure = tls.connection();
+        ClientSSLOptions sslOptions = tls.clientOptions();
         return new RequestOptions()
                 .setHost(leader.host())
                 .setPort(leader.ports().http())
                 .setURI("/health")
-                .setSsl(secure != null)
-                .setSslOptions(secure)
-                .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
-                .setIdleTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                .setSsl(sslOptions != null)
+                .setSslOptions(sslOptions)
+                .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
+                .setIdleTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                 .putHeader(HeaderNames.MEMBER, leader.token());
     }
 
@@ -66,11 +69,11 @@ final class MemberLinkHandshake {
                 .putHeader(HeaderNames.LINK, leadership.self());
         return client.request(options)
                 .compose(request -> request.exceptionHandler(
-                                broken -> LOG.debug("no member link to {}", leader.name(), broken))
+                                failure -> LOG.debug("no member link to {}", leader.name(), failure))
                         .connect())
                 .compose(response -> {
                     HttpConnection connection = response.request().connection();
-                    connection.exceptionHandler(broken -> LOG.debug("the member link has failed", broken));
+                    connection.exceptionHandler(failure -> LOG.debug("the member link has failed", failure));
                     if (response.statusCode() == SWITCHING_PROTOCOLS) {
                         return Future.succeededFuture(
                                 new MemberLinkSocket.Upgraded(response.netSocket(), connection::close));
@@ -80,7 +83,7 @@ final class MemberLinkHandshake {
                 });
     }
 
-    /** Returns false for any other request, and for one without the token. */
+    /** Accepts the upgrade to a member link. Returns false for any other request, or if the token is invalid. */
     boolean accept(HttpServerRequest request) {
         String member = request.getHeader(HeaderNames.LINK);
         if (member == null

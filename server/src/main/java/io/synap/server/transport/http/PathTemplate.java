@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** A template such as {@code /kv/{key}}. Immutable. A variable matches one non-empty segment of a path that is not decoded. */
+/**
+ * A path template such as {@code /kv/{key}}. Immutable. A variable matches one non-empty segment of the raw, undecoded
+ * path.
+ */
 final class PathTemplate {
     private static final Pattern VARIABLE = Pattern.compile("\\{[^/]*");
 
@@ -46,7 +49,7 @@ final class PathTemplate {
         return literals.length - 1;
     }
 
-    /** As {@link #regex}, without allocation. */
+    /** Matches the same paths as {@link #regex}, but without allocation. */
     boolean matches(String path) {
         if (!path.startsWith(literals[0])) {
             return false;

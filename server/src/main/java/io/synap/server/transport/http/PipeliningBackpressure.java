@@ -6,15 +6,16 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 
 /**
- * Applies backpressure to pipelined HTTP/1 requests. Stateless; called on the event loop of the connection.
+ * Applies backpressure to pipelined HTTP/1 requests. Stateless; called on the connection's event loop.
  *
- * <p>Vert.x starts the next request within the call that ends a reply, however much the client has left unread. It
- * stops reading only while a request has no reply. So a request that waits here limits the memory of its connection.
+ * <p>Vert.x starts the next request within the call that ends a response, regardless of how much the client has left
+ * unread. It stops reading only while a request has no response. Delaying a request here therefore bounds the
+ * connection's memory.
  */
 final class PipeliningBackpressure {
     private PipeliningBackpressure() {}
 
-    /** Whether the last request is still being finished, or the client has not taken enough of the earlier replies. */
+    /** Returns whether the previous request is still being finished, or the write queue is full. */
     static boolean mustWait(HttpServerRequest request, HttpConnectionState connection) {
         if (request.version() == HttpVersion.HTTP_2) {
             return false;
@@ -23,11 +24,14 @@ final class PipeliningBackpressure {
         return !isFree || request.response().writeQueueFull();
     }
 
-    /** Runs one of the tasks in a later turn of the event loop: the first if the reply can be sent, the second if the client has left. */
+    /**
+     * Pauses the request. A later event loop iteration runs {@code begin} once the connection is writable, or
+     * {@code abandon} if the client has disconnected.
+     */
     static void await(HttpServerExchange exchange, Runnable begin, Runnable abandon) {
         exchange.request().pause();
-        exchange.connection.forgetRequest();
-        exchange.connection.later(() -> tryToBegin(exchange, begin, abandon));
+        exchange.connection.clearRequestState();
+        exchange.connection.runLater(() -> tryToBegin(exchange, begin, abandon));
     }
 
     private static void tryToBegin(HttpServerExchange exchange, Runnable begin, Runnable abandon) {
@@ -40,7 +44,7 @@ final class PipeliningBackpressure {
             response.closeHandler(closed -> abandon.run());
             response.drainHandler(drained -> {
                 response.drainHandler(null).closeHandler(null);
-                connection.later(() -> tryToBegin(exchange, begin, abandon));
+                connection.runLater(() -> tryToBegin(exchange, begin, abandon));
             });
         } else {
             connection.enter(Phase.BUSY, System.nanoTime());

@@ -13,26 +13,28 @@ import java.util.regex.Pattern;
 final class ProblemDetailsWriter {
     private static final String TYPE_PREFIX = "urn:synap:error:";
 
-    /** The commands whose errors also have the members {@code data} and {@code error} of their lists. */
+    /**
+     * Matches the commands whose errors also have the {@code data} and {@code error} fields of their list responses.
+     */
     private static final Pattern MONITORING = Pattern.compile("(monitor|replay|jobs|trace)\\.");
 
     private ProblemDetailsWriter() {}
 
-    /** Answers with an error in the form of the route. */
-    static void answer(HttpServerExchange exchange, ErrorCode code, String detail) {
-        if (exchange.rewritten != null) {
-            exchange.rewritten.fail(code, detail);
+    /** Writes an error response in the route's error format. */
+    static void write(HttpServerExchange exchange, ErrorCode code, String detail) {
+        if (exchange.transformingCall != null) {
+            exchange.transformingCall.fail(code, detail);
             return;
         }
         exchange.status(code.httpStatus());
-        HttpRouter.Entry found = exchange.entry;
-        if (found != null && found.route().dialect() == ApiDialect.SHORT) {
+        HttpRouter.Entry entry = exchange.entry;
+        if (entry != null && entry.route().dialect() == ApiDialect.SHORT) {
             writeShort(exchange.out(), code, detail);
-        } else if (found == null || !writeForExtension(exchange, found.route(), code, detail)) {
+        } else if (entry == null || !writeForExtension(exchange, entry.route(), code, detail)) {
             exchange.contentType(HeaderNames.PROBLEM);
             JsonResultEncoder out = exchange.out();
             writeMembers(out.beginObject(), code, detail, exchange.requestId());
-            if (found != null && MONITORING.matcher(found.route().command()).lookingAt()) {
+            if (entry != null && MONITORING.matcher(entry.route().command()).lookingAt()) {
                 out.name("data")
                         .nullValue()
                         .name("error")
@@ -46,10 +48,10 @@ final class ProblemDetailsWriter {
         addHeaders(exchange, code);
     }
 
-    /** Returns false if no extension has its own form for this error. */
+    /** Writes the error in an extension's own format. Returns false if no extension has a format for it. */
     private static boolean writeForExtension(
             HttpServerExchange exchange, HttpRoute route, ErrorCode code, String detail) {
-        boolean isPage = route.isPublic() && HttpResponseWriter.isShown(exchange);
+        boolean isPage = route.isPublic() && HttpResponseWriter.isBrowserNavigation(exchange);
         for (Extension extension : ExtensionRegistry.ALL) {
             Extension.ErrorBody body = extension.errorBody(route.command(), code, detail, isPage);
             if (body != null) {
@@ -58,7 +60,7 @@ final class ProblemDetailsWriter {
                         .out()
                         .raw(body.text().getBytes(StandardCharsets.UTF_8));
                 if (isHtml) {
-                    exchange.replyHeader(HeaderNames.CONTENT_POLICY, body.contentSecurityPolicy());
+                    exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, body.contentSecurityPolicy());
                 }
                 return true;
             }

@@ -28,9 +28,9 @@ public final class ProtocolUpgrade {
     private final String template;
     private final long openedNanos;
     private final boolean allowsStaleReads;
-    private final ConnectionAuthState client;
+    private final ConnectionAuthState authState;
 
-    /** Null on a server that is no member of a cluster. */
+    /** Null on a standalone server. */
     private ShardGroupConnector.@Nullable ForwardedClient forwardedClient;
 
     private @Nullable HookSession hookSession;
@@ -47,7 +47,7 @@ public final class ProtocolUpgrade {
         this.allowsStaleReads =
                 forwardedClient != null && exchange.route().spec().needsData() && exchange.allowsStaleReads();
         this.openedNanos = System.nanoTime();
-        this.client = new ConnectionAuthState(exchange.identity(), exchange.clientAddress());
+        this.authState = new ConnectionAuthState(exchange.identity(), exchange.clientAddress());
     }
 
     /** The id of the connection in the list of clients. */
@@ -55,45 +55,53 @@ public final class ProtocolUpgrade {
         return id;
     }
 
-    /** Who the client is. */
-    public ConnectionAuthState client() {
-        return client;
+    /** Returns the client's authentication state. */
+    public ConnectionAuthState authState() {
+        return authState;
     }
 
-    /** The client as hooks describe it; null on a server without namespaces and hooks. */
+    /** Returns the client's hook session; null on a server without namespaces and hooks. */
     public @Nullable HookSession hookSession() {
         return hookSession;
     }
 
-    /** Starts the hook session, or continues the one of another group. It ends with the connection. */
-    public void hookSession(HookClient hookClient, HttpServerExchange exchange) {
-        String passed = ShardGroupConnector.isLink(exchange) ? exchange.header(HeaderNames.LINK) : null;
-        hookSession = passed == null || passed.contentEquals(HeaderNames.TRUE)
+    /**
+     * Starts the hook session, or resumes the session that another shard group has forwarded. It ends with the
+     * connection.
+     */
+    public void startHookSession(HookClient hookClient, HttpServerExchange exchange) {
+        String forwardedSession = ShardGroupConnector.isLink(exchange) ? exchange.header(HeaderNames.LINK) : null;
+        hookSession = forwardedSession == null || forwardedSession.contentEquals(HeaderNames.TRUE)
                 ? HookSession.of(
                         hookClient,
                         "websocket",
-                        client.host(),
+                        authState.host(),
                         exchange.request().headers()::getAll)
-                : HookSession.fromForwardingHeader(hookClient, passed, client);
+                : HookSession.fromForwardingHeader(hookClient, forwardedSession, authState);
     }
 
-    /** Continues a hook session that was too large for the handshake of this link. */
-    public void hookSession(HookClient hookClient, String passed) {
-        hookSession = HookSession.fromForwardingHeader(hookClient, passed, client);
+    /** Resumes a forwarded hook session that was too large for a handshake header. */
+    public void resumeHookSession(HookClient hookClient, String forwardedSession) {
+        hookSession = HookSession.fromForwardingHeader(hookClient, forwardedSession, authState);
     }
 
     ShardGroupConnector.@Nullable ForwardedClient forwardedClient() {
         return forwardedClient;
     }
 
-    /** The client has logged in again, so the credentials of its handshake may expire. Null for a login by password. */
+    /**
+     * Replaces the forwarded credentials after the client has authenticated again, because those of its handshake may
+     * expire.
+     *
+     * @param token null for a password login
+     */
     public void renewToken(@Nullable String token) {
         if (token != null && forwardedClient != null && forwardedClient.authorization() != null) {
             forwardedClient = new ShardGroupConnector.ForwardedClient(forwardedClient.scheme(), "Bearer " + token);
         }
     }
 
-    /** Whether the subscription of its path may go on without a leader. */
+    /** Returns whether the subscription of the upgrade's route may continue without a leader. */
     public boolean allowsStaleReads() {
         return allowsStaleReads;
     }
@@ -102,7 +110,7 @@ public final class ProtocolUpgrade {
         return address;
     }
 
-    /** The route at which it switched. */
+    /** Returns the path template of the route that was upgraded. */
     public String template() {
         return template;
     }
@@ -118,8 +126,11 @@ public final class ProtocolUpgrade {
         return pipeline.context(handler);
     }
 
-    /** Sends the answer and removes all other handlers except TLS, so that this one receives all further data. */
-    public void complete(HttpServerExchange exchange, ChannelHandler handler, byte[] answer, ClientListEntry listed) {
+    /**
+     * Sends the handshake response and removes all other handlers except TLS, so that the given handler receives all
+     * further data.
+     */
+    public void complete(HttpServerExchange exchange, ChannelHandler handler, byte[] handshakeResponse, ClientListEntry listEntry) {
         ChannelPipeline pipeline = pipeline(exchange);
         List<ChannelHandler> others = new ArrayList<>(pipeline.toMap().values());
         others.remove(handler);
@@ -128,8 +139,8 @@ public final class ProtocolUpgrade {
         ChannelHandler decoder = others.removeLast();
         others.forEach(pipeline::remove);
         ChannelHandlerContext context = pipeline.context(handler);
-        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(answer), context.voidPromise());
-        connections.upgraded(exchange.connection, listed);
+        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(handshakeResponse), context.voidPromise());
+        connections.upgraded(exchange.connection, listEntry);
         exchange.upgraded();
         // The decoder is removed last: it forwards the data that it has read after the request.
         pipeline.remove(decoder);
@@ -143,9 +154,9 @@ public final class ProtocolUpgrade {
         return VertxInternals.handlerContext(exchange.request().connection()).pipeline();
     }
 
-    /** The connection is closed. */
-    public void closed(ClientListEntry listed) {
-        connections.closed(listed);
+    /** Called when the connection has closed. */
+    public void onClosed(ClientListEntry listEntry) {
+        connections.closed(listEntry);
         if (hookSession != null) {
             hookSession.end();
         }

@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The body of a request, from its arrival until there is a reply. Confined to its event loop. */
+/** The body of a request, buffered or streamed, from its arrival until the response. Confined to its event loop. */
 final class RequestBody {
     private static final byte[] NONE = new byte[0];
 
@@ -18,52 +18,52 @@ final class RequestBody {
 
     private @Nullable RequestBodyStream stream;
 
-    void arrivesAs(RequestBodyStream parts) {
-        stream = parts;
+    void setStream(RequestBodyStream bodyStream) {
+        stream = bodyStream;
     }
 
     /** The body of a route that streams it. */
     InputStream stream() {
-        RequestBodyStream parts = Objects.requireNonNull(stream);
-        parts.open();
-        return parts;
+        RequestBodyStream bodyStream = Objects.requireNonNull(stream);
+        bodyStream.open();
+        return bodyStream;
     }
 
-    /** Whether it is streamed, and the client has more to send. */
+    /** Returns whether the body is streamed and the client has more to send. */
     boolean isArriving() {
         return stream != null && stream.isArriving();
     }
 
-    void arrives(RequestBodyReader by) {
-        reader = by;
+    void setReader(RequestBodyReader bodyReader) {
+        reader = bodyReader;
     }
 
-    void arrived(byte[] bytes) {
+    void setContent(byte[] bytes) {
         content = bytes;
         size = bytes.length;
     }
 
-    /** Sets what the content is as JSON, if another thread has read it. */
-    void parsed(JsonNode read) {
-        json = read;
+    /** Stores the JSON tree that a worker thread has parsed from the content. */
+    void setJson(JsonNode tree) {
+        json = tree;
     }
 
     byte[] content() {
         return content;
     }
 
-    /** Its size, also after the release. */
+    /** Returns the body's size, which remains available after {@link #release}. */
     int size() {
         return size;
     }
 
     JsonNode json() {
-        JsonNode read = json;
-        if (read == null) {
-            read = BoundedJsonParser.read(content);
-            json = read;
+        JsonNode tree = json;
+        if (tree == null) {
+            tree = BoundedJsonParser.read(content);
+            json = tree;
         }
-        return read;
+        return tree;
     }
 
     void reserveEmbedded(long bytes) {
@@ -78,7 +78,7 @@ final class RequestBody {
             reader.release();
         }
         if (stream != null) {
-            size = (int) Math.min(Integer.MAX_VALUE, stream.arrived());
+            size = (int) Math.min(Integer.MAX_VALUE, stream.receivedBytes());
             stream.release();
         }
     }

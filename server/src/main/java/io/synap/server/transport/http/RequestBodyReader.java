@@ -18,17 +18,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the body of one request, within the limits for one body and for all. Confined to its event loop. After a
- * refusal the rest of the body is read and discarded, so that the client can read the refusal; then the connection
+ * Buffers the body of one request, within the size limit and the memory budgets. Confined to its event loop. After a
+ * refusal the rest of the body is read and discarded, so that the client can read the error; then the connection
  * closes.
  */
 final class RequestBodyReader {
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
-    /** The initial reservation for an announced body. The rest is reserved as it arrives. */
+    /** The initial reservation for a body with a Content-Length. The rest is reserved as it arrives. */
     private static final int PREALLOCATED_BYTES = 64 * 1024;
 
-    /** The bodies that one event loop holds. Confined to it. */
+    /** The memory budget for the request bodies of one event loop. Confined to that loop. */
     static final class Budget {
         private final long max;
         private final EventExecutor timers;
@@ -41,7 +41,7 @@ final class RequestBodyReader {
             this.loop = loop;
         }
 
-        private boolean take(long bytes) {
+        private boolean tryReserve(long bytes) {
             if (used + bytes > max) {
                 return false;
             }
@@ -49,71 +49,71 @@ final class RequestBodyReader {
             return true;
         }
 
-        void give(long bytes) {
+        void release(long bytes) {
             used -= bytes;
         }
     }
 
     private final HttpServerExchange exchange;
     private final HttpServerRequest request;
-    private final RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+    private final RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
     private final Budget budget;
     private final int bytesMax;
     /** Null when the body is not JSON. */
-    private final @Nullable JsonHeapEstimate meter;
+    private final @Nullable JsonHeapEstimate jsonEstimate;
 
-    private final Consumer<byte[]> complete;
-    private final Consumer<SynapException> refuse;
+    private final Consumer<byte[]> onComplete;
+    private final Consumer<SynapException> onRefused;
     /** The largest size that the body can have. */
-    private int greatest;
-    /** The reservation limit, as a multiple of the received bytes. */
-    private long growth = 2;
+    private int sizeLimit;
+    /** The factor by which the buffer grows. It bounds the reservation relative to the bytes received. */
+    private long growthFactor = 2;
 
-    private byte[] content = NOTHING;
+    private byte[] content = EMPTY;
     private int size;
-    private long taken;
+    private long reservedBytes;
     /** The memory that the parsed JSON takes. */
-    private long parsed;
+    private long parsedBytes;
 
-    /** The memory for JSON within its strings. */
-    private long embedded;
+    /** The memory reserved for JSON that is embedded in the body's strings. */
+    private long embeddedBytes;
 
-    private boolean over;
+    private boolean released;
 
     RequestBodyReader(
             HttpServerExchange exchange,
             Budget budget,
             int bytesMax,
-            @Nullable JsonHeapEstimate meter,
-            Consumer<byte[]> complete,
-            Consumer<SynapException> refuse) {
+            @Nullable JsonHeapEstimate jsonEstimate,
+            Consumer<byte[]> onComplete,
+            Consumer<SynapException> onRefused) {
         this.exchange = exchange;
         this.request = exchange.request();
         this.budget = budget;
         this.bytesMax = bytesMax;
-        this.greatest = (int) Math.min(bytesMax, memory.bytesMax());
-        this.meter = meter;
-        this.complete = complete;
-        this.refuse = refuse;
+        this.sizeLimit = (int) Math.min(bytesMax, heapBudget.bytesMax());
+        this.jsonEstimate = jsonEstimate;
+        this.onComplete = onComplete;
+        this.onRefused = onRefused;
     }
 
     void start() {
-        request.exceptionHandler(this::broken);
+        request.exceptionHandler(this::onFailure);
         request.endHandler(ended -> finish());
-        request.handler(this::take);
-        String declared = request.getHeader(HeaderNames.CONTENT_LENGTH);
-        if (declared != null) {
-            expect(declared);
+        request.handler(this::onChunk);
+        String contentLength = request.getHeader(HeaderNames.CONTENT_LENGTH);
+        if (contentLength != null) {
+            preallocate(contentLength);
         }
-        if (!over) {
+        if (!released) {
             HttpConnectionCloser.sendContinue(exchange);
         }
     }
 
-    /** The client has disconnected, or has sent an invalid body. */
-    private void broken(Throwable reason) {
+    /** Called when the client has disconnected or has sent an invalid body. */
+    private void onFailure(Throwable reason) {
         boolean disconnected = reason instanceof HttpClosedException || reason instanceof IOException;
-        if (over || disconnected || request.version() == HttpVersion.HTTP_2) {
+        if (released || disconnected || request.version() == HttpVersion.HTTP_2) {
             release();
             HttpResponseWriter.endSpan(exchange);
         } else {
@@ -121,72 +121,72 @@ final class RequestBodyReader {
         }
     }
 
-    private void expect(String declared) {
+    private void preallocate(String contentLength) {
         long length;
         try {
-            length = Long.parseLong(declared);
-        } catch (NumberFormatException wrong) {
+            length = Long.parseLong(contentLength);
+        } catch (NumberFormatException e) {
             refuse(new SynapException(ErrorCode.MALFORMED, "Content-Length is not a number"));
             return;
         }
         if (fits(length)) {
-            greatest = (int) length;
-            growth = 8;
-            int begin = Math.min(greatest, PREALLOCATED_BYTES);
-            if (reserve(begin)) {
-                content = new byte[begin];
+            sizeLimit = (int) length;
+            growthFactor = 8;
+            int initialBytes = Math.min(sizeLimit, PREALLOCATED_BYTES);
+            if (reserve(initialBytes)) {
+                content = new byte[initialBytes];
             }
         }
     }
 
     private boolean fits(long length) {
-        if (length > greatest) {
-            refuse(length > bytesMax ? tooLarge() : memory.tooLarge());
+        if (length > sizeLimit) {
+            refuse(length > bytesMax ? tooLarge() : heapBudget.tooLargeError());
         }
-        return !over;
+        return !released;
     }
 
-    private void take(Buffer part) {
-        if (over) {
+    private void onChunk(Buffer chunk) {
+        if (released) {
             return;
         }
-        int needed = size + part.length();
+        int needed = size + chunk.length();
         if (!fits(needed)) {
             return;
         }
         if (needed > content.length) {
-            int grown = (int) Math.min(greatest, Math.max(needed, content.length * growth));
+            int grown = (int) Math.min(sizeLimit, Math.max(needed, content.length * growthFactor));
             if (!reserve(grown - (long) content.length)) {
                 return;
             }
             content = Arrays.copyOf(content, grown);
         }
-        part.getBytes(content, size);
+        chunk.getBytes(content, size);
         int from = size;
         size = needed;
-        if (meter != null) {
+        if (jsonEstimate != null) {
             try {
-                meter.scan(content, from, size);
-                if (meter.bytes() > memory.bytesMax()) {
-                    throw memory.tooLarge();
+                jsonEstimate.scan(content, from, size);
+                if (jsonEstimate.bytes() > heapBudget.bytesMax()) {
+                    throw heapBudget.tooLargeError();
                 }
-            } catch (SynapException tooMuch) {
-                refuse(tooMuch);
+            } catch (SynapException e) {
+                refuse(e);
             }
         }
     }
 
     private boolean reserve(long bytes) {
-        if (!budget.take(bytes)) {
-            refuse(LimitHitCounter.ARRIVING_BODIES.refuses(
+        if (!budget.tryReserve(bytes)) {
+            refuse(LimitHitCounter.ARRIVING_BODIES.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "too many request bodies at once; retry later")));
             return false;
         }
-        taken += bytes;
-        if (!memory.take(bytes)) {
-            budget.give(bytes);
-            taken -= bytes;
-            refuse(memory.exhausted());
+        reservedBytes += bytes;
+        if (!heapBudget.tryReserve(bytes)) {
+            budget.release(bytes);
+            reservedBytes -= bytes;
+            refuse(heapBudget.overloadedError());
             return false;
         }
         return true;
@@ -194,68 +194,68 @@ final class RequestBodyReader {
 
     private void refuse(SynapException reason) {
         release();
-        refuse.accept(reason);
+        onRefused.accept(reason);
     }
 
     private void finish() {
-        if (over) {
+        if (released) {
             exchange.closeConnection();
             return;
         }
-        long needed = meter == null ? 0 : meter.bytes();
-        if (memory.takeToRead(needed, taken)) {
-            admitted(needed);
+        long needed = jsonEstimate == null ? 0 : jsonEstimate.bytes();
+        if (heapBudget.tryReserveForParsing(needed, reservedBytes)) {
+            onAdmitted(needed);
             return;
         }
-        memory.await(needed, taken, budget.timers, budget.loop, refusal -> {
+        heapBudget.await(needed, reservedBytes, budget.timers, budget.loop, refusal -> {
             if (refusal == null) {
-                admitted(needed);
-            } else if (!over) {
+                onAdmitted(needed);
+            } else if (!released) {
                 refuse(refusal);
                 exchange.closeConnection();
             }
         });
     }
 
-    private void admitted(long bytes) {
-        if (over) {
-            memory.release(bytes);
+    private void onAdmitted(long bytes) {
+        if (released) {
+            heapBudget.release(bytes);
             return;
         }
-        parsed = bytes;
-        complete.accept(size == content.length ? content : Arrays.copyOf(content, size));
+        parsedBytes = bytes;
+        onComplete.accept(size == content.length ? content : Arrays.copyOf(content, size));
     }
 
     /** See {@link ResultTransformingCall#reserveEmbeddedJson}. */
     void reserveEmbedded(long bytes) {
-        if (bytes <= embedded) {
+        if (bytes <= embeddedBytes) {
             return;
         }
-        if (over) {
+        if (released) {
             throw new SynapException(ErrorCode.CANCELLED);
         }
-        if (parsed + bytes > memory.bytesMax()) {
-            throw memory.tooLarge();
+        if (parsedBytes + bytes > heapBudget.bytesMax()) {
+            throw heapBudget.tooLargeError();
         }
-        if (!memory.takeToRead(bytes - embedded, taken)) {
-            throw memory.exhausted();
+        if (!heapBudget.tryReserveForParsing(bytes - embeddedBytes, reservedBytes)) {
+            throw heapBudget.overloadedError();
         }
-        embedded = bytes;
+        embeddedBytes = bytes;
     }
 
     /** Returns the body's memory to the budget. Further calls do nothing. */
     void release() {
-        over = true;
-        content = NOTHING;
-        budget.give(taken);
-        memory.release(taken + parsed + embedded);
-        taken = 0;
-        parsed = 0;
-        embedded = 0;
+        released = true;
+        content = EMPTY;
+        budget.release(reservedBytes);
+        heapBudget.release(reservedBytes + parsedBytes + embeddedBytes);
+        reservedBytes = 0;
+        parsedBytes = 0;
+        embeddedBytes = 0;
     }
 
     private SynapException tooLarge() {
-        return LimitHitCounter.HTTP_BODY.refuses(new SynapException(
+        return LimitHitCounter.HTTP_BODY.recordRefusal(new SynapException(
                 ErrorCode.BODY_TOO_LARGE, "the request body exceeds " + bytesMax + " bytes (http.body_bytes_max)"));
     }
 }

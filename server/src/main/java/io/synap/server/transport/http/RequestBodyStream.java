@@ -12,13 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a request, for one thread that reads it while it arrives. The event loop stops reading from the client while
- * that thread is behind. A client that waits for 100 Continue gets it at the first read. Thread-safe.
+ * A request body as a blocking stream, for one worker thread that reads it while it arrives. The event loop applies
+ * backpressure to the client while that thread lags. A client that expects 100 Continue gets it at the first read.
+ * Thread-safe.
  */
 final class RequestBodyStream extends InputStream {
     private static final int QUEUED_BYTES_MAX = 512 * 1024;
-    /** The heap of a part beside its content, so that tiny chunks count too. */
-    private static final int PART_BYTES = 128;
+    /** The heap overhead of a chunk, so that tiny chunks count too. */
+    private static final int CHUNK_OVERHEAD_BYTES = 128;
     /** The interval at which a blocked reader checks for a half-closed connection. */
     private static final long POLL_MILLIS = 250;
 
@@ -27,17 +28,17 @@ final class RequestBodyStream extends InputStream {
     private final long stallMillis;
 
     // Guarded by this.
-    private final Queue<Buffer> parts = new ArrayDeque<>();
+    private final Queue<Buffer> chunks = new ArrayDeque<>();
     private int position;
-    private long queued;
-    private long arrived;
+    private long queuedBytes;
+    private long receivedBytes;
     private boolean paused = true;
     private boolean ended;
     private boolean released;
     private @Nullable String failure;
 
     /**
-     * Pauses the request. On the event loop.
+     * Pauses the request. Called on the event loop.
      *
      * @param stallMillis how long a read waits for the next bytes
      */
@@ -47,20 +48,20 @@ final class RequestBodyStream extends InputStream {
         this.stallMillis = stallMillis;
     }
 
-    /** This server reads the body itself. On the event loop. */
+    /** Starts consuming the body on this node, after which it cannot be forwarded. Called on the event loop. */
     void open() {
         request.exceptionHandler(_ -> fail("the client has disconnected, or has sent invalid chunks"));
         request.endHandler(_ -> end());
-        request.handler(this::take);
+        request.handler(this::onChunk);
     }
 
-    private synchronized void take(Buffer part) {
-        arrived += part.length();
-        if (!released && part.length() > 0) {
-            parts.add(part);
-            queued += part.length() + PART_BYTES;
+    private synchronized void onChunk(Buffer chunk) {
+        receivedBytes += chunk.length();
+        if (!released && chunk.length() > 0) {
+            chunks.add(chunk);
+            queuedBytes += chunk.length() + CHUNK_OVERHEAD_BYTES;
             notifyAll();
-            if (queued > QUEUED_BYTES_MAX) {
+            if (queuedBytes > QUEUED_BYTES_MAX) {
                 paused = true;
                 request.pause();
             }
@@ -82,23 +83,23 @@ final class RequestBodyStream extends InputStream {
         }
     }
 
-    /** On the event loop. */
-    private void demand() {
+    /** Resumes reading from the client, and detects a disconnect. Called on the event loop. */
+    private void requestMore() {
         long before;
         synchronized (this) {
             if (ended || released || paused) {
                 return;
             }
-            before = arrived;
+            before = receivedBytes;
         }
-        if (!exchange.continued) {
+        if (!exchange.continueSent) {
             HttpConnectionCloser.sendContinue(exchange);
         }
         request.resume();
-        if (exchange.connection.isInputEnded() || exchange.isGone()) {
-            // What had arrived before is delivered first.
-            exchange.connection.later(() -> {
-                if (arrived() == before) {
+        if (exchange.connection.isInputEnded() || exchange.isClientDisconnected()) {
+            // Checks in a later task, so that buffered chunks are delivered first.
+            exchange.connection.runLater(() -> {
+                if (receivedBytes() == before) {
                     fail("the client has disconnected before its end");
                 }
             });
@@ -106,8 +107,8 @@ final class RequestBodyStream extends InputStream {
     }
 
     /** The bytes received from the client. */
-    synchronized long arrived() {
-        return arrived;
+    synchronized long receivedBytes() {
+        return receivedBytes;
     }
 
     /** Whether the client has more to send. On the event loop. */
@@ -115,17 +116,20 @@ final class RequestBodyStream extends InputStream {
         return !ended && !request.isEnded();
     }
 
-    /** There is a reply. The rest of the body is read and discarded, so that the client can read it. On the event loop. */
+    /**
+     * Called on the event loop when there is a response. The rest of the body is read and discarded, so that the client
+     * can read the response.
+     */
     void release() {
         synchronized (this) {
             if (released) {
                 return;
             }
             released = true;
-            parts.clear();
+            chunks.clear();
             notifyAll();
         }
-        if (isArriving() && !exchange.isGone()) {
+        if (isArriving() && !exchange.isClientDisconnected()) {
             open();
             request.resume();
         }
@@ -143,42 +147,42 @@ final class RequestBodyStream extends InputStream {
         if (length == 0) {
             return 0;
         }
-        Buffer part = awaitPart();
-        if (part == null) {
+        Buffer chunk = awaitChunk();
+        if (chunk == null) {
             return -1;
         }
-        int count = Math.min(length, part.length() - position);
-        part.getBytes(position, position + count, target, offset);
+        int count = Math.min(length, chunk.length() - position);
+        chunk.getBytes(position, position + count, target, offset);
         position += count;
-        if (position == part.length()) {
-            queued -= parts.remove().length() + PART_BYTES;
+        if (position == chunk.length()) {
+            queuedBytes -= chunks.remove().length() + CHUNK_OVERHEAD_BYTES;
             position = 0;
         }
         return count;
     }
 
-    /** Null at the end of the body. */
-    private synchronized @Nullable Buffer awaitPart() throws IOException {
+    /** Blocks until a chunk is available. Returns null at the end of the body. */
+    private synchronized @Nullable Buffer awaitChunk() throws IOException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(stallMillis);
         boolean hasWaited = false;
         while (true) {
             if (released || failure != null) {
                 throw new IOException(Objects.requireNonNullElse(failure, "the request has ended"));
             }
-            if ((paused && queued < QUEUED_BYTES_MAX / 2) || (hasWaited && parts.isEmpty())) {
+            if ((paused && queuedBytes < QUEUED_BYTES_MAX / 2) || (hasWaited && chunks.isEmpty())) {
                 paused = false;
-                exchange.connection.later(this::demand);
+                exchange.connection.runLater(this::requestMore);
             }
-            if (ended || !parts.isEmpty()) {
-                return parts.peek();
+            if (ended || !chunks.isEmpty()) {
+                return chunks.peek();
             }
             if (System.nanoTime() - deadline > 0) {
                 throw new SocketTimeoutException("no part of the body has arrived for " + stallMillis + " ms");
             }
             try {
                 wait(POLL_MILLIS);
-            } catch (InterruptedException stopped) {
-                // The status stays cleared, so that the handler can still store how far it has come.
+            } catch (InterruptedException e) {
+                // The interrupt status stays cleared, so that the handler can still store its progress.
                 fail("the server stops");
             }
             hasWaited = true;

@@ -16,74 +16,76 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a reply, for one thread that writes it while it is sent. That thread waits while the client is behind. The head is
- * sent with the first piece, so an earlier failure can still become an error reply. The {@link HttpResponseWriter} ends the response.
+ * A response body as a blocking stream, for one worker thread that writes it while it is sent. The thread blocks while
+ * the client lags. The headers are sent with the first chunk, so an earlier failure can still become an error response.
+ * The {@link HttpResponseWriter} ends the response.
  */
 public final class ResponseBodyStream extends OutputStream {
-    private static final int PIECE_BYTES = 64 * 1024;
-    private static final int UNSENT_PIECES_MAX = 8;
+    private static final int CHUNK_BYTES = 64 * 1024;
+    private static final int UNSENT_CHUNKS_MAX = 8;
 
-    /** After this time without progress, a reply gives its thread to a project that has none. */
+    /** After this time without progress, a response is aborted if another project is starved of threads. */
     private static final long CONTENDED_STALL_MILLIS = 5_000;
 
     private final HttpServerExchange exchange;
-    private final Runnable head;
+    private final Runnable setHeaders;
     private final BooleanSupplier isContended;
     private final long stallMillis;
-    private final Semaphore capacity = new Semaphore(UNSENT_PIECES_MAX);
-    private final byte[] piece = new byte[PIECE_BYTES];
+    private final Semaphore capacity = new Semaphore(UNSENT_CHUNKS_MAX);
+    private final byte[] chunk = new byte[CHUNK_BYTES];
     private int size;
     private volatile @Nullable SynapException failure;
 
-    /** @param head sets the status and the headers, on the event loop */
-    public ResponseBodyStream(HttpServerExchange exchange, Runnable head, BooleanSupplier isContended) {
+    /** @param setHeaders sets the status and the headers; runs on the event loop */
+    public ResponseBodyStream(HttpServerExchange exchange, Runnable setHeaders, BooleanSupplier isContended) {
         this.isContended = isContended;
         this.exchange = exchange;
-        this.head = head;
+        this.setHeaders = setHeaders;
         long idle = exchange.dispatcher.limits().idleTimeoutMillis();
         // A thread must not wait for ever, even if connections may.
         this.stallMillis = idle > 0 ? idle : HttpLimits.DEFAULTS.idleTimeoutMillis();
     }
 
     /**
-     * Runs a writer, and returns the end of the body, which was not sent.
+     * Runs a writer, and returns the remaining bytes of the body, which have not been sent.
      *
-     * @throws SynapException if the client has left or stalls, whatever the writer has made of that
+     * @throws SynapException if the client has disconnected or stalls, even if the writer has swallowed or wrapped that
+     *     failure
      */
     public byte[] fill(ExtensionReply.Writer writer) {
         try {
             writer.write(this);
-        } catch (IOException failed) {
-            throw Objects.requireNonNullElse(failure, new UncheckedIOException(failed));
-        } catch (RuntimeException failed) {
-            throw Objects.requireNonNullElse(failure, failed);
+        } catch (IOException e) {
+            throw Objects.requireNonNullElse(failure, new UncheckedIOException(e));
+        } catch (RuntimeException e) {
+            throw Objects.requireNonNullElse(failure, e);
         }
-        SynapException unnoticed = failure;
-        if (unnoticed != null) {
-            throw unnoticed;
+        SynapException swallowed = failure;
+        if (swallowed != null) {
+            throw swallowed;
         }
-        return Arrays.copyOf(piece, size);
+        return Arrays.copyOf(chunk, size);
     }
 
     @Override
     public void write(int value) throws IOException {
-        if (size == PIECE_BYTES) {
+        if (size == CHUNK_BYTES) {
             flush();
         }
-        piece[size++] = (byte) value;
+        chunk[size++] = (byte) value;
     }
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
         Objects.checkFromIndexSize(offset, length, bytes.length);
-        for (int done = 0; done < length; ) {
-            if (size == PIECE_BYTES) {
+        for (int copied = 0; copied < length; ) {
+            if (size == CHUNK_BYTES) {
                 flush();
             }
-            int count = Math.min(length - done, PIECE_BYTES - size);
-            System.arraycopy(bytes, offset + done, piece, size, count);
+            int count = Math.min(length - copied, CHUNK_BYTES - size);
+            System.arraycopy(bytes, offset + copied, chunk, size, count);
             size += count;
-            done += count;
+            copied += count;
         }
     }
 
@@ -91,15 +93,15 @@ public final class ResponseBodyStream extends OutputStream {
     public void flush() throws IOException {
         try {
             if (failure == null && !awaitClient()) {
-                failure = new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client does not read the answer");
+                failure = new SynapException(ErrorCode.REQUEST_TIMEOUT, "the client does not read the response");
             }
             if (failure == null) {
-                Buffer next = Buffer.buffer(size).appendBytes(piece, 0, size);
+                Buffer next = Buffer.buffer(size).appendBytes(chunk, 0, size);
                 size = 0;
-                exchange.connection.later(() -> send(next));
+                exchange.connection.runLater(() -> send(next));
             }
-        } catch (InterruptedException | RejectedExecutionException stopped) {
-            // The status stays cleared, so that the writer can still store how far it has come.
+        } catch (InterruptedException | RejectedExecutionException e) {
+            // The interrupt status stays cleared, so that the writer can still store its progress.
             failure = new SynapException(ErrorCode.SHUTTING_DOWN);
         }
         SynapException reason = failure;
@@ -109,29 +111,29 @@ public final class ResponseBodyStream extends OutputStream {
     }
 
     private boolean awaitClient() throws InterruptedException {
-        for (long left = stallMillis;
-                !capacity.tryAcquire(Math.min(left, CONTENDED_STALL_MILLIS), TimeUnit.MILLISECONDS); ) {
-            left -= CONTENDED_STALL_MILLIS;
-            if (left <= 0 || isContended.getAsBoolean()) {
+        for (long remainingMillis = stallMillis;
+                !capacity.tryAcquire(Math.min(remainingMillis, CONTENDED_STALL_MILLIS), TimeUnit.MILLISECONDS); ) {
+            remainingMillis -= CONTENDED_STALL_MILLIS;
+            if (remainingMillis <= 0 || isContended.getAsBoolean()) {
                 return false;
             }
         }
         return true;
     }
 
-    /** On the event loop. */
+    /** Sends one chunk. Called on the event loop. */
     private void send(Buffer next) {
-        if (exchange.isGone()) {
-            sent(false);
+        if (exchange.isClientDisconnected()) {
+            onSent(false);
             return;
         }
         if (exchange.streamedBytes < 0) {
-            head.run();
+            setHeaders.run();
         }
-        var _ = exchange.dispatcher.replies().sendChunk(exchange, next).onComplete(result -> sent(result.succeeded()));
+        var _ = exchange.dispatcher.responseWriter().sendChunk(exchange, next).onComplete(result -> onSent(result.succeeded()));
     }
 
-    private void sent(boolean hasSucceeded) {
+    private void onSent(boolean hasSucceeded) {
         if (!hasSucceeded && failure == null) {
             failure = new SynapException(ErrorCode.MALFORMED, "the client has disconnected");
         }

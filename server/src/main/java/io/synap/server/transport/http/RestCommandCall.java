@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 
 /** A command that arrived at a REST route. */
 public final class RestCommandCall extends HttpCommandCall {
-    /** @param first the position of the command's first name among the variable parts */
-    public RestCommandCall(HttpServerExchange exchange, int first) {
-        super(exchange, first);
+    /** @param firstVariable the index of the path variable that holds the command's first resource name */
+    public RestCommandCall(HttpServerExchange exchange, int firstVariable) {
+        super(exchange, firstVariable);
     }
 
     @Override
@@ -33,8 +33,8 @@ public final class RestCommandCall extends HttpCommandCall {
     }
 
     @Override
-    public void stream(LargeValueBody large) {
-        exchange.stream(large);
+    public void stream(LargeValueBody body) {
+        exchange.stream(body);
     }
 
     @Override
@@ -60,7 +60,7 @@ public final class RestCommandCall extends HttpCommandCall {
     }
 
     @Override
-    public void absent(String message) {
+    public void respondAbsent(String message) {
         exchange.missed();
         out().beginObject().name("error").text(message).endObject();
     }

@@ -18,11 +18,14 @@ import java.util.function.Consumer;
  * when the result is as durable as required.
  */
 public abstract class ResultTransformingCall extends HttpCommandCall {
-    private static final RequestHeapBudget MEMORY = RequestHeapBudget.OF_PROCESS;
+    private static final RequestHeapBudget MEMORY = RequestHeapBudget.GLOBAL;
 
     private static final int UNCOUNTED_BYTES = 2048;
 
-    /** Larger results of one event loop take turns. Many parsed ones at once outlive collections, which then stop all threads. */
+    /**
+     * Larger results of one event loop are transformed one at a time. Many parsed results at once would survive garbage
+     * collections and cause long pauses.
+     */
     private static final int PARALLEL_BYTES_MAX = 128 * 1024;
 
     private boolean failed;
@@ -37,13 +40,14 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
     /** Writes the reply for an error into the exchange. */
     protected abstract void writeError(ErrorCode code, String detail);
 
-    /** The result and every error of the exchange pass this call from here on. */
-    protected final void answerExchange() {
-        exchange.rewritten = this;
+    /** Routes the exchange's result and all its errors through this call from here on. */
+    protected final void attachToExchange() {
+        exchange.transformingCall = this;
     }
 
     /**
-     * Reserves the heap for all JSON within the strings of the body, until the reply. A repeated handler takes nothing more.
+     * Reserves heap for the JSON embedded in the body's strings, until the response. A retried handler reserves nothing
+     * more.
      *
      * @throws SynapException BODY_TOO_LARGE or OVERLOADED
      */
@@ -66,17 +70,17 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
         // The result of a write is never refused, because it can contain a delivery.
         boolean isCounted = result.length > UNCOUNTED_BYTES
                 && !CommandCatalogue.get(exchange.commandName()).writes();
-        long waiting = isCounted ? result.length : 0;
-        if (waiting > 0 && !MEMORY.take(waiting)) {
-            ReplyScheduler.fail(exchange, MEMORY.exhausted());
+        long reservedBytes = isCounted ? result.length : 0;
+        if (reservedBytes > 0 && !MEMORY.tryReserve(reservedBytes)) {
+            ReplyScheduler.fail(exchange, MEMORY.overloadedError());
             send.run();
             return;
         }
         exchange.out().clear();
         exchange.detach();
-        vertx.executeBlocking(() -> waiting == 0 ? rewrite(result) : rewriteLarge(result), waiting > PARALLEL_BYTES_MAX)
+        vertx.executeBlocking(() -> reservedBytes == 0 ? rewrite(result) : rewriteLarge(result), reservedBytes > PARALLEL_BYTES_MAX)
                 .onComplete(body -> {
-                    MEMORY.release(waiting);
+                    MEMORY.release(reservedBytes);
                     if (body.succeeded()) {
                         exchange.out().raw(body.result());
                     } else {
@@ -89,8 +93,8 @@ public abstract class ResultTransformingCall extends HttpCommandCall {
     /** Parsed JSON can need many times the heap of its text. */
     private byte[] rewriteLarge(byte[] result) {
         long heap = JsonHeapEstimate.bytesOf(result);
-        if (!MEMORY.take(heap)) {
-            throw heap > MEMORY.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : MEMORY.exhausted();
+        if (!MEMORY.tryReserve(heap)) {
+            throw heap > MEMORY.bytesMax() ? new SynapException(ErrorCode.REPLY_TOO_LARGE) : MEMORY.overloadedError();
         }
         try {
             return rewrite(result);

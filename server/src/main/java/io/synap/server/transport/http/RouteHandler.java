@@ -16,11 +16,11 @@ public interface RouteHandler {
     }
 
     /**
-     * As {@link #to(CommandHandler)}.
+     * Like {@link #to(CommandHandler)}.
      *
-     * @param first the position of the command's first name among the variable parts of the path
+     * @param firstVariable the index of the path variable that holds the command's first resource name
      */
-    static RouteHandler to(CommandHandler handler, int first) {
-        return exchange -> handler.handle(new RestCommandCall(exchange, first));
+    static RouteHandler to(CommandHandler handler, int firstVariable) {
+        return exchange -> handler.handle(new RestCommandCall(exchange, firstVariable));
     }
 }

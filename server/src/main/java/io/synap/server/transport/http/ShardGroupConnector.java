@@ -17,21 +17,27 @@ import io.vertx.core.net.ClientSSLOptions;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Opens WebSockets to the leaders of this and other shard groups, on behalf of clients. Confined to one event loop. */
+/**
+ * Opens WebSocket connections, called links, to the leaders of this and other shard groups, on behalf of clients.
+ * Confined to one event loop.
+ */
 public final class ShardGroupConnector {
 
-    /** Replies and events have their limits in the group that sends them. */
+    /** Effectively unlimited, because the sending group already limits its responses and events. */
     private static final int FRAME_BYTES_MAX = 1 << 30;
 
-    /** Begins the text message with a hook session that is longer than {@link #HOOK_HEADER_CHARS_MAX}. It is a link's first. */
+    /**
+     * The prefix of a text message that carries a hook session longer than {@link #HOOK_HEADER_CHARS_MAX}. That message
+     * is the first on its link.
+     */
     public static final char HOOK_SESSION_MARK = '#';
 
     private static final int HOOK_HEADER_CHARS_MAX = 4096;
 
     /**
-     * The client context for another shard group.
+     * The client context that is forwarded to another shard group.
      *
-     * @param authorization its credentials, as in the header of that name; null if it has sent none
+     * @param authorization the client's credentials as an {@code Authorization} header; null if it has sent none
      */
     record ForwardedClient(String scheme, @Nullable String authorization) {
         @Override
@@ -59,16 +65,16 @@ public final class ShardGroupConnector {
     }
 
     private final Vertx vertx;
-    private final LeaderRouter route;
+    private final LeaderRouter router;
     private final PeerTls tls;
     private final int connectionsMax;
 
     /** Created when first needed. */
     private @Nullable WebSocketClient client;
 
-    ShardGroupConnector(Vertx vertx, LeaderRouter route, PeerTls tls, int connectionsMax) {
+    ShardGroupConnector(Vertx vertx, LeaderRouter router, PeerTls tls, int connectionsMax) {
         this.vertx = vertx;
-        this.route = route;
+        this.router = router;
         this.tls = tls;
         this.connectionsMax = connectionsMax;
     }
@@ -79,43 +85,47 @@ public final class ShardGroupConnector {
     }
 
     public static Mode mode(HttpServerExchange exchange) {
-        String sent = isLink(exchange) ? exchange.header(HeaderNames.LINK_MODE) : null;
-        return sent == null ? Mode.LEGACY : Mode.valueOf(sent);
+        String header = isLink(exchange) ? exchange.header(HeaderNames.LINK_MODE) : null;
+        return header == null ? Mode.LEGACY : Mode.valueOf(header);
     }
 
-    public LeaderRouter route() {
-        return route;
+    public LeaderRouter router() {
+        return router;
     }
 
-    /** @param withCredentials whether to send those with which the client has connected */
+    /**
+     * Opens a link to a leader for one client.
+     *
+     * @param withCredentials whether to forward the credentials of the client's handshake
+     */
     public Future<WebSocket> open(
             Server leader,
             Ticket ticket,
-            ProtocolUpgrade from,
+            ProtocolUpgrade upgrade,
             String subprotocol,
             Mode mode,
             Target target,
             boolean withCredentials) {
-        ClientSSLOptions secure = tls.connection();
+        ClientSSLOptions sslOptions = tls.clientOptions();
         WebSocketConnectOptions options = new WebSocketConnectOptions()
                 .setHost(leader.host())
                 .setPort(leader.ports().http())
                 .setURI(target.uri())
-                .setSsl(secure != null)
-                .setSslOptions(secure)
+                .setSsl(sslOptions != null)
+                .setSslOptions(sslOptions)
                 .setAllowOriginHeader(false)
                 .addSubProtocol(subprotocol);
         target.headers().forEach(options::putHeader);
         options.putHeader(HeaderNames.LINK_MODE, mode.name());
-        HookSession hookSession = from.hookSession();
+        HookSession hookSession = upgrade.hookSession();
         CharSequence hooks = hookSession == null ? HeaderNames.TRUE : hookSession.toForwardingHeader();
-        boolean hooksFollow =
+        boolean sendsHooksAsMessage =
                 hooks.length() > HOOK_HEADER_CHARS_MAX && mode == Mode.MEMBER && target.equals(Target.COMMANDS);
-        options.putHeader(HeaderNames.LINK, hooksFollow ? HookSession.EMPTY_HEADER : hooks);
+        options.putHeader(HeaderNames.LINK, sendsHooksAsMessage ? HookSession.EMPTY_HEADER : hooks);
         options.putHeader(HeaderNames.MEMBER, leader.token());
         EndToEndHeaders.putTicket(options, ticket);
-        options.putHeader(HeaderNames.FORWARDED_FOR, from.client().host());
-        ForwardedClient forwardedClient = from.forwardedClient();
+        options.putHeader(HeaderNames.FORWARDED_FOR, upgrade.authState().host());
+        ForwardedClient forwardedClient = upgrade.forwardedClient();
         if (forwardedClient != null) {
             options.putHeader(HeaderNames.FORWARDED_PROTO, forwardedClient.scheme());
             if (withCredentials && forwardedClient.authorization() != null) {
@@ -123,7 +133,7 @@ public final class ShardGroupConnector {
             }
         }
         return client().connect(options).map(socket -> {
-            if (hooksFollow) {
+            if (sendsHooksAsMessage) {
                 var _ = socket.writeTextMessage(HOOK_SESSION_MARK + hooks.toString());
             }
             return socket;
@@ -131,17 +141,17 @@ public final class ShardGroupConnector {
     }
 
     private WebSocketClient client() {
-        WebSocketClient present = client;
-        if (present == null) {
+        WebSocketClient current = client;
+        if (current == null) {
             WebSocketClientOptions options = new WebSocketClientOptions()
-                    .setConnectTimeout(LeaderRouter.CONNECT_MILLIS_MAX)
+                    .setConnectTimeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS)
                     .setMaxConnections(connectionsMax)
                     .setMaxFrameSize(FRAME_BYTES_MAX)
                     .setTcpNoDelay(true);
-            TcpKeepAlive.detect(options, 0);
-            present = vertx.createWebSocketClient(options);
-            client = present;
+            TcpKeepAlive.configure(options, 0);
+            current = vertx.createWebSocketClient(options);
+            client = current;
         }
-        return present;
+        return current;
     }
 }

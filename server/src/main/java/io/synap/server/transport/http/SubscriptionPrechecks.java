@@ -14,16 +14,16 @@ public final class SubscriptionPrechecks {
     private SubscriptionPrechecks() {}
 
     /** @throws io.synap.server.core.topology.ShardNotServedException so that the whole connection goes to the group that serves the path's shard */
-    public static void ensureServed(HttpServerExchange exchange, SubscriptionRoute path) {
+    public static void ensureServed(HttpServerExchange exchange, SubscriptionRoute route) {
         ShardAccessor access = exchange.dispatcher.commands().access();
         if (!access.groups().servesAll()) {
-            access.ensureServed(shard(exchange, path));
+            access.ensureServed(shardMask(exchange, route));
         }
     }
 
-    /** A shard of a path's subscription, as a set; none if it needs none. */
-    private static long shard(HttpServerExchange exchange, SubscriptionRoute path) {
-        long needed = path.source().shards(exchange.query());
+    /** Returns a mask with one of the shards that the subscription needs; 0 if it needs none. */
+    private static long shardMask(HttpServerExchange exchange, SubscriptionRoute route) {
+        long needed = route.source().shards(exchange.query());
         if (needed != 0 || exchange.pathParameters() == 0) {
             return Long.lowestOneBit(needed);
         }
@@ -32,7 +32,7 @@ public final class SubscriptionPrechecks {
         return 1L << HashSlots.shardOf(name.toArray());
     }
 
-    /** Whether the connect hook decides about the client. */
+    /** Returns whether the connect hook must authorize this client. */
     public static boolean needsHook(HttpServerExchange exchange) {
         HookClient hookClient = exchange.dispatcher.commands().hookClient();
         return hookClient != null
@@ -42,9 +42,9 @@ public final class SubscriptionPrechecks {
 
     /**
      * Starts the hook session of a request for server-sent events, and calls the connect hook as
-     * {@link HookNamespaceAuthorizer#connect} does.
+     * {@link HookNamespaceAuthorizer#authorizeConnect} does.
      */
-    public static void connect(HttpServerExchange exchange, SubscriptionRoute path) {
+    public static void connect(HttpServerExchange exchange, SubscriptionRoute route) {
         HookClient hookClient = exchange.dispatcher.commands().hookClient();
         if (hookClient == null) {
             return;
@@ -57,9 +57,9 @@ public final class SubscriptionPrechecks {
                     exchange.request().headers()::getAll));
         }
         if (needsHook(exchange)) {
-            ensureServed(exchange, path);
-            HookNamespaceAuthorizer.connect(exchange, Objects.requireNonNull(exchange.hookSession()));
-            exchange.identity(exchange.who().identity());
+            ensureServed(exchange, route);
+            HookNamespaceAuthorizer.authorizeConnect(exchange, Objects.requireNonNull(exchange.hookSession()));
+            exchange.identity(exchange.authState().identity());
         }
     }
 }

@@ -28,28 +28,28 @@ public interface SubscriptionTransport {
 
     /** Creates a transport for each event loop. Thread-safe. */
     interface Factory {
-        SubscriptionTransport on(Loop loop);
+        SubscriptionTransport create(Loop loop);
     }
 
-    /** The routes of the server, together with those that send events. */
-    default List<HttpRoute> joinedWith(List<HttpRoute> routes, List<SubscriptionRoute> paths) {
+    /** Returns the server's routes, merged with this transport's routes. */
+    default List<HttpRoute> mergeRoutes(List<HttpRoute> routes, List<SubscriptionRoute> subscriptions) {
         return routes;
     }
 
     /** The routes for requests that switch to another protocol. */
-    default List<HttpRoute> upgrades(List<SubscriptionRoute> paths) {
+    default List<HttpRoute> upgrades(List<SubscriptionRoute> subscriptions) {
         return List.of();
     }
 
-    /** Called a few times per second, to close connections whose time is over. */
+    /** Called a few times per second, to close connections that have timed out. */
     default void sweep(long nowNanos) {}
 
-    /** This node has stopped leading, and keeps its connections. */
+    /** Called when this node has stepped down as leader but keeps its connections. */
     default void leadershipEnded() {}
 
-    /** This node has had no leader for too long. Called with each sweep. */
+    /** Called on each sweep while this node has had no leader for too long. */
     default void cutOff() {}
 
-    /** Tells the clients that the server stops. Completes when they have disconnected, or after a time limit. */
+    /** Notifies the clients that the server is stopping. Completes when they have disconnected, or after a timeout. */
     Future<Void> stop();
 }

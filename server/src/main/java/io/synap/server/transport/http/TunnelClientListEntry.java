@@ -12,9 +12,9 @@ record TunnelClientListEntry(TcpTunnel tunnel, ProtocolUpgrade upgrade) implemen
 
     @Override
     public Map<String, Object> describe(long nowNanos) {
-        Map<String, Object> facts = describeClient(nowNanos);
-        facts.put("path", upgrade.template());
-        facts.put("served_by", "leader");
-        return facts;
+        Map<String, Object> fields = describeClient(nowNanos);
+        fields.put("path", upgrade.template());
+        fields.put("served_by", "leader");
+        return fields;
     }
 }

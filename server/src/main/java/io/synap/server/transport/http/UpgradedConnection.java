@@ -23,17 +23,17 @@ public interface UpgradedConnection extends ClientListEntry {
 
     @Override
     default String user() {
-        return upgrade().client().identity().user();
+        return upgrade().authState().identity().user();
     }
 
     /** The common fields of a client list entry. */
     default Map<String, Object> describeClient(long nowNanos) {
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("protocol", "websocket");
-        facts.put("id", id());
-        facts.put("addr", address());
-        facts.put("user", user());
-        facts.put("age", (nowNanos - upgrade().openedNanos()) / NANOS_PER_SECOND);
-        return facts;
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("protocol", "websocket");
+        fields.put("id", id());
+        fields.put("addr", address());
+        fields.put("user", user());
+        fields.put("age", (nowNanos - upgrade().openedNanos()) / NANOS_PER_SECOND);
+        return fields;
     }
 }

@@ -33,16 +33,16 @@ final class WriteRequestHeaders {
     }
 
     static DurabilityRequirement durability(HttpServerExchange exchange) {
-        QueryString asked = exchange.query();
-        asked = withHeader(asked, DurabilityRequirement.DISK, exchange.header(HeaderNames.DURABILITY));
-        asked = withHeader(asked, DurabilityRequirement.REPLICAS, exchange.header(HeaderNames.REPLICAS));
-        return asked.has(DurabilityRequirement.REPLICAS)
+        QueryString parameters = exchange.query();
+        parameters = withHeader(parameters, DurabilityRequirement.DISK, exchange.header(HeaderNames.DURABILITY));
+        parameters = withHeader(parameters, DurabilityRequirement.REPLICAS, exchange.header(HeaderNames.REPLICAS));
+        return parameters.has(DurabilityRequirement.REPLICAS)
                 ? DurabilityRequirement.of(
-                        withHeader(asked, DurabilityRequirement.TIMEOUT, exchange.header(HeaderNames.REPLICAS_TIMEOUT)))
-                : DurabilityRequirement.of(asked);
+                        withHeader(parameters, DurabilityRequirement.TIMEOUT, exchange.header(HeaderNames.REPLICAS_TIMEOUT)))
+                : DurabilityRequirement.of(parameters);
     }
 
-    /** A header counts more than the query. */
+    /** Adds a header's value as a parameter. The header takes precedence over the query. */
     private static QueryString withHeader(QueryString query, Field field, @Nullable String header) {
         return header == null ? query : query.with(field.name(), header);
     }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-/** An error of the protocol, with its code of JSON-RPC and its HTTP status. Confined to its request. */
+/** A protocol error, with its JSON-RPC code and its HTTP status. Confined to its request. */
 final class JsonRpcException extends RuntimeException {
     static final int PARSE_ERROR = -32700;
     static final int INVALID_REQUEST = -32600;
@@ -14,7 +14,7 @@ final class JsonRpcException extends RuntimeException {
     static final int HEADER_MISMATCH = -32020;
     static final int UNSUPPORTED_VERSION = -32022;
 
-    /** Only in the revisions with a handshake. */
+    /** Used only in the MCP revisions that have a handshake. */
     static final int RESOURCE_NOT_FOUND = -32002;
 
     private static final long serialVersionUID = 1L;
@@ -38,7 +38,11 @@ final class JsonRpcException extends RuntimeException {
         return status;
     }
 
-    /** @param id that of the request; missing if it is not known */
+    /**
+     * Builds the error response.
+     *
+     * @param id the request's id; a missing node if it is unknown
+     */
     ObjectNode response(JsonNode id) {
         ObjectNode response = JsonNodeFactory.instance.objectNode().put("jsonrpc", "2.0");
         if (!id.isMissingNode()) {

@@ -16,18 +16,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request of JSON-RPC, checked as its revision of the protocol demands. Thread-safe, because nothing changes its nodes.
+ * A JSON-RPC request, validated according to its MCP revision. Thread-safe, because its nodes are never modified.
  *
- * <p>In the stateless revision every request names the revision in {@code _meta}, and repeats its method and name in headers.
- * The earlier revisions start with {@code initialize}. The server keeps no session for them either.
+ * <p>In the stateless revision every request names the revision in {@code _meta}, and repeats its method and name in
+ * headers. The earlier revisions start with {@code initialize}. The server keeps no session for them either.
  *
- * @param id missing for a notification
+ * @param id a missing node for a notification
  * @param server the server's name and version
  */
 record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean stateless, JsonNode server) {
     static final String STATELESS = "2026-07-28";
 
-    /** Newest first. */
+    /** The supported MCP revisions, newest first. */
     static final List<String> REVISIONS = List.of(STATELESS, "2025-11-25", "2025-06-18", "2025-03-26");
 
     static final List<String> WITH_HANDSHAKE = REVISIONS.subList(1, REVISIONS.size());
@@ -65,17 +65,17 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
                             + " object, and an id that is an integer or a short string");
         }
         String method = message.path("method").textValue();
-        String sent = headers.apply(VERSION_HEADER);
+        String headerVersion = headers.apply(VERSION_HEADER);
         JsonNode meta = params.path("_meta");
-        JsonNode named = meta.path(META + "protocolVersion");
-        boolean stateless = STATELESS.equals(sent)
+        JsonNode metaVersion = meta.path(META + "protocolVersion");
+        boolean stateless = STATELESS.equals(headerVersion)
                 || method.equals("server/discover")
-                || !(named.isMissingNode() || WITH_HANDSHAKE.contains(named.asText()));
+                || !(metaVersion.isMissingNode() || WITH_HANDSHAKE.contains(metaVersion.asText()));
         JsonRpcRequest request = new JsonRpcRequest(idOf(message), method, params, stateless, server);
         if (stateless && !request.isNotification()) {
             request.checkStateless(meta, headers);
-        } else if (sent != null && !REVISIONS.contains(sent) && !method.equals("initialize")) {
-            throw unsupported(sent);
+        } else if (headerVersion != null && !REVISIONS.contains(headerVersion) && !method.equals("initialize")) {
+            throw unsupported(headerVersion);
         }
         return request;
     }
@@ -95,12 +95,12 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
         requireHeader("Mcp-Method", headers.apply("Mcp-Method"), method);
         if (method.equals("tools/call") || method.equals("resources/read")) {
             requireHeader(
-                    "Mcp-Name", decoded(headers.apply("Mcp-Name")), text(method.equals("tools/call") ? "name" : "uri"));
+                    "Mcp-Name", decodeHeader(headers.apply("Mcp-Name")), text(method.equals("tools/call") ? "name" : "uri"));
         }
     }
 
-    private static void requireHeader(String name, @Nullable String sent, String expected) {
-        if (!expected.equals(sent)) {
+    private static void requireHeader(String name, @Nullable String actual, String expected) {
+        if (!expected.equals(actual)) {
             throw new JsonRpcException(
                     400,
                     HEADER_MISMATCH,
@@ -108,8 +108,8 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
         }
     }
 
-    /** A name that a header cannot hold is sent as base64. */
-    private static @Nullable String decoded(@Nullable String header) {
+    /** Decodes a header value. A name that is not valid in a header is sent as base64. */
+    private static @Nullable String decodeHeader(@Nullable String header) {
         int end = header == null ? 0 : header.length() - ENCODED_END.length();
         if (header == null
                 || end < ENCODED_START.length()
@@ -119,7 +119,7 @@ record JsonRpcRequest(JsonNode id, String method, JsonNode params, boolean state
         }
         try {
             return new String(Base64.getDecoder().decode(header.substring(ENCODED_START.length(), end)), UTF_8);
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             throw new JsonRpcException(400, HEADER_MISMATCH, "the header Mcp-Name has invalid base64");
         }
     }

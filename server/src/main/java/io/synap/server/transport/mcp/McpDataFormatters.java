@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Shows the results of commands on keys, queues and rooms within the budget of a tier. Stateless. */
+/**
+ * Formats the results of key, queue and room commands for MCP clients, within the token budget of the requested detail
+ * level (tier). Stateless.
+ */
 final class McpDataFormatters {
     private static final int LINK_TOKENS_MAX = 150;
 
@@ -35,13 +38,13 @@ final class McpDataFormatters {
     /** The result of a write. */
     static ObjectNode outcome(JsonNode result, McpToolInput input) {
         String link = link(input);
-        ObjectNode own = ((ObjectNode) result).without("success");
-        return input.fitToBudget(own, input.tier().tokensMax() - 2 * LINK_TOKENS_MAX)
+        ObjectNode fields = ((ObjectNode) result).without("success");
+        return input.fitToBudget(fields, input.tier().tokensMax() - 2 * LINK_TOKENS_MAX)
                 .put("link", link);
     }
 
     static ObjectNode stats(JsonNode result, McpToolInput input) {
-        return outcome(selected(result, input.tier()), input);
+        return outcome(selectFields(result, input.tier()), input);
     }
 
     static ObjectNode key(JsonNode result, McpToolInput input) {
@@ -64,33 +67,33 @@ final class McpDataFormatters {
                 : value(message, "payload", input, "Before queue_ack, call queue_get_message with this message_id and");
     }
 
-    /** One thing with a value, which gets at least a third of the budget. */
-    static ObjectNode value(JsonNode result, String field, McpToolInput input, String more) {
-        McpValueChunk part = new McpValueChunk((ObjectNode) result, field, input);
-        ObjectNode around =
-                input.fitToBudget(selected(result, input.tier()), input.tier().tokensMax() / 2);
-        return part.addTo(around.put("link", link(input)), input.tier(), more);
+    /** Formats a key, message or event with its value. The value gets at least a third of the budget. */
+    static ObjectNode value(JsonNode result, String field, McpToolInput input, String continuationHint) {
+        McpValueChunk chunk = new McpValueChunk((ObjectNode) result, field, input);
+        ObjectNode metadata =
+                input.fitToBudget(selectFields(result, input.tier()), input.tier().tokensMax() / 2);
+        return chunk.addTo(metadata.put("link", link(input)), input.tier(), continuationHint);
     }
 
     /**
-     * A page of a list. A cursor would skip the rows that do not fit, so the page has none then.
+     * Formats a page of a list. If some rows do not fit, the cursor is omitted, because it would skip them.
      *
-     * @param cursor of the next page
+     * @param cursor the cursor of the next page
      */
     static ObjectNode list(String name, JsonNode rows, JsonNode cursor, McpToolInput input) {
-        TokenBudget portion = page(name, rows, cursor.asText(), input);
-        ObjectNode json = portion.json();
-        if (!portion.isWhole()) {
+        TokenBudget page = fitPage(name, rows, cursor.asText(), input);
+        ObjectNode json = page.json();
+        if (!page.isWhole()) {
             return json.put(
                     "more",
-                    "Repeat the call with limit " + portion.rows() + " to get a cursor, or with a higher tier.");
+                    "Repeat the call with limit " + page.rows() + " to get a cursor, or with a higher tier.");
         }
         return cursor.isTextual()
                 ? json.put("cursor", cursor.asText()).put("more", "Repeat the call with this cursor for the rest.")
                 : json;
     }
 
-    /** A page of queue names. An internal queue is an object with that mark. */
+    /** Formats a page of queue names. An internal queue is shown as an object with {@code internal: true}. */
     static ObjectNode queues(JsonNode result, McpToolInput input) {
         Set<JsonNode> internal = result.path("internal").valueStream().collect(Collectors.toSet());
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
@@ -105,37 +108,37 @@ final class McpDataFormatters {
 
     /** A page of events. The next one starts at the first event that is not shown. */
     static ObjectNode events(JsonNode result, McpToolInput input) {
-        TokenBudget portion = page("events", result.path("data"), "", input);
-        if (portion.isWhole() && !result.at("/metadata/more").asBoolean()) {
-            return portion.json();
+        TokenBudget page = fitPage("events", result.path("data"), "", input);
+        if (page.isWhole() && !result.at("/metadata/more").asBoolean()) {
+            return page.json();
         }
-        String next = result.at(portion.isWhole() ? "/metadata/next_offset" : "/data/" + portion.rows() + "/offset")
+        String next = result.at(page.isWhole() ? "/metadata/next_offset" : "/data/" + page.rows() + "/offset")
                 .asText();
-        return portion.json()
+        return page.json()
                 .put("next_from", next)
                 .put("more", "Repeat the call with from " + next + " for the rest.");
     }
 
-    private static TokenBudget page(String name, JsonNode rows, String cursor, McpToolInput input) {
+    private static TokenBudget fitPage(String name, JsonNode rows, String cursor, McpToolInput input) {
         ObjectNode result = JsonNodeFactory.instance.objectNode();
         // An object with an encoding is a binary name.
         result.putArray(name)
                 .addAll(rows.valueStream()
-                        .map(row -> row.isObject() && !row.has("encoding") ? selected(row, input.tier()) : row)
+                        .map(row -> row.isObject() && !row.has("encoding") ? selectFields(row, input.tier()) : row)
                         .toList());
         String link = input.arguments().has("queue") || input.arguments().has("room") ? link(input) : input.link(name);
-        // This cursor only keeps space for what the caller adds.
-        TokenBudget portion = TokenBudget.ofPage(result, input.tier(), cursor + " " + link + " " + Long.MAX_VALUE);
-        portion.json().remove(List.of("cursor", "more")).put("link", link);
-        return portion;
+        // This placeholder cursor only reserves budget for the fields that the caller adds.
+        TokenBudget page = TokenBudget.ofPage(result, input.tier(), cursor + " " + link + " " + Long.MAX_VALUE);
+        page.json().remove(List.of("cursor", "more")).put("link", link);
+        return page;
     }
 
-    private static ObjectNode selected(JsonNode thing, OutputDetailLevel tier) {
-        ObjectNode all = (ObjectNode) thing;
+    private static ObjectNode selectFields(JsonNode item, OutputDetailLevel tier) {
+        ObjectNode fields = (ObjectNode) item;
         return switch (tier) {
-            case MINIMAL -> all.retain(MINIMAL);
-            case STANDARD -> all.remove(DETAILS);
-            case FULL -> all;
+            case MINIMAL -> fields.retain(MINIMAL);
+            case STANDARD -> fields.remove(DETAILS);
+            case FULL -> fields;
         };
     }
 

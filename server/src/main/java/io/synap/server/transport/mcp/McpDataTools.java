@@ -22,18 +22,18 @@ final class McpDataTools {
     private static final String RECEIPT = "From queue_receive.";
     private static final String REPEAT = "Repeat the call with";
 
-    private static final McpTool KEY_GET = key(
+    private static final McpTool KEY_GET = keyTool(
                     "key_get", "kv.get", "Returns the value and the version of a key. A long value comes in parts.")
             .accepts(integer("offset", OFFSET))
-            .sending((payload, _) -> payload.put("version", true))
-            .showing(McpDataFormatters::key);
+            .withPayloadMapper((payload, _) -> payload.put("version", true))
+            .withFormatter(McpDataFormatters::key);
 
-    private static final McpTool QUEUE_STATS = queue(
+    private static final McpTool QUEUE_STATS = queueTool(
                     "queue_stats", "queue.stats", "Counts the messages of a queue by state.")
-            .showing(McpDataFormatters::stats);
+            .withFormatter(McpDataFormatters::stats);
 
-    private static final McpTool ROOM_READ = limited(
-                    room(
+    private static final McpTool ROOM_READ = withLimit(
+                    roomTool(
                                     "room_read",
                                     "stream.read",
                                     "Returns a page of a room's events and removes none. Long data is cut;"
@@ -44,7 +44,7 @@ final class McpDataTools {
                                             + " 2026-01-31T12:00:00Z.")
                             .accepts("reverse", "Reads from newer to older events, by default from the last one."),
                     1)
-            .showing(McpDataFormatters::events);
+            .withFormatter(McpDataFormatters::events);
 
     static final List<McpTool> ALL = Stream.of(keys(), queues(), deliveries(), rooms())
             .flatMap(List::stream)
@@ -52,7 +52,7 @@ final class McpDataTools {
 
     static final List<McpResource> RESOURCES = List.of(
             new McpResource("synap://keys/{key}", "key", "The value of a key.", KEY_GET),
-            new McpResource("synap://queues/{queue}", "queue", "The figures of a queue.", QUEUE_STATS),
+            new McpResource("synap://queues/{queue}", "queue", "The statistics of a queue.", QUEUE_STATS),
             new McpResource("synap://rooms/{room}", "room", "The events of a room.", ROOM_READ));
 
     private McpDataTools() {}
@@ -63,10 +63,10 @@ final class McpDataTools {
                                 tool("key_list", "kv.scan", "Lists the names of keys, in no particular order.")
                                         .accepts("pattern", "A glob pattern such as user:*."),
                                 2)
-                        .showing((result, input) ->
+                        .withFormatter((result, input) ->
                                 McpDataFormatters.list("keys", result.path("keys"), result.path("cursor"), input)),
                 KEY_GET,
-                key(
+                keyTool(
                                 "key_set",
                                 "kv.set",
                                 "Sets a key, and replaces its value and its expiry if it exists. The result's written"
@@ -76,50 +76,50 @@ final class McpDataTools {
                         .accepts("ttl", "Seconds until the key expires. By default it never does.")
                         .accepts("nx", "Sets the key only if it does not exist.")
                         .accepts("if_version", "Sets the key only if it has this version, from key_get.")
-                        .sending((payload, _) -> dropUnused(payload, "value", "value_base64"))
-                        .hinting(DESTRUCTIVE, IDEMPOTENT),
-                key("key_delete", "kv.del", "Removes a key.")
+                        .withPayloadMapper((payload, _) -> dropUnused(payload, "value", "value_base64"))
+                        .withHints(DESTRUCTIVE, IDEMPOTENT),
+                keyTool("key_delete", "kv.del", "Removes a key.")
                         .accepts("if_version", "Removes the key only if it has this version, from key_get.")
-                        .hinting(DESTRUCTIVE, IDEMPOTENT));
+                        .withHints(DESTRUCTIVE, IDEMPOTENT));
     }
 
     private static List<McpTool> queues() {
         return List.of(
                 paged(tool("queue_list", "queue.list", "Lists the names of queues."), 2)
-                        .showing(McpDataFormatters::queues),
-                queue("queue_create", "queue.create", "Creates a queue with the default settings.")
-                        .sending((payload, _) -> payload.put("nx", true))
-                        .hinting(IDEMPOTENT),
+                        .withFormatter(McpDataFormatters::queues),
+                queueTool("queue_create", "queue.create", "Creates a queue with the default settings.")
+                        .withPayloadMapper((payload, _) -> payload.put("nx", true))
+                        .withHints(IDEMPOTENT),
                 QUEUE_STATS,
                 paged(
-                                queue(
+                                queueTool(
                                         "queue_messages",
                                         "queue.messages",
                                         "Lists the messages of a queue with the first 200 bytes of each. It receives"
                                                 + " none."),
                                 1)
-                        .sending((payload, _) -> payload.put("preview", true))
-                        .showing((result, input) -> page("messages", result, input)),
-                queue(
+                        .withPayloadMapper((payload, _) -> payload.put("preview", true))
+                        .withFormatter((result, input) -> page("messages", result, input)),
+                queueTool(
                                 "queue_get_message",
                                 "queue.peek",
                                 "Returns one message without receiving it. A long payload comes in parts.")
                         .requires("message_id", "From queue_messages or queue_receive.")
                         .accepts(integer("offset", OFFSET))
-                        .showing((result, input) -> McpDataFormatters.value(result, "payload", input, REPEAT)),
-                queue("queue_publish", "queue.publish", "Adds a message to a queue.")
+                        .withFormatter((result, input) -> McpDataFormatters.value(result, "payload", input, REPEAT)),
+                queueTool("queue_publish", "queue.publish", "Adds a message to a queue.")
                         .accepts("payload", TEXT)
                         .accepts("payload_base64", BYTES)
                         .accepts("priority", "From 0 to 9. A higher one is delivered first.")
                         .accepts("delay_ms", "Milliseconds until the message can be received.")
                         .accepts("dedup_id", "A second message with this id is dropped, so that a retry is safe.")
-                        .sending((payload, _) -> dropUnused(payload, "payload", "payload_base64"))
-                        .sending((payload, _) -> asText(payload)));
+                        .withPayloadMapper((payload, _) -> dropUnused(payload, "payload", "payload_base64"))
+                        .withPayloadMapper((payload, _) -> asText(payload)));
     }
 
     private static List<McpTool> deliveries() {
         return List.of(
-                queue(
+                queueTool(
                                 "queue_receive",
                                 "queue.receive",
                                 "Receives the next message under a lease, which hides it from other consumers. Call"
@@ -127,18 +127,18 @@ final class McpDataTools {
                                         + " look, use queue_messages.")
                         .accepts("lease_ms", "Milliseconds of the lease. By default the queue's setting.")
                         .accepts("wait_ms", "Milliseconds to wait for a message. By default 0.")
-                        .sending((payload, _) -> payload.put("consumer", "mcp"))
-                        .showing(McpDataFormatters::delivery),
-                queue("queue_ack", "queue.ack", "Acknowledges a received message, which removes it from the queue.")
+                        .withPayloadMapper((payload, _) -> payload.put("consumer", "mcp"))
+                        .withFormatter(McpDataFormatters::delivery),
+                queueTool("queue_ack", "queue.ack", "Acknowledges a received message, which removes it from the queue.")
                         .requires("receipt", RECEIPT)
-                        .hinting(DESTRUCTIVE, IDEMPOTENT),
-                queue(
+                        .withHints(DESTRUCTIVE, IDEMPOTENT),
+                queueTool(
                                 "queue_release",
                                 "queue.nack",
                                 "Returns a received message to the queue. The delivery does not count as an attempt.")
                         .requires("receipt", RECEIPT)
-                        .sending((payload, _) -> payload.put("release", true))
-                        .hinting(IDEMPOTENT));
+                        .withPayloadMapper((payload, _) -> payload.put("release", true))
+                        .withHints(IDEMPOTENT));
     }
 
     private static List<McpTool> rooms() {
@@ -150,22 +150,22 @@ final class McpDataTools {
                                                 "Lists rooms, which are streams of events, with their lengths.")
                                         .accepts("prefix", "The start of their names."),
                                 1)
-                        .showing((result, input) -> page("rooms", result, input)),
-                room("room_create", "stream.create", "Creates a room with the default settings.")
-                        .hinting(IDEMPOTENT),
+                        .withFormatter((result, input) -> page("rooms", result, input)),
+                roomTool("room_create", "stream.create", "Creates a room with the default settings.")
+                        .withHints(IDEMPOTENT),
                 ROOM_READ,
-                room("room_get_event", "stream.get", "Returns one event. Long data comes in parts.")
+                roomTool("room_get_event", "stream.get", "Returns one event. Long data comes in parts.")
                         .requires(integer("event_offset", "The offset of the event in its room, from room_read."))
                         .accepts(integer("offset", OFFSET))
-                        .sending((payload, _) -> payload.set("offset", payload.remove("event_offset")))
-                        .showing((result, input) -> McpDataFormatters.value(result, "data", input, REPEAT)),
-                room("room_publish", "stream.publish", "Appends an event to a room.")
+                        .withPayloadMapper((payload, _) -> payload.set("offset", payload.remove("event_offset")))
+                        .withFormatter((result, input) -> McpDataFormatters.value(result, "data", input, REPEAT)),
+                roomTool("room_publish", "stream.publish", "Appends an event to a room.")
                         .requires("event", "The type of the event, such as order.created.")
                         .accepts(map("data", ANY, "The data of the event."))
                         .accepts(string("text", "Text, instead of data."))
                         .accepts("data_base64", "Binary data, instead of data.")
-                        .sending((payload, _) -> dropUnused(payload, "data", "text", "data_base64"))
-                        .sending((payload, _) -> textAsData(payload)));
+                        .withPayloadMapper((payload, _) -> dropUnused(payload, "data", "text", "data_base64"))
+                        .withPayloadMapper((payload, _) -> textAsData(payload)));
     }
 
     /** A transport imports no command family, so it finds the command by name. */
@@ -173,33 +173,37 @@ final class McpDataTools {
         return McpTool.of(name, CommandCatalogue.get(command), description);
     }
 
-    private static McpTool key(String name, String command, String description) {
+    private static McpTool keyTool(String name, String command, String description) {
         return tool(name, command, description)
                 .requires("key", "The name of the key.")
-                .showing(McpDataFormatters::outcome);
+                .withFormatter(McpDataFormatters::outcome);
     }
 
-    private static McpTool queue(String name, String command, String description) {
+    private static McpTool queueTool(String name, String command, String description) {
         return tool(name, command, description)
                 .requires("queue", "The name of the queue.")
-                .showing(McpDataFormatters::outcome);
+                .withFormatter(McpDataFormatters::outcome);
     }
 
-    private static McpTool room(String name, String command, String description) {
+    private static McpTool roomTool(String name, String command, String description) {
         return tool(name, command, description)
                 .requires("room", "The name of the room.")
-                .showing(McpDataFormatters::outcome);
+                .withFormatter(McpDataFormatters::outcome);
     }
 
     private static McpTool paged(McpTool tool, int factor) {
-        return limited(tool, factor).accepts("cursor", "From the page before.");
+        return withLimit(tool, factor).accepts("cursor", "From the page before.");
     }
 
-    /** @param factor 2 if the rows are only names, of which a tier holds more */
-    private static McpTool limited(McpTool tool, int factor) {
-        return tool.accepts("limit", "Most rows. The tier limits them too.").sending((payload, input) -> {
-            long most = (long) factor * input.tier().rowsMax();
-            payload.put("limit", Math.min(most, payload.path("limit").asLong(most)));
+    /**
+     * Adds a {@code limit} argument that the tier caps.
+     *
+     * @param factor multiplies the tier's row limit; 2 if the rows are only names
+     */
+    private static McpTool withLimit(McpTool tool, int factor) {
+        return tool.accepts("limit", "Most rows. The tier limits them too.").withPayloadMapper((payload, input) -> {
+            long rowsMax = (long) factor * input.tier().rowsMax();
+            payload.put("limit", Math.min(rowsMax, payload.path("limit").asLong(rowsMax)));
         });
     }
 
@@ -207,7 +211,7 @@ final class McpDataTools {
         return McpDataFormatters.list(name, result.path("data"), result.at("/metadata/cursor"), input);
     }
 
-    /** An empty text or object is a value, unless one of its alternatives is given. */
+    /** Removes an empty string or object if one of its alternatives is given. Otherwise the empty value is kept. */
     private static void dropUnused(ObjectNode payload, String name, String... alternatives) {
         JsonNode value = payload.path(name);
         boolean isEmpty = value.isObject() ? value.isEmpty() : "".equals(value.textValue());
@@ -222,7 +226,7 @@ final class McpDataTools {
         }
     }
 
-    /** The command would read an array of small numbers as bytes. */
+    /** Sends an array payload as JSON text, because the command would read an array of small numbers as bytes. */
     private static void asText(ObjectNode payload) {
         if (payload.path("payload").isArray()) {
             payload.put("payload", payload.path("payload").toString());

@@ -8,10 +8,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The tool calls that long-poll for a message, on all event loops; at most as many as the node lets wait. Thread-safe.
+ * The long-polling tool calls of all event loops, so that they can be cancelled. The node's limit on waiting clients
+ * bounds their number. Thread-safe.
  *
- * <p>There are no sessions, so two clients of one account can use the same id. A cancelled call therefore gets the
- * answer of one whose time is over, which is correct for both.
+ * <p>There are no sessions, so two clients of one account can use the same request id. A cancelled call therefore gets
+ * the same response as after a timeout, which is correct for both clients.
  */
 public final class McpLongPollRegistry {
     private record Caller(String account, String user, JsonNode id) {
@@ -22,13 +23,16 @@ public final class McpLongPollRegistry {
 
     private record Wait(Caller caller, CompletableFuture<Void> end) {}
 
-    private final AtomicLong numbers = new AtomicLong();
+    private final AtomicLong sequence = new AtomicLong();
     private final Map<Long, Wait> waiting = new ConcurrentHashMap<>();
 
-    /** The end of a wait. The wait is forgotten when either side completes it. */
+    /**
+     * Registers a long poll. The returned future completes on cancellation; completing it from either side removes the
+     * entry.
+     */
     CompletableFuture<Void> add(ClientIdentity identity, JsonNode id) {
         CompletableFuture<Void> end = new CompletableFuture<>();
-        long number = numbers.incrementAndGet();
+        long number = sequence.incrementAndGet();
         waiting.put(number, new Wait(new Caller(identity, id), end));
         var _ = end.thenRun(() -> waiting.remove(number));
         return end;
@@ -36,9 +40,9 @@ public final class McpLongPollRegistry {
 
     void cancel(ClientIdentity identity, JsonNode id) {
         Caller caller = new Caller(identity, id);
-        for (Wait each : waiting.values()) {
-            if (each.caller().equals(caller)) {
-                each.end().complete(null);
+        for (Wait wait : waiting.values()) {
+            if (wait.caller().equals(caller)) {
+                wait.end().complete(null);
             }
         }
     }

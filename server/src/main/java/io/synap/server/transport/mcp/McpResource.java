@@ -31,32 +31,32 @@ public record McpResource(String template, String name, String description, McpT
     @Nullable
     ObjectNode arguments(String uri) {
         String[] pathAndQuery = uri.split("\\?", 2);
-        String[] given = pathAndQuery[0].split("/", -1);
-        String[] own = template.split("/", -1);
-        if (given.length != own.length) {
+        String[] uriSegments = pathAndQuery[0].split("/", -1);
+        String[] templateSegments = template.split("/", -1);
+        if (uriSegments.length != templateSegments.length) {
             return null;
         }
         ObjectNode arguments = JsonNodeFactory.instance.objectNode();
         for (String pair : pathAndQuery.length == 1 ? new String[0] : pathAndQuery[1].split("&", -1)) {
             String[] parts = pair.split("=", 2);
             if (parts.length == 2) {
-                arguments.put(decoded(parts[0]), decoded(parts[1]));
+                arguments.put(decode(parts[0]), decode(parts[1]));
             }
         }
-        for (int i = 0; i < own.length; i++) {
-            if (own[i].startsWith("{")) {
-                arguments.put(own[i].substring(1, own[i].length() - 1), decoded(given[i]));
-            } else if (!own[i].equals(given[i])) {
+        for (int i = 0; i < templateSegments.length; i++) {
+            if (templateSegments[i].startsWith("{")) {
+                arguments.put(templateSegments[i].substring(1, templateSegments[i].length() - 1), decode(uriSegments[i]));
+            } else if (!templateSegments[i].equals(uriSegments[i])) {
                 return null;
             }
         }
         return arguments;
     }
 
-    private static String decoded(String part) {
+    private static String decode(String part) {
         try {
             return URLDecoder.decode(part.replace("+", "%2B"), StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             throw JsonRpcRequest.invalid("the URI has a % without two hexadecimal digits after it");
         }
     }

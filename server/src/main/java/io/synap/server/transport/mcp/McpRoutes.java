@@ -35,7 +35,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** {@code POST /mcp}: the methods of the protocol. Each request gets one JSON object as its answer. Confined to one event loop. */
+/**
+ * Implements the MCP methods at {@code POST /mcp}. Each request gets one JSON object as its response. Confined to one
+ * event loop.
+ */
 public final class McpRoutes implements SubscriptionTransport {
     private static final Field READ_ONLY = flag("read_only", "Offers only the tools that change nothing.");
     private static final Field TOOL_SET = string(
@@ -43,8 +46,8 @@ public final class McpRoutes implements SubscriptionTransport {
             .oneOf("logs", "data");
     private static final CommandRoute ROUTE = CommandRoute.post("/mcp")
             .query(optional(READ_ONLY, TOOL_SET))
-            .reads(ofValue(mapOf(ANY), "A request or a notification of JSON-RPC 2.0."))
-            .answers(
+            .requestBody(ofValue(mapOf(ANY), "A request or a notification of JSON-RPC 2.0."))
+            .returns(
                     string("jsonrpc", "Always 2.0."),
                     optional(
                             field("id", anyOf(STRING, INTEGER), "The id of the request."),
@@ -63,21 +66,21 @@ public final class McpRoutes implements SubscriptionTransport {
     private final ObjectNode server;
     private final McpSettings settings;
     private final McpToolMetrics metrics;
-    private final McpLongPollRegistry waits;
+    private final McpLongPollRegistry longPolls;
 
     public McpRoutes(
-            Loop loop, String version, McpSettings settings, McpToolMetrics metrics, McpLongPollRegistry waits) {
+            Loop loop, String version, McpSettings settings, McpToolMetrics metrics, McpLongPollRegistry longPolls) {
         this.loop = loop;
         this.server = object().put("name", "synap").put("version", version);
         this.settings = settings;
         this.metrics = metrics;
-        this.waits = waits;
+        this.longPolls = longPolls;
     }
 
     @Override
-    public List<HttpRoute> joinedWith(List<HttpRoute> routes, List<SubscriptionRoute> paths) {
-        HttpRoute own = new HttpRoute("server.mcp", ROUTE, this::handle);
-        return Stream.concat(routes.stream(), Stream.of(own)).toList();
+    public List<HttpRoute> mergeRoutes(List<HttpRoute> routes, List<SubscriptionRoute> subscriptionRoutes) {
+        HttpRoute mcpRoute = new HttpRoute("server.mcp", ROUTE, this::handle);
+        return Stream.concat(routes.stream(), Stream.of(mcpRoute)).toList();
     }
 
     @Override
@@ -93,7 +96,7 @@ public final class McpRoutes implements SubscriptionTransport {
             JsonRpcRequest request = JsonRpcRequest.read(message, exchange::header, server);
             if (request.isNotification()) {
                 if (request.method().equals("notifications/cancelled")) {
-                    waits.cancel(exchange.identity(), request.params().path("requestId"));
+                    longPolls.cancel(exchange.identity(), request.params().path("requestId"));
                 }
                 exchange.status(202);
             } else if (request.method().equals("tools/call")) {
@@ -101,24 +104,24 @@ public final class McpRoutes implements SubscriptionTransport {
             } else if (request.method().equals("resources/read")) {
                 readResource(exchange, request, offered);
             } else {
-                exchange.out().raw(request.response(answer(request, offered.and(tool -> mayUse(exchange, tool)))));
+                exchange.out().raw(request.response(handleMetadataRequest(request, offered.and(tool -> mayUse(exchange, tool)))));
             }
-        } catch (JsonRpcException wrong) {
-            exchange.status(wrong.status())
+        } catch (JsonRpcException e) {
+            exchange.status(e.status())
                     .out()
-                    .raw(wrong.response(JsonRpcRequest.idOf(message)).toString().getBytes(UTF_8));
+                    .raw(e.response(JsonRpcRequest.idOf(message)).toString().getBytes(UTF_8));
         }
     }
 
     private static JsonNode parse(HttpServerExchange exchange) {
         try {
             return exchange.json();
-        } catch (SynapException malformed) {
-            throw new JsonRpcException(400, JsonRpcException.PARSE_ERROR, String.valueOf(malformed.getMessage()));
+        } catch (SynapException e) {
+            throw new JsonRpcException(400, JsonRpcException.PARSE_ERROR, String.valueOf(e.getMessage()));
         }
     }
 
-    /** The tools that the options in the URL leave. */
+    /** Returns the tool filter that the URL's query options select. */
     private static Predicate<McpTool> offered(HttpServerExchange exchange) {
         boolean readOnly = exchange.query().flag(READ_ONLY);
         Predicate<McpTool> chosen = switch (exchange.query().textOrNull(TOOL_SET)) {
@@ -135,16 +138,16 @@ public final class McpRoutes implements SubscriptionTransport {
         CommandSpec command = tool.command();
         return (settings.logsEnabled() || command.family() != CommandFamily.LOGS)
                 && (loop.node().role() != ReplicationRole.REPLICA || !command.writes())
-                && AccessControl.admits(command, exchange.identity());
+                && AccessControl.isPermitted(command, exchange.identity());
     }
 
-    private ObjectNode answer(JsonRpcRequest request, Predicate<McpTool> usable) {
+    private ObjectNode handleMetadataRequest(JsonRpcRequest request, Predicate<McpTool> usable) {
         Stream<McpResource> resources =
-                settings.catalogue().get().resources().stream().filter(each -> usable.test(each.tool()));
+                settings.catalogue().get().resources().stream().filter(resource -> usable.test(resource.tool()));
         return switch (request.method()) {
             case "server/discover" ->
                 request.cacheable(
-                        introduction().putPOJO("supportedVersions", JsonRpcRequest.REVISIONS), LISTS_CACHED_MILLIS);
+                        serverDescription().putPOJO("supportedVersions", JsonRpcRequest.REVISIONS), LISTS_CACHED_MILLIS);
             case "tools/list" ->
                 list(
                         request,
@@ -156,7 +159,7 @@ public final class McpRoutes implements SubscriptionTransport {
                 list(
                         request,
                         "resources",
-                        resources.filter(each -> !each.isTemplate()).map(McpResource::definition));
+                        resources.filter(resource -> !resource.isTemplate()).map(McpResource::definition));
             case "resources/templates/list" ->
                 list(
                         request,
@@ -170,13 +173,13 @@ public final class McpRoutes implements SubscriptionTransport {
 
     private ObjectNode initialize(JsonRpcRequest request) {
         List<String> revisions = JsonRpcRequest.WITH_HANDSHAKE;
-        String wanted = request.text("protocolVersion");
-        return introduction()
-                .put("protocolVersion", revisions.contains(wanted) ? wanted : revisions.getFirst())
+        String requested = request.text("protocolVersion");
+        return serverDescription()
+                .put("protocolVersion", revisions.contains(requested) ? requested : revisions.getFirst())
                 .set("serverInfo", server);
     }
 
-    private static ObjectNode introduction() {
+    private static ObjectNode serverDescription() {
         ObjectNode result = object().put("instructions", INSTRUCTIONS);
         result.putObject("capabilities").<ObjectNode>set("tools", object()).set("resources", object());
         return result;
@@ -195,7 +198,7 @@ public final class McpRoutes implements SubscriptionTransport {
     private void callTool(HttpServerExchange exchange, JsonRpcRequest request, Predicate<McpTool> offered) {
         String name = request.text("name");
         McpTool tool = settings.catalogue().get().tools().stream()
-                .filter(each -> each.name().equals(name))
+                .filter(candidate -> candidate.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
                         JsonRpcRequest.invalid("no tool '" + JsonObjectReader.shorten(name) + "'; see tools/list"));
@@ -208,7 +211,7 @@ public final class McpRoutes implements SubscriptionTransport {
         }
         // The exchange must not keep the whole request while its reply waits for a commit.
         JsonNode id = request.id();
-        exchange.endsWaitsAt(() -> waits.add(exchange.identity(), id));
+        exchange.setEarlyEndSignals(() -> longPolls.add(exchange.identity(), id));
         new McpToolCall(exchange, request, tool, metrics, settings)
                 .start(loop.commands(), arguments.isObject() ? arguments : object());
     }
@@ -218,10 +221,10 @@ public final class McpRoutes implements SubscriptionTransport {
         if (uri.length() > McpResource.URI_CHARS_MAX) {
             throw JsonRpcRequest.invalid("a URI has at most " + McpResource.URI_CHARS_MAX + " characters");
         }
-        for (McpResource each : settings.catalogue().get().resources()) {
-            ObjectNode arguments = offered.test(each.tool()) ? each.arguments(uri) : null;
+        for (McpResource resource : settings.catalogue().get().resources()) {
+            ObjectNode arguments = offered.test(resource.tool()) ? resource.arguments(uri) : null;
             if (arguments != null) {
-                new McpToolCall(exchange, request, each.tool(), metrics, settings).start(loop.commands(), arguments);
+                new McpToolCall(exchange, request, resource.tool(), metrics, settings).start(loop.commands(), arguments);
                 return;
             }
         }

@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 /**
  * The configuration of the MCP tools. Immutable.
  *
- * @param publicUrl the start of links, without a slash at its end; empty for the address of each request
- * @param catalogue is not called before the first request, so that the start does not load the tools
+ * @param publicUrl the base URL of links, without a trailing slash; empty to use each request's address
+ * @param catalogue called lazily, so that startup does not load the tools
  */
 public record McpSettings(
         boolean logsEnabled, String publicUrl, RedactionSettings redaction, Supplier<McpToolCatalogue> catalogue) {}

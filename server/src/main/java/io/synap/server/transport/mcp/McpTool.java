@@ -13,15 +13,16 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * A tool: one command of the catalogue, with the arguments that a model sees and the way in which its result is shown. Immutable.
+ * An MCP tool: one command of the catalogue, with the arguments that a model sees and a formatter for its result.
+ * Immutable.
  *
- * <p>The command decides who may use the tool, how it counts in a quota, and whether it is read-only. Every tool takes {@code
- * tier}; the command gets it if it takes it too.
+ * <p>The command determines who may use the tool, how it counts in a quota, and whether it is read-only. Every tool
+ * takes {@code tier}, the detail level, which is passed to the command if the command declares it.
  *
  * @param name letters and underscores, which all assistants accept
- * @param payload changes a copy of the arguments into the payload of the command. It runs on the event loop
- * @param presenter turns the command's result into what the model reads, within the budget of the tier. It runs on a worker
- *     thread, and throws a {@code SynapException} for an error
+ * @param payloadMapper turns a copy of the arguments into the command's payload. It runs on the event loop
+ * @param formatter turns the command's result into the model's input, within the tier's token budget. It runs on a
+ *     worker thread, and throws a {@code SynapException} for an error
  */
 public record McpTool(
         String name,
@@ -29,8 +30,8 @@ public record McpTool(
         String description,
         List<McpToolArgument> arguments,
         Set<Hint> hints,
-        BiConsumer<ObjectNode, McpToolInput> payload,
-        BiFunction<JsonNode, McpToolInput, ObjectNode> presenter) {
+        BiConsumer<ObjectNode, McpToolInput> payloadMapper,
+        BiFunction<JsonNode, McpToolInput, ObjectNode> formatter) {
 
     /** A tool annotation, for clients to check before a model's call. */
     public enum Hint {
@@ -42,9 +43,12 @@ public record McpTool(
         OPEN_WORLD
     }
 
-    /** A tool that passes its arguments on. A command that takes {@code tier} fits its result itself. */
+    /**
+     * Creates a tool that passes its arguments to the command unchanged. A command that takes {@code tier} applies the
+     * token budget itself.
+     */
     public static McpTool of(String name, CommandSpec spec, String description) {
-        boolean fitsItself = spec.takes().names().contains(McpToolArgument.TIER.name());
+        boolean appliesOwnBudget = spec.argumentSchema().names().contains(McpToolArgument.TIER.name());
         return new McpTool(
                 name,
                 spec,
@@ -52,12 +56,12 @@ public record McpTool(
                 List.of(McpToolArgument.TIER),
                 Set.of(),
                 (_, _) -> {},
-                (result, input) -> fitsItself ? (ObjectNode) result : input.fitToBudget((ObjectNode) result));
+                (result, input) -> appliesOwnBudget ? (ObjectNode) result : input.fitToBudget((ObjectNode) result));
     }
 
     /** Requires an argument of the command, with its type and its choices. The description is written for a model. */
-    public McpTool requires(String argument, String about) {
-        return requires(declared(argument, about));
+    public McpTool requires(String argument, String argumentDescription) {
+        return requires(declared(argument, argumentDescription));
     }
 
     /** Requires an argument that the command does not declare in this form. See {@link McpToolArgument} for the types. */
@@ -66,50 +70,51 @@ public record McpTool(
                         arguments.stream().limit(arguments.size() - 1L),
                         Stream.of(McpToolArgument.of(field), McpToolArgument.TIER))
                 .toList();
-        return new McpTool(name, command, description, all, hints, payload, presenter);
+        return new McpTool(name, command, description, all, hints, payloadMapper, formatter);
     }
 
-    /** As {@link #requires(String, String)}, for an optional argument. */
-    public McpTool accepts(String argument, String about) {
-        return accepts(declared(argument, about));
+    /** Like {@link #requires(String, String)}, for an optional argument. */
+    public McpTool accepts(String argument, String argumentDescription) {
+        return accepts(declared(argument, argumentDescription));
     }
 
     public McpTool accepts(Field field) {
         return requires(field.optional());
     }
 
-    private Field declared(String argument, String about) {
+    private Field declared(String argument, String argumentDescription) {
         for (Field field : command.arguments("").fields()) {
             if (field.name().equals(argument)) {
-                return Field.field(argument, field.type(), about);
+                return Field.field(argument, field.type(), argumentDescription);
             }
         }
         throw new IllegalArgumentException(command + " has no argument " + argument);
     }
 
-    public McpTool hinting(Hint... all) {
-        return new McpTool(name, command, description, arguments, Set.of(all), payload, presenter);
+    public McpTool withHints(Hint... all) {
+        return new McpTool(name, command, description, arguments, Set.of(all), payloadMapper, formatter);
     }
 
-    public McpTool sending(BiConsumer<ObjectNode, McpToolInput> change) {
-        return new McpTool(name, command, description, arguments, hints, payload.andThen(change), presenter);
+    /** Returns a copy that runs this mapper after the existing payload mappers. */
+    public McpTool withPayloadMapper(BiConsumer<ObjectNode, McpToolInput> mapper) {
+        return new McpTool(name, command, description, arguments, hints, payloadMapper.andThen(mapper), formatter);
     }
 
-    public McpTool showing(BiFunction<JsonNode, McpToolInput, ObjectNode> show) {
-        return new McpTool(name, command, description, arguments, hints, payload, show);
+    public McpTool withFormatter(BiFunction<JsonNode, McpToolInput, ObjectNode> resultFormatter) {
+        return new McpTool(name, command, description, arguments, hints, payloadMapper, resultFormatter);
     }
 
-    /** Its entry in {@code tools/list}. */
+    /** Returns this tool's entry in {@code tools/list}. */
     ObjectNode definition() {
         ObjectNode tool =
                 JsonNodeFactory.instance.objectNode().put("name", name).put("description", description);
         ObjectNode schema = tool.putObject("inputSchema").put("type", "object");
         ObjectNode properties = schema.putObject("properties");
         ArrayNode required = schema.put("additionalProperties", false).putArray("required");
-        for (McpToolArgument each : arguments) {
-            properties.set(each.name(), each.schema());
-            if (each.required()) {
-                required.add(each.name());
+        for (McpToolArgument argument : arguments) {
+            properties.set(argument.name(), argument.schema());
+            if (argument.required()) {
+                required.add(argument.name());
             }
         }
         tool.putObject("annotations")

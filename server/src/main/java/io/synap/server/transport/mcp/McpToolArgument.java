@@ -21,9 +21,9 @@ import java.util.Set;
 /**
  * An argument of an MCP tool. Immutable.
  *
- * @param type that of JSON Schema. An {@code array} holds strings. {@code any} is declared as a string, and also takes
- *     what a client has parsed because it looks like JSON
- * @param choices the allowed strings; empty for all
+ * @param type the JSON Schema type. An {@code array} holds strings. {@code any} is declared as a string, but also
+ *     accepts values that a client has parsed because they look like JSON
+ * @param choices the allowed strings; empty to allow all
  */
 record McpToolArgument(String name, String type, boolean required, String description, List<String> choices) {
     static final McpToolArgument TIER = new McpToolArgument(
@@ -37,7 +37,7 @@ record McpToolArgument(String name, String type, boolean required, String descri
                             OutputDetailLevel.FULL.tokensMax()),
             OutputDetailLevel.TEXTS);
 
-    /** The numbers for which 0 is no valid value. */
+    /** The numeric arguments for which 0 is invalid. */
     private static final Set<String> POSITIVE = Set.of("limit", "ttl", "lease_ms", "lag_ms");
 
     static McpToolArgument of(Field field) {
@@ -46,24 +46,27 @@ record McpToolArgument(String name, String type, boolean required, String descri
                 field.name(), field.type().kind(), field.required(), field.description(), field.choices());
     }
 
-    /** Several providers of models refuse a schema without exactly one type, or an array without {@code items}. */
+    /**
+     * Returns the JSON Schema. Several model providers refuse a schema without exactly one type, or an array without
+     * {@code items}.
+     */
     ObjectNode schema() {
         ObjectNode schema = JsonNodeFactory.instance.objectNode().put("type", type.equals("any") ? "string" : type);
         if (type.equals("array")) {
             schema.putObject("items").put("type", "string");
         }
-        choices.forEach(each -> schema.withArrayProperty("enum").add(each));
+        choices.forEach(choice -> schema.withArrayProperty("enum").add(choice));
         return schema.put("description", description);
     }
 
     /** Models and proxies send null, an empty string or 0 for an argument that they do not use. */
-    boolean isAbsent(JsonNode given) {
+    boolean isAbsent(JsonNode input) {
         boolean isUnused = !required
                 && !type.equals("any")
-                && given.isTextual()
-                && given.textValue().isEmpty();
-        boolean isZero = POSITIVE.contains(name) && given.asText().matches("0(\\.0)?");
-        return given.isMissingNode() || given.isNull() || isUnused || isZero;
+                && input.isTextual()
+                && input.textValue().isEmpty();
+        boolean isZero = POSITIVE.contains(name) && input.asText().matches("0(\\.0)?");
+        return input.isMissingNode() || input.isNull() || isUnused || isZero;
     }
 
     /**
@@ -72,15 +75,15 @@ record McpToolArgument(String name, String type, boolean required, String descri
      *
      * @throws SynapException INVALID_ARGUMENT
      */
-    JsonNode checked(JsonNode given) {
-        String text = choices.isEmpty() ? given.asText() : given.asText().toLowerCase(Locale.ROOT);
+    JsonNode validate(JsonNode input) {
+        String text = choices.isEmpty() ? input.asText() : input.asText().toLowerCase(Locale.ROOT);
         JsonNode value = switch (type) {
             case "integer" ->
-                text.matches("-?\\d{1,18}(\\.0)?") ? LongNode.valueOf(Long.parseLong(text.replace(".0", ""))) : given;
-            case "boolean" -> text.matches("true|false") ? BooleanNode.valueOf(text.equals("true")) : given;
-            case "string" -> given.isIntegralNumber() || given.isTextual() ? TextNode.valueOf(text) : given;
-            case "array", "object" -> given.isTextual() ? parsed(given) : given;
-            default -> given;
+                text.matches("-?\\d{1,18}(\\.0)?") ? LongNode.valueOf(Long.parseLong(text.replace(".0", ""))) : input;
+            case "boolean" -> text.matches("true|false") ? BooleanNode.valueOf(text.equals("true")) : input;
+            case "string" -> input.isIntegralNumber() || input.isTextual() ? TextNode.valueOf(text) : input;
+            case "array", "object" -> input.isTextual() ? parseEmbeddedJson(input) : input;
+            default -> input;
         };
         boolean valid = switch (type) {
             case "string" -> value.isTextual() && (choices.isEmpty() || choices.contains(text));
@@ -98,20 +101,20 @@ record McpToolArgument(String name, String type, boolean required, String descri
         return value;
     }
 
-    /** The heap that {@link #checked} needs to parse a string. */
-    long embeddedJsonBytes(JsonNode given) {
-        boolean isParsed = given.isTextual() && (type.equals("array") || type.equals("object"));
-        return isParsed ? JsonHeapEstimate.bytesOf(given.textValue().getBytes(StandardCharsets.UTF_8)) : 0;
+    /** Estimates the heap that {@link #validate} needs to parse JSON embedded in a string. */
+    long embeddedJsonBytes(JsonNode input) {
+        boolean isParsed = input.isTextual() && (type.equals("array") || type.equals("object"));
+        return isParsed ? JsonHeapEstimate.bytesOf(input.textValue().getBytes(StandardCharsets.UTF_8)) : 0;
     }
 
     /** The JSON in a string; the string itself if it has none. */
-    private static JsonNode parsed(JsonNode text) {
+    private static JsonNode parseEmbeddedJson(JsonNode text) {
         try {
             return McpToolCall.RESULTS
                     .reader()
                     .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .readTree(text.textValue());
-        } catch (JsonProcessingException other) {
+        } catch (JsonProcessingException e) {
             return text;
         }
     }

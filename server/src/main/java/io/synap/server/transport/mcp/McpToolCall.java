@@ -29,10 +29,10 @@ final class McpToolCall extends ResultTransformingCall {
     private static final String META = "io.synap/";
     private static final int ERROR_TOKENS_MAX = 500;
 
-    /** More than any tier shows of a page, unless it cuts the rows. */
+    /** The page size limit. It exceeds what any tier can show without truncating rows. */
     private static final int PAGE_BYTES_MAX = 256 * 1024;
 
-    /** It reads all that clients can store, and keeps the digits of numbers. */
+    /** The parser of results. It accepts any value that clients can store, and preserves the digits of numbers. */
     static final ObjectMapper RESULTS = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
                             .maxNameLength(Integer.MAX_VALUE)
@@ -64,38 +64,41 @@ final class McpToolCall extends ResultTransformingCall {
         this.input = new McpToolInput(object(), OutputDetailLevel.STANDARD, url, settings.redaction());
     }
 
-    /** Every error from here on becomes a result of the tool, so that the model reads it. */
-    void start(CommandExecutor commands, JsonNode given) {
-        answerExchange();
-        ObjectNode arguments = checked(given);
+    /**
+     * Validates the arguments and executes the command. Every error from here on becomes a tool result, so that the
+     * model can read it.
+     */
+    void start(CommandExecutor commands, JsonNode rawArguments) {
+        attachToExchange();
+        ObjectNode arguments = validate(rawArguments);
         JsonNode tier = arguments.remove(McpToolArgument.TIER.name());
         input = new McpToolInput(
                 arguments,
                 tier == null ? OutputDetailLevel.STANDARD : OutputDetailLevel.of(tier.asText()),
                 input.serverUrl(),
                 input.redaction());
-        ObjectNode sent = object().setAll(arguments);
-        if (tool.command().takes().names().contains(McpToolArgument.TIER.name())) {
-            sent.put(McpToolArgument.TIER.name(), input.tier().text());
+        ObjectNode commandPayload = object().setAll(arguments);
+        if (tool.command().argumentSchema().names().contains(McpToolArgument.TIER.name())) {
+            commandPayload.put(McpToolArgument.TIER.name(), input.tier().text());
         }
-        tool.payload().accept(sent, input);
-        payload = JsonObjectReader.of(sent);
+        tool.payloadMapper().accept(commandPayload, input);
+        payload = JsonObjectReader.of(commandPayload);
         commands.execute(exchange, tool.command().name(), null, this);
     }
 
-    private ObjectNode checked(JsonNode given) {
-        JsonObjectReader.of(given)
-                .only(tool.arguments().stream().map(McpToolArgument::name).collect(Collectors.toSet()));
+    private ObjectNode validate(JsonNode rawArguments) {
+        JsonObjectReader.of(rawArguments)
+                .allowOnly(tool.arguments().stream().map(McpToolArgument::name).collect(Collectors.toSet()));
         reserveEmbeddedJson(tool.arguments().stream()
-                .mapToLong(each -> each.embeddedJsonBytes(given.path(each.name())))
+                .mapToLong(argument -> argument.embeddedJsonBytes(rawArguments.path(argument.name())))
                 .sum());
         ObjectNode arguments = object();
-        for (McpToolArgument each : tool.arguments()) {
-            JsonNode value = given.path(each.name());
-            if (!each.isAbsent(value)) {
-                arguments.set(each.name(), each.checked(value));
-            } else if (each.required()) {
-                throw JsonObjectReader.invalid("'" + each.name() + "' is missing: " + each.description());
+        for (McpToolArgument argument : tool.arguments()) {
+            JsonNode value = rawArguments.path(argument.name());
+            if (!argument.isAbsent(value)) {
+                arguments.set(argument.name(), argument.validate(value));
+            } else if (argument.required()) {
+                throw JsonObjectReader.invalid("'" + argument.name() + "' is missing: " + argument.description());
             }
         }
         return arguments;
@@ -113,29 +116,29 @@ final class McpToolCall extends ResultTransformingCall {
 
     /** Copies only the part of a large value that the result can show; see {@link McpValueChunk}. */
     @Override
-    public void stream(LargeValueBody large) {
+    public void stream(LargeValueBody body) {
         try {
-            int length = large.value().length();
+            int length = body.value().length();
             int from = Math.clamp(input.arguments().path("offset").asLong(), 0, length);
             int count = Math.min(length - from, McpValueChunk.bytesMax(input.tier()));
             NativeByteString part = new NativeByteString();
-            large.value().copy(from, count, part.reserve(count));
-            large.frame().before(out(), false);
+            body.value().copy(from, count, part.reserve(count));
+            body.frame().before(out(), false);
             out().base64(part.toArray()).name(McpValueChunk.WHOLE_LENGTH).number(length);
-            large.frame().after(out(), false);
+            body.frame().after(out(), false);
         } finally {
-            large.close();
+            body.close();
         }
     }
 
     @Override
     protected byte[] rewrite(byte[] result) {
-        ObjectNode shown = tool.presenter().apply(parse(result), input);
-        // Twice, because the digits of the number count too.
-        for (int i = 0; i < 2 && shown.has("tokens"); i++) {
-            shown.put("tokens", LlmTokenEstimator.count(shown.toString()));
+        ObjectNode formatted = tool.formatter().apply(parse(result), input);
+        // Counts twice, because the digits of the token count are tokens too.
+        for (int i = 0; i < 2 && formatted.has("tokens"); i++) {
+            formatted.put("tokens", LlmTokenEstimator.count(formatted.toString()));
         }
-        String text = shown.toString();
+        String text = formatted.toString();
         if (LlmTokenEstimator.count(text) > input.tier().tokensMax()) {
             throw JsonObjectReader.invalid(
                     "the result does not fit into the tier " + input.tier().text() + "; use a higher tier");
@@ -146,15 +149,15 @@ final class McpToolCall extends ResultTransformingCall {
     private static JsonNode parse(byte[] result) {
         try {
             return RESULTS.readTree(result);
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     @Override
     protected void writeError(ErrorCode code, String detail) {
         String hint = code.hint();
-        String text = code.name() + ": " + LlmTokenEstimator.cut(detail, ERROR_TOKENS_MAX)
+        String text = code.name() + ": " + LlmTokenEstimator.truncate(detail, ERROR_TOKENS_MAX)
                 + (hint.isEmpty() ? "" : "\n" + hint);
         out().raw(isResource() ? resourceError(code, text) : response(text, true));
     }
@@ -164,7 +167,7 @@ final class McpToolCall extends ResultTransformingCall {
     }
 
     private byte[] resourceError(ErrorCode code, String text) {
-        var _ = count(text, true);
+        var _ = recordTokens(text, true);
         JsonRpcException error = code.httpStatus() == 404
                 ? request.unknownResource(request.text("uri"), text)
                 : new JsonRpcException(
@@ -188,13 +191,13 @@ final class McpToolCall extends ResultTransformingCall {
             result.put("isError", failed);
         }
         result.putObject("_meta")
-                .put(META + "tokens", count(text, failed))
+                .put(META + "tokens", recordTokens(text, failed))
                 .put(META + "tier", input.tier().text())
                 .put(META + "budget", input.tier().tokensMax());
         return request.response(result);
     }
 
-    private int count(String text, boolean failed) {
+    private int recordTokens(String text, boolean failed) {
         int tokens = LlmTokenEstimator.count(text);
         metrics.record(tool.name(), input.tier().text(), failed, tokens);
         return tokens;

@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 
 /** Tools and resources, in the order of their lists. Immutable. */
 public record McpToolCatalogue(List<McpTool> tools, List<McpResource> resources) {
-    /** These, followed by the tools for the server's data. */
+    /** Returns this catalogue followed by the tools and resources for keys, queues and rooms. */
     public McpToolCatalogue withDataTools() {
         return new McpToolCatalogue(
                 Stream.concat(tools.stream(), McpDataTools.ALL.stream()).toList(),

@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the calls of MCP tools and their tokens. The labels are the server's own names, so they are few. Thread-safe. */
+/**
+ * Counts the calls of MCP tools and their tokens. Label cardinality is low, because the server defines all label
+ * values. Thread-safe.
+ */
 public final class McpToolMetrics implements MetricSource {
     private record Labels(String tool, String tier, boolean failed) {}
 
@@ -15,10 +18,10 @@ public final class McpToolMetrics implements MetricSource {
     private final Map<Labels, Sums> sums = new ConcurrentHashMap<>();
 
     void record(String tool, String tier, boolean failed, int tokens) {
-        Sums own =
+        Sums counters =
                 sums.computeIfAbsent(new Labels(tool, tier, failed), _ -> new Sums(new LongAdder(), new LongAdder()));
-        own.calls().increment();
-        own.tokens().add(tokens);
+        counters.calls().increment();
+        counters.tokens().add(tokens);
     }
 
     @Override
@@ -26,12 +29,12 @@ public final class McpToolMetrics implements MetricSource {
         families.counter(
                 "mcp_tool_calls_total",
                 "Calls of MCP tools, and reads of their resources.",
-                points -> sums.forEach((labels, own) -> points.add(
-                        own.calls().sum(), "tool", labels.tool(), "status", labels.failed() ? "error" : "success")));
+                points -> sums.forEach((labels, counters) -> points.add(
+                        counters.calls().sum(), "tool", labels.tool(), "status", labels.failed() ? "error" : "success")));
         families.counter(
                 "mcp_tool_tokens_total",
                 "Estimated tokens in the results of MCP tools.",
                 points -> sums.forEach(
-                        (labels, own) -> points.add(own.tokens().sum(), "tool", labels.tool(), "tier", labels.tier())));
+                        (labels, counters) -> points.add(counters.tokens().sum(), "tool", labels.tool(), "tier", labels.tier())));
     }
 }

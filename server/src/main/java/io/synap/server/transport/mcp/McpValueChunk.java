@@ -14,14 +14,14 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The bytes of a value, a payload or an event's data, from the argument {@code offset} on. A result shows as many as its budget
- * holds, as text or as base64, and says where the next part starts. Confined to one thread.
+ * A chunk of a value, a payload or an event's data, starting at the argument {@code offset}. A result shows as many
+ * bytes as its token budget allows, as text or as base64, and the offset of the next chunk. Confined to one thread.
  */
 final class McpValueChunk {
     /** A result has this member if it holds only the part of a large value that starts at {@code offset}. */
     static final String WHOLE_LENGTH = "whole_length";
 
-    /** No text has more bytes for each token. */
+    /** The upper bound of bytes per token. */
     private static final int TOKEN_BYTES_MAX = 6;
 
     private static final String BASE64 = "_base64";
@@ -32,8 +32,8 @@ final class McpValueChunk {
     /** The offset of the first of {@link #bytes}. */
     private final int start;
 
-    /** Of the whole value. */
-    private final int length;
+    /** The length of the whole value, in bytes. */
+    private final int totalLength;
 
     static int bytesMax(OutputDetailLevel tier) {
         return TOKEN_BYTES_MAX * tier.tokensMax();
@@ -47,9 +47,9 @@ final class McpValueChunk {
                 ? Base64.getDecoder().decode(result.path(field + BASE64).asText())
                 : (plain.isContainerNode() ? plain.toString() : plain.asText("")).getBytes(UTF_8);
         long offset = input.arguments().path("offset").asLong();
-        length = result.path(WHOLE_LENGTH).asInt(all.length);
-        if (offset < 0 || offset > length) {
-            throw JsonObjectReader.invalid("'offset' must be from 0 to " + length + ", the length in bytes");
+        totalLength = result.path(WHOLE_LENGTH).asInt(all.length);
+        if (offset < 0 || offset > totalLength) {
+            throw JsonObjectReader.invalid("'offset' must be from 0 to " + totalLength + ", the length in bytes");
         }
         int from = result.has(WHOLE_LENGTH) ? 0 : (int) offset;
         result.remove(List.of(field, field + BASE64, WHOLE_LENGTH, "encoding", "payload_length"));
@@ -58,35 +58,36 @@ final class McpValueChunk {
     }
 
     /**
-     * Adds the longest part that fits to a portion.
+     * Returns a copy of the result with the longest chunk that fits the budget, found by binary search.
      *
-     * @param more how to read the rest, up to its offset
+     * @param continuationHint the start of the sentence that tells the model how to read the rest; the offset is
+     *     appended
      */
-    ObjectNode addTo(ObjectNode portion, OutputDetailLevel tier, String more) {
+    ObjectNode addTo(ObjectNode result, OutputDetailLevel tier, String continuationHint) {
         boolean isText = isText();
-        int fits = 0;
-        int most = bytes.length;
-        // The whole value needs no note about its rest, so it can fit although a shorter part does not.
-        for (int count = most; fits < most; count = (fits + most + 1) / 2) {
-            if (LlmTokenEstimator.count(with(portion, count, isText, more).toString()) < tier.tokensMax()) {
-                fits = count;
+        int low = 0;
+        int high = bytes.length;
+        // Tries the whole value first: it needs no continuation hint, so it can fit although a shorter chunk does not.
+        for (int count = high; low < high; count = (low + high + 1) / 2) {
+            if (LlmTokenEstimator.count(withChunk(result, count, isText, continuationHint).toString()) < tier.tokensMax()) {
+                low = count;
             } else {
-                most = count - 1;
+                high = count - 1;
             }
         }
-        return with(portion, fits, isText, more);
+        return withChunk(result, low, isText, continuationHint);
     }
 
     private boolean isText() {
-        boolean isEnd = start + bytes.length == length;
+        boolean isEnd = start + bytes.length == totalLength;
         return !UTF_8.newDecoder()
                 .decode(ByteBuffer.wrap(bytes), CharBuffer.allocate(bytes.length), isEnd)
                 .isError();
     }
 
-    private ObjectNode with(ObjectNode portion, int count, boolean isText, String more) {
-        ObjectNode json = portion.deepCopy();
-        ObjectNode data = json.withObjectProperty("data").put("bytes", length);
+    private ObjectNode withChunk(ObjectNode result, int count, boolean isText, String continuationHint) {
+        ObjectNode json = result.deepCopy();
+        ObjectNode data = json.withObjectProperty("data").put("bytes", totalLength);
         ByteBuffer part = ByteBuffer.wrap(bytes, 0, count);
         if (isText) {
             // The decoder stops before a character that is incomplete.
@@ -97,9 +98,9 @@ final class McpValueChunk {
             data.put(field + BASE64, Base64.getEncoder().encodeToString(Arrays.copyOf(bytes, count)));
         }
         int next = start + (isText ? part.position() : count);
-        if (next < length) {
+        if (next < totalLength) {
             json.put("next_offset", next)
-                    .put("more", "The " + field + " is cut. " + more + " offset " + next + " for the rest.");
+                    .put("more", "The " + field + " is cut. " + continuationHint + " offset " + next + " for the rest.");
         }
         return json;
     }

@@ -24,8 +24,8 @@ public final class AclLog {
     private final SequencedMap<Refusal, Entry> oldestFirst = new LinkedHashMap<>();
     private long nextId;
 
-    /** Notes a command that failed with NO_PERMISSION. */
-    void refused(RespConnection connection, String command, boolean inScript, SynapException error) {
+    /** Records a command that failed with NO_PERMISSION. */
+    void recordRefusal(RespConnection connection, String command, boolean inScript, SynapException error) {
         String reason = "command";
         String object = command;
         if (error instanceof MissingGrantException missing && !missing.name().isEmpty()) {
@@ -34,11 +34,11 @@ public final class AclLog {
         }
         RespClientState client = connection.client();
         String context = inScript ? "lua" : client.transaction() != null ? "multi" : "toplevel";
-        add(connection, new Refusal(reason, context, object, TextTruncation.cut(client.user(), TEXT_CHARS_MAX)));
+        add(connection, new Refusal(reason, context, object, TextTruncation.truncate(client.user(), TEXT_CHARS_MAX)));
     }
 
     public void loginFailed(RespConnection connection, String user) {
-        add(connection, new Refusal("auth", "toplevel", "AUTH", TextTruncation.cut(user, TEXT_CHARS_MAX)));
+        add(connection, new Refusal("auth", "toplevel", "AUTH", TextTruncation.truncate(user, TEXT_CHARS_MAX)));
     }
 
     private void add(RespConnection connection, Refusal refusal) {
@@ -50,12 +50,12 @@ public final class AclLog {
     }
 
     private synchronized void add(Refusal refusal, long now, String client) {
-        Entry before = oldestFirst.get(refusal);
+        Entry previous = oldestFirst.get(refusal);
         oldestFirst.putLast(
                 refusal,
-                before == null
+                previous == null
                         ? new Entry(refusal, nextId++, 1, now, now, client)
-                        : new Entry(refusal, before.id(), before.count() + 1, before.firstMillis(), now, client));
+                        : new Entry(refusal, previous.id(), previous.count() + 1, previous.firstMillis(), now, client));
         if (oldestFirst.size() > ENTRIES_MAX) {
             var _ = oldestFirst.pollFirstEntry();
         }
@@ -84,7 +84,7 @@ public final class AclLog {
             reply.bulk("username");
             reply.bulk(refusal.user().getBytes(StandardCharsets.UTF_8));
             reply.bulk("age-seconds");
-            reply.real(Math.max(0, nowMillis - entry.lastMillis()) / 1000.0);
+            reply.doubleValue(Math.max(0, nowMillis - entry.lastMillis()) / 1000.0);
             reply.field("client-info", entry.client());
             reply.field("entry-id", entry.id());
             reply.field("timestamp-created", entry.firstMillis());

@@ -31,15 +31,18 @@ public final class AtomicCommandExecutor {
     /** Commands without keys that use no shard. */
     private static final Set<String> WITHOUT_SHARDS = Set.of("PING", "ECHO", "SELECT", "TIME", "UNWATCH", "ASKING");
 
-    /** The writes with which a script can put back what it has removed, after one of its reads has failed. */
-    private static final Set<String> PUTS_BACK = Set.of("LPUSH", "RPUSH", "SADD", "ZADD", "QPUBLISH", "QNACK");
+    /**
+     * The writes that a script may still execute after one of its reads has failed, so that it can restore elements
+     * that it has removed.
+     */
+    private static final Set<String> COMPENSATING_WRITES = Set.of("LPUSH", "RPUSH", "SADD", "ZADD", "QPUBLISH", "QNACK");
 
-    private static final int KEPT_BYTES_MAX = 64 * 1024;
+    private static final int RETAINED_BYTES_MAX = 64 * 1024;
 
     private final RespEventLoop loop;
     private final ShardAccessor access;
     private final RespReplyEncoder reply;
-    /** One for each level: a transaction can contain a script. */
+    /** One context per nesting level, because a transaction can contain a script. */
     private final List<RespCommandContext> calls = new ArrayList<>();
 
     private final NativeBuffer captured = NativeBuffer.uncounted(1024);
@@ -53,52 +56,57 @@ public final class AtomicCommandExecutor {
         this.reply = reply;
     }
 
-    /** The shards that a command is known to use; bit i is shard i. One without keys can use all that are served here. */
+    /**
+     * Returns the shards that a command is known to use; bit i is shard i. A command without keys may use all local
+     * shards.
+     */
     long shardsOf(CommandSpec spec, RespArguments arguments) {
-        if (spec.keys().any()) {
+        if (spec.keys().hasKeys()) {
             return ShardRedirectCheck.shardsOf(spec.keys(), arguments);
         }
-        boolean none = spec.family() == CommandFamily.PUBSUB || WITHOUT_SHARDS.contains(spec.redisName());
-        return none ? 0 : access.groups().served();
+        boolean usesNoShard = spec.family() == CommandFamily.PUBSUB || WITHOUT_SHARDS.contains(spec.redisName());
+        return usesNoShard ? 0 : access.groups().servedShards();
     }
 
     /**
-     * Executes a command and appends its reply, which can be an error. The client's rights are checked; the rules of quotas and
-     * pauses are those of the enclosing command.
+     * Executes a command and appends its reply, which can be an error. The client's permissions are checked; quotas and
+     * pauses apply only to the enclosing command.
      *
-     * @return false if it was refused because its reply is too large
-     * @throws ShardBusyException if a script holds one of its shards, or history must be loaded; then it has changed and written nothing
+     * @return false if the command was refused because its reply is too large
+     * @throws ShardBusyException if a script holds one of its shards, or history must be loaded; the command has then
+     *     changed and written nothing
      */
     boolean execute(RespCaller caller, RespArguments arguments) {
-        reply.enter();
+        reply.enterNested();
         try {
             return run(caller, Objects.requireNonNull(loop.commands().find(arguments)), arguments);
         } finally {
-            reply.leave();
+            reply.leaveNested();
         }
     }
 
     /**
-     * As {@link #execute}, but returns the address of the reply. It is valid until the next call; see {@link #capturedLength}.
+     * Like {@link #execute}, but returns the native address of the reply, which is valid until the next call; see
+     * {@link #capturedLength}.
      *
-     * @param resp3 the version of the protocol for this reply
+     * @param resp3 whether to encode the reply as RESP3
      */
     public long capture(RespCaller caller, RespCommandEntry command, RespArguments arguments, boolean resp3) {
-        boolean before = reply.isResp3();
+        boolean wasResp3 = reply.isResp3();
         reply.setProtocol(resp3);
-        reply.enter();
+        reply.enterNested();
         isCapturing = true;
         try {
             var _ = run(caller, command, arguments);
             long bytes = reply.bytesSinceMark();
             capturedLength = Math.toIntExact(bytes);
-            captured.shrinkTo(Math.max(KEPT_BYTES_MAX, capturedLength));
+            captured.shrinkTo(Math.max(RETAINED_BYTES_MAX, capturedLength));
             reply.copySinceMark(captured.ensure(bytes, 0));
             return captured.address();
         } finally {
             reply.rewind();
-            reply.leave();
-            reply.setProtocol(before);
+            reply.leaveNested();
+            reply.setProtocol(wasResp3);
             isCapturing = false;
         }
     }
@@ -112,7 +120,7 @@ public final class AtomicCommandExecutor {
         RespCommandEntry command = Objects.requireNonNull(loop.commands().find(arguments));
         CommandSpec spec = command.spec();
         var _ = RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (none, words, key) -> {
-            dryRun.uses(spec, words.address(key), words.length(key));
+            dryRun.recordName(spec, words.address(key), words.length(key));
             return none;
         });
         if (TransactionDryRun.needsCheck(access, spec, arguments.bytesFrom(1))
@@ -120,11 +128,11 @@ public final class AtomicCommandExecutor {
                 || spec.redisName().equals("SELECT")) {
             var _ = dryRun.check(spec, () -> runWithoutReply(caller, command, arguments));
         }
-        dryRun.next(spec);
+        dryRun.endCommand(spec);
     }
 
     private boolean mayBeDeniedRoom(RespClientState client, CommandSpec spec, RespArguments arguments) {
-        if (!TransactionDryRun.needsCheckOnRoom(spec, client.identity().rights())) {
+        if (!TransactionDryRun.needsCheckOnRoom(spec, client.identity().permissions())) {
             return false;
         }
         access.select(client.database());
@@ -135,17 +143,17 @@ public final class AtomicCommandExecutor {
     private void runWithoutReply(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
         RespCommandContext call = enter();
         String enclosing = caller.client().lastCommand();
-        int errors = reply.errors();
-        reply.enter();
+        int errors = reply.errorCount();
+        reply.enterNested();
         try {
             call.begin(caller, arguments, command);
             reply.beginCommand();
             call.handle(command);
         } finally {
-            reply.unbound();
+            reply.disableLimit();
             reply.rewind();
-            reply.leave();
-            reply.errors(errors);
+            reply.leaveNested();
+            reply.restoreErrorCount(errors);
             leave(call, caller.client(), enclosing);
         }
     }
@@ -157,7 +165,7 @@ public final class AtomicCommandExecutor {
 
     /** Passes an error reply to the innermost command. */
     void noteError(SynapException error) {
-        (depth == 0 ? loop.call() : calls.get(depth - 1)).noteError(error);
+        (depth == 0 ? loop.call() : calls.get(depth - 1)).recordError(error);
     }
 
     /** Whether the reply of the command is for a script. */
@@ -167,7 +175,7 @@ public final class AtomicCommandExecutor {
 
     /** Frees the last captured reply. */
     public void endScript() {
-        captured.shrinkTo(KEPT_BYTES_MAX);
+        captured.shrinkTo(RETAINED_BYTES_MAX);
     }
 
     public int capturedLength() {
@@ -179,7 +187,7 @@ public final class AtomicCommandExecutor {
         RespCommandContext call = enter();
         RespClientState client = caller.client();
         String enclosing = client.lastCommand();
-        int errors = reply.errors();
+        int errors = reply.errorCount();
         int operations = access.transaction().operations();
         access.transaction().beginCommand();
         try {
@@ -187,34 +195,34 @@ public final class AtomicCommandExecutor {
             handle(call, command);
             // A script gets a copy of large values.
             if (isCapturing && reply.bytesSinceMark() > reply.limit()) {
-                reply.guard.exceeded();
+                reply.sizeLimit.onExceeded();
             }
-        } catch (SynapException error) {
+        } catch (SynapException e) {
             reply.rewind();
-            if (error instanceof ShardBusyException && access.transaction().operations() == operations) {
-                throw error;
+            if (e instanceof ShardBusyException && access.transaction().operations() == operations) {
+                throw e;
             }
-            if (error.code() == ErrorCode.NO_PERMISSION) {
-                client.identity().refused(command.lowerName(), client.who().host(), error);
+            if (e.code() == ErrorCode.NO_PERMISSION) {
+                client.identity().auditRefusal(command.lowerName(), client.authState().host(), e);
                 if (caller instanceof RespConnection connection) {
                     boolean inScript = depth > 1 || client.transaction() == null;
-                    loop.shared().aclLog().refused(connection, call.name(), inScript, error);
+                    loop.shared().aclLog().recordRefusal(connection, call.name(), inScript, e);
                 }
             }
-            if (isCapturing && isFailedRead(command.spec(), error)) {
-                access.transaction().noteFailedScriptRead(error);
+            if (isCapturing && isFailedRead(command.spec(), e)) {
+                access.transaction().noteFailedScriptRead(e);
             }
-            reply.error(error);
-            fits = error.code() != ErrorCode.REPLY_TOO_LARGE;
-        } catch (RuntimeException fault) {
-            LOG.error("connection {}: a command failed", client.id(), fault);
+            reply.error(e);
+            fits = e.code() != ErrorCode.REPLY_TOO_LARGE;
+        } catch (RuntimeException e) {
+            LOG.error("connection {}: a command failed", client.id(), e);
             reply.rewind();
             reply.error(ErrorCode.INTERNAL);
         } finally {
             leave(call, client, enclosing);
         }
-        call.count(command, reply.errors() != errors);
-        reply.errors(errors);
+        call.recordMetrics(command, reply.errorCount() != errors);
+        reply.restoreErrorCount(errors);
         return fits;
     }
 
@@ -233,7 +241,7 @@ public final class AtomicCommandExecutor {
 
     private void leave(RespCommandContext call, RespClientState client, String enclosing) {
         depth--;
-        client.executing(enclosing);
+        client.setLastCommand(enclosing);
         SlicedCommandProgress progress = call.takeProgress();
         if (progress != null) {
             progress.end();
@@ -242,18 +250,18 @@ public final class AtomicCommandExecutor {
 
     /** Whether a command can change something that is not in a shard, such as its connection. */
     static boolean hasOtherEffects(CommandSpec spec) {
-        return !spec.keys().any() && !spec.has(RedisCommandFlag.READONLY) && !WITHOUT_SHARDS.contains(spec.redisName());
+        return !spec.keys().hasKeys() && !spec.has(RedisCommandFlag.READONLY) && !WITHOUT_SHARDS.contains(spec.redisName());
     }
 
     private void handle(RespCommandContext call, RespCommandEntry command) {
-        if (!command.accepts(call.count())) {
-            throw call.arity();
+        if (!command.acceptsArgumentCount(call.count())) {
+            throw call.arityError();
         }
-        loop.shared().control().checkAgain(command.spec(), call.caller().client());
+        loop.shared().accessControl().recheckPermissions(command.spec(), call.caller().client());
         if (command.writes()) {
             access.ensureServing();
             access.ensureTransactionCapacity(command.spec().has(RedisCommandFlag.DENYOOM));
-            if (isCapturing && !PUTS_BACK.contains(command.spec().redisName())) {
+            if (isCapturing && !COMPENSATING_WRITES.contains(command.spec().redisName())) {
                 access.transaction().ensureNoFailedScriptRead();
             }
             if (isCapturing && !access.transaction().hasWritten()) {

@@ -36,21 +36,22 @@ final class BlockedPop implements BlockingCommand.Attempt {
     }
 
     /**
-     * Whether a command has to wait, because blocked clients are taking the new elements of one of its keys. In Redis they get them
-     * before the next command is executed. A command waits once at most.
+     * Delays a command while blocked clients are being served from one of its keys, and returns whether it did. Redis
+     * serves them before it executes the next command. A command is delayed at most once.
      */
-    static boolean holds(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
+    static boolean yieldToWaiters(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         ShardAccessor access = connection.loop().access();
-        RespBlockReasons stops = connection.stops();
-        if (stops.takeYielded() || !access.waiters().isServing()) {
+        RespBlockReasons blockReasons = connection.blockReasons();
+        if (blockReasons.takeYieldedToWaiters() || !access.waiters().isServing()) {
             return false;
         }
         for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
-            // The copy is not kept, so it does not count for the command. Nobody waits for a key that is too long.
+            // This temporary copy does not count towards the command's memory. Truncating is safe, because no client
+            // can block on an oversized key.
             byte[] name = RawMemory.toArray(
                     arguments.address(key), Math.min(arguments.length(key), EncodedOperation.KEY_BYTES_MAX));
-            if (access.waiters().afterServing(access.database(), name, stops::resumeAfterWaiters)) {
-                stops.add(RespBlockReasons.AWAITING_WAITERS);
+            if (access.waiters().afterServing(access.database(), name, blockReasons::resumeAfterWaiters)) {
+                blockReasons.add(RespBlockReasons.AWAITING_WAITERS);
                 return true;
             }
         }
@@ -58,13 +59,13 @@ final class BlockedPop implements BlockingCommand.Attempt {
     }
 
     @Override
-    public boolean answer(RespReplyEncoder reply, boolean last) {
-        if (last) {
+    public boolean tryReply(RespReplyEncoder reply, boolean timedOut) {
+        if (timedOut) {
             reply.nullArray();
             return true;
         }
         RespEventLoop loop = connection.loop();
-        loop.shared().control().checkAgain(command.spec(), connection.client());
+        loop.shared().accessControl().recheckPermissions(command.spec(), connection.client());
         loop.access().ensureServing();
         long before = reply.bytes();
         loop.call().begin(connection, arguments, command);

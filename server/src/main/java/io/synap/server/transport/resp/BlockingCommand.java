@@ -16,22 +16,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that waits for queues, rooms or keys until it can be answered, its timeout expires, or its client disconnects.
+ * A command that blocks on queues, rooms or keys until it can reply, its timeout expires, or its client disconnects.
  * Confined to the connection's event loop.
  */
 public final class BlockingCommand {
     /** The space that the log must have before an attempt, since most attempts write. */
     private static final int ATTEMPT_BYTES = 1024 * 1024;
 
-    /** An attempt to answer the command. */
+    /** An attempt to complete the command. */
     public interface Attempt {
         /**
-         * Writes the reply and returns true, or writes nothing and returns false. It must not keep the call, because
-         * its arguments are not valid when the attempt runs again.
+         * Writes the reply and returns true, or writes nothing and returns false. It must not retain the call, whose
+         * arguments are invalid when the attempt runs again.
          *
-         * @param last whether the timeout has expired, so that an empty result has to be written
+         * @param timedOut whether the timeout has expired, so that an empty result must be written
          */
-        boolean answer(RespReplyEncoder reply, boolean last);
+        boolean tryReply(RespReplyEncoder reply, boolean timedOut);
     }
 
     private final RespConnection connection;
@@ -39,7 +39,7 @@ public final class BlockingCommand {
     private final EventExecutor eventLoop;
     private final Attempt attempt;
     private final BlockedClientRegistry.Waiter waiter;
-    private final List<SuspendedCommand.Awaited> awaited;
+    private final List<SuspendedCommand.AwaitedResource> awaited;
     private @Nullable SuspendedCommand suspension;
     private boolean awaitsMemory;
 
@@ -54,60 +54,60 @@ public final class BlockingCommand {
         boolean needsLeader =
                 call.loop().node().leadership() != null && !call.name().equals("xread");
         this.request = needsLeader ? RespRequestEncoder.encode(call.arguments()) : null;
-        this.attempt = (reply, last) -> {
+        this.attempt = (reply, timedOut) -> {
             try {
-                return attempt.answer(reply, last);
-            } catch (ShardNotServedException away) {
-                throw away.withSlotOf(names.stream());
-            } catch (SynapException refused) {
-                if (!needsLeader || !RespCommandDispatcher.isRoleChange(refused.code())) {
-                    throw refused;
+                return attempt.tryReply(reply, timedOut);
+            } catch (ShardNotServedException e) {
+                throw e.withSlotOf(names.stream());
+            } catch (SynapException e) {
+                if (!needsLeader || !RespCommandDispatcher.isRoleChange(e.code())) {
+                    throw e;
                 }
-                // The command is about to move to the next leader.
+                // The command is about to be forwarded to the next leader.
                 reply.rewind();
-                if (last) {
+                if (timedOut) {
                     reply.nullArray();
                 }
-                return last;
+                return timedOut;
             }
         };
         int database = kind == DataTypeStore.Kind.QUEUE ? -1 : access.database();
-        int keptBytes = request == null ? 0 : request.length;
-        this.waiter = access.waiters().add(kind, access.database(), sorted, names, keptBytes, eventLoop, this::wake);
+        int retainedBytes = request == null ? 0 : request.length;
+        this.waiter = access.waiters().add(kind, access.database(), sorted, names, retainedBytes, eventLoop, this::wake);
         this.awaited = names.stream()
-                .map(name -> new SuspendedCommand.Awaited(database, Bytes.of(name)))
+                .map(name -> new SuspendedCommand.AwaitedResource(database, Bytes.of(name)))
                 .toList();
     }
 
     /**
-     * Answers at once if possible; otherwise the connection waits.
+     * Replies immediately if possible; otherwise blocks the connection.
      *
      * @param timeoutMillis 0 for no timeout
      */
     public static void await(
             RespCommandContext call, DataTypeStore.Kind kind, List<byte[]> names, long timeoutMillis, Attempt attempt) {
-        if (attempt.answer(call.reply(), false)) {
+        if (attempt.tryReply(call.reply(), false)) {
             return;
         }
         if (!call.hasConnection() || call.isAtomic()) {
-            answerLast(attempt, call.reply());
+            replyOnTimeout(attempt, call.reply());
             return;
         }
         BlockingCommand blocking = new BlockingCommand(call, kind, false, names, attempt);
         // A message may have arrived before the waiter was added.
         try {
-            if (attempt.answer(call.reply(), false)) {
+            if (attempt.tryReply(call.reply(), false)) {
                 blocking.waiter.cancel();
                 return;
             }
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             blocking.waiter.cancel();
-            throw refused;
+            throw e;
         }
         blocking.suspend(timeoutMillis);
     }
 
-    /** Lets the connection wait for keys, after the caller has found nothing. */
+    /** Blocks the connection on keys, after the caller has found them empty. */
     static BlockedClientRegistry.Waiter awaitKeys(
             RespCommandContext call, boolean sorted, List<byte[]> keys, long timeoutMillis, Attempt attempt) {
         BlockingCommand blocking = new BlockingCommand(call, DataTypeStore.Kind.KEY, sorted, keys, attempt);
@@ -118,33 +118,33 @@ public final class BlockingCommand {
     }
 
     private void suspend(long timeoutMillis) {
-        SuspendedCommand waiting = connection.suspend();
-        waiting.awaited = awaited;
-        waiting.request = request;
-        waiting.whenOver(waiter::cancel);
-        waiting.mayBeUnblocked(reply -> answerLast(attempt, reply));
-        suspension = waiting;
+        SuspendedCommand suspended = connection.suspend();
+        suspended.awaitedResources = awaited;
+        suspended.request = request;
+        suspended.onEnd(waiter::cancel);
+        suspended.allowUnblock(reply -> replyOnTimeout(attempt, reply));
+        suspension = suspended;
         long waitedMillis = connection.route().blockedMillis();
-        waiting.sinceNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
-        waiting.timeOutIn(BlockingTimeoutRewriter.remainingMillis(timeoutMillis, waitedMillis));
+        suspended.sinceNanos = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(waitedMillis);
+        suspended.scheduleTimeout(BlockingTimeoutRewriter.remainingMillis(timeoutMillis, waitedMillis));
     }
 
-    private static void answerLast(Attempt attempt, RespReplyEncoder reply) {
+    private static void replyOnTimeout(Attempt attempt, RespReplyEncoder reply) {
         try {
-            var _ = attempt.answer(reply, true);
-        } catch (ShardBusyException busy) {
+            var _ = attempt.tryReply(reply, true);
+        } catch (ShardBusyException e) {
             reply.rewind();
             reply.nullArray();
-        } catch (SynapException error) {
+        } catch (SynapException e) {
             reply.rewind();
-            reply.error(error);
+            reply.error(e);
         }
     }
 
-    /** Called when something is ready: makes an attempt, and returns whether the command is answered. */
+    /** Called when data may be ready. Makes an attempt, and returns whether the command has replied. */
     private boolean wake() {
-        SuspendedCommand waiting = suspension;
-        if (waiting == null) {
+        SuspendedCommand suspended = suspension;
+        if (suspended == null) {
             return false;
         }
         if (!access.hasLogSpace(ATTEMPT_BYTES)) {
@@ -158,15 +158,15 @@ public final class BlockingCommand {
         }
         if (!connection.buffers().mayGrow()) {
             awaitsMemory = true;
-            connection.stops().whenMemory(() -> {
+            connection.blockReasons().whenMemoryAvailable(() -> {
                 awaitsMemory = false;
                 var _ = waiter.tryNow();
                 connection.releaseUnusedPermits();
             });
             return false;
         }
-        boolean answered = connection.answer(waiting, 0, attempt);
+        boolean replied = connection.tryReply(suspended, 0, attempt);
         connection.releaseUnusedPermits();
-        return answered;
+        return replied;
     }
 }

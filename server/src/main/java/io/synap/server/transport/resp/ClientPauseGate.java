@@ -25,19 +25,19 @@ public final class ClientPauseGate {
     public record ClientPause(long untilMillis, boolean all) {
         private static final Set<String> EXEMPT = Set.of("client", "replconf");
 
-        boolean isOver(long nowMillis) {
+        boolean hasExpired(long nowMillis) {
             return nowMillis >= untilMillis;
         }
 
-        boolean holds(RespConnection connection, RespCommandEntry command) {
+        boolean appliesTo(RespConnection connection, RespCommandEntry command) {
             MultiExecTransaction transaction = connection.client().transaction();
             // Only the leader knows whether a forwarded transaction writes.
-            boolean executes = command.isExec()
+            boolean isWritingExec = command.isExec()
                     && (transaction == null
-                            ? connection.route().has(RelayCheckpoint.IN_TRANSACTION)
-                            : transaction.changes());
+                            ? connection.route().hasUpstreamFlag(RelayCheckpoint.IN_TRANSACTION)
+                            : transaction.writesOrPublishes());
             return (all
-                            || executes
+                            || isWritingExec
                             || command.writes()
                             || command.publishes()
                             || command.spec().isScriptThatMayWrite())
@@ -45,7 +45,7 @@ public final class ClientPauseGate {
         }
 
         /** Combines both: the later end and the larger set of commands. */
-        ClientPause with(ClientPause other) {
+        ClientPause merge(ClientPause other) {
             return new ClientPause(Math.max(untilMillis, other.untilMillis), all || other.all);
         }
     }
@@ -53,13 +53,13 @@ public final class ClientPauseGate {
     private final RespSharedState shared;
     private final ShardAccessor access;
     private final EventExecutor eventLoop;
-    /** In order of arrival. */
+    /** The paused connections, in order of arrival. */
     private final Set<RespConnection> waiting = new LinkedHashSet<>();
 
-    private @Nullable ClientPause present;
+    private @Nullable ClientPause currentPause;
     private @Nullable Future<?> timer;
 
-    /** @param access has the time of the event loop */
+    /** @param access provides the event loop's time */
     ClientPauseGate(RespSharedState shared, ShardAccessor access, EventExecutor eventLoop) {
         this.shared = shared;
         this.access = access;
@@ -68,21 +68,21 @@ public final class ClientPauseGate {
 
     /** Reads the current pause, at the start of a batch and after a change. */
     public void refresh() {
-        present = shared.pauseAt(access.now());
+        currentPause = shared.pauseAt(access.now());
     }
 
     /** Whether there was no pause at the last read. */
     boolean isOpen() {
-        return present == null;
+        return currentPause == null;
     }
 
-    /** Whether the command must wait; then its connection waits until the end of the pause. */
-    boolean holds(RespConnection connection, RespCommandEntry command) {
-        ClientPause pause = present;
-        if (pause == null || !pause.holds(connection, command)) {
+    /** Blocks the connection until the pause ends if the pause applies to this command. Returns whether it did. */
+    boolean blockIfPaused(RespConnection connection, RespCommandEntry command) {
+        ClientPause pause = currentPause;
+        if (pause == null || !pause.appliesTo(connection, command)) {
             return false;
         }
-        connection.stops().add(RespBlockReasons.PAUSED);
+        connection.blockReasons().add(RespBlockReasons.PAUSED);
         waiting.add(connection);
         if (timer == null) {
             reopenAt(pause.untilMillis());
@@ -91,12 +91,12 @@ public final class ClientPauseGate {
     }
 
     /** Removes a closed connection. */
-    void forget(RespConnection connection) {
+    void remove(RespConnection connection) {
         waiting.remove(connection);
     }
 
     /** Ends the pause early. Thread-safe. */
-    void reopenFromAnywhere() {
+    void reopenAsync() {
         eventLoop.execute(this::reopen);
     }
 
@@ -127,7 +127,7 @@ public final class ClientPauseGate {
         RespConnection[] released = waiting.toArray(RespConnection[]::new);
         waiting.clear();
         for (RespConnection connection : released) {
-            connection.stops().resumeAfter(RespBlockReasons.PAUSED);
+            connection.blockReasons().resumeAfter(RespBlockReasons.PAUSED);
         }
     }
 }

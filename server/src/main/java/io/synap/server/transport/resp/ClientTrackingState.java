@@ -13,40 +13,43 @@ import io.synap.server.transport.resp.key.RespKeyArguments;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state of CLIENT TRACKING ON. Confined to the event loop of its connection, except the methods of a cache. */
+/**
+ * The client-side caching state of a connection with CLIENT TRACKING ON. Confined to the connection's event loop,
+ * except for the methods of {@link KeyChangeNotifier.Cache}.
+ */
 public final class ClientTrackingState implements KeyChangeNotifier.Cache {
-    /** Which keys a client hears of. */
+    /** Selects the keys for which a client gets invalidation messages. */
     public enum Mode {
-        /** Those that it has read. */
+        /** The keys that the client has read. */
         READ,
-        /** Those that it has read after CLIENT CACHING YES. */
+        /** The keys that the client has read after CLIENT CACHING YES. */
         OPTIN,
-        /** Those that it has read, except after CLIENT CACHING NO. */
+        /** The keys that the client has read, except after CLIENT CACHING NO. */
         OPTOUT,
-        /** Those with one of its prefixes. */
+        /** The keys that start with one of the client's prefixes. */
         BCAST
     }
 
     /**
      * The arguments of CLIENT TRACKING ON.
      *
-     * @param redirect the id of the connection that gets the messages; 0 for the own one
+     * @param redirect the id of the connection that gets the invalidations; 0 for this connection
      */
     public record Options(Mode mode, List<byte[]> prefixes, boolean noLoop, long redirect) {}
 
-    private final KeyChangeNotifier changes;
-    private final RespConnectionRegistry clients;
-    /** Null after the end, because the table of names can keep this object for long. */
+    private final KeyChangeNotifier notifier;
+    private final RespConnectionRegistry connectionRegistry;
+    /** Cleared when tracking ends, because the tracking table can retain this object for a long time. */
     private volatile @Nullable RespConnection connection;
 
     private volatile Options options;
     private volatile boolean redirectBroken;
-    /** The number of commands for which CLIENT CACHING holds, itself included. */
+    /** The remaining number of commands to which CLIENT CACHING applies, including that command itself. */
     private int cachingCommands;
 
     public ClientTrackingState(RespConnection connection, Options options) {
-        this.changes = connection.loop().node().keyChanges();
-        this.clients = connection.loop().shared().clients();
+        this.notifier = connection.loop().node().keyChanges();
+        this.connectionRegistry = connection.loop().shared().connectionRegistry();
         this.connection = connection;
         this.options = options;
     }
@@ -55,16 +58,16 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         return options;
     }
 
-    /** Starts, or continues with other options. */
+    /** Starts tracking, or changes its options. */
     public void start(Options next) {
         options = next;
         redirectBroken = false;
-        changes.add(this, next.mode == Mode.BCAST);
+        notifier.add(this, next.mode == Mode.BCAST);
     }
 
     void end() {
         connection = null;
-        changes.remove(this);
+        notifier.remove(this);
     }
 
     public boolean isRedirectBroken() {
@@ -72,16 +75,16 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     }
 
     /** CLIENT CACHING: reverses the default of OPTIN or OPTOUT for the next command or transaction. */
-    public void caching() {
+    public void applyCachingOverride() {
         cachingCommands = 2;
     }
 
-    /** Whether CLIENT CACHING holds for the present command. */
+    /** Returns whether CLIENT CACHING applies to the current command. */
     public boolean isCaching() {
         return cachingCommands > 0;
     }
 
-    /** A command or a transaction has ended. */
+    /** Called when a command or a transaction has ended. */
     void endCommand() {
         cachingCommands = Math.max(0, cachingCommands - 1);
     }
@@ -90,7 +93,7 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
     void beforeCommand(RespCommandContext call, RespCommandEntry command) {
         Mode mode = options.mode;
         boolean tracks = mode == Mode.READ || mode == (isCaching() ? Mode.OPTIN : Mode.OPTOUT);
-        // The commands of a script come here one by one.
+        // Scripts are skipped, because their commands are tracked individually.
         if (!tracks
                 || !command.spec().has(RedisCommandFlag.READONLY)
                 || command.spec().family() == CommandFamily.SCRIPT) {
@@ -98,87 +101,93 @@ public final class ClientTrackingState implements KeyChangeNotifier.Cache {
         }
         RespArguments arguments = call.arguments();
         for (int key : RespKeyArguments.keys(command.spec().keys(), arguments, 0)) {
-            if (call.allowed().contains(call.argument(key))) {
-                changes.track(this, call.key(key), arguments.length(key));
+            if (call.accessFilter().contains(call.argument(key))) {
+                notifier.track(this, call.key(key), arguments.length(key));
             }
         }
     }
 
-    /** A client that has lost its permission since it read a name is still told to drop it. */
+    /** A client that has lost its permission since it read a key still gets the invalidation. */
     @Override
     public boolean observes(Bytes name, int database, boolean isRoom) {
-        RespConnection own = connection;
-        if (own == null) {
+        RespConnection owner = connection;
+        if (owner == null) {
             return true;
         }
         byte[] key = name.toArray();
-        EffectivePermissions rights = own.client().identity().rights();
-        return mayRead(rights, key, isRoom) || !mayRead(rights, key, !isRoom);
+        EffectivePermissions permissions = owner.client().identity().permissions();
+        return mayRead(permissions, key, isRoom) || !mayRead(permissions, key, !isRoom);
     }
 
     @Override
     public void changed(Bytes name, int database) {
-        RespConnection own = connection;
-        if (own != null && !skipsOwnWrite(own)) {
-            sendInvalidation(own, name, null);
+        RespConnection owner = connection;
+        if (owner != null && !skipsOwnWrite(owner)) {
+            sendInvalidation(owner, name, null);
         }
     }
 
     @Override
     public void broadcast(Bytes name, boolean isRoom) {
-        RespConnection own = connection;
-        if (own == null || skipsOwnWrite(own)) {
+        RespConnection owner = connection;
+        if (owner == null || skipsOwnWrite(owner)) {
             return;
         }
         byte[] key = name.toArray();
         for (byte[] prefix : options.prefixes) {
-            if (Bytes.startsWith(key, prefix) && mayRead(own.client().identity().rights(), key, isRoom)) {
-                sendInvalidation(own, name, Bytes.of(prefix));
+            if (Bytes.startsWith(key, prefix) && mayRead(owner.client().identity().permissions(), key, isRoom)) {
+                sendInvalidation(owner, name, Bytes.of(prefix));
             }
         }
     }
 
-    private boolean skipsOwnWrite(RespConnection own) {
-        return options.noLoop && own.loop().eventLoop().inEventLoop() && own.isInBatch();
+    private boolean skipsOwnWrite(RespConnection owner) {
+        return options.noLoop && owner.loop().eventLoop().inEventLoop() && owner.isInBatch();
     }
 
-    private void sendInvalidation(RespConnection own, Bytes name, @Nullable Bytes prefix) {
-        TrackingInvalidationQueue target = target(own);
+    private void sendInvalidation(RespConnection owner, Bytes name, @Nullable Bytes prefix) {
+        TrackingInvalidationQueue target = target(owner);
         if (target != null) {
             target.add(name, prefix);
         }
     }
 
-    private static boolean mayRead(EffectivePermissions rights, byte[] name, boolean isRoom) {
-        return rights.allow(isRoom ? PermissionDomain.STREAM : PermissionDomain.KV, Permission.READ, name);
+    private static boolean mayRead(EffectivePermissions permissions, byte[] name, boolean isRoom) {
+        return permissions.allows(isRoom ? PermissionDomain.STREAM : PermissionDomain.KV, Permission.READ, name);
     }
 
     @Override
     public void allChanged() {
-        RespConnection own = connection;
-        TrackingInvalidationQueue target = own == null ? null : target(own);
+        RespConnection owner = connection;
+        TrackingInvalidationQueue target = owner == null ? null : target(owner);
         if (target != null) {
-            target.addAll();
+            target.addInvalidateAll();
         }
     }
 
-    /** Another user must not get names, nor messages that it does not expect. Thread-safe. */
+    /**
+     * Returns whether invalidations may be redirected. Unless the source has all permissions, the target must be the
+     * same user, so that other users get neither key names nor unexpected messages. Thread-safe.
+     */
     public static boolean mayRedirect(RespClientState from, RespClientState to) {
         ClientIdentity source = from.identity();
         ClientIdentity target = to.identity();
-        return source.rights().isUnlimited()
+        return source.permissions().isUnlimited()
                 || (source.account().equals(target.account()) && source.user().equals(target.user()));
     }
 
-    /** A redirect is broken if its target has closed, or if either connection has logged in as another user. */
-    private @Nullable TrackingInvalidationQueue target(RespConnection own) {
+    /**
+     * Returns the queue for invalidations, or null if the redirect is broken: its target has closed, or either
+     * connection has authenticated as another user.
+     */
+    private @Nullable TrackingInvalidationQueue target(RespConnection owner) {
         long redirect = options.redirect;
-        RespConnection target = redirect == 0 ? own : clients.byId(redirect);
-        if (target != null && (redirect == 0 || mayRedirect(own.client(), target.client()))) {
+        RespConnection target = redirect == 0 ? owner : connectionRegistry.byId(redirect);
+        if (target != null && (redirect == 0 || mayRedirect(owner.client(), target.client()))) {
             return target.client().invalidations(target);
         }
         redirectBroken = true;
-        own.client().invalidations(own).addBrokenRedirect(redirect);
+        owner.client().invalidations(owner).addBrokenRedirect(redirect);
         return null;
     }
 }

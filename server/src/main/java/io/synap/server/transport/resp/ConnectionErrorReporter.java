@@ -11,7 +11,7 @@ final class ConnectionErrorReporter {
 
     private ConnectionErrorReporter() {}
 
-    static void note(RespConnection connection, Throwable cause) {
+    static void report(RespConnection connection, Throwable cause) {
         RespClientState client = connection.client();
         switch (cause) {
             case BufferLimitException limit -> {

@@ -9,8 +9,8 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The open connections of one event loop. Once a second it closes idle, stalled and closing connections that exceed
- * their time. Confined to that event loop.
+ * Tracks the open RESP connections of one event loop. Once a second it closes idle, stalled and closing connections
+ * that have timed out. Confined to that event loop.
  */
 final class ConnectionTimeoutSweeper {
     private static final int SWEEP_SECONDS = 1;
@@ -18,7 +18,7 @@ final class ConnectionTimeoutSweeper {
     private static final long CLOSING_MILLIS_MAX = 60_000;
 
     private final RespEventLoop loop;
-    private final Set<RespConnection> all = new HashSet<>();
+    private final Set<RespConnection> connections = new HashSet<>();
     private final ScheduledFuture<?> sweeper;
     private boolean stopped;
 
@@ -29,22 +29,22 @@ final class ConnectionTimeoutSweeper {
     }
 
     void add(RespConnection connection) {
-        all.add(connection);
+        connections.add(connection);
         if (stopped) {
             connection.abort();
         }
     }
 
-    /** Returns false if it is not in the set. */
+    /** Removes a connection. Returns false if it was not tracked. */
     boolean remove(RespConnection connection) {
-        return all.remove(connection);
+        return connections.remove(connection);
     }
 
-    /** Closes all connections, including later ones. */
+    /** Closes all connections, including those that are added later. */
     void stop() {
         stopped = true;
         sweeper.cancel(false);
-        for (RespConnection connection : all.toArray(RespConnection[]::new)) {
+        for (RespConnection connection : connections.toArray(RespConnection[]::new)) {
             connection.abort();
         }
     }
@@ -54,7 +54,10 @@ final class ConnectionTimeoutSweeper {
         return stopped;
     }
 
-    /** Closes connections that were idle for too long, and all if the node has failed or has stepped down as leader. */
+    /**
+     * Closes connections that have timed out, or that wait although their permissions have changed or the member is cut
+     * off. Closes all connections if the node has failed or is reloading its data.
+     */
     private void sweep() {
         boolean failed = loop.node().failure() != null;
         loop.access().tick();
@@ -64,36 +67,36 @@ final class ConnectionTimeoutSweeper {
         boolean cutOff = leadership != null && leadership.links().isCutOff();
         // Ratis takes seconds to close, and the clients can use another member meanwhile.
         boolean reloading = leadership != null && leadership.links().isReloading();
-        long idle = loop.shared().tuning().idleTimeoutMillis();
-        for (RespConnection connection : all.toArray(RespConnection[]::new)) {
-            long silence = loop.now() - connection.client().activeMillis();
-            boolean monitors = loop.shared().monitors().has(connection);
-            boolean listens = connection.client().isSubscriber() || monitors;
+        long idleTimeoutMillis = loop.shared().dynamicSettings().idleTimeoutMillis();
+        for (RespConnection connection : connections.toArray(RespConnection[]::new)) {
+            long inactiveMillis = loop.now() - connection.client().activeMillis();
+            boolean isMonitor = loop.shared().monitors().contains(connection);
+            boolean isListening = connection.client().isSubscriber() || isMonitor;
             // A client that waits for the server is not idle.
-            boolean waits = listens || (connection.stops().any() && !connection.isClosing());
+            boolean isWaiting = isListening || (connection.blockReasons().isBlocked() && !connection.isClosing());
             RespClusterRoute route = connection.route();
             // The member that relays a connection knows whether its client is idle.
-            boolean elsewhere = route.isRelayed() || route.isForwarding() || route.has(RelayCheckpoint.LISTENING);
-            boolean silent = idle > 0 && silence > idle && !waits && !elsewhere;
-            boolean starved = cutOff
-                    && (connection.client().isSubscriber() || connection.stops().awaitsOthers());
-            boolean stuck = connection.isClosing() && silence > CLOSING_MILLIS_MAX;
-            // Always called, so that it notices each change once.
-            boolean changed = connection.client().who().hasChanged();
+            boolean isRelayedOrForwarding = route.isRelayed() || route.isForwarding() || route.hasUpstreamFlag(RelayCheckpoint.LISTENING);
+            boolean idleTimedOut = idleTimeoutMillis > 0 && inactiveMillis > idleTimeoutMillis && !isWaiting && !isRelayedOrForwarding;
+            boolean waitsWithoutLeader = cutOff
+                    && (connection.client().isSubscriber() || connection.blockReasons().awaitsOtherClients());
+            boolean closeTimedOut = connection.isClosing() && inactiveMillis > CLOSING_MILLIS_MAX;
+            // Called unconditionally, because the call consumes the change.
+            boolean permissionsChanged = connection.client().authState().pollPermissionsChanged();
             // A login needs no permission, and the leader checks the connections that are forwarded to it.
             boolean exempt = connection
-                            .stops()
+                            .blockReasons()
                             .has(RespBlockReasons.LOGGING_IN
                                     | RespBlockReasons.CHANGING_ACCOUNTS
                                     | RespBlockReasons.AWAITING_LEADER
                                     | RespBlockReasons.AWAITING_UPSTREAM)
-                    && !listens;
-            boolean refused = (waits && changed && !exempt)
-                    || (monitors
+                    && !isListening;
+            boolean accessRevoked = (isWaiting && permissionsChanged && !exempt)
+                    || (isMonitor
                             && CutOffAdminCheck.refusal(
-                                            loop.node(), connection.client().who())
+                                            loop.node(), connection.client().authState())
                                     != null);
-            if (failed || reloading || silent || stuck || refused || starved) {
+            if (failed || reloading || idleTimedOut || closeTimedOut || accessRevoked || waitsWithoutLeader) {
                 connection.abort();
             } else {
                 connection.checkBuffers(loop.now());

@@ -7,62 +7,64 @@ import io.synap.protocol.resp.RespArguments;
 import io.synap.server.transport.resp.key.RespKeyArguments;
 
 /**
- * Redis Cluster's rule that the keys of a command, a transaction or a script have one slot. It applies to clients that
- * {@link RespClientState#isClusterAware}; for others the keys only have to be in one group. Stateless.
+ * Enforces the Redis Cluster rule that all keys of a command, a transaction or a script hash to one slot. The rule
+ * applies only to {@linkplain RespClientState#isClusterAware cluster-aware} clients; the keys of other clients only
+ * have to be in one shard group. Stateless.
  */
 public final class CrossSlotCheck {
-    /** In place of a slot, for no keys. */
+    /** The slot value that means "no keys". */
     public static final int NONE = -1;
 
-    /** In place of a slot, for keys in more than one. */
+    /** The slot value that means "the keys hash to more than one slot". */
     public static final int SEVERAL = -2;
 
     private CrossSlotCheck() {}
 
     /**
-     * Checks a command of a connection. Commands of a transaction that only differ from each other are refused at EXEC.
+     * Checks the keys of a command. A transaction whose commands each have a single slot, but not the same one, is
+     * refused at EXEC.
      *
      * @throws SynapException CROSS_SLOT
      */
     static void check(RespClientState client, RespCommandEntry command, RespArguments arguments) {
         MultiExecTransaction transaction = client.transaction();
-        if (!command.accepts(arguments.count())
+        if (!command.acceptsArgumentCount(arguments.count())
                 || (transaction == null && command.spec().keys().isAtMostOne())) {
             return;
         }
-        int slot = of(command, arguments);
+        int slot = slotOf(command, arguments);
         if (transaction != null && !transaction.hasFailed()) {
             if (command.isExec()) {
                 slot = transaction.slot();
             } else if (command.isQueued(client)) {
-                transaction.slot(both(transaction.slot(), slot));
+                transaction.slot(merge(transaction.slot(), slot));
             }
         }
         if (slot == SEVERAL) {
-            throw refusal();
+            throw crossSlotError();
         }
     }
 
-    /** The error in Redis' format. */
-    static SynapException refusal() {
+    /** Returns the CROSSSLOT error with Redis's text. */
+    static SynapException crossSlotError() {
         return new SynapException(ErrorCode.CROSS_SLOT, "Keys in request don't hash to the same slot");
     }
 
-    /** The slot of the keys of a command. */
-    public static int of(RespCommandEntry command, RespArguments arguments) {
+    /** Returns the slot of a command's keys, or {@link #NONE} or {@link #SEVERAL}. */
+    public static int slotOf(RespCommandEntry command, RespArguments arguments) {
         return (int) RespKeyArguments.foldKeys(
                 command.spec().keys(),
                 arguments,
                 0,
                 NONE,
-                (slot, words, key) -> both((int) slot, HashSlots.slotOf(words.address(key), words.length(key))));
+                (slot, words, key) -> merge((int) slot, HashSlots.slotOf(words.address(key), words.length(key))));
     }
 
-    /** The slot of two sets of keys together. */
-    public static int both(int one, int other) {
-        if (one == NONE || one == other) {
-            return other;
+    /** Returns the slot of the union of two key sets, given the slot of each set. */
+    public static int merge(int first, int second) {
+        if (first == NONE || first == second) {
+            return second;
         }
-        return other == NONE ? one : SEVERAL;
+        return second == NONE ? first : SEVERAL;
     }
 }

@@ -26,9 +26,12 @@ import io.synap.server.transport.resp.stats.RespCommandMetrics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a plain {@code GET key}, {@code SET key value} or {@code XADD room * field value …} directly from the
- * socket's buffer, without allocation. Confined to one event loop. Every other request, and one that is incomplete or
- * exceeds a limit, is left to the parser, which gives the same replies.
+ * Executes a plain {@code GET key}, {@code SET key value} or {@code XADD room * field value …} directly from the socket
+ * buffer, without allocation. Every other request, and any request that is incomplete or exceeds a limit, falls back to
+ * the general parser, which gives the same replies.
+ *
+ * <p>Commands are recognized by comparing eight bytes at a time with precomputed constants. Parameters such as
+ * {@code start} and {@code end} are native memory addresses. Confined to one event loop.
  */
 final class FastPath {
     /** The result of {@link #execute} for a request that the fast path does not execute. */
@@ -37,239 +40,252 @@ final class FastPath {
     /** The result if the operation log has no space for the request. */
     static final long LOG_FULL = -1;
 
-    private static final int HEAD_BYTES = 13;
-    private static final int SHORTEST_BYTES = HEAD_BYTES + 8;
-    private static final long THREE_OF_THREE = CaseInsensitiveNameTable.word("*3\r\n$3\r\n", 0);
-    private static final long TWO_OF_THREE = CaseInsensitiveNameTable.word("*2\r\n$3\r\n", 0);
-    /** Makes three letters upper case and keeps CR and LF: the first five bytes of a long. */
+    /** The length of the array header and the command name of a GET or SET. */
+    private static final int PREFIX_BYTES = 13;
+    private static final int REQUEST_BYTES_MIN = PREFIX_BYTES + 8;
+    private static final long SET_HEADER = CaseInsensitiveNameTable.packWord("*3\r\n$3\r\n", 0);
+    private static final long GET_HEADER = CaseInsensitiveNameTable.packWord("*2\r\n$3\r\n", 0);
+    /** Selects the first five bytes of a long: it converts three letters to upper case and keeps CR and LF. */
     private static final long NAME_MASK = 0xff_ff_df_df_dfL;
 
-    private static final long SET = CaseInsensitiveNameTable.word("SET\r\n", 0);
-    private static final long GET = CaseInsensitiveNameTable.word("GET\r\n", 0);
-    /** The start of an XADD with one to three fields, except for the digit in the second place. */
-    private static final long ODD_OF_MANY = CaseInsensitiveNameTable.word("*0\r\n$4\r\n", 0);
+    private static final long SET = CaseInsensitiveNameTable.packWord("SET\r\n", 0);
+    private static final long GET = CaseInsensitiveNameTable.packWord("GET\r\n", 0);
+    /**
+     * The first eight bytes of an XADD with one to three fields. The second byte, the argument count, is masked out.
+     */
+    private static final long XADD_HEADER = CaseInsensitiveNameTable.packWord("*0\r\n$4\r\n", 0);
 
     private static final long COUNT_MASK = ~0xff00L;
-    private static final long APPEND_MASK = 0xff_ff_df_df_df_dfL;
-    private static final long APPEND = CaseInsensitiveNameTable.word("XADD\r\n", 0);
-    private static final int APPEND_HEAD_BYTES = 14;
-    private static final long AUTOMATIC_ID = CaseInsensitiveNameTable.word("$1\r\n*\r\n", 0);
+    private static final long XADD_NAME_MASK = 0xff_ff_df_df_df_dfL;
+    private static final long XADD = CaseInsensitiveNameTable.packWord("XADD\r\n", 0);
+    private static final int XADD_PREFIX_BYTES = 14;
+    private static final long AUTOMATIC_ID = CaseInsensitiveNameTable.packWord("$1\r\n*\r\n", 0);
     private static final long AUTOMATIC_ID_MASK = 0xff_ff_ff_ff_ff_ff_ffL;
     private static final int AUTOMATIC_ID_BYTES = 7;
 
-    /** The key of a longer request is not prefetched: reading it twice would cost more. */
-    private static final int ARGUMENTS_AHEAD_MAX = 16;
+    /**
+     * The key of a request with more arguments is not prefetched, because parsing it twice would cost more than it
+     * saves.
+     */
+    private static final int PREFETCH_ARGUMENTS_MAX = 16;
 
+    /** The number of requests after which prefetching stops if it is not useful. */
     private static final int SAME_KEY_REQUESTS = 4;
 
-    private static final int APPEND_INDEX = CommandCatalogue.indexOf("XADD");
+    private static final int XADD_INDEX = CommandCatalogue.indexOf("XADD");
     private static final int SET_INDEX = CommandCatalogue.indexOf("SET");
     private static final int GET_INDEX = CommandCatalogue.indexOf("GET");
 
     private final ShardAccessor access;
-    private final AccessControl control;
+    private final AccessControl accessControl;
     private final RespCommandTable commands;
     private final RespReplyEncoder reply;
     private final RespCommandMetrics metrics;
-    private final RespCommandCounters counts;
-    private final CpuCachePrefetcher lookahead;
+    private final RespCommandCounters counters;
+    private final CpuCachePrefetcher prefetcher;
     private final int valueBytesMax;
-    private final StreamService rooms;
-    private final OperationResultSink added = this::noteAdded;
-    private long addedMillis;
-    private long addedNumber;
+    private final StreamService streamService;
+    private final OperationResultSink appendResultSink = this::recordAppendedId;
+    private long appendedIdMillis;
+    private long appendedIdNumber;
     private @Nullable RespClientState client;
-    private boolean hasRules;
-    private EffectivePermissions rights = EffectivePermissions.NONE;
-    private boolean readsAll;
-    private boolean writesAll;
-    private boolean appendsToAll;
-    private long aheadStart;
-    private long aheadEnd;
-    /** The last result of {@link #length}. */
-    private int length;
+    private boolean checksAccess;
+    private EffectivePermissions permissions = EffectivePermissions.NONE;
+    private boolean canReadAllKeys;
+    private boolean canWriteAllKeys;
+    private boolean canAppendToAllRooms;
+    private long prefetchStart;
+    private long prefetchEnd;
+    /** The number that {@link #parseHeader} parsed last. */
+    private int parsedLength;
 
-    private @Nullable String last;
+    private @Nullable String lastCommand;
 
     FastPath(
             ShardAccessor access,
-            AccessControl control,
+            AccessControl accessControl,
             RespCommandTable commands,
             RespReplyEncoder reply,
             RespCommandMetrics metrics,
-            RespCommandCounters counts,
+            RespCommandCounters counters,
             RespSettings settings) {
-        this.counts = counts;
+        this.counters = counters;
         this.access = access;
-        this.control = control;
+        this.accessControl = accessControl;
         this.commands = commands;
         this.reply = reply;
         this.metrics = metrics;
-        this.lookahead = access.newLookahead();
+        this.prefetcher = access.newPrefetcher();
         this.valueBytesMax = settings.limits().bulkBytesMax();
-        this.rooms = new StreamService(access, settings.eventBytesMax()).onAppended(metrics::appended);
+        this.streamService = new StreamService(access, settings.eventBytesMax()).onAppended(metrics::recordAppend);
     }
 
     /**
      * Prefetches the keys of the next requests, a few at a time, when execution has reached the end of the last
      * prefetch. This never changes the result of a request.
      */
-    void lookAhead(long start, long end) {
-        if (start < aheadStart || start >= aheadEnd) {
-            aheadStart = start;
-            aheadEnd = loadAhead(start, end);
+    void prefetch(long start, long end) {
+        if (start < prefetchStart || start >= prefetchEnd) {
+            prefetchStart = start;
+            prefetchEnd = prefetchKeys(start, end);
         }
     }
 
     /**
-     * Starts a batch of a client. Forgets the range of the last prefetch, because the next batch may be in
-     * another buffer.
+     * Starts a batch of requests from a client. Resets the prefetched range, because this batch may be in another
+     * buffer.
      */
     void beginBatch(RespClientState sender) {
-        EffectivePermissions ofClient = sender.identity().rights();
-        aheadEnd = 0;
+        EffectivePermissions clientPermissions = sender.identity().permissions();
+        prefetchEnd = 0;
         client = sender;
-        hasRules = !control.isOpen();
-        rights = ofClient;
-        readsAll = ofClient.allowAll(PermissionDomain.KV, Permission.READ);
-        writesAll = ofClient.allowAll(PermissionDomain.KV, Permission.WRITE);
-        appendsToAll = ofClient.allowAll(PermissionDomain.STREAM, Permission.WRITE);
+        checksAccess = !accessControl.isOpen();
+        permissions = clientPermissions;
+        canReadAllKeys = clientPermissions.allowsAll(PermissionDomain.KV, Permission.READ);
+        canWriteAllKeys = clientPermissions.allowsAll(PermissionDomain.KV, Permission.WRITE);
+        canAppendToAllRooms = clientPermissions.allowsAll(PermissionDomain.STREAM, Permission.WRITE);
     }
 
-    /** Whether the rules allow a command, which is then executed. For a refused one the general path replies with the error. */
+    /**
+     * Returns whether access control allows a command, and charges the rate limit. The general path sends the error for
+     * a refused command.
+     */
     private boolean isAllowed(int command) {
-        if (!hasRules) {
+        if (!checksAccess) {
             return true;
         }
-        if (client == null || control.refusal(CommandCatalogue.ALL.get(command), client) != null) {
+        if (client == null || accessControl.refusal(CommandCatalogue.ALL.get(command), client) != null) {
             return false;
         }
         client.rateLimitCharged(true);
         return true;
     }
 
-    private void executed(String command) {
-        last = command;
-        if (hasRules && client != null) {
+    private void recordExecuted(String command) {
+        lastCommand = command;
+        if (checksAccess && client != null) {
             client.rateLimitCharged(false);
         }
     }
 
-    private long loadAhead(long start, long end) {
-        long at = start;
-        for (int requests = 0; requests < CpuCachePrefetcher.KEYS_MAX && end - at >= SHORTEST_BYTES; requests++) {
-            long next = addKey(at, end);
+    private long prefetchKeys(long start, long end) {
+        long position = start;
+        for (int requests = 0; requests < CpuCachePrefetcher.KEYS_MAX && end - position >= REQUEST_BYTES_MIN; requests++) {
+            long next = addPrefetchKey(position, end);
             if (next == 0) {
                 break;
             }
-            at = next;
-            if (requests == SAME_KEY_REQUESTS && !lookahead.isUseful(access.database())) {
-                // A batch about one small key gains nothing.
-                at = end;
+            position = next;
+            if (requests == SAME_KEY_REQUESTS && !prefetcher.isUseful(access.database())) {
+                // A batch that uses a single small key gains nothing from prefetching.
+                position = end;
             }
         }
-        if (lookahead.isUseful(access.database())) {
-            lookahead.load(access.database());
+        if (prefetcher.isUseful(access.database())) {
+            prefetcher.load(access.database());
         } else {
-            lookahead.clear();
+            prefetcher.clear();
         }
         // Skips at least one byte, so that a request of another form is not examined twice.
-        return Math.max(at, start + 1);
+        return Math.max(position, start + 1);
     }
 
-    /** Adds the first key of a request. Returns the address after it; 0 if it is incomplete, has many arguments or has no key. */
-    private long addKey(long start, long end) {
+    /**
+     * Adds the first key of a request to the prefetcher. Returns the address after the request, or 0 if the request is
+     * incomplete, has too many arguments or has no key.
+     */
+    private long addPrefetchKey(long start, long end) {
         if (isGet(start)) {
-            return addKey(start + HEAD_BYTES, end, 1, 0, -1);
+            return addPrefetchKey(start + PREFIX_BYTES, end, 1, 0, -1);
         }
         if (isSet(start)) {
-            return addKey(start + HEAD_BYTES, end, 2, 0, -1);
+            return addPrefetchKey(start + PREFIX_BYTES, end, 2, 0, -1);
         }
-        long head = isAppend(start) ? 0 : number('*', start, end);
-        int count = length;
-        long name = head == 0 || count > ARGUMENTS_AHEAD_MAX ? 0 : length(head, end);
-        long arguments = name + length + 2;
-        RespCommandEntry command = name == 0 || arguments > end ? null : commands.find(name, length);
+        long head = isXadd(start) ? 0 : parseHeader('*', start, end);
+        int count = parsedLength;
+        long name = head == 0 || count > PREFETCH_ARGUMENTS_MAX ? 0 : parseBulkLength(head, end);
+        long arguments = name + parsedLength + 2;
+        RespCommandEntry command = name == 0 || arguments > end ? null : commands.find(name, parsedLength);
         if (command == null || command.spec().domain() != PermissionDomain.KV) {
             return 0;
         }
         KeySpec keys = command.spec().keys();
         int key = keys.first() == 0 && keys.countAt() > 0 ? keys.countAt() + 1 : keys.first();
-        return key == 0 || key >= count ? 0 : addKey(arguments, end, count - 1, key - 1, command.memberAt() - 1);
+        return key == 0 || key >= count ? 0 : addPrefetchKey(arguments, end, count - 1, key - 1, command.memberIndex() - 1);
     }
 
     /**
-     * Adds a key among the arguments that begin at an address, and a member after it. Returns the address after all; 0 if they are
-     * incomplete.
+     * Scans the arguments at {@code start}, and adds the key and the collection member to the prefetcher. Returns the
+     * address after the last argument, or 0 if the arguments are incomplete.
      */
-    private long addKey(long start, long end, int arguments, int keyIndex, int memberIndex) {
-        long at = start;
+    private long addPrefetchKey(long start, long end, int arguments, int keyIndex, int memberIndex) {
+        long position = start;
         for (int i = 0; i < arguments; i++) {
-            long argument = length(at, end);
-            at = argument + length + 2;
-            if (argument == 0 || at > end) {
+            long argument = parseBulkLength(position, end);
+            position = argument + parsedLength + 2;
+            if (argument == 0 || position > end) {
                 return 0;
             }
-            if (i == keyIndex && length > EncodedOperation.KEY_BYTES_MAX) {
+            if (i == keyIndex && parsedLength > EncodedOperation.KEY_BYTES_MAX) {
                 return 0;
             }
             if (i == keyIndex) {
-                lookahead.add(argument, length);
+                prefetcher.add(argument, parsedLength);
             } else if (i == memberIndex && i > keyIndex) {
-                lookahead.addMember(argument, length);
+                prefetcher.addMember(argument, parsedLength);
             }
         }
-        return at;
+        return position;
     }
 
-    private static boolean isGet(long at) {
-        return RawMemory.getLong(at) == TWO_OF_THREE && (RawMemory.getLong(at + 8) & NAME_MASK) == GET;
+    private static boolean isGet(long position) {
+        return RawMemory.getLong(position) == GET_HEADER && (RawMemory.getLong(position + 8) & NAME_MASK) == GET;
     }
 
-    private static boolean isSet(long at) {
-        return RawMemory.getLong(at) == THREE_OF_THREE && (RawMemory.getLong(at + 8) & NAME_MASK) == SET;
+    private static boolean isSet(long position) {
+        return RawMemory.getLong(position) == SET_HEADER && (RawMemory.getLong(position + 8) & NAME_MASK) == SET;
     }
 
-    private static boolean isAppend(long at) {
-        int count = RawMemory.getByte(at + 1);
-        return (RawMemory.getLong(at + 8) & APPEND_MASK) == APPEND
-                && (RawMemory.getLong(at) & COUNT_MASK) == (ODD_OF_MANY & COUNT_MASK)
+    private static boolean isXadd(long position) {
+        int count = RawMemory.getByte(position + 1);
+        return (RawMemory.getLong(position + 8) & XADD_NAME_MASK) == XADD
+                && (RawMemory.getLong(position) & COUNT_MASK) == (XADD_HEADER & COUNT_MASK)
                 && (count == '5' || count == '7' || count == '9');
     }
 
     /** Executes the request and returns the address after it, or {@link #NOT_FAST} or {@link #LOG_FULL}. */
     long execute(long start, long end) {
-        if (end - start < SHORTEST_BYTES) {
+        if (end - start < REQUEST_BYTES_MIN) {
             return NOT_FAST;
         }
         if (isGet(start)) {
-            return get(start + HEAD_BYTES, end);
+            return get(start + PREFIX_BYTES, end);
         }
         if (isSet(start)) {
-            return set(start + HEAD_BYTES, end);
+            return set(start + PREFIX_BYTES, end);
         }
-        if (isAppend(start)) {
-            return append(start + APPEND_HEAD_BYTES, end, (RawMemory.getByte(start + 1) - '3') / 2);
+        if (isXadd(start)) {
+            return xadd(start + XADD_PREFIX_BYTES, end, (RawMemory.getByte(start + 1) - '3') / 2);
         }
         return NOT_FAST;
     }
 
     /** The last command that was executed since the previous call; null if there was none. */
     @Nullable
-    String takeLast() {
-        String name = last;
-        last = null;
+    String takeLastCommand() {
+        String name = lastCommand;
+        lastCommand = null;
         return name;
     }
 
-    private long get(long at, long end) {
-        long key = length(at, end);
-        int keyLength = length;
+    private long get(long position, long end) {
+        long key = parseBulkLength(position, end);
+        int keyLength = parsedLength;
         long next = key + keyLength + 2;
         if (key == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || next > end) {
             return NOT_FAST;
         }
-        if (!readsAll && !rights.allow(PermissionDomain.KV, Permission.READ, key, keyLength)) {
+        if (!canReadAllKeys && !permissions.allows(PermissionDomain.KV, Permission.READ, key, keyLength)) {
             return NOT_FAST;
         }
         if (!isAllowed(GET_INDEX)) {
@@ -281,35 +297,35 @@ final class FastPath {
                 if (access.rooms().find(access.openShard(), key, keyLength) != null) {
                     return NOT_FAST;
                 }
-                access.missed(key, keyLength);
+                access.notifyKeyMiss(key, keyLength);
                 reply.nullBulk();
-                metrics.missed(GET_INDEX);
-                counts.calls[GET_INDEX]++;
+                metrics.recordMiss(GET_INDEX);
+                counters.calls[GET_INDEX]++;
             } else if (!KeyValueEntry.isSmallString(entry)) {
                 return NOT_FAST;
             } else {
-                reply.small(entry);
-                metrics.done(GET_INDEX);
-                counts.calls[GET_INDEX]++;
+                reply.smallValue(entry);
+                metrics.recordSuccess(GET_INDEX);
+                counters.calls[GET_INDEX]++;
             }
         } finally {
             access.close();
         }
-        executed("get");
+        recordExecuted("get");
         return next;
     }
 
-    private long set(long at, long end) {
-        long key = length(at, end);
-        int keyLength = length;
+    private long set(long position, long end) {
+        long key = parseBulkLength(position, end);
+        int keyLength = parsedLength;
         if (key == 0 || keyLength > EncodedOperation.KEY_BYTES_MAX || key + keyLength > end) {
             return NOT_FAST;
         }
-        if (!writesAll && !rights.allow(PermissionDomain.KV, Permission.WRITE, key, keyLength)) {
+        if (!canWriteAllKeys && !permissions.allows(PermissionDomain.KV, Permission.WRITE, key, keyLength)) {
             return NOT_FAST;
         }
-        long value = length(key + keyLength + 2, end);
-        int valueLength = length;
+        long value = parseBulkLength(key + keyLength + 2, end);
+        int valueLength = parsedLength;
         long next = value + valueLength + 2;
         if (value == 0 || valueLength > valueBytesMax || next > end) {
             return NOT_FAST;
@@ -330,81 +346,83 @@ final class FastPath {
         ErrorCode error = outcome.rejection();
         if (error == null) {
             reply.ok();
-            metrics.done(SET_INDEX);
-            counts.calls[SET_INDEX]++;
+            metrics.recordSuccess(SET_INDEX);
+            counters.calls[SET_INDEX]++;
         } else {
             reply.error(error);
-            metrics.failed(SET_INDEX);
-            counts.calls[SET_INDEX]++;
-            counts.failures[SET_INDEX]++;
+            metrics.recordFailure(SET_INDEX);
+            counters.calls[SET_INDEX]++;
+            counters.failures[SET_INDEX]++;
         }
-        executed("set");
+        recordExecuted("set");
         return next;
     }
 
-    private long append(long start, long end, int fields) {
-        long room = length(start, end);
-        int roomLength = length;
-        long at = room + roomLength + 2;
+    private long xadd(long start, long end, int fields) {
+        long room = parseBulkLength(start, end);
+        int roomLength = parsedLength;
+        long position = room + roomLength + 2;
         if (room == 0
                 || roomLength > EncodedOperation.KEY_BYTES_MAX
-                || end - at < Long.BYTES
-                || (RawMemory.getLong(at) & AUTOMATIC_ID_MASK) != AUTOMATIC_ID) {
+                || end - position < Long.BYTES
+                || (RawMemory.getLong(position) & AUTOMATIC_ID_MASK) != AUTOMATIC_ID) {
             return NOT_FAST;
         }
         if (access.isReservedRoom(room, roomLength)
-                || (!appendsToAll && !rights.allow(PermissionDomain.STREAM, Permission.WRITE, room, roomLength))) {
+                || (!canAppendToAllRooms && !permissions.allows(PermissionDomain.STREAM, Permission.WRITE, room, roomLength))) {
             return NOT_FAST;
         }
         access.beginCommand();
-        rooms.beginAppend(room, roomLength, false).beginEvent();
-        at += AUTOMATIC_ID_BYTES;
+        streamService.beginAppend(room, roomLength, false).beginEvent();
+        position += AUTOMATIC_ID_BYTES;
         for (int i = 0; i < fields; i++) {
-            at = field(at, end);
-            if (at == 0) {
+            position = readField(position, end);
+            if (position == 0) {
                 return NOT_FAST;
             }
         }
-        if (!access.hasLogSpace(EncodedOperation.HEADER_BYTES + roomLength + rooms.encodedBytes())) {
+        if (!access.hasLogSpace(EncodedOperation.HEADER_BYTES + roomLength + streamService.encodedBytes())) {
             return LOG_FULL;
         }
-        if (!isAllowed(APPEND_INDEX) || rooms.append(added).rejection() != null) {
+        if (!isAllowed(XADD_INDEX) || streamService.append(appendResultSink).rejection() != null) {
             // Nothing has changed: the general path creates the room or replies with the error.
             return NOT_FAST;
         }
-        reply.wrote(StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), addedMillis, addedNumber));
-        metrics.about(room, roomLength);
-        metrics.done(APPEND_INDEX);
-        counts.calls[APPEND_INDEX]++;
-        executed("xadd");
-        return at;
+        reply.advanceTo(StreamIdCodec.putBulk(reply.reserve(StreamIdCodec.BULK_BYTES_MAX), appendedIdMillis, appendedIdNumber));
+        metrics.setResourceName(room, roomLength);
+        metrics.recordSuccess(XADD_INDEX);
+        counters.calls[XADD_INDEX]++;
+        recordExecuted("xadd");
+        return position;
     }
 
     /** Reads a field of an event. Returns the address after it, 0 if it is incomplete or too large. */
-    private long field(long at, long end) {
-        long name = length(at, end);
-        int nameLength = length;
-        long value = name == 0 ? 0 : length(name + nameLength + 2, end);
-        int valueLength = length;
+    private long readField(long position, long end) {
+        long name = parseBulkLength(position, end);
+        int nameLength = parsedLength;
+        long value = name == 0 ? 0 : parseBulkLength(name + nameLength + 2, end);
+        int valueLength = parsedLength;
         long next = value + valueLength + 2;
         if (value == 0 || nameLength > valueBytesMax || valueLength > valueBytesMax || next > end) {
             return 0;
         }
-        rooms.field(name, nameLength, value, valueLength);
+        streamService.field(name, nameLength, value, valueLength);
         return next;
     }
 
-    private void noteAdded(long event) {
-        addedMillis = StoredStreamEvent.idMillis(event);
-        addedNumber = StoredStreamEvent.idNumber(event);
+    private void recordAppendedId(long event) {
+        appendedIdMillis = StoredStreamEvent.idMillis(event);
+        appendedIdNumber = StoredStreamEvent.idNumber(event);
     }
 
-    /** Reads {@code $<digits> CR LF} into {@link #length}. Returns the address after it, 0 for any other text. */
-    private long length(long from, long end) {
-        return number('$', from, end);
+    /**
+     * Parses {@code $<digits> CR LF} into {@link #parsedLength}. Returns the address after it, or 0 for any other text.
+     */
+    private long parseBulkLength(long from, long end) {
+        return parseHeader('$', from, end);
     }
 
-    private long number(char type, long from, long end) {
+    private long parseHeader(char type, long from, long end) {
         // The shortest form: the type, a digit, CR, LF.
         if (end - from < 4 || RawMemory.getByte(from) != type) {
             return 0;
@@ -413,21 +431,21 @@ final class FastPath {
         if (number < 0 || number > 9) {
             return 0;
         }
-        long at = from + 2;
+        long position = from + 2;
         // Eight digits never overflow; the parser reads longer numbers.
         long stop = Math.min(end - 1, from + 9);
-        while (at < stop) {
-            int digit = RawMemory.getByte(at) - '0';
+        while (position < stop) {
+            int digit = RawMemory.getByte(position) - '0';
             if (digit < 0 || digit > 9) {
                 break;
             }
             number = number * 10 + digit;
-            at++;
+            position++;
         }
-        if (at + 1 >= end || RawMemory.getUnsignedShort(at) != ('\r' | '\n' << 8)) {
+        if (position + 1 >= end || RawMemory.getUnsignedShort(position) != ('\r' | '\n' << 8)) {
             return 0;
         }
-        length = number;
-        return at + 2;
+        parsedLength = number;
+        return position + 2;
     }
 }

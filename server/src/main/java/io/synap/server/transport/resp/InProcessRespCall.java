@@ -20,57 +20,64 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One command for a client of another transport, from its first slice to its reply. Confined to its event loop. */
+/**
+ * Executes one Redis command for a client of another transport, such as HTTP. A long command runs in several time
+ * slices; the future completes with the encoded reply. Confined to its event loop.
+ */
 final class InProcessRespCall implements RespCaller {
-    private final InProcessRespExecutor commands;
+    private final InProcessRespExecutor executor;
     private final RespEventLoop loop;
     private final ShardAccessor access;
     private final RespClientState client;
     private final List<byte[]> arguments;
-    private final Consumer<byte[]> check;
+    private final Consumer<byte[]> replyReservation;
     private final CompletableFuture<byte[]> result = new CompletableFuture<>();
     private @Nullable SlicedCommandProgress progress;
     private @Nullable SuspendedCommand suspension;
-    private boolean hasChanged;
-    /** Whether it is a script that has written or published, or a long one that may have. */
+    private boolean hasChangedData;
+    /**
+     * Whether the command is a script that has written or published, or a long-running script that may have done so.
+     */
     private boolean hasScriptEffects;
 
     private boolean awaitsLog;
-    private boolean hasBegun;
-    /** The memory of requests that it has taken for a reply that is being collected. */
+    private boolean firstSliceDone;
+    /** The bytes reserved in the {@link RequestHeapBudget} for a reply that is still being built. */
     private final HeapReservation heap = new HeapReservation();
 
     InProcessRespCall(
-            InProcessRespExecutor commands,
+            InProcessRespExecutor executor,
             RespEventLoop loop,
             RespClientState client,
             List<byte[]> arguments,
-            Consumer<byte[]> check) {
-        this.check = check;
-        this.commands = commands;
+            Consumer<byte[]> replyReservation) {
+        this.replyReservation = replyReservation;
+        this.executor = executor;
         this.loop = loop;
         this.access = loop.access();
         this.client = client;
         this.arguments = arguments;
     }
 
-    /** Executes the first slice. Its errors are thrown, so that the request can be repeated or forwarded. */
+    /**
+     * Executes the first slice. Errors of this slice are thrown, so that the caller can retry or forward the request.
+     */
     CompletableFuture<byte[]> start() {
         try {
-            slice();
-        } catch (RuntimeException refused) {
-            failed(refused);
-            throw translated(refused);
+            executeSlice();
+        } catch (RuntimeException e) {
+            failed(e);
+            throw translateError(e);
         }
-        hasBegun = true;
+        firstSliceDone = true;
         return result;
     }
 
-    private void slice() {
-        RespArguments parsed = commands.parse(arguments);
-        RespCommandEntry command = commands.find(parsed);
+    private void executeSlice() {
+        RespArguments parsed = executor.parse(arguments);
+        RespCommandEntry command = executor.find(parsed);
         RespCommandContext call = loop.call();
-        long changes = access.changes();
+        long changesBefore = access.changes();
         RespReplyEncoder reply = beginReply();
         awaitsLog = command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(parsed));
         try (var _ = loop.scope().enter(client)) {
@@ -79,12 +86,12 @@ final class InProcessRespCall implements RespCaller {
                 call.handle(command);
             }
             hasScriptEffects =
-                    command.spec().isScriptThatMayWrite() && (suspension != null || access.changes() != changes);
+                    command.spec().isScriptThatMayWrite() && (suspension != null || access.changes() != changesBefore);
             if (!awaitsLog && !call.isPostponed() && suspension == null) {
                 complete(reply);
             }
         } finally {
-            hasChanged |= access.changes() != changes;
+            hasChangedData |= access.changes() != changesBefore;
             progress = call.takeProgress();
             reply.discard();
         }
@@ -95,7 +102,9 @@ final class InProcessRespCall implements RespCaller {
         }
     }
 
-    /** Writes a long reply at once, and gives up as soon as no result could have it. */
+    /**
+     * Writes all elements of a streamed reply at once, and fails as soon as there are more than a result may contain.
+     */
     static void writeLimited(StreamedReplyElements elements, RespReplyEncoder reply) {
         try (elements) {
             for (int count = 0; elements.writeNext(reply); count++) {
@@ -108,42 +117,42 @@ final class InProcessRespCall implements RespCaller {
 
     private RespReplyEncoder beginReply() {
         RespReplyEncoder reply = loop.call().reply();
-        reply.begin(client.isResp3(), commands.replyBytesMax());
+        reply.begin(client.isResp3(), executor.replyBytesMax());
         reply.mark();
         reply.beginCommand();
         return reply;
     }
 
     private void postpone() {
-        SlicedCommandProgress started = progress;
-        if (awaitsLog && started == null && !hasBegun) {
+        SlicedCommandProgress currentProgress = progress;
+        if (awaitsLog && currentProgress == null && !firstSliceDone) {
             throw new WalFullException();
         }
-        if (started != null) {
-            started.endSlice();
-            gathered(started.gatheredBytes());
+        if (currentProgress != null) {
+            currentProgress.endSlice();
+            setPartialReplyBytes(currentProgress.partialReplyBytes());
         }
         if (awaitsLog) {
-            access.whenLogSpace(() -> loop.eventLoop().execute(() -> later(this::slice)));
+            access.whenLogSpace(() -> loop.eventLoop().execute(() -> runDeferred(this::executeSlice)));
         } else {
-            EventLoopTimeSlices.next(loop.eventLoop(), () -> later(this::slice));
+            EventLoopTimeSlices.scheduleNext(loop.eventLoop(), () -> runDeferred(this::executeSlice));
         }
     }
 
-    /** Runs a step in a turn of its own. */
-    private void later(Runnable step) {
+    /** Runs a step from its own event loop task, in the scope of the client. Retries the step if a shard is busy. */
+    private void runDeferred(Runnable step) {
         access.tick();
         access.beginCommand();
         try (var _ = loop.scope().enter(client)) {
             step.run();
-        } catch (ShardBusyException busy) {
-            if (busy.isOverdue() && !hasChanged) {
-                failed(busy);
+        } catch (ShardBusyException e) {
+            if (e.isOverdue() && !hasChangedData) {
+                failed(e);
             } else {
-                busy.retry(loop.eventLoop(), hasChanged, () -> later(step));
+                e.retry(loop.eventLoop(), hasChangedData, () -> runDeferred(step));
             }
-        } catch (RuntimeException wrong) {
-            failed(wrong);
+        } catch (RuntimeException e) {
+            failed(e);
         } finally {
             access.endBatch();
         }
@@ -152,17 +161,19 @@ final class InProcessRespCall implements RespCaller {
     /** See {@link RespCommandContext#reserveReply}. */
     void reserve(RespReplyEncoder reply) {
         if (reply.bytes() > RedisCommandBridge.UNCOUNTED_BYTES) {
-            check.accept(toArray(reply));
+            replyReservation.accept(toArray(reply));
         }
     }
 
     private void complete(RespReplyEncoder reply) {
         byte[] encoded = toArray(reply);
-        result.complete(hasScriptEffects && encoded[0] == '-' ? withoutRetry(encoded) : encoded);
+        result.complete(hasScriptEffects && encoded[0] == '-' ? toNonRetryableError(encoded) : encoded);
     }
 
-    /** A code that invites a retry says that nothing has changed, so such an error becomes a plain error of the script. */
-    private static byte[] withoutRetry(byte[] error) {
+    /**
+     * Converts a retryable error into a plain script error, because a retryable code promises that nothing has changed.
+     */
+    private static byte[] toNonRetryableError(byte[] error) {
         String line = new String(error, 1, error.length - 1, StandardCharsets.ISO_8859_1);
         return RedisCommandBridge.errorOf(line).code().retryIsSafe()
                 ? ("-ERR the script may have written before it failed: " + line).getBytes(StandardCharsets.ISO_8859_1)
@@ -170,7 +181,7 @@ final class InProcessRespCall implements RespCaller {
     }
 
     private byte[] toArray(RespReplyEncoder reply) {
-        if (reply.bytes() > Math.min(commands.replyBytesMax(), RequestHeapBudget.OF_PROCESS.bytesMax() / 4)) {
+        if (reply.bytes() > Math.min(executor.replyBytesMax(), RequestHeapBudget.GLOBAL.bytesMax() / 4)) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         return reply.toArray();
@@ -187,15 +198,15 @@ final class InProcessRespCall implements RespCaller {
         if (waiting != null) {
             waiting.end();
         }
-        gathered(0);
+        setPartialReplyBytes(0);
     }
 
-    private RuntimeException translated(RuntimeException cause) {
-        if (cause instanceof ShardNotServedException && hasBegun) {
+    private RuntimeException translateError(RuntimeException cause) {
+        if (cause instanceof ShardNotServedException && firstSliceDone) {
             // The earlier slices may have changed something.
             return new SynapException(ErrorCode.SHARD_MOVING);
         }
-        return (hasChanged || client.lastWrite() != 0)
+        return (hasChangedData || client.lastWritePosition() != 0)
                         && cause instanceof SynapException error
                         && error.code() == ErrorCode.REPLY_TOO_LARGE
                 ? RedisCommandBridge.resultLost(error)
@@ -218,12 +229,12 @@ final class InProcessRespCall implements RespCaller {
     }
 
     @Override
-    public void awaitLog() {
+    public void awaitLogSpace() {
         awaitsLog = true;
     }
 
     @Override
-    public void awaitTurn() {
+    public void awaitTimeSlice() {
         awaitsLog = false;
     }
 
@@ -234,14 +245,17 @@ final class InProcessRespCall implements RespCaller {
         return started;
     }
 
-    /** The attempt must answer. It runs in a turn of its own, because another command may be using the reply. */
+    /**
+     * The attempt must write a reply. It runs as a separate task, because another command may be using the reply
+     * encoder.
+     */
     @Override
-    public boolean answer(SuspendedCommand answered, long awaited, BlockingCommand.Attempt attempt) {
+    public boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
         loop.eventLoop()
-                .execute(() -> later(() -> {
+                .execute(() -> runDeferred(() -> {
                     RespReplyEncoder reply = beginReply();
                     try {
-                        var _ = attempt.answer(reply, true);
+                        var _ = attempt.tryReply(reply, true);
                         complete(reply);
                     } finally {
                         reply.discard();
@@ -257,8 +271,8 @@ final class InProcessRespCall implements RespCaller {
     }
 
     @Override
-    public void gathered(long bytes) {
-        if (bytes > commands.replyBytesMax()) {
+    public void setPartialReplyBytes(long bytes) {
+        if (bytes > executor.replyBytesMax()) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         heap.resize(bytes);
@@ -266,17 +280,17 @@ final class InProcessRespCall implements RespCaller {
 
     @Override
     public void nextSlice(Runnable slice) {
-        EventLoopTimeSlices.next(loop.eventLoop(), slice);
+        EventLoopTimeSlices.scheduleNext(loop.eventLoop(), slice);
     }
 
     @Override
     public void failed(Throwable cause) {
-        boolean isRepeatable = progress != null && progress.isRepeatable() && !hasChanged;
+        boolean isRepeatable = progress != null && progress.isRetryable() && !hasChangedData;
         end();
         if (isRepeatable && cause instanceof SynapException refusal) {
             result.completeExceptionally(new UnexecutedCommandException(refusal));
         } else {
-            result.completeExceptionally(cause instanceof RuntimeException known ? translated(known) : cause);
+            result.completeExceptionally(cause instanceof RuntimeException runtimeException ? translateError(runtimeException) : cause);
         }
     }
 }

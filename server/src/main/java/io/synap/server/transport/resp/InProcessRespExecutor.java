@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 
 /** Executes the handlers of the Redis protocol on an event loop of another transport. Confined to that loop. */
 final class InProcessRespExecutor implements RedisCommandBridge {
-    private static final int KEPT_BYTES_MAX = 64 * 1024;
+    private static final int RETAINED_BUFFER_BYTES_MAX = 64 * 1024;
 
     private final RespEventLoop loop;
     private final RespParser parser;
@@ -40,20 +40,20 @@ final class InProcessRespExecutor implements RedisCommandBridge {
 
     @Override
     public CompletableFuture<byte[]> execute(
-            List<byte[]> arguments, AccessControl.Client client, ConnectionState connection, Consumer<byte[]> check) {
+            List<byte[]> arguments, AccessControl.Client client, ConnectionState connection, Consumer<byte[]> replyReservation) {
         RespClientState state =
-                new RespClientState(client.clientId(), client.who().host() + ":0", "", loop.now(), client.identity());
+                new RespClientState(client.clientId(), client.authState().host() + ":0", "", loop.now(), client.identity());
         state.resp3(connection.resp3());
         state.select(connection.database());
-        return new InProcessRespCall(this, loop, state, arguments, check).start();
+        return new InProcessRespCall(this, loop, state, arguments, replyReservation).start();
     }
 
     @Override
     public List<byte[]> keys(List<byte[]> arguments) {
         RespArguments parsed = parse(arguments);
         List<byte[]> keys = new ArrayList<>();
-        for (int each : RespKeyArguments.keys(find(parsed).spec().keys(), parsed, 0)) {
-            keys.add(arguments.get(each));
+        for (int index : RespKeyArguments.keys(find(parsed).spec().keys(), parsed, 0)) {
+            keys.add(arguments.get(index));
         }
         return keys;
     }
@@ -67,38 +67,42 @@ final class InProcessRespExecutor implements RedisCommandBridge {
         return replyBytesMax;
     }
 
-    /** @throws io.synap.protocol.error.SynapException if the command is unknown, or has another number of arguments */
+    /**
+     * Looks up the command of a request.
+     *
+     * @throws io.synap.protocol.error.SynapException if the command is unknown or has the wrong number of arguments
+     */
     RespCommandEntry find(RespArguments arguments) {
         RespCommandEntry command = loop.commands().find(arguments);
         if (command == null) {
-            throw RespCommandTable.unknown(arguments);
+            throw RespCommandTable.unknownCommandError(arguments);
         }
-        if (!command.accepts(arguments.count())) {
-            throw RespCommandContext.arity(command.lowerName());
+        if (!command.acceptsArgumentCount(arguments.count())) {
+            throw RespCommandContext.arityError(command.lowerName());
         }
         return command;
     }
 
-    /** The arguments in native memory, with the limits of the Redis protocol; valid until the next call. */
+    /** Copies the arguments to native memory and applies the RESP limits. The result is valid until the next call. */
     RespArguments parse(List<byte[]> arguments) {
         long bytes = ReplyBuffer.HEADER_BYTES_MAX;
-        for (byte[] each : arguments) {
-            bytes += ReplyBuffer.HEADER_BYTES_MAX + each.length + 2;
+        for (byte[] argument : arguments) {
+            bytes += ReplyBuffer.HEADER_BYTES_MAX + argument.length + 2;
         }
-        request.shrinkTo(Math.max(KEPT_BYTES_MAX, Math.toIntExact(bytes)));
+        request.shrinkTo(Math.max(RETAINED_BUFFER_BYTES_MAX, Math.toIntExact(bytes)));
         long start = request.ensure(bytes, 0);
-        long at = header(start, '*', arguments.size());
-        for (byte[] each : arguments) {
-            at = header(at, '$', each.length);
-            RawMemory.copy(each, 0, at, each.length);
-            at = RespText.putCrLf(at + each.length);
+        long at = putHeader(start, '*', arguments.size());
+        for (byte[] argument : arguments) {
+            at = putHeader(at, '$', argument.length);
+            RawMemory.copy(argument, 0, at, argument.length);
+            at = RespText.putCrLf(at + argument.length);
         }
         parser.reset();
         var _ = parser.parse(start, at);
         return parser.arguments();
     }
 
-    private static long header(long target, char type, int number) {
+    private static long putHeader(long target, char type, int number) {
         RawMemory.putByte(target, (byte) type);
         return RespText.putCrLf(RespText.putLong(target + 1, number));
     }

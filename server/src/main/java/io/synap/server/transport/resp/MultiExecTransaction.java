@@ -25,15 +25,18 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands that MULTI queues and EXEC executes. Confined to one event loop; {@link #release} must be called. */
 public final class MultiExecTransaction {
-    /** They wait for other threads, which would need the shards of the transaction. */
-    private static final Set<String> REFUSED = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");
+    /** Commands that a transaction refuses, because they wait for other threads that would need its locked shards. */
+    private static final Set<String> FORBIDDEN_COMMANDS = Set.of("SAVE", "SHUTDOWN", "REPLICAOF", "SLAVEOF");
 
-    /** They can use keys that their arguments do not name. */
-    private static final Set<String> UNDECLARED =
+    /** Commands that can access keys that are not among their arguments. */
+    private static final Set<String> COMMANDS_WITH_UNDECLARED_KEYS =
             Set.of("EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO", "SORT", "SORT_RO");
 
-    /** A command can log more than its arguments, and must not meet the limit after others were executed. */
-    private static final int QUEUED_FACTOR = 2;
+    /**
+     * The safety factor for the size limit. A command can log more bytes than its arguments have, and must not hit the
+     * limit after earlier commands were executed.
+     */
+    private static final int QUEUED_BYTES_FACTOR = 2;
 
     private static final int CHUNK_BYTES_MIN = 512;
     private static final int CHUNK_BYTES_MAX = 1024 * 1024;
@@ -47,10 +50,10 @@ public final class MultiExecTransaction {
     private long bytes;
     private long capacity;
     private long logBytes;
-    private long shards;
+    private long shardMask;
     private int firstSlot = -1;
     private int slot = CrossSlotCheck.NONE;
-    private boolean usesAll;
+    private boolean usesAllShards;
     private boolean publishes;
     private boolean hasOtherEffects;
     private boolean failed;
@@ -62,26 +65,26 @@ public final class MultiExecTransaction {
         return count;
     }
 
-    /** The memory of the queue, outside the heap. */
+    /** Returns the off-heap bytes allocated for the queued commands. */
     long capacity() {
         return capacity;
     }
 
-    /** Whether CLIENT PAUSE WRITE holds it. */
-    boolean changes() {
+    /** Returns whether a queued command writes or publishes, in which case CLIENT PAUSE WRITE delays EXEC. */
+    boolean writesOrPublishes() {
         return logBytes > 0 || publishes;
     }
 
-    /** The slot of all its keys, as {@link CrossSlotCheck} has noted it. */
+    /** Returns the slot of all queued keys, as recorded by {@link CrossSlotCheck}. */
     int slot() {
         return slot;
     }
 
-    void slot(int ofAllKeys) {
-        slot = ofAllKeys;
+    void slot(int mergedSlot) {
+        slot = mergedSlot;
     }
 
-    /** A command was refused, so that none is executed. */
+    /** Marks the transaction as failed after a command was refused, so that EXEC executes nothing. */
     void fail() {
         failed = true;
         release();
@@ -92,9 +95,9 @@ public final class MultiExecTransaction {
     }
 
     /**
-     * Adds a copy of the command that a call has started. Access control must have let it in.
+     * Queues a copy of the current command, which must have passed access control.
      *
-     * @throws SynapException if it is refused; the caller must then {@link #fail}
+     * @throws SynapException if the command is refused; the caller must then call {@link #fail}
      */
     void add(RespCommandContext call, RespCommandEntry command) {
         CommandSpec spec = command.spec();
@@ -102,10 +105,10 @@ public final class MultiExecTransaction {
         if (command.handler() instanceof SubcommandDispatcher subcommands) {
             var _ = subcommands.find(call);
         }
-        if (REFUSED.contains(spec.redisName()) || command.isAboutUsers(arguments)) {
+        if (FORBIDDEN_COMMANDS.contains(spec.redisName()) || command.isAclUserCommand(arguments)) {
             throw RespCommandEntry.notAllowedInTransaction();
         }
-        if (!call.allowed().isAll()) {
+        if (!call.accessFilter().allowsAllNames()) {
             RespKeyArguments.keys(spec.keys(), arguments, 0).forEach(call::key);
         }
         if (command.publishes()) {
@@ -115,36 +118,36 @@ public final class MultiExecTransaction {
         if (spec.has(RedisCommandFlag.DENYOOM)) {
             call.access().admitEntry(size, 0, 0);
         }
-        call.access().transactionLimit().check(QUEUED_FACTOR * bytes, "the queued commands, which count twice,");
+        call.access().transactionLimit().check(QUEUED_BYTES_FACTOR * bytes, "the queued commands, which count twice,");
         if (failed) {
             return;
         }
         copy(arguments, Math.toIntExact(size), call.reply().allocator);
         admission.add(spec, size, RespKeyArguments.foldKeys(spec.keys(), arguments, 0, 0, (keys, _, _) -> keys + 1));
         needsDryRun = needsDryRun
-                || ((changes() || hasOtherEffects)
+                || ((writesOrPublishes() || hasOtherEffects)
                         && (TransactionDryRun.needsCheck(call.access(), spec, size)
                                 || TransactionDryRun.needsCheckOnRoom(
-                                        spec, call.caller().client().identity().rights())));
+                                        spec, call.caller().client().identity().permissions())));
         hasOtherEffects |= AtomicCommandExecutor.hasOtherEffects(spec);
-        boolean undeclared = UNDECLARED.contains(spec.redisName());
-        logBytes += command.writes() || (undeclared && !spec.has(RedisCommandFlag.READONLY))
+        boolean hasUndeclaredKeys = COMMANDS_WITH_UNDECLARED_KEYS.contains(spec.redisName());
+        logBytes += command.writes() || (hasUndeclaredKeys && !spec.has(RedisCommandFlag.READONLY))
                 ? RespCommandEntry.logBytes(arguments)
                 : 0;
         publishes |= command.publishes();
-        long used = call.loop().atomic().shardsOf(spec, arguments);
-        usesAll |= undeclared || (used != 0 && !spec.keys().any());
-        if (spec.keys().any() && used != 0) {
-            firstSlot = shards == 0 ? ShardRedirectCheck.firstSlot(spec.keys(), arguments) : firstSlot;
-            shards |= used;
+        long commandShards = call.loop().atomicExecutor().shardsOf(spec, arguments);
+        usesAllShards |= hasUndeclaredKeys || (commandShards != 0 && !spec.keys().hasKeys());
+        if (spec.keys().hasKeys() && commandShards != 0) {
+            firstSlot = shardMask == 0 ? ShardRedirectCheck.firstSlot(spec.keys(), arguments) : firstSlot;
+            shardMask |= commandShards;
         }
     }
 
     private void copy(RespArguments arguments, int size, ByteBufAllocator allocator) {
         if (chunks.isEmpty() || chunks.getLast().writableBytes() < size) {
-            int room = Math.max(size, Math.clamp(capacity, CHUNK_BYTES_MIN, CHUNK_BYTES_MAX));
-            chunks.add(MallocBuffer.allocate(allocator, room, capacity));
-            capacity += room;
+            int chunkBytes = Math.max(size, Math.clamp(capacity, CHUNK_BYTES_MIN, CHUNK_BYTES_MAX));
+            chunks.add(MallocBuffer.allocate(allocator, chunkBytes, capacity));
+            capacity += chunkBytes;
         }
         ByteBuf chunk = chunks.getLast();
         long at = DirectBufferAddresses.of(chunk) + chunk.writerIndex();
@@ -168,37 +171,41 @@ public final class MultiExecTransaction {
      */
     public void execute(RespCommandContext call, @Nullable WatchedKeys watch) {
         ShardAccessor access = call.access();
-        long named = shards | (watch == null ? 0 : watch.shards());
-        access.ensureServed(named, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);
+        long declaredShards = shardMask | (watch == null ? 0 : watch.shards());
+        access.ensureServed(declaredShards, firstSlot < 0 && watch != null ? watch.slot() : firstSlot);
         if (logBytes > 0 && !call.hasLogSpace(logBytes)) {
             return;
         }
         admission.check(access);
         int database = call.caller().client().database();
         long replyLimit = call.reply().limit();
-        access.begin(usesAll ? named | access.groups().served() : named, usesAll);
+        access.begin(usesAllShards ? declaredShards | access.groups().servedShards() : declaredShards, usesAllShards);
         try {
             admission.prepare(access);
-            if (watch != null && watch.isBroken(access)) {
+            if (watch != null && watch.hasChanged(access)) {
                 call.reply().nullArray();
             } else {
                 if (needsDryRun) {
-                    checkAll(call);
+                    dryRunAll(call);
                 }
                 executeAll(call);
             }
-        } catch (HistoryMissException miss) {
-            // EXEC is repeated from its first command.
+        } catch (HistoryMissException e) {
+            // EXEC is retried from its first command.
             call.caller().client().select(database);
             call.reply().limit(replyLimit);
-            throw miss;
+            throw e;
         } finally {
             access.commit();
         }
     }
 
-    /** @throws SynapException as {@link TransactionDryRun#check} */
-    private void checkAll(RespCommandContext call) {
+    /**
+     * Checks all queued commands in a dry run, without changing data.
+     *
+     * @throws SynapException if the {@link TransactionDryRun} refuses a command
+     */
+    private void dryRunAll(RespCommandContext call) {
         int database = call.caller().client().database();
         long limit = call.reply().limit();
         RespArguments arguments = new RespArguments();
@@ -207,8 +214,8 @@ public final class MultiExecTransaction {
             for (ByteBuf chunk : chunks) {
                 long at = DirectBufferAddresses.of(chunk);
                 for (long end = at + chunk.writerIndex(); at < end; ) {
-                    at = read(at, arguments);
-                    call.loop().atomic().check(call.caller(), arguments, dryRun);
+                    at = readCommand(at, arguments);
+                    call.loop().atomicExecutor().check(call.caller(), arguments, dryRun);
                 }
             }
         } finally {
@@ -220,51 +227,54 @@ public final class MultiExecTransaction {
 
     private long replyBytesMax(RespCommandContext call) {
         long limit = call.reply().limit();
-        return changes() ? Math.max(limit, call.access().transactionLimit().bytesMax()) : limit;
+        return writesOrPublishes() ? Math.max(limit, call.access().transactionLimit().bytesMax()) : limit;
     }
 
-    /** After a reply that is too large no command is executed, because it could remove what that reply has. */
+    /**
+     * Executes the queued commands. Once a reply is too large, the remaining commands are skipped, because they could
+     * delete the data that the client has not received.
+     */
     private void executeAll(RespCommandContext call) {
         RespReplyEncoder reply = call.reply();
         long limit = reply.limit();
-        long before = reply.memory();
-        long allowed = replyBytesMax(call);
+        long memoryBefore = reply.memoryBytes();
+        long allowedBytes = replyBytesMax(call);
         String refusal = null;
         RespArguments arguments = new RespArguments();
-        reply.unbound();
+        reply.disableLimit();
         reply.array(count);
         for (ByteBuf chunk : chunks) {
             long at = DirectBufferAddresses.of(chunk);
             for (long end = at + chunk.writerIndex(); at < end; ) {
-                at = read(at, arguments);
-                reply.limit(allowed - (reply.memory() - before));
+                at = readCommand(at, arguments);
+                reply.limit(allowedBytes - (reply.memoryBytes() - memoryBefore));
                 if (refusal != null) {
                     reply.error(refusal);
-                } else if (!executeOne(call, arguments) || reply.memory() - before > allowed) {
+                } else if (!executeOne(call, arguments) || reply.memoryBytes() - memoryBefore > allowedBytes) {
                     refusal = "ERR not executed: the replies exceed "
-                            + (allowed == limit ? "resp.output_buffer_bytes_max" : "limits.transaction_bytes_max");
+                            + (allowedBytes == limit ? "resp.output_buffer_bytes_max" : "limits.transaction_bytes_max");
                 }
             }
         }
         reply.limit(limit);
     }
 
-    /** Returns false if its reply is too large. */
+    /** Executes one queued command. Returns false if its reply is too large. */
     private static boolean executeOne(RespCommandContext call, RespArguments arguments) {
         call.access().transaction().beginStep();
         try {
-            return call.loop().atomic().execute(call.caller(), arguments);
-        } catch (HistoryMissException miss) {
-            throw miss;
-        } catch (SynapException busy) {
-            call.reply().error(busy);
+            return call.loop().atomicExecutor().execute(call.caller(), arguments);
+        } catch (HistoryMissException e) {
+            throw e;
+        } catch (SynapException e) {
+            call.reply().error(e);
             return true;
         }
     }
 
-    private static long read(long start, RespArguments arguments) {
-        arguments.begin();
-        arguments.base(start);
+    private static long readCommand(long start, RespArguments arguments) {
+        arguments.clear();
+        arguments.setBaseAddress(start);
         long at = start + Integer.BYTES;
         for (int left = RawMemory.getInt(start); left > 0; left--) {
             int length = RawMemory.getInt(at);

@@ -9,20 +9,22 @@ import io.synap.server.transport.resp.relay.RelayCheckpoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's end of a relayed connection: frames its output, see {@link RelayCheckpoint}. Confined to its event loop. It starts with
- * the first request after the handshake.
+ * The leader's side of a connection that a follower relays. Adds a length prefix to all output and inserts
+ * {@link RelayCheckpoint}s, which tell the follower which requests have been replied to. Framing starts with the first
+ * request after the handshake. Confined to its event loop.
  */
 final class RelayFrameEncoder extends ChannelDuplexHandler {
     private final RespConnection connection;
     private final RespClientState.ReplyMode replyMode;
 
-    /** Null before the start, and after the end. */
+    /** The channel context; null before the first request and after the channel is closed. */
     private @Nullable ChannelHandlerContext context;
 
     private RelayCheckpoint.Session session;
     private ClientIdentity identity;
     private long receivedBytes;
-    private long answeredBytes;
+    /** The number of request bytes that the last checkpoint reported as replied to. */
+    private long repliedBytes;
     private int flags;
     private boolean hasWritten;
     private boolean releasing;
@@ -34,7 +36,10 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
         this.identity = connection.client().identity();
     }
 
-    /** No further request may start. The member gets them back when the others have their replies. */
+    /**
+     * Stops executing further requests. They are returned to the follower once the running requests have been replied
+     * to.
+     */
     void release() {
         releasing = true;
     }
@@ -44,84 +49,84 @@ final class RelayFrameEncoder extends ChannelDuplexHandler {
     }
 
     @Override
-    public void channelRead(ChannelHandlerContext own, Object message) {
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (receivedBytes == 0) {
-            context = own;
+            context = ctx;
             connection.client().replyMode(replyMode);
         }
         receivedBytes += ((ByteBuf) message).readableBytes();
-        own.fireChannelRead(message);
+        ctx.fireChannelRead(message);
     }
 
     @Override
-    public void write(ChannelHandlerContext own, Object message, ChannelPromise promise) {
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         int length = ((ByteBuf) message).readableBytes();
         if (context != null && length > 0) {
             hasWritten = true;
-            var _ = own.write(own.alloc().directBuffer(Integer.BYTES).writeInt(length), own.voidPromise());
+            var _ = ctx.write(ctx.alloc().directBuffer(Integer.BYTES).writeInt(length), ctx.voidPromise());
         }
-        var _ = own.write(message, promise);
+        var _ = ctx.write(message, promise);
     }
 
     /** Called when no output is held. Writes a checkpoint if there is something to report, and returns whether it did. */
-    boolean checkpoint() {
-        ChannelHandlerContext own = context;
-        RespBlockReasons stops = connection.stops();
+    boolean writeCheckpoint() {
+        ChannelHandlerContext ctx = context;
+        RespBlockReasons blockReasons = connection.blockReasons();
         boolean isRunning = connection.isInBatch()
                 || connection.progress() != null
-                || (stops.suspension() != null && !stops.awaitsOthers());
-        if (own == null || isRunning || connection.isClosing()) {
+                || (blockReasons.suspension() != null && !blockReasons.awaitsOtherClients());
+        if (ctx == null || isRunning || connection.isClosing()) {
             return false;
         }
-        int present = presentFlags();
-        long answered = (present & RelayCheckpoint.BLOCKED) != 0
-                ? answeredBytes
+        int newFlags = currentFlags();
+        long newRepliedBytes = (newFlags & RelayCheckpoint.BLOCKED) != 0
+                ? repliedBytes
                 : receivedBytes - connection.input().length();
-        if (!hasWritten && answered == answeredBytes && present == flags) {
+        if (!hasWritten && newRepliedBytes == repliedBytes && newFlags == flags) {
             return false;
         }
-        RelayCheckpoint.Session before = session;
+        RelayCheckpoint.Session previousSession = session;
         session = connection.client().session();
         boolean loggedIn = !identity.equals(connection.client().identity());
         identity = connection.client().identity();
         hasWritten = false;
-        answeredBytes = answered;
-        flags = present;
+        repliedBytes = newRepliedBytes;
+        flags = newFlags;
         RelayCheckpoint checkpoint = loggedIn
-                ? new RelayCheckpoint(answered, present | RelayCheckpoint.LOGGED_IN, session)
-                : new RelayCheckpoint(answered, present, session.equals(before) ? null : session);
-        var _ = own.write(checkpoint.frame(own.alloc()), own.voidPromise());
+                ? new RelayCheckpoint(newRepliedBytes, newFlags | RelayCheckpoint.LOGGED_IN, session)
+                : new RelayCheckpoint(newRepliedBytes, newFlags, session.equals(previousSession) ? null : session);
+        var _ = ctx.write(checkpoint.encodeFrame(ctx.alloc()), ctx.voidPromise());
         return true;
     }
 
-    private int presentFlags() {
+    private int currentFlags() {
         RespClientState client = connection.client();
-        boolean monitors = connection.loop().shared().monitors().has(connection);
-        boolean listens = client.isSubscriber() || monitors;
-        // Without replies, only the end of the connection tells a client that writes may be lost.
-        boolean pinned = listens || client.hasLocalState() || client.replyMode() != RespClientState.ReplyMode.ON;
-        boolean released = releasing && connection.stops().suspension() == null;
-        boolean skips = client.replyMode() == RespClientState.ReplyMode.SKIP;
-        if (released && !client.isSubscriber() && !client.hasLocalState() && !(monitors && skips)) {
+        boolean isMonitoring = connection.loop().shared().monitors().contains(connection);
+        boolean isListening = client.isSubscriber() || isMonitoring;
+        // With replies turned off, only a closed connection tells the client that writes may have been lost.
+        boolean pinned = isListening || client.hasLocalState() || client.replyMode() != RespClientState.ReplyMode.ON;
+        boolean released = releasing && connection.blockReasons().suspension() == null;
+        boolean skipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
+        if (released && !client.isSubscriber() && !client.hasLocalState() && !(isMonitoring && skipsReply)) {
             return RelayCheckpoint.RELEASED
                     | (client.replyMode() == RespClientState.ReplyMode.OFF ? RelayCheckpoint.REPLY_OFF : 0)
-                    | (skips ? RelayCheckpoint.REPLY_SKIP : 0)
-                    | (monitors ? RelayCheckpoint.MONITORING : 0);
+                    | (skipsReply ? RelayCheckpoint.REPLY_SKIP : 0)
+                    | (isMonitoring ? RelayCheckpoint.MONITORING : 0);
         }
         return (pinned ? RelayCheckpoint.PINNED : 0)
-                | (listens ? RelayCheckpoint.LISTENING : 0)
+                | (isListening ? RelayCheckpoint.LISTENING : 0)
                 | (client.transaction() != null ? RelayCheckpoint.IN_TRANSACTION : 0)
                 | (released ? RelayCheckpoint.RELEASED : 0)
-                | (!released && connection.stops().awaitsOthers() ? RelayCheckpoint.BLOCKED : 0);
+                | (!released && connection.blockReasons().awaitsOtherClients() ? RelayCheckpoint.BLOCKED : 0);
     }
 
     @Override
-    public void close(ChannelHandlerContext own, ChannelPromise promise) {
+    public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
         RespEventLoop loop = connection.loop();
         if (context != null && !releasing && !loop.isStopped() && loop.node().refusal() == null) {
-            var _ = own.writeAndFlush(own.alloc().directBuffer(Integer.BYTES).writeInt(RelayCheckpoint.CLOSE));
+            var _ = ctx.writeAndFlush(ctx.alloc().directBuffer(Integer.BYTES).writeInt(RelayCheckpoint.CLOSE));
         }
         context = null;
-        var _ = own.close(promise);
+        var _ = ctx.close(promise);
     }
 }

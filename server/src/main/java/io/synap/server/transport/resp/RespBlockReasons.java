@@ -10,44 +10,51 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The reasons why a connection executes no further request. Confined to its event loop, except where noted. */
+/**
+ * The bit set of reasons why a connection is blocked. While any bit is set, the connection executes no further request.
+ * Each {@code await…} method sets a bit and schedules the resumption. Confined to the connection's event loop, except
+ * where noted.
+ */
 public final class RespBlockReasons {
     /** The connection closes when its replies are sent. */
     static final int CLOSING = 1;
-    /** The last command is not answered yet. */
+    /** The last command is suspended and has no reply yet. */
     static final int SUSPENDED = 1 << 1;
     /** The operation log has no space. */
     static final int AWAITING_LOG = 1 << 2;
-    /** CLIENT PAUSE holds the next command. */
+    /** CLIENT PAUSE delays the next command. */
     static final int PAUSED = 1 << 3;
     /** A request was refused; the rest of the input is read and dropped. */
     static final int REFUSED = 1 << 4;
-    /** Other connections of the event loop have their turn. */
-    static final int AWAITING_TURN = 1 << 5;
-    /** The next command is for the leader of the cluster. */
+    /** The connection has used up its time slice and yields to the other connections of the event loop. */
+    static final int AWAITING_TIME_SLICE = 1 << 5;
+    /** The next command waits for the cluster leader. */
     static final int AWAITING_LEADER = 1 << 6;
 
-    /** The shard of the next command moves to another group, or a script holds it. */
+    /** The shard of the next command is migrating to another shard group, or is locked by a script. */
     static final int AWAITING_SHARD = 1 << 7;
 
     /** The suspended command is a login. */
     public static final int LOGGING_IN = 1 << 8;
-    /** Blocked clients take elements of a key that the next command uses. */
+    /** Clients that are blocked on a key of the next command are being served first. */
     static final int AWAITING_WAITERS = 1 << 9;
 
-    /** The buffers of all connections have no space for a large request or reply. */
+    /** The shared connection buffer budget has no capacity for a large request or reply. */
     static final int AWAITING_MEMORY = 1 << 10;
 
-    /** The leader has to answer earlier requests first, see {@link RespClusterRoute}. */
+    /** The leader must reply to earlier requests first; see {@link RespClusterRoute}. */
     static final int AWAITING_UPSTREAM = 1 << 11;
 
-    /** The suspended command changes accounts, and is answered even if that ends the permissions of its client. */
+    /**
+     * The suspended command changes accounts. It gets its reply even if the change revokes the client's own
+     * permissions.
+     */
     public static final int CHANGING_ACCOUNTS = 1 << 12;
 
     private final RespConnection connection;
     private final EventExecutor eventLoop;
     private int reasons;
-    private boolean yielded;
+    private boolean yieldedToWaiters;
     private volatile @Nullable SuspendedCommand suspension;
 
     RespBlockReasons(RespConnection connection, EventExecutor eventLoop) {
@@ -55,13 +62,13 @@ public final class RespBlockReasons {
         this.eventLoop = eventLoop;
     }
 
-    boolean any() {
+    boolean isBlocked() {
         return reasons != 0;
     }
 
     /** Whether one of these reasons applies. Another thread may see an earlier state. */
-    boolean has(int any) {
-        return (reasons & any) != 0;
+    boolean has(int mask) {
+        return (reasons & mask) != 0;
     }
 
     public void add(int reason) {
@@ -72,21 +79,21 @@ public final class RespBlockReasons {
         reasons &= ~reason;
     }
 
-    /** Continues after a reason has ended. Its client was waiting, so it does not count as idle. */
+    /** Clears a reason and resumes the connection. The time spent blocked does not count as idle time. */
     void resumeAfter(int reason) {
         remove(reason);
-        connection.client().active(connection.loop().now());
+        connection.client().markActive(connection.loop().now());
         connection.resume();
     }
 
-    void awaitLog() {
+    void awaitLogSpace() {
         add(AWAITING_LOG);
         connection.loop().access().whenLogSpace(() -> eventLoop.execute(() -> resumeAfter(AWAITING_LOG)));
     }
 
     void awaitShard() {
         add(AWAITING_SHARD);
-        var _ = eventLoop.schedule(() -> resumeAfter(AWAITING_SHARD), LeaderTracker.LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = eventLoop.schedule(() -> resumeAfter(AWAITING_SHARD), LeaderTracker.LEADER_POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     void awaitScript(ShardBusyException busy, boolean mustComplete) {
@@ -96,12 +103,12 @@ public final class RespBlockReasons {
 
     void awaitMemory() {
         add(AWAITING_MEMORY);
-        whenMemory(() -> resumeAfter(AWAITING_MEMORY));
+        whenMemoryAvailable(() -> resumeAfter(AWAITING_MEMORY));
     }
 
     /** Applies backpressure to a connection that has large buffers while memory is short. */
     void throttle() {
-        if (!any() && !connection.buffers().mayContinue()) {
+        if (!isBlocked() && !connection.buffers().mayContinue()) {
             add(AWAITING_MEMORY);
             poll(
                     () -> {
@@ -112,8 +119,8 @@ public final class RespBlockReasons {
         }
     }
 
-    /** Runs an action in a later turn, once the buffers may grow or the connection closes. */
-    void whenMemory(Runnable action) {
+    /** Runs an action in a later event loop iteration, once the buffers may grow or the connection is closing. */
+    void whenMemoryAvailable(Runnable action) {
         poll(connection.buffers()::mayGrow, action);
     }
 
@@ -131,39 +138,39 @@ public final class RespBlockReasons {
     /** See {@link RespCaller#nextSlice}. */
     void nextSlice(Runnable slice) {
         if (connection.buffers().mayGrow()) {
-            EventLoopTimeSlices.next(eventLoop, slice);
+            EventLoopTimeSlices.scheduleNext(eventLoop, slice);
         } else {
-            whenMemory(slice);
+            whenMemoryAvailable(slice);
         }
     }
 
-    void awaitTurn() {
-        add(AWAITING_TURN);
-        EventLoopTimeSlices.next(eventLoop, () -> resumeAfter(AWAITING_TURN));
+    void awaitTimeSlice() {
+        add(AWAITING_TIME_SLICE);
+        EventLoopTimeSlices.scheduleNext(eventLoop, () -> resumeAfter(AWAITING_TIME_SLICE));
     }
 
-    /** Thread-safe. */
+    /** Resumes the connection after the blocked clients have been served. Thread-safe. */
     void resumeAfterWaiters() {
         eventLoop.execute(() -> {
-            yielded = true;
+            yieldedToWaiters = true;
             resumeAfter(AWAITING_WAITERS);
         });
     }
 
-    /** Whether the next command has let blocked clients go first. */
-    boolean takeYielded() {
-        boolean before = yielded;
-        yielded = false;
+    /** Returns whether the next command has already yielded to blocked clients, and clears the flag. */
+    boolean takeYieldedToWaiters() {
+        boolean before = yieldedToWaiters;
+        yieldedToWaiters = false;
         return before;
     }
 
-    /** Stops until the current command is answered. */
+    /** Blocks the connection until the current command has its reply. */
     SuspendedCommand suspend() {
-        if (connection.loop().atomic().isExecuting()) {
+        if (connection.loop().atomicExecutor().isExecuting()) {
             throw RespCommandEntry.notAllowedInTransaction();
         }
         SuspendedCommand started = new SuspendedCommand(connection, eventLoop);
-        connection.client().who().noteSubscriptionOrWait();
+        connection.client().authState().noteSubscriptionOrWait();
         suspension = started;
         add(SUSPENDED);
         return started;
@@ -184,14 +191,14 @@ public final class RespBlockReasons {
     }
 
     /** Whether the connection waits for other clients, not for the server. */
-    boolean awaitsOthers() {
+    boolean awaitsOtherClients() {
         SuspendedCommand waiting = suspension;
         return has(PAUSED)
-                || connection.route().has(RelayCheckpoint.BLOCKED)
-                || (waiting != null && waiting.awaitsOthers());
+                || connection.route().hasUpstreamFlag(RelayCheckpoint.BLOCKED)
+                || (waiting != null && waiting.awaitsOtherClients());
     }
 
-    /** Ends the current command if CLIENT UNBLOCK can; returns whether it could. Thread-safe. */
+    /** Applies CLIENT UNBLOCK to the current command, and returns whether it was unblocked. Thread-safe. */
     public boolean unblock(boolean withError) {
         SuspendedCommand waiting = suspension;
         return waiting != null && waiting.unblock(withError);

@@ -12,32 +12,32 @@ public interface RespCaller {
     @Nullable
     SlicedCommandProgress progress();
 
-    /** The current command is called again when the log has space. */
-    void awaitLog();
+    /** Calls the current command again when the operation log has space. */
+    void awaitLogSpace();
 
-    /** The current command is called again after other clients have had their turn. */
-    void awaitTurn();
+    /** Yields to other clients, and then calls the current command again. */
+    void awaitTimeSlice();
 
-    /** Stops after the current command, until it is answered. */
+    /** Suspends the current command. No further command runs until it has its reply. */
     SuspendedCommand suspend();
 
     /**
-     * Lets an attempt answer the suspended command.
+     * Runs an attempt to reply to the suspended command.
      *
-     * @param awaited the log position that must be synced before the answer is sent; 0 for none
-     * @return whether the command does not wait any more
+     * @param syncPosition the log position that must be synced before the reply is sent; 0 for none
+     * @return whether the command has stopped waiting
      */
-    boolean answer(SuspendedCommand answered, long awaited, BlockingCommand.Attempt attempt);
+    boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt);
 
-    /** Whether nobody waits for the reply. */
+    /** Returns whether the client no longer waits for the reply. */
     boolean isClosing();
 
-    /** Sets the size of a reply that is still being collected; 0 when it is complete. */
-    void gathered(long bytes);
+    /** Reports the size of a reply that is still being built, for memory accounting; 0 when the reply is complete. */
+    void setPartialReplyBytes(long bytes);
 
-    /** Continues to collect that reply after other clients have had their turn, and when there is memory for it. */
+    /** Schedules the next slice of building a reply, after other clients have run and when memory is available. */
     void nextSlice(Runnable slice);
 
-    /** Ends the command after an error that it cannot recover from. A connection is closed. */
+    /** Ends the command after an unrecoverable error. If the caller is a connection, it is closed. */
     void failed(Throwable cause);
 }

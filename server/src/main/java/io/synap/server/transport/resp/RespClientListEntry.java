@@ -51,21 +51,21 @@ public record RespClientListEntry(
 
     /** Whether a command of this connection waits. Another thread may see an earlier state. */
     public static boolean isWaiting(RespConnection connection) {
-        return connection.stops().has(RespBlockReasons.SUSPENDED | RespBlockReasons.PAUSED);
+        return connection.blockReasons().has(RespBlockReasons.SUSPENDED | RespBlockReasons.PAUSED);
     }
 
     private static String flags(RespConnection connection) {
         RespClientState client = connection.client();
         WatchedKeys watch = client.watch();
         String flags = (client.isSubscriber() ? "P" : "")
-                + (client.transaction() != null || connection.route().has(RelayCheckpoint.IN_TRANSACTION) ? "x" : "")
-                + (isWaiting(connection) || connection.route().has(RelayCheckpoint.BLOCKED) ? "b" : "")
+                + (client.transaction() != null || connection.route().hasUpstreamFlag(RelayCheckpoint.IN_TRANSACTION) ? "x" : "")
+                + (isWaiting(connection) || connection.route().hasUpstreamFlag(RelayCheckpoint.BLOCKED) ? "b" : "")
                 + trackingFlags(client)
-                + (watch != null && watch.isTouched() ? "d" : "");
+                + (watch != null && watch.isDirty() ? "d" : "");
         return flags.isEmpty() ? "N" : flags;
     }
 
-    /** -1 without tracking, 0 without a redirection. */
+    /** Returns the client ID that invalidations are redirected to: -1 without tracking, 0 without a redirection. */
     public static long redirect(RespClientState client) {
         ClientTrackingState tracking = client.tracking();
         return tracking == null ? -1 : tracking.options().redirect();

@@ -4,10 +4,12 @@ import io.synap.server.core.node.ShardAccessor;
 import io.synap.server.core.security.EffectivePermissions;
 
 /**
- * The part of a turn in which the accessor of an event loop works for a client: in its database, and with the rooms that are keys for it.
- * Confined to that loop, which reuses it. Scopes can be nested.
+ * Binds the {@link ShardAccessor} of an event loop to one client for the duration of a {@code try} block. It selects
+ * the client's database and sets the permissions that decide which rooms are visible as keys. Scopes can be nested.
+ * Confined to that event loop, which reuses the instance.
  *
- * <p>Named commands can share the accessor. So outside a scope it uses database 0, and no room is a key.
+ * <p>Commands of the other transports can share the accessor. Outside a scope it therefore uses database 0, and no room
+ * is visible as a key.
  */
 public final class RespClientScope implements AutoCloseable {
     private final ShardAccessor access;
@@ -17,7 +19,7 @@ public final class RespClientScope implements AutoCloseable {
         this.access = access;
     }
 
-    /** Must be the resource of a {@code try} statement. */
+    /** Enters the scope of a client. The result must be the resource of a {@code try} statement. */
     public RespClientScope enter(RespClientState client) {
         select(client);
         depth++;
@@ -28,7 +30,7 @@ public final class RespClientScope implements AutoCloseable {
         return depth > 0;
     }
 
-    /** Applies the present database and permissions of the client, which its commands can change. */
+    /** Applies the client's current database and permissions, which an earlier command may have changed. */
     void refresh(RespClientState client) {
         if (!isOpen()) {
             throw new IllegalStateException("a command runs outside the scope of its client");
@@ -38,14 +40,14 @@ public final class RespClientScope implements AutoCloseable {
 
     private void select(RespClientState client) {
         access.select(client.database());
-        access.rooms().setRights(client.identity().rights());
+        access.rooms().setPermissions(client.identity().permissions());
     }
 
     @Override
     public void close() {
         if (--depth == 0) {
             access.select(0);
-            access.rooms().setRights(EffectivePermissions.NONE);
+            access.rooms().setPermissions(EffectivePermissions.NONE);
         }
     }
 }

@@ -21,7 +21,7 @@ public final class RespClientState implements AccessControl.Client {
     private long activeMillis;
     private long bytesIn;
     private long bytesOut;
-    private long lastWrite;
+    private long lastWritePosition;
     private String name = "";
     private String libraryName = "";
     private String libraryVersion = "";
@@ -31,7 +31,7 @@ public final class RespClientState implements AccessControl.Client {
     private String lastCommand = NO_COMMAND;
     private boolean resp3;
     private int database;
-    private final ConnectionAuthState who;
+    private final ConnectionAuthState authState;
     private ReplyMode replyMode = ReplyMode.ON;
     private List<String> login = List.of();
     private boolean isClusterAware;
@@ -42,9 +42,12 @@ public final class RespClientState implements AccessControl.Client {
     private boolean forwarded;
     private @Nullable Origin origin;
     /** The commands that the forwarding member can still send to restore the client's state; null outside its handshake. */
-    private @Nullable List<String> handshake;
+    private @Nullable List<String> handshakeCommands;
 
-    /** Whether the rate limit has counted the present command on the {@link FastPath}, which can still leave it to the parser. */
+    /**
+     * Whether the {@link FastPath} has charged the current command to the rate limit. Prevents a second charge if the
+     * command falls back to the parser.
+     */
     private boolean rateLimitCharged;
 
     private boolean carriesHeartbeats;
@@ -53,7 +56,7 @@ public final class RespClientState implements AccessControl.Client {
     private @Nullable MultiExecTransaction transaction;
     private @Nullable WatchedKeys watch;
     private @Nullable ClientTrackingState tracking;
-    /** Made by the first thread that has a message. */
+    /** The pending invalidation messages. Created lazily by the first thread that has a message for this client. */
     private volatile @Nullable TrackingInvalidationQueue invalidations;
 
     /** The ID that a relayed connection has on its member, with the {@link RespConnectionRegistry#runId} of that member. */
@@ -78,8 +81,8 @@ public final class RespClientState implements AccessControl.Client {
         }
     }
 
-    RespClientState(long id, String address, String localAddress, long nowMillis, ClientIdentity guest) {
-        this.who = new ConnectionAuthState(guest, host(address));
+    RespClientState(long id, String address, String localAddress, long nowMillis, ClientIdentity initialIdentity) {
+        this.authState = new ConnectionAuthState(initialIdentity, host(address));
         this.id = id;
         this.address = address;
         this.localAddress = localAddress;
@@ -91,13 +94,13 @@ public final class RespClientState implements AccessControl.Client {
         return address.substring(0, Math.max(0, address.lastIndexOf(':')));
     }
 
-    /** The log position of its last write; 0 if it has written nothing. */
-    long lastWrite() {
-        return lastWrite;
+    /** Returns the log position of the client's last write; 0 if it has written nothing. */
+    long lastWritePosition() {
+        return lastWritePosition;
     }
 
-    public void wrote(long position) {
-        lastWrite = position;
+    public void recordWrite(long position) {
+        lastWritePosition = position;
     }
 
     @Override
@@ -107,19 +110,19 @@ public final class RespClientState implements AccessControl.Client {
 
     @Override
     public ClientIdentity identity() {
-        return who.identity();
+        return authState.identity();
     }
 
     @Override
-    public ConnectionAuthState who() {
-        return who;
+    public ConnectionAuthState authState() {
+        return authState;
     }
 
     public long id() {
         return id;
     }
 
-    /** The ID that the client knows, which is that on the node that it is connected to. */
+    /** Returns the ID that the client sees: its ID on the node that it is directly connected to. */
     public long visibleId() {
         return origin == null ? id : origin.id();
     }
@@ -129,8 +132,8 @@ public final class RespClientState implements AccessControl.Client {
         return origin;
     }
 
-    public void origin(Origin onMember) {
-        origin = onMember;
+    public void origin(Origin newOrigin) {
+        origin = newOrigin;
     }
 
     public String address() {
@@ -150,15 +153,15 @@ public final class RespClientState implements AccessControl.Client {
     }
 
     /** Sets when the client last sent something or stopped waiting. */
-    void active(long nowMillis) {
+    void markActive(long nowMillis) {
         activeMillis = nowMillis;
     }
 
-    void received(int bytes) {
+    void addBytesIn(int bytes) {
         bytesIn += bytes;
     }
 
-    void sent(long bytes) {
+    void addBytesOut(long bytes) {
         bytesOut += bytes;
     }
 
@@ -170,7 +173,7 @@ public final class RespClientState implements AccessControl.Client {
         return bytesOut;
     }
 
-    void executing(String command) {
+    void setLastCommand(String command) {
         lastCommand = command;
     }
 
@@ -183,27 +186,27 @@ public final class RespClientState implements AccessControl.Client {
         return name;
     }
 
-    public void name(String given) {
-        name = given;
+    public void name(String value) {
+        name = value;
     }
 
     String libraryName() {
         return libraryName;
     }
 
-    public void libraryName(String given) {
-        libraryName = given;
+    public void libraryName(String value) {
+        libraryName = value;
     }
 
     String libraryVersion() {
         return libraryVersion;
     }
 
-    public void libraryVersion(String given) {
-        libraryVersion = given;
+    public void libraryVersion(String value) {
+        libraryVersion = value;
     }
 
-    /** The name of its user as Redis has it, where clients without a name of their own are the user default. */
+    /** Returns the user name. As in Redis, a client without one is the user {@code default}. */
     public String user() {
         String user = identity().user();
         return user.isEmpty() ? "default" : user;
@@ -221,8 +224,8 @@ public final class RespClientState implements AccessControl.Client {
         return resp3;
     }
 
-    public void resp3(boolean speaks) {
-        resp3 = speaks;
+    public void resp3(boolean enabled) {
+        resp3 = enabled;
     }
 
     public ReplyMode replyMode() {
@@ -233,7 +236,7 @@ public final class RespClientState implements AccessControl.Client {
         replyMode = mode;
     }
 
-    /** Applies CLIENT REPLY; returns false if its argument is no mode. */
+    /** Applies CLIENT REPLY; returns false if its argument is not a valid mode. */
     public boolean changeReplyMode(RespArguments request) {
         if (request.is(2, "ON")) {
             replyMode = ReplyMode.ON;
@@ -248,10 +251,10 @@ public final class RespClientState implements AccessControl.Client {
     }
 
     /** Sets the numbers of subscriptions. */
-    public void subscribed(int toChannels, int toPatterns, int toShardChannels) {
-        channels = toChannels;
-        patterns = toPatterns;
-        shardChannels = toShardChannels;
+    public void setSubscriptionCounts(int channelCount, int patternCount, int shardChannelCount) {
+        channels = channelCount;
+        patterns = patternCount;
+        shardChannels = shardChannelCount;
     }
 
     int channels() {
@@ -270,7 +273,10 @@ public final class RespClientState implements AccessControl.Client {
         return (channels | patterns | shardChannels) != 0;
     }
 
-    /** The user and the password of its last login, for the leader of a cluster; empty if it has not logged in. */
+    /**
+     * Returns the user and password of the last login, to authenticate with the cluster leader; empty if the client has
+     * not logged in.
+     */
     List<String> login() {
         return login;
     }
@@ -279,21 +285,23 @@ public final class RespClientState implements AccessControl.Client {
         login = List.of(user, password);
     }
 
-    /** A member of a cluster forwards the connection of a client with this address. */
-    public void forwarded(String ofClient) {
+    /**
+     * Marks the connection as forwarded by a cluster member for the client at this address, and starts the handshake.
+     */
+    public void markForwarded(String clientAddress) {
         forwarded = true;
-        address = ofClient;
-        who.host(host(ofClient));
-        handshake = new ArrayList<>(List.of("AUTH", "SELECT"));
+        address = clientAddress;
+        authState.host(host(clientAddress));
+        handshakeCommands = new ArrayList<>(List.of("AUTH", "SELECT"));
     }
 
-    /** The next command is the client's own. */
+    /** Ends the handshake of the forwarding member. Further commands come from the client itself. */
     public void endHandshake() {
-        handshake = null;
+        handshakeCommands = null;
     }
 
     /** Marks the connection of a member's heartbeats, which do not count as commands. */
-    public void noteHeartbeat() {
+    public void markHeartbeatConnection() {
         carriesHeartbeats = true;
     }
 
@@ -305,17 +313,20 @@ public final class RespClientState implements AccessControl.Client {
         rateLimitCharged = charged;
     }
 
-    /** A tunnel does not mark the end of its handshake, so any other command ends it. */
+    /**
+     * Handshake commands are not counted. A tunnel does not mark the end of its handshake, so the first other command
+     * ends it.
+     */
     @Override
     public boolean countsInRateLimit(CommandSpec command) {
         if (rateLimitCharged) {
             rateLimitCharged = false;
             return false;
         }
-        if (handshake != null && !handshake.remove(command.redisName())) {
-            handshake = null;
+        if (handshakeCommands != null && !handshakeCommands.remove(command.redisName())) {
+            handshakeCommands = null;
         }
-        return handshake == null;
+        return handshakeCommands == null;
     }
 
     @Override
@@ -328,12 +339,12 @@ public final class RespClientState implements AccessControl.Client {
         return runsOnMember;
     }
 
-    /** Sets whether a follower may execute the present command itself. */
-    void runsOnMember(boolean passed) {
-        runsOnMember = passed;
+    /** Sets whether a follower may execute the current command locally. */
+    void runsOnMember(boolean allowed) {
+        runsOnMember = allowed;
     }
 
-    public void learnsSlots() {
+    public void markClusterAware() {
         isClusterAware = true;
     }
 
@@ -342,8 +353,8 @@ public final class RespClientState implements AccessControl.Client {
         return allowsStaleReads;
     }
 
-    public void allowsStaleReads(boolean accepts) {
-        allowsStaleReads = accepts;
+    public void allowsStaleReads(boolean allowed) {
+        allowsStaleReads = allowed;
     }
 
     /** Whether only a few commands are allowed, because the client has subscriptions and uses RESP2. */
@@ -352,12 +363,15 @@ public final class RespClientState implements AccessControl.Client {
     }
 
     /** Whether the client's state has no effect on the execution of commands. */
-    boolean isPlain() {
+    boolean allowsFastPath() {
         return replyMode == ReplyMode.ON && !isSubscriberMode() && transaction == null && tracking == null;
     }
 
-    /** Whether to drop the reply to the current command. Must be called once for each command. */
-    boolean mutesReply() {
+    /**
+     * Advances the CLIENT REPLY state, and returns whether to drop the reply to the current command. Must be called
+     * once for each command.
+     */
+    boolean advanceReplyMode() {
         switch (replyMode) {
             case ON -> {
                 return false;
@@ -373,7 +387,7 @@ public final class RespClientState implements AccessControl.Client {
         return new RelayCheckpoint.Session(resp3, database, name, libraryName, libraryVersion, login);
     }
 
-    /** Copies all but the login, which has to be verified. */
+    /** Restores the session state except for the login, which must be verified separately. */
     void restore(RelayCheckpoint.Session session) {
         resp3 = session.resp3();
         database = session.database();
@@ -398,27 +412,27 @@ public final class RespClientState implements AccessControl.Client {
         return forwarded;
     }
 
-    /** Whether it has state that would be lost if its connection were forwarded. */
+    /** Returns whether the client has state that would be lost if its connection were forwarded. */
     boolean hasLocalState() {
         return transaction != null || watch != null || tracking != null;
     }
 
-    /** The commands since MULTI; null without one. */
+    /** Returns the commands queued since MULTI; null outside a transaction. */
     @Nullable
     public MultiExecTransaction transaction() {
         return transaction;
     }
 
-    public void transaction(MultiExecTransaction started) {
-        transaction = started;
+    public void transaction(MultiExecTransaction value) {
+        transaction = value;
     }
 
     long queuedBytes() {
-        MultiExecTransaction present = transaction;
-        return present == null ? 0 : present.capacity();
+        MultiExecTransaction current = transaction;
+        return current == null ? 0 : current.capacity();
     }
 
-    /** Also ends the watch. */
+    /** Discards the transaction, if any, and unwatches all keys. */
     public void endTransaction() {
         if (transaction != null) {
             transaction.release();
@@ -432,8 +446,8 @@ public final class RespClientState implements AccessControl.Client {
         return watch;
     }
 
-    public void watch(WatchedKeys started) {
-        watch = started;
+    public void watch(WatchedKeys value) {
+        watch = value;
     }
 
     public void unwatch() {
@@ -448,8 +462,8 @@ public final class RespClientState implements AccessControl.Client {
         return tracking;
     }
 
-    public void tracking(ClientTrackingState started) {
-        tracking = started;
+    public void tracking(ClientTrackingState value) {
+        tracking = value;
     }
 
     public void endTracking() {
@@ -459,30 +473,30 @@ public final class RespClientState implements AccessControl.Client {
         }
     }
 
-    /** Thread-safe. */
-    synchronized TrackingInvalidationQueue invalidations(RespConnection own) {
-        TrackingInvalidationQueue present = invalidations;
-        if (present == null) {
-            present = new TrackingInvalidationQueue(own);
-            invalidations = present;
+    /** Returns the invalidation queue, and creates it on first use. Thread-safe. */
+    synchronized TrackingInvalidationQueue invalidations(RespConnection connection) {
+        TrackingInvalidationQueue current = invalidations;
+        if (current == null) {
+            current = new TrackingInvalidationQueue(connection);
+            invalidations = current;
         }
-        return present;
+        return current;
     }
 
     void appendInvalidations(RespReplyEncoder reply) {
-        TrackingInvalidationQueue present = invalidations;
-        if (present != null) {
-            present.writeTo(reply);
+        TrackingInvalidationQueue current = invalidations;
+        if (current != null) {
+            current.writeTo(reply);
         }
     }
 
-    /** Its connection is closed. */
+    /** Releases the client's resources after its connection has closed. */
     void release() {
         endTransaction();
         endTracking();
-        TrackingInvalidationQueue present = invalidations;
-        if (present != null) {
-            present.clear();
+        TrackingInvalidationQueue current = invalidations;
+        if (current != null) {
+            current.clear();
         }
     }
 }

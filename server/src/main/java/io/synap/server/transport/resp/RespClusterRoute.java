@@ -29,27 +29,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides where each request of one connection is executed in a cluster. Confined to the connection's event loop.
  *
- * <p>A follower executes subscriptions, blocking XREAD and, with {@code cluster.reads: member}, reads, all behind a fence. The rest goes
- * to the leader through a {@link RespUpstream}. A request is executed here only when the upstream has answered all earlier ones.
+ * <p>A follower executes subscriptions, blocking XREAD and, with {@code cluster.reads: member}, reads locally. They
+ * first wait for a read fence (Raft ReadIndex); one fence covers all input that arrived before it. Other requests are
+ * relayed to the leader through a {@link RespUpstream}. To keep the replies in order, a request is executed locally
+ * only after the upstream has replied to all earlier requests.
  *
- * <p>A command about the node is executed here whether or not there is an upstream. The state of the connection, such as its login and
- * its transaction, is on the leader while there is one, so the commands that change that state are forwarded.
+ * <p>A command about the node itself is executed locally whether or not there is an upstream. While there is one, the
+ * connection state, such as the login and the transaction, lives on the leader. Commands that change that state are
+ * therefore forwarded, and the leader reports the session state in its {@link RelayCheckpoint}s.
+ *
+ * <p>When the upstream ends, the requests that can safely be retried are put back in front of the input and routed
+ * again. If they cannot be retried, or have been retried too often, the connection is closed.
+ *
+ * <p>On the leader, this class also holds the {@link RelayFrameEncoder} of a relayed connection, and returns the
+ * unexecuted requests to the follower when the leader steps down.
  */
 public final class RespClusterRoute implements RespUpstream.Downstream {
     /** The outcome for a request. */
     enum Decision {
-        /** It goes to the dispatcher, which can still ask for an upstream. */
+        /** The request goes to the local dispatcher, which can still ask for an upstream. */
         DISPATCH,
         FORWARDED,
         WAIT
     }
 
+    /** The classes of requests that are routed differently. */
     private enum Kind {
         SUBSCRIBE,
-        /** It needs neither data nor a leader. */
+        /** A command that needs neither data nor a leader. */
         UNFENCED,
         RESET,
-        /** See {@link RespCommandEntry#isAboutNode}. */
+        /** See {@link RespCommandEntry#isNodeLocal}. */
         NODE,
         /** A read of a Redis Cluster client, which gets a redirect or stale data. */
         CLUSTER_READ,
@@ -61,7 +71,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** A read that loses this many upstreams in a row closes the connection, because it may be the cause. */
-    private static final int REPEATS_MAX = 5;
+    private static final int RETRIES_MAX = 5;
 
     private static final long NOT_FENCED = Long.MIN_VALUE;
 
@@ -69,43 +79,46 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     private final RespClientState client;
     private final DataNode node;
 
-    /** Null outside a cluster. */
+    /** The links between the members and the leader; null outside a cluster. */
     private final @Nullable MemberLinks links;
 
     private @Nullable RespUpstream upstream;
 
     /** Set on the leader, for a connection that a member relays. */
-    private @Nullable RelayFrameEncoder frames;
+    private @Nullable RelayFrameEncoder frameEncoder;
 
     /** Whether the last forwarded request was CLIENT REPLY SKIP, so that the leader drops its next reply. */
     private boolean leaderSkipsReply;
 
     private boolean leaderMissing;
-    private int repeats;
+    private int retries;
 
-    /** Whether this follower has tried the present read, which has turned out to write. */
-    private boolean refusedHere;
+    /** Whether this follower has tried the current read locally and found that it needs to write. */
+    private boolean refusedLocally;
 
     /** The input up to this offset had arrived before the last fence, and nothing was forwarded since. */
     private long fencedBytes = NOT_FENCED;
 
     private long fenceMillis;
 
-    /** The input up to this offset has waited for a leader in vain. Its requests fail together, not after one timeout each. */
+    /**
+     * The input up to this offset has timed out waiting for a leader. Its requests fail together, not after one timeout
+     * each.
+     */
     private long timedOutBytes = Long.MIN_VALUE;
 
     /** When the first request of the input began to block on a former leader; empty if it has not. */
     private OptionalLong blockedSinceNanos = OptionalLong.empty();
 
     /** A protocol error that has to follow the replies of the upstream. */
-    private @Nullable SynapException malformed;
+    private @Nullable SynapException pendingProtocolError;
 
     RespClusterRoute(RespConnection connection, RespClientState client, DataNode node) {
         this.connection = connection;
         this.client = client;
         this.node = node;
-        LeaderTracker leadership = node.leadership();
-        this.links = leadership == null ? null : leadership.links();
+        LeaderTracker leaderTracker = node.leadership();
+        this.links = leaderTracker == null ? null : leaderTracker.links();
     }
 
     /** Whether the cluster relays requests. Otherwise it tunnels whole connections. */
@@ -114,109 +127,115 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     }
 
     /** Whether members have links to the leader, which they need to serve subscriptions and reads. */
-    boolean isEnabled() {
+    boolean hasMemberLinks() {
         return links != null && links.isEnabled();
     }
 
     // Requests
 
-    /** Whether the next request needs no decision if it is one of the {@link FastPath}. */
+    /** Returns whether the {@link FastPath} may execute the next request without a routing decision. */
     boolean allowsFastPath() {
         if (links == null) {
             return true;
         }
         beginRequest();
         return upstream == null
-                && (frames == null || !frames.isReleasing())
-                && (!node.isBehindLeader() || client.allowsStaleReads());
+                && (frameEncoder == null || !frameEncoder.isReleasing())
+                && (!node.isNonLeaderMember() || client.allowsStaleReads());
     }
 
     private void beginRequest() {
         if (client.runsOnMember()) {
             client.runsOnMember(false);
-            // The last request had the time of its fence.
+            // The previous request ran at the timestamp of its fence, so restore the current time.
             connection.loop().access().tick();
         }
     }
 
-    /** Whether the upstream has requests to answer. Another thread may see an earlier state. */
+    /** Returns whether the upstream has requests in flight. Another thread may see a stale value. */
     boolean isForwarding() {
-        RespUpstream open = upstream;
-        return open != null && !open.isSettled();
+        RespUpstream currentUpstream = upstream;
+        return currentUpstream != null && !currentUpstream.isSettled();
     }
 
-    /** Decides for the request between two addresses; {@code inputEnd} is the end of all input. */
+    /**
+     * Routes the request between the addresses {@code start} and {@code end}; {@code inputEnd} is the end of all
+     * buffered input.
+     */
     Decision decide(RespParser request, long start, long end, long inputEnd) {
         if (links == null || connection.progress() != null) {
             return Decision.DISPATCH;
         }
         beginRequest();
-        if (frames != null) {
-            if (node.isBehindLeader()) {
-                frames.release();
+        if (frameEncoder != null) {
+            if (node.isNonLeaderMember()) {
+                frameEncoder.release();
             }
-            return frames.isReleasing() ? await() : Decision.DISPATCH;
+            return frameEncoder.isReleasing() ? awaitUpstream() : Decision.DISPATCH;
         }
         leaderMissing = client.bytesIn() - (inputEnd - end) <= timedOutBytes;
-        if (upstream == null && !(node.isBehindLeader() && links.isEnabled())) {
-            leaderMissing &= node.isBehindLeader();
-            refusedHere = false;
+        if (upstream == null && !(node.isNonLeaderMember() && links.isEnabled())) {
+            leaderMissing &= node.isNonLeaderMember();
+            refusedLocally = false;
             return Decision.DISPATCH;
         }
         RespCommandEntry command = connection.loop().commands().find(request.arguments());
-        Kind kind = refusedHere ? Kind.OTHER : kind(command, request.arguments());
+        Kind kind = refusedLocally ? Kind.OTHER : classify(command, request.arguments());
         if (connection.output().isPaused() && kind != Kind.SUBSCRIBE && kind != Kind.UNFENCED) {
-            return await();
+            return awaitUpstream();
         }
-        RespUpstream open = upstream;
-        if (open != null) {
-            if (isForUpstream(open, kind) && open.hasCapacity()) {
-                return forward(open, command, request, start, end);
+        RespUpstream currentUpstream = upstream;
+        if (currentUpstream != null) {
+            if (isForUpstream(currentUpstream, kind) && currentUpstream.hasCapacity()) {
+                return forward(currentUpstream, command, request, start, end);
             }
-            if (!open.isSettled() || !open.hasCapacity()) {
-                return await();
+            if (!currentUpstream.isSettled() || !currentUpstream.hasCapacity()) {
+                return awaitUpstream();
             }
             if (kind == Kind.RESET
                     || kind == Kind.CLUSTER_OTHER
-                    || (kind == Kind.SUBSCRIBE && !client.isResp3() && !open.has(RelayCheckpoint.PINNED))) {
+                    || (kind == Kind.SUBSCRIBE && !client.isResp3() && !currentUpstream.hasFlag(RelayCheckpoint.PINNED))) {
                 close();
             }
         }
         return switch (kind) {
             case NODE, CLUSTER_READ, CLUSTER_OTHER, OTHER -> Decision.DISPATCH;
-            case UNFENCED, RESET -> serve(kind, client.bytesIn() - (inputEnd - end), links);
+            case UNFENCED, RESET -> serveLocally(kind, client.bytesIn() - (inputEnd - end), links);
             case SUBSCRIBE, BLOCKING_READ, READ ->
-                leaderMissing ? Decision.DISPATCH : serve(kind, client.bytesIn() - (inputEnd - end), links);
+                leaderMissing ? Decision.DISPATCH : serveLocally(kind, client.bytesIn() - (inputEnd - end), links);
         };
     }
 
-    /** CLIENT PAUSE, CLIENT LIST and MONITOR of this node also cover the requests that it forwards. */
+    /**
+     * Forwards a request to the leader. CLIENT PAUSE, CLIENT LIST and MONITOR of this node also cover forwarded
+     * requests.
+     */
     private Decision forward(
-            RespUpstream open, @Nullable RespCommandEntry command, RespParser request, long start, long end) {
+            RespUpstream currentUpstream, @Nullable RespCommandEntry command, RespParser request, long start, long end) {
         if (command != null) {
-            if (connection.loop().pauses().holds(connection, command)) {
+            if (connection.loop().pauseGate().blockIfPaused(connection, command)) {
                 return Decision.WAIT;
             }
-            client.executing(command.lowerName());
-            connection.loop().shared().monitors().show(connection, command, request.arguments());
+            client.setLastCommand(command.lowerName());
+            connection.loop().shared().monitors().publish(connection, command, request.arguments());
         }
         fencedBytes = NOT_FENCED;
-        refusedHere = false;
-        if (hasSkippedReplyHere()) {
+        refusedLocally = false;
+        if (hasSkippedReplyLocally()) {
             // The leader drops this reply instead of the next one that the client expects.
-            open.send(RespRequestEncoder.encode(List.of("PING")));
+            currentUpstream.send(RespRequestEncoder.encode(List.of("PING")));
         }
         if (command != null && blockedSinceNanos.isPresent()) {
-            open.sendOnce(BlockingTimeoutRewriter.encode(command.lowerName(), request.arguments(), blockedMillis()));
+            currentUpstream.sendOnce(BlockingTimeoutRewriter.encode(command.lowerName(), request.arguments(), blockedMillis()));
         } else {
-            open.send(request, start, end, command != null && command.isRepeatable());
+            currentUpstream.send(request, start, end, command != null && command.isRetryable());
         }
         endRequest();
         // The commands that are executed here need the reply mode too.
-        if (command != null && request.arguments().count() == 3 && command.isClient("REPLY", request.arguments())) {
+        if (command != null && request.arguments().count() == 3 && command.isClientSubcommand("REPLY", request.arguments())) {
             var _ = client.changeReplyMode(request.arguments());
         }
-        var _ = client.mutesReply();
+        var _ = client.advanceReplyMode();
         leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
         return Decision.FORWARDED;
     }
@@ -233,12 +252,12 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         blockedSinceNanos = OptionalLong.empty();
     }
 
-    private boolean hasSkippedReplyHere() {
+    private boolean hasSkippedReplyLocally() {
         return leaderSkipsReply && client.replyMode() != RespClientState.ReplyMode.SKIP;
     }
 
-    private Kind kind(@Nullable RespCommandEntry command, RespArguments arguments) {
-        if (command == null || !command.accepts(arguments.count()) || client.transaction() != null) {
+    private Kind classify(@Nullable RespCommandEntry command, RespArguments arguments) {
+        if (command == null || !command.acceptsArgumentCount(arguments.count()) || client.transaction() != null) {
             return Kind.OTHER;
         }
         Kind kind = switch (command.lowerName()) {
@@ -248,9 +267,9 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             default -> client.isSubscriberMode() ? Kind.UNFENCED : Kind.OTHER;
         };
         if (kind != Kind.OTHER) {
-            return kind == Kind.RESET || isEnabled() ? kind : Kind.OTHER;
+            return kind == Kind.RESET || hasMemberLinks() ? kind : Kind.OTHER;
         }
-        if (command.isAboutNode(arguments)) {
+        if (command.isNodeLocal(arguments)) {
             return unblocksOnLeader(command, arguments) ? Kind.OTHER : Kind.NODE;
         }
         if (client.isClusterAware()) {
@@ -260,7 +279,7 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
             }
             return command.spec().has(RedisCommandFlag.READONLY) ? Kind.CLUSTER_READ : Kind.CLUSTER_OTHER;
         }
-        if (!isEnabled()) {
+        if (!hasMemberLinks()) {
             return Kind.OTHER;
         }
         if (command.isBlockingRead(arguments)) {
@@ -269,28 +288,28 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return LeaderForwardingPolicy.isMemberRead(node, command.spec()) ? Kind.READ : Kind.OTHER;
     }
 
-    private boolean isForUpstream(RespUpstream open, Kind kind) {
-        boolean pinned = open.has(RelayCheckpoint.PINNED);
+    private boolean isForUpstream(RespUpstream currentUpstream, Kind kind) {
+        boolean pinned = currentUpstream.hasFlag(RelayCheckpoint.PINNED);
         return switch (kind) {
             case OTHER -> true;
             case RESET -> false;
             // The leader queues or refuses it in a transaction, and refuses it to a subscriber that uses RESP2.
             case NODE ->
-                open.isSettled()
-                        && (open.has(RelayCheckpoint.IN_TRANSACTION)
-                                || (open.has(RelayCheckpoint.LISTENING) && !client.isResp3()));
-            // A read behind a write follows it, so that a pipeline does not stall.
-            case READ -> pinned || !open.isSettled();
-            case BLOCKING_READ, CLUSTER_READ, CLUSTER_OTHER -> pinned && open.isSettled();
+                currentUpstream.isSettled()
+                        && (currentUpstream.hasFlag(RelayCheckpoint.IN_TRANSACTION)
+                                || (currentUpstream.hasFlag(RelayCheckpoint.LISTENING) && !client.isResp3()));
+            // A read that follows an in-flight write is forwarded too, so that a pipeline does not stall.
+            case READ -> pinned || !currentUpstream.isSettled();
+            case BLOCKING_READ, CLUSTER_READ, CLUSTER_OTHER -> pinned && currentUpstream.isSettled();
             case SUBSCRIBE, UNFENCED ->
-                pinned && open.isSettled() && (!client.isSubscriber() || open.has(RelayCheckpoint.IN_TRANSACTION));
+                pinned && currentUpstream.isSettled() && (!client.isSubscriber() || currentUpstream.hasFlag(RelayCheckpoint.IN_TRANSACTION));
         };
     }
 
-    private Decision serve(Kind kind, long requestEnd, MemberLinks cluster) {
+    private Decision serveLocally(Kind kind, long requestEnd, MemberLinks memberLinks) {
         if (kind != Kind.UNFENCED && kind != Kind.RESET && client.identity().isValid()) {
             if (requestEnd > fencedBytes || node.role() == ReplicationRole.LOADING) {
-                fence(cluster);
+                awaitFence(memberLinks);
                 return Decision.WAIT;
             }
             connection.loop().access().readAt(fenceMillis);
@@ -303,26 +322,26 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return Decision.DISPATCH;
     }
 
-    private void fence(MemberLinks cluster) {
-        long arrived = client.bytesIn();
-        connection.stops().add(RespBlockReasons.AWAITING_LEADER);
-        var _ = cluster.fence()
+    private void awaitFence(MemberLinks memberLinks) {
+        long receivedBytes = client.bytesIn();
+        connection.blockReasons().add(RespBlockReasons.AWAITING_LEADER);
+        var _ = memberLinks.fence()
                 .whenCompleteAsync(
                         (time, failure) -> {
                             if (failure == null) {
-                                fencedBytes = arrived;
+                                fencedBytes = receivedBytes;
                                 fenceMillis = time;
                             }
                             if (failure != null && upstream != null) {
                                 connection.closeWhenSent();
                             }
-                            stay(failure != null);
+                            resumeRouting(failure != null);
                         },
                         connection.loop().eventLoop());
     }
 
-    private Decision await() {
-        connection.stops().add(RespBlockReasons.AWAITING_UPSTREAM);
+    private Decision awaitUpstream() {
+        connection.blockReasons().add(RespBlockReasons.AWAITING_UPSTREAM);
         return Decision.WAIT;
     }
 
@@ -331,15 +350,17 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return upstream == null && !client.hasLocalState() && unblocksOnLeader(command, arguments);
     }
 
-    /** Whether it is CLIENT UNBLOCK for a connection of this node whose command waits on the leader. */
+    /**
+     * Returns whether the request is a CLIENT UNBLOCK for a local connection whose command is blocked on the leader.
+     */
     private boolean unblocksOnLeader(RespCommandEntry command, RespArguments arguments) {
-        if (!command.isClient("UNBLOCK", arguments)
+        if (!command.isClientSubcommand("UNBLOCK", arguments)
                 || arguments.count() < 3
                 || !RespText.isLong(arguments.address(2), arguments.length(2))) {
             return false;
         }
         RespConnection target =
-                connection.loop().shared().clients().byId(RespText.toLong(arguments.address(2), arguments.length(2)));
+                connection.loop().shared().connectionRegistry().byId(RespText.toLong(arguments.address(2), arguments.length(2)));
         return target != null && target.route().isForwarding() && relaysClientIds();
     }
 
@@ -348,8 +369,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         return node.featureLevel().allows(FeatureLevel.RELAYED_CLIENT_IDS);
     }
 
-    /** Holds the output until the leader knows a change of the subscriptions. */
-    void confirmAfter(CompletionStage<?> registered) {
+    /** Holds back the output until the leader has registered a subscription change. */
+    void holdOutputUntil(CompletionStage<?> registered) {
         connection.output().pause();
         var _ = registered.whenCompleteAsync(
                 (_, failure) -> {
@@ -365,8 +386,8 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Ends the connection with a protocol error, after the replies of the upstream. */
     void refuseLater(SynapException error) {
-        malformed = error;
-        connection.stops().add(RespBlockReasons.AWAITING_LEADER);
+        pendingProtocolError = error;
+        connection.blockReasons().add(RespBlockReasons.AWAITING_LEADER);
     }
 
     void endBatch() {
@@ -378,32 +399,32 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     // The upstream
 
     /** See {@link RespLeaderForwarder#open}. */
-    void findLeader(boolean onlyWaits) {
-        if (frames != null) {
-            frames.release();
-            var _ = await();
+    void findLeader(boolean waitOnly) {
+        if (frameEncoder != null) {
+            frameEncoder.release();
+            var _ = awaitUpstream();
         } else {
-            connection.stops().add(RespBlockReasons.AWAITING_LEADER);
-            connection.loop().tunnels().open(connection, onlyWaits);
+            connection.blockReasons().add(RespBlockReasons.AWAITING_LEADER);
+            connection.loop().leaderForwarder().open(connection, waitOnly);
         }
     }
 
-    /** The role of this node has refused the present request, which is decided again in a moment. */
+    /** Routes the current request again after a short delay, because this node has refused it in its current role. */
     void retry(ErrorCode refusal) {
-        refusedHere = client.runsOnMember() && refusal == ErrorCode.READ_ONLY;
-        connection.stops().awaitShard();
+        refusedLocally = client.runsOnMember() && refusal == ErrorCode.READ_ONLY;
+        connection.blockReasons().awaitShard();
     }
 
-    /** The waiting request is decided again. */
-    void stay(boolean withoutLeader) {
-        timedOutBytes = withoutLeader ? client.bytesIn() : Long.MIN_VALUE;
-        connection.stops().resumeAfter(RespBlockReasons.AWAITING_LEADER);
+    /** Ends the wait for the leader, and routes the waiting request again. */
+    void resumeRouting(boolean leaderTimedOut) {
+        timedOutBytes = leaderTimedOut ? client.bytesIn() : Long.MIN_VALUE;
+        connection.blockReasons().resumeAfter(RespBlockReasons.AWAITING_LEADER);
     }
 
     /** Whether the current request has waited for a leader without success. */
     boolean takeLeaderMissing() {
         boolean missing = leaderMissing;
-        refusedHere &= !missing;
+        refusedLocally &= !missing;
         leaderMissing = false;
         return missing;
     }
@@ -412,30 +433,30 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
         close();
         upstream = opened;
         leaderSkipsReply = client.replyMode() == RespClientState.ReplyMode.SKIP;
-        stay(false);
+        resumeRouting(false);
     }
 
-    void readReplies(boolean more) {
+    void readReplies(boolean enabled) {
         if (upstream != null) {
             // The reply of a command that is suspended here must not interrupt a push of the leader.
-            upstream.read(
-                    more && !(has(RelayCheckpoint.PINNED) && connection.stops().has(RespBlockReasons.SUSPENDED)));
+            upstream.setReading(
+                    enabled && !(hasUpstreamFlag(RelayCheckpoint.PINNED) && connection.blockReasons().has(RespBlockReasons.SUSPENDED)));
         }
     }
 
     /** Whether the last checkpoint of the upstream had one of these flags. Another thread may see an earlier state. */
-    boolean has(int flags) {
-        RespUpstream open = upstream;
-        return open != null && open.has(flags);
+    boolean hasUpstreamFlag(int flags) {
+        RespUpstream currentUpstream = upstream;
+        return currentUpstream != null && currentUpstream.hasFlag(flags);
     }
 
-    /** Whether local messages must wait, because the client has a part of a reply. */
+    /** Returns whether local push messages must wait, because a relayed reply has only partly been written. */
     boolean isInReply() {
         return upstream != null && upstream.isInReply();
     }
 
     long unansweredBytes() {
-        return upstream == null ? 0 : upstream.unansweredBytes();
+        return upstream == null ? 0 : upstream.inFlightBytes();
     }
 
     @Override
@@ -445,36 +466,36 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     @Override
     public void resume() {
-        connection.stops().resumeAfter(RespBlockReasons.AWAITING_UPSTREAM);
+        connection.blockReasons().resumeAfter(RespBlockReasons.AWAITING_UPSTREAM);
     }
 
     @Override
-    public void failed(Throwable fault) {
-        connection.failed(fault);
+    public void failed(Throwable cause) {
+        connection.failed(cause);
     }
 
     @Override
-    public void reached(RelayCheckpoint checkpoint) {
-        repeats = 0;
+    public void onCheckpoint(RelayCheckpoint checkpoint) {
+        retries = 0;
         RelayCheckpoint.Session session = checkpoint.session();
         if (session != null) {
             client.restore(session);
-            if (has(RelayCheckpoint.LOGGED_IN) || !session.login().equals(client.login())) {
+            if (hasUpstreamFlag(RelayCheckpoint.LOGGED_IN) || !session.login().equals(client.login())) {
                 login(session.login().getFirst(), session.login().getLast());
             }
         }
-        if (!isForwarding() && !has(RelayCheckpoint.PINNED | RelayCheckpoint.RELEASED)) {
+        if (!isForwarding() && !hasUpstreamFlag(RelayCheckpoint.PINNED | RelayCheckpoint.RELEASED)) {
             // Any other mode pins the connection. The leader can have refused or discarded a CLIENT REPLY.
             client.replyMode(RespClientState.ReplyMode.ON);
             leaderSkipsReply = false;
         }
-        if (client.isSubscriber() || connection.loop().shared().monitors().has(connection)) {
-            connection.subscriptions().writeTo(connection.output());
+        if (client.isSubscriber() || connection.loop().shared().monitors().contains(connection)) {
+            connection.pushBuffer().writeTo(connection.output());
         }
-        if (malformed != null && !isForwarding()) {
-            connection.output().error(malformed.code().respPrefix() + " " + malformed.getMessage());
+        if (pendingProtocolError != null && !isForwarding()) {
+            connection.output().error(pendingProtocolError.code().respPrefix() + " " + pendingProtocolError.getMessage());
             close();
-            connection.refuseRest();
+            connection.discardInputAndClose();
         }
     }
 
@@ -482,40 +503,40 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
     private void login(String user, String password) {
         RespEventLoop loop = connection.loop();
         client.login(user, password);
-        connection.stops().add(RespBlockReasons.LOGGING_IN);
-        MemberLinks cluster = Objects.requireNonNull(links);
-        var _ = (cluster.isEnabled() ? cluster.fence() : cluster.accountsCaughtUp())
+        connection.blockReasons().add(RespBlockReasons.LOGGING_IN);
+        MemberLinks memberLinks = Objects.requireNonNull(links);
+        var _ = (memberLinks.isEnabled() ? memberLinks.fence() : memberLinks.accountsCaughtUp())
                 .thenComposeAsync(
                         _ -> loop.shared()
-                                .control()
+                                .accessControl()
                                 .authenticator()
-                                .verifyAuth(user, password, client.who().host()),
+                                .verifyAuth(user, password, client.authState().host()),
                         loop.eventLoop())
                 .whenCompleteAsync(
                         (identity, failure) -> {
                             if (failure != null) {
                                 connection.closeWhenSent();
                             } else if (client.login().equals(List.of(user, password))) {
-                                loop.identified(connection, identity);
-                                connection.stops().resumeAfter(RespBlockReasons.LOGGING_IN);
+                                loop.changeIdentity(connection, identity);
+                                connection.blockReasons().resumeAfter(RespBlockReasons.LOGGING_IN);
                             }
                         },
                         loop.eventLoop());
     }
 
     @Override
-    public void ended(@Nullable Collection<ByteBuf> requests) {
-        if (has(RelayCheckpoint.REPLY_OFF)) {
+    public void onUpstreamEnded(@Nullable Collection<ByteBuf> requests) {
+        if (hasUpstreamFlag(RelayCheckpoint.REPLY_OFF)) {
             client.replyMode(RespClientState.ReplyMode.OFF);
         } else {
-            boolean skips = has(RelayCheckpoint.REPLY_SKIP) && (isForwarding() || !hasSkippedReplyHere());
+            boolean skips = hasUpstreamFlag(RelayCheckpoint.REPLY_SKIP) && (isForwarding() || !hasSkippedReplyLocally());
             client.replyMode(skips ? RespClientState.ReplyMode.SKIP : RespClientState.ReplyMode.ON);
         }
         if (upstream != null && isForwarding()) {
             blockedSinceNanos = upstream.blockedSinceNanos();
         }
         upstream = null;
-        if (requests == null || malformed != null || (!requests.isEmpty() && ++repeats > REPEATS_MAX)) {
+        if (requests == null || pendingProtocolError != null || (!requests.isEmpty() && ++retries > RETRIES_MAX)) {
             connection.closeWhenSent();
             return;
         }
@@ -536,29 +557,29 @@ public final class RespClusterRoute implements RespUpstream.Downstream {
 
     /** Accepts the connection as the upstream of a member. */
     public void acceptRelay(RespClientState.ReplyMode replyMode) {
-        frames = new RelayFrameEncoder(connection, replyMode);
-        connection.output().frameWith(frames);
+        frameEncoder = new RelayFrameEncoder(connection, replyMode);
+        connection.output().frameWith(frameEncoder);
     }
 
     boolean isRelayed() {
-        return frames != null;
+        return frameEncoder != null;
     }
 
     /** The leadership of this node ends. A blocked command continues at the next leader, with the remainder of its timeout. */
-    void handOver() {
-        if (client.hasLocalState() || (client.isForwarded() && frames == null)) {
+    void onStepDown() {
+        if (client.hasLocalState() || (client.isForwarded() && frameEncoder == null)) {
             connection.closeWhenSent();
             return;
         }
-        if (frames != null) {
-            frames.release();
+        if (frameEncoder != null) {
+            frameEncoder.release();
         }
-        SuspendedCommand blocked = connection.stops().suspension();
+        SuspendedCommand blocked = connection.blockReasons().suspension();
         if (blocked != null && blocked.request != null) {
             blockedSinceNanos = OptionalLong.of(blocked.sinceNanos);
-            connection.stops().endSuspension();
+            connection.blockReasons().endSuspension();
             connection.input().prepend(List.of(Unpooled.wrappedBuffer(blocked.request)));
-        } else if (blocked != null && frames != null && blocked.awaitsOthers()) {
+        } else if (blocked != null && frameEncoder != null && blocked.awaitsOtherClients()) {
             // The log position of a WAIT means nothing to the next leader, so it ends as at its timeout.
             var _ = blocked.unblock(false);
         }

@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * reuses it; a handler must not keep it or its arguments after it returns.
  */
 public final class RespCommandContext {
-    /** Arguments whose {@link Argument} is reused from call to call; names are among the first ones. */
+    /**
+     * The number of leading arguments whose {@link Argument} object is reused between commands. Key names are among
+     * them.
+     */
     private static final int REUSED_ARGUMENTS = 16;
 
-    private final Argument[] reused = new Argument[REUSED_ARGUMENTS];
+    private final Argument[] reusedArguments = new Argument[REUSED_ARGUMENTS];
     private final RespEventLoop loop;
     private final RespReplyEncoder reply;
     private final ShardAccessor access;
@@ -40,22 +43,22 @@ public final class RespCommandContext {
     private @Nullable RespCaller caller;
     private String name = "";
     private boolean atomic;
-    private boolean receives;
+    private boolean receivesMessages;
     private boolean postponed;
     private @Nullable SlicedCommandProgress progress;
     private BlockedClientRegistry.@Nullable Waiter waiter;
     private boolean missed;
-    private int named;
-    private ResourceAccessFilter allowed = ResourceAccessFilter.ALL;
+    private int metricNameIndex;
+    private ResourceAccessFilter accessFilter = ResourceAccessFilter.ALL;
 
     RespCommandContext(RespEventLoop loop, RespReplyEncoder reply) {
         this.loop = loop;
         this.reply = reply;
         this.access = loop.access();
-        Arrays.setAll(reused, Argument::new);
+        Arrays.setAll(reusedArguments, Argument::new);
     }
 
-    /** The argument that the current call has at an index. */
+    /** A view of one argument of the current command. */
     private final class Argument implements NativeRange {
         private final int index;
 
@@ -74,36 +77,36 @@ public final class RespCommandContext {
         }
     }
 
-    void begin(RespCaller from, RespArguments commandArguments, RespCommandEntry command) {
-        allowed =
-                ResourceAccessFilter.of(command.spec(), from.client().identity().rights());
+    void begin(RespCaller commandCaller, RespArguments commandArguments, RespCommandEntry command) {
+        accessFilter =
+                ResourceAccessFilter.of(command.spec(), commandCaller.client().identity().permissions());
         String commandName = command.lowerName();
-        caller = from;
+        caller = commandCaller;
         arguments = commandArguments;
         arguments.resetCopies();
         name = commandName;
         postponed = false;
         atomic = access().isInTransaction();
-        receives = atomic && command.spec().receives();
+        receivesMessages = atomic && command.spec().receives();
         waiter = null;
-        progress = atomic ? null : from.progress();
+        progress = atomic ? null : commandCaller.progress();
         missed = false;
-        named = 0;
-        from.client().executing(commandName);
-        loop.scope().refresh(from.client());
+        metricNameIndex = 0;
+        commandCaller.client().setLastCommand(commandName);
+        loop.scope().refresh(commandCaller.client());
     }
 
-    /** Tells the transaction of an error reply of this command. */
-    void noteError(SynapException error) {
-        access.transaction().noteError(error, receives);
+    /** Reports an error reply of this command to the enclosing transaction. */
+    void recordError(SynapException error) {
+        access.transaction().noteError(error, receivesMessages);
     }
 
-    /** A call for the commands within this one. */
+    /** Creates a context for the commands that run inside a transaction or script. */
     RespCommandContext nested() {
         return new RespCommandContext(loop, reply);
     }
 
-    /** Calls the handler of the command that has started. */
+    /** Executes the command that was passed to {@link #begin}, with client tracking and MONITOR output. */
     void execute(RespCommandEntry command) {
         ClientTrackingState tracking = caller().client().tracking();
         // The first slice tracks all keys, and their invalidations wait for the reply.
@@ -111,13 +114,13 @@ public final class RespCommandContext {
             tracking.beforeCommand(this, command);
         }
         if (progress == null) {
-            loop.shared().monitors().show(caller(), command, arguments());
+            loop.shared().monitors().publish(caller(), command, arguments());
         }
         reply.beginCommand();
         try {
             handle(command);
         } finally {
-            reply.unbound();
+            reply.disableLimit();
         }
     }
 
@@ -142,7 +145,7 @@ public final class RespCommandContext {
         return atomic;
     }
 
-    /** Whether keys that the arguments do not name must have the slot of those that they name. */
+    /** Returns whether undeclared keys must be in the same slot as the keys among the arguments. */
     public boolean needsOneSlot() {
         return caller().client().isClusterAware() || !access().groups().servesAll();
     }
@@ -169,9 +172,9 @@ public final class RespCommandContext {
     }
 
     /** Sets the full name of a subcommand. */
-    void name(String full) {
-        name = full;
-        caller().client().executing(full);
+    void name(String fullName) {
+        name = fullName;
+        caller().client().setLastCommand(fullName);
     }
 
     public int count() {
@@ -186,9 +189,9 @@ public final class RespCommandContext {
         return arguments.length(index);
     }
 
-    /** An argument as a range; valid until the next call. */
+    /** Returns an argument as a native memory range, which is valid until the next command. */
     public NativeRange argument(int index) {
-        return index < REUSED_ARGUMENTS ? reused[index] : new Argument(index);
+        return index < REUSED_ARGUMENTS ? reusedArguments[index] : new Argument(index);
     }
 
     /** An argument that is the name of a key, queue or room. */
@@ -197,9 +200,9 @@ public final class RespCommandContext {
         return argument(index);
     }
 
-    /** Whether an argument is this word, in any case. */
-    public boolean is(int index, String upper) {
-        return arguments.is(index, upper);
+    /** Returns whether an argument equals this word, ignoring case. */
+    public boolean is(int index, String upperCaseWord) {
+        return arguments.is(index, upperCaseWord);
     }
 
     public boolean beginsWithDigit(int index) {
@@ -207,24 +210,24 @@ public final class RespCommandContext {
         return first >= '0' && first <= '9';
     }
 
-    /** An argument of ASCII characters; each other byte becomes one character. */
+    /** Returns an argument decoded as ISO-8859-1, with one character for each byte. */
     public String text(int index) {
         return arguments.latin1(index);
     }
 
-    /** An argument that other transports have as text too. */
+    /** Returns an argument decoded as UTF-8, for values that the other transports treat as text. */
     public String utf8(int index) {
         return new String(arguments.bytes(index), StandardCharsets.UTF_8);
     }
 
-    /** Sets which argument has the name that the metrics count the command by. */
-    public void about(int index) {
-        named = index;
+    /** Sets the index of the argument whose value is the resource name in the command's metrics. */
+    public void setMetricNameIndex(int index) {
+        metricNameIndex = index;
     }
 
-    /** The names that the client may use in the command. */
-    public ResourceAccessFilter allowed() {
-        return allowed;
+    /** Returns the filter for the resource names that the client may use in this command. */
+    public ResourceAccessFilter accessFilter() {
+        return accessFilter;
     }
 
     /**
@@ -233,7 +236,7 @@ public final class RespCommandContext {
      * @throws SynapException NO_PERMISSION
      */
     public void require(PermissionDomain domain, Permission permission, int index) {
-        allowed.rights().require(domain, permission, argument(index));
+        accessFilter.permissions().require(domain, permission, argument(index));
     }
 
     /** @throws SynapException NO_PERMISSION if the client may not publish to the channel or room in argument 1 */
@@ -241,7 +244,7 @@ public final class RespCommandContext {
         if (toRoom) {
             require(PermissionDomain.STREAM, Permission.WRITE, 1);
         }
-        allowed.require(argument(1));
+        accessFilter.require(argument(1));
     }
 
     /**
@@ -250,8 +253,8 @@ public final class RespCommandContext {
      * @throws SynapException KEY_TOO_LARGE if it is too long, NO_PERMISSION if the client may not use it in this command
      */
     public long key(int index) {
-        if (!allowed.isAll()) {
-            allowed.require(argument(index));
+        if (!accessFilter.allowsAllNames()) {
+            accessFilter.require(argument(index));
         }
         if (arguments.length(index) > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(ErrorCode.KEY_TOO_LARGE);
@@ -259,7 +262,10 @@ public final class RespCommandContext {
         return arguments.address(index);
     }
 
-    /** The shards of the names between two arguments, inclusive; bit i is shard i. It checks each name as {@link #key} does. */
+    /**
+     * Returns the shards of the keys from argument {@code first} to {@code last}, inclusive, as a mask in which bit i
+     * is shard i. Checks each key as {@link #key} does.
+     */
     public long shardsOf(int first, int last) {
         long shards = 0;
         for (int i = first; i <= last; i++) {
@@ -270,7 +276,7 @@ public final class RespCommandContext {
 
     /** @throws SynapException NO_PERMISSION if the client may not read this key, which need not be an argument */
     public void requireReadable(NativeRange key) {
-        allowed.rights().require(PermissionDomain.KV, Permission.READ, key);
+        accessFilter.permissions().require(PermissionDomain.KV, Permission.READ, key);
     }
 
     /** @throws SynapException NOT_INTEGER */
@@ -283,15 +289,15 @@ public final class RespCommandContext {
         return RespText.toLong(address, length);
     }
 
-    /** A 64-bit integer, or the other value if the argument is not one. */
-    public long integerOr(int index, long otherwise) {
+    /** Parses an argument as a 64-bit integer, and returns the default value if it is not one. */
+    public long integerOr(int index, long defaultValue) {
         long address = arguments.address(index);
         int length = arguments.length(index);
-        return RespText.isLong(address, length) ? RespText.toLong(address, length) : otherwise;
+        return RespText.isLong(address, length) ? RespText.toLong(address, length) : defaultValue;
     }
 
     /** A 32-bit integer. Throws an error if the argument is not one. */
-    public int smallInteger(int index) {
+    public int int32(int index) {
         long value = integer(index);
         if (value != (int) value) {
             throw error("value is out of range, value must between -2147483648 and 2147483647");
@@ -312,25 +318,25 @@ public final class RespCommandContext {
     }
 
     /** Whether two arguments have the same bytes. */
-    public boolean same(int left, int right) {
+    public boolean argumentsEqual(int left, int right) {
         return length(left) == length(right) && RawMemory.same(address(left), address(right), length(left));
     }
 
     /** The progress of a command that is executed in slices. */
     public SlicedCommandProgress progress() {
-        SlicedCommandProgress known = progress;
-        if (known == null) {
-            known = new SlicedCommandProgress();
-            progress = known;
+        SlicedCommandProgress current = progress;
+        if (current == null) {
+            current = new SlicedCommandProgress();
+            progress = current;
         }
-        return known;
+        return current;
     }
 
     boolean hasProgress() {
         return progress != null;
     }
 
-    /** Returns the progress and removes it here; null if the command is not executed in slices. */
+    /** Returns and clears the progress; null if the command is not executed in slices. */
     @Nullable
     SlicedCommandProgress takeProgress() {
         SlicedCommandProgress taken = progress;
@@ -340,45 +346,48 @@ public final class RespCommandContext {
 
     /** Whether the log has space for this size. If not, the handler must return, and is called again. */
     public boolean hasLogSpace(long bytes) {
-        // A command that has waited checks before each attempt.
+        // A blocked command has already checked the log space before this attempt.
         postponed = waiter == null && !access().hasLogSpace(bytes);
         if (postponed) {
-            caller().awaitLog();
+            caller().awaitLogSpace();
         }
         return !postponed;
     }
 
     /**
-     * Counts steps of about a microsecond each, and returns whether other connections have their turn. Then the command
-     * must return, and is called again to continue with its {@link #progress}.
+     * Counts steps of about a microsecond each, and returns whether the time slice is used up. If so, the handler must
+     * return; it is called again later and continues from its {@link #progress}.
      */
     public boolean isSliceOver(int steps) {
         postponed = !atomic && progress().isSliceOver(steps);
         if (postponed) {
-            caller().awaitTurn();
+            caller().awaitTimeSlice();
         }
         return postponed;
     }
 
-    /** Executes the rest of the command in steps, and closes them. Other clients are served in between, unless it is atomic. */
-    public void run(ResumableCommand steps) {
+    /**
+     * Executes a resumable command step by step, and closes it at the end. Other clients are served between slices,
+     * unless the command is atomic.
+     */
+    public void run(ResumableCommand resumableCommand) {
         boolean continues = false;
         try {
-            while (!continues && !steps.step(this)) {
-                continues = postponed || (!atomic && isSliceOver(ResumableCommand.ITEMS / 4));
+            while (!continues && !resumableCommand.step(this)) {
+                continues = postponed || (!atomic && isSliceOver(ResumableCommand.ITEMS_PER_STEP / 4));
             }
         } finally {
             if (continues) {
-                progress().keep(steps);
+                progress().saveCommand(resumableCommand);
             } else {
-                steps.close();
+                resumableCommand.close();
             }
         }
     }
 
     /** Calls the handler of a command, or continues the steps that it has passed to {@link #run}. */
     void handle(RespCommandEntry command) {
-        ResumableCommand started = progress == null ? null : progress.takeSteps();
+        ResumableCommand started = progress == null ? null : progress.takeCommand();
         if (started == null) {
             command.handler().execute(this);
         } else {
@@ -386,11 +395,14 @@ public final class RespCommandContext {
         }
     }
 
-    /** Ends the reply with elements, and closes them. A connection gets them as fast as its client reads. */
+    /**
+     * Ends the reply with streamed elements, and takes over closing them. On a RESP connection they are written as fast
+     * as the client reads.
+     */
     public void stream(StreamedReplyElements elements) {
-        if (hasConnection() && !loop.atomic().isCapturing()) {
+        if (hasConnection() && !loop.atomicExecutor().isCapturing()) {
             RespReplyEncoder chunk = loop.newReply(reply.isResp3());
-            chunk.unbound();
+            chunk.disableLimit();
             reply.append(new ReplyPart.Streamed(elements, chunk));
         } else if (!atomic) {
             InProcessRespCall.writeLimited(elements, reply);
@@ -400,13 +412,13 @@ public final class RespCommandContext {
     }
 
     /**
-     * Called when the reply is complete, before the write that removes what it returns.
+     * Checks that the complete reply can be delivered. Call this before the write that deletes the returned data.
      *
-     * @throws SynapException if the transport cannot deliver it
+     * @throws SynapException if the transport cannot deliver the reply
      */
     public void reserveReply() {
-        if (caller instanceof InProcessRespCall local && !loop.atomic().isCapturing()) {
-            local.reserve(reply);
+        if (caller instanceof InProcessRespCall inProcessCall && !loop.atomicExecutor().isCapturing()) {
+            inProcessCall.reserve(reply);
         }
     }
 
@@ -424,13 +436,16 @@ public final class RespCommandContext {
         }
     }
 
-    /** The place of the command among those that {@link #block}; null when its handler is called for the first time. */
+    /**
+     * Returns the command's entry in the queue of {@linkplain #block blocked} clients; null on the first call of its
+     * handler.
+     */
     public BlockedClientRegistry.@Nullable Waiter waiter() {
         return waiter;
     }
 
-    void waiter(BlockedClientRegistry.@Nullable Waiter place) {
-        waiter = place;
+    void waiter(BlockedClientRegistry.@Nullable Waiter newWaiter) {
+        waiter = newWaiter;
     }
 
     /** Whether the command has to be called again. */
@@ -439,30 +454,30 @@ public final class RespCommandContext {
     }
 
     /** Counts the command as a read of a key that does not exist. */
-    public void missed() {
+    public void recordMiss() {
         missed = true;
     }
 
     /** Counts the command in the metrics when it has ended. */
-    void count(RespCommandEntry command, boolean failed) {
-        loop.counts().calls[command.index()]++;
-        loop.counts().failures[command.index()] += failed ? 1 : 0;
+    void recordMetrics(RespCommandEntry command, boolean failed) {
+        loop.counters().calls[command.index()]++;
+        loop.counters().failures[command.index()] += failed ? 1 : 0;
         RespCommandMetrics metrics = loop.metrics();
-        int about = Math.max(command.spec().namedAt(), named);
-        if (about > 0 && about < arguments.count()) {
-            metrics.about(arguments.address(about), arguments.length(about));
+        int nameIndex = Math.max(command.spec().metricNameIndex(), metricNameIndex);
+        if (nameIndex > 0 && nameIndex < arguments.count()) {
+            metrics.setResourceName(arguments.address(nameIndex), arguments.length(nameIndex));
         }
         if (failed) {
-            metrics.failed(command.index());
+            metrics.recordFailure(command.index());
         } else if (missed) {
-            metrics.missed(command.index());
+            metrics.recordMiss(command.index());
         } else {
-            metrics.done(command.index());
+            metrics.recordSuccess(command.index());
         }
     }
 
     /** Replies with the error if an operation was rejected, and returns whether it was. */
-    public boolean rejected(OperationOutcome outcome) {
+    public boolean replyIfRejected(OperationOutcome outcome) {
         ErrorCode error = outcome.rejection();
         if (error == null) {
             return false;
@@ -475,7 +490,7 @@ public final class RespCommandContext {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 
-    public static SynapException syntax() {
+    public static SynapException syntaxError() {
         return new SynapException(ErrorCode.SYNTAX);
     }
 
@@ -492,16 +507,16 @@ public final class RespCommandContext {
     }
 
     /** The error for a wrong number of arguments. */
-    public SynapException arity() {
-        return arity(name);
+    public SynapException arityError() {
+        return arityError(name);
     }
 
-    static SynapException arity(String name) {
+    static SynapException arityError(String name) {
         return new SynapException(ErrorCode.WRONG_ARITY, "wrong number of arguments for '" + name + "' command");
     }
 
     /** The error for a deadline that is out of range. */
-    public SynapException invalidExpire() {
+    public SynapException invalidExpireError() {
         return new SynapException(ErrorCode.INVALID_EXPIRE, "invalid expire time in '" + name + "' command");
     }
 }

@@ -23,8 +23,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes single commands: finds the command, checks whether the client may execute it now, and writes its reply. Confined
- * to one event loop.
+ * Executes one parsed command of a RESP connection. Confined to one event loop.
+ *
+ * <p>A command passes these steps:
+ *
+ * <ol>
+ *   <li>Lookup by name, and the cross-slot check for Redis Cluster clients.
+ *   <li>On a follower, forwarding or a MOVED redirect if the command needs the leader.
+ *   <li>The checks of arity, access control and subscriber mode.
+ *   <li>The checks for reasons to wait: CLIENT PAUSE, a migrating shard, blocked clients that go first, low buffer
+ *       memory, a full operation log.
+ *   <li>The handler runs, or the command is queued if the client has sent MULTI.
+ * </ol>
+ *
+ * <p>If the command must wait or has used up its time slice, its partial reply is dropped, the connection is blocked,
+ * and the same request is dispatched again later.
+ *
+ * <p>A {@link SynapException} replaces the partial reply with an error reply, and fails an open transaction. An error
+ * caused by a leader change is not sent: the command is routed again if that is safe, and otherwise the connection is
+ * closed.
  */
 final class RespCommandDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(RespCommandDispatcher.class);
@@ -34,13 +51,13 @@ final class RespCommandDispatcher {
     private final RespReplyEncoder reply;
     private final DataNode node;
     private final ShardAccessor access;
-    private final AccessControl control;
+    private final AccessControl accessControl;
     private final RespCommandMetrics metrics;
-    private final ClientPauseGate pauses;
-    private final SlowCommandTimer slow;
-    private final ShardRedirectCheck shards;
+    private final ClientPauseGate pauseGate;
+    private final SlowCommandTimer slowTimer;
+    private final ShardRedirectCheck redirectCheck;
     /** The log position on which earlier slices of the last command depend. */
-    private long awaited;
+    private long syncPosition;
 
     RespCommandDispatcher(RespEventLoop loop, RespCommandTable commands, RespCommandContext call) {
         this.commands = commands;
@@ -48,96 +65,96 @@ final class RespCommandDispatcher {
         this.reply = call.reply();
         this.node = loop.node();
         this.access = loop.access();
-        this.control = loop.shared().control();
+        this.accessControl = loop.shared().accessControl();
         this.metrics = loop.metrics();
-        this.pauses = loop.pauses();
-        this.slow = loop.slow();
-        this.shards = new ShardRedirectCheck(node, access);
+        this.pauseGate = loop.pauseGate();
+        this.slowTimer = loop.slowTimer();
+        this.redirectCheck = new ShardRedirectCheck(node, access);
     }
 
     /** Executes one command. Returns false if it must wait, and has to be executed again. */
     boolean execute(RespConnection connection, RespArguments arguments) {
-        int errors = reply.errors();
+        int errorsBefore = reply.errorCount();
         reply.mark();
         RespCommandEntry command = commands.find(arguments);
-        slow.beginCommand(connection, command);
+        slowTimer.beginCommand(connection, command);
         var _ = call.takeProgress();
         access.beginCommand();
         try {
             if (command == null) {
-                connection.client().executing(RespClientState.NO_COMMAND);
-                throw RespCommandTable.unknown(arguments);
+                connection.client().setLastCommand(RespClientState.NO_COMMAND);
+                throw RespCommandTable.unknownCommandError(arguments);
             }
             call.begin(connection, arguments, command);
             if (connection.client().isClusterAware() && !call.hasProgress()) {
                 CrossSlotCheck.check(connection.client(), command, arguments);
             }
-            if (isForLeader(connection, command, arguments)) {
+            if (mustRunOnLeader(connection, command, arguments)) {
                 forward(connection, command);
                 return false;
             }
             if (mustRestartAtNextLeader(connection, command)) {
                 throw new SynapException(ErrorCode.READ_ONLY);
             }
-            check(connection, command, arguments);
+            checkAllowed(connection, command, arguments);
             if (mustWait(connection, command, arguments)) {
                 return false;
             }
-            if (!complete(connection, command, arguments)) {
+            if (!invokeHandler(connection, command, arguments)) {
                 return false;
             }
-        } catch (SynapException error) {
-            if (error.code() == ErrorCode.NO_PERMISSION && command != null) {
+        } catch (SynapException e) {
+            if (e.code() == ErrorCode.NO_PERMISSION && command != null) {
                 RespClientState client = connection.client();
-                client.identity().refused(command.lowerName(), client.who().host(), error);
-                connection.loop().shared().aclLog().refused(connection, call.name(), false, error);
+                client.identity().auditRefusal(command.lowerName(), client.authState().host(), e);
+                connection.loop().shared().aclLog().recordRefusal(connection, call.name(), false, e);
             }
             reply.rewind();
-            if (command != null && isForNextLeader(connection, command, arguments, error.code())) {
-                retryAtNextLeader(connection, error.code());
+            if (command != null && mustRetryAtNextLeader(connection, command, arguments, e.code())) {
+                retryAtNextLeader(connection, e.code());
                 return false;
             }
-            refuse(connection.client(), command, error);
-        } catch (BufferLimitException limit) {
+            refuse(connection.client(), command, e);
+        } catch (BufferLimitException e) {
             endProgress(connection);
-            throw limit;
-        } catch (RuntimeException fault) {
-            LOG.error("connection {}: a command failed", connection.client().id(), fault);
+            throw e;
+        } catch (RuntimeException e) {
+            LOG.error("connection {}: a command failed", connection.client().id(), e);
             reply.rewind();
             refuse(connection.client(), command, new SynapException(ErrorCode.INTERNAL));
         } finally {
-            // The command may not have reached the rate limit.
+            // The command may have ended before the rate limit check, which normally clears this flag.
             connection.client().rateLimitCharged(false);
         }
-        end(connection, command, arguments, reply.errors() != errors);
+        endCommand(connection, command, arguments, reply.errorCount() != errorsBefore);
         return true;
     }
 
-    private void end(
+    private void endCommand(
             RespConnection connection, @Nullable RespCommandEntry command, RespArguments arguments, boolean failed) {
         endProgress(connection);
         connection.route().endRequest();
         RespClientState client = connection.client();
         if (command == null) {
-            metrics.invalid();
+            metrics.recordInvalidRequest();
         } else if ((failed || !command.isQueued(client)) && !client.carriesHeartbeats()) {
-            call.count(command, failed);
-            if (command.accepts(arguments.count())) {
-                slow.endCommand(connection, command, arguments);
+            call.recordMetrics(command, failed);
+            if (command.acceptsArgumentCount(arguments.count())) {
+                slowTimer.endCommand(connection, command, arguments);
             }
         }
         ClientTrackingState tracking = client.tracking();
         if (tracking != null && client.transaction() == null) {
             tracking.endCommand();
         }
-        if (!connection.stops().has(RespBlockReasons.SUSPENDED)) {
+        if (!connection.blockReasons().has(RespBlockReasons.SUSPENDED)) {
             endReply(connection);
         }
     }
 
     /** Replies with an error. A transaction fails if one of its commands is refused. */
     private void refuse(RespClientState client, @Nullable RespCommandEntry command, SynapException reason) {
-        SynapException error = reason.code() == ErrorCode.CROSS_SLOT ? CrossSlotCheck.refusal() : reason;
+        SynapException error = reason.code() == ErrorCode.CROSS_SLOT ? CrossSlotCheck.crossSlotError() : reason;
         MultiExecTransaction transaction = client.transaction();
         if (command != null && command.isExec()) {
             MultiExecTransaction.abort(client, reply, error);
@@ -149,9 +166,9 @@ final class RespCommandDispatcher {
         reply.error(error);
     }
 
-    /** Replies to input that is no request, and ends the connection. */
+    /** Replies to malformed input with an error, and closes the connection. */
     void refuseMalformed(RespConnection connection, SynapException malformed) {
-        metrics.invalid();
+        metrics.recordInvalidRequest();
         if (connection.route().isForwarding()) {
             connection.route().refuseLater(malformed);
             return;
@@ -163,10 +180,10 @@ final class RespCommandDispatcher {
                     .loop()
                     .shared()
                     .wrongProtocolLog()
-                    .refused(connection.client().id(), connection.client().address());
+                    .logRefusal(connection.client().id(), connection.client().address());
             connection.closeWhenSent();
         } else {
-            connection.refuseRest();
+            connection.discardInputAndClose();
         }
     }
 
@@ -179,23 +196,26 @@ final class RespCommandDispatcher {
         }
     }
 
-    /** The last step of such a write would be refused. A member that relays it does not wait that long for its requests. */
+    /**
+     * Returns whether a forwarded write in slices must restart because this node has lost its leadership. Its last step
+     * would be refused anyway, and the relaying member does not wait that long to get its requests back.
+     */
     private boolean mustRestartAtNextLeader(RespConnection connection, RespCommandEntry command) {
-        SlicedCommandProgress started = connection.progress();
-        return started != null
-                && started.isRepeatable()
+        SlicedCommandProgress progress = connection.progress();
+        return progress != null
+                && progress.isRetryable()
                 && command.writes()
                 && connection.client().isForwarded()
-                && node.isBehindLeader();
+                && node.isNonLeaderMember();
     }
 
     private void retryAtNextLeader(RespConnection connection, ErrorCode refusal) {
-        SlicedCommandProgress started = connection.progress();
-        boolean hasBegun = access.hasChanged()
-                || (started != null && !started.isRepeatable())
+        SlicedCommandProgress progress = connection.progress();
+        boolean hasSideEffects = access.hasChanged()
+                || (progress != null && !progress.isRetryable())
                 || connection.client().hasLocalState();
         endProgress(connection);
-        if (hasBegun || !connection.route().isEnabled()) {
+        if (hasSideEffects || !connection.route().hasMemberLinks()) {
             connection.abort();
         } else {
             connection.route().retry(refusal);
@@ -207,7 +227,7 @@ final class RespCommandDispatcher {
     }
 
     /** Calls the handler; false if it has to be called again. */
-    private boolean complete(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
+    private boolean invokeHandler(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         MultiExecTransaction transaction = connection.client().transaction();
         try {
             if (node.leadership() != null && !call.hasProgress() && command.needsSubscribers()) {
@@ -219,31 +239,31 @@ final class RespCommandDispatcher {
                 return true;
             }
             if (node.longScriptLocks().isAnyHeld()) {
-                // Before the command has changed any of its keys.
+                // Check the script locks of all shards before the command changes any key.
                 node.longScriptLocks()
                         .ensureFree(ShardRedirectCheck.shardsOf(command.spec().keys(), arguments));
             }
             call.execute(command);
-        } catch (ShardBusyException busy) {
-            boolean hasBegun = command.writes() && call.hasProgress();
-            if ((busy.isOverdue() && !hasBegun) || (access.hasChanged() && !call.hasProgress())) {
-                throw busy;
+        } catch (ShardBusyException e) {
+            boolean hasSideEffects = command.writes() && call.hasProgress();
+            if ((e.isOverdue() && !hasSideEffects) || (access.hasChanged() && !call.hasProgress())) {
+                throw e;
             }
             reply.rewind();
             if (call.hasProgress()) {
                 connection.input().postpone(call.progress());
             }
-            connection.stops().awaitScript(busy, hasBegun);
+            connection.blockReasons().awaitScript(e, hasSideEffects);
             return false;
-        } catch (ShardNotServedException away) {
-            shards.ensureWaits(command.spec().keys(), arguments, call.hasProgress(), away);
+        } catch (ShardNotServedException e) {
+            redirectCheck.ensureRetryable(command.spec().keys(), arguments, call.hasProgress(), e);
             reply.rewind();
-            connection.stops().awaitShard();
+            connection.blockReasons().awaitShard();
             return false;
         }
-        if (reply.bytes() > ConnectionBufferAccounting.SPARED_BYTES && isReadAgain(connection, command)) {
+        if (reply.bytes() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES && mustRetryReadForMemory(connection, command)) {
             reply.rewind();
-            connection.stops().awaitMemory();
+            connection.blockReasons().awaitMemory();
             return false;
         }
         if (call.isPostponed()) {
@@ -253,34 +273,37 @@ final class RespCommandDispatcher {
         return !call.isPostponed();
     }
 
-    /** Whether a read has a large reply for which there is no memory. */
-    private boolean isReadAgain(RespConnection connection, RespCommandEntry command) {
+    /**
+     * Returns whether a read has produced a large reply for which there is no memory, so that it must be retried later.
+     */
+    private boolean mustRetryReadForMemory(RespConnection connection, RespCommandEntry command) {
         return command.spec().has(RedisCommandFlag.READONLY)
                 && command.spec().family() != CommandFamily.SCRIPT
                 && connection.input().progress() == null
-                && !connection.stops().any()
-                && reply.bytesSinceMark() > ConnectionBufferAccounting.SPARED_BYTES
+                && !connection.blockReasons().isBlocked()
+                && reply.bytesSinceMark() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES
                 && !connection.buffers().mayGrow();
     }
 
     /** Whether memory for the reply must be there before the command, or its next slice, is executed. */
     private static boolean needsMemory(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
-        SlicedCommandProgress started = connection.input().progress();
-        return started != null
-                ? started.gatheredBytes() > ConnectionBufferAccounting.SPARED_BYTES
-                : command.changesAndReturns(arguments) && !command.isQueued(connection.client());
+        SlicedCommandProgress progress = connection.input().progress();
+        return progress != null
+                ? progress.partialReplyBytes() > ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES
+                : command.writesAndReturnsData(arguments) && !command.isQueued(connection.client());
     }
 
     /**
-     * Whether the leader of the cluster has to execute the command. It also checks the permissions of the client.
+     * Returns whether the cluster leader must execute the command. In that case the leader also checks the client's
+     * permissions.
      *
-     * @throws SynapException if there is no leader, or if the client should find the leader itself
+     * @throws SynapException NO_LEADER if there is no leader, MOVED if the client should connect to the leader itself
      */
-    private boolean isForLeader(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
+    private boolean mustRunOnLeader(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
         RespClientState client = connection.client();
-        if (!node.isBehindLeader()
+        if (!node.isNonLeaderMember()
                 || connection.input().progress() != null
-                || !command.accepts(arguments.count())
+                || !command.acceptsArgumentCount(arguments.count())
                 || !client.identity().isValid()
                 || client.runsOnMember()
                 || !(needsLeader(client, command, arguments)
@@ -289,13 +312,13 @@ final class RespCommandDispatcher {
         }
         if (connection.route().takeLeaderMissing()) {
             if (command.lowerName().equals("multi")) {
-                // Otherwise the commands that follow could be executed on their own.
+                // MULTI must not fail, or the commands that follow could be executed outside a transaction.
                 return false;
             }
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        LeaderTracker leadership = node.leadership();
-        LeaderTracker.Server leader = leadership == null ? null : leadership.otherLeader();
+        LeaderTracker leaderTracker = node.leadership();
+        LeaderTracker.Server leader = leaderTracker == null ? null : leaderTracker.otherLeader();
         if (leader != null && isRedirected(connection, command)) {
             int slot = Math.max(0, ShardRedirectCheck.firstSlot(command.spec().keys(), arguments));
             throw new SynapException(ErrorCode.MOVED, slot + " " + RedisClusterAddress.of(leader));
@@ -303,7 +326,10 @@ final class RespCommandDispatcher {
         return true;
     }
 
-    /** Whether the client finds the leader itself. As in Redis Cluster, channels and connections belong to no slot. */
+    /**
+     * Returns whether the client is redirected to the leader instead of forwarded. As in Redis Cluster, pub/sub and
+     * CLIENT commands belong to no slot.
+     */
     private static boolean isRedirected(RespConnection connection, RespCommandEntry command) {
         return connection.client().isClusterAware()
                 && (!(command.spec().has(RedisCommandFlag.PUBSUB)
@@ -311,36 +337,39 @@ final class RespCommandDispatcher {
                         || connection.client().hasLocalState());
     }
 
-    /** Whether the leadership has ended while a command began. Clients would not repeat it after an error. */
-    private boolean isForNextLeader(
+    /**
+     * Returns whether a leader change caused the refusal. The server retries such a command, because clients would not.
+     */
+    private boolean mustRetryAtNextLeader(
             RespConnection connection, RespCommandEntry command, RespArguments arguments, ErrorCode refusal) {
         RespClientState client = connection.client();
-        // PING needs data in the sense of Redis, and a health check must pass a handover.
-        boolean isBrief =
-                refusal == ErrorCode.STARTING && connection.loop().shared().isHandingOver();
-        return isBrief || (isRoleChange(refusal) && (client.runsOnMember() || needsLeader(client, command, arguments)));
+        // As in Redis, PING is refused while data is loading, but a health check must not fail during a leadership
+        // transfer.
+        boolean isLeadershipTransfer =
+                refusal == ErrorCode.STARTING && connection.loop().shared().isSteppingDown();
+        return isLeadershipTransfer || (isRoleChange(refusal) && (client.runsOnMember() || needsLeader(client, command, arguments)));
     }
 
     private boolean needsLeader(RespClientState client, RespCommandEntry command, RespArguments arguments) {
         if (command.lowerName().equals("multi") || command.turnsTrackingOn(arguments) || command.awaitsReplicas()) {
             return !client.isClusterAware() && LeaderForwardingPolicy.forwards(node, client);
         }
-        return command.isAboutUsers(arguments)
+        return command.isAclUserCommand(arguments)
                 ? LeaderForwardingPolicy.forwards(node, client)
-                : LeaderForwardingPolicy.isForLeader(node, command.spec(), client);
+                : LeaderForwardingPolicy.mustForward(node, command.spec(), client);
     }
 
-    /** Whether the client may execute the command with this number of arguments. */
-    private void check(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
-        if (!command.accepts(arguments.count())) {
-            throw call.arity();
+    /** Throws if the number of arguments is wrong, or if the client may not execute the command. */
+    private void checkAllowed(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
+        if (!command.acceptsArgumentCount(arguments.count())) {
+            throw call.arityError();
         }
         RespClientState client = connection.client();
 
         if (connection.input().progress() == null) {
-            control.check(command.spec(), client);
+            accessControl.check(command.spec(), client);
         } else {
-            control.checkAgain(command.spec(), client);
+            accessControl.recheckPermissions(command.spec(), client);
         }
         if (client.isSubscriberMode() && command.isRefusedToSubscribers()) {
             call.requireNotSubscribed();
@@ -350,7 +379,7 @@ final class RespCommandDispatcher {
                 && (client.transaction() != null
                         ? command.changesNode(
                                         arguments, connection.loop().shared().handlers())
-                                || (client.origin() == null && command.isClient("UNBLOCK", arguments))
+                                || (client.origin() == null && command.isClientSubcommand("UNBLOCK", arguments))
                         : command.lowerName().equals("shutdown"))) {
             throw RespCommandContext.error("'" + command.lowerName()
                     + "' would address the leader instead of this member; send it "
@@ -358,27 +387,30 @@ final class RespCommandDispatcher {
         }
     }
 
-    /** Whether a pause or the move of a shard holds the command, or the log or its reply has no space; then the connection waits. */
+    /**
+     * Blocks the connection and returns true if the command must wait for CLIENT PAUSE, a shard migration, blocked
+     * clients, reply memory or log space.
+     */
     private boolean mustWait(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
-        if (connection.input().progress() == null && pauses.holds(connection, command)) {
+        if (connection.input().progress() == null && pauseGate.blockIfPaused(connection, command)) {
             return true;
         }
         if (connection.input().progress() == null
-                && shards.mustWait(command.spec().keys(), arguments)) {
-            connection.stops().awaitShard();
+                && redirectCheck.mustWait(command.spec().keys(), arguments)) {
+            connection.blockReasons().awaitShard();
             return true;
         }
-        if (connection.input().progress() == null && BlockedPop.holds(connection, command, arguments)) {
+        if (connection.input().progress() == null && BlockedPop.yieldToWaiters(connection, command, arguments)) {
             return true;
         }
         if (connection.buffers().isMemoryLow()
                 && needsMemory(connection, command, arguments)
                 && !connection.buffers().mayGrow()) {
-            connection.stops().awaitMemory();
+            connection.blockReasons().awaitMemory();
             return true;
         }
         if (command.writes() && !access.hasLogSpace(RespCommandEntry.logBytes(arguments))) {
-            connection.stops().awaitLog();
+            connection.blockReasons().awaitLogSpace();
             return true;
         }
         return false;
@@ -387,24 +419,24 @@ final class RespCommandDispatcher {
     private void endProgress(RespConnection connection) {
         SlicedCommandProgress ended = call.takeProgress();
         if (ended != null) {
-            awaited = Math.max(awaited, ended.awaited());
-            slow.tookBefore(ended.nanos());
+            syncPosition = Math.max(syncPosition, ended.syncPosition());
+            slowTimer.addEarlierNanos(ended.elapsedNanos());
             connection.input().endProgress(ended);
         }
     }
 
     /** Drops the reply if the client has turned replies off; messages that arrived during the command follow it. */
     void endReply(RespConnection connection) {
-        if (connection.client().mutesReply()) {
+        if (connection.client().advanceReplyMode()) {
             reply.rewind();
         }
         connection.appendMessages(reply);
     }
 
     /** The log position that must be synced before the replies since the last call are sent; 0 for none. */
-    long takeAwaited() {
-        long position = Math.max(awaited, access.takeAwaited());
-        awaited = 0;
+    long takeSyncPosition() {
+        long position = Math.max(syncPosition, access.takeAwaitedPosition());
+        syncPosition = 0;
         return position;
     }
 }

@@ -15,22 +15,22 @@ import java.util.stream.IntStream;
 /**
  * A command of the Redis protocol: its index in the catalogue, its name in error messages, and its handler.
  *
- * @param memberAt the argument that usually is a field or member of the key, for the prefetch; 0 if there is none
- * @param isBrief whether it is a command on keys whose time does not depend on the size of a collection
+ * @param memberIndex the argument that usually is a field or member of the key, for prefetching; 0 if there is none
+ * @param isFast whether it is a command on keys whose duration does not depend on the size of a collection
  */
 public record RespCommandEntry(
         int index,
         CommandSpec spec,
         String lowerName,
         boolean writes,
-        boolean isBrief,
-        int memberAt,
+        boolean isFast,
+        int memberIndex,
         RespCommandHandler handler) {
     /** The maximum size of an operation in the log, in addition to its arguments. */
     private static final int OPERATION_OVERHEAD_BYTES = 96;
 
     /** The commands that a subscriber can use with RESP2; replies to others would look like messages. */
-    private static final Set<String> WHILE_SUBSCRIBED = Set.of(
+    private static final Set<String> SUBSCRIBER_COMMANDS = Set.of(
             "SUBSCRIBE",
             "UNSUBSCRIBE",
             "PSUBSCRIBE",
@@ -41,38 +41,41 @@ public record RespCommandEntry(
             "QUIT",
             "RESET");
 
-    private static final List<String> ABOUT_USERS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
+    private static final List<String> ACL_USER_SUBCOMMANDS = List.of("USERS", "LIST", "GETUSER", "SETUSER", "DELUSER");
 
     /** The subcommands of CLIENT that show or change the connections of a node. */
-    private static final List<String> ABOUT_CONNECTIONS =
+    private static final List<String> CLIENT_NODE_SUBCOMMANDS =
             List.of("ID", "INFO", "LIST", "KILL", "UNBLOCK", "PAUSE", "UNPAUSE");
 
-    /** The commands beside reads that can be repeated at another leader. */
-    private static final Set<String> HARMLESS = Set.of("ping", "echo", "select", "hello", "auth", "pubsub");
+    /** The commands other than reads that can safely be retried on another leader. */
+    private static final Set<String> IDEMPOTENT_COMMANDS = Set.of("ping", "echo", "select", "hello", "auth", "pubsub");
 
     /** The commands that are executed at once after MULTI. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
 
     static RespCommandEntry of(int index, CommandSpec spec, RespCommandHandler handler) {
         String name = spec.redisName().toLowerCase(Locale.ROOT);
-        boolean isBrief = spec.has(RedisCommandFlag.FAST)
-                && spec.keys().any()
+        boolean isFast = spec.has(RedisCommandFlag.FAST)
+                && spec.keys().hasKeys()
                 && !spec.has(RedisCommandFlag.BLOCKING)
                 && !spec.hasSecrets();
-        int memberAt = switch (spec.family()) {
-            case HASH, SET, SORTED_SET -> !isBrief ? 0 : name.equals("zadd") || name.equals("zincrby") ? 3 : 2;
+        int memberIndex = switch (spec.family()) {
+            case HASH, SET, SORTED_SET -> !isFast ? 0 : name.equals("zadd") || name.equals("zincrby") ? 3 : 2;
             default -> 0;
         };
-        return new RespCommandEntry(index, spec, name, spec.writes(), isBrief, memberAt, handler);
+        return new RespCommandEntry(index, spec, name, spec.writes(), isFast, memberIndex, handler);
     }
 
     /** Whether the number of arguments is valid, including the name. */
-    public boolean accepts(int arguments) {
-        return spec.accepts(arguments);
+    public boolean acceptsArgumentCount(int arguments) {
+        return spec.acceptsArgumentCount(arguments);
     }
 
-    /** Whether its reply can be large, and it cannot be executed a second time. */
-    boolean changesAndReturns(RespArguments arguments) {
+    /**
+     * Returns whether the command changes data and can have a large reply. It cannot be retried if that reply does not
+     * fit in memory.
+     */
+    boolean writesAndReturnsData(RespArguments arguments) {
         if (lowerName.equals("set")) {
             return IntStream.range(3, arguments.count()).anyMatch(i -> arguments.is(i, "GET"));
         }
@@ -84,47 +87,58 @@ public record RespCommandEntry(
         return lowerName.equals("publish") || lowerName.equals("spublish");
     }
 
-    /** Whether it is SPUBLISH to a room, which needs the permission to write the room beside that of its descriptor. */
+    /**
+     * Returns whether the command is SPUBLISH to a room, which needs write permission on the room in addition to the
+     * permission in its descriptor.
+     */
     public boolean publishesToRoom() {
         return writes && publishes();
     }
 
     /** The indexes of the arguments that access control checks: its keys, or its channel. */
-    public List<Integer> resourceNames(RespArguments arguments) {
+    public List<Integer> resourceNameIndexes(RespArguments arguments) {
         return publishes() && arguments.count() > 1 ? List.of(1) : RespKeyArguments.keys(spec.keys(), arguments, 0);
     }
 
     /** Whether it is refused to subscribers that use RESP2. Subcommands check this themselves. */
     boolean isRefusedToSubscribers() {
-        return !(handler instanceof SubcommandDispatcher) && !WHILE_SUBSCRIBED.contains(spec.redisName());
+        return !(handler instanceof SubcommandDispatcher) && !SUBSCRIBER_COMMANDS.contains(spec.redisName());
     }
 
-    /** Whether it is a subcommand of ACL that shows or changes users, which the leader of a cluster knows first. */
-    boolean isAboutUsers(RespArguments arguments) {
+    /**
+     * Returns whether the request is an ACL subcommand that shows or changes users. The cluster leader has their latest
+     * state.
+     */
+    boolean isAclUserCommand(RespArguments arguments) {
         return lowerName.equals("acl")
                 && arguments.count() > 1
-                && ABOUT_USERS.stream().anyMatch(name -> arguments.is(1, name));
+                && ACL_USER_SUBCOMMANDS.stream().anyMatch(name -> arguments.is(1, name));
     }
 
-    /** Whether the node that the client is connected to executes it, also if that node is a follower. */
-    boolean isAboutNode(RespArguments arguments) {
-        if (LeaderForwardingPolicy.isAboutData(spec)) {
+    /**
+     * Returns whether the command runs on the node that the client is connected to, even if that node is a follower.
+     */
+    boolean isNodeLocal(RespArguments arguments) {
+        if (LeaderForwardingPolicy.usesReplicatedState(spec)) {
             return false;
         }
         return switch (lowerName) {
-            case "client" -> ABOUT_CONNECTIONS.stream().anyMatch(name -> isClient(name, arguments));
+            case "client" -> CLIENT_NODE_SUBCOMMANDS.stream().anyMatch(name -> isClientSubcommand(name, arguments));
             case "readonly", "readwrite" -> true;
-            default -> spec.family() == CommandFamily.SERVER && !awaitsReplicas() && !isAboutUsers(arguments);
+            default -> spec.family() == CommandFamily.SERVER && !awaitsReplicas() && !isAclUserCommand(arguments);
         };
     }
 
-    /** Whether it changes only the node that executes it. It omits the commands that every transaction refuses. */
+    /**
+     * Returns whether the command changes only the node that executes it. Commands that no transaction accepts are not
+     * covered.
+     */
     boolean changesNode(RespArguments arguments, RespHandlerProvider handlers) {
         int count = arguments.count();
         return switch (lowerName) {
             case "bgsave", "bgrewriteaof" -> true;
             case "client" ->
-                isClient("KILL", arguments) || isClient("PAUSE", arguments) || isClient("UNPAUSE", arguments);
+                isClientSubcommand("KILL", arguments) || isClientSubcommand("PAUSE", arguments) || isClientSubcommand("UNPAUSE", arguments);
             case "slowlog" -> count == 2 && arguments.is(1, "RESET");
             case "acl" -> count == 3 && arguments.is(1, "LOG") && arguments.is(2, "RESET");
             case "config" ->
@@ -142,22 +156,22 @@ public record RespCommandEntry(
     }
 
     /** Whether it is this subcommand of CLIENT. */
-    boolean isClient(String subcommand, RespArguments arguments) {
+    boolean isClientSubcommand(String subcommand, RespArguments arguments) {
         return lowerName.equals("client") && arguments.count() > 1 && arguments.is(1, subcommand);
     }
 
     boolean turnsTrackingOn(RespArguments arguments) {
-        return isClient("TRACKING", arguments) && arguments.count() > 2 && arguments.is(2, "ON");
+        return isClientSubcommand("TRACKING", arguments) && arguments.count() > 2 && arguments.is(2, "ON");
     }
 
-    /** Whether the transaction of the client queues it. */
+    /** Returns whether the command is queued instead of executed, because the client has sent MULTI. */
     boolean isQueued(RespClientState client) {
         return client.transaction() != null && !NOT_QUEUED.contains(lowerName);
     }
 
     /** Whether a second execution changes nothing. */
-    boolean isRepeatable() {
-        return (spec.has(RedisCommandFlag.READONLY) && !spec.mayWrite()) || HARMLESS.contains(lowerName);
+    boolean isRetryable() {
+        return (spec.has(RedisCommandFlag.READONLY) && !spec.mayWrite()) || IDEMPOTENT_COMMANDS.contains(lowerName);
     }
 
     /** Whether it is XREAD with BLOCK. Each of its options has one value. */
@@ -179,7 +193,7 @@ public record RespCommandEntry(
         return lowerName.equals("exec");
     }
 
-    /** The space that the log must have before a command that writes. */
+    /** Returns the log space in bytes that must be free before a write command runs. */
     public static long logBytes(RespArguments arguments) {
         return arguments.bytesFrom(1) + (long) OPERATION_OVERHEAD_BYTES * arguments.count();
     }

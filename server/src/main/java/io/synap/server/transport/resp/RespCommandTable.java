@@ -15,14 +15,17 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands of one event loop by name. Confined to that loop. */
 public final class RespCommandTable {
-    private static final int NAME_SHOWN_MAX = 128;
+    private static final int ERROR_TEXT_LENGTH_MAX = 128;
     private final CaseInsensitiveNameTable<RespCommandEntry> commands;
     private final BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> decorator;
 
-    /** By the name of the command. A decorator hides the type of a handler. */
-    private final Map<String, SubcommandDispatcher> containers;
+    /**
+     * The subcommand dispatchers by command name. They are kept separately, because a decorator hides the type of a
+     * handler.
+     */
+    private final Map<String, SubcommandDispatcher> dispatchers;
 
-    /** By the lower-case name of the command. */
+    /** The overloads (see {@link #addOverload}) by lower-case command name. */
     private final Map<String, RespCommandEntry> overloads;
 
     RespCommandTable() {
@@ -31,11 +34,11 @@ public final class RespCommandTable {
 
     private RespCommandTable(
             CaseInsensitiveNameTable<RespCommandEntry> commands,
-            Map<String, SubcommandDispatcher> containers,
+            Map<String, SubcommandDispatcher> dispatchers,
             Map<String, RespCommandEntry> overloads,
             BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> decorator) {
         this.commands = commands;
-        this.containers = containers;
+        this.dispatchers = dispatchers;
         this.overloads = overloads;
         this.decorator = decorator;
     }
@@ -44,7 +47,7 @@ public final class RespCommandTable {
     public RespCommandTable decorated(BiFunction<CommandSpec, RespCommandHandler, RespCommandHandler> wrapper) {
         return new RespCommandTable(
                 commands,
-                containers,
+                dispatchers,
                 overloads,
                 (spec, handler) -> decorator.apply(spec, wrapper.apply(spec, handler)));
     }
@@ -53,23 +56,23 @@ public final class RespCommandTable {
         String respName = command.redisName();
         int index = CommandCatalogue.indexOf(respName);
         CommandSpec spec = CommandCatalogue.ALL.get(index);
-        if (handler instanceof SubcommandDispatcher container) {
-            containers.put(respName, container);
+        if (handler instanceof SubcommandDispatcher dispatcher) {
+            dispatchers.put(respName, dispatcher);
         }
         commands.put(respName, RespCommandEntry.of(index, spec, decorator.apply(spec, handler)));
     }
 
     /** Adds a form of a command that has another number of arguments, and a descriptor of its own. */
-    public void addOverload(CommandSpec form, RespCommandHandler handler) {
+    public void addOverload(CommandSpec overload, RespCommandHandler handler) {
         RespCommandEntry entry =
-                RespCommandEntry.of(CommandCatalogue.indexOf(form.redisName()), form, decorator.apply(form, handler));
+                RespCommandEntry.of(CommandCatalogue.indexOf(overload.redisName()), overload, decorator.apply(overload, handler));
         overloads.put(entry.lowerName(), entry);
     }
 
     /** The subcommands of a command; none if it has none. */
     public List<SubcommandDispatcher.Subcommand> subcommands(CommandSpec command) {
-        SubcommandDispatcher container = containers.get(command.redisName());
-        return container == null ? List.of() : container.subcommands();
+        SubcommandDispatcher dispatcher = dispatchers.get(command.redisName());
+        return dispatcher == null ? List.of() : dispatcher.subcommands();
     }
 
     void requireComplete() {
@@ -84,11 +87,11 @@ public final class RespCommandTable {
     @Nullable
     public RespCommandEntry find(RespArguments arguments) {
         RespCommandEntry command = find(arguments.address(0), arguments.length(0));
-        if (command == null || command.accepts(arguments.count())) {
+        if (command == null || command.acceptsArgumentCount(arguments.count())) {
             return command;
         }
         RespCommandEntry overload = overloads.get(command.lowerName());
-        return overload != null && overload.accepts(arguments.count()) ? overload : command;
+        return overload != null && overload.acceptsArgumentCount(arguments.count()) ? overload : command;
     }
 
     @Nullable
@@ -97,19 +100,19 @@ public final class RespCommandTable {
     }
 
     /** The error of Redis for an unknown command; arguments are shown up to a limit. */
-    static SynapException unknown(RespArguments arguments) {
+    static SynapException unknownCommandError(RespArguments arguments) {
         StringBuilder shown = new StringBuilder();
-        for (int i = 1; i < arguments.count() && shown.length() < NAME_SHOWN_MAX; i++) {
-            String argument = cText(arguments, i, NAME_SHOWN_MAX - shown.length());
+        for (int i = 1; i < arguments.count() && shown.length() < ERROR_TEXT_LENGTH_MAX; i++) {
+            String argument = cString(arguments, i, ERROR_TEXT_LENGTH_MAX - shown.length());
             shown.append('\'').append(argument).append("' ");
         }
         return new SynapException(
                 ErrorCode.UNKNOWN_COMMAND,
-                "unknown command '" + cText(arguments, 0, NAME_SHOWN_MAX) + "', with args beginning with: " + shown);
+                "unknown command '" + cString(arguments, 0, ERROR_TEXT_LENGTH_MAX) + "', with args beginning with: " + shown);
     }
 
-    /** An argument as C prints it: up to a maximum length and its first zero byte. */
-    public static String cText(RespArguments arguments, int index, int lengthMax) {
+    /** Returns an argument as Redis prints it with C's printf: cut at a maximum length and at its first zero byte. */
+    public static String cString(RespArguments arguments, int index, int lengthMax) {
         String text = arguments.latin1(index, Math.min(lengthMax, EncodedOperation.KEY_BYTES_MAX));
         int zero = text.indexOf('\0');
         return zero < 0 ? text : text.substring(0, zero);

@@ -16,34 +16,50 @@ import io.synap.server.transport.resp.limit.ConnectionBufferAccounting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection of one client: input that is not executed, output that is not sent, and whether to read more. Confined to
- * its event loop, except where noted. An idle connection holds no buffer.
+ * The Netty handler of one RESP client connection. Confined to its event loop, except where noted.
+ *
+ * <p>Requests are executed by {@link RespEventLoop}, if possible directly from the buffer of the socket read. Input
+ * that is incomplete or must wait is copied to {@link RespConnectionInput}. Replies and push messages pass through
+ * {@link RespConnectionOutput} in order, where a reply may be held until its log position is synced. An idle connection
+ * holds no buffer.
+ *
+ * <p>The connection is blocked while one of the {@link RespBlockReasons} applies or its output is full. A blocked
+ * connection executes nothing and reads only a little ahead, which applies TCP backpressure to the client.
+ * {@link #resume} continues when a reason ends. The buffers count against a memory budget that all connections share.
+ *
+ * <p>{@link #closeWhenSent} closes the connection after the pending replies, and {@link #abort} closes it at once. A
+ * client that half-closes its socket still gets its replies. A partly executed command that must complete its change
+ * keeps running after the client has disconnected.
  */
 public final class RespConnection extends HalfCloseHandler implements RespCaller {
     private final RespEventLoop loop;
     private final ChannelHandlerContext context;
     private final RespClientState client;
     private final ConnectionBufferAccounting buffers;
-    private final RespBlockReasons stops;
+    private final RespBlockReasons blockReasons;
     private final RespConnectionInput input;
     private final RespConnectionOutput output;
     private final RespClusterRoute route;
     private boolean inBatch;
     /** Created when first needed, since most clients never subscribe. */
-    private @Nullable RespPushBuffer subscriptions;
+    private @Nullable RespPushBuffer pushBuffer;
 
-    /** @param context of the handler of Vert.x, so that output does not pass through Vert.x */
+    /**
+     * Creates a connection.
+     *
+     * @param context the context of the Vert.x handler; output that is written to it bypasses Vert.x
+     */
     RespConnection(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
         this.loop = loop;
         this.context = context;
         this.client = client;
-        this.stops = new RespBlockReasons(this, context.executor());
+        this.blockReasons = new RespBlockReasons(this, context.executor());
         this.output = new RespConnectionOutput(loop, context, client);
         this.route = new RespClusterRoute(this, client, loop.node());
         this.buffers = loop.shared().newAccounting(context.channel(), client.id());
         int requestBytesMax = loop.settings().limits().requestBytesMax();
         this.input = new RespConnectionInput(
-                this, new RespRequestBuffer(context.alloc(), buffers::trustedBytes, requestBytesMax));
+                this, new RespRequestBuffer(context.alloc(), buffers::preallocationBytesMax, requestBytesMax));
     }
 
     @Override
@@ -81,18 +97,18 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         return route;
     }
 
-    public RespBlockReasons stops() {
-        return stops;
+    public RespBlockReasons blockReasons() {
+        return blockReasons;
     }
 
     @Override
     public boolean isClosing() {
-        return stops.has(RespBlockReasons.CLOSING);
+        return blockReasons.has(RespBlockReasons.CLOSING);
     }
 
     @Override
     public SuspendedCommand suspend() {
-        return stops.suspend();
+        return blockReasons.suspend();
     }
 
     @Override
@@ -101,13 +117,13 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     @Override
-    public void awaitLog() {
-        stops.awaitLog();
+    public void awaitLogSpace() {
+        blockReasons.awaitLogSpace();
     }
 
     @Override
-    public void awaitTurn() {
-        stops.awaitTurn();
+    public void awaitTimeSlice() {
+        blockReasons.awaitTimeSlice();
     }
 
     // Input
@@ -117,30 +133,30 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         ByteBuf in = (ByteBuf) message;
         try {
             if (!isClosing()) {
-                received(in);
-                stops.throttle();
+                handleInput(in);
+                blockReasons.throttle();
             }
-        } catch (Throwable fault) {
-            failed(fault);
+        } catch (Throwable e) {
+            failed(e);
         } finally {
             in.release();
         }
     }
 
-    private void received(ByteBuf in) {
-        client.active(loop.now());
-        client.received(in.readableBytes());
-        loop.metrics().received(in.readableBytes());
-        loop.counts().receivedBytes += in.readableBytes();
+    private void handleInput(ByteBuf in) {
+        client.markActive(loop.now());
+        client.addBytesIn(in.readableBytes());
+        loop.metrics().recordBytesReceived(in.readableBytes());
+        loop.counters().receivedBytes += in.readableBytes();
         if (input.isEmpty() && in.isDirect() && !isBlocked()) {
-            input.executeOrKeep(in);
+            input.executeOrBuffer(in);
             return;
         }
         input.append(in);
         try {
-            account();
-        } catch (BufferLimitException limit) {
-            refuseArriving(limit);
+            updateMemoryAccounting();
+        } catch (BufferLimitException e) {
+            refuseIncompleteRequest(e);
         }
         input.executePending();
     }
@@ -152,7 +168,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         } else {
             flushAfterRead();
         }
-        updateReading();
+        updateAutoRead();
     }
 
     /** Does nothing if the connection was closed while it waited for its flush. */
@@ -162,8 +178,8 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
                 flush();
                 releaseUnusedPermits();
             }
-        } catch (BufferLimitException limit) {
-            refuseArriving(limit);
+        } catch (BufferLimitException e) {
+            refuseIncompleteRequest(e);
         }
     }
 
@@ -171,42 +187,45 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * Refuses an incomplete request because the requests of all connections take too much memory. A command that is partly
      * executed either completes, or the connection is closed: an error would make the client send it again.
      */
-    private void refuseArriving(BufferLimitException limit) {
+    private void refuseIncompleteRequest(BufferLimitException limit) {
         if (input.isEmpty()
                 || client.transaction() != null
                 || route.isForwarding()
                 || (input.progress() != null && !input.mustComplete())) {
             failed(limit);
         } else if (!input.mustComplete()) {
-            ConnectionErrorReporter.note(this, limit);
+            ConnectionErrorReporter.report(this, limit);
             input.release();
             output.error(ErrorCode.OVERLOADED.respPrefix() + " the requests of all connections take too much memory ("
                     + limit.getMessage() + "); retry later");
-            refuseRest();
+            discardInputAndClose();
         }
     }
 
     @Override
     protected void inputEnded() {
         input.end();
-        closeAfterInput();
-        updateReading();
+        closeIfInputEnded();
+        updateAutoRead();
     }
 
-    /** Closes the connection of a client that sends nothing more, once it has its replies. It does not wait for other clients. */
-    private void closeAfterInput() {
-        boolean busy = !stops.awaitsOthers() && (isBlocked() || input.hasRequests() || route.isForwarding());
+    /**
+     * Closes a half-closed connection once the client has its replies. A command that waits for other clients is
+     * abandoned.
+     */
+    private void closeIfInputEnded() {
+        boolean busy = !blockReasons.awaitsOtherClients() && (isBlocked() || input.hasRequests() || route.isForwarding());
         if (input.isEnded() && (isClosing() || !busy)) {
-            stops.endSuspension();
-            stops.remove(RespBlockReasons.REFUSED);
+            blockReasons.endSuspension();
+            blockReasons.remove(RespBlockReasons.REFUSED);
             closeWhenSent();
         }
     }
 
-    private void updateReading() {
+    private void updateAutoRead() {
         releaseUnusedPermits();
-        boolean ahead = !isClosing() && !isOutputFull() && input.takesMore();
-        boolean read = !input.isEnded() && (ahead || !isBlocked() || stops.has(RespBlockReasons.REFUSED));
+        boolean readAhead = !isClosing() && !isOutputFull() && input.shouldReadAhead();
+        boolean read = !input.isEnded() && (readAhead || !isBlocked() || blockReasons.has(RespBlockReasons.REFUSED));
         if (context.channel().config().isAutoRead() != read) {
             context.channel().config().setAutoRead(read);
         }
@@ -227,8 +246,8 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     private void beginBatch() {
-        if (subscriptions != null) {
-            subscriptions.writeTo(output);
+        if (pushBuffer != null) {
+            pushBuffer.writeTo(output);
         }
         inBatch = true;
     }
@@ -247,7 +266,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     /** Whether requests must wait for any reason. */
     boolean isBlocked() {
-        return stops.any() || isOutputFull();
+        return blockReasons.isBlocked() || isOutputFull();
     }
 
     private boolean isOutputFull() {
@@ -270,27 +289,27 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
             flush();
             input.executePending();
             flush();
-            closeAfterInput();
-        } catch (Throwable fault) {
-            failed(fault);
+            closeIfInputEnded();
+        } catch (Throwable e) {
+            failed(e);
         }
-        updateReading();
+        updateAutoRead();
     }
 
     @Override
-    public boolean answer(SuspendedCommand answered, long awaited, BlockingCommand.Attempt attempt) {
-        if (isClosing() || stops.suspension() != answered) {
+    public boolean tryReply(SuspendedCommand command, long syncPosition, BlockingCommand.Attempt attempt) {
+        if (isClosing() || blockReasons.suspension() != command) {
             return true;
         }
         boolean done;
         try {
             beginBatch();
-            done = loop.answer(this, awaited, attempt);
-        } catch (ShardBusyException busy) {
-            // The waiter tries again.
-            throw busy;
-        } catch (Throwable fault) {
-            failed(fault);
+            done = loop.tryReply(this, syncPosition, attempt);
+        } catch (ShardBusyException e) {
+            // The blocked command retries the attempt.
+            throw e;
+        } catch (Throwable e) {
+            failed(e);
             return true;
         } finally {
             inBatch = false;
@@ -301,30 +320,30 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         return done;
     }
 
-    // Another server
+    // Tunneling
 
     /** Tunnels the connection to another server, which gets the pending requests. */
     void switchToTunnel(TcpTunnel tunnel) {
         flush();
-        ByteBuf waiting = input.take();
-        if (waiting != null) {
-            tunnel.send(waiting);
+        ByteBuf pendingInput = input.take();
+        if (pendingInput != null) {
+            tunnel.send(pendingInput);
         }
-        account();
-        // After TLS, if there is any.
+        updateMemoryAccounting();
+        // The tunnel goes after the TLS handler, if there is one.
         context.pipeline().addBefore("resp", "tunnel", tunnel);
-        tunnel.begin(context.pipeline().context(tunnel), input.isEnded());
+        tunnel.start(context.pipeline().context(tunnel), input.isEnded());
     }
 
     // Output
 
     /** Sends a reply after all earlier output, once this log position is synced. */
-    void deliver(RespReplyEncoder reply, long awaited) {
-        if (!output.deliver(reply, awaited)) {
+    void deliver(RespReplyEncoder reply, long syncPosition) {
+        if (!output.deliver(reply, syncPosition)) {
             return;
         }
-        if (awaited != 0) {
-            loop.onceSynced(awaited, this::resume);
+        if (syncPosition != 0) {
+            loop.whenSynced(syncPosition, this::resume);
         }
         drain();
     }
@@ -333,34 +352,34 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
         return output.heldBytes() + buffers.unsentBytes();
     }
 
-    /** The subscriptions of this connection. */
-    public RespPushBuffer subscriptions() {
-        RespPushBuffer own = subscriptions;
-        if (own == null) {
-            own = loop.pushBuffers().create(this);
-            subscriptions = own;
+    /** Returns the buffer with this connection's subscriptions and pending messages, and creates it on first use. */
+    public RespPushBuffer pushBuffer() {
+        RespPushBuffer buffer = pushBuffer;
+        if (buffer == null) {
+            buffer = loop.pushBuffers().create(this);
+            pushBuffer = buffer;
         }
-        return own;
+        return buffer;
     }
 
     /** Appends received messages to a reply. */
     public void appendMessages(RespReplyEncoder reply) {
-        if (subscriptions != null) {
-            subscriptions.writeTo(reply);
+        if (pushBuffer != null) {
+            pushBuffer.writeTo(reply);
         }
         client.appendInvalidations(reply);
     }
 
     /** Sends messages after all earlier output; called outside of a batch. */
-    void push(RespPushBuffer own) {
+    void push(RespPushBuffer buffer) {
         try {
-            own.writeTo(output);
+            buffer.writeTo(output);
             drain();
             flush();
-            own.checkUnread(unsentBytes(), loop.now());
-            buffers.checkPushed();
-        } catch (BufferLimitException limit) {
-            failed(limit);
+            buffer.checkUnread(unsentBytes(), loop.now());
+            buffers.checkLimitsAfterPush();
+        } catch (BufferLimitException e) {
+            failed(e);
         }
     }
 
@@ -370,7 +389,7 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
                 || !input.isEmpty()
                 || client.transaction() != null
                 || route.isForwarding()) {
-            account();
+            updateMemoryAccounting();
         }
     }
 
@@ -384,15 +403,15 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ignored) {
         if (context.channel().isWritable()) {
-            client.active(loop.now());
-            // Later, because this may be called within a write of this connection.
-            EventLoopTimeSlices.next(context.executor(), this::resume);
+            client.markActive(loop.now());
+            // Resume in a separate task, because Netty may call this method during a write of this connection.
+            EventLoopTimeSlices.scheduleNext(context.executor(), this::resume);
         }
     }
 
     // Limits
 
-    private void account() {
+    private void updateMemoryAccounting() {
         buffers.accountHeap(input.heapBytes());
         buffers.account(output.held(), input.capacity() + client.queuedBytes() + route.unansweredBytes());
     }
@@ -400,42 +419,42 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     /** Checks the limits of the buffers; closes the connection if its client has read nothing for too long. */
     void checkBuffers(long nowMillis) {
         try {
-            account();
-            if (subscriptions != null) {
-                subscriptions.checkUnread(unsentBytes(), nowMillis);
+            updateMemoryAccounting();
+            if (pushBuffer != null) {
+                pushBuffer.checkUnread(unsentBytes(), nowMillis);
             }
             releaseUnusedPermits();
             if (buffers.isStalled(
                     nowMillis, client.bytesOut(), isBlocked() ? 0 : input.length() + client.queuedBytes())) {
                 throw new BufferLimitException("resp.output_stall_seconds");
             }
-        } catch (BufferLimitException limit) {
-            failed(limit);
+        } catch (BufferLimitException e) {
+            failed(e);
         }
     }
 
     @Override
-    public void gathered(long bytes) {
-        buffers.gathered(bytes);
-        account();
+    public void setPartialReplyBytes(long bytes) {
+        buffers.setPartialReplyBytes(bytes);
+        updateMemoryAccounting();
     }
 
     @Override
     public void nextSlice(Runnable slice) {
-        stops.nextSlice(slice);
+        blockReasons.nextSlice(slice);
     }
 
     void releaseUnusedPermits() {
-        buffers.releaseUnusedPermits(output.heldBytes(), stops.has(RespBlockReasons.SUSPENDED));
+        buffers.releaseUnusedPermits(output.heldBytes(), blockReasons.has(RespBlockReasons.SUSPENDED));
     }
 
-    // The end
+    // Closing
 
     /** Executes nothing more, and closes the connection once all replies are sent. */
     public void closeWhenSent() {
-        stops.add(RespBlockReasons.CLOSING);
+        blockReasons.add(RespBlockReasons.CLOSING);
         if (output.held() == null && !inBatch) {
-            output.closeWhenSent(stops.has(RespBlockReasons.REFUSED));
+            output.closeWhenSent(blockReasons.has(RespBlockReasons.REFUSED));
         }
     }
 
@@ -443,20 +462,20 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
      * Executes nothing more after a refused request. The rest of the input is read and dropped: if the connection were closed
      * while its client still sends, the client could not read the error.
      */
-    void refuseRest() {
-        stops.add(RespBlockReasons.REFUSED);
+    void discardInputAndClose() {
+        blockReasons.add(RespBlockReasons.REFUSED);
         closeWhenSent();
     }
 
     /** Closes the connection at once; unsent output is dropped. */
     void abort() {
-        stops.add(RespBlockReasons.CLOSING);
+        blockReasons.add(RespBlockReasons.CLOSING);
         var _ = output.flush();
         var _ = context.close();
     }
 
-    /** As {@link #abort}, from any thread. */
-    public void abortFromAnywhere() {
+    /** Schedules {@link #abort} on the event loop. Thread-safe. */
+    public void abortFromAnyThread() {
         context.executor().execute(this::abort);
     }
 
@@ -467,14 +486,14 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
 
     @Override
     public void failed(Throwable cause) {
-        ConnectionErrorReporter.note(this, cause);
+        ConnectionErrorReporter.report(this, cause);
         abort();
     }
 
-    /** As {@link #failed}; during a command, the connection closes after the reply. */
-    void exceeded(BufferLimitException limit) {
+    /** Closes the connection because a buffer limit was exceeded. During a command, the reply is sent first. */
+    void onLimitExceeded(BufferLimitException limit) {
         if (inBatch) {
-            ConnectionErrorReporter.note(this, limit);
+            ConnectionErrorReporter.report(this, limit);
             closeWhenSent();
         } else {
             failed(limit);
@@ -482,21 +501,21 @@ public final class RespConnection extends HalfCloseHandler implements RespCaller
     }
 
     @Override
-    public void channelInactive(ChannelHandlerContext own) {
-        stops.add(RespBlockReasons.CLOSING);
-        stops.endSuspension();
+    public void channelInactive(ChannelHandlerContext ctx) {
+        blockReasons.add(RespBlockReasons.CLOSING);
+        blockReasons.endSuspension();
         route.close();
         output.release();
-        if (subscriptions != null) {
-            subscriptions.end();
+        if (pushBuffer != null) {
+            pushBuffer.end();
         }
         if (loop.isStopped() || !input.mustComplete()) {
             release();
-        } else if (!stops.has(RespBlockReasons.AWAITING_LOG | RespBlockReasons.AWAITING_TURN)) {
-            stops.awaitTurn();
+        } else if (!blockReasons.has(RespBlockReasons.AWAITING_LOG | RespBlockReasons.AWAITING_TIME_SLICE)) {
+            blockReasons.awaitTimeSlice();
         }
-        loop.closed(this);
-        own.fireChannelInactive();
+        loop.onConnectionClosed(this);
+        ctx.fireChannelInactive();
     }
 
     private void release() {

@@ -11,21 +11,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The input of one connection that is not executed, and the state of its first request. Confined to the connection's
- * event loop. It holds no buffer while it is empty.
+ * The buffered input of one connection that has not been executed yet, and the parser state and progress of its first
+ * request. Confined to the connection's event loop. Holds no buffer while it is empty.
  */
 final class RespConnectionInput {
-    private static final int AHEAD_BYTES = 16 * 1024;
+    private static final int READ_AHEAD_BYTES = 16 * 1024;
 
     private final RespConnection connection;
     private final RespRequestBuffer pending;
-    /** Has parsed a part of the first pending request; null if nothing of it is parsed. */
+    /** The parser that has read a part of the first pending request; null if parsing has not started. */
     private @Nullable RespParser parser;
-    /** The progress of that request, if it is executed in slices. */
+    /** The progress of the first pending request, if it is executed in slices. */
     private @Nullable SlicedCommandProgress progress;
 
     /** Whether input has arrived since the last attempt to execute. */
-    private boolean unseen;
+    private boolean hasNewInput;
 
     private boolean ended;
 
@@ -49,29 +49,29 @@ final class RespConnectionInput {
         return progress;
     }
 
-    /** A command has returned before its end, and is called again. */
+    /** Saves the progress of an unfinished command, which is called again later. */
     void postpone(SlicedCommandProgress unfinished) {
         unfinished.endSlice();
         progress = unfinished;
-        connection.buffers().gathered(unfinished.gatheredBytes());
+        connection.buffers().setPartialReplyBytes(unfinished.partialReplyBytes());
     }
 
-    /** A postponed command has ended. */
+    /** Releases the progress of a postponed command that has ended. */
     void endProgress(SlicedCommandProgress ended) {
         progress = null;
-        connection.buffers().gathered(0);
+        connection.buffers().setPartialReplyBytes(0);
         ended.end();
     }
 
-    /** The reply of that command must wait until this log position is synced. */
-    void awaits(long position) {
+    /** Makes the reply of the postponed command, if any, wait until this log position is synced. */
+    void requireSync(long position) {
         SlicedCommandProgress unfinished = progress;
         if (unfinished != null) {
-            unfinished.awaits(position);
+            unfinished.requireSync(position);
         }
     }
 
-    /** The client sends nothing more. */
+    /** Records that the client has closed its side of the connection. */
     void end() {
         ended = true;
     }
@@ -84,13 +84,13 @@ final class RespConnectionInput {
      * Whether to read input that cannot be executed yet. Some transports only notice by reading that a client has
      * disconnected.
      */
-    boolean takesMore() {
-        return !ended && pending.length() < AHEAD_BYTES;
+    boolean shouldReadAhead() {
+        return !ended && pending.length() < READ_AHEAD_BYTES;
     }
 
     /** Whether a complete request may be waiting. */
     boolean hasRequests() {
-        return !pending.isEmpty() && (parser == null || unseen);
+        return !pending.isEmpty() && (parser == null || hasNewInput);
     }
 
     boolean isEmpty() {
@@ -114,16 +114,16 @@ final class RespConnectionInput {
     /** Adds input that must wait. */
     void append(ByteBuf in) {
         pending.append(in, parser);
-        unseen = true;
+        hasNewInput = true;
     }
 
     /** Executes requests directly from the buffer of a read, and keeps the rest. */
-    void executeOrKeep(ByteBuf in) {
+    void executeOrBuffer(ByteBuf in) {
         long start = DirectBufferAddresses.of(in) + in.readerIndex();
         long end = start + in.readableBytes();
         long stop = connection.execute(start, end);
         if (stop < end && !connection.isClosing()) {
-            pending.keep(stop, (int) (end - stop), parser);
+            pending.copyFrom(stop, (int) (end - stop), parser);
         }
     }
 
@@ -133,7 +133,7 @@ final class RespConnectionInput {
         if (length == 0 || connection.isBlocked()) {
             return;
         }
-        unseen = false;
+        hasNewInput = false;
         if (current != null && current.bytesNeeded() > length) {
             return;
         }
@@ -142,13 +142,19 @@ final class RespConnectionInput {
         pending.skip((int) (stop - start), parser);
     }
 
-    /** Whether a command must be completed although its client has disconnected, so that its change is complete. */
+    /**
+     * Returns whether the postponed command must finish even if its client disconnects, so that it leaves no partial
+     * change.
+     */
     boolean mustComplete() {
         SlicedCommandProgress unfinished = progress;
-        return unfinished != null && unfinished.isWorthFinishing();
+        return unfinished != null && unfinished.mustFinishWithoutClient();
     }
 
-    /** Executes a slice of that command, if there is one; returns whether the command has ended. */
+    /**
+     * Executes the next slice of a command that {@link #mustComplete}, if there is one. Returns whether this slice has
+     * ended it.
+     */
     boolean continueWithoutClient() {
         if (!mustComplete()) {
             return false;
@@ -158,27 +164,27 @@ final class RespConnectionInput {
         return !mustComplete();
     }
 
-    /** Puts copies of requests before the pending ones. Not during a batch. */
+    /** Inserts copies of requests before the pending ones. Must not be called during a batch. */
     void prepend(Collection<ByteBuf> requests) {
         ByteBuf rest = take();
-        requests.forEach(each -> append(each.duplicate()));
+        requests.forEach(request -> append(request.duplicate()));
         if (rest != null) {
             append(rest);
             rest.release();
         }
     }
 
-    /** Returns everything that is not executed, which belongs to the caller from then on; null if there is nothing. */
+    /** Removes and returns all unexecuted input; null if there is none. The caller owns the buffer. */
     @Nullable
     ByteBuf take() {
-        RespParser started = parser;
+        RespParser currentParser = parser;
         long start = pending.address();
         parser = null;
-        if (started == null || pending.isEmpty() || !started.isInline() || !started.isAtLastArgument()) {
+        if (currentParser == null || pending.isEmpty() || !currentParser.isInline() || !currentParser.isAtLastArgument()) {
             return pending.take();
         }
-        int length = (int) (started.parse(start, start + pending.length()) - start);
-        ByteBuf first = Unpooled.wrappedBuffer(RespRequestEncoder.encode(started.arguments()));
+        int length = (int) (currentParser.parse(start, start + pending.length()) - start);
+        ByteBuf first = Unpooled.wrappedBuffer(RespRequestEncoder.encode(currentParser.arguments()));
         return Unpooled.wrappedBuffer(
                 first, Objects.requireNonNull(pending.take()).skipBytes(length));
     }

@@ -28,9 +28,9 @@ final class RespConnectionOutput {
     private boolean unflushed;
 
     /** The number of reasons to hold all output. */
-    private int pauses;
+    private int pauseCount;
 
-    private @Nullable RelayFrameEncoder frames;
+    private @Nullable RelayFrameEncoder frameEncoder;
 
     RespConnectionOutput(RespEventLoop loop, ChannelHandlerContext context, RespClientState client) {
         this.loop = loop;
@@ -44,31 +44,31 @@ final class RespConnectionOutput {
     }
 
     void pause() {
-        pauses++;
+        pauseCount++;
     }
 
     void unpause() {
-        pauses--;
+        pauseCount--;
     }
 
     boolean isPaused() {
-        return pauses > 0;
+        return pauseCount > 0;
     }
 
     void frameWith(RelayFrameEncoder encoder) {
         context.pipeline().addBefore("resp", "frames", encoder);
-        frames = encoder;
+        frameEncoder = encoder;
     }
 
     /**
      * Takes the content of a reply. Returns false if it was written. If true, it is held after earlier output until the
      * log position is synced, and {@link #drain} may write it.
      */
-    boolean deliver(RespReplyEncoder reply, long awaited) {
-        if (held == null && awaited == 0 && pauses == 0) {
-            ByteBuf only = reply.takeOnly();
-            if (only != null) {
-                write(only);
+    boolean deliver(RespReplyEncoder reply, long syncPosition) {
+        if (held == null && syncPosition == 0 && pauseCount == 0) {
+            ByteBuf buffer = reply.takeSingleSegment();
+            if (buffer != null) {
+                write(buffer);
                 return false;
             }
             if (reply.bytes() == 0) {
@@ -79,20 +79,20 @@ final class RespConnectionOutput {
         if (parts.isEmpty()) {
             return false;
         }
-        hold(parts, awaited);
+        hold(parts, syncPosition);
         return true;
     }
 
-    /** Takes messages, to be sent after all earlier output. The buffer belongs to this object from then on. */
+    /** Sends push messages after all earlier output. Takes ownership of the buffer. */
     void push(ByteBuf messages) {
-        if (held == null && pauses == 0) {
+        if (held == null && pauseCount == 0) {
             write(messages);
         } else {
             hold(List.of(new ReplyPart.Text(messages)), 0);
         }
     }
 
-    /** As {@link #push}, for an error that answers no command. */
+    /** Pushes an error line that is not the reply to a command. */
     void error(String line) {
         push(ByteBufUtil.writeAscii(context.alloc(), "-" + line + "\r\n"));
     }
@@ -106,17 +106,17 @@ final class RespConnectionOutput {
         output.add(parts, position);
     }
 
-    private void write(ByteBuf only) {
-        ByteBuf ready = ConnectionBufferAccounting.forSocket(only, context.channel());
-        sent(ready.readableBytes());
+    private void write(ByteBuf buffer) {
+        ByteBuf ready = ConnectionBufferAccounting.forSocket(buffer, context.channel());
+        recordSent(ready.readableBytes());
         var _ = context.write(ready, context.voidPromise());
         unflushed = true;
     }
 
-    private void sent(long bytes) {
-        client.sent(bytes);
-        loop.metrics().sent(bytes);
-        loop.counts().sentBytes += bytes;
+    private void recordSent(long bytes) {
+        client.addBytesOut(bytes);
+        loop.metrics().recordBytesSent(bytes);
+        loop.counters().sentBytes += bytes;
     }
 
     boolean isUnflushed() {
@@ -125,7 +125,7 @@ final class RespConnectionOutput {
 
     /** Flushes written output to the socket; returns whether there was any. */
     boolean flush() {
-        boolean wrote = (frames != null && held == null && frames.checkpoint()) || unflushed;
+        boolean wrote = (frameEncoder != null && held == null && frameEncoder.writeCheckpoint()) || unflushed;
         if (wrote) {
             unflushed = false;
             context.flush();
@@ -136,10 +136,10 @@ final class RespConnectionOutput {
     /** Writes held output that may be sent; returns whether nothing is held any more. */
     boolean drain() {
         PendingOutputQueue output = held;
-        if (output == null || pauses > 0) {
+        if (output == null || pauseCount > 0) {
             return false;
         }
-        sent(output.drain(context, loop.node().synced()));
+        recordSent(output.drain(context, loop.node().synced()));
         unflushed = true;
         if (output.isEmpty()) {
             held = null;

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The connections of all event loops, by ID. Thread-safe. */
 public final class RespConnectionRegistry {
-    private final ConcurrentHashMap<Long, RespConnection> all = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, RespConnection> connections = new ConcurrentHashMap<>();
     private final String runId = UUID.randomUUID().toString();
     private final DataNode node;
     private final ClientRegistry registry;
-    private final AtomicInteger open = new AtomicInteger();
-    private final AtomicLong accepted = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicInteger openCount = new AtomicInteger();
+    private final AtomicLong acceptedCount = new AtomicLong();
+    private final AtomicLong refusedCount = new AtomicLong();
 
     RespConnectionRegistry(DataNode node) {
         this.node = node;
@@ -28,13 +28,13 @@ public final class RespConnectionRegistry {
     /** Counts a new connection; returns false if the limit or the capacity of the process is reached. */
     boolean admit(int connectionsMax) {
         boolean full = ConnectionLimit.opened(node) > 0;
-        if (open.incrementAndGet() > connectionsMax || full) {
-            open.decrementAndGet();
+        if (openCount.incrementAndGet() > connectionsMax || full) {
+            openCount.decrementAndGet();
             ConnectionLimit.closed();
-            refused.incrementAndGet();
+            refusedCount.incrementAndGet();
             return false;
         }
-        accepted.incrementAndGet();
+        acceptedCount.incrementAndGet();
         return true;
     }
 
@@ -43,58 +43,61 @@ public final class RespConnectionRegistry {
     }
 
     void add(RespConnection connection) {
-        all.put(connection.client().id(), connection);
+        connections.put(connection.client().id(), connection);
         registry.add(new ClientRegistry.Client(
                 connection.client().id(),
                 connection.client().address(),
                 () -> connection.client().identity().user(),
-                connection::abortFromAnywhere));
+                connection::abortFromAnyThread));
     }
 
     void remove(RespConnection connection) {
-        if (all.remove(connection.client().id(), connection)) {
+        if (connections.remove(connection.client().id(), connection)) {
             registry.remove(connection.client().id());
-            open.decrementAndGet();
+            openCount.decrementAndGet();
             ConnectionLimit.closed();
         }
     }
 
     @Nullable
     public RespConnection byId(long id) {
-        return all.get(id);
+        return connections.get(id);
     }
 
-    /** The connection that a client means by an ID. The client of another member uses the IDs of that member. */
+    /** Resolves a client ID as the caller sees it. A client that another member relays uses the IDs of that member. */
     public @Nullable RespConnection byVisibleId(RespClientState caller, long id) {
         RespClientState.Origin origin = caller.origin();
         if (origin == null) {
             return byId(id);
         }
         RespClientState.Origin wanted = new RespClientState.Origin(origin.runId(), id);
-        return all.values().stream()
-                .filter(each -> wanted.equals(each.client().origin()))
+        return connections.values().stream()
+                .filter(connection -> wanted.equals(connection.client().origin()))
                 .findAny()
                 .orElse(null);
     }
 
-    /** Distinguishes these IDs from those of other members, and from those before a restart. */
+    /**
+     * Returns the random ID of this process, which distinguishes its client IDs from those of other members and earlier
+     * runs.
+     */
     String runId() {
         return runId;
     }
 
     public Collection<RespConnection> all() {
-        return all.values();
+        return connections.values();
     }
 
-    public int open() {
-        return open.get();
+    public int openCount() {
+        return openCount.get();
     }
 
-    long accepted() {
-        return accepted.get();
+    long acceptedCount() {
+        return acceptedCount.get();
     }
 
-    long refused() {
-        return refused.get();
+    long refusedCount() {
+        return refusedCount.get();
     }
 }

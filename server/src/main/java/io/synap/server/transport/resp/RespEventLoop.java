@@ -27,9 +27,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads, executes and answers the requests of all connections of one event loop. Confined to that event loop.
+ * Parses and executes the RESP requests of all connections of one event loop, and writes their replies. Confined to
+ * that event loop. The connections share its reply encoder, command context, command table and {@link ShardAccessor}.
  *
- * <p>The requests of one read of a socket are a batch: they share one time, one check of the log and one flush.
+ * <p>The requests of one socket read form a batch, which shares one timestamp, one check of the log and one flush. Each
+ * request is first offered to the {@link FastPath}. Otherwise it is parsed, routed by {@link RespClusterRoute}, and
+ * executed by {@link RespCommandDispatcher}.
+ *
+ * <p>A batch ends when the input is used up, a request is incomplete, or the connection becomes blocked. A long
+ * pipeline yields to the other connections after a time slice, and large output is flushed in between. The connection
+ * buffers the rest of the input and executes it later.
+ *
+ * <p>The replies are passed to the connection with the log position that they depend on, and are not sent before that
+ * position is synced. An unexpected exception discards the replies that were not passed on yet, and the connection then
+ * closes.
  */
 public final class RespEventLoop {
     /** After this amount of output a batch ends and the output is sent. */
@@ -40,32 +51,34 @@ public final class RespEventLoop {
     private final EventExecutor eventLoop;
     private final ShardAccessor access;
     private final RespClientScope scope;
-    private final WalSyncBarrier gate;
-    private final ReplicaAckBarrier replicas;
+    private final WalSyncBarrier syncBarrier;
+    private final ReplicaAckBarrier replicaAckBarrier;
     private final RespCommandMetrics metrics;
-    private final RespCommandCounters counts = new RespCommandCounters();
+    private final RespCommandCounters counters = new RespCommandCounters();
     private final RespReplyEncoder reply;
     private final FastPath fastPath;
     private final RespCommandDispatcher dispatcher;
     private final ConnectionTimeoutSweeper connections;
-    private final ReplyFlushQueue<RespConnection> flushes;
+    private final ReplyFlushQueue<RespConnection> flushQueue;
     private final RespParserPool parsers;
-    private final SlowCommandTimer slow;
-    private final ClientPauseGate pauses;
-    private final RequestTracer tracing;
-    /** Null on an event loop of another transport, which has no connections. */
-    private final @Nullable RespLeaderForwarder tunnels;
+    private final SlowCommandTimer slowTimer;
+    private final ClientPauseGate pauseGate;
+    private final RequestTracer tracer;
+    /**
+     * Forwards connections to the leader. Null on an event loop of another transport, which has no RESP connections.
+     */
+    private final @Nullable RespLeaderForwarder leaderForwarder;
 
     private final RespCommandContext call;
-    private final AtomicCommandExecutor atomic;
+    private final AtomicCommandExecutor atomicExecutor;
     private final RespCommandTable commands = new RespCommandTable();
     private RespPushBuffer.@Nullable Factory pushBuffers;
 
     private long commandCount;
-    /** The log position of the last write that belongs to a connection's client. */
-    private long noted;
+    /** The log position of the last write that has been attributed to a client. */
+    private long lastRecordedWritePosition;
     /** The log position on which the replies of the last batch depend; 0 for none. */
-    private long batchAwaited;
+    private long batchSyncPosition;
 
     private boolean executing;
 
@@ -75,41 +88,41 @@ public final class RespEventLoop {
             ShardAccessor access,
             ByteBufAllocator allocator,
             RespCommandMetrics metrics,
-            @Nullable RespLeaderForwarder tunnels) {
+            @Nullable RespLeaderForwarder leaderForwarder) {
         this.shared = shared;
         this.settings = shared.settings();
         this.eventLoop = eventLoop;
         this.metrics = metrics;
-        this.tunnels = tunnels;
+        this.leaderForwarder = leaderForwarder;
         this.access = access;
         this.scope = new RespClientScope(access);
-        this.gate = new WalSyncBarrier(shared.node(), eventLoop);
-        this.replicas = new ReplicaAckBarrier(shared.node(), eventLoop);
-        this.tracing = metrics.tracing();
-        this.pauses = new ClientPauseGate(shared, access, eventLoop);
-        this.reply = new RespReplyEncoder(allocator, new ReplySizeLimit(access, tunnels != null));
+        this.syncBarrier = new WalSyncBarrier(shared.node(), eventLoop);
+        this.replicaAckBarrier = new ReplicaAckBarrier(shared.node(), eventLoop);
+        this.tracer = metrics.tracer();
+        this.pauseGate = new ClientPauseGate(shared, access, eventLoop);
+        this.reply = new RespReplyEncoder(allocator, new ReplySizeLimit(access, leaderForwarder != null));
         reply.limit(settings.outputBytesMax());
-        reply.countErrorsIn(counts, metrics);
-        this.fastPath = new FastPath(access, shared.control(), commands, reply, metrics, counts, settings);
+        reply.countErrorsIn(counters, metrics);
+        this.fastPath = new FastPath(access, shared.accessControl(), commands, reply, metrics, counters, settings);
         this.parsers = new RespParserPool(settings.limits());
-        this.slow = new SlowCommandTimer(shared, settings.limits(), counts);
+        this.slowTimer = new SlowCommandTimer(shared, settings.limits(), counters);
         this.call = new RespCommandContext(this, reply);
-        this.atomic = new AtomicCommandExecutor(this, reply);
-        reply.onError(atomic::noteError);
+        this.atomicExecutor = new AtomicCommandExecutor(this, reply);
+        reply.onError(atomicExecutor::noteError);
         this.dispatcher = new RespCommandDispatcher(this, commands, call);
         shared.handlers().register(this);
         commands.requireComplete();
         this.connections = new ConnectionTimeoutSweeper(this);
-        this.flushes = new ReplyFlushQueue<>(eventLoop, RespConnection::flushAfterRead);
+        this.flushQueue = new ReplyFlushQueue<>(eventLoop, RespConnection::flushAfterRead);
     }
 
     void queueFlush(RespConnection connection) {
-        flushes.add(connection, slow.lastLook());
+        flushQueue.add(connection, slowTimer.lastClockReadNanos());
     }
 
     /** Closes all connections. */
     void stop() {
-        pauses.stop();
+        pauseGate.stop();
         connections.stop();
     }
 
@@ -138,8 +151,8 @@ public final class RespEventLoop {
         return scope;
     }
 
-    public AtomicCommandExecutor atomic() {
-        return atomic;
+    public AtomicCommandExecutor atomicExecutor() {
+        return atomicExecutor;
     }
 
     public RespCommandContext call() {
@@ -163,21 +176,21 @@ public final class RespEventLoop {
         return metrics;
     }
 
-    RespCommandCounters counts() {
-        return counts;
+    RespCommandCounters counters() {
+        return counters;
     }
 
-    public SlowCommandTimer slow() {
-        return slow;
+    public SlowCommandTimer slowTimer() {
+        return slowTimer;
     }
 
     /** Forwards connections to the leader of the cluster. */
-    RespLeaderForwarder tunnels() {
-        return Objects.requireNonNull(tunnels);
+    RespLeaderForwarder leaderForwarder() {
+        return Objects.requireNonNull(leaderForwarder);
     }
 
-    public ClientPauseGate pauses() {
-        return pauses;
+    public ClientPauseGate pauseGate() {
+        return pauseGate;
     }
 
     public DataNode node() {
@@ -189,8 +202,8 @@ public final class RespEventLoop {
         return executing;
     }
 
-    public void executing(boolean commands) {
-        executing = commands;
+    public void setExecuting(boolean value) {
+        executing = value;
     }
 
     /** The time of the current or last batch. */
@@ -205,30 +218,30 @@ public final class RespEventLoop {
 
     /** A separate reply, to collect results whose number is not known yet. */
     public RespReplyEncoder newReply(boolean resp3) {
-        return reply.sibling(resp3);
+        return reply.newSibling(resp3);
     }
 
-    void opened(RespConnection connection) {
+    void onConnectionOpened(RespConnection connection) {
         connections.add(connection);
-        shared.clients().add(connection);
+        shared.connectionRegistry().add(connection);
         metrics.connectionOpened();
     }
 
-    void closed(RespConnection connection) {
-        pauses.forget(connection);
-        shared.monitors().end(connection);
+    void onConnectionClosed(RespConnection connection) {
+        pauseGate.remove(connection);
+        shared.monitors().remove(connection);
         connection.client().release();
         if (connections.remove(connection)) {
-            shared.clients().remove(connection);
+            shared.connectionRegistry().remove(connection);
             metrics.connectionClosed();
         }
     }
 
-    /** The client is someone else from now on, with other rights. */
-    public void identified(RespConnection connection, ClientIdentity identity) {
+    /** Changes the identity, and with it the permissions, of a connection's client. */
+    public void changeIdentity(RespConnection connection, ClientIdentity identity) {
         RespClientState client = connection.client();
-        shared.monitors().end(connection);
-        client.who().identity(identity, client.isSubscriber());
+        shared.monitors().remove(connection);
+        client.authState().identity(identity, client.isSubscriber());
         if (scope.isOpen()) {
             scope.refresh(client);
         }
@@ -236,26 +249,26 @@ public final class RespEventLoop {
     }
 
     /** Runs an action on this event loop once the log position is synced. */
-    public void onceSynced(long position, Runnable action) {
-        gate.await(position, action);
+    public void whenSynced(long position, Runnable action) {
+        syncBarrier.await(position, action);
     }
 
-    /** Waits for copies of writes. */
-    public ReplicaAckBarrier replicas() {
-        return replicas;
+    /** Returns the barrier that waits for replicas to acknowledge writes. */
+    public ReplicaAckBarrier replicaAckBarrier() {
+        return replicaAckBarrier;
     }
 
     /** The log position of the last write of a connection whose commands are being executed; 0 if it has written nothing. */
-    public long lastWrite(RespConnection connection) {
-        noteWrites(connection);
-        return connection.client().lastWrite();
+    public long lastWritePosition(RespConnection connection) {
+        recordWrites(connection);
+        return connection.client().lastWritePosition();
     }
 
-    private void noteWrites(RespConnection connection) {
+    private void recordWrites(RespConnection connection) {
         long last = access.lastWrite();
-        if (last != noted) {
-            noted = last;
-            connection.client().wrote(last);
+        if (last != lastRecordedWritePosition) {
+            lastRecordedWritePosition = last;
+            connection.client().recordWrite(last);
         }
     }
 
@@ -265,73 +278,77 @@ public final class RespEventLoop {
      * @return the address of the first byte that is not executed
      */
     long execute(RespConnection connection, long start, long end) {
-        long began = System.nanoTime();
-        RequestSpan span = tracing.begin(null, began);
+        long startNanos = System.nanoTime();
+        RequestSpan span = tracer.begin(null, startNanos);
         if (span == null) {
-            return execute(connection, start, end, began, null);
+            return execute(connection, start, end, startNanos, null);
         }
         try (var _ = RequestLoggingContext.of(new RespBatchSpan(span))) {
-            return execute(connection, start, end, began, span);
+            return execute(connection, start, end, startNanos, span);
         }
     }
 
-    /** @param span null if the batch is not traced; it is only sent if the batch has executed or refused something */
-    private long execute(RespConnection connection, long start, long end, long began, @Nullable RequestSpan span) {
-        long before = commandCount;
-        noted = access.lastWrite();
+    /**
+     * Executes a batch.
+     *
+     * @param span null if the batch is not traced; the span is exported only if a request was executed or refused
+     */
+    private long execute(RespConnection connection, long start, long end, long startNanos, @Nullable RequestSpan span) {
+        long commandCountBefore = commandCount;
+        lastRecordedWritePosition = access.lastWrite();
         access.tick();
-        pauses.refresh();
-        slow.begin(began, end);
+        pauseGate.refresh();
+        slowTimer.beginBatch(startNanos, end);
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         fastPath.beginBatch(connection.client());
-        RespBlockReasons stops = connection.stops();
-        int sliceBytes = shared.buffers().isNearlyFull() ? ConnectionBufferAccounting.SPARED_BYTES : SLICE_BYTES;
+        RespBlockReasons blockReasons = connection.blockReasons();
+        int sliceBytes = shared.buffers().isNearlyFull() ? ConnectionBufferAccounting.BACKPRESSURE_EXEMPT_BYTES : SLICE_BYTES;
         long at = start;
         executing = true;
         try (var _ = scope.enter(connection.client())) {
             connection.appendMessages(reply);
-            while (at < end && !stops.any()) {
-                long next = step(connection, at, end);
+            while (at < end && !blockReasons.isBlocked()) {
+                long next = executeNext(connection, at, end);
                 if (next == 0) {
                     break;
                 }
                 at = next;
                 connection.appendMessages(reply);
                 if (reply.bytes() >= sliceBytes) {
-                    slow.endRun(connection, System.nanoTime());
+                    slowTimer.endRun(connection, System.nanoTime());
                     endBatch(connection);
                     connection.flush();
-                    stops.throttle();
+                    blockReasons.throttle();
                     if (connection.isBlocked()) {
                         break;
                     }
                 }
-                if (at < end && slow.lastLook() - began > EventLoopTimeSlices.SLICE_NANOS) {
-                    stops.awaitTurn();
+                if (at < end && slowTimer.lastClockReadNanos() - startNanos > EventLoopTimeSlices.SLICE_NANOS) {
+                    blockReasons.awaitTimeSlice();
                 }
             }
-            String fast = fastPath.takeLast();
-            if (fast != null) {
-                connection.client().executing(fast);
+            String lastFastCommand = fastPath.takeLastCommand();
+            if (lastFastCommand != null) {
+                connection.client().setLastCommand(lastFastCommand);
             }
             if (connection.isClosing()) {
                 at = end;
             }
             endBatch(connection);
-        } catch (Throwable fault) {
+        } catch (Throwable e) {
             reply.discard();
-            throw fault;
+            throw e;
         } finally {
             executing = false;
         }
         connection.afterBatch();
-        long ended = System.nanoTime();
-        slow.endRun(connection, ended);
-        int commands = (int) (commandCount - before);
+        long endNanos = System.nanoTime();
+        slowTimer.endRun(connection, endNanos);
+        int commands = (int) (commandCount - commandCountBefore);
         if (span != null && at > start && !connection.client().carriesHeartbeats()) {
             endSpan(span, connection, commands);
         }
-        metrics.batch(commands, ended - began, span);
+        metrics.recordBatch(commands, endNanos - startNanos, span);
         return at;
     }
 
@@ -339,65 +356,65 @@ public final class RespEventLoop {
     private void endSpan(RequestSpan span, RespConnection connection, int commands) {
         if (commands == 1) {
             String command = connection.client().lastCommand();
-            span.command(command.equals(RespClientState.NO_COMMAND) ? "" : command);
+            span.setCommand(command.equals(RespClientState.NO_COMMAND) ? "" : command);
         } else if (commands > 1) {
-            span.batch(commands);
+            span.markBatch(commands);
         }
-        if (batchAwaited > node().synced()) {
-            span.awaitsSync();
-            gate.await(batchAwaited, span::synced);
+        if (batchSyncPosition > node().synced()) {
+            span.beginSyncWait();
+            syncBarrier.await(batchSyncPosition, span::endSyncWait);
         }
         span.end();
     }
 
     private void endBatch(RespConnection connection) {
-        noteWrites(connection);
+        recordWrites(connection);
         access.endBatch();
-        long awaited = dispatcher.takeAwaited();
-        batchAwaited = awaited;
-        connection.deliver(reply, awaited);
-        connection.input().awaits(awaited);
+        long syncPosition = dispatcher.takeSyncPosition();
+        batchSyncPosition = syncPosition;
+        connection.deliver(reply, syncPosition);
+        connection.input().requireSync(syncPosition);
     }
 
     /**
-     * Lets an attempt answer a suspended command, and ends the suspension if it does.
+     * Runs an attempt to reply to a suspended command, and ends the suspension if it replies.
      *
-     * @param awaited the log position that must be synced before the answer is sent; 0 for none
+     * @param syncPosition the log position that must be synced before the reply is sent; 0 for none
      */
-    boolean answer(RespConnection connection, long awaited, BlockingCommand.Attempt attempt) {
-        noted = access.lastWrite();
+    boolean tryReply(RespConnection connection, long syncPosition, BlockingCommand.Attempt attempt) {
+        lastRecordedWritePosition = access.lastWrite();
         access.tick();
         reply.begin(connection.client().isResp3(), settings.outputBytesMax());
         executing = true;
         try (var _ = scope.enter(connection.client())) {
             reply.mark();
-            boolean answered;
+            boolean replied;
             try {
                 reply.beginCommand();
-                answered = attempt.answer(reply, false);
-            } catch (ShardBusyException busy) {
-                throw busy;
-            } catch (SynapException error) {
+                replied = attempt.tryReply(reply, false);
+            } catch (ShardBusyException e) {
+                throw e;
+            } catch (SynapException e) {
                 reply.rewind();
-                reply.error(error);
-                answered = true;
+                reply.error(e);
+                replied = true;
             } finally {
-                reply.unbound();
+                reply.disableLimit();
             }
-            noteWrites(connection);
+            recordWrites(connection);
             access.endBatch();
-            long position = Math.max(awaited, access.takeAwaited());
-            if (!answered) {
+            long position = Math.max(syncPosition, access.takeAwaitedPosition());
+            if (!replied) {
                 reply.discard();
                 return false;
             }
-            connection.client().active(now());
-            connection.stops().endSuspension();
+            connection.client().markActive(now());
+            connection.blockReasons().endSuspension();
             dispatcher.endReply(connection);
             connection.deliver(reply, position);
-        } catch (Throwable fault) {
+        } catch (Throwable e) {
             reply.discard();
-            throw fault;
+            throw e;
         } finally {
             executing = false;
         }
@@ -407,64 +424,64 @@ public final class RespEventLoop {
 
     /** Executes the next slice of a postponed command whose client has disconnected. */
     void continueWithoutClient(RespConnection connection, long start, long end) {
-        RespParser started = connection.input().parser();
-        if (started == null || started.parse(start, end) == 0) {
+        RespParser parser = connection.input().parser();
+        if (parser == null || parser.parse(start, end) == 0) {
             throw new IllegalStateException("the request of a postponed command is missing");
         }
         access.tick();
-        slow.begin(System.nanoTime(), end);
+        slowTimer.beginBatch(System.nanoTime(), end);
         try (var _ = scope.enter(connection.client())) {
-            if (!dispatch(connection, started.arguments())) {
-                started.hold();
+            if (!dispatch(connection, parser.arguments())) {
+                parser.hold();
             }
         }
         reply.discard();
         access.endBatch();
-        var _ = dispatcher.takeAwaited();
+        var _ = dispatcher.takeSyncPosition();
     }
 
     /** Executes one request and returns the address after it; 0 if it is incomplete or must wait. */
-    private long step(RespConnection connection, long at, long end) {
+    private long executeNext(RespConnection connection, long at, long end) {
         RespParser parser = connection.input().parser();
         if (parser == null) {
-            if (connection.client().isPlain()
-                    && pauses.isOpen()
-                    && slow.allowsRuns()
+            if (connection.client().allowsFastPath()
+                    && pauseGate.isOpen()
+                    && slowTimer.allowsRuns()
                     && connection.route().allowsFastPath()) {
-                long next = fast(connection, at, end);
+                long next = tryFastPath(connection, at, end);
                 if (next != FastPath.NOT_FAST) {
                     return next == FastPath.LOG_FULL ? 0 : next;
                 }
             }
-            parser = parsers.common();
+            parser = parsers.shared();
         }
         long next = parse(parser, connection, at, end);
         if (next == 0) {
-            parsers.keep(parser, connection);
+            parsers.assign(parser, connection);
             return 0;
         }
-        slow.next(parser, at, next);
+        slowTimer.beginRequest(parser, at, next);
         if (!connection.isClosing() && parser.arguments().count() > 0 && !route(connection, parser, at, next, end)) {
             parser.hold();
-            parsers.keep(parser, connection);
+            parsers.assign(parser, connection);
             return 0;
         }
-        parsers.takeBack(connection);
+        parsers.reclaim(connection);
         return next;
     }
 
-    private long fast(RespConnection connection, long at, long end) {
+    private long tryFastPath(RespConnection connection, long at, long end) {
         try {
-            fastPath.lookAhead(at, end);
+            fastPath.prefetch(at, end);
             long next = fastPath.execute(at, end);
             if (next > 0) {
                 commandCount++;
-                slow.fast(connection, at);
+                slowTimer.recordFastPathCommand(connection, at);
             } else if (next == FastPath.LOG_FULL) {
-                connection.stops().awaitLog();
+                connection.blockReasons().awaitLogSpace();
             }
             return next;
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             // Nothing was changed or written: the general path replies with the error.
             return FastPath.NOT_FAST;
         }
@@ -473,9 +490,9 @@ public final class RespEventLoop {
     private long parse(RespParser parser, RespConnection connection, long at, long end) {
         try {
             return parser.parse(at, end);
-        } catch (SynapException malformed) {
+        } catch (SynapException e) {
             parser.reset();
-            dispatcher.refuseMalformed(connection, malformed);
+            dispatcher.refuseMalformed(connection, e);
             return end;
         }
     }

@@ -13,6 +13,9 @@ public interface RespHandlerProvider {
     /** The number of scripts in the script cache. */
     int cachedScripts();
 
-    /** Ends the long script; completes when its writes are in the log and its shards are free. */
+    /**
+     * Stops the long-running script, if any. The future completes when its writes are logged and its shards are
+     * unlocked.
+     */
     CompletableFuture<Void> stopScripts();
 }

@@ -18,8 +18,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends the heartbeats of member sessions if this node or its leader serves no HTTP. Confined to one event loop. It keeps its
- * connection between heartbeats, so that a session outlasts a time in which the leader accepts no further clients.
+ * Sends the heartbeats of member sessions over RESP, if this node or its leader serves no HTTP. The connection stays
+ * open between heartbeats, so that the session survives while the leader accepts no further connections. Confined to
+ * one event loop.
  */
 final class RespHeartbeatSender {
     private static final int REPLY_BYTES_MAX = 512;
@@ -27,13 +28,13 @@ final class RespHeartbeatSender {
     private record IdleSocket(NetSocket socket, long closeTimer) {}
 
     private final Vertx vertx;
-    private final LeaderRouter route;
+    private final LeaderRouter router;
     private final PeerTls tls;
-    private final Map<Server, IdleSocket> idle = new HashMap<>();
+    private final Map<Server, IdleSocket> idleSockets = new HashMap<>();
 
-    RespHeartbeatSender(Vertx vertx, LeaderRouter route, PeerTls tls) {
+    RespHeartbeatSender(Vertx vertx, LeaderRouter router, PeerTls tls) {
         this.vertx = vertx;
-        this.route = route;
+        this.router = router;
         this.tls = tls;
     }
 
@@ -43,19 +44,19 @@ final class RespHeartbeatSender {
         return socketTo(leader)
                 .compose(socket -> call(socket, command)
                         .map(RespHeartbeatSender::epochOf)
-                        .onComplete(_ -> keep(leader, socket), _ -> socket.close()));
+                        .onComplete(_ -> keepIdle(leader, socket), _ -> socket.close()));
     }
 
     private Future<NetSocket> socketTo(Server leader) {
-        IdleSocket kept = idle.remove(leader);
-        if (kept != null) {
-            vertx.cancelTimer(kept.closeTimer);
-            return Future.succeededFuture(kept.socket);
+        IdleSocket idleSocket = idleSockets.remove(leader);
+        if (idleSocket != null) {
+            vertx.cancelTimer(idleSocket.closeTimer);
+            return Future.succeededFuture(idleSocket.socket);
         }
-        return Future.future(opened -> route.connect(
+        return Future.future(opened -> router.connect(
                 leader,
                 leader.ports().resp(),
-                tls.connection(),
+                tls.clientOptions(),
                 opened::complete,
                 () -> opened.fail("the leader cannot be reached")));
     }
@@ -69,7 +70,7 @@ final class RespHeartbeatSender {
                 .handler(reply::tryComplete));
         return socket.write(Buffer.buffer(RespRequestEncoder.encode(command)))
                 .compose(_ -> reply.future())
-                .timeout(LeaderRouter.CONNECT_MILLIS_MAX, TimeUnit.MILLISECONDS);
+                .timeout(LeaderRouter.CONNECT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static long epochOf(Buffer reply) {
@@ -83,10 +84,10 @@ final class RespHeartbeatSender {
         throw new IllegalStateException("the leader refuses the heartbeat: " + line);
     }
 
-    private void keep(Server leader, NetSocket socket) {
+    private void keepIdle(Server leader, NetSocket socket) {
         long millis = TimeUnit.SECONDS.toMillis(LeaderRouter.HEARTBEAT_IDLE_SECONDS_MAX);
-        IdleSocket kept = new IdleSocket(socket, vertx.setTimer(millis, _ -> socket.close()));
-        idle.put(leader, kept);
-        socket.closeHandler(_ -> idle.remove(leader, kept));
+        IdleSocket idleSocket = new IdleSocket(socket, vertx.setTimer(millis, _ -> socket.close()));
+        idleSockets.put(leader, idleSocket);
+        socket.closeHandler(_ -> idleSockets.remove(leader, idleSocket));
     }
 }

@@ -13,34 +13,36 @@ import java.util.function.ToLongFunction;
 /** The counters of INFO since the start or the last CONFIG RESETSTAT, with rates and peaks. Thread-safe. */
 public final class RespInfoStatistics {
     private static final long SAMPLE_NANOS_MIN = 900_000_000;
-    private static final Set<String> FAST = Set.of("GET", "SET", "XADD");
+    private static final Set<String> FAST_PATH_COMMANDS = Set.of("GET", "SET", "XADD");
 
     private final List<RespEventLoop> loops;
-    private final RespConnectionRegistry clients;
+    private final RespConnectionRegistry connectionRegistry;
 
-    /** The value of each counter at the last reset, and when it was last read. */
+    /** The value of each counter at the last reset. */
     private final Map<String, Long> atReset = new HashMap<>();
 
+    /** The value of each counter when it was last read. */
     private final Map<String, Long> latest = new HashMap<>();
-    private final long[] sampled = new long[3];
+    /** The commands, received bytes and sent bytes at the last sample. {@link #perSecond} has the same order. */
+    private final long[] sampledTotals = new long[3];
     private final double[] perSecond = new double[3];
     private long sampledNanos = System.nanoTime();
     private long peakBytes;
 
-    RespInfoStatistics(List<RespEventLoop> loops, RespConnectionRegistry clients) {
+    RespInfoStatistics(List<RespEventLoop> loops, RespConnectionRegistry connectionRegistry) {
         this.loops = loops;
-        this.clients = clients;
+        this.connectionRegistry = connectionRegistry;
     }
 
-    /** Called about once a second by each event loop. */
+    /** Updates the rates and the memory peak. Each event loop calls this about once a second. */
     synchronized void sample(long usedBytes) {
         var _ = peakBytes(usedBytes);
         long now = System.nanoTime();
         if (now - sampledNanos >= SAMPLE_NANOS_MIN) {
-            long[] totals = {commands(), sum(each -> each.receivedBytes), sum(each -> each.sentBytes)};
+            long[] totals = {commandCount(), sum(counters -> counters.receivedBytes), sum(counters -> counters.sentBytes)};
             for (int i = 0; i < totals.length; i++) {
-                perSecond[i] = (totals[i] - sampled[i]) * 1e9 / (now - sampledNanos);
-                sampled[i] = totals[i];
+                perSecond[i] = (totals[i] - sampledTotals[i]) * 1e9 / (now - sampledNanos);
+                sampledTotals[i] = totals[i];
             }
             sampledNanos = now;
         }
@@ -52,51 +54,54 @@ public final class RespInfoStatistics {
         return peakBytes;
     }
 
-    public synchronized void totals(Map<String, Object> lines) {
-        put(lines, "total_connections_received", clients.accepted());
-        put(lines, "total_commands_processed", commands());
+    public synchronized void addTotals(Map<String, Object> lines) {
+        put(lines, "total_connections_received", connectionRegistry.acceptedCount());
+        put(lines, "total_commands_processed", commandCount());
         lines.put("instantaneous_ops_per_sec", Math.round(perSecond[0]));
-        put(lines, "total_net_input_bytes", sum(each -> each.receivedBytes));
-        put(lines, "total_net_output_bytes", sum(each -> each.sentBytes));
-        lines.put("instantaneous_input_kbps", twoPlaces(perSecond[1] / 1024));
-        lines.put("instantaneous_output_kbps", twoPlaces(perSecond[2] / 1024));
-        put(lines, "rejected_connections", clients.refused());
+        put(lines, "total_net_input_bytes", sum(counters -> counters.receivedBytes));
+        put(lines, "total_net_output_bytes", sum(counters -> counters.sentBytes));
+        lines.put("instantaneous_input_kbps", formatTwoDecimals(perSecond[1] / 1024));
+        lines.put("instantaneous_output_kbps", formatTwoDecimals(perSecond[2] / 1024));
+        put(lines, "rejected_connections", connectionRegistry.refusedCount());
         put(
                 lines,
                 "total_error_replies",
-                errors().values().stream().mapToLong(Long::longValue).sum());
+                errorCounts().values().stream().mapToLong(Long::longValue).sum());
     }
 
-    /** GET, SET and XADD share the time of the fast path by their numbers of calls. */
-    public synchronized void commands(Map<String, Object> lines) {
-        long fastCalls = FAST.stream()
-                .mapToLong(name -> sum(each -> each.calls[CommandCatalogue.indexOf(name)]))
+    /**
+     * Adds the lines of INFO commandstats. The time of the fast path is split among GET, SET and XADD in proportion to
+     * their calls.
+     */
+    public synchronized void addCommandStats(Map<String, Object> lines) {
+        long fastCalls = FAST_PATH_COMMANDS.stream()
+                .mapToLong(name -> sum(counters -> counters.calls[CommandCatalogue.indexOf(name)]))
                 .sum();
-        double fastNanos = sum(each -> each.fastNanos) / (double) Math.max(1, fastCalls);
+        double fastNanos = sum(counters -> counters.fastPathNanos) / (double) Math.max(1, fastCalls);
         for (int i = 0; i < CommandCatalogue.ALL.size(); i++) {
             int index = i;
             String command = CommandCatalogue.ALL.get(i).redisName();
-            long ever = sum(each -> each.calls[index]);
-            if (ever == 0) {
+            long totalCalls = sum(counters -> counters.calls[index]);
+            if (totalCalls == 0) {
                 continue;
             }
             String name = "cmdstat_" + command.toLowerCase(Locale.ROOT);
-            long nanos = sum(each -> each.nanos[index]) + (FAST.contains(command) ? (long) (fastNanos * ever) : 0);
-            long calls = since(name, ever);
-            long micros = Math.max(0, since(name + " nanos", nanos)) / 1000;
-            long failures = since(name + " failures", sum(each -> each.failures[index]));
+            long nanos = sum(counters -> counters.nanos[index]) + (FAST_PATH_COMMANDS.contains(command) ? (long) (fastNanos * totalCalls) : 0);
+            long calls = sinceReset(name, totalCalls);
+            long micros = Math.max(0, sinceReset(name + " nanos", nanos)) / 1000;
+            long failures = sinceReset(name + " failures", sum(counters -> counters.failures[index]));
             if (calls > 0) {
                 lines.put(
                         name,
-                        "calls=" + calls + ",usec=" + micros + ",usec_per_call=" + twoPlaces(micros / (double) calls)
+                        "calls=" + calls + ",usec=" + micros + ",usec_per_call=" + formatTwoDecimals(micros / (double) calls)
                                 + ",rejected_calls=0,failed_calls=" + failures);
             }
         }
     }
 
-    public synchronized void errors(Map<String, Object> lines) {
-        errors().forEach((prefix, total) -> {
-            long count = since("errorstat_" + prefix, total);
+    public synchronized void addErrorStats(Map<String, Object> lines) {
+        errorCounts().forEach((prefix, total) -> {
+            long count = sinceReset("errorstat_" + prefix, total);
             if (count > 0) {
                 lines.put("errorstat_" + prefix, "count=" + count);
             }
@@ -105,37 +110,37 @@ public final class RespInfoStatistics {
 
     public synchronized void reset() {
         Map<String, Object> unused = new HashMap<>();
-        totals(unused);
-        commands(unused);
-        errors(unused);
+        addTotals(unused);
+        addCommandStats(unused);
+        addErrorStats(unused);
         atReset.putAll(latest);
         peakBytes = 0;
     }
 
     private void put(Map<String, Object> lines, String name, long total) {
-        lines.put(name, since(name, total));
+        lines.put(name, sinceReset(name, total));
     }
 
-    private long since(String name, long total) {
+    private long sinceReset(String name, long total) {
         latest.put(name, total);
         return total - atReset.getOrDefault(name, 0L);
     }
 
-    private Map<String, Long> errors() {
-        Map<String, Long> all = new TreeMap<>();
-        loops.forEach(loop -> loop.counts().errors.forEach((prefix, count) -> all.merge(prefix, count, Long::sum)));
-        return all;
+    private Map<String, Long> errorCounts() {
+        Map<String, Long> totalsByPrefix = new TreeMap<>();
+        loops.forEach(loop -> loop.counters().errors.forEach((prefix, count) -> totalsByPrefix.merge(prefix, count, Long::sum)));
+        return totalsByPrefix;
     }
 
-    private long commands() {
+    private long commandCount() {
         return loops.stream().mapToLong(RespEventLoop::commandCount).sum();
     }
 
     private long sum(ToLongFunction<RespCommandCounters> counter) {
-        return loops.stream().map(RespEventLoop::counts).mapToLong(counter).sum();
+        return loops.stream().map(RespEventLoop::counters).mapToLong(counter).sum();
     }
 
-    public static String twoPlaces(double number) {
+    public static String formatTwoDecimals(double number) {
         return String.format(Locale.ROOT, "%.2f", number);
     }
 }

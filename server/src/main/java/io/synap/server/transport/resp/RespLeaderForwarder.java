@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the clients of a member to the leader: by a {@link RespUpstream}, or by a tunnel below the feature level of member links.
- * Confined to one event loop.
+ * Connects the clients of a follower to the leader. It uses a {@link RespUpstream}, or a plain TCP tunnel if the
+ * cluster's feature level does not allow member links. Confined to one event loop.
  *
- * <p>A connection is forwarded with the first command that the leader has to execute. The leader learns the client's
- * address, its credentials and the state of the connection first, see {@code RespReplicationCommands}.
+ * <p>A connection is forwarded at the first command that the leader must execute. A handshake first sends the client's
+ * address, credentials and connection state to the leader; see {@code RespReplicationCommands}.
  */
 public final class RespLeaderForwarder {
     /** The option of REPLCONF with which a member of the cluster forwards a connection. */
@@ -44,73 +44,73 @@ public final class RespLeaderForwarder {
 
     private static final Logger LOG = LoggerFactory.getLogger(RespLeaderForwarder.class);
     private static final String OK = "+OK\r\n";
-    private static final int ANSWER_BYTES_MAX = 512;
+    private static final int HANDSHAKE_REPLY_BYTES_MAX = 512;
 
     private final Vertx vertx;
     private final Context context;
     private final PeerTls tls;
-    private final LeaderRouter route;
+    private final LeaderRouter router;
 
     RespLeaderForwarder(DataNode node, Vertx vertx, Context context, PeerTls tls) {
         this.vertx = vertx;
         this.context = context;
         this.tls = tls;
-        this.route = new LeaderRouter(node, vertx, context);
-        LeaderTracker leadership = node.leadership();
-        if (leadership != null) {
-            RespHeartbeatSender heartbeats = new RespHeartbeatSender(vertx, route, tls);
-            leadership.sessionClient().useResp(LeaderRouter.heartbeatsOn(context, heartbeats::send));
+        this.router = new LeaderRouter(node, vertx, context);
+        LeaderTracker leaderTracker = node.leadership();
+        if (leaderTracker != null) {
+            RespHeartbeatSender heartbeats = new RespHeartbeatSender(vertx, router, tls);
+            leaderTracker.sessionClient().useResp(LeaderRouter.heartbeatsOn(context, heartbeats::send));
         }
     }
 
     /**
-     * Forwards a connection whose next request waits. If there is no leader in time, the request is executed here, and
-     * fails.
+     * Forwards a connection whose next request needs the leader. If no leader is found in time, the request is
+     * dispatched locally and fails.
      *
-     * @param onlyWaits whether its client is redirected to the leader instead, once there is one
+     * @param waitOnly whether to only wait for a leader, because the client is then redirected instead of forwarded
      */
-    void open(RespConnection connection, boolean onlyWaits) {
+    void open(RespConnection connection, boolean waitOnly) {
         LeaderRouter.Request request = new LeaderRouter.Request() {
             @Override
-            public void executeHere() {
-                stay(false);
+            public void executeLocally() {
+                resumeRouting(false);
             }
 
             @Override
-            public void giveUp() {
-                stay(true);
+            public void onLeaderTimeout() {
+                resumeRouting(true);
             }
 
-            private void stay(boolean late) {
+            private void resumeRouting(boolean timedOut) {
                 if (!connection.isClosing()) {
-                    connection.route().stay(late);
+                    connection.route().resumeRouting(timedOut);
                 }
             }
 
             @Override
-            public void passOn(Server leader, Runnable again) {
+            public void forward(Server leader, Runnable retry) {
                 if (connection.isClosing()) {
                     return;
                 }
-                if (onlyWaits) {
-                    stay(false);
+                if (waitOnly) {
+                    resumeRouting(false);
                 } else if (leader.ports().resp() == 0) {
-                    again.run();
+                    retry.run();
                 } else {
-                    route.ticket(leader, ticket -> connect(connection, leader, ticket, again), again);
+                    router.acquireTicket(leader, ticket -> connect(connection, leader, ticket, retry), retry);
                 }
             }
         };
-        context.runOnContext(start -> route.find(request));
+        context.runOnContext(start -> router.findLeader(request));
     }
 
-    private void connect(RespConnection connection, Server leader, Ticket ticket, Runnable again) {
-        route.connect(
+    private void connect(RespConnection connection, Server leader, Ticket ticket, Runnable retry) {
+        router.connect(
                 leader,
                 leader.ports().resp(),
-                tls.connection(),
-                socket -> handshake(connection, leader, ticket, socket, again),
-                again);
+                tls.clientOptions(),
+                socket -> handshake(connection, leader, ticket, socket, retry),
+                retry);
     }
 
     private static List<String> relayCommand(RespClientState state, Server leader, Ticket ticket) {
@@ -130,7 +130,7 @@ public final class RespLeaderForwarder {
         return command;
     }
 
-    private void handshake(RespConnection connection, Server leader, Ticket ticket, NetSocket socket, Runnable again) {
+    private void handshake(RespConnection connection, Server leader, Ticket ticket, NetSocket socket, Runnable retry) {
         RespClientState state = connection.client();
         List<List<String>> commands = new ArrayList<>();
         commands.add(relayCommand(state, leader, ticket));
@@ -142,8 +142,8 @@ public final class RespLeaderForwarder {
             commands.add(List.of("SELECT", Integer.toString(state.database())));
         }
         if (connection.route().relaysClientIds()) {
-            String member = connection.loop().shared().clients().runId();
-            commands.add(List.of("REPLCONF", ORIGIN, leader.token(), member, Long.toString(state.id())));
+            String runId = connection.loop().shared().connectionRegistry().runId();
+            commands.add(List.of("REPLCONF", ORIGIN, leader.token(), runId, Long.toString(state.id())));
         }
         boolean framed = connection.route().relaysRequests();
         if (framed) {
@@ -151,25 +151,25 @@ public final class RespLeaderForwarder {
                     "REPLCONF", FRAMED, leader.token(), state.replyMode().name()));
         }
         String expected = OK.repeat(commands.size());
-        Buffer answer = Buffer.buffer();
+        Buffer replies = Buffer.buffer();
         // The replies wait for the leader's read barrier, which takes seconds if the disks are slow.
         Runnable abandon = socket::close;
-        route.add(abandon, leader, ticket);
-        long timer = vertx.setTimer(LeaderTracker.WAIT_MILLIS_MAX, late -> abandon.run());
+        router.addInFlight(abandon, leader, ticket);
+        long timer = vertx.setTimer(LeaderTracker.LEADER_WAIT_MILLIS_MAX, timedOut -> abandon.run());
         socket.closeHandler(closed -> {
-            route.remove(abandon);
+            router.removeInFlight(abandon);
             vertx.cancelTimer(timer);
-            again.run();
+            retry.run();
         });
         socket.handler(bytes -> {
-            answer.appendBuffer(bytes);
-            String text = answer.toString(StandardCharsets.ISO_8859_1);
+            replies.appendBuffer(bytes);
+            String text = replies.toString(StandardCharsets.ISO_8859_1);
             if (text.equals(expected)) {
                 socket.pause();
                 socket.closeHandler(null);
                 vertx.cancelTimer(timer);
-                if (!route.remove(abandon)) {
-                    again.run();
+                if (!router.removeInFlight(abandon)) {
+                    retry.run();
                 } else if (connection.isClosing()) {
                     var _ = socket.close();
                 } else if (framed) {
@@ -177,7 +177,7 @@ public final class RespLeaderForwarder {
                 } else {
                     startTunnel(connection, leader, ticket, socket);
                 }
-            } else if (!expected.startsWith(text) || text.length() > ANSWER_BYTES_MAX) {
+            } else if (!expected.startsWith(text) || text.length() > HANDSHAKE_REPLY_BYTES_MAX) {
                 LOG.debug("the leader refuses a connection: {}", text);
                 if (text.startsWith(OK + "-" + ErrorCode.WRONG_CREDENTIALS.respPrefix())) {
                     // The password has changed. Further attempts would count as failed logins.
@@ -186,7 +186,7 @@ public final class RespLeaderForwarder {
                 socket.close();
             }
         });
-        commands.forEach(each -> socket.write(encode(each)));
+        commands.forEach(command -> socket.write(encode(command)));
     }
 
     private void startUpstream(RespConnection connection, Server leader, Ticket ticket, NetSocket socket) {
@@ -196,10 +196,10 @@ public final class RespLeaderForwarder {
                 vertxHandler.channel(),
                 connection.client().replyMode() != RespClientState.ReplyMode.ON);
         vertxHandler.pipeline().addBefore(vertxHandler.name(), "upstream", upstream);
-        Runnable end = upstream::leaderLost;
-        route.add(end, leader, ticket);
+        Runnable onLeaderLost = upstream::leaderLost;
+        router.addInFlight(onLeaderLost, leader, ticket);
         var _ = vertxHandler.channel().closeFuture().addListener(_ -> {
-            route.remove(end);
+            router.removeInFlight(onLeaderLost);
             if (!upstream.isSettled()) {
                 ticket.revoke();
             }
@@ -209,12 +209,12 @@ public final class RespLeaderForwarder {
 
     private void startTunnel(RespConnection connection, Server leader, Ticket ticket, NetSocket socket) {
         TcpTunnel tunnel = new TcpTunnel(socket);
-        Runnable end = () -> {
+        Runnable onLeaderLost = () -> {
             ticket.revoke();
             tunnel.close();
         };
-        route.add(end, leader, ticket);
-        tunnel.onEnd(() -> route.remove(end));
+        router.addInFlight(onLeaderLost, leader, ticket);
+        tunnel.onEnd(() -> router.removeInFlight(onLeaderLost));
         String mode = connection.client().replyMode().forNextCommand();
         if (!mode.isEmpty()) {
             tunnel.send(VertxInternals.unwrap(encode(List.of("CLIENT", "REPLY", mode))));

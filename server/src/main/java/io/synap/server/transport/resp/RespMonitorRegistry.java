@@ -16,71 +16,75 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** MONITOR: the connections that receive a line for each command. Thread-safe. */
 public final class RespMonitorRegistry {
-    /** A longer line ends with three dots. */
+    /** The maximum length of a line. A longer line is truncated and ends with three dots. */
     private static final int LINE_CHARS_MAX = 64 * 1024;
 
-    /** @param waiting the size of the lines on their way to the connection's event loop */
-    private record Monitor(RespConnection connection, AtomicLong waiting) {}
+    /**
+     * A connection in MONITOR mode.
+     *
+     * @param pendingBytes the size of the lines that are queued for the connection's event loop
+     */
+    private record Monitor(RespConnection connection, AtomicLong pendingBytes) {}
 
-    private final List<Monitor> all = new CopyOnWriteArrayList<>();
+    private final List<Monitor> monitors = new CopyOnWriteArrayList<>();
 
     boolean isEmpty() {
-        return all.isEmpty();
+        return monitors.isEmpty();
     }
 
-    boolean has(RespConnection connection) {
-        return !isEmpty() && all.stream().anyMatch(each -> each.connection.equals(connection));
+    boolean contains(RespConnection connection) {
+        return !isEmpty() && monitors.stream().anyMatch(monitor -> monitor.connection.equals(connection));
     }
 
     /** The handler of MONITOR. It shows all names and values, so the client must be allowed to read everything. */
-    public void begin(RespCommandContext call) {
-        call.caller().client().who().noteSubscriptionOrWait();
+    public void handleMonitor(RespCommandContext call) {
+        call.caller().client().authState().noteSubscriptionOrWait();
         RespConnection connection = call.connection();
         if (call.isAtomic()) {
             throw RespCommandContext.error("MONITOR isn't allowed for DENY BLOCKING client");
         }
-        if (!call.allowed().rights().isUnlimited()) {
+        if (!call.accessFilter().permissions().isUnlimited()) {
             throw new SynapException(ErrorCode.NO_PERMISSION, "MONITOR needs the permissions on all names");
         }
-        if (!has(connection)) {
-            all.add(new Monitor(connection, new AtomicLong()));
+        if (!contains(connection)) {
+            monitors.add(new Monitor(connection, new AtomicLong()));
         }
         call.reply().ok();
     }
 
-    void end(RespConnection connection) {
+    void remove(RespConnection connection) {
         if (!isEmpty()) {
-            all.removeIf(each -> each.connection.equals(connection));
+            monitors.removeIf(monitor -> monitor.connection.equals(connection));
         }
     }
 
-    /** Shows a command, unless it administers the server or can contain a password. */
-    void show(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
+    /** Sends a command to all monitors, unless it is an admin command or can contain a password. */
+    void publish(RespCaller caller, RespCommandEntry command, RespArguments arguments) {
         if (isEmpty()
                 || command.spec().permission() == Permission.ADMIN
                 || command.spec().hasSecrets()) {
             return;
         }
-        byte[] line = line(caller, arguments).getBytes(StandardCharsets.ISO_8859_1);
-        for (Monitor each : all) {
-            RespConnection connection = each.connection;
-            boolean fits = each.waiting.addAndGet(line.length)
+        byte[] line = formatLine(caller, arguments).getBytes(StandardCharsets.ISO_8859_1);
+        for (Monitor monitor : monitors) {
+            RespConnection connection = monitor.connection;
+            boolean fits = monitor.pendingBytes.addAndGet(line.length)
                     <= connection.loop().settings().pushBytesMax();
             if (!fits) {
-                end(connection);
+                remove(connection);
             }
             connection.loop().eventLoop().execute(() -> {
-                each.waiting.addAndGet(-line.length);
+                monitor.pendingBytes.addAndGet(-line.length);
                 if (fits) {
-                    connection.subscriptions().send(line);
+                    connection.pushBuffer().send(line);
                 } else {
-                    connection.exceeded(new BufferLimitException("resp.pubsub_buffer_bytes_max"));
+                    connection.onLimitExceeded(new BufferLimitException("resp.pubsub_buffer_bytes_max"));
                 }
             });
         }
     }
 
-    private static String line(RespCaller caller, RespArguments arguments) {
+    private static String formatLine(RespCaller caller, RespArguments arguments) {
         ShardAccessor access = caller.loop().access();
         long millis = access.toWall(access.now());
         RespClientState client = caller.client();

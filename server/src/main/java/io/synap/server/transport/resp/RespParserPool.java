@@ -12,36 +12,36 @@ final class RespParserPool {
     private static final int SPARE_MAX = 64;
 
     private final RespLimits limits;
-    private final ArrayDeque<RespParser> spare = new ArrayDeque<>();
-    private RespParser common;
+    private final ArrayDeque<RespParser> spareParsers = new ArrayDeque<>();
+    private RespParser shared;
 
     RespParserPool(RespLimits limits) {
         this.limits = limits;
-        this.common = new RespParser(limits);
+        this.shared = new RespParser(limits);
     }
 
     /** The parser for new requests. */
-    RespParser common() {
-        return common;
+    RespParser shared() {
+        return shared;
     }
 
     /** Assigns the parser to the connection, which will continue with it. */
-    void keep(RespParser parser, RespConnection connection) {
-        if (parser == common) {
+    void assign(RespParser parser, RespConnection connection) {
+        if (parser == shared) {
             connection.input().parser(parser);
-            RespParser other = spare.poll();
-            common = other == null ? new RespParser(limits) : other;
+            RespParser other = spareParsers.poll();
+            shared = other == null ? new RespParser(limits) : other;
         }
     }
 
     /** Takes the parser back after the connection's request. */
-    void takeBack(RespConnection connection) {
-        RespParser done = connection.input().parser();
-        if (done != null) {
+    void reclaim(RespConnection connection) {
+        RespParser parser = connection.input().parser();
+        if (parser != null) {
             connection.input().parser(null);
-            done.reset();
-            if (spare.size() < SPARE_MAX) {
-                spare.push(done);
+            parser.reset();
+            if (spareParsers.size() < SPARE_MAX) {
+                spareParsers.push(parser);
             }
         }
     }

@@ -23,34 +23,42 @@ public abstract class RespPushBuffer {
         /** Releases cached memory; called once a second. */
         void trim();
 
-        /** @throws io.synap.server.core.node.ShardBusyException while a new leader waits for the subscribers of other members */
+        /**
+         * Checks that this node knows all subscribers in the cluster.
+         *
+         * @throws io.synap.server.core.node.ShardBusyException while a new leader waits for the subscribers of other
+         *     members
+         */
         void ensureSubscribersKnown();
     }
 
     /** The minimum size of a buffer for messages. */
-    private static final int GATHERED_BYTES_MIN = 512;
+    private static final int BUFFER_BYTES_MIN = 512;
 
     /** At this size messages are written before the end of the batch. */
-    private static final int GATHERED_BYTES = 64 * 1024;
+    private static final int FLUSH_THRESHOLD_BYTES = 64 * 1024;
 
-    /** The maximum time that a quarter of the limit may be unread. */
+    /** The maximum time for which the unread output may exceed a quarter of the limit. */
     private static final long LAGGING_MILLIS_MAX = 60_000;
 
     protected final RespConnection connection;
-    private @Nullable ByteBuf buffered;
+    private @Nullable ByteBuf buffer;
 
-    /** The address of the buffer, and its used size. */
-    private long start;
+    /** The native address of the buffer. */
+    private long bufferAddress;
 
-    private int used;
+    private int usedBytes;
     private int capacity;
 
     /** The size of the last batch. */
-    private int lastBatchBytes = GATHERED_BYTES_MIN;
+    private int lastBatchBytes = BUFFER_BYTES_MIN;
 
     private long laggingSinceMillis;
 
-    /** Whether the connection is being closed for that. Some transports continue for a moment. */
+    /**
+     * Whether the connection is being closed as a slow consumer. With some Netty transports, messages still arrive for
+     * a moment.
+     */
     private boolean tooSlow;
 
     protected RespPushBuffer(RespConnection connection) {
@@ -63,59 +71,59 @@ public abstract class RespPushBuffer {
     /** Counts a connection that is closed because its client reads too slowly. */
     protected abstract void countSlowConsumer();
 
-    /** Holds the output until the leader knows a change of the subscriptions. */
-    public void confirmAfter(CompletionStage<?> registered) {
-        connection.route().confirmAfter(registered);
+    /** Holds back the output until the leader has registered a subscription change. */
+    public void holdOutputUntil(CompletionStage<?> registered) {
+        connection.route().holdOutputUntil(registered);
     }
 
     /** Copies an encoded message. */
     protected final void append(long message, int length) {
-        if (capacity - used < length) {
+        if (capacity - usedBytes < length) {
             grow(length);
         }
-        RawMemory.copy(message, start + used, length);
-        used += length;
-        if (used >= GATHERED_BYTES) {
+        RawMemory.copy(message, bufferAddress + usedBytes, length);
+        usedBytes += length;
+        if (usedBytes >= FLUSH_THRESHOLD_BYTES) {
             flush();
         }
     }
 
-    /** Sends a line of MONITOR, within the limits of messages. */
+    /** Sends a MONITOR line. The buffer limits of pub/sub messages apply. */
     void send(byte[] line) {
         if (!connection.isClosing()) {
-            if (capacity - used < line.length) {
+            if (capacity - usedBytes < line.length) {
                 grow(line.length);
             }
-            RawMemory.copy(line, 0, start + used, line.length);
-            used += line.length;
+            RawMemory.copy(line, 0, bufferAddress + usedBytes, line.length);
+            usedBytes += line.length;
             flush();
         }
     }
 
-    private void grow(int more) {
-        ByteBuf small = buffered;
-        long wanted = Math.max((long) used + more, Math.max(lastBatchBytes, 2L * used));
-        ByteBuf large = connection.allocator().directBuffer(Math.toIntExact(wanted));
-        long target = DirectBufferAddresses.of(large);
-        if (small != null) {
-            RawMemory.copy(start, target, used);
-            small.release();
+    private void grow(int extraBytes) {
+        ByteBuf oldBuffer = buffer;
+        long newCapacity = Math.max((long) usedBytes + extraBytes, Math.max(lastBatchBytes, 2L * usedBytes));
+        ByteBuf newBuffer = connection.allocator().directBuffer(Math.toIntExact(newCapacity));
+        long target = DirectBufferAddresses.of(newBuffer);
+        if (oldBuffer != null) {
+            RawMemory.copy(bufferAddress, target, usedBytes);
+            oldBuffer.release();
         }
-        buffered = large;
-        start = target;
-        capacity = large.capacity();
+        buffer = newBuffer;
+        bufferAddress = target;
+        capacity = newBuffer.capacity();
     }
 
     private @Nullable ByteBuf take() {
-        ByteBuf full = buffered;
-        if (full != null) {
-            full.writerIndex(used);
-            lastBatchBytes = Math.clamp(used, GATHERED_BYTES_MIN, GATHERED_BYTES);
-            buffered = null;
-            used = 0;
+        ByteBuf messages = buffer;
+        if (messages != null) {
+            messages.writerIndex(usedBytes);
+            lastBatchBytes = Math.clamp(usedBytes, BUFFER_BYTES_MIN, FLUSH_THRESHOLD_BYTES);
+            buffer = null;
+            usedBytes = 0;
             capacity = 0;
         }
-        return full;
+        return messages;
     }
 
     /** Writes the collected messages. During a command they follow its reply instead. */
@@ -127,23 +135,23 @@ public abstract class RespPushBuffer {
 
     /** Moves the collected messages to the output, after all earlier output. */
     void writeTo(RespConnectionOutput output) {
-        ByteBuf full = connection.route().isInReply() ? null : take();
-        if (full != null) {
-            output.push(full);
+        ByteBuf messages = connection.route().isInReply() ? null : take();
+        if (messages != null) {
+            output.push(messages);
         }
     }
 
-    /** Moves the collected messages to a reply, which keeps them even if it is dropped. */
+    /** Moves the collected messages to a reply buffer, where they survive a rewind of the reply. */
     void writeTo(RespReplyEncoder reply) {
-        if (buffered == null || connection.route().isInReply()) {
+        if (buffer == null || connection.route().isInReply()) {
             return;
         }
-        reply.push(start, used);
+        reply.push(bufferAddress, usedBytes);
         release();
     }
 
     /** Closes the connection, because messages for it were dropped. */
-    public void missed() {
+    public void onMessagesDropped() {
         if (!tooSlow) {
             tooSlow = true;
             countSlowConsumer();
@@ -153,7 +161,7 @@ public abstract class RespPushBuffer {
 
     /** Closes the connection, and logs which limit is exceeded. */
     protected final void closeAtLimit(String limit) {
-        connection.exceeded(new BufferLimitException(limit));
+        connection.onLimitExceeded(new BufferLimitException(limit));
     }
 
     /**
@@ -162,26 +170,26 @@ public abstract class RespPushBuffer {
      * @throws BufferLimitException if it exceeds the limit, or a quarter of it for too long
      */
     void checkUnread(long unsentBytes, long nowMillis) {
-        long bytes = unsentBytes + used;
-        long most = connection.loop().settings().pushBytesMax();
+        long bytes = unsentBytes + usedBytes;
+        long bytesMax = connection.loop().settings().pushBytesMax();
         if (tooSlow) {
             return;
         }
-        if (bytes <= most / 4) {
+        if (bytes <= bytesMax / 4) {
             laggingSinceMillis = 0;
             return;
         }
         if (laggingSinceMillis == 0) {
             laggingSinceMillis = nowMillis;
         }
-        if (bytes > most || nowMillis - laggingSinceMillis > LAGGING_MILLIS_MAX) {
+        if (bytes > bytesMax || nowMillis - laggingSinceMillis > LAGGING_MILLIS_MAX) {
             tooSlow = true;
             countSlowConsumer();
             throw new BufferLimitException("resp.pubsub_buffer_bytes_max");
         }
     }
 
-    /** The connection is closed. */
+    /** Ends all subscriptions and releases the buffer after the connection has closed. */
     void end() {
         clear();
         release();

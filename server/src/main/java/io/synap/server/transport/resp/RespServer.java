@@ -29,27 +29,29 @@ public final class RespServer {
     private final Vertx vertx;
     private final RespSharedState shared;
     private final ListenerTls tls;
-    private final PeerTls peers;
+    private final PeerTls peerTls;
     private final Supplier<RespCommandMetrics> metrics;
-    private volatile @Nullable String deployment;
+    private volatile @Nullable String deploymentId;
 
     /**
-     * @param peers for connections to this port of other members of the cluster
+     * Creates a server that does not listen yet.
+     *
+     * @param peerTls the TLS settings for connections to the RESP port of other cluster members
      * @param metrics creates the counters of an event loop
      */
     public RespServer(
             Vertx vertx,
             RespSettings settings,
             ListenerTls tls,
-            PeerTls peers,
+            PeerTls peerTls,
             DataNode node,
-            AccessControl control,
+            AccessControl accessControl,
             RespHandlerProvider handlers,
             Supplier<RespCommandMetrics> metrics) {
         this.vertx = vertx;
-        this.shared = new RespSharedState(settings, node, control, handlers);
+        this.shared = new RespSharedState(settings, node, accessControl, handlers);
         this.tls = tls;
-        this.peers = peers;
+        this.peerTls = peerTls;
         this.metrics = metrics;
     }
 
@@ -58,20 +60,23 @@ public final class RespServer {
         int port = SharedEphemeralPorts.orFree(shared.settings().port());
         DeploymentOptions options =
                 new DeploymentOptions().setInstances(shared.settings().eventLoops());
-        return vertx.deployVerticle(() -> new RespVerticle(shared, port, tls, peers, metrics.get()), options)
+        return vertx.deployVerticle(() -> new RespVerticle(shared, port, tls, peerTls, metrics.get()), options)
                 .map(id -> {
-                    deployment = id;
+                    deploymentId = id;
                     return shared.port();
                 });
     }
 
-    /** Its handlers for other transports. They work without {@link #start}. */
-    public RedisCommandBridge.Source commands() {
+    /** Returns the bridge through which other transports execute Redis commands. It works without {@link #start}. */
+    public RedisCommandBridge.Source commandBridge() {
         return (access, loop, replyBytesMax) ->
                 new InProcessRespExecutor(shared, metrics.get(), access, loop, replyBytesMax);
     }
 
-    /** Ends the long script; waits for one that has written, for at most its time limit. Not for event loops. */
+    /**
+     * Stops the long-running script. If it has written, waits for it to finish, at most for its time limit. Blocks, so
+     * it must not be called on an event loop.
+     */
     public void finishScript() {
         shared.handlers().stopScripts().join();
     }
@@ -82,17 +87,17 @@ public final class RespServer {
     }
 
     private Future<Void> undeploy() {
-        String id = deployment;
+        String id = deploymentId;
         if (id == null) {
             return Future.succeededFuture();
         }
-        deployment = null;
+        deploymentId = null;
         return vertx.undeploy(id);
     }
 
     /** Changes settings while it runs; open connections stay open. */
-    public void change(RespDynamicSettings tuning) {
-        shared.change(tuning);
+    public void updateSettings(RespDynamicSettings dynamicSettings) {
+        shared.updateSettings(dynamicSettings);
     }
 
     /** The buffers of all connections. */
@@ -105,8 +110,8 @@ public final class RespServer {
     }
 
     /** The number of open connections. */
-    public int connections() {
-        return shared.clients().open();
+    public int connectionCount() {
+        return shared.connectionRegistry().openCount();
     }
 
     public SlowLog slowLog() {
@@ -115,8 +120,8 @@ public final class RespServer {
 
     /** The open connections, oldest first. */
     public List<RespClientListEntry> clients(long nowMillis) {
-        return shared.clients().all().stream()
-                .map(each -> RespClientListEntry.of(each.client(), nowMillis))
+        return shared.connectionRegistry().all().stream()
+                .map(connection -> RespClientListEntry.of(connection.client(), nowMillis))
                 .sorted(Comparator.comparingLong(RespClientListEntry::id))
                 .toList();
     }

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 public final class RespSharedState {
     private final RespSettings settings;
     private final DataNode node;
-    private final AccessControl control;
+    private final AccessControl accessControl;
     private final RespHandlerProvider handlers;
-    private final RespConnectionRegistry clients;
+    private final RespConnectionRegistry connectionRegistry;
     private final List<RespEventLoop> loops = new CopyOnWriteArrayList<>();
     private final RespInfoStatistics statistics;
     private final long startedMillis;
-    /** The same by the wall clock. */
+    /** The start time by the wall clock. */
     private final long startedWallMillis;
 
     private final RespMonitorRegistry monitors = new RespMonitorRegistry();
@@ -36,29 +36,29 @@ public final class RespSharedState {
     private final WrongProtocolLogger wrongProtocolLog = new WrongProtocolLogger();
     private final ConnectionBufferBudget buffers;
 
-    // Separate, so that a slow upload holds up no reply.
+    // Requests and replies have separate permits, so that a slow upload does not delay replies.
     private final BufferOvercommitPermit requestOvercommit = new BufferOvercommitPermit();
     final BufferOvercommitPermit replyOvercommit = new BufferOvercommitPermit();
 
-    private volatile RespDynamicSettings tuning;
+    private volatile RespDynamicSettings dynamicSettings;
     private volatile @Nullable ClientPause pause;
     private volatile int port;
 
     /** The last role of the node. */
     private volatile ReplicationRole role;
 
-    private volatile boolean handingOver;
+    private volatile boolean steppingDown;
 
-    RespSharedState(RespSettings settings, DataNode node, AccessControl control, RespHandlerProvider handlers) {
+    RespSharedState(RespSettings settings, DataNode node, AccessControl accessControl, RespHandlerProvider handlers) {
         this.settings = settings;
         this.node = node;
-        this.control = control;
+        this.accessControl = accessControl;
         this.handlers = handlers;
-        this.clients = new RespConnectionRegistry(node);
-        this.statistics = new RespInfoStatistics(loops, clients);
+        this.connectionRegistry = new RespConnectionRegistry(node);
+        this.statistics = new RespInfoStatistics(loops, connectionRegistry);
         this.startedMillis = node.time().steadyMillis();
         this.startedWallMillis = node.clock().millis();
-        this.tuning = settings.tuning();
+        this.dynamicSettings = settings.dynamicSettings();
         this.buffers = new ConnectionBufferBudget(settings.buffersBytesMax());
         this.role = node.role();
         if (node.leadership() != null) {
@@ -67,19 +67,19 @@ public final class RespSharedState {
     }
 
     private void roleChanged() {
-        handingOver = role == ReplicationRole.PRIMARY;
+        steppingDown = role == ReplicationRole.PRIMARY;
         role = node.role();
-        if (handingOver) {
+        if (steppingDown) {
             loops.forEach(loop -> loop.eventLoop()
-                    .execute(() -> clients.all().stream()
-                            .filter(each -> each.loop().equals(loop))
-                            .forEach(each -> each.route().handOver())));
+                    .execute(() -> connectionRegistry.all().stream()
+                            .filter(connection -> connection.loop().equals(loop))
+                            .forEach(connection -> connection.route().onStepDown())));
         }
     }
 
     /** Whether the node has stopped leading its cluster, and does not follow yet. */
-    boolean isHandingOver() {
-        return node.leadership() != null && (handingOver || role == ReplicationRole.PRIMARY);
+    boolean isSteppingDown() {
+        return node.leadership() != null && (steppingDown || role == ReplicationRole.PRIMARY);
     }
 
     RespSettings settings() {
@@ -87,16 +87,16 @@ public final class RespSharedState {
     }
 
     /** Decides which client may execute which command. */
-    public AccessControl control() {
-        return control;
+    public AccessControl accessControl() {
+        return accessControl;
     }
 
-    public RespDynamicSettings tuning() {
-        return tuning;
+    public RespDynamicSettings dynamicSettings() {
+        return dynamicSettings;
     }
 
-    void change(RespDynamicSettings changed) {
-        tuning = changed;
+    void updateSettings(RespDynamicSettings changed) {
+        dynamicSettings = changed;
     }
 
     public ConnectionBufferBudget buffers() {
@@ -127,25 +127,25 @@ public final class RespSharedState {
     /** The pause at this time; null if there is none. */
     @Nullable
     ClientPause pauseAt(long nowMillis) {
-        ClientPause present = pause;
-        return present == null || present.isOver(nowMillis) ? null : present;
+        ClientPause current = pause;
+        return current == null || current.hasExpired(nowMillis) ? null : current;
     }
 
     /** Starts a pause. It never shortens or weakens the current one. */
-    public synchronized void pause(ClientPause more, long nowMillis) {
-        ClientPause present = pauseAt(nowMillis);
-        pause = present == null ? more : present.with(more);
+    public synchronized void pause(ClientPause requested, long nowMillis) {
+        ClientPause current = pauseAt(nowMillis);
+        pause = current == null ? requested : current.merge(requested);
     }
 
     /**
      * Runs an action on one of the event loops once all current batches have ended. Later batches see earlier changes.
      */
-    public void onceBatchesEnd(Runnable action) {
-        List<RespEventLoop> all = List.copyOf(loops);
-        AtomicInteger left = new AtomicInteger(all.size());
-        for (RespEventLoop loop : all) {
+    public void afterCurrentBatches(Runnable action) {
+        List<RespEventLoop> allLoops = List.copyOf(loops);
+        AtomicInteger remaining = new AtomicInteger(allLoops.size());
+        for (RespEventLoop loop : allLoops) {
             loop.eventLoop().execute(() -> {
-                if (left.decrementAndGet() == 0) {
+                if (remaining.decrementAndGet() == 0) {
                     action.run();
                 }
             });
@@ -154,7 +154,7 @@ public final class RespSharedState {
 
     public synchronized void unpause() {
         pause = null;
-        loops.forEach(loop -> loop.pauses().reopenFromAnywhere());
+        loops.forEach(loop -> loop.pauseGate().reopenAsync());
     }
 
     public DataNode node() {
@@ -165,8 +165,8 @@ public final class RespSharedState {
         return handlers;
     }
 
-    public RespConnectionRegistry clients() {
-        return clients;
+    public RespConnectionRegistry connectionRegistry() {
+        return connectionRegistry;
     }
 
     public List<RespEventLoop> loops() {
@@ -190,7 +190,7 @@ public final class RespSharedState {
         return port;
     }
 
-    void port(int bound) {
-        port = bound;
+    void port(int boundPort) {
+        port = boundPort;
     }
 }

@@ -33,43 +33,43 @@ import org.jspecify.annotations.Nullable;
  * first in a socket's pipeline, so that no data reaches the handlers of Vert.x.
  */
 final class RespVerticle extends AbstractVerticle {
-    private static final RecvByteBufAllocator RECEIVE = new AdaptiveRecvByteBufAllocator(512, 4 * 1024, 64 * 1024);
-    private static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(
+    private static final RecvByteBufAllocator RECEIVE_ALLOCATOR = new AdaptiveRecvByteBufAllocator(512, 4 * 1024, 64 * 1024);
+    private static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(
             ConnectionBufferAccounting.UNSENT_BYTES / 2, ConnectionBufferAccounting.UNSENT_BYTES);
     private static final int BACKLOG = 1024;
 
     private final RespSharedState shared;
     private final int port;
     private final ListenerTls tls;
-    private final PeerTls peers;
+    private final PeerTls peerTls;
     private final RespCommandMetrics metrics;
     private @Nullable RespEventLoop loop;
 
-    RespVerticle(RespSharedState shared, int port, ListenerTls tls, PeerTls peers, RespCommandMetrics metrics) {
+    RespVerticle(RespSharedState shared, int port, ListenerTls tls, PeerTls peerTls, RespCommandMetrics metrics) {
         this.shared = shared;
         this.port = port;
         this.tls = tls;
-        this.peers = peers;
+        this.peerTls = peerTls;
         this.metrics = metrics;
     }
 
     @Override
     public void start(Promise<Void> started) {
         EventLoop eventLoop = VertxInternals.eventLoop(context);
-        RespLeaderForwarder tunnels = new RespLeaderForwarder(shared.node(), vertx, context, peers);
+        RespLeaderForwarder leaderForwarder = new RespLeaderForwarder(shared.node(), vertx, context, peerTls);
         ShardAccessor access = shared.node().newAccess();
         access.coalesceWakeUpsOn(eventLoop);
-        RespEventLoop mine = new RespEventLoop(shared, eventLoop, access, ByteBufAllocator.DEFAULT, metrics, tunnels);
-        loop = mine;
-        shared.loops().add(mine);
+        RespEventLoop respLoop = new RespEventLoop(shared, eventLoop, access, ByteBufAllocator.DEFAULT, metrics, leaderForwarder);
+        loop = respLoop;
+        shared.loops().add(respLoop);
         NetServerOptions options = new NetServerOptions().setTcpNoDelay(true).setAcceptBacklog(BACKLOG);
-        TcpKeepAlive.detect(options, shared.settings().outputStallMillis());
+        TcpKeepAlive.configure(options, shared.settings().outputStallMillis());
         tls.secure(options);
-        NetServer server = vertx.createNetServer(options).connectHandler(s -> connected(s, mine));
+        NetServer server = vertx.createNetServer(options).connectHandler(s -> onConnect(s, respLoop));
         server.listen(port, shared.settings().host())
                 .onSuccess(bound -> {
                     shared.port(bound.actualPort());
-                    tls.keepCurrent(server::updateSSLOptions);
+                    tls.registerForReload(server::updateSSLOptions);
                     started.complete();
                 })
                 .onFailure(started::fail);
@@ -77,37 +77,37 @@ final class RespVerticle extends AbstractVerticle {
 
     @Override
     public void stop(Promise<Void> stopped) {
-        RespEventLoop mine = loop;
-        if (mine == null) {
+        RespEventLoop respLoop = loop;
+        if (respLoop == null) {
             stopped.complete();
             return;
         }
-        shared.loops().remove(mine);
-        mine.stop();
-        // The connections release the engine's memory before this runs.
-        EventLoopTimeSlices.next(mine.eventLoop(), stopped::complete);
+        shared.loops().remove(respLoop);
+        respLoop.stop();
+        // Complete in a later task, so that the connections release the engine's memory first.
+        EventLoopTimeSlices.scheduleNext(respLoop.eventLoop(), stopped::complete);
     }
 
-    private void connected(NetSocket socket, RespEventLoop mine) {
+    private void onConnect(NetSocket socket, RespEventLoop respLoop) {
         ChannelHandlerContext vertxHandler = VertxInternals.handlerContext(socket);
         Channel channel = vertxHandler.channel();
-        if (!shared.clients().admit(shared.tuning().connectionsMax())) {
+        if (!shared.connectionRegistry().admit(shared.dynamicSettings().connectionsMax())) {
             metrics.connectionRejected();
             refuse(channel);
             return;
         }
-        channel.config().setRecvByteBufAllocator(RECEIVE);
-        channel.config().setWriteBufferWaterMark(UNSENT);
+        channel.config().setRecvByteBufAllocator(RECEIVE_ALLOCATOR);
+        channel.config().setWriteBufferWaterMark(WRITE_WATER_MARK);
         HalfCloseHandler.allow(channel, true);
         RespClientState client = new RespClientState(
-                shared.clients().nextId(),
+                shared.connectionRegistry().nextId(),
                 address(socket.remoteAddress()),
                 address(socket.localAddress()),
                 shared.node().time().now(),
-                shared.control().authenticator().guest());
-        RespConnection connection = new RespConnection(mine, vertxHandler, client);
+                shared.accessControl().authenticator().guest());
+        RespConnection connection = new RespConnection(respLoop, vertxHandler, client);
         channel.pipeline().addBefore(vertxHandler.name(), "resp", connection);
-        mine.opened(connection);
+        respLoop.onConnectionOpened(connection);
     }
 
     private static void refuse(Channel channel) {

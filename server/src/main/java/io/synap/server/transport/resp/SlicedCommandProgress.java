@@ -10,36 +10,36 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SlicedCommandProgress {
     /** The clock is read once per this number of steps, so never for short commands. */
-    private static final int STEPS_PER_LOOK = 64;
+    private static final int STEPS_PER_CLOCK_READ = 64;
 
-    private int next = 1;
+    private int nextArgument = 1;
     private long total;
-    private @Nullable RespReplyEncoder gathered;
+    private @Nullable RespReplyEncoder partialReply;
     private @Nullable ResumableCommand unfinished;
-    private boolean isRepeatable;
+    private boolean isRetryable;
     private int steps;
-    private long sliceBegan;
-    private long nanos;
-    private long awaited;
+    private long sliceStartNanos;
+    private long elapsedNanos;
+    private long syncPosition;
 
     /** The next argument to process. */
-    public int next() {
-        return next;
+    public int nextArgument() {
+        return nextArgument;
     }
 
-    /** Adds the results of one argument. */
+    /** Counts the results of one argument, and advances to the next argument. */
     public void addResults(int results) {
-        next++;
+        nextArgument++;
         total += results;
     }
 
-    /** Adds the results of several arguments. */
+    /** Counts the results of several arguments, and advances past them. */
     public void addResults(int arguments, long results) {
-        next += arguments;
+        nextArgument += arguments;
         total += results;
     }
 
-    /** Adds results of the same argument. */
+    /** Counts results without advancing to the next argument. */
     public void add(int results) {
         total += results;
     }
@@ -49,93 +49,93 @@ public final class SlicedCommandProgress {
     }
 
     /** A separate reply for results whose number is not known yet. */
-    public RespReplyEncoder gathered(RespCommandContext call) {
-        RespReplyEncoder results = gathered;
+    public RespReplyEncoder partialReply(RespCommandContext call) {
+        RespReplyEncoder results = partialReply;
         if (results == null) {
             results = call.loop().newReply(call.reply().isResp3());
-            gathered = results;
+            partialReply = results;
         }
         return results;
     }
 
-    /** Keeps the steps of a command until its next slice; they are closed if it ends before that. */
-    void keep(ResumableCommand rest) {
-        unfinished = rest;
-        isRepeatable = rest.isRepeatable();
+    /** Saves a resumable command for the next slice. {@link #end} closes it if that slice never runs. */
+    void saveCommand(ResumableCommand command) {
+        unfinished = command;
+        isRetryable = command.isRetryable();
     }
 
-    /** See {@link ResumableCommand#isRepeatable}. */
-    boolean isRepeatable() {
-        return isRepeatable;
+    /** See {@link ResumableCommand#isRetryable}. */
+    boolean isRetryable() {
+        return isRetryable;
     }
 
     @Nullable
-    ResumableCommand takeSteps() {
-        ResumableCommand rest = unfinished;
+    ResumableCommand takeCommand() {
+        ResumableCommand command = unfinished;
         unfinished = null;
-        return rest;
+        return command;
     }
 
-    long gatheredBytes() {
-        RespReplyEncoder results = gathered;
+    long partialReplyBytes() {
+        RespReplyEncoder results = partialReply;
         return results == null ? 0 : results.bytes();
     }
 
     /** Counts steps of about a microsecond each. Returns whether the slice has used its time. */
-    boolean isSliceOver(int more) {
-        int before = steps / STEPS_PER_LOOK;
-        steps += more;
-        if (steps / STEPS_PER_LOOK == before) {
+    boolean isSliceOver(int addedSteps) {
+        int before = steps / STEPS_PER_CLOCK_READ;
+        steps += addedSteps;
+        if (steps / STEPS_PER_CLOCK_READ == before) {
             return false;
         }
         long now = System.nanoTime();
-        if (sliceBegan == 0) {
-            sliceBegan = now;
+        if (sliceStartNanos == 0) {
+            sliceStartNanos = now;
         }
-        return now - sliceBegan > EventLoopTimeSlices.SLICE_NANOS;
+        return now - sliceStartNanos > EventLoopTimeSlices.SLICE_NANOS;
     }
 
     /** Ends a slice that is followed by another. */
     void endSlice() {
-        if (sliceBegan != 0) {
-            nanos += System.nanoTime() - sliceBegan;
+        if (sliceStartNanos != 0) {
+            elapsedNanos += System.nanoTime() - sliceStartNanos;
         }
         steps = 0;
-        sliceBegan = 0;
+        sliceStartNanos = 0;
     }
 
     /** The time of all slices except the last. */
-    long nanos() {
-        return nanos;
+    long elapsedNanos() {
+        return elapsedNanos;
     }
 
-    /** The reply must wait until this log position is synced. */
-    void awaits(long position) {
-        awaited = Math.max(awaited, position);
+    /** Makes the reply wait until this log position is synced. */
+    void requireSync(long position) {
+        syncPosition = Math.max(syncPosition, position);
     }
 
-    long awaited() {
-        return awaited;
+    long syncPosition() {
+        return syncPosition;
     }
 
     /**
-     * Whether to complete the command without its client. This is so if it changes data, and its reply is just a
-     * number.
+     * Returns whether to finish the command if its client disconnects. This applies to commands without a partial
+     * reply, which change data and only return a number.
      */
-    boolean isWorthFinishing() {
-        return gathered == null;
+    boolean mustFinishWithoutClient() {
+        return partialReply == null;
     }
 
-    /** Ends the command, and drops results that are in no reply. */
+    /** Ends the command, and discards partial results that were not moved to a reply. */
     void end() {
-        ResumableCommand rest = takeSteps();
-        if (rest != null) {
-            rest.close();
+        ResumableCommand command = takeCommand();
+        if (command != null) {
+            command.close();
         }
-        RespReplyEncoder results = gathered;
+        RespReplyEncoder results = partialReply;
         if (results != null) {
             results.discard();
-            gathered = null;
+            partialReply = null;
         }
     }
 }

@@ -12,11 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures commands and logs the slow ones. Confined to one event loop.
+ * Times commands and adds the slow ones to the slow log. Confined to one event loop.
  *
- * <p>Reading the clock takes a large part of the time of a short command, so consecutive commands are measured together, as a run: those
- * of the fast path, or small requests for one command that Redis calls fast. If a run is slow, its last command is logged with the
- * number of commands. All other commands are measured one by one.
+ * <p>Reading the clock costs a large part of a short command's time, so consecutive commands are timed together as a
+ * <em>run</em>. A run consists of fast path commands, or of small requests for one command that has Redis's
+ * {@code fast} flag. If a run is slow, its last command is logged with the number of commands. All other commands are
+ * timed individually.
  */
 public final class SlowCommandTimer {
     private static final int RUN_COMMANDS_MAX = 16;
@@ -24,50 +25,51 @@ public final class SlowCommandTimer {
     private static final int FAST_PATH = -1;
 
     private final RespSharedState shared;
-    private final RespCommandCounters counts;
+    private final RespCommandCounters counters;
     /** Parses the last command of a run for the log. */
     private final RespParser parser;
 
-    private RespDynamicSettings tuning;
-    private long limitNanos;
-    private long since;
+    private RespDynamicSettings dynamicSettings;
+    /** The slow log threshold. 0 logs every command, and a negative value disables the slow log. */
+    private long thresholdNanos;
+    private long startNanos;
     private boolean allowsRuns;
-    private int run;
+    private int runLength;
     /** The index of the run's command in the catalogue, or {@link #FAST_PATH}. */
     private int runCommand;
 
-    private long lastOfRun;
-    /** The current request; 0 if it is measured alone. */
-    private long request;
+    private long lastRunRequestAddress;
+    /** The address of the current request; 0 if it is timed individually. */
+    private long requestAddress;
 
     private long inputEnd;
 
-    SlowCommandTimer(RespSharedState shared, RespLimits limits, RespCommandCounters counts) {
-        this.counts = counts;
+    SlowCommandTimer(RespSharedState shared, RespLimits limits, RespCommandCounters counters) {
+        this.counters = counters;
         this.shared = shared;
         this.parser = new RespParser(limits);
-        this.tuning = shared.tuning();
+        this.dynamicSettings = shared.dynamicSettings();
     }
 
-    /** Starts a batch at this time. Its input ends before an address. */
-    void begin(long nanos, long end) {
+    /** Starts timing a batch that begins at {@code nanos} and whose input ends at the address {@code end}. */
+    void beginBatch(long nanos, long end) {
         inputEnd = end;
-        request = 0;
-        tuning = shared.tuning();
-        limitNanos = tuning.slowMicros() * 1000L;
-        allowsRuns = limitNanos != 0 && shared.monitors().isEmpty();
-        since = nanos;
-        run = 0;
+        requestAddress = 0;
+        dynamicSettings = shared.dynamicSettings();
+        thresholdNanos = dynamicSettings.slowMicros() * 1000L;
+        allowsRuns = thresholdNanos != 0 && shared.monitors().isEmpty();
+        startNanos = nanos;
+        runLength = 0;
     }
 
-    /** The last time that was read; outdated if slow commands are not logged. */
-    long lastLook() {
-        return since;
+    /** Returns the last clock reading, which is stale if the slow log is disabled. */
+    long lastClockReadNanos() {
+        return startNanos;
     }
 
     /** Adds the time that the current command took in earlier batches. */
-    void tookBefore(long nanos) {
-        since -= nanos;
+    void addEarlierNanos(long nanos) {
+        startNanos -= nanos;
     }
 
     /** Whether commands can be measured together; not if every command is logged or monitored. */
@@ -76,92 +78,95 @@ public final class SlowCommandTimer {
     }
 
     /** Adds an executed command of the fast path to the run. */
-    void fast(RespConnection connection, long start) {
-        if (run > 0 && runCommand != FAST_PATH) {
+    void recordFastPathCommand(RespConnection connection, long start) {
+        if (runLength > 0 && runCommand != FAST_PATH) {
             endRun(connection, System.nanoTime());
         }
         runCommand = FAST_PATH;
-        lastOfRun = start;
-        run++;
+        lastRunRequestAddress = start;
+        runLength++;
     }
 
-    /** Sets the bytes of the next request. An inline request cannot be parsed again. */
-    void next(RespParser parsed, long start, long end) {
-        request = allowsRuns && !parsed.isInline() && end - start <= RUN_REQUEST_BYTES_MAX ? start : 0;
+    /**
+     * Records the address of the next request if it can be part of a run. An inline request cannot, because it cannot
+     * be parsed again.
+     */
+    void beginRequest(RespParser parsed, long start, long end) {
+        requestAddress = allowsRuns && !parsed.isInline() && end - start <= RUN_REQUEST_BYTES_MAX ? start : 0;
     }
 
     /** Ends the current run, at the end of a batch or before a command that is measured alone. */
     void endRun(RespConnection connection, long nanos) {
-        if (run > 0 && runCommand == FAST_PATH) {
-            counts.fastNanos += nanos - since;
-        } else if (run > 0) {
-            counts.nanos[runCommand] += nanos - since;
+        if (runLength > 0 && runCommand == FAST_PATH) {
+            counters.fastPathNanos += nanos - startNanos;
+        } else if (runLength > 0) {
+            counters.nanos[runCommand] += nanos - startNanos;
         }
-        if (run > 0 && isSlow(nanos - since)) {
-            logRun(connection, nanos - since);
+        if (runLength > 0 && isSlow(nanos - startNanos)) {
+            logRun(connection, nanos - startNanos);
         }
-        run = 0;
-        since = nanos;
+        runLength = 0;
+        startNanos = nanos;
     }
 
-    /** Starts a command of the general path; null for an unknown one. */
+    /** Starts timing a command of the general path; {@code command} is null if it is unknown. */
     void beginCommand(RespConnection connection, @Nullable RespCommandEntry command) {
-        if (command == null || !command.isBrief() || connection.progress() != null) {
-            request = 0;
+        if (command == null || !command.isFast() || connection.progress() != null) {
+            requestAddress = 0;
         }
-        boolean continues = command != null && request != 0 && command.index() == runCommand && run < RUN_COMMANDS_MAX;
-        if (run > 0 && !continues && limitNanos >= 0) {
+        boolean continues = command != null && requestAddress != 0 && command.index() == runCommand && runLength < RUN_COMMANDS_MAX;
+        if (runLength > 0 && !continues && thresholdNanos >= 0) {
             endRun(connection, System.nanoTime());
         }
     }
 
     void endCommand(RespConnection connection, RespCommandEntry command, RespArguments arguments) {
-        if (limitNanos < 0) {
+        if (thresholdNanos < 0) {
             return;
         }
-        if (request != 0 && !connection.stops().any()) {
+        if (requestAddress != 0 && !connection.blockReasons().isBlocked()) {
             runCommand = command.index();
-            lastOfRun = request;
-            request = 0;
-            run++;
+            lastRunRequestAddress = requestAddress;
+            requestAddress = 0;
+            runLength++;
             return;
         }
         long nanos = System.nanoTime();
-        run = 0;
-        counts.nanos[command.index()] += nanos - since;
-        // Suspended commands have not ended, and call {@link #ended} later.
-        if (isSlow(nanos - since)
+        runLength = 0;
+        counters.nanos[command.index()] += nanos - startNanos;
+        // A suspended command has not ended yet; it calls recordSlicedCommand later.
+        if (isSlow(nanos - startNanos)
                 && !command.spec().hasSecrets()
-                && !connection.stops().has(RespBlockReasons.SUSPENDED)) {
-            log(connection, nanos - since, SlowLog.cut(arguments));
+                && !connection.blockReasons().has(RespBlockReasons.SUSPENDED)) {
+            log(connection, nanos - startNanos, SlowLog.truncateArguments(arguments));
         }
-        since = nanos;
+        startNanos = nanos;
     }
 
     /** Reports the total time of a command that was executed in slices. */
-    public void ended(RespCaller connection, long nanos, List<byte[]> arguments) {
-        tuning = shared.tuning();
-        limitNanos = tuning.slowMicros() * 1000L;
+    public void recordSlicedCommand(RespCaller connection, long nanos, List<byte[]> arguments) {
+        dynamicSettings = shared.dynamicSettings();
+        thresholdNanos = dynamicSettings.slowMicros() * 1000L;
         if (isSlow(nanos)) {
             log(connection, nanos, arguments);
         }
     }
 
     private boolean isSlow(long nanos) {
-        return limitNanos >= 0 && nanos >= limitNanos;
+        return thresholdNanos >= 0 && nanos >= thresholdNanos;
     }
 
     private void logRun(RespConnection connection, long nanos) {
         parser.reset();
         List<byte[]> arguments = new ArrayList<>();
         try {
-            parser.parse(lastOfRun, inputEnd);
-            arguments.addAll(SlowLog.cut(parser.arguments()));
-        } catch (SynapException malformed) {
-            throw new IllegalStateException("the parser refuses a request that was executed", malformed);
+            parser.parse(lastRunRequestAddress, inputEnd);
+            arguments.addAll(SlowLog.truncateArguments(parser.arguments()));
+        } catch (SynapException e) {
+            throw new IllegalStateException("the parser refuses a request that was executed", e);
         }
-        if (run > 1) {
-            arguments.add(SlowLog.bytes("... (the last of " + run + " commands timed together)"));
+        if (runLength > 1) {
+            arguments.add(SlowLog.bytes("... (the last of " + runLength + " commands timed together)"));
         }
         log(connection, nanos, arguments);
     }
@@ -174,6 +179,6 @@ public final class SlowCommandTimer {
                         arguments,
                         connection.client().address(),
                         connection.client().name(),
-                        tuning.slowEntriesMax());
+                        dynamicSettings.slowEntriesMax());
     }
 }

@@ -10,22 +10,22 @@ import org.jspecify.annotations.Nullable;
 
 /** A command with subcommands, such as CLIENT. Confined to one event loop. */
 public final class SubcommandDispatcher implements RespCommandHandler {
-    /** A subcommand. Its arity includes both names. */
+    /** A subcommand. Its arity counts the command and subcommand names; a negative arity is a minimum, as in Redis. */
     public record Subcommand(String fullName, int arity, String summary, RespCommandHandler handler) {
         boolean accepts(int arguments) {
             return arity >= 0 ? arguments == arity : arguments >= -arity;
         }
     }
 
-    private final String container;
+    private final String commandName;
     private final CaseInsensitiveNameTable<Subcommand> table = new CaseInsensitiveNameTable<>();
-    private final List<Subcommand> all = new ArrayList<>();
-    private @Nullable RespCommandHandler alone;
+    private final List<Subcommand> subcommands = new ArrayList<>();
+    private @Nullable RespCommandHandler defaultHandler;
     private final List<String> help = new ArrayList<>();
 
-    public SubcommandDispatcher(String container) {
-        this.container = container;
-        help.add(container + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+    public SubcommandDispatcher(String commandName) {
+        this.commandName = commandName;
+        help.add(commandName + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
         put("HELP", 2, "Print this help.", this::help);
     }
 
@@ -39,21 +39,21 @@ public final class SubcommandDispatcher implements RespCommandHandler {
     private void put(String name, int arity, String summary, RespCommandHandler handler) {
         Subcommand added = new Subcommand(fullName(name), arity, summary, handler);
         table.put(name, added);
-        all.add(added);
+        subcommands.add(added);
     }
 
     public List<Subcommand> subcommands() {
-        return List.copyOf(all);
+        return List.copyOf(subcommands);
     }
 
     /** Sets the handler of the command without a subcommand. */
-    public SubcommandDispatcher alone(RespCommandHandler handler) {
-        alone = handler;
+    public SubcommandDispatcher defaultHandler(RespCommandHandler handler) {
+        defaultHandler = handler;
         return this;
     }
 
     private String fullName(String name) {
-        return container.toLowerCase(Locale.ROOT) + "|" + name.toLowerCase(Locale.ROOT);
+        return commandName.toLowerCase(Locale.ROOT) + "|" + name.toLowerCase(Locale.ROOT);
     }
 
     @Override
@@ -63,33 +63,37 @@ public final class SubcommandDispatcher implements RespCommandHandler {
         handler.execute(call);
     }
 
-    /** @throws SynapException if the subcommand is unknown, or has another number of arguments */
+    /**
+     * Returns the handler of the requested subcommand.
+     *
+     * @throws SynapException if the subcommand is unknown or has the wrong number of arguments
+     */
     RespCommandHandler find(RespCommandContext call) {
-        RespCommandHandler own = alone;
-        if (own != null && call.count() == 1) {
-            return own;
+        RespCommandHandler handler = defaultHandler;
+        if (handler != null && call.count() == 1) {
+            return handler;
         }
-        @Nullable Subcommand wanted = table.get(call.address(1), call.length(1));
-        if (wanted == null) {
+        @Nullable Subcommand subcommand = table.get(call.address(1), call.length(1));
+        if (subcommand == null) {
             throw new SynapException(
                     ErrorCode.UNKNOWN_COMMAND,
                     "unknown subcommand '"
-                            + RespCommandTable.cText(call.arguments(), 1, 128)
+                            + RespCommandTable.cString(call.arguments(), 1, 128)
                             + "'. Try "
-                            + container
+                            + commandName
                             + " HELP.");
         }
-        call.name(wanted.fullName());
-        if (!wanted.accepts(call.count())) {
-            throw call.arity();
+        call.name(subcommand.fullName());
+        if (!subcommand.accepts(call.count())) {
+            throw call.arityError();
         }
-        return wanted.handler();
+        return subcommand.handler();
     }
 
     /** The error of Redis for a known subcommand with invalid arguments. */
-    public static SynapException wrongArguments(RespCommandContext call, String container) {
+    public static SynapException wrongArguments(RespCommandContext call, String commandName) {
         return RespCommandContext.error("unknown subcommand or wrong number of arguments for '"
-                + RespCommandTable.cText(call.arguments(), 1, 128) + "'. Try " + container + " HELP.");
+                + RespCommandTable.cString(call.arguments(), 1, 128) + "'. Try " + commandName + " HELP.");
     }
 
     private void help(RespCommandContext call) {

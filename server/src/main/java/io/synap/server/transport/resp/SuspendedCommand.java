@@ -17,121 +17,124 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A command that stops its connection until it is answered. Confined to the connection's event loop, except where
- * noted. Only the first answer counts, and none after the connection has closed.
+ * A command that blocks its connection until it is completed with a reply. Only the first completion counts, and none
+ * after the connection has closed. Confined to the connection's event loop, except where noted.
  */
 public final class SuspendedCommand {
-    private final RespCaller connection;
+    private final RespCaller caller;
     private final EventExecutor eventLoop;
     private @Nullable Future<?> timer;
-    private @Nullable Runnable whenOver;
+    private @Nullable Runnable onEnd;
     /** The reply if the command ends without a result. It is only set for commands that CLIENT UNBLOCK can end. */
-    private volatile @Nullable Consumer<RespReplyEncoder> nothing;
+    private volatile @Nullable Consumer<RespReplyEncoder> emptyReply;
 
-    private boolean answersItself;
+    private boolean completedByServer;
 
-    /** The request, if it has changed nothing yet and only a leader can answer it. */
+    /**
+     * The encoded request, to restart it on the next leader. Set only if the command has changed nothing yet and needs
+     * a leader.
+     */
     byte @Nullable [] request;
 
     /** When the timeout of {@link #request} has started. */
     long sinceNanos;
 
     /** The awaited resources; any thread can read it. */
-    public volatile List<Awaited> awaited = List.of();
+    public volatile List<AwaitedResource> awaitedResources = List.of();
 
     /** A key or room of a database, or a queue. */
-    public record Awaited(int database, Bytes name) {}
+    public record AwaitedResource(int database, Bytes name) {}
 
-    SuspendedCommand(RespCaller connection, EventExecutor eventLoop) {
-        this.connection = connection;
+    SuspendedCommand(RespCaller caller, EventExecutor eventLoop) {
+        this.caller = caller;
         this.eventLoop = eventLoop;
     }
 
     /**
-     * Answers the command; the reply is sent once this log position is synced, 0 means at once. If a batch is being
-     * executed, the answer is written after it.
+     * Completes the command. The reply is sent once the log position is synced, or at once for position 0. If a batch
+     * is being executed, the reply is written after it.
      */
-    public void complete(long awaited, Consumer<RespReplyEncoder> answer) {
-        if (connection.loop().isExecuting()) {
-            eventLoop.execute(() -> answer(awaited, answer));
+    public void complete(long syncPosition, Consumer<RespReplyEncoder> replyWriter) {
+        if (caller.loop().isExecuting()) {
+            eventLoop.execute(() -> writeReply(syncPosition, replyWriter));
         } else {
-            answer(awaited, answer);
+            writeReply(syncPosition, replyWriter);
         }
     }
 
-    private void answer(long awaited, Consumer<RespReplyEncoder> answer) {
-        var _ = connection.answer(this, awaited, (reply, last) -> {
-            answer.accept(reply);
+    private void writeReply(long syncPosition, Consumer<RespReplyEncoder> replyWriter) {
+        var _ = caller.tryReply(this, syncPosition, (reply, last) -> {
+            replyWriter.accept(reply);
             return true;
         });
     }
 
-    /** Sets an action for when the command is answered or its connection closes. */
-    public void whenOver(Runnable action) {
-        whenOver = action;
+    /** Sets the callback that runs when the command is completed or its connection closes. */
+    public void onEnd(Runnable action) {
+        onEnd = action;
     }
 
-    /** Whether the answer depends on other clients. */
-    boolean awaitsOthers() {
-        return nothing != null && !answersItself;
+    /** Returns whether the reply depends on other clients. */
+    boolean awaitsOtherClients() {
+        return emptyReply != null && !completedByServer;
     }
 
-    /** Marks a command that the server answers without other clients, although CLIENT UNBLOCK can end it earlier. */
-    public void answersItself() {
-        answersItself = true;
+    /** Marks a command that the server completes without other clients, although CLIENT UNBLOCK can end it earlier. */
+    public void markCompletedByServer() {
+        completedByServer = true;
     }
 
     /** Lets CLIENT UNBLOCK end the command, with this reply or an error. */
-    public void mayBeUnblocked(Consumer<RespReplyEncoder> answerOfNothing) {
-        nothing = answerOfNothing;
+    public void allowUnblock(Consumer<RespReplyEncoder> replyWriter) {
+        emptyReply = replyWriter;
     }
 
     /** Ends the command without a result after a timeout; 0 means no timeout. */
-    public void timeOutIn(long millis) {
+    public void scheduleTimeout(long millis) {
         if (millis > 0) {
-            Consumer<RespReplyEncoder> answer = Objects.requireNonNull(nothing);
-            timer = eventLoop.schedule(() -> complete(0, answer), millis, TimeUnit.MILLISECONDS);
+            Consumer<RespReplyEncoder> replyWriter = Objects.requireNonNull(emptyReply);
+            timer = eventLoop.schedule(() -> complete(0, replyWriter), millis, TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Ends the command if CLIENT UNBLOCK can; returns whether it could. Thread-safe. */
+    /** Applies CLIENT UNBLOCK, and returns whether the command allows it. Thread-safe. */
     boolean unblock(boolean withError) {
-        Consumer<RespReplyEncoder> answer = nothing;
-        if (answer == null) {
+        Consumer<RespReplyEncoder> replyWriter = emptyReply;
+        if (replyWriter == null) {
             return false;
         }
-        completeFromAnywhere(
-                withError ? reply -> reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK") : answer);
+        completeFromAnyThread(
+                withError ? reply -> reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK") : replyWriter);
         return true;
     }
 
-    /** As {@link #complete}, from any thread. */
-    public void completeFromAnywhere(Consumer<RespReplyEncoder> answer) {
-        eventLoop.execute(() -> complete(0, answer));
+    /** Schedules {@link #complete} on the event loop. Thread-safe. */
+    public void completeFromAnyThread(Consumer<RespReplyEncoder> replyWriter) {
+        eventLoop.execute(() -> complete(0, replyWriter));
     }
 
-    /** Answers with the result or the error of work on another thread. */
-    public <T> void completeAfter(CompletionStage<T> work, BiConsumer<RespReplyEncoder, T> answer) {
+    /** Completes the command with the result or the error of work on another thread. */
+    public <T> void completeAfter(CompletionStage<T> work, BiConsumer<RespReplyEncoder, T> replyWriter) {
         var _ = work.whenComplete((result, failure) -> {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
             if (cause != null && !(cause instanceof SynapException)) {
                 LoggerFactory.getLogger(SuspendedCommand.class).error("a suspended command has failed", cause);
             }
             SynapException error =
-                    cause instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL);
-            completeFromAnywhere(cause == null ? reply -> answer.accept(reply, result) : reply -> reply.error(error));
+                    cause instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL);
+            completeFromAnyThread(cause == null ? reply -> replyWriter.accept(reply, result) : reply -> reply.error(error));
         });
     }
 
-    /** Ends the timer and runs the action for the end. */
+    /** Cancels the timeout and runs the end callback. */
     void end() {
         Future<?> running = timer;
         if (running != null) {
             running.cancel(false);
         }
-        Runnable action = whenOver;
+        Runnable action = onEnd;
         if (action != null) {
-            whenOver = null;
+            onEnd = null;
             action.run();
         }
     }

@@ -23,46 +23,50 @@ final class TrackingInvalidationQueue {
     private static final long NAME_OVERHEAD_BYTES = 96;
 
     private final RespConnection connection;
-    private Set<Bytes> singles = new LinkedHashSet<>();
-    /** By prefix; each prefix has one message. */
+    private Set<Bytes> trackedKeys = new LinkedHashSet<>();
+    /** The invalidated keys in BCAST mode, by prefix. Each prefix gets one message. */
     private Map<Bytes, Set<Bytes>> broadcasts = new LinkedHashMap<>();
 
     private final HeapReservation heap = new HeapReservation();
-    private boolean all;
-    private long brokenRedirect;
+    private boolean invalidateAll;
+    private long brokenRedirectId;
     private volatile boolean pending;
 
     TrackingInvalidationQueue(RespConnection connection) {
         this.connection = connection;
     }
 
-    /** @param prefix null if the client has read the key */
+    /**
+     * Queues the invalidation of a key.
+     *
+     * @param prefix the matching BCAST prefix; null if the key is tracked because the client has read it
+     */
     synchronized void add(Bytes name, @Nullable Bytes prefix) {
         long size = NAME_OVERHEAD_BYTES + name.length();
-        if (all) {
+        if (invalidateAll) {
             return;
         }
         if (heap.bytes() + size > BYTES_MAX || !heap.tryResize(heap.bytes() + size)) {
-            LimitHitCounter.TRACKED_KEYS.reached();
-            addAll();
+            LimitHitCounter.TRACKED_KEYS.recordHit();
+            addInvalidateAll();
             return;
         }
-        (prefix == null ? singles : broadcasts.computeIfAbsent(prefix, _ -> new LinkedHashSet<>())).add(name);
-        wake();
+        (prefix == null ? trackedKeys : broadcasts.computeIfAbsent(prefix, _ -> new LinkedHashSet<>())).add(name);
+        schedulePush();
     }
 
-    synchronized void addAll() {
+    synchronized void addInvalidateAll() {
         clearNames();
-        all = true;
-        wake();
+        invalidateAll = true;
+        schedulePush();
     }
 
     synchronized void addBrokenRedirect(long id) {
-        brokenRedirect = id;
-        wake();
+        brokenRedirectId = id;
+        schedulePush();
     }
 
-    private void wake() {
+    private void schedulePush() {
         if (!pending) {
             pending = true;
             connection.loop().eventLoop().execute(this::push);
@@ -75,23 +79,26 @@ final class TrackingInvalidationQueue {
         } else if (pending && mayWrite()) {
             RespReplyEncoder reply =
                     connection.loop().newReply(connection.client().isResp3());
-            reply.unbound();
+            reply.disableLimit();
             try {
                 write(reply);
                 connection.deliver(reply, 0);
                 connection.flush();
-                connection.buffers().checkPushed();
-            } catch (BufferLimitException limit) {
+                connection.buffers().checkLimitsAfterPush();
+            } catch (BufferLimitException e) {
                 reply.discard();
-                connection.failed(limit);
+                connection.failed(e);
             }
         }
     }
 
-    /** A read in slices is followed by the messages; a command that waits for other clients has read nothing yet. */
+    /**
+     * Returns whether messages may be written. They must wait for the reply of a read in slices, but not for a command
+     * that is blocked on other clients, which has read nothing yet.
+     */
     private boolean mayWrite() {
-        SuspendedCommand waiting = connection.stops().suspension();
-        return connection.progress() == null && (waiting == null || waiting.awaitsOthers());
+        SuspendedCommand waiting = connection.blockReasons().suspension();
+        return connection.progress() == null && (waiting == null || waiting.awaitsOtherClients());
     }
 
     /** Writes the messages between two replies. */
@@ -104,10 +111,10 @@ final class TrackingInvalidationQueue {
     private synchronized void write(RespReplyEncoder reply) {
         RespClientState client = connection.client();
         try {
-            if (brokenRedirect != 0 && client.isResp3()) {
+            if (brokenRedirectId != 0 && client.isResp3()) {
                 reply.push(2);
                 reply.bulk("tracking-redir-broken");
-                reply.integer(brokenRedirect);
+                reply.integer(brokenRedirectId);
             }
             if (client.isResp3() || client.isSubscriber()) {
                 writeNames(reply);
@@ -119,23 +126,23 @@ final class TrackingInvalidationQueue {
     }
 
     private void writeNames(RespReplyEncoder reply) {
-        if (all) {
-            head(reply);
+        if (invalidateAll) {
+            writeHeader(reply);
             reply.nullBulk();
         }
-        for (Bytes name : singles) {
-            head(reply);
+        for (Bytes name : trackedKeys) {
+            writeHeader(reply);
             reply.array(1);
             reply.bulk(name.toArray());
         }
         for (Set<Bytes> names : broadcasts.values()) {
-            head(reply);
+            writeHeader(reply);
             reply.array(names.size());
             names.forEach(name -> reply.bulk(name.toArray()));
         }
     }
 
-    private static void head(RespReplyEncoder reply) {
+    private static void writeHeader(RespReplyEncoder reply) {
         if (reply.isResp3()) {
             reply.push(2);
             reply.bulk("invalidate");
@@ -149,15 +156,15 @@ final class TrackingInvalidationQueue {
     /** Drops the messages. */
     synchronized void clear() {
         clearNames();
-        all = false;
-        brokenRedirect = 0;
+        invalidateAll = false;
+        brokenRedirectId = 0;
         pending = false;
     }
 
     private void clearNames() {
         if (heap.bytes() > 0) {
             heap.release();
-            singles = new LinkedHashSet<>();
+            trackedKeys = new LinkedHashSet<>();
             broadcasts = new LinkedHashMap<>();
         }
     }

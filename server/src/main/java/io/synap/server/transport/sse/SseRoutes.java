@@ -18,7 +18,7 @@ import java.util.List;
 
 /** The routes that send server-sent events. Confined to one event loop. */
 public final class SseRoutes implements SubscriptionTransport {
-    private static final String MEDIA = "text/event-stream";
+    private static final String MEDIA_TYPE = "text/event-stream";
 
     private final SseStreamRegistry streams;
 
@@ -26,33 +26,36 @@ public final class SseRoutes implements SubscriptionTransport {
         streams = new SseStreamRegistry(loop.node(), loop.timers(), loop.commands(), limits, metrics);
     }
 
-    /** Where another route has the same path, it serves the clients that do not accept events. */
+    /**
+     * Adds the SSE routes to the given routes. If a route with the same path exists, the Accept header selects between
+     * the two.
+     */
     @Override
-    public List<HttpRoute> joinedWith(List<HttpRoute> routes, List<SubscriptionRoute> paths) {
-        List<HttpRoute> all = new ArrayList<>(routes);
-        for (SubscriptionRoute path : paths) {
-            if (path.transport() == SubscriptionRoute.Transport.SERVER_SENT_EVENTS) {
-                add(all, path);
+    public List<HttpRoute> mergeRoutes(List<HttpRoute> routes, List<SubscriptionRoute> subscriptionRoutes) {
+        List<HttpRoute> allRoutes = new ArrayList<>(routes);
+        for (SubscriptionRoute subscriptionRoute : subscriptionRoutes) {
+            if (subscriptionRoute.transport() == SubscriptionRoute.Transport.SERVER_SENT_EVENTS) {
+                add(allRoutes, subscriptionRoute);
             }
         }
-        return all;
+        return allRoutes;
     }
 
-    private void add(List<HttpRoute> all, SubscriptionRoute path) {
-        CommandRoute route = path.route().answersAs(MEDIA).changing();
-        HttpRoute own = new HttpRoute(path.command(), route, handler(path)).behind(exchange -> {
-            SubscriptionPrechecks.connect(exchange, path);
+    private void add(List<HttpRoute> allRoutes, SubscriptionRoute subscriptionRoute) {
+        CommandRoute route = subscriptionRoute.route().produces(MEDIA_TYPE).mutating();
+        HttpRoute sseRoute = new HttpRoute(subscriptionRoute.command(), route, handler(subscriptionRoute)).withGate(exchange -> {
+            SubscriptionPrechecks.connect(exchange, subscriptionRoute);
             return true;
         });
 
-        for (int i = 0; i < all.size(); i++) {
-            HttpRoute other = all.get(i);
-            if (other.covers(own) && own.covers(other) && other.dialect() == own.dialect()) {
-                all.set(i, other.orElse(own, SseRoutes::acceptsEvents));
+        for (int i = 0; i < allRoutes.size(); i++) {
+            HttpRoute other = allRoutes.get(i);
+            if (other.covers(sseRoute) && sseRoute.covers(other) && other.dialect() == sseRoute.dialect()) {
+                allRoutes.set(i, other.orElse(sseRoute, SseRoutes::acceptsEvents));
                 return;
             }
         }
-        all.add(own);
+        allRoutes.add(sseRoute);
     }
 
     private static boolean acceptsEvents(HttpServerExchange exchange) {
@@ -60,7 +63,7 @@ public final class SseRoutes implements SubscriptionTransport {
         return accept != null && ContentTypes.prefersEvents(accept);
     }
 
-    private RouteHandler handler(SubscriptionRoute path) {
+    private RouteHandler handler(SubscriptionRoute subscriptionRoute) {
         return exchange -> {
             if (exchange.isHead()) {
                 exchange.contentType(HeaderNames.EVENTS);
@@ -69,9 +72,9 @@ public final class SseRoutes implements SubscriptionTransport {
             RetainedHeapLimit.check();
             SseStream stream = new SseStream(streams, exchange);
             SubscriptionHandle subscription =
-                    path.source().open(new SseSubscribeCall(exchange, path.dialect()), stream);
-            exchange.who().noteSubscriptionOrWait();
-            exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.LIVE)
+                    subscriptionRoute.source().open(new SseSubscribeCall(exchange, subscriptionRoute.dialect()), stream);
+            exchange.authState().noteSubscriptionOrWait();
+            exchange.replyHeader(HeaderNames.CACHE_CONTROL, HeaderNames.NO_STORE_NO_TRANSFORM)
                     .replyHeader(HeaderNames.NGINX_BUFFERING, HeaderNames.NO);
             stream.keepHookSession();
             stream.begin(exchange.takeOver(HeaderNames.EVENTS), subscription);
@@ -90,7 +93,7 @@ public final class SseRoutes implements SubscriptionTransport {
 
     @Override
     public void cutOff() {
-        streams.close(each -> !each.allowsStaleReads(), ErrorCode.NO_LEADER);
+        streams.close(stream -> !stream.allowsStaleReads(), ErrorCode.NO_LEADER);
     }
 
     @Override

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SseStream implements SubscriptionSink {
     private static final Logger LOG = LoggerFactory.getLogger(SseStream.class);
-    /** The estimated size of an event, to calculate how many there is capacity for. */
+    /** The estimated size of an event, used to convert free bytes into a number of events. */
     private static final int EVENT_BYTES = 4096;
     /** Events that need no credit may exceed the limit by this factor. */
     private static final int EXCESS_FACTOR = 2;
@@ -49,18 +49,18 @@ final class SseStream implements SubscriptionSink {
     private @Nullable HttpServerResponse response;
     private @Nullable SubscriptionHandle subscription;
     private @Nullable HookSession hookSession;
-    private @Nullable Buffer gathered;
+    private @Nullable Buffer batch;
     private long heldBytes;
     private long accountedBytes;
     /** Bytes written to the socket that it has not sent yet. */
-    private long unsent;
+    private long unsentBytes;
     /** Whether the source waits for capacity. */
     private boolean full;
 
     private boolean ending;
     private boolean closed;
-    private long progressNanos;
-    private long writtenNanos;
+    private long lastProgressNanos;
+    private long lastWriteNanos;
 
     SseStream(SseStreamRegistry streams, HttpServerExchange exchange) {
         this.streams = streams;
@@ -78,26 +78,26 @@ final class SseStream implements SubscriptionSink {
     }
 
     /** Confirms the connection to the client and starts the source. */
-    void begin(HttpServerResponse to, SubscriptionHandle opened) {
-        response = to;
-        subscription = opened;
-        progressNanos = System.nanoTime();
-        to.closeHandler(gone -> close());
-        to.exceptionHandler(broken -> close());
+    void begin(HttpServerResponse httpResponse, SubscriptionHandle handle) {
+        response = httpResponse;
+        subscription = handle;
+        lastProgressNanos = System.nanoTime();
+        httpResponse.closeHandler(ignored -> close());
+        httpResponse.exceptionHandler(cause -> close());
         streams.add(this);
-        writtenNanos = progressNanos;
-        CompletionStage<?> ready = opened.ready();
+        lastWriteNanos = lastProgressNanos;
+        CompletionStage<?> ready = handle.ready();
         if (ready == null) {
-            confirm(to, opened);
+            confirm(httpResponse, handle);
             return;
         }
         var _ = ready.whenCompleteAsync(
                 (_, failure) -> {
                     if (failure == null) {
-                        confirm(to, opened);
+                        confirm(httpResponse, handle);
                     } else {
                         Throwable reason = failure instanceof CompletionException ? failure.getCause() : failure;
-                        end(reason instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL));
+                        end(reason instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL));
                     }
                 },
                 loop());
@@ -111,26 +111,26 @@ final class SseStream implements SubscriptionSink {
         return exchange.allowsStaleReads();
     }
 
-    private void confirm(HttpServerResponse to, SubscriptionHandle opened) {
-        gathered().appendBytes(RETRY);
+    private void confirm(HttpServerResponse httpResponse, SubscriptionHandle handle) {
+        batch().appendBytes(RETRY);
         JsonResultEncoder out = new JsonResultEncoder(256);
         out.name("type").text("connected");
-        opened.describe(out);
-        append("connected", opened.cursor(), out.toArray());
+        handle.describe(out);
+        append("connected", handle.cursor(), out.toArray());
         flush(streams.endBatch());
-        if (to.closed()) {
-            // The client left while its request waited for log capacity.
+        if (httpResponse.closed()) {
+            // The client disconnected while its request waited for log capacity.
             close();
         } else {
             resume();
         }
     }
 
-    private Buffer gathered() {
-        Buffer buffer = gathered;
+    private Buffer batch() {
+        Buffer buffer = batch;
         if (buffer == null) {
             buffer = Buffer.buffer(512);
-            gathered = buffer;
+            batch = buffer;
         }
         return buffer;
     }
@@ -145,24 +145,24 @@ final class SseStream implements SubscriptionSink {
         if (closed || ending || response == null) {
             return 0;
         }
-        long left = streams.limits().streamBytesMax(streams.budget()) - used();
-        if (left <= 0) {
+        long freeBytes = streams.limits().streamBytesMax(streams.budget()) - usedBytes();
+        if (freeBytes <= 0) {
             full = true;
             return 0;
         }
-        return (int) (1 + left / EVENT_BYTES);
+        return (int) (1 + freeBytes / EVENT_BYTES);
     }
 
     /** Updates what this stream contributes to the bytes of all streams. */
-    private void account() {
-        long now = closed ? 0 : unsent + heldBytes;
-        streams.budget().changed(now - accountedBytes);
-        accountedBytes = now;
+    private void updateBudget() {
+        long bytes = closed ? 0 : unsentBytes + heldBytes;
+        streams.budget().adjust(bytes - accountedBytes);
+        accountedBytes = bytes;
     }
 
-    private long used() {
-        Buffer buffer = gathered;
-        return unsent + heldBytes + (buffer == null ? 0 : buffer.length());
+    private long usedBytes() {
+        Buffer buffer = batch;
+        return unsentBytes + heldBytes + (buffer == null ? 0 : buffer.length());
     }
 
     @Override
@@ -171,52 +171,52 @@ final class SseStream implements SubscriptionSink {
             return;
         }
         append(event.type(), event.cursor(), event.json());
-        streams.metrics().sent(1);
-        if (used() > (long) EXCESS_FACTOR * streams.limits().outputBytesMax() && event.credit() == 0) {
+        streams.metrics().recordSent(1);
+        if (usedBytes() > (long) EXCESS_FACTOR * streams.limits().outputBytesMax() && event.credit() == 0) {
             end(new SynapException(ErrorCode.SLOW_CONSUMER));
         }
     }
 
     /** Appends an event. Line breaks in stored JSON become spaces, because a line break would end the data. */
-    private void append(String type, @Nullable String cursor, byte[] members) {
-        Buffer buffer = gathered();
+    private void append(String type, @Nullable String cursor, byte[] jsonFields) {
+        Buffer buffer = batch();
         if (cursor != null) {
             buffer.appendBytes(ID).appendString(cursor).appendByte((byte) '\n');
         }
         buffer.appendBytes(TYPE).appendString(type).appendBytes(DATA);
         int from = 0;
-        for (int i = 0; i < members.length; i++) {
-            if (members[i] == '\n' || members[i] == '\r') {
-                buffer.appendBytes(members, from, i - from).appendByte((byte) ' ');
+        for (int i = 0; i < jsonFields.length; i++) {
+            if (jsonFields[i] == '\n' || jsonFields[i] == '\r') {
+                buffer.appendBytes(jsonFields, from, i - from).appendByte((byte) ' ');
                 from = i + 1;
             }
         }
-        buffer.appendBytes(members, from, members.length - from).appendBytes(END);
+        buffer.appendBytes(jsonFields, from, jsonFields.length - from).appendBytes(END);
     }
 
     @Override
-    public void flush(long awaited) {
-        Buffer bytes = gathered;
+    public void flush(long syncPosition) {
+        Buffer bytes = batch;
         if (bytes == null || closed) {
             return;
         }
-        gathered = null;
-        if (awaited == 0 && held.isEmpty()) {
+        batch = null;
+        if (syncPosition == 0 && held.isEmpty()) {
             write(bytes);
             return;
         }
         heldBytes += bytes.length();
-        if (awaited == 0) {
+        if (syncPosition == 0) {
             held.getLast().appendBuffer(bytes);
         } else {
             held.add(bytes);
-            streams.gate().await(awaited, this::release);
+            streams.syncBarrier().await(syncPosition, this::sendOldestHeld);
         }
-        account();
+        updateBudget();
     }
 
     /** Sends the oldest waiting events, because the log is synced. */
-    private void release() {
+    private void sendOldestHeld() {
         if (closed) {
             return;
         }
@@ -227,43 +227,43 @@ final class SseStream implements SubscriptionSink {
     }
 
     private void write(Buffer bytes) {
-        HttpServerResponse to = response;
-        if (to == null) {
+        HttpServerResponse httpResponse = response;
+        if (httpResponse == null) {
             return;
         }
         long now = System.nanoTime();
-        if (unsent == 0) {
-            progressNanos = now;
+        if (unsentBytes == 0) {
+            lastProgressNanos = now;
         }
-        writtenNanos = now;
+        lastWriteNanos = now;
         int length = bytes.length();
-        unsent += length;
-        account();
-        to.write(bytes).onComplete(done -> taken(length));
+        unsentBytes += length;
+        updateBudget();
+        httpResponse.write(bytes).onComplete(done -> onWritten(length));
     }
 
-    private void taken(int bytes) {
-        unsent -= bytes;
-        account();
-        progressNanos = System.nanoTime();
-        if (full && !closed && used() <= streams.limits().streamBytesMax(streams.budget()) / 2) {
+    private void onWritten(int bytes) {
+        unsentBytes -= bytes;
+        updateBudget();
+        lastProgressNanos = System.nanoTime();
+        if (full && !closed && usedBytes() <= streams.limits().streamBytesMax(streams.budget()) / 2) {
             full = false;
-            // In a separate task, because the source may be the caller.
+            // Resume in a separate task, because the source itself may be on the call stack.
             loop().execute(this::resume);
         }
     }
 
     private void resume() {
-        SubscriptionHandle own = subscription;
-        if (closed || ending || own == null) {
+        SubscriptionHandle handle = subscription;
+        if (closed || ending || handle == null) {
             return;
         }
         try {
-            own.resume();
-        } catch (SynapException reason) {
-            end(reason);
-        } catch (RuntimeException fault) {
-            LOG.error("a live subscription failed", fault);
+            handle.resume();
+        } catch (SynapException e) {
+            end(e);
+        } catch (RuntimeException e) {
+            LOG.error("a live subscription failed", e);
             end(new SynapException(ErrorCode.INTERNAL));
         }
     }
@@ -273,30 +273,34 @@ final class SseStream implements SubscriptionSink {
         if (closed || ending) {
             return;
         }
-        boolean failsOver = reason.code() == ErrorCode.NO_LEADER || (streams.isBehindLeader() && needsLeader());
+        boolean failsOver = reason.code() == ErrorCode.NO_LEADER || (streams.isNonLeaderMember() && needsLeader());
         if (!failsOver && reason.code() != ErrorCode.SHUTTING_DOWN && !(reason instanceof ShardNotServedException)) {
-            // Clients reconnect after the server has stopped, or the shard has moved. An end event would prevent that.
-            append("end", null, reason(reason));
+            // The end event stops the client from reconnecting, so it is not sent after a shutdown, a failover or a
+            // shard migration.
+            append("end", null, endEventJson(reason));
             flush(0);
         } else if (failsOver) {
-            gathered()
+            batch()
                     .appendBytes(comment(
                             reason.code() == ErrorCode.NO_LEADER ? ErrorCode.NO_LEADER : ErrorCode.LEADER_LOST));
             flush(0);
         }
         ending = true;
         if (reason.code() == ErrorCode.SLOW_CONSUMER) {
-            streams.metrics().slow();
+            streams.metrics().recordSlowConsumer();
         }
         finishIfEnding();
     }
 
-    /** Says why a stream ends whose client should reconnect. Clients could take an event for data. */
+    /**
+     * Returns an SSE comment that says why the stream ends when the client should reconnect. Clients could mistake an
+     * event for data.
+     */
     private static byte[] comment(ErrorCode code) {
         return ascii(": " + code.name() + "\n\n");
     }
 
-    private static byte[] reason(SynapException reason) {
+    private static byte[] endEventJson(SynapException reason) {
         JsonResultEncoder out = new JsonResultEncoder(128);
         out.name("type").text("end").name("code").text(reason.code().name());
         out.name("error").text(String.valueOf(reason.getMessage()));
@@ -310,26 +314,30 @@ final class SseStream implements SubscriptionSink {
     }
 
     private void finish() {
-        HttpServerResponse to = response;
-        if (to != null && !to.ended() && !to.closed()) {
-            to.end();
-            exchange.released();
+        HttpServerResponse httpResponse = response;
+        if (httpResponse != null && !httpResponse.ended() && !httpResponse.closed()) {
+            httpResponse.end();
+            exchange.endTakeOver();
         }
         close();
     }
 
+    /**
+     * Disconnects a stalled client, or sends a ping on an idle stream. Called periodically with
+     * {@link System#nanoTime}.
+     */
     void sweep(long now) {
-        HttpServerResponse to = response;
+        HttpServerResponse httpResponse = response;
         long stallMillis = streams.limits().stallMillis();
-        if (to != null && unsent > 0 && stallMillis > 0 && now - progressNanos > stallMillis * 1_000_000) {
+        if (httpResponse != null && unsentBytes > 0 && stallMillis > 0 && now - lastProgressNanos > stallMillis * 1_000_000) {
             LOG.warn("a client of server-sent events read nothing for {} ms and is disconnected", stallMillis);
-            streams.metrics().slow();
+            streams.metrics().recordSlowConsumer();
             exchange.closeConnection();
             close();
-        } else if (unsent == 0
+        } else if (unsentBytes == 0
                 && held.isEmpty()
-                && gathered == null
-                && now - writtenNanos > streams.limits().pingMillis() * 1_000_000) {
+                && batch == null
+                && now - lastWriteNanos > streams.limits().pingMillis() * 1_000_000) {
             write(Buffer.buffer(PING));
         }
     }
@@ -337,7 +345,7 @@ final class SseStream implements SubscriptionSink {
     /** Ends the stream so that its client reconnects. */
     void stop(ErrorCode reason) {
         held.clear();
-        gathered = null;
+        batch = null;
         if (!closed && reason != ErrorCode.SHUTTING_DOWN) {
             write(Buffer.buffer(comment(reason)));
         }
@@ -351,15 +359,15 @@ final class SseStream implements SubscriptionSink {
         closed = true;
         held.clear();
         heldBytes = 0;
-        gathered = null;
-        account();
+        batch = null;
+        updateBudget();
         streams.remove(this);
         if (hookSession != null) {
             hookSession.end();
         }
-        SubscriptionHandle own = subscription;
-        if (own != null) {
-            own.close();
+        SubscriptionHandle handle = subscription;
+        if (handle != null) {
+            handle.close();
         }
     }
 }

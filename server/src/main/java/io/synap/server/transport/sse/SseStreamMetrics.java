@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class SseStreamMetrics implements MetricSource {
     private final LongAdder active = new LongAdder();
     private final LongAdder sent = new LongAdder();
-    private final LongAdder slow = new LongAdder();
+    private final LongAdder slowConsumers = new LongAdder();
 
     void opened() {
         active.increment();
@@ -18,13 +18,13 @@ public final class SseStreamMetrics implements MetricSource {
         active.decrement();
     }
 
-    void sent(int events) {
+    void recordSent(int events) {
         sent.add(events);
     }
 
     /** Counts a client that was disconnected because it did not read its events. */
-    void slow() {
-        slow.increment();
+    void recordSlowConsumer() {
+        slowConsumers.increment();
     }
 
     @Override
@@ -37,6 +37,6 @@ public final class SseStreamMetrics implements MetricSource {
         families.counter(
                 "sse_slow_consumers_total",
                 "Clients disconnected because they did not read their server-sent events.",
-                points -> points.add(slow.sum()));
+                points -> points.add(slowConsumers.sum()));
     }
 }

@@ -15,24 +15,24 @@ import java.util.function.Predicate;
 
 /** The streams of one event loop, and what they share. Confined to that event loop. */
 final class SseStreamRegistry {
-    private static final long SWEEP_NANOS = 500_000_000;
+    private static final long SWEEP_INTERVAL_NANOS = 500_000_000;
 
     private final DataNode node;
     private final EventExecutor loop;
     private final ShardAccessor access;
-    private final WalSyncBarrier gate;
+    private final WalSyncBarrier syncBarrier;
     private final SseLimits limits;
     private final ConnectionBufferBudget budget;
     private final SseStreamMetrics metrics;
-    private final Set<SseStream> open = Collections.newSetFromMap(new IdentityHashMap<>());
-    private long sweptNanos = System.nanoTime();
+    private final Set<SseStream> openStreams = Collections.newSetFromMap(new IdentityHashMap<>());
+    private long lastSweepNanos = System.nanoTime();
 
     SseStreamRegistry(
             DataNode node, EventExecutor loop, CommandExecutor commands, SseLimits limits, SseStreamMetrics metrics) {
         this.node = node;
         this.loop = loop;
         this.access = commands.access();
-        this.gate = commands.gate();
+        this.syncBarrier = commands.syncBarrier();
         this.limits = limits;
         this.budget = new ConnectionBufferBudget(limits.loopBytesMax());
         this.metrics = metrics;
@@ -42,8 +42,8 @@ final class SseStreamRegistry {
         return loop;
     }
 
-    WalSyncBarrier gate() {
-        return gate;
+    WalSyncBarrier syncBarrier() {
+        return syncBarrier;
     }
 
     SseLimits limits() {
@@ -62,38 +62,38 @@ final class SseStreamRegistry {
     /** Ends a batch of operations. Returns the log position that must be synced before their results are sent. */
     long endBatch() {
         access.endBatch();
-        return access.takeAwaited();
+        return access.takeAwaitedPosition();
     }
 
     void add(SseStream stream) {
-        open.add(stream);
+        openStreams.add(stream);
         metrics.opened();
     }
 
     void remove(SseStream stream) {
-        if (open.remove(stream)) {
+        if (openStreams.remove(stream)) {
             metrics.closed();
         }
     }
 
     /** Disconnects clients that read nothing, and sends pings to idle ones. */
     void sweep(long now) {
-        if (now - sweptNanos < SWEEP_NANOS) {
+        if (now - lastSweepNanos < SWEEP_INTERVAL_NANOS) {
             return;
         }
-        sweptNanos = now;
-        // A copy, because disconnected streams leave the set.
-        for (SseStream each : new ArrayList<>(open)) {
-            each.sweep(now);
+        lastSweepNanos = now;
+        // Iterate over a copy, because disconnected streams remove themselves from the set.
+        for (SseStream stream : new ArrayList<>(openStreams)) {
+            stream.sweep(now);
         }
     }
 
-    boolean isBehindLeader() {
-        return node.isBehindLeader();
+    boolean isNonLeaderMember() {
+        return node.isNonLeaderMember();
     }
 
     /** Ends streams so that their clients reconnect. */
-    void close(Predicate<SseStream> which, ErrorCode reason) {
-        open.stream().filter(which).toList().forEach(each -> each.stop(reason));
+    void close(Predicate<SseStream> filter, ErrorCode reason) {
+        openStreams.stream().filter(filter).toList().forEach(stream -> stream.stop(reason));
     }
 }

@@ -20,14 +20,17 @@ final class SseSubscribeCall extends HttpCommandCall {
     private final ApiDialect dialect;
     private final QueryString query;
 
-    /** A client that reconnects sends its position in the header. Its query still has the first cursor. */
+    /**
+     * A reconnecting client sends its position in {@code Last-Event-ID}, which overrides the initial cursor in its
+     * query.
+     */
     SseSubscribeCall(HttpServerExchange exchange, ApiDialect dialect) {
         super(exchange, 0);
         this.dialect = dialect;
-        String last = exchange.header(LAST_EVENT_ID);
-        query = last == null || last.isEmpty()
+        String lastEventId = exchange.header(LAST_EVENT_ID);
+        query = lastEventId == null || lastEventId.isEmpty()
                 ? exchange.query()
-                : exchange.query().with("cursor", last);
+                : exchange.query().with("cursor", lastEventId);
     }
 
     @Override
@@ -47,30 +50,30 @@ final class SseSubscribeCall extends HttpCommandCall {
 
     @Override
     public JsonResultEncoder out() {
-        throw notHere();
+        throw unsupported();
     }
 
     @Override
-    public void stream(LargeValueBody large) {
-        throw notHere();
+    public void stream(LargeValueBody body) {
+        throw unsupported();
     }
 
     @Override
     public void defer(SlicedReplyWriter slice) {
-        throw notHere();
+        throw unsupported();
     }
 
     @Override
     public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
-        throw notHere();
+        throw unsupported();
     }
 
     @Override
-    public void absent(String message) {
-        throw notHere();
+    public void respondAbsent(String message) {
+        throw unsupported();
     }
 
-    private static IllegalStateException notHere() {
+    private static IllegalStateException unsupported() {
         return new IllegalStateException("a stream of events has no other result");
     }
 }

@@ -21,7 +21,7 @@ final class CloseCode {
     static final int SLOW_CONSUMER = 4429;
     static final int HOOK_REFUSED = 4430;
 
-    private static final int SYNAP = 4000;
+    private static final int APPLICATION_CODE_BASE = 4000;
 
     private CloseCode() {}
 
@@ -40,15 +40,15 @@ final class CloseCode {
     static int of(ErrorCode error) {
         return switch (error) {
             case SLOW_CONSUMER -> SLOW_CONSUMER;
-            // A client reconnects after 4403.
+            // This error has its own code, because a client would reconnect after 4403.
             case HOOK_REFUSED -> HOOK_REFUSED;
-            // Some sources stop before the connections do.
+            // At shutdown, some event sources stop before the connections are closed.
             case SHUTTING_DOWN -> GOING_AWAY;
             default -> ofStatus(error.httpStatus());
         };
     }
 
     static int ofStatus(int httpStatus) {
-        return SYNAP + httpStatus;
+        return APPLICATION_CODE_BASE + httpStatus;
     }
 }

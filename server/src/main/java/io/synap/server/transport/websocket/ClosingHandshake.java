@@ -6,12 +6,13 @@ import io.netty.channel.socket.DuplexChannel;
 /**
  * The closing handshake of one connection (RFC 6455, section 7). Confined to its event loop.
  *
- * <p>A single server has executed a client's commands when it reads the end of the connection. A member may still have to forward
- * them, so it delays its close frame, or lingers after the end of the input. A client that half-closes gets the replies that are due.
+ * <p>A standalone server has executed all of a client's commands by the time it reads the end of the input. A cluster
+ * member may still have to forward them, so it delays its close frame, or lingers after the end of the input. A client
+ * that half-closes still gets its pending replies.
  */
 final class ClosingHandshake {
     /** The timeout for the client's close frame. */
-    private static final long CLIENT_NANOS_MAX = 5_000_000_000L;
+    private static final long CLOSE_TIMEOUT_NANOS = 5_000_000_000L;
 
     private final ChannelHandlerContext context;
     private final WebSocketOutput output;
@@ -43,7 +44,9 @@ final class ClosingHandshake {
         return started;
     }
 
-    /** The client has sent its close frame, or has broken the protocol, so that it could not be recognized. */
+    /**
+     * Stops waiting for the client's close frame: it has arrived, or could not be recognized after a protocol error.
+     */
     void clientClosed() {
         clientClosed = true;
     }
@@ -53,7 +56,7 @@ final class ClosingHandshake {
         clientClosed = true;
     }
 
-    /** The client has closed its side of the socket, or all of it. */
+    /** Called when the client has closed or half-closed the socket. */
     void inputEnded() {
         if (finished) {
             abort();
@@ -62,7 +65,9 @@ final class ClosingHandshake {
         }
     }
 
-    /** No more input arrives. Commands may still have to be forwarded, and replies to be sent. */
+    /**
+     * Keeps the connection open after the end of the input, so that commands can still be forwarded and replies sent.
+     */
     void linger() {
         if (!lingering) {
             lingering = true;
@@ -78,7 +83,7 @@ final class ClosingHandshake {
         return clientClosed;
     }
 
-    /** The code for the counters. */
+    /** Returns the close code, for metrics. */
     int code() {
         return code;
     }
@@ -104,7 +109,7 @@ final class ClosingHandshake {
     }
 
     boolean isOverdue(long now) {
-        return now - startNanos > CLIENT_NANOS_MAX;
+        return now - startNanos > CLOSE_TIMEOUT_NANOS;
     }
 
     void checkTimeout(long now) {

@@ -7,7 +7,10 @@ import io.synap.server.core.security.ClientIdentity;
 import io.synap.server.core.value.JsonObjectReader;
 import org.jspecify.annotations.Nullable;
 
-/** Calls the connect hook of a connection that has no path. Commands wait for it. Confined to its event loop. */
+/**
+ * Calls the connect hook for a connection that was not opened on a subscription path. Commands wait until the hook has
+ * responded. Confined to its event loop.
+ */
 final class ConnectHookCall extends WebSocketCall {
     private @Nullable SynapException refusal;
 
@@ -15,19 +18,22 @@ final class ConnectHookCall extends WebSocketCall {
         super(connection);
     }
 
-    /** Null if the handshake says nothing about the client. It may log in by a command then, and the hook precedes its next one. */
+    /**
+     * Returns a call if the hook is due, otherwise null. If the handshake does not identify the client, it may still
+     * log in with a command; the hook then runs before its next command.
+     */
     static @Nullable ConnectHookCall ifDue(WebSocketConnection connection) {
         HookSession hookSession = connection.upgrade().hookSession();
-        ClientIdentity client = connection.upgrade().client().identity();
+        ClientIdentity client = connection.upgrade().authState().identity();
         boolean isDue = hookSession != null
-                && hookSession.isDue(client)
+                && hookSession.needsConnectHook(client)
                 && (client.isValid() || hookSession.hasHookCredentials());
         return isDue ? new ConnectHookCall(connection) : null;
     }
 
     @Override
     protected void handle() {
-        connect();
+        callConnectHook();
     }
 
     @Override
@@ -48,7 +54,7 @@ final class ConnectHookCall extends WebSocketCall {
     @Override
     protected void send(long position) {
         if (refusal == null) {
-            connection.commands().opened(this);
+            connection.pipeline().onOpeningCallDone(this);
         } else {
             connection.refuse(this, refusal.code(), String.valueOf(refusal.getMessage()));
         }

@@ -17,22 +17,29 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a WebSocket that depends on the leader, and what happens to it when the leader changes. Confined to its event loop. */
+/**
+ * Tracks the state of a WebSocket that depends on the leader, and handles a leader change. Confined to its event loop.
+ *
+ * <p>That state consists of open transactions, named subscriptions that need the leader, and the <em>path
+ * subscription</em>, which the URL of the handshake has opened. After a failover, transactions are aborted and
+ * resumable subscriptions are reopened on the next leader. For other subscriptions the client gets LEADER_LOST, or its
+ * connection is closed.
+ */
 final class ConnectionFailover {
-    /** A larger request is not kept to resume its subscription. */
-    private static final int KEPT_BYTES_MAX = 4096;
+    /** The maximum size of a subscribe request that is retained in order to resume its subscription. */
+    private static final int RETAINED_REQUEST_BYTES_MAX = 4096;
 
     private final WebSocketConnection connection;
 
     /** The subscriptions that this node serves as the leader, each with its request if it can be resumed. */
-    private final Map<String, Optional<WebSocketCommandCall>> onLeader = new HashMap<>();
+    private final Map<String, Optional<WebSocketCommandCall>> leaderSubscriptions = new HashMap<>();
 
     final ConnectionTransactions transactions = new ConnectionTransactions();
 
-    private @Nullable ForwardedPathSubscription path;
+    private @Nullable ForwardedPathSubscription pathSubscription;
     private boolean isPathForwarded;
 
-    /** A fence that began after all requests that are read had arrived, and after all replies so far. */
+    /** A reusable read fence. It started after all requests read so far had arrived, and after all replies so far. */
     private @Nullable CompletableFuture<Long> fence;
 
     ConnectionFailover(WebSocketConnection connection) {
@@ -52,33 +59,36 @@ final class ConnectionFailover {
 
     private boolean isInTransaction() {
         return transactions.isAnyOpen()
-                || connection.commands().hasForwardedBefore(Long.MAX_VALUE, each -> each.call.isInTransaction());
+                || connection.pipeline().hasForwardedBefore(Long.MAX_VALUE, request -> request.call.isInTransaction());
     }
 
-    /** Whether the link to the leader matters also without requests and named subscriptions. */
+    /** Returns whether the connection to the leader must stay open even without requests and named subscriptions. */
     boolean dependsOnLeader() {
         return isPathForwarded || isInTransaction();
     }
 
-    /** The subscription of the connection's path needs the leader. */
-    void pathOnLeader(ForwardedPathSubscription subscription) {
-        path = subscription;
+    /** Registers a path subscription that needs the leader. */
+    void setPathSubscription(ForwardedPathSubscription subscription) {
+        pathSubscription = subscription;
     }
 
-    /** Serves the path's subscription by a link from here on. If this node is elected, the link leads to itself. */
-    void forwardPath() {
-        if (path != null && !isPathForwarded) {
+    /**
+     * Switches the path subscription to a forwarding link. If this node is elected, the link connects to this node
+     * itself.
+     */
+    void forwardPathSubscription() {
+        if (pathSubscription != null && !isPathForwarded) {
             isPathForwarded = true;
-            path.detach();
+            pathSubscription.detach();
             connection.closePathSubscription();
-            var _ = connection.commands().forwarder();
-            connection.touch();
+            var _ = connection.pipeline().forwarder();
+            connection.scheduleIteration();
         }
     }
 
     @Nullable
     ForwardedPathSubscription forwardedPath() {
-        return isPathForwarded ? path : null;
+        return isPathForwarded ? pathSubscription : null;
     }
 
     /** Prepares the subscription that a call has opened, if any, for a failover. Returns whether another leader can resume it. */
@@ -86,13 +96,13 @@ final class ConnectionFailover {
         WebSocketConnection connection = call.connection;
         String name = call.subscriptionName();
         ConnectionSubscriptionSink sink =
-                name == null ? null : connection.session().sink(name);
+                name == null ? null : connection.subscriptionRegistry().sink(name);
         CommandSpec command = call.command();
         if (name == null || sink == null || command == null) {
             return false;
         }
-        boolean onLeader = command.has(CommandTrait.LEADER_SUBSCRIPTION);
-        if (!onLeader && call.forwardingHeader() == null && progress == null) {
+        boolean needsLeader = command.has(CommandTrait.LEADER_SUBSCRIPTION);
+        if (!needsLeader && call.forwardingHeader() == null && progress == null) {
             return false;
         }
         sink.trackCursor();
@@ -105,33 +115,34 @@ final class ConnectionFailover {
         }
         boolean resumable = (command.family() == CommandFamily.QUEUE
                         || (sink.cursor() != null && !call.payload().has("presence")))
-                && call.encoded().length <= KEPT_BYTES_MAX;
-        if (onLeader) {
-            connection.commands().failover().subscribedOnLeader(name, resumable ? Optional.of(call) : Optional.empty());
+                && call.encoded().length <= RETAINED_REQUEST_BYTES_MAX;
+        if (needsLeader) {
+            connection.pipeline().failover().subscribedOnLeader(name, resumable ? Optional.of(call) : Optional.empty());
         }
         return resumable;
     }
 
     private void subscribedOnLeader(String name, Optional<WebSocketCommandCall> request) {
-        onLeader.put(name, request);
+        leaderSubscriptions.put(name, request);
     }
 
-    void released(String name) {
-        onLeader.remove(name);
+    void onSubscriptionReleased(String name) {
+        leaderSubscriptions.remove(name);
     }
 
-    /** Whether a subscription of this node needs the leader; null names that of the path. */
+    /** Returns whether a local subscription needs the leader. A null name means the path subscription. */
     boolean needsLeader(@Nullable String name) {
-        return name == null ? path != null : onLeader.containsKey(name);
+        return name == null ? pathSubscription != null : leaderSubscriptions.containsKey(name);
     }
 
-    /** This node has stopped leading. */
+    /** Called when this node stops being the leader. Moves the subscriptions to the next leader, or interrupts them. */
     void leadershipEnded() {
-        // A follower that reloads can have transactions on a leader that stays.
-        if (survivesLeader(!connection.commands().hasLeaderLink())) {
-            forwardPath();
-            Map.copyOf(onLeader).forEach((name, request) -> {
-                ConnectionSubscriptionSink sink = connection.session().sink(name);
+        // This is also called on a follower that reloads its data, whose transactions can still be open on the
+        // unchanged leader.
+        if (survivesLeaderChange(!connection.pipeline().hasLeaderLink())) {
+            forwardPathSubscription();
+            Map.copyOf(leaderSubscriptions).forEach((name, request) -> {
+                ConnectionSubscriptionSink sink = connection.subscriptionRegistry().sink(name);
                 if (sink != null) {
                     request.ifPresentOrElse(
                             call -> resubscribe(call, SubscriptionProgress.of(sink)), () -> interrupt(name, null));
@@ -145,10 +156,10 @@ final class ConnectionFailover {
      *
      * @param handedOver whether the leader has settled all requests and discarded its transactions
      */
-    boolean survivesLeader(boolean handedOver) {
+    boolean survivesLeaderChange(boolean handedOver) {
         if (handedOver ? transactions.hasOverflowed() : isInTransaction()) {
             connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "the leader has changed during a transaction");
-        } else if (path != null && !path.survivesFailover()) {
+        } else if (pathSubscription != null && !pathSubscription.survivesFailover()) {
             closeWithLeaderLost();
         }
         transactions.abortAll();
@@ -156,23 +167,23 @@ final class ConnectionFailover {
     }
 
     /** Opens a subscription on the next leader. The client gets no second confirmation. */
-    void resubscribe(WebSocketCommandCall opening, SubscriptionProgress progress) {
-        release(Objects.requireNonNull(opening.subscriptionName()));
-        connection.loop().count(MemberLinks.Event.RESUBSCRIBED);
-        connection.commands().resubscribe(opening.resubscription(progress));
+    void resubscribe(WebSocketCommandCall subscribeCall, SubscriptionProgress progress) {
+        release(Objects.requireNonNull(subscribeCall.subscriptionName()));
+        connection.endpoint().count(MemberLinks.Event.RESUBSCRIBED);
+        connection.pipeline().resubscribe(subscribeCall.resubscription(progress));
     }
 
     /**
-     * Tells the client that a failover has ended a subscription.
+     * Notifies the client that a failover has ended a subscription.
      *
-     * @param header that of its request, if a member has forwarded it
+     * @param header the header of the subscribe request, if a member has forwarded it
      */
     void interrupt(String name, @Nullable ForwardedRequestHeader header) {
         release(name);
-        ForwardingLinkServer member = connection.commands().link();
-        if (member != null && header != null) {
-            member.send(ReplyHeader.INTERRUPTED, header.number());
-        } else if (connection.commands().acceptsLeaderLost()) {
+        ForwardingLinkServer linkServer = connection.pipeline().linkServer();
+        if (linkServer != null && header != null) {
+            linkServer.send(ReplyHeader.INTERRUPTED, header.number());
+        } else if (connection.pipeline().acceptsLeaderLost()) {
             new ConnectionSubscriptionSink(new WebSocketSubscriber(connection), name, "", 0)
                     .end(new SynapException(ErrorCode.LEADER_LOST, "the leader has changed; subscribe again"));
         } else {
@@ -181,23 +192,26 @@ final class ConnectionFailover {
     }
 
     private void release(String name) {
-        ForwardingLinkServer member = connection.commands().link();
-        if (member != null) {
-            member.suspended(name);
+        ForwardingLinkServer linkServer = connection.pipeline().linkServer();
+        if (linkServer != null) {
+            linkServer.onSubscriptionSuspended(name);
         }
-        connection.session().release(name);
+        connection.subscriptionRegistry().release(name);
     }
 
     void closeWithLeaderLost() {
         connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "the leader was lost during a request or subscription");
     }
 
-    /** A former leader stops only to reload its data. A link keeps the code on which its member repeats the requests. */
+    /**
+     * Closes the connection because the endpoint stops. A former leader stops only to reload its data, so its clients
+     * get LEADER_LOST. A forwarding link always gets GOING_AWAY, on which its member retries the requests.
+     */
     void closeAtStop() {
-        WebSocketEndpoint loop = connection.loop();
-        if (loop.hasSteppedDown()
-                && loop.servesOwnClients()
-                && connection.commands().link() == null) {
+        WebSocketEndpoint endpoint = connection.endpoint();
+        if (endpoint.hasSteppedDown()
+                && endpoint.servesOwnClients()
+                && connection.pipeline().linkServer() == null) {
             connection.close(CloseCode.of(ErrorCode.LEADER_LOST), "this member has stepped down, and reloads its data");
         } else {
             connection.close(CloseCode.GOING_AWAY, "the server stops");
@@ -209,35 +223,36 @@ final class ConnectionFailover {
     }
 
     private static boolean mayHaveEffects(WebSocketCommandCall call) {
-        return call.isNumbered() || call.waits() || ForwardedRequest.writes(call);
+        return call.isNumbered() || call.mayWait() || ForwardedRequest.writes(call);
     }
 
-    /** Handles an error that a failover has caused. Returns false if it is sent as the reply. */
-    boolean takesError(WebSocketCommandCall call, ErrorCode code) {
-        boolean isInterrupted = connection.loop().isForNextLeader(code);
-        if (isInterrupted && !connection.loop().servesOwnClients()) {
-            // The connection would end in a moment anyway. Without a reply, the client repeats the command on the next.
+    /** Handles an error that a failover has caused. Returns false if the caller must send the error as the reply. */
+    boolean handleFailoverError(WebSocketCommandCall call, ErrorCode code) {
+        boolean isInterrupted = connection.endpoint().isCausedByLeaderChange(code);
+        if (isInterrupted && !connection.endpoint().servesOwnClients()) {
+            // The connection is about to close anyway. Without a reply, the client retries the command on its next
+            // connection.
             connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
             return true;
         }
-        // The refusal of a repeat would say that the first attempt was not executed either.
+        // Refusing a retry would wrongly imply that the first attempt was not executed either.
         boolean isLost = isInterrupted
                 || code == ErrorCode.LEADER_LOST
-                || (call.isRepeat() && mayHaveEffects(call) && PendingReply.precedesDeduplication(code));
-        if (!isLost || call.isResubscription() || !connection.loop().servesOwnClients()) {
+                || (call.isFailoverRetry() && mayHaveEffects(call) && PendingReply.precedesDeduplication(code));
+        if (!isLost || call.isResubscription() || !connection.endpoint().servesOwnClients()) {
             return false;
         }
         ForwardedRequestHeader forwardingHeader = call.forwardingHeader();
         call.fail(ErrorCode.LEADER_LOST, ErrorCode.LEADER_LOST.message());
-        ForwardingLinkServer link = connection.commands().link();
+        ForwardingLinkServer link = connection.pipeline().linkServer();
         if (link != null && forwardingHeader != null) {
             if (link.survivesFailover()) {
                 link.send(ReplyHeader.LOST, forwardingHeader.number());
             }
             return link.survivesFailover();
         }
-        connection.loop().count(MemberLinks.Event.LOST);
-        if (call.dialect() == ApiDialect.SHORT || connection.commands().acceptsLeaderLost()) {
+        connection.endpoint().count(MemberLinks.Event.LOST);
+        if (call.dialect() == ApiDialect.SHORT || connection.pipeline().acceptsLeaderLost()) {
             return false;
         }
         closeWithLeaderLost();

@@ -19,39 +19,45 @@ final class ConnectionTransactions {
     /** The epoch of a request outside a transaction. */
     static final long NONE = Long.MAX_VALUE;
 
-    /** A connection with more open transactions counts as having one until it ends. */
+    /**
+     * The maximum number of tracked transactions. Above it, the connection counts as being in a transaction until it
+     * closes.
+     */
     private static final int OPEN_MAX = 64;
 
-    // The epochs in which they began, by the hash of the client_id.
+    // Both maps hold the epoch in which a WATCH or MULTI began, by the hash of its client_id.
     private final Map<UUID, Long> watching = new HashMap<>();
     private final Map<UUID, Long> queueing = new HashMap<>();
 
     private long epoch;
 
-    /** Notes a request, once and in the client's order. Returns the epoch of the transaction that it depends on. */
-    long note(CommandSpec command, JsonObjectReader payload) {
-        boolean controls = command.name().startsWith("transaction.");
-        JsonNode id = controls || (command.writes() && !queueing.isEmpty()) ? payload.find("client_id") : null;
+    /**
+     * Tracks a request; call this once for each request, in the client's order. Returns the epoch of the transaction
+     * that the request belongs to, or {@link #NONE}.
+     */
+    long track(CommandSpec command, JsonObjectReader payload) {
+        boolean isTransactionCommand = command.name().startsWith("transaction.");
+        JsonNode id = isTransactionCommand || (command.writes() && !queueing.isEmpty()) ? payload.find("client_id") : null;
         if (id == null) {
             return NONE;
         }
         UUID client = UUID.nameUUIDFromBytes(id.asText().getBytes(StandardCharsets.UTF_8));
-        long begun = queueing.getOrDefault(client, NONE);
-        if (!controls || hasOverflowed()) {
-            return begun;
+        long startEpoch = queueing.getOrDefault(client, NONE);
+        if (!isTransactionCommand || hasOverflowed()) {
+            return startEpoch;
         }
         switch (command.name()) {
             case "transaction.watch" -> watching.putIfAbsent(client, epoch);
             case "transaction.unwatch" -> watching.remove(client);
             case "transaction.multi" -> {
-                long watched = Objects.requireNonNullElse(watching.remove(client), epoch);
-                queueing.put(client, watched);
-                return watched;
+                long watchEpoch = Objects.requireNonNullElse(watching.remove(client), epoch);
+                queueing.put(client, watchEpoch);
+                return watchEpoch;
             }
             case "transaction.exec", "transaction.discard" -> {
                 watching.remove(client);
                 queueing.remove(client);
-                return begun;
+                return startEpoch;
             }
             default -> {}
         }
@@ -70,7 +76,7 @@ final class ConnectionTransactions {
         epoch++;
     }
 
-    boolean isAborted(long begun) {
-        return begun < epoch;
+    boolean isAborted(long startEpoch) {
+        return startEpoch < epoch;
     }
 }

@@ -7,31 +7,31 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of one WebSocket that have started and are answered later. Confined to its event loop. */
+/** The calls of one WebSocket that have started and get their reply later. Confined to its event loop. */
 final class DeferredCalls {
-    /** This many calls that wait for data do not count in {@code websocket.commands_max}. Clients rely on the number. */
+    /** The number of long polls that are exempt from {@code websocket.commands_max}. Clients rely on this number. */
     static final int UNCOUNTED_WAITS_MAX = 1024;
 
-    /** The heap of a usual long poll or acknowledgement is below this. */
+    /** An upper bound for the heap size of a typical long poll or acknowledgement. */
     private static final int UNCOUNTED_HEAP_BYTES_MAX = 2048;
 
-    private final Set<WebSocketCall> all = new LinkedHashSet<>();
+    private final Set<WebSocketCall> calls = new LinkedHashSet<>();
     private final Set<WebSocketCall> awaitingData = new HashSet<>();
 
     void add(WebSocketCall call) {
-        all.add(call);
+        calls.add(call);
     }
 
-    void awaitsData(WebSocketCall call) {
-        all.add(call);
+    void addAwaitingData(WebSocketCall call) {
+        calls.add(call);
         awaitingData.add(call);
     }
 
-    /** Returns true if none is left. */
+    /** Removes a call, and returns true if no deferred call is left. */
     boolean remove(WebSocketCall call) {
-        all.remove(call);
+        calls.remove(call);
         awaitingData.remove(call);
-        return all.isEmpty();
+        return calls.isEmpty();
     }
 
     int uncountedWaits() {
@@ -39,11 +39,12 @@ final class DeferredCalls {
     }
 
     /**
-     * The memory that counts for a small message behind these calls, where many can accumulate. A usual one behind long polls
-     * does not count, so that a consumer can acknowledge while the memory for requests is used up.
+     * Returns the heap bytes to count for a small message that arrives while these calls are pending, when many can
+     * accumulate. If only long polls are pending, a typical message counts as 0, so that a consumer can acknowledge
+     * even if the request memory is exhausted.
      */
     long countedBytes(long heapBytes) {
-        return all.size() == awaitingData.size() && heapBytes <= UNCOUNTED_HEAP_BYTES_MAX ? 0 : heapBytes;
+        return calls.size() == awaitingData.size() && heapBytes <= UNCOUNTED_HEAP_BYTES_MAX ? 0 : heapBytes;
     }
 
     /** Whether a call waits for data on this node. The node that executes a forwarded call checks its permissions. */
@@ -52,18 +53,20 @@ final class DeferredCalls {
     }
 
     boolean hasOtherThanLogin() {
-        return all.stream().anyMatch(each -> !ConnectionCommandDescriptors.isLogin(each.commandName()));
+        return calls.stream().anyMatch(deferred -> !ConnectionCommandDescriptors.isLogin(deferred.commandName()));
     }
 
-    boolean hasOnlyChangesOfAccounts() {
-        return !all.isEmpty() && all.stream().allMatch(WebSocketCall::changesAccounts);
+    boolean hasOnlyAccountChanges() {
+        return !calls.isEmpty() && calls.stream().allMatch(WebSocketCall::changesAccounts);
     }
 
-    /** A request with this ID that can wait, and precedes the request with that number; null if there is none. */
+    /**
+     * Finds a blocking request with this ID whose request number is below {@code beforeNumber}; null if there is none.
+     */
     @Nullable
-    WebSocketCommandCall findWaiting(String id, long before) {
-        for (WebSocketCall each : all) {
-            if (each instanceof WebSocketCommandCall call && call.number() < before && call.waits() && call.hasId(id)) {
+    WebSocketCommandCall findWaiting(String id, long beforeNumber) {
+        for (WebSocketCall deferred : calls) {
+            if (deferred instanceof WebSocketCommandCall call && call.number() < beforeNumber && call.mayWait() && call.hasId(id)) {
                 return call;
             }
         }
@@ -71,6 +74,6 @@ final class DeferredCalls {
     }
 
     void clientDisconnected() {
-        List.copyOf(all).forEach(WebSocketCall::clientDisconnected);
+        List.copyOf(calls).forEach(WebSocketCall::clientDisconnected);
     }
 }

@@ -4,20 +4,23 @@ import io.synap.server.core.dispatch.ConnectionSubscriptionSink;
 import io.synap.server.transport.http.ShardGroupConnector;
 import org.jspecify.annotations.Nullable;
 
-/** A subscription by path that needs the leader. The link to the leader opens the same path. Confined to its event loop. */
+/**
+ * A subscription that was opened by the URL path of a WebSocket and needs the leader. The forwarding link to the leader
+ * opens the same path. Tracks the progress that is needed to resume it after a failover. Confined to its event loop.
+ */
 final class ForwardedPathSubscription {
-    /** Its name on a link. No named subscription has it. */
+    /** The name of the path subscription on a forwarding link. No named subscription can have this name. */
     static final String NAME = "";
 
-    /** Its request number on a link. Those of commands start at 1. */
+    /** The request number of the path subscription on a forwarding link. Commands are numbered from 1. */
     static final long NUMBER = 0;
 
     private final ShardGroupConnector.Target target;
 
-    /** Set while this node serves it, if it can be resumed. */
-    private @Nullable ConnectionSubscriptionSink local;
+    /** The sink while this node serves the subscription and it is resumable; otherwise null. */
+    private @Nullable ConnectionSubscriptionSink localSink;
 
-    /** Null unless a leader has reported that it can be resumed. */
+    /** The position to resume from; null unless a leader has reported that the subscription is resumable. */
     private @Nullable SubscriptionProgress progress;
 
     private boolean confirmed;
@@ -26,14 +29,14 @@ final class ForwardedPathSubscription {
         this.target = target;
     }
 
-    /** The handshake that opens or resumes it. */
+    /** Returns the URI and headers of the handshake that opens or resumes the subscription. */
     ShardGroupConnector.Target target() {
         return progress == null
                 ? target
                 : new ShardGroupConnector.Target(progress.applyTo(target.uri()), target.headers());
     }
 
-    /** A leader has opened it. Returns whether that is the first one. */
+    /** Records that a leader has confirmed the subscription. Returns whether this is the first confirmation. */
     boolean confirm() {
         boolean first = !confirmed;
         confirmed = true;
@@ -41,14 +44,14 @@ final class ForwardedPathSubscription {
     }
 
     void attach(ConnectionSubscriptionSink resumable) {
-        local = resumable;
+        localSink = resumable;
     }
 
-    /** This node stops serving it. */
+    /** Saves the progress when this node stops serving the subscription. */
     void detach() {
-        if (local != null) {
-            progress = SubscriptionProgress.of(local);
-            local = null;
+        if (localSink != null) {
+            progress = SubscriptionProgress.of(localSink);
+            localSink = null;
         }
     }
 
@@ -60,6 +63,6 @@ final class ForwardedPathSubscription {
     }
 
     boolean survivesFailover() {
-        return local != null || progress != null || !confirmed;
+        return localSink != null || progress != null || !confirmed;
     }
 }

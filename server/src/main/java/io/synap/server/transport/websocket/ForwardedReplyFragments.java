@@ -4,13 +4,16 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 
-/** A large reply of another group, which is sent to the client while it arrives. Confined to its event loop. */
+/**
+ * The frames of a large reply to a forwarded request, which are sent to the client while the rest still arrives.
+ * Confined to its event loop.
+ */
 final class ForwardedReplyFragments {
 
     private final ArrayDeque<ByteBuf> frames = new ArrayDeque<>(2);
     private int opcode;
     private boolean complete;
-    private boolean cut;
+    private boolean truncated;
 
     ForwardedReplyFragments(boolean binary) {
         opcode = binary ? WebSocketFrameHeader.BINARY : WebSocketFrameHeader.TEXT;
@@ -24,13 +27,16 @@ final class ForwardedReplyFragments {
         complete = last;
     }
 
-    /** The rest will not arrive, if there is any. No other message may follow. */
-    void cut() {
-        cut = !complete;
+    /**
+     * Records that no more fragments will arrive. If the reply is incomplete, no other message may follow it on the
+     * connection.
+     */
+    void truncateIfIncomplete() {
+        truncated = !complete;
     }
 
-    boolean isCut() {
-        return cut;
+    boolean isTruncated() {
+        return truncated;
     }
 
     /** The next frame to send. There must be one. */

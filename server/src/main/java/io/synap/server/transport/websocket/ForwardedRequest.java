@@ -15,55 +15,67 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A forwarded request without a reply. Confined to its event loop. */
+/**
+ * A request that is forwarded to the leader or to another shard group, and has no reply yet. Confined to its event
+ * loop.
+ */
 final class ForwardedRequest {
-    static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.WAIT_MILLIS_MAX);
+    static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_WAIT_MILLIS_MAX);
 
-    /** So that a request which breaks its link is not sent forever. */
-    private static final int REPEATS_MAX = 3;
+    /** The retry limit, so that a request that breaks its link is not resent forever. */
+    private static final int RETRIES_MAX = 3;
 
     final WebSocketCommandCall call;
 
-    /** The one that decides where it goes, or {@link ShardGroupTopology#LEADER}. */
+    /** The shard that determines the destination, or {@link ShardGroupTopology#LEADER}. */
     int shard;
 
-    /** Bit i is shard i. None if it follows a subscription, or is for the own leader. */
+    /**
+     * The shards that the request uses; bit i is shard i. It is 0 if the request is routed by its subscription, or to
+     * this group's leader.
+     */
     long shards;
 
-    /** The name of the subscription that it is about; null for none. */
-    final @Nullable String follows;
+    /** The name of the existing subscription that the request refers to and is routed by; null for none. */
+    final @Nullable String targetSubscription;
 
-    /** Where it is; null while it waits here. */
+    /** The link on which the request is in flight; null while it waits to be sent. */
     @Nullable
     ForwardingLinkClient link;
 
-    /** When it was sent, or when it may be sent. */
+    /** The time at which the request was sent, or the earliest time at which it may be sent. */
     long sentNanos = System.nanoTime();
 
-    /** The time in another group does not count, because a request can wait for messages there. */
+    /**
+     * The deadline for finding a node that executes the request. Time in flight extends it, because a request can
+     * long-poll on the other node.
+     */
     long deadlineNanos;
 
-    ForwardedRequest(WebSocketCommandCall call, int shard, long shards, @Nullable String follows) {
+    ForwardedRequest(WebSocketCommandCall call, int shard, long shards, @Nullable String targetSubscription) {
         this.call = call;
         this.shard = shard;
         this.shards = shards;
-        this.follows = follows;
+        this.targetSubscription = targetSubscription;
         this.deadlineNanos = sentNanos + call.routingNanosLeft;
     }
 
     /** Keeps the remainder of the timeout for the case that this node reroutes the request. A long poll can meet many failovers. */
     void keepDeadline() {
         // The wait for earlier requests or for the target of a cancel has no timeout.
-        if (!call.waits() && !call.awaitsEarlier() && call.cancelTarget == 0) {
+        if (!call.mayWait() && !call.awaitsEarlierRequests() && call.cancelTarget == 0) {
             call.routingNanosLeft = deadlineNanos - System.nanoTime();
         }
     }
 
     boolean isForLeader() {
-        return shard == ShardGroupTopology.LEADER && follows == null && call.cancelTarget == 0;
+        return shard == ShardGroupTopology.LEADER && targetSubscription == null && call.cancelTarget == 0;
     }
 
-    /** Whether later commands of the connection must see its effect. They overtake a command that waits, as on a single server. */
+    /**
+     * Returns whether later commands of the connection must see the call's effect. They may overtake a blocking
+     * command, as on a standalone server.
+     */
     static boolean writes(WebSocketCommandCall call) {
         CommandSpec command = call.command();
         return command == null
@@ -72,67 +84,77 @@ final class ForwardedRequest {
                         && call.subscriptionName() == null);
     }
 
-    /** Whether a single server would answer it before it starts the next command. Extensions answer on other threads. */
+    /**
+     * Returns whether a standalone server would reply to this request before it starts the next one. Extensions reply
+     * from other threads.
+     */
     boolean isSequential() {
         CommandSpec command = call.command();
         return command == null || writes(call) || (!command.waits() && command.family() != CommandFamily.LOGS);
     }
 
-    /** Whether a later read must not overtake it. A blocking pop executes at once if there is an element. */
-    boolean precedes(CommandSpec read) {
+    /**
+     * Returns whether a later read must not overtake this request. That includes a blocking pop, which executes at once
+     * if there is an element.
+     */
+    boolean mustPrecede(CommandSpec read) {
         CommandSpec command = call.command();
         return command == null || !command.waits() || (command.writes() && command.domain() == read.domain());
     }
 
-    /** Takes it back from its link, to be sent after a pause. */
-    void takeBack(long pauseNanos) {
+    /** Detaches the request from its link, so that it is sent again after a delay. */
+    void scheduleRetry(long delayNanos) {
         long now = System.nanoTime();
         link = null;
         deadlineNanos += now - sentNanos;
-        sentNanos = now + pauseNanos;
+        sentNanos = now + delayNanos;
     }
 
     /**
-     * Those requests of a lost link that must not be repeated. A repeat must not follow a later write to its shard, which may have been
-     * committed. The next leader checks that among numbered writes.
+     * Returns the requests of a lost link that must not be retried. A retry must not run after a later write to the
+     * same shard, which may have been committed. Among writes with idempotency numbers, the next leader checks that
+     * itself.
      *
-     * @param inFlight in the client's order
+     * @param inFlight the requests in the client's order
      */
-    static List<ForwardedRequest> unrepeatable(List<ForwardedRequest> inFlight) {
+    static List<ForwardedRequest> findNonRetryable(List<ForwardedRequest> inFlight) {
         List<ForwardedRequest> lost = new ArrayList<>();
-        long written = 0;
-        long writtenWithoutNumber = 0;
-        for (ForwardedRequest each : inFlight.reversed()) {
-            long named = each.namedShards();
-            boolean numbered = each.call.isNumbered();
-            boolean overtaken = (named & (numbered ? writtenWithoutNumber : written)) != 0 && !each.call.waits();
-            boolean safe = each.isAboutSubscription()
-                    || each.isLeasedReceive()
-                    || ((numbered || each.isIdempotent()) && !overtaken);
-            if (!safe || each.call.repeats() >= REPEATS_MAX) {
-                lost.add(each);
+        long writtenShards = 0;
+        long shardsWrittenWithoutNumber = 0;
+        for (ForwardedRequest request : inFlight.reversed()) {
+            long shardMask = request.argumentShards();
+            boolean numbered = request.call.isNumbered();
+            boolean overtaken = (shardMask & (numbered ? shardsWrittenWithoutNumber : writtenShards)) != 0 && !request.call.mayWait();
+            boolean safe = request.isAboutSubscription()
+                    || request.isLeasedReceive()
+                    || ((numbered || request.isIdempotent()) && !overtaken);
+            if (!safe || request.call.failoverRetries() >= RETRIES_MAX) {
+                lost.add(request);
             }
-            if (writes(each.call)) {
-                written |= named;
-                writtenWithoutNumber |= numbered ? 0 : named;
+            if (writes(request.call)) {
+                writtenShards |= shardMask;
+                shardsWrittenWithoutNumber |= numbered ? 0 : shardMask;
             }
         }
         return lost.reversed();
     }
 
     private boolean isAboutSubscription() {
-        return follows != null || call.subscriptionName() != null;
+        return targetSubscription != null || call.subscriptionName() != null;
     }
 
-    /** Like a consumer that subscribes again: the deliveries that were lost return when their leases end. */
+    /**
+     * Returns whether the request is a blocking receive with leases. It is safe to retry, because lost deliveries are
+     * redelivered when their leases expire.
+     */
     private boolean isLeasedReceive() {
         CommandSpec command = call.command();
         JsonNode noAck = call.payload().find(DeliveryFields.NO_ACK);
         return command != null
                 && command.waits()
                 && (noAck == null || !noAck.asBoolean(true))
-                && command.takes().fields().stream()
-                        .anyMatch(each -> each.name().equals(DeliveryFields.NO_ACK.name()));
+                && command.argumentSchema().fields().stream()
+                        .anyMatch(field -> field.name().equals(DeliveryFields.NO_ACK.name()));
     }
 
     private boolean isIdempotent() {
@@ -140,8 +162,8 @@ final class ForwardedRequest {
         return command != null && command.retry() == RetrySafety.FREELY;
     }
 
-    /** All shards, unless its arguments tell them. */
-    private long namedShards() {
+    /** Returns the mask of the shards that the arguments name, or all shards if they are unknown. */
+    private long argumentShards() {
         CommandSpec command = call.command();
         if (command == null) {
             return -1L;
@@ -149,13 +171,13 @@ final class ForwardedRequest {
         if (!command.needsData()) {
             return 0;
         }
-        long named = command.names().isEmpty() ? -1L : 0;
-        for (CommandSpec.Name each : command.names()) {
-            JsonNode name = call.payload().find(each.argument());
-            named |= name != null && name.isTextual()
+        long shardMask = command.names().isEmpty() ? -1L : 0;
+        for (CommandSpec.Name nameSpec : command.names()) {
+            JsonNode name = call.payload().find(nameSpec.argument());
+            shardMask |= name != null && name.isTextual()
                     ? 1L << HashSlots.shardOf(name.textValue().getBytes(StandardCharsets.UTF_8))
                     : -1L;
         }
-        return named;
+        return shardMask;
     }
 }

@@ -7,32 +7,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * The text message that precedes each request on a {@link ForwardingLinkClient}. Immutable.
  *
- * @param number names the request in its {@link ReplyHeader}
- * @param shards those that the request is known to use; bit i is shard i
- * @param reopened shards for which all earlier requests have come back, so that requests may be executed again
- * @param waitedMillis how long ago the client has sent the request
- * @param subscription the name of the subscription that it opens; empty if it opens none
- * @param repeat whether a leader was lost with it. It is sent as a plus sign before the number, which earlier versions accept
- * @param progress where its subscription continues; null for a first request
- * @param followed the names in the request to which the client is subscribed on its member, in hexadecimal
+ * @param number identifies the request in its {@link ReplyHeader}
+ * @param shards the shards that the request is known to use; bit i is shard i
+ * @param reopenedShards the shards whose earlier requests have all been returned, so that the receiver may execute
+ *     requests for them again
+ * @param waitedMillis how long ago the client sent the request
+ * @param subscription the name of the subscription that the request opens; empty if it opens none
+ * @param retry whether an earlier attempt was in flight on a leader that was lost; encoded as a plus sign before the
+ *     number, which earlier versions accept
+ * @param progress where the subscription resumes; null for a first request
+ * @param subscribedNames the names in the request to which the client is subscribed on its member, in hexadecimal
  */
 record ForwardedRequestHeader(
         long number,
         long shards,
-        long reopened,
+        long reopenedShards,
         long waitedMillis,
         String subscription,
-        boolean repeat,
+        boolean retry,
         @Nullable SubscriptionProgress progress,
-        List<String> followed) {
-    /** For the command with which the client has logged in. It has its answer already. */
+        List<String> subscribedNames) {
+    /** The header for replaying the client's login on a link. The client already has the reply to that command. */
     static final ForwardedRequestHeader LOGIN = new ForwardedRequestHeader(0, 0, 0, 0, "", false, null, List.of());
 
-    /** The text messages in the other direction: one letter, the number of a request, and an argument or 0. */
+    /**
+     * The text messages from the executing node to the forwarding node. The wire format is the first letter of the
+     * constant's name, the request number, and an argument or 0.
+     */
     enum ReplyHeader {
-        /** The next binary message is the answer. A binary message without a header is an event. */
+        /** The next binary message is the reply. A binary message without a header is an event. */
         ANSWER,
-        /** The request was not executed, because that shard is not served there. */
+        /** The request was not executed, because the node does not serve the shard in the argument. */
         RETURNED,
         /** The request was not executed, because there was no memory to read it. */
         OVERLOADED,
@@ -46,9 +51,14 @@ record ForwardedRequestHeader(
         LOST,
         /** A failover has ended the subscription that the request has opened. */
         INTERRUPTED,
-        /** With the next binary message, that subscription reaches this {@link SubscriptionProgress}. */
+        /**
+         * With the next binary message, the request's subscription reaches the {@link SubscriptionProgress} in the
+         * argument.
+         */
         PROGRESS,
-        /** The fields of that subscription in {@code subscription.list}, as a JSON object. */
+        /**
+         * The argument has the fields of the request's subscription for {@code subscription.list}, as a JSON object.
+         */
         FIELDS,
         /** The node does not lead any more. It returns all requests that it has not executed. */
         HANDOVER;
@@ -70,7 +80,7 @@ record ForwardedRequestHeader(
                 case 'P' -> PROGRESS;
                 case 'F' -> FIELDS;
                 case 'H' -> HANDOVER;
-                default -> throw new IllegalArgumentException("an unknown mark: " + text);
+                default -> throw new IllegalArgumentException("unknown reply header: " + text);
             };
         }
 
@@ -87,18 +97,21 @@ record ForwardedRequestHeader(
         return number == LOGIN.number;
     }
 
-    /** Progress and followed names precede the other fields, each after a line break. Earlier versions are sent neither. */
+    /**
+     * Encodes the header. The progress and the subscribed names precede the other fields, each after a line break.
+     * Neither is sent to earlier versions.
+     */
     String text() {
-        String prefix = progress == null && followed.isEmpty()
+        String prefix = progress == null && subscribedNames.isEmpty()
                 ? ""
-                : "\n" + (progress == null ? "" : progress.text()) + "\n" + String.join(" ", followed) + "\n";
-        return prefix + (repeat ? "+" : "") + number + " " + shards + " " + reopened + " " + waitedMillis + " "
+                : "\n" + (progress == null ? "" : progress.text()) + "\n" + String.join(" ", subscribedNames) + "\n";
+        return prefix + (retry ? "+" : "") + number + " " + shards + " " + reopenedShards + " " + waitedMillis + " "
                 + subscription;
     }
 
     static ForwardedRequestHeader parse(byte[] text) {
-        String all = new String(text, StandardCharsets.UTF_8);
-        String[] lines = all.startsWith("\n") ? all.split("\n", 4) : new String[] {"", "", "", all};
+        String decoded = new String(text, StandardCharsets.UTF_8);
+        String[] lines = decoded.startsWith("\n") ? decoded.split("\n", 4) : new String[] {"", "", "", decoded};
         String[] parts = lines[3].split(" ", 5);
         return new ForwardedRequestHeader(
                 Long.parseLong(parts[0]),

@@ -23,16 +23,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A WebSocket that forwards one client's requests to the leader of this or another shard group.
- * Confined to the event loop of
- * that client. Requests, answers and events are binary messages that have the client's subprotocol inside, so none of
- * them is parsed here. Text messages say what they belong to, see {@link ForwardedRequestHeader}. The other end is a {@link ForwardingLinkServer}.
+ * The client side of a <em>forwarding link</em>: a WebSocket that forwards one client's requests to the leader of this
+ * or another shard group. The other side is a {@link ForwardingLinkServer}. Confined to the event loop of that client.
+ *
+ * <p>Requests, replies and events are binary messages in the client's own subprotocol, so they are passed through
+ * without parsing. Text messages carry the headers that say which request they belong to; see
+ * {@link ForwardedRequestHeader}.
  */
 final class ForwardingLinkClient {
 
     private static final Logger LOG = LoggerFactory.getLogger(ForwardingLinkClient.class);
     private static final long DRAIN_MILLIS_MAX = 5_000;
-    private static final long NO_ANSWER = -1;
+    private static final long NO_REPLY = -1;
 
     /** The shards of the requests that are in flight; bit i is shard i. */
     long busyShards;
@@ -41,90 +43,94 @@ final class ForwardingLinkClient {
     long closedShards;
 
     private final WebSocketConnection connection;
-    private final ShardGroupForwarder owner;
-    private final LeaderRouter route;
-    private final Runnable end = this::lost;
+    private final ShardGroupForwarder forwarder;
+    private final LeaderRouter router;
+    private final Runnable onLeaderLost = this::onConnectionLost;
     private Ticket ticket = Ticket.NONE;
     private @Nullable WebSocket socket;
 
-    /** The last command with which the client has logged in there. */
+    /** The last login command that was replayed on this link. */
     private byte @Nullable [] login;
 
-    /** The number of the request whose answer arrives next. */
-    private long answering = NO_ANSWER;
+    /** The number of the request whose reply arrives next. */
+    private long replyNumber = NO_REPLY;
 
-    /** The large reply that arrives, or that has arrived last. */
+    /** The current or most recent fragmented reply. */
     private @Nullable ForwardedReplyFragments fragments;
 
-    /** The mark that counts once the next binary message has arrived. */
-    private @Nullable String progress;
+    /** The PROGRESS header that takes effect when the next binary message arrives. */
+    private @Nullable String pendingProgressHeader;
 
-    /** The subscription by path whose first message is awaited. */
-    private @Nullable ForwardedPathSubscription path;
+    /** The path subscription whose confirmation has not arrived yet. */
+    private @Nullable ForwardedPathSubscription unconfirmedPathSubscription;
 
     private boolean draining;
     private boolean unflushed;
     private boolean paused;
     private boolean closed;
 
-    ForwardingLinkClient(WebSocketConnection connection, ShardGroupForwarder owner) {
+    ForwardingLinkClient(WebSocketConnection connection, ShardGroupForwarder forwarder) {
         this.connection = connection;
-        this.owner = owner;
-        this.route = connection.loop().groupSockets().route();
+        this.forwarder = forwarder;
+        this.router = connection.endpoint().groupConnector().router();
     }
 
-    /** @param subscription that which the handshake opens; null for none */
+    /**
+     * Gets a ticket for the leader, and connects to it.
+     *
+     * @param subscription the path subscription that the handshake opens; null for none
+     */
     void connect(Server leader, @Nullable ForwardedPathSubscription subscription) {
-        path = subscription;
-        route.ticket(leader, issued -> open(leader, issued, subscription), () -> unreachable(0));
+        unconfirmedPathSubscription = subscription;
+        router.acquireTicket(leader, issued -> openSocket(leader, issued, subscription), () -> onUnreachable(0));
     }
 
-    private void open(Server leader, Ticket issued, @Nullable ForwardedPathSubscription subscription) {
+    private void openSocket(Server leader, Ticket issued, @Nullable ForwardedPathSubscription subscription) {
         if (closed) {
             return;
         }
         ticket = issued;
         Mode mode = leader.group() == ShardGroupTopology.OWN ? Mode.MEMBER : Mode.GROUP;
         Future<WebSocket> opening = connection
-                .loop()
-                .groupSockets()
+                .endpoint()
+                .groupConnector()
                 .open(
                         leader,
                         ticket,
                         connection.upgrade(),
                         connection.codec().subprotocol(),
-                        connection.loop().servesOwnClients() ? mode : Mode.LEGACY,
+                        connection.endpoint().servesOwnClients() ? mode : Mode.LEGACY,
                         subscription == null ? ShardGroupConnector.Target.COMMANDS : subscription.target(),
-                        subscription != null || connection.commands().login() == null);
-        LeaderRouter.open(opening, opened -> opened(opened, leader), WebSocket::close, () -> {
-            // The handshake can still arrive, and start the consumer of its path.
+                        subscription != null || connection.pipeline().login() == null);
+        LeaderRouter.openWithTimeout(opening, opened -> connected(opened, leader), WebSocket::close, () -> {
+            // Revoke the ticket, because the handshake could still arrive late and start the consumer of its path.
             ticket.revoke();
-            unreachable(opening.cause() instanceof UpgradeRejectedException answer ? answer.getStatus() : 0);
+            onUnreachable(opening.cause() instanceof UpgradeRejectedException rejection ? rejection.getStatus() : 0);
         });
     }
 
-    private void unreachable(int status) {
+    private void onUnreachable(int status) {
         closed = true;
-        owner.unreachable(this, status);
+        forwarder.onLinkUnreachable(this, status);
     }
 
-    private void opened(WebSocket opened, Server leader) {
+    private void connected(WebSocket opened, Server leader) {
         if (closed) {
             var _ = opened.close();
             return;
         }
         socket = opened;
-        opened.frameHandler(this::received);
-        opened.exceptionHandler(broken -> {
-            LOG.debug("the connection to group {} has failed", leader.group(), broken);
-            lost();
+        opened.frameHandler(this::onFrame);
+        opened.exceptionHandler(cause -> {
+            LOG.debug("the connection to group {} has failed", leader.group(), cause);
+            onConnectionLost();
         });
-        opened.closeHandler(ended -> lost());
-        route.add(end, leader, ticket, DRAIN_MILLIS_MAX);
-        connection.touch();
+        opened.closeHandler(ended -> onConnectionLost());
+        router.addInFlight(onLeaderLost, leader, ticket, DRAIN_MILLIS_MAX);
+        connection.scheduleIteration();
     }
 
-    /** Whether it takes requests. */
+    /** Returns whether the link accepts requests. */
     boolean isOpen() {
         return socket != null && !closed && !draining;
     }
@@ -135,14 +141,16 @@ final class ForwardingLinkClient {
     }
 
     /** Whether the client has received only a part of a reply. */
-    boolean isCut() {
-        return fragments != null && fragments.isCut();
+    boolean hasTruncatedReply() {
+        return fragments != null && fragments.isTruncated();
     }
 
-    /** Repeats the client's latest login there, so that its subscriptions outlast an earlier token. */
+    /**
+     * Replays the client's latest login on the link, so that its subscriptions survive the expiry of an earlier token.
+     */
     @SuppressWarnings("ReferenceEquality") // Each login has its own array.
     void renewLogin() {
-        byte[] latest = connection.commands().login();
+        byte[] latest = connection.pipeline().login();
         if (isOpen() && latest != null && latest != login) {
             login = latest;
             send(ForwardedRequestHeader.LOGIN, latest);
@@ -171,69 +179,72 @@ final class ForwardingLinkClient {
         }
     }
 
-    private void received(WebSocketFrame frame) {
+    private void onFrame(WebSocketFrame frame) {
         if (closed) {
             return;
         }
         try {
             if (frame.isText()) {
-                marked(frame.textData());
-            } else if (isWholeAnswer(frame)
-                    && owner.dropsAnswer(answering, frame.binaryData().length())) {
-                answering = NO_ANSWER;
+                onReplyHeader(frame.textData());
+            } else if (isUnfragmentedReply(frame)
+                    && forwarder.dropReplyIfOverBudget(replyNumber, frame.binaryData().length())) {
+                replyNumber = NO_REPLY;
             } else if (frame.isBinary() || frame.isContinuation()) {
-                if (frame.isContinuation() || announce()) {
+                if (frame.isContinuation() || beginMessage()) {
                     deliver(frame);
                 }
-                if (frame.isFinal() && answering != NO_ANSWER && !closed) {
-                    owner.answered(answering);
-                    answering = NO_ANSWER;
+                if (frame.isFinal() && replyNumber != NO_REPLY && !closed) {
+                    forwarder.onReplyComplete(replyNumber);
+                    replyNumber = NO_REPLY;
                 }
             }
-        } catch (RuntimeException fault) {
-            connection.failed(fault);
+        } catch (RuntimeException e) {
+            connection.failed(e);
         }
-        connection.touch();
-        WebSocket open = socket;
-        if (open != null && !closed && !paused && mustPause()) {
+        connection.scheduleIteration();
+        WebSocket webSocket = socket;
+        if (webSocket != null && !closed && !paused && mustPause()) {
             paused = true;
-            open.pause();
+            webSocket.pause();
         }
     }
 
-    private boolean isWholeAnswer(WebSocketFrame frame) {
-        return frame.isBinary() && frame.isFinal() && answering != NO_ANSWER;
+    private boolean isUnfragmentedReply(WebSocketFrame frame) {
+        return frame.isBinary() && frame.isFinal() && replyNumber != NO_REPLY;
     }
 
-    private void marked(String text) {
+    private void onReplyHeader(String text) {
         long number = ReplyHeader.number(text);
         switch (ReplyHeader.of(text)) {
-            case ANSWER -> answering = number;
-            case RETURNED -> owner.returned(this, number, Integer.parseInt(ReplyHeader.argument(text)));
-            case OVERLOADED -> owner.fail(number, ErrorCode.OVERLOADED);
-            case ENDED -> owner.subscriptions().ended(number);
-            case DONE -> owner.answered(number);
-            case CANCELLED -> owner.cancelled(number);
-            case LOST -> owner.fail(number, ErrorCode.LEADER_LOST);
-            case INTERRUPTED -> owner.subscriptions().interrupt(number);
-            case PROGRESS -> progress = text;
-            case FIELDS -> owner.subscriptions().fields(number, ReplyHeader.argument(text));
+            case ANSWER -> replyNumber = number;
+            case RETURNED -> forwarder.onReturned(this, number, Integer.parseInt(ReplyHeader.argument(text)));
+            case OVERLOADED -> forwarder.fail(number, ErrorCode.OVERLOADED);
+            case ENDED -> forwarder.subscriptions().ended(number);
+            case DONE -> forwarder.onReplyComplete(number);
+            case CANCELLED -> forwarder.onCancelled(number);
+            case LOST -> forwarder.fail(number, ErrorCode.LEADER_LOST);
+            case INTERRUPTED -> forwarder.subscriptions().interrupt(number);
+            case PROGRESS -> pendingProgressHeader = text;
+            case FIELDS -> forwarder.subscriptions().setFields(number, ReplyHeader.argument(text));
             case HANDOVER -> draining = true;
         }
     }
 
-    /** A binary message begins. Returns false if it confirms a subscription that the client has already. */
-    private boolean announce() {
-        ForwardedPathSubscription opened = path;
-        path = null;
-        boolean isNew = opened != null ? opened.confirm() : answering == NO_ANSWER || owner.answering(answering);
-        if (progress != null) {
-            owner.subscriptions()
+    /**
+     * Called at the start of a binary message. Returns false if the message must be dropped, because it confirms a
+     * subscription that the client already has.
+     */
+    private boolean beginMessage() {
+        ForwardedPathSubscription opened = unconfirmedPathSubscription;
+        unconfirmedPathSubscription = null;
+        boolean isNew = opened != null ? opened.confirm() : replyNumber == NO_REPLY || forwarder.onReplyStart(replyNumber);
+        if (pendingProgressHeader != null) {
+            forwarder.subscriptions()
                     .progress(
-                            ReplyHeader.number(progress),
-                            SubscriptionProgress.parse(ReplyHeader.argument(progress)),
+                            ReplyHeader.number(pendingProgressHeader),
+                            SubscriptionProgress.parse(ReplyHeader.argument(pendingProgressHeader)),
                             isNew);
-            progress = null;
+            pendingProgressHeader = null;
         }
         return isNew;
     }
@@ -244,67 +255,70 @@ final class ForwardingLinkClient {
             fragments = frame.isFinal()
                     ? null
                     : new ForwardedReplyFragments(connection.codec().isBinary()
-                            || connection.commands().link() != null);
+                            || connection.pipeline().linkServer() != null);
         }
-        ForwardedReplyFragments large = fragments;
-        if (large == null) {
-            connection.output().forwarded(content);
-            if (answering != NO_ANSWER && content.length > WebSocketBufferAccounting.SPARED_BYTES) {
+        ForwardedReplyFragments largeReply = fragments;
+        if (largeReply == null) {
+            connection.output().writeForwarded(content);
+            if (replyNumber != NO_REPLY && content.length > WebSocketBufferAccounting.EXEMPT_BYTES) {
                 connection.accountLargeReply();
             }
         } else {
-            large.add(content, frame.isFinal());
+            largeReply.add(content, frame.isFinal());
             if (frame.isBinary()) {
-                connection.output().forwarded(large);
+                connection.output().writeForwarded(largeReply);
             }
         }
     }
 
-    /** The output behind a large reply cannot be sent before its end, so it must not stop that reply. */
+    /**
+     * Returns whether to stop reading because the client is slow. During a fragmented reply only its own frames count,
+     * because the output behind it cannot drain before it ends.
+     */
     private boolean mustPause() {
-        ForwardedReplyFragments large = fragments;
-        if (large != null && (large.hasFrames() || !large.isComplete())) {
-            return large.hasFrames();
+        ForwardedReplyFragments largeReply = fragments;
+        if (largeReply != null && (largeReply.hasFrames() || !largeReply.isComplete())) {
+            return largeReply.hasFrames();
         }
-        return connection.events().eventCapacity() == 0;
+        return connection.flowControl().eventCapacity() == 0;
     }
 
-    /** Reads again if the client has taken enough. */
+    /** Resumes reading if the client has consumed enough output. */
     void resume() {
-        WebSocket open = socket;
-        if (paused && open != null && !closed && !mustPause()) {
+        WebSocket webSocket = socket;
+        if (paused && webSocket != null && !closed && !mustPause()) {
             paused = false;
-            // In a separate task, because frames can arrive at once.
+            // Resume in a separate task, because buffered frames can be delivered synchronously.
             connection.executor().execute(() -> {
                 if (!paused && !closed) {
-                    open.resume();
+                    webSocket.resume();
                 }
             });
         }
     }
 
-    private void lost() {
-        WebSocket open = socket;
-        if (!closed && open != null) {
-            Short code = open.closeStatusCode();
+    private void onConnectionLost() {
+        WebSocket webSocket = socket;
+        if (!closed && webSocket != null) {
+            Short code = webSocket.closeStatusCode();
             close();
-            owner.lost(
-                    this, code == null ? CloseCode.ABNORMAL : code, Objects.requireNonNullElse(open.closeReason(), ""));
+            forwarder.onLinkLost(
+                    this, code == null ? CloseCode.ABNORMAL : code, Objects.requireNonNullElse(webSocket.closeReason(), ""));
         }
     }
 
     void close() {
-        if (!closed && owner.isUsed(this)) {
+        if (!closed && forwarder.isUsed(this)) {
             ticket.revoke();
         }
         if (socket != null && !closed) {
-            route.remove(end);
-            // Without a closing handshake, because the other group may not answer.
+            router.removeInFlight(onLeaderLost);
+            // Skip the closing handshake, because the other node may not respond.
             var _ = context().pipeline().firstContext().close();
         }
         closed = true;
         if (fragments != null) {
-            fragments.cut();
+            fragments.truncateIfIncomplete();
         }
     }
 }

@@ -14,25 +14,27 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of a {@link ForwardingLinkClient} in the group that executes its requests. Confined to its event loop.
+ * The server side of a {@link ForwardingLinkClient}, on the node that executes the forwarded requests. Confined to its
+ * event loop.
  *
- * <p>It forwards only for a member of its own group. Otherwise it returns a request that it cannot execute.
- * It then returns all later requests for the
- * same shards too, until a header reopens them. Otherwise one of them could overtake the first when the shard arrives.
+ * <p>A request that this node cannot execute is forwarded further only if it came from a member of the same shard
+ * group. Otherwise it is returned to the sender, as are all later requests for the same shards, until a header reopens
+ * those shards. This keeps a later request from overtaking the returned one when the shard migrates here.
  */
 final class ForwardingLinkServer {
 
     private final WebSocketConnection connection;
 
-    /** Those whose requests have not started. */
+    /** The received headers whose requests have not started. */
     private final ArrayDeque<ForwardedRequestHeader> headers = new ArrayDeque<>(2);
 
-    /** The numbers of the headers that have opened subscriptions, by their names. */
+    /** The number of the request that has opened each subscription, by subscription name. */
     private final Map<String, Long> subscriptions = new HashMap<>();
 
     private final ShardGroupConnector.Mode mode;
+    /** The shards whose requests are all returned; bit i is shard i. */
     private long closedShards;
-    private boolean resigned;
+    private boolean draining;
     private boolean loggingIn;
 
     ForwardingLinkServer(WebSocketConnection connection, ShardGroupConnector.Mode mode) {
@@ -44,31 +46,34 @@ final class ForwardingLinkServer {
         return mode == ShardGroupConnector.Mode.MEMBER;
     }
 
-    /** Whether the other end repeats requests and resumes subscriptions. */
+    /** Returns whether the sender retries requests and resumes subscriptions after a failover. */
     boolean survivesFailover() {
-        return mode.survivesFailover() && connection.loop().servesOwnClients();
+        return mode.survivesFailover() && connection.endpoint().servesOwnClients();
     }
 
-    boolean hasResigned() {
-        return resigned;
+    boolean isDraining() {
+        return draining;
     }
 
-    /** This node has stopped leading. The link executes nothing more, also if the transfer fails, so that requests keep their order. */
-    void resign() {
+    /**
+     * Stops executing requests, usually because this node is no longer the leader. This is final even if the leadership
+     * transfer fails, so that requests keep their order.
+     */
+    void startDraining() {
         if (!survivesFailover()) {
             connection.close(CloseCode.GOING_AWAY, "another member leads the cluster");
-        } else if (!resigned) {
+        } else if (!draining) {
             send(ReplyHeader.HANDOVER, 0);
         }
-        resigned = true;
+        draining = true;
     }
 
-    void announced(byte[] text) {
-        HookClient hooks = connection.loop().commands().hookClient();
+    void onTextMessage(byte[] text) {
+        HookClient hooks = connection.endpoint().commands().hookClient();
         if (text[0] != ShardGroupConnector.HOOK_SESSION_MARK) {
             headers.add(ForwardedRequestHeader.parse(text));
         } else if (hooks != null) {
-            connection.upgrade().hookSession(hooks, new String(text, 1, text.length - 1, StandardCharsets.US_ASCII));
+            connection.upgrade().resumeHookSession(hooks, new String(text, 1, text.length - 1, StandardCharsets.US_ASCII));
         }
     }
 
@@ -81,7 +86,7 @@ final class ForwardingLinkServer {
     @Nullable
     ForwardedRequestHeader admit() {
         ForwardedRequestHeader forwardingHeader = headers.remove();
-        closedShards &= ~forwardingHeader.reopened();
+        closedShards &= ~forwardingHeader.reopenedShards();
         if ((closedShards & forwardingHeader.shards()) != 0) {
             returnToSender(forwardingHeader, Long.numberOfTrailingZeros(closedShards & forwardingHeader.shards()));
             return null;
@@ -93,52 +98,55 @@ final class ForwardingLinkServer {
     void returnToSender(ForwardedRequestHeader forwardingHeader, int shard) {
         closedShards |= forwardingHeader.shards();
         if (shard == ShardGroupTopology.LEADER) {
-            resign();
+            startDraining();
         }
         if (forwardingHeader.isLogin()) {
-            loggedIn(null);
+            onLoginCompleted(null);
         } else {
             send(ReplyHeader.RETURNED.text(forwardingHeader.number(), Integer.toString(shard)));
         }
     }
 
-    /** The next request could not be read. The other group has read it, so only memory can be missing. */
-    void unreadable() {
+    /**
+     * Rejects the next request, which could not be parsed. The sender has parsed it successfully, so the cause can only
+     * be a lack of memory.
+     */
+    void rejectUnreadable() {
         ForwardedRequestHeader forwardingHeader = headers.remove();
         if (forwardingHeader.isLogin()) {
-            loggedIn(ErrorCode.OVERLOADED);
+            onLoginCompleted(ErrorCode.OVERLOADED);
         } else {
             send(ReplyHeader.OVERLOADED, forwardingHeader.number());
         }
     }
 
-    void loggedIn(@Nullable ErrorCode refusal) {
+    void onLoginCompleted(@Nullable ErrorCode refusal) {
         loggingIn = false;
         if (refusal == ErrorCode.OVERLOADED) {
             // All links log in at once after a failover. The other end gets its requests back, and opens another link.
-            resign();
+            startDraining();
         } else if (refusal != null) {
             connection.close(CloseCode.UNAUTHENTICATED, "the client is not authenticated");
         }
     }
 
     /**
-     * Announces the answer, which must be written next.
+     * Sends the header of a reply, which must be written next.
      *
-     * @param opened the name of the subscription that the request has opened; null for none
+     * @param openedSubscription the name of the subscription that the request has opened; null for none
      */
-    void answers(ForwardedRequestHeader forwardingHeader, @Nullable String opened) {
-        if (opened != null) {
-            subscriptions.put(opened, forwardingHeader.number());
-            describe(opened, forwardingHeader.number());
+    void announceReply(ForwardedRequestHeader forwardingHeader, @Nullable String openedSubscription) {
+        if (openedSubscription != null) {
+            subscriptions.put(openedSubscription, forwardingHeader.number());
+            sendSubscriptionFields(openedSubscription, forwardingHeader.number());
         } else if (!forwardingHeader.subscription().isEmpty()) {
             send(ReplyHeader.ENDED, forwardingHeader.number());
         }
         send(ReplyHeader.ANSWER, forwardingHeader.number());
     }
 
-    private void describe(String name, long number) {
-        SubscriptionHandle subscription = connection.session().peek(name);
+    private void sendSubscriptionFields(String name, long number) {
+        SubscriptionHandle subscription = connection.subscriptionRegistry().peek(name);
         if (subscription != null && isFromOwnGroup()) {
             JsonResultEncoder out = new JsonResultEncoder(256);
             subscription.describe(out.beginObject());
@@ -161,29 +169,29 @@ final class ForwardingLinkServer {
         progress(ForwardedPathSubscription.NAME, start);
     }
 
-    /** A subscription is opened again, which the other end does not notice. */
-    void suspended(String subscription) {
+    /** Stops tracking a subscription that is being reopened, without notifying the sender. */
+    void onSubscriptionSuspended(String subscription) {
         subscriptions.remove(subscription);
     }
 
-    void resumed(ForwardedRequestHeader forwardingHeader) {
+    void onSubscriptionResumed(ForwardedRequestHeader forwardingHeader) {
         subscriptions.put(forwardingHeader.subscription(), forwardingHeader.number());
     }
 
-    void ended(String subscription) {
+    void onSubscriptionEnded(String subscription) {
         Long number = subscriptions.remove(subscription);
         if (number != null) {
             send(ReplyHeader.ENDED, number);
         }
     }
 
-    void send(ReplyHeader mark, long number) {
-        send(mark.text(number, "0"));
+    void send(ReplyHeader header, long number) {
+        send(header.text(number, "0"));
     }
 
-    private void send(byte[] mark) {
+    private void send(byte[] header) {
         if (!connection.isClosing()) {
-            connection.output().echo(false, mark);
+            connection.output().writeRaw(false, header);
             connection.flush(0);
         }
     }

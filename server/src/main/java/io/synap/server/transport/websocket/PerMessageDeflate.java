@@ -25,21 +25,21 @@ final class PerMessageDeflate {
     private static final String CLIENT_NO_CONTEXT = "client_no_context_takeover";
     private static final String SERVER_WINDOW = "server_max_window_bits";
     private static final String CLIENT_WINDOW = "client_max_window_bits";
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
 
-    private final WebSocketCompressor deflate;
+    private final WebSocketCompressor compressor;
     private final int windowBits;
-    private final boolean clientContext;
-    private byte[] window = NOTHING;
-    /** 0 unless the server limits the client's window. */
+    private final boolean clientContextTakeover;
+    private byte[] window = EMPTY;
+    /** The size of the client's window in bits if the server limits it; otherwise 0. */
     private int clientWindowBits;
-    /** Null unless a window of the largest size is reserved there. */
-    private @Nullable ConnectionBufferBudget reserved;
+    /** The budget in which a full-size window is reserved; null if none is. */
+    private @Nullable ConnectionBufferBudget reservedBudget;
 
-    private PerMessageDeflate(WebSocketCompressor deflate, int windowBits, boolean clientContext) {
-        this.deflate = deflate;
+    private PerMessageDeflate(WebSocketCompressor compressor, int windowBits, boolean clientContextTakeover) {
+        this.compressor = compressor;
         this.windowBits = windowBits;
-        this.clientContext = clientContext;
+        this.clientContextTakeover = clientContextTakeover;
     }
 
     /**
@@ -48,10 +48,10 @@ final class PerMessageDeflate {
      * @param offers the values of {@code Sec-WebSocket-Extensions}
      */
     static @Nullable PerMessageDeflate accept(
-            List<String> offers, WebSocketCompressor deflate, ConnectionBufferBudget budget) {
+            List<String> offers, WebSocketCompressor compressor, ConnectionBufferBudget budget) {
         for (String header : offers) {
             for (String offer : header.split(",", -1)) {
-                PerMessageDeflate accepted = acceptOne(offer, deflate, budget);
+                PerMessageDeflate accepted = acceptOne(offer, compressor, budget);
                 if (accepted != null) {
                     return accepted;
                 }
@@ -61,7 +61,7 @@ final class PerMessageDeflate {
     }
 
     private static @Nullable PerMessageDeflate acceptOne(
-            String offer, WebSocketCompressor deflate, ConnectionBufferBudget budget) {
+            String offer, WebSocketCompressor compressor, ConnectionBufferBudget budget) {
         String[] parts = offer.split(";", -1);
         if (!parts[0].strip().equalsIgnoreCase(NAME)) {
             return null;
@@ -75,13 +75,13 @@ final class PerMessageDeflate {
             String name = (equals < 0 ? parts[i] : parts[i].substring(0, equals)).strip();
             String value =
                     equals < 0 ? "" : unquoted(parts[i].substring(equals + 1).strip());
-            boolean good = switch (name) {
+            boolean valid = switch (name) {
                 case SERVER_NO_CONTEXT, CLIENT_NO_CONTEXT -> equals < 0;
-                case SERVER_WINDOW -> isWindow(value);
-                case CLIENT_WINDOW -> equals < 0 || isWindow(value);
+                case SERVER_WINDOW -> isValidWindowBits(value);
+                case CLIENT_WINDOW -> equals < 0 || isValidWindowBits(value);
                 default -> false;
             };
-            if (!good || !seen.add(name)) {
+            if (!valid || !seen.add(name)) {
                 return null;
             }
             if (name.equals(SERVER_WINDOW)) {
@@ -91,26 +91,30 @@ final class PerMessageDeflate {
             }
             context &= !name.equals(CLIENT_NO_CONTEXT);
         }
-        PerMessageDeflate accepted = new PerMessageDeflate(deflate, bits, context);
+        PerMessageDeflate accepted = new PerMessageDeflate(compressor, bits, context);
         return !context || accepted.chooseWindow(budget, clientBits) ? accepted : null;
     }
 
-    /** @param offeredBits 0 if the client cannot limit its window */
+    /**
+     * Reserves a full-size window, or else selects a small one. Returns false if neither is possible.
+     *
+     * @param offeredBits 0 if the client cannot limit its window
+     */
     private boolean chooseWindow(ConnectionBufferBudget budget, int offeredBits) {
         if (budget.reserveForIdle(WINDOW_BYTES)) {
-            reserved = budget;
+            reservedBudget = budget;
             return true;
         }
         clientWindowBits = Math.min(offeredBits, SMALL_WINDOW_BITS);
         return offeredBits != 0;
     }
 
-    /** No further message of the client is decompressed. Further calls do nothing. */
+    /** Releases the window once no further message of the client will be decompressed. Idempotent. */
     void releaseWindow() {
-        window = NOTHING;
-        if (reserved != null) {
-            reserved.releaseForIdle(WINDOW_BYTES);
-            reserved = null;
+        window = EMPTY;
+        if (reservedBudget != null) {
+            reservedBudget.releaseForIdle(WINDOW_BYTES);
+            reservedBudget = null;
         }
     }
 
@@ -119,7 +123,7 @@ final class PerMessageDeflate {
         return quoted ? value.substring(1, value.length() - 1) : value;
     }
 
-    private static boolean isWindow(String value) {
+    private static boolean isValidWindowBits(String value) {
         if (value.isEmpty() || value.length() > 2 || value.startsWith("0")) {
             return false;
         }
@@ -133,28 +137,28 @@ final class PerMessageDeflate {
     }
 
     /** The value of {@code Sec-WebSocket-Extensions} in the response. */
-    String answer() {
-        StringBuilder answer = new StringBuilder(NAME + "; " + SERVER_NO_CONTEXT);
+    String responseHeader() {
+        StringBuilder responseHeader = new StringBuilder(NAME + "; " + SERVER_NO_CONTEXT);
         if (windowBits < WINDOW_BITS_MAX) {
-            answer.append("; " + SERVER_WINDOW + "=").append(windowBits);
+            responseHeader.append("; " + SERVER_WINDOW + "=").append(windowBits);
         }
         if (clientWindowBits != 0) {
-            answer.append("; " + CLIENT_WINDOW + "=").append(clientWindowBits);
+            responseHeader.append("; " + CLIENT_WINDOW + "=").append(clientWindowBits);
         }
-        if (!clientContext) {
-            answer.append("; " + CLIENT_NO_CONTEXT);
+        if (!clientContextTakeover) {
+            responseHeader.append("; " + CLIENT_NO_CONTEXT);
         }
-        return answer.toString();
+        return responseHeader.toString();
     }
 
-    /** The size of the text that the client's next message may refer to. */
+    /** Returns the size of the sliding window, which the client's next message may refer to. */
     int heldBytes() {
         return window.length;
     }
 
     byte[] inflate(byte[] message, int bytesMax) {
-        byte[] expanded = deflate.inflate(message, window, bytesMax);
-        if (clientContext) {
+        byte[] expanded = compressor.inflate(message, window, bytesMax);
+        if (clientContextTakeover) {
             window = slide(
                     window, expanded, expanded.length, clientWindowBits == 0 ? WINDOW_BYTES : 1 << SMALL_WINDOW_BITS);
         }
@@ -162,7 +166,7 @@ final class PerMessageDeflate {
     }
 
     void deflate(byte[] message, int from, int length, ByteBuf target) {
-        deflate.deflate(message, from, length, windowBits, target);
+        compressor.deflate(message, from, length, windowBits, target);
     }
 
     /** The last 32 KiB of a window and the text that follows it. */
@@ -178,9 +182,9 @@ final class PerMessageDeflate {
             return Arrays.copyOfRange(next, length - bytesMax, length);
         }
         int kept = Math.min(window.length, bytesMax - length);
-        byte[] slid = new byte[kept + length];
-        System.arraycopy(window, window.length - kept, slid, 0, kept);
-        System.arraycopy(next, 0, slid, kept, length);
-        return slid;
+        byte[] newWindow = new byte[kept + length];
+        System.arraycopy(window, window.length - kept, newWindow, 0, kept);
+        System.arraycopy(next, 0, newWindow, kept, length);
+        return newWindow;
     }
 }

@@ -14,7 +14,7 @@ final class PublishedError extends SubscriptionEvent {
     }
 
     @Override
-    protected void members(ResultEncoder out) {
+    protected void writeFields(ResultEncoder out) {
         out.name("error")
                 .text(String.valueOf(reason.getMessage()))
                 .name("code")

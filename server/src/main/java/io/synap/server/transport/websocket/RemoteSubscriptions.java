@@ -12,46 +12,52 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The subscriptions of one connection that other nodes serve, or are asked for. Confined to its event loop. */
+/**
+ * The subscriptions of one connection that other nodes serve, including those whose subscribe request is still in
+ * flight. Confined to its event loop.
+ */
 final class RemoteSubscriptions {
-    /** Keeps the name of a subscription, and what is needed to resume it. */
+    /**
+     * Stands in for a remote subscription in the local session. It reserves the name, and holds what is needed to
+     * resume the subscription.
+     */
     final class Placeholder implements SubscriptionHandle {
         private final String name;
         private final int shard;
         private final @Nullable ForwardedRequestHeader header;
 
-        /** Null once it is open, if it cannot be resumed. */
-        private @Nullable WebSocketCommandCall opening;
+        /** The subscribe request; null once the subscription is open, if it cannot be resumed. */
+        private @Nullable WebSocketCommandCall subscribeCall;
 
         private @Nullable SubscriptionProgress progress;
 
-        /** How the own leader has described it; null until then. */
+        /** The JSON description of the subscription from this group's leader; null until it arrives. */
         private @Nullable String fields;
 
-        /** Null until it is open. */
+        /** The link that serves the subscription; null until it is open. */
         @Nullable
         ForwardingLinkClient link;
 
-        private Placeholder(String name, int shard, WebSocketCommandCall opening) {
+        private Placeholder(String name, int shard, WebSocketCommandCall subscribeCall) {
             this.name = name;
             this.shard = shard;
-            this.opening = opening;
-            this.header = opening.forwardingHeader();
+            this.subscribeCall = subscribeCall;
+            this.header = subscribeCall.forwardingHeader();
         }
 
         @Override
-        public void ensureHere() {
-            asked = name;
+        public void ensureLocal() {
+            referencedName = name;
             throw ShardNotServedException.moving(shard);
         }
 
         @Override
         public void describe(ResultEncoder out) {
             if (fields == null) {
-                ShardGroupTopology groups =
-                        connection.loop().commands().access().groups();
+                ShardGroupTopology topology =
+                        connection.endpoint().commands().access().groups();
                 out.name("served_by_group")
-                        .number(shard == ShardGroupTopology.LEADER ? groups.self() : groups.owner(shard));
+                        .number(shard == ShardGroupTopology.LEADER ? topology.ownGroup() : topology.owner(shard));
             } else {
                 ObjectNode described = (ObjectNode) BoundedJsonParser.read(fields.getBytes(StandardCharsets.UTF_8));
                 described.remove("credit");
@@ -60,8 +66,8 @@ final class RemoteSubscriptions {
                 }
                 described
                         .properties()
-                        .forEach(each -> out.name(each.getKey())
-                                .verbatim(each.getValue().toString().getBytes(StandardCharsets.UTF_8)));
+                        .forEach(field -> out.name(field.getKey())
+                                .verbatim(field.getValue().toString().getBytes(StandardCharsets.UTF_8)));
             }
             if (progress != null && progress.credit() >= 0) {
                 out.name("credit").number(progress.credit());
@@ -75,112 +81,118 @@ final class RemoteSubscriptions {
 
         @Override
         public void close() {
-            // It ends there with its link.
+            // The subscription ends on the other node when its link closes.
         }
     }
 
     private final WebSocketConnection connection;
 
-    /** By the numbers of the requests that open them. */
-    private final Map<Long, Placeholder> all = new HashMap<>();
+    /** The subscriptions by the number of the request that opens them. */
+    private final Map<Long, Placeholder> placeholders = new HashMap<>();
 
-    /** The subscription that the present command has asked for. */
-    private @Nullable String asked;
+    /** The name of the remote subscription that the current command has referred to. */
+    private @Nullable String referencedName;
 
     RemoteSubscriptions(WebSocketConnection connection) {
         this.connection = connection;
     }
 
-    /** The name of the subscription that the present command is about; null for none. */
+    /**
+     * Returns and clears the name of the remote subscription that the current command has referred to; null for none.
+     */
     @Nullable
-    String takeAsked() {
-        String name = asked;
-        asked = null;
+    String takeReferencedName() {
+        String name = referencedName;
+        referencedName = null;
         return name;
     }
 
-    /** Keeps the name of the subscription that a request opens, if any. */
+    /** Reserves the name of the subscription that a request opens, if any. */
     void reserve(WebSocketCommandCall call, int shard) {
         String name = call.subscriptionName();
         if (name != null) {
             Placeholder placeholder = new Placeholder(name, shard, call);
-            all.put(call.number(), placeholder);
-            connection.session().reserve(name, call.commandName(), placeholder);
+            placeholders.put(call.number(), placeholder);
+            connection.subscriptionRegistry().reserve(name, call.commandName(), placeholder);
         }
     }
 
     boolean has(long number) {
-        return all.containsKey(number);
+        return placeholders.containsKey(number);
     }
 
     boolean isAnyOn(ForwardingLinkClient link) {
-        return all.values().stream().anyMatch(each -> each.link == link);
+        return placeholders.values().stream().anyMatch(placeholder -> placeholder.link == link);
     }
 
     void opened(ForwardedRequest request) {
-        Placeholder opened = all.get(request.call.number());
+        Placeholder opened = placeholders.get(request.call.number());
         if (opened != null) {
             opened.link = request.link;
-            opened.opening = opened.progress == null ? null : request.call;
+            opened.subscribeCall = opened.progress == null ? null : request.call;
         }
     }
 
-    void fields(long number, String json) {
-        Placeholder subscription = all.get(number);
+    void setFields(long number, String json) {
+        Placeholder subscription = placeholders.get(number);
         if (subscription != null) {
             subscription.fields = json;
         }
     }
 
-    /** @param relays whether a message to the client follows */
-    void progress(long number, SubscriptionProgress progress, boolean relays) {
-        ConnectionFailover failover = connection.commands().failover();
+    /**
+     * Records the progress that the other node has reported for a subscription.
+     *
+     * @param messageFollows whether a message is relayed to the client next
+     */
+    void progress(long number, SubscriptionProgress progress, boolean messageFollows) {
+        ConnectionFailover failover = connection.pipeline().failover();
         ForwardedPathSubscription path = number == ForwardedPathSubscription.NUMBER ? failover.forwardedPath() : null;
-        if (path != null && path.advance(progress) && !relays) {
+        if (path != null && path.advance(progress) && !messageFollows) {
             // The next leader does not have the events after the cursor any more.
             failover.closeWithLeaderLost();
         }
-        Placeholder subscription = all.get(number);
-        ForwardingLinkServer member = connection.commands().link();
+        Placeholder subscription = placeholders.get(number);
+        ForwardingLinkServer linkServer = connection.pipeline().linkServer();
         if (subscription != null) {
             subscription.progress = progress;
-            if (member != null && relays) {
-                member.progress(subscription.name, progress);
+            if (linkServer != null && messageFollows) {
+                linkServer.progress(subscription.name, progress);
             }
         }
     }
 
     /** Releases the name of the subscription that a request has opened, if any. */
     void ended(long number) {
-        Placeholder ended = all.remove(number);
+        Placeholder ended = placeholders.remove(number);
         if (ended != null) {
-            connection.session().release(ended.name);
+            connection.subscriptionRegistry().release(ended.name);
         }
     }
 
     /** Ends a subscription that cannot be resumed. */
     void interrupt(long number) {
-        Placeholder ended = all.remove(number);
+        Placeholder ended = placeholders.remove(number);
         if (ended != null) {
-            connection.commands().failover().interrupt(ended.name, ended.header);
+            connection.pipeline().failover().interrupt(ended.name, ended.header);
         }
     }
 
-    /** Opens the subscriptions of a lost link again, as far as that loses nothing. */
-    void lost(ForwardingLinkClient link) {
-        new TreeMap<>(all).forEach((number, each) -> {
-            if (each.link != link || connection.isClosing()) {
+    /** Reopens the subscriptions of a lost link that can resume without loss, and interrupts the others. */
+    void onLinkLost(ForwardingLinkClient link) {
+        new TreeMap<>(placeholders).forEach((number, placeholder) -> {
+            if (placeholder.link != link || connection.isClosing()) {
                 return;
             }
-            if (each.opening == null || each.progress == null) {
+            if (placeholder.subscribeCall == null || placeholder.progress == null) {
                 interrupt(number);
             } else {
-                connection.commands().failover().resubscribe(each.opening, each.progress);
+                connection.pipeline().failover().resubscribe(placeholder.subscribeCall, placeholder.progress);
             }
         });
     }
 
     void clear() {
-        all.clear();
+        placeholders.clear();
     }
 }

@@ -5,22 +5,22 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The counted memory of one WebSocket's running commands. A waiting command keeps its message after the client has left, so it counts
- * until its wait ends, or the server stops. Confined to its event loop.
+ * The heap reservations of one WebSocket's running commands. A waiting command retains its message after the client has
+ * disconnected, so its memory stays reserved until the wait ends or the server stops. Confined to its event loop.
  */
 final class RunningCommandMemory {
     private final WebSocketConnection connection;
     private final IdentityHashMap<WebSocketCall, WebSocketHeapReservation> reservations = new IdentityHashMap<>();
 
     /** The number of incomplete stages that refer to a counted command. */
-    private int stages;
+    private int pendingStages;
 
     RunningCommandMemory(WebSocketConnection connection) {
         this.connection = connection;
     }
 
-    void put(WebSocketCall call, WebSocketHeapReservation taken) {
-        reservations.put(call, taken);
+    void put(WebSocketCall call, WebSocketHeapReservation reservation) {
+        reservations.put(call, reservation);
     }
 
     @Nullable
@@ -28,25 +28,25 @@ final class RunningCommandMemory {
         return reservations.remove(call);
     }
 
-    void countUntil(WebSocketCall call, CompletionStage<?> stage) {
+    void reserveUntil(WebSocketCall call, CompletionStage<?> stage) {
         if (reservations.containsKey(call)) {
-            stages++;
+            pendingStages++;
             var _ = stage.whenCompleteAsync((_, _) -> stageDone(), connection.executor());
         }
     }
 
     private void stageDone() {
-        stages--;
+        pendingStages--;
         releaseIfUnused();
     }
 
-    /** Does nothing while the client is connected. */
+    /** Releases all reservations if the connection is closing and no command waits any more. */
     void releaseIfUnused() {
         if (!connection.isClosing()) {
             return;
         }
-        boolean waits = stages > 0 || connection.commands().isHeld();
-        if (!connection.loop().retain(this, waits)) {
+        boolean waits = pendingStages > 0 || connection.pipeline().isHeld();
+        if (!connection.endpoint().retain(this, waits)) {
             reservations.values().forEach(WebSocketHeapReservation::release);
         }
     }

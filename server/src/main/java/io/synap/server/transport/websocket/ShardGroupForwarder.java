@@ -18,59 +18,73 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the requests and subscriptions of one connection to the own leader, or to the shard groups that serve them.
- * Confined to its event loop.
+ * Forwards the requests and subscriptions of one WebSocket to this group's leader, or to the shard groups that serve
+ * them. It has at most one {@link ForwardingLinkClient} for each group. Confined to its event loop.
  *
- * <p>Only this end decides where a request goes, so requests cannot loop. Requests for a shard keep their order,
- * because they are in flight to one group at a time: the next one goes elsewhere, or is executed here, only when the
- * earlier ones are answered or have come back. Each request counts as a running command of the connection, which limits
- * their number and their memory. A cancel follows its target.
+ * <p>A request is either queued here or in flight on a link. {@link #processRequests} visits the queued requests in the
+ * client's order, and sends each one, executes it locally, or leaves it queued. The other node replies, or returns the
+ * request unexecuted, which queues it again. Only this side decides where a request goes, so requests cannot loop. A
+ * cancel goes where its target went.
  *
- * <p>A follower does not know the shards of a request. It sends all to its leader in the client's order, and the leader forwards
- * them to other groups. The next link to a group opens only when the requests of the last one are settled.
+ * <p>Requests for a shard keep their order, because they are in flight to one group at a time. The next one goes
+ * elsewhere, or is executed locally, only when the earlier ones have been replied to or returned. Each request counts
+ * as a running command of the connection, which limits their number and memory.
+ *
+ * <p>A follower does not know the shards of a request. It sends all requests to its leader in the client's order, and
+ * the leader forwards them to other groups.
+ *
+ * <p>When a link is lost, the requests that are safe to retry are queued again, and the others fail with LEADER_LOST.
+ * The next link to a group opens only after the requests of the previous one are settled. A request that finds no node
+ * before its deadline fails; if it needed this group's leader, the connection is closed.
  */
 final class ShardGroupForwarder {
 
-    private static final int OWN = ShardGroupTopology.OWN;
+    private static final int OWN_GROUP = ShardGroupTopology.OWN;
     private static final int UNAUTHORIZED = 401;
     private static final int SERVER_ERROR = 500;
     private static final long IDLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LOOK_MILLIS);
+    private static final long LEADER_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(LeaderTracker.LEADER_POLL_MILLIS);
 
-    /** The ordering constraints of the unanswered requests before the present one. */
+    /** The ordering constraints that the pending earlier requests impose on the current request. */
     private static final class Predecessors {
-        /** The shards of those that wait here. */
-        long heldShards;
+        /** The shards of the earlier requests that are still queued here. */
+        long queuedShards;
 
-        boolean forLeader;
-        boolean sequential;
+        boolean anyForLeader;
+        boolean anySequential;
 
-        /** Whether one would be overtaken by a request to the own leader. */
-        boolean elsewhere;
+        /** Whether a request to this group's leader would overtake one of the earlier requests. */
+        boolean blocksLeaderLink;
     }
 
     private final WebSocketConnection connection;
-    private final ShardGroupTopology groups;
+    private final ShardGroupTopology topology;
 
-    /** By {@link WebSocketCommandCall#number}, which is the client's order. */
+    /** The pending requests by their request number, which is the client's order. */
     private final TreeMap<Long, ForwardedRequest> requests = new TreeMap<>();
 
     private final RemoteSubscriptions subscriptions;
 
     private final Map<Integer, ForwardingLinkClient> links = new HashMap<>();
 
-    /** Groups for which a request has waited without success. Further ones fail at once, so that they do not hold up the connection. */
-    private final Set<Integer> leaderless = new HashSet<>();
+    /**
+     * The groups for which a request has timed out waiting for a leader. Further requests to them fail at once, so that
+     * they do not stall the connection.
+     */
+    private final Set<Integer> leaderlessGroups = new HashSet<>();
 
-    /** A request that may end a subscription, or that runs here after earlier ones. Commands wait for it. */
-    private @Nullable ForwardedRequest closing;
+    /**
+     * The request that all later commands wait for: one that may end a subscription, or that runs locally after the
+     * earlier requests.
+     */
+    private @Nullable ForwardedRequest barrierRequest;
 
     private boolean retryScheduled;
-    private long usedNanos = System.nanoTime();
+    private long lastUsedNanos = System.nanoTime();
 
     ShardGroupForwarder(WebSocketConnection connection) {
         this.connection = connection;
-        this.groups = connection.loop().commands().access().groups();
+        this.topology = connection.endpoint().commands().access().groups();
         this.subscriptions = new RemoteSubscriptions(connection);
     }
 
@@ -78,10 +92,10 @@ final class ShardGroupForwarder {
         return subscriptions;
     }
 
-    /** Whether such a request before this one has no answer yet. */
-    boolean hasBefore(long number, Predicate<ForwardedRequest> which) {
-        for (ForwardedRequest each : requests.headMap(number).values()) {
-            if (which.test(each)) {
+    /** Returns whether a pending request with a lower number matches the filter. */
+    boolean hasRequestBefore(long number, Predicate<ForwardedRequest> filter) {
+        for (ForwardedRequest pending : requests.headMap(number).values()) {
+            if (filter.test(pending)) {
                 return true;
             }
         }
@@ -89,32 +103,34 @@ final class ShardGroupForwarder {
     }
 
     boolean hasLeaderLink() {
-        return links.containsKey(OWN);
+        return links.containsKey(OWN_GROUP);
     }
 
     boolean isBlocked() {
-        return closing != null;
+        return barrierRequest != null;
     }
 
-    /** The shards that a request must not use here, because earlier ones for them have no answer yet. */
+    /**
+     * Returns the shards that a request must not access locally, because earlier requests for them are still pending.
+     */
     long shardsBefore(long number) {
         long shards = 0;
-        for (ForwardedRequest each : requests.headMap(number).values()) {
-            shards |= each.shards;
+        for (ForwardedRequest pending : requests.headMap(number).values()) {
+            shards |= pending.shards;
         }
         return shards;
     }
 
-    /** Takes a request. The next turn sends it. */
+    /** Queues a request. The next call of {@link #processRequests} sends it. */
     void add(WebSocketCommandCall call, int shard, long shards) {
-        String follows = subscriptions.takeAsked();
-        ForwardedRequest request = new ForwardedRequest(call, shard, follows == null ? shards : 0, follows);
+        String targetSubscription = subscriptions.takeReferencedName();
+        ForwardedRequest request = new ForwardedRequest(call, shard, targetSubscription == null ? shards : 0, targetSubscription);
         requests.put(call.number(), request);
-        if (call.awaitsEarlier() || (follows != null && !call.isFlowControl())) {
-            closing = request;
+        if (call.awaitsEarlierRequests() || (targetSubscription != null && !call.isFlowControl())) {
+            barrierRequest = request;
         }
         subscriptions.reserve(call, shard);
-        connection.touch();
+        connection.scheduleIteration();
     }
 
     /**
@@ -136,157 +152,157 @@ final class ShardGroupForwarder {
     }
 
     /** Sends or executes the waiting requests as far as their order allows. */
-    void turn() {
+    void processRequests() {
         updateLinks();
         for (ForwardingLinkClient link : links.values()) {
             link.renewLogin();
             link.busyShards = 0;
         }
-        for (ForwardedRequest each : requests.values()) {
-            if (each.link != null) {
-                each.link.busyShards |= each.shards;
+        for (ForwardedRequest pending : requests.values()) {
+            if (pending.link != null) {
+                pending.link.busyShards |= pending.shards;
             }
         }
         long now = System.nanoTime();
-        Predecessors before = new Predecessors();
-        for (ForwardedRequest each : List.copyOf(requests.values())) {
-            if (each.link == null && !connection.isClosing()) {
-                advance(each, before, now);
+        Predecessors predecessors = new Predecessors();
+        for (ForwardedRequest pending : List.copyOf(requests.values())) {
+            if (pending.link == null && !connection.isClosing()) {
+                advance(pending, predecessors, now);
             }
-            // If it was executed here, it can have been added again.
-            ForwardedRequest left = requests.get(each.call.number());
-            if (left != null) {
-                note(left, before);
+            // A request that was executed locally may have been queued again.
+            ForwardedRequest stillPending = requests.get(pending.call.number());
+            if (stillPending != null) {
+                addPredecessor(stillPending, predecessors);
             }
         }
         List.copyOf(links.values()).forEach(ForwardingLinkClient::flush);
     }
 
-    /** Ends the links that former leaders have drained, and opens that of a subscription by path. */
+    /** Closes the links that former leaders have drained, and opens the link for a path subscription. */
     private void updateLinks() {
         for (ForwardingLinkClient link : List.copyOf(links.values())) {
-            if (link.isDraining() && !hasBefore(Long.MAX_VALUE, each -> each.link == link)) {
+            if (link.isDraining() && !hasRequestBefore(Long.MAX_VALUE, pending -> pending.link == link)) {
                 link.close();
-                lost(link, CloseCode.GOING_AWAY, "");
+                onLinkLost(link, CloseCode.GOING_AWAY, "");
             }
         }
-        if (failover().forwardedPath() != null && !connection.isClosing() && link(OWN) == null) {
+        if (failover().forwardedPath() != null && !connection.isClosing() && getOrOpenLink(OWN_GROUP) == null) {
             scheduleRetry();
         }
     }
 
     private ConnectionFailover failover() {
-        return connection.commands().failover();
+        return connection.pipeline().failover();
     }
 
-    private void note(ForwardedRequest request, Predecessors before) {
-        before.forLeader |= request.isForLeader();
-        before.sequential |= request.isSequential();
+    private void addPredecessor(ForwardedRequest request, Predecessors predecessors) {
+        predecessors.anyForLeader |= request.isForLeader();
+        predecessors.anySequential |= request.isSequential();
         if (request.link == null) {
-            before.heldShards |= request.shards;
-            before.elsewhere |= request.follows == null;
+            predecessors.queuedShards |= request.shards;
+            predecessors.blocksLeaderLink |= request.targetSubscription == null;
             scheduleRetry();
         } else {
-            before.elsewhere |= request.link != links.get(OWN) && !request.call.waits();
+            predecessors.blocksLeaderLink |= request.link != links.get(OWN_GROUP) && !request.call.mayWait();
         }
     }
 
-    private void advance(ForwardedRequest request, Predecessors before, long now) {
-        if (connection.loop().isFollower()) {
+    private void advance(ForwardedRequest request, Predecessors predecessors, long now) {
+        if (connection.endpoint().isFollower()) {
             request.shard = ShardGroupTopology.LEADER;
             request.shards = 0;
         }
-        boolean hasLeft = connection.isClosed() || connection.closing().isLingering();
-        if (hasLeft && (request.call.waits() || request.call.subscriptionName() != null)) {
-            // Nobody would take its deliveries.
+        boolean clientDisconnected = connection.isClosed() || connection.closingHandshake().isLingering();
+        if (clientDisconnected && (request.call.mayWait() || request.call.subscriptionName() != null)) {
+            // The client has disconnected, so nobody would receive the deliveries.
             subscriptions.ended(request.call.number());
             remove(request.call.number()).call.abandon();
         } else if (request.call.cancelTarget != 0) {
-            followTarget(request, now);
-        } else if (request.call.awaitsEarlier()) {
-            if (connection.loop().isFollower() ? !before.sequential : !before.forLeader) {
-                executeHere(request);
+            routeCancel(request, now);
+        } else if (request.call.awaitsEarlierRequests()) {
+            if (connection.endpoint().isFollower() ? !predecessors.anySequential : !predecessors.anyForLeader) {
+                executeLocally(request);
             }
         } else if (now - request.deadlineNanos > 0) {
-            giveUp(request);
+            failAtDeadline(request);
         } else if (request.isForLeader()) {
-            startOnLeader(request, before, now);
-        } else if ((request.shards & before.heldShards) == 0 && now - request.sentNanos >= 0) {
+            startOnLeader(request, predecessors, now);
+        } else if ((request.shards & predecessors.queuedShards) == 0 && now - request.sentNanos >= 0) {
             start(request, now);
         }
     }
 
-    private void followTarget(ForwardedRequest cancel, long now) {
+    private void routeCancel(ForwardedRequest cancel, long now) {
         ForwardedRequest target = requests.get(cancel.call.cancelTarget);
         if (target == null || target.link == null) {
-            executeHere(cancel);
+            executeLocally(cancel);
         } else {
             send(cancel, target.link, now);
         }
     }
 
-    private void startOnLeader(ForwardedRequest request, Predecessors before, long now) {
+    private void startOnLeader(ForwardedRequest request, Predecessors predecessors, long now) {
         boolean isRemote =
-                connection.commands().link() == null && (connection.loop().isFollower() || request.call.isForPath());
+                connection.pipeline().linkServer() == null && (connection.endpoint().isFollower() || request.call.isForPathSubscription());
         if (isRemote && !request.call.isInAbortedTransaction()) {
-            ForwardingLinkClient link = now - request.sentNanos < 0 ? links.get(OWN) : link(OWN);
-            if (link != null && link.isOpen() && !before.elsewhere) {
+            ForwardingLinkClient link = now - request.sentNanos < 0 ? links.get(OWN_GROUP) : getOrOpenLink(OWN_GROUP);
+            if (link != null && link.isOpen() && !predecessors.blocksLeaderLink) {
                 send(request, link, now);
             }
-        } else if (!before.forLeader) {
-            executeHere(request);
+        } else if (!predecessors.anyForLeader) {
+            executeLocally(request);
         }
     }
 
     private void start(ForwardedRequest request, long now) {
-        if (request.follows != null) {
-            if (!(connection.session().peek(request.follows) instanceof RemoteSubscriptions.Placeholder away)) {
-                executeHere(request);
-            } else if (away.link != null && away.link.isOpen()) {
-                send(request, away.link, now);
+        if (request.targetSubscription != null) {
+            if (!(connection.subscriptionRegistry().peek(request.targetSubscription) instanceof RemoteSubscriptions.Placeholder placeholder)) {
+                executeLocally(request);
+            } else if (placeholder.link != null && placeholder.link.isOpen()) {
+                send(request, placeholder.link, now);
             }
             return;
         }
-        int group = groups.server(request.shard);
-        if (group == groups.self()) {
-            executeHere(request);
+        int group = topology.servingGroup(request.shard);
+        if (group == topology.ownGroup()) {
+            executeLocally(request);
         } else if (group != 0) {
-            ForwardingLinkClient link = link(group);
+            ForwardingLinkClient link = getOrOpenLink(group);
             if (link != null && link.isOpen()) {
-                leaderless.remove(group);
+                leaderlessGroups.remove(group);
                 send(request, link, now);
-            } else if (link == null && leaderless.contains(group)) {
+            } else if (link == null && leaderlessGroups.contains(group)) {
                 fail(request.call.number(), ErrorCode.NO_LEADER);
             } else {
-                groups.suspect(group);
+                topology.suspect(group);
             }
         }
     }
 
-    /** Null if the group has no leader. */
-    private @Nullable ForwardingLinkClient link(int group) {
+    /** Returns the link to a group, and starts to connect if there is none. Returns null if the group has no leader. */
+    private @Nullable ForwardingLinkClient getOrOpenLink(int group) {
         ForwardingLinkClient link = links.get(group);
         Server leader = link == null ? leader(group) : null;
         if (leader != null && leader.ports().http() != 0) {
             link = new ForwardingLinkClient(connection, this);
             links.put(group, link);
-            link.connect(leader, group == OWN ? failover().forwardedPath() : null);
+            link.connect(leader, group == OWN_GROUP ? failover().forwardedPath() : null);
         }
         return link;
     }
 
     private @Nullable Server leader(int group) {
-        return group == OWN ? connection.loop().readyLeader() : groups.leader(group);
+        return group == OWN_GROUP ? connection.endpoint().readyLeader() : topology.leader(group);
     }
 
     private int groupOf(ForwardedRequest request) {
-        return request.shard == ShardGroupTopology.LEADER ? OWN : groups.server(request.shard);
+        return request.shard == ShardGroupTopology.LEADER ? OWN_GROUP : topology.servingGroup(request.shard);
     }
 
     /** Whether requests for these shards are in flight on another link than this one. */
     private boolean areBusy(long shards, @Nullable ForwardingLinkClient except) {
-        for (ForwardingLinkClient each : links.values()) {
-            if (each != except && (each.busyShards & shards) != 0) {
+        for (ForwardingLinkClient link : links.values()) {
+            if (link != except && (link.busyShards & shards) != 0) {
                 return true;
             }
         }
@@ -302,28 +318,28 @@ final class ShardGroupForwarder {
         link.busyShards |= request.shards;
         request.link = link;
         request.sentNanos = now;
-        connection.loop().count(MemberLinks.Event.FORWARDED);
-        link.send(request.call.header(request.shards, reopened, request.isForLeader()), request.call.encoded());
+        connection.endpoint().count(MemberLinks.Event.FORWARDED);
+        link.send(request.call.newForwardingHeader(request.shards, reopened, request.isForLeader()), request.call.encoded());
     }
 
-    private void executeHere(ForwardedRequest request) {
-        if (!areBusy(request.shards, null) && !connection.commands().isHeld()) {
+    private void executeLocally(ForwardedRequest request) {
+        if (!areBusy(request.shards, null) && !connection.pipeline().isHeld()) {
             subscriptions.ended(request.call.number());
             request.keepDeadline();
-            connection.commands().executeAgain(remove(request.call.number()).call);
+            connection.pipeline().retryLocally(remove(request.call.number()).call);
         }
     }
 
-    private void giveUp(ForwardedRequest request) {
+    private void failAtDeadline(ForwardedRequest request) {
         if (request.isForLeader()) {
             failover().closeWithoutLeader();
             return;
         }
         int group = groupOf(request);
         ForwardingLinkClient link = links.get(group);
-        boolean unreached = group != 0 && group != groups.self() && (link == null || !link.isOpen());
+        boolean unreached = group != 0 && group != topology.ownGroup() && (link == null || !link.isOpen());
         if (unreached) {
-            leaderless.add(group);
+            leaderlessGroups.add(group);
         }
         fail(request.call.number(), unreached ? ErrorCode.NO_LEADER : ErrorCode.SHARD_MOVING);
     }
@@ -331,35 +347,35 @@ final class ShardGroupForwarder {
     private void scheduleRetry() {
         if (!retryScheduled) {
             retryScheduled = true;
-            Runnable look = () -> {
+            Runnable wakeUp = () -> {
                 retryScheduled = false;
-                connection.touch();
+                connection.scheduleIteration();
             };
-            var _ = connection.executor().schedule(look, LOOK_NANOS, TimeUnit.NANOSECONDS);
+            var _ = connection.executor().schedule(wakeUp, LEADER_POLL_NANOS, TimeUnit.NANOSECONDS);
         }
     }
 
     private ForwardedRequest remove(long number) {
         ForwardedRequest request = Objects.requireNonNull(requests.remove(number));
-        usedNanos = System.nanoTime();
+        lastUsedNanos = System.nanoTime();
         failover().discardFence();
-        if (request == closing) {
-            closing = null;
+        if (request == barrierRequest) {
+            barrierRequest = null;
         }
         return request;
     }
 
-    // What the links report.
+    // Callbacks of the links
 
-    /** The answer arrives next. Returns whether it is for the client. */
-    boolean answering(long number) {
+    /** Called before the reply to a request is delivered. Returns whether to pass it to the client. */
+    boolean onReplyStart(long number) {
         WebSocketCommandCall call = Objects.requireNonNull(requests.get(number)).call;
-        call.announceAnswer(subscriptions.has(number));
+        call.announceReply(subscriptions.has(number));
         return !call.isResubscription();
     }
 
-    /** Replaces an answer with an error if this node has no memory for it, and returns whether it did. */
-    boolean dropsAnswer(long number, int bytes) {
+    /** Replaces a reply with an error if this node has no memory for it, and returns whether it did. */
+    boolean dropReplyIfOverBudget(long number, int bytes) {
         ForwardedRequest request = Objects.requireNonNull(requests.get(number));
         boolean drops = !subscriptions.has(number) && request.call.exceedsBudget(bytes);
         if (drops) {
@@ -368,23 +384,27 @@ final class ShardGroupForwarder {
         return drops;
     }
 
-    /** The answer is in the client's output. */
-    void answered(long number) {
+    /** Completes a request whose reply has been written to the client's output. */
+    void onReplyComplete(long number) {
         ForwardedRequest request = remove(number);
         subscriptions.opened(request);
         request.call.abandon();
     }
 
-    /** The cancel's own reply follows. If the link is lost before that, the cancel is answered here with the same result. */
-    void cancelled(long number) {
+    /**
+     * Fails a request that the other node has cancelled. The reply to the cancel itself follows; if the link is lost
+     * before that, this node replies with the same result.
+     */
+    void onCancelled(long number) {
         fail(number, ErrorCode.CANCELLED);
         requests.tailMap(number).values().stream()
-                .filter(each -> each.call.cancelTarget == number)
+                .filter(pending -> pending.call.cancelTarget == number)
                 .findFirst()
                 .ifPresent(cancel -> cancel.call.hasCancelled = true);
     }
 
-    void returned(ForwardingLinkClient link, long number, int shard) {
+    /** Queues a request again that the other node has returned unexecuted. */
+    void onReturned(ForwardingLinkClient link, long number, int shard) {
         ForwardedRequest request = Objects.requireNonNull(requests.get(number));
         link.closedShards |= request.shards;
         if (shard != ShardGroupTopology.LEADER) {
@@ -392,10 +412,10 @@ final class ShardGroupForwarder {
             request.shards |= 1L << shard;
         }
         // This node needs a moment to learn where the shard is.
-        request.takeBack(LOOK_NANOS);
+        request.scheduleRetry(LEADER_POLL_NANOS);
     }
 
-    /** Answers a request for which no other node has a reply. */
+    /** Fails a pending request with an error reply. */
     void fail(long number, ErrorCode code) {
         if (!connection.isClosing()) {
             subscriptions.ended(number);
@@ -404,18 +424,18 @@ final class ShardGroupForwarder {
     }
 
     /**
-     * A link could not be opened. It is retried, unless the client is refused there.
+     * Called when a link could not be opened. It is retried, unless the other node has refused the client.
      *
-     * @param status that of the handshake; 0 without a response
+     * @param status the HTTP status of the handshake; 0 without a response
      */
-    void unreachable(ForwardingLinkClient link, int status) {
-        boolean hasPath = link == links.get(OWN) && failover().forwardedPath() != null;
+    void onLinkUnreachable(ForwardingLinkClient link, int status) {
+        boolean hasPath = link == links.get(OWN_GROUP) && failover().forwardedPath() != null;
         if (hasPath && status != 0 && status < SERVER_ERROR) {
             connection.close(CloseCode.ofStatus(status), "the leader has refused the subscription");
         } else if (status == UNAUTHORIZED) {
-            for (ForwardedRequest each : List.copyOf(requests.values())) {
-                if (each.link == null && each.follows == null && links.get(groupOf(each)) == link) {
-                    fail(each.call.number(), ErrorCode.WRONG_CREDENTIALS);
+            for (ForwardedRequest pending : List.copyOf(requests.values())) {
+                if (pending.link == null && pending.targetSubscription == null && links.get(groupOf(pending)) == link) {
+                    fail(pending.call.number(), ErrorCode.WRONG_CREDENTIALS);
                 }
             }
         }
@@ -425,39 +445,39 @@ final class ShardGroupForwarder {
 
     /** Whether the other end of a link can have a request, a subscription or a transaction of this client. */
     boolean isUsed(ForwardingLinkClient link) {
-        return hasBefore(Long.MAX_VALUE, each -> each.link == link)
+        return hasRequestBefore(Long.MAX_VALUE, pending -> pending.link == link)
                 || subscriptions.isAnyOn(link)
-                || (link == links.get(OWN) && failover().dependsOnLeader());
+                || (link == links.get(OWN_GROUP) && failover().dependsOnLeader());
     }
 
     /** A link has ended. If the other node has closed it because of the client, the client gets the same close code. */
-    void lost(ForwardingLinkClient link, int code, String reason) {
-        boolean isOwn = link == links.get(OWN);
+    void onLinkLost(ForwardingLinkClient link, int code, String reason) {
+        boolean isLeaderLink = link == links.get(OWN_GROUP);
         boolean isUsed = isUsed(link);
         links.values().remove(link);
         List<ForwardedRequest> inFlight =
-                requests.values().stream().filter(each -> each.link == link).toList();
+                requests.values().stream().filter(pending -> pending.link == link).toList();
         boolean hasFailed = code == CloseCode.GOING_AWAY || code == CloseCode.ABNORMAL;
-        if (code == CloseCode.DISCONNECTED || connection.closing().isLingering() || (isUsed && !hasFailed)) {
+        if (code == CloseCode.DISCONNECTED || connection.closingHandshake().isLingering() || (isUsed && !hasFailed)) {
             connection.close(code, reason);
-        } else if (isUsed && (link.isCut() || !connection.loop().servesOwnClients())) {
+        } else if (isUsed && (link.hasTruncatedReply() || !connection.endpoint().servesOwnClients())) {
             failover().closeWithLeaderLost();
-        } else if (!isOwn || failover().survivesLeader(link.isDraining() && inFlight.isEmpty())) {
-            repeat(inFlight);
-            subscriptions.lost(link);
-            connection.touch();
+        } else if (!isLeaderLink || failover().survivesLeaderChange(link.isDraining() && inFlight.isEmpty())) {
+            retryInFlight(inFlight);
+            subscriptions.onLinkLost(link);
+            connection.scheduleIteration();
         }
     }
 
-    private void repeat(List<ForwardedRequest> inFlight) {
-        ForwardedRequest.unrepeatable(inFlight).forEach(each -> fail(each.call.number(), ErrorCode.LEADER_LOST));
-        for (ForwardedRequest each : inFlight) {
-            if (requests.containsKey(each.call.number())) {
-                connection.loop().count(MemberLinks.Event.REPEATED);
-                each.call.repeated();
-                each.takeBack(0);
-                if (!subscriptions.has(each.call.number())) {
-                    subscriptions.reserve(each.call, each.shard);
+    private void retryInFlight(List<ForwardedRequest> inFlight) {
+        ForwardedRequest.findNonRetryable(inFlight).forEach(pending -> fail(pending.call.number(), ErrorCode.LEADER_LOST));
+        for (ForwardedRequest pending : inFlight) {
+            if (requests.containsKey(pending.call.number())) {
+                connection.endpoint().count(MemberLinks.Event.REPEATED);
+                pending.call.countFailoverRetry();
+                pending.scheduleRetry(0);
+                if (!subscriptions.has(pending.call.number())) {
+                    subscriptions.reserve(pending.call, pending.shard);
                 }
             }
         }
@@ -465,29 +485,29 @@ final class ShardGroupForwarder {
 
     /** Closes the link to the own leader if it is idle, so that a subscriber costs the leader no socket. */
     void sweep(long now) {
-        ForwardingLinkClient link = links.get(OWN);
+        ForwardingLinkClient link = links.get(OWN_GROUP);
         if (link != null
                 && requests.isEmpty()
-                && now - usedNanos > IDLE_NANOS_MAX
+                && now - lastUsedNanos > IDLE_NANOS_MAX
                 && !subscriptions.isAnyOn(link)
                 && !failover().dependsOnLeader()) {
-            links.remove(OWN);
+            links.remove(OWN_GROUP);
             link.close();
         }
     }
 
-    /** Lets the links read again, if the client has taken enough. */
+    /** Resumes reading from the links if the client has consumed enough output. */
     void resume() {
         links.values().forEach(ForwardingLinkClient::resume);
     }
 
-    /** The client has left. */
+    /** Closes all links and abandons the pending requests, after the client has disconnected. */
     void close() {
         links.values().forEach(ForwardingLinkClient::close);
         links.clear();
-        requests.values().forEach(each -> each.call.abandon());
+        requests.values().forEach(pending -> pending.call.abandon());
         requests.clear();
         subscriptions.clear();
-        closing = null;
+        barrierRequest = null;
     }
 }

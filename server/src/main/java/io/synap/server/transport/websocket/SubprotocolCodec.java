@@ -36,7 +36,7 @@ public interface SubprotocolCodec {
         JsonObjectReader payload();
 
         /**
-         * The request's place in a session; null if it has no number.
+         * Returns the request's position in an idempotency session; null if it has no number.
          *
          * @param current the session that the connection named last
          * @throws SynapException INVALID_ARGUMENT
@@ -44,7 +44,11 @@ public interface SubprotocolCodec {
         @Nullable
         IdempotencySequencer session(IdempotencySessionId current);
 
-        /** @throws SynapException INVALID_ARGUMENT */
+        /**
+         * Returns the retry ID and attempt number that the client has sent.
+         *
+         * @throws SynapException INVALID_ARGUMENT if they are invalid
+         */
         RequestAttempt attempt();
 
         /**
@@ -59,13 +63,16 @@ public interface SubprotocolCodec {
         String traceparent();
 
         /**
-         * A message with only this request.
+         * Encodes a message that contains only this request.
          *
          * @param current the session that the connection named last
          */
-        byte[] alone(IdempotencySessionId current);
+        byte[] toSingleMessage(IdempotencySessionId current);
 
-        /** The arguments of short commands in the hivellm/synap-compatible API, which are beside the name. */
+        /**
+         * Returns the top-level fields of the request. Short commands of the hivellm/synap-compatible API have their
+         * arguments there, next to the command name.
+         */
         default JsonObjectReader all() {
             return payload();
         }
@@ -80,7 +87,7 @@ public interface SubprotocolCodec {
     record Message(IdempotencySessionId session, List<Request> requests) {}
 
     /** A large reply that is written in parts. Confined to its event loop. */
-    interface Parts {
+    interface ChunkedReply {
         /** Writes the next part, which may be empty. Returns true after the last one. */
         boolean next(BufferedResultEncoder out);
 
@@ -118,11 +125,11 @@ public interface SubprotocolCodec {
      */
     void fail(BufferedResultEncoder out, @Nullable Request request, ErrorCode code, String detail);
 
-    /** Adds how many replicas have the command's writes to its complete reply. */
+    /** Adds the number of replicas that have acknowledged the command's writes to its finished reply. */
     void addReplicaAcks(BufferedResultEncoder out, int count);
 
     /** The reply of a command whose result is a large value. */
-    Parts large(Request request, JsonObjectReader payload, LargeValueBody body);
+    ChunkedReply largeReply(Request request, JsonObjectReader payload, LargeValueBody body);
 
     /**
      * The prefix of each event of a subscription.

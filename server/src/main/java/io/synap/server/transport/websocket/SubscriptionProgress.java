@@ -12,10 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The resume position and credit of a subscription, for another leader. Immutable.
+ * The state that another leader needs to resume a subscription. Immutable.
  *
- * @param credit negative for no limit
- * @param cursor that of the last event; empty for a queue consumer
+ * @param credit the remaining flow control credit; negative for no limit
+ * @param cursor the cursor of the last event; empty for a queue consumer
  */
 record SubscriptionProgress(long credit, String cursor) {
     static SubscriptionProgress of(ConnectionSubscriptionSink sink) {
@@ -31,7 +31,7 @@ record SubscriptionProgress(long credit, String cursor) {
         return credit + " " + cursor;
     }
 
-    /** The URI with which a subscription by path continues here. */
+    /** Returns the URI that resumes a path subscription from this progress. */
     String applyTo(String uri) {
         String credited = credit < 0 ? uri : withParameter(uri, "credit", Long.toString(credit));
         return cursor.isEmpty() ? credited : withParameter(credited, "cursor", cursor);
@@ -39,22 +39,22 @@ record SubscriptionProgress(long credit, String cursor) {
 
     private static String withParameter(String uri, String name, String value) {
         String[] parts = uri.split("\\?", 2);
-        String others = Stream.of(parts)
+        String otherParameters = Stream.of(parts)
                 .skip(1)
                 .flatMap(query -> Stream.of(query.split("&", -1)))
-                .filter(each -> !QueryString.parse(each).has(name))
-                .map(each -> each + "&")
+                .filter(parameter -> !QueryString.parse(parameter).has(name))
+                .map(parameter -> parameter + "&")
                 .collect(Collectors.joining());
-        return parts[0] + "?" + others + name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
+        return parts[0] + "?" + otherParameters + name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
     }
 
-    /** The arguments with which the subscription continues here. */
+    /** Returns the subscribe arguments that resume from this progress. */
     JsonObjectReader applyTo(JsonObjectReader arguments) {
-        ObjectNode all = JsonNodeFactory.instance.objectNode();
-        arguments.names().forEach(name -> all.set(name, arguments.find(name)));
+        ObjectNode resumed = JsonNodeFactory.instance.objectNode();
+        arguments.names().forEach(name -> resumed.set(name, arguments.find(name)));
         if (!cursor.isEmpty()) {
-            all.put("cursor", cursor);
+            resumed.put("cursor", cursor);
         }
-        return JsonObjectReader.of(all);
+        return JsonObjectReader.of(resumed);
     }
 }

@@ -10,7 +10,7 @@ final class WebSocketActivityTracker {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** The authentication timeout of a new connection. */
-    private static final long LOGIN_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long LOGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final WebSocketSettings settings;
     private final long openedNanos;
@@ -20,7 +20,7 @@ final class WebSocketActivityTracker {
 
     private long pingedNanos;
     private boolean reading = true;
-    private long stalledBytes;
+    private long lastSentBytes;
     private long stalledSinceNanos;
 
     WebSocketActivityTracker(WebSocketSettings settings, long now) {
@@ -57,14 +57,17 @@ final class WebSocketActivityTracker {
         reading = false;
     }
 
-    /** Why the client loses its connection: it has not authenticated in time, or other permissions allowed its work. Null for neither. */
+    /**
+     * Returns the reason to close the connection if the client has not authenticated in time, or if its permissions
+     * have changed while it has subscriptions or pending commands. Otherwise returns null.
+     */
     @Nullable
-    String lostAuthorization(ConnectionAuthState client, long now, WebSocketCommandPipeline commands) {
+    String lostAuthorization(ConnectionAuthState authState, long now, WebSocketCommandPipeline commands) {
         if (commands.onlyChangesAccounts()) {
             return null;
         }
-        boolean changed = client.hasChanged();
-        if (!client.identity().isValid() && (changed || now - openedNanos > LOGIN_NANOS_MAX)) {
+        boolean changed = authState.pollPermissionsChanged();
+        if (!authState.identity().isValid() && (changed || now - openedNanos > LOGIN_TIMEOUT_NANOS)) {
             return "the client is not authenticated";
         }
         return changed && commands.hasAuthorizedWork() ? "the permissions of the client have changed" : null;
@@ -86,15 +89,15 @@ final class WebSocketActivityTracker {
     }
 
     /** Whether output waits, but the client has read nothing for too long. */
-    boolean isStalled(long now, long unsentBytes, long sentBytes, boolean isMemoryShort) {
-        long before = stalledBytes;
-        stalledBytes = sentBytes;
-        if (unsentBytes == 0 || sentBytes > before) {
+    boolean isStalled(long now, long unsentBytes, long sentBytes, boolean isMemoryLow) {
+        long previousSentBytes = lastSentBytes;
+        lastSentBytes = sentBytes;
+        if (unsentBytes == 0 || sentBytes > previousSentBytes) {
             stalledSinceNanos = now;
             return false;
         }
         return settings.stallMillis() > 0
                 && now - stalledSinceNanos
-                        > ConnectionBufferBudget.stallMillis(settings.stallMillis(), isMemoryShort) * NANOS_PER_MILLI;
+                        > ConnectionBufferBudget.stallMillis(settings.stallMillis(), isMemoryLow) * NANOS_PER_MILLI;
     }
 }

@@ -3,20 +3,26 @@ package io.synap.server.transport.websocket;
 import io.synap.server.core.limit.ConnectionBufferBudget;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the buffers of one connection in the budget of all, and checks their limits. Confined to its event loop. */
+/**
+ * Accounts for the buffers of one connection in the budget that all connections share, and checks their limits.
+ * Confined to its event loop.
+ */
 final class WebSocketBufferAccounting {
     /** A connection that buffers less than this is not closed when all buffers together exceed their limit. */
-    static final long SPARED_BYTES = 64 * 1024;
+    static final long EXEMPT_BYTES = 64 * 1024;
 
-    /** The budget is derived from the direct memory, but incomplete messages are on the heap. */
+    /**
+     * A separate limit for incomplete messages. They are on the heap, whereas the shared budget is derived from the
+     * direct memory.
+     */
     private static final long INPUT_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
 
     private final WebSocketSettings settings;
     private final ConnectionBufferBudget budget;
     private long heldBytes;
-    private long bytesAfterTurn;
+    private long bytesAtLastCheck;
     private int inputBytes;
-    private int inputAfterTurn;
+    private int inputBytesAtLastCheck;
     private boolean hasLargeReply;
 
     WebSocketBufferAccounting(WebSocketSettings settings, ConnectionBufferBudget budget) {
@@ -30,14 +36,16 @@ final class WebSocketBufferAccounting {
     }
 
     /**
+     * Reports the current buffer sizes to the budget.
+     *
      * @param input the bytes of the incomplete message
-     * @param other those of all other buffers
+     * @param other the bytes of all other buffers
      */
     void update(int input, long other) {
-        budget.changed(input + other - heldBytes);
+        budget.adjust(input + other - heldBytes);
         heldBytes = input + other;
         if (input != inputBytes) {
-            budget.inputChanged(input - inputBytes);
+            budget.adjustInput(input - inputBytes);
             inputBytes = input;
         }
     }
@@ -47,32 +55,36 @@ final class WebSocketBufferAccounting {
     }
 
     /**
-     * The limit that the buffers exceed at the end of a turn; null for none. Replies were admitted before their commands.
+     * Returns the name of the limit that the buffers exceed at the end of an iteration; null for none. Replies do not
+     * trigger it, because their memory was checked before their commands ran.
      *
-     * @param hasEvents whether the turn has buffered events
+     * @param hasEvents whether this iteration has buffered events
      */
     @Nullable
     String exceededLimit(boolean hasEvents, long outputBytes) {
-        long before = bytesAfterTurn;
-        boolean hasMoreInput = inputBytes > inputAfterTurn;
-        bytesAfterTurn = heldBytes;
-        inputAfterTurn = inputBytes;
-        hasLargeReply &= outputBytes > SPARED_BYTES;
-        if (hasMoreInput && budget.input() > inputBytesMax()) {
+        long previousBytes = bytesAtLastCheck;
+        boolean hasMoreInput = inputBytes > inputBytesAtLastCheck;
+        bytesAtLastCheck = heldBytes;
+        inputBytesAtLastCheck = inputBytes;
+        hasLargeReply &= outputBytes > EXEMPT_BYTES;
+        if (hasMoreInput && budget.inputBytes() > inputBytesMax()) {
             return "websocket.buffers_bytes_max or the heap for incomplete messages";
         }
-        if (!(hasEvents || inputBytes > SPARED_BYTES) || hasLargeReply || heldBytes <= before) {
+        if (!(hasEvents || inputBytes > EXEMPT_BYTES) || hasLargeReply || heldBytes <= previousBytes) {
             return null;
         }
-        if (heldBytes > settings.outputBytesMax() && before > settings.outputBytesMax() / 2) {
+        if (heldBytes > settings.outputBytesMax() && previousBytes > settings.outputBytesMax() / 2) {
             return "websocket.output_bytes_max";
         }
-        return heldBytes > SPARED_BYTES && budget.isExceeded() ? "websocket.buffers_bytes_max" : null;
+        return heldBytes > EXEMPT_BYTES && budget.isExceeded() ? "websocket.buffers_bytes_max" : null;
     }
 
-    /** The limit of all incomplete messages. That for a small one is higher, so that large ones cannot displace it. */
+    /**
+     * Returns the limit for the incomplete messages of all connections. It is higher if this connection's message is
+     * small, so that large messages cannot crowd it out.
+     */
     private long inputBytesMax() {
         long max = Math.min(settings.buffersBytesMax(), INPUT_BYTES_MAX);
-        return inputBytes > SPARED_BYTES ? max : max + max / 4;
+        return inputBytes > EXEMPT_BYTES ? max : max + max / 4;
     }
 }

@@ -15,7 +15,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A call of a client on its WebSocket. Confined to its event loop. */
+/**
+ * The base class of the calls on a WebSocket. It connects command execution to the connection's identity, output and
+ * pipeline. Confined to its event loop.
+ */
 abstract class WebSocketCall extends ConnectionCommandCall {
     final WebSocketConnection connection;
     private BufferedResultEncoder out;
@@ -23,7 +26,7 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     WebSocketCall(WebSocketConnection connection) {
         this.connection = connection;
-        this.out = connection.loop().output(connection.codec());
+        this.out = connection.endpoint().output(connection.codec());
     }
 
     @Override
@@ -33,12 +36,12 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     @Override
     public ClientIdentity identity() {
-        return who().identity();
+        return authState().identity();
     }
 
     @Override
-    public ConnectionAuthState who() {
-        return connection.upgrade().client();
+    public ConnectionAuthState authState() {
+        return connection.upgrade().authState();
     }
 
     @Override
@@ -46,19 +49,19 @@ abstract class WebSocketCall extends ConnectionCommandCall {
         return connection.upgrade().hookSession();
     }
 
-    /** See {@link HookNamespaceAuthorizer#connect}. */
-    final void connect() {
+    /** See {@link HookNamespaceAuthorizer#authorizeConnect}. */
+    final void callConnectHook() {
         HookSession hookSession = hookSession();
         if (hookSession != null) {
-            HookNamespaceAuthorizer.connect(this, hookSession);
+            HookNamespaceAuthorizer.authorizeConnect(this, hookSession);
         }
     }
 
     @Override
-    protected boolean follows(PermissionDomain domain, byte[] name) {
-        SubscriptionHandle ofPath = connection.pathSubscription();
-        return (ofPath != null && ofPath.follows(domain, name))
-                || connection.session().follow(domain, name);
+    protected boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
+        SubscriptionHandle pathSubscription = connection.pathSubscription();
+        return (pathSubscription != null && pathSubscription.isSubscribedTo(domain, name))
+                || connection.subscriptionRegistry().isSubscribedTo(domain, name);
     }
 
     @Override
@@ -68,53 +71,54 @@ abstract class WebSocketCall extends ConnectionCommandCall {
 
     @Override
     public boolean isFromOtherGroup() {
-        ForwardingLinkServer link = connection.commands().link();
+        ForwardingLinkServer link = connection.pipeline().linkServer();
         return link != null && !link.isFromOwnGroup();
     }
 
     @Override
     public BooleanSupplier revocationCheck() {
-        // A tunnel also has a ticket, but it closes with its client, whose last writes must be executed.
-        return connection.commands().link() == null ? super.revocationCheck() : connection::isRevoked;
+        // Only forwarding links are checked. A tunnel also has a ticket, but it closes with its client, whose last
+        // writes must still be executed.
+        return connection.pipeline().linkServer() == null ? super.revocationCheck() : connection::isRevoked;
     }
 
     @Override
-    public SubscriberSession live() {
-        return connection.session();
+    public SubscriberSession subscriberSession() {
+        return connection.subscriptionRegistry();
     }
 
     @Override
-    protected CommandExecutor commandLoop() {
-        return connection.loop().commands();
+    protected CommandExecutor executor() {
+        return connection.endpoint().commands();
     }
 
-    /** Other calls write into the shared output before this one continues. */
+    /** Copies the shared output buffer, because other calls write into it before this one continues. */
     @Override
-    protected void deferring() {
+    protected void onDeferred() {
         out = out.copy();
-        connection.commands().deferred().add(this);
+        connection.pipeline().deferred().add(this);
     }
 
     @Override
-    protected void awaitsData() {
+    protected void onAwaitingData() {
         waitsLocally = true;
-        who().noteSubscriptionOrWait();
-        connection.commands().deferred().awaitsData(this);
+        authState().noteSubscriptionOrWait();
+        connection.pipeline().deferred().addAwaitingData(this);
     }
 
     @Override
     protected void retainedBy(CompletionStage<?> stage) {
-        connection.commands().countMemoryUntil(this, stage);
+        connection.pipeline().countMemoryUntil(this, stage);
     }
 
-    /** Whether it was authorized on this node, and waits for data. */
+    /** Returns whether the call was authorized on this node and waits for data here. */
     final boolean waitsLocally() {
         return waitsLocally;
     }
 
     @Override
     protected void reset() {
-        closeLarge();
+        closeLargeBody();
         if (isDeferred()) {
             out = connection.codec().newOutput(256);
         } else {
@@ -124,34 +128,34 @@ abstract class WebSocketCall extends ConnectionCommandCall {
     }
 
     @Override
-    protected void awaitsLogCapacity(boolean waits) {
-        connection.commands().awaitsLogCapacity(this, waits);
+    protected void setAwaitingLogCapacity(boolean waiting) {
+        connection.pipeline().awaitsLogCapacity(this, waiting);
     }
 
     @Override
-    protected void awaitsHook(boolean waits) {
-        connection.commands().awaitsHook(this, waits);
+    protected void setAwaitingHook(boolean waiting) {
+        connection.pipeline().awaitsHook(this, waiting);
     }
 
     @Override
-    protected ConnectionBufferBudget unread() {
-        return connection.loop().budget();
+    protected ConnectionBufferBudget unreadReplyBudget() {
+        return connection.endpoint().budget();
     }
 
     @Override
-    protected boolean isGone() {
+    protected boolean isClientDisconnected() {
         return connection.isClosing();
     }
 
     @Override
     protected boolean isFromMember() {
-        return connection.commands().link() != null;
+        return connection.pipeline().linkServer() != null;
     }
 
     @Override
     protected void abandon() {
-        closeLarge();
+        closeLargeBody();
         endSpan();
-        connection.commands().done(this);
+        connection.pipeline().complete(this);
     }
 }

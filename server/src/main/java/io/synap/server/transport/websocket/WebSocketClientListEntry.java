@@ -18,13 +18,13 @@ record WebSocketClientListEntry(
 
     @Override
     public Map<String, Object> describe(long nowNanos) {
-        Map<String, Object> facts = describeClient(nowNanos);
-        facts.put("idle", Math.max(0, nowNanos - activity.receivedNanos()) / NANOS_PER_SECOND);
-        facts.put("path", upgrade.template());
-        facts.put("subprotocol", connection.codec().subprotocol());
-        facts.put("subscriptions", connection.subscriptions());
-        facts.put("unsent", buffers.heldBytes());
-        return facts;
+        Map<String, Object> fields = describeClient(nowNanos);
+        fields.put("idle", Math.max(0, nowNanos - activity.receivedNanos()) / NANOS_PER_SECOND);
+        fields.put("path", upgrade.template());
+        fields.put("subprotocol", connection.codec().subprotocol());
+        fields.put("subscriptions", connection.subscriptionCount());
+        fields.put("unsent", buffers.heldBytes());
+        return fields;
     }
 
     @Override

@@ -35,7 +35,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A command that arrived in a message. Confined to its event loop. */
+/**
+ * One attempt to execute a command that arrived in a WebSocket message. It executes the command locally or passes it to
+ * the {@link ShardGroupForwarder}, and sends the reply. Confined to its event loop.
+ */
 final class WebSocketCommandCall extends WebSocketCall {
     /** The limit of forwarding attempts for a request. Each retry follows a shard migration. */
     private static final int ATTEMPTS_MAX = 100;
@@ -44,13 +47,13 @@ final class WebSocketCommandCall extends WebSocketCall {
     private final IdempotencySessionId session;
     private final long number;
 
-    /** Null unless another group has forwarded the request. */
+    /** The header with which another node has forwarded the request; null if it came directly from a client. */
     private final @Nullable ForwardedRequestHeader forwardingHeader;
 
-    /** Of a cancel that follows a forwarded request: the number of that request. Otherwise 0. */
+    /** If this call is a cancel of a forwarded request, the number of that request; otherwise 0. */
     long cancelTarget;
 
-    /** Of a cancel: whether another node has ended its target. */
+    /** If this call is a cancel, whether another node has already cancelled its target. */
     boolean hasCancelled;
 
     /** The remainder of the timeout for finding the node that executes it. All its attempts share that timeout. */
@@ -58,36 +61,39 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     private int attempts;
 
-    /** How often a leader was lost with it. */
-    private int repeats;
+    /** The number of times that the request was in flight on a leader that was lost. */
+    private int failoverRetries;
 
-    /** Where its subscription continues; null unless it is resumed. */
+    /** The position from which the subscription resumes; null unless this call resumes one. */
     private @Nullable SubscriptionProgress progress;
 
-    /** See {@link ConnectionTransactions#note}; negative until then. */
+    /** The result of {@link ConnectionTransactions#track}; negative until the request has been tracked. */
     private long transactionEpoch = -1;
 
     private boolean resubscription;
+    /** Whether the request has a number in an idempotency session. */
     private boolean numbered;
-    private boolean awaitsEarlier;
+    private boolean awaitsEarlierRequests;
 
-    /** Whether it is a command that only the subscription of the path knows. */
-    private boolean forPath;
+    /** Whether the command is specific to the connection's path subscription. */
+    private boolean forPathSubscription;
 
     private JsonObjectReader payload = JsonObjectReader.of(null);
     /**
      * Whether this is a short command of the hivellm/synap-compatible API: it has no reply, and an error is sent as an
      * event.
      */
-    private boolean published;
+    private boolean isShortCommand;
 
     private DurabilityRequirement durability = DurabilityRequirement.DEFAULT;
 
     private @Nullable SynapException error;
 
     /**
-     * @param session the session that the connection named last
-     * @param number its place among the requests of the connection, from 1
+     * Creates the first attempt of a request.
+     *
+     * @param session the idempotency session that the connection named last
+     * @param number the position of the request on its connection, from 1
      */
     WebSocketCommandCall(
             WebSocketConnection connection,
@@ -102,7 +108,7 @@ final class WebSocketCommandCall extends WebSocketCall {
         this.forwardingHeader = forwardingHeader;
         if (forwardingHeader != null) {
             waitedMillis = forwardingHeader.waitedMillis();
-            repeats = forwardingHeader.repeat() ? 1 : 0;
+            failoverRetries = forwardingHeader.retry() ? 1 : 0;
             progress = forwardingHeader.progress();
             opensLink(forwardingHeader.isLogin());
             subscriptionName(forwardingHeader.subscription().isEmpty() ? null : forwardingHeader.subscription());
@@ -117,13 +123,13 @@ final class WebSocketCommandCall extends WebSocketCall {
     }
 
     /** A new attempt of the same request. */
-    WebSocketCommandCall again() {
+    WebSocketCommandCall nextAttempt() {
         WebSocketCommandCall next = new WebSocketCommandCall(connection, request, session, number, forwardingHeader);
         next.attempts = attempts + 1;
         next.routingNanosLeft = routingNanosLeft;
         next.waitedMillis = ageMillis();
         next.subscriptionName(subscriptionName());
-        next.repeats = repeats;
+        next.failoverRetries = failoverRetries;
         next.transactionEpoch = transactionEpoch;
         next.progress = progress;
         next.resubscription = resubscription;
@@ -133,11 +139,11 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     /** A request that opens the same subscription again. Its reply is not for the client. */
     WebSocketCommandCall resubscription(SubscriptionProgress from) {
-        WebSocketCommandCall next = again();
-        next.counted(Objects.requireNonNull(command()), commandLoop().commands().counter(commandName()));
+        WebSocketCommandCall next = nextAttempt();
+        next.setCommand(Objects.requireNonNull(command()), executor().registry().counter(commandName()));
         next.attempts = 0;
         next.routingNanosLeft = ForwardedRequest.WAIT_NANOS_MAX;
-        next.repeats = 1;
+        next.failoverRetries = 1;
         next.progress = from;
         next.resubscription = true;
         return next;
@@ -151,13 +157,13 @@ final class WebSocketCommandCall extends WebSocketCall {
         return numbered;
     }
 
-    boolean isForPath() {
-        return forPath;
+    boolean isForPathSubscription() {
+        return forPathSubscription;
     }
 
-    /** Whether it runs here once the connection's earlier requests are answered. */
-    boolean awaitsEarlier() {
-        return awaitsEarlier;
+    /** Returns whether the call runs locally once the connection's earlier forwarded requests have their replies. */
+    boolean awaitsEarlierRequests() {
+        return awaitsEarlierRequests;
     }
 
     /** Credit and cancels neither wait for other commands nor delay them. */
@@ -165,17 +171,17 @@ final class WebSocketCommandCall extends WebSocketCall {
         return commandName().equals("subscription.credit") || RequestCancellation.CANCEL.equals(command());
     }
 
-    int repeats() {
-        return repeats;
+    int failoverRetries() {
+        return failoverRetries;
     }
 
-    void repeated() {
-        repeats++;
+    void countFailoverRetry() {
+        failoverRetries++;
     }
 
     @Override
-    protected boolean isRepeat() {
-        return repeats > 0;
+    protected boolean isFailoverRetry() {
+        return failoverRetries > 0;
     }
 
     @Nullable
@@ -183,38 +189,38 @@ final class WebSocketCommandCall extends WebSocketCall {
         return forwardingHeader;
     }
 
-    /** The header with which it is forwarded. */
-    ForwardedRequestHeader header(long shards, long reopened, boolean toOwnLeader) {
-        String opens = Objects.requireNonNullElse(subscriptionName(), "");
-        List<String> followed = toOwnLeader ? WebSocketRequestRouting.followedNames(this) : List.of();
-        return new ForwardedRequestHeader(number, shards, reopened, ageMillis(), opens, isRepeat(), progress, followed);
+    /** Creates the header for forwarding this request. */
+    ForwardedRequestHeader newForwardingHeader(long shards, long reopened, boolean toOwnLeader) {
+        String openedSubscription = Objects.requireNonNullElse(subscriptionName(), "");
+        List<String> subscribedNames = toOwnLeader ? WebSocketRequestRouting.subscribedNames(this) : List.of();
+        return new ForwardedRequestHeader(number, shards, reopened, ageMillis(), openedSubscription, isFailoverRetry(), progress, subscribedNames);
     }
 
     @Override
-    protected boolean follows(PermissionDomain domain, byte[] name) {
-        return super.follows(domain, name)
+    protected boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
+        return super.isSubscribedTo(domain, name)
                 || (forwardingHeader != null
-                        && forwardingHeader.followed().contains(HexFormat.of().formatHex(name)));
+                        && forwardingHeader.subscribedNames().contains(HexFormat.of().formatHex(name)));
     }
 
     @Override
     protected RequestRoute route(CommandSpec command) {
         RequestRoute route = WebSocketRequestRouting.route(this, command);
-        awaitsEarlier = (route == RequestRoute.FENCED || (route == RequestRoute.LOCAL && !isFlowControl()))
-                && connection.commands().hasForwardedBefore(number, ForwardedRequest::isSequential);
-        if (route == RequestRoute.FORWARDED && connection.commands().link() == null) {
-            // On a node that was just elected, these wait for the requests that the former leader had.
-            awaitsEarlier = command.has(CommandTrait.ON_MEMBER) || command.family() == CommandFamily.CONNECTION;
+        awaitsEarlierRequests = (route == RequestRoute.FENCED || (route == RequestRoute.LOCAL && !isFlowControl()))
+                && connection.pipeline().hasForwardedBefore(number, ForwardedRequest::isSequential);
+        if (route == RequestRoute.FORWARDED && connection.pipeline().linkServer() == null) {
+            // On a node that was just elected, these commands wait for the requests in flight on the former leader.
+            awaitsEarlierRequests = command.has(CommandTrait.ON_MEMBER) || command.family() == CommandFamily.CONNECTION;
             if (command.has(CommandTrait.LEADER_SUBSCRIPTION)) {
-                subscriptionName(connection.session().name(payload, subscriptionName()));
+                subscriptionName(connection.subscriptionRegistry().chooseName(payload, subscriptionName()));
             }
         }
-        return awaitsEarlier ? RequestRoute.FORWARDED : route;
+        return awaitsEarlierRequests ? RequestRoute.FORWARDED : route;
     }
 
     @Override
     protected CompletableFuture<Long> nextFence(MemberLinks links) {
-        return connection.commands().failover().fence(links);
+        return connection.pipeline().failover().fence(links);
     }
 
     long number() {
@@ -232,7 +238,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     public boolean cancel(String id) {
-        boolean cancelled = hasCancelled || connection.commands().cancel(id, this);
+        boolean cancelled = hasCancelled || connection.pipeline().cancel(id, this);
         // The reply of the other request may have used the shared output.
         reset();
         connection.codec().begin(out(), request);
@@ -241,13 +247,13 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     /** The request as a message of its own. */
     byte[] encoded() {
-        return request.alone(session);
+        return request.toSingleMessage(session);
     }
 
     @Override
     protected void handle() {
-        ShardAccessor access = commandLoop().access();
-        access.fenceShards(connection.commands().shardsBefore(number));
+        ShardAccessor access = executor().access();
+        access.fenceShards(connection.pipeline().shardsBefore(number));
         try {
             execute();
         } finally {
@@ -258,36 +264,39 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     protected boolean forward(int shard) {
         boolean toLeader = shard == ShardGroupTopology.LEADER;
-        if ((forPath && !toLeader) || connection.isClosing() || attempts > ATTEMPTS_MAX) {
+        if ((forPathSubscription && !toLeader) || connection.isClosing() || attempts > ATTEMPTS_MAX) {
             return false;
         }
-        closeLarge();
-        ForwardingLinkServer link = connection.commands().link();
+        closeLargeBody();
+        ForwardingLinkServer link = connection.pipeline().linkServer();
         if (link != null
                 && forwardingHeader != null
                 && cancelTarget == 0
                 && (!link.isFromOwnGroup()
-                        || link.hasResigned()
-                        || connection.loop().isFollower())) {
+                        || link.isDraining()
+                        || connection.endpoint().isFollower())) {
             if (!resubscription) {
                 link.returnToSender(forwardingHeader, link.isFromOwnGroup() ? ShardGroupTopology.LEADER : shard);
             }
             abandon();
             return true;
         }
-        if (forPath && link == null) {
-            connection.commands().failover().forwardPath();
+        if (forPathSubscription && link == null) {
+            connection.pipeline().failover().forwardPathSubscription();
         }
         connection
-                .commands()
+                .pipeline()
                 .forward(
                         this,
                         shard,
-                        toLeader ? 0 : 1L << shard | commandLoop().access().refusedShards());
+                        toLeader ? 0 : 1L << shard | executor().access().refusedShards());
         return true;
     }
 
-    /** A member keeps the request for other nodes, and the verification of a password keeps it after a disconnect. */
+    /**
+     * Limits the size of a login request, because it is retained: a member replays it to other nodes, and password
+     * verification holds it even after a disconnect.
+     */
     private void checkLoginSize() {
         if (encoded().length > Authenticator.CREDENTIAL_BYTES_MAX) {
             throw new SynapException(
@@ -303,44 +312,44 @@ final class WebSocketCommandCall extends WebSocketCall {
         if (ConnectionCommandDescriptors.isLogin(command)) {
             checkLoginSize();
         } else if (hookSession() != null) {
-            connect();
+            callConnectHook();
         }
-        CommandExecutor commands = connection.loop().commands();
-        SubscriptionHandle own = connection.pathSubscription();
-        forPath = (own != null || connection.commands().isPathForwarded())
-                && commands.commands().find(command) == null;
-        SubscriptionHandle.Command ofPath = own != null && forPath ? own.command(command) : null;
-        IdempotencySequencer inSession = request.session(session);
+        CommandExecutor executor = connection.endpoint().commands();
+        SubscriptionHandle pathSubscription = connection.pathSubscription();
+        forPathSubscription = (pathSubscription != null || connection.pipeline().isPathForwarded())
+                && executor.registry().find(command) == null;
+        SubscriptionHandle.Command pathCommand = pathSubscription != null && forPathSubscription ? pathSubscription.command(command) : null;
+        IdempotencySequencer sequencer = request.session(session);
         attempt(request.attempt());
         durability = request.durability();
-        published = forPath && connection.dialect() == ApiDialect.SHORT;
-        payload = ofPath == null ? request.payload() : request.all();
+        isShortCommand = forPathSubscription && connection.dialect() == ApiDialect.SHORT;
+        payload = pathCommand == null ? request.payload() : request.all();
         payload = progress == null ? payload : progress.applyTo(payload);
-        numbered = inSession != null;
-        if (forPath && own == null) {
+        numbered = sequencer != null;
+        if (forPathSubscription && pathSubscription == null) {
             throw new LeaderRequiredException();
         }
-        if (connection.loop().isMember()) {
+        if (connection.endpoint().isMember()) {
             checkTransaction(command);
         }
         connection.codec().begin(out(), request);
-        if (ofPath == null) {
-            commands.execute(this, command, inSession, this);
+        if (pathCommand == null) {
+            executor.execute(this, command, sequencer, this);
         } else {
-            commands.execute(this, ofPath, inSession, this);
+            executor.execute(this, pathCommand, sequencer, this);
         }
-        if (!isDeferred() && large() == null) {
+        if (!isDeferred() && largeBody() == null) {
             endResult();
         }
     }
 
     private void checkTransaction(String name) {
         if (transactionEpoch < 0) {
-            boolean tracks = connection.commands().failoverIfUsed() != null || name.startsWith("transaction.");
-            CommandRegistry.Entry command = tracks ? commandLoop().commands().find(name) : null;
+            boolean tracks = connection.pipeline().failoverIfUsed() != null || name.startsWith("transaction.");
+            CommandRegistry.Entry command = tracks ? executor().registry().find(name) : null;
             transactionEpoch = command == null
                     ? ConnectionTransactions.NONE
-                    : connection.commands().failover().transactions.note(command.spec(), payload);
+                    : connection.pipeline().failover().transactions.track(command.spec(), payload);
         }
         if (isInAbortedTransaction()) {
             throw JsonObjectReader.invalid("the transaction was discarded: the leader has changed");
@@ -353,7 +362,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     boolean isInAbortedTransaction() {
         return isInTransaction()
-                && connection.commands().failover().transactions.isAborted(transactionEpoch);
+                && connection.pipeline().failover().transactions.isAborted(transactionEpoch);
     }
 
     @Override
@@ -363,7 +372,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     protected void addReplicaAcks(int count) {
-        if (large() == null) {
+        if (largeBody() == null) {
             connection.codec().addReplicaAcks(out(), count);
         }
     }
@@ -380,7 +389,7 @@ final class WebSocketCommandCall extends WebSocketCall {
 
     @Override
     public ApiDialect dialect() {
-        return published ? ApiDialect.SHORT : ApiDialect.REST;
+        return isShortCommand ? ApiDialect.SHORT : ApiDialect.REST;
     }
 
     @Override
@@ -391,8 +400,8 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     public OperationRequester requester() {
         // The ids of binary requests are unique only within their connection.
-        String named = connection.codec().isBinary() ? payload.textOrNull("request_id") : request.id();
-        return CommandEnvelope.requester(named, payload, OperationRequester.NOBODY);
+        String id = connection.codec().isBinary() ? payload.textOrNull("request_id") : request.id();
+        return CommandEnvelope.requester(id, payload, OperationRequester.NOBODY);
     }
 
     @Override
@@ -405,7 +414,7 @@ final class WebSocketCommandCall extends WebSocketCall {
     protected void fail(ErrorCode code, String detail) {
         reset();
         withdrawSubscription();
-        failed(code);
+        markFailed(code);
         error = new SynapException(code, detail);
         connection.codec().fail(out(), request, code, detail);
     }
@@ -413,28 +422,28 @@ final class WebSocketCommandCall extends WebSocketCall {
     @Override
     protected void send(long position) {
         boolean resumable =
-                !hasFailed() && connection.loop().isMember() && ConnectionFailover.trackSubscription(this, progress);
-        count(System.nanoTime() - startNanos());
+                !hasFailed() && connection.endpoint().isMember() && ConnectionFailover.trackSubscription(this, progress);
+        recordCompletion(System.nanoTime() - startNanos());
         endSpan();
-        SynapException wrong = error;
-        if (wrong != null) {
-            connection.loop().metrics().refused(wrong.code());
+        SynapException failure = error;
+        if (failure != null) {
+            connection.endpoint().metrics().refused(failure.code());
         }
-        if (wrong != null
-                && connection.loop().isMember()
-                && connection.commands().failover().takesError(this, wrong.code())) {
-            connection.commands().done(this);
+        if (failure != null
+                && connection.endpoint().isMember()
+                && connection.pipeline().failover().handleFailoverError(this, failure.code())) {
+            connection.pipeline().complete(this);
             return;
         }
         if (ConnectionCommandDescriptors.isLogin(commandName())
                 && !hasFailed()
-                && connection.loop().isMember()) {
-            connection.commands().loggedIn(encoded());
+                && connection.endpoint().isMember()) {
+            connection.pipeline().loggedIn(encoded());
             connection.upgrade().renewToken(payload.textOrNull("token"));
         }
-        ForwardingLinkServer link = connection.commands().link();
-        if (published || (link != null && isCancelled())) {
-            connection.commands().executed(this, wrong == null || isCancelled() ? null : new PublishedError(wrong));
+        ForwardingLinkServer link = connection.pipeline().linkServer();
+        if (isShortCommand || (link != null && isCancelled())) {
+            connection.pipeline().completeWithoutReply(this, failure == null || isCancelled() ? null : new PublishedError(failure));
             if (link != null && forwardingHeader != null) {
                 link.send(isCancelled() ? ReplyHeader.CANCELLED : ReplyHeader.DONE, forwardingHeader.number());
                 connection.flush(position);
@@ -442,13 +451,13 @@ final class WebSocketCommandCall extends WebSocketCall {
             return;
         }
         if (link != null && forwardingHeader != null && forwardingHeader.isLogin()) {
-            connection.commands().executed(this, null);
-            link.loggedIn(wrong == null ? null : wrong.code());
+            connection.pipeline().completeWithoutReply(this, null);
+            link.onLoginCompleted(failure == null ? null : failure.code());
             return;
         }
-        announceAnswer(!hasFailed());
+        announceReply(!hasFailed());
         if (resubscription) {
-            connection.commands().executed(this, null);
+            connection.pipeline().completeWithoutReply(this, null);
             startSubscription();
             return;
         }
@@ -457,29 +466,32 @@ final class WebSocketCommandCall extends WebSocketCall {
             link.progress(
                     name,
                     SubscriptionProgress.of(
-                            Objects.requireNonNull(connection.session().sink(name))));
+                            Objects.requireNonNull(connection.subscriptionRegistry().sink(name))));
         }
-        LargeValueBody body = large();
+        LargeValueBody body = largeBody();
         connection
-                .commands()
-                .answered(this, body == null ? null : connection.codec().large(request, payload, body), position);
+                .pipeline()
+                .sendReply(this, body == null ? null : connection.codec().largeReply(request, payload, body), position);
         startSubscription();
-        HookSession hookSession = wrong == null ? null : hookSession();
-        if (wrong != null && hookSession != null && hookSession.isRefused()) {
-            connection.close(CloseCode.of(wrong.code()), String.valueOf(wrong.getMessage()));
+        HookSession hookSession = failure == null ? null : hookSession();
+        if (failure != null && hookSession != null && hookSession.isRefused()) {
+            connection.close(CloseCode.of(failure.code()), String.valueOf(failure.getMessage()));
         }
     }
 
-    /** Precedes the answer, wherever the request was executed. */
-    void announceAnswer(boolean subscribed) {
-        ForwardingLinkServer link = connection.commands().link();
+    /**
+     * Called before the reply, on whichever node the request was executed. Sends the reply header on a forwarding link,
+     * and interrupts a subscription that could not be resumed.
+     */
+    void announceReply(boolean subscribed) {
+        ForwardingLinkServer link = connection.pipeline().linkServer();
         if (resubscription && !subscribed) {
-            connection.commands().failover().interrupt(Objects.requireNonNull(subscriptionName()), forwardingHeader);
+            connection.pipeline().failover().interrupt(Objects.requireNonNull(subscriptionName()), forwardingHeader);
         } else if (link != null && forwardingHeader != null) {
             if (resubscription) {
-                link.resumed(forwardingHeader);
+                link.onSubscriptionResumed(forwardingHeader);
             } else {
-                link.answers(forwardingHeader, subscribed ? subscriptionName() : null);
+                link.announceReply(forwardingHeader, subscribed ? subscriptionName() : null);
             }
         }
     }

@@ -16,9 +16,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The command pipeline of one WebSocket, from message to replies. Confined to its event loop. */
+/**
+ * The command pipeline of one WebSocket, from message to replies. It reserves heap for each message, decodes it, and
+ * starts its commands in order. Commands are queued while the connection {@linkplain #isBlocked is blocked}. It also
+ * owns the connection's state for forwarding and failover. Confined to its event loop.
+ */
 final class WebSocketCommandPipeline {
-    private static final RequestHeapBudget MEMORY = RequestHeapBudget.OF_PROCESS;
+    private static final RequestHeapBudget HEAP_BUDGET = RequestHeapBudget.GLOBAL;
 
     /** The memory of smaller messages is counted only behind a deferred call, see {@link DeferredCalls#countedBytes}. */
     private static final int UNCOUNTED_BYTES_MAX = 1024;
@@ -29,44 +33,47 @@ final class WebSocketCommandPipeline {
     private final WebSocketConnection connection;
     private final SubprotocolCodec codec;
     /** Commands that wait until earlier ones finish. */
-    private @Nullable ArrayDeque<Waiting> requests;
-    /** Null until a counted command runs. */
+    private @Nullable ArrayDeque<QueuedRequest> queuedRequests;
+    /** The heap reservations of running commands; null until a command with a reservation runs. */
     private @Nullable RunningCommandMemory memory;
 
     /** The session that the client named last. */
     private IdempotencySessionId session = IdempotencySessionId.NONE;
 
-    /** Null unless another node has opened the connection for one of its clients. */
-    private final @Nullable ForwardingLinkServer link;
+    /**
+     * The server side of the forwarding link; null unless another node has opened this connection for one of its
+     * clients.
+     */
+    private final @Nullable ForwardingLinkServer linkServer;
 
     private final boolean acceptsLeaderLost;
 
-    /** Null until it is needed. */
+    /** The failover state, which is created on first use. */
     private @Nullable ConnectionFailover failover;
 
-    /** Null until a request needs another node. */
+    /** The forwarder, which is created when a request first needs another node. */
     private @Nullable ShardGroupForwarder forwarder;
 
-    /** The last command with which the client has logged in, for other groups; null if there was none. */
+    /** The client's last login command, which is replayed on forwarding links; null if there was none. */
     private byte @Nullable [] login;
 
     /** The time of the last read. The socket is not read while commands wait, so this is when they arrived. */
     private long arrivalNanos;
 
-    private long executed;
+    private long lastRequestNumber;
     private boolean parsing;
     private boolean awaitingLogCapacity;
-    private int awaitingHook;
+    private int callsAwaitingHook;
     private int inFlight;
 
-    /** Null while there are none. */
+    /** The calls that get their reply later; null while there are none. */
     private @Nullable DeferredCalls deferred;
 
-    private record Waiting(
-            SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation memory) {}
+    private record QueuedRequest(
+            SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation heapReservation) {}
 
     WebSocketCommandPipeline(WebSocketConnection connection, HttpServerExchange handshake) {
-        this.link = ShardGroupConnector.isLink(handshake)
+        this.linkServer = ShardGroupConnector.isLink(handshake)
                 ? new ForwardingLinkServer(connection, ShardGroupConnector.mode(handshake))
                 : null;
         this.acceptsLeaderLost = WebSocketEndpoint.acceptsLeaderLost(handshake);
@@ -79,43 +86,43 @@ final class WebSocketCommandPipeline {
         return parsing
                 || isHeld()
                 || (forwarder != null && forwarder.isBlocked())
-                || (link != null && link.isLoggingIn())
+                || (linkServer != null && linkServer.isLoggingIn())
                 || inFlight - (deferred == null ? 0 : deferred.uncountedWaits())
-                        >= connection.loop().settings().commandsMax();
+                        >= connection.endpoint().settings().commandsMax();
     }
 
-    /** The path's subscription is being opened, or the connect hook is called. Commands wait for it. */
-    void subscriptionOpening() {
+    /** Blocks commands while the path subscription is being opened or the connect hook is being called. */
+    void onOpeningCallStarted() {
         awaitingLogCapacity = true;
         inFlight++;
     }
 
-    void opened(WebSocketCall call) {
+    void onOpeningCallDone(WebSocketCall call) {
         awaitingLogCapacity = false;
-        done(call);
+        complete(call);
     }
 
     /** Executes the commands of a message. */
     void read(boolean binary, byte[] content) {
-        if (link != null && !binary) {
-            link.announced(content);
+        if (linkServer != null && !binary) {
+            linkServer.onTextMessage(content);
             return;
         }
         boolean large = content.length > READ_INLINE_BYTES_MAX;
         long bytes = large ? 0 : countedBytes(content);
-        if (large || !MEMORY.takeToRead(bytes, 0)) {
-            readLater(content);
+        if (large || !HEAP_BUDGET.tryReserveForParsing(bytes, 0)) {
+            decodeOnWorker(content);
             return;
         }
-        SubprotocolCodec.Message read;
+        SubprotocolCodec.Message message;
         try {
-            read = codec.read(content);
-        } catch (SynapException wrong) {
-            MEMORY.release(bytes);
-            unreadable(wrong);
+            message = codec.read(content);
+        } catch (SynapException error) {
+            HEAP_BUDGET.release(bytes);
+            rejectUnreadable(error);
             return;
         }
-        execute(read, bytes);
+        execute(message, bytes);
     }
 
     private long countedBytes(byte[] content) {
@@ -128,14 +135,14 @@ final class WebSocketCommandPipeline {
     }
 
     /** Decodes a message on a worker thread, after memory for it is reserved. */
-    private void readLater(byte[] content) {
-        if (!MEMORY.take(content.length)) {
-            unreadable(MEMORY.exhausted());
+    private void decodeOnWorker(byte[] content) {
+        if (!HEAP_BUDGET.tryReserve(content.length)) {
+            rejectUnreadable(HEAP_BUDGET.overloadedError());
             return;
         }
         parsing = true;
         connection
-                .loop()
+                .endpoint()
                 .runOnWorker(
                         () -> heapBytes(content),
                         (bytes, _) -> awaitMemory(content, bytes == null ? content.length : bytes));
@@ -143,121 +150,121 @@ final class WebSocketCommandPipeline {
 
     /** Reserves the rest of the memory that a message needs. Its length is reserved already. */
     private void awaitMemory(byte[] content, long bytes) {
-        int arrived = content.length;
-        if (bytes > MEMORY.bytesMax()) {
-            parsed(null, MEMORY.tooLarge(), arrived);
+        int reservedBytes = content.length;
+        if (bytes > HEAP_BUDGET.bytesMax()) {
+            onDecoded(null, HEAP_BUDGET.tooLargeError(), reservedBytes);
             return;
         }
-        MEMORY.await(bytes - arrived, arrived, connection.executor(), connection.executor(), refusal -> {
+        HEAP_BUDGET.await(bytes - reservedBytes, reservedBytes, connection.executor(), connection.executor(), refusal -> {
             if (refusal != null || connection.isClosing()) {
-                parsed(null, refusal, refusal == null ? bytes : arrived);
+                onDecoded(null, refusal, refusal == null ? bytes : reservedBytes);
             } else {
-                connection.loop().runOnWorker(() -> codec.read(content), (read, wrong) -> parsed(read, wrong, bytes));
+                connection.endpoint().runOnWorker(() -> codec.read(content), (message, error) -> onDecoded(message, error, bytes));
             }
         });
     }
 
-    private void parsed(SubprotocolCodec.@Nullable Message read, @Nullable Throwable wrong, long bytes) {
+    private void onDecoded(SubprotocolCodec.@Nullable Message message, @Nullable Throwable error, long bytes) {
         parsing = false;
-        if (read == null || connection.isClosing()) {
-            MEMORY.release(bytes);
+        if (message == null || connection.isClosing()) {
+            HEAP_BUDGET.release(bytes);
         }
         if (connection.isClosing()) {
             return;
         }
-        if (read != null) {
-            execute(read, bytes);
-        } else if (wrong instanceof SynapException known) {
-            unreadable(known);
+        if (message != null) {
+            execute(message, bytes);
+        } else if (error instanceof SynapException synapException) {
+            rejectUnreadable(synapException);
         } else {
-            connection.failed(wrong == null ? new IllegalStateException("nothing was read") : wrong);
+            connection.failed(error == null ? new IllegalStateException("nothing was read") : error);
         }
-        connection.touch();
+        connection.scheduleIteration();
     }
 
-    private void unreadable(SynapException wrong) {
-        if (link != null) {
-            link.unreadable();
+    private void rejectUnreadable(SynapException error) {
+        if (linkServer != null) {
+            linkServer.rejectUnreadable();
             return;
         }
-        BufferedResultEncoder out = connection.loop().output(codec);
+        BufferedResultEncoder out = connection.endpoint().output(codec);
         out.clear();
-        codec.fail(out, null, wrong.code(), String.valueOf(wrong.getMessage()));
-        connection.output().answer(out);
+        codec.fail(out, null, error.code(), String.valueOf(error.getMessage()));
+        connection.output().writeReply(out);
     }
 
-    private void execute(SubprotocolCodec.Message read, long bytes) {
-        if (!read.session().isNone()) {
-            session = read.session();
+    private void execute(SubprotocolCodec.Message message, long bytes) {
+        if (!message.session().isNone()) {
+            session = message.session();
         }
-        int count = read.requests().size();
-        WebSocketHeapReservation taken = bytes == 0 ? null : new WebSocketHeapReservation(bytes, count);
-        if (taken != null && count == 0) {
-            taken.release();
+        int count = message.requests().size();
+        WebSocketHeapReservation reservation = bytes == 0 ? null : new WebSocketHeapReservation(bytes, count);
+        if (reservation != null && count == 0) {
+            reservation.release();
         }
-        for (SubprotocolCodec.Request request : read.requests()) {
-            if (requests != null || connection.isBlocked()) {
-                ArrayDeque<Waiting> queue = requests;
+        for (SubprotocolCodec.Request request : message.requests()) {
+            if (queuedRequests != null || connection.isBlocked()) {
+                ArrayDeque<QueuedRequest> queue = queuedRequests;
                 if (queue == null) {
                     queue = new ArrayDeque<>(count);
-                    requests = queue;
+                    queuedRequests = queue;
                 }
-                queue.add(new Waiting(request, taken));
+                queue.add(new QueuedRequest(request, reservation));
             } else {
-                execute(request, taken);
+                execute(request, reservation);
             }
         }
     }
 
-    private void execute(SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation taken) {
-        ForwardedRequestHeader forwardingHeader = link == null ? null : link.admit();
-        if (link == null || forwardingHeader != null) {
+    private void execute(SubprotocolCodec.Request request, @Nullable WebSocketHeapReservation reservation) {
+        ForwardedRequestHeader forwardingHeader = linkServer == null ? null : linkServer.admit();
+        if (linkServer == null || forwardingHeader != null) {
             run(
-                    new WebSocketCommandCall(connection, request, session, ++executed, forwardingHeader)
+                    new WebSocketCommandCall(connection, request, session, ++lastRequestNumber, forwardingHeader)
                             .arrivedAt(arrivalNanos),
-                    taken);
-        } else if (taken != null) {
-            taken.commandDone();
+                    reservation);
+        } else if (reservation != null) {
+            reservation.commandDone();
         }
     }
 
     /** Executes a request that was meant for another group, because its shard is served here by now. */
-    void executeAgain(WebSocketCommandCall call) {
-        WebSocketHeapReservation taken = memory == null ? null : memory.remove(call);
+    void retryLocally(WebSocketCommandCall call) {
+        WebSocketHeapReservation reservation = memory == null ? null : memory.remove(call);
         call.abandon();
-        run(call.again(), taken);
+        run(call.nextAttempt(), reservation);
     }
 
-    private void run(WebSocketCommandCall call, @Nullable WebSocketHeapReservation taken) {
+    private void run(WebSocketCommandCall call, @Nullable WebSocketHeapReservation reservation) {
         inFlight++;
-        if (taken != null) {
+        if (reservation != null) {
             if (memory == null) {
                 memory = new RunningCommandMemory(connection);
             }
-            memory.put(call, taken);
+            memory.put(call, reservation);
         }
-        CommandExecutor commands = connection.loop().commands();
+        CommandExecutor commands = connection.endpoint().commands();
         commands.trace(call);
-        commands.runner().run(call);
+        commands.replyScheduler().run(call);
     }
 
     /** Executes commands that had to wait. Returns true if none is left. */
-    boolean executeWaiting() {
-        ArrayDeque<Waiting> queue = requests;
+    boolean executeQueued() {
+        ArrayDeque<QueuedRequest> queue = queuedRequests;
         while (queue != null && !connection.isBlocked()) {
-            Waiting next = queue.poll();
+            QueuedRequest next = queue.poll();
             if (next == null) {
-                requests = null;
+                queuedRequests = null;
                 return true;
             }
-            execute(next.request(), next.memory());
+            execute(next.request(), next.heapReservation());
         }
         return queue == null;
     }
 
     @Nullable
-    ForwardingLinkServer link() {
-        return link;
+    ForwardingLinkServer linkServer() {
+        return linkServer;
     }
 
     /** Whether the client prefers the error LEADER_LOST to a closed connection. */
@@ -272,7 +279,7 @@ final class WebSocketCommandPipeline {
         return failover;
     }
 
-    /** Null if nothing on this connection has depended on the leader. */
+    /** Returns the failover state; null if nothing on this connection has depended on the leader. */
     @Nullable
     ConnectionFailover failoverIfUsed() {
         return failover;
@@ -282,7 +289,7 @@ final class WebSocketCommandPipeline {
         return failover != null && failover.forwardedPath() != null;
     }
 
-    /** Bytes have arrived, for whose requests an earlier fence is too old. */
+    /** Records the arrival of input, and discards the cached read fence, which is too old for these requests. */
     void inputArrived(long nowNanos) {
         arrivalNanos = nowNanos;
         if (failover != null) {
@@ -290,10 +297,10 @@ final class WebSocketCommandPipeline {
         }
     }
 
-    /** This node has stopped leading. */
+    /** Called when this node stops being the leader. */
     void leadershipEnded() {
-        if (link != null) {
-            link.resign();
+        if (linkServer != null) {
+            linkServer.startDraining();
         } else if (failover != null) {
             failover.leadershipEnded();
         }
@@ -302,7 +309,7 @@ final class WebSocketCommandPipeline {
     /** Lets the requests that wait for a leader continue. */
     void leaderChanged() {
         if (forwarder != null) {
-            connection.touch();
+            connection.scheduleIteration();
         }
     }
 
@@ -324,16 +331,19 @@ final class WebSocketCommandPipeline {
         return forwarder != null && forwarder.hasLeaderLink();
     }
 
-    /** See {@link ShardGroupForwarder#hasBefore}. */
-    boolean hasForwardedBefore(long number, Predicate<ForwardedRequest> which) {
-        return forwarder != null && forwarder.hasBefore(number, which);
+    /** See {@link ShardGroupForwarder#hasRequestBefore}. */
+    boolean hasForwardedBefore(long number, Predicate<ForwardedRequest> filter) {
+        return forwarder != null && forwarder.hasRequestBefore(number, filter);
     }
 
-    /** Whether commands of a disconnected client are left. None may outlast a failover: the client can have written elsewhere since. */
-    boolean canForwardRest(boolean hasInput) {
-        boolean isLeft = hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)
-                || ((hasInput || requests != null) && connection.loop().isFollower());
-        return isLeft && link == null && connection.loop().readyLeader() != null;
+    /**
+     * Returns whether a disconnected client has remaining commands that can be forwarded. They must not outlast a
+     * failover, because the client may have written elsewhere since.
+     */
+    boolean canForwardRemaining(boolean hasInput) {
+        boolean hasRemaining = hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)
+                || ((hasInput || queuedRequests != null) && connection.endpoint().isFollower());
+        return hasRemaining && linkServer == null && connection.endpoint().readyLeader() != null;
     }
 
     void resubscribe(WebSocketCommandCall call) {
@@ -344,8 +354,8 @@ final class WebSocketCommandPipeline {
     /** Forwards a request to another node. */
     void forward(WebSocketCommandCall call, int shard, long shards) {
         forwarder().add(call, shard, shards);
-        if (call.waits()) {
-            deferred().awaitsData(call);
+        if (call.mayWait()) {
+            deferred().addAwaitingData(call);
         } else if (call.changesAccounts()) {
             deferred().add(call);
         }
@@ -358,9 +368,9 @@ final class WebSocketCommandPipeline {
     }
 
     /** Continues with the requests for other groups. */
-    void forward() {
+    void processForwardedRequests() {
         if (forwarder != null) {
-            forwarder.turn();
+            forwarder.processRequests();
         }
     }
 
@@ -373,7 +383,7 @@ final class WebSocketCommandPipeline {
 
     /** See {@link ShardGroupForwarder#shardsBefore}. */
     long shardsBefore(long number) {
-        return forwarder == null || connection.loop().isFollower() ? 0 : forwarder.shardsBefore(number);
+        return forwarder == null || connection.endpoint().isFollower() ? 0 : forwarder.shardsBefore(number);
     }
 
     byte @Nullable [] login() {
@@ -382,12 +392,12 @@ final class WebSocketCommandPipeline {
 
     void loggedIn(byte[] command) {
         login = command;
-        connection.touch();
+        connection.scheduleIteration();
     }
 
     /** Whether a command waits for log capacity or for a hook, and no other may overtake it. */
     boolean isHeld() {
-        return awaitingLogCapacity || awaitingHook > 0;
+        return awaitingLogCapacity || callsAwaitingHook > 0;
     }
 
     DeferredCalls deferred() {
@@ -397,25 +407,31 @@ final class WebSocketCommandPipeline {
         return deferred;
     }
 
-    /** Whether there is a subscription, or a command that was let in but is not answered yet. A login does not count. */
+    /**
+     * Returns whether there is a subscription, or a command that was authorized and has no reply yet. A login does not
+     * count.
+     */
     boolean hasAuthorizedWork() {
-        return connection.subscriptions() > 0 || (deferred != null && deferred.hasOtherThanLogin());
+        return connection.subscriptionCount() > 0 || (deferred != null && deferred.hasOtherThanLogin());
     }
 
     boolean hasLocalWait() {
         return deferred != null && deferred.hasLocalWait();
     }
 
-    /** Whether the connection has no work but changes of accounts, which are answered even if they end its permissions. */
+    /**
+     * Returns whether all pending work consists of account changes. They get their replies even if they revoke the
+     * client's own permissions.
+     */
     boolean onlyChangesAccounts() {
-        return deferred != null && deferred.hasOnlyChangesOfAccounts() && connection.subscriptions() == 0;
+        return deferred != null && deferred.hasOnlyAccountChanges() && connection.subscriptionCount() == 0;
     }
 
-    void done(WebSocketCall call) {
+    void complete(WebSocketCall call) {
         inFlight--;
-        WebSocketHeapReservation taken = memory == null ? null : memory.remove(call);
-        if (taken != null) {
-            taken.commandDone();
+        WebSocketHeapReservation reservation = memory == null ? null : memory.remove(call);
+        if (reservation != null) {
+            reservation.commandDone();
         }
         if (deferred != null && deferred.remove(call)) {
             deferred = null;
@@ -428,7 +444,7 @@ final class WebSocketCommandPipeline {
     }
 
     void awaitsHook(WebSocketCall call, boolean waits) {
-        awaitingHook += waits ? 1 : -1;
+        callsAwaitingHook += waits ? 1 : -1;
         holdChanged(call, waits);
     }
 
@@ -437,13 +453,13 @@ final class WebSocketCommandPipeline {
             deferred().add(call);
         } else {
             releaseMemory();
-            connection.touch();
+            connection.scheduleIteration();
         }
     }
 
     /** Sends the reply of a command. */
-    void answered(WebSocketCall call, SubprotocolCodec.@Nullable Parts large, long position) {
-        done(call);
+    void sendReply(WebSocketCall call, SubprotocolCodec.@Nullable ChunkedReply large, long position) {
+        complete(call);
         if (connection.isClosing()) {
             if (large != null) {
                 large.close();
@@ -451,24 +467,24 @@ final class WebSocketCommandPipeline {
             return;
         }
         if (large == null) {
-            connection.output().answer(call.out());
-            if (call.out().size() > WebSocketBufferAccounting.SPARED_BYTES) {
+            connection.output().writeReply(call.out());
+            if (call.out().size() > WebSocketBufferAccounting.EXEMPT_BYTES) {
                 connection.accountLargeReply();
             }
         } else {
-            connection.output().large(large);
+            connection.output().writeLargeReply(large);
         }
         connection.flush(position);
     }
 
-    /** A command without a reply has finished. An error is sent as an event. */
-    void executed(WebSocketCall call, @Nullable SubscriptionEvent error) {
-        done(call);
+    /** Completes a command that has no reply. An error is sent as an event. */
+    void completeWithoutReply(WebSocketCall call, @Nullable SubscriptionEvent error) {
+        complete(call);
         if (error != null) {
-            connection.events().event(codec.eventHead(null), error);
+            connection.flowControl().sendEvent(codec.eventHead(null), error);
         }
-        if (!connection.inTurn()) {
-            connection.touch();
+        if (!connection.inIteration()) {
+            connection.scheduleIteration();
         }
     }
 
@@ -477,13 +493,13 @@ final class WebSocketCommandPipeline {
         if (forwarder != null) {
             forwarder.close();
         }
-        if (requests != null) {
-            for (Waiting each : requests) {
-                if (each.memory() != null) {
-                    each.memory().commandDone();
+        if (queuedRequests != null) {
+            for (QueuedRequest queued : queuedRequests) {
+                if (queued.heapReservation() != null) {
+                    queued.heapReservation().commandDone();
                 }
             }
-            requests = null;
+            queuedRequests = null;
         }
         releaseMemory();
         if (deferred != null) {
@@ -493,7 +509,7 @@ final class WebSocketCommandPipeline {
 
     void countMemoryUntil(WebSocketCall call, CompletionStage<?> stage) {
         if (memory != null) {
-            memory.countUntil(call, stage);
+            memory.reserveUntil(call, stage);
         }
     }
 

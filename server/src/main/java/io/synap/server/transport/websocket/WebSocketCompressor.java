@@ -7,26 +7,27 @@ import java.util.zip.Deflater;
 import java.util.zip.Inflater;
 
 /**
- * Compresses and decompresses the messages of one event loop's connections (RFC 7692). Confined to that event loop. One
- * deflater and one inflater serve all connections, because no state of theirs is kept from one message to the next: the
- * server does not use context takeover, and a client's context is restored from its earlier text. So a connection needs
- * at most 32 KiB for that text, not 300 KB for a pair of streams.
+ * Compresses and decompresses the messages of one event loop's connections (RFC 7692). Confined to that event loop.
+ *
+ * <p>One deflater and one inflater serve all connections, because they keep no state between messages: the server does
+ * not use context takeover, and a client's context is restored from its saved sliding window. A connection therefore
+ * needs at most 32 KiB, instead of 300 KB for its own pair of zlib streams.
  */
 final class WebSocketCompressor implements AutoCloseable {
     private static final byte[] TAIL = {0, 0, (byte) 0xff, (byte) 0xff};
     private static final int STEP_BYTES = 16 * 1024;
-    private static final int KEPT_BYTES_MAX = 256 * 1024;
+    private static final int RETAINED_SCRATCH_BYTES_MAX = 256 * 1024;
     /**
      * The limit of final blocks in one message. A final block costs the client two bytes, but the server must load
      * the whole window again.
      */
-    private static final int LAST_BLOCKS_MAX = 64;
+    private static final int FINAL_BLOCKS_MAX = 64;
 
     private final Deflater deflater = new Deflater(Deflater.DEFAULT_COMPRESSION, true);
     private final Inflater inflater = new Inflater(true);
     private byte[] scratch = new byte[STEP_BYTES];
     private int size;
-    private int lastBlocks;
+    private int finalBlocks;
 
     /**
      * Compresses a message and appends it to the target. The deflater always uses the largest window, so for a smaller
@@ -34,20 +35,20 @@ final class WebSocketCompressor implements AutoCloseable {
      */
     void deflate(byte[] message, int from, int length, int windowBits, ByteBuf target) {
         int window = windowBits == PerMessageDeflate.WINDOW_BITS_MAX ? Integer.MAX_VALUE : 1 << windowBits;
-        int at = 0;
+        int offset = 0;
         size = 0;
         do {
-            int part = Math.min(window, length - at);
+            int part = Math.min(window, length - offset);
             deflater.reset();
-            deflater.setInput(message, from + at, part);
+            deflater.setInput(message, from + offset, part);
             int written;
             do {
-                ensure(STEP_BYTES / 4);
+                ensureCapacity(STEP_BYTES / 4);
                 written = deflater.deflate(scratch, size, scratch.length - size, Deflater.SYNC_FLUSH);
                 size += written;
             } while (size == scratch.length);
-            at += part;
-        } while (at < length);
+            offset += part;
+        } while (offset < length);
         // Every flush ends with this tail. The last one is not sent; the receiver adds it again.
         target.writeBytes(scratch, 0, size - TAIL.length);
         shrink();
@@ -61,13 +62,13 @@ final class WebSocketCompressor implements AutoCloseable {
      */
     byte[] inflate(byte[] message, byte[] window, int bytesMax) {
         size = 0;
-        lastBlocks = 0;
+        finalBlocks = 0;
         inflater.reset();
-        refer(window);
+        setDictionary(window);
         try {
             inflateAll(message, 0, message.length, bytesMax, window);
             inflateAll(TAIL, 0, TAIL.length, bytesMax, window);
-        } catch (DataFormatException wrong) {
+        } catch (DataFormatException e) {
             throw damaged();
         }
         byte[] expanded = Arrays.copyOf(scratch, size);
@@ -79,7 +80,7 @@ final class WebSocketCompressor implements AutoCloseable {
             throws DataFormatException {
         inflater.setInput(input, from, length);
         while (true) {
-            ensure(STEP_BYTES / 4);
+            ensureCapacity(STEP_BYTES / 4);
             int written = inflater.inflate(scratch, size, scratch.length - size);
             size += written;
             if (size > bytesMax) {
@@ -89,12 +90,12 @@ final class WebSocketCompressor implements AutoCloseable {
             }
             if (inflater.finished()) {
                 // A message may contain several final blocks. The text continues after each of them.
-                if (++lastBlocks > LAST_BLOCKS_MAX) {
+                if (++finalBlocks > FINAL_BLOCKS_MAX) {
                     throw damaged();
                 }
                 int rest = inflater.getRemaining();
                 inflater.reset();
-                refer(tail(window));
+                setDictionary(currentWindow(window));
                 if (rest == 0) {
                     return;
                 }
@@ -109,24 +110,24 @@ final class WebSocketCompressor implements AutoCloseable {
     }
 
     /** The window after the text decompressed so far. */
-    private byte[] tail(byte[] window) {
+    private byte[] currentWindow(byte[] window) {
         return PerMessageDeflate.slide(window, scratch, size);
     }
 
-    private void refer(byte[] window) {
+    private void setDictionary(byte[] window) {
         if (window.length > 0) {
             inflater.setDictionary(window);
         }
     }
 
-    private void ensure(int more) {
-        if (scratch.length - size < more) {
-            scratch = Arrays.copyOf(scratch, Math.max(scratch.length * 2, size + more));
+    private void ensureCapacity(int extraBytes) {
+        if (scratch.length - size < extraBytes) {
+            scratch = Arrays.copyOf(scratch, Math.max(scratch.length * 2, size + extraBytes));
         }
     }
 
     private void shrink() {
-        if (scratch.length > KEPT_BYTES_MAX) {
+        if (scratch.length > RETAINED_SCRATCH_BYTES_MAX) {
             scratch = new byte[STEP_BYTES];
         }
         size = 0;

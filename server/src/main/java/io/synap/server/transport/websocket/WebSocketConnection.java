@@ -24,86 +24,101 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's WebSocket: reads messages, executes their commands, and stops reading when too much is pending. Confined
- * to its event loop, except where noted. While it is idle it holds no buffer.
+ * The Netty handler of one client's WebSocket. Confined to its event loop, except where noted. While it is idle it
+ * holds no buffer.
+ *
+ * <p>{@link WebSocketFrameReader} assembles the input into messages, {@link WebSocketCommandPipeline} executes their
+ * commands, and {@link WebSocketOutput} sends the replies and events in order once the log is synced. The URL of the
+ * handshake can also open one subscription, the <em>path subscription</em>.
+ *
+ * <p>Work is done in iterations. An iteration starts with a socket read, or is requested with
+ * {@link #scheduleIteration} when something else has changed, such as a deferred reply or a writable socket.
+ * {@link #endIteration} flushes the output, checks the buffer limits, and decides whether to read on.
+ *
+ * <p>The connection stops reading while too many commands are pending or too much output is unread. {@link #sweep}
+ * closes it if the client is idle or stalled, or has lost its authorization.
+ *
+ * <p>{@link #close} cancels all commands and subscriptions, and sends a close frame after the earlier output. On a
+ * cluster member, a disconnected client's connection lingers briefly, so that its remaining commands can still be
+ * forwarded.
  */
 final class WebSocketConnection extends HalfCloseHandler implements WebSocketFrameReader.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketConnection.class);
 
-    /** The overhead of a message that another group forwards. */
+    /** The bytes that forwarding can add to a message, for its idempotency session. */
     private static final int SESSION_BYTES_MAX = 32;
 
-    private final WebSocketEndpoint loop;
+    private final WebSocketEndpoint endpoint;
     private final SubprotocolCodec codec;
     private final WebSocketFrameReader reader;
     private final WebSocketInputQueue input;
-    private final @Nullable PerMessageDeflate deflation;
+    private final @Nullable PerMessageDeflate compression;
     private final boolean echo;
     private final ProtocolUpgrade upgrade;
-    private final WebSocketClientListEntry listed;
-    private final SubscriptionRegistry session = new SubscriptionRegistry(new WebSocketSubscriber(this));
+    private final WebSocketClientListEntry listEntry;
+    private final SubscriptionRegistry subscriptionRegistry = new SubscriptionRegistry(new WebSocketSubscriber(this));
     private final ChannelHandlerContext context;
     private final WebSocketOutput output;
-    private final ClosingHandshake closing;
+    private final ClosingHandshake closingHandshake;
     private final WebSocketActivityTracker activity;
     private final WebSocketBufferAccounting buffers;
-    private final WebSocketCommandPipeline commands;
-    private final WebSocketFlowControl events;
+    private final WebSocketCommandPipeline pipeline;
+    private final WebSocketFlowControl flowControl;
 
     private @Nullable ConnectionSubscriptionSink pathSink;
     private ApiDialect dialect = ApiDialect.REST;
 
-    private boolean inTurn;
-    private boolean touched;
+    private boolean inIteration;
+    private boolean iterationScheduled;
     private boolean disconnected;
 
     WebSocketConnection(
-            WebSocketEndpoint loop,
+            WebSocketEndpoint endpoint,
             SubprotocolCodec codec,
-            @Nullable PerMessageDeflate deflation,
+            @Nullable PerMessageDeflate compression,
             HttpServerExchange exchange,
             boolean echo) {
-        this.loop = loop;
+        this.endpoint = endpoint;
         this.codec = codec;
-        this.deflation = deflation;
+        this.compression = compression;
         this.echo = echo;
-        boolean forGroup = ShardGroupConnector.isLink(exchange);
+        boolean isForwardingLink = ShardGroupConnector.isLink(exchange);
         this.reader = new WebSocketFrameReader(
-                loop.settings().messageBytesMax() + (forGroup ? SESSION_BYTES_MAX : 0), deflation);
+                endpoint.settings().messageBytesMax() + (isForwardingLink ? SESSION_BYTES_MAX : 0), compression);
         this.input = new WebSocketInputQueue(this, reader);
         this.upgrade = exchange.upgrade();
         this.context = ProtocolUpgrade.prepare(exchange, this);
-        this.output = new WebSocketOutput(loop, context, codec, deflation, forGroup, this::touch);
-        this.closing = new ClosingHandshake(context, output);
-        this.commands = new WebSocketCommandPipeline(this, exchange);
-        this.events = new WebSocketFlowControl(this);
-        this.buffers = new WebSocketBufferAccounting(loop.settings(), loop.budget());
-        this.activity = new WebSocketActivityTracker(loop.settings(), System.nanoTime());
-        this.listed = new WebSocketClientListEntry(this, upgrade, activity, buffers);
+        this.output = new WebSocketOutput(endpoint, context, codec, compression, isForwardingLink, this::scheduleIteration);
+        this.closingHandshake = new ClosingHandshake(context, output);
+        this.pipeline = new WebSocketCommandPipeline(this, exchange);
+        this.flowControl = new WebSocketFlowControl(this);
+        this.buffers = new WebSocketBufferAccounting(endpoint.settings(), endpoint.budget());
+        this.activity = new WebSocketActivityTracker(endpoint.settings(), System.nanoTime());
+        this.listEntry = new WebSocketClientListEntry(this, upgrade, activity, buffers);
     }
 
     /** Answers the handshake, and opens the path's subscription if it has one. */
-    void open(byte[] response, @Nullable SubscriptionRoute path, FieldSchema query, HttpServerExchange exchange) {
-        HookClient hookClient = loop.commands().hookClient();
+    void open(byte[] response, @Nullable SubscriptionRoute route, FieldSchema query, HttpServerExchange exchange) {
+        HookClient hookClient = endpoint.commands().hookClient();
         if (hookClient != null) {
-            upgrade.hookSession(hookClient, exchange);
+            upgrade.startHookSession(hookClient, exchange);
         }
         WebSocketCall call =
-                path == null ? ConnectHookCall.ifDue(this) : new WebSocketUrlSubscribeCall(this, path, query, exchange);
+                route == null ? ConnectHookCall.ifDue(this) : new WebSocketUrlSubscribeCall(this, route, query, exchange);
         // Commands wait for this call.
         if (call != null) {
-            commands.subscriptionOpening();
+            pipeline.onOpeningCallStarted();
         }
-        upgrade.complete(exchange, this, response, listed);
+        upgrade.complete(exchange, this, response, listEntry);
         if (call != null) {
             dialect = call.dialect();
-            loop.commands().runner().run(call);
+            endpoint.commands().replyScheduler().run(call);
         }
-        touch();
+        scheduleIteration();
     }
 
-    WebSocketEndpoint loop() {
-        return loop;
+    WebSocketEndpoint endpoint() {
+        return endpoint;
     }
 
     ProtocolUpgrade upgrade() {
@@ -118,42 +133,42 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         return output;
     }
 
-    WebSocketCommandPipeline commands() {
-        return commands;
+    WebSocketCommandPipeline pipeline() {
+        return pipeline;
     }
 
-    WebSocketFlowControl events() {
-        return events;
+    WebSocketFlowControl flowControl() {
+        return flowControl;
     }
 
-    SubscriptionRegistry session() {
-        return session;
+    SubscriptionRegistry subscriptionRegistry() {
+        return subscriptionRegistry;
     }
 
     EventExecutor executor() {
         return context.executor();
     }
 
-    boolean inTurn() {
-        return inTurn;
+    boolean inIteration() {
+        return inIteration;
     }
 
     boolean isClosing() {
-        return closing.isStarted() || disconnected;
+        return closingHandshake.isStarted() || disconnected;
     }
 
     /** Whether the connection has ended, or the client has sent its close frame. */
     boolean isClosed() {
-        return disconnected || closing.isClientClosed();
+        return disconnected || closingHandshake.isClientClosed();
     }
 
-    /** From any thread. */
+    /** Returns whether the ticket of the forwarding member has been revoked. Thread-safe. */
     boolean isRevoked() {
         return ForwardedChannel.isRevoked(context.channel());
     }
 
-    ClosingHandshake closing() {
-        return closing;
+    ClosingHandshake closingHandshake() {
+        return closingHandshake;
     }
 
     ApiDialect dialect() {
@@ -163,14 +178,14 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     /** The subscription of the connection's path; null on {@code /ws}. */
     @Nullable
     SubscriptionHandle pathSubscription() {
-        ConnectionSubscriptionSink own = pathSink;
-        return own == null ? null : own.subscription();
+        ConnectionSubscriptionSink sink = pathSink;
+        return sink == null ? null : sink.subscription();
     }
 
     // Reading.
 
     @Override
-    public void channelRead(ChannelHandlerContext own, Object message) {
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (!(message instanceof ByteBuf in) || isClosed()) {
             // The end of the HTTP request, or what a client sends after its close frame.
             ReferenceCountUtil.release(message);
@@ -178,154 +193,158 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
         long now = System.nanoTime();
         activity.received(now);
-        commands.inputArrived(now);
-        loop.metrics().received(0, in.readableBytes());
-        inTurn = true;
-        loop.commands().runner().beginBatch();
+        pipeline.inputArrived(now);
+        endpoint.metrics().received(0, in.readableBytes());
+        inIteration = true;
+        endpoint.commands().replyScheduler().beginBatch();
         try {
             input.add(in);
-        } catch (WebSocketProtocolException violation) {
-            violated(violation);
-        } catch (Throwable fault) {
-            failed(fault);
+        } catch (WebSocketProtocolException e) {
+            closeOnProtocolError(e);
+        } catch (Throwable e) {
+            failed(e);
         } finally {
             in.release();
-            loop.commands().runner().endBatch();
-            inTurn = false;
+            endpoint.commands().replyScheduler().endBatch();
+            inIteration = false;
         }
     }
 
     @Override
-    public void channelReadComplete(ChannelHandlerContext own) {
-        loop.readComplete(this);
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        endpoint.readComplete(this);
     }
 
     @Override
     protected void inputEnded() {
-        closing.inputEnded();
-        endTurn();
+        closingHandshake.inputEnded();
+        endIteration();
     }
 
     @Override
-    public boolean accepts() {
+    public boolean acceptsFrame() {
         return !isBlocked();
     }
 
     @Override
-    public boolean understands(boolean binary) {
-        return echo || commands.link() != null || binary == codec.isBinary();
+    public boolean supportsMessageType(boolean binary) {
+        return echo || pipeline.linkServer() != null || binary == codec.isBinary();
     }
 
     @Override
-    public void ping(byte[] payload) {
-        if (!closing.isStarted()) {
-            output.control(WebSocketFrameHeader.PONG, payload);
+    public void onPing(byte[] payload) {
+        if (!closingHandshake.isStarted()) {
+            output.writeControlFrame(WebSocketFrameHeader.PONG, payload);
         }
     }
 
     @Override
-    public void closed(int code, String reason) {
-        closing.clientClosed(code);
-        answerCloseFrame();
+    public void onClose(int code, String reason) {
+        closingHandshake.clientClosed(code);
+        replyToCloseFrame();
     }
 
-    private void answerCloseFrame() {
-        if (closing.isClientClosed() && !commands.hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)) {
-            close(closing.code(), "");
+    private void replyToCloseFrame() {
+        if (closingHandshake.isClientClosed() && !pipeline.hasForwardedBefore(Long.MAX_VALUE, ForwardedRequest::isSequential)) {
+            close(closingHandshake.code(), "");
         }
     }
 
     @Override
-    public void message(boolean binary, byte[] content) {
-        loop.metrics().received(1, 0);
-        if (closing.isStarted() || closing.isClientClosed()) {
+    public void onMessage(boolean binary, byte[] content) {
+        endpoint.metrics().received(1, 0);
+        if (closingHandshake.isStarted() || closingHandshake.isClientClosed()) {
             return;
         }
         if (echo) {
-            output.echo(binary, content);
+            output.writeRaw(binary, content);
         } else {
-            commands.read(binary, content);
+            pipeline.read(binary, content);
         }
     }
 
     /** Whether further commands must wait. */
     boolean isBlocked() {
-        long unreadMax = loop.budget().isNearlyFull()
-                ? WebSocketBufferAccounting.SPARED_BYTES / 2
-                : loop.settings().outputBytesMax() / 2;
-        return !closing.isStarted() && (commands.isBlocked() || output.bytes() > unreadMax);
+        long unreadMax = endpoint.budget().isNearlyFull()
+                ? WebSocketBufferAccounting.EXEMPT_BYTES / 2
+                : endpoint.settings().outputBytesMax() / 2;
+        return !closingHandshake.isStarted() && (pipeline.isBlocked() || output.bytes() > unreadMax);
     }
 
-    /** The path's subscription is open. */
-    void opened(
+    /** Confirms the opened path subscription to the client. */
+    void onPathSubscriptionOpened(
             WebSocketUrlSubscribeCall call,
-            ConnectionSubscriptionSink outlet,
+            ConnectionSubscriptionSink sink,
             SubscriptionEvent connected,
             long position) {
-        commands.opened(call);
+        pipeline.onOpeningCallDone(call);
         if (isClosing()) {
-            outlet.close();
+            sink.close();
             return;
         }
-        pathSink = outlet;
-        output.event(codec.eventHead(null), connected);
+        pathSink = sink;
+        output.writeEvent(codec.eventHead(null), connected);
         flush(position);
     }
 
-    /** The path's subscription could not be opened, or the connect hook has not allowed the client. */
+    /**
+     * Closes the connection because the path subscription could not be opened, or the connect hook has refused the
+     * client.
+     */
     void refuse(WebSocketCall call, ErrorCode code, String reason) {
-        commands.opened(call);
+        pipeline.onOpeningCallDone(call);
         close(CloseCode.of(code), reason);
     }
 
     /** Sends the output once the log is synced up to this position. */
     void flush(long position) {
-        output.await(position);
-        if (!inTurn) {
-            touch();
+        output.requireSync(position);
+        if (!inIteration) {
+            scheduleIteration();
         }
     }
 
-    // Turns.
+    // Iterations.
 
-    /** Schedules a turn after the current work of the event loop. */
-    void touch() {
-        if (!touched && !disconnected) {
-            touched = true;
-            loop.touch(this);
+    /** Schedules an iteration after the current work of the event loop. */
+    void scheduleIteration() {
+        if (!iterationScheduled && !disconnected) {
+            iterationScheduled = true;
+            endpoint.scheduleIteration(this);
         }
     }
 
     /** Continues waiting commands, input and subscriptions. */
-    void turn() {
-        touched = false;
+    void runIteration() {
+        iterationScheduled = false;
         if (disconnected) {
             return;
         }
-        inTurn = true;
-        loop.commands().runner().beginBatch();
+        inIteration = true;
+        endpoint.commands().replyScheduler().beginBatch();
         try {
-            commands.forward();
-            if (commands.executeWaiting()) {
+            pipeline.processForwardedRequests();
+            if (pipeline.executeQueued()) {
                 input.read();
             }
-            events.resumeStarved();
-        } catch (WebSocketProtocolException violation) {
-            violated(violation);
-        } catch (Throwable fault) {
-            failed(fault);
+            flowControl.resumePaused();
+        } catch (WebSocketProtocolException e) {
+            closeOnProtocolError(e);
+        } catch (Throwable e) {
+            failed(e);
         } finally {
-            loop.commands().runner().endBatch();
-            inTurn = false;
+            endpoint.commands().replyScheduler().endBatch();
+            inIteration = false;
         }
-        endTurn();
+        endIteration();
     }
 
-    void endTurn() {
-        answerCloseFrame();
-        if (closing.isLingering() && (!mustLinger() || closing.isOverdue(System.nanoTime()))) {
+    /** Flushes the output, advances the closing handshake, checks the buffer limits, and pauses or resumes reading. */
+    void endIteration() {
+        replyToCloseFrame();
+        if (closingHandshake.isLingering() && (!mustLinger() || closingHandshake.isOverdue(System.nanoTime()))) {
             if (context.channel().isActive()) {
-                close(closing.code(), "");
+                close(closingHandshake.code(), "");
             } else {
                 release();
             }
@@ -333,12 +352,12 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         if (disconnected) {
             return;
         }
-        output.endTurn();
-        closing.finish();
+        output.endIteration();
+        closingHandshake.finish();
         checkBuffers();
-        events.retry();
-        commands.resumeLinks();
-        boolean read = !isBlocked() && input.isEmpty() && !closing.isLingering();
+        flowControl.scheduleResumeIfCapacity();
+        pipeline.resumeLinks();
+        boolean read = !isBlocked() && input.isEmpty() && !closingHandshake.isLingering();
         context.channel().config().setAutoRead(read);
         if (read) {
             activity.readingResumed();
@@ -347,41 +366,41 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         }
     }
 
-    /** Counts a large reply at once, because other commands run before the end of the turn. */
+    /** Accounts for a large reply at once, because other commands run before the end of the iteration. */
     void accountLargeReply() {
         buffers.largeReplyWritten();
-        account();
+        updateMemoryAccounting();
     }
 
-    private void account() {
-        buffers.update(reader.heldBytes(), output.bytes() + (deflation == null ? 0 : deflation.heldBytes()));
+    private void updateMemoryAccounting() {
+        buffers.update(reader.heldBytes(), output.bytes() + (compression == null ? 0 : compression.heldBytes()));
     }
 
     private void checkBuffers() {
-        account();
-        String limit = buffers.exceededLimit(events.takeSent() || echo, output.bytes());
-        if (limit != null && !closing.isStarted()) {
-            slow(limit + " is exceeded");
+        updateMemoryAccounting();
+        String limit = buffers.exceededLimit(flowControl.takeSent() || echo, output.bytes());
+        if (limit != null && !closingHandshake.isStarted()) {
+            closeSlowConsumer(limit + " is exceeded");
         }
     }
 
     @Override
-    public void channelWritabilityChanged(ChannelHandlerContext own) {
-        if (own.channel().isWritable()) {
-            touch();
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+        if (ctx.channel().isWritable()) {
+            scheduleIteration();
         }
     }
 
     /** Checks all timeouts. Called periodically. */
     void sweep(long now) {
-        if (closing.isLingering()) {
-            touch();
+        if (closingHandshake.isLingering()) {
+            scheduleIteration();
         }
-        if (closing.isStarted()) {
-            closing.checkTimeout(now);
+        if (closingHandshake.isStarted()) {
+            closingHandshake.checkTimeout(now);
             return;
         }
-        String refusal = activity.lostAuthorization(upgrade.client(), now, commands);
+        String refusal = activity.lostAuthorization(upgrade.authState(), now, pipeline);
         if (refusal != null) {
             close(CloseCode.UNAUTHENTICATED, refusal);
             return;
@@ -390,13 +409,13 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         if (unsent > 0) {
             activity.restartIdle(now);
         } else if (activity.isPingDue(now)) {
-            output.control(WebSocketFrameHeader.PING, new byte[0]);
+            output.writeControlFrame(WebSocketFrameHeader.PING, new byte[0]);
             output.flush();
         }
-        events.retry();
-        commands.sweep(now);
-        if (activity.isStalled(now, unsent, output.sentBytes(), loop.budget().isNearlyFull())) {
-            slow("the client read nothing for too long (websocket.stall_seconds)");
+        flowControl.scheduleResumeIfCapacity();
+        pipeline.sweep(now);
+        if (activity.isStalled(now, unsent, output.sentBytes(), endpoint.budget().isNearlyFull())) {
+            closeSlowConsumer("the client read nothing for too long (websocket.stall_seconds)");
         } else if (activity.isIdle(now)) {
             close(CloseCode.IDLE, "the client sent nothing for too long (websocket.idle_timeout_seconds)");
         }
@@ -404,25 +423,28 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
 
     // Closing.
 
-    /** Closes the connection because the server stops. A former leader cannot send what waits for a majority. */
+    /**
+     * Closes the connection because the server stops. A former leader aborts it if output still waits for a commit that
+     * it will not see.
+     */
     void stop() {
-        commands.failover().closeAtStop();
-        if (loop.hasSteppedDown() && output.awaitsLog()) {
-            closing.abort();
+        pipeline.failover().closeAtStop();
+        if (endpoint.hasSteppedDown() && output.awaitsLog()) {
+            closingHandshake.abort();
         }
     }
 
-    private void slow(String reason) {
-        loop.metrics().slowConsumer();
+    private void closeSlowConsumer(String reason) {
+        endpoint.metrics().slowConsumer();
         LOG.warn("WebSocket {} from {} closed: {}", upgrade.id(), upgrade.address(), reason);
         close(CloseCode.SLOW_CONSUMER, reason);
     }
 
-    private void violated(WebSocketProtocolException violation) {
-        LOG.debug("WebSocket {}: {}", upgrade.id(), violation.reason());
-        close(violation.code(), violation.reason());
+    private void closeOnProtocolError(WebSocketProtocolException protocolException) {
+        LOG.debug("WebSocket {}: {}", upgrade.id(), protocolException.reason());
+        close(protocolException.code(), protocolException.reason());
         // Later input cannot be parsed.
-        closing.clientClosed();
+        closingHandshake.clientClosed();
         input.release();
     }
 
@@ -431,27 +453,27 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         if (isClosing()) {
             return;
         }
-        closing.start(code, reason);
+        closingHandshake.start(code, reason);
         cancelAll();
-        if (!inTurn) {
-            touch();
+        if (!inIteration) {
+            scheduleIteration();
         }
     }
 
-    /** Cancels everything that is done for the client. */
+    /** Cancels all commands and subscriptions of the client. */
     private void cancelAll() {
         reader.discardMessages();
-        session.close();
+        subscriptionRegistry.close();
         closePathSubscription();
-        events.clear();
-        commands.cancelAll();
+        flowControl.clear();
+        pipeline.cancelAll();
     }
 
     void closePathSubscription() {
-        ConnectionSubscriptionSink own = pathSink;
+        ConnectionSubscriptionSink sink = pathSink;
         pathSink = null;
-        if (own != null) {
-            own.close();
+        if (sink != null) {
+            sink.close();
         }
     }
 
@@ -459,7 +481,7 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     void failed(Throwable cause) {
         if (cause instanceof IOException reset) {
             LOG.debug("WebSocket {}: {}", upgrade.id(), reset.getMessage());
-            closing.abort();
+            closingHandshake.abort();
             return;
         }
         LOG.error("WebSocket {} closed after an error", upgrade.id(), cause);
@@ -468,21 +490,21 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
     }
 
     @Override
-    public void exceptionCaught(ChannelHandlerContext own, Throwable cause) {
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         failed(cause);
     }
 
     @Override
-    public void channelInactive(ChannelHandlerContext own) {
+    public void channelInactive(ChannelHandlerContext ctx) {
         if (mustLinger()) {
-            closing.linger();
+            closingHandshake.linger();
         } else {
             release();
         }
     }
 
     private boolean mustLinger() {
-        return !isClosing() && commands.canForwardRest(!input.isEmpty() && !isClosed());
+        return !isClosing() && pipeline.canForwardRemaining(!input.isEmpty() && !isClosed());
     }
 
     private void release() {
@@ -494,12 +516,12 @@ final class WebSocketConnection extends HalfCloseHandler implements WebSocketFra
         input.release();
         output.release();
         buffers.update(0, 0);
-        loop.metrics().closed(closing.code());
-        loop.closed(this);
-        upgrade.closed(listed);
+        endpoint.metrics().closed(closingHandshake.code());
+        endpoint.closed(this);
+        upgrade.onClosed(listEntry);
     }
 
-    int subscriptions() {
-        return session.size() + (pathSink == null && !commands.isPathForwarded() ? 0 : 1);
+    int subscriptionCount() {
+        return subscriptionRegistry.size() + (pathSink == null && !pipeline.isPathForwarded() ? 0 : 1);
     }
 }

@@ -22,36 +22,43 @@ public final class WebSocketCounters implements SubscriptionMetrics {
         UNAVAILABLE
     }
 
-    /** Clients can choose their close code; codes above this number are counted together. */
+    /**
+     * The maximum number of distinct close codes that are counted, because clients can choose them. Further codes are
+     * counted together.
+     */
     private static final int CODES_MAX = 100;
 
     private static final int OTHER = 0;
 
-    private final EventLoopCounters<Counter> cells = new EventLoopCounters<>(Counter.class);
+    private final EventLoopCounters<Counter> counters = new EventLoopCounters<>(Counter.class);
     private final Map<Integer, LongAdder> closedByCode = new ConcurrentHashMap<>();
     private final Map<String, LongAdder> subscriptions = new ConcurrentHashMap<>();
 
     WebSocketCounters() {}
 
     void opened() {
-        cells.add(Counter.OPENED, 1);
+        counters.add(Counter.OPENED, 1);
     }
 
-    /** @param code the code of the close frame; 1006 without one */
+    /**
+     * Counts a closed connection.
+     *
+     * @param code the code of the close frame; 1006 without one
+     */
     void closed(int code) {
-        cells.add(Counter.CLOSED, 1);
-        boolean known = closedByCode.containsKey(code) || closedByCode.size() < CODES_MAX;
-        closedByCode.computeIfAbsent(known ? code : OTHER, _ -> new LongAdder()).increment();
+        counters.add(Counter.CLOSED, 1);
+        boolean isTracked = closedByCode.containsKey(code) || closedByCode.size() < CODES_MAX;
+        closedByCode.computeIfAbsent(isTracked ? code : OTHER, _ -> new LongAdder()).increment();
     }
 
     public void received(long messages, long bytes) {
-        cells.add(Counter.MESSAGES_RECEIVED, messages);
-        cells.add(Counter.BYTES_RECEIVED, bytes);
+        counters.add(Counter.MESSAGES_RECEIVED, messages);
+        counters.add(Counter.BYTES_RECEIVED, bytes);
     }
 
     void sent(long messages, long bytes) {
-        cells.add(Counter.MESSAGES_SENT, messages);
-        cells.add(Counter.BYTES_SENT, bytes);
+        counters.add(Counter.MESSAGES_SENT, messages);
+        counters.add(Counter.BYTES_SENT, bytes);
     }
 
     @Override
@@ -66,17 +73,17 @@ public final class WebSocketCounters implements SubscriptionMetrics {
 
     @Override
     public void slowConsumer() {
-        cells.add(Counter.SLOW_CONSUMERS, 1);
+        counters.add(Counter.SLOW_CONSUMERS, 1);
     }
 
     void refused(ErrorCode code) {
         if (RequestMetricSource.isUnavailable(code)) {
-            cells.add(Counter.UNAVAILABLE, 1);
+            counters.add(Counter.UNAVAILABLE, 1);
         }
     }
 
     long get(Counter counter) {
-        return cells.get(counter);
+        return counters.get(counter);
     }
 
     void forEachCode(ObjLongConsumer<Integer> action) {

@@ -55,23 +55,27 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     private final WebSocketCounters metrics;
     private final WebSocketSettings settings;
     private final ConnectionBufferBudget budget;
-    /** The first is the default. */
+    /** The supported subprotocols. The first is the default. */
     private final List<SubprotocolCodec> codecs;
 
     private final Set<WebSocketConnection> connections = new LinkedHashSet<>();
-    /** Of closed connections whose commands still wait. */
+    /** The memory reservations of closed connections whose commands still wait. */
     private final Set<RunningCommandMemory> retained = new LinkedHashSet<>();
 
-    private final ArrayDeque<WebSocketConnection> touched = new ArrayDeque<>();
-    private final ReplyFlushQueue<WebSocketConnection> flushes;
+    private final ArrayDeque<WebSocketConnection> scheduledConnections = new ArrayDeque<>();
+    private final ReplyFlushQueue<WebSocketConnection> flushQueue;
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> scratch = new IdentityHashMap<>();
     private final IdentityHashMap<SubprotocolCodec, BufferedResultEncoder> largeScratch = new IdentityHashMap<>();
     private ByteBuf staging = Unpooled.buffer(SCRATCH_BYTES);
-    private @Nullable WebSocketCompressor deflate;
-    private boolean turning;
-    private @Nullable Promise<Void> stopped;
+    private @Nullable WebSocketCompressor compressor;
+    private boolean iterationsScheduled;
+    private @Nullable Promise<Void> stopPromise;
 
-    /** @param budget limits the buffers of the connections of all event loops */
+    /**
+     * Creates the endpoint of one event loop.
+     *
+     * @param budget limits the buffers of the connections of all event loops
+     */
     public WebSocketEndpoint(
             Loop loop, WebSocketSettings settings, ConnectionBufferBudget budget, WebSocketCounters metrics) {
         this.loop = loop;
@@ -79,20 +83,20 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         this.metrics = metrics;
         this.settings = settings;
         this.budget = budget;
-        this.flushes = new ReplyFlushQueue<>(loop.timers(), WebSocketEndpoint::endTurn);
+        this.flushQueue = new ReplyFlushQueue<>(loop.timers(), WebSocketEndpoint::endIteration);
         loop.vertx().setPeriodic(SWEEP_MILLIS, timer -> sweepAll(System.nanoTime()));
-        LeaderTracker leadership = loop.node().leadership();
-        if (leadership != null) {
+        LeaderTracker leaderTracker = loop.node().leadership();
+        if (leaderTracker != null) {
             Runnable wake = () -> loop.executor()
-                    .execute(() -> connections.forEach(each -> each.commands().leaderChanged()));
-            leadership.onChange(wake);
+                    .execute(() -> connections.forEach(connection -> connection.pipeline().leaderChanged()));
+            leaderTracker.onChange(wake);
             loop.node().onServingChange(0, wake);
         }
     }
 
     /** The routes that accept WebSockets: {@code /ws}, and the paths that also open a subscription. */
     @Override
-    public List<HttpRoute> upgrades(List<SubscriptionRoute> paths) {
+    public List<HttpRoute> upgrades(List<SubscriptionRoute> subscriptionRoutes) {
         List<HttpRoute> routes = new ArrayList<>();
         add(
                 routes,
@@ -108,24 +112,28 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
                             CommandRoute.get("/ws/echo").about("Sends back each message."),
                             exchange -> upgrade(exchange, null, FieldSchema.NONE, true)));
         }
-        for (SubscriptionRoute path : paths) {
-            if (path.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
-                FieldSchema query = path.query().and(CommonCommandFields.CREDIT.optional(), LEADER_LOST.optional());
+        for (SubscriptionRoute subscriptionRoute : subscriptionRoutes) {
+            if (subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET) {
+                FieldSchema query = subscriptionRoute.query().and(CommonCommandFields.CREDIT.optional(), LEADER_LOST.optional());
                 add(
                         routes,
-                        new HttpRoute(path.command(), path.route(), exchange -> upgrade(exchange, path, query, false))
-                                .behind(exchange -> isKnown(exchange, path, query)));
+                        new HttpRoute(subscriptionRoute.command(), subscriptionRoute.route(), exchange -> upgrade(exchange, subscriptionRoute, query, false))
+                                .withGate(exchange -> upgradeEarlyForHook(exchange, subscriptionRoute, query)));
             }
         }
         return routes;
     }
 
-    /** Accepts a client before the check of its permissions if the connect hook decides them. A page cannot read a refused handshake. */
-    private boolean isKnown(HttpServerExchange exchange, SubscriptionRoute path, FieldSchema query) {
+    /**
+     * Upgrades the connection before the permission check if the connect hook decides the permissions, because a
+     * browser cannot read the reason for a refused handshake. Returns true if the normal handling should continue
+     * instead.
+     */
+    private boolean upgradeEarlyForHook(HttpServerExchange exchange, SubscriptionRoute subscriptionRoute, FieldSchema query) {
         if (!SubscriptionPrechecks.needsHook(exchange)) {
             return true;
         }
-        upgrade(exchange, path, query, false);
+        upgrade(exchange, subscriptionRoute, query, false);
         return false;
     }
 
@@ -137,39 +145,39 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     private void upgrade(
-            HttpServerExchange exchange, @Nullable SubscriptionRoute path, FieldSchema query, boolean echo) {
+            HttpServerExchange exchange, @Nullable SubscriptionRoute subscriptionRoute, FieldSchema query, boolean echo) {
         String accept = WebSocketOpeningHandshake.check(
                 exchange.request().version(), exchange.request().headers());
-        if (stopped != null) {
+        if (stopPromise != null) {
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
         if (budget.isExceeded()) {
-            throw LimitHitCounter.WEBSOCKET_BUFFERS.refuses(
+            throw LimitHitCounter.WEBSOCKET_BUFFERS.recordRefusal(
                     new SynapException(ErrorCode.OVERLOADED, "websocket.buffers_bytes_max is exceeded; retry later"));
         }
-        if (path != null) {
-            SubscriptionPrechecks.ensureServed(exchange, path);
+        if (subscriptionRoute != null) {
+            SubscriptionPrechecks.ensureServed(exchange, subscriptionRoute);
         }
         SubprotocolCodec chosen =
                 WebSocketOpeningHandshake.subprotocol(exchange.request().headers(), codecs);
-        PerMessageDeflate deflation = settings.compression()
+        PerMessageDeflate compression = settings.compression()
                 ? PerMessageDeflate.accept(
-                        exchange.request().headers().getAll("sec-websocket-extensions"), deflate(), budget)
+                        exchange.request().headers().getAll("sec-websocket-extensions"), compressor(), budget)
                 : null;
         byte[] response = WebSocketOpeningHandshake.response(
-                accept, chosen == null ? null : chosen.subprotocol(), deflation == null ? null : deflation.answer());
+                accept, chosen == null ? null : chosen.subprotocol(), compression == null ? null : compression.responseHeader());
         SubprotocolCodec codec = chosen == null ? codecs.getFirst() : chosen;
-        WebSocketConnection connection = new WebSocketConnection(this, codec, deflation, exchange, echo);
+        WebSocketConnection connection = new WebSocketConnection(this, codec, compression, exchange, echo);
         connections.add(connection);
         metrics().opened();
-        connection.open(response, path, query, exchange);
+        connection.open(response, subscriptionRoute, query, exchange);
     }
 
-    private WebSocketCompressor deflate() {
-        WebSocketCompressor shared = deflate;
+    private WebSocketCompressor compressor() {
+        WebSocketCompressor shared = compressor;
         if (shared == null) {
             shared = new WebSocketCompressor();
-            deflate = shared;
+            compressor = shared;
         }
         return shared;
     }
@@ -186,7 +194,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return metrics;
     }
 
-    ShardGroupConnector groupSockets() {
+    ShardGroupConnector groupConnector() {
         return loop.groups();
     }
 
@@ -206,7 +214,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     /** Whether this node forwards single requests to its leader. */
     boolean isFollower() {
-        return loop.node().isBehindLeader() && servesOwnClients();
+        return loop.node().isNonLeaderMember() && servesOwnClients();
     }
 
     boolean isMemberRead(CommandSpec command) {
@@ -216,11 +224,11 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     /** The leader, which can be this node; null unless it is known to accept writes. */
     @Nullable
     Server readyLeader() {
-        LeaderTracker leadership = Objects.requireNonNull(loop.node().leadership());
-        Server leader = leadership.leader();
-        MemberLink link = leadership.links().toLeader();
+        LeaderTracker leaderTracker = Objects.requireNonNull(loop.node().leadership());
+        Server leader = leaderTracker.leader();
+        MemberLink link = leaderTracker.links().toLeader();
         boolean isLinked = link != null && leader != null && link.peer().equals(leader.name());
-        return isLinked || !loop.node().isBehindLeader() ? leader : null;
+        return isLinked || !loop.node().isNonLeaderMember() ? leader : null;
     }
 
     void count(MemberLinks.Event event) {
@@ -229,14 +237,14 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
 
     @Override
     public void leadershipEnded() {
-        List.copyOf(connections).forEach(each -> each.commands().leadershipEnded());
+        List.copyOf(connections).forEach(connection -> connection.pipeline().leadershipEnded());
     }
 
     @Override
     public void cutOff() {
-        for (WebSocketConnection each : List.copyOf(connections)) {
-            if (!each.upgrade().allowsStaleReads()) {
-                each.commands().failover().closeWithoutLeader();
+        for (WebSocketConnection connection : List.copyOf(connections)) {
+            if (!connection.upgrade().allowsStaleReads()) {
+                connection.pipeline().failover().closeWithoutLeader();
             }
         }
     }
@@ -246,7 +254,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     /** The log position up to which replies may be sent. */
-    long synced() {
+    long syncedPosition() {
         return loop.node().synced();
     }
 
@@ -256,26 +264,26 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     /** Whether this server has refused a command only because it does not lead its cluster any more. */
-    boolean isForNextLeader(ErrorCode refusal) {
+    boolean isCausedByLeaderChange(ErrorCode refusal) {
         return (refusal == ErrorCode.STARTING || refusal == ErrorCode.READ_ONLY)
-                && loop.node().isBehindLeader();
+                && loop.node().isNonLeaderMember();
     }
 
     /** Runs work on a worker thread, and then the callback on the event loop. */
-    <T> void runOnWorker(Callable<T> work, BiConsumer<@Nullable T, @Nullable Throwable> end) {
+    <T> void runOnWorker(Callable<T> work, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
         loop.vertx()
                 .executeBlocking(work, false)
-                .onComplete(value -> end.accept(value, null), failure -> end.accept(null, failure));
+                .onComplete(value -> callback.accept(value, null), failure -> callback.accept(null, failure));
     }
 
     /** The output for the reply of the current command. */
     BufferedResultEncoder output(SubprotocolCodec codec) {
-        return scratch.computeIfAbsent(codec, each -> each.newOutput(SCRATCH_BYTES));
+        return scratch.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
     }
 
     /** An empty output for a part of a large reply. */
     BufferedResultEncoder largeOutput(SubprotocolCodec codec) {
-        BufferedResultEncoder out = largeScratch.computeIfAbsent(codec, each -> each.newOutput(SCRATCH_BYTES));
+        BufferedResultEncoder out = largeScratch.computeIfAbsent(codec, key -> key.newOutput(SCRATCH_BYTES));
         out.clear();
         return out;
     }
@@ -289,57 +297,63 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         return staging.clear();
     }
 
-    /** Schedules a turn for a connection, after the current work of the event loop. */
-    void touch(WebSocketConnection connection) {
-        touched.add(connection);
-        if (!turning) {
-            turning = true;
-            loop.executor().execute(this::turn);
+    /** Schedules an iteration of a connection, after the current work of the event loop. */
+    void scheduleIteration(WebSocketConnection connection) {
+        scheduledConnections.add(connection);
+        if (!iterationsScheduled) {
+            iterationsScheduled = true;
+            loop.executor().execute(this::runIterations);
         }
     }
 
-    private void turn() {
-        turning = false;
-        for (int left = touched.size(); left > 0; left--) {
-            WebSocketConnection next = touched.remove();
+    private void runIterations() {
+        iterationsScheduled = false;
+        for (int left = scheduledConnections.size(); left > 0; left--) {
+            WebSocketConnection next = scheduledConnections.remove();
             try {
-                next.turn();
-            } catch (Throwable fault) {
-                // Other connections still get their turn.
-                next.failed(fault);
+                next.runIteration();
+            } catch (Throwable e) {
+                // The failure of one connection must not stop the others.
+                next.failed(e);
             }
         }
     }
 
-    /** Ends the turn of a connection that was read, together with those of the others that were ready. */
+    /**
+     * Ends the iteration of a connection after a socket read. Its flush is batched with those of the other ready
+     * connections.
+     */
     void readComplete(WebSocketConnection connection) {
         if (connection.isClosing() || connection.isClosed()) {
             // A reset can follow at once, and would close the channel before the close frame is sent.
-            connection.endTurn();
+            connection.endIteration();
         } else {
-            flushes.add(connection, System.nanoTime());
+            flushQueue.add(connection, System.nanoTime());
         }
     }
 
-    private static void endTurn(WebSocketConnection connection) {
+    private static void endIteration(WebSocketConnection connection) {
         try {
-            connection.endTurn();
-        } catch (Throwable fault) {
-            connection.failed(fault);
+            connection.endIteration();
+        } catch (Throwable e) {
+            connection.failed(e);
         }
     }
 
     void closed(WebSocketConnection connection) {
         connections.remove(connection);
-        Promise<Void> stopping = stopped;
+        Promise<Void> stopping = stopPromise;
         if (stopping != null && connections.isEmpty()) {
             stopping.tryComplete();
         }
     }
 
-    /** Returns whether the memory stays counted. It does not after a stop, because a wait may never end then. */
+    /**
+     * Returns whether the memory of a closed connection stays reserved. It does not after the endpoint has stopped,
+     * because a wait may then never end.
+     */
     boolean retain(RunningCommandMemory memory, boolean waits) {
-        if (waits && stopped == null) {
+        if (waits && stopPromise == null) {
             retained.add(memory);
             return true;
         }
@@ -348,7 +362,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     }
 
     private void sweepAll(long now) {
-        // A copy, because connections that time out leave the set.
+        // Iterate over a copy, because connections that time out remove themselves from the set.
         for (WebSocketConnection connection : List.copyOf(connections)) {
             connection.sweep(now);
         }
@@ -358,7 +372,7 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
     @Override
     public Future<Void> stop() {
         Promise<Void> promise = Promise.promise();
-        stopped = promise;
+        stopPromise = promise;
         List.copyOf(retained).forEach(RunningCommandMemory::releaseIfUnused);
         if (connections.isEmpty()) {
             promise.complete();
@@ -368,8 +382,8 @@ public final class WebSocketEndpoint implements SubscriptionTransport {
         }
         loop.vertx().setTimer(STOP_MILLIS_MAX, timer -> promise.tryComplete());
         return promise.future().onComplete(done -> {
-            WebSocketCompressor shared = deflate;
-            deflate = null;
+            WebSocketCompressor shared = compressor;
+            compressor = null;
             if (shared != null) {
                 shared.close();
             }

@@ -11,44 +11,45 @@ final class WebSocketFlowControl {
     /** The events a source may send per capacity check. */
     private static final int EVENTS_MAX = 256;
 
-    private static final int FIRST_EVENT_BYTES = 1024;
+    private static final int INITIAL_EVENT_BYTES = 1024;
     /** One client's output limit when the buffers of all connections are over half full. */
     private static final int LOW_MEMORY_BYTES = 16 * 1024;
     /**
-     * Low enough that a subscription which waits for the smallest limit resumes as soon as the socket has sent that
-     * much. One byte less than the limit, because a channel is writable up to and including its mark.
+     * The channel's water marks. They are low enough that a subscription paused at the low-memory limit resumes as soon
+     * as the socket drains. The high mark is one byte below that limit, because a channel is writable up to and
+     * including its mark.
      */
-    static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(LOW_MEMORY_BYTES / 2, LOW_MEMORY_BYTES - 1);
+    static final WriteBufferWaterMark WRITE_WATER_MARK = new WriteBufferWaterMark(LOW_MEMORY_BYTES / 2, LOW_MEMORY_BYTES - 1);
 
     private final WebSocketConnection connection;
-    private @Nullable ArrayDeque<ConnectionSubscriptionSink> waiting;
-    private int eventBytes = FIRST_EVENT_BYTES;
+    private @Nullable ArrayDeque<ConnectionSubscriptionSink> pausedSinks;
+    private int averageEventBytes = INITIAL_EVENT_BYTES;
     private boolean hasSent;
 
     WebSocketFlowControl(WebSocketConnection connection) {
         this.connection = connection;
     }
 
-    /** The current event capacity. */
+    /** Returns the number of events that may be sent at the moment. */
     int eventCapacity() {
-        long held = connection.output().bytes();
+        long bufferedBytes = connection.output().bytes();
         // When the buffers are nearly full, only clients that read their events get more.
-        long max = connection.loop().budget().isOverHalfFull()
+        long max = connection.endpoint().budget().isOverHalfFull()
                 ? LOW_MEMORY_BYTES
-                : connection.loop().settings().outputBytesMax() / 2;
-        return held >= max ? 0 : (int) Math.max(1, Math.min(EVENTS_MAX, (max - held) / eventBytes));
+                : connection.endpoint().settings().outputBytesMax() / 2;
+        return bufferedBytes >= max ? 0 : (int) Math.max(1, Math.min(EVENTS_MAX, (max - bufferedBytes) / averageEventBytes));
     }
 
-    void event(byte[] head, SubscriptionEvent event) {
+    void sendEvent(byte[] head, SubscriptionEvent event) {
         if (connection.isClosing()) {
             return;
         }
-        int bytes = connection.output().event(head, event);
+        int bytes = connection.output().writeEvent(head, event);
         hasSent = true;
         // A moving average, so that fewer events are allowed when they are large.
-        eventBytes = Math.max(1, (eventBytes * 7 + bytes) / 8);
-        if (!connection.inTurn()) {
-            connection.touch();
+        averageEventBytes = Math.max(1, (averageEventBytes * 7 + bytes) / 8);
+        if (!connection.inIteration()) {
+            connection.scheduleIteration();
         }
     }
 
@@ -60,23 +61,23 @@ final class WebSocketFlowControl {
     }
 
     /** Resumes the sink once there is capacity. */
-    void resumeWhenWritable(ConnectionSubscriptionSink outlet) {
-        ArrayDeque<ConnectionSubscriptionSink> queue = waiting;
+    void resumeWhenWritable(ConnectionSubscriptionSink sink) {
+        ArrayDeque<ConnectionSubscriptionSink> queue = pausedSinks;
         if (queue == null) {
             queue = new ArrayDeque<>();
-            waiting = queue;
+            pausedSinks = queue;
         }
-        queue.add(outlet);
+        queue.add(sink);
     }
 
-    /** As {@link #resumeWhenWritable}, for a sink that has received credit. */
-    void resumeLater(ConnectionSubscriptionSink outlet) {
-        resumeWhenWritable(outlet);
-        connection.touch();
+    /** Schedules the resumption of a sink that has received credit. */
+    void resumeLater(ConnectionSubscriptionSink sink) {
+        resumeWhenWritable(sink);
+        connection.scheduleIteration();
     }
 
-    void resumeStarved() {
-        ArrayDeque<ConnectionSubscriptionSink> queue = waiting;
+    void resumePaused() {
+        ArrayDeque<ConnectionSubscriptionSink> queue = pausedSinks;
         if (queue == null) {
             return;
         }
@@ -84,7 +85,7 @@ final class WebSocketFlowControl {
             queue.remove().resume();
         }
         if (queue.isEmpty()) {
-            waiting = null;
+            pausedSinks = null;
         }
     }
 
@@ -92,13 +93,13 @@ final class WebSocketFlowControl {
      * Resumes waiting subscriptions if there is capacity. That can happen without a change of writability: the socket
      * sent everything at once, or other connections have released buffers.
      */
-    void retry() {
-        if (waiting != null && eventCapacity() > 0) {
-            connection.touch();
+    void scheduleResumeIfCapacity() {
+        if (pausedSinks != null && eventCapacity() > 0) {
+            connection.scheduleIteration();
         }
     }
 
     void clear() {
-        waiting = null;
+        pausedSinks = null;
     }
 }

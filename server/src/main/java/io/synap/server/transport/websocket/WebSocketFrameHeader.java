@@ -20,28 +20,32 @@ final class WebSocketFrameHeader {
 
     static final int CONTROL_BYTES_MAX = 125;
 
-    private static final int IN_TWO_BYTES = 126;
-    private static final int IN_EIGHT_BYTES = 127;
+    private static final int LENGTH_16_BIT = 126;
+    private static final int LENGTH_64_BIT = 127;
 
     private WebSocketFrameHeader() {}
 
     /** The length of the header before a payload of this length. */
     static int bytes(int length) {
-        if (length < IN_TWO_BYTES) {
+        if (length < LENGTH_16_BIT) {
             return 2;
         }
         return length <= 0xffff ? 4 : BYTES_MAX;
     }
 
-    /** @param first flags and opcode */
-    static void write(ByteBuf target, int first, int length) {
-        target.writeByte(first);
-        if (length < IN_TWO_BYTES) {
+    /**
+     * Writes a frame header.
+     *
+     * @param firstByte the flags and the opcode
+     */
+    static void write(ByteBuf target, int firstByte, int length) {
+        target.writeByte(firstByte);
+        if (length < LENGTH_16_BIT) {
             target.writeByte(length);
         } else if (length <= 0xffff) {
-            target.writeByte(IN_TWO_BYTES).writeShort(length);
+            target.writeByte(LENGTH_16_BIT).writeShort(length);
         } else {
-            target.writeByte(IN_EIGHT_BYTES).writeLong(length);
+            target.writeByte(LENGTH_64_BIT).writeLong(length);
         }
     }
 }

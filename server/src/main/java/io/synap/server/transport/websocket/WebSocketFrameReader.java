@@ -10,29 +10,33 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses one client's frames and joins them to messages (RFC 6455, section 5). Errors are found at their first byte,
- * also within a text. Confined to its event loop. Between messages it holds no buffer.
+ * Parses one client's frames incrementally and assembles them into messages (RFC 6455, section 5). Errors, including
+ * invalid UTF-8, are detected at the first bad byte. Confined to its event loop. Between messages it holds no buffer.
  */
 final class WebSocketFrameReader {
     /** Receives messages and control frames. */
     interface Receiver {
         /** A complete message. Text is valid UTF-8. */
-        void message(boolean binary, byte[] content);
+        void onMessage(boolean binary, byte[] content);
 
-        void ping(byte[] payload);
+        void onPing(byte[] payload);
 
-        /** @param code {@link CloseCode#NO_STATUS} when the frame has none */
-        void closed(int code, String reason);
+        /**
+         * Called for a close frame.
+         *
+         * @param code {@link CloseCode#NO_STATUS} when the frame has none
+         */
+        void onClose(int code, String reason);
 
         /** Whether one more frame may be read now. */
-        boolean accepts();
+        boolean acceptsFrame();
 
-        /** Whether the subprotocol allows such messages. */
-        boolean understands(boolean binary);
+        /** Returns whether the subprotocol allows binary or text messages, respectively. */
+        boolean supportsMessageType(boolean binary);
     }
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
     private static final int HEADER_BYTES_MAX = 14;
     /** The bytes of an announced message that are allocated in advance. */
     private static final int PREALLOCATED_BYTES = 16 * 1024;
@@ -40,30 +44,34 @@ final class WebSocketFrameReader {
     private static final int NO_MESSAGE = 0;
 
     private final int messageBytesMax;
-    private final @Nullable PerMessageDeflate deflation;
+    private final @Nullable PerMessageDeflate compression;
 
-    // The frame.
+    // The state of the current frame.
     private final byte[] header = new byte[HEADER_BYTES_MAX];
     private int headerBytes;
     private boolean inPayload;
-    private int first;
-    private int left;
+    private int firstByte;
+    private int payloadBytesLeft;
     private int mask;
     private int maskedBytes;
-    private byte[] control = NOTHING;
+    private byte[] controlPayload = EMPTY;
 
-    // The message.
+    // The state of the current message.
     private int opcode = NO_MESSAGE;
     private boolean compressed;
-    private byte[] content = NOTHING;
+    private byte[] content = EMPTY;
     private int size;
-    private int text = Utf8.ACCEPT;
-    private boolean discards;
+    private int utf8State = Utf8.ACCEPT;
+    private boolean discarding;
 
-    /** @param deflation null when messages may not be compressed */
-    WebSocketFrameReader(int messageBytesMax, @Nullable PerMessageDeflate deflation) {
+    /**
+     * Creates a reader.
+     *
+     * @param compression null when messages may not be compressed
+     */
+    WebSocketFrameReader(int messageBytesMax, @Nullable PerMessageDeflate compression) {
         this.messageBytesMax = messageBytesMax;
-        this.deflation = deflation;
+        this.compression = compression;
     }
 
     /** The buffered bytes of an incomplete message. */
@@ -73,11 +81,11 @@ final class WebSocketFrameReader {
 
     /** Drops the incomplete message and all later ones, because the connection closes. Control frames are still read. */
     void discardMessages() {
-        discards = true;
-        content = NOTHING;
+        discarding = true;
+        content = EMPTY;
         size = 0;
-        if (deflation != null) {
-            deflation.releaseWindow();
+        if (compression != null) {
+            compression.releaseWindow();
         }
     }
 
@@ -89,16 +97,16 @@ final class WebSocketFrameReader {
     void read(ByteBuf in, Receiver receiver) {
         while (true) {
             if (!inPayload) {
-                if ((headerBytes == 0 && !receiver.accepts()) || !readHeader(in)) {
+                if ((headerBytes == 0 && !receiver.acceptsFrame()) || !readHeader(in)) {
                     return;
                 }
-                begin(in, receiver);
+                beginFrame(in, receiver);
             }
             if (!readPayload(in)) {
                 return;
             }
             inPayload = false;
-            end(receiver);
+            endFrame(receiver);
         }
     }
 
@@ -125,28 +133,28 @@ final class WebSocketFrameReader {
 
     private void checkStart() {
         int start = header[0];
-        int kind = start & 0x0f;
-        boolean begins = kind == WebSocketFrameHeader.TEXT || kind == WebSocketFrameHeader.BINARY;
-        boolean mayCompress = begins && deflation != null;
+        int frameOpcode = start & 0x0f;
+        boolean startsMessage = frameOpcode == WebSocketFrameHeader.TEXT || frameOpcode == WebSocketFrameHeader.BINARY;
+        boolean mayCompress = startsMessage && compression != null;
         if ((start & 0x30) != 0 || ((start & WebSocketFrameHeader.RSV1) != 0 && !mayCompress)) {
             throw violation("a reserved bit is set");
         }
         if (header[1] >= 0) {
             throw violation("the frame is not masked");
         }
-        if (kind >= WebSocketFrameHeader.CLOSE) {
-            checkControl(kind);
-        } else if (begins && opcode != NO_MESSAGE) {
+        if (frameOpcode >= WebSocketFrameHeader.CLOSE) {
+            checkControl(frameOpcode);
+        } else if (startsMessage && opcode != NO_MESSAGE) {
             throw violation("a message starts within another");
-        } else if (kind == WebSocketFrameHeader.CONTINUATION && opcode == NO_MESSAGE) {
+        } else if (frameOpcode == WebSocketFrameHeader.CONTINUATION && opcode == NO_MESSAGE) {
             throw violation("there is no message to continue");
-        } else if (kind > WebSocketFrameHeader.BINARY) {
+        } else if (frameOpcode > WebSocketFrameHeader.BINARY) {
             throw violation("the opcode is reserved");
         }
     }
 
-    private void checkControl(int kind) {
-        if (kind > WebSocketFrameHeader.PONG) {
+    private void checkControl(int frameOpcode) {
+        if (frameOpcode > WebSocketFrameHeader.PONG) {
             throw violation("the opcode is reserved");
         }
         if ((header[0] & WebSocketFrameHeader.FIN) == 0) {
@@ -156,45 +164,45 @@ final class WebSocketFrameReader {
         if (length > WebSocketFrameHeader.CONTROL_BYTES_MAX) {
             throw violation("a control frame is longer than 125 bytes");
         }
-        if (kind == WebSocketFrameHeader.CLOSE && length == 1) {
+        if (frameOpcode == WebSocketFrameHeader.CLOSE && length == 1) {
             throw violation("the close code is incomplete");
         }
     }
 
-    private void begin(ByteBuf in, Receiver receiver) {
+    private void beginFrame(ByteBuf in, Receiver receiver) {
         long length = length();
-        int at = headerBytes - 4;
-        mask = (header[at] & 0xff)
-                | (header[at + 1] & 0xff) << 8
-                | (header[at + 2] & 0xff) << 16
-                | (header[at + 3] & 0xff) << 24;
+        int offset = headerBytes - 4;
+        mask = (header[offset] & 0xff)
+                | (header[offset + 1] & 0xff) << 8
+                | (header[offset + 2] & 0xff) << 16
+                | (header[offset + 3] & 0xff) << 24;
         maskedBytes = 0;
         headerBytes = 0;
         inPayload = true;
-        first = header[0];
-        if ((first & 0x0f) >= WebSocketFrameHeader.CLOSE) {
-            left = (int) length;
-            control = left == 0 ? NOTHING : new byte[left];
+        firstByte = header[0];
+        if ((firstByte & 0x0f) >= WebSocketFrameHeader.CLOSE) {
+            payloadBytesLeft = (int) length;
+            controlPayload = payloadBytesLeft == 0 ? EMPTY : new byte[payloadBytesLeft];
             return;
         }
-        int kind = first & 0x0f;
-        if (kind != WebSocketFrameHeader.CONTINUATION) {
-            if (!receiver.understands(kind == WebSocketFrameHeader.BINARY)) {
+        int frameOpcode = firstByte & 0x0f;
+        if (frameOpcode != WebSocketFrameHeader.CONTINUATION) {
+            if (!receiver.supportsMessageType(frameOpcode == WebSocketFrameHeader.BINARY)) {
                 throw new WebSocketProtocolException(
                         CloseCode.UNSUPPORTED_DATA,
-                        kind == WebSocketFrameHeader.BINARY
+                        frameOpcode == WebSocketFrameHeader.BINARY
                                 ? "binary messages need the subprotocol synap.v1.proto"
                                 : "text messages need the subprotocol synap.v1.json");
             }
-            opcode = kind;
-            compressed = (first & WebSocketFrameHeader.RSV1) != 0;
-            text = Utf8.ACCEPT;
+            opcode = frameOpcode;
+            compressed = (firstByte & WebSocketFrameHeader.RSV1) != 0;
+            utf8State = Utf8.ACCEPT;
         }
         if (length > messageBytesMax - size) {
             throw new WebSocketProtocolException(
                     CloseCode.TOO_BIG, "larger than " + messageBytesMax + " bytes (websocket.message_bytes_max)");
         }
-        left = (int) length;
+        payloadBytesLeft = (int) length;
         reserve(in.readableBytes());
     }
 
@@ -213,69 +221,70 @@ final class WebSocketFrameReader {
         return length;
     }
 
-    /** Makes room for the available bytes, and for some of the announced ones. */
+    /** Grows the message buffer for the available bytes, and for some of the announced ones. */
     private void reserve(int readable) {
-        int needed = size + Math.min(left, Math.max(readable, 1));
-        if (needed > content.length && !discards) {
+        int needed = size + Math.min(payloadBytesLeft, Math.max(readable, 1));
+        if (needed > content.length && !discarding) {
             int doubled = (int) Math.min(messageBytesMax, Math.max(content.length * 2L, PREALLOCATED_BYTES));
-            // Only the last fragment tells the length. An exact size for each would copy the message as often.
-            boolean isLast = (first & WebSocketFrameHeader.FIN) != 0;
-            content = Arrays.copyOf(content, Math.max(needed, isLast ? Math.min(size + left, doubled) : doubled));
+            // The total length is known only at the last fragment. Growing to an exact size for each fragment would
+            // copy the message each time.
+            boolean isLast = (firstByte & WebSocketFrameHeader.FIN) != 0;
+            content = Arrays.copyOf(content, Math.max(needed, isLast ? Math.min(size + payloadBytesLeft, doubled) : doubled));
         }
     }
 
     /** Reads the available part of the payload. Returns true when it is complete. */
     private boolean readPayload(ByteBuf in) {
-        int length = Math.min(left, in.readableBytes());
-        boolean isControl = (first & 0x0f) >= WebSocketFrameHeader.CLOSE;
+        int length = Math.min(payloadBytesLeft, in.readableBytes());
+        boolean isControl = (firstByte & 0x0f) >= WebSocketFrameHeader.CLOSE;
         if (length > 0) {
             if (isControl) {
-                int at = control.length - left;
-                in.readBytes(control, at, length);
-                unmask(control, at, at + length);
-            } else if (discards) {
+                int offset = controlPayload.length - payloadBytesLeft;
+                in.readBytes(controlPayload, offset, length);
+                unmask(controlPayload, offset, offset + length);
+            } else if (discarding) {
                 in.skipBytes(length);
             } else {
                 reserve(length);
                 in.readBytes(content, size, length);
                 unmask(content, size, size + length);
-                check(size, size + length);
+                checkUtf8(size, size + length);
                 size += length;
             }
-            left -= length;
+            payloadBytesLeft -= length;
         }
-        return left == 0;
+        return payloadBytesLeft == 0;
     }
 
-    private void check(int from, int to) {
+    private void checkUtf8(int from, int to) {
         if (opcode == WebSocketFrameHeader.TEXT && !compressed) {
-            text = Utf8.check(text, content, from, to);
-            if (text == Utf8.REJECT) {
-                throw notText();
+            utf8State = Utf8.check(utf8State, content, from, to);
+            if (utf8State == Utf8.REJECT) {
+                throw invalidUtf8();
             }
         }
     }
 
     private void unmask(byte[] bytes, int from, int to) {
         int rotated = Integer.rotateRight(mask, 8 * (maskedBytes & 3));
-        long twice = (rotated & 0xffff_ffffL) * 0x1_0000_0001L;
+        long mask64 = (rotated & 0xffff_ffffL) * 0x1_0000_0001L;
         int i = from;
         for (; i + 8 <= to; i += 8) {
-            LONG.set(bytes, i, (long) LONG.get(bytes, i) ^ twice);
+            LONG.set(bytes, i, (long) LONG.get(bytes, i) ^ mask64);
         }
         for (int shift = 0; i < to; i++, shift += 8) {
-            bytes[i] ^= (byte) (twice >>> shift);
+            bytes[i] ^= (byte) (mask64 >>> shift);
         }
         maskedBytes += to - from;
     }
 
-    private void end(Receiver receiver) {
-        switch (first & 0x0f) {
-            case WebSocketFrameHeader.PING -> receiver.ping(takeControl());
-            case WebSocketFrameHeader.PONG -> control = NOTHING;
+    private void endFrame(Receiver receiver) {
+        switch (firstByte & 0x0f) {
+            case WebSocketFrameHeader.PING -> receiver.onPing(takeControl());
+            case WebSocketFrameHeader.PONG -> controlPayload = EMPTY;
             case WebSocketFrameHeader.CLOSE -> close(takeControl(), receiver);
             default -> {
-                if ((first & WebSocketFrameHeader.FIN) != 0) {
+                if ((firstByte & WebSocketFrameHeader.FIN) != 0) {
                     endMessage(receiver);
                 }
             }
@@ -283,14 +292,14 @@ final class WebSocketFrameReader {
     }
 
     private byte[] takeControl() {
-        byte[] payload = control;
-        control = NOTHING;
+        byte[] payload = controlPayload;
+        controlPayload = EMPTY;
         return payload;
     }
 
     private static void close(byte[] payload, Receiver receiver) {
         if (payload.length == 0) {
-            receiver.closed(CloseCode.NO_STATUS, "");
+            receiver.onClose(CloseCode.NO_STATUS, "");
             return;
         }
         int code = (payload[0] & 0xff) << 8 | (payload[1] & 0xff);
@@ -298,36 +307,36 @@ final class WebSocketFrameReader {
             throw violation("the close code may not be sent");
         }
         if (Utf8.check(Utf8.ACCEPT, payload, 2, payload.length) != Utf8.ACCEPT) {
-            throw notText();
+            throw invalidUtf8();
         }
-        receiver.closed(code, new String(payload, 2, payload.length - 2, StandardCharsets.UTF_8));
+        receiver.onClose(code, new String(payload, 2, payload.length - 2, StandardCharsets.UTF_8));
     }
 
     private void endMessage(Receiver receiver) {
-        byte[] whole = size == content.length ? content : Arrays.copyOf(content, size);
+        byte[] payload = size == content.length ? content : Arrays.copyOf(content, size);
         boolean binary = opcode == WebSocketFrameHeader.BINARY;
-        PerMessageDeflate inflating = compressed ? deflation : null;
-        content = NOTHING;
+        PerMessageDeflate inflater = compressed ? compression : null;
+        content = EMPTY;
         size = 0;
         opcode = NO_MESSAGE;
-        if (discards) {
+        if (discarding) {
             return;
         }
-        if (inflating != null) {
-            whole = inflating.inflate(whole, messageBytesMax);
-            text = binary ? Utf8.ACCEPT : Utf8.check(Utf8.ACCEPT, whole, 0, whole.length);
+        if (inflater != null) {
+            payload = inflater.inflate(payload, messageBytesMax);
+            utf8State = binary ? Utf8.ACCEPT : Utf8.check(Utf8.ACCEPT, payload, 0, payload.length);
         }
-        if (!binary && text != Utf8.ACCEPT) {
-            throw notText();
+        if (!binary && utf8State != Utf8.ACCEPT) {
+            throw invalidUtf8();
         }
-        receiver.message(binary, whole);
+        receiver.onMessage(binary, payload);
     }
 
     private static WebSocketProtocolException violation(String reason) {
         return new WebSocketProtocolException(CloseCode.PROTOCOL_ERROR, reason);
     }
 
-    private static WebSocketProtocolException notText() {
+    private static WebSocketProtocolException invalidUtf8() {
         return new WebSocketProtocolException(CloseCode.INVALID_DATA, "the text is not UTF-8");
     }
 }

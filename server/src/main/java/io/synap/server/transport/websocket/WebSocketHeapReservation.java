@@ -22,7 +22,7 @@ final class WebSocketHeapReservation {
 
     /** Releases the memory. Further calls do nothing. */
     void release() {
-        RequestHeapBudget.OF_PROCESS.release(bytes);
+        RequestHeapBudget.GLOBAL.release(bytes);
         bytes = 0;
     }
 }

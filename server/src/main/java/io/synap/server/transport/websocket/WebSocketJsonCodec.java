@@ -29,7 +29,12 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
 
     private final boolean keepsText;
 
-    /** @param keepsText whether requests can be forwarded to another group, which needs them as they were sent */
+    /**
+     * Creates the codec.
+     *
+     * @param keepsText whether to retain the original message of each request, which is needed to forward it to another
+     *     node
+     */
     WebSocketJsonCodec(boolean keepsText) {
         this.keepsText = keepsText;
     }
@@ -42,7 +47,7 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
     @SuppressWarnings("ArrayRecordComponent") // Requests are never compared.
     record JsonRequest(@Nullable String id, String command, JsonObjectReader all, byte[] message) implements Request {
         @Override
-        public byte[] alone(IdempotencySessionId current) {
+        public byte[] toSingleMessage(IdempotencySessionId current) {
             return message;
         }
 
@@ -130,13 +135,13 @@ final class WebSocketJsonCodec implements SubprotocolCodec {
     }
 
     @Override
-    public Parts large(Request request, JsonObjectReader payload, LargeValueBody body) {
-        LargeValueBody enclosed = CommandEnvelope.enclose(body, request.id(), payload);
+    public ChunkedReply largeReply(Request request, JsonObjectReader payload, LargeValueBody body) {
+        LargeValueBody enclosed = CommandEnvelope.wrap(body, request.id(), payload);
         LargeJsonWriter slices = new LargeJsonWriter(enclosed);
-        return new Parts() {
+        return new ChunkedReply() {
             @Override
             public boolean next(BufferedResultEncoder out) {
-                return slices.next((JsonResultEncoder) out);
+                return slices.writeNext((JsonResultEncoder) out);
             }
 
             @Override

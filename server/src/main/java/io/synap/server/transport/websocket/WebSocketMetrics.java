@@ -11,7 +11,7 @@ import java.util.TreeMap;
 public final class WebSocketMetrics implements RequestMetricSource {
     private final PerEventLoopMetrics<WebSocketCounters> counters = new PerEventLoopMetrics<>(WebSocketCounters::new);
 
-    /** Counters for one more event loop. */
+    /** Creates and registers the counters of an event loop. */
     public WebSocketCounters newCounters() {
         return counters.add();
     }
@@ -31,7 +31,7 @@ public final class WebSocketMetrics implements RequestMetricSource {
         families.gauge(
                 "websocket_connections_active",
                 "Open WebSockets.",
-                points -> points.add(counters.sum(ofLoop -> ofLoop.get(Counter.OPENED) - ofLoop.get(Counter.CLOSED))));
+                points -> points.add(counters.sum(loopCounters -> loopCounters.get(Counter.OPENED) - loopCounters.get(Counter.CLOSED))));
         families.counter(
                 "websocket_connections_opened_total",
                 "WebSockets that were opened.",
@@ -43,7 +43,7 @@ public final class WebSocketMetrics implements RequestMetricSource {
                 points -> byCode().forEach((code, count) -> points.add(count, "code", Integer.toString(code))));
         families.counter(
                 "websocket_messages_sent_total",
-                "Answers and events sent over WebSockets.",
+                "Replies and events sent over WebSockets.",
                 points -> points.add(sum(Counter.MESSAGES_SENT)));
         families.counter(
                 "websocket_messages_received_total",
@@ -64,18 +64,18 @@ public final class WebSocketMetrics implements RequestMetricSource {
     }
 
     private long sum(Counter counter) {
-        return counters.sum(ofLoop -> ofLoop.get(counter));
+        return counters.sum(loopCounters -> loopCounters.get(counter));
     }
 
     private Map<Integer, Long> byCode() {
-        Map<Integer, Long> all = new TreeMap<>();
-        counters.forEach(ofLoop -> ofLoop.forEachCode((code, count) -> all.merge(code, count, Long::sum)));
-        return all;
+        Map<Integer, Long> totals = new TreeMap<>();
+        counters.forEach(loopCounters -> loopCounters.forEachCode((code, count) -> totals.merge(code, count, Long::sum)));
+        return totals;
     }
 
     private Map<String, Long> byKind() {
-        Map<String, Long> all = new TreeMap<>();
-        counters.forEach(ofLoop -> ofLoop.forEachKind((kind, count) -> all.merge(kind, count, Long::sum)));
-        return all;
+        Map<String, Long> totals = new TreeMap<>();
+        counters.forEach(loopCounters -> loopCounters.forEachKind((kind, count) -> totals.merge(kind, count, Long::sum)));
+        return totals;
     }
 }

@@ -45,24 +45,24 @@ final class WebSocketOpeningHandshake {
         if (keys.size() != 1 || !isKey(keys.getFirst().strip())) {
             throw malformed("Sec-WebSocket-Key must be base64 of 16 bytes, once");
         }
-        return answer(keys.getFirst().strip());
+        return acceptKey(keys.getFirst().strip());
     }
 
     private static boolean isKey(String key) {
         try {
             return Base64.getDecoder().decode(key).length == KEY_BYTES;
-        } catch (IllegalArgumentException noBase64) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }
 
-    private static String answer(String key) {
+    private static String acceptKey(String key) {
         try {
             MessageDigest sha1 = MessageDigest.getInstance("SHA-1");
             byte[] digest = sha1.digest((key + GUID).getBytes(StandardCharsets.US_ASCII));
             return Base64.getEncoder().encodeToString(digest);
-        } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException(missing);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
         }
     }
 

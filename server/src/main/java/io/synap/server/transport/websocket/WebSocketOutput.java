@@ -13,34 +13,38 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of one connection. It is collected during a turn of the event loop, then kept in order until the log is
- * synced and the socket accepts it. Confined to its event loop. While there is no output it holds no buffer.
+ * The output of one connection. It is collected during an iteration (see {@link WebSocketConnection}), and then queued
+ * in order until the log is synced and the socket is writable. Confined to its event loop. While there is no output it
+ * holds no buffer.
  */
 final class WebSocketOutput {
     /** Above this size a new buffer is started, because a growing buffer is copied. */
-    private static final int GATHERED_BYTES_MAX = 64 * 1024;
+    private static final int BATCH_BYTES_MAX = 64 * 1024;
 
-    private static final int FIRST_BYTES = 256;
+    private static final int INITIAL_BUFFER_BYTES = 256;
     /** Shorter messages are not worth compressing. */
     private static final int COMPRESSED_BYTES_MIN = 512;
-    /** The parts of a large reply written per turn of the event loop. */
-    private static final int PARTS_PER_TURN = 16;
-    /** The position of output that was written in this turn. The real position is known at the end of the turn. */
-    private static final long OPEN = -1;
+    /** The maximum number of chunks of a large reply that one iteration writes. */
+    private static final int CHUNKS_PER_ITERATION = 16;
+    /**
+     * The placeholder log position of output from the current iteration. The real position is assigned when the
+     * iteration ends.
+     */
+    private static final long UNKNOWN_POSITION = -1;
 
     /** One or more complete frames, or a large reply. */
     private static final class Part {
         final @Nullable ByteBuf frames;
-        final SubprotocolCodec.@Nullable Parts large;
+        final SubprotocolCodec.@Nullable ChunkedReply large;
 
         @Nullable
-        ForwardedReplyFragments passed;
+        ForwardedReplyFragments forwardedReply;
 
-        long position = OPEN;
+        long position = UNKNOWN_POSITION;
         boolean started;
-        boolean closes;
+        boolean isCloseFrame;
 
-        Part(@Nullable ByteBuf frames, SubprotocolCodec.@Nullable Parts large) {
+        Part(@Nullable ByteBuf frames, SubprotocolCodec.@Nullable ChunkedReply large) {
             this.frames = frames;
             this.large = large;
         }
@@ -59,48 +63,52 @@ final class WebSocketOutput {
         }
     }
 
-    private final WebSocketEndpoint loop;
+    private final WebSocketEndpoint endpoint;
     private final ChannelHandlerContext context;
     private final SubprotocolCodec codec;
-    private final @Nullable PerMessageDeflate deflation;
+    private final @Nullable PerMessageDeflate compression;
     private final Runnable drain;
-    private final boolean joins;
+    /** Whether several replies and events share one WebSocket message. */
+    private final boolean batchesMessages;
     private final boolean binary;
 
-    private @Nullable ByteBuf gathered;
+    private @Nullable ByteBuf batch;
     private @Nullable ArrayDeque<Part> parts;
     private long heldBytes;
     private long written;
-    private long turnPosition;
+    private long syncPosition;
     private boolean unflushed;
     /** Whether the current message will be compressed. */
     private boolean staged;
 
     /**
-     * @param forGroup whether it goes to a {@link ForwardingLinkClient}, where each reply or event is a binary message
-     * @param drain continues to send in a later turn
+     * Creates the output of a connection.
+     *
+     * @param isForwardingLink whether the peer is a {@link ForwardingLinkClient}, for which each reply or event is one
+     *     binary message
+     * @param drain schedules another iteration, to continue sending
      */
     WebSocketOutput(
-            WebSocketEndpoint loop,
+            WebSocketEndpoint endpoint,
             ChannelHandlerContext context,
             SubprotocolCodec codec,
-            @Nullable PerMessageDeflate deflation,
-            boolean forGroup,
+            @Nullable PerMessageDeflate compression,
+            boolean isForwardingLink,
             Runnable drain) {
-        this.joins = codec.supportsBatching() && !forGroup;
-        this.binary = codec.isBinary() || forGroup;
-        this.loop = loop;
+        this.batchesMessages = codec.supportsBatching() && !isForwardingLink;
+        this.binary = codec.isBinary() || isForwardingLink;
+        this.endpoint = endpoint;
         this.context = context;
         this.codec = codec;
-        this.deflation = deflation;
+        this.compression = compression;
         this.drain = drain;
-        context.channel().config().setWriteBufferWaterMark(WebSocketFlowControl.UNSENT);
+        context.channel().config().setWriteBufferWaterMark(WebSocketFlowControl.WRITE_WATER_MARK);
     }
 
     /** All unsent bytes, including those in the socket's queue. */
     long bytes() {
-        ByteBuf open = gathered;
-        return heldBytes + (open == null ? 0 : open.readableBytes()) + unsentBytes();
+        ByteBuf buffer = batch;
+        return heldBytes + (buffer == null ? 0 : buffer.readableBytes()) + unsentBytes();
     }
 
     /** Bytes that the socket has not sent yet. */
@@ -109,20 +117,20 @@ final class WebSocketOutput {
         return unsent == null ? 0 : unsent.totalPendingWriteBytes();
     }
 
-    /** About how much the socket has sent. It grows only while the client reads. */
+    /** Returns the approximate number of bytes that the socket has sent. It grows only while the client reads. */
     long sentBytes() {
         ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
         return written - unsentBytes() + (unsent == null ? 0 : unsent.currentProgress());
     }
 
-    void answer(BufferedResultEncoder content) {
-        ByteBuf target = begin(joins ? content.size() : content.copiedBytes(), opcode());
+    void writeReply(BufferedResultEncoder content) {
+        ByteBuf target = begin(batchesMessages ? content.size() : content.copiedBytes(), opcode());
         content.copyTo(target);
         end(target, opcode());
     }
 
     /** Writes an event. Returns its length. */
-    int event(byte[] head, SubscriptionEvent event) {
+    int writeEvent(byte[] head, SubscriptionEvent event) {
         int length = codec.eventBytes(head, event);
         ByteBuf target = begin(length, opcode());
         codec.writeEvent(target, head, event);
@@ -131,21 +139,21 @@ final class WebSocketOutput {
     }
 
     /** Sends a reply or an event that another group has encoded. */
-    void forwarded(byte[] content) {
-        echo(binary, content);
+    void writeForwarded(byte[] content) {
+        writeRaw(binary, content);
     }
 
     /** Sends a large reply of another group. Later output waits until it is complete. */
-    void forwarded(ForwardedReplyFragments large) {
-        seal();
+    void writeForwarded(ForwardedReplyFragments large) {
+        queueBatch();
         Part part = new Part(null, null);
-        part.passed = large;
+        part.forwardedReply = large;
         add(part);
-        loop.metrics().sent(1, 0);
+        endpoint.metrics().sent(1, 0);
     }
 
     /** Sends a message unchanged. */
-    void echo(boolean isBinary, byte[] content) {
+    void writeRaw(boolean isBinary, byte[] content) {
         int opcode = isBinary ? WebSocketFrameHeader.BINARY : WebSocketFrameHeader.TEXT;
         ByteBuf target = begin(content.length, opcode);
         target.writeBytes(content);
@@ -158,108 +166,108 @@ final class WebSocketOutput {
 
     /** The buffer for the content of a message of this length. */
     private ByteBuf begin(int length, int opcode) {
-        staged = !joins && isCompressed(length);
+        staged = !batchesMessages && isCompressed(length);
         if (staged) {
-            return loop.staging();
+            return endpoint.staging();
         }
-        ByteBuf target = gather(length);
-        if (!joins) {
+        ByteBuf target = batchBuffer(length);
+        if (!batchesMessages) {
             WebSocketFrameHeader.write(target, WebSocketFrameHeader.FIN | opcode, length);
         }
         return target;
     }
 
     private void end(ByteBuf written, int opcode) {
-        if (!joins) {
-            loop.metrics().sent(1, written.readableBytes());
+        if (!batchesMessages) {
+            endpoint.metrics().sent(1, written.readableBytes());
         }
         if (staged) {
             ByteBuf compressed = compress(written);
-            ByteBuf target = gather(compressed.readableBytes());
+            ByteBuf target = batchBuffer(compressed.readableBytes());
             WebSocketFrameHeader.write(
                     target, WebSocketFrameHeader.FIN | WebSocketFrameHeader.RSV1 | opcode, compressed.readableBytes());
             target.writeBytes(compressed);
             compressed.release();
         }
-        ByteBuf open = gathered;
-        if (open != null && open.readableBytes() > GATHERED_BYTES_MAX) {
-            seal();
+        ByteBuf buffer = batch;
+        if (buffer != null && buffer.readableBytes() > BATCH_BYTES_MAX) {
+            queueBatch();
         }
     }
 
     private boolean isCompressed(int length) {
-        return deflation != null && length >= COMPRESSED_BYTES_MIN;
+        return compression != null && length >= COMPRESSED_BYTES_MIN;
     }
 
     private ByteBuf compress(ByteBuf content) {
-        PerMessageDeflate agreed = deflation;
-        if (agreed == null) {
+        PerMessageDeflate negotiated = compression;
+        if (negotiated == null) {
             throw new IllegalStateException("no compression was negotiated");
         }
         ByteBuf compressed = context.alloc().heapBuffer(content.readableBytes() / 4 + 64);
-        agreed.deflate(
+        negotiated.deflate(
                 content.array(), content.arrayOffset() + content.readerIndex(), content.readableBytes(), compressed);
         return compressed;
     }
 
-    private ByteBuf gather(int more) {
-        ByteBuf open = gathered;
-        if (open == null) {
-            open = context.alloc().directBuffer(Math.max(FIRST_BYTES, more + WebSocketFrameHeader.BYTES_MAX));
-            if (joins) {
-                open.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX);
+    private ByteBuf batchBuffer(int extraBytes) {
+        ByteBuf buffer = batch;
+        if (buffer == null) {
+            buffer = context.alloc().directBuffer(Math.max(INITIAL_BUFFER_BYTES, extraBytes + WebSocketFrameHeader.BYTES_MAX));
+            if (batchesMessages) {
+                buffer.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX);
             }
-            gathered = open;
+            batch = buffer;
         }
-        return open;
+        return buffer;
     }
 
     /** The collected frames. Replies and events in one message get their common header here. */
-    private ByteBuf takeGathered(ByteBuf open) {
-        gathered = null;
-        if (!joins) {
-            return open;
+    private ByteBuf takeBatch(ByteBuf buffer) {
+        batch = null;
+        if (!batchesMessages) {
+            return buffer;
         }
-        int length = open.readableBytes();
-        loop.metrics().sent(1, length);
-        int first = WebSocketFrameHeader.FIN | opcode();
-        ByteBuf frame = open;
+        int length = buffer.readableBytes();
+        endpoint.metrics().sent(1, length);
+        int firstByte = WebSocketFrameHeader.FIN | opcode();
+        ByteBuf frame = buffer;
         if (isCompressed(length)) {
-            ByteBuf staged = loop.staging();
-            staged.writeBytes(open);
-            open.release();
+            ByteBuf staged = endpoint.staging();
+            staged.writeBytes(buffer);
+            buffer.release();
             ByteBuf compressed = compress(staged);
             frame = context.alloc().directBuffer(WebSocketFrameHeader.BYTES_MAX + compressed.readableBytes());
             frame.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX)
                     .writeBytes(compressed);
             compressed.release();
-            first |= WebSocketFrameHeader.RSV1;
+            firstByte |= WebSocketFrameHeader.RSV1;
         }
-        return headed(frame, first);
+        return prependHeader(frame, firstByte);
     }
 
     /** Writes a header before a payload, which starts where the longest header would end. */
-    private static ByteBuf headed(ByteBuf frame, int first) {
+    private static ByteBuf prependHeader(ByteBuf frame, int firstByte) {
         int length = frame.readableBytes();
         int end = frame.writerIndex();
         int start = WebSocketFrameHeader.BYTES_MAX - WebSocketFrameHeader.bytes(length);
         frame.setIndex(0, start);
-        WebSocketFrameHeader.write(frame, first, length);
+        WebSocketFrameHeader.write(frame, firstByte, length);
         return frame.setIndex(start, end);
     }
 
     /** Sends a large reply in parts, as fast as the socket accepts them. Each part is a fragment of one message. */
-    void large(SubprotocolCodec.Parts large) {
-        seal();
+    void writeLargeReply(SubprotocolCodec.ChunkedReply large) {
+        queueBatch();
         add(new Part(null, large));
-        loop.metrics().sent(1, 0);
+        endpoint.metrics().sent(1, 0);
     }
 
     /** Sends the close frame after all other output. */
     void close(int code, String reason) {
-        seal();
+        queueBatch();
         Part last = new Part(closeFrame(code, reason), null);
-        last.closes = true;
+        last.isCloseFrame = true;
         add(last);
     }
 
@@ -269,27 +277,27 @@ final class WebSocketOutput {
         while (length < text.length && length > 0 && (text[length] & 0xc0) == 0x80) {
             length--;
         }
-        boolean coded = code != CloseCode.NO_STATUS;
+        boolean hasCode = code != CloseCode.NO_STATUS;
         ByteBuf frame = context.alloc().directBuffer(WebSocketFrameHeader.CONTROL_BYTES_MAX + 2);
         WebSocketFrameHeader.write(
-                frame, WebSocketFrameHeader.FIN | WebSocketFrameHeader.CLOSE, coded ? length + 2 : 0);
-        if (coded) {
+                frame, WebSocketFrameHeader.FIN | WebSocketFrameHeader.CLOSE, hasCode ? length + 2 : 0);
+        if (hasCode) {
             frame.writeShort(code).writeBytes(text, 0, length);
         }
         return frame;
     }
 
     /** Sends a ping or a pong before all waiting output, because it does not depend on the log. */
-    void control(int opcode, byte[] payload) {
+    void writeControlFrame(int opcode, byte[] payload) {
         ByteBuf frame = context.alloc().directBuffer(payload.length + 2);
         WebSocketFrameHeader.write(frame, WebSocketFrameHeader.FIN | opcode, payload.length);
         write(frame.writeBytes(payload));
     }
 
-    private void seal() {
-        ByteBuf open = gathered;
-        if (open != null) {
-            add(new Part(takeGathered(open), null));
+    private void queueBatch() {
+        ByteBuf buffer = batch;
+        if (buffer != null) {
+            add(new Part(takeBatch(buffer), null));
         }
     }
 
@@ -303,64 +311,64 @@ final class WebSocketOutput {
         heldBytes += part.bytes();
     }
 
-    /** The output of this turn must wait until the log is synced up to this position. */
-    void await(long position) {
-        turnPosition = Math.max(turnPosition, position);
+    /** Holds the output of this iteration until the log is synced up to this position. */
+    void requireSync(long position) {
+        syncPosition = Math.max(syncPosition, position);
     }
 
-    /** Ends a turn: sends its output now, or when the log is synced. */
-    void endTurn() {
-        long position = turnPosition;
-        turnPosition = 0;
-        ByteBuf open = gathered;
-        if (open != null) {
-            ByteBuf frames = takeGathered(open);
-            if (parts == null && position <= loop.synced()) {
+    /** Ends an iteration: sends its output at once, or when the log is synced. */
+    void endIteration() {
+        long position = syncPosition;
+        syncPosition = 0;
+        ByteBuf buffer = batch;
+        if (buffer != null) {
+            ByteBuf frames = takeBatch(buffer);
+            if (parts == null && position <= endpoint.syncedPosition()) {
                 write(frames);
             } else {
                 add(new Part(frames, null));
             }
         }
         if (parts != null) {
-            hold(position);
+            assignSyncPosition(position);
             send();
         }
         flush();
     }
 
-    private void hold(long position) {
+    private void assignSyncPosition(long position) {
         ArrayDeque<Part> queue = parts;
         if (queue == null) {
             return;
         }
-        boolean open = false;
-        for (Iterator<Part> last = queue.descendingIterator(); last.hasNext(); ) {
-            Part part = last.next();
-            if (part.position != OPEN) {
+        boolean assigned = false;
+        for (Iterator<Part> iterator = queue.descendingIterator(); iterator.hasNext(); ) {
+            Part part = iterator.next();
+            if (part.position != UNKNOWN_POSITION) {
                 break;
             }
             part.position = position;
-            open = true;
+            assigned = true;
         }
-        if (open && position > loop.synced()) {
-            loop.commands().gate().await(position, drain);
+        if (assigned && position > endpoint.syncedPosition()) {
+            endpoint.commands().syncBarrier().await(position, drain);
         }
     }
 
     private void send() {
         ArrayDeque<Part> queue = parts;
         Part head = queue == null ? null : queue.peek();
-        while (queue != null && head != null && head.position <= loop.synced()) {
-            SubprotocolCodec.Parts large = head.large;
+        while (queue != null && head != null && head.position <= endpoint.syncedPosition()) {
+            SubprotocolCodec.ChunkedReply large = head.large;
             if (large != null) {
                 if (!sendLarge(head, large)) {
                     return;
                 }
                 large.close();
-            } else if (head.passed != null && head.passed.isCut() && queue.getLast().closes) {
+            } else if (head.forwardedReply != null && head.forwardedReply.isTruncated() && queue.getLast().isCloseFrame) {
                 head = skipToClose(queue);
                 continue;
-            } else if (head.passed != null && !sendForwarded(head.passed)) {
+            } else if (head.forwardedReply != null && !sendForwarded(head.forwardedReply)) {
                 return;
             } else if (head.frames != null) {
                 heldBytes -= head.bytes();
@@ -374,9 +382,12 @@ final class WebSocketOutput {
         }
     }
 
-    /** No message may follow an unfinished one, but the close frame may (RFC 6455, section 5.4). Returns that frame. */
+    /**
+     * Drops all output before the close frame, and returns that frame. No message may follow an unfinished one, but a
+     * close frame may (RFC 6455, section 5.4).
+     */
     private Part skipToClose(ArrayDeque<Part> queue) {
-        while (!queue.element().closes) {
+        while (!queue.element().isCloseFrame) {
             Part dropped = queue.remove();
             heldBytes -= dropped.bytes();
             dropped.release();
@@ -388,19 +399,19 @@ final class WebSocketOutput {
     private boolean sendForwarded(ForwardedReplyFragments large) {
         while (large.hasFrames() && context.channel().isWritable()) {
             ByteBuf frame = large.next();
-            loop.metrics().sent(0, frame.readableBytes());
+            endpoint.metrics().sent(0, frame.readableBytes());
             write(frame);
         }
         return large.isComplete() && !large.hasFrames();
     }
 
     /** Writes as much of a large reply as the socket accepts. Returns true when it is complete. */
-    private boolean sendLarge(Part part, SubprotocolCodec.Parts large) {
-        for (int i = 0; i < PARTS_PER_TURN; i++) {
+    private boolean sendLarge(Part part, SubprotocolCodec.ChunkedReply large) {
+        for (int i = 0; i < CHUNKS_PER_ITERATION; i++) {
             if (!context.channel().isWritable()) {
                 return false;
             }
-            BufferedResultEncoder out = loop.largeOutput(codec);
+            BufferedResultEncoder out = endpoint.largeOutput(codec);
             boolean last = large.next(out);
             if (out.size() == 0 && !last) {
                 break;
@@ -408,14 +419,14 @@ final class WebSocketOutput {
             ByteBuf frame = context.alloc().directBuffer(out.size() + 2 * WebSocketFrameHeader.BYTES_MAX);
             frame.setIndex(WebSocketFrameHeader.BYTES_MAX, WebSocketFrameHeader.BYTES_MAX);
             out.copyTo(frame);
-            loop.metrics().sent(0, frame.readableBytes());
-            write(headed(frame, (part.started ? 0 : opcode()) | (last ? WebSocketFrameHeader.FIN : 0)));
+            endpoint.metrics().sent(0, frame.readableBytes());
+            write(prependHeader(frame, (part.started ? 0 : opcode()) | (last ? WebSocketFrameHeader.FIN : 0)));
             part.started = true;
             if (last) {
                 return true;
             }
         }
-        EventLoopTimeSlices.next(context.executor(), drain);
+        EventLoopTimeSlices.scheduleNext(context.executor(), drain);
         return false;
     }
 
@@ -439,12 +450,12 @@ final class WebSocketOutput {
     /** Whether output waits until the log is synced. */
     boolean awaitsLog() {
         Part head = parts == null ? null : parts.peek();
-        return head != null && head.position > loop.synced();
+        return head != null && head.position > endpoint.syncedPosition();
     }
 
     /** Whether everything was written to the socket. */
     boolean isEmpty() {
-        return parts == null && gathered == null;
+        return parts == null && batch == null;
     }
 
     /** Runs the action when all output is sent, or cannot be sent. */
@@ -454,10 +465,10 @@ final class WebSocketOutput {
     }
 
     void release() {
-        ByteBuf open = gathered;
-        gathered = null;
-        if (open != null) {
-            open.release();
+        ByteBuf buffer = batch;
+        batch = null;
+        if (buffer != null) {
+            buffer.release();
         }
         ArrayDeque<Part> queue = parts;
         parts = null;

@@ -59,7 +59,7 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
         }
 
         @Override
-        public byte[] alone(IdempotencySessionId current) {
+        public byte[] toSingleMessage(IdempotencySessionId current) {
             return ProtoFrameCodec.frameOf(request, current, answeredBelow);
         }
 
@@ -72,7 +72,7 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
             return DurabilityRequirement.of(
                     request.durability(),
                     request.replicas(),
-                    timeout == 0 ? DurabilityRequirement.TIMEOUT_MILLIS : timeout);
+                    timeout == 0 ? DurabilityRequirement.DEFAULT_TIMEOUT_MILLIS : timeout);
         }
     }
 
@@ -95,20 +95,20 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
     public Message read(byte[] message) {
         ProtoFrame frame = ProtoFrame.read(message);
         List<Request> commands = new ArrayList<>(frame.requests().size());
-        for (ProtoRequest each : frame.requests()) {
-            commands.add(new Command(each, frame.answeredBelow()));
+        for (ProtoRequest request : frame.requests()) {
+            commands.add(new Command(request, frame.answeredBelow()));
         }
         return new Message(frame.session(), commands);
     }
 
     @Override
     public ProtoResultEncoder newOutput(int initialBytes) {
-        return ProtoResultEncoder.ofAnswers(initialBytes);
+        return ProtoResultEncoder.forResponses(initialBytes);
     }
 
     @Override
     public void begin(BufferedResultEncoder out, Request request) {
-        var _ = ((ProtoResultEncoder) out).begin(number(request));
+        var _ = ((ProtoResultEncoder) out).begin(requestId(request));
     }
 
     @Override
@@ -118,7 +118,7 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
 
     @Override
     public void fail(BufferedResultEncoder out, @Nullable Request request, ErrorCode code, String detail) {
-        ((ProtoResultEncoder) out).fail(request == null ? 0 : number(request), code, detail);
+        ((ProtoResultEncoder) out).fail(request == null ? 0 : requestId(request), code, detail);
     }
 
     @Override
@@ -127,12 +127,12 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
     }
 
     @Override
-    public Parts large(Request request, JsonObjectReader payload, LargeValueBody body) {
-        LargeProtoWriter large = new LargeProtoWriter(number(request), body);
-        return new Parts() {
+    public ChunkedReply largeReply(Request request, JsonObjectReader payload, LargeValueBody body) {
+        LargeProtoWriter large = new LargeProtoWriter(requestId(request), body);
+        return new ChunkedReply() {
             @Override
             public boolean next(BufferedResultEncoder out) {
-                return large.next((ProtoResultEncoder) out);
+                return large.writeNext((ProtoResultEncoder) out);
             }
 
             @Override
@@ -157,7 +157,7 @@ final class WebSocketProtoCodec implements SubprotocolCodec {
         ProtoFrameCodec.event(target, head, event.proto());
     }
 
-    private static long number(Request request) {
+    private static long requestId(Request request) {
         return ((Command) request).request().id();
     }
 }

@@ -23,34 +23,37 @@ final class WebSocketRequestRouting {
     private WebSocketRequestRouting() {}
 
     static RequestRoute route(WebSocketCommandCall call, CommandSpec command) {
-        WebSocketEndpoint loop = call.connection.loop();
-        WebSocketCommandPipeline commands = call.connection.commands();
-        ForwardingLinkServer link = commands.link();
+        WebSocketEndpoint endpoint = call.connection.endpoint();
+        WebSocketCommandPipeline pipeline = call.connection.pipeline();
+        ForwardingLinkServer link = pipeline.linkServer();
         if (command.equals(RequestCancellation.CANCEL)) {
             return RequestRoute.LOCAL;
         }
-        if (link != null && (link.hasResigned() || loop.isFollower())) {
+        if (link != null && (link.isDraining() || endpoint.isFollower())) {
             return RequestRoute.FORWARDED;
         }
-        if (!loop.isFollower()) {
-            return commands.hasForwardedBefore(call.number(), ForwardedRequest::isForLeader)
+        if (!endpoint.isFollower()) {
+            return pipeline.hasForwardedBefore(call.number(), ForwardedRequest::isForLeader)
                     ? RequestRoute.FORWARDED
                     : RequestRoute.UNROUTED;
         }
         if (command.has(CommandTrait.ON_MEMBER)) {
             return RequestRoute.FENCED;
         }
-        boolean isUnknown = !call.identity().isValid() && !command.has(RedisCommandFlag.NO_AUTH);
-        if (isUnknown || command.family() == CommandFamily.CONNECTION) {
+        boolean isUnauthenticated = !call.identity().isValid() && !command.has(RedisCommandFlag.NO_AUTH);
+        if (isUnauthenticated || command.family() == CommandFamily.CONNECTION) {
             return RequestRoute.LOCAL;
         }
-        boolean readsHere = loop.isMemberRead(command)
-                && !commands.hasForwardedBefore(call.number(), each -> each.precedes(command));
-        return readsHere ? RequestRoute.FENCED : RequestRoute.FORWARDED;
+        boolean readsLocally = endpoint.isMemberRead(command)
+                && !pipeline.hasForwardedBefore(call.number(), earlier -> earlier.mustPrecede(command));
+        return readsLocally ? RequestRoute.FENCED : RequestRoute.FORWARDED;
     }
 
-    /** The names in a request to which its connection is subscribed here. A namespace can let only subscribers publish. */
-    static List<String> followedNames(WebSocketCommandCall call) {
+    /**
+     * Returns the names in a request to which its connection is subscribed on this node. The leader needs them, because
+     * a namespace can restrict publishing to subscribers.
+     */
+    static List<String> subscribedNames(WebSocketCommandCall call) {
         CommandSpec command = call.command();
         if (command == null || call.hookSession() == null || command.permission() != Permission.WRITE) {
             return List.of();
@@ -58,7 +61,7 @@ final class WebSocketRequestRouting {
         return StreamSupport.stream(call.payload().names().spliterator(), false)
                 .limit(NAMES_MAX)
                 .map(field -> bytes(call.payload().find(field)))
-                .filter(name -> name.length > 0 && call.follows(command.domain(), name))
+                .filter(name -> name.length > 0 && call.isSubscribedTo(command.domain(), name))
                 .map(HexFormat.of()::formatHex)
                 .toList();
     }

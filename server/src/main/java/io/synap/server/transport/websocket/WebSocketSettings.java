@@ -33,7 +33,7 @@ public record WebSocketSettings(
             new WebSocketSettings(true, 4 * MIB, 8L * MIB, 64L * MIB, 10_000, 64, 30_000, 90_000, 120_000, false);
 
     /** The same settings with or without {@code /ws/echo}. */
-    public WebSocketSettings echo(boolean wanted) {
+    public WebSocketSettings echo(boolean enabled) {
         return new WebSocketSettings(
                 compression,
                 messageBytesMax,
@@ -44,6 +44,6 @@ public record WebSocketSettings(
                 pingMillis,
                 idleMillis,
                 stallMillis,
-                wanted);
+                enabled);
     }
 }

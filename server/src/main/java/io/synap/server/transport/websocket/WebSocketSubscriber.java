@@ -25,28 +25,28 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
     }
 
     @Override
-    public ConnectionAuthState client() {
-        return connection.upgrade().client();
+    public ConnectionAuthState authState() {
+        return connection.upgrade().authState();
     }
 
     @Override
     public boolean hasSubscriptionsOrWaits() {
-        return connection.subscriptions() > 0 || connection.commands().hasLocalWait();
+        return connection.subscriptionCount() > 0 || connection.pipeline().hasLocalWait();
     }
 
     @Override
     public SubscriptionRegistry subscriptions() {
-        return connection.session();
+        return connection.subscriptionRegistry();
     }
 
     @Override
     public int subscriptionsMax() {
-        return connection.loop().settings().subscriptionsMax();
+        return connection.endpoint().settings().subscriptionsMax();
     }
 
     @Override
     public SubscriptionMetrics metrics() {
-        return connection.loop().metrics();
+        return connection.endpoint().metrics();
     }
 
     @Override
@@ -56,43 +56,43 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
 
     @Override
     public int eventCapacity() {
-        return connection.events().eventCapacity();
+        return connection.flowControl().eventCapacity();
     }
 
     @Override
-    public void resumeWhenWritable(ConnectionSubscriptionSink outlet) {
-        connection.events().resumeWhenWritable(outlet);
+    public void resumeWhenWritable(ConnectionSubscriptionSink sink) {
+        connection.flowControl().resumeWhenWritable(sink);
     }
 
     @Override
-    public void resumeLater(ConnectionSubscriptionSink outlet) {
-        connection.events().resumeLater(outlet);
+    public void resumeLater(ConnectionSubscriptionSink sink) {
+        connection.flowControl().resumeLater(sink);
     }
 
     @Override
-    public void event(ConnectionSubscriptionSink outlet, SubscriptionEvent event) {
-        reportProgress(outlet);
-        connection.events().event(outlet.head(), event);
+    public void sendEvent(ConnectionSubscriptionSink sink, SubscriptionEvent event) {
+        reportProgress(sink);
+        connection.flowControl().sendEvent(sink.head(), event);
     }
 
     @Override
-    public void credited(ConnectionSubscriptionSink outlet) {
-        reportProgress(outlet);
+    public void onCreditAdded(ConnectionSubscriptionSink sink) {
+        reportProgress(sink);
     }
 
-    private void reportProgress(ConnectionSubscriptionSink outlet) {
-        ForwardingLinkServer link = connection.commands().link();
-        if (link != null && (outlet.remainingCredit() >= 0 || outlet.cursor() != null)) {
+    private void reportProgress(ConnectionSubscriptionSink sink) {
+        ForwardingLinkServer link = connection.pipeline().linkServer();
+        if (link != null && (sink.remainingCredit() >= 0 || sink.cursor() != null)) {
             link.progress(
-                    Objects.requireNonNullElse(outlet.name(), ForwardedPathSubscription.NAME),
-                    SubscriptionProgress.of(outlet));
+                    Objects.requireNonNullElse(sink.name(), ForwardedPathSubscription.NAME),
+                    SubscriptionProgress.of(sink));
         }
     }
 
     @Override
-    public boolean handsOver(ConnectionSubscriptionSink outlet) {
-        ConnectionFailover failover = connection.commands().failoverIfUsed();
-        return failover != null && connection.loop().isFollower() && failover.needsLeader(outlet.name());
+    public boolean failsOver(ConnectionSubscriptionSink sink) {
+        ConnectionFailover failover = connection.pipeline().failoverIfUsed();
+        return failover != null && connection.endpoint().isFollower() && failover.needsLeader(sink.name());
     }
 
     @Override
@@ -101,23 +101,23 @@ record WebSocketSubscriber(WebSocketConnection connection) implements Subscriber
     }
 
     @Override
-    public void ended(SynapException reason) {
+    public void onSoleSubscriptionEnded(SynapException reason) {
         if (reason.code() == ErrorCode.SHUTTING_DOWN) {
-            connection.commands().failover().closeAtStop();
+            connection.pipeline().failover().closeAtStop();
         } else {
             connection.close(CloseCode.of(reason.code()), String.valueOf(reason.getMessage()));
         }
     }
 
     @Override
-    public void released(String name) {
-        ConnectionFailover failover = connection.commands().failoverIfUsed();
+    public void onNameReleased(String name) {
+        ConnectionFailover failover = connection.pipeline().failoverIfUsed();
         if (failover != null) {
-            failover.released(name);
+            failover.onSubscriptionReleased(name);
         }
-        ForwardingLinkServer link = connection.commands().link();
+        ForwardingLinkServer link = connection.pipeline().linkServer();
         if (link != null) {
-            link.ended(name);
+            link.onSubscriptionEnded(name);
         }
     }
 }

@@ -34,7 +34,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the subscription that a path denotes. Confined to its event loop. */
+/**
+ * Opens the path subscription of a WebSocket: the subscription that the URL of the handshake specifies. Confined to its
+ * event loop.
+ */
 final class WebSocketUrlSubscribeCall extends WebSocketCall {
     /** The first message, which describes the subscription. */
     private static final class Connected extends SubscriptionEvent {
@@ -51,13 +54,13 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             subscription.describe(out);
         }
     }
 
-    private final SubscriptionRoute path;
-    private final FieldSchema shape;
+    private final SubscriptionRoute subscriptionRoute;
+    private final FieldSchema querySchema;
     private final byte[][] parameters;
     private final QueryString query;
     private final MultiMap headers;
@@ -65,25 +68,25 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     private final String uri;
 
     /** Whether the handshake has left the check of permissions to this call. */
-    private final boolean isUnchecked;
+    private final boolean needsPermissionCheck;
 
-    private @Nullable ConnectionSubscriptionSink outlet;
+    private @Nullable ConnectionSubscriptionSink sink;
     private @Nullable SynapException refusal;
 
-    /** Null unless this node opens it as the leader of a cluster. */
-    private @Nullable ForwardedPathSubscription onLeader;
+    /** The failover state of the subscription; null unless this node opens it as the leader of a cluster. */
+    private @Nullable ForwardedPathSubscription leaderSubscription;
 
     WebSocketUrlSubscribeCall(
-            WebSocketConnection connection, SubscriptionRoute path, FieldSchema shape, HttpServerExchange exchange) {
+            WebSocketConnection connection, SubscriptionRoute subscriptionRoute, FieldSchema querySchema, HttpServerExchange exchange) {
         super(connection);
-        this.path = path;
-        this.shape = shape;
+        this.subscriptionRoute = subscriptionRoute;
+        this.querySchema = querySchema;
         this.query = exchange.query();
         this.headers = exchange.request().headers();
         this.requestId = exchange.requestId();
         this.uri = exchange.request().uri();
         runsOnMember(exchange.runsOnMember());
-        this.isUnchecked = SubscriptionPrechecks.needsHook(exchange);
+        this.needsPermissionCheck = SubscriptionPrechecks.needsHook(exchange);
         this.parameters = new byte[exchange.pathParameters()][];
         NativeByteString text = new NativeByteString();
         for (int i = 0; i < parameters.length; i++) {
@@ -94,58 +97,58 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
 
     @Override
     protected void handle() {
-        CommandSpec command = CommandCatalogue.get(path.command());
-        CommandMetricsRecorder.Counter counter = commandLoop().commands().counter(path.command());
-        counted(command, counter);
-        if (isUnchecked) {
-            connect();
-            commandLoop().enter(this, command, counter, null);
+        CommandSpec command = CommandCatalogue.get(subscriptionRoute.command());
+        CommandMetricsRecorder.Counter counter = executor().registry().counter(subscriptionRoute.command());
+        setCommand(command, counter);
+        if (needsPermissionCheck) {
+            callConnectHook();
+            executor().admit(this, command, counter, null);
         }
-        if (path.dialect() == ApiDialect.REST) {
-            query.check(shape);
+        if (subscriptionRoute.dialect() == ApiDialect.REST) {
+            query.check(querySchema);
         }
         RetainedHeapLimit.check();
-        if (command.has(CommandTrait.LEADER_SUBSCRIPTION) && connection.loop().isMember()) {
-            onLeader = dependOnLeader();
-            if (connection.loop().isFollower()) {
+        if (command.has(CommandTrait.LEADER_SUBSCRIPTION) && connection.endpoint().isMember()) {
+            leaderSubscription = registerForFailover();
+            if (connection.endpoint().isFollower()) {
                 throw new LeaderRequiredException();
             }
-            var _ = onLeader.confirm();
+            var _ = leaderSubscription.confirm();
         }
-        ConnectionSubscriptionSink own = new ConnectionSubscriptionSink(
+        ConnectionSubscriptionSink newSink = new ConnectionSubscriptionSink(
                 new WebSocketSubscriber(connection),
                 null,
-                ConnectionCommandCall.kindOf(path.command()),
+                ConnectionCommandCall.kindOf(subscriptionRoute.command()),
                 SubscriptionRegistry.credit(query));
-        SubscriptionHandle subscription = path.source().open(this, own);
-        who().noteSubscriptionOrWait();
-        own.opened(subscription);
-        outlet = own;
-        if (onLeader != null
+        SubscriptionHandle subscription = subscriptionRoute.source().open(this, newSink);
+        authState().noteSubscriptionOrWait();
+        newSink.opened(subscription);
+        sink = newSink;
+        if (leaderSubscription != null
                 && (command.family() == CommandFamily.QUEUE
-                        || (subscription.cursor() != null && shape.knows("cursor")))) {
-            own.trackCursor();
-            onLeader.attach(own);
+                        || (subscription.cursor() != null && querySchema.accepts("cursor")))) {
+            newSink.trackCursor();
+            leaderSubscription.attach(newSink);
         }
         whenReady(subscription, () -> {});
     }
 
-    /** The handshake has passed the fence. */
+    /** No read fence is needed here, because the handshake has already waited for one. */
     @Override
     protected RequestRoute route(CommandSpec command) {
-        return connection.loop().isFollower() ? RequestRoute.LOCAL : RequestRoute.UNROUTED;
+        return connection.endpoint().isFollower() ? RequestRoute.LOCAL : RequestRoute.UNROUTED;
     }
 
-    private ForwardedPathSubscription dependOnLeader() {
-        Map<String, String> ofLoki = new HashMap<>();
+    private ForwardedPathSubscription registerForFailover() {
+        Map<String, String> lokiHeaders = new HashMap<>();
         for (String name : List.of("x-scope-orgid", "x-loki-response-encoding-flags")) {
             if (headers.contains(name)) {
-                ofLoki.put(name, upgradeHeader(name));
+                lokiHeaders.put(name, upgradeHeader(name));
             }
         }
         ForwardedPathSubscription subscription =
-                new ForwardedPathSubscription(new ShardGroupConnector.Target(uri, ofLoki));
-        connection.commands().failover().pathOnLeader(subscription);
+                new ForwardedPathSubscription(new ShardGroupConnector.Target(uri, lokiHeaders));
+        connection.pipeline().failover().setPathSubscription(subscription);
         return subscription;
     }
 
@@ -154,26 +157,26 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
         if (shard != ShardGroupTopology.LEADER) {
             return false;
         }
-        connection.commands().opened(this);
-        ForwardingLinkServer link = connection.commands().link();
+        connection.pipeline().onOpeningCallDone(this);
+        ForwardingLinkServer link = connection.pipeline().linkServer();
         if (link != null) {
-            link.resign();
+            link.startDraining();
         } else {
-            var _ = dependOnLeader();
-            connection.commands().failover().forwardPath();
+            var _ = registerForFailover();
+            connection.pipeline().failover().forwardPathSubscription();
         }
         return true;
     }
 
     @Override
     public ApiDialect dialect() {
-        return path.dialect();
+        return subscriptionRoute.dialect();
     }
 
     @Override
-    public void name(int place, NativeByteString target, String... names) {
-        if (place < parameters.length) {
-            target.set(parameters[place]);
+    public void name(int index, NativeByteString target, String... names) {
+        if (index < parameters.length) {
+            target.set(parameters[index]);
             return;
         }
         for (String name : names) {
@@ -187,11 +190,11 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     }
 
     @Override
-    public long number(int place, String name) {
-        if (place >= parameters.length) {
+    public long number(int index, String name) {
+        if (index >= parameters.length) {
             return query.integer(name);
         }
-        NativeByteString text = new NativeByteString().set(parameters[place]);
+        NativeByteString text = new NativeByteString().set(parameters[index]);
         return text.integer(name);
     }
 
@@ -211,7 +214,7 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
     }
 
     @Override
-    public SubscriberSession live() {
+    public SubscriberSession subscriberSession() {
         throw new IllegalStateException("the path itself is the subscription");
     }
 
@@ -222,44 +225,44 @@ final class WebSocketUrlSubscribeCall extends WebSocketCall {
 
     @Override
     protected String label() {
-        return path.template();
+        return subscriptionRoute.template();
     }
 
     @Override
     protected void fail(ErrorCode code, String detail) {
         reset();
-        failed(code);
+        markFailed(code);
         refusal = new SynapException(code, detail);
     }
 
     @Override
     protected void send(long position) {
-        count(System.nanoTime() - startNanos());
-        SynapException refused = refusal;
-        ConnectionSubscriptionSink opened = outlet;
-        SubscriptionHandle subscription = opened == null ? null : opened.subscription();
-        if (refused != null || opened == null || subscription == null) {
-            if (opened != null) {
-                opened.close();
+        recordCompletion(System.nanoTime() - startNanos());
+        SynapException error = refusal;
+        ConnectionSubscriptionSink openedSink = sink;
+        SubscriptionHandle subscription = openedSink == null ? null : openedSink.subscription();
+        if (error != null || openedSink == null || subscription == null) {
+            if (openedSink != null) {
+                openedSink.close();
             }
-            ErrorCode code = refused == null ? ErrorCode.INTERNAL : refused.code();
-            connection.refuse(this, code, refused == null ? code.message() : String.valueOf(refused.getMessage()));
+            ErrorCode code = error == null ? ErrorCode.INTERNAL : error.code();
+            connection.refuse(this, code, error == null ? code.message() : String.valueOf(error.getMessage()));
             return;
         }
-        ForwardingLinkServer link = connection.commands().link();
-        if (link != null && onLeader != null && onLeader.survivesFailover()) {
-            link.pathOpened(SubscriptionProgress.of(opened));
+        ForwardingLinkServer link = connection.pipeline().linkServer();
+        if (link != null && leaderSubscription != null && leaderSubscription.survivesFailover()) {
+            link.pathOpened(SubscriptionProgress.of(openedSink));
         }
-        connection.opened(this, opened, new Connected(subscription), position);
-        opened.begin();
+        connection.onPathSubscriptionOpened(this, openedSink, new Connected(subscription), position);
+        openedSink.begin();
     }
 
     @Override
     protected void abandon() {
         super.abandon();
-        ConnectionSubscriptionSink opened = outlet;
-        if (opened != null) {
-            opened.close();
+        ConnectionSubscriptionSink openedSink = sink;
+        if (openedSink != null) {
+            openedSink.close();
         }
     }
 }

@@ -126,7 +126,7 @@ class ProjectLogConsumerTest {
                 if (random.nextInt(3) == 0) {
                     consumer.commit();
                 }
-            } catch (SynapClientException failedOrOvertaken) {
+            } catch (SynapClientException e) {
                 consumers.remove(one);
             }
         }
@@ -228,7 +228,7 @@ class ProjectLogConsumerTest {
         finish(consumer(MEMORY));
 
         assertThat(rooms.records().events(From.first()).flatMap(event -> LogRecord.decode(event.value()).stream()))
-                .extracting(each -> each.entry().timeNanos())
+                .extracting(record -> record.entry().timeNanos())
                 .containsExactly(0L, first, first, first, 0L, first, first + 1_000_000_000);
         assertThat(rooms.sources().values())
                 .extracting(LogSourceProgress::source, LogSourceProgress::untimedEntries)
@@ -315,7 +315,7 @@ class ProjectLogConsumerTest {
     }
 
     private void control(MiningControlMessage kind, String data) {
-        var _ = rooms.control(kind, data.getBytes(UTF_8), Duration.ZERO);
+        var _ = rooms.sendControlMessage(kind, data.getBytes(UTF_8), Duration.ZERO);
     }
 
     private ProjectLogConsumer consumer(long bytesMax) {
@@ -334,7 +334,7 @@ class ProjectLogConsumerTest {
         return rooms.records()
                 .events(From.first())
                 .flatMap(event -> LogRecord.decode(event.value()).stream())
-                .map(each -> each.entry().body())
+                .map(record -> record.entry().body())
                 .toList();
     }
 

@@ -61,7 +61,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
                     steps.add(record.entry().message());
                     tails.execute(() -> steps.add("other"));
                     long startNanos = System.nanoTime();
-                    Eventually.until(() -> System.nanoTime() - startNanos > LiveTailSubscription.TURN.toNanos());
+                    Eventually.until(() -> System.nanoTime() - startNanos > LiveTailSubscription.TIME_SLICE.toNanos());
                     return record.entry().message().equals(order.getLast()) ? new byte[1] : null;
                 }
 
@@ -93,7 +93,7 @@ class LiveTailServiceTest implements LiveTailSubscription.Listener {
         server.post("/api/v1/projects/" + project + "/logs", line.repeat(2)).ok();
         Eventually.until(() -> rooms.records().info().length() == 2);
         long first = records.nextOffset();
-        long firstCheck = System.nanoTime() + LiveTailSubscription.CHECK_PAUSE.toNanos();
+        long firstCheck = System.nanoTime() + LiveTailSubscription.CHECK_INTERVAL.toNanos();
 
         try (LiveTailService tails = new LiveTailService(server::store)) {
             LiveTailSubscription tail = tails.open(

@@ -401,7 +401,7 @@ class CliCommandCoverageTest {
             reached.put(words[0], words[1]);
         });
         RespCommandMappings.ALL.forEach(
-                row -> reached.put(row.name(), row.name().replace('.', ' ').replace('_', '-')));
+                mapping -> reached.put(mapping.name(), mapping.name().replace('.', ' ').replace('_', '-')));
         return reached;
     }
 

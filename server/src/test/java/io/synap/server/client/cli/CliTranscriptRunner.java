@@ -26,7 +26,7 @@ final class CliTranscriptRunner implements AutoCloseable {
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
     private final Map<String, String> environment;
-    private final CliClientCache connections = new CliClientCache();
+    private final CliClientCache clientCache = new CliClientCache();
 
     CliTranscriptRunner(int port) {
         this(port, Map.of());
@@ -85,7 +85,7 @@ final class CliTranscriptRunner implements AutoCloseable {
     private CommandLine newLine(OutputStream out, OutputStream err, InputStream in, String... words) {
         CommandLine line = new CommandLine(new RootCliCommand());
         CliCommandRegistry.addTo(
-                line, new CliContext(in, out, err, TerminalInfo.NONE, environment, connections), words);
+                line, new CliContext(in, out, err, TerminalInfo.NONE, environment, clientCache), words);
         return line;
     }
 
@@ -115,6 +115,6 @@ final class CliTranscriptRunner implements AutoCloseable {
 
     @Override
     public void close() {
-        connections.close();
+        clientCache.close();
     }
 }

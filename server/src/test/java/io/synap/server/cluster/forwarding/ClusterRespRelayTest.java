@@ -101,7 +101,7 @@ class ClusterRespRelayTest {
         leader = follower();
         Eventually.untilAskingRarely(() -> {
             members.get(READER).ask("POST /api/v1/cluster/drain {\"to\":\"n" + leader + "\"}");
-            return !node(leader).isBehindLeader();
+            return !node(leader).isNonLeaderMember();
         });
         awaitLinks();
     }

@@ -109,8 +109,8 @@ class ForwardingLinkTest {
 
     private boolean isListed(int clientPort) {
         List<String> addresses = new ArrayList<>();
-        var _ = cluster.node(follower).clients().disconnect(each -> {
-            addresses.add(each.address());
+        var _ = cluster.node(follower).clients().disconnect(candidate -> {
+            addresses.add(candidate.address());
             return false;
         });
         return addresses.stream().anyMatch(each -> each.endsWith(":" + clientPort));

@@ -53,7 +53,7 @@ final class LateDeliveryProxy implements AutoCloseable {
     }
 
     boolean has(String start) {
-        return connections.stream().anyMatch(each -> each.start.contains(start));
+        return connections.stream().anyMatch(connection -> connection.start.contains(start));
     }
 
     /** Keeps the next bytes that a client sends on such a connection, and drops that client. It works once. */
@@ -67,7 +67,7 @@ final class LateDeliveryProxy implements AutoCloseable {
         try {
             late.connection.server.getOutputStream().write(late.bytes);
             late.connection.server.shutdownOutput();
-        } catch (IOException closedByTheServer) {
+        } catch (IOException e) {
             return;
         }
         late.connection.serverClosed.join();
@@ -82,9 +82,9 @@ final class LateDeliveryProxy implements AutoCloseable {
 
     /** Drops the clients of such connections. */
     void dropClients(String start) throws IOException {
-        for (Connection each : connections) {
-            if (each.start.contains(start)) {
-                each.dropClient();
+        for (Connection connection : connections) {
+            if (connection.start.contains(start)) {
+                connection.dropClient();
             }
         }
     }
@@ -106,7 +106,7 @@ final class LateDeliveryProxy implements AutoCloseable {
                     opened.serverClosed.complete(null);
                 });
             }
-        } catch (IOException closed) {
+        } catch (IOException e) {
             // The test has ended.
         }
     }
@@ -129,7 +129,7 @@ final class LateDeliveryProxy implements AutoCloseable {
             if (!connection.halfOpen && !partitioned) {
                 to.close();
             }
-        } catch (IOException closed) {
+        } catch (IOException e) {
             // The other side is not told, which is the purpose of this proxy.
         }
     }
@@ -147,9 +147,9 @@ final class LateDeliveryProxy implements AutoCloseable {
     @Override
     public void close() throws IOException {
         listening.close();
-        for (Connection each : connections) {
-            each.client.close();
-            each.server.close();
+        for (Connection connection : connections) {
+            connection.client.close();
+            connection.server.close();
         }
     }
 }

@@ -430,7 +430,7 @@ class MemberClientsTest {
         List<MemberSubscribers> all = subscribersOn(cluster.followers(), "failover");
         DataNode former = cluster.node(leader);
         cluster.member(leader).replicatedLog().stepDown(new IOException("a test"));
-        Eventually.until(former::isBehindLeader);
+        Eventually.until(former::isNonLeaderMember);
         allReceive(all, "after the failover");
     }
 
@@ -443,7 +443,7 @@ class MemberClientsTest {
         Eventually.until(() -> cluster.tracker("spare").hasLeaderContact());
         findRoles();
         List<MemberSubscribers> all = subscribersOn(List.of("spare"), "on");
-        String copied = cluster.member("spare").storage().following().primary();
+        String copied = cluster.member("spare").storage().replicaOfState().primary();
         String source = ThreeVoterCluster.VOTERS.stream()
                 .filter(name -> cluster.request(name, "GET", "/replication", "")
                         .join()

@@ -270,7 +270,7 @@ class MemberFailoverTest {
         var reply = cluster.request(follower, "POST", "/command", read);
         awaitWaiters("patient", 1);
         // The timeout has no clock to inject.
-        assertThatThrownBy(() -> reply.get(LeaderTracker.WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS))
+        assertThatThrownBy(() -> reply.get(LeaderTracker.LEADER_WAIT_MILLIS_MAX, TimeUnit.MILLISECONDS))
                 .isInstanceOf(TimeoutException.class);
         proxy.stall(FaultProxy.From.SERVER);
         cluster.call(leader, "stream.publish", "{'room':'patient','event':'e','data':'arrives'}");

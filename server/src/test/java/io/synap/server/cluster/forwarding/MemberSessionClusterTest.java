@@ -245,8 +245,8 @@ class MemberSessionClusterTest {
         http.dropClients(MemberLinkSocket.PROTOCOL);
         Eventually.until(() -> links.get().stream().anyMatch(each -> !each.equals(replaced)));
 
-        side.received(replaced, MemberLink.Kind.CREATE_ROOM, UTF_8.encode("late-room"));
-        side.received(links.get().getLast(), MemberLink.Kind.CREATE_ROOM, UTF_8.encode("timely-room"));
+        side.onMessage(replaced, MemberLink.Kind.CREATE_ROOM, UTF_8.encode("late-room"));
+        side.onMessage(links.get().getLast(), MemberLink.Kind.CREATE_ROOM, UTF_8.encode("timely-room"));
 
         assertThat(call("stream.list", "{}").toString()).contains("timely-room").doesNotContain("late-room");
     }

@@ -62,7 +62,7 @@ final class ReadFenceTest {
     }
 
     private void askLeader() {
-        new ReadFenceResponder(node, Runnable::run).received(link, ByteBuffer.allocate(0));
+        new ReadFenceResponder(node, Runnable::run).onMessage(link, ByteBuffer.allocate(0));
     }
 
     @Test
@@ -99,16 +99,16 @@ final class ReadFenceTest {
     void callersShareTheNextRequestAndOutlastTheLink() {
         node.become(ReplicationRole.REPLICA);
         ReadFence fence = new ReadFence(node, loop.eventLoop());
-        fence.up(link);
-        CompletableFuture<Long> early = fence.pass();
+        fence.onOpen(link);
+        CompletableFuture<Long> early = fence.request();
         loop.runPendingTasks();
-        List<CompletableFuture<Long>> late = List.of(fence.pass(), fence.pass());
+        List<CompletableFuture<Long>> late = List.of(fence.request(), fence.request());
         loop.runPendingTasks();
 
-        fence.received(link, responseAt(1));
-        fence.down(link);
-        fence.up(link);
-        fence.received(link, responseAt(2));
+        fence.onMessage(link, responseAt(1));
+        fence.onClose(link);
+        fence.onOpen(link);
+        fence.onMessage(link, responseAt(2));
 
         assertThat(early).isCompletedWithValue(1L);
         assertThat(late).allSatisfy(each -> assertThat(each).isCompletedWithValue(2L));
@@ -119,11 +119,11 @@ final class ReadFenceTest {
     void memberPassesOnlyWhenItHasAppliedWhatTheLeaderNames() {
         node.become(ReplicationRole.REPLICA);
         ReadFence fence = new ReadFence(node, loop.eventLoop());
-        fence.up(link);
-        CompletableFuture<Long> passed = fence.pass();
+        fence.onOpen(link);
+        CompletableFuture<Long> passed = fence.request();
         loop.runPendingTasks();
 
-        fence.received(link, responseAt(1).putLong(Long.BYTES, 1));
+        fence.onMessage(link, responseAt(1).putLong(Long.BYTES, 1));
         assertThat(passed).isNotDone();
         log.sequences = ShardSequenceVector.of(_ -> 1);
         loop.advanceTimeBy(1, TimeUnit.SECONDS);
@@ -180,8 +180,8 @@ final class ReadFenceTest {
         }
 
         @Override
-        public void whenCapacity(Runnable wake) {
-            wake.run();
+        public void whenCapacity(Runnable callback) {
+            callback.run();
         }
 
         @Override
@@ -200,12 +200,12 @@ final class ReadFenceTest {
         }
 
         @Override
-        public long append(WalRecordBuilder parts) {
+        public long append(WalRecordBuilder record) {
             return ++appended;
         }
 
         @Override
-        public long appendReplayed(WalRecordBuilder parts) {
+        public long appendReplayed(WalRecordBuilder record) {
             return 0;
         }
 

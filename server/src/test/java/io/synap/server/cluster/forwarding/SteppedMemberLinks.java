@@ -57,12 +57,12 @@ public final class SteppedMemberLinks implements AutoCloseable {
             queuedBytes += message.length;
             loop().execute(() -> {
                 if (other.side.links().contains(other)) {
-                    other.side.received(other, kind, ByteBuffer.wrap(message));
+                    other.side.onMessage(other, kind, ByteBuffer.wrap(message));
                 }
                 boolean wasWritable = isWritable();
                 queuedBytes -= message.length;
                 if (!wasWritable && isWritable()) {
-                    side.drained(this);
+                    side.onDrained(this);
                 }
             });
             return true;
@@ -75,8 +75,8 @@ public final class SteppedMemberLinks implements AutoCloseable {
 
         @Override
         public void close() {
-            side.down(this);
-            other.side.down(other);
+            side.onClose(this);
+            other.side.onClose(other);
         }
     }
 
@@ -119,12 +119,12 @@ public final class SteppedMemberLinks implements AutoCloseable {
     /** Closes all links, and lets a node lead. */
     public void elect(int leader) {
         for (DataNode each : nodes) {
-            if (!each.isBehindLeader()) {
+            if (!each.isNonLeaderMember()) {
                 each.become(ReplicationRole.LOADING);
                 leadership(each).links().asLeader().links().forEach(MemberLink::close);
                 each.become(ReplicationRole.REPLICA);
             }
-            leadership(each).leader("n" + leader);
+            leadership(each).setLeader("n" + leader);
         }
         nodes.get(leader).become(ReplicationRole.PRIMARY);
     }
@@ -134,7 +134,7 @@ public final class SteppedMemberLinks implements AutoCloseable {
         DataNode node = nodes.get(leader);
         node.become(ReplicationRole.LOADING);
         leadership(node).links().asLeader().links().forEach(MemberLink::close);
-        nodes.forEach(each -> leadership(each).resigned("n" + leader));
+        nodes.forEach(each -> leadership(each).markResigned("n" + leader));
         node.become(ReplicationRole.REPLICA);
         node.become(ReplicationRole.PRIMARY);
     }
@@ -142,7 +142,7 @@ public final class SteppedMemberLinks implements AutoCloseable {
     /** Links members to the leader, and delivers everything. */
     public void link(int... members) {
         DataNode leader = nodes.stream()
-                .filter(each -> !each.isBehindLeader())
+                .filter(each -> !each.isNonLeaderMember())
                 .findFirst()
                 .orElseThrow();
         for (int member : members) {
@@ -150,8 +150,8 @@ public final class SteppedMemberLinks implements AutoCloseable {
             End ofMember = new End(nodes.get(member), leader, false);
             ofLeader.other = ofMember;
             ofMember.other = ofLeader;
-            ofLeader.side.up(ofLeader);
-            ofMember.side.up(ofMember);
+            ofLeader.side.onOpen(ofLeader);
+            ofMember.side.onOpen(ofMember);
         }
         deliver();
     }

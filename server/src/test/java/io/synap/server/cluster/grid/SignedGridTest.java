@@ -96,7 +96,7 @@ class SignedGridTest {
         AtomicInteger changes = new AtomicInteger();
         var _ = receiver.onChange(changes::incrementAndGet);
 
-        network.split(each -> each.name().equals("a"));
+        network.split(node -> node.name().equals("a"));
         publish(sender, "hint", "lost");
         assertThat(receiver.others()).isEmpty();
         network.merge();

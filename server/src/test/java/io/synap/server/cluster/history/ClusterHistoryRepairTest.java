@@ -8,8 +8,8 @@ import io.synap.engine.kv.LruLfuMode;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.fullsync.HashSeed;
 import io.synap.replication.raft.ClusterQuorumRecovery;
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.process.SealedRoom;
 import io.synap.server.testkit.RespClient;
@@ -40,7 +40,7 @@ class ClusterHistoryRepairTest {
                 client.call("AUTH", ThreeVoterCluster.KEY);
                 client.call(itself ? "READONLY" : "READWRITE");
                 return client.call(command);
-            } catch (IOException restarting) {
+            } catch (IOException e) {
                 return null;
             }
         };
@@ -91,12 +91,12 @@ class ClusterHistoryRepairTest {
             new SealedRoom("room", leader).append(leader, 1);
 
             cluster.followers()
-                    .forEach(each -> store(cluster, each).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2)));
+                    .forEach(each -> store(cluster, each).setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2)));
             Eventually.untilAskingRarely(() ->
                     String.valueOf(leader.call("XADD", "room", "*", "v", "v")).contains("the disk of the member "));
             assertThat(leader.call("SET", "key", "value")).isEqualTo("OK");
 
-            store(cluster, follower).change(new RunStoreOptions(1 << 20, 0));
+            store(cluster, follower).setOptions(new HistoryFileStoreOptions(1 << 20, 0));
             Eventually.untilAskingRarely(() -> leader.call("XADD", "room", "*", "v", "v") instanceof String);
         }
     }
@@ -145,7 +145,7 @@ class ClusterHistoryRepairTest {
         }
     }
 
-    private static FileRunStore store(ThreeVoterCluster cluster, String member) {
+    private static DiskHistoryFileStore store(ThreeVoterCluster cluster, String member) {
         return Objects.requireNonNull(cluster.node(member).history().store());
     }
 }

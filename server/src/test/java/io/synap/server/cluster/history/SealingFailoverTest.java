@@ -2,8 +2,8 @@ package io.synap.server.cluster.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.FeatureLevel;
@@ -26,12 +26,12 @@ class SealingFailoverTest {
     @TempDir
     Path folder;
 
-    private static FileRunStore store(DataNode node) {
+    private static DiskHistoryFileStore store(DataNode node) {
         return Objects.requireNonNull(node.history().store());
     }
 
     private static void fillDisk(DataNode node) {
-        store(node).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+        store(node).setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
         Eventually.until(() -> !store(node).hasDiskSpace());
     }
 
@@ -46,7 +46,7 @@ class SealingFailoverTest {
             }
             assertThat(primary.redis("SCONFIGURE", "r", "MEMORYBYTES", "1")).isEqualTo("EXISTS");
             replica.awaitCopyOf(primary);
-            assertThat(replica.node().engine().runs()).isEmpty();
+            assertThat(replica.node().engine().historyFiles()).isEmpty();
 
             assertThat(replica.redis("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
 
@@ -73,7 +73,7 @@ class SealingFailoverTest {
                     .contains("\"sealed_bytes\":0");
 
             cluster.transferTo(cluster.followers().getFirst());
-            ThreeVoterCluster.VOTERS.forEach(each -> store(cluster.node(each)).change(RunStoreOptions.defaults()));
+            ThreeVoterCluster.VOTERS.forEach(each -> store(cluster.node(each)).setOptions(HistoryFileStoreOptions.defaults()));
 
             for (String member : ThreeVoterCluster.VOTERS) {
                 Eventually.until(() -> store(cluster.node(member)).stats().files() > 0);

@@ -3,7 +3,7 @@ package io.synap.server.cluster.membership;
 import static io.synap.server.testkit.ThreeVoterCluster.VOTERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.lifecycle.SynapServer;
 import io.synap.server.testkit.RespClient;
@@ -52,7 +52,7 @@ class ClusterBadDiskTest {
     }
 
     private boolean hasHandedOver() {
-        return followers.stream().anyMatch(each -> !cluster.node(each).isBehindLeader());
+        return followers.stream().anyMatch(each -> !cluster.node(each).isNonLeaderMember());
     }
 
     private String redis(String member, String... command) throws IOException {
@@ -158,7 +158,7 @@ class ClusterBadDiskTest {
     @Tag("nightly")
     void leaderBelowItsReserveHandsOverAndIsNoTargetOfDrains() throws Exception {
         Objects.requireNonNull(cluster.node(leader).history().store())
-                .change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+                .setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
         Eventually.until(() -> !cluster.node(leader).history().hasDiskSpace());
         assertThat(cluster.node(leader).history().needsDiskSpace()).isFalse();
         var _ = cluster.request(leader, "PUT", "/streams/room", "{'retention':{'memory_bytes':1}}")

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ClusterTimeResolverTest {
     private static final long HOUR = 3_600_000;
 
-    private final NodeClock time = new NodeClock(
+    private final NodeClock clock = new NodeClock(
             ClockSources.of(Clock.fixed(Instant.ofEpochMilli(12 * HOUR), ZoneOffset.UTC)),
             PersistedClock.NONE,
             0,
@@ -31,7 +31,7 @@ final class ClusterTimeResolverTest {
     /** Each of the others knows the hour, guesses it, or is unreachable. */
     private void learn(String... others) throws IOException {
         ClusterTimeResolver.resolve(
-                time,
+                clock,
                 List.of(others).stream()
                         .map(each -> new ClusterMember(each, ""))
                         .toList(),
@@ -56,8 +56,8 @@ final class ClusterTimeResolverTest {
     void oneWrongClockDoesNotMoveTheTimeForward(String first, String second, long hour) throws IOException {
         learn(first, second);
 
-        assertThat(time.now() / HOUR).isEqualTo(hour);
-        assertThat(time.clusterTime().estimated()).isFalse();
+        assertThat(clock.now() / HOUR).isEqualTo(hour);
+        assertThat(clock.clusterTime().estimated()).isFalse();
     }
 
     @Test
@@ -67,10 +67,10 @@ final class ClusterTimeResolverTest {
 
     @Test
     void aMemberThatHasHeardALeaderKeepsItsTime() throws IOException {
-        time.follow(new ClusterTime(11 * HOUR, 0, 0), 0);
+        clock.follow(new ClusterTime(11 * HOUR, 0, 0), 0);
 
         learn("knows 9", "away");
 
-        assertThat(time.now()).isEqualTo(11 * HOUR);
+        assertThat(clock.now()).isEqualTo(11 * HOUR);
     }
 }

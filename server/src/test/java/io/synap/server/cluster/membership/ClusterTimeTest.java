@@ -150,8 +150,8 @@ class ClusterTimeTest {
     private static boolean isAbsent(RespClient client, String key) {
         try {
             return client.call("GET", key) == null;
-        } catch (IOException failed) {
-            throw new IllegalStateException(failed);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 }

@@ -94,7 +94,7 @@ final class ForeignSpareTest {
             Eventually.until(() -> !present.instance().equals(led));
             assertThat(status().leader()).isEmpty();
             assertThat(RaftNode.hasRaftLog(
-                            Objects.requireNonNull(present.storage().source()), group().id()))
+                            Objects.requireNonNull(present.storage().storage()), group().id()))
                     .as("a voter could return from a full sync")
                     .isTrue();
             Logger logger =
@@ -112,7 +112,7 @@ final class ForeignSpareTest {
             logger.addAppender(counter);
             logger.setLevel(Level.DEBUG);
             try (TestServer moved = start("s", false, leader, spare)) {
-                BooleanSupplier hasEnded = () -> moved.storage().following().isPrimary();
+                BooleanSupplier hasEnded = () -> moved.storage().replicaOfState().isPrimary();
                 Eventually.until(() -> polls.get() >= 5 || hasEnded.getAsBoolean());
                 assertThat(hasEnded.getAsBoolean())
                         .as("it has ended its full sync, to vote")
@@ -164,7 +164,7 @@ final class ForeignSpareTest {
             recover(folder.resolve("b"));
             try (TestServer recovered = start("b", false, leader)) {
                 write(recovered, 1, "present");
-                Eventually.until(() -> joiner.storage().following().isPrimary());
+                Eventually.until(() -> joiner.storage().replicaOfState().isPrimary());
                 AppliedIndex applied = group().fetchStatus("b").appliedIndex();
                 assertThat(storedIndex("s"))
                         .isLessThanOrEqualTo(Objects.requireNonNull(applied).index());
@@ -191,10 +191,10 @@ final class ForeignSpareTest {
         assertThat(own).isGreaterThan(storedIndex("b"));
         try (TestServer _ = start("b", false, leader)) {
             String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
-            ReplicaOfState following = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
-            following.write(new DiskFileStore(), folder.resolve("s"));
+            ReplicaOfState replicaOf = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
+            replicaOf.write(new DiskFileStore(), folder.resolve("s"));
             try (TestServer voter = start("s", false, leader, spare)) {
-                Eventually.until(() -> voter.storage().following().isPrimary());
+                Eventually.until(() -> voter.storage().replicaOfState().isPrimary());
                 assertThat(storedIndex("s")).isGreaterThanOrEqualTo(own);
             }
         }
@@ -222,8 +222,8 @@ final class ForeignSpareTest {
         AppenderBase<ILoggingEvent> warnings = watch(logger, "entries that it had applied", hasWarned);
         try (TestServer _ = start("b", false, leader)) {
             String source = "127.0.0.1:" + group().fetchStatus("b").replicationPort();
-            ReplicaOfState following = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
-            FullSyncReceiver.quarantine(files, folder.resolve("s"), following, Clock.systemUTC());
+            ReplicaOfState replicaOf = new ReplicaOfState(source, "", true, ShardSequenceVector.ZERO);
+            FullSyncReceiver.quarantine(files, folder.resolve("s"), replicaOf, Clock.systemUTC());
             try (TestServer _ = start("s", false, leader, spare)) {
                 Eventually.holds(() -> hasWarned.get() || storedIndex("s") != own);
                 assertThat(storedIndex("s")).isEqualTo(own);
@@ -279,8 +279,8 @@ final class ForeignSpareTest {
     private ClusterStatus status() {
         try {
             return group().status();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -298,7 +298,7 @@ final class ForeignSpareTest {
             assertThat(Objects.requireNonNull(moved.node().leadership()).hasLeaderContact())
                     .as("it may serve local reads")
                     .isFalse();
-            assertThat(moved.storage().following().isPrimary())
+            assertThat(moved.storage().replicaOfState().isPrimary())
                     .as("it has ended its full sync, to vote")
                     .isFalse();
             assertThat(present.redis("GET", "key0")).isEqualTo("present");

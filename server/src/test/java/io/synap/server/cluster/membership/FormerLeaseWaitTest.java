@@ -34,10 +34,10 @@ class FormerLeaseWaitTest {
             long begin = System.nanoTime();
 
             cluster.member(leader).replicatedLog().stepDown(new IOException("a test"));
-            Eventually.until(cluster.node(leader)::isBehindLeader);
+            Eventually.until(cluster.node(leader)::isNonLeaderMember);
             cluster.stop(leader);
             Eventually.until(() ->
-                    followers.stream().anyMatch(each -> !cluster.node(each).isBehindLeader()));
+                    followers.stream().anyMatch(each -> !cluster.node(each).isNonLeaderMember()));
 
             assertThat(System.nanoTime() - begin).isGreaterThan(LEASE_NANOS);
         }

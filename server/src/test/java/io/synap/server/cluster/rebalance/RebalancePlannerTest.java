@@ -51,11 +51,11 @@ class RebalancePlannerTest {
     private static List<Shard> after(List<Shard> shards, RebalancePlan plan, LongUnaryOperator resize) {
         Map<Integer, Integer> targets = plan.moves().stream().collect(Collectors.toMap(Move::shard, Move::to));
         return shards.stream()
-                .map(each -> new Shard(
-                        each.index(),
-                        targets.getOrDefault(each.index(), each.group()),
-                        resize.applyAsLong(each.bytes()),
-                        each.isPinned(),
+                .map(shard -> new Shard(
+                        shard.index(),
+                        targets.getOrDefault(shard.index(), shard.group()),
+                        resize.applyAsLong(shard.bytes()),
+                        shard.isPinned(),
                         0))
                 .toList();
     }
@@ -234,7 +234,7 @@ class RebalancePlannerTest {
 
     private static long bytesOf(List<Shard> shards, int group) {
         return shards.stream()
-                .filter(each -> each.group() == group)
+                .filter(shard -> shard.group() == group)
                 .mapToLong(Shard::bytes)
                 .sum();
     }

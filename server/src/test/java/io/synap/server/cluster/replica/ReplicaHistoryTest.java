@@ -4,8 +4,8 @@ import static io.synap.server.process.SealedRoom.awaitSameFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.HashSlots;
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -51,12 +51,12 @@ class ReplicaHistoryTest {
         primary.close();
     }
 
-    private static FileRunStore store(TestServer server) {
+    private static DiskHistoryFileStore store(TestServer server) {
         return Objects.requireNonNull(server.node().history().store());
     }
 
     private static void reclaimUrgently(TestServer server) {
-        store(server).change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+        store(server).setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
     }
 
     private static TestServer replicaOf(TestServer source, Path data) throws IOException {

@@ -145,8 +145,8 @@ class ReplicationTlsTest {
         try (SSLSocket socket = new TlsFiles(Optional.of(authority.authority()), Optional.empty())
                 .connect(new Socket(InetAddress.getLoopbackAddress(), port), "localhost", port)) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0]).getSerialNumber();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -206,7 +206,7 @@ class ClusterWideCommandsTest {
         groups.call(2, "SET", "{far}later", "v");
 
         // The handlers of another leader have only the replicated state.
-        KeyspaceScatterGather.serve(
+        KeyspaceScatterGather.registerRpcHandlers(
                 (ShardGroupRpcClient) groups.node(2).groups().scatterGather());
         rpc.gather("flush keys", -1L, () -> attempt.apply(1));
 
@@ -517,7 +517,7 @@ class ClusterWideCommandsTest {
         };
         assertThat(gauges).allSatisfy(each -> assertThat(metrics()).containsPattern(each));
         new ShardMigrationCommitter(groups.node(1))
-                .setPlacement(shard, ShardPlacement.FIRST, new ShardPlacement(ShardPlacement.State.LEAVING, 2, 1));
+                .setPlacement(shard, ShardPlacement.INITIAL, new ShardPlacement(ShardPlacement.State.LEAVING, 2, 1));
         assertThat(gauges).allSatisfy(each -> assertThat(metrics()).doesNotContainPattern(each));
     }
 
@@ -544,7 +544,7 @@ class ClusterWideCommandsTest {
         var secondStep = rpc.startWithin(2000, shards -> {
             for (int step = 1; step <= 2; step++) {
                 attempts.set(0);
-                assertThatThrownBy(() -> shards.ask("moving", 1, new byte[0])).isInstanceOf(SynapException.class);
+                assertThatThrownBy(() -> shards.query("moving", 1, new byte[0])).isInstanceOf(SynapException.class);
             }
             return attempts.get();
         });

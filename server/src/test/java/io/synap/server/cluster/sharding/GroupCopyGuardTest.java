@@ -137,9 +137,9 @@ class GroupCopyGuardTest {
         restore(2);
         startCopy();
         awaitPollOf(1);
-        String topology = groups.node(1).groups().list();
-        RaftGroupClient own = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(COPY))), null);
-        ShardGroupNameClient registry = ShardGroupNameClient.find(own, ClusterTopology.members(groups.nodeEntry(1)));
+        String topology = groups.node(1).groups().topologyRecord();
+        RaftGroupClient raftClient = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(COPY))), null);
+        ShardGroupNameClient registry = ShardGroupNameClient.find(raftClient, ClusterTopology.parseMembers(groups.nodeEntry(1)));
 
         assertThatThrownBy(() -> registry.register("east", groups.node(COPY))).hasMessageContaining("copy of");
         groups.call(COPY, "CONFIG", "SET", "timeout", "700");
@@ -149,7 +149,7 @@ class GroupCopyGuardTest {
                 .contains("copy of");
         assertRefused("first", "copy of shard group 2");
 
-        assertThat(groups.node(1).groups().list()).isEqualTo(topology);
+        assertThat(groups.node(1).groups().topologyRecord()).isEqualTo(topology);
         SignedGrid observer = grid.join(new GridNode("observer", "none", "observer:1"));
         Eventually.until(() -> observer.others().size() == 2);
     }
@@ -192,9 +192,9 @@ class GroupCopyGuardTest {
     void originalStaysRecognizedIfAnotherGroupHasOnlyItsFormerAddresses() throws Exception {
         awaitRecord(2);
         groups.stop(2);
-        ClusterTopology known = ClusterTopology.of(groups.node(1).groups().list());
+        ClusterTopology known = ClusterTopology.of(groups.node(1).groups().topologyRecord());
         new ShardMigrationCommitter(groups.node(1))
-                .storeTopology(known.with(2, ClusterTopology.members(groups.nodeEntry(COPY))));
+                .storeTopology(known.with(2, ClusterTopology.parseMembers(groups.nodeEntry(COPY))));
 
         groups.start(2);
         groups.awaitLeader(2);

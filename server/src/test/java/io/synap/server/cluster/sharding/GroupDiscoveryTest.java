@@ -62,8 +62,8 @@ class GroupDiscoveryTest {
             TestServer server = TestServer.restarting(grid::start, folder.resolve(name), all.toArray(String[]::new));
             servers.add(server);
             return server;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -91,11 +91,11 @@ class GroupDiscoveryTest {
 
     private static String outcome(GroupDiscovery discovery) {
         try {
-            DiscoveredMembers found = discovery.attempt();
+            DiscoveredMembers found = discovery.tryDiscover();
             return (found.bootstraps() ? "forms " : "joins ")
                     + found.members().stream().map(ClusterMember::name).toList();
-        } catch (IOException waits) {
-            return String.valueOf(waits.getMessage());
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
         }
     }
 
@@ -232,7 +232,7 @@ class GroupDiscoveryTest {
 
         Eventually.untilAskingRarely(
                 () -> String.valueOf(restarted.redis("SET", "key", "kept")).contains("MOVED"));
-        Eventually.until(() -> restarted.node().groups().self() == 2);
+        Eventually.until(() -> restarted.node().groups().ownGroup() == 2);
     }
 
     @Test
@@ -296,8 +296,8 @@ class GroupDiscoveryTest {
     private @Nullable DiscoveredMembers read(String name) {
         try {
             return DiscoveredMembers.read(folder.resolve(name));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

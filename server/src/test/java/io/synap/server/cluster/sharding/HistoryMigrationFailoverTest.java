@@ -3,7 +3,7 @@ package io.synap.server.cluster.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.protocol.state.ShardPlacement.State;
-import io.synap.protocol.tiering.RunId;
+import io.synap.protocol.tiering.HistoryFileId;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
 import io.synap.server.testkit.TestCluster;
@@ -32,7 +32,7 @@ class HistoryMigrationFailoverTest {
 
     private ThreeVoterCluster target;
     private TestServer source;
-    private List<RunId> files;
+    private List<HistoryFileId> files;
 
     @BeforeEach
     void start(@TempDir Path folder) throws IOException {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.synap.protocol.state.ShardPlacement;
-import io.synap.protocol.tiering.RunId;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.testkit.TestCluster;
 import io.synap.server.testkit.TwoGroupCluster;
@@ -134,7 +134,7 @@ class HistoryMigrationTest {
             throw MigrationProbe.refusal();
         });
         assertThat(groups.tryMove(ROOM, 2)).startsWith("409");
-        List<RunId> files = probe(2).stored();
+        List<HistoryFileId> files = probe(2).stored();
         for (int round = 0; round < 2; round++) {
             restart(2);
             probe(2).snapshotTwice();
@@ -177,11 +177,11 @@ class HistoryMigrationTest {
     void targetWithoutDiskSpaceOrFeatureLevelIsRefusedBeforeAnythingChanges() {
         createWithFiles(ROOM, 1);
         ShardPlacement before = placement(2);
-        probe(2).store().change(new RunStoreOptions(1 << 20, Long.MAX_VALUE / 2));
+        probe(2).store().setOptions(new HistoryFileStoreOptions(1 << 20, Long.MAX_VALUE / 2));
         assertThat(groups.tryMove(ROOM, 2)).startsWith("409").contains("n1 of group 2", "disk_reserve_bytes");
         groups.move("without history", 2);
 
-        probe(2).store().change(RunStoreOptions.defaults());
+        probe(2).store().setOptions(HistoryFileStoreOptions.defaults());
         probe(2).reportLevel(6);
         assertThat(groups.tryMove(ROOM, 2)).startsWith("409").contains("does not have feature level 7");
 
@@ -301,9 +301,9 @@ class HistoryMigrationTest {
             assertThat(groups.call(1, "XADD", room, number + "-1", "data", value(number)))
                     .isEqualTo(number + "-1");
         }
-        int before = groups.node(1).engine().runs().size();
+        int before = groups.node(1).engine().historyFiles().size();
         assertThat(groups.call(1, "SCONFIGURE", room, "MEMORYBYTES", "1")).isEqualTo("EXISTS");
-        Eventually.until(() -> groups.node(1).engine().runs().size() > before);
+        Eventually.until(() -> groups.node(1).engine().historyFiles().size() > before);
     }
 
     private JsonNode receive(int group) {

@@ -42,7 +42,7 @@ class LateFlushTest {
             var rpc = (ShardGroupRpcClient) groups.node(1).groups().scatterGather();
             rpc.on(FLUSH, _ -> {
                 groups.move("{far}", 2);
-                KeyspaceScatterGather.serve(rpc);
+                KeyspaceScatterGather.registerRpcHandlers(rpc);
                 throw new IOException("the shard moves before the next attempt");
             });
             assertLateFlushIsRefused(groups);
@@ -57,7 +57,7 @@ class LateFlushTest {
             throw new IOException("the test delays this attempt");
         });
         String reply = groups.post(1, "/command", "{\"command\":\"kv.flushall\",\"payload\":{}}");
-        KeyspaceScatterGather.serve(rpc);
+        KeyspaceScatterGather.registerRpcHandlers(rpc);
         assertThat(groups.call(2, "SET", "{far}later", "v")).isEqualTo("OK");
 
         Throwable refusal = catchThrowable(() -> rpc.call(2, FLUSH, delayed.getLast()));

@@ -1,8 +1,8 @@
 package io.synap.server.cluster.sharding;
 
 import io.synap.protocol.HashSlots;
-import io.synap.protocol.tiering.RunId;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.cluster.membership.ClusterMemberRuntime;
 import io.synap.server.cluster.sharding.ShardGroupRpcServer.RpcHandler;
 import io.synap.server.process.SealedRoom;
@@ -31,7 +31,7 @@ public record MigrationProbe(TestServer server) {
     }
 
     public void beforeFileChunk(Action action) {
-        before(MigrationFileReceiver.CHUNK, action);
+        before(MigrationFileReceiver.CHUNK_RPC, action);
     }
 
     /** For a small shard, the first one loads the image. */
@@ -55,7 +55,7 @@ public record MigrationProbe(TestServer server) {
     void reportLevel(int level) {
         RpcHandler real = Objects.requireNonNull(handlers().get(ShardGroupStatus.REQUEST));
         handlers().put(ShardGroupStatus.REQUEST, request -> {
-            byte[] status = ShardGroupRpcCodec.bytes(real.handle(request));
+            byte[] status = ShardGroupRpcCodec.encode(real.handle(request));
             ByteBuffer.wrap(status).putInt(status.length - Long.BYTES - Integer.BYTES, level);
             return ShardGroupStatus.read(new DataInputStream(new ByteArrayInputStream(status)))::writeTo;
         });
@@ -69,14 +69,14 @@ public record MigrationProbe(TestServer server) {
         }
     }
 
-    public FileRunStore store() {
+    public DiskHistoryFileStore store() {
         return Objects.requireNonNull(server.node().history().store());
     }
 
     /** The runs with an intact file. */
-    public List<RunId> stored() {
+    public List<HistoryFileId> stored() {
         return SealedRoom.files(server.persistence().directory()).stream()
-                .map(RunId::parse)
+                .map(HistoryFileId::parse)
                 .filter(store()::isStored)
                 .toList();
     }
@@ -95,8 +95,8 @@ public record MigrationProbe(TestServer server) {
         }
         try (Stream<Path> files = Files.list(data.resolve("history"))) {
             return files.toList();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -106,7 +106,7 @@ public record MigrationProbe(TestServer server) {
     }
 
     private ShardGroupRpcServer rpcServer() {
-        return ((ClusterMemberRuntime) field(server.instance(), "membership")).groups();
+        return ((ClusterMemberRuntime) field(server.instance(), "membership")).shardGroupRpcServer();
     }
 
     private static Object field(Object owner, String name) {
@@ -114,8 +114,8 @@ public record MigrationProbe(TestServer server) {
             Field field = owner.getClass().getDeclaredField(name);
             field.setAccessible(true);
             return Objects.requireNonNull(field.get(owner));
-        } catch (ReflectiveOperationException renamed) {
-            throw new IllegalStateException(renamed);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
         }
     }
 }

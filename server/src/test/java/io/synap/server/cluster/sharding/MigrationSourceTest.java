@@ -53,7 +53,7 @@ final class MigrationSourceTest {
         groups.move("returned", 1);
         Shard copy = node.engine().shard(TestCluster.shardOf("returned"));
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
-        new ShardMigrationCommitter(node).setPlacement(copy.index(), ShardPlacement.FIRST, leaving);
+        new ShardMigrationCommitter(node).setPlacement(copy.index(), ShardPlacement.INITIAL, leaving);
 
         raiseLevel(FeatureLevel.SUPERSEDED_SHARDS - 1);
         assertThatIOException().isThrownBy(() -> resumeCutover(copy)).withMessageContaining("upgrade all members");
@@ -70,10 +70,10 @@ final class MigrationSourceTest {
     }
 
     private void resumeCutover(Shard shard) throws IOException, InterruptedException {
-        RaftGroupClient own = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(1))), null);
-        try (ShardLeaderClient target = new ShardLeaderClientFactory(groups.node(1), own).of(2)) {
-            ShardMigrationCommitter writer = new ShardMigrationCommitter(node);
-            new MigrationSource(node, server.log(), writer, target, shard.index(), 2).run();
+        RaftGroupClient raftClient = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(1))), null);
+        try (ShardLeaderClient target = new ShardLeaderClientFactory(groups.node(1), raftClient).leaderClient(2)) {
+            ShardMigrationCommitter committer = new ShardMigrationCommitter(node);
+            new MigrationSource(node, server.log(), committer, target, shard.index(), 2).run();
         }
     }
 }

@@ -62,9 +62,9 @@ final class MigrationTargetTest {
                 new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
                 Clock.systemUTC(),
                 new SplittableRandom(1));
-        ShardMigrationCommitter writer = new ShardMigrationCommitter(node);
-        writer.setPlacement(SHARD, ShardPlacement.FIRST, new ShardPlacement(State.AWAY, 2, 0));
-        target = new MigrationTarget(node, writer);
+        ShardMigrationCommitter committer = new ShardMigrationCommitter(node);
+        committer.setPlacement(SHARD, ShardPlacement.INITIAL, new ShardPlacement(State.AWAY, 2, 0));
+        target = new MigrationTarget(node, committer);
     }
 
     private WriteAheadLog withCapacity(WriteAheadLog log) {
@@ -88,7 +88,7 @@ final class MigrationTargetTest {
         assertRefused(() -> chunk(THEN_NOTHING));
         assertRefused(() -> chunk(THEN_LOAD));
         assertRefused(() -> begin(false));
-        assertThat(engine.shard(SHARD).moveStep()).isEqualTo(step);
+        assertThat(engine.shard(SHARD).lastMigrationSequence()).isEqualTo(step);
     }
 
     @Test
@@ -120,7 +120,7 @@ final class MigrationTargetTest {
         new ShardMigrationCommitter(node)
                 .setPlacement(SHARD, engine.shard(SHARD).placement(), leaving);
 
-        assertThatThrownBy(() -> begin(false, MigrationTarget.takenOver(node).moves()))
+        assertThatThrownBy(() -> begin(false, MigrationTarget.takeOverPlacement(node).moves()))
                 .hasMessageContaining("take-over");
         assertThat(engine.shard(SHARD).placement()).isEqualTo(leaving);
 
@@ -164,6 +164,6 @@ final class MigrationTargetTest {
     }
 
     private static DataInputStream input(Body body) throws IOException {
-        return ShardLeaderClient.input(ByteBuffer.wrap(ShardGroupRpcCodec.bytes(body)));
+        return ShardLeaderClient.input(ByteBuffer.wrap(ShardGroupRpcCodec.encode(body)));
     }
 }

@@ -113,7 +113,7 @@ class RemovedGroupReadinessTest {
         Eventually.untilAskingRarely(() -> {
             try {
                 return groups.readiness(node).matches(pattern);
-            } catch (CompletionException restarting) {
+            } catch (CompletionException e) {
                 return false;
             }
         });

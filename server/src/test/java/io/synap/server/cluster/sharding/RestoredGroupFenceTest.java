@@ -104,7 +104,7 @@ class RestoredGroupFenceTest {
         restore(2, 2);
         assertThat(groups.call(1, "SET", "{left}key", "lost")).asString().contains("TRYAGAIN", "restored");
         startRestored(false);
-        assertThat(groups.node(1).groups().served()).isZero();
+        assertThat(groups.node(1).groups().servedShards()).isZero();
 
         groups.start(2);
 
@@ -144,7 +144,7 @@ class RestoredGroupFenceTest {
         // Group 1 lists the shard as after a restore. While the lock is held, its poll cannot drop it.
         String[] early = new String[1];
         new ShardMigrationCommitter(groups.node(1)).commit(1L << shard, operations -> {
-            operations.execute(shard, new ShardControlOperation.Place(ShardPlacement.FIRST));
+            operations.execute(shard, new ShardControlOperation.SetPlacement(ShardPlacement.INITIAL));
             early[0] = takeOver.get();
         });
         if (!early[0].startsWith("200")) {
@@ -293,7 +293,7 @@ class RestoredGroupFenceTest {
         int shard = TestCluster.shardOf("left");
         groups.stop(2);
         new ShardMigrationCommitter(groups.node(1))
-                .setPlacement(shard, ShardPlacement.FIRST, new ShardPlacement(State.LEAVING, 2, 1));
+                .setPlacement(shard, ShardPlacement.INITIAL, new ShardPlacement(State.LEAVING, 2, 1));
         groups.stop(1);
         BackupCreator.create(folder.resolve("group1"), new DiskFileStore(), folder.resolve("cutover"));
         groups.start(2);
@@ -325,7 +325,7 @@ class RestoredGroupFenceTest {
         assertThat(shard.keyCount()).isOne();
         ShardGroupTopology topology = groups.node(group).groups();
         Eventually.until(() -> topology.owner(shard.index()) != group);
-        assertThat(topology.isAwaited(shard.index())).isFalse();
+        assertThat(topology.shouldWaitFor(shard.index())).isFalse();
         assertThat(groups.call(group, "SET", "{" + tag + "}key", "lost"))
                 .asString()
                 .contains("TRYAGAIN", "after a take-over", "take-over " + group + " --discard");
@@ -353,7 +353,7 @@ class RestoredGroupFenceTest {
         restore(3, 3);
 
         Eventually.until(() -> groups.node(1).groups().others().contains(3)
-                || groups.node(1).groups().served() != 0);
+                || groups.node(1).groups().servedShards() != 0);
         assertThat(groups.call(1, "SET", "{left}key", "lost")).asString().contains("TRYAGAIN", "restored");
         groups.start(3);
 

@@ -27,9 +27,9 @@ class ShardGroupHintsTest {
 
     @BeforeEach
     void settle() {
-        hints.hinted(GROUP, revision);
+        hints.onHint(GROUP, revision);
         while (round()) {
-            hints.hinted(GROUP, revision);
+            hints.onHint(GROUP, revision);
         }
     }
 
@@ -39,7 +39,7 @@ class ShardGroupHintsTest {
         if (!poller.tryBegin()) {
             return false;
         }
-        hints.polled(GROUP, revision);
+        hints.onPoll(GROUP, revision);
         poller.complete();
         return true;
     }
@@ -57,41 +57,41 @@ class ShardGroupHintsTest {
 
     @Test
     void unchangedGroupIsPolledEveryTenSeconds() {
-        assertThat(pollsInAMinute(() -> hints.hinted(GROUP, revision))).isEqualTo(6);
+        assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(6);
     }
 
     @Test
     void missingHintsRestoreTheFullRateAfterThreeSeconds() {
         assertThat(pollsInAMinute(() -> {})).isEqualTo(ROUNDS_PER_MINUTE - 4);
-        assertThat(pollsInAMinute(() -> hints.hinted(GROUP, revision))).isEqualTo(6);
+        assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(6);
     }
 
     @Test
     void wrongHintsSkipNoPoll() {
-        assertThat(pollsInAMinute(() -> hints.hinted(GROUP, 9))).isEqualTo(ROUNDS_PER_MINUTE);
+        assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 9))).isEqualTo(ROUNDS_PER_MINUTE);
     }
 
     @Test
     void groupWithoutARevisionIsAlwaysPolled() {
         revision = ShardGroupHints.NO_REVISION;
-        hints.polled(GROUP, revision);
-        assertThat(pollsInAMinute(() -> hints.hinted(GROUP, revision))).isEqualTo(ROUNDS_PER_MINUTE);
+        hints.onPoll(GROUP, revision);
+        assertThat(pollsInAMinute(() -> hints.onHint(GROUP, revision))).isEqualTo(ROUNDS_PER_MINUTE);
     }
 
     @Test
     void repeatedHintsHideAChangeForAtMostTenSeconds() {
         revision = 9;
-        assertThat(pollsInAMinute(() -> hints.hinted(GROUP, 7))).isGreaterThanOrEqualTo(ROUNDS_PER_MINUTE - 20);
+        assertThat(pollsInAMinute(() -> hints.onHint(GROUP, 7))).isGreaterThanOrEqualTo(ROUNDS_PER_MINUTE - 20);
     }
 
     @Test
     void repeatedHintCancelsNeitherAHintNorANotification() {
-        hints.hinted(GROUP, 9);
-        hints.hinted(GROUP, 7);
+        hints.onHint(GROUP, 9);
+        hints.onHint(GROUP, 7);
         assertThat(round()).isTrue();
 
         hints.invalidate(GROUP);
-        hints.hinted(GROUP, 7);
+        hints.onHint(GROUP, 7);
         assertThat(round()).isTrue();
         assertThat(round()).isFalse();
     }
@@ -115,8 +115,8 @@ class ShardGroupHintsTest {
         assertThat(accounts.tryBegin()).isTrue();
         accounts.complete();
 
-        hints.polled(GROUP, 9);
-        hints.hinted(GROUP, 9);
+        hints.onPoll(GROUP, 9);
+        hints.onHint(GROUP, 9);
 
         assertThat(accounts.tryBegin()).isTrue();
     }
@@ -130,7 +130,7 @@ class ShardGroupHintsTest {
         Thread thread = Thread.ofPlatform().daemon().start(begun);
         Eventually.until(() -> thread.getState() == Thread.State.TIMED_WAITING);
 
-        hints.hinted(GROUP, 9);
+        hints.onHint(GROUP, 9);
 
         assertThat(begun.get()).isTrue();
     }

@@ -19,8 +19,8 @@ record ShardGroupTraffic(String metrics) {
             try (InputStream page = scrape.getInputStream()) {
                 return new ShardGroupTraffic(new String(page.readAllBytes(), StandardCharsets.UTF_8));
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -389,15 +389,15 @@ class ShardMigrationTest {
         ShardPlacement leaving = new ShardPlacement(State.LEAVING, 2, 1);
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         Shard former = groups.node(1).engine().shard(shard);
-        ShardMigrationCommitter writer = new ShardMigrationCommitter(groups.node(1));
+        ShardMigrationCommitter committer = new ShardMigrationCommitter(groups.node(1));
         groups.call(1, "SET", "{j1}key", "before");
 
-        writer.setPlacement(shard, ShardPlacement.FIRST, leaving);
+        committer.setPlacement(shard, ShardPlacement.INITIAL, leaving);
 
         assertThat(groups.call(1, "SET", "{j1}key", "late")).isEqualTo(moved("{j1}key", 2));
         assertThat(groups.call(2, "GETSET", "{j1}key", "after")).isEqualTo("before");
 
-        writer.setPlacement(shard, away, leaving);
+        committer.setPlacement(shard, away, leaving);
 
         Eventually.until(() -> former.placement().equals(away));
         assertThat(groups.call(2, "GET", "{j1}key")).isEqualTo("after");
@@ -409,7 +409,7 @@ class ShardMigrationTest {
         int shard = TestCluster.shardOf("k1");
         ShardPlacement away = new ShardPlacement(State.AWAY, 2, 1);
         groups.move("{k1}", 2);
-        new ShardMigrationCommitter(groups.node(1)).setPlacement(shard, away, ShardPlacement.FIRST);
+        new ShardMigrationCommitter(groups.node(1)).setPlacement(shard, away, ShardPlacement.INITIAL);
         Eventually.until(() -> groups.node(1).engine().shard(shard).placement().equals(away));
 
         assertThat(groups.post(1, "/cluster/take-over", "{\"group\":1}")).isEqualTo("200 {\"shards\":0}");
@@ -470,7 +470,7 @@ class ShardMigrationTest {
         RaftGroupClient group = new RaftGroupClient(List.of(ClusterMember.parse(groups.nodeEntry(2))), null);
         ShardGroupRpcServer office =
                 new ShardGroupRpcServer(node, group, groups.member(2).log());
-        node.groups().scatterGather(present);
+        node.groups().setScatterGather(present);
         office.close();
         for (int i = 0; i < 100; i++) {
             assertThat(office.handle(ByteBuffer.allocate(0)).exceptionNow())

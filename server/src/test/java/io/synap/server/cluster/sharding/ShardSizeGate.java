@@ -13,12 +13,12 @@ public final class ShardSizeGate {
     private final AtomicInteger permits = new AtomicInteger(1);
 
     public ShardSizeGate(DataNode leader) {
-        ShardMigrationCommitter writer = new ShardMigrationCommitter(leader);
+        ShardMigrationCommitter committer = new ShardMigrationCommitter(leader);
         ((ShardGroupRpcClient) leader.groups().scatterGather()).on(ShardSizeReport.REQUEST, _ -> {
             if (permits.getAndDecrement() <= 0) {
                 throw new IOException(REASON);
             }
-            return ShardSizeReport.measure(leader, writer)::writeTo;
+            return ShardSizeReport.measure(leader, committer)::writeTo;
         });
     }
 

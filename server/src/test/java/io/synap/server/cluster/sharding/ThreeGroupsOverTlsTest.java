@@ -214,9 +214,9 @@ class ThreeGroupsOverTlsTest {
                 .containsExactly(FeatureLevel.MAX, FeatureLevel.MAX, FeatureLevel.MAX);
         assertThat(groups.node(2).groups().othersAllow(FeatureLevel.MAX)).isTrue();
 
-        try (ShardLeaderClient client = clients(2).of(3)) {
-            byte[] status = ShardGroupRpcCodec.bytes(ShardGroupStatus.fetch(client)::writeTo);
-            String topology = groups.node(3).groups().list();
+        try (ShardLeaderClient client = clients(2).leaderClient(3)) {
+            byte[] status = ShardGroupRpcCodec.encode(ShardGroupStatus.fetch(client)::writeTo);
+            String topology = groups.node(3).groups().topologyRecord();
             int end = new String(status, StandardCharsets.ISO_8859_1).indexOf(topology) + topology.length();
             assertThat(ShardGroupStatus.read(new DataInputStream(new ByteArrayInputStream(status, 0, end)))
                             .featureLevel())
@@ -239,11 +239,11 @@ class ThreeGroupsOverTlsTest {
         DataNode node = groups.node(1);
         int shard = TestCluster.shardOf("g1");
         ShardLeaderClientFactory raising =
-                new ShardLeaderClientFactory(node, clients(1).own(), () -> {
+                new ShardLeaderClientFactory(node, clients(1).raftClient(), () -> {
                     node.featureLevel().confirm(FeatureLevel.MAX + 1);
-                    return node.groups().list();
+                    return node.groups().topologyRecord();
                 });
-        try (ShardLeaderClient target = raising.of(2)) {
+        try (ShardLeaderClient target = raising.leaderClient(2)) {
             MigrationSource source = new MigrationSource(
                     node, groups.member(1).log(), new ShardMigrationCommitter(node), target, shard, 2);
             assertThatThrownBy(source::run).hasMessageContaining("feature level has risen");
@@ -275,7 +275,7 @@ class ThreeGroupsOverTlsTest {
         groups.command(1, "user.create", user.formatted("ann"));
         groups.stop(3);
         Eventually.until(() -> groups.node(1).groups().leader(3) == null);
-        groups.node(1).groups().featureLevel(3, ShardGroupTopology.UNREPORTED_LEVEL);
+        groups.node(1).groups().setFeatureLevel(3, ShardGroupTopology.UNREPORTED_LEVEL);
 
         for (int group = 1; group <= 2; group++) {
             String command = "{'command':'user.create','payload':" + user.formatted("bob") + "}";

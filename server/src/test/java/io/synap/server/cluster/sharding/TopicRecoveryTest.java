@@ -104,7 +104,7 @@ class TopicRecoveryTest {
         new ShardMigrationCommitter(groups.node(1))
                 .setPlacement(
                         TestCluster.shardOf("leaving"),
-                        ShardPlacement.FIRST,
+                        ShardPlacement.INITIAL,
                         new ShardPlacement(ShardPlacement.State.LEAVING, 2, 1));
 
         assertThat(cluster.ok(1, "POST", "/cluster/take-over", "{'group':1,'lost':[2]}"))
@@ -124,8 +124,8 @@ class TopicRecoveryTest {
         groups.move("solo", 2);
         cluster.createSpread("kept");
         groups.stop(2);
-        for (SharedTopic each : table().all().values()) {
-            store(each.deleting());
+        for (SharedTopic topic : table().all().values()) {
+            store(topic.deleting());
         }
         backUp(1);
         groups.start(2);
@@ -140,7 +140,7 @@ class TopicRecoveryTest {
 
         Eventually.until(() -> Stream.of(table(), groups.node(2).groups().sharedTopics())
                 .flatMap(copies -> copies.all().values().stream())
-                .allMatch(each -> each.state() == SharedTopic.State.ACTIVE));
+                .allMatch(topic -> topic.state() == SharedTopic.State.ACTIVE));
         assertThat(cluster.counts(2, "kept").get(2)).isEqualTo(1);
         assertThat(cluster.counts(2, "solo")).containsExactly(1);
     }
@@ -208,7 +208,7 @@ class TopicRecoveryTest {
     @SuppressWarnings("unchecked")
     private void refuseCreations(int group) throws ReflectiveOperationException {
         ShardGroupRpcServer server =
-                ((ClusterMemberRuntime) field(groups.member(group).instance(), "membership")).groups();
+                ((ClusterMemberRuntime) field(groups.member(group).instance(), "membership")).shardGroupRpcServer();
         Map<String, RpcHandler> handlers = (Map<String, RpcHandler>) field(server, "handlers");
         RpcHandler real = Objects.requireNonNull(handlers.get("change topic parts"));
         handlers.put("change topic parts", request -> {
@@ -255,8 +255,8 @@ class TopicRecoveryTest {
         var _ = groups.node(1)
                 .records()
                 .put(
-                        SharedTopicTable.recordOf(topic.name()).toString(),
-                        Bytes.of(ShardGroupRpcCodec.bytes(topic::writeTo)),
+                        SharedTopicTable.recordNameOf(topic.name()).toString(),
+                        Bytes.of(ShardGroupRpcCodec.encode(topic::writeTo)),
                         SystemRecordService.ANY_VERSION)
                 .toCompletableFuture()
                 .join();

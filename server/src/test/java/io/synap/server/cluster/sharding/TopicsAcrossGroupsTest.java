@@ -380,8 +380,8 @@ class TopicsAcrossGroupsTest {
         join(groups.node(1)
                 .records()
                 .put(
-                        SharedTopicTable.recordOf(topic.name()).toString(),
-                        Bytes.of(ShardGroupRpcCodec.bytes(topic::writeTo)),
+                        SharedTopicTable.recordNameOf(topic.name()).toString(),
+                        Bytes.of(ShardGroupRpcCodec.encode(topic::writeTo)),
                         SystemRecordService.ANY_VERSION));
     }
 }

@@ -121,10 +121,10 @@ class TopicsInThreeGroupsTest {
     @Order(3)
     void topicPinsItsShardsWhileAGroupIsBelowTheFeatureLevel() throws IOException, InterruptedException {
         ShardGroupTopology topology = groups.node(1).groups();
-        topology.featureLevel(3, ShardGroupTopology.UNREPORTED_LEVEL);
+        topology.setFeatureLevel(3, ShardGroupTopology.UNREPORTED_LEVEL);
         String local = IntStream.range(0, 1000)
                 .mapToObj(number -> "t" + number)
-                .filter(name -> Long.bitCount(shardsOf(name)) == 2 && (shardsOf(name) & ~topology.served()) == 0)
+                .filter(name -> Long.bitCount(shardsOf(name)) == 2 && (shardsOf(name) & ~topology.servedShards()) == 0)
                 .findFirst()
                 .orElseThrow();
 
@@ -137,7 +137,7 @@ class TopicsInThreeGroupsTest {
                         .pinned())
                 .isEqualTo(shardsOf(local));
         assertThat(groups.tryMove(local, 2)).contains("the topic '" + local + "'");
-        assertThat(topology.served() & shardsOf(local)).isEqualTo(shardsOf(local));
+        assertThat(topology.servedShards() & shardsOf(local)).isEqualTo(shardsOf(local));
     }
 
     private static long shardsOf(String topic) {

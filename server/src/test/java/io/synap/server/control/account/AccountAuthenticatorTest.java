@@ -32,7 +32,7 @@ final class AccountAuthenticatorTest {
     void guestsMayDoEverythingUntilThereIsAnAccount() {
         try (AccountFixture lab = AccountFixture.open()) {
             ClientIdentity guest = lab.accounts.guest();
-            assertThat(guest.rights().isUnlimited()).isTrue();
+            assertThat(guest.permissions().isUnlimited()).isTrue();
             lab.user("root", UserRole.ADMIN);
             assertThat(guest.isValid()).isFalse();
             assertThat(mayRead(guest)).isFalse();
@@ -52,7 +52,7 @@ final class AccountAuthenticatorTest {
     void theAdministratorsKeyMayDoEverythingAndIsNotStored() {
         try (AccountFixture lab = AccountFixture.of(Optional.of("0123456789abcdef"), true)) {
             ClientIdentity admin = lab.accounts.bearer("0123456789abcdef", HOME);
-            assertThat(admin.rights().isUnlimited()).isTrue();
+            assertThat(admin.permissions().isUnlimited()).isTrue();
             assertThat(lab.store.all()).isEmpty();
             assertThat(errorOf(() -> lab.accounts.bearer("0123456789abcdeF", HOME)))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
@@ -103,7 +103,7 @@ final class AccountAuthenticatorTest {
             lab.login("root");
             assertThat(lab.accounts.cachedLogin("root", PASSWORD, HOME)).isNotNull();
             assertThat(lab.accounts.cachedLogin("root", "wrong horse", HOME)).isNull();
-            await(lab.changes.setPassword(TEST, "root", "another horse"));
+            await(lab.accountWriter.setPassword(TEST, "root", "another horse"));
             assertThat(lab.accounts.cachedLogin("root", PASSWORD, HOME)).isNull();
             assertThat(errorOf(() -> lab.login("root"))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
             assertThat(lab.login("root", "another horse").isValid()).isTrue();
@@ -157,14 +157,14 @@ final class AccountAuthenticatorTest {
             lab.user("bob", "reader");
             ClientIdentity ann = lab.login("ann");
             ClientIdentity bob = lab.login("bob");
-            await(lab.changes.setRights(TEST, "ann", List.of("writer"), List.of()));
+            await(lab.accountWriter.setPermissions(TEST, "ann", List.of("writer"), List.of()));
             assertThat(mayWrite(ann)).isTrue();
-            await(lab.changes.setEnabled(TEST, "ann", false));
+            await(lab.accountWriter.setEnabled(TEST, "ann", false));
             assertThat(ann.isValid()).isFalse();
             assertThat(mayRead(ann)).isFalse();
-            await(lab.changes.setEnabled(TEST, "ann", true));
+            await(lab.accountWriter.setEnabled(TEST, "ann", true));
             assertThat(mayRead(ann)).isTrue();
-            await(lab.changes.removeUser(TEST, "ann"));
+            await(lab.accountWriter.removeUser(TEST, "ann"));
             assertThat(ann.isValid()).isFalse();
             assertThat(mayRead(bob)).isTrue();
             assertThat(mayWrite(bob)).isFalse();
@@ -176,7 +176,7 @@ final class AccountAuthenticatorTest {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("ann", "reader");
             ClientIdentity former = lab.login("ann");
-            await(lab.changes.removeUser(TEST, "ann"));
+            await(lab.accountWriter.removeUser(TEST, "ann"));
             lab.clock.advance(Duration.ofMillis(1));
             lab.user("ann", "writer");
             assertThat(former.isValid()).isFalse();
@@ -186,18 +186,18 @@ final class AccountAuthenticatorTest {
     @Test
     void aChangedRoleChangesItsUsers() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            await(lab.changes.putRole(TEST, "mailer", List.of(grant("queue:mail-*", "write"))));
+            await(lab.accountWriter.putRole(TEST, "mailer", List.of(grant("queue:mail-*", "write"))));
             lab.user("ann", "mailer");
             ClientIdentity ann = lab.login("ann");
-            assertThat(ann.rights().allowAny(PermissionDomain.QUEUE, Permission.WRITE))
+            assertThat(ann.permissions().allowsAny(PermissionDomain.QUEUE, Permission.WRITE))
                     .isTrue();
-            assertThat(errorOf(() -> await(lab.changes.removeRole(TEST, "mailer"))))
+            assertThat(errorOf(() -> await(lab.accountWriter.removeRole(TEST, "mailer"))))
                     .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-            await(lab.changes.putRole(TEST, "mailer", List.of(grant("queue:mail-*", "read"))));
-            assertThat(ann.rights().allowAny(PermissionDomain.QUEUE, Permission.WRITE))
+            await(lab.accountWriter.putRole(TEST, "mailer", List.of(grant("queue:mail-*", "read"))));
+            assertThat(ann.permissions().allowsAny(PermissionDomain.QUEUE, Permission.WRITE))
                     .isFalse();
             assertThat(errorOf(() -> lab.user("eve", "mailor"))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-            assertThat(errorOf(() -> await(lab.changes.putRole(TEST, UserRole.ADMIN, List.of()))))
+            assertThat(errorOf(() -> await(lab.accountWriter.putRole(TEST, UserRole.ADMIN, List.of()))))
                     .isEqualTo(ErrorCode.INVALID_ARGUMENT);
         }
     }
@@ -216,12 +216,12 @@ final class AccountAuthenticatorTest {
             assertThat(mayRead(part)).isTrue();
             assertThat(mayWrite(part)).isFalse();
             assertThat(mayWrite(more)).isTrue();
-            assertThat(more.rights().allowAny(PermissionDomain.ADMIN, Permission.ADMIN))
+            assertThat(more.permissions().allowsAny(PermissionDomain.ADMIN, Permission.ADMIN))
                     .isFalse();
-            await(lab.changes.setRights(TEST, "ann", List.of("reader"), List.of()));
+            await(lab.accountWriter.setPermissions(TEST, "ann", List.of("reader"), List.of()));
             assertThat(mayWrite(whole)).isFalse();
             assertThat(mayWrite(more)).isFalse();
-            await(lab.changes.setEnabled(TEST, "ann", false));
+            await(lab.accountWriter.setEnabled(TEST, "ann", false));
             assertThat(whole.isValid()).isFalse();
         }
     }
@@ -229,7 +229,7 @@ final class AccountAuthenticatorTest {
     @Test
     void aKeyIsLimitedToItsTimeAndItsNetworks() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            CreatedKey key = await(lab.changes.createKey(
+            CreatedKey key = await(lab.accountWriter.createKey(
                     TEST, new NewKey("ci", "root", List.of(), List.of(CidrRange.of("10.0.0.0/8")), 60)));
             assertThat(key.secret()).startsWith("synap_");
             assertThat(lab.store.all().toString()).doesNotContain(key.secret());
@@ -263,9 +263,9 @@ final class AccountAuthenticatorTest {
             CreatedKey first = key(lab, "ann");
             CreatedKey second = key(lab, "ann");
             ClientIdentity client = lab.accounts.bearer(first.secret(), HOME);
-            await(lab.changes.removeKey(TEST, first.key().id()));
+            await(lab.accountWriter.removeKey(TEST, first.key().id()));
             assertThat(client.isValid()).isFalse();
-            await(lab.changes.removeUser(TEST, "ann"));
+            await(lab.accountWriter.removeUser(TEST, "ann"));
             assertThat(lab.store.all()).containsOnlyKeys("user/root");
             assertThat(errorOf(() -> lab.accounts.bearer(second.secret(), HOME)))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
@@ -278,13 +278,13 @@ final class AccountAuthenticatorTest {
             assertThat(errorOf(() -> lab.user("ann", "writer"))).isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
             lab.user("root", UserRole.ADMIN);
             lab.user("boss", grant("admin", "admin"));
-            CompletionStage<?> first = lab.changes.removeUser(TEST, "root");
-            CompletionStage<?> second = lab.changes.setEnabled(TEST, "boss", false);
+            CompletionStage<?> first = lab.accountWriter.removeUser(TEST, "root");
+            CompletionStage<?> second = lab.accountWriter.setEnabled(TEST, "boss", false);
             await(first);
             assertThat(errorOf(() -> await(second))).isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
-            assertThat(errorOf(() -> await(lab.changes.removeUser(TEST, "boss"))))
+            assertThat(errorOf(() -> await(lab.accountWriter.removeUser(TEST, "boss"))))
                     .isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
-            assertThat(errorOf(() -> await(lab.changes.setRights(TEST, "boss", List.of("writer"), List.of()))))
+            assertThat(errorOf(() -> await(lab.accountWriter.setPermissions(TEST, "boss", List.of("writer"), List.of()))))
                     .isEqualTo(ErrorCode.LAST_ADMINISTRATOR);
         }
     }
@@ -292,7 +292,7 @@ final class AccountAuthenticatorTest {
     @Test
     void accountsOutliveTheProcess() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            await(lab.changes.createUser(
+            await(lab.accountWriter.createUser(
                     TEST, "ann", PASSWORD, List.of("reader"), List.of(grant("kv:${user}:*", "write"))));
             CreatedKey key = key(lab, "ann", grant("kv", "read"));
             AccountDirectory read = new AccountDirectory(lab.store.all());
@@ -307,7 +307,7 @@ final class AccountAuthenticatorTest {
             for (String name : List.of("", "a:b", "a\nb", "default", "a".repeat(129))) {
                 assertThat(errorOf(() -> lab.user(name, "reader"))).as(name).isEqualTo(ErrorCode.INVALID_ARGUMENT);
             }
-            assertThat(errorOf(() -> await(lab.changes.createUser(TEST, "ann", "short", List.of(), List.of()))))
+            assertThat(errorOf(() -> await(lab.accountWriter.createUser(TEST, "ann", "short", List.of(), List.of()))))
                     .isEqualTo(ErrorCode.INVALID_ARGUMENT);
             assertThat(errorOf(() -> lab.user("root", "reader"))).isEqualTo(ErrorCode.ACCOUNT_EXISTS);
         }
@@ -316,9 +316,9 @@ final class AccountAuthenticatorTest {
     @Test
     void usersChangeTheirPasswordWithTheOldOne() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            assertThat(errorOf(() -> await(lab.changes.setPassword(TEST, "root", "wrong horse", "another horse"))))
+            assertThat(errorOf(() -> await(lab.accountWriter.setPassword(TEST, "root", "wrong horse", "another horse"))))
                     .isEqualTo(ErrorCode.WRONG_CREDENTIALS);
-            await(lab.changes.setPassword(TEST, "root", PASSWORD, "another horse"));
+            await(lab.accountWriter.setPassword(TEST, "root", PASSWORD, "another horse"));
             assertThat(lab.login("root", "another horse").isValid()).isTrue();
         }
     }
@@ -327,10 +327,10 @@ final class AccountAuthenticatorTest {
     void aChangeWithTheOldPasswordDoesNotUndoAReset() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             CompletableFuture<Void> queued = new CompletableFuture<>();
-            var _ = lab.accounts.logins().run(queued::join);
+            var _ = lab.accounts.passwordVerifier().run(queued::join);
             // The old password is verified before the reset, and the next one is hashed after it.
-            CompletionStage<User> own = lab.changes.setPassword(TEST, "root", PASSWORD, "another horse");
-            CompletionStage<User> reset = lab.changes.setPassword(TEST, "root", "the reset horse");
+            CompletionStage<User> own = lab.accountWriter.setPassword(TEST, "root", PASSWORD, "another horse");
+            CompletionStage<User> reset = lab.accountWriter.setPassword(TEST, "root", "the reset horse");
             queued.complete(null);
 
             await(reset);
@@ -340,6 +340,6 @@ final class AccountAuthenticatorTest {
     }
 
     private static CreatedKey key(AccountFixture lab, String owner, PermissionGrant... grants) {
-        return await(lab.changes.createKey(TEST, new NewKey("test", owner, List.of(grants), List.of(), 0)));
+        return await(lab.accountWriter.createKey(TEST, new NewKey("test", owner, List.of(grants), List.of(), 0)));
     }
 }

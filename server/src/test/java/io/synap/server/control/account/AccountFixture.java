@@ -33,15 +33,15 @@ public final class AccountFixture implements AutoCloseable {
     final Queue<String> events = new ConcurrentLinkedQueue<>();
     final InMemoryAccountStore store = new InMemoryAccountStore();
     public final AccountAuthenticator accounts;
-    final AccountWriter changes;
+    final AccountWriter accountWriter;
 
     private AccountFixture(Optional<String> adminKey, boolean openWithoutAccounts) {
         AuditLog audit = (type, user, address, details) -> events.add(type + " " + user);
         SecureRandom random = new SecureRandom();
-        JwtCodec tokens = new JwtCodec(SECRET, 60, TOKEN_SECONDS_MAX, clock);
+        JwtCodec jwtCodec = new JwtCodec(SECRET, 60, TOKEN_SECONDS_MAX, clock);
         accounts =
-                new AccountAuthenticator(store, tokens, adminKey, openWithoutAccounts, audit, "audit", clock, random);
-        changes = accounts.changes();
+                new AccountAuthenticator(store, jwtCodec, adminKey, openWithoutAccounts, audit, "audit", clock, random);
+        accountWriter = accounts.writer();
     }
 
     static AccountFixture open() {
@@ -60,16 +60,16 @@ public final class AccountFixture implements AutoCloseable {
     }
 
     User user(String name, String... roles) {
-        return await(changes.createUser(TEST, name, PASSWORD, List.of(roles), List.of()));
+        return await(accountWriter.createUser(TEST, name, PASSWORD, List.of(roles), List.of()));
     }
 
     public User user(String name, PermissionGrant... grants) {
-        return await(changes.createUser(TEST, name, PASSWORD, List.of(), List.of(grants)));
+        return await(accountWriter.createUser(TEST, name, PASSWORD, List.of(), List.of(grants)));
     }
 
     /** Creates an API key that is valid for so many seconds, 0 for ever, and returns its secret. */
     public String key(List<PermissionGrant> grants, long seconds) {
-        return await(changes.createKey(TEST, new NewKey("key", "", grants, List.of(), seconds)))
+        return await(accountWriter.createKey(TEST, new NewKey("key", "", grants, List.of(), seconds)))
                 .secret();
     }
 
@@ -104,18 +104,18 @@ public final class AccountFixture implements AutoCloseable {
     }
 
     static boolean mayRead(ClientIdentity client) {
-        return client.rights().allowAll(PermissionDomain.KV, Permission.READ);
+        return client.permissions().allowsAll(PermissionDomain.KV, Permission.READ);
     }
 
     static boolean mayWrite(ClientIdentity client) {
-        return client.rights().allowAll(PermissionDomain.KV, Permission.WRITE);
+        return client.permissions().allowsAll(PermissionDomain.KV, Permission.WRITE);
     }
 
     static <T> T await(CompletionStage<T> stage) {
         try {
             return stage.toCompletableFuture().join();
-        } catch (CompletionException failed) {
-            throw failed.getCause() instanceof SynapException known ? known : failed;
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof SynapException known ? known : e;
         }
     }
 

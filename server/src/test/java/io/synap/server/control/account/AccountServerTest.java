@@ -252,8 +252,8 @@ final class AccountServerTest {
     private boolean hasRoom(String name) {
         try {
             return status("GET", "/api/v1/streams/" + name, ADMIN, "") == 200;
-        } catch (Exception failed) {
-            throw new AssertionError(failed);
+        } catch (Exception e) {
+            throw new AssertionError(e);
         }
     }
 
@@ -391,8 +391,8 @@ final class AccountServerTest {
                 return log.contains("user.created")
                         && log.contains("login.succeeded")
                         && log.contains("permission.refused");
-            } catch (Exception failed) {
-                throw new AssertionError(failed);
+            } catch (Exception e) {
+                throw new AssertionError(e);
             }
         });
         assertThat(ask("POST", "/api/v1/command", ann, read).toString()).contains("NO_PERMISSION");

@@ -25,25 +25,25 @@ final class AccountWriterTest {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             lab.user("eve", UserRole.ADMIN);
             Author eve = Author.of(lab.login("eve"), HOME);
-            await(lab.changes.putRole(eve, "unused", List.of()));
-            ApiKey ofRoot = await(lab.changes.createKey(eve, keyOf("root"))).key();
-            await(lab.changes.setRights(TEST, "eve", List.of(), List.of()));
+            await(lab.accountWriter.putRole(eve, "unused", List.of()));
+            ApiKey ofRoot = await(lab.accountWriter.createKey(eve, keyOf("root"))).key();
+            await(lab.accountWriter.setPermissions(TEST, "eve", List.of(), List.of()));
 
             Stream.<CompletionStage<?>>of(
-                            lab.changes.setRights(eve, "eve", ADMIN, List.of()),
-                            lab.changes.putUser(eve, "eve", "", user -> user.withRights(ADMIN, List.of())),
-                            lab.changes.createUser(eve, "other", "", ADMIN, List.of()),
-                            lab.changes.setPassword(eve, "root", "another horse"),
-                            lab.changes.setEnabled(eve, "eve", true),
-                            lab.changes.putRole(eve, "unused", List.of()),
-                            lab.changes.removeRole(eve, "unused"),
-                            lab.changes.createKey(eve, keyOf("root")),
-                            lab.changes.removeKey(eve, ofRoot.id()),
-                            lab.changes.removeUser(eve, "root"))
+                            lab.accountWriter.setPermissions(eve, "eve", ADMIN, List.of()),
+                            lab.accountWriter.putUser(eve, "eve", "", user -> user.withPermissions(ADMIN, List.of())),
+                            lab.accountWriter.createUser(eve, "other", "", ADMIN, List.of()),
+                            lab.accountWriter.setPassword(eve, "root", "another horse"),
+                            lab.accountWriter.setEnabled(eve, "eve", true),
+                            lab.accountWriter.putRole(eve, "unused", List.of()),
+                            lab.accountWriter.removeRole(eve, "unused"),
+                            lab.accountWriter.createKey(eve, keyOf("root")),
+                            lab.accountWriter.removeKey(eve, ofRoot.id()),
+                            lab.accountWriter.removeUser(eve, "root"))
                     .forEach(change -> assertThat(errorOf(() -> await(change))).isEqualTo(ErrorCode.NO_PERMISSION));
 
-            ApiKey own = await(lab.changes.createKey(eve, keyOf("eve"))).key();
-            await(lab.changes.removeKey(eve, own.id()));
+            ApiKey own = await(lab.accountWriter.createKey(eve, keyOf("eve"))).key();
+            await(lab.accountWriter.removeKey(eve, own.id()));
         }
     }
 
@@ -51,9 +51,9 @@ final class AccountWriterTest {
     void aLoginCreatesNoKeyAfterAResetOfItsPassword() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             Author before = Author.of(lab.login("root"), HOME);
-            await(lab.changes.setPassword(TEST, "root", "the reset horse"));
+            await(lab.accountWriter.setPassword(TEST, "root", "the reset horse"));
 
-            assertThat(errorOf(() -> await(lab.changes.createKey(before, keyOf("root")))))
+            assertThat(errorOf(() -> await(lab.accountWriter.createKey(before, keyOf("root")))))
                     .isEqualTo(ErrorCode.UNAUTHENTICATED);
         }
     }
@@ -63,9 +63,9 @@ final class AccountWriterTest {
         try (AccountFixture lab = AccountFixture.open()) {
             Author guest = Author.of(lab.accounts.guest(), HOME);
             CompletableFuture<Void> queued = new CompletableFuture<>();
-            var _ = lab.accounts.logins().run(queued::join);
-            CompletionStage<User> first = lab.changes.createUser(guest, "root", PASSWORD, ADMIN, List.of());
-            CompletionStage<User> second = lab.changes.createUser(guest, "eve", PASSWORD, ADMIN, List.of());
+            var _ = lab.accounts.passwordVerifier().run(queued::join);
+            CompletionStage<User> first = lab.accountWriter.createUser(guest, "root", PASSWORD, ADMIN, List.of());
+            CompletionStage<User> second = lab.accountWriter.createUser(guest, "eve", PASSWORD, ADMIN, List.of());
             queued.complete(null);
 
             await(first);

@@ -26,7 +26,7 @@ final class FirstAccountTest {
     void start() throws IOException {
         server = TestServer.start("persistence.enabled=false", "server.event_loops=1");
         server.node().records().onChange(_ -> {
-            if (server.accounts().exist()) {
+            if (server.accounts().hasAccounts()) {
                 var _ = mayReply.orTimeout(30, TimeUnit.SECONDS).join();
             }
         });

@@ -37,7 +37,7 @@ final class JwtCodecTest {
             ClientIdentity ann = lab.accounts.bearer(token, HOME);
             assertThat(ann.user()).isEqualTo("ann");
             assertThat(mayWrite(ann)).isTrue();
-            await(lab.changes.setPassword(TEST, "ann", "another horse"));
+            await(lab.accountWriter.setPassword(TEST, "ann", "another horse"));
             assertThat(ann.isValid()).isFalse();
             assertThat(errorOf(() -> lab.accounts.bearer(token, HOME))).isEqualTo(ErrorCode.WRONG_CREDENTIALS);
         }
@@ -46,23 +46,23 @@ final class JwtCodecTest {
     @Test
     void aTokenOfAnApplicationHasNoMoreRightsThanTheKeyThatIssuedIt() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
-            CreatedKey key = await(lab.changes.createKey(
+            CreatedKey key = await(lab.accountWriter.createKey(
                     TEST, new NewKey("chat", "", List.of(grant("stream:room-*", "read")), List.of(), 0)));
             ClientIdentity backend = lab.accounts.bearer(key.secret(), HOME);
             String token = lab.accounts.newToken(backend, HOME, "visitor 7", List.of(grant("*", "*")), 60);
             ClientIdentity visitor = lab.accounts.bearer(token, HOME);
             assertThat(visitor.user()).isEqualTo("visitor 7");
             assertThat(AccountAuthenticator.accountOf(visitor)).isEmpty();
-            assertThat(visitor.rights().allowAny(PermissionDomain.STREAM, Permission.READ))
+            assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.READ))
                     .isTrue();
-            assertThat(visitor.rights().allowAll(PermissionDomain.STREAM, Permission.READ))
+            assertThat(visitor.permissions().allowsAll(PermissionDomain.STREAM, Permission.READ))
                     .isFalse();
-            assertThat(visitor.rights().allowAny(PermissionDomain.STREAM, Permission.WRITE))
+            assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.WRITE))
                     .isFalse();
             assertThat(mayWrite(visitor)).isFalse();
             assertThat(errorOf(() -> lab.accounts.newToken(visitor, HOME, "eve", List.of(grant("*", "*")), 60)))
                     .isEqualTo(ErrorCode.NO_PERMISSION);
-            await(lab.changes.removeKey(TEST, key.key().id()));
+            await(lab.accountWriter.removeKey(TEST, key.key().id()));
             assertThat(visitor.isValid()).isFalse();
         }
     }
@@ -81,23 +81,23 @@ final class JwtCodecTest {
             assertThat(mayWriteAs(own, "eve")).isFalse();
             assertThat(mayWriteAs(other, "eve")).isFalse();
 
-            await(lab.changes.removeUser(TEST, "anna"));
+            await(lab.accountWriter.removeUser(TEST, "anna"));
             assertThat(mayWriteAs(own, "anna")).isFalse();
             assertThat(mayWriteAs(other, "eve")).isFalse();
         }
     }
 
     private static boolean mayWriteAs(ClientIdentity client, String name) {
-        return client.rightsAs(name).allowAny(PermissionDomain.STREAM, Permission.WRITE);
+        return client.permissionsAs(name).allowsAny(PermissionDomain.STREAM, Permission.WRITE);
     }
 
     @Test
     void anotherProgramSignsTokensWithTheSharedSecret() {
         try (AccountFixture lab = AccountFixture.withAdministrator()) {
             ClientIdentity visitor = lab.accounts.bearer(signed(lab, 0, 60, "root", GRANTS), HOME);
-            assertThat(visitor.rights().allowAny(PermissionDomain.STREAM, Permission.WRITE))
+            assertThat(visitor.permissions().allowsAny(PermissionDomain.STREAM, Permission.WRITE))
                     .isTrue();
-            assertThat(visitor.rights().allowAny(PermissionDomain.KV, Permission.READ))
+            assertThat(visitor.permissions().allowsAny(PermissionDomain.KV, Permission.READ))
                     .isFalse();
             assertThat(AccountAuthenticator.accountOf(visitor))
                     .as("the user of the application is not ours")
@@ -169,8 +169,8 @@ final class JwtCodecTest {
             mac.init(new SecretKeySpec(secret.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
             byte[] signature = mac.doFinal(signed.getBytes(StandardCharsets.UTF_8));
             return signed + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
-        } catch (java.security.GeneralSecurityException missing) {
-            throw new AssertionError(missing);
+        } catch (java.security.GeneralSecurityException e) {
+            throw new AssertionError(e);
         }
     }
 

@@ -13,7 +13,7 @@ public final class TestAccounts {
 
     /** No password is verified before the future completes. */
     public static void holdLogins(AccountAuthenticator accounts, CompletableFuture<?> until) {
-        var _ = accounts.logins().run(until::join);
+        var _ = accounts.passwordVerifier().run(until::join);
     }
 
     public static AccountAuthenticator of(DataNode node) {

@@ -138,7 +138,7 @@ final class CommandDocsGenerator {
                                 ? "- Permission and retry: as for the command that it executes\n"
                                 : "- Permission: %s\n- Retry: %s\n".formatted(permission(command), retry(command)))
                 .append(table("argument", command.arguments("")))
-                .append(table("reply", command.answers()));
+                .append(table("reply", command.resultSchema()));
         command.routes().forEach(route -> appendDifferences(command, route));
     }
 
@@ -149,7 +149,7 @@ final class CommandDocsGenerator {
         String tables =
                 query.and(body).names().equals(arguments.names()) ? "" : table("query", query) + table("body", body);
         String reply = table("reply", route.responseOf(command));
-        if (!reply.equals(table("reply", command.answers()))) {
+        if (!reply.equals(table("reply", command.resultSchema()))) {
             tables += reply;
         }
         if (!tables.isEmpty()) {
@@ -170,7 +170,7 @@ final class CommandDocsGenerator {
         if (command.isForEveryone()) {
             return "any authenticated client";
         }
-        return command.needs().stream().map(each -> "`" + each.text() + "`").collect(joining(" and ")) + " on `"
+        return command.needs().stream().map(permission -> "`" + permission.text() + "`").collect(joining(" and ")) + " on `"
                 + command.domain().text() + "`";
     }
 

@@ -49,7 +49,7 @@ public final class FakeCommandCall implements CommandCall {
     }
 
     @Override
-    public ResourceAccessFilter allowed() {
+    public ResourceAccessFilter accessFilter() {
         return ResourceAccessFilter.ALL;
     }
 
@@ -67,7 +67,7 @@ public final class FakeCommandCall implements CommandCall {
     }
 
     @Override
-    public void stream(LargeValueBody large) {
+    public void stream(LargeValueBody body) {
         throw new UnsupportedOperationException();
     }
 
@@ -85,5 +85,5 @@ public final class FakeCommandCall implements CommandCall {
     public void missed() {}
 
     @Override
-    public void absent(String message) {}
+    public void respondAbsent(String message) {}
 }

@@ -42,10 +42,10 @@ public final class RecordingSubscriptionSink implements SubscriptionSink {
 
     /** Subscribes by a JSON object of arguments, with ' for ". */
     public SubscriptionHandle open(SubscriptionSource source, String arguments) {
-        SubscriptionHandle opened = on(loop, () -> source.open(new FakeCommandCall(arguments), this));
-        subscription = opened;
-        run(opened::resume);
-        return opened;
+        SubscriptionHandle handle = on(loop, () -> source.open(new FakeCommandCall(arguments), this));
+        subscription = handle;
+        run(handle::resume);
+        return handle;
     }
 
     public void run(Runnable action) {

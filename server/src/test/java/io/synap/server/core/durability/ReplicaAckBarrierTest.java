@@ -23,24 +23,24 @@ final class ReplicaAckBarrierTest {
         try (StorageEngine engine = new StorageEngine(new EngineOptions(1, LruLfuMode.LRU, 1 << 20))) {
             DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 1 << 30, EvictionPolicy.NOEVICTION);
             DataNode node = new DataNode(engine, null, false, budget, Clock.systemUTC(), new SplittableRandom(1));
-            ReplicaAckBarrier gate = new ReplicaAckBarrier(node, Runnable::run);
+            ReplicaAckBarrier ackBarrier = new ReplicaAckBarrier(node, Runnable::run);
             List<ReplicaAckBarrier.Waiter> waiters = new ArrayList<>();
             for (int i = 0; i < ReplicaAckBarrier.WAITERS_MAX; i++) {
-                gate.ensureCapacity();
-                waiters.add(gate.await(i % 100, 1 + i % 3, i % 2 == 0, () -> {
+                ackBarrier.ensureCapacity();
+                waiters.add(ackBarrier.await(i % 100, 1 + i % 3, i % 2 == 0, () -> {
                     throw new AssertionError("there are no replicas");
                 }));
             }
-            assertThatThrownBy(gate::ensureCapacity)
+            assertThatThrownBy(ackBarrier::ensureCapacity)
                     .isInstanceOfSatisfying(
                             SynapException.class,
                             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED));
-            for (ReplicaAckBarrier.Waiter each : waiters) {
-                each.cancel();
-                each.cancel();
+            for (ReplicaAckBarrier.Waiter waiter : waiters) {
+                waiter.cancel();
+                waiter.cancel();
             }
-            assertThat(gate.count()).isZero();
-            gate.ensureCapacity();
+            assertThat(ackBarrier.count()).isZero();
+            ackBarrier.ensureCapacity();
         }
     }
 }

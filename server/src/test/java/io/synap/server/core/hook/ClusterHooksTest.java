@@ -81,7 +81,7 @@ class ClusterHooksTest {
                 var _ = backend.awaitCall("publish", "ann");
                 var _ = groups.node(1)
                         .clients()
-                        .disconnect(each -> each.user().get().endsWith("ann"));
+                        .disconnect(candidate -> candidate.user().get().endsWith("ann"));
                 assertThat(ann.next().has("closed")).isTrue();
                 assertThat(code(bob.ask("stream.publish", "{'room':'chat.a','data':'first'}")))
                         .isEqualTo("ok");

@@ -141,8 +141,8 @@ final class FakeHookBackend implements AutoCloseable {
             mac.init(new SecretKeySpec(KEY, "HmacSHA256"));
             mac.update(head.getBytes(UTF_8));
             return "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body));
-        } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
         }
     }
 

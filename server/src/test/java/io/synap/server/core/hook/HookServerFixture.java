@@ -24,8 +24,8 @@ final class HookServerFixture {
     static LogServerFixture start(String... further) {
         try {
             return LogServerFixture.start(CLOCK, BACKEND.settings(TempDirectories.temporary("hooks"), further));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

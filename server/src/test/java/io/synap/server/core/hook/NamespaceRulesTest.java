@@ -238,12 +238,12 @@ class NamespaceRulesTest {
             var _ = BACKEND.awaitCall("publish", user);
         }
         var _ = BACKEND.awaitCall("disconnect", user);
-        long taken = RequestHeapBudget.OF_PROCESS.taken();
+        long taken = RequestHeapBudget.GLOBAL.reservedBytes();
         assertThat(taken).isGreaterThan(1 << 20);
 
         held.complete(new Reply(403, ""));
 
-        Eventually.until(() -> RequestHeapBudget.OF_PROCESS.taken() < taken - (1 << 20));
+        Eventually.until(() -> RequestHeapBudget.GLOBAL.reservedBytes() < taken - (1 << 20));
     }
 
     @Test

@@ -32,7 +32,7 @@ public final class FakeHeap implements AutoCloseable {
     public void collected(int liveMegabytes, int garbageMegabytes) {
         live.set(liveMegabytes * MB);
         garbage.set(garbageMegabytes * MB);
-        limit.collected();
+        limit.onGc();
     }
 
     /** Lets time pass without a collection, while objects become garbage. */

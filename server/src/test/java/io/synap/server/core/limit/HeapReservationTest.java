@@ -14,10 +14,10 @@ final class HeapReservationTest {
     void budgetFollowsTheSizeAndASecondReleaseChangesNothing() {
         reservation.resize(900);
         reservation.resize(300);
-        assertThat(budget.taken()).isEqualTo(300);
+        assertThat(budget.reservedBytes()).isEqualTo(300);
         reservation.release();
         reservation.release();
-        assertThat(budget.taken()).isZero();
+        assertThat(budget.reservedBytes()).isZero();
     }
 
     @Test
@@ -25,6 +25,6 @@ final class HeapReservationTest {
         reservation.resize(500);
         assertThatThrownBy(() -> reservation.resize(8_001)).isInstanceOf(SynapException.class);
         assertThat(reservation.bytes()).isEqualTo(500);
-        assertThat(budget.taken()).isEqualTo(500);
+        assertThat(budget.reservedBytes()).isEqualTo(500);
     }
 }

@@ -27,52 +27,52 @@ class RequestHeapBudgetTest {
 
     @Test
     void requestsGetLessOfAHeapThatIsInUse() {
-        RequestHeapBudget memory = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
+        RequestHeapBudget heapBudget = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(60, 0);
-            assertThat(memory.takeToRead(31 * FakeHeap.MB, 0)).isFalse();
-            assertThat(memory.takeToRead(30 * FakeHeap.MB, 0)).isTrue();
-            memory.release(30 * FakeHeap.MB);
+            assertThat(heapBudget.tryReserveForParsing(31 * FakeHeap.MB, 0)).isFalse();
+            assertThat(heapBudget.tryReserveForParsing(30 * FakeHeap.MB, 0)).isTrue();
+            heapBudget.release(30 * FakeHeap.MB);
             heap.collected(99, 0);
-            assertThat(memory.takeToRead(1024, 0)).isTrue();
+            assertThat(heapBudget.tryReserveForParsing(1024, 0)).isTrue();
         }
     }
 
     @Test
     void garbageIsCollectedOnlyWhenARequestNeedsItsRoom() {
-        RequestHeapBudget memory = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
+        RequestHeapBudget heapBudget = new RequestHeapBudget(50 * FakeHeap.MB, 60_000);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(20, 35);
-            assertThat(memory.takeToRead(30 * FakeHeap.MB, 0)).isTrue();
-            assertThat(memory.takeToRead(21 * FakeHeap.MB, 0)).isFalse();
+            assertThat(heapBudget.tryReserveForParsing(30 * FakeHeap.MB, 0)).isTrue();
+            assertThat(heapBudget.tryReserveForParsing(21 * FakeHeap.MB, 0)).isFalse();
             assertThat(heap.fullCollections()).isZero();
-            assertThat(memory.takeToRead(20 * FakeHeap.MB, 0)).isTrue();
+            assertThat(heapBudget.tryReserveForParsing(20 * FakeHeap.MB, 0)).isTrue();
             assertThat(heap.fullCollections()).isEqualTo(1);
         }
     }
 
     @Test
     void largeRequestsWaitInTheirOrderAndSmallOnesPass() {
-        RequestHeapBudget memory = new RequestHeapBudget(100 * MIB, 60_000);
+        RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
         List<String> admitted = new ArrayList<>();
-        assertThat(memory.take(90 * MIB)).isTrue();
-        memory.await(50 * MIB, 0, TIMERS, Runnable::run, refusal -> admitted.add("first " + refusal));
-        memory.await(50 * MIB, 0, TIMERS, Runnable::run, refusal -> admitted.add("second " + refusal));
-        assertThat(memory.takeToRead(5 * MIB, 0)).isFalse();
-        assertThat(memory.takeToRead(1024, 0)).isTrue();
+        assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
+        heapBudget.await(50 * MIB, 0, TIMERS, Runnable::run, refusal -> admitted.add("first " + refusal));
+        heapBudget.await(50 * MIB, 0, TIMERS, Runnable::run, refusal -> admitted.add("second " + refusal));
+        assertThat(heapBudget.tryReserveForParsing(5 * MIB, 0)).isFalse();
+        assertThat(heapBudget.tryReserveForParsing(1024, 0)).isTrue();
         assertThat(admitted).isEmpty();
-        memory.release(90 * MIB + 1024);
+        heapBudget.release(90 * MIB + 1024);
         assertThat(admitted).containsExactly("first null", "second null");
-        assertThat(memory.taken()).isEqualTo(100 * MIB);
-        assertThat(memory.refused()).isZero();
+        assertThat(heapBudget.reservedBytes()).isEqualTo(100 * MIB);
+        assertThat(heapBudget.refusedCount()).isZero();
     }
 
     @Test
     void aLargeRequestDoesNotWaitForWhatItHasTakenItself() {
-        RequestHeapBudget memory = new RequestHeapBudget(100 * MIB, 60_000);
-        assertThat(memory.take(10 * MIB)).isTrue();
-        assertThat(memory.takeToRead(95 * MIB, 0)).isFalse();
-        assertThat(memory.takeToRead(95 * MIB, 10 * MIB)).isTrue();
+        RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
+        assertThat(heapBudget.tryReserve(10 * MIB)).isTrue();
+        assertThat(heapBudget.tryReserveForParsing(95 * MIB, 0)).isFalse();
+        assertThat(heapBudget.tryReserveForParsing(95 * MIB, 10 * MIB)).isTrue();
     }
 
     /** A timer that runs on would keep the request in the heap. */
@@ -87,28 +87,28 @@ class RequestHeapBudgetTest {
                 return timeout;
             }
         };
-        RequestHeapBudget memory = new RequestHeapBudget(100 * MIB, 60_000);
-        assertThat(memory.take(90 * MIB)).isTrue();
-        memory.await(
+        RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 60_000);
+        assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
+        heapBudget.await(
                 50 * MIB,
                 0,
                 timers,
                 Runnable::run,
                 refusal -> assertThat(refusal).isNull());
         assertThat(timeouts).hasSize(1).noneMatch(Future::isDone);
-        memory.release(90 * MIB);
+        heapBudget.release(90 * MIB);
         assertThat(timeouts).allMatch(Future::isCancelled);
         var _ = timers.shutdownGracefully();
     }
 
     @Test
     void aRequestIsRefusedWhenNothingIsGivenBackInTime() throws Exception {
-        RequestHeapBudget memory = new RequestHeapBudget(100 * MIB, 1);
-        assertThat(memory.take(90 * MIB)).isTrue();
+        RequestHeapBudget heapBudget = new RequestHeapBudget(100 * MIB, 1);
+        assertThat(heapBudget.tryReserve(90 * MIB)).isTrue();
         var refused = TIMERS.<Throwable>newPromise();
-        memory.await(50 * MIB, 0, TIMERS, Runnable::run, refused::setSuccess);
+        heapBudget.await(50 * MIB, 0, TIMERS, Runnable::run, refused::setSuccess);
         assertThat(refused.get()).hasMessageContaining("100 MiB").hasMessageContaining("-Xmx");
-        assertThat(memory.refused()).isEqualTo(1);
-        assertThat(memory.taken()).isEqualTo(90 * MIB);
+        assertThat(heapBudget.refusedCount()).isEqualTo(1);
+        assertThat(heapBudget.reservedBytes()).isEqualTo(90 * MIB);
     }
 }

@@ -64,9 +64,9 @@ final class RetainedHeapLimitTest {
     @Test
     void aConfirmedUseThatDoesNotGrowIsMeasuredOnce() {
         heap.collected(55, 5);
-        RetainedHeapLimit.confirm();
+        RetainedHeapLimit.refreshMeasurement();
         heap.collected(55, 3);
-        RetainedHeapLimit.confirm();
+        RetainedHeapLimit.refreshMeasurement();
         assertThat(RetainedHeapLimit.withheldBytes()).isEqualTo(15 * FakeHeap.MB);
         assertThat(heap.fullCollections()).isEqualTo(1);
     }
@@ -157,24 +157,24 @@ final class RetainedHeapLimitTest {
 
     @Test
     void aLongReplyNeedsMemoryOfRequests() throws Exception {
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+        RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         try (RespClient redis = new RespClient(server.respPort());
                 TestHttpClient http = new TestHttpClient()) {
             for (int i = 0; i < 50; i++) {
                 redis.call("SET", i + "k".repeat(10_000), "v");
             }
-            long before = memory.taken();
-            long others = memory.bytesMax() - before - 100_000;
-            assertThat(memory.takeMore(others)).isTrue();
+            long before = heapBudget.reservedBytes();
+            long others = heapBudget.bytesMax() - before - 100_000;
+            assertThat(heapBudget.tryReserveMore(others)).isTrue();
             try {
                 assertThat(send(http, request("kv"))).contains("OVERLOADED");
             } finally {
-                memory.release(others);
+                heapBudget.release(others);
             }
             assertThat(send(http, request("kv"))).hasSizeGreaterThan(500_000);
             assertThat(send(http, request("kv").header("Accept-Encoding", "gzip")))
                     .hasSizeLessThan(50_000);
-            assertThat(memory.taken()).isLessThanOrEqualTo(before);
+            assertThat(heapBudget.reservedBytes()).isLessThanOrEqualTo(before);
         }
     }
 

@@ -240,7 +240,7 @@ class LoggingSetupTest {
         OutputStreamAppender<ILoggingEvent> lines = new OutputStreamAppender<>();
         lines.setOutputStream(output);
         context.reset();
-        LoggingSetup.addQueue(context, new ServerLogOutputFactory(context, config(settings)).started(lines));
+        LoggingSetup.addMainAppender(context, new ServerLogOutputFactory(context, config(settings)).startOutput(lines));
         LoggingSetup.setLevels(context, config(settings));
     }
 

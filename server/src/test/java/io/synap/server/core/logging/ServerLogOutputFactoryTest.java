@@ -108,9 +108,9 @@ class ServerLogOutputFactoryTest {
                 output.close();
             }
         };
-        AsyncLogAppender queue = new AsyncLogAppender(context, "queue", pausing, new ServerLogCounters());
-        queue.start();
-        log.addAppender(queue);
+        AsyncLogAppender appender = new AsyncLogAppender(context, "queue", pausing, new ServerLogCounters());
+        appender.start();
+        log.addAppender(appender);
         int lines = 12 * 512;
         for (int i = 1; i <= lines; i++) {
             log.info("line {}", i);
@@ -155,11 +155,11 @@ class ServerLogOutputFactoryTest {
         HttpLogSender sender = new HttpLogSender(
                 URI.create(collector.url() + "/?key=planted"), new CollectorAuthHeader(Optional.empty()));
         ServerLogCounters counts = new ServerLogCounters();
-        AsyncLogAppender queue = new AsyncLogAppender(
+        AsyncLogAppender appender = new AsyncLogAppender(
                 context, "queue", new LogCollectorOutput(sender, new LoggingErrorReporter(context, notices)), counts);
-        queue.start();
+        appender.start();
         log.setAdditive(false);
-        log.addAppender(queue);
+        log.addAppender(appender);
         collector.answer(503);
         log.info("patient");
         Eventually.until(() -> collector.refused() >= 2);
@@ -171,7 +171,7 @@ class ServerLogOutputFactoryTest {
         collector.answer(200);
         log.info("last");
         collector.awaitText("last");
-        queue.stop();
+        appender.stop();
         assertThat(counts.written()).isEqualTo(2);
         assertThat(collector.text()).doesNotContain("refused");
         assertThat(notices.list.toString()).doesNotContain("planted");
@@ -200,10 +200,10 @@ class ServerLogOutputFactoryTest {
             public void close() {}
         };
         ServerLogCounters counts = new ServerLogCounters();
-        AsyncLogAppender queue = new AsyncLogAppender(context, "queue", stuck, counts);
-        queue.start();
+        AsyncLogAppender appender = new AsyncLogAppender(context, "queue", stuck, counts);
+        appender.start();
         log.setAdditive(false);
-        log.addAppender(queue);
+        log.addAppender(appender);
         int lines = 20_000;
         for (int i = 0; i < lines; i++) {
             log.info("detail");
@@ -213,7 +213,7 @@ class ServerLogOutputFactoryTest {
         log.warn("there is still space for a warning");
         assertThat(counts.dropped()).isEqualTo(details);
         answer.countDown();
-        queue.stop();
+        appender.stop();
         Eventually.until(() -> counts.written() + counts.dropped() == lines + 1);
     }
 

@@ -307,11 +307,11 @@ class MetricSourceRegistryTest {
     @Test
     void whatConsumersProcessIsSummedOverQueuesAndRooms() {
         int ack = ResourceMetricFamily.QUEUE.operation("ack");
-        PerResourceCounters queues = commands.newNamedCounters(ResourceMetricFamily.QUEUE);
+        PerResourceCounters queues = commands.newResourceCounters(ResourceMetricFamily.QUEUE);
         queues.count(queues.counterIndex("a".getBytes(UTF_8), ack, true), ResourceStatusLabel.SUCCESS, 3);
         queues.count(queues.counterIndex("b".getBytes(UTF_8), ack, true), ResourceStatusLabel.SUCCESS, 4);
         queues.count(queues.counterIndex("b".getBytes(UTF_8), ack, true), ResourceStatusLabel.ERROR, 5);
-        PerResourceCounters rooms = commands.newNamedCounters(ResourceMetricFamily.STREAM);
+        PerResourceCounters rooms = commands.newResourceCounters(ResourceMetricFamily.STREAM);
         rooms.count(rooms.counterIndex(ResourceMetricFamily.STREAM.operation("ack")), ResourceStatusLabel.SUCCESS, 10);
         rooms.count(rooms.counterIndex(ResourceMetricFamily.STREAM.operation("nack")), ResourceStatusLabel.SUCCESS, 1);
         rooms.count(

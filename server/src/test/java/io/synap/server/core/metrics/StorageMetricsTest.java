@@ -72,8 +72,8 @@ final class StorageMetricsTest {
             shows("kv_memory_bytes{type=\"used\"}", node.engine().usedBytes());
             shows("kv_memory_bytes{type=\"reserved\"}", node.engine().reservedBytes());
             shows("kv_memory_bytes{type=\"max\"}", node.budget().maxBytes());
-            shows("kv_memory_bytes{type=\"messages\"}", node.engine().familyBytes());
-            shows("kv_memory_bytes{type=\"messages_max\"}", node.budget().familiesMaxBytes());
+            shows("kv_memory_bytes{type=\"messages\"}", node.engine().nonKeyBytes());
+            shows("kv_memory_bytes{type=\"messages_max\"}", node.budget().messagingMaxBytes());
         } finally {
             server.close();
         }
@@ -85,9 +85,9 @@ final class StorageMetricsTest {
         assertThat(lines()).noneMatch(line -> line.contains("synap_log_"));
 
         PausableFsyncFiles disk = new PausableFsyncFiles();
-        try (NodePersistence stored = NodePersistence.open(
+        try (NodePersistence nodePersistence = NodePersistence.open(
                 folder, PersistenceOptions.defaults(), disk.files(), engine, Clock.systemUTC(), new Random(1))) {
-            telemetry.add(new PersistenceMetrics(stored));
+            telemetry.add(new PersistenceMetrics(nodePersistence));
             assertThat(lines())
                     .as("before the first fsync")
                     .contains(
@@ -98,38 +98,38 @@ final class StorageMetricsTest {
             try {
                 DataMemoryBudget budget = new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION);
                 DataNode node =
-                        new DataNode(engine, stored.log(), false, budget, Clock.systemUTC(), new SplittableRandom(1));
+                        new DataNode(engine, nodePersistence.log(), false, budget, Clock.systemUTC(), new SplittableRandom(1));
 
                 OperationBatch batch = new OperationBatch();
                 batch.add(new KvOperation.Append(Bytes.utf8("key"), Bytes.utf8("x")));
                 ShardAccessor access = node.newAccess();
                 access.write(batch.operation(0), ShardAccessor.noSink());
                 access.endBatch();
-                stored.log().requestSync();
-                Eventually.until(() -> stored.log().diskWaitNanos() > 20_000_000);
+                nodePersistence.log().requestSync();
+                Eventually.until(() -> nodePersistence.log().diskWaitNanos() > 20_000_000);
                 assertThat(value("log_disk_wait_seconds")).isBetween(0.02, (System.nanoTime() - startNanos) / 1e9);
             } finally {
                 disk.release();
             }
-            SnapshotInfo snapshot = stored.snapshots().snapshotNow().get();
+            SnapshotInfo snapshot = nodePersistence.snapshots().snapshotNow().get();
 
             Eventually.until(() ->
-                    value("log_bytes_written_total") == (double) stored.log().written()
-                            && value("log_bytes") == (double) PersistenceMetrics.logBytes(stored)
+                    value("log_bytes_written_total") == (double) nodePersistence.log().written()
+                            && value("log_bytes") == (double) PersistenceMetrics.logBytes(nodePersistence)
                             && value("log_fsync_total") > 0
                             && value("log_fsync_total") == value("log_fsync_duration_seconds_count"));
             assertThat(value("log_fsync_duration_seconds_sum")).isBetween(0.02, (System.nanoTime() - startNanos) / 1e9);
             shows("snapshot_last_success_timestamp_seconds", snapshot.takenMillis() / 1000.0);
             shows("snapshot_last_bytes", snapshot.bytes());
-            shows("snapshot_last_duration_seconds", stored.snapshots().lastDurationNanos() / 1e9);
+            shows("snapshot_last_duration_seconds", nodePersistence.snapshots().lastDurationNanos() / 1e9);
             shows("snapshots_total", 1);
             shows("snapshots_failing", 0);
 
-            stored.snapshots().setCommitCheck(_ -> {
+            nodePersistence.snapshots().setCommitCheck(_ -> {
                 throw new IllegalStateException("this snapshot shall fail");
             });
             for (int i = 0; i < 3; i++) {
-                assertThat(stored.snapshots().snapshotNow()).failsWithin(Duration.ofMinutes(1));
+                assertThat(nodePersistence.snapshots().snapshotNow()).failsWithin(Duration.ofMinutes(1));
             }
             shows("snapshot_failures_total", 3);
             shows("storage_operations_total{operation=\"snapshot\",status=\"error\"}", 3);

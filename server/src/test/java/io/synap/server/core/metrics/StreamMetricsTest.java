@@ -31,8 +31,8 @@ class StreamMetricsTest {
         sets.addAll(List.of(more));
         try {
             return TestServer.start(SynapConfig.load(null, Map.of(), sets));
-        } catch (IOException failed) {
-            throw new IllegalStateException(failed);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 

@@ -13,10 +13,10 @@ final class DataMemoryBudgetTest {
         DataMemoryBudget budget = new DataMemoryBudget(() -> 0, 800 * MIB, EvictionPolicy.NOEVICTION);
         assertThat(budget.overcommitted(0)).isZero();
 
-        budget.overdrawn(90 * MIB);
+        budget.recordOverdraft(90 * MIB);
         assertThat(budget.overcommitted(91 * MIB)).isEqualTo(MIB);
 
-        budget.overdrawn(90 * MIB);
+        budget.recordOverdraft(90 * MIB);
         assertThat(budget.overcommitted(180 * MIB))
                 .as("the reserve is an eighth")
                 .isEqualTo(80 * MIB);

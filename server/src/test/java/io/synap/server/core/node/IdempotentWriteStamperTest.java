@@ -61,15 +61,15 @@ final class IdempotentWriteStamperTest {
     }
 
     private void within(long number) {
-        access.within(new IdempotencySequencer(SESSION, number, 1));
+        access.bindSession(new IdempotencySequencer(SESSION, number, 1));
     }
 
     private static @Nullable ErrorCode refusal(Runnable action) {
         try {
             action.run();
             return null;
-        } catch (SynapException refused) {
-            return refused.code();
+        } catch (SynapException e) {
+            return e.code();
         }
     }
 
@@ -87,7 +87,7 @@ final class IdempotentWriteStamperTest {
             assertThat(write("a").number()).isEqualTo(2);
             assertThat(write("b").number()).isEqualTo(1);
         }
-        access.within(null);
+        access.bindSession(null);
         assertThat(write("a").number()).isEqualTo(3);
         assertThat(write("a").number()).isEqualTo(4);
     }
@@ -95,7 +95,7 @@ final class IdempotentWriteStamperTest {
     @Test
     void aFullHeapRefusesFurtherSessionsOfAShardThatHasMany() {
         for (int i = 1; i <= 256; i++) {
-            access.within(new IdempotencySequencer(new IdempotencySessionId(1, i), 1, 1));
+            access.bindSession(new IdempotencySequencer(new IdempotencySessionId(1, i), 1, 1));
             assertThat(write("a").applied()).isTrue();
         }
         try (FakeHeap heap = new FakeHeap()) {
@@ -106,13 +106,13 @@ final class IdempotentWriteStamperTest {
             assertThat(refusal(() -> writeAll(false, "b", "a"))).isEqualTo(ErrorCode.TOO_MANY_SESSIONS);
             long shards = 1L << HashSlots.shardOf(Bytes.utf8("a").toArray());
             assertThat(refusal(() -> new IdempotentRequestExecutor(access)
-                            .once(new IdempotencySequencer(SESSION, 1, 1), "c", shards, false, () -> new byte[0])))
+                            .executeOnce(new IdempotencySequencer(SESSION, 1, 1), "c", shards, false, () -> new byte[0])))
                     .isEqualTo(ErrorCode.TOO_MANY_SESSIONS);
             within(1);
             assertThat(write("b").number()).isEqualTo(1);
-            access.within(new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1));
+            access.bindSession(new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1));
             assertThat(write("a").deduplicated()).isTrue();
-            access.within(new IdempotencySequencer(new IdempotencySessionId(1, 2), 2, 1));
+            access.bindSession(new IdempotencySequencer(new IdempotencySessionId(1, 2), 2, 1));
             assertThat(write("a").number()).isEqualTo(257);
             heap.collected(62, 0);
             within(2);
@@ -146,7 +146,7 @@ final class IdempotentWriteStamperTest {
         assertThat(write("a").applied()).isTrue();
         within(2);
         assertThat(refusal(() -> writeAll(false, "b", "a"))).isEqualTo(ErrorCode.SESSION_NUMBER_PASSED);
-        access.within(null);
+        access.bindSession(null);
         assertThat(write("b").number()).isEqualTo(2);
         assertThat(write("a").number()).isEqualTo(3);
     }
@@ -158,7 +158,7 @@ final class IdempotentWriteStamperTest {
         within(1);
         assertThat(writeAll(true, "a", "b")).isFalse();
         var delete = new OperationWriter().begin(OperationType.DELETE, Bytes.utf8("a"));
-        access.within(null);
+        access.bindSession(null);
         assertThat(access.write(delete.end(), ShardAccessor.noSink()).applied()).isTrue();
         fill();
         within(1);
@@ -170,7 +170,7 @@ final class IdempotentWriteStamperTest {
         write("a");
         IdempotencySequencer first = new IdempotencySequencer(SESSION, 1, 1);
         first.forgetsNoOps(true);
-        access.within(first);
+        access.bindSession(first);
         assertThat(writeAll(true, "a", "b")).isFalse();
         within(1);
         assertThat(writeAll(true, "b", "c")).isTrue();
@@ -201,7 +201,7 @@ final class IdempotentWriteStamperTest {
         batch.add(append("one more"));
         within(2);
         assertThat(refusal(() -> access.batches().writeAll(batch, 0))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-        access.within(null);
+        access.bindSession(null);
         assertThat(write("k0").number()).isEqualTo(657);
         assertThat(write("one more").number()).isEqualTo(1);
     }

@@ -113,8 +113,8 @@ final class NodeRoleStateTest {
     void aBatchWakesTheExpiryOfAnIdleNode() throws InterruptedException {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
-            node.activity.watch();
-            node.activity.await(TimeUnit.HOURS.toNanos(1));
+            node.idleDetector.beginRound();
+            node.idleDetector.awaitActivity(TimeUnit.HOURS.toNanos(1));
         });
         Eventually.until(() -> sleeper.getState() == Thread.State.TIMED_WAITING);
         node.newAccess().endBatch();
@@ -125,9 +125,9 @@ final class NodeRoleStateTest {
     void theExpiryDoesNotSleepAfterABatchThatItMayHaveMissed() throws InterruptedException {
         DataNode node = node();
         Thread sleeper = Thread.ofPlatform().daemon().start(() -> {
-            node.activity.watch();
+            node.idleDetector.beginRound();
             CompletableFuture.runAsync(() -> node.newAccess().endBatch()).join();
-            node.activity.await(TimeUnit.HOURS.toNanos(1));
+            node.idleDetector.awaitActivity(TimeUnit.HOURS.toNanos(1));
         });
         assertThat(sleeper.join(Duration.ofSeconds(30))).isTrue();
     }

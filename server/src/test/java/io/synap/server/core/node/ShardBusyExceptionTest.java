@@ -16,7 +16,7 @@ final class ShardBusyExceptionTest {
 
     @Test
     void overdueScriptDoesNotRetainTheRequestsThatWaitedForIt() {
-        locks.busyAfter(0);
+        locks.setBusyTimeoutMillis(0);
         locks.hold(SHARDS, true);
         WeakReference<Runnable> attempt;
         // Closing waits for the timer.

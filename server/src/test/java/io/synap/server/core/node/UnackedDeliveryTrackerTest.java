@@ -17,10 +17,10 @@ final class UnackedDeliveryTrackerTest {
         UnackedDeliveryTracker.Holder holder =
                 new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
         for (int id = 1; id <= messages; id++) {
-            holder.took(id, 1);
+            holder.add(id, 1);
         }
         for (int id = 1; id < messages; id++) {
-            holder.ended(new UnackedDeliveryTracker.Delivery(id, 1));
+            holder.removeExpired(new UnackedDeliveryTracker.Delivery(id, 1));
         }
         assertThat(holder.close()).containsExactly(new UnackedDeliveryTracker.Delivery(messages, 1));
     }
@@ -31,7 +31,7 @@ final class UnackedDeliveryTrackerTest {
         UnackedDeliveryTracker.Holder holder =
                 new UnackedDeliveryTracker().open(new byte[] {'q'}, Runnable::run, () -> {}, _ -> {});
         for (int id = 1; id <= 1_000; id++) {
-            holder.took(id, 1);
+            holder.add(id, 1);
         }
         assertThat(holder.close())
                 .extracting(UnackedDeliveryTracker.Delivery::id)
@@ -45,15 +45,15 @@ final class UnackedDeliveryTrackerTest {
         NativeByteString name = new NativeByteString().set("q");
         UnackedDeliveryTracker.Holder first = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});
         UnackedDeliveryTracker.Holder second = tracker.open(name.toArray(), Runnable::run, () -> {}, _ -> {});
-        first.took(1, 1);
-        first.took(2, 1);
+        first.add(1, 1);
+        first.add(2, 1);
 
-        UnackedDeliveryTracker.Earlier earlier = Objects.requireNonNull(tracker.earlier(name.address(), name.length()));
+        UnackedDeliveryTracker.Checkpoint earlier = Objects.requireNonNull(tracker.checkpoint(name.address(), name.length()));
         OperationOutcome nack = new OperationOutcome();
-        nack.item(null, 1);
-        nack.item(null, 2);
-        second.took(1, 2);
-        earlier.settled(nack);
+        nack.addItem(null, 1);
+        nack.addItem(null, 2);
+        second.add(1, 2);
+        earlier.removeSettled(nack);
 
         assertThat(first.close()).isEmpty();
         assertThat(second.close()).containsExactly(new UnackedDeliveryTracker.Delivery(1, 2));

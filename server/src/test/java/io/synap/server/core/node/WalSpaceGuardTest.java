@@ -99,11 +99,11 @@ final class WalSpaceGuardTest {
                             engine, full, true, budget, Clock.systemUTC(), new SplittableRandom(1))
                     .newAccess()
                     .lateAttempts();
-            IdempotencySequencer request = new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1);
+            IdempotencySequencer session = new IdempotencySequencer(new IdempotencySessionId(1, 1), 1, 1);
 
-            assertThat(guard.remembersNoOps(request)).isFalse();
-            request.markRetry();
-            assertThat(guard.remembersNoOps(request)).isTrue();
+            assertThat(guard.remembersNoOps(session)).isFalse();
+            session.markRetry();
+            assertThat(guard.remembersNoOps(session)).isTrue();
         }
     }
 
@@ -123,8 +123,8 @@ final class WalSpaceGuardTest {
                 try {
                     assertThat(access.batches().writeAll(batch, 0)).isTrue();
                     written++;
-                } catch (SynapException refused) {
-                    assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED);
+                } catch (SynapException e) {
+                    assertThat(e.code()).isEqualTo(ErrorCode.OVERLOADED);
                 }
             }
             assertThat(node.failure()).isNull();

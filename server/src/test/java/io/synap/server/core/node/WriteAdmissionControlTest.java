@@ -88,8 +88,8 @@ final class WriteAdmissionControlTest {
         try {
             OperationOutcome outcome = access.write(batch.operation(0), ShardAccessor.noSink());
             return outcome.rejection();
-        } catch (SynapException refused) {
-            return refused.code();
+        } catch (SynapException e) {
+            return e.code();
         }
     }
 
@@ -101,8 +101,8 @@ final class WriteAdmissionControlTest {
         try {
             var _ = access.batches().writeAll(batch, 0);
             return null;
-        } catch (SynapException refused) {
-            return refused.code();
+        } catch (SynapException e) {
+            return e.code();
         }
     }
 
@@ -275,7 +275,7 @@ final class WriteAdmissionControlTest {
     void messagesLeaveKeysTheirShare() {
         write(new QueueOperation.Configure(QUEUE, QueueOperation.Mode.CREATE, Map.of()));
         fill(EvictionPolicy.ALLKEYS_LRU, 0);
-        budget.boundFamilies(50);
+        budget.setMessagingPercentMax(50);
         access.tick();
         int published = 0;
         while (write(publish(1000)) == null) {
@@ -283,9 +283,9 @@ final class WriteAdmissionControlTest {
             access.tick();
         }
         assertThat(published).isBetween(200, 350);
-        assertThat(engine.familyBytes()).isBetween(budget.maxBytes() / 2 - 2000, budget.maxBytes() / 2);
+        assertThat(engine.nonKeyBytes()).isBetween(budget.maxBytes() / 2 - 2000, budget.maxBytes() / 2);
         assertThat(write(set("x", 1000))).isNull();
-        budget.boundFamilies(100);
+        budget.setMessagingPercentMax(100);
         access.tick();
         while (write(publish(1000)) == null) {
             published++;

@@ -18,7 +18,7 @@ class KeyspaceNotificationPublisherTest {
     private final KeyspaceNotificationPublisher notifier = new KeyspaceNotificationPublisher(
             notices, loop::add, () -> synced, new KeyspaceNotificationPublisher.Publisher() {
                 @Override
-                public boolean hasAudience() {
+                public boolean hasSubscribers() {
                     return heard;
                 }
 
@@ -119,9 +119,9 @@ class KeyspaceNotificationPublisherTest {
     void nothingIsWantedWithoutChannelOrKindOrAudience() {
         for (String letters : List.of("", "A", "KE", "nm", "Km")) {
             notices.enable(KeyspaceEventFlags.parse(letters).orElseThrow());
-            assertThat(notices.wanted() != 0).as(letters).isEqualTo(letters.equals("Km"));
+            assertThat(notices.enabledFlags() != 0).as(letters).isEqualTo(letters.equals("Km"));
         }
         heard = false;
-        assertThat(notices.wanted()).isZero();
+        assertThat(notices.enabledFlags()).isZero();
     }
 }

@@ -22,7 +22,7 @@ final class KeyspaceNotificationRecorderTest {
             ShardAccessor access = server.node().newAccess();
             NativeByteString key = new NativeByteString().set("a");
             access.tick();
-            access.readsOld();
+            access.markReadsOldValue();
 
             access.beginCommand();
             var _ = new KvService(access).set(key, key, OperationFlags.RETURN_OLD, 0, 0, ShardAccessor.noSink());

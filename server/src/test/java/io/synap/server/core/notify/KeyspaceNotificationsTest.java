@@ -222,8 +222,8 @@ class KeyspaceNotificationsTest {
             for (int i = 0; i < 2 * rounds; i++) {
                 client.reply();
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

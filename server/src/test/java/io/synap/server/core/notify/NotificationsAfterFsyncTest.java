@@ -44,8 +44,8 @@ class NotificationsAfterFsyncTest {
                 opened.add(NodePersistence.open(
                         folder, options, disk.store(), engine, Clock.systemUTC(), new SecureRandom()));
                 return opened.getLast().log();
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         });
     }

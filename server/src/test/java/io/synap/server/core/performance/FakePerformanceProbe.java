@@ -17,8 +17,8 @@ public final class FakePerformanceProbe implements PerformanceProbe {
 
     long requests;
     long faults;
-    Space disk = new Space(10, 100);
-    Space data = new Space(10, 100);
+    Usage disk = new Usage(10, 100);
+    Usage data = new Usage(10, 100);
     boolean evicts;
 
     void run(String operation, int count, double millis) {
@@ -37,13 +37,13 @@ public final class FakePerformanceProbe implements PerformanceProbe {
 
     @Override
     public Reading read() {
-        Work work = new Work(nanos, 2, processNanos, List.of(0L, loopNanos));
+        CpuTime work = new CpuTime(nanos, 2, processNanos, List.of(0L, loopNanos));
         return new Reading(
-                nanos, requests, faults, Map.copyOf(operations), work, new Space(10, 100), data, evicts, disk);
+                nanos, requests, faults, Map.copyOf(operations), work, new Usage(10, 100), data, evicts, disk);
     }
 
     @Override
-    public boolean knows(String operation) {
+    public boolean isKnownOperation(String operation) {
         return operation.startsWith("kv.");
     }
 }

@@ -112,9 +112,9 @@ class PerformanceMonitorTest {
 
     @Test
     void aFullCacheIsNoFindingButAFullDiskIs() {
-        server.data = new PerformanceProbe.Space(99, 100);
+        server.data = new PerformanceProbe.Usage(99, 100);
         server.evicts = true;
-        server.disk = new PerformanceProbe.Space(91, 100);
+        server.disk = new PerformanceProbe.Usage(91, 100);
         assertThat(findings()).containsExactly("warning: the disk is 91 % full");
 
         server.evicts = false;

@@ -78,11 +78,11 @@ class ProfilerTest {
     @ParameterizedTest
     @EnumSource
     @Tag("ci")
-    void recordingHasOnlySamples(JfrSampleType sampler, @TempDir Path folder) throws IOException {
+    void recordingHasOnlySamples(JfrSampleType sampleType, @TempDir Path folder) throws IOException {
         Path file = folder.resolve("recording.jfr");
-        RecordedProfile profile = new RecordedProfile(sampler);
+        RecordedProfile profile = new RecordedProfile(sampleType);
         try (Recording recording = new Recording()) {
-            sampler.enable(recording, Duration.ofMillis(4), 500);
+            sampleType.enable(recording, Duration.ofMillis(4), 500);
             recording.start();
             for (int i = 0; i < 50_000; i++) {
                 work();
@@ -92,7 +92,7 @@ class ProfilerTest {
         }
         assertThat(RecordingFile.readAllEvents(file))
                 .extracting(event -> event.getEventType().getName())
-                .isSubsetOf(sampler.event(), JfrSampleType.LOST);
+                .isSubsetOf(sampleType.event(), JfrSampleType.LOST);
         profile.read(file);
     }
 }

@@ -97,7 +97,7 @@ final class QuotaSimulationTest {
 
         assertThat(cluster.send(0, 60) + cluster.send(1, 60) + cluster.send(2, 60))
                 .isZero();
-        assertThat(cluster.limiter(2, "bob").take(RateLimitClass.GENERAL)).isTrue();
+        assertThat(cluster.limiter(2, "bob").tryAcquire(RateLimitClass.GENERAL)).isTrue();
     }
 
     @Test
@@ -200,10 +200,10 @@ final class QuotaSimulationTest {
     void eachClassIsReportedWithItsCostAndWithoutRefunds() {
         ClientRateLimiter limiter = cluster.limiter(0, CLIENT);
         QuotaCharge forwarded = new QuotaCharge(limiter);
-        for (RateLimitClass kind : RateLimitClass.values()) {
-            assertThat(limiter.take(kind)).isTrue();
-            assertThat(limiter.take(kind)).isTrue();
-            forwarded.add(kind);
+        for (RateLimitClass limitClass : RateLimitClass.values()) {
+            assertThat(limiter.tryAcquire(limitClass)).isTrue();
+            assertThat(limiter.tryAcquire(limitClass)).isTrue();
+            forwarded.add(limitClass);
         }
         forwarded.refund();
         forwarded.refund();
@@ -218,7 +218,7 @@ final class QuotaSimulationTest {
         cluster = new SimulatedQuotaCluster(3, PUBLIC, SEED);
         ClientRateLimiter limiter = cluster.limiter(0, CLIENT);
         QuotaCharge longPoll = new QuotaCharge(limiter);
-        assertThat(limiter.take(RateLimitClass.EXPENSIVE)).isTrue();
+        assertThat(limiter.tryAcquire(RateLimitClass.EXPENSIVE)).isTrue();
         longPoll.add(RateLimitClass.EXPENSIVE);
         cluster.idle(200);
 
@@ -238,7 +238,7 @@ final class QuotaSimulationTest {
     @Test
     void manyClientsFitIntoBoundedTablesAndReports() {
         for (int i = 0; i < 3 * QuotaLedger.CLIENTS_MAX; i++) {
-            assertThat(cluster.limiter(0, "client" + i).take(RateLimitClass.GENERAL))
+            assertThat(cluster.limiter(0, "client" + i).tryAcquire(RateLimitClass.GENERAL))
                     .isTrue();
         }
         int reported = 0;

@@ -129,7 +129,7 @@ final class RequestLimitTest {
     @Test
     void commandsThatSearchEverythingAreExpensive() {
         assertThat(CommandCatalogue.ALL.stream()
-                        .filter(each -> each.requestClass() == RateLimitClass.EXPENSIVE)
+                        .filter(each -> each.rateLimitClass() == RateLimitClass.EXPENSIVE)
                         .map(CommandSpec::name))
                 .contains(
                         "kv.keys",

@@ -81,7 +81,7 @@ final class SimulatedQuotaCluster implements TimeMeter {
     int send(int node, int requests) {
         int admitted = 0;
         for (int i = 0; i < requests; i++) {
-            admitted += limiter(node, CLIENT).take(RateLimitClass.GENERAL) ? 1 : 0;
+            admitted += limiter(node, CLIENT).tryAcquire(RateLimitClass.GENERAL) ? 1 : 0;
         }
         refused += requests - admitted;
         return admitted;

@@ -24,7 +24,7 @@ final class CidrRangeTest {
     @Test
     void otherTextsAreRefused() {
         for (String text : List.of("", "localhost", "10.0.0.0/33", "10.0.0.0/-1", "10.0.0.0/", "10.0.0/8", "::/129")) {
-            assertThatThrownBy(() -> CidrRange.of(text)).as(text).hasMessageContaining("is no network");
+            assertThatThrownBy(() -> CidrRange.of(text)).as(text).hasMessageContaining("is not a network");
         }
     }
 }

@@ -17,11 +17,11 @@ public final class DelayedAuthenticator implements Authenticator {
 
     private final class Client implements ClientIdentity {
         private final String user;
-        private volatile EffectivePermissions rights;
+        private volatile EffectivePermissions permissions;
 
-        Client(String user, EffectivePermissions rights) {
+        Client(String user, EffectivePermissions permissions) {
             this.user = user;
-            this.rights = rights;
+            this.permissions = permissions;
         }
 
         @Override
@@ -30,9 +30,9 @@ public final class DelayedAuthenticator implements Authenticator {
         }
 
         @Override
-        public EffectivePermissions rights() {
+        public EffectivePermissions permissions() {
             looks.incrementAndGet();
-            return rights;
+            return permissions;
         }
 
         @Override
@@ -56,7 +56,7 @@ public final class DelayedAuthenticator implements Authenticator {
     /** Waits for a password, and accepts it after the server could notice that the key has lost its permissions. */
     public void acceptAfterTheKeyHasChanged() {
         asked.join();
-        withKey.rights = EffectivePermissions.NONE;
+        withKey.permissions = EffectivePermissions.NONE;
         long before = looks.get();
         Eventually.until(() -> looks.get() > before);
         verified.complete(ClientIdentity.OPEN);

@@ -38,18 +38,18 @@ final class EffectivePermissionsTest {
         "inbox-${user}, inbox-ann, true",
     })
     void aPatternIsAllowedIfAllItsNamesAre(String granted, String pattern, boolean allowed) {
-        EffectivePermissions rights =
+        EffectivePermissions permissions =
                 EffectivePermissions.of(List.of(PermissionGrant.of("pubsub:" + granted, List.of("read"))), "ann");
-        assertThat(mayRead(rights, pattern)).isEqualTo(allowed);
+        assertThat(mayRead(permissions, pattern)).isEqualTo(allowed);
     }
 
     @Test
     void noUserNameCoversAWildcard() {
         List<PermissionGrant> own = List.of(PermissionGrant.of("pubsub:inbox.${user}", List.of("read")));
         for (String user : List.of("*", ">", "\u0001\u0002", "\u00ff", "\u00ff\u00ff")) {
-            EffectivePermissions rights = EffectivePermissions.of(own, user);
-            assertThat(mayRead(rights, "inbox.*")).isFalse();
-            assertThat(mayRead(rights, "inbox.>")).isFalse();
+            EffectivePermissions permissions = EffectivePermissions.of(own, user);
+            assertThat(mayRead(permissions, "inbox.*")).isFalse();
+            assertThat(mayRead(permissions, "inbox.>")).isFalse();
         }
     }
 
@@ -62,11 +62,11 @@ final class EffectivePermissionsTest {
         "synap-audi, true",
     })
     void anEarlierAuditLogStaysHidden(String room, boolean allowed) {
-        EffectivePermissions rights =
+        EffectivePermissions permissions =
                 EffectivePermissions.of(List.of(PermissionGrant.of("stream", List.of("read"))), "ann");
         byte[] name = room.getBytes(StandardCharsets.UTF_8);
-        assertThat(rights.allow(PermissionDomain.STREAM, Permission.READ, name)).isTrue();
-        assertThat(rights.withoutRoom("audit-log").allow(PermissionDomain.STREAM, Permission.READ, name))
+        assertThat(permissions.allows(PermissionDomain.STREAM, Permission.READ, name)).isTrue();
+        assertThat(permissions.withoutRoom("audit-log").allows(PermissionDomain.STREAM, Permission.READ, name))
                 .isEqualTo(allowed);
     }
 
@@ -90,15 +90,15 @@ final class EffectivePermissionsTest {
         EffectivePermissions key = EffectivePermissions.of(List.of(PermissionGrant.of(ofKey, List.of("*"))), "ann")
                 .within(EffectivePermissions.of(List.of(PermissionGrant.of(ofOwner, List.of("*"))), "ann"))
                 .withoutRoom(EffectivePermissions.AUDIT_PREFIX);
-        assertThat(key.allow(PermissionDomain.STREAM, permission, room.getBytes(StandardCharsets.UTF_8)))
+        assertThat(key.allows(PermissionDomain.STREAM, permission, room.getBytes(StandardCharsets.UTF_8)))
                 .isEqualTo(allowed);
     }
 
-    private static boolean mayRead(EffectivePermissions rights, String pattern) {
+    private static boolean mayRead(EffectivePermissions permissions, String pattern) {
         try {
-            rights.requirePattern(PermissionDomain.PUBSUB, Permission.READ, pattern.getBytes(StandardCharsets.UTF_8));
+            permissions.requirePattern(PermissionDomain.PUBSUB, Permission.READ, pattern.getBytes(StandardCharsets.UTF_8));
             return true;
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             return false;
         }
     }

@@ -79,7 +79,7 @@ final class NarrowGrantTest {
                 .map(each -> PermissionGrant.of(each, List.of(action)))
                 .toList();
         return server.accounts()
-                .changes()
+                .writer()
                 .createKey(BY, new AccountWriter.NewKey("key", owner, grants, List.of(), 0))
                 .toCompletableFuture()
                 .join();
@@ -94,14 +94,14 @@ final class NarrowGrantTest {
         AtomicReference<EffectivePermissions> rights = new AtomicReference<>(EffectivePermissions.NONE);
         ConnectionAuthState connection = new ConnectionAuthState(changing(rights::get), "host");
         connection.noteSubscriptionOrWait();
-        assertThat(connection.hasChanged()).isFalse();
+        assertThat(connection.pollPermissionsChanged()).isFalse();
 
         rights.set(EffectivePermissions.ALL);
         connection.noteSubscriptionOrWait();
         rights.set(EffectivePermissions.NONE);
 
-        assertThat(connection.hasChanged()).isTrue();
-        assertThat(connection.hasChanged()).isFalse();
+        assertThat(connection.pollPermissionsChanged()).isTrue();
+        assertThat(connection.pollPermissionsChanged()).isFalse();
     }
 
     private static ClientIdentity changing(Supplier<EffectivePermissions> rights) {
@@ -112,7 +112,7 @@ final class NarrowGrantTest {
             }
 
             @Override
-            public EffectivePermissions rights() {
+            public EffectivePermissions permissions() {
                 return rights.get();
             }
 
@@ -125,7 +125,7 @@ final class NarrowGrantTest {
 
     private static void revoke(AccountWriter.CreatedKey key) {
         server.accounts()
-                .changes()
+                .writer()
                 .removeKey(BY, key.key().id())
                 .toCompletableFuture()
                 .join();

@@ -92,25 +92,25 @@ class RedisPermissionTest {
                         "resp.port=0",
                         "pubsub.notify_keyspace_events=KEA"));
         server = TestServer.start(config);
-        AccountWriter changes = server.accounts().changes();
-        AccountWriter.Author by = AccountFixture.TEST;
+        AccountWriter accountWriter = server.accounts().writer();
+        AccountWriter.Author author = AccountFixture.TEST;
         List<PermissionGrant> others = AccountFixture.granted("other*");
         List<PermissionGrant> all = AccountFixture.granted("*");
-        changes.createUser(by, "admin", PASSWORD, List.of("admin"), List.of())
+        accountWriter.createUser(author, "admin", PASSWORD, List.of("admin"), List.of())
                 .toCompletableFuture()
                 .join();
         CompletableFuture.allOf(
-                        changes.createUser(by, "other", PASSWORD, List.of(), others)
+                        accountWriter.createUser(author, "other", PASSWORD, List.of(), others)
                                 .toCompletableFuture(),
-                        changes.createUser(
-                                        by,
+                        accountWriter.createUser(
+                                        author,
                                         "keys",
                                         PASSWORD,
                                         List.of(),
                                         List.of(PermissionGrant.of("kv", List.of("read", "write"))))
                                 .toCompletableFuture(),
-                        changes.createUser(
-                                        by,
+                        accountWriter.createUser(
+                                        author,
                                         "listener",
                                         PASSWORD,
                                         List.of(),
@@ -118,8 +118,8 @@ class RedisPermissionTest {
                                                 PermissionGrant.of("pubsub", List.of("read")),
                                                 PermissionGrant.of("kv:heard*", List.of("read"))))
                                 .toCompletableFuture(),
-                        changes.createUser(
-                                        by,
+                        accountWriter.createUser(
+                                        author,
                                         "publisher",
                                         PASSWORD,
                                         List.of(),
@@ -128,9 +128,9 @@ class RedisPermissionTest {
                                                 PermissionGrant.of("pubsub", List.of("write")),
                                                 PermissionGrant.of("stream:open", List.of("write"))))
                                 .toCompletableFuture(),
-                        changes.createUser(by, "right", PASSWORD, List.of(), all)
+                        accountWriter.createUser(author, "right", PASSWORD, List.of(), all)
                                 .toCompletableFuture(),
-                        changes.createKey(by, new AccountWriter.NewKey("key", "", others, List.of(), 0))
+                        accountWriter.createKey(author, new AccountWriter.NewKey("key", "", others, List.of(), 0))
                                 .thenAccept(created -> key = created.secret())
                                 .toCompletableFuture())
                 .join();
@@ -181,7 +181,7 @@ class RedisPermissionTest {
     void everyCommandOnANameNeedsAPermissionOnIt() throws IOException {
         List<String> passed = new ArrayList<>();
         for (CommandSpec spec : CommandCatalogue.ALL) {
-            boolean named = spec.keys().any() || ARGUMENTS.containsKey(spec.redisName());
+            boolean named = spec.keys().hasKeys() || ARGUMENTS.containsKey(spec.redisName());
             if (!spec.redisName().isEmpty() && named) {
                 try (RespClient client = client("other")) {
                     String reply = String.valueOf(client.call(request(spec)));
@@ -388,14 +388,14 @@ class RedisPermissionTest {
 
     @Test
     void aSubscriberIsDisconnectedWhenItsPermissionsEnd() throws IOException {
-        AccountWriter changes = server.accounts().changes();
-        AccountWriter.Author by = AccountFixture.TEST;
-        changes.createUser(by, "leaving", PASSWORD, List.of(), AccountFixture.granted("*"))
+        AccountWriter accountWriter = server.accounts().writer();
+        AccountWriter.Author author = AccountFixture.TEST;
+        accountWriter.createUser(author, "leaving", PASSWORD, List.of(), AccountFixture.granted("*"))
                 .toCompletableFuture()
                 .join();
         try (RespClient client = client("leaving")) {
             assertThat(client.call("SUBSCRIBE", "news")).asString().contains("subscribe");
-            changes.setEnabled(by, "leaving", false).toCompletableFuture().join();
+            accountWriter.setEnabled(author, "leaving", false).toCompletableFuture().join();
             assertThatThrownBy(client::receive).isInstanceOf(IOException.class);
         }
     }

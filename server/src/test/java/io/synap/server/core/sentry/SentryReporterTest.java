@@ -57,11 +57,11 @@ class SentryReporterTest {
     }
 
     private void alerts(int count, String status, @Nullable String suppressed) {
-        AlertTransition change = new AlertTransition(
+        AlertTransition transition = new AlertTransition(
                 status, new TreeMap<>(Map.of("user", "ann")), 93, "the disk is 93 % full …", "", 0, suppressed);
         AlertNotificationPolicy rule =
                 new AlertNotificationPolicy("ops", "server", "server", "critical", new TreeMap<>(), List.of(), 0, 0);
-        sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, change), 0)
+        sentry.alert(AlertTransitionBatch.of(0, rule, Collections.nCopies(count, transition), 0)
                 .firing());
     }
 
@@ -124,7 +124,7 @@ class SentryReporterTest {
         alerts(1, "firing", null);
         service.next();
 
-        alerts(SentryReporter.WAITING_MAX + 7, "firing", null);
+        alerts(SentryReporter.QUEUE_CAPACITY + 7, "firing", null);
         assertThat(sentry.counts()).containsEntry("dropped", 7L);
     }
 
@@ -139,11 +139,11 @@ class SentryReporterTest {
     private List<Long> pauses(int status, String name, String value) {
         millis.set(0);
         SentryRateLimits limits = new SentryRateLimits(clock);
-        limits.follow(status, HttpHeaders.of(Map.of(name, List.of(value)), (_, _) -> true));
+        limits.update(status, HttpHeaders.of(Map.of(name, List.of(value)), (_, _) -> true));
         return Stream.of(SentryRateLimits.ERROR, SentryRateLimits.DEFAULT)
                 .map(category -> {
                     millis.set(0);
-                    while (!limits.allow(category)) {
+                    while (!limits.allows(category)) {
                         millis.addAndGet(1000);
                     }
                     return millis.get() / 1000;

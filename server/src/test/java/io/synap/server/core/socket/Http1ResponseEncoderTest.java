@@ -77,7 +77,7 @@ final class Http1ResponseEncoderTest {
     void aChunkedResponseToHeadHasNoLastChunk() {
         String head = OK + "transfer-encoding: chunked\r\n\r\n";
         for (boolean isHead : List.of(true, false)) {
-            encoder.requested(isHead);
+            encoder.beginRequest(isHead);
             HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
             HttpUtil.setTransferEncodingChunked(response, true);
             write(response);

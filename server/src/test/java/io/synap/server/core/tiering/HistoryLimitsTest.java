@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.room.NewEvent;
 import io.synap.client.room.RoomSettings;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.NodeHistory;
 import io.synap.server.testkit.RespClient;
@@ -88,7 +88,7 @@ class HistoryLimitsTest {
                 var _ = topics.publish("t", NewEvent.of(value(i)));
             }
 
-            assertThat(server.node().engine().familyBytes()).isLessThan(2 * MB);
+            assertThat(server.node().engine().nonKeyBytes()).isLessThan(2 * MB);
             assertThat(server.http.get("/api/v1/topics/t").ok().findValues("sealed_bytes"))
                     .hasSize(2)
                     .anyMatch(bytes -> bytes.asLong() > 0);
@@ -249,7 +249,7 @@ class HistoryLimitsTest {
             assertTransactionsRemoveNothingAfterARefusedAppend(server);
             assertThat(server.redis.call("XTRIM", "r", "MINID", "10-1")).isEqualTo(10L);
 
-            server.store().change(RunStoreOptions.defaults());
+            server.store().setOptions(HistoryFileStoreOptions.defaults());
             Eventually.until(() -> server.store().hasDiskSpace());
             server.append("r", EVENTS_PER_MB, 2 * EVENTS_PER_MB);
             server.assertHas("r", 10, 2 * EVENTS_PER_MB);
@@ -277,8 +277,8 @@ class HistoryLimitsTest {
 
             server.append(room, 0, 8 * EVENTS_PER_MB);
 
-            assertThat(server.node().budget().logs().evictions()).isZero();
-            assertThat(server.node().budget().logs().usedBytes(server.node())).isLessThan(4 * MB);
+            assertThat(server.node().budget().extensions().evictions()).isZero();
+            assertThat(server.node().budget().extensions().usedBytes(server.node())).isLessThan(4 * MB);
             server.assertHas(room, 0, 8 * EVENTS_PER_MB);
         }
     }

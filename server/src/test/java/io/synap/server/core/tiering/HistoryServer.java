@@ -3,7 +3,7 @@ package io.synap.server.core.tiering;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.synap.client.room.BlockingRooms;
-import io.synap.replication.tiering.FileRunStore;
+import io.synap.replication.tiering.DiskHistoryFileStore;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.extension.LogServerFixture;
@@ -35,7 +35,7 @@ final class HistoryServer implements AutoCloseable {
         return http.node();
     }
 
-    FileRunStore store() {
+    DiskHistoryFileStore store() {
         return Objects.requireNonNull(node().history().store());
     }
 

@@ -9,7 +9,7 @@ import io.synap.client.room.RoomHistory;
 import io.synap.client.room.RoomSettings;
 import io.synap.replication.files.DiskFileStore;
 import io.synap.replication.raft.FeatureLevelFile;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.DelayedQuorum;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.FeatureLevel;
@@ -137,12 +137,12 @@ class HistorySettingTest {
         try (HistoryServer server = new HistoryServer(data)) {
             var _ = server.redis.call("SELECT", "3");
             server.append("r", 0, EVENTS_PER_MB);
-            server.store().change(new RunStoreOptions(MB, Long.MAX_VALUE / 2));
+            server.store().setOptions(new HistoryFileStoreOptions(MB, Long.MAX_VALUE / 2));
             Eventually.until(() -> !server.store().hasDiskSpace());
             var _ = server.redis.call("SCONFIGURE", "r", "MEMORYBYTES", "1");
             var _ = server.redis.call("WATCH", "r");
 
-            server.store().change(RunStoreOptions.defaults());
+            server.store().setOptions(HistoryFileStoreOptions.defaults());
             Eventually.until(() -> server.node().history().sealer().seals() > 0);
 
             var _ = server.redis.call("MULTI");
@@ -161,7 +161,7 @@ class HistorySettingTest {
             var _ = server.redis.call("SCONFIGURE", "r", "MEMORYBYTES", "1");
             server.awaitMemory("r", MB / 2);
             Path file = server.store()
-                    .path(server.node().engine().runs().keySet().iterator().next());
+                    .path(server.node().engine().historyFiles().keySet().iterator().next());
             Files.move(file, backup.resolve("file"));
             assertThat(server.redis.call("XDEL", "r", "0-1")).isEqualTo(1L);
 
@@ -184,14 +184,14 @@ class HistorySettingTest {
             server.rooms().create("r", RoomSettings.unchanged(), 1);
             server.append("r", 0, EVENTS_PER_MB);
             server.awaitMemory("r", MB / 2);
-            var before = server.node().engine().runs().keySet();
+            var before = server.node().engine().historyFiles().keySet();
             assertThat(server.redis.call("XDEL", "r", "0-1")).isEqualTo(1L);
 
             try (var _ = new SealingThread(server.node(), server.store(), -1000)) {
                 Eventually.until(() -> server.node().history().sealer().reseals() == 1);
             }
 
-            assertThat(server.node().engine().runs().keySet().containsAll(before))
+            assertThat(server.node().engine().historyFiles().keySet().containsAll(before))
                     .isFalse();
             server.assertHas("r", 1, EVENTS_PER_MB);
         }

@@ -65,54 +65,54 @@ final class NodeClockTest {
         for (long rest = millis; rest > 0; rest -= 100) {
             one.pass(100);
             other.pass(100);
-            first.watch();
-            second.watch();
+            first.checkAndPersist();
+            second.checkAndPersist();
         }
     }
 
-    private static void assertTime(NodeClock time, long now, long wallAhead) {
+    private static void assertTime(NodeClock clock, long now, long wallAhead) {
         // In this order: a sleep is noticed by the wall clock.
-        assertThat(time.wallAheadMillis()).isEqualTo(wallAhead);
-        assertThat(time.now()).isEqualTo(now);
+        assertThat(clock.wallAheadMillis()).isEqualTo(wallAhead);
+        assertThat(clock.now()).isEqualTo(now);
     }
 
     @Test
     void aWallClockThatIsSetMovesNothing() {
-        NodeClock time = start(0);
-        assertTime(time, NOON, 0);
+        NodeClock clock = start(0);
+        assertTime(clock, NOON, 0);
         machine.wall += HOUR;
         machine.pass(10);
-        assertTime(time, NOON + 10, HOUR);
+        assertTime(clock, NOON + 10, HOUR);
         machine.wall -= 3 * HOUR;
-        assertTime(time, NOON + 10, -2 * HOUR);
+        assertTime(clock, NOON + 10, -2 * HOUR);
         machine.wall += 2 * HOUR;
-        assertTime(time, NOON + 10, 0);
+        assertTime(clock, NOON + 10, 0);
     }
 
     @Test
     void aClockThatBeganIn1970IsCorrected() {
         machine.wall = 60_000;
-        NodeClock time = start(0);
+        NodeClock clock = start(0);
         machine.wall = NOON;
-        assertTime(time, 60_000, NOON - 60_000);
+        assertTime(clock, 60_000, NOON - 60_000);
     }
 
     @Test
     void theTimeThatTheMachineSleptHasPassed() {
-        NodeClock time = start(0);
+        NodeClock clock = start(0);
         machine.sleep(8 * HOUR);
-        assertTime(time, NOON + 8 * HOUR, 0);
+        assertTime(clock, NOON + 8 * HOUR, 0);
         machine.sleep(HOUR);
         machine.wall -= 2 * HOUR;
-        assertTime(time, NOON + 9 * HOUR, -2 * HOUR);
+        assertTime(clock, NOON + 9 * HOUR, -2 * HOUR);
     }
 
     @Test
     void withoutAClockThatCountsSleepItLooksLikeAStep() {
         machine.boot = "";
-        NodeClock time = start(0);
+        NodeClock clock = start(0);
         machine.sleep(HOUR);
-        assertTime(time, NOON, HOUR);
+        assertTime(clock, NOON, HOUR);
     }
 
     @Test
@@ -128,9 +128,9 @@ final class NodeClockTest {
 
     @Test
     void afterTheMachineWasStartedAgainTheWallClockTellsHowLongItWasOff() {
-        NodeClock time = start(0);
+        NodeClock clock = start(0);
         machine.wall += HOUR;
-        time.watch();
+        clock.checkAndPersist();
         machine.startAgain(60_000);
         assertTime(start(NOON), NOON + 60_000, HOUR);
     }
@@ -145,9 +145,9 @@ final class NodeClockTest {
 
     @Test
     void aDifferenceOfAMomentIsNone() {
-        NodeClock time = start(0);
+        NodeClock clock = start(0);
         machine.wall += 2;
-        assertTime(time, NOON, 0);
+        assertTime(clock, NOON, 0);
         assertTime(start(0), NOON, 0);
     }
 
@@ -200,7 +200,7 @@ final class NodeClockTest {
     void theCommonClockSurvivesARestart() {
         NodeClock first = member(machine, PersistedClock.NONE);
         first.follow(new ClusterTime(NOON - HOUR, 0, 7_000), 0);
-        first.watch();
+        first.checkAndPersist();
         machine.wall += 9 * HOUR;
         assertTime(member(machine, machine.kept), NOON - HOUR, 7_000);
     }
@@ -209,7 +209,7 @@ final class NodeClockTest {
     void afterARebootTheTimeOfAMemberIsAGuessUntilItHearsALeader() {
         NodeClock before = member(machine, PersistedClock.NONE);
         before.lead(0);
-        before.watch();
+        before.checkAndPersist();
         assertThat(member(machine, machine.kept).clusterTime().estimated()).isFalse();
 
         machine.startAgain(HOUR);
@@ -223,7 +223,7 @@ final class NodeClockTest {
                 .isEqualTo(new ClusterTime(NOON + HOUR, 0, 0, true));
 
         again.follow(new ClusterTime(NOON + HOUR, 0, 0), 0);
-        again.watch();
+        again.checkAndPersist();
         assertThat(member(machine, machine.kept).clusterTime().estimated()).isFalse();
     }
 
@@ -245,7 +245,7 @@ final class NodeClockTest {
         first.lead(0);
         machine.wall = NOON;
         machine.awake += 10;
-        first.watch();
+        first.checkAndPersist();
         assertTime(first, 60_010, NOON - 60_010);
     }
 }

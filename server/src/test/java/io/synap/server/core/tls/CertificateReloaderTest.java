@@ -62,7 +62,7 @@ class CertificateReloaderTest {
             authority.replace("server.crt", "nothing");
             certificates.check();
             certificates.check();
-            assertThat(logged()).singleElement().asString().contains("server.crt: the file is no certificate");
+            assertThat(logged()).singleElement().asString().contains("server.crt: the file is not a certificate");
             authority.replace("server.crt", "nothing else");
             certificates.check();
             assertThat(logged()).hasSize(2);

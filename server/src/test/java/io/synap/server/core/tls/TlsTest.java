@@ -109,8 +109,8 @@ class TlsTest {
     private SSLSocket connect(int port) {
         try {
             return trusting().connect(new Socket(InetAddress.getLoopbackAddress(), port), "localhost", port);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -118,8 +118,8 @@ class TlsTest {
     private BigInteger serial(int port) {
         try (SSLSocket socket = connect(port)) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0]).getSerialNumber();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -285,10 +285,10 @@ class TlsTest {
                 "tls.key=" + authority.file("other.key"),
                 "other.key: the key does not belong to the first certificate");
         refuses("tls.key=" + authority.authority(), "ca.crt: the file contains no unencrypted private key");
-        refuses("tls.certificate=" + authority.file("other.key"), "other.key: the file is no certificate");
+        refuses("tls.certificate=" + authority.file("other.key"), "other.key: the file is not a certificate");
         refuses("tls.certificate=" + authority.file("none"), "none: there is no such file");
         authority.replace("broken", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
-        refuses("tls.certificate=" + authority.file("broken"), "broken: the file is no certificate");
+        refuses("tls.certificate=" + authority.file("broken"), "broken: the file is not a certificate");
     }
 
     private void refuses(String set, String reason) {

@@ -42,7 +42,7 @@ class MemberSessionTest {
     }
 
     private static CompletableFuture<Ticket> ticket(MemberSessionClient client) {
-        return client.ticket(LEADER, 1, true);
+        return client.requestTicket(LEADER, 1, true);
     }
 
     private boolean admits(Ticket ticket) {
@@ -162,19 +162,19 @@ class MemberSessionTest {
     void membersOfDifferentGroupsCanHaveOneName() {
         connect(member);
 
-        start("n1").ticket(LEADER, 3, true).join();
+        start("n1").requestTicket(LEADER, 3, true).join();
 
         assertThat(closed).isEmpty();
     }
 
     @Test
     void leaderOfALaterTermFencesItsPredecessor() {
-        member.leadsIn(4);
+        member.setLeadingTerm(4);
         Ticket inFlight = connect(member);
         MemberSessionClient successor = start("n2");
         connect(successor);
 
-        successor.leadsIn(5);
+        successor.setLeadingTerm(5);
 
         assertThat(closed).containsExactly(inFlight);
         inFlight.revoke();
@@ -183,11 +183,11 @@ class MemberSessionTest {
 
     @Test
     void leaderThatTransfersItsLeadershipKeepsItsRequests() {
-        member.leadsIn(4);
+        member.setLeadingTerm(4);
         connect(member);
-        member.leadsIn(SessionHeartbeat.NOT_LEADING);
+        member.setLeadingTerm(SessionHeartbeat.NOT_LEADING);
         MemberSessionClient successor = start("n2");
-        successor.leadsIn(5);
+        successor.setLeadingTerm(5);
 
         connect(successor);
 
@@ -210,8 +210,8 @@ class MemberSessionTest {
     void leaderWithoutSessionsIsUsedOnlyBelowTheFeatureLevel() {
         member.useHttp((_, _) -> CompletableFuture.completedFuture(MemberSessionClient.NO_EPOCH));
 
-        assertThat(member.ticket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
-        assertThat(member.ticket(LEADER, 1, true)).isCompletedExceptionally();
+        assertThat(member.requestTicket(LEADER, 1, false)).isCompletedWithValue(Ticket.NONE);
+        assertThat(member.requestTicket(LEADER, 1, true)).isCompletedExceptionally();
     }
 
     @Test
@@ -220,7 +220,7 @@ class MemberSessionTest {
         partitioned = true;
         lost.revoke();
 
-        assertThat(member.ticket(LEADER, 1, false)).isCompletedExceptionally();
+        assertThat(member.requestTicket(LEADER, 1, false)).isCompletedExceptionally();
     }
 
     @Test

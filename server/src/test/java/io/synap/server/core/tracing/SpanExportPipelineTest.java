@@ -55,7 +55,7 @@ class SpanExportPipelineTest {
     }
 
     private static void span(SpanExportPipeline export) {
-        Objects.requireNonNull(export.tracing().begin(null, System.nanoTime())).end();
+        Objects.requireNonNull(export.tracer().begin(null, System.nanoTime())).end();
     }
 
     @Test
@@ -88,11 +88,11 @@ class SpanExportPipelineTest {
                 environment("OTEL_TRACES_SAMPLER", "parentbased_traceidratio", "OTEL_TRACES_SAMPLER_ARG", "0");
         try (SpanExportPipeline export = SpanExportPipeline.start(none, "1")) {
             String sampled = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-            assertThat(export.tracing().begin(null, System.nanoTime())).isNull();
-            assertThat(export.tracing().begin("invalid", System.nanoTime())).isNull();
-            assertThat(export.tracing().begin(sampled.replace("-01", "-00"), System.nanoTime()))
+            assertThat(export.tracer().begin(null, System.nanoTime())).isNull();
+            assertThat(export.tracer().begin("invalid", System.nanoTime())).isNull();
+            assertThat(export.tracer().begin(sampled.replace("-01", "-00"), System.nanoTime()))
                     .isNull();
-            assertThat(export.tracing().begin(sampled, System.nanoTime())).isNotNull();
+            assertThat(export.tracer().begin(sampled, System.nanoTime())).isNotNull();
         }
     }
 
@@ -100,8 +100,8 @@ class SpanExportPipelineTest {
     @Test
     void aTraceContextOfALaterVersionIsShortened() {
         String known = "01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-        assertThat(RequestTracer.checked(known + "-" + "x".repeat(10_000))).isEqualTo(known);
-        assertThat(RequestTracer.checked(known.replace("01-0", "00-0") + "-x")).isNull();
+        assertThat(RequestTracer.validTraceparent(known + "-" + "x".repeat(10_000))).isEqualTo(known);
+        assertThat(RequestTracer.validTraceparent(known.replace("01-0", "00-0") + "-x")).isNull();
     }
 
     @Test
@@ -111,7 +111,7 @@ class SpanExportPipelineTest {
         try (SpanExportPipeline export = SpanExportPipeline.start(tenth, "1")) {
             for (int nanos : new int[] {1, 100, 25_000}) {
                 long traced = IntStream.range(0, 10_000)
-                        .filter(request -> export.tracing().begin(null, (long) request * nanos) != null)
+                        .filter(request -> export.tracer().begin(null, (long) request * nanos) != null)
                         .count();
                 assertThat(traced).as(nanos + " ns apart").isBetween(900L, 1_100L);
             }
@@ -130,16 +130,16 @@ class SpanExportPipelineTest {
 
     @Test
     void tracesAreOffUnlessTheEnvironmentAsksForThem() {
-        assertThat(SpanExportPipeline.isWanted(Map.of())).isFalse();
-        assertThat(SpanExportPipeline.isWanted(Map.of("OTEL_EXPORTER_OTLP_ENDPOINT", "")))
+        assertThat(SpanExportPipeline.isEnabled(Map.of())).isFalse();
+        assertThat(SpanExportPipeline.isEnabled(Map.of("OTEL_EXPORTER_OTLP_ENDPOINT", "")))
                 .isFalse();
-        assertThat(SpanExportPipeline.isWanted(
+        assertThat(SpanExportPipeline.isEnabled(
                         Map.of("OTEL_TRACES_EXPORTER", "none", "OTEL_EXPORTER_OTLP_ENDPOINT", "x")))
                 .isFalse();
-        assertThat(SpanExportPipeline.isWanted(environment("OTEL_SDK_DISABLED", "true")))
+        assertThat(SpanExportPipeline.isEnabled(environment("OTEL_SDK_DISABLED", "true")))
                 .isFalse();
-        assertThat(SpanExportPipeline.isWanted(environment())).isTrue();
-        assertThat(SpanExportPipeline.isWanted(Map.of("OTEL_TRACES_EXPORTER", "otlp")))
+        assertThat(SpanExportPipeline.isEnabled(environment())).isTrue();
+        assertThat(SpanExportPipeline.isEnabled(Map.of("OTEL_TRACES_EXPORTER", "otlp")))
                 .isTrue();
     }
 }

@@ -52,7 +52,7 @@ final class JsonTest {
         try {
             StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
             return true;
-        } catch (CharacterCodingException wrong) {
+        } catch (CharacterCodingException e) {
             return false;
         }
     }

@@ -54,7 +54,7 @@ final class ProtoArgumentParserTest {
             for (int at = 0; at < read.size(); at++) {
                 assertThat(read.get(at).id()).isEqualTo(sent.getRequests(at).getId());
                 assertThat(read.get(at).command()).isEqualTo("a.b" + i);
-                assertThat(read.get(at).tree()).isEqualTo(expected.get(at));
+                assertThat(read.get(at).parseTree()).isEqualTo(expected.get(at));
             }
         }
     }
@@ -71,7 +71,7 @@ final class ProtoArgumentParserTest {
         byte[] malformed = {ProtobufTags.FRAME_REQUEST, 3, ProtobufTags.REQUEST_PAYLOAD, 1, 0};
         byte[] frame = ByteString.copyFrom(malformed).concat(valid).toByteArray();
 
-        assertThat(ProtoFrame.read(frame).requests().getLast().tree().get("value"))
+        assertThat(ProtoFrame.read(frame).requests().getLast().parseTree().get("value"))
                 .hasSize(1_000);
         assertThat(ProtoFrameCodec.heapBytes(frame)).isGreaterThan(ProtoFrameCodec.heapBytes(valid.toByteArray()));
     }
@@ -101,8 +101,8 @@ final class ProtoArgumentParserTest {
                 byte[] bytes = damaged(random, whole);
                 try {
                     ProtoFrame.read(bytes).requests().forEach(ProtoRequest::payload);
-                } catch (SynapException malformed) {
-                    assertThat(malformed.code()).isEqualTo(ErrorCode.MALFORMED);
+                } catch (SynapException e) {
+                    assertThat(e.code()).isEqualTo(ErrorCode.MALFORMED);
                     refused++;
                 }
             }

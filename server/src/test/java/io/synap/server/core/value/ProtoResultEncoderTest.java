@@ -24,14 +24,14 @@ import org.junit.jupiter.api.Test;
 final class ProtoResultEncoderTest {
     private static final int VALUES = 3_000;
 
-    private final ProtoResultEncoder out = ProtoResultEncoder.ofAnswers(16);
+    private final ProtoResultEncoder out = ProtoResultEncoder.forResponses(16);
     private final ByteBuf frame = Unpooled.buffer();
 
     private ServerFrame sent() {
         try {
             return ServerFrame.parseFrom(ByteBufUtil.getBytes(frame));
-        } catch (InvalidProtocolBufferException wrong) {
-            throw new AssertionError(wrong);
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
         }
     }
 
@@ -75,7 +75,7 @@ final class ProtoResultEncoderTest {
         RandomValues values = new RandomValues(new Random(TestSeed.get()));
         for (int i = 0; i < VALUES / 10; i++) {
             frame.clear();
-            ProtoResultEncoder members = ProtoResultEncoder.ofEvent(16);
+            ProtoResultEncoder members = ProtoResultEncoder.forEvent(16);
             JsonNode expected = values.object(3);
             expected.properties().forEach(each -> values.write(members.name(each.getKey()), each.getValue()));
             byte[] event = ProtoFrameCodec.event("message", "17-4", members);
@@ -113,7 +113,7 @@ final class ProtoResultEncoderTest {
         byte[] large = new byte[100_000];
         out.begin(3).beginObject().name("before").number(1).name("inner").beginObject();
         out.name("value")
-                .leaveOut(false, large.length)
+                .reserveGap(false, large.length)
                 .name("list")
                 .beginArray()
                 .number(2)
@@ -142,8 +142,8 @@ final class ProtoResultEncoderTest {
     void bytesThatAreNoTextKeepTheirPlainName() {
         NativeByteString bytes = new NativeByteString().set(new byte[] {(byte) 0xff, 0});
         out.begin(1).beginObject();
-        ValueJsonCodec.field(out, "value", bytes.address(), bytes.length());
-        ValueJsonCodec.key(out, bytes);
+        ValueJsonCodec.writeField(out, "value", bytes.address(), bytes.length());
+        ValueJsonCodec.writeKey(out, bytes);
         out.endObject();
         assertThat(RandomValues.tree(answered()).toString()).isEqualTo("{\"value\":\"/wA=\",\"key\":\"/wA=\"}");
     }
@@ -151,7 +151,7 @@ final class ProtoResultEncoderTest {
     @Test
     void storedJsonStaysJsonText() {
         NativeByteString text = new NativeByteString().set("{\"a\": 1.50}");
-        ValueJsonCodec.natural(out.begin(1), text.address(), text.length());
+        ValueJsonCodec.writeAsJson(out.begin(1), text.address(), text.length());
         assertThat(answered().getJson()).isEqualTo("{\"a\": 1.50}");
     }
 

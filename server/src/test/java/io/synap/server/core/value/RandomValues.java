@@ -200,8 +200,8 @@ public final class RandomValues {
     private static byte[] binary(JsonNode value) {
         try {
             return value.binaryValue();
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

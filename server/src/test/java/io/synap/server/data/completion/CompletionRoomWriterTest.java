@@ -48,9 +48,9 @@ final class CompletionRoomWriterTest {
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             clock,
             new SplittableRandom(1));
-    private final RoomSubscriberCounts audience = new RoomSubscriberCounts();
+    private final RoomSubscriberCounts subscriberCounts = new RoomSubscriberCounts();
     private final CompletionRoomWriter rooms =
-            new CompletionRoomWriter(node, StreamLimits.DEFAULTS, SETTINGS, audience, operation -> {});
+            new CompletionRoomWriter(node, StreamLimits.DEFAULTS, SETTINGS, subscriberCounts, operation -> {});
 
     @AfterEach
     void close() {
@@ -58,9 +58,9 @@ final class CompletionRoomWriterTest {
     }
 
     private void tell(String request, String user) throws InterruptedException {
-        OperationRequester by = new OperationRequester(request, user);
-        for (Bytes room : by.rooms()) {
-            rooms.write(room, new OperationCompletionEvent(by, "backup", "backup", "b", Map.of("files", 1), null));
+        OperationRequester requester = new OperationRequester(request, user);
+        for (Bytes room : requester.rooms()) {
+            rooms.write(room, new OperationCompletionEvent(requester, "backup", "backup", "b", Map.of("files", 1), null));
         }
     }
 
@@ -102,16 +102,16 @@ final class CompletionRoomWriterTest {
     void emptyAndIdleRoomsGoUnlessSomebodyLooks() throws InterruptedException {
         tell("q", "u");
         run(new StreamOperation.Configure(Bytes.utf8("user_mine"), Mode.CREATE, SETTINGS_OF_OTHERS));
-        run(new StreamOperation.Configure(Bytes.utf8("other"), Mode.CREATE, CompletionRoomSettings.OF_ROOMS));
+        run(new StreamOperation.Configure(Bytes.utf8("other"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
         assertThat(rooms.sweep()).isZero();
         run(new StreamOperation.TrimRoom(Bytes.utf8("request_q"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         run(new StreamOperation.TrimRoom(Bytes.utf8("user_u"), new Trim(Trim.By.LENGTH, false, 0, 0, 0)));
         assertThat(rooms.sweep()).isZero();
         now.addAndGet(5_001);
-        audience.add(Bytes.utf8("user_u"));
+        subscriberCounts.add(Bytes.utf8("user_u"));
         assertThat(rooms.sweep()).isEqualTo(1);
         assertThat(names()).containsExactly("other 0", "user_mine 0", "user_u 0");
-        audience.remove(Bytes.utf8("user_u"));
+        subscriberCounts.remove(Bytes.utf8("user_u"));
         assertThat(rooms.sweep()).isEqualTo(1);
         assertThat(names()).containsExactly("other 0", "user_mine 0");
     }
@@ -148,7 +148,7 @@ final class CompletionRoomWriterTest {
 
     @Test
     void unusedRoomsOfSubscribersAndOfEarlierVersionsAreDeleted() throws InterruptedException {
-        run(new StreamOperation.Configure(Bytes.utf8("request_a"), Mode.CREATE, CompletionRoomSettings.OF_ROOMS));
+        run(new StreamOperation.Configure(Bytes.utf8("request_a"), Mode.CREATE, CompletionRoomSettings.ROOM_SETTINGS));
         run(new StreamOperation.Configure(
                 Bytes.utf8("request_b"), Mode.CREATE, new StreamOperation.Settings(3L, null, 10_000L, null)));
         now.addAndGet(5_001);

@@ -29,7 +29,7 @@ final class LockstepRespProxy implements AutoCloseable {
                     Socket client = listening.accept();
                     Thread.startVirtualThread(() -> forward(client, target));
                 }
-            } catch (IOException closed) {
+            } catch (IOException e) {
                 // The test has ended.
             }
         });
@@ -64,7 +64,7 @@ final class LockstepRespProxy implements AutoCloseable {
                 client.getOutputStream()
                         .write((reply.isEmpty() ? server.call(words) : reply).getBytes(StandardCharsets.ISO_8859_1));
             }
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The client has left, or sees that the connection is lost.
         }
     }

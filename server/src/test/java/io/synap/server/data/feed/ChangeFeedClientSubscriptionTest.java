@@ -88,8 +88,8 @@ final class ChangeFeedClientSubscriptionTest {
         }
 
         @Override
-        public void flush(long awaited) {
-            assertThat(awaited).isZero();
+        public void flush(long syncPosition) {
+            assertThat(syncPosition).isZero();
         }
 
         @Override
@@ -186,7 +186,7 @@ final class ChangeFeedClientSubscriptionTest {
         outlet.await(2);
         assertThat(outlet.sent).allMatch(frame -> frame.contains("'key':'k'")).hasSize(2);
         // As a browser comes back that was given the version in the address.
-        String cursor = node.feed.now().cursor();
+        String cursor = node.feed.latest().cursor();
         node.set("k", "4");
         FakeOutlet back = new FakeOutlet();
         subscribe(keyWatch(), "{'keys':['k'],'from_version':1,'cursor':'" + cursor + "'}", back);
@@ -203,7 +203,7 @@ final class ChangeFeedClientSubscriptionTest {
 
     @Test
     void aCursorThatIsGoneIsSaidAndItGoesOnWithTheOldest() {
-        String cursor = node.feed.now().cursor();
+        String cursor = node.feed.latest().cursor();
         for (int i = 0; i < 3_000; i++) {
             node.set("{a}" + i, "v".repeat(50));
         }

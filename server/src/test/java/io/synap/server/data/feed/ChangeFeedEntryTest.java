@@ -17,7 +17,7 @@ final class ChangeFeedEntryTest {
 
         assertThat(details)
                 .map(detail -> new ChangeFeedEntry(ChangedObjectType.KV, "", 0, Bytes.utf8("k"), 0, 1, 0, detail, ""))
-                .map(ChangeFeedEntry::weight)
+                .map(ChangeFeedEntry::estimatedBytes)
                 .allSatisfy(weight -> assertThat(weight).isGreaterThan(name.length()));
     }
 }

@@ -41,7 +41,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
     final DataNode node;
     public final ChangeFeed feed;
     private final ShardAccessor access;
-    private final KvService commands;
+    private final KvService kvService;
     private final OperationBatch batch = new OperationBatch();
 
     public ChangeFeedFixture(Path folder, FileStore files, FsyncPolicy fsync, ChangeFeedLimits limits)
@@ -55,7 +55,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
                 engine, kept.log(), fsync == FsyncPolicy.ALWAYS, budget, Clock.systemUTC(), new SplittableRandom(1));
         feed = new ChangeFeed(node, kept, limits);
         access = node.newAccess();
-        commands = new KvService(access);
+        kvService = new KvService(access);
     }
 
     /** Time passes, as long as this is open. */
@@ -109,9 +109,9 @@ public final class ChangeFeedFixture implements AutoCloseable {
         return digest;
     }
 
-    KvService commands() {
+    KvService kvService() {
         access.tick();
-        return commands;
+        return kvService;
     }
 
     void end() {
@@ -122,7 +122,7 @@ public final class ChangeFeedFixture implements AutoCloseable {
     List<ChangeFeedEntry> readAll(ChangeFeedPosition from, ChangeFeedFilter filter) {
         List<ChangeFeedEntry> all = new ArrayList<>();
         ChangeFeedPosition at = from;
-        ChangeFeedPosition end = feed.now();
+        ChangeFeedPosition end = feed.latest();
         while (!end.sequences().isWithin(at.sequences())) {
             ChangeFeedPage page = page(at, filter, 100, 0);
             all.addAll(page.changes());

@@ -32,7 +32,7 @@ final class ChangeFeedReaderIndexTest {
         ChangeFeedReader own = live.all().get(7);
         assertThat(candidates("user:7:name")).containsExactlyInAnyOrder(everything, suffix, escaped, twice, own);
         assertThat(candidates("örder:1")).containsExactlyInAnyOrder(everything, suffix, escaped, other);
-        live.removeIf(each -> !each.equals(own));
+        live.removeIf(reader -> !reader.equals(own));
         assertThat(candidates("user:7:name")).containsExactly(own);
         assertThat(candidates("")).isEmpty();
     }

@@ -60,7 +60,7 @@ final class ChangeFeedTest {
 
         void takes(ChangeFeedSubscription from) {
             subscription = from;
-            List.copyOf(seen).forEach(from::taken);
+            List.copyOf(seen).forEach(from::markDelivered);
         }
 
         @Override
@@ -69,18 +69,18 @@ final class ChangeFeedTest {
                 seen.addAll(changes);
                 ChangeFeedSubscription from = subscription;
                 if (from != null) {
-                    changes.forEach(from::taken);
+                    changes.forEach(from::markDelivered);
                 }
             }
         }
 
         @Override
-        public void gap(String cursor) {
+        public void onGap(String cursor) {
             gaps.add(cursor);
         }
 
         @Override
-        public void failed(SynapException reason) {
+        public void onFailure(SynapException reason) {
             end.complete(reason);
         }
 
@@ -114,7 +114,7 @@ final class ChangeFeedTest {
     @Test
     void everyChangeOfAKeyIsReported() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             Bytes n = Bytes.utf8("{a}n");
             node.set("{a}k", "v");
             node.write(new KvOperation.Increment(n, 5));
@@ -126,7 +126,7 @@ final class ChangeFeedTest {
             node.write(new KvOperation.Expire(n, 5, KvOperation.ExpireRule.ALWAYS));
             node.write(new KvOperation.Delete(Bytes.utf8("{a}k"), new KvOperation.Condition.Always(), true, false));
             rename(node, "{a}long", "{a}name");
-            node.commands().flushAll();
+            node.kvService().flushAll();
             node.end();
             assertThat(told(node.readAll(start, ChangeFeedFixture.EVERYTHING)))
                     .containsExactly(
@@ -148,7 +148,7 @@ final class ChangeFeedTest {
     @Test
     void aRenameShowsOnlyKeysThatTheClientMayRead() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             node.set("{a}mine", "v");
             rename(node, "{a}mine", "{a}secret");
             rename(node, "{a}secret", "{a}my");
@@ -165,7 +165,7 @@ final class ChangeFeedTest {
     @Test
     void aValueThatTheOperationDoesNotCarryIsReadWhileItIsThere() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             node.write(new KvOperation.Increment(Bytes.utf8("n"), 5));
             assertThat(told(node.readAll(start, ChangeFeedFixture.EVERYTHING))).containsExactly("incr n=5");
         }
@@ -174,7 +174,7 @@ final class ChangeFeedTest {
     @Test
     void recordsOfTheServerAreNotReported() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             node.write(new SystemRecordOperation.Put(Bytes.utf8("user/ann"), Bytes.utf8("secret"), 0));
             node.write(new SystemRecordOperation.Remove(Bytes.utf8("user/ann"), SystemRecordOperation.ANY_VERSION));
             node.set("k", "v");
@@ -186,7 +186,7 @@ final class ChangeFeedTest {
     void expiredKeysAreReported() throws IOException {
         long digest;
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             List<String> keys = new ArrayList<>();
             for (int i = 0; i < 500; i++) {
                 // Long names, so that one step does not take them all.
@@ -214,7 +214,7 @@ final class ChangeFeedTest {
     @Test
     void aFilterLetsThroughFamiliesAndNames() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             node.set("user:1", "a");
             node.set("order:1", "b");
             node.set("user:2", "c");
@@ -235,7 +235,7 @@ final class ChangeFeedTest {
     void aPageIsWaitedFor() throws IOException {
         try (ChangeFeedFixture node = open()) {
             CompletableFuture<ChangeFeedPage> page = node.feed.read(
-                    node.feed.now(),
+                    node.feed.latest(),
                     new ChangeFeedFilter(Set.of(), List.of("b"), EffectivePermissions.ALL),
                     10,
                     20_000);
@@ -252,7 +252,7 @@ final class ChangeFeedTest {
     void afterARestartExactlyTheRestIsReported() throws IOException {
         String cursor;
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             for (int i = 0; i < 250; i++) {
                 node.set("k" + i, "v" + i);
             }
@@ -264,7 +264,7 @@ final class ChangeFeedTest {
         try (ChangeFeedFixture node = open()) {
             node.set("after", "v");
             List<ChangeFeedEntry> rest = node.readAll(node.feed.parse(cursor), ChangeFeedFixture.EVERYTHING);
-            assertThat(rest.stream().filter(each -> each.family() == ChangedObjectType.KV))
+            assertThat(rest.stream().filter(each -> each.objectType() == ChangedObjectType.KV))
                     .hasSize(151);
         }
     }
@@ -285,7 +285,7 @@ final class ChangeFeedTest {
         String early;
         String late;
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             for (int i = 0; i < 200; i++) {
                 node.set("k" + i, "v" + i);
             }
@@ -294,14 +294,14 @@ final class ChangeFeedTest {
             Eventually.until(() -> node.kept.log().written() == node.kept.log().appended());
             copyTo(copy);
             node.set("lost", "v");
-            late = node.feed.now().cursor();
+            late = node.feed.latest().cursor();
         }
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(copy, new DiskFileStore(), FsyncPolicy.OS, ChangeFeedLimits.DEFAULTS)) {
             ChangeFeedPosition from = node.feed.parse(early);
-            assertThat(from.history()).isNotEqualTo(node.feed.now().history());
+            assertThat(from.history()).isNotEqualTo(node.feed.latest().history());
             assertThat(node.readAll(from, ChangeFeedFixture.EVERYTHING)).hasSize(150);
-            assertThat(node.feed.holds(node.feed.parse(late))).isFalse();
+            assertThat(node.feed.isRetained(node.feed.parse(late))).isFalse();
         }
     }
 
@@ -310,8 +310,8 @@ final class ChangeFeedTest {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
             Taker quick = new Taker();
-            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, slow);
-            ChangeFeedSubscription quickly = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, quick);
+            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, slow);
+            ChangeFeedSubscription quickly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, quick);
             quick.takes(quickly);
             for (int i = 0; i < 3_000; i++) {
                 node.set("{a}k" + i, "v".repeat(50));
@@ -337,7 +337,7 @@ final class ChangeFeedTest {
     void whatASlowOneMissesForGoodIsAGap() throws IOException {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(10, 2, 64 << 10))) {
             Taker slow = new Taker();
-            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, slow);
+            ChangeFeedSubscription slowly = node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, slow);
             node.set("{a}first", "v");
             slow.await(1);
             for (int i = 0; i < 3_000; i++) {
@@ -371,16 +371,16 @@ final class ChangeFeedTest {
     @Test
     void aCursorWhoseRestIsTrimmedIsExpired() throws IOException {
         try (ChangeFeedFixture node = open()) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             for (int i = 0; i < 3_000; i++) {
                 node.set("k" + i, "v".repeat(50));
             }
             node.snapshotTwice();
-            assertThat(node.feed.holds(start)).isFalse();
+            assertThat(node.feed.isRetained(start)).isFalse();
             assertThatThrownBy(() -> node.page(start, ChangeFeedFixture.EVERYTHING, 10, 0))
                     .hasCauseInstanceOf(SynapException.class)
-                    .hasMessageContaining(node.feed.first().cursor());
-            assertThat(node.readAll(node.feed.first(), ChangeFeedFixture.EVERYTHING))
+                    .hasMessageContaining(node.feed.oldest().cursor());
+            assertThat(node.readAll(node.feed.oldest(), ChangeFeedFixture.EVERYTHING))
                     .isNotEmpty();
         }
     }
@@ -389,7 +389,7 @@ final class ChangeFeedTest {
     void cursorsOfOthersAreRefused() throws IOException {
         try (ChangeFeedFixture node = open()) {
             node.set("k", "v");
-            ChangeFeedPosition now = node.feed.now();
+            ChangeFeedPosition now = node.feed.latest();
             assertThat(ChangeFeedPosition.parse(now.cursor())).isEqualTo(now);
             assertThat(now.cursor().length()).isLessThan(150);
             for (String wrong :
@@ -413,14 +413,14 @@ final class ChangeFeedTest {
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
             Taker taker = new Taker();
             ChangeFeedSubscription subscription =
-                    node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, taker);
+                    node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, taker);
             taker.takes(subscription);
             node.set("before", "v");
             taker.await(1);
             files.hold();
             node.set("held", "v");
             Eventually.until(() -> node.kept.log().written() == node.kept.log().appended());
-            ChangeFeedPage page = node.page(node.feed.first(), ChangeFeedFixture.EVERYTHING, 100, 50);
+            ChangeFeedPage page = node.page(node.feed.oldest(), ChangeFeedFixture.EVERYTHING, 100, 50);
             assertThat(told(page.changes())).contains("set before=v").doesNotContain("set held=v");
             assertThat(taker.seen).hasSize(1);
             files.release();
@@ -435,7 +435,7 @@ final class ChangeFeedTest {
         BlockingFsyncFileStore files = new BlockingFsyncFileStore();
         try (ChangeFeedFixture node =
                 new ChangeFeedFixture(folder, files, FsyncPolicy.ALWAYS, ChangeFeedLimits.DEFAULTS)) {
-            ChangeFeedPosition start = node.feed.now();
+            ChangeFeedPosition start = node.feed.latest();
             Operation increment = new KvOperation.Increment(Bytes.utf8("n"), 1);
             node.write(increment);
             Eventually.until(() -> node.kept.log().synced() == node.kept.log().appended());
@@ -456,11 +456,11 @@ final class ChangeFeedTest {
         try (ChangeFeedFixture node = open(new ChangeFeedLimits(1, 1, 64 << 10))) {
             Taker taker = new Taker();
             ChangeFeedSubscription subscription =
-                    node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, taker);
-            assertThatThrownBy(() -> node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, new Taker()))
+                    node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, taker);
+            assertThatThrownBy(() -> node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, new Taker()))
                     .hasMessageContaining("feed.subscribers_max");
             subscription.close();
-            node.feed.subscribe(node.feed.now(), ChangeFeedFixture.EVERYTHING, taker);
+            node.feed.subscribe(node.feed.latest(), ChangeFeedFixture.EVERYTHING, taker);
             node.feed.close();
             assertThat(taker.end.join().code()).isEqualTo(ErrorCode.SHUTTING_DOWN);
         }
@@ -470,16 +470,16 @@ final class ChangeFeedTest {
     void everyOperationHasAWord() throws IllegalAccessException {
         for (var field : OperationType.class.getFields()) {
             byte type = field.getByte(null);
-            if (OperationType.isOperation(type) && !OperationType.isOfRecords(type) && !OperationType.isOfMoves(type)) {
+            if (OperationType.isOperation(type) && !OperationType.isSystemRecordType(type) && !OperationType.isMigrationType(type)) {
                 assertThat(ChangeOperationNames.of(type)).as(field.getName()).doesNotStartWith("operation_");
             }
         }
     }
 
     private static void rename(ChangeFeedFixture node, String from, String to) {
-        node.commands()
+        node.kvService()
                 .moves()
-                .execute(new KeyMoveService.Order(
+                .execute(new KeyMoveService.MoveRequest(
                         KeyMoveService.Kind.RENAME,
                         new NativeByteString().set(from),
                         new NativeByteString().set(to),

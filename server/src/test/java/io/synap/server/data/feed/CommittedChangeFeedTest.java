@@ -54,7 +54,7 @@ final class CommittedChangeFeedTest {
 
     /** Reads the change of a key while its next one is uncommitted, and ends that wait with an action. */
     private CompletableFuture<ChangeFeedPage> readBeforeAgreement(Runnable action) {
-        ChangeFeedPosition start = feed.now();
+        ChangeFeedPosition start = feed.latest();
         increment();
         Eventually.until(majority::knowsAll);
         majority.hold();

@@ -8,7 +8,7 @@ import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ReplicationRole;
 import io.synap.server.core.value.NativeByteString;
 import io.synap.server.data.kv.KeyMoveService.Kind;
-import io.synap.server.data.kv.KeyMoveService.Order;
+import io.synap.server.data.kv.KeyMoveService.MoveRequest;
 import io.synap.server.data.kv.KeyMoveService.StagedMove;
 import io.synap.server.testkit.RespClient;
 import io.synap.server.testkit.TestServer;
@@ -26,7 +26,7 @@ final class KeyMoveServiceTest {
             Stream<String> members = IntStream.range(0, 10_000).mapToObj(Integer::toString);
             redis.call(Stream.concat(Stream.of("SADD", "large"), members).toArray(String[]::new));
             DataNode node = server.node();
-            Order copy = new Order(Kind.COPY, name("large"), name("copy"), 1, false);
+            MoveRequest copy = new MoveRequest(Kind.COPY, name("large"), name("copy"), 1, false);
             KeyMoveService moves = new KeyMoveService(node.newAccess());
 
             try (StagedMove staged = Objects.requireNonNull(moves.stage(copy))) {

@@ -39,7 +39,7 @@ final class RateLimitTest {
             new DataMemoryBudget(engine::usedBytes, 0, EvictionPolicy.NOEVICTION),
             ((InstantSource) () -> Instant.ofEpochMilli(now)).withZone(ZoneOffset.UTC),
             new SplittableRandom(1));
-    private final KvService commands = new KvService(node.newAccess());
+    private final KvService kvService = new KvService(node.newAccess());
     private final NativeByteString key = new NativeByteString().set("limiter");
 
     @AfterEach
@@ -48,8 +48,8 @@ final class RateLimitTest {
     }
 
     private AcquireResult take(RateLimit limit, long quantity) {
-        commands.access().tick();
-        return commands.take(key, limit, quantity);
+        kvService.accessor().tick();
+        return kvService.tryAcquire(key, limit, quantity);
     }
 
     /** Times in milliseconds: now, quantity -> allowed, remaining, retry after, reset after. */
@@ -133,7 +133,7 @@ final class RateLimitTest {
                     KvService own = new KvService(node.newAccess());
                     int count = 0;
                     for (int i = 0; i < 5_000; i++) {
-                        count += own.take(key, limit, 1).allowed() ? 1 : 0;
+                        count += own.tryAcquire(key, limit, 1).allowed() ? 1 : 0;
                     }
                     return count;
                 }));
@@ -164,17 +164,17 @@ final class RateLimitTest {
     }
 
     private boolean exists() {
-        commands.access().tick();
+        kvService.accessor().tick();
         try {
-            return commands.access().peekEntry(key.address(), key.length()) != 0;
+            return kvService.accessor().peekEntry(key.address(), key.length()) != 0;
         } finally {
-            commands.access().close();
+            kvService.accessor().close();
         }
     }
 
     @Test
     void otherValuesAndImpossibleLimitsAreRefused() {
-        var _ = commands.increment(key, 5);
+        var _ = kvService.increment(key, 5);
         assertThatThrownBy(() -> take(RateLimit.of(1, 1, 1), 1)).hasMessageContaining("wrong kind of value");
         assertThatThrownBy(() -> RateLimit.of(0, 1, 1)).hasMessageContaining("positive");
         assertThatThrownBy(() -> RateLimit.of(1, 2_000_000, 1)).hasMessageContaining("per millisecond");

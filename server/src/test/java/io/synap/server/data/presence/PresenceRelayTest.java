@@ -45,8 +45,8 @@ class PresenceRelayTest {
         cluster.close();
     }
 
-    private PresenceService.Hold join(int node, String member) {
-        PresenceService.Hold hold = nodes.get(node).join(ROOM, member, Bytes.EMPTY);
+    private PresenceService.Registration join(int node, String member) {
+        PresenceService.Registration hold = nodes.get(node).join(ROOM, member, Bytes.EMPTY);
         cluster.deliver();
         hold.confirm();
         return hold;
@@ -73,8 +73,8 @@ class PresenceRelayTest {
     void watchersOnAllNodesSeeTheSameChanges() {
         join(0, "a");
         List<List<String>> watchers = List.of(watch(0), watch(1), watch(2));
-        PresenceService.Hold first = join(1, "b");
-        PresenceService.Hold second = join(2, "b");
+        PresenceService.Registration first = join(1, "b");
+        PresenceService.Registration second = join(2, "b");
         first.close();
         join(2, "c");
         second.close();
@@ -91,29 +91,29 @@ class PresenceRelayTest {
 
     @Test
     void aLeaderWithAFullHeapRefusesTheJoinsOfOtherNodes() {
-        PresenceService.Hold hold = nodes.get(1).join(ROOM, "late", Bytes.EMPTY);
+        PresenceService.Registration hold = nodes.get(1).join(ROOM, "late", Bytes.EMPTY);
         try (FakeHeap heap = new FakeHeap()) {
             heap.collected(62, 0);
             cluster.deliver();
         }
 
         assertThatThrownBy(hold::confirm).hasMessageContaining("heap");
-        assertThat(nodes.getFirst().total()).isZero();
+        assertThat(nodes.getFirst().totalMembers()).isZero();
     }
 
     /** The errors that have ended a hold, which is closed then. */
-    private List<String> refusals(PresenceService.Hold hold, PresenceService.Hold... others) {
+    private List<String> refusals(PresenceService.Registration hold, PresenceService.Registration... others) {
         List<String> seen = new ArrayList<>();
         hold.onRefusal(reason -> cluster.loop().execute(() -> {
             seen.add(reason.code().name());
             hold.close();
-            List.of(others).forEach(PresenceService.Hold::close);
+            List.of(others).forEach(PresenceService.Registration::close);
         }));
         return seen;
     }
 
     private List<String> refusalsOfAWatcher(int node) {
-        PresenceService.Hold watch = nodes.get(node).watch(ROOM, _ -> {});
+        PresenceService.Registration watch = nodes.get(node).watch(ROOM, _ -> {});
         List<String> seen = refusals(nodes.get(node).observe(ROOM), watch);
         cluster.deliver();
         return seen;
@@ -143,7 +143,7 @@ class PresenceRelayTest {
         withHeap(70, () -> cluster.link(0, 2));
 
         assertThat(refusals).containsOnly(List.of("LIMIT_REACHED"));
-        assertThat(nodes.get(1).total()).isZero();
+        assertThat(nodes.get(1).totalMembers()).isZero();
         join(2, "later");
         assertThat(nodes.get(2).count(ROOM)).isEqualTo(1);
     }
@@ -155,7 +155,7 @@ class PresenceRelayTest {
         withHeap(70, cluster::deliver);
 
         assertThat(refusals).containsOnly(List.of("LIMIT_REACHED"));
-        assertThat(nodes.get(1).total()).isZero();
+        assertThat(nodes.get(1).totalMembers()).isZero();
         watch(1);
         assertThat(nodes.get(1).list(ROOM, null, 9))
                 .extracting(PresentMember::id)
@@ -192,7 +192,7 @@ class PresenceRelayTest {
         cluster.limitQueues(1 << 20);
         PresenceService leader = nodes.getFirst();
         Bytes info = Bytes.utf8("1".repeat(PresenceLimits.INFO_BYTES_MAX));
-        List<PresenceService.Hold> holds = IntStream.range(1_000, 3_000)
+        List<PresenceService.Registration> holds = IntStream.range(1_000, 3_000)
                 .mapToObj(i -> leader.join(ROOM, "m" + i, info))
                 .toList();
         holds.getFirst().close();
@@ -268,6 +268,6 @@ class PresenceRelayTest {
         join(0, "a");
         join(1, "b").close();
         cluster.deliver();
-        assertThat(nodes.get(1).total()).isZero();
+        assertThat(nodes.get(1).totalMembers()).isZero();
     }
 }

@@ -28,17 +28,17 @@ import org.junit.jupiter.api.Timeout;
 /** Subscriptions to a real hub; the test's thread publishes. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 final class ChannelSubscriptionTest {
-    private final PubSubService hub = new PubSubService(new PubSubLimits(10, 64, 1 << 16), Clock.systemUTC(), 0);
+    private final PubSubService pubSub = new PubSubService(new PubSubLimits(10, 64, 1 << 16), Clock.systemUTC(), 0);
     private final EventExecutor loop = new DefaultEventExecutor();
     private final SubscriptionSource source = RecordingSubscriptionSink.on(
             loop,
             () -> new PubSubHandlerRegistry(
-                            hub,
+                            pubSub,
                             new SlowSubscriberLimits(4, 10_000, false),
                             CommandLimits.DEFAULTS,
                             new SplittableRandom(1),
                             new CommandRegistry(CommandMetricsRecorder.NONE))
-                    .livePaths()
+                    .subscriptionRoutes()
                     .getFirst()
                     .source());
 
@@ -50,8 +50,8 @@ final class ChannelSubscriptionTest {
     private int publish(String channel, String... payloads) {
         int reached = 0;
         for (String payload : payloads) {
-            reached += hub.publish(
-                    hub.message(bytes(channel), bytes(payload), payload.equals("h") ? Map.of("a", "b") : Map.of()));
+            reached += pubSub.publish(
+                    pubSub.message(bytes(channel), bytes(payload), payload.equals("h") ? Map.of("a", "b") : Map.of()));
         }
         // What has been handed over is there once the loop has come to this, and what it then flushes.
         RecordingSubscriptionSink.on(loop, () -> 0);
@@ -73,7 +73,7 @@ final class ChannelSubscriptionTest {
     void messagesAreTheJsonThatWasPublished() {
         RecordingSubscriptionSink client = client(10, "{'channels':['a.b']}");
         assertThat(publish("a.b", "{\"x\":[1, 2]}", "plain", "h")).isEqualTo(3);
-        hub.publish(hub.message(bytes("a.b"), new byte[] {(byte) 0xff}, Map.of()));
+        pubSub.publish(pubSub.message(bytes("a.b"), new byte[] {(byte) 0xff}, Map.of()));
         Eventually.until(() -> client.events().size() == 4);
         JsonNode first = client.events().getFirst();
         assertThat(first.get("type").textValue()).isEqualTo("message");
@@ -124,8 +124,8 @@ final class ChannelSubscriptionTest {
         assertThat(client.reason()).isNull();
         publish("a", "5");
         assertThat(client.reason()).isEqualTo(ErrorCode.SLOW_CONSUMER);
-        assertThat(hub.subscriptions()).isZero();
-        assertThat(hub.slowConsumers()).isEqualTo(1);
+        assertThat(pubSub.subscriptions()).isZero();
+        assertThat(pubSub.slowConsumers()).isEqualTo(1);
     }
 
     @Test
@@ -144,7 +144,7 @@ final class ChannelSubscriptionTest {
         assertThat(client.texts("type")).containsExactly("message", "gap", "message", "message", "message");
         assertThat(client.texts("payload")).containsExactly("1", "4", "5", "6");
         assertThat(client.texts("dropped")).containsExactly("2");
-        assertThat(hub.dropped(MessageDropReason.SUBSCRIBER_BUFFER)).isEqualTo(2);
+        assertThat(pubSub.dropped(MessageDropReason.SUBSCRIBER_BUFFER)).isEqualTo(2);
     }
 
     /** It has lost all that waited, and then takes messages again: the group must not pass it over for ever. */
@@ -173,10 +173,10 @@ final class ChannelSubscriptionTest {
                     .as(arguments)
                     .isInstanceOf(SynapException.class);
         }
-        assertThat(hub.subscriptions()).isZero();
+        assertThat(pubSub.subscriptions()).isZero();
         client.open(source, "{'channels':'one'}");
         client.close();
         client.close();
-        assertThat(hub.subscriptions()).isZero();
+        assertThat(pubSub.subscriptions()).isZero();
     }
 }

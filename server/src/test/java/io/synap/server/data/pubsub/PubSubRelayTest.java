@@ -41,7 +41,7 @@ class PubSubRelayTest {
     private final class Reader implements PubSubSubscriber {
         final List<String> got = new ArrayList<>();
         final PubSubSubscription subscription;
-        EffectivePermissions rights = EffectivePermissions.ALL;
+        EffectivePermissions permissions = EffectivePermissions.ALL;
 
         Reader(int member, String pattern, @Nullable String group) {
             subscription = hubs.get(member).subscribe(this, ChannelPattern.levels(pattern), group);
@@ -57,12 +57,12 @@ class PubSubRelayTest {
         }
 
         @Override
-        public void receive(PubSubMessage message, PubSubSubscription through) {
+        public void receive(PubSubMessage message, PubSubSubscription subscription) {
             got.add(new String(message.payload(), StandardCharsets.UTF_8));
         }
 
         @Override
-        public void interrupted(boolean byFailover) {
+        public void onInterrupted(boolean byFailover) {
             got.add(byFailover ? "failover" : "lost link");
         }
 
@@ -72,8 +72,8 @@ class PubSubRelayTest {
         }
 
         @Override
-        public EffectivePermissions rights() {
-            return rights;
+        public EffectivePermissions permissions() {
+            return permissions;
         }
     }
 
@@ -115,7 +115,7 @@ class PubSubRelayTest {
         }
 
         @Override
-        public void flush(long awaited) {
+        public void flush(long syncPosition) {
             // It has no buffer.
         }
 
@@ -146,9 +146,9 @@ class PubSubRelayTest {
     }
 
     private int publish(int leader, String text) {
-        PubSubService hub = hubs.get(leader);
-        hub.ensureSubscribersKnown();
-        return hub.publish(hub.message(NEWS, utf8(text), Map.of()));
+        PubSubService pubSub = hubs.get(leader);
+        pubSub.ensureSubscribersKnown();
+        return pubSub.publish(pubSub.message(NEWS, utf8(text), Map.of()));
     }
 
     @Test
@@ -320,10 +320,10 @@ class PubSubRelayTest {
         Reader plain = new Reader(1);
         Reader forbidden = new Reader(1, "news", "g");
         Reader shared = new Reader(1, "news", "g");
-        forbidden.rights = EffectivePermissions.NONE;
+        forbidden.permissions = EffectivePermissions.NONE;
         cluster.deliver();
-        hubs.forEach(hub -> hub.loop(cluster.loop())
-                .publish(hub.ownMessage(NEWS, utf8("set"), PermissionDomain.KV, utf8("key"), false)));
+        hubs.forEach(pubSub -> pubSub.dispatcher(cluster.loop())
+                .publish(pubSub.serverNotification(NEWS, utf8("set"), PermissionDomain.KV, utf8("key"), false)));
         cluster.deliver();
         assertThat(plain.got).containsExactly("set");
         assertThat(shared.got).containsExactly("set");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class PubSubServiceTest {
     private final DefaultEventLoop first = new DefaultEventLoop();
     private final DefaultEventLoop second = new DefaultEventLoop();
-    private PubSubService hub = new PubSubService(new PubSubLimits(1000, 64, 1 << 20), Clock.systemUTC(), 0);
+    private PubSubService pubSub = new PubSubService(new PubSubLimits(1000, 64, 1 << 20), Clock.systemUTC(), 0);
 
     @AfterEach
     void stop() {
@@ -45,7 +45,7 @@ class PubSubServiceTest {
         final List<String> got = Collections.synchronizedList(new ArrayList<>());
         volatile int flushes;
         volatile boolean full;
-        volatile EffectivePermissions rights = EffectivePermissions.ALL;
+        volatile EffectivePermissions permissions = EffectivePermissions.ALL;
         volatile int gaps;
 
         Reader(EventExecutor loop) {
@@ -58,8 +58,8 @@ class PubSubServiceTest {
         }
 
         @Override
-        public void receive(PubSubMessage message, PubSubSubscription through) {
-            got.add(through.pattern().text() + " " + new String(message.payload(), StandardCharsets.UTF_8));
+        public void receive(PubSubMessage message, PubSubSubscription subscription) {
+            got.add(subscription.pattern().text() + " " + new String(message.payload(), StandardCharsets.UTF_8));
         }
 
         @Override
@@ -70,13 +70,13 @@ class PubSubServiceTest {
 
         @Override
         @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes.
-        public void missed() {
+        public void onMessagesDropped() {
             gaps++;
         }
 
         @Override
-        public EffectivePermissions rights() {
-            return rights;
+        public EffectivePermissions permissions() {
+            return permissions;
         }
 
         @Override
@@ -90,20 +90,20 @@ class PubSubServiceTest {
     }
 
     private PubSubSubscription subscribe(Reader reader, ChannelPattern pattern, @Nullable String group) {
-        return on(reader.loop, () -> hub.subscribe(reader, pattern, group));
+        return on(reader.loop, () -> pubSub.subscribe(reader, pattern, group));
     }
 
     private void unsubscribe(PubSubSubscription subscription) {
         on(subscription.subscriber().loop(), () -> {
-            hub.unsubscribe(subscription);
+            pubSub.unsubscribe(subscription);
             return true;
         });
     }
 
     private int publish(EventExecutor loop, String channel, String payload) {
         return on(loop, () -> {
-            PubSubDispatcher own = hub.loop(loop);
-            return own.publish(hub.message(bytes(channel), bytes(payload), Map.of()));
+            PubSubDispatcher own = pubSub.dispatcher(loop);
+            return own.publish(pubSub.message(bytes(channel), bytes(payload), Map.of()));
         });
     }
 
@@ -154,9 +154,9 @@ class PubSubServiceTest {
         subscribe(far, ChannelPattern.channel(bytes("c")), null);
         List<String> sent = IntStream.range(0, 1000).mapToObj(i -> "c " + i).toList();
         on(first, () -> {
-            PubSubDispatcher loop = hub.loop(first);
+            PubSubDispatcher dispatcher = pubSub.dispatcher(first);
             for (int i = 0; i < 1000; i++) {
-                assertThat(loop.publish(hub.message(bytes("c"), bytes("" + i), Map.of())))
+                assertThat(dispatcher.publish(pubSub.message(bytes("c"), bytes("" + i), Map.of())))
                         .isEqualTo(2);
             }
             return true;
@@ -179,12 +179,12 @@ class PubSubServiceTest {
         subscribe(byPattern, ChannelPattern.levels("*"), null);
         subscribe(inGroup, ChannelPattern.levels(">"), "workers");
         on(first, () -> {
-            hub.loop(first).publish(hub.message(bytes("c"), bytes("1"), Map.of()));
+            pubSub.dispatcher(first).publish(pubSub.message(bytes("c"), bytes("1"), Map.of()));
             // The first loop has not come to its other tasks, and the second publishes to its own subscribers.
             assertThat(publish(second, "c", "2")).isEqualTo(3);
-            return hub.loop(first).publish(hub.message(bytes("c"), bytes("3"), Map.of()));
+            return pubSub.dispatcher(first).publish(pubSub.message(bytes("c"), bytes("3"), Map.of()));
         });
-        assertThat(hub.publish(hub.message(bytes("c"), bytes("4"), Map.of()))).isEqualTo(3);
+        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("4"), Map.of()))).isEqualTo(3);
         settle();
         assertThat(byName.got).containsExactly("c 1", "c 2", "c 3", "c 4");
         assertThat(byPattern.got).containsExactly("* 1", "* 2", "* 3", "* 4");
@@ -197,20 +197,20 @@ class PubSubServiceTest {
         Reader far = new Reader(second);
         subscribe(near, ChannelPattern.levels(">"), null);
         subscribe(far, ChannelPattern.levels(">"), null);
-        assertThat(hub.publish(hub.message(bytes("c"), bytes("1"), Map.of()))).isEqualTo(2);
+        assertThat(pubSub.publish(pubSub.message(bytes("c"), bytes("1"), Map.of()))).isEqualTo(2);
         settle();
         assertThat(near.got).hasSize(1);
         assertThat(far.got).hasSize(1);
-        assertThat(hub.published()).isEqualTo(1);
+        assertThat(pubSub.published()).isEqualTo(1);
         settle();
-        assertThat(hub.deliveries()).isEqualTo(2);
+        assertThat(pubSub.deliveries()).isEqualTo(2);
     }
 
     @Test
     void aMessageAboutAKeyIsForClientsThatMayReadTheKey() {
         Reader all = new Reader(first);
         Reader some = new Reader(second);
-        some.rights = EffectivePermissions.of(List.of(PermissionGrant.of("kv:a*", List.of("read"))), "");
+        some.permissions = EffectivePermissions.of(List.of(PermissionGrant.of("kv:a*", List.of("read"))), "");
         for (Reader each : List.of(all, some)) {
             subscribe(each, ChannelPattern.channel(bytes("c")), null);
             subscribe(each, ChannelPattern.levels("c"), "workers");
@@ -218,12 +218,12 @@ class PubSubServiceTest {
         for (String key : List.of("b1", "b2", "a")) {
             on(
                     first,
-                    () -> hub.publish(hub.ownMessage(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key), false)));
+                    () -> pubSub.publish(pubSub.serverNotification(bytes("c"), bytes(key), PermissionDomain.KV, bytes(key), false)));
         }
         on(
                 first,
-                () -> hub.publish(
-                        hub.ownMessage(bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"), false)));
+                () -> pubSub.publish(
+                        pubSub.serverNotification(bytes("c"), bytes("room a"), PermissionDomain.STREAM, bytes("a"), false)));
         settle();
         assertThat(some.got).contains("c a").allMatch("c a"::equals);
         assertThat(all.got).contains("c b1", "c b2", "c a", "c room a");
@@ -260,9 +260,9 @@ class PubSubServiceTest {
         unsubscribe(two);
         assertThat(publish(first, "a", "2")).isZero();
         assertThat(reader.got).containsExactly("* 1");
-        assertThat(hub.subscriptions()).isZero();
-        assertThat(hub.patternCount()).isZero();
-        assertThat(hub.channels(null, false)).isEmpty();
+        assertThat(pubSub.subscriptions()).isZero();
+        assertThat(pubSub.patternCount()).isZero();
+        assertThat(pubSub.channels(null, false)).isEmpty();
     }
 
     @Test
@@ -271,10 +271,10 @@ class PubSubServiceTest {
         Reader late = new Reader(second);
         subscribe(early, ChannelPattern.channel(bytes("a")), null);
         on(first, () -> {
-            hub.loop(first).publish(hub.message(bytes("a"), bytes("1"), Map.of()));
+            pubSub.dispatcher(first).publish(pubSub.message(bytes("a"), bytes("1"), Map.of()));
             // The message is still on its way to the other loop.
             subscribe(late, ChannelPattern.channel(bytes("a")), null);
-            hub.loop(first).publish(hub.message(bytes("a"), bytes("2"), Map.of()));
+            pubSub.dispatcher(first).publish(pubSub.message(bytes("a"), bytes("2"), Map.of()));
             return true;
         });
         settle();
@@ -285,7 +285,7 @@ class PubSubServiceTest {
 
     @Test
     void limitsAreKept() {
-        hub = new PubSubService(new PubSubLimits(2, 8, 16), Clock.systemUTC(), 0);
+        pubSub = new PubSubService(new PubSubLimits(2, 8, 16), Clock.systemUTC(), 0);
         Reader reader = new Reader(first);
         subscribe(reader, ChannelPattern.channel(bytes("a")), null);
         PubSubSubscription second = subscribe(reader, ChannelPattern.channel(bytes("b")), null);
@@ -297,14 +297,14 @@ class PubSubServiceTest {
         assertThatThrownBy(() -> subscribe(reader, ChannelPattern.channel(new byte[9]), null))
                 .isInstanceOfSatisfying(
                         SynapException.class, error -> assertThat(error.code()).isEqualTo(ErrorCode.CHANNEL_TOO_LONG));
-        assertThatThrownBy(() -> hub.message(bytes("c"), new byte[17], Map.of()))
+        assertThatThrownBy(() -> pubSub.message(bytes("c"), new byte[17], Map.of()))
                 .isInstanceOfSatisfying(
                         SynapException.class, error -> assertThat(error.code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE));
     }
 
     @Test
     void aLaggingLoopLosesMessagesAndIsNotified() {
-        hub = new PubSubService(new PubSubLimits(10, 64, 32 << 20), Clock.systemUTC(), 0);
+        pubSub = new PubSubService(new PubSubLimits(10, 64, 32 << 20), Clock.systemUTC(), 0);
         Reader far = new Reader(second);
         subscribe(far, ChannelPattern.channel(bytes("a")), null);
         CountDownLatch busy = new CountDownLatch(1);
@@ -313,15 +313,15 @@ class PubSubServiceTest {
             return true;
         });
         for (int i = 0; i < 5; i++) {
-            hub.publish(hub.message(bytes("a"), new byte[20 << 20], Map.of()));
+            pubSub.publish(pubSub.message(bytes("a"), new byte[20 << 20], Map.of()));
         }
         busy.countDown();
         assertThat(held.syncUninterruptibly().isSuccess()).isTrue();
         settle();
         assertThat(far.got).hasSize(3);
         assertThat(far.gaps).isEqualTo(1);
-        assertThat(hub.dropped(MessageDropReason.LOOP_BACKLOG)).isEqualTo(2);
-        hub.publish(hub.message(bytes("a"), bytes("after"), Map.of()));
+        assertThat(pubSub.dropped(MessageDropReason.LOOP_BACKLOG)).isEqualTo(2);
+        pubSub.publish(pubSub.message(bytes("a"), bytes("after"), Map.of()));
         settle();
         assertThat(far.got).hasSize(4);
     }
@@ -332,20 +332,20 @@ class PubSubServiceTest {
         Reader reader = new Reader(first);
         on(first, () -> {
             for (int i = 0; i < 300; i++) {
-                standing.put("c" + i, hub.subscribe(reader, ChannelPattern.channel(bytes("c" + i)), null));
-                standing.put("l" + i, hub.subscribe(reader, ChannelPattern.levels("l" + i + ".*.x"), null));
-                standing.put("g" + i, hub.subscribe(reader, ChannelPattern.glob(bytes("g" + i + "*")), null));
+                standing.put("c" + i, pubSub.subscribe(reader, ChannelPattern.channel(bytes("c" + i)), null));
+                standing.put("l" + i, pubSub.subscribe(reader, ChannelPattern.levels("l" + i + ".*.x"), null));
+                standing.put("g" + i, pubSub.subscribe(reader, ChannelPattern.glob(bytes("g" + i + "*")), null));
             }
             return true;
         });
         assertThat(publish(first, "c7", "1")).isEqualTo(1);
         assertThat(publish(first, "l7.y.x", "2")).isEqualTo(1);
         assertThat(publish(first, "g299.z", "3")).isEqualTo(3);
-        assertThat(hub.patternCount()).isEqualTo(600);
+        assertThat(pubSub.patternCount()).isEqualTo(600);
         standing.values().forEach(this::unsubscribe);
         assertThat(publish(first, "c7", "1")).isZero();
         assertThat(publish(first, "l7.y.x", "2")).isZero();
         assertThat(publish(first, "g299.z", "3")).isZero();
-        assertThat(hub.isEmpty()).isTrue();
+        assertThat(pubSub.isEmpty()).isTrue();
     }
 }

@@ -35,13 +35,13 @@ class RemoteGroupInterestTest {
 
     /** The leader of the receiving group. */
     private final class Leader {
-        final PubSubService hub = new PubSubService(new PubSubLimits(100_000, 256, 1024), Clock.systemUTC(), 0);
-        final ShardGroupInterestLog log = new ShardGroupInterestLog(hub.index(), invalidated::add);
+        final PubSubService pubSub = new PubSubService(new PubSubLimits(100_000, 256, 1024), Clock.systemUTC(), 0);
+        final ShardGroupInterestLog log = new ShardGroupInterestLog(pubSub.index(), invalidated::add);
         final PubSubSubscriber subscriber =
                 new ConnectionlessSubscribers.NoOpSubscriber(ImmediateEventExecutor.INSTANCE);
 
         Leader() {
-            hub.index().listen(log);
+            pubSub.index().setListener(log);
         }
     }
 
@@ -53,13 +53,13 @@ class RemoteGroupInterestTest {
             DataInputStream response = input(leader.log.respond(input(request)));
             responseBytes.add(response.available());
             return response;
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private static DataInputStream input(Body body) throws IOException {
-        return new DataInputStream(new ByteArrayInputStream(ShardGroupRpcCodec.bytes(body)));
+        return new DataInputStream(new ByteArrayInputStream(ShardGroupRpcCodec.encode(body)));
     }
 
     private static byte[] utf8(String text) {
@@ -67,7 +67,7 @@ class RemoteGroupInterestTest {
     }
 
     private PubSubSubscription subscribe(ChannelPattern pattern) {
-        return leader.hub.subscribe(leader.subscriber, pattern, null);
+        return leader.pubSub.subscribe(leader.subscriber, pattern, null);
     }
 
     private PubSubSubscription subscribe(String pattern) {
@@ -79,7 +79,7 @@ class RemoteGroupInterestTest {
     }
 
     private ForwardedPubSubMessage message(String channel, boolean sharded) {
-        return new ForwardedPubSubMessage(leader.hub.message(utf8(channel), utf8("text"), Map.of()), sharded);
+        return new ForwardedPubSubMessage(leader.pubSub.message(utf8(channel), utf8("text"), Map.of()), sharded);
     }
 
     /** Publishes one batch, and returns the channels of the messages that cross. */
@@ -98,9 +98,9 @@ class RemoteGroupInterestTest {
 
         assertThat(crossing(false, "hello!", "sport", "orders.eu.paid", "orders.eu", "sharded", "news"))
                 .containsExactly("hello!", "orders.eu.paid", "news");
-        assertThat(copy.wants(message("sharded", true))).isTrue();
-        assertThat(copy.wants(message("news", true))).isFalse();
-        assertThat(copy.wants(message("hello", true))).isFalse();
+        assertThat(copy.hasSubscriber(message("sharded", true))).isTrue();
+        assertThat(copy.hasSubscriber(message("news", true))).isFalse();
+        assertThat(copy.hasSubscriber(message("hello", true))).isFalse();
     }
 
     @Test
@@ -121,11 +121,11 @@ class RemoteGroupInterestTest {
         // A stalled thread makes the estimate of the subscription's time earlier.
         Eventually.holds(() -> {
             ForwardedPubSubMessage early = message("news", false);
-            Eventually.until(() -> System.nanoTime() - early.sinceNanos() > 5_000_000);
+            Eventually.until(() -> System.nanoTime() - early.createdNanos() > 5_000_000);
             PubSubSubscription news = subscribe("news");
             ForwardedPubSubMessage late = message("news", false);
             List<ForwardedPubSubMessage> selected = copy.select(List.of(early, late), true);
-            leader.hub.unsubscribe(news);
+            leader.pubSub.unsubscribe(news);
             assertThat(selected).contains(late);
             return selected.size() == 1;
         });
@@ -135,10 +135,10 @@ class RemoteGroupInterestTest {
     void messagesStopAfterTheLastSubscriber() throws Exception {
         PubSubSubscription first = subscribe("orders.>");
         PubSubSubscription second = subscribe("orders.>");
-        leader.hub.unsubscribe(first);
+        leader.pubSub.unsubscribe(first);
         assertThat(crossing(true, "orders.eu")).containsExactly("orders.eu");
 
-        leader.hub.unsubscribe(second);
+        leader.pubSub.unsubscribe(second);
 
         assertThat(invalidated).containsExactly(SENDER);
         assertThat(crossing(true, "orders.eu")).isEmpty();
@@ -159,7 +159,7 @@ class RemoteGroupInterestTest {
     void subscriptionThatRegistersAgainAfterAnElectionGetsWhatHasWaited() throws Exception {
         assertThat(crossing(false, "news")).isEmpty();
         ForwardedPubSubMessage waiting = message("news", false);
-        Eventually.until(() -> System.nanoTime() - waiting.sinceNanos() > 20_000_000);
+        Eventually.until(() -> System.nanoTime() - waiting.createdNanos() > 20_000_000);
 
         leader.log.startEpoch();
         subscribe("news");
@@ -185,7 +185,7 @@ class RemoteGroupInterestTest {
         assertThat(crossing(false, "news")).containsExactly("news");
         assertThat(responseBytes).containsExactly(1);
 
-        many.subList(1, many.size()).forEach(leader.hub::unsubscribe);
+        many.subList(1, many.size()).forEach(leader.pubSub::unsubscribe);
 
         assertThat(crossing(true, "news", "user.0", "user.1")).containsExactly("user.0");
     }

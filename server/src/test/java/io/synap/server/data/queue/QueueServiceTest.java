@@ -49,7 +49,7 @@ final class QueueServiceTest {
 
     private final Arena arena = Arena.ofConfined();
     private final StorageEngine engine = newEngine();
-    private final QueueService commands = commands(0);
+    private final QueueService queueService = commands(0);
     private final NativeByteString name = text(QUEUE);
 
     private static StorageEngine newEngine() {
@@ -83,10 +83,10 @@ final class QueueServiceTest {
 
     @Test
     void whatTheCommandsWriteIsWhatTheCodecWrites() {
-        commands.configure(name, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L));
+        queueService.configure(name, Mode.CREATE, Map.of(QueueSetting.MAX_DELIVERIES, 2L));
         QueueMessageOptions options = new QueueMessageOptions();
-        commands.beginPublish(name);
-        commands.add(text("plain"));
+        queueService.beginPublish(name);
+        queueService.add(text("plain"));
         options.clear()
                 .set(QueueMessageField.PRIORITY, 9)
                 .set(QueueMessageField.TTL, 60_000)
@@ -95,50 +95,50 @@ final class QueueServiceTest {
                 .set(QueueMessageField.ORDERING_KEY, text("key"))
                 .addHeader(text("a"), text("b"))
                 .addHeader(text("c"), text(""));
-        commands.add(text("rich"), options);
-        commands.add(text("later"), options.clear().set(QueueMessageField.DELAY, 500));
+        queueService.add(text("rich"), options);
+        queueService.add(text("later"), options.clear().set(QueueMessageField.DELAY, 500));
         for (int i = 0; i < 5; i++) {
-            commands.add(text("m"));
+            queueService.add(text("m"));
         }
-        assertThat(commands.publish().count()).isEqualTo(8);
+        assertThat(queueService.publish().count()).isEqualTo(8);
         receive("worker", 6, 9_000, false);
-        commands.beginAck(name);
-        commands.addDelivery(2, 1);
-        assertThat(commands.settle().number()).isEqualTo(1);
-        commands.beginNack(name, -1, text("busy"));
-        commands.addDelivery(1, 0);
-        commands.settle();
-        commands.beginReject(name, text("bad"));
-        commands.addDelivery(4, 1);
-        commands.addDelivery(5, 1);
-        assertThat(commands.settle().number()).isEqualTo(2);
-        commands.beginExtend(name, 70_000);
-        commands.addDelivery(6, 1);
-        assertThat(commands.settle().number()).isEqualTo(1);
-        commands.beginRedrive(name);
-        commands.addId(4);
-        assertThat(commands.settle().number()).isEqualTo(1);
-        commands.redriveMatching(name, DeathReason.REJECTED, text("ba"), 1, NOW + 1, 5, 3);
-        commands.endRedrive(name);
-        commands.beginRemove(name, false);
-        commands.addId(3);
-        commands.settle();
+        queueService.beginAck(name);
+        queueService.addDelivery(2, 1);
+        assertThat(queueService.settle().number()).isEqualTo(1);
+        queueService.beginNack(name, -1, text("busy"));
+        queueService.addDelivery(1, 0);
+        queueService.settle();
+        queueService.beginReject(name, text("bad"));
+        queueService.addDelivery(4, 1);
+        queueService.addDelivery(5, 1);
+        assertThat(queueService.settle().number()).isEqualTo(2);
+        queueService.beginExtend(name, 70_000);
+        queueService.addDelivery(6, 1);
+        assertThat(queueService.settle().number()).isEqualTo(1);
+        queueService.beginRedrive(name);
+        queueService.addId(4);
+        assertThat(queueService.settle().number()).isEqualTo(1);
+        queueService.redriveMatching(name, DeathReason.REJECTED, text("ba"), 1, NOW + 1, 5, 3);
+        queueService.endRedrive(name);
+        queueService.beginRemove(name, false);
+        queueService.addId(3);
+        queueService.settle();
         receive("eager", 1, 0, true);
-        commands.pause(name, true);
-        commands.purge(name, Scope.READY);
+        queueService.pause(name, true);
+        queueService.purge(name, Scope.READY);
         assertThat(shard(engine).digest()).isEqualTo(digestByCodec());
     }
 
     @Test
     void errorsOfConsumersAreShortenedAboveTheReserveOfMemory() {
         int batches = 30;
-        commands.configure(name, Mode.CREATE, Map.of());
+        queueService.configure(name, Mode.CREATE, Map.of());
         for (int batch = 0; batch < batches; batch++) {
-            commands.beginPublish(name);
+            queueService.beginPublish(name);
             for (int i = 0; i < 1_000; i++) {
-                commands.add(text("m"));
+                queueService.add(text("m"));
             }
-            commands.publish();
+            queueService.publish();
         }
         long max = engine.usedBytes();
         QueueService full = commands(max);
@@ -213,17 +213,17 @@ final class QueueServiceTest {
 
     private List<Long> receive(String consumer, int most, long lease, boolean noAck) {
         List<Long> ids = new ArrayList<>();
-        commands.receive(name, text(consumer), most, lease, noAck, each -> ids.add(QueueMessageBlock.id(each)));
+        queueService.receive(name, text(consumer), most, lease, noAck, each -> ids.add(QueueMessageBlock.id(each)));
         return ids;
     }
 
     @Test
     void whatIsOutOfBoundsIsRefusedBeforeItIsWritten() {
         QueueMessageOptions options = new QueueMessageOptions();
-        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> commands.configure(text(""), Mode.EITHER, Map.of()));
+        assertRefused(ErrorCode.INVALID_ARGUMENT, () -> queueService.configure(text(""), Mode.EITHER, Map.of()));
         assertRefused(
                 ErrorCode.INVALID_ARGUMENT,
-                () -> commands.configure(name, Mode.EITHER, Map.of(QueueSetting.DEFAULT_PRIORITY, 10L)));
+                () -> queueService.configure(name, Mode.EITHER, Map.of(QueueSetting.DEFAULT_PRIORITY, 10L)));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.PRIORITY, 10));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.DELAY, -1));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().set(QueueMessageField.TTL, 0));
@@ -232,12 +232,12 @@ final class QueueServiceTest {
                 ErrorCode.INVALID_ARGUMENT,
                 () -> options.clear().set(QueueMessageField.DEDUP_ID, text("d".repeat(300))));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> options.clear().addHeader(text("h".repeat(20_000)), name));
-        commands.beginPublish(name);
-        assertRefused(ErrorCode.MESSAGE_TOO_LARGE, () -> commands.add(text("x".repeat(100_001))));
+        queueService.beginPublish(name);
+        assertRefused(ErrorCode.MESSAGE_TOO_LARGE, () -> queueService.add(text("x".repeat(100_001))));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> receive("", 1, 0, false));
         assertRefused(ErrorCode.INVALID_ARGUMENT, () -> receive("c", 0, 0, false));
         assertThat(engine.queueCount()).isZero();
-        assertRefused(ErrorCode.QUEUE_NOT_FOUND, () -> commands.read(name, _ -> {}));
+        assertRefused(ErrorCode.QUEUE_NOT_FOUND, () -> queueService.read(name, _ -> {}));
     }
 
     private static void assertRefused(ErrorCode code, ThrowingCallable call) {
@@ -250,52 +250,52 @@ final class QueueServiceTest {
     @Test
     void thereAreAsManyQueuesAsTheLimitAllows() {
         for (String queue : List.of("b", "c", "a")) {
-            assertThat(commands.configure(text(queue), Mode.CREATE, Map.of()).number())
+            assertThat(queueService.configure(text(queue), Mode.CREATE, Map.of()).number())
                     .isEqualTo(1);
         }
-        assertRefused(ErrorCode.LIMIT_REACHED, () -> commands.configure(name, Mode.EITHER, Map.of()));
-        assertThat(commands.configure(text("a"), Mode.EITHER, Map.of()).rejection())
+        assertRefused(ErrorCode.LIMIT_REACHED, () -> queueService.configure(name, Mode.EITHER, Map.of()));
+        assertThat(queueService.configure(text("a"), Mode.EITHER, Map.of()).rejection())
                 .isNull();
-        assertThat(commands.names(null, 2, _ -> true)).containsExactly(new byte[] {'a'}, new byte[] {'b'});
-        assertThat(commands.names(new byte[] {'b'}, 2, _ -> true)).containsExactly(new byte[] {'c'});
+        assertThat(queueService.names(null, 2, _ -> true)).containsExactly(new byte[] {'a'}, new byte[] {'b'});
+        assertThat(queueService.names(new byte[] {'b'}, 2, _ -> true)).containsExactly(new byte[] {'c'});
     }
 
     @Test
     void deadLettersAreReadInPages() {
-        commands.configure(name, Mode.CREATE, Map.of());
-        commands.beginPublish(name);
+        queueService.configure(name, Mode.CREATE, Map.of());
+        queueService.beginPublish(name);
         for (int i = 0; i < 5; i++) {
-            commands.add(name);
+            queueService.add(name);
         }
-        commands.publish();
+        queueService.publish();
         List<Long> ids = receive("c", 5, 0, false);
-        commands.beginReject(name, null);
-        ids.forEach(id -> commands.addDelivery(id, 1));
-        commands.settle();
+        queueService.beginReject(name, null);
+        ids.forEach(id -> queueService.addDelivery(id, 1));
+        queueService.settle();
         List<Long> read = new ArrayList<>();
         OperationResultSink sink = letter -> read.add(QueueMessageBlock.id(letter));
-        long cursor = commands.deadLetters(name, 0, 2, sink);
+        long cursor = queueService.deadLetters(name, 0, 2, sink);
         assertThat(read).containsExactly(1L, 2L);
-        cursor = commands.deadLetters(name, cursor, 3, sink);
+        cursor = queueService.deadLetters(name, cursor, 3, sink);
         assertThat(read).containsExactly(1L, 2L, 3L, 4L, 5L);
         assertThat(cursor).isZero();
-        assertThat(commands.message(
+        assertThat(queueService.message(
                         name,
                         3,
                         message -> assertThat(QueueMessageBlock.state(message)).isEqualTo(QueueMessageState.DEAD)))
                 .isTrue();
-        assertThat(commands.message(name, 6, _ -> {})).isFalse();
+        assertThat(queueService.message(name, 6, _ -> {})).isFalse();
     }
 
     @Test
     void aLargePayloadCanBeHeldBeyondTheReceive() {
-        commands.configure(name, Mode.CREATE, Map.of());
-        commands.beginPublish(name);
+        queueService.configure(name, Mode.CREATE, Map.of());
+        queueService.beginPublish(name);
         NativeByteString payload = text("x".repeat(50_000));
-        commands.add(payload);
-        commands.publish();
+        queueService.add(payload);
+        queueService.publish();
         List<LargeValueHandle> held = new ArrayList<>();
-        commands.receive(name, name, 1, 0, true, message -> held.add(commands.retainLarge(message)));
+        queueService.receive(name, name, 1, 0, true, message -> held.add(queueService.retainLarge(message)));
         try (LargeValueHandle value = held.getFirst()) {
             long copy = arena.allocate(50_000).address();
             value.copy(0, 50_000, copy);

@@ -64,7 +64,7 @@ final class QueueSubscriptionTest {
             Clock.systemUTC(),
             new SplittableRandom(1));
     private final ExpirySweeper expiry = new ExpirySweeper(node, 10, 1000);
-    private final QueueService commands = new QueueService(node.newAccess(), LIMITS);
+    private final QueueService queueService = new QueueService(node.newAccess(), LIMITS);
     private final NativeByteString queue = new NativeByteString().set("jobs");
     private final NativeByteString text = new NativeByteString();
     private final List<Loop> loops = List.of(new Loop(), new Loop());
@@ -82,7 +82,7 @@ final class QueueSubscriptionTest {
                     executor,
                     () -> new QueueHandlerRegistry(
                             access, LIMITS, CommandLimits.DEFAULTS, RedriveStartListener.NONE, registry));
-            source = queues.livePaths().getFirst().source();
+            source = queues.subscriptionRoutes().getFirst().source();
         }
 
         RecordingSubscriptionSink client(int room) {
@@ -105,18 +105,18 @@ final class QueueSubscriptionTest {
     }
 
     private void configure(Map<QueueSetting, Long> settings) {
-        commands.access().tick();
-        commands.configure(queue, Mode.EITHER, settings);
+        queueService.access().tick();
+        queueService.configure(queue, Mode.EITHER, settings);
     }
 
     private void publish(String... payloads) {
-        commands.access().tick();
-        commands.beginPublish(queue);
+        queueService.access().tick();
+        queueService.beginPublish(queue);
         for (String payload : payloads) {
             text.set(payload);
-            commands.add(text);
+            queueService.add(text);
         }
-        assertThat(commands.publish().rejection()).isNull();
+        assertThat(queueService.publish().rejection()).isNull();
     }
 
     private void publish(int from, int to) {
@@ -128,19 +128,19 @@ final class QueueSubscriptionTest {
     }
 
     private void ack(long... ids) {
-        commands.access().tick();
-        commands.beginAck(queue);
+        queueService.access().tick();
+        queueService.beginAck(queue);
         for (long id : ids) {
-            commands.addDelivery(id, 0);
+            queueService.addDelivery(id, 0);
         }
-        commands.settle();
+        queueService.settle();
     }
 
     private List<Long> receive(int most) {
-        commands.access().tick();
-        QueueMessageCopyBuffer messages = new QueueMessageCopyBuffer(commands);
+        queueService.access().tick();
+        QueueMessageCopyBuffer messages = new QueueMessageCopyBuffer(queueService);
         text.set("other");
-        commands.receive(queue, text, most, 30_000, false, messages);
+        queueService.receive(queue, text, most, 30_000, false, messages);
         List<Long> ids = new ArrayList<>();
         for (int i = 0; i < messages.count(); i++) {
             ids.add(Long.parseLong(QueueMessageJsonWriter.id(messages.message(i))));
@@ -197,10 +197,10 @@ final class QueueSubscriptionTest {
         awaitIds(client, "1", "2", "3", "4");
         client.run(() -> command(subscription, "nack", new FakeCommandCall("{'message_id':'4','requeue':false}")));
         awaitIds(client, "1", "2", "3", "4", "5");
-        commands.beginExtend(queue, 60_000);
-        commands.addDelivery(5, 1);
-        commands.settle();
-        commands.purge(queue, Scope.ALL);
+        queueService.beginExtend(queue, 60_000);
+        queueService.addDelivery(5, 1);
+        queueService.settle();
+        queueService.purge(queue, Scope.ALL);
         publish("last");
         awaitIds(client, "1", "2", "3", "4", "5", "11");
     }
@@ -225,9 +225,9 @@ final class QueueSubscriptionTest {
         configure(Map.of(QueueSetting.BACKOFF_MIN_MILLIS, 60_000L));
         client.open(loops.getFirst().source, "{'queue':'jobs','consumer':'c','prefetch':1,'lease_ms':600000}");
         awaitIds(client, "1");
-        commands.beginExtend(queue, 1);
-        commands.addDelivery(1, 1);
-        assertThat(commands.settle().itemError(0)).isNull();
+        queueService.beginExtend(queue, 1);
+        queueService.addDelivery(1, 1);
+        assertThat(queueService.settle().itemError(0)).isNull();
         awaitIds(client, "1", "2");
     }
 
@@ -326,7 +326,7 @@ final class QueueSubscriptionTest {
         full.open(loops.getFirst().source, "{'queue':'jobs','prefetch':1}");
         awaitIds(full, "1");
         waiting.open(loops.getFirst().source, "{'queue':'jobs'}");
-        commands.delete(queue);
+        queueService.delete(queue);
         Eventually.until(() -> waiting.reason() != null && full.reason() != null);
         assertThat(waiting.reason()).isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
         assertThat(full.reason()).isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
@@ -336,12 +336,12 @@ final class QueueSubscriptionTest {
 
     @Test
     void aPausedQueueGoesOnWhenItIsResumed() {
-        commands.pause(queue, true);
+        queueService.pause(queue, true);
         RecordingSubscriptionSink client = loops.getFirst().client(100);
         client.open(loops.getFirst().source, "{'queue':'jobs'}");
         publish("a");
         assertThat(client.events()).isEmpty();
-        commands.pause(queue, false);
+        queueService.pause(queue, false);
         awaitIds(client, "1");
     }
 
@@ -417,16 +417,16 @@ final class QueueSubscriptionTest {
 
     /** Settles one; true when it is in nobody's hand any more, be it because its lease had ended. */
     private static boolean settle(
-            QueueService commands, NativeByteString queue, String receipt, int how, Set<String> acked) {
-        commands.access().tick();
+            QueueService queueService, NativeByteString queue, String receipt, int how, Set<String> acked) {
+        queueService.access().tick();
         if (how == 0) {
-            commands.beginNack(queue, 0, null);
+            queueService.beginNack(queue, 0, null);
         } else {
-            commands.beginAck(queue);
+            queueService.beginAck(queue);
         }
         String id = receipt.substring(0, receipt.indexOf('-'));
-        commands.addDelivery(Long.parseLong(id), Integer.parseInt(receipt.substring(id.length() + 1)));
-        var outcome = commands.settle();
+        queueService.addDelivery(Long.parseLong(id), Integer.parseInt(receipt.substring(id.length() + 1)));
+        var outcome = queueService.settle();
         if (how > 0 && outcome.itemError(0) == null) {
             acked.add(id);
         }

@@ -27,7 +27,7 @@ final class LuaPatternMatcherTest {
         Map<String, LuaStackFrame.Builtin> all = new HashMap<>();
         new LuaPatternMatcher(frame).addTo(all);
         frame.state = LuaCApi.newState();
-        int slot = ScriptWatchdog.takeSlot();
+        int slot = ScriptWatchdog.allocateSlot();
         control.attach(frame.state, slot);
         control.begin(frame.state, false, new ScriptLimits(LONG_MILLIS, LONG_MILLIS, BYTES_MAX));
         ScriptWatchdog.begin(slot, interpreter);

@@ -58,7 +58,7 @@ class ParallelScriptsTest {
 
     ParallelScriptsTest() throws IOException {
         server.scripts().allowUndeclaredKeys(false);
-        server.node().longScriptLocks().busyAfter(90_000);
+        server.node().longScriptLocks().setBusyTimeoutMillis(90_000);
     }
 
     @AfterEach
@@ -216,7 +216,7 @@ class ParallelScriptsTest {
             access.commit();
         }
         Eventually.until(
-                () -> server.scripts().jobs(ofA.getFirst().equals("FCALL")).size() == 2);
+                () -> server.scripts().longRunning(ofA.getFirst().equals("FCALL")).size() == 2);
     }
 
     private static boolean has(StackTraceElement[] stack, Class<?> type) {

@@ -40,13 +40,13 @@ class ScriptLimitsTest {
 
     @BeforeEach
     void reset() throws IOException {
-        SERVER.scripts().limit(new ScriptLimits(LONG_MILLIS, LONG_MILLIS, BYTES));
+        SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, LONG_MILLIS, BYTES));
         client.call("FLUSHALL");
     }
 
     @AfterEach
     void nextScriptRuns() throws IOException {
-        SERVER.scripts().limit(new ScriptLimits(LONG_MILLIS, LONG_MILLIS, ScriptLimits.DEFAULTS.bytesMax()));
+        SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, LONG_MILLIS, ScriptLimits.DEFAULTS.bytesMax()));
         try (client;
                 other) {
             assertThat(eval("return redis.call('set', 'healthy', ('x'):rep(2))"))
@@ -89,7 +89,7 @@ class ScriptLimitsTest {
             })
     void endlessScriptEndsAtTheTimeLimit(String script) throws IOException {
         client.call("SCRIPT", "LOAD", script);
-        SERVER.scripts().limit(new ScriptLimits(30, LONG_MILLIS, ScriptLimits.DEFAULTS.bytesMax()));
+        SERVER.scripts().setLimits(new ScriptLimits(30, LONG_MILLIS, ScriptLimits.DEFAULTS.bytesMax()));
         assertThat(eval(script)).startsWith("-ERR Script exceeded the time limit of 30 ms (scripts.time_millis_max)");
     }
 
@@ -206,7 +206,7 @@ class ScriptLimitsTest {
 
     @Test
     void stoppedCoroutineKeepsNoMemory() {
-        SERVER.scripts().limit(new ScriptLimits(LONG_MILLIS, 100, BYTES));
+        SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
         Eventually.holds(() -> {
             client.call("MULTI");
             eval("coroutine.wrap(function() local t = {} for i = 1, 1e5 do t[i] = i end while true do end end)()");
@@ -335,14 +335,14 @@ class ScriptLimitsTest {
 
     @Test
     void scriptThatCannotYieldHasTheLimitOfTheLoop() throws IOException {
-        SERVER.scripts().limit(new ScriptLimits(LONG_MILLIS, 100, BYTES));
+        SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
         assertThat(eval("return setmetatable({}, {__index = function() while true do end end}).x"))
                 .contains("scripts.loop_time_millis_max");
     }
 
     @Test
     void scriptInATransactionHasTheLimitOfTheLoop() {
-        SERVER.scripts().limit(new ScriptLimits(LONG_MILLIS, 100, BYTES));
+        SERVER.scripts().setLimits(new ScriptLimits(LONG_MILLIS, 100, BYTES));
         // The limit can end the script before its write.
         Eventually.holds(() -> {
             client.call("MULTI");

@@ -170,7 +170,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
 
     @Test
     void hangingLoadEndsInARetryableErrorButKeepsSubscriptions() throws Exception {
-        server.node().history().readTimeout(20);
+        server.node().history().setReadTimeoutMillis(20);
         server.call("XGROUP CREATE r g 0");
         JsonWebSocketClient subscriber = server.socket();
         try (var _ = server.stall()) {
@@ -184,7 +184,7 @@ class HistoryLoadsTest extends SealedRoomFixture {
             assertThat(page.path("http_status").asInt()).isEqualTo(503);
             assertThat(page.path("code").asText()).isEqualTo("HISTORY_UNAVAILABLE");
             assertThat(pending("r")).isZero();
-            server.node().history().readTimeout(60_000);
+            server.node().history().setReadTimeoutMillis(60_000);
         }
         assertEvents(subscriber, 0, EVENTS);
     }

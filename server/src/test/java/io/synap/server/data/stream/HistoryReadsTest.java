@@ -5,7 +5,7 @@ import static io.synap.server.data.stream.UncachedHistoryServer.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.testkit.JsonWebSocketClient;
 import io.synap.server.testkit.RespClient;
@@ -120,7 +120,7 @@ class HistoryReadsTest extends SealedRoomFixture {
         String script = "redis.call('INCR', 'n') return {pcall(function() redis.CALL('XRANGE', 'r', '-', '+') return"
                 + " 'continued' end)}";
         try (var _ = server.stall()) {
-            server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
             assertThat(server.eval(script.replace("CALL", "call"))).asString().startsWith("[null, HISTORYUNREADABLE");
             assertThat(server.eval(script.replace("CALL", "pcall"))).isEqualTo(List.of(1L, "continued"));
         }
@@ -161,7 +161,7 @@ class HistoryReadsTest extends SealedRoomFixture {
         server.call("XGROUP CREATE r g 0");
         server.call("RPUSH jobs job");
         try (var _ = server.stall()) {
-            server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
             for (String read : List.of("XRANGE r - +", "DUMP r", "XREADGROUP GROUP g c STREAMS r >")) {
                 String arguments = "('" + read.replace(" ", "','") + "') ";
                 for (String script : List.of(
@@ -200,7 +200,7 @@ class HistoryReadsTest extends SealedRoomFixture {
         server.call("XREADGROUP GROUP g c COUNT 1 STREAMS r >");
         server.fill("other", EVENTS);
         try (var _ = server.stall()) {
-            server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+            server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
             for (String read : List.of(
                     "XRANGE r - +",
                     "XREVRANGE r + -",
@@ -240,7 +240,7 @@ class HistoryReadsTest extends SealedRoomFixture {
             own.fill("r", EVENTS);
             try (var _ = own.stall()) {
                 for (long timeoutMillis : new long[] {1, 600_000}) {
-                    own.node().history().readTimeout(timeoutMillis);
+                    own.node().history().setReadTimeoutMillis(timeoutMillis);
                     assertThat(error(own.eval(script))).startsWith("HISTORYUNAVAILABLE");
                 }
             }
@@ -269,7 +269,7 @@ class HistoryReadsTest extends SealedRoomFixture {
 
         // First, because a change of the configuration replaces the reserve that delays the seal.
         server.call("CONFIG SET notify-keyspace-events KA");
-        server.store().change(new RunStoreOptions(0, Long.MAX_VALUE / 2));
+        server.store().setOptions(new HistoryFileStoreOptions(0, Long.MAX_VALUE / 2));
         server.call("SCONFIGURE late MEMORYBYTES 1");
         server.call("XDEL r 1-0");
         String cursor = server.ask("GET /changes").at("/metadata/cursor").asText();
@@ -410,8 +410,8 @@ class HistoryReadsTest extends SealedRoomFixture {
             try {
                 work.execute();
                 done.complete(null);
-            } catch (Throwable failure) {
-                done.completeExceptionally(failure);
+            } catch (Throwable e) {
+                done.completeExceptionally(e);
             }
         });
         return done;

@@ -36,8 +36,8 @@ abstract class SealedRoomFixture {
     void fill() throws IOException {
         server.call("FLUSHALL");
         Eventually.until(() -> server.files().isEmpty());
-        server.node().history().readTimeout(60_000);
-        server.store().useRepair(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
+        server.node().history().setReadTimeoutMillis(60_000);
+        server.store().setRepairAction(_ -> CompletableFuture.failedFuture(new IOException("there is no other copy")));
         server.fill("r", EVENTS);
     }
 

@@ -116,7 +116,7 @@ final class StreamServiceTest {
     @Test
     void trimmingComesWithAnAppendOrAlone() {
         for (int i = 0; i < 5; i++) {
-            begin("r").trimming(new Trim(Trim.By.LENGTH, false, 3, 0, 0)).beginEvent();
+            begin("r").withTrim(new Trim(Trim.By.LENGTH, false, 3, 0, 0)).beginEvent();
             field("data", "v");
             var _ = streams.append(ShardAccessor.noSink());
         }
@@ -207,7 +207,7 @@ final class StreamServiceTest {
                         .read(room, group, group, 1, false, 0, ShardAccessor.noSink())
                         .number())
                 .isEqualTo(1);
-        groups.deliveries().beginAck(room, group).delivery(0, 0);
+        groups.deliveries().beginAck(room, group).addDelivery(0, 0);
         assertThat(groups.deliveries().settle().number()).isEqualTo(1);
         assertRefused(ErrorCode.OUT_OF_MEMORY, () -> create("r", "another"));
     }
@@ -215,7 +215,7 @@ final class StreamServiceTest {
     private OperationOutcome create(String room, String group) {
         Text roomText = text(room);
         Text groupText = text(group);
-        return groups.create(roomText, groupText, groups.plain(), new Start.First(), -1, true);
+        return groups.create(roomText, groupText, groups.redisGroupConfig(), new Start.First(), -1, true);
     }
 
     private static void assertRefused(ErrorCode code, ThrowingCallable call) {

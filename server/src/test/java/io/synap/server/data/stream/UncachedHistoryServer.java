@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.synap.protocol.HashSlots;
-import io.synap.replication.tiering.FileRunStore;
-import io.synap.replication.tiering.RunStoreOptions;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import io.synap.replication.tiering.HistoryFileStoreOptions;
 import io.synap.server.Eventually;
 import io.synap.server.core.node.DataNode;
 import io.synap.server.core.node.ShardAccessor;
@@ -53,10 +53,10 @@ public final class UncachedHistoryServer implements AutoCloseable {
     }
 
     public static void dropCache(DataNode node) {
-        store(node).change(new RunStoreOptions(0, 0));
+        store(node).setOptions(new HistoryFileStoreOptions(0, 0));
     }
 
-    private static FileRunStore store(DataNode node) {
+    private static DiskHistoryFileStore store(DataNode node) {
         return Objects.requireNonNull(node.history().store());
     }
 
@@ -64,7 +64,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
         return server.node();
     }
 
-    FileRunStore store() {
+    DiskHistoryFileStore store() {
         return store(node());
     }
 
@@ -108,8 +108,8 @@ public final class UncachedHistoryServer implements AutoCloseable {
                 .thenApply(reply -> {
                     try {
                         return ((ObjectNode) MAPPER.readTree(reply.body())).put("http_status", reply.statusCode());
-                    } catch (IOException malformed) {
-                        throw new IllegalStateException(request, malformed);
+                    } catch (IOException e) {
+                        throw new IllegalStateException(request, e);
                     }
                 });
     }
@@ -166,7 +166,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
                         .noneMatch(shard ->
                                 node.engine().shard(shard).streams().history().isSealDue())
                 && store(node).unwrittenBytes() == 0);
-        assertThat(node.engine().runs()).isNotEmpty();
+        assertThat(node.engine().historyFiles()).isNotEmpty();
     }
 
     /** Erases the removed events from one run of the room's shard; false if none has any. */
@@ -183,7 +183,7 @@ public final class UncachedHistoryServer implements AutoCloseable {
 
     /** The files that the state refers to. */
     List<Path> files() {
-        return node().engine().runs().keySet().stream().map(store()::path).toList();
+        return node().engine().historyFiles().keySet().stream().map(store()::path).toList();
     }
 
     /** Lets all loads of the present files hang, as when a file is fetched from a slow member. */
@@ -192,19 +192,19 @@ public final class UncachedHistoryServer implements AutoCloseable {
     }
 
     public static final class Stall implements AutoCloseable {
-        private final FileRunStore store;
+        private final DiskHistoryFileStore store;
         private final CompletableFuture<Void> entered = new CompletableFuture<>();
         private final CompletableFuture<Void> ended = new CompletableFuture<>();
         private final List<Path> files = new ArrayList<>();
 
         public Stall(DataNode node) throws IOException {
             store = store(node);
-            store.useRepair(_ -> {
+            store.setRepairAction(_ -> {
                 entered.complete(null);
                 return ended;
             });
             for (Path file :
-                    node.engine().runs().keySet().stream().map(store::path).toList()) {
+                    node.engine().historyFiles().keySet().stream().map(store::path).toList()) {
                 files.add(file);
                 Files.move(file, hidden(file));
             }
@@ -235,8 +235,8 @@ public final class UncachedHistoryServer implements AutoCloseable {
             for (AutoCloseable each : clients) {
                 each.close();
             }
-        } catch (Exception failed) {
-            throw new IOException(failed);
+        } catch (Exception e) {
+            throw new IOException(e);
         } finally {
             http.shutdownNow();
             assertThat(server.stop()).isTrue();

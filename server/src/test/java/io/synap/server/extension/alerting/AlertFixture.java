@@ -59,7 +59,7 @@ public final class AlertFixture implements AutoCloseable {
         SERVER.post("/api/v1/projects/" + id + "/logs", String.join("\n", lines))
                 .ok();
         // The worker commits a command at once, and with it all that is before it.
-        assertThat(rooms.control(MiningControlMessage.FORGET_SOURCE, new byte[0], Duration.ofMinutes(1)))
+        assertThat(rooms.sendControlMessage(MiningControlMessage.FORGET_SOURCE, new byte[0], Duration.ofMinutes(1)))
                 .isTrue();
         Eventually.until(() -> rooms.backlog().length() == 0);
     }

@@ -262,7 +262,7 @@ class JobsTest {
                         return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(address.get())));
                     }
                     connected.addAll((List<?>) arguments[2]);
-                    ((HttpAndMailTransport.Receiver) arguments[5]).head(204, Map.of());
+                    ((HttpAndMailTransport.Receiver) arguments[5]).onHeaders(204, Map.of());
                     return CompletableFuture.completedFuture(true);
                 });
         JobService service = SERVER.extensions().runtime().get(JobService.class);

@@ -143,7 +143,7 @@ class SchedulesTest {
                         store.client(),
                         store.metadata(),
                         store.settings(),
-                        store.capacity(),
+                        store.storageBudget(),
                         store.history(),
                         new LogAnalysisCounters(),
                         holding.withZone(ZoneOffset.UTC)),

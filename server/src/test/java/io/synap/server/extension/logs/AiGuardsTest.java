@@ -73,8 +73,8 @@ class AiGuardsTest {
                 List<InetAddress> checked,
                 Map<String, String> headers,
                 byte[] body,
-                Receiver to) {
-            CompletableFuture<?> end = answer.apply(to);
+                Receiver receiver) {
+            CompletableFuture<?> end = answer.apply(receiver);
             sent.add(new Sent(checked.getFirst().getHostAddress(), headers, System.nanoTime(), end));
             return end;
         }
@@ -87,9 +87,9 @@ class AiGuardsTest {
 
     private static Function<HttpAndMailTransport.Receiver, CompletableFuture<?>> reply(
             int status, String wait, String body) {
-        return to -> {
-            to.head(status, Map.of("retry-after", wait));
-            to.body(body.getBytes(UTF_8));
+        return receiver -> {
+            receiver.onHeaders(status, Map.of("retry-after", wait));
+            receiver.onBodyChunk(body.getBytes(UTF_8));
             return CompletableFuture.completedFuture(true);
         };
     }
@@ -101,7 +101,7 @@ class AiGuardsTest {
     /** The provider answers when the test completes the result. */
     private CompletableFuture<Boolean> hold() {
         CompletableFuture<Boolean> release = new CompletableFuture<>();
-        network.answer = to -> release.thenCompose(_ -> text("OK").apply(to));
+        network.answer = receiver -> release.thenCompose(_ -> text("OK").apply(receiver));
         return release;
     }
 
@@ -116,7 +116,7 @@ class AiGuardsTest {
                         shared.client(),
                         shared.metadata(),
                         settings,
-                        shared.capacity(),
+                        shared.storageBudget(),
                         shared.history(),
                         counters,
                         clock),
@@ -303,13 +303,13 @@ class AiGuardsTest {
     void timeoutStartsAgainWithEachPartOfTheAnswer() {
         ai = with("logs.ai.timeout_millis=500", "logs.ai.attempts=1");
         CompletableFuture<Boolean> streamed = new CompletableFuture<>();
-        network.answer = to -> {
-            to.head(200, Map.of());
-            to.body(AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
+        network.answer = receiver -> {
+            receiver.onHeaders(200, Map.of());
+            receiver.onBodyChunk(AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
             var _ = streamed.completeOnTimeout(true, 1, TimeUnit.SECONDS);
             Thread.ofPlatform()
                     .start(() -> Eventually.until(() -> {
-                        to.body(AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
+                        receiver.onBodyChunk(AiStreamEventSamples.text("openai", "a").getBytes(UTF_8));
                         return streamed.isDone();
                     }));
             return new CompletableFuture<>();
@@ -323,12 +323,12 @@ class AiGuardsTest {
         ai = with("logs.ai.timeout_millis=100");
         network.answer = _ -> new CompletableFuture<>();
         fails("not started its answer within 100 ms");
-        network.answer = to -> {
+        network.answer = receiver -> {
             CompletableFuture<Boolean> end = new CompletableFuture<>();
-            to.head(200, Map.of());
+            receiver.onHeaders(200, Map.of());
             Thread.ofPlatform()
                     .start(() -> Eventually.until(() -> {
-                        to.body(": still there\n".getBytes(UTF_8));
+                        receiver.onBodyChunk(": still there\n".getBytes(UTF_8));
                         return end.isDone();
                     }));
             return end;

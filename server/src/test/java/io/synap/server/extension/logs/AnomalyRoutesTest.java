@@ -89,7 +89,7 @@ class AnomalyRoutesTest {
     void recentAnomaliesComeFromTheStoredCounts() {
         uploadOrders(Instant.now().minus(1, ChronoUnit.HOURS));
 
-        List<AnomalyFinding> found = RecentAnomalyDetector.recent(
+        List<AnomalyFinding> found = RecentAnomalyDetector.detect(
                 server.store(), project, Duration.ofMinutes(10), AnomalySensitivity.MEDIUM);
         assertThat(found)
                 .filteredOn(each -> each.kind() == AnomalyFinding.Kind.NEW_PATTERN)

@@ -92,8 +92,8 @@ class DailyIndexTest {
     private static List<String> namesIn(Path directory) {
         try (Stream<Path> all = Files.list(directory)) {
             return all.map(each -> each.getFileName().toString()).sorted().toList();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -148,8 +148,8 @@ public final class FakeAiProvider {
             ServerSocket server = new ServerSocket(0, 128, InetAddress.ofLiteral("127.0.0.1"));
             Thread.ofPlatform().daemon().start(() -> accept(server));
             return server.getLocalPort();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -159,8 +159,8 @@ public final class FakeAiProvider {
                 Socket socket = server.accept();
                 Thread.ofPlatform().daemon().start(() -> serve(socket));
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

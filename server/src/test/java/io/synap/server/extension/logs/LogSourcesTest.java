@@ -82,9 +82,9 @@ class LogSourcesTest {
             try {
                 assertion.run();
                 return true;
-            } catch (AssertionError notYet) {
+            } catch (AssertionError e) {
                 if (System.nanoTime() - deadline > 0) {
-                    throw notYet;
+                    throw e;
                 }
                 return false;
             }
@@ -334,7 +334,7 @@ class LogSourcesTest {
             try (Socket poll = site.accept()) {
                 assertThat(poll.getInputStream().read()).isEqualTo('G');
                 poll.getOutputStream().write("HTTP/1.1 200 OK\r\nContent-Length: secret\r\n\r\n".getBytes(UTF_8));
-                awaitReason("odd", "the answer is not valid HTTP");
+                awaitReason("odd", "the response is not valid HTTP");
             }
         }
     }

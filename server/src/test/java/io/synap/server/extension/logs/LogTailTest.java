@@ -221,7 +221,7 @@ class LogTailTest {
         try {
             new Reader(tails, start).tail.close();
             return true;
-        } catch (SynapException full) {
+        } catch (SynapException e) {
             return false;
         }
     }

@@ -127,7 +127,7 @@ class LokiLimitsTest {
             return true;
         }));
         assertStopsWhenLate((lines, work) -> lines.count(scan, 1, Set.of(), false, (_, _, _, _, _) -> work.run())
-                == LogQlLineSource.CountResult.ALL);
+                == LogQlLineSource.CountResult.COMPLETE);
     }
 
     /** @param query returns whether its result is whole. Its first work outlasts the time limit */

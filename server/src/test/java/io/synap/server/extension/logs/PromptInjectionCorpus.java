@@ -36,8 +36,8 @@ public final class PromptInjectionCorpus {
                     .map(line -> SnakeCaseJson.read(('"' + line + '"').getBytes(StandardCharsets.UTF_8), String.class))
                     .map(text -> TAGS.matcher(text).replaceAll(match -> tags(match.group(1))))
                     .toList();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

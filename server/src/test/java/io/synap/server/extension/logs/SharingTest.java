@@ -144,8 +144,8 @@ class SharingTest {
                 // The only event loop has then handled the end of the connection.
                 server.get("/health").ok();
                 return read;
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         });
 

@@ -99,14 +99,14 @@ class TokenEstimateAccuracyTest {
     @Test
     void cutTextFitsAndSaysWhatIsMissing() {
         texts(2000).forEach((kind, text) -> {
-            String cut = LlmTokenEstimator.cut(text, 50);
+            String cut = LlmTokenEstimator.truncate(text, 50);
             String start = cut.substring(0, cut.lastIndexOf("[+"));
 
             assertThat(LlmTokenEstimator.count(cut)).as(kind).isBetween(40, 50);
             assertThat(text).startsWith(start);
             assertThat(cut).endsWith("[+" + (text.length() - start.length()) + " chars]");
             assertThat(StandardCharsets.UTF_8.newEncoder().canEncode(cut)).isTrue();
-            assertThat(LlmTokenEstimator.cut(text, LlmTokenEstimator.count(text)))
+            assertThat(LlmTokenEstimator.truncate(text, LlmTokenEstimator.count(text)))
                     .isEqualTo(text);
         });
     }

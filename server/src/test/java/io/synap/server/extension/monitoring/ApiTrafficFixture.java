@@ -24,26 +24,26 @@ public final class ApiTrafficFixture implements AutoCloseable {
 
     public final long start = (now() / DAY + 1) * DAY;
     public final AlertFixture project;
-    final RequestRecordStore room;
+    final RequestRecordStore recordStore;
 
     public ApiTrafficFixture() {
         at(0);
         project = new AlertFixture();
-        room = new RequestRecordStore(SERVER.store(), project.id);
+        recordStore = new RequestRecordStore(SERVER.store(), project.id);
     }
 
     public static long now() {
         return AlertFixture.CLOCK.millis();
     }
 
-    static RequestRollupWorker windows() {
-        return AlertFixture.runtime().get(ApiMonitoringService.class).windows();
+    static RequestRollupWorker rollupWorker() {
+        return AlertFixture.runtime().get(ApiMonitoringService.class).rollupWorker();
     }
 
     /** Sets the clock to this time after the start. */
     public void at(long millis) {
         AlertFixture.CLOCK.advance(Duration.ofMillis(start + millis - now()));
-        windows().syncWatermarkToClock();
+        rollupWorker().syncWatermarkToClock();
         awaitClock();
     }
 
@@ -76,7 +76,7 @@ public final class ApiTrafficFixture implements AutoCloseable {
 
     void send(List<HttpRequestRecord> records) {
         awaitClock();
-        room.append(records);
+        recordStore.append(records);
         process();
     }
 
@@ -86,7 +86,7 @@ public final class ApiTrafficFixture implements AutoCloseable {
     }
 
     public RequestRollupWorker.Processed process() {
-        return windows().process(project.id);
+        return rollupWorker().process(project.id);
     }
 
     LogServerFixture.Answer ask(String route, String query) {

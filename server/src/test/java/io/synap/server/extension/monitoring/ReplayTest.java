@@ -122,16 +122,16 @@ class ReplayTest {
                 .contains("'user':'ann'", "'version':'1.2'", "'stage':'prod'", "'country':'DE'", "'request_id':'r1'")
                 .contains("'duration_ms':12.5", "'accept':'*/*'", "'/body/password'", "'/query/token'");
         assertThat(stored("{logs}:snapshots:" + project)).contains("/login").doesNotContain("Zq81");
-        HttpCaptureStore snapshots = lab.server
+        HttpCaptureStore captureStore = lab.server
                 .extensions()
                 .runtime()
                 .get(ApiMonitoringService.class)
-                .snapshots();
-        assertThat(snapshots.find(project, "c1", Set.of(), 9))
-                .isEqualTo(snapshots.find(project, "", Set.of("r1"), 9))
+                .captureStore();
+        assertThat(captureStore.find(project, "c1", Set.of(), 9))
+                .isEqualTo(captureStore.find(project, "", Set.of("r1"), 9))
                 .extracting(found -> found.get("id").asText())
                 .containsExactly(id);
-        assertThat(snapshots.find(project, "", Set.of("", "c1"), 9)).isEmpty();
+        assertThat(captureStore.find(project, "", Set.of("", "c1"), 9)).isEmpty();
 
         String next = store(LOGIN);
         lab.send("DELETE", "/replay/" + id, "").ok();
@@ -146,19 +146,19 @@ class ReplayTest {
         SynapClient closed = SynapClient.connect("http://127.0.0.1:" + lab.server.port());
         closed.close();
         LogProjectStore store = lab.server.store();
-        HttpCaptureStore snapshots = new HttpCaptureStore(
+        HttpCaptureStore captureStore = new HttpCaptureStore(
                 new LogProjectStore(
                         closed,
                         new ProjectMetadataStore(closed),
                         store.settings(),
-                        store.capacity(),
+                        store.storageBudget(),
                         store.history(),
                         store.counters(),
                         store.clock()),
                 lab.server.component(HttpReplaySettings.class),
                 new HttpReplayCounters());
 
-        assertThatCode(() -> snapshots.accept(project, List.of())).doesNotThrowAnyException();
+        assertThatCode(() -> captureStore.accept(project, List.of())).doesNotThrowAnyException();
     }
 
     @Test

@@ -73,7 +73,7 @@ class RequestWindowsTest {
 
     @Test
     void aWindowHasTheMetricsOfItsEndpointWithoutAJob() {
-        traffic.room.append(List.of(
+        traffic.recordStore.append(List.of(
                 request(now(), "/a", 200, 100, "shop", "DE"),
                 request(now(), "/a", 404, 300, "shop", "DE"),
                 request(now(), "/a", 200, 300, "shop", "FR"),
@@ -142,15 +142,15 @@ class RequestWindowsTest {
 
     @Test
     void aBacklogMakesNoRecordLateAndRemovedBatchesAreCounted() {
-        ApiTrafficFixture.windows().stop();
+        ApiTrafficFixture.rollupWorker().stop();
         for (int hour = 0; hour < 5; hour++) {
             traffic.at(hour * HOUR);
-            traffic.room.append(List.of(request(now() - MINUTE, "/a", 200, 1)));
+            traffic.recordStore.append(List.of(request(now() - MINUTE, "/a", 200, 1)));
         }
         assertThat(traffic.get("metrics/status", "").at("/data/0/lag_ms").asLong())
                 .isGreaterThan(3 * HOUR);
-        var _ = traffic.project.rooms.room(traffic.room.name()).trim(new Trim.KeepEvents(3));
-        ApiTrafficFixture.windows().start();
+        var _ = traffic.project.rooms.room(traffic.recordStore.name()).trim(new Trim.KeepEvents(3));
+        ApiTrafficFixture.rollupWorker().start();
         traffic.process();
 
         assertThat(traffic.status()).isEqualTo("3 0 0 2");
@@ -245,8 +245,8 @@ class RequestWindowsTest {
         try (ExecutorService threads = Executors.newFixedThreadPool(2)) {
             for (int round = 0; round < 40; round++) {
                 traffic.at(round * 7L * MINUTE);
-                traffic.room.append(Collections.nCopies(500, request(now(), "/a", 200, 1)));
-                List<Callable<Boolean>> both = Stream.of(other, ApiTrafficFixture.windows())
+                traffic.recordStore.append(Collections.nCopies(500, request(now(), "/a", 200, 1)));
+                List<Callable<Boolean>> both = Stream.of(other, ApiTrafficFixture.rollupWorker())
                         .<Callable<Boolean>>map(each -> () -> succeeds(each))
                         .toList();
                 for (Future<Boolean> each : threads.invokeAll(both)) {
@@ -256,7 +256,7 @@ class RequestWindowsTest {
         } finally {
             other.stop();
         }
-        Eventually.until(() -> succeeds(ApiTrafficFixture.windows()));
+        Eventually.until(() -> succeeds(ApiTrafficFixture.rollupWorker()));
 
         assertThat(traffic.status()).isEqualTo("20000 0 0 0");
         assertThat(counts("1m")).hasSize(40).containsOnly("500");
@@ -267,8 +267,8 @@ class RequestWindowsTest {
         try {
             consumer.process(id);
             return true;
-        } catch (SynapClientException refused) {
-            assertThat(refused.code()).isIn("EVENT_ID_TOO_SMALL", "EVENT_NOT_FOUND");
+        } catch (SynapClientException e) {
+            assertThat(e.code()).isIn("EVENT_ID_TOO_SMALL", "EVENT_NOT_FOUND");
             return false;
         }
     }
@@ -323,19 +323,19 @@ class RequestWindowsTest {
             if (call < 2) {
                 traffic.send(records);
             }
-            List<EndpointMetricsRow> rows = feed.changes(SERVER.store());
+            List<EndpointMetricsRow> rows = feed.pollChanges(SERVER.store());
             assertThat(rows).hasSize(call % 3 == 2 ? 50 : 100);
-            rows.forEach(row -> counts.put(row.endpoint().route(), row.figures().count()));
+            rows.forEach(row -> counts.put(row.endpoint().route(), row.statistics().count()));
         }
         assertThat(counts.values()).hasSize(250).containsOnly(2L);
-        assertThat(feed.changes(SERVER.store())).isEmpty();
+        assertThat(feed.pollChanges(SERVER.store())).isEmpty();
 
         traffic.close();
         SERVER.store().save(SERVER.store().newProject(id));
         for (int commit = 0; commit < 2; commit++) {
             traffic.send(1, "/again" + commit, 200, 1);
         }
-        assertThat(feed.changes(SERVER.store())).hasSize(2);
+        assertThat(feed.pollChanges(SERVER.store())).hasSize(2);
     }
 
     @Test

@@ -126,9 +126,9 @@ class WindowAccuracyTest {
     void oneThreadFoldsAMillionRecords() {
         List<String> countries = List.of("US", "DE", "FR", "BR", "IN", "JP", "GB", "");
         for (int round = 0; round < 4; round++) {
-            ApiTrafficFixture.windows().stop();
+            ApiTrafficFixture.rollupWorker().stop();
             for (int batch = 0; batch < 1000; batch++) {
-                traffic.room.append(Stream.generate(() -> ApiTrafficFixture.request(
+                traffic.recordStore.append(Stream.generate(() -> ApiTrafficFixture.request(
                                 ApiTrafficFixture.now() - random.nextInt(5000),
                                 "/api/items" + random.nextInt(200) + "/:id",
                                 random.nextInt(100) == 0 ? 500 : 200,
@@ -138,7 +138,7 @@ class WindowAccuracyTest {
                         .limit(1000)
                         .toList());
             }
-            ApiTrafficFixture.windows().start();
+            ApiTrafficFixture.rollupWorker().start();
             traffic.process();
             assertThat(traffic.status()).isEqualTo((round + 1) + "000000 0 0 0");
         }

@@ -118,9 +118,9 @@ final class FeatureMatrix implements AutoCloseable {
         some.forEach(row -> tasks.add(() -> {
             try {
                 action.apply(row);
-            } catch (Exception | AssertionError failed) {
-                String cell = "%s, %s, %s: %s; %s".formatted(row.row.name(), column, stage, row.activity(), failed);
-                failures.add(new AssertionError(cell, failed));
+            } catch (Exception | AssertionError e) {
+                String cell = "%s, %s, %s: %s; %s".formatted(row.row.name(), column, stage, row.activity(), e);
+                failures.add(new AssertionError(cell, e));
                 rows.remove(row);
                 row.close();
             }

@@ -51,10 +51,10 @@ record MatrixClient(TestHttpClient http, int httpPort, int respPort, String key)
     boolean replies(String request, String text) {
         try {
             return send(request).toString().contains(text);
-        } catch (IOException restarting) {
+        } catch (IOException e) {
             return false;
-        } catch (InterruptedException late) {
-            throw new AssertionError(request, late);
+        } catch (InterruptedException e) {
+            throw new AssertionError(request, e);
         }
     }
 

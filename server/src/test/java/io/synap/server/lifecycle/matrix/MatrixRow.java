@@ -79,8 +79,8 @@ record MatrixRow(String name, Map<Part, List<String>> parts) {
                                 .add(words[1]);
                     });
             return List.copyOf(rows);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -130,10 +130,10 @@ final class MatrixRowRunner implements AutoCloseable {
             JsonNode reply = own(client).send(fill(EXPECTATION.split(step, 2)[0]));
             activity = step + " returned " + reply;
             return reply;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        } catch (InterruptedException late) {
-            throw new AssertionError("no reply", late);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            throw new AssertionError("no reply", e);
         }
     }
 

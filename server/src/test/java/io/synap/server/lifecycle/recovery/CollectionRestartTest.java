@@ -97,10 +97,10 @@ class CollectionRestartTest {
     /** The number of operations in each record that has a reply. */
     private static List<Integer> recordsWithReplies(OperationLog log) throws IOException {
         List<Integer> sizes = new ArrayList<>();
-        try (WalTailer follower = log.follow(log.oldest())) {
-            while (follower.next(log.readableEnd())) {
-                if (EncodedOperation.type(follower.operation()) == OperationType.REMEMBER) {
-                    sizes.add(follower.parts());
+        try (WalTailer tailer = log.follow(log.oldest())) {
+            while (tailer.next(log.readableEnd())) {
+                if (EncodedOperation.type(tailer.operation()) == OperationType.REMEMBER) {
+                    sizes.add(tailer.parts());
                 }
             }
         }

@@ -50,12 +50,12 @@ class GroupRecoveryTest {
         TestServer server = TestServer.of(SynapServer.start(config()));
         ExclusiveGroupState before;
         try (RespClient client = new RespClient(server.respPort())) {
-            TopicService commands = commands(server);
-            commands.createTopic(TOPIC, 3, new Settings(null, null, null, null));
-            commands.groups().create(GROUP, Source.TOPIC, TOPIC, 3, Strategy.STICKY, SESSION_MILLIS);
-            long generation = commands.groups().join(GROUP, MEMBER, 0, 0);
-            commands.groups().commit(GROUP, MEMBER, generation, List.of(new PartitionOffset(1, 0)));
-            before = commands.groups().get(GROUP);
+            TopicService topicService = commands(server);
+            topicService.createTopic(TOPIC, 3, new Settings(null, null, null, null));
+            topicService.groups().create(GROUP, Source.TOPIC, TOPIC, 3, Strategy.STICKY, SESSION_MILLIS);
+            long generation = topicService.groups().join(GROUP, MEMBER, 0, 0);
+            topicService.groups().commit(GROUP, MEMBER, generation, List.of(new PartitionOffset(1, 0)));
+            before = topicService.groups().get(GROUP);
             if (snapshot) {
                 assertThat(client.call("SAVE")).isEqualTo("OK");
             }
@@ -68,16 +68,16 @@ class GroupRecoveryTest {
         long started = later.millis();
         TestServer again = TestServer.of(ServerInternals.startWithClock(config(), later));
         try {
-            TopicService commands = commands(again);
-            ExclusiveGroupState after = commands.groups().get(GROUP);
+            TopicService topicService = commands(again);
+            ExclusiveGroupState after = topicService.groups().get(GROUP);
             assertThat(after.generation()).isEqualTo(before.generation());
             assertThat(after.committed()).isEqualTo(before.committed());
             MemberState member = after.members().getFirst();
             assertThat(member.partitions()).containsExactly(0, 1, 2);
             assertThat(member.sessionDeadline()).isGreaterThanOrEqualTo(started + SESSION_MILLIS);
-            assertThat(commands.groups().commit(GROUP, MEMBER, after.generation(), List.of(new PartitionOffset(2, 0))))
+            assertThat(topicService.groups().commit(GROUP, MEMBER, after.generation(), List.of(new PartitionOffset(2, 0))))
                     .isEqualTo(before.generation());
-            assertThat(commands.partition(TOPIC, 2).nextOffset()).isZero();
+            assertThat(topicService.partition(TOPIC, 2).nextOffset()).isZero();
         } finally {
             again.close();
         }
@@ -91,21 +91,21 @@ class GroupRecoveryTest {
         try (RespClient client = new RespClient(server.respPort())) {
             client.call("XADD", "ledger", "*", "n", "1");
             client.call("XADD", "kept", "*", "n", "1");
-            TopicService commands = commands(server);
-            commands.groups().create(GROUP, Source.ROOM, room, 1, Strategy.RANGE, SESSION_MILLIS);
-            commands.groups().create(MEMBER, Source.ROOM, other, 1, Strategy.RANGE, SESSION_MILLIS);
+            TopicService topicService = commands(server);
+            topicService.groups().create(GROUP, Source.ROOM, room, 1, Strategy.RANGE, SESSION_MILLIS);
+            topicService.groups().create(MEMBER, Source.ROOM, other, 1, Strategy.RANGE, SESSION_MILLIS);
             assertThat(client.call("DEL", "ledger", "none")).isEqualTo(1L);
             assertThat(client.call("DEL", "ledger")).isEqualTo(0L);
-            assertThat(commands.groups().find(GROUP)).isNull();
+            assertThat(topicService.groups().find(GROUP)).isNull();
         } finally {
             server.close();
         }
         TestServer again = TestServer.of(SynapServer.start(config()));
         try {
-            TopicService commands = commands(again);
-            assertThat(commands.find(room)).isNull();
-            assertThat(commands.groups().find(GROUP)).isNull();
-            assertThat(commands.groups().find(MEMBER)).isNotNull();
+            TopicService topicService = commands(again);
+            assertThat(topicService.find(room)).isNull();
+            assertThat(topicService.groups().find(GROUP)).isNull();
+            assertThat(topicService.groups().find(MEMBER)).isNotNull();
         } finally {
             again.close();
         }

@@ -100,7 +100,7 @@ class ClusterAccountsTest {
                 try (RespClient guest =
                         new RespClient(trusting.getSocketFactory().createSocket("127.0.0.1", port), 0)) {
                     return guest.call("CLIENT", "ID") instanceof RespClient.ErrorReply;
-                } catch (IOException failed) {
+                } catch (IOException e) {
                     return false;
                 }
             });
@@ -114,7 +114,7 @@ class ClusterAccountsTest {
             Eventually.holds(() -> {
                 try {
                     return ask(http, member, "GET", "/health/ready", "", "").statusCode() == 200;
-                } catch (IOException restarting) {
+                } catch (IOException e) {
                     return false;
                 }
             });

@@ -104,14 +104,14 @@ final class ClusterDamageMatrixTest {
         List<Cell> cells = Stream.of(Row.values())
                 .flatMap(row ->
                         Stream.of(FileDamage.values()).map(damage -> new Cell(row, damage, new CompletableFuture<>())))
-                .filter(cell -> selected.matcher(cell.name()).find())
+                .filter(bucket -> selected.matcher(bucket.name()).find())
                 .toList();
         assertThat(cells).as("the cells that synap.cells selects").isNotEmpty();
         waiting.addAll(cells);
         for (int i = 0; i < CLUSTERS; i++) {
             threads.execute(this::runCells);
         }
-        return cells.stream().map(cell -> DynamicTest.dynamicTest(cell.name(), cell.result()::get));
+        return cells.stream().map(bucket -> DynamicTest.dynamicTest(bucket.name(), bucket.result()::get));
     }
 
     @AfterEach
@@ -122,18 +122,18 @@ final class ClusterDamageMatrixTest {
 
     /** The cell after a failed one gets a fresh cluster. */
     private void runCells() {
-        for (Cell cell = waiting.poll(); cell != null; cell = waiting.poll()) {
-            Cell running = cell;
+        for (Cell bucket = waiting.poll(); bucket != null; bucket = waiting.poll()) {
+            Cell running = bucket;
             try (ClusterProcesses members = new ClusterProcesses(
                     Files.createTempDirectory(folder, "cluster"), "persistence.segment_bytes=4mb")) {
                 DamagedCluster cluster = new DamagedCluster(members);
-                for (Cell next = cell; next != null; next = waiting.poll()) {
+                for (Cell next = bucket; next != null; next = waiting.poll()) {
                     running = next;
                     cluster.run(next.row(), next.damage());
                     next.result().complete(true);
                 }
-            } catch (IOException | RuntimeException | Error failed) {
-                running.result().completeExceptionally(new AssertionError(running.name() + ": " + failed, failed));
+            } catch (IOException | RuntimeException | Error e) {
+                running.result().completeExceptionally(new AssertionError(running.name() + ": " + e, e));
             }
         }
     }
@@ -226,8 +226,8 @@ final class ClusterDamageMatrixTest {
                 members.start(DAMAGED);
                 // Only an entry that was not acknowledged yet can be removed, and then the member waits for all voters.
                 assertThat(members.get(DAMAGED).log()).contains("votes only when all voters answer");
-            } catch (IllegalStateException refused) {
-                assertThat(refused).hasMessageContaining("the others have no leader");
+            } catch (IllegalStateException e) {
+                assertThat(e).hasMessageContaining("the others have no leader");
             }
             members.start(intact);
             members.awaitLeader();

@@ -35,7 +35,7 @@ class ClusterGridTest {
                 return new String(page.readAllBytes(), StandardCharsets.UTF_8)
                         .lines()
                         .anyMatch(line -> line.matches("synap_grid_nodes " + nodes + "(\\.0)?"));
-            } catch (IOException restarting) {
+            } catch (IOException e) {
                 return false;
             }
         });

@@ -74,8 +74,8 @@ class ClusterMaintenanceTest {
                             timed(() -> assertThat(get.apply(key)).isEqualTo(value));
                             count.incrementAndGet();
                         }
-                    } catch (RuntimeException | AssertionError failed) {
-                        failures.add(failed);
+                    } catch (RuntimeException | AssertionError e) {
+                        failures.add(e);
                     }
                 }));
             }
@@ -129,24 +129,24 @@ class ClusterMaintenanceTest {
                         client.kv().blocking()::set,
                         key -> client.kv().blocking().get(key).orElse(""));
                 Load jedis = new Load("Jedis", cluster::set, cluster::get)) {
-            Consumer<String> report =
+            Consumer<String> reporter =
                     step -> LOG.info("longest request, {}: {}, {}", step, own.settle(), jedis.settle());
-            report.accept("start");
-            report.accept("nothing happens");
+            reporter.accept("start");
+            reporter.accept("nothing happens");
             for (int i = 0; i < 2 * ClusterProcesses.COUNT; i++) {
                 int leader = members.awaitLeader();
                 assertThat(members.http(
                                 i % ClusterProcesses.COUNT, "POST", "/cluster/drain", "{\"node\":\"n" + leader + "\"}"))
                         .isEqualTo("200 {\"changed\":true}");
-                report.accept("drain of n" + leader);
+                reporter.accept("drain of n" + leader);
             }
             for (int i = 0; i < ClusterProcesses.COUNT; i++) {
                 String role = members.awaitLeader() == i ? "the leader n" : "n";
                 assertThat(members.get(i).stop()).isZero();
-                report.accept("stop of " + role + i);
+                reporter.accept("stop of " + role + i);
                 members.startAgain(i);
                 members.awaitVoters();
-                report.accept("start of n" + i);
+                reporter.accept("start of n" + i);
             }
         }
     }

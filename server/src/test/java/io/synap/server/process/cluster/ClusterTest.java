@@ -370,7 +370,7 @@ class ClusterTest {
             Eventually.untilAskingRarely(() -> {
                 try {
                     return "OK".equals(jedis.set("a", "4"));
-                } catch (JedisException electing) {
+                } catch (JedisException e) {
                     return false;
                 }
             });
@@ -417,7 +417,7 @@ class ClusterTest {
     private static String answerOf(RespClient client) {
         try {
             return String.valueOf(client.receive());
-        } catch (IOException closed) {
+        } catch (IOException e) {
             return "";
         }
     }

@@ -34,7 +34,7 @@ final class LeaderWriter implements AutoCloseable {
                     longestNanos = Math.max(longestNanos, now - last);
                     last = now;
                 }
-            } catch (IOException away) {
+            } catch (IOException e) {
                 // The next member may lead.
                 Thread.onSpinWait();
             }
@@ -61,7 +61,7 @@ final class LeaderWriter implements AutoCloseable {
         over = true;
         try {
             thread.join();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

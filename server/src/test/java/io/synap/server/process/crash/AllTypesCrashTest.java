@@ -81,8 +81,8 @@ class AllTypesCrashTest {
                 while (true) {
                     write(client);
                 }
-            } catch (IOException killed) {
-                return killed;
+            } catch (IOException e) {
+                return e;
             }
         });
         Thread.startVirtualThread(load);

@@ -70,7 +70,7 @@ final class KeyCrashWorkload implements Runnable {
                     receiveOne();
                 }
             }
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The server was killed: what was not acknowledged until now never will be.
         }
     }

@@ -131,7 +131,7 @@ class LogCrashTest {
                     .events(From.first())
                     .flatMap(event -> LogRecord.decode(event.value()).stream())
                     .collect(Collectors.groupingBy(
-                            each -> Integer.valueOf(each.entry().body().split(" ", 3)[1]), Collectors.counting()));
+                            record -> Integer.valueOf(record.entry().body().split(" ", 3)[1]), Collectors.counting()));
             long lines = (long) stored.size() * LINES;
 
             assertThat(stored.keySet()).containsAll(accepted);

@@ -76,7 +76,7 @@ final class QueueCrashWorkload implements CrashWorkload {
                 receive();
                 settle();
             }
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The server was killed: what was not answered until now never will be.
         }
     }

@@ -56,7 +56,7 @@ final class RoomCrashWorkload implements CrashWorkload {
                 read();
                 ack();
             }
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // The server was killed: what was not answered until now never will be.
         }
     }

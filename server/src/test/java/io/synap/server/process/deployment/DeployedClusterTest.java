@@ -284,11 +284,11 @@ class DeployedClusterTest {
     private int send(TestRequest request) {
         try {
             return client.send(request, BodyHandlers.discarding()).statusCode();
-        } catch (IOException away) {
+        } catch (IOException e) {
             return 0;
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(interrupted);
+            throw new IllegalStateException(e);
         }
     }
 

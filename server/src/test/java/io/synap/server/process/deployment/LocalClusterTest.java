@@ -65,9 +65,9 @@ class LocalClusterTest {
     private static String await(Process process, String pattern) throws IOException {
         List<String> skipped = new ArrayList<>();
         for (String line; (line = process.inputReader().readLine()) != null; skipped.add(line)) {
-            Matcher found = Pattern.compile(pattern).matcher(line);
-            if (found.find()) {
-                return found.group(found.groupCount());
+            Matcher matcher = Pattern.compile(pattern).matcher(line);
+            if (matcher.find()) {
+                return matcher.group(matcher.groupCount());
             }
         }
         throw new AssertionError("no line has " + pattern + ": " + skipped);

@@ -33,7 +33,7 @@ public final class AdjustableWallClock {
     private static final String SERVER = "io/synap/server/lifecycle/SynapServer";
 
     /** In the process of the server, its clock. */
-    private static volatile Clock own = Clock.systemUTC();
+    private static volatile Clock target = Clock.systemUTC();
 
     private final Path data;
     private final MemorySegment aheadMillis;
@@ -74,13 +74,13 @@ public final class AdjustableWallClock {
 
     /** The server calls this instead of {@link Clock#systemUTC}. */
     public static Clock systemUTC() {
-        return own;
+        return target;
     }
 
     /** Runs in the process of the server, before it starts. */
     public static void premain(String data, Instrumentation classes) throws IOException {
         InstantSource source = new AdjustableWallClock(Path.of(data))::now;
-        own = source.withZone(ZoneOffset.UTC);
+        target = source.withZone(ZoneOffset.UTC);
         classes.addTransformer(new ClassFileTransformer() {
             @Override
             public byte @Nullable [] transform(

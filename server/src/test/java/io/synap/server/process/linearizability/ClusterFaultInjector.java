@@ -134,7 +134,7 @@ final class ClusterFaultInjector {
         int victim = killAlone("has a flipped bit");
         try {
             members.damage(victim, random.nextBoolean() ? "log_" : "log-", 20 + random.nextInt(5_000));
-        } catch (NoSuchElementException tooShort) {
+        } catch (NoSuchElementException e) {
             LOG.info("n{} has written too little since its full sync, so it only restarts", victim);
         }
         members.write("ready", "without n" + victim);

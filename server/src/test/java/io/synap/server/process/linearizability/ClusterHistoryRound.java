@@ -86,9 +86,9 @@ final class ClusterHistoryRound implements AutoCloseable {
         });
         pauseNanos =
                 Duration.ofSeconds(sessions.size() - ClusterProcesses.COUNT).toNanos() / rate;
-        for (Session each : sessions) {
+        for (Session session : sessions) {
             Random random = new Random(seeds.nextLong());
-            clients.add(threads.submit(() -> repeat(each, random)));
+            clients.add(threads.submit(() -> repeat(session, random)));
         }
     }
 
@@ -107,7 +107,7 @@ final class ClusterHistoryRound implements AutoCloseable {
     private static void attempt(Session session, Random random) {
         try {
             session.run(random);
-        } catch (IOException away) {
+        } catch (IOException e) {
             // The history has the unknown outcome, and the client connects again.
         }
     }

@@ -58,8 +58,8 @@ class ClusterLinearizabilityTest {
     private static @Nullable NetworkNamespaces hosts() {
         try {
             return new NetworkNamespaces(ClusterProcesses.COUNT);
-        } catch (IOException refused) {
-            LOG.warn("the network is not cut, because that needs root and the program ip: {}", refused.getMessage());
+        } catch (IOException e) {
+            LOG.warn("the network is not cut, because that needs root and the program ip: {}", e.getMessage());
             return null;
         }
     }

@@ -36,9 +36,9 @@ interface ClusterWorkload {
                 try (RespClient client = members.connect(members.awaitLeader(), 0)) {
                     violations.addAll(each.verify(client));
                     return true;
-                } catch (IOException failover) {
+                } catch (IOException e) {
                     LoggerFactory.getLogger(ClusterWorkload.class)
-                            .info("the check is repeated: {}", failover.toString());
+                            .info("the check is repeated: {}", e.toString());
                     return false;
                 }
             });

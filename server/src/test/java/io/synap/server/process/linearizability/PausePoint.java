@@ -34,7 +34,7 @@ enum PausePoint {
     /** The member has written a snapshot, and waits for the commit of its operations. */
     SNAPSHOT_WRITE("io/synap/replication/snapshot/SnapshotLogBarrier", "await", Target.LEADER, Trigger.SNAPSHOT),
     /** The operations of a snapshot are committed, and the member lists it in the manifest. */
-    SNAPSHOT_INSTALL("io/synap/replication/snapshot/Snapshotter", "list", Target.EITHER, Trigger.SNAPSHOT),
+    SNAPSHOT_INSTALL("io/synap/replication/snapshot/Snapshotter", "addToManifest", Target.EITHER, Trigger.SNAPSHOT),
     /** The full sync has reached an index, and the member continues there as a follower. */
     FULL_SYNC("io/synap/server/cluster/membership/MemberFullSync", "join", Target.FOLLOWER, Trigger.LOST_DISK),
     /** A server has read the list of voters, and asks to be added. */

@@ -138,7 +138,7 @@ final class PausePointController {
             // A link gets its name and its content in one step.
             Files.createSymbolicLink(held(point), Path.of(member));
             return true;
-        } catch (FileAlreadyExistsException second) {
+        } catch (FileAlreadyExistsException e) {
             return false;
         }
     }

@@ -251,7 +251,7 @@ final class PauseScheduleRunner {
         try (RespClient client = members.connect(member, PROBE_MILLIS_MAX)) {
             // A shard that migrates can be frozen.
             return point.migrates() ? "OK".equals(client.call("SET", "probe", "elected")) : events.publish(client);
-        } catch (IOException away) {
+        } catch (IOException e) {
             return false;
         }
     }
@@ -315,7 +315,7 @@ final class PauseScheduleRunner {
     private boolean request(int member, ClusterWorkload.Use use, Random random) {
         try (RespClient client = members.connect(member, REPLY_MILLIS_MAX)) {
             return use.use(client, random);
-        } catch (IOException unknownOutcome) {
+        } catch (IOException e) {
             return false;
         }
     }

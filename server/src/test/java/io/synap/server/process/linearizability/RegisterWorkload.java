@@ -37,9 +37,9 @@ final class RegisterWorkload implements ClusterWorkload {
         Object reply;
         try {
             reply = leader.call("SET", prefix + "key" + key, value);
-        } catch (IOException unknown) {
+        } catch (IOException e) {
             histories.get(key).mayHaveWritten(value, begin);
-            throw unknown;
+            throw e;
         }
         if (reply instanceof ErrorReply refused) {
             if (Stream.of("READONLY", "LOADING", "MOVED", "TRYAGAIN").noneMatch(refused.message()::startsWith)) {

@@ -159,7 +159,7 @@ class ShardingLinearizabilityTest {
                 for (int refusals = 0; refusals < 10 && !over; refusals += use.use(client, random) ? 0 : 1) {
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(3));
                 }
-            } catch (IOException away) {
+            } catch (IOException e) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(3));
             }
         }

@@ -431,11 +431,11 @@ class EmbeddedTransportTest {
             for (Thread each : publishers) {
                 each.join();
             }
-            for (Listener each : listeners) {
-                Eventually.until(() -> each.events.size() == 200);
+            for (Listener listener : listeners) {
+                Eventually.until(() -> listener.events.size() == 200);
                 for (int t = 0; t < 4; t++) {
                     String channel = "a.c" + t;
-                    assertThat(each.events.stream()
+                    assertThat(listener.events.stream()
                                     .filter(event -> event.get("topic").text().equals(channel))
                                     .map(event -> event.get("payload").integer()))
                             .as("in the order of their publisher")

@@ -41,9 +41,9 @@ final class ChangeFeedRestTest {
     }
 
     private static String cursorOf(String answer) {
-        Matcher found = CURSOR.matcher(answer);
-        assertThat(found.find()).as(answer).isTrue();
-        return found.group(1);
+        Matcher matcher = CURSOR.matcher(answer);
+        assertThat(matcher.find()).as(answer).isTrue();
+        return matcher.group(1);
     }
 
     private static String shown(String answer) {

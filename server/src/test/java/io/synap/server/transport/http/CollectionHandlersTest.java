@@ -247,8 +247,8 @@ class CollectionHandlersTest {
         var _ = Thread.ofVirtual().start(() -> {
             try {
                 answer.complete(ask(line));
-            } catch (IOException | RuntimeException failed) {
-                answer.completeExceptionally(failed);
+            } catch (IOException | RuntimeException e) {
+                answer.completeExceptionally(e);
             }
         });
         return answer;

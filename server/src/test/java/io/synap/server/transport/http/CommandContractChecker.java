@@ -22,19 +22,19 @@ final class CommandContractChecker {
         Set<String> known = new HashSet<>(ANYWHERE);
         command.names().forEach(name -> known.add(name.argument()));
         payload.fieldNames().forEachRemaining(name -> {
-            if (!known.contains(name) && !command.takes().knows(name)) {
+            if (!known.contains(name) && !command.argumentSchema().accepts(name)) {
                 wrong.add(command + " takes " + name);
             }
         });
-        if (result.isObject() && !command.answers().isEmpty()) {
-            for (Field field : command.answers().fields()) {
+        if (result.isObject() && !command.resultSchema().isEmpty()) {
+            for (Field field : command.resultSchema().fields()) {
                 JsonNode value = result.get(field.name());
                 if (value == null ? field.required() : !isOf(value, field.type().kind())) {
                     wrong.add(command + " answers " + field.name() + ": " + value);
                 }
             }
             result.fieldNames().forEachRemaining(name -> {
-                if (!command.answers().names().contains(name)) {
+                if (!command.resultSchema().names().contains(name)) {
                     wrong.add(command + " also answers " + name);
                 }
             });

@@ -114,8 +114,8 @@ class DisconnectTest {
     /** The id of the one connection whose description has that. */
     private String idOf(String fact) throws Exception {
         String all = http.send(TestRequest.to("http://" + address + "/clients")).body();
-        Matcher found = Pattern.compile("\\{[^{}]*\"id\":(\\d+)[^{}]*" + fact).matcher(all);
-        assertThat(found.find()).as(all).isTrue();
-        return found.group(1);
+        Matcher matcher = Pattern.compile("\\{[^{}]*\"id\":(\\d+)[^{}]*" + fact).matcher(all);
+        assertThat(matcher.find()).as(all).isTrue();
+        return matcher.group(1);
     }
 }

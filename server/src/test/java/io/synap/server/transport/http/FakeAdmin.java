@@ -50,12 +50,12 @@ final class FakeAdmin implements ServerAdmin {
     }
 
     @Override
-    public CompletionStage<String> backup(String name, OperationRequester by) {
+    public CompletionStage<String> backup(String name, OperationRequester requester) {
         return CompletableFuture.completedFuture("backed up as " + name);
     }
 
     @Override
-    public CompletionStage<Void> snapshotNow(OperationRequester by) {
+    public CompletionStage<Void> snapshotNow(OperationRequester requester) {
         return CompletableFuture.completedFuture(null);
     }
 

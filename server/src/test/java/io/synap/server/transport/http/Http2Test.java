@@ -195,8 +195,8 @@ class Http2Test {
         CompletableFuture<HttpResponse<String>> own = begin(request("POST", RECEIVE, basic("zoe"), WAIT));
         server.awaitWaiters(2);
         lab.accounts
-                .changes()
-                .setRights(AccountFixture.TEST, "zoe", List.of("reader"), List.of())
+                .writer()
+                .setPermissions(AccountFixture.TEST, "zoe", List.of("reader"), List.of())
                 .toCompletableFuture()
                 .join();
         assertThatThrownBy(own::join).isInstanceOf(CompletionException.class).hasMessageContaining("RST_STREAM");
@@ -240,8 +240,8 @@ class Http2Test {
     private static BigInteger serialNumber() {
         try (SSLSocket socket = open(server.port())) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0]).getSerialNumber();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -295,9 +295,9 @@ class Http2Test {
         for (int attempt = 1; ; attempt++) {
             try {
                 return open(port);
-            } catch (IOException tooSlow) {
+            } catch (IOException e) {
                 if (attempt == 10) {
-                    throw tooSlow;
+                    throw e;
                 }
             }
         }

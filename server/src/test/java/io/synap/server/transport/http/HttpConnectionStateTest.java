@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class HttpConnectionStateTest {
-    private EffectivePermissions rights = EffectivePermissions.ALL;
+    private EffectivePermissions permissions = EffectivePermissions.ALL;
 
     private final ClientIdentity client = new ClientIdentity() {
         @Override
@@ -23,8 +23,8 @@ final class HttpConnectionStateTest {
         }
 
         @Override
-        public EffectivePermissions rights() {
-            return rights;
+        public EffectivePermissions permissions() {
+            return permissions;
         }
 
         @Override
@@ -40,8 +40,8 @@ final class HttpConnectionStateTest {
         List<HttpConnectionState> closed = new ArrayList<>();
 
         state.enter(Phase.BUSY, 0);
-        state.changesAccounts();
-        rights = EffectivePermissions.NONE;
+        state.markAccountChange();
+        permissions = EffectivePermissions.NONE;
         state.addOverdue(HttpServerFixture.LIMITS, 0, closed);
         assertThat(closed).isEmpty();
 

@@ -97,7 +97,7 @@ final class HttpFuzzTest {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
             socket.shutdownOutput();
             return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
-        } catch (SocketException reset) {
+        } catch (SocketException e) {
             return "";
         }
     }

@@ -43,19 +43,19 @@ final class HttpLimitsTest {
         assertThat(server.send("PUT /api/v1/kv/wide", "w".repeat(16_000)).statusCode())
                 .isEqualTo(201);
         String keys = "{\"keys\":[" + "\"wide\",".repeat(20) + "\"wide\"]}";
-        long before = HttpResponseWriter.UNREAD.taken();
+        long before = HttpResponseWriter.UNREAD.usedBytes();
         long others = 1L << 50;
-        HttpResponseWriter.UNREAD.changed(others);
+        HttpResponseWriter.UNREAD.adjust(others);
         try {
             assertThat(server.ask("POST /api/v1/kv/mget", keys))
                     .startsWith("503")
                     .contains("OVERLOADED");
             assertThat(server.send("GET /api/v1/kv/wide", "").statusCode()).isEqualTo(200);
         } finally {
-            HttpResponseWriter.UNREAD.changed(-others);
+            HttpResponseWriter.UNREAD.adjust(-others);
         }
         assertThat(server.send("POST /api/v1/kv/mget", keys).body()).hasSizeGreaterThan(21 * 16_000);
-        Eventually.until(() -> HttpResponseWriter.UNREAD.taken() <= before);
+        Eventually.until(() -> HttpResponseWriter.UNREAD.usedBytes() <= before);
     }
 
     @Test
@@ -160,7 +160,7 @@ final class HttpLimitsTest {
                 new HttpLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 10, 4096, 4096, 10_000, 500, 10_000, 0);
         try (HttpServerFixture large = new HttpServerFixture(limits)) {
             assertThat(large.exchange("PUT /api/v1/kv/x HTTP/1.1\r\nHost: localhost\r\nContent-Length: "
-                            + (RequestHeapBudget.OF_PROCESS.bytesMax() + 1) + "\r\n\r\n"))
+                            + (RequestHeapBudget.GLOBAL.bytesMax() + 1) + "\r\n\r\n"))
                     .startsWith("HTTP/1.1 413")
                     .contains("-Xmx");
         }

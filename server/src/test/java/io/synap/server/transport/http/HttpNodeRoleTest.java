@@ -198,9 +198,9 @@ final class HttpNodeRoleTest {
     }
 
     private static void askPaths(Cluster cluster, String role, List<String> wrong) throws IOException {
-        for (SubscriptionRoute path : TestRoutes.livePaths()) {
-            String head = "GET " + path.template().replaceAll("\\{\\w+}", "999") + " HTTP/1.1\r\nHost: localhost\r\n";
-            String upgrade = path.transport() == SubscriptionRoute.Transport.WEB_SOCKET
+        for (SubscriptionRoute subscriptionRoute : TestRoutes.livePaths()) {
+            String head = "GET " + subscriptionRoute.template().replaceAll("\\{\\w+}", "999") + " HTTP/1.1\r\nHost: localhost\r\n";
+            String upgrade = subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET
                     ? "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                             + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
                     : "Accept: text/event-stream\r\nConnection: close\r\n";
@@ -208,9 +208,9 @@ final class HttpNodeRoleTest {
                 socket.getOutputStream().write((head + upgrade + "\r\n").getBytes(StandardCharsets.US_ASCII));
                 String first = new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
                 boolean refused =
-                        !cluster.expected(CommandCatalogue.get(path.command())).isEmpty();
+                        !cluster.expected(CommandCatalogue.get(subscriptionRoute.command())).isEmpty();
                 if (first.endsWith("503") != refused) {
-                    wrong.add(role + path.template() + " -> " + first);
+                    wrong.add(role + subscriptionRoute.template() + " -> " + first);
                 }
             }
         }

@@ -100,7 +100,7 @@ final class HttpServerFixture implements AutoCloseable {
 
     final FakeAdmin admin = new FakeAdmin();
     final PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
-    final HandlerDependencies services;
+    final HandlerDependencies handlerDependencies;
     private final Vertx vertx = TestEventLoops.start();
     private final StorageEngine engine;
     private final DataNode node;
@@ -108,7 +108,7 @@ final class HttpServerFixture implements AutoCloseable {
     private final DelayedQuorum.@Nullable OfNode majority;
     private final ChangeFeed feed;
     private final ExtensionWiring logs;
-    private final HttpApiServer edge;
+    private final HttpApiServer httpServer;
     private boolean stopped;
     private final TestHttpClient client = new TestHttpClient();
 
@@ -184,16 +184,16 @@ final class HttpServerFixture implements AutoCloseable {
     }
 
     /** A server that asks this who may execute what. */
-    HttpServerFixture(AccessControl control) {
-        this(ListenerTls.NONE, control);
+    HttpServerFixture(AccessControl accessControl) {
+        this(ListenerTls.NONE, accessControl);
     }
 
     /** The same with TLS. */
-    HttpServerFixture(ListenerTls tls, AccessControl control) {
-        this(LIMITS, tls, control);
+    HttpServerFixture(ListenerTls tls, AccessControl accessControl) {
+        this(LIMITS, tls, accessControl);
     }
 
-    HttpServerFixture(HttpLimits limits, ListenerTls tls, AccessControl control) {
+    HttpServerFixture(HttpLimits limits, ListenerTls tls, AccessControl accessControl) {
         this(
                 limits,
                 newEngine(),
@@ -202,7 +202,7 @@ final class HttpServerFixture implements AutoCloseable {
                 WebSocketSettings.DEFAULTS,
                 loopback(),
                 TrustedProxies.NONE,
-                control,
+                accessControl,
                 tls,
                 EVENTS);
     }
@@ -238,7 +238,7 @@ final class HttpServerFixture implements AutoCloseable {
             WebSocketSettings webSockets,
             CorsOriginGuard origins,
             TrustedProxies proxies,
-            AccessControl control,
+            AccessControl accessControl,
             ListenerTls tls,
             SseLimits events) {
         this.engine = engine;
@@ -256,9 +256,9 @@ final class HttpServerFixture implements AutoCloseable {
                 node, gated && majority != null ? majority.persistence() : kept, ChangeFeedLimits.DEFAULTS);
         ConnectionBufferBudget buffers = new ConnectionBufferBudget(webSockets.buffersBytesMax());
         logs = logs(node);
-        services = services(node, control, feed, admin, pubSub, logs);
-        logs.open(services, AuditLog.NONE, vertx, false);
-        McpLongPollRegistry waits = new McpLongPollRegistry();
+        handlerDependencies = services(node, accessControl, feed, admin, pubSub, logs);
+        logs.open(handlerDependencies, AuditLog.NONE, vertx, false);
+        McpLongPollRegistry longPolls = new McpLongPollRegistry();
         OpenApiRoutes openApi = new OpenApiRoutes(admin.version());
         HttpApiServer.Setup setup = new HttpApiServer.Setup(
                 "127.0.0.1",
@@ -269,7 +269,7 @@ final class HttpServerFixture implements AutoCloseable {
                 2,
                 origins,
                 proxies,
-                services,
+                handlerDependencies,
                 limits,
                 new HttpMetrics(),
                 CommandMetricsRecorder.NONE,
@@ -281,11 +281,11 @@ final class HttpServerFixture implements AutoCloseable {
                                 "1.2.3",
                                 new McpSettings(true, "", RedactionSettings.DEFAULT, () -> McpLogTools.CATALOGUE),
                                 new McpToolMetrics(),
-                                waits),
+                                longPolls),
                         loop -> new WebSocketEndpoint(loop, webSockets, buffers, new WebSocketMetrics().newCounters()),
                         _ -> openApi),
                 Math.max(events.stallMillis(), webSockets.stallMillis()));
-        edge = join(HttpApiServer.start(vertx, setup));
+        httpServer = join(HttpApiServer.start(vertx, setup));
     }
 
     static HttpLimits timeouts(long headerMillis, long bodyMillis) {
@@ -299,14 +299,14 @@ final class HttpServerFixture implements AutoCloseable {
 
     static HandlerDependencies services(
             DataNode node,
-            AccessControl control,
+            AccessControl accessControl,
             ChangeFeed feed,
             ServerAdmin admin,
             PubSubService pubSub,
             ExtensionWiring logs) {
         return new HandlerDependencies(
                 node,
-                control,
+                accessControl,
                 CALL_LIMITS,
                 StreamLimits.DEFAULTS,
                 QUEUE_LIMITS,
@@ -330,9 +330,9 @@ final class HttpServerFixture implements AutoCloseable {
                         _ -> {}),
                 new HttpConnectionRegistry(node),
                 TestAccounts.of(node),
-                logs.service(),
-                (by, subject, data, error) -> {},
-                new CollectionHandlerRegistry.Shared(node, RespTestServer.commands(node, control, pubSub)));
+                logs.host(),
+                (requester, subject, data, error) -> {},
+                new CollectionHandlerRegistry.Shared(node, RespTestServer.commands(node, accessControl, pubSub)));
     }
 
     static StorageEngine newEngine() {
@@ -368,7 +368,7 @@ final class HttpServerFixture implements AutoCloseable {
     }
 
     int port() {
-        return edge.port();
+        return httpServer.port();
     }
 
     /** A request as "METHOD /path", headers as name and value in turn. */
@@ -383,11 +383,11 @@ final class HttpServerFixture implements AutoCloseable {
     HttpResponse<byte[]> send(String line, byte[] body, String... headers) {
         try {
             return client.send(request(line, body, headers), BodyHandlers.ofByteArray());
-        } catch (IOException failed) {
-            throw new IllegalStateException(line, failed);
-        } catch (InterruptedException interrupted) {
+        } catch (IOException e) {
+            throw new IllegalStateException(line, e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(line, interrupted);
+            throw new IllegalStateException(line, e);
         }
     }
 
@@ -449,7 +449,7 @@ final class HttpServerFixture implements AutoCloseable {
     void stopServing() {
         if (!stopped) {
             stopped = true;
-            join(edge.stop());
+            join(httpServer.stop());
         }
     }
 
@@ -467,8 +467,8 @@ final class HttpServerFixture implements AutoCloseable {
             if (majority != null) {
                 majority.close();
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

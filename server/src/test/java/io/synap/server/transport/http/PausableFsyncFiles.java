@@ -32,8 +32,8 @@ public final class PausableFsyncFiles {
                     try {
                         Object result = method.invoke(real, arguments);
                         return result instanceof FileHandle file ? held(FileHandle.class, file) : result;
-                    } catch (InvocationTargetException failed) {
-                        throw failed.getCause();
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
                     }
                 }));
     }

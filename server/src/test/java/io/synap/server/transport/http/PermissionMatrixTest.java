@@ -179,7 +179,7 @@ class PermissionMatrixTest {
         String signed = lab.key(List.of(PermissionGrant.of("admin:mine*", List.of("*"))), 0);
         assertThat(code(signed, CommandSamples.Call.of("user.list {}"))).isEqualTo("NO_PERMISSION");
         assertThat(CommandCatalogue.ALL)
-                .filteredOn(spec -> AccessControl.admits(spec, lab.accounts.bearer(signed, "127.0.0.1")))
+                .filteredOn(spec -> AccessControl.isPermitted(spec, lab.accounts.bearer(signed, "127.0.0.1")))
                 .allMatch(spec -> spec.isForEveryone() || spec.has(RedisCommandFlag.NO_AUTH));
     }
 

@@ -253,7 +253,7 @@ final class RawWebSocketClient implements AutoCloseable {
             while (true) {
                 var _ = readFrame();
             }
-        } catch (EOFException end) {
+        } catch (EOFException e) {
             return frame.closeCode();
         }
     }

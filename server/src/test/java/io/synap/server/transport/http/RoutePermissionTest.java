@@ -67,17 +67,17 @@ class RoutePermissionTest {
     @Test
     void everyPathOfEventsIsRefused() throws IOException {
         List<SubscriptionRoute> paths = TestRoutes.livePaths();
-        for (SubscriptionRoute path : paths) {
-            String head = "GET " + concrete(path.template())
+        for (SubscriptionRoute subscriptionRoute : paths) {
+            String head = "GET " + concrete(subscriptionRoute.template())
                     + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n";
-            String upgrade = path.transport() == SubscriptionRoute.Transport.WEB_SOCKET
+            String upgrade = subscriptionRoute.transport() == SubscriptionRoute.Transport.WEB_SOCKET
                     ? "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                             + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
                     : "Connection: close\r\n";
             try (Socket socket = server.connect()) {
                 socket.getOutputStream().write((head + upgrade + "\r\n").getBytes(StandardCharsets.US_ASCII));
                 String first = new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
-                assertThat(first).as(path.template()).isEqualTo("HTTP/1.1 403");
+                assertThat(first).as(subscriptionRoute.template()).isEqualTo("HTTP/1.1 403");
             }
         }
         assertThat(paths).hasSizeGreaterThan(10);

@@ -29,9 +29,9 @@ public final class TestRoutes {
     /** Those of an event loop, but for what WebSockets and server-sent events add. */
     public static List<HttpRoute> all() {
         DataNode node = newNode();
-        CommandExecutor loop = newLoop(node);
+        CommandExecutor executor = newLoop(node);
         return new OpenApiRoutes("1.2.3")
-                .joinedWith(families(node, loop).routes().all(), List.of());
+                .mergeRoutes(families(node, executor).routes().all(), List.of());
     }
 
     static List<SubscriptionRoute> livePaths() {
@@ -41,16 +41,16 @@ public final class TestRoutes {
 
     static CommandRegistry commands() {
         DataNode node = newNode();
-        CommandExecutor loop = newLoop(node);
-        var _ = families(node, loop);
-        return loop.commands();
+        CommandExecutor executor = newLoop(node);
+        var _ = families(node, executor);
+        return executor.registry();
     }
 
-    private static EventLoopHandlers families(DataNode node, CommandExecutor loop) {
+    private static EventLoopHandlers families(DataNode node, CommandExecutor executor) {
         PubSubService pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
         ChangeFeed feed = new ChangeFeed(node, null, ChangeFeedLimits.DEFAULTS);
         return new EventLoopHandlers(
-                loop,
+                executor,
                 HttpServerFixture.services(
                         node, AccessControl.OPEN, feed, new FakeAdmin(), pubSub, HttpServerFixture.logs(node)),
                 CommandMetricsRecorder.NONE);

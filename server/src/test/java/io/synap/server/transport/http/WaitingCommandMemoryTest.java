@@ -25,10 +25,10 @@ final class WaitingCommandMemoryTest {
     /** Under 1 KiB as text, and about 50 times as much when it is parsed. */
     private static final String OBJECTS = "[" + "{},".repeat(280) + "{}]";
 
-    private final long before = RequestHeapBudget.OF_PROCESS.taken();
+    private final long before = RequestHeapBudget.GLOBAL.reservedBytes();
 
     private boolean isCounted() {
-        return RequestHeapBudget.OF_PROCESS.taken() - before > TEXT.length() / 2;
+        return RequestHeapBudget.GLOBAL.reservedBytes() - before > TEXT.length() / 2;
     }
 
     private static void disconnectAll(DataNode node) {
@@ -86,7 +86,7 @@ final class WaitingCommandMemoryTest {
     void writeCountsWhileItWaitsForAScript(boolean serverStops) throws IOException {
         try (HttpServerFixture server = new HttpServerFixture()) {
             DataNode node = server.node();
-            node.longScriptLocks().busyAfter(HttpServerFixture.NEVER_MILLIS);
+            node.longScriptLocks().setBusyTimeoutMillis(HttpServerFixture.NEVER_MILLIS);
             try (RawWebSocketClient script = RawWebSocketClient.open(server, "/ws");
                     RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
                 script.command("redis.call", "{'args':['EVAL','while true do end',1,'k']}");

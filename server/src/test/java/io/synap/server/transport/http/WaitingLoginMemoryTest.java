@@ -20,11 +20,11 @@ final class WaitingLoginMemoryTest {
 
     private final HttpServerFixture server = new HttpServerFixture();
     private final CompletableFuture<Boolean> verifies = new CompletableFuture<>();
-    private final long before = RequestHeapBudget.OF_PROCESS.taken();
+    private final long before = RequestHeapBudget.GLOBAL.reservedBytes();
 
     @BeforeEach
     void holdLogins() {
-        TestAccounts.holdLogins(server.services.accounts(), verifies);
+        TestAccounts.holdLogins(server.handlerDependencies.accounts(), verifies);
     }
 
     @AfterEach
@@ -34,7 +34,7 @@ final class WaitingLoginMemoryTest {
     }
 
     private long counted() {
-        return RequestHeapBudget.OF_PROCESS.taken() - before;
+        return RequestHeapBudget.GLOBAL.reservedBytes() - before;
     }
 
     private void assertCountedUntilItIsVerified() {

@@ -85,21 +85,21 @@ final class WebSocketCommandsTest {
 
     @Test
     void messagesWaitForMemoryAndCountForTheirLengthMeanwhile() throws IOException {
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
-        long before = memory.taken();
-        long others = memory.bytesMax() - before;
+        RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
+        long before = heapBudget.reservedBytes();
+        long others = heapBudget.bytesMax() - before;
         try (HttpServerFixture server = new HttpServerFixture(USUAL);
                 RawWebSocketClient client = RawWebSocketClient.open(server, "/ws")) {
             for (String value : List.of("'" + "x".repeat(1024 * 1024) + "'", "[" + "{},".repeat(30_000) + "{}]")) {
-                assertThat(memory.takeMore(others)).isTrue();
+                assertThat(heapBudget.tryReserveMore(others)).isTrue();
                 try {
                     client.command("kv.set", "{'key':'k','value':" + value + "}");
-                    Eventually.until(() -> memory.taken() > memory.bytesMax() + value.length());
+                    Eventually.until(() -> heapBudget.reservedBytes() > heapBudget.bytesMax() + value.length());
                 } finally {
-                    memory.release(others);
+                    heapBudget.release(others);
                 }
                 assertThat(client.readText()).startsWith("{'success':true");
-                Eventually.until(() -> memory.taken() == before);
+                Eventually.until(() -> heapBudget.reservedBytes() == before);
             }
         }
     }
@@ -215,8 +215,8 @@ final class WebSocketCommandsTest {
             for (int i = 0; i < 300; i++) {
                 client.command("kv.set", "{'key':'many" + i + "','value':'" + value + "'}");
             }
-        } catch (IOException failed) {
-            throw new java.io.UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new java.io.UncheckedIOException(e);
         }
     }
 
@@ -283,7 +283,7 @@ final class WebSocketCommandsTest {
             for (int i = 0; i < 20_000; i++) {
                 client.command("kv.get", "{'key':'k'}");
             }
-        } catch (IOException closed) {
+        } catch (IOException e) {
             // That is what it is for.
         }
     }
@@ -296,7 +296,7 @@ final class WebSocketCommandsTest {
             Thread stopping = Thread.ofVirtual().start(server::close);
             assertThat(client.readClose()).isEqualTo(1001);
             stopping.join();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

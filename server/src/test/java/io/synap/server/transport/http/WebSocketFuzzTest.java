@@ -72,7 +72,7 @@ final class WebSocketFuzzTest {
             client.send(RawWebSocketClient.FIN | RawWebSocketClient.CLOSE, new byte[] {3, (byte) 0xe8});
             client.finish();
             return client.readClose();
-        } catch (IOException ended) {
+        } catch (IOException e) {
             return 0;
         }
     }

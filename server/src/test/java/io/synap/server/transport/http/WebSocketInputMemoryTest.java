@@ -135,8 +135,8 @@ final class WebSocketInputMemoryTest {
     private static String answer(HttpServerFixture server) {
         try (RawWebSocketClient client = RawWebSocketClient.open(server, ECHO, EXTENSION + ": permessage-deflate")) {
             return client.header(EXTENSION);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -141,8 +141,8 @@ class WebSocketLoginTest {
                     + "\"payload\":{\"queue\":\"jobs\",\"consumer\":\"zoe\",\"wait_ms\":60000}}");
             server.awaitWaiters(1);
             lab.accounts
-                    .changes()
-                    .setRights(AccountFixture.TEST, zoe.name(), List.of("reader"), List.of())
+                    .writer()
+                    .setPermissions(AccountFixture.TEST, zoe.name(), List.of("reader"), List.of())
                     .toCompletableFuture()
                     .join();
             assertThat(client.read().opcode()).isEqualTo(RawWebSocketClient.CLOSE);
@@ -158,8 +158,8 @@ class WebSocketLoginTest {
                 .map(each -> PermissionGrant.of(each, List.of("*")))
                 .toList();
         lab.accounts
-                .changes()
-                .setRights(AccountFixture.TEST, user, List.of(), grants)
+                .writer()
+                .setPermissions(AccountFixture.TEST, user, List.of(), grants)
                 .toCompletableFuture()
                 .join();
     }

@@ -136,23 +136,23 @@ final class WebSocketProtoTest {
 
     /** The same for both: bytes as numbers, what varies blotted out. */
     private static String shown(String name, JsonNode value) {
-        StringBuilder shown = new StringBuilder();
+        StringBuilder escaped = new StringBuilder();
         if (VARYING.contains(name) && !value.isContainerNode()) {
             return "#";
         }
         switch (value.getNodeType()) {
             case OBJECT ->
                 value.properties()
-                        .forEach(each -> shown.append(each.getKey())
+                        .forEach(each -> escaped.append(each.getKey())
                                 .append(':')
                                 .append(shown(each.getKey(), each.getValue()))
                                 .append(' '));
-            case ARRAY -> value.forEach(each -> shown.append(shown("", each)).append(' '));
-            case BINARY -> octets(value).forEach(each -> shown.append(each).append(' '));
-            case NUMBER -> shown.append(value.asText());
-            default -> shown.append(value);
+            case ARRAY -> value.forEach(each -> escaped.append(shown("", each)).append(' '));
+            case BINARY -> octets(value).forEach(each -> escaped.append(each).append(' '));
+            case NUMBER -> escaped.append(value.asText());
+            default -> escaped.append(value);
         }
-        String text = shown.toString()
+        String text = escaped.toString()
                 // An event's id: whether a millisecond has more than one depends on the speed of the day.
                 .replaceAll("[0-9]{9,}-[0-9]+", "#")
                 .replaceAll("[0-9]{9,}", "#")

@@ -81,15 +81,15 @@ final class McpDataToolsTest {
 
     @Test
     void anObjectInAStringNeedsMemoryForRequests() {
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+        RequestHeapBudget heapBudget = RequestHeapBudget.GLOBAL;
         String room = created("room");
-        long before = memory.taken();
-        String tooLarge = "{\"a\":[" + "{},".repeat((int) (memory.bytesMax() / 150)) + "{}]}";
+        long before = heapBudget.reservedBytes();
+        String tooLarge = "{\"a\":[" + "{},".repeat((int) (heapBudget.bytesMax() / 150)) + "{}]}";
 
         assertThat(MCP.error("room_publish", "room", room, "event", "e", "data", tooLarge))
                 .contains("BODY_TOO_LARGE", "memory for requests");
         MCP.call("room_publish", "room", room, "event", "e", "data", "{\"a\":[{}]}");
-        Eventually.until(() -> memory.taken() <= before);
+        Eventually.until(() -> heapBudget.reservedBytes() <= before);
     }
 
     @Test

@@ -120,7 +120,7 @@ final class McpTokenBudgetTest {
 
     private void run(String call, String tier, Map<String, Object> values) {
         if (call.equals("RESOURCES")) {
-            McpLogTools.CATALOGUE.resources().forEach(each -> read(each, tier, values));
+            McpLogTools.CATALOGUE.resources().forEach(resource -> read(resource, tier, values));
             return;
         }
         List<String> halves = List.of(call.split(" > ", -1));

@@ -52,13 +52,13 @@ class BackpressureTest {
                             () -> storeAndTake(server, id, new Random(TestSeed.get() * CLIENTS + id)))
                     .toList();
             // Whatever the kernel buffers, memory is short all the time.
-            server.server().buffers().changed(4 * BUFFERS_BYTES);
+            server.server().buffers().adjust(4 * BUFFERS_BYTES);
             for (var each : threads.invokeAll(clients)) {
                 assertThat(each.get()).isEqualTo(ROUNDS);
             }
             assertThat(server.bufferLimitsExceeded()).isZero();
-            Eventually.until(() -> server.server().buffers().taken() == 4 * BUFFERS_BYTES
-                    && server.server().replyOvercommit().tryTake(-1));
+            Eventually.until(() -> server.server().buffers().usedBytes() == 4 * BUFFERS_BYTES
+                    && server.server().replyOvercommit().tryAcquire(-1));
         }
     }
 
@@ -144,10 +144,10 @@ class BackpressureTest {
     /** Takes all memory and the overdraft; the result returns them. */
     private static Runnable exhaust(RespTestServer server) {
         ConnectionBufferBudget budget = server.server().buffers();
-        Eventually.until(() -> server.server().replyOvercommit().tryTake(-1));
-        budget.changed(1L << 40);
+        Eventually.until(() -> server.server().replyOvercommit().tryAcquire(-1));
+        budget.adjust(1L << 40);
         return () -> {
-            budget.changed(-(1L << 40));
+            budget.adjust(-(1L << 40));
             server.server().replyOvercommit().release(-1);
         };
     }

@@ -55,8 +55,8 @@ public final class BlockingFileStore {
     private static Object invoke(Method method, Object target, Object[] arguments) throws Throwable {
         try {
             return method.invoke(target, arguments);
-        } catch (InvocationTargetException failed) {
-            throw failed.getCause();
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
         }
     }
 }

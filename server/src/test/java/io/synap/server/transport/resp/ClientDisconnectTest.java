@@ -74,7 +74,7 @@ class ClientDisconnectTest {
                 } else {
                     client.close();
                 }
-                Eventually.until(() -> server.server().connections() == 1);
+                Eventually.until(() -> server.server().connectionCount() == 1);
             }
             other.call("QPUBLISH", "jobs", "job");
             assertThat(other.call("QRECEIVE", "jobs", "other", "WAIT", "10000")).contains("\r\njob\r\n");

@@ -160,9 +160,9 @@ class ConcurrentPipelinesTest {
             if ("io_uring".equals(System.getenv("SYNAP_SERVER_TRANSPORT"))) {
                 return;
             }
-            Eventually.until(() -> server.server().connections() == 0);
-            Eventually.until(() -> server.server().buffers().taken() == 0);
-            Eventually.until(() -> RequestHeapBudget.OF_PROCESS.taken() == 0);
+            Eventually.until(() -> server.server().connectionCount() == 0);
+            Eventually.until(() -> server.server().buffers().usedBytes() == 0);
+            Eventually.until(() -> RequestHeapBudget.GLOBAL.reservedBytes() == 0);
         }
     }
 }

@@ -29,7 +29,7 @@ public final class KeyspaceNotificationCollector implements KeyspaceNotification
     }
 
     @Override
-    public boolean hasAudience() {
+    public boolean hasSubscribers() {
         return true;
     }
 
@@ -60,9 +60,9 @@ public final class KeyspaceNotificationCollector implements KeyspaceNotification
             String message = messages.poll(WAIT_SECONDS, TimeUnit.SECONDS);
             assertThat(message).as("a message within %d s", WAIT_SECONDS).isNotNull();
             return String.valueOf(message);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(interrupted);
+            throw new IllegalStateException(e);
         }
     }
 

@@ -121,7 +121,7 @@ public final class RawRespConnection implements AutoCloseable {
             for (int read = in.read(piece); read >= 0; read = in.read(piece)) {
                 all.write(piece, 0, read);
             }
-        } catch (SocketException reset) {
+        } catch (SocketException e) {
             // A close with unread input is a reset; what came before it counts.
         }
         return all.toString(StandardCharsets.ISO_8859_1);

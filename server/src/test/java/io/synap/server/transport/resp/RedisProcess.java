@@ -36,7 +36,7 @@ public final class RedisProcess implements AutoCloseable {
         Process process;
         try {
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        } catch (IOException notInstalled) {
+        } catch (IOException e) {
             return null;
         }
         // What it says later is little and fits into the pipe.

@@ -138,8 +138,8 @@ class RepliesAfterCommitTest {
             } finally {
                 server.majority().release();
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

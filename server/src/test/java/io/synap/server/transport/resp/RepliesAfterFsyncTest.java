@@ -51,8 +51,8 @@ class RepliesAfterFsyncTest {
                         folder, options, disk.store(), engine, Clock.systemUTC(), new SecureRandom());
                 persistence = opened;
                 return opened.log();
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         };
         return RespTestServer.gated(open);
@@ -168,12 +168,12 @@ class RepliesAfterFsyncTest {
                     silent.add(new RawRespConnection(server.port()));
                     assertThat(silent.getLast().call("PING")).isEqualTo("+PONG\r\n");
                 }
-                server.server().change(new RespDynamicSettings(100, 1, -1, 0));
+                server.server().updateSettings(new RespDynamicSettings(100, 1, -1, 0));
                 for (RawRespConnection each : silent) {
                     assertThat(each.untilClosed()).isEmpty();
                     each.close();
                 }
-                server.server().change(RespDynamicSettings.DEFAULTS);
+                server.server().updateSettings(RespDynamicSettings.DEFAULTS);
             } finally {
                 disk.release();
             }
@@ -268,8 +268,8 @@ class RepliesAfterFsyncTest {
                 }
             }
             assertThat(client.call("GET", name + "99")).isEqualTo(bulk);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -17,7 +17,7 @@ final class RespStepDownTest {
             LeaderTracker leadership = new LeaderTracker("n1", new SecureRandom());
             server.node().joinCluster(leadership);
 
-            leadership.links().reloading();
+            leadership.links().markReloading();
 
             assertThat(client.untilClosed()).isEmpty();
         }

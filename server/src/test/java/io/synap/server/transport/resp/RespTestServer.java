@@ -80,9 +80,9 @@ public final class RespTestServer implements AutoCloseable {
             long memoryMax,
             Function<StorageEngine, @Nullable WriteAheadLog> openLog,
             UnaryOperator<RespSettings> change,
-            NodeClock time,
+            NodeClock clock,
             boolean late,
-            AccessControl control) {
+            AccessControl accessControl) {
         engine = new StorageEngine(new EngineOptions(7, LruLfuMode.LRU, VALUE_BYTES_MAX));
         WriteAheadLog own = openLog.apply(engine);
         majority = own == null && late ? new DelayedQuorum.OfNode(engine) : null;
@@ -92,41 +92,41 @@ public final class RespTestServer implements AutoCloseable {
                 log,
                 log != null,
                 new DataMemoryBudget(engine::usedBytes, memoryMax, EvictionPolicy.NOEVICTION),
-                time,
+                clock,
                 new SplittableRandom(1));
         RespSettings settings = change.apply(defaultSettings("127.0.0.1", 0, TestEventLoops.count(), VALUE_BYTES_MAX));
         pubSub = new PubSubService(PubSubLimits.DEFAULTS, Clock.systemUTC(), 0);
-        LiveSettings live = new LiveSettings(SynapConfig.defaults());
-        families = families(node, pubSub, live);
+        LiveSettings liveSettings = new LiveSettings(SynapConfig.defaults());
+        families = families(node, pubSub, liveSettings);
         server = new RespServer(
-                vertx, settings, ListenerTls.NONE, PeerTls.NONE, node, control, families, () -> loopMetrics(metrics));
-        live.onChange(changed -> server.change(new RespDynamicSettings(
+                vertx, settings, ListenerTls.NONE, PeerTls.NONE, node, accessControl, families, () -> loopMetrics(metrics));
+        liveSettings.onChange(changed -> server.updateSettings(new RespDynamicSettings(
                 changed.resp().connectionsMax(),
                 TimeUnit.SECONDS.toMillis(changed.resp().idleTimeoutSeconds()),
                 changed.resp().slowlogSlowerThanMicros(),
                 changed.resp().slowlogEntriesMax())));
-        live.onChange(changed -> node.notifications().enable(changed.pubsub().notices()));
+        liveSettings.onChange(changed -> node.notifications().enable(changed.pubsub().keyspaceEventFlags()));
         port = join(server.start());
     }
 
     /** The handlers of the Redis protocol, for a server of another transport. */
-    public static RedisCommandBridge.Source commands(DataNode node, AccessControl control, PubSubService pubSub) {
+    public static RedisCommandBridge.Source commands(DataNode node, AccessControl accessControl, PubSubService pubSub) {
         RespSharedState shared = new RespSharedState(
                 defaultSettings("127.0.0.1", 0, 1, VALUE_BYTES_MAX),
                 node,
-                control,
+                accessControl,
                 families(node, pubSub, new LiveSettings(SynapConfig.defaults())));
         return (access, loop, bytesMax) ->
                 new InProcessRespExecutor(shared, loopMetrics(new RespMetrics()), access, loop, bytesMax);
     }
 
-    private static RespCommandServices families(DataNode node, PubSubService pubSub, LiveSettings live) {
+    private static RespCommandServices families(DataNode node, PubSubService pubSub, LiveSettings liveSettings) {
         return new RespCommandServices(
                 StreamLimits.DEFAULTS,
                 new QueueLimits(1024 * 1024, 10_000),
                 pubSub,
                 new SharedScriptState(node),
-                new FakeAdmin(live, TestAccounts.of(node)));
+                new FakeAdmin(liveSettings, TestAccounts.of(node)));
     }
 
     public static RespTestServer start() {
@@ -137,19 +137,19 @@ public final class RespTestServer implements AutoCloseable {
         return new RespTestServer(0, engine -> null, change);
     }
 
-    static RespTestServer by(NodeClock time) {
+    static RespTestServer by(NodeClock clock) {
         return new RespTestServer(
-                0, engine -> null, settings -> settings, time, DelayedQuorum.EVERYWHERE, AccessControl.OPEN);
+                0, engine -> null, settings -> settings, clock, DelayedQuorum.EVERYWHERE, AccessControl.OPEN);
     }
 
-    public static RespTestServer with(AccessControl control) {
+    public static RespTestServer with(AccessControl accessControl) {
         return new RespTestServer(
                 0,
                 engine -> null,
                 settings -> settings,
                 NodeClock.of(Clock.systemUTC()),
                 DelayedQuorum.EVERYWHERE,
-                control);
+                accessControl);
     }
 
     /** As a member of a cluster with a late majority. */
@@ -175,7 +175,7 @@ public final class RespTestServer implements AutoCloseable {
                 usual.port(),
                 usual.eventLoops(),
                 usual.limits(),
-                usual.tuning(),
+                usual.dynamicSettings(),
                 usual.heldBytesMax(),
                 unreadBytes,
                 usual.outputBytesMax(),
@@ -197,11 +197,11 @@ public final class RespTestServer implements AutoCloseable {
 
     public static RespSettings withLimits(
             RespSettings settings, RespLimits limits, int connectionsMax, long idleMillis, long outputMax) {
-        RespDynamicSettings tuning = settings.tuning();
+        RespDynamicSettings dynamicSettings = settings.dynamicSettings();
         return with(
                 settings,
                 limits,
-                new RespDynamicSettings(connectionsMax, idleMillis, tuning.slowMicros(), tuning.slowEntriesMax()),
+                new RespDynamicSettings(connectionsMax, idleMillis, dynamicSettings.slowMicros(), dynamicSettings.slowEntriesMax()),
                 outputMax,
                 settings.outputStallMillis(),
                 settings.pushBytesMax(),
@@ -212,7 +212,7 @@ public final class RespTestServer implements AutoCloseable {
         return with(
                 settings,
                 settings.limits(),
-                settings.tuning(),
+                settings.dynamicSettings(),
                 settings.outputBytesMax(),
                 stallMillis,
                 settings.pushBytesMax(),
@@ -223,7 +223,7 @@ public final class RespTestServer implements AutoCloseable {
         return with(
                 settings,
                 settings.limits(),
-                settings.tuning(),
+                settings.dynamicSettings(),
                 settings.outputBytesMax(),
                 settings.outputStallMillis(),
                 pushBytesMax,
@@ -233,7 +233,7 @@ public final class RespTestServer implements AutoCloseable {
     private static RespSettings with(
             RespSettings settings,
             RespLimits limits,
-            RespDynamicSettings tuning,
+            RespDynamicSettings dynamicSettings,
             long outputMax,
             long stallMillis,
             long pushBytesMax,
@@ -243,7 +243,7 @@ public final class RespTestServer implements AutoCloseable {
                 settings.port(),
                 settings.eventLoops(),
                 limits,
-                tuning,
+                dynamicSettings,
                 settings.heldBytesMax(),
                 settings.outputWaitBytes(),
                 outputMax,
@@ -311,9 +311,9 @@ public final class RespTestServer implements AutoCloseable {
         private final RedisConfig names;
         private volatile long lastSnapshotMillis;
 
-        FakeAdmin(LiveSettings live, AccountAuthenticator accounts) {
+        FakeAdmin(LiveSettings liveSettings, AccountAuthenticator accounts) {
             this.accounts = accounts;
-            this.names = new RedisConfig(live);
+            this.names = new RedisConfig(liveSettings);
         }
 
         @Override

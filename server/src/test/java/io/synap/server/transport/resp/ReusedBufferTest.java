@@ -200,7 +200,7 @@ final class ReusedBufferTest {
                 .toList();
         return listed.isEmpty()
                         && !command.redisName().isEmpty()
-                        && command.keys().any()
+                        && command.keys().hasKeys()
                 ? List.of(command.redisName() + " @" + " 0".repeat(Math.abs(command.arity()) - 2))
                 : listed;
     }

@@ -128,14 +128,14 @@ class SlowClientTest {
     void whatManySmallArgumentsTakeOnTheHeapIsCounted() throws Exception {
         try (RespTestServer server = RespTestServer.start();
                 RawRespConnection other = new RawRespConnection(server.port())) {
-            long before = RequestHeapBudget.OF_PROCESS.taken();
+            long before = RequestHeapBudget.GLOBAL.reservedBytes();
             try (RawRespConnection sending = new RawRespConnection(server.port())) {
                 sending.send("*500002\r\n" + "$0\r\n\r\n".repeat(500_000));
-                while (RequestHeapBudget.OF_PROCESS.taken() - before < 500_000 * 8L) {
+                while (RequestHeapBudget.GLOBAL.reservedBytes() - before < 500_000 * 8L) {
                     assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
                 }
             }
-            while (RequestHeapBudget.OF_PROCESS.taken() > before) {
+            while (RequestHeapBudget.GLOBAL.reservedBytes() > before) {
                 assertThat(other.call("PING")).isEqualTo("+PONG\r\n");
             }
         }
@@ -254,8 +254,8 @@ class SlowClientTest {
             for (int i = 0; i < requests; i++) {
                 slow.send("GET big\r\n");
             }
-        } catch (IOException failed) {
-            throw new IllegalStateException(failed);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 

@@ -55,8 +55,8 @@ final class TransactionDiskFullTest {
             persistence = NodePersistence.open(
                     folder, options, new DiskFileStore(), engine, Clock.systemUTC(), new SecureRandom());
             return persistence.log();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -52,7 +52,7 @@ final class TransactionMemoryTest {
     void transactionIsRefusedAsAWholeAtTheLimitOfMessages() throws IOException {
         client.call("XADD", "room", "*", "f", "x".repeat(100_000));
         budget.change(MIB, EvictionPolicy.NOEVICTION);
-        budget.boundFamilies(5);
+        budget.setMessagingPercentMax(5);
 
         assertThat(exec(client, "INCR sent", "XADD room * f v"))
                 .startsWith("-EXECABORT")
@@ -177,7 +177,7 @@ final class TransactionMemoryTest {
     @Test
     void scriptsThatBeginWithAKeyAreRefusedBeforeItAtTheLimitOfMessages() throws IOException {
         budget.change(1000L * MIB, EvictionPolicy.NOEVICTION);
-        budget.boundFamilies(1);
+        budget.setMessagingPercentMax(1);
         String send = "redis.call('INCR', 'sent') local text = ('x'):rep(ARGV[1])"
                 + " for i = 1, 8 do redis.call('XADD', 'room', '*', 'f', text) end";
 
@@ -221,7 +221,7 @@ final class TransactionMemoryTest {
         client.call("RPUSH", "pending", "job");
         client.call("XADD", "room", "*", "f", "x".repeat(100_000));
         budget.change(MIB, EvictionPolicy.NOEVICTION);
-        budget.boundFamilies(5);
+        budget.setMessagingPercentMax(5);
 
         assertThat(exec(client, "SPUBLISH room event job", "LPOP pending")).startsWith("-EXECABORT");
         assertThat(exec(client, "LPOP pending", "SPUBLISH room event job")).startsWith("-EXECABORT");

@@ -15,19 +15,19 @@ final class SseLimitsTest {
     @Test
     void theMoreAllStreamsHoldTheLessEachMayHold() {
         SseLimits limits = new SseLimits(EACH, 0, 0, SHARED);
-        shared.changed(SHARED / 2);
+        shared.adjust(SHARED / 2);
         assertThat(limits.streamBytesMax(shared)).isEqualTo(EACH);
-        shared.changed(1);
-        assertThat(limits.streamBytesMax(shared)).isEqualTo(SseLimits.TIGHT_BYTES_MAX);
-        shared.changed(SHARED / 2);
+        shared.adjust(1);
+        assertThat(limits.streamBytesMax(shared)).isEqualTo(SseLimits.LOW_MEMORY_BYTES_MAX);
+        shared.adjust(SHARED / 2);
         assertThat(limits.streamBytesMax(shared)).isEqualTo(1);
-        shared.changed(-SHARED);
+        shared.adjust(-SHARED);
         assertThat(limits.streamBytesMax(shared)).isEqualTo(EACH);
     }
 
     @Test
     void theSharedLimitNeverRaisesTheLimitOfOneStream() {
-        shared.changed(SHARED);
+        shared.adjust(SHARED);
         assertThat(new SseLimits(4096, 0, 0, SHARED).streamBytesMax(shared)).isEqualTo(4096);
     }
 }

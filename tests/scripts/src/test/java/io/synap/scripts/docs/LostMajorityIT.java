@@ -67,7 +67,7 @@ final class LostMajorityIT {
     void theRunbookKeepsAllWritesOfTheSurvivorAndFencesTheOthers() throws IOException {
         loseMajority();
         assertThat(shell.run("./synap backup running --config n1.yml").printed())
-                .contains("this member hears no leader", "intact; only applied writes");
+                .contains("this member has no contact with a leader", "intact; only applied writes");
 
         for (MarkdownCodeBlock block :
                 MarkdownPage.read("docs/operations/lost-majority.md").blocks()) {

@@ -60,15 +60,15 @@ record MarkdownPage(String name, String prose, List<MarkdownCodeBlock> blocks) {
 
     static MarkdownPage of(String name, String text) {
         List<MarkdownCodeBlock> blocks = new ArrayList<>();
-        Matcher found = FENCED.matcher(text);
-        while (found.find()) {
-            long line = text.substring(0, found.start()).lines().count() + 1;
-            List<String> words = List.of(found.group(2).strip().split(" +", -1));
-            String code = found.group(3).indent(-found.group(1).length());
+        Matcher matcher = FENCED.matcher(text);
+        while (matcher.find()) {
+            long line = text.substring(0, matcher.start()).lines().count() + 1;
+            List<String> words = List.of(matcher.group(2).strip().split(" +", -1));
+            String code = matcher.group(3).indent(-matcher.group(1).length());
             blocks.add(
                     new MarkdownCodeBlock(name + ":" + line, words.getFirst(), words.subList(1, words.size()), code));
         }
-        return new MarkdownPage(name, found.replaceAll(""), blocks);
+        return new MarkdownPage(name, matcher.replaceAll(""), blocks);
     }
 
     /** The targets of links and images that are no addresses in the internet. */

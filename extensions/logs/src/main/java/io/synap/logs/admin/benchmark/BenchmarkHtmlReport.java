@@ -20,7 +20,7 @@ final class BenchmarkHtmlReport {
         .warning { color: light-dark(#855200, #f0bd5c); }
         .regression, .critical { color: light-dark(#b3201a, #ff9188); }
         """;
-    private static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE);
+    private static final String POLICY = "default-src 'none'; style-src " + Sha256.cspSource(STYLE);
 
     private BenchmarkHtmlReport() {}
 
@@ -43,11 +43,11 @@ final class BenchmarkHtmlReport {
         }
         html.add("<table><tr><th>Operation<th>Per second<th>p50<th>p99<th>Longest<th>Slower by<th>Than"
                 + " run<th>Verdict\n");
-        for (BuiltInBenchmarkRun.Result each : run.results()) {
-            String verdict = Objects.requireNonNullElse(each.verdict(), "");
-            html.add("<tr><th>{}<td>{}", each.operation(), String.format(Locale.ROOT, "%,d", each.perSecond()))
-                    .add("<td>{}<td>{}<td>{}", micros(each.p50Ms()), micros(each.p99Ms()), micros(each.maxMs()))
-                    .add("<td>{}<td>{}", each.change(), Objects.requireNonNullElse(each.comparedWith(), ""))
+        for (BuiltInBenchmarkRun.Result result : run.results()) {
+            String verdict = Objects.requireNonNullElse(result.verdict(), "");
+            html.add("<tr><th>{}<td>{}", result.operation(), String.format(Locale.ROOT, "%,d", result.perSecond()))
+                    .add("<td>{}<td>{}<td>{}", micros(result.p50Ms()), micros(result.p99Ms()), micros(result.maxMs()))
+                    .add("<td>{}<td>{}", result.formatChange(), Objects.requireNonNullElse(result.comparedWith(), ""))
                     .add("<td class=\"{}\">{}\n", verdict, verdict);
         }
         html.add("</table>\n<p>{}</p></main></body></html>\n", BuiltInBenchmarkRun.MEASURES);

@@ -37,26 +37,26 @@ public final class BuiltInBenchmarkCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(BenchmarkDescriptors.START, this::begin);
+        handlers.add(BenchmarkDescriptors.START, this::startRun);
         handlers.add(
                 BenchmarkDescriptors.LIST,
                 _ -> ExtensionReply.of(Map.of(
                         "benchmarks",
                         runner.runs().stream()
-                                .map(BuiltInBenchmarkCommands::shown)
+                                .map(BuiltInBenchmarkCommands::toJson)
                                 .toList())));
-        handlers.add(BenchmarkDescriptors.GET, request -> ExtensionReply.of(shown(find(request.text(ID)))));
+        handlers.add(BenchmarkDescriptors.GET, request -> ExtensionReply.of(toJson(find(request.text(ID)))));
         handlers.add(BenchmarkDescriptors.REPORT, request -> BenchmarkHtmlReport.of(find(request.text(ID))));
         handlers.add(BenchmarkDescriptors.CANCEL, this::cancel);
     }
 
-    /** Removes the data of a run that a crash has ended. Does not wait. */
+    /** Removes, in the background, the data of runs that a crash interrupted. */
     public void start() {
         var _ = Thread.ofVirtual().name("synap-benchmark-leftovers").start(() -> {
             try {
                 runner.removeLeftovers();
-            } catch (SynapException | SynapClientException failed) {
-                LOG.debug("the next start of a benchmark looks for the data of earlier ones: {}", failed.toString());
+            } catch (SynapException | SynapClientException e) {
+                LOG.debug("could not remove leftover benchmark data; the next benchmark will retry: {}", e.toString());
             }
         });
     }
@@ -65,7 +65,7 @@ public final class BuiltInBenchmarkCommands {
         runner.cancel(Duration.ofSeconds(1));
     }
 
-    private ExtensionReply begin(ExtensionRequest request) {
+    private ExtensionReply startRun(ExtensionRequest request) {
         BuiltInBenchmarkRun run = new BuiltInBenchmarkRun(
                 UUID.randomUUID().toString().substring(24),
                 BuiltInBenchmarkRun.RUNNING,
@@ -78,16 +78,16 @@ public final class BuiltInBenchmarkCommands {
                 null);
         runner.start(run);
         request.caller().audit("benchmark.started", Map.of("benchmark", run.id()));
-        return ExtensionReply.of(shown(run));
+        return ExtensionReply.of(toJson(run));
     }
 
     private static List<String> families(ExtensionRequest request) {
         if (!request.has(FAMILIES)) {
             return BuiltInBenchmarkLoad.FAMILIES;
         }
-        JsonNode given = request.arguments().get(FAMILIES.name());
-        List<String> names = given.valueStream().map(JsonNode::asText).toList();
-        if (!given.isArray() || names.isEmpty() || !BuiltInBenchmarkLoad.FAMILIES.containsAll(names)) {
+        JsonNode requested = request.arguments().get(FAMILIES.name());
+        List<String> names = requested.valueStream().map(JsonNode::asText).toList();
+        if (!requested.isArray() || names.isEmpty() || !BuiltInBenchmarkLoad.FAMILIES.containsAll(names)) {
             throw ExtensionRequest.invalid(
                     "'families' must be a list of some of " + String.join(", ", BuiltInBenchmarkLoad.FAMILIES));
         }
@@ -98,7 +98,7 @@ public final class BuiltInBenchmarkCommands {
         String id = find(request.text(ID)).id();
         runner.cancel(id, Duration.ofSeconds(5));
         runner.removeLeftovers();
-        return ExtensionReply.of(shown(find(id)));
+        return ExtensionReply.of(toJson(find(id)));
     }
 
     private BuiltInBenchmarkRun find(String id) {
@@ -108,7 +108,7 @@ public final class BuiltInBenchmarkCommands {
                 .orElseThrow(() -> new SynapException(ErrorCode.BENCHMARK_NOT_FOUND));
     }
 
-    private static ObjectNode shown(BuiltInBenchmarkRun run) {
+    private static ObjectNode toJson(BuiltInBenchmarkRun run) {
         return SnakeCaseJson.object(run).put("measures", BuiltInBenchmarkRun.MEASURES);
     }
 }

@@ -28,33 +28,35 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * The operations of one run, and their data. All names contain the random id of the run. The methods are for one thread, and each
- * {@link Calls} is for a further one.
+ * The operations and test data of one benchmark run. All key, queue, room and channel names contain the run's random
+ * id. Confined to one thread; each {@link ClientLoad} is confined to its own client thread.
  */
 final class BuiltInBenchmarkLoad implements AutoCloseable {
     static final List<String> FAMILIES = List.of("kv", "queue", "stream", "pubsub");
 
-    /** More than the data of a run: 4 MB of keys, and a room of about 1 MiB. */
+    /** The free memory that a run requires. It exceeds the run's data: 4 MB of keys and a room of about 1 MiB. */
     static final long FREE_BYTES_MIN = 16 << 20;
 
     private static final int KEYS = 1000;
     private static final long ROOM_BYTES = 1 << 20;
     private static final int PAGE_EVENTS = 100;
-    private static final Duration WAIT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** About what the log needs for an operation beside its value. */
-    private static final int RECORD_BYTES = 100;
+    /** The approximate size of an operation log record without its value. */
+    private static final int RECORD_OVERHEAD_BYTES = 100;
 
-    /** The calls of one client. */
-    interface Calls {
-        void make(int number);
+    /** Executes the measured calls of one client. */
+    interface ClientLoad {
+        void execute(int iteration);
     }
 
     /**
-     * @param loggedBytes about what one call adds to the operation log
-     * @param client prepares the calls of the client with this number
+     * An operation to measure.
+     *
+     * @param loggedBytes the approximate bytes that one call appends to the operation log
+     * @param clientFactory creates the load of the client with a given index
      */
-    record Operation(String name, int loggedBytes, IntFunction<Calls> client) {}
+    record Operation(String name, int loggedBytes, IntFunction<ClientLoad> clientFactory) {}
 
     private final SynapClient client;
     private final BlockingKv<byte[]> kv;
@@ -76,49 +78,49 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
     }
 
     /**
-     * A write to a full server would evict the keys of users.
+     * Checks that enough memory is free, because writing to a full server would evict user keys.
      *
      * @throws SynapException OUT_OF_MEMORY
      */
     static void ensureMemory(SynapClient client) {
         Value memory = Caller.await(client.command("info", new Arguments().text("section", "memory")));
-        for (String part : List.of("", "_messages")) {
-            long max = memory.get("maxmemory" + part).integer();
-            if (max > 0 && max - memory.get("used_memory" + part).integer() < FREE_BYTES_MIN) {
+        for (String suffix : List.of("", "_messages")) {
+            long max = memory.get("maxmemory" + suffix).integer();
+            if (max > 0 && max - memory.get("used_memory" + suffix).integer() < FREE_BYTES_MIN) {
                 throw new SynapException(
                         ErrorCode.OUT_OF_MEMORY,
-                        "a benchmark needs " + (FREE_BYTES_MIN >> 20) + " MiB of free memory below maxmemory" + part);
+                        "a benchmark needs " + (FREE_BYTES_MIN >> 20) + " MiB of free memory below maxmemory" + suffix);
             }
         }
     }
 
-    /** Creates the data of a family. */
+    /** Creates the test data of a command family, and returns the operations to measure. */
     List<Operation> prepare(String family) {
-        int logged = value.length + RECORD_BYTES;
+        int loggedBytes = value.length + RECORD_OVERHEAD_BYTES;
         return switch (family) {
             case "kv" -> {
                 keys.forEach(key -> kv.set(key, value));
                 yield List.of(
-                        new Operation("kv.set", logged, _ -> i -> kv.set(key(i), value)),
+                        new Operation("kv.set", loggedBytes, _ -> i -> kv.set(key(i), value)),
                         new Operation(
                                 "kv.get", 0, _ -> i -> expect(kv.get(key(i)).isPresent(), "a key")));
             }
             case "queue" -> {
                 var _ = queues.create(name);
-                yield List.of(new Operation("queue.cycle", logged + 2 * RECORD_BYTES, _ -> _ -> cycle()));
+                yield List.of(new Operation("queue.cycle", loggedBytes + 2 * RECORD_OVERHEAD_BYTES, _ -> _ -> publishReceiveAndAck()));
             }
             case "stream" -> {
                 rooms.create(name, RoomSettings.unchanged().keepBytes(ROOM_BYTES));
                 IntStream.range(0, PAGE_EVENTS).forEach(_ -> rooms.publish(name, value));
                 ReadOptions page = ReadOptions.from(From.first()).limit(PAGE_EVENTS);
                 yield List.of(
-                        new Operation("stream.publish", logged, _ -> _ -> rooms.publish(name, value)),
+                        new Operation("stream.publish", loggedBytes, _ -> _ -> rooms.publish(name, value)),
                         new Operation(
                                 "stream.read",
                                 0,
                                 _ -> _ -> expect(rooms.read(name, page).events().size() == PAGE_EVENTS, "an event")));
             }
-            case "pubsub" -> List.of(new Operation("pubsub.deliver", 0, this::subscriber));
+            case "pubsub" -> List.of(new Operation("pubsub.deliver", 0, this::subscribe));
             default -> throw new IllegalArgumentException(family);
         };
     }
@@ -127,45 +129,45 @@ final class BuiltInBenchmarkLoad implements AutoCloseable {
         return keys.get(Math.floorMod(number, KEYS));
     }
 
-    private void cycle() {
+    private void publishReceiveAndAck() {
         var _ = queues.publish(name, value);
         queues.ack(queues.receive(name).orElseThrow(() -> missing("a message")));
     }
 
-    private Calls subscriber(int number) {
+    private ClientLoad subscribe(int number) {
         String channel = name + ":" + number;
         BlockingPubSub<byte[]> channels = client.pubsub(Codec.bytes()).blocking();
         LiveItems<PubSubItem<byte[]>> messages =
                 Live.items(client.pubsub(Codec.bytes()).subscribe(channel));
         subscriptions.add(messages);
-        // The client does not tell when a subscription has started.
-        long deadline = System.nanoTime() + WAIT.toNanos();
+        // Poll, because the client does not signal when a subscription becomes active.
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (channels.subscribers(channel) == 0) {
             expect(deadline - System.nanoTime() > 0, "a subscription");
             LockSupport.parkNanos(1_000_000);
         }
         return _ -> {
             var _ = channels.publish(channel, value);
-            expect(messages.poll(WAIT).isPresent(), "a message");
+            expect(messages.poll(TIMEOUT).isPresent(), "a message");
         };
     }
 
-    private static void expect(boolean isThere, String what) {
-        if (!isThere) {
-            throw missing(what);
+    private static void expect(boolean isPresent, String description) {
+        if (!isPresent) {
+            throw missing(description);
         }
     }
 
-    private static SynapException missing(String what) {
-        return new SynapException(ErrorCode.CONDITION_FAILED, what + " of the benchmark is missing");
+    private static SynapException missing(String description) {
+        return new SynapException(ErrorCode.CONDITION_FAILED, description + " of the benchmark is missing");
     }
 
-    /** Removes all data that the run can have made, also in an earlier process. */
+    /** Removes all data that the run may have created, even in an earlier server process. */
     @Override
     public void close() {
         subscriptions.forEach(LiveItems::close);
         var _ = kv.deleteAll(keys);
-        var _ = StorageCalls.unless(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(name));
-        var _ = StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
+        var _ = StorageCalls.runIgnoring(ErrorCode.QUEUE_NOT_FOUND, () -> queues.delete(name));
+        var _ = StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> rooms.delete(name));
     }
 }

@@ -8,9 +8,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of the benchmark, as it is stored and shown. Immutable.
+ * One benchmark run, in its stored and displayed form. Immutable.
  *
- * @param durationMs of each operation
+ * @param durationMs the time limit for measuring each operation
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 record BuiltInBenchmarkRun(
@@ -34,7 +34,7 @@ record BuiltInBenchmarkRun(
     /**
      * The results of one operation.
      *
-     * @param slowerPercent how much longer a number of operations took than in the run {@code comparedWith}
+     * @param slowerPercent the increase in time per call, relative to the run {@code comparedWith}
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record Result(
@@ -49,22 +49,27 @@ record BuiltInBenchmarkRun(
             @Nullable String verdict) {
         Result comparedTo(String run, Result earlier) {
             double slower = Math.round(1000.0 * earlier.perSecond / perSecond - 1000) / 10.0;
-            String word = slower >= 50 ? "critical" : slower >= 25 ? "regression" : slower >= 20 ? "warning" : "ok";
-            return new Result(operation, count, perSecond, p50Ms, p99Ms, maxMs, run, slower, word);
+            String newVerdict = slower >= 50 ? "critical" : slower >= 25 ? "regression" : slower >= 20 ? "warning" : "ok";
+            return new Result(operation, count, perSecond, p50Ms, p99Ms, maxMs, run, slower, newVerdict);
         }
 
-        /** For people; empty without an earlier run. */
-        String change() {
+        /** Formats {@code slowerPercent} for display, or returns an empty string if there is no baseline run. */
+        String formatChange() {
             return slowerPercent == null ? "" : String.format(Locale.ROOT, "%+.1f %%", slowerPercent);
         }
     }
 
-    boolean runs() {
+    boolean inProgress() {
         return status.equals(RUNNING);
     }
 
-    /** @param earlier the newest first. A result is compared with the last completed run that had the same settings */
-    BuiltInBenchmarkRun with(Result result, List<BuiltInBenchmarkRun> earlier) {
+    /**
+     * Returns a copy with the result appended. The result is compared with the latest completed run that had the same
+     * settings.
+     *
+     * @param earlier the previous runs, newest first
+     */
+    BuiltInBenchmarkRun withResult(Result result, List<BuiltInBenchmarkRun> earlier) {
         Result compared = earlier.stream()
                 .filter(run -> run.status.equals(COMPLETED)
                         && run.clients == clients
@@ -78,10 +83,10 @@ record BuiltInBenchmarkRun(
     }
 
     private Optional<Result> find(String operation) {
-        return results.stream().filter(each -> each.operation.equals(operation)).findFirst();
+        return results.stream().filter(result -> result.operation.equals(operation)).findFirst();
     }
 
-    BuiltInBenchmarkRun ended(String how, @Nullable String reason) {
-        return new BuiltInBenchmarkRun(id, how, startedMs, families, clients, valueBytes, durationMs, results, reason);
+    BuiltInBenchmarkRun ended(String finalStatus, @Nullable String reason) {
+        return new BuiltInBenchmarkRun(id, finalStatus, startedMs, families, clients, valueBytes, durationMs, results, reason);
     }
 }

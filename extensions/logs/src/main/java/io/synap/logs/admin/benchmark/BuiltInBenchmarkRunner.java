@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes one run at a time, and stores the last ones. Thread-safe.
+ * Executes one benchmark run at a time, and stores the most recent runs. Thread-safe.
  *
- * <p>A run is stored as running before it writes, and until its data is removed. So the next start, or the next leader, finds what a
- * crash has left.
+ * <p>A run is stored as running from before its first write until its data is removed. A restarted server or the next
+ * leader can therefore find the data that a crash left behind.
  */
 final class BuiltInBenchmarkRunner {
     static final int RUNS_MAX = 20;
@@ -40,20 +40,23 @@ final class BuiltInBenchmarkRunner {
     }
 
     private final LogProjectStore store;
-    private final AtomicReference<@Nullable ActiveRun> turn = new AtomicReference<>();
+    private final AtomicReference<@Nullable ActiveRun> activeRun = new AtomicReference<>();
 
-    /** The last run whose end could not be stored. Without it, a client would wait for that end forever. */
-    private volatile @Nullable BuiltInBenchmarkRun unstored;
+    /**
+     * The last run whose final status could not be stored. It is reported as failed, so that clients do not wait for it
+     * forever.
+     */
+    private volatile @Nullable BuiltInBenchmarkRun unstoredFailure;
 
     BuiltInBenchmarkRunner(LogProjectStore store) {
         this.store = store;
     }
 
-    /** The newest first. */
+    /** Returns the stored runs, newest first. */
     List<BuiltInBenchmarkRun> runs() {
-        BuiltInBenchmarkRun failed = unstored;
+        BuiltInBenchmarkRun failed = unstoredFailure;
         return store.metadata().list(KIND).stream()
-                .map(run -> failed != null && run.runs() && run.id().equals(failed.id())
+                .map(run -> failed != null && run.inProgress() && run.id().equals(failed.id())
                         ? run.ended(BuiltInBenchmarkRun.FAILED, failed.error())
                         : run)
                 .sorted(Comparator.comparingLong(BuiltInBenchmarkRun::startedMs).reversed())
@@ -62,7 +65,7 @@ final class BuiltInBenchmarkRunner {
 
     /** @throws SynapException LIMIT_REACHED, OUT_OF_MEMORY */
     synchronized void start(BuiltInBenchmarkRun run) {
-        ActiveRun other = turn.get();
+        ActiveRun other = activeRun.get();
         if (other != null) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
@@ -72,37 +75,37 @@ final class BuiltInBenchmarkRunner {
         BuiltInBenchmarkLoad.ensureMemory(store.client());
         runs().stream().skip(RUNS_MAX - 1).forEach(old -> store.metadata().remove(KIND, "", old.id()));
         put(run);
-        ActiveRun own = new ActiveRun(run.id());
-        turn.set(own);
-        var _ = Thread.ofPlatform().name("synap-benchmark").daemon().start(() -> execute(run, own));
+        ActiveRun active = new ActiveRun(run.id());
+        activeRun.set(active);
+        var _ = Thread.ofPlatform().name("synap-benchmark").daemon().start(() -> execute(run, active));
     }
 
-    private void execute(BuiltInBenchmarkRun run, ActiveRun own) {
+    private void execute(BuiltInBenchmarkRun run, ActiveRun active) {
         try {
             BuiltInBenchmarkRun ended;
-            try (BuiltInBenchmarkLoad workload = new BuiltInBenchmarkLoad(store.client(), run)) {
-                ended = measure(run, workload, own);
+            try (BuiltInBenchmarkLoad benchmarkLoad = new BuiltInBenchmarkLoad(store.client(), run)) {
+                ended = measure(run, benchmarkLoad, active);
             }
-            // A client that sees the end can start the next run.
+            // Do both under the lock, so that a client that sees the final status can start the next run.
             synchronized (this) {
                 put(ended);
-                turn.set(null);
+                activeRun.set(null);
             }
-        } catch (RuntimeException failed) {
-            LOG.warn("the benchmark {} could not end; its data is removed later: {}", run.id(), failed.toString());
+        } catch (RuntimeException e) {
+            LOG.warn("the benchmark {} could not finish; its data will be removed later: {}", run.id(), e.toString());
             synchronized (this) {
-                unstored = run.ended(BuiltInBenchmarkRun.FAILED, String.valueOf(failed.getMessage()));
-                turn.compareAndSet(own, null);
+                unstoredFailure = run.ended(BuiltInBenchmarkRun.FAILED, String.valueOf(e.getMessage()));
+                activeRun.compareAndSet(active, null);
             }
         } finally {
-            turn.compareAndSet(own, null);
-            own.ended.countDown();
+            activeRun.compareAndSet(active, null);
+            active.ended.countDown();
         }
     }
 
-    private BuiltInBenchmarkRun measure(BuiltInBenchmarkRun started, BuiltInBenchmarkLoad workload, ActiveRun own) {
+    private BuiltInBenchmarkRun measure(BuiltInBenchmarkRun started, BuiltInBenchmarkLoad benchmarkLoad, ActiveRun active) {
         Runnable check = () -> {
-            if (own.cancelled) {
+            if (active.cancelled) {
                 throw new CancellationException();
             }
             BuiltInBenchmarkLoad.ensureMemory(store.client());
@@ -111,42 +114,42 @@ final class BuiltInBenchmarkRunner {
         try {
             for (String family : run.families()) {
                 check.run();
-                for (BuiltInBenchmarkLoad.Operation operation : workload.prepare(family)) {
-                    run = run.with(new BuiltInBenchmarkTimer(operation, run).take(check), runs());
+                for (BuiltInBenchmarkLoad.Operation operation : benchmarkLoad.prepare(family)) {
+                    run = run.withResult(new BuiltInBenchmarkTimer(operation, run).measure(check), runs());
                     put(run);
                 }
             }
             return run.ended(BuiltInBenchmarkRun.COMPLETED, null);
-        } catch (CancellationException cancelled) {
+        } catch (CancellationException e) {
             return run.ended(BuiltInBenchmarkRun.CANCELLED, null);
-        } catch (SynapException | SynapClientException failed) {
-            return run.ended(BuiltInBenchmarkRun.FAILED, failed.getMessage());
+        } catch (SynapException | SynapClientException e) {
+            return run.ended(BuiltInBenchmarkRun.FAILED, e.getMessage());
         }
     }
 
-    /** Ends the current run, and waits a while for that. */
-    void cancel(Duration waitMax) {
-        cancel(null, waitMax);
+    /** Cancels the active run, and waits up to {@code timeout} for it to end. */
+    void cancel(Duration timeout) {
+        cancel(null, timeout);
     }
 
-    /** The same, if it has this id. */
-    void cancel(@Nullable String id, Duration waitMax) {
-        ActiveRun current = turn.get();
+    /** Cancels the active run if {@code id} matches or is null, and waits up to {@code timeout} for it to end. */
+    void cancel(@Nullable String id, Duration timeout) {
+        ActiveRun current = activeRun.get();
         if (current != null && (id == null || current.id.equals(id))) {
             current.cancelled = true;
             try {
-                var _ = current.ended.await(waitMax.toNanos(), TimeUnit.NANOSECONDS);
-            } catch (InterruptedException hurried) {
+                var _ = current.ended.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    /** Ends the runs that are stored as running, although no thread executes them. */
+    /** Removes the data of runs that are stored as running but have no thread, and marks those runs as failed. */
     synchronized void removeLeftovers() {
-        ActiveRun current = turn.get();
+        ActiveRun current = activeRun.get();
         for (BuiltInBenchmarkRun run : store.metadata().list(KIND)) {
-            if (run.runs() && (current == null || !current.id.equals(run.id()))) {
+            if (run.inProgress() && (current == null || !current.id.equals(run.id()))) {
                 new BuiltInBenchmarkLoad(store.client(), run).close();
                 put(run.ended(BuiltInBenchmarkRun.FAILED, "the server has stopped, or could no longer write"));
             }

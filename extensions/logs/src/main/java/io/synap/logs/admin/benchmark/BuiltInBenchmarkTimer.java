@@ -12,91 +12,98 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Times one operation. Each client has a thread, and makes its next call when it has the answer. Used once, by one thread. */
+/**
+ * Measures one operation in a closed loop: each client has a thread, and makes its next call after the previous
+ * response. Single-use and confined to one thread.
+ */
 final class BuiltInBenchmarkTimer {
-    /** An operation ends early when it has written about this much to the log. */
+    /** A measurement ends early after writing about this many bytes to the operation log. */
     private static final long LOGGED_BYTES_MAX = 64 << 20;
 
-    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private record Share(DurationHistogram latencies, long nanos) {}
+    private record ClientResult(DurationHistogram latencies, long durationNanos) {}
 
     private final BuiltInBenchmarkLoad.Operation operation;
     private final int clients;
-    private final long nanos;
+    private final long durationNanos;
     private final long callsMax;
     private volatile boolean stopped;
 
     BuiltInBenchmarkTimer(BuiltInBenchmarkLoad.Operation operation, BuiltInBenchmarkRun run) {
         this.operation = operation;
         clients = run.clients();
-        nanos = TimeUnit.MILLISECONDS.toNanos(run.durationMs());
+        durationNanos = TimeUnit.MILLISECONDS.toNanos(run.durationMs());
         callsMax =
                 operation.loggedBytes() == 0 ? Integer.MAX_VALUE : LOGGED_BYTES_MAX / operation.loggedBytes() / clients;
     }
 
-    /** @param check runs from time to time, and ends the measurement by an exception. No client calls after the return */
-    BuiltInBenchmarkRun.Result take(Runnable check) {
-        List<CompletableFuture<Share>> shares = new ArrayList<>();
+    /**
+     * Runs the measurement. All clients have stopped when this returns.
+     *
+     * @param check runs periodically, and aborts the measurement by throwing
+     */
+    BuiltInBenchmarkRun.Result measure(Runnable check) {
+        List<CompletableFuture<ClientResult>> clientResults = new ArrayList<>();
         try (ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofPlatform().name("synap-benchmark-", 1).daemon().factory())) {
             try {
                 for (int i = 0; i < clients; i++) {
-                    BuiltInBenchmarkLoad.Calls calls = operation.client().apply(i);
-                    shares.add(CompletableFuture.supplyAsync(() -> warmUpAndTime(calls), threads));
+                    BuiltInBenchmarkLoad.ClientLoad load = operation.clientFactory().apply(i);
+                    clientResults.add(CompletableFuture.supplyAsync(() -> warmUpAndTime(load), threads));
                 }
-                while (!shares.stream().allMatch(CompletableFuture::isDone)
-                        && shares.stream().noneMatch(CompletableFuture::isCompletedExceptionally)) {
+                while (!clientResults.stream().allMatch(CompletableFuture::isDone)
+                        && clientResults.stream().noneMatch(CompletableFuture::isCompletedExceptionally)) {
                     check.run();
-                    LockSupport.parkNanos(CHECK_NANOS);
+                    LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
                 }
             } finally {
                 stopped = true;
             }
         }
         try {
-            return result(shares.stream().map(CompletableFuture::join).toList());
-        } catch (CompletionException failed) {
-            throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
+            return aggregate(clientResults.stream().map(CompletableFuture::join).toList());
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
     }
 
-    /** The first third lets the compiler work. */
-    private Share warmUpAndTime(BuiltInBenchmarkLoad.Calls calls) {
-        var _ = time(calls, nanos / 3, callsMax / 3);
-        return time(calls, nanos - nanos / 3, callsMax - callsMax / 3);
+    /** Uses the first third of the time and calls for JIT warm-up, and measures the rest. */
+    private ClientResult warmUpAndTime(BuiltInBenchmarkLoad.ClientLoad load) {
+        var _ = time(load, durationNanos / 3, callsMax / 3);
+        return time(load, durationNanos - durationNanos / 3, callsMax - callsMax / 3);
     }
 
-    private Share time(BuiltInBenchmarkLoad.Calls calls, long nanosMax, long countMax) {
+    private ClientResult time(BuiltInBenchmarkLoad.ClientLoad load, long nanosMax, long countMax) {
         DurationHistogram latencies = new DurationHistogram();
         long start = System.nanoTime();
         long end;
         int count = 0;
         do {
             long before = System.nanoTime();
-            calls.make(count++);
+            load.execute(count++);
             end = System.nanoTime();
             latencies.add((end - before) / 1e6);
         } while (end - start < nanosMax && count < countMax && !stopped);
-        return new Share(latencies, end - start);
+        return new ClientResult(latencies, end - start);
     }
 
-    private BuiltInBenchmarkRun.Result result(List<Share> shares) {
-        DurationHistogram all = new DurationHistogram();
-        long longest = 1;
-        for (Share share : shares) {
+    private BuiltInBenchmarkRun.Result aggregate(List<ClientResult> clientResults) {
+        DurationHistogram merged = new DurationHistogram();
+        long longestNanos = 1;
+        for (ClientResult clientResult : clientResults) {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            share.latencies.write(bytes);
-            all.merge(ByteBuffer.wrap(bytes.toByteArray()));
-            longest = Math.max(longest, share.nanos);
+            clientResult.latencies.write(bytes);
+            merged.merge(ByteBuffer.wrap(bytes.toByteArray()));
+            longestNanos = Math.max(longestNanos, clientResult.durationNanos);
         }
         return new BuiltInBenchmarkRun.Result(
                 operation.name(),
-                all.count(),
-                Math.max(1, Math.round(all.count() * 1e9 / longest)),
-                rounded(all.percentile(50)),
-                rounded(all.percentile(99)),
-                rounded(all.max()),
+                merged.count(),
+                Math.max(1, Math.round(merged.count() * 1e9 / longestNanos)),
+                rounded(merged.percentile(50)),
+                rounded(merged.percentile(99)),
+                rounded(merged.max()),
                 null,
                 null,
                 null);

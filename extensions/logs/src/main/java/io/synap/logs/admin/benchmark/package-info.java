@@ -1,4 +1,4 @@
-/** The benchmark that is built into the server: a few operations of each family, called by the client in its own process. */
+/** The server's built-in benchmark: a few operations of each command family, called through the in-process client. */
 @NullMarked
 package io.synap.logs.admin.benchmark;
 

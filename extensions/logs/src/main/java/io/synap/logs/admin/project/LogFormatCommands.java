@@ -57,33 +57,33 @@ public final class LogFormatCommands {
         handlers.add(LogFormatDescriptors.SET_FORMAT, this::set);
         handlers.add(
                 LogFormatDescriptors.LIST_FORMATS,
-                request -> ExtensionReply.of(Map.of("data", stored(request).definitions())));
-        handlers.add(LogFormatDescriptors.GET_FORMAT, request -> ExtensionReply.of(named(request)));
+                request -> ExtensionReply.of(Map.of("data", storedFormats(request).definitions())));
+        handlers.add(LogFormatDescriptors.GET_FORMAT, request -> ExtensionReply.of(requestedFormat(request)));
         handlers.add(LogFormatDescriptors.DELETE_FORMAT, this::delete);
         handlers.add(LogFormatDescriptors.PREVIEW_FORMAT, this::preview);
     }
 
-    private ProjectLogFormats stored(ExtensionRequest request) {
+    private ProjectLogFormats storedFormats(ExtensionRequest request) {
         return ProjectLogFormats.of(metadata, request.project());
     }
 
-    private LogFormatDefinition named(ExtensionRequest request) {
+    private LogFormatDefinition requestedFormat(ExtensionRequest request) {
         String name = LogProjectStore.checkId("format", request.text(NAME));
-        return stored(request).definitions().stream()
-                .filter(each -> each.name().equals(name))
+        return storedFormats(request).definitions().stream()
+                .filter(format -> format.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
                         new SynapException(ErrorCode.FORMAT_NOT_FOUND, "the project has no format '" + name + "'"));
     }
 
     private ExtensionReply set(ExtensionRequest request) {
-        LogFormatDefinition format = definition(request, request.text(NAME));
+        LogFormatDefinition format = parseDefinition(request, request.text(NAME));
         change(request.project(), formats -> formats.with(format));
         return ExtensionReply.of(format);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
-        String name = named(request).name();
+        String name = requestedFormat(request).name();
         change(request.project(), formats -> formats.without(name));
         return ExtensionReply.of(SnakeCaseJson.object().put("name", name).put("deleted", true));
     }
@@ -96,7 +96,7 @@ public final class LogFormatCommands {
         });
     }
 
-    private static LogFormatDefinition definition(ExtensionRequest request, String name) {
+    private static LogFormatDefinition parseDefinition(ExtensionRequest request, String name) {
         if (!LogProjectStore.isId(name)) {
             throw ExtensionRequest.invalid(
                     "name has 1 to 64 letters, digits and ._-, and starts with a letter or a digit");
@@ -104,28 +104,28 @@ public final class LogFormatCommands {
         return new LogFormatDefinition(
                 name,
                 request.text(PATTERN, ""),
-                pairs(request, FIELDS),
+                parseStringMap(request, FIELDS),
                 request.text(TIME_LAYOUT, ""),
                 request.text(ENTRY_START, ""),
-                pairs(request, LEVELS));
+                parseStringMap(request, LEVELS));
     }
 
-    private static Map<String, String> pairs(ExtensionRequest request, Field field) {
-        JsonNode given = request.json(field);
-        if (request.has(field) && !(given.isObject() && given.valueStream().allMatch(JsonNode::isTextual))) {
+    private static Map<String, String> parseStringMap(ExtensionRequest request, Field field) {
+        JsonNode argument = request.json(field);
+        if (request.has(field) && !(argument.isObject() && argument.valueStream().allMatch(JsonNode::isTextual))) {
             throw ExtensionRequest.invalid(field + " must be an object of strings");
         }
         Map<String, String> pairs = new LinkedHashMap<>();
-        given.properties()
-                .forEach(each -> pairs.put(each.getKey(), each.getValue().textValue()));
+        argument.properties()
+                .forEach(property -> pairs.put(property.getKey(), property.getValue().textValue()));
         return pairs;
     }
 
     private ExtensionReply preview(ExtensionRequest request) throws IOException {
         String sample = ExtensionRequest.checkLength(SAMPLE.name(), request.text(SAMPLE), SAMPLE_CHARS_MAX);
         ProjectLogFormats formats = DEFINITION.fields().stream().anyMatch(request::has)
-                ? stored(request).with(definition(request, request.text(NAME, "draft")))
-                : stored(request);
+                ? storedFormats(request).with(parseDefinition(request, request.text(NAME, "draft")))
+                : storedFormats(request);
         LogFileReader reader = new LogFileReader(new ByteArrayInputStream(sample.getBytes(UTF_8)));
         List<RawLogLine> lines = new ArrayList<>();
         String line = reader.next();
@@ -140,18 +140,18 @@ public final class LogFormatCommands {
                 new LogStreamParser("", formats.compiled()).parse(lines, zone, store.nowMillis());
         ObjectNode json = SnakeCaseJson.object();
         json.putArray("entries")
-                .addAll(entries.stream().map(LogFormatCommands::json).toList());
+                .addAll(entries.stream().map(LogFormatCommands::toJson).toList());
         json.set(
                 "formats",
                 SnakeCaseJson.tree(entries.stream()
                         .collect(Collectors.groupingBy(ParsedLogEntry::format, TreeMap::new, Collectors.counting()))));
         return ExtensionReply.of(json.put(
                         "without_time",
-                        entries.stream().filter(each -> each.timeNanos() == 0).count())
+                        entries.stream().filter(entry -> entry.timeNanos() == 0).count())
                 .put("truncated", line != null));
     }
 
-    private static ObjectNode json(ParsedLogEntry entry) {
+    private static ObjectNode toJson(ParsedLogEntry entry) {
         return SnakeCaseJson.object()
                 .put("time_ms", entry.timeNanos() == 0 ? null : Long.valueOf(entry.timeNanos() / 1_000_000))
                 .put("level", entry.level().text())

@@ -70,7 +70,10 @@ public final class LogProjectCommands {
         this.files = files;
     }
 
-    /** The listener gets the id of each project that is being removed, and removes its own data of that project. */
+    /**
+     * Registers a listener that receives the id of each project being removed, and must remove its own data for that
+     * project.
+     */
     public void onRemoval(Consumer<String> listener) {
         removalListeners.add(listener);
     }
@@ -80,7 +83,7 @@ public final class LogProjectCommands {
         handlers.add(LogProjectDescriptors.LIST_PROJECTS, this::list);
         handlers.add(
                 LogProjectDescriptors.GET_PROJECT,
-                request -> ExtensionReply.of(json(metadata.project(request.project()))));
+                request -> ExtensionReply.of(toJson(metadata.project(request.project()))));
         handlers.add(LogProjectDescriptors.UPDATE_PROJECT, this::update);
         handlers.add(LogProjectDescriptors.DELETE_PROJECT, request -> delete(request.project(), request.flag(HARD)));
         handlers.add(LogProjectDescriptors.RESTORE_PROJECT, this::restore);
@@ -90,51 +93,57 @@ public final class LogProjectCommands {
     }
 
     private ExtensionReply create(ExtensionRequest request) {
-        String id = request.has(ID) ? request.text(ID) : idOf(request.text(NAME, ""));
+        String id = request.has(ID) ? request.text(ID) : slugify(request.text(NAME, ""));
         LogProjectDefinition project =
-                changed(store.newProject(id, request.integer(MEMORY_BYTES, store.defaultMemoryBytes())), request);
+                withRequestedSettings(store.newProject(id, request.integer(MEMORY_BYTES, store.defaultMemoryBytes())), request);
         request.caller().require(Permission.CONFIGURE, id);
         return metadata.exclusively(() -> {
-            Optional<LogProjectDefinition> other = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
-            if (other.isPresent()) {
+            Optional<LogProjectDefinition> existing = metadata.find(ProjectMetadataStore.PROJECTS, id, "");
+            if (existing.isPresent()) {
                 throw new SynapException(
                         ErrorCode.PROJECT_EXISTS,
-                        other.get().deletedMillis() == 0
+                        existing.get().deletedMillis() == 0
                                 ? "a project has the id '" + id + "' already"
                                 : "a deleted project has the id '" + id + "'; restore it, or delete it with hard=true");
             }
-            // A crash during an earlier request can have left some of the rooms.
+            // A crash during an earlier request may have left some of the rooms behind.
             new LogProjectRooms(store.client(), id).delete();
             store.save(project);
-            return ExtensionReply.of(json(project));
+            return ExtensionReply.of(toJson(project));
         });
     }
 
     private ExtensionReply update(ExtensionRequest request) {
         return metadata.exclusively(() -> {
-            LogProjectDefinition project = changed(metadata.project(request.project()), request);
+            LogProjectDefinition project = withRequestedSettings(metadata.project(request.project()), request);
             store.save(project);
-            return ExtensionReply.of(json(project));
+            return ExtensionReply.of(toJson(project));
         });
     }
 
-    /** Removes a project with all it has, if it exists and passes the test. Nobody can restore it between the two. */
+    /**
+     * Removes a project and all its data if it exists and matches the predicate. A restore cannot run between the check
+     * and the removal.
+     */
     public synchronized boolean removeIf(String id, Predicate<LogProjectDefinition> isDue) {
-        boolean removes = metadata.find(ProjectMetadataStore.PROJECTS, id, "")
+        boolean shouldRemove = metadata.find(ProjectMetadataStore.PROJECTS, id, "")
                 .filter(isDue)
                 .isPresent();
-        if (removes) {
+        if (shouldRemove) {
             var _ = delete(id, true);
         }
-        return removes;
+        return shouldRemove;
     }
 
-    /** The item of the project goes last, so that the id stays taken and the command can be repeated after a crash. */
-    private synchronized ExtensionReply delete(String named, boolean hard) {
+    /**
+     * Soft-deletes a project, or removes it permanently if {@code hard} is set. The project's metadata is removed last,
+     * so that the id stays taken and the command can be retried after a crash.
+     */
+    private synchronized ExtensionReply delete(String requestedId, boolean hard) {
         String id = metadata.exclusively(() -> {
-            LogProjectDefinition project = hard ? alsoDeleted(named) : metadata.project(named);
+            LogProjectDefinition project = hard ? getIncludingDeleted(requestedId) : metadata.project(requestedId);
             if (project.deletedMillis() == 0) {
-                metadata.put(ProjectMetadataStore.PROJECTS, project.id(), "", deletedAt(project, store.nowMillis()));
+                metadata.put(ProjectMetadataStore.PROJECTS, project.id(), "", withDeletedMillis(project, store.nowMillis()));
             }
             return project.id();
         });
@@ -143,7 +152,7 @@ public final class LogProjectCommands {
         if (hard) {
             removalListeners.forEach(listener -> listener.accept(id));
             new LogProjectRooms(store.client(), id).delete();
-            // One by one, so that other projects can use the metadata store meanwhile.
+            // Remove the files one by one, so that other projects can use the metadata store in between.
             metadata.list(UploadedFileMetadata.KIND, id)
                     .forEach(file -> metadata.remove(UploadedFileMetadata.KIND, id, file.id()));
             metadata.removeAll(id);
@@ -153,9 +162,9 @@ public final class LogProjectCommands {
     }
 
     private synchronized ExtensionReply restore(ExtensionRequest request) {
-        LogProjectDefinition project = alsoDeleted(request.project());
+        LogProjectDefinition project = getIncludingDeleted(request.project());
         if (project.deletedMillis() == 0) {
-            return ExtensionReply.of(json(project));
+            return ExtensionReply.of(toJson(project));
         }
         LogProjectRooms rooms = new LogProjectRooms(store.client(), project.id());
         if (Stream.of(rooms.input(), rooms.records(), rooms.state())
@@ -163,17 +172,17 @@ public final class LogProjectCommands {
             throw new SynapException(
                     ErrorCode.PROJECT_NOT_FOUND, "the project is partly removed; delete it with hard=true again");
         }
-        LogProjectDefinition restored = deletedAt(project, 0);
+        LogProjectDefinition restored = withDeletedMillis(project, 0);
         metadata.put(ProjectMetadataStore.PROJECTS, restored.id(), "", restored);
         sources.reconcile(restored.id());
-        return ExtensionReply.of(json(restored));
+        return ExtensionReply.of(toJson(restored));
     }
 
-    private LogProjectDefinition alsoDeleted(String id) {
+    private LogProjectDefinition getIncludingDeleted(String id) {
         return metadata.find(ProjectMetadataStore.PROJECTS, id, "").orElseGet(() -> metadata.project(id));
     }
 
-    private LogProjectDefinition deletedAt(LogProjectDefinition project, long millis) {
+    private LogProjectDefinition withDeletedMillis(LogProjectDefinition project, long millis) {
         return new LogProjectDefinition(
                 project.id(),
                 project.name(),
@@ -188,8 +197,8 @@ public final class LogProjectCommands {
                 project.evictedMillis());
     }
 
-    /** "Café Shop (EU)" becomes {@code cafe-shop-eu}. */
-    private static String idOf(String name) {
+    /** Derives a project id from a name: "Café Shop (EU)" becomes {@code cafe-shop-eu}. */
+    private static String slugify(String name) {
         String id = Normalizer.normalize(
                         ExtensionRequest.checkLength("name", name, NAME_CHARS_MAX), Normalizer.Form.NFD)
                 .toLowerCase(Locale.ROOT)
@@ -204,16 +213,16 @@ public final class LogProjectCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
-        return FIELDS.answer(
+        return FIELDS.query(
                 request,
                 metadata.list(ProjectMetadataStore.PROJECTS).stream()
                         .filter(project -> (project.deletedMillis() != 0) == deleted)
-                        .filter(project -> request.caller().may(Permission.READ, project.id())),
-                LogProjectCommands::json);
+                        .filter(project -> request.caller().hasPermission(Permission.READ, project.id())),
+                LogProjectCommands::toJson);
     }
 
-    /** With the settings that the request has. */
-    private LogProjectDefinition changed(LogProjectDefinition project, ExtensionRequest request) {
+    /** Returns a copy of the project with the request's settings applied. */
+    private LogProjectDefinition withRequestedSettings(LogProjectDefinition project, ExtensionRequest request) {
         String name = request.text(NAME, project.name(), NAME_CHARS_MAX);
         if (name.isBlank()) {
             throw ExtensionRequest.invalid("name must not be empty");
@@ -222,7 +231,7 @@ public final class LogProjectCommands {
                 project.id(),
                 name,
                 request.text(DESCRIPTION, project.description(), (int) DESCRIPTION.max()),
-                zone(request.text(TIME_ZONE, project.timeZone())),
+                parseZoneId(request.text(TIME_ZONE, project.timeZone())),
                 request.integer(RETENTION_MS, project.retentionMillis()),
                 request.integer(RETENTION_BYTES, project.retentionBytes()),
                 project.createdMillis(),
@@ -232,15 +241,15 @@ public final class LogProjectCommands {
                 project.evictedMillis());
     }
 
-    private static String zone(String name) {
+    private static String parseZoneId(String name) {
         try {
             return ZoneId.of(name).getId();
-        } catch (DateTimeException unknown) {
+        } catch (DateTimeException e) {
             throw ExtensionRequest.invalid("time_zone must be a zone such as UTC, Europe/Berlin or +02:00");
         }
     }
 
-    private static ObjectNode json(LogProjectDefinition project) {
+    private static ObjectNode toJson(LogProjectDefinition project) {
         ObjectNode json = SnakeCaseJson.object()
                 .put("id", project.id())
                 .put("name", project.name())

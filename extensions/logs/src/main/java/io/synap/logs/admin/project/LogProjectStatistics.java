@@ -37,8 +37,8 @@ final class LogProjectStatistics {
                 .put("evicted_patterns", checkpoint.evictedPatterns())
                 .put("remining", checkpoint.remineOffset() >= 0);
         ObjectNode problems = json.putObject("problems");
-        for (IngestProblem each : IngestProblem.values()) {
-            problems.put(each.text(), checkpoint.problems().getOrDefault(each.text(), 0L));
+        for (IngestProblem problem : IngestProblem.values()) {
+            problems.put(problem.text(), checkpoint.problems().getOrDefault(problem.text(), 0L));
         }
         long now = store.nowMillis();
         json.putObject("backlog")
@@ -50,27 +50,27 @@ final class LogProjectStatistics {
                         Math.max(
                                 0,
                                 now - input.oldest().map(Instant::toEpochMilli).orElse(now)));
-        ObjectNode stored = json.putObject("records")
+        ObjectNode recordsJson = json.putObject("records")
                 .put("events", records.length())
                 .put("bytes", records.bytes())
                 .put("oldest_ms", records.oldest().map(Instant::toEpochMilli).orElse(null));
         long sealedBytes = rooms.records().history().sealedBytes();
         if (sealedBytes > 0) {
-            stored.put("sealed_bytes", sealedBytes);
+            recordsJson.put("sealed_bytes", sealedBytes);
         }
         Map<String, LogSourceProgress> sources = new HashMap<>(rooms.sources());
         sources.keySet().removeAll(UploadedFileMetadata.deletedIds(store.metadata(), project));
-        ArrayNode shown = json.put("source_count", sources.size()).putArray("sources");
+        ArrayNode sourcesJson = json.put("source_count", sources.size()).putArray("sources");
         sources.values().stream()
                 .sorted(Comparator.comparingLong(LogSourceProgress::lastMillis)
                         .reversed()
                         .thenComparing(LogSourceProgress::source))
                 .limit(SOURCES_MAX)
-                .forEach(each -> add(each, shown.addObject()));
+                .forEach(source -> writeSource(source, sourcesJson.addObject()));
         return json;
     }
 
-    private static void add(LogSourceProgress state, ObjectNode json) {
+    private static void writeSource(LogSourceProgress state, ObjectNode json) {
         json.put("source", state.source())
                 .put("lines", state.lines())
                 .put("entries", state.entries())

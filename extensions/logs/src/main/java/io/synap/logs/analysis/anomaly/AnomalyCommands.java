@@ -30,21 +30,21 @@ public final class AnomalyCommands {
     private static final long HISTORY_MILLIS = 28 * AnomalyTimeWindows.DAY_MILLIS;
 
     private final LogProjectStore store;
-    private final LogScanExecutor calculations;
+    private final LogScanExecutor scanExecutor;
 
-    public AnomalyCommands(LogProjectStore store, LogScanExecutor calculations) {
+    public AnomalyCommands(LogProjectStore store, LogScanExecutor scanExecutor) {
         this.store = store;
-        this.calculations = calculations;
+        this.scanExecutor = scanExecutor;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(LogFindingDescriptors.FIND_ANOMALIES, calculations.handler(this::find));
+        handlers.add(LogFindingDescriptors.FIND_ANOMALIES, scanExecutor.handler(this::find));
     }
 
-    private ObjectNode find(ExtensionRequest request, Duration time) {
-        FilteredLogScan.Progress whole = FilteredLogScan.Progress.within(time);
-        FilteredLogScan.Progress reading =
-                FilteredLogScan.Progress.within(time.multipliedBy(3).dividedBy(4));
+    private ObjectNode find(ExtensionRequest request, Duration timeout) {
+        FilteredLogScan.Progress overallDeadline = FilteredLogScan.Progress.within(timeout);
+        FilteredLogScan.Progress scanDeadline =
+                FilteredLogScan.Progress.within(timeout.multipliedBy(3).dividedBy(4));
         long to = request.time(FINDING_TO, Long.MAX_VALUE);
         AnomalyDetector.Options options = new AnomalyDetector.Options(
                 AnomalySensitivity.of(request.text(SENSITIVITY, "medium")),
@@ -56,28 +56,28 @@ public final class AnomalyCommands {
                 // Nothing is missing in the future.
                 to > store.nowMillis() ? Long.MAX_VALUE : to,
                 LogScanExecutor.limit(request));
-        long history = request.integer(HISTORY_MS, HISTORY_MILLIS);
+        long historyMillis = request.integer(HISTORY_MS, HISTORY_MILLIS);
         ObjectNode filters = request.arguments().deepCopy();
         if (request.has(FINDING_FROM)) {
-            filters.put("from", Math.max(options.fromMillis(), Long.MIN_VALUE + history) - history);
+            filters.put("from", Math.max(options.fromMillis(), Long.MIN_VALUE + historyMillis) - historyMillis);
         }
-        boolean isBehind = FilteredLogScan.isBehind(store, request.project());
-        FilteredLogScan selection = new FilteredLogScan(store, request.project(), filters);
-        AnomalyDetector anomalies = new AnomalyDetector(
-                selection.patterns(),
+        boolean isBehind = FilteredLogScan.isIngestLagging(store, request.project());
+        FilteredLogScan scan = new FilteredLogScan(store, request.project(), filters);
+        AnomalyDetector detector = new AnomalyDetector(
+                scan.patterns(),
                 options,
                 PatternClassifier.of(store, request.project()),
                 new LogSourceNameLookup(store.metadata(), request.project())::of);
-        boolean hasReadAll = selection.forEachNewestFirst(anomalies::add, reading);
-        AnomalyDetector.Result result = hasReadAll ? anomalies.result(whole) : anomalies.resultOfNewest(whole);
-        return LogScanExecutor.answer(result, result.limitsReached(), hasReadAll, isBehind);
+        boolean hasReadAll = scan.forEachNewestFirst(detector::add, scanDeadline);
+        AnomalyDetector.Result result = hasReadAll ? detector.result(overallDeadline) : detector.resultOfPartialScan(overallDeadline);
+        return LogScanExecutor.toResponse(result, result.limitsReached(), hasReadAll, isBehind);
     }
 
     private static Set<Kind> kinds(ExtensionRequest request) {
         Set<Kind> kinds = EnumSet.noneOf(Kind.class);
         for (String text : request.list(KINDS, Kind.values().length)) {
             kinds.add(Stream.of(Kind.values())
-                    .filter(each -> each.text().equals(text))
+                    .filter(kind -> kind.text().equals(text))
                     .findFirst()
                     .orElseThrow(() -> ExtensionRequest.invalid("kinds can have "
                             + Stream.of(Kind.values()).map(Kind::text).collect(Collectors.joining(", ")))));

@@ -18,23 +18,23 @@ final class AnomalyDeduplicator {
     private AnomalyDeduplicator() {}
 
     /** A change of frequency belongs to the source if all its patterns have changed, and otherwise to the pattern. */
-    static List<AnomalyFinding> withoutRepeats(List<AnomalyFinding> all) {
-        List<AnomalyFinding> ofPatterns =
-                all.stream().filter(each -> each.patternId() != null).toList();
-        List<AnomalyFinding> ofSources = all.stream()
-                .filter(each -> each.patternId() == null)
-                .filter(source -> ofPatterns.stream()
-                        .noneMatch(each -> isPart(each, source) && excess(each) / excess(source) >= 0.5))
+    static List<AnomalyFinding> deduplicate(List<AnomalyFinding> findings) {
+        List<AnomalyFinding> patternFindings =
+                findings.stream().filter(candidate -> candidate.patternId() != null).toList();
+        List<AnomalyFinding> sourceFindings = findings.stream()
+                .filter(candidate -> candidate.patternId() == null)
+                .filter(source -> patternFindings.stream()
+                        .noneMatch(candidate -> isPartOf(candidate, source) && excess(candidate) / excess(source) >= 0.5))
                 .toList();
-        List<AnomalyFinding> kept = new ArrayList<>(ofSources);
-        ofPatterns.stream()
-                .filter(each -> ofSources.stream()
-                        .noneMatch(source -> isPart(each, source) && change(each) < change(source) + 1))
+        List<AnomalyFinding> kept = new ArrayList<>(sourceFindings);
+        patternFindings.stream()
+                .filter(candidate -> sourceFindings.stream()
+                        .noneMatch(source -> isPartOf(candidate, source) && logRatio(candidate) < logRatio(source) + 1))
                 .forEach(kept::add);
         return kept;
     }
 
-    private static boolean isPart(AnomalyFinding pattern, AnomalyFinding source) {
+    private static boolean isPartOf(AnomalyFinding pattern, AnomalyFinding source) {
         return pattern.kind() == Kind.FREQUENCY
                 && source.kind() == Kind.FREQUENCY
                 && pattern.overlaps(source.fromMs(), source.toMs())
@@ -46,58 +46,58 @@ final class AnomalyDeduplicator {
         return finding.observed() - finding.expected();
     }
 
-    private static double change(AnomalyFinding finding) {
+    private static double logRatio(AnomalyFinding finding) {
         return Math.abs(Math.log((finding.observed() + 0.5) / (finding.expected() + 0.5)));
     }
 
     /** The further findings, without the changes of frequency that the known ones explain. */
-    static List<AnomalyFinding> besides(List<AnomalyFinding> known, List<AnomalyFinding> further) {
+    static List<AnomalyFinding> notExplainedBy(List<AnomalyFinding> existing, List<AnomalyFinding> candidates) {
         Map<String, List<AnomalyFinding>> byPattern =
-                known.stream().collect(Collectors.groupingBy(each -> Objects.requireNonNullElse(each.patternId(), "")));
-        List<AnomalyFinding> ofSources = byPattern.getOrDefault("", List.of());
-        return further.stream()
-                .filter(each -> each.kind() != Kind.FREQUENCY
-                        || (each.patternId() == null
-                                ? known.stream()
+                existing.stream().collect(Collectors.groupingBy(candidate -> Objects.requireNonNullElse(candidate.patternId(), "")));
+        List<AnomalyFinding> sourceFindings = byPattern.getOrDefault("", List.of());
+        return candidates.stream()
+                .filter(candidate -> candidate.kind() != Kind.FREQUENCY
+                        || (candidate.patternId() == null
+                                ? existing.stream()
                                         .noneMatch(other -> other.kind() != Kind.NEW_PATTERN
-                                                && other.overlaps(each.fromMs(), each.toMs()))
-                                : !isCovered(each, byPattern.getOrDefault(each.patternId(), List.of()))
-                                        && !isCovered(each, ofSources)))
+                                                && other.overlaps(candidate.fromMs(), candidate.toMs()))
+                                : !isCovered(candidate, byPattern.getOrDefault(candidate.patternId(), List.of()))
+                                        && !isCovered(candidate, sourceFindings)))
                 .toList();
     }
 
-    private static boolean isCovered(AnomalyFinding finding, List<AnomalyFinding> known) {
-        return known.stream()
-                .filter(each -> each.patternId() != null
+    private static boolean isCovered(AnomalyFinding finding, List<AnomalyFinding> existing) {
+        return existing.stream()
+                .filter(candidate -> candidate.patternId() != null
                         || finding.source() == null
-                        || finding.source().equals(each.source()))
+                        || finding.source().equals(candidate.source()))
                 // A single first record does not explain the burst that follows it.
-                .filter(each -> each.kind() != Kind.NEW_PATTERN || each.observed() * 2 >= finding.observed())
-                .anyMatch(each -> each.overlaps(finding.fromMs(), finding.toMs()));
+                .filter(candidate -> candidate.kind() != Kind.NEW_PATTERN || candidate.observed() * 2 >= finding.observed())
+                .anyMatch(candidate -> candidate.overlaps(finding.fromMs(), finding.toMs()));
     }
 
     /** Patterns that start to do the same in one window are listed with the first of them. Errors stay apart. */
     static List<AnomalyFinding> grouped(List<AnomalyFinding> ordered, long widthMillis) {
         Map<Group, List<String>> groups = new HashMap<>();
         Map<AnomalyFinding, List<String>> leaders = new LinkedHashMap<>();
-        for (AnomalyFinding each : ordered) {
-            String pattern = each.patternId();
-            Group group = new Group(each.kind(), excess(each) > 0, Math.floorDiv(each.fromMs(), widthMillis));
-            boolean joins = !each.isOfError() && each.kind() != Kind.SESSION && each.kind() != Kind.VALUE;
-            List<String> related = joins && pattern != null ? groups.get(group) : null;
+        for (AnomalyFinding candidate : ordered) {
+            String pattern = candidate.patternId();
+            Group group = new Group(candidate.kind(), excess(candidate) > 0, Math.floorDiv(candidate.fromMs(), widthMillis));
+            boolean isGroupable = !candidate.concernsErrorPattern() && candidate.kind() != Kind.SESSION && candidate.kind() != Kind.VALUE;
+            List<String> related = isGroupable && pattern != null ? groups.get(group) : null;
             if (related == null) {
-                List<String> own = new ArrayList<>();
-                leaders.put(each, own);
-                if (joins && pattern != null) {
-                    groups.put(group, own);
+                List<String> relatedIds = new ArrayList<>();
+                leaders.put(candidate, relatedIds);
+                if (isGroupable && pattern != null) {
+                    groups.put(group, relatedIds);
                 }
             } else if (related.size() < RELATED_MAX) {
                 related.add(pattern);
             }
         }
         return leaders.entrySet().stream()
-                .map(each -> each.getKey()
-                        .with(each.getKey().recordId(), each.getKey().session(), List.copyOf(each.getValue())))
+                .map(entry -> entry.getKey()
+                        .copyWith(entry.getKey().recordId(), entry.getKey().session(), List.copyOf(entry.getValue())))
                 .toList();
     }
 }

@@ -67,8 +67,8 @@ public final class AnomalyDetector {
             long windowMs,
             List<String> limitsReached) {}
 
-    static final Comparator<AnomalyFinding> ORDER = Comparator.comparing((AnomalyFinding each) -> !each.isOfError())
-            .thenComparingDouble(each -> -each.score())
+    static final Comparator<AnomalyFinding> ORDER = Comparator.comparing((AnomalyFinding finding) -> !finding.concernsErrorPattern())
+            .thenComparingDouble(finding -> -finding.score())
             .thenComparingLong(AnomalyFinding::fromMs)
             .thenComparing(AnomalyFinding::toString);
 
@@ -80,15 +80,15 @@ public final class AnomalyDetector {
     /** So many records show the usual values and sessions, however short the log is. */
     private static final long LEARNING_RECORDS = 50_000;
 
-    private final Set<String> limits = new TreeSet<>();
-    private final PatternLookup known;
+    private final Set<String> limitsReached = new TreeSet<>();
+    private final PatternLookup patternLookup;
     private final Options options;
     private final TimeBucketCounts counts;
     private final SessionAnomalyDetector sessions;
     private final ValueOutlierDetector values;
     private final ServiceSignals signals;
     /** The exceptions of files without times. They are counted, but are no change. */
-    private final ServiceSignals undated = new ServiceSignals(SERIES_MAX / 4, 0, limits);
+    private final ServiceSignals undated = new ServiceSignals(SERIES_MAX / 4, 0, limitsReached);
 
     private final ServiceNameResolver services;
     private final PatternClassifier classifier;
@@ -96,21 +96,21 @@ public final class AnomalyDetector {
     private long lastAddedMillis;
 
     /** With the built-in rules, and the ids of sources as their names. */
-    public AnomalyDetector(PatternLookup known, Options options) {
-        this(known, options, PatternClassifier.BUILT_IN, id -> id);
+    public AnomalyDetector(PatternLookup patternLookup, Options options) {
+        this(patternLookup, options, PatternClassifier.BUILT_IN, id -> id);
     }
 
-    /** @param known tells which patterns are older than the records, and which are ignored */
+    /** @param patternLookup tells which patterns are older than the records, and which are ignored */
     public AnomalyDetector(
-            PatternLookup known, Options options, PatternClassifier classifier, UnaryOperator<String> sourceNames) {
+            PatternLookup patternLookup, Options options, PatternClassifier classifier, UnaryOperator<String> sourceNames) {
         this.classifier = classifier;
         services = new ServiceNameResolver(sourceNames);
-        signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limits);
-        this.known = known;
+        signals = new ServiceSignals(SERIES_MAX, options.fromMillis(), limitsReached);
+        this.patternLookup = patternLookup;
         this.options = options;
-        counts = new TimeBucketCounts(known, limits);
-        sessions = new SessionAnomalyDetector(options.session(), options.sensitivity(), limits);
-        values = new ValueOutlierDetector(options, limits);
+        counts = new TimeBucketCounts(patternLookup, limitsReached);
+        sessions = new SessionAnomalyDetector(options.session(), options.sensitivity(), limitsReached);
+        values = new ValueOutlierDetector(options, limitsReached);
     }
 
     public void add(Found record) {
@@ -130,8 +130,8 @@ public final class AnomalyDetector {
         // The variables of rare patterns would take the room of those that can be judged.
         if (pattern != null
                 && options.kinds().contains(Kind.VALUE)
-                && known.find(pattern.id)
-                        .map(each -> each.count() >= ValueOutlierDetector.VALUES_MIN)
+                && patternLookup.find(pattern.id)
+                        .map(summary -> summary.count() >= ValueOutlierDetector.VALUES_MIN)
                         .orElse(true)) {
             values.add(record, pattern);
         }
@@ -143,7 +143,7 @@ public final class AnomalyDetector {
     }
 
     /** The same after a scan from the newest record on that has ended early. Its last source lacks the earlier counts. */
-    Result resultOfNewest(Progress progress) {
+    Result resultOfPartialScan(Progress progress) {
         return result(progress, lastAddedMillis);
     }
 
@@ -152,56 +152,56 @@ public final class AnomalyDetector {
             return new Result(List.of(), 0, Map.of(), 0, options.windowMillis(), List.of());
         }
         long resolution = signals.services.values().stream()
-                .mapToLong(each -> each.resolution.millis())
+                .mapToLong(service -> service.resolution.millis())
                 .max()
                 .orElse(1);
-        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, resolution, completeFromMillis, limits);
-        List<AnomalyFinding> wanted = signals.services.isEmpty()
-                ? AnomalyDeduplicator.grouped(ofPatterns(windows, progress), windows.widthMillis())
-                : withIncidents(windows, progress);
+        AnomalyTimeWindows windows = AnomalyTimeWindows.of(counts, options, resolution, completeFromMillis, limitsReached);
+        List<AnomalyFinding> findings = signals.services.isEmpty()
+                ? AnomalyDeduplicator.grouped(patternFindings(windows, progress), windows.widthMillis())
+                : findingsWithIncidents(windows, progress);
         return new Result(
-                wanted.stream().limit(options.limit()).toList(),
-                wanted.size(),
-                wanted.stream()
+                findings.stream().limit(options.limit()).toList(),
+                findings.size(),
+                findings.stream()
                         .collect(
-                                Collectors.groupingBy(each -> each.kind().text(), TreeMap::new, Collectors.counting())),
+                                Collectors.groupingBy(finding -> finding.kind().text(), TreeMap::new, Collectors.counting())),
                 records,
                 windows.widthMillis(),
-                List.copyOf(limits));
+                List.copyOf(limitsReached));
     }
 
-    private List<AnomalyFinding> withIncidents(AnomalyTimeWindows windows, Progress progress) {
-        ChangeBaseline baseline = new ChangeBaseline(signals, known, classifier, options);
+    private List<AnomalyFinding> findingsWithIncidents(AnomalyTimeWindows windows, Progress progress) {
+        ChangeBaseline baseline = new ChangeBaseline(signals, patternLookup, classifier, options);
         List<LogIncident> incidents = new IncidentDetector(baseline)
-                .incidents(progress, limits).stream()
-                        .filter(each -> each.findings().stream().anyMatch(this::isWanted))
+                .incidents(progress, limitsReached).stream()
+                        .filter(incident -> incident.findings().stream().anyMatch(this::isRequestedKind))
                         .toList();
         long width = windows.widthMillis();
-        RoutineFindingFilter routine = new RoutineFindingFilter(baseline);
+        RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
         boolean isLearning = baseline.endMillis - baseline.startMillis < LEARNING_MILLIS
                 && options.sensitivity() != AnomalySensitivity.HIGH
                 && options.kinds().size() == Kind.values().length;
-        List<AnomalyFinding> others = ofPatterns(windows, progress).stream()
-                .filter(each -> !isLearning
-                        || (records >= LEARNING_RECORDS && (each.kind() == Kind.VALUE || each.kind() == Kind.SESSION)))
-                .filter(each -> !routine.matches(each, width)
-                        && incidents.stream().noneMatch(incident -> incident.explains(each, width)))
+        List<AnomalyFinding> others = patternFindings(windows, progress).stream()
+                .filter(finding -> !isLearning
+                        || (records >= LEARNING_RECORDS && (finding.kind() == Kind.VALUE || finding.kind() == Kind.SESSION)))
+                .filter(finding -> !routineFilter.matches(finding, width)
+                        && incidents.stream().noneMatch(incident -> incident.explains(finding, width)))
                 .toList();
         return Stream.of(
                         incidents.stream()
-                                .flatMap(each -> each.findings().stream().limit(LEADING_FINDINGS)),
+                                .flatMap(item -> item.findings().stream().limit(LEADING_FINDINGS)),
                         incidents.stream()
-                                .flatMap(each -> each.findings().stream().skip(LEADING_FINDINGS)),
+                                .flatMap(item -> item.findings().stream().skip(LEADING_FINDINGS)),
                         AnomalyDeduplicator.grouped(others, width).stream())
-                .flatMap(each -> each)
-                .filter(this::isWanted)
-                .map(each -> options.kinds().contains(each.kind())
-                        ? each
-                        : each.withKind(each.kind().general()))
+                .flatMap(item -> item)
+                .filter(this::isRequestedKind)
+                .map(item -> options.kinds().contains(item.kind())
+                        ? item
+                        : item.withKind(item.kind().general()))
                 .toList();
     }
 
-    private boolean isWanted(AnomalyFinding finding) {
+    private boolean isRequestedKind(AnomalyFinding finding) {
         return options.kinds().contains(finding.kind())
                 || options.kinds().contains(finding.kind().general());
     }
@@ -210,30 +210,30 @@ public final class AnomalyDetector {
     public List<ExceptionGroup> exceptions(int limit) {
         return ExceptionGroup.of(
                 Stream.of(signals, undated)
-                        .flatMap(each -> each.services.values().stream())
+                        .flatMap(serviceSignals -> serviceSignals.services.values().stream())
                         .toList(),
                 limit);
     }
 
-    private List<AnomalyFinding> ofPatterns(AnomalyTimeWindows windows, Progress progress) {
+    private List<AnomalyFinding> patternFindings(AnomalyTimeWindows windows, Progress progress) {
         List<AnomalyFinding> all = new ArrayList<>();
         if (options.kinds().contains(Kind.NEW_PATTERN)) {
-            all.addAll(NewPatternDetector.findings(counts, known, options, windows.widthMillis()));
+            all.addAll(NewPatternDetector.findings(counts, patternLookup, options, windows.widthMillis()));
         }
-        all.addAll(AnomalyDeduplicator.besides(
-                all, new RateAnomalyDetector(counts, windows, options.sensitivity(), limits).findings(all, progress)));
+        all.addAll(AnomalyDeduplicator.notExplainedBy(
+                all, new RateAnomalyDetector(counts, windows, options.sensitivity(), limitsReached).findings(all, progress)));
         // A small change shows only over a longer time.
-        List<AnomalyFinding> slow =
-                new RateAnomalyDetector(counts, windows.wider(), options.sensitivity(), limits).findings(all, progress);
-        all.addAll(AnomalyDeduplicator.besides(
-                all, slow.stream().filter(each -> each.kind() == Kind.FREQUENCY).toList()));
+        List<AnomalyFinding> gradual =
+                new RateAnomalyDetector(counts, windows.wider(), options.sensitivity(), limitsReached).findings(all, progress);
+        all.addAll(AnomalyDeduplicator.notExplainedBy(
+                all, gradual.stream().filter(finding -> finding.kind() == Kind.FREQUENCY).toList()));
         all.addAll(sessions.findings(windows.startMillis(), windows.endMillis()));
         all.addAll(values.findings());
         return all.stream()
-                .filter(each -> options.kinds().contains(each.kind())
-                        && each.overlaps(options.fromMillis(), options.toMillis()))
-                .filter(each -> each.patternId() == null
-                        || !known.find(each.patternId())
+                .filter(finding -> options.kinds().contains(finding.kind())
+                        && finding.overlaps(options.fromMillis(), options.toMillis()))
+                .filter(finding -> finding.patternId() == null
+                        || !patternLookup.find(finding.patternId())
                                 .map(PatternSummary::ignored)
                                 .orElse(false))
                 .sorted(ORDER)

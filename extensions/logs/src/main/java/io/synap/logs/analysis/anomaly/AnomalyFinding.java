@@ -96,7 +96,7 @@ public record AnomalyFinding(
         };
     }
 
-    boolean isOfError() {
+    boolean concernsErrorPattern() {
         return patternId != null && LogEntryLevel.of(level).compareTo(LogEntryLevel.ERROR) >= 0;
     }
 
@@ -104,18 +104,18 @@ public record AnomalyFinding(
         return fromMs < to && from < toMs;
     }
 
-    AnomalyFinding with(@Nullable String example, @Nullable String ofSession, List<String> related) {
-        return with(kind, example, ofSession, related);
+    AnomalyFinding copyWith(@Nullable String exampleRecordId, @Nullable String newSession, List<String> related) {
+        return copyWith(kind, exampleRecordId, newSession, related);
     }
 
-    AnomalyFinding withKind(Kind other) {
-        return with(other, recordId, session, relatedPatternIds);
+    AnomalyFinding withKind(Kind newKind) {
+        return copyWith(newKind, recordId, session, relatedPatternIds);
     }
 
-    private AnomalyFinding with(
-            Kind ofKind, @Nullable String example, @Nullable String ofSession, List<String> related) {
+    private AnomalyFinding copyWith(
+            Kind newKind, @Nullable String exampleRecordId, @Nullable String newSession, List<String> related) {
         return new AnomalyFinding(
-                ofKind,
+                newKind,
                 fromMs,
                 toMs,
                 score,
@@ -123,12 +123,12 @@ public record AnomalyFinding(
                 expected,
                 threshold,
                 explanation,
-                example,
+                exampleRecordId,
                 level,
                 patternId,
                 template,
                 source,
-                ofSession,
+                newSession,
                 related,
                 change);
     }

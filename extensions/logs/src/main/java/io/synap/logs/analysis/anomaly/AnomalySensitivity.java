@@ -10,16 +10,16 @@ public enum AnomalySensitivity implements LowerCaseEnum {
     HIGH(2, 0.05, 50);
 
     /** The false positives allowed across all tests of one kind. */
-    final double chance;
+    final double falsePositivesMax;
     /** The largest share that is rare. */
-    final double rare;
+    final double rareShareMax;
     /** The most cases that are an exception. */
-    final int few;
+    final int rareCountMax;
 
-    AnomalySensitivity(double chance, double rare, int few) {
-        this.chance = chance;
-        this.rare = rare;
-        this.few = few;
+    AnomalySensitivity(double falsePositivesMax, double rareShareMax, int rareCountMax) {
+        this.falsePositivesMax = falsePositivesMax;
+        this.rareShareMax = rareShareMax;
+        this.rareCountMax = rareCountMax;
     }
 
     /** @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT */
@@ -30,7 +30,7 @@ public enum AnomalySensitivity implements LowerCaseEnum {
 
     /** The natural logarithm of the odds that one of so many tests must beat. */
     public double logOdds(double tests) {
-        return Math.log(Math.max(100, tests) / chance);
+        return Math.log(Math.max(100, tests) / falsePositivesMax);
     }
 
     /** The same in standard deviations. */

@@ -28,7 +28,7 @@ public final class AnomalyTextFormat {
     }
 
     /** A text of a log at the length that explanations have for it. */
-    public static String cut(String text) {
+    public static String abridge(String text) {
         return TextTruncation.abridge(text, CHARS_MAX);
     }
 }

@@ -24,9 +24,9 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
             .toList();
 
     private static final int COUNT_MAX = 4100;
-    private static final int COUNT_WANTED = 400;
+    private static final int TARGET_COUNT = 400;
     /** So many of the records at each end can have a wrong time. */
-    private static final double STRAY = 0.01;
+    private static final double STRAY_FRACTION = 0.01;
 
     /**
      * Covers the records, without those few that are far from all others. There must be one.
@@ -38,60 +38,60 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
             AnomalyDetector.Options options,
             long resolutionMillis,
             long completeFromMillis,
-            Set<String> limits) {
-        List<LogCountBucket> cells = counts.total.values().stream()
-                .sorted(Comparator.comparingLong(each -> each.firstMillis))
+            Set<String> limitsReached) {
+        List<LogCountBucket> buckets = counts.total.values().stream()
+                .sorted(Comparator.comparingLong(bucket -> bucket.firstMillis))
                 .toList();
         long stray = (long)
-                (STRAY * (double) cells.stream().mapToLong(each -> each.count).sum());
-        long low = skip(cells, stray).firstMillis;
-        long high = skip(cells.reversed(), stray).lastMillis;
-        long reach = Math.max(high - low, 3_600_000);
-        List<LogCountBucket> near = cells.stream()
-                .filter(each -> each.lastMillis >= low - reach && each.firstMillis <= high + reach)
+                (STRAY_FRACTION * (double) buckets.stream().mapToLong(bucket -> bucket.count).sum());
+        long low = bucketAfterSkipping(buckets, stray).firstMillis;
+        long high = bucketAfterSkipping(buckets.reversed(), stray).lastMillis;
+        long marginMillis = Math.max(high - low, 3_600_000);
+        List<LogCountBucket> inRange = buckets.stream()
+                .filter(bucket -> bucket.lastMillis >= low - marginMillis && bucket.firstMillis <= high + marginMillis)
                 .toList();
-        if (near.size() < cells.size()) {
-            limits.add(
+        if (inRange.size() < buckets.size()) {
+            limitsReached.add(
                     "A few records are far from all others in time, and were not examined for frequency and silence.");
         }
-        long first = near.getFirst().firstMillis;
-        long end = near.getLast().lastMillis + 1;
+        long first = inRange.getFirst().firstMillis;
+        long end = inRange.getLast().lastMillis + 1;
         // If the records were received in the order of their times, only a few are earlier.
         if (completeFromMillis > first + (end - first) / 20) {
-            limits.add("A source was read only in part, so earlier times were not examined for frequency and silence.");
+            limitsReached.add("A source was read only in part, so earlier times were not examined for frequency and silence.");
             first = Math.min(completeFromMillis, end - 1);
         }
-        long known = options.toMillis() == Long.MAX_VALUE ? end : Math.max(end, options.toMillis());
+        long observedEnd = options.toMillis() == Long.MAX_VALUE ? end : Math.max(end, options.toMillis());
         // A long silence at the end must not make the windows too wide for the records.
-        end = Math.min(known, end + reach);
-        long judged = end - Math.clamp(options.fromMillis(), first, end);
-        long wanted = options.windowMillis() > 0
+        end = Math.min(observedEnd, end + marginMillis);
+        long examinedMillis = end - Math.clamp(options.fromMillis(), first, end);
+        long targetWidth = options.windowMillis() > 0
                 ? options.windowMillis()
-                : Math.max(Math.min(judged / COUNT_WANTED, 3_600_000), (end - first) / (COUNT_MAX - 2));
-        long least = Math.max(Math.max(wanted, resolutionMillis), counts.stepMillis);
+                : Math.max(Math.min(examinedMillis / TARGET_COUNT, 3_600_000), (end - first) / (COUNT_MAX - 2));
+        long widthMin = Math.max(Math.max(targetWidth, resolutionMillis), counts.bucketWidthMillis);
         long width =
-                WIDTHS_MILLIS.stream().filter(each -> each >= least).findFirst().orElse(DAY_MILLIS);
+                WIDTHS_MILLIS.stream().filter(candidate -> candidate >= widthMin).findFirst().orElse(DAY_MILLIS);
         long last = Math.floorDiv(end - 1, width);
         long count = last - Math.floorDiv(first, width) + 1;
         if (count > COUNT_MAX) {
-            limits.add("Only the last " + COUNT_MAX + " windows were examined for frequency and silence.");
+            limitsReached.add("Only the last " + COUNT_MAX + " windows were examined for frequency and silence.");
             count = COUNT_MAX;
         }
-        return new AnomalyTimeWindows((last - count + 1) * width, width, (int) count, known, options.zone());
+        return new AnomalyTimeWindows((last - count + 1) * width, width, (int) count, observedEnd, options.zone());
     }
 
-    private static LogCountBucket skip(List<LogCountBucket> cells, long records) {
+    private static LogCountBucket bucketAfterSkipping(List<LogCountBucket> buckets, long records) {
         int next = 0;
-        for (long passed = cells.getFirst().count; passed <= records; passed += cells.get(next).count) {
+        for (long skipped = buckets.getFirst().count; skipped <= records; skipped += buckets.get(next).count) {
             next++;
         }
-        return cells.get(next);
+        return buckets.get(next);
     }
 
     /** About ten times as wide, or a day. */
     AnomalyTimeWindows wider() {
         long width = WIDTHS_MILLIS.stream()
-                .filter(each -> each >= 8 * widthMillis)
+                .filter(candidate -> candidate >= 8 * widthMillis)
                 .findFirst()
                 .orElse(DAY_MILLIS);
         long first = Math.floorDiv(startMillis, width);
@@ -104,7 +104,7 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
     }
 
     /** The number of each window in local time, so that a day has the same ones also after the clocks were changed. */
-    long[] local() {
+    long[] localWindowNumbers() {
         return LongStream.range(0, count)
                 .map(window -> start((int) window))
                 .map(start -> Math.floorDiv(
@@ -118,15 +118,15 @@ record AnomalyTimeWindows(long startMillis, long widthMillis, int count, long en
     }
 
     /** The records in each window. */
-    LogCountBucket[] cells(@Nullable Map<Long, LogCountBucket> steps) {
-        LogCountBucket[] cells = new LogCountBucket[count];
-        Arrays.setAll(cells, window -> new LogCountBucket());
-        for (LogCountBucket each : steps == null ? List.<LogCountBucket>of() : steps.values()) {
-            long window = Math.floorDiv(each.firstMillis - startMillis, widthMillis);
+    LogCountBucket[] buckets(@Nullable Map<Long, LogCountBucket> sourceBuckets) {
+        LogCountBucket[] buckets = new LogCountBucket[count];
+        Arrays.setAll(buckets, window -> new LogCountBucket());
+        for (LogCountBucket bucket : sourceBuckets == null ? List.<LogCountBucket>of() : sourceBuckets.values()) {
+            long window = Math.floorDiv(bucket.firstMillis - startMillis, widthMillis);
             if (window >= 0 && window < count) {
-                cells[(int) window].addAll(each);
+                buckets[(int) window].addAll(bucket);
             }
         }
-        return cells;
+        return buckets;
     }
 }

@@ -40,31 +40,31 @@ enum CausalRole {
     /** It reports no failure of the service. */
     ROUTINE(2.4);
 
-    private static final Pattern STOPS = words(
+    private static final Pattern STOPS = wholeWordPattern(
             "shut(?:ting)? ?down|sig(?:term|int|quit)|signal:? (?:term|15)|stopping|stopped|exiting|exited|bye|draining"
                     + "|terminating|restarting|waiting for \\S+ to stop");
-    private static final Pattern STARTS = words(
+    private static final Pattern STARTS = wholeWordPattern(
             "listening|ready to (?:accept|handle)|ready for connections|booting|spawned|serving (?:on|at|http)|running"
                     + " on|start(?:ing|ed)"
                     + " (?:up|on|release|server|service|version|v?\\d+\\.\\d)|(?:server|service|worker|application|is)"
                     + " start(?:ing|ed)|(?:started|ready|up) .{0,40}on port|startup complete|resuming normal");
-    private static final Pattern KILLS = words("sigkill|signal:? 9|killed|(?:code|status)[ =:]*137");
+    private static final Pattern KILLS = wholeWordPattern("sigkill|signal:? 9|killed|(?:code|status)[ =:]*137");
     /** 130 and 143 follow SIGINT and SIGTERM. */
-    private static final Pattern EXITS = words("exit(?:ed)?(?: with)? (?:code|status)[ =:]*(?!130|143)[1-9]\\d*");
+    private static final Pattern EXITS = wholeWordPattern("exit(?:ed)?(?: with)? (?:code|status)[ =:]*(?!130|143)[1-9]\\d*");
 
-    private static final Pattern CHANGES = words(
+    private static final Pattern CHANGES = wholeWordPattern(
             "deploy\\w*|release|version|migrat\\w+|reload\\w*|sighup|config\\w*|changed|flag|alter|drop|revoke|rotated|paus\\w+|disabled|enabled");
     private static final Pattern SLOW =
-            words("slow ?(?:query|sql|statement|log|command)|still waiting|lock wait|lock timeout|statement"
+            wholeWordPattern("slow ?(?:query|sql|statement|log|command)|still waiting|lock wait|lock timeout|statement"
                     + " timeout|query_time|duration(?=: .* (?:statement|execute))");
-    private static final Pattern POOL = words("pool\\w*|\\w+pool(?:timeout|error|exhausted)\\w*");
+    private static final Pattern POOL = wholeWordPattern("pool\\w*|\\w+pool(?:timeout|error|exhausted)\\w*");
     private static final Pattern PROXY =
-            words("upstream(?=: \")|(?:to|from) upstream|live upstreams|proxy\\w*|no server available|layer[47]|slow"
+            wholeWordPattern("upstream(?=: \")|(?:to|from) upstream|live upstreams|proxy\\w*|no server available|layer[47]|slow"
                     + " (?:request|response)");
-    private static final Pattern CALL = words("\\w*time(?:d ?)?out\\w*|fetch"
+    private static final Pattern CALL = wholeWordPattern("\\w*time(?:d ?)?out\\w*|fetch"
             + " failed|aborterror|deadline exceeded|unavailable|retries|(?:re)?connect(?:ing|ion)?(?:error)?|shutting"
             + " down|circuit|(?:status|code|http|error|returned|answered|responded)\\W{1,3}(?:with )?5\\d\\d");
-    private static final Pattern HARMLESS = words("deprecat\\w+");
+    private static final Pattern HARMLESS = wholeWordPattern("deprecat\\w+");
     private static final Set<String> CALL_RULES = Set.of("unreachable", "connection", "gateway");
     private static final Set<String> CLIENT_RULES = Set.of("unknown-page", "scan", "client-left", "client-connection");
     private static final double CAUSE_WEIGHT = 5.5;
@@ -75,7 +75,7 @@ enum CausalRole {
         this.weight = weight;
     }
 
-    private static Pattern words(String alternatives) {
+    private static Pattern wholeWordPattern(String alternatives) {
         return Pattern.compile("(?i)\\b(?:" + alternatives + ")\\b");
     }
 
@@ -93,20 +93,20 @@ enum CausalRole {
         boolean isError = message.level.compareTo(LogEntryLevel.ERROR) >= 0;
         // Many programs report failures at the level info, so there the words decide.
         LogEntryLevel level = message.level == LogEntryLevel.INFO ? LogEntryLevel.UNKNOWN : message.level;
-        PatternClassification found = classifier.classify(
+        PatternClassification classification = classifier.classify(
                 List.of(message.patternId), text, (isError ? LogEntryLevel.ERROR : level).text(), message.total.text);
-        List<PatternClassification.Evidence> rules = found.evidence().stream()
-                .filter(each -> each.category() != null)
+        List<PatternClassification.Evidence> rules = classification.evidence().stream()
+                .filter(evidence -> evidence.category() != null)
                 .toList();
         String rule = rules.isEmpty() ? "" : rules.getFirst().rule();
         if (CLIENT_RULES.contains(rule)) {
             return CLIENT_ERROR;
         }
-        if (isError ? !found.reportsError() : HARMLESS.matcher(text).find()) {
+        if (isError ? !classification.reportsError() : HARMLESS.matcher(text).find()) {
             return ROUTINE;
         }
         // Other critical messages say that a program has ended, and not why.
-        if (found.severity() == LogErrorSeverity.CRITICAL
+        if (classification.severity() == LogErrorSeverity.CRITICAL
                 && !rules.isEmpty()
                 && rules.getFirst().severity() == LogErrorSeverity.CRITICAL) {
             return FATAL_FAULT;
@@ -122,10 +122,10 @@ enum CausalRole {
         if (lifecycle != ROUTINE) {
             return lifecycle;
         }
-        if (!found.reportsError() && exception == null) {
+        if (!classification.reportsError() && exception == null) {
             return CHANGES.matcher(text).find() ? RECONFIGURATION : ROUTINE;
         }
-        return ofFailure(message, text, rule, namesCause && found.severity() != LogErrorSeverity.LOW);
+        return ofFailure(message, text, rule, namesCause && classification.severity() != LogErrorSeverity.LOW);
     }
 
     private static CausalRole ofLifecycle(String text, boolean isError) {
@@ -146,7 +146,7 @@ enum CausalRole {
             return rule.equals("exhausted") ? EXHAUSTION : NAMED_FAULT;
         }
         if (message.exception == null
-                && (message.isOfRequest || PROXY.matcher(text).find())) {
+                && (message.isRequest || PROXY.matcher(text).find())) {
             return RELAYED_FAILURE;
         }
         if (!rule.equals("unreachable") && POOL.matcher(text).find()) {

@@ -32,32 +32,32 @@ final class ErrorChangeDetector {
         this.service = service;
         startMillis = baseline.startOf(service);
         SignalTimeline requests = service.timeline(Signal.REQUESTS, "");
-        traffic = List.of(baseline.routine, requests);
+        traffic = List.of(baseline.routineRecords, requests);
     }
 
     List<SignalChange> changes() {
-        List<SignalChange> found = new ArrayList<>();
-        boolean hasExcusedErrors = false;
-        for (SignalSeries series : service.all(Signal.MESSAGE)) {
+        List<SignalChange> changes = new ArrayList<>();
+        boolean hasMostlyBenignErrors = false;
+        for (SignalSeries series : service.seriesOf(Signal.MESSAGE)) {
             CausalRole role = baseline.role(series);
             if (role.isFailure() || role == CausalRole.START) {
-                found.addAll(changes(series, role));
+                changes.addAll(changes(series, role));
             } else {
-                hasExcusedErrors |= isError(series)
+                hasMostlyBenignErrors |= isError(series)
                         && 2 * series.total.count()
                                 >= service.timeline(Signal.ERRORS, "").count();
             }
         }
         // Many different errors can each be too rare.
-        for (SignalSeries errors : hasExcusedErrors ? List.<SignalSeries>of() : service.all(Signal.ERRORS)) {
+        for (SignalSeries errors : hasMostlyBenignErrors ? List.<SignalSeries>of() : service.seriesOf(Signal.ERRORS)) {
             for (Rise rise : baseline.rises(errors.timeline(), startMillis, traffic, false)) {
-                SignalChange change = change(errors, CausalRole.RELAYED_FAILURE, rise);
-                if (found.stream().noneMatch(each -> isError(each.series) && each.overlaps(change))) {
-                    found.add(change);
+                SignalChange change = newChange(errors, CausalRole.RELAYED_FAILURE, rise);
+                if (changes.stream().noneMatch(other -> isError(other.series) && other.overlaps(change))) {
+                    changes.add(change);
                 }
             }
         }
-        return found;
+        return changes;
     }
 
     private static boolean isError(SignalSeries series) {
@@ -66,26 +66,26 @@ final class ErrorChangeDetector {
 
     private List<SignalChange> changes(SignalSeries series, CausalRole role) {
         SignalTimeline events = series.timeline();
-        List<SignalChange> found = new ArrayList<>();
+        List<SignalChange> changes = new ArrayList<>();
         for (Rise rise : baseline.rises(events, startMillis, traffic, false)) {
-            SignalChange change = change(series, role, rise);
+            SignalChange change = newChange(series, role, rise);
             change.startsIncident = isError(series) || role == CausalRole.FATAL_FAULT || baseline.persists(rise);
             // In a log that consists of bursts, one more burst of an info message says nothing.
             if (series.level != LogEntryLevel.INFO || baseline.isContinuous(rise)) {
-                found.add(change);
+                changes.add(change);
             }
         }
-        SignalTimeline unexcused = role.isCrash() ? events : baseline.withoutRestarts(events);
-        if (found.isEmpty() && role.isFailure() && unexcused.count() > 0 && isRareButNew(series, role, unexcused)) {
-            found.add(change(series, role, new Rise(unexcused, 0, 0)));
+        SignalTimeline outsideRestarts = role.isCrash() ? events : baseline.withoutRestarts(events);
+        if (changes.isEmpty() && role.isFailure() && outsideRestarts.count() > 0 && isRareButNew(series, role, outsideRestarts)) {
+            changes.add(newChange(series, role, new Rise(outsideRestarts, 0, 0)));
         }
-        return found;
+        return changes;
     }
 
     /** A fatal fault counts at once, a crash or the failure of a scheduled job at the third time. */
     private boolean isRareButNew(SignalSeries series, CausalRole role, SignalTimeline events) {
-        double calmMillis = (double) (events.first() - startMillis);
-        if (calmMillis < Math.max(RateRiseScan.BASELINE_MILLIS_MIN, 3 * events.typicalPauseMillis())) {
+        double errorFreeMillis = (double) (events.first() - startMillis);
+        if (errorFreeMillis < Math.max(RateRiseScan.BASELINE_MILLIS_MIN, 3 * events.typicalPauseMillis())) {
             return false;
         }
         if (series.level == LogEntryLevel.INFO && !baseline.isContinuous(new Rise(events, 0, 0))) {
@@ -104,18 +104,18 @@ final class ErrorChangeDetector {
             return true;
         }
         // The chance that a steady error has all its bursts so late.
-        double late = Math.max(
-                1 - calmMillis / (double) (baseline.all.last() + 1 - startMillis),
-                baseline.routine.count() == 0
+        double lateShare = Math.max(
+                1 - errorFreeMillis / (double) (baseline.allRecords.last() + 1 - startMillis),
+                baseline.routineRecords.count() == 0
                         ? 0
-                        : 1 - baseline.routine.before(events.first()) / (double) baseline.routine.count());
-        double chance = Math.pow(late, Math.min((double) events.count(), 2 * events.bursts() - 2));
+                        : 1 - baseline.routineRecords.countBefore(events.first()) / (double) baseline.routineRecords.count());
+        double chance = Math.pow(lateShare, Math.min((double) events.count(), 2 * events.bursts() - 2));
         return events.last() - events.first() >= 2 * RateRiseScan.SUSTAINED_MILLIS
                 && baseline.isOngoing(events)
                 && (events.isPeriodic(isError(series) ? 2 : 3)
                         || (events.bursts() >= 3
-                                && late <= LATE_SHARE_MAX
-                                && chance <= baseline.options.sensitivity().rare / (isError(series) ? 2 : 20)));
+                                && lateShare <= LATE_SHARE_MAX
+                                && chance <= baseline.options.sensitivity().rareShareMax / (isError(series) ? 2 : 20)));
     }
 
     private boolean endsFile(SignalSeries error) {
@@ -125,55 +125,55 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
     }
 
     /** The messages around the start of an incident that the service rarely has. Alone, none of them is a finding. */
-    List<SignalChange> around(long onsetMillis, long endMillis) {
-        List<SignalChange> found = new ArrayList<>();
+    List<SignalChange> rareMessagesAround(long onsetMillis, long endMillis) {
+        List<SignalChange> changes = new ArrayList<>();
         long from = Math.max(onsetMillis - LEAD_MILLIS, baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS);
-        for (SignalSeries series : service.all(Signal.MESSAGE)) {
+        for (SignalSeries series : service.seriesOf(Signal.MESSAGE)) {
             CausalRole role = baseline.role(series);
             if (role == CausalRole.START
                     || (role == CausalRole.ROUTINE && Math.abs(series.total.first() - onsetMillis) > LEAD_MILLIS / 3)) {
                 continue;
             }
             SignalTimeline events = baseline.withoutRestarts(series.timeline());
-            SignalTimeline near = candidates(series, role)
+            SignalTimeline nearOnset = candidates(series, role)
                     .slice(
                             from,
                             role == CausalRole.STOP || role == CausalRole.RECONFIGURATION
                                     ? onsetMillis + LEAD_MILLIS / 6
                                     : endMillis);
-            if (near.count() > 0
-                    && near.first() <= onsetMillis + 2 * LEAD_MILLIS
-                    && !isIncidental(series, near, endMillis)) {
-                double expected = events.between(baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS, from)
-                        * (double) Math.max(2 * LEAD_MILLIS, near.last() - from)
+            if (nearOnset.count() > 0
+                    && nearOnset.first() <= onsetMillis + 2 * LEAD_MILLIS
+                    && !isIncidental(series, nearOnset, endMillis)) {
+                double expected = events.countBetween(baseline.startMillis + RateRiseScan.SUSTAINED_MILLIS, from)
+                        * (double) Math.max(2 * LEAD_MILLIS, nearOnset.last() - from)
                         / (double) (from - baseline.startMillis);
-                if (expected * 10 <= (double) near.count() && (expected == 0 || expected * 3 <= near.bursts())) {
-                    SignalChange change = change(series, role, new Rise(near, expected, 0));
+                if (expected * 10 <= (double) nearOnset.count() && (expected == 0 || expected * 3 <= nearOnset.bursts())) {
+                    SignalChange change = newChange(series, role, new Rise(nearOnset, expected, 0));
                     change.startsIncident = false;
-                    found.add(change);
+                    changes.add(change);
                 }
             }
         }
-        return found;
+        return changes;
     }
 
     /** Whether single records are of a message that stays frequent after the incident, or that earlier starts had too. */
-    private boolean isIncidental(SignalSeries series, SignalTimeline near, long endMillis) {
+    private boolean isIncidental(SignalSeries series, SignalTimeline nearOnset, long endMillis) {
         CausalRole role = baseline.role(series);
-        if (near.count() > 2 || role.isCrash() || role == CausalRole.STOP || role == CausalRole.RECONFIGURATION) {
+        if (nearOnset.count() > 2 || role.isCrash() || role == CausalRole.STOP || role == CausalRole.RECONFIGURATION) {
             return false;
         }
         SignalTimeline events = series.timeline();
-        double later = events.between(endMillis + LEAD_MILLIS, Long.MAX_VALUE);
-        if (later >= 2 && (double) (baseline.endMillis - endMillis) / later <= STEADY_PAUSE_MILLIS_MAX) {
+        double laterRecords = events.countBetween(endMillis + LEAD_MILLIS, Long.MAX_VALUE);
+        if (laterRecords >= 2 && (double) (baseline.endMillis - endMillis) / laterRecords <= STEADY_PAUSE_MILLIS_MAX) {
             return true;
         }
         SignalTimeline starts = baseline.messages(service, CausalRole.START);
-        return events.first() < near.first()
-                && events.cells.stream()
-                        .allMatch(each -> starts.between(
-                                        each.first() - ChangeBaseline.SETTLING_MILLIS,
-                                        each.last() + ChangeBaseline.SETTLING_MILLIS)
+        return events.first() < nearOnset.first()
+                && events.buckets.stream()
+                        .allMatch(bucket -> starts.countBetween(
+                                        bucket.first() - ChangeBaseline.SETTLING_MILLIS,
+                                        bucket.last() + ChangeBaseline.SETTLING_MILLIS)
                                 > 0);
     }
 
@@ -181,24 +181,24 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
     private SignalTimeline candidates(SignalSeries series, CausalRole role) {
         if (role == CausalRole.STOP) {
             SignalTimeline starts = baseline.messages(service, CausalRole.START);
-            return new SignalTimeline(series.timeline().cells.stream()
-                    .filter(each ->
-                            starts.between(each.first(), each.last() + ChangeBaseline.RESTART_MILLIS_MAX) == 0));
+            return new SignalTimeline(series.timeline().buckets.stream()
+                    .filter(bucket ->
+                            starts.countBetween(bucket.first(), bucket.last() + ChangeBaseline.RESTART_MILLIS_MAX) == 0));
         }
-        boolean isExcused = role == CausalRole.FAILED_CALL
+        boolean isExplainedByRestart = role == CausalRole.FAILED_CALL
                 || role == CausalRole.RELAYED_FAILURE
                 || role == CausalRole.ROUTINE
                 || role == CausalRole.WARNING;
-        return isExcused ? baseline.withoutRestarts(series.timeline()) : series.timeline();
+        return isExplainedByRestart ? baseline.withoutRestarts(series.timeline()) : series.timeline();
     }
 
-    private SignalChange change(SignalSeries series, CausalRole role, Rise rise) {
+    private SignalChange newChange(SignalSeries series, CausalRole role, Rise rise) {
         boolean isOlder = series.exception == null
-                && baseline.known
+                && baseline.patternLookup
                                 .find(series.patternId)
                                 .map(PatternSummary::firstSeenMs)
                                 .orElse(Long.MAX_VALUE)
-                        < baseline.all.first();
+                        < baseline.allRecords.first();
         Kind kind = series.key.signal() == Signal.ERRORS
                 ? Kind.ERROR_RATE
                 : rise.from() <= series.total.first() && !isOlder ? Kind.NEW_PATTERN : Kind.FREQUENCY;
@@ -209,15 +209,15 @@ SignalTimeline routine = service.timeline(Signal.ROUTINE, ""); return routine.co
                 (double) change.records,
                 rise.expected(),
                 threshold);
-        String what = kind == Kind.ERROR_RATE
+        String subject = kind == Kind.ERROR_RATE
                 ? "an error"
                 : series.exception != null
                         ? "this exception"
                         : role == CausalRole.START ? "this start message" : "this message";
-        change.explanation = service.name + " logged " + what
+        change.explanation = service.name + " logged " + subject
                 + (change.records == 1
                         ? " once"
-                        : " " + change.records + " times" + (rise.millis() > 1000 ? " in " + change.length() : ""))
+                        : " " + change.records + " times" + (rise.millis() > 1000 ? " in " + change.formatDuration() : ""))
                 + (kind == Kind.NEW_PATTERN
                         ? ", and never before."
                         : rise.expected() == 0

@@ -1,6 +1,6 @@
 package io.synap.logs.analysis.anomaly;
 
-import io.synap.logs.analysis.anomaly.SignalSeries.Cell;
+import io.synap.logs.analysis.anomaly.SignalSeries.Bucket;
 import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
 import io.synap.logs.analysis.signal.LoggedException;
 import java.util.Comparator;
@@ -20,28 +20,28 @@ public record ExceptionGroup(
     static List<ExceptionGroup> of(List<ServiceSignals.Service> services, int limit) {
         Map<List<String>, ExceptionGroup> groups = new LinkedHashMap<>();
         for (ServiceSignals.Service service : services) {
-            for (SignalSeries series : service.all(Signal.MESSAGE).stream()
-                    .sorted(Comparator.comparingLong(each -> -each.total.count()))
+            for (SignalSeries series : service.seriesOf(Signal.MESSAGE).stream()
+                    .sorted(Comparator.comparingLong(message -> -message.total.count()))
                     .toList()) {
                 LoggedException thrown = series.exception;
                 if (thrown != null && !thrown.type().isEmpty()) {
-                    Cell all = series.total;
+                    Bucket total = series.total;
                     groups.merge(
                             List.of(service.name, thrown.type(), thrown.origin()),
                             new ExceptionGroup(
                                     service.name,
                                     thrown.type(),
                                     thrown.origin().isEmpty() ? null : thrown.origin(),
-                                    all.count(),
-                                    all.first(),
-                                    all.last(),
-                                    all.text),
+                                    total.count(),
+                                    total.first(),
+                                    total.last(),
+                                    total.text),
                             ExceptionGroup::plus);
                 }
             }
         }
         return groups.values().stream()
-                .sorted(Comparator.comparingLong(each -> -each.count))
+                .sorted(Comparator.comparingLong(group -> -group.count))
                 .limit(limit)
                 .toList();
     }

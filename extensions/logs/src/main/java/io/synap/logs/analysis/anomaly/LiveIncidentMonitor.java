@@ -83,7 +83,7 @@ public final class LiveIncidentMonitor {
 
     private synchronized Reader reader(Key key) {
         Reader reader = readers.computeIfAbsent(key, _ -> new Reader());
-        long bytes = readers.values().stream().mapToLong(each -> each.bytes).sum();
+        long bytes = readers.values().stream().mapToLong(cached -> cached.bytes).sum();
         for (Iterator<Reader> oldest = readers.values().iterator();
                 bytes > BYTES_MAX && readers.size() > 1;
                 oldest.remove()) {
@@ -98,38 +98,38 @@ public final class LiveIncidentMonitor {
 
         private final ServiceSignals signals = new ServiceSignals(SERIES_MAX, 0, new HashSet<>());
         /** The next offsets to read forwards and backwards; -1 before the first reading, and after the oldest record. */
-        private long newer = -1;
+        private long forwardOffset = -1;
 
-        private long older = -1;
+        private long backwardOffset = -1;
 
         synchronized Result evaluate(LogProjectRooms rooms, Duration window, AnomalySensitivity sensitivity) {
             long now = store.nowMillis();
-            PatternLookup known = new StoredPatternReader(rooms).known();
-            signals.advance(now - HISTORY_MILLIS, now - HOUR_MILLIS, known);
-            boolean isCurrent = read(rooms, known, now);
+            PatternLookup patternLookup = new StoredPatternReader(rooms).loadLookup();
+            signals.advance(now - HISTORY_MILLIS, now - HOUR_MILLIS, patternLookup);
+            boolean isCaughtUp = read(rooms, patternLookup, now);
             bytes = PROJECT_BYTES_MIN + signals.bytes();
-            List<AnomalyFinding> others = RecentAnomalyDetector.recent(store, rooms.project(), window, sensitivity);
-            if (!isCurrent || signals.services.isEmpty()) {
-                return new Result(List.of(), others, isCurrent && older < 0);
+            List<AnomalyFinding> others = RecentAnomalyDetector.detect(store, rooms.project(), window, sensitivity);
+            if (!isCaughtUp || signals.services.isEmpty()) {
+                return new Result(List.of(), others, isCaughtUp && backwardOffset < 0);
             }
             AnomalyDetector.Options options = new AnomalyDetector.Options(
                     sensitivity, EnumSet.allOf(Kind.class), 0, "", ZoneOffset.UTC, now - 2 * HOUR_MILLIS, now, 0);
             ChangeBaseline baseline =
-                    new ChangeBaseline(signals, known, PatternClassifier.of(store, rooms.project()), options);
-            RoutineFindingFilter routine = new RoutineFindingFilter(baseline);
+                    new ChangeBaseline(signals, patternLookup, PatternClassifier.of(store, rooms.project()), options);
+            RoutineFindingFilter routineFilter = new RoutineFindingFilter(baseline);
             Set<String> limits = new HashSet<>();
             List<LogIncident> incidents =
                     new IncidentDetector(baseline).incidents(Progress.within(STEP_TIME_MAX), limits);
             return new Result(
                     incidents,
                     others.stream()
-                            .filter(each -> !routine.matches(each, MINUTE_MILLIS))
+                            .filter(finding -> !routineFilter.matches(finding, MINUTE_MILLIS))
                             .toList(),
-                    older < 0 && limits.isEmpty());
+                    backwardOffset < 0 && limits.isEmpty());
         }
 
         /** Returns whether it has reached the newest record. */
-        private boolean read(LogProjectRooms rooms, PatternLookup known, long now) {
+        private boolean read(LogProjectRooms rooms, PatternLookup patternLookup, long now) {
             LogRecordQuery query = new LogRecordQuery(
                     store,
                     rooms.project(),
@@ -137,36 +137,36 @@ public final class LiveIncidentMonitor {
             ServiceNameResolver services =
                     new ServiceNameResolver(new LogSourceNameLookup(store.metadata(), rooms.project())::of);
             RoomInfo room = rooms.records().info();
-            if (newer < 0) {
-                newer = room.nextOffset();
-                older = newer - 1;
+            if (forwardOffset < 0) {
+                forwardOffset = room.nextOffset();
+                backwardOffset = forwardOffset - 1;
             }
-            newer = Math.clamp(newer, room.firstOffset(), room.nextOffset());
-            older = older < room.firstOffset() ? -1 : older;
-            Progress inTime = Progress.within(readTimeMax);
-            while ((newer < room.nextOffset() || older >= 0) && inTime.goesOn(0)) {
-                boolean backwards = newer >= room.nextOffset();
+            forwardOffset = Math.clamp(forwardOffset, room.firstOffset(), room.nextOffset());
+            backwardOffset = backwardOffset < room.firstOffset() ? -1 : backwardOffset;
+            Progress deadline = Progress.within(readTimeMax);
+            while ((forwardOffset < room.nextOffset() || backwardOffset >= 0) && deadline.shouldContinue(0)) {
+                boolean backwards = forwardOffset >= room.nextOffset();
                 EventPage<byte[]> page = rooms.records()
                         .read(new ReadOptions(
-                                From.offset(backwards ? older : newer), PAGE_EVENTS, Duration.ZERO, backwards));
+                                From.offset(backwards ? backwardOffset : forwardOffset), PAGE_EVENTS, Duration.ZERO, backwards));
                 List<RoomEvent<byte[]>> events = page.events();
                 events.stream()
                         .flatMap(event -> query.matching(event).stream())
-                        .filter(each -> !each.entry().continuation())
+                        .filter(record -> !record.entry().continuation())
                         .forEach(
-                                each -> signals.add(each.withPattern(known.idOf(each.patternId())), services.of(each)));
+                                record -> signals.add(record.withPattern(patternLookup.idOf(record.patternId())), services.of(record)));
                 if (backwards) {
                     boolean hasMore = page.more()
                             && !events.isEmpty()
                             && LogProjectRooms.receivedMillis(events.getLast()) >= now - HISTORY_MILLIS;
-                    older = hasMore ? events.getLast().offset() - 1 : -1;
+                    backwardOffset = hasMore ? events.getLast().offset() - 1 : -1;
                 } else {
-                    newer = events.isEmpty()
+                    forwardOffset = events.isEmpty()
                             ? room.nextOffset()
                             : events.getLast().offset() + 1;
                 }
             }
-            return newer >= room.nextOffset();
+            return forwardOffset >= room.nextOffset();
         }
     }
 }

@@ -31,14 +31,14 @@ final class LogCountBucket {
         add(records, first, last, "", 0);
     }
 
-    private void add(long records, long first, long last, String ofBatch, int at) {
+    private void add(long records, long first, long last, String exampleBatch, int exampleIndex) {
         count += records;
         lastMillis = Math.max(lastMillis, last);
         if (first < firstMillis
-                || (first == firstMillis && (ofBatch.equals(batch) ? at < index : ofBatch.compareTo(batch) < 0))) {
+                || (first == firstMillis && (exampleBatch.equals(batch) ? exampleIndex < index : exampleBatch.compareTo(batch) < 0))) {
             firstMillis = first;
-            batch = ofBatch;
-            index = at;
+            batch = exampleBatch;
+            index = exampleIndex;
         }
     }
 

@@ -19,14 +19,14 @@ final class LogCountSeries {
     /** Null unless it is a pattern. */
     final @Nullable String template;
 
-    final LogCountBucket all = new LogCountBucket();
+    final LogCountBucket total = new LogCountBucket();
     LogEntryLevel level = LogEntryLevel.UNKNOWN;
     /** The source of all records of a pattern; null if they have several. */
     @Nullable
     LogCountSeries source;
     /** By time divided by the step of {@link TimeBucketCounts}; null if the counts over time are not kept. */
     @Nullable
-    Map<Long, LogCountBucket> cells = new HashMap<>(2);
+    Map<Long, LogCountBucket> buckets = new HashMap<>(2);
 
     LogCountSeries(String id, @Nullable String template) {
         this.id = id;

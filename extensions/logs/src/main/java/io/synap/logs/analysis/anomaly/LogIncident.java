@@ -20,7 +20,7 @@ public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> f
             return false;
         }
         String pattern = other.patternId();
-        boolean isNewError = other.kind() == Kind.NEW_PATTERN && other.isOfError();
+        boolean isNewError = other.kind() == Kind.NEW_PATTERN && other.concernsErrorPattern();
         return pattern == null
                 || hasPattern(pattern)
                 || (!isNewError && other.fromMs() >= toMillis - margin)
@@ -30,12 +30,12 @@ public record LogIncident(long fromMillis, long toMillis, List<AnomalyFinding> f
     /** Whether it lasts until the last record. */
     public boolean isOngoing() {
         return findings.stream()
-                .anyMatch(each -> each.change() != null && each.change().ongoing());
+                .anyMatch(finding -> finding.change() != null && finding.change().ongoing());
     }
 
     public boolean hasPattern(String id) {
         return findings.stream()
-                .anyMatch(each ->
-                        id.equals(each.patternId()) || each.relatedPatternIds().contains(id));
+                .anyMatch(finding ->
+                        id.equals(finding.patternId()) || finding.relatedPatternIds().contains(id));
     }
 }

@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 public final class LogScanExecutor {
     /** Calculates an answer. */
     public interface Calculation {
-        /** @param time that it may take */
-        ObjectNode run(ExtensionRequest request, Duration time);
+        /** @param timeout that it may take */
+        ObjectNode run(ExtensionRequest request, Duration timeout);
     }
 
     private static final Duration WAIT_MAX = Duration.ofSeconds(15);
@@ -37,9 +37,9 @@ public final class LogScanExecutor {
     /** About 25,000 with the default heap. */
     private static final long MANY_PATTERNS = Runtime.getRuntime().maxMemory() / 10_000;
 
-    private final Semaphore places = new Semaphore(REQUESTS_MAX);
-    private final Semaphore turn = new Semaphore(1, true);
-    private final Semaphore withManyPatterns = new Semaphore(1, true);
+    private final Semaphore admissionPermits = new Semaphore(REQUESTS_MAX);
+    private final Semaphore scanPermit = new Semaphore(1, true);
+    private final Semaphore largeProjectPermit = new Semaphore(1, true);
     private final LogProjectStore store;
 
     public LogScanExecutor(LogProjectStore store) {
@@ -51,62 +51,62 @@ public final class LogScanExecutor {
      *
      * @throws SynapException OVERLOADED, if another such one does not end within this time; PROJECT_NOT_FOUND
      */
-    public <T> T withinHeap(String project, Duration wait, Supplier<T> work) {
+    public <T> T runWithinHeapLimit(String project, Duration waitTimeout, Supplier<T> work) {
         return store.rooms(project).checkpoint().patterns() > MANY_PATTERNS
-                ? holding(withManyPatterns, wait, work)
+                ? withPermit(largeProjectPermit, waitTimeout, work)
                 : work.get();
     }
 
     public ExtensionHandler handler(Calculation calculation) {
         return request -> {
-            Duration time = Duration.ofMillis(request.integer(TIMEOUT_MS, 10_000));
+            Duration timeout = Duration.ofMillis(request.integer(TIMEOUT_MS, 10_000));
             request.checkRange();
-            if (!places.tryAcquire()) {
-                throw busy();
+            if (!admissionPermits.tryAcquire()) {
+                throw overloaded();
             }
             try {
-                return ExtensionReply.of(holding(
-                        turn,
+                return ExtensionReply.of(withPermit(
+                        scanPermit,
                         WAIT_MAX,
-                        () -> withinHeap(request.project(), Duration.ZERO, () -> calculation.run(request, time))));
+                        () -> runWithinHeapLimit(request.project(), Duration.ZERO, () -> calculation.run(request, timeout))));
             } finally {
-                places.release();
+                admissionPermits.release();
             }
         };
     }
 
-    private static <T> T holding(Semaphore turn, Duration wait, Supplier<T> work) {
+    private static <T> T withPermit(Semaphore permit, Duration waitTimeout, Supplier<T> work) {
         try {
-            if (!turn.tryAcquire(wait.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw busy();
+            if (!permit.tryAcquire(waitTimeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw overloaded();
             }
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw busy();
+            throw overloaded();
         }
         try {
             return work.get();
         } finally {
-            turn.release();
+            permit.release();
         }
     }
 
-    private static SynapException busy() {
+    private static SynapException overloaded() {
         return new SynapException(ErrorCode.OVERLOADED, "too many calculations over logs at once; try again later");
     }
 
     /** The JSON of a result, with the limits that it has reached. */
-    public static ObjectNode answer(Object result, Collection<String> limits, boolean hasReadAll, boolean isBehind) {
-        List<String> all = new ArrayList<>();
+    public static ObjectNode toResponse(Object result, Collection<String> limits, boolean hasReadAll, boolean isBehind) {
+        List<String> limitsReached = new ArrayList<>();
         if (!hasReadAll) {
-            all.add("The time ended before the oldest records were read.");
+            limitsReached.add("The time ended before the oldest records were read.");
         }
         if (isBehind) {
-            all.add("The latest lines were not processed yet.");
+            limitsReached.add("The latest lines were not processed yet.");
         }
-        all.addAll(limits);
+        limitsReached.addAll(limits);
         ObjectNode json = SnakeCaseJson.object(result);
-        return json.put("partial", !all.isEmpty()).set("limits_reached", SnakeCaseJson.tree(all));
+        return json.put("partial", !limitsReached.isEmpty()).set("limits_reached", SnakeCaseJson.tree(limitsReached));
     }
 
     public static int limit(ExtensionRequest request) {

@@ -15,7 +15,7 @@ import java.util.List;
  */
 final class NewPatternDetector {
     /** This share of the records only teaches, unless a range names what is examined. */
-    private static final double LEARNT = 0.1;
+    private static final double WARM_UP_FRACTION = 0.1;
 
     private static final int RECORDS_MIN = 30;
 
@@ -25,52 +25,52 @@ final class NewPatternDetector {
     private NewPatternDetector() {}
 
     static List<AnomalyFinding> findings(
-            TimeBucketCounts counts, PatternLookup known, AnomalyDetector.Options options, long widthMillis) {
-        List<LogCountBucket> steps = counts.total.values().stream()
-                .sorted(Comparator.comparingLong(each -> each.firstMillis))
+            TimeBucketCounts counts, PatternLookup patternLookup, AnomalyDetector.Options options, long widthMillis) {
+        List<LogCountBucket> buckets = counts.total.values().stream()
+                .sorted(Comparator.comparingLong(bucket -> bucket.firstMillis))
                 .toList();
         List<LogCountSeries> patterns = counts.patterns.values().stream()
-                .sorted(Comparator.<LogCountSeries>comparingLong(each -> each.all.firstMillis)
-                        .thenComparing(each -> each.id))
+                .sorted(Comparator.<LogCountSeries>comparingLong(series -> series.total.firstMillis)
+                        .thenComparing(series -> series.id))
                 .toList();
-        long records = steps.stream().mapToLong(each -> each.count).sum();
-        boolean hasRange = options.fromMillis() > steps.getFirst().firstMillis;
-        double learnt = Math.max(RECORDS_MIN, hasRange ? 0 : LEARNT * (double) records);
+        long records = buckets.stream().mapToLong(bucket -> bucket.count).sum();
+        boolean hasRange = options.fromMillis() > buckets.getFirst().firstMillis;
+        double warmUpRecords = Math.max(RECORDS_MIN, hasRange ? 0 : WARM_UP_FRACTION * (double) records);
         // How many records came before the step in which each pattern appeared.
-        long[] before = new long[patterns.size()];
-        List<AnomalyFinding> found = new ArrayList<>();
-        long passed = 0;
-        for (int i = 0, step = 0, half = 0, earlier = 0; i < before.length; i++) {
+        long[] recordsBefore = new long[patterns.size()];
+        List<AnomalyFinding> findings = new ArrayList<>();
+        long recordsSeen = 0;
+        for (int i = 0, bucketIndex = 0, halfwayIndex = 0, earlierPatterns = 0; i < recordsBefore.length; i++) {
             LogCountSeries pattern = patterns.get(i);
-            for (; steps.get(step).lastMillis < pattern.all.firstMillis; step++) {
-                passed += steps.get(step).count;
+            for (; buckets.get(bucketIndex).lastMillis < pattern.total.firstMillis; bucketIndex++) {
+                recordsSeen += buckets.get(bucketIndex).count;
             }
-            before[i] = passed;
-            while (before[half] < passed / 2) {
-                half++;
+            recordsBefore[i] = recordsSeen;
+            while (recordsBefore[halfwayIndex] < recordsSeen / 2) {
+                halfwayIndex++;
             }
             // Patterns that appear together are one event, and do not make each other usual.
-            while (earlier < i && patterns.get(earlier).all.firstMillis < pattern.all.firstMillis - widthMillis) {
-                earlier++;
+            while (earlierPatterns < i && patterns.get(earlierPatterns).total.firstMillis < pattern.total.firstMillis - widthMillis) {
+                earlierPatterns++;
             }
             long seenMillis =
-                    known.find(pattern.id).map(PatternSummary::firstSeenMs).orElse(Long.MAX_VALUE);
-            double interval = (double) passed / 2 / (Math.max(0, earlier - half) + 1);
+                    patternLookup.find(pattern.id).map(PatternSummary::firstSeenMs).orElse(Long.MAX_VALUE);
+            double recordsPerNewPattern = (double) recordsSeen / 2 / (Math.max(0, earlierPatterns - halfwayIndex) + 1);
             double threshold = threshold(pattern.level, options.sensitivity());
             // A rare pattern that recurs can start late by chance.
             boolean isRare = !hasRange
-                    && passed < records / 3
-                    && pattern.all.count > 2
-                    && pattern.all.count * passed < LATE_PAUSES * (records - passed);
-            if ((double) passed >= learnt
+                    && recordsSeen < records / 3
+                    && pattern.total.count > 2
+                    && pattern.total.count * recordsSeen < LATE_PAUSES * (records - recordsSeen);
+            if ((double) recordsSeen >= warmUpRecords
                     && !isRare
-                    && pattern.all.firstMillis >= options.fromMillis()
-                    && interval >= threshold
-                    && seenMillis >= pattern.all.firstMillis) {
-                found.add(finding(pattern, firstRun(pattern, widthMillis), passed, interval, options.sensitivity()));
+                    && pattern.total.firstMillis >= options.fromMillis()
+                    && recordsPerNewPattern >= threshold
+                    && seenMillis >= pattern.total.firstMillis) {
+                findings.add(finding(pattern, firstBurst(pattern, widthMillis), recordsSeen, recordsPerNewPattern, options.sensitivity()));
             }
         }
-        return found;
+        return findings;
     }
 
     /** The minimum number of records per new pattern. It is lower for errors. */
@@ -81,37 +81,37 @@ final class NewPatternDetector {
                     case UNKNOWN -> 1;
                     case TRACE, DEBUG, INFO -> 2;
                 }
-                / sensitivity.rare;
+                / sensitivity.rareShareMax;
     }
 
     /** The records until the first pause of a window. */
-    private static LogCountBucket firstRun(LogCountSeries pattern, long widthMillis) {
-        LogCountBucket run = new LogCountBucket();
-        List<LogCountBucket> cells = pattern.cells == null
-                ? List.of(pattern.all)
-                : pattern.cells.values().stream()
-                        .sorted(Comparator.comparingLong(each -> each.firstMillis))
+    private static LogCountBucket firstBurst(LogCountSeries pattern, long widthMillis) {
+        LogCountBucket burst = new LogCountBucket();
+        List<LogCountBucket> buckets = pattern.buckets == null
+                ? List.of(pattern.total)
+                : pattern.buckets.values().stream()
+                        .sorted(Comparator.comparingLong(bucket -> bucket.firstMillis))
                         .toList();
-        for (LogCountBucket each : cells) {
-            if (run.count == 0 || each.firstMillis - run.lastMillis <= widthMillis) {
-                run.addAll(each);
+        for (LogCountBucket bucket : buckets) {
+            if (burst.count == 0 || bucket.firstMillis - burst.lastMillis <= widthMillis) {
+                burst.addAll(bucket);
             }
         }
-        return run;
+        return burst;
     }
 
     static AnomalyFinding finding(
-            LogCountSeries pattern, LogCountBucket run, long before, double interval, AnomalySensitivity sensitivity) {
+            LogCountSeries pattern, LogCountBucket burst, long recordsBefore, double recordsPerNewPattern, AnomalySensitivity sensitivity) {
         double threshold = threshold(pattern.level, sensitivity);
         return pattern.finding(
                 Kind.NEW_PATTERN,
-                run.firstMillis,
-                run.lastMillis + 1,
-                new Measure(1 + Math.log10(interval / threshold), (double) run.count, 0, threshold),
-                run,
-                "None of the " + before
+                burst.firstMillis,
+                burst.lastMillis + 1,
+                new Measure(1 + Math.log10(recordsPerNewPattern / threshold), (double) burst.count, 0, threshold),
+                burst,
+                "None of the " + recordsBefore
                         + " earlier records has this pattern. At that time a new pattern appeared once in "
-                        + AnomalyTextFormat.number(interval) + " records; for the level " + pattern.level.text()
+                        + AnomalyTextFormat.number(recordsPerNewPattern) + " records; for the level " + pattern.level.text()
                         + ", once in " + AnomalyTextFormat.number(threshold) + " or less often is unusual.");
     }
 }

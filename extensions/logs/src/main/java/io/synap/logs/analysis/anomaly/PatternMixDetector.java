@@ -17,23 +17,23 @@ final class PatternMixDetector {
     private static final int WINDOWS_MIN = 12;
 
     /** The pattern that is furthest above its baseline in a window. */
-    private record Lead(LogCountSeries pattern, LogCountBucket cell, double surprise) {}
+    private record TopPattern(LogCountSeries pattern, LogCountBucket bucket, double surprise) {}
 
     private final AnomalyTimeWindows windows;
     private final double[] records;
     private final double[] expected;
     private final double[] logRatios;
-    private final @Nullable Lead[] leads;
+    private final @Nullable TopPattern[] topPatterns;
 
     PatternMixDetector(AnomalyTimeWindows windows) {
         this.windows = windows;
         records = new double[windows.count()];
         expected = new double[windows.count()];
         logRatios = new double[windows.count()];
-        leads = new Lead[windows.count()];
+        topPatterns = new TopPattern[windows.count()];
     }
 
-    void add(LogCountSeries pattern, LogCountBucket[] cells, SeasonalBaseline baseline) {
+    void add(LogCountSeries pattern, LogCountBucket[] buckets, SeasonalBaseline baseline) {
         for (int window = baseline.first; window <= baseline.last; window++) {
             double count = baseline.counts[window];
             double mean = baseline.expected[window];
@@ -42,52 +42,52 @@ final class PatternMixDetector {
             if (count > 0) {
                 logRatios[window] += count * Math.log(count / mean);
                 double surprise = Math.signum(count - mean) * RobustStatistics.surprise(count, mean);
-                Lead lead = leads[window];
-                leads[window] =
-                        lead == null || surprise > lead.surprise() ? new Lead(pattern, cells[window], surprise) : lead;
+                TopPattern top = topPatterns[window];
+                topPatterns[window] =
+                        top == null || surprise > top.surprise() ? new TopPattern(pattern, buckets[window], surprise) : top;
             }
         }
     }
 
     List<AnomalyFinding> findings(AnomalySensitivity sensitivity) {
-        int[] busy = IntStream.range(0, records.length)
+        int[] busyWindows = IntStream.range(0, records.length)
                 .filter(window -> records[window] >= RECORDS_MIN)
                 .toArray();
-        if (busy.length < WINDOWS_MIN) {
+        if (busyWindows.length < WINDOWS_MIN) {
             return List.of();
         }
         double[] distances = new double[records.length];
-        for (int window : busy) {
+        for (int window : busyWindows) {
             distances[window] = Math.max(
                     0, 2 * (logRatios[window] - records[window] * Math.log(records[window] / expected[window])));
         }
         // The cube root of such a statistic is nearly normal.
-        double[] roots = Arrays.stream(busy)
+        double[] roots = Arrays.stream(busyWindows)
                 .mapToDouble(window -> Math.cbrt(distances[window]))
                 .toArray();
         double median = RobustStatistics.median(roots);
-        double byChance = Math.sqrt(2.0 / 9 / Math.max(1, median));
-        double deviations = sensitivity.deviations(busy.length) + 1;
-        double root = Math.max(1, median) + deviations * Math.max(byChance, RobustStatistics.spread(roots, median));
+        double samplingSpread = Math.sqrt(2.0 / 9 / Math.max(1, median));
+        double deviations = sensitivity.deviations(busyWindows.length) + 1;
+        double thresholdRoot = Math.max(1, median) + deviations * Math.max(samplingSpread, RobustStatistics.spread(roots, median));
         double[] scores = Arrays.stream(distances)
-                .map(each -> (Math.cbrt(each) - median) / (root - median))
+                .map(distance -> (Math.cbrt(distance) - median) / (thresholdRoot - median))
                 .toArray();
         List<AnomalyEpisode> episodes = AnomalyEpisode.of(scores);
         double threshold = Math.max(
-                Math.pow(root, 3),
+                Math.pow(thresholdRoot, 3),
                 AnomalyEpisode.recurrenceThreshold(episodes, window -> distances[window], deviations / 2));
-        List<AnomalyFinding> found = new ArrayList<>();
-        for (AnomalyEpisode each : episodes) {
-            Lead lead = leads[each.peak()];
-            Measure measure = new Measure(scores[each.peak()], distances[each.peak()], Math.pow(median, 3), threshold);
-            if (lead != null && measure.observed() >= threshold) {
-                found.add(lead.pattern()
+        List<AnomalyFinding> findings = new ArrayList<>();
+        for (AnomalyEpisode episode : episodes) {
+            TopPattern top = topPatterns[episode.peak()];
+            Measure measure = new Measure(scores[episode.peak()], distances[episode.peak()], Math.pow(median, 3), threshold);
+            if (top != null && measure.observed() >= threshold) {
+                findings.add(top.pattern()
                         .finding(
                                 Kind.MIX,
-                                windows.start(each.first()),
-                                windows.start(each.last() + 1),
+                                windows.start(episode.first()),
+                                windows.start(episode.last() + 1),
                                 measure,
-                                lead.cell(),
+                                top.bucket(),
                                 "The shares of the patterns were at a distance of "
                                         + AnomalyTextFormat.number(measure.observed())
                                         + " from their usual ones, most of all for this pattern; the threshold is "
@@ -96,6 +96,6 @@ final class PatternMixDetector {
                                         + AnomalyTextFormat.number(measure.expected()) + "."));
             }
         }
-        return found;
+        return findings;
     }
 }

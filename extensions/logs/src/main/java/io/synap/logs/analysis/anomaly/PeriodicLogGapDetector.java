@@ -14,28 +14,28 @@ import java.util.stream.IntStream;
 final class PeriodicLogGapDetector {
     private static final int RUNS_MIN = 6;
     /** Such a share of the pauses differs from the interval by at most a tenth. */
-    private static final double REGULAR = 0.75;
+    private static final double REGULAR_FRACTION_MIN = 0.75;
     /** A run is missing after so many intervals. */
-    private static final double LATE = 1.25;
+    private static final double OVERDUE_INTERVALS = 1.25;
     /** A restart or a busy machine can delay a timer by less than this. */
     private static final double DELAY_MILLIS_MIN = 90_000;
 
     private PeriodicLogGapDetector() {}
 
-    /** @param around the counts of its source; nothing is missed after their end */
+    /** @param sourceCounts the counts of its source; nothing is missed after their end */
     static List<AnomalyFinding> missedRuns(
-            LogCountSeries series, LogCountBucket[] cells, double[] around, AnomalyTimeWindows windows) {
-        List<LogCountBucket> runs = IntStream.range(0, cells.length)
-                .filter(window -> cells[window].count > 0 && (window == 0 || cells[window - 1].count == 0))
-                .mapToObj(window -> cells[window])
+            LogCountSeries series, LogCountBucket[] buckets, double[] sourceCounts, AnomalyTimeWindows windows) {
+        List<LogCountBucket> runs = IntStream.range(0, buckets.length)
+                .filter(window -> buckets[window].count > 0 && (window == 0 || buckets[window - 1].count == 0))
+                .mapToObj(window -> buckets[window])
                 .toList();
         if (runs.size() < RUNS_MIN || !series.isPattern() || series.isError()) {
             return List.of();
         }
-        int last = IntStream.range(0, around.length)
-                .filter(window -> around[window] > 0)
+        int last = IntStream.range(0, sourceCounts.length)
+                .filter(window -> sourceCounts[window] > 0)
                 .max()
-                .orElse(around.length - 1);
+                .orElse(sourceCounts.length - 1);
         long end = series.source != null && series.source.isFile()
                 ? Math.min(windows.endMillis(), windows.start(last + 1))
                 : windows.endMillis();
@@ -44,21 +44,21 @@ final class PeriodicLogGapDetector {
                         (double) ((i + 1 < runs.size() ? runs.get(i + 1).firstMillis : end) - runs.get(i).firstMillis))
                 .toArray();
         double interval = RobustStatistics.median(pauses);
-        long regular = Arrays.stream(pauses)
-                .filter(each -> Math.abs(each - interval) <= interval / 10)
+        long regularPauses = Arrays.stream(pauses)
+                .filter(pause -> Math.abs(pause - interval) <= interval / 10)
                 .count();
         // With a shorter interval, two runs can be in neighbouring windows and look like one.
-        if (interval < 3 * windows.widthMillis() || regular < Math.max(RUNS_MIN - 1, REGULAR * pauses.length)) {
+        if (interval < 3 * windows.widthMillis() || regularPauses < Math.max(RUNS_MIN - 1, REGULAR_FRACTION_MIN * pauses.length)) {
             return List.of();
         }
         // A pause that recurs, such as a weekend, belongs to the schedule.
         double longPause = Arrays.stream(pauses).sorted().toArray()[pauses.length - 2];
-        double threshold = Math.max(LATE * Math.max(interval, longPause), interval + DELAY_MILLIS_MIN);
-        List<AnomalyFinding> found = new ArrayList<>();
+        double threshold = Math.max(OVERDUE_INTERVALS * Math.max(interval, longPause), interval + DELAY_MILLIS_MIN);
+        List<AnomalyFinding> findings = new ArrayList<>();
         for (int i = 0; i < pauses.length; i++) {
             if (pauses[i] > threshold) {
                 LogCountBucket run = runs.get(i);
-                found.add(series.finding(
+                findings.add(series.finding(
                         Kind.SILENCE,
                         run.lastMillis + 1,
                         run.firstMillis + (long) pauses[i],
@@ -70,6 +70,6 @@ final class PeriodicLogGapDetector {
                                 + " intervals, at least a quarter more than its other pauses."));
             }
         }
-        return found;
+        return findings;
     }
 }

@@ -24,86 +24,86 @@ final class RateAnomalyDetector {
     private static final double PAUSE_FACTOR = 3;
 
     /** A pause that is so many times longer is no chance, however much the load varies. */
-    private static final double FAR_FACTOR = 6;
+    private static final double EXTREME_PAUSE_FACTOR = 6;
 
     private final AnomalyTimeWindows windows;
     private final AnomalySensitivity sensitivity;
-    private final Set<String> limits;
-    private final long[] local;
-    private final double[] total;
-    private final Map<LogCountSeries, double[]> ofSources = new HashMap<>();
+    private final Set<String> limitsReached;
+    private final long[] localWindowNumbers;
+    private final double[] totalCounts;
+    private final Map<LogCountSeries, double[]> countsBySource = new HashMap<>();
     private final List<LogCountSeries> examined;
     private final double deviations;
 
     RateAnomalyDetector(
-            TimeBucketCounts counts, AnomalyTimeWindows windows, AnomalySensitivity sensitivity, Set<String> limits) {
+            TimeBucketCounts counts, AnomalyTimeWindows windows, AnomalySensitivity sensitivity, Set<String> limitsReached) {
         this.windows = windows;
-        this.limits = limits;
+        this.limitsReached = limitsReached;
         this.sensitivity = sensitivity;
-        local = windows.local();
-        total = counts(windows.cells(counts.total));
-        List<LogCountSeries> all = Stream.concat(counts.sources.values().stream(), counts.patterns.values().stream())
-                .filter(each -> each.cells != null && each.all.count >= RECORDS_MIN && windows.count() >= WINDOWS_MIN)
+        localWindowNumbers = windows.localWindowNumbers();
+        totalCounts = counts(windows.buckets(counts.total));
+        List<LogCountSeries> candidates = Stream.concat(counts.sources.values().stream(), counts.patterns.values().stream())
+                .filter(series -> series.buckets != null && series.total.count >= RECORDS_MIN && windows.count() >= WINDOWS_MIN)
                 .sorted(Comparator.comparing(LogCountSeries::isError)
-                        .thenComparingLong(each -> each.all.count)
-                        .thenComparing(each -> each.id)
+                        .thenComparingLong(series -> series.total.count)
+                        .thenComparing(series -> series.id)
                         .reversed())
                 .toList();
-        if (all.size() > SERIES_MAX) {
-            limits.add("Only " + SERIES_MAX
+        if (candidates.size() > SERIES_MAX) {
+            limitsReached.add("Only " + SERIES_MAX
                     + " patterns and sources were examined for frequency and silence: errors, and then the"
                     + " most frequent.");
         }
-        examined = all.subList(0, Math.min(all.size(), SERIES_MAX));
+        examined = candidates.subList(0, Math.min(candidates.size(), SERIES_MAX));
         deviations = sensitivity.deviations((double) examined.size() * windows.count());
     }
 
-    private static double[] counts(LogCountBucket[] cells) {
-        return Arrays.stream(cells).mapToDouble(each -> (double) each.count).toArray();
+    private static double[] counts(LogCountBucket[] buckets) {
+        return Arrays.stream(buckets).mapToDouble(bucket -> (double) bucket.count).toArray();
     }
 
-    /** @param known findings that need not be reported again in another way */
-    List<AnomalyFinding> findings(List<AnomalyFinding> known, Progress progress) {
-        List<AnomalyFinding> found = new ArrayList<>();
+    /** @param existing findings that need not be reported again in another way */
+    List<AnomalyFinding> findings(List<AnomalyFinding> existing, Progress progress) {
+        List<AnomalyFinding> findings = new ArrayList<>();
         PatternMixDetector mix = new PatternMixDetector(windows);
         for (LogCountSeries series : examined) {
-            if (!progress.goesOn(1)) {
-                limits.add("The time ended before all patterns were examined for frequency and silence.");
-                return AnomalyDeduplicator.withoutRepeats(found);
+            if (!progress.shouldContinue(1)) {
+                limitsReached.add("The time ended before all patterns were examined for frequency and silence.");
+                return AnomalyDeduplicator.deduplicate(findings);
             }
-            LogCountBucket[] cells = windows.cells(series.cells);
-            SeasonalBaseline baseline = new SeasonalBaseline(counts(cells), local, windows.widthMillis());
-            changes(series, cells, baseline, 1, found);
-            changes(series, cells, baseline, -1, found);
-            List<AnomalyFinding> missedRuns = PeriodicLogGapDetector.missedRuns(series, cells, around(series), windows);
-            found.addAll(missedRuns);
+            LogCountBucket[] buckets = windows.buckets(series.buckets);
+            SeasonalBaseline baseline = new SeasonalBaseline(counts(buckets), localWindowNumbers, windows.widthMillis());
+            addRateChanges(series, buckets, baseline, 1, findings);
+            addRateChanges(series, buckets, baseline, -1, findings);
+            List<AnomalyFinding> missedRuns = PeriodicLogGapDetector.missedRuns(series, buckets, sourceCounts(series), windows);
+            findings.addAll(missedRuns);
             if (missedRuns.isEmpty()) {
-                silences(series, cells, baseline, found);
+                addSilences(series, buckets, baseline, findings);
             }
             if (series.isPattern()) {
-                mix.add(series, cells, baseline);
+                mix.add(series, buckets, baseline);
             }
         }
-        List<AnomalyFinding> all = new ArrayList<>(withoutUsualBursts(AnomalyDeduplicator.withoutRepeats(found)));
+        List<AnomalyFinding> all = new ArrayList<>(withoutUsualBursts(AnomalyDeduplicator.deduplicate(findings)));
         mix.findings(sensitivity).stream()
-                .filter(each -> Stream.concat(found.stream(), known.stream())
-                        .noneMatch(other -> other.patternId() != null && other.overlaps(each.fromMs(), each.toMs())))
+                .filter(finding -> Stream.concat(findings.stream(), existing.stream())
+                        .noneMatch(other -> other.patternId() != null && other.overlaps(finding.fromMs(), finding.toMs())))
                 .forEach(all::add);
         return all;
     }
 
     /** Where the patterns without problems often come in bursts, such a burst must stand out from the others. */
-    private List<AnomalyFinding> withoutUsualBursts(List<AnomalyFinding> found) {
-        double[] peaks = found.stream()
+    private List<AnomalyFinding> withoutUsualBursts(List<AnomalyFinding> findings) {
+        double[] peaks = findings.stream()
                 .filter(RateAnomalyDetector::isHarmlessBurst)
                 .collect(Collectors.toMap(AnomalyFinding::fromMs, AnomalyFinding::observed, Math::max))
                 .values()
                 .stream()
-                .mapToDouble(each -> each)
+                .mapToDouble(peak -> peak)
                 .toArray();
-        double habit = AnomalyEpisode.recurrenceThreshold(peaks, deviations / 2);
-        return found.stream()
-                .filter(each -> !isHarmlessBurst(each) || each.observed() >= habit)
+        double recurrenceThreshold = AnomalyEpisode.recurrenceThreshold(peaks, deviations / 2);
+        return findings.stream()
+                .filter(finding -> !isHarmlessBurst(finding) || finding.observed() >= recurrenceThreshold)
                 .toList();
     }
 
@@ -117,22 +117,22 @@ final class RateAnomalyDetector {
     }
 
     /** @param sign 1 for rises, -1 for drops */
-    private void changes(
+    private void addRateChanges(
             LogCountSeries series,
-            LogCountBucket[] cells,
+            LogCountBucket[] buckets,
             SeasonalBaseline baseline,
             int sign,
-            List<AnomalyFinding> found) {
-        double[] scores = new double[cells.length];
-        for (int window = 0; window < cells.length; window++) {
+            List<AnomalyFinding> findings) {
+        double[] scores = new double[buckets.length];
+        for (int window = 0; window < buckets.length; window++) {
             double count = baseline.counts[window];
             // A window is incomplete where the series starts or ends, and an empty one belongs to a silence.
             boolean canDrop = window > 0
-                    && window < cells.length - 1
-                    && cells[window - 1].count > 0
-                    && cells[window + 1].count > 0;
+                    && window < buckets.length - 1
+                    && buckets[window - 1].count > 0
+                    && buckets[window + 1].count > 0;
             double score = sign * baseline.deviations(count, baseline.expected[window]) / deviations;
-            if (score >= AnomalyEpisode.CONTINUES
+            if (score >= AnomalyEpisode.CONTINUATION_SCORE
                     && count > 0
                     && (sign > 0 || canDrop)
                     && !isSeasonal(baseline, window, sign)) {
@@ -140,27 +140,27 @@ final class RateAnomalyDetector {
             }
         }
         List<AnomalyEpisode> episodes = AnomalyEpisode.of(scores);
-        double habit = AnomalyEpisode.recurrenceThreshold(
+        double recurrenceThreshold = AnomalyEpisode.recurrenceThreshold(
                 episodes, window -> Math.pow(baseline.counts[window], sign), deviations / 2);
-        for (AnomalyEpisode each : episodes) {
-            double count = baseline.counts[each.peak()];
-            if (Math.pow(count, sign) < habit) {
+        for (AnomalyEpisode episode : episodes) {
+            double count = baseline.counts[episode.peak()];
+            if (Math.pow(count, sign) < recurrenceThreshold) {
                 continue;
             }
-            double expected = baseline.expected[each.peak()];
-            double byChance = baseline.threshold(expected, deviations, count);
-            boolean isByHabit = habit > Math.pow(byChance, sign);
-            double threshold = isByHabit ? Math.pow(habit, sign) : byChance;
-            String reason = isByHabit
+            double expected = baseline.expected[episode.peak()];
+            double statisticalThreshold = baseline.threshold(expected, deviations, count);
+            boolean usesRecurrenceThreshold = recurrenceThreshold > Math.pow(statisticalThreshold, sign);
+            double threshold = usesRecurrenceThreshold ? Math.pow(recurrenceThreshold, sign) : statisticalThreshold;
+            String reason = usesRecurrenceThreshold
                     ? "which is well beyond its other " + (episodes.size() - 1) + (sign > 0 ? " bursts" : " drops")
                     : "which is " + AnomalyTextFormat.number(deviations)
                             + " standard deviations of its usual variation away";
-            found.add(series.finding(
+            findings.add(series.finding(
                     Kind.FREQUENCY,
-                    windows.start(each.first()),
-                    windows.start(each.last() + 1),
-                    new Measure(scores[each.peak()], count, expected, threshold),
-                    cells[each.peak()],
+                    windows.start(episode.first()),
+                    windows.start(episode.last() + 1),
+                    new Measure(scores[episode.peak()], count, expected, threshold),
+                    buckets[episode.peak()],
                     "The " + series.noun() + " had " + AnomalyTextFormat.number(count) + " records in "
                             + AnomalyTextFormat.duration((double) windows.widthMillis())
                             + " where " + AnomalyTextFormat.number(expected) + " are usual " + baseline.describe()
@@ -175,61 +175,61 @@ final class RateAnomalyDetector {
     }
 
     /** The counts of the source of a pattern. While that is silent, the pattern is not missed. */
-    private double[] around(LogCountSeries series) {
+    private double[] sourceCounts(LogCountSeries series) {
         return series.source == null
-                ? total
-                : ofSources.computeIfAbsent(series.source, source -> counts(windows.cells(source.cells)));
+                ? totalCounts
+                : countsBySource.computeIfAbsent(series.source, source -> counts(windows.buckets(source.buckets)));
     }
 
     /** The third longest one, and at least half a window. */
-    private double longPauseMillis(LogCountBucket[] cells, int[] active) {
+    private double longPauseMillis(LogCountBucket[] buckets, int[] active) {
         long[] pauses = IntStream.range(1, active.length)
-                .mapToLong(i -> cells[active[i]].firstMillis - cells[active[i - 1]].lastMillis)
+                .mapToLong(i -> buckets[active[i]].firstMillis - buckets[active[i - 1]].lastMillis)
                 .sorted()
                 .toArray();
         return Math.max((double) pauses[pauses.length - 3], (double) windows.widthMillis() / 2);
     }
 
-    private void silences(
-            LogCountSeries series, LogCountBucket[] cells, SeasonalBaseline baseline, List<AnomalyFinding> found) {
-        int[] active = IntStream.range(0, cells.length)
-                .filter(window -> cells[window].count > 0)
+    private void addSilences(
+            LogCountSeries series, LogCountBucket[] buckets, SeasonalBaseline baseline, List<AnomalyFinding> findings) {
+        int[] active = IntStream.range(0, buckets.length)
+                .filter(window -> buckets[window].count > 0)
                 .toArray();
         if (active.length < WINDOWS_MIN) {
             return;
         }
-        double[] around = around(series);
+        double[] sourceCounts = sourceCounts(series);
         boolean hasEnded = series.isFile();
-        double[] missed = new double[active.length];
+        double[] missingRecords = new double[active.length];
         for (int i = 0; i < active.length; i++) {
-            int next = i + 1 < active.length ? active[i + 1] : hasEnded ? 0 : cells.length - 1;
+            int next = i + 1 < active.length ? active[i + 1] : hasEnded ? 0 : buckets.length - 1;
             for (int window = active[i] + 1; window < next; window++) {
                 double usual =
                         Arrays.stream(baseline.seasonalCounts(window)).reduce(baseline.expected[window], Math::min);
-                missed[i] += series.isPattern() && around[window] == 0 ? 0 : usual;
+                missingRecords[i] += series.isPattern() && sourceCounts[window] == 0 ? 0 : usual;
             }
         }
-        double[] sorted = missed.clone();
+        double[] sorted = missingRecords.clone();
         Arrays.sort(sorted);
         // The longest pauses can be silences themselves.
         double pause = sorted[sorted.length - (active.length < 50 ? 2 : 3)];
-        double farMillis = FAR_FACTOR * longPauseMillis(cells, active);
+        double extremePauseMillis = EXTREME_PAUSE_FACTOR * longPauseMillis(buckets, active);
         for (int i = WINDOWS_MIN - 1; i < active.length; i++) {
-            LogCountBucket before = cells[active[i]];
-            long end = i + 1 < active.length ? cells[active[i + 1]].firstMillis : windows.endMillis();
+            LogCountBucket before = buckets[active[i]];
+            long end = i + 1 < active.length ? buckets[active[i + 1]].firstMillis : windows.endMillis();
             // The clump is a guess from the variation of the load. The pauses themselves know better.
-            double clump = (double) (end - before.lastMillis) >= farMillis ? 1 : baseline.burstSize();
-            double threshold = Math.max(deviations * deviations * 0.75 * clump, PAUSE_FACTOR * pause);
-            if (missed[i] >= threshold && isMissed(series, i + 1 == active.length, active, cells.length)) {
-                found.add(series.finding(
+            double burstSize = (double) (end - before.lastMillis) >= extremePauseMillis ? 1 : baseline.burstSize();
+            double threshold = Math.max(deviations * deviations * 0.75 * burstSize, PAUSE_FACTOR * pause);
+            if (missingRecords[i] >= threshold && isReportableSilence(series, i + 1 == active.length, active, buckets.length)) {
+                findings.add(series.finding(
                         Kind.SILENCE,
                         before.lastMillis + 1,
                         end,
-                        new Measure(Math.sqrt(missed[i] / threshold), 0, missed[i], threshold),
+                        new Measure(Math.sqrt(missingRecords[i] / threshold), 0, missingRecords[i], threshold),
                         before,
                         "The " + series.noun() + " had no record for "
                                 + AnomalyTextFormat.duration((double) (end - before.lastMillis)) + " where "
-                                + AnomalyTextFormat.number(missed[i]) + " were expected; the threshold is "
+                                + AnomalyTextFormat.number(missingRecords[i]) + " were expected; the threshold is "
                                 + AnomalyTextFormat.number(threshold)
                                 + " missing records, which "
                                 + (threshold > PAUSE_FACTOR * pause
@@ -240,8 +240,8 @@ final class RateAnomalyDetector {
     }
 
     /** A pattern that ends after a short life belonged to a phase, such as a start. An error that stops is good news. */
-    private static boolean isMissed(LogCountSeries series, boolean isEnd, int[] active, int windowCount) {
-        int life = active[active.length - 1] - active[0] + 1;
-        return !series.isPattern() || (!series.isError() && (!isEnd || life * 3 >= windowCount));
+    private static boolean isReportableSilence(LogCountSeries series, boolean isEnd, int[] active, int windowCount) {
+        int lifetimeWindows = active[active.length - 1] - active[0] + 1;
+        return !series.isPattern() || (!series.isError() && (!isEnd || lifetimeWindows * 3 >= windowCount));
     }
 }

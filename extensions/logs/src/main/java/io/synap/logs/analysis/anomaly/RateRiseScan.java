@@ -1,6 +1,6 @@
 package io.synap.logs.analysis.anomaly;
 
-import io.synap.logs.analysis.anomaly.SignalSeries.Cell;
+import io.synap.logs.analysis.anomaly.SignalSeries.Bucket;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -48,17 +48,17 @@ final class RateRiseScan {
     private final SignalTimeline events;
     private final long startMillis;
     private final boolean isShare;
-    private final int size;
+    private final int bucketCount;
     /** For time and each kind of traffic: the exposure before each cell, and up to its end. */
-    private final double[][] starts;
+    private final double[][] exposureAtStart;
 
-    private final double[][] ends;
+    private final double[][] exposureAtEnd;
 
     // Before each cell, without the intervals that were found.
-    private final double[][] baselines;
-    private final double[] earlier;
+    private final double[][] baselineExposure;
+    private final double[] baselineCounts;
 
-    private final int[] taken;
+    private final int[] excludedCounts;
 
     /**
      * @param traffic the events must rise against each of these
@@ -68,90 +68,90 @@ final class RateRiseScan {
         this.events = events;
         this.startMillis = startMillis;
         this.isShare = isShare;
-        size = events.cells.size();
-        starts = new double[traffic.size() + 1][size];
-        ends = new double[traffic.size() + 1][size];
-        earlier = new double[size + 1];
-        taken = new int[size + 1];
-        for (int i = 0; i < size; i++) {
-            Cell cell = events.cells.get(i);
-            starts[0][i] = (double) (cell.first() - startMillis);
-            ends[0][i] = (double) (cell.last() + 1 - startMillis);
-            for (int kind = 1; kind < starts.length; kind++) {
-                starts[kind][i] = traffic.get(kind - 1).between(startMillis, cell.first());
-                ends[kind][i] = traffic.get(kind - 1).between(startMillis, cell.last() + 1);
+        bucketCount = events.buckets.size();
+        exposureAtStart = new double[traffic.size() + 1][bucketCount];
+        exposureAtEnd = new double[traffic.size() + 1][bucketCount];
+        baselineCounts = new double[bucketCount + 1];
+        excludedCounts = new int[bucketCount + 1];
+        for (int i = 0; i < bucketCount; i++) {
+            Bucket bucket = events.buckets.get(i);
+            exposureAtStart[0][i] = (double) (bucket.first() - startMillis);
+            exposureAtEnd[0][i] = (double) (bucket.last() + 1 - startMillis);
+            for (int dimension = 1; dimension < exposureAtStart.length; dimension++) {
+                exposureAtStart[dimension][i] = traffic.get(dimension - 1).countBetween(startMillis, bucket.first());
+                exposureAtEnd[dimension][i] = traffic.get(dimension - 1).countBetween(startMillis, bucket.last() + 1);
             }
         }
-        baselines = new double[starts.length][];
+        baselineExposure = new double[exposureAtStart.length][];
         resetBaseline();
     }
 
     private void resetBaseline() {
-        Arrays.setAll(baselines, kind -> starts[kind].clone());
-        for (int i = 0; i < size; i++) {
-            earlier[i + 1] = earlier[i] + (double) events.cells.get(i).count();
+        Arrays.setAll(baselineExposure, dimension -> exposureAtStart[dimension].clone());
+        for (int i = 0; i < bucketCount; i++) {
+            baselineCounts[i + 1] = baselineCounts[i] + (double) events.buckets.get(i).count();
         }
     }
 
     /** In the order of time, without those that the series has regularly. Call it once. */
     List<Rise> rises(double evidenceMin) {
-        List<Interval> found = new ArrayList<>();
-        for (Interval best = best();
-                best.evidence >= evidenceMin - PART_ALLOWANCE && found.size() < INTERVALS_MAX;
-                best = best()) {
-            found.add(best);
-            take(best);
+        List<Interval> intervals = new ArrayList<>();
+        for (Interval best = findBestInterval();
+                best.evidence >= evidenceMin - PART_ALLOWANCE && intervals.size() < INTERVALS_MAX;
+                best = findBestInterval()) {
+            intervals.add(best);
+            excludeFromBaseline(best);
         }
-        found.sort(Comparator.comparingInt(Interval::first));
+        intervals.sort(Comparator.comparingInt(Interval::first));
         List<Interval> joined = new ArrayList<>();
-        for (Interval each : found) {
+        for (Interval interval : intervals) {
             boolean continues = !joined.isEmpty()
-                    && starts[0][each.first] - ends[0][joined.getLast().last]
-                            <= Math.max(SUSTAINED_MILLIS, Math.min(millis(each), millis(joined.getLast())));
-            joined.add(continues ? new Interval(joined.removeLast().first, each.last, 0) : each);
+                    && exposureAtStart[0][interval.first] - exposureAtEnd[0][joined.getLast().last]
+                            <= Math.max(SUSTAINED_MILLIS, Math.min(millis(interval), millis(joined.getLast())));
+            joined.add(continues ? new Interval(joined.removeLast().first, interval.last, 0) : interval);
         }
-        SignalTimeline usual = new SignalTimeline(
-                IntStream.range(0, size).filter(i -> taken[i] == taken[i + 1]).mapToObj(events.cells::get));
+        SignalTimeline baselineEvents = new SignalTimeline(
+                IntStream.range(0, bucketCount).filter(i -> excludedCounts[i] == excludedCounts[i + 1]).mapToObj(events.buckets::get));
         // A weak interval that is no part of a rise returns to the baseline. Otherwise a rare, steady error would have
         // none.
         resetBaseline();
-        List<Rise> all = new ArrayList<>();
-        for (Interval each : joined) {
-            all.add(rise(each));
-            if (evidence(each.first, each.last) >= evidenceMin) {
-                take(each);
+        List<Rise> rises = new ArrayList<>();
+        for (Interval interval : joined) {
+            rises.add(rise(interval));
+            if (evidence(interval.first, interval.last) >= evidenceMin) {
+                excludeFromBaseline(interval);
             }
         }
-        return all.stream()
-                .filter(each -> !recurs(each, all) && differsFromAllEarlier(each) && exceedsEarlierPeaks(each, usual))
+        return rises.stream()
+                .filter(rise -> !recurs(rise, rises) && differsFromAllEarlier(rise) && exceedsEarlierPeaks(rise, baselineEvents))
                 .toList();
     }
 
     private double millis(Interval interval) {
-        return ends[0][interval.last] - starts[0][interval.first];
+        return exposureAtEnd[0][interval.last] - exposureAtStart[0][interval.first];
     }
 
     /** Tries lengths that are powers of two, and then moves each end of the best interval. */
-    private Interval best() {
+    private Interval findBestInterval() {
         Interval best = new Interval(0, 0, 0);
-        for (int length = 1; length < 2 * size; length *= 2) {
-            for (int first = 0; first < size; first += Math.max(1, length / 4)) {
-                best = better(best, first, Math.min(size, first + length) - 1);
+        for (int length = 1; length < 2 * bucketCount; length *= 2) {
+            for (int first = 0; first < bucketCount; first += Math.max(1, length / 4)) {
+                best = betterOf(best, first, Math.min(bucketCount, first + length) - 1);
             }
         }
         for (int round = 0; round < 2 && best.evidence > 0; round++) {
             for (int first = 0; first <= best.last; first++) {
-                best = better(best, first, best.last);
+                best = betterOf(best, first, best.last);
             }
-            for (int last = best.first; last < size; last++) {
-                best = better(best, best.first, last);
+            for (int last = best.first; last < bucketCount; last++) {
+                best = betterOf(best, best.first, last);
             }
         }
         return best;
     }
 
-    private Interval better(Interval best, int first, int last) {
-        if (taken[first] != taken[last + 1] || starts[0][first] < BASELINE_MILLIS_MIN) {
+    private Interval betterOf(Interval best, int first, int last) {
+        if (excludedCounts[first] != excludedCounts[last + 1] || exposureAtStart[0][first] < BASELINE_MILLIS_MIN) {
             return best;
         }
         double evidence = evidence(first, last);
@@ -159,18 +159,18 @@ final class RateRiseScan {
     }
 
     private double evidence(int first, int last) {
-        double count = earlier[last + 1] - earlier[first];
-        return logLikelihoodRatio(earlier[first], count, exposure(first, last, count));
+        double count = baselineCounts[last + 1] - baselineCounts[first];
+        return logLikelihoodRatio(baselineCounts[first], count, exposure(first, last, count));
     }
 
     /** As a multiple of the baseline's; 0 if there is no baseline. */
     private double exposure(int first, int last, double count) {
-        double ratio = isShare ? 0 : Math.max(SUSTAINED_MILLIS, ends[0][last] - starts[0][first]) / baselines[0][first];
-        for (int kind = 1; kind < starts.length; kind++) {
-            if (baselines[kind][first] >= (isShare ? REQUESTS_MIN : TRAFFIC_MIN)) {
+        double ratio = isShare ? 0 : Math.max(SUSTAINED_MILLIS, exposureAtEnd[0][last] - exposureAtStart[0][first]) / baselineExposure[0][first];
+        for (int dimension = 1; dimension < exposureAtStart.length; dimension++) {
+            if (baselineExposure[dimension][first] >= (isShare ? REQUESTS_MIN : TRAFFIC_MIN)) {
                 ratio = Math.max(
                         ratio,
-                        Math.max(isShare ? count : 0, ends[kind][last] - starts[kind][first]) / baselines[kind][first]);
+                        Math.max(isShare ? count : 0, exposureAtEnd[dimension][last] - exposureAtStart[dimension][first]) / baselineExposure[dimension][first]);
             }
         }
         return ratio;
@@ -184,34 +184,34 @@ final class RateRiseScan {
         return RobustStatistics.surprise(before, pooled) + RobustStatistics.surprise(count, pooled * exposure);
     }
 
-    private void take(Interval interval) {
-        double[] counts = earlier.clone();
-        for (int i = interval.first + 1; i <= size; i++) {
+    private void excludeFromBaseline(Interval interval) {
+        double[] counts = baselineCounts.clone();
+        for (int i = interval.first + 1; i <= bucketCount; i++) {
             int end = Math.min(i, interval.last + 1);
-            taken[i] += end - interval.first;
-            earlier[i] -= counts[end] - counts[interval.first];
-            for (int kind = 0; kind < starts.length && i < size; kind++) {
-                baselines[kind][i] -= ends[kind][end - 1] - starts[kind][interval.first];
+            excludedCounts[i] += end - interval.first;
+            baselineCounts[i] -= counts[end] - counts[interval.first];
+            for (int dimension = 0; dimension < exposureAtStart.length && i < bucketCount; dimension++) {
+                baselineExposure[dimension][i] -= exposureAtEnd[dimension][end - 1] - exposureAtStart[dimension][interval.first];
             }
         }
     }
 
     private Rise rise(Interval interval) {
-        SignalTimeline inside = new SignalTimeline(events.cells.subList(interval.first, interval.last + 1).stream());
+        SignalTimeline inside = new SignalTimeline(events.buckets.subList(interval.first, interval.last + 1).stream());
         double count = (double) inside.count();
         double exposure = exposure(interval.first, interval.last, count);
         // Independent events have half as many bursts as records.
         double independent = Math.min(1, (2 * inside.bursts() - 1) / count);
         return new Rise(
-                inside, earlier[interval.first] * exposure, independent * evidence(interval.first, interval.last));
+                inside, baselineCounts[interval.first] * exposure, independent * evidence(interval.first, interval.last));
     }
 
     /** Whether rises of its size have come from the start on: three at a fixed interval, or five at any. */
-    private boolean recurs(Rise rise, List<Rise> all) {
-        SignalTimeline peers = new SignalTimeline(all.stream()
-                .filter(each -> FACTOR_MIN * (double) each.events.count() >= (double) rise.events.count())
-                .map(each -> each.events.cells.getFirst()));
-        return (peers.cells.size() >= 5 || peers.isPeriodic(2))
+    private boolean recurs(Rise rise, List<Rise> rises) {
+        SignalTimeline peers = new SignalTimeline(rises.stream()
+                .filter(other -> FACTOR_MIN * (double) other.events.count() >= (double) rise.events.count())
+                .map(other -> other.events.buckets.getFirst()));
+        return (peers.buckets.size() >= 5 || peers.isPeriodic(2))
                 && (double) (peers.first() - startMillis) <= 2 * peers.typicalPauseMillis();
     }
 
@@ -221,18 +221,18 @@ final class RateRiseScan {
         if (before.count() == 0) {
             return true;
         }
-        double calm = Math.max(
+        double earlierPauseMillis = Math.max(
                 before.typicalPauseMillis(),
                 (double) Math.max(before.first() - startMillis, rise.from() - before.last()) / 2);
-        return calm >= FACTOR_MIN * rise.events.typicalPauseMillis()
+        return earlierPauseMillis >= FACTOR_MIN * rise.events.typicalPauseMillis()
                 || (double) rise.events.count() / (double) rise.millis()
                         >= 2.0 * (double) before.count() / (double) (rise.from() - startMillis);
     }
 
-    private static boolean exceedsEarlierPeaks(Rise rise, SignalTimeline usual) {
-        return usual.cells.stream()
-                .filter(each -> each.first() < rise.from())
-                .allMatch(each -> 1.5 * usual.between(each.first(), Math.min(rise.from(), each.first() + rise.millis()))
+    private static boolean exceedsEarlierPeaks(Rise rise, SignalTimeline baselineEvents) {
+        return baselineEvents.buckets.stream()
+                .filter(bucket -> bucket.first() < rise.from())
+                .allMatch(bucket -> 1.5 * baselineEvents.countBetween(bucket.first(), Math.min(rise.from(), bucket.first() + rise.millis()))
                         <= (double) rise.events.count());
     }
 }

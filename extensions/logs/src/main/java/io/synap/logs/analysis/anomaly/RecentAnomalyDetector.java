@@ -33,7 +33,7 @@ public final class RecentAnomalyDetector {
     private static final long LEARNING_MILLIS = 10 * MINUTE_MILLIS;
 
     /** A shipper can be so far behind. */
-    private static final long LATE_MILLIS = 3 * MINUTE_MILLIS;
+    private static final long SHIPPER_LAG_MILLIS_MAX = 3 * MINUTE_MILLIS;
 
     private static final int FINDINGS_MAX = 100;
     private static final int PATTERNS_MAX = 1000;
@@ -42,9 +42,9 @@ public final class RecentAnomalyDetector {
     private final long fromMillis;
     private final AnomalySensitivity sensitivity;
     /** The most frequent patterns, and the latest form of each. */
-    private final Map<String, PatternActivity> active = new HashMap<>();
+    private final Map<String, PatternActivity> activePatterns = new HashMap<>();
 
-    private final Map<String, PatternSummary> appeared = new HashMap<>();
+    private final Map<String, PatternSummary> recentPatterns = new HashMap<>();
     private long startMillis = Long.MAX_VALUE;
     private long recordsBefore;
 
@@ -60,37 +60,37 @@ public final class RecentAnomalyDetector {
      * @param window at most an hour counts
      * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND
      */
-    public static List<AnomalyFinding> recent(
+    public static List<AnomalyFinding> detect(
             LogProjectStore store, String project, Duration window, AnomalySensitivity sensitivity) {
         LogProjectRooms rooms = store.rooms(project);
-        RecentAnomalyDetector recent = new RecentAnomalyDetector(store.nowMillis(), window, sensitivity);
+        RecentAnomalyDetector detector = new RecentAnomalyDetector(store.nowMillis(), window, sensitivity);
         new StoredPatternReader(rooms)
-                .activeSince(recent.nowMillis - HISTORY_MILLIS - AnomalyTimeWindows.DAY_MILLIS)
-                .forEach(recent::add);
-        return recent.findings();
+                .activeSince(detector.nowMillis - HISTORY_MILLIS - AnomalyTimeWindows.DAY_MILLIS)
+                .forEach(detector::add);
+        return detector.findings();
     }
 
     void add(PatternActivity activity) {
         PatternSummary pattern = activity.pattern();
-        long first = Objects.requireNonNullElse(pattern.firstSeenMs(), Long.MAX_VALUE);
-        startMillis = Math.min(startMillis, first);
-        recordsBefore += first < fromMillis ? pattern.count() : 0;
+        long firstSeenMillis = Objects.requireNonNullElse(pattern.firstSeenMs(), Long.MAX_VALUE);
+        startMillis = Math.min(startMillis, firstSeenMillis);
+        recordsBefore += firstSeenMillis < fromMillis ? pattern.count() : 0;
         if (pattern.ignored()) {
             return;
         }
-        if (first >= nowMillis - HISTORY_MILLIS && first <= nowMillis) {
-            appeared.put(pattern.id(), pattern);
+        if (firstSeenMillis >= nowMillis - HISTORY_MILLIS && firstSeenMillis <= nowMillis) {
+            recentPatterns.put(pattern.id(), pattern);
         }
         if (Objects.requireNonNullElse(pattern.lastSeenMs(), 0L) >= nowMillis - HISTORY_MILLIS) {
-            active.put(pattern.id(), activity);
+            activePatterns.put(pattern.id(), activity);
         }
-        if (active.size() > 2 * PATTERNS_MAX) {
-            active.values().stream()
+        if (activePatterns.size() > 2 * PATTERNS_MAX) {
+            activePatterns.values().stream()
                     .map(PatternActivity::pattern)
                     .sorted(Comparator.comparingLong(PatternSummary::count))
                     .limit(PATTERNS_MAX)
                     .toList()
-                    .forEach(each -> active.remove(each.id()));
+                    .forEach(evicted -> activePatterns.remove(evicted.id()));
         }
     }
 
@@ -102,49 +102,49 @@ public final class RecentAnomalyDetector {
         AnomalyTimeWindows windows = new AnomalyTimeWindows(
                 start, MINUTE_MILLIS, (int) ((nowMillis - start) / MINUTE_MILLIS) + 1, nowMillis, ZoneOffset.UTC);
         TimeBucketCounts counts = new TimeBucketCounts(new PatternLookup(Map.of(), Map.of()), new HashSet<>());
-        counts.stepMillis = MINUTE_MILLIS;
-        for (PatternActivity each : active.values()) {
-            LogCountSeries series = series(each.pattern());
-            series.cells = new TreeMap<>();
-            for (PatternActivity.Span span : each.spans()) {
+        counts.bucketWidthMillis = MINUTE_MILLIS;
+        for (PatternActivity activity : activePatterns.values()) {
+            LogCountSeries series = series(activity.pattern());
+            series.buckets = new TreeMap<>();
+            for (PatternActivity.Span span : activity.spans()) {
                 if (span.widthMillis() == MINUTE_MILLIS && span.startMillis() >= start) {
-                    for (LogCountBucket cell : List.of(
-                            series.all,
-                            counts.cell(series.cells, span.startMillis()),
-                            counts.cell(counts.total, span.startMillis()))) {
-                        cell.add(span.count(), span.startMillis(), span.startMillis() + MINUTE_MILLIS - 1);
+                    for (LogCountBucket bucket : List.of(
+                            series.total,
+                            counts.bucket(series.buckets, span.startMillis()),
+                            counts.bucket(counts.total, span.startMillis()))) {
+                        bucket.add(span.count(), span.startMillis(), span.startMillis() + MINUTE_MILLIS - 1);
                     }
                 }
             }
             counts.patterns.put(series.id, series);
         }
-        List<AnomalyFinding> fresh = fresh();
+        List<AnomalyFinding> newPatternFindings = newPatternFindings();
         Stream<AnomalyFinding> changes = new RateAnomalyDetector(counts, windows, sensitivity, new HashSet<>())
-                .findings(fresh, share -> true).stream()
-                        .filter(each -> each.toMs() > fromMillis && !wasSoYesterday(each))
-                        .filter(each ->
-                                fresh.stream().noneMatch(other -> Objects.equals(other.patternId(), each.patternId())));
-        return Stream.of(fresh.stream(), changes, silencesOfAll(counts, windows))
-                .flatMap(each -> each)
+                .findings(newPatternFindings, share -> true).stream()
+                        .filter(finding -> finding.toMs() > fromMillis && !alsoOccurredYesterday(finding))
+                        .filter(finding ->
+                                newPatternFindings.stream().noneMatch(other -> Objects.equals(other.patternId(), finding.patternId())));
+        return Stream.of(newPatternFindings.stream(), changes, projectSilences(counts, windows))
+                .flatMap(stream -> stream)
                 .sorted(AnomalyDetector.ORDER)
                 .limit(FINDINGS_MAX)
                 .toList();
     }
 
     /** While the whole project is silent, none of its patterns is missed. The stored counts do not tell the sources. */
-    private Stream<AnomalyFinding> silencesOfAll(TimeBucketCounts ofPatterns, AnomalyTimeWindows windows) {
+    private Stream<AnomalyFinding> projectSilences(TimeBucketCounts patternCounts, AnomalyTimeWindows windows) {
         LogCountSeries project = new LogCountSeries("", null);
-        project.cells = ofPatterns.total;
-        for (LogCountSeries each : ofPatterns.patterns.values()) {
-            project.all.addAll(each.all);
-            project.level = each.level.compareTo(project.level) > 0 ? each.level : project.level;
+        project.buckets = patternCounts.total;
+        for (LogCountSeries series : patternCounts.patterns.values()) {
+            project.total.addAll(series.total);
+            project.level = series.level.compareTo(project.level) > 0 ? series.level : project.level;
         }
         TimeBucketCounts counts = new TimeBucketCounts(new PatternLookup(Map.of(), Map.of()), new HashSet<>());
         counts.sources.put(project.id, project);
         return new RateAnomalyDetector(counts, windows, sensitivity, new HashSet<>())
                 .findings(List.of(), share -> true).stream()
-                        .filter(each -> each.kind() == Kind.SILENCE && each.toMs() > fromMillis)
-                        .filter(each -> each.toMs() - each.fromMs() >= LATE_MILLIS && !wasSoYesterday(each));
+                        .filter(finding -> finding.kind() == Kind.SILENCE && finding.toMs() > fromMillis)
+                        .filter(finding -> finding.toMs() - finding.fromMs() >= SHIPPER_LAG_MILLIS_MAX && !alsoOccurredYesterday(finding));
     }
 
     private static LogCountSeries series(PatternSummary pattern) {
@@ -153,22 +153,22 @@ public final class RecentAnomalyDetector {
         return series;
     }
 
-    private List<AnomalyFinding> fresh() {
+    private List<AnomalyFinding> newPatternFindings() {
         // Those of the first minutes were new because everything was.
-        List<PatternSummary> late = appeared.values().stream()
-                .filter(each -> first(each) >= startMillis + LEARNING_MILLIS)
+        List<PatternSummary> afterWarmUp = recentPatterns.values().stream()
+                .filter(pattern -> firstSeenMillis(pattern) >= startMillis + LEARNING_MILLIS)
                 .toList();
-        double interval = (double) recordsBefore
+        double recordsPerNewPattern = (double) recordsBefore
                 / (double) (1
-                        + late.stream().filter(each -> first(each) < fromMillis).count());
-        return late.stream()
-                .filter(each -> first(each) >= fromMillis)
-                .<AnomalyFinding>mapMulti((each, out) -> {
-                    LogCountSeries series = series(each);
-                    series.all.add(each.count(), first(each), Objects.requireNonNullElse(each.lastSeenMs(), nowMillis));
-                    if (interval >= NewPatternDetector.threshold(series.level, sensitivity)) {
+                        + afterWarmUp.stream().filter(pattern -> firstSeenMillis(pattern) < fromMillis).count());
+        return afterWarmUp.stream()
+                .filter(pattern -> firstSeenMillis(pattern) >= fromMillis)
+                .<AnomalyFinding>mapMulti((pattern, out) -> {
+                    LogCountSeries series = series(pattern);
+                    series.total.add(pattern.count(), firstSeenMillis(pattern), Objects.requireNonNullElse(pattern.lastSeenMs(), nowMillis));
+                    if (recordsPerNewPattern >= NewPatternDetector.threshold(series.level, sensitivity)) {
                         out.accept(
-                                NewPatternDetector.finding(series, series.all, recordsBefore, interval, sensitivity));
+                                NewPatternDetector.finding(series, series.total, recordsBefore, recordsPerNewPattern, sensitivity));
                     }
                 })
                 .sorted(AnomalyDetector.ORDER)
@@ -176,25 +176,25 @@ public final class RecentAnomalyDetector {
                 .toList();
     }
 
-    private static long first(PatternSummary pattern) {
+    private static long firstSeenMillis(PatternSummary pattern) {
         return Objects.requireNonNullElse(pattern.firstSeenMs(), 0L);
     }
 
     /** Whether the pattern, or else the project, had about the same rate in the hour after this time a day earlier. */
-    private boolean wasSoYesterday(AnomalyFinding finding) {
+    private boolean alsoOccurredYesterday(AnomalyFinding finding) {
         List<PatternActivity> patterns = finding.patternId() == null
-                ? List.copyOf(active.values())
-                : Optional.ofNullable(active.get(finding.patternId())).stream().toList();
+                ? List.copyOf(activePatterns.values())
+                : Optional.ofNullable(activePatterns.get(finding.patternId())).stream().toList();
         long hour = Math.ceilDiv(finding.fromMs() - AnomalyTimeWindows.DAY_MILLIS - 5 * MINUTE_MILLIS, HOUR_MILLIS)
                 * HOUR_MILLIS;
-        if (patterns.stream().allMatch(each -> first(each.pattern()) > hour) || finding.kind() == Kind.MIX) {
+        if (patterns.stream().allMatch(activity -> firstSeenMillis(activity.pattern()) > hour) || finding.kind() == Kind.MIX) {
             return false;
         }
         double perMinute = patterns.stream()
-                        .flatMap(each -> each.spans().stream())
-                        .filter(each -> each.widthMillis() <= HOUR_MILLIS
-                                && Math.floorDiv(each.startMillis(), HOUR_MILLIS) * HOUR_MILLIS == hour)
-                        .mapToDouble(each -> (double) each.count())
+                        .flatMap(activity -> activity.spans().stream())
+                        .filter(activity -> activity.widthMillis() <= HOUR_MILLIS
+                                && Math.floorDiv(activity.startMillis(), HOUR_MILLIS) * HOUR_MILLIS == hour)
+                        .mapToDouble(activity -> (double) activity.count())
                         .sum()
                 / 60;
         return finding.observed() > finding.expected()

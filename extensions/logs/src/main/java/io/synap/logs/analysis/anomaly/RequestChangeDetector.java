@@ -42,56 +42,56 @@ final class RequestChangeDetector {
     }
 
     List<SignalChange> changes() {
-        return Stream.of(statuses(5), statuses(4), latencies())
+        return Stream.of(statusChanges(5), statusChanges(4), latencyChanges())
                 .flatMap(List::stream)
                 .toList();
     }
 
     /** Each status is tested alone, so that a steady one hides no other. The overlapping rises of a class are one change. */
-    private List<SignalChange> statuses(int statusClass) {
-        List<SignalSeries> ofClass = service.all(Signal.STATUS).stream()
-                .filter(each -> each.key.code() / 100 == statusClass)
+    private List<SignalChange> statusChanges(int statusClass) {
+        List<SignalSeries> statusSeries = service.seriesOf(Signal.STATUS).stream()
+                .filter(candidate -> candidate.key.code() / 100 == statusClass)
                 .toList();
         List<StatusRise> rises = new ArrayList<>();
-        for (SignalSeries series : ofClass) {
+        for (SignalSeries series : statusSeries) {
             SignalTimeline requests = service.timeline(Signal.REQUESTS, series.key.route());
             if (requests.count() > 0) {
                 baseline.rises(series.timeline(), requests.first(), List.of(requests), true).stream()
-                        .filter(each ->
-                                statusClass == 5 || (baseline.persists(each) && displacesSuccesses(each, requests)))
-                        .forEach(each -> rises.add(new StatusRise(series, each)));
+                        .filter(candidate ->
+                                statusClass == 5 || (baseline.persists(candidate) && displacesSuccesses(candidate, requests)))
+                        .forEach(candidate -> rises.add(new StatusRise(series, candidate)));
             }
         }
-        rises.sort(Comparator.comparingLong(each -> each.rise.from()));
-        List<SignalChange> found = new ArrayList<>();
+        rises.sort(Comparator.comparingLong(candidate -> candidate.rise.from()));
+        List<SignalChange> changes = new ArrayList<>();
         for (int first = 0, next = 0; first < rises.size(); first = next) {
             long to = rises.get(first).rise.to();
             for (; next < rises.size() && rises.get(next).rise.from() <= to + RateRiseScan.SUSTAINED_MILLIS; next++) {
                 to = Math.max(to, rises.get(next).rise.to());
             }
-            found.add(status(rises.subList(first, next), ofClass, to));
+            changes.add(statusChange(rises.subList(first, next), statusSeries, to));
         }
-        return found;
+        return changes;
     }
 
     /** A scanner adds requests that fail. A fault makes the usual ones fail. */
     private static boolean displacesSuccesses(Rise rise, SignalTimeline requests) {
         long since = Math.max(requests.first(), rise.from() - 3 * rise.millis());
-        double usual = requests.between(since, rise.from())
+        double usual = requests.countBetween(since, rise.from())
                 * (double) rise.millis()
                 / (double) Math.max(1, rise.from() - since);
         double failed = (double) rise.events().count();
-        double lost = usual - (requests.between(rise.from(), rise.to()) - failed);
+        double lost = usual - (requests.countBetween(rise.from(), rise.to()) - failed);
         return failed >= AFFECTED_SHARE_MIN * usual && lost >= Math.min(usual, failed) / 2;
     }
 
-    private SignalChange status(List<StatusRise> rises, List<SignalSeries> ofClass, long to) {
+    private SignalChange statusChange(List<StatusRise> rises, List<SignalSeries> statusSeries, long to) {
         StatusRise first = rises.getFirst();
         long from = first.rise.from();
         SortedSet<Integer> codes =
-                rises.stream().map(each -> each.series.key.code()).collect(Collectors.toCollection(TreeSet::new));
+                rises.stream().map(candidate -> candidate.series.key.code()).collect(Collectors.toCollection(TreeSet::new));
         Map<String, Double> failures = new TreeMap<>();
-        Map<String, Double> earlier = new HashMap<>();
+        Map<String, Double> earlierFailures = new HashMap<>();
         boolean isServerError = codes.first() >= 500;
         SignalChange change = new SignalChange(
                 service,
@@ -100,44 +100,44 @@ final class RequestChangeDetector {
                 isServerError || codes.first() == 499 ? CausalRole.FAILED_REQUESTS : CausalRole.LATENCY,
                 first.rise.events(),
                 baseline);
-        for (SignalSeries each : ofClass) {
-            if (codes.contains(each.key.code())) {
-                failures.merge(each.key.route(), each.timeline().between(from, to), Double::sum);
-                earlier.merge(each.key.route(), each.timeline().before(from), Double::sum);
-                change.patternIds.addAll(each.patternIds);
+        for (SignalSeries series : statusSeries) {
+            if (codes.contains(series.key.code())) {
+                failures.merge(series.key.route(), series.timeline().countBetween(from, to), Double::sum);
+                earlierFailures.merge(series.key.route(), series.timeline().countBefore(from), Double::sum);
+                change.patternIds.addAll(series.patternIds);
             }
         }
         List<String> routes = rises.stream()
-                .map(each -> each.series.key.route())
-                .filter(each -> !each.isEmpty())
+                .map(candidate -> candidate.series.key.route())
+                .filter(candidate -> !candidate.isEmpty())
                 .distinct()
-                .sorted(Comparator.comparingDouble(each -> -failures.getOrDefault(each, 0.0)))
+                .sorted(Comparator.comparingDouble(candidate -> -failures.getOrDefault(candidate, 0.0)))
                 .toList();
-        boolean isOfRoute = routes.size() == 1
-                && (rises.stream().noneMatch(each -> each.series.key.route().isEmpty())
+        boolean isSingleRoute = routes.size() == 1
+                && (rises.stream().noneMatch(candidate -> candidate.series.key.route().isEmpty())
                         || failures.getOrDefault(routes.getFirst(), 0.0)
                                 >= ROUTE_SHARE * failures.getOrDefault("", 0.0));
-        change.route = isOfRoute ? routes.getFirst() : "";
+        change.route = isSingleRoute ? routes.getFirst() : "";
         SignalTimeline requests = service.timeline(Signal.REQUESTS, change.route);
         double failed = failures.getOrDefault(change.route, 0.0);
-        double share = Math.min(1, failed / Math.max(1, requests.between(from, to)));
-        double usual = earlier.getOrDefault(change.route, 0.0) / Math.max(1, requests.before(from));
+        double share = Math.min(1, failed / Math.max(1, requests.countBetween(from, to)));
+        double usual = earlierFailures.getOrDefault(change.route, 0.0) / Math.max(1, requests.countBefore(from));
         change.toMillis = to;
         change.records = Math.round(failed);
         change.level = isServerError ? LogEntryLevel.ERROR : LogEntryLevel.WARN;
-        change.isOngoing = rises.stream().anyMatch(each -> baseline.isOngoing(each.rise.events()));
+        change.isOngoing = rises.stream().anyMatch(candidate -> baseline.isOngoing(candidate.rise.events()));
         double evidence =
-                rises.stream().mapToDouble(each -> each.rise.evidence()).max().orElseThrow();
+                rises.stream().mapToDouble(candidate -> candidate.rise.evidence()).max().orElseThrow();
         change.measure = new Measure(
                 Math.sqrt(evidence / baseline.evidenceMin()),
                 share,
                 usual,
                 Math.min(share, RateRiseScan.FACTOR_MIN * usual));
         change.explanation = service.name + " answered " + change.records + " requests"
-                + (isOfRoute ? " for " + change.route : "") + " with status "
-                + codes.stream().map(String::valueOf).collect(Collectors.joining(" or ")) + " in " + change.length()
+                + (isSingleRoute ? " for " + change.route : "") + " with status "
+                + codes.stream().map(String::valueOf).collect(Collectors.joining(" or ")) + " in " + change.formatDuration()
                 + ": " + percent(share) + ", against " + percent(usual) + " before."
-                + (isOfRoute ? "" : routeList(routes));
+                + (isSingleRoute ? "" : routeList(routes));
         return change;
     }
 
@@ -152,44 +152,44 @@ final class RequestChangeDetector {
     }
 
     /** The slowdowns of one pattern, or of the requests, are one change while they overlap. */
-    private List<SignalChange> latencies() {
-        Map<List<String>, List<SignalSeries>> histograms = service.all(Signal.DURATION).stream()
-                .sorted(Comparator.comparingInt(each -> each.key.code()))
+    private List<SignalChange> latencyChanges() {
+        Map<List<String>, List<SignalSeries>> histograms = service.seriesOf(Signal.DURATION).stream()
+                .sorted(Comparator.comparingInt(candidate -> candidate.key.code()))
                 .collect(Collectors.groupingBy(
-                        each -> List.of(each.key.route(), each.key.patternId(), each.key.detail())));
-        List<SignalChange> left = histograms.values().stream()
+                        candidate -> List.of(candidate.key.route(), candidate.key.patternId(), candidate.key.detail())));
+        List<SignalChange> remaining = histograms.values().stream()
                 .flatMap(bands -> slowdowns(bands).stream())
-                .sorted(Comparator.comparing((SignalChange each) -> !each.startsIncident)
-                        .thenComparingDouble(each -> -each.measure.score()))
+                .sorted(Comparator.comparing((SignalChange candidate) -> !candidate.startsIncident)
+                        .thenComparingDouble(candidate -> -candidate.measure.score()))
                 .collect(Collectors.toCollection(ArrayList::new));
-        List<SignalChange> found = new ArrayList<>();
-        while (!left.isEmpty()) {
-            SignalChange best = left.getFirst();
-            List<SignalChange> same = left.stream()
-                    .filter(each ->
-                            each.overlaps(best) && each.series.key.patternId().equals(best.series.key.patternId()))
+        List<SignalChange> changes = new ArrayList<>();
+        while (!remaining.isEmpty()) {
+            SignalChange best = remaining.getFirst();
+            List<SignalChange> overlapping = remaining.stream()
+                    .filter(candidate ->
+                            candidate.overlaps(best) && candidate.series.key.patternId().equals(best.series.key.patternId()))
                     .toList();
-            List<String> routes = same.stream()
-                    .map(each -> each.route)
-                    .filter(each -> !each.isEmpty())
+            List<String> routes = overlapping.stream()
+                    .map(candidate -> candidate.route)
+                    .filter(candidate -> !candidate.isEmpty())
                     .distinct()
                     .toList();
-            SignalChange shown = same.stream()
-                    .filter(each -> each.route.isEmpty() == (routes.size() != 1))
+            SignalChange representative = overlapping.stream()
+                    .filter(candidate -> candidate.route.isEmpty() == (routes.size() != 1))
                     .findFirst()
                     .orElse(best);
-            shown.startsIncident = best.startsIncident;
-            shown.explanation += routes.size() > 1 ? routeList(routes) : "";
-            found.add(shown);
-            left.removeAll(same);
+            representative.startsIncident = best.startsIncident;
+            representative.explanation += routes.size() > 1 ? routeList(routes) : "";
+            changes.add(representative);
+            remaining.removeAll(overlapping);
         }
-        return found;
+        return changes;
     }
 
     /** Tests the share of values above each power of two. Unlike a mean, that also shows one slow replica of several. */
     private List<SignalChange> slowdowns(List<SignalSeries> bands) {
         SignalTimeline all = SignalSeries.union(bands);
-        List<SignalChange> found = new ArrayList<>();
+        List<SignalChange> changes = new ArrayList<>();
         for (int i = 1; i < bands.size(); i++) {
             List<SignalSeries> slow = bands.subList(i, bands.size());
             SignalSeries.Key key = slow.getFirst().key;
@@ -197,7 +197,7 @@ final class RequestChangeDetector {
                 double usual = median(bands, Long.MIN_VALUE, rise.from());
                 double typical = median(slow, rise.from(), rise.to());
                 double share =
-                        Math.min(1, (double) rise.events().count() / Math.max(1, all.between(rise.from(), rise.to())));
+                        Math.min(1, (double) rise.events().count() / Math.max(1, all.countBetween(rise.from(), rise.to())));
                 if (share < AFFECTED_SHARE_MIN || typical < RateRiseScan.FACTOR_MIN * usual) {
                     continue;
                 }
@@ -217,34 +217,34 @@ final class RequestChangeDetector {
                         typical,
                         usual,
                         Math.scalb(1.0, key.code()));
-                change.explanation = service.name + " was slow for " + change.length() + ": " + change.records
+                change.explanation = service.name + " was slow for " + change.formatDuration() + ": " + change.records
                         + (key.patternId().isEmpty() ? " requests" : " operations")
                         + (key.route().isEmpty() ? "" : " for " + key.route()) + " (" + percent(share)
-                        + ") took at least " + amount(change.measure.threshold(), hasUnit)
-                        + ", typically " + amount(typical, hasUnit) + ", against " + amount(usual, hasUnit)
+                        + ") took at least " + formatAmount(change.measure.threshold(), hasUnit)
+                        + ", typically " + formatAmount(typical, hasUnit) + ", against " + formatAmount(usual, hasUnit)
                         + " before.";
                 if (isNoticeable) {
-                    found.add(change);
+                    changes.add(change);
                 }
             }
         }
-        return found;
+        return changes;
     }
 
-    private static String amount(double value, boolean hasUnit) {
+    private static String formatAmount(double value, boolean hasUnit) {
         return hasUnit ? AnomalyTextFormat.duration(value) : AnomalyTextFormat.number(value);
     }
 
     /** The mean of the band that has the median of this range. */
     private static double median(List<SignalSeries> bands, long fromMillis, long toMillis) {
         List<SignalTimeline> parts = bands.stream()
-                .map(each -> each.timeline().slice(fromMillis, toMillis))
+                .map(candidate -> candidate.timeline().slice(fromMillis, toMillis))
                 .toList();
-        long left = parts.stream().mapToLong(SignalTimeline::count).sum() / 2;
+        long remaining = parts.stream().mapToLong(SignalTimeline::count).sum() / 2;
         for (SignalTimeline part : parts) {
-            left -= part.count();
-            if (left < 0) {
-                return part.cells.stream().mapToDouble(each -> each.sum).sum() / (double) part.count();
+            remaining -= part.count();
+            if (remaining < 0) {
+                return part.buckets.stream().mapToDouble(bucket -> bucket.sum).sum() / (double) part.count();
             }
         }
         return 0;

@@ -20,7 +20,7 @@ public final class RobustStatistics {
     public static double spread(double[] values, double centre) {
         return MAD_SCALE
                 * median(Arrays.stream(values)
-                        .map(each -> Math.abs(each - centre))
+                        .map(value -> Math.abs(value - centre))
                         .toArray());
     }
 

@@ -21,14 +21,14 @@ final class RoutineFindingFilter {
     RoutineFindingFilter(ChangeBaseline baseline) {
         this.baseline = baseline;
         for (ServiceSignals.Service service : baseline.services) {
-            for (SignalSeries each : service.all(Signal.MESSAGE)) {
-                index(each.patternId, each);
+            for (SignalSeries series : service.seriesOf(Signal.MESSAGE)) {
+                index(series.patternId, series);
             }
-            for (SignalSeries each : service.all(Signal.STATUS)) {
-                if (each.key.code() == 404) {
-                    each.patternIds.forEach(id -> notFoundPatterns.add(baseline.known.idOf(id)));
-                } else if (each.key.code() >= 500 && each.key.route().isEmpty()) {
-                    each.patternIds.forEach(id -> index(id, each));
+            for (SignalSeries series : service.seriesOf(Signal.STATUS)) {
+                if (series.key.code() == 404) {
+                    series.patternIds.forEach(id -> notFoundPatterns.add(baseline.patternLookup.idOf(id)));
+                } else if (series.key.code() >= 500 && series.key.route().isEmpty()) {
+                    series.patternIds.forEach(id -> index(id, series));
                 }
             }
         }
@@ -36,21 +36,21 @@ final class RoutineFindingFilter {
 
     private void index(String patternId, SignalSeries series) {
         byPattern
-                .computeIfAbsent(baseline.known.idOf(patternId), _ -> new ArrayList<>())
+                .computeIfAbsent(baseline.patternLookup.idOf(patternId), _ -> new ArrayList<>())
                 .add(series);
     }
 
     boolean matches(AnomalyFinding finding, long windowMillis) {
         long margin = finding.kind() == Kind.FREQUENCY || finding.kind() == Kind.MIX ? windowMillis : 0;
-        if (baseline.isRestart(finding.fromMs() + margin, finding.toMs() - margin)) {
+        if (baseline.isWithinRestart(finding.fromMs() + margin, finding.toMs() - margin)) {
             return true;
         }
         if (finding.kind() == Kind.NEW_PATTERN) {
-            return isRareClientError(finding) || isOfRestarts(finding, 1);
+            return isRareClientError(finding) || isExplainedByRestarts(finding, 1);
         }
         return finding.kind() == Kind.FREQUENCY
                 && finding.observed() > finding.expected()
-                && isOfRestarts(finding, finding.threshold());
+                && isExplainedByRestarts(finding, finding.threshold());
     }
 
     private boolean isRareClientError(AnomalyFinding finding) {
@@ -58,26 +58,26 @@ final class RoutineFindingFilter {
             return false;
         }
         List<SignalSeries> messages = series(finding);
-        return (!finding.isOfError() && notFoundPatterns.contains(finding.patternId()))
+        return (!finding.concernsErrorPattern() && notFoundPatterns.contains(finding.patternId()))
                 || (!messages.isEmpty()
                         && messages.stream()
-                                .allMatch(each -> each.key.signal() == Signal.MESSAGE
-                                        && baseline.role(each) == CausalRole.CLIENT_ERROR));
+                                .allMatch(series -> series.key.signal() == Signal.MESSAGE
+                                        && baseline.role(series) == CausalRole.CLIENT_ERROR));
     }
 
     /** Whether most of its records lie within restarts, and the others stay below the threshold. */
-    private boolean isOfRestarts(AnomalyFinding finding, double threshold) {
+    private boolean isExplainedByRestarts(AnomalyFinding finding, double threshold) {
         SignalTimeline events = SignalSeries.union(series(finding)).slice(finding.fromMs(), finding.toMs());
-        double others = (double) baseline.withoutRestarts(events).count();
-        return others < threshold && (double) events.count() - others > finding.observed() / 2;
+        double outsideRestarts = (double) baseline.withoutRestarts(events).count();
+        return outsideRestarts < threshold && (double) events.count() - outsideRestarts > finding.observed() / 2;
     }
 
     private List<SignalSeries> series(AnomalyFinding finding) {
         return finding.patternId() != null
                 ? byPattern.getOrDefault(finding.patternId(), List.of())
                 : baseline.services.stream()
-                        .filter(each -> Objects.equals(each.source, finding.source()))
-                        .flatMap(each -> each.all(Signal.ALL).stream())
+                        .filter(service -> Objects.equals(service.source, finding.source()))
+                        .flatMap(service -> service.seriesOf(Signal.ALL).stream())
                         .toList();
     }
 }

@@ -10,16 +10,16 @@ import java.util.stream.IntStream;
 final class SeasonalBaseline {
     private static final int PEERS_MIN = 3;
     /** More peers add little, and the nearest know best. */
-    private static final int PEERS_REACH = 7;
+    private static final int PEER_PERIODS = 7;
     /** A series that lasts fewer windows is compared with the time before and after it too. */
-    private static final int LIFE_MIN = 12;
+    private static final int LIFETIME_WINDOWS_MIN = 12;
     /** Below this, a median says too little about a count. */
-    private static final double SMALL = 5;
+    private static final double SMALL_COUNT = 5;
     /** Counts may always vary by this share. */
     private static final double SPREAD_MIN = 0.1;
 
-    private static final double CLUMP_MAX = 10;
-    private static final double GOLDEN = 0.618034;
+    private static final double BURST_SIZE_MAX = 10;
+    private static final double GOLDEN_RATIO_CONJUGATE = 0.618034;
 
     final double[] counts;
     final double[] expected;
@@ -28,8 +28,8 @@ final class SeasonalBaseline {
 
     final int last;
 
-    private final long[] local;
-    private final long perDay;
+    private final long[] localWindowNumbers;
+    private final long windowsPerDay;
     /** In windows; 0 if the baseline has no season. */
     private final long period;
     /** Few peers make the expected count itself uncertain. */
@@ -37,53 +37,53 @@ final class SeasonalBaseline {
 
     private final double spread;
 
-    /** @param local see {@link AnomalyTimeWindows#local} */
-    SeasonalBaseline(double[] counts, long[] local, long widthMillis) {
+    /** @param localWindowNumbers see {@link AnomalyTimeWindows#localWindowNumbers} */
+    SeasonalBaseline(double[] counts, long[] localWindowNumbers, long widthMillis) {
         this.counts = counts;
-        this.local = local;
+        this.localWindowNumbers = localWindowNumbers;
         int[] active = IntStream.range(0, counts.length)
                 .filter(window -> counts[window] > 0)
                 .toArray();
-        perDay = AnomalyTimeWindows.DAY_MILLIS / widthMillis;
-        int life = active.length == 0 ? 0 : active[active.length - 1] - active[0] + 1;
+        windowsPerDay = AnomalyTimeWindows.DAY_MILLIS / widthMillis;
+        int lifetimeWindows = active.length == 0 ? 0 : active[active.length - 1] - active[0] + 1;
         // A rare pattern starts late by chance, and a daily one in the morning.
-        boolean hasOwnLife =
-                life >= LIFE_MIN && active.length >= LIFE_MIN && (life < perDay || life < counts.length - 2 * perDay);
-        first = hasOwnLife ? active[0] : 0;
-        last = hasOwnLife ? active[active.length - 1] : counts.length - 1;
+        boolean limitToLifetime =
+                lifetimeWindows >= LIFETIME_WINDOWS_MIN && active.length >= LIFETIME_WINDOWS_MIN && (lifetimeWindows < windowsPerDay || lifetimeWindows < counts.length - 2 * windowsPerDay);
+        first = limitToLifetime ? active[0] : 0;
+        last = limitToLifetime ? active[active.length - 1] : counts.length - 1;
         int span = last - first + 1;
-        period = span >= 7 * perDay * (PEERS_MIN + 1) - perDay
-                ? 7 * perDay
-                : perDay > 1 && span > perDay * PEERS_MIN ? perDay : 0;
-        double[] own = Arrays.copyOfRange(counts, first, last + 1);
-        double flat = centre(own);
+        period = span >= 7 * windowsPerDay * (PEERS_MIN + 1) - windowsPerDay
+                ? 7 * windowsPerDay
+                : windowsPerDay > 1 && span > windowsPerDay * PEERS_MIN ? windowsPerDay : 0;
+        double[] baselineCounts = Arrays.copyOfRange(counts, first, last + 1);
+        double overallCentre = centre(baselineCounts);
         expected = new double[counts.length];
-        Arrays.fill(expected, flat);
+        Arrays.fill(expected, overallCentre);
         if (period > 0) {
-            seasonal(flat);
+            applySeasonality(overallCentre);
         }
-        uncertainty = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEERS_REACH, Math.max(2, span / period - 1)));
+        uncertainty = 1 + 2.0 / (period == 0 ? span : Math.min(2 * PEER_PERIODS, Math.max(2, span / period - 1)));
         spread = spread();
     }
 
-    private void seasonal(double flat) {
+    private void applySeasonality(double overallCentre) {
         for (int window = 0; window < counts.length; window++) {
             // Outside its life, a series is expected to go on as it did at that end.
             long outside = (window - Math.clamp(window, first, last)) / period;
             double[] peers = peers(window, period, -outside, first, last);
             // A few small counts are often all zero by chance.
-            expected[window] = Math.max(centre(peers), Math.min(flat, SMALL / peers.length));
+            expected[window] = Math.max(centre(peers), Math.min(overallCentre, SMALL_COUNT / peers.length));
         }
     }
 
     /** The counts at the same local time in the seasons around the one that is so many later. */
-    private double[] peers(int window, long season, long later, int from, int to) {
-        double[] peers = new double[2 * PEERS_REACH + 1];
+    private double[] peers(int window, long season, long periodShift, int from, int to) {
+        double[] peers = new double[2 * PEER_PERIODS + 1];
         int count = 0;
-        for (long times = later - PEERS_REACH; times <= later + PEERS_REACH; times++) {
-            long near = window + times * season;
-            long peer = near < from || near > to ? -1 : near - (local[(int) near] - local[window] - times * season);
-            if (times != 0 && peer >= from && peer <= to) {
+        for (long periodOffset = periodShift - PEER_PERIODS; periodOffset <= periodShift + PEER_PERIODS; periodOffset++) {
+            long unadjusted = window + periodOffset * season;
+            long peer = unadjusted < from || unadjusted > to ? -1 : unadjusted - (localWindowNumbers[(int) unadjusted] - localWindowNumbers[window] - periodOffset * season);
+            if (periodOffset != 0 && peer >= from && peer <= to) {
                 peers[count++] = counts[(int) peer];
             }
         }
@@ -93,43 +93,43 @@ final class SeasonalBaseline {
     /** The median, or for small counts the mean without its outliers. Never 0. */
     private static double centre(double[] values) {
         double median = RobustStatistics.median(values);
-        if (median >= SMALL) {
+        if (median >= SMALL_COUNT) {
             return median;
         }
         double sum = 1;
-        for (double each : values) {
-            sum += Math.min(each, 2 * median + 3);
+        for (double value : values) {
+            sum += Math.min(value, 2 * median + 3);
         }
         return sum / (values.length + 1);
     }
 
     /** The relative overdispersion of the counts. Windows with small counts cannot show that. */
     private double spread() {
-        int[] busy = IntStream.rangeClosed(first, last)
+        int[] busyWindows = IntStream.rangeClosed(first, last)
                 .filter(window -> expected[window] >= 1)
                 .toArray();
         // An even spread between the whole numbers keeps the median of small counts from jumping.
-        double seen = RobustStatistics.spread(
-                Arrays.stream(busy)
-                        .mapToDouble(window -> ratio(counts[window] + window * GOLDEN % 1 - 0.5, expected[window]))
+        double observedSpread = RobustStatistics.spread(
+                Arrays.stream(busyWindows)
+                        .mapToDouble(window -> logRatio(counts[window] + window * GOLDEN_RATIO_CONJUGATE % 1 - 0.5, expected[window]))
                         .toArray(),
                 0);
-        double chance = RobustStatistics.median(Arrays.stream(busy)
+        double poissonVariance = RobustStatistics.median(Arrays.stream(busyWindows)
                 .mapToDouble(window -> 1 / (expected[window] + 0.5))
                 .toArray());
-        double error = 1 + 2 / Math.sqrt(busy.length + 1.0);
-        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, seen * seen - chance * error)) * error;
+        double error = 1 + 2 / Math.sqrt(busyWindows.length + 1.0);
+        return Math.sqrt(Math.max(SPREAD_MIN * SPREAD_MIN, observedSpread * observedSpread - poissonVariance * error)) * error;
     }
 
-    private static double ratio(double count, double mean) {
+    private static double logRatio(double count, double mean) {
         return Math.log(Math.max(0.25, count + 0.5) / (mean + 0.5));
     }
 
     /** A count's z-score, with random noise and the usual variation combined. */
     double deviations(double count, double mean) {
-        double chance = 2 * RobustStatistics.surprise(count, mean) / uncertainty;
-        double usual = Math.pow(ratio(count, mean) / spread, 2);
-        return chance == 0 || usual == 0 ? 0 : Math.signum(count - mean) / Math.sqrt(1 / chance + 1 / usual);
+        double poissonZSquared = 2 * RobustStatistics.surprise(count, mean) / uncertainty;
+        double variationZSquared = Math.pow(logRatio(count, mean) / spread, 2);
+        return poissonZSquared == 0 || variationZSquared == 0 ? 0 : Math.signum(count - mean) / Math.sqrt(1 / poissonZSquared + 1 / variationZSquared);
     }
 
     /** The count that is so many deviations above its mean, or below it. */
@@ -151,18 +151,18 @@ final class SeasonalBaseline {
      * they can show that a count is no exception.
      */
     double[] seasonalCounts(int window) {
-        long season = period == 0 && perDay > 1 ? perDay : 7 * perDay;
+        long season = period == 0 && windowsPerDay > 1 ? windowsPerDay : 7 * windowsPerDay;
         return period == season ? new double[0] : peers(window, season, 0, 0, counts.length - 1);
     }
 
     /** About how many records come together, as those of one request do. */
     double burstSize() {
         return Math.min(
-                CLUMP_MAX,
+                BURST_SIZE_MAX,
                 1 + RobustStatistics.median(Arrays.copyOfRange(expected, first, last + 1)) * spread * spread);
     }
 
     String describe() {
-        return period == 0 ? "over all windows" : period == perDay ? "at this time of day" : "at this time of the week";
+        return period == 0 ? "over all windows" : period == windowsPerDay ? "at this time of day" : "at this time of the week";
     }
 }

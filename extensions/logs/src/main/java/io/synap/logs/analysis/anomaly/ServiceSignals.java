@@ -33,12 +33,12 @@ final class ServiceSignals {
     private static final List<String> UNITLESS_DURATIONS =
             List.of("duration", "latency", "elapsed", "response_time", "took");
     private static final Pattern REASON = Pattern.compile("[A-Za-z][a-z/-]{1,20}(?: [a-z/-]{1,20}){1,7}");
-    private static final int CELLS_MAX = 1024;
-    private static final int CELLS_MIN = 2;
+    private static final int BUCKETS_MAX = 1024;
+    private static final int BUCKETS_MIN = 2;
     private static final int BYTES_PER_SERIES = 2500;
     private static final int ROUTES_MAX = 60;
     private static final int WORDINGS_MAX = 8;
-    private static final double QUOTED_MILLIS_MIN = 64;
+    private static final double EVIDENCE_DURATION_MILLIS_MIN = 64;
 
     /** A record with what was read from it. */
     record Observation(
@@ -72,11 +72,11 @@ final class ServiceSignals {
             isUploaded = UploadedFileIds.matches(source);
         }
 
-        List<SignalSeries> all(Signal signal) {
+        List<SignalSeries> seriesOf(Signal signal) {
             return series.values().stream()
-                    .filter(each -> each.key.signal() == signal)
-                    .sorted(Comparator.comparingLong((SignalSeries each) -> each.total.first())
-                            .thenComparing(each -> each.key.toString()))
+                    .filter(signalSeries -> signalSeries.key.signal() == signal)
+                    .sorted(Comparator.comparingLong((SignalSeries signalSeries) -> signalSeries.total.first())
+                            .thenComparing(signalSeries -> signalSeries.key.toString()))
                     .toList();
         }
 
@@ -88,19 +88,19 @@ final class ServiceSignals {
 
     final Map<String, Service> services = new TreeMap<>();
 
-    private final DurationExtractor durations = new DurationExtractor();
-    private final Set<String> limits;
+    private final DurationExtractor durationExtractor = new DurationExtractor();
+    private final Set<String> limitsReached;
     private final int seriesMax;
-    private long examinedMillis;
-    private int cellsMax = CELLS_MAX;
+    private long examinedFromMillis;
+    private int bucketsMax = BUCKETS_MAX;
     private int seriesCount;
     private long bytes;
 
     /** @param seriesMax each takes about 4 KB on average */
-    ServiceSignals(int seriesMax, long examinedMillis, Set<String> limits) {
+    ServiceSignals(int seriesMax, long examinedFromMillis, Set<String> limitsReached) {
         this.seriesMax = seriesMax;
-        this.examinedMillis = examinedMillis;
-        this.limits = limits;
+        this.examinedFromMillis = examinedFromMillis;
+        this.limitsReached = limitsReached;
     }
 
     /** Returns false for an uploaded record without a time. */
@@ -115,7 +115,7 @@ final class ServiceSignals {
     void add(Found record, String serviceName, long millis) {
         ParsedLogEntry entry = record.entry();
         if (services.size() >= seriesMax / 20 && !services.containsKey(serviceName)) {
-            limits.add("Only " + services.size() + " services were examined for incidents.");
+            limitsReached.add("Only " + services.size() + " services were examined for incidents.");
             return;
         }
         Service service = services.computeIfAbsent(serviceName, name -> new Service(name, record.source()));
@@ -131,44 +131,44 @@ final class ServiceSignals {
         }
     }
 
-    private void add(Service service, Observation seen) {
-        LoggedRequest request = seen.request;
-        LogEntryLevel level = seen.record.entry().level();
-        boolean isProblem = level.compareTo(LogEntryLevel.WARN) >= 0 || seen.exception != null;
+    private void add(Service service, Observation observation) {
+        LoggedRequest request = observation.request;
+        LogEntryLevel level = observation.record.entry().level();
+        boolean isProblem = level.compareTo(LogEntryLevel.WARN) >= 0 || observation.exception != null;
         boolean hasFailed = request != null && request.status() >= 400;
-        count(service, SignalSeries.Key.of(Signal.ALL, ""), seen, 0, false);
+        count(service, SignalSeries.Key.of(Signal.ALL, ""), observation, 0, false);
         if (!isProblem && !hasFailed) {
-            count(service, SignalSeries.Key.of(Signal.ROUTINE, ""), seen, 0, false);
+            count(service, SignalSeries.Key.of(Signal.ROUTINE, ""), observation, 0, false);
         } else if (request == null && level.compareTo(LogEntryLevel.ERROR) >= 0) {
-            count(service, SignalSeries.Key.of(Signal.ERRORS, ""), seen, 0, true);
+            count(service, SignalSeries.Key.of(Signal.ERRORS, ""), observation, 0, true);
         }
-        Map<String, Double> spent = durations(seen.record.entry());
-        if (request == null || seen.exception != null || (isProblem && request.hasOwnMessage())) {
-            boolean isSlow = spent.values().stream().anyMatch(each -> each >= QUOTED_MILLIS_MIN);
-            count(service, messageKey(service, seen), seen, 0, isProblem || isSlow);
+        Map<String, Double> durationsByName = durations(observation.record.entry());
+        if (request == null || observation.exception != null || (isProblem && request.hasOwnMessage())) {
+            boolean isSlow = durationsByName.values().stream().anyMatch(duration -> duration >= EVIDENCE_DURATION_MILLIS_MIN);
+            count(service, messageKey(service, observation), observation, 0, isProblem || isSlow);
         }
         for (String route : request == null ? List.of("") : routes(service, request)) {
             if (request != null) {
-                count(service, SignalSeries.Key.of(Signal.REQUESTS, route), seen, 0, false);
+                count(service, SignalSeries.Key.of(Signal.REQUESTS, route), observation, 0, false);
                 if (hasFailed) {
-                    count(service, new SignalSeries.Key(Signal.STATUS, route, "", "", request.status()), seen, 0, true);
+                    count(service, new SignalSeries.Key(Signal.STATUS, route, "", "", request.status()), observation, 0, true);
                 }
             }
-            String pattern = request == null ? seen.record.patternId() : "";
-            spent.forEach((name, value) -> {
+            String pattern = request == null ? observation.record.patternId() : "";
+            durationsByName.forEach((name, value) -> {
                 int band = Math.max(name.startsWith(UNITLESS) ? -10 : 0, Math.getExponent(value));
                 count(
                         service,
                         new SignalSeries.Key(Signal.DURATION, route, pattern, name, band),
-                        seen,
+                        observation,
                         value,
-                        value >= QUOTED_MILLIS_MIN);
+                        value >= EVIDENCE_DURATION_MILLIS_MIN);
             });
         }
     }
 
     private Map<String, Double> durations(ParsedLogEntry entry) {
-        Map<String, Double> found = durations.of(entry);
+        Map<String, Double> found = durationExtractor.of(entry);
         for (String name : UNITLESS_DURATIONS) {
             String text = found.isEmpty() ? entry.fields().get(name) : null;
             NumericVariableValue number = text == null ? null : NumericVariableValue.of(text);
@@ -188,18 +188,18 @@ final class ServiceSignals {
         return service.routes.contains(request.route()) ? List.of("", request.route()) : List.of("");
     }
 
-    private SignalSeries.Key messageKey(Service service, Observation seen) {
-        LoggedException exception = seen.exception;
-        String detail = seen.record.entry().level().text();
-        String pattern = exception == null || exception.origin().isEmpty() ? seen.record.patternId() : "";
-        String wording = exception == null ? reason(seen.record.entry()) : exception.wording();
+    private SignalSeries.Key messageKey(Service service, Observation observation) {
+        LoggedException exception = observation.exception;
+        String detail = observation.record.entry().level().text();
+        String pattern = exception == null || exception.origin().isEmpty() ? observation.record.patternId() : "";
+        String wording = exception == null ? reason(observation.record.entry()) : exception.messageSignature();
         if (exception != null || !wording.isEmpty()) {
             detail += exception == null ? "" : " " + exception.type() + " " + exception.origin();
-            Set<String> known = service.wordings.getOrDefault(pattern + detail, new HashSet<>());
-            if (known.size() < WORDINGS_MAX && seriesCount < seriesMax && known.add(wording)) {
-                service.wordings.put(pattern + detail, known);
+            Set<String> knownWordings = service.wordings.getOrDefault(pattern + detail, new HashSet<>());
+            if (knownWordings.size() < WORDINGS_MAX && seriesCount < seriesMax && knownWordings.add(wording)) {
+                service.wordings.put(pattern + detail, knownWordings);
             }
-            detail += known.contains(wording) ? " " + wording : "";
+            detail += knownWordings.contains(wording) ? " " + wording : "";
         }
         return new SignalSeries.Key(Signal.MESSAGE, "", pattern, detail, 0);
     }
@@ -213,28 +213,28 @@ final class ServiceSignals {
         return REASON.matcher(tail).matches() ? tail : "";
     }
 
-    private void count(Service service, SignalSeries.Key key, Observation seen, double value, boolean isEvidence) {
+    private void count(Service service, SignalSeries.Key key, Observation observation, double value, boolean isEvidence) {
         SignalSeries series = service.series.get(key);
         if (series == null) {
-            if (seriesCount >= capacity(key, seen)) {
-                limits.add("Not all messages, routes and durations were examined for incidents.");
+            if (seriesCount >= capacity(key, observation)) {
+                limitsReached.add("Not all messages, routes and durations were examined for incidents.");
                 return;
             }
             series = new SignalSeries(key);
             service.series.put(key, series);
             seriesCount++;
         }
-        bytes += series.add(seen, value, seen.millis < examinedMillis, cellsMax, isEvidence);
+        bytes += series.add(observation, value, observation.millis < examinedFromMillis, bucketsMax, isEvidence);
     }
 
     /** Routine messages leave capacity for failures, and the totals of a service always have it. */
-    private int capacity(SignalSeries.Key key, Observation seen) {
+    private int capacity(SignalSeries.Key key, Observation observation) {
         return switch (key.signal()) {
             case ALL, ROUTINE, ERRORS -> Integer.MAX_VALUE;
             case REQUESTS, STATUS -> key.route().isEmpty() ? seriesMax * 5 / 4 : seriesMax * 3 / 4;
             case DURATION -> key.route().isEmpty() && key.patternId().isEmpty() ? seriesMax : seriesMax * 3 / 4;
             case MESSAGE ->
-                seen.exception != null || seen.record.entry().level().compareTo(LogEntryLevel.WARN) >= 0
+                observation.exception != null || observation.record.entry().level().compareTo(LogEntryLevel.WARN) >= 0
                         ? seriesMax
                         : seriesMax / 2;
         };
@@ -242,16 +242,16 @@ final class ServiceSignals {
 
     private void shrink() {
         long target = (long) seriesMax * BYTES_PER_SERIES * 3 / 4;
-        for (bytes = limited(); bytes > target && cellsMax > CELLS_MIN; bytes = limited()) {
-            cellsMax /= 2;
+        for (bytes = downsampleAll(); bytes > target && bucketsMax > BUCKETS_MIN; bytes = downsampleAll()) {
+            bucketsMax /= 2;
         }
         bytes = Math.min(bytes, target);
     }
 
-    private long limited() {
+    private long downsampleAll() {
         return services.values().stream()
-                .flatMap(each -> each.series.values().stream())
-                .mapToLong(each -> each.limit(cellsMax))
+                .flatMap(item -> item.series.values().stream())
+                .mapToLong(item -> item.downsample(bucketsMax))
                 .sum();
     }
 
@@ -261,17 +261,17 @@ final class ServiceSignals {
     }
 
     /** Forgets the records before the history, and follows the patterns whose ids have changed. */
-    void advance(long historyMillis, long fromMillis, PatternLookup known) {
-        examinedMillis = fromMillis;
+    void advance(long historyFromMillis, long fromMillis, PatternLookup patternLookup) {
+        examinedFromMillis = fromMillis;
         for (Service service : services.values()) {
             List<SignalSeries> all = List.copyOf(service.series.values());
             service.series.clear();
-            for (SignalSeries each : all) {
-                SignalSeries.Key old = each.key;
-                if (each.advance(historyMillis, fromMillis)) {
-                    each.key = new SignalSeries.Key(
-                            old.signal(), old.route(), known.idOf(old.patternId()), old.detail(), old.code());
-                    service.series.merge(each.key, each, SignalSeries::addAll);
+            for (SignalSeries signalSeries : all) {
+                SignalSeries.Key old = signalSeries.key;
+                if (signalSeries.advance(historyFromMillis, fromMillis)) {
+                    signalSeries.key = new SignalSeries.Key(
+                            old.signal(), old.route(), patternLookup.idOf(old.patternId()), old.detail(), old.code());
+                    service.series.merge(signalSeries.key, signalSeries, SignalSeries::addAll);
                 }
             }
             service.routes.removeIf(route -> !service.series.containsKey(SignalSeries.Key.of(Signal.REQUESTS, route)));
@@ -280,10 +280,10 @@ final class ServiceSignals {
                     .removeIf(group -> service.series.keySet().stream()
                             .noneMatch(key -> (key.patternId() + key.detail()).startsWith(group)));
         }
-        services.values().removeIf(each -> each.all(Signal.ALL).isEmpty());
+        services.values().removeIf(service -> service.seriesOf(Signal.ALL).isEmpty());
         seriesCount =
-                services.values().stream().mapToInt(each -> each.series.size()).sum();
-        cellsMax = Math.min(CELLS_MAX, 2 * cellsMax);
+                services.values().stream().mapToInt(service -> service.series.size()).sum();
+        bucketsMax = Math.min(BUCKETS_MAX, 2 * bucketsMax);
         shrink();
     }
 }

@@ -22,7 +22,7 @@ final class SessionAnomalyDetector {
 
     private static final class Session {
         final String name;
-        final LogCountBucket all = new LogCountBucket();
+        final LogCountBucket records = new LogCountBucket();
         final List<LogCountSeries> patterns = new ArrayList<>(4);
         /** A bit for each of the most common patterns. */
         long steps;
@@ -35,40 +35,40 @@ final class SessionAnomalyDetector {
     private final Map<String, Session> sessions = new HashMap<>();
     private final String attribute;
     private final AnomalySensitivity sensitivity;
-    private final Set<String> limits;
+    private final Set<String> limitsReached;
     /** A session is kept if its hash starts with so many zeros. */
-    private int zeros;
+    private int leadingZerosMin;
 
-    SessionAnomalyDetector(String attribute, AnomalySensitivity sensitivity, Set<String> limits) {
+    SessionAnomalyDetector(String attribute, AnomalySensitivity sensitivity, Set<String> limitsReached) {
         this.attribute = attribute;
         this.sensitivity = sensitivity;
-        this.limits = limits;
+        this.limitsReached = limitsReached;
     }
 
     void add(Found record, LogCountSeries pattern) {
-        String name = AnomalyTextFormat.cut(
+        String name = AnomalyTextFormat.abridge(
                 switch (attribute) {
                     case "trace_id" -> record.entry().traceId();
                     case "thread" -> record.entry().thread();
                     default -> record.entry().fields().getOrDefault(attribute, "");
                 });
-        if (name.isEmpty() || !isKept(name)) {
+        if (name.isEmpty() || !isSampled(name)) {
             return;
         }
         Session session = sessions.computeIfAbsent(name, Session::new);
-        session.all.add(record);
+        session.records.add(record);
         if (session.patterns.size() < PATTERNS_MAX && !session.patterns.contains(pattern)) {
             session.patterns.add(pattern);
         }
         while (sessions.size() > SESSIONS_MAX) {
-            zeros++;
-            sessions.keySet().removeIf(each -> !isKept(each));
-            limits.add("There are more than " + SESSIONS_MAX + " sessions; a sample of them was examined.");
+            leadingZerosMin++;
+            sessions.keySet().removeIf(sessionName -> !isSampled(sessionName));
+            limitsReached.add("There are more than " + SESSIONS_MAX + " sessions; a sample of them was examined.");
         }
     }
 
-    private boolean isKept(String name) {
-        return Long.numberOfLeadingZeros(name.hashCode() * 0x9E3779B97F4A7C15L) >= zeros;
+    private boolean isSampled(String name) {
+        return Long.numberOfLeadingZeros(name.hashCode() * 0x9E3779B97F4A7C15L) >= leadingZerosMin;
     }
 
     List<AnomalyFinding> findings(long startMillis, long endMillis) {
@@ -77,38 +77,38 @@ final class SessionAnomalyDetector {
         }
         // A session at either end of the records can be incomplete.
         long[] lengths = sessions.values().stream()
-                .mapToLong(each -> each.all.lastMillis - each.all.firstMillis)
+                .mapToLong(session -> session.records.lastMillis - session.records.firstMillis)
                 .sorted()
                 .toArray();
         long margin = 2 * lengths[lengths.length * 95 / 100];
-        List<Session> whole = sessions.values().stream()
-                .filter(each ->
-                        each.all.lastMillis > startMillis + margin && each.all.firstMillis < endMillis - 1 - margin)
+        List<Session> completeSessions = sessions.values().stream()
+                .filter(session ->
+                        session.records.lastMillis > startMillis + margin && session.records.firstMillis < endMillis - 1 - margin)
                 .toList();
-        Map<String, AnomalyFinding> found = new HashMap<>();
-        if (whole.size() >= SESSIONS_MIN) {
-            rules(
-                    whole.stream()
-                            .filter(each -> each.patterns.size() < PATTERNS_MAX)
+        Map<String, AnomalyFinding> findings = new HashMap<>();
+        if (completeSessions.size() >= SESSIONS_MIN) {
+            checkCooccurrence(
+                    completeSessions.stream()
+                            .filter(session -> session.patterns.size() < PATTERNS_MAX)
                             .toList(),
-                    found);
-            sizes(whole, found);
+                    findings);
+            checkSizes(completeSessions, findings);
         }
-        return List.copyOf(found.values());
+        return List.copyOf(findings.values());
     }
 
-    private static List<LogCountSeries> markSteps(List<Session> all) {
+    private static List<LogCountSeries> markSteps(List<Session> examined) {
         Map<LogCountSeries, Integer> counts = new HashMap<>();
-        all.forEach(session -> session.patterns.forEach(each -> counts.merge(each, 1, Integer::sum)));
+        examined.forEach(session -> session.patterns.forEach(pattern -> counts.merge(pattern, 1, Integer::sum)));
         List<LogCountSeries> steps = counts.entrySet().stream()
-                .filter(each -> each.getValue() >= SESSIONS_MIN)
+                .filter(entry -> entry.getValue() >= SESSIONS_MIN)
                 .sorted(Map.Entry.<LogCountSeries, Integer>comparingByValue()
                         .reversed()
-                        .thenComparing(each -> each.getKey().id))
+                        .thenComparing(entry -> entry.getKey().id))
                 .limit(Long.SIZE)
                 .map(Map.Entry::getKey)
                 .toList();
-        for (Session session : all) {
+        for (Session session : examined) {
             session.steps = session.patterns.stream()
                     .mapToInt(steps::indexOf)
                     .filter(step -> step >= 0)
@@ -118,97 +118,97 @@ final class SessionAnomalyDetector {
         return steps;
     }
 
-    private void rules(List<Session> all, Map<String, AnomalyFinding> found) {
-        List<LogCountSeries> steps = markSteps(all);
-        int[][] both = new int[steps.size()][steps.size()];
-        for (Session session : all) {
+    private void checkCooccurrence(List<Session> examined, Map<String, AnomalyFinding> findings) {
+        List<LogCountSeries> steps = markSteps(examined);
+        int[][] cooccurrences = new int[steps.size()][steps.size()];
+        for (Session session : examined) {
             for (long one = session.steps; one != 0; one &= one - 1) {
                 for (long other = session.steps; other != 0; other &= other - 1) {
-                    both[Long.numberOfTrailingZeros(one)][Long.numberOfTrailingZeros(other)]++;
+                    cooccurrences[Long.numberOfTrailingZeros(one)][Long.numberOfTrailingZeros(other)]++;
                 }
             }
         }
         for (int one = 0; one < steps.size(); one++) {
             for (int other = 0; other < steps.size(); other++) {
-                double with = both[one][one];
-                double share = (double) both[other][other] / all.size();
-                String pair = "\"" + AnomalyTextFormat.cut(String.valueOf(steps.get(one).template)) + "\"";
+                double sessionsWithStep = cooccurrences[one][one];
+                double share = (double) cooccurrences[other][other] / examined.size();
+                String quotedTemplate = "\"" + AnomalyTextFormat.abridge(String.valueOf(steps.get(one).template)) + "\"";
                 long mask = 1L << one | 1L << other;
-                Measure missing = exception(with - both[one][other], with);
+                Measure missing = measureIfRare(sessionsWithStep - cooccurrences[one][other], sessionsWithStep);
                 if (missing != null) {
                     String text = "The session lacks this pattern, as only "
-                            + AnomalyTextFormat.number(with - both[one][other]) + " of the "
-                            + AnomalyTextFormat.number(with) + " sessions with " + pair + " do";
-                    report(all, mask, 1L << one, steps.get(other), missing, text, found);
+                            + AnomalyTextFormat.number(sessionsWithStep - cooccurrences[one][other]) + " of the "
+                            + AnomalyTextFormat.number(sessionsWithStep) + " sessions with " + quotedTemplate + " do";
+                    report(examined, mask, 1L << one, steps.get(other), missing, text, findings);
                 }
-                Measure extra = exception(both[one][other], with * share);
+                Measure extra = measureIfRare(cooccurrences[one][other], sessionsWithStep * share);
                 if (extra != null && one < other) {
-                    String text = "The session has this pattern and " + pair + ", as only " + both[one][other]
-                            + " sessions do where chance would give " + AnomalyTextFormat.number(with * share);
-                    report(all, mask, mask, steps.get(other), extra, text, found);
+                    String text = "The session has this pattern and " + quotedTemplate + ", as only " + cooccurrences[one][other]
+                            + " sessions do where chance would give " + AnomalyTextFormat.number(sessionsWithStep * share);
+                    report(examined, mask, mask, steps.get(other), extra, text, findings);
                 }
             }
         }
     }
 
     /** Null unless so many cases among all are an exception. */
-    private @Nullable Measure exception(double cases, double all) {
-        double threshold = Math.min(sensitivity.few, sensitivity.rare * all);
+    private @Nullable Measure measureIfRare(double cases, double total) {
+        double threshold = Math.min(sensitivity.rareCountMax, sensitivity.rareShareMax * total);
         return cases == 0 || cases > threshold
                 ? null
-                : new Measure(1 + Math.log10(sensitivity.rare * all / cases), cases, all, threshold);
+                : new Measure(1 + Math.log10(sensitivity.rareShareMax * total / cases), cases, total, threshold);
     }
 
     private static void report(
-            List<Session> all,
+            List<Session> examined,
             long mask,
             long steps,
             LogCountSeries pattern,
             Measure measure,
             String text,
-            Map<String, AnomalyFinding> found) {
+            Map<String, AnomalyFinding> findings) {
         String explanation =
                 text + "; up to " + AnomalyTextFormat.number(measure.threshold()) + " sessions count as an exception.";
-        all.stream()
-                .filter(each -> (each.steps & mask) == steps)
-                .forEach(each -> report(each, pattern, measure, explanation, found));
+        examined.stream()
+                .filter(session -> (session.steps & mask) == steps)
+                .forEach(session -> report(session, pattern, measure, explanation, findings));
     }
 
     private static void report(
-            Session session, LogCountSeries pattern, Measure measure, String text, Map<String, AnomalyFinding> found) {
+            Session session, LogCountSeries pattern, Measure measure, String text, Map<String, AnomalyFinding> findings) {
         AnomalyFinding finding = pattern.finding(
-                Kind.SESSION, session.all.firstMillis, session.all.lastMillis + 1, measure, session.all, text);
-        found.merge(
+                Kind.SESSION, session.records.firstMillis, session.records.lastMillis + 1, measure, session.records, text);
+        findings.merge(
                 session.name,
-                finding.with(finding.recordId(), session.name, List.of()),
+                finding.copyWith(finding.recordId(), session.name, List.of()),
                 (one, other) -> other.score() > one.score() ? other : one);
     }
 
-    private void sizes(List<Session> all, Map<String, AnomalyFinding> found) {
-        double[] sizes = all.stream()
-                .mapToDouble(each -> (double) each.all.count)
+    private void checkSizes(List<Session> examined, Map<String, AnomalyFinding> findings) {
+        double[] sizes = examined.stream()
+                .mapToDouble(session -> (double) session.records.count)
                 .sorted()
                 .toArray();
-        double threshold = ValueOutlierDetector.fence(
+        double threshold = ValueOutlierDetector.upperFence(
                 rank -> sizes[(int) (sizes.length - 1 - rank)],
                 sizes.length,
                 Math.max(3, sizes.length / 100),
                 sensitivity.logOdds(1));
         double median = RobustStatistics.median(sizes);
-        for (Session each : all) {
-            double size = (double) each.all.count;
+        for (Session session : examined) {
+            double size = (double) session.records.count;
             if (size > threshold) {
                 report(
-                        each,
-                        each.patterns.stream()
+                        session,
+                        session.patterns.stream()
                                 .max(Comparator.comparing((LogCountSeries pattern) -> pattern.level)
                                         .thenComparing(pattern -> pattern.id))
                                 .orElseThrow(),
                         new Measure(1 + Math.log10(size / threshold), size, median, threshold),
-                        "The session has " + each.all.count + " records where " + AnomalyTextFormat.number(median)
+                        "The session has " + session.records.count + " records where " + AnomalyTextFormat.number(median)
                                 + " are usual; the threshold is " + AnomalyTextFormat.number(threshold)
                                 + ", which the spread of the other sessions does not reach.",
-                        found);
+                        findings);
             }
         }
     }

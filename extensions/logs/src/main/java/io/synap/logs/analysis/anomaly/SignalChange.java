@@ -2,7 +2,7 @@ package io.synap.logs.analysis.anomaly;
 
 import io.synap.logs.analysis.anomaly.AnomalyFinding.Kind;
 import io.synap.logs.analysis.anomaly.LogCountSeries.Measure;
-import io.synap.logs.analysis.anomaly.SignalSeries.Cell;
+import io.synap.logs.analysis.anomaly.SignalSeries.Bucket;
 import io.synap.logs.analysis.anomaly.SignalSeries.Signal;
 import io.synap.logs.analysis.signal.LoggedException;
 import io.synap.logs.mining.pattern.PatternLookup;
@@ -26,7 +26,7 @@ final class SignalChange {
     /** By how much its cause can precede its first record, or follow the last one before a silence. */
     double pauseMillis;
 
-    Cell example;
+    Bucket example;
     LogEntryLevel level;
     Measure measure = new Measure(1, 0, 0, 0);
     String explanation = "";
@@ -54,7 +54,7 @@ final class SignalChange {
         toMillis = events.last() + 1;
         records = events.count();
         pauseMillis = events.typicalPauseMillis();
-        example = events.cells.getFirst();
+        example = events.buckets.getFirst();
         level = series.level;
         isOngoing = baseline.isOngoing(events);
         patternIds = new TreeSet<>(series.patternIds);
@@ -67,11 +67,11 @@ final class SignalChange {
     /** The time resolution of its start. The first record of a cell can be one of the usual ones. */
     long resolutionMillis() {
         return Math.max(
-                service.resolution.millis(), kind == Kind.SILENCE || measure.expected() == 0 ? 1 : series.stepMillis());
+                service.resolution.millis(), kind == Kind.SILENCE || measure.expected() == 0 ? 1 : series.bucketWidthMillis());
     }
 
     /** Its length, no finer than the timestamps or a second. */
-    String length() {
+    String formatDuration() {
         long unit = Math.max(1000, service.resolution.millis());
         return AnomalyTextFormat.duration((double)
                 (Math.max(1, Math.round((double) (toMillis - fromMillis) / (double) unit)) * unit));
@@ -84,11 +84,11 @@ final class SignalChange {
         return example.text.isEmpty() ? series.total.text : example.text;
     }
 
-    AnomalyFinding finding(int incident, long beganMillis, List<String> precededBy, PatternLookup known) {
+    AnomalyFinding toFinding(int incident, long beganMillis, List<String> precededBy, PatternLookup patternLookup) {
         boolean isMessage = series.key.signal() == Signal.MESSAGE;
         boolean hasPattern = !series.patternId.isEmpty()
                 && (isMessage || !series.key.patternId().isEmpty());
-        String pattern = hasPattern ? known.idOf(series.patternId) : null;
+        String pattern = hasPattern ? patternLookup.idOf(series.patternId) : null;
         LoggedException exception = isMessage ? series.exception : null;
         return new AnomalyFinding(
                 kind,
@@ -104,12 +104,12 @@ final class SignalChange {
                 pattern,
                 pattern == null
                         ? null
-                        : known.find(pattern).map(PatternSummary::template).orElse(series.template),
+                        : patternLookup.find(pattern).map(PatternSummary::template).orElse(series.template),
                 service.source,
                 null,
                 patternIds.stream()
-                        .map(known::idOf)
-                        .filter(each -> !each.isEmpty() && !each.equals(pattern))
+                        .map(patternLookup::idOf)
+                        .filter(id -> !id.isEmpty() && !id.equals(pattern))
                         .distinct()
                         .limit(AnomalyDeduplicator.RELATED_MAX)
                         .toList(),

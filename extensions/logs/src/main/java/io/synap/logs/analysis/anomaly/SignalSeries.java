@@ -42,7 +42,7 @@ final class SignalSeries {
     }
 
     /** The records of one step. */
-    static final class Cell {
+    static final class Bucket {
         final LogCountBucket records = new LogCountBucket();
         double sum;
         /** An excerpt of the first record; empty if it is not kept. */
@@ -60,7 +60,7 @@ final class SignalSeries {
             return records.count;
         }
 
-        Cell addAll(Cell other) {
+        Bucket addAll(Bucket other) {
             text = other.first() < first() ? other.text : text;
             sum += other.sum;
             records.addAll(other.records);
@@ -68,31 +68,31 @@ final class SignalSeries {
         }
     }
 
-    private static final int CELL_BYTES = 140;
+    private static final int BUCKET_BYTES = 140;
     private static final int PATTERNS_MAX = 20;
     /** A routine signal with more records is no evidence. */
     private static final int QUOTED_RECORDS_MAX = 32;
 
-    private static final class Grid {
-        Map<Long, Cell> cells = new HashMap<>(2);
-        long stepMillis = 1000;
+    private static final class BucketMap {
+        Map<Long, Bucket> buckets = new HashMap<>(2);
+        long bucketWidthMillis = 1000;
 
-        Cell at(long millis) {
-            return cells.computeIfAbsent(Math.floorDiv(millis, stepMillis), _ -> new Cell());
+        Bucket bucketAt(long millis) {
+            return buckets.computeIfAbsent(Math.floorDiv(millis, bucketWidthMillis), _ -> new Bucket());
         }
 
-        void limit(int cellsMax) {
-            while (cells.size() > cellsMax) {
-                Map<Long, Cell> narrow = cells;
-                cells = new HashMap<>();
-                narrow.forEach((step, cell) -> cells.merge(step >> 1, cell, Cell::addAll));
-                stepMillis *= 2;
+        void downsample(int bucketsMax) {
+            while (buckets.size() > bucketsMax) {
+                Map<Long, Bucket> narrow = buckets;
+                buckets = new HashMap<>();
+                narrow.forEach((index, bucket) -> buckets.merge(index >> 1, bucket, Bucket::addAll));
+                bucketWidthMillis *= 2;
             }
         }
     }
 
     Key key;
-    final Cell total = new Cell();
+    final Bucket total = new Bucket();
     final SortedSet<String> patternIds = new TreeSet<>();
     LogEntryLevel level = LogEntryLevel.UNKNOWN;
 
@@ -101,100 +101,100 @@ final class SignalSeries {
     String template = "";
     String message = "";
     String logger = "";
-    boolean isOfRequest;
+    boolean isRequest;
 
     @Nullable
     LoggedException exception;
 
     /** A long history must not widen the steps of the examined range. */
-    private final Grid history = new Grid();
+    private final BucketMap history = new BucketMap();
 
-    private final Grid examined = new Grid();
+    private final BucketMap examined = new BucketMap();
 
     SignalSeries(Key key) {
         this.key = key;
     }
 
     /** Returns the bytes by which it has grown at most. */
-    int add(ServiceSignals.Observation seen, double value, boolean isHistory, int cellsMax, boolean isEvidence) {
-        Found record = seen.record();
-        if (seen.millis() < total.first()) {
-            total.text = seen.excerpt();
+    int add(ServiceSignals.Observation observation, double value, boolean isHistory, int bucketsMax, boolean isEvidence) {
+        Found record = observation.record();
+        if (observation.millis() < total.first()) {
+            total.text = observation.excerpt();
             patternId = record.patternId();
             template = LoggedException.firstLine(record.stored().template());
-            exception = seen.exception();
-            logger = AnomalyTextFormat.cut(record.entry().logger());
+            exception = observation.exception();
+            logger = AnomalyTextFormat.abridge(record.entry().logger());
             message = LoggedException.firstLine(record.entry().message());
-            isOfRequest = seen.request() != null;
+            isRequest = observation.request() != null;
         }
-        total.records.add(record, seen.millis());
+        total.records.add(record, observation.millis());
 
         level = record.entry().level().compareTo(level) > 0 ? record.entry().level() : level;
         if (isEvidence && patternIds.size() < PATTERNS_MAX) {
             patternIds.add(record.patternId());
         }
-        Grid grid = isHistory ? history : examined;
-        Cell cell = grid.at(seen.millis());
-        if (seen.millis() < cell.first()) {
-            cell.text = isEvidence || (key.signal == Signal.MESSAGE && total.count() <= QUOTED_RECORDS_MAX)
-                    ? seen.excerpt()
+        BucketMap bucketMap = isHistory ? history : examined;
+        Bucket bucket = bucketMap.bucketAt(observation.millis());
+        if (observation.millis() < bucket.first()) {
+            bucket.text = isEvidence || (key.signal == Signal.MESSAGE && total.count() <= QUOTED_RECORDS_MAX)
+                    ? observation.excerpt()
                     : "";
         }
-        int bytes = cell.count() == 0 ? CELL_BYTES + cell.text.length() : 0;
-        cell.records.add(record, seen.millis());
-        cell.sum += value;
-        grid.limit(share(cellsMax));
+        int bytes = bucket.count() == 0 ? BUCKET_BYTES + bucket.text.length() : 0;
+        bucket.records.add(record, observation.millis());
+        bucket.sum += value;
+        bucketMap.downsample(bucketLimit(bucketsMax));
         return bytes;
     }
 
     /** A silence shows only between cells, so a whole service gets more. */
-    private int share(int cellsMax) {
-        return key.signal == Signal.ALL ? 8 * cellsMax : cellsMax;
+    private int bucketLimit(int bucketsMax) {
+        return key.signal == Signal.ALL ? 8 * bucketsMax : bucketsMax;
     }
 
     /** Returns the bytes of the remaining cells. */
-    long limit(int cellsMax) {
-        history.limit(share(cellsMax));
-        examined.limit(share(cellsMax));
-        return unordered().mapToLong(each -> CELL_BYTES + each.text.length()).sum();
+    long downsample(int bucketsMax) {
+        history.downsample(bucketLimit(bucketsMax));
+        examined.downsample(bucketLimit(bucketsMax));
+        return allBuckets().mapToLong(bucket -> BUCKET_BYTES + bucket.text.length()).sum();
     }
 
     /** Moves older cells to the history and drops the oldest. Returns whether any remain. */
-    boolean advance(long historyMillis, long examinedMillis) {
-        examined.cells.values().stream()
-                .filter(each -> each.last() < examinedMillis)
-                .forEach(each -> history.at(each.first()).addAll(each));
-        examined.cells.values().removeIf(each -> each.last() < examinedMillis);
-        history.cells.values().removeIf(each -> each.last() < historyMillis);
-        return !examined.cells.isEmpty() || !history.cells.isEmpty();
+    boolean advance(long historyFromMillis, long examinedFromMillis) {
+        examined.buckets.values().stream()
+                .filter(bucket -> bucket.last() < examinedFromMillis)
+                .forEach(bucket -> history.bucketAt(bucket.first()).addAll(bucket));
+        examined.buckets.values().removeIf(bucket -> bucket.last() < examinedFromMillis);
+        history.buckets.values().removeIf(bucket -> bucket.last() < historyFromMillis);
+        return !examined.buckets.isEmpty() || !history.buckets.isEmpty();
     }
 
     /** For patterns that the miner has merged. */
     SignalSeries addAll(SignalSeries other) {
         total.addAll(other.total);
-        other.history.cells.values().forEach(each -> history.at(each.first()).addAll(each));
-        other.examined.cells.values().forEach(each -> examined.at(each.first()).addAll(each));
+        other.history.buckets.values().forEach(bucket -> history.bucketAt(bucket.first()).addAll(bucket));
+        other.examined.buckets.values().forEach(bucket -> examined.bucketAt(bucket.first()).addAll(bucket));
         return this;
     }
 
-    private Stream<Cell> unordered() {
-        return Stream.concat(history.cells.values().stream(), examined.cells.values().stream());
+    private Stream<Bucket> allBuckets() {
+        return Stream.concat(history.buckets.values().stream(), examined.buckets.values().stream());
     }
 
-    long stepMillis() {
-        return examined.stepMillis;
+    long bucketWidthMillis() {
+        return examined.bucketWidthMillis;
     }
 
     SignalTimeline timeline() {
-        return new SignalTimeline(unordered());
+        return new SignalTimeline(allBuckets());
     }
 
     /** The sum of several series, in the widest steps among them. */
     static SignalTimeline union(Collection<SignalSeries> all) {
         SignalSeries sum = new SignalSeries(Key.of(Signal.ALL, ""));
-        for (SignalSeries each : all) {
-            sum.history.stepMillis = Math.max(sum.history.stepMillis, each.history.stepMillis);
-            sum.examined.stepMillis = Math.max(sum.examined.stepMillis, each.examined.stepMillis);
+        for (SignalSeries series : all) {
+            sum.history.bucketWidthMillis = Math.max(sum.history.bucketWidthMillis, series.history.bucketWidthMillis);
+            sum.examined.bucketWidthMillis = Math.max(sum.examined.bucketWidthMillis, series.examined.bucketWidthMillis);
         }
         all.forEach(sum::addAll);
         return sum.timeline();

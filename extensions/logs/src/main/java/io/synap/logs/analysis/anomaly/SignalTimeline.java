@@ -1,6 +1,6 @@
 package io.synap.logs.analysis.anomaly;
 
-import io.synap.logs.analysis.anomaly.SignalSeries.Cell;
+import io.synap.logs.analysis.anomaly.SignalSeries.Bucket;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -12,67 +12,67 @@ final class SignalTimeline {
     /** The pauses of a timer differ by at most this share. */
     static final double JITTER = 0.15;
 
-    final List<Cell> cells;
-    private final long[] firsts;
-    private final long[] sums;
+    final List<Bucket> buckets;
+    private final long[] startTimes;
+    private final long[] prefixSums;
 
-    SignalTimeline(Stream<Cell> unordered) {
-        cells = unordered.sorted(Comparator.comparingLong(Cell::first)).toList();
-        firsts = cells.stream().mapToLong(Cell::first).toArray();
-        sums = new long[firsts.length + 1];
-        for (int i = 0; i < firsts.length; i++) {
-            sums[i + 1] = sums[i] + cells.get(i).count();
+    SignalTimeline(Stream<Bucket> unordered) {
+        buckets = unordered.sorted(Comparator.comparingLong(Bucket::first)).toList();
+        startTimes = buckets.stream().mapToLong(Bucket::first).toArray();
+        prefixSums = new long[startTimes.length + 1];
+        for (int i = 0; i < startTimes.length; i++) {
+            prefixSums[i + 1] = prefixSums[i] + buckets.get(i).count();
         }
     }
 
     long count() {
-        return sums[firsts.length];
+        return prefixSums[startTimes.length];
     }
 
     long first() {
-        return firsts[0];
+        return startTimes[0];
     }
 
     long last() {
-        return cells.getLast().last();
+        return buckets.getLast().last();
     }
 
     /** The number of cells that start before this time. */
     private int index(long millis) {
-        int found = Arrays.binarySearch(firsts, millis);
+        int found = Arrays.binarySearch(startTimes, millis);
         return found < 0 ? -found - 1 : found;
     }
 
-    double before(long millis) {
+    double countBefore(long millis) {
         int index = index(millis) - 1;
         if (index < 0) {
             return 0;
         }
-        Cell cell = cells.get(index);
-        return (double) sums[index]
-                + (double) cell.count()
-                        * Math.min(1, (double) (millis - cell.first()) / (double) (cell.last() + 1 - cell.first()));
+        Bucket bucket = buckets.get(index);
+        return (double) prefixSums[index]
+                + (double) bucket.count()
+                        * Math.min(1, (double) (millis - bucket.first()) / (double) (bucket.last() + 1 - bucket.first()));
     }
 
-    double between(long fromMillis, long toMillis) {
-        return before(toMillis) - before(fromMillis);
+    double countBetween(long fromMillis, long toMillis) {
+        return countBefore(toMillis) - countBefore(fromMillis);
     }
 
     /** The cells that start in this range. */
     SignalTimeline slice(long fromMillis, long toMillis) {
-        return new SignalTimeline(cells.subList(index(fromMillis), index(Math.max(fromMillis, toMillis))).stream());
+        return new SignalTimeline(buckets.subList(index(fromMillis), index(Math.max(fromMillis, toMillis))).stream());
     }
 
     /** The cell of the record that so many precede. */
-    Cell cellOf(long rank) {
-        int found = Arrays.binarySearch(sums, rank);
-        return cells.get(Math.clamp(found < 0 ? -found - 2 : found, 0, cells.size() - 1));
+    Bucket bucketAtRank(long rank) {
+        int found = Arrays.binarySearch(prefixSums, rank);
+        return buckets.get(Math.clamp(found < 0 ? -found - 2 : found, 0, buckets.size() - 1));
     }
 
     /** The pauses between cells, the shortest first. */
     long[] pauses() {
-        return IntStream.range(1, firsts.length)
-                .mapToLong(i -> Math.max(0, firsts[i] - cells.get(i - 1).last()))
+        return IntStream.range(1, startTimes.length)
+                .mapToLong(i -> Math.max(0, startTimes[i] - buckets.get(i - 1).last()))
                 .sorted()
                 .toArray();
     }
@@ -80,10 +80,10 @@ final class SignalTimeline {
     /** The mean length of the pause around a random moment. Unlike the mean pause, it does not shrink if records come in bursts. */
     double typicalPauseMillis() {
         double squares = Arrays.stream(pauses())
-                .mapToDouble(each -> (double) each * (double) each)
+                .mapToDouble(pause -> (double) pause * (double) pause)
                 .sum();
-        for (Cell each : cells) {
-            squares += Math.pow((double) (each.last() - each.first()), 2) / (double) Math.max(1, each.count() - 1);
+        for (Bucket bucket : buckets) {
+            squares += Math.pow((double) (bucket.last() - bucket.first()), 2) / (double) Math.max(1, bucket.count() - 1);
         }
         return Math.max(1, squares / (double) Math.max(1, last() - first()));
     }
@@ -97,7 +97,7 @@ final class SignalTimeline {
     boolean isPeriodic(int pausesMin) {
         double period = typicalPauseMillis();
         long[] regular = Arrays.stream(pauses())
-                .filter(each -> Math.abs((double) each - period) <= JITTER * period)
+                .filter(pause -> Math.abs((double) pause - period) <= JITTER * period)
                 .toArray();
         return regular.length >= pausesMin
                 && (double) Arrays.stream(regular).sum() >= 0.7 * (double) (last() - first());

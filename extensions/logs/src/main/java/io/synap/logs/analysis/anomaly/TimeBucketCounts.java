@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * rarest patterns lose their cells instead. Confined to one thread.
  */
 final class TimeBucketCounts {
-    private static final int CELLS_MAX = 120_000;
+    private static final int BUCKETS_MAX = 120_000;
     private static final int PATTERNS_MAX = 100_000;
     private static final int SOURCES_MAX = 1000;
     /** The step grows only while more than so many are in use. */
-    private static final int STEPS_MIN = 150;
+    private static final int TIME_BUCKETS_MIN = 150;
     /** The same from an hour on, because wider steps hide the daily cycle. */
-    private static final int HOURS_MIN = 1000;
+    private static final int HOURLY_BUCKETS_MIN = 1000;
 
     private static final long HOUR_MILLIS = 3_600_000;
 
@@ -32,22 +32,22 @@ final class TimeBucketCounts {
     /** All records. Its cells are never dropped. */
     final Map<Long, LogCountBucket> total = new HashMap<>();
 
-    long stepMillis = AnomalyTimeWindows.WIDTHS_MILLIS.getFirst();
+    long bucketWidthMillis = AnomalyTimeWindows.WIDTHS_MILLIS.getFirst();
 
-    private final PatternLookup known;
-    private final Set<String> limits;
-    private int cells;
+    private final PatternLookup patternLookup;
+    private final Set<String> limitsReached;
+    private int bucketCount;
 
-    /** @param limits gets a sentence for each limit that is reached */
-    TimeBucketCounts(PatternLookup known, Set<String> limits) {
-        this.known = known;
-        this.limits = limits;
+    /** @param limitsReached gets a sentence for each limit that is reached */
+    TimeBucketCounts(PatternLookup patternLookup, Set<String> limitsReached) {
+        this.patternLookup = patternLookup;
+        this.limitsReached = limitsReached;
     }
 
     /** Returns the series of its pattern, or null if there is none. */
     @Nullable
     LogCountSeries add(Found record) {
-        cell(total, record.timeMillis()).add(record);
+        bucket(total, record.timeMillis()).add(record);
         LogCountSeries source = sources.get(record.source());
         if (source == null && hasCapacity(sources, SOURCES_MAX, "sources")) {
             source = new LogCountSeries(record.source(), null);
@@ -56,14 +56,14 @@ final class TimeBucketCounts {
         LogCountSeries pattern = patterns.get(record.patternId());
         if (pattern == null && !record.patternId().isEmpty() && hasCapacity(patterns, PATTERNS_MAX, "patterns")) {
             // A known pattern shares its texts.
-            PatternSummary summary = known.find(record.patternId()).orElse(null);
+            PatternSummary summary = patternLookup.find(record.patternId()).orElse(null);
             pattern = summary == null
                     ? new LogCountSeries(
                             record.patternId(),
-                            AnomalyTextFormat.cut(record.stored().template()))
+                            AnomalyTextFormat.abridge(record.stored().template()))
                     : new LogCountSeries(summary.id(), summary.template());
             pattern.source = source;
-            pattern.cells = summary != null && summary.count() < RateAnomalyDetector.RECORDS_MIN ? null : pattern.cells;
+            pattern.buckets = summary != null && summary.count() < RateAnomalyDetector.RECORDS_MIN ? null : pattern.buckets;
             patterns.put(pattern.id, pattern);
         }
         LogEntryLevel level = record.entry().level();
@@ -72,75 +72,75 @@ final class TimeBucketCounts {
         if (pattern != null && pattern.source != source) {
             pattern.source = null;
         }
-        if (cells > CELLS_MAX) {
+        if (bucketCount > BUCKETS_MAX) {
             shrink();
         }
         return pattern;
     }
 
-    private boolean hasCapacity(Map<String, LogCountSeries> all, int max, String what) {
-        if (all.size() == max) {
-            limits.add("Only " + max + " " + what + " were examined.");
+    private boolean hasCapacity(Map<String, LogCountSeries> seriesById, int max, String noun) {
+        if (seriesById.size() == max) {
+            limitsReached.add("Only " + max + " " + noun + " were examined.");
         }
-        return all.size() < max;
+        return seriesById.size() < max;
     }
 
     private void add(@Nullable LogCountSeries series, Found record, LogEntryLevel level) {
         if (series != null) {
-            series.all.add(record);
+            series.total.add(record);
 
             series.level = level.compareTo(series.level) > 0 ? level : series.level;
-            if (series.cells != null) {
-                cell(series.cells, record.timeMillis()).add(record);
+            if (series.buckets != null) {
+                bucket(series.buckets, record.timeMillis()).add(record);
             }
         }
     }
 
-    LogCountBucket cell(Map<Long, LogCountBucket> steps, long millis) {
-        return steps.computeIfAbsent(Math.floorDiv(millis, stepMillis), step -> {
-            cells++;
+    LogCountBucket bucket(Map<Long, LogCountBucket> buckets, long millis) {
+        return buckets.computeIfAbsent(Math.floorDiv(millis, bucketWidthMillis), index -> {
+            bucketCount++;
             return new LogCountBucket();
         });
     }
 
-    private Stream<LogCountSeries> counted() {
+    private Stream<LogCountSeries> seriesWithBuckets() {
         return Stream.concat(patterns.values().stream(), sources.values().stream())
-                .filter(each -> each.cells != null);
+                .filter(series -> series.buckets != null);
     }
 
     private void shrink() {
-        while (cells > CELLS_MAX * 3 / 4
-                && total.size() > (stepMillis < HOUR_MILLIS ? STEPS_MIN : HOURS_MIN)
-                && stepMillis < AnomalyTimeWindows.DAY_MILLIS) {
-            long wider = AnomalyTimeWindows.WIDTHS_MILLIS.get(AnomalyTimeWindows.WIDTHS_MILLIS.indexOf(stepMillis) + 1);
-            cells = 0;
-            widen(total, wider / stepMillis);
-            counted().forEach(each -> widen(each.cells, wider / stepMillis));
-            stepMillis = wider;
+        while (bucketCount > BUCKETS_MAX * 3 / 4
+                && total.size() > (bucketWidthMillis < HOUR_MILLIS ? TIME_BUCKETS_MIN : HOURLY_BUCKETS_MIN)
+                && bucketWidthMillis < AnomalyTimeWindows.DAY_MILLIS) {
+            long wider = AnomalyTimeWindows.WIDTHS_MILLIS.get(AnomalyTimeWindows.WIDTHS_MILLIS.indexOf(bucketWidthMillis) + 1);
+            bucketCount = 0;
+            widen(total, wider / bucketWidthMillis);
+            seriesWithBuckets().forEach(series -> widen(series.buckets, wider / bucketWidthMillis));
+            bucketWidthMillis = wider;
         }
-        List<LogCountSeries> rarestFirst = counted()
-                .sorted(Comparator.comparing((LogCountSeries each) -> !each.isPattern())
+        List<LogCountSeries> rarestFirst = seriesWithBuckets()
+                .sorted(Comparator.comparing((LogCountSeries series) -> !series.isPattern())
                         .thenComparing(LogCountSeries::isError)
-                        .thenComparingLong(each ->
-                                known.find(each.id).map(PatternSummary::count).orElse(each.all.count)))
+                        .thenComparingLong(series ->
+                                patternLookup.find(series.id).map(PatternSummary::count).orElse(series.total.count)))
                 .toList();
-        for (LogCountSeries each : rarestFirst) {
-            if (cells > CELLS_MAX * 3 / 4 && each.cells != null) {
-                limits.add("The rarest patterns were not examined for frequency and silence.");
-                cells -= each.cells.size();
-                each.cells = null;
+        for (LogCountSeries series : rarestFirst) {
+            if (bucketCount > BUCKETS_MAX * 3 / 4 && series.buckets != null) {
+                limitsReached.add("The rarest patterns were not examined for frequency and silence.");
+                bucketCount -= series.buckets.size();
+                series.buckets = null;
             }
         }
         // The cells of the total can stay above the limit: a day each, for the 584 years that a time can have.
-        cells = Math.min(cells, CELLS_MAX * 3 / 4);
+        bucketCount = Math.min(bucketCount, BUCKETS_MAX * 3 / 4);
     }
 
-    private void widen(@Nullable Map<Long, LogCountBucket> steps, long factor) {
-        if (steps != null) {
-            Map<Long, LogCountBucket> narrow = new HashMap<>(steps);
-            steps.clear();
-            narrow.forEach((step, cell) -> steps.merge(Math.floorDiv(step, factor), cell, LogCountBucket::addAll));
-            cells += steps.size();
+    private void widen(@Nullable Map<Long, LogCountBucket> buckets, long factor) {
+        if (buckets != null) {
+            Map<Long, LogCountBucket> narrow = new HashMap<>(buckets);
+            buckets.clear();
+            narrow.forEach((index, bucket) -> buckets.merge(Math.floorDiv(index, factor), bucket, LogCountBucket::addAll));
+            bucketCount += buckets.size();
         }
     }
 }

@@ -23,38 +23,38 @@ import org.jspecify.annotations.Nullable;
 final class ValueOutlierDetector {
     private static final String PLACEHOLDER = "<*>";
     private static final String PROBE = "a1Probe9";
-    private static final int CELLS_MAX = 60_000;
+    private static final int COUNTERS_MAX = 60_000;
     private static final int PER_RECORD_MAX = 16;
-    private static final int TEXTS_MAX = 8;
+    private static final int DISTINCT_VALUES_MAX = 8;
 
     static final int VALUES_MIN = 30;
     /** An outlier is at least so many times the large ones among the usual values. */
     private static final double FACTOR_MIN = 3;
     /** Numbers that differ by less than this factor can share a bucket. */
-    private static final double BUCKET = Math.log(1.25);
+    private static final double LOG_BUCKET_RATIO = Math.log(1.25);
     /** Values are an episode if they come within this share of the time. */
-    private static final double SHORT = 0.1;
+    private static final double EPISODE_TIME_SHARE_MAX = 0.1;
 
-    /** @param place the number of a variable and how many the template has, or 0 for an attribute */
-    private record Key(LogCountSeries pattern, int place, int places, String attribute) {
+    /** @param position the number of a variable and how many the template has, or 0 for an attribute */
+    private record Key(LogCountSeries pattern, int position, int variableCount, String attribute) {
         String name() {
-            return place == 0 ? "The attribute " + attribute : "Variable " + place;
+            return position == 0 ? "The attribute " + attribute : "Variable " + position;
         }
 
         /** A finding shows a value without the name that marks it as a secret, so no later redaction would recognize it. */
         boolean isSecret(String probe) {
             TextRedactor redaction = new TextRedactor(RedactionSettings.DEFAULT);
-            if (place == 0) {
+            if (position == 0) {
                 return !redaction.apply(attribute, probe).equals(probe);
             }
-            String[] parts = String.valueOf(pattern.template).split(Pattern.quote(PLACEHOLDER), place + 1);
+            String[] parts = String.valueOf(pattern.template).split(Pattern.quote(PLACEHOLDER), position + 1);
             String before = String.join("1", List.of(parts).subList(0, parts.length - 1));
             return !redaction.apply(before + probe + parts[parts.length - 1]).contains(probe);
         }
     }
 
     /** The records with a value, before the examined range and in it. */
-    private static final class Seen {
+    private static final class ValueCounter {
         final LogCountBucket examined = new LogCountBucket();
         long count;
         double max;
@@ -62,50 +62,50 @@ final class ValueOutlierDetector {
 
     private static final class Variable {
         final LogCountBucket all = new LogCountBucket();
-        final TreeMap<Integer, Seen> numbers = new TreeMap<>();
+        final TreeMap<Integer, ValueCounter> numbers = new TreeMap<>();
         /** Null when there are too many. */
         @Nullable
-        Map<String, Seen> texts = new HashMap<>();
+        Map<String, ValueCounter> texts = new HashMap<>();
 
         String unit = "";
     }
 
     private final Map<Key, Variable> variables = new HashMap<>();
     private final AnomalyDetector.Options options;
-    private final Set<String> limits;
-    private int cells;
+    private final Set<String> limitsReached;
+    private int counterCount;
 
-    ValueOutlierDetector(AnomalyDetector.Options options, Set<String> limits) {
+    ValueOutlierDetector(AnomalyDetector.Options options, Set<String> limitsReached) {
         this.options = options;
-        this.limits = limits;
+        this.limitsReached = limitsReached;
     }
 
     void add(Found record, LogCountSeries pattern) {
-        List<String> values = values(record.stored().template(), record.entry().message());
+        List<String> values = extractVariables(record.stored().template(), record.entry().message());
         for (int i = 0; i < values.size(); i++) {
             add(new Key(pattern, i + 1, values.size(), ""), values.get(i), record);
         }
         record.entry().fields().entrySet().stream()
                 .limit(PER_RECORD_MAX)
-                .forEach(each ->
-                        add(new Key(pattern, 0, 0, AnomalyTextFormat.cut(each.getKey())), each.getValue(), record));
+                .forEach(field ->
+                        add(new Key(pattern, 0, 0, AnomalyTextFormat.abridge(field.getKey())), field.getValue(), record));
     }
 
     /** The texts between the constant parts of the template, as far as the message has those parts. */
-    private static List<String> values(String template, String message) {
+    private static List<String> extractVariables(String template, String message) {
         List<String> values = new ArrayList<>();
-        int place = template.indexOf(PLACEHOLDER);
-        int from = place >= 0 && message.regionMatches(0, template, 0, place) ? place : -1;
-        while (place >= 0 && from >= 0 && values.size() < PER_RECORD_MAX) {
-            int next = template.indexOf(PLACEHOLDER, place + 1);
-            String constant = template.substring(place + PLACEHOLDER.length(), next < 0 ? template.length() : next);
+        int position = template.indexOf(PLACEHOLDER);
+        int from = position >= 0 && message.regionMatches(0, template, 0, position) ? position : -1;
+        while (position >= 0 && from >= 0 && values.size() < PER_RECORD_MAX) {
+            int next = template.indexOf(PLACEHOLDER, position + 1);
+            String constant = template.substring(position + PLACEHOLDER.length(), next < 0 ? template.length() : next);
             int to = next < 0 && constant.isEmpty() ? message.length() : message.indexOf(constant, from + 1);
             if (to < 0) {
                 return List.of();
             }
             values.add(message.substring(from, to).strip());
             from = to + constant.length();
-            place = next;
+            position = next;
         }
         return values;
     }
@@ -113,59 +113,59 @@ final class ValueOutlierDetector {
     private void add(Key key, String value, Found record) {
         Variable variable = variables.get(key);
         // Half of the cells stay for the variables that are there.
-        if (cells >= (variable == null ? CELLS_MAX / 2 : CELLS_MAX)) {
-            limits.add("Not all variables were examined for unusual values.");
+        if (counterCount >= (variable == null ? COUNTERS_MAX / 2 : COUNTERS_MAX)) {
+            limitsReached.add("Not all variables were examined for unusual values.");
             return;
         }
         if (variable == null) {
             variable = new Variable();
             variables.put(key, variable);
-            cells += 3;
+            counterCount += 3;
         }
         variable.all.add(record);
         if (variable.texts != null) {
-            count(variable.texts, AnomalyTextFormat.cut(value), record);
-            if (variable.texts.size() > TEXTS_MAX) {
-                cells -= variable.texts.size();
+            count(variable.texts, AnomalyTextFormat.abridge(value), record);
+            if (variable.texts.size() > DISTINCT_VALUES_MAX) {
+                counterCount -= variable.texts.size();
                 variable.texts = null;
             }
         }
         NumericVariableValue number = NumericVariableValue.of(value);
         if (number != null && number.amount() > 0) {
-            Seen seen = count(variable.numbers, (int) Math.floor(Math.log(number.amount()) / BUCKET), record);
-            seen.max = Math.max(seen.max, number.amount());
+            ValueCounter counter = count(variable.numbers, (int) Math.floor(Math.log(number.amount()) / LOG_BUCKET_RATIO), record);
+            counter.max = Math.max(counter.max, number.amount());
             variable.unit = number.unit().isEmpty() ? variable.unit : " " + number.unit();
         }
     }
 
-    private <K> Seen count(Map<K, Seen> all, K key, Found record) {
-        Seen seen = all.computeIfAbsent(key, absent -> {
-            cells++;
-            return new Seen();
+    private <K> ValueCounter count(Map<K, ValueCounter> all, K key, Found record) {
+        ValueCounter counter = all.computeIfAbsent(key, absent -> {
+            counterCount++;
+            return new ValueCounter();
         });
-        seen.count++;
+        counter.count++;
         if (record.timeMillis() >= options.fromMillis()) {
-            seen.examined.add(record);
+            counter.examined.add(record);
         }
-        return seen;
+        return counter;
     }
 
     List<AnomalyFinding> findings() {
         long tests = variables.values().stream()
-                .filter(each -> each.all.count >= VALUES_MIN)
+                .filter(variable -> variable.all.count >= VALUES_MIN)
                 .count();
-        List<AnomalyFinding> found = new ArrayList<>();
+        List<AnomalyFinding> findings = new ArrayList<>();
         variables.forEach((key, variable) -> {
-            AnomalyFinding large = large(key, variable, options.sensitivity().logOdds((double) tests));
+            AnomalyFinding large = findNumericOutlier(key, variable, options.sensitivity().logOdds((double) tests));
 
             if (large != null) {
-                found.add(large);
+                findings.add(large);
             } else if (variable.texts != null) {
-                Map<String, Seen> texts = variable.texts;
-                texts.forEach((text, seen) -> rare(key, variable, texts, text, seen, found));
+                Map<String, ValueCounter> texts = variable.texts;
+                texts.forEach((text, counter) -> addIfRare(key, variable, texts, text, counter, findings));
             }
         });
-        return found;
+        return findings;
     }
 
     /**
@@ -175,36 +175,36 @@ final class ValueOutlierDetector {
      * @param byRank the value that so many are above
      * @param outliers so many of the largest values do not influence it
      */
-    static double fence(LongToDoubleFunction byRank, long count, long outliers, double logOdds) {
+    static double upperFence(LongToDoubleFunction byRank, long count, long outliers, double logOdds) {
         long inner = Math.min(10 * outliers, count / 2);
         double large = byRank.applyAsDouble(outliers);
         double slope = Math.log(large / byRank.applyAsDouble(inner)) / Math.log((double) inner / (double) outliers);
         return large * Math.max(FACTOR_MIN, Math.exp(slope * (logOdds + Math.log((double) outliers))));
     }
 
-    private @Nullable AnomalyFinding large(Key key, Variable variable, double logOdds) {
-        List<Seen> falling = List.copyOf(variable.numbers.descendingMap().values());
-        long count = falling.stream().mapToLong(each -> each.count).sum();
+    private @Nullable AnomalyFinding findNumericOutlier(Key key, Variable variable, double logOdds) {
+        List<ValueCounter> descending = List.copyOf(variable.numbers.descendingMap().values());
+        long count = descending.stream().mapToLong(bucket -> bucket.count).sum();
         if (count < VALUES_MIN || count * 2 < variable.all.count) {
             return null;
         }
         LongToDoubleFunction byRank = rank -> {
             int next = 0;
-            for (long passed = falling.getFirst().count; passed <= rank; passed += falling.get(next).count) {
+            for (long skipped = descending.getFirst().count; skipped <= rank; skipped += descending.get(next).count) {
                 next++;
             }
-            return falling.get(next).max;
+            return descending.get(next).max;
         };
         for (long outliers : new long[] {count / 10, Math.max(3, count / 100)}) {
-            double threshold = fence(byRank, count, outliers, logOdds);
-            List<Seen> above =
-                    falling.stream().filter(each -> each.max > threshold).toList();
+            double threshold = upperFence(byRank, count, outliers, logOdds);
+            List<ValueCounter> above =
+                    descending.stream().filter(bucket -> bucket.max > threshold).toList();
             LogCountBucket examined =
-                    above.stream().map(each -> each.examined).reduce(new LogCountBucket(), LogCountBucket::addAll);
-            if (isException(
-                    variable, above.stream().mapToLong(each -> each.count).sum(), examined)) {
-                Seen top = above.stream()
-                        .filter(each -> each.examined.count > 0)
+                    above.stream().map(bucket -> bucket.examined).reduce(new LogCountBucket(), LogCountBucket::addAll);
+            if (isExceptional(
+                    variable, above.stream().mapToLong(bucket -> bucket.count).sum(), examined)) {
+                ValueCounter top = above.stream()
+                        .filter(bucket -> bucket.examined.count > 0)
                         .findFirst()
                         .orElseThrow();
                 if (key.isSecret(Long.toString((long) top.max))) {
@@ -230,38 +230,38 @@ final class ValueOutlierDetector {
     }
 
     /** Values that come again and again are usual, however far they are from the others. */
-    private boolean isException(Variable variable, long count, LogCountBucket examined) {
+    private boolean isExceptional(Variable variable, long count, LogCountBucket examined) {
         boolean isEpisode = examined.count * 10 >= count * 9
                 && (double) (examined.lastMillis - examined.firstMillis)
-                        <= SHORT * (double) (variable.all.lastMillis - variable.all.firstMillis);
-        return examined.count > 0 && (count <= options.sensitivity().few || isEpisode);
+                        <= EPISODE_TIME_SHARE_MAX * (double) (variable.all.lastMillis - variable.all.firstMillis);
+        return examined.count > 0 && (count <= options.sensitivity().rareCountMax || isEpisode);
     }
 
-    private void rare(
-            Key key, Variable variable, Map<String, Seen> texts, String text, Seen seen, List<AnomalyFinding> found) {
-        double threshold = options.sensitivity().rare / 2 * (double) variable.all.count;
+    private void addIfRare(
+            Key key, Variable variable, Map<String, ValueCounter> texts, String text, ValueCounter counter, List<AnomalyFinding> findings) {
+        double threshold = options.sensitivity().rareShareMax / 2 * (double) variable.all.count;
         // Where many values are rare, a further one is no surprise.
-        double rare = texts.values().stream()
-                .mapToDouble(each -> (double) each.count)
-                .filter(each -> each <= threshold)
+        double rareRecords = texts.values().stream()
+                .mapToDouble(bucket -> (double) bucket.count)
+                .filter(bucket -> bucket <= threshold)
                 .sum();
-        if ((double) seen.count <= threshold
-                && rare <= threshold
-                && isException(variable, seen.count, seen.examined)
+        if ((double) counter.count <= threshold
+                && rareRecords <= threshold
+                && isExceptional(variable, counter.count, counter.examined)
                 && !isNearOthers(texts.keySet(), text)
                 && !key.isSecret(PROBE)) {
-            found.add(key.pattern()
+            findings.add(key.pattern()
                     .finding(
                             Kind.VALUE,
-                            seen.examined.firstMillis,
-                            seen.examined.lastMillis + 1,
+                            counter.examined.firstMillis,
+                            counter.examined.lastMillis + 1,
                             new Measure(
-                                    1 + Math.log10(threshold / (double) seen.count) / 2,
-                                    (double) seen.count,
+                                    1 + Math.log10(threshold / (double) counter.count) / 2,
+                                    (double) counter.count,
                                     (double) variable.all.count,
                                     threshold),
-                            seen.examined,
-                            key.name() + " has few different values, and was \"" + text + "\" in only " + seen.count
+                            counter.examined,
+                            key.name() + " has few different values, and was \"" + text + "\" in only " + counter.count
                                     + " of " + variable.all.count + " records; up to "
                                     + AnomalyTextFormat.number(threshold)
                                     + " count as rare."));

@@ -19,7 +19,7 @@ public final class CachingPatternClassifier {
         private final PatternWithExample pattern;
         private final PatternClassifier classifier;
         private final long version;
-        private @Nullable PatternClassification brief;
+        private @Nullable PatternClassification cached;
 
         private Classified(PatternWithExample pattern, PatternClassifier classifier, long version) {
             this.pattern = pattern;
@@ -32,8 +32,8 @@ public final class CachingPatternClassifier {
         }
 
         /** Without the evidence, and fast. */
-        public PatternClassification brief() {
-            if (brief == null) {
+        public PatternClassification withoutEvidence() {
+            if (cached == null) {
                 PatternSummary summary = summary();
                 // The first example changes only together with the first time or the ids.
                 long key = version + Objects.requireNonNullElse(summary.firstSeenMs(), 0L);
@@ -41,24 +41,24 @@ public final class CachingPatternClassifier {
                 for (String id : pattern.ids()) {
                     key = ClassificationCache.hash(key, id);
                 }
-                brief = cache().get(key, () -> classifier.classify(pattern));
+                cached = cache().get(key, () -> classifier.classify(pattern));
             }
-            return brief;
+            return cached;
         }
 
         /** With the evidence. It needs no cache. */
-        public PatternClassification whole() {
+        public PatternClassification withEvidence() {
             return classifier.classify(pattern);
         }
 
         /** The summary and the class. */
         public ObjectNode toJson(boolean withEvidence) {
-            PatternClassification found = withEvidence ? whole() : brief();
+            PatternClassification classification = withEvidence ? withEvidence() : withoutEvidence();
             ObjectNode json = SnakeCaseJson.object(summary())
-                    .put("category", found.category().text())
-                    .put("class_severity", found.severity().text())
-                    .put("confidence", found.confidence());
-            return withEvidence ? json.set("evidence", SnakeCaseJson.tree(found.evidence())) : json;
+                    .put("category", classification.category().text())
+                    .put("class_severity", classification.severity().text())
+                    .put("confidence", classification.confidence());
+            return withEvidence ? json.set("evidence", SnakeCaseJson.tree(classification.evidence())) : json;
         }
     }
 

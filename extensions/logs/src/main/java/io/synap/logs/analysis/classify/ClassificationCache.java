@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 final class ClassificationCache {
     private static final int SLOTS = 1 << 18;
     /** A key has one of so many neighbouring slots. */
-    private static final int PLACES = 8;
+    private static final int PROBES_MAX = 8;
 
     private static final int ENUM_BITS = 3;
     private static final int ENUM_MASK = (1 << ENUM_BITS) - 1;
@@ -25,8 +25,8 @@ final class ClassificationCache {
     private final AtomicLongArray slots = new AtomicLongArray(SLOTS);
 
     /** Continues a hash of 64 bits with a text. */
-    static long hash(long before, String text) {
-        long hash = before ^ text.length();
+    static long hash(long seed, String text) {
+        long hash = seed ^ text.length();
         for (int i = 0; i < text.length(); i++) {
             hash = (hash ^ text.charAt(i)) * 0x9e3779b97f4a7c15L;
             hash ^= hash >>> 32;
@@ -36,12 +36,12 @@ final class ClassificationCache {
 
     PatternClassification get(long key, Supplier<PatternClassification> classifier) {
         int first = (int) key & (SLOTS - 1);
-        int free = (first + (int) (key >>> 32 & (PLACES - 1))) % SLOTS;
-        for (int i = 0; i < PLACES; i++) {
+        int insertSlot = (first + (int) (key >>> 32 & (PROBES_MAX - 1))) % SLOTS;
+        for (int i = 0; i < PROBES_MAX; i++) {
             int slot = (first + i) % SLOTS;
             long entry = slots.get(slot);
             if (entry == 0) {
-                free = slot;
+                insertSlot = slot;
                 break;
             }
             if (entry >>> VALUE_BITS == key >>> VALUE_BITS) {
@@ -49,14 +49,14 @@ final class ClassificationCache {
             }
         }
         long entry = key >>> VALUE_BITS << VALUE_BITS | USED | pack(classifier.get());
-        slots.set(free, entry);
+        slots.set(insertSlot, entry);
         return unpack(entry);
     }
 
-    private static long pack(PatternClassification found) {
-        return Math.round(found.confidence() * 100) << (2 * ENUM_BITS)
-                | (long) SEVERITIES.indexOf(found.severity()) << ENUM_BITS
-                | CATEGORIES.indexOf(found.category());
+    private static long pack(PatternClassification classification) {
+        return Math.round(classification.confidence() * 100) << (2 * ENUM_BITS)
+                | (long) SEVERITIES.indexOf(classification.severity()) << ENUM_BITS
+                | CATEGORIES.indexOf(classification.category());
     }
 
     private static PatternClassification unpack(long entry) {

@@ -56,10 +56,10 @@ public final class ClassificationCommands {
             .text("template", ClassificationCorrection::template)
             .text(
                     "category",
-                    each -> each.category() == null ? null : each.category().text())
+                    correction -> correction.category() == null ? null : correction.category().text())
             .text(
                     "severity",
-                    each -> each.severity() == null ? null : each.severity().text())
+                    correction -> correction.severity() == null ? null : correction.severity().text())
             .time("corrected_ms", ClassificationCorrection::correctedMs)
             .searching("template")
             .orderedBy("corrected_ms", true);
@@ -71,44 +71,44 @@ public final class ClassificationCommands {
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(ClassificationDescriptors.GET_RULES, request -> shown(storedRules(request)));
+        handlers.add(ClassificationDescriptors.GET_RULES, request -> rulesReply(storedRules(request)));
         handlers.add(
                 ClassificationDescriptors.SET_RULES,
                 request -> setRules(
                         request,
-                        sentRules(request).orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))));
+                        rulesFromRequest(request).orElseThrow(() -> ExtensionRequest.invalid("rules or text is missing"))));
         handlers.add(
                 ClassificationDescriptors.GET_RULES_FILE,
                 request -> new ExtensionReply.Bytes(
                         200,
                         Map.of("Content-Type", "application/yaml"),
                         StandardCharsets.UTF_8.encode(storedRules(request))));
-        handlers.add(ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, file(request)));
+        handlers.add(ClassificationDescriptors.SET_RULES_FILE, request -> setRules(request, readRulesFile(request)));
         handlers.add(ClassificationDescriptors.CLASSIFY, this::classify);
         handlers.add(ClassificationDescriptors.CORRECT_PATTERN, this::correct);
         handlers.add(ClassificationDescriptors.UNDO_CORRECTION, this::undo);
         handlers.add(
                 ClassificationDescriptors.LIST_CORRECTIONS,
-                request -> CORRECTIONS.answer(request, room(request).read().corrections().stream(), each -> each));
+                request -> CORRECTIONS.query(request, ruleStore(request).read().corrections().stream(), correction -> correction));
     }
 
-    private ClassificationRuleStore room(ExtensionRequest request) {
+    private ClassificationRuleStore ruleStore(ExtensionRequest request) {
         return new ClassificationRuleStore(store, request.project());
     }
 
     private String storedRules(ExtensionRequest request) {
-        String own = room(request).read().rules();
-        return request.flag(BUILT_IN) ? ClassificationRuleSet.BUILT_IN_TEXT : own.isEmpty() ? "rules: []\n" : own;
+        String projectRules = ruleStore(request).read().rules();
+        return request.flag(BUILT_IN) ? ClassificationRuleSet.BUILT_IN_TEXT : projectRules.isEmpty() ? "rules: []\n" : projectRules;
     }
 
-    private static ExtensionReply shown(String text) {
+    private static ExtensionReply rulesReply(String text) {
         return ExtensionReply.of(SnakeCaseJson.object()
                 .<ObjectNode>set("rules", SnakeCaseJson.tree(ClassificationRuleParser.read(text)))
                 .put("text", text));
     }
 
     /** Of an array, rule 1 is in line 1, and so on. */
-    private static Optional<String> sentRules(ExtensionRequest request) {
+    private static Optional<String> rulesFromRequest(ExtensionRequest request) {
         if (!request.has(RULES)) {
             return request.has(TEXT) ? Optional.of(request.text(TEXT)) : Optional.empty();
         }
@@ -120,7 +120,7 @@ public final class ClassificationCommands {
                 rules.valueStream().map(JsonNode::toString).collect(Collectors.joining(",\n", "{\"rules\":[", "]}\n")));
     }
 
-    private static String file(ExtensionRequest request) throws IOException {
+    private static String readRulesFile(ExtensionRequest request) throws IOException {
         byte[] bytes = request.body().readNBytes(ClassificationRuleParser.BYTES_MAX + 1);
         if (bytes.length > ClassificationRuleParser.BYTES_MAX) {
             throw ClassificationRuleParser.tooLarge();
@@ -133,17 +133,17 @@ public final class ClassificationCommands {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
-        } catch (CharacterCodingException other) {
+        } catch (CharacterCodingException e) {
             throw ExtensionRequest.invalid("the rules must be text in UTF-8, and not compressed");
         }
     }
 
     private ExtensionReply setRules(ExtensionRequest request, String text) {
-        ExtensionReply checked = shown(text);
+        ExtensionReply reply = rulesReply(text);
         // The project must not be removed between its check and the creation of the room.
         return store.metadata().exclusively(() -> {
-            room(request).putRules(text);
-            return checked;
+            ruleStore(request).putRules(text);
+            return reply;
         });
     }
 
@@ -159,9 +159,9 @@ public final class ClassificationCommands {
                         .findFirst()
                         .orElseGet(() -> ParsedLogEntry.unparsed(message));
         String level = request.choice(LEVEL, entry.level().text(), PatternSummary.LEVELS);
-        ClassificationRuleStore.Content stored = room(request).read();
+        ClassificationRuleStore.Content stored = ruleStore(request).read();
         PatternClassifier classifier = PatternClassifier.of(
-                new ClassificationRuleStore.Content(sentRules(request).orElse(stored.rules()), stored.corrections()));
+                new ClassificationRuleStore.Content(rulesFromRequest(request).orElse(stored.rules()), stored.corrections()));
         String template = new PatternMiner(Long.MAX_VALUE, _ -> {}).add(entry).template();
         ObjectNode json = SnakeCaseJson.object(classifier.classify(template, level, entry.body()));
         return ExtensionReply.of(json.put("template", template).put("level", level));
@@ -183,34 +183,34 @@ public final class ClassificationCommands {
         ClassificationCorrection correction =
                 new ClassificationCorrection(id, pattern.summary().template(), category, severity, store.nowMillis());
         ClassificationRuleStore.Content changed = store.metadata().exclusively(() -> {
-            ClassificationRuleStore room = room(request);
-            List<ClassificationCorrection> all = room.read().corrections();
-            Set<String> replaced = correctedIds(all, pattern);
-            if (all.size() >= CORRECTIONS_MAX && replaced.isEmpty()) {
+            ClassificationRuleStore ruleStore = ruleStore(request);
+            List<ClassificationCorrection> corrections = ruleStore.read().corrections();
+            Set<String> replaced = correctedIds(corrections, pattern);
+            if (corrections.size() >= CORRECTIONS_MAX && replaced.isEmpty()) {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED,
                         "a project has at most " + CORRECTIONS_MAX + " corrections; replace some by a rule");
             }
-            room.put(correction);
+            ruleStore.put(correction);
             // Similar patterns would go on learning from those under its former ids.
             replaced.remove(id);
-            var _ = room.remove(replaced);
-            return room.read();
+            var _ = ruleStore.remove(replaced);
+            return ruleStore.read();
         });
         // Evidence quotes the logs, and the rest tells which of the caller's rules match them.
-        PatternClassification shown = request.caller().may(Permission.READ, request.project())
+        PatternClassification classification = request.caller().hasPermission(Permission.READ, request.project())
                 ? PatternClassifier.of(changed).classify(pattern)
                 : new PatternClassification(
                         category == null ? LogErrorCategory.NONE : category,
                         severity == null ? LogErrorSeverity.NONE : severity,
                         category == null ? 0 : 1,
                         List.of());
-        return ExtensionReply.of(shown);
+        return ExtensionReply.of(classification);
     }
 
-    private static Set<String> correctedIds(List<ClassificationCorrection> all, PatternWithExample pattern) {
-        return new ClassificationCorrectionIndex(all)
-                .of(pattern.ids(), pattern.summary().template()).stream()
+    private static Set<String> correctedIds(List<ClassificationCorrection> corrections, PatternWithExample pattern) {
+        return new ClassificationCorrectionIndex(corrections)
+                .findFor(pattern.ids(), pattern.summary().template()).stream()
                         .map(ClassificationCorrection::patternId)
                         .collect(Collectors.toCollection(HashSet::new));
     }
@@ -225,22 +225,22 @@ public final class ClassificationCommands {
 
     private PatternWithExample pattern(ExtensionRequest request) {
         return new StoredPatternReader(store.rooms(request.project()))
-                .sampled(StoredPatternReader.checkId(request.text(ID)));
+                .getWithExample(StoredPatternReader.checkId(request.text(ID)));
     }
 
     private ExtensionReply undo(ExtensionRequest request) {
-        List<ClassificationCorrection> all = room(request).read().corrections();
+        List<ClassificationCorrection> corrections = ruleStore(request).read().corrections();
         Set<String> ids = new HashSet<>(Set.of(StoredPatternReader.checkId(request.text(ID))));
         try {
-            ids.addAll(correctedIds(all, pattern(request)));
-        } catch (SynapException failed) {
+            ids.addAll(correctedIds(corrections, pattern(request)));
+        } catch (SynapException e) {
             // The correction of an evicted pattern stays until it is removed here.
-            if (failed.code() != ErrorCode.PATTERN_NOT_FOUND
-                    || all.stream().noneMatch(each -> ids.contains(each.patternId()))) {
-                throw failed;
+            if (e.code() != ErrorCode.PATTERN_NOT_FOUND
+                    || corrections.stream().noneMatch(correction -> ids.contains(correction.patternId()))) {
+                throw e;
             }
         }
         return ExtensionReply.of(Map.of(
-                "deleted", store.metadata().exclusively(() -> room(request).remove(ids) > 0)));
+                "deleted", store.metadata().exclusively(() -> ruleStore(request).remove(ids) > 0)));
     }
 }

@@ -19,27 +19,27 @@ final class ClassificationCorrectionIndex {
     private static final double SIMILARITY_MIN = 0.25;
 
     private static final int SIMILAR_MAX = 3;
-    private static final Set<String> FILLERS =
+    private static final Set<String> STOP_WORDS =
             Set.copyOf(new NormalizedWords("the to of in on at for from with by is was be an and or this").all());
 
     /** @param similarity the common words as a share of all words of both templates */
     record Similar(ClassificationCorrection correction, double similarity, String words) {}
 
-    private final List<ClassificationCorrection> all;
+    private final List<ClassificationCorrection> corrections;
     private final List<Set<String>> words;
     private final Map<String, ClassificationCorrection> byId = new HashMap<>();
     private final Map<String, ClassificationCorrection> byTemplate = new HashMap<>();
     private final Map<String, List<Integer>> byWord = new HashMap<>();
 
-    /** @param all the oldest first */
-    ClassificationCorrectionIndex(List<ClassificationCorrection> all) {
-        this.all = all;
-        this.words = all.stream()
-                .map(each -> wordsOf(new NormalizedWords(each.template())).keySet())
+    /** @param corrections the oldest first */
+    ClassificationCorrectionIndex(List<ClassificationCorrection> corrections) {
+        this.corrections = corrections;
+        this.words = corrections.stream()
+                .map(correction -> wordsOf(new NormalizedWords(correction.template())).keySet())
                 .toList();
-        for (int i = 0; i < all.size(); i++) {
-            byId.put(all.get(i).patternId(), all.get(i));
-            byTemplate.put(all.get(i).template(), all.get(i));
+        for (int i = 0; i < corrections.size(); i++) {
+            byId.put(corrections.get(i).patternId(), corrections.get(i));
+            byTemplate.put(corrections.get(i).template(), corrections.get(i));
             for (String word : words.get(i)) {
                 byWord.computeIfAbsent(word, _ -> new ArrayList<>()).add(i);
             }
@@ -48,22 +48,22 @@ final class ClassificationCorrectionIndex {
 
     /** The words that tell templates apart, each with its place. */
     private static Map<String, Integer> wordsOf(NormalizedWords template) {
-        Map<String, Integer> places = new LinkedHashMap<>();
+        Map<String, Integer> positions = new LinkedHashMap<>();
         for (int i = 0; i < template.count(); i++) {
             String word = template.get(i);
-            if (word.length() > 1 && !FILLERS.contains(word)) {
-                places.putIfAbsent(word, i);
+            if (word.length() > 1 && !STOP_WORDS.contains(word)) {
+                positions.putIfAbsent(word, i);
             }
         }
-        return places;
+        return positions;
     }
 
     List<String> ids() {
-        return all.stream().map(ClassificationCorrection::patternId).toList();
+        return corrections.stream().map(ClassificationCorrection::patternId).toList();
     }
 
     /** The corrections of a pattern with these ids, in their order, and then that of its template. The first one counts. */
-    List<ClassificationCorrection> of(List<String> ids, String template) {
+    List<ClassificationCorrection> findFor(List<String> ids, String template) {
         return Stream.concat(ids.stream().map(byId::get), Stream.ofNullable(byTemplate.get(template)))
                 .filter(Objects::nonNull)
                 .distinct()
@@ -72,23 +72,23 @@ final class ClassificationCorrectionIndex {
 
     /** The most similar first, and of equally similar ones the latest. */
     List<Similar> similarTo(NormalizedWords template) {
-        if (all.isEmpty()) {
+        if (corrections.isEmpty()) {
             return List.of();
         }
-        Map<String, Integer> own = wordsOf(template);
-        int[] common = new int[all.size()];
-        own.keySet().forEach(word -> byWord.getOrDefault(word, List.of()).forEach(index -> common[index]++));
+        Map<String, Integer> templateWords = wordsOf(template);
+        int[] common = new int[corrections.size()];
+        templateWords.keySet().forEach(word -> byWord.getOrDefault(word, List.of()).forEach(index -> common[index]++));
         Function<Integer, Double> similarity =
-                i -> common[i] / (double) (own.size() + words.get(i).size() - common[i]);
+                i -> common[i] / (double) (templateWords.size() + words.get(i).size() - common[i]);
         return IntStream.range(0, common.length)
                 .filter(i -> common[i] >= 2 && similarity.apply(i) >= SIMILARITY_MIN)
                 .boxed()
                 .sorted(Comparator.comparing(similarity).thenComparing(i -> i).reversed())
                 .limit(SIMILAR_MAX)
                 .map(i -> new Similar(
-                        all.get(i),
+                        corrections.get(i),
                         similarity.apply(i),
-                        own.entrySet().stream()
+                        templateWords.entrySet().stream()
                                 .filter(word -> words.get(i).contains(word.getKey()))
                                 .map(word -> template.original(word.getValue(), word.getValue() + 1))
                                 .distinct()

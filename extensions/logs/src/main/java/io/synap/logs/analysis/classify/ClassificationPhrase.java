@@ -29,25 +29,25 @@ record ClassificationPhrase(@JsonValue String text, List<String> head, List<Stri
     }
 
     /** The index after its last word if it starts at this word; else -1. */
-    int end(NormalizedWords words, int start) {
-        if (!isAt(head, words, start)) {
+    int matchEnd(NormalizedWords words, int start) {
+        if (!matchesAt(head, words, start)) {
             return -1;
         }
         int after = start + head.size();
-        for (int at = after; at <= after + GAP_WORDS_MAX; at++) {
-            if (isAt(tail, words, at)) {
-                return at + tail.size();
+        for (int index = after; index <= after + GAP_WORDS_MAX; index++) {
+            if (matchesAt(tail, words, index)) {
+                return index + tail.size();
             }
         }
         return -1;
     }
 
-    private static boolean isAt(List<String> wanted, NormalizedWords words, int start) {
-        if (start + wanted.size() > words.count()) {
+    private static boolean matchesAt(List<String> expected, NormalizedWords words, int start) {
+        if (start + expected.size() > words.count()) {
             return false;
         }
-        for (int i = 0; i < wanted.size(); i++) {
-            String word = wanted.get(i);
+        for (int i = 0; i < expected.size(); i++) {
+            String word = expected.get(i);
             if (!word.equals(words.get(start + i))
                     && !(word.endsWith("xx") && word.equals(words.statusClass(start + i)))) {
                 return false;

@@ -54,18 +54,18 @@ final class ClassificationRuleParser {
         }
         Node list = members(root, List.of("rules")).get("rules");
         if (!(list instanceof SequenceNode sequence)) {
-            throw wrong(list == null ? root : list, "rules must be a list");
+            throw invalidAt(list == null ? root : list, "rules must be a list");
         }
         Map<String, ClassificationRule> rules = new LinkedHashMap<>();
         int phrases = 0;
-        for (Node each : sequence.getValue()) {
-            ClassificationRule rule = rule(each);
+        for (Node ruleNode : sequence.getValue()) {
+            ClassificationRule rule = parseRule(ruleNode);
             if (rules.put(rule.id(), rule) != null) {
-                throw wrong(each, "an earlier rule has the id " + rule.id());
+                throw invalidAt(ruleNode, "an earlier rule has the id " + rule.id());
             }
             phrases += rule.any().size() + rule.with().size() + rule.unless().size();
             if (rules.size() > RULES_MAX || phrases > PHRASES_MAX) {
-                throw wrong(each, "a project has at most " + RULES_MAX + " rules with " + PHRASES_MAX + " phrases");
+                throw invalidAt(ruleNode, "a project has at most " + RULES_MAX + " rules with " + PHRASES_MAX + " phrases");
             }
         }
         return List.copyOf(rules.values());
@@ -83,15 +83,15 @@ final class ClassificationRuleParser {
         try {
             return new Composer(new ParserImpl(new StreamReader(yaml), options), new Resolver(), options)
                     .getSingleNode();
-        } catch (MarkedYAMLException malformed) {
-            throw ExtensionRequest.invalid("line " + (malformed.getProblemMark().getLine() + 1) + ": malformed YAML: "
-                    + malformed.getProblem());
-        } catch (YAMLException malformed) {
-            throw ExtensionRequest.invalid("malformed YAML: " + malformed.getMessage());
+        } catch (MarkedYAMLException e) {
+            throw ExtensionRequest.invalid("line " + (e.getProblemMark().getLine() + 1) + ": malformed YAML: "
+                    + e.getProblem());
+        } catch (YAMLException e) {
+            throw ExtensionRequest.invalid("malformed YAML: " + e.getMessage());
         }
     }
 
-    private static ClassificationRule rule(Node node) {
+    private static ClassificationRule parseRule(Node node) {
         Map<String, Node> members = members(node, KEYS);
         ClassificationRule rule = new ClassificationRule(
                 value(
@@ -99,7 +99,7 @@ final class ClassificationRuleParser {
                                 "id",
                                 "1 to 64 letters, digits and ._-",
                                 text -> Optional.of(text).filter(LogProjectStore::isId))
-                        .orElseThrow(() -> wrong(node, "the rule has no id")),
+                        .orElseThrow(() -> invalidAt(node, "the rule has no id")),
                 value(members, "category", LogErrorCategory.CHOICES, LogErrorCategory::of)
                         .orElse(null),
                 value(members, "severity", LogErrorSeverity.CHOICES, LogErrorSeverity::ofError)
@@ -114,19 +114,19 @@ final class ClassificationRuleParser {
                 phrases(members.get("with")),
                 phrases(members.get("unless")));
         if (rule.enabled() && rule.any().isEmpty()) {
-            throw wrong(node, "the rule needs phrases in any");
+            throw invalidAt(node, "the rule needs phrases in any");
         }
         if (rule.enabled() && rule.category() == null && rule.severity() == null && !rule.failure()) {
-            throw wrong(node, "the rule needs a category, a severity or failure: true");
+            throw invalidAt(node, "the rule needs a category, a severity or failure: true");
         }
         return rule;
     }
 
     private static Optional<Integer> weight(String text) {
         return Optional.of(text)
-                .filter(each -> each.matches("[1-9][0-9]{0,2}"))
+                .filter(value -> value.matches("[1-9][0-9]{0,2}"))
                 .map(Integer::valueOf)
-                .filter(each -> each <= WEIGHT_MAX);
+                .filter(value -> value <= WEIGHT_MAX);
     }
 
     private static Optional<Boolean> flag(String text) {
@@ -134,58 +134,58 @@ final class ClassificationRuleParser {
     }
 
     private static <T> Optional<T> value(
-            Map<String, Node> members, String key, String wanted, Function<String, Optional<T>> parser) {
+            Map<String, Node> members, String key, String expected, Function<String, Optional<T>> parser) {
         return Optional.ofNullable(members.get(key))
                 .map(node -> parser.apply(node instanceof ScalarNode scalar ? scalar.getValue() : "")
-                        .orElseThrow(() -> wrong(node, key + " must be " + wanted)));
+                        .orElseThrow(() -> invalidAt(node, key + " must be " + expected)));
     }
 
     private static List<ClassificationPhrase> phrases(@Nullable Node node) {
         if (node == null) {
             return List.of();
         }
-        List<Node> all = node instanceof SequenceNode sequence ? sequence.getValue() : List.of(node);
-        return all.stream().map(ClassificationRuleParser::phrase).toList();
+        List<Node> nodes = node instanceof SequenceNode sequence ? sequence.getValue() : List.of(node);
+        return nodes.stream().map(ClassificationRuleParser::phrase).toList();
     }
 
     private static ClassificationPhrase phrase(Node node) {
         if (!(node instanceof ScalarNode scalar)) {
-            throw wrong(node, "a phrase must be a text; put it in quotes if it has a colon");
+            throw invalidAt(node, "a phrase must be a text; put it in quotes if it has a colon");
         }
         if (node.getAnchor() != null) {
-            throw wrong(node, "a phrase cannot have an anchor");
+            throw invalidAt(node, "a phrase cannot have an anchor");
         }
         try {
             return ClassificationPhrase.of(scalar.getValue());
-        } catch (IllegalArgumentException refused) {
-            throw wrong(node, String.valueOf(refused.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw invalidAt(node, String.valueOf(e.getMessage()));
         }
     }
 
     private static Map<String, Node> members(Node node, List<String> keys) {
-        String possible = String.join(", ", keys);
+        String allowedKeys = String.join(", ", keys);
         if (!(node instanceof MappingNode mapping)) {
-            throw wrong(node, "expected a mapping with " + possible);
+            throw invalidAt(node, "expected a mapping with " + allowedKeys);
         }
         Map<String, Node> members = new HashMap<>();
-        for (NodeTuple each : mapping.getValue()) {
-            String key = each.getKeyNode() instanceof ScalarNode scalar ? scalar.getValue() : "";
+        for (NodeTuple member : mapping.getValue()) {
+            String key = member.getKeyNode() instanceof ScalarNode scalar ? scalar.getValue() : "";
             if (!keys.contains(key)) {
-                String shown = key.substring(0, Math.min(key.length(), QUOTED_CHARS_MAX));
-                throw wrong(each.getKeyNode(), "'" + shown + "' is no key here; use " + possible);
+                String quotedKey = key.substring(0, Math.min(key.length(), QUOTED_CHARS_MAX));
+                throw invalidAt(member.getKeyNode(), "'" + quotedKey + "' is no key here; use " + allowedKeys);
             }
             // An alias would let a small text stand for large rules.
-            if (each.getValueNode().getAnchor() != null) {
-                throw wrong(each.getValueNode(), key + " cannot have an anchor");
+            if (member.getValueNode().getAnchor() != null) {
+                throw invalidAt(member.getValueNode(), key + " cannot have an anchor");
             }
-            if (members.put(key, each.getValueNode()) != null) {
-                throw wrong(each.getKeyNode(), key + " is given twice");
+            if (members.put(key, member.getValueNode()) != null) {
+                throw invalidAt(member.getKeyNode(), key + " is given twice");
             }
         }
         return members;
     }
 
-    private static SynapException wrong(Node node, String problem) {
+    private static SynapException invalidAt(Node node, String problem) {
         return ExtensionRequest.invalid("line " + (node.getStartMark().getLine() + 1) + ": " + problem);
     }
 }

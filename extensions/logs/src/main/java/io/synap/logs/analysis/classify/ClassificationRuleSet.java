@@ -19,11 +19,11 @@ final class ClassificationRuleSet {
     /**
      * A rule that applies to an entry.
      *
-     * @param share of the line in which it matches
+     * @param weightFactor of the line in which it matches
      */
-    record Match(ClassificationRule rule, String words, double share) {
+    record Match(ClassificationRule rule, String words, double weightFactor) {
         double weight() {
-            return rule.weight() * share;
+            return rule.weight() * weightFactor;
         }
     }
 
@@ -33,10 +33,10 @@ final class ClassificationRuleSet {
         UNLESS
     }
 
-    private record Use(int rule, Role role, ClassificationPhrase phrase) {}
+    private record PhraseRef(int rule, Role role, ClassificationPhrase phrase) {}
 
     private final List<ClassificationRule> rules;
-    private final Map<String, List<Use>> uses = new HashMap<>();
+    private final Map<String, List<PhraseRef>> phrasesByFirstWord = new HashMap<>();
 
     private ClassificationRuleSet(List<ClassificationRule> rules) {
         this.rules = rules;
@@ -48,20 +48,20 @@ final class ClassificationRuleSet {
     }
 
     private void add(int rule, Role role, List<ClassificationPhrase> phrases) {
-        for (ClassificationPhrase each : phrases) {
-            uses.computeIfAbsent(each.head().getFirst(), _ -> new ArrayList<>()).add(new Use(rule, role, each));
+        for (ClassificationPhrase phrase : phrases) {
+            phrasesByFirstWord.computeIfAbsent(phrase.head().getFirst(), _ -> new ArrayList<>()).add(new PhraseRef(rule, role, phrase));
         }
     }
 
     /** These rules first, and then the built-in ones with other ids. */
-    static ClassificationRuleSet with(List<ClassificationRule> own) {
-        if (own.isEmpty()) {
+    static ClassificationRuleSet withBuiltIns(List<ClassificationRule> projectRules) {
+        if (projectRules.isEmpty()) {
             return BUILT_IN;
         }
-        Map<String, ClassificationRule> all = new LinkedHashMap<>();
-        Stream.concat(own.stream(), BUILT_IN.rules.stream()).forEach(each -> all.putIfAbsent(each.id(), each));
+        Map<String, ClassificationRule> rulesById = new LinkedHashMap<>();
+        Stream.concat(projectRules.stream(), BUILT_IN.rules.stream()).forEach(rule -> rulesById.putIfAbsent(rule.id(), rule));
         return new ClassificationRuleSet(
-                all.values().stream().filter(ClassificationRule::enabled).toList());
+                rulesById.values().stream().filter(ClassificationRule::enabled).toList());
     }
 
     List<ClassificationRule> rules() {
@@ -69,38 +69,38 @@ final class ClassificationRuleSet {
     }
 
     /** The best match of each rule that applies, in the order of the rules. */
-    List<Match> match(List<LogEntryExcerpt> passages) {
+    List<Match> match(List<LogEntryExcerpt> excerpts) {
         Map<Integer, Match> matches = new TreeMap<>();
-        BitSet accompanied = new BitSet();
+        BitSet withMatched = new BitSet();
         BitSet excluded = new BitSet();
-        for (LogEntryExcerpt passage : passages) {
-            NormalizedWords words = passage.words();
-            for (int at = 0; at < words.count(); at++) {
-                for (Use use : startingAt(words, at)) {
-                    int end = use.phrase().end(words, at);
+        for (LogEntryExcerpt excerpt : excerpts) {
+            NormalizedWords words = excerpt.words();
+            for (int index = 0; index < words.count(); index++) {
+                for (PhraseRef ref : startingAt(words, index)) {
+                    int end = ref.phrase().matchEnd(words, index);
                     if (end < 0) {
                         continue;
                     }
-                    switch (use.role()) {
-                        case WITH -> accompanied.set(use.rule());
-                        case UNLESS -> excluded.set(use.rule());
+                    switch (ref.role()) {
+                        case WITH -> withMatched.set(ref.rule());
+                        case UNLESS -> excluded.set(ref.rule());
                         case ANY ->
                             matches.merge(
-                                    use.rule(),
-                                    new Match(rules.get(use.rule()), words.original(at, end), passage.share()),
-                                    (first, later) -> later.share() > first.share() ? later : first);
+                                    ref.rule(),
+                                    new Match(rules.get(ref.rule()), words.original(index, end), excerpt.weightFactor()),
+                                    (first, later) -> later.weightFactor() > first.weightFactor() ? later : first);
                     }
                 }
             }
         }
         matches.keySet()
-                .removeIf(rule -> excluded.get(rule) || !(rules.get(rule).with().isEmpty() || accompanied.get(rule)));
+                .removeIf(rule -> excluded.get(rule) || !(rules.get(rule).with().isEmpty() || withMatched.get(rule)));
         return List.copyOf(matches.values());
     }
 
-    private List<Use> startingAt(NormalizedWords words, int at) {
-        List<Use> exact = uses.getOrDefault(words.get(at), List.of());
-        List<Use> byStatus = uses.get(words.statusClass(at));
+    private List<PhraseRef> startingAt(NormalizedWords words, int index) {
+        List<PhraseRef> exact = phrasesByFirstWord.getOrDefault(words.get(index), List.of());
+        List<PhraseRef> byStatus = phrasesByFirstWord.get(words.statusClass(index));
         return byStatus == null
                 ? exact
                 : Stream.concat(exact.stream(), byStatus.stream()).toList();

@@ -63,10 +63,10 @@ final class ClassificationRuleStore {
 
     /** Removes the corrections that were made for these ids, and returns how many there were. */
     int remove(Set<String> patternIds) {
-        List<RoomEvent<byte[]>> found = table.scan()
-                .filter(each -> patternIds.contains(each.key().orElse("")))
+        List<RoomEvent<byte[]>> events = table.scan()
+                .filter(event -> patternIds.contains(event.key().orElse("")))
                 .toList();
-        found.forEach(each -> table.durable().remove(each.offset()));
-        return found.size();
+        events.forEach(event -> table.durable().remove(event.offset()));
+        return events.size();
     }
 }

@@ -7,9 +7,9 @@ import java.util.regex.Pattern;
 /**
  * A line of an entry, or a part of its first line. Immutable.
  *
- * @param share by which the weight of a rule is multiplied if it matches here
+ * @param weightFactor by which the weight of a rule is multiplied if it matches here
  */
-record LogEntryExcerpt(NormalizedWords words, double share) {
+record LogEntryExcerpt(NormalizedWords words, double weightFactor) {
     static final double TEMPLATE = 1;
     /** Values differ between the entries of a pattern. */
     static final double EXAMPLE = 0.8;
@@ -25,7 +25,7 @@ record LogEntryExcerpt(NormalizedWords words, double share) {
     private static final Pattern FRAME = Pattern.compile("\\s+(at |File \"|\\.\\.\\. |/)");
 
     static List<LogEntryExcerpt> of(String template, String example) {
-        List<LogEntryExcerpt> all =
+        List<LogEntryExcerpt> excerpts =
                 new ArrayList<>(List.of(new LogEntryExcerpt(new NormalizedWords(template), TEMPLATE)));
         List<String> lines = example.substring(0, Math.min(example.length(), EXAMPLE_CHARS_MAX))
                 .lines()
@@ -36,16 +36,16 @@ record LogEntryExcerpt(NormalizedWords words, double share) {
             boolean isRootCause = !hasCause && line.startsWith("Caused by");
             hasCause |= isRootCause;
             if (!FRAME.matcher(line).lookingAt()) {
-                all.add(new LogEntryExcerpt(new NormalizedWords(line), isRootCause ? ROOT_CAUSE : EXAMPLE));
+                excerpts.add(new LogEntryExcerpt(new NormalizedWords(line), isRootCause ? ROOT_CAUSE : EXAMPLE));
             }
         }
         if (!lines.isEmpty()) {
-            String first = lines.getFirst();
-            int variable = template.indexOf("<*>");
-            int message = Math.max(0, first.indexOf(variable < 0 ? template : template.substring(0, variable)));
-            all.add(new LogEntryExcerpt(new NormalizedWords(first.substring(message)), EXAMPLE));
-            all.add(new LogEntryExcerpt(new NormalizedWords(first.substring(0, message)), HEADER));
+            String firstLine = lines.getFirst();
+            int firstVariableIndex = template.indexOf("<*>");
+            int messageStart = Math.max(0, firstLine.indexOf(firstVariableIndex < 0 ? template : template.substring(0, firstVariableIndex)));
+            excerpts.add(new LogEntryExcerpt(new NormalizedWords(firstLine.substring(messageStart)), EXAMPLE));
+            excerpts.add(new LogEntryExcerpt(new NormalizedWords(firstLine.substring(0, messageStart)), HEADER));
         }
-        return all;
+        return excerpts;
     }
 }

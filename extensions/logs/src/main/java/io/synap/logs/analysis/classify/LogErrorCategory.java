@@ -35,7 +35,7 @@ public enum LogErrorCategory {
 
     static Optional<LogErrorCategory> of(String text) {
         return Stream.of(values())
-                .filter(each -> each.text.equalsIgnoreCase(text))
+                .filter(category -> category.text.equalsIgnoreCase(text))
                 .findFirst();
     }
 }

@@ -31,7 +31,7 @@ public enum LogErrorSeverity {
 
     static Optional<LogErrorSeverity> ofError(String text) {
         return Stream.of(values())
-                .filter(each -> each != NONE && each.text.equalsIgnoreCase(text))
+                .filter(severity -> severity != NONE && severity.text.equalsIgnoreCase(text))
                 .findFirst();
     }
 }

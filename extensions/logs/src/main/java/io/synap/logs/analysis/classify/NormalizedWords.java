@@ -19,22 +19,22 @@ final class NormalizedWords {
 
     NormalizedWords(String text) {
         this.text = text;
-        int at = 0;
-        while (at < text.length() && words.size() < COUNT_MAX) {
-            at = Character.isLetterOrDigit(text.charAt(at)) ? read(at) : at + 1;
+        int index = 0;
+        while (index < text.length() && words.size() < COUNT_MAX) {
+            index = Character.isLetterOrDigit(text.charAt(index)) ? readWord(index) : index + 1;
         }
     }
 
     /** Adds the word that starts here, and returns its end. */
-    private int read(int start) {
+    private int readWord(int start) {
         int end = start + 1;
         while (end < text.length() && Character.isLetterOrDigit(text.charAt(end)) && !startsWord(end)) {
             end++;
         }
         String word = text.substring(start, end).toLowerCase(Locale.ROOT);
-        boolean isShortened = word.endsWith("n") && (text.startsWith("'t", end) || text.startsWith("’t", end));
-        if (isShortened || word.equals("cannot")) {
-            end += isShortened ? 2 : 0;
+        boolean isContraction = word.endsWith("n") && (text.startsWith("'t", end) || text.startsWith("’t", end));
+        if (isContraction || word.equals("cannot")) {
+            end += isContraction ? 2 : 0;
             add(word.startsWith("can") ? "can" : word.substring(0, word.length() - 1), start, end);
             add("not", start, end);
         } else {
@@ -43,10 +43,10 @@ final class NormalizedWords {
         return end;
     }
 
-    private boolean startsWord(int at) {
-        return Character.isUpperCase(text.charAt(at))
-                && (Character.isLowerCase(text.charAt(at - 1))
-                        || (at + 1 < text.length() && Character.isLowerCase(text.charAt(at + 1))));
+    private boolean startsWord(int index) {
+        return Character.isUpperCase(text.charAt(index))
+                && (Character.isLowerCase(text.charAt(index - 1))
+                        || (index + 1 < text.length() && Character.isLowerCase(text.charAt(index + 1))));
     }
 
     private void add(String word, int start, int end) {

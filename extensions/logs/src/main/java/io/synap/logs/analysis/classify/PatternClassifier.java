@@ -28,7 +28,7 @@ public final class PatternClassifier {
     /** "opened" and "failed" can be the only difference, so only a close template decides whether there is an error at all. */
     private static final double CLOSE_SIMILARITY = 0.75;
     /** Counts against every category, so that weak evidence gives a low confidence. */
-    private static final double DOUBT = 2;
+    private static final double CONFIDENCE_SMOOTHING = 2;
 
     private static final int EVIDENCE_MAX = 8;
     private static final int MATCHED_CHARS_MAX = 200;
@@ -39,8 +39,8 @@ public final class PatternClassifier {
     private final ClassificationRuleSet rules;
     private final ClassificationCorrectionIndex corrections;
 
-    PatternClassifier(List<ClassificationRule> own, List<ClassificationCorrection> corrections) {
-        this.rules = ClassificationRuleSet.with(own);
+    PatternClassifier(List<ClassificationRule> projectRules, List<ClassificationCorrection> corrections) {
+        this.rules = ClassificationRuleSet.withBuiltIns(projectRules);
         this.corrections = new ClassificationCorrectionIndex(corrections);
     }
 
@@ -83,44 +83,44 @@ public final class PatternClassifier {
 
     /** @param ids of the pattern, the present one first; they find its correction also after its template has changed */
     public PatternClassification classify(List<String> ids, String template, String level, String example) {
-        LogEntryLevel parsed = LogEntryLevel.of(level);
-        List<LogEntryExcerpt> passages = LogEntryExcerpt.of(template, example);
+        LogEntryLevel entryLevel = LogEntryLevel.of(level);
+        List<LogEntryExcerpt> excerpts = LogEntryExcerpt.of(template, example);
         List<Evidence> evidence = new ArrayList<>();
-        boolean isError = parsed.compareTo(LogEntryLevel.WARN) >= 0;
-        List<ClassificationCorrection> own = corrections.of(ids, template);
-        if (!own.isEmpty()) {
-            ClassificationCorrection first = own.getFirst();
+        boolean isError = entryLevel.compareTo(LogEntryLevel.WARN) >= 0;
+        List<ClassificationCorrection> directCorrections = corrections.findFor(ids, template);
+        if (!directCorrections.isEmpty()) {
+            ClassificationCorrection first = directCorrections.getFirst();
             evidence.add(new Evidence(
                     "correction:" + first.patternId(), first.category(), first.severity(), "", CORRECTION_WEIGHT));
             isError = true;
         }
-        for (ClassificationCorrectionIndex.Similar each :
-                corrections.similarTo(passages.getFirst().words())) {
-            boolean isClose = each.similarity() >= CLOSE_SIMILARITY;
-            if (!own.contains(each.correction())
-                    && (isClose || each.correction().category() != LogErrorCategory.NONE)) {
-                evidence(each).ifPresent(evidence::add);
-                isError |= isClose && each.correction().category() != null;
+        for (ClassificationCorrectionIndex.Similar similar :
+                corrections.similarTo(excerpts.getFirst().words())) {
+            boolean isClose = similar.similarity() >= CLOSE_SIMILARITY;
+            if (!directCorrections.contains(similar.correction())
+                    && (isClose || similar.correction().category() != LogErrorCategory.NONE)) {
+                evidence(similar).ifPresent(evidence::add);
+                isError |= isClose && similar.correction().category() != null;
             }
         }
-        for (ClassificationRuleSet.Match each : rules.match(passages)) {
-            boolean reportsFailure = reportsFailure(each, parsed);
-            if (each.rule().category() != null || each.rule().severity() != null || (reportsFailure && !isError)) {
-                evidence.add(evidence(each, parsed));
+        for (ClassificationRuleSet.Match match : rules.match(excerpts)) {
+            boolean reportsFailure = reportsFailure(match, entryLevel);
+            if (match.rule().category() != null || match.rule().severity() != null || (reportsFailure && !isError)) {
+                evidence.add(evidence(match, entryLevel));
             }
             isError |= reportsFailure;
         }
         return isError
-                ? decide(evidence, parsed, own.isEmpty() ? null : own.getFirst().category())
+                ? decide(evidence, entryLevel, directCorrections.isEmpty() ? null : directCorrections.getFirst().category())
                 : PatternClassification.NO_ERROR;
     }
 
     private static boolean reportsFailure(ClassificationRuleSet.Match match, LogEntryLevel level) {
         ClassificationRule rule = match.rule();
         boolean namesCause =
-                rule.category() != null && rule.weight() >= CAUSE_WEIGHT && match.share() > LogEntryExcerpt.HEADER;
+                rule.category() != null && rule.weight() >= CAUSE_WEIGHT && match.weightFactor() > LogEntryExcerpt.HEADER;
         return level == LogEntryLevel.UNKNOWN
-                ? namesCause || (rule.failure() && match.share() >= LogEntryExcerpt.TEMPLATE)
+                ? namesCause || (rule.failure() && match.weightFactor() >= LogEntryExcerpt.TEMPLATE)
                 : namesCause && level == LogEntryLevel.INFO;
     }
 
@@ -134,7 +134,7 @@ public final class PatternClassifier {
                         "similar:" + correction.patternId(),
                         correction.category(),
                         severity,
-                        TextTruncation.cut(similar.words(), MATCHED_CHARS_MAX),
+                        TextTruncation.truncate(similar.words(), MATCHED_CHARS_MAX),
                         weight));
     }
 
@@ -148,7 +148,7 @@ public final class PatternClassifier {
                 rule.id(),
                 rule.category(),
                 isOverruled ? null : rule.severity(),
-                TextTruncation.cut(match.words(), MATCHED_CHARS_MAX),
+                TextTruncation.truncate(match.words(), MATCHED_CHARS_MAX),
                 rounded(weight));
     }
 
@@ -164,33 +164,33 @@ public final class PatternClassifier {
                         .orElse(LogErrorCategory.CODE);
         double score = scores.getOrDefault(category, 0.0);
         scores.remove(category);
-        double rival = scores.values().stream().max(Double::compare).orElse(0.0);
-        double confidence = corrected != null ? 1 : rounded(score / (score + rival + DOUBT));
+        double runnerUpScore = scores.values().stream().max(Double::compare).orElse(0.0);
+        double confidence = corrected != null ? 1 : rounded(score / (score + runnerUpScore + CONFIDENCE_SMOOTHING));
 
-        Map<Boolean, List<Evidence>> agrees = evidence.stream()
-                .collect(Collectors.partitioningBy(each -> each.category() == null || each.category() == category));
-        List<Evidence> shown = new ArrayList<>(agrees.getOrDefault(true, List.of()));
-        Optional<LogErrorSeverity> named =
-                shown.stream().map(Evidence::severity).filter(Objects::nonNull).findFirst();
+        Map<Boolean, List<Evidence>> bySupport = evidence.stream()
+                .collect(Collectors.partitioningBy(item -> item.category() == null || item.category() == category));
+        List<Evidence> ordered = new ArrayList<>(bySupport.getOrDefault(true, List.of()));
+        Optional<LogErrorSeverity> explicitSeverity =
+                ordered.stream().map(Evidence::severity).filter(Objects::nonNull).findFirst();
         LogErrorSeverity severity =
-                category == LogErrorCategory.NONE ? LogErrorSeverity.NONE : named.orElse(severityOf(level));
-        if (named.isEmpty() && category != LogErrorCategory.NONE) {
-            shown.add(new Evidence("level", null, severity, level.text(), 0));
+                category == LogErrorCategory.NONE ? LogErrorSeverity.NONE : explicitSeverity.orElse(severityOf(level));
+        if (explicitSeverity.isEmpty() && category != LogErrorCategory.NONE) {
+            ordered.add(new Evidence("level", null, severity, level.text(), 0));
         }
-        shown.addAll(agrees.getOrDefault(false, List.of()));
+        ordered.addAll(bySupport.getOrDefault(false, List.of()));
         return new PatternClassification(
                 category,
                 severity,
                 confidence,
-                shown.stream().limit(EVIDENCE_MAX).toList());
+                ordered.stream().limit(EVIDENCE_MAX).toList());
     }
 
     /** Each further reason counts half as much as the one before, so that many weak ones do not outweigh a cause. */
     private static Map<LogErrorCategory, Double> scores(List<Evidence> strongestFirst) {
         Map<LogErrorCategory, Double> scores = new EnumMap<>(LogErrorCategory.class);
-        for (Evidence each : strongestFirst.reversed()) {
-            if (each.category() != null) {
-                scores.merge(each.category(), each.weight(), (weaker, weight) -> weight + weaker / 2);
+        for (Evidence item : strongestFirst.reversed()) {
+            if (item.category() != null) {
+                scores.merge(item.category(), item.weight(), (weaker, weight) -> weight + weaker / 2);
             }
         }
         return scores;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Estimates the clock skew between sources. It keeps at most about 25 MB. Confined to one thread. */
 final class ClockSkewEstimator {
     static final int SOURCES_MAX = 16;
-    private static final int PLACES_MAX = 32_768;
+    private static final int TIMESTAMPS_MAX = 32_768;
     private static final int PATTERNS_MAX = 2000;
 
     /** A source or a file of a project. */
@@ -37,9 +37,9 @@ final class ClockSkewEstimator {
         private final TimestampBuffer all = new TimestampBuffer();
         private final TimestampBuffer problems = new TimestampBuffer();
         /** When each pattern came first. These times are free of the periodicity of timers. */
-        private final Map<String, Long> firsts = new HashMap<>();
+        private final Map<String, Long> firstSeenByPattern = new HashMap<>();
         /** The precision of its times. */
-        private long stepMillis = 1000;
+        private long resolutionMillis = 1000;
 
         private Clock(Origin origin) {
             this.origin = origin;
@@ -50,8 +50,8 @@ final class ClockSkewEstimator {
             return List.of(
                     problems.sorted(),
                     all.sorted(),
-                    firsts.values().stream()
-                            .mapToLong(each -> each)
+                    firstSeenByPattern.values().stream()
+                            .mapToLong(millis -> millis)
                             .sorted()
                             .distinct()
                             .toArray());
@@ -60,12 +60,12 @@ final class ClockSkewEstimator {
 
     private final Map<Origin, Clock> clocks = new HashMap<>();
     private final String idAttribute;
-    private final Set<String> limits;
+    private final Set<String> limitsReached;
 
     /** @param idAttribute that has the id of a request; empty for the usual places */
-    ClockSkewEstimator(String idAttribute, Set<String> limits) {
+    ClockSkewEstimator(String idAttribute, Set<String> limitsReached) {
         this.idAttribute = idAttribute;
-        this.limits = limits;
+        this.limitsReached = limitsReached;
     }
 
     void add(Found record) {
@@ -73,7 +73,7 @@ final class ClockSkewEstimator {
             return;
         }
         if (clocks.size() == SOURCES_MAX && !clocks.containsKey(Origin.of(record))) {
-            limits.add("Only " + SOURCES_MAX + " sources are shown; choose them with source__in.");
+            limitsReached.add("Only " + SOURCES_MAX + " sources are shown; choose them with source__in.");
             return;
         }
         Clock clock = clocks.computeIfAbsent(Origin.of(record), Clock::new);
@@ -81,21 +81,21 @@ final class ClockSkewEstimator {
         clock.records++;
         clock.firstMillis = Math.min(clock.firstMillis, millis);
         clock.lastMillis = Math.max(clock.lastMillis, millis);
-        clock.stepMillis = millis % 1000 == 0 ? clock.stepMillis : 1;
+        clock.resolutionMillis = millis % 1000 == 0 ? clock.resolutionMillis : 1;
         clock.ids.add(record.entry(), millis, idAttribute);
         add(clock.all, millis);
-        if (clock.firsts.size() < PATTERNS_MAX || clock.firsts.containsKey(record.patternId())) {
-            clock.firsts.merge(record.patternId(), millis, Math::min);
+        if (clock.firstSeenByPattern.size() < PATTERNS_MAX || clock.firstSeenByPattern.containsKey(record.patternId())) {
+            clock.firstSeenByPattern.merge(record.patternId(), millis, Math::min);
         }
         if (record.entry().level().compareTo(LogEntryLevel.WARN) >= 0) {
             add(clock.problems, millis);
         }
     }
 
-    private static void add(TimestampBuffer moments, long millis) {
-        moments.add(millis);
-        if (moments.places() > PLACES_MAX) {
-            moments.halve();
+    private static void add(TimestampBuffer timestamps, long millis) {
+        timestamps.add(millis);
+        if (timestamps.capacity() > TIMESTAMPS_MAX) {
+            timestamps.halve();
         }
     }
 
@@ -107,52 +107,52 @@ final class ClockSkewEstimator {
     List<Clock> estimate(String reference, long skewMillisMax, Progress progress) {
         List<Clock> all = clocks.values().stream()
                 .sorted(Comparator.comparing(
-                                (Clock each) -> !each.origin.source().equals(reference))
-                        .thenComparingLong(each -> -each.records)
-                        .thenComparing(each -> each.origin.toString()))
+                                (Clock clock) -> !clock.origin.source().equals(reference))
+                        .thenComparingLong(clock -> -clock.records)
+                        .thenComparing(clock -> clock.origin.toString()))
                 .toList();
-        List<Clock> known = new ArrayList<>(all.subList(0, Math.min(1, all.size())));
-        known.forEach(each -> each.skew = ClockSkew.REFERENCE);
+        List<Clock> resolved = new ArrayList<>(all.subList(0, Math.min(1, all.size())));
+        resolved.forEach(clock -> clock.skew = ClockSkew.REFERENCE);
         BiFunction<Clock, Clock, @Nullable ClockSkew> byIds =
-                (base, own) -> own.ids.against(base.ids, Math.max(base.stepMillis, own.stepMillis));
-        CorrelationSkewEstimator events = new CorrelationSkewEstimator(skewMillisMax);
+                (base, target) -> target.ids.estimateAgainst(base.ids, Math.max(base.resolutionMillis, target.resolutionMillis));
+        CorrelationSkewEstimator estimator = new CorrelationSkewEstimator(skewMillisMax);
         // Ids are the better evidence, also through a third source.
-        for (int withIds = 0, withEvents = 0; withEvents < known.size(); ) {
-            if (withIds < known.size()) {
-                link(known.get(withIds++), all, known, byIds, progress);
+        for (int nextByIds = 0, nextByEvents = 0; nextByEvents < resolved.size(); ) {
+            if (nextByIds < resolved.size()) {
+                resolveAgainst(resolved.get(nextByIds++), all, resolved, byIds, progress);
             } else {
-                link(known.get(withEvents++), all, known, (base, own) -> byEvents(events, base, own), progress);
+                resolveAgainst(resolved.get(nextByEvents++), all, resolved, (base, target) -> byEvents(estimator, base, target), progress);
             }
         }
         return all;
     }
 
-    private void link(
+    private void resolveAgainst(
             Clock base,
             List<Clock> all,
-            List<Clock> known,
+            List<Clock> resolved,
             BiFunction<Clock, Clock, @Nullable ClockSkew> method,
             Progress progress) {
-        for (Clock each : all) {
-            if (!known.contains(each) && !progress.goesOn(1)) {
-                limits.add("The time ended before all clocks were compared.");
-            } else if (!known.contains(each)) {
-                ClockSkew skew = method.apply(base, each);
+        for (Clock clock : all) {
+            if (!resolved.contains(clock) && !progress.shouldContinue(1)) {
+                limitsReached.add("The time ended before all clocks were compared.");
+            } else if (!resolved.contains(clock)) {
+                ClockSkew skew = method.apply(base, clock);
                 if (skew != null) {
-                    each.skew = skew.through(base.skew, base.origin.source());
-                    known.add(each);
+                    clock.skew = skew.through(base.skew, base.origin.source());
+                    resolved.add(clock);
                 }
             }
         }
     }
 
-    private static @Nullable ClockSkew byEvents(CorrelationSkewEstimator events, Clock base, Clock own) {
-        long step = Math.max(base.stepMillis, own.stepMillis);
-        List<long[]> ofBase = base.events();
-        List<long[]> ofOwn = own.events();
+    private static @Nullable ClockSkew byEvents(CorrelationSkewEstimator estimator, Clock base, Clock target) {
+        long resolutionMillis = Math.max(base.resolutionMillis, target.resolutionMillis);
+        List<long[]> baseEvents = base.events();
+        List<long[]> targetEvents = target.events();
         ClockSkew skew = null;
-        for (int i = 0; i < ofBase.size() && skew == null; i++) {
-            skew = events.against(ofBase.get(i), ofOwn.get(i), step);
+        for (int i = 0; i < baseEvents.size() && skew == null; i++) {
+            skew = estimator.estimate(baseEvents.get(i), targetEvents.get(i), resolutionMillis);
         }
         return skew;
     }

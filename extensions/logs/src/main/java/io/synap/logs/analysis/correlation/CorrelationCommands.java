@@ -40,107 +40,107 @@ public final class CorrelationCommands {
     private static final long HOUR_MILLIS = 3_600_000;
 
     private final LogProjectStore store;
-    private final LogScanExecutor calculations;
+    private final LogScanExecutor scanExecutor;
 
-    public CorrelationCommands(LogProjectStore store, LogScanExecutor calculations) {
+    public CorrelationCommands(LogProjectStore store, LogScanExecutor scanExecutor) {
         this.store = store;
-        this.calculations = calculations;
+        this.scanExecutor = scanExecutor;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(
                 LogFindingDescriptors.FIND_CORRELATIONS,
-                calculations.handler((request, time) -> find(request, time, false)));
+                scanExecutor.handler((request, timeout) -> find(request, timeout, false)));
         handlers.add(
                 LogFindingDescriptors.FIND_ERROR_CORRELATIONS,
-                calculations.handler((request, time) -> find(request, time, true)));
-        handlers.add(LogFindingDescriptors.MULTI_LOG, calculations.handler(this::multiLog));
+                scanExecutor.handler((request, timeout) -> find(request, timeout, true)));
+        handlers.add(LogFindingDescriptors.MULTI_LOG, scanExecutor.handler(this::multiLog));
     }
 
     /** The project of the request and its further ones. The right is checked first, so that it hides whether one exists. */
     private List<String> projects(ExtensionRequest request) {
-        List<String> further = request.list(PROJECTS, PROJECTS_MAX);
-        further.forEach(each -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", each)));
-        return Stream.concat(Stream.of(request.project()), further.stream())
+        List<String> additional = request.list(PROJECTS, PROJECTS_MAX);
+        additional.forEach(project -> request.caller().require(Permission.READ, LogProjectStore.checkId("project", project)));
+        return Stream.concat(Stream.of(request.project()), additional.stream())
                 .distinct()
-                .map(each -> store.metadata().project(each).id())
+                .map(project -> store.metadata().project(project).id())
                 .toList();
     }
 
     private boolean isBehind(ExtensionRequest request) {
-        return projects(request).stream().anyMatch(each -> FilteredLogScan.isBehind(store, each));
+        return projects(request).stream().anyMatch(project -> FilteredLogScan.isIngestLagging(store, project));
     }
 
     /** Each project gets an equal share of the time that is left. Returns whether all records were read. */
     private boolean read(
-            ExtensionRequest request, Duration time, Consumer<PatternLookup> start, Consumer<Found> reader) {
+            ExtensionRequest request, Duration timeout, Consumer<PatternLookup> onProjectStart, Consumer<Found> reader) {
         List<String> projects = projects(request);
         long startNanos = System.nanoTime();
         boolean hasReadAll = true;
         for (int i = 0; i < projects.size(); i++) {
-            Progress share = Progress.within(
-                    time.minusNanos(System.nanoTime() - startNanos).dividedBy(projects.size() - i));
+            Progress projectDeadline = Progress.within(
+                    timeout.minusNanos(System.nanoTime() - startNanos).dividedBy(projects.size() - i));
             ObjectNode filters = request.arguments().deepCopy().put("project", projects.get(i));
-            FilteredLogScan selection = new FilteredLogScan(store, projects.get(i), filters);
-            start.accept(selection.patterns());
-            hasReadAll &= selection.forEachNewestFirst(reader, share);
+            FilteredLogScan scan = new FilteredLogScan(store, projects.get(i), filters);
+            onProjectStart.accept(scan.patterns());
+            hasReadAll &= scan.forEachNewestFirst(reader, projectDeadline);
         }
         return hasReadAll;
     }
 
-    private ObjectNode find(ExtensionRequest request, Duration time, boolean errors) {
+    private ObjectNode find(ExtensionRequest request, Duration timeout, boolean errors) {
         Dimension by = switch (request.text(BY, "pattern")) {
             case "pattern" -> Dimension.PATTERN;
             case "source" -> Dimension.SOURCE;
             case "project" -> Dimension.PROJECT;
             default -> throw ExtensionRequest.invalid("by must be pattern, source or project");
         };
-        CorrelationDetector.Options usual = CorrelationDetector.Options.DEFAULT;
-        CorrelationDetector correlations = new CorrelationDetector(
+        CorrelationDetector.Options defaults = CorrelationDetector.Options.DEFAULT;
+        CorrelationDetector detector = new CorrelationDetector(
                 new PatternLookup(Map.of(), Map.of()),
                 new CorrelationDetector.Options(
                         by,
-                        request.integer(LAG_MS, usual.lagMillis()),
-                        (int) request.integer(SUPPORT_MIN, usual.supportMin()),
+                        request.integer(LAG_MS, defaults.lagMillis()),
+                        (int) request.integer(SUPPORT_MIN, defaults.supportMin()),
                         AnomalySensitivity.of(request.text(SENSITIVITY, "medium")),
                         errors,
                         request.flag(ACROSS),
                         LogScanExecutor.limit(request)));
         boolean isBehind = isBehind(request);
-        Progress whole = Progress.within(time);
+        Progress overallDeadline = Progress.within(timeout);
         boolean hasReadAll =
-                read(request, time.multipliedBy(3).dividedBy(4), correlations::continueWith, correlations::add);
-        CorrelationDetector.Result result = correlations.result(whole);
-        return LogScanExecutor.answer(result, result.limitsReached(), hasReadAll, isBehind);
+                read(request, timeout.multipliedBy(3).dividedBy(4), detector::switchProject, detector::add);
+        CorrelationDetector.Result result = detector.result(overallDeadline);
+        return LogScanExecutor.toResponse(result, result.limitsReached(), hasReadAll, isBehind);
     }
 
-    private ObjectNode multiLog(ExtensionRequest request, Duration time) {
+    private ObjectNode multiLog(ExtensionRequest request, Duration timeout) {
         String reference = request.text(REFERENCE, "");
         long skewMax = request.integer(SKEW_MAX_MS, HOUR_MILLIS / 6);
         int buckets = (int) request.integer(BUCKETS, 100);
         int limit = LogScanExecutor.limit(request);
         boolean appliesSkew = request.flag(APPLY_SKEW);
-        Set<String> limits = new TreeSet<>();
-        ClockSkewEstimator clocks = new ClockSkewEstimator(request.text(ID_ATTRIBUTE, ""), limits);
+        Set<String> limitsReached = new TreeSet<>();
+        ClockSkewEstimator estimator = new ClockSkewEstimator(request.text(ID_ATTRIBUTE, ""), limitsReached);
         boolean isBehind = isBehind(request);
         // The records are read twice, because the buckets depend on the skews.
-        Duration reading = time.multipliedBy(2).dividedBy(5);
-        Progress comparing = Progress.within(time.minus(reading));
-        boolean hasReadAll = read(request, reading, patterns -> {}, clocks::add);
-        List<ClockSkewEstimator.Clock> all = clocks.estimate(reference, skewMax, comparing);
+        Duration scanTimeout = timeout.multipliedBy(2).dividedBy(5);
+        Progress estimationDeadline = Progress.within(timeout.minus(scanTimeout));
+        boolean hasReadAll = read(request, scanTimeout, patterns -> {}, estimator::add);
+        List<ClockSkewEstimator.Clock> sourceClocks = estimator.estimate(reference, skewMax, estimationDeadline);
         if (hasReadAll
                 && !reference.isEmpty()
-                && all.stream().noneMatch(each -> each.origin.source().equals(reference))) {
+                && sourceClocks.stream().noneMatch(project -> project.origin.source().equals(reference))) {
             throw ExtensionRequest.invalid("reference must be the id of a source or a file with selected records");
         }
-        MultiSourceTimeline timeline = new MultiSourceTimeline(all, appliesSkew, buckets, limits);
-        hasReadAll &= read(request, reading, patterns -> {}, timeline::add);
+        MultiSourceTimeline timeline = new MultiSourceTimeline(sourceClocks, appliesSkew, buckets, limitsReached);
+        hasReadAll &= read(request, scanTimeout, patterns -> {}, timeline::add);
         MultiSourceTimeline.Result result = timeline.result(
                 limit,
                 origin -> store.metadata()
                         .find(UploadedFileMetadata.KIND, origin.project(), origin.source())
                         .map(UploadedFileMetadata::name)
                         .orElse(null));
-        return LogScanExecutor.answer(result, limits, hasReadAll, isBehind);
+        return LogScanExecutor.toResponse(result, limitsReached, hasReadAll, isBehind);
     }
 }

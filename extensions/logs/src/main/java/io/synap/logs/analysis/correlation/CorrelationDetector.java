@@ -61,8 +61,8 @@ public final class CorrelationDetector {
     public record Result(
             List<CorrelationFinding> correlations, int total, long records, int compared, List<String> limitsReached) {}
 
-    private static final int PLACES_MAX = 1_000_000;
-    private static final int TALLIES_MAX = 20_000;
+    private static final int TIMESTAMPS_MAX = 1_000_000;
+    private static final int SUBJECTS_MAX = 20_000;
     private static final int COMPARED_MAX = 150;
     /** Each further lag is an eighth of the one before. Busy subjects correlate only at a short one. */
     private static final int LAGS = 4;
@@ -70,13 +70,13 @@ public final class CorrelationDetector {
     private static final long LAG_MILLIS_MIN = 10;
 
     /** A false pair misleads more than a false anomaly, so it needs twenty times the odds. */
-    private static final double CAUTION = Math.log(20);
+    private static final double EXTRA_LOG_ODDS = Math.log(20);
 
     private record Key(String project, String id) {}
 
-    private static final class Tally {
+    private static final class SubjectState {
         final Key key;
-        final TimestampBuffer moments = new TimestampBuffer();
+        final TimestampBuffer timestamps = new TimestampBuffer();
         final TimestampResolution resolution = new TimestampResolution();
         LogEntryLevel level = LogEntryLevel.UNKNOWN;
         long records;
@@ -86,7 +86,7 @@ public final class CorrelationDetector {
 
         String template = "";
 
-        Tally(Key key) {
+        SubjectState(Key key) {
             this.key = key;
         }
 
@@ -95,24 +95,24 @@ public final class CorrelationDetector {
         }
     }
 
-    private final Map<Key, Tally> tallies = new HashMap<>();
-    private final Set<String> limits = new TreeSet<>();
+    private final Map<Key, SubjectState> subjects = new HashMap<>();
+    private final Set<String> limitsReached = new TreeSet<>();
     private final Options options;
-    private PatternLookup known;
+    private PatternLookup patternLookup;
     private long records;
-    private long places;
+    private long totalCapacity;
     private long startMillis = Long.MAX_VALUE;
     private long endMillis = Long.MIN_VALUE;
 
-    /** @param known tells which patterns are ignored or too rare, and their templates */
-    public CorrelationDetector(PatternLookup known, Options options) {
-        this.known = known;
+    /** @param patternLookup tells which patterns are ignored or too rare, and their templates */
+    public CorrelationDetector(PatternLookup patternLookup, Options options) {
+        this.patternLookup = patternLookup;
         this.options = options;
     }
 
     /** The following records are from the project with these patterns. */
-    void continueWith(PatternLookup patterns) {
-        known = patterns;
+    void switchProject(PatternLookup patterns) {
+        patternLookup = patterns;
     }
 
     public void add(Found record) {
@@ -122,27 +122,27 @@ public final class CorrelationDetector {
         records++;
         startMillis = Math.min(startMillis, record.timeMillis());
         endMillis = Math.max(endMillis, record.timeMillis());
-        Tally tally = tally(record);
-        if (tally == null) {
+        SubjectState subject = subjectOf(record);
+        if (subject == null) {
             return;
         }
-        tally.source = tally.records++ == 0 || record.source().equals(tally.source) ? record.source() : null;
+        subject.source = subject.records++ == 0 || record.source().equals(subject.source) ? record.source() : null;
         LogEntryLevel level = record.entry().level();
-        tally.level = level.compareTo(tally.level) > 0 ? level : tally.level;
-        tally.resolution.add(record.timeMillis());
-        places += tally.moments.add(record.timeMillis());
-        while (places > PLACES_MAX) {
-            TimestampBuffer largest = tallies.values().stream()
-                    .map(each -> each.moments)
-                    .max(Comparator.comparingInt(TimestampBuffer::places))
+        subject.level = level.compareTo(subject.level) > 0 ? level : subject.level;
+        subject.resolution.add(record.timeMillis());
+        totalCapacity += subject.timestamps.add(record.timeMillis());
+        while (totalCapacity > TIMESTAMPS_MAX) {
+            TimestampBuffer largest = subjects.values().stream()
+                    .map(candidate -> candidate.timestamps)
+                    .max(Comparator.comparingInt(TimestampBuffer::capacity))
                     .orElseThrow();
-            places -= largest.places() / 2;
+            totalCapacity -= largest.capacity() / 2;
             largest.halve();
-            limits.add("Of the busiest, only the latest records were compared.");
+            limitsReached.add("Of the busiest, only the latest records were compared.");
         }
     }
 
-    private @Nullable Tally tally(Found record) {
+    private @Nullable SubjectState subjectOf(Found record) {
         Key key = new Key(
                 record.project(),
                 switch (options.by()) {
@@ -150,105 +150,105 @@ public final class CorrelationDetector {
                     case SOURCE -> record.source();
                     case PROJECT -> record.project();
                 });
-        Tally tally = tallies.get(key);
-        if (tally != null || key.id().isEmpty()) {
-            return tally;
+        SubjectState subject = subjects.get(key);
+        if (subject != null || key.id().isEmpty()) {
+            return subject;
         }
         PatternSummary pattern =
-                options.by() == Dimension.PATTERN ? known.find(key.id()).orElse(null) : null;
+                options.by() == Dimension.PATTERN ? patternLookup.find(key.id()).orElse(null) : null;
         if (pattern != null && (pattern.ignored() || pattern.count() < options.supportMin())) {
             return null;
         }
-        if (tallies.size() == TALLIES_MAX) {
-            limits.add("Only the first " + TALLIES_MAX + " patterns or sources were counted.");
+        if (subjects.size() == SUBJECTS_MAX) {
+            limitsReached.add("Only the first " + SUBJECTS_MAX + " patterns or sources were counted.");
             return null;
         }
-        tally = new Tally(key);
-        tally.template = AnomalyTextFormat.cut(pattern == null ? record.stored().template() : pattern.template());
-        tallies.put(key, tally);
-        places += tally.moments.places();
-        return tally;
+        subject = new SubjectState(key);
+        subject.template = AnomalyTextFormat.abridge(pattern == null ? record.stored().template() : pattern.template());
+        subjects.put(key, subject);
+        totalCapacity += subject.timestamps.capacity();
+        return subject;
     }
 
     /** @param progress can end the comparison; the result then names that as a limit */
     public Result result(Progress progress) {
-        List<Tally> all = tallies.values().stream()
-                .filter(each -> each.records >= options.supportMin())
-                .sorted(Comparator.comparing(Tally::isError)
-                        .thenComparingLong(each -> each.records)
-                        .thenComparing(each -> each.key.toString())
+        List<SubjectState> candidates = subjects.values().stream()
+                .filter(candidate -> candidate.records >= options.supportMin())
+                .sorted(Comparator.comparing(SubjectState::isError)
+                        .thenComparingLong(candidate -> candidate.records)
+                        .thenComparing(candidate -> candidate.key.toString())
                         .reversed())
                 .toList();
-        if (all.size() > COMPARED_MAX) {
-            limits.add("Only " + COMPARED_MAX + " of " + all.size()
+        if (candidates.size() > COMPARED_MAX) {
+            limitsReached.add("Only " + COMPARED_MAX + " of " + candidates.size()
                     + " were compared: errors, and then the most frequent.");
         }
-        List<Tally> compared = all.subList(0, Math.min(all.size(), COMPARED_MAX));
-        PairCorrelationTester pairs = new PairCorrelationTester(
+        List<SubjectState> compared = candidates.subList(0, Math.min(candidates.size(), COMPARED_MAX));
+        PairCorrelationTester tester = new PairCorrelationTester(
                 startMillis,
                 endMillis,
                 options.supportMin(),
-                options.sensitivity().logOdds((double) LAGS * compared.size() * compared.size()) + CAUTION);
+                options.sensitivity().logOdds((double) LAGS * compared.size() * compared.size()) + EXTRA_LOG_ODDS);
         Map<Set<Key>, CorrelationFinding> best = new HashMap<>();
         long lag = options.lagMillis();
         for (int i = 0; i < LAGS && (i == 0 || lag >= LAG_MILLIS_MIN); i++, lag = Math.ceilDiv(lag, 8)) {
-            compare(compared, lag, pairs, best, progress);
+            compare(compared, lag, tester, best, progress);
         }
-        List<CorrelationFinding> found = best.values().stream()
-                .sorted(Comparator.comparingDouble((CorrelationFinding each) -> -each.score())
+        List<CorrelationFinding> findings = best.values().stream()
+                .sorted(Comparator.comparingDouble((CorrelationFinding candidate) -> -candidate.score())
                         .thenComparing(CorrelationFinding::toString))
                 .limit(options.limit())
                 .toList();
-        return new Result(found, best.size(), records, compared.size(), List.copyOf(limits));
+        return new Result(findings, best.size(), records, compared.size(), List.copyOf(limitsReached));
     }
 
     private void compare(
-            List<Tally> all,
+            List<SubjectState> candidates,
             long lagMillis,
-            PairCorrelationTester pairs,
+            PairCorrelationTester tester,
             Map<Set<Key>, CorrelationFinding> best,
             Progress progress) {
-        List<OccurrenceTimeline> tracks = all.stream()
-                .map(each -> new OccurrenceTimeline(each.moments, lagMillis))
+        List<OccurrenceTimeline> timelines = candidates.stream()
+                .map(candidate -> new OccurrenceTimeline(candidate.timestamps, lagMillis))
                 .toList();
-        for (int i = 0; i < all.size(); i++) {
-            for (int j = 0; j < all.size(); j++) {
-                if (!progress.goesOn(1)) {
-                    limits.add("The time ended before all pairs were compared.");
+        for (int i = 0; i < candidates.size(); i++) {
+            for (int j = 0; j < candidates.size(); j++) {
+                if (!progress.shouldContinue(1)) {
+                    limitsReached.add("The time ended before all pairs were compared.");
                     return;
                 }
-                Tally one = all.get(i);
-                Tally other = all.get(j);
+                SubjectState first = candidates.get(i);
+                SubjectState second = candidates.get(j);
                 // Equal timestamps do not show that two records were closer than their unit.
-                long unit = Math.max(one.resolution.millis(), other.resolution.millis());
-                CorrelationFinding found = i != j && lagMillis >= unit && isWanted(one, other)
-                        ? pairs.test(party(one), tracks.get(i), party(other), tracks.get(j), unit)
+                long unit = Math.max(first.resolution.millis(), second.resolution.millis());
+                CorrelationFinding finding = i != j && lagMillis >= unit && matchesOptions(first, second)
+                        ? tester.test(toSubject(first), timelines.get(i), toSubject(second), timelines.get(j), unit)
                         : null;
-                if (found != null) {
+                if (finding != null) {
                     best.merge(
-                            Set.of(one.key, other.key),
-                            found,
+                            Set.of(first.key, second.key),
+                            finding,
                             (before, next) -> next.score() > before.score() ? next : before);
                 }
             }
         }
     }
 
-    private boolean isWanted(Tally one, Tally other) {
-        boolean isAcross = !one.key.project().equals(other.key.project())
-                || one.source == null
-                || !one.source.equals(other.source);
-        return (!options.errors() || one.isError() || other.isError()) && (!options.across() || isAcross);
+    private boolean matchesOptions(SubjectState first, SubjectState second) {
+        boolean isAcross = !first.key.project().equals(second.key.project())
+                || first.source == null
+                || !first.source.equals(second.source);
+        return (!options.errors() || first.isError() || second.isError()) && (!options.across() || isAcross);
     }
 
-    private Subject party(Tally tally) {
+    private Subject toSubject(SubjectState subject) {
         boolean isPattern = options.by() == Dimension.PATTERN;
         return new Subject(
-                tally.key.project(),
-                tally.source,
-                isPattern ? tally.key.id() : null,
-                isPattern ? tally.template : null,
-                tally.level.text(),
-                tally.records);
+                subject.key.project(),
+                subject.source,
+                isPattern ? subject.key.id() : null,
+                isPattern ? subject.template : null,
+                subject.level.text(),
+                subject.records);
     }
 }

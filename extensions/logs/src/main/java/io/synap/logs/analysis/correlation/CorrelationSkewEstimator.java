@@ -14,9 +14,9 @@ final class CorrelationSkewEstimator {
     private static final int DIFFERENCES_MAX = 400_000;
     private static final int MATCHES_MIN = 5;
     /** A peak is compared with so many of its widths on each side. */
-    private static final int SURROUNDINGS = 8;
+    private static final int BACKGROUND_WIDTHS = 8;
     /** The false positive rate for two unrelated logs. */
-    private static final double CHANCE = 1e-4;
+    private static final double FALSE_POSITIVE_RATE = 1e-4;
 
     private static final long WIDTH_MILLIS_MIN = 8;
     private static final long WIDTH_MILLIS_MAX = 32_768;
@@ -32,22 +32,22 @@ final class CorrelationSkewEstimator {
         this.skewMillisMax = skewMillisMax;
     }
 
-    /** @param stepMillis the precision of the times */
+    /** @param resolutionMillis the precision of the times */
     @Nullable
-    ClockSkew against(long[] base, long[] own, long stepMillis) {
+    ClockSkew estimate(long[] base, long[] target, long resolutionMillis) {
         Peak best = NO_PEAK;
-        for (long width = Math.max(WIDTH_MILLIS_MIN, 2 * stepMillis); width <= WIDTH_MILLIS_MAX; width *= 4) {
+        for (long width = Math.max(WIDTH_MILLIS_MIN, 2 * resolutionMillis); width <= WIDTH_MILLIS_MAX; width *= 4) {
             // A burst counts once.
             long[] differences = differences(
                     TimestampBuffer.onsets(base, 2 * width),
-                    TimestampBuffer.onsets(own, 2 * width),
-                    skewMillisMax + (SURROUNDINGS + 1) * width);
-            Peak peak = peak(differences, width, NO_PEAK);
+                    TimestampBuffer.onsets(target, 2 * width),
+                    skewMillisMax + (BACKGROUND_WIDTHS + 1) * width);
+            Peak peak = findPeak(differences, width, NO_PEAK);
             // A wider peak says less, so it must explain clearly more events.
             if (peak.score() > Math.max(1, best.score()) && peak.count() - peak.background() > 1.3 * best.count()) {
-                Peak rival = peak(differences, width, peak);
-                best = rival.count() - rival.background() < (peak.count() - peak.background()) / 2
-                                || rival.score() < 0.5
+                Peak runnerUp = findPeak(differences, width, peak);
+                best = runnerUp.count() - runnerUp.background() < (peak.count() - peak.background()) / 2
+                                || runnerUp.score() < 0.5
                         ? peak
                         : best;
             }
@@ -56,7 +56,7 @@ final class CorrelationSkewEstimator {
                 ? null
                 : new ClockSkew(
                         best.offsetMillis(),
-                        best.widthMillis() + stepMillis,
+                        best.widthMillis() + resolutionMillis,
                         "cross_correlation",
                         best.count(),
                         best.count() + " events are " + AnomalyTextFormat.duration((double) best.offsetMillis())
@@ -65,42 +65,42 @@ final class CorrelationSkewEstimator {
     }
 
     /** Ascending. If there are too many, only some times of the base are used. */
-    private static long[] differences(long[] base, long[] own, long reach) {
-        long all = Arrays.stream(base)
-                .map(each ->
-                        TimestampBuffer.indexFrom(own, each + reach) - TimestampBuffer.indexFrom(own, each - reach))
+    private static long[] differences(long[] base, long[] target, long distanceMillisMax) {
+        long pairCount = Arrays.stream(base)
+                .map(millis ->
+                        TimestampBuffer.lowerBound(target, millis + distanceMillisMax) - TimestampBuffer.lowerBound(target, millis - distanceMillisMax))
                 .sum();
-        long[] used = TimestampBuffer.sample(
-                base, 0, (int) Math.min(base.length, (long) base.length * DIFFERENCES_MAX / Math.max(1, all)));
-        LongStream differences = Arrays.stream(used)
-                .flatMap(each -> Arrays.stream(
-                                own,
-                                TimestampBuffer.indexFrom(own, each - reach),
-                                TimestampBuffer.indexFrom(own, each + reach))
-                        .map(other -> other - each));
+        long[] sampled = TimestampBuffer.sample(
+                base, 0, (int) Math.min(base.length, (long) base.length * DIFFERENCES_MAX / Math.max(1, pairCount)));
+        LongStream differences = Arrays.stream(sampled)
+                .flatMap(millis -> Arrays.stream(
+                                target,
+                                TimestampBuffer.lowerBound(target, millis - distanceMillisMax),
+                                TimestampBuffer.lowerBound(target, millis + distanceMillisMax))
+                        .map(other -> other - millis));
         long[] sorted = differences.limit(2L * DIFFERENCES_MAX).toArray();
         Arrays.sort(sorted);
         return sorted;
     }
 
     /** The highest one that is not near the given one. */
-    private Peak peak(long[] differences, long width, Peak besides) {
-        double logOdds = Math.log(Math.max(1, 4.0 * (double) skewMillisMax / (double) width) / CHANCE);
+    private Peak findPeak(long[] differences, long width, Peak excluded) {
+        double logOdds = Math.log(Math.max(1, 4.0 * (double) skewMillisMax / (double) width) / FALSE_POSITIVE_RATE);
         Peak best = NO_PEAK;
         for (int from = 0, to = 0, before = 0, after = 0; from < differences.length; from++) {
             long start = differences[from];
             to = advance(differences, to, start + width);
-            before = advance(differences, before, start - SURROUNDINGS * width);
-            after = advance(differences, after, start + (SURROUNDINGS + 1) * width);
+            before = advance(differences, before, start - BACKGROUND_WIDTHS * width);
+            after = advance(differences, after, start + (BACKGROUND_WIDTHS + 1) * width);
             int count = to - from;
             long middle = differences[from + count / 2];
-            double background = (Math.max(from - before, after - to) + 1.0) / SURROUNDINGS;
-            boolean isNear = besides.count() > 0 && Math.abs(middle - besides.offsetMillis()) <= 3 * width;
+            double background = (Math.max(from - before, after - to) + 1.0) / BACKGROUND_WIDTHS;
+            boolean isNear = excluded.count() > 0 && Math.abs(middle - excluded.offsetMillis()) <= 3 * width;
             if (count >= MATCHES_MIN && count > 1.2 * background && Math.abs(middle) <= skewMillisMax && !isNear) {
                 // The background is an estimate too.
-                double mean = (count + SURROUNDINGS * background) / (SURROUNDINGS + 1);
+                double mean = (count + BACKGROUND_WIDTHS * background) / (BACKGROUND_WIDTHS + 1);
                 double score = (RobustStatistics.surprise(count, mean)
-                                + SURROUNDINGS * RobustStatistics.surprise(background, mean))
+                                + BACKGROUND_WIDTHS * RobustStatistics.surprise(background, mean))
                         / logOdds;
                 best = score > best.score() ? new Peak(middle, width, count, background, score) : best;
             }

@@ -49,7 +49,7 @@ final class MultiSourceTimeline {
             String patternId,
             String message,
             long count) {
-        private Entry and(Entry other) {
+        private Entry merge(Entry other) {
             Entry first = other.timeMs < timeMs || (other.timeMs == timeMs && other.recordId.compareTo(recordId) < 0)
                     ? other
                     : this;
@@ -88,30 +88,30 @@ final class MultiSourceTimeline {
     private final boolean appliesSkew;
     private final long startMillis;
     private final long bucketMillis;
-    private final Set<String> limits;
+    private final Set<String> limitsReached;
 
-    MultiSourceTimeline(List<Clock> clocks, boolean appliesSkew, int bucketsMax, Set<String> limits) {
+    MultiSourceTimeline(List<Clock> clocks, boolean appliesSkew, int bucketsMax, Set<String> limitsReached) {
         this.appliesSkew = appliesSkew;
-        this.limits = limits;
+        this.limitsReached = limitsReached;
         long first = clocks.stream()
-                .mapToLong(each -> each.firstMillis - shift(each))
+                .mapToLong(clock -> clock.firstMillis - skewMillis(clock))
                 .min()
                 .orElse(0);
         long last = clocks.stream()
-                .mapToLong(each -> each.lastMillis - shift(each))
+                .mapToLong(clock -> clock.lastMillis - skewMillis(clock))
                 .max()
                 .orElse(0);
-        long least = (last - first) / (bucketsMax - 1) + 1;
+        long widthMin = (last - first) / (bucketsMax - 1) + 1;
         bucketMillis = LongStream.of(10, 100, 1000, 5000, 15_000, 60_000, 300_000, 900_000, 3_600_000, 21_600_000)
-                .filter(each -> each >= least)
+                .filter(width -> width >= widthMin)
                 .findFirst()
-                .orElse(Math.ceilDiv(least, DAY_MILLIS) * DAY_MILLIS);
+                .orElse(Math.ceilDiv(widthMin, DAY_MILLIS) * DAY_MILLIS);
         startMillis = Math.floorDiv(first, bucketMillis) * bucketMillis;
-        clocks.forEach(each ->
-                lanes.put(each.origin, new Counts(each, (int) ((last - startMillis) / bucketMillis) + 1)));
+        clocks.forEach(clock ->
+                lanes.put(clock.origin, new Counts(clock, (int) ((last - startMillis) / bucketMillis) + 1)));
     }
 
-    private long shift(Clock clock) {
+    private long skewMillis(Clock clock) {
         return appliesSkew ? clock.skew.offset() : 0;
     }
 
@@ -124,7 +124,7 @@ final class MultiSourceTimeline {
                 || record.timeMillis() > lane.clock.lastMillis) {
             return;
         }
-        long millis = record.timeMillis() - shift(lane.clock);
+        long millis = record.timeMillis() - skewMillis(lane.clock);
         int bucket = (int) ((millis - startMillis) / bucketMillis);
         LogEntryLevel level = record.entry().level();
         lane.all[bucket]++;
@@ -143,57 +143,57 @@ final class MultiSourceTimeline {
                         record.id(),
                         level.text(),
                         record.patternId(),
-                        AnomalyTextFormat.cut(record.entry().message()),
+                        AnomalyTextFormat.abridge(record.entry().message()),
                         1),
-                Entry::and);
+                Entry::merge);
         if (candidates.size() > CANDIDATES_MAX) {
-            limits.add("There are too many different entries; the counts of those that are shown can be too low.");
+            limitsReached.add("There are too many different entries; the counts of those that are shown can be too low.");
             ranked().subList(CANDIDATES_MAX / 2, candidates.size()).forEach(candidates::remove);
         }
     }
 
     /** The first of each warning and error, then their repeats, and then the other patterns, the rarest first. */
     private List<Key> ranked() {
-        List<Map.Entry<Key, Entry>> all = new ArrayList<>(candidates.entrySet());
-        all.sort(Comparator.comparingLong(
-                        (Map.Entry<Key, Entry> each) -> each.getValue().timeMs())
-                .thenComparing(each -> each.getValue().recordId()));
+        List<Map.Entry<Key, Entry>> entries = new ArrayList<>(candidates.entrySet());
+        entries.sort(Comparator.comparingLong(
+                        (Map.Entry<Key, Entry> entry) -> entry.getValue().timeMs())
+                .thenComparing(entry -> entry.getValue().recordId()));
         Set<Key> seen = new HashSet<>();
         Map<Key, Long> ranks = new HashMap<>();
-        for (Map.Entry<Key, Entry> each : all) {
-            Key key = each.getKey();
+        for (Map.Entry<Key, Entry> entry : entries) {
+            Key key = entry.getKey();
             boolean isFirst = seen.add(new Key(key.origin(), key.patternId(), key.level(), 0));
             ranks.put(
                     key,
                     key.bucket() < 0
-                            ? each.getValue().count()
+                            ? entry.getValue().count()
                             : (isFirst ? -3L : -1L) - (key.level() == LogEntryLevel.WARN ? 0 : 1));
         }
-        return all.stream()
+        return entries.stream()
                 .map(Map.Entry::getKey)
-                .sorted(Comparator.comparingLong(each -> ranks.getOrDefault(each, 0L)))
+                .sorted(Comparator.comparingLong(candidate -> ranks.getOrDefault(candidate, 0L)))
                 .toList();
     }
 
     /** @param names gives the name of a file, or null */
     Result result(int entriesMax, Function<Origin, @Nullable String> names) {
-        List<Lane> shown = lanes.values().stream()
-                .map(each -> new Lane(
-                        each.clock.origin.project(),
-                        each.clock.origin.source(),
-                        names.apply(each.clock.origin),
-                        each.clock.records,
-                        each.clock.firstMillis - shift(each.clock),
-                        each.clock.lastMillis - shift(each.clock),
-                        each.clock.skew,
-                        Arrays.stream(each.all).boxed().toList(),
-                        Arrays.stream(each.errors).boxed().toList()))
+        List<Lane> resultLanes = lanes.values().stream()
+                .map(lane -> new Lane(
+                        lane.clock.origin.project(),
+                        lane.clock.origin.source(),
+                        names.apply(lane.clock.origin),
+                        lane.clock.records,
+                        lane.clock.firstMillis - skewMillis(lane.clock),
+                        lane.clock.lastMillis - skewMillis(lane.clock),
+                        lane.clock.skew,
+                        Arrays.stream(lane.all).boxed().toList(),
+                        Arrays.stream(lane.errors).boxed().toList()))
                 .toList();
         List<Entry> entries = ranked().stream()
                 .limit(entriesMax)
                 .map(candidates::get)
                 .sorted(Comparator.comparingLong(Entry::timeMs))
                 .toList();
-        return new Result(startMillis, bucketMillis, appliesSkew, shown, entries);
+        return new Result(startMillis, bucketMillis, appliesSkew, resultLanes, entries);
     }
 }

@@ -16,45 +16,45 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
     private static final int SAMPLE_MAX = 200;
     private static final double LIFT_MIN = 2;
     /** The share of the cases with one order that makes it the likely one. */
-    private static final double LEADS = 0.75;
+    private static final double LEADING_FRACTION_MIN = 0.75;
 
     @Nullable
     CorrelationFinding test(
-            Subject first, OccurrenceTimeline one, Subject second, OccurrenceTimeline other, long resolutionMillis) {
-        if (one.onsets.length < supportMin || other.times.length < supportMin || !isPromising(one, other)) {
+            Subject first, OccurrenceTimeline firstTimes, Subject second, OccurrenceTimeline secondTimes, long resolutionMillis) {
+        if (firstTimes.onsets.length < supportMin || secondTimes.times.length < supportMin || !isPromising(firstTimes, secondTimes)) {
             return null;
         }
-        long[] onsets = one.onsets(other.sinceMillis, Integer.MAX_VALUE);
-        long[] followed = followed(onsets, other);
+        long[] onsets = firstTimes.sampleOnsets(secondTimes.sinceMillis, Integer.MAX_VALUE);
+        long[] followed = followed(onsets, secondTimes);
         // A range of whole timestamps includes both its ends, so chance has one more unit.
-        double widened = (double) (other.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
-                / (double) other.lagMillis;
-        double around = widened * expected(onsets, other);
+        double resolutionFactor = (double) (secondTimes.lagMillis / resolutionMillis * resolutionMillis + resolutionMillis)
+                / (double) secondTimes.lagMillis;
+        double expectedNearby = resolutionFactor * expected(onsets, secondTimes);
         // A burst of the second after several episodes of the first is one case.
         long cases = Arrays.stream(followed)
-                .map(each -> each + other.delay(each))
+                .map(onset -> onset + secondTimes.millisUntilNext(onset))
                 .distinct()
                 .count();
         if (cases < supportMin
-                || evidence(followed.length, around, onsets.length) < logOdds
-                || (one.isTimer() && other.isTimer())) {
+                || evidence(followed.length, expectedNearby, onsets.length) < logOdds
+                || (firstTimes.isTimer() && secondTimes.isTimer())) {
             return null;
         }
-        around = Math.max(
-                around, Arrays.stream(onsets).mapToDouble(other::chanceBeside).sum());
+        expectedNearby = Math.max(
+                expectedNearby, Arrays.stream(onsets).mapToDouble(secondTimes::chanceBeside).sum());
         double expected = Math.max(
-                around,
+                expectedNearby,
                 Arrays.stream(onsets)
-                        .mapToDouble(each -> other.chanceOnOtherDays(each, startMillis, endMillis))
+                        .mapToDouble(onset -> secondTimes.chanceOnOtherDays(onset, startMillis, endMillis))
                         .sum());
         double score = evidence(followed.length, expected, onsets.length) / logOdds;
         if (score < 1 || followed.length < LIFT_MIN * expected) {
             return null;
         }
         long lag = Math.round(RobustStatistics.median(Arrays.stream(followed)
-                .mapToDouble(each -> (double) other.delay(each))
+                .mapToDouble(onset -> (double) secondTimes.millisUntilNext(onset))
                 .toArray()));
-        boolean leads = lag >= resolutionMillis && comesFirst(onsets, followed, other, expected);
+        boolean leads = lag >= resolutionMillis && comesFirst(onsets, followed, secondTimes, expected);
         lag = lag < resolutionMillis ? 0 : Math.round((double) lag / (double) resolutionMillis) * resolutionMillis;
         return new CorrelationFinding(
                 first,
@@ -65,58 +65,58 @@ record PairCorrelationTester(long startMillis, long endMillis, int supportMin, d
                 RobustStatistics.round(expected),
                 RobustStatistics.round(followed.length / expected),
                 lag,
-                other.lagMillis,
+                secondTimes.lagMillis,
                 leads ? "first_leads" : "unclear",
                 RobustStatistics.round(score),
                 followed[followed.length - 1],
                 followed.length + " of " + onsets.length
                         + " episodes of the first were followed by the second within "
-                        + AnomalyTextFormat.duration((double) other.lagMillis) + ", typically after "
+                        + AnomalyTextFormat.duration((double) secondTimes.lagMillis) + ", typically after "
                         + (lag == 0 ? "less than " : "")
                         + AnomalyTextFormat.duration((double) Math.max(lag, resolutionMillis))
                         + "; the rate of the second around those times would give " + AnomalyTextFormat.number(expected)
                         + ".");
     }
 
-    private static boolean comesFirst(long[] onsets, long[] followed, OccurrenceTimeline other, double expected) {
+    private static boolean comesFirst(long[] onsets, long[] followed, OccurrenceTimeline secondTimes, double expected) {
         long earlier = Arrays.stream(onsets)
-                .filter(each -> other.age(each) <= Math.min(other.lagMillis, other.delay(each)))
+                .filter(onset -> secondTimes.millisSinceLast(onset) <= Math.min(secondTimes.lagMillis, secondTimes.millisUntilNext(onset)))
                 .count();
         long later = Arrays.stream(followed)
-                .filter(each -> other.delay(each) < other.age(each))
+                .filter(onset -> secondTimes.millisUntilNext(onset) < secondTimes.millisSinceLast(onset))
                 .count();
         // Some of the earlier ones are there by chance.
-        return (double) later >= LEADS * ((double) later + Math.max(0, (double) earlier - expected));
+        return (double) later >= LEADING_FRACTION_MIN * ((double) later + Math.max(0, (double) earlier - expected));
     }
 
     /** A sample rules out most pairs. */
-    private boolean isPromising(OccurrenceTimeline one, OccurrenceTimeline other) {
-        if (one.onsets.length > SAMPLE_MAX && other.onsets.length < one.onsets.length / 10) {
+    private boolean isPromising(OccurrenceTimeline firstTimes, OccurrenceTimeline secondTimes) {
+        if (firstTimes.onsets.length > SAMPLE_MAX && secondTimes.onsets.length < firstTimes.onsets.length / 10) {
             // A sample of the first would miss a second that is much rarer.
-            return Arrays.stream(other.onsets(one.sinceMillis, SAMPLE_MAX))
-                            .filter(each -> one.age(each) <= one.lagMillis)
+            return Arrays.stream(secondTimes.sampleOnsets(firstTimes.sinceMillis, SAMPLE_MAX))
+                            .filter(onset -> firstTimes.millisSinceLast(onset) <= firstTimes.lagMillis)
                             .count()
                     >= Math.min(supportMin, 3);
         }
-        long[] sample = one.onsets(other.sinceMillis, SAMPLE_MAX);
-        int hits = followed(sample, other).length;
+        long[] sample = firstTimes.sampleOnsets(secondTimes.sinceMillis, SAMPLE_MAX);
+        int hits = followed(sample, secondTimes).length;
         if (hits < Math.min(supportMin, 3)) {
             return false;
         }
-        long[] fewer = TimestampBuffer.sample(sample, 0, SAMPLE_MAX / 8);
-        return hits >= 1.5 * expected(fewer, other) * sample.length / fewer.length;
+        long[] subsample = TimestampBuffer.sample(sample, 0, SAMPLE_MAX / 8);
+        return hits >= 1.5 * expected(subsample, secondTimes) * sample.length / subsample.length;
     }
 
-    private static long[] followed(long[] onsets, OccurrenceTimeline other) {
+    private static long[] followed(long[] onsets, OccurrenceTimeline secondTimes) {
         return Arrays.stream(onsets)
-                .filter(each -> other.delay(each) <= other.lagMillis)
+                .filter(onset -> secondTimes.millisUntilNext(onset) <= secondTimes.lagMillis)
                 .toArray();
     }
 
-    private double expected(long[] onsets, OccurrenceTimeline other) {
+    private double expected(long[] onsets, OccurrenceTimeline secondTimes) {
         double sum = 0;
-        for (long each : onsets) {
-            sum += other.chanceAround(each, startMillis, endMillis);
+        for (long onset : onsets) {
+            sum += secondTimes.chanceAround(onset, startMillis, endMillis);
         }
         return Math.max(sum, 1e-3);
     }

@@ -14,16 +14,16 @@ final class TimestampBuffer {
         if (millis < sinceMillis) {
             return 0;
         }
-        int places = times.length;
-        if (size == places) {
+        int capacity = times.length;
+        if (size == capacity) {
             compact();
-            times = size > places / 2 ? Arrays.copyOf(times, 2 * places) : times;
+            times = size > capacity / 2 ? Arrays.copyOf(times, 2 * capacity) : times;
         }
         times[size++] = millis;
-        return times.length - places;
+        return times.length - capacity;
     }
 
-    int places() {
+    int capacity() {
         return times.length;
     }
 
@@ -34,11 +34,11 @@ final class TimestampBuffer {
 
     /** Frees half of its places. */
     void halve() {
-        int places = Math.max(2, times.length / 2);
+        int capacity = Math.max(2, times.length / 2);
         compact();
-        int dropped = Math.max(0, size - places * 3 / 4);
+        int dropped = Math.max(0, size - capacity * 3 / 4);
         sinceMillis = dropped == 0 ? sinceMillis : times[dropped - 1] + 1;
-        times = Arrays.copyOfRange(times, dropped, dropped + places);
+        times = Arrays.copyOfRange(times, dropped, dropped + capacity);
         size -= dropped;
     }
 
@@ -60,7 +60,7 @@ final class TimestampBuffer {
     }
 
     /** The index of the first of these ascending times that is not before this one. */
-    static int indexFrom(long[] times, long millis) {
+    static int lowerBound(long[] times, long millis) {
         int found = Arrays.binarySearch(times, millis);
         return found >= 0 ? found : -found - 1;
     }

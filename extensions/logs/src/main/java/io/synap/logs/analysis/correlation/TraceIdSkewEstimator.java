@@ -25,7 +25,7 @@ final class TraceIdSkewEstimator {
             NAMES + "[=:\"' \\[]{1,4}([\\w-]{4,64})|(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})");
 
     private record Span(long first, long last) {
-        Span and(Span other) {
+        Span union(Span other) {
             return new Span(Math.min(first, other.first), Math.max(last, other.last));
         }
 
@@ -42,7 +42,7 @@ final class TraceIdSkewEstimator {
 
     /** @param attribute that has the id; empty for the usual places */
     void add(ParsedLogEntry entry, long millis, String attribute) {
-        String id = attribute.isEmpty() ? id(entry) : entry.fields().getOrDefault(attribute, "");
+        String id = attribute.isEmpty() ? extractId(entry) : entry.fields().getOrDefault(attribute, "");
         if (id.isEmpty() || id.equals("-")) {
             return;
         }
@@ -51,19 +51,19 @@ final class TraceIdSkewEstimator {
             hash = (hash ^ Character.toLowerCase(id.charAt(i))) * 0x9E3779B97F4A7C15L;
             hash ^= hash >>> 29;
         }
-        spans.merge(hash, new Span(millis, millis), Span::and);
+        spans.merge(hash, new Span(millis, millis), Span::union);
         if (spans.size() > IDS_MAX) {
             spans.pollLastEntry();
         }
     }
 
-    private static String id(ParsedLogEntry entry) {
+    private static String extractId(ParsedLogEntry entry) {
         if (!entry.traceId().isEmpty()) {
             return entry.traceId();
         }
-        for (Map.Entry<String, String> each : entry.fields().entrySet()) {
-            if (NAME.matcher(each.getKey()).matches()) {
-                return each.getValue();
+        for (Map.Entry<String, String> field : entry.fields().entrySet()) {
+            if (NAME.matcher(field.getKey()).matches()) {
+                return field.getValue();
             }
         }
         Matcher text =
@@ -75,33 +75,33 @@ final class TraceIdSkewEstimator {
      * Compares the middles of the times that both have logged for an id. If one calls the other and logs before and after that,
      * the middles differ by at most half the difference of the lengths.
      *
-     * @param stepMillis the precision of the times
+     * @param resolutionMillis the precision of the times
      */
     @Nullable
-    ClockSkew against(TraceIdSkewEstimator base, long stepMillis) {
+    ClockSkew estimateAgainst(TraceIdSkewEstimator base, long resolutionMillis) {
         List<Double> offsets = new ArrayList<>();
         List<Double> slacks = new ArrayList<>();
-        spans.forEach((id, own) -> {
+        spans.forEach((id, span) -> {
             Span other = base.spans.get(id);
             if (other != null) {
-                offsets.add(own.middle() - other.middle());
-                slacks.add(Math.abs(own.length() - other.length()) / 2);
+                offsets.add(span.middle() - other.middle());
+                slacks.add(Math.abs(span.length() - other.length()) / 2);
             }
         });
         if (offsets.size() < MATCHES_MIN) {
             return null;
         }
-        double[] all = offsets.stream().mapToDouble(each -> each).toArray();
-        double offset = RobustStatistics.median(all);
+        double[] samples = offsets.stream().mapToDouble(value -> value).toArray();
+        double offset = RobustStatistics.median(samples);
         double slack = RobustStatistics.median(
-                slacks.stream().mapToDouble(each -> each).toArray());
-        long uncertainty = (long) Math.ceil(Math.max(slack, 2 * RobustStatistics.spread(all, offset))) + stepMillis;
+                slacks.stream().mapToDouble(value -> value).toArray());
+        long uncertainty = (long) Math.ceil(Math.max(slack, 2 * RobustStatistics.spread(samples, offset))) + resolutionMillis;
         return new ClockSkew(
                 Math.round(offset),
                 uncertainty,
                 "shared_ids",
-                all.length,
-                "The median difference between the times of " + all.length + " shared ids is "
+                samples.length,
+                "The median difference between the times of " + samples.length + " shared ids is "
                         + AnomalyTextFormat.duration(offset)
                         + (slack > 0 ? "." : "; this includes the time that a request takes from one to the other."));
     }

@@ -17,22 +17,22 @@ public final class BottleneckCommands {
     private static final int LIMIT_DEFAULT = 20;
 
     private final LogProjectStore store;
-    private final LogScanExecutor calculations;
+    private final LogScanExecutor scanExecutor;
 
-    public BottleneckCommands(LogProjectStore store, LogScanExecutor calculations) {
+    public BottleneckCommands(LogProjectStore store, LogScanExecutor scanExecutor) {
         this.store = store;
-        this.calculations = calculations;
+        this.scanExecutor = scanExecutor;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        handlers.add(LogFindingDescriptors.BOTTLENECKS_COMMAND, calculations.handler(this::find));
+        handlers.add(LogFindingDescriptors.BOTTLENECKS_COMMAND, scanExecutor.handler(this::find));
     }
 
-    private ObjectNode find(ExtensionRequest request, Duration time) {
+    private ObjectNode find(ExtensionRequest request, Duration timeout) {
         int limit = (int) request.integer(FINDING_LIMIT, LIMIT_DEFAULT);
-        FilteredLogScan selection = new FilteredLogScan(store, request.project(), request.arguments());
-        BottleneckDetector bottlenecks = new BottleneckDetector(selection.patterns());
-        boolean isComplete = selection.forEachNewestFirst(bottlenecks::add, FilteredLogScan.Progress.within(time));
-        return SnakeCaseJson.object(bottlenecks.result(limit)).put("timed_out", !isComplete);
+        FilteredLogScan scan = new FilteredLogScan(store, request.project(), request.arguments());
+        BottleneckDetector detector = new BottleneckDetector(scan.patterns());
+        boolean isComplete = scan.forEachNewestFirst(detector::add, FilteredLogScan.Progress.within(timeout));
+        return SnakeCaseJson.object(detector.result(limit)).put("timed_out", !isComplete);
     }
 }

@@ -54,7 +54,7 @@ public final class BottleneckDetector {
 
     private record Key(String patternId, String name) {}
 
-    private record Series(Key key, String template, DurationHistogram values, TimeBucketSums logs) {}
+    private record Series(Key key, String template, DurationHistogram values, TimeBucketSums logarithms) {}
 
     private final PatternLookup patterns;
     private final DurationExtractor durations = new DurationExtractor();
@@ -75,37 +75,37 @@ public final class BottleneckDetector {
                 omitted++;
                 return;
             }
-            Series own = series.computeIfAbsent(
+            Series target = series.computeIfAbsent(
                     key,
                     _ -> new Series(key, record.stored().template(), new DurationHistogram(), new TimeBucketSums()));
-            own.values().add(millis);
-            own.logs().add(record.timeMillis(), Math.log(millis == 0 ? ZERO_MILLIS : millis));
+            target.values().add(millis);
+            target.logarithms().add(record.timeMillis(), Math.log(millis == 0 ? ZERO_MILLIS : millis));
         });
     }
 
     public Result result(int limit) {
         double total = series.values().stream()
-                .mapToDouble(each -> each.values().total())
+                .mapToDouble(durationSeries -> durationSeries.values().total())
                 .sum();
         List<Bottleneck> greatest = series.values().stream()
                 .sorted(Comparator.comparingDouble(
-                                (Series each) -> -each.values().total())
-                        .thenComparing(each -> each.key().patternId())
-                        .thenComparing(each -> each.key().name()))
+                                (Series durationSeries) -> -durationSeries.values().total())
+                        .thenComparing(durationSeries -> durationSeries.key().patternId())
+                        .thenComparing(durationSeries -> durationSeries.key().name()))
                 .limit(limit)
-                .map(each -> shown(each, total))
+                .map(durationSeries -> toBottleneck(durationSeries, total))
                 .toList();
         return new Result(greatest, series.size(), omitted);
     }
 
-    private Bottleneck shown(Series each, double total) {
-        DurationHistogram values = each.values();
-        DurationTrend course = new DurationTrend(each.logs());
-        String id = each.key().patternId();
+    private Bottleneck toBottleneck(Series durationSeries, double total) {
+        DurationHistogram values = durationSeries.values();
+        DurationTrend trend = new DurationTrend(durationSeries.logarithms());
+        String id = durationSeries.key().patternId();
         return new Bottleneck(
                 id,
-                patterns.find(id).map(PatternSummary::template).orElse(each.template()),
-                each.key().name(),
+                patterns.find(id).map(PatternSummary::template).orElse(durationSeries.template()),
+                durationSeries.key().name(),
                 values.count(),
                 Math.rint(values.total() * 1e6) / 1e6,
                 total == 0 ? 0 : rounded(values.total() / total),
@@ -113,8 +113,8 @@ public final class BottleneckDetector {
                 rounded(values.percentile(95)),
                 rounded(values.percentile(99)),
                 rounded(values.max()),
-                course.trend(),
-                course.changes());
+                trend.trend(),
+                trend.changes());
     }
 
     /** To five digits. */

@@ -34,11 +34,11 @@ public final class DurationHistogram {
             return;
         }
         int bucket = (int) Math.floor(Math.log(millis) / LOG_GROWTH);
-        reach(bucket);
+        growToInclude(bucket);
         buckets[bucket - firstBucket]++;
     }
 
-    private void reach(int bucket) {
+    private void growToInclude(int bucket) {
         if (buckets.length == 0) {
             firstBucket = bucket;
         }
@@ -61,11 +61,11 @@ public final class DurationHistogram {
                 .array());
         Varints.put(out, count);
         Varints.put(out, zeros);
-        for (int i = 0, before = LOWEST_BUCKET; i < buckets.length; i++) {
+        for (int i = 0, previous = LOWEST_BUCKET; i < buckets.length; i++) {
             if (buckets[i] > 0) {
-                Varints.put(out, (long) firstBucket + i - before);
+                Varints.put(out, (long) firstBucket + i - previous);
                 Varints.put(out, buckets[i]);
-                before = firstBucket + i;
+                previous = firstBucket + i;
             }
         }
     }
@@ -79,7 +79,7 @@ public final class DurationHistogram {
         zeros += Varints.number(in);
         for (int bucket = LOWEST_BUCKET; in.hasRemaining(); ) {
             bucket += (int) Varints.number(in);
-            reach(bucket);
+            growToInclude(bucket);
             buckets[bucket - firstBucket] += Varints.number(in);
         }
     }
@@ -103,10 +103,10 @@ public final class DurationHistogram {
 
     /** The least value that is not exceeded by this many percent of all. */
     public double percentile(int percent) {
-        long left = Math.ceilDiv(count * percent, 100) - zeros;
-        for (int i = 0; i < buckets.length && left > 0; i++) {
-            left -= buckets[i];
-            if (left <= 0) {
+        long remaining = Math.ceilDiv(count * percent, 100) - zeros;
+        for (int i = 0; i < buckets.length && remaining > 0; i++) {
+            remaining -= buckets[i];
+            if (remaining <= 0) {
                 return Math.clamp(Math.exp((firstBucket + i + 0.5) * LOG_GROWTH), min, max);
             }
         }

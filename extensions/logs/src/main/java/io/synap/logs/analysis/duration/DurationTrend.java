@@ -10,33 +10,33 @@ import java.util.SortedMap;
  * and changes are factors. Immutable.
  */
 final class DurationTrend {
-    private static final int TREND_STEPS_MIN = 8;
+    private static final int TREND_BUCKETS_MIN = 8;
     /** Chance exceeds it once in 1,000 series. */
     private static final double TREND_DEVIATIONS = 3.3;
 
     private static final double TREND_FACTOR_MIN = 1.2;
-    private static final int LEVEL_STEPS_MIN = 3;
+    private static final int SEGMENT_BUCKETS_MIN = 3;
     /** It is high because the best of many places is tested. */
     private static final double CHANGE_DEVIATIONS = 5;
 
     private static final double CHANGE_FACTOR_MIN = 1.25;
 
     private final long[] starts;
-    private final double[] logs;
+    private final double[] meanLogarithms;
 
-    /** @param steps with the sums of logarithms */
-    DurationTrend(TimeBucketSums steps) {
-        SortedMap<Long, TimeBucketSums.Step> all = steps.byStart();
-        starts = all.keySet().stream().mapToLong(each -> each).toArray();
-        logs = all.values().stream()
-                .mapToDouble(each -> each.sum() / (double) each.count())
+    /** @param sums with the sums of logarithms */
+    DurationTrend(TimeBucketSums sums) {
+        SortedMap<Long, TimeBucketSums.Bucket> buckets = sums.byStart();
+        starts = buckets.keySet().stream().mapToLong(start -> start).toArray();
+        meanLogarithms = buckets.values().stream()
+                .mapToDouble(bucket -> bucket.sum() / (double) bucket.count())
                 .toArray();
     }
 
     /** The test of Mann and Kendall decides, and the median of all slopes (Theil and Sen) gives the factor. */
     BottleneckDetector.Trend trend() {
-        int size = logs.length;
-        if (size < TREND_STEPS_MIN) {
+        int size = meanLogarithms.length;
+        if (size < TREND_BUCKETS_MIN) {
             return new BottleneckDetector.Trend("unknown", 1);
         }
         double[] slopes = new double[size * (size - 1) / 2];
@@ -44,7 +44,7 @@ final class DurationTrend {
         double signs = 0;
         for (int later = 1; later < size; later++) {
             for (int earlier = 0; earlier < later; earlier++) {
-                double change = logs[later] - logs[earlier];
+                double change = meanLogarithms[later] - meanLogarithms[earlier];
                 slopes[pairs++] = change / (later - earlier);
                 signs += Math.signum(change);
             }
@@ -52,16 +52,16 @@ final class DurationTrend {
         Arrays.sort(slopes);
         double change = slopes[pairs / 2] * (size - 1);
         double deviations = Math.abs(signs) / Math.sqrt(size * (size - 1.0) * (2.0 * size + 5) / 18);
-        boolean moves = deviations >= TREND_DEVIATIONS && Math.abs(change) >= Math.log(TREND_FACTOR_MIN);
+        boolean hasTrend = deviations >= TREND_DEVIATIONS && Math.abs(change) >= Math.log(TREND_FACTOR_MIN);
         return new BottleneckDetector.Trend(
-                !moves ? "steady" : change > 0 ? "rising" : "falling", BottleneckDetector.rounded(Math.exp(change)));
+                !hasTrend ? "steady" : change > 0 ? "rising" : "falling", BottleneckDetector.rounded(Math.exp(change)));
     }
 
     /** By binary segmentation. The levels are those between a change and its neighbours. */
     List<BottleneckDetector.Change> changes() {
         List<Integer> bounds = new ArrayList<>(List.of(0));
-        split(0, logs.length, bounds);
-        bounds.add(logs.length);
+        split(0, meanLogarithms.length, bounds);
+        bounds.add(meanLogarithms.length);
         List<BottleneckDetector.Change> changes = new ArrayList<>();
         for (int i = 1; i + 1 < bounds.size(); i++) {
             double before = mean(bounds.get(i - 1), bounds.get(i));
@@ -79,10 +79,10 @@ final class DurationTrend {
     private void split(int from, int to, List<Integer> bounds) {
         int best = -1;
         double explained = 0;
-        for (int at = from + LEVEL_STEPS_MIN; at <= to - LEVEL_STEPS_MIN; at++) {
-            double squares = Math.pow(mean(at, to) - mean(from, at), 2) * (at - from) * (to - at) / (to - from);
+        for (int splitIndex = from + SEGMENT_BUCKETS_MIN; splitIndex <= to - SEGMENT_BUCKETS_MIN; splitIndex++) {
+            double squares = Math.pow(mean(splitIndex, to) - mean(from, splitIndex), 2) * (splitIndex - from) * (to - splitIndex) / (to - from);
             if (squares > explained) {
-                best = at;
+                best = splitIndex;
                 explained = squares;
             }
         }
@@ -100,7 +100,7 @@ final class DurationTrend {
     private double noise(int from, int to) {
         double squares = 0;
         for (int i = from + 1; i < to; i++) {
-            squares += Math.pow(logs[i] - logs[i - 1], 2);
+            squares += Math.pow(meanLogarithms[i] - meanLogarithms[i - 1], 2);
         }
         return squares / (2.0 * (to - from - 1));
     }
@@ -109,9 +109,9 @@ final class DurationTrend {
         double products = 0;
         double squares = 0;
         for (int i = from; i < to; i++) {
-            double place = i - (from + to - 1) / 2.0;
-            products += place * logs[i];
-            squares += place * place;
+            double centredIndex = i - (from + to - 1) / 2.0;
+            products += centredIndex * meanLogarithms[i];
+            squares += centredIndex * centredIndex;
         }
         return products * products / squares;
     }
@@ -119,7 +119,7 @@ final class DurationTrend {
     private double mean(int from, int to) {
         double sum = 0;
         for (int i = from; i < to; i++) {
-            sum += logs[i];
+            sum += meanLogarithms[i];
         }
         return sum / (to - from);
     }

@@ -24,18 +24,18 @@ import java.util.stream.Stream;
 /** Declares the commands of the knowledge base, and executes those that read. Thread-safe. */
 public final class KnowledgeCommands {
     /** A row of a list. It reads its entry only if a filter or the page needs that. */
-    private record Row(Reading reading, KnowledgeEntrySummary card, String id) {
+    private record Row(EntryLoader loader, KnowledgeEntrySummary summary, String id) {
         KnowledgeEntry entry() {
-            return reading.of(card);
+            return loader.load(summary);
         }
     }
 
     /** Keeps only the entry that was read last, because a list holds all rows before its offset. Confined to one thread. */
-    private final class Reading {
+    private final class EntryLoader {
         private Map<KnowledgeEntrySummary, KnowledgeEntry> last = Map.of();
 
         /** An empty one if it was removed during the listing. */
-        KnowledgeEntry of(KnowledgeEntrySummary entrySummary) {
+        KnowledgeEntry load(KnowledgeEntrySummary entrySummary) {
             KnowledgeEntry entry = last.get(entrySummary);
             if (entry == null) {
                 entry = knowledgeStore
@@ -50,21 +50,21 @@ public final class KnowledgeCommands {
     private static final int PAGE_BYTES_MAX = 16 << 20;
 
     private static final ListQuerySchema<Row> PUBLIC_FIELDS = ListQuerySchema.<Row>of("id", row -> row.id)
-            .text("title", of(KnowledgeContent::title))
-            .text("template", of(KnowledgeContent::template))
-            .text("example", of(KnowledgeContent::example))
-            .text("cause", of(KnowledgeContent::cause))
-            .text("solution", of(KnowledgeContent::solution))
-            .text("tags", of(content -> String.join(" ", content.tags())))
-            .integer("helpful_votes", row -> row.entry().count(true))
-            .integer("unhelpful_votes", row -> row.entry().count(false))
-            .time("updated_ms", row -> row.card.updatedMs)
+            .text("title", contentField(KnowledgeContent::title))
+            .text("template", contentField(KnowledgeContent::template))
+            .text("example", contentField(KnowledgeContent::example))
+            .text("cause", contentField(KnowledgeContent::cause))
+            .text("solution", contentField(KnowledgeContent::solution))
+            .text("tags", contentField(content -> String.join(" ", content.tags())))
+            .integer("helpful_votes", row -> row.entry().countVotes(true))
+            .integer("unhelpful_votes", row -> row.entry().countVotes(false))
+            .time("updated_ms", row -> row.summary.updatedMs)
             .searching("title", "template", "example", "cause", "solution", "tags")
             .orderedBy("updated_ms", true);
     private static final ListQuerySchema<Row> FIELDS = PUBLIC_FIELDS
-            .text("pattern_ids", row -> String.join(" ", row.card.patternIds))
-            .text("visibility", row -> row.card.isPublic ? KnowledgeContent.PUBLIC : KnowledgeContent.PRIVATE)
-            .integer("version", row -> row.card.version)
+            .text("pattern_ids", row -> String.join(" ", row.summary.patternIds))
+            .text("visibility", row -> row.summary.isPublic ? KnowledgeContent.PUBLIC : KnowledgeContent.PRIVATE)
+            .integer("version", row -> row.summary.version)
             .text("updated_by", row -> row.entry().updatedBy())
             .time("created_ms", row -> row.entry().createdMs());
     private static final ListQuerySchema<KnowledgeEntry> VERSION_FIELDS = ListQuerySchema.<KnowledgeEntry>of(
@@ -77,31 +77,31 @@ public final class KnowledgeCommands {
             .orderedBy("version", true);
 
     private final LogProjectStore store;
-    private final KnowledgeSuggester knowledge;
+    private final KnowledgeSuggester suggester;
     private final KnowledgeStore knowledgeStore;
     private final KnowledgeEditor editor;
 
-    public KnowledgeCommands(LogProjectStore store, KnowledgeSuggester knowledge) {
+    public KnowledgeCommands(LogProjectStore store, KnowledgeSuggester suggester) {
         this.store = store;
-        this.knowledge = knowledge;
-        knowledgeStore = knowledge.knowledgeStore();
+        this.suggester = suggester;
+        knowledgeStore = suggester.knowledgeStore();
         editor = new KnowledgeEditor(store, knowledgeStore);
     }
 
-    private static Function<Row, String> of(Function<KnowledgeContent, String> field) {
+    private static Function<Row, String> contentField(Function<KnowledgeContent, String> field) {
         return row -> field.apply(row.entry().content());
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        KnowledgeImportExport transfer = new KnowledgeImportExport(store, knowledgeStore, editor);
-        handlers.add(KnowledgeDescriptors.CREATE, showing(editor::create));
-        handlers.add(KnowledgeDescriptors.UPDATE, showing(editor::update));
-        handlers.add(KnowledgeDescriptors.DELETE, changing(editor::delete));
-        handlers.add(KnowledgeDescriptors.RESTORE, showing(editor::restore));
-        handlers.add(KnowledgeDescriptors.VOTE, showing(editor::vote));
-        handlers.add(KnowledgeDescriptors.UNDO_VOTE, showing(editor::undoVote));
-        handlers.add(KnowledgeDescriptors.IMPORT, changing(transfer::load));
-        handlers.add(KnowledgeDescriptors.EXPORT, transfer::export);
+        KnowledgeImportExport importExport = new KnowledgeImportExport(store, knowledgeStore, editor);
+        handlers.add(KnowledgeDescriptors.CREATE, readWriteHandler(editor::create));
+        handlers.add(KnowledgeDescriptors.UPDATE, readWriteHandler(editor::update));
+        handlers.add(KnowledgeDescriptors.DELETE, writeHandler(editor::delete));
+        handlers.add(KnowledgeDescriptors.RESTORE, readWriteHandler(editor::restore));
+        handlers.add(KnowledgeDescriptors.VOTE, readWriteHandler(editor::vote));
+        handlers.add(KnowledgeDescriptors.UNDO_VOTE, readWriteHandler(editor::undoVote));
+        handlers.add(KnowledgeDescriptors.IMPORT, writeHandler(importExport::importEntries));
+        handlers.add(KnowledgeDescriptors.EXPORT, importExport::export);
         handlers.add(KnowledgeDescriptors.LIST, this::list);
         handlers.add(KnowledgeDescriptors.LIST_PUBLIC, this::listPublic);
         handlers.add(KnowledgeDescriptors.GET, this::get);
@@ -109,13 +109,13 @@ public final class KnowledgeCommands {
         handlers.add(KnowledgeDescriptors.SUGGEST, this::suggest);
     }
 
-    private ExtensionHandler changing(Function<ExtensionRequest, JsonNode> change) {
+    private ExtensionHandler writeHandler(Function<ExtensionRequest, JsonNode> change) {
         return request -> ExtensionReply.of(knowledgeStore.change(request.project(), () -> change.apply(request)));
     }
 
     /** The answer has the entry, or the template of a pattern, which a key that only ships or configures must not see. */
-    private ExtensionHandler showing(Function<ExtensionRequest, JsonNode> change) {
-        return changing(request -> {
+    private ExtensionHandler readWriteHandler(Function<ExtensionRequest, JsonNode> change) {
+        return writeHandler(request -> {
             request.caller().require(Permission.READ, request.project());
             return change.apply(request);
         });
@@ -123,56 +123,56 @@ public final class KnowledgeCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
-        Reading reading = new Reading();
-        Stream<Row> rows = knowledgeStore.of(store.projectId(request)).stream()
+        EntryLoader loader = new EntryLoader();
+        Stream<Row> rows = knowledgeStore.listByProject(store.projectId(request)).stream()
                 .filter(entrySummary -> entrySummary.isDeleted == deleted)
-                .map(entrySummary -> new Row(reading, entrySummary, entrySummary.id));
-        return answer(FIELDS, request, rows, request.project());
+                .map(entrySummary -> new Row(loader, entrySummary, entrySummary.id));
+        return listPage(FIELDS, request, rows, request.project());
     }
 
     private ExtensionReply listPublic(ExtensionRequest request) {
-        Reading reading = new Reading();
-        return answer(
+        EntryLoader loader = new EntryLoader();
+        return listPage(
                 PUBLIC_FIELDS,
                 request,
                 knowledgeStore.visibleTo("").stream()
-                        .map(entrySummary -> new Row(reading, entrySummary, entrySummary.publicId)),
+                        .map(entrySummary -> new Row(loader, entrySummary, entrySummary.publicId)),
                 "");
     }
 
-    private static ExtensionReply answer(
-            ListQuerySchema<Row> fields, ExtensionRequest request, Stream<Row> rows, String reader) {
+    private static ExtensionReply listPage(
+            ListQuerySchema<Row> fields, ExtensionRequest request, Stream<Row> rows, String viewingProject) {
         String tag = request.text(TAG, "");
         AtomicLong bytes = new AtomicLong();
-        return fields.answer(
+        return fields.query(
                 request,
                 rows.filter(row -> tag.isEmpty() || row.entry().content().tags().contains(tag)),
                 row -> {
-                    if (bytes.addAndGet(row.card.bytes()) > PAGE_BYTES_MAX) {
+                    if (bytes.addAndGet(row.summary.bytes()) > PAGE_BYTES_MAX) {
                         throw ExtensionRequest.invalid("the entries of a page have at most " + (PAGE_BYTES_MAX >> 20)
                                 + " MiB; use a smaller limit");
                     }
-                    return row.entry().shownTo(reader).put("id", row.id);
+                    return row.entry().toJsonFor(viewingProject).put("id", row.id);
                 });
     }
 
     private ExtensionReply get(ExtensionRequest request) {
         String project = store.projectId(request);
-        KnowledgeEntry entry = request.has(VERSION) ? editor.version(request) : editor.visible(request);
-        return ExtensionReply.of(entry.shownTo(project, request.caller().user()));
+        KnowledgeEntry entry = request.has(VERSION) ? editor.version(request) : editor.getVisibleEntry(request);
+        return ExtensionReply.of(entry.toJsonFor(project, request.caller().user()));
     }
 
     private ExtensionReply versions(ExtensionRequest request) {
         String project = store.projectId(request);
         // The id of the path is no filter.
         ObjectNode filters = request.arguments().deepCopy().without("id");
-        return VERSION_FIELDS.answer(
-                request.with(filters), knowledgeStore.versions(editor.own(request)), entry -> entry.shownTo(project));
+        return VERSION_FIELDS.query(
+                request.withArguments(filters), knowledgeStore.versions(editor.getOwnEntry(request)), entry -> entry.toJsonFor(project));
     }
 
     private ExtensionReply suggest(ExtensionRequest request) {
         return ExtensionReply.of(
-                knowledge.find(request.project(), request.text(PATTERN_ID, ""), request.text(TEXT, ""), (int)
+                suggester.find(request.project(), request.text(PATTERN_ID, ""), request.text(TEXT, ""), (int)
                         request.integer(KNOWLEDGE_LIMIT, 5)));
     }
 }

@@ -54,39 +54,39 @@ record KnowledgeContent(
      *
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT
      */
-    KnowledgeContent with(JsonNode given) {
-        KnowledgeContent next = new KnowledgeContent(
-                text(given, "title", title, TITLE_CHARS_MAX).strip(),
-                texts(given, "pattern_ids", patternIds, StoredPatternReader::isId, "ids such as p0c9d87d0272ffbad"),
-                text(given, "template", template, MESSAGE_CHARS_MAX),
-                text(given, "example", example, MESSAGE_CHARS_MAX),
-                text(given, "cause", cause, CAUSE_CHARS_MAX),
-                text(given, "solution", solution, SOLUTION_CHARS_MAX),
-                texts(given, "tags", tags, TAG.asMatchPredicate(), "words of up to 50 letters, digits and ._:/+#-"),
+    KnowledgeContent with(JsonNode fields) {
+        KnowledgeContent updated = new KnowledgeContent(
+                text(fields, "title", title, TITLE_CHARS_MAX).strip(),
+                texts(fields, "pattern_ids", patternIds, StoredPatternReader::isId, "ids such as p0c9d87d0272ffbad"),
+                text(fields, "template", template, MESSAGE_CHARS_MAX),
+                text(fields, "example", example, MESSAGE_CHARS_MAX),
+                text(fields, "cause", cause, CAUSE_CHARS_MAX),
+                text(fields, "solution", solution, SOLUTION_CHARS_MAX),
+                texts(fields, "tags", tags, TAG.asMatchPredicate(), "words of up to 50 letters, digits and ._:/+#-"),
                 texts(
-                        given,
+                        fields,
                         "links",
                         links,
                         KnowledgeContent::isLink,
                         "http or https addresses without a password, of up to " + LINK_CHARS_MAX + " characters"),
-                text(given, "visibility", visibility, TITLE_CHARS_MAX));
-        if (next.title.isEmpty() || next.title.chars().anyMatch(Character::isISOControl)) {
+                text(fields, "visibility", visibility, TITLE_CHARS_MAX));
+        if (updated.title.isEmpty() || updated.title.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid("an entry needs a title of one line");
         }
-        if (next.cause.isBlank() && next.solution.isBlank()) {
+        if (updated.cause.isBlank() && updated.solution.isBlank()) {
             throw ExtensionRequest.invalid("an entry needs a cause or a solution");
         }
-        if (!List.of(PRIVATE, PUBLIC).contains(next.visibility)) {
+        if (!List.of(PRIVATE, PUBLIC).contains(updated.visibility)) {
             throw ExtensionRequest.invalid("visibility must be private or public");
         }
-        return next;
+        return updated;
     }
 
-    private static String text(JsonNode given, String name, String otherwise, int charsMax) {
-        if (!given.hasNonNull(name)) {
-            return otherwise;
+    private static String text(JsonNode fields, String name, String fallback, int charsMax) {
+        if (!fields.hasNonNull(name)) {
+            return fallback;
         }
-        JsonNode value = given.get(name);
+        JsonNode value = fields.get(name);
         if (!value.isTextual() || value.textValue().length() > charsMax) {
             throw ExtensionRequest.invalid(name + " must be a string of at most " + charsMax + " characters");
         }
@@ -94,19 +94,19 @@ record KnowledgeContent(
     }
 
     private static List<String> texts(
-            JsonNode given, String name, List<String> otherwise, Predicate<String> isValid, String wanted) {
-        if (!given.hasNonNull(name)) {
-            return otherwise;
+            JsonNode fields, String name, List<String> fallback, Predicate<String> isValid, String expected) {
+        if (!fields.hasNonNull(name)) {
+            return fallback;
         }
-        JsonNode values = given.get(name);
-        String rule = name + " must be an array of at most " + ITEMS_MAX + " " + wanted;
+        JsonNode values = fields.get(name);
+        String rule = name + " must be an array of at most " + ITEMS_MAX + " " + expected;
         if (!values.isArray() || values.size() > ITEMS_MAX) {
             throw ExtensionRequest.invalid(rule);
         }
-        for (JsonNode each : values) {
-            if (!each.isTextual() || !isValid.test(each.textValue())) {
+        for (JsonNode value : values) {
+            if (!value.isTextual() || !isValid.test(value.textValue())) {
                 // Only its start, because a refused link can have a password.
-                throw ExtensionRequest.invalid(rule + "; one starts with " + TextTruncation.cut(each.toString(), 9));
+                throw ExtensionRequest.invalid(rule + "; one starts with " + TextTruncation.truncate(value.toString(), 9));
             }
         }
         return values.valueStream().map(JsonNode::textValue).distinct().toList();
@@ -119,7 +119,7 @@ record KnowledgeContent(
                     && ("http".equalsIgnoreCase(link.getScheme()) || "https".equalsIgnoreCase(link.getScheme()))
                     && link.getRawAuthority() != null
                     && !link.getRawAuthority().contains("@");
-        } catch (URISyntaxException other) {
+        } catch (URISyntaxException e) {
             return false;
         }
     }

@@ -45,16 +45,16 @@ final class KnowledgeEditor {
     private static SynapException notFound(ExtensionRequest request) {
         return new SynapException(
                 ErrorCode.KNOWLEDGE_NOT_FOUND,
-                "the project has no entry with the id '" + TextTruncation.cut(request.text(ID), 64) + "'");
+                "the project has no entry with the id '" + TextTruncation.truncate(request.text(ID), 64) + "'");
     }
 
     /** An entry of the project, also a deleted one. */
-    KnowledgeEntrySummary own(ExtensionRequest request) {
+    KnowledgeEntrySummary getOwnEntry(ExtensionRequest request) {
         return knowledgeStore.find(request.project(), request.text(ID)).orElseThrow(() -> notFound(request));
     }
 
     /** An entry of the project or a public one, which is not deleted. */
-    KnowledgeEntry visible(ExtensionRequest request) {
+    KnowledgeEntry getVisibleEntry(ExtensionRequest request) {
         String id = request.text(ID);
         return (id.startsWith(KnowledgeEntry.PUBLIC_PREFIX)
                         ? knowledgeStore.findPublic(id)
@@ -68,7 +68,7 @@ final class KnowledgeEditor {
     KnowledgeEntry version(ExtensionRequest request) {
         long version = request.integer(VERSION, 0);
         return knowledgeStore
-                .versions(own(request))
+                .versions(getOwnEntry(request))
                 .filter(entry -> entry.version() == version)
                 .findFirst()
                 .orElseThrow(() -> new SynapException(
@@ -77,10 +77,10 @@ final class KnowledgeEditor {
                                 + KnowledgeStore.VERSIONS_MAX));
     }
 
-    private KnowledgeEntry expected(ExtensionRequest request, boolean alsoDeleted) {
+    private KnowledgeEntry getForUpdate(ExtensionRequest request, boolean includeDeleted) {
         KnowledgeEntry entry = knowledgeStore
-                .read(own(request))
-                .filter(found -> alsoDeleted || found.deletedMs() == 0)
+                .read(getOwnEntry(request))
+                .filter(found -> includeDeleted || found.deletedMs() == 0)
                 .orElseThrow(() -> notFound(request));
         if (request.integer(EXPECTED_VERSION, entry.version()) != entry.version()) {
             throw new SynapException(
@@ -92,10 +92,10 @@ final class KnowledgeEditor {
 
     JsonNode create(ExtensionRequest request) {
         String id = checkId(request.text(ID, "k" + KnowledgeEntry.randomId()));
-        knowledgeStore.find(request.project(), id).ifPresent(other -> {
+        knowledgeStore.find(request.project(), id).ifPresent(existing -> {
             throw new SynapException(
                     ErrorCode.KNOWLEDGE_EXISTS,
-                    other.isDeleted
+                    existing.isDeleted
                             ? "a deleted entry has the id '" + id + "'; restore it, or delete it with hard=true"
                             : "an entry has the id '" + id + "' already");
         });
@@ -103,7 +103,7 @@ final class KnowledgeEditor {
     }
 
     JsonNode update(ExtensionRequest request) {
-        return edit(request, expected(request, false));
+        return edit(request, getForUpdate(request, false));
     }
 
     /** An entry with only ids gets the template of the first. It then fits in other projects, and after an eviction. */
@@ -114,35 +114,35 @@ final class KnowledgeEditor {
                 && (content.template() + content.example()).isBlank()
                 && !request.has(TEMPLATE)) {
             String template = new StoredPatternReader(store.rooms(before.project()))
-                    .sampled(content.patternIds().getFirst())
+                    .getWithExample(content.patternIds().getFirst())
                     .summary()
                     .template();
             content = content.with(SnakeCaseJson.object()
-                    .put("template", TextTruncation.cut(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
+                    .put("template", TextTruncation.truncate(template, KnowledgeContent.MESSAGE_CHARS_MAX)));
         }
         return save(request, before, content);
     }
 
     /** The visibility stays as it is. */
     JsonNode restore(ExtensionRequest request) {
-        KnowledgeEntry before = expected(request, true);
+        KnowledgeEntry before = getForUpdate(request, true);
         ObjectNode former =
                 (request.has(VERSION) ? version(request) : before).content().json();
         return save(request, before, before.content().with(former.without("visibility")));
     }
 
     private JsonNode save(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
-        KnowledgeEntry after = changed(request, before, content);
+        KnowledgeEntry after = applyContent(request, before, content);
         if (!after.equals(before)) {
             knowledgeStore.put(List.of(after));
             audit(request, before, after);
         }
-        return after.shownTo(request.project());
+        return after.toJsonFor(request.project());
     }
 
     /** @throws SynapException NO_PERMISSION, if it shows something to other projects and the caller may not administer this one */
-    KnowledgeEntry changed(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
-        KnowledgeEntry after = before.with(content, request.caller().user(), store.nowMillis());
+    KnowledgeEntry applyContent(ExtensionRequest request, KnowledgeEntry before, KnowledgeContent content) {
+        KnowledgeEntry after = before.withContent(content, request.caller().user(), store.nowMillis());
         if (content.published() && !after.equals(before)) {
             request.caller().require(Permission.ADMIN, before.project());
         }
@@ -150,21 +150,21 @@ final class KnowledgeEditor {
     }
 
     static void audit(ExtensionRequest request, KnowledgeEntry before, KnowledgeEntry after) {
-        boolean isShown = after.content().published() && after.deletedMs() == 0;
-        if (isShown || (before.content().published() && before.deletedMs() == 0)) {
+        boolean isPublished = after.content().published() && after.deletedMs() == 0;
+        if (isPublished || (before.content().published() && before.deletedMs() == 0)) {
             request.caller()
                     .audit(
-                            isShown ? "knowledge.published" : "knowledge.withdrawn",
+                            isPublished ? "knowledge.published" : "knowledge.withdrawn",
                             Map.of("project", after.project(), "id", after.id(), "public_id", after.publicId()));
         }
     }
 
     JsonNode delete(ExtensionRequest request) {
         boolean hard = request.flag(HARD);
-        KnowledgeEntry before = expected(request, hard);
+        KnowledgeEntry before = getForUpdate(request, hard);
         KnowledgeEntry after = before.deletedAt(Math.max(1, store.nowMillis()));
         if (hard) {
-            knowledgeStore.remove(own(request));
+            knowledgeStore.remove(getOwnEntry(request));
         } else {
             knowledgeStore.put(List.of(after));
         }
@@ -187,7 +187,7 @@ final class KnowledgeEditor {
     }
 
     private JsonNode vote(ExtensionRequest request, Optional<Boolean> helpful) {
-        KnowledgeEntry before = visible(request);
+        KnowledgeEntry before = getVisibleEntry(request);
         Map<String, Boolean> votes = new HashMap<>(before.votes());
         votes.compute(request.caller().user(), (_, _) -> helpful.orElse(null));
         if (votes.size() > VOTES_MAX) {
@@ -197,6 +197,6 @@ final class KnowledgeEditor {
         if (!after.equals(before)) {
             knowledgeStore.put(List.of(after));
         }
-        return after.shownTo(request.project(), request.caller().user());
+        return after.toJsonFor(request.project(), request.caller().user());
     }
 }

@@ -39,10 +39,10 @@ record KnowledgeEntry(
     }
 
     /** It is not deleted, and has a further version if the content differs. */
-    KnowledgeEntry with(KnowledgeContent next, String user, long now) {
-        return next.equals(content)
+    KnowledgeEntry withContent(KnowledgeContent newContent, String user, long now) {
+        return newContent.equals(content)
                 ? deletedAt(0)
-                : new KnowledgeEntry(project, id, publicId, version + 1, next, createdMs, now, user, 0, votes);
+                : new KnowledgeEntry(project, id, publicId, version + 1, newContent, createdMs, now, user, 0, votes);
     }
 
     KnowledgeEntry deletedAt(long millis) {
@@ -50,28 +50,28 @@ record KnowledgeEntry(
                 project, id, publicId, version, content, createdMs, updatedMs, updatedBy, millis, votes);
     }
 
-    KnowledgeEntry withVotes(Map<String, Boolean> all) {
+    KnowledgeEntry withVotes(Map<String, Boolean> newVotes) {
         return new KnowledgeEntry(
-                project, id, publicId, version, content, createdMs, updatedMs, updatedBy, deletedMs, all);
+                project, id, publicId, version, content, createdMs, updatedMs, updatedBy, deletedMs, newVotes);
     }
 
-    long count(boolean helpful) {
+    long countVotes(boolean helpful) {
         return votes.values().stream().filter(vote -> vote == helpful).count();
     }
 
     /** With the vote of this user, if there is one. */
-    ObjectNode shownTo(String reader, String user) {
+    ObjectNode toJsonFor(String viewingProject, String user) {
         Boolean vote = votes.get(user);
-        return vote == null ? shownTo(reader) : shownTo(reader).put("own_vote", vote);
+        return vote == null ? toJsonFor(viewingProject) : toJsonFor(viewingProject).put("own_vote", vote);
     }
 
     /** As the readers of a project see it. Those of another project learn nothing of its own. */
-    ObjectNode shownTo(String reader) {
-        boolean isOwn = reader.equals(project);
+    ObjectNode toJsonFor(String viewingProject) {
+        boolean isOwn = viewingProject.equals(project);
         ObjectNode json = SnakeCaseJson.object().put("id", isOwn ? id : publicId);
         json.setAll(content.json());
-        json.put("helpful_votes", count(true))
-                .put("unhelpful_votes", count(false))
+        json.put("helpful_votes", countVotes(true))
+                .put("unhelpful_votes", countVotes(false))
                 .put("updated_ms", updatedMs);
         if (!isOwn) {
             return json.remove(List.of("pattern_ids"));

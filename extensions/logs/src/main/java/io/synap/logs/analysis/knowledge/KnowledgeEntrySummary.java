@@ -20,9 +20,9 @@ final class KnowledgeEntrySummary {
     final int[] sizes;
 
     /** By the built-in encoder; null until a suggestion needs it. */
-    volatile byte @Nullable [] words;
+    volatile byte @Nullable [] builtInVector;
     /** The same by the model. */
-    volatile byte @Nullable [] meaning;
+    volatile byte @Nullable [] modelVector;
 
     KnowledgeEntrySummary(KnowledgeEntry entry, long[] offsets, int[] sizes) {
         project = entry.project().intern();

@@ -39,70 +39,70 @@ final class KnowledgeImportExport {
 
     ExtensionReply export(ExtensionRequest request) {
         String after = request.text(AFTER, "");
-        List<KnowledgeEntrySummary> cards = knowledgeStore.of(store.projectId(request)).stream()
+        List<KnowledgeEntrySummary> summaries = knowledgeStore.listByProject(store.projectId(request)).stream()
                 .filter(entrySummary -> !entrySummary.isDeleted && entrySummary.id.compareTo(after) > 0)
                 .sorted(Comparator.comparing(entrySummary -> entrySummary.id))
                 .toList();
         ObjectNode page = SnakeCaseJson.object();
         ArrayNode entries = page.putArray("entries");
         int count = 0;
-        for (long bytes = 0; count < Math.min(cards.size(), ENTRIES_MAX) && bytes < PAGE_BYTES; count++) {
+        for (long bytes = 0; count < Math.min(summaries.size(), ENTRIES_MAX) && bytes < PAGE_BYTES; count++) {
             for (KnowledgeEntry entry :
-                    knowledgeStore.read(cards.get(count)).stream().toList()) {
+                    knowledgeStore.read(summaries.get(count)).stream().toList()) {
                 ObjectNode json = entries.addObject().put("id", entry.id());
                 bytes += SnakeCaseJson.write(json.setAll(entry.content().json())).length;
             }
         }
-        return ExtensionReply.of(count < cards.size() ? page.put("next", cards.get(count - 1).id) : page);
+        return ExtensionReply.of(count < summaries.size() ? page.put("next", summaries.get(count - 1).id) : page);
     }
 
     /** It checks all entries before it stores any. */
-    JsonNode load(ExtensionRequest request) {
+    JsonNode importEntries(ExtensionRequest request) {
         JsonNode entries = request.json(ENTRIES);
         if (!entries.isArray() || entries.size() > ENTRIES_MAX) {
             throw ExtensionRequest.invalid("entries must be an array of at most " + ENTRIES_MAX + " objects");
         }
         Map<String, Change> changes = new LinkedHashMap<>();
-        for (JsonNode given : entries) {
-            String place = "entry " + (changes.size() + 1) + " of the import: ";
+        for (JsonNode entryJson : entries) {
+            String errorPrefix = "entry " + (changes.size() + 1) + " of the import: ";
             Change change;
             try {
-                change = change(request, given);
-            } catch (SynapException refused) {
-                throw new SynapException(refused.code(), place + refused.getMessage());
+                change = change(request, entryJson);
+            } catch (SynapException e) {
+                throw new SynapException(e.code(), errorPrefix + e.getMessage());
             }
             if (changes.put(change.after().id(), change) != null) {
                 throw ExtensionRequest.invalid(
-                        place + "an earlier one has the id '" + change.after().id() + "'");
+                        errorPrefix + "an earlier one has the id '" + change.after().id() + "'");
             }
         }
-        List<Change> made = changes.values().stream()
+        List<Change> effectiveChanges = changes.values().stream()
                 .filter(change -> !change.after().equals(change.before()))
                 .toList();
-        knowledgeStore.put(made.stream().map(Change::after).toList());
-        made.forEach(change -> KnowledgeEditor.audit(request, change.before(), change.after()));
+        knowledgeStore.put(effectiveChanges.stream().map(Change::after).toList());
+        effectiveChanges.forEach(change -> KnowledgeEditor.audit(request, change.before(), change.after()));
         long created =
-                made.stream().filter(change -> change.before().version() == 0).count();
+                effectiveChanges.stream().filter(change -> change.before().version() == 0).count();
         return SnakeCaseJson.object()
                 .put("created", created)
-                .put("updated", made.size() - created)
-                .put("unchanged", changes.size() - made.size());
+                .put("updated", effectiveChanges.size() - created)
+                .put("unchanged", changes.size() - effectiveChanges.size());
     }
 
-    private Change change(ExtensionRequest request, JsonNode given) {
-        if (!given.path("id").isTextual()) {
+    private Change change(ExtensionRequest request, JsonNode entryJson) {
+        if (!entryJson.path("id").isTextual()) {
             throw ExtensionRequest.invalid("it must be an object with an id");
         }
-        given.fieldNames().forEachRemaining(name -> {
+        entryJson.fieldNames().forEachRemaining(name -> {
             if (!FIELDS.has(name)) {
-                throw ExtensionRequest.invalid("unknown field '" + TextTruncation.cut(name, 64) + "'");
+                throw ExtensionRequest.invalid("unknown field '" + TextTruncation.truncate(name, 64) + "'");
             }
         });
-        String id = KnowledgeEditor.checkId(given.get("id").textValue());
+        String id = KnowledgeEditor.checkId(entryJson.get("id").textValue());
         KnowledgeEntry before = knowledgeStore
                 .find(request.project(), id)
                 .flatMap(knowledgeStore::read)
                 .orElseGet(() -> KnowledgeEntry.blank(request.project(), id, store.nowMillis()));
-        return new Change(before, editor.changed(request, before, KnowledgeContent.EMPTY.with(given)));
+        return new Change(before, editor.applyContent(request, before, KnowledgeContent.EMPTY.with(entryJson)));
     }
 }

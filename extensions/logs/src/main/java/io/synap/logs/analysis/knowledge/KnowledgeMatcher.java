@@ -35,7 +35,7 @@ final class KnowledgeMatcher {
 
     private final Set<String> patternIds;
     private final List<String> texts;
-    private final List<LogMessageTerms> wordings;
+    private final List<LogMessageTerms> queryTerms;
     private final String line;
     private final double relevanceMin;
 
@@ -44,20 +44,20 @@ final class KnowledgeMatcher {
      * @param line an example of the pattern, or empty. It counts only for templates, because its header has other words
      */
     KnowledgeMatcher(Set<String> patternIds, List<String> texts, String line, boolean isRoutine) {
-        this.line = blanks(TextTruncation.cut(line, KnowledgeContent.MESSAGE_CHARS_MAX));
+        this.line = normalizeWhitespace(TextTruncation.truncate(line, KnowledgeContent.MESSAGE_CHARS_MAX));
         relevanceMin = isRoutine ? ROUTINE_RELEVANCE_MIN : RELEVANCE_MIN;
         this.patternIds = patternIds;
         this.texts = texts.stream()
-                .map(text -> blanks(TextTruncation.cut(text, KnowledgeContent.MESSAGE_CHARS_MAX)))
+                .map(text -> normalizeWhitespace(TextTruncation.truncate(text, KnowledgeContent.MESSAGE_CHARS_MAX)))
                 // The first line of a stack trace says the most.
                 .flatMap(text -> Stream.concat(Stream.of(text), text.lines().limit(1)))
                 .filter(text -> !text.isEmpty())
                 .distinct()
                 .toList();
-        wordings = this.texts.stream().map(LogMessageTerms::new).toList();
+        queryTerms = this.texts.stream().map(LogMessageTerms::new).toList();
     }
 
-    private static String blanks(String text) {
+    private static String normalizeWhitespace(String text) {
         return text.strip()
                 .lines()
                 .map(line -> line.strip().replaceAll("\\s+", " "))
@@ -65,20 +65,20 @@ final class KnowledgeMatcher {
     }
 
     /** The text to embed for an entry. */
-    static String plain(KnowledgeContent entry) {
+    static String embeddingText(KnowledgeContent entry) {
         String message = entry.template().isBlank() ? entry.example() : entry.template();
-        return TextTruncation.cut(LogMessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
+        return TextTruncation.truncate(LogMessageTerms.plain(entry.title() + " " + message), VECTOR_CHARS_MAX);
     }
 
     /** The query's texts to embed. */
-    List<String> plain() {
-        return wordings.stream()
+    List<String> embeddingTexts() {
+        return queryTerms.stream()
                 .map(LogMessageTerms::plain)
                 .filter(text -> !text.isEmpty())
                 .toList();
     }
 
-    Optional<String> patternAmong(List<String> ids) {
+    Optional<String> firstMatchingPatternId(List<String> ids) {
         return ids.stream().filter(patternIds::contains).findFirst();
     }
 
@@ -88,38 +88,38 @@ final class KnowledgeMatcher {
      * @param similarity by the model, from 0 to 1; 0 without one
      */
     List<Reason> reasons(KnowledgeContent entry, double similarity) {
-        List<Reason> all = new ArrayList<>();
-        patternAmong(entry.patternIds()).ifPresent(id -> all.add(new Reason("pattern", PATTERN_SCORE, id)));
+        List<Reason> reasons = new ArrayList<>();
+        firstMatchingPatternId(entry.patternIds()).ifPresent(id -> reasons.add(new Reason("pattern", PATTERN_SCORE, id)));
         if (sharesTemplate(line, entry) || texts.stream().anyMatch(text -> sharesTemplate(text, entry))) {
-            all.add(new Reason("template", TEMPLATE_SCORE, "the message has the same form"));
+            reasons.add(new Reason("template", TEMPLATE_SCORE, "the message has the same form"));
         }
         List<LogMessageTerms> parts = Stream.of(entry.title(), entry.template(), entry.example())
                 .map(LogMessageTerms::new)
                 .toList();
-        LogMessageTerms whole = new LogMessageTerms(String.join(
+        LogMessageTerms entryTerms = new LogMessageTerms(String.join(
                 " ", entry.title(), entry.template(), entry.example(), entry.cause(), String.join(" ", entry.tags())));
         Reason words = new Reason("words", 0, "");
         double synonyms = 0;
-        for (LogMessageTerms asked : wordings) {
-            LogMessageTerms.Share known = asked.foundIn(whole);
+        for (LogMessageTerms query : queryTerms) {
+            LogMessageTerms.Overlap queryCoverage = query.overlapWith(entryTerms);
             for (LogMessageTerms part : parts) {
-                LogMessageTerms.Share found = part.foundIn(asked);
-                double literal = TEXT_SCORE_MAX * Math.sqrt(known.literal() * found.literal());
+                LogMessageTerms.Overlap partCoverage = part.overlapWith(query);
+                double literal = TEXT_SCORE_MAX * Math.sqrt(queryCoverage.literal() * partCoverage.literal());
                 if (literal > words.score()) {
-                    words = new Reason("words", literal, String.join(", ", asked.sharedWith(whole)));
+                    words = new Reason("words", literal, String.join(", ", query.sharedWith(entryTerms)));
                 }
-                if (asked.size() >= WORDS_MIN) {
-                    synonyms = Math.max(synonyms, TEXT_SCORE_MAX * Math.sqrt(known.similar() * found.similar()));
+                if (query.size() >= WORDS_MIN) {
+                    synonyms = Math.max(synonyms, TEXT_SCORE_MAX * Math.sqrt(queryCoverage.similar() * partCoverage.similar()));
                 }
             }
         }
-        all.add(words);
+        reasons.add(words);
         if (TEXT_SCORE_MAX * similarity > synonyms) {
-            all.add(new Reason("meaning", TEXT_SCORE_MAX * similarity, "the model finds the texts similar"));
+            reasons.add(new Reason("meaning", TEXT_SCORE_MAX * similarity, "the model finds the texts similar"));
         } else if (new Reason("", synonyms, "").score() > words.score()) {
-            all.add(new Reason("meaning", synonyms, "the texts have words of similar meaning"));
+            reasons.add(new Reason("meaning", synonyms, "the texts have words of similar meaning"));
         }
-        return all.stream()
+        return reasons.stream()
                 .filter(reason -> reason.score() >= relevanceMin)
                 .sorted(Comparator.comparingDouble(Reason::score).reversed())
                 .toList();
@@ -133,17 +133,17 @@ final class KnowledgeMatcher {
 
     /** The text fits the entry's template, or is a template that has widened since the entry was written. */
     private static boolean sharesTemplate(String text, KnowledgeContent entry) {
-        String template = blanks(entry.template());
-        return (fits(template, text) && new LogMessageTerms(template).size() >= WORDS_MIN)
+        String template = normalizeWhitespace(entry.template());
+        return (matchesTemplate(template, text) && new LogMessageTerms(template).size() >= WORDS_MIN)
                 || (text.contains(VARIABLE)
-                        && Stream.of(template, blanks(entry.example()))
-                                .anyMatch(own -> fits(text, own)
+                        && Stream.of(template, normalizeWhitespace(entry.example()))
+                                .anyMatch(entryText -> matchesTemplate(text, entryText)
                                         && new LogMessageTerms(text).size()
-                                                >= Math.max(WORDS_MIN, new LogMessageTerms(own).size() / 2.0)));
+                                                >= Math.max(WORDS_MIN, new LogMessageTerms(entryText).size() / 2.0)));
     }
 
     /** A template of one line must fit one line. Else its words could be anywhere in a stack trace. */
-    private static boolean fits(String template, String text) {
+    private static boolean matchesTemplate(String template, String text) {
         return (template.contains("\n") ? Stream.of(text) : text.lines()).anyMatch(part -> hasInOrder(template, part));
     }
 
@@ -151,11 +151,11 @@ final class KnowledgeMatcher {
     private static boolean hasInOrder(String template, String text) {
         int from = 0;
         for (String constant : template.split("<\\*>", -1)) {
-            int at = text.indexOf(constant, from);
-            if (at < 0) {
+            int index = text.indexOf(constant, from);
+            if (index < 0) {
                 return false;
             }
-            from = at + constant.length();
+            from = index + constant.length();
         }
         return true;
     }

@@ -39,15 +39,15 @@ final class KnowledgeStore {
     private final LogProjectStore store;
     private final CompactedTable table;
     /** Readers do not need it, so they wait for the disk only during a removal. */
-    private final Object writing = new Object();
+    private final Object writeLock = new Object();
 
     /** By project and id, and in {@link #published} by the public id. */
-    private final Map<String, KnowledgeEntrySummary> cards = new HashMap<>();
+    private final Map<String, KnowledgeEntrySummary> summaries = new HashMap<>();
 
     private final Map<String, KnowledgeEntrySummary> published = new HashMap<>();
     private long epoch;
     private long nextOffset;
-    private long events;
+    private long eventCount;
 
     KnowledgeStore(LogProjectStore store) {
         this.store = store;
@@ -55,7 +55,7 @@ final class KnowledgeStore {
     }
 
     /** Those of a project, also the deleted ones. */
-    List<KnowledgeEntrySummary> of(String project) {
+    List<KnowledgeEntrySummary> listByProject(String project) {
         return select(entrySummary -> entrySummary.project.equals(project));
     }
 
@@ -69,15 +69,15 @@ final class KnowledgeStore {
                 .toList();
     }
 
-    private synchronized List<KnowledgeEntrySummary> select(Predicate<KnowledgeEntrySummary> wanted) {
+    private synchronized List<KnowledgeEntrySummary> select(Predicate<KnowledgeEntrySummary> filter) {
         refresh();
-        return cards.values().stream().filter(wanted).toList();
+        return summaries.values().stream().filter(filter).toList();
     }
 
     /** Also a deleted one. */
     synchronized Optional<KnowledgeEntrySummary> find(String project, String id) {
         refresh();
-        return Optional.ofNullable(cards.get(project + "/" + id));
+        return Optional.ofNullable(summaries.get(project + "/" + id));
     }
 
     Optional<KnowledgeEntrySummary> findPublic(String publicId) {
@@ -94,12 +94,12 @@ final class KnowledgeStore {
     Optional<KnowledgeEntry> read(KnowledgeEntrySummary entrySummary) {
         Optional<KnowledgeEntrySummary> latest = Optional.of(entrySummary);
         for (int attempt = 0; attempt < ATTEMPTS_MAX && latest.isPresent(); attempt++) {
-            Optional<KnowledgeEntry> entry = at(latest.get().offset());
+            Optional<KnowledgeEntry> entry = readAt(latest.get().offset());
             if (entry.isPresent()) {
                 return entry;
             }
             latest = find(entrySummary.project, entrySummary.id)
-                    .filter(now -> now.isPublic == entrySummary.isPublic && now.isDeleted == entrySummary.isDeleted);
+                    .filter(current -> current.isPublic == entrySummary.isPublic && current.isDeleted == entrySummary.isDeleted);
         }
         return Optional.empty();
     }
@@ -108,11 +108,11 @@ final class KnowledgeStore {
     Stream<KnowledgeEntry> versions(KnowledgeEntrySummary entrySummary) {
         Stream<Optional<KnowledgeEntry>> former = Arrays.stream(
                         entrySummary.offsets, 0, entrySummary.offsets.length - 1)
-                .mapToObj(this::at);
+                .mapToObj(this::readAt);
         return Stream.concat(former, Stream.of(read(entrySummary))).flatMap(Optional::stream);
     }
 
-    private Optional<KnowledgeEntry> at(long offset) {
+    private Optional<KnowledgeEntry> readAt(long offset) {
         return StorageCalls.find(ErrorCode.EVENT_NOT_FOUND, () -> entryOf(table.get(offset)));
     }
 
@@ -125,11 +125,11 @@ final class KnowledgeStore {
      *
      * @throws SynapException PROJECT_NOT_FOUND
      */
-    <T> T change(String project, Supplier<T> calls) {
-        synchronized (writing) {
+    <T> T change(String project, Supplier<T> action) {
+        synchronized (writeLock) {
             // Under the lock, so that the removal of a project leaves no entry behind.
             var _ = store.metadata().project(project);
-            return calls.get();
+            return action.get();
         }
     }
 
@@ -152,11 +152,11 @@ final class KnowledgeStore {
     }
 
     private synchronized void checkCapacityFor(List<KnowledgeEntry> entries) {
-        List<KnowledgeEntrySummary> own = of(entries.getFirst().project());
+        List<KnowledgeEntrySummary> projectEntries = listByProject(entries.getFirst().project());
         long added = 0;
         long addedBytes = 0;
         for (KnowledgeEntry entry : entries) {
-            KnowledgeEntrySummary before = cards.get(entry.project() + "/" + entry.id());
+            KnowledgeEntrySummary before = summaries.get(entry.project() + "/" + entry.id());
             added += before == null ? 1 : 0;
             if (before == null || before.version != entry.version()) {
                 int dropped = before != null && before.sizes.length == VERSIONS_MAX ? before.sizes[0] : 0;
@@ -164,21 +164,21 @@ final class KnowledgeStore {
             }
         }
         int entriesMax = store.settings().meaning().knowledgeEntriesMax();
-        int ownMax = Math.ceilDiv(entriesMax, 2);
-        if (added > 0 && (cards.size() + added > entriesMax || own.size() + added > ownMax)) {
-            throw full("a server keeps at most " + entriesMax + " entries (logs.knowledge_entries_max), and " + ownMax
+        int projectEntriesMax = Math.ceilDiv(entriesMax, 2);
+        if (added > 0 && (summaries.size() + added > entriesMax || projectEntries.size() + added > projectEntriesMax)) {
+            throw limitReached("a server keeps at most " + entriesMax + " entries (logs.knowledge_entries_max), and " + projectEntriesMax
                     + " of one project");
         }
-        long bytes = own.stream()
+        long bytes = projectEntries.stream()
                 .mapToLong(entrySummary -> Arrays.stream(entrySummary.sizes).sum())
                 .sum();
         if (addedBytes > 0 && bytes + addedBytes > PROJECT_BYTES_MAX) {
-            throw full(
+            throw limitReached(
                     "the entries of a project have at most " + (PROJECT_BYTES_MAX >> 20) + " MiB with their versions");
         }
     }
 
-    private static SynapException full(String limit) {
+    private static SynapException limitReached(String limit) {
         return new SynapException(ErrorCode.LIMIT_REACHED, limit + "; delete some with hard=true");
     }
 
@@ -188,17 +188,17 @@ final class KnowledgeStore {
     }
 
     /** Under the lock, because a reader that finds an entry half removed reads the whole room again. */
-    private synchronized void remove(KnowledgeEntrySummary entrySummary, CompactedTable last) {
+    private synchronized void remove(KnowledgeEntrySummary entrySummary, CompactedTable currentVersionTable) {
         for (long offset : entrySummary.offsets) {
-            (offset == entrySummary.offset() ? last : table).removeIfPresent(offset);
+            (offset == entrySummary.offset() ? currentVersionTable : table).removeIfPresent(offset);
         }
-        drop(cards.remove(entrySummary.project + "/" + entrySummary.id));
+        unindex(summaries.remove(entrySummary.project + "/" + entrySummary.id));
     }
 
     /** The next durable write of log analysis brings the removal to the disk. */
     void removeAll(String project) {
-        synchronized (writing) {
-            of(project).forEach(entrySummary -> remove(entrySummary, table));
+        synchronized (writeLock) {
+            listByProject(project).forEach(entrySummary -> remove(entrySummary, table));
         }
     }
 
@@ -214,33 +214,33 @@ final class KnowledgeStore {
                 clear(0);
                 return;
             }
-            if (room.epoch() == epoch && room.nextOffset() == nextOffset && room.length() == events) {
+            if (room.epoch() == epoch && room.nextOffset() == nextOffset && room.length() == eventCount) {
                 return;
             }
             Map<String, KnowledgeEntrySummary> before = Map.of();
             if (room.epoch() != epoch || room.nextOffset() <= nextOffset) {
-                before = Map.copyOf(cards);
+                before = Map.copyOf(summaries);
                 clear(room.epoch());
             }
             From from = nextOffset == 0 ? From.first() : From.offset(nextOffset);
             table.events(from).forEach(this::add);
             nextOffset = Math.max(nextOffset, room.nextOffset());
-            before.forEach((key, entrySummary) -> keepVectors(entrySummary, cards.get(key)));
+            before.forEach((key, entrySummary) -> keepVectors(entrySummary, summaries.get(key)));
         }
     }
 
     private void clear(long nextEpoch) {
-        cards.clear();
+        summaries.clear();
         published.clear();
         epoch = nextEpoch;
         nextOffset = 0;
-        events = 0;
+        eventCount = 0;
     }
 
     private void add(RoomEvent<byte[]> event) {
         KnowledgeEntry entry = entryOf(event);
         String key = entry.project() + "/" + entry.id();
-        KnowledgeEntrySummary before = cards.get(key);
+        KnowledgeEntrySummary before = summaries.get(key);
         long[] offsets = {0};
         int[] sizes = {0};
         if (before != null && before.publicId.equals(entry.publicId())) {
@@ -254,25 +254,25 @@ final class KnowledgeStore {
         if (before != null) {
             keepVectors(before, entrySummary);
         }
-        drop(cards.put(key, entrySummary));
+        unindex(summaries.put(key, entrySummary));
         if (entrySummary.isPublic && !entrySummary.isDeleted) {
             published.put(entrySummary.publicId, entrySummary);
         }
-        events += offsets.length;
+        eventCount += offsets.length;
         nextOffset = event.offset() + 1;
     }
 
-    private void drop(@Nullable KnowledgeEntrySummary entrySummary) {
+    private void unindex(@Nullable KnowledgeEntrySummary entrySummary) {
         if (entrySummary != null) {
             published.remove(entrySummary.publicId);
-            events -= entrySummary.offsets.length;
+            eventCount -= entrySummary.offsets.length;
         }
     }
 
     private static void keepVectors(KnowledgeEntrySummary before, @Nullable KnowledgeEntrySummary after) {
         if (after != null && after.version == before.version && after.publicId.equals(before.publicId)) {
-            after.words = before.words;
-            after.meaning = before.meaning;
+            after.builtInVector = before.builtInVector;
+            after.modelVector = before.modelVector;
         }
     }
 }

@@ -65,14 +65,14 @@ public final class KnowledgeSuggester implements AutoCloseable {
     /** Of each way to choose them. */
     private static final int CANDIDATES_MAX = 40;
     /** A suggestion's time budget for model embeddings. A thread makes the others afterwards. */
-    private static final Duration ENCODING = Duration.ofSeconds(1);
+    private static final Duration EMBEDDING_TIME_BUDGET = Duration.ofSeconds(1);
 
-    private static final Encoder WORDS = new LexicalEmbeddingEncoder();
+    private static final Encoder LEXICAL_ENCODER = new LexicalEmbeddingEncoder();
 
     private final LogProjectStore store;
     private final KnowledgeStore knowledgeStore;
     private final Supplier<Encoder> encoders;
-    private final AtomicBoolean isFilling = new AtomicBoolean();
+    private final AtomicBoolean isBackfilling = new AtomicBoolean();
     private volatile boolean isClosed;
 
     /** @param encoders gives the node's encoder, as {@link SemanticPatternSearch#encoder} does */
@@ -113,53 +113,53 @@ public final class KnowledgeSuggester implements AutoCloseable {
         if (patternId.isEmpty() && text.isBlank()) {
             throw ExtensionRequest.invalid("a suggestion needs pattern_id or text");
         }
-        List<KnowledgeEntrySummary> cards = knowledgeStore.visibleTo(project).stream()
+        List<KnowledgeEntrySummary> summaries = knowledgeStore.visibleTo(project).stream()
                 .filter(entrySummary -> !onlyPublic || (entrySummary.isPublic && entrySummary.project.equals(project)))
                 .toList();
-        if (cards.isEmpty()) {
+        if (summaries.isEmpty()) {
             return new Result(List.of(), "", 0, 0);
         }
-        KnowledgeMatcher probe = probe(rooms, patternId, text);
+        KnowledgeMatcher matcher = newMatcher(rooms, patternId, text);
         Encoder encoder = encoders.get();
         boolean hasModel = !(encoder instanceof LexicalEmbeddingEncoder);
-        cards.stream()
-                .filter(entrySummary -> entrySummary.words == null)
-                .forEach(entrySummary -> entrySummary.words = vector(WORDS, entrySummary));
-        long missing = hasModel ? makeVectors(encoder, cards) : 0;
-        List<byte[]> words = probe.plain().stream().map(WORDS::encode).toList();
-        List<byte[]> meanings =
-                hasModel ? probe.plain().stream().map(encoder::encode).toList() : List.of();
+        summaries.stream()
+                .filter(entrySummary -> entrySummary.builtInVector == null)
+                .forEach(entrySummary -> entrySummary.builtInVector = vector(LEXICAL_ENCODER, entrySummary));
+        long missing = hasModel ? ensureEmbeddings(encoder, summaries) : 0;
+        List<byte[]> lexicalVectors = matcher.embeddingTexts().stream().map(LEXICAL_ENCODER::encode).toList();
+        List<byte[]> modelVectors =
+                hasModel ? matcher.embeddingTexts().stream().map(encoder::encode).toList() : List.of();
         ToDoubleFunction<KnowledgeEntrySummary> byModel =
-                entrySummary -> similarity(encoder, meanings, entrySummary.meaning);
+                entrySummary -> similarity(encoder, modelVectors, entrySummary.modelVector);
         // Public entries of other projects cannot displace the project's own from the candidates.
         List<Suggestion> found = Stream.of(true, false)
-                .map(own -> cards.stream()
+                .map(own -> summaries.stream()
                         .filter(entrySummary -> entrySummary.project.equals(project) == own)
                         .toList())
-                .flatMap(some -> Stream.of(
-                        best(
-                                some,
-                                entrySummary -> probe.patternAmong(entrySummary.patternIds)
+                .flatMap(group -> Stream.of(
+                        topCandidates(
+                                group,
+                                entrySummary -> matcher.firstMatchingPatternId(entrySummary.patternIds)
                                                 .isPresent()
                                         ? 1
                                         : 0),
-                        best(some, entrySummary -> similarity(WORDS, words, entrySummary.words)),
-                        best(some, byModel)))
+                        topCandidates(group, entrySummary -> similarity(LEXICAL_ENCODER, lexicalVectors, entrySummary.builtInVector)),
+                        topCandidates(group, byModel)))
                 .flatMap(List::stream)
                 .distinct()
                 .flatMap(entrySummary ->
-                        judge(project, probe, entrySummary, byModel.applyAsDouble(entrySummary)).stream())
+                        scoreEntry(project, matcher, entrySummary, byModel.applyAsDouble(entrySummary)).stream())
                 .sorted(Comparator.comparingDouble(Suggestion::score)
                         .thenComparing(Suggestion::own)
                         .reversed()
                         .thenComparing(Suggestion::id))
                 .limit(limit)
                 .toList();
-        return new Result(found, encoder.name(), cards.size(), missing);
+        return new Result(found, encoder.name(), summaries.size(), missing);
     }
 
     /** A pattern stands for all ids that lead to it, for the pattern that it was split from, and for its template. */
-    private KnowledgeMatcher probe(LogProjectRooms rooms, String patternId, String text) {
+    private KnowledgeMatcher newMatcher(LogProjectRooms rooms, String patternId, String text) {
         Optional<PatternWithExample> found =
                 patternId.isEmpty() ? Optional.empty() : new StoredPatternReader(rooms).find(patternId);
         if (found.isEmpty()) {
@@ -172,7 +172,7 @@ public final class KnowledgeSuggester implements AutoCloseable {
                 && !new CachingPatternClassifier(store)
                         .of(rooms.project())
                         .apply(pattern)
-                        .whole()
+                        .withEvidence()
                         .reportsError();
         return new KnowledgeMatcher(
                 ids,
@@ -182,41 +182,41 @@ public final class KnowledgeSuggester implements AutoCloseable {
     }
 
     /** From 0 for texts that have nothing in common, to 1. */
-    private static double similarity(Encoder encoder, List<byte[]> asked, byte @Nullable [] vector) {
+    private static double similarity(Encoder encoder, List<byte[]> queryVectors, byte @Nullable [] vector) {
         double best = encoder.similarityMin();
-        for (int i = 0; vector != null && i < asked.size(); i++) {
-            best = Math.max(best, encoder.similarity(asked.get(i), vector));
+        for (int i = 0; vector != null && i < queryVectors.size(); i++) {
+            best = Math.max(best, encoder.similarity(queryVectors.get(i), vector));
         }
         return (best - encoder.similarityMin()) / (1 - encoder.similarityMin());
     }
 
-    private static List<KnowledgeEntrySummary> best(
-            List<KnowledgeEntrySummary> cards, ToDoubleFunction<KnowledgeEntrySummary> score) {
-        record Scored(KnowledgeEntrySummary card, double score) {}
-        return cards.stream()
+    private static List<KnowledgeEntrySummary> topCandidates(
+            List<KnowledgeEntrySummary> summaries, ToDoubleFunction<KnowledgeEntrySummary> score) {
+        record Scored(KnowledgeEntrySummary summary, double score) {}
+        return summaries.stream()
                 .map(entrySummary -> new Scored(entrySummary, score.applyAsDouble(entrySummary)))
-                .filter(each -> each.score() > 0)
+                .filter(scored -> scored.score() > 0)
                 .sorted(Comparator.comparingDouble(Scored::score)
-                        .thenComparingLong(each -> each.card().offset())
+                        .thenComparingLong(scored -> scored.summary().offset())
                         .reversed())
                 .limit(CANDIDATES_MAX)
-                .map(Scored::card)
+                .map(Scored::summary)
                 .toList();
     }
 
-    private Optional<Suggestion> judge(
-            String project, KnowledgeMatcher probe, KnowledgeEntrySummary entrySummary, double similarity) {
+    private Optional<Suggestion> scoreEntry(
+            String project, KnowledgeMatcher matcher, KnowledgeEntrySummary entrySummary, double similarity) {
         return knowledgeStore.read(entrySummary).flatMap(entry -> {
             KnowledgeContent content = entry.content();
-            List<Reason> reasons = new ArrayList<>(probe.reasons(content, similarity));
+            List<Reason> reasons = new ArrayList<>(matcher.reasons(content, similarity));
             if (reasons.isEmpty()) {
                 return Optional.empty();
             }
             double relevance = reasons.getFirst().score();
-            double feedback = KnowledgeMatcher.feedback(relevance, entry.count(true), entry.count(false));
+            double feedback = KnowledgeMatcher.feedback(relevance, entry.countVotes(true), entry.countVotes(false));
             if (!entry.votes().isEmpty()) {
                 reasons.add(new Reason(
-                        "feedback", feedback, entry.count(true) + " helpful, " + entry.count(false) + " not helpful"));
+                        "feedback", feedback, entry.countVotes(true) + " helpful, " + entry.countVotes(false) + " not helpful"));
             }
             boolean own = entry.project().equals(project);
             return Optional.of(new Suggestion(
@@ -239,47 +239,47 @@ public final class KnowledgeSuggester implements AutoCloseable {
     private byte @Nullable [] vector(Encoder encoder, KnowledgeEntrySummary entrySummary) {
         return knowledgeStore
                 .read(entrySummary)
-                .map(entry -> encoder.encode(KnowledgeMatcher.plain(entry.content())))
+                .map(entry -> encoder.encode(KnowledgeMatcher.embeddingText(entry.content())))
                 .orElse(null);
     }
 
     /** Returns how many are left to the thread. */
-    private long makeVectors(Encoder model, List<KnowledgeEntrySummary> cards) {
-        if (!isFilling.get()) {
-            fill(model, cards, ENCODING.toNanos());
+    private long ensureEmbeddings(Encoder model, List<KnowledgeEntrySummary> summaries) {
+        if (!isBackfilling.get()) {
+            embedMissing(model, summaries, EMBEDDING_TIME_BUDGET.toNanos());
         }
-        long missing = cards.stream()
-                .filter(entrySummary -> entrySummary.meaning == null)
+        long missing = summaries.stream()
+                .filter(entrySummary -> entrySummary.modelVector == null)
                 .count();
-        if (missing > 0 && isFilling.compareAndSet(false, true)) {
-            Thread.ofPlatform().daemon().name("synap-logs-knowledge").start(() -> fillAll(model, cards));
+        if (missing > 0 && isBackfilling.compareAndSet(false, true)) {
+            Thread.ofPlatform().daemon().name("synap-logs-knowledge").start(() -> backfill(model, summaries));
         }
         return missing;
     }
 
-    private void fill(Encoder model, List<KnowledgeEntrySummary> cards, long nanosMax) {
+    private void embedMissing(Encoder model, List<KnowledgeEntrySummary> summaries, long nanosMax) {
         long start = System.nanoTime();
-        cards.stream()
-                .filter(entrySummary -> entrySummary.meaning == null)
+        summaries.stream()
+                .filter(entrySummary -> entrySummary.modelVector == null)
                 .takeWhile(_ -> !isClosed && System.nanoTime() - start < nanosMax)
-                .forEach(entrySummary -> entrySummary.meaning = vector(model, entrySummary));
+                .forEach(entrySummary -> entrySummary.modelVector = vector(model, entrySummary));
     }
 
-    private void fillAll(Encoder model, List<KnowledgeEntrySummary> cards) {
+    private void backfill(Encoder model, List<KnowledgeEntrySummary> summaries) {
         try {
-            fill(model, cards, Long.MAX_VALUE);
-        } catch (RuntimeException failed) {
+            embedMissing(model, summaries, Long.MAX_VALUE);
+        } catch (RuntimeException e) {
             if (!isClosed) {
                 LoggerFactory.getLogger(KnowledgeSuggester.class)
-                        .warn("the vectors of entries are incomplete until the next suggestion: {}", failed.toString());
+                        .warn("the vectors of entries are incomplete until the next suggestion: {}", e.toString());
             }
         } finally {
-            isFilling.set(false);
+            isBackfilling.set(false);
         }
     }
 
     /** Removes the entries of a project that is marked as deleted. */
-    public void forget(String project) {
+    public void removeProject(String project) {
         knowledgeStore.removeAll(project);
     }
 

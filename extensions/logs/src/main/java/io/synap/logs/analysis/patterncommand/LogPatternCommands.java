@@ -37,45 +37,45 @@ import org.jspecify.annotations.Nullable;
 /** Lists, shows and edits patterns. The worker applies each edit, in order with the lines. Thread-safe. */
 public final class LogPatternCommands {
     /** For the worker. After it, the answer is 202. */
-    private static final Duration WAIT = Duration.ofSeconds(3);
+    private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(3);
 
     private static final int NAME_CHARS_MAX = 200;
     private static final int VARIABLE_MAX = 60;
 
     private static final ListQuerySchema<Classified> FIELDS = ListQuerySchema.<Classified>of(
-                    "id", each -> each.summary().id())
-            .text("template", each -> each.summary().template())
-            .text("name", each -> each.summary().name())
-            .integer("count", each -> each.summary().count())
+                    "id", pattern -> pattern.summary().id())
+            .text("template", pattern -> pattern.summary().template())
+            .text("name", pattern -> pattern.summary().name())
+            .integer("count", pattern -> pattern.summary().count())
             .time(
                     "first_seen_ms",
-                    each -> Objects.requireNonNullElse(each.summary().firstSeenMs(), 0L))
+                    pattern -> Objects.requireNonNullElse(pattern.summary().firstSeenMs(), 0L))
             .time(
                     "last_seen_ms",
-                    each -> Objects.requireNonNullElse(each.summary().lastSeenMs(), 0L))
-            .ranked("severity", PatternSummary.LEVELS, each -> each.summary().severity())
-            .flag("ignored", each -> each.summary().ignored())
-            .flag("merged", each -> each.summary().merged())
-            .integer("split_variable", each -> each.summary().splitVariable())
-            .text("split_from", each -> each.summary().splitFrom())
+                    pattern -> Objects.requireNonNullElse(pattern.summary().lastSeenMs(), 0L))
+            .ranked("severity", PatternSummary.LEVELS, pattern -> pattern.summary().severity())
+            .flag("ignored", pattern -> pattern.summary().ignored())
+            .flag("merged", pattern -> pattern.summary().merged())
+            .integer("split_variable", pattern -> pattern.summary().splitVariable())
+            .text("split_from", pattern -> pattern.summary().splitFrom())
             .ranked(
                     "category",
                     LogErrorCategory.TEXTS,
-                    each -> each.brief().category().text())
+                    pattern -> pattern.withoutEvidence().category().text())
             .ranked(
                     "class_severity",
                     LogErrorSeverity.TEXTS,
-                    each -> each.brief().severity().text())
-            .share("confidence", each -> each.brief().confidence())
+                    pattern -> pattern.withoutEvidence().severity().text())
+            .share("confidence", pattern -> pattern.withoutEvidence().confidence())
             .searching("template", "name")
             .orderedBy("count", true);
 
     private final LogProjectStore store;
-    private final CachingPatternClassifier classes;
+    private final CachingPatternClassifier classifier;
 
     public LogPatternCommands(LogProjectStore store) {
         this.store = store;
-        this.classes = new CachingPatternClassifier(store);
+        this.classifier = new CachingPatternClassifier(store);
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -99,15 +99,15 @@ public final class LogPatternCommands {
 
     private ObjectNode details(LogProjectRooms rooms, String id) {
         return new StoredPatternReader(rooms)
-                .details(id, classes.of(rooms.project()).andThen(each -> each.toJson(true)));
+                .details(id, classifier.of(rooms.project()).andThen(pattern -> pattern.toJson(true)));
     }
 
     /** No level has the name of a classified severity, so the values tell which of the two a filter on severity means. */
     private static void renameSeverityFilters(ObjectNode arguments) {
-        for (Map.Entry<String, JsonNode> each : List.copyOf(arguments.properties())) {
-            JsonNode value = each.getValue().isArray() ? each.getValue().path(0) : each.getValue();
+        for (Map.Entry<String, JsonNode> argument : List.copyOf(arguments.properties())) {
+            JsonNode value = argument.getValue().isArray() ? argument.getValue().path(0) : argument.getValue();
             String first = value.asText().split(",", -1)[0].toLowerCase(Locale.ROOT);
-            String name = each.getKey();
+            String name = argument.getKey();
             if (name.matches("severity(__\\w+)?")
                     && LogErrorSeverity.TEXTS.contains(first)
                     && !arguments.has("class_" + name)) {
@@ -122,11 +122,11 @@ public final class LogPatternCommands {
         MiningCheckpoint checkpoint = rooms.checkpoint();
         boolean asksForIgnored = request.arguments()
                 .propertyStream()
-                .anyMatch(each ->
-                        each.getKey().startsWith("ignored") && !each.getValue().isNull());
-        Stream<Classified> rows = new StoredPatternReader(rooms).sampled().map(classes.of(rooms.project()));
-        ExtensionReply.Value reply = FIELDS.answer(
-                request, rows.filter(each -> asksForIgnored || !each.summary().ignored()), each -> each.toJson(false));
+                .anyMatch(argument ->
+                        argument.getKey().startsWith("ignored") && !argument.getValue().isNull());
+        Stream<Classified> rows = new StoredPatternReader(rooms).allWithExamples().map(classifier.of(rooms.project()));
+        ExtensionReply.Value reply = FIELDS.query(
+                request, rows.filter(pattern -> asksForIgnored || !pattern.summary().ignored()), pattern -> pattern.toJson(false));
         reply.metadata()
                 .put("evicted_patterns", checkpoint.evictedPatterns())
                 .put("remined_until_ms", reminedUntil(rooms, checkpoint));
@@ -166,7 +166,7 @@ public final class LogPatternCommands {
         return edit(
                 request,
                 PatternEdit.merge(ids.valueStream()
-                        .map(each -> StoredPatternReader.checkId(each.textValue()))
+                        .map(id -> StoredPatternReader.checkId(id.textValue()))
                         .toList()));
     }
 
@@ -178,10 +178,10 @@ public final class LogPatternCommands {
 
     private ExtensionReply edit(ExtensionRequest request, PatternEdit edit) {
         LogProjectRooms rooms = rooms(request);
-        boolean applied = rooms.control(MiningControlMessage.EDIT, edit.toJson(), WAIT);
+        boolean applied = rooms.sendControlMessage(MiningControlMessage.EDIT, edit.toJson(), APPLY_TIMEOUT);
         // Without a worker, a wrong id is refused here.
         ObjectNode details = details(rooms, edit.ids().getFirst());
-        if (!request.caller().may(Permission.READ, rooms.project())) {
+        if (!request.caller().hasPermission(Permission.READ, rooms.project())) {
             details.removeAll();
         }
         return applied ? ExtensionReply.of(details.put("applied", true)) : pending();
@@ -193,8 +193,8 @@ public final class LogPatternCommands {
 
     private ExtensionReply remine(ExtensionRequest request) {
         LogProjectRooms rooms = rooms(request);
-        boolean applied = rooms.control(MiningControlMessage.REMINE, new byte[0], WAIT)
-                && rooms.awaitCheckpoint(each -> each.remineOffset() < 0, WAIT).remineOffset() < 0;
+        boolean applied = rooms.sendControlMessage(MiningControlMessage.REMINE, new byte[0], APPLY_TIMEOUT)
+                && rooms.awaitCheckpoint(checkpoint -> checkpoint.remineOffset() < 0, APPLY_TIMEOUT).remineOffset() < 0;
         return applied ? ExtensionReply.of(Map.of("applied", true)) : pending();
     }
 }

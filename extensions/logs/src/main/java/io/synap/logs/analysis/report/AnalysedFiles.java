@@ -50,7 +50,7 @@ final class AnalysedFiles {
             boolean isExpected =
                     scope.file().isEmpty() && scope.filters().isEmpty() && file.createdMillis() > expiredMillis;
             if (read > 0) {
-                warnings.ofParsing(file).forEach(each -> sentences.add(file.name() + ": " + each));
+                warnings.parsingWarnings(file).forEach(warning -> sentences.add(file.name() + ": " + warning));
             }
             if ((read > 0 || isNamed || isExpected) && warnings.hasLostRecords(file)) {
                 missing += scope.filters().isEmpty() ? Math.max(0, file.lines() - read) : 0;

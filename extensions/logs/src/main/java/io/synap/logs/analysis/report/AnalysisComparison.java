@@ -62,16 +62,16 @@ record AnalysisComparison(
             AnalysisComparisonInput after,
             String earlier,
             AnalysisComparisonInput before,
-            UnaryOperator<String> presentId) {
-        Map<String, AnalysisComparisonInput.Item> later = byKey(after, presentId);
-        Map<String, String> ofTemplate = new HashMap<>();
-        after.patterns().forEach(each -> ofTemplate.putIfAbsent(each.template(), presentId.apply(each.id())));
+            UnaryOperator<String> currentId) {
+        Map<String, AnalysisComparisonInput.Item> later = byKey(after, currentId);
+        Map<String, String> idByTemplate = new HashMap<>();
+        after.patterns().forEach(entry -> idByTemplate.putIfAbsent(entry.template(), currentId.apply(entry.id())));
         Map<String, String> keys = new HashMap<>();
-        for (AnalysisComparisonInput.Item each : before.patterns()) {
-            String own = presentId.apply(each.id());
-            keys.put(each.id(), later.containsKey(own) ? own : ofTemplate.getOrDefault(each.template(), own));
+        for (AnalysisComparisonInput.Item entry : before.patterns()) {
+            String resolvedId = currentId.apply(entry.id());
+            keys.put(entry.id(), later.containsKey(resolvedId) ? resolvedId : idByTemplate.getOrDefault(entry.template(), resolvedId));
         }
-        UnaryOperator<String> earlierKey = each -> keys.getOrDefault(each, each);
+        UnaryOperator<String> earlierKey = patternId -> keys.getOrDefault(patternId, patternId);
         Map<String, AnalysisComparisonInput.Item> former = byKey(before, earlierKey);
         List<PatternChange> appeared = new ArrayList<>();
         List<PatternChange> vanished = new ArrayList<>();
@@ -90,27 +90,27 @@ record AnalysisComparison(
                 vanished.add(new PatternChange(key, old.template(), old.category(), old.count(), 0, null));
             }
         });
-        List<DurationChange> durations = durations(before, earlierKey, after, presentId, later);
-        boolean isCut = Stream.of(appeared, vanished, changed, durations).anyMatch(each -> each.size() > LISTED_MAX);
+        List<DurationChange> durations = durations(before, earlierKey, after, currentId, later);
+        boolean isTruncated = Stream.of(appeared, vanished, changed, durations).anyMatch(list -> list.size() > LISTED_MAX);
         return new AnalysisComparison(
                 id,
                 earlier,
                 new Counts(before.records(), after.records()),
-                greatest(appeared),
-                greatest(vanished),
-                greatest(changed),
+                largestChanges(appeared),
+                largestChanges(vanished),
+                largestChanges(changed),
                 classes(before, after),
                 durations.stream().limit(LISTED_MAX).toList(),
-                isCut || before.partial() || after.partial() || before.unlistedMax() + after.unlistedMax() > 0);
+                isTruncated || before.partial() || after.partial() || before.unlistedMax() + after.unlistedMax() > 0);
     }
 
     private static Map<String, AnalysisComparisonInput.Item> byKey(
-            AnalysisComparisonInput inventory, UnaryOperator<String> key) {
+            AnalysisComparisonInput input, UnaryOperator<String> key) {
         Map<String, AnalysisComparisonInput.Item> items = new LinkedHashMap<>();
-        for (AnalysisComparisonInput.Item each : inventory.patterns()) {
+        for (AnalysisComparisonInput.Item entry : input.patterns()) {
             items.merge(
-                    key.apply(each.id()),
-                    each,
+                    key.apply(entry.id()),
+                    entry,
                     (one, other) -> new AnalysisComparisonInput.Item(
                             one.id(), one.template(), one.count() + other.count(), one.category()));
         }
@@ -126,9 +126,9 @@ record AnalysisComparison(
             double records) {
         double before = old.count() / oldRecords;
         double after = item.count() / records;
-        double both = (old.count() + item.count()) / (oldRecords + records);
-        double deviation = Math.sqrt(both * (1 - both) * (1 / oldRecords + 1 / records));
-        if (spread(after / before) < SHARE_FACTOR_MIN || Math.abs(after - before) < DEVIATIONS_MIN * deviation) {
+        double pooled = (old.count() + item.count()) / (oldRecords + records);
+        double deviation = Math.sqrt(pooled * (1 - pooled) * (1 / oldRecords + 1 / records));
+        if (foldChange(after / before) < SHARE_FACTOR_MIN || Math.abs(after - before) < DEVIATIONS_MIN * deviation) {
             return Optional.empty();
         }
         return Optional.of(new PatternChange(
@@ -140,13 +140,13 @@ record AnalysisComparison(
                 BottleneckDetector.rounded(after / before)));
     }
 
-    private static double spread(double factor) {
+    private static double foldChange(double factor) {
         return Math.max(factor, 1 / factor);
     }
 
-    private static List<PatternChange> greatest(List<PatternChange> changes) {
+    private static List<PatternChange> largestChanges(List<PatternChange> changes) {
         return changes.stream()
-                .sorted(Comparator.comparingLong(each -> -Math.abs(each.after() - each.before())))
+                .sorted(Comparator.comparingLong(entry -> -Math.abs(entry.after() - entry.before())))
                 .limit(LISTED_MAX)
                 .toList();
     }
@@ -166,28 +166,28 @@ record AnalysisComparison(
             AnalysisComparisonInput before,
             UnaryOperator<String> earlierKey,
             AnalysisComparisonInput after,
-            UnaryOperator<String> presentId,
+            UnaryOperator<String> currentId,
             Map<String, AnalysisComparisonInput.Item> later) {
         Map<List<String>, AnalysisComparisonInput.Timing> former = new HashMap<>();
         before.durations()
-                .forEach(each -> former.putIfAbsent(List.of(earlierKey.apply(each.patternId()), each.name()), each));
+                .forEach(entry -> former.putIfAbsent(List.of(earlierKey.apply(entry.patternId()), entry.name()), entry));
         List<DurationChange> changes = new ArrayList<>();
         for (AnalysisComparisonInput.Timing timing : after.durations()) {
-            String key = presentId.apply(timing.patternId());
+            String key = currentId.apply(timing.patternId());
             AnalysisComparisonInput.Timing old = former.get(List.of(key, timing.name()));
             AnalysisComparisonInput.Item pattern = later.get(key);
             if (old == null || pattern == null || Math.min(old.count(), timing.count()) < DURATIONS_MIN) {
                 continue;
             }
-            double median = factor(old.p50Ms(), timing.p50Ms());
-            double slow = factor(old.p95Ms(), timing.p95Ms());
-            double factor = spread(median) >= spread(slow) ? median : slow;
-            if (spread(factor) >= DURATION_FACTOR_MIN) {
+            double medianFactor = factor(old.p50Ms(), timing.p50Ms());
+            double p95Factor = factor(old.p95Ms(), timing.p95Ms());
+            double factor = foldChange(medianFactor) >= foldChange(p95Factor) ? medianFactor : p95Factor;
+            if (foldChange(factor) >= DURATION_FACTOR_MIN) {
                 changes.add(new DurationChange(
                         key, pattern.template(), timing.name(), old, timing, BottleneckDetector.rounded(factor)));
             }
         }
-        changes.sort(Comparator.comparingDouble(each -> -spread(each.factor())));
+        changes.sort(Comparator.comparingDouble(entry -> -foldChange(entry.factor())));
         return changes;
     }
 

@@ -30,9 +30,9 @@ record AnalysisMetadata(
             .text("file", row -> row.scope().file())
             .text("room", row -> row.scope().room())
             .text("error", row -> row.state().error())
-            .integer("records", row -> row.figure(Outcome::records))
-            .integer("errors", row -> row.figure(Outcome::errors))
-            .integer("anomalies", row -> row.figure(Outcome::anomalies))
+            .integer("records", row -> row.statistic(Outcome::records))
+            .integer("errors", row -> row.statistic(Outcome::errors))
+            .integer("anomalies", row -> row.statistic(Outcome::anomalies))
             .time("created_ms", AnalysisMetadata::createdMs)
             .time("ended_ms", row -> row.state().endedMs())
             .searching("name", "file", "room")
@@ -97,7 +97,7 @@ record AnalysisMetadata(
         return new AnalysisMetadata(id, name, scope, inputEnd, createdMs, next, deletedMs);
     }
 
-    private @Nullable Long figure(Function<Outcome, Long> reader) {
+    private @Nullable Long statistic(Function<Outcome, Long> reader) {
         return state.outcome() == null ? null : reader.apply(state.outcome());
     }
 
@@ -116,9 +116,9 @@ record AnalysisMetadata(
                 .put("created_ms", createdMs)
                 .put("started_ms", state.startedMs() == 0 ? null : state.startedMs())
                 .put("ended_ms", hasEnded() ? state.endedMs() : null)
-                .put("records", figure(Outcome::records))
-                .put("errors", figure(Outcome::errors))
-                .put("anomalies", figure(Outcome::anomalies))
+                .put("records", statistic(Outcome::records))
+                .put("errors", statistic(Outcome::errors))
+                .put("anomalies", statistic(Outcome::anomalies))
                 .put("score", state.outcome() == null ? null : state.outcome().score());
         json.set("filters", scope.filters());
         return deletedMs == 0 ? json : json.put("deleted_ms", deletedMs);

@@ -32,39 +32,39 @@ final class AnalysisReportBuilder {
     private static final int TOP_PATTERNS = 25;
 
     private static final int TOP_FINDINGS = 20;
-    private static final Duration COMPARING_MAX = Duration.ofMinutes(1);
+    private static final Duration DETECTION_TIMEOUT = Duration.ofMinutes(1);
 
-    private final PatternLookup known;
+    private final PatternLookup patternLookup;
     private final PatternClassifier classifier;
     /** By the present id of their pattern. */
     private final Map<String, List<String>> correctedIds;
 
     private final List<String> warnings = new ArrayList<>();
     private final Map<LogRecordCounter.Variant, PatternClassification> classified = new HashMap<>();
-    private final LogRecordCounter tally = new LogRecordCounter();
+    private final LogRecordCounter counter = new LogRecordCounter();
     private final BottleneckDetector bottlenecks;
     private final AnomalyDetector anomalies;
     private final CorrelationDetector correlations;
 
-    AnalysisReportBuilder(LogProjectStore store, String project, PatternLookup known) {
-        this.known = known;
+    AnalysisReportBuilder(LogProjectStore store, String project, PatternLookup patternLookup) {
+        this.patternLookup = patternLookup;
         classifier = PatternClassifier.of(store, project);
-        correctedIds = classifier.correctedIds().stream().collect(Collectors.groupingBy(known::idOf));
-        bottlenecks = new BottleneckDetector(known);
-        correlations = new CorrelationDetector(known, CorrelationDetector.Options.ERRORS);
+        correctedIds = classifier.correctedIds().stream().collect(Collectors.groupingBy(patternLookup::idOf));
+        bottlenecks = new BottleneckDetector(patternLookup);
+        correlations = new CorrelationDetector(patternLookup, CorrelationDetector.Options.ERRORS);
         ZoneId zone = ZoneId.of(store.metadata().project(project).timeZone());
         anomalies = new AnomalyDetector(
-                known,
+                patternLookup,
                 AnomalyDetector.Options.of(AnomalySensitivity.MEDIUM, zone),
                 classifier,
                 new LogSourceNameLookup(store.metadata(), project)::of);
     }
 
     void add(Found record) {
-        tally.add(record);
+        counter.add(record);
         bottlenecks.add(record);
         // The heap has no capacity for the series of further patterns.
-        Found counted = tally.counts(record.patternId()) ? record : record.withPattern("");
+        Found counted = counter.canTrack(record.patternId()) ? record : record.withPattern("");
         anomalies.add(counted);
         correlations.add(counted);
     }
@@ -75,69 +75,69 @@ final class AnalysisReportBuilder {
     }
 
     long lines() {
-        return tally.lines;
+        return counter.lines;
     }
 
     /** @param partial why not all records were added; null if they were */
     LogAnalysisAttempt.Result result(double completion, @Nullable String partial) {
-        List<LogRecordCounter.Counted> patterns = tally.patterns(known);
+        List<LogRecordCounter.PatternCounts> patterns = counter.patterns(patternLookup);
         BottleneckDetector.Result durations = bottlenecks.result(Integer.MAX_VALUE);
-        AnomalyDetector.Result unusual = anomalies.result(Progress.within(COMPARING_MAX));
-        CorrelationDetector.Result linked = correlations.result(Progress.within(COMPARING_MAX));
+        AnomalyDetector.Result anomalyResult = anomalies.result(Progress.within(DETECTION_TIMEOUT));
+        CorrelationDetector.Result correlationResult = correlations.result(Progress.within(DETECTION_TIMEOUT));
         List<String> limits = new ArrayList<>(omissions(durations));
-        limits.addAll(unusual.limitsReached());
-        limits.addAll(linked.limitsReached());
+        limits.addAll(anomalyResult.limitsReached());
+        limits.addAll(correlationResult.limitsReached());
         Map<String, Long> classes = new TreeMap<>();
-        double confident = 0;
-        for (LogRecordCounter.Counted each : patterns) {
-            for (LogRecordCounter.Variant variant : each.variants.values()) {
-                PatternClassification found = classOf(each, variant);
-                if (found.reportsError()) {
-                    classes.merge(found.category().text(), variant.count, Long::sum);
-                    confident += found.confidence() * (double) variant.count;
+        double confidenceSum = 0;
+        for (LogRecordCounter.PatternCounts pattern : patterns) {
+            for (LogRecordCounter.Variant variant : pattern.variants.values()) {
+                PatternClassification classification = classify(pattern, variant);
+                if (classification.reportsError()) {
+                    classes.merge(classification.category().text(), variant.count, Long::sum);
+                    confidenceSum += classification.confidence() * (double) variant.count;
                 }
             }
         }
-        double reporting = classes.values().stream().mapToLong(count -> count).sum();
-        boolean isEmpty = tally.all.count == 0;
+        double classifiedRecords = classes.values().stream().mapToLong(count -> count).sum();
+        boolean isEmpty = counter.total.count == 0;
         AnalysisReport.Summary summary = new AnalysisReport.Summary(
-                tally.all.count,
-                tally.lines,
-                tally.errors,
+                counter.total.count,
+                counter.lines,
+                counter.errors,
                 patterns.size(),
-                unusual.total(),
-                linked.total(),
-                isEmpty ? null : tally.all.firstMillis,
-                isEmpty ? null : tally.all.lastMillis,
-                tally.levels(),
+                anomalyResult.total(),
+                correlationResult.total(),
+                isEmpty ? null : counter.total.firstMillis,
+                isEmpty ? null : counter.total.lastMillis,
+                counter.levels(),
                 classes,
                 partial,
                 limits);
         AnalysisReport report = new AnalysisReport(
                 summary,
                 AnalysisReport.Quality.of(
-                        tally.accuracy(), completion, classes.isEmpty() ? null : confident / reporting),
-                top(patterns),
-                unusual.findings().stream().limit(TOP_FINDINGS).toList(),
+                        counter.accuracy(), completion, classes.isEmpty() ? null : confidenceSum / classifiedRecords),
+                topPatterns(patterns),
+                anomalyResult.findings().stream().limit(TOP_FINDINGS).toList(),
                 anomalies.exceptions(TOP_FINDINGS),
-                linked.correlations().stream().limit(TOP_FINDINGS).toList(),
+                correlationResult.correlations().stream().limit(TOP_FINDINGS).toList(),
                 durations.bottlenecks().stream().limit(TOP_FINDINGS).toList(),
-                tally.timeline());
-        return new LogAnalysisAttempt.Result(report, inventory(summary, patterns, durations));
+                counter.timeline());
+        return new LogAnalysisAttempt.Result(report, comparisonInput(summary, patterns, durations));
     }
 
-    private PatternClassification classOf(LogRecordCounter.Counted pattern) {
-        return classOf(pattern, pattern.main());
+    private PatternClassification classify(LogRecordCounter.PatternCounts pattern) {
+        return classify(pattern, pattern.dominantVariant());
     }
 
-    private long problems(LogRecordCounter.Counted pattern) {
+    private long problems(LogRecordCounter.PatternCounts pattern) {
         return pattern.variants.values().stream()
-                .filter(each -> classOf(pattern, each).reportsError())
-                .mapToLong(each -> each.count)
+                .filter(variant -> classify(pattern, variant).reportsError())
+                .mapToLong(variant -> variant.count)
                 .sum();
     }
 
-    private PatternClassification classOf(LogRecordCounter.Counted pattern, LogRecordCounter.Variant variant) {
+    private PatternClassification classify(LogRecordCounter.PatternCounts pattern, LogRecordCounter.Variant variant) {
         return classified.computeIfAbsent(variant, _ -> {
             List<String> ids = new ArrayList<>(List.of(pattern.id));
             ids.addAll(correctedIds.getOrDefault(pattern.id, List.of()));
@@ -147,8 +147,8 @@ final class AnalysisReportBuilder {
 
     private List<String> omissions(BottleneckDetector.Result durations) {
         List<String> omissions = new ArrayList<>(warnings);
-        if (tally.uncounted > 0) {
-            omissions.add(tally.uncounted + " records have none of the first " + LogRecordCounter.PATTERNS_MAX
+        if (counter.uncounted > 0) {
+            omissions.add(counter.uncounted + " records have none of the first " + LogRecordCounter.PATTERNS_MAX
                     + " patterns, and no anomalies or correlations of theirs were looked for.");
         }
         if (durations.omittedDurations() > 0) {
@@ -159,39 +159,39 @@ final class AnalysisReportBuilder {
     }
 
     /** Without those that a user has hidden. */
-    private List<AnalysisReport.TopPattern> top(List<LogRecordCounter.Counted> patterns) {
-        List<LogRecordCounter.Counted> shown = patterns.stream()
-                .filter(each ->
-                        !known.find(each.id).map(PatternSummary::ignored).orElse(false))
+    private List<AnalysisReport.TopPattern> topPatterns(List<LogRecordCounter.PatternCounts> patterns) {
+        List<LogRecordCounter.PatternCounts> visible = patterns.stream()
+                .filter(pattern ->
+                        !patternLookup.find(pattern.id).map(PatternSummary::ignored).orElse(false))
                 .toList();
-        List<LogRecordCounter.Counted> errors = shown.stream()
-                .filter(each -> classOf(each).reportsError())
-                .sorted(Comparator.comparingLong(each -> -problems(each)))
+        List<LogRecordCounter.PatternCounts> errors = visible.stream()
+                .filter(pattern -> classify(pattern).reportsError())
+                .sorted(Comparator.comparingLong(pattern -> -problems(pattern)))
                 .toList();
-        Stream<LogRecordCounter.Counted> critical =
-                errors.stream().filter(each -> classOf(each).severity() == LogErrorSeverity.CRITICAL);
-        return Stream.of(shown.stream(), errors.stream(), critical)
-                .flatMap(each -> each.limit(TOP_PATTERNS))
+        Stream<LogRecordCounter.PatternCounts> critical =
+                errors.stream().filter(pattern -> classify(pattern).severity() == LogErrorSeverity.CRITICAL);
+        return Stream.of(visible.stream(), errors.stream(), critical)
+                .flatMap(pattern -> pattern.limit(TOP_PATTERNS))
                 .distinct()
-                .map(each -> new AnalysisReport.TopPattern(
-                        each.id,
-                        each.template,
-                        each.count,
-                        each.level.text(),
-                        each.firstMillis,
-                        each.lastMillis,
-                        TextTruncation.cut(each.main().example, LogRecordCounter.TEXT_CHARS_MAX),
-                        classOf(each).category(),
-                        classOf(each).severity(),
-                        classOf(each).confidence(),
-                        classOf(each).evidence(),
-                        problems(each)))
+                .map(pattern -> new AnalysisReport.TopPattern(
+                        pattern.id,
+                        pattern.template,
+                        pattern.count,
+                        pattern.level.text(),
+                        pattern.firstMillis,
+                        pattern.lastMillis,
+                        TextTruncation.truncate(pattern.dominantVariant().example, LogRecordCounter.TEXT_CHARS_MAX),
+                        classify(pattern).category(),
+                        classify(pattern).severity(),
+                        classify(pattern).confidence(),
+                        classify(pattern).evidence(),
+                        problems(pattern)))
                 .toList();
     }
 
-    private AnalysisComparisonInput inventory(
+    private AnalysisComparisonInput comparisonInput(
             AnalysisReport.Summary summary,
-            List<LogRecordCounter.Counted> patterns,
+            List<LogRecordCounter.PatternCounts> patterns,
             BottleneckDetector.Result durations) {
         long unlisted = patterns.size() > AnalysisComparisonInput.PATTERNS_MAX
                 ? patterns.get(AnalysisComparisonInput.PATTERNS_MAX).count
@@ -201,17 +201,17 @@ final class AnalysisReportBuilder {
                 summary.partial() != null,
                 patterns.stream()
                         .limit(AnalysisComparisonInput.PATTERNS_MAX)
-                        .map(each -> new AnalysisComparisonInput.Item(
-                                each.id,
-                                each.template,
-                                each.count,
-                                classOf(each).category().text()))
+                        .map(item -> new AnalysisComparisonInput.Item(
+                                item.id,
+                                item.template,
+                                item.count,
+                                classify(item).category().text()))
                         .toList(),
-                Math.max(unlisted, tally.uncounted),
+                Math.max(unlisted, counter.uncounted),
                 summary.classes(),
                 durations.bottlenecks().stream()
-                        .map(each -> new AnalysisComparisonInput.Timing(
-                                each.patternId(), each.name(), each.count(), each.p50Ms(), each.p95Ms(), each.p99Ms()))
+                        .map(item -> new AnalysisComparisonInput.Timing(
+                                item.patternId(), item.name(), item.count(), item.p50Ms(), item.p95Ms(), item.p99Ms()))
                         .toList());
     }
 }

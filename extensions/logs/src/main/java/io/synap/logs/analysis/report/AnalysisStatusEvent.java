@@ -21,20 +21,20 @@ public record AnalysisStatusEvent(
         String type, String analysisId, String project, String status, int progress, String error) {
     public static final String ROOM = ReservedNames.PREFIX + "analysis-progress";
 
-    static final RoomSettings KEPT =
+    static final RoomSettings ROOM_SETTINGS =
             RoomSettings.unchanged().compactByKey(true).keepEvents(2000).keepFor(Duration.ofMinutes(10));
 
     /** Empty if the data of an event is something else, which a client with a grant on the room can have written. */
-    public static Optional<AnalysisStatusEvent> in(JsonNode data) {
-        AnalysisStatusEvent notice = new AnalysisStatusEvent(
+    public static Optional<AnalysisStatusEvent> fromJson(JsonNode data) {
+        AnalysisStatusEvent event = new AnalysisStatusEvent(
                 data.path("type").asText(),
                 data.path("analysis_id").asText(),
                 data.path("project").asText(),
                 data.path("status").asText(),
                 data.path("progress").asInt(),
                 data.path("error").asText());
-        return Optional.of(notice)
-                .filter(_ -> List.of("progress", "completed", "error").contains(notice.type()));
+        return Optional.of(event)
+                .filter(_ -> List.of("progress", "completed", "error").contains(event.type()));
     }
 
     static AnalysisStatusEvent progress(AnalysisId id, String status, int percent) {
@@ -44,18 +44,18 @@ public record AnalysisStatusEvent(
     /** @param ended empty if it was removed */
     static AnalysisStatusEvent end(AnalysisId id, Optional<AnalysisMetadata> ended) {
         String status = ended.map(AnalysisMetadata::status).orElse(AnalysisMetadata.CANCELLED);
-        String error = ended.map(each -> each.state().error()).orElse("it was removed");
+        String error = ended.map(analysis -> analysis.state().error()).orElse("it was removed");
         return status.equals(AnalysisMetadata.COMPLETED)
                 ? new AnalysisStatusEvent("completed", id.text(), id.project(), status, 100, "")
                 : new AnalysisStatusEvent("error", id.text(), id.project(), status, 0, error);
     }
 
     /** Reports the end to the rooms of the user and the request. */
-    void report(CompletionNotifier reports, CompletionNotifier.Recipient to) {
+    void notifyCompletion(CompletionNotifier notifier, CompletionNotifier.Recipient recipient) {
         Map<String, Object> data = new LinkedHashMap<>(Map.of("project", project, "id", analysisId, "status", status));
         if (!error.isEmpty()) {
             data.put("error", error);
         }
-        reports.completed(to, project, "analysis", error.isEmpty(), data);
+        notifier.completed(recipient, project, "analysis", error.isEmpty(), data);
     }
 }

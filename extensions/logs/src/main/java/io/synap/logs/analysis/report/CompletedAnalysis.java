@@ -50,9 +50,9 @@ public record CompletedAnalysis(
     }
 
     /** Reads its 2,000 most frequent patterns. */
-    public AnalysisComparisonInput inventory(LogProjectStore store) {
+    public AnalysisComparisonInput comparisonInput(LogProjectStore store) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, project);
-        return analysisStore.inventory(analysisStore.get(AnalysisId.parse(id)).outcome());
+        return analysisStore.comparisonInput(analysisStore.get(AnalysisId.parse(id)).outcome());
     }
 
     private static CompletedAnalysis of(LogAnalysisStore analysisStore, AnalysisMetadata analysis) {

@@ -22,13 +22,13 @@ import java.util.OptionalLong;
  */
 final class LogAnalysisAttempt {
     /** After this time it reads no further, and the result is partial. */
-    private static final Duration TIME_MAX = Duration.ofMinutes(10);
+    private static final Duration SCAN_TIMEOUT = Duration.ofMinutes(10);
 
     private static final long SMALL_LINES_MAX = 50_000;
     private static final long SMALL_BYTES_MAX = 16 << 20;
     private static final long SMALL_PATTERNS_MAX = 10_000;
 
-    record Result(AnalysisReport report, AnalysisComparisonInput inventory) {}
+    record Result(AnalysisReport report, AnalysisComparisonInput comparisonInput) {}
 
     private final LogProjectStore store;
     private final AnalysisMetadata analysis;
@@ -50,13 +50,13 @@ final class LogAnalysisAttempt {
             RoomInfo room = rooms.room(scope.room()).info();
             return room.length() > SMALL_LINES_MAX || room.bytes() > SMALL_BYTES_MAX;
         }
-        MiningCheckpoint last = rooms.checkpoint();
-        long lines = scope.file().isEmpty() ? last.lines() : processedLines();
-        return lines > SMALL_LINES_MAX || last.patterns() > SMALL_PATTERNS_MAX;
+        MiningCheckpoint checkpoint = rooms.checkpoint();
+        long lines = scope.file().isEmpty() ? checkpoint.lines() : processedLines();
+        return lines > SMALL_LINES_MAX || checkpoint.patterns() > SMALL_PATTERNS_MAX;
     }
 
     /** Empty if all its lines are processed. Otherwise a number that grows while they arrive. */
-    OptionalLong awaitedLines() {
+    OptionalLong pendingInputProgress() {
         if (!scope.room().isEmpty()) {
             return OptionalLong.empty();
         }
@@ -87,52 +87,52 @@ final class LogAnalysisAttempt {
 
     /** Empty if {@code progress} has ended it. */
     Optional<Result> run(FilteredLogScan.Progress progress) {
-        boolean isLate = awaitedLines().isPresent();
-        double shareThere = isLate ? shareProcessed() : 1;
-        FilteredLogScan.Progress inTime = FilteredLogScan.Progress.within(TIME_MAX);
-        AnalysisReportBuilder reportAccumulator;
-        boolean isWhole;
+        boolean hasPendingInput = pendingInputProgress().isPresent();
+        double shareAvailable = hasPendingInput ? shareProcessed() : 1;
+        FilteredLogScan.Progress deadline = FilteredLogScan.Progress.within(SCAN_TIMEOUT);
+        AnalysisReportBuilder reportBuilder;
+        boolean hasReadAll;
         AnalysedFiles files = new AnalysedFiles(store, rooms, scope);
         if (scope.room().isEmpty()) {
             ObjectNode filters = scope.filters().deepCopy();
             FilteredLogScan records = new FilteredLogScan(
                     store, rooms.project(), scope.file().isEmpty() ? filters : filters.put("source", scope.file()));
-            reportAccumulator = new AnalysisReportBuilder(store, rooms.project(), records.patterns());
-            isWhole = records.forEach(
+            reportBuilder = new AnalysisReportBuilder(store, rooms.project(), records.patterns());
+            hasReadAll = records.forEach(
                     record -> {
                         files.add(record.source(), record.entry().lines());
-                        reportAccumulator.add(record);
+                        reportBuilder.add(record);
                     },
-                    share -> read(share) && progress.goesOn(share) && inTime.goesOn(share));
+                    share -> recordProgress(share) && progress.shouldContinue(share) && deadline.shouldContinue(share));
         } else {
             ZoneId zone = ZoneId.of(store.metadata().project(rooms.project()).timeZone());
-            RoomPatternMiner lines = new RoomPatternMiner(
+            RoomPatternMiner miner = new RoomPatternMiner(
                     rooms,
                     scope,
                     zone,
                     ProjectLogFormats.of(store.metadata(), rooms.project()).compiled());
-            FilteredLogScan.Progress inHalf = FilteredLogScan.Progress.within(TIME_MAX.dividedBy(2));
-            lines.mine(share -> progress.goesOn(share / 2) && inHalf.goesOn(share));
-            reportAccumulator =
+            FilteredLogScan.Progress miningDeadline = FilteredLogScan.Progress.within(SCAN_TIMEOUT.dividedBy(2));
+            miner.mine(share -> progress.shouldContinue(share / 2) && miningDeadline.shouldContinue(share));
+            reportBuilder =
                     new AnalysisReportBuilder(store, rooms.project(), new PatternLookup(Map.of(), Map.of()));
-            isWhole = lines.forEach(
-                    reportAccumulator::add,
-                    share -> read(share) && progress.goesOn((1 + share) / 2) && inTime.goesOn(share));
+            hasReadAll = miner.forEach(
+                    reportBuilder::add,
+                    share -> recordProgress(share) && progress.shouldContinue((1 + share) / 2) && deadline.shouldContinue(share));
         }
-        if (!progress.goesOn(0)) {
+        if (!progress.shouldContinue(0)) {
             return Optional.empty();
         }
-        if (!isWhole) {
-            String why = "the reading has stopped after " + TIME_MAX.toMinutes() + " minutes";
-            return Optional.of(reportAccumulator.result(shareRead * shareThere, why));
+        if (!hasReadAll) {
+            String reason = "the reading has stopped after " + SCAN_TIMEOUT.toMinutes() + " minutes";
+            return Optional.of(reportBuilder.result(shareRead * shareAvailable, reason));
         }
-        if (isLate) {
-            return Optional.of(reportAccumulator.result(shareThere, "not all lines have arrived or were processed"));
+        if (hasPendingInput) {
+            return Optional.of(reportBuilder.result(shareAvailable, "not all lines have arrived or were processed"));
         }
-        return Optional.of(files.result(reportAccumulator));
+        return Optional.of(files.result(reportBuilder));
     }
 
-    private boolean read(double share) {
+    private boolean recordProgress(double share) {
         shareRead = share;
         return true;
     }

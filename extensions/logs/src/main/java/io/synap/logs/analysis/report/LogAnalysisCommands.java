@@ -42,26 +42,26 @@ public final class LogAnalysisCommands {
     /** The first page of a list is found among so many latest analyses, if they are enough. */
     private static final int LATEST_MAX = 2000;
 
-    private static final Duration WAIT = Duration.ofSeconds(20);
+    private static final Duration RESULT_TIMEOUT = Duration.ofSeconds(20);
     /** Each holds one of the threads that also accept lines. */
     private static final int WAITING_MAX = 4;
 
     private final LogProjectStore store;
-    private final CompletionNotifier reports;
-    private final LogScanExecutor calculations;
-    private final Semaphore waiting = new Semaphore(WAITING_MAX);
+    private final CompletionNotifier notifier;
+    private final LogScanExecutor scanExecutor;
+    private final Semaphore waitPermits = new Semaphore(WAITING_MAX);
     private volatile @Nullable LogAnalysisRunner runner;
 
-    public LogAnalysisCommands(LogProjectStore store, CompletionNotifier reports, LogScanExecutor calculations) {
-        this.calculations = calculations;
-        this.reports = reports;
+    public LogAnalysisCommands(LogProjectStore store, CompletionNotifier notifier, LogScanExecutor scanExecutor) {
+        this.scanExecutor = scanExecutor;
+        this.notifier = notifier;
         this.store = store;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
         handlers.add(LogAnalysisDescriptors.START_ANALYSIS, this::accept);
         handlers.add(LogAnalysisDescriptors.LIST_ANALYSES, this::list);
-        handlers.add(LogAnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(shown(find(id(request)))));
+        handlers.add(LogAnalysisDescriptors.GET_ANALYSIS, request -> ExtensionReply.of(jsonWithResult(find(id(request)))));
         handlers.add(LogAnalysisDescriptors.DELETE_ANALYSIS, this::delete);
         handlers.add(LogAnalysisDescriptors.COMPARE_ANALYSES, this::compare);
         handlers.add(LogAnalysisDescriptors.ANALYSIS_METRICS, this::metrics);
@@ -70,7 +70,7 @@ public final class LogAnalysisCommands {
     /** Runs analyses, also those that were interrupted. Further calls do nothing until {@link #stop}. */
     public synchronized void start() {
         if (runner == null) {
-            runner = new LogAnalysisRunner(store, reports, calculations);
+            runner = new LogAnalysisRunner(store, notifier, scanExecutor);
         }
     }
 
@@ -92,11 +92,11 @@ public final class LogAnalysisCommands {
     }
 
     private LogAnalysisRunner runner() {
-        LogAnalysisRunner present = runner;
-        if (present == null) {
+        LogAnalysisRunner activeRunner = runner;
+        if (activeRunner == null) {
             throw new SynapException(ErrorCode.OVERLOADED, "this server does not run analyses at present; retry");
         }
-        return present;
+        return activeRunner;
     }
 
     private static AnalysisId id(ExtensionRequest request) {
@@ -108,11 +108,11 @@ public final class LogAnalysisCommands {
     }
 
     private ObjectNode row(AnalysisMetadata analysis) {
-        LogAnalysisRunner present = runner;
-        return analysis.json(present == null ? 0 : present.percent(analysis.id()));
+        LogAnalysisRunner activeRunner = runner;
+        return analysis.json(activeRunner == null ? 0 : activeRunner.percent(analysis.id()));
     }
 
-    private ObjectNode shown(AnalysisMetadata analysis) {
+    private ObjectNode jsonWithResult(AnalysisMetadata analysis) {
         AnalysisMetadata.Outcome outcome = analysis.state().outcome();
         return outcome == null
                 ? row(analysis)
@@ -134,51 +134,51 @@ public final class LogAnalysisCommands {
         long inputEnd = backlog.length() == 0 ? rooms.checkpoint().inputOffset() : backlog.nextOffset();
         String fingerprint = scope.fingerprint(store, rooms, inputEnd);
         LogAnalysisStore analysisStore = new LogAnalysisStore(store, rooms.project());
-        Optional<AnalysisMetadata> same =
-                request.flag(REFRESH) ? Optional.empty() : analysisStore.withFingerprint(fingerprint);
-        if (same.isPresent()) {
-            AnalysisStatusEvent.end(AnalysisId.parse(same.get().id()), same)
-                    .report(reports, request.caller().recipient());
+        Optional<AnalysisMetadata> cached =
+                request.flag(REFRESH) ? Optional.empty() : analysisStore.findByFingerprint(fingerprint);
+        if (cached.isPresent()) {
+            AnalysisStatusEvent.end(AnalysisId.parse(cached.get().id()), cached)
+                    .notifyCompletion(notifier, request.caller().recipient());
             store.counters().analysisEnded("cached");
-            return ExtensionReply.of(200, shown(same.get()).put("cached", true));
+            return ExtensionReply.of(200, jsonWithResult(cached.get()).put("cached", true));
         }
         AnalysisMetadata analysis = new AnalysisMetadata(
                 analysisStore.newId().text(), name, scope, inputEnd, store.nowMillis(), AnalysisMetadata.State.NEW, 0);
         RunningLogAnalysis job = runner().accept(analysis, request.caller().recipient());
-        if (waits && waiting.tryAcquire()) {
+        if (waits && waitPermits.tryAcquire()) {
             try {
-                job.await(WAIT);
+                job.await(RESULT_TIMEOUT);
             } finally {
-                waiting.release();
+                waitPermits.release();
             }
             analysis = analysisStore.find(job.id()).orElse(analysis);
         }
-        return ExtensionReply.of(analysis.hasEnded() ? 200 : 0, shown(analysis).put("cached", false));
+        return ExtensionReply.of(analysis.hasEnded() ? 200 : 0, jsonWithResult(analysis).put("cached", false));
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, request.project());
-        LogAnalysisStore.Usage use = analysisStore.use();
+        LogAnalysisStore.Usage usage = analysisStore.usage();
         boolean isFirstPage = !request.has(CURSOR) && !request.has(ORDER_BY) && !request.has(ORDER);
         JsonNode page = null;
-        if (isFirstPage && !request.flag(COUNT) && use.count() > LATEST_MAX) {
+        if (isFirstPage && !request.flag(COUNT) && usage.count() > LATEST_MAX) {
             page = latestPage(request, analysisStore);
         }
-        page = page == null ? page(request, analysisStore.from(0)) : page;
+        page = page == null ? page(request, analysisStore.scanFrom(0)) : page;
         AnalysisRetention limits = store.settings().analyses();
         page.withObjectProperty("metadata")
                 .putObject("kept")
-                .put("count", use.count())
+                .put("count", usage.count())
                 .put("count_max", limits.countMax())
-                .put("bytes", use.bytes())
+                .put("bytes", usage.bytes())
                 .put("bytes_max", limits.bytesMax());
         return ExtensionReply.of(page);
     }
 
     /** Null unless the latest events fill the page with analyses that were accepted after all earlier events. */
     private @Nullable JsonNode latestPage(ExtensionRequest request, LogAnalysisStore analysisStore) {
-        long from = Math.max(0, analysisStore.end() - LATEST_MAX);
-        JsonNode page = page(request, analysisStore.from(from));
+        long from = Math.max(0, analysisStore.endOffset() - LATEST_MAX);
+        JsonNode page = page(request, analysisStore.scanFrom(from));
         if (!page.path("metadata").hasNonNull("cursor")
                 || page.path("data")
                         .valueStream()
@@ -192,8 +192,8 @@ public final class LogAnalysisCommands {
 
     private JsonNode page(ExtensionRequest request, Stream<AnalysisMetadata> analyses) {
         boolean deleted = request.flag(DELETED);
-        Stream<AnalysisMetadata> rows = analyses.filter(each -> (each.deletedMs() != 0) == deleted);
-        return AnalysisMetadata.FIELDS.answer(request, rows, this::row).json();
+        Stream<AnalysisMetadata> rows = analyses.filter(analysis -> (analysis.deletedMs() != 0) == deleted);
+        return AnalysisMetadata.FIELDS.query(request, rows, this::row).json();
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
@@ -204,7 +204,7 @@ public final class LogAnalysisCommands {
         }
         AnalysisId id = id(request);
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, id.project());
-        LogAnalysisRunner present = runner();
+        LogAnalysisRunner activeRunner = runner();
         long now = store.nowMillis();
         AnalysisMetadata after = analysisStore
                 .change(id, before -> {
@@ -216,7 +216,7 @@ public final class LogAnalysisCommands {
                             : before.ended(AnalysisMetadata.CANCELLED, "it was cancelled", null, now);
                 })
                 .orElseThrow(() -> AnalysisId.notFound(id.text()));
-        present.ended(id, Optional.of(after));
+        activeRunner.onEnded(id, Optional.of(after));
         if (hard) {
             analysisStore.remove(id);
         }
@@ -230,25 +230,25 @@ public final class LogAnalysisCommands {
     private ExtensionReply compare(ExtensionRequest request) {
         AnalysisMetadata later = find(id(request));
         LogAnalysisStore analysisStore = LogAnalysisStore.of(store, request.project());
-        AnalysisComparisonInput after = analysisStore.inventory(later.outcome());
+        AnalysisComparisonInput after = analysisStore.comparisonInput(later.outcome());
         AnalysisMetadata earlier = request.has(EARLIER)
                 ? find(AnalysisId.parse(request.text(EARLIER), request.project()))
                 : analysisStore
-                        .before(later)
+                        .findPrevious(later)
                         .orElseThrow(() -> new SynapException(
                                 ErrorCode.ANALYSIS_NOT_FOUND, "no earlier analysis of this kind is completed"));
-        UnaryOperator<String> presentId = new StoredPatternReader(store.rooms(request.project())).presentIds();
+        UnaryOperator<String> currentId = new StoredPatternReader(store.rooms(request.project())).currentIdResolver();
         return ExtensionReply.of(AnalysisComparison.of(
-                later.id(), after, earlier.id(), analysisStore.inventory(earlier.outcome()), presentId));
+                later.id(), after, earlier.id(), analysisStore.comparisonInput(earlier.outcome()), currentId));
     }
 
     private ExtensionReply metrics(ExtensionRequest request) {
         AnalysisId id = AnalysisId.parse(request.text(ID));
         request.caller().require(Permission.READ, id.project());
         AnalysisMetadata analysis = find(id);
-        ObjectNode shown = shown(analysis);
-        JsonNode report = shown.path("result");
-        ObjectNode json = shown.retain("id", "project", "status");
+        ObjectNode details = jsonWithResult(analysis);
+        JsonNode report = details.path("result");
+        ObjectNode json = details.retain("id", "project", "status");
         json.set("summary", report.get("summary"));
         json.set("quality", report.get("quality"));
         AnalysisMetadata.State state = analysis.state();

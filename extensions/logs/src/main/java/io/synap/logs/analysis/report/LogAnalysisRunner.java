@@ -40,55 +40,55 @@ final class LogAnalysisRunner implements AutoCloseable {
     private static final int JOBS_MAX = 1000;
     private static final int ATTEMPTS_MAX = 3;
     private static final Duration HEAP_WAIT = Duration.ofMinutes(10);
-    private static final long LINES_PAUSE_MILLIS = 25;
-    private static final long FAILURE_PAUSE_MILLIS = 1000;
-    private static final long NOTICE_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
+    private static final long INPUT_POLL_MILLIS = 25;
+    private static final long RETRY_DELAY_MILLIS = 1000;
+    private static final long PROGRESS_INTERVAL_NANOS = Duration.ofMillis(100).toNanos();
 
     private final LogProjectStore store;
-    private final CompletionNotifier reports;
-    private final LogScanExecutor calculations;
+    private final CompletionNotifier notifier;
+    private final LogScanExecutor scanExecutor;
     private final CompactedTable queue;
-    private final ScheduledThreadPoolExecutor small = thread("synap-logs-analysis");
-    private final ScheduledThreadPoolExecutor large = thread("synap-logs-large-analysis");
+    private final ScheduledThreadPoolExecutor mainExecutor = newExecutor("synap-logs-analysis");
+    private final ScheduledThreadPoolExecutor largeExecutor = newExecutor("synap-logs-large-analysis");
 
     private final Map<String, RunningLogAnalysis> jobs = new ConcurrentHashMap<>();
     /** The jobs that wait for their turn. A project is here while it has a task of the small. Guarded by this. */
-    private final Map<String, ArrayDeque<RunningLogAnalysis>> lanes = new HashMap<>();
+    private final Map<String, ArrayDeque<RunningLogAnalysis>> projectQueues = new HashMap<>();
 
     /** Continues the analyses that an earlier leader has left. */
-    LogAnalysisRunner(LogProjectStore store, CompletionNotifier reports, LogScanExecutor calculations) {
-        this.calculations = calculations;
-        this.reports = reports;
+    LogAnalysisRunner(LogProjectStore store, CompletionNotifier notifier, LogScanExecutor scanExecutor) {
+        this.scanExecutor = scanExecutor;
+        this.notifier = notifier;
         this.store = store;
         queue = new CompactedTable(store.client(), QUEUE);
-        small.execute(this::recover);
+        mainExecutor.execute(this::recover);
     }
 
-    private static ScheduledThreadPoolExecutor thread(String name) {
-        ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+    private static ScheduledThreadPoolExecutor newExecutor(String name) {
+        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
                 1, Thread.ofPlatform().name(name).daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
-        thread.setKeepAliveTime(1, TimeUnit.SECONDS);
-        thread.allowCoreThreadTimeOut(true);
-        return thread;
+        executor.setKeepAliveTime(1, TimeUnit.SECONDS);
+        executor.allowCoreThreadTimeOut(true);
+        return executor;
     }
 
     private void recover() {
         try {
-            queue.scan().forEach(mark -> {
-                CompletionNotifier.Recipient to = mark.data()
+            queue.scan().forEach(marker -> {
+                CompletionNotifier.Recipient recipient = marker.data()
                         .filter(data -> data.length > 0)
                         .map(data -> SnakeCaseJson.read(data, CompletionNotifier.Recipient.class))
                         .orElse(CompletionNotifier.Recipient.NOBODY);
                 RunningLogAnalysis job = new RunningLogAnalysis(
-                        AnalysisId.parse(mark.key().orElse("")), to, store.client(), mark.offset());
+                        AnalysisId.parse(marker.key().orElse("")), recipient, store.client(), marker.offset());
                 if (jobs.putIfAbsent(job.id().text(), job) == null) {
                     enqueue(job);
                 }
             });
-        } catch (RuntimeException failed) {
-            if (!small.isShutdown()) {
-                LOG.warn("the analysis queue cannot be read; the next attempt is in a second: {}", failed.toString());
-                var _ = small.schedule(this::recover, FAILURE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (RuntimeException e) {
+            if (!mainExecutor.isShutdown()) {
+                LOG.warn("the analysis queue cannot be read; the next attempt is in a second: {}", e.toString());
+                var _ = mainExecutor.schedule(this::recover, RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }
@@ -101,11 +101,11 @@ final class LogAnalysisRunner implements AutoCloseable {
     RunningLogAnalysis accept(AnalysisMetadata analysis, CompletionNotifier.Recipient recipient) {
         RunningLogAnalysis job = new RunningLogAnalysis(AnalysisId.parse(analysis.id()), recipient, store.client(), -1);
         queue.create();
-        new RoomHandle(store.client(), AnalysisStatusEvent.ROOM).getOrCreate(AnalysisStatusEvent.KEPT);
+        new RoomHandle(store.client(), AnalysisStatusEvent.ROOM).getOrCreate(AnalysisStatusEvent.ROOM_SETTINGS);
         reserve(job);
         try {
-            job.mark();
-            job.announce(AnalysisMetadata.QUEUED, 0);
+            job.writeMarker();
+            job.publishProgress(AnalysisMetadata.QUEUED, 0);
             new LogAnalysisStore(store, job.id().project()).put(analysis);
         } finally {
             // Also after a failure, because the write may have happened. Its turn finds that out.
@@ -116,10 +116,10 @@ final class LogAnalysisRunner implements AutoCloseable {
 
     private synchronized void reserve(RunningLogAnalysis job) {
         String project = job.id().project();
-        long own = jobs.values().stream()
-                .filter(each -> each.id().project().equals(project))
+        long projectJobs = jobs.values().stream()
+                .filter(other -> other.id().project().equals(project))
                 .count();
-        if (own >= PROJECT_JOBS_MAX || jobs.size() >= JOBS_MAX) {
+        if (projectJobs >= PROJECT_JOBS_MAX || jobs.size() >= JOBS_MAX) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_REQUESTS,
                     "at most " + PROJECT_JOBS_MAX + " analyses of a project and " + JOBS_MAX
@@ -133,17 +133,17 @@ final class LogAnalysisRunner implements AutoCloseable {
         return job == null ? 0 : job.percent();
     }
 
-    private synchronized void count() {
-        store.counters().pendingAnalyses.set(small.isShutdown() ? 0 : jobs.size());
+    private synchronized void updatePendingGauge() {
+        store.counters().pendingAnalyses.set(mainExecutor.isShutdown() ? 0 : jobs.size());
     }
 
     /** Tells everyone about an end that is stored, and stops the calculation. */
-    void ended(AnalysisId id, Optional<AnalysisMetadata> analysis) {
+    void onEnded(AnalysisId id, Optional<AnalysisMetadata> analysis) {
         RunningLogAnalysis job = jobs.get(id.text());
         if (job != null) {
-            job.end(analysis, reports);
+            job.end(analysis, notifier);
             if (jobs.remove(id.text(), job)) {
-                count();
+                updatePendingGauge();
                 store.counters()
                         .analysisEnded(analysis.map(AnalysisMetadata::status).orElse(AnalysisMetadata.CANCELLED));
             }
@@ -152,53 +152,53 @@ final class LogAnalysisRunner implements AutoCloseable {
 
     private synchronized void enqueue(RunningLogAnalysis job) {
         String project = job.id().project();
-        if (!lanes.containsKey(project)) {
-            small.execute(() -> turn(project));
+        if (!projectQueues.containsKey(project)) {
+            mainExecutor.execute(() -> runNext(project));
         }
-        ArrayDeque<RunningLogAnalysis> lane = lanes.computeIfAbsent(project, _ -> new ArrayDeque<>());
-        lane.removeIf(RunningLogAnalysis::isOver);
-        lane.add(job);
-        count();
+        ArrayDeque<RunningLogAnalysis> projectQueue = projectQueues.computeIfAbsent(project, _ -> new ArrayDeque<>());
+        projectQueue.removeIf(RunningLogAnalysis::hasEnded);
+        projectQueue.add(job);
+        updatePendingGauge();
     }
 
     /** Null ends the lane. */
-    private synchronized @Nullable RunningLogAnalysis next(String project) {
-        RunningLogAnalysis job = Objects.requireNonNull(lanes.get(project)).poll();
+    private synchronized @Nullable RunningLogAnalysis pollNext(String project) {
+        RunningLogAnalysis job = Objects.requireNonNull(projectQueues.get(project)).poll();
         if (job == null) {
-            lanes.remove(project);
+            projectQueues.remove(project);
         }
         return job;
     }
 
-    private void turn(String project) {
-        RunningLogAnalysis job = next(project);
+    private void runNext(String project) {
+        RunningLogAnalysis job = pollNext(project);
         if (job != null) {
             if (job.isLarge()) {
-                large.execute(() -> turn(job));
+                largeExecutor.execute(() -> runJob(job));
             } else {
-                turn(job);
+                runJob(job);
             }
         }
     }
 
-    private void turn(RunningLogAnalysis job) {
+    private void runJob(RunningLogAnalysis job) {
         String project = job.id().project();
-        long pauseMillis = FAILURE_PAUSE_MILLIS;
+        long pauseMillis = RETRY_DELAY_MILLIS;
         try {
             attempt(job);
-            pauseMillis = job.isOver() ? 0 : LINES_PAUSE_MILLIS;
-        } catch (RuntimeException unwritable) {
-            if (!small.isShutdown()) {
+            pauseMillis = job.hasEnded() ? 0 : INPUT_POLL_MILLIS;
+        } catch (RuntimeException e) {
+            if (!mainExecutor.isShutdown()) {
                 LOG.warn(
                         "the end of the analysis {} cannot be stored yet: {}",
                         job.id().text(),
-                        unwritable.toString());
+                        e.toString());
             }
         } finally {
-            if (!job.isOver()) {
+            if (!job.hasEnded()) {
                 enqueue(job);
             }
-            var _ = small.schedule(() -> turn(project), pauseMillis, TimeUnit.MILLISECONDS);
+            var _ = mainExecutor.schedule(() -> runNext(project), pauseMillis, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -209,15 +209,15 @@ final class LogAnalysisRunner implements AutoCloseable {
             if (analysis.isPresent() && !analysis.get().hasEnded()) {
                 analysis = run(job, analysisStore, analysis.get());
             }
-        } catch (RuntimeException | OutOfMemoryError failed) {
-            if (small.isShutdown()) {
+        } catch (RuntimeException | OutOfMemoryError e) {
+            if (mainExecutor.isShutdown()) {
                 return;
             }
-            String reason = reason(job, failed);
-            analysis = analysisStore.change(job.id(), each -> each.ended(AnalysisMetadata.FAILED, reason, null, now()));
+            String reason = failureMessage(job, e);
+            analysis = analysisStore.change(job.id(), current -> current.ended(AnalysisMetadata.FAILED, reason, null, now()));
         }
         if (analysis.map(AnalysisMetadata::hasEnded).orElse(true)) {
-            ended(job.id(), analysis);
+            onEnded(job.id(), analysis);
         }
     }
 
@@ -227,50 +227,50 @@ final class LogAnalysisRunner implements AutoCloseable {
         if (analysis.state().attempts() >= ATTEMPTS_MAX) {
             throw new SynapException(ErrorCode.INTERNAL, "it was interrupted " + ATTEMPTS_MAX + " times");
         }
-        LogAnalysisAttempt calculation = new LogAnalysisAttempt(store, analysis);
-        OptionalLong awaited = calculation.awaitedLines();
-        if (awaited.isPresent() && job.keepsWaiting(awaited.getAsLong())) {
+        LogAnalysisAttempt analysisAttempt = new LogAnalysisAttempt(store, analysis);
+        OptionalLong inputProgress = analysisAttempt.pendingInputProgress();
+        if (inputProgress.isPresent() && job.shouldKeepWaiting(inputProgress.getAsLong())) {
             return Optional.of(analysis);
         }
-        if (!job.isLarge() && calculation.isLarge()) {
+        if (!job.isLarge() && analysisAttempt.isLarge()) {
             // Its next turn is on the other thread.
             job.markLarge();
             return Optional.of(analysis);
         }
-        var _ = analysisStore.change(job.id(), each -> each.hasEnded() ? each : each.started(now()));
-        job.announce(AnalysisMetadata.RUNNING, 0);
-        String fingerprint = calculation.fingerprint();
+        var _ = analysisStore.change(job.id(), current -> current.hasEnded() ? current : current.started(now()));
+        job.publishProgress(AnalysisMetadata.RUNNING, 0);
+        String fingerprint = analysisAttempt.fingerprint();
         Optional<LogAnalysisAttempt.Result> result = job.isLarge()
-                ? calculations.withinHeap(job.id().project(), HEAP_WAIT, () -> calculation.run(progress(job)))
-                : calculation.run(progress(job));
+                ? scanExecutor.runWithinHeapLimit(job.id().project(), HEAP_WAIT, () -> analysisAttempt.run(progress(job)))
+                : analysisAttempt.run(progress(job));
         return analysisStore.change(
                 job.id(),
-                each -> each.hasEnded() || result.isEmpty()
-                        ? each
-                        : each.ended(
+                current -> current.hasEnded() || result.isEmpty()
+                        ? current
+                        : current.ended(
                                 AnalysisMetadata.COMPLETED,
                                 "",
-                                analysisStore.putResult(each.id(), fingerprint, result.get()),
+                                analysisStore.putResult(current.id(), fingerprint, result.get()),
                                 now()));
     }
 
     private FilteredLogScan.Progress progress(RunningLogAnalysis job) {
-        long[] noticeNanos = {System.nanoTime()};
+        long[] lastProgressNanos = {System.nanoTime()};
         return share -> {
             int percent = Math.min(99, (int) (share * 100));
-            if (percent > job.percent() && System.nanoTime() - noticeNanos[0] > NOTICE_PAUSE_NANOS) {
-                noticeNanos[0] = System.nanoTime();
-                job.announce(AnalysisMetadata.RUNNING, percent);
+            if (percent > job.percent() && System.nanoTime() - lastProgressNanos[0] > PROGRESS_INTERVAL_NANOS) {
+                lastProgressNanos[0] = System.nanoTime();
+                job.publishProgress(AnalysisMetadata.RUNNING, percent);
             }
-            return !job.isOver() && !small.isShutdown();
+            return !job.hasEnded() && !mainExecutor.isShutdown();
         };
     }
 
-    private static String reason(RunningLogAnalysis job, Throwable failed) {
-        if (failed instanceof SynapException || failed instanceof SynapClientException) {
-            return String.valueOf(failed.getMessage());
+    private static String failureMessage(RunningLogAnalysis job, Throwable failure) {
+        if (failure instanceof SynapException || failure instanceof SynapClientException) {
+            return String.valueOf(failure.getMessage());
         }
-        LOG.warn("the analysis {} has failed", job.id().text(), failed);
+        LOG.warn("the analysis {} has failed", job.id().text(), failure);
         return "internal error; the reason is in the log of the server";
     }
 
@@ -281,8 +281,8 @@ final class LogAnalysisRunner implements AutoCloseable {
     /** The analyses stay as they are stored, for the next leader. */
     @Override
     public void close() {
-        small.shutdownNow();
-        large.shutdownNow();
-        count();
+        mainExecutor.shutdownNow();
+        largeExecutor.shutdownNow();
+        updatePendingGauge();
     }
 }

@@ -33,17 +33,17 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
     private static final int DETECTOR_VERSION = 2;
 
     private static final int BYTES_MAX = 4096;
-    private static final Set<String> NO_FILTERS = Set.of("project", "file", "room", "name", "refresh", "wait");
+    private static final Set<String> NON_FILTER_ARGUMENTS = Set.of("project", "file", "room", "name", "refresh", "wait");
 
     /** Checks that it exists, and that the caller may read it. */
     static LogAnalysisScope of(ExtensionRequest request, LogProjectStore store) {
         ObjectNode filters = SnakeCaseJson.object();
         request.arguments()
                 .propertyStream()
-                .filter(each ->
-                        !NO_FILTERS.contains(each.getKey()) && !each.getValue().isNull())
+                .filter(argument ->
+                        !NON_FILTER_ARGUMENTS.contains(argument.getKey()) && !argument.getValue().isNull())
                 .sorted(Map.Entry.comparingByKey())
-                .forEach(each -> filters.set(each.getKey(), each.getValue()));
+                .forEach(argument -> filters.set(argument.getKey(), argument.getValue()));
         LogAnalysisScope scope = new LogAnalysisScope(request.text(FILE, ""), request.text(ROOM, ""), filters);
         if (SnakeCaseJson.write(scope).length > BYTES_MAX) {
             throw ExtensionRequest.invalid("the filters of an analysis have at most " + BYTES_MAX + " bytes");
@@ -84,25 +84,25 @@ record LogAnalysisScope(String file, String room, ObjectNode filters) {
      * @param inputEnd the end of the project's input that counts; edits of patterns pass through it too
      */
     String fingerprint(LogProjectStore store, LogProjectRooms rooms, long inputEnd) {
-        RoomInfo read = (room.isEmpty() ? rooms.records() : rooms.room(room)).info();
+        RoomInfo inputRoom = (room.isEmpty() ? rooms.records() : rooms.room(room)).info();
         List<Object> parts = new ArrayList<>(List.of(
                 this,
                 DETECTOR_VERSION,
                 store.metadata().project(rooms.project()).timeZone()));
         rooms.classes().infoIfExists().map(LogAnalysisScope::version).ifPresent(parts::add);
         if (!room.isEmpty()) {
-            parts.add(List.of(version(read), ProjectLogFormats.of(store.metadata(), rooms.project())));
+            parts.add(List.of(version(inputRoom), ProjectLogFormats.of(store.metadata(), rooms.project())));
         } else if (file.isEmpty()) {
-            parts.add(List.of(version(read), inputEnd, rooms.checkpoint().remineOffset()));
+            parts.add(List.of(version(inputRoom), inputEnd, rooms.checkpoint().remineOffset()));
             parts.add(new TreeSet<>(UploadedFileMetadata.deletedIds(store.metadata(), rooms.project())));
         } else {
             UploadedFileMetadata stored = storedFile(store, rooms.project());
-            MiningCheckpoint last = rooms.checkpoint();
+            MiningCheckpoint checkpoint = rooms.checkpoint();
             // The retention removes the oldest records, so it has not reached the file while older ones are there.
-            boolean isWhole = read.oldest()
+            boolean isFileIntact = inputRoom.oldest()
                     .filter(oldest -> oldest.toEpochMilli() < stored.createdMillis())
                     .isPresent();
-            parts.add(List.of(stored, last.controlOffset(), last.remineOffset(), isWhole ? -1 : read.firstOffset()));
+            parts.add(List.of(stored, checkpoint.controlOffset(), checkpoint.remineOffset(), isFileIntact ? -1 : inputRoom.firstOffset()));
         }
         return SnakeCaseJson.digest(parts.toArray()).substring(0, 24);
     }

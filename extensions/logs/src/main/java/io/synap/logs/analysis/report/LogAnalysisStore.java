@@ -70,7 +70,7 @@ final class LogAnalysisStore {
         return new LogAnalysisStore(store, store.metadata().project(project).id());
     }
 
-    Usage use() {
+    Usage usage() {
         return analyses.infoIfExists()
                 .map(room -> new Usage(
                         room.length(),
@@ -82,20 +82,20 @@ final class LogAnalysisStore {
     /** @throws SynapException LIMIT_REACHED */
     AnalysisId newId() {
         AnalysisRetention limits = store.settings().analyses();
-        Usage use = use();
-        if (use.count() >= limits.countMax() || use.bytes() >= limits.bytesMax()) {
+        Usage usage = usage();
+        if (usage.count() >= limits.countMax() || usage.bytes() >= limits.bytesMax()) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "a project keeps at most " + limits.countMax() + " analyses (logs.analyses_max) with "
                             + limits.bytesMax() + " bytes (logs.analyses_bytes_max); delete some with hard=true");
         }
-        if (use.count() == 0) {
+        if (usage.count() == 0) {
             store.metadata().addToProject(project, () -> {
                 results.create();
                 analyses.create();
             });
         }
-        return AnalysisId.create(project, end());
+        return AnalysisId.create(project, endOffset());
     }
 
     /** Returns when it and all earlier events of log analysis are on disk. */
@@ -109,7 +109,7 @@ final class LogAnalysisStore {
 
     private Optional<RoomEvent<byte[]>> event(AnalysisId id) {
         for (long from = id.offset(); ; ) {
-            long end = end();
+            long end = endOffset();
             if (from >= end) {
                 return Optional.empty();
             }
@@ -130,11 +130,11 @@ final class LogAnalysisStore {
     }
 
     /** One that changes during the reading can appear again later, and then that form counts. */
-    Stream<AnalysisMetadata> from(long offset) {
+    Stream<AnalysisMetadata> scanFrom(long offset) {
         return events(From.offset(offset), false).map(LogAnalysisStore::read);
     }
 
-    long end() {
+    long endOffset() {
         return analyses.infoIfExists().map(RoomInfo::nextOffset).orElse(0L);
     }
 
@@ -142,7 +142,7 @@ final class LogAnalysisStore {
     Stream<AnalysisMetadata> completed() {
         return latestEvents()
                 .map(LogAnalysisStore::read)
-                .filter(each -> each.deletedMs() == 0 && each.state().outcome() != null);
+                .filter(analysis -> analysis.deletedMs() == 0 && analysis.state().outcome() != null);
     }
 
     /** @throws SynapException ANALYSIS_NOT_FOUND, also if it is deleted */
@@ -151,25 +151,25 @@ final class LogAnalysisStore {
     }
 
     /** The last analysis that was accepted before this one and is completed, of the same kind and the same room. */
-    Optional<AnalysisMetadata> before(AnalysisMetadata later) {
+    Optional<AnalysisMetadata> findPrevious(AnalysisMetadata later) {
         long offset = AnalysisId.parse(later.id()).offset();
         return completed()
-                .filter(each -> AnalysisId.parse(each.id()).offset() < offset
-                        && each.scope().kind().equals(later.scope().kind())
-                        && each.scope().room().equals(later.scope().room()))
+                .filter(analysis -> AnalysisId.parse(analysis.id()).offset() < offset
+                        && analysis.scope().kind().equals(later.scope().kind())
+                        && analysis.scope().room().equals(later.scope().room()))
                 .findFirst();
     }
 
     /** A completed analysis of the same records. */
-    Optional<AnalysisMetadata> withFingerprint(String fingerprint) {
+    Optional<AnalysisMetadata> findByFingerprint(String fingerprint) {
         return latestEvents()
                 .limit(RECENT_MAX)
                 // Searching the text is much faster than parsing it.
                 .filter(event -> new String(event.value(), StandardCharsets.ISO_8859_1).contains(fingerprint))
                 .map(LogAnalysisStore::read)
-                .filter(each -> each.deletedMs() == 0
-                        && each.state().outcome() != null
-                        && each.state().outcome().fingerprint().equals(fingerprint))
+                .filter(analysis -> analysis.deletedMs() == 0
+                        && analysis.state().outcome() != null
+                        && analysis.state().outcome().fingerprint().equals(fingerprint))
                 .findFirst();
     }
 
@@ -215,16 +215,16 @@ final class LogAnalysisStore {
     /** Stores the result within a {@link #change}. It replaces that of an attempt that was interrupted. */
     AnalysisMetadata.Outcome putResult(String id, String fingerprint, LogAnalysisAttempt.Result result) {
         byte[] report = deflated(storedForm(result.report()));
-        byte[] inventory = deflated(result.inventory());
+        byte[] comparisonInput = deflated(result.comparisonInput());
         long offset = results.publishAll(List.of(
-                        NewEvent.of(report).key(id), NewEvent.of(inventory).key(id + "/inventory")))
+                        NewEvent.of(report).key(id), NewEvent.of(comparisonInput).key(id + "/inventory")))
                 .getFirst()
                 .offset();
         AnalysisReport.Summary summary = result.report().summary();
         return new AnalysisMetadata.Outcome(
                 summary.partial() == null ? fingerprint : "",
                 offset,
-                (long) report.length + inventory.length,
+                (long) report.length + comparisonInput.length,
                 summary.records(),
                 summary.errors(),
                 summary.anomalies(),
@@ -245,18 +245,18 @@ final class LogAnalysisStore {
         return json;
     }
 
-    <T> T report(AnalysisMetadata.Outcome outcome, Class<T> form) {
+    <T> T report(AnalysisMetadata.Outcome outcome, Class<T> type) {
         ObjectNode json = inflated(outcome.offset(), ObjectNode.class);
-        for (JsonNode each : json.path("anomalies")) {
-            if (each instanceof ObjectNode finding && finding.has(EXACT_KIND)) {
+        for (JsonNode node : json.path("anomalies")) {
+            if (node instanceof ObjectNode finding && finding.has(EXACT_KIND)) {
                 finding.set("kind", finding.remove(EXACT_KIND));
             }
         }
         json.putIfAbsent("exceptions", json.arrayNode());
-        return SnakeCaseJson.MAPPER.convertValue(json, form);
+        return SnakeCaseJson.MAPPER.convertValue(json, type);
     }
 
-    AnalysisComparisonInput inventory(AnalysisMetadata.Outcome outcome) {
+    AnalysisComparisonInput comparisonInput(AnalysisMetadata.Outcome outcome) {
         return inflated(outcome.offset() + 1, AnalysisComparisonInput.class);
     }
 
@@ -264,8 +264,8 @@ final class LogAnalysisStore {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new DeflaterOutputStream(bytes)) {
             out.write(SnakeCaseJson.write(value));
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return bytes.toByteArray();
     }
@@ -274,8 +274,8 @@ final class LogAnalysisStore {
         byte[] stored = results.get(offset).value();
         try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(stored))) {
             return SnakeCaseJson.read(in.readAllBytes(), type);
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

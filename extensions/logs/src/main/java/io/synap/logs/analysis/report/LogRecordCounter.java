@@ -39,9 +39,9 @@ final class LogRecordCounter {
         private Variant(ParsedLogEntry entry, @Nullable LoggedException exception) {
             level = entry.level();
             // The end of a long stack trace says more than its start.
-            example = TextTruncation.cut(
+            example = TextTruncation.truncate(
                     exception == null
-                                    || TextTruncation.cut(entry.body(), TEXT_CHARS_MAX)
+                                    || TextTruncation.truncate(entry.body(), TEXT_CHARS_MAX)
                                             .contains(exception.headline())
                             ? entry.body()
                             : LoggedException.excerpt(entry, exception),
@@ -50,7 +50,7 @@ final class LogRecordCounter {
     }
 
     /** The records of one pattern. */
-    static final class Counted {
+    static final class PatternCounts {
         final String id;
         String template = "";
         final Map<String, Variant> variants = new LinkedHashMap<>(2);
@@ -60,21 +60,21 @@ final class LogRecordCounter {
         long firstMillis = Long.MAX_VALUE;
         long lastMillis = Long.MIN_VALUE;
 
-        private Counted(String id) {
+        private PatternCounts(String id) {
             this.id = id;
         }
 
         /** The most frequent one of the most severe level. */
-        Variant main() {
+        Variant dominantVariant() {
             return Collections.max(
                     variants.values(),
-                    Comparator.comparing((Variant each) -> each.level).thenComparingLong(each -> each.count));
+                    Comparator.comparing((Variant variant) -> variant.level).thenComparingLong(variant -> variant.count));
         }
 
         private void add(Found record) {
             if (count++ == 0 || record.entry().level().compareTo(level) > 0) {
                 level = record.entry().level();
-                template = TextTruncation.cut(record.stored().template(), TEXT_CHARS_MAX);
+                template = TextTruncation.truncate(record.stored().template(), TEXT_CHARS_MAX);
             }
             firstMillis = Math.min(firstMillis, record.timeMillis());
             lastMillis = Math.max(lastMillis, record.timeMillis());
@@ -82,16 +82,16 @@ final class LogRecordCounter {
     }
 
     /** All records as if they had one pattern. */
-    final Counted all = new Counted("");
+    final PatternCounts total = new PatternCounts("");
 
     long lines;
     long errors;
     /** Records whose patterns were not counted, because there were too many. */
     long uncounted;
 
-    private final Map<String, Counted> patterns = new HashMap<>();
+    private final Map<String, PatternCounts> patterns = new HashMap<>();
     private final Map<LogEntryLevel, Long> levels = new EnumMap<>(LogEntryLevel.class);
-    private final TimeBucketSums steps = new TimeBucketSums();
+    private final TimeBucketSums timeBuckets = new TimeBucketSums();
     private long parsed;
     private long mined;
     private int exceptionVariants;
@@ -103,17 +103,17 @@ final class LogRecordCounter {
             return;
         }
         int error = entry.level().compareTo(LogEntryLevel.ERROR) >= 0 ? 1 : 0;
-        all.add(record);
+        total.add(record);
         errors += error;
         levels.merge(entry.level(), 1L, Long::sum);
-        steps.add(record.timeMillis(), error);
+        timeBuckets.add(record.timeMillis(), error);
         parsed += entry.format().equals(ParsedLogEntry.UNPARSED) ? 0 : 1;
         if (record.patternId().isEmpty()) {
             return;
         }
         mined++;
-        if (counts(record.patternId())) {
-            Counted pattern = patterns.computeIfAbsent(record.patternId(), Counted::new);
+        if (canTrack(record.patternId())) {
+            PatternCounts pattern = patterns.computeIfAbsent(record.patternId(), PatternCounts::new);
             pattern.add(record);
             variant(pattern, entry).count++;
         } else {
@@ -121,11 +121,11 @@ final class LogRecordCounter {
         }
     }
 
-    private Variant variant(Counted pattern, ParsedLogEntry entry) {
+    private Variant variant(PatternCounts pattern, ParsedLogEntry entry) {
         LoggedException exception = LoggedException.of(entry);
         String key = entry.level().text();
         if (exception != null) {
-            String exact = key + " " + exception.type() + " " + exception.wording();
+            String exact = key + " " + exception.type() + " " + exception.messageSignature();
             if (pattern.variants.containsKey(exact)) {
                 key = exact;
             } else if (exceptionVariants < VARIANTS_MAX) {
@@ -136,16 +136,16 @@ final class LogRecordCounter {
         return pattern.variants.computeIfAbsent(key, _ -> new Variant(entry, exception));
     }
 
-    boolean counts(String patternId) {
+    boolean canTrack(String patternId) {
         return patterns.size() < PATTERNS_MAX || patterns.containsKey(patternId);
     }
 
     /** The most frequent first, with their present templates. */
-    List<Counted> patterns(PatternLookup known) {
-        patterns.forEach((id, each) -> known.find(id)
-                .ifPresent(present -> each.template = TextTruncation.cut(present.template(), TEXT_CHARS_MAX)));
+    List<PatternCounts> patterns(PatternLookup patternLookup) {
+        patterns.forEach((id, pattern) -> patternLookup.find(id)
+                .ifPresent(summary -> pattern.template = TextTruncation.truncate(summary.template(), TEXT_CHARS_MAX)));
         return patterns.values().stream()
-                .sorted(Comparator.comparingLong((Counted each) -> -each.count).thenComparing(each -> each.id))
+                .sorted(Comparator.comparingLong((PatternCounts pattern) -> -pattern.count).thenComparing(pattern -> pattern.id))
                 .toList();
     }
 
@@ -158,14 +158,14 @@ final class LogRecordCounter {
     /** Null without records. */
     @Nullable
     Double accuracy() {
-        return all.count == 0 ? null : (parsed + mined) / (2.0 * all.count);
+        return total.count == 0 ? null : (parsed + mined) / (2.0 * total.count);
     }
 
     List<AnalysisReport.Step> timeline() {
         List<AnalysisReport.Step> timeline = new ArrayList<>();
-        steps.byStart()
-                .forEach((start, step) -> timeline.add(
-                        new AnalysisReport.Step(start, steps.widthMillis(), step.count(), (long) step.sum())));
+        timeBuckets.byStart()
+                .forEach((start, bucket) -> timeline.add(
+                        new AnalysisReport.Step(start, timeBuckets.widthMillis(), bucket.count(), (long) bucket.sum())));
         return timeline;
     }
 }

@@ -52,12 +52,12 @@ final class RoomPatternMiner {
 
     /** Comes before {@link #forEach}. */
     void mine(FilteredLogScan.Progress progress) {
-        var _ = entries((_, entry) -> miner.add(entry), progress);
+        var _ = forEachEntry((_, entry) -> miner.add(entry), progress);
     }
 
     /** As {@link FilteredLogScan#forEach}. */
     boolean forEach(Consumer<Found> reader, FilteredLogScan.Progress progress) {
-        return entries(
+        return forEachEntry(
                 (event, entry) -> {
                     LogPattern pattern = miner.add(entry);
                     Found record = new Found(
@@ -75,9 +75,9 @@ final class RoomPatternMiner {
                 progress);
     }
 
-    private boolean entries(BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredLogScan.Progress progress) {
+    private boolean forEachEntry(BiConsumer<RoomEvent<byte[]>, ParsedLogEntry> reader, FilteredLogScan.Progress progress) {
         LogStreamParser parser = new LogStreamParser("", formats);
-        double read = 0;
+        double eventsRead = 0;
         Iterator<RoomEvent<byte[]>> events = rooms.room(room.room())
                 .events(From.first())
                 .takeWhile(event -> event.offset() < room.nextOffset())
@@ -88,10 +88,10 @@ final class RoomPatternMiner {
                 batch.add(events.next());
                 chars += batch.getLast().data().map(data -> data.length).orElse(1024);
             }
-            if (!progress.goesOn(read / Math.max(1, room.length()))) {
+            if (!progress.shouldContinue(eventsRead / Math.max(1, room.length()))) {
                 return false;
             }
-            read += batch.size();
+            eventsRead += batch.size();
             // Each line is whole, so it gives one entry.
             List<ParsedLogEntry> entries = parser.parse(
                     batch.stream().map(RoomPatternMiner::line).toList(),

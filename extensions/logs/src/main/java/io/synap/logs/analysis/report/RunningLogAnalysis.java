@@ -14,44 +14,44 @@ import java.util.concurrent.TimeUnit;
 /** An analysis that has not ended, on the server that runs it. Thread-safe. */
 final class RunningLogAnalysis {
     /** After so long without a further line, an analysis stops waiting for its lines. */
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration INPUT_IDLE_TIMEOUT = Duration.ofSeconds(60);
 
     private final AnalysisId id;
     private final CompletionNotifier.Recipient recipient;
     private final CompactedTable queue;
-    private final CompactedTable notices;
+    private final CompactedTable statusEvents;
 
-    private final CountDownLatch running = new CountDownLatch(1);
+    private final CountDownLatch endLatch = new CountDownLatch(1);
     private volatile int percent;
     private volatile boolean isLarge;
-    private volatile long markOffset;
-    private long arrived = -1;
-    private long arrivedNanos;
+    private volatile long markerOffset;
+    private long lastInputProgress = -1;
+    private long lastProgressNanos;
 
     /**
-     * @param markOffset of its event in the room of the queue; -1 if it has none
+     * @param markerOffset of its event in the room of the queue; -1 if it has none
      */
-    RunningLogAnalysis(AnalysisId id, CompletionNotifier.Recipient recipient, SynapClient client, long markOffset) {
+    RunningLogAnalysis(AnalysisId id, CompletionNotifier.Recipient recipient, SynapClient client, long markerOffset) {
         this.id = id;
         this.recipient = recipient;
         this.queue = new CompactedTable(client, LogAnalysisRunner.QUEUE);
-        this.notices = new CompactedTable(client, AnalysisStatusEvent.ROOM);
-        this.markOffset = markOffset;
+        this.statusEvents = new CompactedTable(client, AnalysisStatusEvent.ROOM);
+        this.markerOffset = markerOffset;
     }
 
     AnalysisId id() {
         return id;
     }
 
-    boolean isOver() {
-        return running.getCount() == 0;
+    boolean hasEnded() {
+        return endLatch.getCount() == 0;
     }
 
     /** Returns when it is over, or after this time. */
-    void await(Duration time) {
+    void await(Duration timeout) {
         try {
-            var _ = running.await(time.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException stopped) {
+            var _ = endLatch.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
@@ -70,41 +70,41 @@ final class RunningLogAnalysis {
     }
 
     /** Leaves the event by which the next leader finds it. */
-    void mark() {
-        markOffset = queue.put(id.text(), recipient);
+    void writeMarker() {
+        markerOffset = queue.put(id.text(), recipient);
     }
 
-    /** @param lines any number that grows while its lines arrive */
-    synchronized boolean keepsWaiting(long lines) {
-        if (lines != arrived) {
-            arrived = lines;
-            arrivedNanos = System.nanoTime();
+    /** @param inputProgress any number that grows while its lines arrive */
+    synchronized boolean shouldKeepWaiting(long inputProgress) {
+        if (inputProgress != lastInputProgress) {
+            lastInputProgress = inputProgress;
+            lastProgressNanos = System.nanoTime();
         }
-        return System.nanoTime() - arrivedNanos < PATIENCE.toNanos();
+        return System.nanoTime() - lastProgressNanos < INPUT_IDLE_TIMEOUT.toNanos();
     }
 
-    synchronized void announce(String status, int progress) {
-        if (!isOver()) {
+    synchronized void publishProgress(String status, int progress) {
+        if (!hasEnded()) {
             percent = progress;
             publish(AnalysisStatusEvent.progress(id, status, progress));
         }
     }
 
     /** The mark goes last, so that the next leader repeats a notice that a crash has prevented. */
-    synchronized void end(Optional<AnalysisMetadata> ended, CompletionNotifier reports) {
-        if (!isOver()) {
-            AnalysisStatusEvent notice = AnalysisStatusEvent.end(id, ended);
-            publish(notice);
-            if (markOffset >= 0) {
-                StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> queue.removeIfPresent(markOffset));
+    synchronized void end(Optional<AnalysisMetadata> ended, CompletionNotifier notifier) {
+        if (!hasEnded()) {
+            AnalysisStatusEvent event = AnalysisStatusEvent.end(id, ended);
+            publish(event);
+            if (markerOffset >= 0) {
+                StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> queue.removeIfPresent(markerOffset));
             }
-            running.countDown();
-            notice.report(reports, recipient);
+            endLatch.countDown();
+            event.notifyCompletion(notifier, recipient);
         }
     }
 
     /** An administrator can have deleted the room. */
-    private void publish(AnalysisStatusEvent notice) {
-        StorageCalls.unless(ErrorCode.ROOM_NOT_FOUND, () -> notices.put(id.text(), notice));
+    private void publish(AnalysisStatusEvent event) {
+        StorageCalls.runIgnoring(ErrorCode.ROOM_NOT_FOUND, () -> statusEvents.put(id.text(), event));
     }
 }

@@ -23,17 +23,17 @@ public final class DurationExtractor {
     private static final Map<String, Double> UNITS = units();
 
     /** The variables of nginx, which are seconds. */
-    private static final Pattern OF_NGINX =
+    private static final Pattern NGINX_TIMING =
             Pattern.compile("u?rt|request_time|upstream_(response|connect|header)_time");
 
     private static final Pattern WORD_START = Pattern.compile("(?<=[a-z0-9])(?=[A-Z])|[-.]");
 
     /** Such a value is a setting or an age, and no time that something has taken. */
-    private static final Pattern NOT_SPENT = Pattern.compile(
+    private static final Pattern NOT_ELAPSED_TIME = Pattern.compile(
             "timeout|interval|threshold|(^|_)(ttl|age|limit|max|per|every|uptime|retention)(_|$)|expir");
 
-    /** @param unit in milliseconds; 0 if the name has none */
-    private record Name(boolean isSpent, double unit) {}
+    /** @param unitMillis in milliseconds; 0 if the name has none */
+    private record Name(boolean isElapsedTime, double unitMillis) {}
 
     /** @param millis NaN if the number has no unit */
     private record Value(double number, double millis, int end) {}
@@ -49,57 +49,57 @@ public final class DurationExtractor {
                         "s sec secs second seconds", 1e3,
                         "min mins minute minutes", 6e4,
                         "h hour hours", 3.6e6)
-                .forEach((words, millis) -> List.of(words.split(" ", -1)).forEach(each -> units.put(each, millis)));
+                .forEach((words, millis) -> List.of(words.split(" ", -1)).forEach(word -> units.put(word, millis)));
         return units;
     }
 
     /** Milliseconds by the name of the attribute or key; {@code message}, {@code message 2} and so on for those without. */
     public Map<String, Double> of(ParsedLogEntry entry) {
-        Map<String, Double> found = new LinkedHashMap<>();
-        inMessage(entry.message(), found);
+        Map<String, Double> durations = new LinkedHashMap<>();
+        extractFromMessage(entry.message(), durations);
         entry.fields().forEach((key, text) -> {
             if (!text.isEmpty()
                     && isDigit(text, 0)
                     && text.length() <= WORD_CHARS_MAX
                     && key.length() <= WORD_CHARS_MAX) {
-                Value value = value(text, 0);
+                Value value = parseValue(text, 0);
                 if (value != null && value.end() == text.length()) {
-                    add(key, name(key), value, found);
+                    add(key, parseName(key), value, durations);
                 }
             }
         });
-        return found;
+        return durations;
     }
 
-    private void inMessage(String text, Map<String, Double> found) {
+    private void extractFromMessage(String text, Map<String, Double> durations) {
         int unnamed = 0;
-        for (int at = 0; at < Math.min(text.length(), CHARS_MAX); at++) {
-            Value value = isDigit(text, at) && startsValue(text, at) ? value(text, at) : null;
+        for (int index = 0; index < Math.min(text.length(), CHARS_MAX); index++) {
+            Value value = isDigit(text, index) && startsValue(text, index) ? parseValue(text, index) : null;
             if (value == null) {
                 continue;
             }
-            int wordEnd = at;
-            while (wordEnd > 0 && at - wordEnd < 4 && " \":=".indexOf(text.charAt(wordEnd - 1)) >= 0) {
+            int wordEnd = index;
+            while (wordEnd > 0 && index - wordEnd < 4 && " \":=".indexOf(text.charAt(wordEnd - 1)) >= 0) {
                 wordEnd--;
             }
-            boolean isKey = text.indexOf('=', wordEnd, at) >= 0 || text.indexOf(':', wordEnd, at) >= 0;
+            boolean isKey = text.indexOf('=', wordEnd, index) >= 0 || text.indexOf(':', wordEnd, index) >= 0;
             if (isKey || !Double.isNaN(value.millis())) {
                 String word = wordBefore(text, wordEnd);
-                Name name = name(word.equals("of") && wordEnd > 3 ? wordBefore(text, wordEnd - 3) : word);
-                if (isKey && !word.isEmpty() && (name.unit() > 0 || !Double.isNaN(value.millis()))) {
-                    add(word, name, value, found);
+                Name name = parseName(word.equals("of") && wordEnd > 3 ? wordBefore(text, wordEnd - 3) : word);
+                if (isKey && !word.isEmpty() && (name.unitMillis() > 0 || !Double.isNaN(value.millis()))) {
+                    add(word, name, value, durations);
                 } else if (!Double.isNaN(value.millis())) {
-                    add(++unnamed == 1 ? "message" : "message " + unnamed, name, value, found);
+                    add(++unnamed == 1 ? "message" : "message " + unnamed, name, value, durations);
                 }
             }
-            at = value.end() - 1;
+            index = value.end() - 1;
         }
     }
 
-    private static void add(String key, Name name, Value value, Map<String, Double> found) {
-        double millis = Double.isNaN(value.millis()) && name.unit() > 0 ? value.number() * name.unit() : value.millis();
-        if (name.isSpent() && millis <= MILLIS_MAX && found.size() < PER_ENTRY_MAX) {
-            found.putIfAbsent(key, millis);
+    private static void add(String key, Name name, Value value, Map<String, Double> durations) {
+        double millis = Double.isNaN(value.millis()) && name.unitMillis() > 0 ? value.number() * name.unitMillis() : value.millis();
+        if (name.isElapsedTime() && millis <= MILLIS_MAX && durations.size() < PER_ENTRY_MAX) {
+            durations.putIfAbsent(key, millis);
         }
     }
 
@@ -114,7 +114,7 @@ public final class DurationExtractor {
         return isDigit(text, start - 1) ? "" : text.substring(start, end);
     }
 
-    private Name name(String key) {
+    private Name parseName(String key) {
         if (names.size() == NAMES_MAX) {
             names.clear();
         }
@@ -124,80 +124,80 @@ public final class DurationExtractor {
             // The names size_min and box_h are more common than such durations.
             boolean isUnit = last.length() < words.length() && !last.equals("min") && !last.equals("h");
             // The responseTime of pino-http and Fastify is in milliseconds.
-            double unit = key.equals("responseTime")
+            double unitMillis = key.equals("responseTime")
                     ? 1
-                    : OF_NGINX.matcher(words).matches() ? 1e3 : isUnit ? UNITS.getOrDefault(last, 0.0) : 0;
-            return new Name(!NOT_SPENT.matcher(words).find(), unit);
+                    : NGINX_TIMING.matcher(words).matches() ? 1e3 : isUnit ? UNITS.getOrDefault(last, 0.0) : 0;
+            return new Name(!NOT_ELAPSED_TIME.matcher(words).find(), unitMillis);
         });
     }
 
     /** Not within an id, a path, a time of day or a negative number. */
-    private static boolean startsValue(String text, int at) {
-        char before = at == 0 ? ' ' : text.charAt(at - 1);
-        return " \t=([{<>~\"'|".indexOf(before) >= 0 || ((before == ':' || before == ',') && !isDigit(text, at - 2));
+    private static boolean startsValue(String text, int index) {
+        char before = index == 0 ? ' ' : text.charAt(index - 1);
+        return " \t=([{<>~\"'|".indexOf(before) >= 0 || ((before == ':' || before == ',') && !isDigit(text, index - 2));
     }
 
     /** A number with its unit, or several as in {@code 1h2m3.5s}; null if the digits start something else. */
-    private static @Nullable Value value(String text, int start) {
+    private static @Nullable Value parseValue(String text, int start) {
         double millis = 0;
         int parts = 0;
-        for (int at = start; at - start < WORD_CHARS_MAX; parts++) {
-            int numberEnd = numberEnd(text, at);
+        for (int index = start; index - start < WORD_CHARS_MAX; parts++) {
+            int numberEnd = numberEnd(text, index);
             int unitStart = parts == 0 && text.startsWith(" ", numberEnd) ? numberEnd + 1 : numberEnd;
             int end = unitStart;
             while (end < text.length() && end - unitStart < WORD_CHARS_MAX && Character.isLetter(text.charAt(end))) {
                 end++;
             }
-            boolean goesOn = isDigit(text, end) && unitStart == numberEnd;
-            double unit = unit(text.substring(unitStart, end), parts > 0 || goesOn);
-            if (unit == 0 || !(goesOn || endsValue(text, end))) {
+            boolean hasMoreParts = isDigit(text, end) && unitStart == numberEnd;
+            double unitMillis = unitMillis(text.substring(unitStart, end), parts > 0 || hasMoreParts);
+            if (unitMillis == 0 || !(hasMoreParts || endsValue(text, end))) {
                 return parts == 0 && endsValue(text, numberEnd)
-                        ? new Value(number(text, at, numberEnd), Double.NaN, numberEnd)
+                        ? new Value(parseNumber(text, index, numberEnd), Double.NaN, numberEnd)
                         : null;
             }
-            millis += number(text, at, numberEnd) * unit;
-            if (!goesOn) {
+            millis += parseNumber(text, index, numberEnd) * unitMillis;
+            if (!hasMoreParts) {
                 return new Value(0, millis, end);
             }
-            at = end;
+            index = end;
         }
         return null;
     }
 
     /** Alone, 512m and 3d are more often something else. */
-    private static double unit(String word, boolean isPart) {
-        if (isPart && (word.equals("m") || word.equals("d"))) {
+    private static double unitMillis(String word, boolean isCompound) {
+        if (isCompound && (word.equals("m") || word.equals("d"))) {
             return word.equals("m") ? 6e4 : 8.64e7;
         }
         return UNITS.getOrDefault(word.length() > 2 ? word.toLowerCase(Locale.ROOT) : word, 0.0);
     }
 
-    private static boolean endsValue(String text, int at) {
-        if (at == text.length()) {
+    private static boolean endsValue(String text, int index) {
+        if (index == text.length()) {
             return true;
         }
-        char next = text.charAt(at);
-        boolean isJoined = at + 1 < text.length() && Character.isLetterOrDigit(text.charAt(at + 1));
+        char next = text.charAt(index);
+        boolean isJoined = index + 1 < text.length() && Character.isLetterOrDigit(text.charAt(index + 1));
         return !Character.isLetterOrDigit(next) && next != '=' && !(isJoined && "._-/:".indexOf(next) >= 0);
     }
 
     /** With decimal places, and with commas between thousands. */
     private static int numberEnd(String text, int start) {
-        int at = digitsEnd(text, start);
-        while (text.startsWith(",", at) && digitsEnd(text, at + 1) == at + 4 && at - start < WORD_CHARS_MAX) {
-            at += 4;
+        int index = digitsEnd(text, start);
+        while (text.startsWith(",", index) && digitsEnd(text, index + 1) == index + 4 && index - start < WORD_CHARS_MAX) {
+            index += 4;
         }
-        return text.startsWith(".", at) && isDigit(text, at + 1) ? digitsEnd(text, at + 1) : at;
+        return text.startsWith(".", index) && isDigit(text, index + 1) ? digitsEnd(text, index + 1) : index;
     }
 
-    private static double number(String text, int from, int to) {
+    private static double parseNumber(String text, int from, int to) {
         double digits = 0;
         double divisor = 0;
-        for (int at = from; at < to; at++) {
-            if (isDigit(text, at)) {
-                digits = digits * 10 + (text.charAt(at) - '0');
+        for (int index = from; index < to; index++) {
+            if (isDigit(text, index)) {
+                digits = digits * 10 + (text.charAt(index) - '0');
                 divisor *= 10;
-            } else if (text.charAt(at) == '.') {
+            } else if (text.charAt(index) == '.') {
                 divisor = 1;
             }
         }
@@ -205,14 +205,14 @@ public final class DurationExtractor {
     }
 
     private static int digitsEnd(String text, int start) {
-        int at = start;
-        while (isDigit(text, at) && at - start < WORD_CHARS_MAX) {
-            at++;
+        int index = start;
+        while (isDigit(text, index) && index - start < WORD_CHARS_MAX) {
+            index++;
         }
-        return at;
+        return index;
     }
 
-    private static boolean isDigit(String text, int at) {
-        return at >= 0 && at < text.length() && text.charAt(at) >= '0' && text.charAt(at) <= '9';
+    private static boolean isDigit(String text, int index) {
+        return index >= 0 && index < text.length() && text.charAt(index) >= '0' && text.charAt(index) <= '9';
     }
 }

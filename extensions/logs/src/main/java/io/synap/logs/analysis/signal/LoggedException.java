@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param chainStart the type and the message of the exception that is printed first; can be empty
  */
 public record LoggedException(String type, String message, String origin, String chainStart) {
-    private static final List<String> TYPES = List.of(
+    private static final List<String> TYPE_ATTRIBUTES = List.of(
             "exception.type",
             "error.type",
             "err.type",
@@ -33,9 +33,9 @@ public record LoggedException(String type, String message, String origin, String
             "exc_type",
             "error_type",
             "thrown.name");
-    private static final List<String> MESSAGES = List.of(
+    private static final List<String> MESSAGE_ATTRIBUTES = List.of(
             "exception.message", "error.message", "err.message", "error_message", "thrown.message", "error", "err");
-    private static final List<String> STACKS = List.of(
+    private static final List<String> STACK_ATTRIBUTES = List.of(
             "exception.stacktrace",
             "error.stack_trace",
             "error.stack",
@@ -51,10 +51,10 @@ public record LoggedException(String type, String message, String origin, String
     private static final Set<String> NO_ERROR = Set.of("", "null", "nil", "<nil>", "None", "none", "false", "0", "-");
 
     /** A name such as {@code java.io.IOException}, anywhere in a line. */
-    private static final Pattern NAMED = Pattern.compile(
+    private static final Pattern EXCEPTION_NAME = Pattern.compile(
             "(?<![\\w.$\\\\/])([\\w.$\\\\]++(?:::\\w++){0,4}+)(?<=Exception|Error|panic)(?: \\[\\w++])?(?:: (.*)|$)");
     /** Any class name, at a place where a trace has its exception. */
-    private static final Pattern PLACED = Pattern.compile("(?:Caused by: )?([\\w.$]++)(?:: (.*))?");
+    private static final Pattern ANY_CLASS_HEADER = Pattern.compile("(?:Caused by: )?([\\w.$]++)(?:: (.*))?");
 
     /** The start of a stack from the PostgreSQL driver of Node.js. */
     private static final String PLAIN_ERROR = "error: ";
@@ -83,32 +83,32 @@ public record LoggedException(String type, String message, String origin, String
 
     /** Null if the entry has none. */
     public static @Nullable LoggedException of(ParsedLogEntry entry) {
-        String stack = LoggedRequest.first(entry, STACKS);
+        String stack = LoggedRequest.firstAttribute(entry, STACK_ATTRIBUTES);
         boolean isRoutine =
                 entry.level() != LogEntryLevel.UNKNOWN && entry.level().compareTo(LogEntryLevel.WARN) < 0;
-        LoggedException traced = NO_ERROR.contains(stack) ? null : inText(stack);
-        if (traced == null && (!isRoutine || entry.lines() > 1)) {
+        LoggedException fromTrace = NO_ERROR.contains(stack) ? null : parseStackTrace(stack);
+        if (fromTrace == null && (!isRoutine || entry.lines() > 1)) {
             String body = entry.body().indexOf('\n') < 0 ? "" : LogStreamParser.unwrap(entry.body());
-            traced = inText(entry.message() + furtherLines(body));
+            fromTrace = parseStackTrace(entry.message() + continuationLines(body));
         }
-        if (traced != null && !traced.type.isEmpty()) {
-            return traced;
+        if (fromTrace != null && !fromTrace.type.isEmpty()) {
+            return fromTrace;
         }
-        String type = LoggedRequest.first(entry, TYPES);
-        String message = LoggedRequest.first(entry, MESSAGES);
-        if (traced != null && type.isEmpty() && stack.startsWith(PLAIN_ERROR)) {
-            return new LoggedException("error", firstLine(stack.substring(PLAIN_ERROR.length())), traced.origin);
+        String type = LoggedRequest.firstAttribute(entry, TYPE_ATTRIBUTES);
+        String message = LoggedRequest.firstAttribute(entry, MESSAGE_ATTRIBUTES);
+        if (fromTrace != null && type.isEmpty() && stack.startsWith(PLAIN_ERROR)) {
+            return new LoggedException("error", firstLine(stack.substring(PLAIN_ERROR.length())), fromTrace.origin);
         }
         return NO_ERROR.contains(type) && NO_ERROR.contains(message)
                 ? null
                 : new LoggedException(
-                        TextTruncation.cut(type, NAME_CHARS_MAX),
+                        TextTruncation.truncate(type, NAME_CHARS_MAX),
                         firstLine(message),
-                        traced == null ? "" : traced.origin);
+                        fromTrace == null ? "" : fromTrace.origin);
     }
 
     /** The lines after the first, unquoted if they continue a quoted logfmt value. */
-    private static String furtherLines(String body) {
+    private static String continuationLines(String body) {
         int end = Math.max(0, body.indexOf('\n'));
         String rest = body.substring(end);
         return OPEN_VALUE.matcher(body).region(0, end).find()
@@ -116,7 +116,7 @@ public record LoggedException(String type, String message, String origin, String
                 : rest;
     }
 
-    private static @Nullable LoggedException inText(String text) {
+    private static @Nullable LoggedException parseStackTrace(String text) {
         if (text.indexOf('\n') < 0
                 && !text.contains("Error")
                 && !text.contains("Exception")
@@ -134,7 +134,7 @@ public record LoggedException(String type, String message, String origin, String
             boolean isIndented = line.startsWith(" ") || line.startsWith("\t");
             boolean isFrame = frame.matches();
             // Python prints source lines between its frames, and the innermost frame last.
-            LoggedException header = isIndented && (isFrame || inTraceback) ? null : header(line, inTraceback);
+            LoggedException header = isIndented && (isFrame || inTraceback) ? null : parseHeader(line, inTraceback);
             if (header != null) {
                 found = header;
                 chainStart = chainStart.isEmpty() ? header.headline() : chainStart;
@@ -143,31 +143,31 @@ public record LoggedException(String type, String message, String origin, String
             }
             inTraceback |= isFrame && line.contains("File \"");
             if (isFrame && (wantsFrame || inTraceback)) {
-                String place = frame.group(frame.group(1) != null ? 1 : frame.group(2) != null ? 2 : 3);
-                wantsFrame = LIBRARY.matcher(place).find();
-                origin = wantsFrame && !origin.isEmpty() ? origin : place;
+                String location = frame.group(frame.group(1) != null ? 1 : frame.group(2) != null ? 2 : 3);
+                wantsFrame = LIBRARY.matcher(location).find();
+                origin = wantsFrame && !origin.isEmpty() ? origin : location;
             }
         }
         return found.type.isEmpty() && origin.isEmpty()
                 ? null
                 : new LoggedException(
-                        TextTruncation.cut(found.type, NAME_CHARS_MAX),
+                        TextTruncation.truncate(found.type, NAME_CHARS_MAX),
                         found.message,
-                        TextTruncation.cut(POSITION.matcher(origin).replaceAll(""), NAME_CHARS_MAX),
+                        TextTruncation.truncate(POSITION.matcher(origin).replaceAll(""), NAME_CHARS_MAX),
                         chainStart);
     }
 
-    private static @Nullable LoggedException header(String line, boolean endsTraceback) {
-        Matcher found = RUBY.matcher(line);
-        if (found.find()) {
-            return new LoggedException(found.group(2), found.group(1), "");
+    private static @Nullable LoggedException parseHeader(String line, boolean endsTraceback) {
+        Matcher matcher = RUBY.matcher(line);
+        if (matcher.find()) {
+            return new LoggedException(matcher.group(2), matcher.group(1), "");
         }
-        boolean isPlaced = (endsTraceback || line.startsWith("Caused by: "))
-                && found.usePattern(PLACED).matches();
-        return isPlaced
+        boolean isAtHeaderPosition = (endsTraceback || line.startsWith("Caused by: "))
+                && matcher.usePattern(ANY_CLASS_HEADER).matches();
+        return isAtHeaderPosition
                         || (!line.contains("Suppressed: ")
-                                && found.usePattern(NAMED).find(0))
-                ? new LoggedException(found.group(1), Objects.requireNonNullElse(found.group(2), ""), "")
+                                && matcher.usePattern(EXCEPTION_NAME).find(0))
+                ? new LoggedException(matcher.group(1), Objects.requireNonNullElse(matcher.group(2), ""), "")
                 : null;
     }
 
@@ -199,7 +199,7 @@ public record LoggedException(String type, String message, String origin, String
     }
 
     /** The first words of the message that are no values. They separate the failures of a general type such as {@code OSError}. */
-    public String wording() {
+    public String messageSignature() {
         return WORD.matcher(message)
                 .results()
                 .limit(WORDS_MAX)

@@ -25,38 +25,38 @@ public record LoggedRequest(String route, int status, boolean hasOwnMessage) {
 
     /** Null if the entry has no HTTP status. */
     public static @Nullable LoggedRequest of(ParsedLogEntry entry) {
-        String status = first(entry, HttpRequestAttributes.STATUSES);
+        String status = firstAttribute(entry, HttpRequestAttributes.STATUSES);
         String message = entry.message();
         if (status.length() == 3
-                && status.chars().allMatch(each -> each >= '0' && each <= '9')
+                && status.chars().allMatch(c -> c >= '0' && c <= '9')
                 && status.charAt(0) <= '5') {
-            String path = first(entry, HttpRequestAttributes.PATHS);
+            String path = firstAttribute(entry, HttpRequestAttributes.PATHS);
             return new LoggedRequest(
-                    route(first(entry, HttpRequestAttributes.METHODS), path),
+                    route(firstAttribute(entry, HttpRequestAttributes.METHODS), path),
                     Integer.parseInt(status),
                     path.isEmpty() || !(message.contains(path) || HttpRequestAttributes.isGeneric(message)));
         }
         if (!message.contains(" /")) {
             return null;
         }
-        Matcher found = IN_MESSAGE.matcher(message).region(0, Math.min(message.length(), SEARCHED_CHARS_MAX));
-        return found.find()
+        Matcher matcher = IN_MESSAGE.matcher(message).region(0, Math.min(message.length(), SEARCHED_CHARS_MAX));
+        return matcher.find()
                 ? new LoggedRequest(
-                        route(found.group(1), found.group(2)),
-                        Integer.parseInt(found.group(3)),
-                        message.length() - found.end() > TAIL_CHARS_MAX)
+                        route(matcher.group(1), matcher.group(2)),
+                        Integer.parseInt(matcher.group(3)),
+                        message.length() - matcher.end() > TAIL_CHARS_MAX)
                 : null;
     }
 
     /** The first of these attributes that the entry has; empty if it has none. */
-    static String first(ParsedLogEntry entry, List<String> names) {
+    static String firstAttribute(ParsedLogEntry entry, List<String> names) {
         return HttpRequestAttributes.first(entry.fields(), names);
     }
 
     private static String route(String method, String target) {
         return target.isEmpty()
                 ? ""
-                : (TextTruncation.cut(method, METHOD_CHARS_MAX) + " "
+                : (TextTruncation.truncate(method, METHOD_CHARS_MAX) + " "
                                 + EndpointNormalizer.of("", EndpointNormalizer.path(target)))
                         .strip();
     }

@@ -26,7 +26,7 @@ public final class ServiceNameResolver {
 
     /** The rotated files of one log have the same name. */
     public String of(Found record) {
-        String name = LoggedRequest.first(record.entry(), ATTRIBUTES);
+        String name = LoggedRequest.firstAttribute(record.entry(), ATTRIBUTES);
         if (name.isEmpty()) {
             name = record.stored().sent().labels().getOrDefault(LokiStreamLabels.SERVICE, "");
         }
@@ -41,6 +41,6 @@ public final class ServiceNameResolver {
             }
             name = lastName.isEmpty() ? file : lastName;
         }
-        return TextTruncation.cut(name, NAME_CHARS_MAX);
+        return TextTruncation.truncate(name, NAME_CHARS_MAX);
     }
 }

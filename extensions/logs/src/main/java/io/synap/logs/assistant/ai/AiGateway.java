@@ -64,17 +64,17 @@ public final class AiGateway {
     }
 
     private final LogProjectStore store;
-    private final AiProviderRegistry choices;
+    private final AiProviderRegistry providerRegistry;
     private @Nullable AiResponseCache cache;
 
     /** Starts nothing, and loads no library. */
     public AiGateway(LogProjectStore store, HttpAndMailTransport outboundTransport) {
         this.store = store;
-        this.choices = new AiProviderRegistry(store, outboundTransport);
+        this.providerRegistry = new AiProviderRegistry(store, outboundTransport);
     }
 
     public void register(ExtensionHandler.Registry handlers) {
-        new AiProviderCommands(this, choices).register(handlers);
+        new AiProviderCommands(this, providerRegistry).register(handlers);
     }
 
     /**
@@ -83,7 +83,7 @@ public final class AiGateway {
      * @throws SynapException PROJECT_NOT_FOUND
      */
     public boolean isAvailable(String project) {
-        return !choices.of(project).isEmpty();
+        return !providerRegistry.of(project).isEmpty();
     }
 
     /**
@@ -98,14 +98,14 @@ public final class AiGateway {
             String project, String system, List<Message> messages, Options options, @Nullable ChunkSink pieces)
             throws IOException {
         LogProjectDefinition found = store.metadata().project(project);
-        List<String> order = choices.of(found);
+        List<String> order = providerRegistry.of(found);
         if (order.isEmpty()) {
-            throw choices.none(project);
+            throw providerRegistry.none(project);
         }
         AiRequest question = new AiRequest(system, messages, options, pieces);
         try {
             return cache().get(found, order, question, () -> firstAnswer(order, question));
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
@@ -116,10 +116,10 @@ public final class AiGateway {
         boolean mayPass = false;
         for (String choice : order) {
             try {
-                return choices.provider(choice).generate(choices.model(choice), question);
-            } catch (AiProviderFailure failed) {
-                reasons.add(choice + ": " + failed.getMessage());
-                mayPass |= failed.kind.mayPass;
+                return providerRegistry.provider(choice).generate(providerRegistry.model(choice), question);
+            } catch (AiProviderFailure e) {
+                reasons.add(choice + ": " + e.getMessage());
+                mayPass |= e.kind.mayPass;
                 if (question.hasDelivered()) {
                     throw new SynapException(ErrorCode.AI_FAILED, "the answer is incomplete. " + reasons.getLast());
                 }

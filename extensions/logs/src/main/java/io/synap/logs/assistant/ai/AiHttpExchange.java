@@ -109,12 +109,12 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                             ? provider.key()
                             : TextEncoding.readSecret(FilePaths.of(provider.keyFile())))
                     .strip();
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             throw misconfigured("the server cannot read the provider's key_file; correct its path or its rights");
         }
         if (key.isEmpty() && provider.type() != AiSettings.Type.COMPATIBLE) {
             throw misconfigured("the provider has no key; give the server "
-                    + provider.type().variable() + ", or set key_file");
+                    + provider.type().apiKeyVariable() + ", or set key_file");
         }
         if (!key.chars().allMatch(each -> each > ' ' && each <= '~')) {
             throw misconfigured("the key has a blank or a character that is not ASCII; correct it");
@@ -184,30 +184,30 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
             if (resolved.isCompletedExceptionally()) {
                 throw unreachable(resolved.exceptionNow());
             }
-            return allowed.addresses(url, resolved.resultNow());
-        } catch (SynapException refused) {
-            throw misconfigured(String.valueOf(refused.getMessage()));
+            return allowed.allowedAddresses(url, resolved.resultNow());
+        } catch (SynapException e) {
+            throw misconfigured(String.valueOf(e.getMessage()));
         }
     }
 
     @Override
-    public void head(int code, Map<String, String> headers) {
+    public void onHeaders(int code, Map<String, String> headers) {
         retryAfter = headers.getOrDefault("retry-after", "").strip();
         status = code;
     }
 
     @Override
-    public synchronized void body(byte[] part) {
-        bytes += part.length;
+    public synchronized void onBodyChunk(byte[] chunk) {
+        bytes += chunk.length;
         if (isClosed || overflow != null) {
             return;
         }
-        int shared = bytes > OWN_BYTES ? part.length : 0;
+        int shared = bytes > OWN_BYTES ? chunk.length : 0;
         if (bytes > ANSWER_BYTES_MAX) {
             overflow = tooMuch("an answer of more than " + (ANSWER_BYTES_MAX >> 20) + " MB");
         } else if (SHARED_BYTES.tryAcquire(shared)) {
             sharedBytes += shared;
-            arrived.writeBytes(part);
+            arrived.writeBytes(chunk);
         } else {
             overflow = new AiProviderFailure(
                     AiProviderFailure.Kind.FAILED, "too many long answers arrive at once; try again");
@@ -307,7 +307,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     private static JsonNode parse(String text) {
         try {
             return SnakeCaseJson.MAPPER.readTree(text);
-        } catch (IOException broken) {
+        } catch (IOException e) {
             return MissingNode.getInstance();
         }
     }
@@ -324,7 +324,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
     /** One short line, in which no word has a part of the key or is a masked key. */
     private String withoutKey(String said) {
         int length = Math.min(KEY_PART_CHARS, key.length());
-        String text = TextTruncation.cut(said, 4 * SAID_CHARS_MAX).replaceAll("[\\p{Cc}\\s]+", " ");
+        String text = TextTruncation.truncate(said, 4 * SAID_CHARS_MAX).replaceAll("[\\p{Cc}\\s]+", " ");
         String clean = WORD.matcher(text).replaceAll(word -> {
             boolean isKey = !key.isEmpty()
                     && (word.group().contains("***")
@@ -332,7 +332,7 @@ final class AiHttpExchange implements HttpAndMailTransport.Receiver {
                                     .anyMatch(at -> word.group().contains(key.substring(at, at + length))));
             return isKey ? "[key]" : Matcher.quoteReplacement(word.group());
         });
-        return TextTruncation.cut(clean, SAID_CHARS_MAX).strip();
+        return TextTruncation.truncate(clean, SAID_CHARS_MAX).strip();
     }
 
     private AiProviderFailure unreachable(Throwable cause) {

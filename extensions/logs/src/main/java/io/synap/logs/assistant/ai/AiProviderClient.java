@@ -115,21 +115,21 @@ final class AiProviderClient {
                     reportsUsage = false;
                 }
                 return answer;
-            } catch (AiProviderFailure failed) {
-                if (asksUsage && failed.refusesUsage() && !question.hasDelivered()) {
+            } catch (AiProviderFailure e) {
+                if (asksUsage && e.refusesUsage() && !question.hasDelivered()) {
                     asksUsage = false;
                     continue;
                 }
                 long backoff = settings.retryDelay().toNanos() << (attempt - 1);
-                long asked = failed.retryAfter.toNanos();
+                long asked = e.retryAfter.toNanos();
                 long resume = System.nanoTime() + asked + jitter.nextLong(backoff / 2, backoff + 1);
-                if (!failed.kind.mayPass
+                if (!e.kind.mayPass
                         || question.hasDelivered()
                         || attempt >= settings.attempts()
                         || breaker.isOpen()
                         || asked > RETRY_AFTER_NANOS_MAX
                         || resume - deadline >= 0) {
-                    throw failed;
+                    throw e;
                 }
                 var _ = question.await(new CompletableFuture<>(), resume);
             }
@@ -142,9 +142,9 @@ final class AiProviderClient {
         long call;
         try {
             call = breaker.acquirePermit();
-        } catch (AiProviderFailure open) {
+        } catch (AiProviderFailure e) {
             counters.count("breaker_open");
-            throw open;
+            throw e;
         }
         long start = System.nanoTime();
         String status = "cancelled";
@@ -153,15 +153,15 @@ final class AiProviderClient {
             breaker.succeeded(call);
             status = "ok";
             return answer;
-        } catch (AiProviderFailure failed) {
-            status = failed.kind.name().toLowerCase(Locale.ROOT);
+        } catch (AiProviderFailure e) {
+            status = e.kind.name().toLowerCase(Locale.ROOT);
             boolean isFault =
-                    failed.kind != AiProviderFailure.Kind.REFUSED && failed.kind != AiProviderFailure.Kind.DAILY_LIMIT;
-            if (isFault && breaker.failed(call, String.valueOf(failed.getMessage()))) {
+                    e.kind != AiProviderFailure.Kind.REFUSED && e.kind != AiProviderFailure.Kind.DAILY_LIMIT;
+            if (isFault && breaker.failed(call, String.valueOf(e.getMessage()))) {
                 // Without the provider's words, which can quote a prompt.
                 LOG.warn("the circuit breaker of the AI provider {} has opened: {}", declared.name(), status);
             }
-            throw failed;
+            throw e;
         } finally {
             breaker.releasePermit(call);
             counters.count(status);

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The commands for the providers of a project, and for the breakers and the cache of this server. Thread-safe. */
-record AiProviderCommands(AiGateway ai, AiProviderRegistry choices) {
+record AiProviderCommands(AiGateway ai, AiProviderRegistry providerRegistry) {
     private record Shown(String project, List<String> providers, boolean isDefault, List<Offered> available) {}
 
     /** Without the address and the key. */
@@ -44,23 +44,23 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry choices) {
     }
 
     private ExtensionReply choose(ExtensionRequest request, Optional<List<String>> order) {
-        choices.set(request.project(), order);
-        String chosen = String.join(",", choices.of(request.project()));
+        providerRegistry.set(request.project(), order);
+        String chosen = String.join(",", providerRegistry.of(request.project()));
         request.caller().audit("ai.chosen", Map.of("project", request.project(), "providers", chosen));
         return shown(request.project());
     }
 
     private ExtensionReply shown(String project) {
-        List<Offered> available = choices.all().stream()
+        List<Offered> available = providerRegistry.all().stream()
                 .map(each -> each.declared)
                 .map(each -> new Offered(each.name(), each.type().name().toLowerCase(Locale.ROOT), each.model()))
                 .toList();
         return ExtensionReply.of(
-                new Shown(project, choices.of(project), choices.own(project).isEmpty(), available));
+                new Shown(project, providerRegistry.of(project), providerRegistry.own(project).isEmpty(), available));
     }
 
     private ExtensionReply test(ExtensionRequest request) throws IOException {
-        AiGateway.Options options = new AiGateway.Options(TEST_TOKENS, true, request.caller()::isGone);
+        AiGateway.Options options = new AiGateway.Options(TEST_TOKENS, true, request.caller()::isDisconnected);
         return ExtensionReply.of(ai.generate(
                 request.project(), "", List.of(AiGateway.Message.user("Answer with the word OK.")), options, null));
     }
@@ -68,11 +68,11 @@ record AiProviderCommands(AiGateway ai, AiProviderRegistry choices) {
     private ExtensionReply breakers() {
         return ExtensionReply.of(Map.of(
                 "breakers",
-                choices.all().stream().flatMap(each -> each.breakers().stream()).toList()));
+                providerRegistry.all().stream().flatMap(each -> each.breakers().stream()).toList()));
     }
 
     private ExtensionReply resetBreakers(ExtensionRequest request) {
-        List<AiProviderClient> named = choices.all().stream()
+        List<AiProviderClient> named = providerRegistry.all().stream()
                 .filter(each -> request.text(PROVIDER, each.declared.name())
                         .split(":", 2)[0]
                         .equals(each.declared.name()))

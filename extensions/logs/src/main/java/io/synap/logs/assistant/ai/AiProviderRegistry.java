@@ -58,7 +58,7 @@ final class AiProviderRegistry {
 
     /** @param order empty to use the default of the server */
     void set(String project, Optional<List<String>> order) {
-        order.flatMap(given -> AiSettings.problem(given, settings.providers())).ifPresent(problem -> {
+        order.flatMap(given -> AiSettings.validateChoices(given, settings.providers())).ifPresent(problem -> {
             throw ExtensionRequest.invalid(problem);
         });
         metadata.addToProject(
@@ -70,7 +70,7 @@ final class AiProviderRegistry {
 
     /** @throws AiProviderFailure if the settings have changed since the project has chosen it */
     AiProviderClient provider(String choice) {
-        Optional<String> problem = AiSettings.problem(List.of(choice), settings.providers());
+        Optional<String> problem = AiSettings.validateChoices(List.of(choice), settings.providers());
         AiProviderClient found = providers.get(choice.split(":", 2)[0]);
         if (found == null || problem.isPresent()) {
             throw new AiProviderFailure(AiProviderFailure.Kind.MISCONFIGURED, problem.orElseThrow());

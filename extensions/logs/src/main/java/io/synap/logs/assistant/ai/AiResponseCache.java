@@ -71,11 +71,11 @@ final class AiResponseCache {
                     own.complete(Optional.of(answer));
                     return answer;
                 }
-            } catch (SynapException failed) {
+            } catch (SynapException e) {
                 if (!question.hasDelivered()) {
-                    own.completeExceptionally(failed);
+                    own.completeExceptionally(e);
                 }
-                throw failed;
+                throw e;
             } finally {
                 running.remove(key);
                 own.complete(known);

@@ -242,8 +242,8 @@ final class ChatModelCall implements StreamingChatResponseHandler {
     private void decode(Runnable step) {
         try {
             step.run();
-        } catch (RuntimeException unexpected) {
-            onError(unexpected);
+        } catch (RuntimeException e) {
+            onError(e);
         }
         if (isUnreadable) {
             throw new AiProviderFailure(
@@ -267,7 +267,7 @@ final class ChatModelCall implements StreamingChatResponseHandler {
         // Gemini bills its reasoning as output, but counts it only in the total.
         long output = Math.max(count(usage.outputTokenCount()), count(usage.totalTokenCount()) - input);
         Double cost = provider.cost(model, input, output);
-        counters.used(input, output, cost == null ? 0 : cost);
+        counters.recordUsage(input, output, cost == null ? 0 : cost);
         FinishReason end = response.finishReason();
         if (start < 0) {
             throw new AiProviderFailure(

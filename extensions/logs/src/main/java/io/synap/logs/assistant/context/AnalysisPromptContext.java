@@ -142,7 +142,7 @@ public final class AnalysisPromptContext {
             Set<String> shown = report.patterns().stream()
                     .map(AnalysisReport.TopPattern::patternId)
                     .collect(Collectors.toSet());
-            List<?> further = analysis.inventory(store).patterns().stream()
+            List<?> further = analysis.comparisonInput(store).patterns().stream()
                     .filter(each -> !shown.contains(each.id()))
                     .toList();
             json.set("rarer_patterns", FURTHER.ofAll(further, tier, redaction));
@@ -189,7 +189,7 @@ public final class AnalysisPromptContext {
                         .thenComparing(PatternSummary::id));
         PriorityQueue<PatternWithExample> kept = new PriorityQueue<>(order);
         new StoredPatternReader(rooms)
-                .sampled()
+                .allWithExamples()
                 .filter(each -> !each.summary().ignored())
                 .forEach(each -> {
                     kept.add(each);
@@ -229,7 +229,7 @@ public final class AnalysisPromptContext {
                 .map(id -> known.stream()
                         .filter(each -> each.patternId().equals(id))
                         .findFirst()
-                        .orElseGet(() -> classified(stored.sampled(StoredPatternReader.checkId(id)), classifier)))
+                        .orElseGet(() -> classified(stored.getWithExample(StoredPatternReader.checkId(id)), classifier)))
                 .toList();
         return PROBLEM.ofAll(patterns, OutputDetailLevel.STANDARD, redaction);
     }

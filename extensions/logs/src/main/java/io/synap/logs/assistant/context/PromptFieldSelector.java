@@ -62,7 +62,7 @@ public record PromptFieldSelector(String minimal, String standard, String full) 
 
     /** The start of a secret is not recognized. */
     private static String withoutLastWord(String text) {
-        return TextTruncation.cut(text, Math.max(text.lastIndexOf(' ') + 1, text.length() - WORD_CHARS_MAX));
+        return TextTruncation.truncate(text, Math.max(text.lastIndexOf(' ') + 1, text.length() - WORD_CHARS_MAX));
     }
 
     /** @param rows records or JSON objects */

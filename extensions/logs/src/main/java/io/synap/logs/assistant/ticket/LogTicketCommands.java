@@ -138,7 +138,7 @@ public final class LogTicketCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return Ticket.FIELDS.answer(
+        return Ticket.FIELDS.query(
                 request,
                 table(request).scan().map(LogTicketCommands::ticket),
                 ticket -> linked(request, SnakeCaseJson.MAPPER.valueToTree(ticket)));

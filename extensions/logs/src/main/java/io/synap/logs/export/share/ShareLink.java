@@ -57,15 +57,15 @@ record ShareLink(
         return !passwordHash.isEmpty();
     }
 
-    ShareLink viewed(long now) {
-        return with(views + 1, now, revokedMs);
+    ShareLink withView(long now) {
+        return withState(views + 1, now, revokedMs);
     }
 
     ShareLink revoked(long now) {
-        return with(views, viewedMs, revokedMs == 0 ? now : revokedMs);
+        return withState(views, viewedMs, revokedMs == 0 ? now : revokedMs);
     }
 
-    private ShareLink with(long count, long viewed, long revoked) {
+    private ShareLink withState(long newViews, long newViewedMs, long newRevokedMs) {
         return new ShareLink(
                 id,
                 project,
@@ -78,13 +78,13 @@ record ShareLink(
                 createdMs,
                 expiresMs,
                 maxViews,
-                count,
-                viewed,
-                revoked);
+                newViews,
+                newViewedMs,
+                newRevokedMs);
     }
 
     /** For the users of its project. It has no hashes. */
-    ObjectNode json(long now) {
+    ObjectNode toJson(long now) {
         return SnakeCaseJson.object()
                 .put("id", id)
                 .put("project", project)

@@ -32,19 +32,19 @@ import java.util.stream.Stream;
 
 /** Creates, lists, revokes and opens share links. Thread-safe. */
 public final class ShareLinkCommands {
-    private static final long LIFE_MILLIS = Duration.ofDays(7).toMillis();
+    private static final long DEFAULT_TTL_MILLIS = Duration.ofDays(7).toMillis();
 
     private final LogProjectStore store;
     private final PublicLinkSettings settings;
     private final ShareLinkStore links;
-    private final ShareLinkViewHandler.Dependencies site;
+    private final ShareLinkViewHandler.Dependencies dependencies;
 
-    public ShareLinkCommands(LogProjectStore store, ReportExporter exports, SharePasswordHasher passwords) {
+    public ShareLinkCommands(LogProjectStore store, ReportExporter exporter, SharePasswordHasher passwordHasher) {
         this.store = store;
         this.settings = store.settings().links();
         this.links = new ShareLinkStore(store);
-        this.site = new ShareLinkViewHandler.Dependencies(
-                store, links, new ShareLinkRateLimiter(store.clock()), passwords, exports);
+        this.dependencies = new ShareLinkViewHandler.Dependencies(
+                store, links, new ShareLinkRateLimiter(store.clock()), passwordHasher, exporter);
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -55,7 +55,7 @@ public final class ShareLinkCommands {
     }
 
     /** Removes the links of a project that is deleted. */
-    public void forget(String project) {
+    public void removeProject(String project) {
         links.removeAll(project);
     }
 
@@ -67,7 +67,7 @@ public final class ShareLinkCommands {
                         + " it for another link");
     }
 
-    private static ListQuerySchema<ShareLink> fields(LongSupplier now) {
+    private static ListQuerySchema<ShareLink> listSchema(LongSupplier now) {
         return ListQuerySchema.of("id", ShareLink::id)
                 .text("analysis_id", ShareLink::analysisId)
                 .text("name", ShareLink::name)
@@ -88,11 +88,11 @@ public final class ShareLinkCommands {
         request.caller().require(Permission.READ, request.project());
         requireSharing("an administrator can set logs.sharing to true");
         String name = request.name(NAME, (int) NAME.max());
-        long life = life(request);
+        long ttlMillis = ttlMillis(request);
         long maxViews = request.integer(MAX_VIEWS, 0);
         boolean redacted = !request.has(REDACT) || request.flag(REDACT);
         CompletedAnalysis analysis = CompletedAnalysis.read(store, request.project(), request.text(ANALYSIS_ID));
-        String passwordHash = request.has(PASSWORD) ? hash(request.text(PASSWORD)) : "";
+        String passwordHash = request.has(PASSWORD) ? hashPassword(request.text(PASSWORD)) : "";
         ShareLinkToken token = ShareLinkToken.random();
         long now = store.nowMillis();
         ShareLink link = new ShareLink(
@@ -105,59 +105,59 @@ public final class ShareLinkCommands {
                 redacted,
                 request.caller().user(),
                 now,
-                now + life,
+                now + ttlMillis,
                 maxViews,
                 0,
                 0,
                 0);
         links.add(link);
-        Map<String, String> details = new HashMap<>(details(link));
+        Map<String, String> details = new HashMap<>(auditDetails(link));
         Stream.of("expires_ms", "max_views", "has_password", "redact")
-                .forEach(field -> details.put(field, link.json(now).path(field).asText("")));
+                .forEach(field -> details.put(field, link.toJson(now).path(field).asText("")));
         request.caller().audit("share.created", details);
-        return ExtensionReply.of(link.json(now).put("url", request.link(settings, token.path())));
+        return ExtensionReply.of(link.toJson(now).put("url", request.link(settings, token.path())));
     }
 
-    private long life(ExtensionRequest request) {
-        long max = settings.shareLifeMax().toMillis();
-        long life = request.integer(EXPIRES_IN_MS, Math.min(LIFE_MILLIS, max));
-        if (life > max) {
+    private long ttlMillis(ExtensionRequest request) {
+        long ttlMillisMax = settings.shareLifeMax().toMillis();
+        long ttlMillis = request.integer(EXPIRES_IN_MS, Math.min(DEFAULT_TTL_MILLIS, ttlMillisMax));
+        if (ttlMillis > ttlMillisMax) {
             throw ExtensionRequest.invalid(
                     "a link lasts at most " + settings.shareLifeMax().toDays()
-                            + " days (logs.share_days_max); expires_in_ms must be at most " + max);
+                            + " days (logs.share_days_max); expires_in_ms must be at most " + ttlMillisMax);
         }
-        return life;
+        return ttlMillis;
     }
 
-    private String hash(String password) {
+    private String hashPassword(String password) {
         // An empty one is likely a variable that was not set, and must not give an open link.
         if (password.isEmpty() || password.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid(
                     "a password must not be empty or have control characters; leave it out for a link without one");
         }
-        return await(site.passwords().hash(password));
+        return await(dependencies.passwordHasher().hash(password));
     }
 
     static <T> T await(CompletionStage<T> result) {
         try {
             return result.toCompletableFuture().get();
-        } catch (ExecutionException failed) {
-            throw failed.getCause() instanceof SynapException refused ? refused : new IllegalStateException(failed);
-        } catch (InterruptedException stopped) {
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof SynapException refused ? refused : new IllegalStateException(e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new SynapException(ErrorCode.SHUTTING_DOWN);
         }
     }
 
     /** A link's fields in every audit log event. */
-    static Map<String, String> details(ShareLink link) {
+    static Map<String, String> auditDetails(ShareLink link) {
         return Map.of("share", link.id(), "project", link.project(), "analysis", link.analysisId());
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         long now = store.nowMillis();
         String project = store.projectId(request);
-        return fields(() -> now).answer(request, links.of(project), link -> link.json(now));
+        return listSchema(() -> now).query(request, links.list(project), link -> link.toJson(now));
     }
 
     /** Also in a project that is deleted, whose links would work again when it is restored. */
@@ -165,17 +165,17 @@ public final class ShareLinkCommands {
         long now = store.nowMillis();
         ShareLink link = links.find(request.text(ID))
                 .filter(found -> found.project().equals(request.project()))
-                .flatMap(found -> links.change(found.id(), present -> present.revoked(now)))
+                .flatMap(found -> links.update(found.id(), current -> current.revoked(now)))
                 .orElseThrow(() -> new SynapException(
                         ErrorCode.SHARE_NOT_FOUND,
                         "the project has no share link with this id; its list shows the ids"));
-        request.caller().audit("share.revoked", details(link));
-        return ExtensionReply.of(link.json(now));
+        request.caller().audit("share.revoked", auditDetails(link));
+        return ExtensionReply.of(link.toJson(now));
     }
 
     private ExtensionReply open(ExtensionRequest request) throws IOException {
         requireSharing("ask the person who sent the link for the report as a file");
-        return new ShareLinkViewHandler(site, request).answer();
+        return new ShareLinkViewHandler(dependencies, request).handle();
     }
 
     private void requireSharing(String advice) {

@@ -18,7 +18,7 @@ public final class ShareLinkPages {
         """;
 
     /** The Content-Security-Policy of these pages. */
-    public static final String POLICY = "default-src 'none'; style-src " + Sha256.source(STYLE)
+    public static final String POLICY = "default-src 'none'; style-src " + Sha256.cspSource(STYLE)
             + "; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
     private static final DateTimeFormatter TIME =
@@ -34,16 +34,16 @@ public final class ShareLinkPages {
         String text = code == ErrorCode.READ_ONLY
                 ? "this server is a replica; try again later, or ask the person who sent the link"
                 : detail;
-        return page(title, "<p>" + sentences(text) + "</p>");
+        return page(title, "<p>" + toHtmlSentences(text) + "</p>");
     }
 
     /** @param problem with the password that was sent; empty for none */
     static String form(ShareLink link, String problem) {
-        long left = link.maxViews() - link.views();
+        long remainingViews = link.maxViews() - link.views();
         String views = link.maxViews() == 0
                 ? ""
-                : left == 1 ? " It shows the report one more time." : " It shows the report " + left + " more times.";
-        String alert = problem.isEmpty() ? "" : "<p role=\"alert\">" + sentences(problem) + "</p>";
+                : remainingViews == 1 ? " It shows the report one more time." : " It shows the report " + remainingViews + " more times.";
+        String alert = problem.isEmpty() ? "" : "<p role=\"alert\">" + toHtmlSentences(problem) + "</p>";
         String field = link.hasPassword()
                 ? "<label>Password<input type=\"password\" name=\"password\" autocomplete=\"off\" required"
                         + " autofocus></label>"
@@ -53,19 +53,19 @@ public final class ShareLinkPages {
             <form method="post">%s<button>Show the report</button></form>
             <small>From a terminal: <code>curl %s LINK</code></small>\
             """.formatted(
-                        time(link.expiresMs()),
+                        formatTime(link.expiresMs()),
                         views,
                         alert,
                         field,
                         link.hasPassword() ? "--data-urlencode password@FILE" : "-X POST"));
     }
 
-    static String time(long millis) {
+    static String formatTime(long millis) {
         return TIME.format(Instant.ofEpochMilli(millis));
     }
 
     /** A message of the server as HTML. Its last part says what to do, and becomes a sentence of its own. */
-    private static String sentences(String message) {
+    private static String toHtmlSentences(String message) {
         StringBuilder text = new StringBuilder();
         for (String part : message.split("; ", -1)) {
             if (!part.isEmpty()) {

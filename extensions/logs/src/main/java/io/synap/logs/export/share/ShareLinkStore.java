@@ -17,11 +17,11 @@ import java.util.stream.Stream;
  * no other command. Changes are on disk when their methods return. Thread-safe.
  */
 final class ShareLinkStore {
-    private static final int OF_PROJECT_MAX = 1000;
-    private static final int OF_SERVER_MAX = 10_000;
+    private static final int LINKS_PER_PROJECT_MAX = 1000;
+    private static final int LINKS_PER_SERVER_MAX = 10_000;
 
     /** For so long a link that has ended says why, and is listed. */
-    private static final long KEPT_MILLIS = Duration.ofDays(30).toMillis();
+    private static final long RETENTION_MILLIS = Duration.ofDays(30).toMillis();
 
     /** Each removal waits for the disk. */
     private static final int REMOVALS_MAX = 16;
@@ -31,29 +31,29 @@ final class ShareLinkStore {
             new ProjectMetadataStore.Kind<>("share", ShareLink.class);
 
     private final LogProjectStore store;
-    private final ProjectMetadataStore stored;
+    private final ProjectMetadataStore metadata;
 
     ShareLinkStore(LogProjectStore store) {
         this.store = store;
-        this.stored = new ProjectMetadataStore(store.client(), ReservedNames.PREFIX + "shares");
+        this.metadata = new ProjectMetadataStore(store.client(), ReservedNames.PREFIX + "shares");
     }
 
     Optional<ShareLink> find(String id) {
-        return stored.find(KIND, "", id).filter(this::isKept);
+        return metadata.find(KIND, "", id).filter(this::isRetained);
     }
 
-    Stream<ShareLink> of(String project) {
-        return all(project).stream().filter(this::isKept);
+    Stream<ShareLink> list(String project) {
+        return listStored(project).stream().filter(this::isRetained);
     }
 
-    private List<ShareLink> all(String project) {
-        return stored.list(KIND).stream()
+    private List<ShareLink> listStored(String project) {
+        return metadata.list(KIND).stream()
                 .filter(link -> link.project().equals(project))
                 .toList();
     }
 
-    private boolean isKept(ShareLink link) {
-        return store.nowMillis() - link.endMs() < KEPT_MILLIS;
+    private boolean isRetained(ShareLink link) {
+        return store.nowMillis() - link.endMs() < RETENTION_MILLIS;
     }
 
     /**
@@ -64,19 +64,19 @@ final class ShareLinkStore {
     synchronized void add(ShareLink link) {
         // Under the lock, so that the removal of the project leaves no link behind.
         var _ = store.metadata().project(link.project());
-        stored.list(KIND).stream()
-                .filter(old -> !isKept(old))
+        metadata.list(KIND).stream()
+                .filter(old -> !isRetained(old))
                 .limit(REMOVALS_MAX)
                 .forEach(this::remove);
-        freeSlot(all(link.project()), OF_PROJECT_MAX, "a project");
-        freeSlot(stored.list(KIND), OF_SERVER_MAX, "a server");
-        stored.put(KIND, "", link.id(), link);
+        evictInactiveIfFull(listStored(link.project()), LINKS_PER_PROJECT_MAX, "a project");
+        evictInactiveIfFull(metadata.list(KIND), LINKS_PER_SERVER_MAX, "a server");
+        metadata.put(KIND, "", link.id(), link);
     }
 
-    private void freeSlot(List<ShareLink> present, int max, String owner) {
-        if (present.size() >= max) {
+    private void evictInactiveIfFull(List<ShareLink> links, int max, String owner) {
+        if (links.size() >= max) {
             long now = store.nowMillis();
-            remove(present.stream()
+            remove(links.stream()
                     .filter(link -> link.status(now) != ShareLink.Status.ACTIVE)
                     .min(Comparator.comparingLong(ShareLink::endMs))
                     .orElseThrow(() -> new SynapException(
@@ -86,16 +86,16 @@ final class ShareLinkStore {
     }
 
     /** Empty if the link is gone. See {@link ProjectMetadataStore#replace}. */
-    Optional<ShareLink> change(String id, UnaryOperator<ShareLink> change) {
-        return stored.replace(KIND, "", id, change);
+    Optional<ShareLink> update(String id, UnaryOperator<ShareLink> change) {
+        return metadata.replace(KIND, "", id, change);
     }
 
     /** Removes the links of a project that is deleted. */
     synchronized void removeAll(String project) {
-        all(project).forEach(this::remove);
+        listStored(project).forEach(this::remove);
     }
 
     private void remove(ShareLink link) {
-        stored.remove(KIND, "", link.id());
+        metadata.remove(KIND, "", link.id());
     }
 }

@@ -42,7 +42,7 @@ final class ShareLinkToken {
     }
 
     /** Compares in constant time. */
-    boolean opens(ShareLink link) {
+    boolean matches(ShareLink link) {
         return MessageDigest.isEqual(
                 hash.getBytes(StandardCharsets.UTF_8), link.tokenHash().getBytes(StandardCharsets.UTF_8));
     }

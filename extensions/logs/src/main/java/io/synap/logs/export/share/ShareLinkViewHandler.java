@@ -32,91 +32,91 @@ final class ShareLinkViewHandler {
     record Dependencies(
             LogProjectStore store,
             ShareLinkStore links,
-            ShareLinkRateLimiter guard,
-            SharePasswordHasher passwords,
-            ReportExporter exports) {}
+            ShareLinkRateLimiter rateLimiter,
+            SharePasswordHasher passwordHasher,
+            ReportExporter exporter) {}
 
     /** Enough for the longest password with every character escaped. */
     private static final int BODY_BYTES_MAX = 16 * 1024;
 
-    private static final String FIELD = "password=";
-    private static final String ASK = "; ask the person who sent it for another link";
+    private static final String PASSWORD_FIELD_PREFIX = "password=";
+    private static final String ASK_FOR_LINK_HINT = "; ask the person who sent it for another link";
 
-    private final Dependencies site;
+    private final Dependencies dependencies;
     private final ExtensionRequest request;
     private final String network;
 
     /** For the audit log, as far as they are known. */
-    private final Map<String, String> details = new HashMap<>();
+    private final Map<String, String> auditDetails = new HashMap<>();
 
-    ShareLinkViewHandler(Dependencies site, ExtensionRequest request) {
-        this.site = site;
+    ShareLinkViewHandler(Dependencies dependencies, ExtensionRequest request) {
+        this.dependencies = dependencies;
         this.request = request;
         this.network = ShareLinkRateLimiter.network(request.caller().address());
     }
 
-    ExtensionReply answer() throws IOException {
+    ExtensionReply handle() throws IOException {
         try {
-            return answer(link());
-        } catch (SynapException refused) {
-            audit(refused);
-            throw refused;
+            return handle(findActiveLink());
+        } catch (SynapException e) {
+            auditRefusal(e);
+            throw e;
         }
     }
 
-    private void audit(SynapException refused) {
-        if (refused.code() == ErrorCode.TOO_MANY_REQUESTS) {
-            details.put("reason", "rate_limit");
+    private void auditRefusal(SynapException error) {
+        if (error.code() == ErrorCode.TOO_MANY_REQUESTS) {
+            auditDetails.put("reason", "rate_limit");
         }
-        if (details.containsKey("reason")) {
-            site.guard().audit(request.caller(), "share.refused", details);
+        if (auditDetails.containsKey("reason")) {
+            dependencies.rateLimiter().audit(request.caller(), "share.refused", auditDetails);
         }
     }
 
     private SynapException refusal(ErrorCode code, String reason, String message) {
-        details.put("reason", reason);
+        auditDetails.put("reason", reason);
         return new SynapException(code, message);
     }
 
-    private SynapException unknown() {
-        details.put("reason", "unknown");
+    private SynapException unknownLink() {
+        auditDetails.put("reason", "unknown");
         return ShareLinkCommands.unknownLink();
     }
 
-    private ShareLink link() {
+    private ShareLink findActiveLink() {
         ShareLinkToken token = new ShareLinkToken(request.text(TOKEN));
-        ShareLink link = site.guard()
-                .find(network, token.id(), () -> site.links().find(token.id()).filter(token::opens))
-                .orElseThrow(this::unknown);
-        details.putAll(ShareLinkCommands.details(link));
-        site.guard().visit(network, link);
+        ShareLink link = dependencies.rateLimiter()
+                .find(network, token.id(), () -> dependencies.links().find(token.id()).filter(token::matches))
+                .orElseThrow(this::unknownLink);
+        auditDetails.putAll(ShareLinkCommands.auditDetails(link));
+        dependencies.rateLimiter().chargeVisit(network, link);
         requireActive(link);
         try {
-            var _ = CompletedAnalysis.read(site.store(), link.project(), link.analysisId());
-        } catch (SynapException failed) {
+            var _ = CompletedAnalysis.read(dependencies.store(), link.project(), link.analysisId());
+        } catch (SynapException e) {
             boolean isDeleted =
-                    failed.code() == ErrorCode.PROJECT_NOT_FOUND || failed.code() == ErrorCode.ANALYSIS_NOT_FOUND;
+                    e.code() == ErrorCode.PROJECT_NOT_FOUND || e.code() == ErrorCode.ANALYSIS_NOT_FOUND;
             throw isDeleted
-                    ? refusal(ErrorCode.SHARE_ENDED, "deleted", "the report of this link was deleted" + ASK)
-                    : failed;
+                    ? refusal(ErrorCode.SHARE_ENDED, "deleted", "the report of this link was deleted" + ASK_FOR_LINK_HINT)
+                    : e;
         }
         return link;
     }
 
     private void requireActive(ShareLink link) {
-        ShareLink.Status status = link.status(site.store().clock().millis());
-        String end = switch (status) {
+        ShareLink.Status status = link.status(dependencies.store().clock().millis());
+        String inactiveReason = switch (status) {
             case ACTIVE -> "";
-            case EXPIRED -> "the link expired on " + ShareLinkPages.time(link.expiresMs());
+            case EXPIRED -> "the link expired on " + ShareLinkPages.formatTime(link.expiresMs());
             case USED_UP -> "the link was opened as often as it allows";
             case REVOKED -> "the link was revoked";
         };
-        if (!end.isEmpty()) {
-            throw refusal(ErrorCode.SHARE_ENDED, status.text(), end + ASK);
+        if (!inactiveReason.isEmpty()) {
+            throw refusal(ErrorCode.SHARE_ENDED, status.text(), inactiveReason + ASK_FOR_LINK_HINT);
         }
     }
 
-    private ExtensionReply answer(ShareLink link) throws IOException {
+    private ExtensionReply handle(ShareLink link) throws IOException {
         if (request.has(PASSWORD)) {
             throw ExtensionRequest.invalid("a password must not be in the address; send it in the body of a POST");
         }
@@ -124,24 +124,24 @@ final class ShareLinkViewHandler {
         boolean isPost = request.method().equals("POST");
         boolean showsForm = accepts(ExportFormat.HTML);
         if (link.hasPassword()) {
-            String password = isPost ? password() : "";
+            String password = isPost ? readPassword() : "";
             if (password.isEmpty() && showsForm) {
-                return form(link, null);
+                return formResponse(link, null);
             }
             try {
-                check(link, password);
-            } catch (SynapException refused) {
+                checkPassword(link, password);
+            } catch (SynapException e) {
                 if (!showsForm) {
-                    throw refused;
+                    throw e;
                 }
-                audit(refused);
-                return form(link, refused);
+                auditRefusal(e);
+                return formResponse(link, e);
             }
         } else if (link.maxViews() != 0 && !isPost && !request.header("accept").equals(ExportFormat.JSON.media())) {
             // Programs that preview or scan links look like browsers, but they send no form, and accept more than JSON.
-            return form(link, null);
+            return formResponse(link, null);
         }
-        return report(link, format);
+        return serveReport(link, format);
     }
 
     private boolean accepts(ExportFormat format) {
@@ -158,7 +158,7 @@ final class ShareLinkViewHandler {
     }
 
     /** From a form or a JSON object; empty if the body has none. No message may quote the body. */
-    private String password() throws IOException {
+    private String readPassword() throws IOException {
         byte[] body = request.body().readNBytes(BODY_BYTES_MAX + 1);
         if (body.length > BODY_BYTES_MAX) {
             throw ExtensionRequest.invalid("the body has at most " + BODY_BYTES_MAX + " bytes; send only the password");
@@ -168,30 +168,30 @@ final class ShareLinkViewHandler {
             return text.stripLeading().startsWith("{")
                     ? SnakeCaseJson.read(body, JsonNode.class).path("password").asText("")
                     : Stream.of(text.split("&", -1))
-                            .filter(field -> field.startsWith(FIELD))
-                            .map(field -> URLDecoder.decode(field.substring(FIELD.length()), StandardCharsets.UTF_8))
+                            .filter(field -> field.startsWith(PASSWORD_FIELD_PREFIX))
+                            .map(field -> URLDecoder.decode(field.substring(PASSWORD_FIELD_PREFIX.length()), StandardCharsets.UTF_8))
                             // A file with a password ends with a line break, which no password of a link contains.
                             .map(password -> password.replaceFirst("\\r?\\n\\z", ""))
                             .findFirst()
                             .orElse("");
-        } catch (UncheckedIOException | IllegalArgumentException malformed) {
+        } catch (UncheckedIOException | IllegalArgumentException e) {
             throw ExtensionRequest.invalid(
                     "the body must be a JSON object or a URL-encoded form with the field password");
         }
     }
 
-    private void check(ShareLink link, String password) {
+    private void checkPassword(ShareLink link, String password) {
         if (password.isEmpty()) {
             throw new SynapException(
                     ErrorCode.SHARE_PASSWORD,
                     "the link needs a password; open it in a browser, or POST the field password as a form or as JSON");
         }
-        if (!site.guard()
+        if (!dependencies.rateLimiter()
                 .tryPassword(
                         network,
                         link,
                         () -> ShareLinkCommands.await(
-                                site.passwords().matches(link.passwordHash(), password, network)))) {
+                                dependencies.passwordHasher().matches(link.passwordHash(), password, network)))) {
             throw refusal(
                     ErrorCode.SHARE_PASSWORD,
                     "wrong_password",
@@ -200,26 +200,26 @@ final class ShareLinkViewHandler {
     }
 
     /** The report is complete before the view counts, and the view is on disk before the report leaves. */
-    private ExtensionReply report(ShareLink link, ExportFormat format) throws IOException {
+    private ExtensionReply serveReport(ShareLink link, ExportFormat format) throws IOException {
         ByteArrayOutputStream report = new ByteArrayOutputStream();
-        site.exports()
+        dependencies.exporter()
                 .write(
                         link.project(),
                         link.analysisId(),
                         format,
                         new ReportExporter.Options(link.redacted(), true),
                         report);
-        if (request.caller().isGone()) {
+        if (request.caller().isDisconnected()) {
             throw new IOException("the client has left");
         }
         if (!request.method().equals("HEAD")) {
-            var _ = site.links()
-                    .change(link.id(), present -> {
-                        requireActive(present);
-                        return present.viewed(site.store().clock().millis());
+            var _ = dependencies.links()
+                    .update(link.id(), current -> {
+                        requireActive(current);
+                        return current.withView(dependencies.store().clock().millis());
                     })
-                    .orElseThrow(this::unknown);
-            site.guard().audit(request.caller(), "share.viewed", details);
+                    .orElseThrow(this::unknownLink);
+            dependencies.rateLimiter().audit(request.caller(), "share.viewed", auditDetails);
         }
         return new ExtensionReply.Bytes(
                 200,
@@ -227,15 +227,15 @@ final class ShareLinkViewHandler {
                 ByteBuffer.wrap(report.toByteArray()));
     }
 
-    /** @param refused the reason why the password that was sent has not opened the link */
-    private static ExtensionReply form(ShareLink link, @Nullable SynapException refused) {
+    /** @param error the reason why the password that was sent has not opened the link */
+    private static ExtensionReply formResponse(ShareLink link, @Nullable SynapException error) {
         Map<String, String> headers = headers(ExportFormat.HTML, ShareLinkPages.POLICY);
-        if (refused instanceof RetryAfterException later) {
-            headers.put("retry-after", Long.toString(later.seconds()));
+        if (error instanceof RetryAfterException retryAfter) {
+            headers.put("retry-after", Long.toString(retryAfter.seconds()));
         }
-        String page = ShareLinkPages.form(link, refused == null ? "" : String.valueOf(refused.getMessage()));
+        String page = ShareLinkPages.form(link, error == null ? "" : String.valueOf(error.getMessage()));
         return new ExtensionReply.Bytes(
-                refused == null ? 200 : refused.code().httpStatus(), headers, StandardCharsets.UTF_8.encode(page));
+                error == null ? 200 : error.code().httpStatus(), headers, StandardCharsets.UTF_8.encode(page));
     }
 
     /** The server adds those that all answers of a public route have. */

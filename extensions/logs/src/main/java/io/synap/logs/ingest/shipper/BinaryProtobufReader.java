@@ -32,23 +32,23 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
         if (position() == to) {
             return false;
         }
-        tag = varint();
+        tag = readVarint();
         try {
             value = switch (tag >>> 3 == 0 ? -1 : wireType()) {
-                case WireFormat.WIRETYPE_VARINT -> varint();
+                case WireFormat.WIRETYPE_VARINT -> readVarint();
                 case WireFormat.WIRETYPE_FIXED64 -> in.readFixed64();
                 case WireFormat.WIRETYPE_FIXED32 -> Integer.toUnsignedLong(in.readFixed32());
-                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> skip(varint());
+                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> skip(readVarint());
                 default -> throw malformed("protobuf: an invalid tag before byte " + position());
             };
-        } catch (IOException truncated) {
+        } catch (IOException e) {
             throw malformed("protobuf: the field at byte " + position() + " is longer than its message");
         }
         return true;
     }
 
     /** Also for tags and lengths, whose upper bits the library's 32-bit methods would ignore. */
-    private long varint() {
+    private long readVarint() {
         try {
             long number = in.readRawVarint64();
             // The library's fast path accepts a tenth byte that announces an eleventh.
@@ -56,7 +56,7 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
                 throw new InvalidProtocolBufferException("a varint has more than 10 bytes");
             }
             return number;
-        } catch (IOException endless) {
+        } catch (IOException e) {
             throw malformed("protobuf: a number does not end before byte " + position());
         }
     }
@@ -80,38 +80,38 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
     }
 
     @Override
-    public ProtobufFieldReader again() {
+    public ProtobufFieldReader fromStart() {
         return new BinaryProtobufReader(bytes, from, to);
     }
 
     @Override
     public ProtobufFieldReader message() {
-        return new BinaryProtobufReader(bytes, start(), position());
+        return new BinaryProtobufReader(bytes, contentStart(), position());
     }
 
     @Override
     public String text() {
-        return IngestTextDecoder.decode(bytes, start(), position());
+        return IngestTextDecoder.decode(bytes, contentStart(), position());
     }
 
     @Override
     public long integer() {
-        require(wireType() != WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        requireWireType(wireType() != WireFormat.WIRETYPE_LENGTH_DELIMITED);
         return value;
     }
 
     @Override
-    public double fraction() {
+    public double doubleValue() {
         return Double.longBitsToDouble(integer());
     }
 
     @Override
-    public boolean flag() {
+    public boolean booleanValue() {
         return integer() != 0;
     }
 
     @Override
-    public String constant() {
+    public String enumValue() {
         return Long.toString(integer());
     }
 
@@ -126,15 +126,15 @@ final class BinaryProtobufReader implements ProtobufFieldReader {
     }
 
     private byte[] content() {
-        return Arrays.copyOfRange(bytes, start(), Math.min(position(), start() + IngestTextDecoder.BYTES_MAX));
+        return Arrays.copyOfRange(bytes, contentStart(), Math.min(position(), contentStart() + IngestTextDecoder.BYTES_MAX));
     }
 
-    private int start() {
-        require(wireType() == WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    private int contentStart() {
+        requireWireType(wireType() == WireFormat.WIRETYPE_LENGTH_DELIMITED);
         return position() - (int) value;
     }
 
-    private void require(boolean hasType) {
+    private void requireWireType(boolean hasType) {
         if (!hasType) {
             throw malformed("protobuf: field " + (tag >>> 3) + " before byte " + position() + " has the wrong type");
         }

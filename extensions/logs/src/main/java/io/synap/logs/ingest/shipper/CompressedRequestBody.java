@@ -19,27 +19,27 @@ import java.util.function.LongConsumer;
 public final class CompressedRequestBody {
     private static final int CHUNK_BYTES = 16 << 10;
 
-    private final byte[] sent;
+    private final byte[] rawBody;
     private final boolean isZlib;
     private final long bytesMax;
-    private final LongConsumer heap;
+    private final LongConsumer reserveHeap;
     private final int size;
 
     /**
      * @param encoding the Content-Encoding; gzip is also recognized without it
-     * @param heap is told the size of each array before it is allocated
+     * @param reserveHeap is told the size of each array before it is allocated
      * @throws SynapException UNSUPPORTED_MEDIA_TYPE, MALFORMED, BODY_TOO_LARGE
      */
-    CompressedRequestBody(byte[] sent, String encoding, long bytesMax, LongConsumer heap) {
-        this.sent = sent;
+    CompressedRequestBody(byte[] rawBody, String encoding, long bytesMax, LongConsumer reserveHeap) {
+        this.rawBody = rawBody;
         this.bytesMax = Math.min(bytesMax, Integer.MAX_VALUE / 2);
-        this.heap = heap;
+        this.reserveHeap = reserveHeap;
         this.isZlib = switch (encoding.strip().toLowerCase(Locale.ROOT)) {
             // Snappy is a part of Loki's protobuf, and some clients name it here.
             case "", "identity", "snappy" -> false;
             case "deflate" -> true;
             case "gzip", "x-gzip" -> {
-                if (sent.length > 0 && !isGzip(sent)) {
+                if (rawBody.length > 0 && !isGzip(rawBody)) {
                     throw malformed("the Content-Encoding is gzip, but the body is not");
                 }
                 yield false;
@@ -48,7 +48,7 @@ public final class CompressedRequestBody {
                 throw new SynapException(
                         ErrorCode.UNSUPPORTED_MEDIA_TYPE, "the Content-Encoding must be gzip or deflate");
         };
-        this.size = isCompressed() ? measure() : checked(sent.length);
+        this.size = isCompressed() ? measureDecompressedSize() : checkLength(rawBody.length);
     }
 
     private static boolean isGzip(byte[] bytes) {
@@ -56,10 +56,10 @@ public final class CompressedRequestBody {
     }
 
     private boolean isCompressed() {
-        return isZlib || isGzip(sent);
+        return isZlib || isGzip(rawBody);
     }
 
-    private int measure() {
+    private int measureDecompressedSize() {
         byte[] chunk = new byte[CHUNK_BYTES];
         try (InputStream in = open()) {
             int total = in.readNBytes(chunk, 0, 2);
@@ -68,18 +68,18 @@ public final class CompressedRequestBody {
                 throw malformed("the body is compressed twice");
             }
             for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
-                total = checked(total + count);
+                total = checkLength(total + count);
             }
             return total;
-        } catch (IOException damaged) {
+        } catch (IOException e) {
             // An EOFException can lack a message.
-            String reason = damaged instanceof EOFException ? "it is incomplete" : damaged.getMessage();
+            String reason = e instanceof EOFException ? "it is incomplete" : e.getMessage();
             throw malformed("the body cannot be decompressed: " + reason);
         }
     }
 
     /** @throws SynapException BODY_TOO_LARGE if the content must not have this length */
-    int checked(long length) {
+    int checkLength(long length) {
         if (length > bytesMax) {
             throw new SynapException(
                     ErrorCode.BODY_TOO_LARGE,
@@ -90,8 +90,8 @@ public final class CompressedRequestBody {
 
     /** The content, as a stream that must be closed. */
     InputStream open() throws IOException {
-        InputStream in = new ByteArrayInputStream(sent);
-        return isGzip(sent) ? DecompressingInputStream.gzip(in) : isZlib ? DecompressingInputStream.zlib(in) : in;
+        InputStream in = new ByteArrayInputStream(rawBody);
+        return isGzip(rawBody) ? DecompressingInputStream.gzip(in) : isZlib ? DecompressingInputStream.zlib(in) : in;
     }
 
     /** The start of the content. */
@@ -106,15 +106,15 @@ public final class CompressedRequestBody {
     /** The whole content. */
     public byte[] bytes() throws IOException {
         if (!isCompressed()) {
-            return sent;
+            return rawBody;
         }
-        heap.accept(size);
+        reserveHeap.accept(size);
         return head(size);
     }
 
     /** An array for content that is compressed in another way. */
     byte[] allocate(int length) {
-        heap.accept(length);
+        reserveHeap.accept(length);
         return new byte[length];
     }
 }

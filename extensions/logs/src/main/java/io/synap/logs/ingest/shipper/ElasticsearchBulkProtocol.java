@@ -27,7 +27,7 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     /** Clients choose the form of their requests by it. */
     private static final String VERSION = "8.19.0";
     /** The buffer of the answer doubles, and is copied twice. */
-    private static final int ANSWER_COPIES = 4;
+    private static final int RESPONSE_HEAP_FACTOR = 4;
 
     private record Action(String name, String index) {}
 
@@ -54,19 +54,19 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
         byte[] body = payload.bytes();
         String index = request.text(INDEX, "");
         StringBuilder items = new StringBuilder();
-        for (int at = nextLine(body, 0); at < body.length; ) {
-            Action action = action(body, at, index);
-            int document = nextLine(body, LazyJsonValue.lineEnd(body, at));
+        for (int position = nextLine(body, 0); position < body.length; ) {
+            Action action = parseAction(body, position, index);
+            int documentStart = nextLine(body, LazyJsonValue.lineEnd(body, position));
             // After a line that is no action, the next action must not be taken for its document.
-            boolean hasDocument = document < body.length
+            boolean hasDocument = documentStart < body.length
                     && (action == null
-                            ? action(body, document, index) == null
+                            ? parseAction(body, documentStart, index) == null
                             : !action.name().equals("delete"));
-            String error = ingestBatch.read(() -> line(action, body, hasDocument ? document : -1));
-            String item = "{\"" + (action == null ? "index" : action.name()) + "\":" + result(error) + "}";
-            ingestBatch.take((long) ANSWER_COPIES * item.length());
+            String error = ingestBatch.read(() -> toLogLine(action, body, hasDocument ? documentStart : -1));
+            String item = "{\"" + (action == null ? "index" : action.name()) + "\":" + itemResult(error) + "}";
+            ingestBatch.reserveHeap((long) RESPONSE_HEAP_FACTOR * item.length());
             items.append(items.isEmpty() ? "" : ",").append(item);
-            at = hasDocument ? nextLine(body, LazyJsonValue.lineEnd(body, document)) : document;
+            position = hasDocument ? nextLine(body, LazyJsonValue.lineEnd(body, documentStart)) : documentStart;
         }
         boolean errors = ingestBatch.commit().rejected() > 0;
         items.insert(0, "{\"took\":0,\"errors\":" + errors + ",\"items\":[").append("]}");
@@ -79,32 +79,32 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
     }
 
     /** Null if the line is no action. */
-    private static @Nullable Action action(byte[] body, int at, String defaultIndex) {
+    private static @Nullable Action parseAction(byte[] body, int position, String defaultIndex) {
         try {
-            LazyJsonValue action = LazyJsonValue.object(body, at, LazyJsonValue.lineEnd(body, at))
-                    .after(null);
+            LazyJsonValue action = LazyJsonValue.object(body, position, LazyJsonValue.lineEnd(body, position))
+                    .nextChild(null);
             if (action == null || !ACTIONS.contains(action.name())) {
                 return null;
             }
             LazyJsonValue index = action.member("_index");
             return new Action(action.name(), index == null ? defaultIndex : index.text());
-        } catch (SynapException other) {
+        } catch (SynapException e) {
             return null;
         }
     }
 
-    /** @param document its position; -1 if the action has none */
-    private static RawLogLine line(@Nullable Action action, byte[] body, int document) {
+    /** @param documentStart its position; -1 if the action has none */
+    private static RawLogLine toLogLine(@Nullable Action action, byte[] body, int documentStart) {
         if (action == null) {
             throw malformed("the line is no action such as {\"index\":{}}");
         }
         if (action.name().equals("update") || action.name().equals("delete")) {
             throw malformed("logs cannot be changed; the action must be index or create");
         }
-        if (document < 0) {
+        if (documentStart < 0) {
             throw malformed("the action has no document");
         }
-        LazyJsonValue json = LazyJsonValue.object(body, document, LazyJsonValue.lineEnd(body, document));
+        LazyJsonValue json = LazyJsonValue.object(body, documentStart, LazyJsonValue.lineEnd(body, documentStart));
         String text = json.text();
         LogAttributeCollector attributes = new LogAttributeCollector();
         attributes.put("index", action.index());
@@ -127,26 +127,26 @@ final class ElasticsearchBulkProtocol implements IngestProtocol {
             }
             attributes.put("default_level", priority.text());
             return EpochNanos.of(time);
-        } catch (SynapException otherTemplate) {
+        } catch (SynapException e) {
             return 0;
         }
     }
 
-    private static String result(@Nullable String error) {
+    private static String itemResult(@Nullable String error) {
         return error == null
                 ? "{\"status\":201}"
-                : new String(failure(400, "illegal_argument_exception", error), UTF_8);
+                : new String(errorJson(400, "illegal_argument_exception", error), UTF_8);
     }
 
     /** rsyslog ignores the status: it drops its lines after any JSON, and sends them again after other text. */
     @Override
     public ExtensionReply.Bytes refuse(ExtensionRequest request, int status, String code, String message) {
-        return IngestProtocol.isTemporary(status)
+        return IngestProtocol.isRetryable(status)
                 ? IngestProtocol.super.refuse(request, status, code, message)
-                : reply(status, failure(status, code.toLowerCase(Locale.ROOT), message));
+                : reply(status, errorJson(status, code.toLowerCase(Locale.ROOT), message));
     }
 
-    private static byte[] failure(int status, String type, String reason) {
+    private static byte[] errorJson(int status, String type, String reason) {
         return SnakeCaseJson.write(Map.of("status", status, "error", Map.of("type", type, "reason", reason)));
     }
 

@@ -20,7 +20,7 @@ final class EpochNanos {
             }
             Instant instant = Instant.parse(text);
             return of(instant.getEpochSecond(), instant.getNano());
-        } catch (SynapException | DateTimeException other) {
+        } catch (SynapException | DateTimeException e) {
             throw malformed("a time must be nanoseconds since 1970, or as in RFC 3339");
         }
     }

@@ -30,39 +30,39 @@ public final class GelfDecoder {
         return decode(message, _ -> {});
     }
 
-    /** @param heap is told the size of a compressed message's content before that is allocated, and can throw */
-    public static RawLogLine decode(byte[] message, LongConsumer heap) {
+    /** @param reserveHeap is told the size of a compressed message's content before that is allocated, and can throw */
+    public static RawLogLine decode(byte[] message, LongConsumer reserveHeap) {
         // The header of zlib names its method in the low bits of the first byte.
         boolean isZlib = message.length > 0 && (message[0] & 0x0f) == 8;
         try {
-            byte[] json = new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, heap).bytes();
+            byte[] json = new CompressedRequestBody(message, isZlib ? "deflate" : "", MESSAGE_BYTES_MAX, reserveHeap).bytes();
             return decode(LazyJsonValue.object(json, 0, json.length));
-        } catch (IOException damaged) {
-            throw malformed("the message cannot be decompressed: " + damaged.getMessage());
+        } catch (IOException e) {
+            throw malformed("the message cannot be decompressed: " + e.getMessage());
         }
     }
 
     static RawLogLine decode(LazyJsonValue message) {
-        String summary = "";
-        String full = "";
+        String shortMessage = "";
+        String fullMessage = "";
 
         long timeNanos = 0;
         LogAttributeCollector attributes = new LogAttributeCollector();
-        for (LazyJsonValue each : message.members()) {
-            String text = each.isNull() ? "" : each.text();
-            switch (each.name()) {
+        for (LazyJsonValue field : message.members()) {
+            String text = field.isNull() ? "" : field.text();
+            switch (field.name()) {
                 case "version" -> {}
-                case "short_message" -> summary = text;
-                case "message" -> summary = summary.isEmpty() ? text : summary;
-                case "full_message" -> full = text;
-                case "timestamp" -> timeNanos = text.isEmpty() ? 0 : nanos(each, attributes);
+                case "short_message" -> shortMessage = text;
+                case "message" -> shortMessage = shortMessage.isEmpty() ? text : shortMessage;
+                case "full_message" -> fullMessage = text;
+                case "timestamp" -> timeNanos = text.isEmpty() ? 0 : parseTimeNanos(field, attributes);
                 case "level" -> attributes.put("level", level(text));
                 case "_logger_name" -> attributes.put("logger", text);
                 case "_thread_name" -> attributes.put("thread", text);
-                default -> attributes.put(each.name().substring(each.name().startsWith("_") ? 1 : 0), text);
+                default -> attributes.put(field.name().substring(field.name().startsWith("_") ? 1 : 0), text);
             }
         }
-        if (summary.isEmpty() && full.isEmpty()) {
+        if (shortMessage.isEmpty() && fullMessage.isEmpty()) {
             throw malformed("the message has no short_message");
         }
         String level = attributes.get("level");
@@ -72,7 +72,7 @@ public final class GelfDecoder {
             attributes.rename("level", "default_level");
         }
         // The full message usually repeats the short one, before a stack trace.
-        String text = full.isEmpty() ? summary : full.startsWith(summary) ? full : summary + "\n" + full;
+        String text = fullMessage.isEmpty() ? shortMessage : fullMessage.startsWith(shortMessage) ? fullMessage : shortMessage + "\n" + fullMessage;
         String stream = attributes.get("host") + " " + attributes.get("container_name") + (isDocker ? " " + level : "");
         return IngestTextDecoder.line(text, stream.strip(), timeNanos, attributes.map(), false);
     }
@@ -83,11 +83,11 @@ public final class GelfDecoder {
     }
 
     /** A sender over UDP cannot be told of an error, so what is no time becomes an attribute. */
-    private static long nanos(LazyJsonValue timestamp, LogAttributeCollector attributes) {
+    private static long parseTimeNanos(LazyJsonValue timestamp, LogAttributeCollector attributes) {
         double seconds;
         try {
-            seconds = timestamp.fraction();
-        } catch (SynapException noNumber) {
+            seconds = timestamp.doubleValue();
+        } catch (SynapException e) {
             seconds = -1;
         }
         if (seconds < 0 || seconds >= SECONDS_MAX) {

@@ -18,12 +18,12 @@ final class GelfHttpProtocol implements IngestProtocol {
     public ExtensionReply.Bytes receive(
             ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
         byte[] body = payload.bytes();
-        boolean isOne = isOneValue(body);
-        for (int at = 0; at < body.length; ) {
-            int from = at;
-            int to = isOne ? body.length : LazyJsonValue.lineEnd(body, at);
+        boolean isSingleValue = isSingleJsonValue(body);
+        for (int position = 0; position < body.length; ) {
+            int from = position;
+            int to = isSingleValue ? body.length : LazyJsonValue.lineEnd(body, position);
             ingestBatch.readGroup(() -> read(body, from, to, ingestBatch));
-            at = to + 1;
+            position = to + 1;
         }
         LogIngestBatch.Receipt receipt = ingestBatch.commit();
         return receipt.accepted() == 0 && receipt.rejected() > 0
@@ -32,22 +32,22 @@ final class GelfHttpProtocol implements IngestProtocol {
     }
 
     /** Such a value can have several lines. */
-    private static boolean isOneValue(byte[] body) {
+    private static boolean isSingleJsonValue(byte[] body) {
         try {
-            int end = LazyJsonValue.first(body, 0, body.length).checked().end();
+            int end = LazyJsonValue.first(body, 0, body.length).validateShallow().end();
             return LazyJsonValue.skipBlanks(body, end, body.length) == body.length;
-        } catch (SynapException invalid) {
+        } catch (SynapException e) {
             return false;
         }
     }
 
     private static void read(byte[] body, int from, int to, LogIngestBatch ingestBatch) {
-        for (int at = LazyJsonValue.skipBlanks(body, from, to); at < to; ) {
-            LazyJsonValue value = LazyJsonValue.first(body, at, to);
-            for (LazyJsonValue each : value.isArray() ? value.elements() : List.of(value)) {
-                ingestBatch.read(() -> GelfDecoder.decode(each));
+        for (int position = LazyJsonValue.skipBlanks(body, from, to); position < to; ) {
+            LazyJsonValue value = LazyJsonValue.first(body, position, to);
+            for (LazyJsonValue message : value.isArray() ? value.elements() : List.of(value)) {
+                ingestBatch.read(() -> GelfDecoder.decode(message));
             }
-            at = LazyJsonValue.skipBlanks(body, value.end(), to);
+            position = LazyJsonValue.skipBlanks(body, value.end(), to);
         }
     }
 }

@@ -7,10 +7,10 @@ import io.synap.protocol.error.SynapException;
 /** The heap budget of all ingest requests, a part of that for all requests. Thread-safe. */
 public final class IngestHeapBudget {
     /** A request may always use this part of the budget, so that large ones do not keep out small ones. Threads are few. */
-    private static final int SMALL_PARTS = 64;
+    private static final int SMALL_REQUEST_DIVISOR = 64;
 
     private final long bytesMax;
-    private long used;
+    private long usedBytes;
 
     IngestHeapBudget(long bytesMax) {
         this.bytesMax = bytesMax;
@@ -18,14 +18,14 @@ public final class IngestHeapBudget {
 
     /** One request's share. Confined to its thread. */
     public final class Reservation implements AutoCloseable {
-        private final ExtensionRequest.Heap server;
-        private long taken;
+        private final ExtensionRequest.Heap serverHeap;
+        private long reservedBytes;
 
         /** The part of it that the server knows of. */
-        private long lent;
+        private long serverReservedBytes;
 
-        private Reservation(ExtensionRequest.Heap server) {
-            this.server = server;
+        private Reservation(ExtensionRequest.Heap serverHeap) {
+            this.serverHeap = serverHeap;
         }
 
         /**
@@ -33,14 +33,14 @@ public final class IngestHeapBudget {
          *
          * @throws SynapException BODY_TOO_LARGE if the request alone needs too much; TOO_MANY_REQUESTS if others use the heap
          */
-        public void take(long bytes) {
-            if (taken + bytes > bytesMax) {
+        public void reserve(long bytes) {
+            if (reservedBytes + bytes > bytesMax) {
                 throw new SynapException(
                         ErrorCode.BODY_TOO_LARGE,
                         "the request needs more than " + bytesMax + " bytes of heap; send fewer lines at a time");
             }
-            boolean isSmall = taken + bytes <= bytesMax / SMALL_PARTS;
-            if (!reserve(bytes, isSmall) || !(isSmall || borrow())) {
+            boolean isSmall = reservedBytes + bytes <= bytesMax / SMALL_REQUEST_DIVISOR;
+            if (!tryReserveLocally(bytes, isSmall) || !(isSmall || tryReserveOnServer())) {
                 close();
                 throw new SynapException(
                         ErrorCode.TOO_MANY_REQUESTS,
@@ -48,40 +48,40 @@ public final class IngestHeapBudget {
             }
         }
 
-        private boolean reserve(long bytes, boolean isSmall) {
+        private boolean tryReserveLocally(long bytes, boolean isSmall) {
             synchronized (IngestHeapBudget.this) {
-                if (used + bytes > bytesMax && !isSmall) {
+                if (usedBytes + bytes > bytesMax && !isSmall) {
                     // At once, so that the last of several large requests goes on.
-                    used -= taken;
-                    taken = 0;
+                    usedBytes -= reservedBytes;
+                    reservedBytes = 0;
                     return false;
                 }
-                used += bytes;
-                taken += bytes;
+                usedBytes += bytes;
+                reservedBytes += bytes;
                 return true;
             }
         }
 
-        private boolean borrow() {
-            boolean isLent = server.take(taken - lent);
-            lent = isLent ? taken : lent;
-            return isLent;
+        private boolean tryReserveOnServer() {
+            boolean isReserved = serverHeap.tryReserve(reservedBytes - serverReservedBytes);
+            serverReservedBytes = isReserved ? reservedBytes : serverReservedBytes;
+            return isReserved;
         }
 
         @Override
         public void close() {
-            if (lent > 0) {
-                server.refund(lent);
-                lent = 0;
+            if (serverReservedBytes > 0) {
+                serverHeap.refund(serverReservedBytes);
+                serverReservedBytes = 0;
             }
             synchronized (IngestHeapBudget.this) {
-                used -= taken;
-                taken = 0;
+                usedBytes -= reservedBytes;
+                reservedBytes = 0;
             }
         }
     }
 
-    Reservation share(ExtensionRequest.Heap server) {
-        return new Reservation(server);
+    Reservation newReservation(ExtensionRequest.Heap serverHeap) {
+        return new Reservation(serverHeap);
     }
 }

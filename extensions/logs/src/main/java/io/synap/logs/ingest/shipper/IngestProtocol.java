@@ -22,7 +22,7 @@ interface IngestProtocol {
         return reply(status, "text/plain; charset=utf-8", (message + "\n").getBytes(UTF_8));
     }
 
-    static boolean isTemporary(int status) {
+    static boolean isRetryable(int status) {
         return status == 429 || status == 503;
     }
 

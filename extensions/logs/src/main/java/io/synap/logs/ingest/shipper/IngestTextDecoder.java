@@ -26,10 +26,10 @@ public final class IngestTextDecoder {
     }
 
     /** A text with several lines is a complete entry. Shippers that follow files send a stack trace line by line. */
-    static RawLogLine line(String text, String stream, long timeNanos, Map<String, String> attributes, boolean whole) {
+    static RawLogLine line(String text, String stream, long timeNanos, Map<String, String> attributes, boolean isCompleteEntry) {
         int end = text.length() - (text.endsWith("\r\n") ? 2 : text.endsWith("\n") ? 1 : 0);
         String line = text.substring(0, end);
-        return new RawLogLine(line, stream, Math.max(0, timeNanos), attributes, whole || line.indexOf('\n') >= 0);
+        return new RawLogLine(line, stream, Math.max(0, timeNanos), attributes, isCompleteEntry || line.indexOf('\n') >= 0);
     }
 
     public static String contentType(ExtensionRequest request) {

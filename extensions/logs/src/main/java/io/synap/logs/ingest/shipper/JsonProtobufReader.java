@@ -18,26 +18,26 @@ final class JsonProtobufReader implements ProtobufFieldReader {
     @Override
     public boolean next() {
         do {
-            value = member != null && member.isArray() ? member.after(value) : null;
+            value = member != null && member.isArray() ? member.nextChild(value) : null;
             while (value == null) {
-                member = object.after(member);
+                member = object.nextChild(member);
                 if (member == null) {
                     return false;
                 }
                 name = member.name().replace("_", "");
-                value = member.isArray() ? member.after(null) : member;
+                value = member.isArray() ? member.nextChild(null) : member;
             }
         } while (value.isNull());
         return true;
     }
 
     @Override
-    public boolean is(int number, String wanted) {
-        return name.equalsIgnoreCase(wanted);
+    public boolean is(int number, String fieldName) {
+        return name.equalsIgnoreCase(fieldName);
     }
 
     @Override
-    public ProtobufFieldReader again() {
+    public ProtobufFieldReader fromStart() {
         return new JsonProtobufReader(object);
     }
 
@@ -57,20 +57,20 @@ final class JsonProtobufReader implements ProtobufFieldReader {
     }
 
     @Override
-    public double fraction() {
+    public double doubleValue() {
         return switch (text()) {
             case "NaN", "Infinity", "-Infinity" -> Double.parseDouble(text());
-            default -> value().fraction();
+            default -> value().doubleValue();
         };
     }
 
     @Override
-    public boolean flag() {
+    public boolean booleanValue() {
         return text().equals("true");
     }
 
     @Override
-    public String constant() {
+    public String enumValue() {
         return text();
     }
 

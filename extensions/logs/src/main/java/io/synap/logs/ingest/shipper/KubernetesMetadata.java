@@ -15,7 +15,7 @@ final class KubernetesMetadata {
     static boolean read(LazyJsonValue document, LogAttributeCollector attributes) {
         try {
             return readValid(document, attributes);
-        } catch (SynapException notJson) {
+        } catch (SynapException e) {
             // A document with a value such as NaN is stored without these attributes.
             return false;
         }
@@ -27,13 +27,13 @@ final class KubernetesMetadata {
             return false;
         }
         String app = "";
-        for (LazyJsonValue each : kubernetes.members()) {
-            switch (each.name()) {
-                case "namespace_name", "pod_namespace", "namespace" -> attributes.put("k8s.namespace.name", name(each));
-                case "pod_name", "pod" -> attributes.put("k8s.pod.name", name(each));
-                case "container_name", "container" -> attributes.put("k8s.container.name", name(each));
-                case "host", "pod_node_name", "node" -> attributes.put("k8s.node.name", name(each));
-                case "labels", "pod_labels" -> app = first(each, APP_LABELS);
+        for (LazyJsonValue field : kubernetes.members()) {
+            switch (field.name()) {
+                case "namespace_name", "pod_namespace", "namespace" -> attributes.put("k8s.namespace.name", name(field));
+                case "pod_name", "pod" -> attributes.put("k8s.pod.name", name(field));
+                case "container_name", "container" -> attributes.put("k8s.container.name", name(field));
+                case "host", "pod_node_name", "node" -> attributes.put("k8s.node.name", name(field));
+                case "labels", "pod_labels" -> app = firstStringMember(field, APP_LABELS);
                 default -> {}
             }
         }
@@ -44,10 +44,10 @@ final class KubernetesMetadata {
     }
 
     private static String name(LazyJsonValue value) {
-        return value.isString() ? value.text() : first(value, List.of("name"));
+        return value.isString() ? value.text() : firstStringMember(value, List.of("name"));
     }
 
-    private static String first(LazyJsonValue object, List<String> names) {
+    private static String firstStringMember(LazyJsonValue object, List<String> names) {
         for (String name : names) {
             LazyJsonValue value = object.isObject() ? object.member(name) : null;
             if (value != null && value.isString()) {

@@ -30,7 +30,7 @@ public final class LazyJsonValue {
         if (from == limit) {
             throw expected("a value", from);
         }
-        this.to = isString() ? stringEnd(from, limit) : isObject() || isArray() ? bracketsEnd(limit) : wordEnd(limit);
+        this.to = isString() ? stringEnd(from, limit) : isObject() || isArray() ? bracketsEnd(limit) : literalEnd(limit);
     }
 
     /** The first value in a range. */
@@ -49,28 +49,28 @@ public final class LazyJsonValue {
 
     /** The first position that is not white space or a byte order mark; {@code to} if there is none. */
     public static int skipBlanks(byte[] bytes, int from, int to) {
-        boolean isMarked = to - from >= 3
+        boolean hasByteOrderMark = to - from >= 3
                 && bytes[from] == (byte) 0xef
                 && bytes[from + 1] == (byte) 0xbb
                 && bytes[from + 2] == (byte) 0xbf;
-        int at = isMarked ? from + 3 : from;
-        while (at < to && isBlank(bytes[at])) {
-            at++;
+        int position = hasByteOrderMark ? from + 3 : from;
+        while (position < to && isBlank(bytes[position])) {
+            position++;
         }
-        return at;
+        return position;
     }
 
     /** The position of the next line feed; the length of the array if there is none. */
     public static int lineEnd(byte[] bytes, int from) {
-        int at = from;
-        while (at < bytes.length && bytes[at] != '\n') {
-            at++;
+        int position = from;
+        while (position < bytes.length && bytes[position] != '\n') {
+            position++;
         }
-        return at;
+        return position;
     }
 
-    private static boolean isBlank(byte each) {
-        return each >= 0 && each <= ' ';
+    private static boolean isBlank(byte value) {
+        return value >= 0 && value <= ' ';
     }
 
     /** Its name in an object; else empty. */
@@ -116,8 +116,8 @@ public final class LazyJsonValue {
     }
 
     /** Checks that it is an object or an array, and the syntax of what is directly in it. */
-    LazyJsonValue checked() {
-        (isArray() ? elements() : members()).forEach(each -> {});
+    LazyJsonValue validateShallow() {
+        (isArray() ? elements() : members()).forEach(child -> {});
         return this;
     }
 
@@ -130,7 +130,7 @@ public final class LazyJsonValue {
 
     private Iterator<LazyJsonValue> children() {
         return new Iterator<>() {
-            private @Nullable LazyJsonValue next = after(null);
+            private @Nullable LazyJsonValue next = nextChild(null);
 
             @Override
             public boolean hasNext() {
@@ -139,19 +139,19 @@ public final class LazyJsonValue {
 
             @Override
             public LazyJsonValue next() {
-                LazyJsonValue present = Objects.requireNonNull(next);
-                next = after(present);
-                return present;
+                LazyJsonValue current = Objects.requireNonNull(next);
+                next = nextChild(current);
+                return current;
             }
         };
     }
 
     /** The first member with this name, unless it is null. */
     @Nullable
-    public LazyJsonValue member(String wanted) {
-        for (LazyJsonValue each : members()) {
-            if (each.name.equals(wanted) && !each.isNull()) {
-                return each;
+    public LazyJsonValue member(String memberName) {
+        for (LazyJsonValue member : members()) {
+            if (member.name.equals(memberName) && !member.isNull()) {
+                return member;
             }
         }
         return null;
@@ -159,19 +159,19 @@ public final class LazyJsonValue {
 
     /** The member or element after another one, or the first; null at the end. */
     @Nullable
-    LazyJsonValue after(@Nullable LazyJsonValue before) {
+    LazyJsonValue nextChild(@Nullable LazyJsonValue previous) {
         int end = to - 1;
-        int at = skipBlanks(bytes, before == null ? from + 1 : before.to, end);
-        if (at == end) {
+        int position = skipBlanks(bytes, previous == null ? from + 1 : previous.to, end);
+        if (position == end) {
             return null;
         }
-        if (before != null && bytes[at++] != ',') {
-            throw expected("a comma", at - 1);
+        if (previous != null && bytes[position++] != ',') {
+            throw expected("a comma", position - 1);
         }
         if (isArray()) {
-            return new LazyJsonValue(bytes, at, end, "");
+            return new LazyJsonValue(bytes, position, end, "");
         }
-        LazyJsonValue key = new LazyJsonValue(bytes, at, end, "");
+        LazyJsonValue key = new LazyJsonValue(bytes, position, end, "");
         int colon = skipBlanks(bytes, key.to, end);
         if (!key.isString() || bytes[colon] != ':') {
             throw expected("a name and a colon", key.from);
@@ -181,11 +181,11 @@ public final class LazyJsonValue {
 
     /** The content of a string, or any other value as JSON on one line; at most {@link IngestTextDecoder#BYTES_MAX} bytes of it. */
     public String text() {
-        return isString() ? unescaped(IngestTextDecoder.decode(bytes, from + 1, to - 1)) : compact();
+        return isString() ? unescape(IngestTextDecoder.decode(bytes, from + 1, to - 1)) : compact();
     }
 
     /** A number, or a string with one. */
-    public double fraction() {
+    public double doubleValue() {
         String text = text();
         if (!NUMBER.matcher(text).matches()) {
             throw expected("a number", from);
@@ -198,73 +198,73 @@ public final class LazyJsonValue {
         boolean isPlain = !text.isEmpty() && text.length() < 20 && isDigits(text, text.startsWith("-") ? 1 : 0);
         return isPlain
                 ? Long.parseUnsignedLong(text.replace("-", "")) * (text.startsWith("-") ? -1 : 1)
-                : (long) fraction();
+                : (long) doubleValue();
     }
 
     private static boolean isDigits(String text, int start) {
-        int at = start;
-        while (at < text.length() && text.charAt(at) >= '0' && text.charAt(at) <= '9') {
-            at++;
+        int position = start;
+        while (position < text.length() && text.charAt(position) >= '0' && text.charAt(position) <= '9') {
+            position++;
         }
-        return at > start && at == text.length();
+        return position > start && position == text.length();
     }
 
     private String compact() {
-        byte[] kept = new byte[Math.min(to - from, IngestTextDecoder.BYTES_MAX)];
+        byte[] output = new byte[Math.min(to - from, IngestTextDecoder.BYTES_MAX)];
         int length = 0;
-        for (int at = from; at < to && length < kept.length; ) {
-            if (bytes[at] == '"') {
-                int end = stringEnd(at, to);
-                int count = Math.min(end - at, kept.length - length);
-                System.arraycopy(bytes, at, kept, length, count);
+        for (int position = from; position < to && length < output.length; ) {
+            if (bytes[position] == '"') {
+                int end = stringEnd(position, to);
+                int count = Math.min(end - position, output.length - length);
+                System.arraycopy(bytes, position, output, length, count);
                 length += count;
-                at = end;
-            } else if (!isBlank(bytes[at++])) {
-                kept[length++] = bytes[at - 1];
+                position = end;
+            } else if (!isBlank(bytes[position++])) {
+                output[length++] = bytes[position - 1];
             }
         }
-        return IngestTextDecoder.decode(kept, 0, length);
+        return IngestTextDecoder.decode(output, 0, length);
     }
 
     /** An escape that JSON does not have stays as it is. */
-    public static String unescaped(String text) {
+    public static String unescape(String text) {
         int escape = text.indexOf('\\');
         if (escape < 0) {
             return text;
         }
         StringBuilder plain = new StringBuilder(text.length());
-        int at = 0;
-        for (; escape >= 0 && escape + 1 < text.length(); escape = text.indexOf('\\', at)) {
-            plain.append(text, at, escape);
-            at = escape + 2;
-            int known = "\"\\/bfnrt".indexOf(text.charAt(escape + 1));
-            if (known >= 0) {
-                plain.append("\"\\/\b\f\n\r\t".charAt(known));
-            } else if (text.charAt(escape + 1) == 'u' && hasHexDigits(text, at)) {
-                plain.append((char) HexFormat.fromHexDigits(text, at, at + 4));
-                at += 4;
+        int position = 0;
+        for (; escape >= 0 && escape + 1 < text.length(); escape = text.indexOf('\\', position)) {
+            plain.append(text, position, escape);
+            position = escape + 2;
+            int escapeIndex = "\"\\/bfnrt".indexOf(text.charAt(escape + 1));
+            if (escapeIndex >= 0) {
+                plain.append("\"\\/\b\f\n\r\t".charAt(escapeIndex));
+            } else if (text.charAt(escape + 1) == 'u' && hasHexDigits(text, position)) {
+                plain.append((char) HexFormat.fromHexDigits(text, position, position + 4));
+                position += 4;
             } else {
-                plain.append(text, escape, at);
+                plain.append(text, escape, position);
             }
         }
-        return plain.append(text, at, text.length()).toString();
+        return plain.append(text, position, text.length()).toString();
     }
 
     private static boolean hasHexDigits(String text, int start) {
-        int at = start;
-        while (at < Math.min(start + 4, text.length()) && HexFormat.isHexDigit(text.charAt(at))) {
-            at++;
+        int position = start;
+        while (position < Math.min(start + 4, text.length()) && HexFormat.isHexDigit(text.charAt(position))) {
+            position++;
         }
-        return at == start + 4;
+        return position == start + 4;
     }
 
     private int stringEnd(int quote, int limit) {
-        for (int at = quote + 1; at < limit; at++) {
-            if (bytes[at] == '"') {
-                return at + 1;
+        for (int position = quote + 1; position < limit; position++) {
+            if (bytes[position] == '"') {
+                return position + 1;
             }
-            if (bytes[at] == '\\') {
-                at++;
+            if (bytes[position] == '\\') {
+                position++;
             }
         }
         throw expected("the end of the string", quote);
@@ -272,13 +272,13 @@ public final class LazyJsonValue {
 
     private int bracketsEnd(int limit) {
         int depth = 0;
-        for (int at = from; at < limit; at++) {
-            switch (bytes[at]) {
-                case '"' -> at = stringEnd(at, limit) - 1;
+        for (int position = from; position < limit; position++) {
+            switch (bytes[position]) {
+                case '"' -> position = stringEnd(position, limit) - 1;
                 case '{', '[' -> depth++;
                 case '}', ']' -> {
                     if (--depth == 0) {
-                        return at + 1;
+                        return position + 1;
                     }
                 }
                 default -> {}
@@ -287,23 +287,23 @@ public final class LazyJsonValue {
         throw expected("the end of the value", from);
     }
 
-    private int wordEnd(int limit) {
-        int at = from;
-        while (at < limit && !isBlank(bytes[at]) && bytes[at] != ',') {
-            at++;
+    private int literalEnd(int limit) {
+        int position = from;
+        while (position < limit && !isBlank(bytes[position]) && bytes[position] != ',') {
+            position++;
         }
-        String word = IngestTextDecoder.decode(bytes, from, at);
-        if (!isDigits(word, 0)
-                && !word.equals("null")
-                && !word.equals("true")
-                && !word.equals("false")
-                && !NUMBER.matcher(word).matches()) {
+        String literal = IngestTextDecoder.decode(bytes, from, position);
+        if (!isDigits(literal, 0)
+                && !literal.equals("null")
+                && !literal.equals("true")
+                && !literal.equals("false")
+                && !NUMBER.matcher(literal).matches()) {
             throw expected("a value", from);
         }
-        return at;
+        return position;
     }
 
-    private static SynapException expected(String what, int at) {
-        return malformed("JSON: expected " + what + " at byte " + at);
+    private static SynapException expected(String description, int position) {
+        return malformed("JSON: expected " + description + " at byte " + position);
     }
 }

@@ -15,51 +15,51 @@ public final class LogAttributeCollector {
     private static final int CHARS_MAX = 4 * TEXT_CHARS_MAX;
     private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
 
-    private final Map<String, String> all = new LinkedHashMap<>();
+    private final Map<String, String> attributes = new LinkedHashMap<>();
     private int chars;
 
     /** The first value of a name counts. An empty value is left out. */
     void put(String name, String value) {
-        if (!value.isEmpty() && all.size() <= LogIngester.ATTRIBUTES_MAX && chars < CHARS_MAX) {
-            String key = TextTruncation.cut(name, TEXT_CHARS_MAX);
-            String kept = TextTruncation.cut(value, TEXT_CHARS_MAX);
-            chars += all.putIfAbsent(key, kept) == null ? key.length() + kept.length() : 0;
+        if (!value.isEmpty() && attributes.size() <= LogIngester.ATTRIBUTES_MAX && chars < CHARS_MAX) {
+            String key = TextTruncation.truncate(name, TEXT_CHARS_MAX);
+            String truncatedValue = TextTruncation.truncate(value, TEXT_CHARS_MAX);
+            chars += attributes.putIfAbsent(key, truncatedValue) == null ? key.length() + truncatedValue.length() : 0;
         }
     }
 
-    void rename(String name, String other) {
-        String value = all.remove(name);
+    void rename(String name, String newName) {
+        String value = attributes.remove(name);
         if (value != null) {
-            all.put(other, value);
+            attributes.put(newName, value);
         }
     }
 
     void putAll(LogAttributeCollector others) {
-        others.all.forEach(this::put);
+        others.attributes.forEach(this::put);
     }
 
     /** Empty if it is missing. */
     public String get(String name) {
-        return all.getOrDefault(name, "");
+        return attributes.getOrDefault(name, "");
     }
 
     /** The result; nothing may be added afterwards. */
     public Map<String, String> map() {
-        return all;
+        return attributes;
     }
 
     /** These attributes, and then those of the others that have further names. */
-    Map<String, String> over(LogAttributeCollector others) {
-        if (all.isEmpty()) {
-            return others.all;
+    Map<String, String> withDefaults(LogAttributeCollector defaults) {
+        if (attributes.isEmpty()) {
+            return defaults.attributes;
         }
-        putAll(others);
-        return all;
+        putAll(defaults);
+        return attributes;
     }
 
     /** A short name for the values of all attributes, whatever their order. */
     String fingerprint() {
-        return fingerprint(all.keySet());
+        return fingerprint(attributes.keySet());
     }
 
     String fingerprint(Collection<String> names) {

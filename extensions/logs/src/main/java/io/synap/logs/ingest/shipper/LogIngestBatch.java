@@ -43,11 +43,11 @@ public final class LogIngestBatch {
     }
 
     void add(RawLogLine line) {
-        requireRoom();
+        requireCapacity();
         ingester.add(line);
         if (ingester.pendingBytes() > batchBytes) {
             // The command that appends the batches copies them.
-            heap.take(2 * (ingester.pendingBytes() - batchBytes));
+            heap.reserve(2 * (ingester.pendingBytes() - batchBytes));
             batchBytes = ingester.pendingBytes();
         }
     }
@@ -58,8 +58,8 @@ public final class LogIngestBatch {
         RawLogLine line;
         try {
             line = reader.get();
-        } catch (SynapException unreadable) {
-            String reason = String.valueOf(unreadable.getMessage());
+        } catch (SynapException e) {
+            String reason = String.valueOf(e.getMessage());
             reject(reason);
             return reason;
         }
@@ -70,26 +70,26 @@ public final class LogIngestBatch {
     /** Runs a reader of several lines. If it meets something unreadable, the rest of them counts as one rejected line. */
     void readGroup(Runnable reader) {
         groups++;
-        requireRoom();
+        requireCapacity();
         try {
             reader.run();
-        } catch (SynapException failed) {
-            if (failed.code() != ErrorCode.MALFORMED) {
-                throw failed;
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.MALFORMED) {
+                throw e;
             }
-            reject(String.valueOf(failed.getMessage()));
+            reject(String.valueOf(e.getMessage()));
         }
     }
 
     void reject(String reason) {
-        requireRoom();
+        requireCapacity();
         if (reasons.size() < REASONS_MAX) {
             reasons.add(new Reason(ingester.pendingLines() + rejected, reason));
         }
         rejected++;
     }
 
-    private void requireRoom() {
+    private void requireCapacity() {
         if (ingester.pendingLines() + rejected == LINES_MAX || groups > GROUPS_MAX) {
             throw new SynapException(
                     ErrorCode.BODY_TOO_LARGE,
@@ -98,19 +98,19 @@ public final class LogIngestBatch {
     }
 
     /** Counts lines that were cut before they were added. */
-    void cut(long lines) {
-        ingester.count(IngestProblem.CUT, lines);
+    void countTruncated(long lines) {
+        ingester.countProblem(IngestProblem.CUT, lines);
     }
 
     /** Takes heap for the answer. */
-    void take(long bytes) {
-        heap.take(bytes);
+    void reserveHeap(long bytes) {
+        heap.reserve(bytes);
     }
 
     /** Returns when the lines are on disk. */
     Receipt commit() {
-        ingester.count(IngestProblem.REJECTED, rejected);
-        Receipt receipt = new Receipt(ingester.pendingLines(), rejected, ingester.counted(IngestProblem.CUT), reasons);
+        ingester.countProblem(IngestProblem.REJECTED, rejected);
+        Receipt receipt = new Receipt(ingester.pendingLines(), rejected, ingester.problemCount(IngestProblem.CUT), reasons);
         ingester.commit("", false);
         return receipt;
     }

@@ -57,87 +57,87 @@ public final class LogLineIngestCommands {
         if (!lines.isArray()) {
             throw ExtensionRequest.invalid("lines must be an array of strings or objects");
         }
-        try (IngestHeapBudget.Reservation heap = share(request)) {
-            LogIngestBatch ingestBatch = open(request, request.project(), "websocket", heap);
+        try (IngestHeapBudget.Reservation heap = newHeapReservation(request)) {
+            LogIngestBatch ingestBatch = openBatch(request, request.project(), "websocket", heap);
             SynapLogBatchDecoder.read(lines, ingestBatch);
             return ExtensionReply.of(ingestBatch.commit());
         }
     }
 
     private ExtensionReply push(ExtensionRequest request) throws IOException {
-        try (IngestHeapBudget.Reservation heap = share(request)) {
-            LogIngestBatch ingestBatch = open(request, request.project(), "http", heap);
-            SynapLogBatchDecoder.read(IngestTextDecoder.contentType(request), payload(request, heap), ingestBatch);
+        try (IngestHeapBudget.Reservation heap = newHeapReservation(request)) {
+            LogIngestBatch ingestBatch = openBatch(request, request.project(), "http", heap);
+            SynapLogBatchDecoder.read(IngestTextDecoder.contentType(request), readBody(request, heap), ingestBatch);
             return ExtensionReply.of(ingestBatch.commit());
         }
     }
 
     private ExtensionHandler handler(IngestProtocol protocol) {
-        return refusing(protocol, request -> {
-            try (IngestHeapBudget.Reservation heap = share(request)) {
-                LogIngestBatch ingestBatch = open(request, project(request), protocol.name(), heap);
-                return protocol.receive(request, payload(request, heap), ingestBatch);
+        return withProtocolErrors(protocol, request -> {
+            try (IngestHeapBudget.Reservation heap = newHeapReservation(request)) {
+                LogIngestBatch ingestBatch = openBatch(request, resolveProject(request), protocol.name(), heap);
+                return protocol.receive(request, readBody(request, heap), ingestBatch);
             }
         });
     }
 
     /** Answers a failure in the form of a protocol. */
-    public static ExtensionHandler refusing(IngestProtocol protocol, ExtensionHandler handler) {
+    public static ExtensionHandler withProtocolErrors(IngestProtocol protocol, ExtensionHandler handler) {
         return request -> {
             try {
                 return handler.handle(request);
-            } catch (SynapException failed) {
-                return refuse(protocol, request, failed);
-            } catch (SynapClientException failed) {
-                return refuse(protocol, request, StorageErrorMapper.of(failed));
+            } catch (SynapException e) {
+                return refuse(protocol, request, e);
+            } catch (SynapClientException e) {
+                return refuse(protocol, request, StorageErrorMapper.of(e));
             }
         };
     }
 
     /** Several clients retry only after 429 and 503, so every fault of the server is one of these. */
-    private static ExtensionReply refuse(IngestProtocol protocol, ExtensionRequest request, SynapException failed) {
-        ErrorCode code = failed.code();
+    private static ExtensionReply refuse(IngestProtocol protocol, ExtensionRequest request, SynapException error) {
+        ErrorCode code = error.code();
         int status = code.httpStatus() >= 500 ? 503 : code.httpStatus();
         ExtensionReply.Bytes refusal =
-                protocol.refuse(request, status, code.name(), String.valueOf(failed.getMessage()));
+                protocol.refuse(request, status, code.name(), String.valueOf(error.getMessage()));
         Map<String, String> headers = new HashMap<>(refusal.headers());
-        if (IngestProtocol.isTemporary(status)) {
+        if (IngestProtocol.isRetryable(status)) {
             headers.put("Retry-After", RETRY_SECONDS);
         }
         return new ExtensionReply.Bytes(status, headers, refusal.body());
     }
 
     /** The project of a shipper. A missing one is created, because shippers cannot do that. */
-    public String project(ExtensionRequest request) {
+    public String resolveProject(ExtensionRequest request) {
         String id = request.namedProject().isEmpty() ? DEFAULT_PROJECT : request.namedProject();
         request.caller().require(Permission.WRITE, id);
-        store.ensureProject(id, request.caller().may(Permission.CONFIGURE, id));
+        store.ensureProject(id, request.caller().hasPermission(Permission.CONFIGURE, id));
         return id;
     }
 
-    public IngestHeapBudget.Reservation share(ExtensionRequest request) {
-        return budget.share(request.heap());
+    public IngestHeapBudget.Reservation newHeapReservation(ExtensionRequest request) {
+        return budget.newReservation(request.heap());
     }
 
-    private LogIngestBatch open(
+    private LogIngestBatch openBatch(
             ExtensionRequest request, String project, String protocol, IngestHeapBudget.Reservation heap) {
         String source = LogProjectStore.checkId("source", request.text(SOURCE, protocol));
         LogIngester ingester = new LogIngester(store, project, source, protocol);
-        boolean waits = waiters.tryAcquire();
+        boolean mayWait = waiters.tryAcquire();
         try {
-            ingester.requireCapacity(waits ? CAPACITY_WAIT : Duration.ZERO);
+            ingester.requireCapacity(mayWait ? CAPACITY_WAIT : Duration.ZERO);
         } finally {
-            waiters.release(waits ? 1 : 0);
+            waiters.release(mayWait ? 1 : 0);
         }
         return new LogIngestBatch(ingester, heap);
     }
 
-    public CompressedRequestBody payload(ExtensionRequest request, IngestHeapBudget.Reservation heap)
+    public CompressedRequestBody readBody(ExtensionRequest request, IngestHeapBudget.Reservation heap)
             throws IOException {
         return new CompressedRequestBody(
                 request.body().readAllBytes(),
                 request.header("content-encoding"),
                 store.settings().requestBytesMax(),
-                heap::take);
+                heap::reserve);
     }
 }

@@ -27,11 +27,11 @@ final class LokiPushProtocol implements IngestProtocol {
 
         RawLogLine line(String text, long timeNanos, LogAttributeCollector metadata) {
             metadata.put(LokiStreamLabels.SENT_LEVEL, metadata.get("level"));
-            boolean hidesLabel =
+            boolean shadowsLabel =
                     !Collections.disjoint(labels.map().keySet(), metadata.map().keySet());
-            Map<String, String> all = metadata.over(labels);
-            String stream = hidesLabel ? LokiStreamLabels.stream(labels.fingerprint(), labels.map(), all) : id;
-            return IngestTextDecoder.line(text, stream, timeNanos, all, false);
+            Map<String, String> attributes = metadata.withDefaults(labels);
+            String stream = shadowsLabel ? LokiStreamLabels.stream(labels.fingerprint(), labels.map(), attributes) : id;
+            return IngestTextDecoder.line(text, stream, timeNanos, attributes, false);
         }
     }
 
@@ -74,8 +74,8 @@ final class LokiPushProtocol implements IngestProtocol {
         if (streams == null) {
             throw malformed("the body has no streams");
         }
-        for (LazyJsonValue each : streams.elements()) {
-            ingestBatch.readGroup(() -> readStream(each, ingestBatch));
+        for (LazyJsonValue element : streams.elements()) {
+            ingestBatch.readGroup(() -> readStream(element, ingestBatch));
         }
     }
 
@@ -86,18 +86,18 @@ final class LokiPushProtocol implements IngestProtocol {
             throw malformed("a stream has no values");
         }
         Stream stream = new Stream(labels == null ? new LogAttributeCollector() : attributes(labels));
-        for (LazyJsonValue each : values.elements()) {
-            ingestBatch.read(() -> entry(each, stream));
+        for (LazyJsonValue element : values.elements()) {
+            ingestBatch.read(() -> entry(element, stream));
         }
     }
 
     private static RawLogLine entry(LazyJsonValue entry, Stream stream) {
-        LazyJsonValue time = entry.isArray() ? entry.after(null) : null;
-        LazyJsonValue line = time == null ? null : entry.after(time);
+        LazyJsonValue time = entry.isArray() ? entry.nextChild(null) : null;
+        LazyJsonValue line = time == null ? null : entry.nextChild(time);
         if (time == null || line == null) {
             throw malformed("a value must be an array of a time and a line");
         }
-        LazyJsonValue metadata = entry.after(line);
+        LazyJsonValue metadata = entry.nextChild(line);
         return stream.line(
                 line.text(),
                 EpochNanos.of(time),
@@ -106,15 +106,15 @@ final class LokiPushProtocol implements IngestProtocol {
 
     private static LogAttributeCollector attributes(LazyJsonValue object) {
         LogAttributeCollector attributes = new LogAttributeCollector();
-        for (LazyJsonValue each : object.members()) {
-            attributes.put(each.name(), each.isNull() ? "" : each.text());
+        for (LazyJsonValue member : object.members()) {
+            attributes.put(member.name(), member.isNull() ? "" : member.text());
         }
         return attributes;
     }
 
     private static void readStream(ProtobufFieldReader fields, LogIngestBatch ingestBatch) {
-        Stream stream = new Stream(fields.find(1, "labels") ? labels(fields.text()) : new LogAttributeCollector());
-        for (ProtobufFieldReader entries = fields.again(); entries.next(); ) {
+        Stream stream = new Stream(fields.find(1, "labels") ? parseLabels(fields.text()) : new LogAttributeCollector());
+        for (ProtobufFieldReader entries = fields.fromStart(); entries.next(); ) {
             if (entries.is(2, "entries")) {
                 ingestBatch.read(() -> entry(entries.message(), stream));
             }
@@ -128,7 +128,7 @@ final class LokiPushProtocol implements IngestProtocol {
         while (entry.next()) {
             if (entry.is(1, "timestamp")) {
                 ProtobufFieldReader seconds = entry.message();
-                ProtobufFieldReader nanos = seconds.again();
+                ProtobufFieldReader nanos = seconds.fromStart();
                 timeNanos = EpochNanos.of(
                         seconds.find(1, "seconds") ? seconds.integer() : 0,
                         nanos.find(2, "nanos") ? nanos.integer() : 0);
@@ -136,7 +136,7 @@ final class LokiPushProtocol implements IngestProtocol {
                 line = entry.text();
             } else if (entry.is(3, "structuredMetadata")) {
                 ProtobufFieldReader name = entry.message();
-                ProtobufFieldReader value = name.again();
+                ProtobufFieldReader value = name.fromStart();
                 metadata.put(name.find(1, "name") ? name.text() : "", value.find(2, "value") ? value.text() : "");
             }
         }
@@ -144,17 +144,17 @@ final class LokiPushProtocol implements IngestProtocol {
     }
 
     /** Reads {@code {job="api", level="info"}}. Some clients do not escape quotes; what is unreadable is kept as it is. */
-    private static LogAttributeCollector labels(String text) {
+    private static LogAttributeCollector parseLabels(String text) {
         LogAttributeCollector labels = new LogAttributeCollector();
         String inner = text.strip();
         inner = inner.startsWith("{") && inner.endsWith("}") ? inner.substring(1, inner.length() - 1) : inner;
         Matcher label = LABEL.matcher(inner);
-        int at = 0;
-        for (; label.region(at, inner.length()).lookingAt(); at = label.end()) {
-            String name = label.group(1) == null ? label.group(2) : LazyJsonValue.unescaped(label.group(1));
-            labels.put(name, LazyJsonValue.unescaped(label.group(3)));
+        int position = 0;
+        for (; label.region(position, inner.length()).lookingAt(); position = label.end()) {
+            String name = label.group(1) == null ? label.group(2) : LazyJsonValue.unescape(label.group(1));
+            labels.put(name, LazyJsonValue.unescape(label.group(3)));
         }
-        labels.put("labels", inner.substring(at).isBlank() ? "" : text);
+        labels.put("labels", inner.substring(position).isBlank() ? "" : text);
         return labels;
     }
 }

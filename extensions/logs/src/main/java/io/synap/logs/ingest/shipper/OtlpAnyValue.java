@@ -45,11 +45,11 @@ public final class OtlpAnyValue {
         if (value.is(1, "stringValue")) {
             quote(value.text(), json);
         } else if (value.is(2, "boolValue")) {
-            json.append(value.flag());
+            json.append(value.booleanValue());
         } else if (value.is(3, "intValue")) {
             json.append(value.integer());
         } else if (value.is(4, "doubleValue")) {
-            double number = value.fraction();
+            double number = value.doubleValue();
             json.append(Double.isFinite(number) ? Double.toString(number) : "\"" + number + "\"");
         } else if (value.is(5, "arrayValue") || value.is(6, "kvlistValue")) {
             writeAll(value.message(), value.is(6, "kvlistValue"), json, depth + 1);
@@ -72,7 +72,7 @@ public final class OtlpAnyValue {
             json.append(comma);
             ProtobufFieldReader element = values.message();
             if (isMap) {
-                ProtobufFieldReader key = element.again();
+                ProtobufFieldReader key = element.fromStart();
                 quote(key.find(1, "key") ? key.text() : "", json);
                 json.append(':');
             }

@@ -21,11 +21,11 @@ import java.util.Set;
 public final class OtlpLogsProtocol implements IngestProtocol {
     private static final String PROTOBUF = "application/x-protobuf";
     private static final String JSON = "application/json";
-    private static final String SEVERITY = "SEVERITY_NUMBER_";
+    private static final String SEVERITY_PREFIX = "SEVERITY_NUMBER_";
     /** Each has four numbers, from 1 on. */
     private static final List<String> LEVELS = List.of("trace", "debug", "info", "warn", "error", "fatal");
     /** The attributes that tell programs apart, and the files that a collector follows. */
-    private static final List<String> STREAM = List.of(
+    private static final List<String> STREAM_ID_ATTRIBUTES = List.of(
             "service.name",
             "service.instance.id",
             "host.name",
@@ -36,7 +36,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
             "log.file.name");
 
     /** The attributes of a resource that become labels of the stream, as in Loki. */
-    private static final Set<String> LABELS = Set.of(
+    private static final Set<String> LABEL_ATTRIBUTES = Set.of(
             "service.name",
             "service.namespace",
             "service.instance.id",
@@ -64,7 +64,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     @Override
     public ExtensionReply.Bytes receive(
             ExtensionRequest request, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
-        ProtobufFieldReader export = export(request, payload.bytes());
+        ProtobufFieldReader export = exportRequestReader(request, payload.bytes());
         while (export.find(1, "resourceLogs")) {
             ingestBatch.readGroup(() -> readResource(export.message(), ingestBatch));
         }
@@ -72,11 +72,11 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         String message = receipt.rejected() > 0
                 ? receipt.explanation()
                 : receipt.cut() > 0 ? receipt.cut() + " records were too large, and are stored in part" : "";
-        return answer(request, "rejectedLogRecords", receipt.rejected(), message);
+        return exportResponse(request, "rejectedLogRecords", receipt.rejected(), message);
     }
 
     /** The message in a body, of logs or of traces. */
-    public static ProtobufFieldReader export(ExtensionRequest request, byte[] body) {
+    public static ProtobufFieldReader exportRequestReader(ExtensionRequest request, byte[] body) {
         if (!isJson(request) && !IngestTextDecoder.contentType(request).contains("protobuf")) {
             throw new SynapException(
                     ErrorCode.UNSUPPORTED_MEDIA_TYPE, "the Content-Type must be " + PROTOBUF + " or " + JSON);
@@ -91,7 +91,7 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     }
 
     /** The attributes of the resource of some logs or spans. */
-    public static LogAttributeCollector resource(ProtobufFieldReader group) {
+    public static LogAttributeCollector readResourceAttributes(ProtobufFieldReader group) {
         LogAttributeCollector resource = new LogAttributeCollector();
         if (group.find(1, "resource")) {
             for (ProtobufFieldReader fields = group.message(); fields.find(1, "attributes"); ) {
@@ -102,8 +102,8 @@ public final class OtlpLogsProtocol implements IngestProtocol {
     }
 
     private static void readResource(ProtobufFieldReader logs, LogIngestBatch ingestBatch) {
-        LogAttributeCollector resource = resource(logs);
-        for (ProtobufFieldReader scopes = logs.again(); scopes.find(2, "scopeLogs"); ) {
+        LogAttributeCollector resource = readResourceAttributes(logs);
+        for (ProtobufFieldReader scopes = logs.fromStart(); scopes.find(2, "scopeLogs"); ) {
             ingestBatch.readGroup(() -> readScope(scopes.message(), resource, ingestBatch));
         }
     }
@@ -122,55 +122,55 @@ public final class OtlpLogsProtocol implements IngestProtocol {
                 }
             }
         }
-        for (ProtobufFieldReader records = logs.again(); records.find(2, "logRecords"); ) {
-            ingestBatch.read(() -> line(records.message(), scope, resource));
+        for (ProtobufFieldReader records = logs.fromStart(); records.find(2, "logRecords"); ) {
+            ingestBatch.read(() -> toLogLine(records.message(), scope, resource));
         }
     }
 
-    private static RawLogLine line(
+    private static RawLogLine toLogLine(
             ProtobufFieldReader record, LogAttributeCollector scope, LogAttributeCollector resource) {
         String body = "";
         String severityText = "";
         long timeNanos = 0;
         long observedNanos = 0;
         // The first attributes are kept if there are too many.
-        LogAttributeCollector all = new LogAttributeCollector();
-        LogAttributeCollector own = new LogAttributeCollector();
+        LogAttributeCollector attributes = new LogAttributeCollector();
+        LogAttributeCollector recordAttributes = new LogAttributeCollector();
         while (record.next()) {
             if (record.is(1, "timeUnixNano")) {
                 timeNanos = record.integer();
             } else if (record.is(11, "observedTimeUnixNano")) {
                 observedNanos = record.integer();
             } else if (record.is(2, "severityNumber")) {
-                all.put("level", level(record.constant()));
+                attributes.put("level", level(record.enumValue()));
             } else if (record.is(3, "severityText")) {
                 severityText = record.text();
             } else if (record.is(5, "body")) {
                 body = OtlpAnyValue.text(record.message());
             } else if (record.is(6, "attributes")) {
-                OtlpAnyValue.put(record.message(), own);
+                OtlpAnyValue.put(record.message(), recordAttributes);
             } else if (record.is(9, "traceId")) {
-                all.put("trace_id", id(record.hex()));
+                attributes.put("trace_id", normalizeId(record.hex()));
             } else if (record.is(10, "spanId")) {
-                all.put("span_id", id(record.hex()));
+                attributes.put("span_id", normalizeId(record.hex()));
             } else if (record.is(12, "eventName")) {
-                all.put("event.name", record.text());
+                attributes.put("event.name", record.text());
             }
         }
-        all.put("level", severityText);
+        attributes.put("level", severityText);
         // A logging library gives each entry a severity; a collector that follows a file does not.
-        boolean whole = !all.get("level").isEmpty();
-        all.putAll(own);
-        all.putAll(scope);
-        all.putAll(resource);
+        boolean isCompleteEntry = !attributes.get("level").isEmpty();
+        attributes.putAll(recordAttributes);
+        attributes.putAll(scope);
+        attributes.putAll(resource);
         Map<String, String> labels = new HashMap<>(resource.map());
-        labels.keySet().retainAll(LABELS);
+        labels.keySet().retainAll(LABEL_ATTRIBUTES);
         return IngestTextDecoder.line(
-                body.isEmpty() ? all.get("event.name") : body,
-                LokiStreamLabels.stream(all.fingerprint(STREAM), labels, all.map()),
+                body.isEmpty() ? attributes.get("event.name") : body,
+                LokiStreamLabels.stream(attributes.fingerprint(STREAM_ID_ATTRIBUTES), labels, attributes.map()),
                 timeNanos == 0 ? observedNanos : timeNanos,
-                all.map(),
-                whole);
+                attributes.map(),
+                isCompleteEntry);
     }
 
     /** Empty if the severity is not specified. */
@@ -178,26 +178,26 @@ public final class OtlpLogsProtocol implements IngestProtocol {
         if (severity.matches("[1-9]|1[0-9]|2[0-4]")) {
             return LEVELS.get((Integer.parseInt(severity) - 1) / 4);
         }
-        String name = severity.replace(SEVERITY, "").toLowerCase(Locale.ROOT);
+        String name = severity.replace(SEVERITY_PREFIX, "").toLowerCase(Locale.ROOT);
         return LEVELS.stream().filter(name::startsWith).findFirst().orElse("");
     }
 
     /** An id of zeros is no id. */
-    public static String id(String hex) {
+    public static String normalizeId(String hex) {
         return hex.replace("0", "").isEmpty() ? "" : hex;
     }
 
     /** A partial success without rejected records is a warning. */
-    public static ExtensionReply.Bytes answer(
-            ExtensionRequest request, String rejectedName, long rejected, String message) {
+    public static ExtensionReply.Bytes exportResponse(
+            ExtensionRequest request, String rejectedFieldName, long rejected, String message) {
         if (isJson(request)) {
-            Object partial = Map.of(rejectedName, Long.toString(rejected), "errorMessage", message);
+            Object partial = Map.of(rejectedFieldName, Long.toString(rejected), "errorMessage", message);
             return IngestProtocol.reply(
                     200, JSON, SnakeCaseJson.write(message.isEmpty() ? Map.of() : Map.of("partialSuccess", partial)));
         }
         ByteArrayOutputStream response = new ByteArrayOutputStream();
         if (!message.isEmpty()) {
-            writeBytes(1, numberAndText(rejected, message), response);
+            writeBytes(1, encodeNumberAndText(rejected, message), response);
         }
         return IngestProtocol.reply(200, PROTOBUF, response.toByteArray());
     }
@@ -214,12 +214,12 @@ public final class OtlpLogsProtocol implements IngestProtocol {
             default -> 3; // INVALID_ARGUMENT
         };
         return IngestTextDecoder.contentType(request).contains("protobuf")
-                ? IngestProtocol.reply(status, PROTOBUF, numberAndText(rpcCode, message))
+                ? IngestProtocol.reply(status, PROTOBUF, encodeNumberAndText(rpcCode, message))
                 : IngestProtocol.reply(status, JSON, SnakeCaseJson.write(Map.of("code", rpcCode, "message", message)));
     }
 
     /** A status and a partial success both have a number as field 1 and a text as field 2. */
-    private static byte[] numberAndText(long number, String text) {
+    private static byte[] encodeNumberAndText(long number, String text) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.write(1 << 3);
         writeVarint(number, out);

@@ -22,7 +22,7 @@ public interface ProtobufFieldReader {
     }
 
     /** Another reader, from the start of the same message. */
-    ProtobufFieldReader again();
+    ProtobufFieldReader fromStart();
 
     ProtobufFieldReader message();
 
@@ -30,12 +30,12 @@ public interface ProtobufFieldReader {
 
     long integer();
 
-    double fraction();
+    double doubleValue();
 
-    boolean flag();
+    boolean booleanValue();
 
     /** The name or the number of a value of an enumeration. */
-    String constant();
+    String enumValue();
 
     /** Bytes that JSON has as hexadecimal digits. */
     String hex();

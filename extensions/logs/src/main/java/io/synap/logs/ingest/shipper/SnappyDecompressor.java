@@ -12,7 +12,7 @@ final class SnappyDecompressor {
     private static final int SHORT_LITERAL_MAX = 60;
 
     private final byte[] in;
-    private int at;
+    private int position;
 
     private SnappyDecompressor(byte[] in) {
         this.in = in;
@@ -24,38 +24,38 @@ final class SnappyDecompressor {
      */
     static byte[] decompress(byte[] compressed, CompressedRequestBody payload) {
         SnappyDecompressor snappy = new SnappyDecompressor(compressed);
-        int length = payload.checked(snappy.length());
+        int length = payload.checkLength(snappy.readUncompressedLength());
         require(length <= (long) EXPANSION_MAX * compressed.length);
         byte[] out = payload.allocate(length);
-        snappy.fill(out);
+        snappy.decompressInto(out);
         return out;
     }
 
-    private long length() {
+    private long readUncompressedLength() {
         long length = 0;
         long next = 0x80;
         for (int shift = 0; next >= 0x80; shift += 7) {
-            next = number(1);
+            next = readLittleEndian(1);
             length |= (next & 0x7f) << shift;
             require(shift < Integer.SIZE);
         }
         return length;
     }
 
-    private void fill(byte[] out) {
+    private void decompressInto(byte[] out) {
         int size = 0;
-        while (at < in.length) {
-            int tag = (int) number(1);
+        while (position < in.length) {
+            int tag = (int) readLittleEndian(1);
             int kind = tag & 3;
             long length = kind == 1 ? 4 + (tag >> 2 & 7) : 1 + (tag >> 2);
             if (kind == 0) {
-                length = length > SHORT_LITERAL_MAX ? 1 + number((int) length - SHORT_LITERAL_MAX) : length;
-                require(length <= in.length - at && length <= out.length - size);
-                System.arraycopy(in, at, out, size, (int) length);
-                at += (int) length;
+                length = length > SHORT_LITERAL_MAX ? 1 + readLittleEndian((int) length - SHORT_LITERAL_MAX) : length;
+                require(length <= in.length - position && length <= out.length - size);
+                System.arraycopy(in, position, out, size, (int) length);
+                position += (int) length;
                 size += (int) length;
             } else {
-                long distance = kind == 1 ? (tag >> 5) << 8 | number(1) : number(kind == 2 ? 2 : 4);
+                long distance = kind == 1 ? (tag >> 5) << 8 | readLittleEndian(1) : readLittleEndian(kind == 2 ? 2 : 4);
                 require(distance > 0 && distance <= size && length <= out.length - size);
                 // Byte by byte, because a copy can repeat what it has just written.
                 for (int end = size + (int) length; size < end; size++) {
@@ -67,11 +67,11 @@ final class SnappyDecompressor {
     }
 
     /** Little-endian. */
-    private long number(int bytes) {
-        require(bytes <= in.length - at);
+    private long readLittleEndian(int bytes) {
+        require(bytes <= in.length - position);
         long number = 0;
         for (int i = 0; i < bytes; i++) {
-            number |= (in[at++] & 0xffL) << (8 * i);
+            number |= (in[position++] & 0xffL) << (8 * i);
         }
         return number;
     }

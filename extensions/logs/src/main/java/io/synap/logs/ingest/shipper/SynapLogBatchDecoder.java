@@ -26,9 +26,9 @@ final class SynapLogBatchDecoder {
 
     /** Reads the argument of {@code logs.ingest}. */
     static void read(JsonNode lines, LogIngestBatch ingestBatch) {
-        for (JsonNode each : lines) {
-            if (each.isTextual() || each.isObject()) {
-                ingestBatch.add(line(each.isObject() ? each.toString() : each.textValue(), each.isObject()));
+        for (JsonNode element : lines) {
+            if (element.isTextual() || element.isObject()) {
+                ingestBatch.add(line(element.isObject() ? element.toString() : element.textValue(), element.isObject()));
             } else {
                 ingestBatch.reject(WRONG_TYPE);
             }
@@ -36,8 +36,8 @@ final class SynapLogBatchDecoder {
     }
 
     static void read(String contentType, CompressedRequestBody payload, LogIngestBatch ingestBatch) throws IOException {
-        boolean saysLines = contentType.contains("ndjson") || contentType.contains("jsonl");
-        if (!saysLines && !startsAsLines(payload.head(HEAD_BYTES))) {
+        boolean isNdjson = contentType.contains("ndjson") || contentType.contains("jsonl");
+        if (!isNdjson && !startsAsLines(payload.head(HEAD_BYTES))) {
             byte[] bytes = payload.bytes();
             if (isJson(bytes, contentType.contains("json"))) {
                 readJson(bytes, ingestBatch);
@@ -45,7 +45,7 @@ final class SynapLogBatchDecoder {
             }
         }
         try (InputStream in = payload.open()) {
-            if (saysLines) {
+            if (isNdjson) {
                 readLines(in, ingestBatch);
             } else {
                 readFile(in, ingestBatch);
@@ -59,7 +59,7 @@ final class SynapLogBatchDecoder {
         for (String line = lines.next(); line != null; line = lines.next()) {
             ingestBatch.add(RawLogLine.of(line));
         }
-        ingestBatch.cut(lines.cutLines());
+        ingestBatch.countTruncated(lines.cutLines());
     }
 
     private static void readFile(InputStream in, LogIngestBatch ingestBatch) throws IOException {
@@ -67,7 +67,7 @@ final class SynapLogBatchDecoder {
         for (String line = lines.next(); line != null; line = lines.next()) {
             ingestBatch.add(RawLogLine.of(line));
         }
-        ingestBatch.cut(lines.cutLines());
+        ingestBatch.countTruncated(lines.cutLines());
     }
 
     /** Text, UTF-16, or two lines that start with the same bracket and are not parts of one value. */
@@ -91,42 +91,42 @@ final class SynapLogBatchDecoder {
      */
     private static boolean isJson(byte[] bytes, boolean required) {
         int start = LazyJsonValue.skipBlanks(bytes, 0, bytes.length);
-        int at = start;
+        int position = start;
         try {
-            while (at < bytes.length) {
+            while (position < bytes.length) {
                 LazyJsonValue value =
-                        LazyJsonValue.first(bytes, at, bytes.length).checked();
+                        LazyJsonValue.first(bytes, position, bytes.length).validateShallow();
                 int next = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
-                if (at == start && next < bytes.length) {
+                if (position == start && next < bytes.length) {
                     int lineEnd = LazyJsonValue.lineEnd(bytes, start);
                     if (lineEnd >= value.end() && lineEnd < next) {
                         return false;
                     }
                 }
-                at = next;
+                position = next;
             }
             return true;
-        } catch (SynapException invalid) {
-            if (required && at == start) {
-                throw invalid;
+        } catch (SynapException e) {
+            if (required && position == start) {
+                throw e;
             }
             return false;
         }
     }
 
     private static void readJson(byte[] bytes, LogIngestBatch ingestBatch) throws IOException {
-        for (int at = 0; at < bytes.length; ) {
-            LazyJsonValue value = LazyJsonValue.first(bytes, at, bytes.length);
+        for (int position = 0; position < bytes.length; ) {
+            LazyJsonValue value = LazyJsonValue.first(bytes, position, bytes.length);
             int from = value.end() - value.length();
             LazyJsonValue lines = value.isArray() ? value : linesOf(value);
             if (lines.isArray()) {
-                lines.elements().forEach(each -> add(each, ingestBatch));
+                lines.elements().forEach(element -> add(element, ingestBatch));
             } else if (LogFileReader.isEnvelope(bytes, from, value.end())) {
                 readFile(new ByteArrayInputStream(bytes, from, value.length()), ingestBatch);
             } else {
                 add(value, ingestBatch);
             }
-            at = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
+            position = LazyJsonValue.skipBlanks(bytes, value.end(), bytes.length);
         }
     }
 
@@ -134,10 +134,10 @@ final class SynapLogBatchDecoder {
     private static LazyJsonValue linesOf(LazyJsonValue object) {
         LazyJsonValue lines = object;
         boolean hasArguments = false;
-        for (LazyJsonValue each : object.members()) {
-            if (each.name().equals("lines") && each.isArray()) {
-                lines = each;
-            } else if (Set.of("project", "source").contains(each.name())) {
+        for (LazyJsonValue member : object.members()) {
+            if (member.name().equals("lines") && member.isArray()) {
+                lines = member;
+            } else if (Set.of("project", "source").contains(member.name())) {
                 hasArguments = true;
             } else {
                 return object;
@@ -158,7 +158,7 @@ final class SynapLogBatchDecoder {
         }
     }
 
-    private static RawLogLine line(String text, boolean whole) {
-        return IngestTextDecoder.line(text, "", 0, Map.of(), whole);
+    private static RawLogLine line(String text, boolean isCompleteEntry) {
+        return IngestTextDecoder.line(text, "", 0, Map.of(), isCompleteEntry);
     }
 }

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /** Reassembles GELF chunks from UDP. Thread-safe. */
 final class GelfChunkAssembler {
     /** The time and the number of chunks that GELF allows. */
-    static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    static final long ASSEMBLY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int CHUNKS_MAX = 128;
-    private static final short CHUNK = 0x1e0f;
+    private static final short CHUNK_MAGIC = 0x1e0f;
     private static final int HEADER_BYTES = 12;
     /** Of one listener. The oldest message gives way. */
     private static final int INCOMPLETE_BYTES_MAX = 4 << 20;
@@ -27,52 +27,52 @@ final class GelfChunkAssembler {
 
     private record Key(InetAddress sender, long id) {}
 
-    private static final class Incomplete {
+    private static final class PartialMessage {
         final byte[][] chunks;
         final long startNanos;
-        int arrived;
+        int receivedChunks;
         int bytes;
 
-        Incomplete(int count, long startNanos) {
+        PartialMessage(int count, long startNanos) {
             this.chunks = new byte[count][];
             this.startNanos = startNanos;
         }
     }
 
-    private final Semaphore shared;
-    private final Consumer<IngestProblem> problems;
-    private final SequencedMap<Key, Incomplete> incomplete = new LinkedHashMap<>();
+    private final Semaphore sharedByteBudget;
+    private final Consumer<IngestProblem> problemListener;
+    private final SequencedMap<Key, PartialMessage> incomplete = new LinkedHashMap<>();
     private int bytes;
 
-    /** @param problems is told of each message that is lost */
-    GelfChunkAssembler(LogSourceHeapBudget memory, Consumer<IngestProblem> problems) {
-        this.shared = memory.unfinished;
-        this.problems = problems;
+    /** @param problemListener is told of each message that is lost */
+    GelfChunkAssembler(LogSourceHeapBudget heapBudget, Consumer<IngestProblem> problemListener) {
+        this.sharedByteBudget = heapBudget.partialMessageBytes;
+        this.problemListener = problemListener;
     }
 
     /** The message that this datagram is or completes; null if there is none. */
     synchronized byte @Nullable [] receive(InetAddress sender, byte[] datagram, long nowNanos) {
-        if (datagram.length < Short.BYTES || ByteBuffer.wrap(datagram).getShort() != CHUNK) {
+        if (datagram.length < Short.BYTES || ByteBuffer.wrap(datagram).getShort() != CHUNK_MAGIC) {
             return datagram;
         }
         int count = datagram.length < HEADER_BYTES ? 0 : datagram[HEADER_BYTES - 1] & 0xff;
         if (count == 0 || count > CHUNKS_MAX) {
-            problems.accept(IngestProblem.REJECTED);
+            problemListener.accept(IngestProblem.REJECTED);
             return null;
         }
-        int number = datagram[HEADER_BYTES - 2] & 0xff;
+        int sequenceNumber = datagram[HEADER_BYTES - 2] & 0xff;
         Key key = new Key(sender, ByteBuffer.wrap(datagram).getLong(Short.BYTES));
-        Incomplete message = incomplete.getOrDefault(key, new Incomplete(count, nowNanos));
-        if (number >= count || count != message.chunks.length) {
-            problems.accept(IngestProblem.REJECTED);
+        PartialMessage message = incomplete.getOrDefault(key, new PartialMessage(count, nowNanos));
+        if (sequenceNumber >= count || count != message.chunks.length) {
+            problemListener.accept(IngestProblem.REJECTED);
             return null;
         }
-        if (message.chunks[number] != null) {
+        if (message.chunks[sequenceNumber] != null) {
             return null;
         }
         incomplete.put(key, message);
-        int needed = datagram.length + (message.arrived == 0 ? OVERHEAD_BYTES : 0);
-        while (bytes + needed > INCOMPLETE_BYTES_MAX || !shared.tryAcquire(needed)) {
+        int needed = datagram.length + (message.receivedChunks == 0 ? OVERHEAD_BYTES : 0);
+        while (bytes + needed > INCOMPLETE_BYTES_MAX || !sharedByteBudget.tryAcquire(needed)) {
             dropOldest();
             if (!incomplete.containsKey(key)) {
                 return null;
@@ -80,34 +80,34 @@ final class GelfChunkAssembler {
         }
         bytes += needed;
         message.bytes += needed;
-        message.chunks[number] = datagram;
-        if (++message.arrived < count) {
+        message.chunks[sequenceNumber] = datagram;
+        if (++message.receivedChunks < count) {
             return null;
         }
         remove(key, message);
-        ByteArrayOutputStream whole = new ByteArrayOutputStream(message.bytes);
+        ByteArrayOutputStream assembled = new ByteArrayOutputStream(message.bytes);
         for (byte[] chunk : message.chunks) {
-            whole.write(chunk, HEADER_BYTES, chunk.length - HEADER_BYTES);
+            assembled.write(chunk, HEADER_BYTES, chunk.length - HEADER_BYTES);
         }
-        return whole.toByteArray();
+        return assembled.toByteArray();
     }
 
     /** Drops the messages whose time is over. */
     synchronized void expire(long nowNanos) {
-        while (!incomplete.isEmpty() && nowNanos - incomplete.firstEntry().getValue().startNanos >= COMPLETE_NANOS) {
+        while (!incomplete.isEmpty() && nowNanos - incomplete.firstEntry().getValue().startNanos >= ASSEMBLY_TIMEOUT_NANOS) {
             dropOldest();
         }
     }
 
     private void dropOldest() {
-        Map.Entry<Key, Incomplete> oldest = incomplete.firstEntry();
+        Map.Entry<Key, PartialMessage> oldest = incomplete.firstEntry();
         remove(oldest.getKey(), oldest.getValue());
-        problems.accept(IngestProblem.DROPPED);
+        problemListener.accept(IngestProblem.DROPPED);
     }
 
-    private void remove(Key key, Incomplete message) {
+    private void remove(Key key, PartialMessage message) {
         incomplete.remove(key);
         bytes -= message.bytes;
-        shared.release(message.bytes);
+        sharedByteBudget.release(message.bytes);
     }
 }

@@ -36,12 +36,12 @@ record LogFileCursor(
     /** Of one commit. The rows of an export grow by the names of their columns. */
     static final int EXPORT_CHARS_MAX = 8 << 20;
 
-    interface Receiver {
-        void line(String text, boolean cut);
+    interface LineConsumer {
+        void accept(String text, boolean isTruncated);
     }
 
     /** Where a part must start, so that it has the bytes of {@link #tail}. */
-    long partStart() {
+    long chunkStart() {
         return Math.max(0, offset - CHECKED_BYTES);
     }
 
@@ -52,131 +52,131 @@ record LogFileCursor(
     }
 
     /** Whether a log that starts with these bytes starts as this one. */
-    boolean hasHead(ByteBuffer start) {
+    boolean matchesHead(ByteBuffer start) {
         int length = (int) Math.min(offset, CHECKED_BYTES);
         return start.limit() >= length && checksum(start, 0, length) == head;
     }
 
-    /** @param base the offset of the part in its log, at most {@link #partStart} */
-    boolean hasTail(ByteBuffer part, long base) {
-        return base + part.limit() >= offset
-                && checksum(part, (int) (partStart() - base), (int) (offset - base)) == tail;
+    /** @param chunkOffset the offset of the part in its log, at most {@link #chunkStart} */
+    boolean matchesTail(ByteBuffer chunk, long chunkOffset) {
+        return chunkOffset + chunk.limit() >= offset
+                && checksum(chunk, (int) (chunkStart() - chunkOffset), (int) (offset - chunkOffset)) == tail;
     }
 
     /**
-     * Reads the complete lines of a part for which {@link #hasTail} holds, and returns the position after them.
+     * Reads the complete lines of a part for which {@link #matchesTail} holds, and returns the position after them.
      *
-     * @param ends whether the log ends with this part, so that its last line needs no line feed
+     * @param isFinal whether the log ends with this part, so that its last line needs no line feed
      */
-    LogFileCursor read(ByteBuffer part, long base, boolean ends, Receiver receiver) {
-        byte[] bytes = part.array();
-        Charset charset = offset == 0 ? LogLineReader.charsetOf(bytes, part.limit()) : Charset.forName(encoding);
-        EncodedText text = new EncodedText(bytes, part.limit(), charset, ends);
+    LogFileCursor read(ByteBuffer chunk, long chunkOffset, boolean isFinal, LineConsumer consumer) {
+        byte[] bytes = chunk.array();
+        Charset charset = offset == 0 ? LogLineReader.charsetOf(bytes, chunk.limit()) : Charset.forName(encoding);
+        EncodedText text = new EncodedText(bytes, chunk.limit(), charset, isFinal);
         ExportSplitter splitter = export != null
                 ? ExportSplitter.restore(export)
-                : isUndetected(bytes, base) ? ExportSplitter.detect(text) : null;
+                : needsFormatDetection(bytes, chunkOffset) ? ExportSplitter.detect(text) : null;
         if (splitter != null) {
-            splitter.open(text, (int) (offset - base));
-            return readExport(splitter, part, base, charset, receiver);
+            splitter.open(text, (int) (offset - chunkOffset));
+            return readExport(splitter, chunk, chunkOffset, charset, consumer);
         }
-        byte[] feed = "\n".getBytes(charset);
-        int limit = part.limit() - (int) ((base + part.limit()) % feed.length);
-        int at = (int) (offset - base);
-        boolean skips = skipping;
-        for (int lines = 0; lines < LINES_MAX && at < limit; lines++) {
+        byte[] lineFeed = "\n".getBytes(charset);
+        int limit = chunk.limit() - (int) ((chunkOffset + chunk.limit()) % lineFeed.length);
+        int position = (int) (offset - chunkOffset);
+        boolean isSkipping = skipping;
+        for (int lines = 0; lines < LINES_MAX && position < limit; lines++) {
             // A program that keeps its offset when its file is truncated leaves a hole of zeros.
-            while (at < limit && bytes[at] == 0 && bytes[at + feed.length - 1] == 0) {
-                at += feed.length;
+            while (position < limit && bytes[position] == 0 && bytes[position + lineFeed.length - 1] == 0) {
+                position += lineFeed.length;
             }
-            int end = at;
+            int end = position;
             int zeros = 0;
             while (end < limit
                     && zeros < LogLineReader.HOLE_BYTES
-                    && (bytes[end] != feed[0] || bytes[end + feed.length - 1] != feed[feed.length - 1])) {
-                zeros = bytes[end] == 0 && bytes[end + feed.length - 1] == 0 ? zeros + feed.length : 0;
-                end += feed.length;
+                    && (bytes[end] != lineFeed[0] || bytes[end + lineFeed.length - 1] != lineFeed[lineFeed.length - 1])) {
+                zeros = bytes[end] == 0 && bytes[end + lineFeed.length - 1] == 0 ? zeros + lineFeed.length : 0;
+                end += lineFeed.length;
             }
             end -= zeros == LogLineReader.HOLE_BYTES ? zeros : 0;
-            boolean cut = end - at > LogLineReader.LINE_BYTES_MAX;
-            if (end == limit && (at == limit || !(cut || skips || ends))) {
+            boolean isTruncated = end - position > LogLineReader.LINE_BYTES_MAX;
+            if (end == limit && (position == limit || !(isTruncated || isSkipping || isFinal))) {
                 break;
             }
-            if (!skips) {
-                receiver.line(
-                        LogLineReader.text(bytes, at, Math.min(end - at, LogLineReader.LINE_BYTES_MAX), charset), cut);
+            if (!isSkipping) {
+                consumer.accept(
+                        LogLineReader.text(bytes, position, Math.min(end - position, LogLineReader.LINE_BYTES_MAX), charset), isTruncated);
             }
-            skips = end == limit && (cut || skips);
-            at = Math.min(limit, end + feed.length);
+            isSkipping = end == limit && (isTruncated || isSkipping);
+            position = Math.min(limit, end + lineFeed.length);
         }
-        return movedTo(at, part, base, skips, charset, null);
+        return movedTo(position, chunk, chunkOffset, isSkipping, charset, null);
     }
 
     /** Whether at most one line is read. A header row is recognized only with a row below it. */
-    private boolean isUndetected(byte[] bytes, long base) {
+    private boolean needsFormatDetection(byte[] bytes, long chunkOffset) {
         // A line feed has two bytes in UTF-16.
-        return base == 0 && !skipping && IntStream.range(0, (int) offset - 2).noneMatch(at -> bytes[at] == '\n');
+        return chunkOffset == 0 && !skipping && IntStream.range(0, (int) offset - 2).noneMatch(position -> bytes[position] == '\n');
     }
 
     /** It stays before the closing brackets, because a writer replaces them to add an entry. */
     private LogFileCursor readExport(
-            ExportSplitter splitter, ByteBuffer part, long base, Charset charset, Receiver receiver) {
-        int at = splitter.offset();
-        String saved = export;
+            ExportSplitter splitter, ByteBuffer chunk, long chunkOffset, Charset charset, LineConsumer consumer) {
+        int position = splitter.offset();
+        String splitterState = export;
         for (int entries = 0, chars = 0; entries < LINES_MAX && chars < EXPORT_CHARS_MAX; entries++) {
             String entry = splitter.next();
-            if (entry != null || splitter.offset() - at > LogLineReader.LINE_BYTES_MAX) {
-                at = splitter.offset();
-                saved = splitter.save();
+            if (entry != null || splitter.offset() - position > LogLineReader.LINE_BYTES_MAX) {
+                position = splitter.offset();
+                splitterState = splitter.save();
             }
             if (entry == null) {
                 break;
             }
-            receiver.line(entry, splitter.isCut());
+            consumer.accept(entry, splitter.isTruncated());
             chars += entry.length();
         }
-        return movedTo(at, part, base, false, charset, saved);
+        return movedTo(position, chunk, chunkOffset, false, charset, splitterState);
     }
 
     private LogFileCursor movedTo(
-            int at, ByteBuffer part, long base, boolean skips, Charset charset, @Nullable String saved) {
-        return base + at == offset
+            int position, ByteBuffer chunk, long chunkOffset, boolean isSkipping, Charset charset, @Nullable String splitterState) {
+        return chunkOffset + position == offset
                 ? this
                 : new LogFileCursor(
-                        base + at,
-                        base == 0 ? checksum(part, 0, Math.min(at, CHECKED_BYTES)) : head,
-                        checksum(part, Math.max(0, at - CHECKED_BYTES), at),
-                        skips,
+                        chunkOffset + position,
+                        chunkOffset == 0 ? checksum(chunk, 0, Math.min(position, CHECKED_BYTES)) : head,
+                        checksum(chunk, Math.max(0, position - CHECKED_BYTES), position),
+                        isSkipping,
                         charset.name(),
-                        saved);
+                        splitterState);
     }
 
     /**
      * The position after the last complete line of a log.
      *
      * @param start its first bytes
-     * @param last its last bytes, from an even offset {@code base} on
+     * @param last its last bytes, from an even offset {@code chunkOffset} on
      */
-    static LogFileCursor atEnd(ByteBuffer start, ByteBuffer last, long base) {
+    static LogFileCursor atEnd(ByteBuffer start, ByteBuffer last, long chunkOffset) {
         Charset charset = LogLineReader.charsetOf(start.array(), start.limit());
-        int first = base == 0 ? 0 : CHECKED_BYTES;
-        LogFileCursor at = base == 0
+        int first = chunkOffset == 0 ? 0 : CHECKED_BYTES;
+        LogFileCursor cursor = chunkOffset == 0
                 ? START
                 : new LogFileCursor(
-                        base + first,
+                        chunkOffset + first,
                         checksum(start, 0, CHECKED_BYTES),
                         checksum(last, 0, first),
                         true,
                         charset.name(),
                         null);
-        for (LogFileCursor before = null; !at.equals(before); ) {
-            before = at;
-            at = at.read(last, base, false, (text, cut) -> {});
+        for (LogFileCursor previous = null; !cursor.equals(previous); ) {
+            previous = cursor;
+            cursor = cursor.read(last, chunkOffset, false, (text, isTruncated) -> {});
         }
         ExportSplitter splitter =
-                base == 0 ? null : ExportSplitter.detect(new EncodedText(start.array(), start.limit(), charset, false));
+                chunkOffset == 0 ? null : ExportSplitter.detect(new EncodedText(start.array(), start.limit(), charset, false));
         return splitter == null
-                ? at
-                : new LogFileCursor(at.offset, at.head, at.tail, false, at.encoding, splitter.save());
+                ? cursor
+                : new LogFileCursor(cursor.offset, cursor.head, cursor.tail, false, cursor.encoding, splitter.save());
     }
 
     private static long checksum(ByteBuffer bytes, int from, int to) {

@@ -40,14 +40,14 @@ final class LogFileFinder {
      *
      * @param key the device and the inode
      */
-    record Found(Path path, String key, long size, FileTime modified, boolean regular) {
+    record FileInfo(Path path, String key, long size, FileTime modified, boolean regular) {
         String name() {
             return path.getFileName().toString();
         }
     }
 
     /** An open file. Confined to one thread at a time. */
-    record Open(String key, FileChannel channel, Runnable release) implements AutoCloseable {
+    record OpenFile(String key, FileChannel channel, Runnable release) implements AutoCloseable {
         /** Fewer bytes if the file ends before. */
         ByteBuffer read(long from, long to) throws IOException {
             ByteBuffer bytes =
@@ -60,24 +60,24 @@ final class LogFileFinder {
             return bytes.flip();
         }
 
-        ByteBuffer start() throws IOException {
+        ByteBuffer readHead() throws IOException {
             return read(0, LogFileCursor.CHECKED_BYTES);
         }
 
         /** Whether it has the bytes that were read up to this position. */
-        boolean has(LogFileCursor cursor) throws IOException {
-            return cursor.hasHead(start())
-                    && cursor.hasTail(read(cursor.partStart(), cursor.offset()), cursor.partStart());
+        boolean matches(LogFileCursor cursor) throws IOException {
+            return cursor.matchesHead(readHead())
+                    && cursor.matchesTail(read(cursor.chunkStart(), cursor.offset()), cursor.chunkStart());
         }
 
         /** Whether the other file has the first and the last bytes of this one, at the same offsets. */
-        boolean isStartOf(Open other) throws IOException {
+        boolean isPrefixOf(OpenFile other) throws IOException {
             long size = channel.size();
             long from = Math.max(0, size - LogFileCursor.CHECKED_BYTES);
-            return start().equals(other.start()) && read(from, size).equals(other.read(from, size));
+            return readHead().equals(other.readHead()) && read(from, size).equals(other.read(from, size));
         }
 
-        LogFileCursor end() throws IOException {
+        LogFileCursor endCursor() throws IOException {
             long size = channel.size();
             long base = Math.max(0, size - 2 * LogLineReader.LINE_BYTES_MAX) & ~1;
             ByteBuffer start = read(0, LogLineReader.LINE_BYTES_MAX);
@@ -90,8 +90,8 @@ final class LogFileFinder {
         public void close() {
             try {
                 channel.close();
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             } finally {
                 release.run();
             }
@@ -100,14 +100,14 @@ final class LogFileFinder {
 
     private final Path path;
     private final @Nullable PathMatcher pattern;
-    private final LogSourceAllowlist allowed;
-    private final LogSourceTransport network;
+    private final LogSourceAllowlist allowlist;
+    private final LogSourceTransport transport;
 
-    LogFileFinder(Path path, LogSourceAllowlist allowed, LogSourceTransport network) {
+    LogFileFinder(Path path, LogSourceAllowlist allowlist, LogSourceTransport transport) {
         this.path = path;
         this.pattern = patternOf(path);
-        this.allowed = allowed;
-        this.network = network;
+        this.allowlist = allowlist;
+        this.transport = transport;
     }
 
     /**
@@ -129,74 +129,74 @@ final class LogFileFinder {
     }
 
     /** The files with the name or the pattern, the oldest first; one more than {@link #FILES_MAX} at most. */
-    List<Found> current() throws IOException {
+    List<FileInfo> listCurrent() throws IOException {
         return pattern == null
                 ? stat(path).stream().toList()
                 : list(
                         path,
                         pattern::matches,
-                        found -> found.regular() && !found.name().endsWith(".gz"));
+                        info -> info.regular() && !info.name().endsWith(".gz"));
     }
 
-    Optional<Found> named(String name) throws IOException {
+    Optional<FileInfo> findByName(String name) throws IOException {
         return stat(path.resolveSibling(name));
     }
 
     /** The file with this key in the folder of the file with this name. */
-    List<Found> renamed(String name, String key) throws IOException {
-        return list(target(name), any -> true, found -> found.key().equals(key));
+    List<FileInfo> findRenamed(String name, String key) throws IOException {
+        return list(resolveLinks(name), any -> true, info -> info.key().equals(key));
     }
 
     /** Files such as {@code app.log.1}, {@code app.log-20260131} and {@code app-2026-01-31.0.log} that have changed after this time. */
-    List<Found> rotated(String name, long afterMillis) throws IOException {
-        Path target = target(name);
-        String whole = target.getFileName().toString();
-        int dot = whole.contains(".") ? whole.lastIndexOf('.') : whole.length();
+    List<FileInfo> listRotated(String name, long afterMillis) throws IOException {
+        Path target = resolveLinks(name);
+        String fileName = target.getFileName().toString();
+        int dot = fileName.contains(".") ? fileName.lastIndexOf('.') : fileName.length();
         Pattern names =
-                Pattern.compile(Pattern.quote(whole) + "[._-]\\d[\\d._T-]*|" + Pattern.quote(whole.substring(0, dot))
-                        + "[._-]\\d{4}-?\\d\\d-?\\d\\d[\\d._T-]*" + Pattern.quote(whole.substring(dot)));
+                Pattern.compile(Pattern.quote(fileName) + "[._-]\\d[\\d._T-]*|" + Pattern.quote(fileName.substring(0, dot))
+                        + "[._-]\\d{4}-?\\d\\d-?\\d\\d[\\d._T-]*" + Pattern.quote(fileName.substring(dot)));
         return list(
                 target,
                 other -> names.matcher(other.toString()).matches(),
-                found -> found.regular() && found.modified().toMillis() > afterMillis);
+                info -> info.regular() && info.modified().toMillis() > afterMillis);
     }
 
     /** A link's file is rotated where it is. */
-    private Path target(String name) {
+    private Path resolveLinks(String name) {
         Path file = path.resolveSibling(name);
         try {
-            return allowed.file(file);
-        } catch (SynapException outside) {
+            return allowlist.resolveAllowedFile(file);
+        } catch (SynapException e) {
             return file;
         }
     }
 
-    private static List<Found> list(Path beside, Predicate<Path> names, Predicate<Found> wanted) throws IOException {
-        Comparator<Found> byAge =
-                Comparator.comparing(Found::modified).thenComparing(Found::path, Comparator.reverseOrder());
-        TreeSet<Found> newest = new TreeSet<>(byAge);
+    private static List<FileInfo> list(Path sibling, Predicate<Path> names, Predicate<FileInfo> filter) throws IOException {
+        Comparator<FileInfo> byAge =
+                Comparator.comparing(FileInfo::modified).thenComparing(FileInfo::path, Comparator.reverseOrder());
+        TreeSet<FileInfo> newest = new TreeSet<>(byAge);
         try (DirectoryStream<Path> files =
-                Files.newDirectoryStream(beside.resolveSibling(""), file -> names.test(file.getFileName()))) {
-            for (Path each : files) {
-                stat(each).filter(wanted).ifPresent(newest::add);
+                Files.newDirectoryStream(sibling.resolveSibling(""), file -> names.test(file.getFileName()))) {
+            for (Path entry : files) {
+                stat(entry).filter(filter).ifPresent(newest::add);
                 if (newest.size() > FILES_MAX + 1) {
                     newest.pollFirst();
                 }
             }
-        } catch (NoSuchFileException noFolder) {
+        } catch (NoSuchFileException e) {
             return List.of();
-        } catch (DirectoryIteratorException failed) {
-            throw failed.getCause();
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
         }
         return List.copyOf(newest);
     }
 
-    private static Optional<Found> stat(Path file) throws IOException {
+    private static Optional<FileInfo> stat(Path file) throws IOException {
         try {
-            BasicFileAttributes is = Files.readAttributes(file, BasicFileAttributes.class);
-            return Optional.of(new Found(
-                    file, String.valueOf(is.fileKey()), is.size(), is.lastModifiedTime(), is.isRegularFile()));
-        } catch (NoSuchFileException missing) {
+            BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+            return Optional.of(new FileInfo(
+                    file, String.valueOf(attributes.fileKey()), attributes.size(), attributes.lastModifiedTime(), attributes.isRegularFile()));
+        } catch (NoSuchFileException e) {
             return Optional.empty();
         }
     }
@@ -205,30 +205,30 @@ final class LogFileFinder {
      * @throws NoSuchFileException if the path has another file by now
      * @throws SynapException if the file is not allowed
      */
-    Open open(Found found) throws IOException {
-        Path real = allowed.file(found.path());
-        if (!found.regular()) {
-            throw new IOException(found.path() + " is not a regular file");
+    OpenFile open(FileInfo info) throws IOException {
+        Path realPath = allowlist.resolveAllowedFile(info.path());
+        if (!info.regular()) {
+            throw new IOException(info.path() + " is not a regular file");
         }
         // Opening a FIFO would wait for its writer.
-        requireSame(real, found);
-        Path folder = allowed.folderOf(real, found.path());
-        Runnable release = network.reserveFile();
+        requireSameFile(realPath, info);
+        Path folder = allowlist.folderOf(realPath, info.path());
+        Runnable release = transport.reserveFile();
         FileChannel channel;
         try {
-            channel = openWithoutLinks(folder, real);
-        } catch (IOException failed) {
+            channel = openWithoutLinks(folder, realPath);
+        } catch (IOException e) {
             release.run();
-            throw failed;
+            throw e;
         }
-        Open file = new Open(found.key(), channel, release);
+        OpenFile file = new OpenFile(info.key(), channel, release);
         try {
             // The file can have been rotated meanwhile.
-            requireSame(allowed.file(real), found);
+            requireSameFile(allowlist.resolveAllowedFile(realPath), info);
             return file;
-        } catch (IOException | RuntimeException changed) {
+        } catch (IOException | RuntimeException e) {
             file.close();
-            throw changed;
+            throw e;
         }
     }
 
@@ -237,8 +237,8 @@ final class LogFileFinder {
         if (folder.equals(file.getParent())) {
             return FileChannel.open(file, READ_NO_LINK);
         }
-        try (DirectoryStream<Path> entered = Files.newDirectoryStream(folder)) {
-            return entered instanceof SecureDirectoryStream<Path> secure
+        try (DirectoryStream<Path> directory = Files.newDirectoryStream(folder)) {
+            return directory instanceof SecureDirectoryStream<Path> secure
                     ? openBelow(secure, folder.relativize(file))
                     : FileChannel.open(file, READ_NO_LINK);
         }
@@ -253,11 +253,11 @@ final class LogFileFinder {
         }
     }
 
-    private static void requireSame(Path real, Found found) throws IOException {
-        if (stat(real)
-                .filter(now -> now.regular() && now.key().equals(found.key()))
+    private static void requireSameFile(Path realPath, FileInfo info) throws IOException {
+        if (stat(realPath)
+                .filter(latest -> latest.regular() && latest.key().equals(info.key()))
                 .isEmpty()) {
-            throw new NoSuchFileException(found.path().toString());
+            throw new NoSuchFileException(info.path().toString());
         }
     }
 }

@@ -3,8 +3,8 @@ package io.synap.logs.ingest.source;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.synap.extension.text.SnakeCaseJson;
-import io.synap.logs.ingest.source.LogFileFinder.Found;
-import io.synap.logs.ingest.source.LogFileFinder.Open;
+import io.synap.logs.ingest.source.LogFileFinder.FileInfo;
+import io.synap.logs.ingest.source.LogFileFinder.OpenFile;
 import io.synap.logs.parse.RawLogLine;
 import io.synap.logs.store.IngestProblem;
 import io.synap.protocol.error.SynapException;
@@ -38,57 +38,57 @@ final class LogFileTailer implements LogSourceReader {
     private static final long LINGER_MILLIS_MAX = 300_000;
 
     /** Of how many files that gave way to newer ones the position is remembered. */
-    private static final int LEFT_MAX = 1_000;
+    private static final int EVICTED_POSITIONS_MAX = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(LogFileTailer.class);
-    private static final int PART_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
     private static final long PAUSE_MILLIS_MIN = 100;
     private static final long PAUSE_MILLIS_MAX = 1_000;
-    private static final short GZIP = 0x1f8b;
+    private static final short GZIP_MAGIC = 0x1f8b;
 
     /** @param name that the file had before it was rotated */
-    record Place(String name, String key, LogFileCursor cursor) {}
+    record FilePosition(String name, String key, LogFileCursor cursor) {}
 
     /** @param knownMillis rotated files that have not changed after this time are not read */
-    record Position(long knownMillis, List<Place> files) {}
+    record SourcePosition(long knownMillis, List<FilePosition> files) {}
 
-    private final class Followed {
+    private final class TailedFile {
         final String name;
-        final Open file;
+        final OpenFile file;
         LogFileCursor cursor;
         boolean rotated;
         long size;
         long changedMillis = clock.millis();
 
-        Followed(String name, Open file, LogFileCursor cursor) {
+        TailedFile(String name, OpenFile file, LogFileCursor cursor) {
             this.name = name;
             this.file = file;
             this.cursor = cursor;
         }
 
-        Place place() {
-            return new Place(name, file.key(), cursor);
+        FilePosition filePosition() {
+            return new FilePosition(name, file.key(), cursor);
         }
     }
 
-    private final LogFileFinder folder;
+    private final LogFileFinder finder;
     private final boolean fromEnd;
-    private final LogSourceSink to;
-    private final Semaphore readers;
+    private final LogSourceSink sink;
+    private final Semaphore readPermits;
     private final Clock clock;
-    private final LongSupplier sources;
+    private final LongSupplier runningSourceCount;
     /** The oldest first. */
-    private final List<Followed> files = new ArrayList<>();
+    private final List<TailedFile> files = new ArrayList<>();
     /** The positions whose files were rotated or truncated in this step. */
-    private final List<Place> moved = new ArrayList<>();
+    private final List<FilePosition> rotatedPositions = new ArrayList<>();
     /** The positions in files that gave way to newer ones, by name and the oldest first. They are not stored. */
-    private final SequencedMap<String, Place> left = new LinkedHashMap<>();
+    private final SequencedMap<String, FilePosition> evictedPositions = new LinkedHashMap<>();
 
-    private long knownMillis;
+    private long rotationWatermarkMillis;
     /** Null if the files are not open. */
-    private @Nullable Position committed;
+    private @Nullable SourcePosition committed;
     /** The files' state at the last complete read; null if there is work left. */
-    private @Nullable List<Found> settled;
+    private @Nullable List<FileInfo> idleListing;
 
     private long pauseMillis = PAUSE_MILLIS_MIN;
     private LogSourceStatus status = LogSourceStatus.RUNNING;
@@ -96,23 +96,23 @@ final class LogFileTailer implements LogSourceReader {
     /**
      * Stores where a source starts, if it has no position.
      *
-     * @param sources how many are running
+     * @param runningSourceCount how many are running
      */
     LogFileTailer(
-            LogFileFinder folder,
+            LogFileFinder finder,
             boolean fromEnd,
-            LogSourceSink to,
-            LogSourceHeapBudget memory,
+            LogSourceSink sink,
+            LogSourceHeapBudget heapBudget,
             Clock clock,
-            LongSupplier sources)
+            LongSupplier runningSourceCount)
             throws IOException {
-        this.folder = folder;
+        this.finder = finder;
         this.fromEnd = fromEnd;
-        this.to = to;
-        this.readers = memory.readers;
+        this.sink = sink;
+        this.readPermits = heapBudget.fileReadPermits;
         this.clock = clock;
-        this.sources = sources;
-        var _ = guarded(() -> {
+        this.runningSourceCount = runningSourceCount;
+        var _ = withReadPermit(() -> {
             resume();
             return 0;
         });
@@ -122,128 +122,128 @@ final class LogFileTailer implements LogSourceReader {
         long run() throws IOException;
     }
 
-    private long guarded(Work work) throws IOException {
-        readers.acquireUninterruptibly();
+    private long withReadPermit(Work work) throws IOException {
+        readPermits.acquireUninterruptibly();
         try {
             return work.run();
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         } finally {
-            readers.release();
+            readPermits.release();
         }
     }
 
     @Override
     public long step() throws IOException {
-        if (settled != null && settled.equals(folder.current())) {
-            return idle();
+        if (idleListing != null && idleListing.equals(finder.listCurrent())) {
+            return increasePause();
         }
-        return guarded(this::follow);
+        return withReadPermit(this::poll);
     }
 
-    private long idle() {
+    private long increasePause() {
         // All sources together poll about one idle file each millisecond.
-        pauseMillis = Math.min(Math.max(PAUSE_MILLIS_MAX, sources.getAsLong()), pauseMillis + pauseMillis / 8);
+        pauseMillis = Math.min(Math.max(PAUSE_MILLIS_MAX, runningSourceCount.getAsLong()), pauseMillis + pauseMillis / 8);
         return pauseMillis;
     }
 
-    private long follow() throws IOException {
+    private long poll() throws IOException {
         if (committed == null) {
             resume();
         }
-        settled = null;
-        List<Found> seen = folder.current();
-        List<Found> current = newest(seen);
-        String awaited = folder.hasPattern() ? "a file that matches the pattern" : "the file, which does not exist";
+        idleListing = null;
+        List<FileInfo> listing = finder.listCurrent();
+        List<FileInfo> current = newest(listing);
+        String awaited = finder.hasPattern() ? "a file that matches the pattern" : "the file, which does not exist";
         status = current.isEmpty() ? LogSourceStatus.running("it waits for " + awaited) : LogSourceStatus.RUNNING;
-        if (seen.size() > current.size()) {
+        if (listing.size() > current.size()) {
             status = LogSourceStatus.running(
                     "it follows only the newest " + current.size() + " files that match the pattern");
         }
-        for (Followed each : List.copyOf(files)) {
-            if (!each.file.has(each.cursor)) {
-                int index = files.indexOf(each);
+        for (TailedFile tailed : List.copyOf(files)) {
+            if (!tailed.file.matches(tailed.cursor)) {
+                int index = files.indexOf(tailed);
                 files.remove(index).file.close();
-                recover(each.place(), index);
+                recover(tailed.filePosition(), index);
             }
         }
-        noteRotations(current);
-        for (Found each : current) {
-            add(each, LogFileCursor.START);
+        detectRotations(current);
+        for (FileInfo info : current) {
+            add(info, LogFileCursor.START);
         }
-        Position before = committed;
-        LogSourceSink.Lines lines = to.lines();
+        SourcePosition before = committed;
+        LogSourceSink.Batch lines = sink.newBatch();
         if (lines.isBacklogFull()) {
             status = LogSourceStatus.BACKLOG_FULL;
             return PAUSE_MILLIS_MAX / 2;
         }
-        boolean more = read(lines);
+        boolean hasMore = read(lines);
         commit(lines);
-        settled = more || status.isFailing() || files.stream().anyMatch(each -> each.rotated) ? null : seen;
-        pauseMillis = Objects.equals(before, committed) ? idle() : PAUSE_MILLIS_MIN;
-        return more ? 0 : pauseMillis;
+        idleListing = hasMore || status.isFailing() || files.stream().anyMatch(tailed -> tailed.rotated) ? null : listing;
+        pauseMillis = Objects.equals(before, committed) ? increasePause() : PAUSE_MILLIS_MIN;
+        return hasMore ? 0 : pauseMillis;
     }
 
-    private static List<Found> newest(List<Found> oldestFirst) {
+    private static List<FileInfo> newest(List<FileInfo> oldestFirst) {
         return oldestFirst.subList(Math.max(0, oldestFirst.size() - LogFileFinder.FILES_MAX), oldestFirst.size());
     }
 
     private void resume() throws IOException {
-        String stored = to.position();
+        String stored = sink.position();
         if (stored.isEmpty()) {
-            begin();
+            startFresh();
             return;
         }
-        Position position = SnakeCaseJson.read(stored.getBytes(UTF_8), Position.class);
-        knownMillis = position.knownMillis();
-        for (Place each : position.files()) {
-            recover(each, files.size());
+        SourcePosition position = SnakeCaseJson.read(stored.getBytes(UTF_8), SourcePosition.class);
+        rotationWatermarkMillis = position.knownMillis();
+        for (FilePosition filePosition : position.files()) {
+            recover(filePosition, files.size());
         }
         if (position.files().isEmpty()) {
-            moved.add(new Place(folder.name(), "", LogFileCursor.START));
+            rotatedPositions.add(new FilePosition(finder.name(), "", LogFileCursor.START));
         }
         committed = position;
     }
 
-    private void begin() throws IOException {
-        List<Found> current = newest(folder.current());
-        knownMillis = folder.hasPattern() ? clock.millis() : 0;
-        folder.rotated(folder.name(), 0).forEach(this::know);
-        for (Found each : current) {
-            add(each, null);
+    private void startFresh() throws IOException {
+        List<FileInfo> current = newest(finder.listCurrent());
+        rotationWatermarkMillis = finder.hasPattern() ? clock.millis() : 0;
+        finder.listRotated(finder.name(), 0).forEach(this::advanceRotationWatermark);
+        for (FileInfo info : current) {
+            add(info, null);
         }
-        if (status.isFailing() && !folder.hasPattern()) {
+        if (status.isFailing() && !finder.hasPattern()) {
             throw new IOException(status.reason());
         }
-        commit(to.lines());
+        commit(sink.newBatch());
     }
 
-    private void know(Found rotated) {
-        knownMillis = Math.max(knownMillis, rotated.modified().toMillis());
+    private void advanceRotationWatermark(FileInfo rotated) {
+        rotationWatermarkMillis = Math.max(rotationWatermarkMillis, rotated.modified().toMillis());
     }
 
     /** Looks for the file that has what was read up to this position: under its name, renamed, or as a copy. */
-    private void recover(Place place, int index) throws IOException {
-        List<Found> named = folder.named(place.name()).stream().toList();
-        boolean isInPlace = continueIn(
-                named.stream().filter(found -> found.key().equals(place.key())).toList(), place, index);
+    private void recover(FilePosition filePosition, int index) throws IOException {
+        List<FileInfo> named = finder.findByName(filePosition.name()).stream().toList();
+        boolean isInPlace = tryResumeIn(
+                named.stream().filter(info -> info.key().equals(filePosition.key())).toList(), filePosition, index);
         if (!isInPlace) {
-            moved.add(place);
+            rotatedPositions.add(filePosition);
         }
         var _ = isInPlace
-                || continueIn(folder.renamed(place.name(), place.key()), place, index)
-                || (!place.cursor().isBlank()
-                        && (continueIn(folder.rotated(place.name(), 0), place, index)
-                                || continueIn(named, place, index)));
+                || tryResumeIn(finder.findRenamed(filePosition.name(), filePosition.key()), filePosition, index)
+                || (!filePosition.cursor().isBlank()
+                        && (tryResumeIn(finder.listRotated(filePosition.name(), 0), filePosition, index)
+                                || tryResumeIn(named, filePosition, index)));
     }
 
-    private boolean continueIn(List<Found> candidates, Place place, int index) throws IOException {
-        for (Found each : candidates) {
-            if (each.regular()
-                    && !isFollowed(each)
-                    && keepIfAllowed(
-                            each, index, place.name(), file -> file.has(place.cursor()) ? place.cursor() : null)) {
+    private boolean tryResumeIn(List<FileInfo> candidates, FilePosition filePosition, int index) throws IOException {
+        for (FileInfo candidate : candidates) {
+            if (candidate.regular()
+                    && !isTailed(candidate)
+                    && tryTailIfAllowed(
+                            candidate, index, filePosition.name(), file -> file.matches(filePosition.cursor()) ? filePosition.cursor() : null)) {
                 return true;
             }
         }
@@ -251,49 +251,49 @@ final class LogFileTailer implements LogSourceReader {
     }
 
     /** A file can also have been written and rotated between two steps, or while the source was stopped. */
-    private void noteRotations(List<Found> current) throws IOException {
-        Set<String> keys = current.stream().map(Found::key).collect(Collectors.toSet());
-        for (Followed each : files) {
-            boolean rotated = !keys.contains(each.file.key());
-            if (rotated && !each.rotated) {
-                each.changedMillis = clock.millis();
+    private void detectRotations(List<FileInfo> current) throws IOException {
+        Set<String> keys = current.stream().map(FileInfo::key).collect(Collectors.toSet());
+        for (TailedFile tailed : files) {
+            boolean rotated = !keys.contains(tailed.file.key());
+            if (rotated && !tailed.rotated) {
+                tailed.changedMillis = clock.millis();
             }
             // Nothing shows that a file was copied and truncated if nothing of it was read.
-            if (!each.rotated && (rotated || each.cursor.isBlank())) {
-                moved.add(each.place());
+            if (!tailed.rotated && (rotated || tailed.cursor.isBlank())) {
+                rotatedPositions.add(tailed.filePosition());
             }
-            each.rotated = rotated;
+            tailed.rotated = rotated;
         }
-        long afterMillis = knownMillis;
-        for (String name : moved.stream().map(Place::name).distinct().toList()) {
-            for (Found each : folder.rotated(name, afterMillis)) {
+        long afterMillis = rotationWatermarkMillis;
+        for (String name : rotatedPositions.stream().map(FilePosition::name).distinct().toList()) {
+            for (FileInfo info : finder.listRotated(name, afterMillis)) {
                 int index =
                         (int) files.stream().takeWhile(other -> other.rotated).count();
-                if (!keys.contains(each.key())
-                        && !isFollowed(each)
-                        && keepIfAllowed(each, index, name, file -> isCopy(file) ? null : LogFileCursor.START)) {
+                if (!keys.contains(info.key())
+                        && !isTailed(info)
+                        && tryTailIfAllowed(info, index, name, file -> isCopy(file) ? null : LogFileCursor.START)) {
                     files.get(index).rotated = true;
                 }
-                know(each);
+                advanceRotationWatermark(info);
             }
         }
-        moved.clear();
+        rotatedPositions.clear();
     }
 
     /** The start alone does not tell: all files of a program can start with the same title, or with a hole. */
-    private boolean isCopy(Open file) throws IOException {
-        for (Followed each : files) {
-            if (file.isStartOf(each.file) || (!each.cursor.isBlank() && file.has(each.cursor))) {
+    private boolean isCopy(OpenFile file) throws IOException {
+        for (TailedFile tailed : files) {
+            if (file.isPrefixOf(tailed.file) || (!tailed.cursor.isBlank() && file.matches(tailed.cursor))) {
                 return true;
             }
         }
         // A copy ends before its position if lines were read between the copy and the truncation.
-        ByteBuffer start = file.start();
+        ByteBuffer start = file.readHead();
         long size = file.channel().size();
-        return moved.removeIf(place -> !place.cursor().isBlank()
-                && size < place.cursor().offset()
-                && place.cursor().hasHead(start)
-                && files.stream().noneMatch(each -> each.cursor.equals(place.cursor())));
+        return rotatedPositions.removeIf(filePosition -> !filePosition.cursor().isBlank()
+                && size < filePosition.cursor().offset()
+                && filePosition.cursor().matchesHead(start)
+                && files.stream().noneMatch(tailed -> tailed.cursor.equals(filePosition.cursor())));
     }
 
     /**
@@ -301,124 +301,124 @@ final class LogFileTailer implements LogSourceReader {
      *
      * @param cursor null for a file that was there before the source
      */
-    private void add(Found found, @Nullable LogFileCursor cursor) {
-        if (isFollowed(found)) {
+    private void add(FileInfo info, @Nullable LogFileCursor cursor) {
+        if (isTailed(info)) {
             return;
         }
         try {
-            var _ = keepIf(found, files.size(), found.name(), file -> {
-                ByteBuffer start = file.start();
-                if (start.limit() >= Short.BYTES && start.getShort(0) == GZIP) {
-                    throw new IOException(found.path() + " is compressed; upload it instead");
+            var _ = tryTail(info, files.size(), info.name(), file -> {
+                ByteBuffer start = file.readHead();
+                if (start.limit() >= Short.BYTES && start.getShort(0) == GZIP_MAGIC) {
+                    throw new IOException(info.path() + " is compressed; upload it instead");
                 }
-                Place known = left.get(found.name());
-                if (known != null && known.key().equals(found.key()) && file.has(known.cursor())) {
-                    return known.cursor();
+                FilePosition evicted = evictedPositions.get(info.name());
+                if (evicted != null && evicted.key().equals(info.key()) && file.matches(evicted.cursor())) {
+                    return evicted.cursor();
                 }
-                return cursor == null && fromEnd ? file.end() : LogFileCursor.START;
+                return cursor == null && fromEnd ? file.endCursor() : LogFileCursor.START;
             });
-        } catch (IOException | SynapException refused) {
-            status = LogSourceStatus.failing(LogSourceStatus.reasonOf(refused), 0, 0);
+        } catch (IOException | SynapException e) {
+            status = LogSourceStatus.failing(LogSourceStatus.reasonOf(e), 0, 0);
         }
     }
 
-    private interface Start {
+    private interface CursorSelector {
         /** Null if the file is not wanted. */
         @Nullable
-        LogFileCursor in(Open file) throws IOException;
+        LogFileCursor select(OpenFile file) throws IOException;
     }
 
     /** A rotated file that may not be read must not hold up the source for ever. */
-    private boolean keepIfAllowed(Found found, int index, String name, Start start) throws IOException {
+    private boolean tryTailIfAllowed(FileInfo info, int index, String name, CursorSelector selector) throws IOException {
         try {
-            return keepIf(found, index, name, start);
-        } catch (AccessDeniedException | SynapException refused) {
-            LOG.warn("a source skips a rotated file: {}", LogSourceStatus.reasonOf(refused));
+            return tryTail(info, index, name, selector);
+        } catch (AccessDeniedException | SynapException e) {
+            LOG.warn("a source skips a rotated file: {}", LogSourceStatus.reasonOf(e));
             return false;
         }
     }
 
-    private boolean keepIf(Found found, int index, String name, Start start) throws IOException {
-        Open file = folder.open(found);
+    private boolean tryTail(FileInfo info, int index, String name, CursorSelector selector) throws IOException {
+        OpenFile file = finder.open(info);
         LogFileCursor cursor = null;
         try {
-            cursor = start.in(file);
+            cursor = selector.select(file);
         } finally {
             if (cursor == null) {
                 file.close();
             } else {
-                files.add(index, new Followed(name, file, cursor));
+                files.add(index, new TailedFile(name, file, cursor));
             }
         }
         return cursor != null;
     }
 
-    private boolean isFollowed(Found found) {
-        return files.stream().anyMatch(each -> each.file.key().equals(found.key()));
+    private boolean isTailed(FileInfo info) {
+        return files.stream().anyMatch(tailed -> tailed.file.key().equals(info.key()));
     }
 
     /** Reads about one part, the older files first, and returns whether there may be more. */
-    private boolean read(LogSourceSink.Lines lines) throws IOException {
+    private boolean read(LogSourceSink.Batch lines) throws IOException {
         long bytes = 0;
         long[] chars = {0};
-        boolean hasNext = files.stream().anyMatch(each -> !each.rotated && each.size > 0);
-        for (Followed each : List.copyOf(files)) {
-            long size = each.file.channel().size();
-            each.changedMillis = size == each.size ? each.changedMillis : clock.millis();
-            each.size = size;
-            boolean ends = each.rotated
+        boolean nextFileHasData = files.stream().anyMatch(tailed -> !tailed.rotated && tailed.size > 0);
+        for (TailedFile tailed : List.copyOf(files)) {
+            long size = tailed.file.channel().size();
+            tailed.changedMillis = size == tailed.size ? tailed.changedMillis : clock.millis();
+            tailed.size = size;
+            boolean isFinal = tailed.rotated
                     && (files.size() > 2 * LogFileFinder.FILES_MAX
-                            || clock.millis() - each.changedMillis >= (hasNext ? LINGER_MILLIS : LINGER_MILLIS_MAX));
-            LogFileCursor before = each.cursor;
-            long base = before.partStart();
-            ByteBuffer part = each.file.read(base, base + PART_BYTES);
-            if (!before.hasTail(part, base)) {
+                            || clock.millis() - tailed.changedMillis >= (nextFileHasData ? LINGER_MILLIS : LINGER_MILLIS_MAX));
+            LogFileCursor before = tailed.cursor;
+            long chunkOffset = before.chunkStart();
+            ByteBuffer chunk = tailed.file.read(chunkOffset, chunkOffset + CHUNK_BYTES);
+            if (!before.matchesTail(chunk, chunkOffset)) {
                 return true;
             }
-            Map<String, String> attributes = folder.hasPattern() ? Map.of("log.file.name", each.name) : Map.of();
-            each.cursor = before.read(part, base, ends && base + part.limit() >= size, (text, cut) -> {
-                lines.add(new RawLogLine(text, folder.hasPattern() ? each.name : "", 0, attributes, false));
-                lines.count(IngestProblem.CUT, cut ? 1 : 0);
+            Map<String, String> attributes = finder.hasPattern() ? Map.of("log.file.name", tailed.name) : Map.of();
+            tailed.cursor = before.read(chunk, chunkOffset, isFinal && chunkOffset + chunk.limit() >= size, (text, isTruncated) -> {
+                lines.add(new RawLogLine(text, finder.hasPattern() ? tailed.name : "", 0, attributes, false));
+                lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
                 chars[0] += text.length();
             });
-            bytes += each.cursor.offset() - before.offset();
+            bytes += tailed.cursor.offset() - before.offset();
             // A line has a byte at least, so fewer bytes have not reached the limit of lines.
             if (bytes >= LogFileCursor.LINES_MAX || chars[0] >= LogFileCursor.EXPORT_CHARS_MAX) {
-                if (!each.rotated) {
+                if (!tailed.rotated) {
                     // The other files get their turn.
-                    files.remove(each);
-                    files.add(each);
+                    files.remove(tailed);
+                    files.add(tailed);
                 }
                 return true;
             }
-            if (ends) {
+            if (isFinal) {
                 // Its own time has passed, and a later search for rotated files must not take it for an unread one.
-                folder.rotated(each.name, knownMillis).stream()
-                        .filter(found -> found.key().equals(each.file.key()))
-                        .forEach(this::know);
-                remember(each.place());
-                files.remove(each);
-                each.file.close();
+                finder.listRotated(tailed.name, rotationWatermarkMillis).stream()
+                        .filter(info -> info.key().equals(tailed.file.key()))
+                        .forEach(this::advanceRotationWatermark);
+                rememberIfEvicted(tailed.filePosition());
+                files.remove(tailed);
+                tailed.file.close();
             }
         }
         return false;
     }
 
     /** A file that still has its name was not rotated. It gave way to newer files, and can come back. */
-    private void remember(Place place) throws IOException {
-        if (folder.named(place.name())
-                .filter(found -> found.key().equals(place.key()))
+    private void rememberIfEvicted(FilePosition filePosition) throws IOException {
+        if (finder.findByName(filePosition.name())
+                .filter(info -> info.key().equals(filePosition.key()))
                 .isPresent()) {
-            left.putLast(place.name(), place);
-            if (left.size() > LEFT_MAX) {
-                left.pollFirstEntry();
+            evictedPositions.putLast(filePosition.name(), filePosition);
+            if (evictedPositions.size() > EVICTED_POSITIONS_MAX) {
+                evictedPositions.pollFirstEntry();
             }
         }
     }
 
-    private void commit(LogSourceSink.Lines lines) {
-        Position position =
-                new Position(knownMillis, files.stream().map(Followed::place).toList());
+    private void commit(LogSourceSink.Batch lines) {
+        SourcePosition position =
+                new SourcePosition(rotationWatermarkMillis, files.stream().map(TailedFile::filePosition).toList());
         if (!position.equals(committed)) {
             lines.commit(new String(SnakeCaseJson.write(position), UTF_8));
             committed = position;
@@ -433,8 +433,8 @@ final class LogFileTailer implements LogSourceReader {
     @Override
     public void close() {
         committed = null;
-        settled = null;
-        moved.clear();
+        idleListing = null;
+        rotatedPositions.clear();
         while (!files.isEmpty()) {
             files.removeLast().file.close();
         }

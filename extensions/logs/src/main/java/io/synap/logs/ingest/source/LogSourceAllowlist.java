@@ -25,10 +25,10 @@ final class LogSourceAllowlist {
 
     void check(LogSourceDefinition source) {
         if (source.port() != 0 && settings.allowedPorts().stream().noneMatch(range -> contains(range, source.port()))) {
-            throw refused("logs.allowed_ports does not have the port " + source.port());
+            throw refusal("logs.allowed_ports does not have the port " + source.port());
         }
         if (!source.path().isEmpty()) {
-            var _ = file(Path.of(source.path()));
+            var _ = resolveAllowedFile(Path.of(source.path()));
         }
         if (!source.command().isEmpty()) {
             var _ = command(source.command());
@@ -39,40 +39,40 @@ final class LogSourceAllowlist {
     }
 
     private static boolean contains(String range, int port) {
-        String[] ends = range.split("-", 2);
-        return port >= Integer.parseInt(ends[0].strip()) && port <= Integer.parseInt(ends[ends.length - 1].strip());
+        String[] bounds = range.split("-", 2);
+        return port >= Integer.parseInt(bounds[0].strip()) && port <= Integer.parseInt(bounds[bounds.length - 1].strip());
     }
 
     /** The path without links, as far as it exists. */
-    Path file(Path path) {
-        Path real = real(path);
-        var _ = folderOf(real, path);
-        return real;
+    Path resolveAllowedFile(Path path) {
+        Path realPath = resolveLinks(path);
+        var _ = folderOf(realPath, path);
+        return realPath;
     }
 
     /**
      * The outermost allowed folder that has a path without links.
      *
-     * @param shown the name in a refusal
+     * @param displayPath the name in a refusal
      */
-    Path folderOf(Path real, Path shown) {
+    Path folderOf(Path realPath, Path displayPath) {
         return settings.allowedFolders().stream()
-                .map(LogSourceAllowlist::real)
-                .filter(folder -> real.startsWith(folder) && !real.equals(folder))
+                .map(LogSourceAllowlist::resolveLinks)
+                .filter(folder -> realPath.startsWith(folder) && !realPath.equals(folder))
                 .min(Comparator.comparingInt(Path::getNameCount))
-                .orElseThrow(() -> refused(
-                        shown + " is not below a folder of logs.allowed_folders, or is a link that leads out of them"));
+                .orElseThrow(() -> refusal(
+                        displayPath + " is not below a folder of logs.allowed_folders, or is a link that leads out of them"));
     }
 
-    private static Path real(Path path) {
+    private static Path resolveLinks(Path path) {
         Path absolute = path.toAbsolutePath();
         try {
             return absolute.toRealPath();
-        } catch (IOException missing) {
+        } catch (IOException e) {
             Path parent = absolute.getParent();
             return parent == null
                     ? absolute
-                    : real(parent).resolve(absolute.getFileName()).normalize();
+                    : resolveLinks(parent).resolve(absolute.getFileName()).normalize();
         }
     }
 
@@ -80,17 +80,17 @@ final class LogSourceAllowlist {
     String command(String name) {
         String command = settings.commands().get(name);
         if (command == null) {
-            throw refused("logs.commands has no command with this name");
+            throw refusal("logs.commands has no command with this name");
         }
         return command;
     }
 
     /** Those of the addresses of an allowed URL to which a source may connect. */
     List<InetAddress> addresses(URI url, List<InetAddress> resolved) {
-        return hosts.addresses(url, resolved);
+        return hosts.allowedAddresses(url, resolved);
     }
 
-    private static SynapException refused(String message) {
+    private static SynapException refusal(String message) {
         return new SynapException(ErrorCode.SOURCE_REFUSED, message);
     }
 }

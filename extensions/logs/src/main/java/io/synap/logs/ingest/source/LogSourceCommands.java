@@ -20,9 +20,9 @@ import java.util.UUID;
 
 /** Creates, lists, stops, starts and deletes the sources of a project. Thread-safe. */
 public final class LogSourceCommands {
-    private static final String HIDDEN = "***";
+    private static final String REDACTED = "***";
 
-    private record Row(LogSourceDefinition source, LogSourceStatus status, LogSourceProgress counts) {}
+    private record Row(LogSourceDefinition source, LogSourceStatus status, LogSourceProgress progress) {}
 
     private static final ListQuerySchema<Row> FIELDS = ListQuerySchema.<Row>of(
                     "id", row -> row.source().id())
@@ -33,19 +33,19 @@ public final class LogSourceCommands {
             .integer(
                     "port",
                     row -> row.source().port() == 0 ? null : (long) row.source().port())
-            .integer("lines", row -> row.counts().lines())
-            .integer("bytes", row -> row.counts().bytes())
-            .time("last_ms", row -> row.counts().lastMillis())
+            .integer("lines", row -> row.progress().lines())
+            .integer("bytes", row -> row.progress().bytes())
+            .time("last_ms", row -> row.progress().lastMillis())
             .time("created_ms", row -> row.source().createdMillis())
             .time("deleted_ms", row -> row.source().deletedMillis())
             .searching("id", "name", "path");
 
     private final LogProjectStore store;
-    private final LogSourceSupervisor sources;
+    private final LogSourceSupervisor supervisor;
 
-    public LogSourceCommands(LogProjectStore store, LogSourceSupervisor sources) {
+    public LogSourceCommands(LogProjectStore store, LogSourceSupervisor supervisor) {
         this.store = store;
-        this.sources = sources;
+        this.supervisor = supervisor;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -53,54 +53,54 @@ public final class LogSourceCommands {
         handlers.add(LogSourceDescriptors.LIST_SOURCES, this::list);
         handlers.add(LogSourceDescriptors.GET_SOURCE, this::get);
         handlers.add(
-                LogSourceDescriptors.STOP_SOURCE, request -> show(sources.stop(request.project(), request.text(ID))));
+                LogSourceDescriptors.STOP_SOURCE, request -> toReply(supervisor.stop(request.project(), request.text(ID))));
         handlers.add(
-                LogSourceDescriptors.START_SOURCE, request -> show(sources.start(request.project(), request.text(ID))));
+                LogSourceDescriptors.START_SOURCE, request -> toReply(supervisor.start(request.project(), request.text(ID))));
         handlers.add(
                 LogSourceDescriptors.DELETE_SOURCE,
-                request -> show(sources.delete(request.project(), request.text(ID), request.flag(HARD))));
+                request -> toReply(supervisor.delete(request.project(), request.text(ID), request.flag(HARD))));
     }
 
     private ExtensionReply create(ExtensionRequest request) {
         var _ = store.metadata().project(request.project());
         String name = request.text(NAME, "");
         String id = LogProjectStore.isId(name) ? name : UUID.randomUUID().toString();
-        LogSourceDefinition source = LogSourceDefinitionParser.of(request, id, store.nowMillis());
-        sources.create(source);
-        return show(source);
+        LogSourceDefinition source = LogSourceDefinitionParser.parse(request, id, store.nowMillis());
+        supervisor.create(source);
+        return toReply(source);
     }
 
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
-        Map<String, LogSourceProgress> counts = store.rooms(request.project()).sources();
-        return FIELDS.answer(
+        Map<String, LogSourceProgress> progress = store.rooms(request.project()).sources();
+        return FIELDS.query(
                 request,
                 store.metadata().list(LogSourceDefinition.KIND, request.project()).stream()
                         .filter(source -> (source.deletedMillis() != 0) == deleted)
-                        .map(source -> row(source, counts)),
-                LogSourceCommands::json);
+                        .map(source -> row(source, progress)),
+                LogSourceCommands::toJson);
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        LogSourceDefinition source = sources.find(request.project(), request.text(ID));
+        LogSourceDefinition source = supervisor.find(request.project(), request.text(ID));
         if (source.deletedMillis() != 0) {
             throw LogSourceSupervisor.notFound(source.id());
         }
-        return show(source);
+        return toReply(source);
     }
 
-    private ExtensionReply show(LogSourceDefinition source) {
-        return ExtensionReply.of(json(row(source, store.rooms(source.project()).sources())));
+    private ExtensionReply toReply(LogSourceDefinition source) {
+        return ExtensionReply.of(toJson(row(source, store.rooms(source.project()).sources())));
     }
 
-    private Row row(LogSourceDefinition source, Map<String, LogSourceProgress> counts) {
+    private Row row(LogSourceDefinition source, Map<String, LogSourceProgress> progress) {
         return new Row(
-                source, sources.status(source), counts.getOrDefault(source.id(), LogSourceProgress.none(source.id())));
+                source, supervisor.status(source), progress.getOrDefault(source.id(), LogSourceProgress.none(source.id())));
     }
 
-    private static ObjectNode json(Row row) {
+    private static ObjectNode toJson(Row row) {
         LogSourceDefinition source = row.source();
-        LogSourceProgress counts = row.counts();
+        LogSourceProgress progress = row.progress();
         ObjectNode json = SnakeCaseJson.object()
                 .put("project", source.project())
                 .put("id", source.id())
@@ -112,7 +112,7 @@ public final class LogSourceCommands {
                 .put("from", source.from())
                 .put("command", source.command())
                 // A query can have a token.
-                .put("url", source.url().replaceFirst("\\?.+", "?" + HIDDEN))
+                .put("url", source.url().replaceFirst("\\?.+", "?" + REDACTED))
                 .put("interval_ms", source.intervalMillis())
                 .put("state", row.status().state())
                 .put("reason", row.status().reason())
@@ -120,18 +120,18 @@ public final class LogSourceCommands {
                 .put("retry_ms", row.status().retryMillis())
                 .put("created_ms", source.createdMillis())
                 .put("deleted_ms", source.deletedMillis())
-                .put("first_ms", counts.firstMillis())
-                .put("last_ms", counts.lastMillis());
+                .put("first_ms", progress.firstMillis())
+                .put("last_ms", progress.lastMillis());
         json.properties()
-                .removeIf(each -> each.getValue().isNumber()
-                        ? each.getValue().longValue() == 0
-                        : each.getValue().asText().isEmpty());
+                .removeIf(field -> field.getValue().isNumber()
+                        ? field.getValue().longValue() == 0
+                        : field.getValue().asText().isEmpty());
         source.headers()
                 .keySet()
-                .forEach(name -> json.withObjectProperty("headers").put(name, HIDDEN));
-        json.put("lines", counts.lines()).put("entries", counts.entries()).put("bytes", counts.bytes());
-        json.set("problems", SnakeCaseJson.tree(counts.problems()));
-        json.set("formats", SnakeCaseJson.tree(counts.formats()));
+                .forEach(name -> json.withObjectProperty("headers").put(name, REDACTED));
+        json.put("lines", progress.lines()).put("entries", progress.entries()).put("bytes", progress.bytes());
+        json.set("problems", SnakeCaseJson.tree(progress.problems()));
+        json.set("formats", SnakeCaseJson.tree(progress.formats()));
         return json;
     }
 }

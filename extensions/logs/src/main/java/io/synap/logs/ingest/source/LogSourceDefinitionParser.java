@@ -37,44 +37,44 @@ final class LogSourceDefinitionParser {
     private static final int HEADER_CHARS_MAX = 8 << 10;
     private static final long INTERVAL_MILLIS_MIN = 100;
     private static final long INTERVAL_MILLIS_MAX = Duration.ofDays(1).toMillis();
-    private static final long POLL_MILLIS = 10_000;
+    private static final long DEFAULT_POLL_MILLIS = 10_000;
     private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9_-]+");
     private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
-    private static final Pattern OWN_HEADER =
+    private static final Pattern RESERVED_HEADER =
             Pattern.compile("host|connection|upgrade|expect|te|range|if-.*|content-length|(accept|transfer)-encoding");
 
     private LogSourceDefinitionParser() {}
 
-    /** @param id for a request that has none */
-    static LogSourceDefinition of(ExtensionRequest request, String id, long nowMillis) {
+    /** @param defaultId for a request that has none */
+    static LogSourceDefinition parse(ExtensionRequest request, String defaultId, long nowMillis) {
         LogSourceType type = LogSourceType.named(request.text(TYPE))
                 .orElseThrow(() ->
                         ExtensionRequest.invalid("type must be one of " + LowerCaseEnum.texts(LogSourceType.values())));
         for (Field field : LogSourceDescriptors.TYPE_SETTINGS.fields()) {
             String name = field.name();
-            if (request.has(field) && !type.takes(name)) {
+            if (request.has(field) && !type.accepts(name)) {
                 throw ExtensionRequest.invalid("a source of the type " + type.text() + " has no " + name);
             }
         }
-        if (type.takes("port") && !request.has(PORT)) {
+        if (type.accepts("port") && !request.has(PORT)) {
             throw ExtensionRequest.invalid("port is missing");
         }
-        String checkedId = LogProjectStore.checkId("source", request.text(ID, id));
+        String checkedId = LogProjectStore.checkId("source", request.text(ID, defaultId));
         return new LogSourceDefinition(
                 request.project(),
                 checkedId,
                 request.has(NAME) ? text(request, NAME, NAME_CHARS_MAX) : checkedId,
                 type.text(),
-                type.takes("protocol") ? choice(request, PROTOCOL, "both", "tcp", "udp") : "",
+                type.accepts("protocol") ? choice(request, PROTOCOL, "both", "tcp", "udp") : "",
                 (int) request.integer(PORT, 0, 1, PORT_MAX),
-                type.takes("path") ? path(text(request, PATH, TEXT_CHARS_MAX)) : "",
-                type.takes("from") ? choice(request, FROM, "beginning", "end") : "",
-                type.takes("command") ? text(request, COMMAND, NAME_CHARS_MAX) : "",
-                type.takes("url") ? url(text(request, URL, TEXT_CHARS_MAX)) : "",
+                type.accepts("path") ? path(text(request, PATH, TEXT_CHARS_MAX)) : "",
+                type.accepts("from") ? choice(request, FROM, "beginning", "end") : "",
+                type.accepts("command") ? text(request, COMMAND, NAME_CHARS_MAX) : "",
+                type.accepts("url") ? url(text(request, URL, TEXT_CHARS_MAX)) : "",
                 headers(request),
                 request.integer(
                         INTERVAL_MS,
-                        type == LogSourceType.HTTP ? POLL_MILLIS : 0,
+                        type == LogSourceType.HTTP ? DEFAULT_POLL_MILLIS : 0,
                         INTERVAL_MILLIS_MIN,
                         INTERVAL_MILLIS_MAX),
                 false,
@@ -110,7 +110,7 @@ final class LogSourceDefinitionParser {
                 var _ = LogFileFinder.patternOf(path);
                 return path.toString();
             }
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             throw ExtensionRequest.invalid("path is neither the name of a file nor a pattern");
         }
         throw ExtensionRequest.invalid(
@@ -118,35 +118,35 @@ final class LogSourceDefinitionParser {
     }
 
     private static String url(String text) {
-        String wanted =
+        String errorMessage =
                 "url must be like http://host:port/path or https://host/path, without a user; send credentials in"
                         + " headers";
-        return AllowedHosts.url(text).orElseThrow(() -> ExtensionRequest.invalid(wanted));
+        return AllowedHosts.parseUrl(text).orElseThrow(() -> ExtensionRequest.invalid(errorMessage));
     }
 
     private static Map<String, String> headers(ExtensionRequest request) {
-        JsonNode given = request.json(HEADERS);
+        JsonNode headersJson = request.json(HEADERS);
         if (request.has(HEADERS)
-                && (!given.isObject()
-                        || given.size() > HEADERS_MAX
-                        || given.toString().length() > HEADER_CHARS_MAX)) {
+                && (!headersJson.isObject()
+                        || headersJson.size() > HEADERS_MAX
+                        || headersJson.toString().length() > HEADER_CHARS_MAX)) {
             throw ExtensionRequest.invalid("headers must be an object with at most " + HEADERS_MAX + " members and "
                     + HEADER_CHARS_MAX + " characters");
         }
         Map<String, String> headers = new TreeMap<>();
-        for (Map.Entry<String, JsonNode> each : given.properties()) {
-            String name = each.getKey().toLowerCase(Locale.ROOT);
+        for (Map.Entry<String, JsonNode> header : headersJson.properties()) {
+            String name = header.getKey().toLowerCase(Locale.ROOT);
             if (!HEADER_NAME.matcher(name).matches()
-                    || !each.getValue().isTextual()
-                    || !HEADER_VALUE.matcher(each.getValue().textValue()).matches()) {
+                    || !header.getValue().isTextual()
+                    || !HEADER_VALUE.matcher(header.getValue().textValue()).matches()) {
                 throw ExtensionRequest.invalid(
                         "the name of a header has letters, digits, - and _, and its value is a string in printable"
                                 + " ASCII");
             }
-            if (OWN_HEADER.matcher(name).matches()) {
+            if (RESERVED_HEADER.matcher(name).matches()) {
                 throw ExtensionRequest.invalid("the source sets the header " + name + " itself");
             }
-            headers.put(name, each.getValue().textValue());
+            headers.put(name, header.getValue().textValue());
         }
         return headers;
     }

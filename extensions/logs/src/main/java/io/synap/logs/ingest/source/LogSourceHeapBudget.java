@@ -5,25 +5,25 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** The heap budget of all sources. Thread-safe. */
 final class LogSourceHeapBudget {
-    static final int UNFINISHED_BYTES_MAX = 12 << 20;
+    static final int PARTIAL_MESSAGE_BYTES_MAX = 12 << 20;
 
     private static final long PENDING_BYTES_MAX = 16 << 20;
-    private static final long PENDING_BYTES_EACH_MAX = 8 << 20;
+    private static final long PENDING_BYTES_PER_BUFFER_MAX = 8 << 20;
 
     /** Bytes for long messages that have not arrived completely. */
-    final Semaphore unfinished = new Semaphore(UNFINISHED_BYTES_MAX);
+    final Semaphore partialMessageBytes = new Semaphore(PARTIAL_MESSAGE_BYTES_MAX);
 
     /** For the sources that hold a part of a file. */
-    final Semaphore readers = new Semaphore(4, true);
+    final Semaphore fileReadPermits = new Semaphore(4, true);
 
     /** For the sources that wait for an answer over HTTP, or hold one. */
-    final Semaphore requests = new Semaphore(8, true);
+    final Semaphore httpRequestPermits = new Semaphore(8, true);
 
     /** The open line buffers. */
     final AtomicInteger openBuffers = new AtomicInteger();
 
     /** The share of one buffer, so that a project whose worker is behind does not hold up the others. */
     long pendingBytesMax() {
-        return Math.min(PENDING_BYTES_EACH_MAX, PENDING_BYTES_MAX / Math.max(1, openBuffers.get()));
+        return Math.min(PENDING_BYTES_PER_BUFFER_MAX, PENDING_BYTES_MAX / Math.max(1, openBuffers.get()));
     }
 }

@@ -29,12 +29,12 @@ final class LogSourceRunner {
     private final LogSourceDefinition source;
     private final LogProjectStore store;
     private final Opener opener;
-    private final CountDownLatch stop = new CountDownLatch(1);
+    private final CountDownLatch stopRequested = new CountDownLatch(1);
     private final CountDownLatch ended = new CountDownLatch(1);
     private volatile LogSourceStatus status = LogSourceStatus.STOPPED;
 
     // Confined to the thread, once that is started.
-    private @Nullable LogSourceReader input;
+    private @Nullable LogSourceReader reader;
     private int retries;
     private long retryNanos;
 
@@ -46,14 +46,14 @@ final class LogSourceRunner {
 
     /** The thread does it if the caller has not. */
     LogSourceReader open() throws IOException {
-        if (input == null) {
-            input = opener.open(source, this::isStopped);
+        if (reader == null) {
+            reader = opener.open(source, this::isStopped);
         }
-        return input;
+        return reader;
     }
 
     void start() {
-        show(LogSourceStatus.RUNNING);
+        setStatus(LogSourceStatus.RUNNING);
         Thread.ofVirtual().name("synap-source " + source).start(this::run);
     }
 
@@ -62,11 +62,11 @@ final class LogSourceRunner {
     }
 
     void stop() {
-        stop.countDown();
+        stopRequested.countDown();
     }
 
     boolean isStopped() {
-        return stop.getCount() == 0;
+        return stopRequested.getCount() == 0;
     }
 
     /** Whether it has ended at this value of {@link System#nanoTime}, or before. */
@@ -77,16 +77,16 @@ final class LogSourceRunner {
     private void run() {
         try {
             long pauseMillis = 0;
-            while (!isStoppedWithin(pauseMillis)) {
+            while (!awaitStop(pauseMillis)) {
                 pauseMillis = step();
             }
-            if (input != null) {
-                input.close();
+            if (reader != null) {
+                reader.close();
             }
-        } catch (RuntimeException failed) {
-            LOG.warn("the source {} has not stopped cleanly", source, failed);
+        } catch (RuntimeException e) {
+            LOG.warn("the source {} has not stopped cleanly", source, e);
         } finally {
-            show(LogSourceStatus.STOPPED);
+            setStatus(LogSourceStatus.STOPPED);
             ended.countDown();
         }
     }
@@ -95,44 +95,44 @@ final class LogSourceRunner {
         try {
             LogSourceReader opened = open();
             long pauseMillis = opened.step();
-            show(opened.status());
+            setStatus(opened.status());
             retries = System.nanoTime() - retryNanos > HEALTHY_NANOS ? 0 : retries;
             // Virtual threads are not preempted, so the others run only if this one waits.
             return Math.max(1, pauseMillis);
-        } catch (IOException | UncheckedIOException | SynapException | SynapClientException failed) {
-            return failed(LogSourceStatus.reasonOf(failed));
-        } catch (RuntimeException bug) {
-            LOG.error("the source {} has failed", source, bug);
-            return failed("an internal error; see the server's log");
+        } catch (IOException | UncheckedIOException | SynapException | SynapClientException e) {
+            return scheduleRetry(LogSourceStatus.reasonOf(e));
+        } catch (RuntimeException e) {
+            LOG.error("the source {} has failed", source, e);
+            return scheduleRetry("an internal error; see the server's log");
         }
     }
 
-    private long failed(String reason) {
+    private long scheduleRetry(String reason) {
         long pauseMillis = Math.min(BACKOFF_MILLIS_MAX, BACKOFF_MILLIS_MIN << Math.min(retries, Byte.SIZE));
         if (retries++ == 0) {
             LOG.warn("the source {} fails and will retry: {}", source, reason);
         }
         retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
-        show(LogSourceStatus.failing(reason, retries, store.nowMillis() + pauseMillis));
+        setStatus(LogSourceStatus.failing(reason, retries, store.nowMillis() + pauseMillis));
         return pauseMillis;
     }
 
-    private void show(LogSourceStatus next) {
+    private void setStatus(LogSourceStatus next) {
         LogSourceStatus before = status;
         status = next;
         store.counters().runningSources.addAndGet(Boolean.compare(next.isRunning(), before.isRunning()));
         store.counters().failingSources.addAndGet(Boolean.compare(next.isFailing(), before.isFailing()));
     }
 
-    private boolean isStoppedWithin(long millis) {
-        return await(stop, TimeUnit.MILLISECONDS.toNanos(millis))
+    private boolean awaitStop(long millis) {
+        return await(stopRequested, TimeUnit.MILLISECONDS.toNanos(millis))
                 || Thread.currentThread().isInterrupted();
     }
 
     private static boolean await(CountDownLatch latch, long nanos) {
         try {
             return latch.getCount() == 0 || latch.await(nanos, TimeUnit.NANOSECONDS);
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }

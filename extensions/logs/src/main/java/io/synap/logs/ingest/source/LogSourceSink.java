@@ -9,7 +9,7 @@ import io.synap.logs.store.LogSourceDefinition;
 /** A source's project, as the sink for its lines and its position. Its methods wait for the server. Thread-safe. */
 interface LogSourceSink {
     /** Lines that are committed atomically. Confined to one thread. */
-    interface Lines {
+    interface Batch {
         void add(RawLogLine line);
 
         void count(IngestProblem problem, long lines);
@@ -20,56 +20,56 @@ interface LogSourceSink {
         void commit(String position);
 
         /** Repeats a commit that has failed and was not stored. */
-        void commitAgain();
+        void retryCommit();
     }
 
-    Lines lines();
+    Batch newBatch();
 
     /** That of the last commit; empty if there was none. */
     String position();
 
     static LogSourceSink of(LogProjectStore store, LogSourceDefinition source) {
         // A deleted source with the same id can have left its position.
-        String prefix = source.createdMillis() + ":";
+        String positionPrefix = source.createdMillis() + ":";
         return new LogSourceSink() {
             @Override
-            public Lines lines() {
-                return new IntakeLines(new LogIngester(store, source.project(), source.id(), source.type()), prefix);
+            public Batch newBatch() {
+                return new IngesterBatch(new LogIngester(store, source.project(), source.id(), source.type()), positionPrefix);
             }
 
             @Override
             public String position() {
                 String stored = store.rooms(source.project()).position(source.id());
-                return stored.startsWith(prefix) ? stored.substring(prefix.length()) : "";
+                return stored.startsWith(positionPrefix) ? stored.substring(positionPrefix.length()) : "";
             }
         };
     }
 
-    /** @param prefix of its positions */
-    record IntakeLines(LogIngester intake, String prefix) implements Lines {
+    /** @param positionPrefix of its positions */
+    record IngesterBatch(LogIngester ingester, String positionPrefix) implements Batch {
         @Override
         public void add(RawLogLine line) {
-            intake.add(line);
+            ingester.add(line);
         }
 
         @Override
         public void count(IngestProblem problem, long lines) {
-            intake.count(problem, lines);
+            ingester.countProblem(problem, lines);
         }
 
         @Override
         public boolean isBacklogFull() {
-            return intake.isBacklogFull();
+            return ingester.isBacklogFull();
         }
 
         @Override
         public void commit(String position) {
-            var _ = intake.commit(prefix + position, false);
+            var _ = ingester.commit(positionPrefix + position, false);
         }
 
         @Override
-        public void commitAgain() {
-            var _ = intake.commit("", false);
+        public void retryCommit() {
+            var _ = ingester.commit("", false);
         }
     }
 }

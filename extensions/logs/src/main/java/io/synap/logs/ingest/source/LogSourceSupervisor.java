@@ -26,36 +26,36 @@ import org.slf4j.LoggerFactory;
 /** Stores the sources of all projects, and runs those that read or listen while this server may write. Thread-safe. */
 public final class LogSourceSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(LogSourceSupervisor.class);
-    private static final long STOP_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final LogProjectStore store;
     private final ProjectMetadataStore metadata;
-    private final LogSourceTransport network;
-    private final LogSourceAllowlist allowed;
-    private final LogSourceHeapBudget memory = new LogSourceHeapBudget();
+    private final LogSourceTransport transport;
+    private final LogSourceAllowlist allowlist;
+    private final LogSourceHeapBudget heapBudget = new LogSourceHeapBudget();
     /** By project and id. Changed under the lock. A stopped run stays here until it has ended. */
-    private final NavigableMap<String, LogSourceRunner> runs = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, LogSourceRunner> runners = new ConcurrentSkipListMap<>();
 
     private boolean started;
 
-    public LogSourceSupervisor(LogProjectStore store, LogSourceTransport network) {
+    public LogSourceSupervisor(LogProjectStore store, LogSourceTransport transport) {
         this.store = store;
         this.metadata = store.metadata();
-        this.network = network;
-        this.allowed = new LogSourceAllowlist(store.settings());
+        this.transport = transport;
+        this.allowlist = new LogSourceAllowlist(store.settings());
     }
 
     /** Starts the stored sources. */
     public synchronized void start() {
-        List<LogSourceDefinition> all = metadata.list(LogSourceDefinition.KIND);
+        List<LogSourceDefinition> sources = metadata.list(LogSourceDefinition.KIND);
         started = true;
-        all.stream().filter(this::shouldRun).forEach(this::keepRunning);
+        sources.stream().filter(this::shouldRun).forEach(this::ensureRunning);
     }
 
     /** Stops all sources, which first commit what they have read. */
     public synchronized void stop() {
         started = false;
-        end(runs.keySet());
+        stopAndAwait(runners.keySet());
     }
 
     /**
@@ -65,14 +65,14 @@ public final class LogSourceSupervisor {
      */
     public synchronized void reconcile(String project) {
         Set<String> unwanted = new HashSet<>(
-                runs.subMap(project + "/", project + "/" + Character.MAX_VALUE).keySet());
-        for (LogSourceDefinition each : metadata.list(LogSourceDefinition.KIND, project)) {
-            if (shouldRun(each)) {
-                unwanted.remove(key(each));
-                keepRunning(each);
+                runners.subMap(project + "/", project + "/" + Character.MAX_VALUE).keySet());
+        for (LogSourceDefinition definition : metadata.list(LogSourceDefinition.KIND, project)) {
+            if (shouldRun(definition)) {
+                unwanted.remove(key(definition));
+                ensureRunning(definition);
             }
         }
-        end(unwanted);
+        stopAndAwait(unwanted);
     }
 
     /** It replaces a source that is deleted softly. */
@@ -106,7 +106,7 @@ public final class LogSourceSupervisor {
         LogSourceDefinition deleted =
                 disable(source.with(true, source.deletedMillis() == 0 ? store.nowMillis() : source.deletedMillis()));
         if (hard) {
-            var _ = store.rooms(project).control(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
+            var _ = store.rooms(project).sendControlMessage(MiningControlMessage.FORGET_SOURCE, id.getBytes(UTF_8), Duration.ZERO);
             metadata.remove(LogSourceDefinition.KIND, project, id);
         }
         return deleted;
@@ -129,8 +129,8 @@ public final class LogSourceSupervisor {
         if (!source.enabled() || source.type().equals(LogSourceDefinition.PUSH)) {
             return source.enabled() ? LogSourceStatus.RUNNING : LogSourceStatus.STOPPED;
         }
-        LogSourceRunner run = runs.get(key(source));
-        return run == null ? LogSourceStatus.stopped("sources run on the server that accepts writes") : run.status();
+        LogSourceRunner runner = runners.get(key(source));
+        return runner == null ? LogSourceStatus.stopped("sources run on the server that accepts writes") : runner.status();
     }
 
     /** The source is opened first, so that the caller learns why it cannot run. */
@@ -139,37 +139,37 @@ public final class LogSourceSupervisor {
             put(source);
             return;
         }
-        checkCount(source);
-        allowed.check(source);
-        end(List.of(key(source)));
-        if (runs.containsKey(key(source))) {
+        checkSourceLimit(source);
+        allowlist.check(source);
+        stopAndAwait(List.of(key(source)));
+        if (runners.containsKey(key(source))) {
             throw new SynapException(ErrorCode.OVERLOADED, "the source has not stopped yet; retry later");
         }
-        LogSourceRunner run = new LogSourceRunner(source, store, this::open);
+        LogSourceRunner runner = new LogSourceRunner(source, store, this::open);
         try {
             if (started) {
-                openAndStart(source, run);
+                openAndStart(source, runner);
             } else {
                 put(source);
             }
-        } catch (IOException failed) {
-            throw new SynapException(ErrorCode.SOURCE_REFUSED, LogSourceStatus.reasonOf(failed));
+        } catch (IOException e) {
+            throw new SynapException(ErrorCode.SOURCE_REFUSED, LogSourceStatus.reasonOf(e));
         } finally {
             // A failing source goes on retrying, and a write with an unknown outcome can have stored this one.
             reconcile(source.project());
         }
     }
 
-    private void openAndStart(LogSourceDefinition source, LogSourceRunner run) throws IOException {
-        LogSourceReader input = run.open();
+    private void openAndStart(LogSourceDefinition source, LogSourceRunner runner) throws IOException {
+        LogSourceReader reader = runner.open();
         try {
             put(source);
-        } catch (RuntimeException failed) {
-            input.close();
-            throw failed;
+        } catch (RuntimeException e) {
+            reader.close();
+            throw e;
         }
-        runs.put(key(source), run);
-        run.start();
+        runners.put(key(source), runner);
+        runner.start();
     }
 
     private LogSourceDefinition disable(LogSourceDefinition source) {
@@ -186,10 +186,10 @@ public final class LogSourceSupervisor {
                 source.project(), () -> metadata.put(LogSourceDefinition.KIND, source.project(), source.id(), source));
     }
 
-    private void checkCount(LogSourceDefinition source) {
+    private void checkSourceLimit(LogSourceDefinition source) {
         int max = LogSourceType.named(source.type()).orElseThrow().startedMax;
         long others = metadata.list(LogSourceDefinition.KIND).stream()
-                .filter(each -> each.enabled() && each.type().equals(source.type()) && !each.equals(source))
+                .filter(definition -> definition.enabled() && definition.type().equals(source.type()) && !definition.equals(source))
                 .count();
         if (others >= max) {
             throw new SynapException(
@@ -205,27 +205,27 @@ public final class LogSourceSupervisor {
                 && metadata.isPresent(source.project());
     }
 
-    private void keepRunning(LogSourceDefinition source) {
-        LogSourceRunner before = runs.get(key(source));
-        if (before == null || before.isStopped()) {
-            LogSourceRunner run = new LogSourceRunner(source, store, (same, isStopped) -> {
-                if (before != null && !before.awaitEnd(System.nanoTime())) {
+    private void ensureRunning(LogSourceDefinition source) {
+        LogSourceRunner previous = runners.get(key(source));
+        if (previous == null || previous.isStopped()) {
+            LogSourceRunner runner = new LogSourceRunner(source, store, (definition, isStopped) -> {
+                if (previous != null && !previous.awaitEnd(System.nanoTime())) {
                     throw new IOException("its previous run has not ended yet");
                 }
-                return open(same, isStopped);
+                return open(definition, isStopped);
             });
-            runs.put(key(source), run);
-            run.start();
+            runners.put(key(source), runner);
+            runner.start();
         }
     }
 
-    private void end(Collection<String> keys) {
-        keys.stream().map(runs::get).filter(Objects::nonNull).forEach(LogSourceRunner::stop);
-        long deadline = System.nanoTime() + STOP_NANOS_MAX;
+    private void stopAndAwait(Collection<String> keys) {
+        keys.stream().map(runners::get).filter(Objects::nonNull).forEach(LogSourceRunner::stop);
+        long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
         for (String key : keys) {
-            LogSourceRunner run = runs.get(key);
-            if (run == null || run.awaitEnd(deadline)) {
-                runs.remove(key);
+            LogSourceRunner runner = runners.get(key);
+            if (runner == null || runner.awaitEnd(deadline)) {
+                runners.remove(key);
             } else {
                 LOG.warn("the source {} has not stopped in time", key);
             }
@@ -233,32 +233,32 @@ public final class LogSourceSupervisor {
     }
 
     private LogSourceReader open(LogSourceDefinition source, BooleanSupplier isStopped) throws IOException {
-        allowed.check(source);
-        LogSourceSink to = LogSourceSink.of(store, source);
+        allowlist.check(source);
+        LogSourceSink sink = LogSourceSink.of(store, source);
         return switch (LogSourceType.named(source.type())
                 .orElseThrow(() -> new IOException("this version does not know the type"))) {
             case SYSLOG, GELF ->
                 new SyslogGelfListener(
                         source,
                         store.settings().listenHost(),
-                        network,
-                        memory,
-                        new UncommittedLineBuffer(to, memory, store.counters()));
+                        transport,
+                        heapBudget,
+                        new UncommittedLineBuffer(sink, heapBudget, store.counters()));
             case FILE ->
                 new LogFileTailer(
-                        new LogFileFinder(Path.of(source.path()), allowed, network),
+                        new LogFileFinder(Path.of(source.path()), allowlist, transport),
                         source.from().equals("end"),
-                        to,
-                        memory,
+                        sink,
+                        heapBudget,
                         store.clock(),
                         store.counters().runningSources::get);
             case COMMAND ->
                 new ProcessOutputReader(
-                        allowed.command(source.command()),
+                        allowlist.command(source.command()),
                         source.intervalMillis(),
-                        memory,
-                        new UncommittedLineBuffer(to, memory, store.counters()));
-            case HTTP -> new LogUrlPoller(source, allowed, network, to, memory, isStopped);
+                        heapBudget,
+                        new UncommittedLineBuffer(sink, heapBudget, store.counters()));
+            case HTTP -> new LogUrlPoller(source, allowlist, transport, sink, heapBudget, isStopped);
             case PUSH -> throw new IllegalStateException("a push source does not run");
         };
     }

@@ -16,7 +16,7 @@ public interface LogSourceTransport {
     /** An open port. */
     interface Port extends AutoCloseable {
         /** The number of refused connections, or of datagrams that the kernel dropped, since the port was opened. */
-        long lost();
+        long droppedCount();
 
         /** Ends the connections, and waits for their receivers. */
         @Override

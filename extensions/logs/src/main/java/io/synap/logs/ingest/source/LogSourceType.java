@@ -28,7 +28,7 @@ enum LogSourceType implements LowerCaseEnum {
         return Stream.of(values()).filter(type -> type.text().equals(text)).findAny();
     }
 
-    boolean takes(String argument) {
+    boolean accepts(String argument) {
         return arguments.contains(" " + argument + " ");
     }
 }

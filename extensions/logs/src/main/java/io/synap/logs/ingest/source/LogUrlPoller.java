@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Polls a URL, and commits the lines that the answers before did not have. Confined to one thread at a time. */
 final class LogUrlPoller implements LogSourceReader {
-    static final int PART_BYTES = 2 << 20;
+    static final int CHUNK_BYTES = 2 << 20;
 
-    private static final long ANSWER_SECONDS_MAX = 15;
-    private static final long CHECK_MILLIS = 100;
+    private static final long RESPONSE_TIMEOUT_SECONDS = 15;
+    private static final long STOP_POLL_MILLIS = 100;
     private static final int RECENT_LINES = 8;
     private static final int VALIDATOR_CHARS_MAX = 200;
     private static final int NOT_MODIFIED = 304;
@@ -51,78 +51,78 @@ final class LogUrlPoller implements LogSourceReader {
 
     private final LogSourceDefinition source;
     private final URI url;
-    private final LogSourceAllowlist allowed;
-    private final LogSourceTransport network;
-    private final LogSourceSink to;
-    private final Semaphore requests;
+    private final LogSourceAllowlist allowlist;
+    private final LogSourceTransport transport;
+    private final LogSourceSink sink;
+    private final Semaphore requestPermits;
     private final BooleanSupplier isStopped;
     /** Null if it must be read from the project. */
     private @Nullable Position position;
     /** The length of the answer before. */
-    private long lengthBefore = -1;
+    private long previousLength = -1;
 
     private LogSourceStatus status = LogSourceStatus.RUNNING;
 
     LogUrlPoller(
             LogSourceDefinition source,
-            LogSourceAllowlist allowed,
-            LogSourceTransport network,
-            LogSourceSink to,
-            LogSourceHeapBudget memory,
+            LogSourceAllowlist allowlist,
+            LogSourceTransport transport,
+            LogSourceSink sink,
+            LogSourceHeapBudget heapBudget,
             BooleanSupplier isStopped) {
         this.source = source;
         this.url = URI.create(source.url());
-        this.allowed = allowed;
-        this.network = network;
-        this.to = to;
-        this.requests = memory.requests;
+        this.allowlist = allowlist;
+        this.transport = transport;
+        this.sink = sink;
+        this.requestPermits = heapBudget.httpRequestPermits;
         this.isStopped = isStopped;
     }
 
     @Override
     public long step() throws IOException {
-        status = to.lines().isBacklogFull() ? LogSourceStatus.BACKLOG_FULL : LogSourceStatus.RUNNING;
+        status = sink.newBatch().isBacklogFull() ? LogSourceStatus.BACKLOG_FULL : LogSourceStatus.RUNNING;
         if (status.equals(LogSourceStatus.BACKLOG_FULL)) {
             return source.intervalMillis();
         }
-        List<InetAddress> addresses = allowed.addresses(url, network.resolve(url));
-        requests.acquireUninterruptibly();
+        List<InetAddress> addresses = allowlist.addresses(url, transport.resolve(url));
+        requestPermits.acquireUninterruptibly();
         try {
             return !isStopped.getAsBoolean() && poll(addresses) ? 0 : source.intervalMillis();
         } finally {
-            requests.release();
+            requestPermits.release();
         }
     }
 
     /** Returns whether there is more to read. */
     private boolean poll(List<InetAddress> addresses) throws IOException {
-        Position before = position == null ? stored() : position;
-        position = before;
+        Position previous = position == null ? loadPosition() : position;
+        position = previous;
         // A short answer is read whole: a server that forgets what it has sent must not be asked twice.
-        long base =
-                before.cursor().offset() < PART_BYTES / 2 ? 0 : before.cursor().partStart();
+        long chunkOffset =
+                previous.cursor().offset() < CHUNK_BYTES / 2 ? 0 : previous.cursor().chunkStart();
         Map<String, String> headers = new HashMap<>(source.headers());
-        headers.putAll(before.conditions());
-        LogSourceTransport.Response response = await(network.get(url, addresses, headers, base, PART_BYTES));
+        headers.putAll(previous.conditions());
+        LogSourceTransport.Response response = await(transport.get(url, addresses, headers, chunkOffset, CHUNK_BYTES));
         if (response == null || response.status() == NOT_MODIFIED) {
             return false;
         }
-        if (response.status() / 100 != 2 && (response.status() != RANGE_NOT_SATISFIABLE || base == 0)) {
+        if (response.status() / 100 != 2 && (response.status() != RANGE_NOT_SATISFIABLE || chunkOffset == 0)) {
             throw new IOException("the server has answered with the status " + response.status()
                     + (response.status() / 100 == 3 ? ", and redirects are not followed" : ""));
         }
         if (!response.headers().getOrDefault("content-encoding", "identity").equalsIgnoreCase("identity")) {
             throw new IOException("the answer is compressed, although the request did not allow that");
         }
-        ByteBuffer part = response.body();
-        boolean continues = before.cursor().hasTail(part, base)
-                && (base > 0 || before.cursor().hasHead(part));
-        continues = continues && (isFile(response) || isBetweenEntries(part, base, before.cursor()));
-        if (!continues && base > 0) {
-            position = new Position(LogFileCursor.START, before.recent(), Map.of(), before.first(), false);
+        ByteBuffer chunk = response.body();
+        boolean continues = previous.cursor().matchesTail(chunk, chunkOffset)
+                && (chunkOffset > 0 || previous.cursor().matchesHead(chunk));
+        continues = continues && (isFile(response) || isBetweenEntries(chunk, chunkOffset, previous.cursor()));
+        if (!continues && chunkOffset > 0) {
+            position = new Position(LogFileCursor.START, previous.recent(), Map.of(), previous.first(), false);
             return true;
         }
-        commit(response, base, continues ? before.cursor() : LogFileCursor.START, before);
+        commit(response, chunkOffset, continues ? previous.cursor() : LogFileCursor.START, previous);
         return response.more();
     }
 
@@ -131,51 +131,51 @@ final class LogUrlPoller implements LogSourceReader {
     }
 
     /** "count 12" does not continue "count 1". */
-    private static boolean isBetweenEntries(ByteBuffer part, long base, LogFileCursor cursor) {
-        long at = cursor.offset() - base;
-        return at == 0
-                || (cursor.export() != null && "}\"".indexOf(part.get((int) at - 1)) >= 0)
-                || at == part.limit()
-                || Character.isISOControl(part.get((int) at - 1))
-                || Character.isISOControl(part.get((int) at));
+    private static boolean isBetweenEntries(ByteBuffer chunk, long chunkOffset, LogFileCursor cursor) {
+        long index = cursor.offset() - chunkOffset;
+        return index == 0
+                || (cursor.export() != null && "}\"".indexOf(chunk.get((int) index - 1)) >= 0)
+                || index == chunk.limit()
+                || Character.isISOControl(chunk.get((int) index - 1))
+                || Character.isISOControl(chunk.get((int) index));
     }
 
-    private void commit(LogSourceTransport.Response response, long base, LogFileCursor start, Position before) {
-        ByteBuffer part = response.body();
-        long length = base + part.limit();
+    private void commit(LogSourceTransport.Response response, long chunkOffset, LogFileCursor start, Position previous) {
+        ByteBuffer chunk = response.body();
+        long length = chunkOffset + chunk.limit();
         // The last line of a file can be half written, so it waits for one more answer.
-        boolean ends = !response.more() && (!isFile(response) || length == lengthBefore);
-        lengthBefore = length;
-        List<Integer> entries = start.offset() == 0 ? exportHashes(part, ends) : List.of();
+        boolean isFinal = !response.more() && (!isFile(response) || length == previousLength);
+        previousLength = length;
+        List<Integer> entries = start.offset() == 0 ? exportHashes(chunk, isFinal) : List.of();
         List<Integer> first = start.offset() > 0
-                ? before.first()
+                ? previous.first()
                 : entries.stream().limit(RECENT_LINES).toList();
-        int prepended = prependedEntries(entries, Objects.requireNonNullElse(before.first(), List.of()));
-        boolean skipsRest = prepended > 0 || (start.offset() > 0 && before.skipsRest());
-        long[] wanted = {skipsRest ? prepended : Long.MAX_VALUE};
-        long[] repeated = {start.offset() == 0 && prepended == 0 ? repeatedLines(part, ends, before.recent()) : 0};
-        Deque<Integer> recent = new ArrayDeque<>(length == 0 ? List.of() : before.recent());
-        Position stored = before;
-        for (LogFileCursor at = start; ; ) {
-            LogSourceSink.Lines lines = to.lines();
-            LogFileCursor next = at.read(part, base, ends, (text, cut) -> {
-                if (!text.isEmpty() && repeated[0]-- <= 0) {
-                    remember(recent, text);
-                    if (wanted[0]-- > 0) {
+        int prepended = prependedEntries(entries, Objects.requireNonNullElse(previous.first(), List.of()));
+        boolean skipsRest = prepended > 0 || (start.offset() > 0 && previous.skipsRest());
+        long[] linesToAdd = {skipsRest ? prepended : Long.MAX_VALUE};
+        long[] overlap = {start.offset() == 0 && prepended == 0 ? countOverlappingLines(chunk, isFinal, previous.recent()) : 0};
+        Deque<Integer> recent = new ArrayDeque<>(length == 0 ? List.of() : previous.recent());
+        Position stored = previous;
+        for (LogFileCursor cursor = start; ; ) {
+            LogSourceSink.Batch lines = sink.newBatch();
+            LogFileCursor next = cursor.read(chunk, chunkOffset, isFinal, (text, isTruncated) -> {
+                if (!text.isEmpty() && overlap[0]-- <= 0) {
+                    addRecentHash(recent, text);
+                    if (linesToAdd[0]-- > 0) {
                         lines.add(RawLogLine.of(text));
-                        lines.count(IngestProblem.CUT, cut ? 1 : 0);
+                        lines.count(IngestProblem.CUT, isTruncated ? 1 : 0);
                     }
                 }
             });
-            boolean isLast = next.equals(at) || next.offset() == length;
-            boolean isComplete = ends ? isLast : next.offset() == length && !response.more();
+            boolean isLast = next.equals(cursor) || next.offset() == length;
+            boolean isComplete = isFinal ? isLast : next.offset() == length && !response.more();
             Position after = new Position(
                     next,
                     List.copyOf(recent),
-                    isComplete ? conditions(response) : Map.of(),
+                    isComplete ? conditionalHeaders(response) : Map.of(),
                     first,
                     skipsRest && (!isLast || response.more()));
-            if (repeated[0] <= 0 && !after.equals(stored)) {
+            if (overlap[0] <= 0 && !after.equals(stored)) {
                 position = null;
                 lines.commit(new String(SnakeCaseJson.write(after), UTF_8));
                 position = after;
@@ -184,14 +184,14 @@ final class LogUrlPoller implements LogSourceReader {
             if (isLast) {
                 return;
             }
-            at = next;
+            cursor = next;
         }
     }
 
     /** Of the first {@link LogFileCursor#LINES_MAX} entries; none for a log of lines. */
-    private static List<Integer> exportHashes(ByteBuffer part, boolean ends) {
+    private static List<Integer> exportHashes(ByteBuffer chunk, boolean isFinal) {
         List<Integer> hashes = new ArrayList<>();
-        LogFileCursor end = LogFileCursor.START.read(part, 0, ends, (text, _) -> {
+        LogFileCursor end = LogFileCursor.START.read(chunk, 0, isFinal, (text, _) -> {
             if (!text.isEmpty()) {
                 hashes.add(text.hashCode());
             }
@@ -202,48 +202,48 @@ final class LogUrlPoller implements LogSourceReader {
     /** The number of entries before the start of the previous response, if the newest come first; otherwise 0. */
     private static int prependedEntries(List<Integer> entries, List<Integer> first) {
         // A single equal entry at the end can be a repeated message.
-        for (int at = 0; at <= entries.size() - Math.min(2, first.size()); at++) {
-            int length = Math.min(first.size(), entries.size() - at);
-            if (entries.subList(at, at + length).equals(first.subList(0, length))) {
-                return at;
+        for (int index = 0; index <= entries.size() - Math.min(2, first.size()); index++) {
+            int length = Math.min(first.size(), entries.size() - index);
+            if (entries.subList(index, index + length).equals(first.subList(0, length))) {
+                return index;
             }
         }
         return 0;
     }
 
     /** The number of lines at the start of a response that overlap the previous response, as in a sliding window. */
-    private static long repeatedLines(ByteBuffer part, boolean ends, List<Integer> recent) {
+    private static long countOverlappingLines(ByteBuffer chunk, boolean isFinal, List<Integer> recent) {
         Deque<Integer> window = new ArrayDeque<>();
         long[] seen = {0};
-        long[] repeated = {0};
-        for (LogFileCursor at = LogFileCursor.START, before = null; !recent.isEmpty() && !at.equals(before); ) {
-            before = at;
-            at = at.read(part, 0, ends, (text, cut) -> {
-                if (!text.isEmpty() && repeated[0] < recent.size()) {
+        long[] overlap = {0};
+        for (LogFileCursor cursor = LogFileCursor.START, previous = null; !recent.isEmpty() && !cursor.equals(previous); ) {
+            previous = cursor;
+            cursor = cursor.read(chunk, 0, isFinal, (text, isTruncated) -> {
+                if (!text.isEmpty() && overlap[0] < recent.size()) {
                     seen[0]++;
-                    remember(window, text);
+                    addRecentHash(window, text);
                     int length = Math.min(window.size(), recent.size());
                     List<Integer> last = List.copyOf(window).subList(window.size() - length, window.size());
-                    repeated[0] =
-                            last.equals(recent.subList(recent.size() - length, recent.size())) ? seen[0] : repeated[0];
+                    overlap[0] =
+                            last.equals(recent.subList(recent.size() - length, recent.size())) ? seen[0] : overlap[0];
                 }
             });
         }
-        return repeated[0];
+        return overlap[0];
     }
 
-    private static void remember(Deque<Integer> recent, String line) {
+    private static void addRecentHash(Deque<Integer> recent, String line) {
         recent.addLast(line.hashCode());
         if (recent.size() > RECENT_LINES) {
             recent.removeFirst();
         }
     }
 
-    private static Map<String, String> conditions(LogSourceTransport.Response response) {
-        String tag = response.headers().getOrDefault("etag", "");
+    private static Map<String, String> conditionalHeaders(LogSourceTransport.Response response) {
+        String etag = response.headers().getOrDefault("etag", "");
         String modified = response.headers().getOrDefault("last-modified", "");
-        if (!tag.isEmpty() && tag.length() <= VALIDATOR_CHARS_MAX) {
-            return Map.of("if-none-match", tag);
+        if (!etag.isEmpty() && etag.length() <= VALIDATOR_CHARS_MAX) {
+            return Map.of("if-none-match", etag);
         }
         // The time has whole seconds, so a file can change again within the second of the answer.
         boolean isPast = !response.headers().getOrDefault("date", modified).equals(modified);
@@ -252,38 +252,38 @@ final class LogUrlPoller implements LogSourceReader {
                 : Map.of();
     }
 
-    private Position stored() {
-        String text = to.position();
+    private Position loadPosition() {
+        String text = sink.position();
         return text.isEmpty()
                 ? new Position(LogFileCursor.START, List.of(), Map.of(), null, false)
                 : SnakeCaseJson.read(text.getBytes(UTF_8), Position.class);
     }
 
     /** Null if the source is stopped meanwhile. */
-    private LogSourceTransport.@Nullable Response await(CompletableFuture<LogSourceTransport.Response> answer)
+    private LogSourceTransport.@Nullable Response await(CompletableFuture<LogSourceTransport.Response> pendingResponse)
             throws IOException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(ANSWER_SECONDS_MAX);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(RESPONSE_TIMEOUT_SECONDS);
         try {
             while (System.nanoTime() - deadline < 0) {
                 try {
-                    return answer.get(CHECK_MILLIS, TimeUnit.MILLISECONDS);
-                } catch (TimeoutException pending) {
+                    return pendingResponse.get(STOP_POLL_MILLIS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException e) {
                     if (isStopped.getAsBoolean()) {
                         return null;
                     }
                 }
             }
-            throw new IOException("the server has not answered completely within " + ANSWER_SECONDS_MAX + " seconds");
-        } catch (ExecutionException failed) {
-            Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+            throw new IOException("the server has not answered completely within " + RESPONSE_TIMEOUT_SECONDS + " seconds");
+        } catch (ExecutionException e) {
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
             // A failure of TLS names the fault of the certificate only in its cause.
             throw new IOException(
-                    LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), failed);
-        } catch (InterruptedException interrupted) {
+                    LogSourceStatus.reasonOf(Objects.requireNonNullElse(cause.getCause(), cause)), e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return null;
         } finally {
-            answer.cancel(false);
+            pendingResponse.cancel(false);
         }
     }
 

@@ -18,13 +18,13 @@ final class MessageFramer {
         SYSLOG('\n', 0, LogLineReader.LINE_BYTES_MAX),
         GELF(0, 0, GelfDecoder.MESSAGE_BYTES_MAX);
 
-        private final int end;
-        private final int otherEnd;
+        private final int delimiter;
+        private final int alternateDelimiter;
         private final int bytesMax;
 
-        Framing(int end, int otherEnd, int bytesMax) {
-            this.end = end;
-            this.otherEnd = otherEnd;
+        Framing(int delimiter, int alternateDelimiter, int bytesMax) {
+            this.delimiter = delimiter;
+            this.alternateDelimiter = alternateDelimiter;
             this.bytesMax = bytesMax;
         }
     }
@@ -32,66 +32,66 @@ final class MessageFramer {
     interface Receiver {
         /**
          * @param bytes valid during the call
-         * @param cut whether the rest of the message is lost
+         * @param isTruncated whether the rest of the message is lost
          */
-        void message(byte[] bytes, int length, boolean cut);
+        void onMessage(byte[] bytes, int length, boolean isTruncated);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(MessageFramer.class);
     private static final int READ_BYTES = 8 << 10;
     /** A longer message needs shared memory, and is cut if there is none. */
-    static final int OWN_BYTES = 4 << 10;
+    static final int INITIAL_BUFFER_BYTES = 4 << 10;
 
     private static final int COUNT_DIGITS_MAX = 9;
     private static final int BYTE_ORDER_MARK_START = 0xef;
 
     private final InputStream in;
     private final Framing framing;
-    private final Semaphore shared;
+    private final Semaphore sharedByteBudget;
     private final byte[] buffer = new byte[READ_BYTES];
-    private final byte[] own = new byte[OWN_BYTES];
+    private final byte[] initialBuffer = new byte[INITIAL_BUFFER_BYTES];
     private int position;
     private int limit;
-    private byte[] message = own;
+    private byte[] message = initialBuffer;
     private int length;
-    private boolean cut;
+    private boolean isTruncated;
 
-    private MessageFramer(InputStream in, Framing framing, LogSourceHeapBudget memory) {
+    private MessageFramer(InputStream in, Framing framing, LogSourceHeapBudget heapBudget) {
         this.in = in;
         this.framing = framing;
-        this.shared = memory.unfinished;
+        this.sharedByteBudget = heapBudget.partialMessageBytes;
     }
 
     /** Reads the stream to its end. A message that is unfinished then counts too. */
-    static void read(InputStream in, Framing framing, LogSourceHeapBudget memory, Receiver receiver) {
-        MessageFramer frames = new MessageFramer(in, framing, memory);
-        while (frames.peek() >= 0) {
+    static void read(InputStream in, Framing framing, LogSourceHeapBudget heapBudget, Receiver receiver) {
+        MessageFramer framer = new MessageFramer(in, framing, heapBudget);
+        while (framer.peek() >= 0) {
             try {
-                frames.readMessage();
-                receiver.message(frames.message, frames.length, frames.cut);
+                framer.readMessage();
+                receiver.onMessage(framer.message, framer.length, framer.isTruncated);
             } finally {
-                frames.reset();
+                framer.reset();
             }
         }
     }
 
     private void readMessage() {
-        int left = framing == Framing.SYSLOG ? octetCount() : 0;
-        if (left > 0) {
-            while (left > 0 && peek() >= 0) {
-                int part = Math.min(left, limit - position);
-                take(part);
-                left -= part;
+        int remaining = framing == Framing.SYSLOG ? readOctetCount() : 0;
+        if (remaining > 0) {
+            while (remaining > 0 && peek() >= 0) {
+                int chunkLength = Math.min(remaining, limit - position);
+                consume(chunkLength);
+                remaining -= chunkLength;
             }
-            cut |= left > 0;
+            isTruncated |= remaining > 0;
             return;
         }
         while (peek() >= 0) {
             int end = position;
-            while (end < limit && buffer[end] != framing.end && buffer[end] != framing.otherEnd) {
+            while (end < limit && buffer[end] != framing.delimiter && buffer[end] != framing.alternateDelimiter) {
                 end++;
             }
-            take(end - position);
+            consume(end - position);
             if (position < limit) {
                 position++;
                 return;
@@ -100,16 +100,16 @@ final class MessageFramer {
     }
 
     /** 0 if the message has none; a number that no priority follows is text. */
-    private int octetCount() {
+    private int readOctetCount() {
         int count = 0;
         while (length < COUNT_DIGITS_MAX && peek() >= '0' && peek() <= '9') {
             count = count * 10 + peek() - '0';
-            take(1);
+            consume(1);
         }
         if (count == 0 || peek() != ' ') {
             return 0;
         }
-        take(1);
+        consume(1);
         if (peek() != '<' && peek() != BYTE_ORDER_MARK_START) {
             return 0;
         }
@@ -117,28 +117,28 @@ final class MessageFramer {
         return count;
     }
 
-    private void take(int count) {
-        int larger = Math.min(framing.bytesMax, Math.max(2 * message.length, length + count));
-        if (!cut
+    private void consume(int count) {
+        int newCapacity = Math.min(framing.bytesMax, Math.max(2 * message.length, length + count));
+        if (!isTruncated
                 && length + count > message.length
-                && larger > message.length
-                && shared.tryAcquire(larger - message.length)) {
-            message = Arrays.copyOf(message, larger);
+                && newCapacity > message.length
+                && sharedByteBudget.tryAcquire(newCapacity - message.length)) {
+            message = Arrays.copyOf(message, newCapacity);
         }
-        int kept = Math.min(count, message.length - length);
-        System.arraycopy(buffer, position, message, length, kept);
-        cut |= kept < count;
-        length += kept;
+        int copied = Math.min(count, message.length - length);
+        System.arraycopy(buffer, position, message, length, copied);
+        isTruncated |= copied < count;
+        length += copied;
         position += count;
     }
 
     private void reset() {
-        if (message.length > own.length) {
-            shared.release(message.length - own.length);
-            message = own;
+        if (message.length > initialBuffer.length) {
+            sharedByteBudget.release(message.length - initialBuffer.length);
+            message = initialBuffer;
         }
         length = 0;
-        cut = false;
+        isTruncated = false;
     }
 
     /** The next byte; -1 at the end. */
@@ -150,8 +150,8 @@ final class MessageFramer {
             position = 0;
             try {
                 limit = in.read(buffer);
-            } catch (IOException ended) {
-                LOG.debug("the input of a source has ended: {}", ended.getMessage());
+            } catch (IOException e) {
+                LOG.debug("the input of a source has ended: {}", e.getMessage());
                 limit = -1;
             }
         }

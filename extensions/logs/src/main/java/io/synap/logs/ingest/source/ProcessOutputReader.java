@@ -23,15 +23,15 @@ import org.slf4j.LoggerFactory;
 /** Runs a configured command repeatedly, and reads its output. Confined to one thread at a time. */
 final class ProcessOutputReader implements LogSourceReader {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessOutputReader.class);
-    private static final long END_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(1_500);
+    private static final long STOP_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
     /** The other variables of the server can be secrets. */
-    private static final Pattern INHERITED = Pattern.compile("PATH|HOME|USER|LOGNAME|LANG|LC_\\w+|TZ|TMPDIR");
+    private static final Pattern INHERITED_VARIABLES = Pattern.compile("PATH|HOME|USER|LOGNAME|LANG|LC_\\w+|TZ|TMPDIR");
 
     /**
      * Runs the command in $1, and ends its process group when it exits or when the standard input is closed. The system
      * closes that also if the server is killed. The group exists only if setsid has made it.
      */
-    private static final String GUARD = """
+    private static final String WRAPPER_SCRIPT = """
         exec 3<&0 4>&1 5>&2 </dev/null >/dev/null 2>&1
         (trap '' TERM; read -r line <&3; kill -s TERM -- -$$; sleep 1; kill -s KILL -- -$$) 4>&- 5>&- &
         guard=$!
@@ -47,17 +47,17 @@ final class ProcessOutputReader implements LogSourceReader {
 
     private final String command;
     private final long intervalMillis;
-    private final LogSourceHeapBudget memory;
-    private final UncommittedLineBuffer outbox;
+    private final LogSourceHeapBudget heapBudget;
+    private final UncommittedLineBuffer lineBuffer;
     private @Nullable Process process;
     private List<Thread> readers = List.of();
 
     /** @param intervalMillis between the end of a run and the next one; 0 if the command should not end */
-    ProcessOutputReader(String command, long intervalMillis, LogSourceHeapBudget memory, UncommittedLineBuffer outbox) {
+    ProcessOutputReader(String command, long intervalMillis, LogSourceHeapBudget heapBudget, UncommittedLineBuffer lineBuffer) {
         this.command = command;
         this.intervalMillis = intervalMillis;
-        this.memory = memory;
-        this.outbox = outbox;
+        this.heapBudget = heapBudget;
+        this.lineBuffer = lineBuffer;
     }
 
     @Override
@@ -65,8 +65,8 @@ final class ProcessOutputReader implements LogSourceReader {
         Process running = process == null ? start() : process;
         process = running;
         boolean hasEnded = !running.isAlive() && readers.stream().noneMatch(Thread::isAlive);
-        long pauseMillis = outbox.deliver();
-        if (!hasEnded || !outbox.isEmpty()) {
+        long pauseMillis = lineBuffer.flush();
+        if (!hasEnded || !lineBuffer.isEmpty()) {
             return pauseMillis;
         }
         process = null;
@@ -77,63 +77,63 @@ final class ProcessOutputReader implements LogSourceReader {
     }
 
     private Process start() throws IOException {
-        List<String> words = new ArrayList<>();
+        List<String> arguments = new ArrayList<>();
         Stream.of("/usr/bin/setsid", "/bin/setsid")
                 .filter(path -> Files.isExecutable(Path.of(path)))
                 .findFirst()
-                .ifPresent(words::add);
-        words.addAll(List.of("/bin/sh", "-c", GUARD, "synap-source", command));
-        ProcessBuilder builder = new ProcessBuilder(words);
-        builder.environment().keySet().removeIf(name -> !INHERITED.matcher(name).matches());
+                .ifPresent(arguments::add);
+        arguments.addAll(List.of("/bin/sh", "-c", WRAPPER_SCRIPT, "synap-source", command));
+        ProcessBuilder builder = new ProcessBuilder(arguments);
+        builder.environment().keySet().removeIf(name -> !INHERITED_VARIABLES.matcher(name).matches());
         Process started = builder.start();
-        readers = List.of(read("stdout", started.getInputStream()), read("stderr", started.getErrorStream()));
+        readers = List.of(startReader("stdout", started.getInputStream()), startReader("stderr", started.getErrorStream()));
         return started;
     }
 
     /** A virtual thread would occupy its carrier while it waits for a pipe. */
-    private Thread read(String stream, InputStream pipe) {
+    private Thread startReader(String stream, InputStream pipe) {
         Map<String, String> attributes = Map.of("log.iostream", stream);
         return Thread.ofPlatform()
                 .daemon()
                 .name("synap-source-" + stream)
-                .start(() -> MessageFramer.read(pipe, MessageFramer.Framing.LINES, memory, (bytes, length, cut) -> {
-                    outbox.count(IngestProblem.CUT, cut ? 1 : 0);
-                    outbox.put(
+                .start(() -> MessageFramer.read(pipe, MessageFramer.Framing.LINES, heapBudget, (bytes, length, isTruncated) -> {
+                    lineBuffer.count(IngestProblem.CUT, isTruncated ? 1 : 0);
+                    lineBuffer.put(
                             new RawLogLine(LogLineReader.text(bytes, 0, length, UTF_8), stream, 0, attributes, false));
                 }));
     }
 
     @Override
     public LogSourceStatus status() {
-        return outbox.status();
+        return lineBuffer.status();
     }
 
     @Override
     public void close() {
-        outbox.close(() -> {
+        lineBuffer.close(() -> {
             if (process != null) {
-                end(process);
+                terminate(process);
             }
         });
     }
 
     /** The command has a moment to write its last lines. */
-    private void end(Process running) {
+    private void terminate(Process running) {
         // Also those that have left the group, and on a system without setsid.
-        List<ProcessHandle> all = Stream.concat(Stream.of(running.toHandle()), running.descendants())
+        List<ProcessHandle> processes = Stream.concat(Stream.of(running.toHandle()), running.descendants())
                 .toList();
-        all.forEach(ProcessHandle::destroy);
+        processes.forEach(ProcessHandle::destroy);
         try {
             running.getOutputStream().close();
-            long deadline = System.nanoTime() + END_NANOS_MAX;
-            for (Thread each : readers) {
-                var _ = each.join(Duration.ofNanos(deadline - System.nanoTime()));
+            long deadline = System.nanoTime() + STOP_TIMEOUT_NANOS;
+            for (Thread reader : readers) {
+                var _ = reader.join(Duration.ofNanos(deadline - System.nanoTime()));
             }
-        } catch (IOException failed) {
-            LOG.warn("the input of a command cannot be closed, so it is killed", failed);
-        } catch (InterruptedException interrupted) {
+        } catch (IOException e) {
+            LOG.warn("the input of a command cannot be closed, so it is killed", e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        all.forEach(ProcessHandle::destroyForcibly);
+        processes.forEach(ProcessHandle::destroyForcibly);
     }
 }

@@ -28,10 +28,10 @@ final class SyslogGelfListener implements LogSourceReader {
     /** The rsyslog escapes for tab, line feed and carriage return. "ticket #0123" is none of them. */
     private static final Pattern ESCAPED = Pattern.compile("(?<! )#(01[125])|#(01[125])(?!\\d)");
 
-    private final LogSourceHeapBudget memory;
-    private final UncommittedLineBuffer outbox;
+    private final LogSourceHeapBudget heapBudget;
+    private final UncommittedLineBuffer lineBuffer;
     private final boolean isGelf;
-    private final GelfChunkAssembler datagrams;
+    private final GelfChunkAssembler chunkAssembler;
 
     // Confined to one thread at a time.
     private LogSourceTransport.@Nullable Port tcp;
@@ -41,59 +41,59 @@ final class SyslogGelfListener implements LogSourceReader {
     SyslogGelfListener(
             LogSourceDefinition source,
             String host,
-            LogSourceTransport network,
-            LogSourceHeapBudget memory,
-            UncommittedLineBuffer outbox)
+            LogSourceTransport transport,
+            LogSourceHeapBudget heapBudget,
+            UncommittedLineBuffer lineBuffer)
             throws IOException {
-        this.memory = memory;
-        this.outbox = outbox;
+        this.heapBudget = heapBudget;
+        this.lineBuffer = lineBuffer;
         this.isGelf = source.type().equals(LogSourceType.GELF.text());
-        this.datagrams = new GelfChunkAssembler(memory, problem -> outbox.count(problem, 1));
+        this.chunkAssembler = new GelfChunkAssembler(heapBudget, problem -> lineBuffer.count(problem, 1));
         try {
-            tcp = source.protocol().equals("udp") ? null : network.listenTcp(host, source.port(), this::connection);
-            udp = source.protocol().equals("tcp") ? null : network.listenUdp(host, source.port(), this::datagram);
-        } catch (IOException failed) {
+            tcp = source.protocol().equals("udp") ? null : transport.listenTcp(host, source.port(), this::onConnection);
+            udp = source.protocol().equals("tcp") ? null : transport.listenUdp(host, source.port(), this::onDatagram);
+        } catch (IOException e) {
             close();
-            throw failed;
+            throw e;
         }
     }
 
-    private void connection(InputStream in) {
+    private void onConnection(InputStream in) {
         MessageFramer.read(
                 in,
                 isGelf ? MessageFramer.Framing.GELF : MessageFramer.Framing.SYSLOG,
-                memory,
-                (bytes, length, cut) -> {
-                    outbox.count(IngestProblem.CUT, cut && !isGelf ? 1 : 0);
-                    put(bytes, length);
+                heapBudget,
+                (bytes, length, isTruncated) -> {
+                    lineBuffer.count(IngestProblem.CUT, isTruncated && !isGelf ? 1 : 0);
+                    bufferTcpMessage(bytes, length);
                 });
     }
 
     /** A connection keeps its message while it waits for the buffer, so a decompressed one counts as unfinished. */
-    private void put(byte[] bytes, int length) {
+    private void bufferTcpMessage(byte[] bytes, int length) {
         int[] acquired = {0};
-        LongConsumer heap = size -> {
-            int shared = (int) Math.max(0, size - MessageFramer.OWN_BYTES);
-            if (!memory.unfinished.tryAcquire(shared)) {
+        LongConsumer reserveHeap = size -> {
+            int sharedBytes = (int) Math.max(0, size - MessageFramer.INITIAL_BUFFER_BYTES);
+            if (!heapBudget.partialMessageBytes.tryAcquire(sharedBytes)) {
                 throw new SynapException(ErrorCode.OVERLOADED);
             }
-            acquired[0] += shared;
+            acquired[0] += sharedBytes;
         };
         try {
-            decode(bytes, length, () -> GelfDecoder.decode(Arrays.copyOf(bytes, length), heap), outbox::put);
+            decode(bytes, length, () -> GelfDecoder.decode(Arrays.copyOf(bytes, length), reserveHeap), lineBuffer::put);
         } finally {
-            memory.unfinished.release(acquired[0]);
+            heapBudget.partialMessageBytes.release(acquired[0]);
         }
     }
 
-    private void datagram(InetAddress sender, byte[] datagram) {
-        byte[] message = isGelf ? datagrams.receive(sender, datagram, System.nanoTime()) : datagram;
+    private void onDatagram(InetAddress sender, byte[] datagram) {
+        byte[] message = isGelf ? chunkAssembler.receive(sender, datagram, System.nanoTime()) : datagram;
         if (message != null) {
-            decode(message, message.length, () -> GelfDecoder.decode(message), outbox::offer);
+            decode(message, message.length, () -> GelfDecoder.decode(message), lineBuffer::offer);
         }
     }
 
-    private void decode(byte[] bytes, int length, Supplier<RawLogLine> gelf, Consumer<RawLogLine> to) {
+    private void decode(byte[] bytes, int length, Supplier<RawLogLine> gelfDecoder, Consumer<RawLogLine> consumer) {
         int end = length;
         while (end > 0 && (bytes[end - 1] == '\n' || bytes[end - 1] == '\r' || bytes[end - 1] == 0)) {
             end--;
@@ -102,18 +102,18 @@ final class SyslogGelfListener implements LogSourceReader {
             return;
         }
         try {
-            to.accept(isGelf ? gelf.get() : syslog(LogLineReader.text(bytes, 0, end, UTF_8)));
-        } catch (SynapException malformed) {
-            outbox.count(IngestProblem.REJECTED, 1);
+            consumer.accept(isGelf ? gelfDecoder.get() : toSyslogLine(LogLineReader.text(bytes, 0, end, UTF_8)));
+        } catch (SynapException e) {
+            lineBuffer.count(IngestProblem.REJECTED, 1);
         }
     }
 
-    static RawLogLine syslog(String raw) {
+    static RawLogLine toSyslogLine(String raw) {
         String text = !raw.contains("#01")
                 ? raw
                 : ESCAPED.matcher(raw)
-                        .replaceAll(found -> Character.toString(
-                                Integer.parseInt(found.group().substring(1), 8)));
+                        .replaceAll(match -> Character.toString(
+                                Integer.parseInt(match.group().substring(1), 8)));
         SyslogMessage header = SyslogMessage.parse(text);
         String stream = header == null ? "" : header.host() + " " + header.app();
         return new RawLogLine(text, stream, 0, Map.of(), text.indexOf('\n') >= 0);
@@ -121,27 +121,27 @@ final class SyslogGelfListener implements LogSourceReader {
 
     @Override
     public long step() {
-        datagrams.expire(System.nanoTime());
-        long lost = udp == null ? 0 : udp.lost();
-        outbox.count(IngestProblem.DROPPED, lost - lostDatagrams);
+        chunkAssembler.expire(System.nanoTime());
+        long lost = udp == null ? 0 : udp.droppedCount();
+        lineBuffer.count(IngestProblem.DROPPED, lost - lostDatagrams);
         lostDatagrams = lost;
-        return outbox.deliver();
+        return lineBuffer.flush();
     }
 
     @Override
     public LogSourceStatus status() {
-        long refused = tcp == null ? 0 : tcp.lost();
-        return refused == 0 || !outbox.status().equals(LogSourceStatus.RUNNING)
-                ? outbox.status()
+        long refused = tcp == null ? 0 : tcp.droppedCount();
+        return refused == 0 || !lineBuffer.status().equals(LogSourceStatus.RUNNING)
+                ? lineBuffer.status()
                 : LogSourceStatus.running(
                         "it has refused " + refused + " connections, because the limit of connections was reached");
     }
 
     @Override
     public void close() {
-        outbox.close(() -> {
+        lineBuffer.close(() -> {
             Stream.of(tcp, udp).filter(Objects::nonNull).forEach(LogSourceTransport.Port::close);
-            datagrams.expire(System.nanoTime() + GelfChunkAssembler.COMPLETE_NANOS);
+            chunkAssembler.expire(System.nanoTime() + GelfChunkAssembler.ASSEMBLY_TIMEOUT_NANOS);
         });
     }
 }

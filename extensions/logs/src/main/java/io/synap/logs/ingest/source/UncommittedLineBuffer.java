@@ -15,11 +15,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Buffers lines until their commit, for a source that cannot read them again. Thread-safe; one thread calls
- * {@link #deliver} and {@link #close}.
+ * {@link #flush} and {@link #close}.
  */
 final class UncommittedLineBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(UncommittedLineBuffer.class);
-    private static final long GATHER_MILLIS = 40;
+    private static final long LINGER_MILLIS = 40;
     /** The pause grows to this while nothing arrives. */
     private static final long IDLE_MILLIS_MAX = 200;
 
@@ -27,13 +27,13 @@ final class UncommittedLineBuffer {
     /** The heap of a line or an attribute beside its text. */
     private static final int OVERHEAD_BYTES = 128;
 
-    private final LogSourceSink to;
-    private final LogSourceHeapBudget memory;
+    private final LogSourceSink sink;
+    private final LogSourceHeapBudget heapBudget;
     private final LogAnalysisCounters counters;
-    private final String name = Long.toHexString(System.nanoTime());
+    private final String instanceId = Long.toHexString(System.nanoTime());
 
     // Guarded by this.
-    private List<RawLogLine> waiting = new ArrayList<>();
+    private List<RawLogLine> buffered = new ArrayList<>();
     private final Map<IngestProblem, Long> problems = new EnumMap<>(IngestProblem.class);
     /** Also of the lines that are being committed. */
     private long bytes;
@@ -41,21 +41,21 @@ final class UncommittedLineBuffer {
     private boolean closing;
 
     // Confined to the thread that delivers.
-    private LogSourceSink.@Nullable Lines next;
-    /** Whether the commit of {@link #next} has failed, so that it may be stored or not. */
-    private boolean undecided;
+    private LogSourceSink.@Nullable Batch currentBatch;
+    /** Whether the commit of {@link #currentBatch} has failed, so that it may be stored or not. */
+    private boolean isOutcomeUnknown;
 
-    private long idleMillis = GATHER_MILLIS;
-    private long commits;
-    private long takenBytes;
-    private int takenLines;
+    private long idleMillis = LINGER_MILLIS;
+    private long commitCount;
+    private long inFlightBytes;
+    private int inFlightLines;
     private boolean backlogFull;
 
-    UncommittedLineBuffer(LogSourceSink to, LogSourceHeapBudget memory, LogAnalysisCounters counters) {
-        this.to = to;
-        this.memory = memory;
+    UncommittedLineBuffer(LogSourceSink sink, LogSourceHeapBudget heapBudget, LogAnalysisCounters counters) {
+        this.sink = sink;
+        this.heapBudget = heapBudget;
         this.counters = counters;
-        memory.openBuffers.incrementAndGet();
+        heapBudget.openBuffers.incrementAndGet();
     }
 
     /** Waits while the buffer is full. While it closes, it takes twice as much and drops the rest. */
@@ -64,15 +64,15 @@ final class UncommittedLineBuffer {
             while (isFull() && !closing) {
                 wait();
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        addBelow(2 * memory.pendingBytesMax(), line);
+        addOrDrop(2 * heapBudget.pendingBytesMax(), line);
     }
 
     /** Drops the line if the buffer is full. */
     synchronized void offer(RawLogLine line) {
-        addBelow(memory.pendingBytesMax(), line);
+        addOrDrop(heapBudget.pendingBytesMax(), line);
     }
 
     synchronized void count(IngestProblem problem, long lines) {
@@ -82,15 +82,15 @@ final class UncommittedLineBuffer {
     }
 
     private boolean isFull() {
-        return bytes >= memory.pendingBytesMax();
+        return bytes >= heapBudget.pendingBytesMax();
     }
 
-    private void addBelow(long bytesMax, RawLogLine line) {
+    private void addOrDrop(long bytesMax, RawLogLine line) {
         if (bytes >= bytesMax) {
             count(IngestProblem.DROPPED, 1);
             return;
         }
-        waiting.add(line);
+        buffered.add(line);
         bytes += OVERHEAD_BYTES + line.text().length() + line.stream().length();
         line.attributes().forEach((key, value) -> bytes += OVERHEAD_BYTES + key.length() + value.length());
     }
@@ -104,52 +104,52 @@ final class UncommittedLineBuffer {
      *
      * @return the milliseconds until it should be called again
      */
-    long deliver() {
-        if (undecided && next != null) {
-            if (!to.position().equals(position())) {
-                next.commitAgain();
+    long flush() {
+        if (isOutcomeUnknown && currentBatch != null) {
+            if (!sink.position().equals(commitId())) {
+                currentBatch.retryCommit();
             }
-            committed();
+            onCommitted();
         }
-        if (next == null && isEmpty()) {
+        if (currentBatch == null && isEmpty()) {
             idleMillis = Math.min(IDLE_MILLIS_MAX, idleMillis + 1);
             return idleMillis;
         }
-        idleMillis = GATHER_MILLIS;
-        LogSourceSink.Lines lines = next == null ? to.lines() : next;
-        next = lines;
+        idleMillis = LINGER_MILLIS;
+        LogSourceSink.Batch lines = currentBatch == null ? sink.newBatch() : currentBatch;
+        currentBatch = lines;
         backlogFull = lines.isBacklogFull();
-        List<RawLogLine> taken;
+        List<RawLogLine> drained;
         synchronized (this) {
             problems.forEach(lines::count);
             problems.clear();
             if (backlogFull && !closing) {
                 return BACKLOG_PAUSE_MILLIS;
             }
-            taken = waiting;
-            waiting = new ArrayList<>();
-            takenBytes = bytes;
+            drained = buffered;
+            buffered = new ArrayList<>();
+            inFlightBytes = bytes;
         }
-        takenLines = taken.size();
-        taken.forEach(lines::add);
-        boolean isBusy = takenBytes > memory.pendingBytesMax() / 4;
-        undecided = true;
-        lines.commit(position());
-        committed();
-        return isBusy ? 0 : GATHER_MILLIS;
+        inFlightLines = drained.size();
+        drained.forEach(lines::add);
+        boolean isBusy = inFlightBytes > heapBudget.pendingBytesMax() / 4;
+        isOutcomeUnknown = true;
+        lines.commit(commitId());
+        onCommitted();
+        return isBusy ? 0 : LINGER_MILLIS;
     }
 
     /** It tells this commit from all others. */
-    private String position() {
-        return name + "-" + commits;
+    private String commitId() {
+        return instanceId + "-" + commitCount;
     }
 
-    private synchronized void committed() {
-        next = null;
-        undecided = false;
-        commits++;
-        bytes -= takenBytes;
-        takenLines = 0;
+    private synchronized void onCommitted() {
+        currentBatch = null;
+        isOutcomeUnknown = false;
+        commitCount++;
+        bytes -= inFlightBytes;
+        inFlightLines = 0;
         notifyAll();
     }
 
@@ -160,26 +160,26 @@ final class UncommittedLineBuffer {
     /**
      * Commits the last lines.
      *
-     * @param endSenders returns when no thread adds lines; these no longer wait for room
+     * @param stopProducers returns when no thread adds lines; these no longer wait for room
      */
-    void close(Runnable endSenders) {
+    void close(Runnable stopProducers) {
         synchronized (this) {
             closing = true;
             notifyAll();
         }
         try {
-            endSenders.run();
-            var _ = deliver();
-        } catch (SynapException | SynapClientException failed) {
+            stopProducers.run();
+            var _ = flush();
+        } catch (SynapException | SynapClientException e) {
             long lost = pendingLines();
             counters.problem(IngestProblem.DROPPED, lost);
-            LOG.warn("a source has stopped with {} lines that it could not store: {}", lost, failed.getMessage());
+            LOG.warn("a source has stopped with {} lines that it could not store: {}", lost, e.getMessage());
         } finally {
-            memory.openBuffers.decrementAndGet();
+            heapBudget.openBuffers.decrementAndGet();
         }
     }
 
     private synchronized long pendingLines() {
-        return (long) takenLines + waiting.size();
+        return (long) inFlightLines + buffered.size();
     }
 }

@@ -61,7 +61,7 @@ public final class FileUploadCommands {
     private final MalwareScanner scanner;
     private final BooleanSupplier isPrimary;
     /** By the id of the file. It changes together with the metadata store. */
-    private final Map<String, LogFileUpload> running = new ConcurrentHashMap<>();
+    private final Map<String, LogFileUpload> activeUploads = new ConcurrentHashMap<>();
 
     /** @param isPrimary whether all uploads that run are those of this server */
     public FileUploadCommands(LogProjectStore store, BooleanSupplier isPrimary) {
@@ -81,7 +81,7 @@ public final class FileUploadCommands {
 
     /** Ends the uploads to a project that has been deleted. They append no line after this has returned. */
     public void cancelUploads(String project) {
-        running.values().stream()
+        activeUploads.values().stream()
                 .filter(upload -> upload.file().project().equals(project))
                 .forEach(LogFileUpload::cancel);
     }
@@ -98,19 +98,19 @@ public final class FileUploadCommands {
         List<LogFileUpload> uploads = new ArrayList<>();
         try {
             List<UploadedFileMetadata> files = receiveAll(request, isForm, bytesMax, uploads);
-            boolean isLate = waits && !rooms.awaitCommit(files.getLast().lastOffset(), MINING_WAIT);
-            List<UploadedFileStatus> shown = shown(rooms, () -> files);
-            ObjectNode json = shown.getFirst().json();
-            shown.stream()
+            boolean timedOut = waits && !rooms.awaitCommit(files.getLast().lastOffset(), MINING_WAIT);
+            List<UploadedFileStatus> statuses = statuses(rooms, () -> files);
+            ObjectNode json = statuses.getFirst().toJson();
+            statuses.stream()
                     .skip(1)
-                    .forEach(other -> json.withArrayProperty("others").add(other.json()));
-            return ExtensionReply.of(isLate ? ACCEPTED : 0, json);
-        } catch (SynapException failed) {
-            throw withKept(failed, uploads);
-        } catch (SynapClientException failed) {
-            throw withKept(StorageErrorMapper.of(failed), uploads);
-        } catch (IOException broken) {
-            throw withKept(unreadable(broken), uploads);
+                    .forEach(other -> json.withArrayProperty("others").add(other.toJson()));
+            return ExtensionReply.of(timedOut ? ACCEPTED : 0, json);
+        } catch (SynapException e) {
+            throw withStoredLineCounts(e, uploads);
+        } catch (SynapClientException e) {
+            throw withStoredLineCounts(StorageErrorMapper.of(e), uploads);
+        } catch (IOException e) {
+            throw withStoredLineCounts(unreadable(e), uploads);
         }
     }
 
@@ -118,7 +118,7 @@ public final class FileUploadCommands {
     private List<UploadedFileMetadata> receiveAll(
             ExtensionRequest request, boolean isForm, long bytesMax, List<LogFileUpload> uploads) throws IOException {
         List<UploadedFileMetadata> files = new ArrayList<>();
-        try (InputStream body = decoded(request, bytesMax)) {
+        try (InputStream body = decodeBody(request, bytesMax)) {
             if (!isForm) {
                 return List.of(receive(request, "", body, uploads));
             }
@@ -134,20 +134,20 @@ public final class FileUploadCommands {
     }
 
     /** Clients repeat a request after an error that says that nothing has happened. That would double the lines that are kept. */
-    private static SynapException withKept(SynapException failed, List<LogFileUpload> uploads) {
+    private static SynapException withStoredLineCounts(SynapException error, List<LogFileUpload> uploads) {
         String kept = uploads.stream()
-                .filter(each -> each.lines() > 0)
-                .map(each -> each.lines() + " lines are kept as " + each.file().id())
+                .filter(upload -> upload.lines() > 0)
+                .map(upload -> upload.lines() + " lines are kept as " + upload.file().id())
                 .collect(Collectors.joining(", "));
         return kept.isEmpty()
-                ? failed
+                ? error
                 : new SynapException(
-                        failed.code().retryIsSafe() ? ErrorCode.UPLOAD_INCOMPLETE : failed.code(),
-                        failed.getMessage() + " (" + kept + ")");
+                        error.code().retryIsSafe() ? ErrorCode.UPLOAD_INCOMPLETE : error.code(),
+                        error.getMessage() + " (" + kept + ")");
     }
 
-    private static SynapException unreadable(IOException broken) {
-        ErrorCode code = switch (broken) {
+    private static SynapException unreadable(IOException cause) {
+        ErrorCode code = switch (cause) {
             case SocketTimeoutException _ -> ErrorCode.REQUEST_TIMEOUT;
             case InterruptedIOException _ -> ErrorCode.SHUTTING_DOWN;
             default -> ErrorCode.MALFORMED;
@@ -155,10 +155,10 @@ public final class FileUploadCommands {
         return new SynapException(
                 code,
                 "the file cannot be read to its end: "
-                        + Objects.requireNonNullElse(broken.getMessage(), "it is incomplete"));
+                        + Objects.requireNonNullElse(cause.getMessage(), "it is incomplete"));
     }
 
-    private static InputStream decoded(ExtensionRequest request, long bytesMax) throws IOException {
+    private static InputStream decodeBody(ExtensionRequest request, long bytesMax) throws IOException {
         InputStream body = new LimitedInputStream(request.body(), bytesMax);
         return switch (request.header("content-encoding").strip().toLowerCase(Locale.ROOT)) {
             case "", "identity" -> body;
@@ -169,26 +169,26 @@ public final class FileUploadCommands {
 
     private UploadedFileMetadata receive(
             ExtensionRequest request, String nameInForm, InputStream content, List<LogFileUpload> uploads) {
-        LogFileUpload upload = begin(request.project(), name(request.text(NAME, nameInForm)), content);
+        LogFileUpload upload = begin(request.project(), baseName(request.text(NAME, nameInForm)), content);
         uploads.add(upload);
         try {
             upload.run(scanner);
-        } catch (IOException broken) {
-            throw failed(request, upload, unreadable(broken));
-        } catch (RuntimeException refused) {
-            throw failed(request, upload, refused);
-        } catch (Error fatal) {
-            running.remove(upload.file().id());
-            throw fatal;
+        } catch (IOException e) {
+            throw recordFailure(request, upload, unreadable(e));
+        } catch (RuntimeException e) {
+            throw recordFailure(request, upload, e);
+        } catch (Error e) {
+            activeUploads.remove(upload.file().id());
+            throw e;
         }
-        UploadedFileMetadata file = end(upload, "", true);
-        report(request, file);
+        UploadedFileMetadata file = finish(upload, "", true);
+        notifyCompleted(request, file);
         return file;
     }
 
     /** Without the folder that some clients send. */
-    private static String name(String sent) {
-        String name = sent.substring(Math.max(sent.lastIndexOf('/'), sent.lastIndexOf('\\')) + 1);
+    private static String baseName(String path) {
+        String name = path.substring(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1);
         if (name.length() > NAME_CHARS_MAX || name.chars().anyMatch(Character::isISOControl)) {
             throw ExtensionRequest.invalid(
                     "the name of a file has at most " + NAME_CHARS_MAX + " printable characters");
@@ -207,40 +207,40 @@ public final class FileUploadCommands {
                         "a project has at most " + FILES_MAX + " files; delete some with hard=true");
             }
             metadata.put(UploadedFileMetadata.KIND, project, id, file);
-            running.put(id, upload);
+            activeUploads.put(id, upload);
             return upload;
         });
     }
 
-    private RuntimeException failed(ExtensionRequest request, LogFileUpload upload, RuntimeException cause) {
-        boolean isExplained = cause instanceof SynapException || cause instanceof SynapClientException;
-        String why = isExplained ? String.valueOf(cause.getMessage()) : "internal error";
+    private RuntimeException recordFailure(ExtensionRequest request, LogFileUpload upload, RuntimeException cause) {
+        boolean hasUserMessage = cause instanceof SynapException || cause instanceof SynapClientException;
+        String errorMessage = hasUserMessage ? String.valueOf(cause.getMessage()) : "internal error";
         // What has never been a log leaves no file, and neither does each attempt at a full backlog.
-        boolean leavesNothing = upload.lines() == 0
+        boolean discardsFile = upload.lines() == 0
                 && cause instanceof SynapException refusal
                 && Set.of(ErrorCode.UNSUPPORTED_MEDIA_TYPE, ErrorCode.INVALID_ARGUMENT, ErrorCode.TOO_MANY_REQUESTS)
                         .contains(refusal.code());
         try {
-            report(request, end(upload, why, !leavesNothing));
-        } catch (SynapClientException unwritable) {
+            notifyCompleted(request, finish(upload, errorMessage, !discardsFile));
+        } catch (SynapClientException e) {
             // The file has no end and does not run, so it is shown as failed.
             LOG.warn(
                     "the failure of the upload {} cannot be stored: {}",
                     upload.file().id(),
-                    unwritable.getMessage());
+                    e.getMessage());
         }
         return cause;
     }
 
-    private UploadedFileMetadata end(LogFileUpload upload, String error, boolean keeps) {
+    private UploadedFileMetadata finish(LogFileUpload upload, String error, boolean keepMetadata) {
         UploadedFileMetadata started = upload.file();
         return metadata.exclusively(() -> {
-            running.remove(started.id());
+            activeUploads.remove(started.id());
             Optional<UploadedFileMetadata> stored =
                     metadata.find(UploadedFileMetadata.KIND, started.project(), started.id());
             UploadedFileMetadata ended = stored.orElse(started)
-                    .ended(upload.bytes(), upload.lines(), upload.lastOffset(), error, store.nowMillis());
-            if (!keeps) {
+                    .withResult(upload.bytes(), upload.lines(), upload.lastOffset(), error, store.nowMillis());
+            if (!keepMetadata) {
                 metadata.remove(UploadedFileMetadata.KIND, started.project(), started.id());
             } else if (stored.isPresent()) {
                 metadata.put(UploadedFileMetadata.KIND, started.project(), started.id(), ended);
@@ -249,7 +249,7 @@ public final class FileUploadCommands {
         });
     }
 
-    private static void report(ExtensionRequest request, UploadedFileMetadata file) {
+    private static void notifyCompleted(ExtensionRequest request, UploadedFileMetadata file) {
         Map<String, Object> data = new LinkedHashMap<>(Map.of(
                 "project",
                 file.project(),
@@ -269,39 +269,39 @@ public final class FileUploadCommands {
 
     private ExtensionReply list(ExtensionRequest request) {
         boolean deleted = request.flag(DELETED);
-        return UploadedFileStatus.FIELDS.answer(
+        return UploadedFileStatus.FIELDS.query(
                 request,
-                shown(store.rooms(request.project()), () -> metadata.list(UploadedFileMetadata.KIND, request.project()))
+                statuses(store.rooms(request.project()), () -> metadata.list(UploadedFileMetadata.KIND, request.project()))
                         .stream()
-                        .filter(each -> (each.file().deletedMillis() != 0) == deleted),
-                UploadedFileStatus::json);
+                        .filter(status -> (status.file().deletedMillis() != 0) == deleted),
+                UploadedFileStatus::toJson);
     }
 
     private ExtensionReply get(ExtensionRequest request) {
-        return ExtensionReply.of(shown(store.rooms(request.project()), () -> List.of(file(request, false)))
+        return ExtensionReply.of(statuses(store.rooms(request.project()), () -> List.of(findFile(request, false)))
                 .getFirst()
-                .json());
+                .toJson());
     }
 
-    private List<UploadedFileStatus> shown(LogProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
+    private List<UploadedFileStatus> statuses(LogProjectRooms rooms, Supplier<List<UploadedFileMetadata>> stored) {
         Map<String, LogFileUpload> uploads = new HashMap<>();
         // Atomic, or an upload that ends meanwhile would seem to have broken off.
         List<UploadedFileMetadata> files = metadata.exclusively(() -> {
-            uploads.putAll(running);
+            uploads.putAll(activeUploads);
             return stored.get();
         });
-        long committed = rooms.checkpoint().inputOffset();
+        long committedOffset = rooms.checkpoint().inputOffset();
         UploadedFileWarnings warnings = new UploadedFileWarnings(rooms);
         return files.stream()
                 .map(file -> UploadedFileStatus.of(
-                        file, uploads.get(file.id()), isPrimary.getAsBoolean(), committed, warnings))
+                        file, uploads.get(file.id()), isPrimary.getAsBoolean(), committedOffset, warnings))
                 .toList();
     }
 
-    private UploadedFileMetadata file(ExtensionRequest request, boolean alsoDeleted) {
+    private UploadedFileMetadata findFile(ExtensionRequest request, boolean includeDeleted) {
         String id = LogProjectStore.checkId("file", request.text(ID));
         return metadata.find(UploadedFileMetadata.KIND, request.project(), id)
-                .filter(file -> alsoDeleted || file.deletedMillis() == 0)
+                .filter(file -> includeDeleted || file.deletedMillis() == 0)
                 .orElseThrow(() -> new SynapException(ErrorCode.FILE_NOT_FOUND, "no file has the id '" + id + "'"));
     }
 
@@ -309,15 +309,15 @@ public final class FileUploadCommands {
         boolean hard = request.flag(HARD);
         LogProjectRooms rooms = store.rooms(request.project());
         String id = metadata.exclusively(() -> {
-            UploadedFileMetadata file = file(request, hard);
+            UploadedFileMetadata file = findFile(request, hard);
             if (file.deletedMillis() == 0) {
-                metadata.put(UploadedFileMetadata.KIND, file.project(), file.id(), file.deleted(store.nowMillis()));
+                metadata.put(UploadedFileMetadata.KIND, file.project(), file.id(), file.withDeletedMillis(store.nowMillis()));
             }
             return file.id();
         });
-        Optional.ofNullable(running.get(id)).ifPresent(LogFileUpload::cancel);
+        Optional.ofNullable(activeUploads.get(id)).ifPresent(LogFileUpload::cancel);
         // The item hides the records until the worker has removed them.
-        boolean removed = hard && rooms.control(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
+        boolean removed = hard && rooms.sendControlMessage(MiningControlMessage.PURGE_SOURCE, id.getBytes(UTF_8), PURGE_WAIT);
         if (removed) {
             metadata.remove(UploadedFileMetadata.KIND, request.project(), id);
         }

@@ -56,8 +56,8 @@ final class LimitedInputStream extends InputStream {
     }
 
     @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
-        int count = in.read(into, offset, length);
+    public int read(byte[] target, int offset, int length) throws IOException {
+        int count = in.read(target, offset, length);
         if (bytes.addAndGet(Math.max(count, 0)) > bytesMax) {
             throw tooLarge();
         }

@@ -18,7 +18,7 @@ final class LogFileUpload {
     /** The timeout for waiting on a full backlog. */
     private static final Duration CAPACITY_WAIT = Duration.ofSeconds(60);
     /** The same before its first line, when the client can still repeat it. */
-    private static final Duration FIRST_ROOM_WAIT = Duration.ofSeconds(1);
+    private static final Duration INITIAL_CAPACITY_WAIT = Duration.ofSeconds(1);
 
     /** Batches are appended when there are this many, or after this time. */
     private static final int FLUSH_BATCHES = 8;
@@ -28,7 +28,7 @@ final class LogFileUpload {
 
     private final UploadedFileMetadata file;
     private final LogIngester ingester;
-    private final LimitedInputStream sent;
+    private final LimitedInputStream body;
     private final long bytesMax;
     private long addedLines;
     private long lastOffset = -1;
@@ -40,7 +40,7 @@ final class LogFileUpload {
         this.file = file;
         this.ingester = new LogIngester(store, file.project(), file.id(), "upload");
         this.bytesMax = store.settings().uploadBytesMax();
-        this.sent = new LimitedInputStream(content, bytesMax);
+        this.body = new LimitedInputStream(content, bytesMax);
     }
 
     UploadedFileMetadata file() {
@@ -48,7 +48,7 @@ final class LogFileUpload {
     }
 
     long bytes() {
-        return sent.bytes();
+        return body.bytes();
     }
 
     long lines() {
@@ -68,13 +68,13 @@ final class LogFileUpload {
     /** Returns when all lines are on disk. If the file breaks off, the lines so far are kept. */
     void run(MalwareScanner scanner) throws IOException {
         // A small file has no later check.
-        ingester.requireCapacity(FIRST_ROOM_WAIT);
+        ingester.requireCapacity(INITIAL_CAPACITY_WAIT);
         if (!scanner.isConfigured()) {
-            ingest(sent);
+            ingest(body);
             return;
         }
         try (UploadSpoolFile spool = new UploadSpoolFile()) {
-            spool.fill(sent);
+            spool.fill(body);
             scanner.check(spool);
             ingest(spool.open());
         }
@@ -83,21 +83,21 @@ final class LogFileUpload {
     private void ingest(InputStream content) throws IOException {
         try (UploadedLogText text = new UploadedLogText(content, bytesMax)) {
             read(text.lines());
-        } catch (IOException | SynapException broken) {
+        } catch (IOException | SynapException e) {
             // Not after a failed append: its outcome can be unknown, and a second one would double the lines.
             // An interrupted thread cannot wait for the disk.
             if (addedLines > 0 && !Thread.currentThread().isInterrupted()) {
-                whenAdmitted(this::commit);
+                appendWithRetry(this::commit);
             }
-            throw broken;
+            throw e;
         }
-        whenAdmitted(this::commit);
+        appendWithRetry(this::commit);
     }
 
     /** Other senders can fill the backlogs between the check and the append. That refusal stores nothing. */
-    private void whenAdmitted(Runnable append) {
+    private void appendWithRetry(Runnable append) {
         for (int refusals = 0; refusals < REFUSALS_MAX; refusals++) {
-            if (StorageCalls.unless(ErrorCode.TOO_MANY_REQUESTS, append)) {
+            if (StorageCalls.runIgnoring(ErrorCode.TOO_MANY_REQUESTS, append)) {
                 return;
             }
             ingester.requireCapacity(CAPACITY_WAIT);
@@ -107,17 +107,17 @@ final class LogFileUpload {
 
     private void read(LogFileReader lines) throws IOException {
         long flushedNanos = System.nanoTime();
-        long cutLines = 0;
+        long truncatedLines = 0;
         for (String line = lines.next(); line != null; line = lines.next()) {
             int batches = ingester.pendingBatches();
             ingester.add(RawLogLine.of(line));
-            ingester.count(IngestProblem.CUT, lines.cutLines() - cutLines);
-            cutLines = lines.cutLines();
+            ingester.countProblem(IngestProblem.CUT, lines.cutLines() - truncatedLines);
+            truncatedLines = lines.cutLines();
             addedLines++;
             if (ingester.pendingBatches() > batches
                     && (batches + 1 >= FLUSH_BATCHES || System.nanoTime() - flushedNanos > FLUSH_NANOS)) {
                 ingester.requireCapacity(CAPACITY_WAIT);
-                whenAdmitted(this::flush);
+                appendWithRetry(this::flush);
                 flushedNanos = System.nanoTime();
             }
         }
@@ -125,18 +125,18 @@ final class LogFileUpload {
 
     /** The last line has started a batch, and stays behind. */
     private synchronized void flush() {
-        requireWanted();
+        requireNotCancelled();
         ingester.flush();
         appendedLines = addedLines - 1;
     }
 
     private synchronized void commit() {
-        requireWanted();
+        requireNotCancelled();
         lastOffset = ingester.commit("", true);
         appendedLines = addedLines;
     }
 
-    private void requireWanted() {
+    private void requireNotCancelled() {
         if (isCancelled) {
             throw new SynapException(ErrorCode.FILE_NOT_FOUND, "the file or its project was deleted during the upload");
         }

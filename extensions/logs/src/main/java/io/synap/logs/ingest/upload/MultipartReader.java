@@ -63,14 +63,14 @@ final class MultipartReader extends InputStream {
                 position = contentEnd;
             }
             position += delimiter.length;
-            require(2);
+            ensureBuffered(2);
             if (buffer[position] == '-' && buffer[position + 1] == '-') {
                 return Optional.empty();
             }
             if (++parts > PARTS_MAX) {
                 throw malformed("it has more than " + PARTS_MAX + " parts");
             }
-            Map<String, String> parameters = disposition(headers());
+            Map<String, String> parameters = parseDisposition(readHeaders());
             // A browser sends an empty file name for a field in which no file is chosen.
             String name = parameters.get("filename");
             if (name == null ? "file".equals(parameters.get("name")) : !name.isEmpty()) {
@@ -79,10 +79,10 @@ final class MultipartReader extends InputStream {
         }
     }
 
-    private String headers() throws IOException {
+    private String readHeaders() throws IOException {
         byte[] end = {'\r', '\n', '\r', '\n'};
         for (int length = end.length; length <= HEADER_BYTES_MAX; length++) {
-            require(length);
+            ensureBuffered(length);
             if (Arrays.equals(buffer, position + length - end.length, position + length, end, 0, end.length)) {
                 String text = new String(buffer, position, length, UTF_8);
                 position += length;
@@ -93,13 +93,13 @@ final class MultipartReader extends InputStream {
         throw malformed("the headers of a part have more than " + HEADER_BYTES_MAX + " bytes");
     }
 
-    private static Map<String, String> disposition(String headers) {
+    private static Map<String, String> parseDisposition(String headers) {
         Map<String, String> parameters = new HashMap<>();
         Matcher header = DISPOSITION.matcher(headers);
-        Matcher each = PARAMETER.matcher(header.find() ? header.group() : "");
-        while (each.find()) {
+        Matcher parameter = PARAMETER.matcher(header.find() ? header.group() : "");
+        while (parameter.find()) {
             parameters.put(
-                    each.group(1).toLowerCase(Locale.ROOT), Objects.requireNonNullElse(each.group(2), each.group(3)));
+                    parameter.group(1).toLowerCase(Locale.ROOT), Objects.requireNonNullElse(parameter.group(2), parameter.group(3)));
         }
         return parameters;
     }
@@ -110,12 +110,12 @@ final class MultipartReader extends InputStream {
     }
 
     @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
+    public int read(byte[] target, int offset, int length) throws IOException {
         if (length > 0 && !hasContent()) {
             return -1;
         }
         int count = Math.min(length, contentEnd - position);
-        System.arraycopy(buffer, position, into, offset, count);
+        System.arraycopy(buffer, position, target, offset, count);
         position += count;
         return count;
     }
@@ -125,19 +125,19 @@ final class MultipartReader extends InputStream {
         if (position < contentEnd) {
             return true;
         }
-        require(delimiter.length);
-        int at = position;
-        while (at + delimiter.length <= limit
-                && !(buffer[at] == '\r'
-                        && Arrays.equals(buffer, at, at + delimiter.length, delimiter, 0, delimiter.length))) {
-            at++;
+        ensureBuffered(delimiter.length);
+        int index = position;
+        while (index + delimiter.length <= limit
+                && !(buffer[index] == '\r'
+                        && Arrays.equals(buffer, index, index + delimiter.length, delimiter, 0, delimiter.length))) {
+            index++;
         }
-        contentEnd = at;
+        contentEnd = index;
         return position < contentEnd;
     }
 
     /** Reads until the buffer has this many bytes from the position. */
-    private void require(int length) throws IOException {
+    private void ensureBuffered(int length) throws IOException {
         if (limit - position >= length) {
             return;
         }
@@ -154,7 +154,7 @@ final class MultipartReader extends InputStream {
         }
     }
 
-    private static SynapException malformed(String why) {
-        return new SynapException(ErrorCode.MALFORMED, "the body is not multipart/form-data: " + why);
+    private static SynapException malformed(String reason) {
+        return new SynapException(ErrorCode.MALFORMED, "the body is not multipart/form-data: " + reason);
     }
 }

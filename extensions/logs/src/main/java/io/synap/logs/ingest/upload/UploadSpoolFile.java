@@ -25,8 +25,8 @@ final class UploadSpoolFile implements AutoCloseable {
             } finally {
                 Files.delete(path);
             }
-        } catch (IOException failed) {
-            throw unwritable(failed);
+        } catch (IOException e) {
+            throw unwritable(e);
         }
     }
 
@@ -36,8 +36,8 @@ final class UploadSpoolFile implements AutoCloseable {
         for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
             try {
                 file.write(chunk, 0, count);
-            } catch (IOException failed) {
-                throw unwritable(failed);
+            } catch (IOException e) {
+                throw unwritable(e);
             }
         }
     }
@@ -64,8 +64,8 @@ final class UploadSpoolFile implements AutoCloseable {
             }
 
             @Override
-            public int read(byte[] into, int offset, int length) throws IOException {
-                int count = file.getChannel().read(ByteBuffer.wrap(into, offset, length), position);
+            public int read(byte[] target, int offset, int length) throws IOException {
+                int count = file.getChannel().read(ByteBuffer.wrap(target, offset, length), position);
                 position += Math.max(count, 0);
                 return count;
             }

@@ -36,12 +36,12 @@ public record UploadedFileMetadata(
                 .collect(Collectors.toSet());
     }
 
-    UploadedFileMetadata ended(long allBytes, long allLines, long offset, String why, long millis) {
+    UploadedFileMetadata withResult(long totalBytes, long totalLines, long offset, String errorMessage, long millis) {
         return new UploadedFileMetadata(
-                project, id, name, allBytes, allLines, offset, why, createdMillis, millis, deletedMillis);
+                project, id, name, totalBytes, totalLines, offset, errorMessage, createdMillis, millis, deletedMillis);
     }
 
-    UploadedFileMetadata deleted(long millis) {
+    UploadedFileMetadata withDeletedMillis(long millis) {
         return new UploadedFileMetadata(
                 project, id, name, bytes, lines, lastOffset, error, createdMillis, endedMillis, millis);
     }

@@ -21,7 +21,7 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
             .text("error", row -> row.file().error())
             .integer("bytes", row -> row.file().bytes())
             .integer("lines", UploadedFileStatus::lines)
-            .integer("lines_processed", row -> row.state().lines())
+            .integer("lines_processed", row -> row.progress().lines())
             .time("created_ms", row -> row.file().createdMillis())
             .time("ended_ms", row -> row.file().endedMillis())
             .time("deleted_ms", row -> row.file().deletedMillis())
@@ -30,40 +30,40 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
 
     /**
      * @param upload null if it does not run on this server
-     * @param committed the first offset of the input that is not processed
+     * @param committedOffset the first offset of the input that is not processed
      */
     static UploadedFileStatus of(
             UploadedFileMetadata file,
             @Nullable LogFileUpload upload,
             boolean isPrimary,
-            long committed,
+            long committedOffset,
             UploadedFileWarnings warnings) {
         if (file.endedMillis() != 0) {
-            String status = committed > file.lastOffset() ? COMPLETED : PROCESSING;
+            String status = committedOffset > file.lastOffset() ? COMPLETED : PROCESSING;
             return new UploadedFileStatus(file, file.error().isEmpty() ? status : FAILED, warnings);
         }
         if (upload != null) {
-            return new UploadedFileStatus(file.ended(upload.bytes(), upload.lines(), -1, "", 0), RECEIVING, warnings);
+            return new UploadedFileStatus(file.withResult(upload.bytes(), upload.lines(), -1, "", 0), RECEIVING, warnings);
         }
         return isPrimary
                 ? new UploadedFileStatus(
-                        file.ended(0, 0, -1, "the server has stopped or could not write during the upload", 0),
+                        file.withResult(0, 0, -1, "the server has stopped or could not write during the upload", 0),
                         FAILED,
                         warnings)
                 : new UploadedFileStatus(file, RECEIVING, warnings);
     }
 
-    LogSourceProgress state() {
-        return warnings.state(file);
+    LogSourceProgress progress() {
+        return warnings.progress(file);
     }
 
     /** After a crash only the worker knows how many were kept. */
     long lines() {
-        return Math.max(file.lines(), state().lines());
+        return Math.max(file.lines(), progress().lines());
     }
 
-    ObjectNode json() {
-        LogSourceProgress state = state();
+    ObjectNode toJson() {
+        LogSourceProgress progress = progress();
         ObjectNode json = SnakeCaseJson.object()
                 .put("id", file.id())
                 .put("project", file.project())
@@ -71,12 +71,12 @@ record UploadedFileStatus(UploadedFileMetadata file, String status, UploadedFile
                 .put("status", status)
                 .put("bytes", file.bytes())
                 .put("lines", lines())
-                .put("lines_processed", state.lines())
-                .put("entries", state.entries())
+                .put("lines_processed", progress.lines())
+                .put("entries", progress.entries())
                 .put("created_ms", file.createdMillis());
-        json.set("formats", SnakeCaseJson.tree(state.formats()));
-        json.set("problems", SnakeCaseJson.tree(state.problems()));
-        warnings.all(file).forEach(each -> json.withArrayProperty("warnings").add(each));
+        json.set("formats", SnakeCaseJson.tree(progress.formats()));
+        json.set("problems", SnakeCaseJson.tree(progress.problems()));
+        warnings.allWarnings(file).forEach(warning -> json.withArrayProperty("warnings").add(warning));
         if (!file.error().isEmpty()) {
             json.put("error", file.error());
         }

@@ -19,13 +19,13 @@ public final class UploadedFileWarnings {
     /** Most logs have a banner or some other lines without a header. */
     private static final int UNTIMED_PERCENT_MAX = 10;
 
-    private final Map<String, LogSourceProgress> states;
+    private final Map<String, LogSourceProgress> progressBySource;
     /** Of the oldest stored records; empty if there are none. */
     private final String firstStreamId;
 
     public UploadedFileWarnings(LogProjectRooms rooms) {
         // In this order, because the records of a file are stored before its state.
-        states = rooms.sources();
+        progressBySource = rooms.sources();
         firstStreamId = StorageCalls.find(
                         ErrorCode.HISTORY_UNREADABLE, () -> rooms.records().first(From.first()))
                 .orElseGet(() ->
@@ -34,48 +34,48 @@ public final class UploadedFileWarnings {
                 .orElse("");
     }
 
-    LogSourceProgress state(UploadedFileMetadata file) {
-        return states.getOrDefault(file.id(), LogSourceProgress.none(file.id()));
+    LogSourceProgress progress(UploadedFileMetadata file) {
+        return progressBySource.getOrDefault(file.id(), LogSourceProgress.none(file.id()));
     }
 
     /** Retention and eviction both remove the oldest records first. */
     public boolean hasLostRecords(UploadedFileMetadata file) {
-        LogSourceProgress state = state(file);
-        String first = Objects.requireNonNullElse(state.firstStreamId(), state.firstMillis() + "-" + Long.MAX_VALUE);
-        return state.lines() > 0 && (firstStreamId.isEmpty() || StreamIds.isBefore(first, firstStreamId));
+        LogSourceProgress progress = progress(file);
+        String first = Objects.requireNonNullElse(progress.firstStreamId(), progress.firstMillis() + "-" + Long.MAX_VALUE);
+        return progress.lines() > 0 && (firstStreamId.isEmpty() || StreamIds.isBefore(first, firstStreamId));
     }
 
     /** As sentences. */
-    List<String> all(UploadedFileMetadata file) {
-        List<String> all = new ArrayList<>(ofParsing(file));
+    List<String> allWarnings(UploadedFileMetadata file) {
+        List<String> warnings = new ArrayList<>(parsingWarnings(file));
         if (hasLostRecords(file)) {
-            boolean isGone = firstStreamId.isEmpty() || state(file).lastMillis() < StreamIds.millis(firstStreamId);
-            all.addFirst((isGone ? "Its records are" : "Its first records are")
+            boolean isGone = firstStreamId.isEmpty() || progress(file).lastMillis() < StreamIds.millis(firstStreamId);
+            warnings.addFirst((isGone ? "Its records are" : "Its first records are")
                     + " no longer stored. The limits are retention_bytes and retention_ms of the project,"
                     + " logs.history_bytes_max and logs.stored_bytes_max.");
         }
-        return all;
+        return warnings;
     }
 
     /** As sentences. */
-    public List<String> ofParsing(UploadedFileMetadata file) {
-        LogSourceProgress state = state(file);
-        List<String> all = new ArrayList<>();
-        if (state.untimedEntries() * 100 > state.entries() * UNTIMED_PERCENT_MAX) {
-            boolean isUnknown = 2 * state.formats().getOrDefault(ParsedLogEntry.UNPARSED, 0L) > state.entries();
-            all.add((isUnknown ? "Its format was not recognized. " : "") + "No time was found in "
-                    + state.untimedEntries() + " of " + state.entries()
+    public List<String> parsingWarnings(UploadedFileMetadata file) {
+        LogSourceProgress progress = progress(file);
+        List<String> warnings = new ArrayList<>();
+        if (progress.untimedEntries() * 100 > progress.entries() * UNTIMED_PERCENT_MAX) {
+            boolean isUnknown = 2 * progress.formats().getOrDefault(ParsedLogEntry.UNPARSED, 0L) > progress.entries();
+            warnings.add((isUnknown ? "Its format was not recognized. " : "") + "No time was found in "
+                    + progress.untimedEntries() + " of " + progress.entries()
                     + " entries, which have the time of an earlier entry or of the upload. If the file has times, add"
                     + " its format to the project and upload it again.");
         }
-        long cut = state.problems().getOrDefault(IngestProblem.CUT.text(), 0L);
-        if (cut > 0) {
-            all.add("Lines that are cut, because they exceed 64 KiB or break off: " + cut + ".");
+        long truncated = progress.problems().getOrDefault(IngestProblem.CUT.text(), 0L);
+        if (truncated > 0) {
+            warnings.add("Lines that are cut, because they exceed 64 KiB or break off: " + truncated + ".");
         }
-        long failed = state.problems().getOrDefault(IngestProblem.FAILED.text(), 0L);
+        long failed = progress.problems().getOrDefault(IngestProblem.FAILED.text(), 0L);
         if (failed > 0) {
-            all.add("Lines without a pattern, because their parsing has failed: " + failed + ".");
+            warnings.add("Lines without a pattern, because their parsing has failed: " + failed + ".");
         }
-        return all;
+        return warnings;
     }
 }

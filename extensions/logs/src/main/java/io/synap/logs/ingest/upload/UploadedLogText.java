@@ -24,8 +24,8 @@ public final class UploadedLogText implements AutoCloseable {
     private static final String TEXT_CONTROLS = "\t\r\f\b\u0007\u001b";
     private static final String GZIP = "\u001f\u008b";
 
-    /** @param start bytes as the characters of ISO 8859-1 */
-    private record Signature(String kind, int offset, String start) {}
+    /** @param magic bytes as the characters of ISO 8859-1 */
+    private record Signature(String kind, int offset, String magic) {}
 
     private static final List<Signature> SIGNATURES = List.of(
             new Signature("a PNG image", 0, "\u0089PNG"),
@@ -65,9 +65,9 @@ public final class UploadedLogText implements AutoCloseable {
         skipHole(in);
         byte[] sample = peek(in, SAMPLE_BYTES);
         String start = new String(sample, ISO_8859_1);
-        for (Signature each : SIGNATURES) {
-            if (start.startsWith(each.start(), each.offset())) {
-                throw refusal(each.kind());
+        for (Signature signature : SIGNATURES) {
+            if (start.startsWith(signature.magic(), signature.offset())) {
+                throw refusal(signature.kind());
             }
         }
         if (sample.length == 0 || isBinary(sample)) {
@@ -83,8 +83,8 @@ public final class UploadedLogText implements AutoCloseable {
         }
         int zeros = SAMPLE_BYTES;
         while (zeros == SAMPLE_BYTES) {
-            int other = Arrays.mismatch(peek(in, SAMPLE_BYTES), new byte[SAMPLE_BYTES]);
-            zeros = other < 0 ? SAMPLE_BYTES : other;
+            int firstNonZero = Arrays.mismatch(peek(in, SAMPLE_BYTES), new byte[SAMPLE_BYTES]);
+            zeros = firstNonZero < 0 ? SAMPLE_BYTES : firstNonZero;
             in.skipNBytes(zeros);
         }
     }
@@ -96,7 +96,7 @@ public final class UploadedLogText implements AutoCloseable {
         for (String line = lines.next(); line != null; line = lines.next()) {
             chars += line.length() + 1;
             controls += line.chars()
-                    .filter(each -> each < ' ' && TEXT_CONTROLS.indexOf(each) < 0)
+                    .filter(c -> c < ' ' && TEXT_CONTROLS.indexOf(c) < 0)
                     .count();
         }
         return controls > CONTROLS_ALWAYS_ALLOWED && controls * 100 > chars * CONTROL_PERCENT_MAX;

@@ -26,21 +26,21 @@ public final class FilePatternMiner {
     public record Summary(long lines, long patterns, long evictedPatterns, long cutLines, boolean isExport) {}
 
     /** The parser learns from all lines of a call before it parses them, so the first call has many. */
-    private static final int FIRST_LINES_MAX = 5_000;
+    private static final int FIRST_BATCH_LINES_MAX = 5_000;
 
-    private static final int LINES_MAX = 500;
-    private static final int CHARS_MAX = 1 << 20;
+    private static final int BATCH_LINES_MAX = 500;
+    private static final int BATCH_CHARS_MAX = 1 << 20;
 
     private final LogFileReader reader;
     private final LogStreamParser parser = new LogStreamParser("");
     private final PatternAssignmentSpool assignments;
     private final PatternMiner miner;
-    private long pattern;
+    private long lastPatternNumber;
 
     private FilePatternMiner(LogFileReader reader, PatternAssignmentSpool assignments, long bytesMax) {
         this.reader = reader;
         this.assignments = assignments;
-        this.miner = new PatternMiner(bytesMax, assignments::ended);
+        this.miner = new PatternMiner(bytesMax, assignments::addFinalPattern);
     }
 
     /**
@@ -51,47 +51,47 @@ public final class FilePatternMiner {
      */
     public static Summary mine(InputStream log, OutputStream csv, long bytesMax) throws IOException {
         try (PatternAssignmentSpool assignments = new PatternAssignmentSpool()) {
-            FilePatternMiner file = new FilePatternMiner(new LogFileReader(log), assignments, bytesMax);
-            file.readAll();
-            PatternMiner miner = file.miner;
-            miner.patterns().forEach(assignments::ended);
+            FilePatternMiner fileMiner = new FilePatternMiner(new LogFileReader(log), assignments, bytesMax);
+            fileMiner.readAll();
+            PatternMiner miner = fileMiner.miner;
+            miner.patterns().forEach(assignments::addFinalPattern);
             long lines = assignments.writeTo(csv);
             return new Summary(
                     lines,
                     miner.patterns().size() + miner.evicted(),
                     miner.evicted(),
-                    file.reader.cutLines(),
-                    file.reader.isExport());
-        } catch (UncheckedIOException failure) {
-            throw failure.getCause();
+                    fileMiner.reader.cutLines(),
+                    fileMiner.reader.isExport());
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 
     private void readAll() throws IOException {
         List<RawLogLine> lines = new ArrayList<>();
         long chars = 0;
-        int linesMax = FIRST_LINES_MAX;
+        int linesMax = FIRST_BATCH_LINES_MAX;
         for (String line = reader.next(); line != null; line = reader.next()) {
             lines.add(RawLogLine.of(line));
             chars += line.length();
-            if (lines.size() == linesMax || chars > CHARS_MAX) {
-                add(lines);
+            if (lines.size() == linesMax || chars > BATCH_CHARS_MAX) {
+                mineBatch(lines);
                 lines.clear();
                 chars = 0;
-                linesMax = LINES_MAX;
+                linesMax = BATCH_LINES_MAX;
             }
         }
-        add(lines);
+        mineBatch(lines);
     }
 
-    private void add(List<RawLogLine> lines) throws IOException {
+    private void mineBatch(List<RawLogLine> lines) throws IOException {
         // The result has no times, so any zone will do.
         for (ParsedLogEntry entry : parser.parse(lines, ZoneOffset.UTC, System.currentTimeMillis())) {
             if (!entry.continuation()) {
-                pattern = miner.add(entry).number();
+                lastPatternNumber = miner.add(entry).number();
             }
             for (int i = 0; i < entry.lines(); i++) {
-                assignments.line(pattern);
+                assignments.addLine(lastPatternNumber);
             }
         }
     }

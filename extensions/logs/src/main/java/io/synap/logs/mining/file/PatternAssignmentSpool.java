@@ -32,11 +32,11 @@ final class PatternAssignmentSpool implements Closeable {
     private static final String FORMULA_STARTS = "=+-@";
 
     /** The number of each line's pattern. */
-    private final FileChannel lines = temporary();
+    private final FileChannel lines = openTemporaryFile();
     /** For each number of a pattern, the offset and the length of its row; or its successor's number and a length of 0. */
-    private final FileChannel index = temporary();
+    private final FileChannel index = openTemporaryFile();
     /** The end of the CSV row of each pattern. */
-    private final FileChannel rows = temporary();
+    private final FileChannel rows = openTemporaryFile();
 
     private final DataOutputStream lineOutput =
             new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(lines), BUFFER_BYTES));
@@ -47,38 +47,38 @@ final class PatternAssignmentSpool implements Closeable {
 
     PatternAssignmentSpool() throws IOException {}
 
-    private static FileChannel temporary() throws IOException {
+    private static FileChannel openTemporaryFile() throws IOException {
         return FileChannel.open(Files.createTempFile("synap-logs", null), READ, WRITE, DELETE_ON_CLOSE);
     }
 
-    void line(long pattern) throws IOException {
+    void addLine(long pattern) throws IOException {
         lineOutput.writeLong(pattern);
         lineCount++;
     }
 
     /** Keeps a pattern that does not change any more. */
-    void ended(LogPattern pattern) {
+    void addFinalPattern(LogPattern pattern) {
         long successor = pattern.current().number();
         byte[] row = successor == pattern.number()
-                ? ("," + pattern.id() + "," + field(pattern.template()) + "\n").getBytes(UTF_8)
+                ? ("," + pattern.id() + "," + escapeField(pattern.template()) + "\n").getBytes(UTF_8)
                 : new byte[0];
         ByteBuffer entry =
-                entry().putLong(row.length == 0 ? successor : rowsEnd).putInt(row.length);
+                newIndexEntry().putLong(row.length == 0 ? successor : rowsEnd).putInt(row.length);
         try {
             write(index, pattern.number() * entry.capacity(), entry.flip());
             write(rows, rowsEnd, ByteBuffer.wrap(row));
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         rowsEnd += row.length;
     }
 
-    private static ByteBuffer entry() {
+    private static ByteBuffer newIndexEntry() {
         return ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
     }
 
     /** A field of RFC 4180. */
-    private static String field(String text) {
+    private static String escapeField(String text) {
         String safe = !text.isEmpty() && FORMULA_STARTS.indexOf(text.charAt(0)) >= 0 ? "'" + text : text;
         // Spreadsheets of many countries split at semicolons.
         boolean needsQuotes = safe.contains(",") || safe.contains("\"") || safe.contains(";");
@@ -107,7 +107,7 @@ final class PatternAssignmentSpool implements Closeable {
             long target = pattern;
             int length = 0;
             while (length == 0) {
-                ByteBuffer entry = entry();
+                ByteBuffer entry = newIndexEntry();
                 read(index, target * entry.capacity(), entry);
                 target = entry.getLong(0);
                 length = entry.getInt(Long.BYTES);

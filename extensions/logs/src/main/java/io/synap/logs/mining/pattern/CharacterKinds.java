@@ -7,7 +7,7 @@ final class CharacterKinds {
     /** A letter or sign that no hexadecimal number has. */
     static final int NOT_HEX = 4;
     /** Joins the parts of a name. */
-    static final int JOINT = 8;
+    static final int NAME_SEPARATOR = 8;
 
     private static final int[] KINDS = kinds();
 
@@ -15,15 +15,15 @@ final class CharacterKinds {
 
     private static int[] kinds() {
         int[] kinds = new int[128];
-        for (char each = 0; each < kinds.length; each++) {
-            if (Character.isDigit(each)) {
-                kinds[each] = DIGIT;
-            } else if (Character.isLetter(each)) {
-                kinds[each] = LETTER | (Character.digit(each, 16) < 0 ? NOT_HEX : 0);
-            } else if ("./\\@".indexOf(each) >= 0) {
-                kinds[each] = JOINT | NOT_HEX;
-            } else if ("_-+$#%*~&!?^`".indexOf(each) >= 0) {
-                kinds[each] = NOT_HEX;
+        for (char c = 0; c < kinds.length; c++) {
+            if (Character.isDigit(c)) {
+                kinds[c] = DIGIT;
+            } else if (Character.isLetter(c)) {
+                kinds[c] = LETTER | (Character.digit(c, 16) < 0 ? NOT_HEX : 0);
+            } else if ("./\\@".indexOf(c) >= 0) {
+                kinds[c] = NAME_SEPARATOR | NOT_HEX;
+            } else if ("_-+$#%*~&!?^`".indexOf(c) >= 0) {
+                kinds[c] = NOT_HEX;
             }
         }
         return kinds;

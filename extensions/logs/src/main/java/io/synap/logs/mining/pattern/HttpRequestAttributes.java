@@ -59,7 +59,7 @@ public final class HttpRequestAttributes {
             return message;
         }
         String method = first(fields, METHODS);
-        String path = TextTruncation.cut(first(fields, PATHS), PATH_CHARS_MAX);
+        String path = TextTruncation.truncate(first(fields, PATHS), PATH_CHARS_MAX);
         String status = first(fields, STATUSES);
         return method.isEmpty() || path.isEmpty() || status.isEmpty()
                 ? message

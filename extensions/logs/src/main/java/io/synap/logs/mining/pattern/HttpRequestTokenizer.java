@@ -25,12 +25,12 @@ final class HttpRequestTokenizer {
     private HttpRequestTokenizer() {}
 
     /** The positions from the method to the status, as bits. */
-    static long positions(int[] tokens) {
-        long found = 0;
+    static long requestPositions(int[] tokens) {
+        long keywords = 0;
         for (int i = 0; i < tokens.length; i++) {
-            found |= LogMessageTokens.isKeyword(tokens[i]) ? 1L << i : 0;
+            keywords |= LogMessageTokens.isKeyword(tokens[i]) ? 1L << i : 0;
         }
-        return Long.highestOneBit(found) * 2 - Long.lowestOneBit(found);
+        return Long.highestOneBit(keywords) * 2 - Long.lowestOneBit(keywords);
     }
 
     /**
@@ -57,14 +57,14 @@ final class HttpRequestTokenizer {
             return from;
         }
         if (method > from) {
-            tokens.mark(from, method);
+            tokens.addMark(from, method);
         }
-        tokens.keyword(method, target - 1, target - 1);
-        route(line, target, endOf(line, target, targetEnd, PATH_ENDS), tokens);
+        tokens.addKeyword(method, target - 1, target - 1);
+        readRoute(line, target, endOf(line, target, targetEnd, PATH_ENDS), tokens);
         if (method > from) {
-            tokens.mark(close, close + 1);
+            tokens.addMark(close, close + 1);
         }
-        tokens.keyword(status, status + 1, status + STATUS_CHARS);
+        tokens.addKeyword(status, status + 1, status + STATUS_CHARS);
         return isReasonPhrase(line, status + STATUS_CHARS, end) ? end : status + STATUS_CHARS;
     }
 
@@ -80,25 +80,25 @@ final class HttpRequestTokenizer {
 
     private static boolean isReasonPhrase(String line, int from, int end) {
         for (int i = from + 1; i < end; i++) {
-            char each = line.charAt(i);
-            if (line.charAt(i - 1) == ' ' ? !Character.isUpperCase(each) : each != ' ' && !Character.isLetter(each)) {
+            char c = line.charAt(i);
+            if (line.charAt(i - 1) == ' ' ? !Character.isUpperCase(c) : c != ' ' && !Character.isLetter(c)) {
                 return false;
             }
         }
         return true;
     }
 
-    private static void route(String line, int from, int to, LogMessageTokens tokens) {
+    private static void readRoute(String line, int from, int to, LogMessageTokens tokens) {
         int slash = from;
         if (line.charAt(from) != '/') {
             slash = endOf(line, Math.min(to, from + "https://".length()), to, SEGMENT_ENDS);
-            tokens.segment(from, slash, true);
+            tokens.addSegment(from, slash, true);
         }
         for (int count = 1; slash < to; count++) {
             int next = count == SEGMENTS_MAX ? to : endOf(line, slash + 1, to, SEGMENT_ENDS);
-            tokens.slash(slash);
+            tokens.addSlash(slash);
             if (next > slash + 1) {
-                tokens.segment(slash + 1, next, count == SEGMENTS_MAX || isParameter(line, slash + 1, next));
+                tokens.addSegment(slash + 1, next, count == SEGMENTS_MAX || isParameter(line, slash + 1, next));
             }
             slash = next;
         }
@@ -109,14 +109,14 @@ final class HttpRequestTokenizer {
         int digits = 0;
         int dot = to;
         for (int i = from; i < to; i++) {
-            char each = line.charAt(i);
-            if (each < 'A' || each > 'z') {
-                if (each == '%' || each == '<' || (each == '@' && i > from) || Character.isISOControl(each)) {
+            char c = line.charAt(i);
+            if (c < 'A' || c > 'z') {
+                if (c == '%' || c == '<' || (c == '@' && i > from) || Character.isISOControl(c)) {
                     return true;
                 }
-                hyphens += each == '-' ? 1 : 0;
-                digits += each >= '0' && each <= '9' ? 1 : 0;
-                dot = each == '.' && i > from ? i : dot;
+                hyphens += c == '-' ? 1 : 0;
+                digits += c >= '0' && c <= '9' ? 1 : 0;
+                dot = c == '.' && i > from ? i : dot;
             }
         }
         return digits == to - from
@@ -134,8 +134,8 @@ final class HttpRequestTokenizer {
 
     private static int endOf(String line, int from, int end, long delimiters) {
         for (int i = from; i < end; i++) {
-            char each = line.charAt(i);
-            if (each < Long.SIZE && (delimiters >>> each & 1) != 0) {
+            char c = line.charAt(i);
+            if (c < Long.SIZE && (delimiters >>> c & 1) != 0) {
                 return i;
             }
         }

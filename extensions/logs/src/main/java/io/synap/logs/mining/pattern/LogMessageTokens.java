@@ -53,12 +53,12 @@ final class LogMessageTokens {
     }
 
     /** The position-independent bits of a word's hash. */
-    static int spelling(int word) {
+    static int wordHash(int word) {
         return word & (VALUE_MIN - 1);
     }
 
-    static int spelling(String word) {
-        return spelling(textHash(0, word, 0, word.length()));
+    static int wordHash(String word) {
+        return wordHash(textHash(0, word, 0, word.length()));
     }
 
     private static int textHash(int seed, String text, int start, int end) {
@@ -82,11 +82,11 @@ final class LogMessageTokens {
     }
 
     static boolean isSameConstant(int one, int other) {
-        return spelling(one) == spelling(other) && !isVariable(one);
+        return wordHash(one) == wordHash(other) && !isVariable(one);
     }
 
-    void clear(String next) {
-        line = next;
+    void reset(String message) {
+        line = message;
         count = 0;
         hasKeyword = false;
     }
@@ -100,42 +100,42 @@ final class LogMessageTokens {
         return distance > count ? ' ' : values[count - distance];
     }
 
-    void mark(int start, int end) {
+    void addMark(int start, int end) {
         char mark = line.charAt(start);
         add(mark, start, end, end);
         if (mark == ')' && last(2) == VARIABLE && last(3) == '(' && last(4) == VARIABLE) {
             // The same value in another form: 1190 bytes (1.16 KB).
             count -= 3;
         }
-        dropRepeat();
+        collapseRepeat();
     }
 
     /** Adds a word. Characters from {@code constantEnd} on, such as the 0 of eth0, can vary. */
-    void word(int start, int constantEnd, int end) {
+    void addWord(int start, int constantEnd, int end) {
         int hash = textHash(constantEnd < end ? NUMBERED_WORD_SEED : 0, line, start, constantEnd);
         add(hash | Integer.MIN_VALUE, start, constantEnd, end);
-        dropRepeat();
+        collapseRepeat();
     }
 
     /** Adds a word or phrase that is probably a value. The template has its text until a message has another value there. */
-    void value(int start, int end) {
-        add(spelling(textHash(0, line, start, end)) | VALUE_MIN, start, end, end);
-        dropRepeat();
+    void addValue(int start, int end) {
+        add(wordHash(textHash(0, line, start, end)) | VALUE_MIN, start, end, end);
+        collapseRepeat();
     }
 
     /** Adds a method or a status class. It counts as a mark, so it never becomes a variable. */
-    void keyword(int start, int constantEnd, int end) {
+    void addKeyword(int start, int constantEnd, int end) {
         hasKeyword = true;
-        add(spelling(textHash(0, line, start, constantEnd)) | KEYWORD_MIN, start, constantEnd, end);
+        add(wordHash(textHash(0, line, start, constantEnd)) | KEYWORD_MIN, start, constantEnd, end);
     }
 
     /** Adds the slash of a route, in which repeats count. */
-    void slash(int index) {
+    void addSlash(int index) {
         add('/', index, index + 1, index + 1);
     }
 
     /** Adds a segment of a route. */
-    void segment(int start, int end, boolean isParameter) {
+    void addSegment(int start, int end, boolean isParameter) {
         add(
                 isParameter ? VARIABLE : textHash(0, line, start, end) | Integer.MIN_VALUE,
                 start,
@@ -143,20 +143,20 @@ final class LogMessageTokens {
                 end);
     }
 
-    void variable(int start, int end) {
+    void addVariable(int start, int end) {
         if (last(2) == VARIABLE && isMark(last(1)) && LIST_MARKS.indexOf(last(1)) >= 0) {
             count--;
         }
         if (last(1) != VARIABLE) {
             add(VARIABLE, start, start, end);
-            dropRepeat();
+            collapseRepeat();
         } else {
-            extend(end);
+            extendLastVariable(end);
         }
     }
 
     /** Lets the value of the last token, which is a variable, end later. */
-    void extend(int end) {
+    void extendLastVariable(int end) {
         if (end - ends[count - 1] <= EXTENSION_CHARS_MAX) {
             ends[count - 1] = end;
         }
@@ -173,7 +173,7 @@ final class LogMessageTokens {
     }
 
     /** Drops the last tokens if they contain a variable and repeat those before them. */
-    private void dropRepeat() {
+    private void collapseRepeat() {
         int token = values[count - 1];
         for (int length = Math.max(1, count - lastVariable);
                 !hasKeyword && length <= REPEAT_TOKENS_MAX && 2 * length <= count;
@@ -197,7 +197,7 @@ final class LogMessageTokens {
         return false;
     }
 
-    int words() {
+    int wordCount() {
         int words = 0;
         for (int i = 0; i < count; i++) {
             words += isWord(values[i]) ? 1 : 0;
@@ -206,21 +206,21 @@ final class LogMessageTokens {
     }
 
     /** For {@link Version0Patterns}: the simpler messages that have a plain variable in place of a value of several tokens, such as LOCAL(0). */
-    List<int[]> simpler() {
-        List<int[]> all = new ArrayList<>();
+    List<int[]> simplifiedVariants() {
+        List<int[]> variants = new ArrayList<>();
         for (int from = 0, next = 1; next <= count; next++) {
             if (next == count || startsAfterBlank(next)) {
                 int to = isMark(values[next - 1]) && ",;:.".indexOf(values[next - 1]) >= 0 ? next - 1 : next;
-                if (to - from > 1 && hasVariable(from, to) && words() > 2) {
+                if (to - from > 1 && hasVariable(from, to) && wordCount() > 2) {
                     int[] simpler = Arrays.copyOf(values, count - (to - from - 1));
                     simpler[from] = VARIABLE;
                     System.arraycopy(values, to, simpler, from + 1, count - to);
-                    all.add(simpler);
+                    variants.add(simpler);
                 }
                 from = next;
             }
         }
-        return all;
+        return variants;
     }
 
     /**
@@ -237,12 +237,12 @@ final class LogMessageTokens {
         if (spans == null) {
             return false;
         }
-        int[] ownStarts = Arrays.copyOf(starts, count);
-        int[] ownEnds = Arrays.copyOf(ends, count);
+        int[] originalStarts = Arrays.copyOf(starts, count);
+        int[] originalEnds = Arrays.copyOf(ends, count);
         for (int i = 0; i < pattern.length; i++) {
             boolean isEmpty = spans[i] == spans[i + 1];
-            starts[i] = isEmpty ? 0 : ownStarts[spans[i]];
-            ends[i] = isEmpty ? 0 : ownEnds[spans[i + 1] - 1];
+            starts[i] = isEmpty ? 0 : originalStarts[spans[i]];
+            ends[i] = isEmpty ? 0 : originalEnds[spans[i + 1] - 1];
         }
         return true;
     }
@@ -257,12 +257,12 @@ final class LogMessageTokens {
 
     /** The text of a token, cut to this length. */
     String text(int position, int charsMax) {
-        return PatternStrings.cut(line, starts[position], ends[position], charsMax);
+        return PatternStrings.truncate(line, starts[position], ends[position], charsMax);
     }
 
     /** Lets go of the message, which can be long. */
     void release() {
-        clear("");
+        reset("");
     }
 
     private boolean startsAfterBlank(int index) {
@@ -288,7 +288,7 @@ final class LogMessageTokens {
     }
 
     /** The text of each token in a template, after a blank if the message has one there. */
-    String[] pieces() {
+    String[] tokenTexts() {
         String[] pieces = new String[count];
         for (int i = 0; i < count; i++) {
             String placeholder = isKeyword(values[i]) ? "xx" : PLACEHOLDER;

@@ -20,9 +20,9 @@ public final class LogPattern {
     static final int VERSION = 1;
 
     /** Further messages find the pattern by its tokens. */
-    private static final int FORMS_MAX = 32;
+    private static final int MESSAGE_HASHES_MAX = 32;
 
-    private static final int CONTEXTS_MAX = 16;
+    private static final int HINTS_MAX = 16;
 
     /** An estimate for the object, its roles, its array's header and its entries in the miner's lists. */
     private static final int FIXED_BYTES = 220;
@@ -31,15 +31,15 @@ public final class LogPattern {
     private final long number;
     private final int version;
     private int[] tokens;
-    private String pieces;
-    private long[] forms = SmallHashSets.NONE;
-    private long[] contexts = SmallHashSets.NONE;
+    private String tokenizedTemplate;
+    private long[] messageHashes = SmallHashSets.NONE;
+    private long[] hints = SmallHashSets.NONE;
     private @Nullable LogPattern successor;
     private @Nullable TokenRoles roles;
     private long lastUse;
     private boolean pinned;
     /** The size of {@link PatternVariableHints} when the miner last looked for merges with it. */
-    private int comparedAt = -1;
+    private int hintCountAtMergeCheck = -1;
 
     /** 0 until it is needed. */
     private int bytes;
@@ -49,21 +49,21 @@ public final class LogPattern {
         this.number = number;
         this.version = VERSION;
         this.tokens = first.toArray();
-        this.pieces = TokenizedTemplate.join(first.pieces());
+        this.tokenizedTemplate = TokenizedTemplate.join(first.tokenTexts());
     }
 
-    LogPattern(long id, String pieces, Stored stored) {
+    LogPattern(long id, String tokenizedTemplate, Stored stored) {
         this.id = id;
         this.number = stored.number();
         this.version = stored.version();
         this.tokens = stored.tokens();
-        this.pieces = pieces;
-        this.forms = SmallHashSets.union(SmallHashSets.NONE, stored.forms(), FORMS_MAX);
-        this.contexts = SmallHashSets.union(SmallHashSets.NONE, stored.contexts(), CONTEXTS_MAX);
+        this.tokenizedTemplate = tokenizedTemplate;
+        this.messageHashes = SmallHashSets.union(SmallHashSets.NONE, stored.forms(), MESSAGE_HASHES_MAX);
+        this.hints = SmallHashSets.union(SmallHashSets.NONE, stored.contexts(), HINTS_MAX);
     }
 
-    Stored stored() {
-        return new Stored(number, tokens, forms, contexts, version);
+    Stored toStored() {
+        return new Stored(number, tokens, messageHashes, hints, version);
     }
 
     /** A p and 16 hexadecimal digits. They follow from the first message, so a pattern that is learned again has the same id. */
@@ -78,7 +78,7 @@ public final class LogPattern {
 
     /** The message with {@code <*>} for each variable. */
     public String template() {
-        return TokenizedTemplate.template(pieces);
+        return TokenizedTemplate.template(tokenizedTemplate);
     }
 
     /** The pattern that has this one's messages: itself, or the one that it was merged into. */
@@ -98,7 +98,7 @@ public final class LogPattern {
         return lastUse;
     }
 
-    void used(long time) {
+    void markUsed(long time) {
         lastUse = time;
     }
 
@@ -107,50 +107,50 @@ public final class LogPattern {
     }
 
     /** As {@link TokenizedTemplate} has them. */
-    String pieces() {
-        return pieces;
+    String tokenizedTemplate() {
+        return tokenizedTemplate;
     }
 
-    long[] forms() {
-        return forms;
+    long[] messageHashes() {
+        return messageHashes;
     }
 
-    void reachedBy(long hash) {
-        forms = hash == id ? forms : SmallHashSets.with(forms, hash, FORMS_MAX);
+    void addMessageHash(long hash) {
+        messageHashes = hash == id ? messageHashes : SmallHashSets.with(messageHashes, hash, MESSAGE_HASHES_MAX);
     }
 
-    void taught(long context) {
-        contexts = SmallHashSets.with(contexts, context, CONTEXTS_MAX);
+    void addHint(long wordHash) {
+        hints = SmallHashSets.with(hints, wordHash, HINTS_MAX);
     }
 
-    int taughtCount() {
-        return contexts.length;
+    int hintCount() {
+        return hints.length;
     }
 
-    int comparedAt() {
-        return comparedAt;
+    int hintCountAtMergeCheck() {
+        return hintCountAtMergeCheck;
     }
 
-    void compared(int contextCount) {
-        comparedAt = contextCount;
+    void markMergeChecked(int totalHints) {
+        hintCountAtMergeCheck = totalHints;
     }
 
     boolean isPinned() {
-        return pinned || isOfVersion0();
+        return pinned || isVersion0();
     }
 
-    boolean isOfVersion0() {
+    boolean isVersion0() {
         return version == 0;
     }
 
     TokenRoles roles() {
-        roles = roles != null ? roles : TokenRoles.of(tokens, pieces);
+        roles = roles != null ? roles : TokenRoles.of(tokens, tokenizedTemplate);
         return roles;
     }
 
     /** The miner neither widens nor merges a pinned pattern. */
-    void pin(boolean wanted) {
-        pinned = wanted;
+    void setPinned(boolean value) {
+        pinned = value;
     }
 
     /** The positions that have {@link LogMessageTokens#ANY}, as bits. */
@@ -164,15 +164,15 @@ public final class LogPattern {
 
     /** Without its forms. */
     long bytes() {
-        bytes = bytes > 0 ? bytes : FIXED_BYTES + Integer.BYTES * tokens.length + PatternStrings.bytes(pieces);
+        bytes = bytes > 0 ? bytes : FIXED_BYTES + Integer.BYTES * tokens.length + PatternStrings.bytes(tokenizedTemplate);
         return bytes;
     }
 
     void mergeInto(LogPattern older) {
         successor = older;
-        older.reachedBy(id);
-        older.forms = SmallHashSets.union(older.forms, forms, FORMS_MAX);
-        older.contexts = SmallHashSets.union(older.contexts, contexts, CONTEXTS_MAX);
+        older.addMessageHash(id);
+        older.messageHashes = SmallHashSets.union(older.messageHashes, messageHashes, MESSAGE_HASHES_MAX);
+        older.hints = SmallHashSets.union(older.hints, hints, HINTS_MAX);
     }
 
     /** Lets the tokens vary at the positions whose bits are set. */
@@ -180,13 +180,13 @@ public final class LogPattern {
         for (long rest = positions; rest != 0; rest &= rest - 1) {
             tokens[Long.numberOfTrailingZeros(rest)] = LogMessageTokens.ANY;
         }
-        reshape(tokens, TokenizedTemplate.replace(pieces, positions, LogMessageTokens.PLACEHOLDER));
+        replaceTemplate(tokens, TokenizedTemplate.replace(tokenizedTemplate, positions, LogMessageTokens.PLACEHOLDER));
     }
 
     /** Gives it a wider template, which can have another length. */
-    void reshape(int[] widerTokens, String widerPieces) {
+    void replaceTemplate(int[] widerTokens, String widerTemplate) {
         tokens = widerTokens;
-        pieces = widerPieces;
+        tokenizedTemplate = widerTemplate;
         roles = null;
         bytes = 0;
     }

@@ -41,7 +41,7 @@ public final class LogPatternRegistry {
     private long evictAboveBytes;
 
     private boolean wasFirst;
-    private long uses;
+    private long useClock;
     private long evicted;
     private long evictedEntries;
 
@@ -54,16 +54,16 @@ public final class LogPatternRegistry {
 
     /** The registry decides what is evicted, because it knows the statistics and the edits. */
     private PatternMiner newMiner() {
-        return new PatternMiner(Long.MAX_VALUE, ended -> {
-            if (ended.current() != ended) {
-                merged.add(ended);
+        return new PatternMiner(Long.MAX_VALUE, retired -> {
+            if (retired.current() != retired) {
+                merged.add(retired);
             }
         });
     }
 
     /** Adds a pattern in its stored form. Patterns are restored before the first message, the least recently stored one first. */
     public void restore(byte[] stored) {
-        trackedPatterns.add(PatternRegistryEntry.restore(StoredPattern.read(stored), miner)).lastUse = ++uses;
+        trackedPatterns.add(PatternRegistryEntry.restore(StoredPattern.read(stored), miner)).lastUse = ++useClock;
         evictIfFull();
     }
 
@@ -76,7 +76,7 @@ public final class LogPatternRegistry {
      * @param body the whole entry, for examples
      */
     public Mined add(String message, long timeMillis, long receivedMillis, String level, String body) {
-        return count("", miner.add(message, body, Map.of()), timeMillis, receivedMillis, level, body);
+        return countEntry("", miner.add(message, body, Map.of()), timeMillis, receivedMillis, level, body);
     }
 
     /**
@@ -87,7 +87,7 @@ public final class LogPatternRegistry {
      */
     public Mined add(String formerId, ParsedLogEntry entry, long receivedMillis) {
         long millis = entry.timeNanos() == 0 ? receivedMillis : Math.floorDiv(entry.timeNanos(), 1_000_000);
-        return count(
+        return countEntry(
                 formerId,
                 miner.add(entry),
                 millis,
@@ -96,29 +96,29 @@ public final class LogPatternRegistry {
                 entry.body());
     }
 
-    private Mined count(
+    private Mined countEntry(
             String formerId, LogPattern pattern, long timeMillis, long receivedMillis, String level, String body) {
         LogMessageTokens tokens = miner.tokens();
-        PatternRegistryEntry trackedPattern = pageOf(pattern);
+        PatternRegistryEntry trackedPattern = trackAfterMerges(pattern);
         boolean hasValues = tokens.alignWith(pattern.tokens());
-        trackedPattern = hasValues ? afterSplits(trackedPattern, tokens) : trackedPattern;
-        trackedPattern.lastUse = ++uses;
-        PatternRegistryEntry.Open open = trackedPatterns.change(trackedPattern);
-        open.statistics.add(timeMillis, receivedMillis, level, body);
-        open.statistics.addValues(tokens, hasValues ? open.variables : 0);
+        trackedPattern = hasValues ? resolveSplits(trackedPattern, tokens) : trackedPattern;
+        trackedPattern.lastUse = ++useClock;
+        PatternRegistryEntry.OpenState state = trackedPatterns.openForUpdate(trackedPattern);
+        state.statistics.add(timeMillis, receivedMillis, level, body);
+        state.statistics.addValues(tokens, hasValues ? state.variables : 0);
         tokens.release();
         if (!formerId.isEmpty()
-                && !formerId.equals(open.mined.id())
+                && !formerId.equals(state.mined.id())
                 && trackedPatterns.get(SmallHashSets.ofId(formerId)) == null) {
-            trackedPattern.replaces(SmallHashSets.ofId(formerId));
+            trackedPattern.addFormerId(SmallHashSets.ofId(formerId));
         }
-        long count = open.statistics.count();
+        long count = state.statistics.count();
         wasFirst = count == 1;
         if (count % ENTRIES_PER_MEASURE == 0 || count < ENTRIES_PER_MEASURE / 2) {
-            trackedPatterns.measure(trackedPattern);
+            trackedPatterns.updateHeapUsage(trackedPattern);
         }
         evictIfFull();
-        return open.mined;
+        return state.mined;
     }
 
     /** Whether the entry that was added last is the only one of its pattern. */
@@ -127,54 +127,54 @@ public final class LogPatternRegistry {
     }
 
     /** The tracked form of a pattern, after the merges that the miner has just made. */
-    private PatternRegistryEntry pageOf(LogPattern pattern) {
+    private PatternRegistryEntry trackAfterMerges(LogPattern pattern) {
         PatternRegistryEntry trackedPattern = trackedPatterns.get(pattern.hash());
         if (trackedPattern == null) {
             trackedPattern =
-                    trackedPatterns.add(new PatternRegistryEntry(pattern.hash(), pattern.pieces(), pattern, ""));
+                    trackedPatterns.add(new PatternRegistryEntry(pattern.hash(), pattern.tokenizedTemplate(), pattern, ""));
         }
         if (!merged.isEmpty()) {
-            var _ = trackedPatterns.change(trackedPattern);
-            trackedPattern.widen(pattern.pieces());
-            for (LogPattern each : merged) {
+            var _ = trackedPatterns.openForUpdate(trackedPattern);
+            trackedPattern.widen(pattern.tokenizedTemplate());
+            for (LogPattern mergedPattern : merged) {
                 // The pattern of this very message is not tracked.
-                PatternRegistryEntry narrower = trackedPatterns.get(each.hash());
+                PatternRegistryEntry narrower = trackedPatterns.get(mergedPattern.hash());
                 if (narrower != null) {
                     trackedPattern.absorb(narrower);
                     trackedPatterns.remove(narrower);
                 }
             }
             merged.clear();
-            trackedPatterns.measure(trackedPattern);
+            trackedPatterns.updateHeapUsage(trackedPattern);
         }
         return trackedPattern;
     }
 
-    private PatternRegistryEntry afterSplits(PatternRegistryEntry whole, LogMessageTokens tokens) {
-        PatternRegistryEntry trackedPattern = whole;
+    private PatternRegistryEntry resolveSplits(PatternRegistryEntry parent, LogMessageTokens tokens) {
+        PatternRegistryEntry trackedPattern = parent;
         // Each round fills another variable.
         for (int position; (position = trackedPattern.splitPosition()) >= 0; ) {
             String value = tokens.text(position, PatternVariableStats.CHARS_MAX);
             long id = PatternStrings.hash(trackedPattern.id * LogMessageTokens.COUNT_MAX + position, value);
-            PatternRegistryEntry own = trackedPatterns.get(id);
-            if (own == null) {
-                if (trackedPatterns.splitFrom(trackedPattern).size() >= SPLIT_VALUES_MAX) {
+            PatternRegistryEntry child = trackedPatterns.get(id);
+            if (child == null) {
+                if (trackedPatterns.splitChildren(trackedPattern).size() >= SPLIT_VALUES_MAX) {
                     break;
                 }
                 // A value that looks like a placeholder must not become a variable.
                 String text = value.endsWith(LogMessageTokens.PLACEHOLDER) ? value + " " : value;
-                String pieces = TokenizedTemplate.replace(trackedPattern.pieces(), 1L << position, text);
-                own = trackedPatterns.add(
-                        new PatternRegistryEntry(id, pieces, null, SmallHashSets.toId(trackedPattern.id)));
+                String tokenizedTemplate = TokenizedTemplate.replace(trackedPattern.tokenizedTemplate(), 1L << position, text);
+                child = trackedPatterns.add(
+                        new PatternRegistryEntry(id, tokenizedTemplate, null, SmallHashSets.toId(trackedPattern.id)));
             }
-            trackedPattern = own;
+            trackedPattern = child;
         }
         return trackedPattern;
     }
 
     private void evictIfFull() {
         while (bytes() > evictAboveBytes) {
-            if (!trackedPatterns.closeOneAbove(bytesMax / 32)) {
+            if (!trackedPatterns.closeOldestIfAbove(bytesMax / 32)) {
                 evict(bytesMax);
             }
         }
@@ -183,7 +183,7 @@ public final class LogPatternRegistry {
     /** Evicts patterns if it uses more heap than this. It can grow again afterwards. */
     public void shrinkTo(long limit) {
         for (boolean hasOpen = true; hasOpen && bytes() > limit; ) {
-            hasOpen = trackedPatterns.closeOneAbove(limit / 32);
+            hasOpen = trackedPatterns.closeOldestIfAbove(limit / 32);
         }
         if (bytes() > limit) {
             evict(limit);
@@ -197,21 +197,21 @@ public final class LogPatternRegistry {
     private void evict(long limit) {
         List<PatternRegistryEntry> byAge = new ArrayList<>(trackedPatterns.all());
         byAge.removeIf(PatternRegistryEntry::isEdited);
-        byAge.sort(Comparator.comparingLong(each -> each.lastUse));
-        byAge.subList(0, byAge.size() - byAge.size() / 8).sort(Comparator.comparing(each -> each.count() > 1));
+        byAge.sort(Comparator.comparingLong(candidate -> candidate.lastUse));
+        byAge.subList(0, byAge.size() - byAge.size() / 8).sort(Comparator.comparing(candidate -> candidate.count() > 1));
         List<LogPattern> victims = new ArrayList<>();
-        long minerBytes = miner.bytesKept();
-        for (PatternRegistryEntry each : byAge) {
+        long minerBytes = miner.retainedBytes();
+        for (PatternRegistryEntry candidate : byAge) {
             if (FIXED_BYTES + minerBytes + trackedPatterns.bytes() <= limit / 8 * 7) {
                 break;
             }
-            if (each.pattern != null) {
-                victims.add(each.pattern);
-                minerBytes -= PatternMiner.bytesKept(each.pattern);
+            if (candidate.pattern != null) {
+                victims.add(candidate.pattern);
+                minerBytes -= PatternMiner.retainedBytes(candidate.pattern);
             }
             evicted++;
-            evictedEntries += each.count();
-            trackedPatterns.remove(each);
+            evictedEntries += candidate.count();
+            trackedPatterns.remove(candidate);
         }
         miner.evict(victims);
         evictAboveBytes = Math.max(bytesMax, bytes() + bytesMax / 16);
@@ -233,13 +233,13 @@ public final class LogPatternRegistry {
      */
     public void reset() {
         miner = newMiner();
-        for (PatternRegistryEntry each : List.copyOf(trackedPatterns.all())) {
-            if (each.isEdited()) {
-                var _ = trackedPatterns.change(each);
-                each.restart(miner);
-                trackedPatterns.measure(each);
+        for (PatternRegistryEntry trackedPattern : List.copyOf(trackedPatterns.all())) {
+            if (trackedPattern.isEdited()) {
+                var _ = trackedPatterns.openForUpdate(trackedPattern);
+                trackedPattern.restart(miner);
+                trackedPatterns.updateHeapUsage(trackedPattern);
             } else {
-                trackedPatterns.remove(each);
+                trackedPatterns.remove(trackedPattern);
             }
         }
     }

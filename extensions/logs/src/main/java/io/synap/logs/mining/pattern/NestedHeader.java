@@ -29,14 +29,14 @@ final class NestedHeader {
         int mnemonic = end;
         int next = from + 2;
         for (; next < end; next++) {
-            char each = line.charAt(next);
-            if (each == '-' && mnemonic == end) {
+            char c = line.charAt(next);
+            if (c == '-' && mnemonic == end) {
                 char severity = line.charAt(next - 1);
                 boolean isSeverity =
                         next > from + 4 && severity >= '0' && severity <= '7' && line.charAt(next - 2) == '-';
                 mnemonic = isSeverity ? next + 1 : end;
-            } else if (each != '_'
-                    && (CharacterKinds.kind(each) & (CharacterKinds.LETTER | CharacterKinds.DIGIT)) == 0) {
+            } else if (c != '_'
+                    && (CharacterKinds.kind(c) & (CharacterKinds.LETTER | CharacterKinds.DIGIT)) == 0) {
                 break;
             }
         }
@@ -53,7 +53,7 @@ final class NestedHeader {
     }
 
     /** Where the message starts after such a header; {@code from} if there is none. */
-    static int end(String line, int from) {
+    static int messageStart(String line, int from) {
         int end = Math.min(line.length(), from + CHARS_MAX);
         if (!canHaveHeader(line, from, end)) {
             return from;
@@ -141,11 +141,11 @@ final class NestedHeader {
                         || (start > from && Character.isLetter(line.charAt(letters))))) {
             letters++;
         }
-        boolean isOfKlog = to - from == 5
+        boolean isKlogLevel = to - from == 5
                 && letters == from + 1
                 && "IWEF".indexOf(line.charAt(from)) >= 0
                 && line.charAt(letters) <= '1';
-        return isOfKlog
+        return isKlogLevel
                 || (LEVELS.contains(line, start, letters)
                         && (letters == to || "]: ".indexOf(line.charAt(letters)) >= 0));
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NumericValueHistogram {
     /** @param unit ms, bytes, % or empty */
-    record Shown(long count, String unit, Number min, Number max, Number mean, Number p50, Number p90, Number p99) {}
+    record Summary(long count, String unit, Number min, Number max, Number mean, Number p50, Number p90, Number p99) {}
 
     private record Unit(String base, double factor) {}
 
@@ -54,17 +54,17 @@ final class NumericValueHistogram {
     /**
      * Counts a value if it is a decimal number with the same kind of unit as those before.
      *
-     * @param numbers null before the first number
+     * @param histogram null before the first number
      */
-    static @Nullable NumericValueHistogram add(@Nullable NumericValueHistogram numbers, String value, long times) {
-        NumericVariableValue quantity = parse(value);
-        if (quantity == null || (numbers != null && !numbers.unit.equals(quantity.unit()))) {
-            return numbers;
+    static @Nullable NumericValueHistogram add(@Nullable NumericValueHistogram histogram, String value, long occurrences) {
+        NumericVariableValue variableValue = parse(value);
+        if (variableValue == null || (histogram != null && !histogram.unit.equals(variableValue.unit()))) {
+            return histogram;
         }
-        NumericValueHistogram all = numbers == null ? new NumericValueHistogram() : numbers;
-        all.unit = quantity.unit();
-        all.add(quantity.amount(), times);
-        return all;
+        NumericValueHistogram result = histogram == null ? new NumericValueHistogram() : histogram;
+        result.unit = variableValue.unit();
+        result.add(variableValue.amount(), occurrences);
+        return result;
     }
 
     static @Nullable NumericVariableValue parse(String value) {
@@ -74,15 +74,15 @@ final class NumericValueHistogram {
         double divisor = 0;
         int next = isNegative ? 1 : 0;
         for (; next < value.length(); next++) {
-            char each = value.charAt(next);
-            if (each >= '0' && each <= '9') {
+            char c = value.charAt(next);
+            if (c >= '0' && c <= '9') {
                 // Further decimal places do not matter.
                 if (divisor == 0 || digitCount < DIGITS_MAX) {
-                    digits = digits * 10 + (each - '0');
+                    digits = digits * 10 + (c - '0');
                     digitCount++;
                     divisor *= 10;
                 }
-            } else if (each == '.' && divisor == 0) {
+            } else if (c == '.' && divisor == 0) {
                 divisor = 1;
             } else {
                 break;
@@ -106,21 +106,21 @@ final class NumericValueHistogram {
                 : UNITS.get(value.substring(start).toLowerCase(Locale.ROOT));
     }
 
-    private void add(double value, long times) {
-        count += times;
+    private void add(double value, long occurrences) {
+        count += occurrences;
         min = Math.min(min, value);
         max = Math.max(max, value);
-        sum += value * (double) times;
-        addBucket(ordered(Float.floatToIntBits((float) value)), times);
+        sum += value * (double) occurrences;
+        addBucket(sortableBits(Float.floatToIntBits((float) value)), occurrences);
     }
 
     /** Gives the bits of floats the order of their values, and back. */
-    private static int ordered(int bits) {
+    private static int sortableBits(int bits) {
         return bits < 0 ? bits ^ Integer.MAX_VALUE : bits;
     }
 
-    private void addBucket(int bits, long times) {
-        buckets.add(bits >> droppedBits, times);
+    private void addBucket(int bits, long occurrences) {
+        buckets.add(bits >> droppedBits, occurrences);
         while (buckets.size() > BUCKETS_MAX) {
             dropBit();
         }
@@ -151,8 +151,8 @@ final class NumericValueHistogram {
         return count;
     }
 
-    Shown shown() {
-        return new Shown(
+    Summary summary() {
+        return new Summary(
                 count,
                 unit,
                 rounded(min, DIGITS_MAX),
@@ -163,16 +163,16 @@ final class NumericValueHistogram {
                 quantile(0.99));
     }
 
-    private Number quantile(double share) {
+    private Number quantile(double fraction) {
         int index = 0;
-        double rank = share * (double) count;
+        double rank = fraction * (double) count;
         for (; index < buckets.size() - 1 && rank > (double) buckets.count(index); index++) {
             rank -= (double) buckets.count(index);
         }
         int low = buckets.key(index) << droppedBits;
         int within = (int) (((1 << droppedBits) - 1) * rank / (double) buckets.count(index));
         // Zero has a bucket of its own, because no number in a log is nearly as small.
-        float value = Float.intBitsToFloat(ordered(low == 0 ? 0 : low + within));
+        float value = Float.intBitsToFloat(sortableBits(low == 0 ? 0 : low + within));
         return rounded(Math.clamp(rounded(value, 7).doubleValue(), min, max), DIGITS_MAX);
     }
 
@@ -193,11 +193,11 @@ final class NumericValueHistogram {
         json.writeStartArray();
         json.writeString(unit);
         json.writeNumber(count);
-        for (double each : new double[] {min, max, sum}) {
-            if (each == Math.rint(each) && Math.abs(each) < 1e18) {
-                json.writeNumber((long) each);
+        for (double value : new double[] {min, max, sum}) {
+            if (value == Math.rint(value) && Math.abs(value) < 1e18) {
+                json.writeNumber((long) value);
             } else {
-                json.writeNumber(each);
+                json.writeNumber(value);
             }
         }
         json.writeNumber(droppedBits);
@@ -206,14 +206,14 @@ final class NumericValueHistogram {
     }
 
     static NumericValueHistogram read(JsonNode json) {
-        NumericValueHistogram numbers = new NumericValueHistogram();
-        numbers.unit = json.path(0).asText();
-        numbers.count = json.path(1).longValue();
-        numbers.min = json.path(2).doubleValue();
-        numbers.max = json.path(3).doubleValue();
-        numbers.sum = json.path(4).doubleValue();
-        numbers.droppedBits = json.path(5).intValue();
-        numbers.buckets.read(json.path(6));
-        return numbers;
+        NumericValueHistogram histogram = new NumericValueHistogram();
+        histogram.unit = json.path(0).asText();
+        histogram.count = json.path(1).longValue();
+        histogram.min = json.path(2).doubleValue();
+        histogram.max = json.path(3).doubleValue();
+        histogram.sum = json.path(4).doubleValue();
+        histogram.droppedBits = json.path(5).intValue();
+        histogram.buckets.read(json.path(6));
+        return histogram;
     }
 }

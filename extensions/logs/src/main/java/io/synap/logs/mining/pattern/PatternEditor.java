@@ -30,21 +30,21 @@ final class PatternEditor {
 
     void apply(PatternEdit edit) {
         PatternRegistryEntry trackedPattern = find(edit.ids().getFirst());
-        PatternOverrides edits = trackedPattern.edits();
+        PatternOverrides overrides = trackedPattern.overrides();
         switch (edit.action()) {
             case UPDATE ->
-                set(Map.of(
+                applyOverrides(Map.of(
                         trackedPattern,
                         new PatternOverrides(
-                                Objects.requireNonNullElse(edit.name(), edits.name()),
-                                Objects.requireNonNullElse(edit.ignored(), edits.ignored()),
-                                edits.mergedInto(),
-                                edits.mergedTemplate(),
-                                edits.splitVariable())));
+                                Objects.requireNonNullElse(edit.name(), overrides.name()),
+                                Objects.requireNonNullElse(edit.ignored(), overrides.ignored()),
+                                overrides.mergedInto(),
+                                overrides.mergedTemplate(),
+                                overrides.splitVariable())));
             case MERGE -> merge(trackedPattern, edit.ids());
             case UNDO_MERGE -> {
                 require(
-                        edits.inMerge(),
+                        overrides.inMerge(),
                         trackedPattern,
                         "was not merged by a user; name the variable at which to split it");
                 merge(parts(trackedPattern), "", "");
@@ -60,22 +60,22 @@ final class PatternEditor {
         PatternRegistryEntry trackedPattern = trackedPatterns.get(hash);
         if (trackedPattern == null) {
             trackedPattern = trackedPatterns.all().stream()
-                    .filter(each -> each.hasReplaced(hash))
+                    .filter(entry -> entry.hasFormerId(hash))
                     .findFirst()
                     .orElseThrow(() -> StoredPatternReader.notFound(id));
         }
-        return trackedPattern.edits().inMerge()
+        return trackedPattern.overrides().inMerge()
                 ? Objects.requireNonNull(trackedPatterns.get(
-                        SmallHashSets.ofId(trackedPattern.edits().mergedInto())))
+                        SmallHashSets.ofId(trackedPattern.overrides().mergedInto())))
                 : trackedPattern;
     }
 
     private List<PatternRegistryEntry> parts(PatternRegistryEntry first) {
-        String id = first.edits().mergedInto();
+        String id = first.overrides().mergedInto();
         return id.isEmpty()
                 ? List.of(first)
                 : edited.stream()
-                        .filter(each -> each.edits().mergedInto().equals(id))
+                        .filter(entry -> entry.overrides().mergedInto().equals(id))
                         .toList();
     }
 
@@ -87,54 +87,54 @@ final class PatternEditor {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "a merged pattern has at most " + PatternEdit.PARTS_MAX + " parts");
         }
-        parts.forEach(each -> require(each.edits().splitVariable() == 0, each, "is split; undo that first"));
+        parts.forEach(entry -> require(entry.overrides().splitVariable() == 0, entry, "is split; undo that first"));
         String template = TokenizedTemplate.commonTemplate(
-                parts.stream().map(PatternRegistryEntry::pieces).toList());
+                parts.stream().map(PatternRegistryEntry::tokenizedTemplate).toList());
         merge(List.copyOf(parts), SmallHashSets.toId(first.id), template);
     }
 
     private void merge(List<PatternRegistryEntry> parts, String id, String template) {
-        Map<PatternRegistryEntry, PatternOverrides> next = new LinkedHashMap<>();
-        parts.forEach(each -> next.put(each, each.edits().merged(id, template)));
-        set(next);
+        Map<PatternRegistryEntry, PatternOverrides> updates = new LinkedHashMap<>();
+        parts.forEach(entry -> updates.put(entry, entry.overrides().withMerge(id, template)));
+        applyOverrides(updates);
     }
 
     private void split(PatternRegistryEntry trackedPattern, int variable) {
-        int variables = Long.bitCount(TokenizedTemplate.variables(trackedPattern.pieces()));
-        int before = trackedPattern.edits().splitVariable();
+        int variables = Long.bitCount(TokenizedTemplate.variables(trackedPattern.tokenizedTemplate()));
+        int currentVariable = trackedPattern.overrides().splitVariable();
         require(
-                !trackedPattern.edits().inMerge(),
+                !trackedPattern.overrides().inMerge(),
                 trackedPattern,
                 "is merged; undo that first, by a split without a variable");
         require(
-                before == 0 || before == variable,
+                currentVariable == 0 || currentVariable == variable,
                 trackedPattern,
-                "is split at variable " + before + "; undo that first");
+                "is split at variable " + currentVariable + "; undo that first");
         require(
                 variable >= 1 && variable <= variables,
                 trackedPattern,
                 "has no variable " + variable + "; it has " + variables);
-        set(Map.of(trackedPattern, trackedPattern.edits().split(variable)));
+        applyOverrides(Map.of(trackedPattern, trackedPattern.overrides().withSplit(variable)));
     }
 
     private void undoSplit(PatternRegistryEntry trackedPattern) {
-        require(trackedPattern.edits().splitVariable() != 0, trackedPattern, "is not split");
-        List<PatternRegistryEntry> values = new ArrayList<>(trackedPatterns.splitFrom(trackedPattern));
-        for (PatternRegistryEntry each : values) {
-            require(!each.edits().inMerge(), each, "is merged; undo that first");
-            require(each.edits().splitVariable() == 0, each, "is split; undo that first");
+        require(trackedPattern.overrides().splitVariable() != 0, trackedPattern, "is not split");
+        List<PatternRegistryEntry> children = new ArrayList<>(trackedPatterns.splitChildren(trackedPattern));
+        for (PatternRegistryEntry entry : children) {
+            require(!entry.overrides().inMerge(), entry, "is merged; undo that first");
+            require(entry.overrides().splitVariable() == 0, entry, "is split; undo that first");
         }
-        set(Map.of(trackedPattern, trackedPattern.edits().split(0)));
-        for (PatternRegistryEntry each : values) {
-            trackedPattern.absorb(each);
-            trackedPatterns.remove(each);
+        applyOverrides(Map.of(trackedPattern, trackedPattern.overrides().withSplit(0)));
+        for (PatternRegistryEntry entry : children) {
+            trackedPattern.absorb(entry);
+            trackedPatterns.remove(entry);
         }
-        trackedPatterns.measure(trackedPattern);
+        trackedPatterns.updateHeapUsage(trackedPattern);
     }
 
-    private void set(Map<PatternRegistryEntry, PatternOverrides> next) {
-        long added = next.entrySet().stream()
-                .filter(each -> !each.getKey().isEdited() && !each.getValue().equals(PatternOverrides.NONE))
+    private void applyOverrides(Map<PatternRegistryEntry, PatternOverrides> updates) {
+        long added = updates.entrySet().stream()
+                .filter(entry -> !entry.getKey().isEdited() && !entry.getValue().equals(PatternOverrides.NONE))
                 .count();
         if (added > 0 && edited.size() + added > EDITED_MAX) {
             throw new SynapException(
@@ -142,18 +142,18 @@ final class PatternEditor {
                     "a project has at most " + EDITED_MAX
                             + " patterns that are named, ignored, merged or split; undo other edits first");
         }
-        next.forEach((trackedPattern, edits) -> {
-            var _ = trackedPatterns.change(trackedPattern);
-            trackedPattern.edit(edits);
-            trackedPatterns.measure(trackedPattern);
+        updates.forEach((trackedPattern, overrides) -> {
+            var _ = trackedPatterns.openForUpdate(trackedPattern);
+            trackedPattern.setOverrides(overrides);
+            trackedPatterns.updateHeapUsage(trackedPattern);
         });
     }
 
-    private static void require(boolean holds, PatternRegistryEntry trackedPattern, String otherwise) {
-        if (!holds) {
+    private static void require(boolean condition, PatternRegistryEntry trackedPattern, String problem) {
+        if (!condition) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "the pattern " + SmallHashSets.toId(trackedPattern.id) + " " + otherwise);
+                    "the pattern " + SmallHashSets.toId(trackedPattern.id) + " " + problem);
         }
     }
 }

@@ -11,34 +11,34 @@ final class PatternIdRedirects {
     /** @param mergedInto empty if the pattern is in no merge */
     private record Links(String mergedInto, List<String> formerIds) {}
 
-    private final Map<String, Links> linked = new HashMap<>();
+    private final Map<String, Links> linksById = new HashMap<>();
     /** The ids of all patterns, as numbers to save heap. */
     private final LongStream.Builder ids = LongStream.builder();
 
     /** Returns its argument. A later form of a pattern replaces an earlier one. */
     StoredPattern.Head add(StoredPattern.Head head) {
         boolean hasLinks = head.editsOrNone().inMerge() || !head.formerIds().isEmpty();
-        linked.compute(
+        linksById.compute(
                 head.id(), (_, _) -> hasLinks ? new Links(head.editsOrNone().mergedInto(), head.formerIds()) : null);
-        ids.add(number(head.id()));
+        ids.add(parseId(head.id()));
         return head;
     }
 
-    private static long number(String id) {
+    private static long parseId(String id) {
         return Long.parseUnsignedLong(id, 1, id.length(), 16);
     }
 
     /** The present id for each id that was replaced or merged. It can be called once. */
     Map<String, String> byFormerId() {
         Map<String, String> successors = new HashMap<>();
-        long[] present = ids.build().sorted().toArray();
-        linked.forEach((own, links) -> {
-            String id = links.mergedInto().isEmpty() ? own : links.mergedInto();
+        long[] currentIds = ids.build().sorted().toArray();
+        linksById.forEach((patternId, links) -> {
+            String id = links.mergedInto().isEmpty() ? patternId : links.mergedInto();
             links.formerIds().stream()
-                    .filter(former -> Arrays.binarySearch(present, number(former)) < 0)
+                    .filter(former -> Arrays.binarySearch(currentIds, parseId(former)) < 0)
                     .forEach(former -> successors.put(former, id));
-            if (!id.equals(own)) {
-                successors.put(own, id);
+            if (!id.equals(patternId)) {
+                successors.put(patternId, id);
             }
         });
         return successors;

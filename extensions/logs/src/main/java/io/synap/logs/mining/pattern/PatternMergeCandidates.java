@@ -16,29 +16,29 @@ final class PatternMergeCandidates {
     /** Patterns that become one, and the positions where they differ, as bits. */
     record Merge(List<LogPattern> patterns, long positions) {}
 
-    private record Near(LogPattern pattern, long difference) {}
+    private record Neighbour(LogPattern pattern, long difference) {}
 
     /** Bounds the work for a message that was not seen before. */
     private static final int PATTERNS_MAX = 256;
 
     /** From so many patterns on, {@link PatternTokenCardinality} save more time than they take. */
-    private static final int PATTERNS_MANY = 32;
+    private static final int CARDINALITY_PATTERNS_MIN = 32;
 
     private static final int WILDCARDS_MAX = 1_024;
-    private static final int TOKENS_AT_ONCE = 16;
+    private static final int COMPARE_BATCH_TOKENS = 16;
     private static final long TOO_DIFFERENT = -1;
 
     /** So many different words make a position a variable. */
-    static final int VALUES = 4;
+    static final int DISTINCT_WORDS_MIN = 4;
 
     /** The same for the first word, which often names the event, and for several positions at once. */
-    static final int VALUES_IF_IN_DOUBT = 8;
+    static final int DISTINCT_WORDS_IF_AMBIGUOUS_MIN = 8;
 
     /** The same if only one word would remain. */
-    private static final int VALUES_BESIDE_ONE_WORD = 16;
+    private static final int DISTINCT_WORDS_IF_ONE_CONSTANT_MIN = 16;
 
     /** The same for a segment of a route. An API has fewer resources under one path. */
-    private static final int VALUES_IN_ROUTE = 32;
+    private static final int DISTINCT_ROUTE_SEGMENTS_MIN = 32;
 
     /** The one that was added or matched last is at the end. */
     private final List<LogPattern> patterns = new ArrayList<>(2);
@@ -47,10 +47,10 @@ final class PatternMergeCandidates {
     private long[] wildcards = SmallHashSets.NONE;
 
     /** Of these patterns and of earlier ones; null while they are few. */
-    private @Nullable PatternTokenCardinality columns;
+    private @Nullable PatternTokenCardinality cardinality;
 
     /** The same for tokens that can be neighbours. */
-    static long layout(int[] tokens) {
+    static long layoutHash(int[] tokens) {
         int[] marks = new int[tokens.length];
         for (int i = 0; i < tokens.length; i++) {
             marks[i] = LogMessageTokens.isMark(tokens[i]) ? tokens[i] : LogMessageTokens.ANY;
@@ -63,18 +63,18 @@ final class PatternMergeCandidates {
             patterns.removeFirst();
         }
         patterns.add(pattern);
-        if (columns != null) {
-            columns.add(pattern.tokens());
-        } else if (patterns.size() >= PATTERNS_MANY) {
-            columns = columns(patterns);
+        if (cardinality != null) {
+            cardinality.add(pattern.tokens());
+        } else if (patterns.size() >= CARDINALITY_PATTERNS_MIN) {
+            cardinality = cardinalityOf(patterns);
         }
     }
 
-    private static PatternTokenCardinality columns(List<LogPattern> all) {
-        PatternTokenCardinality columns =
-                new PatternTokenCardinality(all.getFirst().tokens().length);
-        all.forEach(each -> columns.add(each.tokens()));
-        return columns;
+    private static PatternTokenCardinality cardinalityOf(List<LogPattern> group) {
+        PatternTokenCardinality cardinality =
+                new PatternTokenCardinality(group.getFirst().tokens().length);
+        group.forEach(pattern -> cardinality.add(pattern.tokens()));
+        return cardinality;
     }
 
     void remove(LogPattern pattern) {
@@ -88,7 +88,7 @@ final class PatternMergeCandidates {
     /** Forgets the other patterns and all wildcards, and returns whether a pattern remains. */
     boolean retain(Set<LogPattern> kept) {
         wildcards = SmallHashSets.NONE;
-        columns = null;
+        cardinality = null;
         patterns.retainAll(kept);
         return !patterns.isEmpty();
     }
@@ -124,14 +124,14 @@ final class PatternMergeCandidates {
 
     /** The merge with the fewest positions that this pattern makes possible; null if there is none. */
     @Nullable
-    Merge mergeWith(LogPattern pattern) {
+    Merge findMerge(LogPattern pattern) {
         if (pattern.isPinned() || patterns.lastIndexOf(pattern) < 0) {
             return null;
         }
         int[] tokens = pattern.tokens();
-        long words = words(tokens);
-        List<Near> near = near(tokens, words);
-        long[] differences = near.stream().mapToLong(Near::difference).toArray();
+        long wordPositions = wordPositions(tokens);
+        List<Neighbour> neighbours = findNeighbours(tokens, wordPositions);
+        long[] differences = neighbours.stream().mapToLong(Neighbour::difference).toArray();
         Merge best = null;
         for (int candidate = 0; candidate < differences.length; candidate++) {
             long positions = differences[candidate];
@@ -144,10 +144,10 @@ final class PatternMergeCandidates {
             List<LogPattern> group = new ArrayList<>();
             for (int i = 0; i < differences.length; i++) {
                 if ((differences[i] & ~positions) == 0) {
-                    group.add(near.get(i).pattern());
+                    group.add(neighbours.get(i).pattern());
                 }
             }
-            if (varies(group, positions, Long.bitCount(words & ~positions))) {
+            if (varies(group, positions, Long.bitCount(wordPositions & ~positions))) {
                 best = new Merge(group, positions);
             }
         }
@@ -155,30 +155,30 @@ final class PatternMergeCandidates {
     }
 
     /** Those that can be in a merge with these tokens. The search among them takes quadratic time, so states are left out. */
-    private List<Near> near(int[] tokens, long words) {
+    private List<Neighbour> findNeighbours(int[] tokens, long wordPositions) {
         PatternTokenCardinality.States states =
-                columns == null ? PatternTokenCardinality.States.NONE : columns.states();
-        long route = HttpRequestTokenizer.positions(tokens);
-        List<Near> near = new ArrayList<>();
-        for (LogPattern each : patterns) {
-            long difference = difference(tokens, each.tokens(), words, route, states);
-            if (difference != TOO_DIFFERENT && !each.isPinned()) {
-                near.add(new Near(each, difference));
+                cardinality == null ? PatternTokenCardinality.States.NONE : cardinality.states();
+        long route = HttpRequestTokenizer.requestPositions(tokens);
+        List<Neighbour> neighbours = new ArrayList<>();
+        for (LogPattern pattern : patterns) {
+            long difference = difference(tokens, pattern.tokens(), wordPositions, route, states);
+            if (difference != TOO_DIFFERENT && !pattern.isPinned()) {
+                neighbours.add(new Neighbour(pattern, difference));
             }
         }
-        if (near.size() >= PATTERNS_MANY) {
+        if (neighbours.size() >= CARDINALITY_PATTERNS_MIN) {
             // Unrelated patterns of this layout can hide the states.
-            PatternTokenCardinality.States own =
-                    columns(near.stream().map(Near::pattern).toList()).states();
-            near.removeIf(each -> own.prevent(each.difference()));
+            PatternTokenCardinality.States neighbourStates =
+                    cardinalityOf(neighbours.stream().map(Neighbour::pattern).toList()).states();
+            neighbours.removeIf(neighbour -> neighbourStates.preventsMerge(neighbour.difference()));
         }
-        return near;
+        return neighbours;
     }
 
     private static boolean hasVariable(List<LogPattern> group, int position) {
-        for (LogPattern each : group) {
-            if (each.tokens()[position] == LogMessageTokens.VARIABLE
-                    || each.tokens()[position] == LogMessageTokens.ANY) {
+        for (LogPattern pattern : group) {
+            if (pattern.tokens()[position] == LogMessageTokens.VARIABLE
+                    || pattern.tokens()[position] == LogMessageTokens.ANY) {
                 return true;
             }
         }
@@ -186,7 +186,7 @@ final class PatternMergeCandidates {
     }
 
     /** The number of distinct tokens at a position, up to a limit. */
-    private static int values(List<LogPattern> group, int position, int countMax) {
+    private static int distinctTokenCount(List<LogPattern> group, int position, int countMax) {
         int[] seen = new int[countMax];
         int count = 0;
         for (int i = 0; i < group.size() && count < countMax; i++) {
@@ -201,25 +201,25 @@ final class PatternMergeCandidates {
         return count;
     }
 
-    private static long words(int[] tokens) {
-        long words = 0;
+    private static long wordPositions(int[] tokens) {
+        long wordPositions = 0;
         for (int i = 0; i < tokens.length; i++) {
-            words |= LogMessageTokens.isWord(tokens[i]) ? 1L << i : 0;
+            wordPositions |= LogMessageTokens.isWord(tokens[i]) ? 1L << i : 0;
         }
-        return words;
+        return wordPositions;
     }
 
     /** The positions where they differ, unless these are states or more than the words that remain. */
     private static long difference(
-            int[] one, int[] other, long words, long route, PatternTokenCardinality.States states) {
+            int[] one, int[] other, long wordPositions, long route, PatternTokenCardinality.States states) {
         long difference = 0;
-        for (int from = 0; from < one.length; from += TOKENS_AT_ONCE) {
-            for (int i = from; i < Math.min(one.length, from + TOKENS_AT_ONCE); i++) {
+        for (int from = 0; from < one.length; from += COMPARE_BATCH_TOKENS) {
+            for (int i = from; i < Math.min(one.length, from + COMPARE_BATCH_TOKENS); i++) {
                 // Without a branch, which states would make unpredictable.
                 int bits = one[i] ^ other[i];
                 difference |= (long) ((bits | -bits) >>> 31) << i;
             }
-            if (states.prevent(difference) || Long.bitCount(difference & ~route) > Long.bitCount(words & ~difference)) {
+            if (states.preventsMerge(difference) || Long.bitCount(difference & ~route) > Long.bitCount(wordPositions & ~difference)) {
                 return TOO_DIFFERENT;
             }
         }
@@ -228,7 +228,7 @@ final class PatternMergeCandidates {
 
     private static boolean areParameters(List<LogPattern> group, long segments) {
         for (long rest = segments; rest != 0; rest &= rest - 1) {
-            if (values(group, Long.numberOfTrailingZeros(rest), VALUES_IN_ROUTE) < VALUES_IN_ROUTE) {
+            if (distinctTokenCount(group, Long.numberOfTrailingZeros(rest), DISTINCT_ROUTE_SEGMENTS_MIN) < DISTINCT_ROUTE_SEGMENTS_MIN) {
                 return false;
             }
         }
@@ -238,28 +238,28 @@ final class PatternMergeCandidates {
     /** Whether each of the positions is known to be a variable, or has enough different words. */
     private static boolean varies(List<LogPattern> group, long positions, int constants) {
         int[] tokens = group.getFirst().tokens();
-        long route = positions & HttpRequestTokenizer.positions(tokens);
+        long route = positions & HttpRequestTokenizer.requestPositions(tokens);
         if (route != 0) {
             return areParameters(group, route);
         }
-        for (LogPattern each : group) {
-            if ((each.roles().fixed() & positions) != 0 && group.size() < VALUES_BESIDE_ONE_WORD) {
+        for (LogPattern pattern : group) {
+            if ((pattern.roles().fixed() & positions) != 0 && group.size() < DISTINCT_WORDS_IF_ONE_CONSTANT_MIN) {
                 return false;
             }
         }
-        int open = 0;
+        int unprovenPositions = 0;
         int fewest = Integer.MAX_VALUE;
-        boolean firstIsOpen = false;
-        for (long rest = positions; rest != 0 && fewest >= VALUES; rest &= rest - 1) {
+        boolean isFirstUnproven = false;
+        for (long rest = positions; rest != 0 && fewest >= DISTINCT_WORDS_MIN; rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
-            boolean known = hasVariable(group, position);
-            if (!known || constants < (position == 0 ? 3 : 2)) {
-                open++;
-                fewest = Math.min(fewest, values(group, position, VALUES_BESIDE_ONE_WORD));
-                firstIsOpen |= position == 0;
+            boolean isVariable = hasVariable(group, position);
+            if (!isVariable || constants < (position == 0 ? 3 : 2)) {
+                unprovenPositions++;
+                fewest = Math.min(fewest, distinctTokenCount(group, position, DISTINCT_WORDS_IF_ONE_CONSTANT_MIN));
+                isFirstUnproven |= position == 0;
             }
         }
         return fewest
-                >= (constants == 1 ? VALUES_BESIDE_ONE_WORD : open > 1 || firstIsOpen ? VALUES_IF_IN_DOUBT : VALUES);
+                >= (constants == 1 ? DISTINCT_WORDS_IF_ONE_CONSTANT_MIN : unprovenPositions > 1 || isFirstUnproven ? DISTINCT_WORDS_IF_AMBIGUOUS_MIN : DISTINCT_WORDS_MIN);
     }
 }

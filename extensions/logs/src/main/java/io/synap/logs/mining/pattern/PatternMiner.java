@@ -24,31 +24,31 @@ public final class PatternMiner {
     static final int LAYOUT_BYTES = 140;
 
     private final long bytesMax;
-    private final Consumer<LogPattern> ended;
+    private final Consumer<LogPattern> retiredListener;
     private final VariableMasker masker = new VariableMasker();
-    private final PatternVariableHints contexts = new PatternVariableHints();
+    private final PatternVariableHints hints = new PatternVariableHints();
     private final Set<LogPattern> patterns = new LinkedHashSet<>();
     /** By the hash of a message's tokens, so that most messages need one lookup, and by that of a pattern's own. */
     private final Map<Long, LogPattern> byTokens = new HashMap<>();
 
     private final Map<Long, PatternMergeCandidates> byLayout = new HashMap<>();
-    private final SimilarPatternIndex similar = new SimilarPatternIndex();
+    private final SimilarPatternIndex similarIndex = new SimilarPatternIndex();
     private final Version0Patterns version0 = new Version0Patterns(masker);
     private long patternBytes;
     /** Merged patterns stay in {@link #byTokens} until the next eviction. */
     private long mergedBytes;
 
-    private long messages;
-    private long created;
+    private long messageCount;
+    private long createdCount;
     private long evicted;
 
     /**
      * @param bytesMax about how much heap it may use
-     * @param ended gets each pattern that is merged into another one, or evicted; that pattern does not change afterwards
+     * @param retiredListener gets each pattern that is merged into another one, or evicted; that pattern does not change afterwards
      */
-    public PatternMiner(long bytesMax, Consumer<LogPattern> ended) {
+    public PatternMiner(long bytesMax, Consumer<LogPattern> retiredListener) {
         this.bytesMax = bytesMax;
-        this.ended = ended;
+        this.retiredListener = retiredListener;
     }
 
     /**
@@ -84,15 +84,15 @@ public final class PatternMiner {
                 evictOldest();
             }
             pattern = learn(tokens).current();
-            pattern.reachedBy(hash);
+            pattern.addMessageHash(hash);
             byTokens.put(hash, pattern);
         }
         pattern = pattern.current();
-        if (pattern.comparedAt() != contexts.size()) {
+        if (pattern.hintCountAtMergeCheck() != hints.size()) {
             // What other patterns have taught since can suffice for a merge.
             pattern = mergeAll(pattern, false);
         }
-        pattern.used(++messages);
+        pattern.markUsed(++messageCount);
         return pattern;
     }
 
@@ -102,14 +102,14 @@ public final class PatternMiner {
     }
 
     /** Continues with a pattern that another miner has learned. */
-    LogPattern restore(long id, String pieces, LogPattern.Stored stored) {
-        LogPattern pattern = new LogPattern(id, pieces, stored);
-        created = Math.max(created, pattern.number() + 1);
+    LogPattern restore(long id, String tokenizedTemplate, LogPattern.Stored stored) {
+        LogPattern pattern = new LogPattern(id, tokenizedTemplate, stored);
+        createdCount = Math.max(createdCount, pattern.number() + 1);
         patterns.add(pattern);
-        attach(pattern);
+        addMergeCandidate(pattern);
         index(pattern);
-        for (long context : stored.contexts()) {
-            var _ = contexts.add(context);
+        for (long wordHash : stored.contexts()) {
+            var _ = hints.add(wordHash);
         }
         return pattern;
     }
@@ -118,22 +118,22 @@ public final class PatternMiner {
     long bytes() {
         return patternBytes
                 + mergedBytes
-                + similar.bytes()
+                + similarIndex.bytes()
                 + version0.bytes()
-                + (long) (byTokens.size() + contexts.size()) * ENTRY_BYTES
+                + (long) (byTokens.size() + hints.size()) * ENTRY_BYTES
                 + (long) byLayout.size() * LAYOUT_BYTES;
     }
 
     /** About how much it would use after an eviction of nothing. */
-    long bytesKept() {
-        return patterns.stream().mapToLong(PatternMiner::bytesKept).sum()
-                + similar.bytes()
-                + (long) contexts.size() * ENTRY_BYTES
+    long retainedBytes() {
+        return patterns.stream().mapToLong(PatternMiner::retainedBytes).sum()
+                + similarIndex.bytes()
+                + (long) hints.size() * ENTRY_BYTES
                 + (long) byLayout.size() * LAYOUT_BYTES;
     }
 
-    static long bytesKept(LogPattern pattern) {
-        return pattern.bytes() + (pattern.forms().length + (pattern.wildcards() == 0 ? 1L : 2L)) * ENTRY_BYTES;
+    static long retainedBytes(LogPattern pattern) {
+        return pattern.bytes() + (pattern.messageHashes().length + (pattern.wildcards() == 0 ? 1L : 2L)) * ENTRY_BYTES;
     }
 
     /** The patterns that were neither merged nor evicted, the oldest first. */
@@ -150,18 +150,18 @@ public final class PatternMiner {
         int[] values = tokens.toArray();
         LogPattern pattern = match(values);
         if (pattern != null) {
-            contexts.learnValues(pattern, values, pattern.wildcards());
+            hints.learnValues(pattern, values, pattern.wildcards());
             return pattern;
         }
-        pattern = new LogPattern(tokens, created);
-        TemplateDiff diff = similar.find(pattern, true, contexts);
+        pattern = new LogPattern(tokens, createdCount);
+        TemplateDiff diff = similarIndex.find(pattern, true, hints);
         if (diff != null && diff.isCertain() && diff.isCovered()) {
-            similar.add(diff.known());
-            return diff.known();
+            similarIndex.add(diff.existing());
+            return diff.existing();
         }
-        created++;
+        createdCount++;
         patterns.add(pattern);
-        attach(pattern);
+        addMergeCandidate(pattern);
         return mergeAll(diff == null ? pattern : merge(diff, pattern), diff == null);
     }
 
@@ -170,8 +170,8 @@ public final class PatternMiner {
         LogPattern pattern = first;
         // Each merge removes a pattern, and can make the next one possible.
         for (boolean isCompared = hasNoSimilar; !pattern.isPinned(); isCompared = false) {
-            PatternMergeCandidates.Merge merge = neighbours(pattern.tokens()).mergeWith(pattern);
-            TemplateDiff diff = merge != null || isCompared ? null : similar.find(pattern, false, contexts);
+            PatternMergeCandidates.Merge merge = mergeCandidates(pattern.tokens()).findMerge(pattern);
+            TemplateDiff diff = merge != null || isCompared ? null : similarIndex.find(pattern, false, hints);
             if (merge != null) {
                 pattern = merge(merge);
             } else if (diff != null) {
@@ -180,77 +180,77 @@ public final class PatternMiner {
                 break;
             }
         }
-        pattern.compared(contexts.size());
+        pattern.markMergeChecked(hints.size());
         return pattern;
     }
 
     /** Makes a pattern a candidate for merges. */
-    private void attach(LogPattern pattern) {
+    private void addMergeCandidate(LogPattern pattern) {
         patternBytes += pattern.bytes();
-        neighbours(pattern.tokens()).add(pattern);
-        similar.add(pattern);
+        mergeCandidates(pattern.tokens()).add(pattern);
+        similarIndex.add(pattern);
     }
 
     private @Nullable LogPattern match(int[] tokens) {
-        PatternMergeCandidates neighbours = byLayout.get(PatternMergeCandidates.layout(tokens));
-        return neighbours == null ? null : neighbours.match(tokens, byTokens);
+        PatternMergeCandidates mergeCandidates = byLayout.get(PatternMergeCandidates.layoutHash(tokens));
+        return mergeCandidates == null ? null : mergeCandidates.match(tokens, byTokens);
     }
 
-    private PatternMergeCandidates neighbours(int[] tokens) {
-        return byLayout.computeIfAbsent(PatternMergeCandidates.layout(tokens), layout -> new PatternMergeCandidates());
+    private PatternMergeCandidates mergeCandidates(int[] tokens) {
+        return byLayout.computeIfAbsent(PatternMergeCandidates.layoutHash(tokens), layout -> new PatternMergeCandidates());
     }
 
     /** Lets messages find a pattern. Its first message always does, so no other pattern gets its id. */
     private void index(LogPattern pattern) {
-        if (pattern.isOfVersion0()) {
+        if (pattern.isVersion0()) {
             version0.add(pattern);
             return;
         }
         byTokens.put(pattern.hash(), pattern);
-        for (long form : pattern.forms()) {
-            byTokens.putIfAbsent(form, pattern);
+        for (long messageHash : pattern.messageHashes()) {
+            byTokens.putIfAbsent(messageHash, pattern);
         }
         if (pattern.wildcards() != 0) {
             byTokens.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
-            neighbours(pattern.tokens()).addWildcards(pattern.wildcards());
+            mergeCandidates(pattern.tokens()).addWildcards(pattern.wildcards());
         }
     }
 
     private LogPattern merge(PatternMergeCandidates.Merge merge) {
         return merge(merge.patterns(), oldest -> {
-            merge.patterns().forEach(each -> contexts.learnValues(oldest, each.tokens(), merge.positions()));
+            merge.patterns().forEach(pattern -> hints.learnValues(oldest, pattern.tokens(), merge.positions()));
             oldest.widen(merge.positions());
         });
     }
 
     private LogPattern merge(TemplateDiff diff, LogPattern pattern) {
-        return merge(List.of(diff.known(), pattern), diff::applyTo);
+        return merge(List.of(diff.existing(), pattern), diff::applyTo);
     }
 
     private LogPattern merge(List<LogPattern> group, Consumer<LogPattern> widening) {
         LogPattern oldest = Collections.min(group, Comparator.comparingLong(LogPattern::number));
-        for (LogPattern each : group) {
-            patternBytes -= each.bytes();
-            neighbours(each.tokens()).remove(each);
-            similar.remove(each);
-            if (each.wildcards() != 0) {
-                byTokens.remove(LogMessageTokens.hash(each.tokens(), each.tokens().length));
+        for (LogPattern pattern : group) {
+            patternBytes -= pattern.bytes();
+            mergeCandidates(pattern.tokens()).remove(pattern);
+            similarIndex.remove(pattern);
+            if (pattern.wildcards() != 0) {
+                byTokens.remove(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length));
             }
-            if (each != oldest) {
-                mergedBytes += each.bytes();
-                each.mergeInto(oldest);
-                end(each);
+            if (pattern != oldest) {
+                mergedBytes += pattern.bytes();
+                pattern.mergeInto(oldest);
+                retire(pattern);
             }
         }
         widening.accept(oldest);
-        attach(oldest);
+        addMergeCandidate(oldest);
         index(oldest);
         return oldest;
     }
 
-    private void end(LogPattern pattern) {
+    private void retire(LogPattern pattern) {
         patterns.remove(pattern);
-        ended.accept(pattern);
+        retiredListener.accept(pattern);
     }
 
     /** Frees a quarter of the memory at once, so that the sorting is rare. */
@@ -258,21 +258,21 @@ public final class PatternMiner {
         List<LogPattern> byAge = new ArrayList<>(patterns);
         byAge.sort(Comparator.comparingLong(LogPattern::lastUse));
         int count = 0;
-        for (long excess = bytesKept() - bytesMax / 4 * 3; excess > 0 && count < byAge.size(); count++) {
-            excess -= bytesKept(byAge.get(count));
+        for (long excess = retainedBytes() - bytesMax / 4 * 3; excess > 0 && count < byAge.size(); count++) {
+            excess -= retainedBytes(byAge.get(count));
         }
         evict(byAge.subList(0, count));
     }
 
     /** Forgets these patterns, and the messages that can find their pattern again by its tokens. */
     void evict(List<LogPattern> victims) {
-        for (LogPattern each : victims) {
-            patternBytes -= each.bytes();
+        for (LogPattern pattern : victims) {
+            patternBytes -= pattern.bytes();
             evicted++;
-            end(each);
+            retire(pattern);
         }
-        byLayout.values().removeIf(neighbours -> !neighbours.retain(patterns));
-        similar.retain(patterns);
+        byLayout.values().removeIf(mergeCandidates -> !mergeCandidates.retain(patterns));
+        similarIndex.retain(patterns);
         version0.clear();
         byTokens.clear();
         mergedBytes = 0;

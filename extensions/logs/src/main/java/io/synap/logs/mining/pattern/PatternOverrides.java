@@ -15,11 +15,11 @@ record PatternOverrides(String name, boolean ignored, String mergedInto, String 
         return !mergedInto.isEmpty();
     }
 
-    PatternOverrides merged(String id, String template) {
+    PatternOverrides withMerge(String id, String template) {
         return new PatternOverrides(name, ignored, id, template, splitVariable);
     }
 
-    PatternOverrides split(int variable) {
+    PatternOverrides withSplit(int variable) {
         return new PatternOverrides(name, ignored, mergedInto, mergedTemplate, variable);
     }
 }

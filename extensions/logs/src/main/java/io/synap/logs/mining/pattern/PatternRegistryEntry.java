@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class PatternRegistryEntry {
     /** An open pattern's decoded state, ready for the next entry. */
-    static final class Open {
+    static final class OpenState {
         final PatternStatistics statistics;
         final LogPatternRegistry.Mined mined;
         /** The positions of its variables, as bits. */
         final long variables;
 
-        private Open(PatternStatistics statistics, LogPatternRegistry.Mined mined, long variables) {
+        private OpenState(PatternStatistics statistics, LogPatternRegistry.Mined mined, long variables) {
             this.statistics = statistics;
             this.mined = mined;
             this.variables = variables;
@@ -43,18 +43,18 @@ final class PatternRegistryEntry {
     int bytes;
 
     boolean isStored;
-    boolean isChanged;
+    boolean isDirty;
 
-    private String pieces;
-    private PatternOverrides edits = PatternOverrides.NONE;
+    private String tokenizedTemplate;
+    private PatternOverrides overrides = PatternOverrides.NONE;
     private long[] formerIds = SmallHashSets.NONE;
-    private @Nullable Open open;
-    private byte[] closed = EMPTY;
+    private @Nullable OpenState open;
+    private byte[] compressedStatistics = EMPTY;
     private long closedCount;
 
-    PatternRegistryEntry(long id, String pieces, @Nullable LogPattern pattern, String splitFrom) {
+    PatternRegistryEntry(long id, String tokenizedTemplate, @Nullable LogPattern pattern, String splitFrom) {
         this.id = id;
-        this.pieces = pieces;
+        this.tokenizedTemplate = tokenizedTemplate;
         this.pattern = pattern;
         this.splitFrom = splitFrom;
     }
@@ -64,9 +64,9 @@ final class PatternRegistryEntry {
         long id = SmallHashSets.ofId(head.id());
         LogPattern pattern = stored.mined() == null ? null : miner.restore(id, head.pieces(), stored.mined());
         PatternRegistryEntry trackedPattern = new PatternRegistryEntry(id, head.pieces(), pattern, head.splitFrom());
-        trackedPattern.edit(head.editsOrNone());
-        head.formerIds().forEach(each -> trackedPattern.replaces(SmallHashSets.ofId(each)));
-        trackedPattern.closed = stored.statistics();
+        trackedPattern.setOverrides(head.editsOrNone());
+        head.formerIds().forEach(formerId -> trackedPattern.addFormerId(SmallHashSets.ofId(formerId)));
+        trackedPattern.compressedStatistics = stored.statistics();
         trackedPattern.closedCount = head.count();
         trackedPattern.isStored = true;
         return trackedPattern;
@@ -76,83 +76,83 @@ final class PatternRegistryEntry {
         PatternStatistics statistics = statistics();
         StoredPattern.Head head = new StoredPattern.Head(
                 SmallHashSets.toId(id),
-                pieces,
+                tokenizedTemplate,
                 statistics.count(),
                 statistics.firstMillis(),
                 statistics.lastMillis(),
                 statistics.levels(),
                 Arrays.stream(formerIds).mapToObj(SmallHashSets::toId).toList(),
                 splitFrom,
-                isEdited() ? edits : null);
+                isEdited() ? overrides : null);
         return new StoredPattern(
-                        head, pattern == null ? null : pattern.stored(), open == null ? closed : statistics.compress())
+                        head, pattern == null ? null : pattern.toStored(), open == null ? compressedStatistics : statistics.compress())
                 .write();
     }
 
-    String pieces() {
-        return pieces;
+    String tokenizedTemplate() {
+        return tokenizedTemplate;
     }
 
-    PatternOverrides edits() {
-        return edits;
+    PatternOverrides overrides() {
+        return overrides;
     }
 
     boolean isEdited() {
-        return !edits.equals(PatternOverrides.NONE);
+        return !overrides.equals(PatternOverrides.NONE);
     }
 
-    void edit(PatternOverrides next) {
-        edits = next;
+    void setOverrides(PatternOverrides newOverrides) {
+        overrides = newOverrides;
         if (pattern != null) {
-            pattern.pin(isEdited());
+            pattern.setPinned(isEdited());
         }
         if (open != null) {
-            open = opened(open.statistics);
+            open = newOpenState(open.statistics);
         }
     }
 
     /** The position of the variable at which it is split; -1 if it is not. */
     int splitPosition() {
-        if (edits.splitVariable() == 0) {
+        if (overrides.splitVariable() == 0) {
             return -1;
         }
-        long rest = open == null ? TokenizedTemplate.variables(pieces) : open.variables;
-        for (int i = 1; i < edits.splitVariable(); i++) {
+        long rest = open == null ? TokenizedTemplate.variables(tokenizedTemplate) : open.variables;
+        for (int i = 1; i < overrides.splitVariable(); i++) {
             rest &= rest - 1;
         }
         return Long.numberOfTrailingZeros(rest);
     }
 
-    void replaces(long formerId) {
+    void addFormerId(long formerId) {
         formerIds = formerId == id ? formerIds : SmallHashSets.with(formerIds, formerId, FORMER_IDS_MAX);
     }
 
-    boolean hasReplaced(long formerId) {
+    boolean hasFormerId(long formerId) {
         return SmallHashSets.indexOf(formerIds, formerId) >= 0;
     }
 
     /** Gives it a wider template. It must be open. */
     void widen(String wider) {
         PatternStatistics statistics = statistics();
-        statistics.widen(pieces, wider);
-        pieces = wider;
-        open = opened(statistics);
+        statistics.widen(tokenizedTemplate, wider);
+        tokenizedTemplate = wider;
+        open = newOpenState(statistics);
     }
 
     /** Takes over the entries and the ids of a narrower pattern. It must be open. */
     void absorb(PatternRegistryEntry other) {
-        PatternStatistics more = other.statistics();
-        more.widen(other.pieces, pieces);
-        statistics().addAll(more);
-        replaces(other.id);
-        Arrays.stream(other.formerIds).forEach(this::replaces);
+        PatternStatistics otherStatistics = other.statistics();
+        otherStatistics.widen(other.tokenizedTemplate, tokenizedTemplate);
+        statistics().addAll(otherStatistics);
+        addFormerId(other.id);
+        Arrays.stream(other.formerIds).forEach(this::addFormerId);
     }
 
     /** Forgets its entries, and continues with another miner. It must be open. */
     void restart(PatternMiner miner) {
-        open = opened(new PatternStatistics());
-        pattern = pattern == null ? null : miner.restore(id, pieces, pattern.stored());
-        edit(edits);
+        open = newOpenState(new PatternStatistics());
+        pattern = pattern == null ? null : miner.restore(id, tokenizedTemplate, pattern.toStored());
+        setOverrides(overrides);
     }
 
     long count() {
@@ -164,42 +164,42 @@ final class PatternRegistryEntry {
         if (open != null) {
             return open.statistics;
         }
-        return closed.length == 0 ? new PatternStatistics() : PatternStatistics.decompress(closed);
+        return compressedStatistics.length == 0 ? new PatternStatistics() : PatternStatistics.decompress(compressedStatistics);
     }
 
     /** Null if it is closed. */
     @Nullable
-    Open ifOpen() {
+    OpenState openStateOrNull() {
         return open;
     }
 
-    Open open() {
-        open = opened(statistics());
-        closed = EMPTY;
+    OpenState open() {
+        open = newOpenState(statistics());
+        compressedStatistics = EMPTY;
         return open;
     }
 
-    private Open opened(PatternStatistics statistics) {
-        LogPatternRegistry.Mined mined = edits.inMerge()
-                ? new LogPatternRegistry.Mined(edits.mergedInto(), edits.mergedTemplate())
-                : new LogPatternRegistry.Mined(SmallHashSets.toId(id), TokenizedTemplate.template(pieces));
-        return new Open(statistics, mined, TokenizedTemplate.variables(pieces));
+    private OpenState newOpenState(PatternStatistics statistics) {
+        LogPatternRegistry.Mined mined = overrides.inMerge()
+                ? new LogPatternRegistry.Mined(overrides.mergedInto(), overrides.mergedTemplate())
+                : new LogPatternRegistry.Mined(SmallHashSets.toId(id), TokenizedTemplate.template(tokenizedTemplate));
+        return new OpenState(statistics, mined, TokenizedTemplate.variables(tokenizedTemplate));
     }
 
     void close() {
         closedCount = count();
-        closed = statistics().compress();
+        compressedStatistics = statistics().compress();
         open = null;
     }
 
     /** The heap that it takes beside the miner's pattern. */
-    int measure() {
+    int estimateBytes() {
         return FIXED_BYTES
                 + formerIds.length * Long.BYTES
-                + (pattern == null ? PatternStrings.bytes(pieces) + PatternStrings.bytes(splitFrom) : 0)
+                + (pattern == null ? PatternStrings.bytes(tokenizedTemplate) + PatternStrings.bytes(splitFrom) : 0)
                 + (isEdited()
-                        ? 100 + PatternStrings.bytes(edits.name()) + PatternStrings.bytes(edits.mergedTemplate())
+                        ? 100 + PatternStrings.bytes(overrides.name()) + PatternStrings.bytes(overrides.mergedTemplate())
                         : 0)
-                + (open == null ? closed.length : OPEN_BYTES + pieces.length() + open.statistics.bytes());
+                + (open == null ? compressedStatistics.length : OPEN_BYTES + tokenizedTemplate.length() + open.statistics.bytes());
     }
 }

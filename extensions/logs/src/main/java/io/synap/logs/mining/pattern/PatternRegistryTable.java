@@ -44,7 +44,7 @@ final class PatternRegistryTable {
     }
 
     /** Those that the split of this one has made. */
-    List<PatternRegistryEntry> splitFrom(PatternRegistryEntry trackedPattern) {
+    List<PatternRegistryEntry> splitChildren(PatternRegistryEntry trackedPattern) {
         return bySplitFrom.getOrDefault(SmallHashSets.toId(trackedPattern.id), List.of());
     }
 
@@ -56,7 +56,7 @@ final class PatternRegistryTable {
                     .computeIfAbsent(trackedPattern.splitFrom, id -> new ArrayList<>())
                     .add(trackedPattern);
         }
-        measure(trackedPattern);
+        updateHeapUsage(trackedPattern);
         return trackedPattern;
     }
 
@@ -68,49 +68,49 @@ final class PatternRegistryTable {
         if (trackedPattern.isStored) {
             removed.add(trackedPattern.id);
         }
-        bySplitFrom.computeIfPresent(trackedPattern.splitFrom, (id, others) -> {
-            others.remove(trackedPattern);
-            return others.isEmpty() ? null : others;
+        bySplitFrom.computeIfPresent(trackedPattern.splitFrom, (id, siblings) -> {
+            siblings.remove(trackedPattern);
+            return siblings.isEmpty() ? null : siblings;
         });
     }
 
     /** Opens a tracked pattern in order to change it. It stays open until the next call. */
-    PatternRegistryEntry.Open change(PatternRegistryEntry trackedPattern) {
-        if (!trackedPattern.isChanged) {
-            trackedPattern.isChanged = true;
+    PatternRegistryEntry.OpenState openForUpdate(PatternRegistryEntry trackedPattern) {
+        if (!trackedPattern.isDirty) {
+            trackedPattern.isDirty = true;
             changed.add(trackedPattern);
         }
-        PatternRegistryEntry.Open ready = trackedPattern.ifOpen();
-        if (ready == null) {
+        PatternRegistryEntry.OpenState state = trackedPattern.openStateOrNull();
+        if (state == null) {
             for (boolean isFull = true; isFull; ) {
-                isFull = closeOneAbove(openBytesMax);
+                isFull = closeOldestIfAbove(openBytesMax);
             }
-            ready = trackedPattern.open();
+            state = trackedPattern.open();
             open.add(trackedPattern);
             openBytes += trackedPattern.bytes;
-            measure(trackedPattern);
+            updateHeapUsage(trackedPattern);
         }
-        return ready;
+        return state;
     }
 
     /** Closes a tracked pattern if the open ones take more than this, and returns whether it has. */
-    boolean closeOneAbove(long bytesMax) {
+    boolean closeOldestIfAbove(long bytesMax) {
         if (openBytes <= bytesMax) {
             return false;
         }
         PatternRegistryEntry oldest = open.removeFirst();
         openBytes -= oldest.bytes;
         oldest.close();
-        measure(oldest);
+        updateHeapUsage(oldest);
         return true;
     }
 
     /** Counts the heap of a tracked pattern that has changed. */
-    void measure(PatternRegistryEntry trackedPattern) {
-        int grown = trackedPattern.measure() - trackedPattern.bytes;
-        trackedPattern.bytes += grown;
-        bytes += grown;
-        openBytes += trackedPattern.ifOpen() == null ? 0 : grown;
+    void updateHeapUsage(PatternRegistryEntry trackedPattern) {
+        int deltaBytes = trackedPattern.estimateBytes() - trackedPattern.bytes;
+        trackedPattern.bytes += deltaBytes;
+        bytes += deltaBytes;
+        openBytes += trackedPattern.openStateOrNull() == null ? 0 : deltaBytes;
     }
 
     int changedCount() {
@@ -119,10 +119,10 @@ final class PatternRegistryTable {
 
     LogPatternRegistry.Changes takeChanges(long evicted) {
         Map<String, byte[]> stored = new LinkedHashMap<>();
-        for (PatternRegistryEntry each : changed) {
-            stored.put(SmallHashSets.toId(each.id), each.toStored());
-            each.isChanged = false;
-            each.isStored = true;
+        for (PatternRegistryEntry trackedPattern : changed) {
+            stored.put(SmallHashSets.toId(trackedPattern.id), trackedPattern.toStored());
+            trackedPattern.isDirty = false;
+            trackedPattern.isStored = true;
         }
         Set<String> ids = removed.stream().map(SmallHashSets::toId).collect(Collectors.toSet());
         // Cleared sets would keep their largest tables.

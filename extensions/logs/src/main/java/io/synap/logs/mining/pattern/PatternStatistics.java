@@ -55,24 +55,24 @@ final class PatternStatistics {
         long time = timeMillis <= 0 ? receivedMillis : timeMillis;
         timeline.add(time, receivedMillis);
         // A time in the future would stay the last one.
-        long seen = time - receivedMillis > PatternTimeline.NEAR_MILLIS ? receivedMillis : time;
-        seen(seen, seen, 1);
+        long seenMillis = time - receivedMillis > PatternTimeline.NEAR_MILLIS ? receivedMillis : time;
+        addOccurrences(seenMillis, seenMillis, 1);
         levels[Math.max(0, LEVELS.indexOf(level))]++;
         if (count <= EXAMPLES_MAX || Long.bitCount(count) == 1 || receivedMillis / MINUTE_MILLIS != exampleMinute) {
             exampleMinute = receivedMillis / MINUTE_MILLIS;
-            addExample(new Example(time, PatternStrings.cut(body, 0, body.length(), EXAMPLE_CHARS_MAX)));
+            addExample(new Example(time, PatternStrings.truncate(body, 0, body.length(), EXAMPLE_CHARS_MAX)));
         }
     }
 
-    private void seen(long first, long last, long times) {
+    private void addOccurrences(long first, long last, long occurrences) {
         firstMillis = count == 0 ? first : Math.min(firstMillis, first);
         lastMillis = Math.max(lastMillis, last);
-        count += times;
+        count += occurrences;
     }
 
     private void addExample(Example example) {
-        for (Example each : examples) {
-            if (each.text().equals(example.text())) {
+        for (Example existing : examples) {
+            if (existing.text().equals(example.text())) {
                 return;
             }
         }
@@ -83,8 +83,8 @@ final class PatternStatistics {
     }
 
     /** Counts the values that a message has at the positions whose bits are set. */
-    void addValues(LogMessageTokens tokens, long wanted) {
-        long rest = wanted;
+    void addValues(LogMessageTokens tokens, long variablePositions) {
+        long rest = variablePositions;
         for (int i = 0; i < VARIABLES_MAX && rest != 0; i++, rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
             variable(position).add(tokens.text(position, PatternVariableStats.CHARS_MAX), 1);
@@ -92,7 +92,7 @@ final class PatternStatistics {
     }
 
     private PatternVariableStats variable(int position) {
-        int index = before(positions, position);
+        int index = countBitsBelow(positions, position);
         if ((positions & 1L << position) == 0) {
             positions |= 1L << position;
             variables.add(index, new PatternVariableStats());
@@ -101,15 +101,15 @@ final class PatternStatistics {
     }
 
     /** The count of set bits below this one. */
-    static int before(long bits, int position) {
+    static int countBitsBelow(long bits, int position) {
         return Long.bitCount(bits & ((1L << position) - 1));
     }
 
     /** Moves the variables to their positions in a wider template, and counts the words that it has replaced as values. */
-    void widen(String pieces, String wider) {
-        String[] texts = TokenizedTemplate.split(pieces);
-        int[] spans = TokenizedTemplate.spans(wider, pieces);
-        long own = TokenizedTemplate.variables(pieces);
+    void widen(String tokenizedTemplate, String wider) {
+        String[] texts = TokenizedTemplate.split(tokenizedTemplate);
+        int[] spans = TokenizedTemplate.spans(wider, tokenizedTemplate);
+        long formerVariables = TokenizedTemplate.variables(tokenizedTemplate);
         List<PatternVariableStats> former = List.copyOf(variables);
         long formerPositions = positions;
         variables.clear();
@@ -119,13 +119,13 @@ final class PatternStatistics {
             int position = Long.numberOfTrailingZeros(rest);
             int from = spans[position];
             int to = spans[position + 1];
-            if (to - from != 1 || (own >>> from & 1) == 0) {
+            if (to - from != 1 || (formerVariables >>> from & 1) == 0) {
                 String text =
                         String.join("", Arrays.copyOfRange(texts, from, to)).stripLeading();
                 variable(position)
-                        .add(PatternStrings.cut(text, 0, text.length(), PatternVariableStats.CHARS_MAX), count);
+                        .add(PatternStrings.truncate(text, 0, text.length(), PatternVariableStats.CHARS_MAX), count);
             } else if ((formerPositions >>> from & 1) != 0) {
-                variables.add(former.get(before(formerPositions, from)));
+                variables.add(former.get(countBitsBelow(formerPositions, from)));
                 positions |= 1L << position;
             }
         }
@@ -134,7 +134,7 @@ final class PatternStatistics {
     /** Adds all but the variables. */
     void addCounts(PatternStatistics other) {
         if (other.count > 0) {
-            seen(other.firstMillis, other.lastMillis, other.count);
+            addOccurrences(other.firstMillis, other.lastMillis, other.count);
         }
         for (int i = 0; i < levels.length; i++) {
             levels[i] += other.levels[i];
@@ -147,8 +147,8 @@ final class PatternStatistics {
     void addAll(PatternStatistics other) {
         addCounts(other);
         long rest = other.positions;
-        for (PatternVariableStats each : other.variables) {
-            variable(Long.numberOfTrailingZeros(rest)).addAll(each);
+        for (PatternVariableStats variable : other.variables) {
+            variable(Long.numberOfTrailingZeros(rest)).addAll(variable);
             rest &= rest - 1;
         }
     }
@@ -167,13 +167,13 @@ final class PatternStatistics {
 
     /** The counts of those that were seen, by their texts. */
     Map<String, Long> levels() {
-        Map<String, Long> seen = new LinkedHashMap<>();
+        Map<String, Long> countsByLevel = new LinkedHashMap<>();
         for (int i = 0; i < levels.length; i++) {
             if (levels[i] > 0) {
-                seen.put(LEVELS.get(i), levels[i]);
+                countsByLevel.put(LEVELS.get(i), levels[i]);
             }
         }
-        return seen;
+        return countsByLevel;
     }
 
     List<PatternTimeline.Bucket> timeline() {
@@ -190,23 +190,23 @@ final class PatternStatistics {
                 .toList();
     }
 
-    List<PatternVariableStats.Shown> variables(String pieces) {
-        List<PatternVariableStats.Shown> all = new ArrayList<>();
+    List<PatternVariableStats.Summary> variables(String tokenizedTemplate) {
+        List<PatternVariableStats.Summary> summaries = new ArrayList<>();
         long rest = positions;
-        for (PatternVariableStats each : variables) {
-            all.add(each.shown(before(TokenizedTemplate.variables(pieces), Long.numberOfTrailingZeros(rest)) + 1));
+        for (PatternVariableStats variable : variables) {
+            summaries.add(variable.summary(countBitsBelow(TokenizedTemplate.variables(tokenizedTemplate), Long.numberOfTrailingZeros(rest)) + 1));
             rest &= rest - 1;
         }
-        return all;
+        return summaries;
     }
 
     int bytes() {
         int bytes = 240 + timeline.bytes();
-        for (Example each : examples) {
-            bytes += 28 + PatternStrings.bytes(each.text());
+        for (Example example : examples) {
+            bytes += 28 + PatternStrings.bytes(example.text());
         }
-        for (PatternVariableStats each : variables) {
-            bytes += each.bytes();
+        for (PatternVariableStats variable : variables) {
+            bytes += variable.bytes();
         }
         return bytes;
     }
@@ -215,8 +215,8 @@ final class PatternStatistics {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(512);
         try (JsonGenerator json = SnakeCaseJson.MAPPER.createGenerator(bytes)) {
             write(json);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return COMPRESSOR.compress(bytes.toByteArray());
     }
@@ -229,15 +229,15 @@ final class PatternStatistics {
         timeline.write(json);
         json.writeNumber(exampleMinute);
         json.writeStartArray();
-        for (Example each : examples) {
-            json.writeNumber(each.timeMs() - firstMillis);
-            json.writeString(each.text());
+        for (Example example : examples) {
+            json.writeNumber(example.timeMs() - firstMillis);
+            json.writeString(example.text());
         }
         json.writeEndArray();
         json.writeNumber(positions);
         json.writeStartArray();
-        for (PatternVariableStats each : variables) {
-            each.write(json);
+        for (PatternVariableStats variable : variables) {
+            variable.write(json);
         }
         json.writeEndArray();
         json.writeEndArray();
@@ -245,23 +245,23 @@ final class PatternStatistics {
 
     static PatternStatistics decompress(byte[] compressed) {
         JsonNode json = SnakeCaseJson.read(DECOMPRESSOR.decompress(compressed), JsonNode.class);
-        PatternStatistics read = new PatternStatistics();
-        read.firstMillis = json.path(0).longValue();
-        read.lastMillis = read.firstMillis + json.path(1).longValue();
-        for (int i = 0; i < read.levels.length; i++) {
-            read.levels[i] = json.path(2).path(i).longValue();
-            read.count += read.levels[i];
+        PatternStatistics statistics = new PatternStatistics();
+        statistics.firstMillis = json.path(0).longValue();
+        statistics.lastMillis = statistics.firstMillis + json.path(1).longValue();
+        for (int i = 0; i < statistics.levels.length; i++) {
+            statistics.levels[i] = json.path(2).path(i).longValue();
+            statistics.count += statistics.levels[i];
         }
-        read.timeline.read(json.path(3));
-        read.exampleMinute = json.path(4).longValue();
+        statistics.timeline.read(json.path(3));
+        statistics.exampleMinute = json.path(4).longValue();
         JsonNode examples = json.path(5);
         for (int i = 0; i < examples.size(); i += 2) {
-            read.examples.add(new Example(
-                    read.firstMillis + examples.path(i).longValue(),
+            statistics.examples.add(new Example(
+                    statistics.firstMillis + examples.path(i).longValue(),
                     examples.path(i + 1).asText()));
         }
-        read.positions = json.path(6).longValue();
-        json.path(7).forEach(each -> read.variables.add(PatternVariableStats.read(each)));
-        return read;
+        statistics.positions = json.path(6).longValue();
+        json.path(7).forEach(variable -> statistics.variables.add(PatternVariableStats.read(variable)));
+        return statistics;
     }
 }

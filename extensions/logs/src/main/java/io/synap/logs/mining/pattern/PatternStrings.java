@@ -9,11 +9,11 @@ final class PatternStrings {
     private PatternStrings() {}
 
     /** A part of a text. If it is too long, its start and an ellipsis. */
-    static String cut(String text, int from, int to, int charsMax) {
+    static String truncate(String text, int from, int to, int charsMax) {
         if (to - from <= charsMax) {
             return text.substring(from, to);
         }
-        return TextTruncation.cut(text.substring(from, from + charsMax), charsMax - 3) + "...";
+        return TextTruncation.truncate(text.substring(from, from + charsMax), charsMax - 3) + "...";
     }
 
     /** Ids and stored statistics follow from it, so this function must never change. */
@@ -29,10 +29,10 @@ final class PatternStrings {
 
     /** The heap that it takes. */
     static int bytes(String text) {
-        int all = 0;
+        int combinedBits = 0;
         for (int i = 0; i < text.length(); i++) {
-            all |= text.charAt(i);
+            combinedBits |= text.charAt(i);
         }
-        return STRING_BYTES + text.length() * (all > 0xFF ? 2 : 1);
+        return STRING_BYTES + text.length() * (combinedBits > 0xFF ? 2 : 1);
     }
 }

@@ -41,31 +41,31 @@ public record PatternSummary(
         long count = 0;
         long first = Long.MAX_VALUE;
         long last = 0;
-        for (StoredPattern.Head each : parts) {
-            head = each.id().equals(each.editsOrNone().mergedInto()) ? each : head;
-            each.levels().forEach((level, times) -> levels.merge(level, times, Long::sum));
-            count += each.count();
-            first = each.count() == 0 ? first : Math.min(first, each.firstSeenMs());
-            last = Math.max(last, each.lastSeenMs());
+        for (StoredPattern.Head part : parts) {
+            head = part.id().equals(part.editsOrNone().mergedInto()) ? part : head;
+            part.levels().forEach((level, times) -> levels.merge(level, times, Long::sum));
+            count += part.count();
+            first = part.count() == 0 ? first : Math.min(first, part.firstSeenMs());
+            last = Math.max(last, part.lastSeenMs());
         }
         int severity = LEVELS.size() - 1;
         while (severity > 0 && !levels.containsKey(LEVELS.get(severity))) {
             severity--;
         }
-        PatternOverrides edits = head.editsOrNone();
+        PatternOverrides overrides = head.editsOrNone();
         return new PatternSummary(
                 head.id(),
-                edits.inMerge() ? edits.mergedTemplate() : TokenizedTemplate.template(head.pieces()),
-                edits.name().isEmpty() ? null : edits.name(),
+                overrides.inMerge() ? overrides.mergedTemplate() : TokenizedTemplate.template(head.pieces()),
+                overrides.name().isEmpty() ? null : overrides.name(),
                 count,
                 count == 0 ? null : first,
                 count == 0 ? null : last,
                 LEVELS.get(severity),
                 // Most patterns have one level, and such a map takes a tenth of the heap.
                 levels.size() > 1 ? levels : Map.copyOf(levels),
-                edits.ignored(),
-                edits.inMerge(),
-                edits.splitVariable() == 0 ? null : (long) edits.splitVariable(),
+                overrides.ignored(),
+                overrides.inMerge(),
+                overrides.splitVariable() == 0 ? null : (long) overrides.splitVariable(),
                 head.splitFrom().isEmpty() ? null : head.splitFrom());
     }
 }

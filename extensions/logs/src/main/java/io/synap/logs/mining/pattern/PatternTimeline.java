@@ -33,18 +33,18 @@ final class PatternTimeline {
     private static final int TIERS = WIDTH_MINUTES.length;
 
     /** The oldest buckets of these lanes become wider. */
-    private static final int PRESENT = 0;
+    private static final int LANE_CURRENT = 0;
 
-    private static final int AHEAD = 1;
+    private static final int LANE_AHEAD = 1;
     /** The buckets with the fewest entries become wider, because stray times are few and a file has many. */
-    private static final int FAR = 2;
+    private static final int LANE_FAR = 2;
 
     /** By lane and tier. */
-    private final @Nullable SortedCountMap[] tiers = new SortedCountMap[(FAR + 1) * TIERS];
+    private final @Nullable SortedCountMap[] tiers = new SortedCountMap[(LANE_FAR + 1) * TIERS];
 
     void add(long timeMillis, long receivedMillis) {
         long ahead = timeMillis - receivedMillis;
-        int lane = ahead < -NEAR_MILLIS || ahead > NEAR_MILLIS ? FAR : ahead > AHEAD_MILLIS ? AHEAD : PRESENT;
+        int lane = ahead < -NEAR_MILLIS || ahead > NEAR_MILLIS ? LANE_FAR : ahead > AHEAD_MILLIS ? LANE_AHEAD : LANE_CURRENT;
         int minute = Math.clamp(timeMillis / MINUTE_MILLIS, 0, Integer.MAX_VALUE);
         SortedCountMap hours = tiers[lane * TIERS + 1];
         if (hours != null && hours.find(minute / WIDTH_MINUTES[1]) >= 0) {
@@ -63,15 +63,15 @@ final class PatternTimeline {
         }
         int ratio = WIDTH_MINUTES[tier + 1] / WIDTH_MINUTES[tier];
         while (buckets.size() > BUCKETS_MAX[tier] / 5 * 4) {
-            int from = index / TIERS == FAR ? lightest(buckets, ratio) : 0;
+            int from = index / TIERS == LANE_FAR ? smallestGroupStart(buckets, ratio) : 0;
             int wider = buckets.key(from) / ratio;
             add(index + 1, wider, buckets.remove(from, groupEnd(buckets, from, ratio)));
         }
     }
 
     /** The first of the buckets that make the wider one with the fewest entries. */
-    private static int lightest(SortedCountMap buckets, int ratio) {
-        int lightest = 0;
+    private static int smallestGroupStart(SortedCountMap buckets, int ratio) {
+        int smallestGroupStart = 0;
         long least = Long.MAX_VALUE;
         for (int from = 0, to; from < buckets.size() && least > 1; from = to) {
             to = groupEnd(buckets, from, ratio);
@@ -81,10 +81,10 @@ final class PatternTimeline {
             }
             if (sum < least) {
                 least = sum;
-                lightest = from;
+                smallestGroupStart = from;
             }
         }
-        return lightest;
+        return smallestGroupStart;
     }
 
     private static int groupEnd(SortedCountMap buckets, int from, int ratio) {
@@ -117,7 +117,7 @@ final class PatternTimeline {
     /** Those with entries, the earliest first. */
     List<Bucket> buckets() {
         Map<Bucket, Long> counts =
-                new TreeMap<>(Comparator.comparingLong(Bucket::startMs).thenComparingLong(each -> -each.widthMs()));
+                new TreeMap<>(Comparator.comparingLong(Bucket::startMs).thenComparingLong(bucket -> -bucket.widthMs()));
         for (int index = 0; index < tiers.length; index++) {
             SortedCountMap buckets = tiers[index];
             long width = WIDTH_MINUTES[index % TIERS] * MINUTE_MILLIS;
@@ -125,15 +125,15 @@ final class PatternTimeline {
                 counts.merge(new Bucket(buckets.key(i) * width, width, 0), buckets.count(i), Long::sum);
             }
         }
-        List<Bucket> all = new ArrayList<>();
-        counts.forEach((span, count) -> all.add(new Bucket(span.startMs(), span.widthMs(), count)));
-        return all;
+        List<Bucket> result = new ArrayList<>();
+        counts.forEach((span, count) -> result.add(new Bucket(span.startMs(), span.widthMs(), count)));
+        return result;
     }
 
     int bytes() {
         int bytes = 104;
-        for (SortedCountMap each : tiers) {
-            bytes += each == null ? 0 : each.bytes();
+        for (SortedCountMap buckets : tiers) {
+            bytes += buckets == null ? 0 : buckets.bytes();
         }
         return bytes;
     }

@@ -8,37 +8,37 @@ final class PatternTokenCardinality {
     /**
      * Positions, as bits.
      *
-     * @param never where no merge is possible
-     * @param onlyAlone of which a merge can have one at most
+     * @param unmergeable where no merge is possible
+     * @param mergeableAlone of which a merge can have one at most
      */
-    record States(long never, long onlyAlone) {
+    record States(long unmergeable, long mergeableAlone) {
         static final States NONE = new States(0, 0);
 
-        boolean prevent(long difference) {
-            return (difference & never) != 0 || Long.bitCount(difference & onlyAlone) > 1;
+        boolean preventsMerge(long difference) {
+            return (difference & unmergeable) != 0 || Long.bitCount(difference & mergeableAlone) > 1;
         }
     }
 
-    private static final int TOKENS_MAX = PatternMergeCandidates.VALUES_IF_IN_DOUBT;
+    private static final int TOKENS_MAX = PatternMergeCandidates.DISTINCT_WORDS_IF_AMBIGUOUS_MIN;
 
-    private final int[] seen;
+    private final int[] distinctTokens;
     private final byte[] counts;
-    private long variables;
+    private long variablePositions;
 
     PatternTokenCardinality(int length) {
-        seen = new int[length * TOKENS_MAX];
+        distinctTokens = new int[length * TOKENS_MAX];
         counts = new byte[length];
     }
 
     void add(int[] tokens) {
         for (int position = 0; position < tokens.length; position++) {
             int token = tokens[position];
-            variables |= token == LogMessageTokens.VARIABLE || token == LogMessageTokens.ANY ? 1L << position : 0;
+            variablePositions |= token == LogMessageTokens.VARIABLE || token == LogMessageTokens.ANY ? 1L << position : 0;
             if (counts[position] < TOKENS_MAX) {
                 int first = position * TOKENS_MAX;
                 int end = first + counts[position];
-                seen[end] = token;
-                while (seen[first] != token) {
+                distinctTokens[end] = token;
+                while (distinctTokens[first] != token) {
                     first++;
                 }
                 counts[position] = (byte) (counts[position] + (first == end ? 1 : 0));
@@ -47,15 +47,15 @@ final class PatternTokenCardinality {
     }
 
     States states() {
-        long never = 0;
-        long onlyAlone = 0;
+        long unmergeable = 0;
+        long mergeableAlone = 0;
         for (int position = 0; position < counts.length; position++) {
             int count = counts[position];
-            if (count > 1 && count < TOKENS_MAX && (variables >>> position & 1) == 0) {
-                never |= count < PatternMergeCandidates.VALUES ? 1L << position : 0;
-                onlyAlone |= 1L << position;
+            if (count > 1 && count < TOKENS_MAX && (variablePositions >>> position & 1) == 0) {
+                unmergeable |= count < PatternMergeCandidates.DISTINCT_WORDS_MIN ? 1L << position : 0;
+                mergeableAlone |= 1L << position;
             }
         }
-        return new States(never, onlyAlone);
+        return new States(unmergeable, mergeableAlone);
     }
 }

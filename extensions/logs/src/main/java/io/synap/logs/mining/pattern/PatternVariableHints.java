@@ -11,14 +11,14 @@ final class PatternVariableHints {
     private static final int PATTERN_VALUES_MAX = 12;
 
     /** Their spellings. Each pattern keeps what it has taught, so that it is stored with it. */
-    private final Set<Long> known = new HashSet<>();
+    private final Set<Long> wordHashes = new HashSet<>();
 
     /** Learns the words that a narrower pattern or a message has at these positions. The first word is rarely a value. */
     void learnValues(LogPattern pattern, int[] tokens, long positions) {
-        for (long rest = positions & ~1L; rest != 0 && pattern.taughtCount() < PATTERN_VALUES_MAX; rest &= rest - 1) {
+        for (long rest = positions & ~1L; rest != 0 && pattern.hintCount() < PATTERN_VALUES_MAX; rest &= rest - 1) {
             int token = tokens[Long.numberOfTrailingZeros(rest)];
-            if (LogMessageTokens.isWord(token) && add(LogMessageTokens.spelling(token))) {
-                pattern.taught(LogMessageTokens.spelling(token));
+            if (LogMessageTokens.isWord(token) && add(LogMessageTokens.wordHash(token))) {
+                pattern.addHint(LogMessageTokens.wordHash(token));
             }
         }
     }
@@ -26,14 +26,14 @@ final class PatternVariableHints {
     /** Whether it is a word that looks like a value, or was one. */
     boolean isValue(int token) {
         return LogMessageTokens.isValue(token)
-                || (LogMessageTokens.isWord(token) && known.contains((long) LogMessageTokens.spelling(token)));
+                || (LogMessageTokens.isWord(token) && wordHashes.contains((long) LogMessageTokens.wordHash(token)));
     }
 
-    boolean add(long context) {
-        return known.size() < COUNT_MAX && known.add(context);
+    boolean add(long wordHash) {
+        return wordHashes.size() < COUNT_MAX && wordHashes.add(wordHash);
     }
 
     int size() {
-        return known.size();
+        return wordHashes.size();
     }
 }

@@ -19,13 +19,13 @@ final class PatternVariableStats {
      * @param exact whether {@code top} has all values; otherwise its counts are lower bounds
      * @param numbers null unless most values are numbers
      */
-    record Shown(
+    record Summary(
             int index,
             long count,
             long distinct,
             boolean exact,
             List<Top> top,
-            NumericValueHistogram.@Nullable Shown numbers) {}
+            NumericValueHistogram.@Nullable Summary numbers) {}
 
     record Top(String value, long count) {}
 
@@ -48,39 +48,39 @@ final class PatternVariableStats {
 
     private final List<Counter> counters = new ArrayList<>(1);
     private byte[] registers = NO_REGISTERS;
-    private @Nullable NumericValueHistogram numbers;
+    private @Nullable NumericValueHistogram histogram;
     private long count;
 
-    void add(String value, long times) {
-        count += times;
-        numbers = NumericValueHistogram.add(numbers, value, times);
-        count(value, times, times);
+    void add(String value, long occurrences) {
+        count += occurrences;
+        histogram = NumericValueHistogram.add(histogram, value, occurrences);
+        updateCounters(value, occurrences, occurrences);
     }
 
-    private void count(String value, long times, long weight) {
+    private void updateCounters(String value, long occurrences, long weight) {
         long hash = PatternStrings.hash(0, value);
         Counter rarest = null;
         for (int i = 0; i < counters.size(); i++) {
-            Counter each = counters.get(i);
-            if (each.hash == hash) {
-                each.count += times;
-                each.weight += weight;
+            Counter counter = counters.get(i);
+            if (counter.hash == hash) {
+                counter.count += occurrences;
+                counter.weight += weight;
                 return;
             }
-            rarest = rarest == null || each.weight < rarest.weight ? each : rarest;
+            rarest = rarest == null || counter.weight < rarest.weight ? counter : rarest;
         }
         if (rarest == null || counters.size() < VALUES_MAX) {
             rarest = new Counter();
             counters.add(rarest);
         } else {
-            estimate();
+            ensureSketch();
         }
         rarest.value = value;
         rarest.hash = hash;
-        rarest.count = times;
+        rarest.count = occurrences;
         rarest.weight += weight;
         if (!isExact()) {
-            register(hash);
+            addToSketch(hash);
         }
     }
 
@@ -88,31 +88,31 @@ final class PatternVariableStats {
         return registers.length == 0;
     }
 
-    private void estimate() {
+    private void ensureSketch() {
         if (isExact()) {
             registers = new byte[REGISTERS];
-            counters.forEach(each -> register(each.hash));
+            counters.forEach(counter -> addToSketch(counter.hash));
         }
     }
 
-    private void register(long hash) {
+    private void addToSketch(long hash) {
         int index = (int) hash & (REGISTERS - 1);
         registers[index] = (byte) Math.max(registers[index], Long.numberOfLeadingZeros(hash | REGISTERS) + 1);
     }
 
     void addAll(PatternVariableStats other) {
         count += other.count;
-        if (numbers == null) {
-            numbers = other.numbers;
-        } else if (other.numbers != null) {
-            numbers.addAll(other.numbers);
+        if (histogram == null) {
+            histogram = other.histogram;
+        } else if (other.histogram != null) {
+            histogram.addAll(other.histogram);
         }
         // The rarest first, so that they cannot replace the frequent ones.
         other.counters.stream()
-                .sorted(Comparator.comparingLong(each -> each.count))
-                .forEach(each -> count(each.value, each.count, each.weight));
+                .sorted(Comparator.comparingLong(counter -> counter.count))
+                .forEach(counter -> updateCounters(counter.value, counter.count, counter.weight));
         for (int i = 0; i < other.registers.length; i++) {
-            estimate();
+            ensureSketch();
             registers[i] = (byte) Math.max(registers[i], other.registers[i]);
         }
     }
@@ -123,9 +123,9 @@ final class PatternVariableStats {
         }
         double sum = 0;
         int empty = 0;
-        for (byte each : registers) {
-            sum += Math.scalb(1.0, -each);
-            empty += each == 0 ? 1 : 0;
+        for (byte register : registers) {
+            sum += Math.scalb(1.0, -register);
+            empty += register == 0 ? 1 : 0;
         }
         double estimate = 0.7213 / (1 + 1.079 / REGISTERS) * REGISTERS * REGISTERS / sum;
         if (estimate <= 2.5 * REGISTERS && empty > 0) {
@@ -134,19 +134,19 @@ final class PatternVariableStats {
         return Math.min(count, Math.max(VALUES_MAX + 1, Math.round(estimate)));
     }
 
-    Shown shown(int index) {
+    Summary summary(int index) {
         List<Top> top = counters.stream()
-                .map(each -> new Top(each.value, each.count))
+                .map(counter -> new Top(counter.value, counter.count))
                 .sorted(Comparator.comparingLong(Top::count).reversed().thenComparing(Top::value))
                 .toList();
-        NumericValueHistogram.Shown numeric = numbers != null && numbers.count() * 2 > count ? numbers.shown() : null;
-        return new Shown(index, count, distinct(), isExact(), top, numeric);
+        NumericValueHistogram.Summary numeric = histogram != null && histogram.count() * 2 > count ? histogram.summary() : null;
+        return new Summary(index, count, distinct(), isExact(), top, numeric);
     }
 
     int bytes() {
-        int bytes = 80 + registers.length + (numbers == null ? 0 : numbers.bytes());
-        for (Counter each : counters) {
-            bytes += 40 + PatternStrings.bytes(each.value);
+        int bytes = 80 + registers.length + (histogram == null ? 0 : histogram.bytes());
+        for (Counter counter : counters) {
+            bytes += 40 + PatternStrings.bytes(counter.value);
         }
         return bytes;
     }
@@ -155,19 +155,19 @@ final class PatternVariableStats {
     void write(JsonGenerator json) throws IOException {
         json.writeStartArray();
         json.writeStartArray();
-        for (Counter each : counters) {
-            json.writeString(each.value);
-            json.writeNumber(each.count);
+        for (Counter counter : counters) {
+            json.writeString(counter.value);
+            json.writeNumber(counter.count);
         }
         json.writeEndArray();
         if (!isExact()) {
             json.writeNumber(count);
-            json.writeArray(counters.stream().mapToLong(each -> each.weight).toArray(), 0, counters.size());
+            json.writeArray(counters.stream().mapToLong(counter -> counter.weight).toArray(), 0, counters.size());
             json.writeBinary(registers);
-            if (numbers == null) {
+            if (histogram == null) {
                 json.writeNull();
             } else {
-                numbers.write(json);
+                histogram.write(json);
             }
         }
         json.writeEndArray();
@@ -185,7 +185,7 @@ final class PatternVariableStats {
                 variable.counters.get(i).weight = json.path(2).path(i).longValue();
             }
             variable.registers = Base64.getDecoder().decode(json.path(3).asText());
-            variable.numbers = json.path(4).isArray() ? NumericValueHistogram.read(json.path(4)) : null;
+            variable.histogram = json.path(4).isArray() ? NumericValueHistogram.read(json.path(4)) : null;
         }
         return variable;
     }

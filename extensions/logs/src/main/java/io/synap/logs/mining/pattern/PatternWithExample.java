@@ -13,23 +13,23 @@ import java.util.function.Supplier;
  */
 public record PatternWithExample(PatternSummary summary, List<String> ids, Supplier<String> example) {
     /** A stored pattern of which only the head is read. */
-    record Part(StoredPattern.Head head, Supplier<StoredPattern> whole) {}
+    record Part(StoredPattern.Head head, Supplier<StoredPattern> fullPattern) {}
 
     /** @param parts one, or those of a merged pattern */
     static PatternWithExample of(List<Part> parts) {
         PatternSummary summary =
                 PatternSummary.of(parts.stream().map(Part::head).toList());
         Set<String> ids = new LinkedHashSet<>(List.of(summary.id()));
-        parts.forEach(each -> ids.add(each.head().id()));
-        parts.forEach(each -> ids.addAll(each.head().formerIds()));
+        parts.forEach(part -> ids.add(part.head().id()));
+        parts.forEach(part -> ids.addAll(part.head().formerIds()));
         Part first = parts.stream()
-                .filter(each -> each.head().id().equals(summary.id()))
+                .filter(part -> part.head().id().equals(summary.id()))
                 .findFirst()
                 .orElse(parts.getFirst());
         return new PatternWithExample(
                 summary,
                 List.copyOf(ids),
-                () -> PatternStatistics.decompress(first.whole().get().statistics())
+                () -> PatternStatistics.decompress(first.fullPattern().get().statistics())
                         .firstExample());
     }
 }

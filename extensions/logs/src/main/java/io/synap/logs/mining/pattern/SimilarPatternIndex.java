@@ -30,15 +30,15 @@ final class SimilarPatternIndex {
         TokenRoles roles = pattern.roles();
         int fixed = 0;
         for (long rest = roles.fixed(); rest != 0; rest &= rest - 1) {
-            fixed = 31 * fixed + LogMessageTokens.spelling(pattern.tokens()[Long.numberOfTrailingZeros(rest)]);
+            fixed = 31 * fixed + LogMessageTokens.wordHash(pattern.tokens()[Long.numberOfTrailingZeros(rest)]);
         }
-        long plain = roles.text() & ~roles.names();
-        List<List<LogPattern>> own = new ArrayList<>(2);
-        for (long rest = plain != 0 ? plain : roles.words(); rest != 0 && own.size() < 2; rest &= rest - 1) {
+        long plain = roles.statementWords() & ~roles.names();
+        List<List<LogPattern>> patternBuckets = new ArrayList<>(2);
+        for (long rest = plain != 0 ? plain : roles.words(); rest != 0 && patternBuckets.size() < 2; rest &= rest - 1) {
             int word = pattern.tokens()[Long.numberOfTrailingZeros(rest)];
-            own.add(buckets.computeIfAbsent(Math.floorMod(fixed + word, BUCKETS), _ -> new ArrayList<>(2)));
+            patternBuckets.add(buckets.computeIfAbsent(Math.floorMod(fixed + word, BUCKETS), _ -> new ArrayList<>(2)));
         }
-        return own;
+        return patternBuckets;
     }
 
     void add(LogPattern pattern) {
@@ -72,18 +72,18 @@ final class SimilarPatternIndex {
     @Nullable
     TemplateDiff find(LogPattern pattern, boolean isMessage, PatternVariableHints hints) {
         TemplateDiff best = null;
-        long[] likelyPlaces = SmallHashSets.NONE;
-        for (LogPattern each : candidates(pattern)) {
-            if (differFirstInOpposites(each.tokens(), pattern.tokens())) {
+        long[] likelyHunkPositions = SmallHashSets.NONE;
+        for (LogPattern candidate : candidates(pattern)) {
+            if (differFirstInOpposites(candidate.tokens(), pattern.tokens())) {
                 continue;
             }
-            TemplateDiff diff = TemplateDiff.of(each, pattern, hints);
-            if (diff.isCertain() && diff.isCovered() && (isMessage || !each.isPinned())) {
+            TemplateDiff diff = TemplateDiff.of(candidate, pattern, hints);
+            if (diff.isCertain() && diff.isCovered() && (isMessage || !candidate.isPinned())) {
                 return diff;
             }
-            if (best == null && !each.isPinned() && (diff.isCertain() || diff.isLikely())) {
-                best = diff.isCertain() || SmallHashSets.indexOf(likelyPlaces, diff.places()) >= 0 ? diff : null;
-                likelyPlaces = SmallHashSets.with(likelyPlaces, diff.places(), DIFFS_MAX);
+            if (best == null && !candidate.isPinned() && (diff.isCertain() || diff.isLikely())) {
+                best = diff.isCertain() || SmallHashSets.indexOf(likelyHunkPositions, diff.hunkPositions()) >= 0 ? diff : null;
+                likelyHunkPositions = SmallHashSets.with(likelyHunkPositions, diff.hunkPositions(), DIFFS_MAX);
             }
         }
         return best;
@@ -93,37 +93,37 @@ final class SimilarPatternIndex {
     private static boolean differFirstInOpposites(int[] one, int[] other) {
         int first = one.length == other.length ? Arrays.mismatch(one, other) : -1;
         return first >= 0
-                && WordClass.OPPOSITE.has(one[first])
-                && WordClass.OPPOSITE.has(other[first])
-                && !WordClass.LITERAL.has(one[first]);
+                && WordClass.OPPOSITE.contains(one[first])
+                && WordClass.OPPOSITE.contains(other[first])
+                && !WordClass.LITERAL.contains(one[first]);
     }
 
     /** The most similar ones first. */
     private List<LogPattern> candidates(LogPattern pattern) {
-        TokenRoles own = pattern.roles();
+        TokenRoles patternRoles = pattern.roles();
         List<LogPattern> found = new ArrayList<>();
         int[] distances = new int[DIFFS_MAX + 1];
         for (List<LogPattern> bucket : bucketsOf(pattern)) {
             for (int i = bucket.size() - 1; i >= 0; i--) {
-                LogPattern each = bucket.get(i);
-                TokenRoles roles = each.roles();
+                LogPattern candidate = bucket.get(i);
+                TokenRoles roles = candidate.roles();
                 int missing = Math.max(
-                        Long.bitCount(own.required() & ~roles.present()),
-                        Long.bitCount(roles.required() & ~own.present()));
+                        Long.bitCount(patternRoles.requiredWordsFilter() & ~roles.allWordsFilter()),
+                        Long.bitCount(roles.requiredWordsFilter() & ~patternRoles.allWordsFilter()));
                 if (missing > MISSING_WORDS_MAX
-                        || missing > Long.bitCount(own.present() & roles.present()) / 2
-                        || each == pattern) {
+                        || missing > Long.bitCount(patternRoles.allWordsFilter() & roles.allWordsFilter()) / 2
+                        || candidate == pattern) {
                     continue;
                 }
-                int distance = missing * Long.SIZE + Long.bitCount(roles.present() & ~own.present());
-                int at = found.size();
-                while (at > 0 && distances[at - 1] > distance) {
-                    at--;
+                int distance = missing * Long.SIZE + Long.bitCount(roles.allWordsFilter() & ~patternRoles.allWordsFilter());
+                int insertIndex = found.size();
+                while (insertIndex > 0 && distances[insertIndex - 1] > distance) {
+                    insertIndex--;
                 }
-                if (at < DIFFS_MAX && !found.contains(each)) {
-                    System.arraycopy(distances, at, distances, at + 1, DIFFS_MAX - at);
-                    distances[at] = distance;
-                    found.add(at, each);
+                if (insertIndex < DIFFS_MAX && !found.contains(candidate)) {
+                    System.arraycopy(distances, insertIndex, distances, insertIndex + 1, DIFFS_MAX - insertIndex);
+                    distances[insertIndex] = distance;
+                    found.add(insertIndex, candidate);
                     found.subList(Math.min(found.size(), DIFFS_MAX), found.size())
                             .clear();
                 }

@@ -37,11 +37,11 @@ final class SmallHashSets {
         return larger;
     }
 
-    static long[] union(long[] set, long[] more, int sizeMax) {
-        long[] all = set;
-        for (long each : more) {
-            all = with(all, each, sizeMax);
+    static long[] union(long[] set, long[] other, int sizeMax) {
+        long[] result = set;
+        for (long value : other) {
+            result = with(result, value, sizeMax);
         }
-        return all;
+        return result;
     }
 }

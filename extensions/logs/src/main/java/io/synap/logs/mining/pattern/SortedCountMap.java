@@ -65,9 +65,9 @@ final class SortedCountMap {
 
     /** Joins the keys that differ only in their lowest bit, and drops that bit. */
     void halve() {
-        int before = size;
+        int oldSize = size;
         size = 0;
-        for (int i = 0; i < before; i++) {
+        for (int i = 0; i < oldSize; i++) {
             add(keys[i] >> 1, counts[i]);
         }
     }

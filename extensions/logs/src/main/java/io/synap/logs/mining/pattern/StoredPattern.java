@@ -67,8 +67,8 @@ record StoredPattern(Head head, LogPattern.@Nullable Stored mined, byte[] statis
                 json.skipChildren();
             }
             throw new IOException("a stored pattern has no head");
-        } catch (IOException damaged) {
-            throw new UncheckedIOException(damaged);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -24,12 +24,12 @@ import java.util.stream.Stream;
 
 /** Reads the patterns that the worker has stored for a project. Each method reads all once, and keeps few. Immutable. */
 public final class StoredPatternReader {
-    private record Part(String id, String template, long count, List<PatternVariableStats.Shown> variables) {}
+    private record Part(String id, String template, long count, List<PatternVariableStats.Summary> variables) {}
 
     private record Details(
             List<PatternTimeline.Bucket> timeline,
             List<PatternStatistics.Example> examples,
-            List<PatternVariableStats.Shown> variables,
+            List<PatternVariableStats.Summary> variables,
             List<Part> parts,
             Set<String> formerIds) {}
 
@@ -71,7 +71,7 @@ public final class StoredPatternReader {
     static SynapException notFound(String id) {
         return new SynapException(
                 ErrorCode.PATTERN_NOT_FOUND,
-                "no pattern has the id '" + PatternStrings.cut(id, 0, id.length(), 64) + "'");
+                "no pattern has the id '" + PatternStrings.truncate(id, 0, id.length(), 64) + "'");
     }
 
     /** All patterns. One that changes during the reading can appear again later, and then that form counts. */
@@ -80,39 +80,39 @@ public final class StoredPatternReader {
     }
 
     /** Keeps the summaries of all patterns on the heap: about 250 bytes and the template of each. */
-    public PatternLookup known() {
-        PatternIdRedirects successors = new PatternIdRedirects();
+    public PatternLookup loadLookup() {
+        PatternIdRedirects redirects = new PatternIdRedirects();
         Map<String, PatternSummary> all = new HashMap<>();
-        summaries(stored.get().map(StoredPattern::readHead).map(successors::add))
-                .forEach(each -> all.put(each.id(), each));
-        return new PatternLookup(all, successors.byFormerId());
+        summaries(stored.get().map(StoredPattern::readHead).map(redirects::add))
+                .forEach(pattern -> all.put(pattern.id(), pattern));
+        return new PatternLookup(all, redirects.byFormerId());
     }
 
     /** As {@link PatternLookup#idOf}. It keeps only the ids that have changed. */
-    public UnaryOperator<String> presentIds() {
-        PatternIdRedirects successors = new PatternIdRedirects();
-        stored.get().map(StoredPattern::readHead).forEach(successors::add);
-        return new PatternLookup(Map.of(), successors.byFormerId())::idOf;
+    public UnaryOperator<String> currentIdResolver() {
+        PatternIdRedirects redirects = new PatternIdRedirects();
+        stored.get().map(StoredPattern::readHead).forEach(redirects::add);
+        return new PatternLookup(Map.of(), redirects.byFormerId())::idOf;
     }
 
     /** The counts over time of the patterns that were seen from this time on. The parts of a merged pattern come one by one. */
     public Stream<PatternActivity> activeSince(long millis) {
         return stored.get()
-                .filter(each -> StoredPattern.readHead(each).lastSeenMs() >= millis)
+                .filter(pattern -> StoredPattern.readHead(pattern).lastSeenMs() >= millis)
                 .map(StoredPattern::read)
-                .map(each -> new PatternActivity(
-                        PatternSummary.of(List.of(each.head())),
-                        PatternStatistics.decompress(each.statistics()).timeline().stream()
+                .map(pattern -> new PatternActivity(
+                        PatternSummary.of(List.of(pattern.head())),
+                        PatternStatistics.decompress(pattern.statistics()).timeline().stream()
                                 .map(bucket ->
                                         new PatternActivity.Span(bucket.startMs(), bucket.widthMs(), bucket.count()))
                                 .toList()));
     }
 
     /** As {@link #summaries}, with ids and examples. */
-    public Stream<PatternWithExample> sampled() {
+    public Stream<PatternWithExample> allWithExamples() {
         Stream<PatternWithExample.Part> all = stored.get()
-                .map(each -> new PatternWithExample.Part(StoredPattern.readHead(each), () -> StoredPattern.read(each)));
-        return grouped(all, PatternWithExample.Part::head).map(PatternWithExample::of);
+                .map(pattern -> new PatternWithExample.Part(StoredPattern.readHead(pattern), () -> StoredPattern.read(pattern)));
+        return groupMergedParts(all, PatternWithExample.Part::head).map(PatternWithExample::of);
     }
 
     /**
@@ -120,39 +120,39 @@ public final class StoredPatternReader {
      *
      * @throws SynapException PATTERN_NOT_FOUND
      */
-    public PatternWithExample sampled(String id) {
-        return sampled(existingParts(id));
+    public PatternWithExample getWithExample(String id) {
+        return withExample(existingParts(id));
     }
 
-    /** As {@link #sampled(String)}; empty if the id leads to no pattern. */
+    /** As {@link #getWithExample(String)}; empty if the id leads to no pattern. */
     public Optional<PatternWithExample> find(String id) {
-        return Optional.of(parts(id)).filter(parts -> !parts.isEmpty()).map(StoredPatternReader::sampled);
+        return Optional.of(parts(id)).filter(parts -> !parts.isEmpty()).map(StoredPatternReader::withExample);
     }
 
-    private static PatternWithExample sampled(List<StoredPattern> parts) {
+    private static PatternWithExample withExample(List<StoredPattern> parts) {
         return PatternWithExample.of(parts.stream()
-                .map(each -> new PatternWithExample.Part(each.head(), () -> each))
+                .map(pattern -> new PatternWithExample.Part(pattern.head(), () -> pattern))
                 .toList());
     }
 
     private static Stream<PatternSummary> summaries(Stream<StoredPattern.Head> heads) {
-        return grouped(heads, head -> head).map(PatternSummary::of);
+        return groupMergedParts(heads, head -> head).map(PatternSummary::of);
     }
 
     /** Each pattern alone, and the parts of a merged one together. */
-    private static <T> Stream<List<T>> grouped(Stream<T> patterns, Function<T, StoredPattern.Head> headOf) {
+    private static <T> Stream<List<T>> groupMergedParts(Stream<T> patterns, Function<T, StoredPattern.Head> headOf) {
         Map<String, T> parts = new TreeMap<>();
-        Stream<List<T>> plain = patterns.mapMulti((each, out) -> {
-            StoredPattern.Head head = headOf.apply(each);
-            if (parts.compute(head.id(), (id, before) -> head.editsOrNone().inMerge() ? each : null) == null) {
-                out.accept(List.of(each));
+        Stream<List<T>> plain = patterns.mapMulti((pattern, out) -> {
+            StoredPattern.Head head = headOf.apply(pattern);
+            if (parts.compute(head.id(), (id, previous) -> head.editsOrNone().inMerge() ? pattern : null) == null) {
+                out.accept(List.of(pattern));
             }
         });
         // The merged ones are complete only after all others.
         Stream<List<T>> merged = Stream.of(parts)
                 .flatMap(all -> all.values().stream()
                         .collect(Collectors.groupingBy(
-                                each -> headOf.apply(each).editsOrNone().mergedInto()))
+                                pattern -> headOf.apply(pattern).editsOrNone().mergedInto()))
                         .values()
                         .stream());
         return Stream.concat(plain, merged);
@@ -178,14 +178,14 @@ public final class StoredPatternReader {
     /** @param view gives the fields that lists have too */
     public ObjectNode details(String id, Function<PatternWithExample, ObjectNode> view) {
         List<StoredPattern> parts = existingParts(id);
-        ObjectNode json = view.apply(sampled(parts));
+        ObjectNode json = view.apply(withExample(parts));
         PatternStatistics sum = new PatternStatistics();
-        List<Part> shown = new ArrayList<>();
-        for (StoredPattern each : parts) {
-            StoredPattern.Head head = each.head();
-            PatternStatistics statistics = PatternStatistics.decompress(each.statistics());
+        List<Part> partDetails = new ArrayList<>();
+        for (StoredPattern pattern : parts) {
+            StoredPattern.Head head = pattern.head();
+            PatternStatistics statistics = PatternStatistics.decompress(pattern.statistics());
             sum.addCounts(statistics);
-            shown.add(new Part(
+            partDetails.add(new Part(
                     head.id(),
                     TokenizedTemplate.template(head.pieces()),
                     head.count(),
@@ -197,8 +197,8 @@ public final class StoredPatternReader {
         return json.setAll(SnakeCaseJson.object(new Details(
                 sum.timeline(),
                 sum.examples(),
-                isMerged ? List.of() : shown.getFirst().variables(),
-                isMerged ? shown : List.of(),
+                isMerged ? List.of() : partDetails.getFirst().variables(),
+                isMerged ? partDetails : List.of(),
                 formerIds)));
     }
 
@@ -214,9 +214,9 @@ public final class StoredPatternReader {
 
     private static Set<String> ids(List<StoredPattern> parts) {
         Set<String> ids = new TreeSet<>();
-        for (StoredPattern each : parts) {
-            ids.add(each.head().id());
-            ids.addAll(each.head().formerIds());
+        for (StoredPattern pattern : parts) {
+            ids.add(pattern.head().id());
+            ids.addAll(pattern.head().formerIds());
         }
         return ids;
     }
@@ -232,31 +232,31 @@ public final class StoredPatternReader {
 
     private static List<StoredPattern> parts(String id, Stream<byte[]> patterns) {
         Map<String, StoredPattern> candidates = new TreeMap<>();
-        patterns.forEach(each -> {
+        patterns.forEach(pattern -> {
             // Searching the text is much faster than parsing it.
-            String text = new String(each, StandardCharsets.ISO_8859_1);
+            String text = new String(pattern, StandardCharsets.ISO_8859_1);
             if (text.contains(id) || text.contains("\"merged_into\"")) {
-                StoredPattern.Head head = StoredPattern.readHead(each);
+                StoredPattern.Head head = StoredPattern.readHead(pattern);
                 boolean isCandidate = head.editsOrNone().inMerge()
                         || head.id().equals(id)
                         || head.formerIds().contains(id);
-                candidates.compute(head.id(), (key, before) -> isCandidate ? StoredPattern.read(each) : null);
+                candidates.compute(head.id(), (key, previous) -> isCandidate ? StoredPattern.read(pattern) : null);
             }
         });
         StoredPattern found = candidates.getOrDefault(
                 id,
                 candidates.values().stream()
-                        .filter(each -> each.head().formerIds().contains(id))
+                        .filter(pattern -> pattern.head().formerIds().contains(id))
                         .findFirst()
                         .orElse(null));
         if (found == null) {
             return List.of();
         }
-        String first = found.head().editsOrNone().mergedInto();
-        return first.isEmpty()
+        String mergedId = found.head().editsOrNone().mergedInto();
+        return mergedId.isEmpty()
                 ? List.of(found)
                 : candidates.values().stream()
-                        .filter(each -> each.head().editsOrNone().mergedInto().equals(first))
+                        .filter(pattern -> pattern.head().editsOrNone().mergedInto().equals(mergedId))
                         .toList();
     }
 }

@@ -12,110 +12,110 @@ import static io.synap.logs.mining.pattern.LogMessageTokens.isWord;
  * @param events words that say what happened, such as verbs
  * @param fixed what must be equal in all messages of a pattern: exception classes, routes, event types
  * @param queryStart where an SQL statement starts, which extends to the end; the token count if there is none
- * @param required a Bloom filter of the words that another message of the statement almost certainly has
- * @param present a Bloom filter of all words
+ * @param requiredWordsFilter a Bloom filter of the words that another message of the statement almost certainly has
+ * @param allWordsFilter a Bloom filter of all words
  */
 record TokenRoles(
-        long words, long values, long names, long events, long fixed, int queryStart, long required, long present) {
+        long words, long values, long names, long events, long fixed, int queryStart, long requiredWordsFilter, long allWordsFilter) {
     /** From so many key=value pairs on, a message is a record, in which keys can be optional. */
     private static final int RECORD_PAIRS_MIN = 3;
 
     /** From so many separators without a blank on, a message is a list of fields. */
     private static final int SEPARATORS_MIN = 6;
 
-    static TokenRoles of(int[] tokens, String pieces) {
-        return new Reader(tokens, TokenizedTemplate.split(pieces)).read();
+    static TokenRoles of(int[] tokens, String tokenizedTemplate) {
+        return new Classifier(tokens, TokenizedTemplate.split(tokenizedTemplate)).classifyAll();
     }
 
     /** The words that are probably written in the log statement. */
-    long text() {
+    long statementWords() {
         return words & ~values;
     }
 
-    private static final class Reader {
+    private static final class Classifier {
         private final int[] tokens;
-        private final String[] pieces;
-        private int pairs;
-        private int colons;
-        private int joinedColons;
+        private final String[] tokenTexts;
+        private int pairCount;
+        private int colonCount;
+        private int joinedColonCount;
         /** The angle brackets that enclose something, as bits. */
         private long angles;
 
-        private int separators;
+        private int separatorCount;
         private long words;
         private long values;
         private long names;
         private long events;
         private long fixed;
 
-        Reader(int[] tokens, String[] pieces) {
+        Classifier(int[] tokens, String[] tokenTexts) {
             this.tokens = tokens;
-            this.pieces = pieces;
+            this.tokenTexts = tokenTexts;
             for (int i = 0; i < tokens.length; i++) {
-                joinedColons += followsJoinedKey(i) ? 1 : 0;
-                pairs += tokens[i] == '=' ? 1 : 0;
-                colons += tokens[i] == ':' && isWord(at(i - 1)) && !isJoined(i + 1) ? 1 : 0;
+                joinedColonCount += followsJoinedKey(i) ? 1 : 0;
+                pairCount += tokens[i] == '=' ? 1 : 0;
+                colonCount += tokens[i] == ':' && isWord(tokenAt(i - 1)) && !isJoined(i + 1) ? 1 : 0;
             }
             long open = 0;
             for (int i = 0; i < tokens.length; i++) {
-                separators += isSeparator(i) ? 1 : 0;
+                separatorCount += isSeparator(i) ? 1 : 0;
                 if (tokens[i] == '<'
-                        && (at(i + 2) == '>' || (isJoined(i + 1) && !LogMessageTokens.isMark(at(i + 1))))) {
+                        && (tokenAt(i + 2) == '>' || (isJoined(i + 1) && !LogMessageTokens.isMark(tokenAt(i + 1))))) {
                     open |= 1L << i;
                 } else if (tokens[i] == '>'
                         && open != 0
-                        && (at(i - 2) == '<' || (isJoined(i) && at(i - 1) != '-' && at(i - 1) != '='))) {
+                        && (tokenAt(i - 2) == '<' || (isJoined(i) && tokenAt(i - 1) != '-' && tokenAt(i - 1) != '='))) {
                     angles |= Long.highestOneBit(open) | 1L << i;
                     open ^= Long.highestOneBit(open);
                 }
             }
         }
 
-        TokenRoles read() {
-            fixed = HttpRequestTokenizer.positions(tokens);
+        TokenRoles classifyAll() {
+            fixed = HttpRequestTokenizer.requestPositions(tokens);
             int queryStart = tokens.length;
             for (int i = 0, depth = 0; i < tokens.length; i++) {
                 depth = Math.max(0, depth + nesting(i));
                 int textWords = Long.bitCount(words & ~values);
-                if ((at(i - 1) == ':' && tokens[i] == LogMessageTokens.ANY && i == tokens.length - 1)
-                        || (WordClass.SQL.has(tokens[i]) && textWords > 0 && !isWord(at(i - 1)))) {
+                if ((tokenAt(i - 1) == ':' && tokens[i] == LogMessageTokens.ANY && i == tokens.length - 1)
+                        || (WordClass.SQL.contains(tokens[i]) && textWords > 0 && !isWord(tokenAt(i - 1)))) {
                     queryStart = depth > 0 ? queryStart : Math.min(queryStart, i);
                 }
                 if (!isWord(tokens[i])) {
-                    values |= (depth > 0 && depth > nesting(i)) || separators >= SEPARATORS_MIN ? 1L << i : 0;
+                    values |= (depth > 0 && depth > nesting(i)) || separatorCount >= SEPARATORS_MIN ? 1L << i : 0;
                 } else {
                     classify(i, depth > 0);
                 }
             }
-            if (tokens.length > 0 && NestedHeader.codeEnd(pieces[0], 0) > 0) {
+            if (tokens.length > 0 && NestedHeader.codeEnd(tokenTexts[0], 0) > 0) {
                 // The code identifies the statement.
                 fixed |= 1;
                 values = ~fixed;
             }
             long required = words & (fixed | (~values & ~names & WildcardSpans.range(0, queryStart)));
-            return new TokenRoles(words, values, names, events, fixed, queryStart, filter(required), filter(words));
+            return new TokenRoles(words, values, names, events, fixed, queryStart, bloomFilter(required), bloomFilter(words));
         }
 
         private void classify(int index, boolean isInBrackets) {
             long bit = 1L << index;
-            String word = pieces[index].strip();
+            String word = tokenTexts[index].strip();
             boolean isFirst = (words & ~values) == 0;
-            boolean isField = separators >= SEPARATORS_MIN
+            boolean isField = separatorCount >= SEPARATORS_MIN
                     && (isSeparator(index - 1)
                             || isSeparator(index + 1)
                             || (isSeparator(index - 2) && isSeparator(index + 2)));
             words |= bit;
             if (isException(word)
-                    || (WordClass.TRANSFER.has(at(index - 1))
+                    || (WordClass.TRANSFER.contains(tokenAt(index - 1))
                             && LogMessageTokens.isValue(tokens[index])
                             && !isInBrackets)
-                    || (at(index - 1) == '=' && WordClass.TYPE_KEY.has(at(index - 2)) && !isInBrackets)
+                    || (tokenAt(index - 1) == '=' && WordClass.TYPE_KEY.contains(tokenAt(index - 2)) && !isInBrackets)
                     || (isField && words == bit && Character.isUpperCase(word.charAt(0)))) {
                 fixed |= bit;
             } else if (isInBrackets || isField || isValue(index)) {
                 values |= bit;
             } else if (isKey(index)) {
-                names |= pairs >= RECORD_PAIRS_MIN && !isFirst ? bit : 0;
+                names |= pairCount >= RECORD_PAIRS_MIN && !isFirst ? bit : 0;
             } else if (!LogMessageTokens.isValue(tokens[index]) && isEvent(index, word)) {
                 events |= bit;
             } else if (!isFirst && isName(index, word)) {
@@ -130,48 +130,48 @@ record TokenRoles(
         }
 
         private boolean isKey(int index) {
-            return at(index + 1) == '=';
+            return tokenAt(index + 1) == '=';
         }
 
         private boolean isValue(int index) {
-            boolean followsValue = isVariable(at(index - 1)) ? at(index - 2) == '=' : (values << 1 >>> index & 1) != 0;
+            boolean followsValue = isVariable(tokenAt(index - 1)) ? tokenAt(index - 2) == '=' : (values << 1 >>> index & 1) != 0;
             return !isKey(index)
-                    && (at(index - 1) == '='
-                            || (followsValue && pairs >= RECORD_PAIRS_MIN && (isKey(index + 1) || isKey(index + 2)))
-                            || (at(index - 1) == ':' && colons > 1 && endsField(index + 1) && followsComma(index))
-                            || (joinedColons > 1 && followsJoinedKey(index))
-                            || WordClass.LITERAL.has(tokens[index]));
+                    && (tokenAt(index - 1) == '='
+                            || (followsValue && pairCount >= RECORD_PAIRS_MIN && (isKey(index + 1) || isKey(index + 2)))
+                            || (tokenAt(index - 1) == ':' && colonCount > 1 && endsField(index + 1) && followsComma(index))
+                            || (joinedColonCount > 1 && followsJoinedKey(index))
+                            || WordClass.LITERAL.contains(tokens[index]));
         }
 
         /** As the value of state:idle does. */
         private boolean followsJoinedKey(int index) {
-            return at(index - 1) == ':'
+            return tokenAt(index - 1) == ':'
                     && isJoined(index)
-                    && isWord(at(index - 2))
-                    && !(at(index - 3) == ':' && isJoined(index - 2))
-                    && at(index) != ':'
-                    && at(index + 1) != ':';
+                    && isWord(tokenAt(index - 2))
+                    && !(tokenAt(index - 3) == ':' && isJoined(index - 2))
+                    && tokenAt(index) != ':'
+                    && tokenAt(index + 1) != ':';
         }
 
         private boolean endsField(int index) {
-            return index == tokens.length || at(index) == ',' || at(index) == ';';
+            return index == tokens.length || tokenAt(index) == ',' || tokenAt(index) == ';';
         }
 
         private boolean followsComma(int index) {
-            return at(index - 3) == ',' || at(index - 4) == ',' || at(index + 1) == ',';
+            return tokenAt(index - 3) == ',' || tokenAt(index - 4) == ',' || tokenAt(index + 1) == ',';
         }
 
         private boolean isEvent(int index, String word) {
-            return WordClass.EVENT.has(tokens[index])
-                    || WordClass.FAILURE.has(tokens[index])
-                    || WordClass.OPPOSITE.has(tokens[index])
+            return WordClass.EVENT.contains(tokens[index])
+                    || WordClass.FAILURE.contains(tokens[index])
+                    || WordClass.OPPOSITE.contains(tokens[index])
                     || ((word.endsWith("ed") || word.endsWith("ing"))
                             && word.length() > 5
-                            && !WordClass.LABEL.has(at(index - 1)));
+                            && !WordClass.LABEL.contains(tokenAt(index - 1)));
         }
 
         private boolean isName(int index, String word) {
-            return WordClass.LABEL.has(at(index - 1)) || isIdentifier(word);
+            return WordClass.LABEL.contains(tokenAt(index - 1)) || isIdentifier(word);
         }
 
         private static boolean isIdentifier(String word) {
@@ -194,24 +194,24 @@ record TokenRoles(
         }
 
         private boolean isSeparator(int index) {
-            return (at(index) == ',' || at(index) == ';' || (at(index) == '|' && pairs == 0)) && isJoined(index + 1);
+            return (tokenAt(index) == ',' || tokenAt(index) == ';' || (tokenAt(index) == '|' && pairCount == 0)) && isJoined(index + 1);
         }
 
         /** Whether no blank is before the token. */
         private boolean isJoined(int index) {
-            return index < tokens.length && !pieces[index].startsWith(" ");
+            return index < tokens.length && !tokenTexts[index].startsWith(" ");
         }
 
-        private int at(int index) {
+        private int tokenAt(int index) {
             return index >= 0 && index < tokens.length ? tokens[index] : ' ';
         }
 
-        private long filter(long positions) {
-            long filter = 0;
+        private long bloomFilter(long positions) {
+            long bloomFilter = 0;
             for (long rest = positions; rest != 0; rest &= rest - 1) {
-                filter |= 1L << (tokens[Long.numberOfTrailingZeros(rest)] >>> 8);
+                bloomFilter |= 1L << (tokens[Long.numberOfTrailingZeros(rest)] >>> 8);
             }
-            return filter;
+            return bloomFilter;
         }
     }
 }

@@ -8,29 +8,29 @@ import org.jspecify.annotations.Nullable;
 /** A template with a line feed between the texts of its tokens, so that each position can be found in it. */
 final class TokenizedTemplate {
     /** No token contains it. */
-    private static final String BETWEEN = "\n";
+    private static final String TOKEN_SEPARATOR = "\n";
 
     private TokenizedTemplate() {}
 
     static String join(String[] texts) {
-        return String.join(BETWEEN, texts);
+        return String.join(TOKEN_SEPARATOR, texts);
     }
 
-    static String[] split(String pieces) {
-        return pieces.split(BETWEEN, -1);
+    static String[] split(String tokenized) {
+        return tokenized.split(TOKEN_SEPARATOR, -1);
     }
 
-    static String template(String pieces) {
-        return pieces.replace(BETWEEN, "");
+    static String template(String tokenized) {
+        return tokenized.replace(TOKEN_SEPARATOR, "");
     }
 
     /** The positions that have a placeholder, as bits. */
-    static long variables(String pieces) {
+    static long variables(String tokenized) {
         long variables = 0;
-        for (int position = 0, from = 0; from < pieces.length(); position++) {
-            int found = pieces.indexOf('\n', from);
-            int end = found < 0 ? pieces.length() : found;
-            variables |= pieces.startsWith(LogMessageTokens.PLACEHOLDER, end - LogMessageTokens.PLACEHOLDER.length())
+        for (int position = 0, from = 0; from < tokenized.length(); position++) {
+            int found = tokenized.indexOf('\n', from);
+            int end = found < 0 ? tokenized.length() : found;
+            variables |= tokenized.startsWith(LogMessageTokens.PLACEHOLDER, end - LogMessageTokens.PLACEHOLDER.length())
                     ? 1L << position
                     : 0;
             from = end + 1;
@@ -39,22 +39,22 @@ final class TokenizedTemplate {
     }
 
     /** As {@link WildcardSpans#of}, for a template and a narrower one. */
-    static int @Nullable [] spans(String wider, String pieces) {
-        int[] tokens = tokens(pieces);
+    static int @Nullable [] spans(String wider, String tokenized) {
+        int[] tokens = tokens(tokenized);
         return WildcardSpans.of(tokens(wider), tokens, tokens.length);
     }
 
-    private static int[] tokens(String pieces) {
-        return Stream.of(split(pieces))
+    private static int[] tokens(String tokenized) {
+        return Stream.of(split(tokenized))
                 .mapToInt(text -> text.endsWith(LogMessageTokens.PLACEHOLDER)
                         ? LogMessageTokens.ANY
-                        : LogMessageTokens.spelling(text.strip()))
+                        : LogMessageTokens.wordHash(text.strip()))
                 .toArray();
     }
 
     /** Puts a text at the positions whose bits are set. */
-    static String replace(String pieces, long positions, String text) {
-        String[] texts = split(pieces);
+    static String replace(String tokenized, long positions, String text) {
+        String[] texts = split(tokenized);
         for (long rest = positions; rest != 0; rest &= rest - 1) {
             int position = Long.numberOfTrailingZeros(rest);
             texts[position] = (texts[position].startsWith(" ") ? " " : "") + text.replace('\n', ' ');
@@ -73,27 +73,27 @@ final class TokenizedTemplate {
     }
 
     /** The longest common subsequence. */
-    private static String[] common(String[] one, String[] other) {
-        int[][] longest = new int[one.length + 1][other.length + 1];
-        for (int i = one.length - 1; i >= 0; i--) {
-            for (int j = other.length - 1; j >= 0; j--) {
-                longest[i][j] = isSameConstant(one[i], other[j])
+    private static String[] common(String[] left, String[] right) {
+        int[][] longest = new int[left.length + 1][right.length + 1];
+        for (int i = left.length - 1; i >= 0; i--) {
+            for (int j = right.length - 1; j >= 0; j--) {
+                longest[i][j] = isSameConstant(left[i], right[j])
                         ? longest[i + 1][j + 1] + 1
                         : Math.max(longest[i + 1][j], longest[i][j + 1]);
             }
         }
         List<String> common = new ArrayList<>();
         boolean inGap = false;
-        for (int i = 0, j = 0; i < one.length || j < other.length; ) {
-            if (i < one.length && j < other.length && isSameConstant(one[i], other[j])) {
-                common.add(other[j].length() > one[i].length() ? other[j] : one[i]);
+        for (int i = 0, j = 0; i < left.length || j < right.length; ) {
+            if (i < left.length && j < right.length && isSameConstant(left[i], right[j])) {
+                common.add(right[j].length() > left[i].length() ? right[j] : left[i]);
                 inGap = false;
                 i++;
                 j++;
                 continue;
             }
-            boolean skipsOne = j == other.length || (i < one.length && longest[i + 1][j] >= longest[i][j + 1]);
-            String skipped = skipsOne ? one[i++] : other[j++];
+            boolean skipsLeft = j == right.length || (i < left.length && longest[i + 1][j] >= longest[i][j + 1]);
+            String skipped = skipsLeft ? left[i++] : right[j++];
             if (!inGap) {
                 common.add((skipped.startsWith(" ") ? " " : "") + LogMessageTokens.PLACEHOLDER);
             }
@@ -102,7 +102,7 @@ final class TokenizedTemplate {
         return common.toArray(String[]::new);
     }
 
-    private static boolean isSameConstant(String one, String other) {
-        return one.strip().equals(other.strip()) && !one.strip().equals(LogMessageTokens.PLACEHOLDER);
+    private static boolean isSameConstant(String left, String right) {
+        return left.strip().equals(right.strip()) && !left.strip().equals(LogMessageTokens.PLACEHOLDER);
     }
 }

@@ -1,7 +1,7 @@
 package io.synap.logs.mining.pattern;
 
 import static io.synap.logs.mining.pattern.CharacterKinds.DIGIT;
-import static io.synap.logs.mining.pattern.CharacterKinds.JOINT;
+import static io.synap.logs.mining.pattern.CharacterKinds.NAME_SEPARATOR;
 import static io.synap.logs.mining.pattern.CharacterKinds.LETTER;
 import static io.synap.logs.mining.pattern.CharacterKinds.NOT_HEX;
 import static io.synap.logs.mining.pattern.CharacterKinds.kind;
@@ -32,9 +32,9 @@ final class VariableMasker {
     private String line = "";
     private int start;
     private int end;
-    private boolean hasNames;
+    private boolean hasDottedNames;
     /** Whether names with dots are words, because the message has no others. */
-    private boolean keepsNames;
+    private boolean keepsDottedNames;
 
     /** Whether a word so far says that something has gone wrong. */
     private boolean hasFailure;
@@ -53,17 +53,17 @@ final class VariableMasker {
         return character == ' ' || Character.isISOControl(character);
     }
 
-    private char at(int index) {
+    private char charAt(int index) {
         return index >= start && index < end ? line.charAt(index) : ' ';
     }
 
     private boolean isAlphanumeric(int index) {
-        return (kind(at(index)) & (LETTER | DIGIT)) != 0;
+        return (kind(charAt(index)) & (LETTER | DIGIT)) != 0;
     }
 
     /** The tokens of the message that starts at this place of the line. They are valid until the next call. */
     LogMessageTokens mask(String text, int from) {
-        int messageStart = NestedHeader.end(text, from);
+        int messageStart = NestedHeader.messageStart(text, from);
         hasStructure = messageStart > from;
         return mask(text, messageStart, true);
     }
@@ -88,29 +88,29 @@ final class VariableMasker {
         line = text;
         start = from;
         end = Math.min(text.length(), from + CHARS_MAX);
-        split(false);
-        if (hasNames && tokens.words() == 0) {
-            split(true);
+        tokenize(false);
+        if (hasDottedNames && tokens.wordCount() == 0) {
+            tokenize(true);
         }
         line = "";
         return tokens;
     }
 
-    private void split(boolean keepingNames) {
-        keepsNames = keepingNames;
-        hasNames = false;
+    private void tokenize(boolean keepingNames) {
+        keepsDottedNames = keepingNames;
+        hasDottedNames = false;
         hasFailure = false;
         hasLowerCase = false;
         hasRequest = false;
         openBrackets = 0;
-        tokens.clear(line);
+        tokens.reset(line);
         for (int next = start; next < end && !tokens.isFull(); ) {
             char first = line.charAt(next);
             if (isBlank(first)) {
                 next++;
             } else {
-                int after = readsStructure && first <= 'Z' ? structure(next, first) : next;
-                next = after > next ? after : kind(first) == 0 ? punctuation(next, first) : run(next);
+                int after = readsStructure && first <= 'Z' ? readStructure(next, first) : next;
+                next = after > next ? after : kind(first) == 0 ? readPunctuation(next, first) : readRun(next);
             }
         }
     }
@@ -118,32 +118,32 @@ final class VariableMasker {
     // Each of the following methods adds the tokens that start at an index, and returns the index after them.
 
     /** Returns its argument if the usual rules apply. */
-    private int structure(int from, char first) {
+    private int readStructure(int from, char first) {
         if (hasRequest) {
-            return at(from - 1) == ' ' ? requestField(from, first) : from;
+            return charAt(from - 1) == ' ' ? readRequestField(from, first) : from;
         }
         int codeEnd = from == start ? NestedHeader.codeEnd(line, from) : from;
         if (codeEnd > from) {
             hasStructure = true;
-            tokens.word(from, codeEnd, codeEnd);
+            tokens.addWord(from, codeEnd, codeEnd);
             return codeEnd;
         }
         int next = first == '"' || first >= 'A' ? HttpRequestTokenizer.read(line, from, end, tokens) : from;
         hasRequest = next > from;
-        next = !hasRequest && first == '"' && isQuotedMessage(from) ? mark(from) : next;
+        next = !hasRequest && first == '"' && isQuotedMessage(from) ? emitMark(from) : next;
         hasStructure |= next > from;
         return next;
     }
 
     /** A dash is an empty field. Quoted fields are request headers, which say nothing about the route. */
-    private int requestField(int from, char first) {
+    private int readRequestField(int from, char first) {
         int close = first == '"' ? line.indexOf('"', from + 1, end) : -1;
         if (close < 0) {
-            return first == '-' && at(from + 1) == ' ' ? variable(from, from + 1) : from;
+            return first == '-' && charAt(from + 1) == ' ' ? emitVariable(from, from + 1) : from;
         }
-        if (at(close + 1) == ' ' && kind(at(close + 2)) == DIGIT) {
+        if (charAt(close + 1) == ' ' && kind(charAt(close + 2)) == DIGIT) {
             // A duration after them must not join the size before them.
-            tokens.segment(close + 2, close + 2, true);
+            tokens.addSegment(close + 2, close + 2, true);
         }
         return close + 1;
     }
@@ -151,11 +151,11 @@ final class VariableMasker {
     /** Whether the quotes contain the message itself, not a value. */
     private boolean isQuotedMessage(int open) {
         boolean followsHeader = open == start && hasStructure;
-        return (followsHeader || line.startsWith("msg=", open - "msg=".length())) && Character.isLetter(at(open + 1));
+        return (followsHeader || line.startsWith("msg=", open - "msg=".length())) && Character.isLetter(charAt(open + 1));
     }
 
-    private int variable(int from, int to) {
-        tokens.variable(from, to);
+    private int emitVariable(int from, int to) {
+        tokens.addVariable(from, to);
         return to;
     }
 
@@ -167,77 +167,77 @@ final class VariableMasker {
         };
     }
 
-    private int mark(int index) {
+    private int emitMark(int index) {
         openBrackets += nesting(line.charAt(index));
-        tokens.mark(index, index + 1);
+        tokens.addMark(index, index + 1);
         return index + 1;
     }
 
-    private int enclosed(int open, int close) {
-        return mark(variable(mark(open), close));
+    private int emitEnclosedVariable(int open, int close) {
+        return emitMark(emitVariable(emitMark(open), close));
     }
 
-    private int punctuation(int index, char mark) {
+    private int readPunctuation(int index, char mark) {
         return switch (mark) {
-            case '"', '\'' -> quoted(index, mark);
-            case '[', '(', '{' -> bracketed(index, mark == '(' ? ')' : (char) (mark + 2));
-            case '=' -> assigned(mark(index));
+            case '"', '\'' -> readQuoted(index, mark);
+            case '[', '(', '{' -> readBracketed(index, mark == '(' ? ')' : (char) (mark + 2));
+            case '=' -> readAssignedValue(emitMark(index));
             case '<', '>' ->
-                isBlank(at(index - 1)) && isBound(index) ? variable(index, runEnd(index + 1)) : mark(index);
-            default -> mark(index);
+                isBlank(charAt(index - 1)) && isBound(index) ? emitVariable(index, runEnd(index + 1)) : emitMark(index);
+            default -> emitMark(index);
         };
     }
 
     /** Whether the sign belongs to a number, as in "<1 sec". */
     private boolean isBound(int sign) {
-        return kind(at(sign + 1)) == DIGIT && isBlank(at(runEnd(sign + 1)));
+        return kind(charAt(sign + 1)) == DIGIT && isBlank(charAt(runEnd(sign + 1)));
     }
 
-    private int quoted(int open, char quote) {
+    private int readQuoted(int open, char quote) {
         if (isAlphanumeric(open - 1)) {
-            return mark(open);
+            return emitMark(open);
         }
         int close = line.indexOf(quote, open + 1, Math.min(end, open + 2 + QUOTED_CHARS_MAX));
         if (close < 0 || isAlphanumeric(close + 1)) {
-            return mark(open);
+            return emitMark(open);
         }
         int method = runEnd(open + 1);
-        if (at(method) == ' ' && at(method + 1) == '/' && line.indexOf(" HTTP/", method, close + 1) > 0) {
+        if (charAt(method) == ' ' && charAt(method + 1) == '/' && line.indexOf(" HTTP/", method, close + 1) > 0) {
             // The method of a request says what happened.
-            tokens.word(mark(open), method, method);
-            return mark(variable(method + 1, close));
+            tokens.addWord(emitMark(open), method, method);
+            return emitMark(emitVariable(method + 1, close));
         }
-        return enclosed(open, close);
+        return emitEnclosedVariable(open, close);
     }
 
     /** A list of simple items is one variable, and so is an empty one, but not the brackets of a call. */
-    private int bracketed(int open, char closing) {
+    private int readBracketed(int open, char closing) {
         int items = 0;
         int next = open + 1;
         for (int itemEnd = runEnd(next); itemEnd > next; itemEnd = runEnd(next)) {
             items++;
-            next = at(itemEnd) != ',' ? itemEnd : at(itemEnd + 1) == ' ' ? itemEnd + 2 : itemEnd + 1;
+            next = charAt(itemEnd) != ',' ? itemEnd : charAt(itemEnd + 1) == ' ' ? itemEnd + 2 : itemEnd + 1;
         }
-        boolean isCall = isAlphanumeric(open - 1) || ")]}".indexOf(at(open - 1)) >= 0;
-        return at(next) == closing && (items > 1 || (items == 0 && !isCall)) ? enclosed(open, next) : mark(open);
+        boolean isCall = isAlphanumeric(open - 1) || ")]}".indexOf(charAt(open - 1)) >= 0;
+        return charAt(next) == closing && (items > 1 || (items == 0 && !isCall)) ? emitEnclosedVariable(open, next) : emitMark(open);
     }
 
     /** The value after an equals sign is one variable if it is more than a word. */
-    private int assigned(int from) {
+    private int readAssignedValue(int from) {
         int depth = 0;
         int kinds = 0;
         int next = from;
         for (; next < end; next++) {
-            char each = line.charAt(next);
-            depth += nesting(each);
-            if (depth < 0 || (depth == 0 && (isBlank(each) || ",;\"'".indexOf(each) >= 0))) {
+            char c = line.charAt(next);
+            depth += nesting(c);
+            if (depth < 0 || (depth == 0 && (isBlank(c) || ",;\"'".indexOf(c) >= 0))) {
                 break;
             }
-            kinds |= each == ':' ? JOINT : kind(each);
+            kinds |= c == ':' ? NAME_SEPARATOR : kind(c);
         }
         next = withoutSentenceEnd(from, next);
-        boolean isValue = depth <= 0 && (kinds & (DIGIT | JOINT)) != 0 && !isPlainWord(from, next);
-        return isValue ? variable(from, next) : from;
+        boolean isValue = depth <= 0 && (kinds & (DIGIT | NAME_SEPARATOR)) != 0 && !isPlainWord(from, next);
+        return isValue ? emitVariable(from, next) : from;
     }
 
     private boolean isPlainWord(int from, int to) {
@@ -251,11 +251,11 @@ final class VariableMasker {
 
     /** The end of the characters that belong together. Two dots end them, and so does a change to or from ideographs. */
     private int runEnd(int from) {
-        boolean ideographs = at(from) >= 0x2e80;
+        boolean ideographs = charAt(from) >= 0x2e80;
         int next = from;
         while (next < end) {
-            char each = line.charAt(next);
-            if (kind(each) == 0 || (each >= 0x2e80) != ideographs || (each == '.' && at(next + 1) == '.')) {
+            char c = line.charAt(next);
+            if (kind(c) == 0 || (c >= 0x2e80) != ideographs || (c == '.' && charAt(next + 1) == '.')) {
                 break;
             }
             next++;
@@ -265,88 +265,88 @@ final class VariableMasker {
 
     private int withoutSentenceEnd(int from, int to) {
         int last = to;
-        while (last > from && (at(last - 1) == '.' || at(last - 1) == '!' || at(last - 1) == '?')) {
+        while (last > from && (charAt(last - 1) == '.' || charAt(last - 1) == '!' || charAt(last - 1) == '?')) {
             last--;
         }
         return last;
     }
 
-    private int run(int from) {
+    private int readRun(int from) {
         int letters = from;
         while (letters < end && (char) ((line.charAt(letters) | ' ') - 'a') <= 'z' - 'a') {
             letters++;
         }
-        if (at(letters) == ' ' && letters - from <= WORD_CHARS_MAX && !isSuffix(from, letters)) {
+        if (charAt(letters) == ' ' && letters - from <= WORD_CHARS_MAX && !isUnitOrZone(from, letters)) {
             // Most runs are plain words, which need none of the other checks.
-            return word(from, letters);
+            return readWord(from, letters);
         }
-        int whole = runEnd(from);
-        if (isLocation(from, whole)) {
-            return variable(from, locationEnd(from));
+        int fullEnd = runEnd(from);
+        if (isUrlOrPath(from, fullEnd)) {
+            return emitVariable(from, urlOrPathEnd(from));
         }
-        int to = withoutSentenceEnd(from, whole);
+        int to = withoutSentenceEnd(from, fullEnd);
         if (to == from) {
             int next = from + 1;
-            while (at(next) == at(from)) {
+            while (charAt(next) == charAt(from)) {
                 next++;
             }
-            tokens.mark(from, Math.min(next, from + 3));
+            tokens.addMark(from, Math.min(next, from + 3));
             return next;
         }
         int kinds = 0;
         for (int i = from; i < to; i++) {
             kinds |= kind(line.charAt(i));
         }
-        if ((kinds & NOT_HEX) == 0 && at(to) == ':' && addressEnd(from) > from) {
-            return variable(from, addressEnd(from));
+        if ((kinds & NOT_HEX) == 0 && charAt(to) == ':' && addressEnd(from) > from) {
+            return emitVariable(from, addressEnd(from));
         }
         if ((kinds & DIGIT) != 0) {
-            return withDigit(from, to, kinds);
+            return readWithDigit(from, to, kinds);
         }
-        if (isSuffix(from, to)) {
-            tokens.extend(to);
+        if (isUnitOrZone(from, to)) {
+            tokens.extendLastVariable(to);
             return to;
         }
         if ((kinds & LETTER) == 0) {
-            tokens.mark(from, Math.min(to, from + 3));
+            tokens.addMark(from, Math.min(to, from + 3));
             return to;
         }
-        return (kinds & JOINT) != 0 || to - from > WORD_CHARS_MAX ? name(from, to) : word(from, to);
+        return (kinds & NAME_SEPARATOR) != 0 || to - from > WORD_CHARS_MAX ? readDottedName(from, to) : readWord(from, to);
     }
 
     /** Whether a URL or a path starts here. */
-    private boolean isLocation(int from, int runEnd) {
+    private boolean isUrlOrPath(int from, int runEnd) {
         char first = line.charAt(from);
         if (first == '/') {
-            return runEnd > from + 1 && at(from - 1) != ')' && at(from - 1) != ']';
+            return runEnd > from + 1 && charAt(from - 1) != ')' && charAt(from - 1) != ']';
         }
         if (first == '.') {
-            return at(from + 1) == '/' || (at(from + 1) == '.' && at(from + 2) == '/');
+            return charAt(from + 1) == '/' || (charAt(from + 1) == '.' && charAt(from + 2) == '/');
         }
-        return at(runEnd) == ':'
-                && ((at(runEnd + 1) == '/' && at(runEnd + 2) == '/') || (runEnd == from + 1 && at(runEnd + 1) == '\\'));
+        return charAt(runEnd) == ':'
+                && ((charAt(runEnd + 1) == '/' && charAt(runEnd + 2) == '/') || (runEnd == from + 1 && charAt(runEnd + 1) == '\\'));
     }
 
-    private int locationEnd(int from) {
+    private int urlOrPathEnd(int from) {
         int next = from;
-        while (!isBlank(at(next)) && ",;\"'()[]{}<>".indexOf(at(next)) < 0) {
+        while (!isBlank(charAt(next)) && ",;\"'()[]{}<>".indexOf(charAt(next)) < 0) {
             next++;
         }
-        return Math.max(from + 1, withoutSentenceEnd(from, at(next - 1) == ':' ? next - 1 : next));
+        return Math.max(from + 1, withoutSentenceEnd(from, charAt(next - 1) == ':' ? next - 1 : next));
     }
 
     /** The end of a hardware or IPv6 address; {@code from} if none starts there. */
     private int addressEnd(int from) {
         int colons = 0;
         int next = from;
-        for (; next < from + 40 && (at(next) == ':' || Character.digit(at(next), 16) >= 0); next++) {
-            colons += at(next) == ':' ? 1 : 0;
+        for (; next < from + 40 && (charAt(next) == ':' || Character.digit(charAt(next), 16) >= 0); next++) {
+            colons += charAt(next) == ':' ? 1 : 0;
         }
-        return colons < 3 || isAlphanumeric(next) ? from : at(next - 1) == ':' ? next - 1 : next;
+        return colons < 3 || isAlphanumeric(next) ? from : charAt(next - 1) == ':' ? next - 1 : next;
     }
 
     /** A name with a short number, such as eth0, is a word; all else with a digit is a variable. */
-    private int withDigit(int from, int to, int kinds) {
+    private int readWithDigit(int from, int to, int kinds) {
         int letters = from;
         while (letters < to && (kind(line.charAt(letters)) & LETTER) != 0) {
             letters++;
@@ -357,63 +357,63 @@ final class VariableMasker {
         }
         boolean isName = (kinds & NOT_HEX) != 0 && digits == to && letters - from >= 2 && to - letters <= 3;
         if (!isName || to - from > WORD_CHARS_MAX) {
-            return variable(from, to);
+            return emitVariable(from, to);
         }
-        tokens.word(from, letters, to);
+        tokens.addWord(from, letters, to);
         return to;
     }
 
     /** Whether this is the unit or the time zone of the number before it. */
-    private boolean isSuffix(int from, int to) {
+    private boolean isUnitOrZone(int from, int to) {
         if (tokens.last(1) != LogMessageTokens.VARIABLE) {
             return false;
         }
-        boolean followsValue = to - from > 1 ? isAlphanumeric(from - 2) : kind(at(from - 2)) == DIGIT;
+        boolean followsValue = to - from > 1 ? isAlphanumeric(from - 2) : kind(charAt(from - 2)) == DIGIT;
         return followsValue
-                && at(from - 1) == ' '
-                && at(to) != '='
-                && at(to) != ':'
-                && (UNITS.contains(line, from, to) || (at(from - 4) == ':' && ZONES.contains(line, from, to)));
+                && charAt(from - 1) == ' '
+                && charAt(to) != '='
+                && charAt(to) != ':'
+                && (UNITS.contains(line, from, to) || (charAt(from - 4) == ':' && ZONES.contains(line, from, to)));
     }
 
     /** A name with dots or slashes is a variable, unless it says what happened: a call, an exception or a constant. */
-    private int name(int from, int to) {
-        hasNames = true;
-        boolean isEvent = keepsNames
+    private int readDottedName(int from, int to) {
+        hasDottedNames = true;
+        boolean isEvent = keepsDottedNames
                 || isConstant(from, to)
-                || (at(to) == '(' && at(to + 1) == ')')
+                || (charAt(to) == '(' && charAt(to + 1) == ')')
                 || line.startsWith("Exception", to - "Exception".length())
                 || line.startsWith("Error", to - "Error".length());
         if (!isEvent || to - from > WORD_CHARS_MAX) {
-            return variable(from, to);
+            return emitVariable(from, to);
         }
-        tokens.word(from, to, to);
+        tokens.addWord(from, to, to);
         return to;
     }
 
     /** Whether the name ends as android.intent.action.SCREEN_ON does. */
     private boolean isConstant(int from, int to) {
         int part = to;
-        while (part > from && (Character.isUpperCase(at(part - 1)) || at(part - 1) == '_')) {
+        while (part > from && (Character.isUpperCase(charAt(part - 1)) || charAt(part - 1) == '_')) {
             part--;
         }
-        return to - part > 3 && at(part - 1) == '.' && Character.isLowerCase(at(from));
+        return to - part > 3 && charAt(part - 1) == '.' && Character.isLowerCase(charAt(from));
     }
 
-    private int word(int from, int to) {
+    private int readWord(int from, int to) {
         if (KeywordSet.DATES.contains(line, from, to) && continuesDate(to)) {
-            return variable(from, to);
+            return emitVariable(from, to);
         }
         int reasonEnd = startsReason(from, to) ? phraseEnd(from, to) : from;
-        if (reasonEnd > from || (openBrackets > 0 && tokens.last(1) == '=') || isCapitals(from, to)) {
-            tokens.value(from, Math.max(to, reasonEnd));
+        if (reasonEnd > from || (openBrackets > 0 && tokens.last(1) == '=') || isUpperCaseConstant(from, to)) {
+            tokens.addValue(from, Math.max(to, reasonEnd));
             return Math.max(to, reasonEnd);
         }
-        hasFailure |= FAILURES.contains(line, from, to) || (at(to) == '\'' && at(to + 1) == 't');
-        hasLowerCase |= Character.isLowerCase(at(to - 1));
+        hasFailure |= FAILURES.contains(line, from, to) || (charAt(to) == '\'' && charAt(to + 1) == 't');
+        hasLowerCase |= Character.isLowerCase(charAt(to - 1));
         int last = to;
         // A name such as Alice Smith is one word, so that it can vary at one position.
-        while (isCapitalized(from) && at(last) == ' ' && isCapitalized(last + 1) && last - from < WORD_CHARS_MAX) {
+        while (isCapitalized(from) && charAt(last) == ' ' && isCapitalized(last + 1) && last - from < WORD_CHARS_MAX) {
             int next = withoutSentenceEnd(last + 1, runEnd(last + 1));
             if (tokens.last(1) == ' '
                     || !isPlainWord(last + 1, next)
@@ -427,14 +427,14 @@ final class VariableMasker {
             }
             last = next;
         }
-        tokens.word(from, last, last);
+        tokens.addWord(from, last, last);
         return last;
     }
 
     /** Whether it is written as a program's constant is, in a message that is not all capitals. */
-    private boolean isCapitals(int from, int to) {
+    private boolean isUpperCaseConstant(int from, int to) {
         int next = from;
-        while (next < to && (Character.isUpperCase(at(next)) || at(next) == '_')) {
+        while (next < to && (Character.isUpperCase(charAt(next)) || charAt(next) == '_')) {
             next++;
         }
         return hasLowerCase && next == to && to - from > 2;
@@ -443,50 +443,50 @@ final class VariableMasker {
     /** Whether the text of an error can start with this word, as in "cannot open the file: Is a directory". */
     private boolean startsReason(int from, int to) {
         int before = tokens.last(1);
-        boolean isSetOff = switch (before) {
+        boolean followsDelimiter = switch (before) {
             case ':' -> tokens.last(2) != ':';
-            case '=', '>', '-' -> at(from - 1) == ' ';
-            case '(' -> at(from - 2) == ' ';
+            case '=', '>', '-' -> charAt(from - 1) == ' ';
+            case '(' -> charAt(from - 2) == ' ';
             default -> false;
         };
-        boolean isSentence = isCapitalized(from) && at(to) == ' ' && Character.isLowerCase(at(to + 1));
+        boolean isSentence = isCapitalized(from) && charAt(to) == ' ' && Character.isLowerCase(charAt(to + 1));
         if (hasFailure) {
-            return (isSetOff || (isSentence && !LogMessageTokens.isMark(before))) && tokens.words() > 1;
+            return (followsDelimiter || (isSentence && !LogMessageTokens.isMark(before))) && tokens.wordCount() > 1;
         }
         // What follows a tag such as "pool(main):" is the message itself, and a verb such as "Closing" names an event.
-        return isSetOff
+        return followsDelimiter
                 && isSentence
                 && (before == '='
                         || !(LogMessageTokens.isMark(tokens.last(2)) || LogMessageTokens.isMark(tokens.last(3))))
                 && !line.startsWith("ing", to - 3)
                 && !line.startsWith("ed", to - 2)
-                && tokens.words() > 1;
+                && tokens.wordCount() > 1;
     }
 
     /** The end of a few plain words that end a clause; {@code from} if something else follows them. */
     private int phraseEnd(int from, int firstEnd) {
         int last = firstEnd;
-        while (at(last) == ' ' && isAlphanumeric(last + 1)) {
+        while (charAt(last) == ' ' && isAlphanumeric(last + 1)) {
             int next = withoutSentenceEnd(last + 1, runEnd(last + 1));
             if (next - from > PHRASE_CHARS_MAX || !isPlainWord(last + 1, next)) {
                 return from;
             }
             last = next;
         }
-        boolean endsClause = at(last) == ' '
-                ? last + 1 >= end || at(last + 1) == '('
-                : ".,;)]!".indexOf(at(last)) >= 0
-                        || (at(last) == ':' && hasFailure && last > firstEnd && isCapitalized(from));
+        boolean endsClause = charAt(last) == ' '
+                ? last + 1 >= end || charAt(last + 1) == '('
+                : ".,;)]!".indexOf(charAt(last)) >= 0
+                        || (charAt(last) == ':' && hasFailure && last > firstEnd && isCapitalized(from));
         return endsClause ? last : from;
     }
 
     private boolean isCapitalized(int index) {
-        return Character.isUpperCase(at(index)) && Character.isLowerCase(at(index + 1));
+        return Character.isUpperCase(charAt(index)) && Character.isLowerCase(charAt(index + 1));
     }
 
     private boolean continuesDate(int index) {
-        int next = at(index) == ',' ? index + 1 : index;
-        next += at(next + 1) == ' ' ? 2 : 1;
-        return kind(at(next)) == DIGIT || KeywordSet.DATES.contains(line, next, runEnd(next));
+        int next = charAt(index) == ',' ? index + 1 : index;
+        next += charAt(next + 1) == ' ' ? 2 : 1;
+        return kind(charAt(next)) == DIGIT || KeywordSet.DATES.contains(line, next, runEnd(next));
     }
 }

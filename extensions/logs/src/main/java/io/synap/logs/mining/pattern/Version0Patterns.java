@@ -19,7 +19,7 @@ final class Version0Patterns {
     /** The column from which the last line matched, which is tried first. */
     private int lastColumn;
     /** Whether the last message had a pattern here. */
-    private boolean isLikely;
+    private boolean lastMessageMatched;
 
     Version0Patterns(VariableMasker masker) {
         this.masker = masker;
@@ -31,12 +31,12 @@ final class Version0Patterns {
 
     void add(LogPattern pattern) {
         byTokens.put(pattern.hash(), pattern);
-        for (long form : pattern.forms()) {
-            byTokens.putIfAbsent(form, pattern);
+        for (long messageHash : pattern.messageHashes()) {
+            byTokens.putIfAbsent(messageHash, pattern);
         }
         if (pattern.wildcards() != 0) {
             byTokens.put(LogMessageTokens.hash(pattern.tokens(), pattern.tokens().length), pattern);
-            byLayout.computeIfAbsent(PatternMergeCandidates.layout(pattern.tokens()), _ -> new PatternMergeCandidates())
+            byLayout.computeIfAbsent(PatternMergeCandidates.layoutHash(pattern.tokens()), _ -> new PatternMergeCandidates())
                     .addWildcards(pattern.wildcards());
         }
     }
@@ -54,8 +54,8 @@ final class Version0Patterns {
     @Nullable
     LogPattern findIfLikely(String message) {
         LogPattern found =
-                isLikely ? byTokens.get(masker.maskAsVersion0(message, 0).hash()) : null;
-        isLikely = found != null;
+                lastMessageMatched ? byTokens.get(masker.maskAsVersion0(message, 0).hash()) : null;
+        lastMessageMatched = found != null;
         return found;
     }
 
@@ -64,22 +64,22 @@ final class Version0Patterns {
      * as before.
      *
      * @param text the message as the masker has read it, with its code or its request
-     * @param isKnown whether an earlier message with these tokens had no pattern here
+     * @param isKnownMiss whether an earlier message with these tokens had no pattern here
      */
     @Nullable
-    LogPattern find(String text, String message, String body, boolean isKnown) {
+    LogPattern find(String text, String message, String body, boolean isKnownMiss) {
         boolean hasStructure = masker.hasStructure() || text.length() != message.length();
-        if (isKnown && !hasStructure) {
+        if (isKnownMiss && !hasStructure) {
             return null;
         }
         LogPattern found = match(hasStructure ? masker.maskAsVersion0(message, 0) : masker.tokens());
-        isLikely = found != null;
-        found = found != null || isKnown ? found : withHeader(message, body);
+        lastMessageMatched = found != null;
+        found = found != null || isKnownMiss ? found : matchWithHeader(message, body);
         // No second pattern may get the id of one of these.
         return found != null ? found : byTokens.get(masker.mask(text, 0).hash());
     }
 
-    private @Nullable LogPattern withHeader(String message, String body) {
+    private @Nullable LogPattern matchWithHeader(String message, String body) {
         int lineEnd = body.indexOf('\n');
         String line = lineEnd < 0 ? body : body.substring(0, lineEnd);
         int messageStart = line.indexOf(message);
@@ -95,7 +95,7 @@ final class Version0Patterns {
         for (int i = 0; i < count; i++) {
             int column = (lastColumn + i) % count;
             LogMessageTokens tokens = masker.maskAsVersion0(line, starts[column]);
-            LogPattern found = tokens.words() > 0 ? match(tokens) : null;
+            LogPattern found = tokens.wordCount() > 0 ? match(tokens) : null;
             if (found != null) {
                 lastColumn = column;
                 return found;
@@ -109,13 +109,13 @@ final class Version0Patterns {
         if (found != null) {
             return found;
         }
-        List<int[]> simpler = tokens.simpler();
-        for (int i = 0; found == null && i < simpler.size(); i++) {
-            found = byTokens.get(LogMessageTokens.hash(simpler.get(i), simpler.get(i).length));
+        List<int[]> variants = tokens.simplifiedVariants();
+        for (int i = 0; found == null && i < variants.size(); i++) {
+            found = byTokens.get(LogMessageTokens.hash(variants.get(i), variants.get(i).length));
         }
         found = found != null ? found : matchWildcards(tokens.toArray());
-        for (int i = 0; found == null && i < simpler.size(); i++) {
-            found = matchWildcards(simpler.get(i));
+        for (int i = 0; found == null && i < variants.size(); i++) {
+            found = matchWildcards(variants.get(i));
         }
         if (found != null) {
             byTokens.put(tokens.hash(), found);
@@ -124,7 +124,7 @@ final class Version0Patterns {
     }
 
     private @Nullable LogPattern matchWildcards(int[] tokens) {
-        PatternMergeCandidates candidates = byLayout.get(PatternMergeCandidates.layout(tokens));
+        PatternMergeCandidates candidates = byLayout.get(PatternMergeCandidates.layoutHash(tokens));
         return candidates == null ? null : candidates.match(tokens, byTokens);
     }
 }

@@ -39,18 +39,18 @@ enum WordClass {
     SQL("SELECT INSERT UPDATE DELETE CREATE ALTER DROP BEGIN COMMIT ROLLBACK SET WITH");
 
     @SuppressWarnings("ImmutableEnumChecker") // It is never written.
-    private final int[] spellings;
+    private final int[] wordHashes;
 
     WordClass(String words) {
-        spellings = Stream.of(words.split("\\s+"))
+        wordHashes = Stream.of(words.split("\\s+"))
                 .flatMap(word -> Stream.of(
                         word, word.toUpperCase(Locale.ROOT), Character.toUpperCase(word.charAt(0)) + word.substring(1)))
-                .mapToInt(LogMessageTokens::spelling)
+                .mapToInt(LogMessageTokens::wordHash)
                 .sorted()
                 .toArray();
     }
 
-    boolean has(int token) {
-        return LogMessageTokens.isWord(token) && Arrays.binarySearch(spellings, LogMessageTokens.spelling(token)) >= 0;
+    boolean contains(int token) {
+        return LogMessageTokens.isWord(token) && Arrays.binarySearch(wordHashes, LogMessageTokens.wordHash(token)) >= 0;
     }
 }

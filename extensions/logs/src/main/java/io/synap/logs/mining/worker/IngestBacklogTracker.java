@@ -36,21 +36,21 @@ import org.slf4j.LoggerFactory;
 final class IngestBacklogTracker implements AutoCloseable {
     interface Listener {
         /** Must not wait. */
-        void hasInput(String project, boolean isRegularCheck);
+        void onInput(String project, boolean isRegularCheck);
 
         /** Is called every second. */
-        void checked();
+        void onCheckCompleted();
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(IngestBacklogTracker.class);
-    private static final String WORKERS = ReservedNames.PREFIX + "workers";
+    private static final String WORKERS_ROOM = ReservedNames.PREFIX + "workers";
     private static final int CHECKS_PER_SCAN = 60;
 
     private final SynapClient client;
     private final boolean consumes;
     private final LogAnalysisCounters counters;
     private final Listener listener;
-    private final String self = UUID.randomUUID().toString();
+    private final String workerId = UUID.randomUUID().toString();
     private final Set<String> projects = ConcurrentHashMap.newKeySet();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("synap-logs-backlog").daemon().factory());
@@ -58,11 +58,11 @@ final class IngestBacklogTracker implements AutoCloseable {
     private volatile boolean mustScan;
 
     // Guarded by this.
-    private @Nullable Listening messages;
+    private @Nullable Listening inputSubscription;
     private @Nullable Listening presence;
 
     // Confined to the timer.
-    private long checks;
+    private long checkCount;
     private boolean failing;
 
     /** @param consumes false if no project belongs to this worker */
@@ -82,58 +82,58 @@ final class IngestBacklogTracker implements AutoCloseable {
             subscribe();
             if (consumes) {
                 workers =
-                        client.presence().list(WORKERS).stream().map(Member::id).toList();
+                        client.presence().list(WORKERS_ROOM).stream().map(Member::id).toList();
             }
             // A subscription starts in the background, so the second scan finds what it has missed.
-            if (++checks <= 2 || checks % CHECKS_PER_SCAN == 0 || mustScan || failing) {
+            if (++checkCount <= 2 || checkCount % CHECKS_PER_SCAN == 0 || mustScan || failing) {
                 mustScan = false;
                 ProjectMetadataStore.projectIds(client).forEach(projects::add);
             }
-            measure();
-            listener.checked();
+            pollBacklogs();
+            listener.onCheckCompleted();
             failing = false;
-        } catch (RuntimeException failure) {
+        } catch (RuntimeException e) {
             // The extension stops when its shard has left.
-            boolean hasMoved = failure instanceof SynapClientException refused
-                    && (refused.is(ErrorCode.SHARD_MOVING) || refused.is(ErrorCode.MOVED));
+            boolean hasMoved = e instanceof SynapClientException clientError
+                    && (clientError.is(ErrorCode.SHARD_MOVING) || clientError.is(ErrorCode.MOVED));
             if (!failing && !hasMoved && !timer.isShutdown()) {
                 LOG.warn(
-                        "the input of log projects cannot be read; it is tried every second: {}", failure.getMessage());
+                        "the input of log projects cannot be read; it is tried every second: {}", e.getMessage());
             }
             failing = true;
         }
     }
 
     private synchronized void subscribe() {
-        messages =
-                open(messages, () -> Live.forEach(client.pubsub().subscribe(LogProjectRooms.CHANNEL), this::received));
-        presence = consumes ? open(presence, () -> client.presence().join(WORKERS, self)) : null;
+        inputSubscription =
+                ensureOpen(inputSubscription, () -> Live.forEach(client.pubsub().subscribe(LogProjectRooms.CHANNEL), this::onMessage));
+        presence = consumes ? ensureOpen(presence, () -> client.presence().join(WORKERS_ROOM, workerId)) : null;
     }
 
-    private @Nullable Listening open(@Nullable Listening before, Supplier<Listening> opener) {
+    private @Nullable Listening ensureOpen(@Nullable Listening current, Supplier<Listening> opener) {
         if (timer.isShutdown()
-                || (before != null && !before.ended().toCompletableFuture().isDone())) {
-            return before;
+                || (current != null && !current.ended().toCompletableFuture().isDone())) {
+            return current;
         }
-        checks = 0;
+        checkCount = 0;
         Listening opened = opener.get();
         var _ = opened.ended().whenComplete((_, reason) -> LOG.debug("the next check subscribes again", reason));
         return opened;
     }
 
-    private void received(PubSubItem<String> item) {
+    private void onMessage(PubSubItem<String> item) {
         if (item instanceof PubSubItem.Message<String> message && projects.size() < ProjectMetadataStore.ITEMS_MAX) {
             projects.add(message.payload());
-            notify(message.payload(), false);
+            notifyIfAssigned(message.payload(), false);
         } else {
             mustScan = true;
         }
     }
 
-    private void notify(String project, boolean isRegularCheck) {
-        long own = weight(self, project);
-        if (consumes && workers.stream().allMatch(other -> weight(other, project) <= own)) {
-            listener.hasInput(project, isRegularCheck);
+    private void notifyIfAssigned(String project, boolean isRegularCheck) {
+        long ownWeight = weight(workerId, project);
+        if (consumes && workers.stream().allMatch(other -> weight(other, project) <= ownWeight)) {
+            listener.onInput(project, isRegularCheck);
         }
     }
 
@@ -142,7 +142,7 @@ final class IngestBacklogTracker implements AutoCloseable {
         return (mixed ^ mixed >>> 32) * 0x9E3779B97F4A7C15L;
     }
 
-    private void measure() {
+    private void pollBacklogs() {
         long bytes = 0;
         Instant now = Instant.now();
         Instant oldest = now;
@@ -156,11 +156,11 @@ final class IngestBacklogTracker implements AutoCloseable {
                     projects.add(project);
                     bytes += input.bytes();
                     oldest = input.oldest().filter(oldest::isAfter).orElse(oldest);
-                    notify(project, true);
+                    notifyIfAssigned(project, true);
                 }
-            } catch (SynapClientException failure) {
-                if (!failure.is(ErrorCode.ROOM_NOT_FOUND)) {
-                    throw failure;
+            } catch (SynapClientException e) {
+                if (!e.is(ErrorCode.ROOM_NOT_FOUND)) {
+                    throw e;
                 }
             }
         }
@@ -171,9 +171,9 @@ final class IngestBacklogTracker implements AutoCloseable {
     @Override
     public synchronized void close() {
         timer.shutdownNow();
-        for (Listening each : new Listening[] {messages, presence}) {
-            if (each != null) {
-                each.close();
+        for (Listening subscription : new Listening[] {inputSubscription, presence}) {
+            if (subscription != null) {
+                subscription.close();
             }
         }
         counters.backlogBytes.set(0);

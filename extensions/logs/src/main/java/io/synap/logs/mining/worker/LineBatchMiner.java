@@ -23,10 +23,10 @@ final class LineBatchMiner {
     private static final long BEHIND_MILLIS_MAX = Duration.ofDays(30).toMillis();
 
     final List<LogRecord> records = new ArrayList<>();
-    final IngestCounts tally = new IngestCounts();
+    final IngestCounts counts = new IngestCounts();
 
     /** The indexes of the records with which a pattern has started, separated by commas. */
-    final StringJoiner firstOfPatterns = new StringJoiner(",");
+    final StringJoiner newPatternIndexes = new StringJoiner(",");
 
     private final RawLineBatch batch;
     private final long receivedMillis;
@@ -49,25 +49,25 @@ final class LineBatchMiner {
 
     void mine() {
         List<RawLogLine> lines = batch.lines();
-        batch.problems().forEach(tally::count);
+        batch.problems().forEach(counts::count);
         for (int from = 0, next = 1; next <= lines.size(); next++) {
-            tally.bytes += lines.get(next - 1).text().getBytes(UTF_8).length;
+            counts.bytes += lines.get(next - 1).text().getBytes(UTF_8).length;
             if (next == lines.size() || !lines.get(next).stream().equals(lines.get(from).stream())) {
                 mine(lines.subList(from, next));
                 from = next;
             }
         }
-        tally.lines = lines.size();
+        counts.lines = lines.size();
     }
 
     private void mine(List<RawLogLine> lines) {
         List<ParsedLogEntry> entries;
         try {
             entries = source.parse(lines, batch.formats(), batch.zone(), receivedMillis);
-        } catch (RuntimeException | StackOverflowError failure) {
+        } catch (RuntimeException | StackOverflowError e) {
             if (lines.size() == 1) {
-                ParsedLogEntry whole = ParsedLogEntry.unparsed(lines.getFirst().text());
-                failed(source.withTime(whole), LokiStreamLabels.of(lines.getFirst(), whole), failure);
+                ParsedLogEntry unparsed = ParsedLogEntry.unparsed(lines.getFirst().text());
+                addWithoutPattern(source.withTime(unparsed), LokiStreamLabels.of(lines.getFirst(), unparsed), e);
             } else {
                 mine(lines.subList(0, lines.size() / 2));
                 mine(lines.subList(lines.size() / 2, lines.size()));
@@ -75,52 +75,52 @@ final class LineBatchMiner {
             return;
         }
         int first = 0;
-        for (ParsedLogEntry each : entries) {
-            LokiStreamLabels sent = LokiStreamLabels.of(lines.get(first), each);
-            first += each.lines();
-            if (each.continuation()) {
-                records.add(new LogRecord(source.withTime(each), "", "", sent));
+        for (ParsedLogEntry entry : entries) {
+            LokiStreamLabels labels = LokiStreamLabels.of(lines.get(first), entry);
+            first += entry.lines();
+            if (entry.continuation()) {
+                records.add(new LogRecord(source.withTime(entry), "", "", labels));
             } else {
-                mine(each, sent);
+                mine(entry, labels);
             }
         }
     }
 
-    private void mine(ParsedLogEntry parsed, LokiStreamLabels sent) {
+    private void mine(ParsedLogEntry parsed, LokiStreamLabels labels) {
         ParsedLogEntry entry = source.withTime(parsed);
         try {
             LogPatternRegistry.Mined pattern = patterns.add("", entry, receivedMillis);
             if (patterns.wasFirst()) {
-                firstOfPatterns.add(Integer.toString(records.size()));
+                newPatternIndexes.add(Integer.toString(records.size()));
             }
-            records.add(new LogRecord(entry, pattern.id(), pattern.template(), sent));
-        } catch (RuntimeException | StackOverflowError failure) {
-            failed(entry, sent, failure);
+            records.add(new LogRecord(entry, pattern.id(), pattern.template(), labels));
+        } catch (RuntimeException | StackOverflowError e) {
+            addWithoutPattern(entry, labels, e);
             return;
         }
-        tally.entries++;
-        tally.untimedEntries += parsed.timeNanos() == 0 ? 1 : 0;
-        tally.formats.merge(entry.format(), 1L, Long::sum);
+        counts.entries++;
+        counts.untimedEntries += parsed.timeNanos() == 0 ? 1 : 0;
+        counts.formats.merge(entry.format(), 1L, Long::sum);
         if (entry.format().equals(ParsedLogEntry.UNPARSED)) {
             count(IngestProblem.UNPARSED, entry.lines());
         }
-        long ahead = entry.timeNanos() / 1_000_000 - receivedMillis;
+        long aheadMillis = entry.timeNanos() / 1_000_000 - receivedMillis;
         if (parsed.timeNanos() != 0
-                && (ahead > LogRecord.AHEAD_MILLIS_MAX || (-ahead > BEHIND_MILLIS_MAX && !batch.fromFile()))) {
+                && (aheadMillis > LogRecord.AHEAD_MILLIS_MAX || (-aheadMillis > BEHIND_MILLIS_MAX && !batch.fromFile()))) {
             count(IngestProblem.WRONG_TIME, entry.lines());
         }
     }
 
-    private void failed(ParsedLogEntry entry, LokiStreamLabels sent, Throwable failure) {
-        if (!tally.problems.containsKey(IngestProblem.FAILED.text())) {
+    private void addWithoutPattern(ParsedLogEntry entry, LokiStreamLabels labels, Throwable failure) {
+        if (!counts.problems.containsKey(IngestProblem.FAILED.text())) {
             LOG.warn("a line of the source {} is kept without a pattern", batch.source(), failure);
         }
-        records.add(new LogRecord(entry, "", "", sent));
+        records.add(new LogRecord(entry, "", "", labels));
         count(IngestProblem.FAILED, entry.lines());
     }
 
     private void count(IngestProblem problem, long lines) {
-        tally.count(problem, lines);
+        counts.count(problem, lines);
         counters.problem(problem, lines);
     }
 }

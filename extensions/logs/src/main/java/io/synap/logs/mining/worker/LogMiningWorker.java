@@ -31,10 +31,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class LogMiningWorker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogMiningWorker.class);
-    private static final Duration IDLE = Duration.ofMinutes(5);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
     /** A project is active for so long after a turn. */
-    private static final Duration ACTIVE = Duration.ofMinutes(1);
+    private static final Duration ACTIVE_WINDOW = Duration.ofMinutes(1);
 
     /** A project below this fraction of the memory is quick to load, so it evicts nothing for others. */
     private static final int SMALL_DIVISOR = 32;
@@ -44,9 +44,9 @@ public final class LogMiningWorker implements AutoCloseable {
     private final SynapClient client;
     private final long memoryBytesMax;
     private final long projectBytesMax;
-    private final ExtensionStorageBudget capacity;
+    private final ExtensionStorageBudget storageBudget;
     private final LogAnalysisCounters counters;
-    private final ScheduledThreadPoolExecutor turns;
+    private final ScheduledThreadPoolExecutor executor;
     private final IngestBacklogTracker backlog;
     /** Projects whose last turn has failed. Only the backlog's regular check wakes them. */
     private final Set<String> failing = ConcurrentHashMap.newKeySet();
@@ -58,13 +58,13 @@ public final class LogMiningWorker implements AutoCloseable {
     private final LinkedHashMap<String, IdleConsumer> idleConsumers = new LinkedHashMap<>();
 
     /** The heap of the projects whose turn runs. */
-    private final Map<String, Long> running = new HashMap<>();
+    private final Map<String, Long> runningBytes = new HashMap<>();
 
     private long idleBytes;
 
     private record IdleConsumer(ProjectLogConsumer consumer, long bytes, long sinceNanos) {
         boolean isActive() {
-            return System.nanoTime() - sinceNanos < ACTIVE.toNanos();
+            return System.nanoTime() - sinceNanos < ACTIVE_WINDOW.toNanos();
         }
     }
 
@@ -78,102 +78,102 @@ public final class LogMiningWorker implements AutoCloseable {
             SynapClient client,
             int threads,
             long memoryBytesMax,
-            ExtensionStorageBudget capacity,
+            ExtensionStorageBudget storageBudget,
             LogAnalysisCounters counters) {
-        this.capacity = capacity;
+        this.storageBudget = storageBudget;
         this.client = client;
         this.memoryBytesMax = memoryBytesMax;
         // A project with many patterns leaves capacity for the ordinary ones.
         this.projectBytesMax = memoryBytesMax / 8 * 7 / Math.max(1, threads);
         this.counters = counters;
-        this.turns = new ScheduledThreadPoolExecutor(
+        this.executor = new ScheduledThreadPoolExecutor(
                 threads,
                 Thread.ofPlatform().name("synap-logs-worker-", 0).daemon().factory());
-        turns.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         this.backlog = new IngestBacklogTracker(client, threads > 0, counters, new IngestBacklogTracker.Listener() {
             @Override
-            public void hasInput(String project, boolean isRegularCheck) {
+            public void onInput(String project, boolean isRegularCheck) {
                 if (isRegularCheck || !failing.contains(project)) {
                     wake(project);
                 }
             }
 
             @Override
-            public void checked() {
-                unloadSome(false);
+            public void onCheckCompleted() {
+                unloadProjects(false);
             }
         });
         backlog.start();
     }
 
     private synchronized void wake(String project) {
-        if (!turns.isShutdown() && scheduled.put(project, true) == null) {
-            turns.execute(() -> runTimeSlice(project));
+        if (!executor.isShutdown() && scheduled.put(project, true) == null) {
+            executor.execute(() -> runTimeSlice(project));
         }
     }
 
     private void runTimeSlice(String project) {
-        ProjectLogConsumer consumer = take(project);
+        ProjectLogConsumer consumer = beginTimeSlice(project);
         boolean hasMore = false;
         try {
             if (consumer == null) {
                 consumer = new ProjectLogConsumer(
                         new LogProjectRooms(client, project),
                         projectBytesMax,
-                        bytes -> grant(project, bytes),
+                        bytes -> grantHeap(project, bytes),
                         counters);
             }
             boolean wasClean = !consumer.hasChanges();
             hasMore = consumer.step();
-            consumer.fitInto(capacity);
-            consumer.shrinkTo(grant(project, consumer.bytes()));
+            consumer.fitInto(storageBudget);
+            consumer.shrinkTo(grantHeap(project, consumer.bytes()));
             if (!consumer.hasChanges()) {
                 // Until then it is unknown whether it can commit.
                 failing.remove(project);
             }
-            rest(project, consumer, wasClean);
-            unloadSome(false);
-        } catch (RuntimeException failure) {
-            failed(project, failure);
+            park(project, consumer, wasClean);
+            unloadProjects(false);
+        } catch (RuntimeException e) {
+            handleFailure(project, e);
         } finally {
-            endTurn(project, hasMore);
+            endTimeSlice(project, hasMore);
         }
     }
 
     /** Frees heap for a project whose turn runs, and returns how much it may keep. */
-    private long grant(String project, long bytes) {
+    private long grantHeap(String project, long bytes) {
         long share = fairShare(project, bytes);
         for (IdleConsumer other : takeActiveAbove(share)) {
             try {
                 other.consumer().shrinkTo(share);
-                keep(other.consumer(), other.sinceNanos());
-            } catch (RuntimeException failure) {
-                failed(other.consumer().project(), failure);
+                putIdle(other.consumer(), other.sinceNanos());
+            } catch (RuntimeException e) {
+                handleFailure(other.consumer().project(), e);
             }
         }
-        unloadSome(true);
+        unloadProjects(true);
         return share;
     }
 
     /** The max-min fair share of the active projects; Long.MAX_VALUE if they fit. */
     private synchronized long fairShare(String project, long bytes) {
-        running.put(project, bytes);
+        runningBytes.put(project, bytes);
         if (loadedBytes() <= memoryBytesMax) {
             return Long.MAX_VALUE;
         }
         long[] sizes = Stream.concat(
-                        running.values().stream(),
+                        runningBytes.values().stream(),
                         idleConsumers.values().stream()
                                 .filter(IdleConsumer::isActive)
                                 .map(IdleConsumer::bytes))
-                .mapToLong(each -> each)
+                .mapToLong(size -> size)
                 .sorted()
                 .toArray();
-        long left = memoryBytesMax;
-        for (int i = 0; i < sizes.length; left -= sizes[i++]) {
-            if (sizes[i] > left / (sizes.length - i)) {
-                long share = Math.max(memoryBytesMax / SMALL_DIVISOR, left / (sizes.length - i));
-                running.put(project, Math.min(bytes, share));
+        long remainingBytes = memoryBytesMax;
+        for (int i = 0; i < sizes.length; remainingBytes -= sizes[i++]) {
+            if (sizes[i] > remainingBytes / (sizes.length - i)) {
+                long share = Math.max(memoryBytesMax / SMALL_DIVISOR, remainingBytes / (sizes.length - i));
+                runningBytes.put(project, Math.min(bytes, share));
                 return share;
             }
         }
@@ -184,58 +184,58 @@ public final class LogMiningWorker implements AutoCloseable {
         List<IdleConsumer> found = bytes > idleBytes
                 ? List.of()
                 : idleConsumers.values().stream()
-                        .filter(each -> each.bytes() > bytes && each.isActive())
+                        .filter(idle -> idle.bytes() > bytes && idle.isActive())
                         .toList();
-        found.forEach(each -> remove(each.consumer().project()));
+        found.forEach(idle -> removeIdle(idle.consumer().project()));
         return found;
     }
 
     private synchronized long loadedBytes() {
-        return idleBytes + running.values().stream().mapToLong(each -> each).sum();
+        return idleBytes + runningBytes.values().stream().mapToLong(size -> size).sum();
     }
 
     /** Another thread can have loaded the project meanwhile. The checkpoint refuses the consumer that is behind. */
-    private synchronized void keep(ProjectLogConsumer consumer, long sinceNanos) {
-        var _ = remove(consumer.project());
+    private synchronized void putIdle(ProjectLogConsumer consumer, long sinceNanos) {
+        var _ = removeIdle(consumer.project());
         idleConsumers.put(consumer.project(), new IdleConsumer(consumer, consumer.bytes(), sinceNanos));
         idleBytes += consumer.bytes();
     }
 
-    private synchronized @Nullable ProjectLogConsumer take(String project) {
+    private synchronized @Nullable ProjectLogConsumer beginTimeSlice(String project) {
         scheduled.put(project, false);
-        ProjectLogConsumer consumer = remove(project);
-        running.put(project, consumer == null ? 0 : consumer.bytes());
+        ProjectLogConsumer consumer = removeIdle(project);
+        runningBytes.put(project, consumer == null ? 0 : consumer.bytes());
         return consumer;
     }
 
-    private synchronized @Nullable ProjectLogConsumer remove(String project) {
+    private synchronized @Nullable ProjectLogConsumer removeIdle(String project) {
         IdleConsumer found = idleConsumers.remove(project);
         idleBytes -= found == null ? 0 : found.bytes();
         return found == null ? null : found.consumer();
     }
 
-    private synchronized void rest(String project, ProjectLogConsumer consumer, boolean wasClean) {
-        running.remove(project);
-        keep(consumer, System.nanoTime());
-        if (wasClean && consumer.hasChanges() && !turns.isShutdown()) {
-            var _ = turns.schedule(() -> wake(project), ProjectLogConsumer.COMMIT_MILLIS, TimeUnit.MILLISECONDS);
+    private synchronized void park(String project, ProjectLogConsumer consumer, boolean wasClean) {
+        runningBytes.remove(project);
+        putIdle(consumer, System.nanoTime());
+        if (wasClean && consumer.hasChanges() && !executor.isShutdown()) {
+            var _ = executor.schedule(() -> wake(project), ProjectLogConsumer.COMMIT_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private synchronized void endTurn(String project, boolean hasMore) {
-        running.remove(project);
+    private synchronized void endTimeSlice(String project, boolean hasMore) {
+        runningBytes.remove(project);
         if (Boolean.TRUE.equals(scheduled.remove(project)) ? !failing.contains(project) : hasMore) {
             wake(project);
         }
     }
 
-    private void failed(String project, RuntimeException failure) {
-        if (failure instanceof SynapClientException known && known.is(ErrorCode.ROOM_NOT_FOUND)) {
+    private void handleFailure(String project, RuntimeException failure) {
+        if (failure instanceof SynapClientException clientError && clientError.is(ErrorCode.ROOM_NOT_FOUND)) {
             // The project was deleted.
             failing.remove(project);
-        } else if (failure instanceof SynapClientException known && known.is(ErrorCode.EVENT_ID_TOO_SMALL)) {
+        } else if (failure instanceof SynapClientException clientError && clientError.is(ErrorCode.EVENT_ID_TOO_SMALL)) {
             LOG.debug("another worker has committed the project {}", project);
-        } else if (!turns.isShutdown()) {
+        } else if (!executor.isShutdown()) {
             counters.workerErrors.increment();
             if (failing.add(project)) {
                 LOG.atWarn()
@@ -249,25 +249,25 @@ public final class LogMiningWorker implements AutoCloseable {
     }
 
     /** Commits and drops the projects that are idle, and if told to those that exceed the memory. */
-    private void unloadSome(boolean freesHeap) {
-        for (ProjectLogConsumer each; (each = nextToUnload(freesHeap)) != null; ) {
+    private void unloadProjects(boolean enforceHeapLimit) {
+        for (ProjectLogConsumer consumer; (consumer = nextToUnload(enforceHeapLimit)) != null; ) {
             try {
-                each.commit();
-            } catch (RuntimeException failure) {
-                failed(each.project(), failure);
+                consumer.commit();
+            } catch (RuntimeException e) {
+                handleFailure(consumer.project(), e);
             }
         }
     }
 
-    private synchronized @Nullable ProjectLogConsumer nextToUnload(boolean freesHeap) {
+    private synchronized @Nullable ProjectLogConsumer nextToUnload(boolean enforceHeapLimit) {
         counters.loadedProjects.set(idleConsumers.size());
         counters.memoryBytes.set(loadedBytes());
         Map.Entry<String, IdleConsumer> oldest = idleConsumers.firstEntry();
-        boolean mustGo = oldest != null
-                && (turns.isShutdown()
-                        || (freesHeap && loadedBytes() > memoryBytesMax)
-                        || System.nanoTime() - oldest.getValue().sinceNanos() > IDLE.toNanos());
-        return oldest != null && mustGo ? remove(oldest.getKey()) : null;
+        boolean mustUnload = oldest != null
+                && (executor.isShutdown()
+                        || (enforceHeapLimit && loadedBytes() > memoryBytesMax)
+                        || System.nanoTime() - oldest.getValue().sinceNanos() > IDLE_TIMEOUT.toNanos());
+        return oldest != null && mustUnload ? removeIdle(oldest.getKey()) : null;
     }
 
     /** Ends the turns that run, and commits if that is quick. The next worker processes again what is not committed. */
@@ -275,16 +275,16 @@ public final class LogMiningWorker implements AutoCloseable {
     public void close() {
         backlog.close();
         synchronized (this) {
-            turns.getQueue().clear();
-            turns.execute(() -> unloadSome(false));
-            turns.shutdown();
+            executor.getQueue().clear();
+            executor.execute(() -> unloadProjects(false));
+            executor.shutdown();
         }
         try {
-            if (!turns.awaitTermination(CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                turns.shutdownNow();
+            if (!executor.awaitTermination(CLOSE_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
+                executor.shutdownNow();
             }
-        } catch (InterruptedException hurried) {
-            turns.shutdownNow();
+        } catch (InterruptedException e) {
+            executor.shutdownNow();
             Thread.currentThread().interrupt();
         }
     }

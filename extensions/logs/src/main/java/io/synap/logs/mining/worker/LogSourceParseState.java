@@ -27,7 +27,7 @@ final class LogSourceParseState {
     private final String id;
     private final boolean isUpload;
     private final EntryTimeInheritance times;
-    private final IngestCounts tally;
+    private final IngestCounts totals;
     /** A parser, or its saved form until it is needed. */
     private final LinkedHashMap<String, Object> parsers = new LinkedHashMap<>();
 
@@ -38,30 +38,30 @@ final class LogSourceParseState {
     private boolean ended;
     private @Nullable String firstStreamId;
 
-    LogSourceParseState(LogSourceProgress state) {
-        id = state.source();
+    LogSourceParseState(LogSourceProgress progress) {
+        id = progress.source();
         isUpload = UploadedFileIds.matches(id);
-        times = new EntryTimeInheritance(state.entryNanos());
-        tally = new IngestCounts(state.lines(), state.entries(), state.bytes(), state.problems(), state.formats());
-        parsers.putAll(state.parsers());
-        firstMillis = state.firstMillis();
-        lastMillis = state.lastMillis();
-        position = state.position();
-        ended = state.ended();
-        tally.untimedEntries = state.untimedEntries();
-        firstStreamId = state.firstStreamId();
+        times = new EntryTimeInheritance(progress.entryNanos());
+        totals = new IngestCounts(progress.lines(), progress.entries(), progress.bytes(), progress.problems(), progress.formats());
+        parsers.putAll(progress.parsers());
+        firstMillis = progress.firstMillis();
+        lastMillis = progress.lastMillis();
+        position = progress.position();
+        ended = progress.ended();
+        totals.untimedEntries = progress.untimedEntries();
+        firstStreamId = progress.firstStreamId();
     }
 
     /** Parses lines of one stream. */
     List<ParsedLogEntry> parse(List<RawLogLine> lines, ProjectLogFormats current, ZoneId zone, long nowMillis) {
         if (!current.equals(formats)) {
             formats = current;
-            parsers.replaceAll((_, each) -> each instanceof LogStreamParser parser ? parser.save() : each);
+            parsers.replaceAll((_, value) -> value instanceof LogStreamParser parser ? parser.save() : value);
         }
         String key = Integer.toHexString(lines.getFirst().stream().hashCode());
         // A parser that throws is not used again.
         LogStreamParser parser = switch (parsers.remove(key)) {
-            case LogStreamParser known -> known;
+            case LogStreamParser cached -> cached;
             case null -> new LogStreamParser("", formats.compiled());
             case Object saved -> new LogStreamParser(saved.toString(), formats.compiled());
         };
@@ -78,20 +78,20 @@ final class LogSourceParseState {
         return isUpload ? times.apply(entry) : entry;
     }
 
-    void processed(RawLineBatch batch, IngestCounts counts, long receivedMillis, String streamId) {
-        firstStreamId = tally.lines == 0 ? streamId : firstStreamId;
-        tally.add(counts);
+    void recordBatch(RawLineBatch batch, IngestCounts batchCounts, long receivedMillis, String streamId) {
+        firstStreamId = totals.lines == 0 ? streamId : firstStreamId;
+        totals.add(batchCounts);
         firstMillis = firstMillis == 0 ? receivedMillis : firstMillis;
         lastMillis = receivedMillis;
         position = batch.position().isEmpty() ? position : batch.position();
         ended = batch.last();
         if (ended) {
-            forgetStreams();
+            clearParsers();
         }
     }
 
     /** Their formats are detected again. */
-    void forgetStreams() {
+    void clearParsers() {
         parsers.clear();
         formats = ProjectLogFormats.NONE;
     }
@@ -104,34 +104,34 @@ final class LogSourceParseState {
     /** About how much heap the parsers use. */
     long streamBytes() {
         long bytes = formats.json().length();
-        for (Object each : parsers.values()) {
-            bytes += STREAM_BYTES + (each instanceof LogStreamParser parser ? parser.bytes() : 0);
+        for (Object value : parsers.values()) {
+            bytes += STREAM_BYTES + (value instanceof LogStreamParser parser ? parser.bytes() : 0);
         }
         return bytes;
     }
 
-    LogSourceProgress state() {
+    LogSourceProgress progress() {
         Map<String, String> saved = new LinkedHashMap<>();
         parsers.entrySet().stream()
                 .skip(Math.max(0, parsers.size() - STORED_STREAMS_MAX))
-                .forEach(each -> saved.put(
-                        each.getKey(),
-                        each.getValue() instanceof LogStreamParser parser
+                .forEach(entry -> saved.put(
+                        entry.getKey(),
+                        entry.getValue() instanceof LogStreamParser parser
                                 ? parser.save()
-                                : each.getValue().toString()));
+                                : entry.getValue().toString()));
         return new LogSourceProgress(
                 id,
-                tally.lines,
-                tally.entries,
-                tally.bytes,
-                tally.problems,
-                tally.formats,
+                totals.lines,
+                totals.entries,
+                totals.bytes,
+                totals.problems,
+                totals.formats,
                 firstMillis,
                 lastMillis,
                 position,
                 ended,
                 saved,
-                tally.untimedEntries,
+                totals.untimedEntries,
                 times.lastNanos(),
                 firstStreamId);
     }

@@ -39,7 +39,7 @@ final class MiningCheckpointStore {
     /** More offsets are joined to ranges. Evicted patterns were written long ago, so they lie together. */
     private static final int SINGLE_OFFSETS_MAX = 256;
 
-    private static final int REMOVALS_AT_ONCE = 512;
+    private static final int REMOVAL_BATCH_SIZE = 512;
 
     private record Change(String key, NewEvent<byte[]> event) {}
 
@@ -52,7 +52,7 @@ final class MiningCheckpointStore {
     private final List<Long> obsolete = new ArrayList<>();
     private final MiningCheckpoint loaded;
     /** The sizes of what is larger than {@link #SMALL_BYTES}. */
-    private final Map<String, Integer> large = new HashMap<>();
+    private final Map<String, Integer> largeValueSizes = new HashMap<>();
 
     private long largeBytes;
     private int largestBytes;
@@ -69,7 +69,7 @@ final class MiningCheckpointStore {
                 obsolete.add(event.offset());
             } else if (!event.type().orElse("").equals(LogProjectRooms.CHECKPOINT)) {
                 offsets.put(event.key().orElse(""), event.offset());
-                measure(event.key().orElse(""), event.value().length);
+                trackSize(event.key().orElse(""), event.value().length);
                 restore.accept(event);
             }
         });
@@ -83,24 +83,24 @@ final class MiningCheckpointStore {
     void put(String type, String key, byte[] data) {
         changes.add(new Change(key, NewEvent.of(data).type(type)));
         offsets.putIfAbsent(key, -1L);
-        measure(key, data.length);
+        trackSize(key, data.length);
     }
 
-    private void measure(String key, int bytes) {
-        Integer before = bytes > SMALL_BYTES ? large.put(key, bytes) : large.remove(key);
-        largeBytes += (bytes > SMALL_BYTES ? bytes : 0) - (before == null ? 0 : before);
+    private void trackSize(String key, int bytes) {
+        Integer previousBytes = bytes > SMALL_BYTES ? largeValueSizes.put(key, bytes) : largeValueSizes.remove(key);
+        largeBytes += (bytes > SMALL_BYTES ? bytes : 0) - (previousBytes == null ? 0 : previousBytes);
         largestBytes = Math.max(largestBytes, bytes);
     }
 
     /** Whether the command with so many changes may have no capacity for those of one more batch. */
-    boolean isFull(int changed, int nextLines) {
-        long bytes = (long) changed * SMALL_BYTES + Math.min(largeBytes, (long) changed * largestBytes);
-        return changed + nextLines + 2 > EVENTS_MAX || bytes > CHANGED_BYTES_MAX;
+    boolean isFull(int changedCount, int nextLines) {
+        long bytes = (long) changedCount * SMALL_BYTES + Math.min(largeBytes, (long) changedCount * largestBytes);
+        return changedCount + nextLines + 2 > EVENTS_MAX || bytes > CHANGED_BYTES_MAX;
     }
 
     /** Removes something with the next checkpoint, if it is stored. */
     void remove(String key) {
-        measure(key, 0);
+        trackSize(key, 0);
         Long offset = offsets.remove(key);
         if (offset != null) {
             obsolete.add(offset);
@@ -124,23 +124,23 @@ final class MiningCheckpointStore {
     /** For {@link MiningCheckpoint#obsolete}. */
     List<Long> obsoleteRanges() {
         obsolete.sort(null);
-        boolean joins = obsolete.size() > SINGLE_OFFSETS_MAX;
-        long[] live = joins
-                ? offsets.values().stream().mapToLong(each -> each).sorted().toArray()
+        boolean spansGaps = obsolete.size() > SINGLE_OFFSETS_MAX;
+        long[] live = spansGaps
+                ? offsets.values().stream().mapToLong(offset -> offset).sorted().toArray()
                 : new long[0];
         List<Long> bounds = new ArrayList<>();
-        for (long each : obsolete) {
+        for (long offset : obsolete) {
             boolean extendsLast = !bounds.isEmpty()
-                    && (bounds.getLast() == each
-                            || (joins
+                    && (bounds.getLast() == offset
+                            || (spansGaps
                                     && Arrays.binarySearch(live, bounds.getLast() - 1)
-                                            == Arrays.binarySearch(live, each)));
+                                            == Arrays.binarySearch(live, offset)));
             if (extendsLast) {
                 bounds.removeLast();
             } else {
-                bounds.add(each);
+                bounds.add(offset);
             }
-            bounds.add(each + 1);
+            bounds.add(offset + 1);
         }
         return bounds;
     }
@@ -150,10 +150,10 @@ final class MiningCheckpointStore {
                 LogProjectRooms.CHECKPOINT,
                 NewEvent.of(SnakeCaseJson.write(checkpoint)).type(LogProjectRooms.CHECKPOINT)));
         List<NewEvent<byte[]>> events = new ArrayList<>();
-        for (Change each : changes) {
+        for (Change change : changes) {
             // The second part starts far above that of the project's first stream id.
             long sequence = (checkpoint.number() << 20) + events.size();
-            events.add(each.event().key(each.key()).streamId(generation + sequence));
+            events.add(change.event().key(change.key()).streamId(generation + sequence));
         }
         List<PublishedEvent> written = rooms.state().publishAll(events);
         for (int i = 0; i < changes.size() - 1; i++) {
@@ -165,14 +165,14 @@ final class MiningCheckpointStore {
 
     /** The next checkpoint names again those that a crash leaves. */
     private void removeObsolete() {
-        for (int from = 0; from < obsolete.size(); from += REMOVALS_AT_ONCE) {
+        for (int from = 0; from < obsolete.size(); from += REMOVAL_BATCH_SIZE) {
             List<CompletionStage<Void>> removals =
-                    obsolete.subList(from, Math.min(obsolete.size(), from + REMOVALS_AT_ONCE)).stream()
+                    obsolete.subList(from, Math.min(obsolete.size(), from + REMOVAL_BATCH_SIZE)).stream()
                             .map(rooms.state()::removeAsync)
                             .toList();
-            for (CompletionStage<Void> each : removals) {
+            for (CompletionStage<Void> removal : removals) {
                 // A pattern that was learned again has replaced its event.
-                StorageCalls.unless(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(each));
+                StorageCalls.runIgnoring(ErrorCode.EVENT_NOT_FOUND, () -> Caller.await(removal));
             }
         }
         obsolete.clear();

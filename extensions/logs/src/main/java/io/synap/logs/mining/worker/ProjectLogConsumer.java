@@ -71,7 +71,7 @@ final class ProjectLogConsumer {
     private static final int REFUSALS_MAX = 16;
     private static final int FIXED_BYTES = 4096;
     private static final long SOURCE_BYTES = 1024;
-    private static final String SOURCE_KEY = LogProjectRooms.SOURCE + "/";
+    private static final String SOURCE_KEY_PREFIX = LogProjectRooms.SOURCE + "/";
 
     private final LogProjectRooms rooms;
     private final LogAnalysisCounters counters;
@@ -82,18 +82,18 @@ final class ProjectLogConsumer {
     private final LinkedHashMap<String, LogSourceParseState> sources = new LinkedHashMap<>();
 
     private final Set<String> changedSources = new HashSet<>();
-    private final MiningCheckpointStore state;
+    private final MiningCheckpointStore checkpointStore;
     private final IngestCounts total;
     private final TreeMap<Long, MiningCheckpoint.Refusal> refusals;
     private long streamBytes;
     private long uncommittedBytes;
     private long restoredPatterns;
-    private long number;
+    private long checkpointNumber;
     private long inputOffset;
     private long controlOffset;
     private long remineOffset;
     private String remineEnd;
-    private long evicted;
+    private long evictedPatterns;
     /** The stream id of the last event of the input that was processed; empty if the input is trimmed. */
     private String processedId = "";
 
@@ -101,43 +101,43 @@ final class ProjectLogConsumer {
     private boolean writesColumns;
 
     private boolean hasChanges;
-    private long changedNanos;
+    private long dirtySinceNanos;
 
     /**
      * Loads the project.
      *
      * @param bytesMax of its patterns; the parsers of its streams may use a seventh more
-     * @param grant gets the heap that the patterns use while they are loaded, and returns how much they may keep
+     * @param grantHeap gets the heap that the patterns use while they are loaded, and returns how much they may keep
      */
-    ProjectLogConsumer(LogProjectRooms rooms, long bytesMax, LongUnaryOperator grant, LogAnalysisCounters counters) {
+    ProjectLogConsumer(LogProjectRooms rooms, long bytesMax, LongUnaryOperator grantHeap, LogAnalysisCounters counters) {
         this.rooms = rooms;
         this.counters = counters;
         epoch = rooms.backlog().epoch();
         patterns = new LogPatternRegistry(bytesMax);
         streamBytesMax = bytesMax / 7;
-        state = new MiningCheckpointStore(rooms, event -> restore(event, grant));
-        MiningCheckpoint last = state.loaded();
+        checkpointStore = new MiningCheckpointStore(rooms, event -> restore(event, grantHeap));
+        MiningCheckpoint last = checkpointStore.loaded();
         total = new IngestCounts(last.lines(), last.entries(), last.bytes(), last.problems(), Map.of());
         refusals = new TreeMap<>(last.refusals());
-        number = last.number();
+        checkpointNumber = last.number();
         inputOffset = last.inputOffset();
         controlOffset = last.controlOffset();
         remineOffset = last.remineOffset();
         remineEnd = last.remineEnd();
-        evicted = last.evictedPatterns();
+        evictedPatterns = last.evictedPatterns();
     }
 
-    private void restore(RoomEvent<byte[]> event, LongUnaryOperator grant) {
+    private void restore(RoomEvent<byte[]> event, LongUnaryOperator grantHeap) {
         switch (event.type().orElse("")) {
             case LogProjectRooms.PATTERN -> {
                 patterns.restore(event.value());
                 if (++restoredPatterns % PATTERNS_PER_GRANT == 0) {
-                    patterns.shrinkTo(grant.applyAsLong(patterns.bytes()));
+                    patterns.shrinkTo(grantHeap.applyAsLong(patterns.bytes()));
                 }
             }
             case LogProjectRooms.SOURCE -> {
                 LogSourceProgress stored = SnakeCaseJson.read(event.value(), LogSourceProgress.class);
-                keep(stored.source(), new LogSourceParseState(stored));
+                putSource(stored.source(), new LogSourceParseState(stored));
             }
             default -> {}
         }
@@ -153,7 +153,7 @@ final class ProjectLogConsumer {
 
     /** About how much heap it uses. */
     long bytes() {
-        return FIXED_BYTES + patterns.bytes() + state.bytes() + sources.size() * SOURCE_BYTES + streamBytes;
+        return FIXED_BYTES + patterns.bytes() + checkpointStore.bytes() + sources.size() * SOURCE_BYTES + streamBytes;
     }
 
     /** Evicts patterns and commits, if it uses more heap than this. Sources do not shrink, so patterns may keep half of the limit. */
@@ -166,15 +166,15 @@ final class ProjectLogConsumer {
     private void shrinkPatternsTo(long limit) {
         if (patterns.bytes() > limit) {
             patterns.shrinkTo(limit);
-            changed();
+            markDirty();
             commit();
         }
     }
 
     /** Evicts an eighth of the patterns if they exceed their share of the server's memory. */
-    void fitInto(ExtensionStorageBudget capacity) {
+    void fitInto(ExtensionStorageBudget storageBudget) {
         if (patterns.bytes() > PATTERN_BYTES_MIN
-                && capacity.freeBytes(rooms.state().name()) < 0) {
+                && storageBudget.freeBytes(rooms.state().name()) < 0) {
             shrinkPatternsTo(patterns.bytes() / 64 * 63);
         }
     }
@@ -195,7 +195,7 @@ final class ProjectLogConsumer {
             boolean isAwaited = process(event);
             inputOffset = event.offset() + 1;
             processedId = event.streamId();
-            changed();
+            markDirty();
             uncommittedBytes += event.data().map(data -> data.length).orElse(0);
             if (isAwaited || uncommittedBytes >= UNCOMMITTED_BYTES_MAX) {
                 commit();
@@ -204,7 +204,7 @@ final class ProjectLogConsumer {
         if (remineOffset >= 0) {
             remine();
         }
-        if (System.nanoTime() - changedNanos >= TimeUnit.MILLISECONDS.toNanos(COMMIT_MILLIS)) {
+        if (System.nanoTime() - dirtySinceNanos >= TimeUnit.MILLISECONDS.toNanos(COMMIT_MILLIS)) {
             commit();
         }
         return page.more() || remineOffset >= 0;
@@ -214,18 +214,18 @@ final class ProjectLogConsumer {
         return room.read(ReadOptions.from(From.offset(offset)).limit(STEP_EVENTS));
     }
 
-    private void changed() {
-        changedNanos = hasChanges ? changedNanos : System.nanoTime();
+    private void markDirty() {
+        dirtySinceNanos = hasChanges ? dirtySinceNanos : System.nanoTime();
         hasChanges = true;
     }
 
     /** Returns whether a client waits for the result. */
     private boolean process(RoomEvent<byte[]> event) {
         String type = event.type().orElse("");
-        for (MiningControlMessage each : MiningControlMessage.values()) {
-            if (each.type().equals(type)) {
+        for (MiningControlMessage control : MiningControlMessage.values()) {
+            if (control.type().equals(type)) {
                 commitIfFull(RawLineBatch.LINES_MAX);
-                apply(each, event);
+                apply(control, event);
                 controlOffset = event.offset();
                 return true;
             }
@@ -233,8 +233,8 @@ final class ProjectLogConsumer {
         RawLineBatch batch;
         try {
             batch = RawLineBatch.of(event);
-        } catch (RuntimeException foreign) {
-            skip(event.id(), foreign.toString());
+        } catch (RuntimeException e) {
+            skip(event.id(), e.toString());
             return false;
         }
         commitIfFull(batch.lines().size());
@@ -245,7 +245,7 @@ final class ProjectLogConsumer {
     private void mine(RawLineBatch batch, RoomEvent<byte[]> event) {
         long receivedMillis = receivedMillis(event);
         LogSourceParseState source = Objects.requireNonNullElseGet(
-                take(batch.source()), () -> new LogSourceParseState(LogSourceProgress.none(batch.source())));
+                takeSource(batch.source()), () -> new LogSourceParseState(LogSourceProgress.none(batch.source())));
         LineBatchMiner miner = new LineBatchMiner(batch, receivedMillis, source, patterns, counters);
         miner.mine();
         if (!miner.records.isEmpty()) {
@@ -255,18 +255,18 @@ final class ProjectLogConsumer {
                     event.streamId(),
                     receivedMillis,
                     miner.records,
-                    remineOffset < 0 ? miner.firstOfPatterns.toString() : "");
+                    remineOffset < 0 ? miner.newPatternIndexes.toString() : "");
         }
-        source.processed(batch, miner.tally, receivedMillis, event.streamId());
-        total.add(miner.tally);
-        counters.processed.add(miner.tally.lines);
-        keep(batch.source(), source);
+        source.recordBatch(batch, miner.counts, receivedMillis, event.streamId());
+        total.add(miner.counts);
+        counters.processed.add(miner.counts.lines);
+        putSource(batch.source(), source);
         changedSources.add(batch.source());
         if (sources.size() > SOURCES_MAX) {
             sources.entrySet().stream()
-                    .filter(each -> !each.getValue().hasPosition())
+                    .filter(entry -> !entry.getValue().hasPosition())
                     .findFirst()
-                    .ifPresent(each -> forget(each.getKey()));
+                    .ifPresent(entry -> removeSource(entry.getKey()));
         }
     }
 
@@ -278,12 +278,12 @@ final class ProjectLogConsumer {
     }
 
     private void publish(
-            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String first) {
+            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String newPatternIndexes) {
         try {
-            append(batch, streamId, receivedMillis, records, first);
-        } catch (SynapClientException failure) {
-            if (!failure.is(ErrorCode.MESSAGE_TOO_LARGE)) {
-                throw failure;
+            append(batch, streamId, receivedMillis, records, newPatternIndexes);
+        } catch (SynapClientException e) {
+            if (!e.is(ErrorCode.MESSAGE_TOO_LARGE)) {
+                throw e;
             }
             // The lines alone have fitted into an event of the input.
             append(
@@ -291,15 +291,15 @@ final class ProjectLogConsumer {
                     streamId,
                     receivedMillis,
                     records.stream()
-                            .map(each -> new LogRecord(
-                                    ParsedLogEntry.unparsed(each.entry().body()), each.patternId(), ""))
+                            .map(record -> new LogRecord(
+                                    ParsedLogEntry.unparsed(record.entry().body()), record.patternId(), ""))
                             .toList(),
-                    first);
+                    newPatternIndexes);
         }
     }
 
     private void append(
-            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String first) {
+            RawLineBatch batch, String streamId, long receivedMillis, List<LogRecord> records, String newPatternIndexes) {
         NewEvent<byte[]> event = NewEvent.of(
                         writesColumns ? LogRecord.encodeColumns(records) : LogRecord.encode(records))
                 .type(LogRecord.TYPE)
@@ -310,9 +310,9 @@ final class ProjectLogConsumer {
                 ? event
                 : event.field(LogRecord.RECEIVED, Long.toString(receivedMillis));
         // An earlier consumer has appended them if the id is too small.
-        StorageCalls.unless(
+        StorageCalls.runIgnoring(
                 ErrorCode.EVENT_ID_TOO_SMALL,
-                () -> rooms.records().publish(first.isEmpty() ? timed : timed.field(LogRecord.FIRST, first)));
+                () -> rooms.records().publish(newPatternIndexes.isEmpty() ? timed : timed.field(LogRecord.FIRST, newPatternIndexes)));
     }
 
     private void apply(MiningControlMessage control, RoomEvent<byte[]> event) {
@@ -324,7 +324,7 @@ final class ProjectLogConsumer {
                 remineOffset = 0;
                 remineEnd = event.streamId();
             }
-            case FORGET_SOURCE -> forget(new String(data, UTF_8));
+            case FORGET_SOURCE -> removeSource(new String(data, UTF_8));
             case PURGE_SOURCE -> purge(new String(data, UTF_8), event);
         }
     }
@@ -332,9 +332,9 @@ final class ProjectLogConsumer {
     private void edit(byte[] edit, long offset) {
         try {
             patterns.edit(edit);
-        } catch (RuntimeException refused) {
-            ErrorCode code = refused instanceof SynapException known ? known.code() : ErrorCode.INVALID_ARGUMENT;
-            refuse(offset, code, String.valueOf(refused.getMessage()));
+        } catch (RuntimeException e) {
+            ErrorCode code = e instanceof SynapException error ? error.code() : ErrorCode.INVALID_ARGUMENT;
+            refuse(offset, code, String.valueOf(e.getMessage()));
         }
     }
 
@@ -347,7 +347,7 @@ final class ProjectLogConsumer {
 
     /** Unreadable events can be the source's, so the request fails. Repeating it here would block the input. */
     private void purge(String source, RoomEvent<byte[]> request) {
-        if (!StorageCalls.unless(ErrorCode.HISTORY_UNREADABLE, () -> purge(source, request.streamId()))) {
+        if (!StorageCalls.runIgnoring(ErrorCode.HISTORY_UNREADABLE, () -> purge(source, request.streamId()))) {
             refuse(
                     request.offset(),
                     ErrorCode.HISTORY_UNREADABLE,
@@ -356,29 +356,29 @@ final class ProjectLogConsumer {
     }
 
     private void purge(String source, String beforeId) {
-        LogSourceParseState known = sources.get(source);
-        From first = known == null ? From.first() : From.streamId(known.state().firstMillis() + "-0");
+        LogSourceParseState parseState = sources.get(source);
+        From start = parseState == null ? From.first() : From.streamId(parseState.progress().firstMillis() + "-0");
         rooms.records()
-                .events(first)
+                .events(start)
                 .takeWhile(event -> StreamIds.isBefore(event.streamId(), beforeId))
                 .filter(event -> RawLineBatch.sourceOf(event).equals(source))
                 .forEach(event -> rooms.records().removeIfPresent(event.offset()));
-        forget(source);
+        removeSource(source);
     }
 
-    private void forget(String source) {
-        var _ = take(source);
+    private void removeSource(String source) {
+        var _ = takeSource(source);
         changedSources.remove(source);
-        state.remove(SOURCE_KEY + source);
+        checkpointStore.remove(SOURCE_KEY_PREFIX + source);
     }
 
-    private @Nullable LogSourceParseState take(String id) {
+    private @Nullable LogSourceParseState takeSource(String id) {
         LogSourceParseState source = sources.remove(id);
         streamBytes -= source == null ? 0 : source.streamBytes();
         return source;
     }
 
-    private void keep(String id, LogSourceParseState source) {
+    private void putSource(String id, LogSourceParseState source) {
         sources.put(id, source);
         streamBytes += source.streamBytes();
         if (streamBytes > streamBytesMax) {
@@ -387,7 +387,7 @@ final class ProjectLogConsumer {
                     streamBytes > streamBytesMax / 2; ) {
                 LogSourceParseState idle = byAge.next();
                 streamBytes -= idle.streamBytes();
-                idle.forgetStreams();
+                idle.clearParsers();
             }
         }
     }
@@ -406,11 +406,11 @@ final class ProjectLogConsumer {
             commitIfFull(RawLineBatch.LINES_MAX);
             remine(event);
             remineOffset = event.offset() + 1;
-            changed();
+            markDirty();
         }
         if (!hasMore) {
             remineOffset = -1;
-            changed();
+            markDirty();
             commit();
         }
     }
@@ -426,13 +426,13 @@ final class ProjectLogConsumer {
 
     private void remine(RoomEvent<byte[]> event) {
         try {
-            for (LogRecord each : LogRecord.decode(event.value())) {
-                if (!each.patternId().isEmpty()) {
-                    var _ = patterns.add(each.patternId(), each.entry(), LogProjectRooms.receivedMillis(event));
+            for (LogRecord record : LogRecord.decode(event.value())) {
+                if (!record.patternId().isEmpty()) {
+                    var _ = patterns.add(record.patternId(), record.entry(), LogProjectRooms.receivedMillis(event));
                 }
             }
-        } catch (RuntimeException unreadable) {
-            skip(event.id(), unreadable.toString());
+        } catch (RuntimeException e) {
+            skip(event.id(), e.toString());
         }
     }
 
@@ -443,7 +443,7 @@ final class ProjectLogConsumer {
     }
 
     private void commitIfFull(int nextLines) {
-        if (state.isFull(patterns.changedCount() + changedSources.size(), nextLines)) {
+        if (checkpointStore.isFull(patterns.changedCount() + changedSources.size(), nextLines)) {
             commit();
         }
     }
@@ -454,15 +454,15 @@ final class ProjectLogConsumer {
             return;
         }
         LogPatternRegistry.Changes changes = patterns.takeChanges();
-        changes.removed().forEach(state::remove);
-        changes.changed().forEach((id, data) -> state.put(LogProjectRooms.PATTERN, id, data));
+        changes.removed().forEach(checkpointStore::remove);
+        changes.changed().forEach((id, data) -> checkpointStore.put(LogProjectRooms.PATTERN, id, data));
         for (String id : changedSources) {
             LogSourceParseState source = Objects.requireNonNull(sources.get(id));
-            state.put(LogProjectRooms.SOURCE, SOURCE_KEY + id, SnakeCaseJson.write(source.state()));
+            checkpointStore.put(LogProjectRooms.SOURCE, SOURCE_KEY_PREFIX + id, SnakeCaseJson.write(source.progress()));
         }
-        evicted += changes.evicted();
-        state.write(new MiningCheckpoint(
-                ++number,
+        evictedPatterns += changes.evicted();
+        checkpointStore.write(new MiningCheckpoint(
+                ++checkpointNumber,
                 inputOffset,
                 controlOffset,
                 remineOffset,
@@ -471,14 +471,14 @@ final class ProjectLogConsumer {
                 total.entries,
                 total.bytes,
                 total.problems,
-                state.size() - sources.size(),
-                evicted,
+                checkpointStore.size() - sources.size(),
+                evictedPatterns,
                 sources.keySet().stream()
                         .filter(id -> !changedSources.contains(id))
-                        .map(id -> state.offset(SOURCE_KEY + id))
+                        .map(id -> checkpointStore.offset(SOURCE_KEY_PREFIX + id))
                         .toList(),
                 changedSources.size(),
-                state.obsoleteRanges(),
+                checkpointStore.obsoleteRanges(),
                 refusals));
         changedSources.clear();
         hasChanges = false;

@@ -126,7 +126,7 @@ final class IndexRefreshCoordinator {
                     left = nanos - (System.nanoTime() - start)) {
                 TimeUnit.NANOSECONDS.timedWait(this, left);
             }
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

@@ -75,10 +75,10 @@ final class IndexTokenizer {
 
     static List<String> of(String text) {
         List<String> all = new ArrayList<>();
-        IndexTokenizer words = new IndexTokenizer();
-        words.start(text);
-        while (words.next()) {
-            all.add(words.folded(Integer.MAX_VALUE));
+        IndexTokenizer indexTokenizer = new IndexTokenizer();
+        indexTokenizer.start(text);
+        while (indexTokenizer.next()) {
+            all.add(indexTokenizer.folded(Integer.MAX_VALUE));
         }
         return all;
     }
@@ -160,9 +160,9 @@ final class IndexTokenizer {
 
     /** A word of {@link #of} as the index has it. */
     static BytesRef term(String word) {
-        IndexTokenizer words = new IndexTokenizer();
-        words.start(word);
-        words.end = word.length();
-        return new BytesRef(words.folded(CHARS_MAX));
+        IndexTokenizer indexTokenizer = new IndexTokenizer();
+        indexTokenizer.start(word);
+        indexTokenizer.end = word.length();
+        return new BytesRef(indexTokenizer.folded(CHARS_MAX));
     }
 }

@@ -97,8 +97,8 @@ final class LogIndexCatalog implements Closeable {
                 }
                 slices = stored;
             }
-        } catch (IOException | RuntimeException unreadable) {
-            LOG.warn("the index {} cannot be used: {}", partition.folder, unreadable.toString());
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("the index {} cannot be used: {}", partition.folder, e.toString());
             loss = "the index was damaged";
         }
         if (slices.isEmpty()) {

@@ -74,7 +74,7 @@ final class LogIndexPartition {
                     ? Optional.of(new LogIndexPartition(
                             parent, LocalDate.parse(name.group(1)).toEpochDay(), Integer.parseInt(name.group(2))))
                     : Optional.empty();
-        } catch (DateTimeParseException noDate) {
+        } catch (DateTimeParseException e) {
             return Optional.empty();
         }
     }
@@ -121,9 +121,9 @@ final class LogIndexPartition {
         try (DirectoryReader own = isPinned ? null : openCommit(false)) {
             checkIntegrity(own);
             checkIntegrity(reader);
-        } catch (IOException | RuntimeException | InternalError unreadable) {
+        } catch (IOException | RuntimeException | InternalError e) {
             // The error is that of a mapped file which was truncated.
-            throw new DamagedIndexException(folder, unreadable);
+            throw new DamagedIndexException(folder, e);
         }
         isVerified = true;
     }
@@ -182,8 +182,8 @@ final class LogIndexPartition {
     static void release(DirectoryReader reference) {
         try {
             reference.decRef();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

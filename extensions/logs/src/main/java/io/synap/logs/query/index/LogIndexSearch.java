@@ -43,7 +43,7 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     private interface PartWork {
-        void run(SliceSearcher.Part part) throws IOException;
+        void run(SliceSearcher.SegmentCandidates part) throws IOException;
     }
 
     private interface Work {
@@ -88,7 +88,7 @@ public final class LogIndexSearch implements AutoCloseable {
     private void forEachPart(PartWork work) {
         guarded(() -> {
             for (SliceSearcher slice : slices) {
-                for (SliceSearcher.Part part : slice.open()) {
+                for (SliceSearcher.SegmentCandidates part : slice.open()) {
                     work.run(part);
                 }
                 slice.close();
@@ -101,18 +101,18 @@ public final class LogIndexSearch implements AutoCloseable {
             if (!isTimedOut && !isDamaged) {
                 work.run();
             }
-        } catch (LuceneSegmentSearcher.SearchTimeout late) {
+        } catch (LuceneSegmentSearcher.SearchTimeout e) {
             isTimedOut = true;
-        } catch (IOException | InternalError unreadable) {
-            damaged(unreadable);
-        } catch (RuntimeException | AssertionError failed) {
+        } catch (IOException | InternalError e) {
+            damaged(e);
+        } catch (RuntimeException | AssertionError e) {
             // Damaged files can make Lucene fail in any way. It never calls the code of the caller.
-            if (Stream.of(failed.getStackTrace())
+            if (Stream.of(e.getStackTrace())
                             .noneMatch(frame -> frame.getClassName().startsWith("org.apache.lucene."))
-                    && !(failed instanceof IndexOutOfBoundsException)) {
-                throw failed;
+                    && !(e instanceof IndexOutOfBoundsException)) {
+                throw e;
             }
-            damaged(failed);
+            damaged(e);
         } finally {
             close();
         }
@@ -155,19 +155,19 @@ public final class LogIndexSearch implements AutoCloseable {
     public void read(boolean newestFirst, @Nullable SearchHit after, Reader reader) {
         guarded(() -> {
             TimeOrderedHitIterator order = new TimeOrderedHitIterator(slices, newestFirst, after);
-            for (List<TimeOrderedHitIterator.Next> all = order.next(fetcher.ahead());
+            for (List<TimeOrderedHitIterator.Next> all = order.next(fetcher.prefetchCount());
                     !all.isEmpty();
-                    all = order.next(fetcher.ahead())) {
-                fetcher.expect(all.stream().map(each -> each.hit().place()).toList());
+                    all = order.next(fetcher.prefetchCount())) {
+                fetcher.expect(all.stream().map(each -> each.hit().position()).toList());
                 for (TimeOrderedHitIterator.Next each : all) {
                     // A query can take seconds for one record. The first is always read, so that a cursor advances.
                     if (reached != null) {
                         LuceneSegmentSearcher.checkTime(deadlineNanos);
                     }
-                    Found record = fetcher.get(each.hit().place());
+                    Found record = fetcher.get(each.hit().position());
                     reached = each.hit();
                     if (record != null
-                            && (!each.isUnsure() || criteria.condition.test(record))
+                            && (!each.isUnverified() || criteria.searchPredicate.test(record))
                             && !reader.read(record, each.hit())) {
                         return;
                     }
@@ -179,8 +179,8 @@ public final class LogIndexSearch implements AutoCloseable {
     public long count() {
         long[] count = {0};
         forEachPart(part -> {
-            count[0] += part.match().sure().cardinality();
-            readEach(part, part.match().unsure(), record -> count[0]++);
+            count[0] += part.match().verified().cardinality();
+            readEach(part, part.match().unverified(), record -> count[0]++);
         });
         return count[0];
     }
@@ -230,9 +230,9 @@ public final class LogIndexSearch implements AutoCloseable {
         forEachPart(part -> {
             LuceneSegmentSearcher segment = part.segment;
             FixedBitSet unsure =
-                    SearchPredicate.Value.unindexed(segment, key, part.match().possible());
-            unsure.or(part.match().unsure());
-            FixedBitSet left = part.match().possible().clone();
+                    SearchPredicate.Value.unindexed(segment, key, part.match().candidates());
+            unsure.or(part.match().unverified());
+            FixedBitSet left = part.match().candidates().clone();
             left.andNot(unsure);
             if (!left.scanIsEmpty()) {
                 new LuceneFacetCounter(segment).countBy(key, left, counters);
@@ -246,11 +246,11 @@ public final class LogIndexSearch implements AutoCloseable {
     }
 
     /** Reads the records of some documents, and gives those that pass. */
-    private void readEach(SliceSearcher.Part part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
+    private void readEach(SliceSearcher.SegmentCandidates part, FixedBitSet documents, Consumer<Found> passing) throws IOException {
         NumericDocValues places = part.segment.numbers(LuceneDocumentBuilder.PLACE);
         for (int at = LuceneSegmentSearcher.next(documents, 0); at < documents.length(); ) {
             List<Long> next = new ArrayList<>();
-            for (int count = fetcher.ahead();
+            for (int count = fetcher.prefetchCount();
                     next.size() < count && at < documents.length();
                     at = LuceneSegmentSearcher.next(documents, at + 1)) {
                 next.add(LuceneSegmentSearcher.number(places, at));
@@ -259,7 +259,7 @@ public final class LogIndexSearch implements AutoCloseable {
             for (long place : next) {
                 part.segment.checkTime();
                 Found record = fetcher.get(place);
-                if (record != null && criteria.condition.test(record)) {
+                if (record != null && criteria.searchPredicate.test(record)) {
                     passing.accept(record);
                 }
             }

@@ -40,9 +40,9 @@ final class LogIndexWriter implements Closeable {
         directory = FSDirectory.open(partition.folder);
         try {
             writer = new IndexWriter(directory, config(bufferMegabytes));
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             IOUtils.closeWhileHandlingException(directory);
-            throw failed;
+            throw e;
         }
     }
 

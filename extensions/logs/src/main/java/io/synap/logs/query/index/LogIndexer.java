@@ -91,13 +91,13 @@ final class LogIndexer implements AutoCloseable {
         while (refreshCoordinator.await(behind.isEmpty() ? sweepNanos - System.nanoTime() : 0)) {
             try {
                 round();
-            } catch (SynapClientException unavailable) {
+            } catch (SynapClientException e) {
                 // Without a leader, for example. Each step has left the positions as the documents are.
-                LOG.debug("the search index cannot read the rooms", unavailable);
+                LOG.debug("the search index cannot read the rooms", e);
                 behind.clear();
                 refreshCoordinator.pause(Duration.ofSeconds(1));
-            } catch (IOException | RuntimeException | Error failure) {
-                failed(failure);
+            } catch (IOException | RuntimeException | Error e) {
+                failed(e);
             }
         }
         finish();
@@ -146,8 +146,8 @@ final class LogIndexer implements AutoCloseable {
         String found = null;
         long highest = Long.MIN_VALUE;
         for (Map.Entry<String, RoomInfo> each : behind.entrySet()) {
-            ProjectLogIndexer feed = feeds.get(each.getKey());
-            long priority = feed == null ? ProjectLogIndexer.URGENT : feed.priority(each.getValue());
+            ProjectLogIndexer logIndexer = feeds.get(each.getKey());
+            long priority = logIndexer == null ? ProjectLogIndexer.URGENT : logIndexer.priority(each.getValue());
             if (priority == ProjectLogIndexer.URGENT) {
                 return Optional.of(each.getKey());
             }
@@ -220,22 +220,22 @@ final class LogIndexer implements AutoCloseable {
         if (noted == null) {
             return;
         }
-        ProjectLogIndexer feed =
+        ProjectLogIndexer logIndexer =
                 feeds.containsKey(project) ? feeds.get(project) : new ProjectLogIndexer(store, project, open);
         changed();
         try {
-            RoomInfo room = feed.step(adds, isWanted || feed.priority(noted) != ProjectLogIndexer.URGENT);
-            feeds.put(project, feed);
-            if (adds && feed.hasWork(room)) {
+            RoomInfo room = logIndexer.step(adds, isWanted || logIndexer.priority(noted) != ProjectLogIndexer.URGENT);
+            feeds.put(project, logIndexer);
+            if (adds && logIndexer.hasWork(room)) {
                 behind.put(project, room);
                 unfinishedNanos = System.nanoTime();
-            } else if (!recovers && !feed.hasWork(room)) {
+            } else if (!recovers && !logIndexer.hasWork(room)) {
                 behindNanos.remove(project);
             }
-        } catch (SynapClientException failed) {
+        } catch (SynapClientException e) {
             // The next sweep finds a project with unreadable history again, and the others continue meanwhile.
-            if (!failed.is(ErrorCode.ROOM_NOT_FOUND) && !failed.is(ErrorCode.HISTORY_UNREADABLE)) {
-                throw failed;
+            if (!e.is(ErrorCode.ROOM_NOT_FOUND) && !e.is(ErrorCode.HISTORY_UNREADABLE)) {
+                throw e;
             }
         }
     }
@@ -286,7 +286,7 @@ final class LogIndexer implements AutoCloseable {
             return settings.folder().get();
         }
         if (temporary == null) {
-            temporary = TemporaryIndexDirectory.in(Path.of(System.getProperty("java.io.tmpdir")));
+            temporary = TemporaryIndexDirectory.createIn(Path.of(System.getProperty("java.io.tmpdir")));
         }
         return temporary.index();
     }
@@ -329,9 +329,9 @@ final class LogIndexer implements AutoCloseable {
             } else {
                 pause(failure);
             }
-        } catch (IOException | RuntimeException further) {
-            further.addSuppressed(failure);
-            pause(further);
+        } catch (IOException | RuntimeException e) {
+            e.addSuppressed(failure);
+            pause(e);
         }
         refreshCoordinator.pause(retryPause);
         retryPause = Collections.min(List.of(retryPause.multipliedBy(2).plusSeconds(1), RETRY_PAUSE_MAX));
@@ -377,10 +377,10 @@ final class LogIndexer implements AutoCloseable {
             if (temporary != null) {
                 temporary.close();
             }
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             LOG.warn(
                     "the search index was not stored; the next start continues from its last commit: {}",
-                    failed.toString());
+                    e.toString());
         }
     }
 
@@ -390,7 +390,7 @@ final class LogIndexer implements AutoCloseable {
         refreshCoordinator.close();
         try {
             thread.join();
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

@@ -27,13 +27,13 @@ public final class LogSearchCriteria {
     /** Not included. */
     final long toNanos;
 
-    final SearchPredicate condition;
+    final SearchPredicate searchPredicate;
 
-    LogSearchCriteria(String project, long fromNanos, long toNanos, SearchPredicate condition) {
+    LogSearchCriteria(String project, long fromNanos, long toNanos, SearchPredicate searchPredicate) {
         this.project = project;
         this.fromNanos = fromNanos;
         this.toNanos = toNanos;
-        this.condition = condition;
+        this.searchPredicate = searchPredicate;
     }
 
     /**
@@ -57,7 +57,7 @@ public final class LogSearchCriteria {
     public static LogSearchCriteria ofAny(
             String project, long fromMillis, long toMillis, Map<String, Set<String>> values) {
         List<SearchPredicate> ways = new ArrayList<>();
-        values.forEach((field, wanted) -> ways.add(SearchPredicate.Value.among(field, wanted)));
+        values.forEach((field, wanted) -> ways.add(SearchPredicate.Value.in(field, wanted)));
         return new LogSearchCriteria(project, nanos(fromMillis, 0), nanos(toMillis, 0), SearchPredicate.any(ways));
     }
 
@@ -99,12 +99,12 @@ public final class LogSearchCriteria {
                 continue;
             }
             if (field.equals("time_ms") && BOUNDS.contains(operator)) {
-                long millis = ListQuerySchema.millis(field, each.getValue().asText());
+                long millis = ListQuerySchema.parseMillis(field, each.getValue().asText());
                 long nanos = nanos(millis, operator.equals("gt") || operator.equals("lte") ? 1 : 0);
                 from = operator.startsWith("g") ? Math.max(from, nanos) : from;
                 to = operator.startsWith("l") ? Math.min(to, nanos) : to;
             } else {
-                all.add(filters.of(field, operator, each.getValue()));
+                all.add(filters.compile(field, operator, each.getValue()));
             }
         }
         if (from > to) {
@@ -115,7 +115,7 @@ public final class LogSearchCriteria {
             ways.add(SearchQueryParser.parse(textOf(arguments), filters));
         }
         if (!patternIds.isEmpty()) {
-            ways.add(filters.ofPatterns(patternIds));
+            ways.add(filters.compilePatternFilter(patternIds));
         }
         all.add(SearchPredicate.any(ways));
         if (arguments.hasNonNull("search")) {

@@ -46,10 +46,10 @@ public final class LogSearchIndex implements AutoCloseable {
 
     /** Follows the rooms from here on. Further calls do nothing. */
     public void start() {
-        var _ = demand();
+        var _ = refreshCoordinator();
     }
 
-    private synchronized IndexRefreshCoordinator demand() {
+    private synchronized IndexRefreshCoordinator refreshCoordinator() {
         if (refreshCoordinator == null) {
             refreshCoordinator = indexer.start();
         }
@@ -71,7 +71,7 @@ public final class LogSearchIndex implements AutoCloseable {
         LogProjectRooms rooms = store.rooms(project);
         Set<String> hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
         RoomInfo room = rooms.records().info();
-        IndexRefreshCoordinator running = demand();
+        IndexRefreshCoordinator running = refreshCoordinator();
         LogIndexView view = running.view(
                 project, each -> each.of(project, room).has(room), each -> isFar(each, project, room), waitMax);
         ProjectCoverage coverage = view.of(project, room);

@@ -119,13 +119,13 @@ final class ProjectLogIndexer {
     private void addTail(RoomInfo room, long first) throws IOException {
         try {
             add(startOfTail(room, first), room.nextOffset());
-        } catch (SynapClientException failed) {
-            if (!failed.is(ErrorCode.HISTORY_UNREADABLE)) {
-                throw failed;
+        } catch (SynapClientException e) {
+            if (!e.is(ErrorCode.HISTORY_UNREADABLE)) {
+                throw e;
             }
             RoomEvent<byte[]> event = rooms.records()
                     .firstReadable(Math.max(coverage().next(), first))
-                    .orElseThrow(() -> failed);
+                    .orElseThrow(() -> e);
             add(event, catalog.sliceFor(project, dayOf(event.streamId()), event.offset()));
         }
     }
@@ -140,12 +140,12 @@ final class ProjectLogIndexer {
             if (mayReadHistory()) {
                 work.run();
             }
-        } catch (SynapClientException failed) {
-            if (!failed.is(ErrorCode.HISTORY_UNREADABLE) && !failed.is(ErrorCode.HISTORY_UNAVAILABLE)) {
-                throw failed;
+        } catch (SynapClientException e) {
+            if (!e.is(ErrorCode.HISTORY_UNREADABLE) && !e.is(ErrorCode.HISTORY_UNAVAILABLE)) {
+                throw e;
             }
             LOG.warn(
-                    "the search index cannot read earlier records of the project {}: {}", project, failed.getMessage());
+                    "the search index cannot read earlier records of the project {}: {}", project, e.getMessage());
             retryNanos = System.nanoTime() + RETRY_PAUSE.toNanos();
         }
     }
@@ -365,8 +365,8 @@ final class ProjectLogIndexer {
                 throw new IllegalArgumentException("it has too many records");
             }
             return records;
-        } catch (RuntimeException foreign) {
-            LOG.warn("the event {} is not indexed, because it cannot be read: {}", event.id(), foreign.toString());
+        } catch (RuntimeException e) {
+            LOG.warn("the event {} is not indexed, because it cannot be read: {}", event.id(), e.toString());
             return List.of();
         }
     }

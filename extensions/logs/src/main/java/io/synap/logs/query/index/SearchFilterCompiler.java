@@ -23,39 +23,39 @@ final class SearchFilterCompiler {
     private static final int PATTERN_IDS_MAX = 32;
 
     private final StoredPatternReader patterns;
-    private int patternIds;
+    private int patternIdCount;
 
     SearchFilterCompiler(LogProjectRooms rooms) {
         patterns = new StoredPatternReader(rooms);
     }
 
     /** @throws SynapException INVALID_ARGUMENT */
-    SearchPredicate of(String field, String operator, JsonNode argument) {
-        ObjectNode one = SnakeCaseJson.object().set(field + "__" + operator, argument);
-        Predicate<Found> filter = LogRecordQuery.filter(one);
+    SearchPredicate compile(String field, String operator, JsonNode argument) {
+        ObjectNode filterJson = SnakeCaseJson.object().set(field + "__" + operator, argument);
+        Predicate<Found> filter = LogRecordQuery.filter(filterJson);
         if (!LuceneDocumentBuilder.isIndexed(field)) {
             return new SearchPredicate.Unindexed(filter);
         }
         if (field.equals("level") || !Set.of("eq", "ne", "in").contains(operator)) {
             return new SearchPredicate.Value(
-                    field, LogRecordQuery.FIELDS.filterOfTexts(field, operator, argument), null);
+                    field, LogRecordQuery.FIELDS.valueFilter(field, operator, argument), null);
         }
         List<String> values = argument.isArray()
                 ? argument.valueStream().map(JsonNode::asText).toList()
                 : operator.equals("in") ? List.of(argument.asText().split(",", -1)) : List.of(argument.asText());
-        SearchPredicate among =
-                field.equals(PATTERN) ? ofPatterns(values) : SearchPredicate.Value.among(field, Set.copyOf(values));
-        return operator.equals("ne") ? new SearchPredicate.Not(among) : among;
+        SearchPredicate inValues =
+                field.equals(PATTERN) ? compilePatternFilter(values) : SearchPredicate.Value.in(field, Set.copyOf(values));
+        return operator.equals("ne") ? new SearchPredicate.Not(inValues) : inValues;
     }
 
     /** The records of these patterns, and of those that were merged into them. */
-    SearchPredicate ofPatterns(Collection<String> ids) {
-        patternIds += ids.size();
-        if (patternIds > PATTERN_IDS_MAX) {
+    SearchPredicate compilePatternFilter(Collection<String> ids) {
+        patternIdCount += ids.size();
+        if (patternIdCount > PATTERN_IDS_MAX) {
             throw ExtensionRequest.invalid("a search names at most " + PATTERN_IDS_MAX + " patterns");
         }
-        Set<String> all = new HashSet<>();
-        ids.forEach(id -> all.addAll(id.isEmpty() ? Set.of(id) : patterns.ids(id)));
-        return SearchPredicate.Value.among(PATTERN, all);
+        Set<String> resolvedIds = new HashSet<>();
+        ids.forEach(id -> resolvedIds.addAll(id.isEmpty() ? Set.of(id) : patterns.ids(id)));
+        return SearchPredicate.Value.in(PATTERN, resolvedIds);
     }
 }

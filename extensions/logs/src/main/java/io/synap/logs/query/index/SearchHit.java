@@ -5,9 +5,9 @@ import java.util.Comparator;
 /**
  * A record's position in time order. It stays valid when the index is rebuilt. Immutable.
  *
- * @param place in the room; it orders the records of the same time
+ * @param position in the room; it orders the records of the same time
  */
-public record SearchHit(long timeNanos, long place) {
+public record SearchHit(long timeNanos, long position) {
     static final Comparator<SearchHit> ASCENDING =
-            Comparator.comparingLong(SearchHit::timeNanos).thenComparingLong(SearchHit::place);
+            Comparator.comparingLong(SearchHit::timeNanos).thenComparingLong(SearchHit::position);
 }

@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
  * all of them, also if the times of many events overlap. Confined to one thread.
  */
 final class SearchHitFetcher {
-    private static final int AHEAD_MIN = 128;
-    private static final int AHEAD_MAX = 8192;
+    private static final int PREFETCH_RECORDS_MIN = 128;
+    private static final int PREFETCH_RECORDS_MAX = 8192;
 
     /** Of the JSON of the records that are decoded in advance. Their objects take several times as much. */
-    private static final int HELD_BYTES_MAX = 2 << 20;
+    private static final int PREFETCHED_BYTES_MAX = 2 << 20;
 
-    private record Held(Found record, int bytes) {}
+    private record PrefetchedRecord(Found record, int bytes) {}
 
     private final LogProjectRooms rooms;
     /** The indexes of the records that are not decoded yet, by the offsets of their events. */
     private final Map<Long, BitSet> expected = new HashMap<>();
 
-    private final Map<Long, Held> held = new HashMap<>();
-    private long heldBytes;
+    private final Map<Long, PrefetchedRecord> prefetched = new HashMap<>();
+    private long prefetchedBytes;
     private long decodedRecords;
     private long decodedBytes;
 
@@ -38,56 +38,56 @@ final class SearchHitFetcher {
     }
 
     /** The number of records to prefetch. It starts low, because most searches want few. */
-    int ahead() {
-        long fitting = HELD_BYTES_MAX * decodedRecords / Math.max(1, decodedBytes);
-        return Math.clamp(Math.min(3 * decodedRecords, fitting), AHEAD_MIN, AHEAD_MAX);
+    int prefetchCount() {
+        long fitting = PREFETCHED_BYTES_MAX * decodedRecords / Math.max(1, decodedBytes);
+        return Math.clamp(Math.min(3 * decodedRecords, fitting), PREFETCH_RECORDS_MIN, PREFETCH_RECORDS_MAX);
     }
 
     /** Names the places that {@link #get} is asked for next, in place of those named before. */
-    void expect(List<Long> places) {
+    void expect(List<Long> positions) {
         expected.clear();
-        held.clear();
-        heldBytes = 0;
-        for (long place : places) {
-            expected.computeIfAbsent(place / LuceneDocumentBuilder.PLACES, _ -> new BitSet())
-                    .set((int) (place % LuceneDocumentBuilder.PLACES));
+        prefetched.clear();
+        prefetchedBytes = 0;
+        for (long position : positions) {
+            expected.computeIfAbsent(position / LuceneDocumentBuilder.PLACES, _ -> new BitSet())
+                    .set((int) (position % LuceneDocumentBuilder.PLACES));
         }
     }
 
     /** Null if it was removed meanwhile. */
     @Nullable
-    Found get(long place) {
-        long offset = place / LuceneDocumentBuilder.PLACES;
+    Found get(long position) {
+        long offset = position / LuceneDocumentBuilder.PLACES;
         BitSet indexes = expected.get(offset);
-        int index = (int) (place % LuceneDocumentBuilder.PLACES);
+        int index = (int) (position % LuceneDocumentBuilder.PLACES);
         if (indexes != null && indexes.get(index)) {
-            BitSet now = new BitSet();
-            now.set(index);
-            if (heldBytes < HELD_BYTES_MAX) {
-                now.or(indexes);
+            BitSet toDecode = new BitSet();
+            toDecode.set(index);
+            if (prefetchedBytes < PREFETCHED_BYTES_MAX) {
+                toDecode.or(indexes);
             }
-            indexes.andNot(now);
-            decode(offset, now);
+            indexes.andNot(toDecode);
+            decode(offset, toDecode);
         }
-        Held found = held.remove(place);
+        PrefetchedRecord found = prefetched.remove(position);
         if (found == null) {
             return null;
         }
-        heldBytes -= found.bytes();
+        prefetchedBytes -= found.bytes();
         return found.record();
     }
 
     private void decode(long offset, BitSet indexes) {
         try {
             LogRecordQuery.recordsOf(rooms.project(), rooms.records().get(offset), indexes, (record, bytes) -> {
-                held.put(offset * LuceneDocumentBuilder.PLACES + record.index(), new Held(record, bytes));
-                heldBytes += bytes;
+                prefetched.put(offset * LuceneDocumentBuilder.PLACES + record.index(), new PrefetchedRecord(record, bytes));
+                prefetchedBytes += bytes;
                 decodedBytes += bytes;
                 decodedRecords++;
             });
-        } catch (SynapClientException failed) {
-            if (!failed.is(ErrorCode.EVENT_NOT_FOUND) && !failed.is(ErrorCode.ROOM_NOT_FOUND)) {
-                throw failed;
+        } catch (SynapClientException e) {
+            if (!e.is(ErrorCode.EVENT_NOT_FOUND) && !e.is(ErrorCode.ROOM_NOT_FOUND)) {
+                throw e;
             }
         }
     }

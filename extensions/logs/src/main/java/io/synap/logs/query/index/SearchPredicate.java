@@ -16,14 +16,14 @@ interface SearchPredicate {
     /**
      * Documents of a segment.
      *
-     * @param possible all that can pass
-     * @param unsure those of them whose records must be read
+     * @param candidates all that can pass
+     * @param unverified those of them whose records must be read
      */
-    record Match(FixedBitSet possible, FixedBitSet unsure) {
-        FixedBitSet sure() {
-            FixedBitSet sure = possible.clone();
-            sure.andNot(unsure);
-            return sure;
+    record Match(FixedBitSet candidates, FixedBitSet unverified) {
+        FixedBitSet verified() {
+            FixedBitSet verified = candidates.clone();
+            verified.andNot(unverified);
+            return verified;
         }
     }
 
@@ -36,16 +36,16 @@ interface SearchPredicate {
     record All(List<SearchPredicate> parts) implements SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
-            FixedBitSet possible = within.clone();
-            FixedBitSet unsure = segment.none();
-            for (int i = 0; i < parts.size() && !possible.scanIsEmpty(); i++) {
+            FixedBitSet candidates = within.clone();
+            FixedBitSet unverified = segment.none();
+            for (int i = 0; i < parts.size() && !candidates.scanIsEmpty(); i++) {
                 segment.checkTime();
-                Match part = parts.get(i).match(segment, possible);
-                possible = part.possible();
-                unsure.or(part.unsure());
+                Match part = parts.get(i).match(segment, candidates);
+                candidates = part.candidates();
+                unverified.or(part.unverified());
             }
-            unsure.and(possible);
-            return new Match(possible, unsure);
+            unverified.and(candidates);
+            return new Match(candidates, unverified);
         }
 
         @Override
@@ -59,9 +59,9 @@ interface SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
             Match opposite = part.match(segment, within);
-            FixedBitSet possible = within.clone();
-            possible.andNot(opposite.sure());
-            return new Match(possible, opposite.unsure());
+            FixedBitSet candidates = within.clone();
+            candidates.andNot(opposite.verified());
+            return new Match(candidates, opposite.unverified());
         }
 
         @Override
@@ -91,7 +91,7 @@ interface SearchPredicate {
     record Hint(SearchPredicate part) implements SearchPredicate {
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
-            return new Match(part.match(segment, within).possible(), segment.none());
+            return new Match(part.match(segment, within).candidates(), segment.none());
         }
 
         @Override
@@ -122,28 +122,28 @@ interface SearchPredicate {
      * A condition on the value of an indexed field.
      *
      * @param filter gets an empty text for no value
-     * @param only the values that pass, if they are known; otherwise the filter is tried on all values of the segment
+     * @param acceptedValues the values that pass, if they are known; otherwise the filter is tried on all values of the segment
      */
     record Value(
             String field,
             Predicate<String> filter,
-            @Nullable Set<String> only) implements SearchPredicate {
-        static Value among(String field, Set<String> values) {
+            @Nullable Set<String> acceptedValues) implements SearchPredicate {
+        static Value in(String field, Set<String> values) {
             return new Value(field, values::contains, values.contains("") ? null : values);
         }
 
         @Override
         public Match match(LuceneSegmentSearcher segment, FixedBitSet within) throws IOException {
-            boolean passesWithout = filter.test("");
-            FixedBitSet found = only == null
-                    ? segment.withValue(field, passesWithout ? filter.negate() : filter, within)
-                    : segment.withAnyKey(field, only, within);
-            if (passesWithout) {
+            boolean matchesMissingValue = filter.test("");
+            FixedBitSet found = acceptedValues == null
+                    ? segment.withValue(field, matchesMissingValue ? filter.negate() : filter, within)
+                    : segment.withAnyKey(field, acceptedValues, within);
+            if (matchesMissingValue) {
                 found.xor(within);
             }
-            FixedBitSet unsure = unindexed(segment, field, within);
-            found.or(unsure);
-            return new Match(found, unsure);
+            FixedBitSet unverified = unindexed(segment, field, within);
+            found.or(unverified);
+            return new Match(found, unverified);
         }
 
         /** The documents that can have a value which is not indexed. */

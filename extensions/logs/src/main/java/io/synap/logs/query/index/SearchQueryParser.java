@@ -31,17 +31,17 @@ final class SearchQueryParser {
             "(?![0-9a-f]{1,4}:[0-9a-f]{0,4}:)([a-z_]+|attributes\\.[^\\s:()\"]+):(>=|<=|>|<)?(?!//)(?=[^\\s\\\\:)])");
 
     /** An option such as --force, a negative number and an arrow are words. */
-    private static final Pattern NO_OPERATOR = Pattern.compile("-[->]|-(\\d+(\\.\\d+)?)?(\\s|\\)|$)");
+    private static final Pattern LITERAL_MINUS = Pattern.compile("-[->]|-(\\d+(\\.\\d+)?)?(\\s|\\)|$)");
 
     private static final Map<String, String> COMPARISONS = Map.of(">=", "gte", "<=", "lte", ">", "gt", "<", "lt");
 
     /** A text with the stars at its ends. */
-    private record Term(String text, boolean openStart, boolean openEnd) {}
+    private record Term(String text, boolean hasLeadingWildcard, boolean hasTrailingWildcard) {}
 
     private final String text;
     private final SearchFilterCompiler filters;
-    private int at;
-    private int terms;
+    private int position;
+    private int termCount;
 
     private SearchQueryParser(String text, SearchFilterCompiler filters) {
         this.text = text;
@@ -56,65 +56,65 @@ final class SearchQueryParser {
         if (text.isBlank() || text.strip().equals("*")) {
             return new SearchPredicate.All(List.of());
         }
-        SearchQueryParser query = new SearchQueryParser(text, filters);
-        SearchPredicate all = query.alternatives(0);
-        if (query.at < text.length()) {
-            throw query.error(query.at, "this parenthesis closes nothing");
+        SearchQueryParser parser = new SearchQueryParser(text, filters);
+        SearchPredicate predicate = parser.parseOr(0);
+        if (parser.position < text.length()) {
+            throw parser.error(parser.position, "this parenthesis closes nothing");
         }
-        return all;
+        return predicate;
     }
 
-    private SearchPredicate alternatives(int depth) {
+    private SearchPredicate parseOr(int depth) {
         List<SearchPredicate> parts = new ArrayList<>();
         do {
-            parts.add(sequence(depth));
-        } while (takes("OR"));
+            parts.add(parseAnd(depth));
+        } while (accept("OR"));
         return parts.size() == 1 ? parts.getFirst() : SearchPredicate.any(parts);
     }
 
-    private SearchPredicate sequence(int depth) {
+    private SearchPredicate parseAnd(int depth) {
         List<SearchPredicate> parts = new ArrayList<>();
         do {
-            parts.add(single(depth));
-        } while (takes("AND") || !(isAtEnd() || isAt("OR")));
+            parts.add(parseUnary(depth));
+        } while (accept("AND") || !(isAtEnd() || isAt("OR")));
         return parts.size() == 1 ? parts.getFirst() : new SearchPredicate.All(parts);
     }
 
-    private SearchPredicate single(int depth) {
+    private SearchPredicate parseUnary(int depth) {
         if (isAtEnd() || isAt("OR") || isAt("AND")) {
-            throw error(at, "a word or a phrase is missing");
+            throw error(position, "a word or a phrase is missing");
         }
-        int start = at;
-        if (depth > DEPTH_MAX || ++terms > TERMS_MAX) {
+        int start = position;
+        if (depth > DEPTH_MAX || ++termCount > TERMS_MAX) {
             throw error(start, "a query has at most " + TERMS_MAX + " parts, nested " + DEPTH_MAX + " deep");
         }
-        if (takes("NOT") || takesMinus()) {
-            return new SearchPredicate.Not(single(depth + 1));
+        if (accept("NOT") || acceptMinus()) {
+            return new SearchPredicate.Not(parseUnary(depth + 1));
         }
-        if (takes('(')) {
-            SearchPredicate inner = alternatives(depth + 1);
-            if (!takes(')')) {
+        if (accept('(')) {
+            SearchPredicate inner = parseOr(depth + 1);
+            if (!accept(')')) {
                 throw error(start, "this parenthesis is not closed");
             }
             return inner;
         }
-        Matcher field = FIELD.matcher(text).region(at, text.length());
+        Matcher field = FIELD.matcher(text).region(position, text.length());
         if (!field.lookingAt()) {
-            return phrase(term(), start);
+            return phrasePredicate(parseTerm(), start);
         }
-        at = field.end();
-        if (text.charAt(at) == '(') {
-            throw error(at, "a field takes one value; write (level:warn OR level:error)");
+        position = field.end();
+        if (text.charAt(position) == '(') {
+            throw error(position, "a field takes one value; write (level:warn OR level:error)");
         }
-        return field(field.group(1), field.group(2), term(), start);
+        return fieldPredicate(field.group(1), field.group(2), parseTerm(), start);
     }
 
-    private boolean takesMinus() {
-        return !NO_OPERATOR.matcher(text).region(at, text.length()).lookingAt() && takes('-');
+    private boolean acceptMinus() {
+        return !LITERAL_MINUS.matcher(text).region(position, text.length()).lookingAt() && accept('-');
     }
 
-    private SearchPredicate phrase(Term term, int start) {
-        Optional<PhrasePredicate> words = PhrasePredicate.of(term.text(), term.openStart(), term.openEnd());
+    private SearchPredicate phrasePredicate(Term term, int start) {
+        Optional<PhrasePredicate> words = PhrasePredicate.of(term.text(), term.hasLeadingWildcard(), term.hasTrailingWildcard());
         if (term.text().isEmpty()) {
             throw error(start, "a word or a phrase is missing");
         }
@@ -125,7 +125,7 @@ final class SearchQueryParser {
                         record -> ExceptionAttributes.withBody(record.entry()).contains(term.text()));
     }
 
-    private SearchPredicate field(String name, @Nullable String comparison, Term value, int start) {
+    private SearchPredicate fieldPredicate(String name, @Nullable String comparison, Term value, int start) {
         if (!LogRecordQuery.FIELDS.has(name)) {
             throw error(
                     start,
@@ -133,91 +133,91 @@ final class SearchQueryParser {
                             + " for an attribute, or put the text in quotes");
         }
         if (comparison == null && (name.equals("body") || name.equals("message"))) {
-            SearchPredicate words = phrase(value, start);
+            SearchPredicate words = phrasePredicate(value, start);
             Predicate<Found> inField = record -> {
                 ParsedLogEntry entry = record.entry();
                 List<String> texts = name.equals("body") ? IndexTokenizer.linesOf(entry) : List.of(entry.message());
                 return texts.stream()
-                        .anyMatch(each -> words instanceof PhrasePredicate phrase
-                                ? phrase.isIn(each)
-                                : each.contains(value.text()));
+                        .anyMatch(line -> words instanceof PhrasePredicate phrase
+                                ? phrase.isIn(line)
+                                : line.contains(value.text()));
             };
             return new SearchPredicate.All(
                     List.of(PhrasePredicate.hint(value.text()), new SearchPredicate.Unindexed(inField)));
         }
         String operator = comparison == null ? "eq" : COMPARISONS.getOrDefault(comparison, "");
         String argument = value.text();
-        if (comparison == null && (value.openStart() || value.openEnd())) {
+        if (comparison == null && (value.hasLeadingWildcard() || value.hasTrailingWildcard())) {
             operator = argument.isEmpty() ? "isnotnull" : "like";
             argument = argument.isEmpty()
                     ? ""
-                    : (value.openStart() ? "%" : "")
+                    : (value.hasLeadingWildcard() ? "%" : "")
                             + argument.replaceAll("[%_\\\\]", "\\\\$0")
-                            + (value.openEnd() ? "%" : "");
+                            + (value.hasTrailingWildcard() ? "%" : "");
         }
         try {
-            return filters.of(name, operator, TextNode.valueOf(argument));
-        } catch (SynapException refused) {
-            throw error(start, String.valueOf(refused.getMessage()));
+            return filters.compile(name, operator, TextNode.valueOf(argument));
+        } catch (SynapException e) {
+            throw error(start, String.valueOf(e.getMessage()));
         }
     }
 
-    private Term term() {
-        boolean openStart = takes('*');
-        int start = at;
-        if (takes('"')) {
+    private Term parseTerm() {
+        boolean hasLeadingWildcard = accept('*');
+        int start = position;
+        if (accept('"')) {
             StringBuilder quoted = new StringBuilder();
-            while (!takes('"')) {
-                at += text.startsWith("\\\"", at) || text.startsWith("\\\\", at) ? 1 : 0;
-                if (at >= text.length()) {
+            while (!accept('"')) {
+                position += text.startsWith("\\\"", position) || text.startsWith("\\\\", position) ? 1 : 0;
+                if (position >= text.length()) {
                     throw error(start, "this quotation mark is not closed");
                 }
-                quoted.append(text.charAt(at++));
+                quoted.append(text.charAt(position++));
             }
-            return new Term(quoted.toString(), openStart, takes('*'));
+            return new Term(quoted.toString(), hasLeadingWildcard, accept('*'));
         }
         // Parentheses that a word opens are part of it, as in run(Main.java:17).
-        for (int open = 0; at < text.length() && !Character.isWhitespace(text.charAt(at)); at++) {
-            open += text.charAt(at) == '(' ? 1 : text.charAt(at) == ')' ? -1 : 0;
+        for (int open = 0; position < text.length() && !Character.isWhitespace(text.charAt(position)); position++) {
+            open += text.charAt(position) == '(' ? 1 : text.charAt(position) == ')' ? -1 : 0;
             if (open < 0) {
                 break;
             }
         }
-        String word = text.substring(start, at);
+        String word = text.substring(start, position);
         int star = word.indexOf('*');
         if (star >= 0 && star < word.length() - 1) {
             throw error(start + star, "a star can only be at the start or the end of a word");
         }
-        return new Term(star < 0 ? word : word.substring(0, star), openStart, star >= 0);
+        return new Term(star < 0 ? word : word.substring(0, star), hasLeadingWildcard, star >= 0);
     }
 
     private boolean isAtEnd() {
-        while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
-            at++;
+        while (position < text.length() && Character.isWhitespace(text.charAt(position))) {
+            position++;
         }
-        return at == text.length() || text.charAt(at) == ')';
+        return position == text.length() || text.charAt(position) == ')';
     }
 
     private boolean isAt(String operator) {
-        if (isAtEnd() || !text.startsWith(operator, at)) {
+        if (isAtEnd() || !text.startsWith(operator, position)) {
             return false;
         }
-        int end = at + operator.length();
+        int end = position + operator.length();
         return end == text.length()
                 || Character.isWhitespace(text.charAt(end))
                 || "()\"".indexOf(text.charAt(end)) >= 0;
     }
 
-    private boolean takes(String operator) {
-        boolean isThere = isAt(operator);
-        at += isThere ? operator.length() : 0;
-        return isThere;
+    private boolean accept(String operator) {
+        boolean matches = isAt(operator);
+        position += matches ? operator.length() : 0;
+        return matches;
     }
 
-    private boolean takes(char wanted) {
-        boolean isThere = at < text.length() && text.charAt(at) == wanted;
-        at += isThere ? 1 : 0;
-        return isThere;
+    private boolean accept(char expected) {
+        boolean matches = position < text.length() && text.charAt(position) == expected;
+        position += matches ? 1 : 0;
+        return matches;
     }
 
     private SynapException error(int index, String message) {

@@ -19,23 +19,23 @@ final class SliceSearcher implements AutoCloseable {
      * What all slices of a search have in common.
      *
      * @param firstOffset of the room
-     * @param hidden the soft-deleted files
+     * @param hiddenSources the soft-deleted files
      */
-    record Filter(LogSearchCriteria criteria, long firstOffset, Set<String> hidden, long deadlineNanos) {}
+    record Filter(LogSearchCriteria criteria, long firstOffset, Set<String> hiddenSources, long deadlineNanos) {}
 
     /** A segment with the documents that can pass, which are found when they are first needed. */
-    final class Part {
+    final class SegmentCandidates {
         final LuceneSegmentSearcher segment;
         private SearchPredicate.@Nullable Match match;
 
-        private Part(LuceneSegmentSearcher segment) {
+        private SegmentCandidates(LuceneSegmentSearcher segment) {
             this.segment = segment;
         }
 
         SearchPredicate.Match match() throws IOException {
             segment.checkTime();
             if (match == null) {
-                match = filter.criteria.condition.match(segment, scope(segment));
+                match = filter.criteria.searchPredicate.match(segment, documentsInScope(segment));
             }
             return match;
         }
@@ -54,12 +54,12 @@ final class SliceSearcher implements AutoCloseable {
     }
 
     /** The segments that can have records of the search, the newest first. They are valid until {@link #close}. */
-    List<Part> open() throws IOException {
+    List<SegmentCandidates> open() throws IOException {
         close();
         LuceneSegmentSearcher.checkTime(filter.deadlineNanos);
         isInUse = true;
         reader = readers.acquire(slice.partition());
-        List<Part> parts = new ArrayList<>();
+        List<SegmentCandidates> parts = new ArrayList<>();
         if (reader == null) {
             return parts;
         }
@@ -71,7 +71,7 @@ final class SliceSearcher implements AutoCloseable {
             if (times.maxValue() >= criteria.fromNanos
                     && times.minValue() < criteria.toNanos
                     && leaf.reader().docFreq(project) > 0) {
-                parts.add(new Part(new LuceneSegmentSearcher(leaf.reader(), filter.deadlineNanos)));
+                parts.add(new SegmentCandidates(new LuceneSegmentSearcher(leaf.reader(), filter.deadlineNanos)));
             }
         }
         return parts;
@@ -83,23 +83,23 @@ final class SliceSearcher implements AutoCloseable {
     }
 
     /** The documents of the slice in the range of time. */
-    private FixedBitSet scope(LuceneSegmentSearcher segment) throws IOException {
+    private FixedBitSet documentsInScope(LuceneSegmentSearcher segment) throws IOException {
         LogSearchCriteria criteria = filter.criteria;
-        FixedBitSet all = segment.none();
-        all.set(0, all.length());
+        FixedBitSet documents = segment.none();
+        documents.set(0, documents.length());
         Bits live = segment.reader.getLiveDocs();
         if (live != null) {
-            live.applyMask(all, 0);
+            live.applyMask(documents, 0);
         }
-        all = segment.withKey(LuceneDocumentBuilder.PROJECT, criteria.project, all);
-        segment.keepRange(LuceneDocumentBuilder.TIME, criteria.fromNanos, criteria.toNanos - 1, all);
+        documents = segment.withKey(LuceneDocumentBuilder.PROJECT, criteria.project, documents);
+        segment.keepRange(LuceneDocumentBuilder.TIME, criteria.fromNanos, criteria.toNanos - 1, documents);
         segment.keepRange(
                 LuceneDocumentBuilder.PLACE,
                 Math.max(filter.firstOffset, slice.range().first()) * LuceneDocumentBuilder.PLACES,
                 slice.range().next() * LuceneDocumentBuilder.PLACES - 1,
-                all);
-        all.andNot(segment.withAnyKey("source", filter.hidden, all));
-        return all;
+                documents);
+        documents.andNot(segment.withAnyKey("source", filter.hiddenSources, documents));
+        return documents;
     }
 
     /** Releases the reader. It can be opened again. */

@@ -34,17 +34,17 @@ final class TemporaryIndexDirectory implements Closeable {
     }
 
     /** Creates a folder, and removes those of the same user that no server has. */
-    static TemporaryIndexDirectory in(Path parent) throws IOException {
-        TemporaryIndexDirectory own = new TemporaryIndexDirectory(Files.createTempDirectory(parent, PREFIX));
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(parent, PREFIX + "*")) {
-            all.forEach(own::removeIfLeft);
-        } catch (IOException unlisted) {
-            LOG.debug("the temporary folder cannot be listed", unlisted);
+    static TemporaryIndexDirectory createIn(Path parent) throws IOException {
+        TemporaryIndexDirectory created = new TemporaryIndexDirectory(Files.createTempDirectory(parent, PREFIX));
+        try (DirectoryStream<Path> siblings = Files.newDirectoryStream(parent, PREFIX + "*")) {
+            siblings.forEach(created::removeIfAbandoned);
+        } catch (IOException e) {
+            LOG.debug("the temporary folder cannot be listed", e);
         }
-        return own;
+        return created;
     }
 
-    private void removeIfLeft(Path other) {
+    private void removeIfAbandoned(Path other) {
         try {
             // A server that has an index has taken its lock before.
             if (Files.isDirectory(other, LinkOption.NOFOLLOW_LINKS)
@@ -52,8 +52,8 @@ final class TemporaryIndexDirectory implements Closeable {
                     && Files.exists(indexOf(other))) {
                 new TemporaryIndexDirectory(other).close();
             }
-        } catch (IOException inUse) {
-            LOG.debug("the folder {} stays: {}", other, inUse.toString());
+        } catch (IOException e) {
+            LOG.debug("the folder {} stays: {}", other, e.toString());
         }
     }
 

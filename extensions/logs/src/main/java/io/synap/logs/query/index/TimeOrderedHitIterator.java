@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class TimeOrderedHitIterator {
     private static final int BLOCK_DOCUMENTS = 4096;
 
-    /** @param isUnsure whether the record must be tested */
-    record Next(SearchHit hit, boolean isUnsure) {}
+    /** @param isUnverified whether the record must be tested */
+    record Next(SearchHit hit, boolean isUnverified) {}
 
     /** A slice that the order has reached. */
     private static final class OpenSlice {
@@ -36,7 +36,7 @@ final class TimeOrderedHitIterator {
     /** A part of a segment, with its next document. */
     private static final class Block {
         final OpenSlice slice;
-        final SliceSearcher.Part part;
+        final SliceSearcher.SegmentCandidates part;
         private final int start;
         private final int end;
         /** Until the block is examined, a hit that is before all its documents. */
@@ -47,7 +47,7 @@ final class TimeOrderedHitIterator {
 
         private int next;
 
-        private Block(OpenSlice slice, SliceSearcher.Part part, int start, int end, SearchHit hit) {
+        private Block(OpenSlice slice, SliceSearcher.SegmentCandidates part, int start, int end, SearchHit hit) {
             this.slice = slice;
             this.part = part;
             this.start = start;
@@ -70,14 +70,14 @@ final class TimeOrderedHitIterator {
 
     private final Queue<Block> blocks;
 
-    TimeOrderedHitIterator(List<SliceSearcher> all, boolean newestFirst, @Nullable SearchHit after) {
+    TimeOrderedHitIterator(List<SliceSearcher> searchers, boolean newestFirst, @Nullable SearchHit after) {
         this.newestFirst = newestFirst;
         this.order = newestFirst ? SearchHit.ASCENDING.reversed() : SearchHit.ASCENDING;
         this.after = after;
         blocks = new PriorityQueue<>(Comparator.comparing(block -> block.hit, order));
         slices = new PriorityQueue<>(Comparator.comparing(this::start, order));
-        all.stream()
-                .filter(each -> isAhead(bound(each.slice.range(), !newestFirst)))
+        searchers.stream()
+                .filter(searcher -> isAfterCursor(bound(searcher.slice.range(), !newestFirst)))
                 .forEach(slices::add);
     }
 
@@ -96,14 +96,14 @@ final class TimeOrderedHitIterator {
 
     private void open(SliceSearcher searcher) throws IOException {
         OpenSlice slice = new OpenSlice(searcher);
-        for (SliceSearcher.Part part : searcher.open()) {
+        for (SliceSearcher.SegmentCandidates part : searcher.open()) {
             DocValuesSkipper times = part.segment.reader.getDocValuesSkipper(LuceneDocumentBuilder.TIME);
             for (int start = 0, end; start < part.segment.reader.maxDoc(); start = end) {
                 if (start > times.maxDocID(0)) {
                     times.advance(start);
                 }
                 end = Math.min(times.maxDocID(0) + 1, start + BLOCK_DOCUMENTS);
-                if (isAhead(bound(times.minValue(0), times.maxValue(0), !newestFirst))) {
+                if (isAfterCursor(bound(times.minValue(0), times.maxValue(0), !newestFirst))) {
                     SearchHit first = bound(times.minValue(0), times.maxValue(0), newestFirst);
                     blocks.add(new Block(slice, part, start, end, first));
                     slice.blocksLeft++;
@@ -115,7 +115,7 @@ final class TimeOrderedHitIterator {
         }
     }
 
-    private boolean isAhead(SearchHit hit) {
+    private boolean isAfterCursor(SearchHit hit) {
         return after == null || order.compare(hit, after) > 0;
     }
 
@@ -124,14 +124,14 @@ final class TimeOrderedHitIterator {
      * waited for the others.
      */
     List<Next> next(int countMax) throws IOException {
-        List<Next> all = new ArrayList<>();
-        while (all.size() < countMax && !(blocks.isEmpty() && slices.isEmpty())) {
-            boolean opens = blocks.isEmpty()
+        List<Next> hits = new ArrayList<>();
+        while (hits.size() < countMax && !(blocks.isEmpty() && slices.isEmpty())) {
+            boolean mustOpenSlice = blocks.isEmpty()
                     || (!slices.isEmpty() && order.compare(start(slices.element()), blocks.element().hit) <= 0);
-            if (!all.isEmpty() && (opens || blocks.element().sorted == null)) {
+            if (!hits.isEmpty() && (mustOpenSlice || blocks.element().sorted == null)) {
                 break;
             }
-            if (opens) {
+            if (mustOpenSlice) {
                 open(slices.remove());
                 continue;
             }
@@ -139,32 +139,32 @@ final class TimeOrderedHitIterator {
             if (block.sorted == null) {
                 sort(block);
             } else {
-                all.add(new Next(block.hit, block.part.match().unsure().get(block.document())));
+                hits.add(new Next(block.hit, block.part.match().unverified().get(block.document())));
                 block.next++;
             }
             enqueue(block);
         }
-        return all;
+        return hits;
     }
 
     private void sort(Block block) throws IOException {
-        FixedBitSet possible = block.part.match().possible();
+        FixedBitSet possible = block.part.match().candidates();
         NumericDocValues times = block.part.segment.numbers(LuceneDocumentBuilder.TIME);
-        NumericDocValues places = block.part.segment.numbers(LuceneDocumentBuilder.PLACE);
-        List<Candidate> all = new ArrayList<>();
-        for (int at = LuceneSegmentSearcher.next(possible, block.start);
-                at < block.end;
-                at = LuceneSegmentSearcher.next(possible, at + 1)) {
+        NumericDocValues positions = block.part.segment.numbers(LuceneDocumentBuilder.PLACE);
+        List<Candidate> candidates = new ArrayList<>();
+        for (int document = LuceneSegmentSearcher.next(possible, block.start);
+                document < block.end;
+                document = LuceneSegmentSearcher.next(possible, document + 1)) {
             SearchHit hit =
-                    new SearchHit(LuceneSegmentSearcher.number(times, at), LuceneSegmentSearcher.number(places, at));
-            if (isAhead(hit)) {
-                all.add(new Candidate(hit, at));
+                    new SearchHit(LuceneSegmentSearcher.number(times, document), LuceneSegmentSearcher.number(positions, document));
+            if (isAfterCursor(hit)) {
+                candidates.add(new Candidate(hit, document));
             }
         }
-        all.sort(Comparator.comparing(Candidate::hit, order));
-        short[] sorted = new short[all.size()];
+        candidates.sort(Comparator.comparing(Candidate::hit, order));
+        short[] sorted = new short[candidates.size()];
         for (int i = 0; i < sorted.length; i++) {
-            sorted[i] = (short) (all.get(i).document() - block.start);
+            sorted[i] = (short) (candidates.get(i).document() - block.start);
         }
         block.sorted = sorted;
     }

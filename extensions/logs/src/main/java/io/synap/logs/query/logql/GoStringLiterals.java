@@ -6,13 +6,13 @@ import java.util.HexFormat;
 
 /** Go's string literals. Stateless. */
 final class GoStringLiterals {
-    private static final String LETTERS = "abfnrtv\\\"";
-    private static final String MEANINGS = "\007\b\f\n\r\t\013\\\"";
+    private static final String ESCAPE_LETTERS = "abfnrtv\\\"";
+    private static final String ESCAPED_CHARS = "\007\b\f\n\r\t\013\\\"";
 
     private GoStringLiterals() {}
 
     /** The index after the string that starts here with a double quote or a backtick; -1 if it has no end. */
-    static int end(String text, int start) {
+    static int findEnd(String text, int start) {
         char quote = text.charAt(start);
         int next = start + 1;
         while (next < text.length() && text.charAt(next) != quote) {
@@ -29,7 +29,7 @@ final class GoStringLiterals {
      *
      * @throws IllegalArgumentException for an unknown escape
      */
-    static String read(String quoted) {
+    static String unquote(String quoted) {
         String text = quoted.substring(1, quoted.length() - 1);
         if (quoted.charAt(0) == '`' || text.indexOf('\\') < 0) {
             return text;
@@ -45,27 +45,27 @@ final class GoStringLiterals {
         return bytes.toString(StandardCharsets.UTF_8);
     }
 
-    static String write(String value) {
+    static String quote(String value) {
         StringBuilder quoted = new StringBuilder("\"");
         for (int i = 0; i < value.length(); i++) {
-            char each = value.charAt(i);
-            int known = MEANINGS.indexOf(each);
-            if (known >= 0) {
-                quoted.append('\\').append(LETTERS.charAt(known));
-            } else if (each < ' ' || each == 127) {
-                quoted.append("\\x").append(HexFormat.of().toHexDigits((byte) each));
+            char character = value.charAt(i);
+            int escapeIndex = ESCAPED_CHARS.indexOf(character);
+            if (escapeIndex >= 0) {
+                quoted.append('\\').append(ESCAPE_LETTERS.charAt(escapeIndex));
+            } else if (character < ' ' || character == 127) {
+                quoted.append("\\x").append(HexFormat.of().toHexDigits((byte) character));
             } else {
-                quoted.append(each);
+                quoted.append(character);
             }
         }
         return quoted.append('"').toString();
     }
 
-    private static int unescape(String text, int at, ByteArrayOutputStream bytes) {
-        char letter = text.charAt(at);
-        if (LETTERS.indexOf(letter) >= 0) {
-            bytes.write(MEANINGS.charAt(LETTERS.indexOf(letter)));
-            return at + 1;
+    private static int unescape(String text, int position, ByteArrayOutputStream bytes) {
+        char letter = text.charAt(position);
+        if (ESCAPE_LETTERS.indexOf(letter) >= 0) {
+            bytes.write(ESCAPED_CHARS.charAt(ESCAPE_LETTERS.indexOf(letter)));
+            return position + 1;
         }
         boolean isOctal = LogQlLexer.isDigit(letter);
         int digits = switch (letter) {
@@ -74,11 +74,11 @@ final class GoStringLiterals {
             case 'U' -> 8;
             default -> isOctal ? 3 : 0;
         };
-        int start = isOctal ? at : at + 1;
+        int start = isOctal ? position : position + 1;
         int radix = isOctal ? 8 : 16;
         boolean isValid = digits > 0
                 && start + digits <= text.length()
-                && text.substring(start, start + digits).chars().allMatch(each -> Character.digit(each, radix) >= 0);
+                && text.substring(start, start + digits).chars().allMatch(character -> Character.digit(character, radix) >= 0);
         long code = isValid ? Long.parseLong(text, start, start + digits, radix) : Long.MAX_VALUE;
         if (code > (digits < 4 ? 255 : Character.MAX_CODE_POINT)) {
             throw new IllegalArgumentException(

@@ -23,8 +23,8 @@ record GoTemplate(List<Term> terms) {
     Optional<String> render(LogQlPipelineLine entry) {
         try {
             return Optional.of(text(new Scope(entry, new HashMap<>())));
-        } catch (IllegalArgumentException failed) {
-            entry.fail("TemplateFormatErr", failed.getMessage());
+        } catch (IllegalArgumentException e) {
+            entry.fail("TemplateFormatErr", e.getMessage());
             return Optional.empty();
         }
     }

@@ -31,7 +31,7 @@ final class GoTemplateFunctions {
     private static final int ANY = Integer.MAX_VALUE;
     private static final Map<String, Definition> DEFINITIONS = new HashMap<>();
 
-    private record Definition(int least, int most, Function<Arguments, Object> body) {}
+    private record Definition(int argumentsMin, int argumentsMax, Function<Arguments, Object> body) {}
 
     private record Arguments(List<Object> values, LogQlPipelineLine entry) {
         String text(int index) {
@@ -49,7 +49,7 @@ final class GoTemplateFunctions {
             }
         }
 
-        long whole(int index) {
+        long integer(int index) {
             if (values.get(index) instanceof Number number) {
                 return number.longValue();
             }
@@ -72,8 +72,8 @@ final class GoTemplateFunctions {
                 throw new IllegalArgumentException(
                         "incompatible types for comparison; convert a label with int or float64");
             }
-            if (values.getFirst() instanceof Long one && values.get(index) instanceof Long other) {
-                return one.compareTo(other);
+            if (values.getFirst() instanceof Long left && values.get(index) instanceof Long right) {
+                return left.compareTo(right);
             }
             return values.getFirst() instanceof Number
                     ? Double.compare(number(0), number(index))
@@ -82,11 +82,11 @@ final class GoTemplateFunctions {
     }
 
     static {
-        defineTexts();
-        defineCuts();
-        defineLogic();
-        defineNumbers();
-        defineTimes();
+        defineStringFunctions();
+        defineTrimFunctions();
+        defineLogicFunctions();
+        defineMathFunctions();
+        defineTimeFunctions();
     }
 
     private final BoundedRegexCompiler regexes;
@@ -112,16 +112,16 @@ final class GoTemplateFunctions {
                     : scope -> Instant.EPOCH.plusNanos(scope.entry().nanos());
         }
         if (!terms.isEmpty() && (name.equals("and") || name.equals("or"))) {
-            return scope -> firstThatIs(name.equals("or"), terms, scope);
+            return scope -> shortCircuit(name.equals("or"), terms, scope);
         }
         Definition definition =
                 name.equals("count") || name.equals("regexReplaceAll") || name.equals("regexReplaceAllLiteral")
-                        ? withRegex(name, terms)
+                        ? regexFunction(name, terms)
                         : DEFINITIONS.get(name);
         if (definition == null) {
             throw GoTemplateParser.invalid("function \"" + name + "\" is not supported");
         }
-        if (terms.size() < definition.least() || terms.size() > definition.most()) {
+        if (terms.size() < definition.argumentsMin() || terms.size() > definition.argumentsMax()) {
             throw GoTemplateParser.invalid("wrong number of arguments for " + name);
         }
         return scope -> {
@@ -142,7 +142,7 @@ final class GoTemplateFunctions {
         };
     }
 
-    private static Object firstThatIs(boolean truth, List<Term> terms, GoTemplate.Scope scope) {
+    private static Object shortCircuit(boolean truth, List<Term> terms, GoTemplate.Scope scope) {
         Object value = "";
         for (Term term : terms) {
             value = term.value(scope);
@@ -153,23 +153,23 @@ final class GoTemplateFunctions {
         return value;
     }
 
-    private Definition withRegex(String name, List<Term> terms) {
+    private Definition regexFunction(String name, List<Term> terms) {
         if (terms.isEmpty() || !(terms.getFirst() instanceof GoTemplateParser.Constant(String regex))) {
             throw GoTemplateParser.invalid("the first argument of " + name + " must be a regular expression in quotes");
         }
         Pattern pattern = regexes.compile(regex);
         if (name.equals("count")) {
-            return new Definition(2, 2, in -> regexes.forEachMatch(pattern, in.text(1), _ -> {}));
+            return new Definition(2, 2, args -> regexes.forEachMatch(pattern, args.text(1), _ -> {}));
         }
-        return new Definition(3, 3, in -> {
-            String text = in.text(1);
+        return new Definition(3, 3, args -> {
+            String text = args.text(1);
             StringBuilder result = new StringBuilder();
             int[] next = {0};
             regexes.forEachMatch(pattern, text, (Matcher match) -> {
                 // Each match reads the whole replacement, also if that expands to nothing.
-                in.entry().countTemplateChars(in.text(2).length());
+                args.entry().countTemplateChars(args.text(2).length());
                 result.append(text, next[0], match.start())
-                        .append(name.endsWith("Literal") ? in.text(2) : RegexReplacement.expand(in.text(2), match));
+                        .append(name.endsWith("Literal") ? args.text(2) : RegexReplacement.expand(args.text(2), match));
                 GoTemplate.checkLength(result.length());
                 next[0] = match.end();
             });
@@ -177,174 +177,174 @@ final class GoTemplateFunctions {
         });
     }
 
-    private static void define(String names, int least, int most, Function<Arguments, Object> body) {
-        Stream.of(names.split(" ")).forEach(name -> DEFINITIONS.put(name, new Definition(least, most, body)));
+    private static void define(String names, int argumentsMin, int argumentsMax, Function<Arguments, Object> body) {
+        Stream.of(names.split(" ")).forEach(name -> DEFINITIONS.put(name, new Definition(argumentsMin, argumentsMax, body)));
     }
 
     private static void define(String names, int arguments, Function<Arguments, Object> body) {
         define(names, arguments, arguments, body);
     }
 
-    private static void defineTexts() {
-        define("lower ToLower", 1, in -> in.text(0).toLowerCase(Locale.ROOT));
-        define("upper ToUpper", 1, in -> in.text(0).toUpperCase(Locale.ROOT));
-        define("title", 1, in -> GoTemplateStringFunctions.title(in.text(0)));
-        define("replace", 3, in -> GoTemplateStringFunctions.replace(in.text(2), in.text(0), in.text(1), -1));
-        define("Replace", 4, in -> GoTemplateStringFunctions.replace(in.text(0), in.text(1), in.text(2), in.whole(3)));
-        define("repeat", 2, in -> GoTemplateStringFunctions.repeat(in.text(1), in.whole(0)));
-        define("indent", 2, in -> GoTemplateStringFunctions.indent(in.text(1), in.whole(0)));
-        define("nindent", 2, in -> "\n" + GoTemplateStringFunctions.indent(in.text(1), in.whole(0)));
+    private static void defineStringFunctions() {
+        define("lower ToLower", 1, args -> args.text(0).toLowerCase(Locale.ROOT));
+        define("upper ToUpper", 1, args -> args.text(0).toUpperCase(Locale.ROOT));
+        define("title", 1, args -> GoTemplateStringFunctions.title(args.text(0)));
+        define("replace", 3, args -> GoTemplateStringFunctions.replace(args.text(2), args.text(0), args.text(1), -1));
+        define("Replace", 4, args -> GoTemplateStringFunctions.replace(args.text(0), args.text(1), args.text(2), args.integer(3)));
+        define("repeat", 2, args -> GoTemplateStringFunctions.repeat(args.text(1), args.integer(0)));
+        define("indent", 2, args -> GoTemplateStringFunctions.indent(args.text(1), args.integer(0)));
+        define("nindent", 2, args -> "\n" + GoTemplateStringFunctions.indent(args.text(1), args.integer(0)));
         define(
                 "printf",
                 1,
                 ANY,
-                in -> GoValueFormatter.printf(
-                        in.text(0), in.values().subList(1, in.values().size())));
+                args -> GoValueFormatter.printf(
+                        args.text(0), args.values().subList(1, args.values().size())));
         define(
                 "print",
                 0,
                 ANY,
-                in -> IntStream.range(0, in.values().size())
+                args -> IntStream.range(0, args.values().size())
                         .mapToObj(i -> (i == 0
-                                                || in.values().get(i) instanceof String
-                                                || in.values().get(i - 1) instanceof String
+                                                || args.values().get(i) instanceof String
+                                                || args.values().get(i - 1) instanceof String
                                         ? ""
                                         : " ")
-                                + in.text(i))
+                                + args.text(i))
                         .collect(Collectors.joining()));
-        define("len", 1, in -> (long)
-                (in.values().getFirst() instanceof Map<?, ?> labels
+        define("len", 1, args -> (long)
+                (args.values().getFirst() instanceof Map<?, ?> labels
                         ? labels.size()
-                        : in.text(0).getBytes(StandardCharsets.UTF_8).length));
-        define("index", 2, in -> {
-            if (in.values().getFirst() instanceof Map<?, ?> labels) {
-                return Objects.toString(labels.get(in.text(1)), "");
+                        : args.text(0).getBytes(StandardCharsets.UTF_8).length));
+        define("index", 2, args -> {
+            if (args.values().getFirst() instanceof Map<?, ?> labels) {
+                return Objects.toString(labels.get(args.text(1)), "");
             }
             throw new IllegalArgumentException("index takes the labels, as in index . \"name\"");
         });
-        define("b64enc", 1, in -> Base64.getEncoder().encodeToString(in.text(0).getBytes(StandardCharsets.UTF_8)));
-        define("b64dec", 1, in -> new String(Base64.getDecoder().decode(in.text(0)), StandardCharsets.UTF_8));
+        define("b64enc", 1, args -> Base64.getEncoder().encodeToString(args.text(0).getBytes(StandardCharsets.UTF_8)));
+        define("b64dec", 1, args -> new String(Base64.getDecoder().decode(args.text(0)), StandardCharsets.UTF_8));
         define(
                 "urlencode urlquery",
                 1,
-                in -> URLEncoder.encode(in.text(0), StandardCharsets.UTF_8)
+                args -> URLEncoder.encode(args.text(0), StandardCharsets.UTF_8)
                         .replace("*", "%2A")
                         .replace("%7E", "~"));
-        define("urldecode", 1, in -> URLDecoder.decode(in.text(0), StandardCharsets.UTF_8));
+        define("urldecode", 1, args -> URLDecoder.decode(args.text(0), StandardCharsets.UTF_8));
     }
 
-    private static void defineCuts() {
-        define("trim TrimSpace", 1, in -> in.text(0).strip());
-        define("trimAll", 2, in -> GoTemplateStringFunctions.trim(in.text(1), in.text(0), true, true));
-        define("Trim", 2, in -> GoTemplateStringFunctions.trim(in.text(0), in.text(1), true, true));
-        define("TrimLeft", 2, in -> GoTemplateStringFunctions.trim(in.text(0), in.text(1), true, false));
-        define("TrimRight", 2, in -> GoTemplateStringFunctions.trim(in.text(0), in.text(1), false, true));
-        define("trimPrefix", 2, in -> GoTemplateStringFunctions.withoutPrefix(in.text(1), in.text(0)));
-        define("TrimPrefix", 2, in -> GoTemplateStringFunctions.withoutPrefix(in.text(0), in.text(1)));
-        define("trimSuffix", 2, in -> GoTemplateStringFunctions.withoutSuffix(in.text(1), in.text(0)));
-        define("TrimSuffix", 2, in -> GoTemplateStringFunctions.withoutSuffix(in.text(0), in.text(1)));
+    private static void defineTrimFunctions() {
+        define("trim TrimSpace", 1, args -> args.text(0).strip());
+        define("trimAll", 2, args -> GoTemplateStringFunctions.trim(args.text(1), args.text(0), true, true));
+        define("Trim", 2, args -> GoTemplateStringFunctions.trim(args.text(0), args.text(1), true, true));
+        define("TrimLeft", 2, args -> GoTemplateStringFunctions.trim(args.text(0), args.text(1), true, false));
+        define("TrimRight", 2, args -> GoTemplateStringFunctions.trim(args.text(0), args.text(1), false, true));
+        define("trimPrefix", 2, args -> GoTemplateStringFunctions.withoutPrefix(args.text(1), args.text(0)));
+        define("TrimPrefix", 2, args -> GoTemplateStringFunctions.withoutPrefix(args.text(0), args.text(1)));
+        define("trimSuffix", 2, args -> GoTemplateStringFunctions.withoutSuffix(args.text(1), args.text(0)));
+        define("TrimSuffix", 2, args -> GoTemplateStringFunctions.withoutSuffix(args.text(0), args.text(1)));
         define(
                 "trunc",
                 2,
-                in -> in.whole(0) < 0
-                        ? GoTemplateStringFunctions.last(in.text(1), -in.whole(0))
-                        : GoTemplateStringFunctions.part(in.text(1), 0, in.whole(0)));
+                args -> args.integer(0) < 0
+                        ? GoTemplateStringFunctions.last(args.text(1), -args.integer(0))
+                        : GoTemplateStringFunctions.substring(args.text(1), 0, args.integer(0)));
         define(
                 "substr",
                 3,
-                in -> GoTemplateStringFunctions.part(in.text(2), in.whole(0), in.whole(1) < 0 ? ANY : in.whole(1)));
+                args -> GoTemplateStringFunctions.substring(args.text(2), args.integer(0), args.integer(1) < 0 ? ANY : args.integer(1)));
         define(
                 "alignLeft",
                 2,
-                in -> in.whole(0) < 0
-                        ? in.text(1)
+                args -> args.integer(0) < 0
+                        ? args.text(1)
                         : GoTemplateStringFunctions.padded(
-                                GoTemplateStringFunctions.part(in.text(1), 0, in.whole(0)), in.whole(0), true, " "));
+                                GoTemplateStringFunctions.substring(args.text(1), 0, args.integer(0)), args.integer(0), true, " "));
         define(
                 "alignRight",
                 2,
-                in -> in.whole(0) < 0
-                        ? in.text(1)
+                args -> args.integer(0) < 0
+                        ? args.text(1)
                         : GoTemplateStringFunctions.padded(
-                                GoTemplateStringFunctions.last(in.text(1), in.whole(0)), in.whole(0), false, " "));
+                                GoTemplateStringFunctions.last(args.text(1), args.integer(0)), args.integer(0), false, " "));
     }
 
-    private static void defineLogic() {
-        define("contains", 2, in -> in.text(1).contains(in.text(0)));
-        define("hasPrefix", 2, in -> in.text(1).startsWith(in.text(0)));
-        define("hasSuffix", 2, in -> in.text(1).endsWith(in.text(0)));
-        define("default", 2, in -> in.values().get(isTrue(in.values().get(1)) ? 1 : 0));
-        define("not", 1, in -> !isTrue(in.values().getFirst()));
-        define("eq", 2, ANY, in -> IntStream.range(1, in.values().size()).anyMatch(i -> in.compare(i) == 0));
-        define("ne", 2, in -> in.compare(1) != 0);
-        define("lt", 2, in -> in.compare(1) < 0);
-        define("le", 2, in -> in.compare(1) <= 0);
-        define("gt", 2, in -> in.compare(1) > 0);
-        define("ge", 2, in -> in.compare(1) >= 0);
+    private static void defineLogicFunctions() {
+        define("contains", 2, args -> args.text(1).contains(args.text(0)));
+        define("hasPrefix", 2, args -> args.text(1).startsWith(args.text(0)));
+        define("hasSuffix", 2, args -> args.text(1).endsWith(args.text(0)));
+        define("default", 2, args -> args.values().get(isTrue(args.values().get(1)) ? 1 : 0));
+        define("not", 1, args -> !isTrue(args.values().getFirst()));
+        define("eq", 2, ANY, args -> IntStream.range(1, args.values().size()).anyMatch(i -> args.compare(i) == 0));
+        define("ne", 2, args -> args.compare(1) != 0);
+        define("lt", 2, args -> args.compare(1) < 0);
+        define("le", 2, args -> args.compare(1) <= 0);
+        define("gt", 2, args -> args.compare(1) > 0);
+        define("ge", 2, args -> args.compare(1) >= 0);
     }
 
-    private static void defineNumbers() {
-        define("int", 1, in -> in.whole(0));
-        define("float64", 1, in -> in.number(0));
-        define("ceil", 1, in -> Math.ceil(in.number(0)));
-        define("floor", 1, in -> Math.floor(in.number(0)));
-        define("round", 2, 3, in -> {
-            double factor = Math.pow(10, in.number(1));
-            double scaled = in.number(0) * factor;
-            return (scaled % 1 >= (in.values().size() == 3 ? in.number(2) : 0.5)
+    private static void defineMathFunctions() {
+        define("int", 1, args -> args.integer(0));
+        define("float64", 1, args -> args.number(0));
+        define("ceil", 1, args -> Math.ceil(args.number(0)));
+        define("floor", 1, args -> Math.floor(args.number(0)));
+        define("round", 2, 3, args -> {
+            double factor = Math.pow(10, args.number(1));
+            double scaled = args.number(0) * factor;
+            return (scaled % 1 >= (args.values().size() == 3 ? args.number(2) : 0.5)
                             ? Math.ceil(scaled)
                             : Math.floor(scaled))
                     / factor;
         });
-        define("bytes", 1, in -> QuantityParser.bytes(in.text(0)));
-        define("duration duration_seconds", 1, in -> QuantityParser.seconds(in.text(0)));
-        define("mod", 2, in -> in.whole(0) % divisor(in.whole(1)));
+        define("bytes", 1, args -> QuantityParser.bytes(args.text(0)));
+        define("duration duration_seconds", 1, args -> QuantityParser.seconds(args.text(0)));
+        define("mod", 2, args -> args.integer(0) % divisor(args.integer(1)));
         defineArithmetic("add", Long::sum, BigDecimal::add);
-        defineArithmetic("sub", (one, other) -> one - other, BigDecimal::subtract);
+        defineArithmetic("sub", (left, right) -> left - right, BigDecimal::subtract);
         defineArithmetic(
-                "mul", (one, other) -> one * other, (one, other) -> one.multiply(other, MathContext.DECIMAL128));
-        defineArithmetic("div", (one, other) -> one / divisor(other), (one, other) -> {
-            divisor(other.signum());
-            return one.divide(other, 16, RoundingMode.HALF_UP);
+                "mul", (left, right) -> left * right, (left, right) -> left.multiply(right, MathContext.DECIMAL128));
+        defineArithmetic("div", (left, right) -> left / divisor(right), (left, right) -> {
+            divisor(right.signum());
+            return left.divide(right, 16, RoundingMode.HALF_UP);
         });
         defineArithmetic("min", Math::min, BigDecimal::min);
         defineArithmetic("max", Math::max, BigDecimal::max);
     }
 
     /** The name with an "f" calculates with decimals, so that 0.1 and 0.2 make 0.3. */
-    private static void defineArithmetic(String name, LongBinaryOperator wholes, BinaryOperator<BigDecimal> decimals) {
+    private static void defineArithmetic(String name, LongBinaryOperator integerOperator, BinaryOperator<BigDecimal> decimalOperator) {
         define(
                 name,
                 1,
                 ANY,
-                in -> IntStream.range(0, in.values().size())
-                        .mapToLong(in::whole)
-                        .reduce(wholes)
+                args -> IntStream.range(0, args.values().size())
+                        .mapToLong(args::integer)
+                        .reduce(integerOperator)
                         .orElseThrow());
         define(
                 name + "f",
                 1,
                 ANY,
-                in -> IntStream.range(0, in.values().size())
-                        .mapToDouble(in::number)
-                        .reduce((one, other) -> decimals.apply(BigDecimal.valueOf(one), BigDecimal.valueOf(other))
+                args -> IntStream.range(0, args.values().size())
+                        .mapToDouble(args::number)
+                        .reduce((left, right) -> decimalOperator.apply(BigDecimal.valueOf(left), BigDecimal.valueOf(right))
                                 .doubleValue())
                         .orElseThrow());
     }
 
-    private static void defineTimes() {
+    private static void defineTimeFunctions() {
         define("now", 0, _ -> Instant.now());
-        define("date", 2, in -> GoValueFormatter.date(in.text(0), in.time(1)));
-        define("unixEpoch", 1, in -> Long.toString(in.time(0).getEpochSecond()));
-        define("unixEpochMillis", 1, in -> Long.toString(in.time(0).toEpochMilli()));
+        define("date", 2, args -> GoValueFormatter.date(args.text(0), args.time(1)));
+        define("unixEpoch", 1, args -> Long.toString(args.time(0).getEpochSecond()));
+        define("unixEpochMillis", 1, args -> Long.toString(args.time(0).toEpochMilli()));
         define(
                 "unixEpochNanos",
                 1,
-                in -> Long.toString(
-                        in.time(0).getEpochSecond() * 1_000_000_000 + in.time(0).get(ChronoField.NANO_OF_SECOND)));
-        define("unixToTime", 1, in -> {
-            long count = Long.parseLong(in.text(0));
-            return switch (in.text(0).length()) {
+                args -> Long.toString(
+                        args.time(0).getEpochSecond() * 1_000_000_000 + args.time(0).get(ChronoField.NANO_OF_SECOND)));
+        define("unixToTime", 1, args -> {
+            long count = Long.parseLong(args.text(0));
+            return switch (args.text(0).length()) {
                 case 5 -> Instant.ofEpochSecond(count * 86_400);
                 case 10 -> Instant.ofEpochSecond(count);
                 case 13 -> Instant.ofEpochMilli(count);

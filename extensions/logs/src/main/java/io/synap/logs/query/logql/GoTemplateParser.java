@@ -18,10 +18,10 @@ final class GoTemplateParser {
     private final String text;
     private final GoTemplateFunctions functions;
     private final Set<String> variables = new HashSet<>();
-    private int next;
+    private int position;
     private int depth;
-    private int calls;
-    private int withs;
+    private int callCount;
+    private int withDepth;
 
     private GoTemplateParser(String text, BoundedRegexCompiler regexes) {
         this.text = text;
@@ -31,9 +31,9 @@ final class GoTemplateParser {
     /** @throws IllegalArgumentException with the reason */
     static GoTemplate parse(String text, BoundedRegexCompiler regexes) {
         GoTemplateParser parser = new GoTemplateParser(text, regexes);
-        GoTemplate template = parser.body();
-        if (parser.next < text.length()) {
-            throw invalid("unexpected {{" + parser.word() + "}}");
+        GoTemplate template = parser.parseBody();
+        if (parser.position < text.length()) {
+            throw invalid("unexpected {{" + parser.peekWord() + "}}");
         }
         return template;
     }
@@ -43,59 +43,59 @@ final class GoTemplateParser {
     }
 
     /** Reads up to the end of the text, or up to the word "else" or "end". */
-    private GoTemplate body() {
+    private GoTemplate parseBody() {
         List<Term> terms = new ArrayList<>();
-        while (next < text.length()) {
-            int open = text.indexOf("{{", next);
-            boolean trims = open >= 0 && text.startsWith("-", open + 2) && Character.isWhitespace(at(open + 3));
-            String literal = text.substring(next, open < 0 ? text.length() : open);
+        while (position < text.length()) {
+            int open = text.indexOf("{{", position);
+            boolean trims = open >= 0 && text.startsWith("-", open + 2) && Character.isWhitespace(charAt(open + 3));
+            String literal = text.substring(position, open < 0 ? text.length() : open);
             String kept = trims ? literal.stripTrailing() : literal;
             terms.add(_ -> kept);
-            next = open < 0 ? text.length() : open + (trims ? 3 : 2);
-            if (open < 0 || word().equals("else") || word().equals("end")) {
+            position = open < 0 ? text.length() : open + (trims ? 3 : 2);
+            if (open < 0 || peekWord().equals("else") || peekWord().equals("end")) {
                 break;
             }
-            terms.add(action());
+            terms.add(parseAction());
         }
         return new GoTemplate(terms);
     }
 
-    private Term action() {
+    private Term parseAction() {
         if (accept("/*")) {
-            int end = text.indexOf("*/", next);
-            next = end < 0 ? text.length() : end + 2;
-            close();
+            int end = text.indexOf("*/", position);
+            position = end < 0 ? text.length() : end + 2;
+            expectActionEnd();
             return _ -> "";
         }
-        String word = word();
+        String word = peekWord();
         if (word.equals("if") || word.equals("with")) {
-            return nested(this::branch);
+            return nested(this::parseBranch);
         }
-        int start = next;
-        next += word.length();
+        int start = position;
+        position += word.length();
         if (word.startsWith("$") && (accept(":=") || (variables.contains(word) && accept("=")))) {
-            Term value = pipe();
-            close();
+            Term value = parsePipeline();
+            expectActionEnd();
             variables.add(word);
             return scope -> {
                 scope.variables().put(word, value.value(scope));
                 return "";
             };
         }
-        next = start;
-        Term value = pipe();
-        close();
+        position = start;
+        Term value = parsePipeline();
+        expectActionEnd();
         return value;
     }
 
-    private Term branch() {
-        boolean isWith = take().equals("with");
-        Term condition = pipe();
-        close();
-        withs += isWith ? 1 : 0;
-        GoTemplate then = body();
-        withs -= isWith ? 1 : 0;
-        Term otherwise = otherwise();
+    private Term parseBranch() {
+        boolean isWith = takeWord().equals("with");
+        Term condition = parsePipeline();
+        expectActionEnd();
+        withDepth += isWith ? 1 : 0;
+        GoTemplate then = parseBody();
+        withDepth -= isWith ? 1 : 0;
+        Term otherwise = parseElse();
         return scope -> {
             Object value = condition.value(scope);
             if (!GoTemplateFunctions.isTrue(value)) {
@@ -111,36 +111,36 @@ final class GoTemplateParser {
         };
     }
 
-    private Term otherwise() {
+    private Term parseElse() {
         Term otherwise = _ -> "";
         if (accept("else")) {
-            if (word().equals("if") || word().equals("with")) {
-                return nested(this::branch);
+            if (peekWord().equals("if") || peekWord().equals("with")) {
+                return nested(this::parseBranch);
             }
-            close();
-            otherwise = body()::text;
+            expectActionEnd();
+            otherwise = parseBody()::text;
         }
         if (!accept("end")) {
             throw invalid("{{end}} is missing");
         }
-        close();
+        expectActionEnd();
         return otherwise;
     }
 
     /** The value before a "|" is the last argument of the function after it. */
-    private Term pipe() {
-        Term value = isFunction(word()) ? call(List.of()) : operand();
+    private Term parsePipeline() {
+        Term value = isFunction(peekWord()) ? parseCall(List.of()) : parseOperand();
         while (accept("|")) {
-            value = call(List.of(value));
+            value = parseCall(List.of(value));
         }
         return value;
     }
 
-    private Term call(List<Term> piped) {
-        String name = take();
+    private Term parseCall(List<Term> piped) {
+        String name = takeWord();
         List<Term> arguments = new ArrayList<>();
         while (!isAtEnd()) {
-            arguments.add(operand());
+            arguments.add(parseOperand());
         }
         arguments.addAll(piped);
         return function(name, arguments);
@@ -150,39 +150,39 @@ final class GoTemplateParser {
         if (UNSUPPORTED.contains(name)) {
             throw invalid("\"" + name + "\" is not supported");
         }
-        if (++calls > LogQlTokenStream.PARTS_MAX) {
+        if (++callCount > LogQlTokenStream.PARTS_MAX) {
             throw invalid("it has more than " + LogQlTokenStream.PARTS_MAX + " calls");
         }
         return functions.call(name, arguments);
     }
 
-    private Term operand() {
+    private Term parseOperand() {
         if (accept("(")) {
-            Term inner = nested(this::pipe);
+            Term inner = nested(this::parsePipeline);
             if (!accept(")")) {
                 throw invalid("unclosed left parenthesis");
             }
-            if (at(next) == '.') {
+            if (charAt(position) == '.') {
                 throw invalid("fields of a value are not supported");
             }
             return inner;
         }
-        if (at(next) == '"' || at(next) == '`') {
-            int start = next;
-            next = GoStringLiterals.end(text, start);
-            if (next < 0) {
+        if (charAt(position) == '"' || charAt(position) == '`') {
+            int start = position;
+            position = GoStringLiterals.findEnd(text, start);
+            if (position < 0) {
                 throw invalid("unterminated quoted string");
             }
-            return new Constant(GoStringLiterals.read(text.substring(start, next)));
+            return new Constant(GoStringLiterals.unquote(text.substring(start, position)));
         }
-        String word = take();
+        String word = takeWord();
         if (word.isEmpty()) {
-            throw invalid(next == text.length() ? "unclosed action" : "unexpected \"" + at(next) + "\"");
+            throw invalid(position == text.length() ? "unclosed action" : "unexpected \"" + charAt(position) + "\"");
         }
         if (isFunction(word)) {
             return function(word, List.of());
         }
-        if (word.startsWith("$") || (word.startsWith(".") && !LogQlLexer.isDigit(at(next - word.length() + 1)))) {
+        if (word.startsWith("$") || (word.startsWith(".") && !LogQlLexer.isDigit(charAt(position - word.length() + 1)))) {
             return reference(word);
         }
         if (word.equals("true") || word.equals("false")) {
@@ -193,7 +193,7 @@ final class GoTemplateParser {
     }
 
     private Term reference(String word) {
-        if (variables.contains(word) || (word.equals(".") && withs > 0)) {
+        if (variables.contains(word) || (word.equals(".") && withDepth > 0)) {
             return scope -> scope.variables().getOrDefault(word, "");
         }
         if (word.equals(".") || word.equals("$")) {
@@ -204,7 +204,7 @@ final class GoTemplateParser {
             };
         }
         String name = word.substring(word.indexOf('.') + 1);
-        if (!(word.startsWith("$.") || (word.startsWith(".") && withs == 0)) || name.contains(".")) {
+        if (!(word.startsWith("$.") || (word.startsWith(".") && withDepth == 0)) || name.contains(".")) {
             throw invalid(
                     word.contains(".") ? "fields of a value are not supported: " + word : "undefined variable " + word);
         }
@@ -220,17 +220,17 @@ final class GoTemplateParser {
         return term;
     }
 
-    private void close() {
+    private void expectActionEnd() {
         if (accept("-}}")) {
-            skipBlanks();
+            skipWhitespace();
         } else if (!accept("}}")) {
-            throw invalid(next == text.length() ? "unclosed action" : "unexpected \"" + at(next) + "\"");
+            throw invalid(position == text.length() ? "unclosed action" : "unexpected \"" + charAt(position) + "\"");
         }
     }
 
     private boolean isAtEnd() {
-        skipBlanks();
-        return next == text.length() || "|)}".indexOf(at(next)) >= 0 || text.startsWith("-}}", next);
+        skipWhitespace();
+        return position == text.length() || "|)}".indexOf(charAt(position)) >= 0 || text.startsWith("-}}", position);
     }
 
     private static boolean isFunction(String word) {
@@ -241,35 +241,35 @@ final class GoTemplateParser {
     }
 
     /** The name, label, variable or number that follows; empty if none does. */
-    private String word() {
-        skipBlanks();
-        int end = next + ("$-+".indexOf(at(next)) >= 0 ? 1 : 0);
-        while (Character.isLetterOrDigit(at(end)) || at(end) == '_' || at(end) == '.') {
+    private String peekWord() {
+        skipWhitespace();
+        int end = position + ("$-+".indexOf(charAt(position)) >= 0 ? 1 : 0);
+        while (Character.isLetterOrDigit(charAt(end)) || charAt(end) == '_' || charAt(end) == '.') {
             end++;
         }
-        return text.substring(next, end);
+        return text.substring(position, end);
     }
 
-    private String take() {
-        String word = word();
-        next += word.length();
+    private String takeWord() {
+        String word = peekWord();
+        position += word.length();
         return word;
     }
 
     private boolean accept(String expected) {
-        skipBlanks();
-        boolean isThere = text.startsWith(expected, next);
-        next += isThere ? expected.length() : 0;
-        return isThere;
+        skipWhitespace();
+        boolean matches = text.startsWith(expected, position);
+        position += matches ? expected.length() : 0;
+        return matches;
     }
 
-    private void skipBlanks() {
-        while (Character.isWhitespace(at(next))) {
-            next++;
+    private void skipWhitespace() {
+        while (Character.isWhitespace(charAt(position))) {
+            position++;
         }
     }
 
-    private char at(int index) {
+    private char charAt(int index) {
         return index < text.length() ? text.charAt(index) : 0;
     }
 

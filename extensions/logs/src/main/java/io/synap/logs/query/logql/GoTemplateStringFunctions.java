@@ -15,7 +15,7 @@ final class GoTemplateStringFunctions {
     }
 
     /** The characters between two indexes, as far as there are any. */
-    static String part(String text, long start, long end) {
+    static String substring(String text, long start, long end) {
         int length = text.codePointCount(0, text.length());
         int first = Math.clamp(start, 0, length);
         return text.substring(
@@ -58,7 +58,7 @@ final class GoTemplateStringFunctions {
     }
 
     static String last(String text, long count) {
-        return part(text, text.codePointCount(0, text.length()) - count, text.length());
+        return substring(text, text.codePointCount(0, text.length()) - count, text.length());
     }
 
     static String trim(String text, String characters, boolean trimsLeft, boolean trimsRight) {

@@ -131,7 +131,7 @@ final class GoValueFormatter {
             } else if (verb == format.length() || !values.hasNext()) {
                 throw new IllegalArgumentException("printf lacks a verb or an argument");
             } else {
-                text.append(field(format.substring(percent + 1, verb), format.charAt(verb), values.next()));
+                text.append(formatArgument(format.substring(percent + 1, verb), format.charAt(verb), values.next()));
             }
             GoTemplate.checkLength(text.length());
             next = verb + 1;
@@ -139,7 +139,7 @@ final class GoValueFormatter {
         return text.append(format, next, format.length()).toString();
     }
 
-    private static String field(String options, char verb, Object value) {
+    private static String formatArgument(String options, char verb, Object value) {
         int dot = options.indexOf('.');
         String head = dot < 0 ? options : options.substring(0, dot);
         String digits = head.replace("-", "").replace("+", "");
@@ -155,8 +155,8 @@ final class GoValueFormatter {
         } else if ((verb == 'd' || verb == 'x') && value instanceof Long number) {
             text = Long.toString(number, verb == 'd' ? 10 : 16);
         } else if ("svqt".indexOf(verb) >= 0) {
-            text = precision < 0 ? text(value) : GoTemplateStringFunctions.part(text(value), 0, precision);
-            text = verb == 'q' ? GoStringLiterals.write(text) : text;
+            text = precision < 0 ? text(value) : GoTemplateStringFunctions.substring(text(value), 0, precision);
+            text = verb == 'q' ? GoStringLiterals.quote(text) : text;
         } else {
             throw new IllegalArgumentException(
                     "printf cannot write this value with %" + options + verb + "; convert it with int or float64");

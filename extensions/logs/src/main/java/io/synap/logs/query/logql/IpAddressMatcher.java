@@ -15,15 +15,15 @@ final class IpAddressMatcher implements Predicate<String> {
     IpAddressMatcher(String pattern) {
         String[] parts = pattern.split("[-/]", 2);
         boolean isNetwork = pattern.contains("/");
-        first = address(parts[0]);
-        last = address(parts[isNetwork ? 0 : parts.length - 1]);
-        int bits = isNetwork ? smallNumber(parts[1]) : first.length * 8;
+        first = parseAddress(parts[0]);
+        last = parseAddress(parts[isNetwork ? 0 : parts.length - 1]);
+        int bits = isNetwork ? parseUpToThreeDigits(parts[1]) : first.length * 8;
         if (first.length == 0
                 || first.length != last.length
                 || bits < 0
                 || bits > first.length * 8
                 || Arrays.compareUnsigned(first, last) > 0) {
-            throw new IllegalArgumentException("ip: invalid pattern: " + GoStringLiterals.write(pattern));
+            throw new IllegalArgumentException("ip: invalid pattern: " + GoStringLiterals.quote(pattern));
         }
         for (int bit = bits; bit < first.length * 8; bit++) {
             first[bit / 8] &= (byte) ~(128 >> (bit % 8));
@@ -40,7 +40,7 @@ final class IpAddressMatcher implements Predicate<String> {
                 continue;
             }
             if (end - start >= 2 && end - start <= LENGTH_MAX) {
-                byte[] found = address(text.substring(start, end));
+                byte[] found = parseAddress(text.substring(start, end));
                 if (found.length == first.length
                         && Arrays.compareUnsigned(first, found) <= 0
                         && Arrays.compareUnsigned(found, last) <= 0) {
@@ -53,8 +53,8 @@ final class IpAddressMatcher implements Predicate<String> {
     }
 
     /** No bytes if the text is no address. */
-    private static byte[] address(String text) {
-        if (text.contains("::") || text.chars().filter(each -> each == ':').count() >= 6) {
+    private static byte[] parseAddress(String text) {
+        if (text.contains("::") || text.chars().filter(character -> character == ':').count() >= 6) {
             try {
                 return text.contains("%")
                         ? new byte[0]
@@ -66,7 +66,7 @@ final class IpAddressMatcher implements Predicate<String> {
         String[] parts = text.split("\\.", -1);
         byte[] bytes = new byte[4];
         for (int i = 0; i < bytes.length; i++) {
-            int part = parts.length == bytes.length ? smallNumber(parts[i]) : -1;
+            int part = parts.length == bytes.length ? parseUpToThreeDigits(parts[i]) : -1;
             if (part < 0 || part > 255) {
                 return new byte[0];
             }
@@ -75,7 +75,7 @@ final class IpAddressMatcher implements Predicate<String> {
         return bytes;
     }
 
-    private static int smallNumber(String text) {
+    private static int parseUpToThreeDigits(String text) {
         return !text.isEmpty() && text.length() <= 3 && text.chars().allMatch(LogQlLexer::isDigit)
                 ? Integer.parseInt(text)
                 : -1;

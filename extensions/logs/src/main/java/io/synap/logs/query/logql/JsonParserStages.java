@@ -19,7 +19,7 @@ final class JsonParserStages {
             .enable(JsonReadFeature.ALLOW_UNESCAPED_CONTROL_CHARS)
             .build();
 
-    private interface Reading {
+    private interface JsonConsumer {
         void read(JsonParser json) throws IOException;
     }
 
@@ -46,7 +46,7 @@ final class JsonParserStages {
             String text = fields.remove("_entry");
             if (text != null) {
                 entry.text(text);
-                fields.forEach((key, value) -> entry.extract(LabelSets.name(key), value));
+                fields.forEach((key, value) -> entry.extract(LabelSets.toLabelName(key), value));
             }
         });
     }
@@ -58,7 +58,7 @@ final class JsonParserStages {
             return;
         }
         read(entry, true, json -> {
-            String label = entry.freeName(name);
+            String label = entry.extractedName(name);
             entry.set(label, entry.get(label));
             for (Object step : path) {
                 if (!enter(json, step)) {
@@ -80,21 +80,21 @@ final class JsonParserStages {
      *
      * @throws IllegalArgumentException for another text
      */
-    static List<Object> path(String expression) {
+    static List<Object> parsePath(String expression) {
         String text = expression.strip();
         List<Object> path = new ArrayList<>();
         int next = 0;
         do {
-            int end = text.startsWith("[\"", next) ? GoStringLiterals.end(text, next + 1) : text.indexOf(']', next);
+            int end = text.startsWith("[\"", next) ? GoStringLiterals.findEnd(text, next + 1) : text.indexOf(']', next);
             String inner = text.startsWith("[", next) && text.startsWith("]", end) ? text.substring(next + 1, end) : "";
             if (inner.startsWith("\"") || inner.matches("[0-9]{1,9}")) {
-                path.add(inner.startsWith("\"") ? GoStringLiterals.read(inner) : Integer.valueOf(inner));
+                path.add(inner.startsWith("\"") ? GoStringLiterals.unquote(inner) : Integer.valueOf(inner));
                 next = end + 1;
                 continue;
             }
             int start = next == 0 ? 0 : next + 1;
             end = start;
-            while (end < text.length() && LabelSets.isOfName(text.charAt(end))) {
+            while (end < text.length() && LabelSets.isNameChar(text.charAt(end))) {
                 end++;
             }
             if (end == start || LogQlLexer.isDigit(text.charAt(start)) || (next > 0 && text.charAt(next) != '.')) {
@@ -130,7 +130,7 @@ final class JsonParserStages {
         int prefixLength = name.length();
         while (!entry.isFull() && json.nextToken() == JsonToken.FIELD_NAME) {
             String key =
-                    prefixLength == 0 ? LabelSets.name(json.currentName()) : LabelSets.sanitized(json.currentName());
+                    prefixLength == 0 ? LabelSets.toLabelName(json.currentName()) : LabelSets.sanitized(json.currentName());
             name.setLength(prefixLength);
             name.append(prefixLength == 0 || key.isEmpty() ? "" : "_").append(key);
             JsonToken value = json.nextToken();
@@ -144,15 +144,15 @@ final class JsonParserStages {
         }
     }
 
-    private static void read(LogQlPipelineLine entry, boolean takesArray, Reading reading) {
+    private static void read(LogQlPipelineLine entry, boolean allowsArray, JsonConsumer consumer) {
         String text = entry.text().stripLeading();
-        if (!text.startsWith("{") && !(takesArray && text.startsWith("["))) {
+        if (!text.startsWith("{") && !(allowsArray && text.startsWith("["))) {
             entry.fail(ERROR, "the line is not a JSON object");
             return;
         }
         try (JsonParser json = FACTORY.createParser(entry.text())) {
             json.nextToken();
-            reading.read(json);
+            consumer.read(json);
         } catch (IOException _) {
             entry.fail(ERROR, "the line is not valid JSON");
         }

@@ -17,37 +17,37 @@ final class LabelFilterParser {
 
     static LogQlStage parse(LogQlTokenStream tokens) {
         LabelFilterParser parser = new LabelFilterParser(tokens);
-        Predicate<LogQlPipelineLine> filter = parser.anyOf();
+        Predicate<LogQlPipelineLine> filter = parser.parseOr();
         return new LogQlStage(LogQlStage.Kind.ONLY_LABELS, parser.names, filter);
     }
 
-    private Predicate<LogQlPipelineLine> anyOf() {
-        Predicate<LogQlPipelineLine> filter = allOf();
+    private Predicate<LogQlPipelineLine> parseOr() {
+        Predicate<LogQlPipelineLine> filter = parseAnd();
         while (tokens.accept("or")) {
-            filter = filter.or(allOf());
+            filter = filter.or(parseAnd());
         }
         return filter;
     }
 
-    private Predicate<LogQlPipelineLine> allOf() {
-        Predicate<LogQlPipelineLine> filter = sequence();
+    private Predicate<LogQlPipelineLine> parseAnd() {
+        Predicate<LogQlPipelineLine> filter = parseImplicitAnd();
         while (tokens.accept("and")) {
-            filter = filter.and(sequence());
+            filter = filter.and(parseImplicitAnd());
         }
         return filter;
     }
 
     /** A comma or a blank means "and". As in Loki, it takes all that follows: {@code a, b or c} is {@code a and (b or c)}. */
-    private Predicate<LogQlPipelineLine> sequence() {
+    private Predicate<LogQlPipelineLine> parseImplicitAnd() {
         tokens.countPart();
-        Predicate<LogQlPipelineLine> filter = tokens.is("(") ? tokens.inParentheses(this::anyOf) : comparison();
-        boolean goesOn = tokens.accept(",")
+        Predicate<LogQlPipelineLine> filter = tokens.is("(") ? tokens.inParentheses(this::parseOr) : parseComparison();
+        boolean hasMore = tokens.accept(",")
                 || tokens.is("(")
                 || (tokens.is(Kind.IDENTIFIER) && !tokens.is("and", "or", "unless", "offset"));
-        return goesOn ? filter.and(anyOf()) : filter;
+        return hasMore ? filter.and(parseOr()) : filter;
     }
 
-    private Predicate<LogQlPipelineLine> comparison() {
+    private Predicate<LogQlPipelineLine> parseComparison() {
         String name = tokens.identifier();
         names.add(name);
         if (tokens.is("=~", "!~") || (tokens.is("=", "!=") && tokens.peek(1).kind() == Kind.STRING)) {
@@ -60,7 +60,7 @@ final class LabelFilterParser {
         }
         if (tokens.is("=", "!=") && tokens.word(1).equals("ip")) {
             tokens.take();
-            IpAddressMatcher addresses = LogQlPipelineParser.addresses(tokens);
+            IpAddressMatcher addresses = LogQlPipelineParser.parseIpMatcher(tokens);
             return entry -> entry.hasFailed()
                     || (entry.find(name) != null
                             && addresses.test(entry.get(name)) == (operator == LogQlOperator.EQUAL));
@@ -91,9 +91,9 @@ final class LabelFilterParser {
             String value = entry.find(name);
             try {
                 return value != null && operator.apply(reader.applyAsDouble(value), limit) == 1;
-            } catch (IllegalArgumentException invalid) {
+            } catch (IllegalArgumentException e) {
                 if (!entry.hasFailed()) {
-                    entry.fail("LabelFilterErr", invalid.getMessage());
+                    entry.fail("LabelFilterErr", e.getMessage());
                 }
                 return true;
             }

@@ -13,7 +13,7 @@ record LabelGrouping(boolean isWithout, Set<String> names) {
     static final LabelGrouping ALL_LABELS = new LabelGrouping(true, Set.of());
     static final LabelGrouping NO_LABELS = new LabelGrouping(false, Set.of());
 
-    SortedMap<String, String> of(Map<String, String> labels) {
+    SortedMap<String, String> groupKey(Map<String, String> labels) {
         SortedMap<String, String> group = new TreeMap<>();
         labels.forEach((name, value) -> {
             if (names.contains(name) != isWithout && !value.isEmpty()) {
@@ -23,9 +23,9 @@ record LabelGrouping(boolean isWithout, Set<String> names) {
         return group;
     }
 
-    SortedMap<String, String> of(LogQlPipelineLine entry) {
+    SortedMap<String, String> groupKey(LogQlPipelineLine entry) {
         if (isWithout) {
-            return of(entry.line().labels());
+            return groupKey(entry.line().labels());
         }
         SortedMap<String, String> group = new TreeMap<>();
         for (String name : names) {
@@ -37,8 +37,8 @@ record LabelGrouping(boolean isWithout, Set<String> names) {
         return group;
     }
 
-    Map<SortedMap<String, String>, List<LogQlSeries>> split(List<LogQlSeries> series) {
+    Map<SortedMap<String, String>, List<LogQlSeries>> groupSeries(List<LogQlSeries> series) {
         return series.stream()
-                .collect(Collectors.groupingBy(each -> of(each.labels()), LinkedHashMap::new, Collectors.toList()));
+                .collect(Collectors.groupingBy(member -> groupKey(member.labels()), LinkedHashMap::new, Collectors.toList()));
     }
 }

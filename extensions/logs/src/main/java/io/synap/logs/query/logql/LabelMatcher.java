@@ -9,7 +9,7 @@ record LabelMatcher(String name, String operator, String value, Predicate<String
         String operator = tokens.expect("=", "!=", "=~", "!~");
         String value = tokens.string();
         Predicate<String> test =
-                operator.endsWith("~") ? tokens.checked(() -> tokens.regexes().whole(value)) : value::equals;
+                operator.endsWith("~") ? tokens.checked(() -> tokens.regexes().fullMatchPredicate(value)) : value::equals;
         return new LabelMatcher(name, operator, value, operator.startsWith("!") ? test.negate() : test);
     }
 }

@@ -14,14 +14,14 @@ public final class LabelSets {
 
     public static final Comparator<SortedMap<String, String>> ORDER = (left, right) -> {
         Iterator<Map.Entry<String, String>> others = right.entrySet().iterator();
-        for (Map.Entry<String, String> one : left.entrySet()) {
+        for (Map.Entry<String, String> label : left.entrySet()) {
             if (!others.hasNext()) {
                 return 1;
             }
             Map.Entry<String, String> other = others.next();
-            int order = one.getKey().equals(other.getKey())
-                    ? one.getValue().compareTo(other.getValue())
-                    : one.getKey().compareTo(other.getKey());
+            int order = label.getKey().equals(other.getKey())
+                    ? label.getValue().compareTo(other.getValue())
+                    : label.getKey().compareTo(other.getKey());
             if (order != 0) {
                 return order;
             }
@@ -32,7 +32,7 @@ public final class LabelSets {
     private LabelSets() {}
 
     /** A key as the name of a label: other characters than ASCII letters and digits become "_", and no digit is first. */
-    public static String name(String key) {
+    public static String toLabelName(String key) {
         String name = sanitized(key);
         return !name.isEmpty() && LogQlLexer.isDigit(name.charAt(0)) ? "_" + name : name;
     }
@@ -41,22 +41,22 @@ public final class LabelSets {
     public static String text(Map<String, String> labels) {
         return new TreeMap<>(labels)
                 .entrySet().stream()
-                        .map(label -> label.getKey() + "=" + GoStringLiterals.write(label.getValue()))
+                        .map(label -> label.getKey() + "=" + GoStringLiterals.quote(label.getValue()))
                         .collect(Collectors.joining(", ", "{", "}"));
     }
 
     static String sanitized(String key) {
         for (int i = 0; i < key.length(); i++) {
-            if (!isOfName(key.charAt(i))) {
+            if (!isNameChar(key.charAt(i))) {
                 StringBuilder name = new StringBuilder();
-                key.strip().codePoints().forEach(each -> name.append(isOfName(each) ? (char) each : '_'));
+                key.strip().codePoints().forEach(codePoint -> name.append(isNameChar(codePoint) ? (char) codePoint : '_'));
                 return name.toString();
             }
         }
         return key;
     }
 
-    static boolean isOfName(int character) {
+    static boolean isNameChar(int character) {
         return character == '_' || (character < 128 && Character.isLetterOrDigit(character));
     }
 

@@ -37,20 +37,20 @@ record LogQlBinaryExpression(
     @Override
     public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
         if (left instanceof Scalar(double number)) {
-            return withNumber(evaluation, right.evaluate(evaluation), number, true);
+            return applyScalar(evaluation, right.evaluate(evaluation), number, true);
         }
         if (right instanceof Scalar(double number)) {
-            return withNumber(evaluation, left.evaluate(evaluation), number, false);
+            return applyScalar(evaluation, left.evaluate(evaluation), number, false);
         }
-        List<LogQlSeries> lefts = left.evaluate(evaluation);
-        List<LogQlSeries> rights = right.evaluate(evaluation);
+        List<LogQlSeries> leftSeries = left.evaluate(evaluation);
+        List<LogQlSeries> rightSeries = right.evaluate(evaluation);
         if (operator == LogQlOperator.OR) {
-            return union(evaluation, lefts, filter(evaluation, rights, lefts, false));
+            return union(evaluation, leftSeries, filter(evaluation, rightSeries, leftSeries, false));
         }
-        if (operator.isOfSets()) {
-            return filter(evaluation, lefts, rights, operator == LogQlOperator.AND);
+        if (operator.isSetOperator()) {
+            return filter(evaluation, leftSeries, rightSeries, operator == LogQlOperator.AND);
         }
-        return matching.many() == Cardinality.RIGHT ? join(evaluation, rights, lefts) : join(evaluation, lefts, rights);
+        return matching.many() == Cardinality.RIGHT ? join(evaluation, rightSeries, leftSeries) : join(evaluation, leftSeries, rightSeries);
     }
 
     @Override
@@ -58,10 +58,10 @@ record LogQlBinaryExpression(
         return (left.isSorted() && right instanceof Scalar) || (left instanceof Scalar && right.isSorted());
     }
 
-    private List<LogQlSeries> withNumber(
-            LogQlMetricContext evaluation, List<LogQlSeries> all, double number, boolean isNumberLeft) {
-        for (LogQlSeries series : all) {
-            evaluation.visit(evaluation.steps.count());
+    private List<LogQlSeries> applyScalar(
+            LogQlMetricContext evaluation, List<LogQlSeries> vector, double number, boolean isNumberLeft) {
+        for (LogQlSeries series : vector) {
+            evaluation.countVisits(evaluation.steps.count());
             evaluation.forEachValue(series, step -> {
                 double value = series.value(step);
                 double result = isNumberLeft ? operator.apply(number, value) : operator.apply(value, number);
@@ -72,47 +72,47 @@ record LogQlBinaryExpression(
                 }
             });
         }
-        return all;
+        return vector;
     }
 
     /** Keeps the values that have a partner, or those that have none. */
     private List<LogQlSeries> filter(
-            LogQlMetricContext evaluation, List<LogQlSeries> all, List<LogQlSeries> others, boolean needsPartner) {
+            LogQlMetricContext evaluation, List<LogQlSeries> vector, List<LogQlSeries> others, boolean needsPartner) {
         Map<SortedMap<String, String>, BitSet> partners = new HashMap<>();
         for (LogQlSeries other : others) {
             evaluation.forEachValue(
-                    other, partners.computeIfAbsent(matching.on().of(other.labels()), _ -> new BitSet())::set);
+                    other, partners.computeIfAbsent(matching.on().groupKey(other.labels()), _ -> new BitSet())::set);
         }
-        for (LogQlSeries series : all) {
-            evaluation.visit(evaluation.steps.count());
-            BitSet steps = partners.getOrDefault(matching.on().of(series.labels()), new BitSet());
+        for (LogQlSeries series : vector) {
+            evaluation.countVisits(evaluation.steps.count());
+            BitSet steps = partners.getOrDefault(matching.on().groupKey(series.labels()), new BitSet());
             evaluation.forEachValue(series, step -> {
                 if (steps.get(step) != needsPartner) {
                     series.remove(step);
                 }
             });
         }
-        return all;
+        return vector;
     }
 
     private static List<LogQlSeries> union(
-            LogQlMetricContext evaluation, List<LogQlSeries> lefts, List<LogQlSeries> rights) {
+            LogQlMetricContext evaluation, List<LogQlSeries> leftSeries, List<LogQlSeries> rightSeries) {
         Map<SortedMap<String, String>, LogQlSeries> results = new LinkedHashMap<>();
-        lefts.forEach(series -> results.put(series.labels(), series));
-        for (LogQlSeries series : rights) {
-            LogQlSeries same = results.putIfAbsent(series.labels(), series);
-            if (same != null) {
-                evaluation.forEachValue(series, step -> same.set(step, series.value(step)));
+        leftSeries.forEach(series -> results.put(series.labels(), series));
+        for (LogQlSeries series : rightSeries) {
+            LogQlSeries existing = results.putIfAbsent(series.labels(), series);
+            if (existing != null) {
+                evaluation.forEachValue(series, step -> existing.set(step, series.value(step)));
             }
         }
         return List.copyOf(results.values());
     }
 
-    private List<LogQlSeries> join(LogQlMetricContext evaluation, List<LogQlSeries> many, List<LogQlSeries> ones) {
+    private List<LogQlSeries> join(LogQlMetricContext evaluation, List<LogQlSeries> many, List<LogQlSeries> oneSide) {
         Map<SortedMap<String, String>, LogQlSeries> results = new LinkedHashMap<>();
         Map<SortedMap<String, String>, List<LogQlSeries>> partners =
-                matching.on().split(ones);
-        matching.on().split(many).forEach((key, members) -> {
+                matching.on().groupSeries(oneSide);
+        matching.on().groupSeries(many).forEach((key, members) -> {
             LogQlSeries[] partnerAt = partnerAtEachStep(evaluation, key, partners.getOrDefault(key, List.of()));
             BitSet matched = new BitSet();
             for (LogQlSeries series : members) {
@@ -123,9 +123,9 @@ record LogQlBinaryExpression(
                         return;
                     }
                     LogQlSeries result = resultOf.computeIfAbsent(
-                            partner, _ -> results.computeIfAbsent(labels(series, partner), evaluation::series));
+                            partner, _ -> results.computeIfAbsent(labels(series, partner), evaluation::newSeries));
                     if (matching.many() == Cardinality.NONE ? matched.get(step) : result.has(step)) {
-                        throw LogQlQuery.refusal("multiple matches for labels " + LabelSets.text(key) + ": "
+                        throw LogQlQuery.invalidQuery("multiple matches for labels " + LabelSets.text(key) + ": "
                                 + (matching.many() == Cardinality.NONE
                                         ? "many-to-one matching must be explicit (group_left/group_right)"
                                         : "grouping labels must ensure unique matches"));
@@ -144,7 +144,7 @@ record LogQlBinaryExpression(
         for (LogQlSeries partner : partners) {
             evaluation.forEachValue(partner, step -> {
                 if (partnerAt[step] != null) {
-                    throw LogQlQuery.refusal("found duplicate series for " + LabelSets.text(key)
+                    throw LogQlQuery.invalidQuery("found duplicate series for " + LabelSets.text(key)
                             + "; many-to-many matching not allowed: matching labels must be unique on one side");
                 }
                 partnerAt[step] = partner;
@@ -165,10 +165,10 @@ record LogQlBinaryExpression(
 
     private SortedMap<String, String> labels(LogQlSeries series, LogQlSeries partner) {
         if (matching.many() == Cardinality.NONE) {
-            return matching.on().of(series.labels());
+            return matching.on().groupKey(series.labels());
         }
-        SortedMap<String, String> labels = new LabelGrouping(true, matching.included()).of(series.labels());
-        labels.putAll(new LabelGrouping(false, matching.included()).of(partner.labels()));
+        SortedMap<String, String> labels = new LabelGrouping(true, matching.included()).groupKey(series.labels());
+        labels.putAll(new LabelGrouping(false, matching.included()).groupKey(partner.labels()));
         return labels;
     }
 

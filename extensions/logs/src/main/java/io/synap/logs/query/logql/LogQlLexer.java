@@ -24,7 +24,7 @@ final class LogQlLexer {
             List.of("--strict", "--keep-empty", "|=", "|~", "|>", "!=", "!~", "!>", "=~", "==", ">=", "<=");
 
     private final String text;
-    private int next;
+    private int position;
 
     LogQlLexer(String text) {
         this.text = text;
@@ -35,92 +35,92 @@ final class LogQlLexer {
     }
 
     Token next() {
-        skipBlanks();
-        int start = next;
+        skipWhitespaceAndComments();
+        int start = position;
         if (start == text.length()) {
             return new Token(Kind.END, "", start);
         }
         char first = text.charAt(start);
         if (first == '"' || first == '`') {
-            return string(start);
+            return readString(start);
         }
         if (first == '[') {
-            next = text.indexOf(']', start) + 1;
-            if (next == 0) {
+            position = text.indexOf(']', start) + 1;
+            if (position == 0) {
                 throw error(start, "missing closing ']' in duration");
             }
-            return new Token(Kind.RANGE, text.substring(start + 1, next - 1).strip(), start);
+            return new Token(Kind.RANGE, text.substring(start + 1, position - 1).strip(), start);
         }
-        if (isDigit(first) || (first == '.' && isDigit(at(start + 1)))) {
-            return number(start);
+        if (isDigit(first) || (first == '.' && isDigit(charAt(start + 1)))) {
+            return readNumber(start);
         }
         if (first == '_' || Character.isLetter(first)) {
-            skip(each -> each == '_' || Character.isLetterOrDigit(each));
-            return new Token(Kind.IDENTIFIER, text.substring(start, next), start);
+            skipWhile(character -> character == '_' || Character.isLetterOrDigit(character));
+            return new Token(Kind.IDENTIFIER, text.substring(start, position), start);
         }
         String symbol = SYMBOLS.stream()
-                .filter(each -> text.startsWith(each, start))
+                .filter(candidate -> text.startsWith(candidate, start))
                 .findFirst()
                 .orElseGet(() -> Character.toString(text.codePointAt(start)));
-        next += symbol.length();
+        position += symbol.length();
         return new Token(Kind.SYMBOL, symbol, start);
     }
 
     SynapException error(int index, String message) {
         int lineStart = text.lastIndexOf('\n', index - 1) + 1;
-        long line = text.chars().limit(index).filter(each -> each == '\n').count() + 1;
-        return LogQlQuery.refusal("parse error at line " + line + ", col " + (text.codePointCount(lineStart, index) + 1)
+        long line = text.chars().limit(index).filter(character -> character == '\n').count() + 1;
+        return LogQlQuery.invalidQuery("parse error at line " + line + ", col " + (text.codePointCount(lineStart, index) + 1)
                 + ": " + message);
     }
 
-    private Token string(int start) {
-        next = GoStringLiterals.end(text, start);
-        if (next < 0) {
+    private Token readString(int start) {
+        position = GoStringLiterals.findEnd(text, start);
+        if (position < 0) {
             throw error(start, "literal not terminated");
         }
         try {
-            return new Token(Kind.STRING, GoStringLiterals.read(text.substring(start, next)), start);
-        } catch (IllegalArgumentException invalid) {
-            throw error(start, String.valueOf(invalid.getMessage()));
+            return new Token(Kind.STRING, GoStringLiterals.unquote(text.substring(start, position)), start);
+        } catch (IllegalArgumentException e) {
+            throw error(start, String.valueOf(e.getMessage()));
         }
     }
 
-    private Token number(int start) {
-        skip(each -> isDigit(each) || each == '.');
-        int exponent = next + (at(next + 1) == '+' || at(next + 1) == '-' ? 2 : 1);
-        if ((at(next) == 'e' || at(next) == 'E') && isDigit(at(exponent))) {
-            next = exponent;
-            skip(LogQlLexer::isDigit);
+    private Token readNumber(int start) {
+        skipWhile(character -> isDigit(character) || character == '.');
+        int exponent = position + (charAt(position + 1) == '+' || charAt(position + 1) == '-' ? 2 : 1);
+        if ((charAt(position) == 'e' || charAt(position) == 'E') && isDigit(charAt(exponent))) {
+            position = exponent;
+            skipWhile(LogQlLexer::isDigit);
         }
-        int digitsEnd = next;
-        skip(each -> Character.isLetterOrDigit(each) || each == '.');
-        return new Token(next == digitsEnd ? Kind.NUMBER : Kind.QUANTITY, text.substring(start, next), start);
+        int digitsEnd = position;
+        skipWhile(character -> Character.isLetterOrDigit(character) || character == '.');
+        return new Token(position == digitsEnd ? Kind.NUMBER : Kind.QUANTITY, text.substring(start, position), start);
     }
 
-    private void skipBlanks() {
+    private void skipWhitespaceAndComments() {
         while (true) {
-            skip(Character::isWhitespace);
-            if (at(next) == '#' || text.startsWith("//", next)) {
-                skip(each -> each != '\n');
-            } else if (text.startsWith("/*", next)) {
-                int end = text.indexOf("*/", next + 2);
+            skipWhile(Character::isWhitespace);
+            if (charAt(position) == '#' || text.startsWith("//", position)) {
+                skipWhile(character -> character != '\n');
+            } else if (text.startsWith("/*", position)) {
+                int end = text.indexOf("*/", position + 2);
                 if (end < 0) {
-                    throw error(next, "comment not terminated");
+                    throw error(position, "comment not terminated");
                 }
-                next = end + 2;
+                position = end + 2;
             } else {
                 return;
             }
         }
     }
 
-    private void skip(IntPredicate test) {
-        while (next < text.length() && test.test(text.charAt(next))) {
-            next++;
+    private void skipWhile(IntPredicate test) {
+        while (position < text.length() && test.test(text.charAt(position))) {
+            position++;
         }
     }
 
-    private char at(int index) {
+    private char charAt(int index) {
         return index < text.length() ? text.charAt(index) : 0;
     }
 }

@@ -16,7 +16,7 @@ record LogQlLinePattern(List<String> literals, List<String> captures) {
         int next = 0;
         for (int open = pattern.indexOf('<'); open >= 0; open = pattern.indexOf('<', open + 1)) {
             int close = open + 1;
-            while (close < pattern.length() && LabelSets.isOfName(pattern.charAt(close))) {
+            while (close < pattern.length() && LabelSets.isNameChar(pattern.charAt(close))) {
                 close++;
             }
             if (close == open + 1 || !pattern.startsWith(">", close) || LogQlLexer.isDigit(pattern.charAt(open + 1))) {

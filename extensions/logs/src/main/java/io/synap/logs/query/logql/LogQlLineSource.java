@@ -16,9 +16,9 @@ public interface LogQlLineSource {
 
     /** The outcome of a count. */
     enum CountResult {
-        ALL,
+        COMPLETE,
         /** The time limit has ended it. */
-        SOME,
+        PARTIAL,
         /** Nothing was counted: the lines must be read. */
         DECLINED
     }

@@ -22,7 +22,7 @@ final class LogQlMetricContext {
         this.steps = steps;
     }
 
-    LogQlSeries series(SortedMap<String, String> labels) {
+    LogQlSeries newSeries(SortedMap<String, String> labels) {
         reserve(LabelSets.bytes(labels) + 8L * steps.count() + 96);
         return new LogQlSeries(labels, steps.count());
     }
@@ -30,17 +30,17 @@ final class LogQlMetricContext {
     void reserve(long moreBytes) {
         bytes += moreBytes;
         if (bytes > LogQlQuery.MEMORY_BYTES_MAX) {
-            throw LogQlQuery.refusal("the query has too many series or samples: it needs more than "
+            throw LogQlQuery.invalidQuery("the query has too many series or samples: it needs more than "
                     + (LogQlQuery.MEMORY_BYTES_MAX >> 20)
                     + " MiB; use sum by (…) or keep to reduce the labels, a larger step, or a shorter range");
         }
         lines.reserve(moreBytes);
     }
 
-    void visit(int samples) {
+    void countVisits(int samples) {
         visits += samples;
         if (visits > VISITS_MAX) {
-            throw LogQlQuery.refusal("the windows of the query hold more than " + VISITS_MAX
+            throw LogQlQuery.invalidQuery("the windows of the query hold more than " + VISITS_MAX
                     + " samples together; use a larger step or a shorter range");
         }
     }
@@ -49,7 +49,7 @@ final class LogQlMetricContext {
     void countRegexWork(long work) {
         regexWork += work;
         if (regexWork > BoundedRegexCompiler.WORK_MAX) {
-            throw LogQlQuery.refusal(
+            throw LogQlQuery.invalidQuery(
                     "label_replace takes too long; use a simpler expression, or fewer or shorter labels");
         }
     }

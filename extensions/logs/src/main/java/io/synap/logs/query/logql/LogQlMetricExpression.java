@@ -30,7 +30,7 @@ interface LogQlMetricExpression {
     record Vector(double value) implements LogQlMetricExpression {
         @Override
         public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
-            LogQlSeries series = evaluation.series(new TreeMap<>());
+            LogQlSeries series = evaluation.newSeries(new TreeMap<>());
             evaluation.forEachStep(step -> series.set(step, value));
             return List.of(series);
         }
@@ -50,15 +50,15 @@ interface LogQlMetricExpression {
                 if (matcher.matches()) {
                     try {
                         labels.put(target, RegexReplacement.expand(replacement, matcher));
-                    } catch (IllegalArgumentException tooLong) {
-                        throw LogQlQuery.refusal("label_replace: " + tooLong.getMessage());
+                    } catch (IllegalArgumentException e) {
+                        throw LogQlQuery.invalidQuery("label_replace: " + e.getMessage());
                     }
                     labels.remove(target, "");
                 }
-                LogQlSeries result = results.computeIfAbsent(labels, evaluation::series);
+                LogQlSeries result = results.computeIfAbsent(labels, evaluation::newSeries);
                 evaluation.forEachValue(series, step -> {
                     if (result.has(step)) {
-                        throw LogQlQuery.refusal(
+                        throw LogQlQuery.invalidQuery(
                                 "label_replace gives several series the labels " + LabelSets.text(labels));
                     }
                     result.set(step, series.value(step));

@@ -23,65 +23,65 @@ final class LogQlMetricParser {
         return pipelines;
     }
 
-    LogQlMetricExpression expression() {
-        return expression(0);
+    LogQlMetricExpression parseExpression() {
+        return parseExpression(0);
     }
 
-    private LogQlMetricExpression expression(int precedenceMin) {
-        LogQlMetricExpression left = operand();
+    private LogQlMetricExpression parseExpression(int precedenceMin) {
+        LogQlMetricExpression left = parseOperand();
         while (true) {
             LogQlOperator operator = LogQlOperator.of(tokens.word(0));
             if (operator == null || operator.precedence < precedenceMin) {
                 return left;
             }
-            Token place = tokens.take();
+            Token token = tokens.take();
             boolean isBool = tokens.accept("bool");
-            LogQlBinaryExpression.Matching matching = matching();
-            LogQlMetricExpression right = expression(operator.precedence + (operator == LogQlOperator.POWER ? 0 : 1));
-            if (operator.isOfSets() && (left instanceof Scalar || right instanceof Scalar)) {
+            LogQlBinaryExpression.Matching matching = parseMatching();
+            LogQlMetricExpression right = parseExpression(operator.precedence + (operator == LogQlOperator.POWER ? 0 : 1));
+            if (operator.isSetOperator() && (left instanceof Scalar || right instanceof Scalar)) {
                 throw tokens.error(
-                        place,
+                        token,
                         "unexpected literal for a leg of logical/set binary operation (" + operator.symbol
                                 + "); use vector(…)");
             }
-            left = left instanceof Scalar(double one) && right instanceof Scalar(double other)
-                    ? new Scalar(operator.apply(one, other))
+            left = left instanceof Scalar(double leftValue) && right instanceof Scalar(double rightValue)
+                    ? new Scalar(operator.apply(leftValue, rightValue))
                     : new LogQlBinaryExpression(operator, isBool, matching, left, right);
         }
     }
 
-    private LogQlBinaryExpression.Matching matching() {
+    private LogQlBinaryExpression.Matching parseMatching() {
         if (!tokens.is("on", "ignoring")) {
             return new LogQlBinaryExpression.Matching(
                     LabelGrouping.ALL_LABELS, LogQlBinaryExpression.Cardinality.NONE, Set.of());
         }
-        LabelGrouping on = new LabelGrouping(tokens.expect("on", "ignoring").equals("ignoring"), names());
+        LabelGrouping on = new LabelGrouping(tokens.expect("on", "ignoring").equals("ignoring"), parseLabelNames());
         LogQlBinaryExpression.Cardinality many = tokens.accept("group_left")
                 ? LogQlBinaryExpression.Cardinality.LEFT
                 : tokens.accept("group_right")
                         ? LogQlBinaryExpression.Cardinality.RIGHT
                         : LogQlBinaryExpression.Cardinality.NONE;
         return new LogQlBinaryExpression.Matching(
-                on, many, many != LogQlBinaryExpression.Cardinality.NONE && tokens.is("(") ? names() : Set.of());
+                on, many, many != LogQlBinaryExpression.Cardinality.NONE && tokens.is("(") ? parseLabelNames() : Set.of());
     }
 
-    private LogQlMetricExpression operand() {
+    private LogQlMetricExpression parseOperand() {
         tokens.countPart();
         if (tokens.is("(")) {
-            return tokens.inParentheses(this::expression);
+            return tokens.inParentheses(this::parseExpression);
         }
         if (tokens.is(Kind.NUMBER) || tokens.is("-", "+")) {
             return new Scalar(tokens.number());
         }
         LogQlRangeFunction function = LogQlRangeFunction.of(tokens.word(0));
         if (function != null) {
-            return rangeAggregation(function);
+            return parseRangeAggregation(function);
         }
         if (tokens.accept("vector")) {
             return new LogQlMetricExpression.Vector(tokens.inParentheses(tokens::number));
         }
         if (tokens.accept("label_replace")) {
-            return tokens.inParentheses(this::replace);
+            return tokens.inParentheses(this::parseLabelReplace);
         }
         if (tokens.is(
                 "sum",
@@ -96,7 +96,7 @@ final class LogQlMetricParser {
                 "bottomk",
                 "sort",
                 "sort_desc")) {
-            return aggregation();
+            return parseVectorAggregation();
         }
         throw tokens.unexpected(
                 tokens.is("{")
@@ -104,17 +104,17 @@ final class LogQlMetricParser {
                         : "{ or a function or NUMBER");
     }
 
-    private LogQlMetricExpression aggregation() {
+    private LogQlMetricExpression parseVectorAggregation() {
         String name = tokens.word(0);
-        Token place = tokens.take();
-        Optional<LabelGrouping> before = grouping();
+        Token token = tokens.take();
+        Optional<LabelGrouping> leadingGrouping = parseGrouping();
         record Arguments(int count, LogQlMetricExpression inner) {}
-        Arguments arguments = tokens.inParentheses(() -> new Arguments(name.endsWith("k") ? count() : 0, expression()));
-        Optional<LabelGrouping> written = before.or(this::grouping);
-        if (written.isPresent() && (name.startsWith("sort") || name.equals("approx_topk"))) {
-            throw tokens.error(place, "grouping not allowed for " + name + " aggregation");
+        Arguments arguments = tokens.inParentheses(() -> new Arguments(name.endsWith("k") ? parseTopCount() : 0, parseExpression()));
+        Optional<LabelGrouping> explicitGrouping = leadingGrouping.or(this::parseGrouping);
+        if (explicitGrouping.isPresent() && (name.startsWith("sort") || name.equals("approx_topk"))) {
+            throw tokens.error(token, "grouping not allowed for " + name + " aggregation");
         }
-        LabelGrouping grouping = written.orElse(LabelGrouping.NO_LABELS);
+        LabelGrouping grouping = explicitGrouping.orElse(LabelGrouping.NO_LABELS);
         LogQlMetricExpression inner = arguments.inner();
         if (name.endsWith("k")) {
             return new VectorAggregation.Top(arguments.count(), !name.equals("bottomk"), grouping, inner);
@@ -123,50 +123,50 @@ final class LogQlMetricParser {
             return new VectorAggregation.Sort(name.equals("sort_desc"), inner);
         }
         SampleAggregate.Fold fold = SampleAggregate.Fold.valueOf(name.toUpperCase(Locale.ROOT));
-        VectorAggregation general = new VectorAggregation(fold, grouping, inner);
+        VectorAggregation unoptimized = new VectorAggregation(fold, grouping, inner);
         return inner instanceof RangeAggregation range
-                ? range.within(fold, grouping).orElse(general)
-                : general;
+                ? range.pushDown(fold, grouping).orElse(unoptimized)
+                : unoptimized;
     }
 
-    private int count() {
-        Token place = tokens.peek();
+    private int parseTopCount() {
+        Token token = tokens.peek();
         double count = tokens.number();
         if (count < 1 || count != Math.rint(count)) {
-            throw tokens.error(place, "invalid parameter: the number of series must be a whole number above 0");
+            throw tokens.error(token, "invalid parameter: the number of series must be a whole number above 0");
         }
         tokens.expect(",");
         return (int) count;
     }
 
-    private LogQlMetricExpression rangeAggregation(LogQlRangeFunction function) {
-        Token place = tokens.take();
-        record Arguments(double share, LogQlRange range) {}
+    private LogQlMetricExpression parseRangeAggregation(LogQlRangeFunction function) {
+        Token token = tokens.take();
+        record Arguments(double quantile, LogQlRange range) {}
         Arguments arguments = tokens.inParentheses(() -> {
-            double share = 0;
+            double quantile = 0;
             if (function == LogQlRangeFunction.QUANTILE_OVER_TIME) {
-                share = tokens.number();
+                quantile = tokens.number();
                 tokens.expect(",");
             }
-            return new Arguments(share, new LogQlRangeParser(tokens).parse());
+            return new Arguments(quantile, new LogQlRangeParser(tokens).parse());
         });
         boolean isUnwrapped = arguments.range().unwrap() != null;
         if (!function.allows(isUnwrapped)) {
             throw tokens.error(
-                    place, "invalid aggregation " + place.text() + (isUnwrapped ? " with unwrap" : " without unwrap"));
+                    token, "invalid aggregation " + token.text() + (isUnwrapped ? " with unwrap" : " without unwrap"));
         }
-        Optional<LabelGrouping> grouping = grouping();
+        Optional<LabelGrouping> grouping = parseGrouping();
         if (grouping.isPresent() && !function.allowsGrouping()) {
-            throw tokens.error(place, "grouping not allowed for " + place.text() + " aggregation");
+            throw tokens.error(token, "grouping not allowed for " + token.text() + " aggregation");
         }
         pipelines.add(arguments.range().pipeline());
-        LabelGrouping usual =
+        LabelGrouping defaultGrouping =
                 function == LogQlRangeFunction.ABSENT_OVER_TIME ? LabelGrouping.NO_LABELS : LabelGrouping.ALL_LABELS;
-        return new RangeAggregation(function, arguments.share(), arguments.range(), grouping.orElse(usual));
+        return new RangeAggregation(function, arguments.quantile(), arguments.range(), grouping.orElse(defaultGrouping));
     }
 
-    private LogQlMetricExpression replace() {
-        LogQlMetricExpression inner = expression();
+    private LogQlMetricExpression parseLabelReplace() {
+        LogQlMetricExpression inner = parseExpression();
         String target = nextString();
         String replacement = nextString();
         String source = nextString();
@@ -184,13 +184,13 @@ final class LogQlMetricParser {
         return tokens.string();
     }
 
-    private Optional<LabelGrouping> grouping() {
+    private Optional<LabelGrouping> parseGrouping() {
         return tokens.is("by", "without")
-                ? Optional.of(new LabelGrouping(tokens.expect("by", "without").equals("without"), names()))
+                ? Optional.of(new LabelGrouping(tokens.expect("by", "without").equals("without"), parseLabelNames()))
                 : Optional.empty();
     }
 
-    private Set<String> names() {
+    private Set<String> parseLabelNames() {
         return tokens.inParentheses(() -> tokens.is(")") ? Set.of() : Set.copyOf(tokens.list(tokens::identifier)));
     }
 }

@@ -31,12 +31,12 @@ enum LogQlOperator {
 
     static @Nullable LogQlOperator of(String symbol) {
         return Stream.of(values())
-                .filter(each -> each.symbol.equals(symbol))
+                .filter(operator -> operator.symbol.equals(symbol))
                 .findFirst()
                 .orElse(null);
     }
 
-    boolean isOfSets() {
+    boolean isSetOperator() {
         return precedence < EQUAL.precedence;
     }
 

@@ -30,7 +30,7 @@ public final class LogQlPipeline {
         List<String> substrings = stages.stream()
                 .takeWhile(stage -> stage.kind() != LogQlStage.Kind.CHANGES_TEXT)
                 .filter(stage -> stage.kind() == LogQlStage.Kind.FILTERS_TEXT)
-                .flatMap(stage -> stage.needs().stream())
+                .flatMap(stage -> stage.requirements().stream())
                 .toList();
         return new LogQlLineSource.Scan(selector, fromNanos, toNanos, substrings);
     }
@@ -45,7 +45,7 @@ public final class LogQlPipeline {
     LogQlPipelineLine process(LabeledLogLine line) {
         LogQlPipelineLine entry = new LogQlPipelineLine(line);
         for (LogQlStage stage : stages) {
-            if (!stage.passes().test(entry)) {
+            if (!stage.processor().test(entry)) {
                 return null;
             }
         }
@@ -56,7 +56,7 @@ public final class LogQlPipeline {
     Optional<Set<String>> labelsRead() {
         return stages.stream().allMatch(stage -> stage.kind() == LogQlStage.Kind.ONLY_LABELS)
                 ? Optional.of(
-                        stages.stream().flatMap(stage -> stage.needs().stream()).collect(Collectors.toSet()))
+                        stages.stream().flatMap(stage -> stage.requirements().stream()).collect(Collectors.toSet()))
                 : Optional.empty();
     }
 

@@ -64,14 +64,14 @@ final class LogQlPipelineLine {
 
     /** Adds what a parser has found. A stored label keeps its name, and the first value of a name stays. */
     void extract(String name, String value) {
-        String free = freeName(name);
-        if (!name.isEmpty() && !parsed.containsKey(free)) {
-            set(free, value);
+        String labelName = extractedName(name);
+        if (!name.isEmpty() && !parsed.containsKey(labelName)) {
+            set(labelName, value);
         }
     }
 
     /** The name under which a parser adds a label. */
-    String freeName(String name) {
+    String extractedName(String name) {
         return stream.containsKey(name) || metadata.containsKey(name) ? name + "_extracted" : name;
     }
 

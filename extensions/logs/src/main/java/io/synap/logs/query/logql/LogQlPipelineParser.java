@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 
 /** Parses a selector and its stages. */
 final class LogQlPipelineParser {
-    private static final Pattern COLOR =
+    private static final Pattern ANSI_ESCAPE =
             Pattern.compile("[\\x1b\\x9b](\\[[0-?]*[ -/]*[@-~]|\\][^\\x07]{0,256}\\x07|[(#][0-9A-B])");
 
     private final LogQlTokenStream tokens;
@@ -29,8 +29,8 @@ final class LogQlPipelineParser {
     LogQlPipelineParser(LogQlTokenStream tokens) {
         this.tokens = tokens;
         Token start = tokens.peek();
-        selector = selector(tokens);
-        if (!selector.needsALabel()) {
+        selector = parseSelector(tokens);
+        if (!selector.hasNonEmptyMatcher()) {
             throw tokens.error(
                     start,
                     "queries require at least one regexp or equality matcher that does not have an empty-compatible"
@@ -38,19 +38,19 @@ final class LogQlPipelineParser {
         }
     }
 
-    static LogQlPipeline logQuery(LogQlTokenStream tokens) {
+    static LogQlPipeline parseLogQuery(LogQlTokenStream tokens) {
         if (tokens.is("(")) {
-            return tokens.inParentheses(() -> logQuery(tokens));
+            return tokens.inParentheses(() -> parseLogQuery(tokens));
         }
         LogQlPipelineParser parser = new LogQlPipelineParser(tokens);
-        parser.stages();
+        parser.parseStages();
         if (tokens.accept("|")) {
             throw tokens.error(tokens.peek(), "unwrap is allowed only in a function such as sum_over_time");
         }
         return parser.pipeline();
     }
 
-    static LogStreamSelector selector(LogQlTokenStream tokens) {
+    static LogStreamSelector parseSelector(LogQlTokenStream tokens) {
         tokens.expect("{");
         List<LabelMatcher> matchers =
                 tokens.is("}") ? List.of() : tokens.list(() -> LabelMatcher.parse(tokens.identifier(), tokens));
@@ -60,9 +60,9 @@ final class LogQlPipelineParser {
         return new LogStreamSelector(matchers);
     }
 
-    static IpAddressMatcher addresses(LogQlTokenStream tokens) {
+    static IpAddressMatcher parseIpMatcher(LogQlTokenStream tokens) {
         tokens.expect("ip");
-        return tokens.inParentheses(() -> argument(tokens, IpAddressMatcher::new));
+        return tokens.inParentheses(() -> parseStringArgument(tokens, IpAddressMatcher::new));
     }
 
     LogQlPipeline pipeline() {
@@ -70,14 +70,14 @@ final class LogQlPipelineParser {
     }
 
     /** Reads stages up to their end, or up to {@code | unwrap}. */
-    void stages() {
+    void parseStages() {
         while (true) {
             if (tokens.is("|=", "!=", "|~", "!~", "|>", "!>")) {
-                lineFilter(tokens.take().text());
+                parseLineFilter(tokens.take().text());
             } else if (tokens.is("|") && !tokens.word(1).equals("unwrap")) {
                 tokens.take();
                 tokens.countPart();
-                stages.add(stage());
+                stages.add(parseStage());
             } else {
                 return;
             }
@@ -85,44 +85,44 @@ final class LogQlPipelineParser {
     }
 
     /** Reads a string, and reports what the reader refuses at its place. */
-    private static <T> T argument(LogQlTokenStream tokens, Function<String, T> reader) {
+    private static <T> T parseStringArgument(LogQlTokenStream tokens, Function<String, T> reader) {
         String text = tokens.string();
         return tokens.checked(() -> reader.apply(text));
     }
 
-    private void lineFilter(String operator) {
+    private void parseLineFilter(String operator) {
         List<Predicate<String>> tests = new ArrayList<>();
         List<String> words = List.of();
         do {
             tokens.countPart();
             if (operator.endsWith("=") && tokens.is("ip")) {
-                tests.add(addresses(tokens));
+                tests.add(parseIpMatcher(tokens));
                 continue;
             }
             String text = tokens.string();
             tests.add(tokens.checked(() -> lineTest(operator.charAt(1), text)));
             words = operator.equals("|=")
                     ? List.of(text)
-                    : operator.equals("|~") ? BoundedRegexCompiler.words(text) : List.of();
+                    : operator.equals("|~") ? BoundedRegexCompiler.literalAlternatives(text) : List.of();
         } while (tokens.accept("or"));
-        List<String> needs = tests.size() == 1 && words.size() == 1 ? words : List.of();
+        List<String> requiredSubstrings = tests.size() == 1 && words.size() == 1 ? words : List.of();
         // Grafana's query builder starts with a filter for the empty text, which keeps every line.
-        if (!needs.contains("")) {
+        if (!requiredSubstrings.contains("")) {
             Predicate<String> any = tests.stream().reduce(Predicate::or).orElseThrow();
             boolean keeps = operator.startsWith("|");
-            stages.add(new LogQlStage(Kind.FILTERS_TEXT, needs, entry -> any.test(entry.text()) == keeps));
+            stages.add(new LogQlStage(Kind.FILTERS_TEXT, requiredSubstrings, entry -> any.test(entry.text()) == keeps));
         }
     }
 
     private Predicate<String> lineTest(char kind, String text) {
         return switch (kind) {
-            case '~' -> tokens.regexes().part(text);
+            case '~' -> tokens.regexes().partialMatchPredicate(text);
             case '>' -> LogQlLinePattern.parse(text, true)::matches;
             default -> line -> line.contains(text);
         };
     }
 
-    private LogQlStage stage() {
+    private LogQlStage parseStage() {
         if (!tokens.is(
                 "json",
                 "logfmt",
@@ -146,14 +146,14 @@ final class LogQlPipelineParser {
             case "logfmt" -> LogQlStage.of(Kind.PARSES, List.of(), logfmt()::extract);
             case "pattern" ->
                 LogQlStage.of(
-                        Kind.PARSES, List.of(), argument(tokens, text -> LogQlLinePattern.parse(text, false))::extract);
-            case "regexp" -> LogQlStage.of(Kind.PARSES, List.of(), argument(tokens, this::regexp));
+                        Kind.PARSES, List.of(), parseStringArgument(tokens, text -> LogQlLinePattern.parse(text, false))::extract);
+            case "regexp" -> LogQlStage.of(Kind.PARSES, List.of(), parseStringArgument(tokens, this::regexp));
             case "unpack" -> LogQlStage.of(Kind.CHANGES_TEXT, List.of(), JsonParserStages::unpack);
             case "decolorize" ->
                 LogQlStage.of(
                         Kind.CHANGES_TEXT,
                         List.of(),
-                        entry -> entry.text(COLOR.matcher(entry.text()).replaceAll("")));
+                        entry -> entry.text(ANSI_ESCAPE.matcher(entry.text()).replaceAll("")));
             case "line_format" -> lineFormat();
             case "label_format" -> labelFormat();
             default -> dropOrKeep(name.equals("keep"));
@@ -161,7 +161,7 @@ final class LogQlPipelineParser {
     }
 
     private Consumer<LogQlPipelineLine> json() {
-        Map<String, List<Object>> paths = extractions(JsonParserStages::path);
+        Map<String, List<Object>> paths = extractions(JsonParserStages::parsePath);
         return paths.isEmpty()
                 ? JsonParserStages::flatten
                 : entry -> paths.forEach((name, path) -> JsonParserStages.select(entry, name, path));
@@ -184,7 +184,7 @@ final class LogQlPipelineParser {
                 tokens.countPart();
                 String name = tokens.identifier();
                 extractions.put(
-                        name, tokens.accept("=") ? argument(tokens, reader) : tokens.checked(() -> reader.apply(name)));
+                        name, tokens.accept("=") ? parseStringArgument(tokens, reader) : tokens.checked(() -> reader.apply(name)));
             } while (tokens.accept(","));
         }
         return extractions;
@@ -201,7 +201,7 @@ final class LogQlPipelineParser {
             Matcher matcher = regexes.matcher(pattern, entry.text());
             if (matcher.find()) {
                 groups.forEach((name, group) ->
-                        entry.extract(LabelSets.name(name), Objects.requireNonNullElse(matcher.group(group), "")));
+                        entry.extract(LabelSets.toLabelName(name), Objects.requireNonNullElse(matcher.group(group), "")));
             }
         };
     }
@@ -237,7 +237,7 @@ final class LogQlPipelineParser {
     }
 
     private GoTemplate template() {
-        return argument(tokens, text -> GoTemplateParser.parse(text, tokens.regexes()));
+        return parseStringArgument(tokens, text -> GoTemplateParser.parse(text, tokens.regexes()));
     }
 
     private LogQlStage dropOrKeep(boolean keeps) {

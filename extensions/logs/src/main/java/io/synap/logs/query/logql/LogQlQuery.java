@@ -36,10 +36,10 @@ public final class LogQlQuery {
         LogQlTokenStream tokens = new LogQlTokenStream(text);
         LogQlQuery query;
         if (tokens.startsLogQuery()) {
-            query = new LogQlQuery(null, List.of(LogQlPipelineParser.logQuery(tokens)));
+            query = new LogQlQuery(null, List.of(LogQlPipelineParser.parseLogQuery(tokens)));
         } else {
             LogQlMetricParser parser = new LogQlMetricParser(tokens);
-            query = new LogQlQuery(parser.expression(), parser.pipelines());
+            query = new LogQlQuery(parser.parseExpression(), parser.pipelines());
         }
         tokens.expectEnd();
         return query;
@@ -52,7 +52,7 @@ public final class LogQlQuery {
     /** The selector and the stages of a log query, for single lines. Refuses a metric query. */
     public LogQlPipeline pipeline() {
         if (isMetric()) {
-            throw refusal("a log query is needed here, such as {service_name=\"api\"}, but this is a metric query");
+            throw invalidQuery("a log query is needed here, such as {service_name=\"api\"}, but this is a metric query");
         }
         return pipelines.getFirst();
     }
@@ -79,27 +79,27 @@ public final class LogQlQuery {
             long intervalNanos) {
         LogQlPipeline pipeline = pipeline();
         if (toNanos < fromNanos) {
-            throw refusal("end timestamp must not be before start time");
+            throw invalidQuery("end timestamp must not be before start time");
         }
         if (limit <= 0) {
-            throw refusal("limit must be a positive value");
+            throw invalidQuery("limit must be a positive value");
         }
         List<LabeledLogLine> found = new ArrayList<>();
         Map<Map<String, String>, Map<String, String>> streams = new HashMap<>();
         long[] bytes = {0};
-        boolean isWhole = lines.read(pipeline.scan(fromNanos, toNanos), order, stored -> {
+        boolean isComplete = lines.read(pipeline.scan(fromNanos, toNanos), order, stored -> {
             boolean isSkipped = !found.isEmpty()
                     && Math.abs(stored.nanos() - found.getLast().nanos()) < intervalNanos;
             LabeledLogLine line = isSkipped ? null : pipeline.apply(stored);
             if (line != null) {
-                long more = LabelSets.bytes(line.text())
+                long lineBytes = LabelSets.bytes(line.text())
                         + LabelSets.bytes(line.metadata())
                         + LabelSets.bytes(line.parsed())
                         + (streams.putIfAbsent(line.stream(), line.stream()) == null
                                 ? LabelSets.bytes(line.stream())
                                 : 0);
-                lines.reserve(more);
-                bytes[0] += more;
+                lines.reserve(lineBytes);
+                bytes[0] += lineBytes;
                 found.add(new LabeledLogLine(
                         line.nanos(),
                         line.text(),
@@ -109,13 +109,13 @@ public final class LogQlQuery {
             }
             return found.size() < limit && bytes[0] < LINES_BYTES_MAX;
         });
-        return new LogQueryResult(found, !isWhole || (found.size() < limit && bytes[0] >= LINES_BYTES_MAX));
+        return new LogQueryResult(found, !isComplete || (found.size() < limit && bytes[0] >= LINES_BYTES_MAX));
     }
 
     /** Runs a metric query: over a range with {@link QueryTimeSteps#of}, or for an instant with {@link QueryTimeSteps#at}. */
     public LogQlMetricResult metrics(LogQlLineSource lines, QueryTimeSteps steps) {
         if (metric == null) {
-            throw refusal(
+            throw invalidQuery(
                     "a metric query is needed here, such as count_over_time({service_name=\"api\"}[5m]), but this is a"
                             + " log query");
         }
@@ -123,7 +123,7 @@ public final class LogQlQuery {
         List<LogQlSeries> series = new ArrayList<>(metric.evaluate(evaluation));
         series.removeIf(LogQlSeries::isEmpty);
         if (series.size() > SERIES_MAX) {
-            throw refusal("maximum number of series (" + SERIES_MAX
+            throw invalidQuery("maximum number of series (" + SERIES_MAX
                     + ") reached for a single query; group by fewer labels, or use topk");
         }
         if (steps.count() > 1 || !metric.isSorted()) {
@@ -133,7 +133,7 @@ public final class LogQlQuery {
                 series, steps, metric instanceof LogQlMetricExpression.Scalar, evaluation.isPartial());
     }
 
-    static SynapException refusal(String message) {
+    static SynapException invalidQuery(String message) {
         return new SynapException(ErrorCode.INVALID_ARGUMENT, message);
     }
 }

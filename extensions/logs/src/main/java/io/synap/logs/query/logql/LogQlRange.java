@@ -18,10 +18,10 @@ record LogQlRange(LogQlPipeline pipeline, @Nullable Unwrap unwrap, long rangeNan
             double value = 0;
             try {
                 value = reader.applyAsDouble(text);
-            } catch (IllegalArgumentException invalid) {
-                entry.fail("SampleExtractionErr", invalid.getMessage());
+            } catch (IllegalArgumentException e) {
+                entry.fail("SampleExtractionErr", e.getMessage());
             }
-            return filters.stream().allMatch(filter -> filter.passes().test(entry))
+            return filters.stream().allMatch(filter -> filter.processor().test(entry))
                     ? OptionalDouble.of(value)
                     : OptionalDouble.empty();
         }

@@ -31,7 +31,7 @@ enum LogQlRangeFunction {
 
     static @Nullable LogQlRangeFunction of(String word) {
         return Stream.of(values())
-                .filter(each -> each.name().equalsIgnoreCase(word))
+                .filter(function -> function.name().equalsIgnoreCase(word))
                 .findFirst()
                 .orElse(null);
     }
@@ -62,12 +62,12 @@ enum LogQlRangeFunction {
     }
 
     /** Interpolates between the two nearest values. Sorts the values. */
-    static double quantile(double share, double[] values) {
-        if (share < 0 || share > 1) {
-            return share < 0 ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
+    static double quantile(double quantile, double[] values) {
+        if (quantile < 0 || quantile > 1) {
+            return quantile < 0 ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
         }
         Arrays.sort(values);
-        double rank = share * (values.length - 1);
+        double rank = quantile * (values.length - 1);
         int lower = (int) rank;
         double weight = rank - lower;
         return weight == 0 ? values[lower] : values[lower] * (1 - weight) + values[lower + 1] * weight;

@@ -19,26 +19,26 @@ final class LogQlRangeParser {
     }
 
     LogQlRange parse() {
-        LogQlPipeline pipeline = log().pipeline();
+        LogQlPipeline pipeline = parseLogExpression().pipeline();
         if (rangeNanos == 0) {
             throw tokens.unexpected("a range such as [5m]");
         }
         return new LogQlRange(pipeline, unwrap, rangeNanos, offsetNanos);
     }
 
-    private LogQlPipelineParser log() {
-        LogQlPipelineParser parser = tokens.is("(") ? tokens.inParentheses(this::log) : new LogQlPipelineParser(tokens);
+    private LogQlPipelineParser parseLogExpression() {
+        LogQlPipelineParser parser = tokens.is("(") ? tokens.inParentheses(this::parseLogExpression) : new LogQlPipelineParser(tokens);
         boolean isBare = unwrap == null && !parser.pipeline().hasStages();
-        range();
+        parseRange();
         if (isBare) {
-            parser.stages();
-            unwrap();
-            range();
+            parser.parseStages();
+            parseUnwrap();
+            parseRange();
         }
         return parser;
     }
 
-    private void range() {
+    private void parseRange() {
         if (rangeNanos != 0 || !tokens.is(Kind.RANGE)) {
             return;
         }
@@ -57,7 +57,7 @@ final class LogQlRangeParser {
         }
     }
 
-    private void unwrap() {
+    private void parseUnwrap() {
         if (!tokens.accept("|")) {
             return;
         }

@@ -7,10 +7,10 @@ import java.util.function.Predicate;
 /**
  * A step of a pipeline.
  *
- * @param needs substrings that a line must have for FILTERS_TEXT; the labels that it reads for ONLY_LABELS
- * @param passes changes the entry, and says whether it stays
+ * @param requirements substrings that a line must have for FILTERS_TEXT; the labels that it reads for ONLY_LABELS
+ * @param processor changes the entry, and says whether it stays
  */
-record LogQlStage(Kind kind, List<String> needs, Predicate<LogQlPipelineLine> passes) {
+record LogQlStage(Kind kind, List<String> requirements, Predicate<LogQlPipelineLine> processor) {
     /** A stage's effect, for filter pushdown. */
     enum Kind {
         FILTERS_TEXT,
@@ -21,8 +21,8 @@ record LogQlStage(Kind kind, List<String> needs, Predicate<LogQlPipelineLine> pa
     }
 
     /** A stage that drops no line. */
-    static LogQlStage of(Kind kind, List<String> needs, Consumer<LogQlPipelineLine> change) {
-        return new LogQlStage(kind, needs, entry -> {
+    static LogQlStage of(Kind kind, List<String> requirements, Consumer<LogQlPipelineLine> change) {
+        return new LogQlStage(kind, requirements, entry -> {
             change.accept(entry);
             return true;
         });

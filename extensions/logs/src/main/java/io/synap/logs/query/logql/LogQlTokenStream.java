@@ -21,7 +21,7 @@ final class LogQlTokenStream {
     private final LogQlLexer lexer;
     private final List<Token> tokens = new ArrayList<>();
     private final BoundedRegexCompiler regexes = new BoundedRegexCompiler();
-    private int next;
+    private int position;
     private int depth;
     private int parts;
 
@@ -41,10 +41,10 @@ final class LogQlTokenStream {
     }
 
     Token peek(int ahead) {
-        while (tokens.size() <= next + ahead) {
+        while (tokens.size() <= position + ahead) {
             tokens.add(lexer.next());
         }
-        return tokens.get(next + ahead);
+        return tokens.get(position + ahead);
     }
 
     /** The keyword or the symbol at this distance, in lower case; empty for other tokens. */
@@ -73,14 +73,14 @@ final class LogQlTokenStream {
 
     Token take() {
         Token token = peek();
-        next++;
+        position++;
         return token;
     }
 
     boolean accept(String word) {
-        boolean isThere = is(word);
-        next += isThere ? 1 : 0;
-        return isThere;
+        boolean matches = is(word);
+        position += matches ? 1 : 0;
+        return matches;
     }
 
     String expect(String... words) {
@@ -134,7 +134,7 @@ final class LogQlTokenStream {
     <T> T inParentheses(Supplier<T> inner) {
         expect("(");
         if (++depth > DEPTH_MAX) {
-            throw error(tokens.get(next - 1), "the query nests deeper than " + DEPTH_MAX + " levels");
+            throw error(tokens.get(position - 1), "the query nests deeper than " + DEPTH_MAX + " levels");
         }
         T result = inner.get();
         depth--;
@@ -149,12 +149,12 @@ final class LogQlTokenStream {
     }
 
     /** Reports an IllegalArgumentException as a mistake in the token that was taken last. */
-    <T> T checked(Supplier<T> maker) {
-        Token last = tokens.get(next - 1);
+    <T> T checked(Supplier<T> conversion) {
+        Token last = tokens.get(position - 1);
         try {
-            return maker.get();
-        } catch (IllegalArgumentException invalid) {
-            throw error(last, String.valueOf(invalid.getMessage()));
+            return conversion.get();
+        } catch (IllegalArgumentException e) {
+            throw error(last, String.valueOf(e.getMessage()));
         }
     }
 

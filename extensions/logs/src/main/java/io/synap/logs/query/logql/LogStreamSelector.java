@@ -24,7 +24,7 @@ public final class LogStreamSelector implements Predicate<Map<String, String>> {
      */
     public static LogStreamSelector parse(String text) {
         LogQlTokenStream tokens = new LogQlTokenStream(text);
-        LogStreamSelector selector = LogQlPipelineParser.selector(tokens);
+        LogStreamSelector selector = LogQlPipelineParser.parseSelector(tokens);
         tokens.expectEnd();
         return selector;
     }
@@ -60,7 +60,7 @@ public final class LogStreamSelector implements Predicate<Map<String, String>> {
         return labels;
     }
 
-    boolean needsALabel() {
+    boolean hasNonEmptyMatcher() {
         return matchers.stream().anyMatch(matcher -> !matcher.accepts().test(""));
     }
 }

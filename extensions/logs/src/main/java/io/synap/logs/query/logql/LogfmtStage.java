@@ -8,24 +8,24 @@ import java.util.Map;
  *
  * @param isStrict a malformed pair is an error and ends the parsing; otherwise it is skipped
  * @param keepsEmpty a key without a value becomes a label
- * @param wanted the key for each label; none for all keys
+ * @param keysByLabel the key for each label; none for all keys
  */
-record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wanted) {
-    private static final String ESCAPES = "\"\\/'bfnrt";
-    private static final String MEANINGS = "\"\\/'\b\f\n\r\t";
+record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> keysByLabel) {
+    private static final String ESCAPE_LETTERS = "\"\\/'bfnrt";
+    private static final String ESCAPED_CHARS = "\"\\/'\b\f\n\r\t";
 
     /** The key that an expression names. Loki needs quotes around a key such as "a.b"; here they are optional. */
     static String key(String expression) {
         String key = expression.strip();
-        return key.startsWith("\"") && GoStringLiterals.end(key, 0) == key.length() ? GoStringLiterals.read(key) : key;
+        return key.startsWith("\"") && GoStringLiterals.findEnd(key, 0) == key.length() ? GoStringLiterals.unquote(key) : key;
     }
 
     void extract(LogQlPipelineLine entry) {
-        wanted.keySet().forEach(name -> entry.set(entry.freeName(name), ""));
+        keysByLabel.keySet().forEach(name -> entry.set(entry.extractedName(name), ""));
         String text = entry.text();
         int next = 0;
         while (next < text.length()) {
-            int end = text.charAt(next) <= ' ' ? next + 1 : pair(entry, next);
+            int end = text.charAt(next) <= ' ' ? next + 1 : parsePair(entry, next);
             if (end < 0 && isStrict) {
                 entry.fail("LogfmtParserErr", "logfmt syntax error in the pair at pos " + (next + 1));
                 return;
@@ -35,7 +35,7 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
     }
 
     /** Returns the end of the pair, negated if the pair is malformed. */
-    private int pair(LogQlPipelineLine entry, int start) {
+    private int parsePair(LogQlPipelineLine entry, int start) {
         String text = entry.text();
         int keyEnd = wordEnd(text, start);
         int end = keyEnd;
@@ -63,13 +63,13 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
     }
 
     private void add(LogQlPipelineLine entry, String key, String value) {
-        String name = LabelSets.name(key);
-        if (wanted.isEmpty() && (keepsEmpty || !value.isEmpty())) {
+        String name = LabelSets.toLabelName(key);
+        if (keysByLabel.isEmpty() && (keepsEmpty || !value.isEmpty())) {
             entry.extract(name, value);
         }
-        wanted.forEach((label, source) -> {
+        keysByLabel.forEach((label, source) -> {
             if (source.equals(key) || source.equals(name)) {
-                entry.set(entry.freeName(label), value);
+                entry.set(entry.extractedName(label), value);
             }
         });
     }
@@ -87,17 +87,17 @@ record LogfmtStage(boolean isStrict, boolean keepsEmpty, Map<String, String> wan
         boolean isValid = true;
         int next = start;
         while (next < text.length()) {
-            char each = text.charAt(next++);
-            if (each == '"') {
+            char character = text.charAt(next++);
+            if (character == '"') {
                 return isValid ? next : -next;
             }
-            if (each != '\\' || next == text.length()) {
-                value.append(each);
+            if (character != '\\' || next == text.length()) {
+                value.append(character);
                 continue;
             }
             char letter = text.charAt(next++);
-            if (ESCAPES.indexOf(letter) >= 0) {
-                value.append(MEANINGS.charAt(ESCAPES.indexOf(letter)));
+            if (ESCAPE_LETTERS.indexOf(letter) >= 0) {
+                value.append(ESCAPED_CHARS.charAt(ESCAPE_LETTERS.indexOf(letter)));
             } else if (letter == 'u'
                     && next + 4 <= text.length()
                     && text.substring(next, next + 4).chars().allMatch(HexFormat::isHexDigit)) {

@@ -51,7 +51,7 @@ public final class QuantityParser {
     /** A size such as 42, 1.5kB or "3 MiB". */
     public static double bytes(String text) {
         int digits = 0;
-        while (digits < text.length() && (isOfNumber(text.charAt(digits)) || text.charAt(digits) == ',')) {
+        while (digits < text.length() && (isNumberChar(text.charAt(digits)) || text.charAt(digits) == ',')) {
             digits++;
         }
         String unit = text.substring(digits).strip().toLowerCase(Locale.ROOT);
@@ -70,7 +70,7 @@ public final class QuantityParser {
             throw invalid("number", text);
         }
         // Java would also take blanks around the number, and suffixes such as "d".
-        if (isOfNumber(text.charAt(text.length() - 1)) && text.charAt(0) > ' ') {
+        if (isNumberChar(text.charAt(text.length() - 1)) && text.charAt(0) > ' ') {
             try {
                 return Double.parseDouble(text);
             } catch (NumberFormatException _) {
@@ -85,7 +85,7 @@ public final class QuantityParser {
         };
     }
 
-    private static BigDecimal duration(String text, boolean hasDays) {
+    private static BigDecimal duration(String text, boolean allowsLongUnits) {
         int next = text.startsWith("-") || text.startsWith("+") ? 1 : 0;
         if (next == text.length() || text.length() > LENGTH_MAX) {
             throw invalid("duration", text);
@@ -99,7 +99,7 @@ public final class QuantityParser {
             int end = runEnd(text, unitStart, false);
             String digits = text.substring(next, unitStart);
             String unit = text.substring(unitStart, end);
-            Long factor = hasDays && LONG_UNITS.containsKey(unit) ? LONG_UNITS.get(unit) : SHORT_UNITS.get(unit);
+            Long factor = allowsLongUnits && LONG_UNITS.containsKey(unit) ? LONG_UNITS.get(unit) : SHORT_UNITS.get(unit);
             if (factor == null
                     || digits.isEmpty()
                     || digits.equals(".")
@@ -114,18 +114,18 @@ public final class QuantityParser {
 
     private static int runEnd(String text, int start, boolean isNumber) {
         int end = start;
-        while (end < text.length() && isOfNumber(text.charAt(end)) == isNumber) {
+        while (end < text.length() && isNumberChar(text.charAt(end)) == isNumber) {
             end++;
         }
         return end;
     }
 
-    private static boolean isOfNumber(char character) {
+    private static boolean isNumberChar(char character) {
         return LogQlLexer.isDigit(character) || character == '.';
     }
 
     private static IllegalArgumentException invalid(String kind, String text) {
         return new IllegalArgumentException(
-                "not a valid " + kind + ": " + GoStringLiterals.write(text.substring(0, Math.min(text.length(), 80))));
+                "not a valid " + kind + ": " + GoStringLiterals.quote(text.substring(0, Math.min(text.length(), 80))));
     }
 }

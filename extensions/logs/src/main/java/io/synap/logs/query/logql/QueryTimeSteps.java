@@ -17,18 +17,18 @@ public record QueryTimeSteps(long startNanos, long stepNanos, int count) {
      */
     public static QueryTimeSteps of(long startNanos, long endNanos, long stepNanos) {
         if (endNanos < startNanos) {
-            throw LogQlQuery.refusal("end timestamp must not be before start time");
+            throw LogQlQuery.invalidQuery("end timestamp must not be before start time");
         }
         if (startNanos < 0 || endNanos > NANOS_MAX) {
-            throw LogQlQuery.refusal("the time of a metric query must be between 1970 and 2128");
+            throw LogQlQuery.invalidQuery("the time of a metric query must be between 1970 and 2128");
         }
         if (stepNanos <= 0) {
-            throw LogQlQuery.refusal(
+            throw LogQlQuery.invalidQuery(
                     "zero or negative query resolution step widths are not accepted. Try a positive integer");
         }
         long steps = (endNanos - startNanos) / stepNanos;
         if (steps > STEPS_MAX) {
-            throw LogQlQuery.refusal(
+            throw LogQlQuery.invalidQuery(
                     "exceeded maximum resolution of 11,000 points per time series. Try increasing the value of the"
                             + " step parameter");
         }

@@ -14,34 +14,34 @@ import java.util.SortedMap;
 /**
  * A function over the windows of a log, such as {@code rate({…}[5m])}: the place where lines become series.
  *
- * @param share the first argument of {@code quantile_over_time}
+ * @param quantile the first argument of {@code quantile_over_time}
  */
-record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange range, LabelGrouping grouping)
+record RangeAggregation(LogQlRangeFunction function, double quantile, LogQlRange range, LabelGrouping grouping)
         implements LogQlMetricExpression {
     /** With more counts than this for each stream, the lines are read. */
-    private static final int COUNTS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
+    private static final int COUNT_BUCKETS_MAX = 2 * QueryTimeSteps.STEPS_MAX;
 
     /**
      * The same as an aggregation around this function, if the lines can go straight to their groups. Labels with many values then
      * cost no memory.
      */
-    Optional<LogQlMetricExpression> within(SampleAggregate.Fold outer, LabelGrouping groups) {
-        boolean isSame = outer == function.fold
+    Optional<LogQlMetricExpression> pushDown(SampleAggregate.Fold outer, LabelGrouping groups) {
+        boolean isSameFold = outer == function.fold
                 && (outer == SampleAggregate.Fold.SUM
                         || outer == SampleAggregate.Fold.MIN
                         || outer == SampleAggregate.Fold.MAX);
-        if (!isSame || !grouping.equals(LabelGrouping.ALL_LABELS)) {
+        if (!isSameFold || !grouping.equals(LabelGrouping.ALL_LABELS)) {
             return Optional.empty();
         }
         if (range.unwrap() == null && groups.equals(LabelGrouping.NO_LABELS)) {
             LogQlRange bare = new LogQlRange(
                     range.pipeline().withoutUnusedParsers(), null, range.rangeNanos(), range.offsetNanos());
-            return Optional.of(new RangeAggregation(function, share, bare, groups));
+            return Optional.of(new RangeAggregation(function, quantile, bare, groups));
         }
-        boolean namesSample = range.unwrap() != null
+        boolean groupsByUnwrappedLabel = range.unwrap() != null
                 && !groups.isWithout()
                 && groups.names().contains(range.unwrap().label());
-        return namesSample ? Optional.empty() : Optional.of(new RangeAggregation(function, share, range, groups));
+        return groupsByUnwrappedLabel ? Optional.empty() : Optional.of(new RangeAggregation(function, quantile, range, groups));
     }
 
     @Override
@@ -60,27 +60,27 @@ record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange ra
             }
         };
         LogQlLineSource.CountResult counted = count(evaluation, scan, counter);
-        boolean isWhole = counted != LogQlLineSource.CountResult.DECLINED
-                ? counted == LogQlLineSource.CountResult.ALL
+        boolean isComplete = counted != LogQlLineSource.CountResult.DECLINED
+                ? counted == LogQlLineSource.CountResult.COMPLETE
                 : evaluation.lines.read(
                         scan,
                         function.needsOrder() ? LogQlLineSource.Order.OLDEST_FIRST : LogQlLineSource.Order.ANY,
                         line -> {
-                            read(evaluation, groups, line);
+                            addLine(evaluation, groups, line);
                             return true;
                         });
-        if (!isWhole) {
+        if (!isComplete) {
             evaluation.markPartial();
         }
         List<LogQlSeries> series = groups.entrySet().stream()
-                .map(group -> result(evaluation.series(group.getKey()), group.getValue()))
+                .map(group -> result(evaluation.newSeries(group.getKey()), group.getValue()))
                 .toList();
-        return function == LogQlRangeFunction.ABSENT_OVER_TIME ? absence(evaluation, series, isWhole) : series;
+        return function == LogQlRangeFunction.ABSENT_OVER_TIME ? absentSeries(evaluation, series, isComplete) : series;
     }
 
     private LogQlLineSource.CountResult count(
             LogQlMetricContext evaluation, LogQlLineSource.Scan scan, LogQlLineSource.Counter counter) {
-        Optional<Set<String>> read = range.pipeline().labelsRead();
+        Optional<Set<String>> labelsRead = range.pipeline().labelsRead();
         QueryTimeSteps steps = evaluation.steps;
         // Every edge of a window is an edge of these steps.
         long stepNanos = steps.count() == 1
@@ -88,13 +88,13 @@ record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange ra
                 : BigInteger.valueOf(steps.stepNanos())
                         .gcd(BigInteger.valueOf(range.rangeNanos()))
                         .longValue();
-        if (read.isEmpty()
+        if (labelsRead.isEmpty()
                 || range.unwrap() != null
                 || grouping.isWithout()
-                || (scan.toNanos() - scan.fromNanos()) / stepNanos > COUNTS_MAX) {
+                || (scan.toNanos() - scan.fromNanos()) / stepNanos > COUNT_BUCKETS_MAX) {
             return LogQlLineSource.CountResult.DECLINED;
         }
-        Set<String> labels = new HashSet<>(read.get());
+        Set<String> labels = new HashSet<>(labelsRead.get());
         labels.addAll(grouping.names());
         for (String name : List.copyOf(labels)) {
             if (name.endsWith("_extracted")) {
@@ -105,7 +105,7 @@ record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange ra
         return evaluation.lines.count(scan, stepNanos, labels, function.countsBytes(), counter);
     }
 
-    private void read(
+    private void addLine(
             LogQlMetricContext evaluation,
             Map<SortedMap<String, String>, RangeWindowSamples> groups,
             LabeledLogLine line) {
@@ -140,10 +140,10 @@ record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange ra
             return;
         }
         if (entry.hasFailed()) {
-            throw failure(entry);
+            throw pipelineError(entry);
         }
-        RangeWindowSamples windows = groups.computeIfAbsent(grouping.of(entry), _ -> {
-            evaluation.reserve(192 + LabelSets.bytes(grouping.of(entry)));
+        RangeWindowSamples windows = groups.computeIfAbsent(grouping.groupKey(entry), _ -> {
+            evaluation.reserve(192 + LabelSets.bytes(grouping.groupKey(entry)));
             return new RangeWindowSamples(evaluation, function.fold);
         });
         if (function.needsSamples()) {
@@ -156,7 +156,7 @@ record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange ra
     private LogQlSeries result(LogQlSeries series, RangeWindowSamples windows) {
         double divisor = function.isPerSecond() ? range.rangeNanos() / 1e9 : 1;
         if (function == LogQlRangeFunction.QUANTILE_OVER_TIME) {
-            windows.apply(series, values -> LogQlRangeFunction.quantile(share, values));
+            windows.apply(series, values -> LogQlRangeFunction.quantile(quantile, values));
         } else if (function == LogQlRangeFunction.RATE_COUNTER) {
             windows.apply(series, values -> LogQlRangeFunction.increase(values) / divisor);
         } else {
@@ -166,20 +166,20 @@ record RangeAggregation(LogQlRangeFunction function, double share, LogQlRange ra
     }
 
     /** A reading that has not come to its end proves no absence. */
-    private List<LogQlSeries> absence(LogQlMetricContext evaluation, List<LogQlSeries> present, boolean isWhole) {
-        LogQlSeries absent = evaluation.series(range.pipeline().selector().equalities());
+    private List<LogQlSeries> absentSeries(LogQlMetricContext evaluation, List<LogQlSeries> present, boolean isComplete) {
+        LogQlSeries absent = evaluation.newSeries(range.pipeline().selector().equalities());
         evaluation.forEachStep(step -> {
-            if (isWhole && present.stream().noneMatch(series -> series.has(step))) {
+            if (isComplete && present.stream().noneMatch(series -> series.has(step))) {
                 absent.set(step, 1);
             }
         });
         return List.of(absent);
     }
 
-    private static SynapException failure(LogQlPipelineLine entry) {
+    private static SynapException pipelineError(LogQlPipelineLine entry) {
         String error = entry.get(LabelSets.ERROR);
         String labels = LabelSets.text(entry.line().labels());
-        return LogQlQuery.refusal(
+        return LogQlQuery.invalidQuery(
                 "pipeline error: '" + error + "' for series: '" + labels.substring(0, Math.min(labels.length(), 1000))
                         + "'. To skip such lines, add | __error__=\"\" after the stage that fails, or after unwrap");
     }

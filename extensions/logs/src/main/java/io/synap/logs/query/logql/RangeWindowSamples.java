@@ -14,7 +14,7 @@ final class RangeWindowSamples {
 
     private final LogQlMetricContext evaluation;
     private final Fold fold;
-    private final SampleAggregate summary;
+    private final SampleAggregate scratch;
 
     /** The first step of a cell in the upper half, and its last step in the lower. Both rise with time. */
     private int[] spans = new int[0];
@@ -27,7 +27,7 @@ final class RangeWindowSamples {
     RangeWindowSamples(LogQlMetricContext evaluation, Fold fold) {
         this.evaluation = evaluation;
         this.fold = fold;
-        summary = new SampleAggregate(fold);
+        scratch = new SampleAggregate(fold);
     }
 
     /** Adds a sample to the windows of these steps. */
@@ -37,10 +37,10 @@ final class RangeWindowSamples {
         if (cell < 0) {
             insert(-cell - 1, span, value);
         } else {
-            summary.set(0, 0, 0);
-            addTo(summary, cell);
-            summary.add(1, value, 0);
-            store(cell, summary);
+            scratch.set(0, 0, 0);
+            addTo(scratch, cell);
+            scratch.add(1, value, 0);
+            store(cell, scratch);
         }
     }
 
@@ -62,24 +62,24 @@ final class RangeWindowSamples {
             for (; end < size && spans[end] >> 16 <= step; end++) {
                 addTo(back, end);
             }
-            first = firstOf(step, first);
+            first = firstCellInWindow(step, first);
             if (first == end) {
                 continue;
             }
             if (first >= middle) {
                 for (int cell = end - 2; cell >= first; cell--) {
-                    summary.set(0, 0, 0);
-                    addTo(summary, cell);
-                    addTo(summary, cell + 1);
-                    store(cell, summary);
+                    scratch.set(0, 0, 0);
+                    addTo(scratch, cell);
+                    addTo(scratch, cell + 1);
+                    store(cell, scratch);
                 }
                 middle = end;
                 back.set(0, 0, 0);
             }
-            summary.set(0, 0, 0);
-            addTo(summary, first);
-            summary.add(back.count, back.value, back.squares);
-            series.set(step, summary.result() / divisor);
+            scratch.set(0, 0, 0);
+            addTo(scratch, first);
+            scratch.add(back.count, back.value, back.squares);
+            series.set(step, scratch.result() / divisor);
         }
     }
 
@@ -91,9 +91,9 @@ final class RangeWindowSamples {
             while (end < size && spans[end] >> 16 <= step) {
                 end++;
             }
-            first = firstOf(step, first);
+            first = firstCellInWindow(step, first);
             if (first < end) {
-                evaluation.visit(end - first);
+                evaluation.countVisits(end - first);
                 series.set(
                         step,
                         function.applyAsDouble(IntStream.range(first, end)
@@ -103,7 +103,7 @@ final class RangeWindowSamples {
         }
     }
 
-    private int firstOf(int step, int from) {
+    private int firstCellInWindow(int step, int from) {
         int cell = from;
         while (cell < size && (spans[cell] & 0xffff) < step) {
             cell++;
@@ -113,17 +113,17 @@ final class RangeWindowSamples {
 
     private void insert(int cell, int span, double value) {
         if (size == spans.length) {
-            int more = size / 4 + 1;
-            evaluation.reserve((long) more * CELL_BYTES);
-            spans = Arrays.copyOf(spans, size + more);
+            int growth = size / 4 + 1;
+            evaluation.reserve((long) growth * CELL_BYTES);
+            spans = Arrays.copyOf(spans, size + growth);
             cells = Arrays.copyOf(cells, 3 * spans.length);
         }
         System.arraycopy(spans, cell, spans, cell + 1, size - cell);
         System.arraycopy(cells, 3 * cell, cells, 3 * cell + 3, 3 * (size - cell));
         size++;
         spans[cell] = span;
-        summary.set(1, value, 0);
-        store(cell, summary);
+        scratch.set(1, value, 0);
+        store(cell, scratch);
     }
 
     private void addTo(SampleAggregate target, int cell) {

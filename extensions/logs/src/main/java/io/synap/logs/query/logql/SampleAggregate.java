@@ -35,21 +35,21 @@ final class SampleAggregate {
     }
 
     /** Adds values that come after the present ones. MIN and MAX prefer any number to NaN. */
-    void add(double moreCount, double more, double moreSquares) {
+    void add(double otherCount, double otherValue, double otherSquares) {
         if (count == 0) {
-            set(moreCount, more, moreSquares);
-        } else if (moreCount > 0) {
-            double share = moreCount / (count + moreCount);
-            double distance = more - value;
-            squares += moreSquares + distance * distance * count * share;
-            count += moreCount;
+            set(otherCount, otherValue, otherSquares);
+        } else if (otherCount > 0) {
+            double otherWeight = otherCount / (count + otherCount);
+            double delta = otherValue - value;
+            squares += otherSquares + delta * delta * count * otherWeight;
+            count += otherCount;
             value = switch (fold) {
-                case SUM, AVG -> value + more;
-                case MIN -> more < value || Double.isNaN(value) ? more : value;
-                case MAX -> more > value || Double.isNaN(value) ? more : value;
+                case SUM, AVG -> value + otherValue;
+                case MIN -> otherValue < value || Double.isNaN(value) ? otherValue : value;
+                case MAX -> otherValue > value || Double.isNaN(value) ? otherValue : value;
                 case FIRST, COUNT -> value;
-                case LAST -> more;
-                case STDVAR, STDDEV -> value + distance * share;
+                case LAST -> otherValue;
+                case STDVAR, STDDEV -> value + delta * otherWeight;
             };
         }
     }

@@ -10,16 +10,16 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, LogQ
     @Override
     public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
         List<LogQlSeries> results = new ArrayList<>();
-        SampleAggregate summary = new SampleAggregate(fold);
-        grouping.split(inner.evaluate(evaluation)).forEach((labels, members) -> {
-            LogQlSeries result = evaluation.series(labels);
+        SampleAggregate aggregate = new SampleAggregate(fold);
+        grouping.groupSeries(inner.evaluate(evaluation)).forEach((labels, members) -> {
+            LogQlSeries result = evaluation.newSeries(labels);
             evaluation.forEachStep(step -> {
-                summary.set(0, 0, 0);
+                aggregate.set(0, 0, 0);
                 for (LogQlSeries member : members) {
-                    summary.add(member.has(step) ? 1 : 0, member.value(step), 0);
+                    aggregate.add(member.has(step) ? 1 : 0, member.value(step), 0);
                 }
-                if (summary.count > 0) {
-                    result.set(step, summary.result());
+                if (aggregate.count > 0) {
+                    result.set(step, aggregate.result());
                 }
             });
             results.add(result);
@@ -39,10 +39,10 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, LogQ
             implements LogQlMetricExpression {
         @Override
         public List<LogQlSeries> evaluate(LogQlMetricContext evaluation) {
-            List<LogQlSeries> all = inner.evaluate(evaluation);
-            for (List<LogQlSeries> members : grouping.split(all).values()) {
+            List<LogQlSeries> vector = inner.evaluate(evaluation);
+            for (List<LogQlSeries> members : grouping.groupSeries(vector).values()) {
                 evaluation.forEachStep(step -> {
-                    evaluation.visit(members.size());
+                    evaluation.countVisits(members.size());
                     members.stream()
                             .filter(member -> member.has(step))
                             .sorted(byValue(step, isDescending))
@@ -50,7 +50,7 @@ record VectorAggregation(SampleAggregate.Fold fold, LabelGrouping grouping, LogQ
                             .forEach(member -> member.remove(step));
                 });
             }
-            return all;
+            return vector;
         }
     }
 

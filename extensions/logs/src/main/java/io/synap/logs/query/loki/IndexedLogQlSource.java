@@ -59,8 +59,8 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     private final LogSearchIndex index;
     private final String project;
     private final long startNanos = System.nanoTime();
-    private final Duration time;
-    private final LongConsumer heap;
+    private final Duration timeout;
+    private final LongConsumer heapReserver;
     /** Null before the first search. */
     private @Nullable LogIndexLag lag;
 
@@ -69,18 +69,18 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     private long processedLines;
     private long processedBytes;
 
-    /** @param time for all its calls together, from here on; the wait for the index does not count */
-    public IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration time) {
-        this(store, index, project, time, _ -> {});
+    /** @param timeout for all its calls together, from here on; the wait for the index does not count */
+    public IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration timeout) {
+        this(store, index, project, timeout, _ -> {});
     }
 
-    /** @param heap see {@link #reserve} */
-    IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration time, LongConsumer heap) {
-        this.heap = heap;
+    /** @param heapReserver see {@link #reserve} */
+    IndexedLogQlSource(LogProjectStore store, LogSearchIndex index, String project, Duration timeout, LongConsumer heapReserver) {
+        this.heapReserver = heapReserver;
         this.store = store;
         this.index = index;
         this.project = project;
-        this.time = time;
+        this.timeout = timeout;
     }
 
     static LabeledLogLine line(Found record) {
@@ -94,18 +94,18 @@ public final class IndexedLogQlSource implements LogQlLineSource {
 
     @Override
     public boolean read(Scan scan, Order order, Predicate<LabeledLogLine> reader) {
-        return records(scan, order != Order.OLDEST_FIRST, record -> reader.test(line(record)));
+        return readRecords(scan, order != Order.OLDEST_FIRST, record -> reader.test(line(record)));
     }
 
     @Override
     public void reserve(long bytes) {
-        heap.accept(bytes);
+        heapReserver.accept(bytes);
     }
 
     /** Returns false if records are missing. */
-    boolean records(Scan scan, boolean newestFirst, Predicate<Found> reader) {
+    boolean readRecords(Scan scan, boolean newestFirst, Predicate<Found> reader) {
         return search(
-                selected(scan),
+                criteriaFor(scan),
                 search -> search.read(newestFirst, null, (record, _) -> {
                     processedLines++;
                     processedBytes += record.entry().body().getBytes(UTF_8).length;
@@ -115,16 +115,16 @@ public final class IndexedLogQlSource implements LogQlLineSource {
 
     /** The streams that have lines in a range, in no order. It reads no line. */
     List<LogStream> streams(Predicate<Map<String, String>> selector, long fromNanos, long toNanos) {
-        Map<SortedMap<String, String>, LogStream> all = new HashMap<>();
+        Map<SortedMap<String, String>, LogStream> streamsByLabels = new HashMap<>();
         long[] heldBytes = {0};
         search(
                 LogSearchCriteria.ofStreams(project, fromNanos, toNanos, selector::test, List.of()),
                 search -> search.countByStream(labels -> {
-                    if (!all.containsKey(labels) && (all.size() == STREAMS_MAX || heldBytes[0] >= STREAMS_BYTES_MAX)) {
+                    if (!streamsByLabels.containsKey(labels) && (streamsByLabels.size() == STREAMS_MAX || heldBytes[0] >= STREAMS_BYTES_MAX)) {
                         isPartial = true;
                         return (_, _) -> {};
                     }
-                    LogStream stream = all.computeIfAbsent(labels, _ -> {
+                    LogStream stream = streamsByLabels.computeIfAbsent(labels, _ -> {
                         reserve(LabelSets.bytes(labels));
                         heldBytes[0] += LabelSets.bytes(labels);
                         return new LogStream(labels);
@@ -134,38 +134,38 @@ public final class IndexedLogQlSource implements LogQlLineSource {
                         stream.bytes += bytes;
                     };
                 }));
-        return List.copyOf(all.values());
+        return List.copyOf(streamsByLabels.values());
     }
 
     /** Gives the time and the size of each line to the counter of its stream, which can be asked for several times. */
-    void sizes(Scan scan, Function<SortedMap<String, String>, LogIndexSearch.Counter> counters) {
-        search(selected(scan), search -> search.countByStream(counters));
+    void countLineSizes(Scan scan, Function<SortedMap<String, String>, LogIndexSearch.Counter> counters) {
+        search(criteriaFor(scan), search -> search.countByStream(counters));
     }
 
     @Override
     public CountResult count(Scan scan, long stepNanos, Set<String> labels, boolean needsBytes, Counter counter) {
         // Any label that a stream lacks can be in the metadata of its lines.
-        Set<String> lacking = new HashSet<>();
+        Set<String> missingLabels = new HashSet<>();
         if (!labels.isEmpty()) {
-            sizes(scan, stream -> {
-                labels.stream().filter(name -> !stream.containsKey(name)).forEach(lacking::add);
+            countLineSizes(scan, stream -> {
+                labels.stream().filter(name -> !stream.containsKey(name)).forEach(missingLabels::add);
                 return (_, _) -> {};
             });
         }
-        if (!LEVEL_LABELS.containsAll(lacking) || (!lacking.isEmpty() && hasOwnLevels(scan))) {
+        if (!LEVEL_LABELS.containsAll(missingLabels) || (!missingLabels.isEmpty() && hasLevelAttributes(scan))) {
             return CountResult.DECLINED;
         }
-        Sums sums = new Sums(scan, stepNanos, counter);
-        if (lacking.contains(LokiStreamLabels.LEVEL)) {
-            countByLevel(scan, sums);
+        StepAccumulator accumulator = new StepAccumulator(scan, stepNanos, counter);
+        if (missingLabels.contains(LokiStreamLabels.LEVEL)) {
+            countByLevel(scan, accumulator);
         } else {
-            sizes(scan, stream -> sums.of(stream, Map.of()));
+            countLineSizes(scan, stream -> accumulator.counterFor(stream, Map.of()));
         }
-        sums.flush();
-        return isPartial ? CountResult.SOME : CountResult.ALL;
+        accumulator.flush();
+        return isPartial ? CountResult.PARTIAL : CountResult.COMPLETE;
     }
 
-    private boolean hasOwnLevels(Scan scan) {
+    private boolean hasLevelAttributes(Scan scan) {
         return LEVEL_ATTRIBUTES.stream().anyMatch(name -> {
             long[] found = {0};
             ObjectNode filters = filters(scan).put("attributes." + name + "__isnotnull", true);
@@ -174,13 +174,13 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         });
     }
 
-    private void countByLevel(Scan scan, Sums sums) {
+    private void countByLevel(Scan scan, StepAccumulator accumulator) {
         for (LogEntryLevel level : LogEntryLevel.values()) {
             Map<String, String> metadata = Map.of(LokiStreamLabels.LEVEL, level.text());
             search(
                     LogSearchCriteria.of(store, project, filters(scan).put("level", level.text())),
                     search -> search.countByStream(stream -> scan.streams().test(stream)
-                            ? sums.of(stream, stream.containsKey(LokiStreamLabels.LEVEL) ? Map.of() : metadata)
+                            ? accumulator.counterFor(stream, stream.containsKey(LokiStreamLabels.LEVEL) ? Map.of() : metadata)
                             : (_, _) -> {}));
         }
     }
@@ -188,12 +188,12 @@ public final class IndexedLogQlSource implements LogQlLineSource {
     /** The milliseconds that contain the range. */
     private static ObjectNode filters(Scan scan) {
         return SnakeCaseJson.object()
-                .put("from", Math.floorDiv(scan.fromNanos(), LokiParameters.MILLISECOND))
-                .put("to", Math.ceilDiv(scan.toNanos(), LokiParameters.MILLISECOND));
+                .put("from", Math.floorDiv(scan.fromNanos(), LokiParameters.MILLISECOND_NANOS))
+                .put("to", Math.ceilDiv(scan.toNanos(), LokiParameters.MILLISECOND_NANOS));
     }
 
     /** Sums the lines that follow each other in one stream and one step, so that a query's stages run once for them. */
-    private final class Sums {
+    private final class StepAccumulator {
         private final Scan scan;
         private final long stepNanos;
         private final Counter counter;
@@ -203,22 +203,22 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         private long lines;
         private long bytes;
 
-        Sums(Scan scan, long stepNanos, Counter counter) {
+        StepAccumulator(Scan scan, long stepNanos, Counter counter) {
             this.scan = scan;
             this.stepNanos = stepNanos;
             this.counter = counter;
         }
 
-        LogIndexSearch.Counter of(Map<String, String> labels, Map<String, String> levels) {
+        LogIndexSearch.Counter counterFor(Map<String, String> labels, Map<String, String> levels) {
             return (nanos, size) -> {
                 if (nanos < scan.fromNanos() || nanos >= scan.toNanos()) {
                     return;
                 }
-                long own = (nanos - scan.fromNanos()) / stepNanos;
-                if (own != step || !labels.equals(stream) || !levels.equals(metadata)) {
+                long lineStep = (nanos - scan.fromNanos()) / stepNanos;
+                if (lineStep != step || !labels.equals(stream) || !levels.equals(metadata)) {
                     flush();
                 }
-                step = own;
+                step = lineStep;
                 stream = labels;
                 metadata = levels;
                 lines++;
@@ -228,7 +228,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
 
         void flush() {
             // The index checks the time only after thousands of lines, and the stages can run for each.
-            if (lines > 0 && left().isNegative()) {
+            if (lines > 0 && remainingTime().isNegative()) {
                 isPartial = true;
             } else if (lines > 0) {
                 counter.add(scan.fromNanos() + step * stepNanos, stream, metadata, lines, bytes);
@@ -240,22 +240,22 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         }
     }
 
-    private LogSearchCriteria selected(Scan scan) {
+    private LogSearchCriteria criteriaFor(Scan scan) {
         return LogSearchCriteria.ofStreams(
                 project, scan.fromNanos(), scan.toNanos(), scan.streams()::test, scan.substrings());
     }
 
-    private Duration left() {
-        return time.minusNanos(System.nanoTime() - startNanos - waitedNanos);
+    private Duration remainingTime() {
+        return timeout.minusNanos(System.nanoTime() - startNanos - waitedNanos);
     }
 
     /** Returns whether the result is whole. Only the first search waits for the index, which is always behind while lines arrive. */
-    private boolean search(LogSearchCriteria criteria, Consumer<LogIndexSearch> use) {
+    private boolean search(LogSearchCriteria criteria, Consumer<LogIndexSearch> action) {
         long beforeNanos = System.nanoTime();
         try (LogIndexSearch search =
-                lag == null ? index.search(criteria, left()) : index.searchAtOnce(criteria, left())) {
+                lag == null ? index.search(criteria, remainingTime()) : index.searchAtOnce(criteria, remainingTime())) {
             waitedNanos += lag == null ? System.nanoTime() - beforeNanos : 0;
-            use.accept(search);
+            action.accept(search);
             // The lines that arrive during the query are not missing in it.
             if (lag == null || search.isPartial()) {
                 lag = search.lag();
@@ -275,7 +275,7 @@ public final class IndexedLogQlSource implements LogQlLineSource {
         List<String> warnings = new ArrayList<>();
         if (isPartial) {
             warnings.add(
-                    left().isNegative()
+                    remainingTime().isNegative()
                             ? "The result is partial: the query has reached its time limit. Choose a shorter range or"
                                     + " fewer streams."
                             : "The result is partial: it has reached a limit of size, or the index is not complete.");

@@ -31,7 +31,7 @@ public final class LokiApi {
 
     /** Writes the members of an answer. */
     private interface Route {
-        void answer(LokiRequest call) throws IOException;
+        void respond(LokiRequest lokiRequest) throws IOException;
     }
 
     private final LogProjectStore store;
@@ -43,8 +43,8 @@ public final class LokiApi {
     }
 
     /** The project of a request that names this one, which can be empty. */
-    public static String project(String named) {
-        return named.isEmpty() ? "default" : named;
+    public static String project(String requestedProject) {
+        return requestedProject.isEmpty() ? "default" : requestedProject;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -54,48 +54,48 @@ public final class LokiApi {
         handlers.add(LokiDescriptors.LOKI_LABEL_VALUES, handler(LokiLabelQueries::values));
         handlers.add(LokiDescriptors.LOKI_SERIES, handler(LokiLabelQueries::series));
         handlers.add(LokiDescriptors.LOKI_STATS, handler(LokiLabelQueries::stats));
-        handlers.add(LokiDescriptors.LOKI_VOLUME, handler(call -> new LokiVolumeQuery(call).total()));
-        handlers.add(LokiDescriptors.LOKI_VOLUME_RANGE, handler(call -> new LokiVolumeQuery(call).range()));
+        handlers.add(LokiDescriptors.LOKI_VOLUME, handler(lokiRequest -> new LokiVolumeQuery(lokiRequest).writeTotals()));
+        handlers.add(LokiDescriptors.LOKI_VOLUME_RANGE, handler(lokiRequest -> new LokiVolumeQuery(lokiRequest).writeRange()));
         handlers.add(
                 LokiDescriptors.LOKI_PATTERNS,
-                handler(call ->
-                        new LokiPatternQuery(call, new StoredPatternReader(store.rooms(call.project()))).answer()));
+                handler(lokiRequest ->
+                        new LokiPatternQuery(lokiRequest, new StoredPatternReader(store.rooms(lokiRequest.project()))).writeResponse()));
         handlers.add(LokiDescriptors.LOKI_DETECTED_LABELS, handler(LokiLabelQueries::detectedLabels));
-        handlers.add(LokiDescriptors.LOKI_DETECTED_FIELDS, handler(call -> new LokiDetectedFields(call).names()));
-        handlers.add(LokiDescriptors.LOKI_FIELD_VALUES, handler(call -> new LokiDetectedFields(call).values()));
+        handlers.add(LokiDescriptors.LOKI_DETECTED_FIELDS, handler(lokiRequest -> new LokiDetectedFields(lokiRequest).writeFields()));
+        handlers.add(LokiDescriptors.LOKI_FIELD_VALUES, handler(lokiRequest -> new LokiDetectedFields(lokiRequest).writeValues()));
         handlers.add(
-                LokiDescriptors.LOKI_BUILD_INFO, handler(call -> call.out().writeStringField("version", LOKI_VERSION)));
+                LokiDescriptors.LOKI_BUILD_INFO, handler(lokiRequest -> lokiRequest.out().writeStringField("version", LOKI_VERSION)));
     }
 
     private ExtensionHandler handler(Route route) {
-        return request -> answer(request, route);
+        return request -> execute(request, route);
     }
 
-    private ExtensionReply answer(ExtensionRequest request, Route route) throws IOException {
+    private ExtensionReply execute(ExtensionRequest request, Route route) throws IOException {
         String project = project(request.namedProject());
         request.caller().require(Permission.READ, project);
         var _ = store.rooms(LogProjectStore.checkId("project", project));
         LokiParameters parameters = LokiParameters.of(request, store.clock().instant());
-        try (LokiResponseBuffer answer = new LokiResponseBuffer(request.heap())) {
-            IndexedLogQlSource lines = new IndexedLogQlSource(
-                    store, index, project, store.settings().index().searchTimeMax(), answer::reserve);
+        try (LokiResponseBuffer response = new LokiResponseBuffer(request.heap())) {
+            IndexedLogQlSource source = new IndexedLogQlSource(
+                    store, index, project, store.settings().index().searchTimeMax(), response::reserve);
             // It is not closed, because that would write again after a refusal. It holds only heap.
-            JsonGenerator out = SnakeCaseJson.MAPPER.createGenerator(answer);
+            JsonGenerator out = SnakeCaseJson.MAPPER.createGenerator(response);
             out.writeStartObject();
-            route.answer(new LokiRequest(project, parameters, lines, out));
-            List<String> warnings = lines.warnings();
+            route.respond(new LokiRequest(project, parameters, source, out));
+            List<String> warnings = source.warnings();
             if (!warnings.isEmpty()) {
                 out.writeObjectField("warnings", warnings);
             }
             out.writeEndObject();
             out.flush();
-            return answer.reply();
-        } catch (JsonMappingException wrapped) {
+            return response.reply();
+        } catch (JsonMappingException e) {
             // Jackson wraps a refusal of the answer.
-            if (wrapped.getCause() instanceof SynapException refusal) {
+            if (e.getCause() instanceof SynapException refusal) {
                 throw refusal;
             }
-            throw wrapped;
+            throw e;
         }
     }
 }

@@ -30,8 +30,8 @@ final class LokiDetectedFields {
             LogQlQuery.parse("{any=\"stream\"} | json").pipeline();
     private static final LogQlPipeline LOGFMT =
             LogQlQuery.parse("{any=\"stream\"} | logfmt").pipeline();
-    private static final int LIMIT = 1000;
-    private static final long HELD_BYTES_MAX = 16 << 20;
+    private static final int LIMIT_DEFAULT = 1000;
+    private static final long RESERVED_BYTES_MAX = 16 << 20;
     private static final int VALUE_BYTES = 96;
     private static final int PATH_CHARS_MAX = 1 << 20;
 
@@ -44,15 +44,15 @@ final class LokiDetectedFields {
         BYTES("(?i)\\d++(\\.\\d++)? ?([kmgtp]i?)?b"),
         STRING("(?s).*");
 
-        private final Pattern form;
+        private final Pattern syntax;
 
-        Type(String form) {
-            this.form = Pattern.compile(form);
+        Type(String syntax) {
+            this.syntax = Pattern.compile(syntax);
         }
 
         static Type of(SortedSet<String> values) {
             return Stream.of(values())
-                    .filter(type -> values.stream().allMatch(type.form.asMatchPredicate()))
+                    .filter(type -> values.stream().allMatch(type.syntax.asMatchPredicate()))
                     .findFirst()
                     .orElseThrow();
         }
@@ -61,40 +61,40 @@ final class LokiDetectedFields {
     /** @param parsers none for metadata */
     private record Field(SortedSet<String> values, SortedSet<String> parsers, List<String> jsonPath) {}
 
-    private final LokiRequest call;
+    private final LokiRequest request;
     private final int limit;
     private final SortedMap<String, Field> fields = new TreeMap<>();
-    private long heldBytes;
+    private long reservedBytes;
     private int linesLeft;
 
-    LokiDetectedFields(LokiRequest call) {
-        this.call = call;
-        LokiParameters parameters = call.parameters();
+    LokiDetectedFields(LokiRequest request) {
+        this.request = request;
+        LokiParameters parameters = request.parameters();
         limit = parameters.count(
-                "limit", parameters.count("field_limit", LIMIT, LokiParameters.LINES_MAX), LokiParameters.LINES_MAX);
-        linesLeft = parameters.count("line_limit", LIMIT, LokiParameters.LINES_MAX);
+                "limit", parameters.count("field_limit", LIMIT_DEFAULT, LokiParameters.LINES_MAX), LokiParameters.LINES_MAX);
+        linesLeft = parameters.count("line_limit", LIMIT_DEFAULT, LokiParameters.LINES_MAX);
     }
 
-    void names() throws IOException {
-        read();
-        List<ObjectNode> shown = fields.entrySet().stream()
+    void writeFields() throws IOException {
+        sampleLines();
+        List<ObjectNode> fieldsJson = fields.entrySet().stream()
                 .limit(limit)
-                .map(each -> json(each.getKey(), each.getValue()))
+                .map(entry -> json(entry.getKey(), entry.getValue()))
                 .toList();
-        call.out().writeObjectField("fields", shown);
-        call.out().writeNumberField("limit", limit);
+        request.out().writeObjectField("fields", fieldsJson);
+        request.out().writeNumberField("limit", limit);
     }
 
-    void values() throws IOException {
-        read();
-        Field field = fields.get(call.parameters().text("name"));
-        call.out()
+    void writeValues() throws IOException {
+        sampleLines();
+        Field field = fields.get(request.parameters().text("name"));
+        request.out()
                 .writeObjectField(
                         "values",
                         field == null
                                 ? List.of()
                                 : field.values().stream().limit(limit).toList());
-        call.out().writeNumberField("limit", limit);
+        request.out().writeNumberField("limit", limit);
     }
 
     private static ObjectNode json(String name, Field field) {
@@ -106,10 +106,10 @@ final class LokiDetectedFields {
         return field.jsonPath().isEmpty() ? json : json.putPOJO("jsonPath", field.jsonPath());
     }
 
-    private void read() {
-        LokiParameters parameters = call.parameters();
+    private void sampleLines() {
+        LokiParameters parameters = request.parameters();
         LogQlPipeline pipeline = LogQlQuery.parse(parameters.required("query")).pipeline();
-        call.lines()
+        request.source()
                 .read(
                         pipeline.scan(parameters.start(), parameters.end()),
                         LogQlLineSource.Order.NEWEST_FIRST,
@@ -119,10 +119,10 @@ final class LokiDetectedFields {
                                 linesLeft--;
                                 add(line);
                             }
-                            return linesLeft > 0 && heldBytes < HELD_BYTES_MAX;
+                            return linesLeft > 0 && reservedBytes < RESERVED_BYTES_MAX;
                         });
-        if (heldBytes >= HELD_BYTES_MAX) {
-            call.lines().markPartial();
+        if (reservedBytes >= RESERVED_BYTES_MAX) {
+            request.source().markPartial();
         }
     }
 
@@ -149,18 +149,18 @@ final class LokiDetectedFields {
 
     private Field add(String name, String value) {
         Field field = fields.computeIfAbsent(name, _ -> {
-            hold(4L * VALUE_BYTES + 4L * name.length());
+            reserve(4L * VALUE_BYTES + 4L * name.length());
             return new Field(new TreeSet<>(), new TreeSet<>(), new ArrayList<>());
         });
         if (field.values().add(value)) {
-            hold(VALUE_BYTES + 2L * value.length());
+            reserve(VALUE_BYTES + 2L * value.length());
         }
         return field;
     }
 
-    private void hold(long bytes) {
-        call.lines().reserve(bytes);
-        heldBytes += bytes;
+    private void reserve(long bytes) {
+        request.source().reserve(bytes);
+        reservedBytes += bytes;
     }
 
     /** The keys that lead to each label of a line. Grafana needs them to extract one field. */
@@ -175,15 +175,15 @@ final class LokiDetectedFields {
                     json.skipChildren();
                 } else if (token.isScalarValue()) {
                     List<String> path = new ArrayList<>();
-                    for (JsonStreamContext at = json.getParsingContext(); at.inObject(); at = at.getParent()) {
-                        path.add(at.getCurrentName());
+                    for (JsonStreamContext context = json.getParsingContext(); context.inObject(); context = context.getParent()) {
+                        path.add(context.getCurrentName());
                     }
-                    String name = LabelSets.name(String.join("_", path.reversed()));
+                    String name = LabelSets.toLabelName(String.join("_", path.reversed()));
                     chars += name.length();
                     paths.putIfAbsent(name, path.reversed());
                 }
             }
-        } catch (IOException cut) {
+        } catch (IOException e) {
             // As in the stage json, what was found before the mistake stays.
             return paths;
         }

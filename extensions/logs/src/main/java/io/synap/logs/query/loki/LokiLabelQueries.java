@@ -16,56 +16,56 @@ final class LokiLabelQueries {
 
     private LokiLabelQueries() {}
 
-    static void labels(LokiRequest call) throws IOException {
-        call.data().writeObject(valuesByName(call).keySet());
+    static void labels(LokiRequest request) throws IOException {
+        request.beginData().writeObject(valuesByName(request).keySet());
     }
 
-    static void values(LokiRequest call) throws IOException {
-        call.data()
-                .writeObject(valuesByName(call).getOrDefault(call.parameters().text("name"), new TreeSet<>()));
+    static void values(LokiRequest request) throws IOException {
+        request.beginData()
+                .writeObject(valuesByName(request).getOrDefault(request.parameters().text("name"), new TreeSet<>()));
     }
 
-    static void detectedLabels(LokiRequest call) throws IOException {
-        List<DetectedLabel> labels = valuesByName(call).entrySet().stream()
-                .map(each -> new DetectedLabel(each.getKey(), each.getValue().size()))
+    static void detectedLabels(LokiRequest request) throws IOException {
+        List<DetectedLabel> labels = valuesByName(request).entrySet().stream()
+                .map(entry -> new DetectedLabel(entry.getKey(), entry.getValue().size()))
                 .toList();
-        call.out().writeObjectField("detectedLabels", labels);
+        request.out().writeObjectField("detectedLabels", labels);
     }
 
-    private static SortedMap<String, SortedSet<String>> valuesByName(LokiRequest call) {
-        SortedMap<String, SortedSet<String>> all = new TreeMap<>();
-        for (LogStream stream : call.streams()) {
+    private static SortedMap<String, SortedSet<String>> valuesByName(LokiRequest request) {
+        SortedMap<String, SortedSet<String>> valuesByLabel = new TreeMap<>();
+        for (LogStream stream : request.streams()) {
             stream.labels.forEach((name, value) ->
-                    all.computeIfAbsent(name, _ -> new TreeSet<>()).add(value));
+                    valuesByLabel.computeIfAbsent(name, _ -> new TreeSet<>()).add(value));
         }
-        return all;
+        return valuesByLabel;
     }
 
-    static void series(LokiRequest call) throws IOException {
-        LokiParameters parameters = call.parameters();
+    static void series(LokiRequest request) throws IOException {
+        LokiParameters parameters = request.parameters();
         List<LogStreamSelector> selectors =
                 parameters.selectors().stream().map(LogStreamSelector::parse).toList();
-        List<LogStream> streams = call.lines()
+        List<LogStream> streams = request.source()
                 .streams(
-                        labels -> selectors.isEmpty() || selectors.stream().anyMatch(each -> each.test(labels)),
+                        labels -> selectors.isEmpty() || selectors.stream().anyMatch(selector -> selector.test(labels)),
                         parameters.start(),
                         parameters.end());
-        call.data()
+        request.beginData()
                 .writeObject(streams.stream()
                         .map(stream -> stream.labels)
                         .sorted(LabelSets.ORDER)
                         .toList());
     }
 
-    static void stats(LokiRequest call) throws IOException {
-        List<LogStream> streams = call.streams();
-        call.out().writeNumberField("streams", streams.size());
-        call.out().writeNumberField("chunks", streams.size());
-        call.out()
+    static void stats(LokiRequest request) throws IOException {
+        List<LogStream> streams = request.streams();
+        request.out().writeNumberField("streams", streams.size());
+        request.out().writeNumberField("chunks", streams.size());
+        request.out()
                 .writeNumberField(
                         "entries",
                         streams.stream().mapToLong(stream -> stream.lines).sum());
-        call.out()
+        request.out()
                 .writeNumberField(
                         "bytes",
                         streams.stream().mapToLong(stream -> stream.bytes).sum());

@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
 
 /** The parameters of a request, in the forms that Loki accepts. An empty one counts as missing. Immutable. */
 final class LokiParameters {
-    static final long SECOND = 1_000_000_000;
-    static final long MILLISECOND = 1_000_000;
+    static final long SECOND_NANOS = 1_000_000_000;
+    static final long MILLISECOND_NANOS = 1_000_000;
 
     /** The most lines of an answer, as in Loki. */
     static final int LINES_MAX = 5000;
@@ -50,7 +50,7 @@ final class LokiParameters {
 
     private final Map<String, List<String>> values = new HashMap<>();
     private final long nowNanos;
-    private final boolean categorizes;
+    private final boolean categorizesLabels;
 
     /**
      * @param arguments of the path and the query
@@ -60,8 +60,8 @@ final class LokiParameters {
     LokiParameters(ObjectNode arguments, String form, String flags, Instant now) {
         arguments.forEachEntry((name, value) -> {
             // The server joins the values of a repeated parameter with this character.
-            for (String each : value.asText().split("\0", name.endsWith("[]") ? -1 : 1)) {
-                add(name, each);
+            for (String item : value.asText().split("\0", name.endsWith("[]") ? -1 : 1)) {
+                add(name, item);
             }
         });
         for (String pair : form.split("&", -1)) {
@@ -70,8 +70,8 @@ final class LokiParameters {
                 add(decode(pair.substring(0, equals)), decode(pair.substring(equals + 1)));
             }
         }
-        nowNanos = now.getEpochSecond() * SECOND + now.getNano();
-        categorizes = flags.contains(LokiApi.CATEGORIZE);
+        nowNanos = now.getEpochSecond() * SECOND_NANOS + now.getNano();
+        categorizesLabels = flags.contains(LokiApi.CATEGORIZE);
     }
 
     static LokiParameters of(ExtensionRequest request, Instant now) throws IOException {
@@ -91,14 +91,14 @@ final class LokiParameters {
     private static String decode(String text) {
         try {
             return URLDecoder.decode(text, UTF_8);
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw ExtensionRequest.invalid("the form has a percent sign without two hexadecimal digits");
         }
     }
 
     /** Whether structured metadata and parsed labels are wanted apart from those of the stream. */
-    boolean categorizes() {
-        return categorizes;
+    boolean categorizesLabels() {
+        return categorizesLabels;
     }
 
     /** Empty if it is missing. */
@@ -115,18 +115,18 @@ final class LokiParameters {
 
     /** The values of {@code match} and {@code match[]}. */
     List<String> selectors() {
-        List<String> all = new ArrayList<>(values.getOrDefault("match", List.of()));
-        all.addAll(values.getOrDefault("match[]", List.of()));
-        if (all.size() > SELECTORS_MAX) {
+        List<String> selectors = new ArrayList<>(values.getOrDefault("match", List.of()));
+        selectors.addAll(values.getOrDefault("match[]", List.of()));
+        if (selectors.size() > SELECTORS_MAX) {
             throw ExtensionRequest.invalid("a request has at most " + SELECTORS_MAX + " selectors");
         }
-        return all;
+        return selectors;
     }
 
-    int count(String name, int otherwise, int max) {
+    int count(String name, int defaultValue, int max) {
         String text = text(name);
         if (text.isEmpty()) {
-            return otherwise;
+            return defaultValue;
         }
         if (!text.matches("0*[1-9]\\d{0,17}") || Long.parseLong(text) > max) {
             throw ExtensionRequest.invalid(name + " must be an integer from 1 to " + max);
@@ -157,7 +157,7 @@ final class LokiParameters {
 
     /** Without a start, {@code since} counts back from the end, or from now if the end is later. */
     long start() {
-        long start = time("start", Math.min(end(), nowNanos) - duration("since", 3600 * SECOND));
+        long start = time("start", Math.min(end(), nowNanos) - duration("since", 3600 * SECOND_NANOS));
         if (start > end()) {
             throw ExtensionRequest.invalid("end must not be before start");
         }
@@ -166,14 +166,14 @@ final class LokiParameters {
 
     /** The start of a tail, which has no end. */
     long tailStart() {
-        return time("start", nowNanos - duration("since", 3600 * SECOND));
+        return time("start", nowNanos - duration("since", 3600 * SECOND_NANOS));
     }
 
     /** The distance of the points of a series; by default there are about 250. */
     long step() {
         long length = end() - start();
-        long step = duration("step", Math.max(1, length / SECOND / 250) * SECOND);
-        if (step < MILLISECOND) {
+        long step = duration("step", Math.max(1, length / SECOND_NANOS / 250) * SECOND_NANOS);
+        if (step < MILLISECOND_NANOS) {
             throw ExtensionRequest.invalid("step must be at least 1ms");
         }
         if (length / step > QueryTimeSteps.STEPS_MAX) {
@@ -184,10 +184,10 @@ final class LokiParameters {
     }
 
     /** As in Loki, a number is seconds if it has a fraction or at most ten digits, and nanoseconds otherwise. */
-    private long time(String name, long otherwise) {
+    private long time(String name, long defaultValue) {
         String text = text(name);
         if (text.isEmpty()) {
-            return otherwise;
+            return defaultValue;
         }
         BigDecimal nanos;
         if (!DECIMAL.matcher(text).matches()) {
@@ -205,31 +205,31 @@ final class LokiParameters {
             // The plus sign of an offset arrives as a blank if a query does not escape it.
             Instant time = OffsetDateTime.parse(text.replace(' ', '+')).toInstant();
             return BigDecimal.valueOf(time.getEpochSecond()).movePointRight(9).add(BigDecimal.valueOf(time.getNano()));
-        } catch (DateTimeParseException other) {
+        } catch (DateTimeParseException e) {
             throw ExtensionRequest.invalid(
                     name + " must be nanoseconds or seconds since 1970, or a time such as 2026-01-31T12:00:00Z");
         }
     }
 
     /** Nanoseconds, from seconds or from a text such as {@code 1h30m}. */
-    long duration(String name, long otherwise) {
+    long duration(String name, long defaultValue) {
         String text = text(name);
         if (text.isEmpty()) {
-            return otherwise;
+            return defaultValue;
         }
         BigDecimal nanos = BigDecimal.ZERO;
-        int at = 0;
+        int position = 0;
         if (DECIMAL.matcher(text).matches()) {
             nanos = new BigDecimal(text).movePointRight(9);
-            at = text.length();
+            position = text.length();
         }
         for (Matcher part = DURATION_PART.matcher(text);
-                part.region(at, text.length()).lookingAt();
-                at = part.end()) {
+                part.region(position, text.length()).lookingAt();
+                position = part.end()) {
             long unit = UNITS.getOrDefault(part.group(2), Duration.ZERO).toNanos();
             nanos = nanos.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit)));
         }
-        if (at < text.length() || nanos.signum() < 0 || nanos.compareTo(BigDecimal.valueOf(NANOS_MAX)) > 0) {
+        if (position < text.length() || nanos.signum() < 0 || nanos.compareTo(BigDecimal.valueOf(NANOS_MAX)) > 0) {
             throw ExtensionRequest.invalid(name + " must be seconds, or a duration such as 1h30m");
         }
         return nanos.setScale(0, RoundingMode.HALF_UP).longValue();

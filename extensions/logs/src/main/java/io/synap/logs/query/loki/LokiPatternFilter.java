@@ -12,41 +12,41 @@ final class LokiPatternFilter {
     /** LogQL takes a word in angle brackets as a placeholder. The last alternative is the end of a status class. */
     private static final Pattern PLACEHOLDER = Pattern.compile("<\\*>|<(?=\\w)|<$|<(?=<)|(?<= [1-5])xx");
 
-    private final List<String> constants;
+    private final List<String> literals;
 
     LokiPatternFilter(String template) {
-        constants = PLACEHOLDER.splitAsStream(template).toList();
+        literals = PLACEHOLDER.splitAsStream(template).toList();
     }
 
     /** A filter that matches this line. As in LogQL, each text is at its first occurrence, and a placeholder is never empty. */
-    String matching(String line) {
+    String filterFor(String line) {
         StringBuilder filter = new StringBuilder();
-        int next = 0;
-        for (String constant : constants) {
-            for (int from = 0; from < constant.length(); ) {
-                String part = longestPart(constant, from, line, next);
-                if (part.equals(constant) || part.codePoints().anyMatch(Character::isLetterOrDigit)) {
-                    int at = line.indexOf(part, next);
-                    filter.append(at > next ? ANY : "").append(part);
-                    next = at + part.length();
+        int linePosition = 0;
+        for (String literal : literals) {
+            for (int from = 0; from < literal.length(); ) {
+                String part = longestPart(literal, from, line, linePosition);
+                if (part.equals(literal) || part.codePoints().anyMatch(Character::isLetterOrDigit)) {
+                    int foundAt = line.indexOf(part, linePosition);
+                    filter.append(foundAt > linePosition ? ANY : "").append(part);
+                    linePosition = foundAt + part.length();
                 }
-                from = part.isEmpty() ? tokenEnd(constant, from) : from + part.length();
+                from = part.isEmpty() ? tokenEnd(literal, from) : from + part.length();
             }
         }
-        return filter.append(next < line.length() ? ANY : "").toString();
+        return filter.append(linePosition < line.length() ? ANY : "").toString();
     }
 
     /** The most tokens of a constant, from an index on, that the rest of the line has in a row. */
-    private static String longestPart(String constant, int from, String line, int next) {
-        if (line.indexOf(constant.substring(from), next) >= 0) {
-            return constant.substring(from);
+    private static String longestPart(String literal, int from, String line, int linePosition) {
+        if (line.indexOf(literal.substring(from), linePosition) >= 0) {
+            return literal.substring(from);
         }
         int to = from;
-        for (int at = next; (at = line.indexOf(constant.substring(from, tokenEnd(constant, to)), at)) >= 0; ) {
-            to = tokenEnd(constant, to);
+        for (int foundAt = linePosition; (foundAt = line.indexOf(literal.substring(from, tokenEnd(literal, to)), foundAt)) >= 0; ) {
+            to = tokenEnd(literal, to);
         }
         // It could form a placeholder with the next part.
-        return constant.substring(from, to > from && constant.charAt(to - 1) == '<' ? to - 1 : to);
+        return literal.substring(from, to > from && literal.charAt(to - 1) == '<' ? to - 1 : to);
     }
 
     private static int tokenEnd(String text, int from) {

@@ -17,10 +17,10 @@ import java.util.function.UnaryOperator;
 /** Counts the mined patterns of some lines, and writes them as LogQL's filter {@code |>} takes them. Confined to one thread. */
 final class LokiPatternQuery {
     /** As in Loki. */
-    private static final int SHOWN_MAX = 300;
+    private static final int PATTERNS_MAX = 300;
 
     /** Of templates and samples. */
-    private static final long HELD_BYTES_MAX = 16 << 20;
+    private static final long RESERVED_BYTES_MAX = 16 << 20;
 
     private static final int SAMPLE_BYTES = 96;
 
@@ -34,89 +34,89 @@ final class LokiPatternQuery {
         long total;
     }
 
-    private record Shown(String pattern, String level, List<List<Long>> samples) {}
+    private record PatternSeries(String pattern, String level, List<List<Long>> samples) {}
 
-    private final LokiRequest call;
-    private final StoredPatternReader stored;
-    private final UnaryOperator<String> presentId;
+    private final LokiRequest request;
+    private final StoredPatternReader patternReader;
+    private final UnaryOperator<String> currentId;
     private final long stepNanos;
-    private final Map<Key, Counts> all = new HashMap<>();
+    private final Map<Key, Counts> countsByKey = new HashMap<>();
     private final Map<String, String> templatesById = new HashMap<>();
     private final Map<String, LokiPatternFilter> filtersByTemplate = new HashMap<>();
-    private long heldBytes;
+    private long reservedBytes;
 
-    LokiPatternQuery(LokiRequest call, StoredPatternReader stored) {
-        this.call = call;
-        this.stored = stored;
-        this.presentId = stored.presentIds();
-        this.stepNanos = call.parameters().step();
+    LokiPatternQuery(LokiRequest request, StoredPatternReader patternReader) {
+        this.request = request;
+        this.patternReader = patternReader;
+        this.currentId = patternReader.currentIdResolver();
+        this.stepNanos = request.parameters().step();
     }
 
-    void answer() throws IOException {
+    void writeResponse() throws IOException {
         readTemplates();
-        call.lines().records(call.scan(), true, record -> {
+        request.source().readRecords(request.scan(), true, record -> {
             if (!record.patternId().isEmpty()) {
                 add(record);
             }
-            return heldBytes < HELD_BYTES_MAX;
+            return reservedBytes < RESERVED_BYTES_MAX;
         });
-        if (heldBytes >= HELD_BYTES_MAX || all.size() > SHOWN_MAX) {
-            call.lines().markPartial();
+        if (reservedBytes >= RESERVED_BYTES_MAX || countsByKey.size() > PATTERNS_MAX) {
+            request.source().markPartial();
         }
-        call.data()
-                .writeObject(all.entrySet().stream()
-                        .sorted(Comparator.comparingLong((Map.Entry<Key, Counts> each) -> -each.getValue().total)
-                                .thenComparing(each -> each.getKey().filter()))
-                        .limit(SHOWN_MAX)
-                        .map(each -> shown(each.getKey(), each.getValue()))
+        request.beginData()
+                .writeObject(countsByKey.entrySet().stream()
+                        .sorted(Comparator.comparingLong((Map.Entry<Key, Counts> entry) -> -entry.getValue().total)
+                                .thenComparing(entry -> entry.getKey().filter()))
+                        .limit(PATTERNS_MAX)
+                        .map(entry -> toSeries(entry.getKey(), entry.getValue()))
                         .toList());
     }
 
     private void readTemplates() {
         PriorityQueue<PatternSummary> frequent = new PriorityQueue<>(Comparator.comparingLong(PatternSummary::count));
-        stored.summaries().forEach(each -> {
-            frequent.add(each);
+        patternReader.summaries().forEach(summary -> {
+            frequent.add(summary);
             if (frequent.size() > TEMPLATES_MAX) {
                 frequent.remove();
             }
         });
-        for (PatternSummary each; (each = frequent.poll()) != null; ) {
-            hold(SAMPLE_BYTES + (long) each.template().length());
-            templatesById.put(each.id(), each.template());
+        for (PatternSummary summary; (summary = frequent.poll()) != null; ) {
+            reserve(SAMPLE_BYTES + (long) summary.template().length());
+            templatesById.put(summary.id(), summary.template());
         }
     }
 
     private void add(Found record) {
         ParsedLogEntry entry = record.entry();
         String template = templatesById.getOrDefault(
-                presentId.apply(record.patternId()), record.stored().template());
+                currentId.apply(record.patternId()), record.stored().template());
         LokiPatternFilter filter = filtersByTemplate.computeIfAbsent(template, _ -> {
-            hold(2L * SAMPLE_BYTES + 2L * template.length());
+            reserve(2L * SAMPLE_BYTES + 2L * template.length());
             return new LokiPatternFilter(template);
         });
-        Counts counts = all.computeIfAbsent(
-                new Key(filter.matching(entry.body()), entry.level().text()), key -> {
-                    hold(2L * SAMPLE_BYTES + 2L * key.filter().length());
+        Counts counts = countsByKey.computeIfAbsent(
+                new Key(filter.filterFor(entry.body()), entry.level().text()), key -> {
+                    reserve(2L * SAMPLE_BYTES + 2L * key.filter().length());
                     return new Counts();
                 });
         counts.total++;
-        long second = record.timeNanos() / stepNanos * stepNanos / LokiParameters.SECOND;
+        long second = record.timeNanos() / stepNanos * stepNanos / LokiParameters.SECOND_NANOS;
         if (counts.bySecond.merge(second, 1L, Long::sum) == 1) {
-            hold(SAMPLE_BYTES);
+            reserve(SAMPLE_BYTES);
         }
     }
 
-    private void hold(long bytes) {
-        call.lines().reserve(bytes);
-        heldBytes += bytes;
+    private void reserve(long bytes) {
+        request.source().reserve(bytes);
+        reservedBytes += bytes;
     }
 
-    private static Shown shown(Key key, Counts counts) {
-        return new Shown(
+    private static PatternSeries toSeries(Key key, Counts counts) {
+        return new PatternSeries(
                 key.filter(),
                 key.level(),
                 counts.bySecond.entrySet().stream()
-                        .map(each -> List.of(each.getKey(), each.getValue()))
+                        .map(entry -> List.of(entry.getKey(), entry.getValue()))
                         .toList());
     }
 }

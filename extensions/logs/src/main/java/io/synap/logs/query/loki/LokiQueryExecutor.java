@@ -18,26 +18,26 @@ import java.util.SortedMap;
 final class LokiQueryExecutor {
     private LokiQueryExecutor() {}
 
-    static void instant(LokiRequest call) throws IOException {
-        LogQlQuery query = LogQlQuery.parse(call.parameters().required("query"));
+    static void instant(LokiRequest request) throws IOException {
+        LogQlQuery query = LogQlQuery.parse(request.parameters().required("query"));
         if (!query.isMetric()) {
             throw ExtensionRequest.invalid("a log query needs a range; send it to query_range");
         }
         LogQlMetricResult result =
-                query.metrics(call.lines(), QueryTimeSteps.at(call.parameters().time()));
+                query.metrics(request.source(), QueryTimeSteps.at(request.parameters().time()));
         if (result.isScalar()) {
             LokiResultWriter.sample(
-                    LokiResultWriter.begin(call, "scalar"),
+                    LokiResultWriter.begin(request, "scalar"),
                     result.steps().nanos(0),
                     result.series().getFirst().value(0));
-            LokiResultWriter.end(call, 1);
+            LokiResultWriter.end(request, 1);
         } else {
-            write(call, result, false);
+            write(request, result, false);
         }
     }
 
-    static void range(LokiRequest call) throws IOException {
-        LokiParameters parameters = call.parameters();
+    static void range(LokiRequest request) throws IOException {
+        LokiParameters parameters = request.parameters();
         LogQlQuery query = LogQlQuery.parse(parameters.required("query"));
         if (query.isMetric()) {
             // As in Loki, the points are multiples of the step, so that a graph keeps its shape when it is refreshed.
@@ -47,32 +47,32 @@ final class LokiQueryExecutor {
             // That can add two points to a range that has as many as are allowed.
             QueryTimeSteps steps =
                     QueryTimeSteps.of(Math.max(first, last - QueryTimeSteps.STEPS_MAX) * step, last * step, step);
-            write(call, query.metrics(call.lines(), steps), true);
+            write(request, query.metrics(request.source(), steps), true);
             return;
         }
         LogQueryResult result = query.logs(
-                call.lines(),
+                request.source(),
                 parameters.start(),
                 parameters.end(),
                 parameters.isForward() ? LogQlLineSource.Order.OLDEST_FIRST : LogQlLineSource.Order.NEWEST_FIRST,
                 parameters.limit(),
                 parameters.duration("interval", 0));
         if (result.isPartial()) {
-            call.lines().markPartial();
+            request.source().markPartial();
         }
-        JsonGenerator out = LokiResultWriter.begin(call, "streams");
-        for (Map.Entry<SortedMap<String, String>, List<LabeledLogLine>> each :
-                result.streams(parameters.categorizes()).entrySet()) {
-            out.writeObject(LokiResultWriter.Stream.of(each.getKey(), each.getValue(), parameters.categorizes()));
+        JsonGenerator out = LokiResultWriter.begin(request, "streams");
+        for (Map.Entry<SortedMap<String, String>, List<LabeledLogLine>> stream :
+                result.streams(parameters.categorizesLabels()).entrySet()) {
+            out.writeObject(LokiResultWriter.Stream.of(stream.getKey(), stream.getValue(), parameters.categorizesLabels()));
         }
-        LokiResultWriter.end(call, result.lines().size());
+        LokiResultWriter.end(request, result.lines().size());
     }
 
-    private static void write(LokiRequest call, LogQlMetricResult result, boolean isRange) throws IOException {
+    private static void write(LokiRequest request, LogQlMetricResult result, boolean isRange) throws IOException {
         if (result.isPartial()) {
-            call.lines().markPartial();
+            request.source().markPartial();
         }
-        JsonGenerator out = LokiResultWriter.begin(call, isRange ? "matrix" : "vector");
+        JsonGenerator out = LokiResultWriter.begin(request, isRange ? "matrix" : "vector");
         for (LogQlSeries series : result.series()) {
             LokiResultWriter.beginSeries(out, series.labels(), isRange);
             for (int step = 0; step < result.steps().count(); step++) {
@@ -82,6 +82,6 @@ final class LokiQueryExecutor {
             }
             LokiResultWriter.endSeries(out, isRange);
         }
-        LokiResultWriter.end(call, result.series().size());
+        LokiResultWriter.end(request, result.series().size());
     }
 }

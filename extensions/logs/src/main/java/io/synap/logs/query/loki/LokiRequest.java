@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param out is inside the object of the answer
  */
-record LokiRequest(String project, LokiParameters parameters, IndexedLogQlSource lines, JsonGenerator out) {
+record LokiRequest(String project, LokiParameters parameters, IndexedLogQlSource source, JsonGenerator out) {
     /** That of the parameter {@code query}; without it, one for all streams. */
     LogStreamSelector selector() {
         return LogStreamSelector.parse(parameters.text("query").isEmpty() ? "{}" : parameters.text("query"));
@@ -22,11 +22,11 @@ record LokiRequest(String project, LokiParameters parameters, IndexedLogQlSource
     }
 
     List<IndexedLogQlSource.LogStream> streams() {
-        return lines.streams(selector(), parameters.start(), parameters.end());
+        return source.streams(selector(), parameters.start(), parameters.end());
     }
 
     /** Starts the usual answer; the value of its data must follow. */
-    JsonGenerator data() throws IOException {
+    JsonGenerator beginData() throws IOException {
         out.writeStringField("status", "success");
         out.writeFieldName("data");
         return out;

@@ -13,7 +13,7 @@ final class LokiResponseBuffer extends ByteArrayOutputStream {
     private static final int BYTES_MAX = 16 << 20;
 
     private final ExtensionRequest.Heap heap;
-    private long takenBytes;
+    private long reservedBytes;
 
     LokiResponseBuffer(ExtensionRequest.Heap heap) {
         this.heap = heap;
@@ -32,11 +32,11 @@ final class LokiResponseBuffer extends ByteArrayOutputStream {
 
     /** Takes heap until the answer is closed. */
     void reserve(long bytes) {
-        if (!heap.take(bytes)) {
+        if (!heap.tryReserve(bytes)) {
             throw new SynapException(
                     ErrorCode.OVERLOADED, "the server has no memory for this query (logs.heap_bytes_max); retry later");
         }
-        takenBytes += bytes;
+        reservedBytes += bytes;
     }
 
     ExtensionReply reply() {
@@ -46,7 +46,7 @@ final class LokiResponseBuffer extends ByteArrayOutputStream {
 
     @Override
     public void close() {
-        heap.refund(takenBytes);
-        takenBytes = 0;
+        heap.refund(reservedBytes);
+        reservedBytes = 0;
     }
 }

@@ -14,11 +14,11 @@ final class LokiResultWriter {
     private LokiResultWriter() {}
 
     /** Starts a result up to its array. */
-    static JsonGenerator begin(LokiRequest call, String type) throws IOException {
-        JsonGenerator out = call.data();
+    static JsonGenerator begin(LokiRequest request, String type) throws IOException {
+        JsonGenerator out = request.beginData();
         out.writeStartObject();
         out.writeStringField("resultType", type);
-        if (type.equals("streams") && call.parameters().categorizes()) {
+        if (type.equals("streams") && request.parameters().categorizesLabels()) {
             out.writeObjectField("encodingFlags", List.of(LokiApi.CATEGORIZE));
         }
         out.writeArrayFieldStart("result");
@@ -26,24 +26,24 @@ final class LokiResultWriter {
     }
 
     /** @param returned the number of lines or series */
-    static void end(LokiRequest call, long returned) throws IOException {
-        call.out().writeEndArray();
-        call.out()
+    static void end(LokiRequest request, long returned) throws IOException {
+        request.out().writeEndArray();
+        request.out()
                 .writeObjectField(
-                        "stats", Map.of("summary", new TreeMap<>(call.lines().summary(returned))));
-        call.out().writeEndObject();
+                        "stats", Map.of("summary", new TreeMap<>(request.source().summary(returned))));
+        request.out().writeEndObject();
     }
 
     /** A stream with its entries. */
     record Stream(Map<String, String> stream, List<List<Object>> values) {
-        static Stream of(Map<String, String> labels, List<LabeledLogLine> lines, boolean categorizes) {
+        static Stream of(Map<String, String> labels, List<LabeledLogLine> lines, boolean categorizesLabels) {
             return new Stream(
-                    labels, lines.stream().map(line -> entry(line, categorizes)).toList());
+                    labels, lines.stream().map(line -> entry(line, categorizesLabels)).toList());
         }
 
-        private static List<Object> entry(LabeledLogLine line, boolean categorizes) {
+        private static List<Object> entry(LabeledLogLine line, boolean categorizesLabels) {
             String time = Long.toString(line.nanos());
-            if (!categorizes) {
+            if (!categorizesLabels) {
                 return List.of(time, line.text());
             }
             Map<String, Map<String, String>> labels =
@@ -78,7 +78,7 @@ final class LokiResultWriter {
 
     /** Seconds with at most three decimals, and the value as a text. */
     static void sample(JsonGenerator out, long nanos, double value) throws IOException {
-        out.writeNumber(BigDecimal.valueOf(nanos / LokiParameters.MILLISECOND, 3)
+        out.writeNumber(BigDecimal.valueOf(nanos / LokiParameters.MILLISECOND_NANOS, 3)
                 .stripTrailingZeros()
                 .toPlainString());
         out.writeString(LogQlMetricResult.text(value));

@@ -19,7 +19,7 @@ public final class LokiTailRequest {
     public static final String PATH = LokiDescriptors.ROOT + "/tail";
 
     /** Gives each line as a stream with one entry. */
-    private record Entries(LogQlPipeline pipeline, boolean categorizes, int pastRecordsMax, long pastFromNanos)
+    private record TailFormat(LogQlPipeline pipeline, boolean categorizesLabels, int pastRecordsMax, long pastFromNanos)
             implements LiveTailSubscription.RecordFormat {
         @Override
         public byte @Nullable [] json(Found record) {
@@ -28,7 +28,7 @@ public final class LokiTailRequest {
             return line == null
                     ? null
                     : SnakeCaseJson.write(LokiResultWriter.Stream.of(
-                            categorizes ? new TreeMap<>(line.stream()) : line.labels(), List.of(line), categorizes));
+                            categorizesLabels ? new TreeMap<>(line.stream()) : line.labels(), List.of(line), categorizesLabels));
         }
     }
 
@@ -40,15 +40,15 @@ public final class LokiTailRequest {
     }
 
     /** Whether its messages have the flag {@link LokiApi#CATEGORIZE}. */
-    public boolean categorizes() {
-        return parameters.categorizes();
+    public boolean categorizesLabels() {
+        return parameters.categorizesLabels();
     }
 
     /** Reads the query, which can take too long for an event loop. Refuses a wrong request with INVALID_ARGUMENT. */
-    public LiveTailSubscription.RecordFormat form() {
-        return new Entries(
+    public LiveTailSubscription.RecordFormat recordFormat() {
+        return new TailFormat(
                 LogQlQuery.parse(parameters.required("query")).pipeline(),
-                categorizes(),
+                categorizesLabels(),
                 parameters.limit(),
                 parameters.tailStart());
     }

@@ -20,20 +20,20 @@ import java.util.stream.Stream;
 final class LokiVolumeQuery {
     private static final long POINTS_MAX = 500_000;
 
-    private final LokiRequest call;
-    private final List<String> targets;
-    private final List<String> matched;
-    private final boolean byNames;
+    private final LokiRequest request;
+    private final List<String> targetLabels;
+    private final List<String> selectorLabels;
+    private final boolean aggregatesByLabelName;
 
-    LokiVolumeQuery(LokiRequest call) {
-        this.call = call;
-        targets = Stream.of(call.parameters().text("targetLabels").split(",", -1))
+    LokiVolumeQuery(LokiRequest request) {
+        this.request = request;
+        targetLabels = Stream.of(request.parameters().text("targetLabels").split(",", -1))
                 .map(String::strip)
                 .filter(name -> !name.isEmpty())
                 .distinct()
                 .toList();
-        matched = call.selector().names();
-        byNames = switch (call.parameters().text("aggregateBy")) {
+        selectorLabels = request.selector().names();
+        aggregatesByLabelName = switch (request.parameters().text("aggregateBy")) {
             case "labels" -> true;
             case "series", "" -> false;
             default -> throw ExtensionRequest.invalid("aggregateBy must be series or labels");
@@ -42,45 +42,45 @@ final class LokiVolumeQuery {
 
     /** A stream counts for each of its names, or for its values of the targets, or else of the labels in the selector. */
     private List<Map<String, String>> groups(SortedMap<String, String> stream) {
-        if (!stream.keySet().containsAll(targets)) {
+        if (!stream.keySet().containsAll(targetLabels)) {
             return List.of();
         }
         Map<String, String> kept = new TreeMap<>(stream);
-        List<String> names = targets.isEmpty() && !byNames ? matched : targets;
+        List<String> names = targetLabels.isEmpty() && !aggregatesByLabelName ? selectorLabels : targetLabels;
         if (!names.isEmpty()) {
             kept.keySet().retainAll(names);
         }
-        return byNames ? kept.keySet().stream().map(name -> Map.of(name, "")).toList() : List.of(kept);
+        return aggregatesByLabelName ? kept.keySet().stream().map(name -> Map.of(name, "")).toList() : List.of(kept);
     }
 
     private List<Map.Entry<Map<String, String>, Long>> largest() {
-        int limit = call.parameters().limit();
+        int limit = request.parameters().limit();
         Map<Map<String, String>, Long> sums = new HashMap<>();
-        for (LogStream stream : call.streams()) {
+        for (LogStream stream : request.streams()) {
             groups(stream.labels).forEach(group -> sums.merge(group, stream.bytes, Long::sum));
         }
         return sums.entrySet().stream()
                 .sorted(Map.Entry.<Map<String, String>, Long>comparingByValue(Comparator.reverseOrder())
-                        .thenComparing(each -> LabelSets.text(each.getKey())))
+                        .thenComparing(volume -> LabelSets.text(volume.getKey())))
                 .limit(limit)
                 .toList();
     }
 
-    void total() throws IOException {
+    void writeTotals() throws IOException {
         List<Map.Entry<Map<String, String>, Long>> largest = largest();
-        JsonGenerator out = LokiResultWriter.begin(call, "vector");
-        for (Map.Entry<Map<String, String>, Long> each : largest) {
-            LokiResultWriter.beginSeries(out, each.getKey(), false);
-            LokiResultWriter.point(out, call.parameters().end(), each.getValue().doubleValue());
+        JsonGenerator out = LokiResultWriter.begin(request, "vector");
+        for (Map.Entry<Map<String, String>, Long> volume : largest) {
+            LokiResultWriter.beginSeries(out, volume.getKey(), false);
+            LokiResultWriter.point(out, request.parameters().end(), volume.getValue().doubleValue());
             LokiResultWriter.endSeries(out, false);
         }
-        LokiResultWriter.end(call, largest.size());
+        LokiResultWriter.end(request, largest.size());
     }
 
     /** A point has the bytes of the step that ends at its time. */
-    void range() throws IOException {
-        LogQlLineSource.Scan scan = call.scan();
-        long step = call.parameters().step();
+    void writeRange() throws IOException {
+        LogQlLineSource.Scan scan = request.scan();
+        long step = request.parameters().step();
         int steps = (int) Math.ceilDiv(scan.toNanos() - scan.fromNanos(), step);
         List<Map.Entry<Map<String, String>, Long>> largest = largest();
         if ((long) largest.size() * steps > POINTS_MAX) {
@@ -88,25 +88,25 @@ final class LokiVolumeQuery {
                     "all series have at most " + POINTS_MAX + " points; increase step or lower limit");
         }
         Map<Map<String, String>, long[]> series = new LinkedHashMap<>();
-        largest.forEach(each -> series.put(each.getKey(), new long[steps]));
-        call.lines().sizes(scan, stream -> {
+        largest.forEach(volume -> series.put(volume.getKey(), new long[steps]));
+        request.source().countLineSizes(scan, stream -> {
             List<long[]> sums = groups(stream).stream()
                     .map(series::get)
                     .filter(Objects::nonNull)
                     .toList();
             return (nanos, bytes) -> sums.forEach(sum -> sum[(int) ((nanos - scan.fromNanos()) / step)] += bytes);
         });
-        JsonGenerator out = LokiResultWriter.begin(call, "matrix");
-        for (Map.Entry<Map<String, String>, long[]> each : series.entrySet()) {
-            LokiResultWriter.beginSeries(out, each.getKey(), true);
+        JsonGenerator out = LokiResultWriter.begin(request, "matrix");
+        for (Map.Entry<Map<String, String>, long[]> volume : series.entrySet()) {
+            LokiResultWriter.beginSeries(out, volume.getKey(), true);
             for (int i = 0; i < steps; i++) {
-                if (each.getValue()[i] > 0) {
+                if (volume.getValue()[i] > 0) {
                     LokiResultWriter.point(out, Math.min(scan.toNanos(), scan.fromNanos() + (i + 1) * step), (double)
-                            each.getValue()[i]);
+                            volume.getValue()[i]);
                 }
             }
             LokiResultWriter.endSeries(out, true);
         }
-        LokiResultWriter.end(call, series.size());
+        LokiResultWriter.end(request, series.size());
     }
 }

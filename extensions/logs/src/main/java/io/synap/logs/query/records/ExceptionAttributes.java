@@ -16,10 +16,10 @@ public final class ExceptionAttributes {
     /** The values of such attributes that the body does not contain, ordered by name. */
     public static List<String> textsOf(ParsedLogEntry entry) {
         Map<String, String> found = null;
-        for (Map.Entry<String, String> each : entry.fields().entrySet()) {
-            if (namesException(each.getKey()) && !entry.body().contains(each.getValue())) {
+        for (Map.Entry<String, String> attribute : entry.fields().entrySet()) {
+            if (isExceptionAttribute(attribute.getKey()) && !entry.body().contains(attribute.getValue())) {
                 found = found != null ? found : new TreeMap<>();
-                found.put(each.getKey(), each.getValue());
+                found.put(attribute.getKey(), attribute.getValue());
             }
         }
         return found == null ? List.of() : List.copyOf(found.values());
@@ -32,7 +32,7 @@ public final class ExceptionAttributes {
     }
 
     /** Whether a word of the name does, as in exception.message, exc_info or StackTrace. */
-    private static boolean namesException(String name) {
+    private static boolean isExceptionAttribute(String name) {
         for (int from = 0, to = 1; to <= name.length(); to++) {
             if (to == name.length() || name.charAt(to) < 'a') {
                 if (WORDS.contains(name, from, to)) {

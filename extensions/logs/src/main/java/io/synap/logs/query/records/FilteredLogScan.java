@@ -22,18 +22,18 @@ import java.util.function.Consumer;
 public final class FilteredLogScan {
     /** Is told how far a reading has come, and can end it. */
     public interface Progress {
-        /** @param share from 0 to 1 */
-        boolean goesOn(double share);
+        /** @param fraction from 0 to 1 */
+        boolean shouldContinue(double fraction);
 
         /** Ends a reading after this time, counted from this call. */
-        static Progress within(Duration time) {
-            long deadline = System.nanoTime() + time.toNanos();
-            return share -> System.nanoTime() - deadline < 0;
+        static Progress within(Duration timeout) {
+            long deadline = System.nanoTime() + timeout.toNanos();
+            return fraction -> System.nanoTime() - deadline < 0;
         }
     }
 
     private static final int PAGE_EVENTS = 16;
-    private static final long BEHIND_MILLIS_MAX = 5000;
+    private static final long LAG_MILLIS_MAX = 5000;
 
     private final LogProjectRooms rooms;
     private final LogRecordQuery query;
@@ -46,13 +46,13 @@ public final class FilteredLogScan {
     public FilteredLogScan(LogProjectStore store, String project, ObjectNode arguments) {
         rooms = store.rooms(project);
         query = new LogRecordQuery(store, project, arguments);
-        patterns = new StoredPatternReader(rooms).known();
+        patterns = new StoredPatternReader(rooms).loadLookup();
     }
 
     /** Whether lines that arrived a while ago are no records yet. */
-    public static boolean isBehind(LogProjectStore store, String project) {
+    public static boolean isIngestLagging(LogProjectStore store, String project) {
         return store.rooms(project).input().first(From.first()).stream()
-                .anyMatch(oldest -> store.nowMillis() - LogProjectRooms.receivedMillis(oldest) > BEHIND_MILLIS_MAX);
+                .anyMatch(oldest -> store.nowMillis() - LogProjectRooms.receivedMillis(oldest) > LAG_MILLIS_MAX);
     }
 
     public PatternLookup patterns() {
@@ -68,15 +68,15 @@ public final class FilteredLogScan {
     public boolean forEach(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
         long first = query.firstOffset(rooms, room);
-        long events = eventsFrom(first, room);
-        double read = 0;
-        Iterator<RoomEvent<byte[]>> all = rooms.records()
+        long eventCount = eventsFrom(first, room);
+        double eventsRead = 0;
+        Iterator<RoomEvent<byte[]>> iterator = rooms.records()
                 .events(From.offset(first))
                 .takeWhile(event -> event.offset() < room.nextOffset())
                 .iterator();
-        while (all.hasNext()) {
-            RoomEvent<byte[]> event = all.next();
-            if (!progress.goesOn(read++ / events)) {
+        while (iterator.hasNext()) {
+            RoomEvent<byte[]> event = iterator.next();
+            if (!progress.shouldContinue(eventsRead++ / eventCount)) {
                 return false;
             }
             read(event, reader);
@@ -88,14 +88,14 @@ public final class FilteredLogScan {
     public boolean forEachNewestFirst(Consumer<Found> reader, Progress progress) {
         RoomInfo room = rooms.records().info();
         long first = query.firstOffset(rooms, room);
-        long events = eventsFrom(first, room);
-        double read = 0;
+        long eventCount = eventsFrom(first, room);
+        double eventsRead = 0;
         for (long next = room.nextOffset() - 1; next >= first; ) {
             ReadOptions backwards = new ReadOptions(
                     From.offset(next), (int) Math.min(PAGE_EVENTS, next - first + 1), Duration.ZERO, true);
             EventPage<byte[]> page = rooms.records().read(backwards);
             for (RoomEvent<byte[]> event : page.events()) {
-                if (!progress.goesOn(read++ / events)) {
+                if (!progress.shouldContinue(eventsRead++ / eventCount)) {
                     return false;
                 }
                 read(event, reader);
@@ -113,6 +113,6 @@ public final class FilteredLogScan {
     }
 
     private void read(RoomEvent<byte[]> event, Consumer<Found> reader) {
-        query.matching(event).forEach(each -> reader.accept(each.withPattern(patterns.idOf(each.patternId()))));
+        query.matching(event).forEach(record -> reader.accept(record.withPattern(patterns.idOf(record.patternId()))));
     }
 }

@@ -24,19 +24,19 @@ public final class LogRecordCommands {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return scan(request).answer(List.of(store.projectId(request)));
+        return newPager(request).readPage(List.of(store.projectId(request)));
     }
 
     private ExtensionReply listAll(ExtensionRequest request) {
-        return scan(request)
-                .answer(store.metadata()
-                        .presentProjects()
+        return newPager(request)
+                .readPage(store.metadata()
+                        .activeProjectIds()
                         .filter(LogRecordQuery.projects(request.arguments()))
-                        .filter(id -> request.caller().may(Permission.READ, id))
+                        .filter(id -> request.caller().hasPermission(Permission.READ, id))
                         .toList());
     }
 
-    private LogRecordPager scan(ExtensionRequest request) {
+    private LogRecordPager newPager(ExtensionRequest request) {
         // A wrong filter is an error also if there is no record.
         var _ = LogRecordQuery.filter(request.arguments());
         return new LogRecordPager(store, request, LogProjectRooms.RECORDS, project -> {

@@ -58,7 +58,7 @@ public final class LogRecordPager {
     private static final int END_INDEX = 1_000_000;
 
     /** After this time the page ends, and its cursor continues the search. */
-    private static final Duration TIME_MAX = Duration.ofSeconds(2);
+    private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(2);
     /** Without {@code count}, it examines this many records behind a full page to find the total. */
     private static final int COUNTED_MAX = 2000;
     /** A page of long records ends early. */
@@ -69,18 +69,18 @@ public final class LogRecordPager {
             Pattern.compile("(asc|desc)\\.(\\d{1,18})\\.(\\d{1,18})\\.(\\d{1,9})\\.([A-Za-z0-9._-]{1,64})");
 
     /** The place of a record: the stream id of its event, its project, and its index in the event. */
-    private record Place(long millis, long sequence, String project, int index) {
-        static final Comparator<Place> ASCENDING = Comparator.comparingLong(Place::millis)
-                .thenComparingLong(Place::sequence)
-                .thenComparing(Place::project)
-                .thenComparingInt(Place::index);
+    private record Position(long millis, long sequence, String project, int index) {
+        static final Comparator<Position> ASCENDING = Comparator.comparingLong(Position::millis)
+                .thenComparingLong(Position::sequence)
+                .thenComparing(Position::project)
+                .thenComparingInt(Position::index);
 
-        static Place of(String project, RoomEvent<byte[]> event) {
-            return new Place(StreamIds.millis(event.streamId()), StreamIds.sequence(event.streamId()), project, 0);
+        static Position of(String project, RoomEvent<byte[]> event) {
+            return new Position(StreamIds.millis(event.streamId()), StreamIds.sequence(event.streamId()), project, 0);
         }
 
-        Place at(int other) {
-            return new Place(millis, sequence, project, other);
+        Position withIndex(int newIndex) {
+            return new Position(millis, sequence, project, newIndex);
         }
 
         From from() {
@@ -91,73 +91,73 @@ public final class LogRecordPager {
     private final LogProjectStore store;
     private final ExtensionRequest request;
     private final String roomPrefix;
-    private final Function<String, Reader> readerOf;
+    private final Function<String, Reader> readerFactory;
     private final boolean descending;
-    private final boolean counts;
+    private final boolean countsTotal;
     private final int limit;
     private final int offset;
-    private final Comparator<Place> order;
-    private final @Nullable Place after;
+    private final Comparator<Position> order;
+    private final @Nullable Position after;
     /** The next event of each project. */
-    private final Queue<Place> heads;
+    private final Queue<Position> heads;
 
     private final Map<String, Reader> readers = new HashMap<>();
     private final List<ObjectNode> page = new ArrayList<>();
     private long pageChars;
     private long matches;
-    private long examinedBehind;
+    private long examinedAfterPage;
     /** The last record that the next page does not examine again. */
-    private @Nullable Place reached;
+    private @Nullable Position nextCursor;
 
     /** @param roomPrefix the name of a room without the id of its project */
     public LogRecordPager(
-            LogProjectStore store, ExtensionRequest request, String roomPrefix, Function<String, Reader> readerOf) {
+            LogProjectStore store, ExtensionRequest request, String roomPrefix, Function<String, Reader> readerFactory) {
         this.roomPrefix = roomPrefix;
-        this.readerOf = readerOf;
+        this.readerFactory = readerFactory;
         this.store = store;
         this.request = request;
         if (!request.text(ORDER_BY, "received_ms").equals("received_ms")) {
             throw ExtensionRequest.invalid("records can only be ordered by received_ms");
         }
         descending = ListQuerySchema.isDescending(request, true);
-        counts = request.flag(COUNT);
+        countsTotal = request.flag(COUNT);
         limit = ListQuerySchema.limit(request);
         offset = ListQuerySchema.offset(request);
-        order = descending ? Place.ASCENDING.reversed() : Place.ASCENDING;
+        order = descending ? Position.ASCENDING.reversed() : Position.ASCENDING;
         heads = new PriorityQueue<>(order);
         after = request.has(ExtensionCommandFields.CURSOR)
-                ? place(request.text(ExtensionCommandFields.CURSOR), descending)
+                ? parseCursor(request.text(ExtensionCommandFields.CURSOR), descending)
                 : null;
-        reached = after;
+        nextCursor = after;
     }
 
-    private static Place place(String cursor, boolean descending) {
+    private static Position parseCursor(String cursor, boolean descending) {
         Matcher parts = CURSOR.matcher(cursor);
         if (!parts.matches() || parts.group(1).equals("desc") != descending) {
             throw ListQuerySchema.invalidCursor();
         }
-        return new Place(
+        return new Position(
                 Long.parseLong(parts.group(2)),
                 Long.parseLong(parts.group(3)),
                 parts.group(5),
                 Integer.parseInt(parts.group(4)));
     }
 
-    private String cursor(Place place) {
-        return (descending ? "desc." : "asc.") + place.millis() + "." + place.sequence() + "." + place.index() + "."
-                + place.project();
+    private String cursor(Position position) {
+        return (descending ? "desc." : "asc.") + position.millis() + "." + position.sequence() + "." + position.index() + "."
+                + position.project();
     }
 
-    public ExtensionReply answer(List<String> projects) {
+    public ExtensionReply readPage(List<String> projects) {
         From start = after != null ? after.from() : descending ? From.last() : From.first();
         for (String project : projects) {
-            read(project, start, 1).events().forEach(event -> heads.add(Place.of(project, event)));
+            read(project, start, 1).events().forEach(event -> heads.add(Position.of(project, event)));
         }
-        long deadline = System.nanoTime() + TIME_MAX.toNanos();
-        BooleanSupplier isLate = () -> System.nanoTime() - deadline > 0 && !Objects.equals(reached, after);
-        BooleanSupplier goesOn = () -> !isLate.getAsBoolean() && !hasEnough();
-        while (!heads.isEmpty() && goesOn.getAsBoolean()) {
-            advance(heads.remove(), goesOn);
+        long deadline = System.nanoTime() + PAGE_TIMEOUT.toNanos();
+        BooleanSupplier isTimedOut = () -> System.nanoTime() - deadline > 0 && !Objects.equals(nextCursor, after);
+        BooleanSupplier shouldContinue = () -> !isTimedOut.getAsBoolean() && !hasEnough();
+        while (!heads.isEmpty() && shouldContinue.getAsBoolean()) {
+            advance(heads.remove(), shouldContinue);
         }
         boolean isComplete = heads.isEmpty();
         if (!isComplete && matches < offset) {
@@ -168,7 +168,7 @@ public final class LogRecordPager {
                 request,
                 page,
                 isComplete && after == null ? matches : null,
-                hasMore && reached != null ? cursor(reached) : null);
+                hasMore && nextCursor != null ? cursor(nextCursor) : null);
         reply.metadata().put("timed_out", !isComplete && !isFull());
         return reply;
     }
@@ -178,37 +178,37 @@ public final class LogRecordPager {
     }
 
     private boolean hasEnough() {
-        return examinedBehind > COUNTED_MAX && (!counts || after != null);
+        return examinedAfterPage > COUNTED_MAX && (!countsTotal || after != null);
     }
 
     /** Examines the events of one project until another project has an earlier one. */
-    private void advance(Place head, BooleanSupplier goesOn) {
-        Reader reader = readers.computeIfAbsent(head.project(), readerOf);
-        EventPage<byte[]> read = read(head.project(), head.from(), READ_EVENTS);
-        List<RoomEvent<byte[]>> events = read.events();
+    private void advance(Position head, BooleanSupplier shouldContinue) {
+        Reader reader = readers.computeIfAbsent(head.project(), readerFactory);
+        EventPage<byte[]> eventPage = read(head.project(), head.from(), READ_EVENTS);
+        List<RoomEvent<byte[]>> events = eventPage.events();
         for (int i = 0; i < events.size(); i++) {
-            Place place = Place.of(head.project(), events.get(i));
-            boolean isOthersTurn = !heads.isEmpty() && order.compare(heads.element(), place) < 0;
+            Position position = Position.of(head.project(), events.get(i));
+            boolean isOtherProjectNext = !heads.isEmpty() && order.compare(heads.element(), position) < 0;
             // The last event of a read tells where the next read starts.
-            boolean isNextHead = i > 0 && i == events.size() - 1 && read.more();
-            if (isNextHead || isOthersTurn || !examine(reader, events.get(i), place, goesOn)) {
-                heads.add(place);
+            boolean isNextHead = i > 0 && i == events.size() - 1 && eventPage.more();
+            if (isNextHead || isOtherProjectNext || !examine(reader, events.get(i), position, shouldContinue)) {
+                heads.add(position);
                 return;
             }
         }
     }
 
     /** Returns false if it has stopped before the end of the event. */
-    private boolean examine(Reader reader, RoomEvent<byte[]> event, Place place, BooleanSupplier goesOn) {
+    private boolean examine(Reader reader, RoomEvent<byte[]> event, Position position, BooleanSupplier shouldContinue) {
         List<? extends Row> records = reader.candidates(event);
         if (records.isEmpty()) {
-            pass(place.at(descending ? 0 : END_INDEX));
+            visit(position.withIndex(descending ? 0 : END_INDEX));
         }
         for (Row record : descending ? records.reversed() : records) {
-            if (!goesOn.getAsBoolean()) {
+            if (!shouldContinue.getAsBoolean()) {
                 return false;
             }
-            if (pass(place.at(record.index())) && record.matches() && ++matches > offset && !isFull()) {
+            if (visit(position.withIndex(record.index())) && record.matches() && ++matches > offset && !isFull()) {
                 page.add(record.json());
                 pageChars += record.chars();
             }
@@ -217,14 +217,14 @@ public final class LogRecordPager {
     }
 
     /** Returns false if an earlier page has examined it. */
-    private boolean pass(Place place) {
-        if (after != null && order.compare(place, after) <= 0) {
+    private boolean visit(Position position) {
+        if (after != null && order.compare(position, after) <= 0) {
             return false;
         }
         if (isFull()) {
-            examinedBehind++;
+            examinedAfterPage++;
         } else {
-            reached = place;
+            nextCursor = position;
         }
         return true;
     }

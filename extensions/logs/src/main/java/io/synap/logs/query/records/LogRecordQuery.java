@@ -112,24 +112,24 @@ public final class LogRecordQuery {
             .searching(row -> ExceptionAttributes.withBody(row.entry()));
 
     /** The filters that are the same for all records of an event, so that it need not be decompressed. */
-    private static final Pattern OF_EVENT = Pattern.compile("(project|source|received_ms)(__[a-z]+)?");
+    private static final Pattern EVENT_FILTERS = Pattern.compile("(project|source|received_ms)(__[a-z]+)?");
 
-    private static final Pattern OF_PROJECT = Pattern.compile("project(__[a-z]+)?");
-    private static final Pattern OF_PATTERN = Pattern.compile("pattern_id(__eq|__ne|__in)?");
+    private static final Pattern PROJECT_FILTERS = Pattern.compile("project(__[a-z]+)?");
+    private static final Pattern PATTERN_FILTERS = Pattern.compile("pattern_id(__eq|__ne|__in)?");
     /** All patterns are read for each. */
     private static final int PATTERN_IDS_MAX = 16;
 
     private static final LogRecord BLANK = new LogRecord(ParsedLogEntry.unparsed(""), "", "");
 
     private final String project;
-    private final Predicate<Found> ofEvent;
-    private final Predicate<Found> ofRecord;
+    private final Predicate<Found> eventFilter;
+    private final Predicate<Found> recordFilter;
     private final String sourceFilter;
     private final long fromMillis;
     private final long toMillis;
-    private final Set<String> hidden;
+    private final Set<String> hiddenSources;
     /** The id in a filter, for each id that the records of that pattern can have. */
-    private final Map<String, String> asked;
+    private final Map<String, String> requestedPatternIds;
 
     /**
      * @param arguments of a command; those that are no filters are ignored
@@ -137,13 +137,13 @@ public final class LogRecordQuery {
      */
     public LogRecordQuery(LogProjectStore store, String project, ObjectNode arguments) {
         this.project = project;
-        ofRecord = filter(arguments);
+        recordFilter = filter(arguments);
         sourceFilter = arguments.path("source").asText();
         fromMillis = bound(arguments, "from", Long.MIN_VALUE);
         toMillis = bound(arguments, "to", Long.MAX_VALUE);
-        ofEvent = FIELDS.filter(only(OF_EVENT, arguments));
-        asked = askedPatterns(new LogProjectRooms(store.client(), project), arguments);
-        hidden = UploadedFileMetadata.deletedIds(store.metadata(), project);
+        eventFilter = FIELDS.filter(selectArguments(EVENT_FILTERS, arguments));
+        requestedPatternIds = resolvePatternIds(new LogProjectRooms(store.client(), project), arguments);
+        hiddenSources = UploadedFileMetadata.deletedIds(store.metadata(), project);
     }
 
     public long fromMillis() {
@@ -161,7 +161,7 @@ public final class LogRecordQuery {
                 ? Optional.empty()
                 : UploadedFileIds.matches(sourceFilter)
                         ? Optional.ofNullable(rooms.sources().get(sourceFilter)).map(LogSourceProgress::firstStreamId)
-                        : firstIdInTime(rooms);
+                        : firstStreamIdInRange(rooms);
         return id.map(first -> rooms.records()
                         .first(From.streamId(first))
                         .map(RoomEvent::offset)
@@ -170,39 +170,39 @@ public final class LogRecordQuery {
     }
 
     /** Empty if a record may be far ahead of its receipt. */
-    private Optional<String> firstIdInTime(LogProjectRooms rooms) {
+    private Optional<String> firstStreamIdInRange(LogProjectRooms rooms) {
         if (fromMillis <= LogRecord.AHEAD_MILLIS_MAX) {
             return Optional.empty();
         }
         // The input first: the problems of what leaves it meanwhile are in the checkpoint then.
-        long uncounted = rooms.input()
+        long oldestUnprocessedMillis = rooms.input()
                 .first(From.first())
                 .map(event -> StreamIds.millis(event.streamId()))
                 .orElse(Long.MAX_VALUE);
         Map<String, Long> problems = rooms.checkpoint().problems();
         return Stream.of(IngestProblem.WRONG_TIME, IngestProblem.FAILED)
-                        .anyMatch(each -> problems.getOrDefault(each.text(), 0L) > 0)
+                        .anyMatch(problem -> problems.getOrDefault(problem.text(), 0L) > 0)
                 ? Optional.empty()
-                : Optional.of(Math.min(uncounted, fromMillis - LogRecord.AHEAD_MILLIS_MAX) + "-0");
+                : Optional.of(Math.min(oldestUnprocessedMillis, fromMillis - LogRecord.AHEAD_MILLIS_MAX) + "-0");
     }
 
-    private static long bound(ObjectNode arguments, String name, long otherwise) {
+    private static long bound(ObjectNode arguments, String name, long defaultValue) {
         return arguments.hasNonNull(name)
-                ? ListQuerySchema.millis(name, arguments.get(name).asText())
-                : otherwise;
+                ? ListQuerySchema.parseMillis(name, arguments.get(name).asText())
+                : defaultValue;
     }
 
-    private static ObjectNode only(Pattern names, ObjectNode arguments) {
-        ObjectNode some = SnakeCaseJson.object();
+    private static ObjectNode selectArguments(Pattern names, ObjectNode arguments) {
+        ObjectNode selected = SnakeCaseJson.object();
         arguments
                 .propertyStream()
-                .filter(each -> names.matcher(each.getKey()).matches())
-                .forEach(each -> some.set(each.getKey(), each.getValue()));
-        return some;
+                .filter(argument -> names.matcher(argument.getKey()).matches())
+                .forEach(argument -> selected.set(argument.getKey(), argument.getValue()));
+        return selected;
     }
 
-    private static Map<String, String> askedPatterns(LogProjectRooms rooms, ObjectNode arguments) {
-        List<String> ids = only(OF_PATTERN, arguments)
+    private static Map<String, String> resolvePatternIds(LogProjectRooms rooms, ObjectNode arguments) {
+        List<String> ids = selectArguments(PATTERN_FILTERS, arguments)
                 .valueStream()
                 .flatMap(value -> value.isArray() ? value.valueStream() : Stream.of(value))
                 .flatMap(value -> Stream.of(value.asText().split(",", -1)))
@@ -211,14 +211,14 @@ public final class LogRecordQuery {
         if (ids.size() > PATTERN_IDS_MAX) {
             throw ExtensionRequest.invalid("filters name at most " + PATTERN_IDS_MAX + " patterns");
         }
-        Map<String, String> asked = new HashMap<>();
-        ids.forEach(id -> new StoredPatternReader(rooms).ids(id).forEach(part -> asked.put(part, id)));
-        return asked;
+        Map<String, String> requestedPatternIds = new HashMap<>();
+        ids.forEach(id -> new StoredPatternReader(rooms).ids(id).forEach(part -> requestedPatternIds.put(part, id)));
+        return requestedPatternIds;
     }
 
     /** The projects whose records can pass the filters. */
     public static Predicate<String> projects(ObjectNode arguments) {
-        Predicate<Found> filter = FIELDS.filter(only(OF_PROJECT, arguments));
+        Predicate<Found> filter = FIELDS.filter(selectArguments(PROJECT_FILTERS, arguments));
         return project -> filter.test(new Found(project, "", 0, 0, "", "", BLANK));
     }
 
@@ -236,11 +236,11 @@ public final class LogRecordQuery {
 
     /** The records of an event of {@code LogProjectRooms.records()} that pass the filters, in their order. */
     public List<Found> matching(RoomEvent<byte[]> event) {
-        return candidates(event).stream().filter(ofRecord).toList();
+        return candidates(event).stream().filter(recordFilter).toList();
     }
 
     boolean matches(Found record) {
-        return ofRecord.test(record);
+        return recordFilter.test(record);
     }
 
     /** All records of an event; none if a filter excludes the whole event. */
@@ -248,36 +248,36 @@ public final class LogRecordQuery {
         String batch = event.streamId();
         String source = RawLineBatch.sourceOf(event);
         long received = LogProjectRooms.receivedMillis(event);
-        if (hidden.contains(source)
+        if (hiddenSources.contains(source)
                 || !LogRecord.canOverlap(event, fromMillis, toMillis)
-                || !ofEvent.test(new Found(project, batch, 0, received, source, "", BLANK))) {
+                || !eventFilter.test(new Found(project, batch, 0, received, source, "", BLANK))) {
             return List.of();
         }
-        List<Found> all = recordsOf(project, event);
-        all.replaceAll(each -> each.withPattern(asked.getOrDefault(each.patternId(), each.patternId())));
-        return all;
+        List<Found> records = recordsOf(project, event);
+        records.replaceAll(record -> record.withPattern(requestedPatternIds.getOrDefault(record.patternId(), record.patternId())));
+        return records;
     }
 
     /** All records of an event, as they are stored. */
     public static List<Found> recordsOf(String project, RoomEvent<byte[]> event) {
         String source = RawLineBatch.sourceOf(event);
         long received = LogProjectRooms.receivedMillis(event);
-        List<Found> all = new ArrayList<>();
-        for (LogRecord each : LogRecord.decode(event.value())) {
-            all.add(new Found(project, event.streamId(), all.size(), received, source, each.patternId(), each));
+        List<Found> records = new ArrayList<>();
+        for (LogRecord record : LogRecord.decode(event.value())) {
+            records.add(new Found(project, event.streamId(), records.size(), received, source, record.patternId(), record));
         }
-        return all;
+        return records;
     }
 
     /** Some of them, which takes less time than all. Each comes with the size of its JSON. */
-    public static void recordsOf(String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> taker) {
+    public static void recordsOf(String project, RoomEvent<byte[]> event, BitSet indexes, ObjIntConsumer<Found> consumer) {
         String source = RawLineBatch.sourceOf(event);
         long received = LogProjectRooms.receivedMillis(event);
         LogRecord.decode(
                 event.value(),
                 indexes,
-                (index, each, bytes) -> taker.accept(
-                        new Found(project, event.streamId(), index, received, source, each.patternId(), each), bytes));
+                (index, record, bytes) -> consumer.accept(
+                        new Found(project, event.streamId(), index, received, source, record.patternId(), record), bytes));
     }
 
     /** A text that is not known is null. */
@@ -320,7 +320,7 @@ public final class LogRecordQuery {
                 + 2L * entry.message().length()
                 + entry.fields().entrySet().stream()
                         .mapToLong(
-                                each -> each.getKey().length() + each.getValue().length())
+                                field -> field.getKey().length() + field.getValue().length())
                         .sum();
     }
 

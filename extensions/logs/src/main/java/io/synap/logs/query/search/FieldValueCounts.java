@@ -68,10 +68,10 @@ final class FieldValueCounts {
      * @throws SynapException INVALID_ARGUMENT if there are too many
      */
     List<Group> count(LogIndexSearch search, LogProjectRooms rooms) {
-        UnaryOperator<String> present = field.equals("pattern_id")
-                ? new StoredPatternReader(rooms).presentIds()
+        UnaryOperator<String> normalizer = field.equals("pattern_id")
+                ? new StoredPatternReader(rooms).currentIdResolver()
                 : value -> TextTruncation.abridge(value, VALUE_CHARS_MAX);
-        search.countBy(field, value -> groups.computeIfAbsent(present.apply(value), this::newGroup));
+        search.countBy(field, value -> groups.computeIfAbsent(normalizer.apply(value), this::newGroup));
         return groups.values().stream()
                 .sorted(Comparator.<Group>comparingLong(group -> -group.count).thenComparing(group -> group.value))
                 .toList();

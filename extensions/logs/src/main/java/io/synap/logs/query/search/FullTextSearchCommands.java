@@ -36,12 +36,12 @@ public final class FullTextSearchCommands {
 
     private final LogProjectStore store;
     private final LogSearchIndex index;
-    private final SemanticPatternSearch meaning;
+    private final SemanticPatternSearch semanticSearch;
 
-    public FullTextSearchCommands(LogProjectStore store, LogSearchIndex index, SemanticPatternSearch meaning) {
+    public FullTextSearchCommands(LogProjectStore store, LogSearchIndex index, SemanticPatternSearch semanticSearch) {
         this.store = store;
         this.index = index;
-        this.meaning = meaning;
+        this.semanticSearch = semanticSearch;
     }
 
     public void register(ExtensionHandler.Registry handlers) {
@@ -51,38 +51,38 @@ public final class FullTextSearchCommands {
         handlers.add(LogSearchDescriptors.INDEX_STATUS, this::status);
     }
 
-    private LogSearchQuery question(ExtensionRequest request) {
-        return LogSearchQuery.of(store, request, (text, most) -> meaning.find(request.project(), text, most));
+    private LogSearchQuery parseQuery(ExtensionRequest request) {
+        return LogSearchQuery.of(store, request, (text, limit) -> semanticSearch.find(request.project(), text, limit));
     }
 
-    private LogIndexSearch start(LogSearchCriteria criteria) {
+    private LogIndexSearch startSearch(LogSearchCriteria criteria) {
         return index.search(criteria, store.settings().index().searchTimeMax());
     }
 
     ExtensionReply search(ExtensionRequest request) {
         SearchResultPage page = new SearchResultPage(request);
-        LogSearchQuery question = question(request);
-        try (LogIndexSearch search = start(question.criteria())) {
-            return page.answer(question, search);
+        LogSearchQuery query = parseQuery(request);
+        try (LogIndexSearch search = startSearch(query.criteria())) {
+            return page.execute(query, search);
         }
     }
 
     private ExtensionReply histogram(ExtensionRequest request) {
         String by = request.text(BY, "level");
-        int shown = (int) request.integer(GROUPS, 10);
+        int limit = (int) request.integer(GROUPS, 10);
         long width = request.integer(STEP_MS, 0, 1, HistogramTimeSteps.WIDTH_MILLIS_MAX);
-        LogSearchQuery question = question(request);
-        try (LogIndexSearch search = start(question.criteria())) {
+        LogSearchQuery query = parseQuery(request);
+        try (LogIndexSearch search = startSearch(query.criteria())) {
             LogIndexSearch.Span span = search.span();
             HistogramTimeSteps steps =
                     HistogramTimeSteps.over(span.firstNanos(), lastNanos(request, span, width), width);
-            List<FieldValueCounts.Group> all =
+            List<FieldValueCounts.Group> allGroups =
                     new FieldValueCounts(by, HISTOGRAM_VALUES_MAX, steps).count(search, store.rooms(request.project()));
-            List<FieldValueCounts.Group> largest = largest(all, shown);
+            List<FieldValueCounts.Group> largest = largest(allGroups, limit);
             ObjectNode json = SnakeCaseJson.object()
                     .put("by", by)
                     .put("step_ms", steps.widthMillis())
-                    .put("total", total(all));
+                    .put("total", total(allGroups));
             json.set("groups", counts(largest));
             ArrayNode buckets = json.putArray("buckets");
             for (int i = 0; i < steps.count(); i++) {
@@ -91,7 +91,7 @@ public final class FullTextSearchCommands {
                         .put("start_ms", steps.startMillis() + step * steps.widthMillis())
                         .put(
                                 "count",
-                                all.stream()
+                                allGroups.stream()
                                         .mapToLong(group -> group.counts[step])
                                         .sum())
                         .putObject("counts");
@@ -99,7 +99,7 @@ public final class FullTextSearchCommands {
                         .filter(group -> group.counts[step] > 0)
                         .forEach(group -> counts.put(group.value, group.counts[step]));
             }
-            return ExtensionReply.of(question.describe(search, json));
+            return ExtensionReply.of(query.addMetadata(search, json));
         }
     }
 
@@ -116,24 +116,24 @@ public final class FullTextSearchCommands {
 
     private ExtensionReply values(ExtensionRequest request) {
         String field = request.text(FIELD);
-        int shown = (int) request.integer(SEARCH_LIMIT, 10);
-        LogSearchQuery question = question(request);
-        try (LogIndexSearch search = start(question.criteria())) {
-            List<FieldValueCounts.Group> all = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)
+        int limit = (int) request.integer(SEARCH_LIMIT, 10);
+        LogSearchQuery query = parseQuery(request);
+        try (LogIndexSearch search = startSearch(query.criteria())) {
+            List<FieldValueCounts.Group> allGroups = new FieldValueCounts(field, VALUES_MAX, HistogramTimeSteps.ONE)
                     .count(search, store.rooms(request.project()));
-            List<FieldValueCounts.Group> named = largest(all, VALUES_MAX);
+            List<FieldValueCounts.Group> groupsWithValue = largest(allGroups, VALUES_MAX);
             ObjectNode json = SnakeCaseJson.object()
                     .put("field", field)
-                    .put("total", total(all))
-                    .put("missing", total(all) - total(named))
-                    .put("distinct", named.size());
-            json.set("values", counts(largest(named, shown)));
-            return ExtensionReply.of(question.describe(search, json));
+                    .put("total", total(allGroups))
+                    .put("missing", total(allGroups) - total(groupsWithValue))
+                    .put("distinct", groupsWithValue.size());
+            json.set("values", counts(largest(groupsWithValue, limit)));
+            return ExtensionReply.of(query.addMetadata(search, json));
         }
     }
 
-    private static List<FieldValueCounts.Group> largest(List<FieldValueCounts.Group> all, int most) {
-        return all.stream().filter(group -> !group.value.isEmpty()).limit(most).toList();
+    private static List<FieldValueCounts.Group> largest(List<FieldValueCounts.Group> allGroups, int limit) {
+        return allGroups.stream().filter(group -> !group.value.isEmpty()).limit(limit).toList();
     }
 
     private static long total(List<FieldValueCounts.Group> groups) {
@@ -147,7 +147,7 @@ public final class FullTextSearchCommands {
     }
 
     private ExtensionReply status(ExtensionRequest request) {
-        try (LogIndexSearch search = start(LogSearchCriteria.of(store, request.project(), SnakeCaseJson.object()))) {
+        try (LogIndexSearch search = startSearch(LogSearchCriteria.of(store, request.project(), SnakeCaseJson.object()))) {
             long records = search.count();
             LogIndexStatus status = search.lag().status();
             ObjectNode json = search.lag()

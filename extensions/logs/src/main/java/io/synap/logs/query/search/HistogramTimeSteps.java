@@ -13,8 +13,8 @@ record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
     /** One step for all times that a record can have. */
     static final HistogramTimeSteps ONE = new HistogramTimeSteps(Long.MIN_VALUE / 4, Long.MAX_VALUE, 1);
 
-    private static final long NANOS = 1_000_000;
-    private static final int COUNT_WANTED = 100;
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final int COUNT_TARGET = 100;
     private static final List<Long> ROUND_WIDTHS = LongStream.concat(
                     LongStream.of(1, 10, 100),
                     LongStream.of(1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400)
@@ -29,8 +29,8 @@ record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
      * @throws SynapException INVALID_ARGUMENT if they are too many
      */
     static HistogramTimeSteps over(long firstNanos, long lastNanos, long widthMillis) {
-        long first = Math.floorDiv(firstNanos, NANOS);
-        long last = Math.floorDiv(lastNanos, NANOS);
+        long first = Math.floorDiv(firstNanos, NANOS_PER_MILLI);
+        long last = Math.floorDiv(lastNanos, NANOS_PER_MILLI);
         long width = widthMillis == 0 ? roundWidth(last - first) : widthMillis;
         long count = lastNanos < firstNanos ? 0 : Math.floorDiv(last, width) - Math.floorDiv(first, width) + 1;
         if (count > COUNT_MAX) {
@@ -41,13 +41,13 @@ record HistogramTimeSteps(long startMillis, long widthMillis, int count) {
     }
 
     private static long roundWidth(long spanMillis) {
-        long least = Math.ceilDiv(spanMillis, COUNT_WANTED - 1);
+        long widthMin = Math.ceilDiv(spanMillis, COUNT_TARGET - 1);
         long day = ROUND_WIDTHS.getLast();
-        return ROUND_WIDTHS.stream().filter(each -> each >= least).findFirst().orElse(Math.ceilDiv(least, day) * day);
+        return ROUND_WIDTHS.stream().filter(width -> width >= widthMin).findFirst().orElse(Math.ceilDiv(widthMin, day) * day);
     }
 
     /** A time outside the steps gives an index outside them. */
     long indexOf(long timeNanos) {
-        return Math.floorDiv(Math.floorDiv(timeNanos, NANOS) - startMillis, widthMillis);
+        return Math.floorDiv(Math.floorDiv(timeNanos, NANOS_PER_MILLI) - startMillis, widthMillis);
     }
 }

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  * A request's search query, in any mode. Immutable.
  *
  * @param patterns those that were found by semantic search, the best first; null in the mode {@code text}
- * @param isLate whether the time has ended before all patterns were searched
+ * @param isTimedOut whether the time has ended before all patterns were searched
  */
 record LogSearchQuery(
-        LogSearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isLate) {
+        LogSearchCriteria criteria, @Nullable List<SemanticPatternSearch.Match> patterns, boolean isTimedOut) {
 
     private static final int PATTERNS_DEFAULT = 5;
     private static final long LAST_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
@@ -38,7 +38,7 @@ record LogSearchQuery(
         if (!MODE.choices().contains(mode)) {
             throw ExtensionRequest.invalid("mode must be text, meaning or both");
         }
-        int most = (int) request.integer(PATTERNS, PATTERNS_DEFAULT);
+        int patternsMax = (int) request.integer(PATTERNS, PATTERNS_DEFAULT);
         ObjectNode arguments = request.arguments().deepCopy();
         if (request.has(LAST_MS)) {
             if (request.has(FROM)) {
@@ -53,7 +53,7 @@ record LogSearchQuery(
         if (text.isBlank()) {
             throw ExtensionRequest.invalid("the mode " + mode + " needs a question in q");
         }
-        SemanticPatternSearch.Result found = finder.apply(text, most);
+        SemanticPatternSearch.Result found = finder.apply(text, patternsMax);
         List<String> ids =
                 found.matches().stream().map(SemanticPatternSearch.Match::id).toList();
         return new LogSearchQuery(
@@ -63,15 +63,15 @@ record LogSearchQuery(
     }
 
     /** Adds what every answer says about itself. */
-    ObjectNode describe(LogIndexSearch search, ObjectNode json) {
-        json.put("timed_out", isLate || search.isTimedOut()).put("partial", isLate || search.isPartial());
+    ObjectNode addMetadata(LogIndexSearch search, ObjectNode json) {
+        json.put("timed_out", isTimedOut || search.isTimedOut()).put("partial", isTimedOut || search.isPartial());
         json.set("index", search.lag().json());
         if (patterns != null) {
-            ArrayNode shown = json.putArray("patterns");
-            patterns.forEach(each -> shown.addObject()
-                    .put("id", each.id())
-                    .put("template", each.pattern().template())
-                    .put("score", Math.round(each.score() * 1000) / 1000.0));
+            ArrayNode patternsJson = json.putArray("patterns");
+            patterns.forEach(match -> patternsJson.addObject()
+                    .put("id", match.id())
+                    .put("template", match.pattern().template())
+                    .put("score", Math.round(match.score() * 1000) / 1000.0));
         }
         return json;
     }

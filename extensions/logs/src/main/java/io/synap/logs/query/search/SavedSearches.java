@@ -27,7 +27,7 @@ import java.util.Set;
 /** Searches that a project keeps under a name. They are items of the metadata store. Thread-safe. */
 public final class SavedSearches {
     /** @param query arguments of a search. Nobody changes it */
-    record Saved(
+    record SavedSearch(
             String project,
             String id,
             String name,
@@ -36,21 +36,21 @@ public final class SavedSearches {
             long createdMs,
             long updatedMs) {}
 
-    private static final ProjectMetadataStore.Kind<Saved> KIND = new ProjectMetadataStore.Kind<>("search", Saved.class);
+    private static final ProjectMetadataStore.Kind<SavedSearch> KIND = new ProjectMetadataStore.Kind<>("search", SavedSearch.class);
 
     private static final int SEARCHES_MAX = 1000;
     private static final int QUERY_BYTES_MAX = 4096;
     private static final int NAME_CHARS_MAX = 200;
 
     /** The saved arguments beside the filters. */
-    private static final Set<String> KEPT =
+    private static final Set<String> SAVED_ARGUMENTS =
             Set.of("q", "mode", "patterns", "last_ms", "from", "to", "search", "order", "limit");
 
-    private static final ListQuerySchema<Saved> FIELDS = ListQuerySchema.of("id", Saved::id)
-            .text("name", Saved::name)
-            .text("description", Saved::description)
-            .time("created_ms", Saved::createdMs)
-            .time("updated_ms", Saved::updatedMs)
+    private static final ListQuerySchema<SavedSearch> FIELDS = ListQuerySchema.of("id", SavedSearch::id)
+            .text("name", SavedSearch::name)
+            .text("description", SavedSearch::description)
+            .time("created_ms", SavedSearch::createdMs)
+            .time("updated_ms", SavedSearch::updatedMs)
             .searching("id", "name", "description");
 
     private final LogProjectStore store;
@@ -84,26 +84,26 @@ public final class SavedSearches {
                 throw new SynapException(
                         ErrorCode.LIMIT_REACHED, "a project has at most " + SEARCHES_MAX + " saved searches");
             }
-            return save(request, new Saved(project, id, id, "", query, store.nowMillis(), 0), query);
+            return save(request, new SavedSearch(project, id, id, "", query, store.nowMillis(), 0), query);
         });
     }
 
     private ExtensionReply update(ExtensionRequest request) {
         ObjectNode query = request.has(QUERY) ? checkedQuery(request) : null;
         return metadata.exclusively(() -> {
-            Saved before = find(request);
-            return save(request, before, query == null ? before.query() : query);
+            SavedSearch previous = find(request);
+            return save(request, previous, query == null ? previous.query() : query);
         });
     }
 
-    private ExtensionReply save(ExtensionRequest request, Saved before, ObjectNode query) {
-        Saved saved = new Saved(
-                before.project(),
-                before.id(),
-                request.text(NAME, before.name(), NAME_CHARS_MAX),
-                request.text(DESCRIPTION, before.description(), (int) DESCRIPTION.max()),
+    private ExtensionReply save(ExtensionRequest request, SavedSearch previous, ObjectNode query) {
+        SavedSearch saved = new SavedSearch(
+                previous.project(),
+                previous.id(),
+                request.text(NAME, previous.name(), NAME_CHARS_MAX),
+                request.text(DESCRIPTION, previous.description(), (int) DESCRIPTION.max()),
                 query,
-                before.createdMs(),
+                previous.createdMs(),
                 store.nowMillis());
         metadata.put(KIND, saved.project(), saved.id(), saved);
         return ExtensionReply.of(saved);
@@ -118,17 +118,17 @@ public final class SavedSearches {
         }
         query.fieldNames().forEachRemaining(name -> {
             if (name.equals("project")
-                    || !(KEPT.contains(name) || name.contains("__") || LogRecordQuery.FIELDS.has(name))) {
+                    || !(SAVED_ARGUMENTS.contains(name) || name.contains("__") || LogRecordQuery.FIELDS.has(name))) {
                 throw ExtensionRequest.invalid("a saved search cannot have the argument '" + name + "'");
             }
         });
-        ExtensionRequest search = request.with(query.deepCopy().put("project", request.project()));
+        ExtensionRequest search = request.withArguments(query.deepCopy().put("project", request.project()));
         var _ = new SearchResultPage(search);
         var _ = LogSearchQuery.of(store, search, (_, _) -> SemanticPatternSearch.Result.NONE);
         return query.deepCopy();
     }
 
-    private Saved find(ExtensionRequest request) {
+    private SavedSearch find(ExtensionRequest request) {
         String id = LogProjectStore.checkId("saved search", request.text(ID));
         return metadata.find(KIND, store.projectId(request), id)
                 .orElseThrow(() ->
@@ -136,11 +136,11 @@ public final class SavedSearches {
     }
 
     private ExtensionReply list(ExtensionRequest request) {
-        return FIELDS.answer(request, metadata.list(KIND, store.projectId(request)).stream(), saved -> saved);
+        return FIELDS.query(request, metadata.list(KIND, store.projectId(request)).stream(), saved -> saved);
     }
 
     private ExtensionReply delete(ExtensionRequest request) {
-        Saved saved = find(request);
+        SavedSearch saved = find(request);
         metadata.remove(KIND, saved.project(), saved.id());
         return ExtensionReply.deleted(saved.id());
     }
@@ -152,6 +152,6 @@ public final class SavedSearches {
             arguments.remove(List.of("from", "to", "last_ms"));
         }
         arguments.setAll(request.arguments().deepCopy().<ObjectNode>without("id"));
-        return searches.search(request.with(arguments));
+        return searches.search(request.withArguments(arguments));
     }
 }

@@ -29,14 +29,14 @@ final class SearchResultPage {
 
     private final ExtensionRequest request;
     private final boolean newestFirst;
-    private final boolean counts;
+    private final boolean countsTotal;
     private final int limit;
     private final int offset;
     private final @Nullable SearchHit after;
 
     private final List<ObjectNode> records = new ArrayList<>();
     private final List<SearchHit> hits = new ArrayList<>();
-    private long found;
+    private long matchCount;
     private long chars;
     private boolean hasMore;
 
@@ -47,34 +47,34 @@ final class SearchResultPage {
         }
         this.request = request;
         newestFirst = ListQuerySchema.isDescending(request, true);
-        counts = request.flag(COUNT);
+        countsTotal = request.flag(COUNT);
         limit = ListQuerySchema.limit(request);
         offset = ListQuerySchema.offset(request);
         after = request.has(ExtensionCommandFields.CURSOR)
-                ? hit(request.text(ExtensionCommandFields.CURSOR), newestFirst)
+                ? parseCursor(request.text(ExtensionCommandFields.CURSOR), newestFirst)
                 : null;
     }
 
-    private static SearchHit hit(String cursor, boolean newestFirst) {
+    private static SearchHit parseCursor(String cursor, boolean newestFirst) {
         Matcher parts = CURSOR.matcher(cursor);
         if (!parts.matches() || parts.group(1).equals("desc") != newestFirst) {
             throw ListQuerySchema.invalidCursor();
         }
         try {
             return new SearchHit(Long.parseLong(parts.group(2)), Long.parseLong(parts.group(3)));
-        } catch (NumberFormatException tooLarge) {
+        } catch (NumberFormatException e) {
             throw ListQuerySchema.invalidCursor();
         }
     }
 
-    ExtensionReply answer(LogSearchQuery question, LogIndexSearch search) {
+    ExtensionReply execute(LogSearchQuery query, LogIndexSearch search) {
         search.read(newestFirst, after, this::add);
-        if (search.isTimedOut() && found < offset) {
+        if (search.isTimedOut() && matchCount < offset) {
             throw ExtensionRequest.invalid("the search did not reach the offset in time; page with the cursor");
         }
         SearchHit next = hasMore ? hits.getLast() : search.isTimedOut() ? search.reached() : null;
-        Long total = hasMore || after != null ? null : Long.valueOf(found);
-        if (total == null && counts) {
+        Long total = hasMore || after != null ? null : Long.valueOf(matchCount);
+        if (total == null && countsTotal) {
             total = search.count();
         }
         ExtensionReply.Value reply = ListQuerySchema.page(
@@ -83,17 +83,17 @@ final class SearchResultPage {
             ArrayNode cursors = reply.json().withArray("/metadata/" + ExtensionCommandFields.ROW_CURSORS.name());
             hits.forEach(hit -> cursors.add(cursor(hit)));
         }
-        var _ = question.describe(search, reply.metadata());
+        var _ = query.addMetadata(search, reply.metadata());
         return reply;
     }
 
     private String cursor(SearchHit after) {
-        return (newestFirst ? "desc_" : "asc_") + after.timeNanos() + "_" + after.place();
+        return (newestFirst ? "desc_" : "asc_") + after.timeNanos() + "_" + after.position();
     }
 
     private boolean add(Found record, SearchHit hit) {
         hasMore = records.size() == limit || chars > CHARS_MAX;
-        if (!hasMore && ++found > offset) {
+        if (!hasMore && ++matchCount > offset) {
             records.add(LogRecordQuery.json(record));
             chars += LogRecordQuery.chars(record.entry());
             hits.add(hit);

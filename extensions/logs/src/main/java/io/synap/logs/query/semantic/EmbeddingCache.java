@@ -87,7 +87,7 @@ final class EmbeddingCache {
     synchronized void keepUsedSince(String project, long firstRound) {
         projects.computeIfPresent(project, (key, entries) -> {
             bytes -= bytesOf(entries);
-            entries.values().removeIf(each -> each.lastRound < firstRound);
+            entries.values().removeIf(entry -> entry.lastRound < firstRound);
             bytes += bytesOf(entries);
             return entries.isEmpty() ? null : entries;
         });

@@ -44,12 +44,12 @@ final class EmbeddingEncoderLoader {
             return ServiceLoader.load(Encoder.class, loader)
                     .findFirst()
                     .orElseThrow(() -> new IOException("no jar in this folder has an encoder"));
-        } catch (IOException | ServiceConfigurationError | LinkageError failed) {
+        } catch (IOException | ServiceConfigurationError | LinkageError e) {
             LoggerFactory.getLogger(EmbeddingEncoderLoader.class)
                     .error(
                             "the model in {} cannot be loaded; the built-in encoder is used until a restart",
                             folder,
-                            failed);
+                            e);
             return new LexicalEmbeddingEncoder();
         }
     }

@@ -32,32 +32,32 @@ final class HybridRanker {
     /** The usual constant of reciprocal rank fusion. */
     private static final int FUSION_OFFSET = 60;
 
-    private final SemanticQuery question;
+    private final SemanticQuery query;
     private final double[] patternsWithTerm;
     private final Map<String, Candidate> candidates = new HashMap<>();
     private long patterns;
     private long terms;
 
-    HybridRanker(SemanticQuery question) {
-        this.question = question;
-        patternsWithTerm = new double[question.size()];
+    HybridRanker(SemanticQuery query) {
+        this.query = query;
+        patternsWithTerm = new double[query.size()];
     }
 
     /** @param similarity 0 if it has no vector, or nothing in common with the query */
     void add(PatternSummary pattern, String text, double similarity, boolean hasVector) {
         List<String> stems = WordStemmer.stems(text);
-        double[] matches = question.matches(stems);
+        double[] matches = query.matches(stems);
         Arrays.setAll(patternsWithTerm, i -> patternsWithTerm[i] + matches[i]);
-        long own = stems.stream().filter(SynonymVocabulary.ENGLISH::counts).count();
+        long termCount = stems.stream().filter(SynonymVocabulary.ENGLISH::isSignificant).count();
         patterns++;
-        terms += own;
-        candidates.put(pattern.id(), new Candidate(pattern, matches, own, similarity, hasVector));
+        terms += termCount;
+        candidates.put(pattern.id(), new Candidate(pattern, matches, termCount, similarity, hasVector));
         if (candidates.size() > 10 * RANKS_MAX) {
             // The weights of the terms are those of the patterns so far, which is a sample of thousands.
             List<Candidate> kept = new ArrayList<>(best(this::bm25));
             kept.addAll(best(Candidate::similarity));
             candidates.clear();
-            kept.forEach(each -> candidates.put(each.pattern().id(), each));
+            kept.forEach(candidate -> candidates.put(candidate.pattern().id(), candidate));
         }
     }
 
@@ -65,14 +65,14 @@ final class HybridRanker {
         Map<String, Integer> byWords = ranks(this::bm25);
         Map<String, Integer> byMeaning = ranks(Candidate::similarity);
         return candidates.values().stream()
-                .map(each -> {
-                    Integer words = byWords.get(each.pattern().id());
-                    Integer meaning = byMeaning.get(each.pattern().id());
+                .map(candidate -> {
+                    Integer wordsRank = byWords.get(candidate.pattern().id());
+                    Integer meaningRank = byMeaning.get(candidate.pattern().id());
                     // A missing vector says nothing against a pattern.
-                    double score = share(words) + share(each.hasVector() ? meaning : words);
-                    return new SemanticPatternSearch.Match(each.pattern(), score, words, meaning, each.similarity());
+                    double score = reciprocalRank(wordsRank) + reciprocalRank(candidate.hasVector() ? meaningRank : wordsRank);
+                    return new SemanticPatternSearch.Match(candidate.pattern(), score, wordsRank, meaningRank, candidate.similarity());
                 })
-                .filter(each -> each.score() > 0)
+                .filter(match -> match.score() > 0)
                 .sorted(Comparator.comparingDouble(SemanticPatternSearch.Match::score)
                         .thenComparingDouble(SemanticPatternSearch.Match::similarity)
                         .reversed()
@@ -82,13 +82,13 @@ final class HybridRanker {
     }
 
     /** One half for the first. */
-    private static double share(@Nullable Integer rank) {
+    private static double reciprocalRank(@Nullable Integer rank) {
         return rank == null ? 0 : 0.5 * (FUSION_OFFSET + 1) / (FUSION_OFFSET + rank);
     }
 
     private Map<String, Integer> ranks(ToDoubleFunction<Candidate> score) {
         Map<String, Integer> ranks = new HashMap<>();
-        best(score).forEach(each -> ranks.put(each.pattern().id(), ranks.size() + 1));
+        best(score).forEach(candidate -> ranks.put(candidate.pattern().id(), ranks.size() + 1));
         return ranks;
     }
 
@@ -96,11 +96,11 @@ final class HybridRanker {
     private List<Candidate> best(ToDoubleFunction<Candidate> score) {
         record Scored(Candidate candidate, double score) {}
         return candidates.values().stream()
-                .map(each -> new Scored(each, score.applyAsDouble(each)))
-                .filter(each -> each.score() > 0)
+                .map(item -> new Scored(item, score.applyAsDouble(item)))
+                .filter(item -> item.score() > 0)
                 .sorted(Comparator.comparingDouble(Scored::score)
-                        .thenComparingLong(each -> each.candidate().pattern().count())
-                        .thenComparing(each -> each.candidate().pattern().id())
+                        .thenComparingLong(item -> item.candidate().pattern().count())
+                        .thenComparing(item -> item.candidate().pattern().id())
                         .reversed())
                 .limit(RANKS_MAX)
                 .map(Scored::candidate)
@@ -111,8 +111,8 @@ final class HybridRanker {
     private double bm25(Candidate candidate) {
         double sum = 0;
         for (int i = 0; i < patternsWithTerm.length; i++) {
-            double rarity = Math.log(1 + (patterns - patternsWithTerm[i] + 0.5) / (patternsWithTerm[i] + 0.5));
-            sum += rarity * candidate.matches()[i];
+            double idf = Math.log(1 + (patterns - patternsWithTerm[i] + 0.5) / (patternsWithTerm[i] + 0.5));
+            sum += idf * candidate.matches()[i];
         }
         return sum == 0 ? 0 : sum / (1 + K1 * (1 - B + B * candidate.terms() * patterns / terms));
     }

@@ -16,16 +16,16 @@ public final class LexicalEmbeddingEncoder implements Encoder {
     private static final double STEM_WEIGHT = 0.6;
 
     /** Of all runs of a stem together. They find misspelt, shortened and joined words. */
-    private static final double RUNS_WEIGHT = 0.6;
+    private static final double NGRAMS_WEIGHT = 0.6;
 
     /**
      * Each text counts as if it had about eight more words that no other has. Else the shortest would be similar to
      * most queries.
      */
-    private static final double PADDING = 15;
+    private static final double NORM_PADDING = 15;
 
-    private static final int RUN_CHARS = 4;
-    private static final int ONE = 255;
+    private static final int NGRAM_CHARS = 4;
+    private static final int VALUE_MAX = 255;
 
     @Override
     public String name() {
@@ -42,26 +42,26 @@ public final class LexicalEmbeddingEncoder implements Encoder {
         Map<Integer, Double> values = new TreeMap<>();
         List<String> stems = WordStemmer.stems(text);
         stems.forEach(stem -> addStem(values, stem));
-        for (SynonymVocabulary.Use use : SynonymVocabulary.ENGLISH.uses(stems)) {
+        for (SynonymVocabulary.Occurrence occurrence : SynonymVocabulary.ENGLISH.occurrences(stems)) {
             // A word with many meanings says less about each.
-            add(values, use.group().name(), use.group().weight() / Math.sqrt(Math.sqrt(use.groups())));
+            add(values, occurrence.group().name(), occurrence.group().weight() / Math.sqrt(Math.sqrt(occurrence.groupCount())));
         }
-        double length = Math.sqrt(PADDING
-                + values.values().stream().mapToDouble(each -> each * each).sum());
+        double length = Math.sqrt(NORM_PADDING
+                + values.values().stream().mapToDouble(weight -> weight * weight).sum());
         ByteBuffer vector = ByteBuffer.allocate(values.size() * Integer.BYTES);
-        values.forEach((dimension, value) -> vector.putInt(dimension << 8 | (int) Math.round(ONE * value / length)));
+        values.forEach((dimension, value) -> vector.putInt(dimension << 8 | (int) Math.round(VALUE_MAX * value / length)));
         return vector.array();
     }
 
     private static void addStem(Map<Integer, Double> values, String stem) {
-        if (!SynonymVocabulary.ENGLISH.counts(stem)) {
+        if (!SynonymVocabulary.ENGLISH.isSignificant(stem)) {
             return;
         }
         add(values, stem, STEM_WEIGHT);
         String marked = "<" + stem + ">";
-        int runs = Character.isDigit(stem.charAt(0)) ? 0 : marked.length() - RUN_CHARS + 1;
-        for (int i = 0; i < runs; i++) {
-            add(values, "~" + marked.substring(i, i + RUN_CHARS), RUNS_WEIGHT / Math.sqrt(runs));
+        int ngrams = Character.isDigit(stem.charAt(0)) ? 0 : marked.length() - NGRAM_CHARS + 1;
+        for (int i = 0; i < ngrams; i++) {
+            add(values, "~" + marked.substring(i, i + NGRAM_CHARS), NGRAMS_WEIGHT / Math.sqrt(ngrams));
         }
     }
 
@@ -70,17 +70,17 @@ public final class LexicalEmbeddingEncoder implements Encoder {
     }
 
     @Override
-    public double similarity(byte[] one, byte[] other) {
-        ByteBuffer left = ByteBuffer.wrap(one);
-        ByteBuffer right = ByteBuffer.wrap(other);
+    public double similarity(byte[] first, byte[] second) {
+        ByteBuffer left = ByteBuffer.wrap(first);
+        ByteBuffer right = ByteBuffer.wrap(second);
         long sum = 0;
-        for (int i = 0, j = 0; i < one.length && j < other.length; ) {
+        for (int i = 0, j = 0; i < first.length && j < second.length; ) {
             int a = left.getInt(i);
             int b = right.getInt(j);
-            sum += a >> 8 == b >> 8 ? (long) (a & ONE) * (b & ONE) : 0;
+            sum += a >> 8 == b >> 8 ? (long) (a & VALUE_MAX) * (b & VALUE_MAX) : 0;
             i += a >> 8 <= b >> 8 ? Integer.BYTES : 0;
             j += b >> 8 <= a >> 8 ? Integer.BYTES : 0;
         }
-        return (double) sum / (ONE * ONE);
+        return (double) sum / (VALUE_MAX * VALUE_MAX);
     }
 }

@@ -13,9 +13,9 @@ public final class LogMessageTerms {
      * @param literal by the same words
      * @param similar also by synonyms and parts of words
      */
-    public record Share(double literal, double similar) {}
+    public record Overlap(double literal, double similar) {}
 
-    private static final Pattern GAPS = Pattern.compile("[\\s=,;:()\\[\\]{}\"]+");
+    private static final Pattern SEPARATORS = Pattern.compile("[\\s=,;:()\\[\\]{}\"]+");
     private static final Pattern VALUE = Pattern.compile("[\\d/\\\\@]");
     /** Such as ORA-00060, a status of HTTP, or the name of an exception. */
     private static final Pattern CODE =
@@ -28,20 +28,20 @@ public final class LogMessageTerms {
 
     private final String plain;
     private final List<String> stems;
-    private final SemanticQuery question;
+    private final SemanticQuery query;
 
     public LogMessageTerms(String text) {
         plain = plain(text);
         stems = WordStemmer.stems(plain);
-        question = new SemanticQuery(plain);
+        query = new SemanticQuery(plain);
     }
 
     /** The words of a text with blanks between them, without numbers, ids, addresses and paths. */
     public static String plain(String text) {
-        return GAPS.splitAsStream(text)
-                .filter(each ->
-                        !VALUE.matcher(each).find() || CODE.matcher(each).matches())
-                .flatMap(each -> WordStemmer.split(each).stream())
+        return SEPARATORS.splitAsStream(text)
+                .filter(token ->
+                        !VALUE.matcher(token).find() || CODE.matcher(token).matches())
+                .flatMap(token -> WordStemmer.split(token).stream())
                 .collect(Collectors.joining(" "));
     }
 
@@ -51,31 +51,31 @@ public final class LogMessageTerms {
 
     /** The number of its different words, without those such as "the" and "error". */
     public int size() {
-        return (int) question.terms().stream()
+        return (int) query.terms().stream()
                 .filter(term -> !SynonymVocabulary.ENGLISH.isGeneral(term))
                 .count();
     }
 
-    public Share foundIn(LogMessageTerms other) {
-        double[] matches = question.matches(other.stems);
-        double all = PADDING;
+    public Overlap overlapWith(LogMessageTerms other) {
+        double[] matches = query.matches(other.stems);
+        double totalWeight = PADDING;
         double literal = 0;
         double similar = 0;
         for (int i = 0; i < matches.length; i++) {
-            double weight = SynonymVocabulary.ENGLISH.isGeneral(question.terms().get(i)) ? GENERAL_WEIGHT : 1;
-            all += weight;
+            double weight = SynonymVocabulary.ENGLISH.isGeneral(query.terms().get(i)) ? GENERAL_WEIGHT : 1;
+            totalWeight += weight;
             literal += matches[i] == 1 ? weight : 0;
             similar += matches[i] * weight;
         }
-        return new Share(literal / all, similar / all);
+        return new Overlap(literal / totalWeight, similar / totalWeight);
     }
 
     /** Its words that the other one has too. */
     public List<String> sharedWith(LogMessageTerms other) {
-        List<String> left = new ArrayList<>(question.terms());
-        left.retainAll(other.stems);
+        List<String> sharedTerms = new ArrayList<>(query.terms());
+        sharedTerms.retainAll(other.stems);
         return WordStemmer.split(plain).stream()
-                .filter(word -> left.remove(WordStemmer.stem(word)))
+                .filter(word -> sharedTerms.remove(WordStemmer.stem(word)))
                 .toList();
     }
 }

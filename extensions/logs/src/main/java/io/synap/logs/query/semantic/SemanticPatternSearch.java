@@ -50,31 +50,31 @@ public final class SemanticPatternSearch implements AutoCloseable {
     }
 
     public static final int LIMIT_MAX = HybridRanker.RANKS_MAX;
-    private static final int QUESTION_CHARS_MAX = 1000;
+    private static final int QUERY_CHARS_MAX = 1000;
 
     /** The rest of a template is not searched. */
     private static final int TEXT_CHARS_MAX = 1000;
 
     /** A search's time budget for embedding. A thread makes the others afterwards. */
-    private static final Duration ENCODING = Duration.ofSeconds(2);
+    private static final Duration ENCODING_BUDGET = Duration.ofSeconds(2);
 
     private final Function<String, Stream<PatternSummary>> patterns;
     private final Supplier<Encoder> loader;
     private final long bytesMax;
-    private final Duration encoding;
-    private final Duration timeMax;
+    private final Duration encodingBudget;
+    private final Duration timeout;
     private final AtomicBoolean isFilling = new AtomicBoolean();
     private volatile boolean isClosed;
-    private @Nullable Encoder loaded;
+    private @Nullable Encoder loadedEncoder;
     /** They can be made again, so they give way if other work needs the heap. */
-    private SoftReference<EmbeddingCache> kept = new SoftReference<>(null);
+    private SoftReference<EmbeddingCache> cacheReference = new SoftReference<>(null);
 
     public SemanticPatternSearch(LogProjectStore store) {
         this(
                 project -> new StoredPatternReader(store.rooms(project)).summaries(),
                 () -> EmbeddingEncoderLoader.load(store.settings().meaning().modelFolder()),
                 store.settings().meaning().vectorBytesMax(),
-                ENCODING,
+                ENCODING_BUDGET,
                 store.settings().index().searchTimeMax());
     }
 
@@ -82,13 +82,13 @@ public final class SemanticPatternSearch implements AutoCloseable {
             Function<String, Stream<PatternSummary>> patterns,
             Supplier<Encoder> loader,
             long bytesMax,
-            Duration encoding,
-            Duration timeMax) {
+            Duration encodingBudget,
+            Duration timeout) {
         this.patterns = patterns;
         this.loader = loader;
         this.bytesMax = bytesMax;
-        this.encoding = encoding;
-        this.timeMax = timeMax;
+        this.encodingBudget = encodingBudget;
+        this.timeout = timeout;
     }
 
     /**
@@ -98,57 +98,57 @@ public final class SemanticPatternSearch implements AutoCloseable {
      * @throws io.synap.protocol.error.SynapException PROJECT_NOT_FOUND; INVALID_ARGUMENT if the query has no word or is
      * too long
      */
-    public Result find(String project, String question, int limit) {
-        return search(project, null, question, limit);
+    public Result find(String project, String query, int limit) {
+        return search(project, null, query, limit);
     }
 
     /** As {@link #find}, among these patterns, such as those of an analysis. */
-    public Result among(String project, List<PatternSummary> given, String question, int limit) {
-        return search(project, given, question, limit);
+    public Result findAmong(String project, List<PatternSummary> candidates, String query, int limit) {
+        return search(project, candidates, query, limit);
     }
 
-    private Result search(String project, @Nullable List<PatternSummary> given, String question, int limit) {
-        if (question.length() > QUESTION_CHARS_MAX
-                || WordStemmer.split(question).isEmpty()) {
+    private Result search(String project, @Nullable List<PatternSummary> candidates, String query, int limit) {
+        if (query.length() > QUERY_CHARS_MAX
+                || WordStemmer.split(query).isEmpty()) {
             throw ExtensionRequest.invalid(
-                    "a question has at least one word, and at most " + QUESTION_CHARS_MAX + " characters");
+                    "a question has at least one word, and at most " + QUERY_CHARS_MAX + " characters");
         }
-        Iterator<PatternSummary> all = given == null ? searched(project) : given.iterator();
+        Iterator<PatternSummary> iterator = candidates == null ? searchablePatterns(project) : candidates.iterator();
         Encoder encoder = encoder();
-        byte[] asked = encoder.encode(plain(question));
-        HybridRanker ranking = new HybridRanker(new SemanticQuery(question));
-        EmbeddingCache vectors = vectors();
-        long round = vectors.nextRound();
-        long nanosLeft = encoding.toNanos();
-        long deadline = System.nanoTime() + timeMax.toNanos();
+        byte[] queryVector = encoder.encode(plain(query));
+        HybridRanker ranking = new HybridRanker(new SemanticQuery(query));
+        EmbeddingCache embeddingCache = embeddingCache();
+        long round = embeddingCache.nextRound();
+        long nanosLeft = encodingBudget.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         long count = 0;
         long missing = 0;
-        for (; all.hasNext() && System.nanoTime() - deadline < 0; count++) {
-            PatternSummary pattern = all.next();
+        for (; iterator.hasNext() && System.nanoTime() - deadline < 0; count++) {
+            PatternSummary pattern = iterator.next();
             String text = textOf(pattern);
-            byte[] vector = vectors.get(project, text);
+            byte[] vector = embeddingCache.get(project, text);
             if (vector == null && nanosLeft > 0) {
                 long start = System.nanoTime();
                 vector = encoder.encode(text);
-                var _ = vectors.put(project, text, vector);
+                var _ = embeddingCache.put(project, text, vector);
                 nanosLeft -= System.nanoTime() - start;
             }
             missing += vector == null ? 1 : 0;
-            double similarity = vector == null ? 0 : encoder.similarity(asked, vector);
+            double similarity = vector == null ? 0 : encoder.similarity(queryVector, vector);
             ranking.add(pattern, text, similarity >= encoder.similarityMin() ? similarity : 0, vector != null);
         }
-        boolean timedOut = all.hasNext();
-        if (!timedOut && given == null) {
-            vectors.keepUsedSince(project, round);
+        boolean timedOut = iterator.hasNext();
+        if (!timedOut && candidates == null) {
+            embeddingCache.keepUsedSince(project, round);
         }
         if (missing > 0 && isFilling.compareAndSet(false, true)) {
-            Thread.ofPlatform().daemon().name("synap-logs-vectors").start(() -> fill(project, encoder, vectors));
+            Thread.ofPlatform().daemon().name("synap-logs-vectors").start(() -> fill(project, encoder, embeddingCache));
         }
         return new Result(ranking.matches(limit), encoder.name(), count, missing, timedOut);
     }
 
-    private Iterator<PatternSummary> searched(String project) {
-        return patterns.apply(project).filter(each -> !each.ignored()).iterator();
+    private Iterator<PatternSummary> searchablePatterns(String project) {
+        return patterns.apply(project).filter(pattern -> !pattern.ignored()).iterator();
     }
 
     private static String textOf(PatternSummary pattern) {
@@ -162,49 +162,49 @@ public final class SemanticPatternSearch implements AutoCloseable {
     }
 
     /** Makes the missing vectors of a project, as far as they fit. */
-    private void fill(String project, Encoder encoder, EmbeddingCache vectors) {
+    private void fill(String project, Encoder encoder, EmbeddingCache embeddingCache) {
         try {
-            for (Iterator<PatternSummary> all = searched(project); !isClosed && all.hasNext(); ) {
-                String text = textOf(all.next());
-                if (vectors.get(project, text) == null && !vectors.put(project, text, encoder.encode(text))) {
+            for (Iterator<PatternSummary> iterator = searchablePatterns(project); !isClosed && iterator.hasNext(); ) {
+                String text = textOf(iterator.next());
+                if (embeddingCache.get(project, text) == null && !embeddingCache.put(project, text, encoder.encode(text))) {
                     break;
                 }
             }
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             if (!isClosed) {
                 LoggerFactory.getLogger(SemanticPatternSearch.class)
                         .warn(
                                 "the vectors of project {} are incomplete until its next search: {}",
                                 project,
-                                failed.toString());
+                                e.toString());
             }
         } finally {
             isFilling.set(false);
         }
     }
 
-    private synchronized EmbeddingCache vectors() {
-        EmbeddingCache present = kept.get();
-        if (present == null) {
-            present = new EmbeddingCache(bytesMax);
-            kept = new SoftReference<>(present);
+    private synchronized EmbeddingCache embeddingCache() {
+        EmbeddingCache cache = cacheReference.get();
+        if (cache == null) {
+            cache = new EmbeddingCache(bytesMax);
+            cacheReference = new SoftReference<>(cache);
         }
-        return present;
+        return cache;
     }
 
     /** The encoder of this node. The first call loads it. */
     public synchronized Encoder encoder() {
-        if (loaded == null) {
-            loaded = loader.get();
+        if (loadedEncoder == null) {
+            loadedEncoder = loader.get();
         }
-        return loaded;
+        return loadedEncoder;
     }
 
     @Override
     public synchronized void close() {
         isClosed = true;
-        if (loaded != null) {
-            loaded.close();
+        if (loadedEncoder != null) {
+            loadedEncoder.close();
         }
     }
 }

@@ -28,20 +28,20 @@ final class SemanticQuery {
     SemanticQuery(String text) {
         List<String> stems = WordStemmer.stems(text);
         terms = stems.stream()
-                .filter(SynonymVocabulary.ENGLISH::counts)
+                .filter(SynonymVocabulary.ENGLISH::isSignificant)
                 .distinct()
                 .limit(TERMS_MAX)
                 .toList();
-        for (SynonymVocabulary.Use use : SynonymVocabulary.ENGLISH.uses(stems)) {
-            for (String stem : use.stems()) {
+        for (SynonymVocabulary.Occurrence occurrence : SynonymVocabulary.ENGLISH.occurrences(stems)) {
+            for (String stem : occurrence.stems()) {
                 if (terms.contains(stem)) {
-                    use.group()
+                    occurrence.group()
                             .phrases()
                             .forEach(phrase -> synonyms.computeIfAbsent(phrase.getFirst(), key -> new ArrayList<>())
                                     .add(new Synonym(
                                             phrase,
                                             terms.indexOf(stem),
-                                            SYNONYM_WEIGHT * use.group().weight())));
+                                            SYNONYM_WEIGHT * occurrence.group().weight())));
                 }
             }
         }
@@ -58,15 +58,15 @@ final class SemanticQuery {
     /** For each term, how well a text has it: from 0 to 1. */
     double[] matches(List<String> stems) {
         double[] matches = new double[terms.size()];
-        for (int at = 0; at < stems.size(); at++) {
-            String stem = stems.get(at);
+        for (int position = 0; position < stems.size(); position++) {
+            String stem = stems.get(position);
             for (int i = 0; i < matches.length; i++) {
                 matches[i] = Math.max(matches[i], match(terms.get(i), stem));
             }
-            for (Synonym each : synonyms.getOrDefault(stem, List.of())) {
-                if (stems.subList(at, Math.min(stems.size(), at + each.stems().size()))
-                        .equals(each.stems())) {
-                    matches[each.term()] = Math.max(matches[each.term()], each.weight());
+            for (Synonym synonym : synonyms.getOrDefault(stem, List.of())) {
+                if (stems.subList(position, Math.min(stems.size(), position + synonym.stems().size()))
+                        .equals(synonym.stems())) {
+                    matches[synonym.term()] = Math.max(matches[synonym.term()], synonym.weight());
                 }
             }
         }

@@ -23,7 +23,7 @@ public final class SemanticSearchCommands {
             @Nullable Integer meaningRank,
             double similarity) {}
 
-    private record Answer(
+    private record Response(
             List<Row> matches, String encoder, long patterns, long patternsWithoutVector, boolean timedOut) {}
 
     private final SemanticPatternSearch search;
@@ -42,7 +42,7 @@ public final class SemanticSearchCommands {
         List<Row> rows =
                 found.matches().stream().map(SemanticSearchCommands::row).toList();
         return ExtensionReply.of(
-                new Answer(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
+                new Response(rows, found.encoder(), found.patterns(), found.patternsWithoutVector(), found.timedOut()));
     }
 
     private static Row row(SemanticPatternSearch.Match match) {

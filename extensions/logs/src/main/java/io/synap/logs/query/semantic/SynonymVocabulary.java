@@ -14,12 +14,12 @@ final class SynonymVocabulary {
     record Group(String name, double weight, List<List<String>> phrases) {}
 
     /** A phrase of a text that belongs to a group, and to so many in all. */
-    record Use(List<String> stems, Group group, int groups) {}
+    record Occurrence(List<String> stems, Group group, int groupCount) {}
 
     static final SynonymVocabulary ENGLISH = new SynonymVocabulary();
     private static final int PHRASE_WORDS_MAX = 3;
 
-    private final Set<String> ignored = new HashSet<>();
+    private final Set<String> stopWords = new HashSet<>();
     private final Map<List<String>, List<Group>> groups = new HashMap<>();
 
     private SynonymVocabulary() {
@@ -39,15 +39,15 @@ final class SynonymVocabulary {
 
     private void add(List<String> phrase, Group group) {
         if (group.weight() == 0) {
-            ignored.addAll(phrase);
+            stopWords.addAll(phrase);
         } else {
             groups.computeIfAbsent(phrase, key -> new ArrayList<>()).add(group);
         }
     }
 
     /** False for words such as "the". */
-    boolean counts(String stem) {
-        return !ignored.contains(stem);
+    boolean isSignificant(String stem) {
+        return !stopWords.contains(stem);
     }
 
     /** True for "error" and its synonyms, which fit most subjects. */
@@ -56,15 +56,15 @@ final class SynonymVocabulary {
                 .anyMatch(group -> group.phrases().contains(List.of("error")));
     }
 
-    List<Use> uses(List<String> stems) {
-        List<Use> uses = new ArrayList<>();
+    List<Occurrence> occurrences(List<String> stems) {
+        List<Occurrence> occurrences = new ArrayList<>();
         for (int start = 0; start < stems.size(); start++) {
             for (int end = start + 1; end <= Math.min(stems.size(), start + PHRASE_WORDS_MAX); end++) {
                 List<String> phrase = stems.subList(start, end);
-                List<Group> all = groups.getOrDefault(phrase, List.of());
-                all.forEach(group -> uses.add(new Use(phrase, group, all.size())));
+                List<Group> phraseGroups = groups.getOrDefault(phrase, List.of());
+                phraseGroups.forEach(group -> occurrences.add(new Occurrence(phrase, group, phraseGroups.size())));
             }
         }
-        return uses;
+        return occurrences;
     }
 }

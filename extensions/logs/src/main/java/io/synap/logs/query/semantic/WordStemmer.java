@@ -7,7 +7,7 @@ import java.util.Locale;
 /** Splits texts into words, and finds the stems of English words. Stateless. */
 final class WordStemmer {
     /** The first one that fits is removed. */
-    private static final List<String> ENDINGS = List.of(
+    private static final List<String> SUFFIXES = List.of(
             "ization", "ation", "ating", "ated", "ate", "izing", "ized", "ize", "ment", "ion", "ing", "ure", "ed");
 
     private static final int STEM_CHARS_MIN = 3;
@@ -20,26 +20,26 @@ final class WordStemmer {
         String plain = text.replace("n't", " not").replace("n’t", " not");
         int start = 0;
         for (int i = 0; i <= plain.length(); i++) {
-            boolean isGap = i == plain.length() || !Character.isLetterOrDigit(plain.charAt(i));
-            if (isGap || (i > start && startsWord(plain, i))) {
+            boolean isSeparator = i == plain.length() || !Character.isLetterOrDigit(plain.charAt(i));
+            if (isSeparator || (i > start && startsWord(plain, i))) {
                 if (i > start) {
                     words.add(plain.substring(start, i));
                 }
-                start = isGap ? i + 1 : i;
+                start = isSeparator ? i + 1 : i;
             }
         }
         return words;
     }
 
-    private static boolean startsWord(String text, int at) {
-        char before = text.charAt(at - 1);
-        char here = text.charAt(at);
+    private static boolean startsWord(String text, int index) {
+        char before = text.charAt(index - 1);
+        char here = text.charAt(index);
         if (Character.isDigit(before) != Character.isDigit(here) || Character.isIdeographic(here)) {
             return true;
         }
         return Character.isUpperCase(here)
                 && (Character.isLowerCase(before)
-                        || (at + 1 < text.length() && Character.isLowerCase(text.charAt(at + 1))));
+                        || (index + 1 < text.length() && Character.isLowerCase(text.charAt(index + 1))));
     }
 
     static List<String> stems(String text) {
@@ -60,9 +60,9 @@ final class WordStemmer {
         } else if (stem.endsWith("s") && !stem.endsWith("ss") && !stem.endsWith("us")) {
             stem = stem.substring(0, stem.length() - 1);
         }
-        for (String ending : ENDINGS) {
-            if (stem.endsWith(ending) && stem.length() - ending.length() >= STEM_CHARS_MIN) {
-                stem = stem.substring(0, stem.length() - ending.length());
+        for (String suffix : SUFFIXES) {
+            if (stem.endsWith(suffix) && stem.length() - suffix.length() >= STEM_CHARS_MIN) {
+                stem = stem.substring(0, stem.length() - suffix.length());
                 break;
             }
         }

@@ -14,29 +14,29 @@ import java.util.List;
  * works in steps, between which other tails have their turn. Confined to the thread of {@link LiveTailService}.
  */
 final class LiveTailBackfill {
-    private static final Duration TIME_MAX = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final int STEP_EVENTS = 8;
     private static final int BYTES_MAX = LiveTailService.HELD_BYTES_MAX / 2;
 
     private final LogProjectRooms rooms;
     private final LogRecordQuery query;
-    private final LiveTailSubscription.RecordFormat form;
+    private final LiveTailSubscription.RecordFormat format;
     private final LiveTailCursor start;
-    private final long deadline = System.nanoTime() + TIME_MAX.toNanos();
+    private final long deadline = System.nanoTime() + TIMEOUT.toNanos();
     /** The latest first. */
     private final List<LiveTailSubscription.Update> updates = new ArrayList<>();
 
     private long offset;
     /** The records of the event at the offset from this index on are done. */
-    private int done = Integer.MAX_VALUE;
+    private int processedFromIndex = Integer.MAX_VALUE;
 
     private long bytes;
 
     LiveTailBackfill(
-            LogProjectRooms rooms, LogRecordQuery query, LiveTailSubscription.RecordFormat form, LiveTailCursor start) {
+            LogProjectRooms rooms, LogRecordQuery query, LiveTailSubscription.RecordFormat format, LiveTailCursor start) {
         this.rooms = rooms;
         this.query = query;
-        this.form = form;
+        this.format = format;
         this.start = start;
         this.offset = start.offset() - 1;
     }
@@ -44,40 +44,40 @@ final class LiveTailBackfill {
     /**
      * Returns whether a further step must follow. If time or heap end the search, the updates start with a gap.
      *
-     * @param isFull whether the tails hold as much as they may
+     * @param isBudgetExhausted whether the tails hold as much as they may
      */
-    boolean step(boolean isFull) {
+    boolean step(boolean isBudgetExhausted) {
         if (offset < rooms.records().info().firstOffset()) {
             return false;
         }
         ReadOptions backwards = new ReadOptions(From.offset(offset), STEP_EVENTS, Duration.ZERO, true);
         List<RoomEvent<byte[]>> events = rooms.records().read(backwards).events();
-        long turnEndNanos = System.nanoTime() + LiveTailSubscription.TURN.toNanos();
+        long sliceEndNanos = System.nanoTime() + LiveTailSubscription.TIME_SLICE.toNanos();
         for (RoomEvent<byte[]> event : events) {
-            if (LogProjectRooms.receivedMillis(event) < Math.floorDiv(form.pastFromNanos(), 1_000_000)) {
+            if (LogProjectRooms.receivedMillis(event) < Math.floorDiv(format.pastFromNanos(), 1_000_000)) {
                 return false;
             }
-            for (LogRecordQuery.Found each : query.matching(event).reversed()) {
-                if (each.index() >= done) {
+            for (LogRecordQuery.Found record : query.matching(event).reversed()) {
+                if (record.index() >= processedFromIndex) {
                     continue;
                 }
-                add(each);
-                if (updates.size() == form.pastRecordsMax() || isOver(isFull)) {
+                add(record);
+                if (updates.size() == format.pastRecordsMax() || stopIfOverLimit(isBudgetExhausted)) {
                     return false;
                 }
-                done = each.index();
-                if (System.nanoTime() - turnEndNanos > 0) {
+                processedFromIndex = record.index();
+                if (System.nanoTime() - sliceEndNanos > 0) {
                     return true;
                 }
             }
             offset = event.offset() - 1;
-            done = Integer.MAX_VALUE;
+            processedFromIndex = Integer.MAX_VALUE;
         }
-        return !events.isEmpty() && !isOver(isFull);
+        return !events.isEmpty() && !stopIfOverLimit(isBudgetExhausted);
     }
 
     private void add(LogRecordQuery.Found record) {
-        byte[] json = record.timeNanos() < form.pastFromNanos() ? null : form.json(record);
+        byte[] json = record.timeNanos() < format.pastFromNanos() ? null : format.json(record);
         if (json != null) {
             updates.add(new LiveTailSubscription.Update(start, json));
             bytes += json.length;
@@ -85,13 +85,13 @@ final class LiveTailBackfill {
     }
 
     /** Adds the gap if it is. */
-    private boolean isOver(boolean isFull) {
-        boolean isOver =
-                bytes > (isFull ? LiveTailService.SLICE_BYTES_MIN : BYTES_MAX) || System.nanoTime() - deadline > 0;
-        if (isOver) {
+    private boolean stopIfOverLimit(boolean isBudgetExhausted) {
+        boolean isOverLimit =
+                bytes > (isBudgetExhausted ? LiveTailService.GUARANTEED_BYTES : BYTES_MAX) || System.nanoTime() - deadline > 0;
+        if (isOverLimit) {
             updates.add(new LiveTailSubscription.Update(start, null));
         }
-        return isOver;
+        return isOverLimit;
     }
 
     long bytes() {

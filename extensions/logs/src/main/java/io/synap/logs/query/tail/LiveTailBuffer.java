@@ -21,22 +21,22 @@ final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
     private static final int ITEM_BYTES = 1 << 10;
 
     /** Of all buffers. */
-    static final int ALL_BYTES_MAX = 8 << 20;
+    static final int TOTAL_BYTES_MAX = 8 << 20;
 
-    private final AtomicLong allBytes;
-    private final Runnable filled;
-    private final Consumer<Throwable> ended;
+    private final AtomicLong totalBytes;
+    private final Runnable onNonEmpty;
+    private final Consumer<Throwable> onEnd;
     private final ArrayDeque<RoomItem<byte[]>> items = new ArrayDeque<>();
     private Flow.@Nullable Subscription subscription;
     private long bytes;
     private boolean requested;
     private boolean closed;
 
-    /** @param filled is called when it stops being empty; neither callback may wait */
-    LiveTailBuffer(AtomicLong allBytes, Runnable filled, Consumer<Throwable> ended) {
-        this.allBytes = allBytes;
-        this.filled = filled;
-        this.ended = ended;
+    /** @param onNonEmpty is called when it stops being empty; neither callback may wait */
+    LiveTailBuffer(AtomicLong totalBytes, Runnable onNonEmpty, Consumer<Throwable> onEnd) {
+        this.totalBytes = totalBytes;
+        this.onNonEmpty = onNonEmpty;
+        this.onEnd = onEnd;
     }
 
     synchronized List<RoomItem<byte[]>> items() {
@@ -53,14 +53,14 @@ final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
 
     synchronized void removeFirst() {
         if (!closed) {
-            count(-bytes(items.remove()));
+            addBytes(-bytes(items.remove()));
             request();
         }
     }
 
-    private synchronized void count(long change) {
-        bytes += change;
-        allBytes.addAndGet(change);
+    private synchronized void addBytes(long delta) {
+        bytes += delta;
+        totalBytes.addAndGet(delta);
     }
 
     private static int bytes(RoomItem<byte[]> item) {
@@ -82,7 +82,7 @@ final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
         synchronized (this) {
             closed = true;
             items.clear();
-            count(-bytes);
+            addBytes(-bytes);
             open = subscription;
         }
         if (open != null) {
@@ -104,7 +104,7 @@ final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
 
     @Override
     public void onNext(RoomItem<byte[]> item) {
-        if (bytes(item) > BYTES_MAX && allBytes.get() >= ALL_BYTES_MAX) {
+        if (bytes(item) > BYTES_MAX && totalBytes.get() >= TOTAL_BYTES_MAX) {
             close();
         } else {
             add(item);
@@ -117,20 +117,20 @@ final class LiveTailBuffer implements Flow.Subscriber<RoomItem<byte[]>> {
         }
         requested = false;
         items.add(item);
-        count(bytes(item));
+        addBytes(bytes(item));
         if (items.size() == 1) {
-            filled.run();
+            onNonEmpty.run();
         }
         request();
     }
 
     @Override
     public void onError(Throwable reason) {
-        ended.accept(reason);
+        onEnd.accept(reason);
     }
 
     @Override
     public void onComplete() {
-        ended.accept(new SynapException(ErrorCode.SHUTTING_DOWN));
+        onEnd.accept(new SynapException(ErrorCode.SHUTTING_DOWN));
     }
 }

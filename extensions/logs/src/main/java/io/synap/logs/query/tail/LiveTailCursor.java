@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
  * @param index of the record in that event
  */
 public record LiveTailCursor(long epoch, long offset, int index) {
-    private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,17})-(\\d{1,18})-(\\d{1,9})");
+    private static final Pattern SYNTAX = Pattern.compile("([1-9]\\d{0,17})-(\\d{1,18})-(\\d{1,9})");
 
     /** @throws SynapException INVALID_CURSOR */
     public static LiveTailCursor parse(String text) {
-        Matcher parts = FORM.matcher(text);
+        Matcher parts = SYNTAX.matcher(text);
         if (!parts.matches()) {
             throw new SynapException(ErrorCode.INVALID_CURSOR, "the cursor is not that of an event of a live tail");
         }
@@ -30,7 +30,7 @@ public record LiveTailCursor(long epoch, long offset, int index) {
     }
 
     /** The cursor of the room after which the event of this record follows. */
-    public String ofRoom() {
+    public String roomCursor() {
         return epoch + "-" + (offset - 1);
     }
 }

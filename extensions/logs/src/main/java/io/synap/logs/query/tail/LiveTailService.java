@@ -26,14 +26,14 @@ public final class LiveTailService implements AutoCloseable {
     static final int HELD_BYTES_MAX = 16 << 20;
 
     /** A tail's guaranteed buffer beyond that, so slow clients do not block the others. */
-    static final int SLICE_BYTES_MIN = 16 << 10;
+    static final int GUARANTEED_BYTES = 16 << 10;
 
     /** The total buffered bytes. */
     final AtomicLong bufferedBytes = new AtomicLong();
 
     private final Supplier<LogProjectStore> store;
-    private final Semaphore places = new Semaphore(TAILS_MAX);
-    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+    private final Semaphore permits = new Semaphore(TAILS_MAX);
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("synap-logs-tail").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
 
     /** Confined to the thread. */
@@ -42,9 +42,9 @@ public final class LiveTailService implements AutoCloseable {
     /** @param store may wait; only the thread of the tails calls it */
     public LiveTailService(Supplier<LogProjectStore> store) {
         this.store = store;
-        thread.setRemoveOnCancelPolicy(true);
-        thread.setKeepAliveTime(10, TimeUnit.SECONDS);
-        thread.allowCoreThreadTimeOut(true);
+        executor.setRemoveOnCancelPolicy(true);
+        executor.setKeepAliveTime(10, TimeUnit.SECONDS);
+        executor.allowCoreThreadTimeOut(true);
     }
 
     /** Opens a tail of whole records. */
@@ -57,21 +57,21 @@ public final class LiveTailService implements AutoCloseable {
      * Opens a tail, which reads nothing before {@link LiveTailSubscription#next}.
      *
      * @param filters the arguments of {@link LogRecordQuery}
-     * @param form is called on the thread of the tails; its exception ends the tail
+     * @param formatSupplier is called on the thread of the tails; its exception ends the tail
      * @throws SynapException INVALID_ARGUMENT, TOO_MANY_SUBSCRIPTIONS
      */
     public LiveTailSubscription open(
             String project,
             ObjectNode filters,
             LiveTailCursor start,
-            Supplier<LiveTailSubscription.RecordFormat> form,
+            Supplier<LiveTailSubscription.RecordFormat> formatSupplier,
             LiveTailSubscription.Listener listener) {
         var _ = LogRecordQuery.filter(filters);
-        if (!places.tryAcquire()) {
+        if (!permits.tryAcquire()) {
             throw new SynapException(
                     ErrorCode.TOO_MANY_SUBSCRIPTIONS, "a server has at most " + TAILS_MAX + " live tails of logs");
         }
-        return new LiveTailSubscription(this, project, filters, start, form, listener);
+        return new LiveTailSubscription(this, project, filters, start, formatSupplier, listener);
     }
 
     public static SynapException notFound(String project) {
@@ -83,28 +83,28 @@ public final class LiveTailService implements AutoCloseable {
     }
 
     void execute(Runnable task) {
-        thread.execute(task);
+        executor.execute(task);
     }
 
-    Future<?> repeat(Duration pause, Runnable task) {
-        return thread.scheduleWithFixedDelay(task, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+    Future<?> schedulePeriodically(Duration delay, Runnable task) {
+        return executor.scheduleWithFixedDelay(task, delay.toMillis(), delay.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     boolean isFull() {
         return heldBytes >= HELD_BYTES_MAX;
     }
 
-    /** @param change negative if records were sent */
-    void held(long change) {
-        heldBytes += change;
+    /** @param delta negative if records were sent */
+    void addHeldBytes(long delta) {
+        heldBytes += delta;
     }
 
-    void closed() {
-        places.release();
+    void onTailClosed() {
+        permits.release();
     }
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        executor.shutdownNow();
     }
 }

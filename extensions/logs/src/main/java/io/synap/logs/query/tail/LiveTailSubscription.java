@@ -32,10 +32,10 @@ public final class LiveTailSubscription {
     private static final Logger LOG = LoggerFactory.getLogger(LiveTailSubscription.class);
 
     /** A soft delete does not change the room. */
-    static final Duration CHECK_PAUSE = Duration.ofSeconds(1);
+    static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /** After this time the other tails have their turn. A query can take long for each record. */
-    static final Duration TURN = Duration.ofMillis(50);
+    static final Duration TIME_SLICE = Duration.ofMillis(50);
 
     /**
      * A record, or a gap.
@@ -74,130 +74,130 @@ public final class LiveTailSubscription {
         }
     }
 
-    private final LiveTailService tails;
+    private final LiveTailService service;
     private final String project;
     private final ObjectNode filters;
     private final Listener listener;
-    private final Supplier<RecordFormat> forms;
-    private RecordFormat form = RecordFormat.RECORDS;
-    private @Nullable LiveTailBackfill past;
+    private final Supplier<RecordFormat> formatSupplier;
+    private RecordFormat format = RecordFormat.RECORDS;
+    private @Nullable LiveTailBackfill backfill;
     private LiveTailCursor position;
     private @Nullable LogRecordQuery query;
-    private LiveTailBuffer inbox;
-    private @Nullable Future<?> checks;
+    private LiveTailBuffer buffer;
+    private @Nullable Future<?> periodicCheck;
     private long heldBytes;
-    private boolean asked;
+    private boolean hasDemand;
     private boolean closed;
 
     LiveTailSubscription(
-            LiveTailService tails,
+            LiveTailService service,
             String project,
             ObjectNode filters,
             LiveTailCursor start,
-            Supplier<RecordFormat> forms,
+            Supplier<RecordFormat> formatSupplier,
             Listener listener) {
-        this.forms = forms;
-        this.tails = tails;
+        this.formatSupplier = formatSupplier;
+        this.service = service;
         this.project = project;
         this.filters = filters;
         this.position = start;
         this.listener = listener;
-        this.inbox = newInbox();
+        this.buffer = newBuffer();
     }
 
-    private LiveTailBuffer newInbox() {
-        return new LiveTailBuffer(tails.bufferedBytes, () -> later(this::read), reason -> later(() -> end(reason)));
+    private LiveTailBuffer newBuffer() {
+        return new LiveTailBuffer(service.bufferedBytes, () -> schedule(this::read), reason -> schedule(() -> end(reason)));
     }
 
     /** Asks for the first updates, or for more when all earlier ones are sent. */
     public void next() {
-        later(() -> {
-            hold(0);
-            asked = true;
+        schedule(() -> {
+            setHeldBytes(0);
+            hasDemand = true;
             if (query == null) {
                 start();
             }
-            reopen();
+            resubscribeIfNeeded();
             read();
         });
     }
 
     public void close() {
-        later(this::release);
+        schedule(this::release);
     }
 
     private void start() {
-        query = new LogRecordQuery(tails.store(), project, filters);
-        form = forms.get();
-        past = form.pastRecordsMax() == 0
+        query = new LogRecordQuery(service.store(), project, filters);
+        format = formatSupplier.get();
+        backfill = format.pastRecordsMax() == 0
                 ? null
-                : new LiveTailBackfill(tails.store().rooms(project), query, form, position);
-        checks = tails.repeat(CHECK_PAUSE, () -> run(this::check));
+                : new LiveTailBackfill(service.store().rooms(project), query, format, position);
+        periodicCheck = service.schedulePeriodically(CHECK_INTERVAL, () -> run(this::check));
         follow();
     }
 
     private void follow() {
-        LogProjectStore store = tails.store();
+        LogProjectStore store = service.store();
         store.client()
                 .rooms(Codec.bytes())
                 .follow(
                         store.rooms(project).records().name(),
-                        FollowOptions.from(From.cursor(position.ofRoom())).buffer(1))
-                .subscribe(inbox);
+                        FollowOptions.from(From.cursor(position.roomCursor())).buffer(1))
+                .subscribe(buffer);
     }
 
     /** Also frees the batches that wait for a slow client. They are read again when it asks for more. */
     private void check() {
-        var _ = tails.store().rooms(project);
-        if (!asked && inbox.isFull()) {
-            inbox.close();
+        var _ = service.store().rooms(project);
+        if (!hasDemand && buffer.isFull()) {
+            buffer.close();
         }
-        reopen();
+        resubscribeIfNeeded();
     }
 
-    private void reopen() {
-        if (asked && inbox.isClosed() && tails.bufferedBytes.get() < LiveTailBuffer.ALL_BYTES_MAX) {
-            inbox = newInbox();
+    private void resubscribeIfNeeded() {
+        if (hasDemand && buffer.isClosed() && service.bufferedBytes.get() < LiveTailBuffer.TOTAL_BYTES_MAX) {
+            buffer = newBuffer();
             follow();
         }
     }
 
     /** Emits what has arrived, as one list, so that small batches do not cost a turn of the client's thread each. */
     private void read() {
-        if (!asked) {
+        if (!hasDemand) {
             return;
         }
         List<Update> updates = new ArrayList<>();
-        if (past != null) {
-            boolean goesOn = past.step(tails.isFull());
-            hold(past.bytes());
-            if (goesOn) {
-                later(this::read);
+        if (backfill != null) {
+            boolean hasMore = backfill.step(service.isFull());
+            setHeldBytes(backfill.bytes());
+            if (hasMore) {
+                schedule(this::read);
                 return;
             }
-            updates.addAll(past.updates());
-            past = null;
+            updates.addAll(backfill.updates());
+            backfill = null;
         }
-        long turnEndNanos = System.nanoTime() + TURN.toNanos();
-        for (RoomItem<byte[]> item : inbox.items()) {
+        long sliceEndNanos = System.nanoTime() + TIME_SLICE.toNanos();
+        for (RoomItem<byte[]> item : buffer.items()) {
             if (item instanceof RoomItem.Gap<byte[]> gap) {
                 skipTo(new LiveTailCursor(position.epoch(), gap.to() + 1, 0), updates);
             } else if (item instanceof RoomItem.NotRecovered<byte[]> lost) {
                 skipTo(new LiveTailCursor(lost.epoch(), lost.offset(), 0), updates);
-            } else if (item instanceof RoomItem.Event<byte[]> next && !add(next.event(), updates, turnEndNanos)) {
+            } else if (item instanceof RoomItem.Event<byte[]> next && !add(next.event(), updates, sliceEndNanos)) {
                 break;
             }
-            inbox.removeFirst();
-            if (System.nanoTime() - turnEndNanos > 0) {
+            buffer.removeFirst();
+            if (System.nanoTime() - sliceEndNanos > 0) {
                 break;
             }
         }
         if (!updates.isEmpty()) {
-            asked = false;
+            hasDemand = false;
             listener.updates(updates);
-        } else if (!inbox.items().isEmpty()) {
+        } else if (!buffer.items().isEmpty()) {
             // After the other tails.
-            later(this::read);
+            schedule(this::read);
         }
     }
 
@@ -207,25 +207,25 @@ public final class LiveTailSubscription {
     }
 
     /** Adds the records of an event from the position on; false if there was no capacity or no time for all of them. */
-    private boolean add(RoomEvent<byte[]> event, List<Update> updates, long turnEndNanos) {
+    private boolean add(RoomEvent<byte[]> event, List<Update> updates, long sliceEndNanos) {
         int first = event.offset() == position.offset() ? position.index() : 0;
         List<LogRecordQuery.Found> found = Objects.requireNonNull(query).matching(event).stream()
-                .filter(each -> each.index() >= first)
+                .filter(record -> record.index() >= first)
                 .toList();
         for (int i = 0; i < found.size(); i++) {
-            if (i > 0 && System.nanoTime() - turnEndNanos > 0) {
+            if (i > 0 && System.nanoTime() - sliceEndNanos > 0) {
                 position = new LiveTailCursor(
                         position.epoch(), event.offset(), found.get(i).index());
                 return false;
             }
-            byte[] json = form.json(found.get(i));
+            byte[] json = format.json(found.get(i));
             if (json == null) {
                 continue;
             }
-            if (heldBytes > 0 && heldBytes + json.length > LiveTailService.SLICE_BYTES_MIN && tails.isFull()) {
+            if (heldBytes > 0 && heldBytes + json.length > LiveTailService.GUARANTEED_BYTES && service.isFull()) {
                 return false;
             }
-            hold(heldBytes + json.length);
+            setHeldBytes(heldBytes + json.length);
             // A cursor behind the whole event stays valid when the retention removes that.
             position = i + 1 == found.size()
                     ? new LiveTailCursor(position.epoch(), event.offset() + 1, 0)
@@ -237,13 +237,13 @@ public final class LiveTailSubscription {
         return true;
     }
 
-    private void hold(long bytes) {
-        tails.held(bytes - heldBytes);
+    private void setHeldBytes(long bytes) {
+        service.addHeldBytes(bytes - heldBytes);
         heldBytes = bytes;
     }
 
-    private void later(Runnable step) {
-        tails.execute(() -> run(step));
+    private void schedule(Runnable step) {
+        service.execute(() -> run(step));
     }
 
     private void run(Runnable step) {
@@ -251,8 +251,8 @@ public final class LiveTailSubscription {
             if (!closed) {
                 step.run();
             }
-        } catch (RuntimeException failure) {
-            end(failure);
+        } catch (RuntimeException e) {
+            end(e);
         }
     }
 
@@ -260,12 +260,12 @@ public final class LiveTailSubscription {
         release();
         listener.ended(
                 switch (failure) {
-                    case SynapException known -> known;
-                    case SynapClientException gone
-                    when gone.is(ErrorCode.ROOM_NOT_FOUND) -> LiveTailService.notFound(project);
+                    case SynapException e -> e;
+                    case SynapClientException e
+                    when e.is(ErrorCode.ROOM_NOT_FOUND) -> LiveTailService.notFound(project);
                     case SynapClientException lost
                     when lost.is(ClientFault.CLIENT_CLOSED) -> new SynapException(ErrorCode.SHUTTING_DOWN);
-                    case SynapClientException refused -> StorageErrorMapper.of(refused);
+                    case SynapClientException e -> StorageErrorMapper.of(e);
                     default -> {
                         LOG.error("a live tail of the project {} failed", project, failure);
                         yield new SynapException(ErrorCode.INTERNAL);
@@ -275,11 +275,11 @@ public final class LiveTailSubscription {
 
     private void release() {
         closed = true;
-        hold(0);
-        tails.closed();
-        if (checks != null) {
-            checks.cancel(false);
+        setHeldBytes(0);
+        service.onTailClosed();
+        if (periodicCheck != null) {
+            periodicCheck.cancel(false);
         }
-        inbox.close();
+        buffer.close();
     }
 }

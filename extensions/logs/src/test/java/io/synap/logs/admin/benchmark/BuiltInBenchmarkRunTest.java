@@ -34,7 +34,7 @@ class BuiltInBenchmarkRunTest {
                 run("same", BuiltInBenchmarkRun.COMPLETED, 1, result(1)),
                 run("older", BuiltInBenchmarkRun.COMPLETED, 1, result(1)));
         BuiltInBenchmarkRun compared =
-                run("this", BuiltInBenchmarkRun.RUNNING, 1).with(result(1), earlier);
+                run("this", BuiltInBenchmarkRun.RUNNING, 1).withResult(result(1), earlier);
         assertThat(compared.results().getFirst().comparedWith()).isEqualTo("same");
     }
 }

@@ -414,7 +414,7 @@ class AnomalyDetectorTest {
                 .forEach(anomalies::add);
 
         assertThat(anomalies.result(share -> true).kinds()).containsKey("frequency");
-        AnomalyDetector.Result partial = anomalies.resultOfNewest(share -> true);
+        AnomalyDetector.Result partial = anomalies.resultOfPartialScan(share -> true);
         assertThat(partial.findings()).isEmpty();
         assertThat(partial.limitsReached()).anyMatch(each -> each.contains("read only in part"));
     }

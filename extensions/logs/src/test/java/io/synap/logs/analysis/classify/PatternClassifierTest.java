@@ -69,9 +69,9 @@ class PatternClassifierTest {
 
     @Test
     void theEvidenceNamesTheRuleTheWordsAndTheWeight() {
-        PatternClassification found = classify(BUILT_IN, "warn", "write: No Space left");
+        PatternClassification classification = classify(BUILT_IN, "warn", "write: No Space left");
 
-        assertThat(found)
+        assertThat(classification)
                 .isEqualTo(new PatternClassification(
                         LogErrorCategory.INFRASTRUCTURE,
                         LogErrorSeverity.CRITICAL,
@@ -103,10 +103,10 @@ class PatternClassifierTest {
             Caused by: java.net.ConnectException: Connection refused
             """;
 
-        PatternClassification found = BUILT_IN.classify("request failed", "error", entry);
+        PatternClassification classification = BUILT_IN.classify("request failed", "error", entry);
 
-        assertThat(found.category()).isEqualTo(LogErrorCategory.INFRASTRUCTURE);
-        assertThat(found.evidence())
+        assertThat(classification.category()).isEqualTo(LogErrorCategory.INFRASTRUCTURE);
+        assertThat(classification.evidence())
                 .extracting(Evidence::rule)
                 .contains("misuse")
                 .doesNotContain("logic-exception");

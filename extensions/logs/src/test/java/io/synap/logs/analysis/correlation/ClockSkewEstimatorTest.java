@@ -16,7 +16,7 @@ class ClockSkewEstimatorTest {
         ClockSkewEstimator clocks = new ClockSkewEstimator("", new HashSet<>());
         log.records.forEach(clocks::add);
         return clocks.estimate("app", 10 * MINUTE, share -> true).stream()
-                .filter(each -> each.origin.source().equals(source))
+                .filter(clock -> clock.origin.source().equals(source))
                 .findFirst()
                 .orElseThrow()
                 .skew;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ShareLinkRateLimiterTest {
     private final Clock clock = Clock.fixed(Instant.parse("2030-01-01T00:00:00Z"), ZoneOffset.UTC);
-    private final ShareLinkRateLimiter guard = new ShareLinkRateLimiter(clock);
+    private final ShareLinkRateLimiter rateLimiter = new ShareLinkRateLimiter(clock);
 
     private static ShareLink link(String id, String tokenHash) {
         return new ShareLink(id, "shop", "", "", tokenHash, "", true, "", 0, 0, 0, 0, 0, 0);
@@ -21,21 +21,21 @@ class ShareLinkRateLimiterTest {
     @Test
     void guessersFromManyAddressesStopOnlyNewVisitorsOfThatLink() {
         ShareLink link = link("a", "");
-        assertThat(guard.tryPassword("reader", link, () -> true)).isTrue();
+        assertThat(rateLimiter.tryPassword("reader", link, () -> true)).isTrue();
         for (int i = 0; i < 50; i++) {
-            assertThat(guard.tryPassword("guesser " + i, link, () -> false)).isFalse();
+            assertThat(rateLimiter.tryPassword("guesser " + i, link, () -> false)).isFalse();
         }
 
-        assertThatThrownBy(() -> guard.tryPassword("another", link, () -> true)).hasMessageContaining("for this link");
-        assertThat(guard.tryPassword("reader", link, () -> true)).isTrue();
-        assertThat(guard.tryPassword("another", link("b", ""), () -> true)).isTrue();
+        assertThatThrownBy(() -> rateLimiter.tryPassword("another", link, () -> true)).hasMessageContaining("for this link");
+        assertThat(rateLimiter.tryPassword("reader", link, () -> true)).isTrue();
+        assertThat(rateLimiter.tryPassword("another", link("b", ""), () -> true)).isTrue();
     }
 
     @Test
     void rightPasswordsAreNotCounted() {
         for (int i = 0; i < 100; i++) {
-            assertThat(guard.tryPassword("reader", link("a", ""), () -> true)).isTrue();
-            assertThat(guard.tryPassword("reader " + i, link("a", ""), () -> true))
+            assertThat(rateLimiter.tryPassword("reader", link("a", ""), () -> true)).isTrue();
+            assertThat(rateLimiter.tryPassword("reader " + i, link("a", ""), () -> true))
                     .isTrue();
         }
     }
@@ -44,8 +44,8 @@ class ShareLinkRateLimiterTest {
     void aTokenMustMatchTheWholeHashAndNotOnlyTheId() {
         ShareLinkToken token = ShareLinkToken.random();
 
-        assertThat(token.opens(link(token.id(), token.hash()))).isTrue();
-        assertThat(token.opens(link(token.id(), token.id() + "0".repeat(48)))).isFalse();
+        assertThat(token.matches(link(token.id(), token.hash()))).isTrue();
+        assertThat(token.matches(link(token.id(), token.id() + "0".repeat(48)))).isFalse();
     }
 
     @Test

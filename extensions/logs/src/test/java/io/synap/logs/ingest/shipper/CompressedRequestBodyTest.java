@@ -155,29 +155,29 @@ class CompressedRequestBodyTest {
     @Test
     void requestsShareOneBudgetAndGiveItBack() {
         IngestHeapBudget budget = new IngestHeapBudget(100);
-        IngestHeapBudget.Reservation first = budget.share(new FakeRequestHeap(100));
-        IngestHeapBudget.Reservation second = budget.share(new FakeRequestHeap(100));
-        first.take(60);
-        second.take(30);
+        IngestHeapBudget.Reservation first = budget.newReservation(new FakeRequestHeap(100));
+        IngestHeapBudget.Reservation second = budget.newReservation(new FakeRequestHeap(100));
+        first.reserve(60);
+        second.reserve(30);
 
-        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> second.take(11));
-        first.take(40);
-        second.take(1);
-        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> second.take(1));
-        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> first.take(1));
+        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> second.reserve(11));
+        first.reserve(40);
+        second.reserve(1);
+        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> second.reserve(1));
+        assertRefused(ErrorCode.BODY_TOO_LARGE, () -> first.reserve(1));
         first.close();
-        second.take(100);
+        second.reserve(100);
     }
 
     @Test
     void largeRequestsAlsoNeedTheHeapOfTheServer() {
         IngestHeapBudget budget = new IngestHeapBudget(100);
         FakeRequestHeap server = new FakeRequestHeap(50);
-        IngestHeapBudget.Reservation share = budget.share(server);
-        share.take(50);
-        budget.share(server).take(1);
+        IngestHeapBudget.Reservation share = budget.newReservation(server);
+        share.reserve(50);
+        budget.newReservation(server).reserve(1);
 
-        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> share.take(1));
-        budget.share(server).take(50);
+        assertRefused(ErrorCode.TOO_MANY_REQUESTS, () -> share.reserve(1));
+        budget.newReservation(server).reserve(50);
     }
 }

@@ -11,7 +11,7 @@ final class FakeRequestHeap implements ExtensionRequest.Heap {
     }
 
     @Override
-    public boolean take(long bytes) {
+    public boolean tryReserve(long bytes) {
         boolean fits = bytes <= free;
         free -= fits ? bytes : 0;
         return fits;

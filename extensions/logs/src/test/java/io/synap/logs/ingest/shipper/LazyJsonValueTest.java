@@ -73,7 +73,7 @@ class LazyJsonValueTest {
     void wrongSyntaxIsRefusedWithItsPosition() {
         for (String each :
                 List.of("", "[1 2]", "[1,]", "[,1]", "{\"a\"}", "{a:1}", "{\"a\":}", "[INFO]", "[\"a]", "[[]")) {
-            assertThatThrownBy(() -> of(each).checked(), each)
+            assertThatThrownBy(() -> of(each).validateShallow(), each)
                     .isInstanceOf(SynapException.class)
                     .hasMessageContaining("at byte");
         }

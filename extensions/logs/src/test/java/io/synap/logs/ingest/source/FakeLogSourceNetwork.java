@@ -31,7 +31,7 @@ final class FakeLogSourceNetwork implements LogSourceTransport {
         connections = receiver;
         return new Port() {
             @Override
-            public long lost() {
+            public long droppedCount() {
                 return 0;
             }
 

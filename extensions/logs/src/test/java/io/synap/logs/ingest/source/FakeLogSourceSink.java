@@ -68,8 +68,8 @@ final class FakeLogSourceSink implements LogSourceSink {
     }
 
     @Override
-    public Lines lines() {
-        return new Lines() {
+    public Batch newBatch() {
+        return new Batch() {
             private final List<String> added = new ArrayList<>();
             private final Map<IngestProblem, Long> counted = new EnumMap<>(IngestProblem.class);
             private String after = "";
@@ -94,11 +94,11 @@ final class FakeLogSourceSink implements LogSourceSink {
             @Override
             public void commit(String at) {
                 after = at;
-                commitAgain();
+                retryCommit();
             }
 
             @Override
-            public void commitAgain() {
+            public void retryCommit() {
                 Failure failure = next;
                 next = Failure.NONE;
                 if (failure != Failure.BEFORE_STORING) {

@@ -22,9 +22,9 @@ class LogFileCursorTest {
     /** Reads as after a restart. */
     private LogFileCursor read(LogFileCursor cursor, String file) {
         LogFileCursor stored = SnakeCaseJson.read(SnakeCaseJson.write(cursor), LogFileCursor.class);
-        ByteBuffer part = bytes(file.substring((int) stored.partStart()));
-        assertThat(stored.hasTail(part, stored.partStart())).isTrue();
-        return stored.read(part, stored.partStart(), false, (text, _) -> lines.add(text));
+        ByteBuffer chunk = bytes(file.substring((int) stored.chunkStart()));
+        assertThat(stored.matchesTail(chunk, stored.chunkStart())).isTrue();
+        return stored.read(chunk, stored.chunkStart(), false, (text, _) -> lines.add(text));
     }
 
     @Test

@@ -281,8 +281,8 @@ class LogFileTailerTest {
     private void followUnlessItFails() throws IOException {
         try {
             follow();
-        } catch (SynapException failed) {
-            assertThat(failed.code()).isEqualTo(ErrorCode.DURABILITY_UNKNOWN);
+        } catch (SynapException e) {
+            assertThat(e.code()).isEqualTo(ErrorCode.DURABILITY_UNKNOWN);
         }
     }
 

@@ -192,7 +192,7 @@ class LogUrlPollerTest {
         project.next = FakeLogSourceSink.Failure.AFTER_STORING;
         assertThatThrownBy(() -> poll(large + "more\n")).isInstanceOf(SynapException.class);
         poll(large + "more\n");
-        assertThat(network.requests.getLast().from()).isGreaterThan(LogUrlPoller.PART_BYTES);
+        assertThat(network.requests.getLast().from()).isGreaterThan(LogUrlPoller.CHUNK_BYTES);
 
         poll("rotated\n");
 

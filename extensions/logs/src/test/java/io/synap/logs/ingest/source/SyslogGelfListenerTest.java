@@ -30,11 +30,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SyslogGelfListenerTest {
     private static final InetAddress SENDER = InetAddress.ofLiteral("192.0.2.1");
 
-    private final LogSourceHeapBudget memory = new LogSourceHeapBudget();
+    private final LogSourceHeapBudget heapBudget = new LogSourceHeapBudget();
     private final FakeLogSourceSink project = new FakeLogSourceSink();
-    private final UncommittedLineBuffer outbox = new UncommittedLineBuffer(project, memory, new LogAnalysisCounters());
+    private final UncommittedLineBuffer lineBuffer = new UncommittedLineBuffer(project, heapBudget, new LogAnalysisCounters());
     private final List<IngestProblem> problems = new ArrayList<>();
-    private final GelfChunkAssembler datagrams = new GelfChunkAssembler(memory, problems::add);
+    private final GelfChunkAssembler chunkAssembler = new GelfChunkAssembler(heapBudget, problems::add);
 
     private List<String> frames(String text, int bytesEachRead) {
         InputStream in = new ByteArrayInputStream(text.getBytes(UTF_8)) {
@@ -47,7 +47,7 @@ class SyslogGelfListenerTest {
         MessageFramer.read(
                 in,
                 MessageFramer.Framing.SYSLOG,
-                memory,
+                heapBudget,
                 (bytes, length, cut) ->
                         messages.add((length > 100 ? length + " bytes" : new String(bytes, 0, length, UTF_8))
                                 + (cut ? " cut" : "")));
@@ -75,11 +75,11 @@ class SyslogGelfListenerTest {
     void anIdleSourcePollsLessOftenUntilALineArrives() {
         long idleMillis = 0;
         for (int i = 0; i < 1_000; i++) {
-            idleMillis = outbox.deliver();
+            idleMillis = lineBuffer.flush();
         }
-        outbox.offer(SyslogGelfListener.syslog("<1>a"));
+        lineBuffer.offer(SyslogGelfListener.toSyslogLine("<1>a"));
 
-        assertThat(List.of(idleMillis, outbox.deliver(), outbox.deliver())).containsExactly(200L, 40L, 41L);
+        assertThat(List.of(idleMillis, lineBuffer.flush(), lineBuffer.flush())).containsExactly(200L, 40L, 41L);
     }
 
     @Test
@@ -88,14 +88,14 @@ class SyslogGelfListenerTest {
 
         assertThat(frames(large + "\n100000 " + large + "<2>a\n9 <3>b", 5000))
                 .containsExactly("65536 bytes cut", "65536 bytes cut", "<2>a", "<3>b cut");
-        assertThat(memory.unfinished.drainPermits()).isEqualTo(LogSourceHeapBudget.UNFINISHED_BYTES_MAX);
+        assertThat(heapBudget.partialMessageBytes.drainPermits()).isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
         assertThat(frames(large + "\n<2>a", 1000)).containsExactly("4096 bytes cut", "<2>a");
     }
 
     @Test
     void theEscapesOfRsyslogBecomeLinesAndHostAndProgramAreTheStream() {
         RawLogLine line =
-                SyslogGelfListener.syslog("<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
+                SyslogGelfListener.toSyslogLine("<11>Jan  5 10:00:00 web1 shop[7]: order #0123 failed#012#011at Shop.buy");
 
         assertThat(line.text()).endsWith("order #0123 failed\n\tat Shop.buy");
         assertThat(line.stream()).isEqualTo("web1 shop");
@@ -103,19 +103,19 @@ class SyslogGelfListenerTest {
 
     @Test
     void chunksAreJoinedInAnyOrderForEachSender() {
-        assertThat(datagrams.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
-        assertThat(datagrams.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
-        assertThat(datagrams.receive(InetAddress.ofLiteral("192.0.2.2"), chunk(1, 0, 2, "x"), 0))
+        assertThat(chunkAssembler.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
+        assertThat(chunkAssembler.receive(SENDER, chunk(1, 1, 2, "b"), 0)).isNull();
+        assertThat(chunkAssembler.receive(InetAddress.ofLiteral("192.0.2.2"), chunk(1, 0, 2, "x"), 0))
                 .isNull();
-        assertThat(datagrams.receive(SENDER, chunk(1, 2, 2, "c"), 0)).isNull();
-        assertThat(datagrams.receive(SENDER, chunk(1, 0, 2, "a"), 0))
+        assertThat(chunkAssembler.receive(SENDER, chunk(1, 2, 2, "c"), 0)).isNull();
+        assertThat(chunkAssembler.receive(SENDER, chunk(1, 0, 2, "a"), 0))
                 .asString(UTF_8)
                 .isEqualTo("ab");
 
-        datagrams.expire(GelfChunkAssembler.COMPLETE_NANOS);
+        chunkAssembler.expire(GelfChunkAssembler.ASSEMBLY_TIMEOUT_NANOS);
 
         assertThat(problems).containsExactly(IngestProblem.REJECTED, IngestProblem.DROPPED);
-        assertThat(memory.unfinished.availablePermits()).isEqualTo(LogSourceHeapBudget.UNFINISHED_BYTES_MAX);
+        assertThat(heapBudget.partialMessageBytes.availablePermits()).isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
     }
 
     @Test
@@ -134,26 +134,26 @@ class SyslogGelfListenerTest {
         assertThat(sent.toString(UTF_8).split("\0", -1))
                 .as("no NUL within a message")
                 .hasSize(3);
-        SyslogGelfListener listener = new SyslogGelfListener(source, "", network, memory, outbox);
+        SyslogGelfListener listener = new SyslogGelfListener(source, "", network, heapBudget, lineBuffer);
 
         network.connections.accept(new ByteArrayInputStream(sent.toByteArray()));
-        assertThat(memory.unfinished.drainPermits()).isEqualTo(LogSourceHeapBudget.UNFINISHED_BYTES_MAX);
+        assertThat(heapBudget.partialMessageBytes.drainPermits()).isEqualTo(LogSourceHeapBudget.PARTIAL_MESSAGE_BYTES_MAX);
         network.connections.accept(new ByteArrayInputStream(sent.toByteArray()));
         listener.close();
 
         assertThat(project.texts).containsExactly(text, "short", "short");
         assertThat(project.problems).isEqualTo(Map.of(IngestProblem.REJECTED, 1L));
-        assertThat(memory.unfinished.availablePermits()).isZero();
+        assertThat(heapBudget.partialMessageBytes.availablePermits()).isZero();
     }
 
     @Test
     void incompleteMessagesGiveWayToLaterOnes() {
         for (int id = 0; id < 10_000; id++) {
-            assertThat(datagrams.receive(SENDER, chunk(id, 0, 2, "a"), 0)).isNull();
+            assertThat(chunkAssembler.receive(SENDER, chunk(id, 0, 2, "a"), 0)).isNull();
         }
 
         assertThat(problems).hasSizeGreaterThan(5000).containsOnly(IngestProblem.DROPPED);
-        assertThat(datagrams.receive(SENDER, chunk(9999, 1, 2, "b"), 0))
+        assertThat(chunkAssembler.receive(SENDER, chunk(9999, 1, 2, "b"), 0))
                 .asString(UTF_8)
                 .isEqualTo("ab");
     }
@@ -161,14 +161,14 @@ class SyslogGelfListenerTest {
     @ParameterizedTest
     @EnumSource(names = {"BEFORE_STORING", "AFTER_STORING"})
     void linesOfAFailedCommitAreStoredOnce(FakeLogSourceSink.Failure failure) {
-        outbox.put(RawLogLine.of("one"));
-        outbox.deliver();
-        outbox.put(RawLogLine.of("two"));
+        lineBuffer.put(RawLogLine.of("one"));
+        lineBuffer.flush();
+        lineBuffer.put(RawLogLine.of("two"));
         project.next = failure;
-        assertThatThrownBy(outbox::deliver).isInstanceOf(SynapException.class);
-        outbox.put(RawLogLine.of("three"));
+        assertThatThrownBy(lineBuffer::flush).isInstanceOf(SynapException.class);
+        lineBuffer.put(RawLogLine.of("three"));
 
-        outbox.deliver();
+        lineBuffer.flush();
 
         assertThat(project.texts).containsExactly("one", "two", "three");
     }
@@ -178,14 +178,14 @@ class SyslogGelfListenerTest {
         project.backlogFull = true;
         RawLogLine large = RawLogLine.of("x".repeat(1 << 20));
         for (int i = 0; i < 10; i++) {
-            outbox.offer(large);
+            lineBuffer.offer(large);
         }
-        Thread sender = Thread.ofPlatform().start(() -> outbox.put(RawLogLine.of("waits")));
-        outbox.deliver();
+        Thread sender = Thread.ofPlatform().start(() -> lineBuffer.put(RawLogLine.of("waits")));
+        lineBuffer.flush();
         assertThat(sender.join(Duration.ofMillis(20))).isFalse();
         assertThat(project.texts).isEmpty();
 
-        outbox.close(() -> assertThatCode(sender::join).doesNotThrowAnyException());
+        lineBuffer.close(() -> assertThatCode(sender::join).doesNotThrowAnyException());
 
         assertThat(project.texts).hasSize(9).endsWith("waits");
         assertThat(project.problems).isEqualTo(Map.of(IngestProblem.DROPPED, 2L));

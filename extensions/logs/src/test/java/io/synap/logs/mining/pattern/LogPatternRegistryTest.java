@@ -83,7 +83,7 @@ class LogPatternRegistryTest {
                     PatternEdit.undoMerge(id),
                     PatternEdit.split(id, 1),
                     PatternEdit.undoSplit(id))));
-        } catch (SynapException refused) {
+        } catch (SynapException e) {
             assertThat(shelf.registry.changedCount()).isEqualTo(changed);
         }
     }

@@ -215,7 +215,7 @@ class PatternMinerTest {
     void aRestoredMinerKnowsTheValues() {
         addNames("guest % has left", 0, 4);
         PatternMiner next = new PatternMiner(1 << 20, ended::add);
-        miner.patterns().forEach(each -> next.restore(each.hash(), each.pieces(), each.stored()));
+        miner.patterns().forEach(pattern -> next.restore(pattern.hash(), pattern.tokenizedTemplate(), pattern.toStored()));
         next.add("mail to ann sent", 0);
         assertThat(next.add("mail to dan sent", 0).template()).isEqualTo("mail to <*> sent");
     }
@@ -246,7 +246,7 @@ class PatternMinerTest {
     void mergedPatternsCountForTheMemory() {
         List<WeakReference<LogPattern>> merged = new ArrayList<>();
         int bytesMax = 500_000;
-        PatternMiner small = new PatternMiner(bytesMax, each -> merged.add(new WeakReference<>(each)));
+        PatternMiner small = new PatternMiner(bytesMax, pattern -> merged.add(new WeakReference<>(pattern)));
         Random random = new Random(1);
         int chars = 2_000;
         for (int i = 0; i < 70; i++) {

@@ -11,7 +11,7 @@ class VariableMaskerTest {
     private final VariableMasker masker = new VariableMasker();
 
     private String masked(String message) {
-        return String.join("", masker.mask(message, 0).pieces());
+        return String.join("", masker.mask(message, 0).tokenTexts());
     }
 
     @ParameterizedTest

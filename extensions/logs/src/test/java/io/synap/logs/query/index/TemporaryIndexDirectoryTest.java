@@ -13,14 +13,14 @@ class TemporaryIndexDirectoryTest {
     void onlyTheFolderOfAKilledServerIsRemoved(@TempDir Path parent) throws IOException {
         Path other = Files.createDirectories(parent.resolve("other/index"));
         Path link = Files.createSymbolicLink(parent.resolve("synap-log-index1"), other.getParent());
-        try (TemporaryIndexDirectory running = TemporaryIndexDirectory.in(parent)) {
+        try (TemporaryIndexDirectory running = TemporaryIndexDirectory.createIn(parent)) {
             Path segment =
                     Files.createFile(Files.createDirectory(running.index()).resolve("_0.cfs"));
             Path killed = parent.resolve("synap-log-index2");
             Files.createFile(Files.createDirectories(killed.resolve("index")).resolve("_0.cfs"));
             Files.createFile(killed.resolve("server.lock"));
 
-            TemporaryIndexDirectory.in(parent).close();
+            TemporaryIndexDirectory.createIn(parent).close();
 
             assertThat(killed).doesNotExist();
             assertThat(segment).exists();

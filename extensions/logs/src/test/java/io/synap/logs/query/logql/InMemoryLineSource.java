@@ -67,7 +67,7 @@ final class InMemoryLineSource implements LogQlLineSource {
                     1,
                     needsBytes ? line.text().getBytes(StandardCharsets.UTF_8).length : 0);
         }
-        return CountResult.ALL;
+        return CountResult.COMPLETE;
     }
 
     @Override

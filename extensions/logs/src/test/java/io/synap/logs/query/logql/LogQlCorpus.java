@@ -93,8 +93,8 @@ final class LogQlCorpus {
                     .lines()
                     .filter(line -> !line.startsWith("#"))
                     .toList();
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

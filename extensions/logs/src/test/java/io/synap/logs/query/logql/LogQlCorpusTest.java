@@ -81,10 +81,10 @@ final class LogQlCorpusTest {
                 } else {
                     query.logs(lines, 0, 2, LogQlLineSource.Order.ANY, 100);
                 }
-            } catch (SynapException refused) {
-                assertThat(refused.code()).as("seed %d: %s", seed, text).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-            } catch (RuntimeException fault) {
-                throw new AssertionError("seed " + seed + ": " + text, fault);
+            } catch (SynapException e) {
+                assertThat(e.code()).as("seed %d: %s", seed, text).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+            } catch (RuntimeException e) {
+                throw new AssertionError("seed " + seed + ": " + text, e);
             }
         }
     }
@@ -93,8 +93,8 @@ final class LogQlCorpusTest {
         try {
             LogQlQuery.parse(query);
             return "";
-        } catch (SynapException refused) {
-            return String.valueOf(refused.getMessage());
+        } catch (SynapException e) {
+            return String.valueOf(e.getMessage());
         }
     }
 }

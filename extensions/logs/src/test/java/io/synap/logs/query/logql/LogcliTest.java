@@ -121,8 +121,8 @@ final class LogcliTest {
                     .whenComplete((_, _) -> process.destroyForcibly())
                     .join();
             return new Answer(process.exitValue() == 0, Files.readString(output));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -42,8 +42,8 @@ class SemanticPatternSearchTest {
         }
 
         @Override
-        public double similarity(byte[] one, byte[] other) {
-            return inner.similarity(one, other);
+        public double similarity(byte[] first, byte[] second) {
+            return inner.similarity(first, second);
         }
 
         @Override
@@ -147,23 +147,23 @@ class SemanticPatternSearchTest {
 
     @Test
     void aProjectDisplacesOthersButNotItsOwnVectorsThatAreInUse() {
-        EmbeddingCache vectors = new EmbeddingCache(3500);
+        EmbeddingCache embeddingCache = new EmbeddingCache(3500);
         byte[] vector = new byte[1000];
         for (String project : List.of("old", "recent", "new", "new")) {
-            assertThat(vectors.put(project, "text " + vectors.nextRound(), vector))
+            assertThat(embeddingCache.put(project, "text " + embeddingCache.nextRound(), vector))
                     .isTrue();
         }
-        assertThat(vectors.get("old", "text 1")).isNull();
-        assertThat(vectors.get("recent", "text 2")).isNotNull();
-        assertThat(vectors.put("new", "third", vector)).isTrue();
-        assertThat(vectors.put("new", "fourth", vector)).isFalse();
+        assertThat(embeddingCache.get("old", "text 1")).isNull();
+        assertThat(embeddingCache.get("recent", "text 2")).isNotNull();
+        assertThat(embeddingCache.put("new", "third", vector)).isTrue();
+        assertThat(embeddingCache.put("new", "fourth", vector)).isFalse();
 
-        long round = vectors.nextRound();
-        assertThat(vectors.get("new", "third")).isNotNull();
-        vectors.keepUsedSince("new", round);
-        assertThat(vectors.put("new", "fourth", vector)).isTrue();
-        assertThat(vectors.get("new", "third")).isNotNull();
-        assertThat(vectors.get("new", "text 3")).isNull();
+        long round = embeddingCache.nextRound();
+        assertThat(embeddingCache.get("new", "third")).isNotNull();
+        embeddingCache.keepUsedSince("new", round);
+        assertThat(embeddingCache.put("new", "fourth", vector)).isTrue();
+        assertThat(embeddingCache.get("new", "third")).isNotNull();
+        assertThat(embeddingCache.get("new", "text 3")).isNull();
     }
 
     @Test

@@ -135,7 +135,7 @@ class SemanticSearchAccuracyTest {
 
     private static List<String> terms(String text) {
         return WordStemmer.stems(text).stream()
-                .filter(SynonymVocabulary.ENGLISH::counts)
+                .filter(SynonymVocabulary.ENGLISH::isSignificant)
                 .toList();
     }
 

@@ -34,8 +34,8 @@ final class ClusteredBus {
     static final String ADDRESS = "synap";
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusteredBus.class);
-    private static final long START_SECONDS_MAX = 60;
-    private static final long CALL_SECONDS_MAX = 3;
+    private static final long START_TIMEOUT_SECONDS = 60;
+    private static final long CALL_TIMEOUT_SECONDS = 3;
 
     /** Vert.x buffers for a stalled node until a ping fails, so this rate and the ping interval bound its buffer. */
     private static final long BYTES_PER_SECOND_MAX = 1 << 20;
@@ -58,7 +58,7 @@ final class ClusteredBus {
             throws IOException {
         this.receiver = receiver;
         this.manager = new HazelcastClusterManager(hazelcast);
-        this.vertx = await(VertxInternals.createClustered(options(host, port), manager), START_SECONDS_MAX);
+        this.vertx = await(VertxInternals.createClustered(options(host, port), manager), START_TIMEOUT_SECONDS);
         vertx.eventBus().serializableChecker(_ -> false).clusterSerializableChecker(_ -> false);
         this.context = vertx.getOrCreateContext();
         this.consumer = subscribe(vertx.eventBus(), receiver);
@@ -80,7 +80,7 @@ final class ClusteredBus {
     }
 
     private static MessageConsumer<Object> subscribe(EventBus bus, Consumer<byte[]> receiver) {
-        return bus.consumer(ADDRESS, message -> receiver.accept(message.body() instanceof byte[] b ? b : new byte[0]));
+        return bus.consumer(ADDRESS, message -> receiver.accept(message.body() instanceof byte[] bytes ? bytes : new byte[0]));
     }
 
     boolean publish(byte[] message) {
@@ -90,7 +90,7 @@ final class ClusteredBus {
         try {
             context.runOnContext(_ -> send(message));
             return true;
-        } catch (RejectedExecutionException closed) {
+        } catch (RejectedExecutionException e) {
             return false;
         }
     }
@@ -98,33 +98,36 @@ final class ClusteredBus {
     private void send(byte[] message) {
         try {
             vertx.eventBus().publish(ADDRESS, message);
-        } catch (IllegalStateException closing) {
-            LOG.debug("a message is dropped, because the event bus has stopped", closing);
+        } catch (IllegalStateException e) {
+            LOG.debug("a message is dropped, because the event bus has stopped", e);
         }
     }
 
-    /** After a merge, another member can delete this node's subscription and address, which it had seen leave. */
+    /**
+     * Restores this node's address and subscription. After a partition heals, a member that saw this node leave may
+     * have deleted them.
+     */
     void repair() {
         try {
             Promise<List<RegistrationInfo>> registrations = Promise.promise();
             manager.getRegistrations(ADDRESS, registrations);
             Promise<NodeInfo> address = Promise.promise();
             manager.getNodeInfo(manager.getNodeId(), address);
-            boolean hasAddress = await(address.future().map(true).otherwise(false), CALL_SECONDS_MAX);
+            boolean hasAddress = await(address.future().map(true).otherwise(false), CALL_TIMEOUT_SECONDS);
             if (!hasAddress) {
                 Promise<Void> stored = Promise.promise();
                 manager.setNodeInfo(manager.getNodeInfo(), stored);
-                await(stored.future(), CALL_SECONDS_MAX);
+                await(stored.future(), CALL_TIMEOUT_SECONDS);
             }
-            if (await(registrations.future(), CALL_SECONDS_MAX).stream()
-                    .noneMatch(each -> each.nodeId().equals(manager.getNodeId()))) {
+            if (await(registrations.future(), CALL_TIMEOUT_SECONDS).stream()
+                    .noneMatch(registration -> registration.nodeId().equals(manager.getNodeId()))) {
                 LOG.info("the grid has lost the subscription of this node, which subscribes again");
-                MessageConsumer<Object> lost = consumer;
+                MessageConsumer<Object> staleConsumer = consumer;
                 consumer = subscribe(vertx.eventBus(), receiver);
-                await(lost.unregister(), CALL_SECONDS_MAX);
+                await(staleConsumer.unregister(), CALL_TIMEOUT_SECONDS);
             }
-        } catch (IOException notNow) {
-            LOG.debug("the subscription cannot be checked while the grid changes", notNow);
+        } catch (IOException e) {
+            LOG.debug("the subscription cannot be checked while the grid changes", e);
         }
     }
 
@@ -134,20 +137,20 @@ final class ClusteredBus {
 
     void close() {
         try {
-            await(vertx.close(), CALL_SECONDS_MAX);
-        } catch (IOException unreachable) {
-            LOG.debug("the event bus has not left the grid in time", unreachable);
+            await(vertx.close(), CALL_TIMEOUT_SECONDS);
+        } catch (IOException e) {
+            LOG.debug("the event bus has not left the grid in time", e);
         }
     }
 
-    private static <T> T await(Future<T> result, long seconds) throws IOException {
+    private static <T> T await(Future<T> result, long timeoutSeconds) throws IOException {
         try {
-            return result.toCompletionStage().toCompletableFuture().get(seconds, TimeUnit.SECONDS);
-        } catch (ExecutionException | TimeoutException failed) {
-            throw new IOException("the event bus has failed: " + failed, failed);
-        } catch (InterruptedException interrupted) {
+            return result.toCompletionStage().toCompletableFuture().get(timeoutSeconds, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("the event bus has failed: " + e, e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("the event bus was interrupted", interrupted);
+            throw new IOException("the event bus was interrupted", e);
         }
     }
 }

@@ -9,8 +9,8 @@ import com.hazelcast.spi.exception.RetryableHazelcastException;
 import java.io.IOException;
 
 /**
- * Encodes the exceptions of Hazelcast's operations, which would need Java serialization. Their class decides whether the caller
- * retries. Stateless.
+ * Serializes the exceptions of Hazelcast's operations without Java serialization. It preserves the exception's class
+ * where possible, because the class decides whether the caller retries. Stateless.
  */
 final class ExceptionSerializer implements StreamSerializer<Throwable> {
     @Override
@@ -39,7 +39,7 @@ final class ExceptionSerializer implements StreamSerializer<Throwable> {
                     .asSubclass(Throwable.class)
                     .getConstructor(String.class)
                     .newInstance(message);
-        } catch (ReflectiveOperationException | ClassCastException unsuitable) {
+        } catch (ReflectiveOperationException | ClassCastException e) {
             return substitute;
         }
     }

@@ -1,8 +1,8 @@
 package io.synap.server.cluster.grid.hazelcast;
 
 /**
- * The classes that Hazelcast may load by name. Its own formats, DataSerializable and Compact, would instantiate any class that a
- * packet names. Thread-safe.
+ * Restricts the classes that Hazelcast may load by name. Its DataSerializable and Compact formats would otherwise
+ * instantiate any class that a packet names. Thread-safe.
  */
 final class GridClassLoader extends ClassLoader {
     GridClassLoader() {
@@ -11,12 +11,12 @@ final class GridClassLoader extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        // Hazelcast probes for optional libraries, so a missing class stays a ClassNotFoundException. After that one it
-        // tries other loaders.
-        Class<?> found = super.loadClass(name, resolve);
+        // Load first: Hazelcast probes for optional libraries, so a missing class must throw ClassNotFoundException. A
+        // forbidden class must not, because Hazelcast would then try other class loaders.
+        Class<?> loaded = super.loadClass(name, resolve);
         if (!name.startsWith("com.hazelcast.") && !name.startsWith("io.vertx.spi.cluster.hazelcast.")) {
             throw new SecurityException("the grid does not load " + name);
         }
-        return found;
+        return loaded;
     }
 }

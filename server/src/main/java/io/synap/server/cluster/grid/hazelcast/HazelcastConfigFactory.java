@@ -21,19 +21,19 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Builds Hazelcast's configuration. No state.
+ * Builds Hazelcast's configuration. Stateless.
  *
- * <p>Hazelcast reads {@code hazelcast.xml} and {@code HZ_*} variables only for a configuration that it loads itself, and prefers
- * the properties of this one to system properties.
+ * <p>The environment cannot override it: Hazelcast reads {@code hazelcast.xml} and {@code HZ_*} variables only for a
+ * configuration that it loads itself, and the properties set here take precedence over system properties.
  */
 final class HazelcastConfigFactory {
     /** The member attribute with the signed directory entry. */
-    static final String ENTRY = "synap.entry";
+    static final String ENTRY_ATTRIBUTE = "synap.entry";
 
     /** The member attribute that vertx-hazelcast requires. */
     private static final String VERTX_NODE_ID = "__vertx.nodeId";
 
-    private static final int CONNECT_SECONDS = 3;
+    private static final int CONNECT_TIMEOUT_SECONDS = 3;
 
     private static final Map<String, String> ISOLATION = Map.of(
             "phone.home.enabled", "false",
@@ -46,7 +46,7 @@ final class HazelcastConfigFactory {
             "diagnostics.enabled", "false",
             "logging.type", "slf4j");
 
-    /** The grid stores only the event bus's subscriptions. */
+    /** Minimal threads and partitions, because the grid stores only the event bus's subscriptions. */
     private static final Map<String, String> FOOTPRINT = Map.of(
             "partition.count", "7",
             "io.thread.count", "1",
@@ -59,7 +59,7 @@ final class HazelcastConfigFactory {
             "health.monitoring.level", "OFF",
             "slow.operation.detector.enabled", "false");
 
-    /** Its defaults protect data, and take minutes. */
+    /** Short timeouts. Hazelcast's defaults are meant to protect stored data, and take minutes. */
     private static final Map<String, String> TIMEOUTS = Map.of(
             "wait.seconds.before.join", "0",
             "max.join.seconds", "30",
@@ -103,34 +103,34 @@ final class HazelcastConfigFactory {
         TIMEOUTS.forEach((name, value) -> config.setProperty("hazelcast." + name, value));
         config.getMetricsConfig().setEnabled(false);
         config.getMemberAttributeConfig()
-                .setAttribute(ENTRY, entry)
+                .setAttribute(ENTRY_ATTRIBUTE, entry)
                 .setAttribute(VERTX_NODE_ID, UUID.randomUUID().toString());
         config.setClassLoader(new GridClassLoader());
         refuseJavaSerialization(config.getSerializationConfig());
 
-        // With an endpoint only for members, it accepts no Hazelcast client and no REST request.
+        // With only a member endpoint, Hazelcast accepts neither clients nor REST requests.
         ServerSocketEndpointConfig members = new ServerSocketEndpointConfig()
                 .setPort(address.getPort())
                 .setPortAutoIncrement(false)
-                .setSocketConnectTimeoutSeconds(CONNECT_SECONDS);
+                .setSocketConnectTimeoutSeconds(CONNECT_TIMEOUT_SECONDS);
         AdvancedNetworkConfig network =
                 config.getAdvancedNetworkConfig().setEnabled(true).setMemberEndpointConfig(members);
         network.getMemberAddressProviderConfig().setEnabled(true).setImplementation(new FixedAddress(address));
-        discovery(config, grid, seeds);
+        configureDiscovery(config, grid, seeds);
         return config;
     }
 
     private static void refuseJavaSerialization(SerializationConfig serialization) {
         // An empty allow list would allow every class.
-        JavaSerializationFilterConfig nothing = new JavaSerializationFilterConfig()
+        JavaSerializationFilterConfig denyAll = new JavaSerializationFilterConfig()
                 .setDefaultsDisabled(true)
                 .setWhitelist(new ClassFilter().addClasses("-"));
-        serialization.setJavaSerializationFilterConfig(nothing);
+        serialization.setJavaSerializationFilterConfig(denyAll);
         serialization.addSerializerConfig(
                 new SerializerConfig().setTypeClass(Throwable.class).setImplementation(new ExceptionSerializer()));
     }
 
-    private static void discovery(Config config, GridConfig grid, SeedDiscovery seeds) throws IOException {
+    private static void configureDiscovery(Config config, GridConfig grid, SeedDiscovery seeds) throws IOException {
         JoinConfig join = config.getAdvancedNetworkConfig().getJoin();
         join.getAutoDetectionConfig().setEnabled(false);
         join.getMulticastConfig().setEnabled(grid.multicast().isPresent());
@@ -168,8 +168,8 @@ final class HazelcastConfigFactory {
             if (!grid.kubernetesAccountDir().equals(GridConfig.KUBERNETES_ACCOUNT_DIR)) {
                 kubernetes.setProperty("api-token", token);
             }
-        } catch (IOException missing) {
-            throw new IOException("grid.kubernetes_account_dir: cannot read " + missing.getMessage(), missing);
+        } catch (IOException e) {
+            throw new IOException("grid.kubernetes_account_dir: cannot read " + e.getMessage(), e);
         }
     }
 }

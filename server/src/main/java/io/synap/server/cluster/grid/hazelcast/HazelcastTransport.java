@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One Hazelcast member, whose attributes are the directory, and the event bus on top of it. */
+/**
+ * Runs one Hazelcast member and the clustered event bus on top of it. The members' attributes form the grid's
+ * directory.
+ */
 public final class HazelcastTransport implements GridTransport {
     private record Running(HazelcastInstance hazelcast, ClusteredBus bus, Listener listener) {}
 
@@ -31,9 +34,9 @@ public final class HazelcastTransport implements GridTransport {
         this.seeds = new SeedDiscovery(config.seeds());
     }
 
-    /** Callers that name only the interface load no class of Hazelcast before this call. */
+    /** Creates the transport. It returns the interface, so that callers load no Hazelcast class before this call. */
     public static GridTransport of(GridConfig config) {
-        // Otherwise its static initializers log to java.util.logging.
+        // Without this call, Hazelcast's static initializers log to java.util.logging.
         var _ = com.hazelcast.logging.Logger.newLoggerFactory("slf4j");
         return new HazelcastTransport(config);
     }
@@ -42,97 +45,100 @@ public final class HazelcastTransport implements GridTransport {
     public void start(String entry, Listener listener) throws IOException {
         close();
         InetAddress host = host();
-        ensureFree(host, config.port(), "grid.port");
-        ensureFree(host, config.busPort(), "grid.bus_port");
+        ensurePortFree(host, config.port(), "grid.port");
+        ensurePortFree(host, config.busPort(), "grid.bus_port");
         HazelcastInstance hazelcast = Hazelcast.newHazelcastInstance(
                 HazelcastConfigFactory.create(config, new InetSocketAddress(host, config.port()), entry, seeds));
         try {
             ClusteredBus bus = new ClusteredBus(hazelcast, host, config.busPort(), listener::onMessage);
             running = new Running(hazelcast, bus, listener);
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             hazelcast.getLifecycleService().terminate();
-            throw failed;
+            throw e;
         }
         hazelcast.getCluster().addMembershipListener(new MembershipListener() {
             @Override
             public void memberAdded(MembershipEvent event) {
-                announce();
+                reportMembers();
             }
 
             @Override
             public void memberRemoved(MembershipEvent event) {
-                announce();
+                reportMembers();
             }
         });
         hazelcast.getLifecycleService().addLifecycleListener(event -> {
             if (event.getState() == LifecycleState.MERGED) {
-                announce();
+                reportMembers();
             }
         });
-        announce();
+        reportMembers();
     }
 
     private InetAddress host() throws IOException {
         try {
             return InetAddress.getByName(config.host());
-        } catch (UnknownHostException unknown) {
-            throw new IOException("grid.host: " + config.host() + " is not in DNS", unknown);
+        } catch (UnknownHostException e) {
+            throw new IOException("grid.host: " + config.host() + " is not in DNS", e);
         }
     }
 
-    /** Hazelcast's own error would name no setting. */
-    private static void ensureFree(InetAddress host, int port, String setting) throws IOException {
+    /** Checks that the port is free, because Hazelcast's own error would not name the setting. */
+    private static void ensurePortFree(InetAddress host, int port, String setting) throws IOException {
         try {
             new ServerSocket(port, 1, host).close();
-        } catch (IOException unavailable) {
+        } catch (IOException e) {
             throw new IOException(
                     "cannot listen on %s:%d (grid.host, %s): %s"
-                            .formatted(host.getHostAddress(), port, setting, unavailable.getMessage()),
-                    unavailable);
+                            .formatted(host.getHostAddress(), port, setting, e.getMessage()),
+                    e);
         }
     }
 
-    /** Synchronized, so that the last call reports the last state. */
-    private synchronized void announce() {
-        Running now = running;
-        if (now != null && now.hazelcast().getLifecycleService().isRunning()) {
+    /** Reports the current members to the listener. Synchronized, so that the last call reports the latest state. */
+    private synchronized void reportMembers() {
+        Running current = running;
+        if (current != null && current.hazelcast().getLifecycleService().isRunning()) {
             List<String> entries = new ArrayList<>();
-            for (Member each : now.hazelcast().getCluster().getMembers()) {
-                seeds.remember(each.getAddress());
-                entries.add(Objects.requireNonNullElse(each.getAttribute(HazelcastConfigFactory.ENTRY), ""));
+            for (Member member : current.hazelcast().getCluster().getMembers()) {
+                seeds.remember(member.getAddress());
+                entries.add(Objects.requireNonNullElse(member.getAttribute(HazelcastConfigFactory.ENTRY_ATTRIBUTE), ""));
             }
-            withServerClassLoader(() -> now.listener().onMembers(entries));
+            withServerClassLoader(() -> current.listener().onMembers(entries));
         }
     }
 
-    /** Hazelcast's threads have the {@link GridClassLoader}, which threads that a listener starts would inherit. */
+    /**
+     * Runs a callback with the server's class loader. Hazelcast's threads use the {@link GridClassLoader}, which any
+     * thread that a listener starts would inherit.
+     */
     private static void withServerClassLoader(Runnable call) {
         Thread thread = Thread.currentThread();
-        ClassLoader before = thread.getContextClassLoader();
+        ClassLoader previousLoader = thread.getContextClassLoader();
         thread.setContextClassLoader(HazelcastTransport.class.getClassLoader());
         try {
             call.run();
         } finally {
-            thread.setContextClassLoader(before);
+            thread.setContextClassLoader(previousLoader);
         }
     }
 
     @Override
     public boolean isRunning() {
-        Running now = running;
-        return now != null && now.hazelcast().getLifecycleService().isRunning();
+        Running current = running;
+        return current != null && current.hazelcast().getLifecycleService().isRunning();
     }
 
     @Override
     public void repair() {
-        announce();
+        reportMembers();
         Objects.requireNonNull(running).bus().repair();
     }
 
     @Override
     public boolean publish(byte[] message) {
-        Running now = running;
-        return now != null && now.bus().publish(message);
+        Running current = running;
+        return current != null && current.bus().publish(message);
     }
 
     HazelcastInstance hazelcast() {

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Offers Hazelcast all addresses of the seeds, resolved for each attempt, and those of recent members. So a split heals although
- * the seeds are gone. Hazelcast's own list uses one address of a name. Thread-safe.
+ * Supplies Hazelcast with all addresses of the seeds, resolved again for each attempt; Hazelcast's own list uses only
+ * one address per name. It adds the addresses of recent members, so that a partition heals even if the seeds are gone.
+ * Thread-safe.
  */
 final class SeedDiscovery implements DiscoveryStrategyFactory {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
@@ -46,21 +47,21 @@ final class SeedDiscovery implements DiscoveryStrategyFactory {
     }
 
     private synchronized Set<Address> recent() {
-        recent.values().removeIf(seen -> System.nanoTime() - seen > RECENT_NANOS);
+        recent.values().removeIf(seenNanos -> System.nanoTime() - seenNanos > RECENT_NANOS);
         return new LinkedHashSet<>(recent.keySet());
     }
 
     private List<DiscoveryNode> candidates() {
-        Set<Address> all = new LinkedHashSet<>();
+        Set<Address> addresses = new LinkedHashSet<>();
         for (String seed : seeds) {
             try {
-                GridSeeds.resolve(seed).forEach(each -> all.add(new Address(each.getAddress(), each.getPort())));
-            } catch (UnknownHostException notYet) {
-                LOG.debug("the seed {} is not in DNS", seed, notYet);
+                GridSeeds.resolve(seed).forEach(address -> addresses.add(new Address(address.getAddress(), address.getPort())));
+            } catch (UnknownHostException e) {
+                LOG.debug("the seed {} is not in DNS", seed, e);
             }
         }
-        all.addAll(recent());
-        return all.stream().<DiscoveryNode>map(SimpleDiscoveryNode::new).toList();
+        addresses.addAll(recent());
+        return addresses.stream().<DiscoveryNode>map(SimpleDiscoveryNode::new).toList();
     }
 
     @Override

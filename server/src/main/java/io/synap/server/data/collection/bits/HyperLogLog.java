@@ -9,10 +9,12 @@ import io.synap.server.transport.resp.codec.RespPrefixedException;
 import java.util.Arrays;
 
 /**
- * A copy of a HyperLogLog in the format of Redis, which can be changed. Confined to one event loop, which reuses it.
+ * A mutable copy of a HyperLogLog in Redis's format. Confined to one event loop, which reuses it.
+ *
+ * <p>See Flajolet et al., "HyperLogLog: the analysis of a near-optimal cardinality estimation algorithm" (2007).
  *
  * <pre>
- * header  "HYLL", u8 0 for dense or 1 for sparse, 3 unused bytes, u64 the count; its highest bit says that it is outdated
+ * header  "HYLL", u8 0 for dense or 1 for sparse, 3 unused bytes, u64 cached count; its highest bit marks it as stale
  * dense   16,384 registers of six bits, starting with the lowest bits of a byte
  * sparse  runs of registers: 00nnnnnn and 01nnnnnn nnnnnnnn for n + 1 zeros, 1vvvvvnn for n + 1 registers with the value v + 1
  * </pre>
@@ -22,8 +24,8 @@ final class HyperLogLog {
     static final int INDEX_BITS = 14;
     static final int REGISTERS = 1 << INDEX_BITS;
 
-    /** The byte of the header with the bit for an outdated count. */
-    static final int OUTDATED_AT = 15;
+    /** The offset of the header byte that marks the cached count as stale. */
+    static final int STALE_FLAG_OFFSET = 15;
 
     private static final int HEADER_BYTES = 16;
     private static final int MAGIC = 'H' | 'Y' << 8 | 'L' << 16 | 'L' << 24;
@@ -37,18 +39,21 @@ final class HyperLogLog {
     private static final int VALUE_RUN_MAX = 4;
     private static final int SHORT_ZERO_RUN_MAX = 64;
 
-    /** Redis joins equal neighbours in this many steps after a change. */
-    private static final int JOIN_STEPS = 5;
+    /** After a change, Redis merges adjacent runs of equal value for this many steps. */
+    private static final int MERGE_STEPS = 5;
 
     private final NativeBuffer buffer = new NativeBuffer(BYTES_MAX + Long.BYTES);
     private final long start = buffer.address();
 
-    /** The registers while it is sparse. */
+    /** The decoded registers while the encoding is sparse. */
     private final byte[] unpacked = new byte[REGISTERS];
 
     private int length;
 
-    /** The run before the last change, with its first register. Ascending changes are searched from there. */
+    /**
+     * The offset and the first register of the run before the last change. The search for a higher register resumes
+     * there.
+     */
     private int recentRun;
 
     private int recentIndex;
@@ -66,11 +71,11 @@ final class HyperLogLog {
     }
 
     /**
-     * The count in the header of an entry; negative if it is outdated.
+     * Returns the cached count in an entry's header; negative if it is stale.
      *
-     * @throws SynapException WRONG_TYPE if the entry has no such header
+     * @throws SynapException WRONG_TYPE if the entry has no valid header
      */
-    long storedCount(long entry) {
+    long cachedCount(long entry) {
         length = KeyValueEntry.valueLength(entry);
         KeyValueEntry.copyValue(entry, 0, Math.min(length, HEADER_BYTES), start);
         if (length < HEADER_BYTES
@@ -83,9 +88,9 @@ final class HyperLogLog {
     }
 
     /**
-     * Becomes a copy of an entry; for 0, empty.
+     * Loads a copy of an entry, or an empty HyperLogLog if the entry is 0.
      *
-     * @throws SynapException WRONG_TYPE if it is another string, or damaged
+     * @throws SynapException WRONG_TYPE if the string is not a HyperLogLog, or is corrupt
      */
     void load(long entry) {
         if (entry == 0) {
@@ -93,7 +98,7 @@ final class HyperLogLog {
             RawMemory.putLong(start + 8, 0);
             length = putRun(HEADER_BYTES, 0, REGISTERS);
         } else {
-            var _ = storedCount(entry);
+            var _ = cachedCount(entry);
             ensureIntact(length <= BYTES_MAX);
             KeyValueEntry.copyValue(entry, 0, length, start);
         }
@@ -105,16 +110,16 @@ final class HyperLogLog {
     private void unpack() {
         Arrays.fill(unpacked, (byte) 0);
         int index = 0;
-        int at = HEADER_BYTES;
-        for (; at < length; at += runBytes(at)) {
-            int end = index + runLength(at);
+        int offset = HEADER_BYTES;
+        for (; offset < length; offset += runBytes(offset)) {
+            int end = index + runLength(offset);
             ensureIntact(end <= REGISTERS);
-            if (runValue(at) != 0) {
-                Arrays.fill(unpacked, index, end, (byte) runValue(at));
+            if (runValue(offset) != 0) {
+                Arrays.fill(unpacked, index, end, (byte) runValue(offset));
             }
             index = end;
         }
-        ensureIntact(index == REGISTERS && at == length);
+        ensureIntact(index == REGISTERS && offset == length);
         recentIndex = REGISTERS;
     }
 
@@ -138,17 +143,17 @@ final class HyperLogLog {
     }
 
     /** Raises each of the maxima to the register with its index. */
-    void addTo(byte[] maxima) {
+    void mergeInto(byte[] maxima) {
         boolean isDense = isDense();
         for (int i = 0; i < REGISTERS; i++) {
             maxima[i] = (byte) Math.max(maxima[i], isDense ? denseValue(i) : unpacked[i]);
         }
     }
 
-    /** Marks the count as outdated, and returns whether it was not. */
-    boolean outdate() {
-        int before = byteAt(OUTDATED_AT);
-        RawMemory.putByte(start + OUTDATED_AT, (byte) (before | 0x80));
+    /** Marks the cached count as stale, and returns whether it was valid before. */
+    boolean invalidateCachedCount() {
+        int before = byteAt(STALE_FLAG_OFFSET);
+        RawMemory.putByte(start + STALE_FLAG_OFFSET, (byte) (before | 0x80));
         return before < 0x80;
     }
 
@@ -183,46 +188,46 @@ final class HyperLogLog {
     /** Splits the run of a register into up to three. Returns false if the string would become too long for this format. */
     private boolean putSparse(int index, int value) {
         boolean isAfterRecent = recentIndex < REGISTERS && index >= recentIndex + runLength(recentRun);
-        int at = isAfterRecent ? recentRun : HEADER_BYTES;
+        int offset = isAfterRecent ? recentRun : HEADER_BYTES;
         int first = isAfterRecent ? recentIndex : 0;
-        recentRun = at;
+        recentRun = offset;
         recentIndex = first;
-        while (first + runLength(at) <= index) {
-            recentRun = at;
+        while (first + runLength(offset) <= index) {
+            recentRun = offset;
             recentIndex = first;
-            first += runLength(at);
-            at += runBytes(at);
+            first += runLength(offset);
+            offset += runBytes(offset);
         }
-        int old = runValue(at);
+        int oldValue = runValue(offset);
         int before = index - first;
-        int after = runLength(at) - before - 1;
-        int end = at + runBytes(at);
-        int growth = bytesOf(before) + 1 + bytesOf(after) - runBytes(at);
+        int after = runLength(offset) - before - 1;
+        int end = offset + runBytes(offset);
+        int growth = bytesOf(before) + 1 + bytesOf(after) - runBytes(offset);
         if (growth > 0 && length + growth > SPARSE_BYTES_MAX) {
             return false;
         }
-        move(end, growth);
-        var _ = putRun(putRun(putRun(at, old, before), value, 1), old, after);
+        shiftTail(end, growth);
+        var _ = putRun(putRun(putRun(offset, oldValue, before), value, 1), oldValue, after);
         unpacked[index] = (byte) value;
-        join(recentRun);
+        mergeRuns(recentRun);
         return true;
     }
 
-    private void join(int from) {
-        int at = from;
-        for (int step = 0; step < JOIN_STEPS && at + 1 < length; step++) {
-            int value = runValue(at);
-            if (value != 0 && runValue(at + 1) == value && runLength(at) + runLength(at + 1) <= VALUE_RUN_MAX) {
-                var _ = putRun(at, value, runLength(at) + runLength(at + 1));
-                move(at + 2, -1);
+    private void mergeRuns(int from) {
+        int offset = from;
+        for (int step = 0; step < MERGE_STEPS && offset + 1 < length; step++) {
+            int value = runValue(offset);
+            if (value != 0 && runValue(offset + 1) == value && runLength(offset) + runLength(offset + 1) <= VALUE_RUN_MAX) {
+                var _ = putRun(offset, value, runLength(offset) + runLength(offset + 1));
+                shiftTail(offset + 2, -1);
             } else {
-                at += runBytes(at);
+                offset += runBytes(offset);
             }
         }
     }
 
     /** Moves the bytes from an offset on. */
-    private void move(int from, int distance) {
+    private void shiftTail(int from, int distance) {
         RawMemory.copy(start + from, start + from + distance, length - from);
         length += distance;
     }
@@ -232,26 +237,26 @@ final class HyperLogLog {
     }
 
     /** Writes a run unless it is empty, and returns the offset after it. */
-    private int putRun(int at, int value, int count) {
+    private int putRun(int offset, int value, int count) {
         if (count > SHORT_ZERO_RUN_MAX) {
-            RawMemory.putShort(start + at, Short.reverseBytes((short) (0x4000 | (count - 1))));
+            RawMemory.putShort(start + offset, Short.reverseBytes((short) (0x4000 | (count - 1))));
         } else if (count > 0) {
-            RawMemory.putByte(start + at, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
+            RawMemory.putByte(start + offset, (byte) ((value == 0 ? 0 : 0x80 | (value - 1) << 2) | (count - 1)));
         }
-        return at + bytesOf(count);
+        return offset + bytesOf(count);
     }
 
-    private int runBytes(int at) {
-        return byteAt(at) >>> 6 == 1 ? 2 : 1;
+    private int runBytes(int offset) {
+        return byteAt(offset) >>> 6 == 1 ? 2 : 1;
     }
 
-    private int runLength(int at) {
-        int first = byteAt(at);
-        return 1 + (first >= 0x80 ? first & 3 : first >= 0x40 ? (first & 0x3f) << 8 | byteAt(at + 1) : first);
+    private int runLength(int offset) {
+        int first = byteAt(offset);
+        return 1 + (first >= 0x80 ? first & 3 : first >= 0x40 ? (first & 0x3f) << 8 | byteAt(offset + 1) : first);
     }
 
-    private int runValue(int at) {
-        return byteAt(at) >= 0x80 ? (byteAt(at) >>> 2 & 0x1f) + 1 : 0;
+    private int runValue(int offset) {
+        return byteAt(offset) >= 0x80 ? (byteAt(offset) >>> 2 & 0x1f) + 1 : 0;
     }
 
     private int byteAt(int offset) {

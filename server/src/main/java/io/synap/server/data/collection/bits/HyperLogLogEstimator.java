@@ -22,24 +22,24 @@ final class HyperLogLogEstimator {
 
     static long hash(long address, int length) {
         long hash = SEED ^ (length * MULTIPLIER);
-        int whole = length & ~7;
-        for (int i = 0; i < whole; i += 8) {
+        int alignedLength = length & ~7;
+        for (int i = 0; i < alignedLength; i += 8) {
             long word = RawMemory.getLong(address + i) * MULTIPLIER;
             hash = (hash ^ ((word ^ word >>> SHIFT) * MULTIPLIER)) * MULTIPLIER;
         }
-        for (int i = whole; i < length; i++) {
-            hash ^= (long) RawMemory.getUnsignedByte(address + i) << (8 * (i - whole));
+        for (int i = alignedLength; i < length; i++) {
+            hash ^= (long) RawMemory.getUnsignedByte(address + i) << (8 * (i - alignedLength));
         }
-        hash = whole == length ? hash : hash * MULTIPLIER;
+        hash = alignedLength == length ? hash : hash * MULTIPLIER;
         hash = (hash ^ hash >>> SHIFT) * MULTIPLIER;
         return hash ^ hash >>> SHIFT;
     }
 
-    static int register(long hash) {
+    static int registerIndex(long hash) {
         return (int) hash & (HyperLogLog.REGISTERS - 1);
     }
 
-    /** The value for the register, from 1. */
+    /** Returns the value for the register, which is at least 1. */
     static int rank(long hash) {
         return Math.min(RANK_BITS, Long.numberOfTrailingZeros(hash >>> HyperLogLog.INDEX_BITS)) + 1;
     }
@@ -49,33 +49,33 @@ final class HyperLogLogEstimator {
         for (byte value : registers) {
             counts[value]++;
         }
-        double all = registers.length;
-        double sum = all * tau((all - counts[RANK_BITS + 1]) / all);
+        double registerCount = registers.length;
+        double sum = registerCount * tau((registerCount - counts[RANK_BITS + 1]) / registerCount);
         for (int rank = RANK_BITS; rank > 0; rank--) {
             sum = (sum + counts[rank]) / 2;
         }
-        return Math.round(ALPHA * all * all / (sum + all * sigma(counts[0] / all)));
+        return Math.round(ALPHA * registerCount * registerCount / (sum + registerCount * sigma(counts[0] / registerCount)));
     }
 
-    private static double sigma(double share) {
-        double sum = share;
-        double power = share;
-        for (double weight = 1, before = -1; sum != before && share < 1; weight *= 2) {
-            before = sum;
+    private static double sigma(double fraction) {
+        double sum = fraction;
+        double power = fraction;
+        for (double weight = 1, previousSum = -1; sum != previousSum && fraction < 1; weight *= 2) {
+            previousSum = sum;
             power *= power;
             sum += power * weight;
         }
-        return share < 1 ? sum : Double.POSITIVE_INFINITY;
+        return fraction < 1 ? sum : Double.POSITIVE_INFINITY;
     }
 
-    private static double tau(double share) {
-        double sum = 1 - share;
-        double root = share;
-        for (double weight = 0.5, before = -1; sum != before && share > 0; weight /= 2) {
-            before = sum;
+    private static double tau(double fraction) {
+        double sum = 1 - fraction;
+        double root = fraction;
+        for (double weight = 0.5, previousSum = -1; sum != previousSum && fraction > 0; weight /= 2) {
+            previousSum = sum;
             root = Math.sqrt(root);
             sum -= (1 - root) * (1 - root) * weight;
         }
-        return share > 0 ? sum / 3 : 0;
+        return fraction > 0 ? sum / 3 : 0;
     }
 }

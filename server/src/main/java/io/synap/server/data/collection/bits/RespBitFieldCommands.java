@@ -15,8 +15,8 @@ import io.synap.server.transport.resp.RespCommandContext;
  */
 final class RespBitFieldCommands {
 
-    /** The bits of the largest string of Redis. */
-    private static final long OFFSETS = 1L << 32;
+    /** The number of bits in Redis's largest string. */
+    private static final long OFFSET_LIMIT = 1L << 32;
 
     /** An integer of 64 bits can touch nine bytes. */
     private static final int WINDOW_BYTES = 9;
@@ -33,10 +33,10 @@ final class RespBitFieldCommands {
         FAIL
     }
 
-    /** The bytes of the string that contain the present field. */
+    /** The bytes of the string that contain the current field. */
     private final NativeBuffer window = new NativeBuffer(WINDOW_BYTES);
 
-    // The present subcommand.
+    // The current subcommand.
     private Verb verb = Verb.GET;
     private Overflow overflow = Overflow.WRAP;
     private boolean isSigned;
@@ -44,53 +44,53 @@ final class RespBitFieldCommands {
     private long offset;
     private long operand;
 
-    /** That of the next write. */
+    /** The keyspace event of the next write. Only a command's first write has one. */
     private KeyspaceEventType event = KeyspaceEventType.SETBIT;
 
-    /** In a shard transaction. */
+    /** GETBIT. Runs in a shard transaction. */
     void getBit(RespCommandContext request) {
-        readBit(request);
+        parseBitOffset(request);
         request.reply().integer(load(StringValueAccessor.read(request, 1)));
     }
 
-    /** In a shard transaction. */
+    /** SETBIT. Runs in a shard transaction. */
     void setBit(RespCommandContext request) {
-        readBit(request);
+        parseBitOffset(request);
         long bit = request.integerOr(3, -1);
         if (bit != 0 && bit != 1) {
             throw CollectionArgumentParser.error("bit is not an integer or out of range");
         }
         event = KeyspaceEventType.SETBIT;
         long entry = StringValueAccessor.find(request, 1);
-        long before = load(entry);
-        if (before != bit || offset / 8 >= StringValueAccessor.length(entry)) {
+        long oldValue = load(entry);
+        if (oldValue != bit || offset / 8 >= StringValueAccessor.length(entry)) {
             store(request, bit);
         }
-        request.reply().integer(before);
+        request.reply().integer(oldValue);
     }
 
-    private void readBit(RespCommandContext request) {
+    private void parseBitOffset(RespCommandContext request) {
         isSigned = false;
         bits = 1;
-        offset = offset(request.integerOr(2, -1), 1);
+        offset = checkedOffset(request.integerOr(2, -1), 1);
     }
 
-    private static long offset(long number, int unit) {
-        if (number < 0 || number >= OFFSETS || number * unit >= OFFSETS) {
+    private static long checkedOffset(long number, int unit) {
+        if (number < 0 || number >= OFFSET_LIMIT || number * unit >= OFFSET_LIMIT) {
             throw CollectionArgumentParser.error("bit offset is not an integer or out of range");
         }
         return number * unit;
     }
 
-    void bitField(RespCommandContext request, boolean onlyReads) {
+    void bitField(RespCommandContext request, boolean isReadOnly) {
         int count = 0;
-        long lastWritten = -1;
-        for (int at = next(request, 2); at > 0; at = next(request, at)) {
+        long lastWrittenBit = -1;
+        for (int at = parseNextSubcommand(request, 2); at > 0; at = parseNextSubcommand(request, at)) {
             count++;
-            lastWritten = verb == Verb.GET ? lastWritten : Math.max(lastWritten, offset + bits - 1);
+            lastWrittenBit = verb == Verb.GET ? lastWrittenBit : Math.max(lastWrittenBit, offset + bits - 1);
         }
-        boolean writes = lastWritten >= 0;
-        if (writes && onlyReads) {
+        boolean writes = lastWrittenBit >= 0;
+        if (writes && isReadOnly) {
             throw CollectionArgumentParser.error("BITFIELD_RO only supports the GET subcommand");
         }
         if (writes) {
@@ -106,12 +106,12 @@ final class RespBitFieldCommands {
         try {
             long entry = writes ? StringValueAccessor.find(request, 1) : StringValueAccessor.read(request, 1);
             // The string grows first, because only that can be refused.
-            if (writes && lastWritten / 8 >= StringValueAccessor.length(entry)) {
+            if (writes && lastWrittenBit / 8 >= StringValueAccessor.length(entry)) {
                 RawMemory.putByte(window.address(), (byte) 0);
-                patch(request, lastWritten / 8, 1);
+                patch(request, lastWrittenBit / 8, 1);
             }
             request.reply().array(count);
-            for (int at = next(request, 2); at > 0; at = next(request, at)) {
+            for (int at = parseNextSubcommand(request, 2); at > 0; at = parseNextSubcommand(request, at)) {
                 execute(request, writes ? StringValueAccessor.find(request, 1) : entry);
             }
         } finally {
@@ -119,11 +119,14 @@ final class RespBitFieldCommands {
         }
     }
 
-    /** Reads the subcommand at or after an argument. Returns the argument after it, or 0 if there is no further one. */
-    private int next(RespCommandContext request, int from) {
+    /**
+     * Parses the next subcommand into the fields. Returns the index of the argument after it, or 0 if there is no
+     * further subcommand.
+     */
+    private int parseNextSubcommand(RespCommandContext request, int from) {
         int at = from;
         for (; at + 1 < request.count() && request.is(at, "OVERFLOW"); at += 2) {
-            overflow = overflow(request, at + 1);
+            overflow = parseOverflow(request, at + 1);
         }
         if (at == request.count()) {
             return 0;
@@ -133,66 +136,66 @@ final class RespBitFieldCommands {
                 : CollectionArgumentParser.isFirstOf(request, at, "SET", "INCRBY") ? Verb.SET : Verb.INCRBY;
         int end = at + (verb == Verb.GET ? 3 : 4);
         if (end > request.count()) {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
-        isSigned = afterLetter(request, at + 1, 'i') >= 0;
-        long width = afterLetter(request, at + 1, isSigned ? 'i' : 'u');
+        isSigned = integerAfterPrefix(request, at + 1, 'i') >= 0;
+        long width = integerAfterPrefix(request, at + 1, isSigned ? 'i' : 'u');
         if (width < 1 || width > (isSigned ? 64 : 63)) {
             throw CollectionArgumentParser.error(
                     "Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but"
                             + " i64 is.");
         }
         bits = (int) width;
-        long index = afterLetter(request, at + 2, '#');
-        offset = index >= 0 ? offset(index, bits) : offset(request.integerOr(at + 2, -1), 1);
+        long index = integerAfterPrefix(request, at + 2, '#');
+        offset = index >= 0 ? checkedOffset(index, bits) : checkedOffset(request.integerOr(at + 2, -1), 1);
         operand = verb == Verb.GET ? 0 : request.integer(at + 3);
         return end;
     }
 
-    private static Overflow overflow(RespCommandContext request, int index) {
-        for (Overflow each : Overflow.values()) {
-            if (request.is(index, each.name())) {
-                return each;
+    private static Overflow parseOverflow(RespCommandContext request, int index) {
+        for (Overflow mode : Overflow.values()) {
+            if (request.is(index, mode.name())) {
+                return mode;
             }
         }
         throw CollectionArgumentParser.error("Invalid OVERFLOW type specified");
     }
 
-    /** The integer that follows a first character in an argument; -1 if it has another form. */
-    private static long afterLetter(RespCommandContext request, int index, char first) {
+    /** Parses an argument that consists of a prefix character and an integer; -1 if it has another form. */
+    private static long integerAfterPrefix(RespCommandContext request, int index, char prefix) {
         long address = request.address(index);
         int length = request.length(index);
-        boolean matches = length > 1 && RawMemory.getByte(address) == first && RespText.isLong(address + 1, length - 1);
+        boolean matches = length > 1 && RawMemory.getByte(address) == prefix && RespText.isLong(address + 1, length - 1);
         return matches ? RespText.toLong(address + 1, length - 1) : -1;
     }
 
     private void execute(RespCommandContext request, long entry) {
-        long before = load(entry);
+        long oldValue = load(entry);
         if (verb == Verb.GET) {
-            request.reply().integer(before);
+            request.reply().integer(oldValue);
             return;
         }
         long max = -1L >>> (64 - bits) >>> (isSigned ? 1 : 0);
         long min = isSigned ? ~max : 0;
-        long base = verb == Verb.SET ? 0 : before;
-        long after = base + operand;
-        boolean wraps = ((base ^ after) & (operand ^ after)) < 0;
-        if (wraps || after < min || after > max) {
+        long base = verb == Verb.SET ? 0 : oldValue;
+        long newValue = base + operand;
+        boolean wraps = ((base ^ newValue) & (operand ^ newValue)) < 0;
+        if (wraps || newValue < min || newValue > max) {
             if (overflow == Overflow.FAIL) {
                 request.reply().nullBulk();
                 return;
             }
             // For SET of an unsigned field, Redis reads a negative value as a large one.
             boolean isAbove = operand > 0 || (verb == Verb.SET && !isSigned);
-            after = overflow == Overflow.WRAP ? narrowed(after) : isAbove ? max : min;
+            newValue = overflow == Overflow.WRAP ? truncateToWidth(newValue) : isAbove ? max : min;
         }
-        if (after != before) {
-            store(request, after);
+        if (newValue != oldValue) {
+            store(request, newValue);
         }
-        request.reply().integer(verb == Verb.SET ? before : after);
+        request.reply().integer(verb == Verb.SET ? oldValue : newValue);
     }
 
-    private long narrowed(long value) {
+    private long truncateToWidth(long value) {
         return isSigned ? value << (64 - bits) >> (64 - bits) : value << (64 - bits) >>> (64 - bits);
     }
 
@@ -205,14 +208,14 @@ final class RespBitFieldCommands {
         long bytes = window.address();
         RawMemory.putLong(bytes, 0);
         RawMemory.putByte(bytes + 8, (byte) 0);
-        long present = Math.min(windowBytes(), StringValueAccessor.length(entry) - offset / 8);
-        if (present > 0) {
-            KeyValueEntry.copyValue(entry, (int) (offset / 8), (int) present, bytes);
+        long availableBytes = Math.min(windowBytes(), StringValueAccessor.length(entry) - offset / 8);
+        if (availableBytes > 0) {
+            KeyValueEntry.copyValue(entry, (int) (offset / 8), (int) availableBytes, bytes);
         }
         int skipped = (int) (offset % 8);
         long word = Long.reverseBytes(RawMemory.getLong(bytes)) << skipped
                 | RawMemory.getUnsignedByte(bytes + 8) >>> (8 - skipped);
-        return narrowed(word >>> (64 - bits));
+        return truncateToWidth(word >>> (64 - bits));
     }
 
     private void store(RespCommandContext request, long value) {

@@ -33,23 +33,23 @@ final class RespBitOpCommand implements ResumableCommand {
 
     private final long buffer;
 
-    /** Whether it may continue later. */
-    private final boolean takesSteps;
+    /** Whether the command may yield between steps. */
+    private final boolean mayYield;
 
     private final NativeBuffer result = new NativeBuffer(0);
-    private final ArrayDeque<LargeValueHandle> remaining = new ArrayDeque<>();
+    private final ArrayDeque<LargeValueHandle> remainingSources = new ArrayDeque<>();
     private Operator operator = Operator.AND;
     private long[] versions = {};
     private boolean isRunning;
-    private int longest;
+    private int resultLength;
 
-    /** The bytes of the first remaining source that are done. */
-    private int done;
+    /** The number of bytes of the first remaining source that have been combined. */
+    private int sourceOffset;
 
-    /** @param buffer of {@link RespBitScanCommand#STEP_BYTES} */
-    RespBitOpCommand(long buffer, boolean takesSteps) {
+    /** @param buffer the address of a scratch buffer of {@link RespBitScanCommand#STEP_BYTES} bytes */
+    RespBitOpCommand(long buffer, boolean mayYield) {
         this.buffer = buffer;
-        this.takesSteps = takesSteps;
+        this.mayYield = mayYield;
     }
 
     boolean isRunning() {
@@ -58,13 +58,13 @@ final class RespBitOpCommand implements ResumableCommand {
 
     void execute(RespCommandContext request) {
         operator = Arrays.stream(Operator.values())
-                .filter(each -> request.is(1, each.name()))
+                .filter(candidate -> request.is(1, candidate.name()))
                 .findAny()
-                .orElseThrow(CollectionArgumentParser::syntax);
+                .orElseThrow(CollectionArgumentParser::syntaxError);
         if (operator == Operator.NOT && request.count() != FIRST_SOURCE + 1) {
             throw CollectionArgumentParser.error("BITOP NOT must be called with a single source key.");
         }
-        RespBitmapFamily.ensureFewKeys(request.count() - FIRST_SOURCE);
+        RespBitmapFamily.checkKeyCount(request.count() - FIRST_SOURCE);
         if (CollectionAccessor.hasLogSpace(request)) {
             isRunning = true;
             request.run(this);
@@ -73,30 +73,30 @@ final class RespBitOpCommand implements ResumableCommand {
 
     @Override
     public boolean step(RespCommandContext request) {
-        if (!remaining.isEmpty()) {
+        if (!remainingSources.isEmpty()) {
             advance();
             return false;
         }
         request.access().begin(request.shardsOf(DESTINATION, request.count() - 1));
         try {
-            boolean isFirst = versions.length == 0;
+            boolean isFirstStep = versions.length == 0;
             long[] entries = new long[request.count() - FIRST_SOURCE];
             Arrays.setAll(
                     entries,
-                    i -> isFirst
+                    i -> isFirstStep
                             ? StringValueAccessor.read(request, FIRST_SOURCE + i)
                             : StringValueAccessor.find(request, FIRST_SOURCE + i));
-            long[] present = Arrays.stream(entries)
+            long[] currentVersions = Arrays.stream(entries)
                     .map(entry -> entry == 0 ? 0 : KeyValueEntry.version(entry))
                     .toArray();
-            if (!Arrays.equals(versions, present)) {
-                versions = present;
+            if (!Arrays.equals(versions, currentVersions)) {
+                versions = currentVersions;
                 start(request, entries);
             }
-            if (isFirst && takesSteps && !remaining.isEmpty()) {
+            if (isFirstStep && mayYield && !remainingSources.isEmpty()) {
                 return false;
             }
-            while (!remaining.isEmpty()) {
+            while (!remainingSources.isEmpty()) {
                 advance();
             }
             finish(request);
@@ -114,14 +114,14 @@ final class RespBitOpCommand implements ResumableCommand {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED, "BITOP can combine at most " + (SOURCE_BYTES_MAX >> 30) + " GiB");
         }
-        longest = lengths.getMax();
+        resultLength = lengths.getMax();
 
-        long target = result.ensure(longest + (long) Long.BYTES, 0);
-        RawMemory.fill(target, longest, (byte) 0);
+        long target = result.ensure(resultLength + (long) Long.BYTES, 0);
+        RawMemory.fill(target, resultLength, (byte) 0);
         RawMemory.fill(target, operator == Operator.AND || operator == Operator.NOT ? lengths.getMin() : 0, (byte) -1);
         for (int i = 0; i < entries.length; i++) {
             if (entries[i] != 0 && KeyValueEntry.isLarge(entries[i])) {
-                remaining.add(StringValueAccessor.retain(request, FIRST_SOURCE + i, entries[i]));
+                remainingSources.add(StringValueAccessor.retain(request, FIRST_SOURCE + i, entries[i]));
             } else if (entries[i] != 0) {
                 KeyValueEntry.copyValue(entries[i], 0, KeyValueEntry.valueLength(entries[i]), buffer);
                 combine(0, KeyValueEntry.valueLength(entries[i]));
@@ -130,14 +130,14 @@ final class RespBitOpCommand implements ResumableCommand {
     }
 
     private void advance() {
-        LargeValueHandle source = remaining.getFirst();
-        int length = Math.min(RespBitScanCommand.STEP_BYTES, source.length() - done);
-        source.copy(done, length, buffer);
-        combine(done, length);
-        done += length;
-        if (done == source.length()) {
-            remaining.removeFirst().close();
-            done = 0;
+        LargeValueHandle source = remainingSources.getFirst();
+        int length = Math.min(RespBitScanCommand.STEP_BYTES, source.length() - sourceOffset);
+        source.copy(sourceOffset, length, buffer);
+        combine(sourceOffset, length);
+        sourceOffset += length;
+        if (sourceOffset == source.length()) {
+            remainingSources.removeFirst().close();
+            sourceOffset = 0;
         }
     }
 
@@ -154,21 +154,21 @@ final class RespBitOpCommand implements ResumableCommand {
     }
 
     private void finish(RespCommandContext request) {
-        if (longest == 0) {
+        if (resultLength == 0) {
             StringValueAccessor.delete(request, DESTINATION);
         } else {
-            StringValueAccessor.set(request, DESTINATION, KeyspaceEventType.SET, result.address(), longest, false);
+            StringValueAccessor.set(request, DESTINATION, KeyspaceEventType.SET, result.address(), resultLength, false);
         }
-        request.reply().integer(longest);
+        request.reply().integer(resultLength);
     }
 
     @Override
     public void close() {
-        remaining.forEach(LargeValueHandle::close);
-        remaining.clear();
+        remainingSources.forEach(LargeValueHandle::close);
+        remainingSources.clear();
         result.shrinkTo(RespBitScanCommand.STEP_BYTES);
         versions = new long[0];
-        done = 0;
+        sourceOffset = 0;
         isRunning = false;
     }
 }

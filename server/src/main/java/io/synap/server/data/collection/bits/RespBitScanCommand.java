@@ -17,7 +17,7 @@ final class RespBitScanCommand implements ResumableCommand {
     private static final int COUNT = -1;
 
     /** The bit that BITPOS looks for, or {@link #COUNT}. */
-    private final int wanted;
+    private final int targetBit;
 
     private final long buffer;
     private @Nullable LargeValueHandle retained;
@@ -27,11 +27,11 @@ final class RespBitScanCommand implements ResumableCommand {
 
     private long to = -1;
 
-    /** The count so far, or the position; until one is found, the reply for none. */
+    /** BITCOUNT: the count so far. BITPOS: the position, or the "not found" reply until the bit is found. */
     private long result;
 
-    private RespBitScanCommand(int wanted, long buffer) {
-        this.wanted = wanted;
+    private RespBitScanCommand(int targetBit, long buffer) {
+        this.targetBit = targetBit;
         this.buffer = buffer;
     }
 
@@ -53,7 +53,7 @@ final class RespBitScanCommand implements ResumableCommand {
             start(request);
         } else {
             retained.copy((int) (from / 8), stepBytes(), buffer);
-            examine();
+            scanBuffer();
         }
         if (from > to) {
             request.reply().integer(result);
@@ -65,13 +65,13 @@ final class RespBitScanCommand implements ResumableCommand {
         request.access().begin(request.shardsOf(1, 1));
         try {
             long entry = StringValueAccessor.read(request, 1);
-            result = wanted == COUNT || (entry == 0 && wanted == 0) ? 0 : -1;
+            result = targetBit == COUNT || (entry == 0 && targetBit == 0) ? 0 : -1;
             if (entry != 0) {
-                readRange(request, KeyValueEntry.valueLength(entry));
+                parseRange(request, KeyValueEntry.valueLength(entry));
             }
             if (from <= to) {
                 KeyValueEntry.copyValue(entry, (int) (from / 8), stepBytes(), buffer);
-                examine();
+                scanBuffer();
             }
             if (from <= to) {
                 retained = StringValueAccessor.retain(request, 1, entry);
@@ -81,24 +81,24 @@ final class RespBitScanCommand implements ResumableCommand {
         }
     }
 
-    private void readRange(RespCommandContext request, long length) {
-        int first = wanted == COUNT ? 2 : 3;
-        int given = request.count() - first;
-        if (given > 3) {
-            throw CollectionArgumentParser.syntax();
+    private void parseRange(RespCommandContext request, long length) {
+        int first = targetBit == COUNT ? 2 : 3;
+        int rangeArguments = request.count() - first;
+        if (rangeArguments > 3) {
+            throw CollectionArgumentParser.syntaxError();
         }
-        long start = given > 0 ? request.integer(first) : 0;
+        long start = rangeArguments > 0 ? request.integer(first) : 0;
         // The two commands check their arguments in different orders.
-        if (wanted == COUNT && given > 1 && start > request.integer(first + 1) && start < 0) {
+        if (targetBit == COUNT && rangeArguments > 1 && start > request.integer(first + 1) && start < 0) {
             return;
         }
-        int unit = given == 3 && CollectionArgumentParser.isFirstOf(request, first + 2, "BIT", "BYTE") ? 1 : 8;
-        long end = given > 1 ? request.integer(first + 1) : -1;
+        int unit = rangeArguments == 3 && CollectionArgumentParser.isFirstOf(request, first + 2, "BIT", "BYTE") ? 1 : 8;
+        long end = rangeArguments > 1 ? request.integer(first + 1) : -1;
         long units = length * 8 / unit;
         from = Math.clamp(start < 0 ? units + start : start, 0, units) * unit;
         to = Math.min(units - 1, Math.max(0, end < 0 ? units + end : end)) * unit + unit - 1;
-        if (wanted == 0 && given < 2 && from <= to) {
-            // Without an end, zeros follow the string.
+        if (targetBit == 0 && rangeArguments < 2 && from <= to) {
+            // Without an end argument, the string counts as padded with zeros.
             result = to + 1;
         }
     }
@@ -108,10 +108,10 @@ final class RespBitScanCommand implements ResumableCommand {
     }
 
     /** Examines the words in the buffer, which starts with the byte of the first bit. */
-    private void examine() {
+    private void scanBuffer() {
         long base = from / 8 * 8;
         int words = Math.ceilDiv(stepBytes(), 8);
-        long inverse = wanted == 0 ? -1 : 0;
+        long inverse = targetBit == 0 ? -1 : 0;
         long count = 0;
         for (int i = 0; i < words; i++) {
             long word = Long.reverseBytes(RawMemory.getLong(buffer + 8L * i)) ^ inverse;
@@ -119,7 +119,7 @@ final class RespBitScanCommand implements ResumableCommand {
                 long start = base + 64L * i;
                 word &= -1L >>> Math.max(0, from - start) & -1L << Math.max(0, start + 63 - to);
             }
-            if (wanted != COUNT && word != 0) {
+            if (targetBit != COUNT && word != 0) {
                 result = base + 64L * i + Long.numberOfLeadingZeros(word);
                 from = to + 1;
                 return;

@@ -6,7 +6,7 @@ import io.synap.protocol.memory.NativeBuffer;
 import io.synap.server.data.collection.CollectionAccessor;
 import io.synap.server.transport.resp.RespCommandTable;
 
-/** The handlers of this package. */
+/** Registers the RESP handlers for bitmaps, HyperLogLogs and LCS. */
 public final class RespBitmapFamily {
 
     private static final int KEYS_MAX = 10_000;
@@ -24,10 +24,10 @@ public final class RespBitmapFamily {
         NativeBuffer buffer = new NativeBuffer(RespBitScanCommand.STEP_BYTES);
         table.add(BitmapDescriptors.BITCOUNT, request -> RespBitScanCommand.count(request, buffer.address()));
         table.add(BitmapDescriptors.BITPOS, request -> RespBitScanCommand.position(request, buffer.address()));
-        // One at a time takes steps, because it keeps memory for its result between them.
-        RespBitOpCommand inSteps = new RespBitOpCommand(buffer.address(), true);
-        RespBitOpCommand atOnce = new RespBitOpCommand(buffer.address(), false);
-        table.add(BitmapDescriptors.BITOP, request -> (inSteps.isRunning() ? atOnce : inSteps).execute(request));
+        // Only one BITOP at a time runs in steps, because it holds its result's memory between them.
+        RespBitOpCommand sliced = new RespBitOpCommand(buffer.address(), true);
+        RespBitOpCommand unsliced = new RespBitOpCommand(buffer.address(), false);
+        table.add(BitmapDescriptors.BITOP, request -> (sliced.isRunning() ? unsliced : sliced).execute(request));
 
         RespHyperLogLogCommands sketches = new RespHyperLogLogCommands();
         table.add(BitmapDescriptors.PFADD, CollectionAccessor.locked(1, sketches::add));
@@ -36,8 +36,8 @@ public final class RespBitmapFamily {
         table.add(BitmapDescriptors.LCS, RespLcsCommand::execute);
     }
 
-    static void ensureFewKeys(int keys) {
-        if (keys > KEYS_MAX) {
+    static void checkKeyCount(int keyCount) {
+        if (keyCount > KEYS_MAX) {
             throw new SynapException(ErrorCode.LIMIT_REACHED, "a command can combine at most " + KEYS_MAX + " keys");
         }
     }

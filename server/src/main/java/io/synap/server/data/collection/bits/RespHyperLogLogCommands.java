@@ -12,9 +12,9 @@ final class RespHyperLogLogCommands {
 
     private final HyperLogLog sketch = new HyperLogLog();
     private final byte[] maxima = new byte[HyperLogLog.REGISTERS];
-    private final int[] changed = new int[PATCHES_MAX];
+    private final int[] changedRegisters = new int[PATCHES_MAX];
 
-    /** In a shard transaction. */
+    /** PFADD. Runs in a shard transaction. */
     void add(RespCommandContext request) {
         long entry = StringValueAccessor.find(request, 1);
         sketch.load(entry);
@@ -22,8 +22,8 @@ final class RespHyperLogLogCommands {
         int changes = 0;
         for (int i = 2; i < request.count(); i++) {
             long hash = HyperLogLogEstimator.hash(request.address(i), request.length(i));
-            if (sketch.raise(HyperLogLogEstimator.register(hash), HyperLogLogEstimator.rank(hash))) {
-                changed[changes++ % PATCHES_MAX] = HyperLogLogEstimator.register(hash);
+            if (sketch.raise(HyperLogLogEstimator.registerIndex(hash), HyperLogLogEstimator.rank(hash))) {
+                changedRegisters[changes++ % PATCHES_MAX] = HyperLogLogEstimator.registerIndex(hash);
             }
         }
         if (wasDense && changes <= PATCHES_MAX) {
@@ -31,11 +31,11 @@ final class RespHyperLogLogCommands {
                 patch(
                         request,
                         i == 0 ? KeyspaceEventType.PFADD : KeyspaceEventType.NONE,
-                        HyperLogLog.denseOffset(changed[i]),
+                        HyperLogLog.denseOffset(changedRegisters[i]),
                         2);
             }
-            if (changes > 0 && sketch.outdate()) {
-                patch(request, KeyspaceEventType.NONE, HyperLogLog.OUTDATED_AT, 1);
+            if (changes > 0 && sketch.invalidateCachedCount()) {
+                patch(request, KeyspaceEventType.NONE, HyperLogLog.STALE_FLAG_OFFSET, 1);
             }
         } else if (changes > 0 || entry == 0) {
             store(request);
@@ -48,18 +48,18 @@ final class RespHyperLogLogCommands {
     }
 
     private void store(RespCommandContext request) {
-        var _ = sketch.outdate();
+        var _ = sketch.invalidateCachedCount();
         StringValueAccessor.set(request, 1, KeyspaceEventType.PFADD, sketch.address(), sketch.length(), true);
     }
 
-    /** Unlike Redis it does not store the count, so that a read changes nothing. */
+    /** PFCOUNT. Unlike Redis, it does not cache the count, so that a read changes nothing. */
     void count(RespCommandContext request) {
-        begin(request);
+        lockKeys(request);
         try {
             long entry = request.count() == 2 ? StringValueAccessor.find(request, 1) : 0;
-            long count = entry == 0 ? -1 : sketch.storedCount(entry);
+            long count = entry == 0 ? -1 : sketch.cachedCount(entry);
             if (count < 0) {
-                var _ = unite(request);
+                var _ = mergeRegisters(request);
                 count = HyperLogLogEstimator.estimate(maxima);
             }
             request.reply().integer(count);
@@ -69,9 +69,9 @@ final class RespHyperLogLogCommands {
     }
 
     void merge(RespCommandContext request) {
-        begin(request);
+        lockKeys(request);
         try {
-            boolean isAnyDense = unite(request);
+            boolean isAnyDense = mergeRegisters(request);
             sketch.load(StringValueAccessor.find(request, 1));
             if (isAnyDense) {
                 sketch.makeDense();
@@ -86,20 +86,20 @@ final class RespHyperLogLogCommands {
         }
     }
 
-    private static void begin(RespCommandContext request) {
-        RespBitmapFamily.ensureFewKeys(request.count() - 1);
+    private static void lockKeys(RespCommandContext request) {
+        RespBitmapFamily.checkKeyCount(request.count() - 1);
         request.access().begin(request.shardsOf(1, request.count() - 1));
     }
 
     /** Calculates the maxima of the registers of all keys. Returns whether one of the keys is dense. */
-    private boolean unite(RespCommandContext request) {
+    private boolean mergeRegisters(RespCommandContext request) {
         Arrays.fill(maxima, (byte) 0);
         boolean isAnyDense = false;
         for (int key = 1; key < request.count(); key++) {
             long entry = StringValueAccessor.read(request, key);
             if (entry != 0) {
                 sketch.load(entry);
-                sketch.addTo(maxima);
+                sketch.mergeInto(maxima);
                 isAnyDense |= sketch.isDense();
             }
         }

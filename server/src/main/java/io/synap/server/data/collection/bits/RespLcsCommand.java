@@ -12,10 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One LCS. Confined to one event loop.
+ * One execution of LCS (longest common subsequence). Confined to one event loop.
  *
- * <p>The usual table has the length of the result for each two prefixes. Along a row it grows by 0 or 1, so a row is stored as
- * bits, and 64 cells are calculated with one addition. Source: Heikki Hyyrö, "Bit-parallel LCS-length computation revisited".
+ * <p>The dynamic-programming table holds the LCS length for each pair of prefixes. Along a row the length grows by 0 or
+ * 1, so a row is stored as bits, and one addition computes 64 cells. Source: Heikki Hyyrö, "Bit-parallel LCS-length
+ * computation revisited".
  */
 final class RespLcsCommand {
 
@@ -40,7 +41,7 @@ final class RespLcsCommand {
         RespLcsCommand search = new RespLcsCommand();
         search.read(request);
         try (Arena arena = Arena.ofConfined()) {
-            search.reply(request.reply(), search.matches(search.table(arena)));
+            search.reply(request.reply(), search.backtrack(search.buildTable(arena)));
         }
     }
 
@@ -64,10 +65,10 @@ final class RespLcsCommand {
     private static long find(RespCommandContext request, int key) {
         try {
             return StringValueAccessor.read(request, key);
-        } catch (SynapException refused) {
-            throw refused.code() == ErrorCode.WRONG_TYPE
+        } catch (SynapException e) {
+            throw e.code() == ErrorCode.WRONG_TYPE
                     ? CollectionArgumentParser.error("The specified keys must contain string values")
-                    : refused;
+                    : e;
         }
     }
 
@@ -94,7 +95,7 @@ final class RespLcsCommand {
             } else if (request.is(i, "MINMATCHLEN") && i + 1 < request.count()) {
                 matchLengthMin = request.integer(++i);
             } else {
-                throw CollectionArgumentParser.syntax();
+                throw CollectionArgumentParser.syntaxError();
             }
         }
         if (wantsLength && wantsMatches) {
@@ -106,8 +107,11 @@ final class RespLcsCommand {
         return 8L * Math.ceilDiv(right.length, 64);
     }
 
-    /** Bit j of row i is 0 if byte j of the right string makes the result for the first i bytes of the left one longer. */
-    private long table(Arena arena) {
+    /**
+     * Builds the table. Bit j of row i is 0 if byte j of the right string lengthens the LCS with the first i bytes of
+     * the left string.
+     */
+    private long buildTable(Arena arena) {
         long rowBytes = rowBytes();
         long occurrences = arena.allocate(256 * rowBytes + 1, 8).address();
         for (int j = 0; j < right.length; j++) {
@@ -131,8 +135,8 @@ final class RespLcsCommand {
         return table;
     }
 
-    /** From the last to the first. Where several results have the same length, it chooses that of Redis. */
-    private List<Match> matches(long table) {
+    /** Returns the matches from last to first. Ties between results of equal length are broken as in Redis. */
+    private List<Match> backtrack(long table) {
         List<Match> matches = new ArrayList<>();
         int i = left.length;
         int j = right.length;

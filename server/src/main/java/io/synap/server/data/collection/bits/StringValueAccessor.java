@@ -18,16 +18,16 @@ final class StringValueAccessor {
     private StringValueAccessor() {}
 
     /** The entry of a key; 0 if it is absent. It is valid until the next write. */
-    static long find(RespCommandContext request, int key) {
-        return request.access().findLocked(request.key(key), request.length(key), ValueType.STRING);
+    static long find(RespCommandContext request, int keyIndex) {
+        return request.access().findLocked(request.key(keyIndex), request.length(keyIndex), ValueType.STRING);
     }
 
-    /** As {@link #find}; an absent key counts as a miss. */
-    static long read(RespCommandContext request, int key) {
-        long entry = find(request, key);
+    /** Like {@link #find}, but an absent key counts as a keyspace miss. */
+    static long read(RespCommandContext request, int keyIndex) {
+        long entry = find(request, keyIndex);
         if (entry == 0) {
-            request.missed();
-            request.access().missed(request.address(key), request.length(key));
+            request.recordMiss();
+            request.access().notifyKeyMiss(request.address(keyIndex), request.length(keyIndex));
         }
         return entry;
     }
@@ -36,42 +36,42 @@ final class StringValueAccessor {
         return entry == 0 ? 0 : KeyValueEntry.valueLength(entry);
     }
 
-    /** Keeps the large value of a key's entry as it is now. */
-    static LargeValueHandle retain(RespCommandContext request, int key, long entry) {
+    /** Retains a snapshot of the large value of a key's entry. */
+    static LargeValueHandle retain(RespCommandContext request, int keyIndex, long entry) {
         return request.access()
-                .shard(HashSlots.shardOf(request.address(key), request.length(key)))
+                .shard(HashSlots.shardOf(request.address(keyIndex), request.length(keyIndex)))
                 .retainLarge(entry);
     }
 
-    /** Replaces the value of a key, and with {@code keeps} leaves its deadline. */
+    /** Replaces the value of a key. */
     static void set(
-            RespCommandContext request, int key, KeyspaceEventType event, long value, int length, boolean keeps) {
-        write(request, key, event, OperationType.SET, keeps ? OperationFlags.KEEP_DEADLINE : 0, 0, value, length);
+            RespCommandContext request, int keyIndex, KeyspaceEventType event, long value, int length, boolean keepsTtl) {
+        write(request, keyIndex, event, OperationType.SET, keepsTtl ? OperationFlags.KEEP_DEADLINE : 0, 0, value, length);
     }
 
     /** Overwrites bytes of a value, which grows if necessary. */
     static void patch(
-            RespCommandContext request, int key, KeyspaceEventType event, long offset, long bytes, int length) {
-        write(request, key, event, OperationType.SET_RANGE, OperationFlags.HAS_ARGUMENT, offset, bytes, length);
+            RespCommandContext request, int keyIndex, KeyspaceEventType event, long offset, long bytes, int length) {
+        write(request, keyIndex, event, OperationType.SET_RANGE, OperationFlags.HAS_ARGUMENT, offset, bytes, length);
     }
 
-    static void delete(RespCommandContext request, int key) {
-        write(request, key, KeyspaceEventType.DEL, OperationType.DELETE, 0, 0, 0, 0);
+    static void delete(RespCommandContext request, int keyIndex) {
+        write(request, keyIndex, KeyspaceEventType.DEL, OperationType.DELETE, 0, 0, 0, 0);
     }
 
     private static void write(
             RespCommandContext request,
-            int key,
+            int keyIndex,
             KeyspaceEventType event,
             byte type,
             int flags,
             long argument,
             long value,
             int length) {
-        int keyLength = request.length(key);
+        int keyLength = request.length(keyIndex);
         long operation = request.access().scratch(EncodedOperation.prefixLength(flags) + keyLength + (long) length);
         long at = EncodedOperation.putPrefix(operation, type, flags, keyLength, length, 0, argument);
-        RawMemory.copy(request.key(key), at, keyLength);
+        RawMemory.copy(request.key(keyIndex), at, keyLength);
         RawMemory.copy(value, at + keyLength, length);
         var _ = CollectionAccessor.write(request, event, operation);
     }

@@ -12,20 +12,20 @@ import java.util.concurrent.atomic.LongAdder;
 public final class CollectionCommandCounters {
     private final Map<String, LongAdder> counts = new ConcurrentHashMap<>();
 
-    void count(RespCommandMapping row) {
-        counts.computeIfAbsent(row.name(), _ -> new LongAdder()).increment();
+    void count(RespCommandMapping mapping) {
+        counts.computeIfAbsent(mapping.name(), _ -> new LongAdder()).increment();
     }
 
     /** The counts of the commands whose names have a prefix, under names such as {@code hset_count}. */
-    Map<String, Long> of(String prefix) {
-        Map<String, Long> all = new TreeMap<>();
-        for (RespCommandMapping row : RespCommandMappings.ALL) {
-            if (row.name().startsWith(prefix)) {
-                LongAdder count = counts.get(row.name());
-                String name = row.redisName().toLowerCase(Locale.ROOT).replace("_ro", "") + "_count";
-                all.merge(name, count == null ? 0 : count.sum(), Long::sum);
+    Map<String, Long> withPrefix(String prefix) {
+        Map<String, Long> result = new TreeMap<>();
+        for (RespCommandMapping mapping : RespCommandMappings.ALL) {
+            if (mapping.name().startsWith(prefix)) {
+                LongAdder count = counts.get(mapping.name());
+                String name = mapping.redisName().toLowerCase(Locale.ROOT).replace("_ro", "") + "_count";
+                result.merge(name, count == null ? 0 : count.sum(), Long::sum);
             }
         }
-        return all;
+        return result;
     }
 }

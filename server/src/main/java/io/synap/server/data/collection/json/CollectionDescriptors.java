@@ -43,123 +43,126 @@ public final class CollectionDescriptors {
             map("operations", JsonType.INTEGER, "How often each command was called by name or route since the start."));
 
     private static final CommandGroup ALL = new CommandGroup(CommandFamily.SERVER);
-    static final CommandSpec REDIS_CALL = general("redis.call", "Executes a command of the Redis protocol.")
+    static final CommandSpec REDIS_CALL = redisCallSpec("redis.call", "Executes a command of the Redis protocol.")
             .flagged(RedisCommandFlag.WRITE)
             .with(CommandTrait.RETURNS_DATA)
             .retried(RetrySafety.IN_SESSION);
-    static final CommandSpec REDIS_CALL_RO = general(
+    static final CommandSpec REDIS_CALL_RO = redisCallSpec(
                     "redis.call_ro", "Executes a command of the Redis protocol that only reads.")
             .flagged(RedisCommandFlag.READONLY);
-    static final CommandSpec SCRIPT_FLUSH = ofAllScripts("flush", "Removes all scripts from the cache.")
-            .answers(integer("cleared", "How many scripts were removed."));
-    static final CommandSpec SCRIPT_KILL = ofAllScripts("kill", "Stops the long scripts that have not written.")
-            .answers(flag("terminated", "Whether a script was running, and was stopped."));
+    static final CommandSpec SCRIPT_FLUSH = scriptAdminSpec("flush", "Removes all scripts from the cache.")
+            .returns(integer("cleared", "How many scripts were removed."));
+    static final CommandSpec SCRIPT_KILL = scriptAdminSpec("kill", "Stops the long scripts that have not written.")
+            .returns(flag("terminated", "Whether a script was running, and was stopped."));
 
     static final List<CommandSpec> STATISTICS = List.of(
-            stats(CommandFamily.HASH, "hash", "hashes").answers(keys("total_hashes"), items("total_fields"), USAGE),
-            stats(CommandFamily.LIST, "list", "lists").answers(keys("total_lists"), items("total_elements"), USAGE),
-            stats(CommandFamily.SET, "set", "sets").answers(keys("total_sets"), items("total_members"), USAGE),
+            stats(CommandFamily.HASH, "hash", "hashes").returns(keyCountField("total_hashes"), itemCountField("total_fields"), USAGE),
+            stats(CommandFamily.LIST, "list", "lists").returns(keyCountField("total_lists"), itemCountField("total_elements"), USAGE),
+            stats(CommandFamily.SET, "set", "sets").returns(keyCountField("total_sets"), itemCountField("total_members"), USAGE),
             stats(CommandFamily.SORTED_SET, "sortedset", "sorted sets")
-                    .answers(
-                            keys("total_keys"),
-                            items("total_members"),
+                    .returns(
+                            keyCountField("total_keys"),
+                            itemCountField("total_members"),
                             number("avg_members_per_key", "The average number of members."),
                             USAGE),
             stats(CommandFamily.GEO, "geospatial", "sorted sets")
-                    .answers(
-                            keys("total_keys"),
-                            items("total_locations"),
+                    .returns(
+                            keyCountField("total_keys"),
+                            itemCountField("total_locations"),
                             USAGE,
-                            calls("geoadd", "geodist", "georadius", "geopos", "geohash")),
+                            callCountFields("geoadd", "geodist", "georadius", "geopos", "geohash")),
             stats(CommandFamily.BITMAP, "bitmap", "strings")
-                    .answers(
-                            keys("total_bitmaps"),
-                            items("total_bits"),
+                    .returns(
+                            keyCountField("total_bitmaps"),
+                            itemCountField("total_bits"),
                             USAGE,
-                            calls("setbit", "getbit", "bitcount", "bitop", "bitpos", "bitfield")),
+                            callCountFields("setbit", "getbit", "bitcount", "bitop", "bitpos", "bitfield")),
             stats(CommandFamily.HYPERLOGLOG, "hyperloglog", "HyperLogLogs")
-                    .answers(
-                            keys("total_hlls"),
+                    .returns(
+                            keyCountField("total_hlls"),
                             integer("total_cardinality", "The sum of their estimates."),
                             USAGE,
-                            calls("pfadd", "pfcount", "pfmerge")));
+                            callCountFields("pfadd", "pfcount", "pfmerge")));
 
     private CollectionDescriptors() {}
 
-    /** These Redis commands, and the named commands. A Redis command gives up its name if a mapping needs it. */
-    public static List<CommandSpec> with(CommandGroup... redisCommands) {
+    /**
+     * Returns the given Redis commands and the named commands. A Redis command gets the prefix {@code resp.} if a
+     * mapping needs its name.
+     */
+    public static List<CommandSpec> withNamedCommands(CommandGroup... redisCommands) {
         Map<String, CommandSpec> byRedisName = new HashMap<>();
-        List<CommandSpec> all = new ArrayList<>();
+        List<CommandSpec> specs = new ArrayList<>();
         CommandGroup.commandsOf(redisCommands).forEach(spec -> {
             byRedisName.put(spec.redisName(), spec);
-            all.add(
+            specs.add(
                     RespCommandMappings.find(spec.name()) == null
                             ? spec
                             : spec.renamed("resp." + spec.name()).freeze());
         });
-        all.addAll(CommandGroup.commandsOf(ALL));
-        for (RespCommandMapping row : RespCommandMappings.ALL) {
-            all.add(of(row, Objects.requireNonNull(byRedisName.get(row.redisName()), row.name())));
+        specs.addAll(CommandGroup.commandsOf(ALL));
+        for (RespCommandMapping mapping : RespCommandMappings.ALL) {
+            specs.add(mappedSpec(mapping, Objects.requireNonNull(byRedisName.get(mapping.redisName()), mapping.name())));
         }
-        all.addAll(CommandGroup.commandsOf(TransactionDescriptors.ALL));
-        return all;
+        specs.addAll(CommandGroup.commandsOf(TransactionDescriptors.ALL));
+        return specs;
     }
 
-    private static CommandSpec of(RespCommandMapping row, CommandSpec redis) {
-        CommandSpec spec = redis.renamed(row.name()).redis("", 0, KeySpec.NONE).named();
-        for (RespCommandMapping.Argument argument : row.fields()) {
+    private static CommandSpec mappedSpec(RespCommandMapping mapping, CommandSpec redis) {
+        CommandSpec spec = redis.renamed(mapping.name()).redis("", 0, KeySpec.NONE).named();
+        for (RespCommandMapping.Argument argument : mapping.fields()) {
             if (argument.type() == RespArgumentType.KEY || argument.type() == RespArgumentType.KEYS) {
                 spec.of(ResourceKind.KEY, argument.field());
             }
         }
-        for (RespCommandMapping.Endpoint endpoint : row.endpoints()) {
+        for (RespCommandMapping.Endpoint endpoint : mapping.endpoints()) {
             spec.at(endpoint.route());
         }
         if (redis.has(RedisCommandFlag.BLOCKING)) {
             spec.with(CommandTrait.WAITS);
         }
-        if (redis.mayWrite() && redis.keys().any()) {
+        if (redis.mayWrite() && redis.keys().hasKeys()) {
             spec.flagged(RedisCommandFlag.WRITE);
         } else {
             spec.without(CommandTrait.RETURNS_DATA);
         }
-        return spec.takes(row.request())
-                .answers(row.response())
+        return spec.takes(mapping.request())
+                .returns(mapping.response())
                 .retried(spec.writes() ? RetrySafety.IN_SESSION : RetrySafety.FREELY)
                 .freeze();
     }
 
-    /** The command that it carries needs the permissions, and counts in the quota. */
-    private static CommandSpec general(String name, String summary) {
+    /** Describes a pass-through command. Permissions and rate limits apply to the Redis command that it carries. */
+    private static CommandSpec redisCallSpec(String name, String summary) {
         return ALL.other(Permission.READ, name, summary)
                 .takes(ARGS, FieldSchema.optional(DatabaseParameter.FIELD, RESP))
-                .answers(any("result", "The reply."))
-                .counts(RateLimitClass.FREE);
+                .returns(any("result", "The reply."))
+                .rateLimitedAs(RateLimitClass.FREE);
     }
 
-    private static CommandSpec ofAllScripts(String verb, String summary) {
+    private static CommandSpec scriptAdminSpec(String verb, String summary) {
         return ALL.in(CommandFamily.SCRIPT)
                 .other(Permission.WRITE, "script." + verb, summary)
                 .with(CommandTrait.ON_ALL_NAMES)
                 .at(CommandRoute.post("/script/" + verb).compatible());
     }
 
-    private static CommandSpec stats(CommandFamily family, String prefix, String things) {
+    private static CommandSpec stats(CommandFamily family, String prefix, String pluralName) {
         return ALL.in(family)
-                .read(prefix + ".stats", "Returns statistics for all " + things + ".")
+                .read(prefix + ".stats", "Returns statistics for all " + pluralName + ".")
                 .with(CommandTrait.ON_ALL_NAMES)
                 .at(CommandRoute.get("/" + prefix + "/stats").compatible());
     }
 
-    private static Field keys(String name) {
+    private static Field keyCountField(String name) {
         return integer(name, "The number of keys of this type.");
     }
 
-    private static Field items(String name) {
+    private static Field itemCountField(String name) {
         return integer(name, "The number of their items.");
     }
 
-    private static FieldSchema calls(String... verbs) {
+    private static FieldSchema callCountFields(String... verbs) {
         String description = "How often the command was called by name or route since the start.";
         return FieldSchema.of(Stream.of(verbs)
                 .map(verb -> integer(verb + "_count", description))

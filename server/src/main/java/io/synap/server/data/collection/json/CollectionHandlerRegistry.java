@@ -19,9 +19,9 @@ import java.util.List;
 /** Registers the handlers for collections, scripts and transactions. Confined to one event loop. */
 public final class CollectionHandlerRegistry {
 
-    private final RespBridgeHandlers rows;
+    private final RespBridgeHandlers bridgeHandlers;
 
-    /** State of all event loops. Thread-safe. */
+    /** The state that all event loops share. Thread-safe. */
     public record Shared(
             RedisCommandBridge.Source redis, CollectionCommandCounters counts, OpenTransactionRegistry transactions) {
         public Shared(DataNode node, RedisCommandBridge.Source redis) {
@@ -30,45 +30,45 @@ public final class CollectionHandlerRegistry {
     }
 
     /** Adds the commands to the loop's registry. */
-    public CollectionHandlerRegistry(CommandExecutor loop, CommandLimits limits, Shared shared) {
-        CommandRegistry commands = loop.commands();
-        rows = new RespBridgeHandlers(loop, limits, shared.redis(), shared.counts());
-        for (RespCommandMapping row : RespCommandMappings.ALL) {
-            commands.add(CommandCatalogue.get(row.name()), call -> rows.execute(row, call, call.payload(), false));
+    public CollectionHandlerRegistry(CommandExecutor executor, CommandLimits limits, Shared shared) {
+        CommandRegistry registry = executor.registry();
+        bridgeHandlers = new RespBridgeHandlers(executor, limits, shared.redis(), shared.counts());
+        for (RespCommandMapping mapping : RespCommandMappings.ALL) {
+            registry.add(CommandCatalogue.get(mapping.name()), call -> bridgeHandlers.execute(mapping, call, call.payload(), false));
         }
-        for (CommandSpec spec : RespBridgeHandlers.GENERAL) {
-            commands.add(spec, call -> rows.general(spec, call));
+        for (CommandSpec spec : RespBridgeHandlers.PASS_THROUGH_COMMANDS) {
+            registry.add(spec, call -> bridgeHandlers.executePassThrough(spec, call));
         }
-        commands.add(CollectionDescriptors.SCRIPT_FLUSH, rows::flushScripts)
-                .add(CollectionDescriptors.SCRIPT_KILL, rows::killScript);
+        registry.add(CollectionDescriptors.SCRIPT_FLUSH, bridgeHandlers::flushScripts)
+                .add(CollectionDescriptors.SCRIPT_KILL, bridgeHandlers::killScript);
         for (CommandSpec spec : CollectionDescriptors.STATISTICS) {
-            commands.add(spec, call -> {
-                PendingReply client = loop.current();
+            registry.add(spec, call -> {
+                PendingReply client = executor.currentReply();
                 call.defer(
-                        new CollectionStatsScan(spec, loop.access(), shared.counts(), key -> cardinality(key, client)));
+                        new CollectionStatsScan(spec, executor.access(), shared.counts(), key -> cardinality(key, client)));
             });
         }
-        new TransactionHandlers(loop, limits, rows, shared.transactions()).register();
+        new TransactionHandlers(executor, limits, bridgeHandlers, shared.transactions()).register();
     }
 
     public void register(HttpRouteBinder routes) {
-        for (RespCommandMapping row : RespCommandMappings.ALL) {
-            row.endpoints().forEach(each -> routes.add(each.route(), new CollectionHttpHandler(rows, each)));
+        for (RespCommandMapping mapping : RespCommandMappings.ALL) {
+            mapping.endpoints().forEach(endpoint -> routes.add(endpoint.route(), new CollectionHttpHandler(bridgeHandlers, endpoint)));
         }
     }
 
     /** The estimate of a HyperLogLog; 0 for a string that only begins like one. */
     private long cardinality(byte[] key, PendingReply client) {
         try {
-            byte[] reply = rows.redis()
+            byte[] reply = bridgeHandlers.redis()
                     .execute(List.of(JsonToRespTranslator.ascii("PFCOUNT"), key), client)
                     .resultNow();
             return reply[0] == ':'
                     ? Long.parseLong(new String(reply, 1, reply.length - 3, StandardCharsets.US_ASCII))
                     : 0;
-        } catch (SynapException refused) {
-            if (refused.code().kind() != ErrorCode.Kind.REJECTED) {
-                throw refused;
+        } catch (SynapException e) {
+            if (e.code().kind() != ErrorCode.Kind.REJECTED) {
+                throw e;
             }
             return 0;
         }

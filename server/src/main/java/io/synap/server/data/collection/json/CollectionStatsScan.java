@@ -18,32 +18,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 
-/** The result of {@code hash.stats} and its like. It visits all keys, in slices. Confined to one event loop. */
+/**
+ * Computes the result of {@code hash.stats} and the other statistics commands by scanning all keys in time slices.
+ * Confined to one event loop.
+ */
 final class CollectionStatsScan implements SlicedReplyWriter {
-    private static final byte[] SKETCH = JsonToRespTranslator.ascii("HYLL");
+    private static final byte[] HYPERLOGLOG_MAGIC = JsonToRespTranslator.ascii("HYLL");
     private static final int STEP_KEYS = 32;
 
     private final CommandSpec spec;
     private final ValueType type;
-    private final ShardAccessor access;
+    private final ShardAccessor accessor;
     private final CollectionCommandCounters counts;
     private final ToLongFunction<byte[]> cardinality;
-    private final NativeByteString head = new NativeByteString();
-    /** The HyperLogLogs of a step. They are counted when no shard is locked. */
-    private final List<byte[]> sketches = new ArrayList<>();
+    private final NativeByteString valuePrefix = new NativeByteString();
+    /** The HyperLogLog keys that the current step has found. They are counted when no shard is locked. */
+    private final List<byte[]> sketchKeys = new ArrayList<>();
 
     private long cursor;
-    private long keys;
-    private long items;
+    private long keyCount;
+    private long itemCount;
     private long bytes;
 
     CollectionStatsScan(
             CommandSpec spec,
-            ShardAccessor access,
+            ShardAccessor accessor,
             CollectionCommandCounters counts,
             ToLongFunction<byte[]> cardinality) {
         this.spec = spec;
-        this.access = access;
+        this.accessor = accessor;
         this.counts = counts;
         this.cardinality = cardinality;
         this.type = switch (spec.family()) {
@@ -57,14 +60,14 @@ final class CollectionStatsScan implements SlicedReplyWriter {
 
     @Override
     public boolean write(ResultEncoder out) {
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         do {
-            cursor = access.keys().scan(cursor, STEP_KEYS, this::visit);
-            items += sketches.stream().mapToLong(cardinality).sum();
-            sketches.clear();
-        } while (cursor != 0 && System.nanoTime() - began < EventLoopTimeSlices.SLICE_NANOS);
+            cursor = accessor.keys().scan(cursor, STEP_KEYS, this::visit);
+            itemCount += sketchKeys.stream().mapToLong(cardinality).sum();
+            sketchKeys.clear();
+        } while (cursor != 0 && System.nanoTime() - startNanos < EventLoopTimeSlices.SLICE_NANOS);
         if (cursor == 0) {
-            end(out);
+            writeResult(out);
         }
         return cursor == 0;
     }
@@ -73,33 +76,33 @@ final class CollectionStatsScan implements SlicedReplyWriter {
         if (KeyValueEntry.type(entry) != type || (spec.family() == CommandFamily.HYPERLOGLOG && !isSketch(entry))) {
             return;
         }
-        keys++;
+        keyCount++;
         bytes += KeyValueEntry.bytes(entry);
         if (spec.family() == CommandFamily.HYPERLOGLOG) {
-            sketches.add(RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
+            sketchKeys.add(RawMemory.toArray(KeyValueEntry.key(entry), KeyValueEntry.keyLength(entry)));
         } else if (type == ValueType.STRING) {
-            items += (long) Byte.SIZE * KeyValueEntry.valueLength(entry);
+            itemCount += (long) Byte.SIZE * KeyValueEntry.valueLength(entry);
         } else {
-            items += CollectionCursor.size(entry, access.now());
+            itemCount += CollectionCursor.size(entry, accessor.now());
         }
     }
 
     private boolean isSketch(long entry) {
-        int length = Math.min(SKETCH.length, KeyValueEntry.valueLength(entry));
-        KeyValueEntry.copyValue(entry, 0, length, head.reserve(length));
-        return Arrays.equals(head.toArray(), SKETCH);
+        int length = Math.min(HYPERLOGLOG_MAGIC.length, KeyValueEntry.valueLength(entry));
+        KeyValueEntry.copyValue(entry, 0, length, valuePrefix.reserve(length));
+        return Arrays.equals(valuePrefix.toArray(), HYPERLOGLOG_MAGIC);
     }
 
-    /** The first two fields of the catalogue are the numbers of keys and of items. */
-    private void end(ResultEncoder out) {
-        Map<String, Long> operations = counts.of(spec.name().replace("stats", ""));
-        List<Field> fields = spec.answers().fields();
-        out.beginObject().name(fields.get(0).name()).number(keys);
-        out.name(fields.get(1).name()).number(items);
+    /** Writes the result. The first two fields of the response schema are the key count and the item count. */
+    private void writeResult(ResultEncoder out) {
+        Map<String, Long> operations = counts.withPrefix(spec.name().replace("stats", ""));
+        List<Field> fields = spec.resultSchema().fields();
+        out.beginObject().name(fields.get(0).name()).number(keyCount);
+        out.name(fields.get(1).name()).number(itemCount);
         for (Field field : fields.subList(2, fields.size())) {
             out.name(field.name());
             switch (field.name()) {
-                case "avg_members_per_key" -> out.fraction(keys == 0 ? 0 : (double) items / keys);
+                case "avg_members_per_key" -> out.fraction(keyCount == 0 ? 0 : (double) itemCount / keyCount);
                 case "memory_bytes" -> out.number(bytes);
                 case "operations" -> out.any(operations);
                 default -> out.any(operations.get(field.name()));

@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates a JSON payload to RESP commands. Confined to one event loop. Only values can be any text, so no field can
- * become an option of the command.
+ * Translates a JSON payload to RESP commands. Confined to one event loop. Only value fields accept arbitrary text, so
+ * no field can inject a command option.
  */
 final class JsonToRespTranslator {
     private static final Pattern NUMBER = Pattern.compile("\\(?[+-]?(?:inf|[\\d.]++(?:[eE][+-]?\\d++)?)");
@@ -32,7 +32,7 @@ final class JsonToRespTranslator {
     private final JsonObjectReader payload;
     private final CommandLimits limits;
     private final NativeByteString scratch;
-    /** The arguments of the fields that the payload has, and later also of defaults. */
+    /** The RESP arguments by field name: first from the payload, and then from the defaults. */
     private final Map<String, List<byte[]>> values = new HashMap<>();
 
     private final List<List<byte[]>> steps = new ArrayList<>(1);
@@ -40,15 +40,15 @@ final class JsonToRespTranslator {
 
     /** @throws SynapException INVALID_ARGUMENT */
     JsonToRespTranslator(
-            RespCommandMapping row, JsonObjectReader payload, CommandLimits limits, NativeByteString scratch) {
+            RespCommandMapping mapping, JsonObjectReader payload, CommandLimits limits, NativeByteString scratch) {
         this.payload = payload;
         this.limits = limits;
         this.scratch = scratch;
-        row.fields().forEach(this::read);
-        for (List<Part> parts : row.steps()) {
+        mapping.fields().forEach(this::readField);
+        for (List<Part> parts : mapping.steps()) {
             List<byte[]> step = new ArrayList<>();
-            add(parts, step);
-            if (row.redisName().equals("BITPOS") && hasOpenEnd()) {
+            addParts(parts, step);
+            if (mapping.redisName().equals("BITPOS") && hasOpenEnd()) {
                 step.subList(step.size() - 2, step.size()).clear();
             }
             if (!step.isEmpty()) {
@@ -57,13 +57,16 @@ final class JsonToRespTranslator {
         }
     }
 
-    /** Whether BITPOS needs neither its end nor its unit. Only without them does it find the 0 that follows a value. */
+    /**
+     * Whether the end and unit arguments of BITPOS can be omitted. Only without them does BITPOS find the 0 bit after
+     * the end of the value.
+     */
     private boolean hasOpenEnd() {
-        return !payload.has("end") && (payload.has("unit") ? isEqual("unit", "byte") : isEqual("start", "0"));
+        return !payload.has("end") && (payload.has("unit") ? fieldEquals("unit", "byte") : fieldEquals("start", "0"));
     }
 
-    private boolean isEqual(String field, String text) {
-        return of(field).stream().anyMatch(each -> new String(each, StandardCharsets.US_ASCII).equalsIgnoreCase(text));
+    private boolean fieldEquals(String field, String text) {
+        return argumentsOf(field).stream().anyMatch(item -> new String(item, StandardCharsets.US_ASCII).equalsIgnoreCase(text));
     }
 
     List<List<byte[]>> steps() {
@@ -75,11 +78,11 @@ final class JsonToRespTranslator {
     }
 
     /** The arguments of a field, or its default. */
-    List<byte[]> of(String field) {
+    List<byte[]> argumentsOf(String field) {
         return values.getOrDefault(field, List.of());
     }
 
-    private void read(Argument field) {
+    private void readField(Argument field) {
         List<byte[]> found = new ArrayList<>(1);
         if (field.type() == RespArgumentType.VALUE
                 && field.name().equals("value")
@@ -102,54 +105,54 @@ final class JsonToRespTranslator {
         }
     }
 
-    private void add(List<Part> parts, List<byte[]> step) {
+    private void addParts(List<Part> parts, List<byte[]> step) {
         for (Part part : parts) {
             switch (part) {
                 case RespCommandMapping.Word word -> step.add(ascii(word.text()));
                 case RespCommandMapping.Length length ->
-                    step.add(ascii(Integer.toString(of(length.field()).size())));
+                    step.add(ascii(Integer.toString(argumentsOf(length.field()).size())));
                 case RespCommandMapping.Modifier _ -> {}
-                case RespCommandMapping.Group group -> add(isGiven(group) ? group.parts() : List.of(), step);
+                case RespCommandMapping.Group group -> addParts(isPresent(group) ? group.parts() : List.of(), step);
                 case Argument field -> {
-                    if (!field.otherwise().isEmpty()) {
-                        values.putIfAbsent(field.name(), List.of(ascii(field.otherwise())));
+                    if (!field.defaultValue().isEmpty()) {
+                        values.putIfAbsent(field.name(), List.of(ascii(field.defaultValue())));
                     }
-                    step.addAll(of(field.name()));
+                    step.addAll(argumentsOf(field.name()));
                 }
             }
         }
     }
 
-    private boolean isGiven(Part part) {
+    private boolean isPresent(Part part) {
         return part instanceof RespCommandMapping.Group group
-                ? group.parts().stream().anyMatch(this::isGiven)
+                ? group.parts().stream().anyMatch(this::isPresent)
                 : part instanceof Argument field
                         && field.type() != RespArgumentType.KEY
                         && values.containsKey(field.name());
     }
 
-    private void convert(Argument field, String name, JsonNode node, List<byte[]> to) {
+    private void convert(Argument field, String name, JsonNode node, List<byte[]> target) {
         switch (field.type()) {
-            case KEY, TEXT -> to.add(text(name, node, scratch));
-            case VALUE -> to.add(value(node, scratch));
-            case INTEGER -> to.add(ascii(Long.toString(integer(name, node))));
-            case COUNT -> to.add(count(name, node));
-            case NUMBER -> to.add(number(name, node));
-            case WORD -> to.add(ascii(word(name, node, field.words())));
-            case FLAG -> to.addAll(flag(name, node) ? List.of(ascii(name)) : List.of());
-            case KEYS -> list(name).forEach(each -> to.add(text(name, each, scratch)));
-            case VALUES -> list(name).forEach(each -> to.add(value(each, scratch)));
-            case OCTETS -> list(name).forEach(each -> to.add(element(name, each)));
-            case NUMBERS -> list(name).forEach(each -> to.add(measure(name, each)));
-            case PAIRS -> pairs(name, node, to);
-            case SCORED -> scored(name, to);
-            case LOCATIONS -> list(name).forEach(each -> location(payload.element(name, each), to));
-            case OPERATIONS -> list(name).forEach(each -> operation(payload.element(name, each), to));
+            case KEY, TEXT -> target.add(text(name, node, scratch));
+            case VALUE -> target.add(value(node, scratch));
+            case INTEGER -> target.add(ascii(Long.toString(integer(name, node))));
+            case COUNT -> target.add(count(name, node));
+            case NUMBER -> target.add(number(name, node));
+            case WORD -> target.add(ascii(word(name, node, field.words())));
+            case FLAG -> target.addAll(flag(name, node) ? List.of(ascii(name)) : List.of());
+            case KEYS -> list(name).forEach(item -> target.add(text(name, item, scratch)));
+            case VALUES -> list(name).forEach(item -> target.add(value(item, scratch)));
+            case OCTETS -> list(name).forEach(item -> target.add(element(name, item)));
+            case NUMBERS -> list(name).forEach(item -> target.add(numberOrUnit(name, item)));
+            case PAIRS -> addPairs(name, node, target);
+            case SCORED -> addScoredMembers(name, target);
+            case LOCATIONS -> list(name).forEach(item -> addLocation(payload.element(name, item), target));
+            case OPERATIONS -> list(name).forEach(item -> addBitFieldOperation(payload.element(name, item), target));
         }
     }
 
     private byte[] element(String name, JsonNode node) {
-        if (payload.has("type") && plain(payload.any("type")).equalsIgnoreCase("json")) {
+        if (payload.has("type") && plainText(payload.any("type")).equalsIgnoreCase("json")) {
             ValueJsonCodec.readAsJson(node, scratch);
             return scratch.toArray();
         }
@@ -160,7 +163,7 @@ final class JsonToRespTranslator {
         return payload.array(name, limits.batchMax());
     }
 
-    /** A value as kv.set reads it. Bytes can also be given in the form in which results show them. */
+    /** Reads a value as kv.set does. Bytes can also be given as the base64 object that results use. */
     static byte[] value(JsonNode node, NativeByteString scratch) {
         if (isBase64(node)) {
             ValueJsonCodec.read(JsonObjectReader.of(node), scratch);
@@ -180,12 +183,12 @@ final class JsonToRespTranslator {
         if (isBase64(node)) {
             return value(node, scratch);
         }
-        JsonObjectReader.take(node, name, scratch);
+        JsonObjectReader.copyValue(node, name, scratch);
         return scratch.toArray();
     }
 
-    /** Paths, queries and clients without integers of 64 bits give numbers as text. */
-    private static String plain(JsonNode node) {
+    /** Returns a node as text. Paths, queries and clients without 64-bit integers send numbers as text. */
+    private static String plainText(JsonNode node) {
         return node instanceof BinaryNode bytes
                 ? new String(bytes.binaryValue(), StandardCharsets.UTF_8)
                 : node.asText();
@@ -193,45 +196,45 @@ final class JsonToRespTranslator {
 
     static long integer(String name, JsonNode node) {
         try {
-            return Long.parseLong(plain(node));
-        } catch (NumberFormatException wrong) {
-            throw wrong(name, "an integer of 64 bits");
+            return Long.parseLong(plainText(node));
+        } catch (NumberFormatException e) {
+            throw invalidField(name, "an integer of 64 bits");
         }
     }
 
     private byte[] count(String name, JsonNode node) {
         long count = integer(name, node);
         if (count > limits.listMax() || count < -limits.listMax()) {
-            throw wrong(name, "at most " + limits.listMax() + " (limits.scan_count_max)");
+            throw invalidField(name, "at most " + limits.listMax() + " (limits.scan_count_max)");
         }
         return ascii(Long.toString(count));
     }
 
     private static byte[] number(String name, JsonNode node) {
-        String text = plain(node);
+        String text = plainText(node);
         if (!NUMBER.matcher(text).matches()) {
-            throw wrong(name, "a number");
+            throw invalidField(name, "a number");
         }
         return ascii(text);
     }
 
-    private static byte[] measure(String name, JsonNode node) {
-        return UNITS.contains(plain(node)) ? ascii(plain(node)) : number(name, node);
+    private static byte[] numberOrUnit(String name, JsonNode node) {
+        return UNITS.contains(plainText(node)) ? ascii(plainText(node)) : number(name, node);
     }
 
     private static String word(String name, JsonNode node, List<String> words) {
         String word = name.equals("before")
                 ? words.get(flag(name, node) ? 0 : 1)
-                : plain(node).toLowerCase(Locale.ROOT);
+                : plainText(node).toLowerCase(Locale.ROOT);
         if (!words.contains(word)) {
-            throw wrong(name, "one of " + words);
+            throw invalidField(name, "one of " + words);
         }
         return word;
     }
 
     private static boolean flag(String name, JsonNode node) {
         if (!node.isBoolean()) {
-            throw wrong(name, "true or false");
+            throw invalidField(name, "true or false");
         }
         return node.booleanValue();
     }
@@ -239,64 +242,64 @@ final class JsonToRespTranslator {
     private static byte[] octets(String name, JsonNode numbers) {
         byte[] bytes = new byte[numbers.size()];
         for (int i = 0; i < bytes.length; i++) {
-            long each = integer(name, numbers.get(i));
-            if (each < 0 || each > 255) {
-                throw wrong(name, "bytes from 0 to 255");
+            long item = integer(name, numbers.get(i));
+            if (item < 0 || item > 255) {
+                throw invalidField(name, "bytes from 0 to 255");
             }
-            bytes[i] = (byte) each;
+            bytes[i] = (byte) item;
         }
         return bytes;
     }
 
-    private void pairs(String name, JsonNode node, List<byte[]> to) {
+    private void addPairs(String name, JsonNode node, List<byte[]> target) {
         if (!node.isObject()) {
-            for (JsonNode each : list(name)) {
-                JsonObjectReader pair = payload.element(name, each);
-                to.add(value(pair.any("field"), scratch));
-                to.add(value(pair.any("value"), scratch));
+            for (JsonNode item : list(name)) {
+                JsonObjectReader pair = payload.element(name, item);
+                target.add(value(pair.any("field"), scratch));
+                target.add(value(pair.any("value"), scratch));
             }
         } else if (node.size() > limits.batchMax()) {
             throw JsonObjectReader.invalid("field '" + name + "' holds more than " + limits.batchMax() + " elements");
         } else {
             node.forEachEntry((field, value) -> {
-                to.add(value(TextNode.valueOf(field), scratch));
-                to.add(value(value, scratch));
+                target.add(value(TextNode.valueOf(field), scratch));
+                target.add(value(value, scratch));
             });
         }
     }
 
-    private void scored(String name, List<byte[]> to) {
+    private void addScoredMembers(String name, List<byte[]> target) {
         JsonNode members = list(name);
         @Nullable JsonNode scores = payload.has("scores") ? list("scores") : null;
         if (scores != null && scores.size() != members.size()) {
-            throw wrong("scores", "as long as '" + name + "'");
+            throw invalidField("scores", "as long as '" + name + "'");
         }
         for (int i = 0; i < members.size(); i++) {
             JsonObjectReader pair = scores == null ? payload.element(name, members.get(i)) : payload;
-            to.add(number("score", scores == null ? pair.any("score") : scores.get(i)));
-            to.add(value(scores == null ? pair.any("member") : members.get(i), scratch));
+            target.add(number("score", scores == null ? pair.any("score") : scores.get(i)));
+            target.add(value(scores == null ? pair.any("member") : members.get(i), scratch));
         }
     }
 
-    private void location(JsonObjectReader place, List<byte[]> to) {
-        to.add(number("lon", place.any("lon")));
-        to.add(number("lat", place.any("lat")));
-        to.add(value(place.any("member"), scratch));
+    private void addLocation(JsonObjectReader position, List<byte[]> target) {
+        target.add(number("lon", position.any("lon")));
+        target.add(number("lat", position.any("lat")));
+        target.add(value(position.any("member"), scratch));
     }
 
-    private static void operation(JsonObjectReader fields, List<byte[]> to) {
+    private static void addBitFieldOperation(JsonObjectReader fields, List<byte[]> target) {
         String verb = word("operation", fields.any("operation"), List.of("get", "set", "incrby"));
-        to.add(ascii("OVERFLOW"));
-        to.add(ascii(
+        target.add(ascii("OVERFLOW"));
+        target.add(ascii(
                 fields.has("overflow")
                         ? word("overflow", fields.any("overflow"), List.of("wrap", "sat", "fail"))
                         : "wrap"));
-        to.add(ascii(verb));
-        to.add(ascii((fields.flag("signed") ? "i" : "u") + fields.integer("width")));
-        to.add(ascii(Long.toString(fields.integer("offset"))));
+        target.add(ascii(verb));
+        target.add(ascii((fields.flag("signed") ? "i" : "u") + fields.integer("width")));
+        target.add(ascii(Long.toString(fields.integer("offset"))));
         if (!verb.equals("get")) {
             String name = verb.equals("set") ? "value" : "increment";
-            to.add(ascii(Long.toString(integer(name, fields.any(name)))));
+            target.add(ascii(Long.toString(integer(name, fields.any(name)))));
         }
     }
 
@@ -304,7 +307,7 @@ final class JsonToRespTranslator {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    private static SynapException wrong(String name, String expected) {
+    private static SynapException invalidField(String name, String expected) {
         return JsonObjectReader.invalid("field '" + name + "' must be " + expected);
     }
 }

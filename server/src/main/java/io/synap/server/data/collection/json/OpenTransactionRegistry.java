@@ -14,22 +14,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transactions that clients build with several requests, under a {@code client_id}. Thread-safe.
+ * The transactions that clients build over several requests, under a {@code client_id}. Thread-safe.
  *
- * <p>A transaction that is idle for too long, or has failed to take a command, is kept without its commands. It refuses further ones, which
- * would else be executed at once.
+ * <p>A transaction is aborted if it is idle for too long, or if one of its commands is refused. It then stays
+ * registered without its commands and refuses further ones, which would otherwise be executed at once, outside the
+ * transaction.
  */
 public final class OpenTransactionRegistry {
     static final int OPEN_MAX = 10_000;
     static final int OPEN_PER_ACCOUNT_MAX = 1_000;
-    static final long BYTES_MAX = 4L << 20;
-    static final long ALL_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
+    static final long TRANSACTION_BYTES_MAX = 4L << 20;
+    static final long TOTAL_BYTES_MAX = RetainedHeapLimit.scaled(32L << 20);
     static final long IDLE_MILLIS = 60_000;
-    static final long KEPT_MILLIS = 600_000;
+    static final long RETENTION_MILLIS = 600_000;
 
     private static final int NODE_BYTES = 64;
 
-    /** Whose transaction it is. */
+    /** Identifies the client that owns a transaction. */
     record Owner(String account, String user, String client) {
         Owner(ClientIdentity identity, String client) {
             this(identity.account(), identity.user(), client);
@@ -43,26 +44,29 @@ public final class OpenTransactionRegistry {
     @SuppressWarnings("ArrayRecordComponent") // It is never compared.
     record Watched(byte[] key, long version) {}
 
-    /** Guarded by its {@link OpenTransactionRegistry} until it is taken. */
+    /**
+     * The queued commands and watched keys of one client. Guarded by the registry until
+     * {@link OpenTransactionRegistry#take}.
+     */
     static final class OpenTransaction {
         final List<Step> steps = new ArrayList<>();
         final List<Watched> watched = new ArrayList<>();
-        private boolean queues;
-        private @Nullable String failure;
+        private boolean isQueueing;
+        private @Nullable String abortReason;
         private long bytes;
-        private long usedMillis;
+        private long lastUsedMillis;
     }
 
-    /** In the order of their last use. */
-    private final Map<Owner, OpenTransaction> open = new LinkedHashMap<>(16, 0.75f, true);
+    /** The open transactions, least recently used first. */
+    private final Map<Owner, OpenTransaction> transactions = new LinkedHashMap<>(16, 0.75f, true);
 
     private long bytes;
-    private long sweptMillis;
-    private volatile boolean any;
+    private long lastSweepMillis;
+    private volatile boolean hasAny;
 
     OpenTransactionRegistry discardedAtLeaderChange(DataNode node) {
         node.onRoleChange(() -> {
-            if (node.isBehindLeader()) {
+            if (node.isNonLeaderMember()) {
                 discardAll();
             }
         });
@@ -71,59 +75,62 @@ public final class OpenTransactionRegistry {
 
     /** False if no client has a transaction. */
     boolean hasAny() {
-        return any;
+        return hasAny;
     }
 
     synchronized void begin(Owner owner, long now) {
-        OpenTransaction own = findOrAdd(owner, now);
-        if (own.queues && own.failure == null) {
+        OpenTransaction transaction = findOrAdd(owner, now);
+        if (transaction.isQueueing && transaction.abortReason == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "this client_id already has a transaction");
         }
-        if (own.queues) {
-            own.failure = null;
+        if (transaction.isQueueing) {
+            transaction.abortReason = null;
         }
-        own.queues = true;
+        transaction.isQueueing = true;
     }
 
     /** Whether commands with this id are queued. */
-    synchronized boolean queues(Owner owner, long now) {
-        OpenTransaction own = find(owner, now);
-        return own != null && own.queues;
+    synchronized boolean isQueueing(Owner owner, long now) {
+        OpenTransaction transaction = find(owner, now);
+        return transaction != null && transaction.isQueueing;
     }
 
     synchronized void add(Owner owner, Step step, int stepsMax, long now) {
-        OpenTransaction own = queueing(owner, now);
-        ensureIntact(own);
-        grow(own, own.steps.size() < stepsMax, bytesOf(step.payload()));
-        own.steps.add(step);
+        OpenTransaction transaction = requireQueueing(owner, now);
+        ensureNotAborted(transaction);
+        reserveBytes(transaction, transaction.steps.size() < stepsMax, bytesOf(step.payload()));
+        transaction.steps.add(step);
     }
 
-    /** The transaction cannot be executed, because a command was refused. */
+    /** Aborts a transaction because one of its commands was refused. */
     synchronized void fail(Owner owner, String reason) {
-        OpenTransaction own = open.get(owner);
-        if (own != null) {
-            drop(own, reason);
+        OpenTransaction transaction = transactions.get(owner);
+        if (transaction != null) {
+            abort(transaction, reason);
         }
     }
 
-    /** If a former leader leads again, its transactions lack the commands that were sent in between. */
+    /**
+     * Aborts all transactions. If this node became the leader again, they would lack the commands that were sent in
+     * between.
+     */
     private synchronized void discardAll() {
-        open.values().forEach(each -> drop(each, "the leader has changed"));
+        transactions.values().forEach(transaction -> abort(transaction, "the leader has changed"));
     }
 
     synchronized void watch(Owner owner, List<Watched> keys, int keysMax, long now) {
-        OpenTransaction own = findOrAdd(owner, now);
+        OpenTransaction transaction = findOrAdd(owner, now);
         long size = keys.stream()
-                .mapToLong(each -> NODE_BYTES + (long) each.key().length)
+                .mapToLong(watchedKey -> NODE_BYTES + (long) watchedKey.key().length)
                 .sum();
-        grow(own, own.watched.size() + keys.size() <= keysMax, size);
-        own.watched.addAll(keys);
+        reserveBytes(transaction, transaction.watched.size() + keys.size() <= keysMax, size);
+        transaction.watched.addAll(keys);
     }
 
     synchronized void unwatch(Owner owner, long now) {
-        OpenTransaction own = find(owner, now);
-        if (own != null && own.queues) {
-            own.watched.clear();
+        OpenTransaction transaction = find(owner, now);
+        if (transaction != null && transaction.isQueueing) {
+            transaction.watched.clear();
         } else {
             remove(owner);
         }
@@ -131,124 +138,124 @@ public final class OpenTransactionRegistry {
 
     /** Ends a transaction without executing it. */
     synchronized void discard(Owner owner, long now) {
-        var _ = queueing(owner, now);
+        var _ = requireQueueing(owner, now);
         remove(owner);
     }
 
     /** Ends a transaction, and returns it for its execution. */
     synchronized OpenTransaction take(Owner owner, long now) {
-        OpenTransaction own = queueing(owner, now);
+        OpenTransaction transaction = requireQueueing(owner, now);
         remove(owner);
-        ensureIntact(own);
-        return own;
+        ensureNotAborted(transaction);
+        return transaction;
     }
 
     /** Undoes {@link #take}, because the request is executed again. */
-    synchronized void giveBack(Owner owner, OpenTransaction own) {
+    synchronized void restore(Owner owner, OpenTransaction transaction) {
         remove(owner);
-        open.put(owner, own);
-        bytes += own.bytes;
-        any = true;
+        transactions.put(owner, transaction);
+        bytes += transaction.bytes;
+        hasAny = true;
     }
 
-    /** An estimate of the heap that a payload takes, which is also more than it takes in the log. */
+    /** Estimates the heap size of a payload. The estimate is also an upper bound for its size in the log. */
     static long bytesOf(JsonNode node) {
         long[] sum = {NODE_BYTES + 2L * (node.isValueNode() ? node.asText().length() : 0)};
         node.fieldNames().forEachRemaining(name -> sum[0] += NODE_BYTES + 2L * name.length());
-        node.forEach(each -> sum[0] += bytesOf(each));
+        node.forEach(child -> sum[0] += bytesOf(child));
         return sum[0];
     }
 
-    private void grow(OpenTransaction own, boolean fits, long more) {
-        if (!fits || own.bytes + more > BYTES_MAX || bytes + more > ALL_BYTES_MAX) {
-            String reason = "a transaction has at most limits.command_batch_max commands and " + (BYTES_MAX >> 20)
-                    + " MiB, and all together " + (ALL_BYTES_MAX >> 20) + " MiB";
-            drop(own, reason);
+    private void reserveBytes(OpenTransaction transaction, boolean isWithinCountLimit, long additionalBytes) {
+        if (!isWithinCountLimit || transaction.bytes + additionalBytes > TRANSACTION_BYTES_MAX || bytes + additionalBytes > TOTAL_BYTES_MAX) {
+            String reason = "a transaction has at most limits.command_batch_max commands and " + (TRANSACTION_BYTES_MAX >> 20)
+                    + " MiB, and all together " + (TOTAL_BYTES_MAX >> 20) + " MiB";
+            abort(transaction, reason);
             throw new SynapException(ErrorCode.LIMIT_REACHED, reason);
         }
-        own.bytes += more;
-        bytes += more;
+        transaction.bytes += additionalBytes;
+        bytes += additionalBytes;
     }
 
-    private static void ensureIntact(OpenTransaction own) {
-        if (own.failure != null) {
-            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the transaction was discarded: " + own.failure);
+    private static void ensureNotAborted(OpenTransaction transaction) {
+        if (transaction.abortReason != null) {
+            throw new SynapException(ErrorCode.INVALID_ARGUMENT, "the transaction was discarded: " + transaction.abortReason);
         }
     }
 
-    private OpenTransaction queueing(Owner owner, long now) {
-        OpenTransaction own = find(owner, now);
-        if (own == null || !own.queues) {
+    private OpenTransaction requireQueueing(Owner owner, long now) {
+        OpenTransaction transaction = find(owner, now);
+        if (transaction == null || !transaction.isQueueing) {
             throw new SynapException(
                     ErrorCode.INVALID_ARGUMENT, "this client_id has no transaction; send transaction.multi");
         }
-        return own;
+        return transaction;
     }
 
     private OpenTransaction findOrAdd(Owner owner, long now) {
-        OpenTransaction own = find(owner, now);
-        if (own != null) {
-            return own;
+        OpenTransaction transaction = find(owner, now);
+        if (transaction != null) {
+            return transaction;
         }
-        if (open.size() >= OPEN_MAX || (open.size() >= OPEN_PER_ACCOUNT_MAX && isAtLimit(owner.account()))) {
+        if (transactions.size() >= OPEN_MAX || (transactions.size() >= OPEN_PER_ACCOUNT_MAX && isAtLimit(owner.account()))) {
             throw new SynapException(
                     ErrorCode.LIMIT_REACHED,
                     "at most " + OPEN_MAX + " transactions can be open, and " + OPEN_PER_ACCOUNT_MAX
                             + " of one account");
         }
-        own = new OpenTransaction();
-        own.usedMillis = now;
-        open.put(owner, own);
-        any = true;
-        return own;
+        transaction = new OpenTransaction();
+        transaction.lastUsedMillis = now;
+        transactions.put(owner, transaction);
+        hasAny = true;
+        return transaction;
     }
 
     private boolean isAtLimit(String account) {
         return !account.isEmpty()
-                && open.keySet().stream()
-                                .filter(each -> each.account().equals(account))
+                && transactions.keySet().stream()
+                                .filter(owner -> owner.account().equals(account))
                                 .count()
                         >= OPEN_PER_ACCOUNT_MAX;
     }
 
     private @Nullable OpenTransaction find(Owner owner, long now) {
         sweep(now);
-        OpenTransaction own = open.get(owner);
-        if (own != null) {
-            own.usedMillis = now;
+        OpenTransaction transaction = transactions.get(owner);
+        if (transaction != null) {
+            transaction.lastUsedMillis = now;
         }
-        return own;
+        return transaction;
     }
 
-    /** Looks at the idle ones, at most once a second. */
+    /** Aborts idle transactions, and removes them after the retention time. Runs at most once a second. */
     private void sweep(long now) {
-        if (now - sweptMillis < 1000) {
+        if (now - lastSweepMillis < 1000) {
             return;
         }
-        sweptMillis = now;
-        for (Iterator<OpenTransaction> all = open.values().iterator(); all.hasNext(); ) {
-            OpenTransaction each = all.next();
-            if (now - each.usedMillis >= IDLE_MILLIS) {
-                drop(each, "it was idle for " + IDLE_MILLIS / 1000 + " seconds");
+        lastSweepMillis = now;
+        for (Iterator<OpenTransaction> iterator = transactions.values().iterator(); iterator.hasNext(); ) {
+            OpenTransaction transaction = iterator.next();
+            if (now - transaction.lastUsedMillis >= IDLE_MILLIS) {
+                abort(transaction, "it was idle for " + IDLE_MILLIS / 1000 + " seconds");
             }
-            if (now - each.usedMillis >= KEPT_MILLIS) {
-                all.remove();
+            if (now - transaction.lastUsedMillis >= RETENTION_MILLIS) {
+                iterator.remove();
             }
         }
-        any = !open.isEmpty();
+        hasAny = !transactions.isEmpty();
     }
 
-    private void drop(OpenTransaction own, String reason) {
-        own.failure = own.failure == null ? reason : own.failure;
-        own.steps.clear();
-        own.watched.clear();
-        bytes -= own.bytes;
-        own.bytes = 0;
+    private void abort(OpenTransaction transaction, String reason) {
+        transaction.abortReason = transaction.abortReason == null ? reason : transaction.abortReason;
+        transaction.steps.clear();
+        transaction.watched.clear();
+        bytes -= transaction.bytes;
+        transaction.bytes = 0;
     }
 
     private void remove(Owner owner) {
-        OpenTransaction own = open.remove(owner);
-        bytes -= own == null ? 0 : own.bytes;
-        any = !open.isEmpty();
+        OpenTransaction transaction = transactions.remove(owner);
+        bytes -= transaction == null ? 0 : transaction.bytes;
+        hasAny = !transactions.isEmpty();
     }
 }

@@ -37,10 +37,28 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Executes named commands as commands of the Redis protocol. Confined to one event loop. */
+/**
+ * Executes named (JSON or protobuf) commands through the RESP handlers. Confined to one event loop.
+ *
+ * <p>A request takes this path:
+ *
+ * <ol>
+ *   <li>{@link JsonToRespTranslator} turns the payload into one or more Redis commands, the steps. The pass-through
+ *       commands {@code redis.call} and {@code redis.call_ro} carry a Redis command instead.
+ *   <li>{@link RedisCommandBridge} executes the steps. Several steps, and writes in an idempotency session, run in one
+ *       shard transaction. Any other single step may complete asynchronously.
+ *   <li>The RESP reply is parsed to a {@link RespReplyTree}, and {@link RespToJsonTranslator} writes it as the result.
+ *       An error reply becomes a {@link SynapException}.
+ * </ol>
+ *
+ * <p>A blocking command is a long poll that repeats its steps until the reply is not null, or until its timeout.
+ *
+ * <p>The conversion of a large reply counts towards the {@link RequestHeapBudget}. If the result of an applied write is
+ * too large, the error says that the result was lost, not that the write was refused.
+ */
 public final class RespBridgeHandlers {
     /** The commands that carry a command of the Redis protocol. */
-    static final List<CommandSpec> GENERAL =
+    static final List<CommandSpec> PASS_THROUGH_COMMANDS =
             List.of(CollectionDescriptors.REDIS_CALL, CollectionDescriptors.REDIS_CALL_RO);
 
     /** The server commands that need no connection and change nothing. */
@@ -48,87 +66,87 @@ public final class RespBridgeHandlers {
 
     private static final int ARGUMENT_LOG_BYTES = 96;
 
-    private final CommandExecutor loop;
-    private final ShardAccessor access;
+    private final CommandExecutor executor;
+    private final ShardAccessor accessor;
     private final CommandLimits limits;
-    private final RedisCommandBridge.Source source;
+    private final RedisCommandBridge.Source bridgeSource;
     private final IdempotentRequestExecutor sessions;
     private final CollectionCommandCounters counts;
     private final NativeByteString scratch = new NativeByteString();
     /** Holds the encoded reply while its result is written. */
     private final NativeByteString reply = new NativeByteString();
-    /** Created when first needed. */
+    /** Created lazily. */
     private @Nullable RedisCommandBridge redis;
 
     /**
-     * One request.
+     * One request, translated to Redis commands.
      *
-     * @param answering the step whose reply is the result
+     * @param resultStep the index of the step whose reply is the result
      */
     private record Job(
             CommandSpec spec,
             List<List<byte[]>> steps,
-            int answering,
+            int resultStep,
             long shards,
-            boolean expands,
+            boolean mayNeedMoreShards,
             PendingReply client,
             ConnectionState connection,
             @Nullable IdempotencySequencer session) {}
 
     RespBridgeHandlers(
-            CommandExecutor loop,
+            CommandExecutor executor,
             CommandLimits limits,
-            RedisCommandBridge.Source source,
+            RedisCommandBridge.Source bridgeSource,
             CollectionCommandCounters counts) {
-        this.loop = loop;
-        this.access = loop.access();
+        this.executor = executor;
+        this.accessor = executor.access();
         this.limits = limits;
-        this.source = source;
+        this.bridgeSource = bridgeSource;
         this.counts = counts;
-        this.sessions = new IdempotentRequestExecutor(access);
+        this.sessions = new IdempotentRequestExecutor(accessor);
     }
 
     RedisCommandBridge redis() {
-        RedisCommandBridge own = redis;
-        if (own == null) {
-            own = source.on(access, loop.timers(), limits.replyBytesMax());
-            redis = own;
+        RedisCommandBridge bridge = redis;
+        if (bridge == null) {
+            bridge = bridgeSource.create(accessor, executor.timers(), limits.replyBytesMax());
+            redis = bridge;
         }
-        return own;
+        return bridge;
     }
 
     IdempotentRequestExecutor sessions() {
         return sessions;
     }
 
-    JsonToRespTranslator arguments(RespCommandMapping row, JsonObjectReader payload) {
-        return new JsonToRespTranslator(row, payload, limits, scratch);
+    JsonToRespTranslator arguments(RespCommandMapping mapping, JsonObjectReader payload) {
+        return new JsonToRespTranslator(mapping, payload, limits, scratch);
     }
 
     /** @param mustExist whether a null reply is the error KEY_NOT_FOUND */
-    public void execute(RespCommandMapping row, CommandCall call, JsonObjectReader payload, boolean mustExist) {
-        CommandSpec spec = CommandCatalogue.get(row.name());
-        JsonToRespTranslator arguments = arguments(row, payload);
-        ResourceAccessFilter allowed = call.allowed();
-        if (!allowed.isAll()) {
-            arguments.keys().forEach(key -> allowed.require(scratch.set(key)));
+    public void execute(RespCommandMapping mapping, CommandCall call, JsonObjectReader payload, boolean mustExist) {
+        CommandSpec spec = CommandCatalogue.get(mapping.name());
+        JsonToRespTranslator respTranslator = arguments(mapping, payload);
+        ResourceAccessFilter allowed = call.accessFilter();
+        if (!allowed.allowsAllNames()) {
+            respTranslator.keys().forEach(key -> allowed.require(scratch.set(key)));
         }
-        int answering = row.steps().size() - 1;
-        while (row.steps().get(answering).getFirst() instanceof RespCommandMapping.Group) {
-            answering--;
+        int resultStep = mapping.steps().size() - 1;
+        while (mapping.steps().get(resultStep).getFirst() instanceof RespCommandMapping.Group) {
+            resultStep--;
         }
         Job job = new Job(
                 spec,
-                arguments.steps(),
-                answering,
-                shards(arguments.keys()),
+                respTranslator.steps(),
+                resultStep,
+                shards(respTranslator.keys()),
                 usesUnnamedKeys(spec),
-                loop.current(),
+                executor.currentReply(),
                 ConnectionState.DEFAULT,
                 session(spec));
         BiConsumer<ResultEncoder, RespReplyTree> writer = (out, value) -> {
-            if (access.transaction().dryRun() == null) {
-                counts.count(row);
+            if (accessor.transaction().dryRun() == null) {
+                counts.count(mapping);
             }
             if (value.isNull() && mustExist) {
                 throw new SynapException(ErrorCode.KEY_NOT_FOUND, "no such key, or no such item in it");
@@ -136,49 +154,51 @@ public final class RespBridgeHandlers {
             if (value.isNull()) {
                 call.missed();
             }
-            new RespToJsonTranslator(out, row, arguments, scratch).write(value);
+            new RespToJsonTranslator(out, mapping, respTranslator, scratch).write(value);
         };
         long waitMillis = spec.waits() ? payload.integer(CommonCommandFields.WAIT_MS, 0) : 0;
-        if (waitMillis > 0 && !access.isInTransaction()) {
+        if (waitMillis > 0 && !accessor.isInTransaction()) {
             if (job.session() != null) {
                 job.session().allowOvertaking();
             }
-            call.poll(Kind.KEY, arguments.keys(), waitMillis, (out, last) -> attempt(job, out, last, writer));
+            call.poll(Kind.KEY, respTranslator.keys(), waitMillis, (out, isLastAttempt) -> attempt(job, out, isLastAttempt, writer));
         } else {
-            answer(job, call, writer);
+            executeAndRespond(job, call, writer);
         }
     }
 
-    private boolean attempt(Job job, ResultEncoder out, boolean last, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+    /** One attempt of a long poll. Returns false if the reply is null and the request keeps waiting. */
+    private boolean attempt(Job job, ResultEncoder out, boolean isLastAttempt, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         byte[] encoded;
         try {
-            encoded = executeAtomically(job, last).resultNow();
-        } catch (SynapException refused) {
-            if (refused.code() != ErrorCode.CANCELLED) {
-                throw refused;
+            encoded = executeAtomically(job, isLastAttempt).resultNow();
+        } catch (SynapException e) {
+            if (e.code() != ErrorCode.CANCELLED) {
+                throw e;
             }
-            // Another attempt was cancelled. This one ends as at its timeout, because no cancel has ended it.
+            // Another attempt of this request was cancelled. This attempt was not, so it ends with a null reply, as on
+            // a timeout.
             encoded = JsonToRespTranslator.ascii("_\r\n");
         }
         IdempotencySequencer session = job.session();
-        boolean answers = last || encoded[0] != '_' || (session != null && session.isDecided());
-        if (answers) {
-            write(job, encoded, out, writer);
+        boolean shouldRespond = isLastAttempt || encoded[0] != '_' || (session != null && session.isDecided());
+        if (shouldRespond) {
+            writeResult(job, encoded, out, writer);
         }
-        return answers;
+        return shouldRespond;
     }
 
-    void general(CommandSpec outer, CommandCall call) {
-        List<byte[]> arguments = generalArguments(call.payload());
-        CommandSpec spec = generalSpec(outer, arguments);
+    void executePassThrough(CommandSpec outer, CommandCall call) {
+        List<byte[]> arguments = passThroughArguments(call.payload());
+        CommandSpec spec = passThroughSpec(outer, arguments);
         ConnectionState connection = connectionState(call.payload());
         boolean isEncoded = call.payload().has(CollectionDescriptors.RESP);
-        if (!access.isInTransaction()) {
-            loop.control().check(spec, loop.current());
-            CommandExecutor.classifyNoOps(loop.current(), spec);
+        if (!accessor.isInTransaction()) {
+            executor.accessControl().check(spec, executor.currentReply());
+            CommandExecutor.classifyNoOps(executor.currentReply(), spec);
         }
         if (runsOutsideShards(spec)) {
-            loop.fenceEarlierAttempts();
+            executor.fenceEarlierAttempts();
         }
         Job job = new Job(
                 outer,
@@ -186,15 +206,15 @@ public final class RespBridgeHandlers {
                 0,
                 shards(redis().keys(arguments)),
                 usesUnnamedKeys(spec),
-                loop.current(),
+                executor.currentReply(),
                 connection,
                 runsOutsideShards(spec) ? null : session(outer));
-        answer(job, call, (out, value) -> {
+        executeAndRespond(job, call, (out, value) -> {
             out.beginObject().name("result");
             if (isEncoded) {
-                ValueJsonCodec.bare(out, reply.address(), reply.length());
+                ValueJsonCodec.writeValue(out, reply.address(), reply.length());
             } else {
-                RespToJsonTranslator.any(out, value);
+                RespToJsonTranslator.writeAny(out, value);
             }
             out.endObject();
         });
@@ -211,19 +231,19 @@ public final class RespBridgeHandlers {
 
     void flushScripts(CommandCall call) {
         int cached = redis().cachedScripts();
-        var _ = script("FLUSH");
+        var _ = runScriptSubcommand("FLUSH");
         call.out().beginObject().name("cleared").number(cached).endObject();
     }
 
     void killScript(CommandCall call) {
-        call.out().beginObject().name("terminated").flag(script("KILL")).endObject();
+        call.out().beginObject().name("terminated").flag(runScriptSubcommand("KILL")).endObject();
     }
 
-    /** Returns false if no script is running for it. */
-    private boolean script(String subcommand) {
+    /** Runs a SCRIPT subcommand. Returns false on NOTBUSY, which means that no script is running. */
+    private boolean runScriptSubcommand(String subcommand) {
         List<byte[]> arguments = List.of(JsonToRespTranslator.ascii("SCRIPT"), JsonToRespTranslator.ascii(subcommand));
         RespReplyTree value = RespReplyTree.read(
-                reply.set(redis().execute(arguments, loop.current()).resultNow())
+                reply.set(redis().execute(arguments, executor.currentReply()).resultNow())
                         .address());
         if (value.isError() && !value.text().startsWith("NOTBUSY")) {
             throw value.error();
@@ -231,15 +251,19 @@ public final class RespBridgeHandlers {
         return !value.isError();
     }
 
-    List<byte[]> generalArguments(JsonObjectReader payload) {
+    List<byte[]> passThroughArguments(JsonObjectReader payload) {
         List<byte[]> arguments = new ArrayList<>();
         payload.array(CollectionDescriptors.ARGS, limits.batchMax())
-                .forEach(each -> arguments.add(JsonToRespTranslator.value(each, scratch)));
+                .forEach(argument -> arguments.add(JsonToRespTranslator.value(argument, scratch)));
         return arguments;
     }
 
-    /** @throws SynapException if the arguments are no command on data */
-    static CommandSpec generalSpec(CommandSpec outer, List<byte[]> arguments) {
+    /**
+     * Returns the descriptor of the carried Redis command.
+     *
+     * @throws SynapException if that command is unknown or cannot be passed through
+     */
+    static CommandSpec passThroughSpec(CommandSpec outer, List<byte[]> arguments) {
         String name = arguments.isEmpty() ? "" : new String(arguments.getFirst(), StandardCharsets.UTF_8);
         CommandSpec spec = CommandCatalogue.ofRedis(name.toUpperCase(Locale.ROOT));
         if (spec == null) {
@@ -258,7 +282,7 @@ public final class RespBridgeHandlers {
         return spec;
     }
 
-    /** Bit i is shard i. */
+    /** Returns the shards of the names as a mask; bit i is shard i. */
     long shards(List<byte[]> names) {
         long shards = 0;
         for (byte[] name : names) {
@@ -267,27 +291,27 @@ public final class RespBridgeHandlers {
         return shards;
     }
 
-    private void answer(Job job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+    private void executeAndRespond(Job job, CommandCall call, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         CompletableFuture<byte[]> encoded = job.steps().size() > 1 || job.session() != null
                 ? executeAtomically(job, true)
-                : redis().execute(job.steps().getFirst(), job.client(), job.connection(), this::reserve);
+                : redis().execute(job.steps().getFirst(), job.client(), job.connection(), this::checkReplyFits);
         if (encoded.isDone()) {
-            write(job, encoded.resultNow(), call.out(), writer);
+            writeResult(job, encoded.resultNow(), call.out(), writer);
             return;
         }
         // The client must be able to kill its script. In a session, only one that has written is suspended.
         if (job.spec().writes() && (job.spec().family() != CommandFamily.SCRIPT || job.session() != null)) {
             call.holdLaterCommands();
         }
-        call.await(encoded, later -> {
-            // Other replies have run between its slices.
-            access.observeAll();
-            write(job, later, call.out(), writer);
+        call.await(encoded, completedReply -> {
+            // Other requests have used the accessor between this command's time slices.
+            accessor.observeAll();
+            writeResult(job, completedReply, call.out(), writer);
         });
     }
 
     private @Nullable IdempotencySequencer session(CommandSpec spec) {
-        return spec.writes() && !access.isInTransaction() ? loop.current().session() : null;
+        return spec.writes() && !accessor.isInTransaction() ? executor.currentReply().session() : null;
     }
 
     /**
@@ -298,16 +322,16 @@ public final class RespBridgeHandlers {
         return redis.redisName().equals("FUNCTION");
     }
 
-    /** Whether a command can need shards that its arguments do not tell: a script, SORT, or a command on all keys. */
+    /** Whether a command can need shards that its arguments do not name: a script, SORT, or a command on all keys. */
     static boolean usesUnnamedKeys(CommandSpec spec) {
         return spec.family() == CommandFamily.SCRIPT
                 || spec.redisName().startsWith("SORT")
                 || (spec.domain() == PermissionDomain.KV
                         && spec.names().isEmpty()
-                        && !spec.keys().any());
+                        && !spec.keys().hasKeys());
     }
 
-    /** A client repeats a request that is refused for a temporary reason, with the same number. */
+    /** Whether a reply is a transient error. The client retries after such an error with the same sequence number. */
     private boolean isTemporaryError(byte[] encoded) {
         return encoded[0] == '-'
                 && RespReplyTree.read(reply.set(encoded).address())
@@ -321,23 +345,23 @@ public final class RespBridgeHandlers {
      *
      * @param last false if the request keeps waiting after a null reply
      */
-    private CompletableFuture<byte[]> executeAtomically(Job job, boolean last) {
+    private CompletableFuture<byte[]> executeAtomically(Job job, boolean isLastAttempt) {
         long bytes = IdempotentRequestExecutor.LOG_BYTES;
         for (List<byte[]> step : job.steps()) {
             bytes += step.stream()
-                    .mapToLong(each -> each.length + (long) ARGUMENT_LOG_BYTES)
+                    .mapToLong(argument -> argument.length + (long) ARGUMENT_LOG_BYTES)
                     .sum();
         }
-        if (!access.hasLogSpace(bytes)) {
+        if (!accessor.hasLogSpace(bytes)) {
             throw new WalFullException();
         }
-        Predicate<byte[]> isDefinite = encoded -> (last || encoded[0] != '_') && !isTemporaryError(encoded);
+        Predicate<byte[]> isDefinite = encoded -> (isLastAttempt || encoded[0] != '_') && !isTemporaryError(encoded);
         List<CompletableFuture<byte[]>> replies = new ArrayList<>();
-        byte[] result = sessions.once(job.session(), job.spec().name(), job.shards(), job.expands(), isDefinite, () -> {
-            access.transaction()
+        byte[] result = sessions.executeOnce(job.session(), job.spec().name(), job.shards(), job.mayNeedMoreShards(), isDefinite, () -> {
+            accessor.transaction()
                     .allowSuspension(job.session() != null && job.steps().size() == 1);
             for (List<byte[]> step : job.steps()) {
-                replies.add(redis().execute(step, job.client(), job.connection(), this::reserve));
+                replies.add(redis().execute(step, job.client(), job.connection(), this::checkReplyFits));
                 if (!replies.getLast().isDone()) {
                     return new byte[0];
                 }
@@ -345,15 +369,15 @@ public final class RespBridgeHandlers {
                     return replies.getLast().resultNow();
                 }
             }
-            return replies.get(job.answering()).resultNow();
+            return replies.get(job.resultStep()).resultNow();
         });
         return replies.isEmpty() || replies.getLast().isDone()
                 ? CompletableFuture.completedFuture(result)
                 : replies.getLast();
     }
 
-    private void reserve(byte[] encoded) {
-        RequestHeapBudget.OF_PROCESS.release(takeHeap(encoded, false));
+    private void checkReplyFits(byte[] encoded) {
+        RequestHeapBudget.GLOBAL.release(reserveHeap(encoded, false));
         try {
             var _ = RespReplyTree.read(reply.set(encoded).address());
         } finally {
@@ -361,54 +385,60 @@ public final class RespBridgeHandlers {
         }
     }
 
-    /** Returns what it has taken. The result of a write is converted even if other requests have taken the memory since. */
-    private long takeHeap(byte[] encoded, boolean isWritten) {
-        RequestHeapBudget memory = RequestHeapBudget.OF_PROCESS;
+    /**
+     * Reserves the heap for converting a reply, and returns the reserved bytes. The result of a write is converted even
+     * if the budget is exhausted.
+     */
+    private long reserveHeap(byte[] encoded, boolean isWriteResult) {
+        RequestHeapBudget budget = RequestHeapBudget.GLOBAL;
         long heap = encoded.length <= RedisCommandBridge.UNCOUNTED_BYTES ? 0 : heapBytes(encoded);
-        if (heap > memory.bytesMax()) {
+        if (heap > budget.bytesMax()) {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
-        if (heap == 0 || memory.takeMore(heap)) {
+        if (heap == 0 || budget.tryReserveMore(heap)) {
             return heap;
         }
-        if (isWritten) {
+        if (isWriteResult) {
             return 0;
         }
-        throw memory.exhausted();
+        throw budget.overloadedError();
     }
 
-    private void write(Job job, byte[] encoded, ResultEncoder out, BiConsumer<ResultEncoder, RespReplyTree> writer) {
+    private void writeResult(Job job, byte[] encoded, ResultEncoder out, BiConsumer<ResultEncoder, RespReplyTree> writer) {
         long heap = 0;
         try {
-            heap = takeHeap(encoded, job.spec().writes());
+            heap = reserveHeap(encoded, job.spec().writes());
             RespReplyTree value = RespReplyTree.read(reply.set(encoded).address());
             if (value.isError()) {
                 throw value.error();
             }
             writer.accept(out, value);
-        } catch (SynapException wrong) {
-            throw wrong.code() == ErrorCode.REPLY_TOO_LARGE ? lost(job, wrong) : wrong;
+        } catch (SynapException e) {
+            throw e.code() == ErrorCode.REPLY_TOO_LARGE ? toResultLostError(job, e) : e;
         } finally {
-            RequestHeapBudget.OF_PROCESS.release(heap);
+            RequestHeapBudget.GLOBAL.release(heap);
             var _ = reply.reserve(0);
         }
     }
 
-    /** A reply's peak heap use while it is written and sent; more than the heap if the result would be too long. */
+    /**
+     * Estimates a reply's peak heap use while it is written and sent. Returns more than the whole budget if the result
+     * would be too long.
+     */
     private long heapBytes(byte[] encoded) {
         long escaped = 0;
-        for (byte each : encoded) {
-            escaped += each >= 0 && each < ' '
+        for (byte octet : encoded) {
+            escaped += octet >= 0 && octet < ' '
                     ? TransactionStepCall.ESCAPED_BYTES
-                    : each < 0 || each == '"' || each == '\\' ? 2 : 1;
+                    : octet < 0 || octet == '"' || octet == '\\' ? 2 : 1;
         }
         // An output reserves space for the worst case, and its content is copied for the socket.
         long heap = (2L + TransactionStepCall.ESCAPED_BYTES) * encoded.length + 2 * escaped;
-        return escaped > limits.replyBytesMax() ? RequestHeapBudget.OF_PROCESS.bytesMax() + 1 : heap;
+        return escaped > limits.replyBytesMax() ? RequestHeapBudget.GLOBAL.bytesMax() + 1 : heap;
     }
 
-    /** The error of a write must not say that nothing has happened. */
-    private static SynapException lost(Job job, SynapException reason) {
+    /** Rewrites the error of a write, which must not suggest that nothing was applied. */
+    private static SynapException toResultLostError(Job job, SynapException reason) {
         return job.spec().writes() ? RedisCommandBridge.resultLost(reason) : reason;
     }
 }

@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A reply in RESP2 or RESP3 as a tree. It is valid as long as the memory that it was read from.
+ * A RESP2 or RESP3 reply as a tree. It is valid as long as the memory that it was read from.
  *
  * @param type the first byte of its encoding
- * @param address of its text, if it has no elements
- * @param elements for a map, names and values by turns
+ * @param address the address of its text, if it has no elements
+ * @param elements for a map, alternating names and values
  */
 record RespReplyTree(char type, long address, int length, List<RespReplyTree> elements) {
     private static final int DEPTH_MAX = 50;
@@ -33,12 +33,12 @@ record RespReplyTree(char type, long address, int length, List<RespReplyTree> el
         return type == '-';
     }
 
-    /** The element at an index; null if there is none. */
+    /** Returns the element at an index, or a null reply if there is none. */
     RespReplyTree at(int index) {
         return index < elements.size() ? elements.get(index) : NULL;
     }
 
-    /** Names and values by turns, also if each pair is an array of its own. */
+    /** Returns alternating names and values, and flattens pairs that are nested arrays. */
     List<RespReplyTree> pairs() {
         return at(0).type == '*'
                 ? elements.stream().flatMap(pair -> pair.elements.stream()).toList()
@@ -57,33 +57,33 @@ record RespReplyTree(char type, long address, int length, List<RespReplyTree> el
         return new String(bytes(), StandardCharsets.UTF_8);
     }
 
-    /** The error with the code that its text or prefix belongs to. */
+    /** Converts an error reply to an exception, whose code follows from the text or its prefix. */
     SynapException error() {
         return RedisCommandBridge.errorOf(text());
     }
 
     private static final class Reader {
-        private long at;
-        private int values;
+        private long position;
+        private int valueCount;
 
         Reader(long start) {
-            at = start;
+            position = start;
         }
 
         RespReplyTree next(int depth) {
-            if (++values > RedisCommandBridge.VALUES_MAX) {
+            if (++valueCount > RedisCommandBridge.VALUES_MAX) {
                 throw RedisCommandBridge.tooManyValues();
             }
             if (depth > DEPTH_MAX) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE, "a result has at most " + DEPTH_MAX + " levels");
             }
-            char type = (char) RawMemory.getByte(at++);
-            long start = at;
-            while (RawMemory.getByte(at) != '\r') {
-                at++;
+            char type = (char) RawMemory.getByte(position++);
+            long start = position;
+            while (RawMemory.getByte(position) != '\r') {
+                position++;
             }
-            RespReplyTree line = new RespReplyTree(type, start, (int) (at - start), List.of());
-            at += 2;
+            RespReplyTree line = new RespReplyTree(type, start, (int) (position - start), List.of());
+            position += 2;
             if ((type == '$' || type == '*') && line.integer() < 0) {
                 return NULL;
             }
@@ -96,18 +96,18 @@ record RespReplyTree(char type, long address, int length, List<RespReplyTree> el
             };
         }
 
-        private RespReplyTree content(int length, int skipped) {
-            RespReplyTree value = new RespReplyTree('$', at + skipped, length - skipped, List.of());
-            at += length + 2;
+        private RespReplyTree content(int length, int prefixLength) {
+            RespReplyTree value = new RespReplyTree('$', position + prefixLength, length - prefixLength, List.of());
+            position += length + 2;
             return value;
         }
 
         private RespReplyTree elements(char type, long count, int depth) {
-            List<RespReplyTree> all = new ArrayList<>((int) Math.min(count, 16));
+            List<RespReplyTree> children = new ArrayList<>((int) Math.min(count, 16));
             for (long i = 0; i < count; i++) {
-                all.add(next(depth + 1));
+                children.add(next(depth + 1));
             }
-            return new RespReplyTree(type, 0, 0, all);
+            return new RespReplyTree(type, 0, 0, children);
         }
     }
 }

@@ -48,34 +48,34 @@ public final class TransactionDescriptors {
             .takes(optional(CLIENT_ID))
             .at(post("/transaction/exec").compatible());
     static final CommandSpec TRANSACTION_DISCARD = preparation("discard", "Drops the queued writes.");
-    static final CommandSpec TRANSACTION_UNWATCH = preparation("unwatch", "Forgets the watched keys.");
+    static final CommandSpec TRANSACTION_UNWATCH = preparation("unwatch", "Unwatches all keys.");
     static final CommandSpec TRANSACTION_WATCH = ALL.read(
                     "transaction.watch", "Returns the versions of keys, and keeps them for a client_id.")
             .of(ResourceKind.KEY, KEYS)
             .takes(KEYS, optional(CLIENT_ID))
-            .answers(SUCCESS, MESSAGE, map("versions", INTEGER, "The version of each key; 0 if it is absent."))
+            .returns(SUCCESS, MESSAGE, map("versions", INTEGER, "The version of each key; 0 if it is absent."))
             .at(post("/transaction/watch").compatible())
             .with(CommandTrait.ON_LEADER);
 
     private TransactionDescriptors() {}
 
-    /** One that changes no data. */
+    /** Describes a command that manages a transaction and changes no data. */
     private static CommandSpec preparation(String verb, String summary) {
         return ALL.other(Permission.WRITE, "transaction." + verb, summary)
                 .takes(optional(CLIENT_ID))
-                .answers(SUCCESS, MESSAGE)
+                .returns(SUCCESS, MESSAGE)
                 .at(post("/transaction/" + verb).compatible());
     }
 
     private static CommandSpec execution(String verb, String summary) {
         return ALL.write("transaction." + verb, summary)
-                .answers(
+                .returns(
                         SUCCESS,
                         optional(
                                 array("results", ANY, "The result of each command, or an object with error and code."),
                                 flag("aborted", "Present if a watched key has changed. Then nothing was executed."),
                                 MESSAGE))
                 .with(CommandTrait.RETURNS_DATA)
-                .counts(RateLimitClass.GENERAL);
+                .rateLimitedAs(RateLimitClass.GENERAL);
     }
 }

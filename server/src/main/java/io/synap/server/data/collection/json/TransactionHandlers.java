@@ -47,27 +47,40 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Handles the commands {@code transaction.*}. A transaction calls the usual handlers of its commands within one shard
- * transaction. Confined to one event loop.
+ * Handles the commands {@code transaction.*}, the counterpart of MULTI, EXEC and WATCH for named commands. Confined to
+ * one event loop.
+ *
+ * <p>A client sends all commands in one {@code transaction.run}, or queues them under a {@code client_id} in the
+ * {@link OpenTransactionRegistry} until {@code transaction.exec}. Both take this path:
+ *
+ * <ol>
+ *   <li>Planning resolves each command, checks its permissions and finds its shards.
+ *   <li>One shard transaction locks the shards. If a watched key or room has changed, the transaction aborts.
+ *   <li>Admission control and, if needed, a {@link TransactionDryRun} find refusals before the first change.
+ *   <li>The usual handlers run in order, each with a {@link TransactionStepCall} that never waits.
+ * </ol>
+ *
+ * <p>Nothing is rolled back. As in Redis, a failed command normally leaves an error in the results and does not stop
+ * the others. Within an idempotency session, a retried transaction is executed only once.
  */
 final class TransactionHandlers {
-    private static final String CLIENT = "client_id";
-    private static final int CLIENT_CHARS_MAX = 256;
+    private static final String CLIENT_ID = "client_id";
+    private static final int CLIENT_ID_CHARS_MAX = 256;
 
-    /** The results are written while the shards are held. */
+    /** Limits the results, because they are written while the shards are locked. */
     private static final int RESULTS_BYTES_MAX = 8 << 20;
 
-    private final CommandExecutor loop;
-    private final ShardAccessor access;
+    private final CommandExecutor executor;
+    private final ShardAccessor accessor;
     private final CommandLimits limits;
-    private final RespBridgeHandlers rows;
-    private final OpenTransactionRegistry open;
+    private final RespBridgeHandlers bridge;
+    private final OpenTransactionRegistry openTransactions;
     private final NativeByteString scratch = new NativeByteString();
 
     /**
-     * A command that was checked.
+     * A validated command.
      *
-     * @param effective differs from that of the command if it carries one of the Redis protocol
+     * @param effective the descriptor of the carried Redis command for a pass-through, otherwise the command's own
      * @param bytes the approximate size of its arguments
      */
     private record PlannedStep(
@@ -79,43 +92,43 @@ final class TransactionHandlers {
             long bytes) {}
 
     TransactionHandlers(
-            CommandExecutor loop, CommandLimits limits, RespBridgeHandlers rows, OpenTransactionRegistry open) {
-        this.loop = loop;
-        this.access = loop.access();
+            CommandExecutor executor, CommandLimits limits, RespBridgeHandlers bridge, OpenTransactionRegistry openTransactions) {
+        this.executor = executor;
+        this.accessor = executor.access();
         this.limits = limits;
-        this.rows = rows;
-        this.open = open;
+        this.bridge = bridge;
+        this.openTransactions = openTransactions;
     }
 
     void register() {
-        loop.commands()
+        executor.registry()
                 .add(TransactionDescriptors.TRANSACTION_RUN, this::run)
                 .add(TransactionDescriptors.TRANSACTION_EXEC, this::exec)
                 .add(TransactionDescriptors.TRANSACTION_WATCH, this::watch)
                 .add(TransactionDescriptors.TRANSACTION_MULTI, call -> {
-                    open.begin(owner(call), access.now());
-                    done(call, "Transaction started").endObject();
+                    openTransactions.begin(owner(call), accessor.now());
+                    beginSuccessResponse(call, "Transaction started").endObject();
                 })
                 .add(TransactionDescriptors.TRANSACTION_DISCARD, call -> {
-                    open.discard(owner(call), access.now());
-                    done(call, "Transaction discarded").endObject();
+                    openTransactions.discard(owner(call), accessor.now());
+                    beginSuccessResponse(call, "Transaction discarded").endObject();
                 })
                 .add(TransactionDescriptors.TRANSACTION_UNWATCH, call -> {
-                    open.unwatch(owner(call), access.now());
-                    done(call, "Keys unwatched").endObject();
+                    openTransactions.unwatch(owner(call), accessor.now());
+                    beginSuccessResponse(call, "Keys unwatched").endObject();
                 });
-        loop.setTransactionQueue((spec, call) -> open.hasAny() && queue(spec, call));
+        executor.setTransactionQueue((spec, call) -> openTransactions.hasAny() && tryQueue(spec, call));
     }
 
     private static Owner owner(CommandCall call) {
-        String client = call.payload().textOrNull(CLIENT);
-        if (client != null && client.length() > CLIENT_CHARS_MAX) {
-            throw JsonObjectReader.invalid("'" + CLIENT + "' has at most " + CLIENT_CHARS_MAX + " characters");
+        String client = call.payload().textOrNull(CLIENT_ID);
+        if (client != null && client.length() > CLIENT_ID_CHARS_MAX) {
+            throw JsonObjectReader.invalid("'" + CLIENT_ID + "' has at most " + CLIENT_ID_CHARS_MAX + " characters");
         }
         return new Owner(call.identity(), client == null ? "" : client);
     }
 
-    private static ResultEncoder done(CommandCall call, String message) {
+    private static ResultEncoder beginSuccessResponse(CommandCall call, String message) {
         return call.out()
                 .beginObject()
                 .name("success")
@@ -125,30 +138,30 @@ final class TransactionHandlers {
     }
 
     /** Queues a write whose client has a transaction; false if the command is executed as usual. */
-    private boolean queue(CommandSpec spec, CommandCall call) {
+    private boolean tryQueue(CommandSpec spec, CommandCall call) {
         JsonNode client = spec.writes() && !spec.name().startsWith("transaction.")
-                ? call.payload().find(CLIENT)
+                ? call.payload().find(CLIENT_ID)
                 : null;
         if (client == null || !client.isTextual()) {
             return false;
         }
         Owner owner = new Owner(call.identity(), client.textValue());
-        if (!open.queues(owner, access.now())) {
+        if (!openTransactions.isQueueing(owner, accessor.now())) {
             return false;
         }
         ObjectNode payload = JsonNodeFactory.instance.objectNode();
         call.payload().names().forEach(name -> payload.set(name, call.payload().any(name)));
         Step step = new Step(spec.name(), payload);
         try {
-            if (loop.current().session() != null) {
+            if (executor.currentReply().session() != null) {
                 throw new SynapException(ErrorCode.NOT_SUPPORTED, "a queued command cannot have a number");
             }
             var _ = plan(step, false);
-        } catch (SynapException refused) {
-            open.fail(owner, spec.name() + " was refused");
-            throw refused;
+        } catch (SynapException e) {
+            openTransactions.fail(owner, spec.name() + " was refused");
+            throw e;
         }
-        open.add(owner, step, limits.batchMax(), access.now());
+        openTransactions.add(owner, step, limits.batchMax(), accessor.now());
         call.out()
                 .beginObject()
                 .name("success")
@@ -162,46 +175,46 @@ final class TransactionHandlers {
     private void watch(CommandCall call) {
         List<String> keys = call.payload().texts(TransactionDescriptors.KEYS, limits.batchMax());
         List<Watched> watched = new ArrayList<>();
-        ResultEncoder out = done(call, "Keys watched").name("versions").beginObject();
+        ResultEncoder out = beginSuccessResponse(call, "Keys watched").name("versions").beginObject();
         for (String key : keys.stream().distinct().toList()) {
-            call.allowed().require(scratch.set(key));
+            call.accessFilter().require(scratch.set(key));
             byte[] name = scratch.toArray();
             watched.add(new Watched(name, version(name)));
             out.name(key).number(watched.getLast().version());
         }
         out.endObject().endObject();
-        if (call.payload().has(CLIENT)) {
-            open.watch(owner(call), watched, limits.batchMax(), access.now());
+        if (call.payload().has(CLIENT_ID)) {
+            openTransactions.watch(owner(call), watched, limits.batchMax(), accessor.now());
         }
     }
 
     private long version(byte[] key) {
         try {
-            long entry = access.peekEntry(scratch.set(key).address(), key.length);
+            long entry = accessor.peekEntry(scratch.set(key).address(), key.length);
             return entry == 0 ? 0 : KeyValueEntry.version(entry);
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
     private long nextOffset(Bytes name) {
         scratch.set(name.toArray());
         try {
-            StreamRoom room = access.open(scratch.address(), scratch.length())
+            StreamRoom room = accessor.open(scratch.address(), scratch.length())
                     .streams()
-                    .find(scratch.address(), scratch.length(), access.now());
+                    .find(scratch.address(), scratch.length(), accessor.now());
             return room == null ? 0 : room.nextOffset();
         } finally {
-            access.close();
+            accessor.close();
         }
     }
 
     private void run(CommandCall call) {
         JsonObjectReader payload = call.payload();
         List<Step> steps = new ArrayList<>();
-        for (JsonNode each : payload.array(TransactionDescriptors.COMMANDS, limits.batchMax())) {
-            JsonObjectReader command = JsonObjectReader.of(each);
-            steps.add(new Step(command.text("command"), each.path("payload")));
+        for (JsonNode element : payload.array(TransactionDescriptors.COMMANDS, limits.batchMax())) {
+            JsonObjectReader command = JsonObjectReader.of(element);
+            steps.add(new Step(command.text("command"), element.path("payload")));
         }
         List<Watched> watched = new ArrayList<>();
         JsonObjectReader versions = payload.object(TransactionDescriptors.WATCH);
@@ -210,7 +223,7 @@ final class TransactionHandlers {
                 throw JsonObjectReader.invalid("field 'watch' holds more than " + limits.batchMax() + " elements");
             }
             long version = JsonToRespTranslator.integer("watch", versions.any(key));
-            call.identity().rights().require(PermissionDomain.KV, Permission.READ, scratch.set(key));
+            call.identity().permissions().require(PermissionDomain.KV, Permission.READ, scratch.set(key));
             watched.add(new Watched(scratch.toArray(), version));
         }
         JsonObjectReader offsets = payload.object(TransactionDescriptors.WATCH_ROOMS);
@@ -221,7 +234,7 @@ final class TransactionHandlers {
                         "field 'watch_rooms' holds more than " + limits.batchMax() + " elements");
             }
             long offset = JsonToRespTranslator.integer("watch_rooms", offsets.any(room));
-            call.identity().rights().require(PermissionDomain.STREAM, Permission.READ, scratch.set(room));
+            call.identity().permissions().require(PermissionDomain.STREAM, Permission.READ, scratch.set(room));
             rooms.put(Bytes.of(scratch.toArray()), offset);
         }
         execute(call, steps, watched, rooms, true);
@@ -229,55 +242,57 @@ final class TransactionHandlers {
 
     private void exec(CommandCall call) {
         Owner owner = owner(call);
-        OpenTransactionRegistry.OpenTransaction own = open.take(owner, access.now());
+        OpenTransactionRegistry.OpenTransaction transaction = openTransactions.take(owner, accessor.now());
         try {
-            execute(call, own.steps, own.watched, Map.of(), false);
-        } catch (WalFullException | ShardBusyException later) {
-            open.giveBack(owner, own);
-            throw later;
-        } catch (ShardNotServedException away) {
+            execute(call, transaction.steps, transaction.watched, Map.of(), false);
+        } catch (WalFullException | ShardBusyException e) {
+            openTransactions.restore(owner, transaction);
+            throw e;
+        } catch (ShardNotServedException e) {
             throw new SynapException(
                     ErrorCode.NOT_SUPPORTED, "another group of the cluster serves the keys; use transaction.run");
         }
     }
 
     /**
-     * @param rooms the next offset that each must have
-     * @param counts whether the commands have not passed the rules of access control yet
+     * Executes a transaction.
+     *
+     * @param rooms the next offset that each watched room must have
+     * @param isFirstAccessCheck false if the commands already passed access control when they were queued
      */
     private void execute(
-            CommandCall call, List<Step> steps, List<Watched> watched, Map<Bytes, Long> rooms, boolean counts) {
+            CommandCall call, List<Step> steps, List<Watched> watched, Map<Bytes, Long> rooms, boolean isFirstAccessCheck) {
         long bytes = steps.stream()
                 .mapToLong(step -> OpenTransactionRegistry.bytesOf(step.payload()))
                 .sum();
-        if (!access.hasLogSpace(bytes + IdempotentRequestExecutor.LOG_BYTES)) {
+        if (!accessor.hasLogSpace(bytes + IdempotentRequestExecutor.LOG_BYTES)) {
             throw new WalFullException();
         }
         List<PlannedStep> planned =
-                steps.stream().map(step -> plan(step, counts)).toList();
-        long shards = rows.shards(watched.stream().map(Watched::key).toList())
-                | rows.shards(rooms.keySet().stream().map(Bytes::toArray).toList());
-        for (PlannedStep each : planned) {
-            shards |= each.shards();
+                steps.stream().map(step -> plan(step, isFirstAccessCheck)).toList();
+        long shards = bridge.shards(watched.stream().map(Watched::key).toList())
+                | bridge.shards(rooms.keySet().stream().map(Bytes::toArray).toList());
+        for (PlannedStep plannedStep : planned) {
+            shards |= plannedStep.shards();
         }
-        boolean usesAll = planned.stream().anyMatch(each -> RespBridgeHandlers.usesUnnamedKeys(each.effective()));
-        call.out().verbatim(rows.sessions().once(loop.current().session(), "transaction", shards, usesAll, () -> {
-            if (usesAll) {
-                // The enclosing shard transaction keeps them. So the request waits for a long script before it has
-                // written.
-                access.begin(access.groups().served());
-                access.commit();
+        boolean needsAllShards = planned.stream().anyMatch(plannedStep -> RespBridgeHandlers.usesUnnamedKeys(plannedStep.effective()));
+        call.out().verbatim(bridge.sessions().executeOnce(executor.currentReply().session(), "transaction", shards, needsAllShards, () -> {
+            if (needsAllShards) {
+                // The enclosing shard transaction keeps these locks. Any wait for a long script therefore comes before
+                // the first write.
+                accessor.begin(accessor.groups().servedShards());
+                accessor.commit();
             }
             JsonResultEncoder out = new JsonResultEncoder(256);
-            boolean unchanged = watched.stream().allMatch(each -> version(each.key()) == each.version())
-                    && rooms.entrySet().stream().allMatch(each -> nextOffset(each.getKey()) == each.getValue());
+            boolean unchanged = watched.stream().allMatch(watch -> version(watch.key()) == watch.version())
+                    && rooms.entrySet().stream().allMatch(watch -> nextOffset(watch.getKey()) == watch.getValue());
             out.beginObject().name("success").flag(unchanged);
             if (unchanged) {
                 admit(planned);
-                checkAll(call, planned);
+                performDryRun(call, planned);
                 out.name("results").beginArray();
-                Set<Bytes> unread = new HashSet<>();
-                planned.forEach(each -> execute(call, each, out, unread));
+                Set<Bytes> oversizedNames = new HashSet<>();
+                planned.forEach(plannedStep -> executeStep(call, plannedStep, out, oversizedNames));
                 out.endArray();
             } else {
                 out.name("aborted").flag(true).name("message").text("a watched key has changed");
@@ -291,84 +306,88 @@ final class TransactionHandlers {
             throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
         }
         TransactionAdmission admission = new TransactionAdmission();
-        planned.forEach(each ->
-                admission.add(each.effective(), each.bytes(), each.names().size()));
-        admission.check(access);
-        admission.prepare(access);
+        planned.forEach(plannedStep ->
+                admission.add(plannedStep.effective(), plannedStep.bytes(), plannedStep.names().size()));
+        admission.check(accessor);
+        admission.prepare(accessor);
     }
 
-    /** @throws SynapException as {@link TransactionDryRun#check} */
-    private void checkAll(CommandCall call, List<PlannedStep> planned) {
+    /**
+     * Performs a dry run if a command after the first change could be refused.
+     *
+     * @throws SynapException see {@link TransactionDryRun#check}
+     */
+    private void performDryRun(CommandCall call, List<PlannedStep> planned) {
         if (planned.stream()
-                .dropWhile(each -> !TransactionDryRun.changes(each.effective()))
+                .dropWhile(plannedStep -> !TransactionDryRun.hasEffects(plannedStep.effective()))
                 .skip(1)
                 .noneMatch(this::needsCheck)) {
             return;
         }
         JsonResultEncoder results = new JsonResultEncoder(256);
         results.beginArray();
-        try (var dryRun = new TransactionDryRun(access)) {
-            for (PlannedStep each : planned) {
-                CommandSpec spec = each.effective();
-                each.names().forEach(name -> dryRun.uses(spec, scratch.set(name).address(), name.length));
+        try (var dryRun = new TransactionDryRun(accessor)) {
+            for (PlannedStep plannedStep : planned) {
+                CommandSpec spec = plannedStep.effective();
+                plannedStep.names().forEach(name -> dryRun.recordName(spec, scratch.set(name).address(), name.length));
                 int size = results.size();
-                if (needsCheck(each) && !dryRun.check(spec, () -> handle(call, each, results))) {
+                if (needsCheck(plannedStep) && !dryRun.check(spec, () -> handle(call, plannedStep, results))) {
                     results.truncate(size);
                 }
-                dryRun.next(spec);
+                dryRun.endCommand(spec);
             }
         }
     }
 
     private boolean mayBeDeniedRoom(PlannedStep step) {
         return TransactionDryRun.needsCheckOnRoom(
-                        step.effective(), loop.current().identity().rights())
+                        step.effective(), executor.currentReply().identity().permissions())
                 && step.names().stream()
                         .anyMatch(
-                                name -> access.rooms().exists(scratch.set(name).address(), name.length));
+                                name -> accessor.rooms().exists(scratch.set(name).address(), name.length));
     }
 
     private boolean needsCheck(PlannedStep step) {
         CommandSpec spec = step.effective();
         boolean hasResult = TransactionDryRun.canCheck(spec) && (!spec.writes() || spec.returnsData());
-        // A character has up to three bytes. Jobs record a refused message as a failed run, so their queues reply for
-        // each command.
-        return (hasResult || mayBeDeniedRoom(step) || TransactionDryRun.needsCheck(access, spec, 3 * step.bytes()))
+        // A character has up to three bytes. Internal queues are exempt: jobs record a refused message as a failed run,
+        // so they need a result for each command.
+        return (hasResult || mayBeDeniedRoom(step) || TransactionDryRun.needsCheck(accessor, spec, 3 * step.bytes()))
                 && !(spec.domain() == PermissionDomain.QUEUE
                         && step.names().stream().anyMatch(InternalQueues::isInternal));
     }
 
     /**
-     * As in Redis, a command that fails does not stop the others, except as {@link ShardTransaction#noteError} says. Nothing is
-     * changed that could not be returned.
+     * Executes one command. As in Redis, a failure does not stop the others, with the exceptions of
+     * {@link ShardTransaction#noteError}. A write is refused if it could change data that was too large to return.
      *
-     * @param unread the names of the commands whose results were too large
+     * @param oversizedNames the keys, queues and rooms of the commands whose results were too large
      */
-    private void execute(CommandCall call, PlannedStep planned, JsonResultEncoder out, Set<Bytes> unread) {
+    private void executeStep(CommandCall call, PlannedStep planned, JsonResultEncoder out, Set<Bytes> oversizedNames) {
         CommandSpec spec = planned.command().spec();
         int size = out.size();
-        access.transaction().beginStep();
+        accessor.transaction().beginStep();
         try {
-            if (spec.writes() && !unread.isEmpty() && mayChangeAny(planned, unread)) {
+            if (spec.writes() && !oversizedNames.isEmpty() && mayChangeAny(planned, oversizedNames)) {
                 throw new SynapException(ErrorCode.REPLY_TOO_LARGE);
             }
             if (spec.writes()) {
-                access.ensureTransactionCapacity(planned.effective().has(RedisCommandFlag.DENYOOM));
+                accessor.ensureTransactionCapacity(planned.effective().has(RedisCommandFlag.DENYOOM));
             }
             handle(call, planned, out);
-        } catch (HistoryMissException miss) {
-            throw miss;
-        } catch (SynapException wrong) {
+        } catch (HistoryMissException e) {
+            throw e;
+        } catch (SynapException e) {
 
-            if (wrong.code() == ErrorCode.NO_PERMISSION) {
-                call.identity().refused(spec.name(), loop.current().who().host(), wrong);
+            if (e.code() == ErrorCode.NO_PERMISSION) {
+                call.identity().auditRefusal(spec.name(), executor.currentReply().authState().host(), e);
             }
-            access.transaction().noteError(wrong, planned.effective().receives());
+            accessor.transaction().noteError(e, planned.effective().receives());
             out.truncate(size);
-            out.beginObject().name("error").text(String.valueOf(wrong.getMessage()));
-            out.name("code").text(wrong.code().name()).endObject();
-            if (wrong.code() == ErrorCode.REPLY_TOO_LARGE) {
-                planned.names().forEach(name -> unread.add(Bytes.of(name)));
+            out.beginObject().name("error").text(String.valueOf(e.getMessage()));
+            out.name("code").text(e.code().name()).endObject();
+            if (e.code() == ErrorCode.REPLY_TOO_LARGE) {
+                planned.names().forEach(name -> oversizedNames.add(Bytes.of(name)));
             }
         }
     }
@@ -385,7 +404,7 @@ final class TransactionHandlers {
         }
         CommandSpec spec = planned.command().spec();
         ResourceAccessFilter allowed =
-                ResourceAccessFilter.of(spec, call.identity().rights());
+                ResourceAccessFilter.of(spec, call.identity().permissions());
         TransactionStepCall step = new TransactionStepCall(
                 call, allowed, planned.payload(), out, spec.writes() ? Integer.MAX_VALUE : RESULTS_BYTES_MAX);
         planned.command().handler().handle(step);
@@ -401,7 +420,7 @@ final class TransactionHandlers {
         return !returnsData || size + returned <= RESULTS_BYTES_MAX;
     }
 
-    /** The most that the result of a write can have of the string that it replaces or removes. */
+    /** Returns an upper bound for the bytes that a write returns of the strings that it replaces or removes. */
     private long returnedBytes(PlannedStep planned) {
         CommandSpec spec = planned.command().spec();
         if (!spec.writes()
@@ -411,59 +430,62 @@ final class TransactionHandlers {
         }
         long bytes = 0;
         for (byte[] key : planned.names()) {
-            long entry = access.findLocked(scratch.set(key).address(), key.length);
+            long entry = accessor.findLocked(scratch.set(key).address(), key.length);
             bytes += entry != 0 && KeyValueEntry.isString(entry) ? KeyValueEntry.valueLength(entry) : 0;
         }
         return TransactionStepCall.ESCAPED_BYTES * bytes;
     }
 
-    /** Checks what is known of a command before its execution: its name, its rights and, for a row, its fields. */
-    private PlannedStep plan(Step step, boolean counts) {
-        CommandRegistry.Entry command = loop.commands().find(step.command());
+    /** Validates a command before its execution: its name, its permissions and, for a mapped command, its fields. */
+    private PlannedStep plan(Step step, boolean isFirstAccessCheck) {
+        CommandRegistry.Entry command = executor.registry().find(step.command());
         if (command == null) {
-            throw loop.commands().unknown(step.command());
+            throw executor.registry().unknownCommandError(step.command());
         }
         CommandSpec spec = command.spec();
         boolean isOnKeys = spec.domain() == PermissionDomain.KV && !spec.names().isEmpty();
-        boolean isGeneral = RespBridgeHandlers.GENERAL.contains(spec);
-        if (!(isOnKeys || isGeneral || spec.retry() == RetrySafety.IN_SESSION)
+        boolean isPassThrough = RespBridgeHandlers.PASS_THROUGH_COMMANDS.contains(spec);
+        if (!(isOnKeys || isPassThrough || spec.retry() == RetrySafety.IN_SESSION)
                 || spec.name().startsWith("transaction.")) {
             throw notInTransactions(spec.name());
         }
         JsonObjectReader payload = JsonObjectReader.of(step.payload());
-        RespCommandMapping row = RespCommandMappings.find(spec.name());
+        RespCommandMapping mapping = RespCommandMappings.find(spec.name());
         List<byte[]> names;
-        if (isGeneral) {
-            List<byte[]> arguments = rows.generalArguments(payload);
-            spec = RespBridgeHandlers.generalSpec(spec, arguments);
+        if (isPassThrough) {
+            List<byte[]> arguments = bridge.passThroughArguments(payload);
+            spec = RespBridgeHandlers.passThroughSpec(spec, arguments);
             if (RespBridgeHandlers.runsOutsideShards(spec)) {
                 throw notInTransactions(spec.redisName());
             }
             var _ = RespBridgeHandlers.connectionState(payload);
-            names = rows.redis().keys(arguments);
+            names = bridge.redis().keys(arguments);
         } else {
-            names = row == null
+            names = mapping == null
                     ? names(spec, payload)
-                    : rows.arguments(row, payload).keys();
+                    : bridge.arguments(mapping, payload).keys();
         }
-        if (counts) {
-            loop.control().check(spec, loop.current());
+        if (isFirstAccessCheck) {
+            executor.accessControl().check(spec, executor.currentReply());
         } else {
-            loop.control().checkAgain(spec, loop.current());
+            executor.accessControl().recheckPermissions(spec, executor.currentReply());
         }
         ResourceAccessFilter allowed =
-                ResourceAccessFilter.of(spec, loop.current().identity().rights());
+                ResourceAccessFilter.of(spec, executor.currentReply().identity().permissions());
         names.forEach(name -> allowed.require(scratch.set(name)));
         // The estimate counts two bytes for a character.
         long bytes = OpenTransactionRegistry.bytesOf(step.payload()) / 2;
-        return new PlannedStep(command, spec, payload, names, rows.shards(names), bytes);
+        return new PlannedStep(command, spec, payload, names, bridge.shards(names), bytes);
     }
 
     private static SynapException notInTransactions(String name) {
         return new SynapException(ErrorCode.NOT_SUPPORTED, "'" + name + "' cannot be part of a transaction");
     }
 
-    /** The keys, queues and rooms of a command. A field has one, a list of them, or pairs of keys and values in any form. */
+    /**
+     * Returns the keys, queues and rooms of a command. A field holds one name, a list of names, or key-value pairs in
+     * any form.
+     */
     private List<byte[]> names(CommandSpec spec, JsonObjectReader payload) {
         List<byte[]> names = new ArrayList<>();
         for (CommandSpec.Name name : spec.names()) {
@@ -478,8 +500,8 @@ final class TransactionHandlers {
                         .forEachRemaining(key -> names.add(scratch.set(key).toArray()));
                 continue;
             }
-            for (JsonNode each : node.isArray() ? node : List.of(node)) {
-                JsonNode key = each.isObject() ? each.path("key") : each.isArray() ? each.path(0) : each;
+            for (JsonNode element : node.isArray() ? node : List.of(node)) {
+                JsonNode key = element.isObject() ? element.path("key") : element.isArray() ? element.path(0) : element;
                 names.add(JsonToRespTranslator.text(name.argument(), key, scratch));
             }
         }

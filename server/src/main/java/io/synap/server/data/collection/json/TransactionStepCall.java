@@ -22,39 +22,39 @@ import org.jspecify.annotations.Nullable;
  * @param sizeMax the size that the results of the whole transaction may have
  */
 record TransactionStepCall(
-        CommandCall whole, ResourceAccessFilter allowed, JsonObjectReader payload, ResultEncoder out, int sizeMax)
+        CommandCall transactionCall, ResourceAccessFilter accessFilter, JsonObjectReader payload, ResultEncoder out, int sizeMax)
         implements CommandCall {
     /** The most characters that JSON needs for a byte. */
     static final int ESCAPED_BYTES = 6;
 
     @Override
     public ClientIdentity identity() {
-        return whole.identity();
+        return transactionCall.identity();
     }
 
     @Override
     public long clientId() {
-        return whole.clientId();
+        return transactionCall.clientId();
     }
 
     @Override
     public @Nullable String traceparent() {
-        return whole.traceparent();
+        return transactionCall.traceparent();
     }
 
     @Override
     public void setMetricSubject(NativeByteString name) {}
 
     @Override
-    public void stream(LargeValueBody large) {
+    public void stream(LargeValueBody body) {
         try {
-            int length = large.value().length();
+            int length = body.value().length();
             ensureCapacity((long) ESCAPED_BYTES * length);
             NativeByteString value = new NativeByteString();
-            large.value().copy(0, length, value.reserve(length));
-            boolean isOctets = large.form() == LargeValueBody.Form.OCTETS;
+            body.value().copy(0, length, value.reserve(length));
+            boolean isOctets = body.form() == LargeValueBody.Form.OCTETS;
             boolean isText = isOctets || Utf8.isValid(value.address(), length);
-            large.frame().before(out, isText);
+            body.frame().before(out, isText);
             if (isOctets) {
                 out.beginArray().octets(value.address(), length);
                 out.endArray();
@@ -63,10 +63,10 @@ record TransactionStepCall(
             } else {
                 out.bytes(value.address(), length);
             }
-            large.frame().after(out, isText);
+            body.frame().after(out, isText);
             var _ = value.reserve(0);
         } finally {
-            large.close();
+            body.close();
         }
     }
 
@@ -92,7 +92,7 @@ record TransactionStepCall(
     public void missed() {}
 
     @Override
-    public void absent(String message) {
+    public void respondAbsent(String message) {
         out.nullValue();
     }
 }

@@ -1,4 +1,4 @@
-/** Collections, scripts and transactions by name. The handlers of the Redis protocol do the work. */
+/** Named (JSON and protobuf) commands for collections, scripts and transactions. They delegate to the RESP handlers. */
 @NullMarked
 package io.synap.server.data.collection.json;
 

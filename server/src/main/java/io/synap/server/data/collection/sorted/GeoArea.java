@@ -12,10 +12,10 @@ import java.util.List;
  * A circle or a box around a position.
  *
  * @param halfWidth in meters; the radius of a circle
- * @param halfHeight the same
+ * @param halfHeight in meters; the radius of a circle
  */
 record GeoArea(double longitude, double latitude, double halfWidth, double halfHeight, boolean isBox) {
-    /** The scores of a cell; {@code to} is not among them. */
+    /** The score range of a geohash cell; {@code to} is exclusive. */
     record Scores(long from, long to) {}
 
     private static final double HALF_EQUATOR_METERS = 20037726.37;
@@ -79,8 +79,8 @@ record GeoArea(double longitude, double latitude, double halfWidth, double halfH
     /** The extent of the area in one coordinate, in degrees, on a grid that wraps around. */
     private record Axis(double centre, double reach, double max, int bits) {
         long cell(int step) {
-            long own = Geohash.cell(centre, max, bits);
-            return step == 0 ? own : (own + step) & ((1L << bits) - 1);
+            long centreCell = Geohash.cell(centre, max, bits);
+            return step == 0 ? centreCell : (centreCell + step) & ((1L << bits) - 1);
         }
 
         /** Whether the area ends within the two neighbours. */

@@ -45,19 +45,19 @@ final class GeoQuery {
     boolean any;
     long count = Long.MAX_VALUE;
 
-    /** The argument with the key that it stores to; 0 for none. */
+    /** The argument index of the destination key; 0 for none. */
     int destination;
 
     boolean storesDistance;
 
-    /** In meters. */
-    double unit = 1;
+    /** The length of the distance unit in meters. */
+    double metersPerUnit = 1;
 
     private final Form form;
-    private boolean counted;
+    private boolean hasCount;
 
-    /** The argument with the member at the centre; 0 for none. */
-    private int member;
+    /** The argument index of the member at the centre; 0 for none. */
+    private int memberIndex;
 
     private boolean hasPosition;
     private double longitude;
@@ -68,7 +68,7 @@ final class GeoQuery {
     private double halfWidth;
     private double halfHeight;
 
-    /** @param source is searched; which error comes first depends on it */
+    /** @param source the sorted set to search; its content decides which error is reported first */
     GeoQuery(RespCommandContext request, Form form, CollectionCursor source) {
         this.form = form;
         this.destination = form == Form.GEOSEARCHSTORE ? 1 : 0;
@@ -84,24 +84,24 @@ final class GeoQuery {
                     ? 1
                     : form.isSearch() ? readSearchOption(request, i, source) : readOption(request, i);
         }
-        check(request);
-        // The nearest ones are meant.
-        sorted |= counted && !any;
+        validate(request);
+        // COUNT without ANY returns the nearest members, so it implies sorting.
+        sorted |= hasCount && !any;
     }
 
-    private boolean readFlag(RespCommandContext request, int at) {
-        if (request.is(at, "WITHDIST")) {
+    private boolean readFlag(RespCommandContext request, int index) {
+        if (request.is(index, "WITHDIST")) {
             withDistance = true;
-        } else if (request.is(at, "WITHHASH")) {
+        } else if (request.is(index, "WITHHASH")) {
             withHash = true;
-        } else if (request.is(at, "WITHCOORD")) {
+        } else if (request.is(index, "WITHCOORD")) {
             withPosition = true;
-        } else if (request.is(at, "ANY")) {
+        } else if (request.is(index, "ANY")) {
             any = true;
-        } else if (request.is(at, "ASC") || request.is(at, "DESC")) {
+        } else if (request.is(index, "ASC") || request.is(index, "DESC")) {
             sorted = true;
-            descending = request.is(at, "DESC");
-        } else if (request.is(at, "STOREDIST") && form == Form.GEOSEARCHSTORE) {
+            descending = request.is(index, "DESC");
+        } else if (request.is(index, "STOREDIST") && form == Form.GEOSEARCHSTORE) {
             storesDistance = true;
         } else {
             return false;
@@ -109,55 +109,55 @@ final class GeoQuery {
         return true;
     }
 
-    /** Returns the number of arguments that it has read. */
-    private int readSearchOption(RespCommandContext request, int at, CollectionCursor source) {
-        int rest = request.count() - at - 1;
-        if (request.is(at, "FROMMEMBER") && rest >= 1 && !hasPosition) {
-            readMember(request, at + 1, source);
+    /** Parses one option of GEOSEARCH, and returns the number of arguments consumed. */
+    private int readSearchOption(RespCommandContext request, int index, CollectionCursor source) {
+        int remaining = request.count() - index - 1;
+        if (request.is(index, "FROMMEMBER") && remaining >= 1 && !hasPosition) {
+            readMember(request, index + 1, source);
             return 2;
         }
-        if (request.is(at, "FROMLONLAT") && rest >= 2 && member == 0) {
-            readPosition(request, at + 1);
+        if (request.is(index, "FROMLONLAT") && remaining >= 2 && memberIndex == 0) {
+            readPosition(request, index + 1);
             return 3;
         }
-        if (request.is(at, "BYRADIUS") && rest >= 2 && !isBox) {
-            readCircle(request, at + 1);
+        if (request.is(index, "BYRADIUS") && remaining >= 2 && !isBox) {
+            readCircle(request, index + 1);
             return 3;
         }
-        if (request.is(at, "BYBOX") && rest >= 3 && !isCircle) {
-            readBox(request, at + 1);
+        if (request.is(index, "BYBOX") && remaining >= 3 && !isCircle) {
+            readBox(request, index + 1);
             return 4;
         }
-        return readOption(request, at);
+        return readOption(request, index);
     }
 
-    private int readOption(RespCommandContext request, int at) {
+    private int readOption(RespCommandContext request, int index) {
         boolean mayStore = form == Form.GEORADIUS || form == Form.GEORADIUSBYMEMBER;
-        if (at + 1 < request.count() && request.is(at, "COUNT")) {
-            counted = true;
-            count = request.integer(at + 1);
+        if (index + 1 < request.count() && request.is(index, "COUNT")) {
+            hasCount = true;
+            count = request.integer(index + 1);
             if (count <= 0) {
                 throw CollectionArgumentParser.error("COUNT must be > 0");
             }
-        } else if (at + 1 < request.count() && mayStore) {
-            storesDistance = CollectionArgumentParser.isFirstOf(request, at, "STOREDIST", "STORE");
-            destination = at + 1;
+        } else if (index + 1 < request.count() && mayStore) {
+            storesDistance = CollectionArgumentParser.isFirstOf(request, index, "STOREDIST", "STORE");
+            destination = index + 1;
         } else {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
         return 2;
     }
 
-    private void readPosition(RespCommandContext request, int at) {
+    private void readPosition(RespCommandContext request, int index) {
         hasPosition = true;
-        longitude = RespSortedSetCommands.number(request, at);
-        latitude = RespSortedSetCommands.number(request, at + 1);
-        RespGeoCommands.check(longitude, latitude);
+        longitude = RespSortedSetCommands.parseDouble(request, index);
+        latitude = RespSortedSetCommands.parseDouble(request, index + 1);
+        RespGeoCommands.validatePosition(longitude, latitude);
     }
 
-    private void readMember(RespCommandContext request, int at, CollectionCursor source) {
-        member = at;
-        if (CollectionAccessor.find(request, source, member)) {
+    private void readMember(RespCommandContext request, int index, CollectionCursor source) {
+        memberIndex = index;
+        if (CollectionAccessor.find(request, source, memberIndex)) {
             longitude = Geohash.longitude(source.score());
             latitude = Geohash.latitude(source.score());
         } else if (source.size() > 0) {
@@ -165,40 +165,40 @@ final class GeoQuery {
         }
     }
 
-    private void readCircle(RespCommandContext request, int at) {
+    private void readCircle(RespCommandContext request, int index) {
         isCircle = true;
-        halfWidth = length(request, at, "radius");
+        halfWidth = length(request, index, "radius");
         halfHeight = halfWidth;
         if (halfWidth < 0) {
             throw CollectionArgumentParser.error("radius cannot be negative");
         }
-        unit = RespGeoCommands.unit(request, at + 1);
+        metersPerUnit = RespGeoCommands.parseUnit(request, index + 1);
     }
 
-    private void readBox(RespCommandContext request, int at) {
+    private void readBox(RespCommandContext request, int index) {
         isBox = true;
-        halfWidth = length(request, at, "width") / 2;
-        halfHeight = length(request, at + 1, "height") / 2;
+        halfWidth = length(request, index, "width") / 2;
+        halfHeight = length(request, index + 1, "height") / 2;
         if (halfWidth < 0 || halfHeight < 0) {
             throw CollectionArgumentParser.error("height or width cannot be negative");
         }
-        unit = RespGeoCommands.unit(request, at + 2);
+        metersPerUnit = RespGeoCommands.parseUnit(request, index + 2);
     }
 
-    private static double length(RespCommandContext request, int at, String name) {
-        double length = DoubleTextCodec.parse(request.address(at), request.length(at));
+    private static double length(RespCommandContext request, int index, String name) {
+        double length = DoubleTextCodec.parse(request.address(index), request.length(index));
         if (Double.isNaN(length)) {
             throw CollectionArgumentParser.error("need numeric " + name);
         }
         return length;
     }
 
-    private void check(RespCommandContext request) {
-        if (destination > 0 && details() > 0) {
+    private void validate(RespCommandContext request) {
+        if (destination > 0 && detailCount() > 0) {
             throw CollectionArgumentParser.error((form.isSearch() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS")
                     + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
         }
-        if (form.isSearch() && !hasPosition && member == 0) {
+        if (form.isSearch() && !hasPosition && memberIndex == 0) {
             throw CollectionArgumentParser.error(
                     "exactly one of FROMMEMBER or FROMLONLAT can be specified for " + request.text(0));
         }
@@ -206,17 +206,17 @@ final class GeoQuery {
             throw CollectionArgumentParser.error(
                     "exactly one of BYRADIUS and BYBOX can be specified for " + request.text(0));
         }
-        if (any && !counted) {
+        if (any && !hasCount) {
             throw CollectionArgumentParser.error("the ANY argument requires COUNT argument");
         }
     }
 
     /** The number of elements that follow each member in the reply. */
-    int details() {
+    int detailCount() {
         return (withDistance ? 1 : 0) + (withHash ? 1 : 0) + (withPosition ? 1 : 0);
     }
 
     GeoArea area() {
-        return new GeoArea(longitude, latitude, halfWidth * unit, halfHeight * unit, isBox);
+        return new GeoArea(longitude, latitude, halfWidth * metersPerUnit, halfHeight * metersPerUnit, isBox);
     }
 }

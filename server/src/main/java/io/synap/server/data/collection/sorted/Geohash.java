@@ -1,14 +1,15 @@
 package io.synap.server.data.collection.sorted;
 
 /**
- * Positions as scores, and distances between them, with the constants and the order of operations that give the results of Redis.
- * Stateless. A score has 26 bits of the latitude in its even bits, and 26 of the longitude in the odd ones.
+ * Converts positions to and from scores, and computes distances. The constants and the order of operations reproduce
+ * Redis's results. Stateless. A score has 26 bits of the latitude in its even bits, and 26 of the longitude in the odd
+ * ones.
  */
 final class Geohash {
     static final int BITS = 26;
     static final double LONGITUDE_MAX = 180;
 
-    /** Where the Mercator projection of the web ends. */
+    /** The latitude limit of the Web Mercator projection. */
     static final double LATITUDE_MAX = 85.05112878;
 
     static final double EARTH_RADIUS_METERS = 6372797.560856;
@@ -27,7 +28,7 @@ final class Geohash {
         return (double) interleave(cell(longitude, LONGITUDE_MAX, BITS), cell(latitude, LATITUDE_MAX, BITS));
     }
 
-    /** The middle of the cell that a score stands for. */
+    /** Returns the longitude of the centre of a score's cell. */
     static double longitude(double score) {
         return middle(Long.compress(bits(score), ~EVEN_BITS), LONGITUDE_MAX);
     }
@@ -36,7 +37,7 @@ final class Geohash {
         return middle(Long.compress(bits(score), EVEN_BITS), LATITUDE_MAX);
     }
 
-    /** ZADD can store any score. */
+    /** Truncates a score to geohash bits. ZADD can store scores that are not geohashes. */
     static long bits(double score) {
         return (long) score;
     }

@@ -16,12 +16,12 @@ import java.math.RoundingMode;
 
 /** The geo commands. Confined to one event loop. */
 final class RespGeoCommands {
-    private static final int COORDINATE_PLACES = 17;
+    private static final int COORDINATE_DECIMALS = 17;
 
-    private final CollectionAccessor keys;
+    private final CollectionAccessor collections;
 
-    RespGeoCommands(CollectionAccessor keys) {
-        this.keys = keys;
+    RespGeoCommands(CollectionAccessor collections) {
+        this.collections = collections;
     }
 
     void register(RespCommandTable table) {
@@ -30,7 +30,7 @@ final class RespGeoCommands {
         table.add(GeoDescriptors.GEOHASH, locked(1, this::hashes));
         table.add(GeoDescriptors.GEODIST, locked(1, this::distance));
         for (GeoQuery.Form form : GeoQuery.Form.values()) {
-            table.add(form.command, request -> RespGeoSearchCommand.execute(keys, request, form));
+            table.add(form.command, request -> RespGeoSearchCommand.execute(collections, request, form));
         }
     }
 
@@ -50,27 +50,27 @@ final class RespGeoCommands {
             }
         }
         if (first == request.count() || (request.count() - first) % 3 != 0 || Integer.bitCount(conditions) > 1) {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
-        CollectionOperationWriter out = keys.writer().put(SORTED_SET, request.key(1), request.length(1), conditions);
+        CollectionOperationWriter out = collections.writer().put(SORTED_SET, request.key(1), request.length(1), conditions);
         for (int i = first; i < request.count(); i += 3) {
-            double longitude = RespSortedSetCommands.number(request, i);
-            double latitude = RespSortedSetCommands.number(request, i + 1);
-            check(longitude, latitude);
+            double longitude = RespSortedSetCommands.parseDouble(request, i);
+            double latitude = RespSortedSetCommands.parseDouble(request, i + 1);
+            validatePosition(longitude, latitude);
             out.member(request.address(i + 2), request.length(i + 2)).score(Geohash.score(longitude, latitude));
         }
         RespSortedSetCommands.replyAdded(request, out.end(), countsChanges);
     }
 
-    static void check(double longitude, double latitude) {
+    static void validatePosition(double longitude, double latitude) {
         if (!Geohash.isValid(longitude, latitude)) {
             throw CollectionArgumentParser.error(
-                    "invalid longitude,latitude pair " + fixed(longitude, 6) + "," + fixed(latitude, 6));
+                    "invalid longitude,latitude pair " + formatFixed(longitude, 6) + "," + formatFixed(latitude, 6));
         }
     }
 
-    /** The meters of the unit in an argument. */
-    static double unit(RespCommandContext request, int index) {
+    /** Parses a distance unit, and returns its length in meters. */
+    static double parseUnit(RespCommandContext request, int index) {
         if (request.is(index, "M") || request.is(index, "KM")) {
             return request.is(index, "M") ? 1 : 1000;
         }
@@ -81,7 +81,7 @@ final class RespGeoCommands {
     }
 
     private void positions(RespCommandContext request) {
-        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        CollectionCursor items = collections.read(request, 1, SORTED_SET);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
             if (CollectionAccessor.find(request, items, i)) {
@@ -93,7 +93,7 @@ final class RespGeoCommands {
     }
 
     private void hashes(RespCommandContext request) {
-        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        CollectionCursor items = collections.read(request, 1, SORTED_SET);
         request.reply().array(request.count() - 2);
         for (int i = 2; i < request.count(); i++) {
             if (CollectionAccessor.find(request, items, i)) {
@@ -106,10 +106,10 @@ final class RespGeoCommands {
 
     private void distance(RespCommandContext request) {
         if (request.count() > 5) {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
-        double unit = request.count() == 5 ? unit(request, 4) : 1;
-        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        double unit = request.count() == 5 ? parseUnit(request, 4) : 1;
+        CollectionCursor items = collections.read(request, 1, SORTED_SET);
         double from = CollectionAccessor.find(request, items, 2) ? items.score() : Double.NaN;
         if (Double.isNaN(from) || !CollectionAccessor.find(request, items, 3)) {
             request.reply().nullBulk();
@@ -123,28 +123,28 @@ final class RespGeoCommands {
 
     static void replyPosition(RespReplyEncoder reply, double score) {
         reply.array(2);
-        reply.real(coordinate(Geohash.longitude(score)));
-        reply.real(coordinate(Geohash.latitude(score)));
+        reply.doubleValue(formatCoordinate(Geohash.longitude(score)));
+        reply.doubleValue(formatCoordinate(Geohash.latitude(score)));
     }
 
-    /** A distance has four places, and is a bulk string in RESP3 too. */
+    /** A distance has four decimals, and is a bulk string in RESP3 too. */
     static void replyDistance(RespReplyEncoder reply, double distance) {
         reply.bulk(BigDecimal.valueOf((long) Math.rint(distance * 10_000), 4).toPlainString());
     }
 
-    private static String coordinate(double degrees) {
-        return rounded(degrees, COORDINATE_PLACES).stripTrailingZeros().toPlainString();
+    private static String formatCoordinate(double degrees) {
+        return rounded(degrees, COORDINATE_DECIMALS).stripTrailingZeros().toPlainString();
     }
 
-    private static String fixed(double number, int places) {
+    private static String formatFixed(double number, int decimals) {
         if (Double.isInfinite(number)) {
             return DoubleTextCodec.of(number);
         }
         return (Math.copySign(1, number) < 0 ? "-" : "")
-                + rounded(Math.abs(number), places).toPlainString();
+                + rounded(Math.abs(number), decimals).toPlainString();
     }
 
-    private static BigDecimal rounded(double number, int places) {
-        return new BigDecimal(number).setScale(places, RoundingMode.HALF_EVEN);
+    private static BigDecimal rounded(double number, int decimals) {
+        return new BigDecimal(number).setScale(decimals, RoundingMode.HALF_EVEN);
     }
 }

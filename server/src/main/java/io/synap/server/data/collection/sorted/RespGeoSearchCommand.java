@@ -19,27 +19,27 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     private GeoArea area;
     private Iterator<GeoArea.Scores> cells = Collections.emptyIterator();
 
-    /** Where the scores of the present cell end. */
-    private double end;
+    /** The exclusive upper score of the current cell. */
+    private double cellEnd;
 
     private boolean hasMember;
 
-    private RespGeoSearchCommand(CollectionAccessor keys, GeoQuery.Form form, GeoQuery query) {
-        super(keys, form.source, form.source, query.destination);
+    private RespGeoSearchCommand(CollectionAccessor collections, GeoQuery.Form form, GeoQuery query) {
+        super(collections, form.source, form.source, query.destination);
         this.form = form;
         this.query = query;
         this.area = query.area();
     }
 
-    static void execute(CollectionAccessor keys, RespCommandContext request, GeoQuery.Form form) {
+    static void execute(CollectionAccessor collections, RespCommandContext request, GeoQuery.Form form) {
         GeoQuery query;
         request.access().begin(request.shardsOf(form.source, form.source));
         try {
-            query = new GeoQuery(request, form, keys.open(request, form.source, SORTED_SET));
+            query = new GeoQuery(request, form, collections.open(request, form.source, SORTED_SET));
         } finally {
             request.access().commit();
         }
-        request.run(new RespGeoSearchCommand(keys, form, query));
+        request.run(new RespGeoSearchCommand(collections, form, query));
     }
 
     @Override
@@ -54,16 +54,16 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     @Override
     boolean collect(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
-        for (int i = 0; i < ITEMS; i++) {
+        for (int i = 0; i < ITEMS_PER_STEP; i++) {
             if (query.any && rows.size() == query.count) {
                 return true;
             }
-            if (hasMember && items.score() < end) {
-                consider(items);
+            if (hasMember && items.score() < cellEnd) {
+                addIfInArea(items);
                 hasMember = items.next();
             } else if (cells.hasNext()) {
                 GeoArea.Scores cell = cells.next();
-                end = (double) cell.to();
+                cellEnd = (double) cell.to();
                 hasMember = items.seek(items.countBelow((double) cell.from(), false));
             } else {
                 return true;
@@ -72,17 +72,20 @@ final class RespGeoSearchCommand extends SortedResultCommand {
         return false;
     }
 
-    /** A row is sorted by its distance, and has its position as the detail. */
-    private void consider(CollectionCursor items) {
+    /**
+     * Adds the current member if it is in the area. Its row has the distance as the sort key, and the position as the
+     * detail.
+     */
+    private void addIfInArea(CollectionCursor items) {
         double meters = area.metersTo(items.score());
-        if (meters >= 0 && (query.any || rows.mayBeAmong(query.count, meters, query.descending))) {
+        if (meters >= 0 && (query.any || rows.mayBeInTopK(query.count, meters, query.descending))) {
             RawMemory.putLong(rows.add(items, meters, Double.BYTES), Double.doubleToRawLongBits(items.score()));
         }
     }
 
     @Override
     boolean sort(RespCommandContext request) {
-        return query.sorted ? rows.sortSome(SortBuffer.TieBreak.UNCHANGED, query.descending) : rows.listSome();
+        return query.sorted ? rows.sortStep(SortBuffer.TieBreak.UNCHANGED, query.descending) : rows.indexStep();
     }
 
     @Override
@@ -104,16 +107,16 @@ final class RespGeoSearchCommand extends SortedResultCommand {
     }
 
     private double distance(long row) {
-        return SortBuffer.score(row) / query.unit;
+        return SortBuffer.score(row) / query.metersPerUnit;
     }
 
     private static double position(long row) {
-        return SortBuffer.number(SortBuffer.detail(row));
+        return SortBuffer.readDouble(SortBuffer.detail(row));
     }
 
     private void write(RespReplyEncoder reply, long row) {
-        if (query.details() > 0) {
-            reply.array(1 + query.details());
+        if (query.detailCount() > 0) {
+            reply.array(1 + query.detailCount());
         }
         reply.bulk(row, OffHeapMemberBuffer.length(row));
         if (query.withDistance) {

@@ -13,21 +13,21 @@ final class RespRangeStoreCommand extends SlicedCollectionCommand {
     private final SortedSetRangeQuery query = new SortedSetRangeQuery();
     private List<CollectionCursor> sources = List.of();
 
-    RespRangeStoreCommand(CollectionAccessor keys, RespCommandContext request) {
-        super(keys, ValueType.SORTED_SET, 2, 2, 1);
+    RespRangeStoreCommand(CollectionAccessor collections, RespCommandContext request) {
+        super(collections, ValueType.SORTED_SET, 2, 2, 1);
         query.parse(request, 3, null, false, true);
     }
 
     @Override
-    protected void start(List<CollectionCursor> retained) {
-        sources = retained;
+    protected void start(List<CollectionCursor> sources) {
+        this.sources = sources;
     }
 
     @Override
     protected boolean advance(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
         query.select(request, items);
-        SortedResultCommand.checkStored(request, query.count());
+        SortedResultCommand.checkStoreSize(request, query.count());
         var _ = items.seek(query.first());
         store(request, ValueType.SORTED_SET, KeyspaceEventType.ZRANGESTORE, query.count(), out -> {
             out.member(items.member(), items.memberLength()).score(items.score());

@@ -21,20 +21,20 @@ import java.util.function.LongSupplier;
 
 /** SORT and SORT_RO. Confined to one event loop; an instance is one command. */
 final class RespSortCommand extends SortedResultCommand {
-    /** A command with no more elements and lookups runs in one step, so that it reads all keys at the same moment. */
+    /** Up to this many elements and lookups are handled in one step, so that all keys are read at the same moment. */
     private static final int ATOMIC_VALUES_MAX = 4096;
 
     private static final int PATTERNS_MAX = 1024;
 
-    /** So many bytes fit into a double exactly. */
+    /** The number of bytes that a double holds exactly. */
     private static final int PREFIX_BYTES = 6;
 
     private final Options options;
-    private final NativeByteString name;
-    private final SortPattern.Found weigh = this::weigh;
-    private final SortPattern.Found keep = this::keep;
+    private final NativeByteString keyBuffer;
+    private final SortPattern.ValueConsumer weightConsumer = this::addWeighted;
+    private final SortPattern.ValueConsumer valueConsumer = this::appendValue;
 
-    /** The result. Each value follows one byte; a missing one is empty. */
+    /** The result. Each value has a one-byte prefix, so that an empty entry can stand for a missing value. */
     private OffHeapMemberBuffer values = new OffHeapMemberBuffer();
 
     private SortPattern by = SortPattern.ELEMENT;
@@ -42,10 +42,10 @@ final class RespSortCommand extends SortedResultCommand {
     private boolean alpha;
     private boolean backwards;
 
-    // The places of the wanted rows, and how many elements are still to be read.
+    // The range of rows to return, and the number of elements that are still to be read.
     private long first;
     private long count;
-    private long unread;
+    private long remainingElements;
 
     private static final class Options {
         final List<SortPattern> gets = new ArrayList<>();
@@ -57,54 +57,54 @@ final class RespSortCommand extends SortedResultCommand {
         long limit = -1;
         int destination;
 
-        /** Returns the number of arguments that it has read. */
-        int read(RespCommandContext request, int at, boolean mayStore) {
-            int rest = request.count() - at - 1;
-            if (request.is(at, "ASC") || request.is(at, "DESC")) {
-                descending = request.is(at, "DESC");
+        /** Parses one option, and returns the number of arguments consumed. */
+        int read(RespCommandContext request, int index, boolean mayStore) {
+            int remaining = request.count() - index - 1;
+            if (request.is(index, "ASC") || request.is(index, "DESC")) {
+                descending = request.is(index, "DESC");
                 return 1;
             }
-            if (request.is(at, "ALPHA")) {
+            if (request.is(index, "ALPHA")) {
                 alpha = true;
                 return 1;
             }
-            if (request.is(at, "LIMIT") && rest >= 2) {
-                offset = request.integer(at + 1);
-                limit = request.integer(at + 2);
+            if (request.is(index, "LIMIT") && remaining >= 2) {
+                offset = request.integer(index + 1);
+                limit = request.integer(index + 2);
                 return 3;
             }
-            if (request.is(at, "STORE") && rest >= 1 && mayStore) {
-                destination = at + 1;
-            } else if (request.is(at, "BY") && rest >= 1) {
-                by = SortPattern.parse(request, at + 1, "BY");
+            if (request.is(index, "STORE") && remaining >= 1 && mayStore) {
+                destination = index + 1;
+            } else if (request.is(index, "BY") && remaining >= 1) {
+                by = SortPattern.parse(request, index + 1, "BY");
                 sorts &= by.star() >= 0;
-            } else if (request.is(at, "GET") && rest >= 1) {
+            } else if (request.is(index, "GET") && remaining >= 1) {
                 if (gets.size() == PATTERNS_MAX) {
                     throw new SynapException(
                             ErrorCode.LIMIT_REACHED, "SORT takes GET at most " + PATTERNS_MAX + " times");
                 }
-                gets.add(SortPattern.parse(request, at + 1, "GET"));
+                gets.add(SortPattern.parse(request, index + 1, "GET"));
             } else {
-                throw CollectionArgumentParser.syntax();
+                throw CollectionArgumentParser.syntaxError();
             }
             return 2;
         }
     }
 
-    private RespSortCommand(CollectionAccessor keys, Options options, NativeByteString name) {
-        super(keys, 1, 1, options.destination);
+    private RespSortCommand(CollectionAccessor collections, Options options, NativeByteString keyBuffer) {
+        super(collections, 1, 1, options.destination);
         this.options = options;
-        this.name = name;
+        this.keyBuffer = keyBuffer;
     }
 
-    static void register(RespCommandTable table, CollectionAccessor keys) {
-        NativeByteString name = new NativeByteString();
+    static void register(RespCommandTable table, CollectionAccessor collections) {
+        NativeByteString keyBuffer = new NativeByteString();
         table.add(
                 SortedSetDescriptors.SORT,
-                request -> request.run(new RespSortCommand(keys, parse(request, true), name)));
+                request -> request.run(new RespSortCommand(collections, parse(request, true), keyBuffer)));
         table.add(
                 SortedSetDescriptors.SORT_RO,
-                request -> request.run(new RespSortCommand(keys, parse(request, false), name)));
+                request -> request.run(new RespSortCommand(collections, parse(request, false), keyBuffer)));
     }
 
     private static Options parse(RespCommandContext request, boolean mayStore) {
@@ -119,18 +119,18 @@ final class RespSortCommand extends SortedResultCommand {
     }
 
     @Override
-    protected CollectionCursor open(RespCommandContext request, int key) {
-        ValueType type = typeOf(request, key);
-        return keys.read(request, key, type == ValueType.LIST || type == ValueType.SET ? type : SORTED_SET);
+    protected CollectionCursor open(RespCommandContext request, int keyIndex) {
+        ValueType type = typeOf(request, keyIndex);
+        return collections.read(request, keyIndex, type == ValueType.LIST || type == ValueType.SET ? type : SORTED_SET);
     }
 
     @Override
     protected boolean advance(RespCommandContext request) {
-        boolean atOnce = sources.getFirst().size() * (options.gets.size() + 1) <= ATOMIC_VALUES_MAX;
+        boolean isSingleStep = sources.getFirst().size() * (options.gets.size() + 1) <= ATOMIC_VALUES_MAX;
         boolean done;
         do {
             done = super.advance(request);
-        } while (atOnce && !done);
+        } while (isSingleStep && !done);
         return done;
     }
 
@@ -148,12 +148,12 @@ final class RespSortCommand extends SortedResultCommand {
         long skipped = Math.clamp(options.offset, 0, size);
         count = options.limit < 0 ? size - skipped : Math.min(options.limit, size - skipped);
         if (options.destination > 0) {
-            checkStored(request, count * options.gets.size());
+            checkStoreSize(request, count * options.gets.size());
         }
         values.close();
         first = sorts ? skipped : 0;
-        unread = sorts ? size : count;
-        if (unread > 0) {
+        remainingElements = sorts ? size : count;
+        if (remainingElements > 0) {
             var _ = items.seek(sorts ? 0 : backwards ? size - 1 - skipped : skipped);
         }
     }
@@ -161,22 +161,22 @@ final class RespSortCommand extends SortedResultCommand {
     @Override
     boolean collect(RespCommandContext request) {
         CollectionCursor items = sources.getFirst();
-        for (int i = 0; i < ITEMS && unread > 0; i++, unread--) {
+        for (int i = 0; i < ITEMS_PER_STEP && remainingElements > 0; i++, remainingElements--) {
             if (sorts) {
-                by.lookUp(keys, request, items.member(), items.memberLength(), name, weigh);
+                by.lookUp(collections, request, items.member(), items.memberLength(), keyBuffer, weightConsumer);
             } else {
                 rows.add(items, 0);
             }
             var _ = backwards ? items.previous() : items.next();
         }
-        return unread == 0;
+        return remainingElements == 0;
     }
 
-    /** Adds the present element with its weight. A missing one is 0, or comes before all texts. */
-    private void weigh(long weight, int length) {
+    /** Adds the current element with its weight. A missing weight counts as 0, or with ALPHA sorts before all texts. */
+    private void addWeighted(long weight, int length) {
         CollectionCursor items = sources.getFirst();
         double score = alpha ? prefix(weight, length) : number(weight, length);
-        if (rows.mayBeAmong(first + count, score, options.descending)) {
+        if (rows.mayBeInTopK(first + count, score, options.descending)) {
             rows.add(items, score, weight, alpha && !by.isElement() ? Math.max(0, length) : 0);
         }
     }
@@ -192,7 +192,7 @@ final class RespSortCommand extends SortedResultCommand {
 
     private static double number(long weight, int length) {
         double score = length < 0 ? 0 : DoubleTextCodec.parseLeniently(weight, length);
-        // Only the word is an infinity here, not a number that is too large.
+        // Only a literal infinity is accepted, not a number that overflows.
         if (Double.isNaN(Double.isInfinite(score) ? DoubleTextCodec.parse(weight, length) : score)) {
             throw CollectionArgumentParser.error("One or more scores can't be converted into double");
         }
@@ -203,20 +203,20 @@ final class RespSortCommand extends SortedResultCommand {
     boolean sort(RespCommandContext request) {
         SortBuffer.TieBreak ties =
                 alpha && !by.isElement() ? SortBuffer.TieBreak.BY_DETAIL : SortBuffer.TieBreak.BY_MEMBER;
-        if (!(sorts ? rows.sortSome(ties, options.descending) : rows.listSome())) {
+        if (!(sorts ? rows.sortStep(ties, options.descending) : rows.indexStep())) {
             return false;
         }
         int width = options.gets.size();
-        for (int i = 0; i < ITEMS && values.size() < count * width; i++) {
+        for (int i = 0; i < ITEMS_PER_STEP && values.size() < count * width; i++) {
             long row = rows.row((int) first + values.size() / width);
             options.gets
                     .get(values.size() % width)
-                    .lookUp(keys, request, row, OffHeapMemberBuffer.length(row), name, keep);
+                    .lookUp(collections, request, row, OffHeapMemberBuffer.length(row), keyBuffer, valueConsumer);
         }
         return values.size() == count * width;
     }
 
-    private void keep(long value, int length) {
+    private void appendValue(long value, int length) {
         RawMemory.copy(value, values.append(length + 1) + 1, Math.max(0, length));
     }
 
@@ -234,7 +234,7 @@ final class RespSortCommand extends SortedResultCommand {
         request.reply().array(values.size());
         OffHeapMemberBuffer replied = values;
         values = new OffHeapMemberBuffer();
-        replied.stream(request, (reply, value, length) -> {
+        replied.replyAndClose(request, (reply, value, length) -> {
             if (length == 0) {
                 reply.nullBulk();
             } else {

@@ -26,7 +26,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         ZDIFF
     }
 
-    private enum Result {
+    private enum OutputMode {
         REPLIED,
         STORED,
         COUNTED
@@ -38,11 +38,11 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         MAX;
 
         @Override
-        public double applyAsDouble(double before, double score) {
+        public double applyAsDouble(double accumulated, double score) {
             return switch (this) {
-                case SUM -> orZero(before + score);
-                case MIN -> score < before ? score : before;
-                case MAX -> score > before ? score : before;
+                case SUM -> nanToZero(accumulated + score);
+                case MIN -> score < accumulated ? score : accumulated;
+                case MAX -> score > accumulated ? score : accumulated;
             };
         }
     }
@@ -55,7 +55,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     }
 
     private final Kind kind;
-    private final Result result;
+    private final OutputMode outputMode;
     private final int firstOption;
     private final List<Input> inputs = new ArrayList<>();
     private Aggregate aggregate = Aggregate.SUM;
@@ -63,48 +63,51 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
     private long countMax;
     private long counted;
 
-    /** The input whose members are visited. */
-    private int visited;
+    /** The index of the input that is being iterated. */
+    private int currentInputIndex;
 
     private boolean hasMember;
 
-    /** The input in which the present member is looked up next, and its score so far. */
+    /**
+     * The index of the input in which the current member is looked up next. {@link #score} is that member's score so
+     * far.
+     */
     private int probeIndex;
 
     private double score;
 
-    private RespSortedSetAlgebraCommand(CollectionAccessor keys, Kind kind, Result result, int firstKey, int lastKey) {
-        super(keys, firstKey, lastKey, result == Result.STORED ? 1 : 0);
+    private RespSortedSetAlgebraCommand(CollectionAccessor collections, Kind kind, OutputMode outputMode, int firstKey, int lastKey) {
+        super(collections, firstKey, lastKey, outputMode == OutputMode.STORED ? 1 : 0);
         this.kind = kind;
-        this.result = result;
+        this.outputMode = outputMode;
         this.firstOption = lastKey + 1;
     }
 
-    static void register(RespCommandTable table, CollectionAccessor keys) {
-        table.add(SortedSetDescriptors.ZUNION, request -> execute(keys, request, Kind.ZUNION, Result.REPLIED));
-        table.add(SortedSetDescriptors.ZUNIONSTORE, request -> execute(keys, request, Kind.ZUNION, Result.STORED));
-        table.add(SortedSetDescriptors.ZINTER, request -> execute(keys, request, Kind.ZINTER, Result.REPLIED));
-        table.add(SortedSetDescriptors.ZINTERSTORE, request -> execute(keys, request, Kind.ZINTER, Result.STORED));
-        table.add(SortedSetDescriptors.ZDIFF, request -> execute(keys, request, Kind.ZDIFF, Result.REPLIED));
-        table.add(SortedSetDescriptors.ZDIFFSTORE, request -> execute(keys, request, Kind.ZDIFF, Result.STORED));
-        table.add(SortedSetDescriptors.ZINTERCARD, request -> execute(keys, request, Kind.ZINTER, Result.COUNTED));
+    static void register(RespCommandTable table, CollectionAccessor collections) {
+        table.add(SortedSetDescriptors.ZUNION, request -> execute(collections, request, Kind.ZUNION, OutputMode.REPLIED));
+        table.add(SortedSetDescriptors.ZUNIONSTORE, request -> execute(collections, request, Kind.ZUNION, OutputMode.STORED));
+        table.add(SortedSetDescriptors.ZINTER, request -> execute(collections, request, Kind.ZINTER, OutputMode.REPLIED));
+        table.add(SortedSetDescriptors.ZINTERSTORE, request -> execute(collections, request, Kind.ZINTER, OutputMode.STORED));
+        table.add(SortedSetDescriptors.ZDIFF, request -> execute(collections, request, Kind.ZDIFF, OutputMode.REPLIED));
+        table.add(SortedSetDescriptors.ZDIFFSTORE, request -> execute(collections, request, Kind.ZDIFF, OutputMode.STORED));
+        table.add(SortedSetDescriptors.ZINTERCARD, request -> execute(collections, request, Kind.ZINTER, OutputMode.COUNTED));
     }
 
-    private static void execute(CollectionAccessor keys, RespCommandContext request, Kind kind, Result result) {
-        int at = result == Result.STORED ? 2 : 1;
-        long count = request.integer(at);
+    private static void execute(CollectionAccessor collections, RespCommandContext request, Kind kind, OutputMode outputMode) {
+        int index = outputMode == OutputMode.STORED ? 2 : 1;
+        long count = request.integer(index);
         if (count < 1) {
             throw CollectionArgumentParser.error("at least 1 input key is needed for '" + request.name() + "' command");
         }
-        if (count >= request.count() - at) {
-            throw CollectionArgumentParser.syntax();
+        if (count >= request.count() - index) {
+            throw CollectionArgumentParser.syntaxError();
         }
-        request.run(new RespSortedSetAlgebraCommand(keys, kind, result, at + 1, at + (int) count));
+        request.run(new RespSortedSetAlgebraCommand(collections, kind, outputMode, index + 1, index + (int) count));
     }
 
     @Override
-    protected CollectionCursor open(RespCommandContext request, int key) {
-        return keys.read(request, key, typeOf(request, key) == ValueType.SET ? ValueType.SET : SORTED_SET);
+    protected CollectionCursor open(RespCommandContext request, int keyIndex) {
+        return collections.read(request, keyIndex, typeOf(request, keyIndex) == ValueType.SET ? ValueType.SET : SORTED_SET);
     }
 
     @Override
@@ -119,20 +122,20 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
             inputs.sort(Comparator.comparingLong(input -> input.items().size()));
         }
         if (kind == Kind.ZUNION) {
-            rows.expectMerged(inputs.getLast().items().size());
+            rows.presizeForMerge(inputs.getLast().items().size());
         }
-        visited = 0;
+        currentInputIndex = 0;
         probeIndex = 0;
         hasMember = inputs.getFirst().items().seek(0);
     }
 
-    /** Returns the number of arguments that it has read. */
-    private int readOption(RespCommandContext request, int at) {
-        int rest = request.count() - at - 1;
-        boolean weighs = kind != Kind.ZDIFF && result != Result.COUNTED;
-        if (weighs && rest >= inputs.size() && request.is(at, "WEIGHTS")) {
+    /** Parses one option, and returns the number of arguments consumed. */
+    private int readOption(RespCommandContext request, int index) {
+        int remaining = request.count() - index - 1;
+        boolean acceptsWeights = kind != Kind.ZDIFF && outputMode != OutputMode.COUNTED;
+        if (acceptsWeights && remaining >= inputs.size() && request.is(index, "WEIGHTS")) {
             for (int i = 0; i < inputs.size(); i++) {
-                double weight = DoubleTextCodec.parse(request.address(at + 1 + i), request.length(at + 1 + i));
+                double weight = DoubleTextCodec.parse(request.address(index + 1 + i), request.length(index + 1 + i));
                 if (Double.isNaN(weight)) {
                     throw CollectionArgumentParser.error("weight value is not a float");
                 }
@@ -140,43 +143,43 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
             }
             return 1 + inputs.size();
         }
-        if (weighs && rest >= 1 && request.is(at, "AGGREGATE")) {
+        if (acceptsWeights && remaining >= 1 && request.is(index, "AGGREGATE")) {
             aggregate = Arrays.stream(Aggregate.values())
-                    .filter(each -> request.is(at + 1, each.name()))
+                    .filter(candidate -> request.is(index + 1, candidate.name()))
                     .findFirst()
-                    .orElseThrow(CollectionArgumentParser::syntax);
+                    .orElseThrow(CollectionArgumentParser::syntaxError);
             return 2;
         }
-        if (result == Result.COUNTED && rest >= 1 && request.is(at, "LIMIT")) {
-            countMax = CollectionArgumentParser.atLeast(request, at + 1, 0, "LIMIT can't be negative");
+        if (outputMode == OutputMode.COUNTED && remaining >= 1 && request.is(index, "LIMIT")) {
+            countMax = CollectionArgumentParser.atLeast(request, index + 1, 0, "LIMIT can't be negative");
             return 2;
         }
-        if (result == Result.REPLIED && request.is(at, "WITHSCORES")) {
+        if (outputMode == OutputMode.REPLIED && request.is(index, "WITHSCORES")) {
             withScores = true;
             return 1;
         }
-        throw CollectionArgumentParser.syntax();
+        throw CollectionArgumentParser.syntaxError();
     }
 
-    /** Infinities can add up to NaN, or be multiplied by 0. */
-    private static double orZero(double score) {
+    /** Replaces NaN, which results from adding opposite infinities or multiplying an infinity by 0. */
+    private static double nanToZero(double score) {
         return Double.isNaN(score) ? 0 : score;
     }
 
     @Override
     boolean collect(RespCommandContext request) {
-        if (result == Result.STORED) {
-            checkStored(request, rows.size());
+        if (outputMode == OutputMode.STORED) {
+            checkStoreSize(request, rows.size());
         }
-        for (int i = 0; i < ITEMS; i++) {
-            Input input = inputs.get(visited);
+        for (int i = 0; i < ITEMS_PER_STEP; i++) {
+            Input input = inputs.get(currentInputIndex);
             if (!hasMember) {
-                if (kind != Kind.ZUNION || ++visited == inputs.size()) {
+                if (kind != Kind.ZUNION || ++currentInputIndex == inputs.size()) {
                     return true;
                 }
-                hasMember = inputs.get(visited).items().seek(0);
+                hasMember = inputs.get(currentInputIndex).items().seek(0);
             } else if (kind == Kind.ZUNION) {
-                rows.merge(input.items(), orZero(input.score()), aggregate);
+                rows.merge(input.items(), nanToZero(input.score()), aggregate);
                 hasMember = input.items().next();
             } else if (!probeNext(input.items())) {
                 probeIndex = 0;
@@ -187,11 +190,14 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         return false;
     }
 
-    /** Looks for the present member in one input, and takes it after the last. Returns whether further inputs have to be asked. */
+    /**
+     * Looks the current member up in one input, and adds it to the result after the last. Returns whether more inputs
+     * must be probed.
+     */
     private boolean probeNext(CollectionCursor first) {
         Input input = inputs.get(probeIndex);
         if (probeIndex == 0) {
-            score = orZero(input.score());
+            score = nanToZero(input.score());
         } else if (input.items().find(first.member(), first.memberLength()) != (kind == Kind.ZINTER)) {
             return false;
         } else if (kind == Kind.ZINTER) {
@@ -200,7 +206,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         if (++probeIndex < inputs.size()) {
             return true;
         }
-        if (result == Result.COUNTED) {
+        if (outputMode == OutputMode.COUNTED) {
             counted++;
         } else {
             rows.add(first, score);
@@ -210,7 +216,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
 
     @Override
     boolean sort(RespCommandContext request) {
-        return rows.sortSome(SortBuffer.TieBreak.BY_MEMBER, false);
+        return rows.sortStep(SortBuffer.TieBreak.BY_MEMBER, false);
     }
 
     @Override
@@ -220,7 +226,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
 
     @Override
     protected void finish(RespCommandContext request) {
-        if (result == Result.COUNTED) {
+        if (outputMode == OutputMode.COUNTED) {
             request.reply().integer(counted);
         } else {
             var _ = RespSortedSetCommands.beginList(request.reply(), rows.size(), withScores);
@@ -234,7 +240,7 @@ final class RespSortedSetAlgebraCommand extends SortedResultCommand {
         }
         reply.bulk(row, OffHeapMemberBuffer.length(row));
         if (withScores) {
-            reply.real(SortBuffer.score(row));
+            reply.doubleValue(SortBuffer.score(row));
         }
     }
 }

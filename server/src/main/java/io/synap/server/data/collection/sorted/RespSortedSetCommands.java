@@ -30,7 +30,7 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 public final class RespSortedSetCommands {
     static final CollectionItemWriter MEMBER_AND_SCORE = (item, reply) -> {
         CollectionItemWriter.MEMBER.write(item, reply);
-        reply.real(item.score());
+        reply.doubleValue(item.score());
     };
 
     static final CollectionItemWriter PAIR = (item, reply) -> {
@@ -38,63 +38,63 @@ public final class RespSortedSetCommands {
         MEMBER_AND_SCORE.write(item, reply);
     };
 
-    /** ZSCAN has no doubles in RESP3. */
+    /** ZSCAN returns scores as bulk strings, even in RESP3. */
     private static final CollectionItemWriter MEMBER_AND_TEXT = (item, reply) -> {
         CollectionItemWriter.MEMBER.write(item, reply);
         reply.bulk(DoubleTextCodec.of(item.score()));
     };
 
-    // The options of ZADD that are no conditions of its operation.
+    // The ZADD options that are not passed to the operation: CH and INCR.
     private static final int COUNTS_CHANGES = 1 << 8;
     private static final int INCREMENTS = 1 << 9;
 
-    private final CollectionAccessor keys;
+    private final CollectionAccessor collections;
 
-    private RespSortedSetCommands(CollectionAccessor keys) {
-        this.keys = keys;
+    private RespSortedSetCommands(CollectionAccessor collections) {
+        this.collections = collections;
     }
 
     /** Creates all handlers of this package. */
-    public static void register(RespCommandTable table, CollectionAccessor keys) {
-        new RespSortedSetCommands(keys).register(table);
-        new RespSortedSetRangeCommands(keys).register(table);
-        RespSortedSetAlgebraCommand.register(table, keys);
-        new RespGeoCommands(keys).register(table);
-        RespSortCommand.register(table, keys);
+    public static void register(RespCommandTable table, CollectionAccessor collections) {
+        new RespSortedSetCommands(collections).register(table);
+        new RespSortedSetRangeCommands(collections).register(table);
+        RespSortedSetAlgebraCommand.register(table, collections);
+        new RespGeoCommands(collections).register(table);
+        RespSortCommand.register(table, collections);
     }
 
     private void register(RespCommandTable table) {
-        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
+        RespCommandTable lockingTable = table.decorated((_, handler) -> locked(1, handler));
         table.add(SortedSetDescriptors.ZADD, request -> add(request, 0));
         table.add(SortedSetDescriptors.ZINCRBY, request -> add(request, INCREMENTS));
-        table.add(SortedSetDescriptors.ZREM, request -> keys.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
-        onKey.add(
+        table.add(SortedSetDescriptors.ZREM, request -> collections.remove(request, SORTED_SET, KeyspaceEventType.ZREM));
+        lockingTable.add(
                 SortedSetDescriptors.ZCARD,
                 request -> request.reply().integer(read(request).size()));
-        onKey.add(SortedSetDescriptors.ZSCORE, request -> score(request, read(request), 2));
-        onKey.add(SortedSetDescriptors.ZMSCORE, this::scores);
-        onKey.add(SortedSetDescriptors.ZRANK, request -> rank(request, false));
-        onKey.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, true));
-        onKey.add(
+        lockingTable.add(SortedSetDescriptors.ZSCORE, request -> score(request, read(request), 2));
+        lockingTable.add(SortedSetDescriptors.ZMSCORE, this::scores);
+        lockingTable.add(SortedSetDescriptors.ZRANK, request -> rank(request, false));
+        lockingTable.add(SortedSetDescriptors.ZREVRANK, request -> rank(request, true));
+        lockingTable.add(
                 SortedSetDescriptors.ZRANDMEMBER,
-                request -> RespRandomMemberCommand.execute(keys, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE));
-        onKey.add(
+                request -> RespRandomMemberCommand.execute(collections, request, SORTED_SET, "WITHSCORES", MEMBER_AND_SCORE));
+        lockingTable.add(
                 SortedSetDescriptors.ZSCAN,
-                request -> RespCollectionScanCommand.execute(keys, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT));
-        onKey.add(SortedSetDescriptors.ZPOPMIN, request -> pop(request, true));
-        onKey.add(SortedSetDescriptors.ZPOPMAX, request -> pop(request, false));
+                request -> RespCollectionScanCommand.execute(collections, request, SORTED_SET, "NOSCORES", MEMBER_AND_TEXT));
+        lockingTable.add(SortedSetDescriptors.ZPOPMIN, request -> pop(request, true));
+        lockingTable.add(SortedSetDescriptors.ZPOPMAX, request -> pop(request, false));
         table.add(SortedSetDescriptors.BZPOPMIN, request -> popOrWait(request, true));
         table.add(SortedSetDescriptors.BZPOPMAX, request -> popOrWait(request, false));
-        table.add(SortedSetDescriptors.ZMPOP, request -> popSeveral(request, false));
-        table.add(SortedSetDescriptors.BZMPOP, request -> popSeveral(request, true));
+        table.add(SortedSetDescriptors.ZMPOP, request -> multiPop(request, false));
+        table.add(SortedSetDescriptors.BZMPOP, request -> multiPop(request, true));
     }
 
     private CollectionCursor read(RespCommandContext request) {
-        return keys.read(request, 1, SORTED_SET);
+        return collections.read(request, 1, SORTED_SET);
     }
 
     /** @throws SynapException NOT_FLOAT */
-    static double number(RespCommandContext request, int index) {
+    static double parseDouble(RespCommandContext request, int index) {
         double number = DoubleTextCodec.parse(request.address(index), request.length(index));
         if (Double.isNaN(number)) {
             throw new SynapException(ErrorCode.NOT_FLOAT);
@@ -103,25 +103,25 @@ public final class RespSortedSetCommands {
     }
 
     /** A score as it is stored: -0 becomes 0. */
-    static double stored(double score) {
+    static double normalizeScore(double score) {
         return score + 0.0;
     }
 
-    private void add(RespCommandContext request, int implied) {
-        int options = implied;
+    private void add(RespCommandContext request, int impliedOptions) {
+        int options = impliedOptions;
         int first = 2;
-        for (; first < request.count() && option(request, first) != 0; first++) {
-            options |= option(request, first);
+        for (; first < request.count() && parseOption(request, first) != 0; first++) {
+            options |= parseOption(request, first);
         }
-        check(options, request.count() - first);
+        validateOptions(options, request.count() - first);
         if ((options & INCREMENTS) != 0) {
             increment(request, options, first);
             return;
         }
         CollectionOperationWriter out =
-                keys.writer().put(SORTED_SET, request.key(1), request.length(1), options & ~COUNTS_CHANGES);
+                collections.writer().put(SORTED_SET, request.key(1), request.length(1), options & ~COUNTS_CHANGES);
         for (int i = first; i < request.count(); i += 2) {
-            out.member(request.address(i + 1), request.length(i + 1)).score(stored(number(request, i)));
+            out.member(request.address(i + 1), request.length(i + 1)).score(normalizeScore(parseDouble(request, i)));
         }
         replyAdded(request, out.end(), (options & COUNTS_CHANGES) != 0);
     }
@@ -134,7 +134,7 @@ public final class RespSortedSetCommands {
                         outcome.number() + (countsChanges ? outcome.itemNumber(CollectionOperationWriter.CHANGED) : 0));
     }
 
-    private static int option(RespCommandContext request, int index) {
+    private static int parseOption(RespCommandContext request, int index) {
         // Scores begin with a digit or a sign, which come before the letters.
         if (request.length(index) == 0
                 || request.length(index) > 4
@@ -149,9 +149,9 @@ public final class RespSortedSetCommands {
                 | (request.is(index, "INCR") ? INCREMENTS : 0);
     }
 
-    private static void check(int options, int arguments) {
+    private static void validateOptions(int options, int arguments) {
         if (arguments == 0 || arguments % 2 != 0) {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
         if (Integer.bitCount(options & (IF_ABSENT | IF_PRESENT)) > 1) {
             throw CollectionArgumentParser.error("XX and NX options at the same time are not compatible");
@@ -164,33 +164,33 @@ public final class RespSortedSetCommands {
         }
     }
 
-    private void increment(RespCommandContext request, int options, int at) {
-        double amount = number(request, at);
-        long member = request.address(at + 1);
-        int length = request.length(at + 1);
-        // The reply shows the score.
+    private void increment(RespCommandContext request, int options, int scoreIndex) {
+        double amount = parseDouble(request, scoreIndex);
+        long member = request.address(scoreIndex + 1);
+        int length = request.length(scoreIndex + 1);
+        // The reply reveals the score, so the command needs read permission.
         request.requireReadable(request.argument(1));
         request.access().begin(request.shardsOf(1, 1));
         try {
-            CollectionCursor items = keys.open(request, 1, SORTED_SET);
+            CollectionCursor items = collections.open(request, 1, SORTED_SET);
             boolean exists = items.find(member, length);
-            double before = exists ? items.score() : Double.NaN;
-            double score = exists ? before + amount : amount;
+            double oldScore = exists ? items.score() : Double.NaN;
+            double score = exists ? oldScore + amount : amount;
             if ((options & (exists ? IF_ABSENT : IF_PRESENT)) != 0
-                    || ((options & IF_GREATER) != 0 && score <= before)
-                    || ((options & IF_LESS) != 0 && score >= before)) {
+                    || ((options & IF_GREATER) != 0 && score <= oldScore)
+                    || ((options & IF_LESS) != 0 && score >= oldScore)) {
                 request.reply().nullBulk();
                 return;
             }
             if (Double.isNaN(score)) {
                 throw CollectionArgumentParser.error("resulting score is not a number (NaN)");
             }
-            CollectionOperationWriter out = keys.writer().put(SORTED_SET, request.key(1), request.length(1), 0);
+            CollectionOperationWriter out = collections.writer().put(SORTED_SET, request.key(1), request.length(1), 0);
             var _ = CollectionAccessor.write(
                     request,
                     KeyspaceEventType.ZINCR,
-                    out.member(member, length).score(stored(score)).end());
-            request.reply().real(score);
+                    out.member(member, length).score(normalizeScore(score)).end());
+            request.reply().doubleValue(score);
         } finally {
             request.access().commit();
         }
@@ -206,7 +206,7 @@ public final class RespSortedSetCommands {
 
     private static void score(RespCommandContext request, CollectionCursor items, int member) {
         if (CollectionAccessor.find(request, items, member)) {
-            request.reply().real(items.score());
+            request.reply().doubleValue(items.score());
         } else {
             request.reply().nullBulk();
         }
@@ -214,26 +214,26 @@ public final class RespSortedSetCommands {
 
     private void rank(RespCommandContext request, boolean reversed) {
         if (request.count() > 4) {
-            throw request.arity();
+            throw request.arityError();
         }
         boolean withScore = request.count() == 4;
         if (withScore && !request.is(3, "WITHSCORE")) {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
         RespReplyEncoder reply = request.reply();
         CollectionCursor items = read(request);
         long rank = items.rankOf(request.address(2), request.length(2));
-        long shown = reversed ? items.size() - 1 - rank : rank;
+        long replyRank = reversed ? items.size() - 1 - rank : rank;
         if (rank < 0 && withScore) {
             reply.nullArray();
         } else if (rank < 0) {
             reply.nullBulk();
         } else if (withScore) {
             reply.array(2);
-            reply.integer(shown);
-            reply.real(items.score());
+            reply.integer(replyRank);
+            reply.doubleValue(items.score());
         } else {
-            reply.integer(shown);
+            reply.integer(replyRank);
         }
     }
 
@@ -245,23 +245,23 @@ public final class RespSortedSetCommands {
 
     private void pop(RespCommandContext request, boolean lowest) {
         if (request.count() > 3) {
-            throw CollectionArgumentParser.syntax();
+            throw CollectionArgumentParser.syntaxError();
         }
-        long wanted = request.count() == 3 ? CollectionArgumentParser.count(request, 2) : 1;
-        CollectionCursor items = keys.open(request, 1, SORTED_SET);
-        long count = Math.min(wanted, items.size());
+        long requested = request.count() == 3 ? CollectionArgumentParser.popCount(request, 2) : 1;
+        CollectionCursor items = collections.open(request, 1, SORTED_SET);
+        long count = Math.min(requested, items.size());
         if (request.count() == 3) {
-            take(request, 1, items, count, lowest, beginList(request.reply(), count, true));
+            popAndReply(request, 1, items, count, lowest, beginList(request.reply(), count, true));
         } else {
             request.reply().array(2 * (int) count);
-            take(request, 1, items, count, lowest, MEMBER_AND_SCORE);
+            popAndReply(request, 1, items, count, lowest, MEMBER_AND_SCORE);
         }
     }
 
     private void popOrWait(RespCommandContext request, boolean lowest) {
         int last = request.count() - 1;
         MultiKeyPop.execute(
-                keys,
+                collections,
                 request,
                 SORTED_SET,
                 1,
@@ -269,34 +269,34 @@ public final class RespSortedSetCommands {
                 CollectionArgumentParser.timeoutMillis(request, last),
                 (key, items) -> {
                     MultiKeyPop.beginReply(request, 3, key);
-                    take(request, key, items, 1, lowest, MEMBER_AND_SCORE);
+                    popAndReply(request, key, items, 1, lowest, MEMBER_AND_SCORE);
                 });
     }
 
-    private void popSeveral(RespCommandContext request, boolean waits) {
-        MultiKeyPop.Several pops = MultiKeyPop.Several.parse(request, waits ? 2 : 1, "MIN", "MAX");
-        long timeoutMillis = waits ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
-        MultiKeyPop.execute(keys, request, SORTED_SET, pops.firstKey(), pops.lastKey(), timeoutMillis, (key, items) -> {
-            long count = Math.min(pops.count(), items.size());
+    private void multiPop(RespCommandContext request, boolean isBlocking) {
+        MultiKeyPop.Arguments arguments = MultiKeyPop.Arguments.parse(request, isBlocking ? 2 : 1, "MIN", "MAX");
+        long timeoutMillis = isBlocking ? CollectionArgumentParser.timeoutMillis(request, 1) : MultiKeyPop.NO_WAIT;
+        MultiKeyPop.execute(collections, request, SORTED_SET, arguments.firstKey(), arguments.lastKey(), timeoutMillis, (key, items) -> {
+            long count = Math.min(arguments.count(), items.size());
             MultiKeyPop.beginReply(request, 2, key);
             request.reply().array(Math.toIntExact(count));
-            take(request, key, items, count, pops.isFirst(), PAIR);
+            popAndReply(request, key, items, count, arguments.isFirst(), PAIR);
         });
     }
 
-    private void take(
+    private void popAndReply(
             RespCommandContext request,
             int key,
             CollectionCursor items,
             long count,
             boolean lowest,
-            CollectionItemWriter format) {
+            CollectionItemWriter itemWriter) {
         if (count > 0) {
             long size = items.size();
-            RangeReplyWriter.reply(request, items, lowest ? 0 : size - 1, count, !lowest, format);
+            RangeReplyWriter.reply(request, items, lowest ? 0 : size - 1, count, !lowest, itemWriter);
             request.reserveReply();
             CollectionOperationWriter out =
-                    keys.writer().removeRanges(SORTED_SET, request.key(key), request.length(key));
+                    collections.writer().removeRanges(SORTED_SET, request.key(key), request.length(key));
             out.range(lowest ? 0 : size - count, count);
             var _ = CollectionAccessor.write(
                     request, lowest ? KeyspaceEventType.ZPOPMIN : KeyspaceEventType.ZPOPMAX, out.end());

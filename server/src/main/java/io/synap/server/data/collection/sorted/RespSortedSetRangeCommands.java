@@ -14,53 +14,53 @@ import org.jspecify.annotations.Nullable;
 
 /** The commands on ranges of sorted sets. Confined to one event loop. */
 final class RespSortedSetRangeCommands {
-    private final CollectionAccessor keys;
+    private final CollectionAccessor collections;
     private final SortedSetRangeQuery query = new SortedSetRangeQuery();
 
-    RespSortedSetRangeCommands(CollectionAccessor keys) {
-        this.keys = keys;
+    RespSortedSetRangeCommands(CollectionAccessor collections) {
+        this.collections = collections;
     }
 
     void register(RespCommandTable table) {
-        RespCommandTable onKey = table.decorated((_, handler) -> locked(1, handler));
-        onKey.add(SortedSetDescriptors.ZRANGE, request -> range(request, null, false));
-        onKey.add(SortedSetDescriptors.ZREVRANGE, request -> range(request, Unit.RANK, true));
-        onKey.add(SortedSetDescriptors.ZRANGEBYSCORE, request -> range(request, Unit.SCORE, false));
-        onKey.add(SortedSetDescriptors.ZREVRANGEBYSCORE, request -> range(request, Unit.SCORE, true));
-        onKey.add(SortedSetDescriptors.ZRANGEBYLEX, request -> range(request, Unit.MEMBER, false));
-        onKey.add(SortedSetDescriptors.ZREVRANGEBYLEX, request -> range(request, Unit.MEMBER, true));
-        onKey.add(SortedSetDescriptors.ZCOUNT, request -> count(request, Unit.SCORE));
-        onKey.add(SortedSetDescriptors.ZLEXCOUNT, request -> count(request, Unit.MEMBER));
-        onKey.add(
+        RespCommandTable lockingTable = table.decorated((_, handler) -> locked(1, handler));
+        lockingTable.add(SortedSetDescriptors.ZRANGE, request -> range(request, null, false));
+        lockingTable.add(SortedSetDescriptors.ZREVRANGE, request -> range(request, Unit.RANK, true));
+        lockingTable.add(SortedSetDescriptors.ZRANGEBYSCORE, request -> range(request, Unit.SCORE, false));
+        lockingTable.add(SortedSetDescriptors.ZREVRANGEBYSCORE, request -> range(request, Unit.SCORE, true));
+        lockingTable.add(SortedSetDescriptors.ZRANGEBYLEX, request -> range(request, Unit.MEMBER, false));
+        lockingTable.add(SortedSetDescriptors.ZREVRANGEBYLEX, request -> range(request, Unit.MEMBER, true));
+        lockingTable.add(SortedSetDescriptors.ZCOUNT, request -> count(request, Unit.SCORE));
+        lockingTable.add(SortedSetDescriptors.ZLEXCOUNT, request -> count(request, Unit.MEMBER));
+        lockingTable.add(
                 SortedSetDescriptors.ZREMRANGEBYRANK,
                 request -> remove(request, Unit.RANK, KeyspaceEventType.ZREMRANGEBYRANK));
-        onKey.add(
+        lockingTable.add(
                 SortedSetDescriptors.ZREMRANGEBYSCORE,
                 request -> remove(request, Unit.SCORE, KeyspaceEventType.ZREMRANGEBYSCORE));
-        onKey.add(
+        lockingTable.add(
                 SortedSetDescriptors.ZREMRANGEBYLEX,
                 request -> remove(request, Unit.MEMBER, KeyspaceEventType.ZREMRANGEBYLEX));
-        table.add(SortedSetDescriptors.ZRANGESTORE, request -> request.run(new RespRangeStoreCommand(keys, request)));
+        table.add(SortedSetDescriptors.ZRANGESTORE, request -> request.run(new RespRangeStoreCommand(collections, request)));
     }
 
     private void range(RespCommandContext request, @Nullable Unit unit, boolean reversed) {
         query.parse(request, 2, unit, reversed, false);
-        CollectionCursor items = keys.read(request, 1, SORTED_SET);
+        CollectionCursor items = collections.read(request, 1, SORTED_SET);
         query.select(request, items);
         query.reply(request, items);
     }
 
     private void count(RespCommandContext request, Unit unit) {
-        query.parseEnds(request, 2, unit);
-        query.select(request, keys.read(request, 1, SORTED_SET));
+        query.parseBounds(request, 2, unit);
+        query.select(request, collections.read(request, 1, SORTED_SET));
         request.reply().integer(query.count());
     }
 
     private void remove(RespCommandContext request, Unit unit, KeyspaceEventType event) {
-        query.parseEnds(request, 2, unit);
-        query.select(request, keys.open(request, 1, SORTED_SET));
+        query.parseBounds(request, 2, unit);
+        query.select(request, collections.open(request, 1, SORTED_SET));
         if (query.count() > 0) {
-            CollectionOperationWriter out = keys.writer().removeRanges(SORTED_SET, request.key(1), request.length(1));
+            CollectionOperationWriter out = collections.writer().removeRanges(SORTED_SET, request.key(1), request.length(1));
             var _ = CollectionAccessor.write(
                     request, event, out.range(query.first(), query.count()).end());
         }

@@ -9,8 +9,9 @@ import java.util.PriorityQueue;
 import java.util.function.DoubleBinaryOperator;
 
 /**
- * The rows of a result outside the heap, which it sorts in steps. A row has a member, a score and further bytes, its detail. Confined to
- * one event loop; it must be closed. Its memory counts towards the limit of {@link OffHeapMemberBuffer}.
+ * Holds the rows of a result off the heap, and sorts them with an incremental bottom-up merge sort. A row has a member,
+ * a score and optional extra bytes, its detail. Confined to one event loop; it must be closed. Its memory counts
+ * towards the limit of {@link OffHeapMemberBuffer}.
  */
 final class SortBuffer implements AutoCloseable {
     /** The order of rows with equal scores. Rows that are equal in this too keep their order. */
@@ -23,15 +24,17 @@ final class SortBuffer implements AutoCloseable {
     /** A slot has the score and the address of a row. */
     private static final int SLOT_BYTES = 16;
 
-    private static final int MOVES_PER_STEP = 16 * ResumableCommand.ITEMS;
+    private static final int MOVES_PER_STEP = 16 * ResumableCommand.ITEMS_PER_STEP;
 
-    /** The greatest number of first rows for which {@link #mayBeAmong} keeps scores. */
-    private static final int BEST_MAX = 1024;
+    /** The largest k for which {@link #mayBeInTopK} tracks the best scores. */
+    private static final int TOP_K_MAX = 1024;
 
-    /** Two for each row: its member, then its score with its detail. A row is known by the address of its member. */
+    /**
+     * Two entries for each row: its member, then its score and detail. The address of the member identifies the row.
+     */
     private final OffHeapMemberBuffer data = new OffHeapMemberBuffer();
 
-    private final PriorityQueue<Double> best = new PriorityQueue<>(Comparator.reverseOrder());
+    private final PriorityQueue<Double> topScores = new PriorityQueue<>(Comparator.reverseOrder());
 
     /** Holds {@link #slots} and {@link #merged}; 0 until the sorting starts. */
     private long block;
@@ -40,9 +43,9 @@ final class SortBuffer implements AutoCloseable {
     private long merged;
     private int filled;
 
-    // The state of the merge sort: the length of sorted runs, the next rows of the two that are being merged, and the
-    // next place.
-    private int run = 1;
+    // The merge sort's state: the length of the sorted runs, the next index in each of the two runs being merged, and
+    // the next output index.
+    private int runLength = 1;
     private int left;
     private int right = 1;
     private int target;
@@ -72,7 +75,7 @@ final class SortBuffer implements AutoCloseable {
         return address + Double.BYTES;
     }
 
-    /** As {@link #add(CollectionCursor, double)}, but if this method has added the member before, it combines the two scores. */
+    /** Adds a member, or combines the two scores if this method has added the member before. */
     void merge(CollectionCursor item, double score, DoubleBinaryOperator combine) {
         if (data.addIfAbsent(item.member(), item.memberLength())) {
             var _ = addScore(score, 0);
@@ -84,56 +87,59 @@ final class SortBuffer implements AutoCloseable {
         }
     }
 
-    /** See {@link OffHeapMemberBuffer#expect}. */
-    void expectMerged(long members) {
-        data.expect(members);
+    /** See {@link OffHeapMemberBuffer#presize}. */
+    void presizeForMerge(long members) {
+        data.presize(members);
     }
 
-    /** Whether a row with this score can be among so many first rows, given the scores of earlier calls. Others need not be added. */
-    boolean mayBeAmong(long first, double score, boolean descending) {
-        if (first > BEST_MAX) {
+    /**
+     * Whether a row with this score can be among the first k rows, given the scores of earlier calls. Other rows need
+     * not be added.
+     */
+    boolean mayBeInTopK(long k, double score, boolean descending) {
+        if (k > TOP_K_MAX) {
             return true;
         }
         double rank = descending ? -score : score;
-        if (best.size() == first && (first == 0 || rank > best.element())) {
+        if (topScores.size() == k && (k == 0 || rank > topScores.element())) {
             return false;
         }
-        best.add(rank);
-        if (best.size() > first) {
-            best.remove();
+        topScores.add(rank);
+        if (topScores.size() > k) {
+            topScores.remove();
         }
         return true;
     }
 
-    /** The row at a place, once they are sorted. */
-    long row(int place) {
-        return RawMemory.getLong(slot(place) + Double.BYTES);
+    /** Returns the row at an index of the sorted order. */
+    long row(int index) {
+        return RawMemory.getLong(slot(index) + Double.BYTES);
     }
 
     static double score(long row) {
-        return number(OffHeapMemberBuffer.next(row));
+        return readDouble(OffHeapMemberBuffer.next(row));
     }
 
     static long detail(long row) {
         return OffHeapMemberBuffer.next(row) + Double.BYTES;
     }
 
-    static double number(long address) {
+    static double readDouble(long address) {
         return Double.longBitsToDouble(RawMemory.getLong(address));
     }
 
-    private long slot(int place) {
-        return slots + (long) place * SLOT_BYTES;
+    private long slot(int index) {
+        return slots + (long) index * SLOT_BYTES;
     }
 
     /** Does one step of sorting by score, after the last row was added. Returns whether the rows are in order. */
-    boolean sortSome(TieBreak ties, boolean descending) {
+    boolean sortStep(TieBreak ties, boolean descending) {
         int size = size();
         int moves = fillSlots(size);
         int sign = descending ? -1 : 1;
-        for (; run < size && moves < MOVES_PER_STEP; moves++) {
-            int middle = (target & -(2 * run)) + run;
-            int stop = Math.min(size, middle + run);
+        for (; runLength < size && moves < MOVES_PER_STEP; moves++) {
+            int middle = (target & -(2 * runLength)) + runLength;
+            int stop = Math.min(size, middle + runLength);
             boolean isLeft = right >= stop || (left < middle && sign * compare(left, right, ties) <= 0);
             long from = slot(isLeft ? left++ : right++);
             long to = merged + (long) target++ * SLOT_BYTES;
@@ -143,11 +149,11 @@ final class SortBuffer implements AutoCloseable {
                 beginMerge();
             }
         }
-        return run >= size;
+        return runLength >= size;
     }
 
-    /** As {@link #sortSome}, but the rows keep the order in which they were added. */
-    boolean listSome() {
+    /** Like {@link #sortStep}, but the rows keep their insertion order. */
+    boolean indexStep() {
         return fillSlots(size()) < MOVES_PER_STEP;
     }
 
@@ -171,16 +177,16 @@ final class SortBuffer implements AutoCloseable {
             long sorted = merged;
             merged = slots;
             slots = sorted;
-            run *= 2;
+            runLength *= 2;
             target = 0;
         }
         left = target;
-        right = target + run;
+        right = target + runLength;
     }
 
     private int compare(int one, int other, TieBreak ties) {
-        double score = number(slot(one));
-        double otherScore = number(slot(other));
+        double score = readDouble(slot(one));
+        double otherScore = readDouble(slot(other));
         if (score != otherScore) {
             return score < otherScore ? -1 : 1;
         }

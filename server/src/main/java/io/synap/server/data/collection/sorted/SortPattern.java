@@ -15,11 +15,11 @@ import io.synap.server.data.collection.CollectionArgumentParser;
 import io.synap.server.transport.resp.RespCommandContext;
 
 /**
- * A pattern of BY or GET in SORT. An element takes the place of its first star, which gives the name of a string, or of a hash if
- * {@code ->field} follows. The pattern {@code #} stands for the element. Immutable.
+ * A BY or GET pattern of SORT. Replacing its first {@code *} with an element gives the key of a string, or of a hash if
+ * {@code ->field} follows. The pattern {@code #} stands for the element itself. Immutable.
  *
- * @param argument the one that holds it; 0 for a {@code #} that was not given
- * @param star its position; -1 if there is none
+ * @param argument the index of the argument with the pattern; 0 for an implicit {@code #}
+ * @param star the position of the first {@code *}; -1 if there is none
  * @param arrow the position of the arrow; the length of the pattern if there is none
  */
 record SortPattern(int argument, boolean isElement, int star, int arrow) {
@@ -28,8 +28,8 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
     private static final int ARROW_BYTES = 2;
 
     /** Receives a value, which is valid only during the call; the length -1 means that there is none. */
-    interface Found {
-        void value(long address, int length);
+    interface ValueConsumer {
+        void accept(long address, int length);
     }
 
     /** @param option BY or GET, which precedes the argument */
@@ -63,46 +63,46 @@ record SortPattern(int argument, boolean isElement, int star, int arrow) {
     /**
      * Looks up the value for an element. Within a shard transaction, the shard of the value stays locked.
      *
-     * @param name space for the name of the key
+     * @param keyBuffer scratch space for the key
      * @throws SynapException NO_PERMISSION if the client may not read that key
      */
     void lookUp(
-            CollectionAccessor keys,
+            CollectionAccessor collections,
             RespCommandContext request,
             long element,
             int length,
-            NativeByteString name,
-            Found found) {
+            NativeByteString keyBuffer,
+            ValueConsumer consumer) {
         if (star < 0 || length + arrow - 1L > EncodedOperation.KEY_BYTES_MAX) {
-            found.value(element, isElement ? length : -1);
+            consumer.accept(element, isElement ? length : -1);
             return;
         }
         long pattern = request.address(argument);
-        long key = name.reserve(length + arrow - 1);
+        long key = keyBuffer.reserve(length + arrow - 1);
         RawMemory.copy(pattern, key, star);
         RawMemory.copy(element, key + star, length);
         RawMemory.copy(pattern + star + 1, key + star + length, arrow - star - 1L);
-        request.requireReadable(name);
-        ShardAccessor access = request.access();
-        int shard = HashSlots.shardOf(key, name.length());
-        access.begin(1L << shard);
+        request.requireReadable(keyBuffer);
+        ShardAccessor accessor = request.access();
+        int shard = HashSlots.shardOf(key, keyBuffer.length());
+        accessor.begin(1L << shard);
         try {
-            long entry = access.findLocked(key, name.length());
+            long entry = accessor.findLocked(key, keyBuffer.length());
             int fieldLength = request.length(argument) - arrow - ARROW_BYTES;
             if (entry == 0 || KeyValueEntry.type(entry) != (fieldLength > 0 ? ValueType.HASH : ValueType.STRING)) {
-                found.value(0, -1);
+                consumer.accept(0, -1);
             } else if (fieldLength > 0) {
-                CollectionCursor hash = keys.openAt(access, shard, entry);
+                CollectionCursor hash = collections.openAt(accessor, shard, entry);
                 boolean exists = hash.find(pattern + arrow + ARROW_BYTES, fieldLength);
-                found.value(exists ? hash.value() : 0, exists ? hash.valueLength() : -1);
+                consumer.accept(exists ? hash.value() : 0, exists ? hash.valueLength() : -1);
             } else {
                 int valueLength = KeyValueEntry.valueLength(entry);
-                long copy = access.scratch(valueLength);
+                long copy = accessor.scratch(valueLength);
                 KeyValueEntry.copyValue(entry, 0, valueLength, copy);
-                found.value(copy, valueLength);
+                consumer.accept(copy, valueLength);
             }
         } finally {
-            access.commit();
+            accessor.commit();
         }
     }
 }

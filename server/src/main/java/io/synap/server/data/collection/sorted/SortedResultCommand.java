@@ -24,11 +24,11 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     /** A result may be stored in one step under the lock of its shard, so even a short member counts as this size. */
     private static final int MEMBER_BYTES = 64;
 
-    /** About a million members. */
-    private static final int REPEATED_STEPS_MAX = 4096;
+    /** The longest computation, in steps, that is repeated under the locks: about a million members. */
+    private static final int RECOMPUTED_STEPS_MAX = 4096;
 
-    /** A longer reply is written as its client reads it. */
-    private static final int REPLIED_AT_ONCE_MAX = 128;
+    /** A reply with more rows is streamed as the client reads it. */
+    private static final int UNSTREAMED_ROWS_MAX = 128;
 
     SortBuffer rows = new SortBuffer();
     List<CollectionCursor> sources = List.of();
@@ -37,25 +37,25 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     private boolean collected;
     private long steps;
 
-    SortedResultCommand(CollectionAccessor keys, int firstKey, int lastKey, int destination) {
-        super(keys, SORTED_SET, firstKey, lastKey, destination);
+    SortedResultCommand(CollectionAccessor collections, int firstKey, int lastKey, int destination) {
+        super(collections, SORTED_SET, firstKey, lastKey, destination);
     }
 
-    /** Prepares to read the {@link #sources}, also a second time. */
+    /** Prepares to read the {@link #sources}. Called again if the command recomputes its result. */
     abstract void begin(RespCommandContext request);
 
-    /** Adds some rows, and returns whether all are there. */
+    /** Adds a batch of rows, and returns whether all rows are collected. */
     abstract boolean collect(RespCommandContext request);
 
-    /** Does a step of what follows, and returns whether it was the last. */
+    /** Performs one step of sorting the collected rows, and returns whether it was the last. */
     abstract boolean sort(RespCommandContext request);
 
     /** Starts to store the sorted result, if the command has a destination. */
     abstract void store(RespCommandContext request);
 
     @Override
-    protected final void start(List<CollectionCursor> retained) {
-        sources = retained;
+    protected final void start(List<CollectionCursor> sources) {
+        this.sources = sources;
         rows.close();
         rows = new SortBuffer();
         started = false;
@@ -78,8 +78,8 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     }
 
     @Override
-    protected boolean takesTooLong() {
-        return steps > REPEATED_STEPS_MAX;
+    protected boolean isRecomputeTooSlow() {
+        return steps > RECOMPUTED_STEPS_MAX;
     }
 
     /** The type of a key whose shard the shard transaction holds; an absent key counts as a sorted set. */
@@ -89,7 +89,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
     }
 
     /** Ends the reply with the first rows. */
-    void reply(RespCommandContext request, int count, ObjLongConsumer<RespReplyEncoder> format) {
+    void reply(RespCommandContext request, int count, ObjLongConsumer<RespReplyEncoder> rowWriter) {
         SortBuffer replied = rows;
         rows = new SortBuffer();
         StreamedReplyElements elements = new StreamedReplyElements() {
@@ -100,7 +100,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
                 if (written == count) {
                     return false;
                 }
-                format.accept(reply, replied.row(written++));
+                rowWriter.accept(reply, replied.row(written++));
                 return true;
             }
 
@@ -109,7 +109,7 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
                 replied.close();
             }
         };
-        if (count > REPLIED_AT_ONCE_MAX) {
+        if (count > UNSTREAMED_ROWS_MAX) {
             request.stream(elements);
         } else {
             elements.writeAll(request.reply());
@@ -118,17 +118,17 @@ abstract class SortedResultCommand extends SlicedCollectionCommand {
 
     /** Stores the first rows as a sorted set. */
     void storeRows(RespCommandContext request, KeyspaceEventType event, int count, LongToDoubleFunction score) {
-        checkStored(request, count);
-        PrimitiveIterator.OfInt places = IntStream.range(0, count).iterator();
+        checkStoreSize(request, count);
+        PrimitiveIterator.OfInt indexes = IntStream.range(0, count).iterator();
         store(request, SORTED_SET, event, count, out -> {
-            long row = rows.row(places.nextInt());
+            long row = rows.row(indexes.nextInt());
             out.member(row, OffHeapMemberBuffer.length(row))
-                    .score(RespSortedSetCommands.stored(score.applyAsDouble(row)));
+                    .score(RespSortedSetCommands.normalizeScore(score.applyAsDouble(row)));
         });
     }
 
     /** @throws SynapException LIMIT_REACHED if a result with so many members cannot be stored */
-    static void checkStored(RespCommandContext request, long count) {
+    static void checkStoreSize(RespCommandContext request, long count) {
         request.access().transactionLimit().check(count * MEMBER_BYTES, "the members that the command stores");
     }
 

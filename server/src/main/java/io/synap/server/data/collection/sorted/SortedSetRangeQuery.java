@@ -23,10 +23,10 @@ final class SortedSetRangeQuery {
     private boolean withScores;
     private long offset;
 
-    /** Negative for none. */
+    /** The count of LIMIT; negative for no limit. */
     private long limit;
 
-    // The arguments with the ends.
+    // The argument indexes of the two bounds.
     private int lower;
     private int upper;
 
@@ -36,31 +36,31 @@ final class SortedSetRangeQuery {
     private long first;
     private long count;
 
-    /** Reads the two ends, from an argument on. */
-    void parseEnds(RespCommandContext request, int at, Unit ends) {
-        begin(ends, false);
-        readEnds(request, at);
+    /** Parses the two bounds, starting at an argument index. */
+    void parseBounds(RespCommandContext request, int index, Unit boundUnit) {
+        reset(boundUnit, false);
+        readBounds(request, index);
     }
 
     /**
-     * Reads the two ends and the options after them.
+     * Parses the two bounds and the options after them.
      *
-     * @param ends null if options choose the unit and the direction
+     * @param boundUnit null if options choose the unit and the direction
      */
-    void parse(RespCommandContext request, int at, @Nullable Unit ends, boolean backwards, boolean stores) {
-        begin(ends == null ? Unit.RANK : ends, backwards);
-        for (int i = at + 2; i < request.count(); i++) {
-            if (!stores && request.is(i, "WITHSCORES")) {
+    void parse(RespCommandContext request, int index, @Nullable Unit boundUnit, boolean backwards, boolean isStore) {
+        reset(boundUnit == null ? Unit.RANK : boundUnit, backwards);
+        for (int i = index + 2; i < request.count(); i++) {
+            if (!isStore && request.is(i, "WITHSCORES")) {
                 withScores = true;
             } else if (request.is(i, "LIMIT") && i + 2 < request.count()) {
                 offset = request.integer(++i);
                 limit = request.integer(++i);
-            } else if (ends == null && !reversed && request.is(i, "REV")) {
+            } else if (boundUnit == null && !reversed && request.is(i, "REV")) {
                 reversed = true;
-            } else if (ends == null && unit == Unit.RANK) {
+            } else if (boundUnit == null && unit == Unit.RANK) {
                 unit = CollectionArgumentParser.isFirstOf(request, i, "BYSCORE", "BYLEX") ? Unit.SCORE : Unit.MEMBER;
             } else {
-                throw CollectionArgumentParser.syntax();
+                throw CollectionArgumentParser.syntaxError();
             }
         }
         if (limit != -1 && unit == Unit.RANK) {
@@ -70,21 +70,21 @@ final class SortedSetRangeQuery {
         if (withScores && unit == Unit.MEMBER) {
             throw CollectionArgumentParser.error("syntax error, WITHSCORES not supported in combination with BYLEX");
         }
-        readEnds(request, at);
+        readBounds(request, index);
     }
 
-    private void begin(Unit ends, boolean backwards) {
-        unit = ends;
+    private void reset(Unit boundUnit, boolean backwards) {
+        unit = boundUnit;
         reversed = backwards;
         withScores = false;
         offset = 0;
         limit = -1;
     }
 
-    private void readEnds(RespCommandContext request, int at) {
+    private void readBounds(RespCommandContext request, int index) {
         boolean swapped = reversed && unit != Unit.RANK;
-        lower = swapped ? at + 1 : at;
-        upper = swapped ? at : at + 1;
+        lower = swapped ? index + 1 : index;
+        upper = swapped ? index : index + 1;
         switch (unit) {
             case RANK -> {
                 // Ranks have no LIMIT, so its fields hold the two indexes.
@@ -96,54 +96,54 @@ final class SortedSetRangeQuery {
                 upperScore = score(request, upper);
             }
             case MEMBER -> {
-                checkMember(request, lower);
-                checkMember(request, upper);
+                validateLexBound(request, lower);
+                validateLexBound(request, upper);
             }
         }
     }
 
-    private static double score(RespCommandContext request, int end) {
-        int skipped = mark(request, end) == '(' ? 1 : 0;
-        double score = DoubleTextCodec.parseLeniently(request.address(end) + skipped, request.length(end) - skipped);
+    private static double score(RespCommandContext request, int boundIndex) {
+        int skipped = firstByte(request, boundIndex) == '(' ? 1 : 0;
+        double score = DoubleTextCodec.parseLeniently(request.address(boundIndex) + skipped, request.length(boundIndex) - skipped);
         if (Double.isNaN(score)) {
             throw CollectionArgumentParser.error("min or max is not a float");
         }
         return score;
     }
 
-    private static void checkMember(RespCommandContext request, int end) {
-        if (mark(request, end) != '(' && mark(request, end) != '[' && !request.is(end, "-") && !request.is(end, "+")) {
+    private static void validateLexBound(RespCommandContext request, int boundIndex) {
+        if (firstByte(request, boundIndex) != '(' && firstByte(request, boundIndex) != '[' && !request.is(boundIndex, "-") && !request.is(boundIndex, "+")) {
             throw CollectionArgumentParser.error("min or max not valid string range item");
         }
     }
 
-    private static int mark(RespCommandContext request, int end) {
-        return request.length(end) == 0 ? 0 : RawMemory.getByte(request.address(end));
+    private static int firstByte(RespCommandContext request, int boundIndex) {
+        return request.length(boundIndex) == 0 ? 0 : RawMemory.getByte(request.address(boundIndex));
     }
 
     /** Finds the ranks, in logarithmic time. */
     void select(RespCommandContext request, CollectionCursor items) {
         if (unit == Unit.RANK) {
             count = RangeReplyWriter.count(offset, limit, items.size());
-            long skipped = RangeReplyWriter.first(offset, items.size());
+            long skipped = RangeReplyWriter.firstRank(offset, items.size());
             first = reversed ? items.size() - skipped - count : skipped;
             return;
         }
-        long from = countUpTo(request, items, lower, lowerScore, mark(request, lower) == '(');
-        long to = countUpTo(request, items, upper, upperScore, mark(request, upper) != '(');
-        long rest = offset < 0 || offset >= to - from ? 0 : to - from - offset;
-        count = limit < 0 ? rest : Math.min(rest, limit);
+        long from = countUpTo(request, items, lower, lowerScore, firstByte(request, lower) == '(');
+        long to = countUpTo(request, items, upper, upperScore, firstByte(request, upper) != '(');
+        long available = offset < 0 || offset >= to - from ? 0 : to - from - offset;
+        count = limit < 0 ? available : Math.min(available, limit);
         first = reversed ? to - offset - count : from + offset;
     }
 
-    private long countUpTo(RespCommandContext request, CollectionCursor items, int end, double score, boolean orEqual) {
+    private long countUpTo(RespCommandContext request, CollectionCursor items, int boundIndex, double score, boolean orEqual) {
         if (unit == Unit.SCORE) {
             return items.countBelow(score, orEqual);
         }
-        return switch (mark(request, end)) {
+        return switch (firstByte(request, boundIndex)) {
             case '-' -> 0;
             case '+' -> items.size();
-            default -> items.countBefore(request.address(end) + 1, request.length(end) - 1, orEqual);
+            default -> items.countBefore(request.address(boundIndex) + 1, request.length(boundIndex) - 1, orEqual);
         };
     }
 
@@ -158,7 +158,7 @@ final class SortedSetRangeQuery {
 
     /** Replies with the selected members. */
     void reply(RespCommandContext request, CollectionCursor items) {
-        CollectionItemWriter format = RespSortedSetCommands.beginList(request.reply(), count, withScores);
-        RangeReplyWriter.reply(request, items, reversed ? first + count - 1 : first, count, reversed, format);
+        CollectionItemWriter itemWriter = RespSortedSetCommands.beginList(request.reply(), count, withScores);
+        RangeReplyWriter.reply(request, items, reversed ? first + count - 1 : first, count, reversed, itemWriter);
     }
 }

@@ -1,4 +1,4 @@
-/** The commands that put members in order: sorted sets, positions, which are scores of sorted sets, and SORT. */
+/** The RESP handlers for sorted sets, for the geo commands, which store positions as scores, and for SORT. */
 @NullMarked
 package io.synap.server.data.collection.sorted;
 

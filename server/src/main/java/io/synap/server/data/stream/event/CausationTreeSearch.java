@@ -22,28 +22,28 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of the events that an event caused, directly or through others, in all rooms. It is written in slices. Confined to one
- * event loop.
+ * Writes a page of an event's descendants: the events in all rooms that it caused, directly or transitively. The page
+ * is written in time slices. Confined to one event loop.
  *
- * <p>Events of rooms that the client may not read are left out, with their own effects.
+ * <p>Events in rooms that the client may not read are omitted, together with their descendants.
  *
- * <p>The causation_id of an event is the global id of its cause. The search is depth-first; the cursor contains the path to the
- * last event.
+ * <p>The causation_id of an event is the global id of its cause. The search is depth-first; the cursor encodes the path
+ * to the last event.
  */
 final class CausationTreeSearch implements SlicedReplyWriter {
     static final int DEPTH_MAX = 64;
-    private static final int TURN_STEPS = 256;
+    private static final int STEPS_PER_ITERATION = 256;
     private static final int PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
-    private final StreamServiceAdapter store;
+    private final StreamServiceAdapter adapter;
     private final ResourceAccessFilter allowed;
     private final int limit;
-    private final NativeByteString text = new NativeByteString();
-    private final NativeByteString name = new NativeByteString();
+    private final NativeByteString causeId = new NativeByteString();
+    private final NativeByteString roomName = new NativeByteString();
     /** The path from the requested event to the one whose effects are searched. */
     private final Deque<Cause> path = new ArrayDeque<>();
 
-    private RoomIdentity label = new RoomIdentity("", 0);
+    private RoomIdentity matchedRoom = new RoomIdentity("", 0);
     private int count;
     private int bytes;
 
@@ -51,12 +51,12 @@ final class CausationTreeSearch implements SlicedReplyWriter {
     private static final class Cause {
         final String id;
         int shard;
-        long place;
+        long position;
 
-        Cause(String id, int shard, long place) {
+        Cause(String id, int shard, long position) {
             this.id = id;
             this.shard = shard;
-            this.place = place;
+            this.position = position;
         }
     }
 
@@ -65,30 +65,30 @@ final class CausationTreeSearch implements SlicedReplyWriter {
      * @throws SynapException INVALID_CURSOR
      */
     CausationTreeSearch(
-            StreamServiceAdapter store, ResourceAccessFilter allowed, String id, @Nullable String cursor, int limit) {
-        this.store = store;
+            StreamServiceAdapter adapter, ResourceAccessFilter allowed, String id, @Nullable String cursor, int limit) {
+        this.adapter = adapter;
         this.allowed = allowed;
         this.limit = limit;
         if (cursor == null || cursor.isEmpty()) {
             path.addLast(new Cause(id, 0, 0));
         } else {
-            startAt(id, cursor);
+            restoreCursor(id, cursor);
         }
     }
 
-    private void startAt(String id, String cursor) {
+    private void restoreCursor(String id, String cursor) {
         try {
-            String all = new String(Base64.getUrlDecoder().decode(cursor), StandardCharsets.UTF_8);
-            for (String line : all.split("\n", -1)) {
+            String plainCursor = new String(Base64.getUrlDecoder().decode(cursor), StandardCharsets.UTF_8);
+            for (String line : plainCursor.split("\n", -1)) {
                 String[] parts = line.split(" ", 3);
                 path.addLast(new Cause(parts[2], Integer.parseInt(parts[0]), Long.parseLong(parts[1])));
             }
-        } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException wrong) {
+        } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
             throw new SynapException(ErrorCode.INVALID_CURSOR);
         }
         boolean valid = path.size() <= DEPTH_MAX && path.getFirst().id.equals(id);
-        for (Cause each : path) {
-            valid &= each.shard >= 0 && each.shard <= HashSlots.SHARDS && each.place >= 0;
+        for (Cause ancestor : path) {
+            valid &= ancestor.shard >= 0 && ancestor.shard <= HashSlots.SHARDS && ancestor.position >= 0;
         }
         if (!valid) {
             throw new SynapException(ErrorCode.INVALID_CURSOR);
@@ -97,15 +97,15 @@ final class CausationTreeSearch implements SlicedReplyWriter {
 
     @Override
     public boolean write(ResultEncoder out) {
-        for (int step = 0; step < TURN_STEPS; step++) {
+        for (int step = 0; step < STEPS_PER_ITERATION; step++) {
             if (path.isEmpty() || count == limit || bytes >= PAGE_BYTES_MAX) {
                 end(out);
                 return true;
             }
             try {
                 step(out, path.getLast());
-            } catch (HistoryMissException miss) {
-                return miss.endTurn(step > 0);
+            } catch (HistoryMissException e) {
+                return e.endSliceOrThrow(step > 0);
             }
         }
         return false;
@@ -119,15 +119,15 @@ final class CausationTreeSearch implements SlicedReplyWriter {
         long next = search(cause);
         if (next < 0) {
             cause.shard++;
-            cause.place = 0;
+            cause.position = 0;
         } else {
-            cause.place = next;
+            cause.position = next;
         }
-        StreamEventCopyBuffer batch = store.batch();
+        StreamEventCopyBuffer batch = adapter.batch();
         if (batch.count() > 0) {
-            String id = label.id(batch.offset(0));
-            // Events that cause each other would repeat without end.
-            if (path.stream().noneMatch(each -> each.id.equals(id))) {
+            String id = matchedRoom.id(batch.offset(0));
+            // Skip an event that is its own ancestor, so that a causation cycle ends.
+            if (path.stream().noneMatch(ancestor -> ancestor.id.equals(id))) {
                 write(out, batch, id);
             }
         }
@@ -137,7 +137,7 @@ final class CausationTreeSearch implements SlicedReplyWriter {
     private void write(ResultEncoder out, StreamEventCopyBuffer batch, String id) {
         int before = out.size();
         out.beginObject();
-        store.json().members(out, label, batch, 0, Data.NATURAL);
+        adapter.json().writeMembers(out, matchedRoom, batch, 0, Data.NATURAL);
         out.name("depth").number(path.size()).endObject();
         bytes += out.size() - before;
         count++;
@@ -147,29 +147,29 @@ final class CausationTreeSearch implements SlicedReplyWriter {
     }
 
     private long search(Cause cause) {
-        text.set(cause.id);
+        causeId.set(cause.id);
         try {
-            Shard shard = store.access().openIfServed(cause.shard);
+            Shard shard = adapter.access().openIfServed(cause.shard);
             if (shard == null) {
                 throw new SynapException(
                         ErrorCode.NOT_SUPPORTED,
                         "the effects of an event cannot be searched while the shards are in several groups of the"
                                 + " cluster; search by correlation_id");
             }
-            ShardStreamStore space = shard.streams();
-            store.batch().begin(space, 1, 0);
-            return store.access()
+            ShardStreamStore streamStore = shard.streams();
+            adapter.batch().begin(streamStore, 1, 0);
+            return adapter.access()
                     .historyReader()
-                    .slice(() -> space.caused(text.address(), text.length(), cause.place, 1, this::take));
+                    .slice(() -> streamStore.caused(causeId.address(), causeId.length(), cause.position, 1, this::collect));
         } finally {
-            store.access().close();
+            adapter.access().close();
         }
     }
 
-    private void take(StreamRoom room, long event) {
-        if (allowed.contains(name.set(room.name()))) {
-            label = RoomIdentity.of(room);
-            store.batch().value(event);
+    private void collect(StreamRoom room, long event) {
+        if (allowed.contains(roomName.set(room.name()))) {
+            matchedRoom = RoomIdentity.of(room);
+            adapter.batch().value(event);
         }
     }
 
@@ -178,14 +178,14 @@ final class CausationTreeSearch implements SlicedReplyWriter {
     }
 
     private String cursor() {
-        StringBuilder all = new StringBuilder();
-        for (Iterator<Cause> each = path.iterator(); each.hasNext(); ) {
-            Cause cause = each.next();
-            all.append(cause.shard).append(' ').append(cause.place).append(' ').append(cause.id);
-            all.append(each.hasNext() ? "\n" : "");
+        StringBuilder plainCursor = new StringBuilder();
+        for (Iterator<Cause> iterator = path.iterator(); iterator.hasNext(); ) {
+            Cause cause = iterator.next();
+            plainCursor.append(cause.shard).append(' ').append(cause.position).append(' ').append(cause.id);
+            plainCursor.append(iterator.hasNext() ? "\n" : "");
         }
         return Base64.getUrlEncoder()
                 .withoutPadding()
-                .encodeToString(all.toString().getBytes(StandardCharsets.UTF_8));
+                .encodeToString(plainCursor.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

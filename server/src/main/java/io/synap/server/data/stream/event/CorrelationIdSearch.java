@@ -25,46 +25,48 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds events by their correlation_id, in one room or in all that the client may read. Confined to one event loop.
  *
- * <p>The events of a page are in order of time. Consecutive pages go through the shards, and within a shard through the
- * events in the order in which they were appended. A page ends before a shard that another shard group serves; that
- * group answers the next one.
+ * <p>Each page is sorted by time. Consecutive pages go through the shards, and within a shard through the events in
+ * append order. A page ends before a shard that another shard group serves; that group serves the next page.
  */
 public final class CorrelationIdSearch {
     static final int SLICE_EVENTS = 16;
     static final int SLICE_BYTES = SLICE_EVENTS * 16 * 1024;
-    private static final int TURN_STEPS = 64;
+    private static final int STEPS_PER_ITERATION = 64;
     /** Maximum number of steps for one page, which bounds the search for rare events in a room. */
     private static final int PAGE_STEPS_MAX = 1024;
 
     private static final int PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
-    private final StreamServiceAdapter store;
+    private final StreamServiceAdapter adapter;
     private final NativeByteString id = new NativeByteString();
     private final NativeByteString name = new NativeByteString();
-    private final List<RoomIdentity> labels = new ArrayList<>();
-    private final JsonResultEncoder written = new JsonResultEncoder(1024);
+    private final List<RoomIdentity> matchedRooms = new ArrayList<>();
+    private final JsonResultEncoder eventJson = new JsonResultEncoder(1024);
 
     /** A found event as JSON. */
     @SuppressWarnings("ArrayRecordComponent") // Only used within this class.
-    private record Found(long time, byte[] json) {}
+    private record Match(long time, byte[] json) {}
 
-    public CorrelationIdSearch(StreamServiceAdapter store) {
-        this.store = store;
+    public CorrelationIdSearch(StreamServiceAdapter adapter) {
+        this.adapter = adapter;
     }
 
-    /** Replies with events of the store's room. The caller has checked the permission, which a topic or a hook can grant. */
-    void inRoom(CommandCall call, String correlation, @Nullable String cursor, int limit) {
-        RoomIdentity room = store.with(RoomIdentity::of);
-        int shard = HashSlots.shardOf(store.room.address(), store.room.length());
-        answer(call, new Page(call.allowed(), correlation, cursor, limit, shard, shard, room));
+    /**
+     * Responds with matching events of the adapter's current room. The caller has checked the permission, which a topic
+     * or a hook can grant.
+     */
+    void searchRoom(CommandCall call, String correlation, @Nullable String cursor, int limit) {
+        RoomIdentity room = adapter.withRoom(RoomIdentity::of);
+        int shard = HashSlots.shardOf(adapter.room.address(), adapter.room.length());
+        respond(call, new Page(call.accessFilter(), correlation, cursor, limit, shard, shard, room));
     }
 
     /** Replies with events of all rooms that the client may read. */
-    void everywhere(CommandCall call, String correlation, @Nullable String cursor, int limit) {
-        answer(call, new Page(call.allowed(), correlation, cursor, limit, 0, HashSlots.SHARDS - 1, null));
+    void searchAllRooms(CommandCall call, String correlation, @Nullable String cursor, int limit) {
+        respond(call, new Page(call.accessFilter(), correlation, cursor, limit, 0, HashSlots.SHARDS - 1, null));
     }
 
-    private static void answer(CommandCall call, Page page) {
+    private static void respond(CommandCall call, Page page) {
         var _ = ListPagination.begin(call);
         if (!page.write(call.out())) {
             call.defer(page);
@@ -77,15 +79,15 @@ public final class CorrelationIdSearch {
         private final byte[] correlation;
         private final int limit;
         private final int lastShard;
-        private final @Nullable RoomIdentity only;
-        private final List<Found> found = new ArrayList<>();
+        private final @Nullable RoomIdentity onlyRoom;
+        private final List<Match> matches = new ArrayList<>();
         private int shard;
-        private long place;
+        private long position;
         private int steps;
         private long bytes;
 
-        /** Whether the present shard is not served here. */
-        private boolean away;
+        /** Whether this node does not serve the current shard. */
+        private boolean shardIsRemote;
 
         private final int startShard;
 
@@ -96,44 +98,44 @@ public final class CorrelationIdSearch {
                 int limit,
                 int firstShard,
                 int lastShard,
-                @Nullable RoomIdentity only) {
+                @Nullable RoomIdentity onlyRoom) {
             this.allowed = allowed;
             this.correlation = correlation.getBytes(StandardCharsets.UTF_8);
             this.limit = limit;
             this.shard = firstShard;
             this.lastShard = lastShard;
-            this.only = only;
+            this.onlyRoom = onlyRoom;
             if (cursor != null && !cursor.isEmpty()) {
-                startAt(cursor, firstShard);
+                restoreCursor(cursor, firstShard);
             }
             startShard = shard;
         }
 
-        private void startAt(String cursor, int firstShard) {
+        private void restoreCursor(String cursor, int firstShard) {
             int dot = cursor.indexOf('.');
             try {
                 shard = Integer.parseInt(cursor, 0, Math.max(0, dot), 10);
-                place = Long.parseLong(cursor, dot + 1, cursor.length(), 10);
-            } catch (NumberFormatException wrong) {
+                position = Long.parseLong(cursor, dot + 1, cursor.length(), 10);
+            } catch (NumberFormatException e) {
                 throw new SynapException(ErrorCode.INVALID_CURSOR);
             }
-            if (shard < firstShard || shard > lastShard || place < 0) {
+            if (shard < firstShard || shard > lastShard || position < 0) {
                 throw new SynapException(ErrorCode.INVALID_CURSOR);
             }
         }
 
         @Override
         public boolean write(ResultEncoder out) {
-            for (int step = 0; step < TURN_STEPS; step++) {
+            for (int step = 0; step < STEPS_PER_ITERATION; step++) {
                 try {
                     step();
-                } catch (HistoryMissException miss) {
-                    return miss.endTurn(step > 0);
+                } catch (HistoryMissException e) {
+                    return e.endSliceOrThrow(step > 0);
                 }
                 steps++;
-                if (away && shard == startShard) {
-                    store.access().ensureServed(1L << shard);
-                } else if (away || isFull() || shard > lastShard) {
+                if (shardIsRemote && shard == startShard) {
+                    adapter.access().ensureServed(1L << shard);
+                } else if (shardIsRemote || isFull() || shard > lastShard) {
                     end(out);
                     return true;
                 }
@@ -142,23 +144,23 @@ public final class CorrelationIdSearch {
         }
 
         private boolean isFull() {
-            return found.size() == limit || steps >= PAGE_STEPS_MAX || bytes >= PAGE_BYTES_MAX;
+            return matches.size() == limit || steps >= PAGE_STEPS_MAX || bytes >= PAGE_BYTES_MAX;
         }
 
         private void step() {
             long next = search();
-            if (away) {
+            if (shardIsRemote) {
                 return;
             }
-            StreamEventCopyBuffer batch = store.batch();
+            StreamEventCopyBuffer batch = adapter.batch();
             for (int i = 0; i < batch.count(); i++) {
-                written.clear();
-                store.json().write(written, labels.get(i), batch, i, Data.NATURAL);
-                found.add(new Found(batch.time(i), written.toArray()));
-                bytes += written.size();
+                eventJson.clear();
+                adapter.json().write(eventJson, matchedRooms.get(i), batch, i, Data.NATURAL);
+                matches.add(new Match(batch.time(i), eventJson.toArray()));
+                bytes += eventJson.size();
             }
             batch.clear();
-            place = Math.max(0, next);
+            position = Math.max(0, next);
             if (next < 0) {
                 shard++;
             }
@@ -166,37 +168,37 @@ public final class CorrelationIdSearch {
 
         private long search() {
             id.set(correlation);
-            int most = Math.min(SLICE_EVENTS, limit - found.size());
+            int countMax = Math.min(SLICE_EVENTS, limit - matches.size());
             try {
-                Shard open = store.access().openIfServed(shard);
-                away = open == null;
-                if (open == null) {
-                    return place;
+                Shard lockedShard = adapter.access().openIfServed(shard);
+                shardIsRemote = lockedShard == null;
+                if (lockedShard == null) {
+                    return position;
                 }
-                ShardStreamStore space = open.streams();
-                store.batch().begin(space, most, SLICE_BYTES);
-                labels.clear();
-                return store.access()
+                ShardStreamStore streamStore = lockedShard.streams();
+                adapter.batch().begin(streamStore, countMax, SLICE_BYTES);
+                matchedRooms.clear();
+                return adapter.access()
                         .historyReader()
-                        .slice(() -> space.correlated(id.address(), id.length(), place, most, this::take));
+                        .slice(() -> streamStore.correlated(id.address(), id.length(), position, countMax, this::collect));
             } finally {
-                store.access().close();
+                adapter.access().close();
             }
         }
 
-        private void take(StreamRoom room, long event) {
-            if (only == null ? allowed.contains(name.set(room.name())) : only.equals(RoomIdentity.of(room))) {
-                labels.add(RoomIdentity.of(room));
-                store.batch().value(event);
+        private void collect(StreamRoom room, long event) {
+            if (onlyRoom == null ? allowed.contains(name.set(room.name())) : onlyRoom.equals(RoomIdentity.of(room))) {
+                matchedRooms.add(RoomIdentity.of(room));
+                adapter.batch().value(event);
             }
         }
 
         private void end(ResultEncoder out) {
-            found.sort(Comparator.comparingLong(Found::time));
-            for (Found each : found) {
-                out.verbatim(each.json());
+            matches.sort(Comparator.comparingLong(Match::time));
+            for (Match match : matches) {
+                out.verbatim(match.json());
             }
-            ListPagination.end(out, limit, shard > lastShard ? null : shard + "." + place);
+            ListPagination.end(out, limit, shard > lastShard ? null : shard + "." + position);
         }
     }
 }

@@ -15,13 +15,13 @@ import java.nio.charset.StandardCharsets;
 
 /** Handles the commands that find related events in all rooms. Confined to one event loop. */
 public final class EventCorrelationHandlers {
-    private final StreamServiceAdapter store;
-    private final CorrelationIdSearch causes;
+    private final StreamServiceAdapter adapter;
+    private final CorrelationIdSearch correlationSearch;
     private final NativeByteString id = new NativeByteString();
 
-    public EventCorrelationHandlers(StreamServiceAdapter store, CorrelationIdSearch causes) {
-        this.store = store;
-        this.causes = causes;
+    public EventCorrelationHandlers(StreamServiceAdapter adapter, CorrelationIdSearch correlationSearch) {
+        this.adapter = adapter;
+        this.correlationSearch = correlationSearch;
     }
 
     public void register(CommandRegistry registry) {
@@ -35,28 +35,28 @@ public final class EventCorrelationHandlers {
         if (correlation == null) {
             throw JsonObjectReader.invalid("'correlation_id' is missing");
         }
-        causes.everywhere(call, correlation, query.textOrNull(CommonCommandFields.CURSOR), store.limit(query));
+        correlationSearch.searchAllRooms(call, correlation, query.textOrNull(CommonCommandFields.CURSOR), adapter.limit(query));
     }
 
     private void descendants(CommandCall call) {
         call.name(0, id, StreamDescriptors.ID.name());
         String event = RoomIdentity.text(RoomIdentity.unescaped(id.toArray()));
-        RoomIdentity.GlobalEventId place = RoomIdentity.GlobalEventId.parse(event);
-        store.room.set(RoomIdentity.unescaped(place.room().getBytes(StandardCharsets.UTF_8)));
-        call.allowed().require(store.room);
-        store.with(room -> requireExisted(room, place));
+        RoomIdentity.GlobalEventId eventId = RoomIdentity.GlobalEventId.parse(event);
+        adapter.room.set(RoomIdentity.unescaped(eventId.room().getBytes(StandardCharsets.UTF_8)));
+        call.accessFilter().require(adapter.room);
+        adapter.withRoom(room -> requireExisted(room, eventId));
         RequestParameters query = call.arguments();
-        CausationTreeSearch all = new CausationTreeSearch(
-                store, call.allowed(), event, query.textOrNull(CommonCommandFields.CURSOR), store.limit(query));
+        CausationTreeSearch search = new CausationTreeSearch(
+                adapter, call.accessFilter(), event, query.textOrNull(CommonCommandFields.CURSOR), adapter.limit(query));
         var _ = ListPagination.begin(call);
-        if (!all.write(call.out())) {
-            call.defer(all);
+        if (!search.write(call.out())) {
+            call.defer(search);
         }
     }
 
     /** The room may have removed the event, but it must have existed. */
-    private static boolean requireExisted(StreamRoom room, RoomIdentity.GlobalEventId place) {
-        if (room.epoch() != place.epoch() || !room.had(place.offset())) {
+    private static boolean requireExisted(StreamRoom room, RoomIdentity.GlobalEventId eventId) {
+        if (room.epoch() != eventId.epoch() || !room.everContained(eventId.offset())) {
             throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
         }
         return true;

@@ -44,63 +44,64 @@ public final class EventJsonParser {
 
     private static final int FIELDS_MAX = 1024;
 
-    private final StreamService rooms;
+    private final StreamService streamService;
     private final NativeByteString name = new NativeByteString();
     private final NativeByteString value = new NativeByteString();
     private final StreamIdCodec id = new StreamIdCodec();
-    private int count;
+    private int fieldCount;
 
-    public EventJsonParser(StreamService rooms) {
-        this.rooms = rooms;
+    public EventJsonParser(StreamService streamService) {
+        this.streamService = streamService;
     }
 
     /**
      * Adds an event to the append that {@link StreamService} is encoding.
      *
-     * @param published whether the request uses the hivellm/synap-compatible API, in which unknown fields are ignored
-     * @param traceparent the trace context for the headers, unless they have one; null for none
+     * @param compatibleApi whether the request uses the hivellm/synap-compatible API, in which unknown fields are
+     *     ignored
+     * @param traceparent the trace context to add to the headers, unless they contain one; null for none
      * @throws SynapException INVALID_ARGUMENT when the event is empty or a field is not valid
      */
-    void add(JsonObjectReader event, boolean published, @Nullable String traceparent) {
+    void add(JsonObjectReader event, boolean compatibleApi, @Nullable String traceparent) {
         beginEvent(event);
-        count = 0;
+        fieldCount = 0;
         put(StreamEventFieldFormat.EVENT, event, event.has(StreamDescriptors.EVENT) ? "event" : "event_type");
-        data(event);
+        addData(event);
         put(StreamEventFieldFormat.KEY, event, StreamDescriptors.KEY.name());
-        headers(event, traceparent);
-        metadata(event, published);
-        others(event);
-        if (count == 0) {
+        addHeaders(event, traceparent);
+        addMetadata(event, compatibleApi);
+        addCustomFields(event);
+        if (fieldCount == 0) {
             throw JsonObjectReader.invalid("the event is empty; field 'event' or 'data' is expected");
         }
     }
 
-    private void headers(JsonObjectReader event, @Nullable String traceparent) {
-        boolean own = event.has(StreamDescriptors.HEADERS);
-        if (!own && traceparent == null) {
+    private void addHeaders(JsonObjectReader event, @Nullable String traceparent) {
+        boolean hasHeaders = event.has(StreamDescriptors.HEADERS);
+        if (!hasHeaders && traceparent == null) {
             return;
         }
-        JsonNode given = own ? event.any(StreamDescriptors.HEADERS) : JsonNodeFactory.instance.objectNode();
-        if (!(given instanceof ObjectNode headers)) {
+        JsonNode headersNode = hasHeaders ? event.any(StreamDescriptors.HEADERS) : JsonNodeFactory.instance.objectNode();
+        if (!(headersNode instanceof ObjectNode headers)) {
             throw JsonObjectReader.invalid("field 'headers' must be an object");
         }
-        boolean traced = traceparent != null && !headers.has(RequestTracer.HEADER);
-        ValueJsonCodec.read(traced ? headers.deepCopy().put(RequestTracer.HEADER, traceparent) : headers, value);
-        rooms.field(StreamEventFieldFormat.HEADERS, value);
-        count += own ? 1 : 0;
+        boolean addsTraceparent = traceparent != null && !headers.has(RequestTracer.HEADER);
+        ValueJsonCodec.read(addsTraceparent ? headers.deepCopy().put(RequestTracer.HEADER, traceparent) : headers, value);
+        streamService.field(StreamEventFieldFormat.HEADERS, value);
+        fieldCount += hasHeaders ? 1 : 0;
     }
 
     private void beginEvent(JsonObjectReader event) {
-        String wanted = event.textOrNull(StreamDescriptors.STREAM_ID);
-        if (wanted == null || wanted.equals("*")) {
-            rooms.beginEvent();
+        String requestedId = event.textOrNull(StreamDescriptors.STREAM_ID);
+        if (requestedId == null || requestedId.equals("*")) {
+            streamService.beginEvent();
             return;
         }
-        NativeByteString text = value.set(wanted);
+        NativeByteString text = value.set(requestedId);
         if (!id.readNew(text)) {
             throw new SynapException(ErrorCode.INVALID_EVENT_ID);
         }
-        rooms.beginEvent(id.kind(), id.millis(), id.sequence());
+        streamService.beginEvent(id.kind(), id.millis(), id.sequence());
     }
 
     private void put(int code, JsonObjectReader event, String field) {
@@ -115,11 +116,11 @@ public final class EventJsonParser {
     }
 
     private void put(int code) {
-        rooms.field(code, value);
-        count++;
+        streamService.field(code, value);
+        fieldCount++;
     }
 
-    private void data(JsonObjectReader event) {
+    private void addData(JsonObjectReader event) {
         String encoded = event.textOrNull(StreamDescriptors.DATA_BASE64);
         JsonNode data = event.find(StreamDescriptors.DATA);
         if (encoded != null && data != null) {
@@ -128,7 +129,7 @@ public final class EventJsonParser {
         if (encoded != null) {
             try {
                 value.set(Base64.getDecoder().decode(encoded));
-            } catch (IllegalArgumentException wrong) {
+            } catch (IllegalArgumentException e) {
                 throw JsonObjectReader.invalid("field 'data_base64' is not base64");
             }
             put(StreamEventFieldFormat.DATA);
@@ -137,10 +138,10 @@ public final class EventJsonParser {
         }
     }
 
-    private void metadata(JsonObjectReader event, boolean published) {
+    private void addMetadata(JsonObjectReader event, boolean compatibleApi) {
         JsonObjectReader nested = event.object(StreamDescriptors.METADATA);
-        if (!published) {
-            nested.only(METADATA_NAMES);
+        if (!compatibleApi) {
+            nested.allowOnly(METADATA_NAMES);
         }
         for (int code : METADATA) {
             String field = StreamEventFieldFormat.name(code);
@@ -156,19 +157,19 @@ public final class EventJsonParser {
         }
     }
 
-    private void others(JsonObjectReader event) {
-        JsonNode others = event.find(StreamDescriptors.FIELDS);
-        if (others == null || others.isNull()) {
+    private void addCustomFields(JsonObjectReader event) {
+        JsonNode customFields = event.find(StreamDescriptors.FIELDS);
+        if (customFields == null || customFields.isNull()) {
             return;
         }
-        if (!others.isObject() || others.size() > FIELDS_MAX) {
+        if (!customFields.isObject() || customFields.size() > FIELDS_MAX) {
             throw JsonObjectReader.invalid("field 'fields' must be an object of at most " + FIELDS_MAX + " fields");
         }
-        for (Map.Entry<String, JsonNode> each : others.properties()) {
-            name.set(each.getKey());
-            ValueJsonCodec.read(each.getValue(), value);
-            rooms.field(name, value);
-            count++;
+        for (Map.Entry<String, JsonNode> entry : customFields.properties()) {
+            name.set(entry.getKey());
+            ValueJsonCodec.read(entry.getValue(), value);
+            streamService.field(name, value);
+            fieldCount++;
         }
     }
 }

@@ -33,7 +33,7 @@ public final class EventJsonWriter {
         OCTETS
     }
 
-    private static final int SHOWN_APART = bit(StreamEventFieldFormat.EVENT)
+    private static final int TOP_LEVEL_FIELDS = bit(StreamEventFieldFormat.EVENT)
             | bit(StreamEventFieldFormat.DATA)
             | bit(StreamEventFieldFormat.DATA_TEXT)
             | bit(StreamEventFieldFormat.KEY)
@@ -47,12 +47,12 @@ public final class EventJsonWriter {
     /** Writes one event of a batch. */
     void write(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
         out.beginObject();
-        members(out, room, batch, index, form);
+        writeMembers(out, room, batch, index, form);
         out.endObject();
     }
 
-    /** Writes the members of an event into an object to which the caller adds others. */
-    public void members(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
+    /** Writes an event's JSON members into an object that the caller has begun. */
+    public void writeMembers(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
         fields = batch.fields(index);
         fieldsLength = batch.fieldsLength(index);
         out.name("id").text(room.id(batch.offset(index)));
@@ -60,40 +60,40 @@ public final class EventJsonWriter {
         out.name("offset").number(batch.offset(index));
         out.name("room").text(room.name());
         if (seek(StreamEventFieldFormat.EVENT)) {
-            member(out, "event");
+            writeMember(out, "event");
         } else {
             out.name("event").nullValue();
         }
         if (seek(StreamEventFieldFormat.KEY)) {
-            member(out, "key");
+            writeMember(out, "key");
         }
-        data(out, form);
+        writeData(out, form);
         if (seek(StreamEventFieldFormat.HEADERS)) {
-            headers(out);
+            writeHeaders(out);
         }
         out.name("timestamp").number(batch.time(index));
-        metadata(out);
-        others(out);
+        writeMetadata(out);
+        writeCustomFields(out);
     }
 
-    /** Repeats a field of the last event under another name; null when the event does not have it. */
-    void again(ResultEncoder out, int code, String as) {
+    /** Writes a field of the last event a second time under another name; JSON null if the event lacks the field. */
+    void writeAlias(ResultEncoder out, int code, String name) {
         if (seek(code)) {
-            member(out, as);
+            writeMember(out, name);
         } else {
-            out.name(as).nullValue();
+            out.name(name).nullValue();
         }
     }
 
-    private StreamEventFieldCursor begin() {
+    private StreamEventFieldCursor rewind() {
         return cursor.of(fields, fieldsLength);
     }
 
     private boolean seek(int code) {
-        return begin().seek(code);
+        return rewind().seek(code);
     }
 
-    private void data(ResultEncoder out, Data form) {
+    private void writeData(ResultEncoder out, Data form) {
         boolean plain = seek(StreamEventFieldFormat.DATA);
         boolean string = !plain && seek(StreamEventFieldFormat.DATA_TEXT);
         boolean present = plain || string;
@@ -102,72 +102,72 @@ public final class EventJsonWriter {
         if (form == Data.OCTETS) {
             out.name("data").beginArray();
             if (present) {
-                scratch.set(ValueJsonCodec.document(value, length, string));
+                scratch.set(ValueJsonCodec.toDocument(value, length, string));
                 out.octets(scratch.address(), scratch.length());
             }
             out.endArray();
         } else if (!present) {
             out.name("data").nullValue();
         } else if (plain && Utf8.isValid(value, length)) {
-            ValueJsonCodec.natural(out.name("data"), value, length);
+            ValueJsonCodec.writeAsJson(out.name("data"), value, length);
         } else {
-            ValueJsonCodec.named(out, "data", value, length);
+            ValueJsonCodec.writeNamed(out, "data", value, length);
         }
     }
 
     /** Writes the headers, which are a JSON object unless a Redis client has stored another value. */
-    private void headers(ResultEncoder out) {
+    private void writeHeaders(ResultEncoder out) {
         long value = cursor.valueAddress();
         int length = cursor.valueLength();
         boolean object = length > 1 && RawMemory.getByte(value) == '{';
         if (object && BoundedJsonParser.isDocument(RawMemory.toArray(value, length))) {
             out.name("headers").verbatim(value, length);
         } else {
-            member(out, "headers");
+            writeMember(out, "headers");
         }
     }
 
-    private void metadata(ResultEncoder out) {
+    private void writeMetadata(ResultEncoder out) {
         out.name("metadata").beginObject();
-        var _ = begin();
-        int seen = SHOWN_APART;
+        var _ = rewind();
+        int seen = TOP_LEVEL_FIELDS;
         while (cursor.next()) {
             int code = cursor.code();
             if (code != 0 && (seen & bit(code)) == 0) {
                 seen |= bit(code);
-                member(out, StreamEventFieldFormat.name(code));
+                writeMember(out, StreamEventFieldFormat.name(code));
             }
         }
         out.endObject();
     }
 
-    private void others(ResultEncoder out) {
-        var _ = begin();
+    private void writeCustomFields(ResultEncoder out) {
+        var _ = rewind();
         int seen = 0;
-        boolean any = false;
+        boolean arrayOpen = false;
         while (cursor.next()) {
             int code = cursor.code();
             if (code != 0 && (seen & bit(code)) == 0) {
                 seen |= bit(code);
                 continue;
             }
-            if (!any) {
+            if (!arrayOpen) {
                 out.name("fields").beginArray();
-                any = true;
+                arrayOpen = true;
             }
             out.beginObject();
-            ValueJsonCodec.named(out, "name", cursor.nameAddress(), cursor.nameLength());
-            member(out, "value");
+            ValueJsonCodec.writeNamed(out, "name", cursor.nameAddress(), cursor.nameLength());
+            writeMember(out, "value");
             out.endObject();
         }
-        if (any) {
+        if (arrayOpen) {
             out.endArray();
         }
     }
 
     /** Writes the value at the cursor under a name. */
-    private void member(ResultEncoder out, String as) {
-        ValueJsonCodec.named(out, as, cursor.valueAddress(), cursor.valueLength());
+    private void writeMember(ResultEncoder out, String name) {
+        ValueJsonCodec.writeNamed(out, name, cursor.valueAddress(), cursor.valueLength());
     }
 
     private static int bit(int code) {

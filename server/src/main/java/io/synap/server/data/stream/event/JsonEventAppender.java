@@ -14,47 +14,47 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends JSON events to an existing room. Confined to one event loop. */
 public final class JsonEventAppender {
-    private final StreamServiceAdapter store;
-    private final EventJsonParser input;
-    private final OperationResultSink keepId = this::keepId;
+    private final StreamServiceAdapter adapter;
+    private final EventJsonParser parser;
+    private final OperationResultSink idRecorder = this::recordId;
     private long[] millis = new long[16];
     private long[] sequences = new long[16];
     private int count;
 
-    public JsonEventAppender(StreamServiceAdapter store, EventJsonParser input) {
-        this.store = store;
-        this.input = input;
+    public JsonEventAppender(StreamServiceAdapter adapter, EventJsonParser parser) {
+        this.adapter = adapter;
+        this.parser = parser;
     }
 
     /** Appends one event; see {@link EventJsonParser#add}. */
-    public OperationOutcome one(JsonObjectReader event, boolean published, @Nullable String traceparent) {
-        store.commands().beginAppend(store.room, false);
-        input.add(event, published, traceparent);
+    public OperationOutcome appendOne(JsonObjectReader event, boolean compatibleApi, @Nullable String traceparent) {
+        adapter.streamService().beginAppend(adapter.room, false);
+        parser.add(event, compatibleApi, traceparent);
         return append(1);
     }
 
     /** Appends all events or none. */
-    OperationOutcome several(JsonNode events, @Nullable String traceparent) {
-        store.commands().beginAppend(store.room, false);
+    OperationOutcome appendBatch(JsonNode events, @Nullable String traceparent) {
+        adapter.streamService().beginAppend(adapter.room, false);
         for (JsonNode event : events) {
             JsonObjectReader fields = JsonObjectReader.of(event);
-            fields.only(StreamDescriptors.NEW_EVENT);
-            input.add(fields, false, traceparent);
+            fields.allowOnly(StreamDescriptors.NEW_EVENT);
+            parser.add(fields, false, traceparent);
         }
         return append(events.size());
     }
 
     private OperationOutcome append(int events) {
-        store.requireLogCapacity(store.commands().encodedBytes());
+        adapter.requireLogCapacity(adapter.streamService().encodedBytes());
         if (events > millis.length) {
             millis = new long[events];
             sequences = new long[events];
         }
         count = 0;
-        return OperationOutcomes.checked(store.commands().append(keepId));
+        return OperationOutcomes.checked(adapter.streamService().append(idRecorder));
     }
 
-    private void keepId(long event) {
+    private void recordId(long event) {
         if (count == millis.length) {
             millis = Arrays.copyOf(millis, 2 * count);
             sequences = Arrays.copyOf(sequences, 2 * count);
@@ -64,7 +64,7 @@ public final class JsonEventAppender {
     }
 
     /** Writes the ids of an appended event as members of an object. */
-    public void ids(ResultEncoder out, RoomIdentity room, OperationOutcome outcome, int index) {
+    public void writeIds(ResultEncoder out, RoomIdentity room, OperationOutcome outcome, int index) {
         long offset = outcome.itemNumber(index);
         out.name("id").text(room.id(offset));
         out.name("stream_id").text(StreamIdCodec.text(millis[index], sequences[index]));

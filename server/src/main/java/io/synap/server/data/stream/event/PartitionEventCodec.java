@@ -18,7 +18,10 @@ import io.synap.server.data.topic.TopicService;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The events of a topic's partitions, which are rooms. Confined to one event loop. */
+/**
+ * Encodes appends to a topic's partitions, and writes pages of their events. Each partition is a room. Confined to one
+ * event loop.
+ */
 public final class PartitionEventCodec {
     private static final int PAGE_EVENTS_MAX = 1000;
 
@@ -26,37 +29,38 @@ public final class PartitionEventCodec {
     @SuppressWarnings("ArrayRecordComponent") // The room's name is not compared.
     public record Partition(String topic, int number, byte[] room) {}
 
-    private final StreamServiceAdapter store;
-    private final EventJsonParser input;
+    private final StreamServiceAdapter adapter;
+    private final EventJsonParser parser;
 
     public PartitionEventCodec(
-            StreamService commands,
+            StreamService streamService,
             TopicService topics,
-            StreamLimits bounds,
+            StreamLimits streamLimits,
             CommandLimits limits,
             StorageEngine engine) {
-        store = new StreamServiceAdapter(commands, topics, bounds, limits, engine);
-        input = new EventJsonParser(commands);
+        adapter = new StreamServiceAdapter(streamService, topics, streamLimits, limits, engine);
+        parser = new EventJsonParser(streamService);
     }
 
     /** Maximum number of events in one request. */
     public int batchMax() {
-        return store.batchMax();
+        return adapter.batchMax();
     }
 
     /**
      * Encodes an append of events to a room. The returned operation is valid until the next call.
      *
-     * @param published whether the request uses the hivellm/synap-compatible API, in which unknown fields are ignored
+     * @param compatibleApi whether the request uses the hivellm/synap-compatible API, in which unknown fields are
+     *     ignored
      * @param traceparent the trace context for their headers; null for none
      */
-    public long encode(byte[] room, List<JsonObjectReader> events, boolean published, @Nullable String traceparent) {
-        store.room.set(room);
-        store.commands().beginAppend(store.room, false);
+    public long encode(byte[] room, List<JsonObjectReader> events, boolean compatibleApi, @Nullable String traceparent) {
+        adapter.room.set(room);
+        adapter.streamService().beginAppend(adapter.room, false);
         for (JsonObjectReader event : events) {
-            input.add(published ? event : event.only(StreamDescriptors.NEW_TOPIC_EVENT), published, traceparent);
+            parser.add(compatibleApi ? event : event.allowOnly(StreamDescriptors.NEW_TOPIC_EVENT), compatibleApi, traceparent);
         }
-        return store.commands().endAppend();
+        return adapter.streamService().endAppend();
     }
 
     /**
@@ -65,39 +69,39 @@ public final class PartitionEventCodec {
      * @param waitMillis how long to wait for the first event
      * @param octets whether payloads are arrays of bytes
      */
-    public void answer(CommandCall call, Partition partition, long from, long waitMillis, boolean octets) {
-        store.room.set(partition.room());
-        Counting item = new Counting(partition, octets ? Data.OCTETS : Data.NATURAL);
+    public void respond(CommandCall call, Partition partition, long from, long waitMillis, boolean octets) {
+        adapter.room.set(partition.room());
+        CountingEventWriter eventWriter = new CountingEventWriter(partition, octets ? Data.OCTETS : Data.NATURAL);
         new StreamPageLongPoll(
-                        store,
+                        adapter,
                         new StreamPageStart.Offset(from),
                         false,
-                        Math.min(store.limit(call.arguments()), PAGE_EVENTS_MAX),
-                        item,
+                        Math.min(adapter.limit(call.arguments()), PAGE_EVENTS_MAX),
+                        eventWriter,
                         out -> begin(out, partition),
                         (out, next, more) -> out.endArray()
                                 .name("next_offset")
                                 .number(next)
                                 .name("count")
-                                .number(item.count)
+                                .number(eventWriter.count)
                                 .endObject())
-                .answer(call, waitMillis);
+                .respond(call, waitMillis);
     }
 
     /** Replies with a page of a partition's events: {@code {data, metadata}}. */
     public void page(CommandCall call, Partition partition) {
-        store.room.set(partition.room());
+        adapter.room.set(partition.room());
         RequestParameters query = call.arguments();
-        int limit = Math.min(store.limit(query), PAGE_EVENTS_MAX);
+        int limit = Math.min(adapter.limit(query), PAGE_EVENTS_MAX);
         new StreamPageLongPoll(
-                        store,
-                        StreamEventHandlers.start(query, false).by(store.access()),
+                        adapter,
+                        StreamEventHandlers.start(query, false).inNodeTime(adapter.access()),
                         false,
                         limit,
-                        new Counting(partition, Data.NATURAL),
+                        new CountingEventWriter(partition, Data.NATURAL),
                         out -> out.beginObject().name("data").beginArray(),
                         (out, next, more) -> StreamEventHandlers.endPage(out, limit, false, next, more))
-                .answer(call, IntegerArguments.millis(query, CommonCommandFields.WAIT_MS));
+                .respond(call, IntegerArguments.millis(query, CommonCommandFields.WAIT_MS));
     }
 
     private static void begin(ResultEncoder out, Partition partition) {
@@ -107,12 +111,12 @@ public final class PartitionEventCodec {
     }
 
     /** Writes and counts events, with the additional members that the hivellm/synap-compatible API has in topics. */
-    private final class Counting implements StreamPageWriter.Item {
+    private final class CountingEventWriter implements StreamPageWriter.EventWriter {
         private final Partition partition;
         private final Data form;
         private int count;
 
-        Counting(Partition partition, Data form) {
+        CountingEventWriter(Partition partition, Data form) {
             this.partition = partition;
             this.form = form;
         }
@@ -120,8 +124,8 @@ public final class PartitionEventCodec {
         @Override
         public void write(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index) {
             out.beginObject();
-            store.json().members(out, room, batch, index, form);
-            store.json().again(out, StreamEventFieldFormat.EVENT, "event_type");
+            adapter.json().writeMembers(out, room, batch, index, form);
+            adapter.json().writeAlias(out, StreamEventFieldFormat.EVENT, "event_type");
             out.name("topic").text(partition.topic());
             out.name("partition_id").number(partition.number());
             out.endObject();

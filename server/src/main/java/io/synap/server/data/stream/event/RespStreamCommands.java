@@ -32,17 +32,17 @@ public final class RespStreamCommands {
     /** The size of an id in the log. */
     public static final int ID_BYTES = 16;
 
-    private final StreamService rooms;
+    private final StreamService streamService;
     private final RespStreamReader reader;
     private final StreamTrimArguments options = new StreamTrimArguments();
     private final StreamIdCodec start = new StreamIdCodec();
     private final StreamIdCodec end = new StreamIdCodec();
-    private final OperationResultSink added = this::keepId;
+    private final OperationResultSink idRecorder = this::recordId;
     private long addedMillis;
     private long addedSequence;
 
-    public RespStreamCommands(StreamService rooms, RespStreamReader reader) {
-        this.rooms = rooms;
+    public RespStreamCommands(StreamService streamService, RespStreamReader reader) {
+        this.streamService = streamService;
         this.reader = reader;
     }
 
@@ -57,59 +57,63 @@ public final class RespStreamCommands {
     }
 
     private void add(RespCommandContext call) {
-        int idAt = options.read(call, true);
-        int fields = call.count() - idAt - 1;
+        int idIndex = options.read(call, true);
+        int fields = call.count() - idIndex - 1;
         if (fields < 2 || fields % 2 != 0) {
-            throw call.arity();
+            throw call.arityError();
         }
         if (options.hasId && options.id.kind() == EventId.Kind.EXPLICIT && options.id.isZero()) {
             throw new SynapException(ErrorCode.EVENT_ID_ZERO);
         }
         if (call.access().transaction().dryRun() != null) {
-            checkAdd(call, idAt);
+            dryRunAdd(call, idIndex);
             return;
         }
         // Rooms nearly always exist, so the limit of rooms is checked only when one is missing.
-        OperationOutcome outcome = append(call, idAt, false);
+        OperationOutcome outcome = append(call, idIndex, false);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND && !options.existingOnly) {
-            outcome = reader.creating(call, 1, () -> append(call, idAt, true));
+            outcome = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, true));
         }
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
+            // Throws WRONG_TYPE if the name belongs to a key.
             var _ = reader.exists(call.nameAt(1));
-            call.missed();
+            call.recordMiss();
             call.reply().nullBulk();
-        } else if (!call.rejected(outcome)) {
-            RespStreamEntryWriter.id(call.reply(), addedMillis, addedSequence);
+        } else if (!call.replyIfRejected(outcome)) {
+            RespStreamEntryWriter.writeId(call.reply(), addedMillis, addedSequence);
         }
     }
 
-    /** A dry run applies no operation, so no outcome tells it that the room is missing. */
-    private void checkAdd(RespCommandContext call, int idAt) {
-        encode(call, idAt, false);
+    /**
+     * Checks XADD in a transaction's dry run. That applies no operation, so the room's existence must be checked
+     * explicitly.
+     */
+    private void dryRunAdd(RespCommandContext call, int idIndex) {
+        encode(call, idIndex, false);
         if (!options.existingOnly && !reader.exists(call.nameAt(1))) {
-            var _ = reader.creating(call, 1, () -> append(call, idAt, true));
+            var _ = reader.writeCreatingRoom(call, 1, () -> append(call, idIndex, true));
         }
         call.reply().nullBulk();
     }
 
-    private OperationOutcome append(RespCommandContext call, int idAt, boolean create) {
-        encode(call, idAt, create);
-        return rooms.append(added);
+    private OperationOutcome append(RespCommandContext call, int idIndex, boolean create) {
+        encode(call, idIndex, create);
+        return streamService.append(idRecorder);
     }
 
-    private void encode(RespCommandContext call, int idAt, boolean create) {
-        rooms.beginAppend(call.nameAt(1), create);
+    private void encode(RespCommandContext call, int idIndex, boolean create) {
+        streamService.beginAppend(call.nameAt(1), create);
         if (options.trims()) {
             ensureKeepsUnread(call, options.trim());
-            rooms.trimming(options.trim());
+            streamService.withTrim(options.trim());
         }
         if (options.hasId) {
-            rooms.beginEvent(options.id.kind(), options.id.millis(), options.id.sequence());
+            streamService.beginEvent(options.id.kind(), options.id.millis(), options.id.sequence());
         } else {
-            rooms.beginEvent();
+            streamService.beginEvent();
         }
-        for (int i = idAt + 1; i < call.count(); i += 2) {
-            rooms.field(call.argument(i), call.argument(i + 1));
+        for (int i = idIndex + 1; i < call.count(); i += 2) {
+            streamService.field(call.argument(i), call.argument(i + 1));
         }
     }
 
@@ -119,7 +123,7 @@ public final class RespStreamCommands {
             return;
         }
         try {
-            StreamRoom room = rooms.open(call.nameAt(1));
+            StreamRoom room = streamService.open(call.nameAt(1));
             RoomConsumerGroups groups = room == null ? null : room.groups();
             if (groups == null) {
                 return;
@@ -137,7 +141,7 @@ public final class RespStreamCommands {
                 }
             }
         } finally {
-            rooms.close();
+            streamService.close();
         }
     }
 
@@ -149,7 +153,7 @@ public final class RespStreamCommands {
         return order > 0 || (order == 0 && Long.compareUnsigned(trim.number(), group.lastIdNumber()) > 0);
     }
 
-    private void keepId(long event) {
+    private void recordId(long event) {
         addedMillis = StoredStreamEvent.idMillis(event);
         addedSequence = StoredStreamEvent.idNumber(event);
     }
@@ -159,66 +163,69 @@ public final class RespStreamCommands {
         long length = room == null ? 0 : room.length();
         reader.close();
         if (room == null) {
-            call.missed();
+            call.recordMiss();
         }
         call.reply().integer(length);
     }
 
-    private void range(RespCommandContext call, boolean back) {
-        readBound(call, back ? 3 : 2, start, false);
-        readBound(call, back ? 2 : 3, end, true);
+    private void range(RespCommandContext call, boolean reverse) {
+        readBound(call, reverse ? 3 : 2, start, false);
+        readBound(call, reverse ? 2 : 3, end, true);
         long count = -1;
         for (int i = 4; i < call.count(); i += 2) {
             if (i + 1 == call.count() || !call.is(i, "COUNT")) {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
             count = Math.max(0, call.integer(i + 1));
         }
         call.access().begin(call.shardsOf(1, 1));
         try {
-            range(call, back, count);
+            range(call, reverse, count);
         } finally {
             call.access().commit();
         }
     }
 
     /** @param count -1 for all events */
-    private void range(RespCommandContext call, boolean back, long count) {
-        SlicedStreamRead rest = null;
+    private void range(RespCommandContext call, boolean reverse, long count) {
+        SlicedStreamRead slicedRead = null;
         RespReplyEncoder reply = call.reply();
         StreamRoom room = reader.openToRead(call.nameAt(1));
         try {
             if (room == null) {
-                call.missed();
+                call.recordMiss();
                 reply.array(0);
             } else if (count == 0) {
                 reply.nullArray();
             } else {
-                rest = range(call, room, back, count < 0 ? Long.MAX_VALUE : count);
+                slicedRead = range(call, room, reverse, count < 0 ? Long.MAX_VALUE : count);
             }
         } finally {
             reader.close();
         }
-        if (rest != null) {
-            rest.start(call);
+        if (slicedRead != null) {
+            slicedRead.start(call);
         }
     }
 
-    /** Replies with the events between start and end. If there are many, returns the read that will reply instead. */
-    private @Nullable SlicedStreamRead range(RespCommandContext call, StreamRoom room, boolean back, long most) {
+    /**
+     * Replies with the events between start and end, and returns null. If there are too many, returns a sliced read for
+     * the caller to start instead.
+     */
+    private @Nullable SlicedStreamRead range(RespCommandContext call, StreamRoom room, boolean reverse, long countMax) {
         long first = room.ceilingOfId(start.millis(), start.sequence());
         long last = room.floorOfId(end.millis(), end.sequence());
         if (first < 0 || last < first) {
             call.reply().array(0);
             return null;
         }
-        long events = reader.count(room, first, last, most);
-        if (!RespStreamReader.isFew(room, events)) {
-            SlicedStreamRead rest = new SlicedStreamRead(call, reader, false);
-            return back ? rest.add(room, true, last, first, most) : rest.add(room, false, first, last, most);
+        long events = reader.count(room, first, last, countMax);
+        if (!RespStreamReader.fitsSingleRead(room, events)) {
+            SlicedStreamRead slicedRead = new SlicedStreamRead(call, reader, false);
+            return reverse ? slicedRead.add(room, true, last, first, countMax) : slicedRead.add(room, false, first, last, countMax);
         }
         call.reply().array((int) events);
-        if (back) {
+        if (reverse) {
             reader.readAll(call.reply(), room, true, last, first, (int) events);
         } else {
             reader.readAll(call.reply(), room, false, first, last, (int) events);
@@ -244,9 +251,9 @@ public final class RespStreamCommands {
 
     private void remove(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
-        if (progress.next() < 2) {
+        if (progress.nextArgument() < 2) {
             if (!reader.exists(call.nameAt(1))) {
-                call.missed();
+                call.recordMiss();
                 call.reply().integer(0);
                 return;
             }
@@ -255,17 +262,17 @@ public final class RespStreamCommands {
             }
             progress.addResults(0);
         }
-        while (progress.next() < call.count()) {
-            int ids = Math.min(call.count() - progress.next(), IDS_PER_STEP);
+        while (progress.nextArgument() < call.count()) {
+            int ids = Math.min(call.count() - progress.nextArgument(), IDS_PER_STEP);
             if (call.isSliceOver(ids) || !call.hasLogSpace(call.length(1) + (long) ID_BYTES * ids)) {
                 return;
             }
             List<EventId> removed = new ArrayList<>(ids);
             for (int i = 0; i < ids; i++) {
-                readId(call, progress.next() + i, start);
+                readId(call, progress.nextArgument() + i, start);
                 removed.add(new EventId(EventId.Kind.EXPLICIT, start.millis(), start.sequence()));
             }
-            OperationOutcome outcome = rooms.remove(call.nameAt(1), removed);
+            OperationOutcome outcome = streamService.remove(call.nameAt(1), removed);
             progress.addResults(ids, outcome.rejection() == ErrorCode.ROOM_NOT_FOUND ? 0 : outcome.number());
         }
         call.reply().integer(progress.total());
@@ -280,11 +287,11 @@ public final class RespStreamCommands {
 
     private void trim(RespCommandContext call) {
         var _ = options.read(call, false);
-        OperationOutcome outcome = rooms.trim(call.nameAt(1), options.trim());
+        OperationOutcome outcome = streamService.trim(call.nameAt(1), options.trim());
         boolean missing = outcome.rejection() == ErrorCode.ROOM_NOT_FOUND;
         if (missing) {
             var _ = reader.exists(call.nameAt(1));
-            call.missed();
+            call.recordMiss();
         }
         call.reply().integer(missing ? 0 : outcome.number());
     }
@@ -294,28 +301,28 @@ public final class RespStreamCommands {
         end.set(0, 0);
         long entriesAdded = -1;
         for (int i = 3; i < call.count(); i += 2) {
-            boolean more = i + 1 < call.count();
-            if (call.is(i, "ENTRIESADDED") && more) {
+            boolean hasValue = i + 1 < call.count();
+            if (call.is(i, "ENTRIESADDED") && hasValue) {
                 entriesAdded = call.integer(i + 1);
                 if (entriesAdded < 0) {
                     throw RespCommandContext.error("entries_added must be positive");
                 }
-            } else if (call.is(i, "MAXDELETEDID") && more) {
+            } else if (call.is(i, "MAXDELETEDID") && hasValue) {
                 readId(call, i + 1, end);
                 if (EventId.compare(start.millis(), start.sequence(), end.millis(), end.sequence()) < 0) {
                     throw RespCommandContext.error(
                             "The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
                 }
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
-        OperationOutcome outcome = rooms.setId(call.nameAt(1), start, entriesAdded, end);
+        OperationOutcome outcome = streamService.setId(call.nameAt(1), start, entriesAdded, end);
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             var _ = reader.exists(call.nameAt(1));
             throw new SynapException(ErrorCode.KEY_NOT_FOUND);
         }
-        if (!call.rejected(outcome)) {
+        if (!call.replyIfRejected(outcome)) {
             call.reply().ok();
         }
     }

@@ -18,7 +18,10 @@ import java.util.function.LongFunction;
  * read while their shard is locked. Only large events need allocations.
  */
 public final class RespStreamEntryWriter {
-    /** Maximum size of an event before its fields: the array of two, the id, and the length of the array of fields. */
+    /**
+     * Maximum size of an entry's head, which precedes its fields: the two-element array header, the id, and the header
+     * of the field array.
+     */
     private static final int HEAD_BYTES_MAX = 4 + StreamIdCodec.BULK_BYTES_MAX + 1 + RespText.LONG_DIGITS_MAX + 2;
 
     /** Maximum size that the reply adds to a field: the syntax of two bulk strings, and a predefined name. */
@@ -27,16 +30,19 @@ public final class RespStreamEntryWriter {
     /** Maximum size of values that are copied while the shard is locked. */
     private static final int COPIED_BYTES_MAX = 16 * 1024;
 
-    private static final int KEPT_BYTES_MAX = 64 * 1024;
+    private static final int RETAINED_BYTES_MAX = 64 * 1024;
     private static final int ARRAY_OF_TWO = '*' | '2' << 8 | '\r' << 16 | '\n' << 24;
 
-    /** Position of an id's text: after the array of two and a length of two digits. */
-    private static final int ID_AT = 4 + 5;
+    /** The offset of the id's text in an entry: after the array header and a bulk header with a two-digit length. */
+    private static final int ID_OFFSET = 4 + 5;
 
-    /** The size that is reserved for a head up to the dash, and always copied whole. */
+    /** The size of the cached head, which reaches up to the id's dash. It is always copied in full. */
     private static final int HEAD_BYTES = 32;
 
-    /** The same for a predefined name as a bulk string. */
+    /**
+     * The size of a slot in {@link #NAMES}, which holds a predefined name as a bulk string. It is always copied in
+     * full.
+     */
     private static final int NAME_BYTES = 24;
 
     private static final int[] NAME_LENGTHS = new int[StreamEventFieldFormat.codes()];
@@ -45,19 +51,19 @@ public final class RespStreamEntryWriter {
 
     static {
         for (int code = 1; code < NAME_LENGTHS.length; code++) {
-            long at = NAMES + (long) NAME_BYTES * code;
-            NAME_LENGTHS[code] = (int) (putBulk(at, StreamEventFieldFormat.name(code)) - at);
+            long position = NAMES + (long) NAME_BYTES * code;
+            NAME_LENGTHS[code] = (int) (putBulk(position, StreamEventFieldFormat.name(code)) - position);
         }
     }
 
     private final StreamEventFieldCursor cursor = new StreamEventFieldCursor();
     private final NativeBuffer scratch = new NativeBuffer(1024);
 
-    /** The first bytes of events of one millisecond; consecutive events often share them. */
+    /** The cached head for events of {@link #headMillis}, because consecutive events often share their millisecond. */
     private final NativeBuffer head = new NativeBuffer(HEAD_BYTES);
 
     private long headMillis;
-    /** 0 when the head cannot be used for that millisecond. */
+    /** The used length of the cached head; 0 if it cannot be used for {@link #headMillis}. */
     private int headLength;
 
     /**
@@ -70,11 +76,11 @@ public final class RespStreamEntryWriter {
         int length = StoredStreamEvent.fieldsLength(event);
         cursor.of(event);
         if (StoredStreamEvent.isLarge(event)) {
-            long at = reply.reserve(HEAD_BYTES_MAX);
-            reply.wrote(putHead(at, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fields));
+            long position = reply.reserve(HEAD_BYTES_MAX);
+            reply.advanceTo(putHead(position, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fields));
             while (cursor.next()) {
-                name(reply);
-                value(reply, event, retain);
+                writeName(reply);
+                writeValue(reply, event, retain);
             }
         } else {
             write(reply, StoredStreamEvent.idMillis(event), StoredStreamEvent.idNumber(event), fields, length);
@@ -92,60 +98,63 @@ public final class RespStreamEntryWriter {
     private void write(RespReplyEncoder reply, long millis, long sequence, int fields, int length) {
         long bound = HEAD_BYTES_MAX + length + (long) FIELD_BYTES_MAX * fields;
         if (bound > RespReplyEncoder.SEGMENT_BYTES) {
-            reply.wrote(putHead(reply.reserve(HEAD_BYTES_MAX), millis, sequence, fields));
+            reply.advanceTo(putHead(reply.reserve(HEAD_BYTES_MAX), millis, sequence, fields));
             while (cursor.next()) {
                 reply.bulk(cursor.nameAddress(), cursor.nameLength());
                 reply.bulk(cursor.valueAddress(), cursor.valueLength());
             }
             return;
         }
-        long at = putHead(reply.reserve((int) bound), millis, sequence, fields);
+        long position = putHead(reply.reserve((int) bound), millis, sequence, fields);
         while (cursor.next()) {
-            at = putName(at);
-            at = putBulk(at, cursor.valueAddress(), cursor.valueLength());
+            position = putName(position);
+            position = putBulk(position, cursor.valueAddress(), cursor.valueLength());
         }
-        reply.wrote(at);
+        reply.advanceTo(position);
     }
 
     /** Writes an id as a bulk string. */
-    public static void id(RespReplyEncoder reply, long millis, long number) {
-        reply.wrote(StreamIdCodec.putBulk(reply.reserve(HEAD_BYTES_MAX), millis, number));
+    public static void writeId(RespReplyEncoder reply, long millis, long number) {
+        reply.advanceTo(StreamIdCodec.putBulk(reply.reserve(HEAD_BYTES_MAX), millis, number));
     }
 
     /** Writes an event that the room has removed: its id, and null for the fields. */
-    public static void removed(RespReplyEncoder reply, long millis, long number) {
+    public static void writeRemoved(RespReplyEncoder reply, long millis, long number) {
         reply.array(2);
-        id(reply, millis, number);
+        writeId(reply, millis, number);
         reply.nullArray();
     }
 
     private long putHead(long target, long millis, long sequence, int fields) {
         if (millis != headMillis) {
-            makeHead(millis);
+            cacheHead(millis);
         }
-        long at;
+        long position;
         if (headLength == 0) {
             RawMemory.putInt(target, ARRAY_OF_TWO);
-            at = StreamIdCodec.putBulk(target + 4, millis, sequence);
+            position = StreamIdCodec.putBulk(target + 4, millis, sequence);
         } else {
             putLongs(target, head.address(), HEAD_BYTES);
             long end = StreamIdCodec.putPart(target + headLength, sequence);
-            putTwoDigits(target + ID_AT - 4, (int) (end - target) - ID_AT);
-            at = RespText.putCrLf(end);
+            putTwoDigits(target + ID_OFFSET - 4, (int) (end - target) - ID_OFFSET);
+            position = RespText.putCrLf(end);
         }
-        RawMemory.putByte(at, (byte) '*');
-        return RespText.putCrLf(RespText.putLong(at + 1, 2L * fields));
+        RawMemory.putByte(position, (byte) '*');
+        return RespText.putCrLf(RespText.putLong(position + 1, 2L * fields));
     }
 
-    /** Writes the head for a millisecond, if its ids have at least ten characters. */
-    private void makeHead(long millis) {
+    /**
+     * Caches the head for a millisecond. It is usable only if the ids have at least ten characters, so that their
+     * length has two digits.
+     */
+    private void cacheHead(long millis) {
         long target = head.address();
         RawMemory.putInt(target, ARRAY_OF_TWO);
         RawMemory.putByte(target + 4, (byte) '$');
-        RespText.putCrLf(target + ID_AT - 2);
-        long end = StreamIdCodec.putMillis(target + ID_AT, millis);
+        RespText.putCrLf(target + ID_OFFSET - 2);
+        long end = StreamIdCodec.putMillis(target + ID_OFFSET, millis);
         headMillis = millis;
-        headLength = end - target - ID_AT < 9 ? 0 : (int) (end - target);
+        headLength = end - target - ID_OFFSET < 9 ? 0 : (int) (end - target);
     }
 
     private static void putTwoDigits(long target, int number) {
@@ -171,44 +180,44 @@ public final class RespStreamEntryWriter {
 
     private static long putBulk(long target, String ascii) {
         RawMemory.putByte(target, (byte) '$');
-        long at = RespText.putCrLf(RespText.putLong(target + 1, ascii.length()));
-        return RespText.putCrLf(RespText.putAscii(at, ascii));
+        long position = RespText.putCrLf(RespText.putLong(target + 1, ascii.length()));
+        return RespText.putCrLf(RespText.putAscii(position, ascii));
     }
 
     private static long putBulk(long target, long address, int length) {
         RawMemory.putByte(target, (byte) '$');
-        long at = RespText.putCrLf(RespText.putLong(target + 1, length));
-        RawMemory.copy(address, at, length);
-        return RespText.putCrLf(at + length);
+        long position = RespText.putCrLf(RespText.putLong(target + 1, length));
+        RawMemory.copy(address, position, length);
+        return RespText.putCrLf(position + length);
     }
 
-    private void name(RespReplyEncoder reply) {
+    private void writeName(RespReplyEncoder reply) {
         int length = cursor.nameLength();
         long address = cursor.nameAddress();
         if (address == 0) {
-            scratch.shrinkTo(KEPT_BYTES_MAX);
+            scratch.shrinkTo(RETAINED_BYTES_MAX);
             address = scratch.ensure(length, 0);
             cursor.copyName(address);
         }
         reply.bulk(address, length);
     }
 
-    private void value(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
+    private void writeValue(RespReplyEncoder reply, long event, LongFunction<LargeValueHandle> retain) {
         int length = cursor.valueLength();
-        // A loaded event is copied, so that the limits of replies count it.
+        // An event loaded from a history file is copied, so that it counts toward the reply limits.
         if (length > COPIED_BYTES_MAX && !StoredStreamEvent.isLoaded(event)) {
-            reply.large(retain.apply(event), cursor.valuePosition(), length);
+            reply.largeValue(retain.apply(event), cursor.valuePosition(), length);
             return;
         }
         long head = reply.reserve(HEAD_BYTES_MAX);
         RawMemory.putByte(head, (byte) '$');
-        reply.wrote(RespText.putCrLf(RespText.putLong(head + 1, length)));
+        reply.advanceTo(RespText.putCrLf(RespText.putLong(head + 1, length)));
         for (int from = 0; from < length; from += COPIED_BYTES_MAX) {
-            int part = Math.min(COPIED_BYTES_MAX, length - from);
-            long target = reply.reserve(part);
-            cursor.copyValue(from, part, target);
-            reply.wrote(target + part);
+            int chunkLength = Math.min(COPIED_BYTES_MAX, length - from);
+            long target = reply.reserve(chunkLength);
+            cursor.copyValue(from, chunkLength, target);
+            reply.advanceTo(target + chunkLength);
         }
-        reply.wrote(RespText.putCrLf(reply.reserve(2)));
+        reply.advanceTo(RespText.putCrLf(reply.reserve(2)));
     }
 }

@@ -27,83 +27,83 @@ import org.jspecify.annotations.Nullable;
 /** Reads events of rooms while their shard is locked and writes them into replies. Confined to one event loop. */
 public final class RespStreamReader {
     /** Maximum number of events that are read while a shard stays locked. */
-    private static final int AT_ONCE_EVENTS_MAX = 256;
+    private static final int SINGLE_READ_EVENTS_MAX = 256;
 
-    private static final long AT_ONCE_BYTES_MAX = 64 * 1024;
+    private static final long SINGLE_READ_BYTES_MAX = 64 * 1024;
 
     private final StreamLimits limits;
     private final ShardAccessor access;
 
-    /** Only creates rooms. */
-    private final StreamService rooms;
+    /** Used only to create rooms. */
+    private final StreamService streamService;
 
-    private final RespStreamEntryWriter events = new RespStreamEntryWriter();
+    private final RespStreamEntryWriter entryWriter = new RespStreamEntryWriter();
     private final NativeByteString name = new NativeByteString();
     private final LongFunction<LargeValueHandle> retain = this::retain;
-    private final OperationResultSink write = this::write;
-    private final OperationResultSink count = this::count;
-    private @Nullable ShardStreamStore space;
+    private final OperationResultSink writeSink = this::write;
+    private final OperationResultSink countSink = this::count;
+    private @Nullable ShardStreamStore streamStore;
     private @Nullable RespReplyEncoder target;
     private int counted;
 
     public RespStreamReader(ShardAccessor access, StreamLimits limits) {
         this.limits = limits;
         this.access = access;
-        this.rooms = new StreamService(access, 0);
+        this.streamService = new StreamService(access, 0);
     }
 
     public ShardAccessor access() {
         return access;
     }
 
-    public RespStreamEntryWriter events() {
-        return events;
+    public RespStreamEntryWriter entryWriter() {
+        return entryWriter;
     }
 
     /**
      * Locks a room's shard and returns the room, or null when it is missing. The caller must call {@link #close}.
      *
-     * @throws SynapException WRONG_TYPE if only a key has the name; then no shard is open
+     * @throws SynapException WRONG_TYPE if the name belongs to a key and not to a room; the shard is then unlocked
      */
     @Nullable
     public StreamRoom open(NativeRange room) {
-        StreamRoom found = openAny(room);
-        if (found == null && access.rooms().isOtherKey(access.openShard(), room.address(), room.length())) {
+        StreamRoom found = openWithoutTypeCheck(room);
+        if (found == null && access.rooms().hasVisibleKey(access.openShard(), room.address(), room.length())) {
             close();
             throw new SynapException(ErrorCode.WRONG_TYPE);
         }
         return found;
     }
 
-    private @Nullable StreamRoom openAny(NativeRange room) {
+    private @Nullable StreamRoom openWithoutTypeCheck(NativeRange room) {
         ShardStreamStore opened = access.open(room.address(), room.length()).streams();
-        space = opened;
+        streamStore = opened;
         return opened.find(room.address(), room.length(), access.now());
     }
 
-    /** As {@link #open(NativeRange)}, and publishes a keyspace notification when the room is missing. */
+    /** Like {@link #open(NativeRange)}, but also publishes a key-miss notification when the room is missing. */
     @Nullable
     public StreamRoom openToRead(NativeRange room) {
         StreamRoom found = open(room);
         if (found == null) {
-            access.missed(room.address(), room.length());
+            access.notifyKeyMiss(room.address(), room.length());
         }
         return found;
     }
 
-    /** As {@link #openToRead(NativeRange)}, for a command that only needs the error or the notification. */
-    public void look(NativeRange room) {
+    /** Performs only the type check and the key-miss notification of {@link #openToRead(NativeRange)}. */
+    public void checkReadable(NativeRange room) {
         var _ = openToRead(room);
         close();
     }
 
-    /** As {@link #open(NativeRange)}, for a command that has started. A key with the name is no error. */
+    /** Like {@link #open(NativeRange)}, but without the type check. For a blocked or sliced command that continues. */
     @Nullable
     public StreamRoom open(byte[] room) {
-        return openAny(name.set(room));
+        return openWithoutTypeCheck(name.set(room));
     }
 
-    /** As {@link #openToRead(NativeRange)}. */
+    /** See {@link #openToRead(NativeRange)}. */
     @Nullable
     StreamRoom openToRead(byte[] room) {
         return openToRead(name.set(room));
@@ -114,23 +114,25 @@ public final class RespStreamReader {
     }
 
     /**
-     * Executes a write that creates the room of an argument if it is missing. No key can get the name meanwhile.
+     * Executes a write that may create a room, after checking the room limit and applying the namespace defaults. A
+     * transaction keeps a key from taking the name meanwhile.
      *
+     * @param room the index of the argument with the room's name
      * @throws SynapException WRONG_TYPE; LIMIT_REACHED if there are too many rooms
      */
-    public OperationOutcome creating(RespCommandContext call, int room, Supplier<OperationOutcome> write) {
+    public OperationOutcome writeCreatingRoom(RespCommandContext call, int room, Supplier<OperationOutcome> write) {
         access.begin(1L << HashSlots.shardOf(call.key(room), call.length(room)));
         try {
             if (exists(call.nameAt(room))) {
                 return write.get();
             }
             TransactionDryRun dryRun = access.transaction().dryRun();
-            int added = dryRun == null ? 1 : dryRun.createsRoom(call.nameAt(room));
+            int added = dryRun == null ? 1 : dryRun.recordCreatedRoom(call.nameAt(room));
             limits.ensureRooms(
                     call.loop().node().engine(), added - access.transaction().overshoot());
             Settings defaults = access.defaultsOf(call.nameAt(room));
             if (defaults != null) {
-                var _ = rooms.configure(call.nameAt(room), Mode.CREATE, defaults);
+                var _ = streamService.configure(call.nameAt(room), Mode.CREATE, defaults);
             }
             return write.get();
         } finally {
@@ -138,7 +140,7 @@ public final class RespStreamReader {
         }
     }
 
-    /** @throws SynapException WRONG_TYPE if only a key has the name */
+    /** @throws SynapException WRONG_TYPE if the name belongs to a key and not to a room */
     public boolean exists(NativeRange room) {
         boolean found = open(room) != null;
         close();
@@ -146,42 +148,42 @@ public final class RespStreamReader {
     }
 
     /**
-     * Counts the events between two offsets, inclusive, up to {@code most}. When there are too many for one read, the result
-     * may be too small, but {@link #isFew} is false for it.
+     * Counts the events between two offsets, inclusive, up to {@code countMax}. Counting may stop early, but only at a
+     * number for which {@link #fitsSingleRead} is false.
      */
-    long count(StreamRoom from, long first, long last, long most) {
-        boolean whole = from.length() == from.nextOffset() - from.firstOffset();
-        if (whole) {
-            return Math.min(most, last - first + 1);
+    long count(StreamRoom room, long first, long last, long countMax) {
+        boolean contiguous = room.length() == room.nextOffset() - room.firstOffset();
+        if (contiguous) {
+            return Math.min(countMax, last - first + 1);
         }
         counted = 0;
-        var _ = from.readOutlines(first, last, (int) Math.min(most, AT_ONCE_EVENTS_MAX + 1), Long.MAX_VALUE, count);
+        var _ = room.readOutlines(first, last, (int) Math.min(countMax, SINGLE_READ_EVENTS_MAX + 1), Long.MAX_VALUE, countSink);
         return counted;
     }
 
     /** Counts the events between two offsets, inclusive, that can be written while the shard stays locked. */
-    public int countFew(StreamRoom from, long first, long last, long most) {
+    public int countForSingleRead(StreamRoom room, long first, long last, long countMax) {
         counted = 0;
-        var _ = from.readOutlines(first, last, (int) Math.min(most, AT_ONCE_EVENTS_MAX), AT_ONCE_BYTES_MAX, count);
+        var _ = room.readOutlines(first, last, (int) Math.min(countMax, SINGLE_READ_EVENTS_MAX), SINGLE_READ_BYTES_MAX, countSink);
         return counted;
     }
 
     /** Whether this number of events can be written while the shard stays locked. */
-    static boolean isFew(StreamRoom from, long events) {
-        return events <= AT_ONCE_EVENTS_MAX
-                && (events == 0 || from.bytes() / from.length() * events <= AT_ONCE_BYTES_MAX);
+    static boolean fitsSingleRead(StreamRoom room, long events) {
+        return events <= SINGLE_READ_EVENTS_MAX
+                && (events == 0 || room.bytes() / room.length() * events <= SINGLE_READ_BYTES_MAX);
     }
 
     /** Writes events into a reply; see {@link HistoryReader#readAll}. */
-    public void readAll(RespReplyEncoder into, StreamRoom room, boolean back, long from, long to, int most) {
-        target = into;
-        access.historyReader().readAll(room, back, from, to, most, write);
+    public void readAll(RespReplyEncoder reply, StreamRoom room, boolean reverse, long from, long to, int countMax) {
+        target = reply;
+        access.historyReader().readAll(room, reverse, from, to, countMax, writeSink);
     }
 
     /** Writes events into a reply; see {@link HistoryReader#readSlice}. */
-    long readSlice(RespReplyEncoder into, StreamRoom room, boolean back, long from, long to, int most, long bytesMost) {
-        target = into;
-        return access.historyReader().readSlice(room, back, from, to, most, bytesMost, write);
+    long readSlice(RespReplyEncoder reply, StreamRoom room, boolean reverse, long from, long to, int countMax, long bytesMax) {
+        target = reply;
+        return access.historyReader().readSlice(room, reverse, from, to, countMax, bytesMax, writeSink);
     }
 
     /** Resets {@link #counted}. */
@@ -203,7 +205,7 @@ public final class RespStreamReader {
         }
     }
 
-    /** Begins a room within that reply; the caller adds the name and the events. */
+    /** Begins one room's element in the reply of XREAD or XREADGROUP; the caller adds the name and the events. */
     public static void beginRoom(RespReplyEncoder reply) {
         if (!reply.isResp3()) {
             reply.array(2);
@@ -211,8 +213,8 @@ public final class RespStreamReader {
     }
 
     /** Writes one event of the open room into a reply. */
-    public void write(RespReplyEncoder into, long event) {
-        target = into;
+    public void write(RespReplyEncoder reply, long event) {
+        target = reply;
         write(event);
     }
 
@@ -221,14 +223,14 @@ public final class RespStreamReader {
     }
 
     private void write(long event) {
-        RespReplyEncoder into = target;
-        if (into != null) {
-            events.event(into, event, retain);
+        RespReplyEncoder reply = target;
+        if (reply != null) {
+            entryWriter.event(reply, event, retain);
             counted++;
         }
     }
 
     private LargeValueHandle retain(long event) {
-        return Objects.requireNonNull(space).retainLarge(event);
+        return Objects.requireNonNull(streamStore).retainLarge(event);
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** XREAD: reads events after an id, at once or when they arrive. Confined to one event loop. */
 public final class RespXReadCommand {
-    /** Maximum number of events in the reply of a command that has waited. */
+    /** Maximum number of events in the reply of a command that has blocked. */
     private static final int COUNT_AFTER_WAIT = 1000;
 
     private static final String NOT_GROUPED =
@@ -24,7 +24,7 @@ public final class RespXReadCommand {
     private final XReadArguments options = new XReadArguments();
     private final StreamIdCodec id = new StreamIdCodec();
 
-    /** Copies of the arguments, which a waiting command needs after its call: rooms, and the ids after which to read. */
+    /** Copies of the arguments, kept while the command blocks: the rooms, and the ids after which to read. */
     private static final class Request {
         final List<byte[]> names = new ArrayList<>();
         final long[] millis;
@@ -57,22 +57,22 @@ public final class RespXReadCommand {
         call.access().begin(options.shards(call));
         try {
             request = request(call);
-            if (answer(call, request)) {
+            if (tryReply(call, request)) {
                 return;
             }
         } finally {
             call.access().commit();
         }
         request.countMax = Math.min(request.countMax, COUNT_AFTER_WAIT);
-        options.await(call, request.names, (reply, last) -> answerWaiting(reply, request, last));
+        options.await(call, request.names, (reply, lastAttempt) -> tryReplyBlocked(reply, request, lastAttempt));
     }
 
     private Request request(RespCommandContext call) {
-        Request request = new Request(options.rooms, options.count == 0 ? Long.MAX_VALUE : options.count);
-        for (int i = 0; i < options.rooms; i++) {
-            int room = options.firstRoom + i;
-            reader.look(call.nameAt(room));
-            readId(call, room, options.id(i));
+        Request request = new Request(options.roomCount, options.count == 0 ? Long.MAX_VALUE : options.count);
+        for (int i = 0; i < options.roomCount; i++) {
+            int room = options.firstRoomIndex + i;
+            reader.checkReadable(call.nameAt(room));
+            readId(call, room, options.idIndex(i));
             request.names.add(call.arguments().bytes(room));
             request.millis[i] = id.millis();
             request.sequences[i] = id.sequence();
@@ -95,7 +95,7 @@ public final class RespXReadCommand {
         }
     }
 
-    /** Sets the id after which the last event follows, or in an empty room the next one. */
+    /** Sets {@link #id} to just before the room's last event; 0-0 if the room is empty or missing. */
     private void beforeLastEvent(@Nullable StreamRoom room) {
         long last = room == null ? 0 : room.lastEvent();
         if (last == 0) {
@@ -107,53 +107,56 @@ public final class RespXReadCommand {
     }
 
     /** Replies with all events that exist; returns false, without a reply, when there are none. */
-    private boolean answer(RespCommandContext call, Request request) {
-        SlicedStreamRead all = null;
-        boolean several = request.rooms() > 1;
+    private boolean tryReply(RespCommandContext call, Request request) {
+        SlicedStreamRead slicedRead = null;
+        boolean multipleRooms = request.rooms() > 1;
         for (int i = 0; i < request.rooms(); i++) {
             StreamRoom room = reader.openToRead(request.names.get(i));
             try {
-                long first = first(room, request, i);
+                long first = firstOffset(room, request, i);
                 if (room == null || first < 0) {
                     continue;
                 }
                 long last = StoredStreamEvent.offset(room.lastEvent());
-                long events = several ? Long.MAX_VALUE : reader.count(room, first, last, request.countMax);
-                if (RespStreamReader.isFew(room, events)) {
+                long events = multipleRooms ? Long.MAX_VALUE : reader.count(room, first, last, request.countMax);
+                if (RespStreamReader.fitsSingleRead(room, events)) {
                     write(call.reply(), room, first, last, (int) events);
                     return true;
                 }
-                all = all == null ? new SlicedStreamRead(call, reader, true) : all;
-                all.add(room, false, first, last, request.countMax);
+                slicedRead = slicedRead == null ? new SlicedStreamRead(call, reader, true) : slicedRead;
+                slicedRead.add(room, false, first, last, request.countMax);
             } finally {
                 reader.close();
             }
         }
-        if (all != null) {
-            all.start(call);
+        if (slicedRead != null) {
+            slicedRead.start(call);
         }
-        return all != null;
+        return slicedRead != null;
     }
 
-    /** Writes the reply of a command that has waited: events of the first room that has any. */
-    private boolean answerWaiting(RespReplyEncoder reply, Request request, boolean last) {
+    /**
+     * Retries a blocked command: replies with the events of the first room that has any, and returns whether it has
+     * replied.
+     */
+    private boolean tryReplyBlocked(RespReplyEncoder reply, Request request, boolean lastAttempt) {
         for (int i = 0; i < request.rooms(); i++) {
             StreamRoom room = reader.open(request.names.get(i));
             try {
-                long first = first(room, request, i);
+                long first = firstOffset(room, request, i);
                 if (room != null && first >= 0) {
                     long newest = StoredStreamEvent.offset(room.lastEvent());
-                    write(reply, room, first, newest, reader.countFew(room, first, newest, request.countMax));
+                    write(reply, room, first, newest, reader.countForSingleRead(room, first, newest, request.countMax));
                     return true;
                 }
             } finally {
                 reader.close();
             }
         }
-        if (last) {
+        if (lastAttempt) {
             reply.nullArray();
         }
-        return last;
+        return lastAttempt;
     }
 
     private void write(RespReplyEncoder reply, StreamRoom room, long first, long last, int events) {
@@ -165,7 +168,7 @@ public final class RespXReadCommand {
     }
 
     /** The offset of the first requested event of a room; -1 when there is none. */
-    private long first(@Nullable StreamRoom room, Request request, int index) {
+    private long firstOffset(@Nullable StreamRoom room, Request request, int index) {
         if (room == null) {
             return -1;
         }

@@ -24,7 +24,7 @@ public record RoomIdentity(String name, long epoch) {
         return BinaryNameEscaper.of(name);
     }
 
-    /** The reverse of {@link #text}, for the bytes of a text. */
+    /** Reverses the escaping of {@link #text}, on the text's bytes. */
     static byte[] unescaped(byte[] text) {
         return ESCAPE.matcher(new String(text, StandardCharsets.ISO_8859_1))
                 .replaceAll(found -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(found.group(1), 16))))
@@ -49,8 +49,8 @@ public record RoomIdentity(String name, long epoch) {
                             Long.parseLong(id, first + 1, second, 10),
                             Long.parseLong(id, second + 1, id.length(), 10));
                 }
-            } catch (NumberFormatException wrong) {
-                // The error below has the expected form.
+            } catch (NumberFormatException e) {
+                // Falls through to the error below, which states the expected form.
             }
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "an event's id has the form room:epoch:offset");
         }

@@ -21,7 +21,7 @@ public final class RoomSettingsJson {
 
     public static Settings read(JsonObjectReader fields) {
         JsonObjectReader retention =
-                JsonObjectReader.of(fields.find(StreamDescriptors.RETENTION)).only(RETENTION);
+                JsonObjectReader.of(fields.find(StreamDescriptors.RETENTION)).allowOnly(RETENTION);
         return new Settings(
                 bound(retention, StreamDescriptors.RETENTION_COUNT.name()),
                 bound(retention, StreamDescriptors.BYTES.name()),
@@ -31,11 +31,11 @@ public final class RoomSettingsJson {
     }
 
     private static @Nullable Long bound(JsonObjectReader retention, String name) {
-        JsonNode given = retention.find(name);
-        if (given == null) {
+        JsonNode node = retention.find(name);
+        if (node == null) {
             return null;
         }
-        long bound = given.isNull() ? 0 : retention.integer(name);
+        long bound = node.isNull() ? 0 : retention.integer(name);
         if (bound < 0) {
             throw JsonObjectReader.invalid("retention." + name + " must not be negative");
         }

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bytes size of the events, as the retention counts it
  * @param consumed number of events that shared groups have delivered, counted once per group
- * @param oldest when the oldest event was appended, milliseconds since 1970; null in an empty room
+ * @param oldestEventMillis when the oldest event was appended, milliseconds since 1970; null in an empty room
  */
 public record RoomStatsSnapshot(
-        RoomIdentity label,
+        RoomIdentity identity,
         long length,
         long firstOffset,
         long nextOffset,
@@ -26,8 +26,8 @@ public record RoomStatsSnapshot(
         long sealedBytes,
         long entriesAdded,
         long consumed,
-        long created,
-        @Nullable Long oldest,
+        long createdMillis,
+        @Nullable Long oldestEventMillis,
         StreamRoom.Config config,
         boolean internal) {
 
@@ -54,19 +54,19 @@ public record RoomStatsSnapshot(
         long consumed = 0;
         if (groups != null) {
             for (SharedConsumerGroup group : groups.all()) {
-                consumed += group.counts().delivered() - group.counts().redelivered();
+                consumed += group.counters().delivered() - group.counters().redelivered();
             }
         }
         return consumed;
     }
 
-    /** Writes the form of REST. */
+    /** Writes the representation of the REST API. */
     public void write(ResultEncoder out) {
         out.beginObject()
                 .name("room")
-                .text(label.name())
+                .text(identity.name())
                 .name("epoch")
-                .number(label.epoch())
+                .number(identity.epoch())
                 .name("length")
                 .number(length)
                 .name("first_offset")
@@ -81,9 +81,9 @@ public record RoomStatsSnapshot(
         out.name("entries_added")
                 .number(entriesAdded)
                 .name("created_at")
-                .number(created)
+                .number(createdMillis)
                 .name("oldest_event_at")
-                .any(oldest);
+                .any(oldestEventMillis);
         RoomSettingsJson.write(out, config);
         if (internal) {
             out.name("internal").flag(true);
@@ -91,11 +91,11 @@ public record RoomStatsSnapshot(
         out.endObject();
     }
 
-    /** Writes the form of the hivellm/synap-compatible API. */
+    /** Writes the representation of the hivellm/synap-compatible API. */
     public void writeStats(ResultEncoder out, int subscribers) {
         out.beginObject()
                 .name("name")
-                .text(label.name())
+                .text(identity.name())
                 .name("message_count")
                 .number(length)
                 .name("min_offset")
@@ -111,9 +111,9 @@ public record RoomStatsSnapshot(
                 .name("dropped")
                 .number(entriesAdded - length)
                 .name("created_at")
-                .number(created)
+                .number(createdMillis)
                 .name("generation")
-                .number(label.epoch())
+                .number(identity.epoch())
                 .endObject();
     }
 }

@@ -31,31 +31,37 @@ final class SlicedStreamRead {
     private static final int ATOMIC_EVENTS_MAX = 1024;
     private static final long ATOMIC_BYTES_MAX = 2L << 20;
 
-    /** What each separate range of sealed events counts in addition, because a read that misses it starts again. */
+    /**
+     * The extra bytes charged for each contiguous range of sealed events, because a cache miss on it restarts an atomic
+     * read.
+     */
     private static final long SEALED_RANGE_BYTES = 64 * 1024;
 
-    /** Shorter than other slices, because a consumer of history sends such reads for hours. */
-    private static final long HISTORY_TURN_NANOS = EventLoopTimeSlices.SLICE_NANOS / 20;
+    /**
+     * The time budget of an iteration for rooms with sealed events. It is shorter than usual, because a consumer that
+     * replays history sends such reads for hours.
+     */
+    private static final long HISTORY_ITERATION_NANOS = EventLoopTimeSlices.SLICE_NANOS / 20;
 
-    /** The events of one room. */
-    private static final class Part {
+    /** The range, the progress and the encoded events of one room. */
+    private static final class RoomRead {
         final byte[] room;
         final long epoch;
-        final boolean back;
+        final boolean reverse;
         final long last;
-        final RespReplyEncoder written;
+        final RespReplyEncoder buffer;
         long next;
-        long left;
+        long remaining;
         int count;
 
-        Part(byte[] room, long epoch, boolean back, long first, long last, long most, RespReplyEncoder written) {
+        RoomRead(byte[] room, long epoch, boolean reverse, long first, long last, long countMax, RespReplyEncoder buffer) {
             this.room = room;
             this.epoch = epoch;
-            this.back = back;
+            this.reverse = reverse;
             this.next = first;
             this.last = last;
-            this.left = most;
-            this.written = written;
+            this.remaining = countMax;
+            this.buffer = buffer;
         }
     }
 
@@ -64,54 +70,57 @@ final class SlicedStreamRead {
     private final RespStreamReader reader;
     private final boolean resp3;
     /** Whether the reply contains the names of the rooms. */
-    private final boolean named;
+    private final boolean withRoomNames;
 
-    private final List<Part> parts = new ArrayList<>(1);
+    private final List<RoomRead> parts = new ArrayList<>(1);
     private final List<byte[]> arguments;
     private @Nullable SuspendedCommand suspension;
-    private long turnNanos = EventLoopTimeSlices.SLICE_NANOS;
-    private long nanos;
-    private int position;
-    private long memory;
+    private long iterationNanos = EventLoopTimeSlices.SLICE_NANOS;
+    private long elapsedNanos;
+    private int partIndex;
+    private long bufferedBytes;
 
-    // The events of all parts. They are counted only until the read is known to be long.
+    // The number and size of the events in all rooms. They are counted only until the read is known to be long.
     private int events;
     private long fieldBytes;
 
     /** The log position that must be synced before the reply is sent. */
-    private long awaited;
+    private long awaitedPosition;
 
-    SlicedStreamRead(RespCommandContext call, RespStreamReader reader, boolean named) {
+    SlicedStreamRead(RespCommandContext call, RespStreamReader reader, boolean withRoomNames) {
         this.loop = call.loop();
         this.connection = call.caller();
         this.reader = reader;
         this.resp3 = call.reply().isResp3();
-        this.named = named;
-        this.arguments = SlowLog.cut(call.arguments());
+        this.withRoomNames = withRoomNames;
+        this.arguments = SlowLog.truncateArguments(call.arguments());
     }
 
-    /** Adds the events of a room between two offsets, inclusive; for {@code back}, the first offset is the greater one. */
-    SlicedStreamRead add(StreamRoom room, boolean back, long first, long last, long most) {
-        parts.add(new Part(room.name(), room.epoch(), back, first, last, most, loop.newReply(resp3)));
+    /**
+     * Adds the events of a room between two offsets, inclusive. With {@code reverse}, the first offset is the greater
+     * one.
+     */
+    SlicedStreamRead add(StreamRoom room, boolean reverse, long first, long last, long countMax) {
+        parts.add(new RoomRead(room.name(), room.epoch(), reverse, first, last, countMax, loop.newReply(resp3)));
         if (room.sealedLength() > 0) {
-            turnNanos = HISTORY_TURN_NANOS;
+            iterationNanos = HISTORY_ITERATION_NANOS;
         }
-        measure(room, back, first, last, most);
+        measure(room, reverse, first, last, countMax);
         return this;
     }
 
-    private void measure(StreamRoom room, boolean back, long first, long last, long most) {
+    private void measure(StreamRoom room, boolean reverse, long first, long last, long countMax) {
         long offset = first;
         long adjacent = -1;
-        for (long left = most;
-                left > 0 && offset >= 0 && (back ? offset >= last : offset <= last) && isShort();
-                left--) {
+        for (long remaining = countMax;
+                remaining > 0 && offset >= 0 && (reverse ? offset >= last : offset <= last) && isShort();
+                remaining--) {
             long event = room.event(offset);
             boolean beginsRange = offset != adjacent && StoredStreamEvent.isSealed(event);
             events++;
             fieldBytes += StoredStreamEvent.fieldsLength(event) + (beginsRange ? SEALED_RANGE_BYTES : 0);
-            adjacent = back ? offset - 1 : offset + 1;
-            offset = back ? room.floor(adjacent) : room.ceiling(adjacent);
+            adjacent = reverse ? offset - 1 : offset + 1;
+            offset = reverse ? room.floor(adjacent) : room.ceiling(adjacent);
         }
     }
 
@@ -129,13 +138,13 @@ final class SlicedStreamRead {
             return;
         }
         suspension = connection.suspend();
-        EventLoopTimeSlices.next(loop.eventLoop(), this::turn);
+        EventLoopTimeSlices.scheduleNext(loop.eventLoop(), this::runIteration);
     }
 
     private void readAtOnce() {
         try {
-            while (position < parts.size()) {
-                slice(parts.get(position));
+            while (partIndex < parts.size()) {
+                readSlice(parts.get(partIndex));
             }
             write(loop.call().reply());
         } finally {
@@ -143,119 +152,122 @@ final class SlicedStreamRead {
         }
     }
 
-    private void turn() {
+    private void runIteration() {
         if (connection.isClosing()) {
             discard();
             return;
         }
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         Runnable next;
         try (var _ = loop.scope().enter(connection.client())) {
             loop.access().tick();
             loop.call().reply().beginSlice();
-            next = slices(began);
-            awaited = Math.max(awaited, loop.access().takeAwaited());
-            connection.gathered(position == parts.size() ? 0 : bytes());
-        } catch (SynapException refused) {
-            if (refused instanceof ShardBusyException busy && !busy.isOverdue()) {
-                awaited = Math.max(awaited, loop.access().takeAwaited());
-                busy.retry(loop.eventLoop(), this::turn);
+            next = readSlices(startNanos);
+            awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
+            connection.setPartialReplyBytes(partIndex == parts.size() ? 0 : bytes());
+        } catch (SynapException e) {
+            if (e instanceof ShardBusyException busy && !busy.isOverdue()) {
+                awaitedPosition = Math.max(awaitedPosition, loop.access().takeAwaitedPosition());
+                busy.retry(loop.eventLoop(), this::runIteration);
                 return;
             }
-            SynapException error = refused instanceof ShardNotServedException moved
+            SynapException error = e instanceof ShardNotServedException moved
                     ? moved.withSlotOf(parts.stream().map(part -> part.room))
-                    : refused;
+                    : e;
             discard();
-            connection.gathered(0);
+            connection.setPartialReplyBytes(0);
             Objects.requireNonNull(suspension).complete(0, reply -> reply.error(error));
             return;
-        } catch (Throwable fault) {
+        } catch (Throwable e) {
             discard();
-            connection.failed(fault);
+            connection.failed(e);
             return;
         }
-        nanos += System.nanoTime() - began;
-        if (position < parts.size()) {
+        elapsedNanos += System.nanoTime() - startNanos;
+        if (partIndex < parts.size()) {
             connection.nextSlice(next);
         } else {
             finish();
         }
     }
 
-    /** Reads until the turn is over or sealed events are missing; returns what starts the next turn. */
-    private Runnable slices(long began) {
+    /**
+     * Reads until the time budget is used up or sealed events miss the cache. Returns the task that continues the read.
+     */
+    private Runnable readSlices(long startNanos) {
         try {
-            while (position < parts.size()) {
-                slice(parts.get(position));
-                if (System.nanoTime() - began >= turnNanos) {
+            while (partIndex < parts.size()) {
+                readSlice(parts.get(partIndex));
+                if (System.nanoTime() - startNanos >= iterationNanos) {
                     break;
                 }
             }
-            return this::turn;
-        } catch (HistoryMissException miss) {
-            return () -> miss.whenFree(loop.eventLoop(), this::turn);
+            return this::runIteration;
+        } catch (HistoryMissException e) {
+            return () -> e.whenFree(loop.eventLoop(), this::runIteration);
         }
     }
 
-    private void slice(Part part) {
+    private void readSlice(RoomRead part) {
         long next = -1;
-        long before = part.written.memory();
+        long before = part.buffer.memoryBytes();
         try {
             StreamRoom room = reader.open(part.room);
             if (room != null && room.epoch() == part.epoch) {
-                // A miss loads one slice, and repeats a whole transaction.
+                // A cache miss loads only one slice but restarts the whole transaction, so transactions use larger
+                // slices.
                 int factor = room.sealedLength() > 0 && loop.access().isInTransaction() ? TRANSACTION_SLICE_FACTOR : 1;
-                int most = (int) Math.min(part.left, (long) factor * SLICE_EVENTS);
+                int countMax = (int) Math.min(part.remaining, (long) factor * SLICE_EVENTS);
                 reader.resetCount();
                 next = reader.readSlice(
-                        part.written, room, part.back, part.next, part.last, most, factor * SLICE_BYTES);
+                        part.buffer, room, part.reverse, part.next, part.last, countMax, factor * SLICE_BYTES);
                 part.count += reader.counted();
-                part.left -= reader.counted();
+                part.remaining -= reader.counted();
             }
         } finally {
             reader.close();
         }
-        memory += part.written.memory() - before;
-        if (memory > part.written.limit()) {
-            part.written.guard.exceeded();
+        bufferedBytes += part.buffer.memoryBytes() - before;
+        if (bufferedBytes > part.buffer.limit()) {
+            part.buffer.sizeLimit.onExceeded();
         }
         part.next = next;
-        if (next < 0 || part.left == 0) {
-            position++;
+        if (next < 0 || part.remaining == 0) {
+            partIndex++;
         }
     }
 
     private void finish() {
-        loop.slow().ended(connection, nanos, arguments);
-        SuspendedCommand waiting = suspension;
-        if (waiting != null) {
-            waiting.complete(awaited, this::write);
+        loop.slowTimer().recordSlicedCommand(connection, elapsedNanos, arguments);
+        SuspendedCommand suspended = suspension;
+        if (suspended != null) {
+            suspended.complete(awaitedPosition, this::write);
         }
     }
 
     private void write(RespReplyEncoder reply) {
-        if (named) {
+        if (withRoomNames) {
             RespStreamReader.beginRooms(reply, parts.size());
         }
-        for (Part part : parts) {
-            if (named) {
+        for (RoomRead part : parts) {
+            if (withRoomNames) {
                 RespStreamReader.beginRoom(reply);
                 reply.bulk(part.room);
             }
             reply.array(part.count);
-            reply.append(part.written);
+            reply.append(part.buffer);
         }
     }
 
     private long bytes() {
         long bytes = 0;
-        for (Part part : parts) {
-            bytes += part.written.bytes();
+        for (RoomRead part : parts) {
+            bytes += part.buffer.bytes();
         }
         return bytes;
     }
 
     private void discard() {
-        parts.forEach(part -> part.written.discard());
+        parts.forEach(part -> part.buffer.discard());
     }
 }

@@ -20,20 +20,20 @@ import io.synap.server.data.stream.StreamDescriptors;
 import io.synap.server.data.stream.event.EventJsonWriter.Data;
 import java.util.List;
 
-/** Handles the commands that append, read and remove events, in the form of REST. Confined to one event loop. */
+/** The REST handlers that append, read and remove events. Confined to one event loop. */
 public final class StreamEventHandlers {
-    private final StreamServiceAdapter store;
-    private final JsonEventAppender publishing;
-    private final CorrelationIdSearch causes;
+    private final StreamServiceAdapter adapter;
+    private final JsonEventAppender appender;
+    private final CorrelationIdSearch correlationSearch;
 
-    public StreamEventHandlers(StreamServiceAdapter store, JsonEventAppender publishing, CorrelationIdSearch causes) {
-        this.store = store;
-        this.publishing = publishing;
-        this.causes = causes;
+    public StreamEventHandlers(StreamServiceAdapter adapter, JsonEventAppender appender, CorrelationIdSearch correlationSearch) {
+        this.adapter = adapter;
+        this.appender = appender;
+        this.correlationSearch = correlationSearch;
     }
 
     public void register(CommandRegistry registry) {
-        registry.add(StreamDescriptors.MPUBLISH, this::publishSeveral)
+        registry.add(StreamDescriptors.MPUBLISH, this::publishBatch)
                 .add(StreamDescriptors.READ, this::read)
                 .add(StreamDescriptors.GET, this::get)
                 .add(StreamDescriptors.XDEL, this::remove)
@@ -41,103 +41,106 @@ public final class StreamEventHandlers {
     }
 
     private void publish(CommandCall call) {
-        JsonObjectReader fields = store.roomToPublish(call, given -> given.has(StreamDescriptors.EVENTS));
+        JsonObjectReader fields = adapter.selectRoomToPublish(call, payload -> payload.has(StreamDescriptors.EVENTS));
         ResultEncoder out = call.out();
-        String room = RoomIdentity.text(store.room.toArray());
+        String room = RoomIdentity.text(adapter.room.toArray());
         if (!fields.has(StreamDescriptors.EVENTS)) {
-            OperationOutcome outcome = publishing.one(fields, false, call.traceparent());
+            OperationOutcome outcome = appender.appendOne(fields, false, call.traceparent());
             out.beginObject();
-            publishing.ids(out, new RoomIdentity(room, outcome.version()), outcome, 0);
+            appender.writeIds(out, new RoomIdentity(room, outcome.version()), outcome, 0);
             out.name("room").text(room).endObject();
             return;
         }
-        publishSeveral(call, fields);
+        publishBatch(call, fields);
     }
 
-    private void publishSeveral(CommandCall call) {
-        publishSeveral(call, store.roomToPublish(call, _ -> true));
+    private void publishBatch(CommandCall call) {
+        publishBatch(call, adapter.selectRoomToPublish(call, _ -> true));
     }
 
-    private void publishSeveral(CommandCall call, JsonObjectReader fields) {
-        String room = RoomIdentity.text(store.room.toArray());
-        JsonNode events = fields.array(StreamDescriptors.EVENTS, store.batchMax());
+    private void publishBatch(CommandCall call, JsonObjectReader fields) {
+        String room = RoomIdentity.text(adapter.room.toArray());
+        JsonNode events = fields.array(StreamDescriptors.EVENTS, adapter.batchMax());
         if (events.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
         }
-        OperationOutcome outcome = publishing.several(events, call.traceparent());
+        OperationOutcome outcome = appender.appendBatch(events, call.traceparent());
         ResultEncoder out = call.out();
         out.beginObject().name("room").text(room).name("events").beginArray();
         for (int i = 0; i < events.size(); i++) {
             out.beginObject();
-            publishing.ids(out, new RoomIdentity(room, outcome.version()), outcome, i);
+            appender.writeIds(out, new RoomIdentity(room, outcome.version()), outcome, i);
             out.endObject();
         }
         out.endArray().endObject();
     }
 
     private void read(CommandCall call) {
-        var _ = store.roomToRead(call);
+        var _ = adapter.selectRoomToRead(call);
         RequestParameters query = call.arguments();
-        int limit = store.limit(query);
+        int limit = adapter.limit(query);
         String correlation = query.textOrNull(StreamDescriptors.CORRELATION_ID);
         if (correlation != null) {
-            reject(query, "with correlation_id", "from", "from_ms", "wait_ms", "reverse");
-            causes.inRoom(call, correlation, query.textOrNull(StreamDescriptors.EVENT_CURSOR), limit);
+            refuseArguments(query, "with correlation_id", "from", "from_ms", "wait_ms", "reverse");
+            correlationSearch.searchRoom(call, correlation, query.textOrNull(StreamDescriptors.EVENT_CURSOR), limit);
             return;
         }
-        boolean back = query.flag(StreamDescriptors.REVERSE);
-        long wait = IntegerArguments.millis(query, CommonCommandFields.WAIT_MS);
-        if (back && wait > 0) {
+        boolean reverse = query.flag(StreamDescriptors.REVERSE);
+        long waitMillis = IntegerArguments.millis(query, CommonCommandFields.WAIT_MS);
+        if (reverse && waitMillis > 0) {
             throw JsonObjectReader.invalid("'reverse' and 'wait_ms' exclude each other");
         }
         new StreamPageLongPoll(
-                        store,
-                        start(query, back).by(store.access()),
-                        back,
+                        adapter,
+                        start(query, reverse).inNodeTime(adapter.access()),
+                        reverse,
                         limit,
                         Data.NATURAL,
                         out -> out.beginObject().name("data").beginArray(),
-                        (out, next, more) -> endPage(out, limit, back, next, more))
-                .answer(call, wait);
+                        (out, next, more) -> endPage(out, limit, reverse, next, more))
+                .respond(call, waitMillis);
     }
 
-    /** A client repeats its first request with a cursor, so the cursor overrides the start. */
-    static StreamPageStart start(RequestParameters query, boolean back) {
+    /**
+     * Returns where the page starts. A cursor overrides {@code from}, because clients page by resending their first
+     * request with a cursor added.
+     */
+    static StreamPageStart start(RequestParameters query, boolean reverse) {
         String cursor = query.textOrNull(StreamDescriptors.EVENT_CURSOR);
         return cursor == null
-                ? StreamPageStart.of(query, back)
+                ? StreamPageStart.of(query, reverse)
                 : new StreamPageStart.Offset(ListPagination.position(cursor));
     }
 
-    private static void reject(RequestParameters query, String when, String... names) {
+    private static void refuseArguments(RequestParameters query, String context, String... names) {
         for (String name : names) {
             if (query.has(name)) {
-                throw JsonObjectReader.invalid("'" + name + "' cannot be used " + when);
+                throw JsonObjectReader.invalid("'" + name + "' cannot be used " + context);
             }
         }
     }
 
     /** Ends a page that has its events in {@code data}. */
-    static void endPage(ResultEncoder out, int limit, boolean back, long next, boolean more) {
-        ListPagination.metadata(out, limit).name("next_offset").any(back && !more ? null : next);
+    static void endPage(ResultEncoder out, int limit, boolean reverse, long next, boolean more) {
+        ListPagination.metadata(out, limit).name("next_offset").any(reverse && !more ? null : next);
         out.name("more").flag(more);
         out.name("cursor").any(more ? Long.toString(next) : null).endObject().endObject();
     }
 
     private void get(CommandCall call) {
-        var _ = store.roomToRead(call);
+        var _ = adapter.selectRoomToRead(call);
         long offset = call.number(1, StreamDescriptors.OFFSET.name());
-        RoomIdentity label = store.readOne(offset);
-        store.json().write(call.out(), label, store.batch(), 0, Data.NATURAL);
-        store.batch().clear();
+        RoomIdentity identity = adapter.readOne(offset);
+        adapter.json().write(call.out(), identity, adapter.batch(), 0, Data.NATURAL);
+        adapter.batch().clear();
     }
 
     private void remove(CommandCall call) {
-        store.room(call);
+        adapter.selectRoom(call);
         long offset = call.number(1, StreamDescriptors.OFFSET.name());
-        store.requireLogCapacity(32);
-        EventId id = store.with(room -> id(room, offset));
-        OperationOutcome outcome = OperationOutcomes.checked(store.commands().remove(store.room, List.of(id)));
+        adapter.requireLogCapacity(32);
+        EventId id = adapter.withRoom(room -> id(room, offset));
+        OperationOutcome outcome = OperationOutcomes.checked(adapter.streamService().remove(adapter.room, List.of(id)));
         if (outcome.number() == 0) {
             throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
         }

@@ -9,35 +9,38 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Replies with a page of a room's events, and can wait for the first one. Confined to one event loop.
+ * Responds with a page of a room's events, and can long-poll for the first event. Confined to one event loop.
  *
- * @param most maximum number of events
+ * @param countMax maximum number of events
+ * @param item writes each event
+ * @param header writes the part of the response before the events
+ * @param footer writes the part after the events
  */
 public record StreamPageLongPoll(
-        StreamServiceAdapter store,
+        StreamServiceAdapter adapter,
         StreamPageStart start,
-        boolean back,
-        int most,
-        StreamPageWriter.Item item,
-        Consumer<ResultEncoder> beginning,
-        StreamPageWriter.Ending ending) {
+        boolean reverse,
+        int countMax,
+        StreamPageWriter.EventWriter item,
+        Consumer<ResultEncoder> header,
+        StreamPageWriter.FooterWriter footer) {
 
     public StreamPageLongPoll(
-            StreamServiceAdapter store,
+            StreamServiceAdapter adapter,
             StreamPageStart start,
-            boolean back,
-            int most,
+            boolean reverse,
+            int countMax,
             Data form,
-            Consumer<ResultEncoder> beginning,
-            StreamPageWriter.Ending ending) {
+            Consumer<ResultEncoder> header,
+            StreamPageWriter.FooterWriter footer) {
         this(
-                store,
+                adapter,
                 start,
-                back,
-                most,
-                (out, room, batch, index) -> store.json().write(out, room, batch, index, form),
-                beginning,
-                ending);
+                reverse,
+                countMax,
+                (out, room, batch, index) -> adapter.json().write(out, room, batch, index, form),
+                header,
+                footer);
     }
 
     /**
@@ -45,41 +48,41 @@ public record StreamPageLongPoll(
      *
      * @param waitMillis how long to wait while there are no events
      */
-    public void answer(CommandCall call, long waitMillis) {
+    public void respond(CommandCall call, long waitMillis) {
         ResultEncoder out = call.out();
-        long from = store.with(this::first);
-        boolean empty = store.with(room -> !back && room.ceiling(from) < 0);
+        long from = adapter.withRoom(this::first);
+        boolean empty = adapter.withRoom(room -> !reverse && room.ceiling(from) < 0);
         if (!empty || waitMillis < 1) {
-            beginning.accept(out);
-            StreamPageWriter page = store.with(room -> page(room, from)).endingAt(call.pageBytesMax());
+            header.accept(out);
+            StreamPageWriter page = adapter.withRoom(room -> page(room, from)).withBytesMax(call.pageBytesMax());
             if (!page.write(out)) {
                 call.defer(page);
             }
             return;
         }
-        byte[] name = store.room.toArray();
-        call.poll(DataTypeStore.Kind.ROOM, List.of(name), waitMillis, (into, last) -> attempt(name, from, into, last));
+        byte[] name = adapter.room.toArray();
+        call.poll(DataTypeStore.Kind.ROOM, List.of(name), waitMillis, (encoder, lastAttempt) -> attempt(name, from, encoder, lastAttempt));
     }
 
     private long first(StreamRoom room) {
-        return back ? start.backwards(room) : start.forwards(room);
+        return reverse ? start.backwards(room) : start.forwards(room);
     }
 
-    private boolean attempt(byte[] name, long from, ResultEncoder out, boolean last) {
-        store.room.set(name);
-        StreamPageWriter page = store.with(room -> {
+    private boolean attempt(byte[] name, long from, ResultEncoder out, boolean lastAttempt) {
+        adapter.room.set(name);
+        StreamPageWriter page = adapter.withRoom(room -> {
             // The room may have been deleted and created again, so the offset is checked again.
             long first = new StreamPageStart.Offset(from).forwards(room);
-            return last || room.ceiling(first) >= 0 ? page(room, first) : null;
+            return lastAttempt || room.ceiling(first) >= 0 ? page(room, first) : null;
         });
         if (page == null) {
             return false;
         }
-        page.writeAtOnce(out, beginning);
+        page.writeAtOnce(out, header);
         return true;
     }
 
     private StreamPageWriter page(StreamRoom room, long from) {
-        return new StreamPageWriter(store, room, back, from, back ? 0 : room.nextOffset() - 1, most, item, ending);
+        return new StreamPageWriter(adapter, room, reverse, from, reverse ? 0 : room.nextOffset() - 1, countMax, item, footer);
     }
 }

@@ -25,8 +25,10 @@ public interface StreamPageStart {
     /** The offset of the first event to read backwards. */
     long backwards(StreamRoom room);
 
-    /** Converts a wall clock time, if this is one, to the time of the node. */
-    default StreamPageStart by(ShardAccessor access) {
+    /**
+     * Returns this start with a wall clock time converted to node time. Other kinds of start are returned unchanged.
+     */
+    default StreamPageStart inNodeTime(ShardAccessor access) {
         return this;
     }
 
@@ -57,7 +59,7 @@ public interface StreamPageStart {
         }
     };
 
-    /** An offset; one after the room's end gives OFFSET_OUT_OF_RANGE. */
+    /** Starts at an offset. An offset beyond the room's end fails with OFFSET_OUT_OF_RANGE. */
     record Offset(long offset) implements StreamPageStart {
         @Override
         public long forwards(StreamRoom room) {
@@ -75,7 +77,7 @@ public interface StreamPageStart {
         }
     }
 
-    /** An offset; one after the room's end stands for the end. */
+    /** Starts at an offset, which is clamped to the room's end. */
     record OffsetOrEnd(long offset) implements StreamPageStart {
         @Override
         public long forwards(StreamRoom room) {
@@ -88,7 +90,7 @@ public interface StreamPageStart {
         }
     }
 
-    /** A stream id, or if no event has it, the next one in reading direction. */
+    /** Starts at a stream id or, if no event has that id, at the next event in reading direction. */
     record Id(long millis, long sequence) implements StreamPageStart {
         @Override
         public long forwards(StreamRoom room) {
@@ -102,10 +104,13 @@ public interface StreamPageStart {
         }
     }
 
-    /** A time in milliseconds since 1970: the next event in reading direction that was appended at this time or after it. */
+    /**
+     * Starts at a time in milliseconds: forwards at the first event appended at or after it, backwards at the last
+     * event appended at or before it.
+     */
     record Time(long millis) implements StreamPageStart {
         @Override
-        public StreamPageStart by(ShardAccessor access) {
+        public StreamPageStart inNodeTime(ShardAccessor access) {
             return new Time(access.ofWall(millis));
         }
 
@@ -123,26 +128,26 @@ public interface StreamPageStart {
     }
 
     /** The start that {@code from} or {@code from_ms} names; see {@link #parse}. */
-    static StreamPageStart of(RequestParameters arguments, boolean back) {
+    static StreamPageStart of(RequestParameters arguments, boolean reverse) {
         if (!arguments.has(StreamDescriptors.FROM_MS)) {
-            return parse(arguments.textOrNull(StreamDescriptors.FROM), back);
+            return parse(arguments.textOrNull(StreamDescriptors.FROM), reverse);
         }
         if (arguments.has(StreamDescriptors.FROM)) {
             throw JsonObjectReader.invalid("'from_ms' excludes 'from'");
         }
-        // The limit leaves room for the offset between the wall clock and the monotonic one.
+        // The cap prevents an overflow when the wall clock time is converted to node time.
         return new Time(Math.min(IntegerArguments.millis(arguments, StreamDescriptors.FROM_MS), Long.MAX_VALUE / 2));
     }
 
     /**
      * Parses a start.
      *
-     * @param text null for the first event, or for the last one if {@code back} is true
+     * @param text null for the first event, or for the last one if {@code reverse} is true
      * @throws SynapException INVALID_ARGUMENT
      */
-    static StreamPageStart parse(@Nullable String text, boolean back) {
+    static StreamPageStart parse(@Nullable String text, boolean reverse) {
         if (text == null || text.isEmpty()) {
-            return back ? LAST : FIRST;
+            return reverse ? LAST : FIRST;
         }
         if (text.equals("first")) {
             return FIRST;
@@ -159,7 +164,7 @@ public interface StreamPageStart {
                 return new Offset(Long.parseLong(text));
             }
             return new Time(Instant.parse(text).toEpochMilli());
-        } catch (NumberFormatException | DateTimeParseException | ArithmeticException wrong) {
+        } catch (NumberFormatException | DateTimeParseException | ArithmeticException e) {
             throw JsonObjectReader.invalid("'" + JsonObjectReader.shorten(text) + "' must be " + FORMS);
         }
     }

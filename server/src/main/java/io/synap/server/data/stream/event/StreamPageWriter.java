@@ -15,15 +15,15 @@ final class StreamPageWriter implements SlicedReplyWriter {
     private static final int SLICE_EVENTS = 64;
     private static final int SLICE_BYTES = 64 * 1024;
     /** Size after which the event loop serves other connections. */
-    private static final int TURN_BYTES = 512 * 1024;
+    private static final int BYTES_PER_ITERATION = 512 * 1024;
 
     private static final int PAGE_BYTES_MAX = 8 * 1024 * 1024;
 
-    interface Item {
+    interface EventWriter {
         void write(ResultEncoder out, RoomIdentity room, StreamEventCopyBuffer batch, int index);
     }
 
-    public interface Ending {
+    public interface FooterWriter {
         /**
          * Writes what follows the events.
          *
@@ -33,46 +33,47 @@ final class StreamPageWriter implements SlicedReplyWriter {
         void write(ResultEncoder out, long next, boolean more);
     }
 
-    private final StreamServiceAdapter store;
+    private final StreamServiceAdapter adapter;
     private final byte[] name;
-    private final RoomIdentity label;
-    private final boolean back;
+    private final RoomIdentity identity;
+    private final boolean reverse;
     private final long last;
-    private final Item item;
-    private final Ending ending;
+    private final EventWriter eventWriter;
+    private final FooterWriter footer;
     private long next;
-    private long left;
+    private long remaining;
     private long bytes;
     private int bytesMax = PAGE_BYTES_MAX;
-    private boolean unread;
+    private boolean hasMore;
 
     /**
-     * A page of the events between two offsets, inclusive. For {@code back}, the first offset is the greater one.
+     * Creates a page of the events between two offsets, inclusive. With {@code reverse}, the first offset is the
+     * greater one.
      *
      * @param room a room whose shard is locked
      */
     StreamPageWriter(
-            StreamServiceAdapter store,
+            StreamServiceAdapter adapter,
             StreamRoom room,
-            boolean back,
+            boolean reverse,
             long first,
             long last,
-            long most,
-            Item item,
-            Ending ending) {
-        this.store = store;
+            long countMax,
+            EventWriter eventWriter,
+            FooterWriter footer) {
+        this.adapter = adapter;
         this.name = room.name();
-        this.label = RoomIdentity.of(room);
-        this.back = back;
+        this.identity = RoomIdentity.of(room);
+        this.reverse = reverse;
         this.next = first;
         this.last = last;
-        this.left = most;
-        this.item = item;
-        this.ending = ending;
+        this.remaining = countMax;
+        this.eventWriter = eventWriter;
+        this.footer = footer;
     }
 
     /** Lowers the size at which the page ends early. */
-    StreamPageWriter endingAt(int size) {
+    StreamPageWriter withBytesMax(int size) {
         bytesMax = Math.min(bytesMax, size);
         return this;
     }
@@ -81,23 +82,23 @@ final class StreamPageWriter implements SlicedReplyWriter {
     @Override
     public boolean write(ResultEncoder out) {
         read();
-        if (writeSlices(out, Math.min(TURN_BYTES, bytesMax)) && bytes < bytesMax) {
+        if (writeSlices(out, Math.min(BYTES_PER_ITERATION, bytesMax)) && bytes < bytesMax) {
             return false;
         }
-        ending.write(out, next, unread);
+        footer.write(out, next, hasMore);
         return true;
     }
 
     /**
      * Writes the whole page. It ends early before sealed events that are not in the cache.
      *
-     * @throws HistoryMissException if those are the first ones; then nothing is written
+     * @throws HistoryMissException if the first events are not in the cache; nothing is written then
      */
-    void writeAtOnce(ResultEncoder out, Consumer<ResultEncoder> beginning) {
+    void writeAtOnce(ResultEncoder out, Consumer<ResultEncoder> header) {
         read();
-        beginning.accept(out);
+        header.accept(out);
         var _ = writeSlices(out, bytesMax);
-        ending.write(out, next, unread);
+        footer.write(out, next, hasMore);
     }
 
     /** Writes the slice that was read, and further ones up to a size or a cache miss; returns false after the last event. */
@@ -107,27 +108,27 @@ final class StreamPageWriter implements SlicedReplyWriter {
             while (writeSlice(out) && out.size() - before < sizeMax) {
                 read();
             }
-        } catch (HistoryMissException miss) {
-            // The next turn or page waits for these events, and what is written stays.
+        } catch (HistoryMissException e) {
+            // Keep the output so far. The next iteration or page waits for the missing events.
         }
         bytes += out.size() - before;
-        return unread && left > 0;
+        return hasMore && remaining > 0;
     }
 
     private void read() {
-        int most = (int) Math.min(left, SLICE_EVENTS);
-        unread = store.read(name, label.epoch(), back, next, last, most, SLICE_BYTES) >= 0;
+        int countMax = (int) Math.min(remaining, SLICE_EVENTS);
+        hasMore = adapter.read(name, identity.epoch(), reverse, next, last, countMax, SLICE_BYTES) >= 0;
     }
 
     /** Returns false after the last event. */
     private boolean writeSlice(ResultEncoder out) {
-        StreamEventCopyBuffer batch = store.batch();
+        StreamEventCopyBuffer batch = adapter.batch();
         for (int i = 0; i < batch.count(); i++) {
-            next = batch.offset(i) + (back ? -1 : 1);
-            item.write(out, label, batch, i);
+            next = batch.offset(i) + (reverse ? -1 : 1);
+            eventWriter.write(out, identity, batch, i);
         }
-        left -= batch.count();
+        remaining -= batch.count();
         batch.clear();
-        return unread && left > 0;
+        return hasMore && remaining > 0;
     }
 }

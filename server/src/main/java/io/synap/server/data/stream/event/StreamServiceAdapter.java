@@ -33,48 +33,48 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts the stream service for HTTP and WebSocket: calls apply to the room that {@link #room} names, and throw errors.
- * Confined to one event loop.
+ * Adapts the stream service for HTTP and WebSocket handlers. Calls apply to the current room, whose name is in
+ * {@link #room}, and rejections become exceptions. Confined to one event loop.
  */
 public final class StreamServiceAdapter {
     private static final int OVERHEAD_BYTES = EncodedOperation.PREFIX_BYTES_MAX + 64;
 
-    /** A grant on a topic shows the events of its partitions, but not their presence. */
-    private static final NamespaceAuthorizer.NamespacePolicy PARTITION =
+    /** The policy for a client that may read a partition only through a grant on its topic: events, but no presence. */
+    private static final NamespaceAuthorizer.NamespacePolicy PARTITION_POLICY =
             new NamespaceAuthorizer.NamespacePolicy(Namespace.Presence.OFF, null, null);
 
     public final NativeByteString room = new NativeByteString();
 
-    private final StreamService commands;
+    private final StreamService streamService;
     private final TopicService topics;
-    private final StreamLimits bounds;
+    private final StreamLimits streamLimits;
     private final CommandLimits limits;
     private final StorageEngine engine;
     private final EventJsonWriter json = new EventJsonWriter();
     private final StreamEventCopyBuffer batch;
-    private final NativeByteString other = new NativeByteString();
+    private final NativeByteString scratchName = new NativeByteString();
 
     /** @param topics deletes exclusive groups with their room */
     public StreamServiceAdapter(
-            StreamService commands,
+            StreamService streamService,
             TopicService topics,
-            StreamLimits bounds,
+            StreamLimits streamLimits,
             CommandLimits limits,
             StorageEngine engine) {
-        this.commands = commands;
-        this.batch = new StreamEventCopyBuffer(commands.access());
+        this.streamService = streamService;
+        this.batch = new StreamEventCopyBuffer(streamService.access());
         this.topics = topics;
-        this.bounds = bounds;
+        this.streamLimits = streamLimits;
         this.limits = limits;
         this.engine = engine;
     }
 
-    public StreamService commands() {
-        return commands;
+    public StreamService streamService() {
+        return streamService;
     }
 
     public ShardAccessor access() {
-        return commands.access();
+        return streamService.access();
     }
 
     public StorageEngine engine() {
@@ -87,7 +87,7 @@ public final class StreamServiceAdapter {
 
     /** @throws SynapException ROOM_NOT_FOUND */
     public RoomStatsSnapshot snapshot() {
-        return with(present -> RoomStatsSnapshot.of(present, access()));
+        return withRoom(lockedRoom -> RoomStatsSnapshot.of(lockedRoom, access()));
     }
 
     /** The events that were read last; the caller clears the batch after it has written them. */
@@ -95,31 +95,34 @@ public final class StreamServiceAdapter {
         return batch;
     }
 
-    /** Sets the room that a command names. */
-    public void room(CommandCall call) {
+    /** Reads and authorizes the command's room name, and makes it the current room. */
+    public void selectRoom(CommandCall call) {
         call.key(room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
-        check();
+        checkNameLength();
         call.setMetricSubject(room);
     }
 
-    /** As {@link #room(CommandCall)}, for a command that a subscribe hook can allow. */
-    public NamespaceAuthorizer.NamespacePolicy roomToRead(CommandCall call) {
+    /**
+     * Like {@link #selectRoom}, for a read that a subscribe hook or a topic grant can also allow. Returns the policy
+     * that applies.
+     */
+    public NamespaceAuthorizer.NamespacePolicy selectRoomToRead(CommandCall call) {
         call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
-        check();
-        NamespaceAuthorizer.NamespacePolicy terms =
-                isGrantedByTopic(call) ? PARTITION : call.authorizer().read(call, room);
+        checkNameLength();
+        NamespaceAuthorizer.NamespacePolicy policy =
+                isGrantedByTopic(call) ? PARTITION_POLICY : call.authorizer().authorizeRead(call, room);
         call.setMetricSubject(room);
-        return terms;
+        return policy;
     }
 
     /** Whether the client has no grant on the room, but may read the topic of which it is a partition. */
     private boolean isGrantedByTopic(CommandCall call) {
-        if (call.allowed().unguarded().contains(room)) {
+        if (call.accessFilter().unguarded().contains(room)) {
             return false;
         }
         byte[] name = room.toArray();
         if (TopicPartitioner.partitionOfRoom(name) < 0
-                || !call.allowed().contains(other.set(TopicPartitioner.topicOfRoom(name)))) {
+                || !call.accessFilter().contains(scratchName.set(TopicPartitioner.topicOfRoom(name)))) {
             return false;
         }
         // Only the shard group of a partition is sure to know its topic.
@@ -127,16 +130,16 @@ public final class StreamServiceAdapter {
         return access().isPartitionRoom(name);
     }
 
-    /** As {@link #room(CommandCall)}; returns the payload, see {@link NamespaceAuthorizer#publish}. */
-    public JsonObjectReader roomToPublish(CommandCall call, Predicate<JsonObjectReader> isBatch) {
+    /** Like {@link #selectRoom}, for a publish. Returns the payload; see {@link NamespaceAuthorizer#authorizePublish}. */
+    public JsonObjectReader selectRoomToPublish(CommandCall call, Predicate<JsonObjectReader> isBatch) {
         call.name(0, room, StreamDescriptors.ROOM.name(), "name", StreamDescriptors.KEY.name());
-        check();
-        JsonObjectReader payload = call.authorizer().publish(call, room, isBatch);
+        checkNameLength();
+        JsonObjectReader payload = call.authorizer().authorizePublish(call, room, isBatch);
         call.setMetricSubject(room);
         return payload;
     }
 
-    private void check() {
+    private void checkNameLength() {
         if (room.length() > EncodedOperation.KEY_BYTES_MAX) {
             throw new SynapException(
                     ErrorCode.KEY_TOO_LARGE, "the room's name exceeds " + EncodedOperation.KEY_BYTES_MAX + " bytes");
@@ -161,9 +164,9 @@ public final class StreamServiceAdapter {
     public boolean configure(Mode mode, Settings settings) {
         requireLogCapacity(64);
         if (mode != Mode.UPDATE && !exists()) {
-            bounds.ensureRoom(engine);
+            streamLimits.ensureRoom(engine);
         }
-        return checked(commands.configure(room, mode, settings)).number() == 1;
+        return checked(streamService.configure(room, mode, settings)).number() == 1;
     }
 
     /** Deletes the room and the exclusive groups that read it. */
@@ -171,18 +174,18 @@ public final class StreamServiceAdapter {
         Bytes name = Bytes.of(room);
         access().ensureWritable(name);
         if (!force && access().isInternalRoom(name.toArray())) {
-            throw InternalRoomRegistry.needsForce("room");
+            throw InternalRoomRegistry.forceRequiredError("room");
         }
-        requireLogCapacity(TopicService.bytesMax(topics.roomReaderCount(name)));
+        requireLogCapacity(TopicService.bytesMax(topics.roomConsumerGroupCount(name)));
         if (!topics.deleteRoom(name)) {
             throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
         }
     }
 
     /**
-     * Checks that the log has capacity for an operation of this size, without the room's name.
+     * Checks that the log has capacity for an operation of this size plus the room's name.
      *
-     * @throws WalFullException to repeat the command when it has
+     * @throws WalFullException if not; the command is then retried later
      */
     public void requireLogCapacity(long bytes) {
         if (!access().hasLogSpace(bytes + room.length() + OVERHEAD_BYTES)) {
@@ -191,13 +194,13 @@ public final class StreamServiceAdapter {
     }
 
     public boolean exists() {
-        boolean found = commands.open(room) != null;
-        commands.close();
+        boolean found = streamService.open(room) != null;
+        streamService.close();
         return found;
     }
 
-    public interface RoomUse<T extends @Nullable Object> {
-        T use(StreamRoom open);
+    public interface RoomReader<T extends @Nullable Object> {
+        T read(StreamRoom lockedRoom);
     }
 
     /**
@@ -205,34 +208,35 @@ public final class StreamServiceAdapter {
      *
      * @throws SynapException ROOM_NOT_FOUND
      */
-    public <T extends @Nullable Object> T with(RoomUse<T> use) {
-        StreamRoom open = commands.open(room);
+    public <T extends @Nullable Object> T withRoom(RoomReader<T> reader) {
+        StreamRoom lockedRoom = streamService.open(room);
         try {
-            if (open == null) {
+            if (lockedRoom == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
             }
-            return use.use(open);
+            return reader.read(lockedRoom);
         } finally {
-            commands.close();
+            streamService.close();
         }
     }
 
     /**
-     * Reads events between two offsets, inclusive, into {@link #batch}. For {@code back}, the first offset is the greater one.
+     * Reads events between two offsets, inclusive, into {@link #batch}. With {@code reverse}, the first offset is the
+     * greater one.
      *
-     * @param epoch of the room; a room that was deleted and created again has another one
+     * @param epoch the expected epoch of the room; nothing is read if the room was deleted or recreated
      * @return the offset at which the next read continues; -1 when there are no more events
      */
-    long read(byte[] name, long epoch, boolean back, long first, long last, int most, int bytesMost) {
-        @Nullable StreamRoom open = commands.open(other.set(name));
+    long read(byte[] name, long epoch, boolean reverse, long first, long last, int countMax, int bytesMax) {
+        @Nullable StreamRoom lockedRoom = streamService.open(scratchName.set(name));
         try {
-            batch.begin(access().openShard().streams(), most, bytesMost);
-            if (open == null || open.epoch() != epoch) {
+            batch.begin(access().openShard().streams(), countMax, bytesMax);
+            if (lockedRoom == null || lockedRoom.epoch() != epoch) {
                 return -1;
             }
-            return access().historyReader().readSlice(open, back, first, last, most, bytesMost, batch);
+            return access().historyReader().readSlice(lockedRoom, reverse, first, last, countMax, bytesMax, batch);
         } finally {
-            commands.close();
+            streamService.close();
         }
     }
 
@@ -242,20 +246,20 @@ public final class StreamServiceAdapter {
      * @throws SynapException ROOM_NOT_FOUND or EVENT_NOT_FOUND
      */
     RoomIdentity readOne(long offset) {
-        return with(open -> {
-            long event = open.event(offset);
+        return withRoom(lockedRoom -> {
+            long event = lockedRoom.event(offset);
             if (event == 0) {
                 throw new SynapException(ErrorCode.EVENT_NOT_FOUND);
             }
             batch.begin(access().openShard().streams(), 1, 0);
-            batch.value(access().historyReader().withFields(open, event));
-            return RoomIdentity.of(open);
+            batch.value(access().historyReader().withFields(lockedRoom, event));
+            return RoomIdentity.of(lockedRoom);
         });
     }
 
     /** Removes the oldest events and returns how many. */
     public long trim(Trim trim) {
         requireLogCapacity(64);
-        return checked(commands.trim(room, trim)).number();
+        return checked(streamService.trim(room, trim)).number();
     }
 }

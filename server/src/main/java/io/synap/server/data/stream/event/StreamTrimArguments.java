@@ -8,7 +8,7 @@ import io.synap.server.transport.resp.RespCommandContext;
 
 /** Parses the options of XADD and XTRIM, and the id of XADD. Confined to one event loop, which reuses it. */
 final class StreamTrimArguments {
-    private static final String BOTH = "syntax error, MAXLEN and MINID options at the same time are not compatible";
+    private static final String CONFLICTING_STRATEGIES = "syntax error, MAXLEN and MINID options at the same time are not compatible";
     /** Maximum number of events that an approximate trim removes when LIMIT is missing. */
     private static final long LIMIT_DEFAULT = 10_000;
 
@@ -16,97 +16,98 @@ final class StreamTrimArguments {
     /** Whether XADD has an id other than {@code *}. */
     boolean hasId;
 
+    /** Whether XADD has the option NOMKSTREAM. */
     boolean existingOnly;
 
-    private final StreamIdCodec lowestId = new StreamIdCodec();
-    private Trim.By by = Trim.By.NOTHING;
+    private final StreamIdCodec minId = new StreamIdCodec();
+    private Trim.By strategy = Trim.By.NOTHING;
     private long lengthMax;
     private boolean approximate;
     private long limit;
     private boolean hasLimit;
 
     /** Parses the options from argument 2 on and returns the index of XADD's id. */
-    int read(RespCommandContext call, boolean adding) {
-        by = Trim.By.NOTHING;
+    int read(RespCommandContext call, boolean isXadd) {
+        strategy = Trim.By.NOTHING;
         approximate = false;
         limit = 0;
         hasLimit = false;
         existingOnly = false;
         hasId = false;
-        int at = 2;
-        while (at < call.count()) {
-            boolean more = at + 1 < call.count();
-            if (adding && call.length(at) == 1 && call.is(at, "*")) {
+        int index = 2;
+        while (index < call.count()) {
+            boolean hasValue = index + 1 < call.count();
+            if (isXadd && call.length(index) == 1 && call.is(index, "*")) {
                 break;
             }
-            if (call.is(at, "MAXLEN") && more) {
-                at = length(call, at);
-            } else if (call.is(at, "MINID") && more) {
-                at = lowestId(call, at);
-            } else if (call.is(at, "LIMIT") && more) {
-                limit = call.integer(++at);
+            if (call.is(index, "MAXLEN") && hasValue) {
+                index = parseMaxLen(call, index);
+            } else if (call.is(index, "MINID") && hasValue) {
+                index = parseMinId(call, index);
+            } else if (call.is(index, "LIMIT") && hasValue) {
+                limit = call.integer(++index);
                 hasLimit = true;
                 if (limit < 0) {
                     throw RespCommandContext.error("The LIMIT argument must be >= 0.");
                 }
-            } else if (adding && call.is(at, "NOMKSTREAM")) {
+            } else if (isXadd && call.is(index, "NOMKSTREAM")) {
                 existingOnly = true;
-            } else if (adding) {
-                if (!id.readNew(call.argument(at))) {
+            } else if (isXadd) {
+                if (!id.readNew(call.argument(index))) {
                     throw new SynapException(ErrorCode.INVALID_EVENT_ID);
                 }
                 hasId = true;
                 break;
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
-            at++;
+            index++;
         }
-        check(adding);
-        return at;
+        check(isXadd);
+        return index;
     }
 
     boolean trims() {
-        return by != Trim.By.NOTHING;
+        return strategy != Trim.By.NOTHING;
     }
 
     Trim trim() {
-        return by == Trim.By.ID
-                ? new Trim(by, approximate, lowestId.millis(), lowestId.sequence(), limit)
-                : new Trim(by, approximate, lengthMax, 0, limit);
+        return strategy == Trim.By.ID
+                ? new Trim(strategy, approximate, minId.millis(), minId.sequence(), limit)
+                : new Trim(strategy, approximate, lengthMax, 0, limit);
     }
 
-    private int length(RespCommandContext call, int option) {
-        int at = begin(call, option, Trim.By.LENGTH);
-        lengthMax = call.integer(at);
+    private int parseMaxLen(RespCommandContext call, int option) {
+        int index = parseStrategy(call, option, Trim.By.LENGTH);
+        lengthMax = call.integer(index);
         if (lengthMax < 0) {
             throw RespCommandContext.error("The MAXLEN argument must be >= 0.");
         }
-        return at;
+        return index;
     }
 
-    private int lowestId(RespCommandContext call, int option) {
-        int at = begin(call, option, Trim.By.ID);
-        RespStreamCommands.readId(call, at, lowestId);
-        return at;
+    private int parseMinId(RespCommandContext call, int option) {
+        int index = parseStrategy(call, option, Trim.By.ID);
+        RespStreamCommands.readId(call, index, minId);
+        return index;
     }
 
     /** Parses a trimming strategy up to its threshold and returns the threshold's index. */
-    private int begin(RespCommandContext call, int option, Trim.By chosen) {
-        if (by != Trim.By.NOTHING) {
-            throw RespCommandContext.error(BOTH);
+    private int parseStrategy(RespCommandContext call, int option, Trim.By chosen) {
+        if (strategy != Trim.By.NOTHING) {
+            throw RespCommandContext.error(CONFLICTING_STRATEGIES);
         }
-        by = chosen;
-        boolean sign = option + 2 < call.count() && (call.is(option + 1, "~") || call.is(option + 1, "="));
-        approximate = sign && call.is(option + 1, "~");
-        return sign ? option + 2 : option + 1;
+        strategy = chosen;
+        boolean hasOperator = option + 2 < call.count() && (call.is(option + 1, "~") || call.is(option + 1, "="));
+        approximate = hasOperator && call.is(option + 1, "~");
+        return hasOperator ? option + 2 : option + 1;
     }
 
-    private void check(boolean adding) {
-        if (limit != 0 && by == Trim.By.NOTHING) {
+    private void check(boolean isXadd) {
+        if (limit != 0 && strategy == Trim.By.NOTHING) {
             throw RespCommandContext.error("syntax error, LIMIT cannot be used without specifying a trimming strategy");
         }
-        if (!adding && by == Trim.By.NOTHING) {
+        if (!isXadd && strategy == Trim.By.NOTHING) {
             throw RespCommandContext.error("syntax error, XTRIM must be called with a trimming strategy");
         }
         if (hasLimit && !approximate) {

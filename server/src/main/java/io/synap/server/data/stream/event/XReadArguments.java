@@ -16,57 +16,57 @@ public final class XReadArguments {
 
     public boolean noAck;
     /** Index of the first room's name. */
-    public int firstRoom;
+    public int firstRoomIndex;
 
-    public int rooms;
+    public int roomCount;
     /** Index of the group's name, which the consumer's name follows; 0 when there is none. */
-    public int group;
+    public int groupIndex;
 
     public void read(RespCommandContext call, boolean grouped) {
         count = 0;
         timeoutMillis = -1;
         noAck = false;
-        firstRoom = 0;
-        group = 0;
-        for (int i = 1; i < call.count() && firstRoom == 0; i++) {
-            int more = call.count() - i - 1;
-            if (call.is(i, "BLOCK") && more > 0) {
+        firstRoomIndex = 0;
+        groupIndex = 0;
+        for (int i = 1; i < call.count() && firstRoomIndex == 0; i++) {
+            int remaining = call.count() - i - 1;
+            if (call.is(i, "BLOCK") && remaining > 0) {
                 timeoutMillis = call.timeoutMillis(++i);
-            } else if (call.is(i, "COUNT") && more > 0) {
+            } else if (call.is(i, "COUNT") && remaining > 0) {
                 count = Math.max(0, call.integer(++i));
-            } else if (call.is(i, "STREAMS") && more > 0) {
-                firstRoom = i + 1;
-            } else if (call.is(i, "GROUP") && more > 1) {
+            } else if (call.is(i, "STREAMS") && remaining > 0) {
+                firstRoomIndex = i + 1;
+            } else if (call.is(i, "GROUP") && remaining > 1) {
                 requireGrouped(grouped, "The GROUP");
-                group = i + 1;
+                groupIndex = i + 1;
                 i += 2;
             } else if (call.is(i, "NOACK")) {
                 requireGrouped(grouped, "The NOACK");
                 noAck = true;
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
-        if (firstRoom == 0) {
-            throw RespCommandContext.syntax();
+        if (firstRoomIndex == 0) {
+            throw RespCommandContext.syntaxError();
         }
-        int names = call.count() - firstRoom;
+        int names = call.count() - firstRoomIndex;
         if (names % 2 != 0) {
             throw RespCommandContext.error(
                     "Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
         }
-        rooms = names / 2;
-        if (grouped && group == 0) {
+        roomCount = names / 2;
+        if (grouped && groupIndex == 0) {
             throw RespCommandContext.error("Missing GROUP option for XREADGROUP");
         }
-        if (rooms == 1) {
-            call.about(firstRoom);
+        if (roomCount == 1) {
+            call.setMetricNameIndex(firstRoomIndex);
         }
     }
 
     /** The shards of the rooms; bit i is shard i. */
     public long shards(RespCommandContext call) {
-        return call.shardsOf(firstRoom, firstRoom + rooms - 1);
+        return call.shardsOf(firstRoomIndex, firstRoomIndex + roomCount - 1);
     }
 
     /** Whether the command has the option BLOCK. */
@@ -77,7 +77,7 @@ public final class XReadArguments {
     /** Replies that there are no events, or waits for them if the command has the option BLOCK. */
     public void await(RespCommandContext call, List<byte[]> names, BlockingCommand.Attempt attempt) {
         // The metrics count a command that waits as a miss.
-        call.missed();
+        call.recordMiss();
         if (timeoutMillis < 0) {
             call.reply().nullArray();
         } else {
@@ -91,8 +91,8 @@ public final class XReadArguments {
         }
     }
 
-    /** The index of a room's id. */
-    public int id(int room) {
-        return firstRoom + rooms + room;
+    /** Returns the argument index of the id for the nth room. */
+    public int idIndex(int room) {
+        return firstRoomIndex + roomCount + room;
     }
 }

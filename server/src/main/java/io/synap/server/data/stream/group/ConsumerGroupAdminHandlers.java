@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConsumerGroupAdminHandlers {
     private static final String EXCLUSIVE = "exclusive";
-    /** Groups that are copied while the shard stays locked. */
+    /** Maximum number of groups that are copied in one acquisition of the shard's lock. */
     private static final int SLICE_GROUPS = 64;
 
-    private final SharedGroupServiceAdapter store;
+    private final SharedGroupServiceAdapter adapter;
 
-    public ConsumerGroupAdminHandlers(SharedGroupServiceAdapter store) {
-        this.store = store;
+    public ConsumerGroupAdminHandlers(SharedGroupServiceAdapter adapter) {
+        this.adapter = adapter;
     }
 
     public void register(CommandRegistry registry) {
@@ -45,57 +45,57 @@ public final class ConsumerGroupAdminHandlers {
     }
 
     private void list(CommandCall call) {
-        store.rooms.room(call);
+        adapter.rooms.selectRoom(call);
         RequestParameters arguments = call.arguments();
-        int limit = store.rooms.limit(arguments);
-        String room = RoomIdentity.text(store.room().toArray());
+        int limit = adapter.rooms.limit(arguments);
+        String room = RoomIdentity.text(adapter.room().toArray());
         String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
         byte[] after = cursor == null || cursor.isEmpty() ? null : cursor.getBytes(StandardCharsets.UTF_8);
         List<SharedGroupStatus> found = new ArrayList<>();
         boolean more = true;
         while (more && found.size() < limit) {
             byte[] from = after;
-            int most = Math.min(SLICE_GROUPS, limit - found.size());
+            int countMax = Math.min(SLICE_GROUPS, limit - found.size());
             List<SharedGroupStatus> slice =
-                    store.commands().inspectAll(store.room(), groups -> slice(groups, from, most));
+                    adapter.groupService().inspectAll(adapter.room(), groups -> slice(groups, from, countMax));
             found.addAll(slice);
-            more = slice.size() == most;
+            more = slice.size() == countMax;
             after = slice.isEmpty() ? after : slice.getLast().name().getBytes(StandardCharsets.UTF_8);
         }
         ResultEncoder out = ListPagination.begin(call);
-        found.forEach(each -> each.write(out, room));
+        found.forEach(group -> group.write(out, room));
         ListPagination.end(out, limit, more ? found.getLast().name() : null);
     }
 
-    private List<SharedGroupStatus> slice(@Nullable RoomConsumerGroups groups, byte @Nullable [] after, int most) {
+    private List<SharedGroupStatus> slice(@Nullable RoomConsumerGroups groups, byte @Nullable [] after, int countMax) {
         List<SharedGroupStatus> slice = new ArrayList<>();
         if (groups != null) {
-            for (SharedConsumerGroup each : groups.after(after)) {
-                if (slice.size() == most) {
+            for (SharedConsumerGroup group : groups.after(after)) {
+                if (slice.size() == countMax) {
                     break;
                 }
-                slice.add(SharedGroupStatus.of(each, store.commands().access()));
+                slice.add(SharedGroupStatus.of(group, adapter.groupService().access()));
             }
         }
         return slice;
     }
 
     private void put(CommandCall call) {
-        store.names(call);
+        adapter.selectGroup(call);
         JsonObjectReader fields = call.payload();
         String type = fields.textOrNull(SharedGroupDescriptors.TYPE);
         if (type != null && !SharedGroupDescriptors.TYPE.choices().contains(type)) {
             throw JsonObjectReader.invalid("'type' must be shared or exclusive");
         }
-        boolean present = store.exists();
-        boolean exclusive = store.isExclusive();
-        if (present ? EXCLUSIVE.equals(type) : exclusive && SharedGroupStatus.SHARED.equals(type)) {
+        boolean sharedExists = adapter.exists();
+        boolean exclusive = adapter.isExclusive();
+        if (sharedExists ? EXCLUSIVE.equals(type) : exclusive && SharedGroupStatus.SHARED.equals(type)) {
             throw new SynapException(
                     ErrorCode.GROUP_EXISTS,
-                    "the room has a group of that name, which is " + (present ? SharedGroupStatus.SHARED : EXCLUSIVE));
+                    "the room has a group of that name, which is " + (sharedExists ? SharedGroupStatus.SHARED : EXCLUSIVE));
         }
         if (exclusive || EXCLUSIVE.equals(type)) {
-            exclusive(call).put(call, store.room(), store.group);
+            exclusive(call).put(call, adapter.room(), adapter.group);
             return;
         }
         if (fields.has(SharedGroupDescriptors.STRATEGY)
@@ -103,13 +103,13 @@ public final class ConsumerGroupAdminHandlers {
                 || fields.has(SharedGroupDescriptors.SESSION_TIMEOUT_SECS)) {
             throw JsonObjectReader.invalid("'strategy' and 'session_timeout_ms' go with the type exclusive");
         }
-        store.requireLogCapacity(128);
-        if (present) {
+        adapter.requireLogCapacity(128);
+        if (sharedExists) {
             configure(fields);
         } else {
             create(fields);
         }
-        call.created(!present);
+        call.created(!sharedExists);
         show(call);
     }
 
@@ -117,58 +117,61 @@ public final class ConsumerGroupAdminHandlers {
         if (fields.has(StreamDescriptors.FROM) || fields.has(StreamDescriptors.FROM_MS)) {
             throw JsonObjectReader.invalid("'from' is for a new group");
         }
-        Config config = SharedGroupSettingsJson.read(fields, store.with(SharedConsumerGroup::config));
-        OperationOutcomes.checked(store.commands().configure(store.room(), store.group, config));
+        Config config = SharedGroupSettingsJson.read(fields, adapter.withGroup(SharedConsumerGroup::config));
+        OperationOutcomes.checked(adapter.groupService().configure(adapter.room(), adapter.group, config));
     }
 
     private void create(JsonObjectReader fields) {
-        Config usual =
-                SharedGroupSettingsJson.defaults(store.commands().limits().pendingMax());
-        Config config = SharedGroupSettingsJson.read(fields, usual);
+        Config defaults =
+                SharedGroupSettingsJson.defaults(adapter.groupService().limits().pendingMax());
+        Config config = SharedGroupSettingsJson.read(fields, defaults);
         Start start = start(fields);
-        OperationOutcomes.checked(store.commands().create(store.room(), store.group, config, start, -1, false));
+        OperationOutcomes.checked(adapter.groupService().create(adapter.room(), adapter.group, config, start, -1, false));
     }
 
     private Start start(JsonObjectReader fields) {
         StreamPageStart start =
-                StreamPageStart.of(fields, false).by(store.commands().access());
+                StreamPageStart.of(fields, false).inNodeTime(adapter.groupService().access());
         if (start.equals(StreamPageStart.FIRST)) {
             return new Start.First();
         }
         if (start.equals(StreamPageStart.LAST)) {
             return new Start.Last();
         }
-        return new Start.At(store.rooms.with(start::forwards));
+        return new Start.At(adapter.rooms.withRoom(start::forwards));
     }
 
     private void get(CommandCall call) {
-        store.names(call);
-        if (store.isExclusive()) {
-            exclusive(call).get(call, store.group);
+        adapter.selectGroup(call);
+        if (adapter.isExclusive()) {
+            exclusive(call).get(call, adapter.group);
         } else {
             show(call);
         }
     }
 
-    /** Exclusive groups have names of their own, beside those of the rooms. */
+    /**
+     * Checks the permission on the group's name, and returns the delegate. The names of exclusive groups are not scoped
+     * to a room, so they need their own check.
+     */
     private ExclusiveGroupDelegate exclusive(CommandCall call) {
-        call.allowed().require(store.group);
-        return store.exclusive();
+        call.accessFilter().require(adapter.group);
+        return adapter.exclusive();
     }
 
     private void show(CommandCall call) {
-        SharedGroupStatus facts =
-                store.with(group -> SharedGroupStatus.of(group, store.commands().access()));
-        facts.write(call.out(), RoomIdentity.text(store.room().toArray()));
+        SharedGroupStatus status =
+                adapter.withGroup(group -> SharedGroupStatus.of(group, adapter.groupService().access()));
+        status.write(call.out(), RoomIdentity.text(adapter.room().toArray()));
     }
 
     private void delete(CommandCall call) {
-        store.names(call);
-        if (store.isExclusive()) {
-            exclusive(call).delete(store.group);
+        adapter.selectGroup(call);
+        if (adapter.isExclusive()) {
+            exclusive(call).delete(adapter.group);
         } else {
-            store.requireLogCapacity(0);
-            OperationOutcomes.checked(store.commands().delete(store.room(), store.group));
+            adapter.requireLogCapacity(0);
+            OperationOutcomes.checked(adapter.groupService().delete(adapter.room(), adapter.group));
         }
         call.out().beginObject().name("success").flag(true).endObject();
     }

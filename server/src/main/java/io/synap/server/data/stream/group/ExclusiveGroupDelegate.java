@@ -3,7 +3,9 @@ package io.synap.server.data.stream.group;
 import io.synap.protocol.memory.NativeRange;
 import io.synap.server.core.dispatch.CommandCall;
 
-/** The exclusive groups that read rooms, for the commands that apply to both types of groups. Confined to one event loop. */
+/**
+ * Handles exclusive groups on behalf of the room commands that apply to both group types. Confined to one event loop.
+ */
 public interface ExclusiveGroupDelegate {
     /** Whether an exclusive group of this name reads the room. */
     boolean has(NativeRange room, NativeRange group);

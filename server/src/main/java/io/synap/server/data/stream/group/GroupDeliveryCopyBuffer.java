@@ -16,9 +16,9 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
     private long[] offsets = new long[16];
     private long[] millis = new long[16];
     private long[] sequences = new long[16];
-    private long[] numbers = new long[16];
+    private long[] deliveryNumbers = new long[16];
     private long[] deadlines = new long[16];
-    private int[] counts = new int[16];
+    private int[] deliveryCounts = new int[16];
     /** Index in {@link #events}; -1 for a delivery without its event. */
     private int[] eventIndexes = new int[16];
 
@@ -35,14 +35,14 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
     }
 
     /**
-     * Clears the batch and reserves memory.
+     * Clears the buffer and reserves memory.
      *
-     * @param space of the room's shard
+     * @param streamStore the stream store of the room's shard
      * @param countMax maximum number of deliveries
      * @param bytesMax maximum size of their events
      */
-    public void begin(ShardStreamStore space, int countMax, long bytesMax) {
-        events.begin(space, countMax, bytesMax);
+    public void begin(ShardStreamStore streamStore, int countMax, long bytesMax) {
+        events.begin(streamStore, countMax, bytesMax);
         count = 0;
         nextMillis = 0;
         nextSequence = 0;
@@ -50,9 +50,9 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
             offsets = new long[countMax];
             millis = new long[countMax];
             sequences = new long[countMax];
-            numbers = new long[countMax];
+            deliveryNumbers = new long[countMax];
             deadlines = new long[countMax];
-            counts = new int[countMax];
+            deliveryCounts = new int[countMax];
             eventIndexes = new int[countMax];
             removed = new boolean[countMax];
             redelivered = new boolean[countMax];
@@ -70,10 +70,10 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
         offsets[count] = GroupEventDelivery.offset(delivery);
         millis[count] = GroupEventDelivery.idMillis(delivery);
         sequences[count] = GroupEventDelivery.idNumber(delivery);
-        numbers[count] = GroupEventDelivery.deliveryNumber(delivery);
+        deliveryNumbers[count] = GroupEventDelivery.deliveryNumber(delivery);
         deadlines[count] = access.toWall(GroupEventDelivery.deadline(delivery));
-        counts[count] = GroupEventDelivery.deliveries(delivery);
-        removed[count] = GroupEventDelivery.isGone(delivery);
+        deliveryCounts[count] = GroupEventDelivery.deliveries(delivery);
+        removed[count] = GroupEventDelivery.isRemoved(delivery);
         redelivered[count] = GroupEventDelivery.isRedelivered(delivery);
         long event = GroupEventDelivery.event(delivery);
         eventIndexes[count] = event == 0 ? -1 : events.count();
@@ -92,7 +92,7 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
     }
 
     /** The index of the event in {@link #events}; -1 if the room has removed it or only its id was requested. */
-    public int event(int index) {
+    public int eventIndex(int index) {
         return eventIndexes[index];
     }
 
@@ -108,9 +108,9 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
         return sequences[index];
     }
 
-    /** The number of the delivery, which an acknowledgement repeats; 0 if it needs none. */
-    public long number(int index) {
-        return numbers[index];
+    /** Returns the delivery number for the receipt; 0 if the delivery needs no acknowledgement. */
+    public long deliveryNumber(int index) {
+        return deliveryNumbers[index];
     }
 
     /** When the lease ends, milliseconds since 1970; 0 for never. */
@@ -120,7 +120,7 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
 
     /** The event's delivery count, including this delivery. */
     public int deliveryCount(int index) {
-        return counts[index];
+        return deliveryCounts[index];
     }
 
     /** See {@link GroupEventDelivery#isRedelivered}. */
@@ -133,7 +133,9 @@ public final class GroupDeliveryCopyBuffer implements OperationResultSink {
         return removed[index];
     }
 
-    /** The milliseconds of the id from which the next claim continues; 0-0 when there is nothing left to claim. */
+    /**
+     * With {@link #nextSequence()}, the id at which the next XAUTOCLAIM continues; 0-0 when nothing is left to claim.
+     */
     public long nextMillis() {
         return nextMillis;
     }

@@ -34,17 +34,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles the commands on a shared group's pending events and its dead letters. Confined to one event loop. */
 public final class PendingEntryHandlers {
-    /** Items that are copied while the shard stays locked. */
-    private static final int SLICE = 64;
+    /** Maximum number of entries that are copied in one acquisition of the shard's lock. */
+    private static final int ENTRIES_PER_SLICE = 64;
 
-    private final SharedGroupServiceAdapter store;
+    private final SharedGroupServiceAdapter adapter;
     private final StreamDeadLetterService deadLetters;
-    private final RedriveStartListener redrives;
+    private final RedriveStartListener redriveListener;
 
-    public PendingEntryHandlers(SharedGroupServiceAdapter store, RedriveStartListener redrives) {
-        this.store = store;
-        this.deadLetters = store.commands().deadLetters();
-        this.redrives = redrives;
+    public PendingEntryHandlers(SharedGroupServiceAdapter adapter, RedriveStartListener redriveListener) {
+        this.adapter = adapter;
+        this.deadLetters = adapter.groupService().deadLetters();
+        this.redriveListener = redriveListener;
     }
 
     public void register(CommandRegistry registry) {
@@ -58,55 +58,55 @@ public final class PendingEntryHandlers {
     }
 
     private void list(CommandCall call, boolean dead) {
-        store.shared(call);
+        adapter.selectSharedGroup(call);
         RequestParameters arguments = call.arguments();
-        int limit = store.rooms.limit(arguments);
+        int limit = adapter.rooms.limit(arguments);
         String consumer = arguments.textOrNull(DeliveryFields.CONSUMER);
         String cursor = arguments.textOrNull(CommonCommandFields.CURSOR);
         long next = "".equals(cursor) ? 0 : ListPagination.position(cursor);
         List<PendingEntryInfo> found = new ArrayList<>();
         while (next >= 0 && found.size() < limit) {
             long from = next;
-            int most = Math.min(SLICE, limit - found.size());
-            next = store.with(group -> visit(group, dead, consumer, from, most, found));
+            int countMax = Math.min(ENTRIES_PER_SLICE, limit - found.size());
+            next = adapter.withGroup(group -> copyEntries(group, dead, consumer, from, countMax, found));
         }
         ResultEncoder out = ListPagination.begin(call);
-        found.forEach(each -> each.write(out));
+        found.forEach(entry -> entry.write(out));
         ListPagination.end(out, limit, next < 0 ? null : Long.toString(next));
     }
 
     /** Copies items from an offset on; returns the offset of the next one, or -1 after the last. */
-    private long visit(
+    private long copyEntries(
             SharedConsumerGroup group,
             boolean dead,
             @Nullable String consumer,
             long from,
-            int most,
+            int countMax,
             List<PendingEntryInfo> target) {
         SharedConsumerGroup.PendingVisitor visitor = pending -> target.add(snapshot(group, pending));
         if (dead) {
-            return group.visitDead(from, most, visitor);
+            return group.visitDeadLetters(from, countMax, visitor);
         }
-        GroupConsumer only = null;
+        GroupConsumer consumerFilter = null;
         if (consumer != null) {
-            store.consumer.set(consumer);
-            only = group.consumer(store.consumer.address(), store.consumer.length());
-            if (only == null) {
+            adapter.consumer.set(consumer);
+            consumerFilter = group.consumer(adapter.consumer.address(), adapter.consumer.length());
+            if (consumerFilter == null) {
                 throw new SynapException(ErrorCode.CONSUMER_NOT_FOUND);
             }
         }
-        return group.visitPending(only, from, most, visitor);
+        return group.visitPending(consumerFilter, from, countMax, visitor);
     }
 
     private PendingEntryInfo snapshot(SharedConsumerGroup group, long pending) {
-        return PendingEntryInfo.of(group, pending, store.commands().access());
+        return PendingEntryInfo.of(group, pending, adapter.groupService().access());
     }
 
     private void deadLetter(CommandCall call) {
-        store.shared(call);
+        adapter.selectSharedGroup(call);
         long offset = call.number(2, StreamDescriptors.OFFSET.name());
-        PendingEntryInfo found = store.with(group -> {
-            long pending = group.dead(offset);
+        PendingEntryInfo found = adapter.withGroup(group -> {
+            long pending = group.deadLetter(offset);
             return pending == 0 ? null : snapshot(group, pending);
         });
         if (found == null) {
@@ -116,20 +116,20 @@ public final class PendingEntryHandlers {
     }
 
     private void redrive(CommandCall call) {
-        store.shared(call);
+        adapter.selectSharedGroup(call);
         JsonObjectReader fields = call.payload();
         if (fields.has(SharedGroupDescriptors.OFFSETS)) {
             List<Long> offsets = offsets(fields);
-            store.requireLogCapacity(16L * offsets.size());
+            adapter.requireLogCapacity(16L * offsets.size());
             List<String> names = offsets.stream().map(String::valueOf).toList();
             OperationOutcome outcome =
-                    deadLetters.redrive(store.room(), store.group, new Selection.Offsets(offsets), 0, 0);
+                    deadLetters.redrive(adapter.room(), adapter.group, new Selection.Offsets(offsets), 0, 0);
             OperationOutcomes.writeItems(call.out(), "offset", names, OperationOutcomes.checked(outcome));
             return;
         }
         if (fields.flag(SharedGroupDescriptors.RESUME)) {
             control(RedriveAction.RESUME);
-            writeState(call.out());
+            writeRedriveState(call.out());
             return;
         }
         long limit = fields.integer(DeliveryFields.REDRIVE_LIMIT, 0);
@@ -137,25 +137,25 @@ public final class PendingEntryHandlers {
         if (limit < 0 || rate < 0 || rate > Integer.MAX_VALUE) {
             throw JsonObjectReader.invalid("'limit' and 'rate_per_second' must not be negative");
         }
-        OperationRequester by = call.checkedRequester();
-        store.requireLogCapacity(1024);
-        OperationOutcomes.checked(deadLetters.redrive(store.room(), store.group, matching(fields), limit, (int) rate));
-        redrives.started(by, Bytes.of(store.room()), Bytes.of(store.group));
-        writeState(call.out());
+        OperationRequester requester = call.checkedRequester();
+        adapter.requireLogCapacity(1024);
+        OperationOutcomes.checked(deadLetters.redrive(adapter.room(), adapter.group, matching(fields), limit, (int) rate));
+        redriveListener.onRedriveStarted(requester, Bytes.of(adapter.room()), Bytes.of(adapter.group));
+        writeRedriveState(call.out());
     }
 
     private void control(RedriveAction action) {
-        store.requireLogCapacity(16);
-        OperationOutcomes.checked(deadLetters.control(store.room(), store.group, action));
+        adapter.requireLogCapacity(16);
+        OperationOutcomes.checked(deadLetters.control(adapter.room(), adapter.group, action));
     }
 
     private List<Long> offsets(JsonObjectReader fields) {
         List<Long> offsets = new ArrayList<>();
-        for (JsonNode each : fields.array(SharedGroupDescriptors.OFFSETS, store.rooms.batchMax())) {
-            if (!each.isIntegralNumber() || !each.canConvertToLong()) {
+        for (JsonNode entry : fields.array(SharedGroupDescriptors.OFFSETS, adapter.rooms.batchMax())) {
+            if (!entry.isIntegralNumber() || !entry.canConvertToLong()) {
                 throw JsonObjectReader.invalid("field 'offsets' must hold integers");
             }
-            offsets.add(each.longValue());
+            offsets.add(entry.longValue());
         }
         if (offsets.isEmpty()) {
             throw JsonObjectReader.invalid("field 'offsets' is empty");
@@ -179,33 +179,33 @@ public final class PendingEntryHandlers {
 
     private long time(JsonObjectReader fields, String name) {
         long time = fields.integer(name, 0);
-        return time <= 0 ? time : store.commands().access().ofWall(time);
+        return time <= 0 ? time : adapter.groupService().access().ofWall(time);
     }
 
     private void redriveState(CommandCall call) {
-        store.shared(call);
-        writeState(call.out());
+        adapter.selectSharedGroup(call);
+        writeRedriveState(call.out());
     }
 
-    private void writeState(ResultEncoder out) {
-        store.with(group -> {
+    private void writeRedriveState(ResultEncoder out) {
+        adapter.withGroup(group -> {
             RedriveJob job = group.redrive();
             out.beginObject().name("active").flag(job != null && job.isActive());
             out.name("halted").flag(job != null && job.isPaused());
             out.name("redriven").number(job == null ? 0 : job.redriven());
-            out.name("died_again").number(job == null ? 0 : job.diedAgain()).endObject();
+            out.name("died_again").number(job == null ? 0 : job.deadLetteredAgain()).endObject();
             return true;
         });
     }
 
     private void stopRedrive(CommandCall call) {
-        store.shared(call);
+        adapter.selectSharedGroup(call);
         control(RedriveAction.CANCEL);
         call.out().beginObject().name("success").flag(true).endObject();
     }
 
     private void purge(CommandCall call) {
-        store.shared(call);
+        adapter.selectSharedGroup(call);
         JsonObjectReader fields = call.payload();
         Selection selection =
                 fields.has(SharedGroupDescriptors.OFFSETS) ? new Selection.Offsets(offsets(fields)) : matching(fields);
@@ -216,10 +216,10 @@ public final class PendingEntryHandlers {
         }
     }
 
-    /** Removes dead letters, for a time slice in each turn of the event loop. */
+    /** Removes dead letters, for one time slice in each event loop iteration. */
     private final class Purge implements SlicedReplyWriter {
-        private final byte[] room = store.room().toArray();
-        private final byte[] group = store.group.toArray();
+        private final byte[] room = adapter.room().toArray();
+        private final byte[] group = adapter.group.toArray();
         private final Selection selection;
         private long from;
         private long purged;
@@ -230,13 +230,13 @@ public final class PendingEntryHandlers {
 
         @Override
         public boolean write(ResultEncoder out) {
-            store.room().set(room);
-            store.group.set(group);
-            store.requireLogCapacity(1024);
+            adapter.room().set(room);
+            adapter.group.set(group);
+            adapter.requireLogCapacity(1024);
             long start = System.nanoTime();
             do {
                 OperationOutcome outcome =
-                        OperationOutcomes.checked(deadLetters.purge(store.room(), store.group, selection, from));
+                        OperationOutcomes.checked(deadLetters.purge(adapter.room(), adapter.group, selection, from));
                 purged += outcome.number();
                 from = selection instanceof Selection.Offsets ? -1 : outcome.itemNumber(0);
             } while (from >= 0 && System.nanoTime() - start < EventLoopTimeSlices.SLICE_NANOS);

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * A snapshot of the state of a pending event or dead letter.
  *
  * @param reason why it is a dead letter; null for a pending event
- * @param at for a dead letter, when it became one; for a pending event, when its lease or delay ends, 0 for never
+ * @param stateMillis for a dead letter, when it was dead-lettered; for a pending event, when its lease or delay ends, 0
+ *     for never
  */
 record PendingEntryInfo(
         long offset,
@@ -29,7 +30,7 @@ record PendingEntryInfo(
         @Nullable DeathReason reason,
         int deliveries,
         long deliveredAt,
-        long at,
+        long stateMillis,
         String error,
         List<Attempt> history) {
 
@@ -60,7 +61,7 @@ record PendingEntryInfo(
                 PendingStreamEntry.deliveries(pending),
                 access.toWall(PendingStreamEntry.deliveredAt(pending)),
                 access.toWall(
-                        reason == null ? PendingStreamEntry.deadline(pending) : PendingStreamEntry.diedAt(pending)),
+                        reason == null ? PendingStreamEntry.deadline(pending) : PendingStreamEntry.deadLetteredAt(pending)),
                 errorLength == 0
                         ? ""
                         : RoomIdentity.text(RawMemory.toArray(DeliveryFailureHistory.error(failures), errorLength)),
@@ -96,15 +97,15 @@ record PendingEntryInfo(
         out.name("consumer").any(consumer).name("delivery_count").number(deliveries);
         out.name("handed_out_at").number(deliveredAt);
         if (reason == null) {
-            out.name("deadline").any(at == 0 ? null : at);
+            out.name("deadline").any(stateMillis == 0 ? null : stateMillis);
         } else {
-            out.name("reason").text(reason.text()).name("died_at").number(at);
+            out.name("reason").text(reason.text()).name("died_at").number(stateMillis);
         }
         out.name("last_error").any(error.isEmpty() ? null : error);
         out.name("history").beginArray();
-        for (Attempt each : history) {
-            out.beginObject().name("ended_at").number(each.endedAt());
-            out.name("how").text(each.cause()).name("consumer").any(each.consumer());
+        for (Attempt attempt : history) {
+            out.beginObject().name("ended_at").number(attempt.endedAt());
+            out.name("how").text(attempt.cause()).name("consumer").any(attempt.consumer());
             out.endObject();
         }
         out.endArray().endObject();

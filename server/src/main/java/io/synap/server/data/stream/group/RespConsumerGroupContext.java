@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The shared state of consumer group commands. Confined to one event loop. */
 public final class RespConsumerGroupContext {
-    private final SharedGroupService commands;
+    private final SharedGroupService groupService;
     private final RespStreamReader reader;
     private final DataNode node;
     private final GroupDeliveryCopyBuffer batch;
 
-    public RespConsumerGroupContext(SharedGroupService commands, RespStreamReader reader, DataNode node) {
-        this.commands = commands;
-        this.batch = new GroupDeliveryCopyBuffer(commands.access());
+    public RespConsumerGroupContext(SharedGroupService groupService, RespStreamReader reader, DataNode node) {
+        this.groupService = groupService;
+        this.batch = new GroupDeliveryCopyBuffer(groupService.access());
         this.reader = reader;
         this.node = node;
     }
@@ -38,8 +38,8 @@ public final class RespConsumerGroupContext {
         new RespStreamClaimCommands(this).register(table);
     }
 
-    SharedGroupService commands() {
-        return commands;
+    SharedGroupService groupService() {
+        return groupService;
     }
 
     RespStreamReader reader() {
@@ -47,10 +47,10 @@ public final class RespConsumerGroupContext {
     }
 
     /** Returns the empty batch, with memory for deliveries of a room's events. */
-    GroupDeliveryCopyBuffer batch(NativeRange room, int countMax) {
+    GroupDeliveryCopyBuffer beginBatch(NativeRange room, int countMax) {
         int shard = HashSlots.shardOf(room.address(), room.length());
-        ShardStreamStore space = node.engine().shard(shard).streams();
-        batch.begin(space, countMax, commands.limits().readBytesMax());
+        ShardStreamStore streamStore = node.engine().shard(shard).streams();
+        batch.begin(streamStore, countMax, groupService.limits().readBytesMax());
         return batch;
     }
 
@@ -70,24 +70,24 @@ public final class RespConsumerGroupContext {
     /** @throws SynapException GROUP_NOT_FOUND */
     void require(RespCommandContext call, int room, int group) {
         if (!exists(call, room, group)) {
-            throw missing(call, room, group, "");
+            throw groupNotFound(call, room, group, "");
         }
     }
 
-    static SynapException missing(RespCommandContext call, int room, int group, String where) {
+    static SynapException groupNotFound(RespCommandContext call, int room, int group, String suffix) {
         return new SynapException(
                 ErrorCode.GROUP_NOT_FOUND,
-                "No such key '" + text(call, room) + "' or consumer group '" + text(call, group) + "'" + where);
+                "No such key '" + text(call, room) + "' or consumer group '" + text(call, group) + "'" + suffix);
     }
 
-    /** The error of XGROUP and XINFO, whose text differs from that of {@link #missing}. */
-    static SynapException missingInRoom(RespCommandContext call, int room, int group) {
+    /** Returns the error of XGROUP and XINFO, whose text differs from that of {@link #groupNotFound}. */
+    static SynapException groupNotFoundInRoom(RespCommandContext call, int room, int group) {
         return new SynapException(
                 ErrorCode.GROUP_NOT_FOUND,
                 "No such consumer group '" + text(call, group) + "' for key name '" + text(call, room) + "'");
     }
 
     private static String text(RespCommandContext call, int argument) {
-        return RespCommandTable.cText(call.arguments(), argument, call.length(argument));
+        return RespCommandTable.cString(call.arguments(), argument, call.length(argument));
     }
 }

@@ -13,15 +13,18 @@ import io.synap.server.transport.resp.RespCommandContext;
 import io.synap.server.transport.resp.ResumableCommand;
 import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
-/** XPENDING with a range. Events that change between two steps may be missing. Confined to one event loop; an instance is one command. */
+/**
+ * One execution of XPENDING with a range, in steps. Entries that change between two steps may be missing. Confined to
+ * one event loop.
+ */
 final class RespPendingListCommand implements ResumableCommand {
     private final RespStreamReader reader;
     private final StreamIdCodec start = new StreamIdCodec();
     private final StreamIdCodec end = new StreamIdCodec();
     private final long idleMillis;
     private final long countMax;
-    /** The argument with the consumer; 0 for none. */
-    private final int consumer;
+    /** The argument index of the consumer's name; 0 for none. */
+    private final int consumerIndex;
 
     private final RespReplyEncoder items;
     private int listed;
@@ -33,19 +36,19 @@ final class RespPendingListCommand implements ResumableCommand {
         this.reader = reader;
         int count = call.count();
         if (count < 6 || count > 9) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
-        int at = call.is(3, "IDLE") ? 5 : 3;
-        idleMillis = at == 5 ? call.integer(4) : 0;
-        if (count < at + 3) {
-            throw RespCommandContext.syntax();
+        int startIndex = call.is(3, "IDLE") ? 5 : 3;
+        idleMillis = startIndex == 5 ? call.integer(4) : 0;
+        if (count < startIndex + 3) {
+            throw RespCommandContext.syntaxError();
         }
-        countMax = Math.max(0, call.integer(at + 2));
-        RespStreamCommands.readBound(call, at, start, false);
-        RespStreamCommands.readBound(call, at + 1, end, true);
-        consumer = at + 3 < count ? at + 3 : 0;
-        items = call.progress().gathered(call);
-        // After a wait for the shard the command starts again.
+        countMax = Math.max(0, call.integer(startIndex + 2));
+        RespStreamCommands.readBound(call, startIndex, start, false);
+        RespStreamCommands.readBound(call, startIndex + 1, end, true);
+        consumerIndex = startIndex + 3 < count ? startIndex + 3 : 0;
+        items = call.progress().partialReply(call);
+        // Discard earlier output, because the command restarts after waiting for a busy shard.
         items.discard();
     }
 
@@ -55,15 +58,15 @@ final class RespPendingListCommand implements ResumableCommand {
         try {
             SharedConsumerGroup group = RespConsumerGroupContext.find(room, call.argument(2));
             if (group == null) {
-                throw RespConsumerGroupContext.missing(call, 1, 2, "");
+                throw RespConsumerGroupContext.groupNotFound(call, 1, 2, "");
             }
-            GroupConsumer only = consumer == 0 ? null : group.consumer(call.address(consumer), call.length(consumer));
+            GroupConsumer consumerFilter = consumerIndex == 0 ? null : group.consumer(call.address(consumerIndex), call.length(consumerIndex));
             long from = next < 0 ? group.pendingCeilingOfId(start.millis(), start.sequence()) : next;
             long now = call.access().now();
-            next = from < 0 || (consumer != 0 && only == null)
+            next = from < 0 || (consumerIndex != 0 && consumerFilter == null)
                     ? -1
                     : group.visitPending(
-                            only, from, ShardTransaction.ATOMIC_KEYS_MAX, pending -> visit(group, pending, now));
+                            consumerFilter, from, ShardTransaction.ATOMIC_KEYS_MAX, pending -> visit(group, pending, now));
         } finally {
             reader.close();
         }
@@ -90,7 +93,7 @@ final class RespPendingListCommand implements ResumableCommand {
         if (idle >= idleMillis) {
             GroupConsumer holder = group.holder(pending);
             items.array(4);
-            RespStreamPendingCommands.id(items, pending);
+            RespStreamPendingCommands.writeId(items, pending);
             items.bulk(holder == null ? new byte[0] : holder.name());
             items.integer(idle);
             items.integer(PendingStreamEntry.deliveries(pending));

@@ -22,23 +22,23 @@ import java.util.function.Consumer;
 
 /** XCLAIM and XAUTOCLAIM: moves pending events to another consumer. Confined to one event loop. */
 final class RespStreamClaimCommands {
-    /** Ids that one operation claims, which bounds the size of what it delivers. */
+    /** Maximum number of ids that one operation claims, which bounds the size of its deliveries. */
     private static final int IDS_PER_OPERATION = 64;
 
     /** A claim with more ids yields to other clients. */
     private static final int IDS_PER_STEP = 2048;
 
-    private static final int FIRST_ID = 5;
+    private static final int FIRST_ID_INDEX = 5;
     private static final int COUNT_DEFAULT = 100;
     private static final long COUNT_MAX = Long.MAX_VALUE / 16;
 
-    private final RespConsumerGroupContext scope;
+    private final RespConsumerGroupContext context;
     private final SharedGroupDeliveryService deliveries;
     private final StreamIdCodec id = new StreamIdCodec();
 
-    RespStreamClaimCommands(RespConsumerGroupContext scope) {
-        this.scope = scope;
-        this.deliveries = scope.commands().deliveries();
+    RespStreamClaimCommands(RespConsumerGroupContext context) {
+        this.context = context;
+        this.deliveries = context.groupService().deliveries();
     }
 
     void register(RespCommandTable table) {
@@ -47,9 +47,9 @@ final class RespStreamClaimCommands {
     }
 
     private void claim(RespCommandContext call) {
-        scope.require(call, 1, 2);
-        long idleMillis = idle(call, "Invalid min-idle-time argument for XCLAIM");
-        int end = FIRST_ID;
+        context.require(call, 1, 2);
+        long idleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XCLAIM");
+        int end = FIRST_ID_INDEX;
         while (end < call.count() && id.read(call.argument(end), 0)) {
             call.arguments().countCopy(end);
             end++;
@@ -57,7 +57,10 @@ final class RespStreamClaimCommands {
         call.run(new ClaimSteps(end, options(call, end, idleMillis)));
     }
 
-    /** The ids that are done are in the command's progress, so that it continues after a wait for a shard. */
+    /**
+     * Executes XCLAIM in steps. The position is kept in the command's progress, so that the command resumes there after
+     * waiting for a busy shard.
+     */
     private final class ClaimSteps implements ResumableCommand {
         private final int end;
         private final Claim options;
@@ -70,9 +73,9 @@ final class RespStreamClaimCommands {
         @Override
         public boolean step(RespCommandContext call) {
             SlicedCommandProgress progress = call.progress();
-            int from = FIRST_ID + progress.next() - 1;
+            int from = FIRST_ID_INDEX + progress.nextArgument() - 1;
             int to = call.isAtomic() ? end : Math.min(end, from + IDS_PER_STEP);
-            if (from > FIRST_ID && !call.hasLogSpace((long) RespStreamCommands.ID_BYTES * IDS_PER_STEP)) {
+            if (from > FIRST_ID_INDEX && !call.hasLogSpace((long) RespStreamCommands.ID_BYTES * IDS_PER_STEP)) {
                 return false;
             }
             List<Target.Id> ids = new ArrayList<>();
@@ -80,19 +83,19 @@ final class RespStreamClaimCommands {
                 var _ = id.read(call.argument(i), 0);
                 ids.add(new Target.Id(id.millis(), id.sequence()));
             }
-            RespReplyEncoder events = progress.gathered(call);
-            deliveries.together(
+            RespReplyEncoder events = progress.partialReply(call);
+            deliveries.executeAtomically(
                     List.of(call.arguments().bytes(1)),
-                    () -> inParts(
+                    () -> forEachChunk(
                             ids,
-                            part -> deliveries.claim(
+                            chunk -> deliveries.claim(
                                     call.nameAt(1),
                                     call.argument(2),
                                     call.argument(3),
                                     options,
-                                    part,
+                                    chunk,
                                     ShardAccessor.noSink())),
-                    () -> inParts(ids, part -> progress.addResults(part.size(), claim(call, options, part, events))));
+                    () -> forEachChunk(ids, chunk -> progress.addResults(chunk.size(), claim(call, options, chunk, events))));
             if (to == end) {
                 call.reply().array((int) progress.total());
                 call.reply().append(events);
@@ -104,7 +107,7 @@ final class RespStreamClaimCommands {
         public void close() {}
     }
 
-    private static void inParts(List<Target.Id> ids, Consumer<List<Target.Id>> operation) {
+    private static void forEachChunk(List<Target.Id> ids, Consumer<List<Target.Id>> operation) {
         int from = 0;
         do {
             int to = Math.min(ids.size(), from + IDS_PER_OPERATION);
@@ -113,11 +116,11 @@ final class RespStreamClaimCommands {
         } while (from < ids.size());
     }
 
-    private static long idle(RespCommandContext call, String error) {
-        return Math.max(0, number(call, 4, error));
+    private static long parseMinIdle(RespCommandContext call, String error) {
+        return Math.max(0, parseLong(call, 4, error));
     }
 
-    private static long number(RespCommandContext call, int argument, String error) {
+    private static long parseLong(RespCommandContext call, int argument, String error) {
         long value = call.integerOr(argument, Long.MIN_VALUE);
         if (value == Long.MIN_VALUE && !call.is(argument, "-9223372036854775808")) {
             throw RespCommandContext.error(error);
@@ -132,22 +135,22 @@ final class RespStreamClaimCommands {
         boolean justIds = false;
         id.set(0, 0);
         for (int i = from; i < call.count(); i++) {
-            boolean more = i + 1 < call.count();
+            boolean hasValue = i + 1 < call.count();
             if (call.is(i, "FORCE")) {
                 force = true;
             } else if (call.is(i, "JUSTID")) {
                 justIds = true;
-            } else if (call.is(i, "IDLE") && more) {
-                deliveredAt = call.access().now() - number(call, ++i, "Invalid IDLE option argument for XCLAIM");
-            } else if (call.is(i, "TIME") && more) {
-                long time = number(call, ++i, "Invalid TIME option argument for XCLAIM");
+            } else if (call.is(i, "IDLE") && hasValue) {
+                deliveredAt = call.access().now() - parseLong(call, ++i, "Invalid IDLE option argument for XCLAIM");
+            } else if (call.is(i, "TIME") && hasValue) {
+                long time = parseLong(call, ++i, "Invalid TIME option argument for XCLAIM");
                 deliveredAt = time < 0 ? -1 : call.access().ofWall(time);
-            } else if (call.is(i, "RETRYCOUNT") && more) {
-                deliveryCount = number(call, ++i, "Invalid RETRYCOUNT option argument for XCLAIM");
-            } else if (call.is(i, "LASTID") && more) {
+            } else if (call.is(i, "RETRYCOUNT") && hasValue) {
+                deliveryCount = parseLong(call, ++i, "Invalid RETRYCOUNT option argument for XCLAIM");
+            } else if (call.is(i, "LASTID") && hasValue) {
                 RespStreamCommands.readId(call, ++i, id);
             } else {
-                String option = RespCommandTable.cText(call.arguments(), i, call.length(i));
+                String option = RespCommandTable.cString(call.arguments(), i, call.length(i));
                 throw RespCommandContext.error("Unrecognized XCLAIM option '" + option + "'");
             }
         }
@@ -162,37 +165,38 @@ final class RespStreamClaimCommands {
     }
 
     private int claim(RespCommandContext call, Claim options, List<Target.Id> ids, RespReplyEncoder target) {
-        GroupDeliveryCopyBuffer batch = scope.batch(call.nameAt(1), Math.max(1, ids.size()));
+        GroupDeliveryCopyBuffer batch = context.beginBatch(call.nameAt(1), Math.max(1, ids.size()));
         OperationOutcome outcome =
                 deliveries.claim(call.nameAt(1), call.argument(2), call.argument(3), options, ids, batch);
-        // A throttled part is skipped if earlier ones have claimed events, because the client has to get them.
+        // If earlier chunks have claimed events, a throttled chunk is skipped instead of failing the command, because
+        // the client must receive those events.
         if (outcome.rejection() != ErrorCode.OUT_OF_MEMORY || call.progress().total() == 0) {
             OperationOutcomes.checked(outcome);
         }
-        int claimed = writePresent(target, batch);
+        int claimed = writeExisting(target, batch);
         batch.clear();
         return claimed;
     }
 
     /** Writes the events that the room still has; returns how many. */
-    private int writePresent(RespReplyEncoder target, GroupDeliveryCopyBuffer batch) {
+    private int writeExisting(RespReplyEncoder target, GroupDeliveryCopyBuffer batch) {
         int written = 0;
         for (int i = 0; i < batch.count(); i++) {
             if (batch.isRemoved(i)) {
                 continue;
             }
             written++;
-            if (batch.event(i) < 0) {
-                RespStreamEntryWriter.id(target, batch.millis(i), batch.sequence(i));
+            if (batch.eventIndex(i) < 0) {
+                RespStreamEntryWriter.writeId(target, batch.millis(i), batch.sequence(i));
             } else {
-                scope.reader().events().event(target, batch.events(), batch.event(i));
+                context.reader().entryWriter().event(target, batch.events(), batch.eventIndex(i));
             }
         }
         return written;
     }
 
     private void autoClaim(RespCommandContext call) {
-        long idleMillis = idle(call, "Invalid min-idle-time argument for XAUTOCLAIM");
+        long idleMillis = parseMinIdle(call, "Invalid min-idle-time argument for XAUTOCLAIM");
         RespStreamCommands.readBound(call, 5, id, false);
         boolean justIds = false;
         long count = COUNT_DEFAULT;
@@ -205,15 +209,15 @@ final class RespStreamClaimCommands {
             } else if (call.is(i, "JUSTID")) {
                 justIds = true;
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
-        scope.require(call, 1, 2);
-        int countMax = (int) Math.min(count, scope.commands().limits().countMax());
-        GroupDeliveryCopyBuffer batch = scope.batch(call.nameAt(1), countMax);
+        context.require(call, 1, 2);
+        int countMax = (int) Math.min(count, context.groupService().limits().countMax());
+        GroupDeliveryCopyBuffer batch = context.beginBatch(call.nameAt(1), countMax);
         OperationOutcome outcome = deliveries.autoClaim(
                 call.nameAt(1), call.argument(2), call.argument(3), idleMillis, id, countMax, justIds, batch);
-        if (!call.rejected(outcome)) {
+        if (!call.replyIfRejected(outcome)) {
             reply(call.reply(), batch);
         }
         batch.clear();
@@ -225,13 +229,13 @@ final class RespStreamClaimCommands {
             removed += batch.isRemoved(i) ? 1 : 0;
         }
         reply.array(3);
-        RespStreamEntryWriter.id(reply, batch.nextMillis(), batch.nextSequence());
+        RespStreamEntryWriter.writeId(reply, batch.nextMillis(), batch.nextSequence());
         reply.array(batch.count() - removed);
-        var _ = writePresent(reply, batch);
+        var _ = writeExisting(reply, batch);
         reply.array(removed);
         for (int i = 0; i < batch.count(); i++) {
             if (batch.isRemoved(i)) {
-                RespStreamEntryWriter.id(reply, batch.millis(i), batch.sequence(i));
+                RespStreamEntryWriter.writeId(reply, batch.millis(i), batch.sequence(i));
             }
         }
     }

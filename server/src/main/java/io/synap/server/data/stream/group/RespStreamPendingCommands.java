@@ -20,15 +20,15 @@ import io.synap.server.transport.resp.codec.RespReplyEncoder;
 
 /** XACK and XPENDING: acknowledges and lists pending events. Confined to one event loop. */
 final class RespStreamPendingCommands {
-    private final RespConsumerGroupContext scope;
+    private final RespConsumerGroupContext context;
     private final SharedGroupDeliveryService deliveries;
     private final RespStreamReader reader;
     private final StreamIdCodec start = new StreamIdCodec();
 
-    RespStreamPendingCommands(RespConsumerGroupContext scope) {
-        this.scope = scope;
-        this.deliveries = scope.commands().deliveries();
-        this.reader = scope.reader();
+    RespStreamPendingCommands(RespConsumerGroupContext context) {
+        this.context = context;
+        this.deliveries = context.groupService().deliveries();
+        this.reader = context.reader();
     }
 
     void register(RespCommandTable table) {
@@ -38,10 +38,10 @@ final class RespStreamPendingCommands {
 
     private void acknowledge(RespCommandContext call) {
         SlicedCommandProgress progress = call.progress();
-        if (progress.next() < 3) {
+        if (progress.nextArgument() < 3) {
             for (int i = 3; i < call.count(); i++) {
                 if (!start.read(call.argument(i), 0)) {
-                    if (scope.exists(call, 1, 2)) {
+                    if (context.exists(call, 1, 2)) {
                         throw new SynapException(ErrorCode.INVALID_EVENT_ID);
                     }
                     call.reply().integer(0);
@@ -50,20 +50,20 @@ final class RespStreamPendingCommands {
             }
             progress.addResults(2, 0);
         }
-        while (progress.next() < call.count()) {
-            int ids = Math.min(call.count() - progress.next(), RespStreamCommands.IDS_PER_STEP);
+        while (progress.nextArgument() < call.count()) {
+            int ids = Math.min(call.count() - progress.nextArgument(), RespStreamCommands.IDS_PER_STEP);
             if (call.isSliceOver(ids)
                     || !call.hasLogSpace(call.length(1) + call.length(2) + (long) RespStreamCommands.ID_BYTES * ids)) {
                 return;
             }
-            OperationOutcome outcome = acknowledge(call, progress.next(), ids);
+            OperationOutcome outcome = acknowledge(call, progress.nextArgument(), ids);
             ErrorCode error = outcome.rejection();
             if (error == ErrorCode.ROOM_NOT_FOUND || error == ErrorCode.GROUP_NOT_FOUND) {
-                reader.look(call.nameAt(1));
-                call.missed();
+                reader.checkReadable(call.nameAt(1));
+                call.recordMiss();
                 break;
             }
-            if (call.rejected(outcome)) {
+            if (call.replyIfRejected(outcome)) {
                 return;
             }
             progress.addResults(ids, outcome.number());
@@ -75,7 +75,7 @@ final class RespStreamPendingCommands {
         deliveries.beginAck(call.nameAt(1), call.argument(2));
         for (int i = from; i < from + ids; i++) {
             var _ = start.read(call.argument(i), 0);
-            deliveries.id(start.millis(), start.sequence());
+            deliveries.addId(start.millis(), start.sequence());
         }
         return deliveries.settle();
     }
@@ -92,30 +92,30 @@ final class RespStreamPendingCommands {
         RespReplyEncoder reply = call.reply();
         StreamRoom room = reader.openToRead(call.nameAt(1));
         try {
-            SharedConsumerGroup found = RespConsumerGroupContext.find(room, call.argument(2));
-            if (found == null) {
-                throw RespConsumerGroupContext.missing(call, 1, 2, "");
+            SharedConsumerGroup group = RespConsumerGroupContext.find(room, call.argument(2));
+            if (group == null) {
+                throw RespConsumerGroupContext.groupNotFound(call, 1, 2, "");
             }
             reply.array(4);
-            reply.integer(found.pendingCount());
-            if (found.pendingCount() == 0) {
+            reply.integer(group.pendingCount());
+            if (group.pendingCount() == 0) {
                 reply.nullBulk();
                 reply.nullBulk();
                 reply.nullArray();
                 return;
             }
-            id(reply, found.pending(found.firstPending()));
-            id(reply, found.pending(found.lastPending()));
-            int holders = 0;
-            for (GroupConsumer each : found.consumers()) {
-                holders += each.pending() > 0 ? 1 : 0;
+            writeId(reply, group.pending(group.firstPending()));
+            writeId(reply, group.pending(group.lastPending()));
+            int consumersWithPending = 0;
+            for (GroupConsumer consumer : group.consumers()) {
+                consumersWithPending += consumer.pending() > 0 ? 1 : 0;
             }
-            reply.array(holders);
-            for (GroupConsumer each : found.consumers()) {
-                if (each.pending() > 0) {
+            reply.array(consumersWithPending);
+            for (GroupConsumer consumer : group.consumers()) {
+                if (consumer.pending() > 0) {
                     reply.array(2);
-                    reply.bulk(each.name());
-                    reply.bulk(Long.toString(each.pending()));
+                    reply.bulk(consumer.name());
+                    reply.bulk(Long.toString(consumer.pending()));
                 }
             }
         } finally {
@@ -123,7 +123,7 @@ final class RespStreamPendingCommands {
         }
     }
 
-    static void id(RespReplyEncoder reply, long pending) {
-        RespStreamEntryWriter.id(reply, PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending));
+    static void writeId(RespReplyEncoder reply, long pending) {
+        RespStreamEntryWriter.writeId(reply, PendingStreamEntry.idMillis(pending), PendingStreamEntry.idNumber(pending));
     }
 }

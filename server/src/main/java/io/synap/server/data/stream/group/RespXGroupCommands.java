@@ -19,41 +19,41 @@ final class RespXGroupCommands {
             "The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM"
                     + " option to create an empty stream automatically.";
 
-    private final RespConsumerGroupContext scope;
-    private final SharedGroupService groups;
+    private final RespConsumerGroupContext context;
+    private final SharedGroupService groupService;
     private final StreamIdCodec id = new StreamIdCodec();
     private boolean createRoom;
     private long entriesRead;
 
-    RespXGroupCommands(RespConsumerGroupContext scope) {
-        this.scope = scope;
-        this.groups = scope.commands();
+    RespXGroupCommands(RespConsumerGroupContext context) {
+        this.context = context;
+        this.groupService = context.groupService();
     }
 
     void register(RespCommandTable table) {
-        SubcommandDispatcher group = new SubcommandDispatcher("XGROUP");
-        group.add("CREATE", -5, "Create a group: <key> <group> <id|$> [MKSTREAM] [ENTRIESREAD n].", this::create);
-        group.add("SETID", -5, "Set the position of a group: <key> <group> <id|$>.", this::setId);
-        group.add("DESTROY", 4, "Delete a group: <key> <group>.", this::destroy);
-        group.add("CREATECONSUMER", 5, "Create a consumer: <key> <group> <consumer>.", this::createConsumer);
-        group.add("DELCONSUMER", 5, "Delete a consumer: <key> <group> <consumer>.", this::deleteConsumer);
-        table.add(SharedGroupDescriptors.XGROUP, group);
+        SubcommandDispatcher subcommands = new SubcommandDispatcher("XGROUP");
+        subcommands.add("CREATE", -5, "Create a group: <key> <group> <id|$> [MKSTREAM] [ENTRIESREAD n].", this::create);
+        subcommands.add("SETID", -5, "Set the position of a group: <key> <group> <id|$>.", this::setId);
+        subcommands.add("DESTROY", 4, "Delete a group: <key> <group>.", this::destroy);
+        subcommands.add("CREATECONSUMER", 5, "Create a consumer: <key> <group> <consumer>.", this::createConsumer);
+        subcommands.add("DELCONSUMER", 5, "Delete a consumer: <key> <group> <consumer>.", this::deleteConsumer);
+        table.add(SharedGroupDescriptors.XGROUP, subcommands);
     }
 
     private void readOptions(RespCommandContext call, boolean creating) {
         createRoom = false;
         entriesRead = -1;
-        int at = 5;
-        while (at < call.count()) {
-            if (creating && call.is(at, "MKSTREAM")) {
+        int index = 5;
+        while (index < call.count()) {
+            if (creating && call.is(index, "MKSTREAM")) {
                 createRoom = true;
-                at++;
-            } else if (call.is(at, "ENTRIESREAD") && at + 1 < call.count()) {
-                entriesRead = call.integer(at + 1);
+                index++;
+            } else if (call.is(index, "ENTRIESREAD") && index + 1 < call.count()) {
+                entriesRead = call.integer(index + 1);
                 if (entriesRead < -1) {
                     throw RespCommandContext.error("value for ENTRIESREAD must be positive or -1");
                 }
-                at += 2;
+                index += 2;
             } else {
                 throw SubcommandDispatcher.wrongArguments(call, "XGROUP");
             }
@@ -61,27 +61,27 @@ final class RespXGroupCommands {
     }
 
     private void requireRoom(RespCommandContext call) {
-        if (!scope.reader().exists(call.nameAt(2))) {
+        if (!context.reader().exists(call.nameAt(2))) {
             throw RespCommandContext.error(NO_KEY);
         }
     }
 
     private void requireGroup(RespCommandContext call) {
         requireRoom(call);
-        if (!scope.exists(call, 2, 3)) {
-            throw RespConsumerGroupContext.missingInRoom(call, 2, 3);
+        if (!context.exists(call, 2, 3)) {
+            throw RespConsumerGroupContext.groupNotFoundInRoom(call, 2, 3);
         }
     }
 
     private void create(RespCommandContext call) {
         readOptions(call, true);
-        if (!scope.reader().exists(call.nameAt(2)) && !createRoom) {
+        if (!context.reader().exists(call.nameAt(2)) && !createRoom) {
             throw RespCommandContext.error(NO_KEY);
         }
         Start start = start(call, id.read(call.argument(4), 0));
         Supplier<OperationOutcome> create =
-                () -> groups.create(call.nameAt(2), call.argument(3), groups.plain(), start, entriesRead, createRoom);
-        OperationOutcome outcome = createRoom ? scope.reader().creating(call, 2, create) : create.get();
+                () -> groupService.create(call.nameAt(2), call.argument(3), groupService.redisGroupConfig(), start, entriesRead, createRoom);
+        OperationOutcome outcome = createRoom ? context.reader().writeCreatingRoom(call, 2, create) : create.get();
         if (outcome.rejection() == ErrorCode.ROOM_NOT_FOUND) {
             throw RespCommandContext.error(NO_KEY);
         }
@@ -102,25 +102,25 @@ final class RespXGroupCommands {
         readOptions(call, false);
         requireGroup(call);
         Start start = start(call, id.readBound(call.argument(4), 0));
-        reply(call, groups.setPosition(call.nameAt(2), call.argument(3), start, entriesRead));
+        reply(call, groupService.setPosition(call.nameAt(2), call.argument(3), start, entriesRead));
     }
 
     private static void reply(RespCommandContext call, OperationOutcome outcome) {
-        if (!call.rejected(outcome)) {
+        if (!call.replyIfRejected(outcome)) {
             call.reply().ok();
         }
     }
 
     private void destroy(RespCommandContext call) {
         requireRoom(call);
-        OperationOutcome outcome = groups.delete(call.nameAt(2), call.argument(3));
+        OperationOutcome outcome = groupService.delete(call.nameAt(2), call.argument(3));
         call.reply().integer(outcome.applied());
     }
 
     private void createConsumer(RespCommandContext call) {
         requireGroup(call);
-        OperationOutcome outcome = groups.createConsumer(call.nameAt(2), call.argument(3), call.argument(4));
-        if (!call.rejected(outcome)) {
+        OperationOutcome outcome = groupService.createConsumer(call.nameAt(2), call.argument(3), call.argument(4));
+        if (!call.replyIfRejected(outcome)) {
             call.reply().integer(outcome.number());
         }
     }
@@ -129,11 +129,11 @@ final class RespXGroupCommands {
         requireGroup(call);
         SlicedCommandProgress progress = call.progress();
         while (true) {
-            OperationOutcome outcome = groups.deleteConsumer(call.nameAt(2), call.argument(3), call.argument(4), false);
+            OperationOutcome outcome = groupService.deleteConsumer(call.nameAt(2), call.argument(3), call.argument(4), false);
             if (outcome.rejection() == ErrorCode.CONSUMER_NOT_FOUND) {
                 break;
             }
-            if (call.rejected(outcome)) {
+            if (call.replyIfRejected(outcome)) {
                 return;
             }
             progress.add((int) outcome.number());

@@ -54,16 +54,16 @@ final class RespXInfoCommand {
         StreamRoom room = open(call);
         try {
             reply.map(full ? 9 : 10);
-            head(reply, room);
+            writeSummary(reply, room);
             if (full) {
-                full(reply, room, count == 0 ? COUNT_MAX : Math.min(count, COUNT_MAX));
+                writeFull(reply, room, count == 0 ? COUNT_MAX : Math.min(count, COUNT_MAX));
             } else {
                 reply.bulk("groups");
                 reply.integer(groupCount(room));
                 reply.bulk("first-entry");
-                entry(reply, room, room.firstEvent());
+                writeEntry(reply, room, room.firstEvent());
                 reply.bulk("last-entry");
-                entry(reply, room, room.lastEvent());
+                writeEntry(reply, room, room.lastEvent());
             }
         } finally {
             reader.close();
@@ -71,37 +71,37 @@ final class RespXInfoCommand {
     }
 
     private static long fullCount(RespCommandContext call) {
-        boolean counted = call.count() == 6 && call.is(4, "COUNT");
-        if (!call.is(3, "FULL") || (call.count() != 4 && !counted)) {
+        boolean hasCount = call.count() == 6 && call.is(4, "COUNT");
+        if (!call.is(3, "FULL") || (call.count() != 4 && !hasCount)) {
             throw SubcommandDispatcher.wrongArguments(call, "XINFO");
         }
-        long count = counted ? call.integer(5) : COUNT_DEFAULT;
+        long count = hasCount ? call.integer(5) : COUNT_DEFAULT;
         return count < 0 ? COUNT_DEFAULT : count;
     }
 
-    private void head(RespReplyEncoder reply, StreamRoom room) {
-        field(reply, "length", room.length());
-        field(reply, "radix-tree-keys", room.chunkCount());
-        field(reply, "radix-tree-nodes", room.chunkCount() + 1L);
+    private void writeSummary(RespReplyEncoder reply, StreamRoom room) {
+        writeField(reply, "length", room.length());
+        writeField(reply, "radix-tree-keys", room.chunkCount());
+        writeField(reply, "radix-tree-nodes", room.chunkCount() + 1L);
         reply.bulk("last-generated-id");
-        RespStreamEntryWriter.id(reply, room.lastIdMillis(), room.lastIdNumber());
+        RespStreamEntryWriter.writeId(reply, room.lastIdMillis(), room.lastIdNumber());
         reply.bulk("max-deleted-entry-id");
-        RespStreamEntryWriter.id(reply, room.removedIdMillis(), room.removedIdNumber());
-        field(reply, "entries-added", room.entriesAdded());
+        RespStreamEntryWriter.writeId(reply, room.removedIdMillis(), room.removedIdNumber());
+        writeField(reply, "entries-added", room.entriesAdded());
         reply.bulk("recorded-first-entry-id");
         long first = room.firstEvent();
-        RespStreamEntryWriter.id(
+        RespStreamEntryWriter.writeId(
                 reply,
                 first == 0 ? 0 : StoredStreamEvent.idMillis(first),
                 first == 0 ? 0 : StoredStreamEvent.idNumber(first));
     }
 
-    private static void field(RespReplyEncoder reply, String name, long number) {
+    private static void writeField(RespReplyEncoder reply, String name, long number) {
         reply.bulk(name);
         reply.integer(number);
     }
 
-    private void entry(RespReplyEncoder reply, StreamRoom room, long event) {
+    private void writeEntry(RespReplyEncoder reply, StreamRoom room, long event) {
         if (event == 0) {
             reply.nullBulk();
         } else {
@@ -114,14 +114,14 @@ final class RespXInfoCommand {
         return groups == null ? 0 : groups.size();
     }
 
-    private void full(RespReplyEncoder reply, StreamRoom room, long count) {
+    private void writeFull(RespReplyEncoder reply, StreamRoom room, long count) {
         reply.bulk("entries");
         if (room.length() == 0) {
             reply.array(0);
         } else {
             long first = room.firstOffset();
             long last = StoredStreamEvent.offset(room.lastEvent());
-            int events = reader.countFew(room, first, last, count);
+            int events = reader.countForSingleRead(room, first, last, count);
             reply.array(events);
             reader.readAll(reply, room, false, first, last, events);
         }
@@ -129,40 +129,40 @@ final class RespXInfoCommand {
         reply.array((int) groupCount(room));
         RoomConsumerGroups groups = room.groups();
         if (groups != null) {
-            for (SharedConsumerGroup each : groups.all()) {
-                fullGroup(reply, each, count);
+            for (SharedConsumerGroup group : groups.all()) {
+                writeFullGroup(reply, group, count);
             }
         }
     }
 
-    private void fullGroup(RespReplyEncoder reply, SharedConsumerGroup group, long count) {
+    private void writeFullGroup(RespReplyEncoder reply, SharedConsumerGroup group, long count) {
         reply.map(7);
         reply.bulk("name");
         reply.bulk(group.name());
-        position(reply, group);
-        field(reply, "pel-count", group.pendingCount());
+        writePosition(reply, group);
+        writeField(reply, "pel-count", group.pendingCount());
         reply.bulk("pending");
-        pending(reply, group, null, group.pendingCount(), count);
+        writePending(reply, group, null, group.pendingCount(), count);
         reply.bulk("consumers");
         reply.array(group.consumerCount());
-        for (GroupConsumer each : group.consumers()) {
+        for (GroupConsumer consumer : group.consumers()) {
             reply.map(5);
             reply.bulk("name");
-            reply.bulk(each.name());
-            field(reply, "seen-time", reader.access().toWall(each.seenMillis()));
-            field(
+            reply.bulk(consumer.name());
+            writeField(reply, "seen-time", reader.access().toWall(consumer.seenMillis()));
+            writeField(
                     reply,
                     "active-time",
-                    each.activeMillis() == 0 ? -1 : reader.access().toWall(each.activeMillis()));
-            field(reply, "pel-count", each.pending());
+                    consumer.activeMillis() == 0 ? -1 : reader.access().toWall(consumer.activeMillis()));
+            writeField(reply, "pel-count", consumer.pending());
             reply.bulk("pending");
-            pending(reply, group, each, each.pending(), count);
+            writePending(reply, group, consumer, consumer.pending(), count);
         }
     }
 
-    private static void position(RespReplyEncoder reply, SharedConsumerGroup group) {
+    private static void writePosition(RespReplyEncoder reply, SharedConsumerGroup group) {
         reply.bulk("last-delivered-id");
-        RespStreamEntryWriter.id(reply, group.lastIdMillis(), group.lastIdNumber());
+        RespStreamEntryWriter.writeId(reply, group.lastIdMillis(), group.lastIdNumber());
         reply.bulk("entries-read");
         numberOrNull(reply, group.entriesRead());
         reply.bulk("lag");
@@ -177,17 +177,17 @@ final class RespXInfoCommand {
         }
     }
 
-    private void pending(
-            RespReplyEncoder reply, SharedConsumerGroup group, @Nullable GroupConsumer of, long present, long count) {
-        int shown = (int) Math.min(present, count);
+    private void writePending(
+            RespReplyEncoder reply, SharedConsumerGroup group, @Nullable GroupConsumer consumer, long pendingCount, long count) {
+        int shown = (int) Math.min(pendingCount, count);
         reply.array(shown);
         if (shown == 0) {
             return;
         }
-        var _ = group.visitPending(of, 0, shown, pending -> {
-            reply.array(of == null ? 4 : 3);
-            RespStreamPendingCommands.id(reply, pending);
-            if (of == null) {
+        var _ = group.visitPending(consumer, 0, shown, pending -> {
+            reply.array(consumer == null ? 4 : 3);
+            RespStreamPendingCommands.writeId(reply, pending);
+            if (consumer == null) {
                 GroupConsumer holder = group.holder(pending);
                 reply.bulk(holder == null ? new byte[0] : holder.name());
             }
@@ -206,13 +206,13 @@ final class RespXInfoCommand {
             if (groups == null) {
                 return;
             }
-            for (SharedConsumerGroup each : groups.all()) {
+            for (SharedConsumerGroup group : groups.all()) {
                 reply.map(6);
                 reply.bulk("name");
-                reply.bulk(each.name());
-                field(reply, "consumers", each.consumerCount());
-                field(reply, "pending", each.pendingCount());
-                position(reply, each);
+                reply.bulk(group.name());
+                writeField(reply, "consumers", group.consumerCount());
+                writeField(reply, "pending", group.pendingCount());
+                writePosition(reply, group);
             }
         } finally {
             reader.close();
@@ -225,17 +225,17 @@ final class RespXInfoCommand {
         try {
             SharedConsumerGroup group = RespConsumerGroupContext.find(room, call.argument(3));
             if (group == null) {
-                throw RespConsumerGroupContext.missingInRoom(call, 2, 3);
+                throw RespConsumerGroupContext.groupNotFoundInRoom(call, 2, 3);
             }
             long now = call.access().now();
             reply.array(group.consumerCount());
-            for (GroupConsumer each : group.consumers()) {
+            for (GroupConsumer consumer : group.consumers()) {
                 reply.map(4);
                 reply.bulk("name");
-                reply.bulk(each.name());
-                field(reply, "pending", each.pending());
-                field(reply, "idle", Math.max(0, now - each.seenMillis()));
-                field(reply, "inactive", each.activeMillis() == 0 ? -1 : Math.max(0, now - each.activeMillis()));
+                reply.bulk(consumer.name());
+                writeField(reply, "pending", consumer.pending());
+                writeField(reply, "idle", Math.max(0, now - consumer.seenMillis()));
+                writeField(reply, "inactive", consumer.activeMillis() == 0 ? -1 : Math.max(0, now - consumer.activeMillis()));
             }
         } finally {
             reader.close();

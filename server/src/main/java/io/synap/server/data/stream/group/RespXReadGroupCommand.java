@@ -31,10 +31,10 @@ final class RespXReadGroupCommand {
             + " just return an empty result set.";
     private static final String GROUP_GONE = "the consumer group this client was blocked on no longer exists";
 
-    /** A reply of this size gets no unread events of further rooms. */
+    /** Once the reply exceeds this size, unread events of further rooms are not added. */
     private static final long REPLY_BYTES = 8L << 20;
 
-    private final RespConsumerGroupContext scope;
+    private final RespConsumerGroupContext context;
     private final RespStreamReader reader;
     private final XReadArguments options = new XReadArguments();
     private final StreamIdCodec id = new StreamIdCodec();
@@ -42,7 +42,7 @@ final class RespXReadGroupCommand {
     private final NativeByteString groupName = new NativeByteString();
     private final NativeByteString consumerName = new NativeByteString();
 
-    /** Copies of the arguments, which a waiting command needs after its call. */
+    /** Copies of the arguments, kept while the command blocks. */
     private static final class Request {
         final List<byte[]> rooms = new ArrayList<>();
         final byte[] group;
@@ -57,11 +57,11 @@ final class RespXReadGroupCommand {
         final boolean[] unread;
 
         /** The number of rooms in the reply. */
-        int written;
+        int roomsWritten;
 
-        /** The rejection of a full group whose room the last attempt has skipped; null if there was none. */
+        /** The rejection for which the last attempt skipped a room whose group is full; null if there was none. */
         @Nullable
-        ErrorCode fullGroup;
+        ErrorCode groupFullRejection;
 
         Request(int rooms, byte[] group, byte[] consumer, boolean noAck, int countMax) {
             this.group = group;
@@ -74,9 +74,9 @@ final class RespXReadGroupCommand {
         }
     }
 
-    RespXReadGroupCommand(RespConsumerGroupContext scope) {
-        this.scope = scope;
-        this.reader = scope.reader();
+    RespXReadGroupCommand(RespConsumerGroupContext context) {
+        this.context = context;
+        this.reader = context.reader();
     }
 
     void register(RespCommandTable table) {
@@ -89,33 +89,33 @@ final class RespXReadGroupCommand {
         call.access().begin(options.shards(call));
         try {
             request = request(call);
-            if (answer(call.reply(), request, call.loop())) {
+            if (tryReply(call.reply(), request, call.loop())) {
                 return;
             }
         } finally {
             call.access().commit();
         }
-        if (request.fullGroup != null && !options.blocks()) {
-            throw SharedGroupDeliveryService.groupFull(request.fullGroup);
+        if (request.groupFullRejection != null && !options.blocks()) {
+            throw SharedGroupDeliveryService.groupFull(request.groupFullRejection);
         }
-        options.await(call, request.rooms, (reply, last) -> answerWaiting(reply, request, last));
+        options.await(call, request.rooms, (reply, lastAttempt) -> tryReplyBlocked(reply, request, lastAttempt));
     }
 
     private Request request(RespCommandContext call) {
-        int limit = scope.commands().limits().countMax();
+        int limit = context.groupService().limits().countMax();
         int countMax = (int) (options.count == 0 ? limit : Math.min(options.count, limit));
         Request request = new Request(
-                options.rooms,
-                call.arguments().bytes(options.group),
-                call.arguments().bytes(options.group + 1),
+                options.roomCount,
+                call.arguments().bytes(options.groupIndex),
+                call.arguments().bytes(options.groupIndex + 1),
                 options.noAck,
                 countMax);
-        for (int i = 0; i < options.rooms; i++) {
-            int room = options.firstRoom + i;
-            if (!scope.exists(call, room, options.group)) {
-                throw RespConsumerGroupContext.missing(call, room, options.group, WITH_GROUP);
+        for (int i = 0; i < options.roomCount; i++) {
+            int room = options.firstRoomIndex + i;
+            if (!context.exists(call, room, options.groupIndex)) {
+                throw RespConsumerGroupContext.groupNotFound(call, room, options.groupIndex, WITH_GROUP);
             }
-            int argument = options.id(i);
+            int argument = options.idIndex(i);
             if (call.is(argument, "$")) {
                 throw RespCommandContext.error(NO_LAST);
             }
@@ -131,24 +131,24 @@ final class RespXReadGroupCommand {
     }
 
     /** Writes the reply; returns false, without a reply, when no room has events. */
-    private boolean answer(RespReplyEncoder reply, Request request, RespEventLoop loop) {
+    private boolean tryReply(RespReplyEncoder reply, Request request, RespEventLoop loop) {
         if (request.rooms.size() == 1) {
             return write(reply, request, 0, 1, false);
         }
-        RespReplyEncoder written = loop.newReply(reply.isResp3());
+        RespReplyEncoder buffer = loop.newReply(reply.isResp3());
         try {
-            scope.commands()
+            context.groupService()
                     .deliveries()
-                    .together(request.rooms, () -> plan(request), () -> writeRooms(written, request));
-            if (request.written > 0) {
-                RespStreamReader.beginRooms(reply, request.written);
-                reply.append(written);
+                    .executeAtomically(request.rooms, () -> plan(request), () -> writeRooms(buffer, request));
+            if (request.roomsWritten > 0) {
+                RespStreamReader.beginRooms(reply, request.roomsWritten);
+                reply.append(buffer);
             }
-        } catch (Throwable failed) {
-            written.discard();
-            throw failed;
+        } catch (Throwable e) {
+            buffer.discard();
+            throw e;
         }
-        return request.written > 0;
+        return request.roomsWritten > 0;
     }
 
     private void plan(Request request) {
@@ -167,23 +167,27 @@ final class RespXReadGroupCommand {
                 continue;
             }
             try {
-                request.written += write(target, request, i, 0, request.written > 0) ? 1 : 0;
-            } catch (SynapException refused) {
-                // The events of the other rooms are delivered, so the client has to get them.
-                if (request.written == 0) {
-                    throw refused;
+                request.roomsWritten += write(target, request, i, 0, request.roomsWritten > 0) ? 1 : 0;
+            } catch (SynapException e) {
+                // Events of earlier rooms are already pending for this consumer, so an error must not replace them in
+                // the reply.
+                if (request.roomsWritten == 0) {
+                    throw e;
                 }
             }
         }
     }
 
-    /** Writes the reply of a command that has waited: the events of the first room that has any. */
-    private boolean answerWaiting(RespReplyEncoder reply, Request request, boolean last) {
-        request.fullGroup = null;
+    /**
+     * Retries a blocked command: replies with the events of the first room that has any, and returns whether it has
+     * replied.
+     */
+    private boolean tryReplyBlocked(RespReplyEncoder reply, Request request, boolean lastAttempt) {
+        request.groupFullRejection = null;
         for (int i = 0; i < request.rooms.size(); i++) {
-            boolean isGone = reader.open(request.rooms.get(i)) == null;
+            boolean isDeleted = reader.open(request.rooms.get(i)) == null;
             reader.close();
-            if (isGone) {
+            if (isDeleted) {
                 reply.error("UNBLOCKED the stream key no longer exists");
                 return true;
             }
@@ -191,13 +195,13 @@ final class RespXReadGroupCommand {
                 return true;
             }
         }
-        if (last && request.fullGroup != null) {
-            throw SharedGroupDeliveryService.groupFull(request.fullGroup);
+        if (lastAttempt && request.groupFullRejection != null) {
+            throw SharedGroupDeliveryService.groupFull(request.groupFullRejection);
         }
-        if (last) {
+        if (lastAttempt) {
             reply.nullArray();
         }
-        return last;
+        return lastAttempt;
     }
 
     /**
@@ -213,16 +217,16 @@ final class RespXReadGroupCommand {
         if (request.unread[index] && !hasUnread()) {
             return false;
         }
-        GroupDeliveryCopyBuffer batch = scope.batch(roomName, request.countMax);
+        GroupDeliveryCopyBuffer batch = context.beginBatch(roomName, request.countMax);
         OperationOutcome outcome = deliver(request, index, batch);
         ErrorCode rejection = outcome.rejection();
         if (SharedGroupDeliveryService.isGroupFull(outcome)) {
-            request.fullGroup = rejection;
+            request.groupFullRejection = rejection;
         } else if (rejection != null && !hasOthers) {
-            throw scope.commands().deliveries().readRejection(rejection);
+            throw context.groupService().deliveries().readRejection(rejection);
         }
-        boolean any = rejection == null && (batch.count() > 0 || !request.unread[index]);
-        if (any) {
+        boolean includesRoom = rejection == null && (batch.count() > 0 || !request.unread[index]);
+        if (includesRoom) {
             if (rooms > 0) {
                 RespStreamReader.beginRooms(reply, rooms);
             }
@@ -231,7 +235,7 @@ final class RespXReadGroupCommand {
             write(reply, batch);
         }
         batch.clear();
-        return any;
+        return includesRoom;
     }
 
     /** Whether the group can deliver events. Without this check, a command that gets none would create its consumer. */
@@ -249,7 +253,7 @@ final class RespXReadGroupCommand {
     }
 
     private OperationOutcome deliver(Request request, int index, OperationResultSink batch) {
-        SharedGroupDeliveryService deliveries = scope.commands().deliveries();
+        SharedGroupDeliveryService deliveries = context.groupService().deliveries();
         consumerName.set(request.consumer);
         return request.unread[index]
                 ? deliveries.read(roomName, groupName, consumerName, request.countMax, request.noAck, 0, batch)
@@ -266,11 +270,11 @@ final class RespXReadGroupCommand {
     private void write(RespReplyEncoder reply, GroupDeliveryCopyBuffer batch) {
         reply.array(batch.count());
         for (int i = 0; i < batch.count(); i++) {
-            int event = batch.event(i);
+            int event = batch.eventIndex(i);
             if (event < 0) {
-                RespStreamEntryWriter.removed(reply, batch.millis(i), batch.sequence(i));
+                RespStreamEntryWriter.writeRemoved(reply, batch.millis(i), batch.sequence(i));
             } else {
-                reader.events().event(reply, batch.events(), event);
+                reader.entryWriter().event(reply, batch.events(), event);
             }
         }
     }

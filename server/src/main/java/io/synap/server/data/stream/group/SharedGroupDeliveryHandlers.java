@@ -23,21 +23,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Handles the commands that receive events of a shared group, and acknowledge, return, reject or extend deliveries.
- * Confined to one event loop.
+ * Handles the commands that receive events of a shared group, and that ack, nack, reject or extend deliveries. Confined
+ * to one event loop.
  *
- * <p>A receipt {@code offset-number} names a delivery. An offset alone names the last delivery of the event.
+ * <p>A receipt {@code offset-number} identifies a delivery. An offset alone refers to the event's last delivery.
  */
 public final class SharedGroupDeliveryHandlers {
     private static final int LIMIT_DEFAULT = 1;
 
-    private final SharedGroupServiceAdapter store;
+    private final SharedGroupServiceAdapter adapter;
     private final SharedGroupDeliveryService deliveries;
     private final NativeByteString error = new NativeByteString();
 
-    public SharedGroupDeliveryHandlers(SharedGroupServiceAdapter store) {
-        this.store = store;
-        this.deliveries = store.commands().deliveries();
+    public SharedGroupDeliveryHandlers(SharedGroupServiceAdapter adapter) {
+        this.adapter = adapter;
+        this.deliveries = adapter.groupService().deliveries();
     }
 
     public void register(CommandRegistry registry) {
@@ -49,38 +49,38 @@ public final class SharedGroupDeliveryHandlers {
     }
 
     private void receive(CommandCall call) {
-        store.shared(call);
+        adapter.selectSharedGroup(call);
         JsonObjectReader fields = call.payload();
-        int most = Math.min(
-                store.rooms.limit(fields, LIMIT_DEFAULT),
-                store.commands().limits().countMax());
-        long lease = fields.integer(SharedGroupDescriptors.LEASE_MS, 0);
+        int countMax = Math.min(
+                adapter.rooms.limit(fields, LIMIT_DEFAULT),
+                adapter.groupService().limits().countMax());
+        long leaseMillis = fields.integer(SharedGroupDescriptors.LEASE_MS, 0);
         boolean noAck = fields.flag(DeliveryFields.NO_ACK);
         String consumer = fields.text(DeliveryFields.CONSUMER);
-        byte[] room = store.room().toArray();
-        byte[] group = store.group.toArray();
-        long wait = IntegerArguments.millis(fields, CommonCommandFields.WAIT_MS);
-        LongPollReply attempt = (out, last) -> {
-            store.room().set(room);
-            store.group.set(group);
-            store.consumer.set(consumer);
-            return receive(out, most, noAck, lease, last);
+        byte[] room = adapter.room().toArray();
+        byte[] group = adapter.group.toArray();
+        long waitMillis = IntegerArguments.millis(fields, CommonCommandFields.WAIT_MS);
+        LongPollReply attempt = (out, lastAttempt) -> {
+            adapter.room().set(room);
+            adapter.group.set(group);
+            adapter.consumer.set(consumer);
+            return receive(out, countMax, noAck, leaseMillis, lastAttempt);
         };
-        if (wait > 0) {
-            call.poll(DataTypeStore.Kind.ROOM, List.of(room), wait, attempt);
+        if (waitMillis > 0) {
+            call.poll(DataTypeStore.Kind.ROOM, List.of(room), waitMillis, attempt);
         } else {
             var _ = attempt.write(call.out(), true);
         }
     }
 
-    private boolean receive(ResultEncoder out, int most, boolean noAck, long lease, boolean last) {
-        store.requireLogCapacity(64);
-        RoomIdentity label = store.rooms.with(RoomIdentity::of);
-        GroupDeliveryCopyBuffer batch = store.batch(most);
+    private boolean receive(ResultEncoder out, int countMax, boolean noAck, long leaseMillis, boolean lastAttempt) {
+        adapter.requireLogCapacity(64);
+        RoomIdentity identity = adapter.rooms.withRoom(RoomIdentity::of);
+        GroupDeliveryCopyBuffer batch = adapter.beginBatch(countMax);
         OperationOutcome outcome =
-                deliveries.read(store.room(), store.group, store.consumer, most, noAck, lease, batch);
+                deliveries.read(adapter.room(), adapter.group, adapter.consumer, countMax, noAck, leaseMillis, batch);
         if (SharedGroupDeliveryService.isGroupFull(outcome)) {
-            if (last) {
+            if (lastAttempt) {
                 throw SharedGroupDeliveryService.groupFull(outcome.rejection());
             }
             return false;
@@ -89,16 +89,16 @@ public final class SharedGroupDeliveryHandlers {
         if (rejection != null) {
             throw deliveries.readRejection(rejection);
         }
-        if (batch.count() == 0 && !last) {
+        if (batch.count() == 0 && !lastAttempt) {
             return false;
         }
         out.beginObject().name("data").beginArray();
         for (int i = 0; i < batch.count(); i++) {
-            out.beginObject().name("receipt").text(receipt(batch.offset(i), batch.number(i)));
+            out.beginObject().name("receipt").text(receipt(batch.offset(i), batch.deliveryNumber(i)));
             out.name("delivery_count").number(batch.deliveryCount(i));
             out.name("redelivered").flag(batch.isRedelivered(i));
             out.name("lease_ends_at").any(batch.deadline(i) == 0 ? null : batch.deadline(i));
-            store.rooms.json().members(out, label, batch.events(), batch.event(i), Data.NATURAL);
+            adapter.rooms.json().writeMembers(out, identity, batch.events(), batch.eventIndex(i), Data.NATURAL);
             out.endObject();
         }
         batch.clear();
@@ -111,8 +111,8 @@ public final class SharedGroupDeliveryHandlers {
     }
 
     private void ack(CommandCall call) {
-        store.shared(call);
-        settle(call, deliveries.beginAck(store.room(), store.group));
+        adapter.selectSharedGroup(call);
+        settle(call, deliveries.beginAck(adapter.room(), adapter.group));
     }
 
     private void nack(CommandCall call) {
@@ -122,7 +122,7 @@ public final class SharedGroupDeliveryHandlers {
         boolean release = fields.flag(DeliveryFields.RELEASE);
         if (delay < 0 || (delay > 0 ? 1 : 0) + (backoff ? 1 : 0) + (release ? 1 : 0) > 1) {
             throw JsonObjectReader.invalid(
-                    "'delay_ms' is not negative, and 'delay_ms', 'backoff' and 'release' exclude each other");
+                    "'delay_ms' must not be negative, and 'delay_ms', 'backoff' and 'release' exclude each other");
         }
         if (release) {
             nack(call, new Retry.Released());
@@ -138,43 +138,43 @@ public final class SharedGroupDeliveryHandlers {
     }
 
     private void nack(CommandCall call, Retry retry) {
-        store.shared(call);
+        adapter.selectSharedGroup(call);
         String reason = call.payload().textOrNull(DeliveryFields.DELIVERY_ERROR);
         error.set(reason == null ? "" : reason);
-        settle(call, deliveries.beginNack(store.room(), store.group, retry, error));
+        settle(call, deliveries.beginNack(adapter.room(), adapter.group, retry, error));
     }
 
     private void extend(CommandCall call) {
-        store.shared(call);
-        long lease = call.payload().integer(SharedGroupDescriptors.EXTEND_LEASE_MS);
-        if (lease < SharedGroupDescriptors.EXTEND_LEASE_MS.min()) {
+        adapter.selectSharedGroup(call);
+        long leaseMillis = call.payload().integer(SharedGroupDescriptors.EXTEND_LEASE_MS);
+        if (leaseMillis < SharedGroupDescriptors.EXTEND_LEASE_MS.min()) {
             throw JsonObjectReader.invalid("field 'lease_ms' must be at least 1");
         }
-        settle(call, deliveries.beginExtend(store.room(), store.group, lease));
+        settle(call, deliveries.beginExtend(adapter.room(), adapter.group, leaseMillis));
     }
 
-    /** Applies the command that was started to the deliveries that the call names. */
-    private void settle(CommandCall call, SharedGroupDeliveryService started) {
+    /** Adds the request's receipts to the operation that was begun, executes it, and writes a result for each. */
+    private void settle(CommandCall call, SharedGroupDeliveryService operation) {
         List<String> receipts = new ArrayList<>();
-        for (JsonNode each : call.payload().array(DeliveryFields.RECEIPTS, store.rooms.batchMax())) {
-            String receipt = each.isValueNode() ? each.asText() : "";
-            add(started, receipt);
+        for (JsonNode element : call.payload().array(DeliveryFields.RECEIPTS, adapter.rooms.batchMax())) {
+            String receipt = element.isValueNode() ? element.asText() : "";
+            addReceipt(operation, receipt);
             receipts.add(receipt);
         }
         if (receipts.isEmpty()) {
             throw JsonObjectReader.invalid("field 'receipts' is empty");
         }
-        store.requireLogCapacity(32L * receipts.size() + error.length());
-        OperationOutcomes.writeItems(call.out(), "receipt", receipts, OperationOutcomes.checked(started.settle()));
+        adapter.requireLogCapacity(32L * receipts.size() + error.length());
+        OperationOutcomes.writeItems(call.out(), "receipt", receipts, OperationOutcomes.checked(operation.settle()));
     }
 
-    private static void add(SharedGroupDeliveryService started, String receipt) {
+    private static void addReceipt(SharedGroupDeliveryService operation, String receipt) {
         int dash = receipt.indexOf('-');
         try {
             long offset = Long.parseLong(receipt, 0, dash < 0 ? receipt.length() : dash, 10);
             long number = dash < 0 ? 0 : Long.parseLong(receipt, dash + 1, receipt.length(), 10);
-            started.delivery(offset, number);
-        } catch (NumberFormatException | IndexOutOfBoundsException malformed) {
+            operation.addDelivery(offset, number);
+        } catch (NumberFormatException | IndexOutOfBoundsException e) {
             throw JsonObjectReader.invalid(
                     "'" + JsonObjectReader.shorten(receipt) + "' is not a receipt (offset-number)");
         }

@@ -14,23 +14,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts the shared group service for HTTP and WebSocket: calls apply to {@link StreamServiceAdapter#room} and {@link #group}, and
- * throw errors. Confined to one event loop.
+ * Adapts the shared group service for HTTP and WebSocket handlers. Calls apply to the names in
+ * {@link StreamServiceAdapter#room} and {@link #group}, and report failures as exceptions. Confined to one event loop.
  */
 public final class SharedGroupServiceAdapter {
     final StreamServiceAdapter rooms;
     final NativeByteString group = new NativeByteString();
     final NativeByteString consumer = new NativeByteString();
 
-    private final SharedGroupService commands;
+    private final SharedGroupService groupService;
     private final ExclusiveGroupDelegate exclusive;
     private final GroupDeliveryCopyBuffer batch;
 
     public SharedGroupServiceAdapter(
-            StreamServiceAdapter rooms, SharedGroupService commands, ExclusiveGroupDelegate exclusive) {
+            StreamServiceAdapter rooms, SharedGroupService groupService, ExclusiveGroupDelegate exclusive) {
         this.rooms = rooms;
-        this.commands = commands;
-        this.batch = new GroupDeliveryCopyBuffer(commands.access());
+        this.groupService = groupService;
+        this.batch = new GroupDeliveryCopyBuffer(groupService.access());
         this.exclusive = exclusive;
     }
 
@@ -38,8 +38,8 @@ public final class SharedGroupServiceAdapter {
         return exclusive;
     }
 
-    SharedGroupService commands() {
-        return commands;
+    SharedGroupService groupService() {
+        return groupService;
     }
 
     NativeByteString room() {
@@ -70,30 +70,30 @@ public final class SharedGroupServiceAdapter {
         }
         try {
             return exclusive.has(room(), group);
-        } catch (ShardNotServedException away) {
+        } catch (ShardNotServedException e) {
             // An exclusive group is always served together with its room.
             return false;
         }
     }
 
-    /** Sets the room and the group that a command names. */
-    void names(CommandCall call) {
-        rooms.room(call);
+    /** Reads the command's room and group names, and makes them the current ones. */
+    void selectGroup(CommandCall call) {
+        rooms.selectRoom(call);
         call.name(1, group, SharedGroupDescriptors.GROUP.name());
         checkName();
     }
 
     /**
-     * Sets the room and the group that a command for shared groups names.
+     * Like {@link #selectGroup}, for a command that requires a shared group.
      *
      * @throws SynapException WRONG_TYPE when the group is exclusive
      */
-    void shared(CommandCall call) {
-        names(call);
+    void selectSharedGroup(CommandCall call) {
+        selectGroup(call);
         checkShared();
     }
 
-    /** As {@link StreamServiceAdapter#requireLogCapacity(long)}, for an operation of this size without its names. */
+    /** Like {@link StreamServiceAdapter#requireLogCapacity(long)}, and also counts the group and consumer names. */
     void requireLogCapacity(long bytes) {
         rooms.requireLogCapacity(bytes + group.length() + consumer.length());
     }
@@ -103,22 +103,22 @@ public final class SharedGroupServiceAdapter {
      *
      * @throws SynapException ROOM_NOT_FOUND, GROUP_NOT_FOUND
      */
-    <T extends @Nullable Object> T with(Function<SharedConsumerGroup, T> use) {
-        return commands.inspect(room(), group, use);
+    <T extends @Nullable Object> T withGroup(Function<SharedConsumerGroup, T> reader) {
+        return groupService.inspect(room(), group, reader);
     }
 
     boolean exists() {
-        return commands.inspectAll(
+        return groupService.inspectAll(
                 room(), groups -> groups != null && groups.find(group.address(), group.length()) != null);
     }
 
     /** Returns the empty batch, with memory for deliveries of the room's events. */
-    GroupDeliveryCopyBuffer batch(int countMax) {
+    GroupDeliveryCopyBuffer beginBatch(int countMax) {
         int shard = HashSlots.shardOf(room().address(), room().length());
         batch.begin(
                 rooms.engine().shard(shard).streams(),
                 countMax,
-                commands.limits().readBytesMax());
+                groupService.limits().readBytesMax());
         return batch;
     }
 }

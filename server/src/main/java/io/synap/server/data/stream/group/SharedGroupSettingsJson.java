@@ -22,30 +22,30 @@ final class SharedGroupSettingsJson {
         return new Config(30_000, 4, 1_000, 60_000, true, DEAD_LETTERS_MAX, pendingMax);
     }
 
-    /** Returns the settings with those changes that the fields contain. */
-    static Config read(JsonObjectReader fields, Config before) {
+    /** Returns the current settings with the changes in {@code fields} applied. */
+    static Config read(JsonObjectReader fields, Config current) {
         Config config = new Config(
-                setting(fields, SharedGroupDescriptors.LEASE_MS, before.leaseMillis()),
-                (int) setting(fields, SharedGroupDescriptors.MAX_DELIVERIES, before.deliveriesMax()),
-                setting(fields, SharedGroupDescriptors.BACKOFF_MIN_MS, before.backoffMinMillis()),
-                setting(fields, SharedGroupDescriptors.BACKOFF_MAX_MS, before.backoffMaxMillis()),
+                setting(fields, SharedGroupDescriptors.LEASE_MS, current.leaseMillis()),
+                (int) setting(fields, SharedGroupDescriptors.MAX_DELIVERIES, current.deliveriesMax()),
+                setting(fields, SharedGroupDescriptors.BACKOFF_MIN_MS, current.backoffMinMillis()),
+                setting(fields, SharedGroupDescriptors.BACKOFF_MAX_MS, current.backoffMaxMillis()),
                 fields.has(SharedGroupDescriptors.PROTECTS_EVENTS)
                         ? fields.flag(SharedGroupDescriptors.PROTECTS_EVENTS)
-                        : before.protectsEvents(),
-                (int) setting(fields, DeliveryFields.DEAD_LETTERS_MAX, before.deadLettersMax()),
-                (int) setting(fields, SharedGroupDescriptors.PENDING_MAX, before.pendingMax(), Integer.MAX_VALUE));
+                        : current.protectsEvents(),
+                (int) setting(fields, DeliveryFields.DEAD_LETTERS_MAX, current.deadLettersMax()),
+                (int) setting(fields, SharedGroupDescriptors.PENDING_MAX, current.pendingMax(), Integer.MAX_VALUE));
         if (config.backoffMinMillis() > config.backoffMaxMillis()) {
             throw JsonObjectReader.invalid("'backoff_min_ms' exceeds 'backoff_max_ms'");
         }
         return config;
     }
 
-    private static long setting(JsonObjectReader fields, Field field, long before) {
-        return setting(fields, field, before, field.max());
+    private static long setting(JsonObjectReader fields, Field field, long current) {
+        return setting(fields, field, current, field.max());
     }
 
-    private static long setting(JsonObjectReader fields, Field field, long before, long max) {
-        long value = fields.integer(field, before);
+    private static long setting(JsonObjectReader fields, Field field, long current, long max) {
+        long value = fields.integer(field, current);
         if (value < 0 || value > max) {
             throw JsonObjectReader.invalid("field '" + field + "' must be between 0 and " + max);
         }

@@ -37,12 +37,12 @@ record SharedGroupStatus(
     /** Copies the state while the shard is locked. */
     static SharedGroupStatus of(SharedConsumerGroup group, ShardAccessor access) {
         List<Consumer> consumers = new ArrayList<>();
-        for (GroupConsumer each : group.consumers()) {
+        for (GroupConsumer consumer : group.consumers()) {
             if (consumers.size() == CONSUMERS_MAX) {
                 break;
             }
             consumers.add(
-                    new Consumer(RoomIdentity.text(each.name()), each.pending(), access.toWall(each.seenMillis())));
+                    new Consumer(RoomIdentity.text(consumer.name()), consumer.pending(), access.toWall(consumer.seenMillis())));
         }
         return new SharedGroupStatus(
                 RoomIdentity.text(group.name()),
@@ -52,9 +52,9 @@ record SharedGroupStatus(
                 group.pendingCount(),
                 group.availableCount(),
                 group.delayedCount(),
-                group.deadCount(),
+                group.deadLetterCount(),
                 consumers,
-                counts(group.counts()),
+                counts(group.counters()),
                 group.config());
     }
 
@@ -66,7 +66,7 @@ record SharedGroupStatus(
         copy.put("nacked", counts.nacked());
         copy.put("rejected", counts.rejected());
         copy.put("expired", counts.expired());
-        copy.put("dead_lettered", counts.died());
+        copy.put("dead_lettered", counts.deadLettered());
         copy.put("redriven", counts.redriven());
         copy.put("dropped", counts.dropped());
         return copy;
@@ -79,9 +79,9 @@ record SharedGroupStatus(
         out.name("pending").number(pending).name("available").number(available);
         out.name("delayed").number(delayed).name("dead_letters").number(dead);
         out.name("consumers").beginArray();
-        for (Consumer each : consumers) {
-            out.beginObject().name("name").text(each.name());
-            out.name("pending").number(each.pending()).name("seen_at").number(each.seenAt());
+        for (Consumer consumer : consumers) {
+            out.beginObject().name("name").text(consumer.name());
+            out.name("pending").number(consumer.pending()).name("seen_at").number(consumer.seenAt());
             out.endObject();
         }
         out.endArray().name("counts").any(counts).name("settings").beginObject();

@@ -24,20 +24,20 @@ import java.util.List;
 
 /** Handles the commands {@code stream.*} of the hivellm/synap-compatible API. Confined to one event loop. */
 final class CompatStreamHandlers {
-    private final StreamServiceAdapter store;
-    private final JsonEventAppender publishing;
+    private final StreamServiceAdapter adapter;
+    private final JsonEventAppender appender;
     private final RoomSubscriptionSource source;
-    private final RoomSubscriberCounts audience;
+    private final RoomSubscriberCounts subscriberCounts;
 
     CompatStreamHandlers(
-            StreamServiceAdapter store,
-            JsonEventAppender publishing,
+            StreamServiceAdapter adapter,
+            JsonEventAppender appender,
             RoomSubscriptionSource source,
-            RoomSubscriberCounts audience) {
-        this.store = store;
-        this.publishing = publishing;
+            RoomSubscriberCounts subscriberCounts) {
+        this.adapter = adapter;
+        this.appender = appender;
         this.source = source;
-        this.audience = audience;
+        this.subscriberCounts = subscriberCounts;
     }
 
     void register(CommandRegistry registry) {
@@ -48,13 +48,13 @@ final class CompatStreamHandlers {
                 .add(StreamDescriptors.STATS, this::stats)
                 .add(StreamDescriptors.LIST, this::list)
                 .add(StreamDescriptors.DELETE, this::delete)
-                .add(StreamDescriptors.SUBSCRIBE, call -> call.live().subscribe(call, source.natural()))
+                .add(StreamDescriptors.SUBSCRIBE, call -> call.subscriberSession().subscribe(call, source.standard()))
                 .add(StreamDescriptors.UNSUBSCRIBE, UnsubscribeHandlers::leave);
     }
 
     private void create(CommandCall call, Mode mode) {
-        store.room(call);
-        boolean created = store.configure(mode, RoomSettingsJson.read(call.payload()));
+        adapter.selectRoom(call);
+        boolean created = adapter.configure(mode, RoomSettingsJson.read(call.payload()));
         call.out()
                 .beginObject()
                 .name("success")
@@ -67,26 +67,26 @@ final class CompatStreamHandlers {
     }
 
     private String roomName() {
-        return RoomIdentity.text(store.room.toArray());
+        return RoomIdentity.text(adapter.room.toArray());
     }
 
     private void publish(CommandCall call) {
-        OperationOutcome outcome = publishing.one(store.roomToPublish(call, _ -> false), true, call.traceparent());
-        RoomIdentity label = new RoomIdentity(roomName(), outcome.version());
+        OperationOutcome outcome = appender.appendOne(adapter.selectRoomToPublish(call, _ -> false), true, call.traceparent());
+        RoomIdentity identity = new RoomIdentity(roomName(), outcome.version());
         ResultEncoder out = call.out().beginObject();
-        publishing.ids(out, label, outcome, 0);
-        out.name("room").text(label.name()).endObject();
+        appender.writeIds(out, identity, outcome, 0);
+        out.name("room").text(identity.name()).endObject();
     }
 
     private void consume(CommandCall call) {
-        var _ = store.roomToRead(call);
+        var _ = adapter.selectRoomToRead(call);
         RequestParameters arguments = call.arguments();
-        int limit = store.limit(arguments);
+        int limit = adapter.limit(arguments);
         long from = arguments.integer(StreamDescriptors.FROM_OFFSET, 0);
-        long wait = arguments.integer(CommonCommandFields.WAIT_MS, 0);
+        long waitMillis = arguments.integer(CommonCommandFields.WAIT_MS, 0);
         new StreamPageLongPoll(
-                        store,
-                        call.answersAbsence()
+                        adapter,
+                        call.treatsMissingAsEmpty()
                                 ? new StreamPageStart.OffsetOrEnd(from)
                                 : new StreamPageStart.Offset(from),
                         false,
@@ -94,7 +94,7 @@ final class CompatStreamHandlers {
                         Data.OCTETS,
                         CompatStreamHandlers::beginPage,
                         CompatStreamHandlers::endPage)
-                .answer(call, wait);
+                .respond(call, waitMillis);
     }
 
     private static void beginPage(ResultEncoder out) {
@@ -106,13 +106,13 @@ final class CompatStreamHandlers {
     }
 
     private void stats(CommandCall call) {
-        store.room(call);
-        store.snapshot().writeStats(call.out(), audience.count(Bytes.of(store.room.toArray())));
+        adapter.selectRoom(call);
+        adapter.snapshot().writeStats(call.out(), subscriberCounts.count(Bytes.of(adapter.room.toArray())));
     }
 
     private void list(CommandCall call) {
-        if (!store.access().groups().servesAll()) {
-            StreamHandlerRegistry.ROOMS.all(call, store.access(), names -> {
+        if (!adapter.access().groups().servesAll()) {
+            StreamHandlerRegistry.ROOMS.respondWithAllNames(call, adapter.access(), names -> {
                 ResultEncoder out = call.out().beginObject().name("rooms").beginArray();
                 names.forEach(name -> out.text(RoomIdentity.text(name.toArray())));
                 endList(
@@ -120,7 +120,7 @@ final class CompatStreamHandlers {
                         names.size(),
                         names.stream()
                                 .map(Bytes::toArray)
-                                .filter(store.access()::isInternalRoom)
+                                .filter(adapter.access()::isInternalRoom)
                                 .map(RoomIdentity::text)
                                 .toList());
             });
@@ -129,15 +129,15 @@ final class CompatStreamHandlers {
         call.out().beginObject().name("rooms").beginArray();
         List<String> internal = new ArrayList<>();
         call.defer(new RoomListWriter(
-                store.access(),
-                call.allowed(),
+                adapter.access(),
+                call.accessFilter(),
                 "",
                 null,
                 RoomListWriter.ALL,
                 (out, room) -> {
-                    out.text(room.label().name());
+                    out.text(room.identity().name());
                     if (room.internal()) {
-                        internal.add(room.label().name());
+                        internal.add(room.identity().name());
                     }
                 },
                 (out, count, cursor) -> endList(out, count, internal)));
@@ -152,8 +152,8 @@ final class CompatStreamHandlers {
     }
 
     private void delete(CommandCall call) {
-        store.room(call);
-        store.delete(call.isForced());
+        adapter.selectRoom(call);
+        adapter.delete(call.isForced());
         call.out()
                 .beginObject()
                 .name("success")

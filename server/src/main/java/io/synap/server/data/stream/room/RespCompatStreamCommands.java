@@ -37,14 +37,14 @@ final class RespCompatStreamCommands {
     private static final int READ_BYTES_MAX = 1024 * 1024;
     private static final List<String> OPTIONS = List.of("MAXLEN", "MAXBYTES", "MAXAGE", "MEMORYBYTES");
 
-    private final StreamService rooms;
+    private final StreamService streamService;
     private final RespStreamReader reader;
     private final StreamLimits limits;
     private final StreamEventCopyBuffer batch;
     private final StreamEventFieldCursor fields = new StreamEventFieldCursor();
 
-    RespCompatStreamCommands(StreamService rooms, RespStreamReader reader, StreamLimits limits) {
-        this.rooms = rooms;
+    RespCompatStreamCommands(StreamService streamService, RespStreamReader reader, StreamLimits limits) {
+        this.streamService = streamService;
         this.reader = reader;
         this.batch = new StreamEventCopyBuffer(reader.access());
         this.limits = limits;
@@ -52,7 +52,7 @@ final class RespCompatStreamCommands {
 
     void register(RespCommandTable table) {
         table.add(StreamDescriptors.CREATE_COMMAND, call -> {
-            if (!call.rejected(create(call, Mode.CREATE))) {
+            if (!call.replyIfRejected(create(call, Mode.CREATE))) {
                 call.reply().ok();
             }
         });
@@ -63,7 +63,7 @@ final class RespCompatStreamCommands {
 
     private void createOrChange(RespCommandContext call) {
         OperationOutcome outcome = create(call, Mode.EITHER);
-        if (!call.rejected(outcome)) {
+        if (!call.replyIfRejected(outcome)) {
             call.reply().simple(outcome.number() == 1 ? "CREATED" : "EXISTS");
         }
     }
@@ -71,46 +71,46 @@ final class RespCompatStreamCommands {
     private OperationOutcome create(RespCommandContext call, Mode mode) {
         Settings settings = settings(call, mode);
         NativeRange room = call.nameAt(1);
-        // As over HTTP, a key with the name is not in the way.
+        // As in the HTTP API, a key with the same name does not prevent creating the room.
         boolean isMissing = reader.open(room.toArray()) == null;
         reader.close();
         if (isMissing) {
             limits.ensureRoom(call.loop().node().engine());
         }
-        return rooms.configure(room, mode, settings);
+        return streamService.configure(room, mode, settings);
     }
 
     /** [MAXLEN count] [MAXBYTES bytes] [MAXAGE milliseconds] [MEMORYBYTES bytes] */
     private static Settings settings(RespCommandContext call, Mode mode) {
-        Map<String, Long> given = new HashMap<>();
-        for (int at = 2; at < call.count(); at += 2) {
-            int index = at;
+        Map<String, Long> values = new HashMap<>();
+        for (int position = 2; position < call.count(); position += 2) {
+            int index = position;
             String option = OPTIONS.stream()
                     .filter(name -> call.is(index, name))
                     .findFirst()
                     .orElse(null);
-            if (option == null && at == 2 && mode == Mode.CREATE) {
+            if (option == null && position == 2 && mode == Mode.CREATE) {
                 // The hivellm/synap-compatible API has further arguments, which have no effect.
                 break;
             }
-            if (option == null || at + 1 == call.count()) {
-                throw RespCommandContext.syntax();
+            if (option == null || position + 1 == call.count()) {
+                throw RespCommandContext.syntaxError();
             }
-            given.put(option, call.integer(at + 1));
+            values.put(option, call.integer(position + 1));
         }
         return new Settings(
-                given.get("MAXLEN"), given.get("MAXBYTES"), given.get("MAXAGE"), null, given.get("MEMORYBYTES"));
+                values.get("MAXLEN"), values.get("MAXBYTES"), values.get("MAXAGE"), null, values.get("MEMORYBYTES"));
     }
 
     /** SPUBLISH room event data: replies with the event's offset. */
     void publish(RespCommandContext call) {
         call.requirePublish(true);
-        rooms.beginAppend(call.nameAt(1), false);
-        rooms.beginEvent();
-        rooms.field(StreamEventFieldFormat.EVENT, call.argument(2));
-        rooms.field(StreamEventFieldFormat.DATA, call.argument(3));
-        OperationOutcome outcome = rooms.append(event -> {});
-        if (!call.rejected(outcome)) {
+        streamService.beginAppend(call.nameAt(1), false);
+        streamService.beginEvent();
+        streamService.field(StreamEventFieldFormat.EVENT, call.argument(2));
+        streamService.field(StreamEventFieldFormat.DATA, call.argument(3));
+        OperationOutcome outcome = streamService.append(event -> {});
+        if (!call.replyIfRejected(outcome)) {
             call.reply().integer(outcome.itemNumber(0));
         }
     }
@@ -122,18 +122,18 @@ final class RespCompatStreamCommands {
         if (from < 0 || limit < 1) {
             throw new SynapException(ErrorCode.OFFSET_OUT_OF_RANGE);
         }
-        int most = (int) Math.min(limit, READ_EVENTS_MAX);
+        int countMax = (int) Math.min(limit, READ_EVENTS_MAX);
         StreamRoom room = reader.openToRead(call.nameAt(1));
         try {
             if (room == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
             }
-            batch.begin(reader.access().openShard().streams(), most, READ_BYTES_MAX);
+            batch.begin(reader.access().openShard().streams(), countMax, READ_BYTES_MAX);
             if (from < room.nextOffset()) {
-                long end = room.readOutlines(from, room.nextOffset() - 1, most, READ_BYTES_MAX, ShardAccessor.noSink());
+                long end = room.readOutlines(from, room.nextOffset() - 1, countMax, READ_BYTES_MAX, ShardAccessor.noSink());
                 reader.access()
                         .historyReader()
-                        .readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, most, batch);
+                        .readAll(room, false, from, (end < 0 ? room.nextOffset() : end) - 1, countMax, batch);
             }
         } finally {
             reader.close();

@@ -19,13 +19,13 @@ public final class RespStreamFamily {
     public static RespCommandHandler register(RespEventLoop loop, StreamLimits limits) {
         RespCommandTable table = loop.commands();
         StreamService rooms =
-                new StreamService(loop.access(), limits.eventBytesMax()).onAppended(loop.metrics()::appended);
+                new StreamService(loop.access(), limits.eventBytesMax()).onAppended(loop.metrics()::recordAppend);
         RespStreamReader reader = new RespStreamReader(loop.access(), limits);
         new RespStreamCommands(rooms, reader).register(table);
         new RespXReadCommand(reader).register(table);
 
         SharedGroupService groups = new SharedGroupService(loop.access(), limits.groups());
-        groups.deliveries().onProcessed(loop.metrics()::processed);
+        groups.deliveries().onProcessed(loop.metrics()::recordProcessingTime);
         new RespConsumerGroupContext(groups, reader, loop.node()).register(table);
 
         RespCompatStreamCommands compatible = new RespCompatStreamCommands(rooms, reader, limits);

@@ -16,12 +16,12 @@ import io.synap.server.data.stream.StreamIdCodec;
 import io.synap.server.data.stream.event.RoomSettingsJson;
 import io.synap.server.data.stream.event.StreamServiceAdapter;
 
-/** Handles the commands that list, show, configure and trim rooms, in the form of REST. Confined to one event loop. */
+/** The REST handlers that list, show, configure and trim rooms. Confined to one event loop. */
 final class RoomAdminHandlers {
-    private final StreamServiceAdapter store;
+    private final StreamServiceAdapter adapter;
 
-    RoomAdminHandlers(StreamServiceAdapter store) {
-        this.store = store;
+    RoomAdminHandlers(StreamServiceAdapter adapter) {
+        this.adapter = adapter;
     }
 
     void register(CommandRegistry registry) {
@@ -33,62 +33,62 @@ final class RoomAdminHandlers {
 
     private void list(CommandCall call) {
         RequestParameters arguments = call.arguments();
-        int limit = store.limit(arguments);
+        int limit = adapter.limit(arguments);
         String prefix = arguments.textOrNull(CommonCommandFields.PREFIX);
-        RoomListWriter rooms = new RoomListWriter(
-                store.access(),
-                call.allowed(),
+        RoomListWriter listWriter = new RoomListWriter(
+                adapter.access(),
+                call.accessFilter(),
                 prefix == null ? "" : prefix,
                 arguments.textOrNull(CommonCommandFields.CURSOR),
                 limit,
                 (out, room) -> room.write(out),
                 (out, count, cursor) -> ListPagination.end(out, limit, cursor));
         ResultEncoder out = ListPagination.begin(call);
-        if (!rooms.write(out)) {
-            call.defer(rooms);
+        if (!listWriter.write(out)) {
+            call.defer(listWriter);
         }
     }
 
     private void configure(CommandCall call) {
-        store.room(call);
-        call.created(store.configure(Mode.EITHER, RoomSettingsJson.read(call.payload())));
-        store.snapshot().write(call.out());
+        adapter.selectRoom(call);
+        call.created(adapter.configure(Mode.EITHER, RoomSettingsJson.read(call.payload())));
+        adapter.snapshot().write(call.out());
     }
 
     private void get(CommandCall call) {
-        store.room(call);
-        store.snapshot().write(call.out());
+        adapter.selectRoom(call);
+        adapter.snapshot().write(call.out());
     }
 
     private void trim(CommandCall call) {
-        store.room(call);
+        adapter.selectRoom(call);
         JsonObjectReader fields = call.payload();
         long limit = fields.integer(StreamDescriptors.TRIM_LIMIT, 0);
         boolean approximate = fields.flag(StreamDescriptors.APPROXIMATE);
-        Trim trim = bound(fields, approximate, limit);
-        long removed = store.trim(trim);
+        Trim trim = parseTrim(fields, approximate, limit);
+        long removed = adapter.trim(trim);
         call.out().beginObject().name("removed").number(removed).endObject();
     }
 
-    private static Trim bound(JsonObjectReader fields, boolean approximate, long limit) {
-        Trim found = Trim.NONE;
-        for (Bound each : Bound.values()) {
-            if (!fields.has(each.field)) {
+    private static Trim parseTrim(JsonObjectReader fields, boolean approximate, long limit) {
+        Trim trim = Trim.NONE;
+        for (Bound candidate : Bound.values()) {
+            if (!fields.has(candidate.field)) {
                 continue;
             }
-            if (found.by() != Trim.By.NOTHING) {
+            if (trim.by() != Trim.By.NOTHING) {
                 throw JsonObjectReader.invalid("only one bound can be given");
             }
-            found = each.read(fields, approximate, limit);
+            trim = candidate.read(fields, approximate, limit);
         }
-        if (found.by() == Trim.By.NOTHING) {
+        if (trim.by() == Trim.By.NOTHING) {
             throw JsonObjectReader.invalid(
                     "one of count, bytes, before_offset, before_stream_id and before_ms is missing");
         }
         if (limit < 0 || (limit > 0 && !approximate)) {
             throw JsonObjectReader.invalid("field 'limit' goes with approximate, and must not be negative");
         }
-        return found;
+        return trim;
     }
 
     /** The fields that can determine which events a trim removes. */

@@ -19,16 +19,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists rooms in slices: shard by shard, and within a shard by name. A room that exists during the whole listing is
- * contained exactly once. A page ends before a shard that another shard group serves; that group answers the next one.
+ * Lists rooms in slices: shard by shard, and within a shard by name. A room that exists during the whole listing
+ * appears exactly once. A page ends before a shard that another shard group serves; that group serves the next page.
  * Confined to one event loop.
  */
 final class RoomListWriter implements SlicedReplyWriter {
-    interface Item {
+    interface RoomWriter {
         void write(ResultEncoder out, RoomStatsSnapshot room);
     }
 
-    interface Ending {
+    interface FooterWriter {
         void write(ResultEncoder out, int count, @Nullable String cursor);
     }
 
@@ -36,24 +36,24 @@ final class RoomListWriter implements SlicedReplyWriter {
     static final int ALL = Integer.MAX_VALUE;
 
     private static final int SLICE_ROOMS = 64;
-    private static final int TURN_ROOMS = 1024;
-    /** Maximum number of slices per turn, which bounds a turn over empty shards. */
-    private static final int TURN_STEPS = 128;
+    private static final int ROOMS_PER_ITERATION = 1024;
+    /** Maximum number of slices in one event loop iteration, which bounds the work when few rooms match. */
+    private static final int SLICES_PER_ITERATION = 128;
 
     private final ShardAccessor access;
     private final ResourceAccessFilter allowed;
-    private final NativeByteString text = new NativeByteString();
+    private final NativeByteString nameBuffer = new NativeByteString();
     private final byte[] prefix;
     private final int limit;
-    private final Item item;
-    private final Ending ending;
+    private final RoomWriter roomWriter;
+    private final FooterWriter footer;
     private final List<RoomStatsSnapshot> found = new ArrayList<>();
     private int shard;
     private byte @Nullable [] after;
     private int count;
-    private final int first;
-    /** The shard after the last one. */
-    private final int end;
+    private final int startShard;
+    /** The exclusive end of the shard range. */
+    private final int endShard;
 
     /**
      * @param cursor the end of the previous page; null for the first page
@@ -65,34 +65,34 @@ final class RoomListWriter implements SlicedReplyWriter {
             String prefix,
             @Nullable String cursor,
             int limit,
-            Item item,
-            Ending ending) {
+            RoomWriter roomWriter,
+            FooterWriter footer) {
         this.access = access;
         this.allowed = allowed;
         this.prefix = prefix.getBytes(StandardCharsets.UTF_8);
         this.limit = limit;
-        this.item = item;
-        this.ending = ending;
+        this.roomWriter = roomWriter;
+        this.footer = footer;
         if (cursor != null && !cursor.isEmpty()) {
-            startAt(cursor);
+            restoreCursor(cursor);
         }
         // All names with a prefix such as {logs}: are in one shard, so no other shard group is needed.
         int tag = prefix.indexOf('{');
         boolean hasTag = tag >= 0 && prefix.indexOf('}', tag) > tag + 1;
-        end = hasTag ? HashSlots.shardOf(this.prefix) + 1 : HashSlots.SHARDS;
-        if (hasTag && shard != end - 1) {
-            shard = end - 1;
+        endShard = hasTag ? HashSlots.shardOf(this.prefix) + 1 : HashSlots.SHARDS;
+        if (hasTag && shard != endShard - 1) {
+            shard = endShard - 1;
             after = null;
         }
-        first = shard;
+        startShard = shard;
     }
 
-    private void startAt(String cursor) {
+    private void restoreCursor(String cursor) {
         int dot = cursor.indexOf('.');
         try {
             shard = Integer.parseInt(cursor, 0, Math.max(0, dot), 10);
             after = Base64.getUrlDecoder().decode(cursor.substring(dot + 1));
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw new SynapException(ErrorCode.INVALID_CURSOR);
         }
         if (shard < 0 || shard >= HashSlots.SHARDS) {
@@ -103,17 +103,17 @@ final class RoomListWriter implements SlicedReplyWriter {
     @Override
     public boolean write(ResultEncoder out) {
         int before = count;
-        for (int step = 0; step < TURN_STEPS && count - before < TURN_ROOMS; step++) {
-            boolean served = slice();
-            if (!served && (shard == first || limit == ALL)) {
+        for (int step = 0; step < SLICES_PER_ITERATION && count - before < ROOMS_PER_ITERATION; step++) {
+            boolean served = readSlice();
+            if (!served && (shard == startShard || limit == ALL)) {
                 access.ensureServed(1L << shard);
                 continue;
             }
-            found.forEach(room -> item.write(out, room));
+            found.forEach(room -> roomWriter.write(out, room));
             count += found.size();
             found.clear();
-            if (!served || count == limit || shard == end) {
-                ending.write(out, count, shard == end ? null : cursor());
+            if (!served || count == limit || shard == endShard) {
+                footer.write(out, count, shard == endShard ? null : cursor());
                 return true;
             }
         }
@@ -125,21 +125,24 @@ final class RoomListWriter implements SlicedReplyWriter {
         return shard + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(name);
     }
 
-    /** Copies some rooms of the current shard; moves on to the next shard after the last room. False if it is not served here. */
-    private boolean slice() {
+    /**
+     * Copies a slice of the current shard's rooms, and advances to the next shard after its last room. Returns false if
+     * this node does not serve the shard.
+     */
+    private boolean readSlice() {
         int visited = 0;
         try {
-            Shard open = access.openIfServed(shard);
-            if (open == null) {
+            Shard lockedShard = access.openIfServed(shard);
+            if (lockedShard == null) {
                 return false;
             }
-            for (StreamRoom room : open.streams().after(after)) {
+            for (StreamRoom room : lockedShard.streams().after(after)) {
                 if (visited == SLICE_ROOMS || count + found.size() == limit) {
                     return true;
                 }
                 visited++;
                 after = room.name();
-                if (Bytes.startsWith(room.name(), prefix) && allowed.contains(text.set(room.name()))) {
+                if (Bytes.startsWith(room.name(), prefix) && allowed.contains(nameBuffer.set(room.name()))) {
                     found.add(RoomStatsSnapshot.of(room, access));
                 }
             }

@@ -37,10 +37,10 @@ import java.util.function.LongConsumer;
 
 /** Registers the handlers for rooms, their events and their groups. Confined to one event loop. */
 public final class StreamHandlerRegistry {
-    /** For a cluster with several groups. */
+    /** Lists rooms across all shard groups of a cluster. */
     public static final ScatterGatherListing ROOMS = new ScatterGatherListing(
             "list rooms",
-            (shard, after, most) -> ScatterGatherListing.first(shard.streams().after(after), StreamRoom::name, most),
+            (shard, after, countMax) -> ScatterGatherListing.first(shard.streams().after(after), StreamRoom::name, countMax),
             ScatterGatherListing.Description.NONE);
 
     private final RoomSubscriptionSource source;
@@ -51,36 +51,36 @@ public final class StreamHandlerRegistry {
      * @param exclusive exclusive groups, to which some commands on groups also apply
      */
     public StreamHandlerRegistry(
-            StreamService commands,
+            StreamService streamService,
             TopicService topics,
             ExclusiveGroupDelegate exclusive,
-            StreamLimits bounds,
+            StreamLimits streamLimits,
             CommandLimits limits,
             StorageEngine engine,
-            RoomSubscriptionContext live,
+            RoomSubscriptionContext subscriptionContext,
             PresenceFanOutRegistry presence,
-            RedriveStartListener redrives,
-            LongConsumer processing,
+            RedriveStartListener redriveListener,
+            LongConsumer processingTimeListener,
             CommandRegistry registry) {
-        StreamServiceAdapter store = new StreamServiceAdapter(commands, topics, bounds, limits, engine);
-        SharedGroupService groups = new SharedGroupService(commands.access(), bounds.groups());
-        groups.deliveries().onProcessed(processing);
-        SharedGroupServiceAdapter groupStore = new SharedGroupServiceAdapter(store, groups, exclusive);
-        JsonEventAppender publishing = new JsonEventAppender(store, new EventJsonParser(commands));
-        CorrelationIdSearch causes = new CorrelationIdSearch(store);
-        source = new RoomSubscriptionSource(store, live, presence);
-        RoomAdminHandlers rooms = new RoomAdminHandlers(store);
-        StreamEventHandlers events = new StreamEventHandlers(store, publishing, causes);
+        StreamServiceAdapter adapter = new StreamServiceAdapter(streamService, topics, streamLimits, limits, engine);
+        SharedGroupService groups = new SharedGroupService(streamService.access(), streamLimits.groups());
+        groups.deliveries().onProcessed(processingTimeListener);
+        SharedGroupServiceAdapter groupAdapter = new SharedGroupServiceAdapter(adapter, groups, exclusive);
+        JsonEventAppender appender = new JsonEventAppender(adapter, new EventJsonParser(streamService));
+        CorrelationIdSearch correlationSearch = new CorrelationIdSearch(adapter);
+        source = new RoomSubscriptionSource(adapter, subscriptionContext, presence);
+        RoomAdminHandlers rooms = new RoomAdminHandlers(adapter);
+        StreamEventHandlers events = new StreamEventHandlers(adapter, appender, correlationSearch);
         TopicSubscriptionSource partitions = new TopicSubscriptionSource(source, topics);
-        registry.add(TopicDescriptors.TOPIC_SUBSCRIBE, call -> call.live().subscribe(call, partitions))
+        registry.add(TopicDescriptors.TOPIC_SUBSCRIBE, call -> call.subscriberSession().subscribe(call, partitions))
                 .add(TopicDescriptors.TOPIC_UNSUBSCRIBE, UnsubscribeHandlers::leave);
-        new CompatStreamHandlers(store, publishing, source, live.subscriberCounts()).register(registry);
+        new CompatStreamHandlers(adapter, appender, source, subscriptionContext.subscriberCounts()).register(registry);
         rooms.register(registry);
         events.register(registry);
-        new ConsumerGroupAdminHandlers(groupStore).register(registry);
-        new EventCorrelationHandlers(store, causes).register(registry);
-        new SharedGroupDeliveryHandlers(groupStore).register(registry);
-        new PendingEntryHandlers(groupStore, redrives).register(registry);
+        new ConsumerGroupAdminHandlers(groupAdapter).register(registry);
+        new EventCorrelationHandlers(adapter, correlationSearch).register(registry);
+        new SharedGroupDeliveryHandlers(groupAdapter).register(registry);
+        new PendingEntryHandlers(groupAdapter, redriveListener).register(registry);
     }
 
     /**
@@ -96,12 +96,12 @@ public final class StreamHandlerRegistry {
      * @throws io.synap.protocol.error.SynapException ROOM_NOT_FOUND
      */
     public Start start(String room, RequestParameters arguments) {
-        SubscriptionStartPosition.ResolvedStart place = source.resolveStart(room, arguments);
-        return new Start(place.label().epoch(), place.offset(), place.recovered());
+        SubscriptionStartPosition.ResolvedStart resolved = source.resolveStart(room, arguments);
+        return new Start(resolved.label().epoch(), resolved.offset(), resolved.recovered());
     }
 
     /**
-     * Subscribes to a room for another source. It checks no permission.
+     * Subscribes to a room on behalf of another subscription source. Checks no permission.
      *
      * @throws io.synap.protocol.error.SynapException ROOM_NOT_FOUND
      */
@@ -109,8 +109,8 @@ public final class StreamHandlerRegistry {
         return source.openPart(room, arguments, sink);
     }
 
-    /** The paths at which clients subscribe to rooms without a command. */
-    public List<SubscriptionRoute> livePaths() {
-        return source.paths();
+    /** Returns the SSE and WebSocket routes that subscribe to a room on connect, without a command. */
+    public List<SubscriptionRoute> subscriptionRoutes() {
+        return source.routes();
     }
 }

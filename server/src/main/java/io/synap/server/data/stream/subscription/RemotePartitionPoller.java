@@ -29,32 +29,33 @@ import org.slf4j.LoggerFactory;
 /**
  * Polls the shard groups for the {@link RemotePartitionSubscription}s of one event loop. Confined to that loop.
  *
- * <p>One request is in flight to each group, for all subscriptions. The next one follows at once after a response with
- * events; otherwise the pause doubles up to a limit. Without such subscriptions nothing is sent.
+ * <p>At most one request is in flight to each group, and it batches the reads of all subscriptions. After a response
+ * with events the next request follows at once; otherwise the poller backs off exponentially, up to a limit. Nothing is
+ * sent while there are no subscriptions.
  */
 final class RemotePartitionPoller {
     private static final Logger LOG = LoggerFactory.getLogger(RemotePartitionPoller.class);
-    private static final long PAUSE_MILLIS_MIN = 2;
-    private static final long PAUSE_MILLIS_MAX = 100;
+    private static final long BACKOFF_MILLIS_MIN = 2;
+    private static final long BACKOFF_MILLIS_MAX = 100;
     private static final int READS_MAX = 1024;
 
-    private final ShardGroupTopology groups;
+    private final ShardGroupTopology topology;
     private final RoomSliceReader slice;
 
-    /** Those that were served last are at the end, so that a limit delays each in turn. */
+    /** Ordered with the least recently served first, so that the request and response limits starve no subscription. */
     private final LinkedHashSet<RemotePartitionSubscription> subscriptions = new LinkedHashSet<>();
 
-    /** The groups with a request in flight, or in the pause after one. */
-    private final Set<Integer> busy = new HashSet<>();
+    /** The shard groups with a request in flight, or in the backoff after one. */
+    private final Set<Integer> busyGroups = new HashSet<>();
 
-    /** The last pause, by the number of the group. */
-    private final Map<Integer, Long> pauses = new HashMap<>();
+    /** The last backoff for each shard group. */
+    private final Map<Integer, Long> backoffMillisByGroup = new HashMap<>();
 
-    private boolean woken;
+    private boolean pollScheduled;
 
     RemotePartitionPoller(ShardAccessor access) {
-        this.groups = access.groups();
-        // It appends no event.
+        this.topology = access.groups();
+        // The event size limit is 0 because this service only reads.
         this.slice = new RoomSliceReader(new StreamService(access, 0));
     }
 
@@ -69,18 +70,18 @@ final class RemotePartitionPoller {
         subscriptions.remove(subscription);
     }
 
-    void served(RemotePartitionSubscription subscription) {
+    void markServed(RemotePartitionSubscription subscription) {
         if (subscriptions.contains(subscription)) {
             subscriptions.addLast(subscription);
         }
     }
 
-    /** Polls in a later turn of the loop. */
+    /** Schedules a poll for a later event loop iteration. */
     void wake(EventExecutor loop) {
-        if (!woken) {
-            woken = true;
+        if (!pollScheduled) {
+            pollScheduled = true;
             loop.execute(() -> {
-                woken = false;
+                pollScheduled = false;
                 poll(loop);
             });
         }
@@ -88,14 +89,14 @@ final class RemotePartitionPoller {
 
     private void poll(EventExecutor loop) {
         Map<Integer, Map<Read, List<RemotePartitionSubscription>>> byGroup = new HashMap<>();
-        for (RemotePartitionSubscription each : List.copyOf(subscriptions)) {
-            int group = groups.owner(each.shard());
-            Read read = each.polled || busy.contains(group) ? null : each.nextRead();
+        for (RemotePartitionSubscription subscription : List.copyOf(subscriptions)) {
+            int group = topology.owner(subscription.shard());
+            Read read = subscription.readInFlight || busyGroups.contains(group) ? null : subscription.nextRead();
             if (read != null) {
                 var reads = byGroup.computeIfAbsent(group, _ -> new LinkedHashMap<>());
                 if (reads.size() < READS_MAX || reads.containsKey(read)) {
-                    reads.computeIfAbsent(read, _ -> new ArrayList<>()).add(each);
-                    each.polled = true;
+                    reads.computeIfAbsent(read, _ -> new ArrayList<>()).add(subscription);
+                    subscription.readInFlight = true;
                 }
             }
         }
@@ -103,26 +104,26 @@ final class RemotePartitionPoller {
     }
 
     private void send(EventExecutor loop, int group, Map<Read, List<RemotePartitionSubscription>> reads) {
-        busy.add(group);
+        busyGroups.add(group);
         List<Read> request = List.copyOf(reads.keySet());
         CompletionStage<Map<Read, Result>> response;
         try {
-            response = groups.scatterGather().start(group, shards -> RemotePartitionReader.ask(shards, request));
-        } catch (SynapException refused) {
-            response = CompletableFuture.failedFuture(refused);
+            response = topology.scatterGather().start(group, shards -> RemotePartitionReader.call(shards, request));
+        } catch (SynapException e) {
+            response = CompletableFuture.failedFuture(e);
         }
         var _ = response.whenCompleteAsync(
                 (results, failure) -> {
-                    reads.values().forEach(all -> all.forEach(each -> each.polled = false));
+                    reads.values().forEach(readers -> readers.forEach(subscription -> subscription.readInFlight = false));
                     boolean progressed = false;
                     try {
                         if (failure == null) {
                             progressed = deliver(reads, results);
                         } else {
-                            reads.values().forEach(all -> fail(all, failure));
+                            reads.values().forEach(readers -> fail(readers, failure));
                         }
                     } finally {
-                        pause(loop, group, progressed);
+                        scheduleNextPoll(loop, group, progressed);
                     }
                 },
                 loop);
@@ -135,11 +136,11 @@ final class RemotePartitionPoller {
             if (result == null) {
                 continue;
             }
-            List<RemotePartitionSubscription> all = entry.getValue();
+            List<RemotePartitionSubscription> readers = entry.getValue();
             try {
-                progressed |= deliver(entry.getKey(), result, all);
-            } catch (IOException | RuntimeException failed) {
-                fail(all, failed);
+                progressed |= deliver(entry.getKey(), result, readers);
+            } catch (IOException | RuntimeException e) {
+                fail(readers, e);
             } finally {
                 slice.clear();
             }
@@ -148,35 +149,35 @@ final class RemotePartitionPoller {
     }
 
     /** Returns whether the subscriptions can have more to read. */
-    private boolean deliver(Read read, Result result, List<RemotePartitionSubscription> all) throws IOException {
+    private boolean deliver(Read read, Result result, List<RemotePartitionSubscription> readers) throws IOException {
         switch (result) {
-            case RemotePartitionReader.Opened opened -> all.forEach(each -> each.opened(opened.start()));
-            case RemotePartitionReader.Failed failed -> fail(all, failed.reason());
+            case RemotePartitionReader.Opened opened -> readers.forEach(subscription -> subscription.onOpened(opened.start()));
+            case RemotePartitionReader.Failed failed -> fail(readers, failed.reason());
             case RemotePartitionReader.Fetched fetched -> {
                 long epoch = ((RemotePartitionReader.Fetch) read).epoch();
-                slice.readFrom(RemotePartitionReader.label(read.room(), epoch), fetched.slice());
-                all.forEach(each -> each.take(slice));
+                slice.readFrom(RemotePartitionReader.identity(read.room(), epoch), fetched.slice());
+                readers.forEach(subscription -> subscription.deliver(slice));
                 return slice.count() > 0;
             }
         }
         return true;
     }
 
-    private static void fail(List<RemotePartitionSubscription> all, Throwable failure) {
+    private static void fail(List<RemotePartitionSubscription> readers, Throwable failure) {
         if (failure instanceof SynapException reason) {
-            all.forEach(each -> each.fail(reason));
+            readers.forEach(subscription -> subscription.fail(reason));
         } else {
             LOG.error("a partition of another shard group cannot be read", failure);
-            all.forEach(each -> each.fail(new SynapException(ErrorCode.INTERNAL)));
+            readers.forEach(subscription -> subscription.fail(new SynapException(ErrorCode.INTERNAL)));
         }
     }
 
-    private void pause(EventExecutor loop, int group, boolean progressed) {
+    private void scheduleNextPoll(EventExecutor loop, int group, boolean progressed) {
         long millis =
-                progressed ? 0 : Math.clamp(2 * pauses.getOrDefault(group, 0L), PAUSE_MILLIS_MIN, PAUSE_MILLIS_MAX);
-        pauses.put(group, millis);
+                progressed ? 0 : Math.clamp(2 * backoffMillisByGroup.getOrDefault(group, 0L), BACKOFF_MILLIS_MIN, BACKOFF_MILLIS_MAX);
+        backoffMillisByGroup.put(group, millis);
         Runnable next = () -> {
-            busy.remove(group);
+            busyGroups.remove(group);
             poll(loop);
         };
         var _ = loop.schedule(next, millis, TimeUnit.MILLISECONDS);

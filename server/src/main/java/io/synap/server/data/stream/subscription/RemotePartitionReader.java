@@ -30,17 +30,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The RPC with which a node reads partitions of another shard group for its subscribers. An instance answers it, and is
- * confined to the thread of its accessor.
+ * The RPC with which a node reads partitions of another shard group for its subscribers. {@link #call} is the client
+ * side. An instance is the server side, and is confined to the thread of its accessor.
  */
 public final class RemotePartitionReader {
     private static final String READ = "read partitions";
 
-    /** After a response has this size, its further reads are left for the next request. */
+    /** Once a response has this size, the remaining reads are left for the next request. */
     private static final int RESPONSE_BYTES_MAX = 1 << 20;
 
     /** How long loaded history stays pinned for a subscriber that does not poll again. */
-    private static final long LOAD_KEPT_MILLIS = 2000;
+    private static final long LOAD_RETENTION_MILLIS = 2000;
 
     /** One read of a request. Equal reads of several subscriptions are sent once. */
     sealed interface Read {
@@ -58,23 +58,26 @@ public final class RemotePartitionReader {
 
     record Opened(ResolvedStart start) implements Result {}
 
-    /** @param slice for {@link RoomSliceReader#readFrom} */
+    /** @param slice the serialized slice, to be read with {@link RoomSliceReader#readFrom} */
     record Fetched(DataInputStream slice) implements Result {}
 
-    /** ROOM_NOT_FOUND also if the room has another epoch. */
+    /** A failed read. A room that was recreated with another epoch is reported as ROOM_NOT_FOUND. */
     record Failed(SynapException reason) implements Result {}
 
-    private final StreamService rooms;
+    private final StreamService streamService;
     private final RoomSliceReader reader;
     private final NativeByteString name = new NativeByteString();
 
-    /** The loads of history for the next poll. Their timers remove them too. */
+    /**
+     * The history loads that are kept for the next poll. The map is concurrent because expiry timers also remove
+     * entries.
+     */
     private final Map<Fetch, HistoryLoad> loads = new ConcurrentHashMap<>();
 
     private RemotePartitionReader(ShardAccessor access) {
-        // It appends no event.
-        this.rooms = new StreamService(access, 0);
-        this.reader = new RoomSliceReader(rooms);
+        // The event size limit is 0 because this service only reads.
+        this.streamService = new StreamService(access, 0);
+        this.reader = new RoomSliceReader(streamService);
     }
 
     /** Registers this group's RPC handler. */
@@ -84,26 +87,29 @@ public final class RemotePartitionReader {
         rpcClient.onShards(
                 READ,
                 (access, shards, in, out) -> readers.computeIfAbsent(access, RemotePartitionReader::new)
-                        .answer(shards, in, out));
+                        .respond(shards, in, out));
     }
 
-    /** Blocks. The results can lack the later reads, and those that wait for history. */
-    static Map<Read, Result> ask(ScatterGather.Shards groups, List<Read> reads)
+    /**
+     * Sends the reads and blocks for the results. A read has no result if the response was full, or if its history is
+     * still loading.
+     */
+    static Map<Read, Result> call(ScatterGather.Shards groups, List<Read> reads)
             throws IOException, InterruptedException {
         long shards = 0;
-        for (Read each : reads) {
-            shards |= 1L << HashSlots.shardOf(each.room().toArray());
+        for (Read read : reads) {
+            shards |= 1L << HashSlots.shardOf(read.room().toArray());
         }
-        byte[] request = ShardGroupRpcCodec.bytes(out -> {
-            for (Read each : reads) {
-                write(out, each);
+        byte[] request = ShardGroupRpcCodec.encode(out -> {
+            for (Read read : reads) {
+                write(out, read);
             }
         });
         Map<Read, Result> results = new LinkedHashMap<>();
-        for (DataInputStream in : groups.ask(READ, shards, request)) {
+        for (DataInputStream in : groups.query(READ, shards, request)) {
             while (in.available() > 0) {
                 Read read = reads.get(in.readInt());
-                results.put(read, result(read, in));
+                results.put(read, readResult(read, in));
             }
         }
         return results;
@@ -121,37 +127,40 @@ public final class RemotePartitionReader {
         }
     }
 
-    private static Result result(Read read, DataInputStream in) throws IOException {
+    private static Result readResult(Read read, DataInputStream in) throws IOException {
         String error = in.readUTF();
         if (!error.isEmpty()) {
-            return new Failed(new SynapException(ErrorCode.valueOf(error), ShardGroupRpcCodec.text(in)));
+            return new Failed(new SynapException(ErrorCode.valueOf(error), ShardGroupRpcCodec.readString(in)));
         }
-        DataInputStream body = new DataInputStream(new ByteArrayInputStream(ShardGroupRpcCodec.bytes(in)));
+        DataInputStream body = new DataInputStream(new ByteArrayInputStream(ShardGroupRpcCodec.readBytes(in)));
         return switch (read) {
             case Open open ->
-                new Opened(new ResolvedStart(label(open.room(), body.readLong()), body.readLong(), body.readBoolean()));
+                new Opened(new ResolvedStart(identity(open.room(), body.readLong()), body.readLong(), body.readBoolean()));
             case Fetch ignored -> new Fetched(body);
         };
     }
 
-    static RoomIdentity label(Bytes room, long epoch) {
+    static RoomIdentity identity(Bytes room, long epoch) {
         return new RoomIdentity(RoomIdentity.text(room.toArray()), epoch);
     }
 
-    private void answer(long shards, DataInputStream in, DataOutputStream out) throws IOException {
+    private void respond(long shards, DataInputStream in, DataOutputStream out) throws IOException {
         for (int index = 0; in.available() > 0 && out.size() < RESPONSE_BYTES_MAX; index++) {
-            Bytes room = Bytes.of(ShardGroupRpcCodec.bytes(in));
+            Bytes room = Bytes.of(ShardGroupRpcCodec.readBytes(in));
             Read read = in.readBoolean()
                     ? new Open(room, SubscriptionStartPosition.readFrom(in))
                     : new Fetch(room, in.readLong(), in.readLong());
             if ((shards & 1L << HashSlots.shardOf(room.toArray())) != 0) {
-                answer(index, read, out);
+                respond(index, read, out);
             }
         }
     }
 
-    /** Writes nothing for a read that waits for history. The next poll has it again, and other reads go on. */
-    private void answer(int index, Read read, DataOutputStream out) throws IOException {
+    /**
+     * Writes the result of one read, or nothing if its history is still loading. The next poll retries it, so other
+     * reads are not delayed.
+     */
+    private void respond(int index, Read read, DataOutputStream out) throws IOException {
         try {
             byte[] body = switch (read) {
                 case Open open -> open(open);
@@ -163,37 +172,37 @@ public final class RemotePartitionReader {
             out.writeInt(index);
             out.writeUTF("");
             ShardGroupRpcCodec.write(out, body);
-        } catch (ShardNotServedException moved) {
-            // The request is repeated at the next owner.
-            throw moved;
-        } catch (SynapException refused) {
-            if (refused.code() == ErrorCode.HISTORY_UNAVAILABLE) {
+        } catch (ShardNotServedException e) {
+            // The caller retries the request at the shard's next owner.
+            throw e;
+        } catch (SynapException e) {
+            if (e.code() == ErrorCode.HISTORY_UNAVAILABLE) {
                 return;
             }
             out.writeInt(index);
-            out.writeUTF(refused.code().name());
-            ShardGroupRpcCodec.write(out, String.valueOf(refused.getMessage()));
+            out.writeUTF(e.code().name());
+            ShardGroupRpcCodec.write(out, String.valueOf(e.getMessage()));
         }
     }
 
     private byte[] open(Open read) throws IOException {
-        StreamRoom room = rooms.open(name.set(read.room().toArray()));
+        StreamRoom room = streamService.open(name.set(read.room().toArray()));
         try {
             if (room == null) {
                 throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
             }
-            ResolvedStart start = read.start().in(room);
-            return ShardGroupRpcCodec.bytes(out -> {
+            ResolvedStart start = read.start().resolve(room);
+            return ShardGroupRpcCodec.encode(out -> {
                 out.writeLong(start.label().epoch());
                 out.writeLong(start.offset());
                 out.writeBoolean(start.recovered());
             });
         } finally {
-            rooms.close();
+            streamService.close();
         }
     }
 
-    /** Null while sealed events are loaded. */
+    /** Returns the serialized slice, or null while sealed events are being loaded. */
     private byte @Nullable [] fetch(Fetch read) throws IOException {
         HistoryLoad load = loads.get(read);
         if (load != null && !load.hasEnded()) {
@@ -204,11 +213,11 @@ public final class RemotePartitionReader {
                 readSlice(read);
             } else {
                 loads.remove(read);
-                rooms.access().historyReader().repeat(load, () -> readSlice(read));
+                streamService.access().historyReader().retry(load, () -> readSlice(read));
             }
-            return ShardGroupRpcCodec.bytes(reader::writeTo);
-        } catch (HistoryMissException miss) {
-            keep(read, miss.load());
+            return ShardGroupRpcCodec.encode(reader::writeTo);
+        } catch (HistoryMissException e) {
+            retainLoad(read, e.load());
             return null;
         } finally {
             reader.clear();
@@ -216,13 +225,13 @@ public final class RemotePartitionReader {
     }
 
     private void readSlice(Fetch read) {
-        RoomIdentity label = label(read.room(), read.epoch());
-        if (!reader.read(read.room().toArray(), label, read.offset(), RoomSliceReader.SLICE_EVENTS)) {
+        RoomIdentity identity = identity(read.room(), read.epoch());
+        if (!reader.read(read.room().toArray(), identity, read.offset(), RoomSliceReader.SLICE_EVENTS)) {
             throw new SynapException(ErrorCode.ROOM_NOT_FOUND);
         }
     }
 
-    private void keep(Fetch read, HistoryLoad load) {
+    private void retainLoad(Fetch read, HistoryLoad load) {
         loads.put(read, load);
         var _ = load.ended()
                 .thenRunAsync(
@@ -230,6 +239,6 @@ public final class RemotePartitionReader {
                             loads.remove(read, load);
                             load.close();
                         },
-                        CompletableFuture.delayedExecutor(LOAD_KEPT_MILLIS, TimeUnit.MILLISECONDS));
+                        CompletableFuture.delayedExecutor(LOAD_RETENTION_MILLIS, TimeUnit.MILLISECONDS));
     }
 }

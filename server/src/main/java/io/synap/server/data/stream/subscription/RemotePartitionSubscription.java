@@ -27,12 +27,12 @@ final class RemotePartitionSubscription implements SubscriptionHandle {
     private final SubscriptionStartPosition start;
     private final SubscriptionSink sink;
     private final CompletableFuture<ResolvedStart> opened = new CompletableFuture<>();
-    private long next;
+    private long nextOffset;
     private boolean started;
     private boolean closed;
 
-    /** Whether a read for it is in flight. The poller sets it. */
-    boolean polled;
+    /** Whether a read for this subscription is in flight. Set by the poller. */
+    boolean readInFlight;
 
     RemotePartitionSubscription(
             RemotePartitionPoller poller, Bytes room, SubscriptionStartPosition start, SubscriptionSink sink) {
@@ -47,7 +47,7 @@ final class RemotePartitionSubscription implements SubscriptionHandle {
         return shard;
     }
 
-    /** The read that it needs next; null while its client takes no events. */
+    /** Returns the next read to send; null while the client cannot take events. */
     @Nullable
     Read nextRead() {
         if (!opened.isDone()) {
@@ -55,41 +55,44 @@ final class RemotePartitionSubscription implements SubscriptionHandle {
         }
         // The sink calls resume() when it has capacity.
         return started && !closed && sink.capacity() > 0
-                ? new RemotePartitionReader.Fetch(room, label().epoch(), next)
+                ? new RemotePartitionReader.Fetch(room, identity().epoch(), nextOffset)
                 : null;
     }
 
-    private RoomIdentity label() {
+    private RoomIdentity identity() {
         return opened.resultNow().label();
     }
 
-    void opened(ResolvedStart resolved) {
-        next = resolved.offset();
-        poller.served(this);
+    void onOpened(ResolvedStart resolved) {
+        nextOffset = resolved.offset();
+        poller.markServed(this);
         opened.complete(resolved);
     }
 
-    /** Sends the slice that begins at its offset. It leaves half of the sink's capacity to the other partitions. */
-    void take(RoomSliceReader slice) {
+    /**
+     * Sends events from a slice that begins at this subscription's offset. Half of the sink's capacity is left for the
+     * other partitions.
+     */
+    void deliver(RoomSliceReader slice) {
         if (closed) {
             return;
         }
-        long before = next;
-        if (next < slice.trimmedTo()) {
-            sink.send(new RoomSubscriptionEvent.Gap(label(), next, slice.trimmedTo() - 1));
-            next = slice.trimmedTo();
+        long previousOffset = nextOffset;
+        if (nextOffset < slice.trimmedTo()) {
+            sink.send(new RoomSubscriptionEvent.Gap(identity(), nextOffset, slice.trimmedTo() - 1));
+            nextOffset = slice.trimmedTo();
         }
-        int most = Math.min(slice.count(), Math.ceilDiv(sink.capacity(), 2));
+        int countMax = Math.min(slice.count(), Math.ceilDiv(sink.capacity(), 2));
         int sent = 0;
-        for (; sent < most && !closed; sent++) {
+        for (; sent < countMax && !closed; sent++) {
             sink.send(slice.event(sent, Data.NATURAL));
         }
-        next = sent < slice.count() ? slice.offset(sent) : Math.max(next, slice.next());
+        nextOffset = sent < slice.count() ? slice.offset(sent) : Math.max(nextOffset, slice.next());
         if (sent > 0 || slice.count() == 0) {
-            poller.served(this);
+            poller.markServed(this);
         }
-        if (next != before && !closed) {
-            // The other group has committed the events.
+        if (nextOffset != previousOffset && !closed) {
+            // No log position has to be awaited, because the other shard group has committed the events.
             sink.flush(0);
         }
     }
@@ -100,7 +103,7 @@ final class RemotePartitionSubscription implements SubscriptionHandle {
             return;
         }
         if (reason.code() == ErrorCode.ROOM_NOT_FOUND) {
-            sink.send(new RoomSubscriptionEvent.Deleted(label()));
+            sink.send(new RoomSubscriptionEvent.Deleted(identity()));
             sink.flush(0);
         }
         close();
@@ -116,8 +119,8 @@ final class RemotePartitionSubscription implements SubscriptionHandle {
     public void describe(ResultEncoder out) {
         out.name("room").text(RoomIdentity.text(room.toArray()));
         if (opened.state() == Future.State.SUCCESS) {
-            out.name("epoch").number(label().epoch()).name("offset").number(next);
-            out.name("cursor").text(RoomCursor.text(label().epoch(), next - 1));
+            out.name("epoch").number(identity().epoch()).name("offset").number(nextOffset);
+            out.name("cursor").text(RoomCursor.text(identity().epoch(), nextOffset - 1));
             out.name("recovered").flag(opened.resultNow().recovered());
         }
     }
@@ -132,7 +135,7 @@ final class RemotePartitionSubscription implements SubscriptionHandle {
     public void close() {
         closed = true;
         poller.remove(this);
-        // A confirmation that waits for it ends too.
+        // Fail the subscribe confirmation if it is still waiting for the start position.
         opened.completeExceptionally(new SynapException(ErrorCode.SHARD_MOVING));
     }
 }

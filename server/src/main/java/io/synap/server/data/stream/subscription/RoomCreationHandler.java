@@ -15,8 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates rooms on the leader for the subscribers of other members, which have checked the permission. Thread-safe. There is no
- * response: the member looks for the room after a fence, and forwards the subscription if it is missing.
+ * Creates rooms on the leader for subscribers on other members, which have already checked the permission. Thread-safe.
+ *
+ * <p>No response is sent. The member checks for the room after a read fence, and forwards the subscription to the
+ * leader if the room is missing.
  */
 public final class RoomCreationHandler implements MemberLink.Handler {
     private static final Logger LOG = LoggerFactory.getLogger(RoomCreationHandler.class);
@@ -25,35 +27,36 @@ public final class RoomCreationHandler implements MemberLink.Handler {
     private final DataNode node;
     private final StreamLimits limits;
     private final RoomSubscriptionContext subscriptions;
-    private final StreamService rooms;
+    private final StreamService streamService;
     private final NativeByteString name = new NativeByteString();
 
     public RoomCreationHandler(DataNode node, StreamLimits limits, RoomSubscriptionContext subscriptions) {
         this.node = node;
         this.limits = limits;
         this.subscriptions = subscriptions;
-        this.rooms = new StreamService(node.newAccess(), limits.eventBytesMax());
-        rooms.access().coalesceWakeUpsOn(Runnable::run);
+        this.streamService = new StreamService(node.newAccess(), limits.eventBytesMax());
+        streamService.access().coalesceWakeUpsOn(Runnable::run);
     }
 
     @Override
-    public synchronized void received(MemberLink link, ByteBuffer message) {
+    public synchronized void onMessage(MemberLink link, ByteBuffer message) {
         if (!Objects.requireNonNull(node.leadership()).links().asLeader().isLatest(link)) {
-            // The subscriber can have got its reply through the later link, and can have deleted the room since.
+            // Ignore a request from a superseded connection. The subscriber may have got its reply over the later one,
+            // and deleted the room since.
             return;
         }
         byte[] room = new byte[message.remaining()];
         message.get(room);
-        ShardAccessor access = rooms.access();
+        ShardAccessor access = streamService.access();
         access.tick();
         try {
             limits.ensureRoom(node.engine());
             if (access.hasLogSpace((long) room.length + OPERATION_BYTES)) {
-                var _ = rooms.configure(
+                var _ = streamService.configure(
                         name.set(room), Mode.CREATE, subscriptions.newRooms().apply(Bytes.of(room)));
             }
-        } catch (SynapException refused) {
-            LOG.debug("no room is created for {}", link.peer(), refused);
+        } catch (SynapException e) {
+            LOG.debug("could not create a room for member {}", link.peer(), e);
         } finally {
             access.endBatch();
         }

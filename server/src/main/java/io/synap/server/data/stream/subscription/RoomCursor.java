@@ -24,8 +24,8 @@ record RoomCursor(long epoch, long offset) {
                     return cursor;
                 }
             }
-        } catch (NumberFormatException wrong) {
-            // The error below has the expected form.
+        } catch (NumberFormatException e) {
+            // Falls through to the error below, which states the expected form.
         }
         throw new SynapException(ErrorCode.INVALID_CURSOR, "a room's cursor has the form epoch-offset");
     }

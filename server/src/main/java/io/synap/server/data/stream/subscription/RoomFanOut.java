@@ -15,36 +15,48 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fans out appended events of a room to the subscribers of one event loop. Confined to that loop.
+ * Fans out the appended events of a room to the subscribers on one event loop. Confined to that loop.
  *
- * <p>When the room grows, the fan-out reads and encodes each event once, and gives it to all subscribers that have
- * received the previous ones. A subscriber without capacity for an event falls behind: it keeps only its offset, reads
- * the room itself when it has capacity, and joins the fan-out again at the end. So slow subscribers need no buffers.
+ * <p>The fan-out registers one waiter for the room, and is woken when the room grows. Each {@link RoomSubscription} is
+ * in one of two states:
+ *
+ * <ul>
+ *   <li>Caught up: it has received everything before the fan-out's position. The fan-out reads and encodes each further
+ *       event once, and sends it to all of these subscriptions.
+ *   <li>Lagging: it has just been opened, or its sink had no capacity. It keeps only its offset, reads the room itself
+ *       when it has capacity, and rejoins the fan-out at the end of the room.
+ * </ul>
+ *
+ * <p>A slow subscriber therefore needs no buffer and delays no other. If retention removes events before it reads them,
+ * it gets a gap event. The fan-out never waits for sealed events; its subscriptions fall behind and load them.
+ *
+ * <p>With many subscribers the fan-out pauses between deliveries, which batches events. It ends when the last
+ * subscription leaves, the room is deleted, or this node stops serving the shard.
  */
 final class RoomFanOut {
     /** Slices that are read before the event loop serves other connections. */
-    private static final int TURN_SLICES = 4;
+    private static final int SLICES_PER_ITERATION = 4;
     /**
      * The fan-out's pause per subscriber after a delivery. This is about the time of a socket write, so
      * a room with many subscribers uses at most half of the event loop. Events that arrive during the pause are sent together.
      */
-    private static final long THROTTLE_NANOS_EACH = 20_000;
+    private static final long THROTTLE_NANOS_PER_SUBSCRIBER = 20_000;
 
     private static final long THROTTLE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
     /** A shorter pause is not worth a timer. */
     private static final long THROTTLE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private final RoomFanOutRegistry tails;
+    private final RoomFanOutRegistry registry;
     private final RoomSliceReader reader;
     private final Bytes key;
     private final byte[] name;
-    private final RoomIdentity label;
+    private final RoomIdentity identity;
     private final EventExecutor loop;
     private final BlockedClientRegistry.Waiter waiter;
     /** First the subscriptions that have reached {@link #position}, then those that are behind it. */
-    private final List<RoomSubscription> all = new ArrayList<>(1);
+    private final List<RoomSubscription> subscriptions = new ArrayList<>(1);
 
-    private int caughtUp;
+    private int caughtUpCount;
     private long position;
     private long throttledUntilNanos = System.nanoTime();
     private boolean throttled;
@@ -53,184 +65,188 @@ final class RoomFanOut {
 
     /** @throws io.synap.protocol.error.SynapException OVERLOADED when there are too many waiters */
     RoomFanOut(
-            RoomFanOutRegistry tails,
+            RoomFanOutRegistry registry,
             RoomSliceReader reader,
             BlockedClientRegistry waiters,
             Bytes key,
-            RoomIdentity label,
+            RoomIdentity identity,
             EventExecutor loop) {
-        this.tails = tails;
+        this.registry = registry;
         this.reader = reader;
         this.key = key;
         this.name = key.toArray();
-        this.label = label;
+        this.identity = identity;
         this.loop = loop;
-        this.waiter = waiters.add(DataTypeStore.Kind.ROOM, List.of(name), loop, this::woken);
+        this.waiter = waiters.add(DataTypeStore.Kind.ROOM, List.of(name), loop, this::onWakeUp);
     }
 
     Bytes key() {
         return key;
     }
 
-    RoomIdentity label() {
-        return label;
+    RoomIdentity identity() {
+        return identity;
     }
 
     RoomSliceReader reader() {
         return reader;
     }
 
-    /** Returns false to remain registered. */
-    private boolean woken() {
-        long left = throttledUntilNanos - System.nanoTime();
-        if (left <= 0) {
-            turn();
+    /** Called when the room has changed. Always returns false, so that the waiter stays registered. */
+    private boolean onWakeUp() {
+        long remainingNanos = throttledUntilNanos - System.nanoTime();
+        if (remainingNanos <= 0) {
+            fanOutEvents();
         } else if (!throttled) {
             throttled = true;
-            var _ = loop.schedule(this::throttleEnded, left, TimeUnit.NANOSECONDS);
+            var _ = loop.schedule(this::throttleEnded, remainingNanos, TimeUnit.NANOSECONDS);
         }
         return false;
     }
 
     private void throttleEnded() {
         throttled = false;
-        turn();
+        fanOutEvents();
     }
 
     private void throttle() {
-        long rest = Math.min(THROTTLE_NANOS_MAX, caughtUp * THROTTLE_NANOS_EACH);
-        if (rest >= THROTTLE_NANOS_MIN) {
-            throttledUntilNanos = System.nanoTime() + rest;
+        long pauseNanos = Math.min(THROTTLE_NANOS_MAX, caughtUpCount * THROTTLE_NANOS_PER_SUBSCRIBER);
+        if (pauseNanos >= THROTTLE_NANOS_MIN) {
+            throttledUntilNanos = System.nanoTime() + pauseNanos;
         }
     }
 
-    private void turn() {
-        for (int slices = 0; !ended && slices < TURN_SLICES; slices++) {
-            int most = caughtUp == 0 ? 0 : RoomSliceReader.SLICE_EVENTS;
+    private void fanOutEvents() {
+        for (int slices = 0; !ended && slices < SLICES_PER_ITERATION; slices++) {
+            int countMax = caughtUpCount == 0 ? 0 : RoomSliceReader.SLICE_EVENTS;
             try {
-                if (!read(position, most)) {
+                if (!read(position, countMax)) {
                     return;
                 }
-            } catch (SynapException sealed) {
-                fallBehind();
+            } catch (SynapException e) {
+                markAllLagging();
                 return;
             }
-            long awaited = reader.takeAwaited();
-            if (most == 0) {
+            long awaitedPosition = reader.takeAwaited();
+            if (countMax == 0) {
                 return;
             }
             throttle();
-            deliver(awaited);
-            if (!reader.more()) {
+            deliver(awaitedPosition);
+            if (!reader.hasMore()) {
                 reader.clear();
                 return;
             }
         }
         if (!ended) {
-            EventLoopTimeSlices.next(loop, this::turn);
+            EventLoopTimeSlices.scheduleNext(loop, this::fanOutEvents);
         }
     }
 
-    /** Events were sealed before the fan-out has read them. Each subscription waits for them itself, so that none at the end does. */
-    private void fallBehind() {
-        List<RoomSubscription> behind = List.copyOf(all.subList(0, caughtUp));
-        caughtUp = 0;
+    /**
+     * Handles events that were sealed before the fan-out read them. Each subscription loads them itself, so that the
+     * fan-out never waits for the disk.
+     */
+    private void markAllLagging() {
+        List<RoomSubscription> behind = List.copyOf(subscriptions.subList(0, caughtUpCount));
+        caughtUpCount = 0;
         behind.forEach(RoomSubscription::resume);
     }
 
     /**
-     * Reads a slice into the reader. Returns false, and ends all subscriptions, if the room is not here any more. It also returns false
-     * while a script holds the shard; all subscriptions are resumed after that.
+     * Reads a slice into the reader. Returns false and ends all subscriptions if the room was deleted or its shard is
+     * no longer served here. Also returns false while a script holds the shard; all subscriptions are resumed
+     * afterwards.
      *
-     * @throws SynapException as {@link io.synap.server.core.node.HistoryReader}
+     * @throws SynapException as described in {@link io.synap.server.core.node.HistoryReader}
      */
-    boolean read(long from, int most) {
+    boolean read(long from, int countMax) {
         try {
-            if (reader.read(name, label, from, most)) {
+            if (reader.read(name, identity, from, countMax)) {
                 return true;
             }
-            gone();
-        } catch (HistoryMissException miss) {
-            throw miss;
-        } catch (ShardBusyException busy) {
+            onRoomDeleted();
+        } catch (HistoryMissException e) {
+            throw e;
+        } catch (ShardBusyException e) {
             if (!awaitsScript) {
                 awaitsScript = true;
-                busy.whenFree(loop, this::afterScript);
+                e.whenFree(loop, this::afterScript);
             }
-        } catch (ShardNotServedException away) {
+        } catch (ShardNotServedException e) {
             end();
-            List.copyOf(all).forEach(each -> each.end(away));
+            List.copyOf(subscriptions).forEach(subscription -> subscription.end(e));
         }
         return false;
     }
 
     private void afterScript() {
         awaitsScript = false;
-        turn();
-        List.copyOf(all).forEach(RoomSubscription::resume);
+        fanOutEvents();
+        List.copyOf(subscriptions).forEach(RoomSubscription::resume);
     }
 
-    private void deliver(long awaited) {
+    private void deliver(long awaitedPosition) {
         position = reader.next();
         // Backwards, because a subscription that leaves or falls behind is exchanged with the last one.
-        for (int i = caughtUp - 1; i >= 0; i--) {
-            if (i < caughtUp) {
-                all.get(i).take(reader, awaited);
+        for (int i = caughtUpCount - 1; i >= 0; i--) {
+            if (i < caughtUpCount) {
+                subscriptions.get(i).deliver(reader, awaitedPosition);
             }
         }
     }
 
     void add(RoomSubscription subscription) {
-        subscription.listIndex(all.size());
-        all.add(subscription);
+        subscription.listIndex(subscriptions.size());
+        subscriptions.add(subscription);
     }
 
     boolean isCaughtUp(RoomSubscription subscription) {
-        return subscription.listIndex() < caughtUp;
+        return subscription.listIndex() < caughtUpCount;
     }
 
-    /** A subscription that was behind has reached the end of the room. */
-    void caughtUp(RoomSubscription subscription) {
-        if (caughtUp == 0) {
-            position = subscription.next();
+    /** Moves a lagging subscription that has reached the end of the room into the fan-out. */
+    void markCaughtUp(RoomSubscription subscription) {
+        if (caughtUpCount == 0) {
+            position = subscription.nextOffset();
         }
-        exchange(subscription.listIndex(), caughtUp++);
+        swap(subscription.listIndex(), caughtUpCount++);
     }
 
-    /** A subscription that was at the end of the room has no capacity for the next event. */
-    void fellBehind(RoomSubscription subscription) {
-        exchange(subscription.listIndex(), --caughtUp);
+    /** Takes a caught-up subscription out of the fan-out, because it has no capacity for the next event. */
+    void markLagging(RoomSubscription subscription) {
+        swap(subscription.listIndex(), --caughtUpCount);
     }
 
-    private void exchange(int left, int right) {
-        RoomSubscription one = all.get(left);
-        RoomSubscription other = all.get(right);
-        all.set(left, other);
-        all.set(right, one);
-        other.listIndex(left);
-        one.listIndex(right);
+    private void swap(int left, int right) {
+        RoomSubscription first = subscriptions.get(left);
+        RoomSubscription second = subscriptions.get(right);
+        subscriptions.set(left, second);
+        subscriptions.set(right, first);
+        second.listIndex(left);
+        first.listIndex(right);
     }
 
     void remove(RoomSubscription subscription) {
         if (isCaughtUp(subscription)) {
-            fellBehind(subscription);
+            markLagging(subscription);
         }
-        exchange(subscription.listIndex(), all.size() - 1);
-        all.removeLast();
-        if (all.isEmpty()) {
+        swap(subscription.listIndex(), subscriptions.size() - 1);
+        subscriptions.removeLast();
+        if (subscriptions.isEmpty()) {
             end();
         }
     }
 
     /** Ends all subscriptions because the room was deleted. */
-    void gone() {
+    void onRoomDeleted() {
         if (ended) {
             return;
         }
         end();
-        long awaited = reader.takeAwaited();
-        for (RoomSubscription each : List.copyOf(all)) {
-            each.deleted(awaited);
+        long awaitedPosition = reader.takeAwaited();
+        for (RoomSubscription subscription : List.copyOf(subscriptions)) {
+            subscription.onRoomDeleted(awaitedPosition);
         }
     }
 
@@ -238,7 +254,7 @@ final class RoomFanOut {
         if (!ended) {
             ended = true;
             waiter.cancel();
-            tails.ended(this);
+            registry.remove(this);
         }
     }
 }

@@ -12,28 +12,28 @@ import java.util.Map;
 final class RoomFanOutRegistry {
     private final RoomSliceReader reader;
     private final BlockedClientRegistry waiters;
-    private final Map<Bytes, RoomFanOut> tails = new HashMap<>();
+    private final Map<Bytes, RoomFanOut> fanOuts = new HashMap<>();
 
-    RoomFanOutRegistry(StreamService commands) {
-        this.reader = new RoomSliceReader(commands);
-        this.waiters = commands.access().waiters();
+    RoomFanOutRegistry(StreamService streamService) {
+        this.reader = new RoomSliceReader(streamService);
+        this.waiters = streamService.access().waiters();
     }
 
-    /** Returns the tail of a room; a room that was deleted and created again gets a new one. */
-    RoomFanOut of(Bytes name, RoomIdentity label, EventExecutor loop) {
-        RoomFanOut tail = tails.get(name);
-        if (tail != null && tail.label().epoch() != label.epoch()) {
-            tail.gone();
-            tail = null;
+    /** Returns the fan-out of a room. If the room was deleted and recreated, the old fan-out is ended and replaced. */
+    RoomFanOut getOrCreate(Bytes name, RoomIdentity identity, EventExecutor loop) {
+        RoomFanOut fanOut = fanOuts.get(name);
+        if (fanOut != null && fanOut.identity().epoch() != identity.epoch()) {
+            fanOut.onRoomDeleted();
+            fanOut = null;
         }
-        if (tail == null) {
-            tail = new RoomFanOut(this, reader, waiters, name, label, loop);
-            tails.put(name, tail);
+        if (fanOut == null) {
+            fanOut = new RoomFanOut(this, reader, waiters, name, identity, loop);
+            fanOuts.put(name, fanOut);
         }
-        return tail;
+        return fanOut;
     }
 
-    void ended(RoomFanOut tail) {
-        tails.remove(tail.key(), tail);
+    void remove(RoomFanOut fanOut) {
+        fanOuts.remove(fanOut.key(), fanOut);
     }
 }

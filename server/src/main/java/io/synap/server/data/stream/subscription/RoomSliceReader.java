@@ -20,54 +20,54 @@ final class RoomSliceReader {
     static final int SLICE_EVENTS = 64;
     private static final int SLICE_BYTES = 64 * 1024;
 
-    private final StreamService commands;
+    private final StreamService streamService;
     private final NativeByteString name = new NativeByteString();
     private final StreamEventCopyBuffer batch;
     private final EventJsonWriter json = new EventJsonWriter();
     private RoomIdentity room = new RoomIdentity("", 0);
-    /** The events of the slice that were encoded, for each form. */
-    private final @Nullable RoomSubscriptionEvent[] natural = new RoomSubscriptionEvent[SLICE_EVENTS];
+    /** The cached events of the current slice, with one array for each payload form. */
+    private final @Nullable RoomSubscriptionEvent[] naturalEvents = new RoomSubscriptionEvent[SLICE_EVENTS];
 
-    private final @Nullable RoomSubscriptionEvent[] octets = new RoomSubscriptionEvent[SLICE_EVENTS];
+    private final @Nullable RoomSubscriptionEvent[] octetEvents = new RoomSubscriptionEvent[SLICE_EVENTS];
 
     private long trimmedTo;
     private long next;
-    private boolean more;
-    /** Counts slices, to detect an event that is written after its slice. */
-    private long slice;
+    private boolean hasMore;
+    /** Incremented for each slice, to detect an event that is written after its slice was replaced. */
+    private long generation;
 
-    RoomSliceReader(StreamService commands) {
-        this.commands = commands;
-        this.batch = new StreamEventCopyBuffer(commands.access());
+    RoomSliceReader(StreamService streamService) {
+        this.streamService = streamService;
+        this.batch = new StreamEventCopyBuffer(streamService.access());
     }
 
     /**
-     * Reads the next slice.
+     * Reads a slice that starts at the offset {@code from}.
      *
-     * @param label identifies the room
-     * @param most maximum number of events; 0 only updates the position
+     * @param identity the room's name and expected epoch
+     * @param countMax maximum number of events; 0 only updates the position
      * @return false when the room was deleted
      */
-    boolean read(byte[] of, RoomIdentity label, long from, int most) {
+    boolean read(byte[] roomName, RoomIdentity identity, long from, int countMax) {
         clear();
-        room = label;
-        name.set(of);
-        @Nullable StreamRoom open = commands.open(name);
+        room = identity;
+        name.set(roomName);
+        @Nullable StreamRoom lockedRoom = streamService.open(name);
         try {
-            batch.begin(commands.access().openShard().streams(), SLICE_EVENTS, SLICE_BYTES);
-            if (open == null || open.epoch() != label.epoch()) {
+            batch.begin(streamService.access().openShard().streams(), SLICE_EVENTS, SLICE_BYTES);
+            if (lockedRoom == null || lockedRoom.epoch() != identity.epoch()) {
                 return false;
             }
-            trimmedTo = open.trimmedTo();
-            long end = open.nextOffset();
-            long following = most == 0
+            trimmedTo = lockedRoom.trimmedTo();
+            long end = lockedRoom.nextOffset();
+            long following = countMax == 0
                     ? from
-                    : commands.access().historyReader().readSlice(open, false, from, end - 1, most, SLICE_BYTES, batch);
-            more = following >= 0 && most > 0;
-            next = more ? following : end;
+                    : streamService.access().historyReader().readSlice(lockedRoom, false, from, end - 1, countMax, SLICE_BYTES, batch);
+            hasMore = following >= 0 && countMax > 0;
+            next = hasMore ? following : end;
             return true;
         } finally {
-            commands.close();
+            streamService.close();
         }
     }
 
@@ -75,17 +75,17 @@ final class RoomSliceReader {
     void writeTo(DataOutput out) throws IOException {
         out.writeLong(trimmedTo);
         out.writeLong(next);
-        out.writeBoolean(more);
+        out.writeBoolean(hasMore);
         batch.writeTo(out);
     }
 
-    /** As {@link #read}, for a slice that another shard group has read. */
-    void readFrom(RoomIdentity label, DataInputStream in) throws IOException {
+    /** Loads a slice that another shard group has read and serialized with {@link #writeTo}. */
+    void readFrom(RoomIdentity identity, DataInputStream in) throws IOException {
         clear();
-        room = label;
+        room = identity;
         trimmedTo = in.readLong();
         next = in.readLong();
-        more = in.readBoolean();
+        hasMore = in.readBoolean();
         batch.readFrom(in);
     }
 
@@ -100,8 +100,8 @@ final class RoomSliceReader {
     }
 
     /** Whether the next slice has events. */
-    boolean more() {
-        return more;
+    boolean hasMore() {
+        return hasMore;
     }
 
     int count() {
@@ -114,18 +114,18 @@ final class RoomSliceReader {
 
     /** An event of the slice, which is encoded once for all subscribers. It must be sent before the next slice is read. */
     RoomSubscriptionEvent event(int index, EventJsonWriter.Data form) {
-        @Nullable RoomSubscriptionEvent[] made = form == EventJsonWriter.Data.NATURAL ? natural : octets;
-        RoomSubscriptionEvent event = made[index];
+        @Nullable RoomSubscriptionEvent[] cache = form == EventJsonWriter.Data.NATURAL ? naturalEvents : octetEvents;
+        RoomSubscriptionEvent event = cache[index];
         if (event == null) {
-            event = new RoomSubscriptionEvent(this, slice, room, batch, index, form);
-            made[index] = event;
+            event = new RoomSubscriptionEvent(this, generation, room, batch, index, form);
+            cache[index] = event;
         }
         return event;
     }
 
-    /** @throws IllegalStateException when the slice is not the last one */
-    EventJsonWriter json(long ofSlice) {
-        if (ofSlice != slice) {
+    /** @throws IllegalStateException if the caller's slice is no longer the current one */
+    EventJsonWriter json(long expectedGeneration) {
+        if (expectedGeneration != generation) {
             throw new IllegalStateException("an event is written after its slice");
         }
         return json;
@@ -133,13 +133,13 @@ final class RoomSliceReader {
 
     /** The log position that must be synced before the events are sent; 0 for none. */
     long takeAwaited() {
-        return commands.access().takeAwaited();
+        return streamService.access().takeAwaitedPosition();
     }
 
     void clear() {
-        slice++;
-        Arrays.fill(natural, 0, batch.count(), null);
-        Arrays.fill(octets, 0, batch.count(), null);
+        generation++;
+        Arrays.fill(naturalEvents, 0, batch.count(), null);
+        Arrays.fill(octetEvents, 0, batch.count(), null);
         batch.clear();
     }
 }

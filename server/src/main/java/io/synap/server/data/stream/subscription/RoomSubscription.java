@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RoomSubscription implements SubscriptionHandle {
     /** Slices that are read before the event loop serves other connections. */
-    private static final int TURN_SLICES = 4;
+    private static final int SLICES_PER_ITERATION = 4;
 
-    /** The pause after a load of history that has timed out or was refused. */
+    /** The retry delay after a history load has timed out or was refused. */
     private static final long RETRY_MILLIS = 100;
 
     /**
@@ -41,60 +41,60 @@ final class RoomSubscription implements SubscriptionHandle {
             boolean recovered,
             @Nullable PresenceSubscription presence) {}
 
-    private final RoomFanOut tail;
+    private final RoomFanOut fanOut;
     private final SubscriptionSink sink;
-    private final RoomSubscriberCounts audience;
+    private final RoomSubscriberCounts subscriberCounts;
     private final Options options;
-    private long next;
+    private long nextOffset;
     /** Index in the list of the {@link RoomFanOut}, which sets it. */
     private int listIndex;
 
-    private boolean turning;
+    private boolean catchUpScheduled;
     private boolean closed;
 
     RoomSubscription(
-            RoomFanOut tail, SubscriptionSink sink, RoomSubscriberCounts audience, Options options, long next) {
-        this.tail = tail;
+            RoomFanOut fanOut, SubscriptionSink sink, RoomSubscriberCounts subscriberCounts, Options options, long nextOffset) {
+        this.fanOut = fanOut;
         this.sink = sink;
-        this.audience = audience;
+        this.subscriberCounts = subscriberCounts;
         this.options = options;
-        this.next = next;
-        tail.add(this);
-        audience.add(tail.key());
+        this.nextOffset = nextOffset;
+        fanOut.add(this);
+        subscriberCounts.add(fanOut.key());
     }
 
-    long next() {
-        return next;
+    long nextOffset() {
+        return nextOffset;
     }
 
     int listIndex() {
         return listIndex;
     }
 
-    void listIndex(int at) {
-        listIndex = at;
+    void listIndex(int index) {
+        listIndex = index;
     }
 
     @Override
     public void describe(ResultEncoder out) {
-        RoomIdentity label = tail.label();
-        out.name("room").text(label.name());
+        RoomIdentity identity = fanOut.identity();
+        out.name("room").text(identity.name());
         if (!options.subscriber().isEmpty()) {
             out.name("subscriber_id").text(options.subscriber());
         }
-        out.name("epoch").number(label.epoch()).name("offset").number(next);
+        out.name("epoch").number(identity.epoch()).name("offset").number(nextOffset);
         out.name("cursor").text(cursor());
         out.name("recovered").flag(options.recovered());
     }
 
     @Override
     public String cursor() {
-        return RoomCursor.text(tail.label().epoch(), next - 1);
+        return RoomCursor.text(fanOut.identity().epoch(), nextOffset - 1);
     }
 
     @Override
-    public boolean follows(PermissionDomain domain, byte[] name) {
-        return domain == PermissionDomain.STREAM && tail.key().equals(Bytes.of(name));
+    public boolean isSubscribedTo(PermissionDomain domain, byte[] name) {
+        return domain == PermissionDomain.STREAM && fanOut.key().equals(Bytes.of(name));
     }
 
     @Override
@@ -107,113 +107,113 @@ final class RoomSubscription implements SubscriptionHandle {
         if (options.presence() != null) {
             options.presence().resume(this::end);
         }
-        if (!closed && !turning && !tail.isCaughtUp(this)) {
+        if (!closed && !catchUpScheduled && !fanOut.isCaughtUp(this)) {
             catchUp();
         }
     }
 
     private void catchUp() {
-        turning = false;
-        RoomSliceReader reader = tail.reader();
-        for (int slices = 0; !closed && slices < TURN_SLICES; slices++) {
-            int most = Math.min(sink.capacity(), RoomSliceReader.SLICE_EVENTS);
-            if (most <= 0) {
+        catchUpScheduled = false;
+        RoomSliceReader reader = fanOut.reader();
+        for (int slices = 0; !closed && slices < SLICES_PER_ITERATION; slices++) {
+            int countMax = Math.min(sink.capacity(), RoomSliceReader.SLICE_EVENTS);
+            if (countMax <= 0) {
                 // The sink calls resume() when it has capacity.
                 return;
             }
-            if (!read(most)) {
+            if (!read(countMax)) {
                 return;
             }
-            long awaited = reader.takeAwaited();
+            long awaitedPosition = reader.takeAwaited();
             skipTo(reader.trimmedTo());
             for (int i = 0; i < reader.count() && !closed; i++) {
                 sink.send(reader.event(i, options.form()));
             }
-            next = Math.max(next, reader.next());
-            boolean more = reader.more();
+            nextOffset = Math.max(nextOffset, reader.next());
+            boolean more = reader.hasMore();
             reader.clear();
             if (closed) {
                 return;
             }
             if (!more) {
-                tail.caughtUp(this);
+                fanOut.markCaughtUp(this);
             }
-            sink.flush(awaited);
+            sink.flush(awaitedPosition);
             if (!more) {
                 return;
             }
         }
         if (!closed) {
-            turning = true;
-            EventLoopTimeSlices.next(sink.loop(), this::catchUp);
+            catchUpScheduled = true;
+            EventLoopTimeSlices.scheduleNext(sink.loop(), this::catchUp);
         }
     }
 
     /** Reads the next slice. A slow disk only delays the subscription; an unreadable file ends it. */
-    private boolean read(int most) {
+    private boolean read(int countMax) {
         try {
-            return tail.read(next, most);
-        } catch (HistoryMissException miss) {
-            turning = true;
-            miss.whenFree(sink.loop(), this::catchUp);
-        } catch (SynapException failed) {
-            if (failed.code() == ErrorCode.HISTORY_UNAVAILABLE) {
-                turning = true;
+            return fanOut.read(nextOffset, countMax);
+        } catch (HistoryMissException e) {
+            catchUpScheduled = true;
+            e.whenFree(sink.loop(), this::catchUp);
+        } catch (SynapException e) {
+            if (e.code() == ErrorCode.HISTORY_UNAVAILABLE) {
+                catchUpScheduled = true;
                 var _ = sink.loop().schedule(this::catchUp, RETRY_MILLIS, TimeUnit.MILLISECONDS);
             } else {
-                end(failed);
+                end(e);
             }
         }
         return false;
     }
 
     /** Sends the slice that the fan-out has read, as far as the sink has capacity. */
-    void take(RoomSliceReader reader, long awaited) {
-        int room = sink.capacity();
+    void deliver(RoomSliceReader reader, long awaitedPosition) {
+        int capacity = sink.capacity();
         boolean sent = skipTo(reader.trimmedTo());
         boolean behind = false;
         for (int i = 0; i < reader.count() && !closed && !behind; i++) {
             long offset = reader.offset(i);
-            if (offset < next) {
+            if (offset < nextOffset) {
                 continue;
             }
-            if (room <= 0) {
-                // A second call, after which the sink calls resume() when it has capacity.
-                room = sink.capacity();
+            if (capacity <= 0) {
+                // Query the sink again: after it has reported no capacity, it calls resume() once it has some.
+                capacity = sink.capacity();
             }
-            if (room <= 0) {
-                next = offset;
+            if (capacity <= 0) {
+                nextOffset = offset;
                 behind = true;
-                tail.fellBehind(this);
+                fanOut.markLagging(this);
             } else {
                 sink.send(reader.event(i, options.form()));
-                room--;
+                capacity--;
                 sent = true;
-                next = offset + 1;
+                nextOffset = offset + 1;
             }
         }
         if (!behind) {
-            next = Math.max(next, reader.next());
+            nextOffset = Math.max(nextOffset, reader.next());
         }
         if (sent && !closed) {
-            sink.flush(awaited);
+            sink.flush(awaitedPosition);
         }
     }
 
     /** Sends a gap if the room has removed events before they could be sent; returns whether it did. */
     private boolean skipTo(long trimmedTo) {
-        if (next >= trimmedTo) {
+        if (nextOffset >= trimmedTo) {
             return false;
         }
-        sink.send(new RoomSubscriptionEvent.Gap(tail.label(), next, trimmedTo - 1));
-        next = trimmedTo;
+        sink.send(new RoomSubscriptionEvent.Gap(fanOut.identity(), nextOffset, trimmedTo - 1));
+        nextOffset = trimmedTo;
         return true;
     }
 
-    void deleted(long awaited) {
+    void onRoomDeleted(long awaitedPosition) {
         if (!closed) {
-            sink.send(new RoomSubscriptionEvent.Deleted(tail.label()));
-            sink.flush(awaited);
+            sink.send(new RoomSubscriptionEvent.Deleted(fanOut.identity()));
+            sink.flush(awaitedPosition);
             end(new SynapException(ErrorCode.ROOM_NOT_FOUND));
         }
     }
@@ -231,8 +231,8 @@ final class RoomSubscription implements SubscriptionHandle {
             return;
         }
         closed = true;
-        tail.remove(this);
-        audience.remove(tail.key());
+        fanOut.remove(this);
+        subscriberCounts.remove(fanOut.key());
         if (options.presence() != null) {
             options.presence().close();
         }

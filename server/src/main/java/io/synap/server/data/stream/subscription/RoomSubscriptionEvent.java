@@ -10,17 +10,17 @@ import io.synap.server.data.stream.event.RoomIdentity;
 /** {@code event}: an event of a room in the form of {@link EventJsonWriter}. Confined to one event loop. */
 final class RoomSubscriptionEvent extends SubscriptionEvent {
     private final RoomSliceReader reader;
-    private final long slice;
+    private final long sliceGeneration;
     private final RoomIdentity room;
     private final StreamEventCopyBuffer batch;
     private final int index;
     private final Data form;
 
     RoomSubscriptionEvent(
-            RoomSliceReader reader, long slice, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
+            RoomSliceReader reader, long sliceGeneration, RoomIdentity room, StreamEventCopyBuffer batch, int index, Data form) {
         super("event", RoomCursor.text(room.epoch(), batch.offset(index)));
         this.reader = reader;
-        this.slice = slice;
+        this.sliceGeneration = sliceGeneration;
         this.room = room;
         this.batch = batch;
         this.index = index;
@@ -28,8 +28,8 @@ final class RoomSubscriptionEvent extends SubscriptionEvent {
     }
 
     @Override
-    protected void members(ResultEncoder out) {
-        reader.json(slice).members(out, room, batch, index, form);
+    protected void writeFields(ResultEncoder out) {
+        reader.json(sliceGeneration).writeMembers(out, room, batch, index, form);
     }
 
     /** {@code gap}: {@code {room, from, to}}, the first and the last offset of events that the subscriber has missed. */
@@ -51,7 +51,7 @@ final class RoomSubscriptionEvent extends SubscriptionEvent {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             out.name("room")
                     .text(room.name())
                     .name("from")
@@ -61,7 +61,7 @@ final class RoomSubscriptionEvent extends SubscriptionEvent {
         }
     }
 
-    /** {@code deleted}: {@code {room}}. */
+    /** The {@code deleted} event, {@code {room}}, which tells a subscriber that its room was deleted. */
     static final class Deleted extends SubscriptionEvent {
         private final RoomIdentity room;
 
@@ -76,7 +76,7 @@ final class RoomSubscriptionEvent extends SubscriptionEvent {
         }
 
         @Override
-        protected void members(ResultEncoder out) {
+        protected void writeFields(ResultEncoder out) {
             out.name("room").text(room.name());
         }
     }

@@ -31,22 +31,22 @@ import org.jspecify.annotations.Nullable;
 /** Opens subscriptions to rooms. Confined to one event loop. */
 public final class RoomSubscriptionSource {
 
-    private final StreamServiceAdapter store;
-    private final RoomFanOutRegistry tails;
-    private final RoomSubscriptionContext live;
+    private final StreamServiceAdapter adapter;
+    private final RoomFanOutRegistry fanOuts;
+    private final RoomSubscriptionContext context;
     private final PresenceFanOutRegistry presence;
     private final NativeByteString subscriber = new NativeByteString();
 
     public RoomSubscriptionSource(
-            StreamServiceAdapter store, RoomSubscriptionContext live, PresenceFanOutRegistry presence) {
-        this.store = store;
-        this.tails = new RoomFanOutRegistry(store.commands());
-        this.live = live;
+            StreamServiceAdapter adapter, RoomSubscriptionContext context, PresenceFanOutRegistry presence) {
+        this.adapter = adapter;
+        this.fanOuts = new RoomFanOutRegistry(adapter.streamService());
+        this.context = context;
         this.presence = presence;
     }
 
-    /** Subscriptions of {@code stream.subscribe} and of the paths of REST. */
-    public SubscriptionSource natural() {
+    /** Returns the source for {@code stream.subscribe} and the REST routes, which sends payloads as JSON values. */
+    public SubscriptionSource standard() {
         return this::open;
     }
 
@@ -58,112 +58,114 @@ public final class RoomSubscriptionSource {
         return this::openCompat;
     }
 
-    public List<SubscriptionRoute> paths() {
+    public List<SubscriptionRoute> routes() {
         return List.of(
                 SubscriptionRoute.webSocket(
                         StreamDescriptors.SUBSCRIBE,
                         "/ws/streams/{room}",
                         StreamDescriptors.ROOM_QUERY,
                         "The events of a room as they arrive.",
-                        natural()),
+                        standard()),
                 SubscriptionRoute.webSocket(
                                 StreamDescriptors.SUBSCRIBE,
                                 "",
                                 FieldSchema.NONE,
-                                "The events of a room, in the form of the published protocol.",
+                                "The events of a room, in the form of the hivellm/synap-compatible API.",
                                 compat())
-                        .published(
+                        .compatibleAlias(
                                 "/stream/{room}/ws/{subscriber}", FieldSchema.optional(StreamDescriptors.FROM_OFFSET)),
                 SubscriptionRoute.events(
                         StreamDescriptors.SUBSCRIBE,
                         "/api/v1/streams/{room}/events",
                         StreamDescriptors.ROOM_QUERY,
                         "The events of a room as they arrive.",
-                        natural()),
+                        standard()),
                 SubscriptionRoute.events(
                         StreamDescriptors.SUBSCRIBE,
                         "/api/v1/streams/{room}/events/live",
                         StreamDescriptors.ROOM_QUERY,
                         "The events of a room as they arrive.",
-                        natural()));
+                        standard()));
     }
 
     private SubscriptionHandle open(CommandCall call, SubscriptionSink sink) {
-        NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
-        RequestParameters given = call.arguments();
+        NamespaceAuthorizer.NamespacePolicy policy = adapter.selectRoomToRead(call);
+        RequestParameters arguments = call.arguments();
         SubscriptionStartPosition start =
-                start(terms, SubscriptionStartPosition.read(given, StreamDescriptors.FROM.name(), store.access()));
-        PresenceOptions attendance = presenceOptions(call, PresenceJoinRequest.find(call), terms);
-        Bytes name = Bytes.of(store.room.toArray());
-        if (given.flag(StreamDescriptors.CREATE) && !store.exists()) {
-            call.allowed().requireToo(Permission.CONFIGURE, store.room);
+                start(policy, SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), adapter.access()));
+        PresenceOptions presenceOptions = presenceOptions(call, PresenceJoinRequest.find(call), policy);
+        Bytes name = Bytes.of(adapter.room.toArray());
+        if (arguments.flag(StreamDescriptors.CREATE) && !adapter.exists()) {
+            call.accessFilter().requireAdditional(Permission.CONFIGURE, adapter.room);
             create(name);
         }
-        return open(name, start, Data.NATURAL, "", attendance, sink);
+        return open(name, start, Data.NATURAL, "", presenceOptions, sink);
     }
 
+    /** Creates the room. A member that cannot write asks the leader to create it. */
     private void create(Bytes name) {
         try {
-            var _ = store.configure(Mode.EITHER, live.newRooms().apply(name));
-        } catch (SynapException refused) {
-            throw refused.code() == ErrorCode.READ_ONLY
+            var _ = adapter.configure(Mode.EITHER, context.newRooms().apply(name));
+        } catch (SynapException e) {
+            throw e.code() == ErrorCode.READ_ONLY
                     ? new LeaderRequiredException(
-                            refused, link -> link.send(MemberLink.Kind.CREATE_ROOM, name.toArray()))
-                    : refused;
+                            e, link -> link.send(MemberLink.Kind.CREATE_ROOM, name.toArray()))
+                    : e;
         }
     }
 
+    /** Returns the start position that the namespace policy imposes, or else the requested one. */
     private SubscriptionStartPosition start(
-            NamespaceAuthorizer.NamespacePolicy terms, SubscriptionStartPosition asked) {
-        return terms.from() == null ? asked : SubscriptionStartPosition.from(terms.from(), store.access());
+            NamespaceAuthorizer.NamespacePolicy policy, SubscriptionStartPosition requested) {
+        return policy.from() == null ? requested : SubscriptionStartPosition.from(policy.from(), adapter.access());
     }
 
     /** @param watches whether the subscriber receives joins and leaves */
-    private record PresenceOptions(PresenceJoinRequest membership, boolean watches) {}
+    private record PresenceOptions(PresenceJoinRequest joinRequest, boolean watches) {}
 
-    /** Null if the subscriber neither joins nor watches. */
+    /** Returns null if the subscriber neither joins the room's presence nor watches it. */
     private @Nullable PresenceOptions presenceOptions(
-            CommandCall call, @Nullable PresenceJoinRequest asked, NamespaceAuthorizer.NamespacePolicy terms) {
-        if (asked == null && terms.presence() != Namespace.Presence.AUTOMATIC) {
+            CommandCall call, @Nullable PresenceJoinRequest requested, NamespaceAuthorizer.NamespacePolicy policy) {
+        if (requested == null && policy.presence() != Namespace.Presence.AUTOMATIC) {
             return null;
         }
-        PresenceJoinRequest wanted = asked == null ? PresenceJoinRequest.WATCHING : asked;
-        return new PresenceOptions(wanted.checked(call, store.room, terms), asked != null);
+        PresenceJoinRequest joinRequest = requested == null ? PresenceJoinRequest.WATCHING : requested;
+        return new PresenceOptions(joinRequest.authorize(call, adapter.room, policy), requested != null);
     }
 
     private SubscriptionHandle openCompat(CommandCall call, SubscriptionSink sink) {
-        NamespaceAuthorizer.NamespacePolicy terms = store.roomToRead(call);
+        NamespaceAuthorizer.NamespacePolicy policy = adapter.selectRoomToRead(call);
         call.name(1, subscriber, "subscriber_id", StreamDescriptors.SUBSCRIBER.name());
-        RequestParameters given = call.arguments();
-        StreamPageStart first = given.has(StreamDescriptors.FROM_OFFSET)
-                ? new StreamPageStart.Offset(given.integer(StreamDescriptors.FROM_OFFSET))
+        RequestParameters arguments = call.arguments();
+        StreamPageStart first = arguments.has(StreamDescriptors.FROM_OFFSET)
+                ? new StreamPageStart.Offset(arguments.integer(StreamDescriptors.FROM_OFFSET))
                 : StreamPageStart.FIRST;
         return open(
-                Bytes.of(store.room.toArray()),
-                start(terms, new SubscriptionStartPosition(null, first)),
+                Bytes.of(adapter.room.toArray()),
+                start(policy, new SubscriptionStartPosition(null, first)),
                 Data.OCTETS,
                 RoomIdentity.text(subscriber.toArray()),
-                presenceOptions(call, null, terms),
+                presenceOptions(call, null, policy),
                 sink);
     }
 
     public SubscriptionStartPosition.ResolvedStart resolveStart(String room, RequestParameters arguments) {
         SubscriptionStartPosition start =
-                SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), store.access());
-        store.room.set(room);
-        return store.with(start::in);
+                SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), adapter.access());
+        adapter.room.set(room);
+        return adapter.withRoom(start::resolve);
     }
 
     public SubscriptionHandle openPart(String room, RequestParameters arguments, SubscriptionSink sink) {
         return openPart(
                 Bytes.utf8(room),
-                SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), store.access()),
+                SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), adapter.access()),
                 sink);
     }
 
     /** Opens a subscription to one room that is part of another subscription. */
     SubscriptionHandle openPart(Bytes room, SubscriptionStartPosition start, SubscriptionSink sink) {
-        store.room.set(room.toArray());
+        adapter.room.set(room.toArray());
         return open(room, start, Data.NATURAL, "", null, sink);
     }
 
@@ -172,26 +174,26 @@ public final class RoomSubscriptionSource {
             SubscriptionStartPosition start,
             Data form,
             String subscriberName,
-            @Nullable PresenceOptions attendance,
+            @Nullable PresenceOptions presenceOptions,
             SubscriptionSink sink) {
-        SubscriptionStartPosition.ResolvedStart place = store.with(start::in);
+        SubscriptionStartPosition.ResolvedStart resolved = adapter.withRoom(start::resolve);
         @Nullable
-        PresenceSubscription presenceEvents = attendance == null
+        PresenceSubscription presenceEvents = presenceOptions == null
                 ? null
-                : PresenceSubscription.open(presence, name, attendance.membership(), attendance.watches(), sink);
-        boolean open = false;
+                : PresenceSubscription.open(presence, name, presenceOptions.joinRequest(), presenceOptions.watches(), sink);
+        boolean succeeded = false;
         try {
-            RoomFanOut tail = tails.of(name, place.label(), sink.loop());
+            RoomFanOut fanOut = fanOuts.getOrCreate(name, resolved.label(), sink.loop());
             RoomSubscription subscription = new RoomSubscription(
-                    tail,
+                    fanOut,
                     sink,
-                    live.subscriberCounts(),
-                    new RoomSubscription.Options(form, subscriberName, place.recovered(), presenceEvents),
-                    place.offset());
-            open = true;
+                    context.subscriberCounts(),
+                    new RoomSubscription.Options(form, subscriberName, resolved.recovered(), presenceEvents),
+                    resolved.offset());
+            succeeded = true;
             return subscription;
         } finally {
-            if (!open && presenceEvents != null) {
+            if (!succeeded && presenceEvents != null) {
                 presenceEvents.close();
             }
         }

@@ -13,14 +13,18 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position at which a subscription begins. Immutable. The caller locks the room's shard.
+ * The position at which a subscription starts. Immutable. The caller locks the room's shard.
  *
- * @param seen the last event that the subscriber has received; null when it does not resume
- * @param start used when {@code seen} is null; null for the next event
+ * @param lastSeen the last event that the subscriber has received; null if it does not resume
+ * @param start used when {@code lastSeen} is null; null to start at the next event
  */
 public record SubscriptionStartPosition(
-        @Nullable RoomCursor seen, @Nullable StreamPageStart start) {
-    /** @param recovered whether the room still has all requested events */
+        @Nullable RoomCursor lastSeen, @Nullable StreamPageStart start) {
+    /**
+     * A start position resolved to an offset in a room.
+     *
+     * @param recovered whether the room still has all requested events
+     */
     public record ResolvedStart(RoomIdentity label, long offset, boolean recovered) {}
 
     /**
@@ -43,7 +47,7 @@ public record SubscriptionStartPosition(
         }
         String time = text(arguments, StreamDescriptors.TIME.name());
         if (time != null) {
-            return new SubscriptionStartPosition(null, time(time).by(access));
+            return new SubscriptionStartPosition(null, parseTime(time).inNodeTime(access));
         }
         return from(text(arguments, from), access);
     }
@@ -54,18 +58,18 @@ public record SubscriptionStartPosition(
             return new SubscriptionStartPosition(null, null);
         }
         return new SubscriptionStartPosition(
-                null, StreamPageStart.parse(text, false).by(access));
+                null, StreamPageStart.parse(text, false).inNodeTime(access));
     }
 
-    private static StreamPageStart time(String text) {
+    private static StreamPageStart parseTime(String text) {
         try {
             return new StreamPageStart.Time(Long.parseLong(text));
-        } catch (NumberFormatException noNumber) {
+        } catch (NumberFormatException e) {
             return StreamPageStart.parse(text, false);
         }
     }
 
-    /** A string, or a number as a string. */
+    /** Returns a string or numeric argument as a string, or null if it is absent or empty. */
     private static @Nullable String text(RequestParameters arguments, String name) {
         if (!arguments.has(name)) {
             return null;
@@ -75,17 +79,17 @@ public record SubscriptionStartPosition(
         return text == null || text.isEmpty() ? null : text;
     }
 
-    /** Writes it for {@link #readFrom} in another shard group, whose state has the same time scale. */
+    /** Serializes this position for {@link #readFrom} in another shard group, which uses the same time scale. */
     void writeTo(DataOutput out) throws IOException {
-        if (seen != null) {
-            write(out, 'c', seen.epoch(), seen.offset());
+        if (lastSeen != null) {
+            write(out, 'c', lastSeen.epoch(), lastSeen.offset());
             return;
         }
         switch (start) {
             case null -> write(out, 'n', 0, 0);
-            case StreamPageStart.Offset at -> write(out, 'o', at.offset(), 0);
-            case StreamPageStart.Id at -> write(out, 'i', at.millis(), at.sequence());
-            case StreamPageStart.Time at -> write(out, 't', at.millis(), 0);
+            case StreamPageStart.Offset position -> write(out, 'o', position.offset(), 0);
+            case StreamPageStart.Id position -> write(out, 'i', position.millis(), position.sequence());
+            case StreamPageStart.Time position -> write(out, 't', position.millis(), 0);
             default -> write(out, start.equals(StreamPageStart.LAST) ? 'l' : 'f', 0, 0);
         }
     }
@@ -112,21 +116,25 @@ public record SubscriptionStartPosition(
         return new SubscriptionStartPosition(kind == 'c' ? new RoomCursor(first, second) : null, start);
     }
 
-    ResolvedStart in(StreamRoom room) {
-        RoomIdentity label = RoomIdentity.of(room);
-        long first = Math.max(room.trimmedTo(), 0);
-        if (seen != null) {
-            boolean same = seen.epoch() == room.epoch()
-                    && seen.offset() + 1 >= first
-                    && (seen.offset() < 0 || room.had(seen.offset()));
-            return new ResolvedStart(label, same ? seen.offset() + 1 : room.firstOffset(), same);
+    /**
+     * Resolves this position to an offset. Falls back to the oldest event if the requested events are no longer
+     * available.
+     */
+    ResolvedStart resolve(StreamRoom room) {
+        RoomIdentity identity = RoomIdentity.of(room);
+        long firstRetained = Math.max(room.trimmedTo(), 0);
+        if (lastSeen != null) {
+            boolean canResume = lastSeen.epoch() == room.epoch()
+                    && lastSeen.offset() + 1 >= firstRetained
+                    && (lastSeen.offset() < 0 || room.everContained(lastSeen.offset()));
+            return new ResolvedStart(identity, canResume ? lastSeen.offset() + 1 : room.firstOffset(), canResume);
         }
         if (start == null) {
-            return new ResolvedStart(label, room.nextOffset(), true);
+            return new ResolvedStart(identity, room.nextOffset(), true);
         }
         long offset = start.forwards(room);
-        return offset >= first
-                ? new ResolvedStart(label, offset, true)
-                : new ResolvedStart(label, room.firstOffset(), false);
+        return offset >= firstRetained
+                ? new ResolvedStart(identity, offset, true)
+                : new ResolvedStart(identity, room.firstOffset(), false);
     }
 }

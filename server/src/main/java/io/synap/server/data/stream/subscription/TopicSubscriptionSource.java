@@ -52,49 +52,50 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         JsonObjectReader cursors = JsonObjectReader.of(arguments.find("cursors"));
         SubscriptionStartPosition start =
                 SubscriptionStartPosition.read(arguments, StreamDescriptors.FROM.name(), topics.access());
-        PartitionSubscription all =
+        PartitionSubscription subscription =
                 new PartitionSubscription(RoomIdentity.text(topic.name().toArray()), sink);
-        List<Integer> wanted = partitions(arguments, topic);
-        boolean polls = isAcrossGroups(topic, wanted);
+        List<Integer> requestedPartitions = partitions(arguments, topic);
+        boolean usesPolling = isAcrossGroups(topic, requestedPartitions);
         boolean open = false;
         try {
-            for (int partition : wanted) {
+            for (int partition : requestedPartitions) {
                 String number = Integer.toString(partition);
-                SubscriptionStartPosition own = cursors.has(number)
+                SubscriptionStartPosition partitionStart = cursors.has(number)
                         ? new SubscriptionStartPosition(RoomCursor.parse(cursors.text(number)), null)
                         : start;
                 Bytes room = TopicService.room(topic.name(), partition);
-                all.add(partition, polls ? poller().open(room, own, all) : rooms.openPart(room, own, all));
+                subscription.add(partition, usesPolling ? poller().open(room, partitionStart, subscription) : rooms.openPart(room, partitionStart, subscription));
             }
             open = true;
-            return all;
-        } catch (ShardNotServedException away) {
-            // Only a subscription that has nothing here can be forwarded.
-            throw all.parts.isEmpty() ? away : new SynapException(ErrorCode.SHARD_MOVING);
+            return subscription;
+        } catch (ShardNotServedException e) {
+            // The request can be forwarded only if no partition has been opened on this node.
+            throw subscription.parts.isEmpty() ? e : new SynapException(ErrorCode.SHARD_MOVING);
         } finally {
             if (!open) {
-                all.close();
+                subscription.close();
             }
         }
     }
 
     /**
-     * If one shard group serves all partitions, the subscription is opened there. Otherwise all are polled, those of this
-     * group too, so that they cannot take all of the client's credit.
+     * Returns whether the partitions span several shard groups. In that case all partitions are polled, including the
+     * local ones, so that local partitions cannot use up the client's credit. Otherwise the subscription is opened in
+     * the shard group that serves them.
      */
-    private boolean isAcrossGroups(TopicState topic, List<Integer> wanted) {
+    private boolean isAcrossGroups(TopicState topic, List<Integer> requestedPartitions) {
         ShardGroupTopology groups = topics.access().groups();
         if (groups.servesAll()) {
             return false;
         }
         long shards = 0;
-        for (int partition : wanted) {
+        for (int partition : requestedPartitions) {
             shards |= 1L
                     << HashSlots.shardOf(
                             TopicService.room(topic.name(), partition).toArray());
         }
-        long away = shards & ~groups.served();
-        return away != 0 && !(away == shards && groups.isInOneGroup(shards));
+        long remoteShards = shards & ~groups.servedShards();
+        return remoteShards != 0 && !(remoteShards == shards && groups.isInOneGroup(shards));
     }
 
     private RemotePartitionPoller poller() {
@@ -105,23 +106,23 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
     }
 
     private static List<Integer> partitions(JsonObjectReader arguments, TopicState topic) {
-        List<Integer> wanted = new ArrayList<>();
+        List<Integer> requestedPartitions = new ArrayList<>();
         if (!arguments.has("partitions")) {
             for (int partition = 0; partition < topic.partitions(); partition++) {
-                wanted.add(partition);
+                requestedPartitions.add(partition);
             }
-            return wanted;
+            return requestedPartitions;
         }
-        for (JsonNode each : arguments.array("partitions", topic.partitions())) {
-            int partition = each.isInt() ? each.intValue() : -1;
+        for (JsonNode element : arguments.array("partitions", topic.partitions())) {
+            int partition = element.isInt() ? element.intValue() : -1;
             if (partition < 0 || partition >= topic.partitions()) {
                 throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
             }
-            if (!wanted.contains(partition)) {
-                wanted.add(partition);
+            if (!requestedPartitions.contains(partition)) {
+                requestedPartitions.add(partition);
             }
         }
-        return wanted;
+        return requestedPartitions;
     }
 
     /** A subscription to several partitions, which ends when one of them is deleted. */
@@ -131,7 +132,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         private final String topic;
         private final SubscriptionSink sink;
         private final List<Part> parts = new ArrayList<>();
-        private int first;
+        private int nextResumeIndex;
         private boolean ended;
 
         PartitionSubscription(String topic, SubscriptionSink sink) {
@@ -146,9 +147,9 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         @Override
         public void describe(ResultEncoder out) {
             out.name("topic").text(topic).name("partitions").beginArray();
-            for (Part each : parts) {
-                out.beginObject().name("partition_id").number(each.number());
-                each.subscription().describe(out);
+            for (Part part : parts) {
+                out.beginObject().name("partition_id").number(part.number());
+                part.subscription().describe(out);
                 out.endObject();
             }
             out.endArray();
@@ -157,8 +158,8 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         @Override
         public @Nullable CompletionStage<?> ready() {
             List<CompletableFuture<?>> pending = new ArrayList<>();
-            for (Part each : parts) {
-                CompletionStage<?> ready = each.subscription().ready();
+            for (Part part : parts) {
+                CompletionStage<?> ready = part.subscription().ready();
                 if (ready != null) {
                     pending.add(ready.toCompletableFuture());
                 }
@@ -168,8 +169,9 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
 
         @Override
         public void resume() {
-            // Begins with another partition each time, so that a slow client receives events of all.
-            int from = first++;
+            // Round-robin: starts at a different partition each time, so that a slow client receives events from all
+            // partitions.
+            int from = nextResumeIndex++;
             for (int i = 0; i < parts.size() && !ended; i++) {
                 parts.get(Math.floorMod(from + i, parts.size())).subscription().resume();
             }
@@ -178,7 +180,7 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         @Override
         public void close() {
             ended = true;
-            parts.forEach(each -> each.subscription().close());
+            parts.forEach(part -> part.subscription().close());
         }
 
         @Override
@@ -199,9 +201,9 @@ public final class TopicSubscriptionSource implements SubscriptionSource {
         }
 
         @Override
-        public void flush(long awaited) {
+        public void flush(long syncPosition) {
             if (!ended) {
-                sink.flush(awaited);
+                sink.flush(syncPosition);
             }
         }
 

@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
 final class ExclusiveGroupHandlers {
     private static final long SESSION_MILLIS_DEFAULT = 30_000;
 
-    private final TopicArgumentReader store;
+    private final TopicArgumentReader argumentReader;
     private final ExclusiveGroupService groups;
-    private final SharedTopicClient shared;
+    private final SharedTopicClient sharedTopicClient;
     private final RandomGenerator random;
 
     /** @param random generates the ids of members */
-    ExclusiveGroupHandlers(TopicArgumentReader store, SharedTopicClient shared, RandomGenerator random) {
-        this.store = store;
-        this.shared = shared;
-        this.groups = store.commands().groups();
+    ExclusiveGroupHandlers(TopicArgumentReader argumentReader, SharedTopicClient sharedTopicClient, RandomGenerator random) {
+        this.argumentReader = argumentReader;
+        this.sharedTopicClient = sharedTopicClient;
+        this.groups = argumentReader.topicService().groups();
         this.random = random;
     }
 
@@ -63,41 +63,41 @@ final class ExclusiveGroupHandlers {
     }
 
     /**
-     * Reads the name of a group. A client needs the command's permission on what the group reads, too.
+     * Reads the name of a group. The client also needs the command's permission on the group's topic or room.
      *
      * @throws SynapException NO_PERMISSION
      */
     private Bytes group(CommandCall call) {
-        Bytes name = store.group(call);
-        ExclusiveGroupState group = call.allowed().isAll() ? null : groups.find(name);
+        Bytes name = argumentReader.group(call);
+        ExclusiveGroupState group = call.accessFilter().allowsAllNames() ? null : groups.find(name);
         if (group != null) {
-            store.require(call, group.sourceName());
+            argumentReader.authorize(call, group.sourceName());
         }
         return name;
     }
 
     private void create(CommandCall call) {
-        Bytes group = store.group(call);
+        Bytes group = argumentReader.group(call);
         JsonObjectReader fields = call.payload();
-        boolean ofRoom = fields.has(StreamDescriptors.ROOM);
-        if (ofRoom == fields.has(TopicDescriptors.TOPIC)) {
+        boolean isRoomGroup = fields.has(StreamDescriptors.ROOM);
+        if (isRoomGroup == fields.has(TopicDescriptors.TOPIC)) {
             throw JsonObjectReader.invalid("a group reads either a 'topic' or a 'room'");
         }
-        Bytes source = Bytes.utf8(fields.text(ofRoom ? "room" : "topic"));
-        store.require(call, source);
+        Bytes source = Bytes.utf8(fields.text(isRoomGroup ? "room" : "topic"));
+        argumentReader.authorize(call, source);
         Strategy strategy = strategy(fields);
         int partitions = TopicArgumentReader.count(fields, SharedGroupDescriptors.PARTITION_COUNT.name(), 0);
-        long session = sessionMillis(fields);
-        if (!ofRoom) {
-            shared.shareFor(group, source);
+        long sessionTimeoutMillis = sessionMillis(fields);
+        if (!isRoomGroup) {
+            sharedTopicClient.shareFor(group, source);
         }
-        store.ensureLogCapacity(0);
-        groups.create(group, ofRoom ? Source.ROOM : Source.TOPIC, source, partitions, strategy, session);
+        argumentReader.ensureLogCapacity(0);
+        groups.create(group, isRoomGroup ? Source.ROOM : Source.TOPIC, source, partitions, strategy, sessionTimeoutMillis);
         ExclusiveGroupState state = groups.get(group);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        out.name("group_id").text(TopicArgumentReader.shown(group));
-        ExclusiveGroupJsonWriter.source(out, state).name("partition_count").number(state.partitions());
-        out.name("strategy").text(ExclusiveGroupJsonWriter.shown(state.strategy()));
+        out.name("group_id").text(TopicArgumentReader.displayName(group));
+        ExclusiveGroupJsonWriter.writeSource(out, state).name("partition_count").number(state.partitions());
+        out.name("strategy").text(ExclusiveGroupJsonWriter.strategyName(state.strategy()));
         out.name("session_timeout_ms").number(state.sessionTimeoutMillis());
         out.endObject();
     }
@@ -120,40 +120,40 @@ final class ExclusiveGroupHandlers {
 
     private void delete(CommandCall call) {
         Bytes group = group(call);
-        store.ensureLogCapacity(0);
+        argumentReader.ensureLogCapacity(0);
         groups.delete(group);
         call.out().beginObject().name("success").flag(true);
-        call.out().name("deleted").text(TopicArgumentReader.shown(group)).endObject();
+        call.out().name("deleted").text(TopicArgumentReader.displayName(group)).endObject();
     }
 
     private void list(CommandCall call) {
         Bytes after = TopicArgumentReader.cursor(call.arguments());
-        ShardAccessor access = store.commands().access();
+        ShardAccessor access = argumentReader.topicService().access();
         BiConsumer<List<Bytes>, @Nullable String> reply =
                 (names, cursor) -> TopicListScatterGather.names(call, "groups", names, cursor);
         if (access.groups().servesAll()) {
             List<Bytes> names =
-                    groups.names(after, store.listMax(), call.allowed().filter());
-            reply.accept(names, TopicArgumentReader.cursorAfter(names, store.listMax()));
+                    groups.names(after, argumentReader.listMax(), call.accessFilter().filter());
+            reply.accept(names, TopicArgumentReader.cursorAfter(names, argumentReader.listMax()));
         } else {
-            TopicListScatterGather.GROUPS.names(call, access, after, store.listMax(), reply);
+            TopicListScatterGather.GROUPS.respondWithNames(call, access, after, argumentReader.listMax(), reply);
         }
     }
 
     private void page(CommandCall call) {
-        int limit = store.limit(call.arguments());
+        int limit = argumentReader.limit(call.arguments());
         Bytes after = TopicArgumentReader.cursor(call.arguments());
-        ShardAccessor access = store.commands().access();
+        ShardAccessor access = argumentReader.topicService().access();
         if (!access.groups().servesAll()) {
-            TopicListScatterGather.GROUPS.page(call, access, after, limit);
+            TopicListScatterGather.GROUPS.respondWithPage(call, access, after, limit);
             return;
         }
-        List<Bytes> names = groups.names(after, limit, call.allowed().filter());
+        List<Bytes> names = groups.names(after, limit, call.accessFilter().filter());
         ResultEncoder out = ListPagination.begin(call);
         for (Bytes name : names) {
             ExclusiveGroupState group = groups.find(name);
             if (group != null) {
-                ExclusiveGroupJsonWriter.line(out, group);
+                ExclusiveGroupJsonWriter.writeSummary(out, group);
             }
         }
         TopicArgumentReader.endPage(out, names, limit);
@@ -161,31 +161,31 @@ final class ExclusiveGroupHandlers {
 
     private void stats(CommandCall call) {
         ExclusiveGroupState group = groups.get(group(call));
-        ExclusiveGroupJsonWriter.stats(
-                call.out(), group, groups, store.commands().access());
+        ExclusiveGroupJsonWriter.writeStats(
+                call.out(), group, groups, argumentReader.topicService().access());
     }
 
     private void join(CommandCall call) {
         Bytes group = group(call);
         JsonObjectReader fields = call.payload();
-        String wanted = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
-        Bytes member = Bytes.utf8(wanted == null ? newMember() : wanted);
-        long session = TopicArgumentReader.millis(fields, "session_timeout", 0);
+        String requestedId = fields.textOrNull(SharedGroupDescriptors.MEMBER_ID);
+        Bytes member = Bytes.utf8(requestedId == null ? newMemberId() : requestedId);
+        long sessionTimeoutMillis = TopicArgumentReader.millis(fields, "session_timeout", 0);
         long generation = fields.integer(StreamDescriptors.GENERATION, TopicOperation.Join.NO_RELEASE);
         if (generation < 0 && fields.has(StreamDescriptors.GENERATION)) {
             throw JsonObjectReader.invalid("'generation' must be 0 or more");
         }
-        store.ensureLogCapacity(0);
-        groups.join(group, member, session, generation);
+        argumentReader.ensureLogCapacity(0);
+        groups.join(group, member, sessionTimeoutMillis, generation);
         writeAssignment(call, group, member);
     }
 
-    private String newMember() {
+    private String newMemberId() {
         return new UUID(random.nextLong(), random.nextLong()).toString();
     }
 
     private void assignment(CommandCall call) {
-        writeAssignment(call, group(call), store.member(call));
+        writeAssignment(call, group(call), argumentReader.member(call));
     }
 
     private void writeAssignment(CommandCall call, Bytes name, Bytes id) {
@@ -194,29 +194,29 @@ final class ExclusiveGroupHandlers {
         if (member == null) {
             throw new SynapException(ErrorCode.MEMBER_NOT_FOUND);
         }
-        ExclusiveGroupJsonWriter.assignment(call.out(), group, member);
+        ExclusiveGroupJsonWriter.writeAssignment(call.out(), group, member);
     }
 
     private void leave(CommandCall call) {
         Bytes group = group(call);
-        Bytes member = store.member(call);
-        store.ensureLogCapacity(0);
+        Bytes member = argumentReader.member(call);
+        argumentReader.ensureLogCapacity(0);
         groups.leave(group, member);
         call.out().beginObject().name("success").flag(true);
-        call.out().name("member_id").text(TopicArgumentReader.shown(member)).endObject();
+        call.out().name("member_id").text(TopicArgumentReader.displayName(member)).endObject();
     }
 
     private void heartbeat(CommandCall call) {
         Bytes group = group(call);
-        Bytes member = store.member(call);
+        Bytes member = argumentReader.member(call);
         JsonObjectReader fields = call.payload();
-        long known = fields.integer(StreamDescriptors.GENERATION, -1);
-        store.ensureLogCapacity(0);
+        long clientGeneration = fields.integer(StreamDescriptors.GENERATION, -1);
+        argumentReader.ensureLogCapacity(0);
         long generation = groups.heartbeat(group, member);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
         out.name("generation").number(generation);
-        if (known >= 0) {
-            out.name("rebalanced").flag(known != generation);
+        if (clientGeneration >= 0) {
+            out.name("rebalanced").flag(clientGeneration != generation);
         }
         out.endObject();
     }
@@ -231,8 +231,8 @@ final class ExclusiveGroupHandlers {
         if (member != null && member.isEmpty()) {
             throw JsonObjectReader.invalid("field 'member_id' is empty");
         }
-        List<PartitionOffset> offsets = store.offsets(fields);
-        store.ensureLogCapacity(offsets.size());
+        List<PartitionOffset> offsets = argumentReader.offsets(fields);
+        argumentReader.ensureLogCapacity(offsets.size());
         long generation = groups.commit(
                 group,
                 member == null ? Bytes.EMPTY : Bytes.utf8(member),
@@ -250,12 +250,12 @@ final class ExclusiveGroupHandlers {
 
     private void offset(CommandCall call) {
         ExclusiveGroupState group = groups.get(group(call));
-        int partition = store.partition(call);
+        int partition = argumentReader.partition(call);
         PartitionStats state = groups.findPartitions(group, List.of(partition)).getFirst();
         ResultEncoder out = call.out().beginObject();
-        out.name("group_id").text(TopicArgumentReader.shown(group.name()));
+        out.name("group_id").text(TopicArgumentReader.displayName(group.name()));
         out.name("partition_id").number(partition);
-        ExclusiveGroupJsonWriter.offset(out, group.committed().get(partition), state);
+        ExclusiveGroupJsonWriter.writeOffset(out, group.committed().get(partition), state);
         out.endObject();
     }
 
@@ -263,12 +263,12 @@ final class ExclusiveGroupHandlers {
         ExclusiveGroupState group = groups.get(group(call));
         List<@Nullable PartitionStats> partitions = groups.allPartitions(group);
         ResultEncoder out = call.out().beginObject();
-        out.name("group_id").text(TopicArgumentReader.shown(group.name()));
+        out.name("group_id").text(TopicArgumentReader.displayName(group.name()));
         out.name("generation").number(group.generation());
         out.name("offsets").beginArray();
         for (int partition = 0; partition < group.partitions(); partition++) {
             out.beginObject().name("partition_id").number(partition);
-            ExclusiveGroupJsonWriter.offset(out, group.committed().get(partition), partitions.get(partition));
+            ExclusiveGroupJsonWriter.writeOffset(out, group.committed().get(partition), partitions.get(partition));
             out.endObject();
         }
         out.endArray().endObject();
@@ -279,17 +279,17 @@ final class ExclusiveGroupHandlers {
         Bytes name = group(call);
         JsonObjectReader fields = call.payload();
         List<PartitionOffset> offsets =
-                fields.has(TopicDescriptors.TO) ? offsets(groups.get(name), fields) : store.offsets(fields);
-        store.ensureLogCapacity(offsets.size());
+                fields.has(TopicDescriptors.TO) ? resolveResetOffsets(groups.get(name), fields) : argumentReader.offsets(fields);
+        argumentReader.ensureLogCapacity(offsets.size());
         long generation = groups.reset(name, offsets);
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        out.name("group_id").text(TopicArgumentReader.shown(name));
+        out.name("group_id").text(TopicArgumentReader.displayName(name));
         out.name("generation").number(generation);
         ExclusiveGroupJsonWriter.offsets(out, offsets);
         out.endObject();
     }
 
-    private List<PartitionOffset> offsets(ExclusiveGroupState group, JsonObjectReader fields) {
+    private List<PartitionOffset> resolveResetOffsets(ExclusiveGroupState group, JsonObjectReader fields) {
         String to = fields.text(TopicDescriptors.TO);
         if (fields.has(StreamDescriptors.OFFSET) || fields.has(TopicDescriptors.COMMIT_OFFSETS)) {
             throw JsonObjectReader.invalid("'to' excludes 'offset' and 'offsets'");

@@ -17,21 +17,21 @@ import org.jspecify.annotations.Nullable;
 final class ExclusiveGroupJsonWriter {
     private ExclusiveGroupJsonWriter() {}
 
-    static String shown(Strategy strategy) {
+    static String strategyName(Strategy strategy) {
         return strategy.name().toLowerCase(Locale.ROOT);
     }
 
-    static ResultEncoder source(ResultEncoder out, ExclusiveGroupState group) {
+    static ResultEncoder writeSource(ResultEncoder out, ExclusiveGroupState group) {
         return out.name(group.source() == Source.TOPIC ? "topic" : "room")
-                .text(TopicArgumentReader.shown(group.sourceName()));
+                .text(TopicArgumentReader.displayName(group.sourceName()));
     }
 
-    static void assignment(ResultEncoder out, ExclusiveGroupState group, MemberState member) {
-        out.beginObject().name("member_id").text(TopicArgumentReader.shown(member.id()));
-        out.name("group_id").text(TopicArgumentReader.shown(group.name()));
-        source(out, group).name("generation").number(group.generation());
+    static void writeAssignment(ResultEncoder out, ExclusiveGroupState group, MemberState member) {
+        out.beginObject().name("member_id").text(TopicArgumentReader.displayName(member.id()));
+        out.name("group_id").text(TopicArgumentReader.displayName(group.name()));
+        writeSource(out, group).name("generation").number(group.generation());
         out.name("session_timeout_ms").number(member.sessionTimeoutMillis());
-        partitions(out, member);
+        writePartitions(out, member);
         if (member.epoch() != 0) {
             out.name("member_epoch").number(member.epoch()).name("revoked").beginArray();
             member.revoked().forEach(out::number);
@@ -40,16 +40,16 @@ final class ExclusiveGroupJsonWriter {
         out.endObject();
     }
 
-    private static void partitions(ResultEncoder out, MemberState member) {
+    private static void writePartitions(ResultEncoder out, MemberState member) {
         out.name("partitions").beginArray();
         member.partitions().forEach(out::number);
         out.endArray();
     }
 
     /** Writes the summary that a list contains. */
-    static void line(ResultEncoder out, ExclusiveGroupState group) {
-        out.beginObject().name("group_id").text(TopicArgumentReader.shown(group.name()));
-        source(out, group).name("strategy").text(shown(group.strategy()));
+    static void writeSummary(ResultEncoder out, ExclusiveGroupState group) {
+        out.beginObject().name("group_id").text(TopicArgumentReader.displayName(group.name()));
+        writeSource(out, group).name("strategy").text(strategyName(group.strategy()));
         out.name("generation").number(group.generation());
         out.name("member_count").number(group.members().size());
         out.name("partition_count").number(group.partitions());
@@ -57,18 +57,18 @@ final class ExclusiveGroupJsonWriter {
     }
 
     /** Writes a group's complete state. */
-    static void stats(
+    static void writeStats(
             ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
-        out.beginObject().name("group_id").text(TopicArgumentReader.shown(group.name()));
-        writeMetrics(source(out, group), group, groups, access);
+        out.beginObject().name("group_id").text(TopicArgumentReader.displayName(group.name()));
+        writeMetrics(writeSource(out, group), group, groups, access);
         out.endObject();
     }
 
-    /** Writes the same state in the form that rooms use for groups of both types. */
-    static void ofRoom(
+    /** Writes a group's complete state in the format that the room API uses for both shared and exclusive groups. */
+    static void writeRoomGroup(
             ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
-        out.beginObject().name("group").text(TopicArgumentReader.shown(group.name()));
-        source(out, group).name("type").text("exclusive");
+        out.beginObject().name("group").text(TopicArgumentReader.displayName(group.name()));
+        writeSource(out, group).name("type").text("exclusive");
         writeMetrics(out, group, groups, access);
         out.endObject();
     }
@@ -76,7 +76,7 @@ final class ExclusiveGroupJsonWriter {
     private static void writeMetrics(
             ResultEncoder out, ExclusiveGroupState group, ExclusiveGroupService groups, ShardAccessor access) {
         out.name("state").text(group.members().isEmpty() ? "Empty" : "Stable");
-        out.name("strategy").text(shown(group.strategy()));
+        out.name("strategy").text(strategyName(group.strategy()));
         out.name("session_timeout_ms").number(group.sessionTimeoutMillis());
         out.name("generation").number(group.generation());
         out.name("member_count").number(group.members().size());
@@ -90,10 +90,10 @@ final class ExclusiveGroupJsonWriter {
         out.name("created_at").number(access.toWall(group.createdMillis()));
         out.name("members").beginArray();
         for (MemberState member : group.members()) {
-            out.beginObject().name("member_id").text(TopicArgumentReader.shown(member.id()));
+            out.beginObject().name("member_id").text(TopicArgumentReader.displayName(member.id()));
             out.name("session_timeout_ms").number(member.sessionTimeoutMillis());
             out.name("session_expires_at").number(access.toWall(member.sessionDeadline()));
-            partitions(out, member);
+            writePartitions(out, member);
             out.endObject();
         }
         out.endArray().name("partitions").beginArray();
@@ -106,7 +106,7 @@ final class ExclusiveGroupJsonWriter {
             lag += state == null ? 0 : state.lag(committed);
             out.beginObject().name("partition_id").number(partition);
             out.name("member_id").any(owners[partition]);
-            offset(out, committed, state);
+            writeOffset(out, committed, state);
             out.endObject();
         }
         out.endArray().name("lag").number(lag);
@@ -115,13 +115,13 @@ final class ExclusiveGroupJsonWriter {
     private static @Nullable String[] owners(ExclusiveGroupState group) {
         @Nullable String[] owners = new String[group.partitions()];
         for (MemberState member : group.members()) {
-            member.partitions().forEach(partition -> owners[partition] = TopicArgumentReader.shown(member.id()));
+            member.partitions().forEach(partition -> owners[partition] = TopicArgumentReader.displayName(member.id()));
         }
         return owners;
     }
 
     /** Writes a committed offset and the partition's state, which is null when the partition's room was deleted. */
-    static void offset(ResultEncoder out, long committed, @Nullable PartitionStats partition) {
+    static void writeOffset(ResultEncoder out, long committed, @Nullable PartitionStats partition) {
         out.name("offset").any(committed == ExclusiveGroupState.NONE ? null : committed);
         out.name("first_offset").any(partition == null ? null : partition.firstOffset());
         out.name("next_offset").any(partition == null ? null : partition.nextOffset());
@@ -130,9 +130,9 @@ final class ExclusiveGroupJsonWriter {
 
     static void offsets(ResultEncoder out, List<PartitionOffset> offsets) {
         out.name("offsets").beginArray();
-        for (PartitionOffset each : offsets) {
-            out.beginObject().name("partition_id").number(each.partition());
-            out.name("offset").number(each.offset()).endObject();
+        for (PartitionOffset offset : offsets) {
+            out.beginObject().name("partition_id").number(offset.partition());
+            out.name("offset").number(offset.offset()).endObject();
         }
         out.endArray();
     }

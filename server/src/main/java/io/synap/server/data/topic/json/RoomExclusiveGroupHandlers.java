@@ -27,14 +27,14 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
             "dead_letters_max",
             "pending_max");
 
-    private final TopicArgumentReader store;
+    private final TopicArgumentReader argumentReader;
     private final ExclusiveGroupService groups;
     private final NativeByteString room = new NativeByteString();
     private final NativeByteString group = new NativeByteString();
 
-    RoomExclusiveGroupHandlers(TopicArgumentReader store) {
-        this.store = store;
-        this.groups = store.commands().groups();
+    RoomExclusiveGroupHandlers(TopicArgumentReader argumentReader) {
+        this.argumentReader = argumentReader;
+        this.groups = argumentReader.topicService().groups();
     }
 
     @Override
@@ -56,9 +56,9 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
             }
         }
         Bytes name = TopicArgumentReader.utf8(group, "group");
-        ExclusiveGroupState present = groups.find(name);
-        if (present == null) {
-            store.ensureLogCapacity(0);
+        ExclusiveGroupState existing = groups.find(name);
+        if (existing == null) {
+            argumentReader.ensureLogCapacity(0);
             groups.create(
                     name,
                     Source.ROOM,
@@ -67,38 +67,38 @@ public final class RoomExclusiveGroupHandlers implements ExclusiveGroupDelegate 
                     ExclusiveGroupHandlers.strategy(fields),
                     ExclusiveGroupHandlers.sessionMillis(fields));
         } else {
-            requireSame(present, Bytes.of(room), fields);
+            requireSameSettings(existing, Bytes.of(room), fields);
         }
-        call.created(present == null);
+        call.created(existing == null);
         get(call, group);
     }
 
-    private static void requireSame(ExclusiveGroupState present, Bytes room, JsonObjectReader fields) {
-        if (!reads(present, room)) {
+    private static void requireSameSettings(ExclusiveGroupState existing, Bytes room, JsonObjectReader fields) {
+        if (!reads(existing, room)) {
             throw new SynapException(
                     ErrorCode.GROUP_EXISTS,
-                    "an exclusive group of that name reads something else; their names are unique in the server");
+                    "an exclusive group of that name reads another topic or room; the names of exclusive groups are unique in the server");
         }
-        long session = present.sessionTimeoutMillis();
+        long sessionTimeoutMillis = existing.sessionTimeoutMillis();
         boolean sameStrategy = !fields.has(SharedGroupDescriptors.STRATEGY)
-                || ExclusiveGroupHandlers.strategy(fields) == present.strategy();
-        if (!sameStrategy || TopicArgumentReader.millis(fields, "session_timeout", session) != session) {
+                || ExclusiveGroupHandlers.strategy(fields) == existing.strategy();
+        if (!sameStrategy || TopicArgumentReader.millis(fields, "session_timeout", sessionTimeoutMillis) != sessionTimeoutMillis) {
             throw new SynapException(ErrorCode.GROUP_EXISTS, "the group has other settings, which cannot be changed");
         }
     }
 
     @Override
     public void get(CommandCall call, NativeRange group) {
-        ExclusiveGroupJsonWriter.ofRoom(
+        ExclusiveGroupJsonWriter.writeRoomGroup(
                 call.out(),
                 groups.get(Bytes.of(group)),
                 groups,
-                store.commands().access());
+                argumentReader.topicService().access());
     }
 
     @Override
     public void delete(NativeRange group) {
-        store.ensureLogCapacity(0);
+        argumentReader.ensureLogCapacity(0);
         groups.delete(Bytes.of(group));
     }
 

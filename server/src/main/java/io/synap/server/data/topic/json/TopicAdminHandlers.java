@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
 final class TopicAdminHandlers {
     private static final int PARTITIONS_DEFAULT = 3;
 
-    private final TopicArgumentReader store;
-    private final TopicService commands;
+    private final TopicArgumentReader argumentReader;
+    private final TopicService topicService;
     private final TopicEventHandlers events;
-    private final SharedTopicClient shared;
+    private final SharedTopicClient sharedTopicClient;
 
-    TopicAdminHandlers(TopicArgumentReader store, TopicEventHandlers events, SharedTopicClient shared) {
-        this.shared = shared;
-        this.store = store;
+    TopicAdminHandlers(TopicArgumentReader argumentReader, TopicEventHandlers events, SharedTopicClient sharedTopicClient) {
+        this.sharedTopicClient = sharedTopicClient;
+        this.argumentReader = argumentReader;
         this.events = events;
-        this.commands = store.commands();
+        this.topicService = argumentReader.topicService();
     }
 
     void register(CommandRegistry registry) {
@@ -47,89 +47,89 @@ final class TopicAdminHandlers {
                 .add(TopicDescriptors.CONSUME_ROUTE, this::consume);
     }
 
-    /** As {@code topic.publish}, but rejects unknown fields. */
+    /** Like {@code topic.publish}, but rejects unknown fields. */
     private void publish(CommandCall call) {
         events.publish(call, false);
     }
 
-    /** As {@code topic.consume}, but payloads are JSON values instead of arrays of bytes. */
+    /** Like {@code topic.consume}, but payloads are JSON values instead of byte arrays. */
     private void consume(CommandCall call) {
         events.consume(call, false);
     }
 
     private void create(CommandCall call) {
-        Bytes topic = store.topic(call);
+        Bytes topic = argumentReader.topic(call);
         JsonObjectReader fields = call.payload();
         int partitions = TopicArgumentReader.count(fields, TopicDescriptors.NUM_PARTITIONS.name(), PARTITIONS_DEFAULT);
-        Settings wanted = TopicSettingsParser.read(fields);
-        commands.checkTopic(topic, partitions);
-        Settings settings = commands.access().history().checked(wanted, StreamRoom.Config.UNBOUNDED);
-        if (!shared.create(topic, partitions, settings)) {
-            store.ensureLogCapacity(partitions);
-            commands.createTopic(topic, partitions, settings);
+        Settings requested = TopicSettingsParser.read(fields);
+        topicService.checkTopic(topic, partitions);
+        Settings settings = topicService.access().history().validateSettings(requested, StreamRoom.Config.UNBOUNDED);
+        if (!sharedTopicClient.create(topic, partitions, settings)) {
+            argumentReader.ensureLogCapacity(partitions);
+            topicService.createTopic(topic, partitions, settings);
         }
         ResultEncoder out = call.out().beginObject().name("success").flag(true);
-        out.name("topic").text(TopicArgumentReader.shown(topic));
+        out.name("topic").text(TopicArgumentReader.displayName(topic));
         out.name("num_partitions").number(partitions);
         // The hivellm/synap-compatible API expects this field; replication is a property of the server, not of a topic.
         out.name("replication_factor").number(1).endObject();
     }
 
     private void delete(CommandCall call) {
-        Bytes topic = store.topic(call);
-        if (!shared.delete(topic)) {
-            store.ensureLogCapacity(commands.readerCount(topic));
-            commands.deleteTopic(topic);
+        Bytes topic = argumentReader.topic(call);
+        if (!sharedTopicClient.delete(topic)) {
+            argumentReader.ensureLogCapacity(topicService.deletionOperationCount(topic));
+            topicService.deleteTopic(topic);
         }
         call.out().beginObject().name("success").flag(true);
-        call.out().name("deleted").text(TopicArgumentReader.shown(topic)).endObject();
+        call.out().name("deleted").text(TopicArgumentReader.displayName(topic)).endObject();
     }
 
     private void list(CommandCall call) {
         Bytes after = TopicArgumentReader.cursor(call.arguments());
         BiConsumer<List<Bytes>, @Nullable String> reply =
                 (names, cursor) -> TopicListScatterGather.names(call, "topics", names, cursor);
-        if (commands.access().groups().servesAll()) {
+        if (topicService.access().groups().servesAll()) {
             List<Bytes> names =
-                    commands.topicNames(after, store.listMax(), call.allowed().filter());
-            reply.accept(names, TopicArgumentReader.cursorAfter(names, store.listMax()));
+                    topicService.topicNames(after, argumentReader.listMax(), call.accessFilter().filter());
+            reply.accept(names, TopicArgumentReader.cursorAfter(names, argumentReader.listMax()));
         } else {
-            TopicListScatterGather.TOPICS.names(call, commands.access(), after, store.listMax(), reply);
+            TopicListScatterGather.TOPICS.respondWithNames(call, topicService.access(), after, argumentReader.listMax(), reply);
         }
     }
 
     private void page(CommandCall call) {
-        int limit = store.limit(call.arguments());
+        int limit = argumentReader.limit(call.arguments());
         Bytes after = TopicArgumentReader.cursor(call.arguments());
-        if (!commands.access().groups().servesAll()) {
-            TopicListScatterGather.TOPICS.page(call, commands.access(), after, limit);
+        if (!topicService.access().groups().servesAll()) {
+            TopicListScatterGather.TOPICS.respondWithPage(call, topicService.access(), after, limit);
             return;
         }
-        List<Bytes> names = commands.topicNames(after, limit, call.allowed().filter());
+        List<Bytes> names = topicService.topicNames(after, limit, call.accessFilter().filter());
         ResultEncoder out = ListPagination.begin(call);
         for (Bytes name : names) {
-            TopicState topic = commands.findTopicByName(name);
+            TopicState topic = topicService.findTopicByName(name);
             if (topic != null) {
-                TopicListScatterGather.line(out, topic, commands.access());
+                TopicListScatterGather.writeSummary(out, topic, topicService.access());
             }
         }
         TopicArgumentReader.endPage(out, names, limit);
     }
 
     private void stats(CommandCall call) {
-        TopicState topic = commands.topic(store.topic(call));
-        List<@Nullable PartitionStats> partitions = commands.partitions(topic);
-        String shown = TopicArgumentReader.shown(topic.name());
-        ResultEncoder out = call.out().beginObject().name("topic").text(shown);
+        TopicState topic = topicService.topic(argumentReader.topic(call));
+        List<@Nullable PartitionStats> partitions = topicService.partitions(topic);
+        String topicName = TopicArgumentReader.displayName(topic.name());
+        ResultEncoder out = call.out().beginObject().name("topic").text(topicName);
         out.name("num_partitions").number(topic.partitions());
-        out.name("created_at").number(commands.access().toWall(topic.createdMillis()));
+        out.name("created_at").number(topicService.access().toWall(topic.createdMillis()));
         out.name("partitions").beginArray();
         @Nullable PartitionStats sample = null;
         for (int partition = 0; partition < topic.partitions(); partition++) {
             PartitionStats state = partitions.get(partition);
             out.beginObject().name("partition_id").number(partition);
-            out.name("topic").text(shown);
-            out.name("room").text(TopicArgumentReader.shown(TopicService.room(topic.name(), partition)));
+            out.name("topic").text(topicName);
+            out.name("room").text(TopicArgumentReader.displayName(TopicService.room(topic.name(), partition)));
             writeMetrics(out, state);
             out.endObject();
             sample = sample == null ? state : sample;

@@ -28,18 +28,18 @@ import org.jspecify.annotations.Nullable;
 final class TopicArgumentReader {
     private static final int LIST_DEFAULT = 100;
 
-    private final TopicService commands;
+    private final TopicService topicService;
     private final int listMax;
     private final NativeByteString text = new NativeByteString();
 
     /** @param listMax maximum number of names in one page */
-    TopicArgumentReader(TopicService commands, int listMax) {
-        this.commands = commands;
+    TopicArgumentReader(TopicService topicService, int listMax) {
+        this.topicService = topicService;
         this.listMax = listMax;
     }
 
-    TopicService commands() {
-        return commands;
+    TopicService topicService() {
+        return topicService;
     }
 
     Bytes topic(CommandCall call) {
@@ -58,11 +58,11 @@ final class TopicArgumentReader {
         return partition(call.number(1, StreamDescriptors.PARTITION_ID.name()));
     }
 
-    private Bytes name(CommandCall call, int place, String... names) {
-        call.name(place, text, names);
+    private Bytes name(CommandCall call, int position, String... names) {
+        call.name(position, text, names);
         Bytes found = utf8(text, names[0]);
-        if (place == 0) {
-            call.allowed().require(text);
+        if (position == 0) {
+            call.accessFilter().require(text);
             call.setMetricSubject(text);
         }
         return found;
@@ -79,30 +79,30 @@ final class TopicArgumentReader {
     /**
      * Checks that the log has capacity for a command with this number of offsets or rooms.
      *
-     * @throws WalFullException to repeat the command when it has
+     * @throws WalFullException if the log is full; the command is retried when there is capacity
      */
     void ensureLogCapacity(int count) {
-        if (!commands.access().hasLogSpace(TopicService.bytesMax(count))) {
+        if (!topicService.access().hasLogSpace(TopicService.bytesMax(count))) {
             throw new WalFullException();
         }
     }
 
     /** Milliseconds from {@code name_ms} or {@code name_secs}. */
-    static long millis(JsonObjectReader fields, String name, long otherwise) {
-        String inMillis = name + "_ms";
-        String inSeconds = name + "_secs";
-        if (fields.has(inMillis) && fields.has(inSeconds)) {
-            throw JsonObjectReader.invalid("'" + inMillis + "' and '" + inSeconds + "' exclude each other");
+    static long millis(JsonObjectReader fields, String name, long defaultValue) {
+        String millisField = name + "_ms";
+        String secondsField = name + "_secs";
+        if (fields.has(millisField) && fields.has(secondsField)) {
+            throw JsonObjectReader.invalid("'" + millisField + "' and '" + secondsField + "' exclude each other");
         }
-        if (fields.has(inMillis)) {
-            return positive(fields, inMillis);
+        if (fields.has(millisField)) {
+            return positive(fields, millisField);
         }
-        if (!fields.has(inSeconds)) {
-            return otherwise;
+        if (!fields.has(secondsField)) {
+            return defaultValue;
         }
-        long seconds = positive(fields, inSeconds);
+        long seconds = positive(fields, secondsField);
         if (seconds > Long.MAX_VALUE / 1000) {
-            throw JsonObjectReader.invalid("field '" + inSeconds + "' is out of range");
+            throw JsonObjectReader.invalid("field '" + secondsField + "' is out of range");
         }
         return 1000 * seconds;
     }
@@ -115,10 +115,10 @@ final class TopicArgumentReader {
         return value;
     }
 
-    /** A positive number; returns {@code otherwise} when the field is missing. */
-    static int count(JsonObjectReader fields, String name, int otherwise) {
+    /** A positive number; returns {@code defaultValue} when the field is missing. */
+    static int count(JsonObjectReader fields, String name, int defaultValue) {
         if (!fields.has(name)) {
-            return otherwise;
+            return defaultValue;
         }
         long count = fields.integer(name);
         if (count < 1 || count > Integer.MAX_VALUE) {
@@ -136,10 +136,10 @@ final class TopicArgumentReader {
             throw JsonObjectReader.invalid("'offsets' excludes 'partition_id' and 'offset'");
         }
         JsonNode array =
-                fields.array(SharedGroupDescriptors.OFFSETS, commands.limits().partitionsMax());
+                fields.array(SharedGroupDescriptors.OFFSETS, topicService.limits().partitionsMax());
         List<PartitionOffset> offsets = new ArrayList<>(array.size());
-        for (JsonNode each : array) {
-            offsets.add(offset(fields.element(SharedGroupDescriptors.OFFSETS, each)));
+        for (JsonNode element : array) {
+            offsets.add(offset(fields.element(SharedGroupDescriptors.OFFSETS, element)));
         }
         return offsets;
     }
@@ -149,7 +149,7 @@ final class TopicArgumentReader {
                 partition(fields.integer(StreamDescriptors.PARTITION_ID)), fields.integer(StreamDescriptors.OFFSET));
     }
 
-    /** Converts the number of a partition; -1 when no partition can have it. */
+    /** Narrows a partition number to an int; returns -1 if it is negative or too large. */
     static int partition(long number) {
         return number < 0 || number > Integer.MAX_VALUE ? -1 : (int) number;
     }
@@ -172,7 +172,7 @@ final class TopicArgumentReader {
         }
         try {
             return Bytes.of(Base64.getUrlDecoder().decode(cursor));
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException e) {
             throw new SynapException(ErrorCode.INVALID_CURSOR);
         }
     }
@@ -192,11 +192,11 @@ final class TopicArgumentReader {
     }
 
     /** @throws SynapException NO_PERMISSION if the client may not use the name in this command */
-    void require(CommandCall call, Bytes name) {
-        call.allowed().require(text.set(name.toArray()));
+    void authorize(CommandCall call, Bytes name) {
+        call.accessFilter().require(text.set(name.toArray()));
     }
 
-    static String shown(Bytes name) {
+    static String displayName(Bytes name) {
         return BinaryNameEscaper.of(name);
     }
 }

@@ -30,112 +30,116 @@ import java.util.TreeMap;
 final class TopicEventHandlers {
     private static final int KEYLESS = -1;
 
-    private final TopicArgumentReader store;
-    private final TopicService commands;
-    private final PartitionEventCodec events;
+    private final TopicArgumentReader argumentReader;
+    private final TopicService topicService;
+    private final PartitionEventCodec codec;
     private final NativeByteString key = new NativeByteString();
     private int roundRobin;
 
-    /** With several shard groups: the next partition to try for a client's request. */
-    private int clientTurn;
+    /**
+     * The round-robin counter over all partitions, for requests directly from clients. Used only with several shard
+     * groups.
+     */
+    private int clientRoundRobin;
 
-    /** The same for a request whose shard group is chosen already. */
-    private int groupTurn;
+    /** The round-robin counter for requests whose shard group is already determined. */
+    private int groupRoundRobin;
 
     /** @param roundRobin where round robin starts; a random number, so that event loops use different partitions */
-    TopicEventHandlers(TopicArgumentReader store, PartitionEventCodec events, int roundRobin) {
-        this.store = store;
-        this.commands = store.commands();
-        this.events = events;
+    TopicEventHandlers(TopicArgumentReader argumentReader, PartitionEventCodec codec, int roundRobin) {
+        this.argumentReader = argumentReader;
+        this.topicService = argumentReader.topicService();
+        this.codec = codec;
         this.roundRobin = roundRobin;
-        this.clientTurn = roundRobin;
-        this.groupTurn = roundRobin;
+        this.clientRoundRobin = roundRobin;
+        this.groupRoundRobin = roundRobin;
     }
 
     /** The command {@code topic.publish}: one event, or several in {@code events}. */
-    void publish(CommandCall call, boolean published) {
-        TopicState topic = commands.topic(store.topic(call));
+    void publish(CommandCall call, boolean compatibleApi) {
+        TopicState topic = topicService.topic(argumentReader.topic(call));
         JsonObjectReader fields = call.payload();
-        boolean one = !fields.has(StreamDescriptors.EVENTS);
-        List<JsonObjectReader> all = one ? List.of(fields) : several(fields);
-        int[] partitions = partitions(call, topic, all);
+        boolean isSingle = !fields.has(StreamDescriptors.EVENTS);
+        List<JsonObjectReader> eventFields = isSingle ? List.of(fields) : readBatch(fields);
+        int[] partitions = partitions(call, topic, eventFields);
         Map<Integer, List<JsonObjectReader>> byPartition = new TreeMap<>();
         for (int i = 0; i < partitions.length; i++) {
             byPartition
                     .computeIfAbsent(partitions[i], none -> new ArrayList<>())
-                    .add(all.get(i));
+                    .add(eventFields.get(i));
         }
-        commands.beginPublish();
+        topicService.beginPublish();
         String traceparent = call.traceparent();
-        byPartition.forEach((partition, of) -> {
+        byPartition.forEach((partition, partitionEvents) -> {
             var room = TopicService.room(topic.name(), partition);
-            var _ = commands.publishing(room, events.encode(room.toArray(), of, published, traceparent));
+            var _ = topicService.addAppend(room, codec.encode(room.toArray(), partitionEvents, compatibleApi, traceparent));
         });
-        if (!commands.access().hasLogSpace(commands.publishBytes())) {
+        if (!topicService.access().hasLogSpace(topicService.publishBytes())) {
             throw new WalFullException();
         }
-        long[] first = commands.publish();
+        long[] firstOffsets = topicService.publish();
         roundRobin++;
-        Map<Integer, Long> next = new TreeMap<>();
-        int place = 0;
+        Map<Integer, Long> nextOffsets = new TreeMap<>();
+        int index = 0;
         for (int partition : byPartition.keySet()) {
-            next.put(partition, first[place++]);
+            nextOffsets.put(partition, firstOffsets[index++]);
         }
-        write(call.out(), topic, partitions, next, one);
+        write(call.out(), topic, partitions, nextOffsets, isSingle);
     }
 
-    private List<JsonObjectReader> several(JsonObjectReader fields) {
-        JsonNode array = fields.array(StreamDescriptors.EVENTS, events.batchMax());
+    private List<JsonObjectReader> readBatch(JsonObjectReader fields) {
+        JsonNode array = fields.array(StreamDescriptors.EVENTS, codec.batchMax());
         if (array.isEmpty()) {
             throw JsonObjectReader.invalid("field 'events' is empty");
         }
-        List<JsonObjectReader> several = new ArrayList<>(array.size());
-        for (JsonNode each : array) {
-            several.add(fields.element(StreamDescriptors.EVENTS, each));
+        List<JsonObjectReader> batch = new ArrayList<>(array.size());
+        for (JsonNode element : array) {
+            batch.add(fields.element(StreamDescriptors.EVENTS, element));
         }
-        return several;
+        return batch;
     }
 
-    private int[] partitions(CommandCall call, TopicState topic, List<JsonObjectReader> given) {
+    private int[] partitions(CommandCall call, TopicState topic, List<JsonObjectReader> eventFields) {
         JsonObjectReader request = call.payload();
-        int[] partitions = new int[given.size()];
-        int fixed = KEYLESS;
+        int[] partitions = new int[eventFields.size()];
+        int fixedPartition = KEYLESS;
         for (int i = 0; i < partitions.length; i++) {
-            JsonObjectReader event = given.get(i);
+            JsonObjectReader event = eventFields.get(i);
             boolean inherits =
                     request.has(StreamDescriptors.PARTITION_ID) && !event.has(StreamDescriptors.PARTITION_ID);
             partitions[i] = partition(topic, inherits ? request : event);
-            fixed = Math.max(fixed, partitions[i]);
+            fixedPartition = Math.max(fixedPartition, partitions[i]);
         }
-        int keyless = KEYLESS;
+        int keylessPartition = KEYLESS;
         for (int i = 0; i < partitions.length; i++) {
             if (partitions[i] == KEYLESS) {
-                keyless = keyless == KEYLESS ? nextPartition(call, topic, fixed) : keyless;
-                partitions[i] = keyless;
+                keylessPartition = keylessPartition == KEYLESS ? nextPartition(call, topic, fixedPartition) : keylessPartition;
+                partitions[i] = keylessPartition;
             }
         }
         return partitions;
     }
 
     /**
-     * The partition for the events without a key. With several shard groups, the node that has the client chooses in turn
-     * among all available partitions, and the group to which it forwards the request chooses in turn among its own.
+     * Chooses the partition for events without a key. With several shard groups, the client's node chooses round-robin
+     * among all available partitions. If it forwards the request, the receiving group chooses round-robin among its own
+     * partitions.
      *
-     * @param fixed the partition of another event of the request, or {@link #KEYLESS}
+     * @param fixedPartition the partition of another event of the request, or {@link #KEYLESS}
      */
-    private int nextPartition(CommandCall call, TopicState topic, int fixed) {
-        ShardGroupTopology groups = commands.access().groups();
+    private int nextPartition(CommandCall call, TopicState topic, int fixedPartition) {
+        ShardGroupTopology groups = topicService.access().groups();
         if (groups.servesAll()) {
             return Math.floorMod(roundRobin, topic.partitions());
         }
         // The requests of a client in this process are not forwarded.
-        boolean isChosen = fixed != KEYLESS || call.isFromOtherGroup() || call.clientId() == 0;
-        int chosen = fixed == KEYLESS ? groups.self() : owner(topic, fixed);
+        boolean isGroupFixed = fixedPartition != KEYLESS || call.isFromOtherGroup() || call.clientId() == 0;
+        int targetGroup = fixedPartition == KEYLESS ? groups.ownGroup() : owner(topic, fixedPartition);
         int partition = 0;
         for (int tried = 0; tried < topic.partitions(); tried++) {
-            partition = Math.floorMod(isChosen ? groupTurn++ : clientTurn++, topic.partitions());
+            partition = Math.floorMod(isGroupFixed ? groupRoundRobin++ : clientRoundRobin++, topic.partitions());
             int owner = owner(topic, partition);
-            if (isChosen ? owner == chosen : owner == groups.self() || groups.leader(owner) != null) {
+            if (isGroupFixed ? owner == targetGroup : owner == groups.ownGroup() || groups.leader(owner) != null) {
                 break;
             }
         }
@@ -144,16 +148,16 @@ final class TopicEventHandlers {
 
     private int owner(TopicState topic, int partition) {
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
-        return commands.access().groups().owner(HashSlots.shardOf(room));
+        return topicService.access().groups().owner(HashSlots.shardOf(room));
     }
 
     private int partition(TopicState topic, JsonObjectReader event) {
         if (event.has(StreamDescriptors.PARTITION_ID)) {
-            int wanted = TopicArgumentReader.partition(event.integer(StreamDescriptors.PARTITION_ID));
-            if (wanted < 0 || wanted >= topic.partitions()) {
+            int requested = TopicArgumentReader.partition(event.integer(StreamDescriptors.PARTITION_ID));
+            if (requested < 0 || requested >= topic.partitions()) {
                 throw new SynapException(ErrorCode.PARTITION_NOT_FOUND);
             }
-            return wanted;
+            return requested;
         }
         if (!event.textIfPresent(StreamDescriptors.KEY, key)) {
             return KEYLESS;
@@ -162,51 +166,51 @@ final class TopicEventHandlers {
     }
 
     private static void write(
-            ResultEncoder out, TopicState topic, int[] partitions, Map<Integer, Long> next, boolean one) {
+            ResultEncoder out, TopicState topic, int[] partitions, Map<Integer, Long> nextOffsets, boolean isSingle) {
         out.beginObject();
-        if (one) {
-            result(out, partitions[0], next);
+        if (isSingle) {
+            writeResult(out, partitions[0], nextOffsets);
         } else {
             out.name("results").beginArray();
             for (int partition : partitions) {
                 out.beginObject();
-                result(out, partition, next);
+                writeResult(out, partition, nextOffsets);
                 out.endObject();
             }
             out.endArray();
         }
-        out.name("topic").text(TopicArgumentReader.shown(topic.name())).endObject();
+        out.name("topic").text(TopicArgumentReader.displayName(topic.name())).endObject();
     }
 
-    private static void result(ResultEncoder out, int partition, Map<Integer, Long> next) {
-        long offset = next.merge(partition, 1L, Long::sum) - 1;
+    private static void writeResult(ResultEncoder out, int partition, Map<Integer, Long> nextOffsets) {
+        long offset = nextOffsets.merge(partition, 1L, Long::sum) - 1;
         out.name("partition_id").number(partition).name("offset").number(offset);
     }
 
     /** The command {@code topic.consume}: a page of a partition's events. */
-    void consume(CommandCall call, boolean octets) {
-        TopicState topic = commands.topic(store.topic(call));
-        int partition = store.partition(call);
-        var state = commands.partition(topic, partition);
+    void consume(CommandCall call, boolean asByteArrays) {
+        TopicState topic = topicService.topic(argumentReader.topic(call));
+        int partition = argumentReader.partition(call);
+        var state = topicService.partition(topic, partition);
         var arguments = call.arguments();
         long from = arguments.integer(StreamDescriptors.FROM_OFFSET, state.firstOffset());
-        long wait = arguments.integer(CommonCommandFields.WAIT_MS, 0);
+        long waitMillis = arguments.integer(CommonCommandFields.WAIT_MS, 0);
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
-        events.answer(
+        codec.respond(
                 call,
-                new PartitionEventCodec.Partition(TopicArgumentReader.shown(topic.name()), partition, room),
+                new PartitionEventCodec.Partition(TopicArgumentReader.displayName(topic.name()), partition, room),
                 from,
-                wait,
-                octets);
+                waitMillis,
+                asByteArrays);
     }
 
-    /** As {@link #consume}, with the arguments and the result of a room's pages. */
+    /** Like {@link #consume}, but with the arguments and the response format of a paged room read. */
     void page(CommandCall call) {
-        TopicState topic = commands.topic(store.topic(call));
-        int partition = store.partition(call);
-        // It refuses a partition that the topic does not have.
-        var _ = commands.partition(topic, partition);
+        TopicState topic = topicService.topic(argumentReader.topic(call));
+        int partition = argumentReader.partition(call);
+        // Throws if the topic does not have this partition.
+        var _ = topicService.partition(topic, partition);
         byte[] room = TopicPartitioner.roomOf(topic.name().toArray(), partition);
-        events.page(call, new PartitionEventCodec.Partition(TopicArgumentReader.shown(topic.name()), partition, room));
+        codec.page(call, new PartitionEventCodec.Partition(TopicArgumentReader.displayName(topic.name()), partition, room));
     }
 }

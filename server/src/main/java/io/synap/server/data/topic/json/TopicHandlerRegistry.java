@@ -19,17 +19,17 @@ public final class TopicHandlerRegistry {
 
     /** Adds the commands to the registry. */
     public TopicHandlerRegistry(
-            TopicService commands,
-            SharedTopicClient shared,
+            TopicService topicService,
+            SharedTopicClient sharedTopicClient,
             PartitionEventCodec events,
             CommandLimits limits,
             RandomGenerator random,
             CommandRegistry registry) {
-        TopicArgumentReader store = new TopicArgumentReader(commands, limits.listMax());
+        TopicArgumentReader argumentReader = new TopicArgumentReader(topicService, limits.listMax());
         TopicAdminHandlers topics =
-                new TopicAdminHandlers(store, new TopicEventHandlers(store, events, random.nextInt()), shared);
-        ExclusiveGroupHandlers groups = new ExclusiveGroupHandlers(store, shared, random);
-        roomGroups = new RoomExclusiveGroupHandlers(store);
+                new TopicAdminHandlers(argumentReader, new TopicEventHandlers(argumentReader, events, random.nextInt()), sharedTopicClient);
+        ExclusiveGroupHandlers groups = new ExclusiveGroupHandlers(argumentReader, sharedTopicClient, random);
+        roomGroups = new RoomExclusiveGroupHandlers(argumentReader);
         topics.register(registry);
         groups.register(registry);
     }
@@ -39,7 +39,10 @@ public final class TopicHandlerRegistry {
         return roomGroups;
     }
 
-    /** A route below a room first checks that the group reads that room. The group is the second variable of its path. */
+    /**
+     * Binds the group routes that are nested under a room. Each first checks that the group, the second path variable,
+     * reads that room.
+     */
     public void register(HttpRouteBinder routes, CommandRegistry registry) {
         RouteHandler check = RouteHandler.to(roomGroups::ensureGroup);
         for (CommandSpec command : CommandGroup.commandsOf(TopicDescriptors.ALL)) {

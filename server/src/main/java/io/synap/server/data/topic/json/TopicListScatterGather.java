@@ -13,40 +13,40 @@ import org.jspecify.annotations.Nullable;
 /** The lists of topics and of their groups, for a cluster with several shard groups. Stateless. */
 public final class TopicListScatterGather {
     public static final ScatterGatherListing TOPICS = new ScatterGatherListing(
-            "list topics", (shard, after, most) -> shard.topics().topicNames(after, most), (access, name, out) -> {
+            "list topics", (shard, after, limit) -> shard.topics().topicNames(after, limit), (access, name, out) -> {
                 TopicState topic = access.openShard().topics().topic(name.address(), name.length());
                 if (topic == null) {
                     return null;
                 }
-                line(out, topic, access);
+                writeSummary(out, topic, access);
                 return Bytes.EMPTY;
             });
 
     public static final ScatterGatherListing GROUPS = new ScatterGatherListing(
             "list consumer groups",
-            (shard, after, most) -> shard.topics().groupNames(after, most),
+            (shard, after, limit) -> shard.topics().groupNames(after, limit),
             (access, name, out) -> {
                 ExclusiveGroupState group = access.openShard().topics().group(name.address(), name.length());
                 if (group == null) {
                     return null;
                 }
-                ExclusiveGroupJsonWriter.line(out, group);
+                ExclusiveGroupJsonWriter.writeSummary(out, group);
                 return group.sourceName();
             });
 
     private TopicListScatterGather() {}
 
-    static void line(ResultEncoder out, TopicState topic, ShardAccessor access) {
-        out.beginObject().name("topic").text(TopicArgumentReader.shown(topic.name()));
+    static void writeSummary(ResultEncoder out, TopicState topic, ShardAccessor access) {
+        out.beginObject().name("topic").text(TopicArgumentReader.displayName(topic.name()));
         out.name("num_partitions").number(topic.partitions());
         out.name("created_at").number(access.toWall(topic.createdMillis()));
         out.endObject();
     }
 
-    /** Answers with the names of a page as this field. */
+    /** Writes a response that has a page of names in the given field. */
     static void names(CommandCall call, String field, List<Bytes> names, @Nullable String cursor) {
         ResultEncoder out = call.out().beginObject().name(field).beginArray();
-        names.forEach(name -> out.text(TopicArgumentReader.shown(name)));
+        names.forEach(name -> out.text(TopicArgumentReader.displayName(name)));
         out.endArray().name("count").number(names.size());
         out.name("cursor").any(cursor).endObject();
     }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * hivellm/synap-compatible API. Stateless.
  */
 final class TopicSettingsParser {
-    private static final long MILLIS = 1000;
+    private static final long MILLIS_PER_SECOND = 1000;
 
     private TopicSettingsParser() {}
 
@@ -33,13 +33,13 @@ final class TopicSettingsParser {
             default -> throw JsonObjectReader.invalid("'type' must be Time, Size, Messages, Combined or Infinite");
         }
         Long seconds = combined || type.equals("time") ? limit(policy, "retention_secs") : null;
-        if (seconds != null && seconds > Long.MAX_VALUE / MILLIS) {
+        if (seconds != null && seconds > Long.MAX_VALUE / MILLIS_PER_SECOND) {
             throw JsonObjectReader.invalid("field 'retention_secs' is out of range");
         }
         return new Settings(
                 combined || type.equals("messages") ? limit(policy, "max_messages") : null,
                 combined || type.equals("size") ? limit(policy, "max_bytes") : null,
-                seconds == null ? null : MILLIS * seconds,
+                seconds == null ? null : MILLIS_PER_SECOND * seconds,
                 RoomSettingsJson.compacted(fields));
     }
 

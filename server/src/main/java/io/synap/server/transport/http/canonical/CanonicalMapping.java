@@ -13,10 +13,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the canonical API adds to one route, derived from its descriptor. Immutable.
+ * Maps one route between the canonical API, which has uniform field names and units, and the fields that its handler
+ * declares. It is derived from the route's descriptor. Immutable.
  *
- * <p>A request can have the canonical name of a field in place of the declared one, and a response has both. A list can be filtered by
- * each of its times, and has pages. Most routes need none of this, and their requests and responses pass unchanged.
+ * <p>A request may use a field's canonical name instead of the declared name, and a response has both. A list can be
+ * filtered by each of its timestamps, and is paginated. Most routes need none of this, and their requests and responses
+ * pass unchanged.
  */
 public final class CanonicalMapping {
     private static final CanonicalMapping NONE =
@@ -40,21 +42,21 @@ public final class CanonicalMapping {
     }
 
     /**
-     * The query as the handler reads it.
+     * Translates the client's query for the handler.
      *
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT or INVALID_CURSOR
      */
-    public QueryString query(QueryString sent) {
-        return requests.query(list == null ? sent : list.forHandler(sent));
+    public QueryString query(QueryString original) {
+        return requests.query(list == null ? original : list.forHandler(original));
     }
 
     /**
-     * The JSON body as the handler reads it.
+     * Translates the client's JSON body for the handler.
      *
      * @throws io.synap.protocol.error.SynapException INVALID_ARGUMENT
      */
-    public JsonNode body(JsonNode sent) {
-        return requests.body(sent);
+    public JsonNode body(JsonNode original) {
+        return requests.body(original);
     }
 
     /** Whether {@link #response} changes the response to a request with this query. */
@@ -63,10 +65,10 @@ public final class CanonicalMapping {
     }
 
     /**
-     * The response with its canonical members.
+     * Returns the response with the canonical fields added.
      *
-     * @param json a compact JSON object, from the start of its array to its limit
-     * @param query as the client has sent it
+     * @param json a compact JSON object, from index 0 of the backing array to the limit
+     * @param query the client's original query
      */
     @SuppressWarnings("ByteBufferBackingArray") // it starts at the start of its array
     public Buffer response(ByteBuffer json, @Nullable String query) {
@@ -79,7 +81,7 @@ public final class CanonicalMapping {
         return list.page(items, QueryString.parse(query));
     }
 
-    /** The parameters of the query, with those of the pages that this mapping adds. */
+    /** Returns the query schema, including the pagination parameters that this mapping adds. */
     public FieldSchema describeQuery(FieldSchema declared) {
         if (list == null || !list.addsPages()) {
             return declared;
@@ -88,7 +90,7 @@ public final class CanonicalMapping {
                 .and(CommonCommandFields.PAGING);
     }
 
-    /** The members of the response, with those of the pages that this mapping adds. */
+    /** Returns the response schema, including the pagination fields that this mapping adds. */
     public FieldSchema describeResponse(FieldSchema declared, boolean areRequired) {
         if (list == null || !list.addsPages()) {
             return declared;
@@ -100,7 +102,7 @@ public final class CanonicalMapping {
                 .and(areRequired ? page : FieldSchema.optional(page));
     }
 
-    /** The parameters that select a range of each time of a list. */
+    /** Returns the range filter parameters for each timestamp of a list's items. */
     public FieldSchema timeFilters() {
         List<String> times = list == null ? List.of() : list.times();
         FieldSchema filters = FieldSchema.NONE;

@@ -13,7 +13,7 @@ import java.util.Map;
  * needs no limit, and no tree takes heap. Only a value that is skipped as a whole can contain white space. Immutable.
  */
 final class JsonScanner {
-    /** The bytes of a value, without the one at {@code end}. */
+    /** The byte range of a value; {@code end} is exclusive. */
     record Span(int start, int end) {}
 
     private final byte[] json;
@@ -34,31 +34,31 @@ final class JsonScanner {
 
     /** The index after the closing quote. */
     int stringEnd(int start) {
-        int at = start + 1;
-        while (json[at] != '"') {
-            at += json[at] == '\\' ? 2 : 1;
+        int index = start + 1;
+        while (json[index] != '"') {
+            index += json[index] == '\\' ? 2 : 1;
         }
-        return at + 1;
+        return index + 1;
     }
 
     /** The index of the comma or bracket that follows a member's value or an element. */
     int valueEnd(int start) {
         int depth = 0;
-        int at = start;
+        int index = start;
         while (true) {
-            byte each = json[at];
-            if (each == '"') {
-                at = stringEnd(at);
+            byte current = json[index];
+            if (current == '"') {
+                index = stringEnd(index);
                 continue;
             }
-            if (each == '{' || each == '[') {
+            if (current == '{' || current == '[') {
                 depth++;
-            } else if (depth == 0 && (each == ',' || each == '}' || each == ']')) {
-                return at;
-            } else if (each == '}' || each == ']') {
+            } else if (depth == 0 && (current == ',' || current == '}' || current == ']')) {
+                return index;
+            } else if (current == '}' || current == ']') {
                 depth--;
             }
-            at++;
+            index++;
         }
     }
 
@@ -70,11 +70,11 @@ final class JsonScanner {
     /** The values of an object, by their names as they are written. */
     Map<String, Span> members(int start) {
         Map<String, Span> members = new LinkedHashMap<>();
-        for (int at = start + 1; json[at] != '}'; ) {
-            int colon = stringEnd(at);
+        for (int index = start + 1; json[index] != '}'; ) {
+            int colon = stringEnd(index);
             Span value = new Span(colon + 1, valueEnd(colon + 1));
-            members.put(text(at + 1, colon - 1), value);
-            at = next(value.end());
+            members.put(text(index + 1, colon - 1), value);
+            index = next(value.end());
         }
         return members;
     }
@@ -84,13 +84,13 @@ final class JsonScanner {
             throw new IllegalStateException("the response has no array where its descriptor declares one");
         }
         List<Span> elements = new ArrayList<>();
-        for (int at = start + 1; json[at] != ']'; at = next(elements.getLast().end())) {
-            elements.add(new Span(at, valueEnd(at)));
+        for (int index = start + 1; json[index] != ']'; index = next(elements.getLast().end())) {
+            elements.add(new Span(index, valueEnd(index)));
         }
         return elements;
     }
 
-    boolean holds(int start, int end, byte[] expected) {
+    boolean regionEquals(int start, int end, byte[] expected) {
         return end - start == expected.length && Arrays.equals(json, start, end, expected, 0, expected.length);
     }
 

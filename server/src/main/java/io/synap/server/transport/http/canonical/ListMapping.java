@@ -30,15 +30,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a list the time filters and the pages that its handler does not have. Immutable.
+ * Adds timestamp filters and pagination to a list whose handler lacks them. Immutable.
  *
- * <p>The filters apply to what the handler returns. If that is a page, it can become short or empty although it has a cursor. A cursor
- * of this class is the index of the next item, or {@code id-} and the id of the last item.
+ * <p>The filters apply to the handler's result. If that result is a page, it can become short or empty although it has
+ * a cursor. The cursors of this class are either the index of the next item, or {@code id-} followed by the id of the
+ * last item.
  */
 final class ListMapping {
     static final String DATA = "data";
 
-    /** The parameters by which a handler without pages selects a part of its list. */
+    /** The parameters by which a handler without cursors selects a range of its list. */
     static final Set<String> WINDOW = Set.of("offset", "count");
 
     private static final String METADATA = "metadata";
@@ -53,8 +54,10 @@ final class ListMapping {
     private final boolean requiresTotal;
     private final List<String> times = new ArrayList<>();
 
-    /** The times that the handler cannot filter, by each name that a filter can use. */
-    private final Map<String, String> filtered = new HashMap<>();
+    /**
+     * The canonical names of the timestamps that the handler cannot filter, keyed by each name that a filter may use.
+     */
+    private final Map<String, String> filterableTimes = new HashMap<>();
 
     private ListMapping(Field items, boolean addsPages, ListOrder order, FieldSchema query, FieldSchema response) {
         this.items = items;
@@ -64,7 +67,7 @@ final class ListMapping {
         this.requiresTotal = response.fields().stream()
                 .filter(field -> field.name().equals(METADATA))
                 .flatMap(field ->
-                        field.type() instanceof FieldSchema position ? position.fields().stream() : Stream.empty())
+                        field.type() instanceof FieldSchema metadata ? metadata.fields().stream() : Stream.empty())
                 .anyMatch(field -> field.name().equals("total") && field.required());
         if (items.type() instanceof JsonType.ArrayOf(FieldSchema item)) {
             item.fields().forEach(field -> addTime(field, query));
@@ -73,12 +76,12 @@ final class ListMapping {
 
     /** Null unless the route returns a list. */
     static @Nullable ListMapping of(CommandRoute route, FieldSchema query, FieldSchema response) {
-        boolean addsPages = !route.listed().isEmpty();
+        boolean addsPages = !route.listField().isEmpty();
         if (!addsPages && !query.names().contains(CommonCommandFields.CURSOR.name())) {
             return null;
         }
         return response.fields().stream()
-                .filter(field -> field.name().equals(addsPages ? route.listed() : DATA))
+                .filter(field -> field.name().equals(addsPages ? route.listField() : DATA))
                 .filter(field -> field.type() instanceof JsonType.ArrayOf)
                 .map(items -> new ListMapping(items, addsPages, route.listOrder(), query, response))
                 .findFirst()
@@ -87,16 +90,16 @@ final class ListMapping {
 
     private void addTime(Field declared, FieldSchema query) {
         Field canonical = declared.canonical();
-        if (canonical == null || !canonical.name().endsWith(TimeFilter.MILLIS)) {
+        if (canonical == null || !canonical.name().endsWith(TimeFilter.MILLIS_SUFFIX)) {
             return;
         }
         String time = canonical.name();
         times.add(time);
-        if (!query.admitsFilters() || !query.names().contains(declared.name())) {
-            filtered.put(time, time);
-            filtered.put(TimeFilter.synonymOf(time), time);
-            if (declared.spelling() instanceof Spelling.Translated to && to.declared() == Spelling.Format.SAME) {
-                filtered.put(declared.name(), time);
+        if (!query.acceptsFilters() || !query.names().contains(declared.name())) {
+            filterableTimes.put(time, time);
+            filterableTimes.put(TimeFilter.synonymOf(time), time);
+            if (declared.spelling() instanceof Spelling.Translated translated && translated.declared() == Spelling.Format.SAME) {
+                filterableTimes.put(declared.name(), time);
             }
         }
     }
@@ -117,32 +120,32 @@ final class ListMapping {
     boolean changesResponse(@Nullable String query) {
         return addsPages
                 || (query != null
-                        && !filtered.isEmpty()
+                        && !filterableTimes.isEmpty()
                         && !filters(QueryString.parse(query)).isEmpty());
     }
 
-    /** The query without the parameters of this class, which it validates. */
-    QueryString forHandler(QueryString sent) {
+    /** Validates the parameters that this class handles, and returns the query without them. */
+    QueryString forHandler(QueryString clientQuery) {
         Map<String, String> values = new LinkedHashMap<>();
-        sent.forEach((name, value) -> {
-            if (TimeFilter.parse(name, value, filtered) == null) {
+        clientQuery.forEach((name, value) -> {
+            if (TimeFilter.parse(name, value, filterableTimes) == null) {
                 values.put(name, value);
             }
         });
         if (addsPages && values.keySet().removeAll(CommonCommandFields.PAGING.names())) {
-            String limit = Integer.toString(limit(sent));
-            String start = Long.toString(cursor(sent).position());
+            String limit = Integer.toString(limit(clientQuery));
+            String start = Long.toString(cursor(clientQuery).position());
             if (hasWindow && (values.put("offset", start) != null || values.put("count", limit) != null)) {
                 throw JsonObjectReader.invalid("'limit' or 'cursor' excludes 'offset' and 'count'");
             }
         }
-        return sent.withAll(values);
+        return clientQuery.withAll(values);
     }
 
-    private List<TimeFilter> filters(QueryString sent) {
+    private List<TimeFilter> filters(QueryString clientQuery) {
         List<TimeFilter> filters = new ArrayList<>();
-        sent.forEach((name, value) -> {
-            TimeFilter filter = TimeFilter.parse(name, value, filtered);
+        clientQuery.forEach((name, value) -> {
+            TimeFilter filter = TimeFilter.parse(name, value, filterableTimes);
             if (filter != null) {
                 filters.add(filter);
             }
@@ -150,75 +153,75 @@ final class ListMapping {
         return filters;
     }
 
-    private static int limit(QueryString sent) {
-        return ListPagination.limit(sent, LIMIT_DEFAULT, LIMIT_MAX);
+    private static int limit(QueryString clientQuery) {
+        return ListPagination.limit(clientQuery, LIMIT_DEFAULT, LIMIT_MAX);
     }
 
     /** @param position an index, or the id of the last item of the previous page */
     private record Cursor(boolean isId, long position) {}
 
-    private Cursor cursor(QueryString sent) {
-        String text = sent.textOrNull(CommonCommandFields.CURSOR);
+    private Cursor cursor(QueryString clientQuery) {
+        String text = clientQuery.textOrNull(CommonCommandFields.CURSOR);
         return order != ListOrder.INDEX && text != null && text.startsWith(ID_CURSOR)
                 ? new Cursor(true, ListPagination.position(text.substring(ID_CURSOR.length())))
                 : new Cursor(false, ListPagination.position(text));
     }
 
     /** The response with the items that pass the filters. */
-    Buffer page(JsonScanner json, QueryString sent) {
-        List<TimeFilter> filters = filters(sent);
+    Buffer page(JsonScanner json, QueryString clientQuery) {
+        List<TimeFilter> filters = filters(clientQuery);
         Map<String, Span> members = json.members(0);
         Span array = members.remove(items.name());
         List<Span> all = array == null ? List.of() : json.elements(array.start());
         List<Integer> indexes = IntStream.range(0, all.size())
-                .filter(index -> filters.stream().allMatch(filter -> filter.passes(json, all.get(index))))
+                .filter(index -> filters.stream().allMatch(filter -> filter.matches(json, all.get(index))))
                 .boxed()
                 .toList();
-        List<Span> passed = indexes.stream().map(all::get).toList();
+        List<Span> matching = indexes.stream().map(all::get).toList();
 
         Buffer out = Buffer.buffer(json.length()).appendString("{");
         Span metadata = members.remove(METADATA);
         members.forEach((name, value) -> {
             out.appendString("\"" + name + "\":");
             if (addsPages && name.equals(CommonCommandFields.COUNT.name())) {
-                out.appendString(Integer.toString(passed.size()));
+                out.appendString(Integer.toString(matching.size()));
             } else {
                 json.appendTo(out, value.start(), value.end());
             }
             out.appendString(",");
         });
         if (!addsPages || !items.name().equals(DATA)) {
-            append(out, items.name(), json, passed);
+            append(out, items.name(), json, matching);
         }
-        JsonNode position = metadata == null
-                ? appendPage(out, json, passed, sent)
-                : filteredPosition(BoundedJsonParser.read(json.copy(metadata.start(), metadata.end())), indexes);
-        return out.appendString("\"" + METADATA + "\":" + position + "}");
+        JsonNode pageMetadata = metadata == null
+                ? appendPage(out, json, matching, clientQuery)
+                : adjustMetadata(BoundedJsonParser.read(json.copy(metadata.start(), metadata.end())), indexes);
+        return out.appendString("\"" + METADATA + "\":" + pageMetadata + "}");
     }
 
-    /** Appends {@code data}, and returns the position of that page. */
-    private JsonNode appendPage(Buffer out, JsonScanner json, List<Span> passed, QueryString sent) {
+    /** Appends the {@code data} array, and returns the page's metadata. */
+    private JsonNode appendPage(Buffer out, JsonScanner json, List<Span> matching, QueryString clientQuery) {
         if (order != ListOrder.INDEX) {
-            return appendKeysetPage(out, json, passed, sent);
+            return appendKeysetPage(out, json, matching, clientQuery);
         }
-        int limit = limit(sent);
-        long start = cursor(sent).position();
+        int limit = limit(clientQuery);
+        long start = cursor(clientQuery).position();
         List<Span> page =
-                passed.stream().skip(hasWindow ? 0 : start).limit(limit).toList();
+                matching.stream().skip(hasWindow ? 0 : start).limit(limit).toList();
         append(out, DATA, json, page);
-        boolean more = hasWindow ? page.size() == limit : start < passed.size() - limit;
-        long next = (hasWindow ? sent.integer("offset", start) : start) + page.size();
-        ObjectNode position = JsonNodeFactory.instance.objectNode().put("limit", limit);
-        position.put("cursor", more ? Long.toString(next) : null);
-        return hasWindow ? position : position.put("total", passed.size());
+        boolean hasMore = hasWindow ? page.size() == limit : start < matching.size() - limit;
+        long next = (hasWindow ? clientQuery.integer("offset", start) : start) + page.size();
+        ObjectNode metadata = JsonNodeFactory.instance.objectNode().put("limit", limit);
+        metadata.put("cursor", hasMore ? Long.toString(next) : null);
+        return hasWindow ? metadata : metadata.put("total", matching.size());
     }
 
-    private JsonNode appendKeysetPage(Buffer out, JsonScanner json, List<Span> passed, QueryString sent) {
+    private JsonNode appendKeysetPage(Buffer out, JsonScanner json, List<Span> matching, QueryString clientQuery) {
         record Row(long id, Span item) {}
-        int limit = limit(sent);
-        Cursor cursor = cursor(sent);
+        int limit = limit(clientQuery);
+        Cursor cursor = cursor(clientQuery);
         Comparator<Long> byId = order == ListOrder.ID_ASCENDING ? Comparator.naturalOrder() : Comparator.reverseOrder();
-        List<Row> rest = passed.stream()
+        List<Row> rest = matching.stream()
                 .map(item -> new Row(idOf(json, item), item))
                 .filter(row -> !cursor.isId() || byId.compare(row.id(), cursor.position()) > 0)
                 .sorted(Comparator.comparing(Row::id, byId))
@@ -231,7 +234,7 @@ final class ListMapping {
                 .put(
                         "cursor",
                         rest.size() > limit ? ID_CURSOR + rest.get(limit - 1).id() : null)
-                .put("total", passed.size());
+                .put("total", matching.size());
     }
 
     private static long idOf(JsonScanner json, Span item) {
@@ -239,9 +242,12 @@ final class ListMapping {
         return Long.parseLong(json.text(id.start(), id.end()));
     }
 
-    /** The handler has counted the items that the filters have removed. */
-    private JsonNode filteredPosition(JsonNode position, List<Integer> indexes) {
-        if (position instanceof ObjectNode object) {
+    /**
+     * Corrects the handler's page metadata, whose total and row cursors include the items that the filters have
+     * removed.
+     */
+    private JsonNode adjustMetadata(JsonNode metadata, List<Integer> indexes) {
+        if (metadata instanceof ObjectNode object) {
             if (requiresTotal) {
                 object.putNull("total");
             } else {
@@ -252,7 +258,7 @@ final class ListMapping {
                 indexes.forEach(index -> kept.add(cursors.get(index)));
             }
         }
-        return position;
+        return metadata;
     }
 
     private static void append(Buffer out, String name, JsonScanner json, List<Span> elements) {

@@ -32,8 +32,8 @@ final class RequestTranslator {
                 targets.put(translated.name(), new Target(field.name(), translated.declared()));
             }
             Field canonical = field.canonical();
-            boolean isFilter = query.admitsFilters() && field.type().equals(JsonType.ANY);
-            if (isFilter && canonical != null && canonical.name().endsWith(TimeFilter.MILLIS)) {
+            boolean isFilter = query.acceptsFilters() && field.type().equals(JsonType.ANY);
+            if (isFilter && canonical != null && canonical.name().endsWith(TimeFilter.MILLIS_SUFFIX)) {
                 Target target = targets.getOrDefault(canonical.name(), new Target(field.name(), Format.SAME));
                 targets.put(TimeFilter.synonymOf(canonical.name()), target);
             }
@@ -41,19 +41,19 @@ final class RequestTranslator {
         targets.keySet().removeAll(all.names());
     }
 
-    QueryString query(QueryString sent) {
+    QueryString query(QueryString original) {
         if (targets.isEmpty()) {
-            return sent;
+            return original;
         }
         Map<String, String> values = new LinkedHashMap<>();
-        sent.forEach((name, value) -> {
+        original.forEach((name, value) -> {
             int split = name.lastIndexOf("__");
             String field = split < 0 ? name : name.substring(0, split);
             Target target = targets.get(field);
             if (target != null) {
                 String declared = target.name() + name.substring(field.length());
-                if (sent.has(declared) || values.containsKey(declared)) {
-                    throw both(name, declared);
+                if (original.has(declared) || values.containsKey(declared)) {
+                    throw conflict(name, declared);
                 }
                 values.put(
                         declared, convert(name, TextNode.valueOf(value), target).asText());
@@ -62,19 +62,19 @@ final class RequestTranslator {
                 values.put(name, order == null ? value : order.name());
             }
         });
-        return sent.withAll(values);
+        return original.withAll(values);
     }
 
-    JsonNode body(JsonNode sent) {
-        if (targets.isEmpty() || !(sent instanceof ObjectNode given)) {
-            return sent;
+    JsonNode body(JsonNode original) {
+        if (targets.isEmpty() || !(original instanceof ObjectNode object)) {
+            return original;
         }
-        ObjectNode body = given.objectNode().setAll(given);
+        ObjectNode body = object.objectNode().setAll(object);
         targets.forEach((name, target) -> {
             JsonNode value = body.remove(name);
             if (value != null && !value.isNull()) {
                 if (body.hasNonNull(target.name())) {
-                    throw both(name, target.name());
+                    throw conflict(name, target.name());
                 }
                 body.set(target.name(), convert(name, value, target));
             }
@@ -82,7 +82,7 @@ final class RequestTranslator {
         return body;
     }
 
-    private static SynapException both(String canonical, String declared) {
+    private static SynapException conflict(String canonical, String declared) {
         return JsonObjectReader.invalid("'" + canonical + "' excludes '" + declared + "', which means the same");
     }
 

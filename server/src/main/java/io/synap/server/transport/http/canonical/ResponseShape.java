@@ -10,13 +10,20 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The members of an object that are translated, or contain such members. An array has the shape of its elements. Immutable. */
+/**
+ * Describes which fields of a JSON response object need a canonical translation, directly or in nested objects. An
+ * array has the shape of its elements. Immutable.
+ */
 final class ResponseShape {
     sealed interface Member {
         byte[] name();
     }
 
-    /** @param canonical what precedes the canonical value: a comma, its name and a colon */
+    /**
+     * A field that gets a canonical counterpart.
+     *
+     * @param canonical the bytes before the canonical value: a comma, the quoted name and a colon
+     */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Translated(byte[] name, byte[] canonical, Spelling.Format format) implements Member {}
 
@@ -45,15 +52,15 @@ final class ResponseShape {
     }
 
     private static @Nullable ResponseShape ofObject(FieldSchema fields) {
-        Field whole = fields.value();
-        if (whole != null) {
-            return of(whole.type());
+        Field valueField = fields.value();
+        if (valueField != null) {
+            return of(valueField.type());
         }
         List<Member> members = new ArrayList<>();
         for (Field field : fields.fields()) {
             ResponseShape inner = of(field.type());
-            if (field.spelling() instanceof Spelling.Translated to) {
-                members.add(new Translated(utf8(field.name()), utf8(",\"" + to.name() + "\":"), to.declared()));
+            if (field.spelling() instanceof Spelling.Translated translated) {
+                members.add(new Translated(utf8(field.name()), utf8(",\"" + translated.name() + "\":"), translated.declared()));
             } else if (inner != null) {
                 members.add(new Nested(utf8(field.name()), inner));
             }
@@ -65,11 +72,11 @@ final class ResponseShape {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The member whose name stands at this place; null if it has none. */
+    /** Returns the member whose name is in this byte range, or null. */
     @Nullable
     Member find(JsonScanner json, int start, int end) {
         for (Member member : members) {
-            if (json.holds(start, end, member.name())) {
+            if (json.regionEquals(start, end, member.name())) {
                 return member;
             }
         }

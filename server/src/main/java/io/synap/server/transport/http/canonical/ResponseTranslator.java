@@ -19,39 +19,39 @@ final class ResponseTranslator {
     }
 
     Buffer translate(ResponseShape shape) {
-        copyUpTo(value(0, shape));
+        copyUpTo(translateValue(0, shape));
         return out;
     }
 
-    /** Returns the end of the value. */
-    private int value(int start, ResponseShape shape) {
+    /** Translates one value, and returns the index of its end. */
+    private int translateValue(int start, ResponseShape shape) {
         return switch (json.at(start)) {
-            case '{' -> object(start, shape);
-            case '[' -> array(start, shape);
+            case '{' -> translateObject(start, shape);
+            case '[' -> translateArray(start, shape);
             default -> json.valueEnd(start);
         };
     }
 
-    private int array(int start, ResponseShape shape) {
-        int at = start + 1;
-        while (json.at(at) != ']') {
-            at = json.next(value(at, shape));
+    private int translateArray(int start, ResponseShape shape) {
+        int index = start + 1;
+        while (json.at(index) != ']') {
+            index = json.next(translateValue(index, shape));
         }
-        return at + 1;
+        return index + 1;
     }
 
-    private int object(int start, ResponseShape shape) {
-        int at = start + 1;
-        while (json.at(at) != '}') {
-            int colon = json.stringEnd(at);
-            at = json.next(
-                    switch (shape.find(json, at + 1, colon - 1)) {
+    private int translateObject(int start, ResponseShape shape) {
+        int index = start + 1;
+        while (json.at(index) != '}') {
+            int colon = json.stringEnd(index);
+            index = json.next(
+                    switch (shape.find(json, index + 1, colon - 1)) {
                         case null -> json.valueEnd(colon + 1);
-                        case ResponseShape.Nested nested -> value(colon + 1, nested.shape());
+                        case ResponseShape.Nested nested -> translateValue(colon + 1, nested.shape());
                         case ResponseShape.Translated member -> insertAfter(colon + 1, member);
                     });
         }
-        return at + 1;
+        return index + 1;
     }
 
     private int insertAfter(int start, ResponseShape.Translated member) {

@@ -44,22 +44,22 @@ public final class CommandEnvelopeRoutes {
         if (!envelope.isObject()) {
             throw new SynapException(ErrorCode.MALFORMED, "a JSON object is expected");
         }
-        String given = CommandEnvelope.requestId(envelope.get("request_id"));
-        String requestId = given == null ? exchange.requestId() : given;
-        exchange.enclosed(requestId);
+        String clientRequestId = CommandEnvelope.requestId(envelope.get("request_id"));
+        String requestId = clientRequestId == null ? exchange.requestId() : clientRequestId;
+        exchange.setEnvelopeId(requestId);
         String name = JsonObjectReader.of(envelope).text("command");
         IdempotencySequencer session = CommandEnvelope.session(JsonObjectReader.of(envelope));
         RequestAttempt attempt = CommandEnvelope.attempt(JsonObjectReader.of(envelope));
-        exchange.attempt(exchange.isRepeatedByMember() ? attempt.repeated() : attempt);
-        DurabilityRequirement asked = DurabilityRequirement.of(JsonObjectReader.of(envelope));
-        if (!asked.equals(DurabilityRequirement.DEFAULT)) {
-            exchange.durability = asked;
+        exchange.attempt(exchange.isRetriedByMember() ? attempt.asRetry() : attempt);
+        DurabilityRequirement durability = DurabilityRequirement.of(JsonObjectReader.of(envelope));
+        if (!durability.equals(DurabilityRequirement.DEFAULT)) {
+            exchange.durability = durability;
         }
         CommandEnvelope.begin(exchange.out(), requestId);
         EnvelopeCall call =
-                new EnvelopeCall(exchange, requestId, given != null, JsonObjectReader.tracked(envelope.get("payload")));
+                new EnvelopeCall(exchange, requestId, clientRequestId != null, JsonObjectReader.tracked(envelope.get("payload")));
         commands.execute(exchange, name, session, call);
-        if (!call.continued) {
+        if (!call.deferred) {
             call.end();
         }
     }
@@ -67,20 +67,20 @@ public final class CommandEnvelopeRoutes {
     /** A command in an envelope over HTTP. */
     private static final class EnvelopeCall extends HttpCommandCall {
         private final String requestId;
-        private final boolean named;
+        private final boolean hasClientRequestId;
         private final JsonObjectReader payload;
-        private boolean continued;
+        private boolean deferred;
 
-        /** @param named whether the client has chosen the request id */
-        EnvelopeCall(HttpServerExchange exchange, String requestId, boolean named, JsonObjectReader payload) {
+        /** @param hasClientRequestId whether the client has chosen the request id */
+        EnvelopeCall(HttpServerExchange exchange, String requestId, boolean hasClientRequestId, JsonObjectReader payload) {
             super(exchange, 0);
             this.requestId = requestId;
-            this.named = named;
+            this.hasClientRequestId = hasClientRequestId;
             this.payload = payload;
         }
 
         @Override
-        public boolean answersAbsence() {
+        public boolean treatsMissingAsEmpty() {
             return true;
         }
 
@@ -90,26 +90,26 @@ public final class CommandEnvelopeRoutes {
         }
 
         @Override
-        public void stream(LargeValueBody large) {
-            continued = true;
-            exchange.stream(CommandEnvelope.enclose(large, requestId, payload));
+        public void stream(LargeValueBody body) {
+            deferred = true;
+            exchange.stream(CommandEnvelope.wrap(body, requestId, payload));
         }
 
         @Override
         public void defer(SlicedReplyWriter slice) {
-            continued = true;
+            deferred = true;
             exchange.defer(slice.then(this::end));
         }
 
         @Override
         public void poll(DataTypeStore.Kind kind, List<byte[]> names, long waitMillis, LongPollReply poll) {
-            continued = true;
+            deferred = true;
             exchange.poll(kind, names, waitMillis, poll.then(this::end));
         }
 
         @Override
         public <T> void await(CompletionStage<T> stage, Consumer<T> reply) {
-            continued = true;
+            deferred = true;
             exchange.await(stage, value -> {
                 CommandEnvelope.begin(exchange.out(), requestId);
                 reply.accept(value);
@@ -123,7 +123,7 @@ public final class CommandEnvelopeRoutes {
 
         @Override
         public OperationRequester requester() {
-            return CommandEnvelope.requester(named ? requestId : "", payload, exchange.requester());
+            return CommandEnvelope.requester(hasClientRequestId ? requestId : "", payload, exchange.requester());
         }
     }
 }

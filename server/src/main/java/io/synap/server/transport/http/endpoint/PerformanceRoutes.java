@@ -30,24 +30,24 @@ public final class PerformanceRoutes {
     }
 
     private void summary(HttpServerExchange exchange) {
-        exchange.await(monitor.summary(), all -> exchange.out().any(all));
+        exchange.await(monitor.summary(), result -> exchange.out().any(result));
     }
 
     private void health(HttpServerExchange exchange) {
-        boolean mayRead = AccessControl.admits(CommandCatalogue.get("server.metrics"), exchange.identity());
+        boolean mayRead = AccessControl.isPermitted(CommandCatalogue.get("server.metrics"), exchange.identity());
         exchange.await(
                 monitor.health(),
-                all -> exchange.out().any(mayRead ? all : Map.of("status", Objects.requireNonNull(all.get("status")))));
+                result -> exchange.out().any(mayRead ? result : Map.of("status", Objects.requireNonNull(result.get("status")))));
     }
 
     private void report(HttpServerExchange exchange) {
         switch (Objects.requireNonNullElse(exchange.query().textOrNull(PerformanceDescriptors.FORMAT), "json")) {
             case "json" ->
-                exchange.await(monitor.report(), all -> exchange.out().any(all));
+                exchange.await(monitor.report(), result -> exchange.out().any(result));
             case "html" ->
                 exchange.await(monitor.page(), page -> {
                     exchange.contentType("text/html; charset=utf-8").out().raw(page.getBytes(StandardCharsets.UTF_8));
-                    exchange.replyHeader(HeaderNames.CONTENT_POLICY, PerformanceHtmlReport.POLICY);
+                    exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, PerformanceHtmlReport.POLICY);
                 });
             default -> throw JsonObjectReader.invalid("format must be json or html");
         }

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  * in memory. Thread-safe.
  */
 public final class StaticFiles {
-    /** A page runs only the server's own files, so a stored value that looks like a script can do nothing. */
+    /** A Content-Security-Policy that allows only the server's own files, which prevents XSS through stored values. */
     public static final String OWN_FILES_ONLY =
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
                     + " img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -37,8 +37,8 @@ public final class StaticFiles {
 
     private final String folder;
     private final Supplier<String> policy;
-    /** Only files that exist stay here. */
-    private final Map<String, CompletableFuture<StaticResponseBody>> read;
+    /** The loaded files by name. Entries of missing files are removed. */
+    private final Map<String, CompletableFuture<StaticResponseBody>> cache;
 
     /**
      * @param folder relative to {@link HttpRoute}, with the page as {@code index.html}
@@ -49,15 +49,18 @@ public final class StaticFiles {
     }
 
     private StaticFiles(
-            String folder, Supplier<String> policy, Map<String, CompletableFuture<StaticResponseBody>> read) {
+            String folder, Supplier<String> policy, Map<String, CompletableFuture<StaticResponseBody>> cache) {
         this.folder = folder;
         this.policy = policy;
-        this.read = read;
+        this.cache = cache;
     }
 
-    /** The same files, whose scripts may also send requests to these addresses, each a host and a port. The supplier must not block. */
+    /**
+     * Returns the same files with a policy that also lets scripts connect to these {@code host:port} addresses. The
+     * supplier must not block.
+     */
     StaticFiles connectingTo(Supplier<List<String>> addresses) {
-        return new StaticFiles(folder, () -> withConnectSources(policy.get(), addresses.get()), read);
+        return new StaticFiles(folder, () -> withConnectSources(policy.get(), addresses.get()), cache);
     }
 
     private static String withConnectSources(String policy, List<String> addresses) {
@@ -72,7 +75,7 @@ public final class StaticFiles {
     public List<HttpRoute> routes(String path, String summary) {
         CommandRoute files = CommandRoute.get("/" + folder + "/{file}")
                 .about("A file of the page at " + path + ".")
-                .answersAs(TYPES.values().stream().sorted().toArray(String[]::new))
+                .produces(TYPES.values().stream().sorted().toArray(String[]::new))
                 .withPreconditions();
         return List.of(page(path, summary), new HttpRoute("server.page", files, this::serveNamed));
     }
@@ -80,7 +83,7 @@ public final class StaticFiles {
     public HttpRoute page(String path, String summary) {
         CommandRoute page = CommandRoute.get(path)
                 .about(summary)
-                .answersAs("text/html")
+                .produces("text/html")
                 .superseded()
                 .withPreconditions();
         return new HttpRoute("server.page", page, exchange -> serve(exchange, "index.html"));
@@ -97,13 +100,13 @@ public final class StaticFiles {
         }
         String type = TYPES.get(parts.group(1)) + "; charset=utf-8";
         CompletableFuture<StaticResponseBody> content =
-                read.computeIfAbsent(name, _ -> CompletableFuture.supplyAsync(() -> read(name, type)));
+                cache.computeIfAbsent(name, _ -> CompletableFuture.supplyAsync(() -> read(name, type)));
         var _ = content.whenComplete((_, failure) -> {
             if (failure != null) {
-                read.remove(name, content);
+                cache.remove(name, content);
             }
         });
-        exchange.await(content, found -> found.answer(exchange.replyHeader(HeaderNames.CONTENT_POLICY, policy.get())));
+        exchange.await(content, found -> found.respond(exchange.replyHeader(HeaderNames.CONTENT_SECURITY_POLICY, policy.get())));
     }
 
     private StaticResponseBody read(String name, String type) {
@@ -112,8 +115,8 @@ public final class StaticFiles {
                 throw missing();
             }
             return new StaticResponseBody(type, in.readAllBytes());
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -7,7 +7,7 @@ import io.synap.server.transport.http.header.HeaderNames;
 import io.vertx.core.buffer.Buffer;
 import java.util.zip.CRC32C;
 
-/** A static response body. It is compressed once, and not sent to a client that has it. Immutable. */
+/** A static response body. It is compressed once, and a client that has it cached gets 304. Immutable. */
 public final class StaticResponseBody {
     private final CharSequence type;
     private final byte[] plain;
@@ -24,14 +24,14 @@ public final class StaticResponseBody {
         this.version = (long) plain.length << Integer.SIZE | checksum.getValue();
     }
 
-    public void answer(HttpServerExchange exchange) {
+    public void respond(HttpServerExchange exchange) {
         boolean compresses = Gzip.isAccepted(exchange);
-        String form = compresses ? "-gzip" : "";
-        exchange.version(version, form)
+        String etagSuffix = compresses ? "-gzip" : "";
+        exchange.version(version, etagSuffix)
                 .contentType(type)
-                .replyHeader(HeaderNames.VARY, HeaderNames.BY_ORIGIN_AND_ENCODING);
-        String known = exchange.header(HeaderNames.IF_NONE_MATCH);
-        if (known != null && EntityTags.names(known, version, form)) {
+                .replyHeader(HeaderNames.VARY, HeaderNames.VARY_ORIGIN_AND_ENCODING);
+        String ifNoneMatch = exchange.header(HeaderNames.IF_NONE_MATCH);
+        if (ifNoneMatch != null && EntityTags.matchesRepresentation(ifNoneMatch, version, etagSuffix)) {
             exchange.status(304);
         } else if (compresses) {
             exchange.replyHeader(HeaderNames.CONTENT_ENCODING, HeaderNames.GZIP)

@@ -29,7 +29,7 @@ public final class SystemRoutes {
     }
 
     public void register(HttpRouteBinder routes) {
-        // The cluster page asks another member while this one is down.
+        // The console may connect to other members, so that its cluster page still works while this member is down.
         routes.addAll(CONSOLE.connectingTo(admin::memberAddresses).routes("/", "The console."));
         routes.add(ServerCommandDescriptors.HEALTH_ROUTE, this::health)
                 .add(ServerCommandDescriptors.LIVE_ROUTE, this::live)
@@ -55,11 +55,11 @@ public final class SystemRoutes {
                 .number(admin.uptimeMillis())
                 .name("ready")
                 .flag(readiness.ready());
-        reason(out, readiness);
+        writeReason(out, readiness);
         out.endObject();
     }
 
-    private static void reason(JsonResultEncoder out, ServerAdmin.Readiness readiness) {
+    private static void writeReason(JsonResultEncoder out, ServerAdmin.Readiness readiness) {
         if (!readiness.reason().isEmpty()) {
             out.name("reason").text(readiness.reason());
         }
@@ -76,7 +76,7 @@ public final class SystemRoutes {
             exchange.status(503);
         }
         out.text(readiness.ready() ? "ready" : "not ready");
-        reason(out, readiness);
+        writeReason(out, readiness);
         out.endObject();
     }
 
@@ -89,7 +89,7 @@ public final class SystemRoutes {
     }
 
     private void snapshot(HttpServerExchange exchange) {
-        run(exchange, null, by -> admin.snapshotNow(by).thenApply(done -> "Snapshot taken"));
+        run(exchange, null, requester -> admin.snapshotNow(requester).thenApply(done -> "Snapshot taken"));
     }
 
     private void backup(HttpServerExchange exchange) {
@@ -97,36 +97,38 @@ public final class SystemRoutes {
         if (name == null) {
             throw new SynapException(ErrorCode.INVALID_ARGUMENT, "query parameter 'name' is missing");
         }
-        run(exchange, name, by -> admin.backup(name, by));
+        run(exchange, name, requester -> admin.backup(name, requester));
     }
 
-    /** Executes a long operation. The answer is sent at its end, or immediately if the client prefers that. */
+    /**
+     * Executes a long operation. The response is sent when it ends, or immediately with {@code Prefer: respond-async}.
+     */
     private static void run(
             HttpServerExchange exchange,
             @Nullable String name,
             Function<OperationRequester, CompletionStage<String>> operation) {
-        OperationRequester by = exchange.requester();
+        OperationRequester requester = exchange.requester();
         if (!prefersAsync(exchange)) {
-            exchange.await(operation.apply(by), report -> {
-                succeeded(exchange, name).name("message").text(report).endObject();
+            exchange.await(operation.apply(requester), report -> {
+                beginSuccess(exchange, name).name("message").text(report).endObject();
             });
             return;
         }
-        OperationRequester named = by.or(exchange.requestId());
-        CompletableFuture<String> running = operation.apply(named).toCompletableFuture();
+        OperationRequester requesterWithId = requester.withDefaultRequestId(exchange.requestId());
+        CompletableFuture<String> running = operation.apply(requesterWithId).toCompletableFuture();
         if (running.isCompletedExceptionally()) {
             exchange.await(running, report -> {});
             return;
         }
         exchange.status(202).replyHeader(HeaderNames.PREFERENCE_APPLIED, RESPOND_ASYNC);
-        JsonResultEncoder out = succeeded(exchange, name);
+        JsonResultEncoder out = beginSuccess(exchange, name);
         out.name("message").text("started; completion is published to the room");
-        out.name("request_id").text(named.requestId());
-        out.name("room").text(OperationRequester.requestRoom(named.requestId())).endObject();
+        out.name("request_id").text(requesterWithId.requestId());
+        out.name("room").text(OperationRequester.requestRoom(requesterWithId.requestId())).endObject();
     }
 
-    /** Starts an answer, with the name of what was created if it has one. */
-    private static JsonResultEncoder succeeded(HttpServerExchange exchange, @Nullable String name) {
+    /** Begins a success response, with the name of the created resource if there is one. */
+    private static JsonResultEncoder beginSuccess(HttpServerExchange exchange, @Nullable String name) {
         JsonResultEncoder out = exchange.out().beginObject().name("success").flag(true);
         return name == null ? out : out.name("name").text(name);
     }

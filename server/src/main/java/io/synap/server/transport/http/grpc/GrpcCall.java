@@ -65,7 +65,10 @@ public final class GrpcCall extends GrpcMessageRequest {
         return response.status(status).statusMessage(message).end();
     }
 
-    /** All exporters retry UNAVAILABLE, so OTLP recommends it for backpressure too. */
+    /**
+     * Maps an HTTP status to a gRPC status. All exporters retry UNAVAILABLE, so OTLP recommends it for backpressure
+     * too.
+     */
     private static GrpcStatus status(int httpStatus) {
         return switch (httpStatus) {
             case 401 -> GrpcStatus.UNAUTHENTICATED;
@@ -79,7 +82,10 @@ public final class GrpcCall extends GrpcMessageRequest {
         };
     }
 
-    /** A command refuses with a {@code google.rpc.Status}, and the checks before it with problem details. */
+    /**
+     * Extracts the error message. A command's error is a {@code google.rpc.Status}; an error of the earlier checks is a
+     * problem details object.
+     */
     private static String message(int httpStatus, MultiMap headers, Buffer body) {
         try {
             return PROTOBUF.equals(headers.get(HttpHeaders.CONTENT_TYPE))
@@ -91,7 +97,7 @@ public final class GrpcCall extends GrpcMessageRequest {
                             .readTree(body.getBytes())
                             .path("detail")
                             .asText();
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             return "HTTP status " + httpStatus;
         }
     }

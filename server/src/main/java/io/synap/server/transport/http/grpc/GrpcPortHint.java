@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a gRPC client at the HTTP port which setting it needs. As a handler of a connection without TLS, it answers the preface of HTTP/2
- * with GOAWAY, and removes itself at any other request. Confined to its event loop.
+ * Tells a gRPC client that has connected to the HTTP port which setting it needs. On a connection without TLS, this
+ * handler responds to the HTTP/2 preface with GOAWAY, and removes itself on any other request. Confined to its event
+ * loop.
  */
 public final class GrpcPortHint extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcPortHint.class);
@@ -58,8 +59,8 @@ public final class GrpcPortHint extends ChannelInboundHandlerAdapter {
         frames.writeInt(0)
                 .writeInt((int) Http2Error.HTTP_1_1_REQUIRED.code())
                 .writeCharSequence(reason, StandardCharsets.US_ASCII);
-        // It bypasses the encoder of HTTP/1. The client or the header timeout closes; a close here could discard the
-        // frames.
+        // Bypasses the HTTP/1 encoder. The client or the header timeout closes the connection, because closing it here
+        // could discard the frames.
         var _ = context.pipeline().firstContext().writeAndFlush(frames);
     }
 }

@@ -25,7 +25,7 @@ public final class OtlpGrpcService implements Handler<HttpServerRequest> {
     private final GrpcServer server;
     private final Handler<HttpServerRequest> routes;
 
-    /** The result of the last call of the server, whose handler runs before it returns. */
+    /** The call that the gRPC server has just accepted. Its call handler sets this synchronously. */
     private @Nullable GrpcServerRequest<Buffer, Buffer> accepted;
 
     public OtlpGrpcService(Vertx vertx, Handler<HttpServerRequest> routes) {

@@ -11,29 +11,29 @@ public final class ContentTypes {
     private ContentTypes() {}
 
     public static boolean isJson(String type) {
-        String essence = essence(type);
-        return essence.equals(JSON) || essence.endsWith("+json");
+        String baseType = baseType(type);
+        return baseType.equals(JSON) || baseType.endsWith("+json");
     }
 
     /**
-     * Whether a body of this type may be JSON on a route that accepts only JSON. Types that clients send by default are
-     * accepted: curl sends the type of forms, fetch that of text.
+     * Returns whether a JSON-only route accepts this content type. Client defaults are accepted: curl sends the form
+     * type, and fetch sends text/plain.
      */
     public static boolean mayBeJson(String type) {
         return isJson(type)
-                || switch (essence(type)) {
+                || switch (baseType(type)) {
                     case "text/plain", "application/x-www-form-urlencoded", BYTES -> true;
                     default -> false;
                 };
     }
 
     /** Whether the type names a charset that JSON must not have: any but UTF-8 and its subset ASCII. */
-    public static boolean hasForeignCharset(String type) {
-        int at = type.toLowerCase(Locale.ROOT).indexOf("charset=");
-        if (at < 0) {
+    public static boolean hasUnsupportedCharset(String type) {
+        int index = type.toLowerCase(Locale.ROOT).indexOf("charset=");
+        if (index < 0) {
             return false;
         }
-        String rest = type.substring(at + "charset=".length());
+        String rest = type.substring(index + "charset=".length());
         int end = rest.indexOf(';');
         String charset =
                 (end < 0 ? rest : rest.substring(0, end)).replace('"', ' ').strip();
@@ -60,7 +60,7 @@ public final class ContentTypes {
         double best = 0;
         boolean preferred = false;
         for (String range : accept.split(",", -1)) {
-            String type = essence(range);
+            String type = baseType(range);
             double weight = type.equals(wanted) || type.equals(JSON) ? weight(range) : 0;
             if (weight > best) {
                 best = weight;
@@ -77,7 +77,7 @@ public final class ContentTypes {
             if (text.startsWith("q=") || text.startsWith("Q=")) {
                 try {
                     return Double.parseDouble(text.substring(2));
-                } catch (NumberFormatException wrong) {
+                } catch (NumberFormatException e) {
                     return 1;
                 }
             }
@@ -85,7 +85,7 @@ public final class ContentTypes {
         return 1;
     }
 
-    private static String essence(String type) {
+    private static String baseType(String type) {
         int end = type.indexOf(';');
         return (end < 0 ? type : type.substring(0, end)).strip().toLowerCase(Locale.ROOT);
     }

@@ -11,62 +11,62 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which web pages may use the server over HTTP, server-sent events and WebSockets. Immutable.
+ * Decides which web pages may use the server over HTTP, server-sent events and WebSockets. It implements CORS, and
+ * protects against CSRF and DNS rebinding. Immutable.
  *
- * <p>A browser on this machine can reach 127.0.0.1 from any page. The header Origin names the page, except in requests
- * for images, links and the like, where Sec-Fetch-Site only says how the page is related to the server. If the name of
- * a page resolves to loopback (DNS rebinding), the name in Host reveals it. Programs send no such headers, or name the
- * server itself as the origin.
+ * <p>A browser on this machine can reach 127.0.0.1 from any page. The Origin header identifies the page. Requests for
+ * images, links and the like have only Sec-Fetch-Site, which says how the page is related to the server. DNS rebinding
+ * is detected by the foreign name in the Host header. Non-browser clients send no origin headers, or name the server
+ * itself as the origin.
  */
 public final class CorsOriginGuard {
-    /** As an allowed origin: every page that this machine serves, on any port. */
+    /** The value in the allowed origins that matches every loopback origin, on any port. */
     public static final String LOOPBACK = "loopback";
 
     private static final String LOCAL_DOMAIN = ".localhost";
-    /** Possessive, because the group needs stack for each label otherwise. */
+    /** A host name. The quantifiers are possessive, because the group would otherwise use stack for each label. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]++(?:\\.[A-Za-z0-9_-]++)*+");
 
-    private final boolean loopback;
+    private final boolean allowsLoopback;
     private final List<String> origins;
-    private final List<String> names;
+    private final List<String> serverNames;
     private final boolean exposed;
 
     /**
-     * @param origins {@link #LOOPBACK}, and others in the form that browsers send
-     * @param names the names by which clients reach the server, besides those of loopback; {@code *.} stands for any
-     *     beginning
-     * @param exposed whether other machines can reach the server, by its IP addresses too
+     * @param origins the allowed origins, as browsers send them, or {@link #LOOPBACK}
+     * @param serverNames the server's host names besides loopback; {@code *.} matches any subdomain
+     * @param exposed whether other machines can reach the server, in which case IP addresses are accepted as hosts
      */
-    public CorsOriginGuard(List<String> origins, List<String> names, boolean exposed) {
-        this.loopback = origins.contains(LOOPBACK);
-        this.origins = origins.stream().filter(each -> !each.equals(LOOPBACK)).toList();
-        this.names = names;
+    public CorsOriginGuard(List<String> origins, List<String> serverNames, boolean exposed) {
+        this.allowsLoopback = origins.contains(LOOPBACK);
+        this.origins = origins.stream().filter(entry -> !entry.equals(LOOPBACK)).toList();
+        this.serverNames = serverNames;
         this.exposed = exposed;
     }
 
     /**
-     * Checks whom a request says it is for and where it comes from.
+     * Checks a request's host and origin.
      *
-     * @param sender what trusted proxies say; null if there are none
-     * @param reading whether the request changes nothing
-     * @return the page that may see the answer; null when the request names none
-     * @throws SynapException MALFORMED when it does not name exactly one host (RFC 9112, section 3.2),
-     *     ORIGIN_REFUSED when that is a foreign one, or the page is not allowed
+     * @param sender the client as reported by trusted proxies; null without a proxy
+     * @param isRead whether the request changes nothing
+     * @return the origin that may read the response; null if the request has none
+     * @throws SynapException MALFORMED unless the request has exactly one host (RFC 9112, section 3.2); ORIGIN_REFUSED
+     *     if the host or the origin is not allowed
      */
     @Nullable
-    public String check(HttpServerRequest request, TrustedProxies.@Nullable Sender sender, boolean reading) {
-        String asked = checkHost(request, sender);
+    public String check(HttpServerRequest request, TrustedProxies.@Nullable Sender sender, boolean isRead) {
+        String requestedHost = checkHost(request, sender);
         String origin = request.getHeader(HeaderNames.ORIGIN);
         boolean allowed = origin == null
-                ? mayWithoutOrigin(request, reading)
-                : isAllowed(origin) || origin.equalsIgnoreCase(scheme(request, sender) + "://" + asked);
+                ? isAllowedWithoutOrigin(request, isRead)
+                : isAllowed(origin) || origin.equalsIgnoreCase(scheme(request, sender) + "://" + requestedHost);
         if (!allowed) {
             throw new SynapException(ErrorCode.ORIGIN_REFUSED, "only web pages of http.allowed_origins may do this");
         }
         return origin;
     }
 
-    /** The part of {@link #check} that is about the host. Returns the one that the client has asked for. */
+    /** Checks only the host, like {@link #check}, and returns the host that the client requested. */
     @Nullable
     public String checkHost(HttpServerRequest request, TrustedProxies.@Nullable Sender sender) {
         List<String> hosts = hosts(request);
@@ -74,21 +74,21 @@ public final class CorsOriginGuard {
             throw new SynapException(ErrorCode.MALFORMED, "a request must have exactly one host");
         }
         String host = hosts.isEmpty() ? null : hosts.getFirst();
-        String asked = sender == null || sender.host() == null ? host : sender.host();
-        if (!isOurs(host) || (sender != null && !isOurs(asked)) || !isOurTarget(request.uri())) {
+        String requestedHost = sender == null || sender.host() == null ? host : sender.host();
+        if (!isAllowedHost(host) || (sender != null && !isAllowedHost(requestedHost)) || !isAllowedTarget(request.uri())) {
             throw new SynapException(
                     ErrorCode.ORIGIN_REFUSED,
                     "the server answers only to the names of loopback, such as localhost, and to those of"
                             + " http.server_names and http.allowed_origins");
         }
-        return asked;
+        return requestedHost;
     }
 
     private static List<String> hosts(HttpServerRequest request) {
         if (request.version() != HttpVersion.HTTP_2) {
             return request.headers().getAll(HeaderNames.HOST);
         }
-        // Vert.x has compared it with Host.
+        // Vert.x has already checked that the authority matches the Host header.
         HostAndPort authority = request.authority();
         return authority == null ? List.of() : List.of(authority.toString());
     }
@@ -99,11 +99,11 @@ public final class CorsOriginGuard {
 
     private boolean isAllowed(String origin) {
         int scheme = origin.indexOf("://");
-        return origins.stream().anyMatch(each -> matches(each, origin))
-                || (loopback && scheme > 0 && isLoopback(origin, scheme + 3));
+        return origins.stream().anyMatch(entry -> matches(entry, origin))
+                || (allowsLoopback && scheme > 0 && isLoopback(origin, scheme + 3));
     }
 
-    /** Whether a text is that of a pattern, in which {@code *} stands for one or more names that end with a dot. */
+    /** Returns whether the text matches a pattern in which {@code *.} stands for one or more DNS labels. */
     private static boolean matches(String pattern, String text) {
         int star = pattern.indexOf("*.");
         if (star < 0) {
@@ -118,20 +118,21 @@ public final class CorsOriginGuard {
     }
 
     /**
-     * Whether the request comes from no page, or can do no harm: a link that was followed, an image on a related page.
+     * Returns whether a request without an Origin header is allowed: it is not cross-origin, or it is a harmless read,
+     * such as a followed link or a same-site image.
      */
-    private boolean mayWithoutOrigin(HttpServerRequest request, boolean reading) {
+    private boolean isAllowedWithoutOrigin(HttpServerRequest request, boolean isRead) {
         String site = request.getHeader(HeaderNames.FETCH_SITE);
         return site == null
                 || site.equals("none")
                 || site.equals("same-origin")
-                || (reading
-                        && ((loopback && site.equals("same-site"))
+                || (isRead
+                        && ((allowsLoopback && site.equals("same-site"))
                                 || "document".equals(request.getHeader(HeaderNames.FETCH_DESTINATION))));
     }
 
     /** Whether the host in the request line, which takes precedence over Host, is this server. */
-    private boolean isOurTarget(@Nullable String target) {
+    private boolean isAllowedTarget(@Nullable String target) {
         int scheme = target == null || target.startsWith("/") ? -1 : target.indexOf("://");
         if (target == null || scheme < 0) {
             return true;
@@ -140,31 +141,32 @@ public final class CorsOriginGuard {
         while (end < target.length() && "/?#".indexOf(target.charAt(end)) < 0) {
             end++;
         }
-        return isOurs(target.substring(scheme + 3, end));
+        return isAllowedHost(target.substring(scheme + 3, end));
     }
 
     /**
-     * Whether a host is this server, or that of an allowed page, whose proxy forwards it. With the page the port counts
-     * too, because another host of the network could use its name.
+     * Returns whether a host is this server, or an allowed origin whose proxy passes the Host header through. For an
+     * origin the port must match too, because another host in the network could use its name.
      */
-    private boolean isOurs(@Nullable String host) {
+    private boolean isAllowedHost(@Nullable String host) {
         return host == null
                 || isLoopback(host, 0)
-                || origins.stream().anyMatch(each -> matches(each.substring(each.indexOf("://") + 3), host))
-                || isNamed(host);
+                || origins.stream().anyMatch(entry -> matches(entry.substring(entry.indexOf("://") + 3), host))
+                || isServerName(host);
     }
 
     /** Whether a host, whatever its port, is a configured name, or an IP address under which others reach the server. */
-    private boolean isNamed(String host) {
+    private boolean isServerName(String host) {
         int end = nameEnd(host, 0);
         if (!isNumber(host, end + 1)) {
             return false;
         }
         String name = host.substring(0, end);
-        // DNS cannot give another page an IP address as its name. But any page reaches loopback by 0.0.0.0.
+        // An IP address cannot be used for DNS rebinding. 0.0.0.0 is refused, because any page can reach loopback
+        // through it.
         InetAddress address = exposed ? TrustedProxies.address(name) : null;
         return (address != null && !address.isAnyLocalAddress())
-                || names.stream().anyMatch(each -> matches(each, name));
+                || serverNames.stream().anyMatch(entry -> matches(entry, name));
     }
 
     /** Whether a request is for localhost or the like, where other programs serve pages too. */
@@ -174,18 +176,18 @@ public final class CorsOriginGuard {
 
     private static boolean isLoopback(String text, int from) {
         int end = nameEnd(text, from);
-        boolean named = isName(text, from, end, "127.0.0.1")
+        boolean isLoopbackName = isName(text, from, end, "127.0.0.1")
                 || isName(text, from, end, "localhost")
                 || isName(text, from, end, "[::1]")
                 || isLocalDomain(text, from, end)
                 || isOtherLoopback(text, from, end);
         // The rest must be a port: "localhost:1@evil.example" names another host.
-        return named && isNumber(text, end + 1);
+        return isLoopbackName && isNumber(text, end + 1);
     }
 
     private static boolean isNumber(String text, int from) {
-        for (int at = from; at < text.length(); at++) {
-            if (text.charAt(at) < '0' || text.charAt(at) > '9') {
+        for (int index = from; index < text.length(); index++) {
+            if (text.charAt(index) < '0' || text.charAt(index) > '9') {
                 return false;
             }
         }
@@ -212,10 +214,10 @@ public final class CorsOriginGuard {
         if (!text.startsWith("127.", from)) {
             return false;
         }
-        int at = from;
-        while (at < end && (Character.digit(text.charAt(at), 10) >= 0 || text.charAt(at) == '.')) {
-            at++;
+        int index = from;
+        while (index < end && (Character.digit(text.charAt(index), 10) >= 0 || text.charAt(index) == '.')) {
+            index++;
         }
-        return at == end;
+        return index == end;
     }
 }

@@ -8,16 +8,18 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Reads the headers that make a request conditional (RFC 9110, section 13.1). Our entity tags are versions in quotes,
- * those of values as bare bytes have {@link #RAW} behind it: to a cache the two forms of a key are not the same, to a
- * write they are. Thread-safe. Versions begin with 1, so 0 stands for an absent key.
+ * Evaluates the headers of conditional requests (RFC 9110, section 13.1). Stateless.
+ *
+ * <p>An ETag is the key's version in quotes, with the suffix {@link #RAW} for a value sent as raw bytes. Caches must
+ * distinguish the two representations, but conditional writes ignore the suffix. Versions start at 1, so 0 means an
+ * absent key.
  */
 public final class EntityTags {
     public static final String RAW = "-raw";
     private static final String WEAK = "W/";
 
     private record Tag(String opaque, boolean weak) {
-        boolean is(long version) {
+        boolean hasVersion(long version) {
             return version().equals(Long.toString(version));
         }
 
@@ -33,34 +35,34 @@ public final class EntityTags {
         return header.strip().equals("*");
     }
 
-    /** Whether If-None-Match names the version of what is there, whatever form: by weak comparison. */
-    public static boolean names(String header, long version) {
-        return isAny(header) || parse(header).stream().anyMatch(tag -> tag.is(version));
+    /** Returns whether If-None-Match lists this version in any representation, by weak comparison. */
+    public static boolean matchesWeakly(String header, long version) {
+        return isAny(header) || parse(header).stream().anyMatch(tag -> tag.hasVersion(version));
     }
 
-    /** Whether If-None-Match names the form that would be sent: a client has that one already. */
-    public static boolean names(String header, long version, String form) {
+    /** Returns whether If-None-Match lists exactly this representation, so that the client has it cached. */
+    public static boolean matchesRepresentation(String header, long version, String suffix) {
         return isAny(header)
-                || parse(header).stream().anyMatch(tag -> tag.opaque().equals(version + form));
+                || parse(header).stream().anyMatch(tag -> tag.opaque().equals(version + suffix));
     }
 
-    /** Whether If-Match names the version of what is there: by strong comparison. */
-    public static boolean allows(String header, long version) {
-        return isAny(header) || parse(header).stream().anyMatch(tag -> !tag.weak() && tag.is(version));
+    /** Returns whether If-Match lists this version, by strong comparison. */
+    public static boolean matchesStrongly(String header, long version) {
+        return isAny(header) || parse(header).stream().anyMatch(tag -> !tag.weak() && tag.hasVersion(version));
     }
 
     /**
-     * The version that a write under this If-Match must find. One tag is taken as it is; of several,
-     * the one that is the present version now, so that the write can ask for it again.
+     * Returns the version that a compare-and-set must expect for this If-Match header. A single tag is used directly.
+     * With several tags, the current version is returned if it is among them, and the write verifies it again.
      *
-     * @throws SynapException VERSION_MISMATCH when no tag can hold
+     * @throws SynapException VERSION_MISMATCH if no tag can match
      */
-    public static long expected(String header, LongSupplier present) {
+    public static long expectedVersion(String header, LongSupplier currentVersion) {
         List<Tag> tags = parse(header);
         if (tags.size() > 1) {
-            long now = present.getAsLong();
-            if (now != 0 && allows(header, now)) {
-                return now;
+            long current = currentVersion.getAsLong();
+            if (current != 0 && matchesStrongly(header, current)) {
+                return current;
             }
         } else if (!tags.getFirst().weak()) {
             return version(tags.getFirst().version());
@@ -74,30 +76,30 @@ public final class EntityTags {
             if (version > 0 && opaque.equals(Long.toString(version))) {
                 return version;
             }
-        } catch (NumberFormatException other) {
-            // Not one of our tags, as below.
+        } catch (NumberFormatException e) {
+            // The tag is not a version, so it is a mismatch.
         }
         throw new SynapException(ErrorCode.VERSION_MISMATCH);
     }
 
-    /** At least one tag; a comma inside the quotes is part of its tag. */
+    /** Parses a non-empty list of tags. A comma inside quotes is part of the tag. */
     private static List<Tag> parse(String header) {
         List<Tag> tags = new ArrayList<>(1);
-        int at = 0;
-        while (at < header.length()) {
-            char c = header.charAt(at);
+        int index = 0;
+        while (index < header.length()) {
+            char c = header.charAt(index);
             if (c == ',' || c == ' ' || c == '\t') {
-                at++;
+                index++;
                 continue;
             }
-            boolean weak = header.startsWith(WEAK, at);
-            int open = weak ? at + WEAK.length() : at;
+            boolean weak = header.startsWith(WEAK, index);
+            int open = weak ? index + WEAK.length() : index;
             int close = header.indexOf('"', open + 1);
             if (open >= header.length() || header.charAt(open) != '"' || close < 0) {
                 throw malformed();
             }
             tags.add(new Tag(header.substring(open + 1, close), weak));
-            at = close + 1;
+            index = close + 1;
         }
         if (tags.isEmpty()) {
             throw malformed();

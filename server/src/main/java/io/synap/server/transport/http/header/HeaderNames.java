@@ -12,23 +12,23 @@ public final class HeaderNames {
     public static final CharSequence EVENTS = HttpHeaders.createOptimized("text/event-stream");
     public static final CharSequence CACHE_CONTROL = HttpHeaders.CACHE_CONTROL;
     public static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
-    /** Caches may store the answer, but must check its entity tag before each use. */
+    /** Caches may store the response, but must revalidate its ETag before each use. */
     public static final CharSequence NO_CACHE = HttpHeaders.createOptimized("no-cache");
 
     public static final CharSequence DATE = HttpHeaders.DATE;
     public static final CharSequence VARY = HttpHeaders.VARY;
-    public static final CharSequence BY_ORIGIN = HttpHeaders.createOptimized("origin");
-    public static final CharSequence BY_TYPE_AND_ORIGIN = HttpHeaders.createOptimized("accept, origin");
-    /** For event streams: proxies that compress an answer would delay it. */
-    public static final CharSequence LIVE = HttpHeaders.createOptimized("no-store, no-transform");
+    public static final CharSequence VARY_ORIGIN = HttpHeaders.createOptimized("origin");
+    public static final CharSequence VARY_ACCEPT_AND_ORIGIN = HttpHeaders.createOptimized("accept, origin");
+    /** The Cache-Control value of event streams, which a compressing proxy would delay. */
+    public static final CharSequence NO_STORE_NO_TRANSFORM = HttpHeaders.createOptimized("no-store, no-transform");
 
-    /** Whether nginx buffers an answer. */
+    /** Controls whether nginx buffers a response. */
     public static final CharSequence NGINX_BUFFERING = HttpHeaders.createOptimized("x-accel-buffering");
 
     public static final CharSequence NO = HttpHeaders.createOptimized("no");
     public static final CharSequence AUTHORIZATION = HttpHeaders.AUTHORIZATION;
     public static final CharSequence AUTHENTICATE = HttpHeaders.createOptimized("www-authenticate");
-    /** Not Basic too, because a browser would open a dialog of its own for it. */
+    /** The authentication challenge. It omits Basic, for which a browser would open its own login dialog. */
     public static final CharSequence BEARER = HttpHeaders.createOptimized("Bearer realm=\"synap\"");
 
     public static final CharSequence ACCEPT = HttpHeaders.ACCEPT;
@@ -49,7 +49,7 @@ public final class HeaderNames {
     /** Opens or renews a member's session. */
     public static final CharSequence MEMBER_HEARTBEAT = HttpHeaders.createOptimized("x-synap-member-heartbeat");
 
-    /** The response to a heartbeat, or to a ticket that is refused. */
+    /** The response header with the session's epoch, or with the refusal of a heartbeat or ticket. */
     public static final CharSequence MEMBER_EPOCH = HttpHeaders.createOptimized("x-synap-member-epoch");
 
     /** Whether a request was forwarded by two members, so that it must not be forwarded again. */
@@ -81,7 +81,7 @@ public final class HeaderNames {
     public static final CharSequence ALLOW_HEADERS = HttpHeaders.ACCESS_CONTROL_ALLOW_HEADERS;
     public static final CharSequence MAX_AGE = HttpHeaders.ACCESS_CONTROL_MAX_AGE;
     public static final CharSequence EXPOSE_HEADERS = HttpHeaders.ACCESS_CONTROL_EXPOSE_HEADERS;
-    /** The headers of answers that a page may read in addition to the standard ones. */
+    /** The response headers that a cross-origin page may read in addition to the standard ones. */
     public static final CharSequence EXPOSED = HttpHeaders.createOptimized(
             "etag, x-synap-version, x-synap-replicas, x-request-id, retry-after, ratelimit, ratelimit-policy,"
                     + " preference-applied, allow");
@@ -109,12 +109,12 @@ public final class HeaderNames {
     public static final CharSequence RETRY_AFTER = HttpHeaders.createOptimized("retry-after");
     public static final CharSequence RATE_LIMIT = HttpHeaders.createOptimized("ratelimit");
     public static final CharSequence RATE_LIMIT_POLICY = HttpHeaders.createOptimized("ratelimit-policy");
-    public static final CharSequence SNIFF = HttpHeaders.createOptimized("x-content-type-options");
+    public static final CharSequence CONTENT_TYPE_OPTIONS = HttpHeaders.createOptimized("x-content-type-options");
     public static final CharSequence NO_SNIFF = HttpHeaders.createOptimized("nosniff");
     /** The content security policy of a response: no subresources and no framing. */
-    public static final CharSequence CONTENT_POLICY = HttpHeaders.createOptimized("content-security-policy");
+    public static final CharSequence CONTENT_SECURITY_POLICY = HttpHeaders.createOptimized("content-security-policy");
 
-    public static final CharSequence NOTHING =
+    public static final CharSequence CSP_DENY_ALL =
             HttpHeaders.createOptimized("default-src 'none'; frame-ancestors 'none'");
     public static final CharSequence ROBOTS = HttpHeaders.createOptimized("x-robots-tag");
     public static final CharSequence NO_INDEX = HttpHeaders.createOptimized("noindex, nofollow, noarchive");
@@ -125,13 +125,13 @@ public final class HeaderNames {
     public static final CharSequence PERMISSIONS_POLICY = HttpHeaders.createOptimized("permissions-policy");
     public static final CharSequence NO_PERMISSIONS =
             HttpHeaders.createOptimized("camera=(), geolocation=(), microphone=()");
-    /** Browsers then use TLS for this host only. */
+    /** HSTS. It is sent without includeSubDomains, so it applies only to this host. */
     public static final CharSequence STRICT_TRANSPORT = HttpHeaders.createOptimized("strict-transport-security");
 
     public static final CharSequence ONE_YEAR = HttpHeaders.createOptimized("max-age=31536000");
     public static final CharSequence ACCEPT_ENCODING = HttpHeaders.ACCEPT_ENCODING;
     public static final CharSequence GZIP = HttpHeaders.createOptimized("gzip");
-    public static final CharSequence BY_ORIGIN_AND_ENCODING = HttpHeaders.createOptimized("origin, accept-encoding");
+    public static final CharSequence VARY_ORIGIN_AND_ENCODING = HttpHeaders.createOptimized("origin, accept-encoding");
     public static final CharSequence CONNECTION = HttpHeaders.CONNECTION;
     public static final CharSequence UPGRADE = HttpHeaders.UPGRADE;
     public static final CharSequence SOCKET_VERSION = HttpHeaders.createOptimized("sec-websocket-version");

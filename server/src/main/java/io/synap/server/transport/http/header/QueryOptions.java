@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The flags, numbers and choices of a JSON body, which the query can also set. Free text can be a secret, and proxies log queries.
- * Immutable.
+ * The fields of a JSON body that may also be set as query parameters: booleans, numbers and enums. Free text is
+ * excluded, because it can be a secret and proxies log queries. Immutable.
  */
 public final class QueryOptions {
     private static final Pattern NUMBER = Pattern.compile("-?\\d{1,32}(\\.\\d{1,32})?");
@@ -26,11 +26,11 @@ public final class QueryOptions {
     public QueryOptions(FieldSchema query, FieldSchema request, boolean isJson) {
         this.request = request;
         FieldSchema body = isJson ? request : FieldSchema.NONE;
-        FieldSchema own =
-                body.without(field -> query.knows(field.name()) || DurabilityRequirement.NAMES.contains(field.name()));
+        FieldSchema bodyFields =
+                body.without(field -> query.accepts(field.name()) || DurabilityRequirement.NAMES.contains(field.name()));
         options = FieldSchema.of(
-                own.fields().stream().filter(QueryOptions::isOption).toArray(Field[]::new));
-        bodyOnly = own.without(QueryOptions::isOption);
+                bodyFields.fields().stream().filter(QueryOptions::isOption).toArray(Field[]::new));
+        bodyOnly = bodyFields.without(QueryOptions::isOption);
         accepted = options.isEmpty() ? query : query.and(options);
     }
 
@@ -39,35 +39,35 @@ public final class QueryOptions {
                 || Set.of("boolean", "integer", "number").contains(field.type().kind());
     }
 
-    /** Refuses the parameters that neither the query nor the options have. */
+    /** Refuses query parameters that are neither declared nor options. */
     public void check(QueryString query) {
-        for (Field each : bodyOnly.fields()) {
-            if (query.has(each.name())) {
-                throw JsonObjectReader.invalid("query parameter '" + each + "' belongs in the JSON body");
+        for (Field field : bodyOnly.fields()) {
+            if (query.has(field.name())) {
+                throw JsonObjectReader.invalid("query parameter '" + field + "' belongs in the JSON body");
             }
         }
         query.check(accepted);
     }
 
-    /** The body with the options of the query. It refuses an unknown field, and one with two values. */
+    /** Merges the query's options into the body. Refuses unknown fields and conflicting values. */
     public JsonObjectReader merge(QueryString query, JsonObjectReader body) {
-        var _ = body.only(request);
+        var _ = body.allowOnly(request);
         if (query.isEmpty() || options.isEmpty()) {
             return body;
         }
-        ObjectNode all = JsonNodeFactory.instance.objectNode();
-        body.names().forEach(name -> all.set(name, body.any(name)));
-        for (Field each : options.fields()) {
-            String text = query.textOrNull(each.name());
+        ObjectNode merged = JsonNodeFactory.instance.objectNode();
+        body.names().forEach(name -> merged.set(name, body.any(name)));
+        for (Field field : options.fields()) {
+            String text = query.textOrNull(field.name());
             if (text != null) {
-                JsonNode value = value(each, text, query);
-                if (body.has(each.name()) && !body.any(each).asText().equals(value.asText())) {
-                    throw JsonObjectReader.invalid("'" + each + "' has different values in the query and in the body");
+                JsonNode value = value(field, text, query);
+                if (body.has(field.name()) && !body.any(field).asText().equals(value.asText())) {
+                    throw JsonObjectReader.invalid("'" + field + "' has different values in the query and in the body");
                 }
-                all.set(each.name(), value);
+                merged.set(field.name(), value);
             }
         }
-        return JsonObjectReader.of(all);
+        return JsonObjectReader.of(merged);
     }
 
     private static JsonNode value(Field field, String text, QueryString query) {

@@ -62,7 +62,9 @@ public final class QueryString implements RequestParameters {
         return new QueryString(values, values.remove(ACCESS_TOKEN));
     }
 
-    /** The token of the client, which is no parameter of a route; null if there is none. */
+    /**
+     * Returns the {@code access_token} parameter, which is hidden from the route's parameters; null if it is absent.
+     */
     public @Nullable String accessToken() {
         return accessToken;
     }
@@ -73,7 +75,7 @@ public final class QueryString implements RequestParameters {
         ByteBuffer bytes = ByteBuffer.allocate(spaced.length());
         for (int i = 0; i < spaced.length(); i++) {
             if (spaced.charAt(i) == '%') {
-                bytes.put((byte) NativeByteString.octet(spaced, i, spaced.length()));
+                bytes.put((byte) NativeByteString.decodePercentEscape(spaced, i, spaced.length()));
                 i += 2;
             } else {
                 bytes.put((byte) spaced.charAt(i));
@@ -81,25 +83,27 @@ public final class QueryString implements RequestParameters {
         }
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
-        } catch (CharacterCodingException wrong) {
+        } catch (CharacterCodingException e) {
             throw JsonObjectReader.invalid("a query parameter is not UTF-8");
         }
     }
 
-    /** Refuses parameters that are not part of the shape. */
-    public void check(FieldSchema shape) {
+    /** Refuses parameters that are not in the schema. */
+    public void check(FieldSchema schema) {
         for (String name : values.keySet()) {
-            if (!shape.knows(name) && !DurabilityRequirement.NAMES.contains(name) && !name.equals(STALE)) {
+            if (!schema.accepts(name) && !DurabilityRequirement.NAMES.contains(name) && !name.equals(STALE)) {
                 throw JsonObjectReader.invalid(
-                        "unknown query parameter '" + JsonObjectReader.shorten(name) + "'; known are " + shape.names());
+                        "unknown query parameter '" + JsonObjectReader.shorten(name) + "'; known are " + schema.names());
             }
         }
     }
 
-    /** Refuses the filters that are not part of the shape. Ignoring one would return items that the client has excluded. */
-    public void checkFilters(FieldSchema shape) {
+    /**
+     * Refuses filters that are not in the schema. Ignoring a filter would return items that the client has excluded.
+     */
+    public void checkFilters(FieldSchema schema) {
         for (String name : values.keySet()) {
-            if (FILTER.matcher(name).matches() && !shape.knows(name)) {
+            if (FILTER.matcher(name).matches() && !schema.accepts(name)) {
                 throw JsonObjectReader.invalid("this route has no filter '" + JsonObjectReader.shorten(name) + "'");
             }
         }
@@ -157,8 +161,8 @@ public final class QueryString implements RequestParameters {
     }
 
     @Override
-    public long integer(String name, long otherwise) {
-        return has(name) ? integer(name) : otherwise;
+    public long integer(String name, long defaultValue) {
+        return has(name) ? integer(name) : defaultValue;
     }
 
     @Override
@@ -169,7 +173,7 @@ public final class QueryString implements RequestParameters {
         }
         try {
             return Long.parseLong(value);
-        } catch (NumberFormatException wrong) {
+        } catch (NumberFormatException e) {
             throw JsonObjectReader.invalid("query parameter '" + name + "' must be an integer of 64 bits");
         }
     }

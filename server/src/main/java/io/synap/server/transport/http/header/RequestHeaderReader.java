@@ -29,10 +29,10 @@ public final class RequestHeaderReader {
         return new OperationRequester(id != null && RequestIdGenerator.isValid(id) ? id : "", user == null ? "" : user);
     }
 
-    /** Null if it is absent or repeated. */
+    /** Returns the {@code traceparent} header; null if it is absent or repeated. */
     public static @Nullable String traceparent(HttpServerRequest request) {
-        String sent = request.getHeader(HeaderNames.TRACEPARENT);
-        return sent == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : sent;
+        String value = request.getHeader(HeaderNames.TRACEPARENT);
+        return value == null || request.headers().getAll(HeaderNames.TRACEPARENT).size() > 1 ? null : value;
     }
 
     /** The elements of a comma-separated header, from all its occurrences. */

@@ -14,21 +14,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proxies that may say for whom they send a request. Immutable.
+ * The reverse proxies whose {@code Forwarded} and {@code X-Forwarded-*} headers are trusted. Immutable.
  *
- * <p>Each proxy appends the address of its own client, so the addresses are read from the end: the last one that is no
- * trusted proxy is the client. A client can write anything before it.
+ * <p>Each proxy appends the address of its own client, so the list is read from the end: the last address that is not a
+ * trusted proxy is the client. A client can forge the earlier entries.
  */
 public final class TrustedProxies {
     /** No proxy is trusted. */
     public static final TrustedProxies NONE = new TrustedProxies(List.of());
 
     /**
-     * Where a request comes from, as trusted proxies say.
+     * The original client of a request, as reported by trusted proxies.
      *
-     * @param address the address of the client, without a port
-     * @param scheme how the client connected, http or https; null if no proxy says so
-     * @param host the host that the client asked for; null if no proxy says so
+     * @param address the client's address, without a port
+     * @param scheme http or https; null if it is not reported
+     * @param host the host that the client requested; null if it is not reported
      */
     public record Sender(
             String address,
@@ -47,27 +47,27 @@ public final class TrustedProxies {
         byte[] bytes = NetUtil.createByteArrayFromIpAddressString(text);
         try {
             return bytes == null ? null : InetAddress.getByAddress(bytes);
-        } catch (UnknownHostException impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException(e);
         }
     }
 
     /** Whether a connection comes from a trusted proxy. */
-    public boolean include(@Nullable SocketAddress peer) {
+    public boolean isTrusted(@Nullable SocketAddress peer) {
         InetAddress address =
                 networks.isEmpty() || peer == null || peer.hostAddress() == null ? null : address(peer.hostAddress());
-        return address != null && include(address);
+        return address != null && isTrusted(address);
     }
 
-    private boolean include(InetAddress address) {
-        return networks.stream().anyMatch(each -> each.contains(address.getHostAddress()));
+    private boolean isTrusted(InetAddress address) {
+        return networks.stream().anyMatch(network -> network.contains(address.getHostAddress()));
     }
 
     /**
-     * The sender of a request that a trusted proxy has forwarded.
+     * Returns the original client of a request that a trusted proxy has forwarded.
      *
-     * @param proxy the address of that proxy, which is the sender if the headers name no other
-     * @throws SynapException MALFORMED if the headers can be understood in more than one way, or not at all
+     * @param proxy the proxy's address, which is used if the headers name no client
+     * @throws SynapException MALFORMED if the headers are ambiguous or invalid
      */
     public Sender sender(MultiMap headers, String proxy) {
         List<String> forwarded = headers.getAll(HeaderNames.FORWARDED);
@@ -76,15 +76,15 @@ public final class TrustedProxies {
                 addresses.isEmpty()
                         ? proxy
                         : client(List.of(String.join(",", addresses).split(",", -1))),
-                scheme(one(headers, HeaderNames.FORWARDED_PROTO)),
-                one(headers, HeaderNames.FORWARDED_HOST));
+                scheme(singleValue(headers, HeaderNames.FORWARDED_PROTO)),
+                singleValue(headers, HeaderNames.FORWARDED_HOST));
         if (forwarded.isEmpty()) {
             return sender;
         }
         Sender standard = sender(ForwardedHeader.parse(String.join(",", forwarded)));
         if (!addresses.isEmpty() && !standard.address.equals(sender.address)) {
             // Most proxies write one of these headers and forward what the client has written into the other.
-            throw unclear("Forwarded and X-Forwarded-For name different clients");
+            throw malformed("Forwarded and X-Forwarded-For name different clients");
         }
         return new Sender(
                 standard.address,
@@ -97,25 +97,25 @@ public final class TrustedProxies {
         for (Map<String, String> element : elements) {
             nodes.add(element.getOrDefault("for", ""));
         }
-        Map<String, String> ofClient = elements.get(position(nodes));
-        return new Sender(client(nodes), scheme(ofClient.get("proto")), ofClient.get("host"));
+        Map<String, String> clientElement = elements.get(clientIndex(nodes));
+        return new Sender(client(nodes), scheme(clientElement.get("proto")), clientElement.get("host"));
     }
 
     private String client(List<String> nodes) {
-        return node(nodes.get(position(nodes))).getHostAddress();
+        return parseNode(nodes.get(clientIndex(nodes))).getHostAddress();
     }
 
-    /** The position of the last address that is no trusted proxy, or else of the first one. */
-    private int position(List<String> nodes) {
-        int at = nodes.size() - 1;
-        while (at > 0 && include(node(nodes.get(at)))) {
-            at--;
+    /** Returns the index of the last address that is not a trusted proxy, or 0 if all are trusted. */
+    private int clientIndex(List<String> nodes) {
+        int index = nodes.size() - 1;
+        while (index > 0 && isTrusted(parseNode(nodes.get(index)))) {
+            index--;
         }
-        return at;
+        return index;
     }
 
     /** The address of a node: {@code 192.0.2.1}, {@code 192.0.2.1:80}, {@code 2001:db8::1} or {@code [2001:db8::1]:80}. */
-    private static InetAddress node(String text) {
+    private static InetAddress parseNode(String text) {
         String node = text.strip();
         int bracket = node.startsWith("[") ? node.indexOf(']') : -1;
         int colon = node.indexOf(':');
@@ -126,7 +126,7 @@ public final class TrustedProxies {
         }
         InetAddress address = address(node);
         if (address == null) {
-            throw unclear("a proxy must name its client by an IP address");
+            throw malformed("a proxy must name its client by an IP address");
         }
         return address;
     }
@@ -136,19 +136,19 @@ public final class TrustedProxies {
             case null -> null;
             case "http", "ws" -> "http";
             case "https", "wss" -> "https";
-            default -> throw unclear("a proxy must name the protocol http or https");
+            default -> throw malformed("a proxy must name the protocol http or https");
         };
     }
 
-    private static @Nullable String one(MultiMap headers, CharSequence name) {
+    private static @Nullable String singleValue(MultiMap headers, CharSequence name) {
         List<String> all = headers.getAll(name);
         if (all.size() > 1 || (all.size() == 1 && all.getFirst().contains(","))) {
-            throw unclear(name + " must have one value");
+            throw malformed(name + " must have one value");
         }
         return all.isEmpty() ? null : all.getFirst().strip();
     }
 
-    private static SynapException unclear(String reason) {
+    private static SynapException malformed(String reason) {
         return new SynapException(ErrorCode.MALFORMED, reason);
     }
 }

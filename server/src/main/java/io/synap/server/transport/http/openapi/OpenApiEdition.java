@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /** Which routes and fields an OpenAPI document has. */
 enum OpenApiEdition {
-    /** All that the server answers. */
+    /** All routes and fields, including aliases. */
     COMPLETE,
     /** One route for each purpose, and one field for each value. */
     CANONICAL;
@@ -24,7 +24,7 @@ enum OpenApiEdition {
     List<Field> fields(FieldSchema declared) {
         Stream<Field> canonical =
                 declared.fields().stream().map(Field::canonical).filter(Objects::nonNull);
-        // The examples have the declared names alone, so the complete document cannot require the others.
+        // The examples use only the declared names, so the canonical names are optional in the complete document.
         Stream<Field> all = this == CANONICAL
                 ? canonical
                 : Stream.concat(declared.fields().stream(), canonical.map(Field::optional));
@@ -39,9 +39,9 @@ enum OpenApiEdition {
             case JsonType.MapOf map -> value.forEach(item -> prune(item, map.values()));
             case JsonType.AnyOf any -> prune(value, any.alternatives().getFirst());
             case FieldSchema schema -> {
-                Field whole = schema.value();
-                if (whole != null) {
-                    prune(value, whole.type());
+                Field valueField = schema.value();
+                if (valueField != null) {
+                    prune(value, valueField.type());
                 } else if (this == CANONICAL && value instanceof ObjectNode object) {
                     for (Field field : schema.fields()) {
                         if (field.equals(field.canonical())) {

@@ -34,7 +34,7 @@ public record OpenApiExample(
         Content response) {
     static final String JSON = "application/json";
 
-    /** In the order of the document. */
+    /** The example files, in document order. */
     static final List<String> FILES = Stream.of(
                     "keys",
                     "collections",
@@ -68,7 +68,7 @@ public record OpenApiExample(
 
     /** A body and its media type; both are empty if there is none. */
     public record Content(String media, String text) {
-        /** From JSON, or from a media type and a text with {@code \n} for its line feeds. */
+        /** Parses either JSON, or a media type followed by a text with {@code \n} for its line feeds. */
         static Content of(String written) {
             if (written.isEmpty() || !Character.isLetter(written.charAt(0))) {
                 return new Content(written.isEmpty() ? "" : JSON, written);
@@ -90,7 +90,7 @@ public record OpenApiExample(
         return statuses.getFirst();
     }
 
-    /** The examples of the section, without those of routes that are not among these. */
+    /** Parses the examples of a section, and skips those that match none of the routes. */
     static List<OpenApiExample> of(OpenApiTextSection section, List<HttpRoute> routes) {
         List<OpenApiExample> examples = new ArrayList<>();
         for (int i = 0; i < section.lines().size(); i += 2) {
@@ -131,7 +131,7 @@ public record OpenApiExample(
         return arguments;
     }
 
-    /** Whether the other route is that of this example with or without the prefix {@code /api/v1}. */
+    /** Returns whether the other route is this example's route with the prefix {@code /api/v1} added or removed. */
     boolean hasAlias(HttpRoute other) {
         return other.method().equals(route.method())
                 && other.dialect() == route.dialect()

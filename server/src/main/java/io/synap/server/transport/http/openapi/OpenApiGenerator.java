@@ -67,30 +67,33 @@ final class OpenApiGenerator {
                 });
         ObjectNode paths = document.putObject("paths");
         ObjectNode components = document.putObject("components");
-        OpenApiSchemaBuilder fields = new OpenApiSchemaBuilder(edition);
-        components.set("schemas", fields.named());
-        addLogins(document.putArray("security"), components.putObject("securitySchemes"));
+        OpenApiSchemaBuilder schemas = new OpenApiSchemaBuilder(edition);
+        components.set("schemas", schemas.namedSchemas());
+        addSecuritySchemes(document.putArray("security"), components.putObject("securitySchemes"));
         Map<HttpRoute, String> ids = OpenApiOperationIds.of(
                 edition, routes.stream().filter(edition::has).toList());
-        Set<String> used = new HashSet<>();
-        inOrder(edition, routes, examples).forEach((route, own) -> {
-            List<OpenApiExample> shown = own.isEmpty()
-                    ? examples.stream().filter(each -> each.hasAlias(route)).toList()
-                    : own;
-            String tag = own.isEmpty() ? OTHER_PATHS : own.getFirst().tag();
-            used.add(tag);
+        Set<String> usedTags = new HashSet<>();
+        examplesByRoute(edition, routes, examples).forEach((route, routeExamples) -> {
+            List<OpenApiExample> shown = routeExamples.isEmpty()
+                    ? examples.stream().filter(example -> example.hasAlias(route)).toList()
+                    : routeExamples;
+            String tag = routeExamples.isEmpty() ? OTHER_PATHS : routeExamples.getFirst().tag();
+            usedTags.add(tag);
             paths.withObjectProperty(route.template())
                     .set(
                             route.method().name().toLowerCase(Locale.ROOT),
-                            new OpenApiOperationWriter(route, shown, fields, components)
+                            new OpenApiOperationWriter(route, shown, schemas, components)
                                     .write(Objects.requireNonNull(ids.get(route)), tag));
         });
-        tags.removeIf(tag -> !used.contains(tag.get("name").asText()));
+        tags.removeIf(tag -> !usedTags.contains(tag.get("name").asText()));
         return document.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Each route with its own examples. Those without any come last. A route that the edition omits leaves them to its alias. */
-    private static Map<HttpRoute, List<OpenApiExample>> inOrder(
+    /**
+     * Groups the examples by route, in document order; routes without examples come last. The examples of a route that
+     * the edition omits go to its alias.
+     */
+    private static Map<HttpRoute, List<OpenApiExample>> examplesByRoute(
             OpenApiEdition edition, List<HttpRoute> routes, List<OpenApiExample> examples) {
         List<HttpRoute> shown = routes.stream().filter(edition::has).toList();
         Map<HttpRoute, List<OpenApiExample>> ordered = new LinkedHashMap<>();
@@ -105,7 +108,7 @@ final class OpenApiGenerator {
         return ordered;
     }
 
-    private static void addLogins(ArrayNode security, ObjectNode schemes) {
+    private static void addSecuritySchemes(ArrayNode security, ObjectNode schemes) {
         schemes.putObject("key")
                 .put("type", "http")
                 .put("scheme", "bearer")

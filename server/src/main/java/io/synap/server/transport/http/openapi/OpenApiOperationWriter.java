@@ -41,17 +41,17 @@ final class OpenApiOperationWriter {
     private final HttpRoute route;
     private final CommandSpec command;
     private final List<OpenApiExample> examples;
-    private final OpenApiSchemaBuilder fields;
+    private final OpenApiSchemaBuilder schemas;
     private final ObjectNode components;
     private final ObjectNode operation = JsonNodeFactory.instance.objectNode();
 
     /** @param components gets the parameters and responses that operations share */
     OpenApiOperationWriter(
-            HttpRoute route, List<OpenApiExample> examples, OpenApiSchemaBuilder fields, ObjectNode components) {
+            HttpRoute route, List<OpenApiExample> examples, OpenApiSchemaBuilder schemas, ObjectNode components) {
         this.route = route;
         this.command = CommandCatalogue.get(route.command());
         this.examples = examples;
-        this.fields = fields;
+        this.schemas = schemas;
         this.components = components;
     }
 
@@ -65,8 +65,8 @@ final class OpenApiOperationWriter {
             operation.put("description", "It needs no login: its path is the secret. It ignores unknown parameters.");
         } else if (!command.isForEveryone()) {
             String permission = command.needs().stream().map(Permission::text).collect(Collectors.joining("` and `"));
-            String others = route.query().knows("unknown") ? "It ignores unknown parameters. " : "";
-            operation.put("description", (hasFilters() ? FILTERS : others) + "Permission: `" + permission + "`.");
+            String unknownParametersNote = route.query().accepts("unknown") ? "It ignores unknown parameters. " : "";
+            operation.put("description", (hasFilters() ? FILTERS : unknownParametersNote) + "Permission: `" + permission + "`.");
         }
         if (!needsLogin() && !command.name().equals("server.call")) {
             operation.putArray("security");
@@ -78,7 +78,7 @@ final class OpenApiOperationWriter {
     }
 
     private boolean isCanonical() {
-        return fields.edition() == OpenApiEdition.CANONICAL;
+        return schemas.edition() == OpenApiEdition.CANONICAL;
     }
 
     private FieldSchema response() {
@@ -90,7 +90,7 @@ final class OpenApiOperationWriter {
     }
 
     private boolean hasFilters() {
-        return route.query().knows("field__in")
+        return route.query().accepts("field__in")
                 && route.query().fields().stream()
                         .anyMatch(field -> field.type().kind().equals("any"));
     }
@@ -101,24 +101,24 @@ final class OpenApiOperationWriter {
             parameters().add(parameter(variable.named(name), "path").put("required", true));
         }
         FieldSchema query = route.canonical().describeQuery(route.query());
-        fields.edition()
+        schemas.edition()
                 .fields(isCanonical() ? query.and(route.canonical().timeFilters()) : query)
                 .forEach(field -> parameters().add(parameter(field, "query")));
         if (route.conditional()) {
-            share("header", OpenApiSharedFields.IF_MATCH, OpenApiSharedFields.IF_NONE_MATCH);
+            addSharedParameters("header", OpenApiSharedFields.IF_MATCH, OpenApiSharedFields.IF_NONE_MATCH);
         }
         if (command.has(CommandTrait.RESPONDS_ASYNC)) {
-            share("header", OpenApiSharedFields.PREFER);
+            addSharedParameters("header", OpenApiSharedFields.PREFER);
         }
         boolean isGet = route.method().equals(HttpMethod.GET);
         if (!isGet && !route.isPublic()) {
-            // Released versions list it here, so programs find it without following a reference.
+            // Listed inline, as in released versions, so that programs find it without following a reference.
             parameters().add(parameter(DurabilityRequirement.DISK.optional(), "query"));
-            share("query", DurabilityRequirement.REPLICAS, DurabilityRequirement.TIMEOUT);
+            addSharedParameters("query", DurabilityRequirement.REPLICAS, DurabilityRequirement.TIMEOUT);
         }
-        if ((isGet && command.needsData() && !route.changes() && !route.isPublic())
+        if ((isGet && command.needsData() && !route.isMutating() && !route.isPublic())
                 || command.has(CommandTrait.SIGN_IN)) {
-            share("query", OpenApiSharedFields.STALE);
+            addSharedParameters("query", OpenApiSharedFields.STALE);
         }
     }
 
@@ -126,7 +126,7 @@ final class OpenApiOperationWriter {
         return operation.withArrayProperty("parameters");
     }
 
-    private void share(String in, Field... shared) {
+    private void addSharedParameters(String in, Field... shared) {
         for (Field field : shared) {
             components.withObjectProperty("parameters").set(field.name(), parameter(field.optional(), in));
             parameters().addObject().put("$ref", "#/components/parameters/" + field.name());
@@ -134,9 +134,9 @@ final class OpenApiOperationWriter {
     }
 
     private ObjectNode parameter(Field field, String in) {
-        // A path or a query has a value of any type as text.
+        // Path and query values are text, so a field of type "any" needs a concrete type.
         JsonType forAny = isCanonical() && field.name().endsWith("_ms") ? JsonType.INTEGER : JsonType.STRING;
-        ObjectNode schema = fields.field(field.type().kind().equals("any") ? field.as(forAny) : field, true);
+        ObjectNode schema = schemas.field(field.type().kind().equals("any") ? field.as(forAny) : field, true);
         ObjectNode parameter = operation.objectNode().put("name", field.name()).put("in", in);
         parameter.put("required", field.required());
         parameter.set("description", schema.remove("description"));
@@ -158,7 +158,7 @@ final class OpenApiOperationWriter {
         ObjectNode content = operation.objectNode();
         boolean required = route.body() != CommandRoute.Body.JSON;
         if (!route.body().isOpaque()) {
-            ObjectNode schema = fields.body(route.request(), true);
+            ObjectNode schema = schemas.body(route.request(), true);
             if (route.request().isEmpty() && !schema.has("$ref")) {
                 return;
             }
@@ -176,10 +176,10 @@ final class OpenApiOperationWriter {
         }
         if (isCanonical()) {
             // Generators need a schema for each media type.
-            content.forEachEntry((media, each) -> {
-                if (!each.has("schema")) {
+            content.forEachEntry((media, mediaEntry) -> {
+                if (!mediaEntry.has("schema")) {
                     JsonType type = new Content(media, "").isJson() ? JsonType.ANY : JsonType.STRING;
-                    ((ObjectNode) each).set("schema", fields.body(FieldSchema.ofValue(type, "The content."), true));
+                    ((ObjectNode) mediaEntry).set("schema", schemas.body(FieldSchema.ofValue(type, "The content."), true));
                 }
             });
         }
@@ -189,11 +189,11 @@ final class OpenApiOperationWriter {
     private boolean isInEdition(Content request) {
         return !isCanonical()
                 || !request.isJson()
-                || fields.edition().prune(request.value(), route.request()).equals(request.value());
+                || schemas.edition().prune(request.value(), route.request()).equals(request.value());
     }
 
     /** The example of a result, with the members that the edition has. */
-    private Content inEdition(Content result) {
+    private Content adaptToEdition(Content result) {
         if (!isCanonical() || !result.isJson()) {
             return result;
         }
@@ -201,10 +201,10 @@ final class OpenApiOperationWriter {
         JsonNode translated = BoundedJsonParser.read(
                 route.canonical().response(ByteBuffer.wrap(compact), null).getBytes());
         return new Content(
-                result.media(), fields.edition().prune(translated, response()).toString());
+                result.media(), schemas.edition().prune(translated, response()).toString());
     }
 
-    /** A request and its response have the same name. */
+    /** Adds a numbered example. A request and its response get the same name. */
     private void addExample(ObjectNode content, String media, Content body, OpenApiExample example) {
         if (!body.text().isEmpty()) {
             content.withObjectProperty(media)
@@ -228,25 +228,25 @@ final class OpenApiOperationWriter {
         }
         ObjectNode responses = operation.putObject("responses");
         for (int status : statuses) {
-            // A server that is not ready says so in the usual form.
+            // The health check's 503 has the normal result schema, not the error schema.
             boolean isResult = status < 400 || (status == 503 && command.name().equals("server.health"));
-            List<OpenApiExample> shown = examples.stream()
+            List<OpenApiExample> statusExamples = examples.stream()
                     .filter(example -> example.status() == status)
                     .toList();
             String name = Integer.toString(status);
             ObjectNode response = isResult ? result(status) : error(name);
-            for (OpenApiExample example : shown) {
+            for (OpenApiExample example : statusExamples) {
                 String media = isResult || route.dialect() != ApiDialect.REST
                         ? example.response().media()
                         : PROBLEM;
                 if (!media.isEmpty()) {
-                    Content body = isResult ? inEdition(example.response()) : example.response();
+                    Content body = isResult ? adaptToEdition(example.response()) : example.response();
                     addExample(response.withObjectProperty("content"), media, body, example);
                 }
             }
-            responses.set(name, isResult || !shown.isEmpty() ? response : shared(name, response));
+            responses.set(name, isResult || !statusExamples.isEmpty() ? response : sharedResponse(name, response));
         }
-        responses.set("default", shared("default", error("default")));
+        responses.set("default", sharedResponse("default", error("default")));
     }
 
     private ObjectNode result(int status) {
@@ -263,7 +263,7 @@ final class OpenApiOperationWriter {
         for (String media : route.media()) {
             ObjectNode content = response.withObjectProperty("content").putObject(media);
             if (media.endsWith("json")) {
-                content.set("schema", fields.body(response(), false));
+                content.set("schema", schemas.body(response(), false));
             } else if (media.startsWith("text/")) {
                 content.putObject("schema").put("type", "string");
             }
@@ -277,25 +277,25 @@ final class OpenApiOperationWriter {
         ObjectNode content =
                 response.put("description", OpenApiSharedFields.meaning(status)).putObject("content");
         if (route.dialect() == ApiDialect.REST) {
-            content.putObject(PROBLEM).set("schema", fields.body(OpenApiSharedFields.PROBLEM_DETAILS, false));
+            content.putObject(PROBLEM).set("schema", schemas.body(OpenApiSharedFields.PROBLEM_DETAILS, false));
         } else {
-            content.putObject(OpenApiExample.JSON).set("schema", fields.body(OpenApiSharedFields.SHORT_ERROR, false));
+            content.putObject(OpenApiExample.JSON).set("schema", schemas.body(OpenApiSharedFields.SHORT_ERROR, false));
         }
-        if (isForShippers()) {
-            // Each protocol of shippers has its own form of errors.
+        if (isLogShipperRoute()) {
+            // Each log shipper protocol has its own error format.
             List.of(OpenApiExample.JSON, "application/x-protobuf", "text/plain").forEach(content::putObject);
         }
         return response;
     }
 
-    private boolean isForShippers() {
+    private boolean isLogShipperRoute() {
         return command.family() == CommandFamily.LOGS
                 && route.media().containsAll(List.of(OpenApiExample.JSON, "text/plain"));
     }
 
-    private JsonNode shared(String status, ObjectNode error) {
+    private JsonNode sharedResponse(String status, ObjectNode error) {
         String form = route.dialect() == ApiDialect.REST ? "Problem" : "ShortError";
-        String name = (isForShippers() ? "ShipperError" : form) + "_" + status;
+        String name = (isLogShipperRoute() ? "ShipperError" : form) + "_" + status;
         components.withObjectProperty("responses").set(name, error);
         return operation.objectNode().put("$ref", "#/components/responses/" + name);
     }

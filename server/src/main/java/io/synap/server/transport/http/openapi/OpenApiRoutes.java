@@ -34,9 +34,11 @@ public final class OpenApiRoutes implements SubscriptionTransport {
         return Future.succeededFuture();
     }
 
-    /** These routes, and those of the document. It must follow all other transports. */
+    /**
+     * Adds the routes of the OpenAPI documents. This transport must come last, so that the documents cover all routes.
+     */
     @Override
-    public List<HttpRoute> joinedWith(List<HttpRoute> others, List<SubscriptionRoute> paths) {
+    public List<HttpRoute> mergeRoutes(List<HttpRoute> others, List<SubscriptionRoute> subscriptionRoutes) {
         List<HttpRoute> all = new ArrayList<>(others);
         add(all, OpenApiEdition.COMPLETE, "/openapi.json", "The OpenAPI document of all routes.");
         add(all, OpenApiEdition.COMPLETE, "/doc", "The same as /openapi.json.");
@@ -47,11 +49,11 @@ public final class OpenApiRoutes implements SubscriptionTransport {
     }
 
     private void add(List<HttpRoute> all, OpenApiEdition edition, String path, String summary) {
-        RouteHandler handler = exchange -> exchange.await(document(edition, all), body -> body.answer(exchange));
+        RouteHandler handler = exchange -> exchange.await(document(edition, all), body -> body.respond(exchange));
         CommandRoute route = CommandRoute.get(path)
                 .about(summary)
-                .answers(FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The OpenAPI document."))
-                .answersAs("application/vnd.oai.openapi+json")
+                .returns(FieldSchema.ofValue(JsonType.mapOf(JsonType.ANY), "The OpenAPI document."))
+                .produces("application/vnd.oai.openapi+json")
                 .withPreconditions()
                 .superseded();
         all.add(new HttpRoute("server.openapi", route, handler));

@@ -13,7 +13,7 @@ import java.util.Set;
 /** Makes JSON Schemas of fields, and collects the named types to which they refer. Confined to one thread. */
 final class OpenApiSchemaBuilder {
 
-    private final ObjectNode named = JsonNodeFactory.instance.objectNode();
+    private final ObjectNode namedSchemas = JsonNodeFactory.instance.objectNode();
 
     /** The named types that occur in a response. They show no limits: a response can have values that no request may have. */
     private final Set<String> unbounded = new HashSet<>();
@@ -29,8 +29,8 @@ final class OpenApiSchemaBuilder {
     }
 
     /** The schemas to which the others refer. */
-    ObjectNode named() {
-        return named;
+    ObjectNode namedSchemas() {
+        return namedSchemas;
     }
 
     ObjectNode body(FieldSchema fields, boolean inRequest) {
@@ -59,8 +59,8 @@ final class OpenApiSchemaBuilder {
     }
 
     private ObjectNode ofKind(JsonType type) {
-        ObjectNode schema = named.objectNode();
-        // Without a format, generated clients take 32 bits, which hold no time in milliseconds.
+        ObjectNode schema = namedSchemas.objectNode();
+        // Without a format, generated clients use 32-bit integers, which cannot hold a timestamp in milliseconds.
         return switch (type.kind()) {
             case "any" -> schema;
             case "integer" -> schema.put("type", "integer").put("format", "int64");
@@ -81,7 +81,7 @@ final class OpenApiSchemaBuilder {
         if (!choice.equals(JsonType.ERROR_CODE)) {
             return schema;
         }
-        named.set("ErrorCode", schema);
+        namedSchemas.set("ErrorCode", schema);
         return reference("ErrorCode");
     }
 
@@ -90,17 +90,17 @@ final class OpenApiSchemaBuilder {
         boolean isScalar = first instanceof JsonType.Scalar || first instanceof JsonType.Range;
         if (isScalar && alternatives.equals(List.of(first, JsonType.NULL))) {
             return schema(first, inRequest)
-                    .set("type", named.arrayNode().add(first.kind()).add("null"));
+                    .set("type", namedSchemas.arrayNode().add(first.kind()).add("null"));
         }
         boolean hasCollection = alternatives.stream()
-                .anyMatch(each -> each instanceof JsonType.ArrayOf || each instanceof JsonType.MapOf);
+                .anyMatch(alternative -> alternative instanceof JsonType.ArrayOf || alternative instanceof JsonType.MapOf);
         if (edition == OpenApiEdition.CANONICAL && hasCollection) {
             // For a union with a collection, OpenAPI Generator writes Java that does not compile.
             return ofKind(JsonType.ANY);
         }
-        ArrayNode all = named.arrayNode();
-        alternatives.forEach(each -> all.add(schema(each, inRequest)));
-        return named.objectNode().set("anyOf", all);
+        ArrayNode all = namedSchemas.arrayNode();
+        alternatives.forEach(alternative -> all.add(schema(alternative, inRequest)));
+        return namedSchemas.objectNode().set("anyOf", all);
     }
 
     private ObjectNode object(FieldSchema fields, boolean inRequest) {
@@ -118,13 +118,13 @@ final class OpenApiSchemaBuilder {
     private ObjectNode namedType(FieldSchema type, boolean inRequest) {
         String name = type.typeName();
         // A recursive type refers to itself by its name alone.
-        if (!type.isEmpty() && (inRequest ? !named.has(name) : unbounded.add(name))) {
-            named.set(name, object(type, inRequest));
+        if (!type.isEmpty() && (inRequest ? !namedSchemas.has(name) : unbounded.add(name))) {
+            namedSchemas.set(name, object(type, inRequest));
         }
         return reference(name);
     }
 
     private ObjectNode reference(String name) {
-        return named.objectNode().put("$ref", "#/components/schemas/" + name);
+        return namedSchemas.objectNode().put("$ref", "#/components/schemas/" + name);
     }
 }

@@ -56,7 +56,7 @@ final class OpenApiSharedFields {
             case "413" -> "The request or a value is too large.";
             case "415" -> "The server cannot read this kind of content.";
             case "422" -> "The scanner has refused the file.";
-            case "501" -> "This server does not support it, for example because it is no member of a cluster.";
+            case "501" -> "This server does not support it, for example because it is not a cluster member.";
             case "502" -> "Another service has failed, or cannot be reached.";
             case "503" -> "The server cannot answer requests at present.";
             case "507" -> "The queue, the memory or the disk is full.";

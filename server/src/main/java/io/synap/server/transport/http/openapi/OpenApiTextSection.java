@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A part of a text in the folder {@code openapi}: a line {@code [heading] text}, and the lines below it. An indented line
- * continues the line before it, and a line that starts with {@code #} is a comment. Immutable.
+ * A section of a text resource in the folder {@code openapi}: a line {@code [heading] text}, and the lines below it. An
+ * indented line continues the previous line, and a line that starts with {@code #} is a comment. Immutable.
  */
 record OpenApiTextSection(String heading, String text, List<String> lines) {
     static List<OpenApiTextSection> read(String file) {
@@ -29,8 +29,8 @@ record OpenApiTextSection(String heading, String text, List<String> lines) {
     private static String content(String file) {
         try (InputStream in = OpenApiTextSection.class.getResourceAsStream(file + ".txt")) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

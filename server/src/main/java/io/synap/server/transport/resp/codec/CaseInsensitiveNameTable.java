@@ -11,6 +11,7 @@ public final class CaseInsensitiveNameTable<T> {
     private static final int NAME_BYTES_MAX = 24;
     private static final int SLOTS = 1024;
     private static final long ONES = 0x0101_0101_0101_0101L;
+    /** The keys of an open-addressing hash table. Each slot has three longs, which hold the name in upper case. */
     private final long[] words = new long[SLOTS * 3];
     private final @Nullable Object[] values = new @Nullable Object[SLOTS];
     private int count;
@@ -18,36 +19,36 @@ public final class CaseInsensitiveNameTable<T> {
     /** Adds a name in upper case, of 1 to 24 letters. */
     public void put(String name, T value) {
         if (name.isEmpty() || name.length() > NAME_BYTES_MAX || ++count > SLOTS / 2) {
-            throw new IllegalArgumentException("cannot take the name " + name);
+            throw new IllegalArgumentException("cannot add the name " + name);
         }
-        long first = word(name, 0);
-        long second = word(name, 8);
+        long first = packWord(name, 0);
+        long second = packWord(name, 8);
         int slot = slot(first, second);
         while (values[slot] != null) {
             slot = slot + 1 & SLOTS - 1;
         }
         words[3 * slot] = first;
         words[3 * slot + 1] = second;
-        words[3 * slot + 2] = word(name, 16);
+        words[3 * slot + 2] = packWord(name, 16);
         values[slot] = value;
     }
 
     /** The value of a name in native memory, or null. */
     @Nullable
     public T get(long address, int length) {
-        // A zero byte at the end would be lost in the words.
+        // A trailing zero byte could not be distinguished from the padding of the packed name.
         if (length == 0 || length > NAME_BYTES_MAX || RawMemory.getByte(address + length - 1) == 0) {
             return null;
         }
-        long first = word(address, Math.min(length, 8));
-        long second = length > 8 ? word(address + 8, Math.min(length - 8, 8)) : 0;
-        return get(first, second, length > 16 ? word(address + 16, length - 16) : 0);
+        long first = packUpperCaseWord(address, Math.min(length, 8));
+        long second = length > 8 ? packUpperCaseWord(address + 8, Math.min(length - 8, 8)) : 0;
+        return get(first, second, length > 16 ? packUpperCaseWord(address + 16, length - 16) : 0);
     }
 
     /** The value of a name in upper case, or null. */
     @Nullable
     public T get(String name) {
-        return get(word(name, 0), word(name, 8), word(name, 16));
+        return get(packWord(name, 0), packWord(name, 8), packWord(name, 16));
     }
 
     @SuppressWarnings("unchecked")
@@ -62,17 +63,17 @@ public final class CaseInsensitiveNameTable<T> {
         return null;
     }
 
-    /** Up to eight bytes, with the ASCII letters in upper case. */
-    private static long word(long address, int length) {
+    /** Packs up to eight bytes into a long, and converts ASCII letters to upper case. */
+    private static long packUpperCaseWord(long address, int length) {
         long word = RawMemory.getBytes(address, length);
-        // The highest bit of a byte says whether it is between a and z.
+        // In each byte of `lower`, the highest bit is set if the byte is between a and z.
         long ascii = word & 0x7f * ONES;
         long lower = (ascii + (0x80 - 'a') * ONES) & ~(ascii + (0x7f - 'z') * ONES) & ~word & ONES << 7;
         return word ^ lower >>> 2;
     }
 
-    /** The memory of up to eight ASCII characters as a long, the first character first. */
-    public static long word(String name, int from) {
+    /** Packs up to eight ASCII characters into a long, in little-endian order. */
+    public static long packWord(String name, int from) {
         long word = 0;
         for (int i = from; i < Math.min(name.length(), from + 8); i++) {
             word |= (long) name.charAt(i) << (8 * (i - from));

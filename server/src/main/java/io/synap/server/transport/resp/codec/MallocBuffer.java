@@ -20,7 +20,10 @@ public final class MallocBuffer extends UnpooledDirectByteBuf {
         this.address = address;
     }
 
-    /** An empty buffer; a pooled one while its request or reply is small. */
+    /**
+     * Allocates an empty buffer. It is pooled while the request or reply, which already has {@code bytesBefore} bytes,
+     * is small.
+     */
     public static ByteBuf allocate(ByteBufAllocator allocator, int capacity, long bytesBefore) {
         return bytesBefore + capacity <= POOLED_BYTES_MAX
                 ? allocator.directBuffer(capacity)

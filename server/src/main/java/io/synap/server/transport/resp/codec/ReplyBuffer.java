@@ -20,31 +20,31 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     /** The maximum length of a header: a type, a number, CR LF. */
     public static final int HEADER_BYTES_MAX = 1 + RespText.LONG_DIGITS_MAX + 2;
 
-    private static final int LEVELS_MAX = 8;
+    private static final int NESTING_DEPTH_MAX = 8;
 
     public final ByteBufAllocator allocator;
-    public final ReplySizeLimit guard;
+    public final ReplySizeLimit sizeLimit;
     private List<ReplyPart> parts = new ArrayList<>();
     private @Nullable ByteBuf segment;
     private long segmentStart;
     /** The address of the next byte. */
-    long at;
+    long writeAddress;
 
-    private long limit;
+    private long segmentEnd;
     private long partBytes;
-    private long memory;
+    private long memoryBytes;
     private long bytesMax = Long.MAX_VALUE;
     private long memoryMax = Long.MAX_VALUE;
 
-    private int markParts;
-    private long markAt;
-    /** The marks of enclosing commands, see {@link #enter}. */
-    private final long[] outerMarks = new long[2 * LEVELS_MAX];
+    private int markPartCount;
+    private long markAddress;
+    /** The marks of enclosing commands, see {@link #enterNested}. */
+    private final long[] outerMarks = new long[2 * NESTING_DEPTH_MAX];
 
-    private int levels;
+    private int nestingDepth;
 
-    ReplyBuffer(ByteBufAllocator allocator, ReplySizeLimit guard) {
-        this.guard = guard;
+    ReplyBuffer(ByteBufAllocator allocator, ReplySizeLimit sizeLimit) {
+        this.sizeLimit = sizeLimit;
         this.allocator = allocator;
     }
 
@@ -53,24 +53,24 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         bytesMax = commandBytesMax;
     }
 
-    /** Applies the {@link #limit} to a command that begins. */
+    /** Applies the {@link #segmentEnd} to a command that begins. */
     public void beginCommand() {
-        guard.beginCommand();
-        bound();
+        sizeLimit.beginCommand();
+        enableLimit();
     }
 
-    /** Applies the {@link #limit} from here on, until {@link #unbound}. */
-    void bound() {
-        memoryMax = memory + (limit - segmentStart) + bytesMax;
+    /** Enforces the {@link #limit()} from this position on, until {@link #disableLimit}. */
+    void enableLimit() {
+        memoryMax = memoryBytes + (segmentEnd - segmentStart) + bytesMax;
     }
 
-    public void unbound() {
+    public void disableLimit() {
         memoryMax = Long.MAX_VALUE;
     }
 
-    /** The memory of the complete parts. */
-    public long memory() {
-        return memory;
+    /** Returns the memory that the closed parts use, without the current segment. */
+    public long memoryBytes() {
+        return memoryBytes;
     }
 
     public long limit() {
@@ -79,36 +79,39 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
 
     /** The number of bytes so far, including large values. */
     public long bytes() {
-        return partBytes + (at - segmentStart);
+        return partBytes + (writeAddress - segmentStart);
     }
 
-    /** An address where this number of bytes can be written, at most {@link #SEGMENT_BYTES}; see {@link #wrote}. */
+    /**
+     * Returns an address with space for this number of bytes, at most {@link #SEGMENT_BYTES}. Call {@link #advanceTo}
+     * after writing.
+     */
     public long reserve(int bytes) {
-        if (limit - at < bytes) {
+        if (segmentEnd - writeAddress < bytes) {
             nextSegment(bytes);
         }
-        return at;
+        return writeAddress;
     }
 
     /** Ends a write that began with {@link #reserve}, at this address. */
-    public void wrote(long end) {
-        at = end;
+    public void advanceTo(long end) {
+        writeAddress = end;
     }
 
-    void raw(byte[] bytes) {
+    void writeRaw(byte[] bytes) {
         for (int from = 0; from < bytes.length; ) {
             int slice = Math.min(bytes.length - from, SEGMENT_BYTES);
             RawMemory.copy(bytes, from, reserve(slice), slice);
-            at += slice;
+            writeAddress += slice;
             from += slice;
         }
     }
 
-    public void raw(long address, int length) {
+    public void writeRaw(long address, int length) {
         for (int from = 0; from < length; ) {
             int slice = Math.min(length - from, SEGMENT_BYTES);
             RawMemory.copy(address + from, reserve(slice), slice);
-            at += slice;
+            writeAddress += slice;
             from += slice;
         }
     }
@@ -119,24 +122,24 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
                 ? Math.min(SEGMENT_BYTES_MAX, 4 * segment.capacity())
                 : parts.isEmpty() ? SEGMENT_BYTES : 0;
         closeSegment();
-        if (memory > memoryMax) {
-            guard.exceeded();
+        if (memoryBytes > memoryMax) {
+            sizeLimit.onExceeded();
         }
         // A segment has space for the largest value that is copied, with its header and end.
-        open(MallocBuffer.allocate(allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), memory));
+        open(MallocBuffer.allocate(allocator, Math.max(needed, bytes + 2 * HEADER_BYTES_MAX), memoryBytes));
     }
 
     private void open(ByteBuf buffer) {
         segment = buffer;
         segmentStart = DirectBufferAddresses.of(buffer);
-        at = segmentStart;
-        limit = segmentStart + buffer.capacity();
+        writeAddress = segmentStart;
+        segmentEnd = segmentStart + buffer.capacity();
     }
 
     private void closeSegment() {
         ByteBuf full = segment;
         if (full != null) {
-            full.writerIndex((int) (at - segmentStart));
+            full.writerIndex((int) (writeAddress - segmentStart));
             add(new ReplyPart.Text(full));
         }
     }
@@ -144,8 +147,8 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
     private void add(ReplyPart part) {
         parts.add(part);
         partBytes += part.bytes();
-        memory += part.memory();
-        forgetSegment();
+        memoryBytes += part.memory();
+        clearSegment();
     }
 
     /** Appends a part that is written when the socket can take it. */
@@ -154,7 +157,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         add(part);
     }
 
-    /** Appends the content of another reply, and empties that. */
+    /** Moves the content of another reply to the end of this one. */
     public void append(ReplyBuffer other) {
         closeSegment();
         other.take().forEach(this::add);
@@ -162,27 +165,27 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
 
     /** Remembers this position for {@link #rewind}. */
     public void mark() {
-        markParts = parts.size();
-        markAt = at;
+        markPartCount = parts.size();
+        markAddress = writeAddress;
     }
 
-    /** Begins the reply of a command within another one: sets the mark, until {@link #leave} restores the earlier one. */
-    public void enter() {
-        outerMarks[2 * levels] = markParts;
-        outerMarks[2 * levels + 1] = markAt;
-        levels++;
+    /** Begins the reply of a command within another one: sets the mark, until {@link #leaveNested} restores the earlier one. */
+    public void enterNested() {
+        outerMarks[2 * nestingDepth] = markPartCount;
+        outerMarks[2 * nestingDepth + 1] = markAddress;
+        nestingDepth++;
         mark();
     }
 
-    public void leave() {
-        levels--;
-        markParts = (int) outerMarks[2 * levels];
-        markAt = outerMarks[2 * levels + 1];
+    public void leaveNested() {
+        nestingDepth--;
+        markPartCount = (int) outerMarks[2 * nestingDepth];
+        markAddress = outerMarks[2 * nestingDepth + 1];
     }
 
     public long bytesSinceMark() {
-        long bytes = at - segmentStart - bytesBeforeMark();
-        for (int i = markParts; i < parts.size(); i++) {
+        long bytes = writeAddress - segmentStart - bytesBeforeMark();
+        for (int i = markPartCount; i < parts.size(); i++) {
             bytes += parts.get(i).bytes();
         }
         return bytes;
@@ -190,52 +193,52 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
 
     /** The offset of the mark in its segment. */
     private long bytesBeforeMark() {
-        if (markAt == 0) {
+        if (markAddress == 0) {
             return 0;
         }
-        boolean closed = markParts < parts.size();
-        return markAt
-                - (closed ? DirectBufferAddresses.of(((ReplyPart.Text) parts.get(markParts)).buffer()) : segmentStart);
+        boolean closed = markPartCount < parts.size();
+        return markAddress
+                - (closed ? DirectBufferAddresses.of(((ReplyPart.Text) parts.get(markPartCount)).buffer()) : segmentStart);
     }
 
     /** Copies the {@link #bytesSinceMark}. */
     public void copySinceMark(long target) {
         long to = target;
         long skipped = bytesBeforeMark();
-        for (int i = markParts; i < parts.size(); i++) {
+        for (int i = markPartCount; i < parts.size(); i++) {
             ReplyPart part = parts.get(i);
             switch (part) {
                 case ReplyPart.Text text ->
                     RawMemory.copy(DirectBufferAddresses.of(text.buffer()) + skipped, to, text.bytes() - skipped);
                 case ReplyPart.LargeRange range -> range.value().copy(range.from(), range.length(), to);
                 case ReplyPart.Streamed _ ->
-                    throw new IllegalStateException("only a connection gets a reply in chunks");
+                    throw new IllegalStateException("a streamed reply cannot be copied");
             }
             to += part.bytes() - skipped;
             skipped = 0;
         }
-        RawMemory.copy(segmentStart + skipped, to, at - segmentStart - skipped);
+        RawMemory.copy(segmentStart + skipped, to, writeAddress - segmentStart - skipped);
     }
 
     /** Drops everything since {@link #mark}. */
     public void rewind() {
-        if (parts.size() == markParts) {
-            at = markAt == 0 ? segmentStart : markAt;
+        if (parts.size() == markPartCount) {
+            writeAddress = markAddress == 0 ? segmentStart : markAddress;
             return;
         }
         releaseSegment();
-        for (int last = parts.size() - 1; last > markParts; last--) {
+        for (int last = parts.size() - 1; last > markPartCount; last--) {
             ReplyPart part = parts.remove(last);
             partBytes -= part.bytes();
-            memory -= part.memory();
+            memoryBytes -= part.memory();
             part.release();
         }
-        ReplyPart first = parts.remove(markParts);
+        ReplyPart first = parts.remove(markPartCount);
         partBytes -= first.bytes();
-        memory -= first.memory();
-        if (markAt != 0 && first instanceof ReplyPart.Text text) {
+        memoryBytes -= first.memory();
+        if (markAddress != 0 && first instanceof ReplyPart.Text text) {
             open(text.buffer());
-            at = markAt;
+            writeAddress = markAddress;
         } else {
             first.release();
         }
@@ -243,14 +246,14 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
 
     /** The only segment, ready to be sent; null if there are several parts or nothing. */
     @Nullable
-    public ByteBuf takeOnly() {
-        ByteBuf only = segment;
-        if (only == null || !parts.isEmpty()) {
+    public ByteBuf takeSingleSegment() {
+        ByteBuf single = segment;
+        if (single == null || !parts.isEmpty()) {
             return null;
         }
-        only.writerIndex((int) (at - segmentStart));
-        forgetSegment();
-        return only;
+        single.writerIndex((int) (writeAddress - segmentStart));
+        clearSegment();
+        return single;
     }
 
     /** All parts in order; the caller must release them. */
@@ -259,20 +262,20 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         List<ReplyPart> taken = parts;
         parts = new ArrayList<>();
         partBytes = 0;
-        memory = 0;
+        memoryBytes = 0;
         return taken;
     }
 
     /** Copies everything to the heap. */
     public byte[] toArray() {
-        byte[] all = new byte[Math.toIntExact(bytes())];
+        byte[] array = new byte[Math.toIntExact(bytes())];
         int filled = 0;
         closeSegment();
         for (ReplyPart part : parts) {
-            part.copyTo(all, filled);
+            part.copyTo(array, filled);
             filled += (int) part.bytes();
         }
-        return all;
+        return array;
     }
 
     /** Drops everything. */
@@ -280,7 +283,7 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         releaseSegment();
         parts.forEach(ReplyPart::release);
         parts.clear();
-        memory = 0;
+        memoryBytes = 0;
         partBytes = 0;
     }
 
@@ -288,19 +291,19 @@ public abstract sealed class ReplyBuffer permits RespReplyEncoder {
         ByteBuf dropped = segment;
         if (dropped != null) {
             dropped.release();
-            forgetSegment();
+            clearSegment();
         }
     }
 
-    private void forgetSegment() {
+    private void clearSegment() {
         segment = null;
         segmentStart = 0;
-        at = 0;
-        limit = 0;
+        writeAddress = 0;
+        segmentEnd = 0;
     }
 
     /** Starts a later slice of a read. Writes of other commands since its start do not lift the size limit. */
     public void beginSlice() {
-        guard.beginCommand();
+        sizeLimit.beginCommand();
     }
 }

@@ -10,14 +10,14 @@ public sealed interface ReplyPart {
     /** The number of bytes to send. */
     long bytes();
 
-    /** The memory that it takes until it is sent. Stored data that it refers to does not count. */
+    /** Returns the memory that the part uses until it is sent. Stored data that it refers to is not counted. */
     default long memory() {
         return 1024L + (this instanceof Text text ? text.buffer().capacity() : 0);
     }
 
     void release();
 
-    void copyTo(byte[] target, int at);
+    void copyTo(byte[] target, int offset);
 
     /** Bytes ready to be sent. */
     record Text(ByteBuf buffer) implements ReplyPart {
@@ -32,15 +32,16 @@ public sealed interface ReplyPart {
         }
 
         @Override
-        public void copyTo(byte[] target, int at) {
-            buffer.getBytes(buffer.readerIndex(), target, at, buffer.readableBytes());
+        public void copyTo(byte[] target, int offset) {
+            buffer.getBytes(buffer.readerIndex(), target, offset, buffer.readableBytes());
         }
     }
 
     /**
-     * The rest of a long reply, which is written in chunks when the socket can take them. It counts as one chunk.
+     * The rest of a long reply, which is written in chunks when the socket is writable. Its size is counted as one
+     * chunk.
      *
-     * @param chunk is empty between two chunks
+     * @param chunk the buffer for the current chunk; empty between two chunks
      */
     record Streamed(StreamedReplyElements elements, RespReplyEncoder chunk) implements ReplyPart {
         private static final int CHUNK_BYTES = 12 * 1024;
@@ -66,8 +67,8 @@ public sealed interface ReplyPart {
         }
 
         @Override
-        public void copyTo(byte[] target, int at) {
-            throw new IllegalStateException("only a connection gets a reply in chunks");
+        public void copyTo(byte[] target, int offset) {
+            throw new IllegalStateException("a streamed reply cannot be copied");
         }
     }
 
@@ -84,11 +85,11 @@ public sealed interface ReplyPart {
         }
 
         @Override
-        public void copyTo(byte[] target, int at) {
+        public void copyTo(byte[] target, int offset) {
             try (Arena arena = Arena.ofConfined()) {
                 long copy = arena.allocate(length).address();
                 value.copy(from, length, copy);
-                RawMemory.copy(copy, target, at, length);
+                RawMemory.copy(copy, target, offset, length);
             }
         }
     }

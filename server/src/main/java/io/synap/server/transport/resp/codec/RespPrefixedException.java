@@ -3,7 +3,7 @@ package io.synap.server.transport.resp.codec;
 import io.synap.protocol.error.ErrorCode;
 import io.synap.protocol.error.SynapException;
 
-/** An error that has another prefix in the Redis protocol than its code. */
+/** An error whose RESP prefix differs from the default prefix of its error code. */
 public final class RespPrefixedException extends SynapException {
 
     private final String prefix;
@@ -14,8 +14,8 @@ public final class RespPrefixedException extends SynapException {
     }
 
     public static String prefixOf(SynapException error) {
-        return error instanceof RespPrefixedException own
-                ? own.prefix
+        return error instanceof RespPrefixedException prefixed
+                ? prefixed.prefix
                 : error.code().respPrefix();
     }
 }

@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
  * batches do not overlap.
  */
 public final class RespReplyEncoder extends ReplyBuffer {
-    private static final long OK = CaseInsensitiveNameTable.word("+OK\r\n", 0);
-    private static final long NULL_BULK = CaseInsensitiveNameTable.word("$-1\r\n", 0);
-    private static final long NULL_ARRAY = CaseInsensitiveNameTable.word("*-1\r\n", 0);
+    private static final long OK = CaseInsensitiveNameTable.packWord("+OK\r\n", 0);
+    private static final long NULL_BULK = CaseInsensitiveNameTable.packWord("$-1\r\n", 0);
+    private static final long NULL_ARRAY = CaseInsensitiveNameTable.packWord("*-1\r\n", 0);
 
-    /** All replies share these, which have no stack trace, cause or suppressed exceptions. */
+    /** One shared exception for each error code. They have no stack trace, cause or suppressed exceptions. */
     private static final Map<ErrorCode, SynapException> ERRORS = new EnumMap<>(ErrorCode.class);
 
     static {
@@ -37,20 +37,20 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     private boolean resp3;
-    private int errors;
+    private int errorCount;
     private Consumer<SynapException> errorListener = _ -> {};
-    private @Nullable RespCommandCounters counts;
+    private @Nullable RespCommandCounters counters;
     private @Nullable RespCommandMetrics metrics;
 
-    public RespReplyEncoder(ByteBufAllocator allocator, ReplySizeLimit guard) {
-        super(allocator, guard);
+    public RespReplyEncoder(ByteBufAllocator allocator, ReplySizeLimit sizeLimit) {
+        super(allocator, sizeLimit);
     }
 
     /** Another reply with the same limit, for results whose number is not known yet. */
-    public RespReplyEncoder sibling(boolean speaksResp3) {
-        RespReplyEncoder other = new RespReplyEncoder(allocator, guard);
+    public RespReplyEncoder newSibling(boolean speaksResp3) {
+        RespReplyEncoder other = new RespReplyEncoder(allocator, sizeLimit);
         other.begin(speaksResp3, limit());
-        other.bound();
+        other.enableLimit();
         return other;
     }
 
@@ -58,12 +58,12 @@ public final class RespReplyEncoder extends ReplyBuffer {
     public void begin(boolean speaksResp3, long batchBytesMax) {
         resp3 = speaksResp3;
         limit(batchBytesMax);
-        unbound();
+        disableLimit();
     }
 
-    public void countErrorsIn(RespCommandCounters ofLoop, RespCommandMetrics metricsOfLoop) {
-        counts = ofLoop;
-        metrics = metricsOfLoop;
+    public void countErrorsIn(RespCommandCounters loopCounters, RespCommandMetrics loopMetrics) {
+        counters = loopCounters;
+        metrics = loopMetrics;
     }
 
     /** Passes each error reply that has a code to a listener. */
@@ -81,19 +81,22 @@ public final class RespReplyEncoder extends ReplyBuffer {
     }
 
     /** The number of error replies so far. */
-    public int errors() {
-        return errors;
+    public int errorCount() {
+        return errorCount;
     }
 
-    /** Errors that were written since there were this many do not count, because they belong to commands within another one. */
-    public void errors(int before) {
-        errors = before;
+    /**
+     * Resets the error count to an earlier value, so that errors of nested commands do not count for the enclosing
+     * command.
+     */
+    public void restoreErrorCount(int count) {
+        errorCount = count;
     }
 
     public void ok() {
         long target = reserve(8);
         RawMemory.putLong(target, OK);
-        at = target + 5;
+        writeAddress = target + 5;
     }
 
     public void nullBulk() {
@@ -102,7 +105,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
             putNull(target);
         } else {
             RawMemory.putLong(target, NULL_BULK);
-            at = target + 5;
+            writeAddress = target + 5;
         }
     }
 
@@ -112,13 +115,13 @@ public final class RespReplyEncoder extends ReplyBuffer {
             putNull(target);
         } else {
             RawMemory.putLong(target, NULL_ARRAY);
-            at = target + 5;
+            writeAddress = target + 5;
         }
     }
 
     private void putNull(long target) {
         RawMemory.putByte(target, (byte) '_');
-        at = RespText.putCrLf(target + 1);
+        writeAddress = RespText.putCrLf(target + 1);
     }
 
     public void integer(long value) {
@@ -142,24 +145,24 @@ public final class RespReplyEncoder extends ReplyBuffer {
         header(resp3 ? '%' : '*', resp3 ? pairs : 2L * pairs);
     }
 
-    /** Begins a message to a subscriber, which answers no command. */
+    /** Begins a push message, which is not the reply to a command. */
     public void push(int elements) {
         header(resp3 ? '>' : '*', elements);
     }
 
     /** Appends encoded messages; {@link #rewind} keeps them. */
     public void push(long address, int length) {
-        raw(address, length);
+        writeRaw(address, length);
         mark();
     }
 
-    /** A name and its value, in a map. */
+    /** Writes a map entry with a string value. */
     public void field(String name, String value) {
         bulk(name);
         bulk(value);
     }
 
-    /** A name and its value, in a map. */
+    /** Writes a map entry with an integer value. */
     public void field(String name, long value) {
         bulk(name);
         integer(value);
@@ -172,35 +175,35 @@ public final class RespReplyEncoder extends ReplyBuffer {
     public void bulk(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         header('$', bytes.length);
-        raw(bytes);
+        writeRaw(bytes);
         crLf();
     }
 
     public void bulk(byte[] bytes) {
         header('$', bytes.length);
-        raw(bytes);
+        writeRaw(bytes);
         crLf();
     }
 
     public void bulk(long address, int length) {
         header('$', length);
-        raw(address, length);
+        writeRaw(address, length);
         crLf();
     }
 
-    /** A number as a bulk string. */
+    /** Writes a number as a bulk string. */
     public void decimal(long number) {
         header('$', RespText.length(number));
         long target = reserve(HEADER_BYTES_MAX);
-        at = RespText.putCrLf(RespText.putLong(target, number));
+        writeAddress = RespText.putCrLf(RespText.putLong(target, number));
     }
 
-    /** A double; in RESP2 it is a bulk string. */
-    public void real(double number) {
+    /** Writes a double; in RESP2 it is a bulk string. */
+    public void doubleValue(double number) {
         long target = reserve(DoubleTextCodec.BYTES_MAX + 8);
         if (resp3) {
             RawMemory.putByte(target, (byte) ',');
-            at = RespText.putCrLf(DoubleTextCodec.put(target + 1, number));
+            writeAddress = RespText.putCrLf(DoubleTextCodec.put(target + 1, number));
             return;
         }
         // The header of most scores has four bytes; a longer one moves the text.
@@ -209,11 +212,11 @@ public final class RespReplyEncoder extends ReplyBuffer {
             RawMemory.copy(target + 4, target + 5, length);
         }
         RawMemory.putByte(target, (byte) '$');
-        at = RespText.putCrLf(RespText.putCrLf(RespText.putLong(target + 1, length)) + length);
+        writeAddress = RespText.putCrLf(RespText.putCrLf(RespText.putLong(target + 1, length)) + length);
     }
 
-    /** As {@link #real(double)}, with these digits. */
-    public void real(String digits) {
+    /** Writes a double that is already formatted. */
+    public void doubleValue(String digits) {
         if (resp3) {
             line(',', digits);
         } else {
@@ -221,15 +224,15 @@ public final class RespReplyEncoder extends ReplyBuffer {
         }
     }
 
-    /** A receipt: {@code <message id>-<delivery number>}. */
+    /** Writes a delivery receipt: {@code <message id>-<delivery number>}. */
     public void receipt(long id, int deliveryNumber) {
         header('$', RespText.length(id) + 1L + RespText.length(deliveryNumber));
         long target = RespText.putLong(reserve(2 * HEADER_BYTES_MAX), id);
         RawMemory.putByte(target, (byte) '-');
-        at = RespText.putCrLf(RespText.putLong(target + 1, deliveryNumber));
+        writeAddress = RespText.putCrLf(RespText.putLong(target + 1, deliveryNumber));
     }
 
-    /** Text for people: a verbatim string in RESP3, a bulk string in RESP2. */
+    /** Writes human-readable text: a verbatim string in RESP3, a bulk string in RESP2. */
     public void verbatim(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         if (!resp3) {
@@ -237,56 +240,56 @@ public final class RespReplyEncoder extends ReplyBuffer {
             return;
         }
         header('=', bytes.length + 4L);
-        raw("txt:".getBytes(StandardCharsets.US_ASCII));
-        raw(bytes);
+        writeRaw("txt:".getBytes(StandardCharsets.US_ASCII));
+        writeRaw(bytes);
         crLf();
     }
 
-    /** The value of an entry. Its shard must be locked. */
+    /** Writes the value of an entry. Its shard must be locked. */
     public void value(long entry, Shard shard) {
         if (KeyValueEntry.isLarge(entry)) {
-            large(shard.retainLarge(entry), 0, KeyValueEntry.valueLength(entry));
+            largeValue(shard.retainLarge(entry), 0, KeyValueEntry.valueLength(entry));
         } else {
-            small(entry);
+            smallValue(entry);
         }
     }
 
-    /** Reserves memory for any value that is not large, so that {@link #small} cannot fail. */
-    public void reserveSmall() {
+    /** Reserves memory for any value that is not large, so that {@link #smallValue} cannot fail. */
+    public void reserveSmallValue() {
         reserve(SEGMENT_BYTES + HEADER_BYTES_MAX + 2);
     }
 
-    /** The value of an entry that is not large. Its shard must be locked. */
-    public void small(long entry) {
+    /** Writes the value of an entry that is not large. Its shard must be locked. */
+    public void smallValue(long entry) {
         int length = KeyValueEntry.valueLength(entry);
         long target = reserve(length + HEADER_BYTES_MAX + 2);
         RawMemory.putByte(target, (byte) '$');
         target = RespText.putCrLf(RespText.putLong(target + 1, length));
         KeyValueEntry.copyValue(entry, 0, length, target);
-        at = RespText.putCrLf(target + length);
+        writeAddress = RespText.putCrLf(target + length);
     }
 
-    /** A part of the value of an entry. Its shard must be locked. */
-    public void range(long entry, Shard shard, int from, int length) {
+    /** Writes a range of an entry's value. Its shard must be locked. */
+    public void valueRange(long entry, Shard shard, int from, int length) {
         if (length > SEGMENT_BYTES) {
-            large(shard.retainLarge(entry), from, length);
+            largeValue(shard.retainLarge(entry), from, length);
             return;
         }
         header('$', length);
         long target = reserve(length);
         KeyValueEntry.copyValue(entry, from, length, target);
-        at = target + length;
+        writeAddress = target + length;
         crLf();
     }
 
-    /** A part of a large value, which is released when it is sent or if this fails. */
-    public void large(LargeValueHandle value, int from, int length) {
+    /** Writes a range of a large value. The handle is released when it has been sent, or if this method fails. */
+    public void largeValue(LargeValueHandle value, int from, int length) {
         try {
             header('$', length);
 
-        } catch (Throwable failed) {
+        } catch (Throwable e) {
             value.close();
-            throw failed;
+            throw e;
         }
         append(new ReplyPart.LargeRange(value, from, length));
         crLf();
@@ -294,7 +297,7 @@ public final class RespReplyEncoder extends ReplyBuffer {
 
     public void error(SynapException error) {
         if (metrics != null) {
-            metrics.refused(error.code());
+            metrics.recordErrorCode(error.code());
         }
         errorListener.accept(error);
         error(RespPrefixedException.prefixOf(error) + " " + error.getMessage());
@@ -306,24 +309,24 @@ public final class RespReplyEncoder extends ReplyBuffer {
 
     /** An error line: prefix and message. Line breaks become spaces. */
     public void error(String line) {
-        errors++;
-        if (counts != null) {
-            counts.error(line);
+        errorCount++;
+        if (counters != null) {
+            counters.recordError(line);
         }
         line('-', line.replace('\r', ' ').replace('\n', ' '));
     }
 
     private void line(char type, String text) {
-        raw((type + text + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
+        writeRaw((type + text + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
     }
 
     void header(char type, long number) {
         long target = reserve(HEADER_BYTES_MAX);
         RawMemory.putByte(target, (byte) type);
-        at = RespText.putCrLf(RespText.putLong(target + 1, number));
+        writeAddress = RespText.putCrLf(RespText.putLong(target + 1, number));
     }
 
     private void crLf() {
-        at = RespText.putCrLf(reserve(2));
+        writeAddress = RespText.putCrLf(reserve(2));
     }
 }

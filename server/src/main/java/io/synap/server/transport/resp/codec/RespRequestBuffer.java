@@ -8,25 +8,27 @@ import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buffer of requests that are not executed. It starts at the beginning of a request. Confined to the connection's
- * event loop. It holds no memory while it is empty.
+ * The buffer for requests that have not been executed yet. It always starts at the beginning of a request, and holds no
+ * memory while it is empty. Confined to the connection's event loop.
  */
 public final class RespRequestBuffer {
     /** Up to this size, the memory of a request is allocated at once; above it, the buffer grows with the input. */
-    private static final int TRUSTED_BYTES = 1024 * 1024;
+    private static final int PREALLOCATED_BYTES_MAX = 1024 * 1024;
 
     private final ByteBufAllocator allocator;
-    private final IntUnaryOperator trusted;
+    private final IntUnaryOperator preallocationLimit;
     private final int requestBytesMax;
     private @Nullable ByteBuf buffer;
 
     /**
-     * @param trusted returns the memory to allocate at once for a request that announces a larger size, given the
-     *     default
+     * Creates an empty buffer.
+     *
+     * @param preallocationLimit maps the default limit to the most bytes that may be allocated in advance for a
+     *     request's announced size
      */
-    public RespRequestBuffer(ByteBufAllocator allocator, IntUnaryOperator trusted, int requestBytesMax) {
+    public RespRequestBuffer(ByteBufAllocator allocator, IntUnaryOperator preallocationLimit, int requestBytesMax) {
         this.allocator = allocator;
-        this.trusted = trusted;
+        this.preallocationLimit = preallocationLimit;
         this.requestBytesMax = requestBytesMax;
     }
 
@@ -52,10 +54,10 @@ public final class RespRequestBuffer {
     }
 
     /** Copies the rest of a read into the empty buffer. */
-    public void keep(long from, int length, @Nullable RespParser parser) {
-        ByteBuf kept = allocator.directBuffer(capacityFor(length, parser));
-        RawMemory.copy(from, DirectBufferAddresses.of(kept), length);
-        buffer = kept.writerIndex(length);
+    public void copyFrom(long from, int length, @Nullable RespParser parser) {
+        ByteBuf copy = allocator.directBuffer(capacityFor(length, parser));
+        RawMemory.copy(from, DirectBufferAddresses.of(copy), length);
+        buffer = copy.writerIndex(length);
     }
 
     public void append(ByteBuf in, @Nullable RespParser parser) {
@@ -71,12 +73,12 @@ public final class RespRequestBuffer {
     }
 
     /** Removes executed requests, and releases memory that the rest does not need. */
-    public void skip(int executed, @Nullable RespParser parser) {
+    public void skip(int executedBytes, @Nullable RespParser parser) {
         ByteBuf current = buffer;
         if (current == null) {
             return;
         }
-        current.skipBytes(executed);
+        current.skipBytes(executedBytes);
         if (!current.isReadable()) {
             release();
         } else if (current.readableBytes() < current.capacity() / 4) {
@@ -84,12 +86,12 @@ public final class RespRequestBuffer {
         }
     }
 
-    /** Returns all bytes, which belong to the caller from then on; null if there are none. */
+    /** Removes and returns all bytes; null if there are none. The caller owns the buffer. */
     @Nullable
     public ByteBuf take() {
-        ByteBuf all = buffer;
+        ByteBuf taken = buffer;
         buffer = null;
-        return all;
+        return taken;
     }
 
     public void release() {
@@ -101,23 +103,26 @@ public final class RespRequestBuffer {
     }
 
     private ByteBuf resize(ByteBuf current, int capacity) {
-        ByteBuf other = MallocBuffer.allocate(allocator, capacity, 0);
-        other.writeBytes(current);
+        ByteBuf resized = MallocBuffer.allocate(allocator, capacity, 0);
+        resized.writeBytes(current);
         current.release();
-        buffer = other;
-        return other;
+        buffer = resized;
+        return resized;
     }
 
-    /** The exact size of the incomplete request, up to the limit for announced sizes. */
+    /**
+     * Returns the capacity for the incomplete request: its announced size up to the preallocation limit, with headroom
+     * if more arguments follow.
+     */
     private int capacityFor(int bytes, @Nullable RespParser parser) {
         long needed = parser == null ? bytes : parser.bytesNeeded();
-        long allowed = Math.max(trusted.applyAsInt(TRUSTED_BYTES), 2L * bytes);
-        long fitting = Math.max(bytes, Math.min(needed, allowed));
+        long allowed = Math.max(preallocationLimit.applyAsInt(PREALLOCATED_BYTES_MAX), 2L * bytes);
+        long exactCapacity = Math.max(bytes, Math.min(needed, allowed));
         if (parser != null && parser.isAtLastArgument()) {
-            return (int) fitting;
+            return (int) exactCapacity;
         }
         // More arguments follow: without extra space, each read would copy the whole buffer.
-        long growing = Math.min(bytes + bytes / 2L, requestBytesMax);
-        return (int) Math.max(fitting, growing);
+        long grownCapacity = Math.min(bytes + bytes / 2L, requestBytesMax);
+        return (int) Math.max(exactCapacity, grownCapacity);
     }
 }

@@ -7,7 +7,7 @@ import java.util.Map;
 public final class RespValueWriter {
     private RespValueWriter() {}
 
-    /** Writes a text, a whole number, a boolean as 1 or 0, or a list or map of these. */
+    /** Writes a string, an integer, a boolean as 1 or 0, or a list or map of these. */
     public static void write(RespReplyEncoder reply, Object value) {
         switch (value) {
             case String text -> reply.bulk(text);
@@ -15,18 +15,18 @@ public final class RespValueWriter {
             case Number number -> reply.integer(number.longValue());
             case List<?> list -> {
                 reply.array(list.size());
-                for (Object each : list) {
-                    write(reply, each);
+                for (Object element : list) {
+                    write(reply, element);
                 }
             }
             case Map<?, ?> map -> {
                 reply.map(map.size());
-                map.forEach((name, each) -> {
+                map.forEach((name, element) -> {
                     reply.bulk(String.valueOf(name));
-                    write(reply, each);
+                    write(reply, element);
                 });
             }
-            default -> throw new IllegalArgumentException("no form for " + value.getClass());
+            default -> throw new IllegalArgumentException("no RESP encoding for " + value.getClass());
         }
     }
 }

@@ -5,11 +5,11 @@ public interface StreamedReplyElements extends AutoCloseable {
     /** Writes the next element, or returns false after the last one. */
     boolean writeNext(RespReplyEncoder reply);
 
-    /** Writes all that are left, and closes this. */
+    /** Writes all remaining elements, and closes this object. */
     default void writeAll(RespReplyEncoder reply) {
         try {
             while (writeNext(reply)) {
-                // The limit of the reply ends a long one.
+                // The reply size limit ends the loop with an exception if there are too many elements.
             }
         } finally {
             close();

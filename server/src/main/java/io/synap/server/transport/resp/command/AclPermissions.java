@@ -13,18 +13,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The rights of a user as Redis describes them: commands on the one hand, keys and channels on the other hand. Keys stand for
- * queues and rooms too, whose commands take their names as keys. Immutable.
+ * A user's permissions in the model of Redis ACLs: allowed command categories, key patterns and channel patterns.
+ * Converts from and to Synap's {@link PermissionGrant}s. Key patterns also cover queues and rooms, whose commands take
+ * their names as keys. Immutable.
  *
- * @param commands permissions that stand for categories of commands; {@link Permission#ADMIN} for {@code @admin}
- * @param channels patterns of channels
- * @param others grants that Redis has no rules for
+ * @param commands the permissions that stand for command categories; {@link Permission#ADMIN} for {@code @admin}
+ * @param channels the channel patterns
+ * @param otherGrants the grants that no Redis ACL rule can express
  */
 record AclPermissions(
         Set<Permission> commands,
-        List<Keys> keys,
+        List<KeyPattern> keys,
         List<String> channels,
-        List<PermissionGrant> others,
+        List<PermissionGrant> otherGrants,
         boolean deniesDangerous) {
     static final String ALL = "*";
     /** The category {@code @write}. */
@@ -33,19 +34,20 @@ record AclPermissions(
     /** The permissions of the category {@code @all}. */
     static final Set<Permission> EVERYTHING = EnumSet.complementOf(EnumSet.of(Permission.INSPECT));
 
+    /** The permissions of {@code @read} and {@code @write} together. */
     static final Set<Permission> DATA = EnumSet.complementOf(EnumSet.of(Permission.INSPECT, Permission.ADMIN));
-    static final List<PermissionDomain> WITH_KEYS =
+    static final List<PermissionDomain> KEY_DOMAINS =
             List.of(PermissionDomain.KV, PermissionDomain.QUEUE, PermissionDomain.STREAM);
 
     static final AclPermissions FULL =
-            new AclPermissions(EVERYTHING, List.of(new Keys(ALL, DATA)), List.of(ALL), List.of(), false);
+            new AclPermissions(EVERYTHING, List.of(new KeyPattern(ALL, DATA)), List.of(ALL), List.of(), false);
 
     /**
-     * Names of keys.
+     * A key pattern with its access modes, as in {@code %R~pattern}.
      *
-     * @param modes what may be done with them, as far as the commands are allowed
+     * @param modes the permissions on matching keys; the allowed command categories restrict them further
      */
-    record Keys(String pattern, Set<Permission> modes) {
+    record KeyPattern(String pattern, Set<Permission> modes) {
         @Override
         public String toString() {
             boolean reads = modes.contains(Permission.READ);
@@ -58,83 +60,91 @@ record AclPermissions(
         commands = Set.copyOf(commands);
         keys = List.copyOf(keys);
         channels = List.copyOf(channels);
-        others = List.copyOf(others);
+        otherGrants = List.copyOf(otherGrants);
     }
 
-    /** @param keyRules see {@link User#keyRules} */
+    /**
+     * Converts grants to the Redis model.
+     *
+     * @param keyRules the key rules as they were last set; see {@link User#keyRules}
+     */
     static AclPermissions of(List<PermissionGrant> grants, List<String> keyRules) {
-        AclPermissions allowed = allowedBy(
+        AclPermissions allowed = fromGrants(
                 grants.stream()
                         .filter(grant -> !grant.permissions().isEmpty())
                         .map(grant -> new PermissionGrant(grant.resource(), grant.permissions()))
                         .toList(),
                 Set.copyOf(keyRules));
         return grants.stream().anyMatch(PermissionGrant::deniesDangerous)
-                ? new AclPermissions(allowed.allowed(DATA), allowed.keys, allowed.channels, allowed.others, true)
+                ? new AclPermissions(allowed.allowed(DATA), allowed.keys, allowed.channels, allowed.otherGrants, true)
                 : allowed;
     }
 
-    private static AclPermissions allowedBy(List<PermissionGrant> grants, Set<String> keyRules) {
-        if (grants.stream().anyMatch(grant -> administers(grant, ALL))) {
+    private static AclPermissions fromGrants(List<PermissionGrant> grants, Set<String> keyRules) {
+        if (grants.stream().anyMatch(grant -> grantsAdmin(grant, ALL))) {
             return FULL;
         }
-        Set<PermissionGrant> left = new LinkedHashSet<>(grants);
-        List<Keys> keys = new ArrayList<>();
+        Set<PermissionGrant> remaining = new LinkedHashSet<>(grants);
+        List<KeyPattern> keys = new ArrayList<>();
         Set<Permission> commands = EnumSet.noneOf(Permission.class);
         for (PermissionGrant grant : grants) {
             String pattern = grant.resource().substring(grant.resource().indexOf(':') + 1);
-            List<PermissionGrant> same = onKeys(pattern, grant.permissions());
-            if (isModes(grant.permissions()) && left.containsAll(same)) {
-                same.forEach(left::remove);
-                keys.add(new Keys(pattern, grant.permissions()));
+            List<PermissionGrant> keyGrants = keyGrantsFor(pattern, grant.permissions());
+            if (isKeyAccessMode(grant.permissions()) && remaining.containsAll(keyGrants)) {
+                keyGrants.forEach(remaining::remove);
+                keys.add(new KeyPattern(pattern, grant.permissions()));
                 commands.addAll(grant.permissions());
             }
         }
         List<String> channels = new ArrayList<>();
-        for (PermissionGrant grant : List.copyOf(left)) {
-            boolean fits = isModes(grant.permissions())
+        for (PermissionGrant grant : List.copyOf(remaining)) {
+            boolean isExpressible = isKeyAccessMode(grant.permissions())
                     && (commands.isEmpty() || grant.permissions().equals(commands));
-            if (fits && grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")) {
-                left.remove(grant);
+            if (isExpressible && grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")) {
+                remaining.remove(grant);
                 channels.add(grant.resource()
                         .substring(PermissionDomain.PUBSUB.text().length() + 1));
                 commands.addAll(grant.permissions());
             }
         }
-        Set<Permission> data = Set.copyOf(commands);
-        keys.replaceAll(each -> each.modes().equals(data) && !keyRules.contains(each.toString())
-                ? new Keys(each.pattern(), DATA)
-                : each);
-        if (left.removeIf(grant -> administers(grant, "admin") || administers(grant, "admin:*"))) {
+        Set<Permission> dataPermissions = Set.copyOf(commands);
+        keys.replaceAll(keyPattern -> keyPattern.modes().equals(dataPermissions) && !keyRules.contains(keyPattern.toString())
+                ? new KeyPattern(keyPattern.pattern(), DATA)
+                : keyPattern);
+        if (remaining.removeIf(grant -> grantsAdmin(grant, "admin") || grantsAdmin(grant, "admin:*"))) {
             commands.add(Permission.ADMIN);
         }
-        return new AclPermissions(commands, keys, channels, List.copyOf(left), false);
+        return new AclPermissions(commands, keys, channels, List.copyOf(remaining), false);
     }
 
-    /** The action admin includes all others, so {@code -@admin} must find it without them too. */
-    private static boolean administers(PermissionGrant grant, String resource) {
+    /**
+     * Returns whether a grant has the admin action on a resource. That action implies all others, so {@code -@admin}
+     * must also match a grant that does not list them.
+     */
+    private static boolean grantsAdmin(PermissionGrant grant, String resource) {
         return grant.resource().equals(resource) && grant.permissions().contains(Permission.ADMIN);
     }
 
-    private static boolean isModes(Set<Permission> permissions) {
+    private static boolean isKeyAccessMode(Set<Permission> permissions) {
         return permissions.equals(Set.of(Permission.READ)) || permissions.equals(WRITE) || permissions.equals(DATA);
     }
 
-    private static List<PermissionGrant> onKeys(String pattern, Set<Permission> permissions) {
-        return WITH_KEYS.stream()
+    private static List<PermissionGrant> keyGrantsFor(String pattern, Set<Permission> permissions) {
+        return KEY_DOMAINS.stream()
                 .map(domain -> new PermissionGrant(domain.text() + ":" + pattern, permissions))
                 .toList();
     }
 
+    /** Converts the Redis model back to grants. */
     List<PermissionGrant> grants() {
-        if (commands.equals(EVERYTHING) && keys.contains(new Keys(ALL, DATA)) && channels.contains(ALL)) {
+        if (commands.equals(EVERYTHING) && keys.contains(new KeyPattern(ALL, DATA)) && channels.contains(ALL)) {
             return List.of(new PermissionGrant(ALL, EVERYTHING));
         }
-        List<PermissionGrant> grants = new ArrayList<>(others);
-        for (Keys each : keys) {
-            Set<Permission> allowed = allowed(each.modes());
+        List<PermissionGrant> grants = new ArrayList<>(otherGrants);
+        for (KeyPattern keyPattern : keys) {
+            Set<Permission> allowed = allowed(keyPattern.modes());
             if (!allowed.isEmpty()) {
-                grants.addAll(onKeys(each.pattern(), allowed));
+                grants.addAll(keyGrantsFor(keyPattern.pattern(), allowed));
             }
         }
         for (String channel : channels) {
@@ -151,7 +161,7 @@ record AclPermissions(
         return grants;
     }
 
-    /** These data permissions, limited by the command rules. */
+    /** Returns the subset of these permissions that the command categories allow. */
     Set<Permission> allowed(Set<Permission> modes) {
         Set<Permission> allowed = EnumSet.noneOf(Permission.class);
         allowed.addAll(modes);
@@ -159,23 +169,27 @@ record AclPermissions(
         return allowed;
     }
 
-    /** The patterns without a stored rule that are shown with {@code ~}, but whose grants are also those of {@code %R~} or {@code %W~}. */
+    /**
+     * Returns the key patterns whose access mode is unknown. They have no stored rule and are shown with {@code ~}, but
+     * {@code %R~} or {@code %W~} would give the same grants.
+     */
     List<String> ambiguousKeys(Set<String> keyRules) {
         return commands.containsAll(DATA)
                 ? List.of()
                 : keys.stream()
-                        .filter(each -> !keyRules.contains(each.toString()))
-                        .map(Keys::pattern)
+                        .filter(keyPattern -> !keyRules.contains(keyPattern.toString()))
+                        .map(KeyPattern::pattern)
                         .toList();
     }
 
     /**
-     * Whether it has what remains of {@code +@all -@dangerous}, or of channels with more commands than the keys allow. An
-     * administrator does not count, because it can give itself any grant.
+     * Returns whether the grants suggest that the original rules allowed more commands: they contain
+     * {@code -@dangerous}, or channels with more permissions than the keys have. Administrators are not considered,
+     * because they can grant themselves anything.
      */
     boolean mayHaveHadMoreCommands() {
         return deniesDangerous
-                || others.stream()
+                || otherGrants.stream()
                         .anyMatch(grant -> grant.resource().startsWith(PermissionDomain.PUBSUB.text() + ":")
                                 && grant.permissions().equals(DATA));
     }
@@ -186,23 +200,23 @@ record AclPermissions(
         }
         String categories = Stream.of(Permission.READ, Permission.WRITE, Permission.ADMIN)
                 .filter(commands::contains)
-                .map(each -> " +@" + each.text())
+                .map(permission -> " +@" + permission.text())
                 .collect(Collectors.joining());
         return "-@all" + categories + (deniesDangerous ? " " + PermissionGrant.DENY_DANGEROUS : "");
     }
 
     String keyRules() {
-        return keys.stream().map(Keys::toString).collect(Collectors.joining(" "));
+        return keys.stream().map(KeyPattern::toString).collect(Collectors.joining(" "));
     }
 
     String channelRules() {
-        return channels.stream().map(each -> "&" + each).collect(Collectors.joining(" "));
+        return channels.stream().map(channel -> "&" + channel).collect(Collectors.joining(" "));
     }
 
     /** The other grants, each as {@code RESOURCE=ACTION,ACTION}. */
     List<String> otherRules() {
-        return others.stream()
-                .map(each -> each.resource() + "=" + String.join(",", each.actions()))
+        return otherGrants.stream()
+                .map(grant -> grant.resource() + "=" + String.join(",", grant.actions()))
                 .toList();
     }
 }

@@ -6,7 +6,7 @@ import io.synap.protocol.error.SynapException;
 import io.synap.server.control.account.User;
 import io.synap.server.core.security.PermissionGrant;
 import io.synap.server.transport.resp.RespCommandContext;
-import io.synap.server.transport.resp.command.AclPermissions.Keys;
+import io.synap.server.transport.resp.command.AclPermissions.KeyPattern;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -20,8 +20,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of one ACL SETUSER. Confined to one thread. Rules that this server cannot follow exactly are refused, so that no
- * user has other rights than the rules say.
+ * Parses the rules of one ACL SETUSER and applies them to a user's current permissions. Call {@link #add} for each
+ * rule, then {@link #check} and {@link #applyTo}. A rule that this server cannot enforce exactly is refused, so that a
+ * user never has other permissions than the rules state. Confined to one thread.
  */
 final class AclRuleParser {
     private static final String SUPPORTED =
@@ -32,49 +33,53 @@ final class AclRuleParser {
     private @Nullable Boolean enabled;
     private @Nullable String password;
     private @Nullable String removedPassword;
-    private boolean withoutPassword;
-    private boolean changesRights;
+    private boolean resetsPassword;
+    private boolean changesPermissions;
     private boolean deniesDangerous;
 
     /** A category that was added after the last {@code -@dangerous}. In Redis it would allow some dangerous commands again. */
     private @Nullable String addedCategory;
 
-    /** Whether keys or channels were added, which are worth nothing without commands. */
-    private boolean adds;
+    /** Whether key or channel patterns were added. They have no effect without a command category. */
+    private boolean addsPatterns;
 
-    /** Whether a category was added, which is worth nothing without keys or channels. */
+    /** Whether a command category was added. It has no effect without key or channel patterns. */
     private boolean addsCategory;
 
-    private final AclPermissions present;
+    private final AclPermissions current;
 
     /** The stored patterns that {@link AclPermissions#ambiguousKeys} lists, until a rule names or resets them. */
-    private final Set<String> ambiguous;
+    private final Set<String> ambiguousPatterns;
 
-    /** Whether the rules or the stored rights show that patterns of this user can have a mode. */
+    /** Whether the rules or the stored permissions suggest that this user has {@code %R} or {@code %W} patterns. */
     private boolean usesModes;
 
     private Set<Permission> commands = EnumSet.noneOf(Permission.class);
-    /** By their patterns. */
-    private final Map<String, Keys> keys = new LinkedHashMap<>();
+    /** The key rules by pattern. */
+    private final Map<String, KeyPattern> keys = new LinkedHashMap<>();
 
     private final Set<String> channels = new LinkedHashSet<>();
-    private final List<PermissionGrant> others = new ArrayList<>();
+    private final List<PermissionGrant> otherGrants = new ArrayList<>();
 
-    /** Takes the grants and the {@link User#keyRules} before the change. */
+    /** Starts from the user's current grants and {@link User#keyRules}. */
     AclRuleParser(List<PermissionGrant> grants, List<String> keyRules) {
-        present = AclPermissions.of(grants, keyRules);
-        if (!present.commands().isEmpty()) {
-            commands = EnumSet.copyOf(present.commands());
+        current = AclPermissions.of(grants, keyRules);
+        if (!current.commands().isEmpty()) {
+            commands = EnumSet.copyOf(current.commands());
         }
-        present.keys().forEach(this::merge);
-        channels.addAll(present.channels());
-        others.addAll(present.others());
-        deniesDangerous = present.deniesDangerous();
-        ambiguous = new LinkedHashSet<>(present.ambiguousKeys(Set.copyOf(keyRules)));
-        usesModes = present.mayHaveHadMoreCommands();
+        current.keys().forEach(this::merge);
+        channels.addAll(current.channels());
+        otherGrants.addAll(current.otherGrants());
+        deniesDangerous = current.deniesDangerous();
+        ambiguousPatterns = new LinkedHashSet<>(current.ambiguousKeys(Set.copyOf(keyRules)));
+        usesModes = current.mayHaveHadMoreCommands();
     }
 
-    /** @throws SynapException INVALID_ARGUMENT if the rule is not supported */
+    /**
+     * Applies one rule.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the rule is not supported
+     */
     void add(String rule) {
         String word = rule.toLowerCase(Locale.ROOT);
         switch (word) {
@@ -82,84 +87,87 @@ final class AclRuleParser {
             case "off" -> enabled = false;
             case "resetpass" -> {
                 password = null;
-                withoutPassword = true;
+                resetsPassword = true;
             }
             case "allkeys" -> addKeys("~*");
             case "allchannels" -> addChannel(AclPermissions.ALL);
             case "resetkeys" -> {
-                resetOthers(AclPermissions.WITH_KEYS);
+                removeOtherGrants(AclPermissions.KEY_DOMAINS);
                 keys.clear();
-                ambiguous.clear();
+                ambiguousPatterns.clear();
             }
             case "resetchannels" -> {
-                resetOthers(List.of(PermissionDomain.PUBSUB));
+                removeOtherGrants(List.of(PermissionDomain.PUBSUB));
                 channels.clear();
             }
             case "allcommands" -> addCommands("+@all");
             case "nocommands" -> addCommands("-@all");
             case PermissionGrant.DENY_DANGEROUS -> {
-                changesRights = true;
+                changesPermissions = true;
                 deniesDangerous = true;
                 addedCategory = null;
                 commands.remove(Permission.ADMIN);
             }
             case "reset" -> reset();
-            default -> addWithSign(rule);
+            default -> addPrefixedRule(rule);
         }
     }
 
     private void reset() {
         enabled = false;
         password = null;
-        withoutPassword = true;
-        changesRights = true;
+        resetsPassword = true;
+        changesPermissions = true;
         deniesDangerous = false;
         commands.clear();
         keys.clear();
-        ambiguous.clear();
+        ambiguousPatterns.clear();
         channels.clear();
-        others.clear();
+        otherGrants.clear();
     }
 
-    private void resetOthers(List<PermissionDomain> domains) {
-        changesRights = true;
-        List<PermissionGrant> left = others.stream()
+    private void removeOtherGrants(List<PermissionDomain> domains) {
+        changesPermissions = true;
+        List<PermissionGrant> remaining = otherGrants.stream()
                 .flatMap(grant -> grant.without(domains).stream())
                 .toList();
-        others.clear();
-        others.addAll(left);
+        otherGrants.clear();
+        otherGrants.addAll(remaining);
     }
 
-    /** The action admin includes all others, and read includes inspect. */
-    private void withdrawFromOthers(Set<Permission> category) {
-        others.replaceAll(grant -> {
-            Set<Permission> left = new HashSet<>(
+    /**
+     * Revokes a category from the grants that have no Redis rule. The admin action implies all others, and read implies
+     * inspect.
+     */
+    private void revokeFromOtherGrants(Set<Permission> category) {
+        otherGrants.replaceAll(grant -> {
+            Set<Permission> remaining = new HashSet<>(
                     grant.permissions().contains(Permission.ADMIN) ? AclPermissions.DATA : grant.permissions());
-            left.removeIf(each -> category.contains(each == Permission.INSPECT ? Permission.READ : each));
-            return new PermissionGrant(grant.resource(), left);
+            remaining.removeIf(permission -> category.contains(permission == Permission.INSPECT ? Permission.READ : permission));
+            return new PermissionGrant(grant.resource(), remaining);
         });
-        others.removeIf(grant -> grant.permissions().isEmpty());
+        otherGrants.removeIf(grant -> grant.permissions().isEmpty());
     }
 
-    private void addWithSign(String rule) {
+    private void addPrefixedRule(String rule) {
         if (!rule.startsWith(">") && !rule.startsWith("<") && rule.chars().anyMatch(Character::isWhitespace)) {
             // ACL LIST separates rules by spaces.
-            throw refused(rule, "a pattern with spaces needs a grant, as user.change takes it");
+            throw invalidRule(rule, "a pattern with spaces needs a grant; set it with user.change");
         }
         switch (rule.isEmpty() ? ' ' : rule.charAt(0)) {
             case '>' -> {
                 if (password != null) {
-                    throw refused(rule, "a user has one password");
+                    throw invalidRule(rule, "a user has one password");
                 }
                 if (rule.length() == 1) {
-                    throw refused(rule, "the password is empty");
+                    throw invalidRule(rule, "the password is empty");
                 }
                 password = rule.substring(1);
             }
             case '<' -> {
                 if (rule.substring(1).equals(password)) {
                     password = null;
-                    withoutPassword = true;
+                    resetsPassword = true;
                 } else {
                     removedPassword = rule.substring(1);
                 }
@@ -167,7 +175,7 @@ final class AclRuleParser {
             case '~', '%' -> addKeys(rule);
             case '&' -> addChannel(rule.substring(1));
             case '+', '-' -> addCommands(rule);
-            default -> throw refused(rule, SUPPORTED);
+            default -> throw invalidRule(rule, SUPPORTED);
         }
     }
 
@@ -180,37 +188,37 @@ final class AclRuleParser {
                 case 'R' -> modes.add(Permission.READ);
                 case 'W' -> modes.addAll(AclPermissions.WRITE);
                 case '%' -> {}
-                default -> throw refused(rule, SUPPORTED);
+                default -> throw invalidRule(rule, SUPPORTED);
             }
         }
         if (tilde < 0 || (tilde > 0 && modes.isEmpty())) {
-            throw refused(rule, SUPPORTED);
+            throw invalidRule(rule, SUPPORTED);
         }
         if (tilde == 0) {
             modes.add(Permission.READ);
             modes.addAll(AclPermissions.WRITE);
         }
-        changesRights = true;
-        adds = true;
+        changesPermissions = true;
+        addsPatterns = true;
         usesModes |= !modes.equals(AclPermissions.DATA);
         String pattern = rule.substring(tilde + 1);
-        if (ambiguous.remove(pattern)) {
+        if (ambiguousPatterns.remove(pattern)) {
             keys.remove(pattern);
-            modes.addAll(present.allowed(AclPermissions.DATA));
+            modes.addAll(current.allowed(AclPermissions.DATA));
         }
-        merge(new Keys(pattern, modes));
+        merge(new KeyPattern(pattern, modes));
     }
 
     /** As in Redis, the modes of a repeated pattern add up. */
-    private void merge(Keys added) {
-        Keys earlier = keys.remove(added.pattern());
+    private void merge(KeyPattern added) {
+        KeyPattern earlier = keys.remove(added.pattern());
         boolean widens = earlier != null && !earlier.equals(added);
-        keys.put(added.pattern(), widens ? new Keys(added.pattern(), AclPermissions.DATA) : added);
+        keys.put(added.pattern(), widens ? new KeyPattern(added.pattern(), AclPermissions.DATA) : added);
     }
 
     private void addChannel(String pattern) {
-        changesRights = true;
-        adds = true;
+        changesPermissions = true;
+        addsPatterns = true;
         channels.remove(pattern);
         channels.add(pattern);
     }
@@ -222,12 +230,12 @@ final class AclRuleParser {
             case "@write" -> AclPermissions.WRITE;
             case "@admin" -> EnumSet.of(Permission.ADMIN);
             default ->
-                throw refused(
+                throw invalidRule(
                         rule,
                         "permissions are for categories: @all, @read, @write, @admin and -@dangerous, not for"
                                 + " commands");
         };
-        changesRights = true;
+        changesPermissions = true;
         deniesDangerous &= !category.equals(AclPermissions.EVERYTHING);
         if (rule.charAt(0) == '+') {
             addedCategory = rule;
@@ -237,73 +245,80 @@ final class AclRuleParser {
             commands.removeAll(category);
             if (commands.isEmpty()) {
                 // Keys and channels of a user without commands need not be stored.
-                adds = false;
-                others.clear();
+                addsPatterns = false;
+                otherGrants.clear();
             } else {
-                withdrawFromOthers(category);
+                revokeFromOtherGrants(category);
             }
         }
     }
 
-    private static SynapException refused(String rule, String reason) {
+    private static SynapException invalidRule(String rule, String reason) {
         String shown = rule.startsWith(">") || rule.startsWith("<") ? rule.substring(0, 1) + "…" : rule;
         return RespCommandContext.error("Error in ACL SETUSER modifier '" + shown + "': " + reason);
     }
 
-    /** The password that the user gets, if it gets one. */
+    /** Returns the password that the rules set, if any. */
     Optional<String> password() {
         return Optional.ofNullable(password);
     }
 
-    /** The password that must be the present one, because it is to be removed. */
+    /** Returns the password that the rules remove, if any. It must match the user's current password. */
     Optional<String> removedPassword() {
         return password == null ? Optional.ofNullable(removedPassword) : Optional.empty();
     }
 
-    /** @throws SynapException INVALID_ARGUMENT if the rights could not be stored, or are ambiguous */
+    /**
+     * Validates the combination of all rules.
+     *
+     * @throws SynapException INVALID_ARGUMENT if the permissions cannot be stored, or are ambiguous
+     */
     void check() {
         if (deniesDangerous && addedCategory != null) {
-            throw refused(
+            throw invalidRule(
                     addedCategory, "it has dangerous commands; put -@dangerous after it, or begin with +@all or -@all");
         }
-        AclPermissions rights = rights();
-        if (adds && rights.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
+        AclPermissions permissions = permissions();
+        if (addsPatterns && permissions.allowed(EnumSet.allOf(Permission.class)).stream().allMatch(Permission.ADMIN::equals)) {
             throw RespCommandContext.error(
                     "keys and channels need commands in the same ACL SETUSER: +@read, +@write or +@all");
         }
-        if (usesModes && !ambiguous.isEmpty() && !present.commands().containsAll(rights.allowed(AclPermissions.DATA))) {
+        if (usesModes && !ambiguousPatterns.isEmpty() && !current.commands().containsAll(permissions.allowed(AclPermissions.DATA))) {
             throw RespCommandContext.error(
-                    "the added category would apply to ~" + ambiguous.iterator().next()
+                    "the added category would apply to ~" + ambiguousPatterns.iterator().next()
                             + ", which may have been given with %R or %W; repeat its rule, or begin with resetkeys");
         }
         boolean needsNames = addsCategory && !commands.isEmpty() && !commands.contains(Permission.ADMIN);
         if (needsNames
                 && keys.isEmpty()
                 && channels.isEmpty()
-                && present.others().isEmpty()) {
+                && current.otherGrants().isEmpty()) {
             throw RespCommandContext.error(
                     "+@read and +@write need keys or channels in the same ACL SETUSER: ~pattern or &pattern");
         }
     }
 
-    private AclPermissions rights() {
-        return new AclPermissions(commands, List.copyOf(keys.values()), List.copyOf(channels), others, deniesDangerous);
+    private AclPermissions permissions() {
+        return new AclPermissions(commands, List.copyOf(keys.values()), List.copyOf(channels), otherGrants, deniesDangerous);
     }
 
     private List<String> keyRules() {
         return keys.values().stream()
-                .filter(each -> !ambiguous.contains(each.pattern()))
-                .map(Keys::toString)
+                .filter(keyPattern -> !ambiguousPatterns.contains(keyPattern.pattern()))
+                .map(KeyPattern::toString)
                 .toList();
     }
 
-    /** The user after these rules. Rules on rights replace roles by what they grant. */
+    /**
+     * Returns the user with these rules applied. If the rules change permissions, the user's roles are replaced by
+     * their grants.
+     */
     User applyTo(User user) {
         User changed =
-                changesRights ? user.withRights(List.of(), rights().grants()).withKeyRules(keyRules()) : user;
-        Boolean now = enabled;
-        changed = now == null ? changed : changed.withEnabled(now);
-        boolean removes = withoutPassword || removedPassword().isPresent();
-        return removes && password == null ? changed.withPassword("") : changed;
+                changesPermissions ? user.withPermissions(List.of(), permissions().grants()).withKeyRules(keyRules()) : user;
+        Boolean newEnabled = enabled;
+        changed = newEnabled == null ? changed : changed.withEnabled(newEnabled);
+        boolean removesPassword = resetsPassword || removedPassword().isPresent();
+        return removesPassword && password == null ? changed.withPassword("") : changed;
     }
 }

@@ -36,10 +36,10 @@ import org.jspecify.annotations.Nullable;
 final class RespAclCommands {
     private static final String DEFAULT_USER = "default";
     private static final List<String> CATEGORIES = List.of("all", "read", "write", "admin", "dangerous");
-    private static final int REFUSALS_SHOWN = 10;
-    private static final int BITS_DEFAULT = 256;
-    private static final int BITS_MAX = 4096;
-    private static final int BITS_OF_DIGIT = 4;
+    private static final int LOG_ENTRIES_DEFAULT = 10;
+    private static final int GENPASS_BITS_DEFAULT = 256;
+    private static final int GENPASS_BITS_MAX = 4096;
+    private static final int BITS_PER_HEX_DIGIT = 4;
 
     private final AccountAuthenticator accounts;
     private final SecureRandom random = new SecureRandom();
@@ -56,8 +56,8 @@ final class RespAclCommands {
         acl.add("USERS", 2, "List the names of users.", AdminSubcommand.of(this::users));
         acl.add("LIST", 2, "List users with their rules.", AdminSubcommand.of(this::list));
         acl.add("GETUSER", 3, "Return the rules of a user.", AdminSubcommand.of(this::getUser));
-        acl.add("SETUSER", -3, "Create or change a user.", changing(this::setUser));
-        acl.add("DELUSER", -3, "Remove users.", changing(this::removeUsers));
+        acl.add("SETUSER", -3, "Create or change a user.", adminWrite(this::setUser));
+        acl.add("DELUSER", -3, "Remove users.", adminWrite(this::removeUsers));
         acl.add("LOG", -2, "List the latest refusals, or RESET the list.", AdminSubcommand.of(RespAclCommands::log));
         acl.add(
                 "SAVE",
@@ -67,8 +67,11 @@ final class RespAclCommands {
         table.add(ServerCommandDescriptors.ACL, acl);
     }
 
-    /** Access control cannot refuse these on a replica, because it does not know subcommands. */
-    private static RespCommandHandler changing(RespCommandHandler handler) {
+    /**
+     * Wraps an admin subcommand that writes, so that a replica refuses it. Access control cannot, because it does not
+     * see subcommands.
+     */
+    private static RespCommandHandler adminWrite(RespCommandHandler handler) {
         return AdminSubcommand.of(call -> {
             call.access().ensureServing();
             handler.execute(call);
@@ -89,13 +92,13 @@ final class RespAclCommands {
             call.reply().ok();
             return;
         }
-        long count = call.count() == 3 ? Math.max(0, call.integer(2)) : REFUSALS_SHOWN;
+        long count = call.count() == 3 ? Math.max(0, call.integer(2)) : LOG_ENTRIES_DEFAULT;
         log.write(call.reply(), count, call.loop().node().clock().millis());
     }
 
     private static void categories(RespCommandContext call) {
         if (call.count() > 3) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         List<String> names =
                 call.count() == 2 ? CATEGORIES : commandsOf(call.text(2).toLowerCase(Locale.ROOT));
@@ -108,73 +111,73 @@ final class RespAclCommands {
             throw RespCommandContext.error("Unknown category '" + category + "'");
         }
         return CommandCatalogue.ALL.stream()
-                .filter(spec -> !spec.redisName().isEmpty() && isIn(spec, category))
+                .filter(spec -> !spec.redisName().isEmpty() && isInCategory(spec, category))
                 .map(spec -> spec.redisName().toLowerCase(Locale.ROOT))
                 .toList();
     }
 
-    private static boolean isIn(CommandSpec spec, String category) {
+    private static boolean isInCategory(CommandSpec spec, String category) {
         return category.equals("all")
                 || (category.equals("dangerous") && spec.isDangerous())
                 || spec.needs().stream()
-                        .map(each -> each == Permission.CONFIGURE ? Permission.WRITE : each)
-                        .map(each -> each == Permission.INSPECT ? Permission.READ : each)
-                        .anyMatch(each -> each.text().equals(category));
+                        .map(permission -> permission == Permission.CONFIGURE ? Permission.WRITE : permission)
+                        .map(permission -> permission == Permission.INSPECT ? Permission.READ : permission)
+                        .anyMatch(permission -> permission.text().equals(category));
     }
 
     private void newPassword(RespCommandContext call) {
-        long bits = call.count() == 2 ? BITS_DEFAULT : call.integer(2);
-        if (bits < 1 || bits > BITS_MAX) {
+        long bits = call.count() == 2 ? GENPASS_BITS_DEFAULT : call.integer(2);
+        if (bits < 1 || bits > GENPASS_BITS_MAX) {
             throw RespCommandContext.error(
                     "ACL GENPASS argument must be the number of bits for the output password, a positive number"
-                            + " up to " + BITS_MAX);
+                            + " up to " + GENPASS_BITS_MAX);
         }
-        int digits = Math.toIntExact((bits + BITS_OF_DIGIT - 1) / BITS_OF_DIGIT);
+        int digits = Math.toIntExact((bits + BITS_PER_HEX_DIGIT - 1) / BITS_PER_HEX_DIGIT);
         byte[] bytes = new byte[(digits + 1) / 2];
         random.nextBytes(bytes);
         call.reply().bulk(HexFormat.of().formatHex(bytes).substring(0, digits));
     }
 
-    private List<User> sorted() {
+    private List<User> sortedUsers() {
         return accounts.directory().users().stream()
                 .sorted(Comparator.comparing(User::name))
                 .toList();
     }
 
-    /** Without accounts, the default user of Redis is what clients are. */
-    private boolean isOpen() {
+    /** Returns whether clients need no login. They then appear as Redis's {@code default} user. */
+    private boolean isAuthDisabled() {
         return accounts.guest().isValid();
     }
 
     private void users(RespCommandContext call) {
-        List<String> names = isOpen()
+        List<String> names = isAuthDisabled()
                 ? List.of(DEFAULT_USER)
-                : sorted().stream().map(User::name).toList();
+                : sortedUsers().stream().map(User::name).toList();
         call.reply().array(names.size());
         names.forEach(call.reply()::bulk);
     }
 
     private void list(RespCommandContext call) {
-        List<String> lines = isOpen()
+        List<String> lines = isAuthDisabled()
                 ? List.of("user default on nopass ~* &* +@all")
-                : sorted().stream().map(this::describe).toList();
+                : sortedUsers().stream().map(this::describe).toList();
         call.reply().array(lines.size());
         lines.forEach(call.reply()::bulk);
     }
 
     private String describe(User user) {
-        AclPermissions rights = rightsOf(user);
+        AclPermissions permissions = permissionsOf(user);
         Stream<String> rules = Stream.of(
                 "user " + user.name(),
                 user.enabled() ? "on" : "off",
-                rights.keyRules(),
-                rights.channels().isEmpty() ? "resetchannels" : rights.channelRules(),
-                rights.commandRules(),
-                rights.others().isEmpty() ? "" : "(" + String.join(" ", rights.otherRules()) + ")");
+                permissions.keyRules(),
+                permissions.channels().isEmpty() ? "resetchannels" : permissions.channelRules(),
+                permissions.commandRules(),
+                permissions.otherGrants().isEmpty() ? "" : "(" + String.join(" ", permissions.otherRules()) + ")");
         return String.join(" ", rules.filter(rule -> !rule.isEmpty()).toList());
     }
 
-    private AclPermissions rightsOf(User user) {
+    private AclPermissions permissionsOf(User user) {
         return AclPermissions.of(accounts.directory().grantsOf(user), user.keyRules());
     }
 
@@ -182,8 +185,8 @@ final class RespAclCommands {
         String name = call.utf8(2);
         User user = accounts.directory().user(name);
         if (user != null) {
-            describe(call.reply(), user.enabled(), !user.password().isEmpty(), rightsOf(user), user.roles());
-        } else if (isOpen() && name.equals(DEFAULT_USER)) {
+            describe(call.reply(), user.enabled(), !user.password().isEmpty(), permissionsOf(user), user.roles());
+        } else if (isAuthDisabled() && name.equals(DEFAULT_USER)) {
             describe(call.reply(), true, false, AclPermissions.FULL, List.of());
         } else {
             call.reply().nullArray();
@@ -191,61 +194,61 @@ final class RespAclCommands {
     }
 
     private void describe(
-            RespReplyEncoder reply, boolean enabled, boolean hasPassword, AclPermissions rights, List<String> roles) {
+            RespReplyEncoder reply, boolean enabled, boolean hasPassword, AclPermissions permissions, List<String> roles) {
         reply.map(8);
         reply.bulk("flags");
         List<String> flags = new ArrayList<>(List.of(enabled ? "on" : "off"));
-        if (!hasPassword && isOpen()) {
+        if (!hasPassword && isAuthDisabled()) {
             flags.add("nopass");
         }
         reply.set(flags.size());
         flags.forEach(reply::simple);
         reply.bulk("passwords");
         // Redis shows hashes here; clients only count them.
-        texts(reply, hasPassword ? List.of("(hidden)") : List.of());
-        reply.field("commands", rights.commandRules());
-        reply.field("keys", rights.keyRules());
-        reply.field("channels", rights.channelRules());
+        strings(reply, hasPassword ? List.of("(hidden)") : List.of());
+        reply.field("commands", permissions.commandRules());
+        reply.field("keys", permissions.keyRules());
+        reply.field("channels", permissions.channelRules());
         reply.bulk("selectors");
         reply.array(0);
         reply.bulk("roles");
-        texts(reply, roles);
+        strings(reply, roles);
         reply.bulk("grants");
-        texts(reply, rights.otherRules());
+        strings(reply, permissions.otherRules());
     }
 
-    private static void texts(RespReplyEncoder reply, List<String> texts) {
-        reply.array(texts.size());
-        texts.forEach(reply::bulk);
+    private static void strings(RespReplyEncoder reply, List<String> strings) {
+        reply.array(strings.size());
+        strings.forEach(reply::bulk);
     }
 
     private void setUser(RespCommandContext call) {
         String name = call.utf8(2);
-        List<String> words = new ArrayList<>();
+        List<String> ruleTexts = new ArrayList<>();
         for (int i = 3; i < call.count(); i++) {
-            words.add(call.utf8(i));
+            ruleTexts.add(call.utf8(i));
         }
-        AclRuleParser rules = parse(words, accounts.directory().user(name));
-        AccountWriter changes = accounts.changes();
-        Author by = author(call);
+        AclRuleParser rules = parse(ruleTexts, accounts.directory().user(name));
+        AccountWriter accountWriter = accounts.writer();
+        Author author = author(call);
         CompletionStage<?> checked = rules.removedPassword()
-                .<CompletionStage<?>>map(password -> changes.requirePassword(name, password))
+                .<CompletionStage<?>>map(password -> accountWriter.requirePassword(name, password))
                 .orElse(CompletableFuture.completedStage(null));
-        answer(
+        replyOnCompletion(
                 call,
-                checked.thenCompose(_ -> changes.putUser(
-                        by,
+                checked.thenCompose(_ -> accountWriter.putUser(
+                        author,
                         name,
                         rules.password().orElse(""),
-                        user -> parse(words, user).applyTo(user))),
+                        user -> parse(ruleTexts, user).applyTo(user))),
                 (reply, _) -> reply.ok());
     }
 
-    private AclRuleParser parse(List<String> words, @Nullable User present) {
-        AclRuleParser rules = present == null
+    private AclRuleParser parse(List<String> ruleTexts, @Nullable User existing) {
+        AclRuleParser rules = existing == null
                 ? new AclRuleParser(List.of(), List.of())
-                : new AclRuleParser(accounts.directory().grantsOf(present), present.keyRules());
-        words.forEach(rules::add);
+                : new AclRuleParser(accounts.directory().grantsOf(existing), existing.keyRules());
+        ruleTexts.forEach(rules::add);
         rules.check();
         return rules;
     }
@@ -253,37 +256,37 @@ final class RespAclCommands {
     private static Author author(RespCommandContext call) {
         return Author.of(
                 call.connection().client().identity(),
-                call.connection().client().who().host());
+                call.connection().client().authState().host());
     }
 
     private void removeUsers(RespCommandContext call) {
         CompletionStage<Integer> removed = CompletableFuture.completedStage(0);
-        Author by = author(call);
+        Author author = author(call);
         // The client's own user is last, because its removal revokes the permission.
         List<String> names = IntStream.range(2, call.count())
                 .mapToObj(call::utf8)
-                .sorted(Comparator.comparing(by.user()::equals))
+                .sorted(Comparator.comparing(author.user()::equals))
                 .toList();
         for (String name : names) {
             if (accounts.directory().user(name) != null) {
                 removed = removed.thenCompose(
-                        count -> accounts.changes().removeUser(by, name).thenApply(_ -> count + 1));
+                        count -> accounts.writer().removeUser(author, name).thenApply(_ -> count + 1));
             }
         }
-        answer(call, removed, RespReplyEncoder::integer);
+        replyOnCompletion(call, removed, RespReplyEncoder::integer);
     }
 
-    /** Answers when a change has completed. The connection executes nothing else in the meantime. */
-    private static <T> void answer(
-            RespCommandContext call, CompletionStage<T> change, BiConsumer<RespReplyEncoder, T> answer) {
+    /** Replies when an account change has completed. The connection executes nothing else in the meantime. */
+    private static <T> void replyOnCompletion(
+            RespCommandContext call, CompletionStage<T> change, BiConsumer<RespReplyEncoder, T> replyOnCompletion) {
         SuspendedCommand suspension = call.connection().suspend();
-        call.connection().stops().add(RespBlockReasons.CHANGING_ACCOUNTS);
-        change.whenComplete((result, failure) -> suspension.completeFromAnywhere(reply -> {
+        call.connection().blockReasons().add(RespBlockReasons.CHANGING_ACCOUNTS);
+        change.whenComplete((result, failure) -> suspension.completeFromAnyThread(reply -> {
             if (failure == null) {
-                answer.accept(reply, result);
+                replyOnCompletion.accept(reply, result);
             } else {
                 Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-                reply.error(cause instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL));
+                reply.error(cause instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL));
             }
         }));
     }

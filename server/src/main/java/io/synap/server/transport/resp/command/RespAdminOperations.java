@@ -15,10 +15,11 @@ public interface RespAdminOperations {
     Map<String, String> configGet(String glob);
 
     /**
-     * Changes settings by their names in Redis, all or none.
+     * Changes settings by their Redis names, all or none.
      *
      * @param pairs alternating names and values
-     * @param mayWait false if the result must be complete at once; a cluster commits replicated settings afterwards then
+     * @param mayWait false if the returned future must already be complete; a cluster then commits replicated settings
+     *     afterwards
      * @return the error line without its leading minus, or empty on success
      */
     CompletableFuture<Optional<String>> configSet(List<String> pairs, boolean mayWait);

@@ -59,11 +59,14 @@ final class RespAuthCommands {
                 login(call, Authenticator.DEFAULT_USER, credential(call, 1), RespReplyEncoder::ok);
             }
             case 3 -> login(call, credential(call, 1), credential(call, 2), RespReplyEncoder::ok);
-            default -> throw RespCommandContext.syntax();
+            default -> throw RespCommandContext.syntaxError();
         }
     }
 
-    /** A name or a password. One that is too long to be valid is truncated, and then refused and audited like any wrong one. */
+    /**
+     * Reads a user name or password. An overlong value is truncated, so that it is refused and audited like any wrong
+     * credential.
+     */
     private static String credential(RespCommandContext call, int index) {
         call.arguments().countCopy(index);
         int length = Math.min(call.length(index), Authenticator.CREDENTIAL_BYTES_MAX);
@@ -77,52 +80,56 @@ final class RespAuthCommands {
      */
     private void login(RespCommandContext call, String user, String password, Consumer<RespReplyEncoder> reply) {
         RespConnection connection = call.connection();
-        String address = connection.client().who().host();
-        boolean isBehind = call.loop().node().isBehindLeader();
-        // A follower verifies refused credentials again, and audits that attempt.
-        Authenticator provisional = isBehind ? authenticator.deferringAudit(_ -> {}) : authenticator;
-        CompletableFuture<ClientIdentity> first = provisional.verifyAuth(user, password, address);
-        if (first.isDone() && !(first.isCompletedExceptionally() && isBehind)) {
+        String address = connection.client().authState().host();
+        boolean isFollower = call.loop().node().isNonLeaderMember();
+        // A follower retries refused credentials after its accounts have caught up, and audits only that second
+        // attempt.
+        Authenticator provisional = isFollower ? authenticator.deferringAudit(_ -> {}) : authenticator;
+        CompletableFuture<ClientIdentity> firstAttempt = provisional.verifyAuth(user, password, address);
+        if (firstAttempt.isDone() && !(firstAttempt.isCompletedExceptionally() && isFollower)) {
             try {
-                identified(connection, first.join(), user, password);
-            } catch (CompletionException failure) {
-                throw refusal(connection, user, failure);
+                completeLogin(connection, firstAttempt.join(), user, password);
+            } catch (CompletionException e) {
+                throw loginError(connection, user, e);
             }
             reply.accept(call.reply());
             return;
         }
         EventExecutor loop = call.loop().eventLoop();
         SuspendedCommand suspension = connection.suspend();
-        connection.stops().add(RespBlockReasons.LOGGING_IN);
-        LeaderTracker leadership = call.loop().node().leadership();
-        CompletableFuture<ClientIdentity> verified = !isBehind
-                ? first
-                : first.exceptionallyCompose(unknown -> Objects.requireNonNull(leadership)
+        connection.blockReasons().add(RespBlockReasons.LOGGING_IN);
+        LeaderTracker leaderTracker = call.loop().node().leadership();
+        CompletableFuture<ClientIdentity> verified = !isFollower
+                ? firstAttempt
+                : firstAttempt.exceptionallyCompose(firstFailure -> Objects.requireNonNull(leaderTracker)
                         .links()
                         .accountsCaughtUp()
-                        .thenComposeAsync(later -> authenticator.verifyAuth(user, password, address), loop));
-        var _ = verified.whenComplete((identity, failure) -> loop.execute(() -> suspension.complete(0, own -> {
+                        .thenComposeAsync(ignored -> authenticator.verifyAuth(user, password, address), loop));
+        var _ = verified.whenComplete((identity, failure) -> loop.execute(() -> suspension.complete(0, encoder -> {
             if (failure == null) {
-                identified(connection, identity, user, password);
-                reply.accept(own);
+                completeLogin(connection, identity, user, password);
+                reply.accept(encoder);
             } else {
-                own.error(refusal(connection, user, failure));
+                encoder.error(loginError(connection, user, failure));
             }
         })));
     }
 
-    /** Takes no {@link RespCommandContext}, which belongs to another connection by the time that a password is verified. */
-    private static void identified(RespConnection connection, ClientIdentity identity, String user, String password) {
-        connection.loop().identified(connection, identity);
+    /**
+     * Applies a successful login. It takes no {@link RespCommandContext}, because the shared context may serve another
+     * connection by the time the password is verified.
+     */
+    private static void completeLogin(RespConnection connection, ClientIdentity identity, String user, String password) {
+        connection.loop().changeIdentity(connection, identity);
         if (connection.loop().node().leadership() != null) {
             connection.client().login(user, password);
         }
     }
 
     /** The error of a failed login. Wrong credentials are noted for ACL LOG. */
-    private static SynapException refusal(RespConnection connection, String user, Throwable failure) {
+    private static SynapException loginError(RespConnection connection, String user, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        SynapException error = cause instanceof SynapException known ? known : new SynapException(ErrorCode.INTERNAL);
+        SynapException error = cause instanceof SynapException synapException ? synapException : new SynapException(ErrorCode.INTERNAL);
         if (error.code() == ErrorCode.WRONG_CREDENTIALS) {
             connection.loop().shared().aclLog().loginFailed(connection, user);
         }
@@ -133,7 +140,7 @@ final class RespAuthCommands {
         RespClientState client = call.connection().client();
         long version = client.isResp3() ? 3 : 2;
         String name = null;
-        int credentials = 0;
+        int credentialsIndex = 0;
         if (call.count() > 1) {
             if (!RespText.isLong(call.address(1), call.length(1))) {
                 throw RespCommandContext.error("Protocol version is not an integer or out of range");
@@ -145,24 +152,24 @@ final class RespAuthCommands {
             }
         }
         for (int i = 2; i < call.count(); i++) {
-            int more = call.count() - i - 1;
-            if (call.is(i, "AUTH") && more >= 2) {
-                credentials = i + 1;
+            int remaining = call.count() - i - 1;
+            if (call.is(i, "AUTH") && remaining >= 2) {
+                credentialsIndex = i + 1;
                 i += 2;
-            } else if (call.is(i, "SETNAME") && more >= 1) {
+            } else if (call.is(i, "SETNAME") && remaining >= 1) {
                 name = RespClientCommands.checkedName(call.text(++i));
             } else {
                 throw RespCommandContext.error("Syntax error in HELLO option '"
-                        + RespCommandTable.cText(call.arguments(), i, Integer.MAX_VALUE)
+                        + RespCommandTable.cString(call.arguments(), i, Integer.MAX_VALUE)
                         + "'");
             }
         }
-        HelloOptions greeting = new HelloOptions(
+        HelloOptions options = new HelloOptions(
                 client, version == 3, name, call.connection().loop().node().role());
-        if (credentials > 0) {
-            login(call, credential(call, credentials), credential(call, credentials + 1), greeting::write);
+        if (credentialsIndex > 0) {
+            login(call, credential(call, credentialsIndex), credential(call, credentialsIndex + 1), options::write);
         } else if (client.identity().isValid()) {
-            greeting.write(call.reply());
+            options.write(call.reply());
         } else {
             throw new SynapException(ErrorCode.UNAUTHENTICATED, HELLO_FIRST);
         }
@@ -192,10 +199,10 @@ final class RespAuthCommands {
     private void reset(RespCommandContext call) {
         RespClientState client = call.connection().client();
         if (client.isSubscriber()) {
-            call.connection().subscriptions().clear();
+            call.connection().pushBuffer().clear();
         }
         client.reset();
-        call.loop().identified(call.connection(), authenticator.guest());
+        call.loop().changeIdentity(call.connection(), authenticator.guest());
         call.reply().setProtocol(false);
         call.reply().simple("RESET");
     }

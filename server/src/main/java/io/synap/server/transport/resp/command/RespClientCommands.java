@@ -63,15 +63,15 @@ final class RespClientCommands {
     }
 
     static String checkedName(String name) {
-        return printable(name, "Client names");
+        return requirePrintable(name, "Client names");
     }
 
-    private static String printable(String text, String what) {
+    private static String requirePrintable(String text, String label) {
         if (text.length() > NAME_BYTES_MAX) {
-            throw RespCommandContext.error(what + " cannot be longer than " + NAME_BYTES_MAX + " bytes.");
+            throw RespCommandContext.error(label + " cannot be longer than " + NAME_BYTES_MAX + " bytes.");
         }
-        if (text.chars().anyMatch(each -> each < '!' || each > '~')) {
-            throw RespCommandContext.error(what + " cannot contain spaces, newlines or special characters.");
+        if (text.chars().anyMatch(c -> c < '!' || c > '~')) {
+            throw RespCommandContext.error(label + " cannot contain spaces, newlines or special characters.");
         }
         return text;
     }
@@ -91,7 +91,7 @@ final class RespClientCommands {
     }
 
     private static void setInfo(RespCommandContext call) {
-        String value = printable(call.text(3), call.text(2).toLowerCase(Locale.ROOT));
+        String value = requirePrintable(call.text(3), call.text(2).toLowerCase(Locale.ROOT));
         if (call.is(2, "LIB-NAME")) {
             state(call).libraryName(value);
         } else if (call.is(2, "LIB-VER")) {
@@ -104,14 +104,14 @@ final class RespClientCommands {
 
     private static void onOrOff(RespCommandContext call) {
         if (!call.is(2, "ON") && !call.is(2, "OFF")) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         call.reply().ok();
     }
 
     private static void reply(RespCommandContext call) {
         if (!state(call).changeReplyMode(call.arguments())) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         if (call.is(2, "ON")) {
             call.reply().ok();
@@ -125,34 +125,34 @@ final class RespClientCommands {
         if (call.count() == 4 && !call.is(3, "TIMEOUT") && !call.is(3, "ERROR")) {
             throw RespCommandContext.error("CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
-        RespConnection connection = shared.clients().byVisibleId(state(call), call.integer(2));
+        RespConnection connection = shared.connectionRegistry().byVisibleId(state(call), call.integer(2));
         boolean withError = call.count() == 4 && call.is(3, "ERROR");
-        call.reply().integer(connection != null && connection.stops().unblock(withError) ? 1 : 0);
+        call.reply().integer(connection != null && connection.blockReasons().unblock(withError) ? 1 : 0);
     }
 
     private void pause(RespCommandContext call) {
         if (call.count() > 4) {
             throw SubcommandDispatcher.wrongArguments(call, "CLIENT");
         }
-        boolean all = call.count() == 3 || call.is(3, "ALL");
-        if (!all && !call.is(3, "WRITE")) {
+        boolean pausesAll = call.count() == 3 || call.is(3, "ALL");
+        if (!pausesAll && !call.is(3, "WRITE")) {
             throw RespCommandContext.error("CLIENT PAUSE mode must be WRITE or ALL");
         }
         long now = call.access().now();
-        shared.pause(new ClientPause(now + call.timeoutMillis(2), all), now);
-        call.loop().pauses().refresh();
+        shared.pause(new ClientPause(now + call.timeoutMillis(2), pausesAll), now);
+        call.loop().pauseGate().refresh();
         if (call.isAtomic()) {
             call.reply().ok();
             return;
         }
         SuspendedCommand waiting = call.connection().suspend();
         // Batches of other event loops may have started before the pause. The reply is sent when they have ended.
-        shared.onceBatchesEnd(() -> waiting.completeFromAnywhere(RespReplyEncoder::ok));
+        shared.afterCurrentBatches(() -> waiting.completeFromAnyThread(RespReplyEncoder::ok));
     }
 
     private void unpause(RespCommandContext call) {
         shared.unpause();
-        call.loop().pauses().refresh();
+        call.loop().pauseGate().refresh();
         call.reply().ok();
     }
 
@@ -163,24 +163,24 @@ final class RespClientCommands {
     }
 
     private void list(RespCommandContext call) {
-        Predicate<RespClientState> wanted = each -> true;
+        Predicate<RespClientState> filter = candidate -> true;
         if (call.count() == 4 && call.is(2, "TYPE")) {
-            wanted = ofType(call, 3);
+            filter = ofType(call, 3);
         } else if (call.count() > 3 && call.is(2, "ID")) {
             List<Long> ids = new ArrayList<>();
             for (int i = 3; i < call.count(); i++) {
                 ids.add(clientId(call, i, "Invalid client ID"));
             }
-            wanted = each -> ids.contains(each.id());
+            filter = candidate -> ids.contains(candidate.id());
         } else if (call.count() != 2) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         StringBuilder text = new StringBuilder();
-        List<RespConnection> all = new ArrayList<>(shared.clients().all());
-        all.sort(Comparator.comparingLong(each -> each.client().id()));
-        for (RespConnection each : all) {
-            if (wanted.test(each.client())) {
-                text.append(RespClientListEntry.describe(each, call.access().now()))
+        List<RespConnection> connections = new ArrayList<>(shared.connectionRegistry().all());
+        connections.sort(Comparator.comparingLong(candidate -> candidate.client().id()));
+        for (RespConnection candidate : connections) {
+            if (filter.test(candidate.client())) {
+                text.append(RespClientListEntry.describe(candidate, call.access().now()))
                         .append('\n');
             }
         }
@@ -190,17 +190,17 @@ final class RespClientCommands {
     private static Predicate<RespClientState> ofType(RespCommandContext call, int argument) {
         String type = call.text(argument).toLowerCase(Locale.ROOT);
         return switch (type) {
-            case "normal" -> each -> !each.isSubscriber();
+            case "normal" -> candidate -> !candidate.isSubscriber();
             case "pubsub" -> RespClientState::isSubscriber;
-            case "replica", "slave", "master" -> each -> false;
+            case "replica", "slave", "master" -> candidate -> false;
             default -> throw RespCommandContext.error("Unknown client type '" + call.text(argument) + "'");
         };
     }
 
-    private static long clientId(RespCommandContext call, int argument, String complaint) {
+    private static long clientId(RespCommandContext call, int argument, String errorMessage) {
         long id = call.integerOr(argument, 0);
         if (id < 1) {
-            throw RespCommandContext.error(complaint);
+            throw RespCommandContext.error(errorMessage);
         }
         return id;
     }
@@ -211,52 +211,55 @@ final class RespClientCommands {
             return;
         }
         if (call.count() % 2 != 0) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
-        Predicate<RespConnection> chosen = each -> true;
+        Predicate<RespConnection> matches = candidate -> true;
         boolean skipMe = true;
-        boolean named = false;
-        boolean filtered = false;
+        boolean hasIdOrAddress = false;
+        boolean hasOtherFilter = false;
         for (int i = 2; i < call.count(); i += 2) {
             if (call.is(i, "SKIPME")) {
-                skipMe = yes(call, i + 1);
+                skipMe = parseYesOrNo(call, i + 1);
             } else {
-                chosen = chosen.and(filter(call, i));
-                boolean name = call.is(i, "ID") || call.is(i, "ADDR");
-                named |= name;
-                filtered |= !name;
+                matches = matches.and(filter(call, i));
+                boolean isIdOrAddress = call.is(i, "ID") || call.is(i, "ADDR");
+                hasIdOrAddress |= isIdOrAddress;
+                hasOtherFilter |= !isIdOrAddress;
             }
         }
         int killed = 0;
-        for (RespConnection each : shared.clients().all()) {
-            if (chosen.test(each) && !(skipMe && each == call.connection())) {
-                close(call, each);
+        for (RespConnection candidate : shared.connectionRegistry().all()) {
+            if (matches.test(candidate) && !(skipMe && candidate == call.connection())) {
+                close(call, candidate);
                 killed++;
             }
         }
-        if (killed == 0 && named && !filtered) {
-            killed = killElsewhere(call);
+        if (killed == 0 && hasIdOrAddress && !hasOtherFilter) {
+            killed = killOnOtherTransports(call);
         }
         call.reply().integer(killed);
     }
 
-    /** IDs and addresses also select connections of other transports; the other options do not. */
-    private int killElsewhere(RespCommandContext call) {
-        Predicate<ClientRegistry.Client> chosen = each -> shared.clients().byId(each.id()) == null;
+    /**
+     * Closes matching connections of other transports, and returns their number. Only the ID and ADDR filters apply to
+     * them.
+     */
+    private int killOnOtherTransports(RespCommandContext call) {
+        Predicate<ClientRegistry.Client> matches = candidate -> shared.connectionRegistry().byId(candidate.id()) == null;
         for (int i = 2; i < call.count(); i += 2) {
             String value = call.text(i + 1);
             if (call.is(i, "ID")) {
-                chosen = chosen.and(each -> Long.toString(each.id()).equals(value));
+                matches = matches.and(candidate -> Long.toString(candidate.id()).equals(value));
             } else if (call.is(i, "ADDR")) {
-                chosen = chosen.and(each -> each.address().equals(value));
+                matches = matches.and(candidate -> candidate.address().equals(value));
             }
         }
-        return shared.node().clients().disconnect(chosen);
+        return shared.node().clients().disconnect(matches);
     }
 
-    private static boolean yes(RespCommandContext call, int argument) {
+    private static boolean parseYesOrNo(RespCommandContext call, int argument) {
         if (!call.is(argument, "YES") && !call.is(argument, "NO")) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         return call.is(argument, "YES");
     }
@@ -265,39 +268,39 @@ final class RespClientCommands {
         String value = call.text(option + 1);
         if (call.is(option, "ID")) {
             long id = clientId(call, option + 1, "client-id should be greater than 0");
-            return each -> each.client().id() == id;
+            return candidate -> candidate.client().id() == id;
         }
         if (call.is(option, "ADDR")) {
-            return each -> each.client().address().equals(value);
+            return candidate -> candidate.client().address().equals(value);
         }
         if (call.is(option, "LADDR")) {
-            return each -> each.client().localAddress().equals(value);
+            return candidate -> candidate.client().localAddress().equals(value);
         }
         if (call.is(option, "TYPE")) {
             Predicate<RespClientState> type = ofType(call, option + 1);
-            return each -> type.test(each.client());
+            return candidate -> type.test(candidate.client());
         }
         if (call.is(option, "USER")) {
             String user = call.utf8(option + 1);
             if (!user.equals("default") && accounts.directory().user(user) == null) {
                 throw RespCommandContext.error("No such user '" + value + "'");
             }
-            return each -> each.client().user().equals(user);
+            return candidate -> candidate.client().user().equals(user);
         }
-        throw RespCommandContext.syntax();
+        throw RespCommandContext.syntaxError();
     }
 
     private void killByAddress(RespCommandContext call) {
         String address = call.text(2);
         @Nullable RespConnection found = null;
-        for (RespConnection each : shared.clients().all()) {
-            if (each.client().address().equals(address)) {
-                found = each;
+        for (RespConnection candidate : shared.connectionRegistry().all()) {
+            if (candidate.client().address().equals(address)) {
+                found = candidate;
             }
         }
         if (found != null) {
             close(call, found);
-        } else if (shared.node().clients().disconnect(each -> each.address().equals(address)) == 0) {
+        } else if (shared.node().clients().disconnect(candidate -> candidate.address().equals(address)) == 0) {
             throw RespCommandContext.error("No such client");
         }
         call.reply().ok();
@@ -307,7 +310,7 @@ final class RespClientCommands {
         if (victim == call.connection()) {
             victim.closeWhenSent();
         } else {
-            victim.abortFromAnywhere();
+            victim.abortFromAnyThread();
         }
     }
 }

@@ -27,8 +27,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The cluster in Redis' format, for clients that find the right server by themselves: the leader of a group has its
- * slots, and the other members are its replicas. Confined to one event loop.
+ * CLUSTER, READONLY, READWRITE and ASKING, for Redis Cluster clients. The leader of a shard group is shown as the
+ * master of its slots, and the other members as its replicas. Confined to one event loop.
  */
 final class RespClusterCommands {
     private static final String DISABLED = "This instance has cluster support disabled";
@@ -55,27 +55,27 @@ final class RespClusterCommands {
         table.add(ConnectionCommandDescriptors.READONLY, call -> setStaleReads(call, true));
         table.add(ConnectionCommandDescriptors.READWRITE, call -> setStaleReads(call, false));
         table.add(ConnectionCommandDescriptors.ASKING, call -> {
-            leadership();
+            requireLeaderTracker();
             call.reply().ok();
         });
     }
 
-    private LeaderTracker leadership() {
-        return joined(node);
+    private LeaderTracker requireLeaderTracker() {
+        return requireCluster(node);
     }
 
-    static LeaderTracker joined(DataNode member) {
-        LeaderTracker leadership = member.leadership();
-        if (leadership == null) {
+    static LeaderTracker requireCluster(DataNode member) {
+        LeaderTracker leaderTracker = member.leadership();
+        if (leaderTracker == null) {
             throw RespCommandContext.error(DISABLED);
         }
-        return leadership;
+        return leaderTracker;
     }
 
-    private void setStaleReads(RespCommandContext call, boolean accepts) {
-        leadership();
-        call.connection().client().allowsStaleReads(accepts);
-        call.connection().client().learnsSlots();
+    private void setStaleReads(RespCommandContext call, boolean allowed) {
+        requireLeaderTracker();
+        call.connection().client().allowsStaleReads(allowed);
+        call.connection().client().markClusterAware();
         call.reply().ok();
     }
 
@@ -84,25 +84,28 @@ final class RespClusterCommands {
     }
 
     private String ownId() {
-        return id(node.groups().self(), leadership().self());
+        return id(node.groups().ownGroup(), requireLeaderTracker().self());
     }
 
-    /** Members are known by names, which other groups can use too; Redis has 40 hexadecimal digits. */
+    /**
+     * Returns a Redis node ID of 40 hexadecimal digits. It is a hash of the group and the member name, because names
+     * are unique only within a group.
+     */
     static String id(int group, String member) {
         String name = group == ShardGroupTopology.FIRST ? member : group + " " + member;
         try {
             byte[] hash = MessageDigest.getInstance("SHA-1").digest(name.getBytes(StandardCharsets.UTF_8));
             return HexFormat.of().formatHex(hash);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
         }
     }
 
     /**
-     * A shard group.
+     * A shard group as Redis Cluster clients see it.
      *
-     * @param members its leader first; none if that is not known
-     * @param ranges the first and the last slot of each
+     * @param members the members, leader first; empty if the leader is unknown
+     * @param ranges the slot ranges, each as its first and last slot
      */
     private record ShardGroupView(int group, List<Server> members, List<int[]> ranges) {
 
@@ -110,90 +113,90 @@ final class RespClusterCommands {
             return RespClusterCommands.id(group, member.name());
         }
 
-        boolean leads(Server member) {
+        boolean isLeader(Server member) {
             return member.equals(members.getFirst());
         }
     }
 
-    /** The own group, and the leaders of the others. */
-    private List<ShardGroupView> parts() {
-        ShardGroupTopology groups = node.groups();
-        LeaderTracker leadership = leadership();
-        List<ShardGroupView> parts = new ArrayList<>();
-        Server leader = leadership.leader();
-        Stream<Server> own = leader == null
+    /** Returns this node's group with all members, followed by the other groups with only their leaders. */
+    private List<ShardGroupView> groupViews() {
+        ShardGroupTopology topology = node.groups();
+        LeaderTracker leaderTracker = requireLeaderTracker();
+        List<ShardGroupView> groupViews = new ArrayList<>();
+        Server leader = leaderTracker.leader();
+        Stream<Server> ownMembers = leader == null
                 ? Stream.of()
-                : Stream.concat(Stream.of(leader), leadership.servers().stream().filter(each -> !each.equals(leader)));
-        parts.add(part(groups.self(), own));
-        groups.others().forEach(group -> parts.add(part(group, Stream.ofNullable(groups.leader(group)))));
-        return parts;
+                : Stream.concat(Stream.of(leader), leaderTracker.servers().stream().filter(member -> !member.equals(leader)));
+        groupViews.add(groupView(topology.ownGroup(), ownMembers));
+        topology.others().forEach(group -> groupViews.add(groupView(group, Stream.ofNullable(topology.leader(group)))));
+        return groupViews;
     }
 
-    private ShardGroupView part(int group, Stream<Server> members) {
+    private ShardGroupView groupView(int group, Stream<Server> members) {
         List<int[]> ranges = new ArrayList<>();
-        for (long rest = node.groups().shardsOf(group); rest != 0; ) {
-            int first = Long.numberOfTrailingZeros(rest);
-            int end = first + Long.numberOfTrailingZeros(~(rest >>> first));
+        for (long remainingShards = node.groups().shardsOf(group); remainingShards != 0; ) {
+            int first = Long.numberOfTrailingZeros(remainingShards);
+            int end = first + Long.numberOfTrailingZeros(~(remainingShards >>> first));
             ranges.add(new int[] {HashSlots.firstSlot(first), HashSlots.firstSlot(end) - 1});
-            rest = end == HashSlots.SHARDS ? 0 : rest & -1L << end;
+            remainingShards = end == HashSlots.SHARDS ? 0 : remainingShards & -1L << end;
         }
         return new ShardGroupView(
-                group, members.filter(each -> each.ports().resp() > 0).toList(), ranges);
+                group, members.filter(member -> member.ports().resp() > 0).toList(), ranges);
     }
 
     private void info(RespCommandContext call) {
-        List<ShardGroupView> parts = parts();
-        int served = parts.stream()
-                .filter(each -> !each.members.isEmpty())
-                .flatMap(each -> each.ranges.stream())
+        List<ShardGroupView> groupViews = groupViews();
+        int served = groupViews.stream()
+                .filter(view -> !view.members.isEmpty())
+                .flatMap(view -> view.ranges.stream())
                 .mapToInt(range -> range[1] - range[0] + 1)
                 .sum();
-        Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("cluster_state", served == HashSlots.SLOTS ? "ok" : "fail");
-        facts.put("cluster_slots_assigned", HashSlots.SLOTS);
-        facts.put("cluster_slots_ok", served);
-        facts.put("cluster_slots_pfail", 0);
-        facts.put("cluster_slots_fail", HashSlots.SLOTS - served);
-        facts.put(
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("cluster_state", served == HashSlots.SLOTS ? "ok" : "fail");
+        fields.put("cluster_slots_assigned", HashSlots.SLOTS);
+        fields.put("cluster_slots_ok", served);
+        fields.put("cluster_slots_pfail", 0);
+        fields.put("cluster_slots_fail", HashSlots.SLOTS - served);
+        fields.put(
                 "cluster_known_nodes",
-                leadership().servers().size()
-                        + parts.stream()
+                requireLeaderTracker().servers().size()
+                        + groupViews.stream()
                                 .skip(1)
-                                .mapToInt(each -> each.members.size())
+                                .mapToInt(view -> view.members.size())
                                 .sum());
-        facts.put(
+        fields.put(
                 "cluster_size",
-                parts.stream().filter(each -> !each.ranges.isEmpty()).count());
+                groupViews.stream().filter(view -> !view.ranges.isEmpty()).count());
         StringBuilder text = new StringBuilder();
-        facts.forEach(
+        fields.forEach(
                 (name, value) -> text.append(name).append(':').append(value).append("\r\n"));
         call.reply().verbatim(text.toString());
     }
 
     /** The groups that have a leader. */
     private List<ShardGroupView> groupsWithLeader(RespCommandContext call) {
-        LeaderTracker leadership = leadership();
-        call.connection().client().learnsSlots();
-        if (leadership.leader() == null) {
+        LeaderTracker leaderTracker = requireLeaderTracker();
+        call.connection().client().markClusterAware();
+        if (leaderTracker.leader() == null) {
             throw new SynapException(ErrorCode.NO_LEADER);
         }
-        return parts().stream().filter(each -> !each.members.isEmpty()).toList();
+        return groupViews().stream().filter(view -> !view.members.isEmpty()).toList();
     }
 
     private void slots(RespCommandContext call) {
-        List<ShardGroupView> parts = groupsWithLeader(call);
+        List<ShardGroupView> groupViews = groupsWithLeader(call);
         RespReplyEncoder reply = call.reply();
-        reply.array(parts.stream().mapToInt(each -> each.ranges.size()).sum());
-        for (ShardGroupView part : parts) {
-            for (int[] range : part.ranges) {
-                reply.array(2 + part.members.size());
+        reply.array(groupViews.stream().mapToInt(view -> view.ranges.size()).sum());
+        for (ShardGroupView groupView : groupViews) {
+            for (int[] range : groupView.ranges) {
+                reply.array(2 + groupView.members.size());
                 reply.integer(range[0]);
                 reply.integer(range[1]);
-                for (Server each : part.members) {
+                for (Server member : groupView.members) {
                     reply.array(4);
-                    reply.bulk(RedisClusterAddress.host(each));
-                    reply.integer(each.ports().resp());
-                    reply.bulk(part.id(each));
+                    reply.bulk(RedisClusterAddress.host(member));
+                    reply.integer(member.ports().resp());
+                    reply.bulk(groupView.id(member));
                     reply.map(0);
                 }
             }
@@ -201,23 +204,23 @@ final class RespClusterCommands {
     }
 
     private void shards(RespCommandContext call) {
-        List<ShardGroupView> parts = groupsWithLeader(call);
+        List<ShardGroupView> groupViews = groupsWithLeader(call);
         RespReplyEncoder reply = call.reply();
-        reply.array(parts.size());
-        for (ShardGroupView part : parts) {
+        reply.array(groupViews.size());
+        for (ShardGroupView groupView : groupViews) {
             reply.map(2);
             reply.bulk("slots");
-            reply.array(2 * part.ranges.size());
-            part.ranges.stream().flatMapToInt(IntStream::of).forEach(reply::integer);
+            reply.array(2 * groupView.ranges.size());
+            groupView.ranges.stream().flatMapToInt(IntStream::of).forEach(reply::integer);
             reply.bulk("nodes");
-            reply.array(part.members.size());
-            for (Server each : part.members) {
+            reply.array(groupView.members.size());
+            for (Server member : groupView.members) {
                 reply.map(7);
-                reply.field("id", part.id(each));
-                reply.field("port", each.ports().resp());
-                reply.field("ip", RedisClusterAddress.host(each));
-                reply.field("endpoint", RedisClusterAddress.host(each));
-                reply.field("role", part.leads(each) ? "master" : "replica");
+                reply.field("id", groupView.id(member));
+                reply.field("port", member.ports().resp());
+                reply.field("ip", RedisClusterAddress.host(member));
+                reply.field("endpoint", RedisClusterAddress.host(member));
+                reply.field("role", groupView.isLeader(member) ? "master" : "replica");
                 reply.field("replication-offset", 0);
                 reply.field("health", "online");
             }
@@ -226,17 +229,17 @@ final class RespClusterCommands {
 
     private void nodes(RespCommandContext call) {
         StringBuilder text = new StringBuilder();
-        for (ShardGroupView part : groupsWithLeader(call)) {
-            for (Server each : part.members) {
-                boolean leads = part.leads(each);
+        for (ShardGroupView groupView : groupsWithLeader(call)) {
+            for (Server member : groupView.members) {
+                boolean isLeader = groupView.isLeader(member);
                 StringJoiner line = new StringJoiner(" ", "", "\n");
-                line.add(part.id(each));
-                line.add(RedisClusterAddress.of(each) + "@" + each.ports().resp());
-                line.add((part.id(each).equals(ownId()) ? "myself," : "") + (leads ? "master" : "slave"));
-                line.add(leads ? "-" : part.id(part.members.getFirst()));
-                line.add("0 0 " + part.group + " connected");
-                if (leads) {
-                    part.ranges.forEach(range -> line.add(range[0] + "-" + range[1]));
+                line.add(groupView.id(member));
+                line.add(RedisClusterAddress.of(member) + "@" + member.ports().resp());
+                line.add((groupView.id(member).equals(ownId()) ? "myself," : "") + (isLeader ? "master" : "slave"));
+                line.add(isLeader ? "-" : groupView.id(groupView.members.getFirst()));
+                line.add("0 0 " + groupView.group + " connected");
+                if (isLeader) {
+                    groupView.ranges.forEach(range -> line.add(range[0] + "-" + range[1]));
                 }
                 text.append(line);
             }

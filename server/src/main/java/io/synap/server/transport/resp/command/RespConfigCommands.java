@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** CONFIG: shows and changes settings by their names in Redis. Confined to one event loop. */
 final class RespConfigCommands {
-    // Each pattern is compared with every name, on the event loop.
+    // The patterns are limited because each is compared with every setting name, on the event loop.
     private static final int PATTERNS_MAX = 1000;
     private static final int PATTERNS_BYTES_MAX = 16 * 1024;
 
@@ -57,7 +57,7 @@ final class RespConfigCommands {
         }
         // The configuration has 0 where the system selected the port.
         found.computeIfPresent("port", (name, configured) -> Integer.toString(shared.port()));
-        // It follows memory.max at the start, which can have changed since.
+        // This limit is derived from memory.max at startup, which may have changed since.
         found.computeIfPresent(
                 "proto-max-bulk-len",
                 (name, configured) ->
@@ -72,7 +72,7 @@ final class RespConfigCommands {
 
     private void set(RespCommandContext call) {
         if (call.count() % 2 != 0) {
-            throw call.arity();
+            throw call.arityError();
         }
         List<String> pairs = new ArrayList<>(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
@@ -81,13 +81,13 @@ final class RespConfigCommands {
         CompletableFuture<Optional<String>> result =
                 admin.configSet(pairs, !call.access().isInTransaction());
         if (result.isDone() && !result.isCompletedExceptionally()) {
-            answer(call.reply(), result.resultNow());
+            writeResult(call.reply(), result.resultNow());
         } else {
-            call.caller().suspend().completeAfter(result, RespConfigCommands::answer);
+            call.caller().suspend().completeAfter(result, RespConfigCommands::writeResult);
         }
     }
 
-    private static void answer(RespReplyEncoder reply, Optional<String> error) {
+    private static void writeResult(RespReplyEncoder reply, Optional<String> error) {
         error.ifPresentOrElse(reply::error, reply::ok);
     }
 

@@ -26,12 +26,12 @@ final class RespConnectionCommands {
         switch (call.count()) {
             case 1 -> call.reply().simple("PONG");
             case 2 -> call.reply().bulk(call.address(1), call.length(1));
-            default -> throw call.arity();
+            default -> throw call.arityError();
         }
     }
 
     private static void select(RespCommandContext call) {
-        int database = RespKeyArguments.database(call.smallInteger(1));
+        int database = RespKeyArguments.database(call.int32(1));
         call.caller().client().select(database);
         call.access().select(database);
         call.reply().ok();

@@ -40,8 +40,8 @@ final class RespInfoCommand {
             "cluster",
             "keyspace");
 
-    private static final List<String> DEFAULT =
-            SECTIONS.stream().filter(each -> !each.equals("commandstats")).toList();
+    private static final List<String> DEFAULT_SECTIONS =
+            SECTIONS.stream().filter(section -> !section.equals("commandstats")).toList();
     private static final double MEBIBYTE = 1024.0 * 1024.0;
 
     private final RespAdminOperations admin;
@@ -65,23 +65,23 @@ final class RespInfoCommand {
     }
 
     private void info(RespCommandContext call) {
-        Set<String> wanted = new LinkedHashSet<>();
+        Set<String> requestedSections = new LinkedHashSet<>();
         for (int i = 1; i < call.count(); i++) {
             String section = call.text(i).toLowerCase(Locale.ROOT);
             if (section.equals("all") || section.equals("everything")) {
-                wanted.addAll(SECTIONS);
+                requestedSections.addAll(SECTIONS);
             } else if (section.equals("default")) {
-                wanted.addAll(DEFAULT);
+                requestedSections.addAll(DEFAULT_SECTIONS);
             } else {
-                wanted.add(section);
+                requestedSections.add(section);
             }
         }
         if (call.count() == 1) {
-            wanted.addAll(DEFAULT);
+            requestedSections.addAll(DEFAULT_SECTIONS);
         }
         StringBuilder text = new StringBuilder();
         for (String section : SECTIONS) {
-            if (wanted.contains(section)) {
+            if (requestedSections.contains(section)) {
                 if (!text.isEmpty()) {
                     text.append("\r\n");
                 }
@@ -102,14 +102,14 @@ final class RespInfoCommand {
             case "persistence" -> persistence(lines);
             case "stats" -> statistics(lines);
             case "replication" -> replication.describe(lines);
-            case "commandstats" -> shared.statistics().commands(lines);
-            case "errorstats" -> shared.statistics().errors(lines);
+            case "commandstats" -> shared.statistics().addCommandStats(lines);
+            case "errorstats" -> shared.statistics().addErrorStats(lines);
             case "cpu" -> cpu(lines);
             case "cluster" -> lines.put("cluster_enabled", shared.node().leadership() == null ? 0 : 1);
             default -> keyspace(lines, call);
         }
         admin.info(name, lines::put);
-        InfoPermissionFilter.visible(lines, call.allowed().rights())
+        InfoPermissionFilter.visible(lines, call.accessFilter().permissions())
                 .forEach((field, value) ->
                         text.append(field).append(':').append(value).append("\r\n"));
     }
@@ -130,81 +130,81 @@ final class RespInfoCommand {
     }
 
     private void clients(Map<String, Object> lines) {
-        lines.put("connected_clients", shared.clients().open());
+        lines.put("connected_clients", shared.connectionRegistry().openCount());
         lines.put("cluster_connections", 0);
-        lines.put("maxclients", shared.tuning().connectionsMax());
-        lines.put("blocked_clients", blocked());
-        lines.put("total_blocking_keys", blockingKeys());
+        lines.put("maxclients", shared.dynamicSettings().connectionsMax());
+        lines.put("blocked_clients", blockedClientCount());
+        lines.put("total_blocking_keys", blockingKeyCount());
         lines.put(
                 "tracking_clients",
-                shared.clients().all().stream()
-                        .filter(each -> each.client().tracking() != null)
+                shared.connectionRegistry().all().stream()
+                        .filter(connection -> connection.client().tracking() != null)
                         .count());
     }
 
-    private long blocked() {
-        return shared.clients().all().stream()
+    private long blockedClientCount() {
+        return shared.connectionRegistry().all().stream()
                 .filter(RespClientListEntry::isWaiting)
                 .count();
     }
 
-    private long blockingKeys() {
-        return shared.clients().all().stream()
-                .map(each -> each.stops().suspension())
+    private long blockingKeyCount() {
+        return shared.connectionRegistry().all().stream()
+                .map(element -> element.blockReasons().suspension())
                 .filter(Objects::nonNull)
-                .flatMap(each -> each.awaited.stream())
+                .flatMap(element -> element.awaitedResources.stream())
                 .distinct()
                 .count();
     }
 
     private void memory(Map<String, Object> lines) {
         DataNode node = shared.node();
-        Runtime java = Runtime.getRuntime();
+        Runtime runtime = Runtime.getRuntime();
         long used = node.engine().usedBytes();
         long max = node.budget().maxBytes();
         lines.put("used_memory", used);
-        lines.put("used_memory_human", human(used));
+        lines.put("used_memory_human", humanReadable(used));
         long resident = ProcessMetrics.residentBytes();
         lines.put("used_memory_rss", resident);
-        lines.put("used_memory_rss_human", human(resident));
+        lines.put("used_memory_rss_human", humanReadable(resident));
         long peak = shared.statistics().peakBytes(used);
         lines.put("used_memory_peak", peak);
-        lines.put("used_memory_peak_human", human(peak));
-        lines.put("used_memory_peak_perc", RespInfoStatistics.twoPlaces(100.0 * used / Math.max(1, peak)) + "%");
+        lines.put("used_memory_peak_human", humanReadable(peak));
+        lines.put("used_memory_peak_perc", RespInfoStatistics.formatTwoDecimals(100.0 * used / Math.max(1, peak)) + "%");
         lines.put("used_memory_dataset", used);
-        lines.put("used_memory_messages", node.engine().familyBytes());
+        lines.put("used_memory_messages", node.engine().nonKeyBytes());
         lines.put("allocator_allocated", node.engine().reservedBytes());
-        lines.put("java_heap_used", java.totalMemory() - java.freeMemory());
-        lines.put("java_heap_max", java.maxMemory());
+        lines.put("java_heap_used", runtime.totalMemory() - runtime.freeMemory());
+        lines.put("java_heap_max", runtime.maxMemory());
         if (ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system) {
             lines.put("total_system_memory", system.getTotalMemorySize());
         }
         lines.put("maxmemory", max);
-        lines.put("maxmemory_human", human(max));
-        lines.put("maxmemory_messages", node.budget().familiesMaxBytes());
+        lines.put("maxmemory_human", humanReadable(max));
+        lines.put("maxmemory_messages", node.budget().messagingMaxBytes());
         lines.put("maxmemory_policy", node.budget().policy().text());
         lines.put(
                 "mem_fragmentation_ratio",
-                RespInfoStatistics.twoPlaces(used == 0 ? 1 : node.engine().reservedBytes() / (double) used));
+                RespInfoStatistics.formatTwoDecimals(used == 0 ? 1 : node.engine().reservedBytes() / (double) used));
         lines.put("mem_fragmentation_bytes", Math.max(0, node.engine().reservedBytes() - used));
-        lines.put("mem_clients_normal", shared.buffers().taken());
+        lines.put("mem_clients_normal", shared.buffers().usedBytes());
         lines.put("mem_allocator", "synap");
     }
 
-    private static String human(long bytes) {
-        return RespInfoStatistics.twoPlaces(bytes / MEBIBYTE) + "M";
+    private static String humanReadable(long bytes) {
+        return RespInfoStatistics.formatTwoDecimals(bytes / MEBIBYTE) + "M";
     }
 
     private void persistence(Map<String, Object> lines) {
-        boolean kept = shared.node().synced() != Long.MAX_VALUE;
+        boolean isPersistent = shared.node().synced() != Long.MAX_VALUE;
         lines.put("loading", shared.node().role() == ReplicationRole.LOADING ? 1 : 0);
         lines.put("rdb_last_save_time", shared.lastSaveSeconds(admin.lastSnapshotMillis()));
-        lines.put("aof_enabled", kept ? 1 : 0);
+        lines.put("aof_enabled", isPersistent ? 1 : 0);
         lines.put("aof_last_write_status", shared.node().failure() == null ? "ok" : "err");
     }
 
     private void statistics(Map<String, Object> lines) {
-        shared.statistics().totals(lines);
+        shared.statistics().addTotals(lines);
         lines.put("evicted_keys", shared.node().evictedKeys());
         familyStats.accept(lines);
     }
@@ -223,7 +223,7 @@ final class RespInfoCommand {
     private void keyspace(Map<String, Object> lines, RespCommandContext call) {
         for (int database = 0; database < EncodedOperation.DATABASES; database++) {
             KeyCounts counts = KeyCounts.of(call.access(), database);
-            long keys = counts.keys() + shared.node().serverRooms().otherCount(database);
+            long keys = counts.keys() + shared.node().internalRooms().userRoomCount(database);
             if (keys > 0) {
                 long expiring = counts.expiring() + shared.node().engine().expiringRoomCount(database);
                 lines.put("db" + database, "keys=" + keys + ",expires=" + expiring + ",avg_ttl=0");

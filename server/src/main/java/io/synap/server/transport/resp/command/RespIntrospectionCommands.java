@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 /** COMMAND: describes all commands. Confined to one event loop. */
 final class RespIntrospectionCommands {
     /** A command, or a subcommand with the specification of its command. */
-    private record Named(
-            String name, String summary, CommandSpec spec, int arity, KeySpec keys, List<Named> subcommands) {
-        Stream<Named> withSubcommands() {
+    private record CommandInfo(
+            String name, String summary, CommandSpec spec, int arity, KeySpec keys, List<CommandInfo> subcommands) {
+        Stream<CommandInfo> withSubcommands() {
             return Stream.concat(Stream.of(this), subcommands.stream());
         }
 
@@ -43,14 +43,14 @@ final class RespIntrospectionCommands {
     private static final Set<String> KEY_SUBCOMMANDS =
             Set.of("memory|usage", "object|encoding", "object|freq", "object|idletime", "object|refcount");
 
-    /** Longer than any name. */
+    /** A length that exceeds every command name. */
     private static final int NAME_CHARS_MAX = 64;
 
     /** The options that name a destination. */
-    private static final List<String> STORES = List.of("STORE", "STOREDIST");
+    private static final List<String> STORE_OPTIONS = List.of("STORE", "STOREDIST");
 
-    private final Map<String, Named> byName = new HashMap<>();
-    private final List<Named> all = new ArrayList<>();
+    private final Map<String, CommandInfo> byName = new HashMap<>();
+    private final List<CommandInfo> allCommands = new ArrayList<>();
     private final SubcommandDispatcher subcommands = new SubcommandDispatcher("COMMAND");
 
     void register(RespCommandTable table) {
@@ -58,7 +58,7 @@ final class RespIntrospectionCommands {
                 "COUNT",
                 2,
                 "Return the number of commands.",
-                call -> call.reply().integer(all(call).size()));
+                call -> call.reply().integer(allCommands(call).size()));
         subcommands.add("INFO", -2, "Describe commands.", this::info);
         subcommands.add("DOCS", -2, "Explain commands.", this::docs);
         subcommands.add("LIST", -2, "Return the names of commands.", this::list);
@@ -68,42 +68,42 @@ final class RespIntrospectionCommands {
                 -4,
                 "Return the keys of a command, and how it uses them.",
                 call -> getKeys(call, true));
-        table.add(ServerCommandDescriptors.COMMAND_COMMAND, subcommands.alone(this::command));
+        table.add(ServerCommandDescriptors.COMMAND_COMMAND, subcommands.defaultHandler(this::command));
     }
 
     /** All commands. They are collected at the first use, when every family has registered its subcommands. */
-    private List<Named> all(RespCommandContext call) {
-        if (all.isEmpty()) {
+    private List<CommandInfo> allCommands(RespCommandContext call) {
+        if (allCommands.isEmpty()) {
             for (CommandSpec spec : CommandCatalogue.ALL) {
                 if (!spec.redisName().isEmpty()) {
                     add(spec, call.loop().commands().subcommands(spec));
                 }
             }
         }
-        return all;
+        return allCommands;
     }
 
     private void add(CommandSpec spec, List<SubcommandDispatcher.Subcommand> registered) {
-        List<Named> children = new ArrayList<>();
-        for (SubcommandDispatcher.Subcommand each : registered) {
-            String name = each.fullName();
+        List<CommandInfo> children = new ArrayList<>();
+        for (SubcommandDispatcher.Subcommand entry : registered) {
+            String name = entry.fullName();
             KeySpec inherited = name.endsWith("|help") ? KeySpec.NONE : spec.keys();
             KeySpec keys = KEY_SUBCOMMANDS.contains(name) ? KeySpec.AFTER_SUBCOMMAND : inherited;
-            children.add(new Named(name, each.summary(), spec, each.arity(), keys, List.of()));
+            children.add(new CommandInfo(name, entry.summary(), spec, entry.arity(), keys, List.of()));
         }
         String name = spec.redisName().toLowerCase(Locale.ROOT);
-        Named command = new Named(name, spec.summary(), spec, spec.arity(), spec.keys(), children);
-        all.add(command);
-        command.withSubcommands().forEach(each -> byName.put(each.name(), each));
+        CommandInfo command = new CommandInfo(name, spec.summary(), spec, spec.arity(), spec.keys(), children);
+        allCommands.add(command);
+        command.withSubcommands().forEach(entry -> byName.put(entry.name(), entry));
     }
 
     private void command(RespCommandContext call) {
-        call.reply().array(all(call).size());
-        all.forEach(each -> describe(call.reply(), each));
+        call.reply().array(allCommands(call).size());
+        allCommands.forEach(entry -> describe(call.reply(), entry));
     }
 
-    private @Nullable Named named(RespCommandContext call, int argument) {
-        var _ = all(call);
+    private @Nullable CommandInfo findCommand(RespCommandContext call, int argument) {
+        var _ = allCommands(call);
         return byName.get(call.arguments().latin1(argument, NAME_CHARS_MAX).toLowerCase(Locale.ROOT));
     }
 
@@ -114,16 +114,16 @@ final class RespIntrospectionCommands {
         }
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
-            Named wanted = named(call, i);
-            if (wanted == null) {
+            CommandInfo requested = findCommand(call, i);
+            if (requested == null) {
                 call.reply().nullBulk();
             } else {
-                describe(call.reply(), wanted);
+                describe(call.reply(), requested);
             }
         }
     }
 
-    private static void describe(RespReplyEncoder reply, Named command) {
+    private static void describe(RespReplyEncoder reply, CommandInfo command) {
         CommandSpec spec = command.spec();
         KeySpec keys = command.keys();
         reply.array(10);
@@ -143,7 +143,7 @@ final class RespIntrospectionCommands {
         reply.set(0);
         describeKeys(reply, spec, keys);
         reply.array(command.subcommands().size());
-        command.subcommands().forEach(each -> describe(reply, each));
+        command.subcommands().forEach(entry -> describe(reply, entry));
     }
 
     private static List<String> categories(CommandSpec spec) {
@@ -172,7 +172,7 @@ final class RespIntrospectionCommands {
 
     private static void describeKeys(RespReplyEncoder reply, CommandSpec spec, KeySpec keys) {
         boolean ranged = keys.first() > 0 || keys.isByKeyword();
-        reply.set((ranged ? 1 : 0) + (keys.countAt() > 0 ? 1 : 0) + (keys.optionsAt() > 0 ? STORES.size() : 0));
+        reply.set((ranged ? 1 : 0) + (keys.countAt() > 0 ? 1 : 0) + (keys.optionsAt() > 0 ? STORE_OPTIONS.size() : 0));
         if (keys.isByKeyword()) {
             describeSearch(reply, spec, keys.keyword(), 1);
             describeRange(reply, -1, 1, 2);
@@ -187,17 +187,21 @@ final class RespIntrospectionCommands {
             reply.field("firstkey", 1);
             reply.field("keystep", keys.countedStep());
         }
-        for (int i = 0; keys.optionsAt() > 0 && i < STORES.size(); i++) {
-            describeSearch(reply, spec, STORES.get(i), keys.optionsAt());
+        for (int i = 0; keys.optionsAt() > 0 && i < STORE_OPTIONS.size(); i++) {
+            describeSearch(reply, spec, STORE_OPTIONS.get(i), keys.optionsAt());
             describeRange(reply, 0, 1, 0);
         }
     }
 
-    /** @param keyword empty if the keys begin at the index */
+    /**
+     * Writes the flags and the {@code begin_search} part of a key specification.
+     *
+     * @param keyword the keyword that precedes the keys; empty if they begin at the index
+     */
     private static void describeSearch(RespReplyEncoder reply, CommandSpec spec, String keyword, int index) {
         reply.map(3);
         reply.bulk("flags");
-        describeUse(reply, spec);
+        describeKeyFlags(reply, spec);
         if (keyword.isEmpty()) {
             beginSpecification(reply, "begin_search", "index", 1);
             reply.field("index", index);
@@ -208,8 +212,8 @@ final class RespIntrospectionCommands {
         }
     }
 
-    /** The flags of a command's keys. They are the same for all of its keys, as the permissions are. */
-    private static void describeUse(RespReplyEncoder reply, CommandSpec spec) {
+    /** Writes the key flags of a command. Like the permissions, they are the same for all of its keys. */
+    private static void describeKeyFlags(RespReplyEncoder reply, CommandSpec spec) {
         boolean writes = spec.has(RedisCommandFlag.WRITE)
                 || (spec.family() == CommandFamily.SCRIPT && !spec.has(RedisCommandFlag.READONLY));
         List<String> flags = !writes
@@ -235,87 +239,87 @@ final class RespIntrospectionCommands {
     }
 
     private void docs(RespCommandContext call) {
-        List<Named> wanted = new ArrayList<>();
+        List<CommandInfo> requested = new ArrayList<>();
         if (call.count() == 2) {
-            wanted.addAll(all(call));
+            requested.addAll(allCommands(call));
         }
         for (int i = 2; i < call.count(); i++) {
-            Named one = named(call, i);
-            if (one != null) {
-                wanted.add(one);
+            CommandInfo command = findCommand(call, i);
+            if (command != null) {
+                requested.add(command);
             }
         }
         RespReplyEncoder reply = call.reply();
-        reply.map(wanted.size());
-        for (Named each : wanted) {
-            reply.bulk(each.name());
+        reply.map(requested.size());
+        for (CommandInfo entry : requested) {
+            reply.bulk(entry.name());
             reply.map(3);
-            reply.field("summary", each.summary());
+            reply.field("summary", entry.summary());
             reply.field("since", "1.0.0");
-            reply.field("group", each.spec().family().group());
+            reply.field("group", entry.spec().family().group());
         }
     }
 
     private void list(RespCommandContext call) {
-        Predicate<Named> filter = call.count() == 2 ? _ -> true : filter(call);
-        List<Named> listed = all(call).stream()
-                .flatMap(Named::withSubcommands)
+        Predicate<CommandInfo> filter = call.count() == 2 ? _ -> true : filter(call);
+        List<CommandInfo> listed = allCommands(call).stream()
+                .flatMap(CommandInfo::withSubcommands)
                 .filter(filter)
                 .toList();
         call.reply().array(listed.size());
-        listed.forEach(each -> call.reply().bulk(each.name()));
+        listed.forEach(entry -> call.reply().bulk(entry.name()));
     }
 
-    private static Predicate<Named> filter(RespCommandContext call) {
+    private static Predicate<CommandInfo> filter(RespCommandContext call) {
         if (call.count() != 5 || !call.is(2, "FILTERBY")) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         String value = call.text(4).toLowerCase(Locale.ROOT);
         if (call.is(3, "PATTERN")) {
             Glob glob = new Glob(value.getBytes(StandardCharsets.ISO_8859_1));
-            return each -> glob.matches(each.name());
+            return entry -> glob.matches(entry.name());
         }
         if (call.is(3, "ACLCAT")) {
             String category = "@" + value;
-            return each -> categories(each.spec()).contains(category);
+            return entry -> categories(entry.spec()).contains(category);
         }
         if (call.is(3, "MODULE")) {
             return _ -> false;
         }
-        throw RespCommandContext.syntax();
+        throw RespCommandContext.syntaxError();
     }
 
     private void getKeys(RespCommandContext call, boolean withFlags) {
-        Named command = named(call, 2);
+        CommandInfo command = findCommand(call, 2);
         if (command == null) {
             throw RespCommandContext.error("Invalid command specified");
         }
-        Named wanted = command.subcommands().stream()
-                .filter(each -> each.name().equalsIgnoreCase(command.name() + "|" + call.text(3)))
+        CommandInfo requested = command.subcommands().stream()
+                .filter(entry -> entry.name().equalsIgnoreCase(command.name() + "|" + call.text(3)))
                 .findFirst()
                 .orElse(command);
-        KeySpec keys = wanted.keys();
-        if (!keys.any()) {
+        KeySpec keys = requested.keys();
+        if (!keys.hasKeys()) {
             throw RespCommandContext.error("The command has no key arguments");
         }
         int count = call.count() - 2;
-        if (!wanted.accepts(count)) {
+        if (!requested.accepts(count)) {
             throw RespCommandContext.error("Invalid number of arguments specified for command");
         }
-        List<Integer> found = RespKeyArguments.keys(keys, call.arguments(), 2);
+        List<Integer> keyIndexes = RespKeyArguments.keys(keys, call.arguments(), 2);
         // A script may have no keys.
-        if (found.isEmpty() && !wanted.spec().family().group().equals("scripting")) {
+        if (keyIndexes.isEmpty() && !requested.spec().family().group().equals("scripting")) {
             throw RespCommandContext.error("Invalid arguments specified for command");
         }
         RespArguments arguments = call.arguments();
-        call.reply().array(found.size());
-        for (int each : found) {
+        call.reply().array(keyIndexes.size());
+        for (int index : keyIndexes) {
             if (withFlags) {
                 call.reply().array(2);
             }
-            call.reply().bulk(arguments.address(each), arguments.length(each));
+            call.reply().bulk(arguments.address(index), arguments.length(index));
             if (withFlags) {
-                describeUse(call.reply(), wanted.spec());
+                describeKeyFlags(call.reply(), requested.spec());
             }
         }
     }

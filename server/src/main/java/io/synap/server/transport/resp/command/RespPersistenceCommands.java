@@ -34,7 +34,7 @@ final class RespPersistenceCommands {
     private void save(RespCommandContext call) {
         SuspendedCommand waiting = call.connection().suspend();
         admin.snapshotNow()
-                .onComplete(done -> waiting.completeFromAnywhere(reply -> {
+                .onComplete(done -> waiting.completeFromAnyThread(reply -> {
                     if (done.succeeded()) {
                         reply.ok();
                     } else {
@@ -46,7 +46,7 @@ final class RespPersistenceCommands {
 
     private void saveInBackground(RespCommandContext call) {
         if (call.count() > 2 || (call.count() == 2 && !call.is(1, "SCHEDULE"))) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         snapshot();
         call.reply().simple("Background saving started");
@@ -69,7 +69,7 @@ final class RespPersistenceCommands {
             } else if (call.is(i, "ABORT")) {
                 throw RespCommandContext.error("No shutdown in progress.");
             } else if (!call.is(i, "NOSAVE") && !call.is(i, "NOW") && !call.is(i, "FORCE")) {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
         call.connection().closeWhenSent();

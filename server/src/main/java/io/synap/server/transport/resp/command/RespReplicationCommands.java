@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replication in Redis' format. Confined to one event loop. Offsets are numbers of operations, which are the same on
- * all copies of the data.
+ * REPLICAOF, ROLE, REPLCONF and the replication section of INFO. Replication offsets count operations, not bytes, and
+ * are the same on all replicas. Confined to one event loop.
  */
 public final class RespReplicationCommands {
     private static final Logger LOG = LoggerFactory.getLogger(RespReplicationCommands.class);
@@ -47,10 +47,10 @@ public final class RespReplicationCommands {
     }
 
     void register(RespCommandTable table) {
-        table.add(ServerCommandDescriptors.REPLICAOF, this::follow);
-        table.add(ServerCommandDescriptors.SLAVEOF, this::follow);
+        table.add(ServerCommandDescriptors.REPLICAOF, this::replicaOf);
+        table.add(ServerCommandDescriptors.SLAVEOF, this::replicaOf);
         table.add(ServerCommandDescriptors.ROLE, this::role);
-        table.add(ServerCommandDescriptors.REPLCONF, this::port);
+        table.add(ServerCommandDescriptors.REPLCONF, this::replConf);
         table.add(ServerCommandDescriptors.FAILOVER, call -> {
             throw RespCommandContext.error(
                     "FAILOVER is not supported. Stop this server, send REPLICAOF NO ONE to the replica, and let"
@@ -58,40 +58,43 @@ public final class RespReplicationCommands {
         });
     }
 
-    private void follow(RespCommandContext call) {
+    private void replicaOf(RespCommandContext call) {
         if (call.is(1, "NO") && call.is(2, "ONE")) {
-            answer(call, replication.promote(), "OK");
+            replyOnCompletion(call, replication.promote(), "OK");
             return;
         }
         long port = call.integerOr(2, -1);
         if (port <= 0 || port > PORT_MAX) {
             throw RespCommandContext.error("Invalid master port");
         }
-        answer(call, replication.followRedisPort(call.text(1), (int) port), "OK Already connected to specified master");
+        replyOnCompletion(call, replication.followRedisPort(call.text(1), (int) port), "OK Already connected to specified master");
     }
 
-    private static void answer(RespCommandContext call, CompletionStage<Boolean> change, String unchanged) {
+    private static void replyOnCompletion(RespCommandContext call, CompletionStage<Boolean> change, String unchangedReply) {
         SuspendedCommand waiting = call.connection().suspend();
-        change.whenComplete((changed, failure) -> waiting.completeFromAnywhere(reply -> {
+        change.whenComplete((changed, failure) -> waiting.completeFromAnyThread(reply -> {
             if (failure == null) {
-                reply.simple(changed ? "OK" : unchanged);
+                reply.simple(changed ? "OK" : unchangedReply);
             } else {
-                reply.error(reason(failure));
+                reply.error(toError(failure));
             }
         }));
     }
 
-    private static SynapException reason(Throwable failure) {
+    private static SynapException toError(Throwable failure) {
         Throwable cause = failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
-        if (cause instanceof SynapException known) {
-            return known;
+        if (cause instanceof SynapException synapException) {
+            return synapException;
         }
         LOG.error("the role in replication could not be changed", cause);
         return new SynapException(ErrorCode.INTERNAL);
     }
 
-    /** Servers that want to follow this one ask for the port; everything else is for replicas of Redis. */
-    private void port(RespCommandContext call) {
+    /**
+     * Handles REPLCONF. Only Synap's own options are supported: the relay handshake and heartbeats of members, and
+     * SYNAP-PORT, with which a replica asks for the replication port.
+     */
+    private void replConf(RespCommandContext call) {
         if (call.is(1, RespLeaderForwarder.FORWARDED) && (call.count() == 8 || call.count() == 9)) {
             acceptForwarded(call);
             return;
@@ -99,7 +102,7 @@ public final class RespReplicationCommands {
         if (call.is(1, RespLeaderForwarder.HEARTBEAT) && call.count() == 4) {
             CompletionStage<Long> epoch =
                     authenticateMember(call).sessionTable().heartbeat(SessionHeartbeat.parse(call.text(3)));
-            call.connection().client().noteHeartbeat();
+            call.connection().client().markHeartbeatConnection();
             call.connection().suspend().completeAfter(epoch, RespReplyEncoder::integer);
             return;
         }
@@ -120,17 +123,17 @@ public final class RespReplicationCommands {
         }
         if (!call.is(1, "SYNAP-PORT")) {
             throw RespCommandContext.error(
-                    "Unrecognized REPLCONF option: " + RespCommandTable.cText(call.arguments(), 1, 128));
+                    "Unrecognized REPLCONF option: " + RespCommandTable.cString(call.arguments(), 1, 128));
         }
         call.reply().integer(replication.state().port());
     }
 
     private LeaderTracker authenticateMember(RespCommandContext call) {
-        LeaderTracker leadership = node.leadership();
-        if (leadership == null || !leadership.isValidToken(call.text(2))) {
+        LeaderTracker leaderTracker = node.leadership();
+        if (leaderTracker == null || !leaderTracker.isValidToken(call.text(2))) {
             throw new SynapException(ErrorCode.WRONG_CREDENTIALS);
         }
-        return leadership;
+        return leaderTracker;
     }
 
     private void requireLeader() {
@@ -139,7 +142,7 @@ public final class RespReplicationCommands {
         }
     }
 
-    /** Another member forwards the connection of a client, and says what is known about it. */
+    /** Accepts a client connection that another member forwards, and applies the client's address and session state. */
     private void acceptForwarded(RespCommandContext call) {
         MemberSessionTable sessions = authenticateMember(call).sessionTable();
         requireLeader();
@@ -150,7 +153,7 @@ public final class RespReplicationCommands {
             throw new SynapException(ErrorCode.NO_LEADER, "the ticket of the forwarding member is not valid any more");
         }
         RespClientState client = call.connection().client();
-        client.forwarded(call.text(3));
+        client.markForwarded(call.text(3));
         client.resp3(call.is(4, "3"));
         client.name(call.text(5));
         client.libraryName(call.text(6));
@@ -172,16 +175,16 @@ public final class RespReplicationCommands {
             reply.integer(state.operations());
             return;
         }
-        List<ReplicaStatus> replicas = connected(state);
+        List<ReplicaStatus> replicas = connectedReplicas(state);
         reply.array(3);
         reply.bulk("master");
         reply.integer(state.operations());
         reply.array(replicas.size());
-        for (ReplicaStatus each : replicas) {
+        for (ReplicaStatus replica : replicas) {
             reply.array(3);
-            reply.bulk(host(each));
-            reply.bulk(Integer.toString(each.clientPorts().resp()));
-            reply.bulk(Long.toString(each.operations()));
+            reply.bulk(host(replica));
+            reply.bulk(Integer.toString(replica.clientPorts().resp()));
+            reply.bulk(Long.toString(replica.operations()));
         }
     }
 
@@ -193,13 +196,13 @@ public final class RespReplicationCommands {
         };
     }
 
-    private static List<ReplicaStatus> connected(ReplicationStatusReport state) {
+    private static List<ReplicaStatus> connectedReplicas(ReplicationStatusReport state) {
         return state.replicas().stream()
-                .filter(each -> each.stage() != ReplicaStatus.Stage.AWAY)
+                .filter(replica -> replica.stage() != ReplicaStatus.Stage.AWAY)
                 .toList();
     }
 
-    /** The address without the port, which is that of the replica's connection. */
+    /** Returns the replica's host. The port in its address is only the source port of its connection. */
     private static String host(ReplicaStatus replica) {
         int colon = replica.address().lastIndexOf(':');
         return colon < 0 ? replica.address() : replica.address().substring(0, colon);
@@ -223,15 +226,15 @@ public final class RespReplicationCommands {
             lines.put("slave_read_only", 1);
             lines.put("replica_announced", 1);
         }
-        List<ReplicaStatus> replicas = connected(state);
+        List<ReplicaStatus> replicas = connectedReplicas(state);
         lines.put("connected_slaves", replicas.size());
         for (int i = 0; i < replicas.size(); i++) {
-            ReplicaStatus each = replicas.get(i);
+            ReplicaStatus replica = replicas.get(i);
             lines.put(
                     "slave" + i,
-                    "ip=" + host(each) + ",port=" + each.clientPorts().resp() + ",state="
-                            + (each.stage() == ReplicaStatus.Stage.STREAMING ? "online" : "send_bulk") + ",offset="
-                            + each.operations() + ",lag=" + seconds(each.silentMillis()));
+                    "ip=" + host(replica) + ",port=" + replica.clientPorts().resp() + ",state="
+                            + (replica.stage() == ReplicaStatus.Stage.STREAMING ? "online" : "send_bulk") + ",offset="
+                            + replica.operations() + ",lag=" + seconds(replica.silentMillis()));
         }
         lines.put("master_failover_state", "no-failover");
         ReplicationHistory history = state.history();
@@ -260,7 +263,7 @@ public final class RespReplicationCommands {
         }
     }
 
-    /** Negative if it never was. */
+    /** Converts milliseconds to seconds. A negative value, which means "never", becomes -1. */
     private static long seconds(long millis) {
         return millis < 0 ? -1 : TimeUnit.MILLISECONDS.toSeconds(millis);
     }

@@ -44,14 +44,14 @@ final class RespSentinelCommands {
         table.add(ServerCommandDescriptors.SENTINEL, sentinel);
     }
 
-    private LeaderTracker leadership() {
-        return RespClusterCommands.joined(node);
+    private LeaderTracker leaderTracker() {
+        return RespClusterCommands.requireCluster(node);
     }
 
-    /** A member without contact must not name a leader, so that the client asks the next one. */
+    /** Returns the leader, or null if this member has no contact with one. The client then asks the next sentinel. */
     private @Nullable Server findLeader() {
-        LeaderTracker leadership = leadership();
-        return leadership.isLeader(leadership.self()) ? leadership.leader() : leadership.otherLeader();
+        LeaderTracker leaderTracker = leaderTracker();
+        return leaderTracker.isLeader(leaderTracker.self()) ? leaderTracker.leader() : leaderTracker.otherLeader();
     }
 
     private Server leader() {
@@ -90,11 +90,11 @@ final class RespSentinelCommands {
 
     private Map<String, Object> describeLeader() {
         Server leader = leader();
-        int others = others(leader.name()).size();
+        int followerCount = membersExcept(leader.name()).size();
         Map<String, Object> fields = describe(leader, masterName, "master");
         fields.put("role-reported", "master");
-        fields.put("num-slaves", others);
-        fields.put("num-other-sentinels", others);
+        fields.put("num-slaves", followerCount);
+        fields.put("num-other-sentinels", followerCount);
         return fields;
     }
 
@@ -103,8 +103,8 @@ final class RespSentinelCommands {
         Server leader = leader();
         writeAll(
                 call.reply(),
-                others(leader.name()).stream()
-                        .map(each -> describeFollower(each, leader))
+                membersExcept(leader.name()).stream()
+                        .map(member -> describeFollower(member, leader))
                         .toList());
     }
 
@@ -121,15 +121,15 @@ final class RespSentinelCommands {
         requireName(call);
         writeAll(
                 call.reply(),
-                others(leadership().self()).stream()
-                        .map(each -> describe(each, id(each), "sentinel"))
+                membersExcept(leaderTracker().self()).stream()
+                        .map(member -> describe(member, id(member), "sentinel"))
                         .toList());
     }
 
-    /** A leader that loses its quorum steps down, so a leader proves one. */
+    /** Handles CKQUORUM. A leader steps down when it loses its quorum, so having a leader proves a quorum. */
     private void checkQuorum(RespCommandContext call) {
         requireName(call);
-        String usable = leadership().servers().size() + " usable Sentinels. ";
+        String usable = leaderTracker().servers().size() + " usable Sentinels. ";
         if (findLeader() == null) {
             call.reply().error("NOQUORUM " + usable + "This member has no leader");
         } else {
@@ -137,10 +137,10 @@ final class RespSentinelCommands {
         }
     }
 
-    /** The members that answer and have a port for the Redis protocol, except one. */
-    private List<Server> others(String name) {
-        return leadership().servers().stream()
-                .filter(each -> !each.name().equals(name) && each.ports().resp() > 0)
+    /** Returns the reachable members that have a RESP port, except the named one. */
+    private List<Server> membersExcept(String name) {
+        return leaderTracker().servers().stream()
+                .filter(member -> !member.name().equals(name) && member.ports().resp() > 0)
                 .toList();
     }
 
@@ -155,15 +155,15 @@ final class RespSentinelCommands {
     }
 
     private String id(Server member) {
-        return RespClusterCommands.id(node.groups().self(), member.name());
+        return RespClusterCommands.id(node.groups().ownGroup(), member.name());
     }
 
     private static void writeAll(RespReplyEncoder reply, List<Map<String, Object>> members) {
         reply.array(members.size());
-        members.forEach(each -> write(reply, each));
+        members.forEach(member -> write(reply, member));
     }
 
-    /** Sentinel sends numbers as strings too. */
+    /** Writes the fields as a map. As in Sentinel, numbers are sent as strings. */
     private static void write(RespReplyEncoder reply, Map<String, Object> fields) {
         reply.map(fields.size());
         fields.forEach((name, value) -> reply.field(name, value.toString()));

@@ -26,7 +26,7 @@ final class RespServerCommands {
             "Latency events are not monitored. SLOWLOG has the slow commands, and the metrics have histograms of"
                     + " the time that commands and fsyncs take.\n";
     /** The default number of entries of SLOWLOG GET. */
-    private static final int SLOW_SHOWN = 10;
+    private static final int SLOWLOG_ENTRIES_DEFAULT = 10;
 
     private static final String ART = """
           o---o
@@ -54,8 +54,8 @@ final class RespServerCommands {
         table.add(ServerCommandDescriptors.LATENCY, latency());
     }
 
-    private static void refuse(String why) {
-        throw RespCommandContext.error(why);
+    private static void refuse(String reason) {
+        throw RespCommandContext.error(reason);
     }
 
     private void time(RespCommandContext call) {
@@ -66,9 +66,9 @@ final class RespServerCommands {
     }
 
     private void lolwut(RespCommandContext call) {
-        Map<String, Object> facts = new HashMap<>();
-        admin.info("server", facts::put);
-        Object version = facts.getOrDefault("synap_version", "unreleased");
+        Map<String, Object> infoFields = new HashMap<>();
+        admin.info("server", infoFields::put);
+        Object version = infoFields.getOrDefault("synap_version", "unreleased");
         call.reply().verbatim(ART + "\nSynap ver. " + version + "\n");
     }
 
@@ -106,7 +106,7 @@ final class RespServerCommands {
     }
 
     private void memoryStatistics(RespCommandContext call) {
-        call.allowed().rights().requireAll(PermissionDomain.KV, Permission.READ);
+        call.accessFilter().permissions().requireAll(PermissionDomain.KV, Permission.READ);
         DataNode node = shared.node();
         RespReplyEncoder reply = call.reply();
         reply.map(4);
@@ -138,7 +138,7 @@ final class RespServerCommands {
         if (call.count() > 3) {
             throw SubcommandDispatcher.wrongArguments(call, "SLOWLOG");
         }
-        long count = call.count() == 3 ? call.integerOr(2, -2) : SLOW_SHOWN;
+        long count = call.count() == 3 ? call.integerOr(2, -2) : SLOWLOG_ENTRIES_DEFAULT;
         if (count < -1) {
             throw RespCommandContext.error("count should be greater than or equal to -1");
         }
@@ -181,6 +181,6 @@ final class RespServerCommands {
 
     private static void latencyGraph(RespCommandContext call) {
         throw RespCommandContext.error(
-                "No samples available for event '" + RespCommandTable.cText(call.arguments(), 2, 128) + "'");
+                "No samples available for event '" + RespCommandTable.cString(call.arguments(), 2, 128) + "'");
     }
 }

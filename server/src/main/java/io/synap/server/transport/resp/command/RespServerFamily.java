@@ -27,7 +27,7 @@ public final class RespServerFamily {
         RespSharedState shared = loop.shared();
         RespTransactionCommands.register(table);
         new RespConnectionCommands().register(table);
-        new RespAuthCommands(shared.control().authenticator()).register(table);
+        new RespAuthCommands(shared.accessControl().authenticator()).register(table);
         new RespAclCommands(admin.accounts()).register(table);
         new RespClientCommands(shared, admin.accounts()).register(table);
         new RespIntrospectionCommands().register(table);
@@ -40,6 +40,6 @@ public final class RespServerFamily {
         new RespClusterCommands(shared.node()).register(table);
         new RespSentinelCommands(shared.node(), admin.sentinelName()).register(table);
         new RespWaitCommands(shared.node()).register(table);
-        table.add(ServerCommandDescriptors.MONITOR, shared.monitors()::begin);
+        table.add(ServerCommandDescriptors.MONITOR, shared.monitors()::handleMonitor);
     }
 }

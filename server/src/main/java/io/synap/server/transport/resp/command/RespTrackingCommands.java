@@ -38,77 +38,77 @@ final class RespTrackingCommands {
 
     private static void tracking(RespCommandContext call) {
         List<byte[]> prefixes = new ArrayList<>();
-        List<String> words = new ArrayList<>();
+        List<String> flags = new ArrayList<>();
         long redirect = 0;
         for (int i = 3; i < call.count(); i++) {
-            boolean more = i + 1 < call.count();
-            if (call.is(i, "REDIRECT") && more) {
-                redirect = target(call, ++i, redirect);
-            } else if (call.is(i, "PREFIX") && more) {
+            boolean hasValue = i + 1 < call.count();
+            if (call.is(i, "REDIRECT") && hasValue) {
+                redirect = parseRedirect(call, ++i, redirect);
+            } else if (call.is(i, "PREFIX") && hasValue) {
                 prefixes.add(call.arguments().bytes(++i));
             } else if (call.is(i, "BCAST") || call.is(i, "OPTIN") || call.is(i, "OPTOUT") || call.is(i, "NOLOOP")) {
-                words.add(call.text(i).toUpperCase(Locale.ROOT));
+                flags.add(call.text(i).toUpperCase(Locale.ROOT));
             } else {
-                throw RespCommandContext.syntax();
+                throw RespCommandContext.syntaxError();
             }
         }
         RespClientState client = call.connection().client();
         if (call.is(2, "OFF")) {
             client.endTracking();
         } else if (call.is(2, "ON")) {
-            ClientTrackingState present = client.tracking();
+            ClientTrackingState current = client.tracking();
             Mode mode = mode(
-                    words,
+                    flags,
                     !prefixes.isEmpty(),
-                    present == null ? null : present.options().mode());
-            List<byte[]> all =
-                    withPrefixes(present == null ? List.of() : present.options().prefixes(), prefixes, mode);
-            Options options = new Options(mode, all, words.contains("NOLOOP"), redirect);
+                    current == null ? null : current.options().mode());
+            List<byte[]> allPrefixes =
+                    withPrefixes(current == null ? List.of() : current.options().prefixes(), prefixes, mode);
+            Options options = new Options(mode, allPrefixes, flags.contains("NOLOOP"), redirect);
             ClientTrackingState tracking =
-                    present == null ? new ClientTrackingState(call.connection(), options) : present;
+                    current == null ? new ClientTrackingState(call.connection(), options) : current;
             client.tracking(tracking);
             tracking.start(options);
         } else {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         call.reply().ok();
     }
 
-    private static long target(RespCommandContext call, int argument, long earlier) {
+    private static long parseRedirect(RespCommandContext call, int argument, long earlier) {
         if (earlier != 0) {
             throw RespCommandContext.error("A client can only redirect to a single other client");
         }
         long id = call.integer(argument);
         if (call.connection().client().isForwarded()) {
-            // The id may be one of the member that the client is connected to.
+            // The ID may refer to a connection on the client's own member, not on this leader.
             throw RespCommandContext.error("REDIRECT needs a connection to the leader of the cluster");
         }
-        RespConnection target = call.loop().shared().clients().byId(id);
+        RespConnection target = call.loop().shared().connectionRegistry().byId(id);
         if (target == null || !ClientTrackingState.mayRedirect(call.connection().client(), target.client())) {
             throw RespCommandContext.error("The client ID you want redirect to does not exist");
         }
         return id;
     }
 
-    private static Mode mode(List<String> words, boolean hasPrefixes, @Nullable Mode present) {
-        boolean broadcast = words.contains("BCAST");
-        boolean in = words.contains("OPTIN");
-        boolean out = words.contains("OPTOUT");
+    private static Mode mode(List<String> flags, boolean hasPrefixes, @Nullable Mode current) {
+        boolean broadcast = flags.contains("BCAST");
+        boolean optIn = flags.contains("OPTIN");
+        boolean optOut = flags.contains("OPTOUT");
         if (hasPrefixes && !broadcast) {
             throw RespCommandContext.error("PREFIX option requires BCAST mode to be enabled");
         }
-        if (present != null && broadcast != (present == Mode.BCAST)) {
+        if (current != null && broadcast != (current == Mode.BCAST)) {
             throw RespCommandContext.error(
                     "You can't switch BCAST mode on/off before disabling tracking for this client, and then"
                             + " re-enabling it with a different mode.");
         }
-        if (broadcast && (in || out)) {
+        if (broadcast && (optIn || optOut)) {
             throw RespCommandContext.error("OPTIN and OPTOUT are not compatible with BCAST");
         }
-        if (in && out) {
+        if (optIn && optOut) {
             throw RespCommandContext.error("You can't specify both OPTIN mode and OPTOUT mode");
         }
-        if ((in && present == Mode.OPTOUT) || (out && present == Mode.OPTIN)) {
+        if ((optIn && current == Mode.OPTOUT) || (optOut && current == Mode.OPTIN)) {
             throw RespCommandContext.error(
                     "You can't switch OPTIN/OPTOUT mode before disabling tracking for this client, and then"
                             + " re-enabling it with a different mode.");
@@ -116,34 +116,34 @@ final class RespTrackingCommands {
         if (broadcast) {
             return Mode.BCAST;
         }
-        return in ? Mode.OPTIN : out ? Mode.OPTOUT : Mode.READ;
+        return optIn ? Mode.OPTIN : optOut ? Mode.OPTOUT : Mode.READ;
     }
 
-    private static List<byte[]> withPrefixes(List<byte[]> present, List<byte[]> more, Mode mode) {
-        if (present.size() + more.size() > PREFIXES_MAX
-                || more.stream().anyMatch(prefix -> prefix.length > PREFIX_BYTES_MAX)) {
+    private static List<byte[]> withPrefixes(List<byte[]> current, List<byte[]> added, Mode mode) {
+        if (current.size() + added.size() > PREFIXES_MAX
+                || added.stream().anyMatch(prefix -> prefix.length > PREFIX_BYTES_MAX)) {
             throw RespCommandContext.error(
                     "a client can have at most " + PREFIXES_MAX + " prefixes of " + PREFIX_BYTES_MAX + " bytes");
         }
-        for (int i = 0; i < more.size(); i++) {
-            ensureApart(more.get(i), present, "an existing");
-            ensureApart(more.get(i), more.subList(i + 1, more.size()), "another provided");
+        for (int i = 0; i < added.size(); i++) {
+            requireNoOverlap(added.get(i), current, "an existing");
+            requireNoOverlap(added.get(i), added.subList(i + 1, added.size()), "another provided");
         }
-        List<byte[]> all = new ArrayList<>(present);
-        all.addAll(more);
-        if (mode == Mode.BCAST && more.isEmpty() && all.stream().noneMatch(prefix -> prefix.length == 0)) {
-            all.add(new byte[0]);
+        List<byte[]> allPrefixes = new ArrayList<>(current);
+        allPrefixes.addAll(added);
+        if (mode == Mode.BCAST && added.isEmpty() && allPrefixes.stream().noneMatch(prefix -> prefix.length == 0)) {
+            allPrefixes.add(new byte[0]);
         }
-        all.sort(Arrays::compareUnsigned);
-        return List.copyOf(all);
+        allPrefixes.sort(Arrays::compareUnsigned);
+        return List.copyOf(allPrefixes);
     }
 
-    private static void ensureApart(byte[] prefix, List<byte[]> others, String which) {
+    private static void requireNoOverlap(byte[] prefix, List<byte[]> others, String description) {
         for (byte[] other : others) {
             if (Bytes.startsWith(prefix, other) || Bytes.startsWith(other, prefix)) {
                 throw RespCommandContext.error(
                         "Prefix '" + new String(prefix, StandardCharsets.ISO_8859_1) + "' overlaps with "
-                                + which + " prefix '" + new String(other, StandardCharsets.ISO_8859_1)
+                                + description + " prefix '" + new String(other, StandardCharsets.ISO_8859_1)
                                 + "'. Prefixes for a single client must not overlap.");
             }
         }
@@ -158,14 +158,14 @@ final class RespTrackingCommands {
         }
         boolean yes = call.is(2, "YES");
         if (!yes && !call.is(2, "NO")) {
-            throw RespCommandContext.syntax();
+            throw RespCommandContext.syntaxError();
         }
         Mode needed = yes ? Mode.OPTIN : Mode.OPTOUT;
         if (tracking.options().mode() != needed) {
             throw RespCommandContext.error("CLIENT CACHING " + (yes ? "YES" : "NO")
                     + " is only valid when tracking is enabled in " + needed + " mode.");
         }
-        tracking.caching();
+        tracking.applyCachingOverride();
         call.reply().ok();
     }
 

@@ -77,8 +77,8 @@ final class RespTransactionCommands {
         }
         for (int i = 1; i < call.count(); i++) {
             boolean seesRoom = client.identity()
-                    .rights()
-                    .allow(PermissionDomain.STREAM, Permission.READ, call.address(i), call.length(i));
+                    .permissions()
+                    .allows(PermissionDomain.STREAM, Permission.READ, call.address(i), call.length(i));
             watch.add(call.access(), call.address(i), call.length(i), seesRoom);
         }
         call.reply().ok();

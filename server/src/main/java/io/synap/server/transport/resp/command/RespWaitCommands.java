@@ -22,34 +22,34 @@ final class RespWaitCommands {
 
     void register(RespCommandTable table) {
         table.add(ServerCommandDescriptors.WAIT, this::awaitReplicas);
-        table.add(ServerCommandDescriptors.WAITAOF, this::awaitDisks);
+        table.add(ServerCommandDescriptors.WAITAOF, this::awaitFsync);
     }
 
     private void awaitReplicas(RespCommandContext call) {
-        long wanted = call.integer(1);
+        long requiredReplicas = call.integer(1);
         long timeout = call.timeoutMillis(2);
         ensurePrimary("WAIT");
-        new Wait(call, false, wanted, false).begin(call, timeout);
+        new Wait(call, false, requiredReplicas, false).begin(call, timeout);
     }
 
-    private void awaitDisks(RespCommandContext call) {
+    private void awaitFsync(RespCommandContext call) {
         long local = call.integer(1);
         if (local < 0 || local > 1) {
             throw RespCommandContext.error("value is out of range, value must between 0 and 1");
         }
-        long wanted = call.integer(2);
-        if (wanted < 0) {
+        long requiredReplicas = call.integer(2);
+        if (requiredReplicas < 0) {
             throw RespCommandContext.error("value is out of range, must be positive");
         }
         long timeout = call.timeoutMillis(3);
         ensurePrimary("WAITAOF");
-        if (local == 1 && !isStored()) {
+        if (local == 1 && !isPersistent()) {
             throw RespCommandContext.error("WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
         }
         if (local == 1) {
             var _ = call.access().syncLastWrite();
         }
-        new Wait(call, local == 1, wanted, true).begin(call, timeout);
+        new Wait(call, local == 1, requiredReplicas, true).begin(call, timeout);
     }
 
     private void ensurePrimary(String command) {
@@ -58,74 +58,77 @@ final class RespWaitCommands {
         }
     }
 
-    private boolean isStored() {
+    private boolean isPersistent() {
         return node.synced() != Long.MAX_VALUE;
     }
 
-    /** One connection's blocked wait. */
+    /** One WAIT or WAITAOF command in progress. */
     private final class Wait {
         private final RespConnection connection;
         private final long position;
         private final boolean local;
-        private final int wanted;
+        private final int requiredReplicas;
         private final boolean onDisk;
 
-        Wait(RespCommandContext call, boolean local, long wanted, boolean onDisk) {
+        Wait(RespCommandContext call, boolean local, long requiredReplicas, boolean onDisk) {
             this.connection = call.connection();
-            this.position = call.loop().lastWrite(connection);
+            this.position = call.loop().lastWritePosition(connection);
             this.local = local;
-            this.wanted = Math.clamp(wanted, 0, Integer.MAX_VALUE);
+            this.requiredReplicas = Math.clamp(requiredReplicas, 0, Integer.MAX_VALUE);
             this.onDisk = onDisk;
         }
 
         void begin(RespCommandContext call, long timeoutMillis) {
-            if ((isHere() && isCopied()) || call.isAtomic()) {
-                answer(call.reply());
+            if ((isLocalSyncSatisfied() && isReplicated()) || call.isAtomic()) {
+                writeReply(call.reply());
                 return;
             }
-            gate().ensureCapacity();
-            SuspendedCommand waiting = connection.suspend();
-            if (isCopied()) {
-                waiting.answersItself();
+            ackBarrier().ensureCapacity();
+            SuspendedCommand suspension = connection.suspend();
+            if (isReplicated()) {
+                suspension.markCompletedByServer();
             }
-            waiting.mayBeUnblocked(this::answer);
-            proceed(waiting);
-            waiting.timeOutIn(timeoutMillis);
+            suspension.allowUnblock(this::writeReply);
+            proceed(suspension);
+            suspension.scheduleTimeout(timeoutMillis);
         }
 
-        private ReplicaAckBarrier gate() {
-            return connection.loop().replicas();
+        private ReplicaAckBarrier ackBarrier() {
+            return connection.loop().replicaAckBarrier();
         }
 
-        private boolean isHere() {
+        private boolean isLocalSyncSatisfied() {
             return !local || node.synced() >= position;
         }
 
-        private boolean isCopied() {
-            return gate().ackCount(position, onDisk) >= wanted;
+        private boolean isReplicated() {
+            return ackBarrier().ackCount(position, onDisk) >= requiredReplicas;
         }
 
-        /** Waits for what is still missing. A replica can leave while the disk is awaited. */
-        private void proceed(SuspendedCommand waiting) {
-            if (connection.stops().suspension() != waiting) {
+        /**
+         * Waits for the condition that is not met yet, and then checks both again: a replica can disconnect during the
+         * local fsync.
+         */
+        private void proceed(SuspendedCommand suspension) {
+            if (connection.blockReasons().suspension() != suspension) {
                 return;
             }
-            if (!isCopied()) {
-                waiting.whenOver(gate().await(position, wanted, onDisk, () -> proceed(waiting))::cancel);
-            } else if (!isHere()) {
-                connection.loop().onceSynced(position, () -> proceed(waiting));
+            if (!isReplicated()) {
+                suspension.onEnd(ackBarrier().await(position, requiredReplicas, onDisk, () -> proceed(suspension))::cancel);
+            } else if (!isLocalSyncSatisfied()) {
+                connection.loop().whenSynced(position, () -> proceed(suspension));
             } else {
-                waiting.complete(0, this::answer);
+                suspension.complete(0, this::writeReply);
             }
         }
 
-        private void answer(RespReplyEncoder reply) {
-            int copies = gate().ackCount(position, onDisk);
+        private void writeReply(RespReplyEncoder reply) {
+            int ackCount = ackBarrier().ackCount(position, onDisk);
             if (onDisk) {
                 reply.array(2);
-                reply.integer(isStored() && node.synced() >= position);
+                reply.integer(isPersistent() && node.synced() >= position);
             }
-            reply.integer(copies);
+            reply.integer(ackCount);
         }
     }
 }

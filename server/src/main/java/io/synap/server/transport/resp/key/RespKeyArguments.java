@@ -14,31 +14,31 @@ public final class RespKeyArguments {
     private RespKeyArguments() {}
 
     /**
-     * Which arguments are keys; none if their number is not valid.
+     * Returns the indexes of the arguments that are keys; empty if the command's key count is invalid.
      *
-     * @param name the argument that is the name of the command
+     * @param nameIndex the index of the argument that is the command name
      */
-    public static List<Integer> keys(KeySpec keys, RespArguments arguments, int name) {
+    public static List<Integer> keys(KeySpec keys, RespArguments arguments, int nameIndex) {
         List<Integer> found = new ArrayList<>();
-        var _ = foldKeys(keys, arguments, name, 0, (result, _, key) -> {
+        var _ = foldKeys(keys, arguments, nameIndex, 0, (result, _, key) -> {
             found.add(key);
             return result;
         });
         return found;
     }
 
-    /** Combines the result for the keys before with one more key. */
+    /** Combines the accumulated result with the key at one argument index. */
     public interface KeyFolder {
         long add(long result, RespArguments arguments, int key);
     }
 
-    /** Goes through the same arguments as {@link #keys}, and allocates nothing. */
-    public static long foldKeys(KeySpec keys, RespArguments arguments, int name, long initial, KeyFolder folder) {
+    /** Folds over the same arguments that {@link #keys} returns, without allocation. */
+    public static long foldKeys(KeySpec keys, RespArguments arguments, int nameIndex, long initial, KeyFolder folder) {
         int count = arguments.count();
-        int first = name + keys.first();
-        int last = Math.min(count - 1, keys.last() < 0 ? count + keys.last() : name + keys.last());
+        int first = nameIndex + keys.first();
+        int last = Math.min(count - 1, keys.last() < 0 ? count + keys.last() : nameIndex + keys.last());
         if (keys.isByKeyword()) {
-            int keyword = name + 1;
+            int keyword = nameIndex + 1;
             while (keyword < count && !arguments.is(keyword, keys.keyword())) {
                 // The names of a group and its consumer can be any word.
                 keyword += arguments.is(keyword, "GROUP") ? 3 : 1;
@@ -46,28 +46,28 @@ public final class RespKeyArguments {
             first = keyword + 1;
             last = keyword + (count - first) / 2;
         }
-        int counter = name + keys.countAt();
-        long counted = 0;
-        if (counter > name && counter < count) {
-            long address = arguments.address(counter);
-            int length = arguments.length(counter);
-            counted = RespText.isLong(address, length) ? RespText.toLong(address, length) : 0;
-            if (counted < 1 || counted > (count - counter - 1) / keys.countedStep()) {
+        int keyCountIndex = nameIndex + keys.countAt();
+        long keyCount = 0;
+        if (keyCountIndex > nameIndex && keyCountIndex < count) {
+            long address = arguments.address(keyCountIndex);
+            int length = arguments.length(keyCountIndex);
+            keyCount = RespText.isLong(address, length) ? RespText.toLong(address, length) : 0;
+            if (keyCount < 1 || keyCount > (count - keyCountIndex - 1) / keys.countedStep()) {
                 return initial;
             }
         }
         long result = initial;
-        for (int i = first; first > name && i <= last; i += Math.max(1, keys.step())) {
+        for (int i = first; first > nameIndex && i <= last; i += Math.max(1, keys.step())) {
             result = folder.add(result, arguments, i);
         }
-        for (int i = 0; i < counted; i++) {
-            result = folder.add(result, arguments, counter + 1 + i * keys.countedStep());
+        for (int i = 0; i < keyCount; i++) {
+            result = folder.add(result, arguments, keyCountIndex + 1 + i * keys.countedStep());
         }
-        int destination = keys.optionsAt() > 0 ? destination(arguments, name + keys.optionsAt()) : 0;
+        int destination = keys.optionsAt() > 0 ? destination(arguments, nameIndex + keys.optionsAt()) : 0;
         return destination > 0 ? folder.add(result, arguments, destination) : result;
     }
 
-    /** The last destination counts; 0 for none. */
+    /** Returns the index of the last STORE or STOREDIST destination; 0 for none. */
     private static int destination(RespArguments arguments, int from) {
         int destination = 0;
         for (int i = from; i + 1 < arguments.count(); i++) {
@@ -81,11 +81,15 @@ public final class RespKeyArguments {
         return destination;
     }
 
-    /** @throws SynapException DB_OUT_OF_RANGE if no database has this number */
-    public static int database(int wanted) {
-        if (wanted < 0 || wanted >= EncodedOperation.DATABASES) {
+    /**
+     * Validates and returns a database number.
+     *
+     * @throws SynapException DB_OUT_OF_RANGE if no database has this number
+     */
+    public static int database(int number) {
+        if (number < 0 || number >= EncodedOperation.DATABASES) {
             throw new SynapException(ErrorCode.DB_OUT_OF_RANGE);
         }
-        return wanted;
+        return number;
     }
 }

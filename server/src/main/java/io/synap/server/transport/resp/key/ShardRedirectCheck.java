@@ -16,69 +16,69 @@ import java.util.stream.IntStream;
  */
 public final class ShardRedirectCheck {
 
-    private final ShardGroupTopology groups;
+    private final ShardGroupTopology topology;
     private final ShardAccessor access;
 
     public ShardRedirectCheck(DataNode node, ShardAccessor access) {
-        this.groups = node.groups();
+        this.topology = node.groups();
         this.access = access;
     }
 
     /**
-     * Whether the command has to wait, because one of its shards is about to be served by another group.
+     * Returns whether the command must wait because one of its shards is migrating.
      *
-     * @throws SynapException MOVED, CROSS_SLOT, or why it is not known where the command has to go
+     * @throws SynapException MOVED, CROSS_SLOT, or the reason why the shard's owner is unknown
      */
     public boolean mustWait(KeySpec keys, RespArguments arguments) {
-        if (groups.servesAll()) {
+        if (topology.servesAll()) {
             return false;
         }
         try {
             access.ensureServed(shardsOf(keys, arguments), firstSlot(keys, arguments));
             return false;
-        } catch (ShardNotServedException away) {
-            if (groups.isAwaited(away.shard())) {
+        } catch (ShardNotServedException e) {
+            if (topology.shouldWaitFor(e.shard())) {
                 return true;
             }
-            throw away;
+            throw e;
         }
     }
 
     /**
-     * Checks that a command can wait and be executed again, whose shard was found missing after {@link #mustWait}.
+     * Checks that a command can wait and be retried, when its shard has stopped being served after {@link #mustWait}.
      *
-     * @param hasBegun whether it is executed in slices
-     * @throws SynapException what its client is told otherwise
+     * @param isSliced whether the command is executed in slices
+     * @throws SynapException the error for the client, if the command cannot be retried
      */
-    public void ensureWaits(KeySpec keys, RespArguments arguments, boolean hasBegun, ShardNotServedException away) {
-        if (hasBegun || RespKeyArguments.keys(keys, arguments, 0).size() > 1) {
-            // It can have changed some of its keys.
+    public void ensureRetryable(KeySpec keys, RespArguments arguments, boolean isSliced, ShardNotServedException notServed) {
+        if (isSliced || RespKeyArguments.keys(keys, arguments, 0).size() > 1) {
+            // The command may already have changed some of its keys.
             throw new SynapException(ErrorCode.SHARD_MOVING);
         }
-        SynapException refusal = access.refusalToRepeat(away.shard());
+        SynapException refusal = access.forwardingRefusal(notServed.shard());
         if (refusal != null) {
             throw refusal;
         }
         // The catalogue does not know the keys of some subcommands.
-        if (shardsOf(keys, arguments) != 1L << away.shard() && !groups.isAwaited(away.shard())) {
-            throw away.withSlotOf(IntStream.range(2, arguments.count()).mapToObj(arguments::bytes));
+        if (shardsOf(keys, arguments) != 1L << notServed.shard() && !topology.shouldWaitFor(notServed.shard())) {
+            throw notServed.withSlotOf(IntStream.range(2, arguments.count()).mapToObj(arguments::bytes));
         }
     }
 
     /** The shards of the keys of a command; bit i is shard i. */
     public static long shardsOf(KeySpec keys, RespArguments arguments) {
         if (keys.isAtMostOne()) {
-            int only = keys.first();
-            return only == 0 || only >= arguments.count()
+            int keyIndex = keys.first();
+            return keyIndex == 0 || keyIndex >= arguments.count()
                     ? 0
-                    : 1L << HashSlots.shardOf(arguments.address(only), arguments.length(only));
+                    : 1L << HashSlots.shardOf(arguments.address(keyIndex), arguments.length(keyIndex));
         }
         return RespKeyArguments.foldKeys(
                 keys,
                 arguments,
                 0,
                 0,
-                (all, words, key) -> all | 1L << HashSlots.shardOf(words.address(key), words.length(key)));
+                (mask, args, key) -> mask | 1L << HashSlots.shardOf(args.address(key), args.length(key)));
     }
 
     /** The slot of the first key of a command; -1 if it has none. */
@@ -88,6 +88,6 @@ public final class ShardRedirectCheck {
                 arguments,
                 0,
                 -1,
-                (first, words, key) -> first >= 0 ? first : HashSlots.slotOf(words.address(key), words.length(key)));
+                (first, args, key) -> first >= 0 ? first : HashSlots.slotOf(args.address(key), args.length(key)));
     }
 }

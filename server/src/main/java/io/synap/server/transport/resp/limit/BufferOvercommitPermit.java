@@ -9,15 +9,15 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class BufferOvercommitPermit {
     private final AtomicLong holder = new AtomicLong();
 
-    public boolean tryTake(long client) {
-        return isHeldBy(client) || holder.compareAndSet(0, client);
+    public boolean tryAcquire(long clientId) {
+        return isHeldBy(clientId) || holder.compareAndSet(0, clientId);
     }
 
-    boolean isHeldBy(long client) {
-        return holder.get() == client;
+    boolean isHeldBy(long clientId) {
+        return holder.get() == clientId;
     }
 
-    public void release(long client) {
-        var _ = holder.compareAndSet(client, 0);
+    public void release(long clientId) {
+        var _ = holder.compareAndSet(clientId, 0);
     }
 }

@@ -9,15 +9,19 @@ import io.synap.server.core.node.DataNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accounts for one connection's buffers: an incomplete request, and replies that are being collected or that the client
- * has not read. Confined to the connection's event loop, except where noted.
+ * Accounts for one connection's buffers in the budget that all connections share. The buffers are an incomplete
+ * request, a reply that is being built, and replies that the client has not read. Confined to the connection's event
+ * loop, except where noted.
+ *
+ * <p>When memory is low, connections with large buffers get backpressure. One connection at a time may still grow, with
+ * a {@link BufferOvercommitPermit}, so that some request always completes and frees its memory.
  */
 public final class ConnectionBufferAccounting {
     /** Unsent output up to this size never makes requests wait. */
     public static final int UNSENT_BYTES = 128 * 1024;
 
     /** Connections with less than this do not wait when the buffers of all connections are full. */
-    public static final int SPARED_BYTES = 16 * 1024;
+    public static final int BACKPRESSURE_EXEMPT_BYTES = 16 * 1024;
 
     /** The largest request or queued transaction, as a multiple of the budget. It protects a small container. */
     private static final int REQUEST_BUDGETS_MAX = 3;
@@ -26,33 +30,33 @@ public final class ConnectionBufferAccounting {
     private final RespSettings settings;
     private final ConnectionBufferBudget budget;
     private final DataNode node;
-    private final long client;
-    private final BufferOvercommitPermit requests;
-    private final BufferOvercommitPermit replies;
+    private final long clientId;
+    private final BufferOvercommitPermit requestPermit;
+    private final BufferOvercommitPermit replyPermit;
     /** The size that is counted in the budget of all connections. */
     private long bytes;
-    /** The part of it for an incomplete request. */
-    private long arrivingBytes;
+    /** The part of {@link #bytes} that belongs to an incomplete request. */
+    private long incompleteRequestBytes;
     /** The heap memory of an incomplete request. */
     private final HeapReservation heap = new HeapReservation();
-    /** The part of it for a reply that is being collected. */
-    private long gatheredBytes;
-    /** The bytes that the client had read or sent at the last check, and since when they are the same. */
-    private long stalledBytes = Long.MIN_VALUE;
+    /** The part of {@link #bytes} that belongs to a reply that is being built. */
+    private long partialReplyBytes;
+    /** The bytes that the client had read or sent at the last stall check. */
+    private long progressBytes = Long.MIN_VALUE;
 
     private long stalledSinceMillis;
 
     public ConnectionBufferAccounting(
             Channel channel,
-            long client,
+            long clientId,
             RespSettings settings,
             DataNode node,
             ConnectionBufferBudget budget,
-            BufferOvercommitPermit requests,
-            BufferOvercommitPermit replies) {
-        this.client = client;
-        this.requests = requests;
-        this.replies = replies;
+            BufferOvercommitPermit requestPermit,
+            BufferOvercommitPermit replyPermit) {
+        this.clientId = clientId;
+        this.requestPermit = requestPermit;
+        this.replyPermit = replyPermit;
         this.channel = channel;
         this.settings = settings;
         this.budget = budget;
@@ -71,43 +75,52 @@ public final class ConnectionBufferAccounting {
     }
 
     /**
-     * Updates the budget of all connections.
+     * Reports this connection's current buffer size to the shared budget.
      *
-     * @param arriving the size of an incomplete request
-     * @throws BufferLimitException if that alone is too large
+     * @param requestBytes the size of an incomplete request
+     * @throws BufferLimitException if that request alone is too large
      */
-    public void account(@Nullable PendingOutputQueue held, long arriving) {
-        long now = unsentBytes() + gatheredBytes + arriving;
+    public void account(@Nullable PendingOutputQueue held, long requestBytes) {
+        long newBytes = unsentBytes() + partialReplyBytes + requestBytes;
         if (held != null) {
-            now += held.textBytes();
+            newBytes += held.textBytes();
         }
-        arrivingBytes = arriving;
-        long more = now - bytes;
-        if (more == 0) {
+        incompleteRequestBytes = requestBytes;
+        long deltaBytes = newBytes - bytes;
+        if (deltaBytes == 0) {
             return;
         }
-        bytes = now;
-        budget.changed(more);
-        if (more > 0 && arriving > Math.max(SPARED_BYTES, REQUEST_BUDGETS_MAX * settings.buffersBytesMax())) {
+        bytes = newBytes;
+        budget.adjust(deltaBytes);
+        if (deltaBytes > 0 && requestBytes > Math.max(BACKPRESSURE_EXEMPT_BYTES, REQUEST_BUDGETS_MAX * settings.buffersBytesMax())) {
             throw new BufferLimitException("resp.buffers_bytes_max");
         }
     }
 
-    /** Whether memory for buffers is short. Removed values that are being sent count as far as other data has taken their place. */
+    /**
+     * Returns whether buffer memory is low. Deleted values that are still being sent count too, as far as they exceed
+     * the free data memory.
+     */
     public boolean isMemoryLow() {
         long retained = node.engine().retainedBytes();
         return budget.isNearlyFull(retained)
                 && budget.isNearlyFull(retained - Math.clamp(node.budget().freeBytes(), 0, retained));
     }
 
-    /** Whether the connection may add a large reply. If memory is short, it tries to take the overdraft. */
+    /**
+     * Returns whether the connection may add a large reply. If memory is low, it tries to acquire the reply overcommit
+     * permit.
+     */
     public boolean mayGrow() {
-        return !isMemoryLow() || (channel.isActive() && replies.tryTake(client));
+        return !isMemoryLow() || (channel.isActive() && replyPermit.tryAcquire(clientId));
     }
 
-    /** As {@link #mayGrow}, for reading and executing further input. */
+    /**
+     * Returns whether the connection may read and execute more input. If memory is low and its buffers are large, it
+     * tries to acquire the request overcommit permit.
+     */
     public boolean mayContinue() {
-        return bytes <= SPARED_BYTES || !isMemoryLow() || (channel.isActive() && requests.tryTake(client));
+        return bytes <= BACKPRESSURE_EXEMPT_BYTES || !isMemoryLow() || (channel.isActive() && requestPermit.tryAcquire(clientId));
     }
 
     /**
@@ -118,80 +131,80 @@ public final class ConnectionBufferAccounting {
         if (!isOvercommitted()) {
             return;
         }
-        long output = heldBytes + unsentBytes() + gatheredBytes;
-        if (output <= SPARED_BYTES || !isMemoryLow()) {
-            replies.release(client);
+        long output = heldBytes + unsentBytes() + partialReplyBytes;
+        if (output <= BACKPRESSURE_EXEMPT_BYTES || !isMemoryLow()) {
+            replyPermit.release(clientId);
         }
-        if (output + (isSuspended ? 0 : arrivingBytes) <= SPARED_BYTES || !isMemoryLow()) {
-            requests.release(client);
+        if (output + (isSuspended ? 0 : incompleteRequestBytes) <= BACKPRESSURE_EXEMPT_BYTES || !isMemoryLow()) {
+            requestPermit.release(clientId);
         }
     }
 
     private boolean isOvercommitted() {
-        return requests.isHeldBy(client) || replies.isHeldBy(client);
+        return requestPermit.isHeldBy(clientId) || replyPermit.isHeldBy(clientId);
     }
 
     /**
-     * Checks the limits after messages were added, which cannot wait.
+     * Checks the limits after push messages were added, to which backpressure does not apply.
      *
-     * @throws BufferLimitException if the client has not read them, and there is no memory
+     * @throws BufferLimitException if the unread output exceeds the connection's limit or the shared budget
      */
-    public void checkPushed() {
-        if (bytes - arrivingBytes > Math.max(settings.outputBytesMax(), settings.pushBytesMax())) {
+    public void checkLimitsAfterPush() {
+        if (bytes - incompleteRequestBytes > Math.max(settings.outputBytesMax(), settings.pushBytesMax())) {
             throw new BufferLimitException("resp.output_buffer_bytes_max");
         }
-        if (bytes - arrivingBytes > SPARED_BYTES && !isOvercommitted() && budget.isExceeded()) {
+        if (bytes - incompleteRequestBytes > BACKPRESSURE_EXEMPT_BYTES && !isOvercommitted() && budget.isExceeded()) {
             throw new BufferLimitException("resp.buffers_bytes_max");
         }
     }
 
     /**
-     * Updates the heap memory of all requests.
+     * Reports the heap memory of this connection's request to the {@link RequestHeapBudget}.
      *
-     * @throws BufferLimitException if there is not enough
+     * @throws BufferLimitException if that budget is exhausted
      */
-    public void accountHeap(long now) {
-        if (!heap.tryResize(now)) {
+    public void accountHeap(long newBytes) {
+        if (!heap.tryResize(newBytes)) {
             throw new BufferLimitException("the memory for requests; SYNAP_JAVA_OPTS=-Xmx");
         }
     }
 
     /** Sets the size of a reply that is being collected; 0 when it is complete. */
-    public void gathered(long replyBytes) {
-        gatheredBytes = replyBytes;
+    public void setPartialReplyBytes(long replyBytes) {
+        partialReplyBytes = replyBytes;
     }
 
     /** The buffer to write. A mostly empty buffer is replaced if the socket may not accept it at once. */
     public static ByteBuf forSocket(ByteBuf buffer, Channel channel) {
-        return channel.bytesBeforeUnwritable() < UNSENT_BYTES ? fitted(buffer) : buffer;
+        return channel.bytesBeforeUnwritable() < UNSENT_BYTES ? compacted(buffer) : buffer;
     }
 
     /** The same bytes, copied to a smaller buffer if most of this one is empty. */
-    static ByteBuf fitted(ByteBuf buffer) {
+    static ByteBuf compacted(ByteBuf buffer) {
         int length = buffer.readableBytes();
         if (length >= buffer.capacity() / 4) {
             return buffer;
         }
-        ByteBuf fitted = buffer.alloc().directBuffer(length);
-        fitted.writeBytes(buffer);
+        ByteBuf compacted = buffer.alloc().directBuffer(length);
+        compacted.writeBytes(buffer);
         buffer.release();
-        return fitted;
+        return compacted;
     }
 
     /** Removes this connection from the budgets. */
     public void release() {
         accountHeap(0);
-        requests.release(client);
-        replies.release(client);
-        budget.changed(-bytes);
+        requestPermit.release(clientId);
+        replyPermit.release(clientId);
+        budget.adjust(-bytes);
         bytes = 0;
-        arrivingBytes = 0;
-        gatheredBytes = 0;
+        incompleteRequestBytes = 0;
+        partialReplyBytes = 0;
     }
 
     /** The memory to allocate at once for a request that announces a larger size. */
-    public int trustedBytes(int usually) {
-        return budget.isOverHalfFull() ? SPARED_BYTES : usually;
+    public int preallocationBytesMax(int defaultBytes) {
+        return budget.isOverHalfFull() ? BACKPRESSURE_EXEMPT_BYTES : defaultBytes;
     }
 
     /**
@@ -199,7 +212,7 @@ public final class ConnectionBufferAccounting {
      * send a whole pipeline before they read.
      */
     public boolean isOutputFull() {
-        return !channel.isWritable() && (bytes - arrivingBytes > settings.outputWaitBytes() || budget.isOverHalfFull());
+        return !channel.isWritable() && (bytes - incompleteRequestBytes > settings.outputWaitBytes() || budget.isOverHalfFull());
     }
 
     /**
@@ -207,20 +220,20 @@ public final class ConnectionBufferAccounting {
      * small replies and to the rest of an incomplete request. Called regularly.
      *
      * @param written all output that the channel has received
-     * @param arriving the size of an incomplete request
+     * @param requestBytes the size of an incomplete request
      */
-    public boolean isStalled(long nowMillis, long written, long arriving) {
+    public boolean isStalled(long nowMillis, long written, long requestBytes) {
         long unsent = unsentBytes();
-        long expected = unsent > 0 ? unsent : arriving > 0 && isOvercommitted() ? arrivingBytes : arriving;
-        // A socket that was just closed accepts nothing either, and nothing is expected of it.
-        boolean matters = expected > 0
+        long outstandingBytes = unsent > 0 ? unsent : requestBytes > 0 && isOvercommitted() ? incompleteRequestBytes : requestBytes;
+        // A socket that was just closed is not writable either, but it has no outstanding bytes.
+        boolean expectsProgress = outstandingBytes > 0
                 && (!channel.isWritable()
-                        || (expected > SPARED_BYTES && (isOvercommitted() || budget.isOverHalfFull())));
+                        || (outstandingBytes > BACKPRESSURE_EXEMPT_BYTES && (isOvercommitted() || budget.isOverHalfFull())));
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
-        long before = stalledBytes;
-        stalledBytes = written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : arriving);
-        // It can also fall, because a tunnel writes to the channel directly.
-        if (!matters || stalledBytes != before) {
+        long previousProgressBytes = progressBytes;
+        progressBytes = written - unsent + (queue == null ? 0 : queue.currentProgress()) + (unsent > 0 ? 0 : requestBytes);
+        // The progress can also decrease, because a tunnel writes to the channel directly.
+        if (!expectsProgress || progressBytes != previousProgressBytes) {
             stalledSinceMillis = nowMillis;
             return false;
         }

@@ -9,39 +9,40 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * The output of one connection that the socket cannot get yet: it is not synced, it is a large value that is copied at
- * the socket's speed, or it follows such output. Confined to the connection's event loop. The order never changes.
+ * A FIFO queue for the output of one connection that cannot be written to the socket yet. A part waits here if its log
+ * position is not synced, if it is a large value that is copied at the socket's speed, or if it follows such a part.
+ * Confined to the connection's event loop.
  */
 public final class PendingOutputQueue {
     private static final int CHUNK_BYTES = 64 * 1024;
     /** The maximum size that is written to the channel at once; the rest follows when the socket is writable. */
-    private static final long DRAINED_BYTES = 1024 * 1024;
+    private static final long DRAIN_BYTES_MAX = 1024 * 1024;
 
     /** A part, and the log position that must be synced before it is sent. */
-    private record Held(ReplyPart part, long position) {}
+    private record PendingPart(ReplyPart part, long position) {}
 
-    private final ArrayDeque<Held> queue = new ArrayDeque<>();
+    private final ArrayDeque<PendingPart> queue = new ArrayDeque<>();
     private long bytes;
-    /** The part of it in buffers. */
+    /** The part of {@link #bytes} that is in buffers, as opposed to references to stored data. */
     private long textBytes;
-    /** The sent part of the first element, if that is a large value. */
-    private int sent;
-    /** The output of the current call of {@link #drain}. */
-    private long written;
+    /** The bytes of the first part that were already sent, if it is a large value. */
+    private int headSentBytes;
+    /** The bytes that the current call of {@link #drain} has written. */
+    private long writtenBytes;
 
     public void add(List<ReplyPart> parts, long position) {
-        for (ReplyPart each : parts) {
-            ReplyPart part = position == 0 ? each : fitted(each);
-            queue.add(new Held(part, position));
+        for (ReplyPart original : parts) {
+            ReplyPart part = position == 0 ? original : compacted(original);
+            queue.add(new PendingPart(part, position));
             bytes += part.bytes();
             textBytes += textBytes(part);
         }
     }
 
-    /** Output that waits for an fsync should not take much more memory than its size. */
-    private static ReplyPart fitted(ReplyPart part) {
+    /** Compacts a part, so that output that waits for an fsync does not use much more memory than its size. */
+    private static ReplyPart compacted(ReplyPart part) {
         return part instanceof ReplyPart.Text text
-                ? new ReplyPart.Text(ConnectionBufferAccounting.fitted(text.buffer()))
+                ? new ReplyPart.Text(ConnectionBufferAccounting.compacted(text.buffer()))
                 : part;
     }
 
@@ -66,13 +67,13 @@ public final class PendingOutputQueue {
     }
 
     /** Writes output that may be sent, up to the capacity of the channel, and returns its size; the caller flushes. */
-    public long drain(ChannelHandlerContext context, long synced) {
-        written = 0;
-        Held head = queue.peek();
-        long least = bytes - DRAINED_BYTES;
+    public long drain(ChannelHandlerContext context, long syncedPosition) {
+        writtenBytes = 0;
+        PendingPart head = queue.peek();
+        long remainingBytesMin = bytes - DRAIN_BYTES_MAX;
         while (head != null
-                && head.position() <= synced
-                && (context.channel().isWritable() || (head.part() instanceof ReplyPart.Text && bytes > least))) {
+                && head.position() <= syncedPosition
+                && (context.channel().isWritable() || (head.part() instanceof ReplyPart.Text && bytes > remainingBytesMin))) {
             ReplyPart part = head.part();
             long partBytes = part.bytes();
             long partTextBytes = textBytes(part);
@@ -83,24 +84,24 @@ public final class PendingOutputQueue {
                 head = queue.peek();
             }
         }
-        return written;
+        return writtenBytes;
     }
 
     /** Writes a part or a chunk of it; returns whether all of it is written. */
     private boolean write(ReplyPart part, ChannelHandlerContext context) {
         return switch (part) {
             case ReplyPart.Text text -> {
-                written += text.bytes();
+                writtenBytes += text.bytes();
                 ByteBuf ready = ConnectionBufferAccounting.forSocket(text.buffer(), context.channel());
                 var _ = context.write(ready, context.voidPromise());
                 yield true;
             }
             case LargeRange range -> writeChunk(range, context);
-            case ReplyPart.Streamed rest -> {
-                boolean more = rest.fill();
-                rest.chunk().take().forEach(text -> write(text, context));
+            case ReplyPart.Streamed streamed -> {
+                boolean more = streamed.fill();
+                streamed.chunk().take().forEach(text -> write(text, context));
                 if (!more) {
-                    rest.release();
+                    streamed.release();
                 }
                 yield !more;
             }
@@ -108,24 +109,24 @@ public final class PendingOutputQueue {
     }
 
     private boolean writeChunk(LargeRange range, ChannelHandlerContext context) {
-        int length = Math.min(CHUNK_BYTES, range.length() - sent);
+        int length = Math.min(CHUNK_BYTES, range.length() - headSentBytes);
         ByteBuf chunk = context.alloc().directBuffer(length);
-        range.value().copy(range.from() + sent, length, DirectBufferAddresses.of(chunk));
+        range.value().copy(range.from() + headSentBytes, length, DirectBufferAddresses.of(chunk));
         chunk.writerIndex(length);
         var _ = context.write(chunk, context.voidPromise());
-        sent += length;
-        written += length;
-        if (sent < range.length()) {
+        headSentBytes += length;
+        writtenBytes += length;
+        if (headSentBytes < range.length()) {
             return false;
         }
-        sent = 0;
+        headSentBytes = 0;
         range.release();
         return true;
     }
 
     /** Drops all output. */
     public void release() {
-        for (Held held : queue) {
+        for (PendingPart held : queue) {
             held.part().release();
         }
         queue.clear();

@@ -8,7 +8,7 @@ import io.synap.protocol.resp.RespLimits;
  * @param port 0 selects a free port
  * @param eventLoops number of event loops that share the port
  * @param limits limits of a request
- * @param tuning settings that can change while the server runs
+ * @param dynamicSettings settings that can change while the server runs
  * @param heldBytesMax maximum output that waits for an fsync; above it the socket is not read
  * @param outputWaitBytes unread replies of a client above which its requests wait
  * @param outputBytesMax maximum buffered size of a reply
@@ -23,7 +23,7 @@ public record RespSettings(
         int port,
         int eventLoops,
         RespLimits limits,
-        RespDynamicSettings tuning,
+        RespDynamicSettings dynamicSettings,
         int heldBytesMax,
         long outputWaitBytes,
         long outputBytesMax,

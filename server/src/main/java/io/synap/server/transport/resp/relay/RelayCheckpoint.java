@@ -8,16 +8,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint of a relayed connection: its request offset and state between two replies. So the member parses no reply.
+ * A checkpoint that the leader sends between two replies on a relayed connection. It tells the relaying member how many
+ * request bytes have been replied to, and the state of the connection, so that the member never parses replies.
  *
- * <p>The member sends plain requests. The leader sends frames that start with an i32: the length of a piece of output, the negated
- * length of a checkpoint, or {@link #CLOSE}.
+ * <p>The member sends plain RESP requests. The leader sends frames that start with an i32: the length of a chunk of
+ * output, the negated length of a checkpoint, or {@link #CLOSE}.
  *
- * @param answeredBytes all requests before this offset have their replies
- * @param session null if it has not changed
+ * @param repliedBytes the offset in the request stream before which all requests have their replies
+ * @param session the session state; null if it has not changed
  */
 public record RelayCheckpoint(
-        long answeredBytes, int flags, @Nullable Session session) {
+        long repliedBytes, int flags, @Nullable Session session) {
     /** The leader ends the client's connection on purpose, as after CLIENT KILL. */
     public static final int CLOSE = 0;
 
@@ -29,7 +30,7 @@ public record RelayCheckpoint(
     /** A command waits for other clients. The offset has not advanced, although earlier requests can have replies. */
     public static final int BLOCKED = 1 << 2;
 
-    /** The client listens without requests, so it is not idle. */
+    /** The client is a subscriber or monitor, so it is not idle even if it sends no requests. */
     public static final int LISTENING = 1 << 3;
 
     /** The leadership has ended. No request after the offset was executed, and none will be. */
@@ -38,20 +39,20 @@ public record RelayCheckpoint(
     /** The client has another identity than at the last checkpoint. Its password can be the same, as for a recreated user. */
     public static final int LOGGED_IN = 1 << 5;
 
-    // With RELEASED: the modes that the member restores at the next leader.
+    // These flags accompany RELEASED. They are the modes that the member restores on the next leader.
     public static final int REPLY_OFF = 1 << 6;
     public static final int REPLY_SKIP = 1 << 7;
 
-    /** Only members of earlier versions forward MONITOR. */
+    /** The client is in MONITOR mode. Only members of earlier versions forward MONITOR. */
     public static final int MONITORING = 1 << 8;
 
     /** The state with which a connection continues at the next leader. */
     public record Session(
             boolean resp3, int database, String name, String libraryName, String libraryVersion, List<String> login) {}
 
-    public ByteBuf frame(ByteBufAllocator allocator) {
+    public ByteBuf encodeFrame(ByteBufAllocator allocator) {
         ByteBuf out =
-                allocator.directBuffer(16).writeInt(0).writeLong(answeredBytes).writeShort(flags);
+                allocator.directBuffer(16).writeInt(0).writeLong(repliedBytes).writeShort(flags);
         if (session != null) {
             out.writeBoolean(session.resp3).writeByte(session.database);
             Stream.concat(Stream.of(session.name, session.libraryName, session.libraryVersion), session.login.stream())
@@ -61,7 +62,7 @@ public record RelayCheckpoint(
         return out.setInt(0, Integer.BYTES - out.readableBytes());
     }
 
-    /** @param in a frame without its length */
+    /** Decodes a checkpoint from a frame without its length prefix. */
     public static RelayCheckpoint read(ByteBuf in) {
         return new RelayCheckpoint(in.readLong(), in.readShort(), in.isReadable() ? readSession(in) : null);
     }
@@ -70,13 +71,13 @@ public record RelayCheckpoint(
         return new Session(
                 in.readBoolean(),
                 in.readByte(),
-                text(in),
-                text(in),
-                text(in),
-                in.isReadable() ? List.of(text(in), text(in)) : List.of());
+                readString(in),
+                readString(in),
+                readString(in),
+                in.isReadable() ? List.of(readString(in), readString(in)) : List.of());
     }
 
-    private static String text(ByteBuf in) {
+    private static String readString(ByteBuf in) {
         return in.readString(in.readInt(), StandardCharsets.UTF_8);
     }
 }

@@ -19,37 +19,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The member's end of a relayed connection, see {@link RelayCheckpoint}. Confined to the event loop that both connections have. It
- * sends the requests of a batch as one buffer, and keeps them until they are answered. Replies are not copied.
+ * A follower's connection to the leader on behalf of one client; see {@link RelayCheckpoint} for the protocol. Confined
+ * to the event loop that it shares with the client's connection.
+ *
+ * <p>The requests of a batch are sent as one buffer, and stay in flight until a checkpoint covers them. Replies are
+ * passed to the client without a copy.
+ *
+ * <p>After a leader change, the in-flight requests are handed back for a retry if the former leader has released them
+ * as not executed, or if they are all retryable and have no partial reply. Otherwise, or if the connection has state on
+ * that leader, the client cannot continue.
  */
 public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** The connection of the client. */
     public interface Downstream {
-        /** Takes a piece of the leader's output. */
+        /** Receives a chunk of the leader's output. */
         void write(ByteBuf output);
 
-        void reached(RelayCheckpoint checkpoint);
+        void onCheckpoint(RelayCheckpoint checkpoint);
 
-        /** The upstream ends. These requests are safe to execute elsewhere; null if the client cannot continue. */
-        void ended(@Nullable Collection<ByteBuf> unanswered);
+        /**
+         * Called when the upstream ends, with the requests that are safe to retry elsewhere, or with null if the client
+         * cannot continue.
+         */
+        void onUpstreamEnded(@Nullable Collection<ByteBuf> inFlightRequests);
 
-        /** Follows a series of the other calls. */
+        /** Called after a series of the other callbacks, so that the connection flushes and continues. */
         void resume();
 
-        void failed(Throwable fault);
+        void failed(Throwable cause);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(RespUpstream.class);
 
-    /** Further requests wait above this size of unanswered ones. */
-    private static final int UNANSWERED_BYTES_MAX = 1 << 20;
+    /** The size of the in-flight requests at which further requests wait. */
+    private static final int IN_FLIGHT_BYTES_MAX = 1 << 20;
 
     /** The time that a former leader has to report which requests it has executed. */
     private static final long RELEASE_MILLIS_MAX = 1_000;
 
-    private final Downstream connection;
+    private final Downstream downstream;
     private final Channel channel;
-    private final ArrayDeque<ByteBuf> unanswered = new ArrayDeque<>(2);
+    private final ArrayDeque<ByteBuf> inFlightRequests = new ArrayDeque<>(2);
 
     /** The requests of the present batch that are not copied yet, as a range of the input. */
     private long rangeStart;
@@ -57,20 +67,23 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     private long rangeEnd;
 
     private long sentBytes;
-    private long answeredBytes;
+    private long repliedBytes;
 
     /** The offset after the last request that must not be executed twice. */
-    private long unrepeatableBytes;
+    private long nonRetryableEndOffset;
 
     private int flags;
 
     /** Whether the client has got output since the last checkpoint. */
     private boolean inReply;
 
-    /** Whether it has got output for requests after {@link #answeredBytes}. */
-    private boolean partlyAnswered;
+    /** Whether the client has received output for requests after {@link #repliedBytes}. */
+    private boolean partlyReplied;
 
-    /** Whether the former leader gets more time, because its release can be behind output that this node has not read. */
+    /**
+     * Whether the former leader gets more time, because its RELEASED checkpoint may be queued behind output that this
+     * node has not read.
+     */
     private boolean extendsWait;
 
     /** See {@link #blockedSinceNanos}. */
@@ -80,33 +93,33 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     private boolean closed;
 
     /** The incomplete length of a frame, or an incomplete checkpoint with its length. */
-    private final ByteBuf head = Unpooled.buffer(16);
+    private final ByteBuf header = Unpooled.buffer(16);
 
-    private int outputLeft;
+    private int frameBytesLeft;
 
-    public RespUpstream(Downstream connection, Channel channel, boolean pinned) {
-        this.connection = connection;
+    public RespUpstream(Downstream downstream, Channel channel, boolean pinned) {
+        this.downstream = downstream;
         this.channel = channel;
         this.flags = pinned ? RelayCheckpoint.PINNED : 0;
     }
 
     /** Whether the last checkpoint had one of these flags. */
-    public boolean has(int any) {
-        return (flags & any) != 0;
+    public boolean hasFlag(int mask) {
+        return (flags & mask) != 0;
     }
 
-    public long unansweredBytes() {
-        return sentBytes - answeredBytes;
+    public long inFlightBytes() {
+        return sentBytes - repliedBytes;
     }
 
     /** Whether the client has all replies, so that the last checkpoint describes the connection. */
     public boolean isSettled() {
-        return sentBytes == answeredBytes && !inReply;
+        return sentBytes == repliedBytes && !inReply;
     }
 
     /** Since when the request that the leader has released first was blocked there; empty if it was not blocked. */
     public OptionalLong blockedSinceNanos() {
-        return has(RelayCheckpoint.RELEASED) ? blockedSinceNanos : OptionalLong.empty();
+        return hasFlag(RelayCheckpoint.RELEASED) ? blockedSinceNanos : OptionalLong.empty();
     }
 
     public boolean isInReply() {
@@ -114,11 +127,11 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     public boolean hasCapacity() {
-        return !ending && unansweredBytes() < UNANSWERED_BYTES_MAX;
+        return !ending && inFlightBytes() < IN_FLIGHT_BYTES_MAX;
     }
 
     /** Adds a request, whose memory must stay valid until {@link #endBatch}. */
-    public void send(RespParser request, long start, long end, boolean repeatable) {
+    public void send(RespParser request, long start, long end, boolean retryable) {
         if (request.isInline()) {
             send(RespRequestEncoder.encode(request.arguments()));
         } else {
@@ -129,8 +142,8 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
             rangeEnd = end;
             sentBytes += end - start;
         }
-        if (!repeatable) {
-            unrepeatableBytes = sentBytes;
+        if (!retryable) {
+            nonRetryableEndOffset = sentBytes;
         }
     }
 
@@ -144,7 +157,7 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     /** Adds an encoded request that must not be executed twice. */
     public void sendOnce(byte[] encoded) {
         send(encoded);
-        unrepeatableBytes = sentBytes;
+        nonRetryableEndOffset = sentBytes;
     }
 
     public void endBatch() {
@@ -164,15 +177,15 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     private void write(ByteBuf requests) {
-        unanswered.add(requests);
+        inFlightRequests.add(requests);
         var _ = channel.write(requests.retainedDuplicate(), channel.voidPromise());
     }
 
-    /** A client that reads slowly slows down the leader. */
-    public void read(boolean more) {
-        if (channel.config().isAutoRead() != more) {
+    /** Pauses or resumes reading replies, which passes the backpressure of a slow client to the leader. */
+    public void setReading(boolean enabled) {
+        if (channel.config().isAutoRead() != enabled) {
             extendsWait = true;
-            channel.config().setAutoRead(more);
+            channel.config().setAutoRead(enabled);
         }
     }
 
@@ -181,112 +194,115 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
         ByteBuf in = (ByteBuf) message;
         try {
             while (in.isReadable() && !closed) {
-                if (outputLeft > 0) {
+                if (frameBytesLeft > 0) {
                     readOutput(in);
                 } else {
-                    readHead(in);
+                    readHeader(in);
                 }
             }
-        } catch (Throwable fault) {
-            connection.failed(fault);
+        } catch (Throwable cause) {
+            downstream.failed(cause);
         } finally {
             in.release();
         }
     }
 
     private void readOutput(ByteBuf in) {
-        int length = Math.min(outputLeft, in.readableBytes());
+        int length = Math.min(frameBytesLeft, in.readableBytes());
         inReply = true;
-        partlyAnswered = true;
-        outputLeft -= length;
+        partlyReplied = true;
+        frameBytesLeft -= length;
         // A slice would hide how much memory it retains.
-        connection.write(in.retainedDuplicate().writerIndex(in.readerIndex() + length));
+        downstream.write(in.retainedDuplicate().writerIndex(in.readerIndex() + length));
         in.skipBytes(length);
     }
 
-    private void readHead(ByteBuf in) {
-        if (!fillHead(in, Integer.BYTES)) {
+    private void readHeader(ByteBuf in) {
+        if (!fillHeader(in, Integer.BYTES)) {
             return;
         }
-        int length = head.getInt(0);
+        int length = header.getInt(0);
         if (length > 0) {
-            outputLeft = length;
-            head.clear();
+            frameBytesLeft = length;
+            header.clear();
         } else if (length == RelayCheckpoint.CLOSE) {
             end(false);
-        } else if (fillHead(in, Integer.BYTES - length)) {
-            RelayCheckpoint checkpoint = RelayCheckpoint.read(head.skipBytes(Integer.BYTES));
-            head.clear();
-            reached(checkpoint);
+        } else if (fillHeader(in, Integer.BYTES - length)) {
+            RelayCheckpoint checkpoint = RelayCheckpoint.read(header.skipBytes(Integer.BYTES));
+            header.clear();
+            onCheckpoint(checkpoint);
         }
     }
 
-    private boolean fillHead(ByteBuf in, int bytes) {
-        head.writeBytes(in, Math.clamp((long) bytes - head.writerIndex(), 0, in.readableBytes()));
-        return head.writerIndex() >= bytes;
+    private boolean fillHeader(ByteBuf in, int bytes) {
+        header.writeBytes(in, Math.clamp((long) bytes - header.writerIndex(), 0, in.readableBytes()));
+        return header.writerIndex() >= bytes;
     }
 
-    private void reached(RelayCheckpoint checkpoint) {
+    private void onCheckpoint(RelayCheckpoint checkpoint) {
         flags = checkpoint.flags();
-        if (has(RelayCheckpoint.BLOCKED) && !has(RelayCheckpoint.PINNED)) {
+        if (hasFlag(RelayCheckpoint.BLOCKED) && !hasFlag(RelayCheckpoint.PINNED)) {
             blockedSinceNanos = OptionalLong.of(System.nanoTime());
-        } else if (inReply || !has(RelayCheckpoint.RELEASED)) {
+        } else if (inReply || !hasFlag(RelayCheckpoint.RELEASED)) {
             blockedSinceNanos = OptionalLong.empty();
         }
         inReply = false;
-        partlyAnswered &= has(RelayCheckpoint.BLOCKED);
-        while (answeredBytes < checkpoint.answeredBytes()) {
-            ByteBuf first = unanswered.element();
-            int length = (int) Math.min(first.readableBytes(), checkpoint.answeredBytes() - answeredBytes);
-            answeredBytes += length;
+        partlyReplied &= hasFlag(RelayCheckpoint.BLOCKED);
+        while (repliedBytes < checkpoint.repliedBytes()) {
+            ByteBuf first = inFlightRequests.element();
+            int length = (int) Math.min(first.readableBytes(), checkpoint.repliedBytes() - repliedBytes);
+            repliedBytes += length;
             if (!first.skipBytes(length).isReadable()) {
-                unanswered.remove().release();
+                inFlightRequests.remove().release();
             }
         }
-        connection.reached(checkpoint);
-        if (has(RelayCheckpoint.RELEASED) || (ending && canContinue())) {
-            end(!has(RelayCheckpoint.PINNED));
+        downstream.onCheckpoint(checkpoint);
+        if (hasFlag(RelayCheckpoint.RELEASED) || (ending && canContinue())) {
+            end(!hasFlag(RelayCheckpoint.PINNED));
         }
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         context.fireChannelReadComplete();
-        connection.resume();
+        downstream.resume();
     }
 
     /** Whether the client can continue at another leader without a release by this one. */
     private boolean canContinue() {
-        return unrepeatableBytes <= answeredBytes && !partlyAnswered && !has(RelayCheckpoint.PINNED);
+        return nonRetryableEndOffset <= repliedBytes && !partlyReplied && !hasFlag(RelayCheckpoint.PINNED);
     }
 
-    /** Another member leads, or none does. */
+    /** Starts to end the upstream, because its peer is no longer the leader. */
     public void leaderLost() {
         ending = true;
         extendsWait = true;
         channel.eventLoop().execute(this::awaitRelease);
     }
 
-    /** The client's connection limits for how long it can stop the reading. */
+    /**
+     * Waits for the former leader to release the in-flight requests. The wait is extended while reading is paused; the
+     * client's connection limits how long that can last.
+     */
     private void awaitRelease() {
         if (closed || canContinue() || !extendsWait) {
-            lost();
+            endWithoutRelease();
         } else {
             extendsWait = !channel.config().isAutoRead();
             var _ = channel.eventLoop().schedule(this::awaitRelease, RELEASE_MILLIS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 
-    private void lost() {
+    private void endWithoutRelease() {
         if (!closed) {
             end(canContinue());
-            connection.resume();
+            downstream.resume();
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        lost();
+        endWithoutRelease();
         context.fireChannelInactive();
     }
 
@@ -297,19 +313,20 @@ public final class RespUpstream extends ChannelInboundHandlerAdapter {
     }
 
     private void end(boolean clientContinues) {
-        connection.ended(clientContinues ? unanswered : null);
+        downstream.onUpstreamEnded(clientContinues ? inFlightRequests : null);
         close();
     }
 
     public void close() {
         if (!closed) {
             closed = true;
-            unanswered.forEach(ByteBuf::release);
-            unanswered.clear();
-            // Vert.x would wait until the leader has read everything.
-            ChannelHandlerContext own = channel.pipeline().context(this);
-            if (own != null) {
-                var _ = own.close();
+            inFlightRequests.forEach(ByteBuf::release);
+            inFlightRequests.clear();
+            // Close from this handler's context, because the Vert.x handler would wait until the leader has read
+            // everything.
+            ChannelHandlerContext context = channel.pipeline().context(this);
+            if (context != null) {
+                var _ = context.close();
             }
         }
     }

@@ -3,7 +3,10 @@ package io.synap.server.transport.resp.stats;
 import io.synap.server.core.logging.RequestLoggingIds;
 import io.synap.server.core.tracing.RequestSpan;
 
-/** The span of a batch, and the batch in log lines. The Redis protocol has no ids of requests. */
+/**
+ * Identifies a batch in log lines by its tracing span. The request and correlation IDs are empty, because RESP has
+ * none.
+ */
 public record RespBatchSpan(RequestSpan span) implements RequestLoggingIds {
     @Override
     public String requestId() {

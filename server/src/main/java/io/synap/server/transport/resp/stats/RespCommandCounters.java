@@ -6,12 +6,15 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** One event loop's command counts since the start, for INFO. Only that loop writes; others may see stale values. */
 public final class RespCommandCounters {
-    /** As in Redis, because scripts can make up prefixes. */
+    /**
+     * The maximum number of distinct error prefixes. As in Redis there is a limit, because scripts can return arbitrary
+     * prefixes.
+     */
     private static final int PREFIXES_MAX = 128;
 
     private static final int PREFIX_CHARS_MAX = 32;
 
-    /** By the index of the command in the catalogue. */
+    /** The number of calls, indexed by the command's position in the catalogue, as are the next two arrays. */
     public final long[] calls = new long[CommandCatalogue.ALL.size()];
 
     public final long[] failures = new long[calls.length];
@@ -19,13 +22,13 @@ public final class RespCommandCounters {
     public final Map<String, Long> errors = new ConcurrentHashMap<>();
 
     /** The time of the commands of the fast path, which are measured together. */
-    public long fastNanos;
+    public long fastPathNanos;
 
     public long receivedBytes;
     public long sentBytes;
 
     /** Counts an error reply by its first word. */
-    public void error(String line) {
+    public void recordError(String line) {
         int end = line.indexOf(' ');
         String prefix = end > 0 && end <= PREFIX_CHARS_MAX ? line.substring(0, end) : "ERR";
         errors.merge(errors.size() < PREFIXES_MAX || errors.containsKey(prefix) ? prefix : "ERR", 1L, Long::sum);

@@ -25,96 +25,96 @@ import org.jspecify.annotations.Nullable;
  * numbers; the counters that a scrape reads are updated once per batch.
  */
 public final class RespCommandMetrics {
-    private final RequestTracer tracing;
+    private final RequestTracer tracer;
     private final KvCounters counters;
     private final KvLatencyTimer timer;
-    private final EventLoopCounters<RespCounterType> resp;
+    private final EventLoopCounters<RespCounterType> respCounters;
     private final ResourceBatchCounters queues;
     private final ResourceBatchCounters rooms;
     private final StreamEventCounters events;
-    private final LongConsumer processing;
-    private final int[] done = new int[CommandCatalogue.ALL.size()];
-    private final int[] missed = new int[CommandCatalogue.ALL.size()];
-    private final int[] failed = new int[CommandCatalogue.ALL.size()];
-    /** The commands of this batch, each once. */
+    private final LongConsumer processingTimer;
+    private final int[] calls = new int[CommandCatalogue.ALL.size()];
+    private final int[] misses = new int[CommandCatalogue.ALL.size()];
+    private final int[] failures = new int[CommandCatalogue.ALL.size()];
+    /** The distinct catalogue indexes of the commands in this batch. */
     private final int[] touched = new int[CommandCatalogue.ALL.size()];
 
     private int touchedCount;
     /** The address of the name that the next command uses; 0 for none. */
-    private long name;
+    private long nameAddress;
 
     private int nameLength;
 
-    public RespCommandMetrics(RespMetrics transport, CommandMetrics commands, RequestTracer tracing) {
-        this.tracing = tracing;
+    public RespCommandMetrics(RespMetrics transport, CommandMetrics commands, RequestTracer tracer) {
+        this.tracer = tracer;
         this.counters = commands.newKvCounters();
         this.timer = commands.newKvTimer();
-        this.resp = transport.newCounters();
-        this.queues = new ResourceBatchCounters(commands.newNamedCounters(ResourceMetricFamily.QUEUE));
-        this.rooms = new ResourceBatchCounters(commands.newNamedCounters(ResourceMetricFamily.STREAM));
+        this.respCounters = transport.newCounters();
+        this.queues = new ResourceBatchCounters(commands.newResourceCounters(ResourceMetricFamily.QUEUE));
+        this.rooms = new ResourceBatchCounters(commands.newResourceCounters(ResourceMetricFamily.STREAM));
         this.events = commands.newEventCounters();
-        this.processing = commands.newProcessingTimer();
+        this.processingTimer = commands.newProcessingTimer();
     }
 
-    /** Traces batches. */
-    public RequestTracer tracing() {
-        return tracing;
+    /** Returns the tracer for batches. */
+    public RequestTracer tracer() {
+        return tracer;
     }
 
     /** Sets the queue or room that the next counted command is about. The memory is only valid during the call. */
-    public void about(long address, int length) {
-        name = address;
+    public void setResourceName(long address, int length) {
+        nameAddress = address;
         nameLength = length;
     }
 
     /** Counts the events of an encoded ROOM_APPEND that was applied. The memory is only valid during the call. */
-    public void appended(long operation) {
-        events.appended(operation);
+    public void recordAppend(long operation) {
+        events.countAppended(operation);
     }
 
     /** Records the time from the delivery of an event of a room to its acknowledgement. */
-    public void processed(long millis) {
-        processing.accept(millis);
+    public void recordProcessingTime(long millis) {
+        processingTimer.accept(millis);
     }
 
     /** Counts a successful command, by its index in the catalogue. */
-    public void done(int commandIndex) {
-        if (!isNamed(commandIndex, ResourceStatusLabel.SUCCESS)) {
-            touch(commandIndex);
+    public void recordSuccess(int commandIndex) {
+        if (!recordIfQueueOrRoom(commandIndex, ResourceStatusLabel.SUCCESS)) {
+            countCall(commandIndex);
         }
     }
 
     /** Counts a command that read a key that does not exist. */
-    public void missed(int commandIndex) {
-        if (!isNamed(commandIndex, ResourceStatusLabel.EMPTY)) {
-            touch(commandIndex);
-            missed[commandIndex]++;
+    public void recordMiss(int commandIndex) {
+        if (!recordIfQueueOrRoom(commandIndex, ResourceStatusLabel.EMPTY)) {
+            countCall(commandIndex);
+            misses[commandIndex]++;
         }
     }
 
     /** Counts a command that was answered with an error. */
-    public void failed(int commandIndex) {
-        if (!isNamed(commandIndex, ResourceStatusLabel.ERROR)) {
-            touch(commandIndex);
-            failed[commandIndex]++;
+    public void recordFailure(int commandIndex) {
+        if (!recordIfQueueOrRoom(commandIndex, ResourceStatusLabel.ERROR)) {
+            countCall(commandIndex);
+            failures[commandIndex]++;
         }
     }
 
     /** Counts a command on a queue or a room by its name; false for other commands. */
-    private boolean isNamed(int commandIndex, ResourceStatusLabel outcome) {
+    private boolean recordIfQueueOrRoom(int commandIndex, ResourceStatusLabel outcome) {
         CommandMetricLabels labels = CommandMetricLabels.of(commandIndex);
         ResourceMetricFamily family = labels.family();
         if (family == null) {
             return false;
         }
-        ResourceBatchCounters tally = family == ResourceMetricFamily.QUEUE ? queues : rooms;
-        tally.count(labels.operation(), outcome, name, nameLength, outcome == ResourceStatusLabel.SUCCESS);
-        name = 0;
+        ResourceBatchCounters resourceCounters = family == ResourceMetricFamily.QUEUE ? queues : rooms;
+        resourceCounters.count(labels.operation(), outcome, nameAddress, nameLength, outcome == ResourceStatusLabel.SUCCESS);
+        nameAddress = 0;
         return true;
     }
 
-    private void touch(int commandIndex) {
-        if (done[commandIndex]++ == 0) {
+    private void countCall(int commandIndex) {
+        if (calls[commandIndex]++ == 0) {
             touched[touchedCount++] = commandIndex;
         }
     }
@@ -124,73 +124,73 @@ public final class RespCommandMetrics {
      *
      * @param span null if the batch is not traced
      */
-    public void batch(int commands, long nanos, @Nullable RequestSpan span) {
+    public void recordBatch(int commands, long nanos, @Nullable RequestSpan span) {
         if (commands == 0) {
             return;
         }
-        long errors = queues.batch(commands, nanos, span) + rooms.batch(commands, nanos, span);
+        long errors = queues.endBatch(commands, nanos, span) + rooms.endBatch(commands, nanos, span);
         for (int i = 0; i < touchedCount; i++) {
             int index = touched[i];
-            KvOperationLabel command = CommandMetricLabels.of(index).kv();
-            int all = done[index];
-            int absent = missed[index];
-            int wrong = failed[index];
-            counters.count(command, KvStatusLabel.SUCCESS, all - absent - wrong);
-            counters.count(command, KvStatusLabel.MISS, absent);
-            counters.count(command, KvStatusLabel.ERROR, wrong);
-            timer.record(command, all, nanos * all / commands, span);
-            errors += wrong;
-            done[index] = 0;
-            missed[index] = 0;
-            failed[index] = 0;
+            KvOperationLabel label = CommandMetricLabels.of(index).kv();
+            int callCount = calls[index];
+            int missCount = misses[index];
+            int failureCount = failures[index];
+            counters.count(label, KvStatusLabel.SUCCESS, callCount - missCount - failureCount);
+            counters.count(label, KvStatusLabel.MISS, missCount);
+            counters.count(label, KvStatusLabel.ERROR, failureCount);
+            timer.record(label, callCount, nanos * callCount / commands, span);
+            errors += failureCount;
+            calls[index] = 0;
+            misses[index] = 0;
+            failures[index] = 0;
         }
         touchedCount = 0;
-        resp.add(RespCounterType.COMMANDS, commands);
-        resp.add(RespCounterType.ERRORS, errors);
+        respCounters.add(RespCounterType.COMMANDS, commands);
+        respCounters.add(RespCounterType.ERRORS, errors);
     }
 
     /** Counts an invalid request or an unknown command. */
-    public void invalid() {
-        resp.add(RespCounterType.ERRORS, 1);
+    public void recordInvalidRequest() {
+        respCounters.add(RespCounterType.ERRORS, 1);
     }
 
-    public void received(long bytes) {
-        resp.add(RespCounterType.BYTES_RECEIVED, bytes);
+    public void recordBytesReceived(long bytes) {
+        respCounters.add(RespCounterType.BYTES_RECEIVED, bytes);
     }
 
-    public void sent(long bytes) {
-        resp.add(RespCounterType.BYTES_SENT, bytes);
+    public void recordBytesSent(long bytes) {
+        respCounters.add(RespCounterType.BYTES_SENT, bytes);
     }
 
     public void connectionOpened() {
-        resp.add(RespCounterType.CONNECTIONS_OPENED, 1);
+        respCounters.add(RespCounterType.CONNECTIONS_OPENED, 1);
     }
 
     public void connectionClosed() {
-        resp.add(RespCounterType.CONNECTIONS_CLOSED, 1);
+        respCounters.add(RespCounterType.CONNECTIONS_CLOSED, 1);
     }
 
     /** Counts a connection that was refused because there were too many. */
     public void connectionRejected() {
-        resp.add(RespCounterType.CONNECTIONS_REJECTED, 1);
-        LimitHitCounter.RESP_CONNECTIONS.reached();
+        respCounters.add(RespCounterType.CONNECTIONS_REJECTED, 1);
+        LimitHitCounter.RESP_CONNECTIONS.recordHit();
     }
 
     /** Counts a connection that was closed because its requests or unread replies exceeded a limit. */
     public void bufferLimitExceeded() {
-        resp.add(RespCounterType.BUFFER_LIMITS_EXCEEDED, 1);
-        LimitHitCounter.RESP_BUFFERS.reached();
+        respCounters.add(RespCounterType.BUFFER_LIMITS_EXCEEDED, 1);
+        LimitHitCounter.RESP_BUFFERS.recordHit();
     }
 
     /** Counts an error reply by its code. */
-    public void refused(ErrorCode code) {
+    public void recordErrorCode(ErrorCode code) {
         if (RequestMetricSource.isUnavailable(code)) {
-            resp.add(RespCounterType.UNAVAILABLE, 1);
+            respCounters.add(RespCounterType.UNAVAILABLE, 1);
         }
     }
 
     /** Counts a connection that was closed because it sent HTTP or TLS. */
     public void wrongProtocol() {
-        resp.add(RespCounterType.WRONG_PROTOCOLS, 1);
+        respCounters.add(RespCounterType.WRONG_PROTOCOLS, 1);
     }
 }

@@ -15,7 +15,9 @@ public enum RespCounterType {
     COMMANDS,
     /** Error replies. */
     ERRORS,
-    /** Those of them for which {@link RequestMetricSource#isUnavailable} holds. */
+    /**
+     * The error replies whose code means that the server is unavailable; see {@link RequestMetricSource#isUnavailable}.
+     */
     UNAVAILABLE,
     BYTES_RECEIVED,
     BYTES_SENT

@@ -10,7 +10,7 @@ public final class RespMetrics implements RequestMetricSource {
     private final PerEventLoopMetrics<EventLoopCounters<RespCounterType>> counters =
             new PerEventLoopMetrics<>(() -> new EventLoopCounters<>(RespCounterType.class));
 
-    /** Counters for one more event loop. */
+    /** Creates and registers the counters of an event loop. */
     public EventLoopCounters<RespCounterType> newCounters() {
         return counters.add();
     }
@@ -31,7 +31,7 @@ public final class RespMetrics implements RequestMetricSource {
     }
 
     public long sum(RespCounterType counter) {
-        return counters.sum(ofLoop -> ofLoop.get(counter));
+        return counters.sum(loopCounters -> loopCounters.get(counter));
     }
 
     @Override

@@ -57,19 +57,19 @@ public final class SlowLog {
     }
 
     /** The shortened arguments of a command. */
-    public static List<byte[]> cut(RespArguments arguments) {
-        List<byte[]> kept = new ArrayList<>();
+    public static List<byte[]> truncateArguments(RespArguments arguments) {
+        List<byte[]> truncated = new ArrayList<>();
         int count = arguments.count();
         int shown = count > ARGUMENTS_MAX ? ARGUMENTS_MAX - 1 : count;
         for (int i = 0; i < shown; i++) {
-            int more = arguments.length(i) - ARGUMENT_BYTES_MAX;
-            kept.add(bytes(
-                    arguments.latin1(i, ARGUMENT_BYTES_MAX) + (more <= 0 ? "" : "... (" + more + " more bytes)")));
+            int omittedBytes = arguments.length(i) - ARGUMENT_BYTES_MAX;
+            truncated.add(bytes(
+                    arguments.latin1(i, ARGUMENT_BYTES_MAX) + (omittedBytes <= 0 ? "" : "... (" + omittedBytes + " more bytes)")));
         }
         if (shown < count) {
-            kept.add(bytes("... (" + (count - shown) + " more arguments)"));
+            truncated.add(bytes("... (" + (count - shown) + " more arguments)"));
         }
-        return kept;
+        return truncated;
     }
 
     public static byte[] bytes(String text) {

@@ -10,16 +10,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class WrongProtocolLogger {
     private static final Logger LOG = LoggerFactory.getLogger(WrongProtocolLogger.class);
-    private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private boolean logged;
     private long loggedNanos;
-    private long unlogged;
+    private long suppressedCount;
 
-    public synchronized void refused(long clientId, String address) {
+    public synchronized void logRefusal(long clientId, String address) {
         long now = System.nanoTime();
-        if (logged && now - loggedNanos < SILENCE_NANOS) {
-            unlogged++;
+        if (logged && now - loggedNanos < LOG_INTERVAL_NANOS) {
+            suppressedCount++;
             return;
         }
         LOG.warn(
@@ -27,9 +27,9 @@ public final class WrongProtocolLogger {
                         + " wrong, or a web page tries to send commands ({} more since this was last logged)",
                 clientId,
                 address,
-                unlogged);
+                suppressedCount);
         logged = true;
         loggedNanos = now;
-        unlogged = 0;
+        suppressedCount = 0;
     }
 }

@@ -21,9 +21,9 @@ class OpenTransactionRegistryTest {
     void aClientIdBelongsToItsAccount() {
         open.begin(ANN, START);
         Owner bob = new Owner("bob", "bob", "c");
-        assertThat(open.queues(bob, START)).isFalse();
+        assertThat(open.isQueueing(bob, START)).isFalse();
         assertThatThrownBy(() -> open.take(bob, START)).hasMessageContaining("has no transaction");
-        assertThat(open.queues(ANN, START)).isTrue();
+        assertThat(open.isQueueing(ANN, START)).isTrue();
     }
 
     @Test
@@ -31,9 +31,9 @@ class OpenTransactionRegistryTest {
         open.begin(ANN, START);
         open.add(ANN, SMALL, 10, START + OpenTransactionRegistry.IDLE_MILLIS - 1);
         long idle = START + 2 * OpenTransactionRegistry.IDLE_MILLIS;
-        assertThat(open.queues(ANN, idle)).isTrue();
+        assertThat(open.isQueueing(ANN, idle)).isTrue();
         assertThatThrownBy(() -> open.add(ANN, SMALL, 10, idle)).hasMessageContaining("idle");
-        assertThat(open.queues(ANN, idle + OpenTransactionRegistry.KEPT_MILLIS)).isFalse();
+        assertThat(open.isQueueing(ANN, idle + OpenTransactionRegistry.RETENTION_MILLIS)).isFalse();
         assertThat(open.hasAny()).isFalse();
     }
 

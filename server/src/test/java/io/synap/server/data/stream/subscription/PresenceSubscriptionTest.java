@@ -69,7 +69,7 @@ final class PresenceSubscriptionTest {
         assertThat(watching.sent().getFirst().toString()).contains("\"info\":{\"n\":1}", "\"room\":\"r\"");
         assertThat(other.seen()).isEmpty();
         assertThat(ann.seen()).containsExactly("join ann 1", "join bob 2");
-        assertThat(lab.presence.total()).isZero();
+        assertThat(lab.presence.totalMembers()).isZero();
     }
 
     @Test
@@ -121,7 +121,7 @@ final class PresenceSubscriptionTest {
                 .extracting(thrown -> ((SynapException) thrown).code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
         // What failed has left nothing.
-        assertThat(lab.presence.total()).isZero();
+        assertThat(lab.presence.totalMembers()).isZero();
         for (int i = 0; i < 10; i++) {
             lab.create("r" + i, 0, false);
             lab.subscribe("{'room':'r" + i + "','presence':true}", 1);

@@ -60,7 +60,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
     static final long GRACE_MILLIS = 1_000;
 
     final DefaultEventExecutor loop = new DefaultEventExecutor();
-    final RoomSubscriberCounts audience = new RoomSubscriberCounts();
+    final RoomSubscriberCounts subscriberCounts = new RoomSubscriberCounts();
     final AtomicLong graceClock = new AtomicLong();
     final PresenceService presence;
     final DataNode node;
@@ -89,13 +89,13 @@ final class RoomSubscriptionFixture implements AutoCloseable {
                 new SplittableRandom(1));
         presence =
                 new PresenceService(new PresenceLimits(GRACE_MILLIS, 20_000, 10), Clock.systemUTC(), graceClock::get);
-        StreamService commands = new StreamService(node.newAccess(), 1 << 20);
-        TopicService topicCommands = new TopicService(commands.access(), TopicLimits.DEFAULTS);
-        StreamServiceAdapter store = new StreamServiceAdapter(
-                commands, topicCommands, StreamLimits.DEFAULTS, CommandLimits.DEFAULTS, engine);
+        StreamService streamService = new StreamService(node.newAccess(), 1 << 20);
+        TopicService topicCommands = new TopicService(streamService.access(), TopicLimits.DEFAULTS);
+        StreamServiceAdapter adapter = new StreamServiceAdapter(
+                streamService, topicCommands, StreamLimits.DEFAULTS, CommandLimits.DEFAULTS, engine);
         source = new RoomSubscriptionSource(
-                store,
-                new RoomSubscriptionContext(audience, presence, room -> RoomSubscriptionContext.UNBOUNDED),
+                adapter,
+                new RoomSubscriptionContext(subscriberCounts, presence, room -> RoomSubscriptionContext.UNBOUNDED),
                 new PresenceFanOutRegistry(presence));
         topics = new TopicSubscriptionSource(source, topicCommands);
         writer = new StreamService(node.newAccess(), 1 << 20);
@@ -113,8 +113,8 @@ final class RoomSubscriptionFixture implements AutoCloseable {
             if (kept != null) {
                 kept.close();
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -127,7 +127,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
 
     private OperationOutcome done(OperationOutcome outcome) {
         access().endBatch();
-        var _ = access().takeAwaited();
+        var _ = access().takeAwaitedPosition();
         return OperationOutcomes.checked(outcome);
     }
 
@@ -168,9 +168,9 @@ final class RoomSubscriptionFixture implements AutoCloseable {
         access();
         name.set(room);
         EventId id;
-        var open = writer.open(name);
+        var lockedRoom = writer.open(name);
         try {
-            long event = open == null ? 0 : open.event(offset);
+            long event = lockedRoom == null ? 0 : lockedRoom.event(offset);
             if (event == 0) {
                 return false;
             }
@@ -190,9 +190,9 @@ final class RoomSubscriptionFixture implements AutoCloseable {
 
     long nextOffset(String room) {
         name.set(room);
-        var open = writer.open(name);
+        var lockedRoom = writer.open(name);
         try {
-            return open == null ? -1 : open.nextOffset();
+            return lockedRoom == null ? -1 : lockedRoom.nextOffset();
         } finally {
             writer.close();
         }
@@ -204,14 +204,14 @@ final class RoomSubscriptionFixture implements AutoCloseable {
     <T extends @Nullable Object> T on(Callable<T> action) {
         try {
             return loop.submit(action).get();
-        } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof SynapException known) {
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof SynapException known) {
                 throw known;
             }
-            throw new IllegalStateException(failed.getCause());
-        } catch (InterruptedException interrupted) {
+            throw new IllegalStateException(e.getCause());
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException(interrupted);
+            throw new IllegalStateException(e);
         }
     }
 
@@ -228,7 +228,7 @@ final class RoomSubscriptionFixture implements AutoCloseable {
 
     /** Subscribes to a room with arguments as JSON with single quotes, and begins. */
     Subscriber subscribe(String json, int room, boolean published) {
-        return subscribe(published ? source.compat() : source.natural(), json, room);
+        return subscribe(published ? source.compat() : source.standard(), json, room);
     }
 
     /** Subscribes to a topic. */
@@ -270,14 +270,14 @@ final class RoomSubscriptionFixture implements AutoCloseable {
 
         private void begin(SubscriptionSource from, String json) throws IOException {
             FakeCommandCall call = new FakeCommandCall(json);
-            SubscriptionHandle opened = from.open(call, this);
-            subscription = opened;
+            SubscriptionHandle handle = from.open(call, this);
+            subscription = handle;
             JsonResultEncoder out = new JsonResultEncoder(64);
             out.beginObject();
-            opened.describe(out);
+            handle.describe(out);
             out.endObject();
             told = MAPPER.readTree(out.toArray());
-            opened.resume();
+            handle.resume();
         }
 
         /** From any thread: gives more room. */
@@ -354,15 +354,15 @@ final class RoomSubscriptionFixture implements AutoCloseable {
             }
             try {
                 events.add(MAPPER.readTree("{" + new String(event.json(), StandardCharsets.UTF_8) + "}"));
-            } catch (IOException wrong) {
-                throw new UncheckedIOException(wrong);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
 
         @Override
-        public void flush(long awaited) {
+        public void flush(long syncPosition) {
             if (!counting) {
-                flushes.add(awaited);
+                flushes.add(syncPosition);
             }
         }
 

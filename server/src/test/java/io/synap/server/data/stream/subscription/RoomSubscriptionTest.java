@@ -58,9 +58,9 @@ final class RoomSubscriptionTest {
         }
         assertThat(all.getFirst().sent().getFirst().toString())
                 .contains("\"event\":\"made\"", "\"key\":\"k\"", "\"stream_id\"", "\"id\":\"r:");
-        assertThat(lab.audience.count(Bytes.utf8("r"))).isEqualTo(20);
+        assertThat(lab.subscriberCounts.count(Bytes.utf8("r"))).isEqualTo(20);
         all.forEach(Subscriber::leave);
-        assertThat(lab.audience.count(Bytes.utf8("r"))).isZero();
+        assertThat(lab.subscriberCounts.count(Bytes.utf8("r"))).isZero();
         assertThat(IntStream.range(0, 64).map(lab.node.waiters()::count).sum()).isZero();
     }
 
@@ -190,7 +190,7 @@ final class RoomSubscriptionTest {
         lab.settle();
         assertThat(behind.seen()).containsExactly("0", "deleted");
         assertThat(atTheEnd.seen()).containsExactly("deleted");
-        assertThat(lab.audience.count(Bytes.utf8("r"))).isZero();
+        assertThat(lab.subscriberCounts.count(Bytes.utf8("r"))).isZero();
     }
 
     @Test

@@ -440,7 +440,7 @@ final class OpenApiContractTest {
         Eventually.until(() -> {
             try {
                 return condition.test(get(address, path));
-            } catch (UncheckedIOException restarting) {
+            } catch (UncheckedIOException e) {
                 // A replica restarts when it has received its copy.
                 return false;
             }

@@ -80,8 +80,8 @@ public final class OpenApiExampleClient implements AutoCloseable {
                 connection = new RawHttpConnection(server);
             }
             return connection.send(lines.add("").add(body).toString());
-        } catch (IOException failed) {
-            throw new UncheckedIOException(target(request), failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(target(request), e);
         }
     }
 

@@ -52,19 +52,19 @@ final class AclRuleParserTest {
             })
     void theRulesOfAUserGiveTheSameUser(String rules) {
         User user = applied(NEW, rules);
-        AclPermissions rights = AclPermissions.of(user.grants(), user.keyRules());
+        AclPermissions permissions = AclPermissions.of(user.grants(), user.keyRules());
         String shown = String.join(
                 " ",
                 List.of(
-                                rights.keyRules(),
-                                rights.channels().isEmpty() ? "resetchannels" : rights.channelRules(),
-                                rights.commandRules())
+                                permissions.keyRules(),
+                                permissions.channels().isEmpty() ? "resetchannels" : permissions.channelRules(),
+                                permissions.commandRules())
                         .stream()
                         .filter(rule -> !rule.isEmpty())
                         .toList());
         assertThat(shown.replace("-@all +@read +@write +@admin", "+@all"))
                 .isEqualTo(rules.replace("-@all +@read +@write +@admin", "+@all"));
-        assertThat(rights.others()).isEmpty();
+        assertThat(permissions.otherGrants()).isEmpty();
         assertThat(applied(NEW, shown).grants()).isEqualTo(user.grants());
     }
 
@@ -106,7 +106,7 @@ final class AclRuleParserTest {
     @ParameterizedTest
     @ValueSource(strings = {"admin", "admin:*", "*"})
     void withoutTheCategoryAdminNoStoredGrantMakesAnAdministrator(String resource) {
-        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of(resource, List.of("admin"))));
+        User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of(resource, List.of("admin"))));
 
         assertThat(applied(user, "~a +@read -@admin").grants())
                 .noneMatch(grant -> grant.actions().contains("admin"));
@@ -127,7 +127,7 @@ final class AclRuleParserTest {
         *           | inspect | resetchannels           | queue=inspect
         """)
     void withdrawalsApplyToOtherGrants(String resource, String action, String rules, String grants) {
-        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of(resource, List.of(action))));
+        User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of(resource, List.of(action))));
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
                 .containsExactly(grants.split(" ", -1));
@@ -135,7 +135,7 @@ final class AclRuleParserTest {
 
     @Test
     void categoryIsAcceptedAfterTheLastOtherGrantWasReset() {
-        User user = NEW.withRights(List.of(), List.of(PermissionGrant.of("kv:b", List.of("read"))));
+        User user = NEW.withPermissions(List.of(), List.of(PermissionGrant.of("kv:b", List.of("read"))));
 
         assertThat(applied(user, "resetkeys +@read").grants()).isEmpty();
     }
@@ -170,7 +170,7 @@ final class AclRuleParserTest {
         %R~a +@read               | %W~b +@write
         """)
     void categoryThatMayExceedTheModeOfKeysWithoutStoredRulesIsRefused(String first, String second) {
-        User user = applied(NEW.withRights(List.of(), applied(NEW, first).grants()), "resetpass -@admin");
+        User user = applied(NEW.withPermissions(List.of(), applied(NEW, first).grants()), "resetpass -@admin");
 
         assertThatThrownBy(() -> applied(user, second)).hasMessageContaining("~a");
     }
@@ -220,7 +220,7 @@ final class AclRuleParserTest {
     @ParameterizedTest
     @CsvSource({"+@write, 'kv:a=read,write,configure'", "%R~a +@write, kv:a=read"})
     void categoryAppliesToKeysWithoutStoredRulesUnlessTheyAreRepeated(String rules, String grant) {
-        User user = NEW.withRights(List.of(), applied(NEW, "~a +@read").grants());
+        User user = NEW.withPermissions(List.of(), applied(NEW, "~a +@read").grants());
 
         assertThat(applied(user, rules).grants().stream().map(AclRuleParserTest::text))
                 .contains(grant);
@@ -229,7 +229,7 @@ final class AclRuleParserTest {
     @Test
     void storedRuleDoesNotWidenAGrantThatWasNarrowedSince() {
         User user = applied(NEW, "~a ~b +@read +@write")
-                .withRights(List.of(), applied(NEW, "%R~a ~b +@read +@write").grants());
+                .withPermissions(List.of(), applied(NEW, "%R~a ~b +@read +@write").grants());
 
         assertThat(applied(user, "&c").grants().stream().map(AclRuleParserTest::text))
                 .contains("kv:a=read");
@@ -241,7 +241,7 @@ final class AclRuleParserTest {
                 PermissionGrant.of("pubsub:news", List.of("read")),
                 PermissionGrant.of("pubsub:chat", List.of("read", "write", "configure")));
 
-        assertThat(applied(NEW.withRights(List.of(), grants), "-@admin").grants())
+        assertThat(applied(NEW.withPermissions(List.of(), grants), "-@admin").grants())
                 .containsExactlyInAnyOrderElementsOf(grants);
     }
 

@@ -108,7 +108,7 @@ class ClientPauseTest {
             while (clients.lines().filter(line -> line.contains("id=")).count() != 1) {
                 clients = other.call("CLIENT", "LIST");
             }
-            assertThat(server.server().connections()).isEqualTo(1);
+            assertThat(server.server().connectionCount()).isEqualTo(1);
             assertThat(other.call("CLIENT", "UNPAUSE")).isEqualTo("+OK\r\n");
         }
     }
@@ -157,9 +157,9 @@ class ClientPauseTest {
             client.send("WAIT 1 600000\r\n");
             awaitWaiting(silent, 1);
 
-            server.server().change(new RespDynamicSettings(100, 1, -1, 0));
+            server.server().updateSettings(new RespDynamicSettings(100, 1, -1, 0));
             assertThat(silent.untilClosed()).isEmpty();
-            server.server().change(RespDynamicSettings.DEFAULTS);
+            server.server().updateSettings(RespDynamicSettings.DEFAULTS);
 
             try (RawRespConnection other = new RawRespConnection(server.port())) {
                 assertThat(other.call("CLIENT", "LIST")).contains(" flags=b ");

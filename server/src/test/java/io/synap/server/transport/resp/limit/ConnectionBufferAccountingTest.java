@@ -17,18 +17,18 @@ class ConnectionBufferAccountingTest {
     @Test
     void aShortReplyMovesToABufferOfItsSize() {
         ByteBuf segment = segment(16_384, 5);
-        ByteBuf fitted = ConnectionBufferAccounting.fitted(segment);
+        ByteBuf fitted = ConnectionBufferAccounting.compacted(segment);
         assertThat(segment.refCnt()).isZero();
         assertThat(fitted.readableBytes()).isEqualTo(5);
         assertThat(fitted.capacity()).isEqualTo(5);
-        assertThat(ConnectionBufferAccounting.fitted(fitted)).isSameAs(fitted);
+        assertThat(ConnectionBufferAccounting.compacted(fitted)).isSameAs(fitted);
         fitted.release();
     }
 
     @Test
     void aFullSegmentIsNotCopied() {
         ByteBuf segment = segment(16_384, 4_096);
-        assertThat(ConnectionBufferAccounting.fitted(segment)).isSameAs(segment);
+        assertThat(ConnectionBufferAccounting.compacted(segment)).isSameAs(segment);
         segment.release();
     }
 

@@ -49,30 +49,30 @@ class RespUpstreamTest implements RespUpstream.Downstream {
 
     @Test
     void aClientThatReadsSlowlyContinuesAfterTheRelease() {
-        upstream.read(false);
+        upstream.setReading(false);
         upstream.leaderLost();
         pass(5);
-        upstream.read(true);
+        upstream.setReading(true);
         pass(1);
         assertThat(ends).isEmpty();
 
-        channel.writeInbound(new RelayCheckpoint(0, RelayCheckpoint.RELEASED, null).frame(channel.alloc()));
+        channel.writeInbound(new RelayCheckpoint(0, RelayCheckpoint.RELEASED, null).encodeFrame(channel.alloc()));
         assertThat(ends).containsExactly("continues");
     }
 
     @Test
     void theWaitEndsWhenTheClientReadsAgainAndNoReleaseFollows() {
-        upstream.read(false);
+        upstream.setReading(false);
         upstream.leaderLost();
         pass(5);
-        upstream.read(true);
+        upstream.setReading(true);
         pass(2);
         assertThat(ends).containsExactly("closes");
     }
 
     @Override
-    public void ended(@Nullable Collection<ByteBuf> unanswered) {
-        ends.add(unanswered == null ? "closes" : "continues");
+    public void onUpstreamEnded(@Nullable Collection<ByteBuf> inFlightRequests) {
+        ends.add(inFlightRequests == null ? "closes" : "continues");
     }
 
     @Override
@@ -81,7 +81,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Override
-    public void reached(RelayCheckpoint checkpoint) {
+    public void onCheckpoint(RelayCheckpoint checkpoint) {
         // The tests change no session.
     }
 
@@ -91,7 +91,7 @@ class RespUpstreamTest implements RespUpstream.Downstream {
     }
 
     @Override
-    public void failed(Throwable fault) {
-        throw new AssertionError(fault);
+    public void failed(Throwable cause) {
+        throw new AssertionError(cause);
     }
 }

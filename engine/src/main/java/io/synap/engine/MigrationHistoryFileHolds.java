@@ -1,0 +1,88 @@
+package io.synap.engine;
+
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.image.ShardImageItemWriter;
+import io.synap.engine.memory.KeyHash;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.ShardControlOperation.Hold;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileStore;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Reserves the history files of a shard that is migrating to this node, so that they are not deleted before a room
+ * refers to them. Confined to the shard's lock.
+ */
+final class MigrationHistoryFileHolds {
+    private static final byte[] NO_NAME = {};
+
+    private final Supplier<HistoryFileStore> store;
+    private final CopyOnWriteUnitRegistry units;
+    private final Set<HistoryFileId> held = new HashSet<>();
+    private final List<Page> pages = new ArrayList<>();
+
+    MigrationHistoryFileHolds(Supplier<HistoryFileStore> store, CopyOnWriteUnitRegistry units) {
+        this.store = store;
+        this.units = units;
+    }
+
+    /** A batch of reserved ids, stored as one item of a shard image. */
+    private static final class Page extends CopyOnWriteUnit {
+        private final List<HistoryFileId> fileIds;
+
+        Page(List<HistoryFileId> fileIds) {
+            this.fileIds = fileIds;
+        }
+
+        @Override
+        protected long imageBytes() {
+            return ShardImageBuffer.itemBytes(0, 0, (long) fileIds.size() * Hold.FILE_ID_BYTES);
+        }
+
+        @Override
+        protected void writeTo(ShardImageBuffer target) {
+            ShardImageItemWriter item = target.begin(0, OperationType.HOLD_ITEM, NO_NAME);
+            fileIds.forEach(fileId -> item.putLongs(fileId.high(), fileId.low()));
+            target.end(item);
+        }
+    }
+
+    void add(List<HistoryFileId> fileIds) {
+        List<HistoryFileId> added = fileIds.stream().filter(held::add).toList();
+        if (!added.isEmpty()) {
+            added.forEach(store.get()::reserve);
+            Page page = new Page(added);
+            pages.add(page);
+            units.add(page);
+        }
+    }
+
+    /** Registers the pages again after the shard's copy-on-write units were cleared. */
+    void registerUnits() {
+        pages.forEach(units::add);
+    }
+
+    void clear() {
+        held.forEach(fileId -> store.get().unreserve(fileId));
+        held.clear();
+        pages.forEach(units::beforeChange);
+        pages.forEach(units::remove);
+        pages.clear();
+    }
+
+    /**
+     * Adds the reserved ids to a digest, independently of their order. Returns the seed unchanged if there are none.
+     */
+    long digest(long seed) {
+        return seed
+                + held.stream()
+                        .mapToLong(fileId -> KeyHash.mix(fileId.high(), fileId.low()))
+                        .sum();
+    }
+}

@@ -1,0 +1,174 @@
+package io.synap.engine.stream;
+
+import io.synap.engine.family.SingleWriterCounter;
+import io.synap.engine.image.CopyOnWriteUnitRegistry;
+import io.synap.engine.memory.PagePool;
+import io.synap.engine.stream.StoredStreamEvent.SealedEventReference;
+import io.synap.engine.tiering.RoomHistoryFiles;
+import io.synap.engine.tiering.HistoryFileReferences;
+import io.synap.engine.tiering.SealCandidates;
+import io.synap.engine.tiering.SealedCauseIndex;
+import io.synap.engine.tiering.SealedHistoryFile;
+import io.synap.protocol.tiering.HistoryFileId;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the history files of a shard's rooms: adds and removes files and their events, and maintains the counters and
+ * indexes. Confined to its shard's lock, except the counters.
+ */
+final class ShardHistoryFileTable {
+    private static final int FREED_PER_SLICE = 64;
+
+    final HistoryFileReferences references;
+    final SealedFieldReader fieldReader;
+    final DecodedChunkCache decodedChunks;
+    final SealedCauseIndex<StreamRoom> causes = new SealedCauseIndex<>(room -> room.database() == 0);
+    final SealCandidates<StreamRoom> candidates = new SealCandidates<>(
+            RoomSealExecutor::isSealable, room -> room.unsealedBytes() > room.config.memoryBytes());
+    final SingleWriterCounter fileCount = new SingleWriterCounter();
+    final SingleWriterCounter events = new SingleWriterCounter();
+    final SingleWriterCounter bytes = new SingleWriterCounter();
+    final SingleWriterCounter outlineBytes = new SingleWriterCounter();
+
+    private final ShardStreamStore store;
+    private final StreamChunkAllocator chunks;
+    private final CopyOnWriteUnitRegistry units;
+    /** Removed files whose outlines an open shard image has yet to read. */
+    private final ArrayDeque<SealedHistoryFile> retiredFiles = new ArrayDeque<>();
+
+    /** The time of the current operation. */
+    long now;
+
+    ShardHistoryFileTable(ShardStreamStore store, StreamChunkAllocator chunks, PagePool pool) {
+        this.store = store;
+        this.chunks = chunks;
+        this.units = chunks.units;
+        this.references = new HistoryFileReferences(units);
+        this.fieldReader = new SealedFieldReader(references, chunks.largeValues);
+        this.decodedChunks = new DecodedChunkCache(pool);
+    }
+
+    /** Appends a history file to its room. */
+    void add(StreamRoom room, SealedHistoryFile file) {
+        references.retain(file.id(), file.contentLength());
+        RoomHistoryFiles files = room.historyFiles == null ? new RoomHistoryFiles() : room.historyFiles;
+        room.historyFiles = files;
+        files.add(file);
+        units.add(file);
+        causes.add(room, file);
+        updateCounters(room, file, 1);
+        if (file.removedAt() != SealedHistoryFile.NEVER) {
+            candidates.markResealable(room);
+        }
+    }
+
+    /** Removes a room's first history file with its events, or any file without events. */
+    void remove(StreamRoom room, SealedHistoryFile file) {
+        RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
+        files.remove(file);
+        room.historyFiles = files.size() == 0 ? null : files;
+        causes.remove(file);
+        updateCounters(room, file, -1);
+        references.release(file.id());
+        if (references.has(file.id())) {
+            candidates.markResealable(room);
+        }
+        units.detach(file);
+        if (units.isNeeded(file)) {
+            retiredFiles.add(file);
+        } else {
+            free(file);
+        }
+    }
+
+    private void updateCounters(StreamRoom room, SealedHistoryFile file, int sign) {
+        countEvents(room, (long) sign * file.count(), sign * file.bytes());
+        room.sealedChunks += sign * file.chunkCount();
+        fileCount.add(sign);
+        outlineBytes.add(sign * file.usedBytes());
+        store.addUsedBytes(sign * file.usedBytes());
+    }
+
+    private void countEvents(StreamRoom room, long count, long eventBytes) {
+        room.length += count;
+        room.bytes += eventBytes;
+        events.add(count);
+        bytes.add(eventBytes);
+    }
+
+    private void free(SealedHistoryFile file) {
+        units.remove(file);
+        chunks.largeValues.disown(file.outline());
+    }
+
+    /** Removes consecutive events of a decoded chunk. A chunk or history file that becomes empty is removed too. */
+    void removeEvents(StreamEventChunk chunk, int index, int count) {
+        StreamRoom room = chunk.room;
+        SealedHistoryFile file = Objects.requireNonNull(chunk.historyFile);
+        RoomHistoryFiles files = Objects.requireNonNull(room.historyFiles);
+        units.beforeChange(file);
+        int at = file.chunkOf(chunk.baseOffset);
+        long bytesBefore = file.bytes();
+        for (int i = 0; i < count; i++) {
+            long event = chunk.event(index);
+            file.remove(at, SealedEventReference.index(event), StoredStreamEvent.bytes(event), now);
+            decodedChunks.remove(chunk, index);
+        }
+        files.onEventsRemoved(count, bytesBefore - file.bytes());
+        countEvents(room, -count, file.bytes() - bytesBefore);
+        if (chunk.count() == 0) {
+            files.onChunkRemoved(file);
+            room.sealedChunks--;
+        }
+        if (file.count() == 0) {
+            remove(room, file);
+        } else {
+            candidates.markResealable(room);
+        }
+    }
+
+    /** Returns the room's history file that covers the offset, or null if there is none or it has another id. */
+    static @Nullable SealedHistoryFile find(StreamRoom room, long offset, HistoryFileId id) {
+        RoomHistoryFiles files = room.historyFiles;
+        int at = files == null ? -1 : files.fileIndexOf(offset);
+        return files != null && at >= 0 && files.get(at).id().equals(id) ? files.get(at) : null;
+    }
+
+    /** Switches a history file to the id of its resealed copy, in which removed events are erased. */
+    void rename(SealedHistoryFile file, HistoryFileId id) {
+        units.beforeChange(file);
+        references.retain(id, file.contentLength());
+        references.release(file.id());
+        file.rename(id);
+        decodedChunks.clear();
+    }
+
+    /** Does a small part of the housekeeping; returns true if there is more to do. */
+    boolean reclaimMemory() {
+        fieldReader.free();
+        if (fileCount.get() == 0) {
+            decodedChunks.clear();
+        }
+        int freed = 0;
+        for (; freed < FREED_PER_SLICE && !retiredFiles.isEmpty() && !units.isNeeded(retiredFiles.element()); freed++) {
+            free(retiredFiles.remove());
+        }
+        return references.releaseUnused() || freed == FREED_PER_SLICE;
+    }
+
+    /** Removes everything. Must be called before the large values are freed. */
+    void reset() {
+        fieldReader.free();
+        decodedChunks.clear();
+        references.clear();
+        causes.clear();
+        candidates.clear();
+        retiredFiles.clear();
+        fileCount.reset();
+        events.reset();
+        bytes.reset();
+        outlineBytes.reset();
+    }
+}

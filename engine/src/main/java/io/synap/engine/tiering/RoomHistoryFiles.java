@@ -1,0 +1,185 @@
+package io.synap.engine.tiering;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The history files of a room, in offset order. Confined to its shard's lock. Their chunks are numbered from 0 across
+ * all files.
+ */
+public final class RoomHistoryFiles {
+    private final HistoryFileOutlineReader reader = new HistoryFileOutlineReader();
+    /** The files. The entries before {@link #first} were removed and are null. */
+    private final List<@Nullable SealedHistoryFile> files = new ArrayList<>();
+
+    private int first;
+    /** The offset of the oldest event; -1 until it is needed. */
+    private long firstOffset = -1;
+
+    // The totals of all files.
+    private long length;
+    private long bytes;
+    private long usedBytes;
+
+    /** The number of events. */
+    public long length() {
+        return length;
+    }
+
+    /** Returns the size of the events, as retention counts it. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** The logical size of the outlines. */
+    public long usedBytes() {
+        return usedBytes;
+    }
+
+    /**
+     * Returns the last index below {@code count} that passes the test, or -1. This is a binary search: the test must be
+     * true up to some index, and false after it.
+     */
+    static int lastMatching(int count, IntPredicate test) {
+        int low = 0;
+        int high = count - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            if (test.test(middle)) {
+                low = middle + 1;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return high;
+    }
+
+    public int size() {
+        return files.size() - first;
+    }
+
+    public SealedHistoryFile get(int index) {
+        return Objects.requireNonNull(files.get(first + index));
+    }
+
+    /** Returns the number of chunks before a file. */
+    public int chunksBefore(SealedHistoryFile file) {
+        return (int) (file.firstChunk - get(0).firstChunk);
+    }
+
+    /** Returns the index of the last file that starts at or before an offset, or -1. */
+    public int fileIndexOf(long offset) {
+        return lastMatching(size(), index -> get(index).layout.baseOffset() <= offset);
+    }
+
+    public SealedHistoryFile fileOfChunk(int chunk) {
+        return get(chunk == 0 ? 0 : lastMatching(size(), index -> chunksBefore(get(index)) <= chunk));
+    }
+
+    /** The last chunk that starts at or before an offset; -1 if there is none. */
+    public int chunkOf(long offset) {
+        int index = fileIndexOf(offset);
+        return index < 0 ? -1 : chunksBefore(get(index)) + get(index).chunkOf(offset);
+    }
+
+    /** The last chunk whose first event passes a test, even if that event is removed; -1 if there is none. */
+    public int lastChunk(Predicate<HistoryFileOutlineReader> test) {
+        int index = lastMatching(size(), candidate -> reader.of(get(candidate), 0).next() && test.test(reader));
+        if (index < 0) {
+            return -1;
+        }
+        SealedHistoryFile file = get(index);
+        return chunksBefore(file)
+                + lastMatching(file.chunkCount, chunk -> reader.of(file, chunk).next() && test.test(reader));
+    }
+
+    public long firstOffset() {
+        if (firstOffset < 0) {
+            for (reader.of(get(0), 0); firstOffset < 0 && reader.next(); ) {
+                firstOffset = get(0).isRemoved(reader.index) ? -1 : reader.offset;
+            }
+        }
+        return firstOffset;
+    }
+
+    /** The number of events before a chunk. */
+    public long lengthBefore(int chunk) {
+        SealedHistoryFile file = fileOfChunk(chunk);
+        long before = 0;
+        for (int index = 0; get(index) != file; index++) {
+            before += get(index).count;
+        }
+        for (int index = chunk - chunksBefore(file) - 1; index >= 0; index--) {
+            before += file.count(index);
+        }
+        return before;
+    }
+
+    public void add(SealedHistoryFile file) {
+        file.firstChunk = size() == 0 ? 0 : get(size() - 1).firstChunk + get(size() - 1).chunkCount;
+        files.add(file);
+        updateTotals(file, 1);
+    }
+
+    /** Removes the first file, or any file without events. */
+    public void remove(SealedHistoryFile file) {
+        updateTotals(file, -1);
+        if (file != get(0)) {
+            files.remove(first + fileIndexOf(file.layout.baseOffset()));
+            return;
+        }
+        files.set(first++, null);
+        if (first > size()) {
+            files.subList(0, first).clear();
+            first = 0;
+        }
+    }
+
+    private void updateTotals(SealedHistoryFile file, int sign) {
+        length += (long) sign * file.count;
+        bytes += sign * file.bytes;
+        usedBytes += sign * file.usedBytes();
+        firstOffset = -1;
+    }
+
+    /** Updates the totals after events were removed from a file. */
+    public void onEventsRemoved(int events, long eventBytes) {
+        length -= events;
+        bytes -= eventBytes;
+        firstOffset = -1;
+    }
+
+    /** Renumbers the chunks after one was removed from a file. */
+    public void onChunkRemoved(SealedHistoryFile file) {
+        if (file == get(0)) {
+            file.firstChunk++;
+            return;
+        }
+        for (int index = size() - 1; get(index) != file; index--) {
+            get(index).firstChunk--;
+        }
+    }
+
+    /** Sorts the files after a restore, and returns the lowest allowed offset of the next chunk. */
+    public long sort() {
+        files.sort(Comparator.comparingLong(
+                file -> Objects.requireNonNull(file).layout.baseOffset()));
+        long chunks = 0;
+        long next = 0;
+        for (int index = 0; index < size(); index++) {
+            SealedHistoryFile file = get(index);
+            if (file.layout.baseOffset() < next) {
+                throw new IllegalStateException("image: history files of a room overlap");
+            }
+            file.firstChunk = chunks;
+            chunks += file.chunkCount;
+            next = file.layout.lastOffset() + 1;
+        }
+        return next;
+    }
+}

@@ -1,0 +1,287 @@
+package io.synap.engine.tiering;
+
+import io.synap.engine.image.CopyOnWriteUnit;
+import io.synap.engine.image.ShardImageBuffer;
+import io.synap.engine.memory.KeyHash;
+import io.synap.engine.memory.LargeValueAllocator;
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.operation.OperationBodyReader;
+import io.synap.protocol.operation.OperationType;
+import io.synap.protocol.operation.StreamOperationCodec;
+import io.synap.protocol.state.ShardDigestRange;
+import io.synap.protocol.tiering.HistoryFileId;
+
+/**
+ * The in-memory description of a history file, which stores the fields of consecutive chunks of a room. Confined to its
+ * shard's lock. The outline, which holds all other data of the events, is one large value of fixed length:
+ *
+ * <pre>
+ * directory  for each chunk: i64 base offset, i32 position of its events, u16 index of its first event,
+ *            u16 live events. The entry of an empty chunk is deleted, and the later entries move up
+ * removals   one bit for each event, in i64 words
+ * causes     ascending i64: 48 bits of the hash of a correlation_id or causation_id, u16 index of the event
+ * events     see {@link HistoryFileOutlineReader}
+ * </pre>
+ *
+ * <p>An event's index is assigned at sealing, and removals do not change it.
+ */
+public final class SealedHistoryFile extends CopyOnWriteUnit {
+    /** The directory of this many chunks fits into the first, contiguous 64 KiB of the outline. */
+    public static final int CHUNKS_MAX = 2048;
+
+    public static final int EVENTS_MAX = 1 << 15;
+    static final int ENTRY_BYTES = 16;
+    static final long INDEX_MASK = 0xffff;
+    public static final long NEVER = Long.MAX_VALUE;
+
+    /** The logical size of this object, excluding the outline. */
+    private static final int OVERHEAD_BYTES = 384;
+
+    private static final int ITEM_HEAD_BYTES = 8 * Long.BYTES + 6 * Integer.BYTES + 1;
+
+    /** The counts of chunks, events and cause entries, and the offset range, at the time of sealing. */
+    record Layout(int chunks, int events, int causes, long baseOffset, long lastOffset) {
+        int removalsAt() {
+            return chunks * ENTRY_BYTES;
+        }
+
+        int causesAt() {
+            return removalsAt() + Math.ceilDiv(events, Long.SIZE) * Long.BYTES;
+        }
+
+        int eventsAt() {
+            return causesAt() + causes * Long.BYTES;
+        }
+    }
+
+    private final HistoryFileOwner room;
+    final Layout layout;
+    final int contentLength;
+    final long outline;
+    HistoryFileId id;
+
+    // The existing chunks and events; their size as retention counts it.
+    int chunkCount;
+    int count;
+    long bytes;
+
+    // The lowest and the highest position of an event with a cause entry among the shard's appends.
+    long firstAppendPosition;
+    long lastAppendPosition;
+    /**
+     * Whether the file belongs to a copied room. An event's append position is then {@link #firstAppendPosition} plus
+     * its index.
+     */
+    boolean copied;
+
+    long removedAt = NEVER;
+    /** The number of the first chunk, counted across the room's files. Not part of the replicated state. */
+    long firstChunk;
+
+    SealedHistoryFile(HistoryFileOwner room, HistoryFileId id, int contentLength, Layout layout, long outline) {
+        this.room = room;
+        this.id = id;
+        this.contentLength = contentLength;
+        this.layout = layout;
+        this.outline = outline;
+    }
+
+    public HistoryFileId id() {
+        return id;
+    }
+
+    public int contentLength() {
+        return contentLength;
+    }
+
+    /** Returns the address of the large value that holds the outline. */
+    public long outline() {
+        return outline;
+    }
+
+    public int chunkCount() {
+        return chunkCount;
+    }
+
+    /** The size of the existing events, as retention counts it. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** When the first event was removed whose fields are still in the content; {@link #NEVER} if there is none. */
+    public long removedAt() {
+        return removedAt;
+    }
+
+    /** Records that the file contains the fields of an event that is no longer referenced. */
+    public void recordRemoval(long now) {
+        removedAt = Math.min(removedAt, now);
+    }
+
+    /** Switches to the id of the resealed file, in which the removed events are erased. */
+    public void rename(HistoryFileId resealedId) {
+        id = resealedId;
+        removedAt = NEVER;
+    }
+
+    /** Marks the file as part of a copied room, whose events have consecutive append positions from the given one. */
+    public void markCopied(long appendPosition) {
+        copied = true;
+        firstAppendPosition = appendPosition;
+        lastAppendPosition = appendPosition + layout.events() - 1;
+    }
+
+    /** The logical size in memory. */
+    public long usedBytes() {
+        return OVERHEAD_BYTES + LargeValueAllocator.bytes(LargeValueAllocator.length(outline));
+    }
+
+    /** The base offset of its first chunk when it was sealed. */
+    public long baseOffset() {
+        return layout.baseOffset();
+    }
+
+    /** The offset of its last event, unless an event was removed; then -1. */
+    public long intactLastOffset() {
+        return count == layout.events() ? layout.lastOffset() : -1;
+    }
+
+    public long baseOffset(int chunk) {
+        return RawMemory.getLong(entry(chunk));
+    }
+
+    int eventsPosition(int chunk) {
+        return layout.eventsAt() + RawMemory.getInt(entry(chunk) + 8);
+    }
+
+    int firstIndex(int chunk) {
+        return RawMemory.getUnsignedShort(entry(chunk) + 12);
+    }
+
+    /** The number of existing events. */
+    public int count() {
+        return count;
+    }
+
+    public int count(int chunk) {
+        return RawMemory.getUnsignedShort(entry(chunk) + 14);
+    }
+
+    void putEntry(int chunk, long baseOffset, int position, int firstIndex, int events) {
+        long entry = entry(chunk);
+        RawMemory.putLong(entry, baseOffset);
+        RawMemory.putInt(entry + 8, position);
+        RawMemory.putShort(entry + 12, (short) firstIndex);
+        RawMemory.putShort(entry + 14, (short) events);
+    }
+
+    private long entry(int chunk) {
+        return LargeValueAllocator.address(outline, chunk * ENTRY_BYTES);
+    }
+
+    /** The last chunk that starts at or before an offset; -1 if there is none. */
+    public int chunkOf(long offset) {
+        return RoomHistoryFiles.lastMatching(chunkCount, chunk -> baseOffset(chunk) <= offset);
+    }
+
+    public boolean isRemoved(int index) {
+        return (RawMemory.getLong(removals(index)) >>> index & 1) != 0;
+    }
+
+    /** Removes a live event, and its chunk if that becomes empty. */
+    public void remove(int chunk, int index, long eventBytes, long now) {
+        recordRemoval(now);
+        RawMemory.putLong(removals(index), RawMemory.getLong(removals(index)) | 1L << index);
+        count--;
+        bytes -= eventBytes;
+        int left = count(chunk) - 1;
+        RawMemory.putShort(entry(chunk) + 14, (short) left);
+        if (left == 0) {
+            chunkCount--;
+            RawMemory.copy(entry(chunk) + ENTRY_BYTES, entry(chunk), (long) (chunkCount - chunk) * ENTRY_BYTES);
+        }
+    }
+
+    private long removals(int index) {
+        return LargeValueAllocator.address(outline, layout.removalsAt() + index / Long.SIZE * Long.BYTES);
+    }
+
+    /** An entry of the table of causes. */
+    long cause(int at) {
+        return RawMemory.getLong(causeAddress(at));
+    }
+
+    long causeAddress(int at) {
+        return LargeValueAllocator.address(outline, layout.causesAt() + at * Long.BYTES);
+    }
+
+    /** The part of a cause entry that stands for a value of the field with this code. */
+    public static long causeKey(int code, long valueHash) {
+        return KeyHash.mix(valueHash, code) & ~INDEX_MASK;
+    }
+
+    public long digest(long state, ShardDigestRange range) {
+        long digest = state;
+        long[] head = {id.high(), id.low(), contentLength, chunkCount, count, bytes, firstAppendPosition, removedAt};
+        for (long number : head) {
+            digest = KeyHash.mix(digest, number);
+        }
+        return LargeValueAllocator.digest(outline, digest, range);
+    }
+
+    @Override
+    public long imageBytes() {
+        return room.itemBytes(ITEM_HEAD_BYTES + (long) LargeValueAllocator.length(outline));
+    }
+
+    /** Writes the item, see {@link OperationType#HISTORY_FILE_ITEM}. The outline follows its head. */
+    @Override
+    public void writeTo(ShardImageBuffer target) {
+        long at = room.beginItem(target, OperationType.HISTORY_FILE_ITEM)
+                .putLongs(id.high(), id.low())
+                .putInt(contentLength)
+                .putInt(layout.chunks())
+                .putInt(layout.events())
+                .putInt(layout.causes())
+                .putLongs(layout.baseOffset(), layout.lastOffset())
+                .putInt(chunkCount)
+                .putInt(count)
+                .putLongs(bytes, firstAppendPosition, lastAppendPosition, removedAt)
+                .putByte(copied ? 1 : 0)
+                .position();
+        int length = LargeValueAllocator.length(outline);
+        LargeValueAllocator.copy(outline, 0, length, at);
+        target.end(at + length);
+    }
+
+    /** Reads the format of {@link #writeTo}, without decoding an event. */
+    public static SealedHistoryFile restore(HistoryFileOwner room, LargeValueAllocator largeValues, OperationBodyReader item, long itemEnd) {
+        HistoryFileId id = StreamOperationCodec.readFileId(item);
+        int contentLength = item.getInt();
+        Layout layout = new Layout(item.getInt(), item.getInt(), item.getInt(), item.getLong(), item.getLong());
+        int chunkCount = item.getInt();
+        int count = item.getInt();
+        long outlineAt = item.position() + 4 * Long.BYTES + 1;
+        check(0 < chunkCount && chunkCount <= layout.chunks() && layout.chunks() <= CHUNKS_MAX);
+        check(chunkCount <= count && count <= layout.events() && layout.events() <= EVENTS_MAX);
+        check(layout.causes() >= 0 && layout.causes() <= 2 * layout.events() && contentLength >= 0);
+        check(layout.eventsAt() < itemEnd - outlineAt);
+        int length = (int) (itemEnd - outlineAt);
+        SealedHistoryFile file = new SealedHistoryFile(room, id, contentLength, layout, largeValues.create(length));
+        LargeValueAllocator.write(file.outline, 0, length, outlineAt);
+        file.chunkCount = chunkCount;
+        file.count = count;
+        file.bytes = item.getLong();
+        file.firstAppendPosition = item.getLong();
+        file.lastAppendPosition = item.getLong();
+        file.removedAt = item.getLong();
+        file.copied = item.getByte() != 0;
+        return file;
+    }
+
+    private static void check(boolean condition) {
+        if (!condition) {
+            throw new IllegalStateException("image: the outline of a history file is malformed");
+        }
+    }
+}

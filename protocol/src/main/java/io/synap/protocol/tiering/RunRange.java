@@ -1,4 +1,0 @@
-package io.synap.protocol.tiering;
-
-/** Consecutive bytes of a run's content. */
-public record RunRange(RunId run, int position, int length) {}

@@ -1,0 +1,505 @@
+package io.synap.replication.tiering;
+
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
+import io.synap.protocol.tiering.HistoryFileStore;
+import io.synap.replication.files.FileStore;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Collection;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores history files, which hold the sealed events of stream rooms, in a data directory. Thread-safe. Only the
+ * methods that declare an {@link IOException} or say so block. Threads, buffers and the folder are created lazily.
+ *
+ * <p>A history file goes through these states:
+ *
+ * <ul>
+ *   <li>Unwritten: the engine has added it, and {@link HistoryFileFlusher} writes it in the background. Reads are
+ *       served from memory. Until the file is durable, its events are in the log, or embedded in each snapshot that
+ *       refers to it.
+ *   <li>Stored: reads go through the {@link BlockCache}. After a miss, the caller uses {@link #load} and reads again.
+ *   <li>Released: no room refers to it. {@link HistoryFileTable} decides when it can be deleted.
+ * </ul>
+ *
+ * <p>Files are immutable. To erase events, a <em>reseal</em> copies a source file to a new id, with zeros in the erased
+ * ranges.
+ *
+ * <p>Failed writes are retried, and too many unwritten bytes apply backpressure to replay. A missing or damaged file
+ * fails only the reads that need it, and is listed by {@link #unavailable} for repair.
+ */
+public final class DiskHistoryFileStore implements HistoryFileStore, AutoCloseable {
+    /** Receives the content of a history file. The address is valid only during the call. */
+    @FunctionalInterface
+    public interface ContentSink {
+        void accept(HistoryFileId fileId, long address, int length) throws IOException;
+    }
+
+    /** Replay is paused while the unwritten files exceed this size. */
+    public static final long UNWRITTEN_BYTES_MAX = 64L << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(DiskHistoryFileStore.class);
+    /**
+     * The higher limit that applies while writes fail, because a later operation may be the trim that frees the disk.
+     */
+    private static final long UNWRITABLE_BYTES_MAX = 4 * UNWRITTEN_BYTES_MAX;
+
+    private static final long STALL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+    private static final long POLL_MILLIS = 100;
+    private static final int LOGGED_FILES_MAX = 10;
+
+    private final HistoryFolder folder;
+    private final boolean stepped;
+    private final HistoryFileBufferPool buffers = new HistoryFileBufferPool();
+    private final BlockCache cache;
+    private final HistoryFileTable table;
+    private final HistoryFileOperations files;
+    private final HistoryFileFlusher writer;
+    private final HistoryFileLoader loader;
+    private final List<Runnable> writeListeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> unavailableListeners = new CopyOnWriteArrayList<>();
+    private final Queue<Runnable> capacityWaiters = new ConcurrentLinkedQueue<>();
+    private volatile HistoryFileStoreOptions options;
+    private volatile long snapshotBytes;
+
+    private DiskHistoryFileStore(HistoryFolder folder, HistoryFileStoreOptions options, boolean stepped, Clock clock) {
+        this.folder = folder;
+        this.options = options;
+        this.stepped = stepped;
+        this.cache = new BlockCache(options.cacheBytes());
+        this.table = new HistoryFileTable(buffers, cache);
+        this.files = new HistoryFileOperations(folder, table, () -> unavailableListeners.forEach(Runnable::run));
+        LongSupplier nanos = stepped ? () -> TimeUnit.MILLISECONDS.toNanos(clock.millis()) : System::nanoTime;
+        this.writer = new HistoryFileFlusher(folder, table, files, buffers, this::onProgress, stepped, nanos);
+        this.loader = new HistoryFileLoader(folder, table, files, cache, stepped);
+    }
+
+    /**
+     * Opens the store of a locked data directory. Existing files count as released until the engine retains them.
+     *
+     * @param stepped whether the store has no threads; its owner then calls {@link #step}, and {@link #load} reads
+     *     synchronously
+     * @param clock paces the background scan in stepped mode
+     */
+    public static DiskHistoryFileStore open(
+            FileStore files, Path directory, HistoryFileStoreOptions options, boolean stepped, Clock clock) throws IOException {
+        HistoryFolder folder = new HistoryFolder(files, directory);
+        folder.sweep();
+        DiskHistoryFileStore store = new DiskHistoryFileStore(folder, options, stepped, clock);
+        List<HistoryFileId> found = folder.list();
+        for (HistoryFileId fileId : found) {
+            store.table.addExisting(fileId, files.size(folder.path(fileId)));
+        }
+        if (!found.isEmpty()) {
+            store.writer.start();
+        }
+        return store;
+    }
+
+    // --- The engine ---
+
+    @Override
+    public void add(HistoryFileId fileId, int length, LongConsumer content) {
+        if (table.addIfPresent(fileId)) {
+            return;
+        }
+        HistoryFileBufferPool.Buffer buffer = buffers.acquire(length);
+        try {
+            content.accept(buffer.address());
+        } catch (RuntimeException | Error e) {
+            buffers.release(buffer);
+            throw e;
+        }
+        table.add(fileId, length, buffer);
+        writer.start();
+    }
+
+    @Override
+    public void addErased(HistoryFileId fileId, HistoryFileId source, int length, List<HistoryFileRange> erased) {
+        table.addErased(fileId, source, length, erased);
+        writer.start();
+    }
+
+    @Override
+    public void retain(HistoryFileId fileId, int length) {
+        if (table.retain(fileId, length)) {
+            writer.start();
+            unavailableListeners.forEach(Runnable::run);
+        }
+    }
+
+    @Override
+    public void release(HistoryFileId fileId) {
+        table.release(fileId);
+    }
+
+    @Override
+    public void reserve(HistoryFileId fileId) {
+        table.reserve(fileId, 1);
+    }
+
+    @Override
+    public void unreserve(HistoryFileId fileId) {
+        table.reserve(fileId, -1);
+    }
+
+    @Override
+    public boolean read(HistoryFileId fileId, int position, int length, long target) {
+        return length == 0 || table.read(fileId, position, length, target);
+    }
+
+    /**
+     * {@inheritDoc} The stage is complete at once if everything is in memory. It fails with a {@link
+     * io.synap.protocol.error.SynapException} if too many loads wait or too much is pinned.
+     */
+    @Override
+    public CompletionStage<Pin> load(List<HistoryFileRange> ranges) {
+        return loader.load(ranges);
+    }
+
+    // --- Backpressure and metrics ---
+
+    public void setOptions(HistoryFileStoreOptions newOptions) {
+        options = newOptions;
+        cache.resize(newOptions.cacheBytes());
+    }
+
+    public HistoryFileStoreStats stats() {
+        return table.stats();
+    }
+
+    public long unwrittenBytes() {
+        return table.unwrittenBytes();
+    }
+
+    /** The time for which unwritten files have waited without any write progress; 0 if there are none. */
+    public long stalledNanos() {
+        return table.stalledNanos();
+    }
+
+    /**
+     * Adds a listener that runs after a file was written or deleted, or a write has failed. It runs on any writer
+     * thread, possibly concurrently.
+     */
+    public void onWritten(Runnable listener) {
+        writeListeners.add(listener);
+    }
+
+    /** The free disk space for history, as measured within about a second; negative if it has used the reserve. */
+    public long spareDiskBytes() {
+        return writer.freeBytes() - options.diskReserveBytes() - 2 * snapshotBytes - unwrittenBytes();
+    }
+
+    /** Whether history may grow. */
+    public boolean hasDiskSpace() {
+        return spareDiskBytes() > 0 && !table.isFailing();
+    }
+
+    /** Whether a follower or replica may apply the next operation. */
+    public boolean hasReplayCapacity() {
+        return unwrittenBytes() < (table.isFailing() ? UNWRITABLE_BYTES_MAX : UNWRITTEN_BYTES_MAX);
+    }
+
+    /** Runs the action once, on any thread, when {@link #hasReplayCapacity} is true. */
+    public void whenReplayCapacity(Runnable action) {
+        capacityWaiters.add(action);
+        wakeCapacityWaiters();
+    }
+
+    /** Waits until {@link #hasReplayCapacity} is true, or the caller has stopped. */
+    public void awaitReplayCapacity(BooleanSupplier stopped) throws IOException {
+        while (!hasReplayCapacity() && !stopped.getAsBoolean()) {
+            if (!awaitProgress() && stepped) {
+                return;
+            }
+        }
+    }
+
+    /**
+     * Like {@link #awaitReplayCapacity}, but does not wait while writes fail: only a running server can delete data
+     * from a full disk.
+     */
+    public void awaitRecoveryCapacity() throws IOException {
+        while (unwrittenBytes() >= UNWRITTEN_BYTES_MAX && !table.isFailing()) {
+            var _ = awaitProgress();
+        }
+    }
+
+    private void onProgress() {
+        writeListeners.forEach(Runnable::run);
+        wakeCapacityWaiters();
+    }
+
+    private void wakeCapacityWaiters() {
+        Runnable waiter;
+        while (hasReplayCapacity() && (waiter = capacityWaiters.poll()) != null) {
+            waiter.run();
+        }
+    }
+
+    /** Waits briefly for the writer threads. Returns whether they have finished a file. */
+    private boolean awaitProgress() throws IOException {
+        long signals = table.signals();
+        long finished = table.finishedWrites();
+        if (table.isClosed()) {
+            throw new IOException("the server is closing");
+        }
+        try {
+            if (stepped) {
+                var _ = writer.step();
+            } else if (unwrittenBytes() > 0) {
+                table.awaitSignal(signals, POLL_MILLIS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for " + folder.path());
+        }
+        return table.finishedWrites() != finished;
+    }
+
+    // --- Transfers and repair ---
+
+    public Path path(HistoryFileId fileId) {
+        return folder.path(fileId);
+    }
+
+    /** The size of a history file on disk; 0 if it is not on disk. */
+    public long fileBytes(HistoryFileId fileId) {
+        return table.fileBytes(fileId);
+    }
+
+    /** Whether the file is durable and not known to be damaged. */
+    public boolean isStored(HistoryFileId fileId) {
+        return table.test(fileId, HistoryFileState::isStored);
+    }
+
+    /** Whether the file is neither on disk nor waiting to be written. */
+    public boolean isMissing(HistoryFileId fileId) {
+        return !table.test(fileId, state -> state.fileBytes > 0 || state.unwritten);
+    }
+
+    /** Verifies a referenced file, so that {@link #isStored} is up to date. It blocks. */
+    public void verify(HistoryFileId fileId) {
+        files.verifyIfReferenced(fileId);
+    }
+
+    /** The files that the newest snapshot, the log after it or the state can refer to. */
+    public List<HistoryFileId> sinceNewestSnapshot() {
+        return table.sinceNewestSnapshot();
+    }
+
+    /** The referenced files that are known to be missing or damaged. */
+    public List<HistoryFileId> unavailable() {
+        return table.unavailable();
+    }
+
+    /**
+     * Adds a listener that runs when {@link #unavailable} may have grown. It runs on any thread, possibly under a
+     * shard's lock.
+     */
+    public void onUnavailable(Runnable listener) {
+        unavailableListeners.add(listener);
+    }
+
+    /**
+     * Sets the action that fetches an unreadable file. It must not block. When its stage completes, the load retries
+     * once.
+     */
+    public void setRepairAction(Function<HistoryFileId, ? extends CompletionStage<?>> repair) {
+        loader.setRepairAction(repair);
+    }
+
+    /** Prevents the deletion of these files, even if they arrive later. */
+    public Pin hold(Collection<HistoryFileId> fileIds) {
+        List<HistoryFileId> held = List.copyOf(fileIds);
+        held.forEach(fileId -> table.hold(fileId, 1));
+        return idempotentPin(() -> held.forEach(fileId -> table.hold(fileId, -1)));
+    }
+
+    /** Prevents all deletions. */
+    public Pin holdAll() {
+        table.holdAll(1);
+        return idempotentPin(() -> table.holdAll(-1));
+    }
+
+    private static Pin idempotentPin(Runnable end) {
+        AtomicBoolean ended = new AtomicBoolean();
+        return () -> {
+            if (ended.compareAndSet(false, true)) {
+                end.run();
+            }
+        };
+    }
+
+    /**
+     * Opens a file for sending, after waiting until it is written.
+     *
+     * @throws IOException with the file's name, if it is missing or damaged
+     */
+    public OutgoingHistoryFile openForSending(HistoryFileId fileId) throws IOException {
+        Pin hold = hold(List.of(fileId));
+        try {
+            for (HistoryFileState unwritten : table.retryWrites(state -> state.id.equals(fileId))) {
+                awaitWritten(unwritten, () -> false);
+            }
+            long bytes = files.verify(fileId);
+            return new OutgoingHistoryFile(folder.files().openForReading(path(fileId)), bytes, hold);
+        } catch (IOException | RuntimeException e) {
+            hold.close();
+            throw e;
+        }
+    }
+
+    /** Starts receiving a file. When committed, it replaces an existing file and any pending write. */
+    public IncomingHistoryFile beginReceiving(HistoryFileId fileId) throws IOException {
+        Path temporary = folder.newTemporaryPath(fileId);
+        return new IncomingHistoryFile(folder.files(), temporary, () -> {
+            files.install(fileId, temporary);
+            writer.start();
+            onProgress();
+        });
+    }
+
+    // --- Snapshots ---
+
+    /** Returns the ticket (serial number) of a new snapshot. Must be called before the snapshot opens a shard image. */
+    public long beginSnapshot() {
+        return table.beginSnapshot();
+    }
+
+    /**
+     * Waits until the history files that a written snapshot can refer to are durable. If their disk fails or hangs,
+     * their content is embedded in the snapshot instead.
+     *
+     * @throws IOException if that affects a reseal whose source cannot be read either, or if the caller has stopped
+     */
+    public void awaitDurable(long ticket, BooleanSupplier stopped, ContentSink snapshot) throws IOException {
+        table.onImagesWritten();
+        boolean waitsForDisk = true;
+        for (HistoryFileState fileState : table.retryWrites(state -> state.isNeededFrom(ticket))) {
+            try {
+                if (waitsForDisk) {
+                    awaitWritten(fileState, stopped);
+                    continue;
+                }
+            } catch (IOException e) {
+                if (stopped.getAsBoolean()) {
+                    throw e;
+                }
+                LOG.warn("the snapshot includes the sealed events that have no file: {}", e.getMessage());
+                waitsForDisk = false;
+            }
+            if (!copyContent(fileState.id, stopped, snapshot)) {
+                awaitWritten(fileState, stopped);
+            }
+        }
+        folder.writeRequired(table.required());
+    }
+
+    /**
+     * Passes the content of an unwritten file to the sink. Returns false if the file is already written, or its content
+     * cannot be read.
+     */
+    private boolean copyContent(HistoryFileId id, BooleanSupplier stopped, ContentSink sink) throws IOException {
+        HistoryFileState state = table.pin(id);
+        try {
+            HistoryFileBufferPool.Buffer content = state.content;
+            if (content != null) {
+                sink.accept(id, content.address(), state.length);
+                return true;
+            }
+            return state.source != null && new ResealReader(table, loader, stopped).copy(state, sink);
+        } finally {
+            table.unpin(state);
+        }
+    }
+
+    private void awaitWritten(HistoryFileState state, BooleanSupplier stopped) throws IOException {
+        while (!table.isFinished(state)) {
+            if (stopped.getAsBoolean()) {
+                throw new IOException("the server is closing");
+            }
+            if (!awaitProgress() && !stepped && stalledNanos() > STALL_NANOS_MAX) {
+                throw new IOException("the disk of " + folder.path() + " does not respond");
+            }
+        }
+    }
+
+    /** Records that the snapshot with this ticket was added to the manifest. */
+    public void snapshotListed(long ticket) {
+        table.snapshotListed(ticket);
+    }
+
+    /** The bytes of the files whose deletion waits only for snapshots. */
+    public long reclaimableBytes() {
+        return table.reclaimableBytes();
+    }
+
+    /** Reports the free space of the data directory, and the size of the newest snapshot. */
+    public void observeDisk(long freeBytes, long newestSnapshotBytes) {
+        snapshotBytes = newestSnapshotBytes;
+        writer.observeFreeBytes(freeBytes);
+    }
+
+    // --- Life cycle ---
+
+    /** Ends the recovery, and logs the referenced files that are missing. */
+    public void onRecovered() {
+        writeRequiredList();
+        List<HistoryFileId> missing = unavailable();
+        if (!missing.isEmpty()) {
+            LOG.error(
+                    "{} history files are missing in {}, and reads of their events fail. Unless another server has"
+                            + " them, copy them from a backup: {}",
+                    missing.size(),
+                    folder.path(),
+                    missing.subList(0, Math.min(missing.size(), LOGGED_FILES_MAX)));
+        }
+    }
+
+    /**
+     * Updates the {@link RequiredHistoryFileList}, which is stored outside the history folder. Must not run during a
+     * snapshot.
+     */
+    public void writeRequiredList() {
+        try {
+            folder.writeRequired(table.required());
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} is outdated, so doctor may not find a missing file: {}", RequiredHistoryFileList.NAME, e.getMessage());
+        }
+    }
+
+    /** Runs one iteration of the writer loop, and returns whether there was work. Only for stepped mode. */
+    public boolean step() {
+        return writer.step();
+    }
+
+    /**
+     * Closes the store without writing the remaining files, which the next start writes. It waits only briefly for a
+     * disk that hangs.
+     */
+    @Override
+    public void close() {
+        table.close();
+        loader.close();
+        cache.resize(0);
+        buffers.close();
+        writer.awaitStop();
+    }
+}

@@ -1,0 +1,237 @@
+package io.synap.replication.tiering;
+
+import io.synap.protocol.tiering.HistoryFileId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The background threads that write history files. The first thread also deletes files, retries failed writes, and
+ * scans for damage. Thread-safe. The threads start lazily; in stepped mode there are none, and the owner calls
+ * {@link #step} instead.
+ */
+final class HistoryFileFlusher {
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryFileFlusher.class);
+    /** The idle poll interval. It is also the delay after a failed write, and between two files of the scan. */
+    private static final long POLL_MILLIS = 1000;
+
+    /**
+     * Several threads write, because each write waits for two fsyncs. Meanwhile the other threads compress, and the
+     * file system commits their files together.
+     */
+    private static final int THREADS = 3;
+
+    private static final long SCAN_NANOS = TimeUnit.DAYS.toNanos(1);
+    private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** A thread whose disk hangs must not delay the shutdown. */
+    private static final Duration STOP_TIME_MAX = Duration.ofSeconds(2);
+
+    private final HistoryFolder folder;
+    private final HistoryFileTable table;
+    private final HistoryFileOperations files;
+    private final HistoryFileBufferPool buffers;
+    private final Runnable onProgress;
+    private final boolean stepped;
+    private final LongSupplier nanoClock;
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final List<Thread> threads = new CopyOnWriteArrayList<>();
+    private volatile long freeBytes = Long.MAX_VALUE;
+
+    // Owned by the first thread.
+    private final Queue<HistoryFileId> scanQueue = new ArrayDeque<>();
+    private final Queue<HistoryFileId> recheckQueue = new ArrayDeque<>();
+    private long scanDueNanos;
+    private long recheckDueNanos;
+    private long tickDueNanos;
+    private long writesAtTick;
+    private boolean hasUnsyncedDeletions;
+
+    HistoryFileFlusher(
+            HistoryFolder folder,
+            HistoryFileTable table,
+            HistoryFileOperations files,
+            HistoryFileBufferPool buffers,
+            Runnable onProgress,
+            boolean stepped,
+            LongSupplier nanoClock) {
+        this.folder = folder;
+        this.table = table;
+        this.files = files;
+        this.buffers = buffers;
+        this.onProgress = onProgress;
+        this.stepped = stepped;
+        this.nanoClock = nanoClock;
+        this.tickDueNanos = nanoClock.getAsLong();
+        this.scanDueNanos = tickDueNanos + RECHECK_NANOS;
+        this.recheckDueNanos = scanDueNanos;
+    }
+
+    void start() {
+        if (!started.get() && started.compareAndSet(false, true) && !stepped) {
+            Thread.Builder builder =
+                    Thread.ofPlatform().name("synap-history-writer-", 0).daemon();
+            threads.add(builder.start(() -> run(this::step)));
+            for (int i = 1; i < THREADS; i++) {
+                threads.add(builder.start(() -> run(this::writeUnlessFailing)));
+            }
+        }
+    }
+
+    long freeBytes() {
+        return freeBytes;
+    }
+
+    /** Uses the free space of the data directory until the threads start and measure that of the history folder. */
+    void observeFreeBytes(long bytes) {
+        if (!started.get()) {
+            freeBytes = bytes;
+        }
+    }
+
+    /** Writes and deletes at most one file each; returns whether anything was done. */
+    boolean step() {
+        if (!started.get()) {
+            return false;
+        }
+        boolean deleted = deleteNext();
+        boolean wrote = writeNext();
+        if (deleted || wrote) {
+            measureDisk();
+            onProgress.run();
+        }
+        tick();
+        return deleted || wrote;
+    }
+
+    private boolean writeUnlessFailing() {
+        if (table.isFailing() || !writeNext()) {
+            return false;
+        }
+        measureDisk();
+        onProgress.run();
+        return true;
+    }
+
+    /** Waits briefly for the threads to end. The table must already be closed. */
+    void awaitStop() {
+        try {
+            for (Thread thread : threads) {
+                if (!thread.join(STOP_TIME_MAX)) {
+                    LOG.warn(
+                            "the disk of {} does not respond; the log has the events that were not written",
+                            folder.path());
+                    return;
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void run(BooleanSupplier work) {
+        while (!table.isClosed()) {
+            long signals = table.signals();
+            boolean worked = false;
+            try {
+                worked = work.getAsBoolean();
+            } catch (RuntimeException | Error e) {
+                // The thread must continue: without it, no snapshot could be taken.
+                LOG.error("the history writer failed, and continues", e);
+            }
+            try {
+                if (!worked) {
+                    table.awaitSignal(signals, POLL_MILLIS);
+                }
+            } catch (InterruptedException e) {
+                LOG.warn("the history writer was interrupted, and continues", e);
+            }
+        }
+    }
+
+    private boolean writeNext() {
+        HistoryFileState state = table.claimNextUnwritten();
+        if (state == null) {
+            return false;
+        }
+        boolean wasFailing = table.isFailing();
+        try {
+            files.write(state);
+            if (wasFailing) {
+                LOG.info("history files can be written again");
+            }
+            return true;
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            IOException failure = folder.withFileName(state.id, e instanceof IOException ioFailure ? ioFailure : new IOException(e));
+            if (!wasFailing && !table.isClosed()) {
+                LOG.error(
+                        "a history file cannot be written; its events stay in memory and in the log: {}",
+                        failure.getMessage());
+            }
+            table.recordWriteFailure(state, failure);
+            onProgress.run();
+            return false;
+        } finally {
+            table.unclaim(state);
+        }
+    }
+
+    private boolean deleteNext() {
+        if (files.deleteNext()) {
+            hasUnsyncedDeletions = true;
+            return true;
+        }
+        if (hasUnsyncedDeletions) {
+            hasUnsyncedDeletions = false;
+            try {
+                folder.sync();
+            } catch (IOException e) {
+                LOG.warn("deleted files in {} can return after a power cut", folder.path(), e);
+            }
+        }
+        return false;
+    }
+
+    /** Periodic maintenance, once a second. */
+    private void tick() {
+        long now = nanoClock.getAsLong();
+        if (now - tickDueNanos < 0) {
+            return;
+        }
+        tickDueNanos = now + TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS);
+        measureDisk();
+        if (writesAtTick == table.finishedWrites()) {
+            buffers.clear();
+        }
+        writesAtTick = table.finishedWrites();
+        if (recheckQueue.isEmpty() && now - recheckDueNanos >= 0) {
+            recheckDueNanos = now + RECHECK_NANOS;
+            recheckQueue.addAll(table.unavailable());
+        }
+        if (scanQueue.isEmpty() && now - scanDueNanos >= 0) {
+            scanDueNanos = now + SCAN_NANOS;
+            scanQueue.addAll(table.select(state -> state.hasFile && state.references > 0));
+        }
+        for (Queue<HistoryFileId> queue : List.of(recheckQueue, scanQueue)) {
+            if (!queue.isEmpty()) {
+                files.verifyIfReferenced(queue.remove());
+            }
+        }
+    }
+
+    private void measureDisk() {
+        try {
+            freeBytes = folder.freeBytes();
+        } catch (IOException e) {
+            LOG.debug("the free space of {} is not known", folder.path(), e);
+        }
+    }
+}

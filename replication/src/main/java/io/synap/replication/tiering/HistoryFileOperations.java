@@ -1,0 +1,243 @@
+package io.synap.replication.tiering;
+
+import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.FileIoBuffer;
+import io.synap.replication.files.FileStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes, installs, verifies and deletes history files, and records the results in the {@link HistoryFileTable}.
+ * Thread-safe; all methods block.
+ */
+final class HistoryFileOperations {
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryFileOperations.class);
+
+    private final HistoryFolder folder;
+    private final FileStore files;
+    private final HistoryFileTable table;
+    private final Runnable onUnavailable;
+    /** Held from the decision to delete a file until it is gone, so that the deletion cannot hit a file that is installed meanwhile. */
+    private final Object deletionLock = new Object();
+
+    HistoryFileOperations(HistoryFolder folder, HistoryFileTable table, Runnable onUnavailable) {
+        this.folder = folder;
+        this.files = folder.files();
+        this.table = table;
+        this.onUnavailable = onUnavailable;
+    }
+
+    /** Writes a pinned, unwritten file durably, from memory or, for a reseal, from its source file. */
+    void write(HistoryFileState state) throws IOException {
+        HistoryFileState source = state.source;
+        if (source == null) {
+            long content = Objects.requireNonNull(state.content).address();
+            table.markStored(state, write(state, block -> content + (long) block * BLOCK_BYTES), false);
+            return;
+        }
+        try (HistoryFileReader reader = folder.open(source.id, state.length);
+                ErasedBlocks blocks = new ErasedBlocks(reader, state.erased)) {
+            table.markStored(state, write(state, blocks), blocks.unreadableBlocks > 0);
+            if (blocks.unreadableBlocks > 0) {
+                LOG.error(
+                        "{} lacks {} blocks, which were damaged in {}",
+                        folder.path(state.id),
+                        blocks.unreadableBlocks,
+                        folder.path(source.id));
+                onUnavailable.run();
+            }
+        } catch (CorruptDataException | MissingHistoryFileException e) {
+            LOG.error("{} cannot be written, because {}", folder.path(state.id), e.getMessage());
+            table.abandon(state);
+            onUnavailable.run();
+        } catch (IOException e) {
+            // Verify the source. If it caused the failure, a repair can fetch the resealed file instead.
+            try {
+                var _ = verify(source.id);
+            } catch (IOException ofSource) {
+                e.addSuppressed(ofSource);
+            }
+            throw e;
+        }
+    }
+
+    private long write(HistoryFileState state, HistoryFileWriter.BlockSource content) throws IOException {
+        Path temporary = folder.newTemporaryPath(state.id);
+        try {
+            long bytes;
+            try (FileHandle file = files.create(temporary);
+                    HistoryFileWriter writer = new HistoryFileWriter()) {
+                bytes = writer.write(file, state.id, state.length, content);
+            }
+            rename(temporary, state);
+            return bytes;
+        } catch (IOException | RuntimeException e) {
+            discard(temporary, e);
+            throw e;
+        }
+    }
+
+    /** See {@link IncomingHistoryFile#commit}. */
+    void install(HistoryFileId id, Path temporary) throws IOException {
+        HistoryFileState state = table.pin(id);
+        try {
+            long bytes = folder.verify(temporary, id, state.length);
+            rename(temporary, state);
+            table.markStored(state, bytes, false);
+        } catch (IOException | RuntimeException e) {
+            discard(temporary, e);
+            throw e;
+        } finally {
+            table.unpin(state);
+        }
+    }
+
+    private void rename(Path temporary, HistoryFileState state) throws IOException {
+        synchronized (deletionLock) {
+            files.rename(temporary, folder.path(state.id));
+        }
+        folder.sync();
+    }
+
+    private void discard(Path temporary, Exception cause) {
+        try {
+            deleteIfExists(temporary);
+        } catch (IOException e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    /** Reads a whole file to detect damage, or that an operator has restored it. Returns its size. */
+    long verify(HistoryFileId id) throws IOException {
+        HistoryFileState state = table.pin(id);
+        try {
+            long bytes = folder.verify(id, state.length);
+            if (!table.test(id, HistoryFileState::isStored)) {
+                try (FileHandle file = files.open(folder.path(id))) {
+                    file.sync();
+                }
+                folder.sync();
+                table.markStored(state, bytes, false);
+                LOG.info("{} is intact", folder.path(id));
+            }
+            return bytes;
+        } catch (IOException e) {
+            // An interrupt closes the file, which does not indicate damage.
+            if (!Thread.currentThread().isInterrupted()) {
+                onReadFailure(state, e);
+            }
+            throw e;
+        } finally {
+            table.unpin(state);
+        }
+    }
+
+    /** Verifies a file if the state still refers to it. */
+    void verifyIfReferenced(HistoryFileId id) {
+        try {
+            if (table.test(id, state -> state.references > 0 && !state.unwritten)) {
+                var _ = verify(id);
+            }
+        } catch (IOException e) {
+            LOG.debug("{} is unreadable", folder.path(id), e);
+        }
+    }
+
+    /** Records and reports that a pinned file is unreadable. */
+    void onReadFailure(HistoryFileState state, IOException failure) {
+        if (table.recordReadFailure(state, failure) && !table.isClosed()) {
+            LOG.error("sealed events cannot be read: {}", failure.getMessage());
+            onUnavailable.run();
+        }
+    }
+
+    /** Deletes one file that is no longer needed. Returns false if there is none. The caller must fsync the folder. */
+    boolean deleteNext() {
+        synchronized (deletionLock) {
+            HistoryFileId id = table.takeDeletable();
+            if (id == null) {
+                return false;
+            }
+            try {
+                deleteIfExists(folder.path(id));
+            } catch (IOException e) {
+                LOG.warn("{} could not be deleted; the deletion is retried after two snapshots", folder.path(id), e);
+                HistoryFileState state = table.pin(id);
+                table.markStored(state, 0, true);
+                table.unpin(state);
+            }
+            return true;
+        }
+    }
+
+    private void deleteIfExists(Path file) throws IOException {
+        if (files.exists(file)) {
+            files.delete(file);
+        }
+    }
+
+    /**
+     * The blocks of a source file, with zeros in the erased ranges. A damaged block stays unreadable, and does not
+     * affect other blocks.
+     */
+    private static final class ErasedBlocks implements HistoryFileWriter.BlockSource, AutoCloseable {
+        private final HistoryFileReader source;
+        private final List<HistoryFileRange> erased;
+        private final FileIoBuffer buffer = new FileIoBuffer(BLOCK_BYTES);
+        private int nextRange;
+        private int unreadableBlocks;
+
+        ErasedBlocks(HistoryFileReader source, List<HistoryFileRange> erased) {
+            this.source = source;
+            this.erased = erased;
+        }
+
+        @Override
+        public long address(int block) throws IOException {
+            boolean damaged = false;
+            try {
+                source.readBlock(block, buffer.address());
+            } catch (CorruptDataException e) {
+                damaged = true;
+            }
+            int length = HistoryFileFormat.blockLength(source.length(), block);
+            if (erase(block * BLOCK_BYTES, length) < length && damaged) {
+                unreadableBlocks++;
+                return UNREADABLE;
+            }
+            return buffer.address();
+        }
+
+        /** Zeroes the erased ranges within a block, and returns the number of erased bytes. */
+        private int erase(int start, int length) {
+            int end = start + length;
+            int bytes = 0;
+            for (; nextRange < erased.size() && erased.get(nextRange).position() < end; nextRange++) {
+                HistoryFileRange range = erased.get(nextRange);
+                int from = Math.max(start, range.position());
+                int to = Math.min(end, range.position() + range.length());
+                RawMemory.fill(buffer.address() + from - start, to - from, (byte) 0);
+                bytes += to - from;
+                if (range.position() + range.length() > end) {
+                    break;
+                }
+            }
+            return bytes;
+        }
+
+        @Override
+        public void close() {
+            buffer.close();
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.synap.replication.tiering;
+
+import static io.synap.replication.tiering.HistoryFileFormat.BLOCK_BYTES;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.replication.corruption.CorruptDataException;
+import io.synap.replication.corruption.NewerFormatException;
+import io.synap.replication.files.FileHandle;
+import io.synap.replication.files.FileIoBuffer;
+import io.synap.replication.files.FileStore;
+import java.io.Closeable;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import net.jpountz.lz4.LZ4Exception;
+import net.jpountz.lz4.LZ4Factory;
+import net.jpountz.lz4.LZ4SafeDecompressor;
+
+/**
+ * Reads a file in the {@link HistoryFileFormat}. Confined to one thread. Damage causes a {@link CorruptDataException};
+ * the intact blocks of a damaged file stay readable.
+ */
+final class HistoryFileReader implements Closeable {
+    private static final LZ4SafeDecompressor LZ4 = LZ4Factory.fastestInstance().safeDecompressor();
+
+    private final Path path;
+    private final FileHandle file;
+    private final FileIoBuffer buffer;
+    private int length;
+    /** Where each block starts, and where the last one ends. */
+    private long[] positions = {};
+
+    private int[] checksums = {};
+
+    private HistoryFileReader(Path path, FileHandle file) {
+        this.path = path;
+        this.file = file;
+        this.buffer = new FileIoBuffer(BLOCK_BYTES);
+    }
+
+    /**
+     * Opens a file, and verifies its header.
+     *
+     * @param length the expected uncompressed size; negative if it is unknown
+     */
+    static HistoryFileReader open(FileStore files, Path path, HistoryFileId id, int length) throws IOException {
+        HistoryFileReader reader;
+        try {
+            reader = new HistoryFileReader(path, files.openForReading(path));
+        } catch (NoSuchFileException | FileNotFoundException e) {
+            throw new MissingHistoryFileException(path, e);
+        }
+        try {
+            reader.readHeader(id, length);
+            return reader;
+        } catch (IOException | RuntimeException e) {
+            reader.close();
+            throw e;
+        }
+    }
+
+    private void readHeader(HistoryFileId id, int expectedLength) throws IOException {
+        read(0, HistoryFileFormat.BLOCK_INDEX_OFFSET, buffer.address());
+        length = RawMemory.getInt(buffer.address() + HistoryFileFormat.LENGTH_OFFSET);
+        if (RawMemory.getLong(buffer.address()) != HistoryFileFormat.MAGIC || length < 0) {
+            throw new CorruptDataException(path, 0, "this is not a history file");
+        }
+        int blockCount = HistoryFileFormat.blockCount(length);
+        int headerBytes = HistoryFileFormat.headerBytes(length);
+        buffer.grow(headerBytes, 0);
+        long header = buffer.address();
+        read(0, headerBytes, header);
+        int checksummedBytes = HistoryFileFormat.entryOffset(blockCount);
+        if (buffer.checksum().of(header, checksummedBytes) != RawMemory.getInt(header + checksummedBytes)) {
+            throw new CorruptDataException(path, 0, "the checksum of the header does not match");
+        }
+        int version = RawMemory.getInt(header + HistoryFileFormat.VERSION_OFFSET);
+        if (version > HistoryFileFormat.VERSION) {
+            throw new NewerFormatException(path, version, HistoryFileFormat.VERSION);
+        }
+        HistoryFileId storedId =
+                new HistoryFileId(RawMemory.getLong(header + HistoryFileFormat.ID_OFFSET), RawMemory.getLong(header + HistoryFileFormat.ID_OFFSET + 8));
+        if (!storedId.equals(id)) {
+            throw new CorruptDataException(path, 0, "this is the history file " + storedId + " under a wrong name");
+        }
+        if (expectedLength >= 0 && length != expectedLength) {
+            throw new CorruptDataException(path, 0, "it has " + length + " bytes of events, not " + expectedLength);
+        }
+        positions = new long[blockCount + 1];
+        checksums = new int[blockCount];
+        positions[0] = headerBytes;
+        for (int block = 0; block < blockCount; block++) {
+            long entry = header + HistoryFileFormat.entryOffset(block);
+            int storedLength = RawMemory.getInt(entry);
+            if (storedLength < 0 || storedLength > HistoryFileFormat.blockLength(length, block)) {
+                throw new CorruptDataException(path, HistoryFileFormat.entryOffset(block), "the block has an invalid length");
+            }
+            positions[block + 1] = positions[block] + storedLength;
+            checksums[block] = RawMemory.getInt(entry + Integer.BYTES);
+        }
+    }
+
+    /** The uncompressed size of the content. */
+    int length() {
+        return length;
+    }
+
+    int blockCount() {
+        return checksums.length;
+    }
+
+    /** Copies the content of a block to the target. */
+    void readBlock(int block, long target) throws IOException {
+        int blockLength = HistoryFileFormat.blockLength(length, block);
+        if (storedBytes(block) == blockLength) {
+            readStored(block, target);
+            return;
+        }
+        readStored(block, buffer.address());
+        try {
+            int storedLength = storedBytes(block);
+            var from = RawMemory.segment(buffer.address(), storedLength).asByteBuffer();
+            var to = RawMemory.segment(target, blockLength).asByteBuffer();
+            if (LZ4.decompress(from, 0, storedLength, to, 0, blockLength) != blockLength) {
+                throw new CorruptDataException(path, positions[block], "the block is too short");
+            }
+        } catch (LZ4Exception e) {
+            throw new CorruptDataException(path, positions[block], "the block is invalid: " + e.getMessage());
+        }
+    }
+
+    /** Checks all checksums; returns the size of the file. */
+    long verify() throws IOException {
+        for (int block = 0; block < blockCount(); block++) {
+            readStored(block, buffer.address());
+        }
+        long end = positions[blockCount()];
+        if (file.size() != end) {
+            throw new CorruptDataException(path, end, "bytes follow the last block");
+        }
+        return end;
+    }
+
+    private int storedBytes(int block) {
+        return (int) (positions[block + 1] - positions[block]);
+    }
+
+    private void readStored(int block, long target) throws IOException {
+        int storedLength = storedBytes(block);
+        if (storedLength == 0) {
+            throw new CorruptDataException(
+                    path, positions[block], "the block was damaged before the file was rewritten");
+        }
+        read(positions[block], storedLength, target);
+        if (buffer.checksum().of(target, storedLength) != checksums[block]) {
+            throw new CorruptDataException(path, positions[block], "the checksum of the block does not match");
+        }
+    }
+
+    private void read(long position, int bytes, long target) throws IOException {
+        if (file.read(position, target, bytes) < bytes) {
+            throw new CorruptDataException(path, position, "the history file is truncated");
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        buffer.close();
+        file.close();
+    }
+}

@@ -1,0 +1,82 @@
+package io.synap.replication.tiering;
+
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of one history file. Guarded by the {@link HistoryFileTable}; a pin keeps the content and the source
+ * unchanged.
+ */
+final class HistoryFileState {
+    static final int UNKNOWN_LENGTH = -1;
+
+    final HistoryFileId id;
+    /** Prevents two reader threads from loading the same block at once. No other thread takes this lock. */
+    final Object readLock = new Object();
+
+    volatile int length = UNKNOWN_LENGTH;
+
+    // The file on disk.
+    boolean hasFile;
+    long fileBytes;
+    boolean damaged;
+
+    // The state until the file is durable. The content and the source are kept until the last pin is released.
+    boolean unwritten;
+    /** Whether a thread is writing the file. */
+    boolean claimed;
+
+    HistoryFileBufferPool.@Nullable Buffer content;
+
+    /** The file that a reseal copies, except for the {@link #erased} ranges. */
+    @Nullable
+    HistoryFileState source;
+
+    List<HistoryFileRange> erased = List.of();
+
+    @Nullable
+    IOException writeFailure;
+
+    // Whether replaying the log after the last snapshot would create this file, or read it as a source.
+    boolean addedByReplay;
+    boolean readByReplay;
+
+    // Counters that prevent deletion: rooms, incoming shard migrations, transfers or reseals, and I/O in flight.
+    int references;
+    int reservations;
+    int holds;
+    int pins;
+    /** The ticket of the latest snapshot that had begun when the file was last released. */
+    long releaseTicket;
+
+    HistoryFileState(HistoryFileId id) {
+        this.id = id;
+    }
+
+    boolean isStored() {
+        return hasFile && !damaged;
+    }
+
+    /**
+     * Whether the content is neither in memory nor intact on disk. An unwritten reseal is unreadable if its source is.
+     */
+    boolean isUnreadable() {
+        return unwritten ? source != null && source.isUnreadable() : !isStored();
+    }
+
+    boolean isReleased() {
+        return references == 0 && reservations == 0;
+    }
+
+    boolean isHeld() {
+        return holds > 0 || pins > 0;
+    }
+
+    /** Whether the snapshot with this ticket, or the log after it, can refer to the file. */
+    boolean isNeededFrom(long ticket) {
+        return !isReleased() || releaseTicket >= ticket;
+    }
+}

@@ -1,0 +1,505 @@
+package io.synap.replication.tiering;
+
+import io.synap.protocol.memory.RawMemory;
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.protocol.tiering.HistoryFileRange;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of all history files: which are unwritten, stored or unreadable, and which may be deleted. Thread-safe; its
+ * lock is never held during I/O. It signals when the writer threads have work or have made progress.
+ *
+ * <p>Each snapshot takes a ticket, an increasing number, when it begins. A file that was released before that is
+ * referenced neither by the snapshot nor by the log after it. Recovery can use either of the two snapshots in the
+ * manifest, so a file is deleted only if it was released before the older snapshot began. The snapshots found at
+ * startup have ticket 0, which keeps all files.
+ */
+final class HistoryFileTable {
+    private final HistoryFileBufferPool buffers;
+    private final BlockCache cache;
+
+    private final Map<HistoryFileId, HistoryFileState> states = new LinkedHashMap<>();
+    private final SequencedSet<HistoryFileState> unwritten = new LinkedHashSet<>();
+    private final Set<HistoryFileState> released = new LinkedHashSet<>();
+    private final Set<HistoryFileState> unreadable = new LinkedHashSet<>();
+
+    private long lastTicket;
+    private long newerSnapshotTicket;
+    private long olderSnapshotTicket;
+    private int globalHolds;
+
+    private long signals;
+    private long fileCount;
+    private long diskBytes;
+    private long hits;
+    private long misses;
+    private long readErrors;
+    private long writeErrors;
+
+    // Written under the lock.
+    private final AtomicLong unwrittenBytes = new AtomicLong();
+    private final AtomicLong finishedWrites = new AtomicLong();
+    private volatile long progressNanos;
+    private volatile boolean failing;
+    private volatile boolean closed;
+
+    HistoryFileTable(HistoryFileBufferPool buffers, BlockCache cache) {
+        this.buffers = buffers;
+        this.cache = cache;
+    }
+
+    // --- Adding and reading ---
+
+    /**
+     * Records that an operation adds a file that is already stored or queued for writing. Returns false if it is
+     * neither.
+     */
+    synchronized boolean addIfPresent(HistoryFileId id) {
+        HistoryFileState state = states.get(id);
+        if (state == null || !(state.unwritten || state.isStored())) {
+            return false;
+        }
+        state.addedByReplay = true;
+        return true;
+    }
+
+    synchronized void add(HistoryFileId id, int length, HistoryFileBufferPool.Buffer content) {
+        if (closed || addIfPresent(id) || getOrCreate(id).content != null) {
+            buffers.release(content);
+            return;
+        }
+        HistoryFileState state = getOrCreate(id);
+        state.content = content;
+        enqueue(state, length);
+    }
+
+    /** Queues a reseal: a copy of the source file with these ranges erased. */
+    synchronized void addErased(HistoryFileId id, HistoryFileId source, int length, List<HistoryFileRange> erased) {
+        HistoryFileState sourceState = getOrCreate(source);
+        sourceState.readByReplay = true;
+        if (!closed && !addIfPresent(id)) {
+            HistoryFileState state = getOrCreate(id);
+            sourceState.holds++;
+            state.source = sourceState;
+            state.erased = List.copyOf(erased);
+            enqueue(state, length);
+        }
+        reclassify(sourceState);
+    }
+
+    private void enqueue(HistoryFileState state, int length) {
+        state.length = length;
+        state.unwritten = true;
+        state.addedByReplay = true;
+        state.releaseTicket = lastTicket;
+        if (unwritten.isEmpty()) {
+            progressNanos = System.nanoTime();
+        }
+        unwritten.add(state);
+        unwrittenBytes.addAndGet(length);
+        reclassify(state);
+        signal();
+    }
+
+    synchronized boolean read(HistoryFileId id, int position, int length, long target) {
+        for (HistoryFileState state = states.get(id); state != null; state = state.source) {
+            if (state.content != null) {
+                Objects.checkFromIndexSize(position, length, state.length);
+                RawMemory.copy(state.content.address() + position, target, length);
+            } else if (!cache.read(state.id, position, length, target)) {
+                continue;
+            }
+            hits++;
+            return true;
+        }
+        misses++;
+        return false;
+    }
+
+    /**
+     * Pins a file, and the reseal sources that its reads depend on.
+     *
+     * @param pinned receives the files that the caller must unpin
+     * @return the file on disk that has the content; null if the content is in memory
+     */
+    synchronized @Nullable HistoryFileState pinForReading(HistoryFileId id, List<HistoryFileState> pinned) {
+        HistoryFileState state = getOrCreate(id);
+        while (true) {
+            state.pins++;
+            pinned.add(state);
+            if (!state.unwritten) {
+                return state;
+            }
+            if (state.source == null) {
+                return null;
+            }
+            state = state.source;
+        }
+    }
+
+    /** The ranges that are erased in a pinned file, but which {@link #read} can still find in its sources. */
+    synchronized List<HistoryFileRange> erased(HistoryFileState state) {
+        List<HistoryFileRange> erased = new ArrayList<>();
+        for (HistoryFileState current = state; current != null; current = current.source) {
+            erased.addAll(current.erased);
+        }
+        return erased;
+    }
+
+    synchronized HistoryFileState pin(HistoryFileId id) {
+        HistoryFileState state = getOrCreate(id);
+        state.pins++;
+        return state;
+    }
+
+    synchronized void unpin(HistoryFileState state) {
+        state.pins--;
+        reclassify(state);
+    }
+
+    // --- References ---
+
+    /** Adds a reference to a file. Returns whether the file is unreadable. */
+    synchronized boolean retain(HistoryFileId id, int length) {
+        HistoryFileState state = getOrCreate(id);
+        state.length = length;
+        state.references++;
+        reclassify(state);
+        return unreadable.contains(state);
+    }
+
+    synchronized void release(HistoryFileId id) {
+        HistoryFileState state = states.get(id);
+        if (state == null || state.references == 0) {
+            throw new IllegalStateException("the history file " + id + " is not retained");
+        }
+        state.references--;
+        state.releaseTicket = lastTicket;
+        reclassify(state);
+    }
+
+    synchronized void reserve(HistoryFileId id, int delta) {
+        HistoryFileState state = getOrCreate(id);
+        state.reservations += delta;
+        state.releaseTicket = lastTicket;
+        reclassify(state);
+    }
+
+    synchronized void hold(HistoryFileId id, int delta) {
+        HistoryFileState state = getOrCreate(id);
+        state.holds += delta;
+        reclassify(state);
+    }
+
+    synchronized void holdAll(int delta) {
+        globalHolds += delta;
+    }
+
+    // --- Files ---
+
+    /** Records a file that was found at startup. */
+    synchronized void addExisting(HistoryFileId id, long bytes) {
+        HistoryFileState state = getOrCreate(id);
+        setFile(state, true, bytes);
+        reclassify(state);
+    }
+
+    /** Records that a pinned file is durable. */
+    synchronized void markStored(HistoryFileState state, long bytes, boolean damaged) {
+        if (!state.hasFile && !state.unwritten) {
+            state.releaseTicket = lastTicket;
+        }
+        setFile(state, true, bytes);
+        state.damaged = damaged;
+        dequeue(state);
+        reclassify(state);
+    }
+
+    /** Records that a pinned file could not be read. Returns whether it was considered intact before. */
+    synchronized boolean recordReadFailure(HistoryFileState state, IOException failure) {
+        readErrors++;
+        boolean wasStored = state.isStored();
+        if (failure instanceof MissingHistoryFileException) {
+            setFile(state, false, 0);
+        }
+        state.damaged = state.hasFile;
+        reclassify(state);
+        return wasStored;
+    }
+
+    /** Claims and pins the next file to write. A reseal is skipped until its source file is written. */
+    synchronized @Nullable HistoryFileState claimNextUnwritten() {
+        for (HistoryFileState state : unwritten) {
+            if (!closed && !state.claimed && (state.source == null || !state.source.unwritten)) {
+                state.claimed = true;
+                state.pins++;
+                return state;
+            }
+        }
+        return null;
+    }
+
+    /** Releases a file that {@link #claimNextUnwritten} has claimed. */
+    synchronized void unclaim(HistoryFileState state) {
+        state.claimed = false;
+        unpin(state);
+    }
+
+    /** Records a failed write. The content stays in memory, and the write is retried after the other files. */
+    synchronized void recordWriteFailure(HistoryFileState state, IOException failure) {
+        writeErrors++;
+        progressNanos = System.nanoTime();
+        if (state.unwritten) {
+            state.writeFailure = failure;
+            unwritten.addLast(state);
+            failing = true;
+        }
+        // Wake the waiters without counting a signal, which would cut short the writer's retry delay.
+        notifyAll();
+    }
+
+    /** Gives up on a reseal whose source is lost, so that it does not block snapshots. The file counts as missing. */
+    synchronized void abandon(HistoryFileState state) {
+        writeErrors++;
+        dequeue(state);
+        reclassify(state);
+    }
+
+    private void dequeue(HistoryFileState state) {
+        if (unwritten.remove(state)) {
+            state.unwritten = false;
+            state.writeFailure = null;
+            unwrittenBytes.addAndGet(-state.length);
+            finishedWrites.incrementAndGet();
+            progressNanos = System.nanoTime();
+            failing = false;
+            if (state.source != null) {
+                state.source.holds--;
+                reclassify(state.source);
+            }
+            signal();
+        }
+    }
+
+    /**
+     * Removes one file that is no longer needed from the table, and returns its id, or null. The caller deletes it from
+     * disk.
+     */
+    synchronized @Nullable HistoryFileId takeDeletable() {
+        if (globalHolds > 0 || closed) {
+            return null;
+        }
+        for (HistoryFileState state : released) {
+            if (!state.isHeld() && !state.isNeededFrom(olderSnapshotTicket)) {
+                setFile(state, false, 0);
+                dequeue(state);
+                reclassify(state);
+                return state.id;
+            }
+        }
+        return null;
+    }
+
+    private void setFile(HistoryFileState state, boolean exists, long bytes) {
+        fileCount += (exists ? 1 : 0) - (state.hasFile ? 1 : 0);
+        diskBytes += bytes - state.fileBytes;
+        state.hasFile = exists;
+        state.fileBytes = bytes;
+    }
+
+    // --- Snapshots ---
+
+    synchronized long beginSnapshot() {
+        return ++lastTicket;
+    }
+
+    /**
+     * Records that a snapshot has read all shards. Recovery can then no longer be relied on to replay the earlier
+     * operations.
+     */
+    synchronized void onImagesWritten() {
+        for (HistoryFileState state : states.values()) {
+            state.addedByReplay = false;
+            state.readByReplay = false;
+        }
+    }
+
+    /** See {@link RequiredHistoryFileList}. */
+    synchronized List<HistoryFileId> required() {
+        return select(state -> (state.references > 0 || state.readByReplay) && !state.addedByReplay && !state.unwritten);
+    }
+
+    synchronized void snapshotListed(long ticket) {
+        olderSnapshotTicket = newerSnapshotTicket;
+        newerSnapshotTicket = ticket;
+        signal();
+    }
+
+    /** Returns the unwritten files that match the filter. If there are any, failed writes are retried at once. */
+    synchronized List<HistoryFileState> retryWrites(Predicate<HistoryFileState> filter) {
+        List<HistoryFileState> selected = unwritten.stream().filter(filter).toList();
+        if (!selected.isEmpty()) {
+            unwritten.forEach(state -> state.writeFailure = null);
+            signal();
+        }
+        return selected;
+    }
+
+    /**
+     * Returns whether the file is no longer waiting to be written.
+     *
+     * @throws IOException if an attempt to write the file or one of its sources has failed
+     */
+    synchronized boolean isFinished(HistoryFileState state) throws IOException {
+        for (HistoryFileState current = state; current != null && current.unwritten; current = current.source) {
+            if (current.writeFailure != null) {
+                throw new IOException(current.writeFailure.getMessage(), current.writeFailure);
+            }
+        }
+        return !state.unwritten;
+    }
+
+    /** The size of the files whose deletion waits only for snapshots; 0 if there are none. */
+    synchronized long reclaimableBytes() {
+        long bytes = 0;
+        for (HistoryFileState state : released) {
+            if (globalHolds == 0 && state.holds == 0 && state.isNeededFrom(olderSnapshotTicket)) {
+                bytes += Math.max(1, state.hasFile ? state.fileBytes : state.length);
+            }
+        }
+        return bytes;
+    }
+
+    // --- Queries ---
+
+    synchronized List<HistoryFileId> select(Predicate<HistoryFileState> filter) {
+        return states.values().stream().filter(filter).map(state -> state.id).toList();
+    }
+
+    synchronized List<HistoryFileId> sinceNewestSnapshot() {
+        return select(state -> state.isNeededFrom(newerSnapshotTicket) && (state.hasFile || state.unwritten || state.references > 0));
+    }
+
+    synchronized boolean test(HistoryFileId id, Predicate<HistoryFileState> condition) {
+        HistoryFileState state = states.get(id);
+        return state != null && condition.test(state);
+    }
+
+    synchronized long fileBytes(HistoryFileId id) {
+        HistoryFileState state = states.get(id);
+        return state == null ? 0 : state.fileBytes;
+    }
+
+    synchronized List<HistoryFileId> unavailable() {
+        return unreadable.stream().map(state -> state.id).toList();
+    }
+
+    synchronized HistoryFileStoreStats stats() {
+        return new HistoryFileStoreStats(
+                fileCount,
+                diskBytes,
+                unwrittenBytes.get(),
+                cache.bytes(),
+                hits,
+                misses,
+                readErrors,
+                writeErrors,
+                unreadable.size());
+    }
+
+    long unwrittenBytes() {
+        return unwrittenBytes.get();
+    }
+
+    /** The time since the last write completed or failed; 0 if no file is unwritten. */
+    long stalledNanos() {
+        return unwrittenBytes.get() == 0 ? 0 : System.nanoTime() - progressNanos;
+    }
+
+    long finishedWrites() {
+        return finishedWrites.get();
+    }
+
+    /** Whether the last attempt to write a file has failed. */
+    boolean isFailing() {
+        return failing;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    synchronized void signal() {
+        signals++;
+        notifyAll();
+    }
+
+    synchronized long signals() {
+        return signals;
+    }
+
+    /** Waits for a signal, unless {@link #signals} has advanced beyond {@code seen}. It can return early. */
+    @SuppressWarnings("WaitNotInLoop") // The callers loop.
+    synchronized void awaitSignal(long seen, long millis) throws InterruptedException {
+        if (signals == seen) {
+            wait(millis);
+        }
+    }
+
+    /**
+     * Frees all memory that is not pinned. Unwritten files are dropped, because the log or the snapshot has their
+     * events.
+     */
+    synchronized void close() {
+        closed = true;
+        new ArrayList<>(unwritten).forEach(this::freeUnlessPinned);
+        signal();
+    }
+
+    private HistoryFileState getOrCreate(HistoryFileId id) {
+        return states.computeIfAbsent(id, HistoryFileState::new);
+    }
+
+    /** Updates the sets after a file's state has changed, and frees what is no longer needed. */
+    private void reclassify(HistoryFileState state) {
+        if (!state.unwritten || closed) {
+            freeUnlessPinned(state);
+        }
+        boolean exists = state.hasFile || state.unwritten;
+        setMember(released, state, exists && state.isReleased());
+        setMember(unreadable, state, state.references > 0 && state.isUnreadable());
+        if (!exists && state.isReleased() && !state.isHeld()) {
+            states.remove(state.id, state);
+        }
+    }
+
+    private void freeUnlessPinned(HistoryFileState state) {
+        if (state.pins == 0) {
+            if (state.content != null) {
+                buffers.release(state.content);
+            }
+            state.content = null;
+            state.source = null;
+            state.erased = List.of();
+        }
+    }
+
+    private static void setMember(Set<HistoryFileState> set, HistoryFileState state, boolean member) {
+        if (member) {
+            set.add(state);
+        } else {
+            set.remove(state);
+        }
+    }
+}

@@ -1,0 +1,267 @@
+package io.synap.server.cluster.replica;
+
+import io.synap.protocol.tiering.HistoryFileId;
+import io.synap.replication.replica.ReplicationStorage;
+import io.synap.replication.replica.HistoryFileFetcher;
+import io.synap.replication.tiering.DiskHistoryFileStore;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches missing and damaged history files from other servers, on a dedicated thread. Thread-safe.
+ *
+ * <p>An attempt tries each source once. Files that reads are waiting for have priority. Failed attempts are retried
+ * indefinitely, because a server with the file can return at any time. The backoff doubles up to five minutes, but is
+ * one second while a read waits.
+ */
+final class HistoryFileRepair {
+    /**
+     * The failed attempts for one history file.
+     *
+     * @param lost whether, in the last attempt, at least one source responded and every running source lacked the file
+     * @param lostEverywhere whether every source responded and lacked the file
+     */
+    private record Failures(int count, long lastNanos, boolean lost, boolean lostEverywhere) {}
+
+    /** A read that waits for a repair, with its remaining attempts. */
+    private static final class WaitingRead {
+        private final CompletableFuture<Void> done = new CompletableFuture<>();
+
+        /** Confined to the repair thread. */
+        private int attemptsLeft = READ_ATTEMPTS_MAX;
+    }
+
+    /**
+     * The outcome of one attempt.
+     *
+     * @param located the number of sources that are running
+     * @param responded the number of sources that sent all requested files that they have
+     * @param problems why each source did not supply all files
+     */
+    private record Attempt(int sources, int located, int responded, String problems) {
+        boolean isConclusive() {
+            return responded > 0 && responded == located;
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryFileRepair.class);
+    private static final long BACKOFF_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+    private static final long BACKOFF_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+    private static final int READ_ATTEMPTS_MAX = 3;
+
+    /** A read that arrives during an attempt waits for this many files at most. */
+    private static final int FILES_PER_ATTEMPT = 16;
+
+    private final ReplicationService.Dependencies dependencies;
+    private final DiskHistoryFileStore store;
+    private final HistoryFileFetcher fetcher;
+    private final ReplicationThread thread = new ReplicationThread("synap-history-repair", this::step, () -> {});
+    private final Map<HistoryFileId, WaitingRead> waitingReads = new ConcurrentHashMap<>();
+    private final Map<HistoryFileId, Failures> failures = new ConcurrentHashMap<>();
+    private final LongAdder repaired = new LongAdder();
+    private final LongAdder failed = new LongAdder();
+    private volatile @Nullable HistoryFileSources sources;
+    private volatile @Nullable PrimaryConnector connector;
+    private volatile boolean closed;
+
+    /** The source of the last repaired file, which is asked first. Confined to the repair thread. */
+    private String preferredSource = "";
+
+    HistoryFileRepair(ReplicationService.Dependencies dependencies, ReplicationStorage target) {
+        this.dependencies = dependencies;
+        this.store = target.historyFiles();
+        this.fetcher = new HistoryFileFetcher(target, new SecureRandom(), System::nanoTime);
+        store.setRepairAction(this::repairForRead);
+        store.onUnavailable(thread::wake);
+        dependencies.node().history().setLossCheck(this::isLostEverywhere);
+    }
+
+    /** Starts the repair thread. Reads that need a repair wait until then. */
+    void start(HistoryFileSources fileSources) {
+        sources = fileSources;
+        thread.start();
+    }
+
+    private CompletionStage<Void> repairForRead(HistoryFileId fileId) {
+        WaitingRead read = waitingReads.computeIfAbsent(fileId, _ -> new WaitingRead());
+        if (closed) {
+            failReads("the server is closing");
+        }
+        thread.wake();
+        return read.done;
+    }
+
+    /** Whether this server has each file that a running source has. */
+    boolean hasAllObtainable() {
+        return store.unavailable().stream().map(failures::get).allMatch(fileFailures -> fileFailures != null && fileFailures.lost());
+    }
+
+    private boolean isLostEverywhere(HistoryFileId fileId) {
+        HistoryFileSources fileSources = sources;
+        Failures fileFailures = failures.get(fileId);
+        return fileSources != null && (fileSources.names().isEmpty() || (fileFailures != null && fileFailures.lostEverywhere()));
+    }
+
+    long repairedFiles() {
+        return repaired.sum();
+    }
+
+    /** The attempts after which a file was still missing. */
+    long failedAttempts() {
+        return failed.sum();
+    }
+
+    private long step() {
+        HistoryFileSources fileSources = Objects.requireNonNull(sources);
+        List<String> names = new ArrayList<>(fileSources.names());
+        if (names.isEmpty()) {
+            failReads("no other server has a copy");
+            return BACKOFF_NANOS_MIN;
+        }
+        Set<HistoryFileId> neededFiles = new HashSet<>(store.unavailable());
+        neededFiles.addAll(waitingReads.keySet());
+        failures.keySet().retainAll(neededFiles);
+        List<HistoryFileId> due = neededFiles.stream().filter(this::isDue).toList();
+        if (due.isEmpty()) {
+            return BACKOFF_NANOS_MIN;
+        }
+        List<HistoryFileId> urgent = due.stream().filter(waitingReads::containsKey).toList();
+        List<HistoryFileId> batch = (urgent.isEmpty() ? due : urgent)
+                .stream().limit(FILES_PER_ATTEMPT).toList();
+        Collections.rotate(names, -Math.max(0, names.indexOf(preferredSource)));
+        Attempt attempt = tryRepair(fileSources, names, batch);
+        if (!closed) {
+            // If no source responded, back off for all due files, because their attempts would fail too.
+            recordOutcome(attempt.responded() == 0 ? due : batch, attempt);
+        }
+        return 0;
+    }
+
+    private boolean isDue(HistoryFileId fileId) {
+        Failures fileFailures = failures.get(fileId);
+        if (fileFailures == null) {
+            return true;
+        }
+        int doublings = waitingReads.containsKey(fileId) ? 0 : Math.min(fileFailures.count() - 1, 16);
+        return System.nanoTime() - fileFailures.lastNanos() >= Math.min(BACKOFF_NANOS_MIN << doublings, BACKOFF_NANOS_MAX);
+    }
+
+    private Attempt tryRepair(HistoryFileSources fileSources, List<String> names, List<HistoryFileId> batch) {
+        List<HistoryFileId> missing = new ArrayList<>(batch);
+        missing.removeIf(store::isStored);
+        List<String> problems = new ArrayList<>();
+        int located = 0;
+        int responded = 0;
+        for (String name : names) {
+            if (missing.isEmpty() || closed) {
+                break;
+            }
+            try {
+                HistoryFileSources.Endpoint endpoint = fileSources.locate(name);
+                located++;
+                fetch(endpoint, missing);
+                responded++;
+                problems.add(name + ": it has no intact file either");
+            } catch (IOException | IllegalArgumentException e) { // the latter if a member was removed
+                problems.add(name + ": " + e.getMessage());
+            }
+            missing.removeIf(fileId -> recordIfRepaired(fileId, name));
+        }
+        return new Attempt(names.size(), located, responded, String.join("; ", problems));
+    }
+
+    private void fetch(HistoryFileSources.Endpoint endpoint, List<HistoryFileId> fileIds) throws IOException {
+        try (PrimaryConnector client = new PrimaryConnector(dependencies.vertx(), dependencies.tls(), endpoint.address())) {
+            connector = client;
+            if (!closed) {
+                fetcher.fetch(client.connect(), dependencies.secret().orToken(endpoint::token), fileIds);
+            }
+        } finally {
+            connector = null;
+        }
+    }
+
+    private boolean recordIfRepaired(HistoryFileId fileId, String source) {
+        if (!store.isStored(fileId)) {
+            return false;
+        }
+        LOG.info("the history file {} was missing or damaged, and is repaired from {}", fileId, source);
+        repaired.increment();
+        preferredSource = source;
+        return true;
+    }
+
+    private void recordOutcome(List<HistoryFileId> fileIds, Attempt attempt) {
+        List<HistoryFileId> missing = fileIds.stream().filter(fileId -> !store.isStored(fileId)).toList();
+        if (!missing.isEmpty()) {
+            failed.increment();
+        }
+        if (!failures.keySet().containsAll(missing)) {
+            LOG.warn(
+                    "{} history files cannot be repaired yet, such as {}: {}",
+                    missing.size(),
+                    missing.getFirst(),
+                    attempt.problems());
+        }
+        fileIds.forEach(fileId -> recordOutcome(fileId, attempt));
+    }
+
+    private void recordOutcome(HistoryFileId fileId, Attempt attempt) {
+        WaitingRead read = waitingReads.get(fileId);
+        if (store.isStored(fileId)) {
+            failures.remove(fileId);
+            if (read != null) {
+                waitingReads.remove(fileId);
+                read.done.complete(null);
+            }
+            return;
+        }
+        Failures fileFailures = failures.get(fileId);
+        int count = fileFailures == null ? 1 : fileFailures.count() + 1;
+        failures.put(
+                fileId,
+                new Failures(
+                        count, System.nanoTime(), attempt.isConclusive(), attempt.responded() == attempt.sources()));
+        if (read != null && (attempt.isConclusive() || --read.attemptsLeft == 0)) {
+            failRead(fileId, attempt.problems());
+        }
+    }
+
+    private void failReads(String reason) {
+        waitingReads.keySet().forEach(fileId -> failRead(fileId, reason));
+    }
+
+    private void failRead(HistoryFileId fileId, String reason) {
+        WaitingRead read = waitingReads.remove(fileId);
+        if (read != null) {
+            read.done.completeExceptionally(
+                    new IOException("the history file " + fileId + " cannot be repaired: " + reason));
+        }
+    }
+
+    void close() {
+        closed = true;
+        PrimaryConnector activeConnector = connector;
+        if (activeConnector != null) {
+            // Abort the transfer first; the thread would otherwise block on it.
+            activeConnector.close();
+        }
+        thread.close();
+        failReads("the server is closing");
+    }
+}
